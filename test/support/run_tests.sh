@@ -3,6 +3,7 @@
 #
 #   run_tests.sh [suite ...]     unit fuzz lint regress isolation tap corpus
 #
+# TESTS="a b" restricts the regress, isolation or tap suite to those tests.
 # Each suite writes a log below build/log; a failure shows the log's end.
 set -uo pipefail
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
@@ -122,6 +123,8 @@ suite_regress()
 	out=$CLUSTER_DIR/regress
 	mkdir "$out"
 	cp -r sql expected test/schedule "$out"
+	# shellcheck disable=SC2086
+	[ -z "${TESTS:-}" ] || printf 'test: %s\n' init $TESTS >"$out/schedule"
 	tar -xzf test/data/histories.tar.gz -C "$LAKE_DIR" || return 1
 	[ "$(id -u)" != 0 ] || chown -R "$CLUSTER_USER" "$out"
 	as_server env PGHOST="$PGHOST" PGPORT="$PGPORT" PGUSER="$PGUSER" \
@@ -151,7 +154,7 @@ run_specs()
 	local database=$1 out=$CLUSTER_DIR/isolation status
 
 	shift
-	grep "$@" "$out/schedule" >"$out/$database.schedule"
+	grep "$@" "$out/schedule" >"$out/$database.schedule" || return 0
 	as_server env PGHOST="$PGHOST" PGPORT="$PGPORT" PGUSER="$PGUSER" \
 		LAKE_DIR="$LAKE_DIR" LAKE_WORK="$LAKE_WORK" \
 		"$(pgxs_dir)/src/test/isolation/pg_isolation_regress" \
@@ -195,12 +198,16 @@ suite_isolation()
 			-f test/support/races.sql || return 1
 	out=$CLUSTER_DIR/isolation
 	cp -r test/isolation "$out"
+	# shellcheck disable=SC2086
+	[ -z "${TESTS:-}" ] || printf 'test: %s\n' $TESTS >"$out/schedule"
 	[ "$(id -u)" != 0 ] || chown -R "$CLUSTER_USER" "$out" "$LAKE_DIR/races"
 	# the tables of races are there once for all
 	run_specs isolation -v '^test: conflicts_' || status=1
 	run_specs races -e '^test: conflicts_' || status=1
 	python3 test/isolation/conflicts.py check || status=1
-	run_histories "${SEED:-2}" "${HISTORIES:-100}" || status=1
+	if [ -z "${TESTS:-}" ]; then
+		run_histories "${SEED:-2}" "${HISTORIES:-100}" || status=1
+	fi
 	cat "$out/run.log"
 	if ls "$out"/*.diffs >/dev/null 2>&1; then
 		cat "$out"/*.diffs
@@ -214,7 +221,7 @@ suite_isolation()
 
 suite_tap()
 {
-	local dir status
+	local dir status name names scripts=()
 
 	install_stop_points || return 1
 	dir=$(mktemp -d "${TMPDIR:-/tmp}/lakefdw.XXXXXX")
@@ -222,13 +229,18 @@ suite_tap()
 	cp -r test/tap test/data/lake test/data/reader test/support/lake_tables.sql \
 		"$dir"
 	[ "$(id -u)" != 0 ] || chown -R "$CLUSTER_USER" "$dir"
+	read -ra names <<<"${TESTS:-*}"
+	for name in "${names[@]}"; do
+		# shellcheck disable=SC2206
+		scripts+=("$dir"/tap/$name.pl)
+	done
 	# TESTDIR is for 15, the other two are for later versions
 	as_server env PATH="$PG_BIN:$PATH" TMPDIR="$dir" TESTDIR="$dir" \
 		TESTDATADIR="$dir/tmp_check" TESTLOGDIR="$dir/tmp_check/log" \
 		LAKE_DIR="$dir/lake" \
 		PG_REGRESS="$(pgxs_dir)/src/test/regress/pg_regress" \
 		prove -I "$(pgxs_dir)/src/test/perl" -I "$dir/tap" \
-		"$dir"/tap/${TESTS:-*}.pl >"$dir/run.log" 2>&1
+		"${scripts[@]}" >"$dir/run.log" 2>&1
 	status=$?
 	cat "$dir/run.log"
 	[ $status -eq 0 ] || tail -n 40 "$dir"/tmp_check/log/regress_log_*
