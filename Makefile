@@ -42,11 +42,13 @@ SQL_0_1 = foundation
 SQL_0_2 = catalog time_travel inspection
 SQL_0_3 = writing
 SQL_0_4 = leftovers properties history changes expiry file_commits
-SQL_PARTS = $(SQL_0_1) $(SQL_0_2) $(SQL_0_3) $(SQL_0_4)
+SQL_0_5 = update_0_5
+SQL_PARTS = $(SQL_0_1) $(SQL_0_2) $(SQL_0_3) $(SQL_0_4) $(SQL_0_5)
 DATA_built = $(BUILD)/lakefdw--$(EXTENSION_VERSION).sql \
 	$(BUILD)/lakefdw--0.1.0.sql $(BUILD)/lakefdw--0.2.0.sql \
 	$(BUILD)/lakefdw--0.3.0.sql $(BUILD)/lakefdw--0.1.0--0.2.0.sql \
-	$(BUILD)/lakefdw--0.2.0--0.3.0.sql $(BUILD)/lakefdw--0.3.0--0.4.0.sql
+	$(BUILD)/lakefdw--0.2.0--0.3.0.sql $(BUILD)/lakefdw--0.3.0--0.4.0.sql \
+	$(BUILD)/lakefdw--0.4.0--0.5.0.sql
 EXTRA_CLEAN = $(BUILD) $(STOP_LIBRARY) build-asan build-fuzz results
 
 # make STOP_POINTS=1 [install]: beside the rest, a library that tests can hold
@@ -123,6 +125,7 @@ $(BUILD)/lakefdw--0.3.0.sql: $(SQL_0_1:%=sql/extension/%.sql) \
 $(BUILD)/lakefdw--0.1.0--0.2.0.sql: $(SQL_0_2:%=sql/extension/%.sql)
 $(BUILD)/lakefdw--0.2.0--0.3.0.sql: $(SQL_0_3:%=sql/extension/%.sql)
 $(BUILD)/lakefdw--0.3.0--0.4.0.sql: $(SQL_0_4:%=sql/extension/%.sql)
+$(BUILD)/lakefdw--0.4.0--0.5.0.sql: $(SQL_0_5:%=sql/extension/%.sql)
 $(DATA_built): Makefile lakefdw.control
 	@mkdir -p $(@D)
 	printf '%s\n' '-- complain if script is sourced in psql' \

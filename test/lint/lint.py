@@ -33,6 +33,12 @@ RELEASED_PARTS = {
     "time_travel": "7509cdb7abcd6d3d",
     "inspection": "644ef57a21f6fbab",
     "writing": "21d323c4836dd42a",
+    "leftovers": "b84ee48149d17660",
+    "properties": "61ff90e91e86361c",
+    "history": "2dc5238e3d2a9d17",
+    "changes": "c22cbdce29098b54",
+    "expiry": "251d6dc9b78dfca0",
+    "file_commits": "ce37259a6c989b9b",
 }
 
 findings = []
@@ -154,8 +160,8 @@ def check_tests_listed():
 
 
 def check_documented():
-    """Options, settings and SQL functions have a place in README.md."""
-    readme = read("README.md")
+    """Options, settings and SQL functions appear in README.md or doc/."""
+    readme = "\n".join(read(p) for p in tracked("README.md", "doc/*.md"))
     function = r"(?i)^CREATE (?:OR REPLACE )?FUNCTION (?:lake\.)?(\w+)"
     sql = "\n".join(read(p) for p in tracked("sql/extension/*.sql"))
     for path, text, pattern in (

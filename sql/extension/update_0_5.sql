@@ -1,0 +1,1 @@
+-- Changes from version 0.4.0 to version 0.5.0
