@@ -7,6 +7,7 @@
 
 #include "access/sysattr.h"
 #include "catalog/heap.h"
+#include "catalog/pg_type.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/clauses.h"
@@ -162,6 +163,25 @@ check_permissions(PlannerInfo *root, Index varno)
 	}
 }
 
+/*
+ * The parser rejects TABLESAMPLE on a foreign table, but partitions and
+ * inheritance children inherit the clause from their parent, and the planner
+ * would then silently return all of their rows.  The clause that carries the
+ * selector of lake.at is told apart by its handler, which is not a sampling
+ * method.
+ */
+static void
+reject_tablesample(const RangeTblEntry *rte)
+{
+	if (rte->tablesample != NULL &&
+		get_func_rettype(rte->tablesample->tsmhandler) == TSM_HANDLEROID)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("TABLESAMPLE is not supported for lake table \"%s\"",
+					   get_rel_name(rte->relid)),
+				errhint("Use a condition such as random() < 0.1 instead."));
+}
+
 void
 lakeGetForeignRelSize(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 {
@@ -172,6 +192,7 @@ lakeGetForeignRelSize(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 	LakeFrame	frame;
 
 	check_permissions(root, baserel->relid);
+	reject_tablesample(rte);
 	plan->selector = time_travel_selector(rte);
 	plan->selector_function = time_travel_function(rte);
 	if (changelog_bounds(rte, &from, &to))
