@@ -129,4 +129,7 @@ extern bool local_link(LakeStore *store, const char *path, const char *name,
 extern bool local_replace(LakeStore *store, const char *path,
 						  const char *name);
 
+/* Flushes a directory to disk.  An unreadable one is an error if must_open. */
+extern void local_sync_directory(const char *directory, bool must_open);
+
 #endif							/* LAKE_IO_INT_H */

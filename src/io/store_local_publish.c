@@ -37,8 +37,8 @@ sync_files(LakeOutput *const *outputs, size_t count)
 	}
 }
 
-static void
-sync_directory(const char *directory, bool must_open)
+void
+local_sync_directory(const char *directory, bool must_open)
 {
 	int			fd = open(directory[0] == '\0' ? "/" : directory,
 						  O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -71,7 +71,7 @@ sync_directories(LakeArena *arena, const LakePathRules *rules,
 
 	for (;;)
 	{
-		sync_directory(path, strcmp(path, directory) == 0);
+		local_sync_directory(path, strcmp(path, directory) == 0);
 		for (int i = 0; i < rules->allowed_count; i++)
 		{
 			if (strcmp(path, rules->allowed[i]) == 0)
@@ -249,7 +249,7 @@ local_link(LakeStore *store, const char *path, const char *name,
 		local_throw_write(error, "name", path);
 	}
 	if (error == 0 && store->durable)
-		sync_directory(place, true);
+		local_sync_directory(place, true);
 	lake_arena_destroy(scratch);
 	return error == 0;
 }

@@ -84,10 +84,11 @@ open_path(const char *directory)
 
 /*
  * Makes the next component of path below fd, which it replaces.  Another session
- * may make it at the same time.
+ * may make it at the same time.  It gets those of the parent's permissions that
+ * are in mask.
  */
 static void
-descend(Directory *directory, const char *path, char *component)
+descend(Directory *directory, const char *path, char *component, mode_t mask)
 {
 	struct stat parent;
 	mode_t		umask_before;
@@ -98,7 +99,7 @@ descend(Directory *directory, const char *path, char *component)
 		local_throw_errno(errno, "inspect the directory of", path);
 	/* at once: others take its permissions for theirs as soon as it is there */
 	umask_before = umask(0);
-	if (mkdirat(directory->fd, component, parent.st_mode & 01777) < 0)
+	if (mkdirat(directory->fd, component, parent.st_mode & mask) < 0)
 		error = errno;
 	(void) umask(umask_before);
 	if (error != 0 && error != EEXIST)
@@ -109,6 +110,23 @@ descend(Directory *directory, const char *path, char *component)
 		local_throw_write(errno, "open the directory of", path);
 	close(directory->fd);
 	directory->fd = fd;
+}
+
+/*
+ * Does path lie in an allowed directory that does not exist yet?  Only the first
+ * existing_len bytes of path name something that exists.
+ */
+static bool
+is_in_missing_root(const LakePathRules *rules, const char *path,
+				   size_t existing_len)
+{
+	for (int i = 0; i < rules->allowed_count; i++)
+	{
+		if (strlen(rules->allowed[i]) > existing_len &&
+			path_is_below(path, rules->allowed[i]))
+			return true;
+	}
+	return false;
 }
 
 void
@@ -133,13 +151,20 @@ local_open_directory(LakeStore *store, LakeArena *arena, Directory *directory,
 			local_throw_write(errno, "open the directory", path);
 		*strrchr(copy, '/') = '\0';
 	}
-	local_check_place((LocalStore *) store, arena, directory->fd, path, real);
+	if (!is_in_missing_root(store->rules, path, strlen(copy)))
+		local_check_place((LocalStore *) store, arena, directory->fd, path,
+						  real);
 	for (size_t at = strlen(copy); at < len;)
 	{
 		size_t		end = at + 1 + strcspn(path + at + 1, "/");
+		bool		is_root = is_in_missing_root(store->rules, path, at);
 
 		component = lake_strndup(arena, path + at + 1, end - at - 1);
-		descend(directory, path, component);
+		/* a warehouse created in /tmp must not be world-writable */
+		descend(directory, path, component, is_root ? 0775 : 01777);
+		/* publishing flushes directories only up to the allowed one */
+		if (is_root && store->durable)
+			local_sync_directory(lake_strndup(arena, path, at), false);
 		at = end;
 	}
 }
