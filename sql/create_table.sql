@@ -1,7 +1,7 @@
 -- CREATE FOREIGN TABLE that makes the lake table
 \getenv work LAKE_WORK
-\! mkdir -m 777 "$LAKE_WORK/made"
-\set here :work '/made'
+-- the warehouse and its parent directory do not exist yet
+\set here :work '/made/warehouse'
 CREATE SERVER made_server FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'here');
 CREATE SCHEMA made;
 SET search_path = made, public;
@@ -34,7 +34,7 @@ SELECT field_id, path, type, required FROM lake.schemas('kinds') ORDER BY field_
 SELECT * FROM lake.properties('kinds') ORDER BY key;
 SELECT metadata('kinds') -> 'partition-specs' AS specs;
 SELECT metadata('kinds') -> 'sort-orders' AS orders, metadata('kinds') ->> 'format-version' AS version,
-  replace(metadata('kinds') ->> 'location', :'here', '') AS location;
+  substring(replace(metadata('kinds') ->> 'location', :'here', '') FROM '^(.*)-[0-9a-f]{16}$') AS location;
 SELECT property_key FROM lake.iceberg_namespace_properties WHERE namespace = 'a.b';
 INSERT INTO kinds (i4, i8, s, tz, l, other_name) SELECT g, g, 'text' || g, '2026-01-01'::timestamptz + g * interval '8 h', ARRAY[g, NULL], 'x'
   FROM generate_series(1, 10) g;
@@ -65,7 +65,7 @@ SELECT array_agg(a ORDER BY a) FROM v3;
 SELECT metadata('v3') ->> 'next-row-id' AS next_row_id;
 
 \echo == with the transaction: rolled back, in a savepoint, used at once, dropped and made again
-\set files 'SELECT count(*) FROM pg_ls_dir(current_setting(''my.here'') || ''/a/b/temp/metadata'')'
+\set files 'SELECT count(*) FROM concat(current_setting(''my.here''), ''/a/b/'') ns, pg_ls_dir(ns) t, pg_ls_dir(ns || t || ''/metadata'') WHERE t LIKE ''temp-%'''
 SET my.here = :'here';
 BEGIN;
 CREATE FOREIGN TABLE temp (a int) SERVER made_server OPTIONS (namespace 'a.b', "table" 'temp', create_if_missing 'true');

@@ -29,7 +29,7 @@ END $$;
 CREATE FUNCTION make(name text, properties text = '{}') RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
   EXECUTE format('CREATE FOREIGN TABLE %I (id int, v int) SERVER trash OPTIONS (namespace ''t'', "table" %1$L,
-    create_if_missing ''true'', properties %L)', name, properties);
+    create_if_missing ''true'', properties %L, location %L)', name, properties, dir || '/t/' || name) FROM trash;
 END $$;
 CREATE PROCEDURE fill(name text) LANGUAGE plpgsql AS $$
 BEGIN

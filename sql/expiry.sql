@@ -27,7 +27,7 @@ END $$;
 CREATE FUNCTION make(name text, properties text = '{}') RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
   EXECUTE format('CREATE FOREIGN TABLE %I (id int, v int) SERVER old OPTIONS (namespace ''t'', "table" %1$L,
-    create_if_missing ''true'', properties %L)', name, properties);
+    create_if_missing ''true'', properties %L, location %L)', name, properties, dir || '/t/' || name) FROM old;
 END $$;
 \echo == metadata files that leave the log
 SELECT make('logged', '{"write.metadata.previous-versions-max": "2"}');

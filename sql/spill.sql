@@ -112,11 +112,11 @@ SELECT count(*), sum(n) FROM v2;
 BEGIN;
 SELECT add('v2', 251, 300, false);
 SAVEPOINT a;
-\! find "$LAKE_WORK/spill/spill/v2/data" -type f -exec chmod a-w {} +
+\! find "$LAKE_WORK/spill/spill/"v2-*/data -type f -exec chmod a-w {} +
 \set VERBOSITY sqlstate
 SELECT count(*) FROM v2;
 ROLLBACK TO a;
-\! find "$LAKE_WORK/spill/spill/v2/data" -type f -exec chmod u+w {} +
+\! find "$LAKE_WORK/spill/spill/"v2-*/data -type f -exec chmod u+w {} +
 \set VERBOSITY default
 SELECT count(*) FROM v2;
 ROLLBACK TO a;

@@ -94,7 +94,7 @@ INSERT INTO plain_values SELECT v, v FROM unnest(ARRAY['11/12/13', 'a=b', 'a b',
 SELECT partition FROM lake.files('plain_values') ORDER BY partition::text COLLATE "C";
 SELECT count(*) FROM plain_values a JOIN plain_values b USING ("da#a");
 SELECT "my str/x" FROM plain_values WHERE "da#a" = '%2F' OR "da#a" = '' OR "da#a" IS NULL ORDER BY 1;
-SELECT substr(file_path, length(:'here') + 2) ~ '^f/plain_values/data/[A-Za-z0-9=%+._-]+/[A-Za-z0-9=%+._-]+/[^/]+$' AS encoded, count(*) FROM lake.files('plain_values') GROUP BY 1;
+SELECT substr(file_path, length(:'here') + 2) ~ '^f/plain_values-[0-9a-f]+/data/[A-Za-z0-9=%+._-]+/[A-Za-z0-9=%+._-]+/[^/]+$' AS encoded, count(*) FROM lake.files('plain_values') GROUP BY 1;
 
 -- 67: a condition that all rows of a file meet leaves no file, and none that is empty
 CALL make('emptied', 'k int', $$, properties '{"write.delete.mode": "copy-on-write"}'$$);

@@ -216,17 +216,27 @@ make_schema(LakeArena *arena, Relation rel)
 	return schema;
 }
 
+/*
+ * The directory name ends in a random suffix, so that a table never shares it
+ * with a dropped or renamed table, a namespace, or a table of another catalog.
+ */
 static const char *
 default_location(LakeArena *arena, const LakeServerOptions *server,
 				 const LakeTableOptions *table)
 {
+	uint64		suffix;
+
 	if (server->warehouse == NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
 				 errmsg("the server has no warehouse to make lake tables in"),
 				 errhint("Set the server's option warehouse, or the option location.")));
-	return catalog_default_place(arena, server->warehouse, table->name_space,
-								 table->table);
+	if (!pg_strong_random(&suffix, sizeof suffix))
+		elog(ERROR, "could not generate a random number");
+	return lake_printf(arena, "%s-%016llx",
+					   catalog_default_place(arena, server->warehouse,
+											 table->name_space, table->table),
+					   (unsigned long long) suffix);
 }
 
 static const char *

@@ -415,6 +415,8 @@ look_at(QueueRun *run, HeapTuple tuple)
 	if (!row.server->is_asked_for)
 		return;
 	if (run->counts.deleted >= run->max_files ||
+		DatumGetTimestampTz(values[QUEUE_QUEUED_AT]) >
+		GetCurrentTimestamp() - lake_deletion_delay_s * USECS_PER_SEC ||
 		!TransactionIdPrecedes(HeapTupleHeaderGetXmin(tuple->t_data),
 							   run->horizon))
 	{

@@ -14,6 +14,7 @@ int			lake_metadata_cache_kb = 65536;
 bool		lake_write_lock = false;
 int			lake_write_memory_kb = 262144;
 int			lake_commit_timeout_ms = 0;
+int			lake_deletion_delay_s = 3 * SECS_PER_DAY;
 int			lake_min_expire_age_s = 3600;
 char	   *lake_as_of = "";
 char	   *lake_branch = "";
@@ -64,6 +65,15 @@ static const LakeSetting settings[] = {
 		.int_value = &lake_commit_timeout_ms,
 		.max = INT_MAX,
 		.flags = GUC_UNIT_MS
+	},
+	{
+		.name = "lakefdw.deletion_delay",
+		.summary = "Sets how long files stay in the deletion queue before they are deleted.",
+		.detail = "Backups and standbys that are older than this may refer to deleted files.",
+		.int_value = &lake_deletion_delay_s,
+		.max = INT_MAX,
+		.flags = GUC_UNIT_S,
+		.is_superusers = true
 	},
 	{
 		.name = "lakefdw.metadata_cache",

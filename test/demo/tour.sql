@@ -151,6 +151,7 @@ SELECT lake.history_graph('bank.prices');
 \echo '== 18. Let old snapshots expire; files go when no reader needs them'
 SELECT deleted_data_files_count AS data_files, deleted_manifest_files_count AS manifests, cardinality(expired_snapshot_ids) AS snapshots
 FROM lake.expire_snapshots('bank.prices', older_than => now());
+SET lakefdw.deletion_delay = 0;  -- by default files wait three days, so that backups stay usable
 SELECT * FROM lake.process_deletions('bank');
 SELECT * FROM bank.prices ORDER BY item;
 \echo

@@ -39,7 +39,7 @@ foreach my $refused (
 	is($node->safe_psql('postgres', 'SELECT count(*) FROM pg_prepared_xacts'), 0,
 		'... and nothing prepared');
 }
-is(scalar(glob "$node->{warehouse}/db/made/metadata/*"), undef, 'a table that was not made leaves no file');
+is(scalar(glob "$node->{warehouse}/db/made-*/metadata/*"), undef, 'a table that was not made leaves no file');
 is(do_sql($session, "BEGIN; SELECT count(*) FROM t; PREPARE TRANSACTION 'r';
 	COMMIT PREPARED 'r';"), '0', 'who has only read may PREPARE');
 

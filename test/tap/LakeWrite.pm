@@ -29,7 +29,7 @@ sub write_node
 	$node->init(extra => [ '--encoding=UTF8', '--locale=C' ],
 		allows_streaming => $options{streaming} // 0);
 	$node->append_conf('postgresql.conf', "$_\n")
-		foreach @{ $options{settings} // [] };
+		foreach 'lakefdw.deletion_delay = 0', @{ $options{settings} // [] };
 	$node->start;
 	my $version = $options{stop_points} ? "VERSION 'stop'" : '';
 	$node->safe_psql('postgres', "CREATE EXTENSION lakefdw $version;
@@ -109,7 +109,7 @@ sub pointer
 sub all_files
 {
 	my ($node, $name) = @_;
-	my $found = `find '$node->{warehouse}/db/$name' -type f`;
+	my $found = `find '$node->{warehouse}' -type f -regex '.*/db/$name\\(-[0-9a-f]*\\)?/.*'`;
 
 	return sort split /\n/, $found;
 }
