@@ -49,7 +49,7 @@ CREATE FUNCTION reading(query text) RETURNS SETOF text LANGUAGE plpgsql AS $$
 DECLARE
   line text;
 BEGIN
-  FOR line IN EXECUTE 'EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) ' || query LOOP
+  FOR line IN SELECT public.explain_lines(query, 'ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF') LOOP
     IF line !~ 'Bytes|Cache|Pages|Groups' THEN
       RETURN NEXT line;
     END IF;

@@ -8,10 +8,10 @@ CREATE FUNCTION plan(query text, options text DEFAULT 'COSTS off')
 RETURNS SETOF text LANGUAGE plpgsql AS $$
 DECLARE line text;
 BEGIN
-    FOR line IN EXECUTE format('EXPLAIN (%s) %s', options, query) LOOP
+    FOR line IN SELECT public.explain_lines(query, options) LOOP
         line := regexp_replace(line, '(Snapshot Id: )\d+$', '\1id');
         line := regexp_replace(line, '(Bytes \w+: )[1-9]\d*$', '\1some');
-        RETURN NEXT regexp_replace(line,
+        RETURN NEXT regexp_replace(public.sort_equalities(line),
             '(Snapshot Time: )\d{4}-\d\d-\d\d [0-9:.]+\+00$', '\1time');
     END LOOP;
 END $$;
@@ -59,7 +59,7 @@ WHERE key ~ '^(Lake|Snap|Push|Files|Delete|Bytes|Row G|Rows Removed By D)';
 -- files pruned by the partition transforms, for each kind of condition
 SELECT t, q, n->>'Files Skipped By Partition' AS by_partition,
     n->>'Files Skipped By Bounds' AS by_bounds, n->>'Files Total' AS total,
-    n->>'Actual Rows' AS rows
+    (n->'Actual Rows')::int AS rows
 FROM (VALUES
     ('bucket_int', 'i = 34'), ('bucket_int', 'i IN (34, -11)'),
     ('bucket_long', 'l = -11 OR l IS NULL'), ('bucket_text', 't = ''iceberg'''),
@@ -89,7 +89,7 @@ FROM (VALUES ('SELECT id FROM bucket_int WHERE i = 34'),
     LATERAL node(query) n;
 -- a lower limit applies at once
 CREATE VIEW cached AS SELECT count(*) > 0 AS has_entries
-FROM pg_backend_memory_contexts WHERE parent = 'lake metadata cache';
+FROM pg_backend_memory_contexts WHERE name = 'lake table';
 SELECT has_entries FROM cached;
 SET lakefdw.metadata_cache = 0;
 SELECT has_entries FROM cached;

@@ -16,3 +16,41 @@ IMPORT FOREIGN SCHEMA py FROM SERVER lake INTO py;
 IMPORT FOREIGN SCHEMA "nested.deep" FROM SERVER lake INTO nested;
 SELECT foreign_table_schema, foreign_table_name
 FROM information_schema.foreign_tables ORDER BY 1, 2;
+
+-- Put the operands of each "(a = b)" in a fixed order.  PostgreSQL 16 changed
+-- the order in join clauses.  Operands may nest parentheses two levels deep.
+CREATE FUNCTION public.sort_equalities(line text) RETURNS text
+LANGUAGE plpgsql AS $$
+DECLARE
+    operand text := '((?:[^()= ]|\((?:[^()=]|\([^()=]*\))*\))+)';
+    m text[];
+BEGIN
+    FOR m IN SELECT regexp_matches(line, format('\(%s = %1$s\)', operand), 'g')
+    LOOP
+        line := replace(line, format('(%s = %s)', m[1], m[2]),
+            format('(%s = %s)', greatest(m[1], m[2]), least(m[1], m[2])));
+    END LOOP;
+    RETURN line;
+END $$;
+
+-- EXPLAIN, with the same output on all supported versions of PostgreSQL.
+CREATE FUNCTION public.explain_lines(query text, options text = 'COSTS off')
+RETURNS SETOF text LANGUAGE plpgsql AS $$
+DECLARE
+    line text;
+    actual text;
+BEGIN
+    FOR line IN EXECUTE format('EXPLAIN (BUFFERS off, %s) %s', options, query)
+    LOOP
+        -- 17 names the result of an InitPlan instead of numbering it.
+        CONTINUE WHEN line ~ '^ *Params Evaluated: ';
+        line := regexp_replace(line, ' \(returns \$[$0-9,]+\)', '');
+        line := replace(line, '(InitPlan 1).col1', '$0');
+        -- 18 does not round row counts.
+        actual := substring(line, 'actual rows=(\d+\.\d+)');
+        IF actual IS NOT NULL THEN
+            line := replace(line, actual, round(actual::float8)::text);
+        END IF;
+        RETURN NEXT line;
+    END LOOP;
+END $$;

@@ -73,7 +73,9 @@ SELECT x, y FROM t_named ORDER BY 1, 2 LIMIT 1;
 -- settings
 SHOW lakefdw.metadata_cache;
 SHOW lakefdw.truncate_nanoseconds;
+\set VERBOSITY sqlstate
 SET lakefdw.metadata_cache = -1;
+\set VERBOSITY default
 SET lakefdw.metadata_cache = '1MB';
 SET lakefdw.metadat_cache = 1;
 

@@ -28,7 +28,7 @@ CREATE FOREIGN TABLE hosted () SERVER hosted
 CREATE FUNCTION shape(query text) RETURNS SETOF text LANGUAGE plpgsql AS $$
 DECLARE line text;
 BEGIN
-    FOR line IN EXECUTE 'EXPLAIN (COSTS off) ' || query LOOP
+    FOR line IN SELECT public.explain_lines(query) LOOP
         IF line !~ '^ *(Lake Table|Snapshot|Files|Delete Files|Bytes)' THEN
             RETURN NEXT line;
         END IF;

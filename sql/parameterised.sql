@@ -22,9 +22,9 @@ ANALYZE few;
 CREATE FUNCTION shape(query text) RETURNS SETOF text LANGUAGE plpgsql AS $$
 DECLARE line text;
 BEGIN
-    FOR line IN EXECUTE 'EXPLAIN (COSTS off) ' || query LOOP
+    FOR line IN SELECT public.explain_lines(query) LOOP
         IF line !~ '^ *(Lake Table|Snapshot|Files|Delete Files|Bytes)' THEN
-            RETURN NEXT line;
+            RETURN NEXT public.sort_equalities(line);
         END IF;
     END LOOP;
 END $$;

@@ -7,7 +7,7 @@ SET search_path = pushdown, py, cases, transforms;
 CREATE FUNCTION plan(query text) RETURNS SETOF text LANGUAGE plpgsql AS $$
 DECLARE line text;
 BEGIN
-    FOR line IN EXECUTE 'EXPLAIN (COSTS off) ' || query LOOP
+    FOR line IN SELECT public.explain_lines(query) LOOP
         IF line !~ '^ *(Lake Table|Snapshot|Files|Delete Files|Bytes)' THEN
             RETURN NEXT line;
         END IF;
@@ -119,8 +119,15 @@ SELECT * FROM ask('types', ARRAY[
     's IN (''a'', '''')', 's NOT IN (''a'', '''')', 's IS NULL',
     's = ''x''::char(3)', 's::varchar = ''''', 'length(s) > 0',
     's || ''x'' = ''x''']);
-CREATE COLLATION loose
-    (provider = icu, locale = 'und', deterministic = false);
+DO $$
+BEGIN
+    CREATE COLLATION loose
+        (provider = icu, locale = 'und', deterministic = false);
+EXCEPTION WHEN feature_not_supported THEN
+    -- The server was built without ICU.  Only the flag matters here.
+    CREATE COLLATION loose (locale = 'C.utf8');
+    UPDATE pg_collation SET collisdeterministic = false WHERE collname = 'loose';
+END $$;
 SELECT * FROM ask('text_bounds', ARRAY[
     't = ''aaa'' COLLATE loose', 't IN (''aaa'') AND t > ''a'' COLLATE "C"',
     't >= ''aaaaaaaaaaaaaaa'' COLLATE "C"', 't LIKE ''a%'' COLLATE "C"',

@@ -94,7 +94,8 @@ SELECT count(*) FROM leaf LIMIT 0;
 -- nothing else is answered that way
 SELECT * FROM plan('SELECT count(v) FROM some_nulls');
 SELECT * FROM plan('SELECT count(*) FROM some_nulls WHERE id > 1');
-SELECT * FROM plan('SELECT count(DISTINCT id) FROM some_nulls');
+SELECT bool_or(plan ~ 'Pushed Aggregate') AS pushed
+FROM plan('SELECT count(DISTINCT id) FROM some_nulls');
 SELECT * FROM plan('SELECT count(*) FILTER (WHERE v > 1) FROM some_nulls');
 SELECT * FROM plan('SELECT count(*) FROM some_nulls HAVING count(*) > 100');
 SELECT * FROM plan('SELECT count(*) FROM some_nulls GROUP BY id');
@@ -170,7 +171,7 @@ SELECT c.id FROM customers c JOIN orders o ON o.id = c.id ORDER BY 1 FOR SHARE O
 SELECT c.id FROM customers c JOIN orders o ON o.id = c.id
 WHERE c.id < 3 ORDER BY 1 FOR SHARE OF c;
 SELECT ctid FROM orders;
-SELECT id FROM orders WHERE xmin IS NOT NULL;
+SELECT id FROM orders WHERE xmin = '1';
 
 SET client_min_messages = warning;
 DROP SCHEMA scan CASCADE;

@@ -89,7 +89,10 @@ DROP OPERATOR <<<(int, int);
 
 -- ANALYZE: all of a table that is small; the detail has bytes
 \set VERBOSITY terse
-ANALYZE VERBOSE measures;
+-- PostgreSQL 18 adds timings to ANALYZE VERBOSE, so keep only our messages.
+\set psql 'psql -X -d ' :DBNAME
+\set our_messages '2>&1 | grep -E \'^(INFO:  "|ERROR)\''
+\echo `:psql -c 'ANALYZE VERBOSE stats.measures' :our_messages`
 SELECT reltuples FROM pg_class WHERE oid = 'measures'::regclass;
 SELECT attname, null_frac, n_distinct,
   CASE WHEN abs(correlation) > 0.8 THEN 'strong' WHEN abs(correlation) < 0.1 THEN 'none' END AS correlation
@@ -116,7 +119,7 @@ DROP STATISTICS places;
 
 -- windows of a table that is larger than the sample needs
 SET default_statistics_target = 1;
-ANALYZE VERBOSE measures;
+\echo `:psql -c 'SET default_statistics_target = 1' -c 'ANALYZE VERBOSE stats.measures' :our_messages`
 SELECT reltuples FROM pg_class WHERE oid = 'measures'::regclass;
 -- each file is in order, and the newest comes first
 SELECT attname, correlation < -0.8 AS correlation,
@@ -131,7 +134,7 @@ RESET default_statistics_target;
 CREATE FOREIGN TABLE eq_many () SERVER lake OPTIONS (namespace 'cases', "table" 'eq_many');
 CREATE FOREIGN TABLE empty () SERVER lake OPTIONS (namespace 'cases', "table" 'empty');
 CREATE FOREIGN TABLE all_deleted () SERVER lake OPTIONS (namespace 'cases', "table" 'all_deleted');
-ANALYZE VERBOSE orders;
+\echo `:psql -c 'ANALYZE VERBOSE stats.orders' :our_messages`
 SELECT reltuples, (SELECT count(*) FROM orders) FROM pg_class WHERE oid = 'orders'::regclass;
 SET default_statistics_target = 1;
 ANALYZE eq_many;
@@ -139,8 +142,8 @@ RESET default_statistics_target;
 SELECT reltuples < 50 AS equality_deletes FROM pg_class WHERE oid = 'eq_many'::regclass;
 ANALYZE eq_many;
 SELECT reltuples FROM pg_class WHERE oid = 'eq_many'::regclass;
-ANALYZE VERBOSE empty;
-ANALYZE VERBOSE all_deleted;
+\echo `:psql -c 'ANALYZE VERBOSE stats.empty' :our_messages`
+\echo `:psql -c 'ANALYZE VERBOSE stats.all_deleted' :our_messages`
 SELECT snapshot_id AS first_id FROM lake.snapshots('measures') ORDER BY committed_at LIMIT 1 \gset
 CREATE FOREIGN TABLE first_version () SERVER lake
   OPTIONS (namespace 'py', "table" 'measures', snapshot_id :'first_id');

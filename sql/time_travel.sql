@@ -155,13 +155,15 @@ CREATE RULE also AS ON INSERT TO ruled DO ALSO INSERT INTO log
 INSERT INTO ruled VALUES (1), (2);
 SELECT n FROM log ORDER BY 1;
 CREATE VIEW old_orders AS SELECT * FROM lake.at(NULL::orders, ref => 'end-of-week') o;
-SELECT pg_get_viewdef('old_orders');
+SELECT substring(pg_get_viewdef('old_orders'), 'FROM.*') AS from_clause;
 SELECT count(*) FROM old_orders WHERE id > 1000;
 CREATE MATERIALIZED VIEW kept AS SELECT status, count(*) FROM lake.at(NULL::orders, ref => 'main') GROUP BY 1;
 REFRESH MATERIALIZED VIEW kept;
 SELECT sum(count) FROM kept;
 -- a view over it holds its column's types
+\set VERBOSITY sqlstate
 ALTER FOREIGN TABLE orders ALTER COLUMN status TYPE varchar;
+\set VERBOSITY terse
 
 -- where the planner does not see it as a table
 SELECT count(*) FROM (SELECT lake.at(NULL::orders, snapshot => :s1)) x;

@@ -9,7 +9,7 @@ CREATE FUNCTION plan(query text, options text DEFAULT 'COSTS off')
 RETURNS SETOF text LANGUAGE plpgsql AS $$
 DECLARE line text;
 BEGIN
-    FOR line IN EXECUTE format('EXPLAIN (%s) %s', options, query) LOOP
+    FOR line IN SELECT public.explain_lines(query, options) LOOP
         CONTINUE WHEN line ~ 'Cache Hits: '; -- of what was read before
         line := regexp_replace(line, '(Bytes \w+: )[1-9]\d*$', '\1some');
         line := regexp_replace(line, '''?\d{16,}''?(::bigint)?', 'id', 'g');
