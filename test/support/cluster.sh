@@ -20,6 +20,13 @@ if ! command -v "$PG_CONFIG" >/dev/null; then
 fi
 PG_CONFIG=$(command -v "$PG_CONFIG")
 PG_BIN=$("$PG_CONFIG" --bindir)
+export PATH=$PG_BIN:$PATH
+
+# The caller's PGPORT, PGDATABASE, PGOPTIONS, PGTZ and so on describe another
+# server.  Neither the test cluster nor its clients may inherit them.
+for variable in $(compgen -e | grep '^PG[A-Z]'); do
+	unset "$variable"
+done
 
 if [ "$(id -u)" = 0 ]; then
 	CLUSTER_USER=postgres
