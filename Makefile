@@ -97,11 +97,19 @@ endif
 
 $(MODULE_big)$(DLSUFFIX): $(CORE_LIBRARY) src/lakefdw.map
 
-$(BUILD)/server/%.o: src/%.c
+# Changes when PG_CONFIG selects another server, which forces a rebuild.
+SERVER_STAMP = $(BUILD)/server.stamp
+$(SERVER_STAMP): FORCE
+	@mkdir -p $(@D)
+	@echo '$(VERSION) $(includedir_server)' | cmp -s - $@ || \
+		echo '$(VERSION) $(includedir_server)' >$@
+.PHONY: FORCE
+
+$(BUILD)/server/%.o: src/%.c $(SERVER_STAMP)
 	@mkdir -p $(@D)
 	$(CC) $(CFLAGS) $(CPPFLAGS) $(SERVER_CFLAGS) -fPIC -c $< -o $@
 
-$(BUILD)/stop/%.o: src/%.c
+$(BUILD)/stop/%.o: src/%.c $(SERVER_STAMP)
 	@mkdir -p $(@D)
 	$(CC) $(CFLAGS) $(CPPFLAGS) $(SERVER_CFLAGS) -DLAKE_STOP_POINTS -fPIC -c $< -o $@
 
@@ -194,6 +202,11 @@ test: deps
 # one suite alone, e.g. make check-regress
 check-unit check-fuzz check-regress check-isolation check-tap check-corpus:
 	@test/support/run_tests.sh $(@:check-%=%)
+
+# the regression and isolation suites on PostgreSQL 16, 17 and 18
+.PHONY: check-versions
+check-versions: deps
+	@test/support/versions.sh $(SUITES)
 
 interop: deps
 	@test/interop/run.sh

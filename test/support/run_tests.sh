@@ -219,10 +219,28 @@ suite_isolation()
 	return $status
 }
 
+# Prints the directory of PostgreSQL's Perl test modules.  A server built
+# without --enable-tap-tests has none, but those of a packaged server can drive
+# other versions too.
+tap_modules_dir()
+{
+	local pgxs
+
+	for pgxs in "$(pgxs_dir)" /usr/lib/postgresql/*/lib/pgxs; do
+		if [ -f "$pgxs/src/test/perl/PostgreSQL/Test/Cluster.pm" ]; then
+			echo "$pgxs/src/test/perl"
+			return 0
+		fi
+	done
+	echo "the Perl module PostgreSQL::Test::Cluster is not installed" >&2
+	return 1
+}
+
 suite_tap()
 {
-	local dir status name names scripts=()
+	local dir status modules name names scripts=()
 
+	modules=$(tap_modules_dir) || return 1
 	install_stop_points || return 1
 	dir=$(mktemp -d "${TMPDIR:-/tmp}/lakefdw.XXXXXX")
 	CLUSTER_DIR=$dir
@@ -239,7 +257,7 @@ suite_tap()
 		TESTDATADIR="$dir/tmp_check" TESTLOGDIR="$dir/tmp_check/log" \
 		LAKE_DIR="$dir/lake" \
 		PG_REGRESS="$(pgxs_dir)/src/test/regress/pg_regress" \
-		prove -I "$(pgxs_dir)/src/test/perl" -I "$dir/tap" \
+		prove -I "$modules" -I "$dir/tap" \
 		"${scripts[@]}" >"$dir/run.log" 2>&1
 	status=$?
 	cat "$dir/run.log"

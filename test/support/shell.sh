@@ -27,3 +27,13 @@ retry()
 	done
 	return 1
 }
+
+# The last line of every test suite's output.
+TOTALS_LINE='^[0-9]+ passed, [0-9]+ failed$'
+
+# sum_totals FILE: adds up all such lines in FILE and prints the sum as one.
+sum_totals()
+{
+	awk -v line="$TOTALS_LINE" '$0 ~ line { p += $1; f += $3 }
+		END { print p + 0 " passed, " f + 0 " failed" }' "$1"
+}
