@@ -209,6 +209,25 @@ create_inserter(Oid relid, Snapshot snapshot)
 	return inserter;
 }
 
+/*
+ * A log without rows is not tied to a layout, so the table may have been altered
+ * or replaced since its inserters were created.  staged_begin() then drops them.
+ */
+static Inserter *
+get_inserter(Oid relid, Snapshot snapshot)
+{
+	Inserter   *inserter = find_inserter(relid);
+
+	if (inserter != NULL && !staged_has_rows(inserter->table))
+	{
+		LakeOpen	how = {.snapshot = snapshot, .without_columns = true};
+
+		(void) staged_begin(lake_relation_open(relid, &how), STAGED_INSERT);
+		inserter = find_inserter(relid);
+	}
+	return inserter != NULL ? inserter : create_inserter(relid, snapshot);
+}
+
 /* ---- beginning ---- */
 
 static LakeModify *
@@ -221,6 +240,8 @@ create_modify(Relation rel, Snapshot snapshot, StagedUse use)
 	if (use == STAGED_TRUNCATE)
 		lock_to_write(modify->relation);
 	modify->table = staged_begin(modify->relation, use);
+	if (use != STAGED_TRUNCATE)
+		staged_hold_writer(modify->table);
 	return modify;
 }
 
@@ -341,11 +362,11 @@ lakeBeginForeignInsert(ModifyTableState *state, ResultRelInfo *result)
 	MemoryContext caller = MemoryContextSwitchTo(estate->es_query_cxt);
 	Oid			relid = RelationGetRelid(result->ri_RelationDesc);
 	LakeModify *modify = result->ri_FdwState;
-	Inserter   *inserter = find_inserter(relid);
+	Inserter   *inserter = get_inserter(relid, estate->es_snapshot != NULL ?
+										estate->es_snapshot :
+										GetActiveSnapshot());
 
-	if (inserter == NULL)
-		inserter = create_inserter(relid, estate->es_snapshot != NULL ?
-								   estate->es_snapshot : GetActiveSnapshot());
+	staged_hold_writer(inserter->table);
 	inserter->users++;
 	if (modify == NULL)
 		modify = palloc0(sizeof *modify);

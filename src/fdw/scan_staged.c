@@ -78,7 +78,7 @@ staged_scan_bind(LakeScan *scan)
 	view = staged_view(table, curcid);
 	if (view != NULL)
 	{
-		staged_check_schema(table, relation);
+		staged_check_table(table, relation->table, false);
 		/* files that nobody else can open yet */
 		relation->store->puts = staged_store(table)->puts;
 		if (view->hides_base)

@@ -194,7 +194,19 @@ keep_relation(StagedTable *table, const LakeRelation *relation,
 	kept->store->durable = enableFsync;
 	table->relation = kept;
 	table->branch = kept->branch;
-	table->write = NULL;
+	MemoryContextSwitchTo(caller);
+}
+
+/* The options point into the metadata, which the log's context must hold. */
+static void
+load_write_options(StagedTable *table)
+{
+	MemoryContext caller = MemoryContextSwitchTo(table->context);
+	const LakeTable *lake = lake_table_at(table->relation,
+										  table->relation->table->metadata_location);
+
+	table->write = lake->format->write_options(lake_arena_of(table->context),
+											   lake);
 	MemoryContextSwitchTo(caller);
 }
 
@@ -202,11 +214,8 @@ keep_relation(StagedTable *table, const LakeRelation *relation,
 static void
 begin_writing(StagedTable *table)
 {
-	const LakeTable *lake = table->relation->table;
-
 	if (table->write == NULL)
-		table->write =
-			lake->format->write_options(lake_arena_of(table->context), lake);
+		load_write_options(table);
 }
 
 StagedTable *
@@ -225,16 +234,32 @@ staged_create(const LakeRelation *relation, StagedTable *former)
 	return table;
 }
 
-void
-staged_check_schema(const StagedTable *table, const LakeRelation *relation)
+/*
+ * Moves a log that is not pinned to the version that a statement has opened.
+ * Such a log holds only inserted rows, which fit any version of equal layout.
+ */
+static void
+adopt_version(StagedTable *table, const LakeRelation *relation, StagedUse use)
 {
-	if (table->write == NULL ||
-		table->write->schema->id == relation->schema->id)
-		return;
-	conflict_throw(table->relation, table,
-				   relation->table->metadata_location, SERVER_CONFLICT_COLUMNS,
-				   psprintf("Rows were written by the table's schema %d, and it has schema %d now.",
-							table->write->schema->id, relation->schema->id));
+	bool		is_moved = strcmp(table->relation->table->metadata_location,
+								  relation->table->metadata_location) != 0;
+
+	if (staged_is_blank(table))
+	{
+		if (!is_moved && table->relation->relid == relation->relid)
+			return;
+		keep_relation(table, relation, &relation->selector);
+		staged_reset_layout(table);
+	}
+	else if (is_moved && (use != STAGED_INSERT || !staged_has_rows(table) ||
+						  strcmp(table->branch, relation->branch) != 0))
+	{
+		keep_relation(table, relation, &table->relation->selector);
+		staged_follow_layout(table);
+		/* Files that have been written stay valid under a new partition spec. */
+		if (table->write != NULL)
+			load_write_options(table);
+	}
 }
 
 /* from now on the table stays at the version that this statement reads */
@@ -245,12 +270,6 @@ pin_table(StagedTable *table, const LakeRelation *relation)
 
 	if (table->extent.is_pinned)
 		return;
-	if (strcmp(table->relation->table->metadata_location,
-			   relation->table->metadata_location) != 0)
-	{
-		staged_check_schema(table, relation);
-		keep_relation(table, relation, &table->relation->selector);
-	}
 	staged_note(table);
 	pin = lake_relation_pin(relation);
 	pin_keep(&pin, GetActiveSnapshot());
@@ -281,7 +300,6 @@ log_of_branch(StagedTable *table, const LakeRelation *relation)
 	{
 		if (strcmp(table->branch, relation->branch) != 0)
 			keep_relation(table, relation, &relation->selector);
-		begin_writing(table);
 		table->wap_id = wap_id == NULL ? NULL :
 			MemoryContextStrdup(table->context, wap_id);
 		return table;
@@ -311,6 +329,9 @@ staged_begin(const LakeRelation *relation, StagedUse use)
 		table = staged_create(relation, NULL);
 		dlist_push_tail(&staged_tables, &table->node);
 	}
+	staged_check_table(table, relation->table, false);
+	if (!table->extent.is_pinned)
+		adopt_version(table, relation, use);
 	if (use != STAGED_LOCK)
 		file_table_check(table);
 	if (use != STAGED_LOCK && use != STAGED_HISTORY)

@@ -230,10 +230,7 @@ staged_resume_log(StagedTable *table)
 static bool
 has_changed_rows(const StagedTable *table)
 {
-	const StagedExtent *extent = &table->extent;
-
-	return extent->rows > 0 || extent->deletes > 0 || extent->files > 0 ||
-		extent->is_truncated || table->sink != NULL;
+	return staged_has_rows(table) || table->extent.is_truncated;
 }
 
 bool

@@ -144,6 +144,7 @@ struct StagedTable
 	bool		is_swapped;		/* the pointer was moved */
 
 	struct Inserter *inserters; /* modify.c's */
+	int			writers;		/* running statements that write to the log */
 	bool		is_settling;
 	int			active_views;
 	const struct BuiltView *newest_view;
@@ -189,13 +190,6 @@ extern void *staged_grow(MemoryContext context, void *array, int count,
 /* columns of rows and of files that are written anew */
 extern const LakeSchema *staged_row_schema(StagedTable *table);
 
-/*
- * Throws 40001 when rows have been staged by another schema than the relation is
- * read by.
- */
-extern void staged_check_schema(const StagedTable *table,
-								const LakeRelation *relation);
-
 /* has anything been done to rows or history that is there still? */
 extern bool staged_has_changes(const StagedTable *table);
 
@@ -213,6 +207,32 @@ extern void staged_end_subtransaction(bool is_commit, int nest_level);
 
 /* the transaction is over: whatever there was is gone with its memory */
 extern void staged_forget(void);
+
+/* ---- staged_layout.c ---- */
+
+/* Does this log (not its chain) hold added or deleted rows? */
+extern bool staged_has_rows(const StagedTable *table);
+
+/* Is the log independent of any table, for example after a rollback? */
+extern bool staged_is_blank(const StagedTable *table);
+
+/*
+ * Throws 40001 unless the pending changes fit this version of the table.  Scans
+ * and writes need the same UUID, format version and schema.  A commit passes
+ * as_files, because data files also survive an upgrade and compatible schema
+ * evolution.
+ */
+extern void staged_check_table(const StagedTable *table, const LakeTable *lake,
+							   bool as_files);
+
+/* Forgets everything that a log without rows has derived from the schema. */
+extern void staged_reset_layout(StagedTable *table);
+
+/* Does so if needed, after the log has moved to a version that was checked. */
+extern void staged_follow_layout(StagedTable *table);
+
+/* Keeps the layout fixed for as long as the current memory context lives. */
+extern void staged_hold_writer(StagedTable *table);
 
 /* ---- staged_chain.c ---- */
 

@@ -198,9 +198,7 @@ build(TableCommit *commit)
 	if (commit->steps == NIL)
 		return;
 	head = lake_table_at(commit->base, location);
-	if (base->uuid != NULL &&
-		(head->uuid == NULL || strcmp(head->uuid, base->uuid) != 0))
-		pointer_throw_gone(commit->pointer);
+	staged_check_table(commit->table, head, true);
 	build_on(commit, head);
 }
 

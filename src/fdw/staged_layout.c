@@ -1,0 +1,201 @@
+/*
+ * The layout of pending rows, and the check that ties them to one table.
+ *
+ * A log is found by the table's name in the catalog, but its rows are encoded
+ * for one table UUID, format version and schema.  Any of these can change while
+ * the transaction runs, so every scan, write and commit calls
+ * staged_check_table() with the metadata that it is about to use.
+ */
+#include "fdw/staged_int.h"
+
+/* ---- comparing two versions of a table ---- */
+
+/* A version 1 table may have no UUID, and may be assigned one later. */
+static bool
+is_same_table(const LakeTable *a, const LakeTable *b)
+{
+	if (a->uuid == NULL || b->uuid == NULL)
+		return strcmp(a->location, b->location) == 0;
+	return strcmp(a->uuid, b->uuid) == 0;
+}
+
+/* Schema ids are reused after a catalog entry is reset, so compare the text. */
+static bool
+is_same_schema(const LakeSchema *a, const LakeSchema *b)
+{
+	LakeArena  *arena;
+	LakeBuffer	left;
+	LakeBuffer	right;
+	bool		is_same;
+
+	if (a == b)
+		return true;
+	arena = lake_arena_create(lake_arena_of(CurrentMemoryContext), "schemas");
+	buffer_init(&left, arena);
+	buffer_init(&right, arena);
+	lake_schema_to_json(&left, a);
+	lake_schema_to_json(&right, b);
+	is_same = left.len == right.len &&
+		memcmp(left.data, right.data, left.len) == 0;
+	lake_arena_destroy(arena);
+	return is_same;
+}
+
+/* Iceberg specification, "Schema Evolution"; nested fields are not compared. */
+static bool
+can_promote(const LakeType *from, const LakeType *to)
+{
+	if (from->kind == to->kind)
+		return from->scale == to->scale && from->length == to->length &&
+			from->precision <= to->precision;
+	return from->kind == LAKE_UNKNOWN ||
+		(from->kind == LAKE_INT && to->kind == LAKE_LONG) ||
+		(from->kind == LAKE_FLOAT && to->kind == LAKE_DOUBLE) ||
+		(from->kind == LAKE_DATE &&
+		 (to->kind == LAKE_TIMESTAMP || to->kind == LAKE_TIMESTAMP_NS));
+}
+
+/* Are files that were written with the old fields valid under the new ones? */
+static bool
+can_evolve(const LakeField *old, int old_count, const LakeField *new,
+		   int new_count)
+{
+	for (const LakeField *to = new; to < new + new_count; to++)
+	{
+		const LakeField *from = NULL;
+
+		for (int i = 0; i < old_count && from == NULL; i++)
+		{
+			if (old[i].id == to->id)
+				from = &old[i];
+		}
+		if (from == NULL)
+		{
+			if (to->required && to->initial_default == NULL)
+				return false;
+		}
+		else if ((to->required && !from->required) ||
+				 !can_promote(from->type, to->type) ||
+				 !can_evolve(from->type->fields, from->type->field_count,
+							 to->type->fields, to->type->field_count))
+			return false;
+	}
+	return true;
+}
+
+/* ---- the check ---- */
+
+bool
+staged_has_rows(const StagedTable *table)
+{
+	return table->extent.rows > 0 || table->extent.deletes > 0 ||
+		table->extent.files > 0 || table->sink != NULL;
+}
+
+bool
+staged_is_blank(const StagedTable *table)
+{
+	return table->former == NULL && table->extent.operations == 0 &&
+		table->writers == 0;
+}
+
+static void
+check_layout(const StagedTable *log, const LakeTable *lake, bool as_files)
+{
+	const LakeSchema *schema = log->write->schema;
+	int			version = log->write->format_version;
+
+	if (as_files ? version > lake->format_version :
+		version != lake->format_version)
+		conflict_throw(log->relation, log, lake->metadata_location,
+					   CONFLICT_TABLE,
+					   psprintf("Rows were written for format version %d, and the table has version %d now.",
+								version, lake->format_version));
+	if (is_same_schema(schema, lake->schema) ||
+		(as_files &&
+		 can_evolve(schema->fields, schema->field_count, lake->schema->fields,
+					lake->schema->field_count)))
+		return;
+	conflict_throw(log->relation, log, lake->metadata_location,
+				   SERVER_CONFLICT_COLUMNS,
+				   psprintf("Rows were written by the table's schema %d, and it has schema %d now.",
+							schema->id, lake->schema->id));
+}
+
+void
+staged_check_table(const StagedTable *table, const LakeTable *lake,
+				   bool as_files)
+{
+	if (staged_is_blank(table))
+		return;
+	if (!is_same_table(table->relation->table, lake))
+		conflict_throw(table->relation, table, lake->metadata_location,
+					   CONFLICT_TABLE,
+					   "The table has been replaced by another table of the same name.");
+	for (const StagedTable *log = table; log != NULL; log = log->former)
+	{
+		if (staged_has_rows(log) || log->writers > 0)
+			check_layout(log, lake, as_files || log != table);
+	}
+}
+
+/* ---- choosing the layout ---- */
+
+void
+staged_reset_layout(StagedTable *table)
+{
+	static const Predicate no_rows = {.op = PREDICATE_FALSE};
+
+	Assert(!staged_has_rows(table) && table->writers == 0);
+	table->write = NULL;
+	table->row_schema = NULL;
+	table->rows = NULL;
+	table->inserters = NULL;
+	table->registered_count = 0;
+	table->by_path = NULL;
+	/* These statements changed nothing, and their filters have the old types. */
+	for (int i = 0; i < table->extent.reads; i++)
+		table->reads[i].filter = &no_rows;
+}
+
+void
+staged_follow_layout(StagedTable *table)
+{
+	const LakeTable *lake = table->relation->table;
+
+	if (table->write != NULL &&
+		(table->write->format_version != lake->format_version ||
+		 !is_same_schema(table->write->schema, lake->schema)))
+		staged_reset_layout(table);
+}
+
+/* ---- running statements ---- */
+
+typedef struct WriterHold
+{
+	StagedTable *table;
+	uint64		transaction;	/* in which table is valid */
+	MemoryContextCallback callback;
+} WriterHold;
+
+static void
+release_writer(void *arg)
+{
+	const WriterHold *hold = arg;
+
+	if (hold->transaction == staged_transaction)
+		hold->table->writers--;
+}
+
+void
+staged_hold_writer(StagedTable *table)
+{
+	WriterHold *hold = palloc(sizeof *hold);
+
+	hold->table = table;
+	hold->transaction = staged_transaction;
+	hold->callback.func = release_writer;
+	hold->callback.arg = hold;
+	MemoryContextRegisterResetCallback(CurrentMemoryContext, &hold->callback);
+	table->writers++;
+}
