@@ -93,7 +93,7 @@ CLOSE c;
 SELECT add('v2', 401, 500, false);
 SELECT count(*), sum(n) FROM v2;
 ROLLBACK;
-\echo == a statement that began before rows were written together cannot tell them apart
+\echo == a statement keeps its snapshot while nested commands spill
 CREATE FUNCTION seen() RETURNS bigint LANGUAGE sql STABLE AS $$ SELECT count(*) FROM v2 $$;
 BEGIN;
 SELECT add('v2', 1, 5, false);

@@ -6,9 +6,9 @@
  * other columns, those that no foreign table declares among them, are copied as
  * vectors and never become Datums (decisions 5.1).
  *
- * Rows that wait are a batch.  It is done before a later command looks at the
- * table, or when it has grown large: its rows are added by the command that
- * updated them either way.
+ * Rows that wait are a batch.  It is completed when the statement ends, when a
+ * nested command uses the table, or when it has grown large.  In each case its
+ * rows count as added by the command that updated them.
  */
 #include "fdw/staged_int.h"
 

@@ -5,7 +5,7 @@
  * are dropped without being opened.  What is left is scanned for positions
  * alone, no column is turned into Datums.
  */
-#include "fdw/staged.h"
+#include "fdw/statement.h"
 
 #include "executor/executor.h"
 #include "miscadmin.h"
@@ -99,7 +99,7 @@ doubtful_paths(const LakeScan *scan, int *count)
 
 /* drops whole files, and leaves the others to be scanned */
 static uint64
-delete_files(LakeScan *scan, StagedTable *table)
+delete_files(LakeScan *scan, StatementTarget *target)
 {
 	int			count;
 	const char **doubtful = doubtful_paths(scan, &count);
@@ -120,17 +120,16 @@ delete_files(LakeScan *scan, StagedTable *table)
 		/* rows that are deleted already must not be counted again */
 		if (task->delete_count > 0 || task->record_count < 0 ||
 			(count > 0 && bsearch(&task->path, doubtful, count,
-								  sizeof *doubtful, compare_paths) != NULL))
+								  sizeof *doubtful, compare_paths) != NULL) ||
+			!statement_delete_file(target, task, &rows))
 			tasks[left->task_count++] = *task;
-		else
-			rows += staged_delete_file(table, task);
 	}
 	scan->plan = left;
 	return rows;
 }
 
 static uint64
-delete_rows(ForeignScanState *node, StagedTable *table)
+delete_rows(ForeignScanState *node, StatementTarget *target)
 {
 	uint64		rows = 0;
 
@@ -140,8 +139,9 @@ delete_rows(ForeignScanState *node, StagedTable *table)
 
 		if (TupIsNull(slot))
 			return rows;
-		rows += staged_delete_row(table,
-								  row_number_from_tid(&slot->tts_tid));
+		rows += statement_delete_row(target,
+									 row_number_from_tid(&slot->tts_tid),
+									 CMD_DELETE);
 	}
 }
 
@@ -152,12 +152,12 @@ lakeIterateDirectModify(ForeignScanState *node)
 	const ForeignScan *plan = (ForeignScan *) node->ss.ps.plan;
 	List	   *target = list_nth(plan->fdw_private, LAKE_PRIVATE_TARGET);
 	EState	   *estate = node->ss.ps.state;
-	StagedTable *table;
+	StatementTarget *table;
 	uint64		rows = 0;
 
 	if (!scan->is_bound)
 		scan_bind(scan);
-	table = staged_find(scan->relation);
+	table = statement_target(estate, staged_find(scan->relation));
 	if (scan->plan != NULL && !scan->has_local)
 		rows += delete_files(scan, table);
 	rows += delete_rows(node, table);

@@ -432,6 +432,19 @@ typedef struct StagedScan StagedScan;
  */
 extern void staged_scan_bind(LakeScan *scan);
 
+/*
+ * Completes the rows of a running UPDATE when a scan nested in it starts.  This
+ * cannot wait for the first row, which a cursor may fetch in a subtransaction
+ * that is then rolled back.
+ */
+extern void staged_scan_prepare(const LakeRelation *relation);
+
+/*
+ * Raises 24000 if changes that the scan sees have been rolled back.  Only the
+ * suspended query of a volatile set-returning function can outlive them.
+ */
+extern void staged_scan_check(const LakeScan *scan);
+
 /* from the start again */
 extern void staged_scan_rewind(StagedScan *staged);
 

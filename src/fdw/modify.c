@@ -19,6 +19,8 @@
 #include "utils/builtins.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
+
+#include "fdw/statement.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
@@ -56,8 +58,7 @@ typedef struct LakeModify
 	Carry	   *carry;			/* NULL: rows are not updated */
 	AttrNumber	tid_attribute;	/* in the subplan's rows */
 	AttrNumber	row_attribute;	/* the whole row; invalid if there is none */
-	/* rows that the statement itself has changed; NULL: no BEFORE trigger */
-	LakeBitmap *own;
+	StatementTarget *target;	/* NULL: rows are only inserted */
 } LakeModify;
 
 /* ---- planning ---- */
@@ -263,12 +264,6 @@ check_carried(const LakeModify *modify, const char *what)
 }
 
 static void
-watch_rows(LakeModify *modify)
-{
-	modify->own = bitmap_create(lake_arena_of(CurrentMemoryContext));
-}
-
-static void
 begin_update(LakeModify *modify, EState *estate, ResultRelInfo *result)
 {
 	const TriggerDesc *triggers = result->ri_TrigDesc;
@@ -278,8 +273,6 @@ begin_update(LakeModify *modify, EState *estate, ResultRelInfo *result)
 	Bitmapset  *attnums = NULL;
 	int			member = -1;
 
-	if (has_trigger)
-		watch_rows(modify);
 	check_carried(modify, "update");
 	while ((member = bms_next_member(updated, member)) >= 0)
 		attnums = bms_add_member(attnums, member +
@@ -289,13 +282,10 @@ begin_update(LakeModify *modify, EState *estate, ResultRelInfo *result)
 }
 
 static void
-begin_delete(LakeModify *modify, ResultRelInfo *result)
+check_delete(const LakeModify *modify)
 {
 	const WriteOptions *options = staged_write_options(modify->table);
-	const TriggerDesc *triggers = result->ri_TrigDesc;
 
-	if (triggers != NULL && triggers->trig_delete_before_row)
-		watch_rows(modify);
 	if (!options->delete_merges || options->format_version == 1)
 		check_carried(modify, "delete rows of");
 }
@@ -303,11 +293,7 @@ begin_delete(LakeModify *modify, ResultRelInfo *result)
 void
 modify_begin_direct_delete(Relation rel, Snapshot snapshot)
 {
-	LakeModify *modify = create_modify(rel, snapshot, STAGED_DELETE);
-	const WriteOptions *options = staged_write_options(modify->table);
-
-	if (!options->delete_merges || options->format_version == 1)
-		check_carried(modify, "delete rows of");
+	check_delete(create_modify(rel, snapshot, STAGED_DELETE));
 }
 
 static AttrNumber
@@ -338,6 +324,7 @@ lakeBeginForeignModify(ModifyTableState *state, ResultRelInfo *result,
 	modify = create_modify(rel, estate->es_snapshot,
 						   state->operation == CMD_UPDATE ?
 						   STAGED_UPDATE : STAGED_DELETE);
+	modify->target = statement_target(estate, modify->table);
 	modify->tid_attribute = junk_attribute(state, TID_NAME);
 	modify->row_attribute = junk_attribute(state, ROW_NAME);
 	if (!AttributeNumberIsValid(modify->tid_attribute))
@@ -345,7 +332,7 @@ lakeBeginForeignModify(ModifyTableState *state, ResultRelInfo *result,
 	if (state->operation == CMD_UPDATE)
 		begin_update(modify, estate, result);
 	else
-		begin_delete(modify, result);
+		check_delete(modify);
 	result->ri_FdwState = modify;
 	MemoryContextSwitchTo(caller);
 }
@@ -368,6 +355,7 @@ lakeBeginForeignInsert(ModifyTableState *state, ResultRelInfo *result)
 
 	staged_hold_writer(inserter->table);
 	inserter->users++;
+	statement_register(estate);
 	if (modify == NULL)
 		modify = palloc0(sizeof *modify);
 	modify->relation = inserter->relation;
@@ -426,48 +414,6 @@ row_number(const LakeModify *modify, TupleTableSlot *plan_slot)
 	return row_number_from_tid((ItemPointer) DatumGetPointer(tid));
 }
 
-/* did a command that is later than cid delete the row? */
-static bool
-was_deleted_after(const StagedTable *table, RowNumber number, CommandId cid)
-{
-	int			i = table->mark_count;
-	uint64		first;
-
-	while (i > 0 && table->marks[i - 1].cid > cid)
-		i--;
-	if (i == table->mark_count)
-		return false;
-	first = i == 0 ? 0 : table->marks[i - 1].end.deletes;
-	for (uint64 j = first; j < table->extent.deletes; j++)
-	{
-		if (table->deletes[j] == number)
-			return true;
-	}
-	return false;
-}
-
-/*
- * Takes the row away.  False: this command has done so before.  As for heap
- * tables it is an error when a trigger that the command has fired did.
- */
-static bool
-take_row(LakeModify *modify, const EState *estate, RowNumber number)
-{
-	if (staged_delete_row(modify->table, number))
-	{
-		if (modify->own != NULL)
-			bitmap_add(modify->own, number);
-		return true;
-	}
-	if (modify->own != NULL && !bitmap_contains(modify->own, number) &&
-		was_deleted_after(modify->table, number, estate->es_output_cid))
-		ereport(ERROR,
-				(errcode(ERRCODE_TRIGGERED_DATA_CHANGE_VIOLATION),
-				 errmsg("tuple to be changed was already modified by an operation triggered by the current command"),
-				 errhint("Consider using an AFTER trigger instead of a BEFORE trigger to propagate changes to other rows.")));
-	return false;
-}
-
 TupleTableSlot *
 lakeExecForeignUpdate(EState *estate, ResultRelInfo *result,
 					  TupleTableSlot *slot, TupleTableSlot *plan_slot)
@@ -476,7 +422,7 @@ lakeExecForeignUpdate(EState *estate, ResultRelInfo *result,
 	RowNumber	number = row_number(modify, plan_slot);
 
 	check_constraints(estate, result, slot, false);
-	if (!take_row(modify, estate, number))
+	if (!statement_delete_row(modify->target, number, CMD_UPDATE))
 		return NULL;
 	carry_add(modify->carry, number, slot, result->ri_oldTupleSlot);
 	return slot;
@@ -507,7 +453,8 @@ lakeExecForeignDelete(EState *estate, ResultRelInfo *result,
 {
 	LakeModify *modify = result->ri_FdwState;
 
-	if (!take_row(modify, estate, row_number(modify, plan_slot)))
+	if (!statement_delete_row(modify->target, row_number(modify, plan_slot),
+							  CMD_DELETE))
 		return NULL;
 	if (AttributeNumberIsValid(modify->row_attribute))
 		show_row(modify, plan_slot, slot);
@@ -524,14 +471,20 @@ release_inserter(LakeModify *modify)
 	modify->inserter = NULL;
 }
 
-/* memory is the executor's; what is staged outlives it */
+/*
+ * Complete the updated rows now, so that they belong to the statement's
+ * subtransaction and the statement reports any error.
+ */
 void
 lakeEndForeignModify(EState *estate, ResultRelInfo *result)
 {
 	LakeModify *modify = result->ri_FdwState;
 
-	if (modify != NULL)
-		release_inserter(modify);
+	if (modify == NULL)
+		return;
+	if (modify->carry != NULL)
+		staged_settle(modify->table);
+	release_inserter(modify);
 	result->ri_FdwState = NULL;
 }
 

@@ -432,6 +432,8 @@ lakeBeginForeignScan(ForeignScanState *node, int eflags)
 	node->fdw_state = scan;
 	if (scan->explain_only)
 		scan_bind(scan);
+	else if (scan->relation != NULL)
+		staged_scan_prepare(scan->relation);
 	MemoryContextSwitchTo(old_context);
 }
 
@@ -442,6 +444,8 @@ lakeIterateForeignScan(ForeignScanState *node)
 	TupleTableSlot *slot = scan->slot;
 
 	ExecClearTuple(slot);
+	if (unlikely(scan->staged != NULL))
+		staged_scan_check(scan);
 	if (unlikely(scan->counts))
 		return return_count(scan, slot);
 	for (;;)

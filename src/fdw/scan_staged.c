@@ -14,6 +14,8 @@
 #include "executor/executor.h"
 #include "utils/rel.h"
 
+#include "fdw/statement.h"
+
 struct StagedScan
 {
 	StagedTable *table;
@@ -51,6 +53,28 @@ note_read(LakeScan *scan, StagedTable *table)
 	staged_add_read(table, command == CMD_UPDATE ? STAGED_UPDATE :
 					STAGED_DELETE, decides ? scan->predicate : NULL);
 	scan->has_noted_read = true;
+}
+
+void
+staged_scan_prepare(const LakeRelation *relation)
+{
+	StagedTable *table = staged_find(relation);
+
+	if (table != NULL)
+		staged_settle(table);
+}
+
+void
+staged_scan_check(const LakeScan *scan)
+{
+	const StagedView *view = scan->staged->view;
+
+	if (view != NULL && view->is_rolled_back)
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_CURSOR_STATE),
+				 errmsg("cannot continue the scan of foreign table \"%s\"",
+						scan->relation->name),
+				 errdetail("The scan includes changes that have been rolled back.")));
 }
 
 void
@@ -213,6 +237,9 @@ executor_start(QueryDesc *query, int eflags)
 		previous_executor_start(query, eflags);
 	else
 		standard_ExecutorStart(query, eflags);
+	/* A statement that starts before the first change sees no pending rows. */
+	if (!dlist_is_empty(&staged_tables))
+		statement_register(query->estate);
 }
 
 void

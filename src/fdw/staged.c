@@ -509,8 +509,7 @@ roll_back(StagedTable *table, const StagedLevel *level)
 		pin_release(table->key);
 	table->extent = level->before;
 	table->is_settling = false;
-	/* other operations may lead to an extent that looks the same */
-	table->newest_view = NULL;
+	staged_invalidate_views(table);
 	table->mark_count = level->mark_count;
 	if (table->mark_count > 0)
 		table->marks[table->mark_count - 1] = level->last_mark;

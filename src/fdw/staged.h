@@ -136,6 +136,7 @@ typedef struct StagedView
 	const LakeBitmap *deleted_rows; /* by row of staged_rows(); NULL: none */
 	int			file_count;		/* of our own, to be read after the others */
 	const StagedFile *const *files;
+	bool		is_rolled_back; /* set when its rows or files are discarded */
 } StagedView;
 
 /*

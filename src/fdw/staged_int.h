@@ -146,8 +146,8 @@ struct StagedTable
 	struct Inserter *inserters; /* modify.c's */
 	int			writers;		/* running statements that write to the log */
 	bool		is_settling;
-	int			active_views;
-	const struct BuiltView *newest_view;
+	dlist_head	view_holds;		/* one for each scan that uses a view */
+	struct BuiltView *newest_view;
 };
 
 /*
@@ -286,6 +286,12 @@ extern void staged_sink_options(StagedTable *table, FileSinkOptions *options);
 extern char *staged_make_prefix(void);
 
 /* ---- staged_view.c: what scans see ---- */
+
+/* Returns how many of the table's marks belong to commands before curcid. */
+extern int	staged_marks_before(const StagedTable *table, CommandId curcid);
+
+/* After a rollback, flags the views that reach beyond the end of the log. */
+extern void staged_invalidate_views(StagedTable *table);
 
 /* the newest view, which nobody uses */
 extern void staged_drop_view(StagedTable *table);

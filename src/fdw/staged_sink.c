@@ -15,6 +15,8 @@
 #include "miscadmin.h"
 #include "port.h"
 
+#include "fdw/statement.h"
+
 /*
  * Unique, also among clones of this cluster; the transaction's number tells
  * whoever removes orphans whether it was aborted.
@@ -169,20 +171,32 @@ forget_deletes(StagedTable *table, uint64 first)
 		table->deleted_rows[row / 64] &= ~(UINT64CONST(1) << (row % 64));
 }
 
+/*
+ * A file is visible as a whole, so it must not mix rows that an open statement
+ * can see with rows that it cannot.  The older rows stay in memory.
+ */
 static void
 spill_former(StagedTable *table)
 {
+	CommandId	boundary = statement_newest_snapshot(current_cid(table));
+	int			visible = staged_marks_before(table, boundary);
+	CommandId	extended_cid;
 	uint64		first = first_level_row(table);
 	LakeArena  *scratch;
 
+	if (visible > 0)
+		first = Max(first, table->marks[visible - 1].end.rows);
 	/* what a TRUNCATE has hidden stays where it is */
 	if (table->extent.is_truncated)
 		first = Max(first, table->extent.truncated_rows);
 	if (table->extent.rows <= first ||
 		(table->extent.rows - first) * 2 < table->extent.rows)
 		return;
-	if (table->sink != NULL && !table->sink_has_ids && rows_have_ids(table))
+	if (table->sink != NULL &&
+		(table->sink_cid < boundary ||
+		 (!table->sink_has_ids && rows_have_ids(table))))
 		end_sink(table);
+	extended_cid = table->sink != NULL ? table->sink_cid : InvalidCommandId;
 	begin_sink(table);
 	scratch = lake_arena_create(lake_arena_of(table->context), "lake deletes");
 	move_rows(table, first,
@@ -192,9 +206,10 @@ spill_former(StagedTable *table)
 	forget_deletes(table, first);
 	staged_drop_view(table);
 	/* the last mark's end comes with the next one */
-	for (int i = 0; i < table->mark_count - 1; i++)
+	for (int i = visible; i < table->mark_count - 1; i++)
 	{
-		if (table->marks[i].end.rows > first)
+		if (table->marks[i].end.rows > first ||
+			table->marks[i].cid >= extended_cid)
 		{
 			table->marks[i].is_merged = true;
 			table->marks[i].end = table->extent;
@@ -274,7 +289,7 @@ run_for_level(StagedTable *table, void (*fn) (StagedTable *table))
 void
 staged_spill_former(StagedTable *table)
 {
-	if (table->rows != NULL && table->active_views == 0 &&
+	if (table->rows != NULL && dlist_is_empty(&table->view_holds) &&
 		row_store_size(table->rows) > store_limit())
 		run_for_level(table, spill_former);
 }

@@ -26,7 +26,8 @@ typedef struct BuiltView
 /* counts a user of rows in memory, for as long as a context lives */
 typedef struct ViewHold
 {
-	StagedTable *table;
+	dlist_node	node;
+	BuiltView  *built;
 	uint64		transaction;	/* that the table is of */
 	MemoryContextCallback callback;
 } ViewHold;
@@ -34,11 +35,11 @@ typedef struct ViewHold
 static void
 release_view(void *arg)
 {
-	const ViewHold *hold = arg;
+	ViewHold   *hold = arg;
 
 	/* whatever outlives the transaction finds no table */
 	if (hold->transaction == staged_transaction)
-		hold->table->active_views--;
+		dlist_delete(&hold->node);
 }
 
 static void
@@ -46,19 +47,36 @@ hold_view(StagedTable *table)
 {
 	ViewHold   *hold = palloc(sizeof *hold);
 
-	hold->table = table;
+	hold->built = table->newest_view;
 	hold->transaction = staged_transaction;
 	hold->callback.func = release_view;
 	hold->callback.arg = hold;
 	MemoryContextRegisterResetCallback(CurrentMemoryContext,
 									   &hold->callback);
-	table->active_views++;
+	dlist_push_head(&table->view_holds, &hold->node);
 }
 
-/* the log's extent before a command; false: there was nothing */
-static bool
-extent_before(const StagedTable *table, CommandId curcid,
-			  StagedExtent *extent)
+void
+staged_invalidate_views(StagedTable *table)
+{
+	dlist_iter	iter;
+
+	dlist_foreach(iter, &table->view_holds)
+	{
+		ViewHold   *hold = dlist_container(ViewHold, node, iter.cur);
+		const StagedExtent *seen = &hold->built->extent;
+
+		if (seen->rows > table->extent.rows ||
+			seen->files > table->extent.files ||
+			seen->operations > table->extent.operations)
+			hold->built->view.is_rolled_back = true;
+	}
+	/* other operations may lead to an extent that looks the same */
+	table->newest_view = NULL;
+}
+
+int
+staged_marks_before(const StagedTable *table, CommandId curcid)
 {
 	int			low = 0;
 	int			high = table->mark_count;
@@ -72,6 +90,16 @@ extent_before(const StagedTable *table, CommandId curcid,
 		else
 			high = middle;
 	}
+	return low;
+}
+
+/* the log's extent before a command; false: there was nothing */
+static bool
+extent_before(const StagedTable *table, CommandId curcid,
+			  StagedExtent *extent)
+{
+	int			low = staged_marks_before(table, curcid);
+
 	if (low == 0)
 		return false;
 	if (table->marks[low - 1].is_merged)
@@ -186,7 +214,7 @@ add_deletes(BuiltView *built, const StagedTable *table)
 		  compare_paths);
 }
 
-static const BuiltView *
+static BuiltView *
 build_view(StagedTable *table, const StagedExtent *extent)
 {
 	MemoryContext context = AllocSetContextCreate(table->context,
@@ -217,7 +245,7 @@ staged_drop_view(StagedTable *table)
 {
 	if (table->newest_view == NULL)
 		return;
-	Assert(table->active_views == 0);
+	Assert(dlist_is_empty(&table->view_holds));
 	MemoryContextDelete(table->newest_view->context);
 	table->newest_view = NULL;
 }
@@ -238,7 +266,7 @@ staged_view(StagedTable *table, CommandId curcid)
 		memcmp(&newest->extent, &extent, sizeof extent) != 0)
 	{
 		/* its users may be somewhere still: memory goes when they have */
-		if (newest != NULL && table->active_views == 0)
+		if (newest != NULL && dlist_is_empty(&table->view_holds))
 			MemoryContextDelete(newest->context);
 		table->newest_view = NULL;
 		table->newest_view = build_view(table, &extent);

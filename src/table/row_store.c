@@ -8,7 +8,7 @@
  * arena.
  *
  * Bytes are copied to pieces that never move, so that a value can point to
- * them.  What a dropped row leaves there stays until its chunk goes.
+ * them.  A piece is freed with the row for which it was allocated.
  */
 #include "table/row_store.h"
 
@@ -20,10 +20,19 @@
 #define FIRST_PIECE		256
 #define MAX_PIECE		((size_t) 64 << 10)
 
+typedef struct Piece
+{
+	struct Piece *previous;
+	uint32_t	first_row;		/* no earlier row of the chunk points into it */
+	uint8_t		bytes[];
+} Piece;
+
 /* bytes of a chunk's values */
 typedef struct Pieces
 {
 	LakeArena  *arena;
+	const uint32_t *row_count;	/* the chunk's */
+	Piece	   *newest;
 	uint8_t    *next;
 	size_t		left;
 	size_t		size;			/* of the newest piece */
@@ -251,6 +260,32 @@ vector_append_bool(VectorBuilder *builder, bool value)
 }
 
 static uint8_t *
+pieces_add(Pieces *pieces, size_t size)
+{
+	Piece	   *piece = lake_alloc_raw(pieces->arena, sizeof *piece + size);
+
+	piece->previous = pieces->newest;
+	piece->first_row = *pieces->row_count;
+	pieces->newest = piece;
+	return piece->bytes;
+}
+
+/* Frees the pieces that hold only bytes of rows that have been removed. */
+static void
+pieces_truncate(Pieces *pieces)
+{
+	while (pieces->newest != NULL &&
+		   pieces->newest->first_row >= *pieces->row_count)
+	{
+		Piece	   *piece = pieces->newest;
+
+		pieces->newest = piece->previous;
+		pieces->left = pieces->size = 0;
+		lake_free(pieces->arena, piece);
+	}
+}
+
+static uint8_t *
 pieces_take(Pieces *pieces, size_t size)
 {
 	uint8_t    *place;
@@ -262,9 +297,10 @@ pieces_take(Pieces *pieces, size_t size)
 
 		/* what is large gets a piece of its own */
 		if (size >= next / 2)
-			return lake_alloc_raw(pieces->arena, size);
-		pieces->next = lake_alloc_raw(pieces->arena, next);
-		pieces->left = pieces->size = next;
+			return pieces_add(pieces, size);
+		pieces->next = pieces_add(pieces, next - sizeof(Piece));
+		pieces->left = next - sizeof(Piece);
+		pieces->size = next;
 	}
 	place = pieces->next;
 	pieces->next += size;
@@ -454,6 +490,7 @@ add_chunk(RowStore *store)
 
 	chunk->arena = arena;
 	chunk->pieces.arena = arena;
+	chunk->pieces.row_count = &chunk->row_count;
 	chunk->columns = lake_alloc_array(arena, count + 1,
 									  sizeof *chunk->columns);
 	chunk->vectors = lake_alloc_array(arena, count + 1,
@@ -566,6 +603,7 @@ row_store_truncate(RowStore *store, uint64_t count)
 		if (before < count)
 		{
 			chunk->row_count = (uint32_t) (count - before);
+			pieces_truncate(&chunk->pieces);
 			break;
 		}
 		lake_arena_destroy(chunk->arena);
