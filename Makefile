@@ -185,7 +185,7 @@ fuzz-tests: $(FUZZ_TESTS:%=$(BUILD)/fuzz/%)
 
 .PHONY: deps demo demo-stop test interop bench lint indent check-indent \
 	typedefs fuzz check-unit check-fuzz check-regress check-corpus check-tap \
-	check-isolation
+	check-isolation check-differential
 
 deps:
 	@test/support/deps.sh
@@ -207,6 +207,9 @@ check-unit check-fuzz check-regress check-isolation check-tap check-corpus:
 .PHONY: check-versions
 check-versions: deps
 	@test/support/versions.sh $(SUITES)
+
+check-differential:
+	@test/support/run_tests.sh differential
 
 interop: deps
 	@test/interop/run.sh

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Installs the Debian packages that building and testing need, if any is
 # missing.  Nothing else: not one byte from anywhere but the package archive.
+# Arguments name additional packages.
 set -euo pipefail
 . "$(dirname "$0")/shell.sh"
 
@@ -17,7 +18,7 @@ fi
 
 packages="build-essential libjson-c-dev libzstd-dev liblz4-dev
 	libsnappy-dev libbrotli-dev libdeflate-dev zlib1g-dev libssl-dev
-	libipc-run-perl python3 pg-bsd-indent universal-ctags"
+	libipc-run-perl python3 pg-bsd-indent universal-ctags $*"
 
 # the server that is there, however it was installed, else the packaged one of
 # the same version, else the distribution's own; a client's package may have

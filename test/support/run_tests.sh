@@ -2,6 +2,7 @@
 # Runs the test suites and closes with "N passed, N failed".
 #
 #   run_tests.sh [suite ...]     unit fuzz lint regress isolation tap corpus
+#                                differential (only if named)
 #
 # TESTS="a b" restricts the regress, isolation or tap suite to those tests.
 # Each suite writes a log below build/log; a failure shows the log's end.
@@ -36,6 +37,9 @@ count()
 		echo "---- $suite: the end of $LOG/$suite.log"
 		tail -n 60 "$LOG/$suite.log"
 		echo "----"
+	elif [ "$suite" = differential ]; then
+		# what was compared, and how often each difference was permitted
+		sed '$d' "$LOG/$suite.log"
 	fi
 	printf '%-10s %5d passed, %d failed (%d s)\n' "$suite" "$passed" \
 		"$failed" $((SECONDS - started))
@@ -268,6 +272,24 @@ suite_tap()
 			else print (n > 1 ? n - 1 : 0) " passed, 1 failed"}'
 	cluster_destroy
 	uninstall_stop_points
+	return $status
+}
+
+# Debian's psycopg2 is installed for Debian's Python only.
+suite_differential()
+{
+	local status
+
+	test/support/deps.sh sqlsmith python3-psycopg2 && install_extension &&
+		cluster_create "autovacuum = off" "jit = off" \
+			"statement_timeout = 5min" "log_min_messages = log" \
+			"lakefdw.deletion_delay = 0" || return 1
+	/usr/bin/python3 test/differential/differential.py
+	status=$?
+	if grep -E 'terminated by signal|PANIC|TRAP:' "$CLUSTER_DIR/server.log"; then
+		status=1
+	fi
+	cluster_destroy
 	return $status
 }
 

@@ -1,0 +1,98 @@
+-- Routines that both databases have.  heap.sql and lake.sql implement the
+-- procedures that differ.  Scripts create their objects in schema "test".
+
+CREATE TYPE pair AS (x integer, y text);
+
+-- Rows that depend only on the arguments.  No two values are equal but print
+-- differently (0 and -0), since min() or DISTINCT could return either.
+CREATE FUNCTION sample(low integer, high integer, width integer = 0)
+RETURNS TABLE (id integer, n integer, m integer, s text, d numeric, f float8,
+	ts timestamp, b boolean, a integer[], c pair, pad text)
+LANGUAGE sql IMMUTABLE PARALLEL SAFE AS $$
+	SELECT g % 40, nullif(g % 7, 3) - 2, g % 5,
+		(ARRAY['', 'a', 'ab', 'b c', NULL, 'é/%', repeat('z', 40)])[g * 3 % 7 + 1],
+		nullif(g % 11, 5) * 1.25 - 5,
+		('{0, 1.5, -2, NaN, Infinity, NULL}'::float8[])[g % 6 + 1],
+		timestamp '1969-12-31' + nullif(g % 9, 4) * interval '9 hours',
+		nullif(g % 3, 2) = 1,
+		CASE g % 4 WHEN 0 THEN '{}' WHEN 1 THEN ARRAY[g, NULL] WHEN 2 THEN ARRAY[g] END,
+		CASE WHEN g % 5 > 0 THEN (nullif(g % 3, 0), nullif(g % 2, 0))::pair END,
+		repeat(md5(g::text), width / 32)
+	FROM generate_series(low, high) g
+$$;
+
+CREATE FUNCTION column_list(scale integer) RETURNS text LANGUAGE sql
+RETURN format('(id integer NOT NULL, n integer, m integer, s text,
+	d numeric(12, %s), f float8, ts timestamp, b boolean, a integer[], c pair,
+	pad text, spare integer)', scale);
+
+CREATE FUNCTION run(command text) RETURNS integer LANGUAGE plpgsql AS $$
+BEGIN
+	EXECUTE command;
+	RETURN 1;
+END $$;
+
+CREATE FUNCTION run_and_undo(command text) RETURNS integer LANGUAGE plpgsql AS $$
+BEGIN
+	EXECUTE command;
+	RAISE 'undo';
+EXCEPTION WHEN raise_exception THEN
+	RETURN 0;
+END $$;
+
+CREATE FUNCTION stable_value(query text, OUT result integer)
+LANGUAGE plpgsql STABLE AS 'BEGIN EXECUTE query INTO result; END';
+
+CREATE FUNCTION volatile_value(query text, OUT result integer)
+LANGUAGE plpgsql AS 'BEGIN EXECUTE query INTO result; END';
+
+CREATE FUNCTION change_row() RETURNS trigger LANGUAGE plpgsql AS $$
+BEGIN
+	NEW.b := NOT NEW.b;
+	RETURN NEW;
+END $$;
+
+CREATE FUNCTION skip_row() RETURNS trigger
+LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
+
+CREATE FUNCTION audit_row() RETURNS trigger LANGUAGE plpgsql AS $$
+BEGIN
+	INSERT INTO audit VALUES (TG_OP, md5(OLD::text), md5(NEW::text));
+	RETURN coalesce(NEW, OLD);
+END $$;
+
+CREATE FUNCTION insert_row() RETURNS trigger LANGUAGE plpgsql AS $$
+BEGIN
+	EXECUTE format('INSERT INTO %I (id, s) VALUES ($1, $2)', TG_TABLE_NAME)
+		USING OLD.id, TG_OP;
+	RETURN coalesce(NEW, OLD);
+END $$;
+
+CREATE PROCEDURE reset_schema() LANGUAGE plpgsql AS $$
+BEGIN
+	DROP SCHEMA IF EXISTS test CASCADE;
+	CREATE SCHEMA test;
+	GRANT USAGE ON SCHEMA test TO PUBLIC;
+	ALTER DEFAULT PRIVILEGES IN SCHEMA test
+		GRANT SELECT, INSERT, UPDATE, DELETE ON TABLES TO writer;
+	CREATE TABLE test.audit (operation text, old_row text, new_row text);
+END $$;
+
+-- sqlsmith reads pg_proc without a schema, so a view earlier in the search path
+-- chooses its functions.  These neither fail nor depend on the order of rows.
+CREATE SCHEMA deterministic;
+CREATE VIEW deterministic.pg_proc AS
+SELECT * FROM pg_catalog.pg_proc
+WHERE provolatile = 'i'
+	AND proname IN ('min', 'max', 'count', 'bool_and', 'bool_or', 'bit_or', 'abs',
+		'length', 'upper', 'md5', 'reverse', 'textcat', 'strpos', 'starts_with',
+		'int4larger', 'int4xor', 'isfinite', 'timestamp_smaller')
+	AND proargtypes::oid[] <@
+		'{int4, int8, text, float8, timestamp, bool}'::regtype[]::oid[]
+ORDER BY oid;
+
+CREATE SCHEMA lake_functions;
+CREATE VIEW lake_functions.pg_proc AS
+SELECT * FROM pg_catalog.pg_proc
+WHERE pronamespace = to_regnamespace('lake') OR proname = 'count'
+ORDER BY oid;

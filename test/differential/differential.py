@@ -1,0 +1,113 @@
+"""Compares lake tables with heap tables; see "Differential tests" in DEVELOPING.md.
+
+Needs an empty cluster.  Reads SEED, DURATION, TESTS and REPLAY from the environment.
+"""
+import collections
+import itertools
+import os
+import pathlib
+import random
+import sys
+import time
+
+import permitted
+import smith
+import transactions
+import twins
+
+# name -> generator, scripts in a round
+SOURCES = {"transactions": (transactions.script, 20),
+           "sqlsmith": (smith.query_script, 1),
+           "functions": (smith.function_script, 1)}
+DEFAULT_ROUNDS = 4
+MINIMIZE_SECONDS = int(os.environ.get("MINIMIZE_SECONDS") or 60)
+
+# The least that a round must achieve, on average.
+REQUIRED = {
+    "transactions": {("compared", name): 10 for name in (
+        "SELECT", "INSERT", "UPDATE", "DELETE", "FETCH", "COMMIT", "concurrent changes")},
+    "sqlsmith": {("compared", "SELECT"): 20},
+    "functions": {("lake function calls", "succeeded"): 30},
+}
+
+
+def minimize(failure, script):
+    """Removes ever smaller runs of lines while the last line fails the same way."""
+    deadline = time.monotonic() + MINIMIZE_SECONDS
+    size = len(script)
+    while size > 1:
+        size = (size + 1) // 2
+        end = len(script) - 1
+        while end > 0 and time.monotonic() < deadline:
+            start = max(end - size, 0)
+            candidate = script[:start] + script[end:]
+            outcome = twins.run_script(candidate, collections.Counter())
+            if outcome and outcome[0].kind == failure.kind and outcome[1] == candidate:
+                failure, script = outcome
+            end = start
+    return failure, script
+
+
+def report(name, failure, script):
+    path = pathlib.Path("results", f"differential-{name}.txt")
+    text = "".join(f"{line}\n" for line in script)
+    text += "".join(f"# {line}\n" for line in str(failure).splitlines())
+    path.parent.mkdir(exist_ok=True)
+    path.write_text(text, "utf-8")
+    print(f"{text}FAILED {name}: make check-differential REPLAY={path}\n", flush=True)
+
+
+def scripts():
+    """Yields (source, name, script).  A script depends only on its name."""
+    if replay := os.environ.get("REPLAY"):
+        lines = pathlib.Path(replay).read_text("utf-8").splitlines()
+        yield "replay", "replay", [line for line in lines if line and line[0] != "#"]
+        return
+    seed = os.environ.get("SEED") or "1"
+    duration = float(os.environ.get("DURATION") or 0)
+    started = time.monotonic()
+    for number in itertools.count() if duration else range(DEFAULT_ROUNDS):
+        for source in os.environ.get("TESTS", "").split() or SOURCES:
+            generate, count = SOURCES[source]
+            for index in range(number * count, (number + 1) * count):
+                if duration and time.monotonic() - started > duration:
+                    return
+                name = f"{source}-{seed}-{index}"
+                yield source, name, generate(random.Random(name))
+        # Autovacuum is off, because its locks would arrive at random.
+        for database in "lake", "heap":
+            twins.administer(database, "VACUUM")
+
+
+def summarize(source, counts):
+    """Prints what a source has exercised, and returns the number of shortfalls."""
+    print(f"{source}:")
+    for group, keys in itertools.groupby(sorted(counts), lambda key: key[0]):
+        print(f"  {group}: " + ", ".join(f"{key[1]} {counts[key]}" for key in keys))
+    shortfalls = 0
+    for key, least in REQUIRED.get(source, {}).items():
+        if counts[key] < least * (counts["scripts", "passed"] // SOURCES[source][1]):
+            print(f"FAILED {source}: too few {key[0]}: {key[1]}")
+            shortfalls += 1
+    return shortfalls
+
+
+def main():
+    counts = collections.defaultdict(collections.Counter)
+    twins.create_databases()
+    for source, name, script in scripts():
+        outcome = twins.run_script(script, counts[source])
+        counts[source]["scripts", "failed" if outcome else "passed"] += 1
+        if outcome:
+            report(name, *minimize(*outcome))
+    total = sum(counts.values(), collections.Counter())
+    failed = total["scripts", "failed"] + sum(summarize(*item) for item in counts.items())
+    print("permitted differences:")
+    for name, reason in permitted.REASONS.items():
+        print(f"{total['permitted', name]:7} {name}: {reason}")
+    print(f"{total['scripts', 'passed']} passed, {failed} failed")
+    return 1 if failed else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,14 @@
+-- The procedures of lake.sql, for heap tables.
+
+CREATE PROCEDURE create_table(name text, scale integer, server text, options text)
+LANGUAGE sql AS $$
+	SELECT run(format('CREATE TABLE %I %s', name, column_list(scale)))
+$$;
+
+CREATE PROCEDURE drop_table(name text) LANGUAGE sql AS $$
+	SELECT run(format('DROP TABLE %s CASCADE', name::regclass))
+$$;
+
+CREATE PROCEDURE create_tag(name text) LANGUAGE sql AS $$
+	SELECT run(format('CREATE TABLE %I AS TABLE %I', name || '_tag', name))
+$$;

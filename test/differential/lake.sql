@@ -1,0 +1,80 @@
+-- The extension, its servers, and procedures for scripts to call.
+
+CREATE EXTENSION lakefdw;
+SELECT run(format('CREATE SERVER %I FOREIGN DATA WRAPPER lakefdw
+	OPTIONS (catalog %1$L, warehouse %L)',
+	name, current_setting('differential.directory') || '/' || name))
+FROM unnest('{hosted, file}'::text[]) name;
+
+CREATE FUNCTION table_options(name text) RETURNS text LANGUAGE sql
+RETURN format($$namespace 'test', "table" %L$$, name);
+
+CREATE PROCEDURE create_table(name text, scale integer, server text, options text)
+LANGUAGE sql AS $$
+	SELECT run(format('CREATE FOREIGN TABLE %I %s SERVER %I
+		OPTIONS (%s, create_if_missing ''true'', %s)',
+		name, column_list(scale), server, table_options(name), options))
+$$;
+
+CREATE PROCEDURE drop_table(name text) LANGUAGE sql AS $$
+	SELECT run(format('DROP FOREIGN TABLE %s CASCADE', name::regclass));
+	SELECT lake.drop_table('hosted', 'test.' || name);
+$$;
+
+-- Makes the table's present rows available as <name>_tag.
+CREATE PROCEDURE create_tag(name text) LANGUAGE sql AS $$
+	SELECT lake.create_tag(name::regclass, 'tag');
+	SELECT run(format('CREATE VIEW %I AS SELECT * FROM lake.at(NULL::%I, ref => %L)',
+		name || '_tag', name, 'tag'));
+$$;
+
+-- The remaining procedures change no row, so they have no heap counterpart.
+
+-- Replaces the foreign table with one whose columns are bound by field ID.
+CREATE PROCEDURE import_table(name text, server text) LANGUAGE sql AS $$
+	SELECT run(format('DROP FOREIGN TABLE %I;
+		IMPORT FOREIGN SCHEMA test LIMIT TO (%1$I) FROM SERVER %I INTO test;
+		ALTER TABLE %1$I ALTER c TYPE pair', name, server))
+$$;
+
+-- Drops the lake table and creates it again with the same rows, but with its
+-- columns in another order, as a batch job might.
+CREATE PROCEDURE recreate_table(name text, shuffle integer, options text)
+LANGUAGE plpgsql AS $$
+DECLARE
+	names text;
+	definitions text;
+BEGIN
+	EXECUTE format('CREATE FOREIGN TABLE job () SERVER hosted OPTIONS (%s)',
+		table_options(name));
+	ALTER TABLE job ALTER c TYPE pair;
+	CREATE TABLE job_rows AS TABLE job;
+	SELECT string_agg(attname, ', '),
+		string_agg(concat(attname, ' ', format_type(atttypid, atttypmod),
+			CASE WHEN attname = 'id' THEN ' NOT NULL' END), ', ')
+	INTO names, definitions
+	FROM (SELECT * FROM pg_attribute WHERE attrelid = to_regclass('job') AND attnum > 0
+		ORDER BY md5(attname || shuffle)) shuffled;
+	DROP FOREIGN TABLE job;
+	PERFORM lake.drop_table('hosted', 'test.' || name);
+	EXECUTE format('CREATE FOREIGN TABLE job (%s) SERVER hosted
+		OPTIONS (%s, create_if_missing ''true'', %s)',
+		definitions, table_options(name), options);
+	EXECUTE format('INSERT INTO job SELECT %s FROM job_rows', names);
+	DROP FOREIGN TABLE job;
+	DROP TABLE job_rows;
+END $$;
+
+-- Upgrades the table from format version 2 to 3, as another engine would.
+CREATE PROCEDURE upgrade_table(name text) LANGUAGE plpgsql AS $$
+DECLARE
+	old_file text := metadata_location FROM lake.iceberg_tables WHERE table_name = name;
+	new_file text := replace(old_file, '.metadata.json', '3.metadata.json');
+	metadata jsonb := pg_read_file(old_file);
+BEGIN
+	IF metadata->>'format-version' = '2' THEN
+		UPDATE lake.iceberg_tables SET metadata_location = new_file WHERE table_name = name;
+		EXECUTE format('COPY (SELECT %L) TO %L (FORMAT csv, QUOTE %L, DELIMITER %L)',
+			metadata || '{"format-version": 3, "next-row-id": 0}', new_file, chr(1), chr(2));
+	END IF;
+END $$;

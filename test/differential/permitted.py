@@ -1,0 +1,34 @@
+"""The differences between lake tables and heap tables that are not failures."""
+import re
+
+REASONS = {
+    "conflict": "40001 after the second connection changed a table that the "
+                "transaction uses; Iceberg detects conflicts by file, not by row",
+    "late conflict": "the heap raised 40001 at the statement; the lake "
+                     "transaction must then be unable to commit",
+    "no row lock": "the heap would wait for a row lock; either the lock holder "
+                   "fails on the lake, or the result is that of waiting",
+    "table lock": "the second connection would wait for a table that the open "
+                  "transaction uses, so its statement is skipped",
+    "row order": "both fail, but on different rows with different errors",
+    "schema change": "ALTER TABLE cannot change the Iceberg schema",
+    "TABLESAMPLE": "foreign tables cannot be sampled",
+}
+
+# Errors that depend on a row: division by zero, NOT NULL, CHECK, a row changed
+# by a nested command, WITH CHECK OPTION.
+ROW_ERRORS = {"22012", "23502", "23514", "27000", "44000"}
+
+# name, SQLSTATE, pattern of the statement
+REFUSALS = [
+    ("schema change", "0A000", r"^ALTER TABLE \w+ (ADD COLUMN|DROP COLUMN|ALTER \w+ (TYPE|\w+ NOT NULL))"),
+    ("TABLESAMPLE", "0A000", r"(?i) tablesample "),
+]
+
+
+def refusal(sql, result):
+    """The name of the limitation that explains a lake error, or None."""
+    for name, state, pattern in REFUSALS:
+        if result.state == state and re.search(pattern, sql):
+            return name
+    return None

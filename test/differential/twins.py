@@ -1,0 +1,291 @@
+"""Runs a script in the databases "lake" and "heap" and compares the results.
+
+A script is a list of lines of the form "session: SQL".
+
+  first         the connection under test
+  second        a concurrent connection; each line is one transaction
+  first lake,   the same connections in the lake database only, for commands
+  second lake   that must succeed and change no row
+  unchecked     like "first lake", but any ordinary error is acceptable
+
+Only one statement runs at a time.  A lock that is not free will therefore
+never be granted, and lock_timeout detects blocking without a race.
+"""
+import collections
+import io
+import os
+import pathlib
+import re
+import shutil
+import time
+
+import psycopg2
+import psycopg2.extensions
+
+import permitted
+
+WORK = pathlib.Path(os.environ["LAKE_WORK"])
+SERIALIZATION_FAILURE = "40001"
+BLOCKED = "55P03"
+
+# Compare values as the server prints them.
+psycopg2.extensions.string_types.clear()
+
+# "state" is the SQLSTATE, or None after success.
+Result = collections.namedtuple("Result", "state message tag rows")
+
+
+class Failure(Exception):
+    """A crash or difference.  Minimization preserves its kind."""
+
+    def __init__(self, kind, detail):
+        super().__init__(f"{kind}\n{detail}")
+        self.kind = kind
+
+
+def connect(database):
+    """Opens a connection, waiting for crash recovery if necessary."""
+    deadline = time.monotonic() + 300
+    while True:
+        try:
+            connection = psycopg2.connect(dbname=database, client_encoding="UTF8")
+            connection.autocommit = True
+            return connection
+        except psycopg2.OperationalError:
+            if time.monotonic() > deadline:
+                raise
+            time.sleep(0.1)
+
+
+def administer(database, *commands):
+    """Runs commands that must succeed, and returns the rows of the last."""
+    connection = connect(database)
+    try:
+        cursor = connection.cursor()
+        for command in commands:
+            cursor.execute(command)
+        return cursor.fetchall() if cursor.description else None
+    finally:
+        connection.close()
+
+
+def create_databases():
+    here = pathlib.Path(__file__).parent
+    administer("postgres", "CREATE ROLE reader", "CREATE ROLE writer")
+    for catalog in "hosted", "file":
+        (WORK / catalog).mkdir()
+        shutil.chown(WORK / catalog, WORK.stat().st_uid)
+    for database in "heap", "lake":
+        administer("postgres", f"CREATE DATABASE {database}",
+                   f"ALTER DATABASE {database} SET search_path = test, public")
+        administer(database, f"SET differential.directory = '{WORK}'",
+                   (here / "common.sql").read_text("utf-8"),
+                   (here / f"{database}.sql").read_text("utf-8"))
+
+
+def reset_databases():
+    administer("heap", "CALL reset_schema()")
+    administer("lake", "CALL reset_schema()",
+               """SELECT run(format('DELETE FROM lake.%I', tablename)) FROM pg_tables
+                  WHERE schemaname = 'lake' AND tablename <> 'catalog_identity'""")
+    for directory in WORK.glob("*/*"):
+        shutil.rmtree(directory)
+
+
+def await_restart(witness):
+    """Waits until the postmaster has reacted to a crash by ending a session."""
+    try:
+        witness.cursor().execute("SELECT pg_sleep(30)")
+    except psycopg2.Error:
+        pass
+
+
+def execute(connection, sql):
+    """Returns a Result.  The rows of COPY FROM STDIN follow it in a comment."""
+    cursor = connection.cursor()
+    try:
+        if " FROM STDIN " in sql:
+            cursor.copy_expert(sql, io.StringIO(sql.split(" -- ")[1].replace("|", "\n")))
+            return Result(None, "", f"COPY {cursor.rowcount}", [])
+        cursor.execute(sql)
+        return Result(None, "", cursor.statusmessage,
+                      cursor.fetchall() if cursor.description else [])
+    except psycopg2.Error as error:
+        if connection.closed or not error.pgcode:
+            raise Failure("crash", str(error)) from None
+        return Result(error.pgcode, str(error).strip(), None, [])
+
+
+def check_internal_error(result):
+    if result.state and result.state.startswith("XX"):
+        raise Failure(f"internal error {result.state}", result.message)
+    if result.state == "57014":
+        raise Failure("timeout", result.message)
+
+
+def compare_rows(lake, heap):
+    lake, heap = collections.Counter(lake), collections.Counter(heap)
+    if lake != heap:
+        raise Failure("different rows", "\n".join(
+            f"only in {name}, {count} times: {[value and value[:40] for value in row]}"
+            for name, rows in (("lake", lake - heap), ("heap", heap - lake))
+            for row, count in rows.most_common(3)))
+
+
+def tables_in(sql):
+    """The tables that a statement names, directly or as in t_view or p_low."""
+    return set(re.findall(r"\b([tupw])(?:_\w+)?\b", sql))
+
+
+class Twins:
+    """The connections and the state of one run of a script."""
+
+    def __init__(self, counts):
+        reset_databases()
+        self.counts = counts
+        self.lake = {name: connect("lake") for name in ("first", "second")}
+        self.heap = {name: connect("heap") for name in ("first", "second")}
+        for side in self.lake, self.heap:
+            execute(side["second"], "SET lock_timeout = 1")
+        self.used = set()       # tables that the open transaction has used
+        self.changed = set()    # tables that "second" has changed meanwhile
+        self.fetched = {}       # unordered cursor -> (lake rows, heap rows)
+
+    def close(self):
+        for connection in *self.lake.values(), *self.heap.values():
+            connection.close()
+
+    def in_transaction(self):
+        return (self.lake["first"].info.transaction_status !=
+                psycopg2.extensions.TRANSACTION_STATUS_IDLE)
+
+    def permit(self, name):
+        self.counts["permitted", name] += 1
+
+    def on_lake(self, session, sql):
+        connection = self.lake[session]
+        connection.notices.clear()
+        result = execute(connection, sql)
+        for notice in connection.notices:
+            if re.match(r"WARNING:.*(leak|not closed|still (active|referenced)|"
+                        r"problem in alloc|past chunk end|while in|non-empty SPI)", notice):
+                raise Failure("internal warning", notice)
+        return result
+
+    def run(self, line):
+        session, sql = line.split(": ", 1)
+        if not self.in_transaction():
+            self.used.clear()
+            self.changed.clear()
+        if session == "unchecked":
+            result = self.on_lake("first", sql)
+            check_internal_error(result)
+            if "lake." in sql:
+                self.counts["lake function calls", "failed" if result.state else "succeeded"] += 1
+        elif session.startswith("first"):
+            self.run_first(sql, session.endswith("lake"))
+        else:
+            self.run_second(sql, session.endswith("lake"))
+
+    def run_first(self, sql, lake_only):
+        self.used |= tables_in(sql)
+        lake = self.on_lake("first", sql)
+        if lake.state == SERIALIZATION_FAILURE and self.used & self.changed:
+            refusal = "conflict"
+        else:
+            refusal = permitted.refusal(sql, lake)
+        if refusal:
+            # Put the heap transaction into the same state.
+            self.permit(refusal)
+            execute(self.heap["first"], "SELECT 1 / 0" if self.in_transaction() else "ROLLBACK")
+            return
+        if lake_only:
+            self.compare_states(lake, execute(self.heap["first"], "SELECT"))
+            return
+        heap = execute(self.heap["first"], sql)
+        if heap.state == SERIALIZATION_FAILURE:
+            check_internal_error(lake)
+            if self.end_transaction():
+                raise Failure("missed conflict", heap.message)
+            self.permit("late conflict")
+        else:
+            self.compare(sql, lake, heap)
+
+    def run_second(self, sql, lake_only):
+        lake = self.on_lake("second", sql)
+        if lake.state == BLOCKED and self.used & tables_in(sql):
+            self.permit("table lock")
+            return
+        if not lake.state and not sql.startswith(("SELECT *", "TABLE")):
+            self.changed |= tables_in(sql)
+            self.counts["compared", "concurrent changes"] += self.in_transaction()
+        if lake_only:
+            self.compare_states(lake, Result(None, "", None, []))
+            return
+        heap = execute(self.heap["second"], sql)
+        if heap.state == BLOCKED:
+            self.permit("no row lock")
+            if lake.state:
+                check_internal_error(lake)
+                return
+            self.end_transaction()
+            heap = execute(self.heap["second"], sql)
+        self.compare(sql, lake, heap)
+
+    def end_transaction(self):
+        """Tries to commit on the lake, makes the heap follow, and tells if it did."""
+        lake = self.on_lake("first", "COMMIT")
+        if lake.state not in (None, SERIALIZATION_FAILURE):
+            raise Failure(f"{lake.state} at COMMIT", lake.message)
+        execute(self.heap["first"], lake.tag or "ROLLBACK")
+        return lake.tag == "COMMIT"
+
+    def compare_states(self, lake, heap):
+        # An internal error that the heap raises too is PostgreSQL's own.
+        if lake.message != heap.message:
+            check_internal_error(lake)
+        if lake.state == heap.state:
+            return
+        if {lake.state, heap.state} <= permitted.ROW_ERRORS:
+            self.permit("row order")
+        else:
+            raise Failure(f"lake: {lake.state or 'success'}, heap: {heap.state or 'success'}",
+                          f"lake: {lake.message or lake.tag}\nheap: {heap.message or heap.tag}")
+
+    def compare(self, sql, lake, heap):
+        self.compare_states(lake, heap)
+        if lake.state:
+            self.counts["equal errors", lake.state] += 1
+            return
+        if match := re.match(r"DECLARE (unordered\w*)", sql):
+            self.fetched[match[1]] = [], []
+        if match := re.match(r"FETCH (\w+) FROM (unordered\w*)", sql):
+            # The rows are comparable only when the cursor is exhausted.
+            lake_rows, heap_rows = self.fetched[match[2]]
+            lake_rows += lake.rows
+            heap_rows += heap.rows
+            if match[1] == "ALL":
+                compare_rows(lake_rows, heap_rows)
+        else:
+            compare_rows(lake.rows, heap.rows)
+        if lake.tag != heap.tag:
+            raise Failure("different command tags", f"lake: {lake.tag}\nheap: {heap.tag}")
+        self.counts["compared", "rows"] += len(lake.rows)
+        if not lake.tag.endswith(" 0"):
+            self.counts["compared", lake.tag.split()[0]] += 1
+
+
+def run_script(script, counts):
+    """Returns None, or a Failure and the lines up to the one that caused it."""
+    twins = Twins(counts)
+    try:
+        for number, line in enumerate(script, 1):
+            try:
+                twins.run(line)
+            except Failure as failure:
+                if failure.kind == "crash":
+                    await_restart(twins.heap["second"])
+                return failure, script[:number]
+        return None
+    finally:
+        twins.close()
