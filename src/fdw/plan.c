@@ -14,6 +14,7 @@
 #include "optimizer/optimizer.h"
 #include "optimizer/pathnode.h"
 #include "optimizer/planmain.h"
+#include "optimizer/prep.h"
 #include "optimizer/restrictinfo.h"
 #include "optimizer/tlist.h"
 #include "parser/parsetree.h"
@@ -117,6 +118,61 @@ is_target(const PlannerInfo *root, const RelOptInfo *rel)
 	return bms_is_member(rel->relid, root->all_result_relids);
 }
 
+typedef struct CtidCount
+{
+	int			varno;
+	int			level;			/* of the subquery being walked */
+	int			references;
+} CtidCount;
+
+static bool
+count_ctid_references(Node *node, CtidCount *count)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, Query))
+	{
+		count->level++;
+		query_tree_walker((Query *) node, count_ctid_references, count, 0);
+		count->level--;
+		return false;
+	}
+	if (IsA(node, Var))
+	{
+		const Var  *var = (const Var *) node;
+
+		if (var->varno == count->varno && var->varlevelsup == count->level &&
+			var->varattno == SelfItemPointerAttributeNumber)
+			count->references++;
+	}
+	return expression_tree_walker(node, count_ctid_references, count);
+}
+
+/*
+ * Is the relation's ctid needed only by a row mark?
+ *
+ * When a parent table is locked, or joined in an UPDATE, DELETE or MERGE, the
+ * planner fetches ctid from all of its children, but uses it only for heap
+ * tables.  That adds one reference to the query; any other is the user's.
+ */
+static bool
+ctid_is_only_for_row_mark(const PlannerInfo *root, const RelOptInfo *rel)
+{
+	const PlanRowMark *mark = get_plan_rowmark(root->rowMarks, rel->relid);
+	Query		query = *root->parse;
+	CtidCount	count = {.level = -1};
+
+	if (mark == NULL)
+		return false;
+	mark = get_plan_rowmark(root->rowMarks, mark->prti);
+	if (mark->allMarkTypes == (1 << ROW_MARK_COPY))
+		return false;
+	count.varno = mark->rti;
+	query.targetList = root->processed_tlist;
+	count_ctid_references((Node *) &query, &count);
+	return count.references == 1;
+}
+
 /*
  * The version to plan with: lake.at's if its value can be told by now, else the
  * current one.
@@ -203,6 +259,10 @@ lakeGetForeignRelSize(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 	lake_frame_push(&frame, "planning a scan of", plan->relation->name);
 	classify_quals(baserel, plan);
 	plan->attnums = wanted_attnums(baserel, plan->local);
+	if (ctid_is_only_for_row_mark(root, baserel))
+		plan->attnums = bms_del_member(plan->attnums,
+									   SelfItemPointerAttributeNumber -
+									   FirstLowInvalidHeapAttributeNumber);
 	/* a target's ctid is the executor's; modify.c has looked at the user's */
 	plan_refuse_system_columns(plan->relation->name, plan->attnums,
 							   is_target(root, baserel));
