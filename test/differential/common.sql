@@ -77,22 +77,3 @@ BEGIN
 		GRANT SELECT, INSERT, UPDATE, DELETE ON TABLES TO writer;
 	CREATE TABLE test.audit (operation text, old_row text, new_row text);
 END $$;
-
--- sqlsmith reads pg_proc without a schema, so a view earlier in the search path
--- chooses its functions.  These neither fail nor depend on the order of rows.
-CREATE SCHEMA deterministic;
-CREATE VIEW deterministic.pg_proc AS
-SELECT * FROM pg_catalog.pg_proc
-WHERE provolatile = 'i'
-	AND proname IN ('min', 'max', 'count', 'bool_and', 'bool_or', 'bit_or', 'abs',
-		'length', 'upper', 'md5', 'reverse', 'textcat', 'strpos', 'starts_with',
-		'int4larger', 'int4xor', 'isfinite', 'timestamp_smaller')
-	AND proargtypes::oid[] <@
-		'{int4, int8, text, float8, timestamp, bool}'::regtype[]::oid[]
-ORDER BY oid;
-
-CREATE SCHEMA lake_functions;
-CREATE VIEW lake_functions.pg_proc AS
-SELECT * FROM pg_catalog.pg_proc
-WHERE pronamespace = to_regnamespace('lake') OR proname = 'count'
-ORDER BY oid;

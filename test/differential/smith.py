@@ -9,6 +9,14 @@ from transactions import LITERALS, Generator, first
 # Without LIMIT, the work grows exponentially with the number of tables.
 MAX_TABLES = 5
 
+# Conditions on pg_proc.  The first selects functions that neither fail nor
+# depend on the order of rows.
+DETERMINISTIC = """
+    proname IN ('min', 'max', 'count', 'bool_and', 'bool_or', 'bit_or', 'abs', 'length', 'upper', 'md5',
+                'reverse', 'textcat', 'strpos', 'starts_with', 'int4xor', 'isfinite', 'timestamp_smaller')
+    AND proargtypes::oid[] <@ '{int4, int8, text, float8, timestamp, bool}'::regtype[]::oid[]"""
+LAKE_FUNCTIONS = "pronamespace = to_regnamespace('lake') OR proname = 'count'"
+
 SNAPSHOTS = ["0", "-1", "9223372036854775807"] + [
     f"(SELECT snapshot_id FROM lake.snapshots('t') OFFSET {n} LIMIT 1)" for n in (0, 0, 1, 1, 2, 3)]
 # by type
@@ -31,12 +39,14 @@ ARGUMENTS = {
 
 
 def sqlsmith(random, database, functions, count):
-    """Returns statements, one line each, that use the view <functions>.pg_proc."""
+    """Returns statements, one line each, that call the given functions."""
     # sqlsmith picks among all operators.  Show it a copy of the database in
     # which only those for our columns and its catalog queries have a result.
     twins.administer("postgres", "DROP DATABASE IF EXISTS sqlsmith",
                      f"CREATE DATABASE sqlsmith TEMPLATE {database}")
-    twins.administer("sqlsmith", """
+    # It reads pg_proc without a schema, so a view can take that table's place.
+    twins.administer("sqlsmith", f"""
+        CREATE VIEW information_schema.pg_proc AS SELECT * FROM pg_proc WHERE {functions} ORDER BY oid""", """
         UPDATE pg_operator SET oprresult = 0 WHERE oprname !~ '^([<=>]+|!~)$' OR
             NOT ARRAY[oprleft, oprright]::regtype[] <@
                 '{int4, int8, text, numeric, float8, date, timestamp, bool, name, oid}'
@@ -44,13 +54,13 @@ def sqlsmith(random, database, functions, count):
     output = subprocess.run(
         ["sqlsmith", "--dry-run", "--exclude-catalog", f"--max-queries={count}",
          f"--seed={random.randrange(2 ** 31)}",
-         f"--target=dbname=sqlsmith options=-csearch_path={functions},pg_catalog"],
+         "--target=dbname=sqlsmith options=-csearch_path=information_schema,pg_catalog"],
         capture_output=True, encoding="utf-8", check=True).stdout
     statements = (" ".join(sql.split()) for sql in output.split(";\n"))
     # PostgreSQL does not support MERGE into a foreign table.
     return [sql for sql in statements
             if 0 < len(re.findall(r"\w\.\w+ as (?:ref|sample|target)_|^(?:insert|update|delete)", sql))
-            <= MAX_TABLES and ".pg_proc" not in sql and not sql.startswith("MERGE")]
+            <= MAX_TABLES and not sql.startswith("MERGE")]
 
 
 def make_deterministic(sql):
@@ -60,7 +70,8 @@ def make_deterministic(sql):
     """
     sql = re.sub(r" limit \d+\b(?! offset)", "", sql)
     sql = sql.replace(" limit 1 offset", " order by 1 limit 1 offset")
-    sql = re.sub(r"(test\.p as \w+ tablesample \w+) \([\d.]+\)", r"\1(100)", sql)
+    # Keep some of the clauses that reach a lake table through its parent.
+    sql = re.sub(r"(test\.p as \w+ tablesample \w+) \([0-2][\d.]*\)", r"\1(100)", sql)
     return re.sub(r" tablesample \w+ \([\d.]+\)", "", sql)
 
 
@@ -85,7 +96,7 @@ def query_script(random):
     if twins.run_script(lines, collections.Counter()):
         return lines
     statements = [add_constants(random, make_deterministic(sql))
-                  for sql in sqlsmith(random, "heap", "deterministic", 500)
+                  for sql in sqlsmith(random, "heap", DETERMINISTIC, 800)
                   if not moves_rows(sql) and not re.match(r"\w+ (\w+ )?test\.t_tag", sql)]
     lines += first("BEGIN", "SAVEPOINT s")
     for number, sql in enumerate(statements):
@@ -128,7 +139,7 @@ def function_script(random):
         SELECT proname, oidvectortypes(proargtypes), array_to_string(proargnames, ' '), pronargdefaults
         FROM pg_proc WHERE pronamespace = 'lake'::regnamespace ORDER BY 1, 2""")
     statements = []
-    for sql in sqlsmith(random, "lake", "lake_functions", 100):
+    for sql in sqlsmith(random, "lake", LAKE_FUNCTIONS, 100):
         statements += ["BEGIN", sql, "ROLLBACK"]
     for _ in range(30):
         statements.append("BEGIN")
