@@ -511,9 +511,7 @@ extern void lakeShutdownForeignScan(ForeignScanState *node);
 /* ---- time_travel.c: lake.at() as a scan ---- */
 
 /*
- * Installs the planner hook that turns lake.at(NULL::t, ...) in FROM into a
- * scan of t, whose RangeTblEntry carries the selector in tablesample (decisions
- * 4.2, design: "Time travel in one query").
+ * Registers the invalidation callback behind time_travel_depend().
  */
 extern void time_travel_init(void);
 

@@ -5,6 +5,7 @@
  * Inserts come row by row: core copies each row of a batch, and rows are
  * gathered by column here anyway.
  */
+#include "fdw/calls.h"
 #include "fdw/changelog.h"
 #include "fdw/staged_int.h"
 
@@ -27,6 +28,8 @@ _PG_init(void)
 	xact_init();
 	lock_init();
 	time_travel_init();
+	call_planner_init();
+	call_owner_init();
 	changelog_join_init();
 	staged_scan_init();
 	modify_init();

@@ -1,6 +1,6 @@
 /*
- * lake.at() as a scan: the planner hook that turns the function in FROM into the
- * foreign table itself.
+ * lake.at() as a scan: turns the function in FROM into the foreign table
+ * itself.  call_planner.c finds the calls.
  *
  * The selector rides in the range table entry's tablesample, because that is
  * the one place which every pass over the tree keeps up to date (sub-query
@@ -19,7 +19,6 @@
 #include "nodes/nodeFuncs.h"
 #include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
-#include "optimizer/planner.h"
 #include "parser/parsetree.h"
 #include "utils/builtins.h"
 #include "utils/hsearch.h"
@@ -29,23 +28,13 @@
 #include "utils/syscache.h"
 #include "utils/typcache.h"
 
-#include "fdw/changelog.h"
+#include "fdw/calls.h"
 #include "server/compat.h"
 
 /* lake.at's arguments after the table */
 #define FIRST_SELECTOR 1
 
-static planner_hook_type previous_planner;
-
 /* ---- the function ---- */
-
-/* the functions in FROM that become something else */
-typedef enum KnownFunction
-{
-	FUNCTION_OTHER,
-	FUNCTION_AT,
-	FUNCTION_CHANGES
-} KnownFunction;
 
 static const struct
 {
@@ -60,8 +49,8 @@ static const struct
  * Known by its symbol, which only superusers can give to a function, so that it
  * does not matter what else is called "at".
  */
-static KnownFunction
-known_function(Oid function)
+KnownFunction
+time_travel_identify(Oid function)
 {
 	HeapTuple	tuple;
 	Form_pg_proc proc;
@@ -517,7 +506,7 @@ require_select(Query *query, RangeTblEntry *rte, Index varno, Oid view_owner)
 	compat_require_select(query, rte, use.attnums, view_owner);
 }
 
-/* ---- the hook ---- */
+/* ---- conversion ---- */
 
 void
 time_travel_refuse_shape(const RangeTblEntry *rte, const char *function)
@@ -537,9 +526,9 @@ time_travel_refuse_shape(const RangeTblEntry *rte, const char *function)
  * Vars keep their numbers: columns of a function that returns a table's row
  * type are numbered as the table's attributes, dropped ones included.
  */
-static void
-convert_call(Query *query, RangeTblEntry *rte, Index varno,
-			 const FuncExpr *call, Oid view_owner)
+void
+time_travel_convert_call(Query *query, RangeTblEntry *rte, Index varno,
+						 const FuncExpr *call, Oid view_owner)
 {
 	TableSampleClause *carrier = makeNode(TableSampleClause);
 	Expr	   *selector;
@@ -566,97 +555,8 @@ convert_call(Query *query, RangeTblEntry *rte, Index varno,
 	require_select(query, rte, varno, view_owner);
 }
 
-static const FuncExpr *
-find_call(const RangeTblEntry *rte, KnownFunction *function)
-{
-	ListCell   *cell;
-
-	foreach(cell, rte->functions)
-	{
-		const RangeTblFunction *part = lfirst(cell);
-		const FuncExpr *call = (const FuncExpr *) part->funcexpr;
-
-		if (call == NULL || !IsA(call, FuncExpr))
-			continue;
-		*function = known_function(call->funcid);
-		if (*function != FUNCTION_OTHER)
-			return call;
-	}
-	return NULL;
-}
-
-/*
- * As whom a view's tables are read (16 and later; before, the rewriter has put
- * it into each range table entry).  A security_invoker view's are the user's,
- * also within another view.
- */
-static Oid
-view_owner_below(const RangeTblEntry *rte, Oid view_owner)
-{
-	Relation	view;
-
-	if (!OidIsValid(rte->relid))
-		return view_owner;
-	view = relation_open(rte->relid, NoLock);
-	view_owner = RelationHasSecurityInvoker(view) ? InvalidOid :
-		view->rd_rel->relowner;
-	relation_close(view, NoLock);
-	return view_owner;
-}
-
-/* converts the calls in a query; arg is the enclosing view's owner */
-static bool
-convert_calls(Node *node, void *arg)
-{
-	Oid			view_owner = *(Oid *) arg;
-	Query	   *query = (Query *) node;
-	Index		varno = 0;
-	ListCell   *cell;
-
-	if (node == NULL)
-		return false;
-	if (!IsA(node, Query))
-		return expression_tree_walker(node, convert_calls, arg);
-	foreach(cell, query->rtable)
-	{
-		RangeTblEntry *rte = lfirst(cell);
-		const FuncExpr *call = NULL;
-		KnownFunction function;
-		Oid			below;
-
-		varno++;
-		if (rte->rtekind == RTE_FUNCTION)
-			call = find_call(rte, &function);
-		if (call != NULL && function == FUNCTION_CHANGES)
-			changelog_convert_call(rte, call, view_owner);
-		else if (call != NULL)
-			convert_call(query, rte, varno, call, view_owner);
-		if (rte->rtekind == RTE_SUBQUERY)
-		{
-			below = view_owner_below(rte, view_owner);
-			convert_calls((Node *) rte->subquery, &below);
-		}
-	}
-	return query_tree_walker(query, convert_calls, arg,
-							 QTW_IGNORE_RT_SUBQUERIES |
-							 QTW_IGNORE_JOINALIASES);
-}
-
-static PlannedStmt *
-plan_query(Query *query, const char *text, int options, ParamListInfo params)
-{
-	Oid			view_owner = InvalidOid;
-
-	convert_calls((Node *) query, &view_owner);
-	return previous_planner != NULL ?
-		previous_planner(query, text, options, params) :
-		standard_planner(query, text, options, params);
-}
-
 void
 time_travel_init(void)
 {
-	previous_planner = planner_hook;
-	planner_hook = plan_query;
 	CacheRegisterRelcacheCallback(forget_queries, (Datum) 0);
 }

@@ -1,11 +1,8 @@
 /*
  * lake.at() when it is called.
  *
- * It seldom is: the planner hook turns it into a scan.  A session whose first
- * query it is has planned that query before the library, and the hook, were
- * loaded; and nobody asks the hook about functions in the target list or about
- * SQL functions that core inlines.  By now the hook is there, so the same call
- * in a query of its own becomes a scan.
+ * That happens only in a target list; in FROM, the planner turns the call into
+ * a scan.  The function therefore runs a query that has the same call in FROM.
  */
 #include "functions/functions_int.h"
 

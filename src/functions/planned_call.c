@@ -1,8 +1,6 @@
 /*
- * A call of a function that the planner hook turns into a scan, made when the
- * hook did not see it: the library was loaded by the call itself, or the
- * function stands in a target list.  By now the hook is there, so a query with
- * the same call is planned as it should be.
+ * Executes a call of lake.at or lake.changes in a target list, by running a
+ * query that has the same call in FROM, where the planner turns it into a scan.
  */
 #include "functions/functions_int.h"
 

@@ -1,5 +1,5 @@
-# Versions in sessions that have not loaded the library: lake.at is called as a
-# function first and planned as a table afterwards, lakefdw.as_of is a
+# Versions in sessions that have not loaded the library: lake.at is planned as a
+# table from the first query on, lakefdw.as_of is a
 # placeholder first; prepared statements and views outlive what they were made on.
 use strict;
 use warnings;
@@ -50,8 +50,8 @@ foreach my $case (
 	like(outcome($case->[0]), $case->[1], "first: $case->[0]");
 }
 
-# the same session: a function first, then a table
-like(outcome($plan), qr/Function Scan on at/, 'a first plan calls the function');
+# the same session: a scan both times
+like(outcome($plan), qr/^Foreign Scan on orders/, 'the first plan scans the table');
 like(outcome("SELECT count(*) FROM lake.at(NULL::shop.orders, snapshot => $first); $plan"),
 	qr/^1000\nForeign Scan on orders.*Snapshot Id: $first/s, 'later ones scan the table');
 # rows of a transaction's snapshot, and a cursor over the function's rows
@@ -76,7 +76,7 @@ is(outcome("PREPARE p(bigint) AS SELECT count(*), max(id) FROM lake.at(NULL::sho
 	ALTER FOREIGN TABLE shop.orders DROP COLUMN _file; EXECUTE p($first)"),
 	join("\n", ('1000|1000') x 3), 'prepared before, executed after');
 
-# rights of the user, as the function has no other
+# privileges
 $node->safe_psql('postgres', q{
 	CREATE ROLE reader LOGIN; GRANT USAGE ON SCHEMA shop TO reader;
 	CREATE VIEW seen AS SELECT id FROM lake.at(NULL::shop.orders, ref => 'main');
@@ -84,9 +84,9 @@ $node->safe_psql('postgres', q{
 my $as_reader = $node->connstr('postgres') . ' user=reader';
 like(outcome("SELECT count(*) FROM lake.at(NULL::shop.orders, snapshot => $first)",
 		connstr => $as_reader), qr/permission denied for foreign table orders/,
-	'no grant, called as a function');
+	'no grant');
 like(outcome('SELECT count(*) FROM seen', connstr => $as_reader),
-	qr/permission denied/, 'a view called as a function: the user\'s rights');
+	qr/^1016$/, 'a view is read as its owner');
 $node->safe_psql('postgres', "ALTER ROLE reader SET session_preload_libraries = 'lakefdw'");
 is(outcome('SELECT count(*) FROM seen', connstr => $as_reader), '1016',
 	'with the library loaded first: the owner\'s');
@@ -113,7 +113,7 @@ my $as_past = $node->connstr('postgres') . ' user=past';
 is(outcome('SELECT count(*) FROM shop.orders', connstr => $as_past), '1000',
 	'as_of by ALTER ROLE');
 is(outcome("SELECT count(*) FROM lake.at(NULL::shop.orders, ref => 'main')",
-		connstr => $as_past), '1016', '... behind lake.at, called as a function');
+		connstr => $as_past), '1016', '... behind lake.at');
 is(outcome("SET max_parallel_workers_per_gather = 2; SET parallel_setup_cost = 0;
 	SET parallel_tuple_cost = 0; SET min_parallel_table_scan_size = 0;
 	SELECT count(id), sum(amount) FROM shop.orders", connstr => $as_past),

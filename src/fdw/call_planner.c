@@ -1,0 +1,144 @@
+/*
+ * Finds the calls of lake.at and lake.changes in FROM and has them converted.
+ *
+ * The planner hook sees the complete query, so it checks privileges even in
+ * parts that the planner goes on to discard.  But it cannot see the query that
+ * loads the library, nor the bodies of SQL functions that the planner inlines.
+ * The support function of the two functions converts those calls.
+ */
+#include "fdw/calls.h"
+
+#include "nodes/makefuncs.h"
+#include "nodes/nodeFuncs.h"
+#include "nodes/supportnodes.h"
+#include "optimizer/planner.h"
+#include "rewrite/rewriteManip.h"
+
+#include "fdw/changelog.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_call_support);
+
+static planner_hook_type previous_planner;
+
+/* Returns NULL unless the entry calls one of our functions. */
+static const FuncExpr *
+find_call(const RangeTblEntry *rte)
+{
+	ListCell   *cell;
+
+	if (rte->rtekind != RTE_FUNCTION)
+		return NULL;
+	foreach(cell, rte->functions)
+	{
+		const RangeTblFunction *part = lfirst(cell);
+		const FuncExpr *call = (const FuncExpr *) part->funcexpr;
+
+		if (call != NULL && IsA(call, FuncExpr) &&
+			time_travel_identify(call->funcid) != FUNCTION_OTHER)
+			return call;
+	}
+	return NULL;
+}
+
+static void
+convert_entry(Query *query, RangeTblEntry *rte, Index varno, Oid view_owner)
+{
+	const FuncExpr *call = find_call(rte);
+
+	if (call == NULL)
+		return;
+	view_owner = call_owner(call, view_owner);
+	if (time_travel_identify(call->funcid) == FUNCTION_CHANGES)
+		changelog_convert_call(rte, call, view_owner);
+	else
+		time_travel_convert_call(query, rte, varno, call, view_owner);
+}
+
+/*
+ * Converts the calls in a query.  arg points to the owner of the enclosing
+ * view, which applies to calls that come from row-level security policies.
+ */
+static bool
+convert_calls(Node *node, void *arg)
+{
+	Oid			view_owner = *(Oid *) arg;
+	Query	   *query = (Query *) node;
+	ListCell   *cell;
+
+	if (node == NULL)
+		return false;
+	if (!IsA(node, Query))
+		return expression_tree_walker(node, convert_calls, arg);
+	foreach(cell, query->rtable)
+	{
+		RangeTblEntry *rte = lfirst(cell);
+
+		convert_entry(query, rte, foreach_current_index(cell) + 1, view_owner);
+		if (rte->rtekind == RTE_SUBQUERY)
+		{
+			Oid			below = OidIsValid(rte->relid) ?
+				call_owner_of_view(rte->relid) : view_owner;
+
+			convert_calls((Node *) rte->subquery, &below);
+		}
+	}
+	return query_tree_walker(query, convert_calls, arg,
+							 QTW_IGNORE_RT_SUBQUERIES |
+							 QTW_IGNORE_JOINALIASES);
+}
+
+static PlannedStmt *
+plan_query(Query *query, const char *text, int options, ParamListInfo params)
+{
+	Oid			view_owner = InvalidOid;
+
+	convert_calls((Node *) query, &view_owner);
+	return previous_planner != NULL ?
+		previous_planner(query, text, options, params) :
+		standard_planner(query, text, options, params);
+}
+
+/*
+ * preprocess_function_rtes() simplifies the functions in FROM in range table
+ * order, before it pulls up subqueries.  So the request is for the first entry
+ * that still has a call; if there is none, the call is in a target list.
+ *
+ * The caller expects that entry to remain a function.  We therefore convert a
+ * copy, redirect all references to the copy, and leave a constant in the
+ * original, which is then unused.
+ */
+Datum
+lakefdw_call_support(PG_FUNCTION_ARGS)
+{
+	SupportRequestSimplify *request =
+		(SupportRequestSimplify *) PG_GETARG_POINTER(0);
+	Query	   *query;
+	ListCell   *cell;
+
+	if (!IsA(request, SupportRequestSimplify) || request->root == NULL ||
+		request->root->parse == NULL)
+		PG_RETURN_POINTER(NULL);
+	query = request->root->parse;
+	foreach(cell, query->rtable)
+	{
+		RangeTblEntry *rte = lfirst(cell);
+		Index		varno = list_length(query->rtable) + 1;
+
+		if (find_call(rte) == NULL)
+			continue;
+		ChangeVarNodes((Node *) query, foreach_current_index(cell) + 1, varno,
+					   0);
+		query->rtable = lappend(query->rtable, copyObject(rte));
+		convert_entry(query, llast(query->rtable), varno, InvalidOid);
+		PG_RETURN_POINTER(makeNullConst(request->fcall->funcresulttype, -1,
+										InvalidOid));
+	}
+	PG_RETURN_POINTER(NULL);
+}
+
+void
+call_planner_init(void)
+{
+	previous_planner = planner_hook;
+	planner_hook = plan_query;
+}
