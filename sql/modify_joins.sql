@@ -27,6 +27,21 @@ DELETE FROM target t USING parted p RETURNING p.ctid;
 DELETE FROM target t USING parted p, LATERAL (SELECT p.ctid AS c OFFSET 0) s WHERE c = t.ctid;
 \set VERBOSITY default
 
+-- A BEFORE trigger fires once for a row, however often the join returns it.
+CREATE TABLE fired (operation text, id int);
+CREATE FUNCTION record_row() RETURNS trigger LANGUAGE plpgsql AS $$
+BEGIN
+  INSERT INTO fired VALUES (TG_OP, OLD.id);
+  RETURN coalesce(NEW, OLD);
+END $$;
+CREATE TRIGGER record_row BEFORE UPDATE OR DELETE ON parted FOR EACH ROW EXECUTE FUNCTION record_row();
+BEGIN;
+UPDATE parted SET v = v + 1 FROM generate_series(1, 3);
+DELETE FROM archived USING generate_series(1, 3) WHERE id = 1;
+COMMIT;
+TABLE fired ORDER BY 1, 2;
+TABLE parted ORDER BY id;
+
 SET client_min_messages = warning;
 DROP SCHEMA modify_joins CASCADE;
 DROP SERVER join_server;

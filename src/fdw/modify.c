@@ -20,6 +20,7 @@
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
 
+#include "fdw/plan_filter.h"
 #include "fdw/statement.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
@@ -304,6 +305,49 @@ junk_attribute(const ModifyTableState *state, const char *name)
 	return ExecFindJunkAttributeInTlist(subplan->targetlist, name);
 }
 
+static RowNumber
+row_number(const LakeModify *modify, TupleTableSlot *plan_slot)
+{
+	bool		is_null;
+	Datum		tid = ExecGetJunkAttribute(plan_slot, modify->tid_attribute,
+										   &is_null);
+
+	if (is_null)
+		elog(ERROR, "%s is NULL", TID_NAME);
+	return row_number_from_tid((ItemPointer) DatumGetPointer(tid));
+}
+
+/*
+ * Is this a lake row that the statement has already changed?  A join can return
+ * a row several times.  The executor fires BEFORE ROW triggers only once for a
+ * heap row, but every time for a foreign one, so it must not see the repeats.
+ */
+static bool
+is_repeated_row(TupleTableSlot *plan_slot, void *arg)
+{
+	ModifyTableState *state = arg;
+	const ResultRelInfo *result = state->resultRelInfo;
+	const LakeModify *modify;
+
+	if (AttributeNumberIsValid(state->mt_resultOidAttno))
+	{
+		bool		is_null;
+		Datum		relid = ExecGetJunkAttribute(plan_slot,
+												 state->mt_resultOidAttno,
+												 &is_null);
+
+		if (is_null)
+			return false;
+		result = ExecLookupResultRelByOid(state, DatumGetObjectId(relid),
+										  false, false);
+	}
+	if (result->ri_FdwRoutine == NULL || result->ri_usesFdwDirectModify ||
+		result->ri_FdwRoutine->BeginForeignModify != lakeBeginForeignModify)
+		return false;
+	modify = result->ri_FdwState;
+	return statement_has_deleted(modify->target, row_number(modify, plan_slot));
+}
+
 void
 lakeBeginForeignModify(ModifyTableState *state, ResultRelInfo *result,
 					   List *fdw_private, int subplan_index, int eflags)
@@ -333,6 +377,10 @@ lakeBeginForeignModify(ModifyTableState *state, ResultRelInfo *result,
 		begin_update(modify, estate, result);
 	else
 		check_delete(modify);
+	if (result->ri_TrigDesc != NULL &&
+		(result->ri_TrigDesc->trig_update_before_row ||
+		 result->ri_TrigDesc->trig_delete_before_row))
+		plan_filter_install(outerPlanState(state), is_repeated_row, state);
 	result->ri_FdwState = modify;
 	MemoryContextSwitchTo(caller);
 }
@@ -400,18 +448,6 @@ lakeExecForeignInsert(EState *estate, ResultRelInfo *result,
 					  slot);
 	staged_row_added(modify->table);
 	return slot;
-}
-
-static RowNumber
-row_number(const LakeModify *modify, TupleTableSlot *plan_slot)
-{
-	bool		is_null;
-	Datum		tid = ExecGetJunkAttribute(plan_slot, modify->tid_attribute,
-										   &is_null);
-
-	if (is_null)
-		elog(ERROR, "%s is NULL", TID_NAME);
-	return row_number_from_tid((ItemPointer) DatumGetPointer(tid));
 }
 
 TupleTableSlot *

@@ -114,11 +114,18 @@ statement_target(EState *estate, StagedTable *table)
 }
 
 bool
+statement_has_deleted(const StatementTarget *target, RowNumber number)
+{
+	const StagedFile *file = staged_file_of(target->table, number);
+
+	return bitmap_contains(target->rows, number) ||
+		(file != NULL && bitmap_contains(target->files, file->first));
+}
+
+bool
 statement_delete_row(StatementTarget *target, RowNumber number,
 					 CmdType operation)
 {
-	const StagedFile *file;
-
 	if (staged_delete_row(target->table, number))
 	{
 		bitmap_add(target->rows, number);
@@ -129,9 +136,7 @@ statement_delete_row(StatementTarget *target, RowNumber number,
 	 * The row is visible to the statement's snapshot, so either the statement
 	 * or a later command has deleted it.
 	 */
-	file = staged_file_of(target->table, number);
-	if (!bitmap_contains(target->rows, number) &&
-		(file == NULL || !bitmap_contains(target->files, file->first)))
+	if (!statement_has_deleted(target, number))
 		ereport(ERROR,
 				(errcode(ERRCODE_TRIGGERED_DATA_CHANGE_VIOLATION),
 				 operation == CMD_UPDATE ?

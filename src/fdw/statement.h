@@ -29,6 +29,10 @@ typedef struct StatementTarget StatementTarget;
  */
 extern StatementTarget *statement_target(EState *estate, StagedTable *table);
 
+/* Returns true if the statement itself has updated or deleted the row. */
+extern bool statement_has_deleted(const StatementTarget *target,
+								  RowNumber number);
+
 /*
  * Deletes a row for an UPDATE or DELETE.  Returns false if the statement has
  * already done so.  Raises 27000, as for a heap table, if a command nested in

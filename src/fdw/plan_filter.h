@@ -1,0 +1,22 @@
+/*
+ * Discarding rows between an executor node and its parent.  Private to this
+ * folder.
+ */
+#ifndef LAKE_PLAN_FILTER_H
+#define LAKE_PLAN_FILTER_H
+
+#include "postgres.h"
+
+#include "nodes/execnodes.h"
+
+typedef bool (*PlanFilterFunction) (TupleTableSlot *slot, void *arg);
+
+/*
+ * Makes an initialized node skip the rows for which skip(slot, arg) is true,
+ * until its executor state is freed.  Has no effect if the node already has a
+ * filter.
+ */
+extern void plan_filter_install(PlanState *node, PlanFilterFunction skip,
+								void *arg);
+
+#endif							/* LAKE_PLAN_FILTER_H */
