@@ -12,6 +12,7 @@ REASONS = {
                   "transaction uses, so its statement is skipped",
     "row order": "both fail, but on different rows with different errors",
     "schema change": "ALTER TABLE cannot change the Iceberg schema",
+    "drop_table": "lake.drop_table rejects a table that the transaction has changed",
     "TABLESAMPLE": "foreign tables cannot be sampled",
 }
 
@@ -22,6 +23,7 @@ ROW_ERRORS = {"22012", "23502", "23514", "27000", "44000"}
 # name, SQLSTATE, pattern of the statement
 REFUSALS = [
     ("schema change", "0A000", r"^ALTER TABLE \w+ (ADD COLUMN|DROP COLUMN|ALTER \w+ (TYPE|\w+ NOT NULL))"),
+    ("drop_table", "55006", r"^CALL drop_table"),
     ("TABLESAMPLE", "0A000", r"(?i) tablesample "),
 ]
 

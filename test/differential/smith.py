@@ -121,8 +121,10 @@ def random_call(random, name, types, names, defaults):
             arguments.append(value)
         elif random.random() < 0.35:
             arguments.append(f'"{names.split()[number]}" => {value}')
-    form = random.choice(["SELECT * FROM"] * 3 + ["SELECT", "EXPLAIN (ANALYZE, VERBOSE) SELECT * FROM"])
-    return f"{form} lake.{name}({', '.join(arguments)})"
+    form = random.choice(["SELECT * FROM {}"] * 3 + [
+        "SELECT {} FROM generate_series(1, 2)", "SELECT {} FROM t LIMIT 2",
+        "UPDATE t SET n = (SELECT count(*) FROM {})", "EXPLAIN (ANALYZE, VERBOSE) SELECT * FROM {}"])
+    return form.format(f"lake.{name}({', '.join(arguments)})")
 
 
 def function_script(random):
