@@ -29,3 +29,5 @@ COMMENT ON FUNCTION lakefdw_mark_rules() IS
   'marks the calls of lake.at and lake.changes in existing views and rules';
 SELECT lakefdw_mark_rules();
 DROP FUNCTION lakefdw_mark_rules();
+COMMENT ON FUNCTION lock_table(regclass, boolean) IS
+  'makes other commits to a lake table wait until the end of the transaction';

@@ -8,13 +8,15 @@
 
 #define RETRY "The transaction might succeed if retried."
 
+#define RETRY_LOCKED RETRY " To make other commits wait, call lake.lock_table() first, in a READ COMMITTED transaction."
+
 /* by kind; NULL: no more than that */
 static const char *const hints[SERVER_CONFLICT_KINDS] = {
 	[CONFLICT_ADDED_ROWS] = RETRY " Rows that others add are no conflict if the table's property write.update.isolation-level or write.delete.isolation-level is snapshot.",
 	[CONFLICT_REMOVED_FILE] = RETRY " With lakefdw.write_lock on, sessions that write to the table wait for each other instead.",
 	[CONFLICT_DELETED_ROWS] = RETRY " With lakefdw.write_lock on, sessions that write to the table wait for each other instead.",
 	[SERVER_CONFLICT_SERIALIZABLE] = RETRY " In REPEATABLE READ, changes that do not concern each other are both committed.",
-	[SERVER_CONFLICT_LOCKED_ROWS] = RETRY " lake.lock_table() waits for other sessions that lock instead.",
+	[SERVER_CONFLICT_LOCKED_ROWS] = RETRY " lake.lock_table() makes other commits wait instead.",
 	[SERVER_CONFLICT_TABLE_LOCK] = RETRY " In READ COMMITTED it would go on with what the table has now.",
 	[SERVER_CONFLICT_RETRIES] = RETRY " The table's property commit.retry.num-retries allows more tries; with lakefdw.write_lock on, sessions that write to the table wait for each other.",
 };
@@ -94,6 +96,17 @@ head_text(const LakeRelation *base, const LakeTable *table)
 					name_from_lake(head->operation));
 }
 
+static const char *
+hint_text(const StagedTable *table, int kind)
+{
+	/* No isolation level lets a history change or TRUNCATE skip a commit. */
+	if (table != NULL && (table->commits != NIL || table->extent.is_truncated) &&
+		(kind == CONFLICT_HISTORY || kind == CONFLICT_ADDED_ROWS ||
+		 kind == SERVER_CONFLICT_SERIALIZABLE))
+		return RETRY_LOCKED;
+	return hints[kind] == NULL ? RETRY : hints[kind];
+}
+
 void
 conflict_throw(const LakeRelation *base, const StagedTable *table,
 			   const char *location, int kind, const char *reason)
@@ -112,5 +125,5 @@ conflict_throw(const LakeRelation *base, const StagedTable *table,
 					   name_from_lake(reason),
 					   table == NULL ? "" : operations_text(table),
 					   base_text(base, name), head_text(base, latest)),
-			 errhint("%s", hints[kind] == NULL ? RETRY : hints[kind])));
+			 errhint("%s", hint_text(table, kind))));
 }

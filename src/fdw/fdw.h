@@ -633,9 +633,9 @@ extern void lakeExecForeignTruncate(List *relations, DropBehavior behavior,
 /* ---- lock.c: locks of whole tables, to the end of the transaction ---- */
 
 /*
- * Waits for the table's lock, or throws 55P03.  40001 where the transaction has
- * one snapshot and the table has changed since; 0A000 outside of hosted
- * catalogs.
+ * Locks the table and its catalog entry until the end of the (sub)transaction.
+ * Throws 55P03 instead of waiting if nowait is set, 40001 if the table has changed
+ * since the transaction's snapshot, and 0A000 if the table is not in a catalog.
  */
 extern void lock_lake_table(Oid relid, bool nowait);
 
@@ -670,8 +670,12 @@ extern int	staged_operation_count(const char *key);
  * transaction has done so far, by the same command too.  Rows that it has added
  * are in a snapshot from then on, which a tag can name.  In the current memory
  * context, without columns.
+ *
+ * function is the calling SQL function if it changes a branch or tag, else
+ * InvalidOid.  Outside a transaction block, such a function locks the table as
+ * lake.lock_table() does and continues from the version found under the lock.
  */
-extern LakeRelation *history_open(Oid relid);
+extern LakeRelation *history_open(Oid relid, Oid function);
 
 /*
  * Changes the history of a table that has been opened at main's head under the

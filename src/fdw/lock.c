@@ -7,6 +7,9 @@
  * sessions of this database that ask for it; other engines know nothing of it,
  * and the swap's comparison still guards against them.
  *
+ * lake.lock_table() also locks the catalog entry, which makes commits wait: those
+ * of every engine in a hosted catalog, those of this database in a file catalog.
+ *
  * FOR UPDATE takes no lock.  It makes the transaction depend on the table: the
  * pointer must be, at commit, where it was (decisions 6.2, 6.3).
  */
@@ -95,12 +98,9 @@ lock_commits(const LakeRelation *relation, bool shared, CommitStats *stats)
 						 shared ? ShareLock : ExclusiveLock, false, stats);
 }
 
-/* where the table is now that nobody else who locks can move it */
-static const char *
-acquire(const LakeRelation *relation, bool nowait)
+static void
+take_table_lock(const LakeRelation *relation, bool nowait)
 {
-	const char *latest;
-
 	if (relation->options->metadata_location != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
@@ -109,13 +109,44 @@ acquire(const LakeRelation *relation, bool nowait)
 	if (!wait_for_lock(relation, LOCK_CLASS, ExclusiveLock, nowait,
 					   commit_stats_of(relation)))
 		throw_unavailable(relation);
-	latest = pointer_latest(relation);
+}
+
+/* Takes the table lock, then the lock that a commit of the table needs. */
+static void
+block_commits(const LakeRelation *relation, bool nowait)
+{
+	CommitStats *stats;
+
+	take_table_lock(relation, nowait);
+	stats = commit_stats_of(relation);
+	if (is_in_files(relation) ?
+		!wait_for_lock(relation, COMMIT_CLASS, ExclusiveLock, nowait, stats) :
+		!hosted_catalog_lock(relation, nowait, stats))
+		throw_unavailable(relation);
+}
+
+static const char *
+latest_location(const LakeRelation *relation)
+{
+	const char *latest = pointer_latest(relation);
+
 	if (latest == NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_UNDEFINED_TABLE),
 				 errmsg("lake table \"%s.%s\" does not exist any more",
 						name_from_lake(relation->options->name_space),
 						name_from_lake(relation->options->table))));
+	return latest;
+}
+
+/* where the table is now that nobody else who locks can move it */
+static const char *
+acquire(const LakeRelation *relation, bool nowait)
+{
+	const char *latest;
+
+	take_table_lock(relation, nowait);
+	latest = latest_location(relation);
 	check_unmoved(relation, latest);
 	return latest;
 }
@@ -132,8 +163,8 @@ open_at(Oid relid, Snapshot snapshot, const char *metadata_location)
 	return lake_relation_open(relid, &how);
 }
 
-LakeRelation *
-lock_open_head(Oid relid)
+static LakeRelation *
+open_head(Oid relid)
 {
 	static const LakeSelector current;
 	LakeOpen	how = {
@@ -155,17 +186,63 @@ lock_open_head(Oid relid)
 	return lake_relation_open(relid, &how);
 }
 
+/* Opens the newest version without using the transaction's snapshot. */
+static LakeRelation *
+open_latest(Oid relid)
+{
+	static const LakeSelector current;
+	LakeOpen	how = {.selector = &current, .without_columns = true};
+	LakeServerOptions server;
+	LakeTableOptions table;
+
+	options_get_server(GetForeignServerIdByRelId(relid), &server);
+	options_get_table(relid, &table);
+	if (table.metadata_location == NULL && strcmp(server.catalog, "hosted") == 0)
+		how.metadata_location = hosted_catalog_latest(&server, table.name_space,
+													  table.table);
+	return lake_relation_open(relid, &how);
+}
+
+LakeRelation *
+lock_open_head(Oid relid, Oid function)
+{
+	LakeRelation *relation;
+
+	if (!OidIsValid(function) || IsTransactionBlock())
+		return open_head(relid);
+	relation = open_latest(relid);
+	if (relation->options->metadata_location != NULL)
+		return relation;
+	block_commits(relation, false);
+
+	/*
+	 * The snapshot predates the lock.  Above READ COMMITTED, it can only be
+	 * disregarded if no other statement could notice.
+	 */
+	if (staged_is_pinned(relation) ||
+		(IsolationUsesXactSnapshot() &&
+		 !autocommit_calls(function, IsolationIsSerializable())))
+		return open_head(relid);
+	return open_latest(relid);
+}
+
+static void
+lock_exclusively(const LakeRelation *relation, bool nowait)
+{
+	block_commits(relation, nowait);
+	check_unmoved(relation, latest_location(relation));
+}
+
 void
 lock_lake_table(Oid relid, bool nowait)
 {
-	(void) acquire(open_at(relid, GetActiveSnapshot(), NULL), nowait);
+	lock_exclusively(open_at(relid, GetActiveSnapshot(), NULL), nowait);
 }
 
 static int
 compare_keys(const ListCell *a, const ListCell *b)
 {
-	return strcmp(((const LakeRelation *) lfirst(a))->key,
-				  ((const LakeRelation *) lfirst(b))->key);
+	return pointer_compare(lfirst(a), lfirst(b));
 }
 
 void
@@ -177,10 +254,10 @@ lock_lake_tables(List *relids)
 	foreach(cell, relids)
 		relations = lappend(relations, open_at(lfirst_oid(cell),
 											   GetActiveSnapshot(), NULL));
-	/* whoever locks several this way waits in the same order */
+	/* Use the order in which commits lock, to avoid deadlocks with them. */
 	list_sort(relations, compare_keys);
 	foreach(cell, relations)
-		(void) acquire(lfirst(cell), false);
+		lock_exclusively(lfirst(cell), false);
 }
 
 /* ---- statements ---- */

@@ -26,11 +26,11 @@ pointer_throw_gone(const TablePointer *pointer)
 }
 
 int
-pointer_compare(const StagedTable *a, const StagedTable *b)
+pointer_compare(const LakeRelation *a, const LakeRelation *b)
 {
-	bool		a_is_last = is_in_files(a->relation);
+	bool		a_is_last = is_in_files(a);
 
-	if (a_is_last != is_in_files(b->relation))
+	if (a_is_last != is_in_files(b))
 		return a_is_last ? 1 : -1;
 	return strcmp(a->key, b->key);
 }

@@ -197,8 +197,9 @@ extern void lock_init(void);
 /*
  * A foreign table at main's head, without columns: as the active snapshot sees
  * it, or with lakefdw.write_lock as it is under the lock.
+ * For function, see history_open.
  */
-extern LakeRelation *lock_open_head(Oid relid);
+extern LakeRelation *lock_open_head(Oid relid, Oid function);
 
 /*
  * lakefdw.write_lock for what no plan shows: COPY, TRUNCATE, and partitions that

@@ -240,9 +240,9 @@ staged_has_changes(const StagedTable *table)
 }
 
 LakeRelation *
-history_open(Oid relid)
+history_open(Oid relid, Oid function)
 {
-	LakeRelation *relation = lock_open_head(relid);
+	LakeRelation *relation = lock_open_head(relid, function);
 	StagedTable *table = staged_find(relation);
 	LakeOpen	how = {
 		.selector = &relation->selector,

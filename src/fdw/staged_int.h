@@ -350,7 +350,7 @@ extern void pointer_prepare(TablePointer *pointer);
  * The order in which pointers must be given: by key, those of file catalogs
  * after all others.
  */
-extern int	pointer_compare(const StagedTable *a, const StagedTable *b);
+extern int	pointer_compare(const LakeRelation *a, const LakeRelation *b);
 
 /*
  * Moves each pointer to next, in this order, if it is still at location, and

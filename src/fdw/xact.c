@@ -343,8 +343,8 @@ commit_tables(Commits *commits)
 static int
 compare_tables(const void *a, const void *b)
 {
-	return pointer_compare(((const TableCommit *) a)->table,
-						   ((const TableCommit *) b)->table);
+	return pointer_compare(((const TableCommit *) a)->table->relation,
+						   ((const TableCommit *) b)->table->relation);
 }
 
 /* they have no commit in common */

@@ -153,7 +153,7 @@ set_ref(FunctionCallInfo fcinfo, const LakeRelation *relation,
 static Datum
 set_branch(FunctionCallInfo fcinfo, const char *function, bool replaces)
 {
-	LakeRelation *relation = change_open(fcinfo, function, CHANGE_AS_OWNER);
+	LakeRelation *relation = change_open_ref(fcinfo, function, CHANGE_AS_OWNER);
 	HistoryChange change = {
 		.ref = get_name(fcinfo, false),
 		.max_ref_age_ms = get_age_ms(fcinfo, 3, "max_ref_age"),
@@ -172,7 +172,7 @@ set_branch(FunctionCallInfo fcinfo, const char *function, bool replaces)
 static Datum
 set_tag(FunctionCallInfo fcinfo, const char *function, bool replaces)
 {
-	LakeRelation *relation = change_open(fcinfo, function, CHANGE_AS_OWNER);
+	LakeRelation *relation = change_open_ref(fcinfo, function, CHANGE_AS_OWNER);
 	HistoryChange change = {
 		.ref = get_name(fcinfo, true),
 		.is_tag = true,
@@ -214,7 +214,7 @@ lakefdw_replace_tag(PG_FUNCTION_ARGS)
 static bool
 drop_ref(FunctionCallInfo fcinfo, const char *function, bool is_tag)
 {
-	LakeRelation *relation = change_open(fcinfo, function, CHANGE_AS_OWNER);
+	LakeRelation *relation = change_open_ref(fcinfo, function, CHANGE_AS_OWNER);
 	HistoryChange change = {
 		.kind = HISTORY_DROP_REF,
 		.ref = get_name(fcinfo, is_tag),

@@ -112,7 +112,14 @@ change_check(FunctionCallInfo fcinfo, const char *function, ChangeRight right)
 LakeRelation *
 change_open(FunctionCallInfo fcinfo, const char *function, ChangeRight right)
 {
-	return history_open(change_check(fcinfo, function, right));
+	return history_open(change_check(fcinfo, function, right), InvalidOid);
+}
+
+LakeRelation *
+change_open_ref(FunctionCallInfo fcinfo, const char *function, ChangeRight right)
+{
+	return history_open(change_check(fcinfo, function, right),
+						fcinfo->flinfo->fn_oid);
 }
 
 static int64

@@ -101,6 +101,14 @@ extern LakeRelation *change_open(FunctionCallInfo fcinfo, const char *function,
 								 ChangeRight right);
 
 /*
+ * Like change_open, for a function that changes a branch or tag.  Outside a
+ * transaction block it locks the table first, since such a change cannot always
+ * be rebased.
+ */
+extern LakeRelation *change_open_ref(FunctionCallInfo fcinfo,
+									 const char *function, ChangeRight right);
+
+/*
  * A timestamptz argument that is not NULL as milliseconds since 1970: the first
  * that is not before it.  Throws 22023 for infinity.
  */

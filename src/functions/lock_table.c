@@ -13,6 +13,7 @@
 #include "utils/lsyscache.h"
 
 #include "fdw/fdw.h"
+#include "server/compat.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_lock_table);
 PG_FUNCTION_INFO_V1(lakefdw_lock_tables);
@@ -25,14 +26,15 @@ check_may_run(const char *function)
 	PreventCommandDuringRecovery(function);
 }
 
-/* as LOCK TABLE asks of who may write (decisions 1.6) */
+/* The lock blocks all writers, so require what LOCK TABLE does for that. */
 static void
 check_may_lock(Oid relid)
 {
 	inspect_check_lake_table(relid);
 	if (pg_class_aclmask(relid, GetUserId(),
-						 ACL_INSERT | ACL_UPDATE | ACL_DELETE | ACL_TRUNCATE,
-						 ACLMASK_ANY) == 0)
+						 ACL_UPDATE | ACL_DELETE | ACL_TRUNCATE,
+						 ACLMASK_ANY) == 0 &&
+		!compat_may_maintain(relid, GetUserId()))
 		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FOREIGN_TABLE,
 					   get_rel_name(relid));
 }

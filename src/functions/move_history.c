@@ -71,8 +71,8 @@ move_main(FunctionCallInfo fcinfo, const LakeRelation *relation,
 Datum
 lakefdw_rollback_to_snapshot(PG_FUNCTION_ARGS)
 {
-	LakeRelation *relation = change_open(fcinfo, "lake.rollback_to_snapshot()",
-										 CHANGE_AS_WRITER);
+	LakeRelation *relation = change_open_ref(fcinfo, "lake.rollback_to_snapshot()",
+											 CHANGE_AS_WRITER);
 	int64		snapshot_id = PG_GETARG_INT64(1);
 	int64		head = inspect_current_id(relation->table);
 
@@ -115,8 +115,8 @@ find_before(const LakeTable *table, TimestampTz time)
 Datum
 lakefdw_rollback_to_timestamp(PG_FUNCTION_ARGS)
 {
-	LakeRelation *relation = change_open(fcinfo, "lake.rollback_to_timestamp()",
-										 CHANGE_AS_WRITER);
+	LakeRelation *relation = change_open_ref(fcinfo, "lake.rollback_to_timestamp()",
+											 CHANGE_AS_WRITER);
 	TimestampTz time = PG_GETARG_TIMESTAMPTZ(1);
 	int64		snapshot_id = find_before(relation->table, time);
 
@@ -132,8 +132,8 @@ lakefdw_rollback_to_timestamp(PG_FUNCTION_ARGS)
 Datum
 lakefdw_set_current_snapshot(PG_FUNCTION_ARGS)
 {
-	LakeRelation *relation = change_open(fcinfo, "lake.set_current_snapshot()",
-										 CHANGE_AS_WRITER);
+	LakeRelation *relation = change_open_ref(fcinfo, "lake.set_current_snapshot()",
+											 CHANGE_AS_WRITER);
 	int64		snapshot_id;
 
 	if (PG_ARGISNULL(1) == PG_ARGISNULL(2))
@@ -173,8 +173,8 @@ pick(FunctionCallInfo fcinfo, const LakeRelation *relation, int64 snapshot_id)
 Datum
 lakefdw_cherrypick_snapshot(PG_FUNCTION_ARGS)
 {
-	LakeRelation *relation = change_open(fcinfo, "lake.cherrypick_snapshot()",
-										 CHANGE_AS_WRITER);
+	LakeRelation *relation = change_open_ref(fcinfo, "lake.cherrypick_snapshot()",
+											 CHANGE_AS_WRITER);
 	int64		snapshot_id = PG_GETARG_INT64(1);
 
 	inspect_check_snapshot(relation, snapshot_id);
@@ -192,8 +192,8 @@ has_wap_id(const IcebergSnapshotInfo *info, const char *wap_id)
 Datum
 lakefdw_publish_changes(PG_FUNCTION_ARGS)
 {
-	LakeRelation *relation = change_open(fcinfo, "lake.publish_changes()",
-										 CHANGE_AS_WRITER);
+	LakeRelation *relation = change_open_ref(fcinfo, "lake.publish_changes()",
+											 CHANGE_AS_WRITER);
 	const char *wap_id = name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1)));
 	LakeArena  *arena = lake_arena_create(current_arena(), "lake snapshot");
 	IcebergSnapshotWalk *walk = iceberg_walk_snapshots(current_arena(),
@@ -246,8 +246,8 @@ check_fast_forward(const LakeRelation *relation, const char *branch,
 Datum
 lakefdw_fast_forward(PG_FUNCTION_ARGS)
 {
-	LakeRelation *relation = change_open(fcinfo, "lake.fast_forward()",
-										 CHANGE_AS_WRITER);
+	LakeRelation *relation = change_open_ref(fcinfo, "lake.fast_forward()",
+											 CHANGE_AS_WRITER);
 	const char *branch = name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1)));
 	const char *to = name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(2)));
 	const IcebergRef *old = find_ref(relation->table, branch);

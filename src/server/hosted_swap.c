@@ -33,6 +33,8 @@ typedef struct LockedRow
 {
 	HostedHeap	heap;
 	TupleTableSlot *slot;		/* its newest version, locked */
+	bool		nowait;			/* do not wait for another locker */
+	bool		is_busy;		/* set if nowait prevented the lock */
 } LockedRow;
 
 static void
@@ -128,6 +130,28 @@ has_key(const LockedRow *row, const char *const *values)
 }
 
 /*
+ * Fetches the row that the active snapshot sees into the slot.  Visibility is
+ * tested here because SSI would take an MVCC scan for a read under the
+ * transaction's snapshot, and report conflicts with commits that we do see.
+ */
+static bool
+fetch_row(LockedRow *row, const char *const *values)
+{
+	SysScanDesc scan = hosted_heap_scan(&row->heap, SnapshotAny, values,
+										HOSTED_KEY_COLUMNS);
+	bool		found = false;
+
+	while (!found && systable_getnext(scan) != NULL)
+		found = table_tuple_satisfies_snapshot(row->heap.rel, scan->slot,
+											   GetActiveSnapshot());
+	if (found)
+		found = table_tuple_fetch_row_version(row->heap.rel, &scan->slot->tts_tid,
+											  SnapshotAny, row->slot);
+	systable_endscan(scan);
+	return found;
+}
+
+/*
  * Locks the newest version of the row that there is now; false when the row is
  * gone.  Waits for whoever has it locked.
  */
@@ -135,25 +159,22 @@ static bool
 lock_row(LockedRow *row, const char *const *values, bool shared)
 {
 	Snapshot	snapshot = GetActiveSnapshot();
-	SysScanDesc scan = hosted_heap_scan(&row->heap, snapshot, values,
-										HOSTED_KEY_COLUMNS);
-	HeapTuple	tuple = systable_getnext(scan);
 	ItemPointerData tid;
 	TM_FailureData failure;
 	TM_Result	result;
 
-	if (tuple != NULL)
-		tid = tuple->t_self;
-	systable_endscan(scan);
-	if (tuple == NULL)
+	if (!fetch_row(row, values))
 		return false;
+	tid = row->slot->tts_tid;
+	ExecClearTuple(row->slot);
 	result = table_tuple_lock(row->heap.rel, &tid, snapshot, row->slot,
 							  GetCurrentCommandId(false),
 							  shared ? LockTupleShare :
 							  LockTupleNoKeyExclusive,
-							  LockWaitBlock, TUPLE_LOCK_FLAG_FIND_LAST_VERSION,
-							  &failure);
-	if (result == TM_Deleted || result == TM_Invisible)
+							  row->nowait ? LockWaitSkip : LockWaitBlock,
+							  TUPLE_LOCK_FLAG_FIND_LAST_VERSION, &failure);
+	row->is_busy = result == TM_WouldBlock;
+	if (row->is_busy || result == TM_Deleted || result == TM_Invisible)
 		return false;
 	/* our own transaction may have made the row, or changed it, before */
 	if (result != TM_Ok)
@@ -255,7 +276,7 @@ hosted_catalog_swap(const LakeRelation *relation, const char *expected,
 {
 	const LakeServerOptions *options = relation->server;
 	const char *values[HOSTED_KEY_COLUMNS];
-	LockedRow	row;
+	LockedRow	row = {0};
 	HostedLock	result = HOSTED_GONE;
 
 	*current = NULL;
@@ -279,6 +300,27 @@ hosted_catalog_swap(const LakeRelation *relation, const char *expected,
 	return result;
 }
 
+bool
+hosted_catalog_lock(const LakeRelation *relation, bool nowait,
+					CommitStats *stats)
+{
+	const char *values[HOSTED_KEY_COLUMNS];
+	LockedRow	row = {.nowait = nowait};
+
+	begin_keys(relation->server, relation->options->name_space,
+			   relation->options->table, values);
+	PushActiveSnapshot(GetLatestSnapshot());
+	hosted_heap_open(&row.heap, relation->server);
+	LockRelationOid(RelationGetRelid(row.heap.rel), RowShareLock);
+	check_owner_may(&row.heap, relation->server, ACL_UPDATE);
+	row.slot = table_slot_create(row.heap.rel, NULL);
+	(void) lock_row_counted(&row, values, false, stats);
+	ExecDropSingleTupleTableSlot(row.slot);
+	hosted_heap_close(&row.heap);
+	PopActiveSnapshot();
+	return !row.is_busy;
+}
+
 const char *
 hosted_catalog_delete(const LakeServerOptions *options,
 					  const char *name_space, const char *table)
@@ -286,7 +328,7 @@ hosted_catalog_delete(const LakeServerOptions *options,
 	const char *values[HOSTED_KEY_COLUMNS];
 	const char *location;
 	const char *type;
-	LockedRow	row;
+	LockedRow	row = {0};
 
 	begin_keys(options, name_space, table, values);
 	PushActiveSnapshot(GetLatestSnapshot());
@@ -324,14 +366,22 @@ const char *
 hosted_catalog_latest(const LakeServerOptions *options,
 					  const char *name_space, const char *table)
 {
-	HostedTable row;
-	bool		exists;
+	const char *values[HOSTED_KEY_COLUMNS];
+	HostedTable entry = {.name_space = name_space, .name = table};
+	LockedRow	row = {0};
 
+	begin_keys(options, name_space, table, values);
 	PushActiveSnapshot(GetLatestSnapshot());
-	exists = hosted_catalog_find(options, name_space, table,
-								 GetActiveSnapshot(), &row);
-	if (exists)
-		hosted_table_check(options, &row);
+	hosted_heap_open(&row.heap, options);
+	row.slot = table_slot_create(row.heap.rel, NULL);
+	if (fetch_row(&row, values))
+	{
+		entry.type = slot_text(&row, HOSTED_ICEBERG_TYPE);
+		entry.metadata_location = slot_text(&row, HOSTED_METADATA_LOCATION);
+		hosted_table_check(options, &entry);
+	}
+	ExecDropSingleTupleTableSlot(row.slot);
+	hosted_heap_close(&row.heap);
 	PopActiveSnapshot();
-	return exists ? row.metadata_location : NULL;
+	return entry.metadata_location;
 }

@@ -350,6 +350,28 @@ extern const char *hosted_catalog_latest(const LakeServerOptions *options,
 										 const char *name_space,
 										 const char *table);
 
+/*
+ * Locks a table's catalog row against updates until the end of the
+ * (sub)transaction, and counts the wait in stats.  Returns false if nowait is
+ * set and another transaction holds the lock.  A missing row is not an error.
+ */
+extern bool hosted_catalog_lock(const LakeRelation *relation, bool nowait,
+								CommitStats *stats);
+
+/* ---- autocommit.c: all of these return false when in doubt ---- */
+
+/*
+ * Is the whole transaction one SELECT that calls the function directly?  With
+ * alone, it must also use no table and no other user-defined function.
+ */
+extern bool autocommit_calls(Oid function, bool alone);
+
+/* Is the whole transaction one SELECT that reads a single table? */
+extern bool autocommit_reads_one_table(void);
+
+/* Is the whole transaction one TRUNCATE that has not written anything yet? */
+extern bool autocommit_truncates(void);
+
 /* ---- file_commits.c: what a failed transaction may leave in a file catalog ---- */
 
 /*

@@ -109,7 +109,7 @@ refused('FOR UPDATE',
 	'BEGIN; SELECT FROM TABLE WHERE id = -1 FOR UPDATE;', 'INSERT INTO TABLE VALUES (31, 0);',
 	reason => qr/The table has changed since its rows were locked by SELECT FOR UPDATE or SHARE\./,
 	operation => "'s SELECT FOR UPDATE or SHARE", theirs => 'append',
-	hint => qr/ lake\.lock_table\(\) waits for other sessions that lock instead\./);
+	hint => qr/ lake\.lock_table\(\) makes other commits wait instead\./);
 
 next_table();
 refused('a lock that comes too late',
