@@ -544,11 +544,21 @@ lakeExecForeignTruncate(List *relations, DropBehavior behavior,
 {
 	ListCell   *cell;
 
+	/* The statement's snapshot misses the writers that it has waited for. */
+	PushActiveSnapshot(GetTransactionSnapshot());
 	foreach(cell, relations)
 	{
 		LakeModify *modify = create_modify(lfirst(cell), GetActiveSnapshot(),
 										   STAGED_TRUNCATE);
 
+		/*
+		 * PostgreSQL's lock does not stop other engines or other mappings, so
+		 * rows that they add from now on must be a conflict.  A TRUNCATE that
+		 * is the whole transaction simply takes effect when it commits.
+		 */
+		if (!autocommit_truncates())
+			staged_add_read(modify->table, STAGED_TRUNCATE, NULL);
 		staged_truncate(modify->table);
 	}
+	PopActiveSnapshot();
 }

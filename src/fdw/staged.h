@@ -104,7 +104,7 @@ extern void staged_truncate(StagedTable *table);
 
 /*
  * What statements have looked for, for conflicts: the (normalised) filter of a
- * DELETE or UPDATE, copied; NULL: any row.
+ * DELETE, UPDATE or TRUNCATE, copied; NULL: any row.
  */
 extern void staged_add_read(StagedTable *table, StagedUse use,
 							const Predicate *filter);

@@ -317,6 +317,9 @@ set_reads(const StagedTable *table, LakeArena *arena, ChangeSet *changes)
 		reads[i].is_rewrite = rewrites;
 		reads[i].isolation = reads[i].is_update ?
 			table->write->update_isolation : table->write->delete_isolation;
+		reads[i].is_truncate = table->reads[i].use == STAGED_TRUNCATE;
+		if (reads[i].is_truncate)
+			reads[i].isolation = CHANGE_SERIALIZABLE;
 		reads[i].filter = table->reads[i].filter;
 	}
 	changes->read_count = table->extent.reads;

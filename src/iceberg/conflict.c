@@ -156,7 +156,8 @@ check_history(const ConflictCheck *check)
 const char *
 conflict_filter_text(const ConflictCheck *check, const ChangeRead *read)
 {
-	const char *command = read->is_update ? "UPDATE" : "DELETE";
+	const char *command = read->is_update ? "UPDATE" :
+		read->is_truncate ? "TRUNCATE" : "DELETE";
 	const char *text;
 
 	if (read->filter == NULL || read->filter->op == PREDICATE_TRUE)

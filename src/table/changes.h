@@ -79,6 +79,7 @@ typedef struct ChangeRead
 	ChangeIsolation isolation;
 	/* what it looked for; normalised, NULL: any row */
 	const Predicate *filter;
+	bool		is_truncate;	/* the delete is a TRUNCATE; for messages */
 } ChangeRead;
 
 typedef struct ChangeSet
