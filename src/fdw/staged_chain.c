@@ -18,6 +18,7 @@
 #include "utils/guc.h"
 #include "utils/snapmgr.h"
 
+#include "iceberg/iceberg.h"
 #include "server/compat.h"
 
 /* ---- what commits are made with ---- */
@@ -282,6 +283,45 @@ copy_text(MemoryContext context, const char *text)
 	return text == NULL ? NULL : MemoryContextStrdup(context, text);
 }
 
+/*
+ * Checks the files of the snapshot that a ref has been moved to, except for what
+ * it shares with main as the relation shows it.  Damage to main must not prevent
+ * a rollback, so after a file error the target is checked on its own.
+ */
+static void
+check_restored_files(const LakeRelation *relation, int64 snapshot_id)
+{
+	const LakeSnapshot *current = relation->table->current_snapshot;
+	const LakeRelation *staged = staged_find(relation)->relation;
+	MemoryContext caller = CurrentMemoryContext;
+	const LakeSnapshot *target;
+	LakeArena  *arena;
+
+	if (current != NULL && current->id == snapshot_id)
+		return;
+	arena = lake_arena_create(lake_arena_of(caller), "lake snapshot check");
+	target = iceberg_find_snapshot(arena, staged->table, snapshot_id);
+	PG_TRY();
+	{
+		iceberg_check_snapshot(arena, staged->store, staged->table, target,
+							   current);
+	}
+	PG_CATCH();
+	{
+		int			code = geterrcode();
+
+		if (code != ERRCODE_UNDEFINED_FILE && code != ERRCODE_DATA_CORRUPTED &&
+			code != ERRCODE_IO_ERROR && code != ERRCODE_INSUFFICIENT_PRIVILEGE &&
+			code != ERRCODE_FEATURE_NOT_SUPPORTED)
+			PG_RE_THROW();
+		MemoryContextSwitchTo(caller);
+		FlushErrorState();
+		iceberg_check_snapshot(arena, staged->store, staged->table, target, NULL);
+	}
+	PG_END_TRY();
+	lake_arena_destroy(arena);
+}
+
 int64
 history_stage(const LakeRelation *relation, const HistoryChange *change)
 {
@@ -289,6 +329,7 @@ history_stage(const LakeRelation *relation, const HistoryChange *change)
 	HistoryChange *copy = MemoryContextAlloc(context, sizeof *copy);
 	int64	   *expired;
 	const char **dropped;
+	int64		result;
 
 	/* commits look at it until the transaction's end */
 	*copy = *change;
@@ -303,7 +344,11 @@ history_stage(const LakeRelation *relation, const HistoryChange *change)
 		dropped[i] = copy_text(context, change->dropped[i]);
 	copy->expired = expired;
 	copy->dropped = dropped;
-	return stage(relation, copy, 0, NULL).snapshot_id;
+	result = stage(relation, copy, 0, NULL).snapshot_id;
+	if (change->kind != HISTORY_DROP_REF && change->kind != HISTORY_EXPIRE &&
+		result != change->seen_id)
+		check_restored_files(relation, result);
+	return result;
 }
 
 void

@@ -698,6 +698,18 @@ extern size_t iceberg_visit_files(LakeArena *arena, LakeStore *store,
 								  const LakeTable *table, bool with_contents,
 								  IcebergFileVisitor visitor, void *arg);
 
+/* ---- snapshot_check.c ---- */
+
+/*
+ * Throws MISSING unless target's manifest list, its manifests and their live data
+ * and delete files exist.  Manifests that are shared with current, which may be
+ * NULL, are not read.  Leaves working memory in arena.
+ */
+extern void iceberg_check_snapshot(LakeArena *arena, LakeStore *store,
+								   const LakeTable *table,
+								   const LakeSnapshot *target,
+								   const LakeSnapshot *current);
+
 /* ---- human_string.c ---- */
 
 /*
