@@ -14,7 +14,6 @@
 
 #include "access/xact.h"
 #include "miscadmin.h"
-#include "storage/predicate.h"
 
 #include "metastore/metastore.h"
 
@@ -185,7 +184,7 @@ make_ready(const TablePointer *pointer)
 
 	ident = MemoryContextStrdup(TopTransactionContext, ident);
 	ForceSyncCommit();
-	PreCommit_CheckForSerializationFailure();
+	file_reads_validate();
 	file_commit_note(relation, ident, pointer->location,
 					 pointer->snapshot_id);
 	stop_point("before-name");
@@ -246,6 +245,8 @@ file_pointer_rest(void)
 {
 	if (named_table != NULL)
 		RESUME_INTERRUPTS();
+	else
+		file_reads_validate();	/* make_ready has not done it */
 }
 
 /* the last callback before the server itself commits, and the last after it */

@@ -452,7 +452,10 @@ pre_commit(void)
 	};
 
 	if (dlist_is_empty(&staged_tables))
+	{
+		file_reads_validate();
 		return;
+	}
 	error_context_stack = &context;
 	/* rows of the catalog that the last command added count as well */
 	CommandCounterIncrement();
@@ -517,6 +520,7 @@ end_transaction(XactEvent event, void *arg)
 				ereport(ERROR,
 						(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						 errmsg("cannot PREPARE a transaction that has written to lake tables")));
+			file_reads_validate();
 			break;
 		case XACT_EVENT_ABORT:
 			stop_timeout();
@@ -561,7 +565,7 @@ executor_end(QueryDesc *query)
 		previous_executor_end(query);
 	else
 		standard_ExecutorEnd(query);
-	if (!dlist_is_empty(&staged_tables))
+	if (!dlist_is_empty(&staged_tables) || file_reads_exist())
 		xact_run_first();
 }
 
@@ -578,7 +582,7 @@ utility(PlannedStmt *statement, const char *query, bool is_read_only_tree,
 	else
 		standard_ProcessUtility(statement, query, is_read_only_tree, context,
 								params, environment, receiver, completion);
-	if (!dlist_is_empty(&staged_tables))
+	if (!dlist_is_empty(&staged_tables) || file_reads_exist())
 		xact_run_first();
 }
 

@@ -6,17 +6,24 @@
  * So it is added as one that everybody sees at once, whatever becomes of who has
  * added it, and deleted by the transaction as any row is: its end decides on
  * that alone.
+ *
+ * As a consequence, a snapshot sees a row for every commit that is concurrent with
+ * it, which SERIALIZABLE transactions rely on (file_reads.c).
  */
 #include "postgres.h"
 
 #include "access/heapam.h"
 #include "access/htup_details.h"
 #include "access/table.h"
+#include "access/tableam.h"
 #include "access/transam.h"
 #include "access/xact.h"
 #include "access/xlog.h"
+#include "common/hashfn.h"
+#include "storage/predicate.h"
 #include "utils/builtins.h"
 #include "utils/rel.h"
+#include "utils/snapmgr.h"
 #include "utils/xid8.h"
 
 #include "server/server_int.h"
@@ -59,6 +66,99 @@ add_row(Relation rel, const LakeRelation *relation, const char *ident,
 	row = tuple->t_self;
 }
 
+/*
+ * The page of lake.file_commits, far beyond its end, whose predicate lock stands
+ * for the table with this metadata file.  A collision causes a needless retry.
+ */
+static BlockNumber
+table_page(const char *location)
+{
+	const char *path = location_comparable(lake_arena_of(CurrentMemoryContext),
+										   location);
+	const char *name = strrchr(path, '/');
+	uint32		hash = hash_bytes((const unsigned char *) path,
+								  name == NULL ? 0 : name - path);
+
+	return Min(hash | 0x80000000, MaxBlockNumber);
+}
+
+/* Was the row's transaction another one that the snapshot does not see? */
+static bool
+is_concurrent(TupleTableSlot *slot, FullTransactionId next, Snapshot snapshot)
+{
+	bool		is_null;
+	Datum		datum = slot_getattr(slot, COMMIT_XID + 1, &is_null);
+	FullTransactionId xid;
+
+	if (is_null)
+		return false;
+	xid = DatumGetFullTransactionId(datum);
+	/* The row of a failed commit can be older than a wraparound. */
+	return (int64) (next.value - xid.value) < PG_INT32_MAX &&
+		!FullTransactionIdEquals(xid, GetTopFullTransactionIdIfAny()) &&
+		XidInMVCCSnapshot(XidFromFullTransactionId(xid), snapshot) &&
+		FullTransactionIdPrecedes(xid, ReadNextFullTransactionId());
+}
+
+/*
+ * The metadata files on which commits concurrent with the snapshot were based.
+ * An MVCC scan would take a predicate lock on all of the relation.
+ */
+static List *
+concurrent_bases(Relation rel, Snapshot snapshot)
+{
+	TableScanDesc scan = table_beginscan(rel, SnapshotAny, 0, NULL);
+	TupleTableSlot *slot = table_slot_create(rel, NULL);
+	FullTransactionId next = ReadNextFullTransactionId();
+	List	   *bases = NIL;
+
+	while (table_scan_getnextslot(scan, ForwardScanDirection, slot))
+	{
+		bool		is_null;
+		Datum		base;
+
+		if (!is_concurrent(slot, next, snapshot) ||
+			!table_tuple_satisfies_snapshot(rel, slot, snapshot))
+			continue;
+		base = slot_getattr(slot, COMMIT_BASE_LOCATION + 1, &is_null);
+		if (!is_null)
+			bases = lappend(bases,
+							(void *) name_to_lake(TextDatumGetCString(base)));
+	}
+	ExecDropSingleTupleTableSlot(slot);
+	table_endscan(scan);
+	return bases;
+}
+
+bool
+file_commits_watch(const char *location, Snapshot snapshot)
+{
+	Relation	rel = own_table_open("file_commits", AccessShareLock);
+	BlockNumber page = table_page(location);
+	bool		found = false;
+	ListCell   *cell;
+
+	/* Lock first: then a writer finds our lock, or we find its row. */
+	PredicateLockPage(rel, page, snapshot);
+	foreach(cell, concurrent_bases(rel, snapshot))
+		found |= table_page(lfirst(cell)) == page;
+	table_close(rel, AccessShareLock);
+	return !found;
+}
+
+bool
+file_commits_follow(const char *location, Snapshot snapshot)
+{
+	Relation	rel = own_table_open("file_commits", AccessShareLock);
+	bool		found = false;
+	ListCell   *cell;
+
+	foreach(cell, concurrent_bases(rel, snapshot))
+		found |= strcmp(lfirst(cell), location) == 0;
+	table_close(rel, AccessShareLock);
+	return found;
+}
+
 /* a lost race has taken back that the row was deleted, but not the row */
 void
 file_commit_note(const LakeRelation *relation, const char *ident,
@@ -66,9 +166,13 @@ file_commit_note(const LakeRelation *relation, const char *ident,
 {
 	Relation	rel = own_table_open("file_commits", RowExclusiveLock);
 
+	CheckForSerializableConflictIn(rel, NULL, table_page(base_location));
+	PreCommit_CheckForSerializationFailure();
 	if (!ItemPointerIsValid(&row))
 		add_row(rel, relation, ident, base_location, snapshot_id);
 	simple_heap_delete(rel, &row);
+	/* Again, for readers that came too early to find the row. */
+	CheckForSerializableConflictIn(rel, NULL, table_page(base_location));
 	table_close(rel, NoLock);
 	XLogFlush(XactLastRecEnd);
 }

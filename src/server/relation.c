@@ -10,6 +10,7 @@
 #include "access/parallel.h"
 #include "access/htup_details.h"
 #include "access/table.h"
+#include "access/xact.h"
 #include "catalog/pg_authid.h"
 #include "foreign/fdwapi.h"
 #include "foreign/foreign.h"
@@ -270,7 +271,7 @@ relation_pins_by_snapshot(Oid relid)
 
 /* the version that everything under the snapshot reads */
 static const char *
-find_pinned_files(const LakeServerOptions *server,
+find_pinned_files(const ForeignServer *foreign, const LakeServerOptions *server,
 				  const LakeTableOptions *table, LakeStore *store,
 				  Snapshot snapshot)
 {
@@ -288,6 +289,14 @@ find_pinned_files(const LakeServerOptions *server,
 						name_from_lake(table->table)),
 				 errhint("Mark functions that read it PARALLEL RESTRICTED.")));
 	location = find_in_files(server, table, store);
+	if (IsolationIsSerializable())
+	{
+		MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
+		LakeStore  *lasting = lake_server_store(foreign->serverid, foreign->owner);
+
+		MemoryContextSwitchTo(caller);
+		file_reads_add(server, table, lasting, location, snapshot);
+	}
 	pin_add(key, snapshot, location);
 	return location;
 }
@@ -312,7 +321,7 @@ find_metadata(const ForeignServer *server, const LakeServerOptions *options,
 									 how->snapshot);
 	if (how->snapshot == NULL)
 		return find_in_files(options, table, store);
-	return find_pinned_files(options, table, store, how->snapshot);
+	return find_pinned_files(server, options, table, store, how->snapshot);
 }
 
 static const LakeTable *

@@ -378,13 +378,43 @@ extern bool autocommit_truncates(void);
  * Notes durably, in lake.file_commits, that the current transaction is about to
  * give a table of a file catalog a version, after base_location; the note goes
  * when the transaction commits.  ident: the table's, for people.  snapshot_id: what
- * the version leads to, -1: nothing.
+ * the version leads to, -1: nothing.  First runs PostgreSQL's check for
+ * serialization failures, which would come too late afterwards.
  */
 extern void file_commit_note(const LakeRelation *relation, const char *ident,
 							 const char *base_location, int64 snapshot_id);
 
 /* the transaction is over */
 extern void file_commit_forget(void);
+
+/*
+ * Takes a predicate lock on the table that has this metadata file.  Returns false
+ * if a transaction concurrent with the snapshot has already begun to commit to it.
+ */
+extern bool file_commits_watch(const char *location, Snapshot snapshot);
+
+/*
+ * Has a transaction of this database, concurrent with the snapshot, begun to
+ * commit the successor of this metadata file?
+ */
+extern bool file_commits_follow(const char *location, Snapshot snapshot);
+
+/* ---- file_reads.c: SERIALIZABLE on file catalogs ---- */
+
+/*
+ * Records the first read of a table, at the metadata file location.  store must
+ * live as long as the transaction; the other arguments are copied.  Throws 40001
+ * if that version may disagree with the snapshot.
+ */
+extern void file_reads_add(const LakeServerOptions *server,
+						   const LakeTableOptions *table, LakeStore *store,
+						   const char *location, Snapshot snapshot);
+
+/* Called before commit.  Throws 40001 if a recorded table has changed. */
+extern void file_reads_validate(void);
+
+/* Has the transaction recorded a read? */
+extern bool file_reads_exist(void);
 
 /* ---- pin.c: which version each running statement reads ---- */
 
