@@ -3,7 +3,7 @@
  *
  * Files are written and made durable with no lock held.  Then the tables'
  * pointers are swapped (pointer.c): when one of them has moved, the commit is
- * built anew on the new head, and tried again; the last try locks first.  After
+ * built anew on the new head, and tried again (see prepare_retry).  After
  * the swap nothing is done but to return, since the pointers stay locked until
  * the transaction is durable.
  *
@@ -16,20 +16,17 @@
 #include "access/xact.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
-#include "storage/latch.h"
 #include "tcop/utility.h"
 #include "utils/acl.h"
 #include "utils/guc.h"
-#include "utils/timeout.h"
+#include "utils/snapmgr.h"
 
+#include "fdw/commit_retry.h"
 #include "server/compat.h"
 #include "server/server.h"
 
 /* files that an aborted transaction removes at once, of all tables together */
 #define MAX_UNLINKS		64
-
-/* where no rows are written: properties need not be understood then */
-#define DEFAULT_RETRIES 4
 
 typedef struct TableCommit
 {
@@ -56,13 +53,10 @@ typedef struct Commits
 	MemoryContext context;
 } Commits;
 
-static bool is_timed_out = false;
-
 /* whose lost swap is being made up for, and since when; NULL: nobody's */
 static CommitStats *retried = NULL;
 static instr_time retried_since;
 
-static TimeoutId commit_timeout = MAX_TIMEOUTS; /* not registered yet */
 static ExecutorEnd_hook_type previous_executor_end = NULL;
 static ProcessUtility_hook_type previous_utility = NULL;
 
@@ -264,27 +258,63 @@ lose_swap(Commits *commits, const TablePointer *loser)
 static bool
 try_swaps(Commits *commits)
 {
-	const TablePointer *loser = pointers_swap(commits->pointers,
-											  commits->count);
+	const TablePointer *loser;
 
+	stop_point("before-swap");
+	loser = pointers_swap(commits->pointers, commits->count);
 	if (loser != NULL)
 		lose_swap(commits, loser);
 	return loser == NULL;
 }
 
-static int
-retries(const Commits *commits)
+static RetryPolicy
+retry_policy(const TableCommit *commit)
 {
-	int			count = INT_MAX;
+	const LakeTable *table = commit->table->relation->table;
+
+	return table->format->retry_policy(table);
+}
+
+/* The strictest limits among the tables apply to the transaction. */
+static void
+begin_retries(const Commits *commits, CommitRetry *retry)
+{
+	int64		retries = PG_INT64_MAX;
+	int64		total_ms = PG_INT64_MAX;
 
 	for (int i = 0; i < commits->count; i++)
 	{
-		const WriteOptions *write = commits->tables[i].table->write;
+		RetryPolicy policy = retry_policy(&commits->tables[i]);
 
-		count = Min(count, write == NULL ? DEFAULT_RETRIES :
-					write->retry_count);
+		retries = Min(retries, policy.retries);
+		total_ms = Min(total_ms, policy.total_ms);
 	}
-	return count;
+	commit_retry_begin(retry, retries, total_ms);
+}
+
+/*
+ * After a failed attempt, lock the catalog entries before rebuilding: eight
+ * appending sessions commit a third more than with a second unlocked attempt.
+ * Back off instead if the winner is an engine that our locks do not stop.
+ * since is a snapshot from before the first attempt.
+ */
+static void
+prepare_retry(Commits *commits, CommitRetry *retry, Snapshot since)
+{
+	const TableCommit *lost = &commits->tables[commits->loser - commits->pointers];
+	const char *reason = commit_retry_lost(retry);
+
+	if (reason != NULL)
+		throw_conflict(commits->loser, SERVER_CONFLICT_RETRIES, reason);
+	if (is_in_files(lost->base) && !file_commits_follow(lost->built_on, since))
+	{
+		RetryPolicy policy = retry_policy(lost);
+
+		commit_retry_back_off(retry, &policy);
+		find_heads(commits);
+	}
+	else
+		pointers_lock(commits->pointers, commits->count);
 }
 
 /* how long others have waited for us so far, who now wait for the disk */
@@ -309,27 +339,18 @@ report(const Commits *commits)
 static void
 commit_tables(Commits *commits)
 {
-	int			tries = 0;
-	int			retry_count = retries(commits);
+	Snapshot	since = RegisterSnapshot(GetLatestSnapshot());
+	CommitRetry retry;
 
 	find_heads(commits);
-	for (;;)
+	build_all(commits);
+	begin_retries(commits, &retry);
+	while (!try_swaps(commits))
 	{
+		prepare_retry(commits, &retry, since);
 		build_all(commits);
-		stop_point("before-swap");
-		if (try_swaps(commits))
-			break;
-		if (tries++ >= retry_count)
-			throw_conflict(commits->loser, SERVER_CONFLICT_RETRIES,
-						   "Others committed first, and the table's commit.retry.num-retries allows no further try.");
-
-		/*
-		 * Who has lost locks first: nobody here can be faster then.  Eight
-		 * sessions that append commit a third more so than if all of them
-		 * tried twice without a lock.
-		 */
-		pointers_lock(commits->pointers, commits->count);
 	}
+	UnregisterSnapshot(since);
 	end_retry();
 	for (int i = 0; i < commits->count; i++)
 		commits->tables[i].table->is_swapped =
@@ -399,44 +420,12 @@ begin_commits(Commits *commits)
 	}
 }
 
-/* in a signal handler: the next check for interrupts cancels */
-static void
-on_commit_timeout(void)
-{
-	is_timed_out = true;
-	QueryCancelPending = true;
-	InterruptPending = true;
-	SetLatch(MyLatch);
-}
-
-static void
-start_timeout(void)
-{
-	is_timed_out = false;
-	if (lake_commit_timeout_ms == 0)
-		return;
-	/* not earlier: the postmaster, which may load us, has no timeouts */
-	if (commit_timeout == MAX_TIMEOUTS)
-		commit_timeout = RegisterTimeout(USER_TIMEOUT, on_commit_timeout);
-	enable_timeout_after(commit_timeout, lake_commit_timeout_ms);
-}
-
-static void
-stop_timeout(void)
-{
-	if (commit_timeout != MAX_TIMEOUTS && get_timeout_active(commit_timeout))
-		disable_timeout(commit_timeout, false);
-	/* too late for this commit, it must not cancel what comes next */
-	if (is_timed_out)
-		QueryCancelPending = false;
-	is_timed_out = false;
-}
-
 static void
 add_context(void *arg)
 {
-	if (is_timed_out)
-		errcontext("committing lake tables, for longer than lakefdw.commit_timeout allows");
+	if (commit_timer_expired() != NULL)
+		errcontext("committing lake tables, for longer than %s allows",
+				   commit_timer_expired());
 	else
 		errcontext("committing lake tables");
 }
@@ -463,12 +452,12 @@ pre_commit(void)
 											"lake commit",
 											ALLOCSET_DEFAULT_SIZES);
 	caller = MemoryContextSwitchTo(commits.context);
-	start_timeout();
+	commit_timer_start();
 	stop_point("before-put");
 	begin_commits(&commits);
 	if (commits.count > 0)
 		commit_tables(&commits);
-	stop_timeout();
+	commit_timer_stop();
 	file_pointer_rest();
 	MemoryContextSwitchTo(caller);
 	error_context_stack = context.previous;
@@ -523,7 +512,7 @@ end_transaction(XactEvent event, void *arg)
 			file_reads_validate();
 			break;
 		case XACT_EVENT_ABORT:
-			stop_timeout();
+			commit_timer_stop();
 			end_retry();
 			remove_files();
 			staged_forget();

@@ -527,6 +527,7 @@ const LakeFormat iceberg_format = {
 	.plan = iceberg_plan,
 	.estimate = iceberg_estimate,
 	.write_options = iceberg_write_options,
+	.retry_policy = iceberg_retry_policy,
 	.commit_create = iceberg_commit_create,
 	.commit_build = iceberg_commit_build,
 	.create = iceberg_create

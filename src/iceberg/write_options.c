@@ -444,15 +444,40 @@ set_changes(const LakeTable *table, WriteOptions *options)
 					  1) == 1;
 	options->stages_for_audit =
 		iceberg_property_bool(table, "write.wap.enabled", false);
-	options->retry_count = (int)
-		iceberg_property_int64(table, "commit.retry.num-retries", 0, 4);
-	options->retry_min_ms =
-		iceberg_property_int64(table, "commit.retry.min-wait-ms", 0, 100);
-	options->retry_max_ms =
-		iceberg_property_int64(table, "commit.retry.max-wait-ms", 0, 60000);
-	options->retry_total_ms =
-		iceberg_property_int64(table, "commit.retry.total-timeout-ms", 0,
-							   1800000);
+}
+
+/* A malformed value must not prevent the commits that repair a table. */
+static int64_t
+retry_property(const LakeTable *table, const char *key, int64_t if_unset,
+			   bool strict)
+{
+	const char *text = iceberg_property(table, key);
+	char	   *end;
+	long long	value;
+
+	if (strict || text == NULL)
+		return iceberg_property_int64(table, key, 0, if_unset);
+	value = strtoll(text, &end, 10);
+	return end == text || *end != '\0' || value < 0 ? if_unset : value;
+}
+
+static RetryPolicy
+read_retry_policy(const LakeTable *table, bool strict)
+{
+	RetryPolicy policy = {
+		.retries = retry_property(table, "commit.retry.num-retries", 4, strict),
+		.min_wait_ms = retry_property(table, "commit.retry.min-wait-ms", 100, strict),
+		.max_wait_ms = retry_property(table, "commit.retry.max-wait-ms", 60000, strict),
+		.total_ms = retry_property(table, "commit.retry.total-timeout-ms", 1800000, strict)
+	};
+
+	return policy;
+}
+
+RetryPolicy
+iceberg_retry_policy(const LakeTable *table)
+{
+	return read_retry_policy(table, false);
 }
 
 const WriteOptions *
@@ -488,6 +513,7 @@ iceberg_write_options(LakeArena *arena, const LakeTable *table)
 	options->schema_json = (const char *) schema.data;
 	set_parquet(table, options);
 	set_changes(table, options);
+	(void) read_retry_policy(table, true);
 	set_columns(arena, table, options);
 	return options;
 }

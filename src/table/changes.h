@@ -175,12 +175,16 @@ struct WriteOptions
 	ChangeIsolation delete_isolation;
 	ChangeIsolation update_isolation;
 	bool		stages_for_audit;	/* write.wap.enabled */
-	/* commit.retry.* in milliseconds */
-	int			retry_count;
-	int64_t		retry_min_ms;
-	int64_t		retry_max_ms;
-	int64_t		retry_total_ms;
 };
+
+/* How often and for how long a commit is retried (commit.retry.*). */
+typedef struct RetryPolicy
+{
+	int64_t		retries;		/* after the first attempt */
+	int64_t		min_wait_ms;
+	int64_t		max_wait_ms;
+	int64_t		total_ms;
+} RetryPolicy;
 
 /* ---- changes of a table's history, which write no rows ---- */
 

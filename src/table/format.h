@@ -123,6 +123,9 @@ typedef struct LakeFormat
 	const WriteOptions *(*write_options) (LakeArena *arena,
 										  const LakeTable *table);
 
+	/* The table's retry policy; a malformed property gets its default. */
+	RetryPolicy (*retry_policy) (const LakeTable *table);
+
 	/*
 	 * A commit of changes, made once and tried on each head that a table has
 	 * meanwhile; options are borrowed as long as arena lives.

@@ -1,0 +1,46 @@
+/*
+ * Limits on the duration and the retries of a commit, for any kind of catalog.
+ */
+#ifndef LAKE_COMMIT_RETRY_H
+#define LAKE_COMMIT_RETRY_H
+
+#include "fdw/fdw.h"
+
+typedef struct CommitRetry
+{
+	int64		retries;		/* allowed after the first attempt */
+	int64		failures;		/* attempts lost so far */
+	TimestampTz deadline;
+} CommitRetry;
+
+/* Starts lakefdw.commit_timeout, which cancels the commit whatever it does. */
+extern void commit_timer_start(void);
+
+/* Stops both timeouts.  Must be called however the commit ends. */
+extern void commit_timer_stop(void);
+
+/* The name of the setting or property that canceled the commit, or NULL. */
+extern const char *commit_timer_expired(void);
+
+/*
+ * Call before the first attempt.  Unless lakefdw.commit_timeout overrides it,
+ * total_ms limits retries and lock waits from now on.  It never interrupts an
+ * attempt that is making progress.
+ */
+extern void commit_retry_begin(CommitRetry *retry, int64 retries, int64 total_ms);
+
+/*
+ * Counts a lost attempt.  Returns NULL if another is allowed, else a static
+ * sentence that says why not.
+ */
+extern const char *commit_retry_lost(CommitRetry *retry);
+
+/*
+ * Sleeps before the next attempt, for use when competitors cannot be locked out.
+ * The delay starts at the policy's minimum and doubles up to its maximum, plus up
+ * to 10% of jitter, but ends at the deadline.  The sleep can be canceled.
+ */
+extern void commit_retry_back_off(const CommitRetry *retry,
+								  const RetryPolicy *policy);
+
+#endif							/* LAKE_COMMIT_RETRY_H */
