@@ -110,6 +110,10 @@ GRANT INSERT ON orders TO lock_reader;
 SET ROLE lock_reader;
 SELECT lake.lock_table('lk.orders');
 RESET ROLE;
+GRANT DELETE ON orders TO lock_reader;
+SET ROLE lock_reader;
+SELECT lake.lock_table('lk.orders');
+RESET ROLE;
 
 \echo == tables of no hosted catalog
 CREATE FOREIGN TABLE static () SERVER lock_server

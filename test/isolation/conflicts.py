@@ -60,34 +60,34 @@ LEVELS = {"se": "serializable", "sn": "snapshot"}
 TABLE = """
                       ins tru cow    cow1   del2   del3   upd2   upd3   fcow   fmor
                               se sn  se sn  se sn  se sn  se sn  se sn  se sn  se sn
-append_match          .   .   C1 .   C1 .   C1 .   -  -   C1 .   -  -   C1 .   C1 .
-append_other          .   .   .  .   .  .   .  .   -  -   .  .   -  -   .  .   .  .
-cow_update            .   .   C7 C7  C7 C7  C3 C3  -  -   C3 C3  -  -   C7 C7  C7 C7
-cow_delete            .   .   C7 C7  C7 C7  C3 C3  -  -   C3 C3  -  -   C7 C7  C7 C7
+append_match          .   C1  C1 .   C1 .   C1 .   -  -   C1 .   -  -   C1 .   C1 .
+append_other          .   C1  .  .   .  .   .  .   -  -   .  .   -  -   .  .   .  .
+cow_update            .   C1  C7 C7  C7 C7  C3 C3  -  -   C3 C3  -  -   C7 C7  C7 C7
+cow_delete            .   C1  C7 C7  C7 C7  C3 C3  -  -   C3 C3  -  -   C7 C7  C7 C7
 delete_file           .   .   C7 C7  C7 C7  C3 C3  -  -   C3 C3  -  -   C7 C7  C7 C7
 truncate              .   .   C7 C7  C7 C7  C3 C3  -  -   C3 C3  -  -   C7 C7  C7 C7
-cow_update_other      .   .   C1 .   C1 .   C1 .   -  -   C1 .   -  -   C1 .   C1 .
-cow_delete_other      .   .   .  .   .  .   .  .   -  -   .  .   -  -   .  .   .  .
+cow_update_other      .   C1  C1 .   C1 .   C1 .   -  -   C1 .   -  -   C1 .   C1 .
+cow_delete_other      .   C1  .  .   .  .   .  .   -  -   .  .   -  -   .  .   .  .
 delete_other_file     .   .   .  .   .  .   .  .   -  -   .  .   -  -   .  .   .  .
 mor_delete_same       .   .   C5 C5  -  -   .  .   C6 P   C4 P   C4 P   C5 C5  .  .
 mor_delete_row        .   .   C5 C5  -  -   .  .   C6 .   C4 .   C4 .   C5 C5  .  .
 mor_delete_other      .   .   .  .   -  -   .  .   .  .   C4 .   C4 .   .  .   .  .
 mor_delete_both       .   .   C5 C5  -  -   .  .   C6 .   C4 .   C4 .   C5 C5  .  .
-mor_update_same_match .   .   C1 C5  -  -   C1 P   C1 P   C1 P   C1 P   C1 C5  C1 C5
-mor_update_same       .   .   C5 C5  -  -   P  P   C6 P   C4 P   C4 P   C1 C5  C1 C5
-mor_update_row_match  .   .   C1 C5  -  -   C1 .   C1 .   C1 .   C1 .   C1 C5  C1 C5
-mor_update_row        .   .   C5 C5  -  -   .  .   C6 .   C4 .   C4 .   C5 C5  C5 C5
-mor_update_other      .   .   .  .   -  -   .  .   .  .   C4 .   C4 .   .  .   .  .
+mor_update_same_match .   C1  C1 C5  -  -   C1 P   C1 P   C1 P   C1 P   C1 C5  C1 C5
+mor_update_same       .   C1  C5 C5  -  -   P  P   C6 P   C4 P   C4 P   C1 C5  C1 C5
+mor_update_row_match  .   C1  C1 C5  -  -   C1 .   C1 .   C1 .   C1 .   C1 C5  C1 C5
+mor_update_row        .   C1  C5 C5  -  -   .  .   C6 .   C4 .   C4 .   C5 C5  C5 C5
+mor_update_other      .   C1  .  .   -  -   .  .   .  .   C4 .   C4 .   .  .   .  .
 equality_delete       .   .   C5 C5  -  -   .  .   .  .   C4 C4  C4 C4  C5 C5  .  .
-upsert                .   .   C1 C5  -  -   C1 L   C1 L   C1 C4  C1 C4  C1 C5  C1 C5
+upsert                .   C1  C1 C5  -  -   C1 L   C1 L   C1 C4  C1 C4  C1 C5  C1 C5
 compact               .   .   C7 C7  C7 C7  C3 C3  C3 C3  C3 C3  C3 C3  C7 C7  C7 C7
 compact_other         .   .   .  .   .  .   .  .   .  .   .  .   .  .   .  .   .  .
-overwrite             .   .   C7 C7  C7 C7  C3 C3  C3 C3  C3 C3  C3 C3  C7 C7  C7 C7
+overwrite             .   C1  C7 C7  C7 C7  C3 C3  C3 C3  C3 C3  C3 C3  C7 C7  C7 C7
 rewrite_manifests     .   .   .  .   .  .   .  .   .  .   .  .   .  .   .  .   .  .
 expire                .   .   .  .   .  .   .  .   -  -   .  .   -  -   .  .   .  .
-expire_base           .   .   .  .   .  .   .  .   -  -   .  .   -  -   .  .   .  .
-expire_later          .   .   H  H   H  H   H  H   -  -   H  H   -  -   H  H   H  H
-rollback              .   .   H  H   H  H   H  H   -  -   H  H   -  -   H  H   H  H
+expire_base           .   C1  .  .   .  .   .  .   -  -   .  .   -  -   .  .   .  .
+expire_later          .   H   H  H   H  H   H  H   -  -   H  H   -  -   H  H   H  H
+rollback              .   H   H  H   H  H   H  H   -  -   H  H   -  -   H  H   H  H
 property              .   .   .  .   .  .   .  .   -  -   .  .   -  -   .  .   .  .
 tag                   .   .   .  .   .  .   .  .   -  -   .  .   -  -   .  .   .  .
 add_column            .   .   .  .   -  -   .  .   -  -   .  .   -  -   .  .   .  .
@@ -207,6 +207,9 @@ def permutations(name, table):
                 continue
             if is_late(name) and level == "se":
                 continue
+            # A TRUNCATE outside a transaction block takes effect at its commit.
+            if is_late(name) and column == "tru":
+                cell = "."
             statements = [SECONDS[column][0]]
             if column == "cow":
                 statements.append("delete")

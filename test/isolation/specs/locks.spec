@@ -103,8 +103,8 @@ permutation s1_on s1_rr s1_read s2_add s1_add s1_commit s4_rows
 permutation s1_on s1_rr s1_read s2_add s1_insert s1_commit s4_rows
 # in READ COMMITTED it does not matter
 permutation s1_rc s1_read s2_add s1_t s1_add s2_insert s1_commit s4_rows
-# nobody minds the lock who does not ask for it: a reader sees what is committed,
-# a writer commits first, and the lock's owner loses
+# Readers never wait.  A writer that does not ask for the lock waits for
+# lake.lock_table, but not for lakefdw.write_lock, whose owner then loses.
 permutation s1_rc s1_t s3_locks s2_read s2_add s1_read s1_commit
 permutation s1_on s1_rc s1_add s2_read s2_add s1_commit s4_rows
 
