@@ -18,9 +18,12 @@
 #include "common/int.h"
 #include "common/pg_prng.h"
 #include "miscadmin.h"
+#include "utils/guc.h"
 #include "utils/rel.h"
 #include "utils/sampling.h"
 #include "utils/snapmgr.h"
+
+#include "fdw/scan_column.h"
 
 /* rows that pass, for one row of the sample; beyond them windows are cut */
 #define ROWS_PER_SAMPLE_ROW 100
@@ -95,6 +98,7 @@ create_columns(Sample *sample)
 													source->type_oid,
 													source->typmod,
 													source->name);
+		column_converter_ignore_domains(column->converter);
 		column->values = palloc(sizeof(Datum) * BATCH_MAX_ROWS);
 		column->nulls = palloc(sizeof(bool) * BATCH_MAX_ROWS);
 	}
@@ -204,22 +208,12 @@ static uint32
 convert_rows(Sample *sample, uint32 first)
 {
 	uint32		count = sample->chosen_count - first;
-	MemoryContext old_context;
 
 	MemoryContextReset(sample->row_context);
-	old_context = MemoryContextSwitchTo(sample->row_context);
 	for (int i = 0; i < sample->column_count; i++)
-	{
-		ScanColumn *column = &sample->columns[i];
-
-		count = column_converter_convert(column->converter,
-										 task_reader_column(sample->reader, i),
-										 sample->chosen + first, count,
-										 scan_convert_room(sample->row_context),
-										 sample->row_context, column->values,
-										 column->nulls);
-	}
-	MemoryContextSwitchTo(old_context);
+		count = scan_column_sample(&sample->columns[i], sample->reader, i,
+								   sample->chosen + first, count,
+								   sample->row_context);
 	return count;
 }
 
@@ -419,8 +413,12 @@ acquire_sample(Relation rel, int elevel, HeapTuple *rows, int target,
 	MemoryContext old_context = MemoryContextSwitchTo(context);
 	Sample	   *sample = palloc0(sizeof *sample);
 	int			count;
+	int			guc_level = NewGUCNestLevel();
 	LakeFrame	frame;
 
+	/* A rounded timestamp makes better statistics than a missing one. */
+	(void) set_config_option("lakefdw.truncate_nanoseconds", "on", PGC_USERSET,
+							 PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
 	sample->rel = rel;
 	sample->relation = open_relation(rel);
 	lake_frame_push(&frame, "sampling", sample->relation->name);
@@ -435,6 +433,7 @@ acquire_sample(Relation rel, int elevel, HeapTuple *rows, int target,
 	*total = sample->relation->snapshot == NULL ? 0 :
 		sample_table(sample, elevel);
 	*dead_rows = 0;
+	AtEOXact_GUC(true, guc_level);
 	lake_frame_pop(&frame);
 	MemoryContextSwitchTo(old_context);
 	count = sample->count;

@@ -4,7 +4,8 @@
  * An UPDATE hands over the numbers of rows and the values of assigned columns
  * alone.  Whole rows are put together later, by source file and position: all
  * other columns, those that no foreign table declares among them, are copied as
- * vectors and never become Datums (decisions 5.1).
+ * vectors and never become Datums.  The same goes for struct fields that an
+ * assigned column's composite type does not declare.
  *
  * Rows that wait are a batch.  It is completed when the statement ends, when a
  * nested command uses the table, or when it has grown large.  In each case its
@@ -18,6 +19,7 @@
 #include "utils/rel.h"
 
 #include "server/server.h"
+#include "table/vector_merge.h"
 
 /* rows and bytes of values that wait at most */
 #define BATCH_ROWS		(1 << 20)
@@ -39,8 +41,8 @@ typedef struct CarryColumns
 } CarryColumns;
 
 /*
- * As long as the effects of its subtransaction: another one that did it may roll
- * back, and then it is done again.
+ * A batch is completed before its statement ends.  If a nested subtransaction
+ * completes it and then rolls back, it is done again.
  */
 typedef struct CarryBatch
 {
@@ -123,6 +125,49 @@ is_given(const CarryBatch *batch, const CarriedRow *row, int source)
 						source]);
 }
 
+/* Does any row of the batch keep some of its old value of this field? */
+static bool
+needs_old_value(const CarryRun *run, int field)
+{
+	const CarryColumns *columns = run->batch->columns;
+	int			source = columns->sources[field];
+
+	return source < 0 || run->batch->changed != NULL ||
+		columns->schema.fields[source].type != run->schema->fields[field].type;
+}
+
+static void
+put_given(const CarryRun *run, VectorBuilder *builder, int field,
+		  const CarriedRow *row, uint32 position)
+{
+	const CarryColumns *columns = run->batch->columns;
+	const LakeField *column = &run->schema->fields[field];
+	int			source = columns->sources[field];
+	VectorCell	old = {column->type, run->kept[field], position};
+	VectorCell	given = {
+		columns->schema.fields[source].type, run->given[source],
+		(uint32) (row->value - run->first_value)
+	};
+	const LakeField *hidden;
+	MergeResult result = vector_append_merged(builder, old, given, &hidden);
+
+	if (result == MERGE_AMBIGUOUS)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot update lake column \"%s\" without losing field \"%s\"",
+						name_from_lake(column->name),
+						name_from_lake(hidden->name)),
+				 errdetail("Undeclared fields cannot be kept in a list or map that changes."),
+				 errhint("Add the field to the composite type, or declare the column as jsonb.")));
+	if (result == MERGE_REQUIRED)
+		ereport(ERROR,
+				(errcode(ERRCODE_NOT_NULL_VIOLATION),
+				 errmsg("null value in required field \"%s\" of lake column \"%s\"",
+						name_from_lake(hidden->name),
+						name_from_lake(column->name)),
+				 errhint("Add the field to the composite type.")));
+}
+
 static void
 put_row(CarryRun *run, RowStore *out, const CarriedRow *row, uint32 position)
 {
@@ -135,8 +180,7 @@ put_row(CarryRun *run, RowStore *out, const CarriedRow *row, uint32 position)
 		int			source = batch->columns->sources[i];
 
 		if (is_given(batch, row, source))
-			vector_append_copy(builder, run->given[source],
-							   (uint32) (row->value - run->first_value));
+			put_given(run, builder, i, row, position);
 		else if (run->schema->fields[i].id == LAKE_FIELD_SEQUENCE)
 			vector_append_null(builder);
 		else
@@ -187,7 +231,8 @@ carry_task(CarryRun *run, const CarriedRow *rows, uint64 count,
 	while (task_reader_next(run->reader, &batch))
 	{
 		for (int i = 0; i < run->schema->field_count; i++)
-			run->kept[i] = task_reader_column(run->reader, i);
+			run->kept[i] = needs_old_value(run, i) ?
+				task_reader_column(run->reader, i) : NULL;
 		for (uint32 i = 0; i < batch.selected_count; i++)
 		{
 			uint32		position = batch.selection[i];
@@ -298,19 +343,6 @@ run_batch(void *arg)
 
 /* ---- filling it ---- */
 
-static CarryColumns *
-copy_columns(const CarryColumns *from, int field_count)
-{
-	CarryColumns *columns = palloc(sizeof *columns);
-	size_t		size = sizeof(LakeField) * (from->schema.field_count + 1);
-
-	*columns = *from;
-	columns->schema.fields = memcpy(palloc(size), from->schema.fields, size);
-	size = sizeof(int) * (field_count + 1);
-	columns->sources = memcpy(palloc(size), from->sources, size);
-	return columns;
-}
-
 static CarryBatch *
 begin_batch(Carry *carry)
 {
@@ -323,7 +355,7 @@ begin_batch(Carry *carry)
 										   "lake updates",
 										   ALLOCSET_DEFAULT_SIZES);
 	MemoryContextSwitchTo(batch->context);
-	batch->columns = copy_columns(carry->columns, carry->schema->field_count);
+	batch->columns = carry->columns;
 	batch->values = row_store_create(lake_arena_of(batch->context),
 									 &batch->columns->schema);
 	MemoryContextSwitchTo(caller);
@@ -430,7 +462,21 @@ can_change(const Carry *carry, const LakeColumn *column)
 	return column->field->id <= LAKE_MAX_USER_FIELD_ID &&
 		field_index(carry->schema, column->field->id) >= 0 &&
 		typemap_is_writable(column->field->type, column->type_oid,
-							column->typmod);
+							column->typmod) &&
+		row_writer_declared_type(column->field->type, column->type_oid) != NULL;
+}
+
+/* the part of a field that an assignment to the column replaces */
+static LakeField
+assigned_field(LakeField field, const LakeColumn *column)
+{
+	field.type = row_writer_declared_type(field.type, column->type_oid);
+	if (field.type == NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot update column \"%s\"", column->name),
+				 errdetail("Its type does not declare both the key and the value of a map.")));
+	return field;
 }
 
 static CarryColumns *
@@ -458,7 +504,7 @@ choose_columns(const Carry *carry, const LakeRelation *relation,
 			continue;
 		columns->sources[field] = columns->schema.field_count;
 		columns->schema.fields[columns->schema.field_count++] =
-			carry->schema->fields[field];
+			assigned_field(carry->schema->fields[field], column);
 	}
 	return columns;
 }

@@ -114,6 +114,12 @@ typedef enum LakePrivate
 	 * that stand where LAKE_PRIVATE_ATTNUMS has a 0; NIL otherwise
 	 */
 	LAKE_PRIVATE_FEED,
+
+	/* IntList: the security level of each of the plan's quals; NIL: all 0 */
+	LAKE_PRIVATE_LEVELS,
+
+	/* IntList: attributes that are fetched, but whose values nothing reads */
+	LAKE_PRIVATE_UNUSED,
 	LAKE_PRIVATE_LENGTH
 } LakePrivate;
 
@@ -240,6 +246,8 @@ typedef struct ScanColumn
 	uint64		converted;		/* rows of the run before this are done */
 	Datum	   *values;			/* of the run, in row_context */
 	bool	   *nulls;
+	bool		is_row_by_row;	/* the run cannot be converted as a batch */
+	bool		is_unused;		/* see LAKE_PRIVATE_UNUSED */
 } ScanColumn;
 
 /* changelog_scan.c's */
@@ -276,6 +284,7 @@ typedef struct LakeScan
 	bool		has_noted_read; /* conflicts know what it looks for */
 	int			qual_count;
 	ScanQual   *quals;
+	List	   *plan_quals;		/* ExprState of each qual that is not pushed */
 	List	   *values;			/* ScanValue, made when first asked for */
 	Bitmapset  *value_params;	/* executor parameters in quals */
 
@@ -291,6 +300,7 @@ typedef struct LakeScan
 	TaskReader *reader;			/* NULL until a task needs it */
 	int			column_count;
 	ScanColumn *columns;
+	List	   *filters;		/* quals to evaluate; see scan_filter.c */
 
 	/* parallel.c's */
 	struct ParallelScan *parallel;	/* NULL: nobody else takes part */
@@ -384,15 +394,6 @@ extern TaskReader *scan_rewriter_create(LakeArena *arena,
 /* for a reader of the relation's files */
 extern TaskDifference *scan_difference_create(LakeArena *arena,
 											  const LakeRelation *relation);
-
-/*
- * Makes the Datum of a column for the current row, or for this and the later
- * ones of its run.
- */
-extern void scan_convert_column(LakeScan *scan, ScanColumn *column);
-
-/* bytes that Datums may still take in context, before a run should end */
-extern Size scan_convert_room(MemoryContext context);
 
 /* what the readers counted so far */
 extern TaskReaderCounters scan_counters(const LakeScan *scan);

@@ -82,6 +82,8 @@ refuse_system_columns(PlannerInfo *root, Relation relation)
 	pull_varattnos((Node *) query->jointree, varno, &attnums);
 	pull_varattnos((Node *) query->returningList, varno, &attnums);
 	pull_varattnos((Node *) query->withCheckOptions, varno, &attnums);
+	pull_varattnos((Node *) planner_rt_fetch(varno, root)->securityQuals, varno,
+				   &attnums);
 	plan_refuse_system_columns(qualified_name(RelationGetRelid(relation)),
 							   attnums, false);
 }
@@ -105,19 +107,30 @@ lakeAddForeignUpdateTargets(PlannerInfo *root, Index rtindex,
 	add_row_identity_var(root, var, rtindex, ROW_NAME);
 }
 
-/* RETURNING of INSERT: there is no scan that would refuse them */
+/*
+ * No scan checks the system columns of an inserted row.  All result relations
+ * of a plan use the same ones, so the first stands for any partition.
+ */
+static void
+refuse_new_system_columns(const ModifyTable *plan, Oid relid)
+{
+	Index		varno = linitial_int(plan->resultRelations);
+	Bitmapset  *attnums = NULL;
+
+	if (plan->returningLists != NIL)
+		pull_varattnos(linitial(plan->returningLists), varno, &attnums);
+	if (plan->withCheckOptionLists != NIL)
+		pull_varattnos(linitial(plan->withCheckOptionLists), varno, &attnums);
+	if (attnums != NULL)
+		plan_refuse_system_columns(qualified_name(relid), attnums, false);
+}
+
 List *
 lakePlanForeignModify(PlannerInfo *root, ModifyTable *plan,
 					  Index result_relation, int subplan_index)
 {
-	const RangeTblEntry *rte = planner_rt_fetch(result_relation, root);
-	Bitmapset  *attnums = NULL;
-
-	if (plan->returningLists != NIL)
-		pull_varattnos((Node *) list_nth(plan->returningLists,
-										 subplan_index),
-					   result_relation, &attnums);
-	plan_refuse_system_columns(qualified_name(rte->relid), attnums, false);
+	refuse_new_system_columns(plan,
+							  planner_rt_fetch(result_relation, root)->relid);
 	return NIL;
 }
 
@@ -402,6 +415,9 @@ lakeBeginForeignInsert(ModifyTableState *state, ResultRelInfo *result)
 										GetActiveSnapshot());
 
 	staged_hold_writer(inserter->table);
+	/* The planner has not seen a partition that rows are routed to. */
+	if (result->ri_RootResultRelInfo != NULL && state->ps.plan != NULL)
+		refuse_new_system_columns((ModifyTable *) state->ps.plan, relid);
 	inserter->users++;
 	statement_register(estate);
 	if (modify == NULL)

@@ -23,6 +23,7 @@
 #include "utils/rel.h"
 
 #include "fdw/changelog.h"
+#include "fdw/whole_row.h"
 #include "server/compat.h"
 
 /*
@@ -257,6 +258,7 @@ lakeGetForeignRelSize(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 		plan->relation = open_relation(root, relid, plan->selector);
 	baserel->fdw_private = plan;
 	lake_frame_push(&frame, "planning a scan of", plan->relation->name);
+	whole_row_set_type(root, baserel, relid);
 	classify_quals(baserel, plan);
 	plan->attnums = wanted_attnums(baserel, plan->local);
 	if (ctid_is_only_for_row_mark(root, baserel))
@@ -472,7 +474,11 @@ exact_attnums(const PlannerInfo *root, const LakePlan *plan,
 List *
 plan_private(List *attnums, List *selector, List *target, List *feed)
 {
-	return list_make4(attnums, selector, target, feed);
+	List	   *items = list_make4(attnums, selector, target, feed);
+
+	while (list_length(items) < LAKE_PRIVATE_LENGTH)
+		items = lappend(items, NIL);
+	return items;
 }
 
 /*
@@ -533,7 +539,9 @@ lakeGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid,
 	LakePlan   *plan = rel->fdw_private;
 	List	   *pushed = NIL;
 	List	   *local = NIL;
+	List	   *levels = NIL;
 	List	   *attnums;
+	ForeignScan *scan;
 	ListCell   *cell;
 
 	if (IS_UPPER_REL(rel))
@@ -553,11 +561,18 @@ lakeGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid,
 			 plan_is_pushable(rel, info)))
 			pushed = lappend(pushed, info->clause);
 		else
+		{
 			local = lappend(local, info->clause);
+			levels = lappend_int(levels, info->security_level);
+		}
 	}
 	attnums = exact_attnums(root, plan, pushed, tlist);
-	return make_scan(plan, tlist, local, rel->relid, pushed,
+	scan = make_scan(plan, tlist, local, rel->relid, pushed,
 					 attnums != NIL ? attnums : attnum_list(plan),
 					 attnums != NIL ? copyObject(tlist) : NIL,
 					 target_list(root, rel, local), outer_plan);
+	lfirst(list_nth_cell(scan->fdw_private, LAKE_PRIVATE_LEVELS)) = levels;
+	lfirst(list_nth_cell(scan->fdw_private, LAKE_PRIVATE_UNUSED)) =
+		whole_row_unused_columns(root, rel, pushed);
+	return scan;
 }

@@ -15,15 +15,11 @@
 #include "miscadmin.h"
 
 #include "fdw/changelog.h"
+#include "fdw/scan_column.h"
 #include "server/compat.h"
 
 #define RUN_ROWS_FIRST 32
 
-/*
- * Where by-reference Datums end a run: a few bytes of a file can put a large
- * dictionary entry into each of its rows.
- */
-#define RUN_BYTES ((Size) 16 << 20)
 /*
  * Scans of more files do not keep their footers: they would drive each other and
  * better things out of the session's cache.
@@ -256,46 +252,6 @@ row_position(const LakeScan *scan)
 		scan->batch.selection[scan->run_first + row];
 }
 
-/* what Datums may still take in their context */
-Size
-scan_convert_room(MemoryContext context)
-{
-	Size		used = MemoryContextMemAllocated(context, true);
-
-	return used < RUN_BYTES ? RUN_BYTES - used : 0;
-}
-
-/*
- * The first row that asks is converted alone, since it may be the only one of
- * its run that passes a join; the second takes the others with it.  Large rows
- * end the run early, and make the next ones short.
- */
-void
-scan_convert_column(LakeScan *scan, ScanColumn *column)
-{
-	int			index = column - scan->columns;
-	uint64		first = scan->row - 1;
-	uint64		count = column->converted > 0 ? scan->row_count - first : 1;
-	uint64		done;
-	MemoryContext old_context = MemoryContextSwitchTo(scan->row_context);
-	LakeFrame	frame;
-
-	lake_frame_push(&frame, "scanning", scan->title);
-	done = column_converter_convert(column->converter,
-									task_reader_column(scan->reader, index),
-									scan->batch.selection + scan->run_first +
-									first, count,
-									scan_convert_room(scan->row_context),
-									scan->row_context,
-									column->values + first,
-									column->nulls + first);
-	column->converted = first + done;
-	if (done < count)
-		scan->row_count = scan->run_rows = column->converted;
-	lake_frame_pop(&frame);
-	MemoryContextSwitchTo(old_context);
-}
-
 /* the next selected rows of the batch; false when there are none */
 static bool
 next_run(LakeScan *scan, uint32 first)
@@ -343,25 +299,6 @@ next_rows(LakeScan *scan)
 	}
 	lake_frame_pop(&frame);
 	return scan->row < scan->row_count;
-}
-
-/* the pushed quals that turned out not to be pushable */
-static bool
-passes_local(LakeScan *scan, TupleTableSlot *slot)
-{
-	ExprContext *econtext = scan->node->ss.ps.ps_ExprContext;
-
-	econtext->ecxt_scantuple = slot;
-	for (int i = 0; i < scan->qual_count; i++)
-	{
-		if (scan->quals[i].is_local &&
-			!ExecQual(scan->quals[i].local, econtext))
-		{
-			ResetExprContext(econtext);
-			return false;
-		}
-	}
-	return true;
 }
 
 static TupleTableSlot *
@@ -429,6 +366,7 @@ lakeBeginForeignScan(ForeignScanState *node, int eflags)
 		scan->quals[scan->qual_count++].clause = clause;
 		scan_collect_parameters((Node *) clause, &scan->value_params);
 	}
+	scan_filter_begin(scan);
 	node->fdw_state = scan;
 	if (scan->explain_only)
 		scan_bind(scan);
@@ -457,8 +395,9 @@ lakeIterateForeignScan(ForeignScanState *node)
 		slot->tts_flags &= ~TTS_FLAG_EMPTY;
 		if (unlikely(scan->wants_tid))
 			staged_scan_set_tid(scan, row_position(scan), slot);
-		if (likely(!scan->has_local) || passes_local(scan, slot))
+		if (scan->filters == NIL || scan_filter_passes(scan))
 			return slot;
+		CHECK_FOR_INTERRUPTS();
 		ExecClearTuple(slot);
 	}
 }

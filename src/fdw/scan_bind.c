@@ -17,6 +17,7 @@
 #include "utils/rel.h"
 
 #include "fdw/changelog.h"
+#include "fdw/scan_column.h"
 #include "server/compat.h"
 
 /* ---- values of expressions in pushed quals ---- */
@@ -185,6 +186,8 @@ converter(LakeScan *scan, const LakeColumn *column)
 static void
 bind_columns(LakeScan *scan)
 {
+	const ForeignScan *plan = (ForeignScan *) scan->node->ss.ps.plan;
+	List	   *unused = list_nth(plan->fdw_private, LAKE_PRIVATE_UNUSED);
 	List	   *attnums = returned_attnums(scan);
 	int			position = 0;
 	ListCell   *cell;
@@ -213,6 +216,9 @@ bind_columns(LakeScan *scan)
 			continue;
 		column->source = source;
 		column->converter = converter(scan, source);
+		column->is_unused = list_member_int(unused, attnum);
+		if (column->is_unused)
+			column_converter_ignore_domains(column->converter);
 		column->values = palloc(sizeof(Datum) * SCAN_RUN_ROWS);
 		column->nulls = palloc(sizeof(bool) * SCAN_RUN_ROWS);
 		scan->column_count++;
@@ -247,6 +253,7 @@ scan_unbind(LakeScan *scan)
 	scan->plan = NULL;
 	scan->staged = NULL;
 	scan->columns = NULL;
+	scan->filters = NIL;
 	scan->is_bound = false;
 	if (scan->changes != NULL)
 		changelog_scan_forget(scan->changes);
@@ -431,6 +438,7 @@ scan_bind(LakeScan *scan)
 	old_context = MemoryContextSwitchTo(scan->bind_context);
 	bind_quals(scan);
 	bind_columns(scan);
+	scan_filter_bind(scan);
 	bind_files(scan);
 	MemoryContextSwitchTo(old_context);
 	lake_frame_pop(&frame);

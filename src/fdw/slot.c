@@ -1,8 +1,8 @@
 /*
  * A tuple slot that fills its attributes when somebody asks for them.
  *
- * Rows that OFFSET skips, that a join does not match or that a qual on the
- * first columns rejects leave the other columns of their run unconverted, and,
+ * Rows that OFFSET skips, that a join does not match or that a qual
+ * rejects leave the other columns of their run unconverted, and,
  * if no row of a batch needs them, undecoded.  A filled slot is a virtual one,
  * whose functions it borrows.  A foreign scan may return slots of any kind
  * (its scanopsfixed is false), so expressions ask before they read.
@@ -13,6 +13,7 @@
 #include "executor/tuptable.h"
 
 #include "fdw/changelog.h"
+#include "fdw/scan_column.h"
 #include "server/compat.h"
 
 typedef struct LakeSlot
@@ -37,7 +38,7 @@ fill_attributes(TupleTableSlot *slot, int natts)
 	for (; column < end && column->attribute < natts; column++)
 	{
 		if (unlikely(row >= column->converted))
-			scan_convert_column(scan, column);
+			scan_column_convert(scan, column);
 		slot->tts_values[column->attribute] = column->values[row];
 		slot->tts_isnull[column->attribute] = column->nulls[row];
 	}

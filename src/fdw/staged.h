@@ -122,7 +122,8 @@ extern const StagedFile *staged_file_of(const StagedTable *table,
  * updated rows that wait for the columns which they keep.  fn is called with
  * arg before the next view and before the commit; never if the subtransaction
  * rolls back.  It is called again when a subtransaction that called it has
- * rolled back: what arg leads to must live as long as the transaction.
+ * rolled back: what arg leads to must stay valid until staged_settle has run
+ * in the caller's own subtransaction.
  */
 extern void staged_defer(StagedTable *table, void (*fn) (void *arg),
 						 void *arg);

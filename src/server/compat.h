@@ -262,4 +262,15 @@ compat_may_maintain(Oid relid, Oid role)
 #endif
 }
 
+/* Is this a reference to OLD in a RETURNING list? */
+static inline bool
+compat_var_is_old(const Var *var)
+{
+#if PG_VERSION_NUM >= 180000
+	return var->varreturningtype == VAR_RETURNING_OLD;
+#else
+	return false;
+#endif
+}
+
 #endif							/* LAKE_COMPAT_H */

@@ -10,6 +10,7 @@
 #include "mb/pg_wchar.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
+#include "utils/typcache.h"
 
 #include "server/server_int.h"
 
@@ -103,10 +104,29 @@ column_converter_create(MemoryContext context, const LakeType *type,
 		converter_init_scalar(converter, context, base);
 		converter->coercion = coercion_create(context, type, base, typmod);
 	}
-	if (base != type_oid)
+	if (base != type_oid && DomainHasConstraints(type_oid))
+	{
 		converter->domain = domain_check_create(context, type_oid);
+		converter->domain_parts = lappend(converter->domain_parts, converter);
+	}
 	MemoryContextSwitchTo(caller);
 	return converter;
+}
+
+bool
+column_converter_checks_domains(const ColumnConverter *converter)
+{
+	return converter->domain_parts != NIL;
+}
+
+void
+column_converter_ignore_domains(ColumnConverter *converter)
+{
+	ListCell   *cell;
+
+	foreach(cell, converter->domain_parts)
+		((ColumnConverter *) lfirst(cell))->domain = NULL;
+	converter->domain_parts = NIL;
 }
 
 static void

@@ -256,6 +256,7 @@ converter_init_array(ColumnConverter *converter, MemoryContext context,
 	array->element = column_converter_create(context, element,
 											 array->element_oid, typmod,
 											 converter->column_name);
+	converter->domain_parts = list_copy(array->element->domain_parts);
 }
 
 /* ---- composites ---- */
@@ -401,6 +402,8 @@ init_attribute(ColumnConverter *converter, MemoryContext context,
 								attribute->atttypid, attribute->atttypmod,
 								psprintf("%s.%s", converter->column_name,
 										 name));
+	converter->domain_parts = list_concat(converter->domain_parts,
+										  slot->converter->domain_parts);
 }
 
 void

@@ -473,6 +473,7 @@ static const ConverterKind converter_kinds[] = {
 	{LAKE_STRING, TEXTOID, VECTOR_BYTES, text_rows, text_make},
 	{LAKE_STRING, VARCHAROID, VECTOR_BYTES, text_rows, text_make},
 	{LAKE_STRING, BPCHAROID, VECTOR_BYTES, text_rows, text_make},
+	{LAKE_STRING, BYTEAOID, VECTOR_BYTES, bytes_rows, bytes_make},
 	{LAKE_UUID, UUIDOID, VECTOR_BYTES, uuid_rows, uuid_make},
 	{LAKE_FIXED, BYTEAOID, VECTOR_BYTES, bytes_rows, bytes_make},
 	{LAKE_BINARY, BYTEAOID, VECTOR_BYTES, bytes_rows, bytes_make},

@@ -105,6 +105,15 @@ extern RowWriter *row_writer_create(MemoryContext context,
 extern void row_writer_append(RowWriter *writer, RowStore *rows,
 							  TupleTableSlot *slot);
 
+/*
+ * Returns a lake type without the struct fields, at any depth, that a PostgreSQL
+ * type does not declare.  Parts that lack nothing are shared with type; the rest
+ * is allocated in the current memory context.  Returns NULL if the key or value
+ * of a map is not declared.
+ */
+extern const LakeType *row_writer_declared_type(const LakeType *type,
+												Oid type_oid);
+
 /* ---- convert.c: vectors <-> Datums ---- */
 
 /* how one column's vectors become Datums; made once a scan */
@@ -118,6 +127,12 @@ extern ColumnConverter *column_converter_create(MemoryContext context,
 												const LakeType *type,
 												Oid type_oid, int32 typmod,
 												const char *column_name);
+
+/* Returns whether conversion evaluates domain constraints, at any depth. */
+extern bool column_converter_checks_domains(const ColumnConverter *converter);
+
+/* Turns those checks off, for values that no query result depends on. */
+extern void column_converter_ignore_domains(ColumnConverter *converter);
 
 /*
  * Datums of the selected rows, in selection order.  By-reference Datums are in

@@ -209,6 +209,7 @@ struct ColumnConverter
 	MakeDatum	make;
 	Coercion   *coercion;		/* NULL: the Datums are right as they are */
 	DomainCheck *domain;		/* NULL: no domain */
+	List	   *domain_parts;	/* converters with a domain, here and below */
 	int64		decimal_limit;	/* 10^precision, up to precision 18 */
 	/* of the current call: bytes that may be used, rows that were converted */
 	Size		room;

@@ -68,6 +68,7 @@ static const struct
 	{LAKE_DATE, TIMESTAMPOID},	/* 22008 beyond the year 294276 */
 	{LAKE_STRING, VARCHAROID},	/* 22001 */
 	{LAKE_STRING, BPCHAROID},	/* 22001 */
+	{LAKE_STRING, BYTEAOID},
 };
 
 /*

@@ -299,3 +299,67 @@ datum_writer_init_array(DatumWriter *writer, Oid array_oid, int32 typmod)
 										 writer->name);
 	writer->write = write_array;
 }
+
+/* ---- the part of a lake type that a column declares ---- */
+
+/* Returns the type of the attribute that maps to a field, or InvalidOid. */
+static Oid
+attribute_type(TupleDesc desc, const LakeType *type, int field)
+{
+	for (int i = 0; i < desc->natts; i++)
+	{
+		Form_pg_attribute form = TupleDescAttr(desc, i);
+
+		if (!form->attisdropped &&
+			struct_field_index(type, NameStr(form->attname)) == field)
+			return form->atttypid;
+	}
+	return InvalidOid;
+}
+
+/* An inner list is either an element of the array or its next dimension. */
+static Oid
+list_child_type(const LakeType *list, Oid array_oid)
+{
+	Oid			element = typemap_element_oid(array_oid);
+	int			dimensions;
+
+	(void) typemap_array_element(list, element, &dimensions);
+	return dimensions > 1 ? array_oid : element;
+}
+
+const LakeType *
+row_writer_declared_type(const LakeType *type, Oid type_oid)
+{
+	Oid			base = getBaseType(type_oid);
+	TupleDesc	desc = NULL;
+	LakeType   *declared;
+	bool		is_complete = true;
+
+	/* row_writer_create reports types that do not match. */
+	if (!lake_type_is_nested(type) || base == JSONBOID ||
+		!typemap_is_readable(type, base, -1))
+		return type;
+	if (type->kind == LAKE_MAP)
+		base = getBaseType(typemap_element_oid(base));
+	if (type->kind != LAKE_LIST)
+		desc = lookup_rowtype_tupdesc_copy(base, -1);
+	declared = palloc0(sizeof *declared);
+	declared->kind = type->kind;
+	declared->fields = palloc(sizeof(LakeField) * type->field_count);
+	for (int i = 0; i < type->field_count; i++)
+	{
+		LakeField	field = type->fields[i];
+		Oid			oid = desc != NULL ? attribute_type(desc, type, i) :
+			list_child_type(type, base);
+
+		field.type = OidIsValid(oid) ?
+			row_writer_declared_type(field.type, oid) : NULL;
+		is_complete &= field.type == type->fields[i].type;
+		if (field.type != NULL)
+			declared->fields[declared->field_count++] = field;
+		else if (OidIsValid(oid) || type->kind == LAKE_MAP)
+			return NULL;
+	}
+	return is_complete ? type : declared;
+}

@@ -327,6 +327,25 @@ write_utf8(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 	vector_append_bytes(out, bytes);
 }
 
+/* An Iceberg string must be valid UTF-8, but may contain NUL. */
+static void
+write_string_from_bytea(const DatumWriter *writer, Datum datum,
+						VectorBuilder *out)
+{
+	bytea	   *value = DatumGetByteaPP(datum);
+	const char *data = VARDATA_ANY(value);
+	int			size = VARSIZE_ANY_EXHDR(value);
+
+	for (int i = 0; i < size;)
+	{
+		int			length = (int) strnlen(data + i, size - i);
+
+		(void) pg_verify_mbstr(PG_UTF8, data + i, length, false);
+		i += length + 1;
+	}
+	write_utf8(writer, PointerGetDatum(value), out);
+}
+
 /* the blanks that pad it mean nothing, as when it is cast to text */
 static void
 write_bpchar(const DatumWriter *writer, Datum datum, VectorBuilder *out)
@@ -403,6 +422,7 @@ static const struct
 	{LAKE_STRING, TEXTOID, write_text},
 	{LAKE_STRING, VARCHAROID, write_text},
 	{LAKE_STRING, BPCHAROID, write_bpchar},
+	{LAKE_STRING, BYTEAOID, write_string_from_bytea},
 	{LAKE_UUID, UUIDOID, write_uuid},
 	{LAKE_FIXED, BYTEAOID, write_bytes},
 	{LAKE_BINARY, BYTEAOID, write_bytes},

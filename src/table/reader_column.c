@@ -264,7 +264,7 @@ reader_column_load(ReaderColumn *column, ParquetReader *parquet,
 
 	if (column->parquet_column >= 0)
 		vector = read_stored(column, parquet, (uint64_t) start, count);
-	vector = vector_converter_apply(column->converter, vector, count);
+	vector = vector_converter_load(column->converter, vector, count);
 	if (column->is_numbered)
 		vector = number_vector(column, vector, group_first + start, count);
 	column->vector = vector;

@@ -183,6 +183,17 @@ extern const LakeVector *vector_converter_apply(VectorConverter *converter,
 												uint32_t count);
 
 /*
+ * The same in two steps.  Loading leaves the values that do not fit undefined.
+ * Checking throws if one of count rows has such a value; a NULL selection means
+ * the first rows.
+ */
+extern const LakeVector *vector_converter_load(VectorConverter *converter,
+											   const LakeVector *vector,
+											   uint32_t count);
+extern void vector_converter_check(VectorConverter *converter,
+								   const uint32_t *selection, uint32_t count);
+
+/*
  * One value of a source vector, for bounds; false when it does not fit.
  * Primitive columns only; bytes are borrowed from vector.
  */

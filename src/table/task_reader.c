@@ -73,6 +73,7 @@ struct TaskReader
 	/* of the current batch */
 	int64_t		batch_start;	/* in the row group */
 	uint32_t	batch_rows;
+	LakeBatch	batch;			/* as last returned */
 	uint32_t	identity[BATCH_MAX_ROWS];
 	uint32_t	selection[BATCH_MAX_ROWS];
 	uint8_t		mask[BATCH_MAX_ROWS];	/* 1 = deleted */
@@ -545,8 +546,10 @@ next_rows(TaskReader *reader)
 
 /* ---- batches ---- */
 
+/* Throws if one of the selected rows has a value that does not fit its type. */
 static const LakeVector *
-load_column(TaskReader *reader, ReaderColumn *column)
+load_column(TaskReader *reader, ReaderColumn *column,
+			const uint32_t *selection, uint32_t count)
 {
 	if (column->vector == NULL)
 	{
@@ -556,6 +559,8 @@ load_column(TaskReader *reader, ReaderColumn *column)
 		reader_column_load(column, reader->parquet, reader->group_first,
 						   reader->batch_start, reader->batch_rows);
 	}
+	if (reader->rows == NULL)
+		vector_converter_check(column->converter, selection, count);
 	return column->vector;
 }
 
@@ -564,7 +569,8 @@ load_for_predicate(void *arg, int32_t field_id)
 {
 	TaskReader *reader = arg;
 
-	return load_column(reader, find_column(reader, field_id));
+	return load_column(reader, find_column(reader, field_id), NULL,
+					   reader->batch_rows);
 }
 
 static void
@@ -575,7 +581,8 @@ mark_keys(TaskReader *reader, ReaderKeys *keys)
 	for (int i = 0; i < task_keys->part_count; i++)
 	{
 		const LakeVector *column = load_column(reader,
-											   &reader->columns[keys->columns[i]]);
+											   &reader->columns[keys->columns[i]],
+											   NULL, reader->batch_rows);
 
 		key_part_vector(&task_keys->parts[i], column, keys->nulls[i],
 						&keys->parts[i]);
@@ -695,6 +702,7 @@ next_batch(TaskReader *reader, LakeBatch *batch)
 	} while (batch->selected_count == 0);
 	batch->row_count = reader->batch_rows;
 	batch->first_position = reader->group_first + reader->batch_start;
+	reader->batch = *batch;
 	return true;
 }
 
@@ -718,14 +726,19 @@ task_reader_next(TaskReader *reader, LakeBatch *batch)
 const LakeVector *
 task_reader_column(TaskReader *reader, int column)
 {
-	ReaderColumn *wanted = &reader->columns[column];
+	return task_reader_column_rows(reader, column, reader->batch.selection,
+								   reader->batch.selected_count);
+}
+
+const LakeVector *
+task_reader_column_rows(TaskReader *reader, int column,
+						const uint32_t *selection, uint32_t count)
+{
 	const LakeVector *vector;
 	LakeFrame	frame;
 
-	if (wanted->vector != NULL)
-		return wanted->vector;
 	lake_frame_push(&frame, "reading data file", reader->task->path);
-	vector = load_column(reader, wanted);
+	vector = load_column(reader, &reader->columns[column], selection, count);
 	lake_frame_pop(&frame);
 	return vector;
 }

@@ -118,6 +118,14 @@ extern bool task_reader_next(TaskReader *reader, LakeBatch *batch);
  * are undefined.  Valid until the next call of next or begin.
  */
 extern const LakeVector *task_reader_column(TaskReader *reader, int column);
+
+/*
+ * The same for count rows of the batch.  A stored value that does not fit the
+ * field's type throws OUT_OF_RANGE or DATETIME only if it is in one of them.
+ */
+extern const LakeVector *task_reader_column_rows(TaskReader *reader, int column,
+												 const uint32_t *selection,
+												 uint32_t count);
 extern const TaskReaderCounters *task_reader_counters(const TaskReader *reader);
 
 /* ---- task_difference.c ---- */

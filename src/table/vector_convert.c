@@ -28,6 +28,9 @@ struct VectorConverter
 	size_t		nulls_size;
 	ScalarSlot	constant;
 	LakeVector	result;
+	const LakeVector *input;	/* what result was made of */
+	bool		has_misfit;		/* some value of it may not fit */
+	bool		dictionary_has_misfit;
 	int			child_count;
 	VectorConverter **children;
 	LakeVector **child_vectors;
@@ -283,22 +286,41 @@ apply_constant(VectorConverter *converter, uint32_t count)
 	}
 	for (int i = 0; i < converter->child_count; i++)
 		converter->child_vectors[i] = (LakeVector *)
-			vector_converter_apply(converter->children[i], NULL,
-								   is_list ? 0 : count);
+			vector_converter_load(converter->children[i], NULL,
+								  is_list ? 0 : count);
 	result->child_count = (uint32_t) converter->child_count;
 	result->children = converter->child_vectors;
 	return result;
 }
 
 static void
-convert_values(VectorConverter *converter, const void *in,
+throw_misfit(const VectorConverter *converter)
+{
+	conversion_throw(&converter->conversion, converter->arena,
+					 converter->map->source, converter->map->field->type);
+}
+
+/* Converts the values that fit, and returns whether all of them do. */
+static bool
+convert_values(VectorConverter *converter, VectorLayout layout, const void *in,
 			   const uint8_t *nulls, uint32_t count, void *out)
 {
 	Conversion *conversion = &converter->conversion;
+	uint32_t	done = conversion->convert(conversion, in, nulls, count, out);
 
-	if (conversion->convert(conversion, in, nulls, count, out) != count)
-		conversion_throw(conversion, converter->arena, converter->map->source,
-						 converter->map->field->type);
+	for (uint32_t i = done; i < count; i++)
+	{
+		const char *from = (const char *) in + i * vector_layout_width(layout);
+		char	   *to = conversion->checks_only ? NULL :
+			(char *) out + i * vector_layout_width(converter->layout);
+
+		/* A value of the wrong length means that the file is corrupt. */
+		if ((nulls == NULL || !nulls[i]) &&
+			conversion->convert(conversion, from, NULL, 1, to) == 0 &&
+			conversion->misfit == MISFIT_LENGTH)
+			throw_misfit(converter);
+	}
+	return done == count;
 }
 
 static void
@@ -313,8 +335,9 @@ convert_dictionary(VectorConverter *converter, const LakeDictionary *source)
 	if (!converter->conversion.checks_only)
 		reserve(converter->arena, &converter->entries,
 				&converter->entries_size, source->count * width);
-	convert_values(converter, source->values, NULL, source->count,
-				   converter->entries);
+	converter->dictionary_has_misfit =
+		!convert_values(converter, source->layout, source->values, NULL,
+						source->count, converter->entries);
 	converter->dictionary.id = next_dictionary_id();
 	converter->dictionary.layout = converter->layout;
 	converter->dictionary.count = source->count;
@@ -336,15 +359,19 @@ apply_primitive(VectorConverter *converter, const LakeVector *vector)
 		return result;
 	}
 	if (vector->dict != NULL)
+	{
 		convert_dictionary(converter, vector->dict);
+		converter->has_misfit = converter->dictionary_has_misfit;
+	}
 	else
 	{
 		if (!converter->conversion.checks_only)
 			reserve(converter->arena, &converter->buffer,
 					&converter->buffer_size,
 					vector->count * vector_layout_width(converter->layout));
-		convert_values(converter, vector->values, vector->nulls,
-					   vector->count, converter->buffer);
+		converter->has_misfit =
+			!convert_values(converter, vector->layout, vector->values,
+							vector->nulls, vector->count, converter->buffer);
 	}
 	if (converter->conversion.checks_only)
 		return vector;
@@ -376,7 +403,8 @@ apply_nested(VectorConverter *converter, const LakeVector *vector)
 		else if (converter->layout != VECTOR_STRUCT)
 			count = vector->child_count == 0 ? 0 : vector->children[0]->count;
 		converter->child_vectors[i] = (LakeVector *)
-			vector_converter_apply(converter->children[i], child, count);
+			vector_converter_load(converter->children[i], child, count);
+		converter->has_misfit |= converter->children[i]->has_misfit;
 	}
 	result->child_count = (uint32_t) converter->child_count;
 	result->children = converter->child_vectors;
@@ -384,9 +412,11 @@ apply_nested(VectorConverter *converter, const LakeVector *vector)
 }
 
 const LakeVector *
-vector_converter_apply(VectorConverter *converter, const LakeVector *vector,
-					   uint32_t count)
+vector_converter_load(VectorConverter *converter, const LakeVector *vector,
+					  uint32_t count)
 {
+	converter->input = vector;
+	converter->has_misfit = false;
 	if (converter->is_identity)
 		return vector;
 	if (converter->map->source == NULL)
@@ -394,6 +424,49 @@ vector_converter_apply(VectorConverter *converter, const LakeVector *vector,
 	if (vector_layout_width(converter->layout) == 0)
 		return apply_nested(converter, vector);
 	return apply_primitive(converter, vector);
+}
+
+static void
+check_row(VectorConverter *converter, uint32_t row)
+{
+	const LakeVector *vector = converter->input;
+	uint32_t	first = row;
+	uint32_t	end = row + 1;
+	LakeValue	value;
+
+	if (!converter->has_misfit || vector_is_null(vector, row))
+		return;
+	if (converter->child_count == 0 &&
+		!vector_converter_value(converter, vector, row, &value))
+		throw_misfit(converter);
+	if (converter->layout == VECTOR_LIST || converter->layout == VECTOR_MAP)
+	{
+		first = vector->offsets[row];
+		end = vector->offsets[row + 1];
+	}
+	for (int i = 0; i < converter->child_count; i++)
+	{
+		for (uint32_t element = first; element < end; element++)
+			check_row(converter->children[i], element);
+	}
+}
+
+void
+vector_converter_check(VectorConverter *converter, const uint32_t *selection,
+					   uint32_t count)
+{
+	for (uint32_t i = 0; converter->has_misfit && i < count; i++)
+		check_row(converter, selection == NULL ? i : selection[i]);
+}
+
+const LakeVector *
+vector_converter_apply(VectorConverter *converter, const LakeVector *vector,
+					   uint32_t count)
+{
+	const LakeVector *result = vector_converter_load(converter, vector, count);
+
+	vector_converter_check(converter, NULL, count);
+	return result;
 }
 
 bool

@@ -375,6 +375,23 @@ an_unsigned_long_above_the_range_is_refused(LakeArena *arena)
 	CHECK_THROWS(LAKE_ERROR_OUT_OF_RANGE, "\"u64\"", wide_unsigned(arena));
 }
 
+static void
+a_misfit_fails_only_its_own_row(LakeArena *arena)
+{
+	Scan	   *s = scan(arena, "types.parquet",
+						 "{\"id\":4,\"name\":\"u64\",\"required\":false,\"type\":\"long\"}");
+	TaskReader *reader = task_reader_create(arena, &s->options);
+	LakeBatch	batch;
+	const LakeVector *vector;
+
+	task_reader_begin(reader, &s->task);
+	CHECK(task_reader_next(reader, &batch));
+	vector = task_reader_column_rows(reader, 0, batch.selection, 1);
+	CHECK(*(const int64_t *) vector_value(vector, 0) == 1);
+	CHECK_THROWS(LAKE_ERROR_OUT_OF_RANGE, "\"u64\"",
+				 task_reader_column_rows(reader, 0, batch.selection + 1, 1));
+}
+
 static const char *
 int96_text(LakeArena *arena, int id, bool truncate)
 {
@@ -968,6 +985,7 @@ static const UnitTest tests[] = {
 	UNIT(lists_and_maps_of_evolved_structs_are_read),
 	UNIT(types_are_converted_on_the_way),
 	UNIT(an_unsigned_long_above_the_range_is_refused),
+	UNIT(a_misfit_fails_only_its_own_row),
 	UNIT(int96_is_floored_only_when_told_to),
 	UNIT(without_a_mapping_columns_are_numbered),
 	UNIT(a_mapping_alone_gives_the_ids),

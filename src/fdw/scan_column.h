@@ -1,0 +1,52 @@
+/*
+ * Conversion of a scan's columns to Datums, and evaluation of the quals that
+ * need them.  Private to this folder.
+ */
+#ifndef LAKE_SCAN_COLUMN_H
+#define LAKE_SCAN_COLUMN_H
+
+#include "fdw/fdw.h"
+
+/* ---- scan_column.c ---- */
+
+/*
+ * Converts the current row's value of a column, and possibly the later values
+ * of its run.  Raises an error if the current value cannot be converted, unless
+ * the column is unused.  Later values raise no such error.
+ */
+extern void scan_column_convert(LakeScan *scan, ScanColumn *column);
+
+/*
+ * The same, but returns false if the current value cannot be converted, or
+ * would have to be checked against the constraints of a domain.
+ */
+extern bool scan_column_try(LakeScan *scan, ScanColumn *column);
+
+/*
+ * Converts the selected rows of the reader's column number index into
+ * column->values and nulls, allocating in context.  Values that cannot be
+ * converted become NULL.  Returns the number of rows done, which is at least
+ * one, and less than count if they are large.
+ */
+extern uint32 scan_column_sample(ScanColumn *column, TaskReader *reader,
+								 int index, const uint32 *selection,
+								 uint32 count, MemoryContext context);
+
+/* ---- scan_filter.c ---- */
+
+/*
+ * Takes over the evaluation of the plan node's quals from the executor.
+ * Allocates in the current memory context, which must last as long as the scan.
+ */
+extern void scan_filter_begin(LakeScan *scan);
+
+/*
+ * Sets scan->filters, in the current memory context, after the pushed quals and
+ * the columns have been bound.
+ */
+extern void scan_filter_bind(LakeScan *scan);
+
+/* Returns whether the current row satisfies scan->filters. */
+extern bool scan_filter_passes(LakeScan *scan);
+
+#endif							/* LAKE_SCAN_COLUMN_H */

@@ -1,0 +1,25 @@
+/*
+ * The whole-row references that the planner adds to a query.
+ * Private to this folder.
+ */
+#ifndef LAKE_WHOLE_ROW_H
+#define LAKE_WHOLE_ROW_H
+
+#include "fdw/fdw.h"
+
+/*
+ * Returns the attribute numbers, as an integer list, of the columns that the
+ * scan of rel fetches although their values cannot affect the result.  pushed
+ * is the list of clauses that the scan evaluates on vectors.
+ */
+extern List *whole_row_unused_columns(PlannerInfo *root, RelOptInfo *rel,
+									  List *pushed);
+
+/*
+ * Gives the whole-row reference of an UPDATE or DELETE target the table's row
+ * type.  The planner adds it with type record, and then also uses it for the
+ * query's own references above a join, which fail the executor's type check.
+ */
+extern void whole_row_set_type(PlannerInfo *root, RelOptInfo *rel, Oid relid);
+
+#endif							/* LAKE_WHOLE_ROW_H */
