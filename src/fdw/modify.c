@@ -21,6 +21,7 @@
 #include "utils/lsyscache.h"
 
 #include "fdw/plan_filter.h"
+#include "fdw/row_check.h"
 #include "fdw/statement.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
@@ -56,6 +57,7 @@ typedef struct LakeModify
 	LakeRelation *relation;
 	StagedTable *table;
 	Inserter   *inserter;		/* NULL: rows are not inserted */
+	const ModifyTableState *insert_state;	/* the node that inserts them */
 	Carry	   *carry;			/* NULL: rows are not updated */
 	AttrNumber	tid_attribute;	/* in the subplan's rows */
 	AttrNumber	row_attribute;	/* the whole row; invalid if there is none */
@@ -425,32 +427,12 @@ lakeBeginForeignInsert(ModifyTableState *state, ResultRelInfo *result)
 	modify->relation = inserter->relation;
 	modify->table = inserter->table;
 	modify->inserter = inserter;
+	modify->insert_state = state;
 	result->ri_FdwState = modify;
 	MemoryContextSwitchTo(caller);
 }
 
 /* ---- rows ---- */
-
-/*
- * The partition constraint holds for rows that were routed, unless a trigger
- * may have changed them since.
- */
-static void
-check_constraints(EState *estate, ResultRelInfo *result, TupleTableSlot *slot,
-				  bool is_routed)
-{
-	Relation	rel = result->ri_RelationDesc;
-	const TriggerDesc *triggers = result->ri_TrigDesc;
-
-	slot->tts_tableOid = RelationGetRelid(rel);
-	if (rel->rd_att->constr != NULL)
-		ExecConstraints(result, slot, estate);
-	if (!rel->rd_rel->relispartition)
-		return;
-	if (!is_routed ||
-		(triggers != NULL && triggers->trig_insert_before_row))
-		ExecPartitionCheck(result, slot, estate, true);
-}
 
 TupleTableSlot *
 lakeExecForeignInsert(EState *estate, ResultRelInfo *result,
@@ -458,8 +440,7 @@ lakeExecForeignInsert(EState *estate, ResultRelInfo *result,
 {
 	LakeModify *modify = result->ri_FdwState;
 
-	check_constraints(estate, result, slot,
-					  result->ri_RootResultRelInfo != NULL);
+	row_check_insert(modify->insert_state, result, slot);
 	row_writer_append(modify->inserter->writer, staged_next_row(modify->table),
 					  slot);
 	staged_row_added(modify->table);
@@ -473,7 +454,7 @@ lakeExecForeignUpdate(EState *estate, ResultRelInfo *result,
 	LakeModify *modify = result->ri_FdwState;
 	RowNumber	number = row_number(modify, plan_slot);
 
-	check_constraints(estate, result, slot, false);
+	row_check_update(estate, result, slot);
 	if (!statement_delete_row(modify->target, number, CMD_UPDATE))
 		return NULL;
 	carry_add(modify->carry, number, slot, result->ri_oldTupleSlot);
