@@ -12,3 +12,9 @@ $$;
 CREATE PROCEDURE create_tag(name text) LANGUAGE sql AS $$
 	SELECT run(format('CREATE TABLE %I AS TABLE %I', name || '_tag', name))
 $$;
+
+-- Fires no triggers.
+CREATE PROCEDURE restore_tag(name text) LANGUAGE sql
+SET session_replication_role = replica AS $$
+	SELECT run(format('DELETE FROM %I; INSERT INTO %1$I TABLE %I', name, name || '_tag'))
+$$;

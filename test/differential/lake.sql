@@ -23,9 +23,13 @@ $$;
 
 -- Makes the table's present rows available as <name>_tag.
 CREATE PROCEDURE create_tag(name text) LANGUAGE sql AS $$
-	SELECT lake.create_tag(name::regclass, 'tag');
 	SELECT run(format('CREATE VIEW %I AS SELECT * FROM lake.at(NULL::%I, ref => %L)',
 		name || '_tag', name, 'tag'));
+	SELECT lake.create_tag(name::regclass, 'tag');
+$$;
+
+CREATE PROCEDURE restore_tag(name text) LANGUAGE sql AS $$
+	SELECT lake.set_current_snapshot(name::regclass, ref => 'tag')
 $$;
 
 -- The remaining procedures change no row, so they have no heap counterpart.

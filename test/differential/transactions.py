@@ -58,6 +58,8 @@ class Generator:
             self.actions += [action] * self.pick(0, 1, 1)
         if self.concurrent:
             self.actions += [self.second] * self.pick(1, 3)
+        elif self.ddl not in self.actions:
+            self.actions += [self.history] * self.pick(1, 2)
 
     def pick(self, *choices):
         return self.random.choice(choices)
@@ -183,6 +185,10 @@ class Generator:
             f"INSERT INTO {self.table()} ({COLUMNS}) TABLE moved",
             f"WITH changed AS ({self.change(table)} RETURNING x.id, x.n) "
             f"TABLE changed UNION ALL SELECT id, n FROM {table}",
+            f"MERGE INTO audit USING {table} x ON false WHEN NOT MATCHED AND {self.condition('x.')} "
+            "THEN INSERT VALUES ('MERGE', NULL, md5(x::text))",
+            f"UPDATE p x SET id = CASE WHEN id BETWEEN 15 AND 19 THEN id + {self.pick(-9, 9)} ELSE id END "
+            f"WHERE {self.condition()}{self.returning()}",
             f"WITH added AS ({self.insert(table)}) {self.change(table)}"))
 
     def truncate(self):
@@ -215,6 +221,8 @@ class Generator:
             f"DELETE FROM {table} WHERE id > 20 RETURNING 1 / m",
             f"INSERT INTO {table} (id) VALUES (1), (30), (NULL)",
             f"COPY {table} (id) FROM STDIN (FORMAT csv) -- 1|30|x",
+            f"ALTER VIEW {table}_view SET (check_option = local); {self.change(table + '_view')}; "
+            f"ALTER VIEW {table}_view RESET (check_option)",
             "INSERT INTO p_low (id) VALUES (1), (39)", "UPDATE p_low SET id = id + 5"))
 
     def savepoint(self):
@@ -235,7 +243,12 @@ class Generator:
         if name.startswith("ordered"):
             return first(f"DECLARE {name} SCROLL CURSOR FOR "
                          f"SELECT id, n, s FROM {self.relation()} ORDER BY 1, 2, 3")
-        return first(f"DECLARE {name} NO SCROLL CURSOR FOR {self.query()}")
+        query = self.query()
+        # A heap table's TRUNCATE and rewrite are not MVCC-safe, and a cursor does
+        # not prevent them on a table that it reads only through a function.
+        while "stable_value" in query and {self.truncate, self.ddl} & set(self.actions):
+            query = self.query()
+        return first(f"DECLARE {name} NO SCROLL CURSOR FOR {query}")
 
     def fetch(self):
         name = self.pick(*self.cursors)
@@ -307,6 +320,11 @@ class Generator:
 
     def metadata(self):
         return [f"first lake: {self.metadata_change()}"]
+
+    def history(self):
+        table = self.lake_table()
+        return self.guarded(f"CALL create_tag('{table}')") + self.write() + self.guarded(
+            self.pick(f"TABLE {table}_tag", f"CALL restore_tag('{table}')"))
 
     def second(self):
         table = self.lake_table()
