@@ -58,6 +58,21 @@ typedef struct AvroReader AvroReader;
 extern AvroReader *avro_reader_open(LakeArena *arena, LakeFile *file,
 									const char *what);
 
+/* an entry of a name mapping; a NULL name ends an array of them */
+typedef struct AvroFieldName
+{
+	const char *name;
+	int32_t		id;
+	const struct AvroFieldName *fields; /* of a nested record, or NULL */
+} AvroFieldName;
+
+/*
+ * Assigns ids by name to fields that have none in the writer's schema.  Ids
+ * that the writer did declare take precedence.  Call it before projecting.
+ */
+extern void avro_reader_map_names(AvroReader *reader,
+								  const AvroFieldName *names);
+
 /* a value of the header's map; false when absent */
 extern bool avro_reader_header(const AvroReader *reader, const char *key,
 							   LakeBytes *value);

@@ -70,6 +70,12 @@ struct AvroNode
 /* throws CORRUPT, UNSUPPORTED, LIMIT */
 extern AvroNode *avro_schema_parse(LakeArena *arena, LakeBytes text);
 
+/* the field of a record with that id, or NULL */
+extern AvroNode *avro_find_field(const AvroNode *record, int32_t field_id);
+
+/* see avro_reader_map_names */
+extern void avro_schema_map_names(AvroNode *node, const AvroFieldName *names);
+
 /* "record", "array", ... */
 extern const char *avro_type_name(AvroType type);
 

@@ -229,15 +229,10 @@ non_null(AvroNode *node)
 	return node;
 }
 
-static AvroNode *
-find_field(const AvroNode *record, int32_t field_id)
+void
+avro_reader_map_names(AvroReader *reader, const AvroFieldName *names)
 {
-	for (int i = 0; i < record->child_count; i++)
-	{
-		if (record->children[i]->field_id == field_id)
-			return record->children[i];
-	}
-	return NULL;
+	avro_schema_map_names(reader->top, names);
 }
 
 static _Noreturn void
@@ -263,7 +258,7 @@ find_path(const AvroReader *reader, const int32_t *path, int depth)
 
 		if (record->type != AVRO_TYPE_RECORD)
 			throw_unsupported(reader, node, "record");
-		node = find_field(record, path[i]);
+		node = avro_find_field(record, path[i]);
 		if (node == NULL)
 			return NULL;
 	}
@@ -515,7 +510,7 @@ avro_reader_project_records(AvroReader *reader, const int32_t *path, int depth,
 	check_list(reader, field, non_null(field));
 	for (int i = 0; i < count; i++)
 	{
-		AvroNode   *part = find_field(item, element_ids[i]);
+		AvroNode   *part = avro_find_field(item, element_ids[i]);
 
 		if (part != NULL)
 			ask_scalar(reader, part, part, i);

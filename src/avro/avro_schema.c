@@ -350,3 +350,51 @@ avro_schema_parse(LakeArena *arena, LakeBytes text)
 				   avro_type_name(top->type));
 	return top;
 }
+
+AvroNode *
+avro_find_field(const AvroNode *record, int32_t field_id)
+{
+	for (int i = 0; i < record->child_count; i++)
+	{
+		if (record->children[i]->field_id == field_id)
+			return record->children[i];
+	}
+	return NULL;
+}
+
+static AvroNode *
+find_field_without_id(const AvroNode *record, const char *name)
+{
+	for (int i = 0; i < record->child_count; i++)
+	{
+		AvroNode   *field = record->children[i];
+
+		if (field->field_id == -1 && strcmp(field->name, name) == 0)
+			return field;
+	}
+	return NULL;
+}
+
+void
+avro_schema_map_names(AvroNode *node, const AvroFieldName *names)
+{
+	/* The record may be wrapped in unions and arrays. */
+	if (node->type != AVRO_TYPE_RECORD)
+	{
+		for (int i = 0; i < node->child_count; i++)
+			avro_schema_map_names(node->children[i], names);
+		return;
+	}
+	for (; names->name != NULL; names++)
+	{
+		AvroNode   *field = avro_find_field(node, names->id);
+
+		if (field == NULL)
+			field = find_field_without_id(node, names->name);
+		if (field == NULL)
+			continue;
+		field->field_id = names->id;
+		if (names->fields != NULL)
+			avro_schema_map_names(field, names->fields);
+	}
+}

@@ -3,10 +3,89 @@
  */
 #include "iceberg/commit_int.h"
 
-static AvroReader *
-open_file(LakeArena *arena, LakeFile *file, const char *what)
+/*
+ * The standard field names (Iceberg spec, "Manifests" and "Manifest Lists").
+ * Some writers, such as ClickHouse, omit some or all of the field ids.
+ */
+static const AvroFieldName data_file_names[] = {
+	{"content", 134, NULL},
+	{"file_path", 100, NULL},
+	{"file_format", 101, NULL},
+	{"partition", 102, NULL},
+	{"record_count", 103, NULL},
+	{"file_size_in_bytes", 104, NULL},
+	{"column_sizes", 108, NULL},
+	{"value_counts", 109, NULL},
+	{"null_value_counts", 110, NULL},
+	{"nan_value_counts", 137, NULL},
+	{"lower_bounds", 125, NULL},
+	{"upper_bounds", 128, NULL},
+	{"key_metadata", 131, NULL},
+	{"split_offsets", 132, NULL},
+	{"equality_ids", 135, NULL},
+	{"sort_order_id", 140, NULL},
+	{"first_row_id", 142, NULL},
+	{"referenced_data_file", 143, NULL},
+	{"content_offset", 144, NULL},
+	{"content_size_in_bytes", 145, NULL},
+	{NULL, 0, NULL}
+};
+
+static const AvroFieldName manifest_names[] = {
+	{"status", 0, NULL},
+	{"snapshot_id", 1, NULL},
+	{"sequence_number", 3, NULL},
+	{"file_sequence_number", 4, NULL},
+	{"data_file", 2, data_file_names},
+	{NULL, 0, NULL}
+};
+
+static const AvroFieldName summary_names[] = {
+	{"contains_null", 509, NULL},
+	{"contains_nan", 518, NULL},
+	{"lower_bound", 510, NULL},
+	{"upper_bound", 511, NULL},
+	{NULL, 0, NULL}
+};
+
+static const AvroFieldName list_names[] = {
+	{"manifest_path", 500, NULL},
+	{"manifest_length", 501, NULL},
+	{"partition_spec_id", 502, NULL},
+	{"content", 517, NULL},
+	{"sequence_number", 515, NULL},
+	{"min_sequence_number", 516, NULL},
+	{"added_snapshot_id", 503, NULL},
+	{"added_files_count", 504, NULL},
+	{"added_data_files_count", 504, NULL},
+	{"existing_files_count", 505, NULL},
+	{"existing_data_files_count", 505, NULL},
+	{"deleted_files_count", 506, NULL},
+	{"deleted_data_files_count", 506, NULL},
+	{"added_rows_count", 512, NULL},
+	{"existing_rows_count", 513, NULL},
+	{"deleted_rows_count", 514, NULL},
+	{"partitions", 507, summary_names},
+	{"key_metadata", 519, NULL},
+	{"first_row_id", 520, NULL},
+	{NULL, 0, NULL}
+};
+
+static const struct
 {
+	const char *what;
+	const AvroFieldName *names;
+}			file_kinds[] = {
+	[AVRO_MANIFEST] = {"manifest", manifest_names},
+	[AVRO_MANIFEST_LIST] = {"manifest list", list_names}
+};
+
+static AvroReader *
+open_file(LakeArena *arena, LakeFile *file, AvroFileKind kind)
+{
+	const char *what = file_kinds[kind].what;
 	char		magic[4];
+	AvroReader *reader;
 
 	/* the stream format of encrypted tables' metadata */
 	if (file->size >= sizeof magic)
@@ -17,23 +96,26 @@ open_file(LakeArena *arena, LakeFile *file, const char *what)
 					   "%s \"%s\" is encrypted, which is not supported",
 					   what, file->location);
 	}
-	return avro_reader_open(arena, file, what);
+	reader = avro_reader_open(arena, file, what);
+	avro_reader_map_names(reader, file_kinds[kind].names);
+	return reader;
 }
 
 AvroReader *
 avro_field_open(LakeArena *arena, LakeStore *store, const char *path,
-				const char *what)
+				AvroFileKind kind)
 {
-	return open_file(arena, lake_file_open(store, arena, path, what), what);
+	return open_file(arena, lake_file_open(store, arena, path,
+										   file_kinds[kind].what), kind);
 }
 
 AvroReader *
 avro_field_find(LakeArena *arena, LakeStore *store, const char *path,
-				const char *what)
+				AvroFileKind kind)
 {
 	LakeFile   *file = lake_file_find(store, arena, path);
 
-	return file == NULL ? NULL : open_file(arena, file, what);
+	return file == NULL ? NULL : open_file(arena, file, kind);
 }
 
 int64_t

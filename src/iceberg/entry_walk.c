@@ -138,7 +138,7 @@ entry_walk_open(LakeArena *arena, const LakeTable *table, LakeStore *store,
 	walk->type = type;
 	walk->has_metrics = metrics;
 	walk->next_row_id = manifest->first_row_id;
-	walk->avro = avro_field_open(arena, store, manifest->path, "manifest");
+	walk->avro = avro_field_open(arena, store, manifest->path, AVRO_MANIFEST);
 	manifest_spec_find(&walk->spec, arena, arena, table, manifest, walk->avro);
 	manifest_spec_project(&walk->spec, arena, walk->avro);
 	bind_type(walk, arena);

@@ -186,7 +186,6 @@ visit_manifests(Garbage *garbage, const LakeTable *table,
 				ManifestVisit visit)
 {
 	static const int32_t path_id = 500;
-	static const char what[] = "manifest list";
 	const char *list = snapshot->manifest_list;
 	const AvroSlot *slots;
 	AvroReader *avro;
@@ -201,8 +200,10 @@ visit_manifests(Garbage *garbage, const LakeTable *table,
 	}
 	lake_frame_push(&frame, "reading manifest list", list);
 	avro = may_lack ?
-		avro_field_find(garbage->scratch, garbage->store, list, what) :
-		avro_field_open(garbage->scratch, garbage->store, list, what);
+		avro_field_find(garbage->scratch, garbage->store, list,
+						AVRO_MANIFEST_LIST) :
+		avro_field_open(garbage->scratch, garbage->store, list,
+						AVRO_MANIFEST_LIST);
 	if (avro != NULL)
 	{
 		slot = avro_reader_project(avro, &path_id, 1);
@@ -253,7 +254,6 @@ read_manifest(Garbage *garbage, const char *path, bool adds)
 		[CONTENT_POSITION_DELETES] = GARBAGE_POSITION_DELETES,
 		[CONTENT_EQUALITY_DELETES] = GARBAGE_EQUALITY_DELETES
 	};
-	static const char what[] = "manifest";
 	const AvroSlot *slots;
 	AvroReader *avro;
 	LakeFrame	frame;
@@ -263,8 +263,9 @@ read_manifest(Garbage *garbage, const char *path, bool adds)
 
 	lake_arena_reset(garbage->scratch);
 	lake_frame_push(&frame, "reading manifest", path);
-	avro = adds ? avro_field_find(garbage->scratch, garbage->store, path, what) :
-		avro_field_open(garbage->scratch, garbage->store, path, what);
+	avro = adds ?
+		avro_field_find(garbage->scratch, garbage->store, path, AVRO_MANIFEST) :
+		avro_field_open(garbage->scratch, garbage->store, path, AVRO_MANIFEST);
 	if (avro == NULL)
 	{
 		lake_frame_pop(&frame);

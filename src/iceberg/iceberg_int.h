@@ -65,6 +65,13 @@ extern LakeTable *iceberg_metadata_read(LakeArena *arena, LakeStore *store,
 extern void properties_parse(LakeArena *arena, LakeBytes text,
 							 IcebergTable *table);
 
+/*
+ * Does the property have this value (NULL for unset)?  A malformed value equals
+ * nothing and is not an error, so that it can be replaced.
+ */
+extern bool properties_have_value(const LakeTable *table, const char *key,
+								  const char *value);
+
 /* ---- resolve.c ---- */
 
 /* LakeFormat.resolve */
@@ -204,16 +211,22 @@ extern uint64_t packed_bounds_match(const Predicate *predicate,
 
 /* ---- avro_field.c: fields of Avro records, checked ---- */
 
+typedef enum AvroFileKind
+{
+	AVRO_MANIFEST,
+	AVRO_MANIFEST_LIST
+} AvroFileKind;
+
 /*
  * Opens a manifest list or manifest; what: "manifest".  The file is closed
  * with arena.  Throws MISSING, UNSUPPORTED when the file is encrypted.
  */
 extern AvroReader *avro_field_open(LakeArena *arena, LakeStore *store,
-								   const char *path, const char *what);
+								   const char *path, AvroFileKind kind);
 
 /* the same, but NULL when there is no such file */
 extern AvroReader *avro_field_find(LakeArena *arena, LakeStore *store,
-								   const char *path, const char *what);
+								   const char *path, AvroFileKind kind);
 
 /* name: the spec's word for the field; CORRUPT when it is no integer */
 extern int64_t avro_field_int64(const AvroSlot *slot, const char *name,

@@ -142,7 +142,7 @@ manifest_reader_open(LakeArena *arena, LakeArena *spec_arena,
 
 	reader->manifest = manifest;
 	reader->next_row_id = manifest->first_row_id;
-	reader->avro = avro_field_open(arena, store, manifest->path, "manifest");
+	reader->avro = avro_field_open(arena, store, manifest->path, AVRO_MANIFEST);
 	manifest_spec_find(&reader->spec, arena, spec_arena, table, manifest,
 					   reader->avro);
 	for (int i = 0; i < ENTRY_FIELD_COUNT; i++)
@@ -414,6 +414,26 @@ column_bound(const ManifestReader *reader, const ColumnSlots *column,
 							statistics_maps[map].name);
 }
 
+/*
+ * Counts may be used for pruning only if they cover every row of the file and
+ * leave room for the values that the bounds describe.
+ */
+static bool
+counts_are_consistent(const LakeBounds *bounds, int64_t record_count)
+{
+	int64_t		others = bounds->value_count;
+
+	if (others < 0)
+		return true;
+	if (others < record_count || bounds->null_count > others)
+		return false;
+	if (bounds->null_count > 0)
+		others -= bounds->null_count;
+	if (bounds->nan_count > 0)
+		others -= bounds->nan_count;
+	return others >= (bounds->has_lower || bounds->has_upper ? 1 : 0);
+}
+
 bool
 manifest_reader_bounds(void *arg, int32_t field_id, const LakeType *type,
 					   LakeBounds *bounds)
@@ -429,19 +449,17 @@ manifest_reader_bounds(void *arg, int32_t field_id, const LakeType *type,
 		bounds->null_count = column_count(reader, column, MAP_NULL_COUNTS);
 		bounds->nan_count = column->maps[MAP_NAN_COUNTS] < 0 ? 0 :
 			column_count(reader, column, MAP_NAN_COUNTS);
-		/* counts that contradict each other say nothing */
-		if (bounds->value_count >= 0 &&
-			(bounds->null_count > bounds->value_count ||
-			 bounds->nan_count > bounds->value_count))
+		bounds_set(bounds, type,
+				   column_bound(reader, column, MAP_LOWER_BOUNDS),
+				   column_bound(reader, column, MAP_UPPER_BOUNDS));
+		if (!counts_are_consistent(bounds,
+								   int_field(reader, FILE_RECORD_COUNT, -1)))
 		{
 			bounds->value_count = -1;
 			bounds->null_count = -1;
 			if (column->maps[MAP_NAN_COUNTS] >= 0)
 				bounds->nan_count = -1;
 		}
-		bounds_set(bounds, type,
-				   column_bound(reader, column, MAP_LOWER_BOUNDS),
-				   column_bound(reader, column, MAP_UPPER_BOUNDS));
 		return true;
 	}
 	return false;

@@ -170,6 +170,19 @@ read_summaries(const ListReader *list, const AvroSlot *slot,
 	manifest->summary_count = (int) count;
 }
 
+/*
+ * Scans skip a manifest without live files and commits drop it, so a file count
+ * of zero is not trusted if the row count contradicts it.
+ */
+static void
+drop_impossible_counts(ManifestFile *manifest)
+{
+	if (manifest->added_files == 0 && manifest->added_rows > 0)
+		manifest->added_files = manifest->live_files = -1;
+	if (manifest->existing_files == 0 && manifest->existing_rows > 0)
+		manifest->existing_files = manifest->live_files = -1;
+}
+
 static void
 read_entry(const ListReader *list, const AvroSlot *slots,
 		   ManifestFile *manifest)
@@ -211,6 +224,7 @@ read_entry(const ListReader *list, const AvroSlot *slots,
 		lenient_field(list, slots, LIST_DELETED_ROWS, -1);
 	manifest->live_rows = sum_counts(manifest->added_rows,
 									 manifest->existing_rows);
+	drop_impossible_counts(manifest);
 	manifest->key_metadata =
 		copy_bytes(list->arena,
 				   avro_field_bytes(&slots[list->slots[LIST_KEY_METADATA]],
@@ -240,7 +254,7 @@ parse_list(LakeArena *arena, LakeArena *scratch, LakeStore *store,
 	lake_frame_push(&frame, "reading manifest list", path);
 	buffer_init(&manifests, arena);
 	list.arena = arena;
-	list.reader = avro_field_open(scratch, store, path, what);
+	list.reader = avro_field_open(scratch, store, path, AVRO_MANIFEST_LIST);
 	project(&list);
 	for (; (slots = avro_reader_next(list.reader)) != NULL; result->count++)
 	{

@@ -122,7 +122,9 @@ summary_bounds(void *arg, int32_t field_id, const LakeType *type,
 		return false;
 	summary = &lookup->manifest->summaries[i];
 	bounds->value_count = -1;
-	bounds->null_count = summary->has_null ? -1 : 0;
+	/* A summary with neither NULLs nor bounds may just not be filled in. */
+	bounds->null_count =
+		summary->has_null || summary->lower.data == NULL ? -1 : 0;
 	bounds->nan_count = is_float(type) && summary->has_nan ? -1 : 0;
 	bounds_set(bounds, type, summary->lower, summary->upper);
 	return true;

@@ -440,10 +440,29 @@ bounds_agree(const ParquetPageIndex *index, const ParquetStatistics *whole)
 	return is_met[0] && is_met[1];
 }
 
-/*
- * Bounds of a page of NULLs are not looked at: they should be empty, and
- * arrow-rs before 53 wrote a zero byte.
- */
+/* An all-NULL page has empty bounds; arrow-rs before 53 wrote a zero byte. */
+static bool
+is_placeholder(LakeBytes bound)
+{
+	return bound.len == 0 || (bound.len == 1 && bound.data[0] == 0);
+}
+
+/* Are the all-NULL flags consistent with the page and row group bounds? */
+static bool
+null_pages_agree(const RawColumnIndex *raw, const ParquetStatistics *whole)
+{
+	bool		has_values = false;
+
+	for (uint32_t i = 0; i < raw->count; i++)
+	{
+		if (!raw->is_null[i])
+			has_values = true;
+		else if (!is_placeholder(raw->mins[i]) || !is_placeholder(raw->maxs[i]))
+			return false;
+	}
+	return has_values || !(whole->has_min || whole->has_max);
+}
+
 static bool
 take_bounds(ParquetPageIndex *index, const RawColumnIndex *raw)
 {
@@ -476,6 +495,7 @@ take_column_index(const ParquetFile *file, LakeArena *arena, int row_group,
 	memset(index->nulls, 1, raw->count * sizeof *index->nulls);
 	parquet_statistics_get(file, arena, row_group, field, &whole);
 	return take_null_counts(index, raw, whole.null_count) &&
+		null_pages_agree(raw, &whole) &&
 		(!bounds_are_ordered(file, field) ||
 		 (take_bounds(index, raw) && bounds_agree(index, &whole)));
 }

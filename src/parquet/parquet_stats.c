@@ -307,6 +307,11 @@ parquet_statistics_get(const ParquetFile *file, LakeArena *arena,
 	statistics->null_count = node->defined == 0 ? 0 : raw.null_count;
 	if (statistics->null_count < 0 || statistics->null_count > group->rows)
 		statistics->null_count = -1;
+	/* A chunk that has a minimum or maximum cannot be all NULL. */
+	if (statistics->null_count == group->rows && node->defined > 0 &&
+		(raw.min.data != NULL || raw.max.data != NULL ||
+		 raw.old_min.data != NULL || raw.old_max.data != NULL))
+		statistics->null_count = -1;
 	values = lake_alloc(arena, 2 * vector_layout_width(field->layout));
 	nulls = lake_alloc(arena, 2);
 	choose_bounds(file, field, &raw, &min, &max);

@@ -339,7 +339,7 @@ static inline AvroReader *
 lake_open_avro(Lake *lake, const char *name)
 {
 	return avro_field_open(lake->arena, lake->store, lake_at(lake, name),
-						   "manifest");
+						   AVRO_MANIFEST);
 }
 
 static inline void

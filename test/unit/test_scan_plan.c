@@ -300,10 +300,10 @@ static void
 null_counts_prune_null_tests(LakeArena *arena)
 {
 	FixtureEntry entries[] = {
-		{FIXTURE_DATA("/mixed"), .column = 1, .value_count = 5, .null_count = 2},
-		{FIXTURE_DATA("/full"), .column = 1, .value_count = 5, .null_count = 0},
-		{FIXTURE_DATA("/nulls"), .column = 1, .value_count = 5, .null_count = 5},
-		{FIXTURE_DATA("/unknown"), .column = 1, .value_count = 5},
+		{FIXTURE_DATA("/mixed"), .column = 1, .value_count = 10, .null_count = 2},
+		{FIXTURE_DATA("/full"), .column = 1, .value_count = 10, .null_count = 0},
+		{FIXTURE_DATA("/nulls"), .column = 1, .value_count = 10, .null_count = 10},
+		{FIXTURE_DATA("/unknown"), .column = 1, .value_count = 10},
 		{FIXTURE_DATA("/silent")},
 	};
 	Case		c = MAKE(0, entries);
@@ -320,11 +320,11 @@ nans_are_above_the_bounds(LakeArena *arena)
 {
 	LakeBytes	three = fixture_double_bound(arena, 3);
 	FixtureEntry entries[] = {
-		{FIXTURE_DATA("/nan"), .column = 3, .value_count = 3, .null_count = 0,
+		{FIXTURE_DATA("/nan"), .column = 3, .value_count = 10, .null_count = 0,
 		.nan_count = 1, .lower = three, .upper = three},
-		{FIXTURE_DATA("/unknown"), .column = 3, .value_count = 3,
+		{FIXTURE_DATA("/unknown"), .column = 3, .value_count = 10,
 		.null_count = 0, .lower = three, .upper = three},
-		{FIXTURE_DATA("/plain"), .column = 3, .value_count = 3, .null_count = 0,
+		{FIXTURE_DATA("/plain"), .column = 3, .value_count = 10, .null_count = 0,
 		.nan_count = 0, .lower = three, .upper = three},
 	};
 	Case		c = MAKE(0, entries);
