@@ -26,6 +26,7 @@
 
 #include "base/text.h"
 #include "fdw/fdw.h"
+#include "fdw/import_default.h"
 #include "metastore/metastore.h"
 
 /* a lake column as PostgreSQL may have it */
@@ -36,6 +37,7 @@ typedef struct ImportColumn
 	const char *type;			/* with modifiers */
 	bool		not_null;
 	int32		field_id;
+	const LakeField *field;
 } ImportColumn;
 
 /* ---- schema to columns ---- */
@@ -102,6 +104,7 @@ list_columns(const LakeSchema *schema, const char *table_name, int *count)
 										   field->type);
 		column->not_null = field->required;
 		column->field_id = field->id;
+		column->field = field;
 		reason = reason_to_skip(column, columns, n, field);
 		if (reason == NULL)
 			n++;
@@ -146,6 +149,11 @@ type_schema(const char *type)
 static void
 append_column(StringInfo sql, const ImportColumn *column)
 {
+	const char *literal =
+		import_default_literal(column->field,
+							   psprintf("%s%s", type_schema(column->type),
+										column->type));
+
 	appendStringInfo(sql, "%s %s%s OPTIONS (field_id '%d'",
 					 quote_identifier(column->name),
 					 type_schema(column->type), column->type,
@@ -158,6 +166,8 @@ append_column(StringInfo sql, const ImportColumn *column)
 	appendStringInfoChar(sql, ')');
 	if (column->not_null)
 		appendStringInfoString(sql, " NOT NULL");
+	if (literal != NULL)
+		appendStringInfo(sql, " DEFAULT %s", literal);
 }
 
 /* what is imported, and as what */
@@ -293,6 +303,7 @@ static const char *
 read_options(ImportForeignSchemaStmt *stmt, List **version)
 {
 	const char *suffix = "";
+	List	   *seen = NIL;
 	LakeSelector selector;
 	ListCell   *cell;
 
@@ -301,6 +312,12 @@ read_options(ImportForeignSchemaStmt *stmt, List **version)
 	{
 		DefElem    *option = lfirst_node(DefElem, cell);
 
+		if (list_member(seen, makeString(option->defname)))
+			ereport(ERROR,
+					(errcode(ERRCODE_DUPLICATE_OBJECT),
+					 errmsg("option \"%s\" provided more than once",
+							option->defname)));
+		seen = lappend(seen, makeString(option->defname));
 		if (strcmp(option->defname, "suffix") == 0)
 			suffix = defGetString(option);
 		else if (strcmp(option->defname, "as_of_timestamp") == 0 ||

@@ -19,8 +19,7 @@ typedef struct RowField
 {
 	int			attribute;		/* index in the slot; -1: none gives it */
 	DatumWriter *datum;			/* with attribute */
-	const LakeType *type;
-	LakeValue	absent;			/* what it is without attribute */
+	const LakeVector *absent;	/* without attribute: the default, or NULL */
 } RowField;
 
 /* an attribute that shows what the lake says of rows */
@@ -175,13 +174,9 @@ add_column(RowWriter *writer, const LakeRelation *relation,
 static void
 set_absent(RowField *field, const LakeField *source)
 {
-	field->type = source->type;
-	field->absent.is_null = true;
-	if (source->write_default != NULL && !lake_type_is_nested(source->type))
-		lake_value_from_json(lake_arena_of(CurrentMemoryContext),
-							 source->type, source->write_default,
-							 &field->absent);
-	if (field->absent.is_null && source->required)
+	field->absent = write_default_vector(lake_arena_of(CurrentMemoryContext),
+										 source);
+	if (field->absent == NULL && source->required)
 		ereport(ERROR,
 				(errcode(ERRCODE_NOT_NULL_VIOLATION),
 				 errmsg("lake column \"%s\" is required, has no write default and is not given",
@@ -227,10 +222,10 @@ row_writer_create(MemoryContext context, const LakeRelation *relation,
 static void
 put_absent(const RowField *field, VectorBuilder *out)
 {
-	if (field->absent.is_null)
+	if (field->absent == NULL)
 		vector_append_null(out);
 	else
-		vector_append_value(out, field->type, &field->absent);
+		vector_append_copy(out, field->absent, 0);
 }
 
 static void

@@ -3,8 +3,8 @@
  *
  * A struct is an object, a list an array, a map an object if its keys are
  * strings, else an array of {"key", "value"} objects.  An object's key that is
- * no field of the struct is an error, since it would be lost; an absent one is
- * NULL.  Scalars are what json_scalar.c makes of them.
+ * no field of the struct is an error, since it would be lost; an absent one
+ * gets its write-default, or NULL.  Scalars are what json_scalar.c makes of them.
  */
 #include "postgres.h"
 
@@ -21,6 +21,7 @@ struct JsonWriter
 	const LakeType *type;
 	const char *name;			/* of the column, with the path in it */
 	bool		required;
+	const LakeVector *absent;	/* the write-default, or NULL */
 	bool		has_string_keys;	/* maps */
 	JsonWriter *children;		/* by the type's fields */
 	JsonbValue *keys;			/* their names */
@@ -268,7 +269,10 @@ put_members(const JsonWriter *writer, JsonbContainer *object,
 														key->val.string.len,
 														&buffer);
 
-		if (json == NULL)
+		if (json == NULL && writer->children[i].absent != NULL)
+			vector_append_copy(vector_child(out, i), writer->children[i].absent,
+							   0);
+		else if (json == NULL)
 			put_absent(&writer->children[i], vector_child(out, i));
 		else
 		{
@@ -437,6 +441,8 @@ init_writer(JsonWriter *writer, const LakeType *type, bool required,
 		/* whatever the schema says: a map has no NULL keys */
 		init_writer(&writer->children[i], field->type, field->required ||
 					(type->kind == LAKE_MAP && i == 0), child);
+		writer->children[i].absent =
+			write_default_vector(lake_arena_of(CurrentMemoryContext), field);
 	}
 	writer->has_string_keys = type->kind == LAKE_MAP &&
 		type->fields[0].type->kind == LAKE_STRING;

@@ -3,8 +3,8 @@
  * convert_nested.c.
  *
  * An array becomes lists as deep as the lake type has them, so it must have that
- * many dimensions; fields of a struct that the composite type does not show are
- * NULL.
+ * many dimensions; fields of a struct that the composite type does not show get
+ * their write-default, or NULL.
  */
 #include "postgres.h"
 
@@ -33,6 +33,7 @@ typedef struct CompositeField
 {
 	int			attribute;		/* index in the tuple; -1: NULL */
 	DatumWriter *writer;		/* with attribute; else for its name alone */
+	const LakeVector *absent;	/* without attribute: the default, or NULL */
 } CompositeField;
 
 struct CompositeWriter
@@ -68,6 +69,11 @@ put_field(const CompositeWriter *composite, int field, VectorBuilder *out)
 	bool		is_null = source->attribute < 0 ||
 		composite->nulls[source->attribute];
 
+	if (source->absent != NULL)
+	{
+		vector_append_copy(out, source->absent, 0);
+		return;
+	}
 	datum_writer_put(source->writer,
 					 is_null ? 0 : composite->values[source->attribute],
 					 is_null, out);
@@ -142,6 +148,10 @@ create_composite(const LakeType *type, Oid row_oid, const char *name)
 		composite->fields[i].attribute = attributes[i];
 		composite->fields[i].writer = field_writer(composite, attributes[i],
 												   &type->fields[i], name);
+		if (attributes[i] < 0)
+			composite->fields[i].absent =
+				write_default_vector(lake_arena_of(CurrentMemoryContext),
+									 &type->fields[i]);
 	}
 	pfree(attributes);
 	return composite;

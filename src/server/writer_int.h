@@ -6,6 +6,7 @@
 #define LAKE_WRITER_INT_H
 
 #include "server/server_int.h"
+#include "table/write_default.h"
 
 typedef struct DatumWriter DatumWriter;
 
