@@ -260,6 +260,13 @@ checked_level(LakeCodec codec, int32_t level)
 	return level;
 }
 
+bool
+codec_check_level(LakeCodec codec, int32_t level)
+{
+	(void) checked_level(codec, level);
+	return codecs[codec].levels.highest != 0;
+}
+
 void
 codec_compress_append(CodecContext *context, LakeCodec codec, int32_t level,
 					  const void *src, size_t src_size, LakeBuffer *dst)

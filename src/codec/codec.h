@@ -71,6 +71,12 @@ extern void codec_compress_append(CodecContext *context, LakeCodec codec,
 								  int32_t level, const void *src,
 								  size_t src_size, LakeBuffer *dst);
 
+/*
+ * Returns false if the codec has no compression levels.  Otherwise returns true,
+ * or throws INVALID if level is not one of them.
+ */
+extern bool codec_check_level(LakeCodec codec, int32_t level);
+
 /* Parquet's CompressionCodec of a codec that it has */
 extern int32_t codec_parquet_id(LakeCodec codec);
 

@@ -434,6 +434,8 @@ carry_add(Carry *carry, RowNumber number, TupleTableSlot *slot,
 		mark_changes(carry, slot, old_slot, batch->changed +
 					 batch->count * carry->columns->schema.field_count);
 	row_writer_append(carry->writer, batch->values, slot);
+	partition_check_last_row(staged_write_options(carry->table)->spec,
+							 batch->values);
 	batch->rows[batch->count].number = number;
 	batch->rows[batch->count].value = batch->count;
 	batch->count++;

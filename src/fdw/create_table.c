@@ -27,6 +27,7 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "iceberg/iceberg.h"
 #include "metastore/metastore.h"
 #include "server/compat.h"
 
@@ -35,6 +36,7 @@ typedef struct CreateOrder
 {
 	bool		is_given;		/* create_if_missing 'true' */
 	bool		has_orders;		/* any of the options */
+	bool		has_layout;		/* any of them except create_if_missing */
 	const char *partition_by;
 	const char *sort_by;
 	const char *location;
@@ -161,6 +163,7 @@ read_order(Oid relid, CreateOrder *order)
 		if (!is_order(option->defname))
 			continue;
 		order->has_orders = true;
+		order->has_layout |= strcmp(option->defname, "create_if_missing") != 0;
 		if (strcmp(option->defname, "create_if_missing") == 0)
 			order->is_given = defGetBoolean(option);
 		else if (strcmp(option->defname, "partition_by") == 0)
@@ -285,6 +288,20 @@ name_first_version(CreatedFile *file, const char *location,
 		file->version = lake_store_path(file->store, arena, version.location);
 }
 
+/* Rejects a table that could not be written to, before it becomes visible. */
+static void
+check_new_table(LakeStore *store, const char *metadata_location,
+				const CreateOrder *order)
+{
+	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+	const LakeTable *table = lake_format()->open(arena, store,
+												 metadata_location);
+
+	iceberg_check_property_changes(arena, store, table, order->property_count,
+								   order->properties);
+	(void) lake_format()->write_options(arena, table);
+}
+
 /* writes the first metadata file and adds the table to the catalog */
 static void
 make_lake_table(Relation rel, const CreateOrder *order,
@@ -318,10 +335,7 @@ make_lake_table(Relation rel, const CreateOrder *order,
 	for (int i = 0; i < order->property_count && in_files; i++)
 		file_table_check_property(order->properties[2 * i]);
 	row.metadata_location = lake_format()->create(arena, store, &creation);
-	/* what cannot be written is found out before the table is there */
-	(void) lake_format()->write_options(arena,
-										lake_format()->open(arena, store,
-															row.metadata_location));
+	check_new_table(store, row.metadata_location, order);
 	put_set_publish(store, store->puts);
 	if (in_files)
 		name_first_version(file, creation.location, row.metadata_location);
@@ -446,6 +460,7 @@ create_lake_table(Oid relid)
 	options_get_server(GetForeignServerIdByRelId(relid), &server);
 	options_get_table(relid, &options);
 	check_catalog(relid, &order, &server, &options);
+	properties_check_values(order.property_count, order.properties);
 	rel = table_open(relid, NoLock);
 	if (!is_there(rel, &server, &options))
 	{
@@ -456,7 +471,16 @@ create_lake_table(Oid relid)
 							name_from_lake(options.name_space),
 							name_from_lake(options.table))));
 		make_lake_table(rel, &order, &server, &options);
+		if (order.sort_by != NULL)
+			ereport(NOTICE,
+					(errmsg("lakefdw does not sort the rows that it writes"),
+					 errdetail("Option \"sort_by\" sets the table's sort order for other engines.")));
 	}
+	else if (order.has_layout)
+		ereport(NOTICE,
+				(errmsg("lake table \"%s.%s\" already exists, skipping its creation options",
+						name_from_lake(options.name_space),
+						name_from_lake(options.table))));
 	/* the catalog's new row is of this command */
 	CommandCounterIncrement();
 	PushCopiedSnapshot(GetActiveSnapshot());

@@ -443,6 +443,7 @@ lakeExecForeignInsert(EState *estate, ResultRelInfo *result,
 	row_check_insert(modify->insert_state, result, slot);
 	row_writer_append(modify->inserter->writer, staged_next_row(modify->table),
 					  slot);
+	partition_check_last_row(modify->table->write->spec, modify->table->rows);
 	staged_row_added(modify->table);
 	return slot;
 }

@@ -230,6 +230,9 @@ begin_task(LakeScan *scan)
 		staged_scan_begin_rows(scan, &unit);
 	else
 		task_reader_begin_range(scan->reader, unit.task, unit.from, unit.to);
+	/* Row numbers come from the manifest; extra rows would alias other files. */
+	if (unit.task != NULL && scan->wants_tid)
+		task_reader_check_count(scan->reader);
 	if (unit.deleted != NULL)
 		task_reader_delete(scan->reader, unit.deleted);
 	if (unit.selected != NULL)

@@ -110,6 +110,8 @@ staged_scan_bind(LakeScan *scan)
 	}
 	if (scan->wants_tid)
 		note_read(scan, table);
+	if (scan->wants_tid && scan->plan != NULL)
+		staged_note_duplicates(table, scan->plan);
 	if (view == NULL && !scan->wants_tid)
 		return;
 	scan->staged = palloc0(sizeof *scan->staged);

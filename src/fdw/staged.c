@@ -13,6 +13,7 @@
 #include "utils/acl.h"
 #include "utils/snapmgr.h"
 
+#include "iceberg/iceberg.h"
 #include "server/server.h"
 
 dlist_head	staged_tables = DLIST_STATIC_INIT(staged_tables);
@@ -294,8 +295,13 @@ log_of_branch(StagedTable *table, const LakeRelation *relation)
 	const char *wap_id;
 
 	begin_writing(table);
-	wap_id = table->write->stages_for_audit && lake_wap_id[0] != '\0' ?
-		lake_wap_id : NULL;
+	wap_id = lake_wap_id[0] != '\0' ? lake_wap_id : NULL;
+	if (wap_id != NULL && !table->write->stages_for_audit)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("lakefdw.wap_id is set, but foreign table \"%s\" does not allow staged writes",
+						relation->name),
+				 errhint("Set the table property write.wap.enabled to true, or reset lakefdw.wap_id.")));
 	if (is_unused(table))
 	{
 		if (strcmp(table->branch, relation->branch) != 0)
@@ -315,6 +321,27 @@ log_of_branch(StagedTable *table, const LakeRelation *relation)
 		return table;
 	pin_table(table, relation);
 	return staged_end_log(table, relation, NULL, NULL);
+}
+
+/* Files are written at commit; report now what would make that fail. */
+static void
+check_files_writable(const StagedTable *table, StagedUse use)
+{
+	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+	LakeStore  *store = table->relation->store;
+	const WriteOptions *write = table->write;
+
+	lake_store_check_writable(store, arena, write->metadata_directory);
+	if (use == STAGED_TRUNCATE)
+	{
+		iceberg_check_truncate(arena, store, table->relation->table,
+							   table->relation->snapshot);
+		return;
+	}
+	lake_store_check_writable(store, arena, write->data_directory);
+	if (use != STAGED_DELETE || !write->delete_merges ||
+		write->format_version == 1)
+		file_sink_check(arena, write);
 }
 
 StagedTable *
@@ -341,6 +368,8 @@ staged_begin(const LakeRelation *relation, StagedUse use)
 		pin_table(table, relation);
 	if (use != STAGED_HISTORY)
 		begin_writing(table);
+	if (use != STAGED_LOCK && use != STAGED_HISTORY)
+		check_files_writable(table, use);
 	if (use == STAGED_LOCK)
 	{
 		staged_note(table);

@@ -113,6 +113,12 @@ extern void staged_add_read(StagedTable *table, StagedUse use,
 extern RowNumber staged_register_task(StagedTable *table,
 									  const ScanTask *task);
 
+/*
+ * Notes the files that occur more than once in the plan of an UPDATE or DELETE,
+ * so that deleting one of their rows raises an error.
+ */
+extern void staged_note_duplicates(StagedTable *table, const ScanPlan *plan);
+
 /* whose row it is; NULL: a row of staged_rows(), number - STAGED_FIRST_ROW */
 extern const StagedFile *staged_file_of(const StagedTable *table,
 										RowNumber number);

@@ -363,6 +363,9 @@ properties_stage(const LakeRelation *relation, int count,
 		if (properties[2 * i + 1] != NULL)
 			file_table_check_property(properties[2 * i]);
 	}
+	iceberg_check_property_changes(lake_arena_of(CurrentMemoryContext),
+								   relation->store, relation->table, count,
+								   properties);
 	for (int i = 0; i < 2 * count; i++)
 		copy[i] = copy_text(TopTransactionContext, properties[i]);
 	(void) stage(relation, NULL, count, copy);

@@ -6,6 +6,8 @@
 
 #include "port/pg_bitutils.h"
 
+#include "table/duplicate_files.h"
+
 /* sets a bit in an array that grows; false if it was set */
 static bool
 set_bit(StagedTable *table, uint64 **words, uint64 *word_count, uint64 bit)
@@ -57,6 +59,16 @@ staged_file_of(const StagedTable *table, RowNumber number)
 	return number >= STAGED_FIRST_ROW ? NULL : &file_of(table, number)->file;
 }
 
+/* Rejects a delete that could not be committed correctly. */
+static void
+check_deletable(const RegisteredFile *file)
+{
+	if (file->is_duplicate)
+		duplicate_file_throw(file->file.task.path);
+	if (file->deleted == NULL)
+		partition_spec_check_writable(file->file.task.spec);
+}
+
 static bool
 mark_deleted(StagedTable *table, RowNumber number)
 {
@@ -66,6 +78,7 @@ mark_deleted(StagedTable *table, RowNumber number)
 		return set_bit(table, &table->deleted_rows, &table->deleted_words,
 					   number - STAGED_FIRST_ROW);
 	file = file_of(table, number);
+	check_deletable(file);
 	return set_bit(table, &file->deleted, &file->word_count,
 				   number - file->file.first);
 }
@@ -160,6 +173,7 @@ staged_delete_file(StagedTable *table, const ScanTask *task)
 
 	staged_note(table);
 	file = file_of(table, staged_register_task(table, task));
+	check_deletable(file);
 	before = mark_whole(table, file);
 	if (before < file->file.row_count)
 		add_delete(table, file->file.first | STAGED_WHOLE_FILE);

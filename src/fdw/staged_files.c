@@ -6,6 +6,8 @@
 
 #include "common/hashfn.h"
 
+#include "table/duplicate_files.h"
+
 /* numbers that a file takes whose manifest does not say how many rows it has */
 #define UNKNOWN_ROWS	(UINT64CONST(1) << 36)
 
@@ -160,6 +162,19 @@ RowNumber
 staged_register_task(StagedTable *table, const ScanTask *task)
 {
 	return register_file(table, task)->file.first;
+}
+
+void
+staged_note_duplicates(StagedTable *table, const ScanPlan *plan)
+{
+	const bool *is_duplicate =
+		duplicate_files_find(lake_arena_of(CurrentMemoryContext), plan);
+
+	for (int i = 0; i < plan->task_count; i++)
+	{
+		if (is_duplicate[i])
+			register_file(table, &plan->tasks[i])->is_duplicate = true;
+	}
 }
 
 void

@@ -69,6 +69,7 @@ typedef struct RegisteredFile
 	StagedFile	file;			/* first: the two are cast to each other */
 	uint64	   *deleted;		/* one bit a row, NULL: none yet */
 	uint64		word_count;
+	bool		is_duplicate;	/* the snapshot lists it more than once */
 } RegisteredFile;
 
 /*

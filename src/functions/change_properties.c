@@ -22,6 +22,7 @@ lakefdw_set_properties(PG_FUNCTION_ARGS)
 
 	for (int i = 0; i < count; i++)
 		options_check_property(pairs[2 * i]);
+	properties_check_values(count, pairs);
 	properties_stage(relation, count, pairs);
 	PG_RETURN_VOID();
 }

@@ -158,14 +158,14 @@ hides_deletes(const Side *side)
 }
 
 /*
- * Sets own.  True if the side has live delete files that the other may not
- * have.
+ * Sets own.  Returns true if all manifests must be compared: the side has live
+ * delete files that the other may not have, or the other lists a manifest twice.
  */
 static bool
 find_own(Side *side, const Side *other, LakeArena *arena)
 {
 	BytesMap	known;
-	bool		has_deletes = false;
+	bool		needs_all = false;
 
 	bytes_map_init(&known, arena);
 	for (size_t i = 0; i < other->count; i++)
@@ -174,6 +174,8 @@ find_own(Side *side, const Side *other, LakeArena *arena)
 
 		if (bytes_map_find(&known, key) == NULL)
 			bytes_map_add(&known, key, (void *) &other->manifests[i]);
+		else
+			needs_all = true;
 	}
 	for (size_t i = 0; i < side->count; i++)
 	{
@@ -185,12 +187,12 @@ find_own(Side *side, const Side *other, LakeArena *arena)
 
 		lake_check_interrupts();
 		if (manifest->has_deletes)
-			has_deletes = has_deletes ||
+			needs_all = needs_all ||
 				(!is_common && manifest->live_files != 0);
 		if (manifest->has_deletes || !is_common)
 			side->own[side->own_count++] = *manifest;
 	}
-	return has_deletes;
+	return needs_all;
 }
 
 static void

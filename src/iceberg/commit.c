@@ -192,12 +192,8 @@ changes_properties(const LakeCommit *commit)
 
 	for (int i = 0; i < options->property_count; i++)
 	{
-		const char *value = options->properties[2 * i + 1];
-		const char *old = iceberg_property(commit->head,
-										   options->properties[2 * i]);
-
-		if ((old == NULL) != (value == NULL) ||
-			(old != NULL && strcmp(old, value) != 0))
+		if (!properties_have_value(commit->head, options->properties[2 * i],
+								   options->properties[2 * i + 1]))
 			return true;
 	}
 	return false;
@@ -252,7 +248,8 @@ write_metadata(LakeCommit *commit, MetadataUpdate *update)
 	text = metadata_apply(commit->scratch, text, commit->is_continued ? NULL :
 						  head->metadata_location, update);
 	commit->metadata = metadata_put(commit->arena, options->store,
-									metadata_directory(commit->scratch, head),
+									metadata_directory_after(commit->scratch,
+															 head, update),
 									commit->seen_location,
 									options->hidden_name, text);
 	copy = lake_strdup(commit->chain->arena, commit->metadata);
@@ -291,11 +288,21 @@ find_seen(LakeCommit *commit)
 }
 
 static void
+set_manifest_codec(LakeCommit *commit, const LakeTable *head)
+{
+	static const char key[] = "write.manifest.compression-codec";
+	const char *codec = iceberg_property(head, key);
+
+	commit->codec = codec == NULL ? CODEC_DEFLATE :
+		codec_from_property(key, codec, true);
+	commit->level = (int32_t)
+		iceberg_property_int64(head, "write.manifest.compression-level",
+							   INT32_MIN, CODEC_DEFAULT_LEVEL);
+}
+
+static void
 begin_attempt(LakeCommit *commit, const LakeTable *head)
 {
-	const char *codec = iceberg_property(head,
-										 "write.manifest.compression-codec");
-
 	commit->attempt++;
 	commit->head = head;
 	commit->parent = head->current_snapshot;
@@ -304,11 +311,9 @@ begin_attempt(LakeCommit *commit, const LakeTable *head)
 	commit->summary = summary_create(commit->scratch);
 	commit->pairs = commit->options->summary;
 	commit->pair_count = commit->options->summary_count;
-	commit->codec = codec == NULL ? CODEC_DEFLATE :
-		codec_from_property("write.manifest.compression-codec", codec, true);
-	commit->level = (int32_t)
-		iceberg_property_int64(head, "write.manifest.compression-level",
-							   INT32_MIN, CODEC_DEFAULT_LEVEL);
+	/* A bad codec must not block the property change that repairs it. */
+	if (commit->options->changes != NULL || commit->options->history != NULL)
+		set_manifest_codec(commit, head);
 	find_seen(commit);
 }
 

@@ -170,6 +170,11 @@ extern const char *metadata_put(LakeArena *arena, LakeStore *store,
 extern const char *metadata_directory(LakeArena *arena,
 									  const LakeTable *table);
 
+/* the same once the update's property changes have been applied */
+extern const char *metadata_directory_after(LakeArena *arena,
+											const LakeTable *table,
+											const MetadataUpdate *update);
+
 /* throws INVALID for names that no table property can have */
 extern void metadata_check_property(const char *key);
 
@@ -206,6 +211,9 @@ extern const char *iceberg_create(LakeArena *arena, LakeStore *store,
 extern RetryPolicy iceberg_retry_policy(const LakeTable *table);
 extern const WriteOptions *iceberg_write_options(LakeArena *arena,
 												 const LakeTable *table);
+
+/* parses none, counts, truncate(n) or full into column; false for other text */
+extern bool metrics_mode_parse(const char *text, ColumnWriteOptions *column);
 
 /* a property as a number; throws INVALID, naming it */
 extern int64_t iceberg_property_int64(const LakeTable *table, const char *key,

@@ -209,7 +209,7 @@ is_serializable(const ChangeRead *read)
 
 static const Conflict *
 find_added_in(const ConflictCheck *check, const ManifestFile *manifest,
-			  const LakeSnapshot *snapshot)
+			  const LakeSnapshot *snapshot, const BytesMap *referenced)
 {
 	LakeArena  *arena = lake_arena_create(check->scratch, "added data files");
 	const BoundsColumn *columns = (const void *) check->columns.data;
@@ -229,6 +229,15 @@ find_added_in(const ConflictCheck *check, const ManifestFile *manifest,
 		if (entry.content != CONTENT_DATA ||
 			(entry.snapshot_id != snapshot->id && entry.snapshot_id != -1))
 			continue;
+		/* Our position deletes would also hit the rows of the new entry. */
+		if (entry.snapshot_id == snapshot->id &&
+			bytes_map_find(referenced, entry.path) != NULL)
+		{
+			conflict = conflict_make(check->arena, CONFLICT_ADDED_ROWS,
+									 "A concurrent commit has added a data file "
+									 "again whose rows this transaction changes.");
+			break;
+		}
 		read = conflict_match(check, is_serializable, arena, reader);
 		if (read != NULL)
 			conflict = conflict_make(check->arena, CONFLICT_ADDED_ROWS,
@@ -298,7 +307,8 @@ static const Conflict *
 check_snapshot(const ConflictCheck *check, const LakeSnapshot *snapshot,
 			   bool is_any_serializable, const BytesMap *referenced)
 {
-	bool		looks_for_added = is_any_serializable &&
+	bool		looks_for_added =
+		(is_any_serializable || referenced->count > 0) &&
 		!has_operation(snapshot, "replace") &&
 		!has_operation(snapshot, "delete");
 	bool		looks_for_removed = referenced->count > 0 &&
@@ -321,7 +331,7 @@ check_snapshot(const ConflictCheck *check, const LakeSnapshot *snapshot,
 			 manifest->snapshot_id != -1))
 			continue;
 		if (looks_for_added && manifest->added_files != 0)
-			conflict = find_added_in(check, manifest, snapshot);
+			conflict = find_added_in(check, manifest, snapshot, referenced);
 		if (conflict == NULL && looks_for_removed &&
 			manifest->deleted_files != 0)
 			conflict = find_removed_in(check, manifest, referenced);

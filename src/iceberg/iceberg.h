@@ -438,6 +438,45 @@ extern OrphanFile *orphans_next(const OrphanSearch *search, size_t *position);
  */
 extern void orphans_match(OrphanSearch *search, const LakeTable *table);
 
+/* ---- manifest_filter.c ---- */
+
+/*
+ * Throws UNSUPPORTED if a commit could not remove all files of the snapshot
+ * (NULL for an empty table), because a manifest's partition spec cannot be
+ * written.  Reads the manifest list into arena.
+ */
+extern void iceberg_check_truncate(LakeArena *arena, LakeStore *store,
+								   const LakeTable *table,
+								   const LakeSnapshot *snapshot);
+
+/* ---- property_rules.c ---- */
+
+/*
+ * Validates a property that a user sets, without regard to a table.  Throws
+ * INVALID for a bad value, CORRUPT for a malformed name mapping, and UNSUPPORTED
+ * for a key in one of Iceberg's namespaces that is not implemented.  Any other
+ * key is user-defined and accepted.  Allocates in arena.
+ */
+extern void iceberg_check_property(LakeArena *arena, const char *key,
+								   const char *value);
+
+/*
+ * Checks that count changes (key, value, key, value, ...; a NULL value removes
+ * the key) can take effect on the table: its columns, format version, codecs and
+ * allowed locations.  The values must have passed iceberg_check_property.
+ * Properties unrelated to the changes are not examined, so bad ones can be
+ * repaired one at a time.  Allocates in arena.
+ */
+extern void iceberg_check_property_changes(LakeArena *arena, LakeStore *store,
+										   const LakeTable *table, int count,
+										   const char *const *changes);
+
+/*
+ * Throws INVALID if a stored property has a value that would make a write or its
+ * commit fail.  Properties that are not implemented are not examined.
+ */
+extern void iceberg_check_write_properties(const LakeTable *table);
+
 /* ---- properties.c ---- */
 
 /*

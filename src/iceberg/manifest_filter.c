@@ -13,11 +13,14 @@
  */
 #include "iceberg/commit_int.h"
 
+#include "table/duplicate_files.h"
+
 /* a file of ChangeSet.removed */
 typedef struct RemovedState
 {
 	const RemovedFile *file;
 	int			attempt;		/* that found it last */
+	int			counted;		/* last attempt that counted an entry for it */
 } RemovedState;
 
 /* a manifest of some head without what goes, written for that or another one */
@@ -221,6 +224,26 @@ is_removed(LakeCommit *commit, const LiveFile *file)
 
 /* ---- looking through manifests ---- */
 
+/*
+ * UPDATE and DELETE have rewritten the file's surviving rows once, so removing a
+ * second entry would lose rows.  The statement cannot notice an entry that its
+ * scan pruned or that a concurrent commit has added.
+ */
+static void
+check_first_entry(LakeCommit *commit, const char *path)
+{
+	Removal    *removal = commit->removal;
+	RemovedState *state;
+
+	if (removal->changes->read_count == 0 || removal->changes->removes_all)
+		return;
+	state = bytes_map_find(&removal->by_key,
+						   file_key(&removal->key, false, text_bytes(path), -1));
+	if (state->counted == commit->attempt)
+		duplicate_file_throw(path);
+	state->counted = commit->attempt;
+}
+
 /* does some data file of the manifest go?  Notes the age of the others. */
 static bool
 look_at_data(LakeCommit *commit, const ManifestContents *contents)
@@ -236,7 +259,10 @@ look_at_data(LakeCommit *commit, const ManifestContents *contents)
 		.sequence_number = data->sequence_number};
 
 		if (is_removed(commit, &file))
+		{
+			check_first_entry(commit, data->path);
 			is_concerned = true;
+		}
 		else if (file.sequence_number < removal->oldest_data)
 			removal->oldest_data = file.sequence_number < 0 ? 0 :
 				file.sequence_number;
@@ -470,4 +496,24 @@ removal_conflict(LakeCommit *commit)
 							  file->path);
 	}
 	return removal->conflict;
+}
+
+void
+iceberg_check_truncate(LakeArena *arena, LakeStore *store,
+					   const LakeTable *table, const LakeSnapshot *snapshot)
+{
+	const ManifestFile *manifests;
+	size_t		count;
+
+	if (snapshot == NULL)
+		return;
+	manifests = manifest_list_read(arena, store, snapshot, &count);
+	for (size_t i = 0; i < count; i++)
+	{
+		const LakePartitionSpec *spec = iceberg_find_spec(table,
+														  manifests[i].spec_id);
+
+		if (spec != NULL && manifests[i].live_files != 0)
+			partition_spec_check_writable(spec);
+	}
 }

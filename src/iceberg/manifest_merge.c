@@ -117,6 +117,16 @@ merge_bin(LakeCommit *commit, const Bin *bin, LakeBuffer *rows)
 
 /* ---- bins ---- */
 
+/* Merging is optional, so an unknown transform must not fail the commit. */
+static bool
+is_mergeable(LakeCommit *commit, const Bin *bin)
+{
+	const ManifestFile *first = commit_manifest_file(&bin->manifests[0]);
+	const LakePartitionSpec *spec = commit_source_spec(commit, first);
+
+	return partition_spec_find_unwritable(spec) == NULL;
+}
+
 /*
  * Appends the bins of a group in order.  has_newest: the group's first manifest
  * is the list's.
@@ -158,7 +168,8 @@ pack_group(LakeCommit *commit, const Bin *group, bool has_newest,
 		Bin			bin = {&group->manifests[starts[i]], end - starts[i]};
 
 		if (bin.count == 1 ||
-			(has_newest && starts[i] == 0 && bin.count < min_count))
+			(has_newest && starts[i] == 0 && bin.count < min_count) ||
+			!is_mergeable(commit, &bin))
 			buffer_append(rows, bin.manifests,
 						  bin.count * sizeof *bin.manifests);
 		else

@@ -13,14 +13,12 @@
 
 #include "base/decimal.h"
 #include "base/json.h"
-#include "base/text.h"
+#include "table/field_names.h"
 
-void
-avro_schema_field(LakeBuffer *schema, const char *name, int32_t id,
-				  const char *type, bool is_optional)
+static void
+append_field(LakeBuffer *schema, const char *name, const char *safe_name,
+			 int32_t id, const char *type, bool is_optional)
 {
-	const char *safe_name = text_avro_name(schema->arena, name);
-
 	if (schema->len > 0 && schema->data[schema->len - 1] == '}')
 		buffer_append_byte(schema, ',');
 	buffer_printf(schema, "{\"name\":\"%s\",\"type\":", safe_name);
@@ -35,6 +33,13 @@ avro_schema_field(LakeBuffer *schema, const char *name, int32_t id,
 		json_append_string(schema, name);
 	}
 	buffer_append_byte(schema, '}');
+}
+
+void
+avro_schema_field(LakeBuffer *schema, const char *name, int32_t id,
+				  const char *type, bool is_optional)
+{
+	append_field(schema, name, name, id, type, is_optional);
 }
 
 /* ---- partition values ---- */
@@ -147,31 +152,30 @@ partition_type_json(LakeArena *arena, const LakePartitionSpec *spec, int i)
 	if (name != NULL && is_defined(arena, spec, i, name))
 		name = lake_printf(arena, "%s_r%d", name, field->field_id);
 	json = type == NULL ? NULL : type_json(arena, type, name);
-	/* it is always NULL: any type will do */
-	if (json == NULL && field->transform.kind == TRANSFORM_VOID)
-		return "\"int\"";
-	if (json == NULL)
-		lake_throw(LAKE_ERROR_UNSUPPORTED,
-				   "partition spec %d has the field \"%s\" with transform "
-				   "\"%s\", whose values cannot be written", spec->id,
-				   field->name, field->transform.text);
-	return json;
+	/* only void can lack a type; it is always NULL, so any type will do */
+	return json == NULL ? "\"int\"" : json;
 }
 
 const char *
 avro_schema_partition(LakeArena *arena, const LakePartitionSpec *spec)
 {
 	LakeBuffer	schema;
+	const char **names = lake_alloc_array(arena, (size_t) spec->field_count + 1,
+										  sizeof *names);
+	const char **safe_names;
 
+	partition_spec_check_writable(spec);
+	for (int i = 0; i < spec->field_count; i++)
+		names[i] = spec->fields[i].name;
+	safe_names = field_names_escape(arena, names, spec->field_count);
 	buffer_init(&schema, arena);
 	buffer_append_text(&schema, "{\"type\":\"record\",\"name\":\"r102\","
 					   "\"fields\":[");
 	for (int i = 0; i < spec->field_count; i++)
 	{
 		lake_check_interrupts();
-		avro_schema_field(&schema, spec->fields[i].name,
-						  spec->fields[i].field_id,
-						  partition_type_json(arena, spec, i), true);
+		append_field(&schema, names[i], safe_names[i], spec->fields[i].field_id,
+					 partition_type_json(arena, spec, i), true);
 	}
 	buffer_append(&schema, "]}", sizeof "]}");
 	return (const char *) schema.data;

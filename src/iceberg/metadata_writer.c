@@ -300,10 +300,9 @@ version_of(const char *location)
 	return version;
 }
 
-const char *
-metadata_directory(LakeArena *arena, const LakeTable *table)
+static const char *
+directory_or_default(LakeArena *arena, const LakeTable *table, const char *path)
 {
-	const char *path = iceberg_property(table, "write.metadata.path");
 	char	   *copy;
 	size_t		len;
 
@@ -313,6 +312,26 @@ metadata_directory(LakeArena *arena, const LakeTable *table)
 	for (len = strlen(copy); len > 1 && copy[len - 1] == '/'; len--)
 		copy[len - 1] = '\0';
 	return copy;
+}
+
+const char *
+metadata_directory(LakeArena *arena, const LakeTable *table)
+{
+	return directory_or_default(arena, table,
+								iceberg_property(table, "write.metadata.path"));
+}
+
+const char *
+metadata_directory_after(LakeArena *arena, const LakeTable *table,
+						 const MetadataUpdate *update)
+{
+	for (int i = update->property_count - 1; i >= 0; i--)
+	{
+		if (strcmp(update->properties[2 * i], "write.metadata.path") == 0)
+			return directory_or_default(arena, table,
+										update->properties[2 * i + 1]);
+	}
+	return metadata_directory(arena, table);
 }
 
 /* a property of the text, which may not have been parsed yet */

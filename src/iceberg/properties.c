@@ -117,8 +117,8 @@ get_value(const IcebergProperty *property)
 	return property->value;
 }
 
-const char *
-iceberg_property(const LakeTable *table, const char *key)
+static const IcebergProperty *
+find_property(const LakeTable *table, const char *key)
 {
 	const IcebergTable *iceberg = iceberg_table(table);
 
@@ -127,9 +127,30 @@ iceberg_property(const LakeTable *table, const char *key)
 		const IcebergProperty *property = &iceberg->properties[i];
 
 		if (property->key != NULL && strcmp(property->key, key) == 0)
-			return get_value(property);
+			return property;
 	}
 	return NULL;
+}
+
+const char *
+iceberg_property(const LakeTable *table, const char *key)
+{
+	const IcebergProperty *property = find_property(table, key);
+
+	return property == NULL ? NULL : get_value(property);
+}
+
+bool
+properties_have_value(const LakeTable *table, const char *key,
+					  const char *value)
+{
+	const IcebergProperty *property = find_property(table, key);
+
+	if (property != NULL && property->fault != NULL)
+		return false;
+	if (property == NULL || property->value == NULL)
+		return value == NULL;
+	return value != NULL && strcmp(property->value, value) == 0;
 }
 
 int

@@ -18,6 +18,10 @@
 #define MAX_INFERRED_COLUMNS	100
 #define DEFAULT_WIDTH			16
 
+/* bytes: the limit of common file systems, and half of an object store key */
+#define MAX_DIRECTORY_NAME		255
+#define MAX_PARTITION_PATH		512
+
 /* ---- properties by type ---- */
 
 static _Noreturn void
@@ -59,24 +63,13 @@ iceberg_property_bool(const LakeTable *table, const char *key, bool if_unset)
 	return strcasecmp(text, "true") == 0;
 }
 
-/* which of the words it is */
-static int
-property_word(const LakeTable *table, const char *key,
-			  const char *const *words, int count, int if_unset)
+/* The value has been validated by iceberg_check_write_properties. */
+static bool
+property_is(const LakeTable *table, const char *key, const char *word)
 {
 	const char *text = iceberg_property(table, key);
 
-	if (text == NULL)
-		return if_unset;
-	for (int i = 0; i < count; i++)
-	{
-		if (strcasecmp(text, words[i]) == 0)
-			return i;
-	}
-	lake_throw_hint(LAKE_ERROR_INVALID,
-					"Set the property to another value, or unset it.",
-					"table property \"%s\" is \"%s\", not %s or %s", key,
-					text, words[0], words[count - 1]);
+	return text != NULL && strcasecmp(text, word) == 0;
 }
 
 static double
@@ -144,15 +137,28 @@ check_supported(const LakeTable *table, const LakePartitionSpec *spec)
 
 /* ---- where files go ---- */
 
-/* "a=1/b_day=2026-01-01/" */
+/*
+ * Appends "a=1/b_day=2026-01-01/".  The directories are only a convention, so
+ * the path ends before the first one that would be too long.  Shortening that
+ * name instead would show a wrong value to tools that parse Hive-style paths.
+ */
 static void
 append_partition(LakeBuffer *out, LakeArena *arena,
 				 const LakePartitionSpec *spec, const LakeValue *partition)
 {
-	if (spec->field_count == 0)
-		return;
-	buffer_append_text(out, iceberg_partition_path(arena, spec, partition));
-	buffer_append_byte(out, '/');
+	const char *path = iceberg_partition_path(arena, spec, partition);
+	size_t		start = 0;
+
+	for (int i = 0; i < spec->field_count; i++)
+	{
+		size_t		len = strcspn(path + start, "/");
+
+		if (len > MAX_DIRECTORY_NAME || start + len > MAX_PARTITION_PATH)
+			return;
+		buffer_append(out, path + start, len);
+		buffer_append_byte(out, '/');
+		start += len + 1;
+	}
 }
 
 /* the low 20 bits as 0000/0000/0000/00000000 */
@@ -244,33 +250,6 @@ typedef struct ColumnList
 	int			inferred_left;	/* that still get if_unset; -1: all do */
 } ColumnList;
 
-/* none, counts, truncate(n), full; false: it is none of them */
-static bool
-parse_mode(const char *text, ColumnWriteOptions *column)
-{
-	long		width;
-	char	   *end;
-
-	if (strcasecmp(text, "none") == 0)
-		column->metrics = METRICS_NONE;
-	else if (strcasecmp(text, "counts") == 0)
-		column->metrics = METRICS_COUNTS;
-	else if (strcasecmp(text, "full") == 0)
-		column->metrics = METRICS_FULL;
-	else
-	{
-		if (strncasecmp(text, "truncate(", 9) != 0)
-			return false;
-		width = strtol(text + 9, &end, 10);
-		if (end == text + 9 || strcmp(end, ")") != 0 || width < 1 ||
-			width > INT32_MAX)
-			return false;
-		column->metrics = METRICS_TRUNCATE;
-		column->width = (int) width;
-	}
-	return true;
-}
-
 static const char *
 column_property(const ColumnList *list, const char *prefix)
 {
@@ -294,7 +273,7 @@ add_column(ColumnList *list, const LakeField *field)
 		column.metrics = METRICS_NONE;
 	else if (list->inferred_left > 0)
 		list->inferred_left--;
-	if (mode != NULL && !parse_mode(mode, &column))
+	if (mode != NULL && !metrics_mode_parse(mode, &column))
 		lake_log(LAKE_LOG_WARNING,
 				 "table property \"%s%.*s\" is \"%s\", which is no metrics mode",
 				 metrics_key, (int) list->path.len,
@@ -359,7 +338,7 @@ set_columns(LakeArena *arena, const LakeTable *table, WriteOptions *options)
 		iceberg_property_int64(table,
 							   "write.metadata.metrics.max-inferred-column-defaults",
 							   0, MAX_INFERRED_COLUMNS);
-	if (mode != NULL && !parse_mode(mode, &list.if_unset))
+	if (mode != NULL && !metrics_mode_parse(mode, &list.if_unset))
 		lake_log(LAKE_LOG_WARNING,
 				 "table property \"%s\" is \"%s\", which is no metrics mode",
 				 key, mode);
@@ -424,24 +403,19 @@ set_parquet(const LakeTable *table, WriteOptions *options)
 static void
 set_changes(const LakeTable *table, WriteOptions *options)
 {
-	static const char *const modes[] = {"copy-on-write", "merge-on-read"};
-	static const char *const levels[] = {"snapshot", "serializable"};
-	static const char *const granularities[] = {"partition", "file"};
-
 	options->delete_merges =
-		property_word(table, "write.delete.mode", modes, 2, 0) == 1;
+		property_is(table, "write.delete.mode", "merge-on-read");
 	options->update_merges =
-		property_word(table, "write.update.mode", modes, 2, 0) == 1;
-	options->delete_isolation = (ChangeIsolation)
-		property_word(table, "write.delete.isolation-level", levels, 2,
-					  CHANGE_SERIALIZABLE);
-	options->update_isolation = (ChangeIsolation)
-		property_word(table, "write.update.isolation-level", levels, 2,
-					  CHANGE_SERIALIZABLE);
+		property_is(table, "write.update.mode", "merge-on-read");
+	options->delete_isolation =
+		property_is(table, "write.delete.isolation-level", "snapshot") ?
+		CHANGE_SNAPSHOT : CHANGE_SERIALIZABLE;
+	options->update_isolation =
+		property_is(table, "write.update.isolation-level", "snapshot") ?
+		CHANGE_SNAPSHOT : CHANGE_SERIALIZABLE;
 	/* one delete file a data file is what Spark does when nothing is said */
 	options->deletes_by_file =
-		property_word(table, "write.delete.granularity", granularities, 2,
-					  1) == 1;
+		!property_is(table, "write.delete.granularity", "partition");
 	options->stages_for_audit =
 		iceberg_property_bool(table, "write.wap.enabled", false);
 }
@@ -496,9 +470,11 @@ iceberg_write_options(LakeArena *arena, const LakeTable *table)
 				   "table metadata has no partition spec %d, the default one",
 				   (int) iceberg_table(table)->default_spec_id);
 	check_supported(table, options->spec);
+	iceberg_check_write_properties(table);
 	options->table_location = trimmed(arena, table->location);
 	options->data_directory = data_path != NULL ? trimmed(arena, data_path) :
 		location_join(arena, options->table_location, "data");
+	options->metadata_directory = metadata_directory(arena, table);
 	options->locate = locate;
 	options->object_layout =
 		iceberg_property_bool(table, "write.object-storage.enabled", false);

@@ -132,6 +132,9 @@ typedef struct LakeStoreOps
 	 */
 	LakeOutput *(*create) (LakeStore *store, LakeArena *arena,
 						   const char *path);
+	/* see lake_store_check_writable; NULL if the store cannot tell */
+	void		(*check_writable) (LakeStore *store, LakeArena *arena,
+								   const char *path);
 	void		(*write) (LakeOutput *output, const void *data, size_t size);
 	/* no more writes: the bytes have left the process */
 	void		(*finish) (LakeOutput *output);
@@ -308,6 +311,14 @@ extern void put_set_discard_since(LakePutSet *set, size_t mark);
  * whoever looks for orphans which transaction they are of.
  */
 extern size_t put_set_remove_published(LakePutSet *set, size_t limit);
+
+/*
+ * Throws the error that creating a file in the directory would throw, as far as
+ * that is known without writing.  The directory need not exist yet.  arena is
+ * only used for temporary memory.
+ */
+extern void lake_store_check_writable(LakeStore *store, LakeArena *arena,
+									  const char *directory);
 
 /*
  * The path that a location has now, to be kept: of its names the one that is

@@ -113,6 +113,8 @@ extern void local_close_directory(void *directory);
 extern int	local_find_directory(LakeStore *store, const char *path);
 
 /* the LakeStoreOps of the same names */
+extern void local_check_writable(LakeStore *store, LakeArena *arena,
+								 const char *path);
 extern LakeOutput *local_create(LakeStore *store, LakeArena *arena,
 								const char *path);
 extern void local_write(LakeOutput *output, const void *data, size_t size);

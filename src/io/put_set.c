@@ -376,3 +376,15 @@ put_set_path(const LakePutSet *set, const char *location)
 		return NULL;
 	return put->output->temporary;
 }
+
+void
+lake_store_check_writable(LakeStore *store, LakeArena *arena,
+						  const char *directory)
+{
+	LakeArena  *scratch = lake_arena_create(arena, "lake directory check");
+	const char *path = path_rules_resolve(scratch, store->rules, directory);
+
+	if (store->ops->check_writable != NULL)
+		store->ops->check_writable(store, scratch, path);
+	lake_arena_destroy(scratch);
+}

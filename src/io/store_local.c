@@ -471,6 +471,7 @@ static const LakeStoreOps local_ops = {
 	.list = local_list,
 	.inspect = local_inspect,
 	.create = local_create,
+	.check_writable = local_check_writable,
 	.write = local_write,
 	.finish = local_finish,
 	.publish = local_publish,

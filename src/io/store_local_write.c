@@ -169,6 +169,24 @@ local_open_directory(LakeStore *store, LakeArena *arena, Directory *directory,
 	}
 }
 
+void
+local_check_writable(LakeStore *store, LakeArena *arena, const char *path)
+{
+	char	   *existing = lake_strdup(arena, path);
+
+	/* A missing directory will be created in its nearest existing ancestor. */
+	while (access(lake_printf(arena, "%s/", existing), W_OK | X_OK) < 0)
+	{
+		if (errno != ENOENT || existing[0] == '\0')
+			local_throw_write(errno, "write to directory", path);
+		*strrchr(existing, '/') = '\0';
+	}
+	/* It may be a link that leads out of the allowed locations. */
+	if (strcmp(existing, path) == 0)
+		local_open_directory(store, arena, lake_alloc(arena, sizeof(Directory)),
+							 path, false);
+}
+
 /* ---- a file ---- */
 
 static void

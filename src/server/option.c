@@ -157,6 +157,26 @@ options_check_property(const char *key)
 		check_write_role("property", key);
 }
 
+void
+properties_check_values(int count, const char *const *pairs)
+{
+	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+
+	PG_TRY();
+	{
+		for (int i = 0; i < count; i++)
+			iceberg_check_property(arena, pairs[2 * i], pairs[2 * i + 1]);
+	}
+	PG_CATCH();
+	{
+		/* The name mapping parser assumes that its input came from a file. */
+		if (geterrcode() == ERRCODE_DATA_CORRUPTED)
+			errcode(ERRCODE_INVALID_PARAMETER_VALUE);
+		PG_RE_THROW();
+	}
+	PG_END_TRY();
+}
+
 static const char *
 string_of(const JsonbValue *value)
 {
@@ -437,6 +457,13 @@ check_options(List *options, Oid catalog)
 	options_get_selector(options, &selector);
 	if (catalog == ForeignServerRelationId)
 		check_hosted_options(options);
+
+	/* Not an error, because dumps of version 0.4.0 can have this combination. */
+	if (find_value(options, "metadata_location") != NULL &&
+		(find_value(options, "namespace") != NULL ||
+		 find_value(options, "table") != NULL))
+		ereport(WARNING,
+				(errmsg("options \"namespace\" and \"table\" have no effect while \"metadata_location\" is set")));
 
 	if (catalog == ForeignTableRelationId &&
 		find_value(options, "metadata_location") == NULL &&

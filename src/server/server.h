@@ -246,6 +246,12 @@ extern const char **properties_from_json(Datum properties, int *count);
  */
 extern void options_check_property(const char *key);
 
+/*
+ * Validates count table properties (key, value, ...) that a user sets.  Throws
+ * 22023 for an invalid value and 0A000 for a property that is not supported.
+ */
+extern void properties_check_values(int count, const char *const *pairs);
+
 /* column_name (NULL) and field_id (-1) of an attribute */
 extern void options_get_column(Oid relid, AttrNumber attnum,
 							   const char **column_name, int32 *field_id);

@@ -141,6 +141,7 @@ struct WriteOptions
 	const LakePartitionSpec *spec;	/* default */
 	int32_t		sort_order_id;	/* of files whose rows are sorted so; 0 */
 	const char *data_directory; /* location, no trailing slash */
+	const char *metadata_directory; /* likewise */
 
 	/*
 	 * The location of a data file: name is unique within the table.  In

@@ -42,6 +42,8 @@ struct FileSink
 {
 	LakeArena  *arena;
 	FileSinkOptions options;
+	LakeType	row;			/* a struct of the incoming columns */
+	const ParquetField *root;	/* its children are the fields below */
 	int			column_count;
 	const ParquetField *const *fields;
 	ParquetWriterOptions parquet;
@@ -137,28 +139,30 @@ file_sink_create(LakeArena *arena, const FileSinkOptions *options)
 	FileSink   *sink = lake_alloc(arena, sizeof *sink);
 	int			count = schema->field_count;
 	int			leaf_count;
-	const LakeField **fields = lake_alloc_array(arena, (size_t) count + 2,
-												sizeof *fields);
+	LakeField  *fields = lake_alloc_array(arena, (size_t) count + 2,
+										  sizeof *fields);
 
 	sink->arena = arena;
 	sink->options = *options;
 	for (int i = 0; i < count; i++)
-		fields[i] = &schema->fields[i];
+		fields[i] = schema->fields[i];
 	if (options->row_ids)
 	{
-		fields[count++] = &lineage[0];
-		fields[count++] = &lineage[1];
+		fields[count++] = lineage[0];
+		fields[count++] = lineage[1];
 	}
-	sink->column_count = count;
-	sink->fields = parquet_fields_make(arena, fields, count, &leaf_count);
+	sink->row.kind = LAKE_STRUCT;
+	sink->row.field_count = count;
+	sink->row.fields = fields;
+	sink->root = parquet_fields_make(arena, &sink->row, &leaf_count);
+	sink->column_count = sink->root->child_count;
+	sink->fields = (const ParquetField *const *) sink->root->children;
 	set_parquet_options(sink);
 	set_bloom(sink, leaf_count);
 	buffer_init(&sink->files, arena);
 	buffer_init(&sink->partitions, arena);
 	buffer_init(&sink->touched, arena);
 	sink->keys = key_set_create(arena);
-	sink->columns = lake_alloc_array(arena, (size_t) count + 1,
-									 sizeof *sink->columns);
 	sink->scratch = lake_arena_create(arena, "lake sink batch");
 	sink->numbers = lake_alloc_array(arena, BATCH_MAX_ROWS,
 									 sizeof *sink->numbers);
@@ -168,6 +172,23 @@ file_sink_create(LakeArena *arena, const FileSinkOptions *options)
 	if (!partition_spec_is_unpartitioned(write->spec))
 		sink->rows = partition_rows_create(arena, schema, write->spec);
 	return sink;
+}
+
+void
+file_sink_check(LakeArena *arena, const WriteOptions *write)
+{
+	LakeArena  *scratch = lake_arena_create(arena, "lake sink check");
+	LakeType	row = {
+		.kind = LAKE_STRUCT,
+		.field_count = write->schema->field_count,
+		.fields = write->schema->fields
+	};
+	int			leaf_count;
+
+	(void) parquet_fields_make(scratch, &row, &leaf_count);
+	if (!partition_spec_is_unpartitioned(write->spec))
+		(void) partition_rows_create(scratch, write->schema, write->spec);
+	lake_arena_destroy(scratch);
 }
 
 /* ---- files ---- */
@@ -484,9 +505,8 @@ static void
 begin_batch(FileSink *sink, const LakeVector *const *columns)
 {
 	lake_arena_reset(sink->scratch);
-	for (int i = 0; i < sink->column_count; i++)
-		sink->columns[i] = parquet_fields_narrow(sink->scratch,
-												 sink->fields[i], columns[i]);
+	sink->columns = parquet_fields_narrow(sink->scratch, &sink->row, sink->root,
+										  columns);
 }
 
 void

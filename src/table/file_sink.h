@@ -24,6 +24,12 @@ typedef struct FileSinkOptions
 
 typedef struct FileSink FileSink;
 
+/*
+ * Throws UNSUPPORTED if data files cannot be written for the table's schema and
+ * default partition spec.  arena is only used for temporary memory.
+ */
+extern void file_sink_check(LakeArena *arena, const WriteOptions *write);
+
 /* options are copied, write is borrowed; files and results are on arena */
 extern FileSink *file_sink_create(LakeArena *arena,
 								  const FileSinkOptions *options);
@@ -65,6 +71,16 @@ extern void file_sink_cancel(FileSink *sink);
 /* the mode of a column's metrics */
 extern const ColumnWriteOptions *write_options_column(const WriteOptions *write,
 													  int32_t field_id);
+
+/* ---- partition_values.c ---- */
+
+/*
+ * Throws OUT_OF_RANGE if the last row of the store has no partition in the spec.
+ * That happens when truncate rounds a negative decimal down to more digits than
+ * its type has.  Source columns that the store lacks are not checked.
+ */
+extern void partition_check_last_row(const LakePartitionSpec *spec,
+									 RowStore *store);
 
 /* ---- delete_sink.c ---- */
 

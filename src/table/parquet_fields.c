@@ -2,13 +2,14 @@
  * Columns of a table as columns of the Parquet files that are written for it.
  *
  * Java names columns as Avro would; nobody finds a column by its name.
+ * Columns and struct fields of type unknown are omitted from files.
  *
  * Iceberg spec, appendix A, "Parquet"; reference, 4.9.
  */
 #include "table/table_int.h"
 
 #include "base/decimal.h"
-#include "base/text.h"
+#include "table/field_names.h"
 
 /* bytes that two's complement numbers of so many digits need */
 static int32_t
@@ -131,15 +132,23 @@ set_primitive(LakeArena *arena, ParquetField *out, const LakeField *field)
 			   field->name, lake_type_text(arena, type));
 }
 
+static void make_children(LakeArena *arena, ParquetField *out,
+						  const LakeField *field, int *leaf);
+
+static bool
+is_omitted(const LakeField *field)
+{
+	return field->type->kind == LAKE_UNKNOWN;
+}
+
 static ParquetField *
-make_field(LakeArena *arena, const LakeField *field,
+make_field(LakeArena *arena, const LakeField *field, const char *name,
 		   const ParquetField *parent, int *leaf)
 {
 	ParquetField *out = lake_alloc(arena, sizeof *out);
 	const LakeType *type = field->type;
-	ParquetField **children;
 
-	out->name = text_avro_name(arena, field->name);
+	out->name = name;
 	out->field_id = field->id;
 	out->optional = !field->required;
 	out->parent = parent;
@@ -156,26 +165,52 @@ make_field(LakeArena *arena, const LakeField *field,
 		type->kind == LAKE_LIST ? PARQUET_LOGICAL_LIST : PARQUET_LOGICAL_MAP;
 	out->layout = type->kind == LAKE_STRUCT ? VECTOR_STRUCT :
 		type->kind == LAKE_LIST ? VECTOR_LIST : VECTOR_MAP;
-	children = lake_alloc_array(arena, (size_t) type->field_count + 1,
-								sizeof *children);
-	for (int i = 0; i < type->field_count; i++)
-		children[i] = make_field(arena, &type->fields[i], out, leaf);
-	out->child_count = type->field_count;
-	out->children = children;
+	make_children(arena, out, field, leaf);
 	return out;
 }
 
-const ParquetField *const *
-parquet_fields_make(LakeArena *arena, const LakeField *const *fields,
-					int count, int *leaf_count)
+static void
+make_children(LakeArena *arena, ParquetField *out, const LakeField *field,
+			  int *leaf)
 {
-	const ParquetField **out = lake_alloc_array(arena, (size_t) count + 1,
-												sizeof *out);
+	const LakeType *type = field->type;
+	size_t		room = (size_t) type->field_count + 1;
+	ParquetField **children = lake_alloc_array(arena, room, sizeof *children);
+	const char **names = lake_alloc_array(arena, room, sizeof *names);
+
+	for (int i = 0; i < type->field_count; i++)
+		names[i] = type->fields[i].name;
+	names = field_names_escape(arena, names, type->field_count);
+	for (int i = 0; i < type->field_count; i++)
+	{
+		if (!is_omitted(&type->fields[i]))
+			children[out->child_count++] =
+				make_field(arena, &type->fields[i], names[i], out, leaf);
+	}
+	out->children = children;
+	/* Parquet has no empty groups, and a map needs both of its parts. */
+	if (out->child_count >= (type->kind == LAKE_MAP ? 2 : 1))
+		return;
+	if (field->name == NULL)
+		lake_throw(LAKE_ERROR_UNSUPPORTED,
+				   "table has no column that can be written");
+	lake_throw(LAKE_ERROR_UNSUPPORTED,
+			   "column \"%s\" has type %s, which cannot be written",
+			   field->name, lake_type_text(arena, type));
+}
+
+const ParquetField *
+parquet_fields_make(LakeArena *arena, const LakeType *row, int *leaf_count)
+{
+	ParquetField *root = lake_alloc(arena, sizeof *root);
+	LakeField	field = {.type = row};
 
 	*leaf_count = 0;
-	for (int i = 0; i < count; i++)
-		out[i] = make_field(arena, fields[i], NULL, leaf_count);
-	return out;
+	root->shape = PARQUET_STRUCT;
+	make_children(arena, root, &field, leaf_count);
+	for (int i = 0; i < root->child_count; i++)
+		root->children[i]->parent = NULL;
+	return root;
 }
 
 int
@@ -213,39 +248,23 @@ narrow_values(LakeArena *arena, const int64_t *values, uint32_t count)
 	return out;
 }
 
-/* does anything below the field have another layout in the file? */
-static bool
-is_narrowed(const ParquetField *field)
-{
-	if (field->shape == PARQUET_PRIMITIVE)
-		return field->logical == PARQUET_LOGICAL_DECIMAL &&
-			field->layout == VECTOR_I32;
-	for (int i = 0; i < field->child_count; i++)
-	{
-		if (is_narrowed(field->children[i]))
-			return true;
-	}
-	return false;
-}
-
-const LakeVector *
-parquet_fields_narrow(LakeArena *arena, const ParquetField *field,
-					  const LakeVector *vector)
+static const LakeVector *
+narrow_vector(LakeArena *arena, const LakeType *type, const ParquetField *field,
+			  const LakeVector *vector)
 {
 	LakeVector *out;
 
-	if (!is_narrowed(field))
+	if (field->shape == PARQUET_PRIMITIVE &&
+		(type->kind != LAKE_DECIMAL || field->layout != VECTOR_I32))
 		return vector;
 	out = lake_alloc(arena, sizeof *out);
 	*out = *vector;
 	if (field->shape != PARQUET_PRIMITIVE)
 	{
-		out->children = lake_alloc_array(arena, vector->child_count + 1,
-										 sizeof *out->children);
-		for (uint32_t i = 0; i < vector->child_count; i++)
-			out->children[i] = (LakeVector *)
-				parquet_fields_narrow(arena, field->children[i],
-									  vector->children[i]);
+		out->child_count = (uint32_t) field->child_count;
+		out->children = (LakeVector **)
+			parquet_fields_narrow(arena, type, field,
+								  (const LakeVector *const *) vector->children);
 		return out;
 	}
 	out->layout = VECTOR_I32;
@@ -261,6 +280,26 @@ parquet_fields_narrow(LakeArena *arena, const ParquetField *field,
 		dict->values = narrow_values(arena, vector->dict->values,
 									 vector->dict->count);
 		out->dict = dict;
+	}
+	return out;
+}
+
+const LakeVector **
+parquet_fields_narrow(LakeArena *arena, const LakeType *type,
+					  const ParquetField *group,
+					  const LakeVector *const *vectors)
+{
+	const LakeVector **out = lake_alloc_array(arena, (size_t) group->child_count,
+											  sizeof *out);
+	int			next = 0;
+
+	for (int i = 0; i < type->field_count; i++)
+	{
+		if (is_omitted(&type->fields[i]))
+			continue;
+		out[next] = narrow_vector(arena, type->fields[i].type,
+								  group->children[next], vectors[i]);
+		next++;
 	}
 	return out;
 }

@@ -10,6 +10,9 @@
  */
 #include "table/table_int.h"
 
+#include "base/decimal.h"
+#include "table/file_sink.h"
+
 /* ---- tuples as bytes ---- */
 
 /* without the bytes of byte strings */
@@ -322,4 +325,54 @@ partition_rows_tuple(PartitionRows *rows, uint32_t row)
 	for (int i = 0; i < rows->spec->field_count; i++)
 		rows->tuple[i] = rows->fields[i].results[row];
 	return rows->tuple;
+}
+
+/* ---- rows that have no partition ---- */
+
+static void
+check_truncated(const PartitionField *field, const LakeField *columns, int count,
+				const LakeVector *const *vectors, uint32_t row)
+{
+	for (int i = 0; i < count; i++)
+	{
+		const LakeType *type = columns[i].type;
+		LakeValue	value;
+
+		if (vector_is_null(vectors[i], row))
+			continue;
+		if (type->kind == LAKE_STRUCT)
+			check_truncated(field, type->fields, type->field_count,
+							(const LakeVector *const *) vectors[i]->children,
+							row);
+		if (columns[i].id != field->source_id)
+			continue;
+		lake_value_from_slot(type, vector_value(vectors[i], row), &value);
+		transform_apply(&field->transform, type, &value, &value);
+		if (!decimal_fits(value.decimal, type->precision))
+			lake_throw(LAKE_ERROR_OUT_OF_RANGE,
+					   "a row has no value of partition field \"%s\": "
+					   "%s gives it more than %d digits", field->name,
+					   field->transform.text, type->precision);
+	}
+}
+
+void
+partition_check_last_row(const LakePartitionSpec *spec, RowStore *store)
+{
+	for (int i = 0; i < spec->field_count; i++)
+	{
+		const PartitionField *field = &spec->fields[i];
+		const LakeSchema *schema;
+		const LakeVector *const *vectors;
+		uint64_t	last;
+
+		if (field->transform.kind != TRANSFORM_TRUNCATE ||
+			result_form(field) != VALUE_DECIMAL)
+			continue;
+		schema = row_store_schema(store);
+		last = row_store_count(store) - 1;
+		(void) row_store_batch(store, last - last % BATCH_MAX_ROWS, &vectors);
+		check_truncated(field, schema->fields, schema->field_count, vectors,
+						(uint32_t) (last % BATCH_MAX_ROWS));
+	}
 }

@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "table/table_int.h"
 
 #define FIRST_CAPACITY	16
 #define FIRST_PIECE		256
@@ -81,45 +82,10 @@ struct RowStore
 static VectorLayout
 layout_of(const LakeType *type)
 {
-	switch (type->kind)
-	{
-		case LAKE_BOOLEAN:
-			return VECTOR_BOOL;
-		case LAKE_INT:
-		case LAKE_DATE:
-			return VECTOR_I32;
-		case LAKE_LONG:
-		case LAKE_TIME:
-		case LAKE_TIMESTAMP:
-		case LAKE_TIMESTAMPTZ:
-		case LAKE_TIMESTAMP_NS:
-		case LAKE_TIMESTAMPTZ_NS:
-			return VECTOR_I64;
-		case LAKE_FLOAT:
-			return VECTOR_F32;
-		case LAKE_DOUBLE:
-			return VECTOR_F64;
-		case LAKE_DECIMAL:
-			return type->precision <= 18 ? VECTOR_I64 : VECTOR_I128;
-		case LAKE_LIST:
-			return VECTOR_LIST;
-		case LAKE_MAP:
-			return VECTOR_MAP;
-		case LAKE_STRUCT:
-			return VECTOR_STRUCT;
-		case LAKE_STRING:
-		case LAKE_UUID:
-		case LAKE_FIXED:
-		case LAKE_BINARY:
-		case LAKE_UNKNOWN:
-		case LAKE_GEOMETRY:
-		case LAKE_GEOGRAPHY:
-			break;
-		case LAKE_VARIANT:
-			lake_throw(LAKE_ERROR_UNSUPPORTED,
-					   "values of type variant cannot be written");
-	}
-	return VECTOR_BYTES;
+	if (type->kind == LAKE_VARIANT)
+		lake_throw(LAKE_ERROR_UNSUPPORTED,
+				   "values of type variant cannot be written");
+	return lake_type_layout(type);
 }
 
 static void

@@ -367,25 +367,27 @@ extern void delete_scan_row_group(DeleteScan *scan, int row_group,
 /* ---- parquet_fields.c ---- */
 
 /*
- * Columns of a file for fields of a table, in arena, and how many leaves they
- * have.  Throws UNSUPPORTED, naming the column, for types that are not written.
+ * Returns a group, allocated in arena, whose children are the Parquet columns
+ * for the fields of the struct type row, and counts their leaves.  Throws
+ * UNSUPPORTED, naming the column, for types that cannot be written.
  */
-extern const ParquetField *const *parquet_fields_make(LakeArena *arena,
-													  const LakeField *const *fields,
-													  int count,
-													  int *leaf_count);
+extern const ParquetField *parquet_fields_make(LakeArena *arena,
+											   const LakeType *row,
+											   int *leaf_count);
 
 /* the number of the leaf with the field id; -1: there is none */
 extern int	parquet_fields_leaf(const ParquetField *const *fields, int count,
 								int32_t field_id);
 
 /*
- * A vector in the layout of batch.h as the file's column wants it; itself if
- * that is the same.  arena lives until the vector has been written.
+ * Converts vectors, one per field of type in the layouts of batch.h, to one per
+ * child of the group that was made for type.  The result borrows from vectors
+ * and is allocated in arena.
  */
-extern const LakeVector *parquet_fields_narrow(LakeArena *arena,
-											   const ParquetField *field,
-											   const LakeVector *vector);
+extern const LakeVector **parquet_fields_narrow(LakeArena *arena,
+												const LakeType *type,
+												const ParquetField *group,
+												const LakeVector *const *vectors);
 
 /* ---- file_metrics.c ---- */
 

@@ -358,6 +358,19 @@ task_reader_positions(const TaskReader *reader)
 	return reader->deletes.positions;
 }
 
+void
+task_reader_check_count(const TaskReader *reader)
+{
+	const ScanTask *task = reader->task;
+	const char *slash = strrchr(task->path, '/');
+
+	if (task->record_count >= 0 &&
+		task->record_count != parquet_file_rows(reader->schema->parquet))
+		lake_throw(LAKE_ERROR_CORRUPT,
+				   "row count of data file \"%s\" does not match its manifest entry",
+				   slash == NULL ? task->path : slash + 1);
+}
+
 /* ---- rows in memory ---- */
 
 /* what names them in messages */

@@ -107,6 +107,12 @@ extern void task_reader_delete(TaskReader *reader,
 extern const LakeBitmap *task_reader_positions(const TaskReader *reader);
 
 /*
+ * Throws CORRUPT if the file that was begun last does not have the number of
+ * rows that its manifest entry declares.
+ */
+extern void task_reader_check_count(const TaskReader *reader);
+
+/*
  * The next batch with at least one selected row; false at the task's end.
  * Selected rows pass deletes and predicate.
  */

@@ -271,3 +271,30 @@ partition_spec_is_unpartitioned(const LakePartitionSpec *spec)
 	}
 	return true;
 }
+
+const PartitionField *
+partition_spec_find_unwritable(const LakePartitionSpec *spec)
+{
+	for (int i = 0; i < spec->field_count; i++)
+	{
+		const PartitionField *field = &spec->fields[i];
+
+		if (field->transform.kind != TRANSFORM_VOID &&
+			(field->result_type == NULL ||
+			 value_form(field->result_type) == VALUE_NONE))
+			return field;
+	}
+	return NULL;
+}
+
+void
+partition_spec_check_writable(const LakePartitionSpec *spec)
+{
+	const PartitionField *field = partition_spec_find_unwritable(spec);
+
+	if (field != NULL)
+		lake_throw(LAKE_ERROR_UNSUPPORTED,
+				   "partition spec %d has the field \"%s\" with transform "
+				   "\"%s\", whose values cannot be written", spec->id,
+				   field->name, field->transform.text);
+}

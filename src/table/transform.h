@@ -68,4 +68,13 @@ extern void transform_apply(const LakeTransform *transform,
 /* no fields, or void ones only */
 extern bool partition_spec_is_unpartitioned(const LakePartitionSpec *spec);
 
+/*
+ * Returns the first field whose type is not known, or NULL.  No manifest can be
+ * written for the files of a spec that has such a field.
+ */
+extern const PartitionField *partition_spec_find_unwritable(const LakePartitionSpec *spec);
+
+/* Throws UNSUPPORTED if the spec has such a field. */
+extern void partition_spec_check_writable(const LakePartitionSpec *spec);
+
 #endif							/* LAKE_TRANSFORM_H */

@@ -1,0 +1,56 @@
+/*
+ * Detection of data files that a snapshot lists more than once.
+ */
+#include "table/duplicate_files.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "io/io.h"
+
+typedef struct TaskPath
+{
+	const char *path;
+	int			task;
+} TaskPath;
+
+static int
+compare_paths(const void *a, const void *b)
+{
+	return strcmp(((const TaskPath *) a)->path, ((const TaskPath *) b)->path);
+}
+
+const bool *
+duplicate_files_find(LakeArena *arena, const ScanPlan *plan)
+{
+	size_t		count = (size_t) plan->task_count;
+	bool	   *flags = lake_alloc_array(arena, count + 1, sizeof *flags);
+	TaskPath   *paths = lake_alloc_array(arena, count + 1, sizeof *paths);
+
+	for (int i = 0; i < plan->task_count; i++)
+	{
+		lake_check_interrupts();
+		paths[i].path = location_comparable(arena, plan->tasks[i].path);
+		paths[i].task = i;
+	}
+	qsort(paths, count, sizeof *paths, compare_paths);
+	for (size_t i = 1; i < count; i++)
+	{
+		if (compare_paths(&paths[i - 1], &paths[i]) == 0)
+			flags[paths[i - 1].task] = flags[paths[i].task] = true;
+	}
+	lake_free(arena, paths);
+	return flags;
+}
+
+void
+duplicate_file_throw(const char *path)
+{
+	/* The directories would reveal partition values. */
+	const char *slash = strrchr(path, '/');
+
+	lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
+					"Roll back the commit that added the file again, or reload the table with TRUNCATE and INSERT.",
+					"cannot change rows of data file \"%s\" because the table lists it more than once",
+					slash == NULL ? path : slash + 1);
+}
