@@ -219,6 +219,10 @@ COPY inferred (id) FROM stdin;
 INSERT INTO narrow VALUES (3, ROW(1));
 INSERT INTO defaults (id, d, p) VALUES (4, NULL, '{"x": 1}'), (5, DEFAULT, '{"y": null}');
 SELECT * FROM defaults ORDER BY id;
+-- An UPDATE keeps the field that the type lacks instead of resetting it.
+UPDATE defaults SET p = '{"y": 8}' WHERE id = 1;
+UPDATE narrow SET p.x = 2 WHERE id IN (1, 5);
+SELECT id, p FROM defaults WHERE id IN (1, 5) ORDER BY id;
 
 \echo == columns of type unknown
 CALL make('unknowns', 'absent int, id int, p pair, n numeric(4,1)', $$, format_version '3', partition_by 'p.y'$$);
