@@ -28,7 +28,7 @@ CREATE FOREIGN TABLE kinds (
   SERVER made_server OPTIONS (namespace 'a.b', "table" 'kinds', create_if_missing 'true',
     partition_by 'day(tz), bucket(4, i8), truncate(3, s), "Lake Name"', sort_by 'i4 DESC NULLS LAST, d',
     properties '{"write.delete.mode": "merge-on-read", "comment": "made here"}');
-SELECT ftoptions FROM pg_foreign_table WHERE ftrelid = 'kinds'::regclass;
+SELECT regexp_replace(ftoptions::text, '[-0-9a-f]{36}', 'UUID') AS ftoptions FROM pg_foreign_table WHERE ftrelid = 'kinds'::regclass;
 SELECT attname, attfdwoptions FROM pg_attribute WHERE attrelid = 'kinds'::regclass AND attnum IN (1, 16, 17) ORDER BY attnum;
 SELECT field_id, path, type, required FROM lake.schemas('kinds') ORDER BY field_id;
 SELECT * FROM lake.properties('kinds') ORDER BY key;
@@ -45,9 +45,9 @@ DELETE FROM kinds WHERE i4 = 5;
 SELECT content, sum(record_count) FROM lake.files('kinds') GROUP BY content ORDER BY content;
 INSERT INTO kinds (i4) VALUES (-1);
 
-\echo == it is there already: mapped, whatever is asked of it
+\echo == it is there already: mapped
 CREATE FOREIGN TABLE again (i4 integer, s text) SERVER made_server
-  OPTIONS (namespace 'a.b', "table" 'kinds', create_if_missing 'true', format_version '1');
+  OPTIONS (namespace 'a.b', "table" 'kinds', create_if_missing 'true', format_version '2');
 SELECT count(*), max(s) FROM again;
 CREATE FOREIGN TABLE columns_of () SERVER made_server OPTIONS (namespace 'a.b', "table" 'kinds', create_if_missing 'true');
 SELECT count(*) AS columns FROM pg_attribute WHERE attrelid = 'columns_of'::regclass AND attnum > 0;

@@ -47,7 +47,7 @@ SELECT versions('shop/orders');
 CREATE FOREIGN TABLE a (id int NOT NULL, t text) SERVER files_server
   OPTIONS (namespace 'made.here', "table" 'a', create_if_missing 'true', partition_by 'bucket(4, id)', format_version '3');
 SELECT versions('made/here/a');
-SELECT ftoptions FROM pg_foreign_table WHERE ftrelid = 'a'::regclass;
+SELECT regexp_replace(ftoptions::text, '[-0-9a-f]{36}', 'UUID') AS ftoptions FROM pg_foreign_table WHERE ftrelid = 'a'::regclass;
 SELECT namespace, table_name FROM lake.tables('files_server', 'made.here');
 INSERT INTO a SELECT g, 'a' || g FROM generate_series(1, 10) g;
 SELECT versions('made/here/a');
@@ -97,7 +97,6 @@ INSERT INTO b VALUES (12);
 COMMIT;
 -- where a statement goes is not always known before it does
 CREATE TABLE both_of_them (id int, t text) PARTITION BY LIST (id);
-ALTER FOREIGN TABLE b ADD COLUMN t text;
 ALTER TABLE both_of_them ATTACH PARTITION a FOR VALUES IN (20);
 CREATE FOREIGN TABLE d (id int, t text) SERVER files_server OPTIONS (namespace 'made', "table" 'd', create_if_missing 'true');
 ALTER TABLE both_of_them ATTACH PARTITION d FOR VALUES IN (21);

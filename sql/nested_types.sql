@@ -98,8 +98,7 @@ EXECUTE pairs;
 ALTER TYPE hi DROP ATTRIBUTE lo;
 EXECUTE pairs;
 ALTER TYPE hi ADD ATTRIBUTE middle bigint;
-EXECUTE pairs;
-ALTER TYPE hi RENAME ATTRIBUTE middle TO lo;
+ALTER TYPE hi ADD ATTRIBUTE lo bigint;
 EXECUTE pairs;
 
 -- elements and fields follow the rules of columns

@@ -39,8 +39,7 @@ CREATE FOREIGN TABLE t (id int OPTIONS (column_name '')) SERVER s OPTIONS (names
 CREATE FOREIGN TABLE t (id bigint) SERVER s OPTIONS (namespace 'shop', "table" 'orders');
 ALTER FOREIGN TABLE t OPTIONS (DROP "table");
 ALTER FOREIGN TABLE t ALTER COLUMN id OPTIONS (ADD field_id '99');
-SELECT count(id) FROM t;
-ALTER FOREIGN TABLE t ALTER COLUMN id OPTIONS (SET field_id '1');
+ALTER FOREIGN TABLE t ALTER COLUMN id OPTIONS (ADD field_id '1');
 SELECT count(id) FROM t;
 
 -- which catalogs there are, and what each needs

@@ -102,7 +102,8 @@ CREATE FOREIGN TABLE static (id bigint) SERVER lake OPTIONS (metadata_location :
 SELECT count(*) FROM static;
 -- neither ".." nor a link leads out of the allowed directories
 \set file :lake '/shop/../../data/PG_VERSION'
-ALTER FOREIGN TABLE static OPTIONS (SET metadata_location :'file');
+DROP FOREIGN TABLE static;
+CREATE FOREIGN TABLE static (id bigint) SERVER lake OPTIONS (metadata_location :'file');
 SELECT outcome('SELECT count(id) FROM static', :'lake', :'work') LIKE '%: %' AS refused;
 \set command 'cat >/dev/null; mkdir -p ' :work '/out/metadata && ln -sf /etc/passwd ' :work '/out/metadata/v1.metadata.json'
 COPY (SELECT 1) TO PROGRAM :'command';

@@ -338,7 +338,6 @@ ALTER FOREIGN TABLE at_time OPTIONS (ADD ref 'main');
 ALTER FOREIGN TABLE at_time OPTIONS (DROP as_of_timestamp, ADD ref 'main');
 SELECT count(*) FROM at_time;
 ALTER FOREIGN TABLE at_time OPTIONS (SET ref 'nothing');
-SELECT count(*) FROM at_time;
 SELECT count(*) FROM lake.at(NULL::at_tag, ref => 'main');
 CREATE FOREIGN TABLE wrong (id int) SERVER lake OPTIONS (namespace 'a', "table" 'b', snapshot_id '1', ref 'x');
 CREATE FOREIGN TABLE wrong (id int) SERVER lake OPTIONS (namespace 'a', "table" 'b', snapshot_id 'x');

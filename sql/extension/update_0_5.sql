@@ -31,3 +31,39 @@ SELECT lakefdw_mark_rules();
 DROP FUNCTION lakefdw_mark_rules();
 COMMENT ON FUNCTION lock_table(regclass, boolean) IS
   'makes other commits to a lake table wait until the end of the transaction';
+-- Table identity and checks of DDL
+
+COMMENT ON FUNCTION lakefdw_ddl_end() IS
+  'completes and checks DDL commands that affect lake foreign tables';
+
+-- ALTER VIEW and ALTER MATERIALIZED VIEW can rename a column of any relation.
+CREATE EVENT TRIGGER lakefdw_alter ON ddl_command_end
+  WHEN TAG IN ('ALTER FOREIGN TABLE', 'ALTER TABLE', 'ALTER TYPE', 'ALTER VIEW',
+    'ALTER MATERIALIZED VIEW')
+  EXECUTE FUNCTION lakefdw_ddl_end();
+ALTER EVENT TRIGGER lakefdw_alter ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER lakefdw_alter IS
+  'rejects ALTER commands that would break a lake foreign table';
+
+CREATE EVENT TRIGGER lakefdw_drop ON sql_drop
+  EXECUTE FUNCTION lakefdw_ddl_end();
+ALTER EVENT TRIGGER lakefdw_drop ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER lakefdw_drop IS
+  'rejects DROP ... CASCADE commands that would break a lake foreign table';
+
+CREATE FUNCTION lakefdw_report_null(column_name text) RETURNS boolean
+  AS 'MODULE_PATHNAME' LANGUAGE C STRICT VOLATILE PARALLEL SAFE;
+COMMENT ON FUNCTION lakefdw_report_null(text) IS
+  'stops a scan that finds a null value where the planner assumed NOT NULL';
+
+CREATE FUNCTION lakefdw_update_foreign_table(oid) RETURNS void
+  AS 'MODULE_PATHNAME' LANGUAGE C STRICT;
+COMMENT ON FUNCTION lakefdw_update_foreign_table(oid) IS
+  'records the table UUID in a foreign table created by an earlier version';
+SELECT lakefdw_update_foreign_table(t.ftrelid)
+FROM pg_foreign_table t
+  JOIN pg_foreign_server s ON s.oid = t.ftserver
+  JOIN pg_foreign_data_wrapper w ON w.oid = s.srvfdw
+WHERE w.fdwhandler = 'lakefdw_handler()'::regprocedure::oid
+ORDER BY t.ftrelid;
+DROP FUNCTION lakefdw_update_foreign_table(oid);

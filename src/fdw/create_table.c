@@ -16,7 +16,6 @@
 #include "catalog/pg_authid.h"
 #include "catalog/pg_foreign_table.h"
 #include "commands/defrem.h"
-#include "executor/spi.h"
 #include "lib/ilist.h"
 #include "miscadmin.h"
 #include "nodes/parsenodes.h"
@@ -27,6 +26,7 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "fdw/ddl.h"
 #include "iceberg/iceberg.h"
 #include "metastore/metastore.h"
 #include "server/compat.h"
@@ -35,12 +35,11 @@
 typedef struct CreateOrder
 {
 	bool		is_given;		/* create_if_missing 'true' */
-	bool		has_orders;		/* any of the options */
-	bool		has_layout;		/* any of them except create_if_missing */
+	bool		has_orders;		/* any of the other options */
 	const char *partition_by;
 	const char *sort_by;
 	const char *location;
-	int			format_version;
+	int			format_version; /* 0: not specified */
 	int			property_count; /* pairs */
 	const char **properties;
 } CreateOrder;
@@ -137,8 +136,8 @@ begin_file(LakeStore *store)
 
 /* ---- the order ---- */
 
-static bool
-is_order(const char *name)
+bool
+is_creation_option(const char *name)
 {
 	for (int i = 0; i < lengthof(order_names); i++)
 	{
@@ -154,16 +153,14 @@ read_order(Oid relid, CreateOrder *order)
 	ListCell   *cell;
 
 	memset(order, 0, sizeof *order);
-	order->format_version = 2;
 	foreach(cell, GetForeignTable(relid)->options)
 	{
 		DefElem    *option = lfirst(cell);
 		char	   *value = defGetString(option);
 
-		if (!is_order(option->defname))
+		if (!is_creation_option(option->defname))
 			continue;
-		order->has_orders = true;
-		order->has_layout |= strcmp(option->defname, "create_if_missing") != 0;
+		order->has_orders |= strcmp(option->defname, "create_if_missing") != 0;
 		if (strcmp(option->defname, "create_if_missing") == 0)
 			order->is_given = defGetBoolean(option);
 		else if (strcmp(option->defname, "partition_by") == 0)
@@ -208,6 +205,12 @@ make_schema(LakeArena *arena, Relation rel)
 			continue;
 		options_get_column(RelationGetRelid(rel), attribute->attnum, &name,
 						   &id);
+		if (id >= 0 && id != schema->field_count + 1)
+			ereport(ERROR,
+					errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+					errmsg("column \"%s\" of a new lake table cannot have field id %d",
+						   NameStr(attribute->attname), id),
+					errdetail("Field ids are assigned in column order."));
 		field->name = name != NULL ? name :
 			name_to_lake(NameStr(attribute->attname));
 		field->required = attribute->attnotnull;
@@ -318,7 +321,7 @@ make_lake_table(Relation rel, const CreateOrder *order,
 						   options->name_space, options->table) :
 		trimmed(arena, order->location != NULL ? order->location :
 				default_location(arena, server, options)),
-		.format_version = order->format_version,
+		.format_version = order->format_version != 0 ? order->format_version : 2,
 		.schema = make_schema(arena, rel),
 		.partition_by = order->partition_by,
 		.sort_by = order->sort_by,
@@ -360,65 +363,44 @@ is_there(Relation rel, const LakeServerOptions *server,
 							   NULL, &row);
 }
 
-/* ---- the foreign table, without its orders ---- */
-
-/* OPTIONS (ADD field_id '1'), of columns that have none */
+/* An existing table is mapped only if it has the settings that were asked for. */
 static void
-append_field_ids(StringInfo sql, Relation rel, const LakeSchema *schema)
+check_existing(Relation rel, const CreateOrder *order,
+			   const LakeTableOptions *options)
 {
-	TupleDesc	desc = RelationGetDescr(rel);
+	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+	const LakeSelector current = {LAKE_SELECT_CURRENT};
+	const LakeOpen how = {.selector = &current, .without_columns = true};
+	const TableCreation creation = {
+		.location = order->location == NULL ? NULL :
+		trimmed(arena, order->location),
+		.format_version = order->format_version,
+		.partition_by = order->partition_by,
+		.sort_by = order->sort_by,
+		.property_count = order->property_count,
+		.properties = order->properties
+	};
+	LakeRelation *relation = lake_relation_open(RelationGetRelid(rel), &how);
+	const char *option = iceberg_creation_mismatch(arena, relation->store,
+												   relation->table, &creation);
 
-	for (int i = 0; i < desc->natts; i++)
-	{
-		Form_pg_attribute attribute = TupleDescAttr(desc, i);
-		const char *name;
-		const LakeField *field;
-		int32		id;
-
-		if (attribute->attisdropped)
-			continue;
-		options_get_column(RelationGetRelid(rel), attribute->attnum, &name,
-						   &id);
-		field = lake_schema_find_name(schema, name != NULL ? name :
-									  name_to_lake(NameStr(attribute->attname)));
-		if (id >= 0 || field == NULL)
-			continue;
-		appendStringInfoString(sql, ", ALTER COLUMN ");
-		appendStringInfoString(sql, quote_identifier(NameStr(attribute->attname)));
-		appendStringInfo(sql, " OPTIONS (ADD field_id '%d')", (int) field->id);
-	}
+	if (option != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_DUPLICATE_TABLE),
+				errmsg("lake table \"%s.%s\" already exists and does not match option \"%s\"",
+					   name_from_lake(options->name_space),
+					   name_from_lake(options->table), option),
+				errhint("Omit the option to use the existing table."));
 }
 
-static void
-strip_orders(Relation rel, const LakeSchema *schema)
+/* ---- the foreign table ---- */
+
+List *
+without_creation_options(List *options)
 {
-	StringInfoData sql;
-	ListCell   *cell;
-	const char *separator = "";
-
-	initStringInfo(&sql);
-	appendStringInfo(&sql, "ALTER FOREIGN TABLE %s OPTIONS (",
-					 quote_qualified_identifier(get_namespace_name(RelationGetNamespace(rel)),
-												RelationGetRelationName(rel)));
-	foreach(cell, GetForeignTable(RelationGetRelid(rel))->options)
-	{
-		const DefElem *option = lfirst(cell);
-
-		if (!is_order(option->defname))
-			continue;
-		appendStringInfo(&sql, "%sDROP %s", separator, option->defname);
-		separator = ", ";
-	}
-	appendStringInfoChar(&sql, ')');
-	if (schema != NULL)
-		append_field_ids(&sql, rel, schema);
-	/* the statement needs the table for itself */
-	table_close(rel, NoLock);
-	SPI_connect();
-	if (SPI_execute(sql.data, false, 0) != SPI_OK_UTILITY)
-		elog(ERROR, "cannot change the options of a new foreign table");
-	SPI_finish();
-	CommandCounterIncrement();
+	for (int i = 0; i < lengthof(order_names); i++)
+		options = ddl_with_option(options, order_names[i], NULL);
+	return options;
 }
 
 static void
@@ -444,7 +426,7 @@ check_catalog(Oid relid, const CreateOrder *order,
 				 errdetail("Its namespace and name say where it is.")));
 }
 
-void
+bool
 create_lake_table(Oid relid)
 {
 	LakeServerOptions server;
@@ -452,17 +434,22 @@ create_lake_table(Oid relid)
 	CreateOrder order;
 	Relation	rel;
 	bool		has_columns = get_attname(relid, 1, true) != NULL;
-	const LakeSchema *schema = NULL;
+	List	   *stored = without_creation_options(GetForeignTable(relid)->options);
 
 	read_order(relid, &order);
+	if (order.is_given && ddl_get_option(stored, "schema_changes") == NULL)
+		stored = ddl_with_option(stored, "schema_changes", "lake");
+	ddl_store_table_options(relid, stored);
 	if (!order.is_given)
-		return;
+		return false;
 	options_get_server(GetForeignServerIdByRelId(relid), &server);
 	options_get_table(relid, &options);
 	check_catalog(relid, &order, &server, &options);
 	properties_check_values(order.property_count, order.properties);
 	rel = table_open(relid, NoLock);
-	if (!is_there(rel, &server, &options))
+	if (is_there(rel, &server, &options))
+		check_existing(rel, &order, &options);
+	else
 	{
 		if (!has_columns)
 			ereport(ERROR,
@@ -471,23 +458,15 @@ create_lake_table(Oid relid)
 							name_from_lake(options.name_space),
 							name_from_lake(options.table))));
 		make_lake_table(rel, &order, &server, &options);
+		/* In a file catalog, another session may have created it first. */
+		if (order.has_orders && is_in_file_catalog(&server))
+			check_existing(rel, &order, &options);
 		if (order.sort_by != NULL)
 			ereport(NOTICE,
 					(errmsg("lakefdw does not sort the rows that it writes"),
 					 errdetail("Option \"sort_by\" sets the table's sort order for other engines.")));
 	}
-	else if (order.has_layout)
-		ereport(NOTICE,
-				(errmsg("lake table \"%s.%s\" already exists, skipping its creation options",
-						name_from_lake(options.name_space),
-						name_from_lake(options.table))));
-	/* the catalog's new row is of this command */
+	table_close(rel, NoLock);
 	CommandCounterIncrement();
-	PushCopiedSnapshot(GetActiveSnapshot());
-	UpdateActiveSnapshotCommandId();
-	if (has_columns)
-		schema = lake_table_open(GetForeignServerIdByRelId(relid), &options,
-								 rel->rd_rel->relowner)->schema;
-	PopActiveSnapshot();
-	strip_orders(rel, schema);
+	return true;
 }

@@ -643,14 +643,6 @@ extern void lock_lake_table(Oid relid, bool nowait);
 /* several, in the order in which everybody locks them */
 extern void lock_lake_tables(List *relids);
 
-/* ---- create_table.c ---- */
-
-/*
- * Makes the lake table of a new foreign table whose options order that, unless
- * it is there, and removes those options.
- */
-extern void create_lake_table(Oid relid);
-
 /* ---- direct_modify.c ---- */
 
 extern bool lakePlanDirectModify(PlannerInfo *root, ModifyTable *plan,
@@ -728,6 +720,9 @@ extern bool lakeAnalyzeForeignTable(Relation relation,
 
 /* is it a server of this foreign-data wrapper? */
 extern bool is_lake_server(Oid server_oid);
+
+/* Is it a foreign table of such a server?  The relation need not be locked. */
+extern bool is_lake_foreign_table(Oid relid);
 
 extern List *lakeImportForeignSchema(ImportForeignSchemaStmt *stmt,
 									 Oid server_oid);

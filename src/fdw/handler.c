@@ -7,6 +7,7 @@
  */
 #include "fdw/calls.h"
 #include "fdw/changelog.h"
+#include "fdw/not_null.h"
 #include "fdw/staged_int.h"
 
 #include "fmgr.h"
@@ -25,6 +26,7 @@ _PG_init(void)
 	guc_define();
 	commit_stats_init();
 	statistics_init();
+	not_null_init();
 	xact_init();
 	lock_init();
 	time_travel_init();

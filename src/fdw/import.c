@@ -15,7 +15,6 @@
 #include "catalog/namespace.h"
 #include "catalog/pg_foreign_table.h"
 #include "commands/defrem.h"
-#include "commands/event_trigger.h"
 #include "executor/spi.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
@@ -23,8 +22,10 @@
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/resowner.h"
+#include "utils/syscache.h"
 
 #include "base/text.h"
+#include "fdw/ddl.h"
 #include "fdw/fdw.h"
 #include "fdw/import_default.h"
 #include "metastore/metastore.h"
@@ -154,16 +155,10 @@ append_column(StringInfo sql, const ImportColumn *column)
 							   psprintf("%s%s", type_schema(column->type),
 										column->type));
 
-	appendStringInfo(sql, "%s %s%s OPTIONS (field_id '%d'",
-					 quote_identifier(column->name),
-					 type_schema(column->type), column->type,
-					 column->field_id);
-	if (strcmp(column->name, column->lake_name) != 0)
-	{
-		appendStringInfoString(sql, ", ");
-		append_option(sql, "column_name", column->lake_name);
-	}
-	appendStringInfoChar(sql, ')');
+	appendStringInfo(sql, "%s %s%s OPTIONS (", quote_identifier(column->name),
+					 type_schema(column->type), column->type);
+	append_option(sql, "column_name", column->lake_name);
+	appendStringInfo(sql, ", field_id '%d')", column->field_id);
 	if (column->not_null)
 		appendStringInfoString(sql, " NOT NULL");
 	if (literal != NULL)
@@ -182,7 +177,8 @@ typedef struct ImportTarget
 } ImportTarget;
 
 static char *
-create_statement(const LakeSchema *schema, const ImportTarget *target)
+create_statement(const LakeSchema *schema, const char *uuid,
+				 const ImportTarget *target)
 {
 	StringInfoData sql;
 	ImportColumn *columns;
@@ -203,6 +199,11 @@ create_statement(const LakeSchema *schema, const ImportTarget *target)
 	append_option(&sql, "namespace", target->name_space);
 	appendStringInfoString(&sql, ", ");
 	append_option(&sql, "table", target->name);
+	if (uuid != NULL)
+	{
+		appendStringInfoString(&sql, ", ");
+		append_option(&sql, "table_uuid", name_from_lake(uuid));
+	}
 	foreach(cell, target->version)
 	{
 		DefElem    *option = lfirst(cell);
@@ -245,7 +246,8 @@ import_table(const ImportTarget *target)
 	options.table = name_to_lake(target->name);
 	options_get_selector(target->version, &options.selector);
 	table = lake_table_open(target->server_oid, &options, GetUserId());
-	return create_statement(lake_table_schema(table, &options), target);
+	return create_statement(lake_table_schema(table, &options), table->uuid,
+							target);
 }
 
 /*
@@ -518,8 +520,6 @@ lakeImportForeignSchema(ImportForeignSchemaStmt *stmt, Oid server_oid)
 
 /* ---- CREATE FOREIGN TABLE t () ---- */
 
-PG_FUNCTION_INFO_V1(lakefdw_ddl_end);
-
 bool
 is_lake_server(Oid server_oid)
 {
@@ -531,33 +531,17 @@ is_lake_server(Oid server_oid)
 		lakeImportForeignSchema;
 }
 
-/* the lake table that the statement made; InvalidOid: it made none */
-static Oid
-find_created(Node *statement)
+bool
+is_lake_foreign_table(Oid relid)
 {
-	CreateForeignTableStmt *create = (CreateForeignTableStmt *) statement;
-	Oid			relid;
+	HeapTuple	tuple = SearchSysCache1(FOREIGNTABLEREL, ObjectIdGetDatum(relid));
+	Oid			server_oid;
 
-	if (!IsA(statement, CreateForeignTableStmt))
-		return InvalidOid;
-	relid = get_relname_relid(create->base.relation->relname,
-							  RangeVarGetCreationNamespace(create->base.relation));
-	if (!OidIsValid(relid) ||
-		get_rel_relkind(relid) != RELKIND_FOREIGN_TABLE ||
-		!is_lake_server(GetForeignServerIdByRelId(relid)))
-		return InvalidOid;
-	return relid;
-}
-
-static bool
-wants_columns(Node *statement, Oid relid)
-{
-	const CreateForeignTableStmt *create =
-		(CreateForeignTableStmt *) statement;
-
-	return create->base.tableElts == NIL &&
-		create->base.inhRelations == NIL &&
-		create->base.partbound == NULL && get_attname(relid, 1, true) == NULL;
+	if (!HeapTupleIsValid(tuple))
+		return false;
+	server_oid = ((Form_pg_foreign_table) GETSTRUCT(tuple))->ftserver;
+	ReleaseSysCache(tuple);
+	return is_lake_server(server_oid);
 }
 
 static char *
@@ -587,40 +571,22 @@ add_columns_statement(Oid relid)
 							   ", ADD COLUMN ");
 		append_column(&sql, &columns[i]);
 	}
+	if (table->uuid != NULL)
+		appendStringInfo(&sql, ", OPTIONS (%s table_uuid %s)",
+						 options.table_uuid == NULL ? "ADD" : "SET",
+						 quote_literal_cstr(name_from_lake(table->uuid)));
 	return sql.data;
 }
 
-/*
- * An event trigger rather than a utility hook: it works in a session that has
- * not loaded the library before the statement.
- */
-Datum
-lakefdw_ddl_end(PG_FUNCTION_ARGS)
+void
+import_columns(Oid relid)
 {
-	Node	   *statement;
-	Oid			relid;
-	char	   *sql;
+	char	   *sql = add_columns_statement(relid);
 
-	if (!CALLED_AS_EVENT_TRIGGER(fcinfo))
-		ereport(ERROR,
-				(errcode(ERRCODE_E_R_I_E_EVENT_TRIGGER_PROTOCOL_VIOLATED),
-				 errmsg("function \"%s\" was not called by an event trigger",
-						"lakefdw_ddl_end")));
-	if (IsBinaryUpgrade)
-		PG_RETURN_NULL();
-	statement = ((EventTriggerData *) fcinfo->context)->parsetree;
-	relid = find_created(statement);
-	if (!OidIsValid(relid))
-		PG_RETURN_NULL();
-	create_lake_table(relid);
-	sql = wants_columns(statement, relid) ? add_columns_statement(relid) :
-		NULL;
-	if (sql != NULL)
-	{
-		SPI_connect();
-		if (SPI_execute(sql, false, 0) != SPI_OK_UTILITY)
-			elog(ERROR, "cannot add the lake's columns");
-		SPI_finish();
-	}
-	PG_RETURN_NULL();
+	if (sql == NULL)
+		return;
+	SPI_connect();
+	if (SPI_execute(sql, false, 0) != SPI_OK_UTILITY)
+		elog(ERROR, "cannot add the lake's columns");
+	SPI_finish();
 }

@@ -23,6 +23,7 @@
 #include "utils/rel.h"
 
 #include "fdw/changelog.h"
+#include "fdw/not_null.h"
 #include "fdw/whole_row.h"
 #include "server/compat.h"
 
@@ -258,6 +259,7 @@ lakeGetForeignRelSize(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 		plan->relation = open_relation(root, relid, plan->selector);
 	baserel->fdw_private = plan;
 	lake_frame_push(&frame, "planning a scan of", plan->relation->name);
+	not_null_prepare_quals(root, baserel);
 	whole_row_set_type(root, baserel, relid);
 	classify_quals(baserel, plan);
 	plan->attnums = wanted_attnums(baserel, plan->local);

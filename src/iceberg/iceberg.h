@@ -477,6 +477,17 @@ extern void iceberg_check_property_changes(LakeArena *arena, LakeStore *store,
  */
 extern void iceberg_check_write_properties(const LakeTable *table);
 
+/* ---- creation_match.c ---- */
+
+/*
+ * Returns the name of the first member of "creation" that the existing table does
+ * not satisfy, or NULL.  The schema and members that are NULL or 0 are ignored.
+ * Allocates in arena.  Throws INVALID for a bad partition_by or sort_by.
+ */
+extern const char *iceberg_creation_mismatch(LakeArena *arena, LakeStore *store,
+											 const LakeTable *table,
+											 const TableCreation *creation);
+
 /* ---- properties.c ---- */
 
 /*

@@ -68,7 +68,7 @@ inspect_by_opening(LakeStore *store, LakeArena *arena, const char *path,
 	if (is_there)
 	{
 		status->path = path;
-		status->version = file->version;
+		status->version = status->identity = file->version;
 	}
 	lake_arena_destroy(scratch);
 	return is_there;

@@ -98,6 +98,7 @@ typedef struct LakeFileStatus
 {
 	const char *path;			/* where it was really found; in arena */
 	uint64_t	version;		/* see LakeFile */
+	uint64_t	identity;		/* likewise, but unaffected by link and chmod */
 	int64_t		modified_ms;	/* since 1970 */
 } LakeFileStatus;
 

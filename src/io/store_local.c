@@ -197,7 +197,7 @@ open_followed(Handle *handle, int flags, const char *path)
 }
 
 static uint64_t
-file_version(const struct stat *status)
+file_identity(const struct stat *status)
 {
 	const int64_t marks[] = {
 		(int64_t) status->st_dev, (int64_t) status->st_ino, status->st_size,
@@ -205,6 +205,15 @@ file_version(const struct stat *status)
 	};
 
 	return hash_xxh64(marks, sizeof marks, 0);
+}
+
+/* Copying tools restore the modification time, but cannot set the change time. */
+static uint64_t
+file_version(const struct stat *status)
+{
+	const int64_t marks[] = {status->st_ctim.tv_sec, status->st_ctim.tv_nsec};
+
+	return hash_xxh64(marks, sizeof marks, file_identity(status));
 }
 
 static int64_t
@@ -264,6 +273,7 @@ inspect_link(LocalStore *local, LakeArena *arena, const char *path,
 	close_handle(handle);
 	status->path = lake_strdup(arena, real);
 	status->version = file_version(&found);
+	status->identity = file_identity(&found);
 	status->modified_ms = modified_ms(&found);
 	return true;
 }
@@ -316,6 +326,7 @@ local_inspect(LakeStore *store, LakeArena *arena, const char *path,
 	store->requests++;
 	status->path = lake_printf(arena, "%s%s", directory, slash);
 	status->version = file_version(&found);
+	status->identity = file_identity(&found);
 	status->modified_ms = modified_ms(&found);
 	return true;
 }

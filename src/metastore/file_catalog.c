@@ -272,6 +272,8 @@ find_newest(LakeArena *arena, LakeStore *store, const char *directory)
 		best = &newest[1];
 	if (best->name == NULL)
 		return NULL;
+	metadata_check_one_table(arena, store, directory, entries, count,
+							 best->name);
 	return location_join(arena, directory, best->name);
 }
 

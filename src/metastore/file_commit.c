@@ -60,7 +60,7 @@ file_catalog_newest(LakeArena *arena, LakeStore *store,
 		return false;
 	lake_file_inspect(store, arena, newest->location, "metadata file",
 					  &status);
-	newest->file = status.version;
+	newest->file = status.identity;
 	return true;
 }
 

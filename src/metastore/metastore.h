@@ -65,7 +65,7 @@ extern const char *file_catalog_place(LakeArena *arena, LakeStore *store,
 typedef struct FileVersion
 {
 	const char *location;		/* NULL: none */
-	uint64_t	file;			/* see LakeFileStatus.version */
+	uint64_t	file;			/* see LakeFileStatus.identity */
 } FileVersion;
 
 /* the newest one of a table's own directory; false: there is no table */

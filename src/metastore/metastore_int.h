@@ -27,4 +27,13 @@ extern const char *metadata_find_version(LakeArena *arena, LakeStore *store,
 										 const char *directory,
 										 int64_t number);
 
+/*
+ * Throws CORRUPT if the listing of a metadata directory shows files of a table
+ * other than the one that the file named "newest" describes.
+ */
+extern void metadata_check_one_table(LakeArena *arena, LakeStore *store,
+									 const char *directory,
+									 const LakeListEntry *entries,
+									 size_t entry_count, const char *newest);
+
 #endif							/* LAKE_METASTORE_INT_H */

@@ -131,6 +131,26 @@ compat_is_virtual_generated(Form_pg_attribute attribute)
 #endif
 }
 
+/* Does the planner simplify null tests on columns of the relation (17)? */
+static inline bool
+compat_knows_not_null(const RelOptInfo *rel)
+{
+#if PG_VERSION_NUM >= 170000
+	return !bms_is_empty(rel->notnullattnums);
+#else
+	return false;
+#endif
+}
+
+/* Prevents that. */
+static inline void
+compat_forget_not_null(RelOptInfo *rel)
+{
+#if PG_VERSION_NUM >= 170000
+	rel->notnullattnums = NULL;
+#endif
+}
+
 /* is the collation's order that of bytes? */
 static inline bool
 compat_collation_is_c(Oid collation)

@@ -243,6 +243,8 @@ static const LakeOption lake_options[] = {
 	{"snapshot_id", ForeignTableRelationId, check_snapshot_id, NULL},
 	{"as_of_timestamp", ForeignTableRelationId, check_time, NULL},
 	{"ref", ForeignTableRelationId, check_not_empty, NULL},
+	{"table_uuid", ForeignTableRelationId, NULL, NULL},
+	{"schema_changes", ForeignTableRelationId, NULL, "lake|local"},
 	{"create_if_missing", ForeignTableRelationId, NULL, "true|false"},
 	{"partition_by", ForeignTableRelationId, check_not_empty, NULL},
 	{"sort_by", ForeignTableRelationId, check_not_empty, NULL},
@@ -526,8 +528,16 @@ options_get_server(Oid server_oid, LakeServerOptions *options)
 void
 options_get_table(Oid relid, LakeTableOptions *options)
 {
-	List	   *list = GetForeignTable(relid)->options;
+	options_parse_table(GetForeignTable(relid)->options, options);
+}
 
+void
+options_parse_table(List *list, LakeTableOptions *options)
+{
+	const char *mode = find_value(list, "schema_changes");
+
+	options->shares_schema = mode != NULL && strcmp(mode, "lake") == 0;
+	options->table_uuid = find_value(list, "table_uuid");
 	options_get_selector(list, &options->selector);
 	options->name_space = find_value(list, "namespace");
 	options->table = find_value(list, "table");
@@ -539,7 +549,13 @@ void
 options_get_column(Oid relid, AttrNumber attnum, const char **column_name,
 				   int32 *field_id)
 {
-	List	   *list = GetForeignColumnOptions(relid, attnum);
+	options_parse_column(GetForeignColumnOptions(relid, attnum), column_name,
+						 field_id);
+}
+
+void
+options_parse_column(List *list, const char **column_name, int32 *field_id)
+{
 	const char *id = find_value(list, "field_id");
 
 	*column_name = find_value(list, "column_name");

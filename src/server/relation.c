@@ -23,22 +23,9 @@
 
 #include "iceberg/iceberg.h"
 #include "metastore/metastore.h"
+#include "server/column_binding.h"
 #include "server/compat.h"
 #include "server/server_int.h"
-
-static const LakeType string_type = {.kind = LAKE_STRING};
-static const LakeType int_type = {.kind = LAKE_INT};
-static const LakeType long_type = {.kind = LAKE_LONG};
-
-/* columns that every table has without declaring them (decisions 3.6) */
-static const LakeField reserved_fields[] = {
-	{.id = LAKE_FIELD_FILE, .name = "_file", .type = &string_type},
-	{.id = LAKE_FIELD_POS, .name = "_pos", .type = &long_type},
-	{.id = LAKE_FIELD_SPEC_ID, .name = "_spec_id", .type = &int_type},
-	{.id = LAKE_FIELD_ROW_ID, .name = "_row_id", .type = &long_type},
-	{.id = LAKE_FIELD_SEQUENCE, .name = "_last_updated_sequence_number",
-	.type = &long_type},
-};
 
 /* ---- who may, and which paths ---- */
 
@@ -373,229 +360,7 @@ lake_metadata_open(Oid server_oid, const char *metadata_location, Oid role)
 					  &store);
 }
 
-/* ---- which field each column shows ---- */
-
-/* PostgreSQL folds ASCII letters of unquoted names only */
-static bool
-equal_but_for_case(const char *a, const char *b)
-{
-	for (; *a != '\0' && *b != '\0'; a++, b++)
-	{
-		if (pg_ascii_tolower((unsigned char) *a) !=
-			pg_ascii_tolower((unsigned char) *b))
-			return false;
-	}
-	return *a == *b;
-}
-
-static bool
-has_upper_case(const char *name)
-{
-	for (; *name != '\0'; name++)
-	{
-		if (*name >= 'A' && *name <= 'Z')
-			return true;
-	}
-	return false;
-}
-
-/*
- * The only field whose name is that but for case.  Two of them are an error:
- * which one an unquoted name means cannot be told.
- */
-static const LakeField *
-find_folded(const LakeSchema *schema, const char *name,
-			const char *relation_name)
-{
-	const LakeField *found = NULL;
-
-	for (int i = 0; i < schema->field_count; i++)
-	{
-		const LakeField *field = &schema->fields[i];
-
-		if (!equal_but_for_case(field->name, name))
-			continue;
-		if (found != NULL)
-			ereport(ERROR,
-					(errcode(ERRCODE_AMBIGUOUS_COLUMN),
-					 errmsg("column \"%s\" of foreign table \"%s\" could be lake column \"%s\" or \"%s\"",
-							name_from_lake(name), relation_name,
-							name_from_lake(found->name),
-							name_from_lake(field->name)),
-					 errhint("Set the column's option column_name.")));
-		found = field;
-	}
-	return found;
-}
-
-static const LakeField *
-find_by_id(const LakeSchema *schema, int32 id)
-{
-	for (int i = 0; i < schema->field_count; i++)
-	{
-		if (schema->fields[i].id == id)
-			return &schema->fields[i];
-	}
-	return NULL;
-}
-
-static const LakeField *
-find_reserved(const char *name)
-{
-	for (size_t i = 0; i < lengthof(reserved_fields); i++)
-	{
-		if (strcmp(reserved_fields[i].name, name) == 0)
-			return &reserved_fields[i];
-	}
-	return NULL;
-}
-
-static pg_noinline void
-throw_no_field(const LakeSchema *schema, const char *attribute,
-			   const char *wanted, int32 field_id, const char *relation_name)
-{
-	NearMatch	match;
-
-	if (field_id >= 0)
-		ereport(ERROR,
-				(errcode(ERRCODE_UNDEFINED_COLUMN),
-				 errmsg("column \"%s\" of foreign table \"%s\" shows field id %d, which the lake table does not have",
-						attribute, relation_name, field_id),
-				 errhint("The lake column may have been dropped.")));
-	near_match_init(&match, wanted);
-	for (int i = 0; i < schema->field_count; i++)
-		near_match_consider(&match, schema->fields[i].name);
-	ereport(ERROR,
-			(errcode(ERRCODE_UNDEFINED_COLUMN),
-			 errmsg("the lake table of foreign table \"%s\" has no column \"%s\"",
-					relation_name, name_from_lake(wanted)),
-			 match.best == NULL ? 0 :
-			 errhint("Perhaps you meant the lake column \"%s\".",
-					 name_from_lake(match.best))));
-}
-
-/* where columns are looked for */
-typedef struct ColumnScope
-{
-	const LakeTable *table;
-	const char *relation_name;
-	const LakeSchema *declared; /* that the foreign table was made by */
-	const LakeSchema *read;		/* the version's */
-	bool		in_history;		/* then in what else the table ever had */
-} ColumnScope;
-
-/* how a column is looked for */
-typedef struct ColumnKey
-{
-	int32		field_id;		/* -1: by name */
-	const char *name;
-	bool		is_own_name;	/* the attribute's: PostgreSQL folded it */
-} ColumnKey;
-
-static const LakeField *
-find_field(const ColumnScope *scope, const LakeSchema *schema,
-		   const ColumnKey *key)
-{
-	const LakeField *field;
-
-	if (key->field_id >= 0)
-		return find_by_id(schema, key->field_id);
-	field = lake_schema_find_name(schema, key->name);
-	if (field == NULL)
-		field = find_reserved(key->name);
-	if (field == NULL && key->is_own_name && !has_upper_case(key->name))
-		field = find_folded(schema, key->name, scope->relation_name);
-	return field;
-}
-
-/*
- * The newest field that the key means.  A column that the lake dropped has no
- * values in versions from before it was added, which is no reason to refuse
- * them: so old versions search the table's whole history.
- */
-static const LakeField *
-search_field(const ColumnScope *scope, const ColumnKey *key)
-{
-	const LakeField *field = find_field(scope, scope->declared, key);
-
-	if (field == NULL && scope->read != scope->declared)
-		field = find_field(scope, scope->read, key);
-	if (!scope->in_history)
-		return field;
-	for (int i = scope->table->schema_count - 1; field == NULL && i >= 0; i--)
-		field = find_field(scope, scope->table->schemas[i], key);
-	return field;
-}
-
-/*
- * The field as the version has it, which all of its files can be read as.  A
- * column may be declared so that it shows only what the field became since
- * (date, then timestamp): so the current type, which is no narrower, is next.
- * What the version does not have is absent from its files, required or not.
- */
-static const LakeField *
-field_to_read(const ColumnScope *scope, const LakeField *field,
-			  Form_pg_attribute attribute)
-{
-	const LakeField *of_version = find_by_id(scope->read, field->id);
-	const LakeField *current;
-	LakeField  *absent;
-
-	if (of_version == field || find_reserved(field->name) == field)
-		return field;
-	if (of_version == NULL)
-	{
-		absent = palloc(sizeof *absent);
-		*absent = *field;
-		absent->required = false;
-		return absent;
-	}
-	if (typemap_is_readable(of_version->type, attribute->atttypid,
-							attribute->atttypmod))
-		return of_version;
-	current = find_by_id(scope->table->schema, field->id);
-	return current != NULL ? current : of_version;
-}
-
-/* by field id, else by column_name, else by the attribute's own name */
-static const LakeField *
-bind_column(const ColumnScope *scope, Oid relid, Form_pg_attribute attribute)
-{
-	ColumnKey	key;
-	const LakeField *field;
-
-	options_get_column(relid, attribute->attnum, &key.name, &key.field_id);
-	key.is_own_name = key.name == NULL;
-	if (key.is_own_name)
-		key.name = name_to_lake(NameStr(attribute->attname));
-	field = search_field(scope, &key);
-	if (field == NULL)
-		throw_no_field(scope->declared, NameStr(attribute->attname), key.name,
-					   key.field_id, scope->relation_name);
-	return field_to_read(scope, field, attribute);
-}
-
-static void
-bind_columns(LakeRelation *relation, const ColumnScope *scope,
-			 TupleDesc descriptor)
-{
-	relation->column_count = descriptor->natts;
-	relation->columns = palloc0(sizeof(LakeColumn) * descriptor->natts);
-	for (int i = 0; i < descriptor->natts; i++)
-	{
-		Form_pg_attribute attribute = TupleDescAttr(descriptor, i);
-		LakeColumn *column = &relation->columns[i];
-
-		column->attnum = attribute->attnum;
-		if (attribute->attisdropped)
-			continue;
-		column->name = pstrdup(NameStr(attribute->attname));
-		column->type_oid = attribute->atttypid;
-		column->typmod = attribute->atttypmod;
-		column->collation = attribute->attcollation;
-		column->field = bind_column(scope, relation->relid, attribute);
-	}
-}
+/* ---- which version ---- */
 
 /* a query's lake.at, the table's options, the session's settings */
 static void
@@ -688,10 +453,11 @@ lake_relation_open(Oid relid, const LakeOpen *how)
 	{
 		scope.table = relation->table;
 		scope.relation_name = relation->name;
+		scope.ids = binding_id_state(relation->table, options->table_uuid);
 		scope.declared = lake_table_schema(relation->table, options);
 		scope.read = version.schema;
 		scope.in_history = how->any_version || !version.is_branch;
-		bind_columns(relation, &scope, RelationGetDescr(rel));
+		binding_bind_columns(relation, &scope, RelationGetDescr(rel));
 	}
 	if (how->snapshot != NULL)
 	{

@@ -13,6 +13,7 @@
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 
+#include "server/column_binding.h"
 #include "server/writer_int.h"
 
 typedef struct RowField
@@ -128,6 +129,21 @@ throw_no_field(const LakeRelation *relation, const LakeColumn *column)
 			 errhint("The transaction might succeed if retried.")));
 }
 
+/* Writing a column must not change another one, even one that is not written. */
+static void
+check_unshared(const LakeRelation *relation, const LakeColumn *column)
+{
+	for (int i = 0; i < relation->column_count; i++)
+	{
+		const LakeColumn *other = &relation->columns[i];
+
+		if (other->attnum != column->attnum && other->field != NULL &&
+			other->field->id == column->field->id)
+			binding_report_duplicate(relation->name, column->name, other->name,
+									 column->field);
+	}
+}
+
 static void
 give_field(RowWriter *writer, const LakeRelation *relation,
 		   const LakeSchema *schema, const LakeColumn *column)
@@ -138,13 +154,7 @@ give_field(RowWriter *writer, const LakeRelation *relation,
 	if (index < 0)
 		throw_no_field(relation, column);
 	field = &writer->fields[index];
-	if (field->attribute >= 0)
-		ereport(ERROR,
-				(errcode(ERRCODE_AMBIGUOUS_COLUMN),
-				 errmsg("columns \"%s\" and \"%s\" of foreign table \"%s\" are both lake column \"%s\"",
-						relation->columns[field->attribute].name,
-						column->name, relation->name,
-						name_from_lake(column->field->name))));
+	check_unshared(relation, column);
 	field->attribute = column->attnum - 1;
 	field->datum = datum_writer_create(schema->fields[index].type,
 									   schema->fields[index].required,

@@ -222,6 +222,8 @@ typedef struct LakeTableOptions
 	const char *metadata_location;
 	const char *path_map;
 	LakeSelector selector;		/* of snapshot_id, as_of_timestamp, ref */
+	const char *table_uuid;		/* that the field ids belong to, or NULL */
+	bool		shares_schema;	/* schema_changes 'lake' */
 } LakeTableOptions;
 
 /* strings are UTF-8, in the current memory context */
@@ -255,6 +257,11 @@ extern void properties_check_values(int count, const char *const *pairs);
 /* column_name (NULL) and field_id (-1) of an attribute */
 extern void options_get_column(Oid relid, AttrNumber attnum,
 							   const char **column_name, int32 *field_id);
+
+/* Like options_get_table and options_get_column, for lists of DefElems. */
+extern void options_parse_table(List *list, LakeTableOptions *options);
+extern void options_parse_column(List *list, const char **column_name,
+								 int32 *field_id);
 
 /* ---- guc.c ---- */
 
@@ -619,7 +626,7 @@ typedef struct LakeColumn
 	Oid			type_oid;
 	int32		typmod;
 	Oid			collation;
-	const LakeField *field;		/* NULL: the attribute is dropped */
+	const LakeField *field;		/* NULL: dropped or virtual */
 } LakeColumn;
 
 struct LakeRelation

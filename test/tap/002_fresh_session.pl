@@ -41,7 +41,7 @@ sub first_statements
 			qr/^1$/ ],
 		[ "ALTER SERVER lake OPTIONS (SET catalog 'file')", qr/^$/ ],
 		[ 'CREATE FOREIGN TABLE bare (id bigint) SERVER lake ' . $table, qr/^$/ ],
-		[ 'ALTER FOREIGN TABLE bare OPTIONS (SET namespace \'cases\')', qr/^$/ ],
+		[ 'ALTER FOREIGN TABLE bare OPTIONS (SET table \'orders\')', qr/^$/ ],
 		[ 'DROP FOREIGN TABLE bare', qr/^$/ ]);
 
 	foreach my $case (@cases)

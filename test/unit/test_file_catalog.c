@@ -274,6 +274,32 @@ listing_all_finds_nested_and_hive_namespaces(LakeArena *arena)
 	CHECK(tables[3].other_format == NULL);
 }
 
+static void
+files_of_two_tables_are_an_error(LakeArena *arena)
+{
+	static const char *const names[] = {
+		META "00000-b.metadata.json", META "00004-b.metadata.json",
+		META "00005-b.metadata.json", META "v1.metadata.json"
+	};
+	static const char first[] = "{\"table-uuid\":\"a\",\"last-updated-ms\":5}";
+
+	for (int i = 0; i < 8; i++)
+	{
+		MemoryStore *memory = memory_store_create(arena);
+
+		memory_store_put_text(memory, META "00004-a.metadata.json", first);
+		memory_store_put_text(memory, META "00005-a.metadata.json", first);
+		memory_store_put_text(memory, names[i % 4], i < 4 ?
+							  "{\"table-uuid\":\"a\"}" :
+							  "{\"table-uuid\":\"b\"}");
+		if (i < 4)
+			CHECK_STRING(find(arena, memory), META "00005-a.metadata.json");
+		else
+			CHECK_THROWS(LAKE_ERROR_CORRUPT, "different table UUIDs",
+						 find(arena, memory));
+	}
+}
+
 static const UnitTest tests[] = {
 	UNIT(the_highest_number_wins_not_the_last_name),
 	UNIT(a_file_that_has_no_version_yet_is_none),
@@ -285,6 +311,7 @@ static const UnitTest tests[] = {
 	UNIT(a_hint_may_name_a_file),
 	UNIT(equal_numbers_are_decided_by_their_time),
 	UNIT(two_schemes_are_decided_by_their_time),
+	UNIT(files_of_two_tables_are_an_error),
 	UNIT(other_files_are_no_metadata),
 	UNIT(other_formats_are_refused_by_name),
 	UNIT(namespaces_nest),

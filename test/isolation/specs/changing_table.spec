@@ -14,7 +14,7 @@ setup
 			OPTIONS (catalog ''file'', warehouse %L, path_map %L)', lake, 'file:///srv/lake=' || lake);
 	END $$;
 	CREATE FOREIGN TABLE t (status text, id bigint) SERVER lake
-		OPTIONS (namespace 'shop', "table" 'orders');
+		OPTIONS (namespace 'shop', "table" 'orders', schema_changes 'local');
 }
 
 teardown

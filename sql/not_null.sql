@@ -1,0 +1,68 @@
+-- Plans do not rely on NOT NULL constraints of lake tables.  Needs table_identity.
+\pset format unaligned
+\pset tuples_only on
+\set VERBOSITY terse
+SET search_path = ddl;
+CALL replace_table('contacts', 'id int, phone text NOT NULL', $$(1, '555')$$);
+IMPORT FOREIGN SCHEMA n LIMIT TO (contacts) FROM SERVER ddl INTO ddl;
+CREATE FOREIGN TABLE engine (id int, phone text) SERVER ddl OPTIONS (namespace 'n', table 'contacts');
+CREATE TABLE book (phone text NOT NULL, id int) PARTITION BY RANGE (id);
+CREATE TABLE chapter PARTITION OF book FOR VALUES FROM (0) TO (10) PARTITION BY RANGE (id);
+CREATE TABLE appendix PARTITION OF book DEFAULT;
+ALTER TABLE chapter ATTACH PARTITION contacts DEFAULT;
+
+-- Every count is 1 once there is a null, although the plan is older.
+CREATE VIEW counts AS SELECT
+  (SELECT count(*) FROM contacts WHERE phone IS NULL) a,
+  (SELECT count(*) FROM contacts WHERE phone IS NOT NULL) b,
+  (SELECT count(*) FROM book WHERE phone IS NULL) c,
+  (SELECT count(*) FROM book WHERE phone IS NOT NULL) d,
+  (SELECT count(*) FROM book WHERE phone = phone) e,
+  (SELECT count(*) FROM (SELECT phone FROM contacts UNION ALL SELECT phone FROM appendix) u WHERE phone IS NULL) f,
+  (SELECT count(*) FROM (SELECT phone IS NULL FROM book UNION ALL SELECT false FROM appendix) u(n) WHERE n) g,
+  (SELECT count(*) FROM engine e JOIN book b ON b.id = e.id AND (b.phone IS NULL OR e.id = 7)) h;
+PREPARE counts AS TABLE counts;
+EXECUTE counts;
+CALL evolve('contacts', '{1,required}', 'false');
+INSERT INTO engine VALUES (2, NULL);
+EXECUTE counts;
+TABLE counts;
+SET constraint_exclusion = on;
+TABLE counts;
+RESET constraint_exclusion;
+
+-- The test is still pushed down, and the heap partition is still excluded.
+SELECT line FROM public.explain_lines('SELECT id FROM book WHERE phone IS NULL') line WHERE line ~ 'Scan|Filter';
+-- The constraint still applies to new rows.
+INSERT INTO contacts VALUES (3, NULL);
+
+-- In a new session, the planner sees a parent before the library is loaded.  The
+-- DELETE then fails on PostgreSQL 17 and later, but never deletes the null.
+\c
+SET search_path = ddl;
+BEGIN;
+DO $$ BEGIN
+  DELETE FROM book WHERE phone IS NOT NULL;
+EXCEPTION WHEN not_null_violation THEN
+  DELETE FROM book WHERE phone IS NOT NULL;
+END $$;
+SELECT id FROM book;
+ROLLBACK;
+\c
+SET search_path = ddl;
+DELETE FROM contacts WHERE phone IS NOT NULL RETURNING id;
+
+-- A required column is null in versions from before it was added.
+CALL replace_table('grown', 'id int', '(1)');
+CALL evolve('grown', '{9}', '{"id": 20, "name": "code", "type": "int", "required": true}');
+IMPORT FOREIGN SCHEMA n LIMIT TO (grown) FROM SERVER ddl INTO ddl;
+SELECT snapshot_id FROM lake.snapshots('grown') \gset
+SET constraint_exclusion = on;
+SELECT count(*) FROM lake.at(NULL::grown, snapshot => :snapshot_id) WHERE code IS NULL;
+SELECT count(*) FROM lake.at(NULL::grown, snapshot => :snapshot_id) WHERE code IS NOT NULL;
+
+SET client_min_messages = warning;
+DROP SCHEMA ddl CASCADE;
+DROP SERVER ddl;
+DELETE FROM lake.iceberg_tables WHERE catalog_name = 'ddl';
+DELETE FROM lake.iceberg_namespace_properties WHERE catalog_name = 'ddl';

@@ -1,0 +1,114 @@
+/*
+ * Comparing an existing table with the settings it was to be created with.
+ *
+ * Iceberg spec, "Partitioning" and "Sorting".
+ */
+#include "iceberg/commit_int.h"
+
+#include <string.h>
+
+#include "base/json.h"
+
+static bool
+has_partitioning(LakeArena *arena, const LakeTable *table, const char *text)
+{
+	const LakePartitionSpec *spec =
+		iceberg_find_spec(table, iceberg_table(table)->default_spec_id);
+	int			count;
+	int			next = 0;
+	const LakeTerm *terms = lake_terms_parse(arena, table->schema,
+											 "partition_by", text, false,
+											 &count);
+
+	for (int i = 0; spec != NULL && i < spec->field_count; i++)
+	{
+		const PartitionField *field = &spec->fields[i];
+
+		/* Version 1 keeps dropped partition fields as void transforms. */
+		if (field->transform.kind == TRANSFORM_VOID)
+			continue;
+		if (next == count || field->source_id != terms[next].source->id ||
+			strcmp(field->transform.text, terms[next].transform.text) != 0)
+			return false;
+		next++;
+	}
+	return next == count;
+}
+
+/* Returns the JSON array of the default sort order's fields, or NULL. */
+static LakeJson *
+read_sort_fields(LakeArena *arena, LakeStore *store, const LakeTable *table)
+{
+	static const char key[] = "sort-orders";
+	LakeBytes	text;
+	LakeJson   *orders;
+
+	if (!json_scan_member(iceberg_read_metadata_text(arena, store,
+													 table->metadata_location),
+						  key, &text))
+		return NULL;
+	orders = json_parse(arena, text, key);
+	for (size_t i = 0; i < json_array_count(orders, key); i++)
+	{
+		LakeJson   *order = json_array_at(orders, i);
+
+		if (json_get_int32(order, "order-id") ==
+			iceberg_table(table)->default_sort_order_id)
+			return json_get(order, "fields");
+	}
+	return NULL;
+}
+
+static bool
+has_sort_order(LakeArena *arena, LakeStore *store, const LakeTable *table,
+			   const char *text)
+{
+	LakeJson   *fields = read_sort_fields(arena, store, table);
+	int			count;
+	const LakeTerm *terms = lake_terms_parse(arena, table->schema, "sort_by",
+											 text, true, &count);
+
+	if (fields == NULL || json_array_count(fields, "fields") != (size_t) count)
+		return false;
+	for (int i = 0; i < count; i++)
+	{
+		LakeJson   *field = json_array_at(fields, (size_t) i);
+
+		if (json_get_int32(field, "source-id") != terms[i].source->id ||
+			strcmp(json_get_string(field, "transform"),
+				   terms[i].transform.text) != 0 ||
+			strcmp(json_get_string(field, "direction"),
+				   terms[i].descending ? "desc" : "asc") != 0 ||
+			strcmp(json_get_string(field, "null-order"),
+				   terms[i].nulls_first ? "nulls-first" : "nulls-last") != 0)
+			return false;
+	}
+	return true;
+}
+
+const char *
+iceberg_creation_mismatch(LakeArena *arena, LakeStore *store,
+						  const LakeTable *table, const TableCreation *creation)
+{
+	if (creation->format_version != 0 &&
+		creation->format_version != table->format_version)
+		return "format_version";
+	if (creation->location != NULL &&
+		strcmp(lake_store_path(store, arena, creation->location),
+			   lake_store_path(store, arena, table->location)) != 0)
+		return "location";
+	if (creation->partition_by != NULL &&
+		!has_partitioning(arena, table, creation->partition_by))
+		return "partition_by";
+	if (creation->sort_by != NULL &&
+		!has_sort_order(arena, store, table, creation->sort_by))
+		return "sort_by";
+	for (int i = 0; i < creation->property_count; i++)
+	{
+		const char *value = iceberg_property(table, creation->properties[2 * i]);
+
+		if (value == NULL || strcmp(value, creation->properties[2 * i + 1]) != 0)
+			return "properties";
+	}
+	return NULL;
+}

@@ -1,0 +1,123 @@
+/*
+ * Detecting a metadata directory that holds the files of several tables.
+ *
+ * A catalog that drops a table without purging it leaves the files behind, and a
+ * new table of the same name numbers its own from zero again.  The highest number
+ * may then belong to the dropped table.  Reading every file for every query would
+ * be too slow, so only those are read that do not fit into a single history.
+ */
+#include "metastore/metastore_int.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/json.h"
+#include "iceberg/iceberg.h"
+
+/* How many breaks in the numbering are examined, starting at the highest. */
+#define MAX_BREAKS 4
+
+typedef struct MetadataFile
+{
+	const LakeListEntry *entry;
+	MetadataName name;
+} MetadataFile;
+
+typedef struct IdentityCheck
+{
+	LakeArena  *arena;
+	LakeStore  *store;
+	const char *directory;
+	const char *newest;			/* file name */
+	const char *uuid;			/* of that file; NULL until it is read */
+} IdentityCheck;
+
+/* Returns the table UUID in a file, or "" if it has none or has been deleted. */
+static const char *
+read_uuid(const IdentityCheck *check, const char *name)
+{
+	static const char key[] = "table-uuid";
+	LakeArena  *scratch = lake_arena_create(check->arena, "metadata file");
+	const char *location = location_join(scratch, check->directory, name);
+	const char *uuid = "";
+	LakeBytes	value;
+
+	if (lake_file_find(check->store, scratch, location) != NULL &&
+		json_scan_member(iceberg_read_metadata_text(scratch, check->store,
+													location), key, &value) &&
+		!json_scan_is_null(value))
+		uuid = lake_strndup(check->arena, (const char *) value.data, value.len);
+	lake_arena_destroy(scratch);
+	return uuid;
+}
+
+static void
+check_file(IdentityCheck *check, const MetadataFile *file)
+{
+	const char *uuid;
+
+	if (strcmp(file->entry->name, check->newest) == 0)
+		return;
+	if (check->uuid == NULL)
+		check->uuid = read_uuid(check, check->newest);
+	uuid = read_uuid(check, file->entry->name);
+	if (uuid[0] != '\0' && check->uuid[0] != '\0' &&
+		strcmp(uuid, check->uuid) != 0)
+		lake_throw_hint(LAKE_ERROR_CORRUPT,
+						"If the table was dropped and recreated, delete the old table's metadata files, or use the option metadata_location.",
+						"cannot identify the current table in \"%s\": \"%s\" and \"%s\" have different table UUIDs",
+						check->directory, check->newest, file->entry->name);
+}
+
+/* Sorts by naming scheme, then by descending number. */
+static int
+compare_files(const void *left, const void *right)
+{
+	const MetadataFile *a = left;
+	const MetadataFile *b = right;
+
+	if (a->name.is_versioned != b->name.is_versioned)
+		return a->name.is_versioned ? -1 : 1;
+	if (a->name.number != b->name.number)
+		return a->name.number > b->name.number ? -1 : 1;
+	return strcmp(a->entry->name, b->entry->name);
+}
+
+void
+metadata_check_one_table(LakeArena *arena, LakeStore *store,
+						 const char *directory, const LakeListEntry *entries,
+						 size_t entry_count, const char *newest)
+{
+	LakeArena  *scratch = lake_arena_create(arena, "table identity");
+	IdentityCheck check = {scratch, store, directory, newest, NULL};
+	MetadataFile *files = lake_alloc_array(scratch, entry_count, sizeof *files);
+	const MetadataFile *last_written = files;
+	size_t		count = 0;
+	int			breaks = 0;
+
+	for (size_t i = 0; i < entry_count; i++)
+	{
+		if (!entries[i].is_directory && entries[i].size > 0 &&
+			metadata_name_parse(entries[i].name, &files[count].name))
+			files[count++].entry = &entries[i];
+	}
+	qsort(files, count, sizeof *files, compare_files);
+	for (size_t i = 1; i < count; i++)
+	{
+		const MetadataFile *file = &files[i];
+		const MetadataFile *above = &files[i - 1];
+
+		if (file->entry->modified_ms > last_written->entry->modified_ms)
+			last_written = file;
+		if (file->name.is_versioned != above->name.is_versioned ||
+			(file->name.number != above->name.number - 1 &&
+			 breaks++ < MAX_BREAKS))
+		{
+			check_file(&check, above);
+			check_file(&check, file);
+		}
+	}
+	if (count > 0)
+		check_file(&check, last_written);
+	lake_arena_destroy(scratch);
+}

@@ -1,0 +1,69 @@
+/*
+ * Column binding: which field of a lake table a PostgreSQL column stands for.
+ */
+#ifndef LAKE_COLUMN_BINDING_H
+#define LAKE_COLUMN_BINDING_H
+
+#include "server/server.h"
+
+/* What the field_id options of a foreign table are worth. */
+typedef enum FieldIdState
+{
+	FIELD_IDS_VALID,			/* they belong to this lake table */
+	FIELD_IDS_STALE,			/* they belong to another one: use names */
+	FIELD_IDS_UNVERIFIED		/* no UUID is recorded: names must agree */
+} FieldIdState;
+
+/* Where columns are searched for.  All pointers are borrowed. */
+typedef struct ColumnScope
+{
+	const LakeTable *table;
+	const char *relation_name;	/* for messages */
+	FieldIdState ids;
+	const LakeSchema *declared; /* the schema that the table options select */
+	const LakeSchema *read;		/* the schema of the version being read */
+	bool		in_history;		/* also search all earlier schemas? */
+} ColumnScope;
+
+/* How one column identifies its field. */
+typedef struct ColumnKey
+{
+	const char *attribute;		/* attname, in the database encoding */
+	const char *column_name;	/* the option, in UTF-8, or NULL */
+	int32		field_id;		/* the option, or -1 */
+} ColumnKey;
+
+/*
+ * Compares the option table_uuid (NULL if not set) with a lake table.  Field ids
+ * are unique only within one table (Iceberg spec, "Schemas and Data Types").
+ */
+extern FieldIdState binding_id_state(const LakeTable *table,
+									 const char *table_uuid);
+
+/*
+ * Returns the field of a column, which lives as long as the scope's table.  If
+ * there is none, returns NULL if missing_ok, and otherwise raises 42703, 42702
+ * for an ambiguous name, or 55000 for a field id that cannot be verified.
+ */
+extern const LakeField *binding_find_field(const ColumnScope *scope,
+										   const ColumnKey *key,
+										   bool missing_ok);
+
+/* Fills in relation->columns, in the current memory context.  Errors as above. */
+extern void binding_bind_columns(LakeRelation *relation,
+								 const ColumnScope *scope, TupleDesc descriptor);
+
+/*
+ * Returns the field of a struct, or the key or value of a map, for an attribute
+ * of a composite type; NULL if there is none.  These are always bound by name.
+ */
+extern const LakeField *binding_find_member(const LakeType *type,
+											const char *attribute);
+
+/* Raises 42702 for two columns of a foreign table that share a field. */
+extern _Noreturn void binding_report_duplicate(const char *relation_name,
+											   const char *first,
+											   const char *second,
+											   const LakeField *field);
+
+#endif							/* LAKE_COLUMN_BINDING_H */
