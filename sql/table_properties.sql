@@ -178,7 +178,7 @@ CALL make('sorted', 'id int', $$, sort_by 'id DESC'$$);
 INSERT INTO sorted VALUES (1), (2);
 SELECT metadata('sorted')->'sort-orders', sort_order_id FROM lake.files('sorted');
 DROP FOREIGN TABLE sorted;
-CALL make('sorted', 'id int', $$, partition_by 'id'$$);
+CALL make('sorted', 'id int', '');
 SELECT try(format('ALTER FOREIGN TABLE sorted OPTIONS (ADD metadata_location %L)', metadata_file('sorted')));
 
 SET client_min_messages = warning;
