@@ -203,7 +203,7 @@ my %befalls = (
 	'a pointer without a place' => [ 'XX001|42P01', \@everywhere, edited('metadata_location = NULL') ],
 	'a pointer to nowhere' => [ '58P01', \@everywhere, edited("metadata_location = ${place_of}none.metadata.json'") ],
 	'a pointer out of the lake' => [ '42501', \@everywhere, edited("metadata_location = '/etc/passwd'") ],
-	'a pointer to another table' => [ '42P01', \@everywhere, edited('metadata_location =
+	'a pointer to another table' => [ '40001', \@everywhere, edited('metadata_location =
 		(SELECT metadata_location FROM lake.iceberg_tables WHERE table_name = \'mor\')') ],
 	'a pointer to an older version' => [ '40001', \@everywhere, edited('metadata_location = previous_metadata_location') ],
 	'a view' => [ '42809', \@everywhere, edited("iceberg_type = 'VIEW'") ],
