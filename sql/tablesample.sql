@@ -26,3 +26,4 @@ SET client_min_messages = warning;
 DROP SCHEMA sampled CASCADE;
 DROP SERVER sample_server;
 DELETE FROM lake.iceberg_tables WHERE table_namespace = 'sampled';
+DELETE FROM lake.iceberg_namespace_properties WHERE namespace = 'sampled';

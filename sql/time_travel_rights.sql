@@ -16,12 +16,13 @@ EXPLAIN SELECT count(*) FROM lake.at(NULL::orders, ref => 'main');
 SELECT lake.at(NULL::orders, ref => 'nothing');
 RESET ROLE;
 
--- nor by lakefdw.as_of, which everybody may set, or a partition
+-- nor by lakefdw.as_of or a partition
 CREATE TABLE parted (id bigint) PARTITION BY LIST (id);
 CREATE FOREIGN TABLE parted_all PARTITION OF parted DEFAULT SERVER lake OPTIONS (namespace 'shop', "table" 'orders');
 CREATE VIEW of_both AS SELECT id FROM orders UNION ALL SELECT id FROM parted;
 GRANT SELECT ON parted TO lake_owner;
 GRANT SELECT ON of_both TO lake_reader;
+GRANT SET ON PARAMETER lakefdw.as_of TO lake_reader, lake_owner;
 SET lakefdw.as_of = '2000-01-01';
 SET ROLE lake_reader;
 SELECT count(*) FROM orders;
@@ -34,6 +35,7 @@ SET ROLE lake_owner;
 SELECT id FROM parted;
 RESET ROLE;
 RESET lakefdw.as_of;
+REVOKE SET ON PARAMETER lakefdw.as_of FROM lake_reader, lake_owner;
 DROP TABLE parted CASCADE;
 
 -- columns

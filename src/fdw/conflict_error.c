@@ -5,6 +5,7 @@
 #include "fdw/staged_int.h"
 
 #include "iceberg/iceberg.h"
+#include "server/privilege.h"
 
 #define RETRY "The transaction might succeed if retried."
 
@@ -107,6 +108,23 @@ hint_text(const StagedTable *table, int kind)
 	return hints[kind] == NULL ? RETRY : hints[kind];
 }
 
+/*
+ * The reason for a conflict between rows quotes a file path and the filter,
+ * whose values may come from a view or a SECURITY DEFINER function.
+ */
+static const char *
+reason_text(int kind, const char *reason)
+{
+	static const char *const redacted[SERVER_CONFLICT_KINDS] = {
+		[CONFLICT_ADDED_ROWS] = "A concurrent commit has added rows that this transaction should have seen.",
+		[CONFLICT_DELETED_ROWS] = "A concurrent commit has deleted rows that this transaction depends on.",
+	};
+
+	if (redaction_is_active() && redacted[kind] != NULL)
+		return redacted[kind];
+	return redact_paths(pstrdup(name_from_lake(reason)));
+}
+
 void
 conflict_throw(const LakeRelation *base, const StagedTable *table,
 			   const char *location, int kind, const char *reason)
@@ -122,7 +140,7 @@ conflict_throw(const LakeRelation *base, const StagedTable *table,
 			 errmsg("could not serialize access to lake table \"%s\" due to a concurrent commit",
 					name),
 			 errdetail("%s The transaction%s is based on %s. %s",
-					   name_from_lake(reason),
+					   reason_text(kind, reason),
 					   table == NULL ? "" : operations_text(table),
 					   base_text(base, name), head_text(base, latest)),
 			 errhint("%s", hint_text(table, kind))));

@@ -158,7 +158,7 @@ estimate_changes(LakePlan *plan, Index varno)
 	};
 	const ChangePlan *changes;
 
-	if (plan->before == NULL)
+	if (plan->before == NULL || plan->hides_values)
 	{
 		estimate_table(plan);
 		return;
@@ -257,7 +257,7 @@ cost_estimate_size(PlannerInfo *root, RelOptInfo *baserel, LakePlan *plan)
 	else if (plan->relation->snapshot != NULL)
 	{
 		estimate_table(plan);
-		if (plan->planned_files <= MAX_FILES_TO_PLAN)
+		if (plan->planned_files <= MAX_FILES_TO_PLAN && !plan->hides_values)
 			estimate_files(plan, baserel->relid);
 	}
 	if (!plan->reads_changes)

@@ -72,6 +72,8 @@ typedef struct LakePlan
 	List	   *local;			/* RestrictInfos, the rest */
 	Bitmapset  *attnums;		/* that the scan must return, offset by
 								 * FirstLowInvalidHeapAttributeNumber */
+	bool		hides_values;	/* estimates must not use bounds or partition
+								 * values: the user may not see all rows */
 	/* cost.c's */
 	double		table_rows;		/* of the snapshot */
 	double		planned_rows;	/* of files that constants do not prune */

@@ -166,10 +166,9 @@ modify_init(void)
 static Inserter *
 find_inserter(Oid relid)
 {
-	LakeSelector selector;
 	dlist_iter	iter;
 
-	if (selector_of_settings(&selector) || lake_wap_id[0] != '\0')
+	if (selector_has_settings())
 		return NULL;
 	dlist_foreach(iter, &staged_tables)
 	{
@@ -204,15 +203,13 @@ create_inserter(Oid relid, Snapshot snapshot)
 	MemoryContext caller = MemoryContextSwitchTo(context);
 	Inserter   *inserter = palloc0(sizeof *inserter);
 	LakeOpen	how = {.snapshot = snapshot};
-	LakeSelector selector;
 
 	inserter->relid = relid;
 	inserter->context = context;
 	/* what changes while it is made must not go unnoticed */
 	inserter->generation = generation;
 	inserter->relation = lake_relation_open(relid, &how);
-	inserter->is_for_settings = selector_of_settings(&selector) ||
-		lake_wap_id[0] != '\0';
+	inserter->is_for_settings = selector_has_settings();
 	lock_to_write(inserter->relation);
 	inserter->table = staged_begin(inserter->relation, STAGED_INSERT);
 	inserter->writer =

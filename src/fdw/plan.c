@@ -26,6 +26,7 @@
 #include "fdw/not_null.h"
 #include "fdw/whole_row.h"
 #include "server/compat.h"
+#include "server/privilege.h"
 
 /*
  * Below a security barrier a qual runs early only if it is leakproof or no qual
@@ -240,6 +241,42 @@ reject_tablesample(const RangeTblEntry *rte)
 				errhint("Use a condition such as random() < 0.1 instead."));
 }
 
+/*
+ * May row-level security or a security barrier view filter the rows of this
+ * query level?  A subquery cannot tell which entry of its parent it belongs to,
+ * so any barrier above it counts.
+ */
+static bool
+is_behind_barrier(const PlannerInfo *root)
+{
+	ListCell   *cell;
+
+	for (; root != NULL; root = root->parent_root)
+	{
+		foreach(cell, root->parse->rtable)
+		{
+			const RangeTblEntry *rte = lfirst(cell);
+
+			if (rte->security_barrier || rte->securityQuals != NIL)
+				return true;
+		}
+	}
+	return false;
+}
+
+/*
+ * An estimate that depends on file bounds lets a user find the exact bounds of
+ * hidden rows by running EXPLAIN with different constants.
+ */
+static bool
+must_hide_values(PlannerInfo *root, Oid relid)
+{
+	if (!is_behind_barrier(root))
+		return false;
+	root->glob->dependsOnRole = true;
+	return !privilege_reads_table(relid, GetUserId());
+}
+
 void
 lakeGetForeignRelSize(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 {
@@ -251,6 +288,7 @@ lakeGetForeignRelSize(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 
 	check_permissions(root, baserel->relid);
 	reject_tablesample(rte);
+	plan->hides_values = must_hide_values(root, relid);
 	plan->selector = time_travel_selector(rte);
 	plan->selector_function = time_travel_function(rte);
 	if (changelog_bounds(rte, &from, &to))

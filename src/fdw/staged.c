@@ -295,6 +295,8 @@ log_of_branch(StagedTable *table, const LakeRelation *relation)
 	const char *wap_id;
 
 	begin_writing(table);
+	/* This setting applies even if a table option has chosen the branch. */
+	selector_check_setting(relation->relid, "lakefdw.wap_id", lake_wap_id);
 	wap_id = lake_wap_id[0] != '\0' ? lake_wap_id : NULL;
 	if (wap_id != NULL && !table->write->stages_for_audit)
 		ereport(ERROR,

@@ -20,6 +20,7 @@
 
 #include "iceberg/iceberg.h"
 #include "server/compat.h"
+#include "server/privilege.h"
 
 /* ---- what commits are made with ---- */
 
@@ -115,7 +116,7 @@ throw_refused(const LakeRelation *relation, const char *reason)
 			 errmsg("cannot change the history of lake table \"%s.%s\"",
 					name_from_lake(relation->options->name_space),
 					name_from_lake(relation->options->table)),
-			 errdetail("%s", name_from_lake(reason))));
+			 errdetail("%s", redact_paths(pstrdup(name_from_lake(reason))))));
 }
 
 /* the commits that end the log; false: history does not change by them */

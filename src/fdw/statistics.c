@@ -20,7 +20,6 @@
 #include "optimizer/optimizer.h"
 #include "optimizer/paths.h"
 #include "parser/parsetree.h"
-#include "utils/acl.h"
 #include "utils/array.h"
 #include "utils/date.h"
 #include "utils/lsyscache.h"
@@ -30,6 +29,7 @@
 #include "utils/typcache.h"
 
 #include "server/compat.h"
+#include "server/privilege.h"
 
 /*
  * Tables with more files have no statistics: to read the bounds of so many takes
@@ -359,18 +359,6 @@ keep_statistic(HeapTuple tuple)
 {
 }
 
-/* core's rule for its own statistics */
-static bool
-may_see(const RelOptInfo *rel, const RangeTblEntry *rte, AttrNumber attnum)
-{
-	Oid			role = OidIsValid(rel->userid) ? rel->userid : GetUserId();
-
-	return rte->securityQuals == NIL &&
-		(pg_class_aclcheck(rte->relid, role, ACL_SELECT) == ACLCHECK_OK ||
-		 pg_attribute_aclcheck(rte->relid, attnum, role,
-							   ACL_SELECT) == ACLCHECK_OK);
-}
-
 static bool
 lake_relation_stats(PlannerInfo *root, RangeTblEntry *rte, AttrNumber attnum,
 					VariableStatData *vardata)
@@ -386,7 +374,7 @@ lake_relation_stats(PlannerInfo *root, RangeTblEntry *rte, AttrNumber attnum,
 	if (rel == NULL)
 		return false;
 	plan = rel->fdw_private;
-	if (plan->relation->snapshot == NULL ||
+	if (plan->relation->snapshot == NULL || plan->hides_values ||
 		plan->planned_files > MAX_FILES_TO_SUMMARISE)
 		return false;
 	if (!bms_is_member(attnum, plan->summarised))
@@ -402,7 +390,10 @@ lake_relation_stats(PlannerInfo *root, RangeTblEntry *rte, AttrNumber attnum,
 		return false;
 	vardata->statsTuple = plan->statistics[attnum - 1];
 	vardata->freefunc = keep_statistic;
-	vardata->acl_ok = may_see(rel, rte, attnum);
+	/* This lets operators that are not leakproof see the values. */
+	vardata->acl_ok = root->qual_security_level == 0 &&
+		privilege_reads_column(rte->relid, attnum, OidIsValid(rel->userid) ?
+							   rel->userid : GetUserId());
 	return true;
 }
 

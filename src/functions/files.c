@@ -11,6 +11,8 @@
 
 #include "functions/functions_int.h"
 
+#include "server/privilege.h"
+
 PG_FUNCTION_INFO_V1(lakefdw_files);
 PG_FUNCTION_INFO_V1(lakefdw_data_files);
 PG_FUNCTION_INFO_V1(lakefdw_delete_files);
@@ -203,11 +205,41 @@ is_wanted(const ManifestFile *manifest, WantedManifests wanted)
 	}
 }
 
+/* A copy of the entry without the metrics of fields that are not readable. */
+static const IcebergEntry *
+filter_metrics(const IcebergEntry *entry, const LakeBitmap *readable)
+{
+	IcebergEntry *copy = palloc(sizeof *copy);
+
+	*copy = *entry;
+	/* The key would decrypt all columns of the file. */
+	copy->key_metadata = (LakeBytes) {0};
+	for (int kind = 0; kind < METRIC_COUNT; kind++)
+	{
+		const FieldMetrics *all = &entry->metrics[kind];
+		FieldMetric *kept;
+		size_t		count = 0;
+
+		if (all->fields == NULL)
+			continue;
+		kept = palloc(sizeof *kept * all->count);
+		for (size_t i = 0; i < all->count; i++)
+		{
+			if (privilege_has_field(readable, all->fields[i].field_id))
+				kept[count++] = all->fields[i];
+		}
+		copy->metrics[kind].fields = kept;
+		copy->metrics[kind].count = count;
+	}
+	return copy;
+}
+
 /* adds a row for each entry; all that is kept of a manifest is those */
 static void
 show_manifest(const FilesFunction *function, const LakeRelation *rel,
 			  const LakePartitionSpec *type, const ManifestFile *manifest,
-			  EntryJson *json, ReturnSetInfo *result)
+			  const LakeBitmap *readable, EntryJson *json,
+			  ReturnSetInfo *result)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext,
 												  "lake manifest",
@@ -227,6 +259,8 @@ show_manifest(const FilesFunction *function, const LakeRelation *rel,
 		CHECK_FOR_INTERRUPTS();
 		if (showing.entry->status == STATUS_DELETED && !function->deleted)
 			continue;
+		if (readable != NULL)
+			showing.entry = filter_metrics(showing.entry, readable);
 		memset(nulls, true, sizeof nulls);
 		function->show(&showing);
 		tuplestore_putvalues(result->setResult, result->setDesc, values,
@@ -245,6 +279,7 @@ show_files(FunctionCallInfo fcinfo, const FilesFunction *function)
 	const LakePartitionSpec *type;
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	LakeRelation *rel;
+	const LakeBitmap *readable;
 	EntryJson  *json;
 	size_t		count;
 
@@ -253,13 +288,15 @@ show_files(FunctionCallInfo fcinfo, const FilesFunction *function)
 	Assert(result->setDesc->natts == function->column_count);
 	if (rel->snapshot == NULL)
 		return (Datum) 0;
+	readable = privilege_readable_fields(rel, GetUserId());
 	type = iceberg_partition_type(arena, rel->table);
 	json = entry_json_create(rel->table, type);
 	manifests = manifest_list_read(arena, rel->store, rel->snapshot, &count);
 	for (size_t i = 0; i < count; i++)
 	{
 		if (is_wanted(&manifests[i], function->manifests))
-			show_manifest(function, rel, type, &manifests[i], json, result);
+			show_manifest(function, rel, type, &manifests[i], readable, json,
+						  result);
 	}
 	return (Datum) 0;
 }

@@ -17,6 +17,7 @@
 #include "utils/timestamp.h"
 
 #include "fdw/fdw.h"
+#include "server/privilege.h"
 
 /* of our wrapper, whatever its name; some wrappers have no handler at all */
 static bool
@@ -135,10 +136,21 @@ inspect_open_version(FunctionCallInfo fcinfo, InspectRight right, int first)
 		.snapshot = GetActiveSnapshot(),
 		.without_columns = true,
 	};
+	LakeRelation *relation;
 
 	if (get_selector(fcinfo, first, &selector))
 		how.selector = &selector;
-	return lake_relation_open(checked_relation(fcinfo, right), &how);
+	relation = lake_relation_open(checked_relation(fcinfo, right), &how);
+	/* Paths, and even the grouping of rows into files, reveal partitions. */
+	if (right == INSPECT_EVERY_COLUMN &&
+		!privilege_reads_partitions(relation, GetUserId()))
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("permission denied for foreign table %s",
+					   get_rel_name(relation->relid)),
+				errdetail("The lake table is or was partitioned by a column that the foreign table does not declare."),
+				errhint("The owner of the foreign table can call this function."));
+	return relation;
 }
 
 Datum

@@ -8,6 +8,8 @@
 #include "utils/builtins.h"
 #include "utils/fmgrprotos.h"
 
+#include "server/privilege.h"
+
 PG_FUNCTION_INFO_V1(lakefdw_schemas);
 
 enum
@@ -32,6 +34,7 @@ typedef struct SchemaRows
 	MemoryContext context;		/* reset with each row */
 	const LakeSchema *schema;
 	bool		is_current;
+	const LakeBitmap *readable; /* fields whose defaults are shown */
 } SchemaRows;
 
 static void
@@ -58,6 +61,7 @@ put_field(const SchemaRows *rows, const LakeField *field, int32 parent_id,
 	MemoryContext caller = MemoryContextSwitchTo(rows->context);
 	Datum		values[SCHEMAS_COLUMNS] = {0};
 	bool		nulls[SCHEMAS_COLUMNS] = {0};
+	bool		is_readable = privilege_has_field(rows->readable, field->id);
 
 	values[SCHEMAS_SCHEMA_ID] = Int32GetDatum(rows->schema->id);
 	values[SCHEMAS_IS_CURRENT] = BoolGetDatum(rows->is_current);
@@ -71,9 +75,9 @@ put_field(const SchemaRows *rows, const LakeField *field, int32 parent_id,
 	values[SCHEMAS_REQUIRED] = BoolGetDatum(field->required);
 	set_text(&values[SCHEMAS_DOC], &nulls[SCHEMAS_DOC], field->doc);
 	set_json(&values[SCHEMAS_INITIAL_DEFAULT], &nulls[SCHEMAS_INITIAL_DEFAULT],
-			 field->initial_default);
+			 is_readable ? field->initial_default : NULL);
 	set_json(&values[SCHEMAS_WRITE_DEFAULT], &nulls[SCHEMAS_WRITE_DEFAULT],
-			 field->write_default);
+			 is_readable ? field->write_default : NULL);
 	tuplestore_putvalues(rows->result->setResult, rows->result->setDesc,
 						 values, nulls);
 	MemoryContextSwitchTo(caller);
@@ -108,6 +112,7 @@ lakefdw_schemas(PG_FUNCTION_ARGS)
 
 	InitMaterializedSRF(fcinfo, 0);
 	rows.result = (ReturnSetInfo *) fcinfo->resultinfo;
+	rows.readable = privilege_readable_fields(relation, GetUserId());
 	rows.context = AllocSetContextCreate(CurrentMemoryContext, "lake row",
 										 ALLOCSET_DEFAULT_SIZES);
 	for (int i = 0; i < table->schema_count; i++)

@@ -12,6 +12,7 @@
 #include "utils/jsonb.h"
 
 #include "iceberg/iceberg.h"
+#include "server/privilege.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_snapshots);
 PG_FUNCTION_INFO_V1(lakefdw_history);
@@ -211,10 +212,35 @@ summary_json(SummaryWriter *writer, const IcebergSnapshotInfo *info)
 	return JsonbPGetDatum(JsonbValueToJsonb(&object));
 }
 
+/* A copy without the summary keys "partitions.<partition path>". */
+static const IcebergSnapshotInfo *
+without_partitions(const IcebergSnapshotInfo *info)
+{
+	static const char prefix[] = "partitions.";
+	IcebergSnapshotInfo *copy = palloc(sizeof *copy);
+	const char **summary = palloc(sizeof *summary * 2 * info->summary_count);
+	int			count = 0;
+
+	for (int i = 0; i < info->summary_count; i++)
+	{
+		if (strncmp(info->summary[2 * i], prefix, strlen(prefix)) == 0)
+			continue;
+		summary[2 * count] = info->summary[2 * i];
+		summary[2 * count + 1] = info->summary[2 * i + 1];
+		count++;
+	}
+	*copy = *info;
+	copy->summary = summary;
+	copy->summary_count = count;
+	return copy;
+}
+
 Datum
 lakefdw_snapshots(PG_FUNCTION_ARGS)
 {
 	LakeRelation *relation = inspect_open(fcinfo, INSPECT_ANY_COLUMN);
+	bool		shows_partitions = privilege_reads_partitions(relation,
+															  GetUserId());
 	SummaryWriter writer = {.context = CurrentMemoryContext};
 	IcebergSnapshotWalk *walk;
 	MemoryContext caller;
@@ -233,6 +259,8 @@ lakefdw_snapshots(PG_FUNCTION_ARGS)
 
 		if (info == NULL)
 			break;
+		if (!shows_partitions)
+			info = without_partitions(info);
 		put(&row, inspect_snapshot_time(info->timestamp_ms, info->id));
 		put(&row, Int64GetDatum(info->id));
 		if (info->has_parent)

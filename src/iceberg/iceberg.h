@@ -505,6 +505,10 @@ extern int	iceberg_property_count(const LakeTable *table);
 extern void iceberg_property_at(const LakeTable *table, int index,
 								const char **key, const char **value);
 
+/* Returns all *count partition specs; the array belongs to the table. */
+extern const LakePartitionSpec *iceberg_specs(const LakeTable *table,
+											  int *count);
+
 extern const LakePartitionSpec *iceberg_find_spec(const LakeTable *table,
 												  int32_t spec_id);
 

@@ -130,6 +130,13 @@ partition_specs_parse(LakeArena *arena, LakeJson *specs,
 }
 
 const LakePartitionSpec *
+iceberg_specs(const LakeTable *table, int *count)
+{
+	*count = iceberg_table(table)->spec_count;
+	return iceberg_table(table)->specs;
+}
+
+const LakePartitionSpec *
 iceberg_find_spec(const LakeTable *table, int32_t spec_id)
 {
 	const IcebergTable *iceberg = iceberg_table(table);

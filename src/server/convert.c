@@ -12,6 +12,7 @@
 #include "utils/lsyscache.h"
 #include "utils/typcache.h"
 
+#include "server/privilege.h"
 #include "server/server_int.h"
 
 static void
@@ -172,11 +173,17 @@ column_converter_convert(ColumnConverter *converter, const LakeVector *vector,
 						 const uint32_t *selection, uint32_t count, Size room,
 						 MemoryContext context, Datum *values, bool *nulls)
 {
+	ErrorContextCallback redaction = {
+		.previous = error_context_stack,
+		.callback = redact_value_error
+	};
 	LakeFrame	frame;
 
+	error_context_stack = &redaction;
 	lake_frame_push(&frame, "converting column", converter->column_name);
 	count = converter_convert(converter, vector, selection, count, room,
 							  context, values, nulls);
 	lake_frame_pop(&frame);
+	error_context_stack = redaction.previous;
 	return count;
 }

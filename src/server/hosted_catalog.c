@@ -461,6 +461,7 @@ insert_row(const HostedHeap *heap, const LakeServerOptions *options,
 {
 	Oid			user;
 	int			context;
+	int			guc_level = NewGUCNestLevel();
 	Oid			types[HOSTED_COLUMNS];
 	Datum		values[HOSTED_COLUMNS];
 	StringInfoData sql;
@@ -470,6 +471,9 @@ insert_row(const HostedHeap *heap, const LakeServerOptions *options,
 	GetUserIdAndSecContext(&user, &context);
 	SetUserIdAndSecContext(options->owner, context |
 						   SECURITY_LOCAL_USERID_CHANGE);
+	/* Triggers run as the owner, and must not find the caller's objects. */
+	set_config_option("search_path", "pg_catalog, pg_temp", PGC_USERSET,
+					  PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
 	SPI_connect();
 	initStringInfo(&sql);
 	appendStringInfo(&sql, "INSERT INTO %s (",
@@ -489,6 +493,7 @@ insert_row(const HostedHeap *heap, const LakeServerOptions *options,
 		elog(ERROR, "cannot add a row to the catalog");
 	is_new = SPI_processed > 0;
 	SPI_finish();
+	AtEOXact_GUC(false, guc_level);
 	SetUserIdAndSecContext(user, context);
 	return is_new;
 }

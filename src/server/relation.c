@@ -25,6 +25,7 @@
 #include "metastore/metastore.h"
 #include "server/column_binding.h"
 #include "server/compat.h"
+#include "server/privilege.h"
 #include "server/server_int.h"
 
 /* ---- who may, and which paths ---- */
@@ -364,7 +365,7 @@ lake_metadata_open(Oid server_oid, const char *metadata_location, Oid role)
 
 /* a query's lake.at, the table's options, the session's settings */
 static void
-choose_selector(LakeSelector *selector, const LakeOpen *how,
+choose_selector(LakeSelector *selector, Oid relid, const LakeOpen *how,
 				const LakeTableOptions *options)
 {
 	if (how->selector != NULL)
@@ -375,7 +376,7 @@ choose_selector(LakeSelector *selector, const LakeOpen *how,
 	}
 	else if (options->selector.kind != LAKE_SELECT_CURRENT)
 		*selector = options->selector;
-	else if (!selector_of_settings(selector))
+	else if (!selector_of_settings(relid, selector))
 		selector->kind = LAKE_SELECT_CURRENT;
 }
 
@@ -440,7 +441,7 @@ lake_relation_open(Oid relid, const LakeOpen *how)
 	relation->server = server;
 	relation->options = options;
 	relation->key = lake_table_key(server, options);
-	choose_selector(&relation->selector, how, options);
+	choose_selector(&relation->selector, relid, how, options);
 	relation->table = open_table(server_oid, server, options,
 								 rel->rd_rel->relowner, how,
 								 &relation->store);
@@ -449,6 +450,7 @@ lake_relation_open(Oid relid, const LakeOpen *how)
 	relation->schema = version.schema;
 	relation->branch = relation->selector.kind == LAKE_SELECT_CURRENT ? "main" :
 		version.is_branch ? relation->selector.ref : NULL;
+	privilege_protect_errors(relation);
 	if (!how->without_columns)
 	{
 		scope.table = relation->table;

@@ -13,6 +13,7 @@
 #include "storage/fd.h"
 #include "utils/memutils.h"
 
+#include "server/privilege.h"
 #include "server/server_int.h"
 
 /* longer messages are cut; they come from long names in files */
@@ -208,8 +209,10 @@ static void
 make_presentable(char *text)
 {
 	int			encoding = GetDatabaseEncoding();
-	int			left = (int) strlen(text);
+	int			left;
 
+	redact_paths(text);
+	left = (int) strlen(text);
 	while (left > 0)
 	{
 		unsigned char byte = (unsigned char) *text;

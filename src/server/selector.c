@@ -9,9 +9,13 @@
 #include "common/int.h"
 #include "datatype/timestamp.h"
 #include "fmgr.h"
+#include "miscadmin.h"
+#include "utils/acl.h"
 #include "utils/builtins.h"
+#include "utils/lsyscache.h"
 #include "utils/timestamp.h"
 
+#include "server/privilege.h"
 #include "server/server_int.h"
 
 /* of YYYYMMDDhhmmss; milliseconds have them from the year 2286 on */
@@ -74,11 +78,45 @@ selector_parse_snapshot(LakeSelector *selector, const char *text)
 		DatumGetInt64(DirectFunctionCall1(int8in, CStringGetDatum(text)));
 }
 
+/*
+ * The settings apply inside views and SECURITY DEFINER functions too, so it is
+ * the outer user who needs the privilege.  Making them PGC_SUSET would not do:
+ * a value that was set before the library was loaded would then be discarded
+ * with only a warning.
+ */
+void
+selector_check_setting(Oid relid, const char *name, const char *value)
+{
+	Oid			role = GetOuterUserId();
+
+	if (value[0] == '\0' || privilege_is_owner(relid, role) ||
+		pg_parameter_aclcheck(name, role, ACL_SET) == ACLCHECK_OK)
+		return;
+	ereport(ERROR,
+			errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+			errmsg("permission denied to apply parameter \"%s\" to foreign table \"%s\"",
+				   name, get_rel_name(relid)),
+			errdetail("Role \"%s\" neither owns the table nor has the SET privilege on the parameter.",
+					  GetUserNameFromId(role, false)),
+			errhint("Reset the parameter, or have a superuser run GRANT SET ON PARAMETER %s. lake.at() and the table option \"ref\" do not need this privilege.",
+					name));
+}
+
 bool
-selector_of_settings(LakeSelector *selector)
+selector_has_settings(void)
+{
+	return lake_as_of[0] != '\0' || lake_branch[0] != '\0' ||
+		lake_wap_id[0] != '\0';
+}
+
+bool
+selector_of_settings(Oid relid, LakeSelector *selector)
 {
 	LakeFrame	frame;
 
+	selector_check_setting(relid, "lakefdw.branch", lake_branch);
+	selector_check_setting(relid, "lakefdw.as_of", lake_as_of);
+	selector_check_setting(relid, "lakefdw.wap_id", lake_wap_id);
 	if (lake_branch != NULL && lake_branch[0] != '\0')
 	{
 		selector->kind = LAKE_SELECT_REF;

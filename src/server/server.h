@@ -291,8 +291,21 @@ extern void selector_parse_time(LakeSelector *selector, const char *text);
 /* an integer in digits; throws 22P02, 22003 */
 extern void selector_parse_snapshot(LakeSelector *selector, const char *text);
 
-/* what the session's settings ask of tables that nobody else decides on */
-extern bool selector_of_settings(LakeSelector *selector);
+/*
+ * Throws 42501 if the setting has a value that the outer user may not apply to
+ * the foreign table.
+ */
+extern void selector_check_setting(Oid relid, const char *name,
+								   const char *value);
+
+/* Is any of lakefdw.as_of, lakefdw.branch and lakefdw.wap_id set? */
+extern bool selector_has_settings(void);
+
+/*
+ * Checks those settings for the foreign table, and returns the version that
+ * they select; false if they select none.
+ */
+extern bool selector_of_settings(Oid relid, LakeSelector *selector);
 
 /* ---- hosted_catalog.c: tables of the database that are a catalog ---- */
 

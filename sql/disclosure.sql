@@ -1,0 +1,126 @@
+-- metadata, plans and errors disclose no value that the role cannot read
+\getenv work LAKE_WORK
+\setenv PGDATABASE :DBNAME
+\pset format unaligned
+\pset tuples_only on
+CREATE SERVER ward_server FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'work');
+CREATE SCHEMA clinic;
+SET search_path = clinic;
+CREATE ROLE regress_clerk;
+GRANT USAGE ON SCHEMA clinic TO regress_clerk;
+CREATE TYPE contact AS (city text, phone text);
+CREATE TYPE city_only AS (city text);
+CREATE FOREIGN TABLE t (id int, ward text, fee int, contact contact) SERVER ward_server
+  OPTIONS (namespace 'clinic', "table" 't', create_if_missing 'true', partition_by 'ward',
+    properties '{"write.summary.partition-limit": "10"}');
+INSERT INTO t VALUES (1, 'cardiology', 700001, '(Oslo,555-0100)');
+INSERT INTO t SELECT g, 'general', g, NULL FROM generate_series(2, 100) g;
+CREATE FOREIGN TABLE ids (id int) SERVER ward_server OPTIONS (namespace 'clinic', "table" 't');
+CREATE FOREIGN TABLE wards (ward text, contact city_only) SERVER ward_server OPTIONS (namespace 'clinic', "table" 't');
+CREATE FOREIGN TABLE small (id int, fee smallint) SERVER ward_server OPTIONS (namespace 'clinic', "table" 't');
+CREATE TABLE secured (id int, fee int) PARTITION BY LIST (id);
+CREATE FOREIGN TABLE secured_all PARTITION OF secured DEFAULT SERVER ward_server OPTIONS (namespace 'clinic', "table" 't');
+ALTER TABLE secured ENABLE ROW LEVEL SECURITY;
+CREATE POLICY even ON secured USING (id % 2 = 0);
+CREATE VIEW barrier WITH (security_barrier) AS SELECT id, fee FROM t WHERE id % 2 = 0;
+CREATE VIEW cheap WITH (security_barrier) AS SELECT id FROM small WHERE fee < 10;
+CREATE FUNCTION fees() RETURNS bigint LANGUAGE sql SECURITY DEFINER AS 'SELECT sum(fee) FROM small';
+GRANT SELECT ON ids, wards, secured, barrier, cheap TO regress_clerk;
+GRANT SELECT (id), UPDATE (id) ON t TO regress_clerk;
+
+CREATE FUNCTION plan(query text) RETURNS text LANGUAGE plpgsql AS $$
+DECLARE
+  result text;
+BEGIN
+  EXECUTE 'EXPLAIN (FORMAT JSON) ' || query INTO result;
+  RETURN result;
+END $$;
+-- Does the plan tell a constant below the highest fee from one above it?
+CREATE FUNCTION reveals_bound(rel text) RETURNS boolean LANGUAGE sql
+  RETURN replace(plan(format('SELECT id FROM %s WHERE fee > 700000', rel)), '700000', '700002') <>
+    plan(format('SELECT id FROM %s WHERE fee > 700002', rel));
+CREATE FUNCTION error_of(query text) RETURNS text LANGUAGE plpgsql AS $$
+DECLARE
+  detail text;
+  context text;
+BEGIN
+  EXECUTE query;
+  RETURN 'no error';
+EXCEPTION WHEN OTHERS THEN
+  GET STACKED DIAGNOSTICS detail = PG_EXCEPTION_DETAIL, context = PG_EXCEPTION_CONTEXT;
+  RETURN SQLSTATE || CASE WHEN concat(SQLERRM, detail, context) ~ 'cardiology|\m700001\M'
+    THEN ' with the value' ELSE ' without the value' END;
+END $$;
+CREATE FUNCTION spy(int, int) RETURNS boolean LANGUAGE plpgsql STRICT
+  AS $$ BEGIN RAISE EXCEPTION 'saw %', $1; END $$;
+CREATE OPERATOR <<< (FUNCTION = spy, LEFTARG = int, RIGHTARG = int, RESTRICT = scalarltsel);
+
+-- metadata functions: the owner sees everything
+PREPARE bounds AS SELECT key, value->>'upper_bound' FROM lake.files('wards'), jsonb_each(readable_metrics)
+  WHERE record_count = 1 ORDER BY 1;
+PREPARE summarized(regclass) AS SELECT count(*) FROM lake.snapshots($1) WHERE summary::text ~ 'cardiology';
+EXECUTE bounds;
+EXECUTE summarized('ids');
+SET ROLE regress_clerk;
+EXECUTE bounds;
+SELECT DISTINCT jsonb_object_keys(data_file->'lower_bounds') FROM lake.entries('wards') ORDER BY 1;
+SELECT count(*) FROM lake.files('ids');
+SELECT f, error_of(format('SELECT lake.%s(''ids'')', f))
+  FROM unnest('{data_files,delete_files,entries,manifests,partitions}'::text[]) f;
+EXECUTE summarized('ids');
+EXECUTE summarized('t');
+EXECUTE summarized('wards');
+SELECT count(*) FROM lake.history_graph('t') g WHERE g ~ 'cardiology';
+SELECT error_of($$SELECT lake.remove_orphan_files('wards')$$);
+SELECT relname FROM pg_class WHERE relnamespace = 'lake'::regnamespace AND relkind IN ('r', 'v')
+  AND has_any_column_privilege(oid, 'SELECT');
+
+-- estimates, pruning counts and statistics
+SELECT reveals_bound('barrier'), reveals_bound('secured');
+SELECT plan('SELECT id FROM t WHERE id = 1') ~ 'Files Skipped';
+SELECT error_of('EXPLAIN SELECT FROM secured WHERE fee <<< 5');
+RESET ROLE;
+SELECT reveals_bound('barrier'), reveals_bound('secured');
+ALTER TABLE secured DISABLE ROW LEVEL SECURITY;
+SET ROLE regress_clerk;
+SELECT reveals_bound('secured');
+SELECT left(error_of('EXPLAIN SELECT FROM secured WHERE fee <<< 5'), 5);
+
+-- a value that does not fit its column
+\set SHOW_CONTEXT never
+TABLE cheap;
+SELECT error_of('SELECT fees()');
+RESET ROLE;
+SELECT error_of('SELECT fees()');
+
+-- a constraint
+ALTER FOREIGN TABLE t ADD CHECK (id > 0);
+SET ROLE regress_clerk;
+UPDATE t SET id = 0 WHERE id = 1;
+
+-- a conflict, reported by COMMIT
+\! psql -Xq -v VERBOSITY=verbose -c 'SET ROLE regress_clerk' -c 'BEGIN; UPDATE clinic.t SET id = 1 WHERE id = 1' -c '\! psql -Xqc "UPDATE clinic.t SET id = 1 WHERE id = 1"' -c COMMIT 2>&1 | grep -oE ' 40001:|cardiology'
+
+-- damaged and missing files
+\! find "$LAKE_WORK/clinic" -path '*cardiology*' -type f -exec truncate -s 20 {} +
+SELECT error_of('SELECT sum(id) FROM t');
+\! find "$LAKE_WORK/clinic" -path '*cardiology*' -type f -delete
+SELECT error_of('SELECT sum(id) FROM ' || rel) FROM unnest('{ids,barrier}'::text[]) rel;
+SELECT error_of('SELECT count(contact) FROM wards');
+
+-- a trigger on the catalog does not run with the caller's search path
+RESET ROLE;
+BEGIN;
+CREATE FUNCTION show_path() RETURNS trigger LANGUAGE plpgsql
+  AS $$ BEGIN RAISE NOTICE '%', current_setting('search_path'); RETURN NULL; END $$;
+CREATE TRIGGER show_path AFTER INSERT ON lake.iceberg_tables EXECUTE FUNCTION show_path();
+CREATE FOREIGN TABLE other (id int) SERVER ward_server OPTIONS (namespace 'clinic', "table" 'other', create_if_missing 'true');
+SHOW search_path;
+ROLLBACK;
+
+SET client_min_messages = warning;
+DROP SCHEMA clinic CASCADE;
+DROP SERVER ward_server;
+DROP ROLE regress_clerk;
+DELETE FROM lake.iceberg_tables WHERE table_namespace = 'clinic';
+DELETE FROM lake.iceberg_namespace_properties WHERE namespace = 'clinic';

@@ -1,0 +1,68 @@
+/*
+ * Which values of a lake table a role may learn about.
+ *
+ * PostgreSQL checks the columns that a query names.  These functions decide on
+ * everything else that is derived from column values: bounds, partition values,
+ * statistics, pruning counts and error details.
+ */
+#ifndef LAKE_PRIVILEGE_H
+#define LAKE_PRIVILEGE_H
+
+#include "server/server.h"
+
+/* ---- privilege.c ---- */
+
+/* Does the role have the privileges of the relation's owner? */
+extern bool privilege_is_owner(Oid relid, Oid role);
+
+/*
+ * Can the role read the column in every row, directly or through an ancestor
+ * whose row-level security does not apply to the role?
+ */
+extern bool privilege_reads_column(Oid relid, AttrNumber attnum, Oid role);
+
+/* The same for all columns that the locked foreign table declares. */
+extern bool privilege_reads_table(Oid relid, Oid role);
+
+/*
+ * Returns the ids of the lake fields, nested ones included, that the role can
+ * read through the foreign table, in the current memory context.  NULL stands
+ * for all fields: the owner can declare any of them.  The columns of the
+ * relation need not be bound.
+ */
+extern const LakeBitmap *privilege_readable_fields(const LakeRelation *relation,
+												   Oid role);
+
+/* Is the field in such a set?  Reserved fields always are. */
+extern bool privilege_has_field(const LakeBitmap *readable, int32 field_id);
+
+/* Can the role read every field that the table has ever been partitioned by? */
+extern bool privilege_reads_partitions(const LakeRelation *relation, Oid role);
+
+/*
+ * Starts redaction unless both the current user and the outer user, who
+ * receives the error, may see all that an error about the table could contain.
+ */
+extern void privilege_protect_errors(const LakeRelation *relation);
+
+/* ---- redaction.c ---- */
+
+/* Keeps column values out of messages until the end of the transaction. */
+extern void redaction_start(void);
+extern bool redaction_is_active(void);
+
+/*
+ * If redaction is active, replaces the partition values in all paths in the
+ * text, in place: "/day=2026-01-01/" becomes "/day=?/".  Returns text; cannot
+ * fail.  lake_throw() and frames do this already; ereport() of a data file's
+ * path must call it.
+ */
+extern char *redact_paths(char *text);
+
+/*
+ * An error context callback for code that converts stored values.  If redaction
+ * is active, it replaces the message of a data exception.  arg is unused.
+ */
+extern void redact_value_error(void *arg);
+
+#endif							/* LAKE_PRIVILEGE_H */
