@@ -97,13 +97,13 @@ SELECT kind, files, queued FROM files('t');
 \echo == ROLLBACK and savepoints take it back
 SELECT count(*) AS queued FROM lake.deletion_queue \gset
 SELECT lake.drop_branch('t', 'audit'), lake.drop_tag('t', 'first');
-SELECT metadata_location AS pointer FROM lake.iceberg_tables WHERE table_name = 't' \gset
+SELECT metadata_location AS pointer FROM lake.iceberg_tables WHERE catalog_name = 'old' AND table_name = 't' \gset
 BEGIN;
 SELECT * FROM expire('t', now(), dry_run => false);
 SELECT count(*) > :queued FROM lake.deletion_queue;
 SELECT number(array_agg(snapshot_id)) FROM lake.snapshots('t');
 ROLLBACK;
-SELECT metadata_location = :'pointer' FROM lake.iceberg_tables WHERE table_name = 't';
+SELECT metadata_location = :'pointer' FROM lake.iceberg_tables WHERE catalog_name = 'old' AND table_name = 't';
 BEGIN;
 INSERT INTO t VALUES (22, 5);
 SAVEPOINT s;

@@ -28,3 +28,8 @@ DELETE FROM barrier;
 -- System columns of other tables can be used.
 UPDATE t SET id = 3 FROM heap RETURNING heap.ctid;
 TABLE p ORDER BY id;
+CREATE FUNCTION nothing() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RETURN NULL; END $$;
+CREATE TRIGGER located AFTER INSERT OR UPDATE ON p FOR EACH ROW WHEN (NEW.ctid <> '(9,9)') EXECUTE FUNCTION nothing();
+INSERT INTO p VALUES (2);
+UPDATE t SET id = 4;
+DELETE FROM t RETURNING id;

@@ -10,6 +10,7 @@
 
 #include "access/htup_details.h"
 #include "access/sysattr.h"
+#include "catalog/pg_trigger.h"
 #include "catalog/pg_type.h"
 #include "executor/executor.h"
 #include "nodes/makefuncs.h"
@@ -23,6 +24,7 @@
 #include "fdw/plan_filter.h"
 #include "fdw/row_check.h"
 #include "fdw/statement.h"
+#include "fdw/system_columns.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
@@ -66,30 +68,6 @@ typedef struct LakeModify
 
 /* ---- planning ---- */
 
-static const char *
-qualified_name(Oid relid)
-{
-	return psprintf("%s.%s", get_namespace_name(get_rel_namespace(relid)),
-					get_rel_name(relid));
-}
-
-static void
-refuse_system_columns(PlannerInfo *root, Relation relation)
-{
-	Query	   *query = root->parse;
-	Index		varno = query->resultRelation;
-	Bitmapset  *attnums = NULL;
-
-	pull_varattnos((Node *) query->targetList, varno, &attnums);
-	pull_varattnos((Node *) query->jointree, varno, &attnums);
-	pull_varattnos((Node *) query->returningList, varno, &attnums);
-	pull_varattnos((Node *) query->withCheckOptions, varno, &attnums);
-	pull_varattnos((Node *) planner_rt_fetch(varno, root)->securityQuals, varno,
-				   &attnums);
-	plan_refuse_system_columns(qualified_name(RelationGetRelid(relation)),
-							   attnums, false);
-}
-
 void
 lakeAddForeignUpdateTargets(PlannerInfo *root, Index rtindex,
 							RangeTblEntry *target_rte,
@@ -98,7 +76,7 @@ lakeAddForeignUpdateTargets(PlannerInfo *root, Index rtindex,
 	Var		   *var;
 
 	/* before it has one of our own: the ctid that a user asks for is no ctid */
-	refuse_system_columns(root, target_relation);
+	system_columns_check_target(root, target_relation);
 	var = makeVar(rtindex, SelfItemPointerAttributeNumber, TIDOID, -1,
 				  InvalidOid, 0);
 	add_row_identity_var(root, var, rtindex, TID_NAME);
@@ -109,29 +87,11 @@ lakeAddForeignUpdateTargets(PlannerInfo *root, Index rtindex,
 	add_row_identity_var(root, var, rtindex, ROW_NAME);
 }
 
-/*
- * No scan checks the system columns of an inserted row.  All result relations
- * of a plan use the same ones, so the first stands for any partition.
- */
-static void
-refuse_new_system_columns(const ModifyTable *plan, Oid relid)
-{
-	Index		varno = linitial_int(plan->resultRelations);
-	Bitmapset  *attnums = NULL;
-
-	if (plan->returningLists != NIL)
-		pull_varattnos(linitial(plan->returningLists), varno, &attnums);
-	if (plan->withCheckOptionLists != NIL)
-		pull_varattnos(linitial(plan->withCheckOptionLists), varno, &attnums);
-	if (attnums != NULL)
-		plan_refuse_system_columns(qualified_name(relid), attnums, false);
-}
-
 List *
 lakePlanForeignModify(PlannerInfo *root, ModifyTable *plan,
 					  Index result_relation, int subplan_index)
 {
-	refuse_new_system_columns(plan,
+	system_columns_check_plan(plan,
 							  planner_rt_fetch(result_relation, root)->relid);
 	return NIL;
 }
@@ -380,6 +340,8 @@ lakeBeginForeignModify(ModifyTableState *state, ResultRelInfo *result,
 	modify = create_modify(rel, estate->es_snapshot,
 						   state->operation == CMD_UPDATE ?
 						   STAGED_UPDATE : STAGED_DELETE);
+	system_columns_check_triggers(result, state->operation == CMD_UPDATE ?
+								  TRIGGER_TYPE_UPDATE : TRIGGER_TYPE_DELETE);
 	modify->target = statement_target(estate, modify->table);
 	modify->tid_attribute = junk_attribute(state, TID_NAME);
 	modify->row_attribute = junk_attribute(state, ROW_NAME);
@@ -416,7 +378,8 @@ lakeBeginForeignInsert(ModifyTableState *state, ResultRelInfo *result)
 	staged_hold_writer(inserter->table);
 	/* The planner has not seen a partition that rows are routed to. */
 	if (result->ri_RootResultRelInfo != NULL && state->ps.plan != NULL)
-		refuse_new_system_columns((ModifyTable *) state->ps.plan, relid);
+		system_columns_check_plan((ModifyTable *) state->ps.plan, relid);
+	system_columns_check_triggers(result, TRIGGER_TYPE_INSERT);
 	inserter->users++;
 	statement_register(estate);
 	if (modify == NULL)

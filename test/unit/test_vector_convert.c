@@ -427,14 +427,16 @@ a_dictionary_is_converted_once(LakeArena *arena)
 static void
 a_misfit_in_a_dictionary_is_found(LakeArena *arena)
 {
-	static const int64_t values[] = {1, -1};
-	static const uint32_t codes[] = {0, 0};
+	static const int64_t values[] = {-1, 1};
+	static const uint32_t codes[] = {1, 0};
 	LakeDictionary dictionary = {0, VECTOR_I64, 2, values};
 	LakeVector	vector = {.layout = VECTOR_I64, .count = 2,
 	.dict = &dictionary, .codes = codes};
 	Case	   *c = make_unsigned(arena, LAKE_LONG, PARQUET_INT64, 64);
 
 	c->converter = vector_converter_create(arena, &c->map, false);
+	CHECK_INT(number(vector_converter_load(c->converter, &vector, 2), 0), 1);
+	vector_converter_check(c->converter, NULL, 1);
 	CHECK_THROWS(LAKE_ERROR_OUT_OF_RANGE, "\"c\"",
 				 vector_converter_apply(c->converter, &vector, 2));
 }

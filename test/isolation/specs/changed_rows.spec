@@ -31,9 +31,12 @@ step s2_at		{ UPDATE local SET val = val + (SELECT count(*) FROM lake.at(NULL::t
 # the lake's row is that of the first try, which does not match any more
 step s2_join	{ UPDATE local SET val = local.val + t.val FROM t WHERE t.id = local.key; }
 step s2_lock	{ SELECT local.key, t.val FROM local JOIN t ON t.id = local.key FOR UPDATE OF local; }
+# the saved row still matches, and passes a pushed and a local condition again
+step s2_filter	{ UPDATE local SET val = local.val + t.val FROM t WHERE t.id = local.id AND t.id < 9 AND t.val % 3 = 1; }
 step s2_see		{ SELECT * FROM local; }
 
 permutation s1_begin s1_change s2_count s1_commit s2_see
 permutation s1_begin s1_change s2_at s1_commit s2_see
 permutation s1_begin s1_change s2_join s1_commit s2_see
 permutation s1_begin s1_change s2_lock s1_commit
+permutation s1_begin s1_change s2_filter s1_commit s2_see

@@ -1,0 +1,20 @@
+/*
+ * Checks that raise 0A000 if a statement uses a system column, other than
+ * tableoid, of the lake table that it writes.  Private to this folder.
+ */
+#ifndef LAKE_SYSTEM_COLUMNS_H
+#define LAKE_SYSTEM_COLUMNS_H
+
+#include "fdw/fdw.h"
+
+/* Checks an UPDATE or DELETE, before the row identity has been added to it. */
+extern void system_columns_check_target(PlannerInfo *root, Relation relation);
+
+/* Checks RETURNING and check options.  relid names the table in the message. */
+extern void system_columns_check_plan(const ModifyTable *plan, Oid relid);
+
+/* Checks the WHEN conditions of triggers.  event is a TRIGGER_TYPE bit. */
+extern void system_columns_check_triggers(const ResultRelInfo *result,
+										  int event);
+
+#endif							/* LAKE_SYSTEM_COLUMNS_H */
