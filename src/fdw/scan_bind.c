@@ -415,7 +415,10 @@ scan_begin_relation(LakeScan *scan)
 	scan->selector = linitial(plan->fdw_exprs);
 	if (exprType((Node *) scan->selector) == BYTEAOID)
 		scan->changes = changelog_scan_create(scan->context);
+	/* Subplans have slots, which the executor clears after the scan ends. */
+	MemoryContextSwitchTo(scan->node->ss.ps.state->es_query_cxt);
 	scan->selector_state = ExecInitExpr(scan->selector, &scan->node->ss.ps);
+	MemoryContextSwitchTo(scan->context);
 	scan_collect_parameters((Node *) scan->selector, &scan->selector_params);
 	scan->selector_is_open = is_open || scan->selector_params != NULL ||
 		contain_subplans((Node *) scan->selector);

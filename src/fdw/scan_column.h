@@ -36,7 +36,7 @@ extern uint32 scan_column_sample(ScanColumn *column, TaskReader *reader,
 
 /*
  * Takes over the evaluation of the plan node's quals from the executor.
- * Allocates in the current memory context, which must last as long as the scan.
+ * Their state is freed with the executor state.
  */
 extern void scan_filter_begin(LakeScan *scan);
 

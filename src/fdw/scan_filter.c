@@ -28,17 +28,18 @@ void
 scan_filter_begin(LakeScan *scan)
 {
 	PlanState  *node = &scan->node->ss.ps;
-	int			subplan_count = list_length(node->subPlan);
+	MemoryContext caller;
 	ListCell   *cell;
 
 	/* EvalPlanQual tests saved rows, which do not pass through the scan. */
 	if (node->state->es_epq_active != NULL || scan->explain_only)
 		return;
+	/* Subplans have slots, which the executor clears after the scan ends. */
+	caller = MemoryContextSwitchTo(node->state->es_query_cxt);
 	foreach(cell, node->plan->qual)
 		scan->plan_quals = lappend(scan->plan_quals,
 								   ExecInitQual(list_make1(lfirst(cell)), node));
-	/* The executor has already listed the subplans of these quals. */
-	node->subPlan = list_truncate(node->subPlan, subplan_count);
+	MemoryContextSwitchTo(caller);
 	node->qual = NULL;
 	if (scan->node->ss.ss_currentRelation != NULL)
 		scan->slot->tts_tableOid =
