@@ -176,6 +176,19 @@ remove_file(ChangeBuilder *builder, const char *path, bool is_deletes,
 	builder->removed = lappend(builder->removed, removed);
 }
 
+static void
+remove_vectors(ChangeBuilder *builder, const ScanTask *task)
+{
+	for (int i = 0; i < task->delete_count; i++)
+	{
+		const DeleteFile *deletes = task->deletes[i];
+
+		if (deletes->kind == DELETE_VECTOR)
+			remove_file(builder, deletes->path, true,
+						deletes->content_offset);
+	}
+}
+
 /*
  * A file has one deletion vector: the new one takes in what the old one, and
  * position delete files from before the table's upgrade, have.
@@ -194,14 +207,7 @@ take_in_deletes(ChangeBuilder *builder, const ScanTask *task,
 	former = task_reader_positions(builder->reader);
 	if (former != NULL)
 		bitmap_union(positions, former);
-	for (int i = 0; i < task->delete_count; i++)
-	{
-		const DeleteFile *deletes = task->deletes[i];
-
-		if (deletes->kind == DELETE_VECTOR)
-			remove_file(builder, deletes->path, true,
-						deletes->content_offset);
-	}
+	remove_vectors(builder, task);
 }
 
 static void
@@ -268,6 +274,13 @@ change_files(ChangeBuilder *builder)
 			if (!is_empty(file, deleted))
 				rewrite_file(builder, file);
 			remove_file(builder, file->file.task.path, false, -1);
+
+			/*
+			 * An earlier commit of the chain may merge concurrent deletes into
+			 * its own vector.  Naming the vector makes that a conflict.
+			 */
+			if (table->former != NULL)
+				remove_vectors(builder, &file->file.task);
 		}
 	}
 }

@@ -511,18 +511,12 @@ typedef bool (*ReadTest) (const ChangeRead *read);
  */
 extern const ChangeRead *conflict_match(const ConflictCheck *check,
 										ReadTest test, LakeArena *arena,
-										ManifestReader *reader);
+										ManifestReader *reader,
+										const ManifestEntry *entry);
 
 /* "that match (a = 3), as this transaction's DELETE looked for" */
 extern const char *conflict_filter_text(const ConflictCheck *check,
 										const ChangeRead *read);
-
-/*
- * Has the snapshot, one of those in between, only deletes of deletions?  Not so
- * if rows may have been updated before it: who merges delete files takes over
- * what others have in them.
- */
-extern bool conflict_only_deletes(const ConflictCheck *check, int64_t id);
 
 /* ---- conflict_deletes.c ---- */
 

@@ -48,24 +48,6 @@ has_operation(const LakeSnapshot *snapshot, const char *operation)
 		strcmp(snapshot->operation, operation) == 0;
 }
 
-bool
-conflict_only_deletes(const ConflictCheck *check, int64_t id)
-{
-	/* the oldest is the first */
-	for (int i = 0; i < check->snapshot_count; i++)
-	{
-		const LakeSnapshot *snapshot = check->snapshots[i];
-
-		if (snapshot->id == id)
-			return has_operation(snapshot, "delete");
-		if (!has_operation(snapshot, "append") &&
-			!has_operation(snapshot, "delete") &&
-			!has_operation(snapshot, "replace"))
-			return false;
-	}
-	return false;
-}
-
 /* parses those snapshots whose place in the index is marked, in a single walk */
 static void
 parse_snapshots(ConflictCheck *check, const IcebergSnapshotIndex *index,
@@ -171,21 +153,43 @@ conflict_filter_text(const ConflictCheck *check, const ChangeRead *read)
 					   "looked for", text, command);
 }
 
-static bool
-may_match(const Predicate *filter, LakeArena *arena, ManifestReader *reader)
+typedef struct EntryLookup
 {
+	ManifestReader *reader;
+	const ManifestEntry *entry;
+} EntryLookup;
+
+/* An equality delete removes rows whatever its non-key columns contain. */
+static bool
+entry_bounds(void *arg, int32_t field_id, const LakeType *type,
+			 LakeBounds *bounds)
+{
+	const EntryLookup *file = arg;
+	bool		applies = file->entry->content != CONTENT_EQUALITY_DELETES;
+
+	for (int i = 0; !applies && i < file->entry->equality_count; i++)
+		applies = file->entry->equality_ids[i].i == field_id;
+	return applies &&
+		manifest_reader_bounds(file->reader, field_id, type, bounds);
+}
+
+static bool
+may_match(const Predicate *filter, LakeArena *arena, ManifestReader *reader,
+		  const ManifestEntry *entry)
+{
+	EntryLookup file = {reader, entry};
 	const LakePartitionSpec *spec = manifest_reader_spec(reader);
 	TupleLookup lookup = {spec, manifest_reader_partition(reader, arena)};
 
 	return filter == NULL ||
 		(predicate_may_match(predicate_project(arena, filter, spec),
 							 plan_tuple_bounds, &lookup) &&
-		 predicate_may_match(filter, manifest_reader_bounds, reader));
+		 predicate_may_match(filter, entry_bounds, &file));
 }
 
 const ChangeRead *
 conflict_match(const ConflictCheck *check, ReadTest test, LakeArena *arena,
-			   ManifestReader *reader)
+			   ManifestReader *reader, const ManifestEntry *entry)
 {
 	const ChangeSet *changes = check->changes;
 
@@ -193,7 +197,7 @@ conflict_match(const ConflictCheck *check, ReadTest test, LakeArena *arena,
 	{
 		const ChangeRead *read = &changes->reads[i];
 
-		if (test(read) && may_match(read->filter, arena, reader))
+		if (test(read) && may_match(read->filter, arena, reader, entry))
 			return read;
 	}
 	return NULL;
@@ -238,7 +242,7 @@ find_added_in(const ConflictCheck *check, const ManifestFile *manifest,
 									 "again whose rows this transaction changes.");
 			break;
 		}
-		read = conflict_match(check, is_serializable, arena, reader);
+		read = conflict_match(check, is_serializable, arena, reader, &entry);
 		if (read != NULL)
 			conflict = conflict_make(check->arena, CONFLICT_ADDED_ROWS,
 									 "Data file \"%.*s\", added by a concurrent "

@@ -4,7 +4,7 @@
  *
  * Who rewrites a file needs it to have no new deletes, since they would not
  * reach the new file.  Who adds deletes of its own minds others' less: the same
- * row is refused, which the positions tell, unless both delete it.  At level
+ * row is refused, which the positions tell.  At level
  * serializable an UPDATE refuses all that may reach what it has looked for, too,
  * and no vector is replaced.
  *
@@ -28,8 +28,6 @@ typedef struct DeleteCheck
 {
 	const ConflictCheck *check;
 	LakeArena  *scratch;
-	bool		is_any_rewrite; /* by the reads */
-	bool		is_any_update;
 	bool		merges;			/* positions decide */
 	BytesMap	files;			/* path -> ConcernedFile */
 	LakeBuffer	order;			/* of ConcernedFile * */
@@ -101,13 +99,8 @@ collect_reads(DeleteCheck *deletes)
 	{
 		const ChangeRead *read = &changes->reads[i];
 
-		if (read->is_rewrite)
-			deletes->is_any_rewrite = true;
-		else
-		{
-			deletes->is_any_update |= read->is_update;
+		if (!read->is_rewrite)
 			deletes->merges &= read->isolation == CHANGE_SNAPSHOT;
-		}
 	}
 }
 
@@ -191,9 +184,9 @@ is_serializable_update(const ChangeRead *read)
 }
 
 static bool
-is_update(const ChangeRead *read)
+is_merge_on_read(const ChangeRead *read)
 {
-	return read->is_update && !read->is_rewrite;
+	return !read->is_rewrite && !read->is_truncate;
 }
 
 /* C4: positions cannot tell whether equality deletes hit the same rows */
@@ -204,7 +197,8 @@ match_filters(const DeleteCheck *deletes, LakeArena *arena,
 	const ChangeRead *read =
 		conflict_match(deletes->check,
 				   entry->content == CONTENT_EQUALITY_DELETES ?
-				   is_update : is_serializable_update, arena, reader);
+				   is_merge_on_read : is_serializable_update, arena, reader,
+				   entry);
 
 	if (read == NULL)
 		return NULL;
@@ -240,19 +234,6 @@ match_vector(const DeleteCheck *deletes, LakeArena *arena,
 }
 
 /*
- * A DELETE does not mind that rows are gone which it deletes too, unless it has
- * to write what was left of their file.
- */
-static bool
-is_harmless(const DeleteCheck *deletes, const ManifestEntry *entry)
-{
-	if (deletes->is_any_update || deletes->is_any_rewrite ||
-		deletes->vectors.count > 0 || deletes->check->changes->read_count == 0)
-		return false;
-	return conflict_only_deletes(deletes->check, entry->snapshot_id);
-}
-
-/*
  * Adds delete files of a manifest to the index; those at most as old as after,
  * and the transaction's own, are left out.  Conflicts by filter end it, if checks
  * is true.
@@ -284,7 +265,7 @@ index_manifest(DeleteCheck *deletes, const ManifestFile *manifest,
 			conflict = match_vector(deletes, values, &entry);
 		if (checks && conflict == NULL)
 			conflict = match_filters(deletes, values, reader, &entry);
-		if (conflict == NULL && (!checks || !is_harmless(deletes, &entry)))
+		if (conflict == NULL)
 		{
 			key.len = 0;
 			manifest_reader_partition_key(reader, &key);
@@ -449,8 +430,7 @@ match_positions(DeleteCheck *deletes, const ConcernedFile *file,
 	return NULL;
 }
 
-/* equality deletes do not matter here: a DELETE does not mind, for an UPDATE
- * they are a conflict anyway */
+/* Equality deletes have been compared with the filters already. */
 static const Conflict *
 check_positions(DeleteCheck *deletes, const ConcernedFile *file,
 				const ScanTask *task)

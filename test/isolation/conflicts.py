@@ -9,8 +9,6 @@ One commit comes second: it was begun before the first one committed.  A cell
 says which of the format's checks refuses it:
 
     .   none: both are in the table
-    L   none, but the delete is lost: positions cannot tell that an equality
-        delete and a new row were the update of a row which it deletes
     C1  data files have been added that may have rows which it has looked for
     C3  a data file has gone of which it deletes or updates rows
     C4  delete files have been added that may reach rows which it has looked for
@@ -25,9 +23,9 @@ says which of the format's checks refuses it:
 The rules are the format's, with three exceptions.  C3 holds for DELETE even if
 the file has gone by a deletion.  Position deletes are compared by position (P)
 instead of C4 and C6 where the level of the table is "snapshot"; and for DELETE
-of both levels where they come from an UPDATE, since the row is there still.
-Deletes by a deletion are no conflict for who deletes all rows of the file,
-too.  All of it is the same in READ COMMITTED and REPEATABLE READ; in a
+of both levels, so that no row is deleted twice.  For the same reason C4 holds
+for DELETE after equality deletes.
+All of it is the same in READ COMMITTED and REPEATABLE READ; in a
 SERIALIZABLE session any move of the pointer is a conflict.
 """
 
@@ -69,17 +67,17 @@ truncate              .   .   C7 C7  C7 C7  C3 C3  -  -   C3 C3  -  -   C7 C7  C
 cow_update_other      .   C1  C1 .   C1 .   C1 .   -  -   C1 .   -  -   C1 .   C1 .
 cow_delete_other      .   C1  .  .   .  .   .  .   -  -   .  .   -  -   .  .   .  .
 delete_other_file     .   .   .  .   .  .   .  .   -  -   .  .   -  -   .  .   .  .
-mor_delete_same       .   .   C5 C5  -  -   .  .   C6 P   C4 P   C4 P   C5 C5  .  .
-mor_delete_row        .   .   C5 C5  -  -   .  .   C6 .   C4 .   C4 .   C5 C5  .  .
+mor_delete_same       .   .   C5 C5  -  -   P  P   C6 P   C4 P   C4 P   C5 C5  C5 C5
+mor_delete_row        .   .   C5 C5  -  -   .  .   C6 .   C4 .   C4 .   C5 C5  C5 C5
 mor_delete_other      .   .   .  .   -  -   .  .   .  .   C4 .   C4 .   .  .   .  .
-mor_delete_both       .   .   C5 C5  -  -   .  .   C6 .   C4 .   C4 .   C5 C5  .  .
+mor_delete_both       .   .   C5 C5  -  -   .  .   C6 .   C4 .   C4 .   C5 C5  C5 C5
 mor_update_same_match .   C1  C1 C5  -  -   C1 P   C1 P   C1 P   C1 P   C1 C5  C1 C5
 mor_update_same       .   C1  C5 C5  -  -   P  P   C6 P   C4 P   C4 P   C1 C5  C1 C5
 mor_update_row_match  .   C1  C1 C5  -  -   C1 .   C1 .   C1 .   C1 .   C1 C5  C1 C5
 mor_update_row        .   C1  C5 C5  -  -   .  .   C6 .   C4 .   C4 .   C5 C5  C5 C5
 mor_update_other      .   C1  .  .   -  -   .  .   .  .   C4 .   C4 .   .  .   .  .
-equality_delete       .   .   C5 C5  -  -   .  .   .  .   C4 C4  C4 C4  C5 C5  .  .
-upsert                .   C1  C1 C5  -  -   C1 L   C1 L   C1 C4  C1 C4  C1 C5  C1 C5
+equality_delete       .   .   C5 C5  -  -   C4 C4  C4 C4  C4 C4  C4 C4  C5 C5  C4 C4
+upsert                .   C1  C1 C5  -  -   C1 C4  C1 C4  C1 C4  C1 C4  C1 C5  C1 C4
 compact               .   .   C7 C7  C7 C7  C3 C3  C3 C3  C3 C3  C3 C3  C7 C7  C7 C7
 compact_other         .   .   .  .   .  .   .  .   .  .   .  .   .  .   .  .   .  .
 overwrite             .   C1  C7 C7  C7 C7  C3 C3  C3 C3  C3 C3  C3 C3  C7 C7  C7 C7
@@ -323,7 +321,7 @@ def check(name, table):
         for session, error in refused.items():
             if session == "ser":
                 cell = "S"
-            if (error is not None) != (cell not in (".", "L")):
+            if (error is not None) != (cell != "."):
                 problems.append("%s: %s after %s in %s, %s: %s, but the table "
                                 "says %s" % (name, statement, first, label,
                                              session, error, cell))

@@ -7,8 +7,8 @@
 A history: statements that come before; the second's, in one transaction, which
 reads what is there by then; the first's, each committed alone; the second's
 commit.  Versions, modes and levels vary.  A commit that is allowed must leave
-the rows of both, may have changed no row that the first has changed (both may
-have deleted it), and at level serializable no row that the first has made may
+the rows of both, may have changed no row that the first has changed,
+and at level serializable no row that the first has made may
 match what the second has looked for.  One that is refused must leave no trace.
 """
 
@@ -128,8 +128,7 @@ def judge(history, is_refused, found):
     right = dict(first)
     if not is_refused:
         for i in changed:
-            if i in base and first.get(i) != base[i] and \
-                    (i in first or i in second):
+            if i in base and first.get(i) != base[i]:
                 problems.append("row %d was changed by both" % i)
             right.pop(i, None)
             if i in second:

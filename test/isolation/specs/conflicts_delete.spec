@@ -12,7 +12,7 @@
 #     cow_update_other      C1       .        -        -
 #     cow_delete_other      .        .        -        -
 #     delete_other_file     .        .        -        -
-#     mor_delete_same       .        .        C6       P
+#     mor_delete_same       P        P        C6       P
 #     mor_delete_row        .        .        C6       .
 #     mor_delete_other      .        .        .        .
 #     mor_delete_both       .        .        C6       .
@@ -21,8 +21,8 @@
 #     mor_update_row_match  C1       .        C1       .
 #     mor_update_row        .        .        C6       .
 #     mor_update_other      .        .        .        .
-#     equality_delete       .        .        .        .
-#     upsert                C1       L        C1       L
+#     equality_delete       C4       C4       C4       C4
+#     upsert                C1       C4       C1       C4
 #     compact               C3       C3       C3       C3
 #     compact_other         .        .        .        .
 #     overwrite             C3       C3       C3       C3

@@ -41,7 +41,7 @@ permutation v3_se delete_file update_row delete_third commit rows
 permutation v2_sn delete update_same delete_row commit rows
 permutation v2_se delete update_same delete_row commit rows
 permutation v3_sn delete update_same delete_row commit rows
-# deletes alone are
+# deleting a whole file conflicts with any concurrent delete of its rows
 permutation v2_sn delete_file delete_row delete_third commit rows
 permutation v3_sn delete_file delete_row delete_third commit rows
 # the file had deletes before: their vector is replaced by both
