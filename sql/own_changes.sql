@@ -57,7 +57,7 @@ FETCH ALL FROM c;
 ROLLBACK;
 SELECT * FROM seen;
 -- the version that the transaction has fixed, and not a newer one
-BEGIN;
+BEGIN ISOLATION LEVEL REPEATABLE READ;
 DELETE FROM refs WHERE id = 1;
 UPDATE lake.iceberg_tables SET metadata_location = 'file:///srv/lake/cases/refs/metadata/v2.metadata.json'
   WHERE table_namespace = 'own';

@@ -294,6 +294,7 @@ static void
 do_batch(CarryBatch *batch)
 {
 	CarryRun	run;
+	ScanTask	task;
 	uint64		row = 0;
 
 	begin_run(&run, batch);
@@ -310,7 +311,12 @@ do_batch(CarryBatch *batch)
 								   batch->rows[row + count - 1].number -
 								   STAGED_FIRST_ROW + 1);
 		else
-			task_reader_begin(run.reader, &file->task);
+		{
+			/* The scan has applied the delete files of the version it read. */
+			task = file->task;
+			task.delete_count = 0;
+			task_reader_begin(run.reader, &task);
+		}
 		carry_task(&run, batch->rows + row, count,
 				   file == NULL ? STAGED_FIRST_ROW : file->first,
 				   file == NULL);

@@ -5,6 +5,7 @@
  * are dropped without being opened.  What is left is scanned for positions
  * alone, no column is turned into Datums.
  */
+#include "fdw/staged_int.h"
 #include "fdw/statement.h"
 
 #include "executor/executor.h"
@@ -161,6 +162,7 @@ lakeIterateDirectModify(ForeignScanState *node)
 	if (scan->plan != NULL && !scan->has_local)
 		rows += delete_files(scan, table);
 	rows += delete_rows(node, table);
+	staged_validate_stale_deletes(staged_find(scan->relation));
 	if (lthird_int(target))
 		estate->es_processed += rows;
 	if (node->ss.ps.instrument != NULL)

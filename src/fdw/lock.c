@@ -52,7 +52,7 @@ check_unmoved(const LakeRelation *relation, const char *latest)
 {
 	const StagedTable *table = staged_find(relation);
 	const LakeTable *seen = table == NULL || table->former == NULL ?
-		relation->table : staged_first(table)->relation->table;
+		relation->table : staged_base(table)->table;
 
 	if (!IsolationUsesXactSnapshot() ||
 		strcmp(latest, seen->metadata_location) == 0)
@@ -151,6 +151,20 @@ acquire(const LakeRelation *relation, bool nowait)
 	return latest;
 }
 
+/*
+ * Lets a READ COMMITTED statement read the version that a lock now guards, if that
+ * is newer than its snapshot.  Returns true if the table must be opened again.
+ */
+static bool
+advance_to(const LakeRelation *relation, Snapshot snapshot, const char *latest)
+{
+	if (IsolationUsesXactSnapshot() ||
+		strcmp(latest, relation->pointer.location) == 0)
+		return false;
+	pin_advance(relation, snapshot, latest);
+	return true;
+}
+
 static LakeRelation *
 open_at(Oid relid, Snapshot snapshot, const char *metadata_location)
 {
@@ -178,11 +192,8 @@ open_head(Oid relid)
 	if (!lake_write_lock)
 		return relation;
 	latest = acquire(relation, false);
-	if (strcmp(latest, relation->table->metadata_location) == 0 ||
-		staged_is_pinned(relation))
+	if (!advance_to(relation, how.snapshot, latest))
 		return relation;
-	how.snapshot = NULL;
-	how.metadata_location = latest;
 	return lake_relation_open(relid, &how);
 }
 
@@ -214,6 +225,9 @@ lock_open_head(Oid relid, Oid function)
 	if (relation->options->metadata_location != NULL)
 		return relation;
 	block_commits(relation, false);
+	/* Pending changes are rebased onto the version that the lock guards. */
+	if (staged_is_pinned(relation) && !IsolationUsesXactSnapshot())
+		pin_advance(relation, GetActiveSnapshot(), latest_location(relation));
 
 	/*
 	 * The snapshot predates the lock.  Above READ COMMITTED, it can only be
@@ -267,15 +281,15 @@ lock_lake_tables(List *relids)
  * newer than the statement's snapshot, the table alone is read at the newer one.
  */
 static void
-lock_version(Oid relid, LakeRelation *relation, bool nowait, StagedUse use)
+lock_version(Snapshot snapshot, LakeRelation *relation, bool nowait,
+			 StagedUse use)
 {
 	const char *latest = acquire(relation, nowait);
 
 	if (use == STAGED_INSERT)
 		return;
-	if (strcmp(latest, relation->table->metadata_location) != 0 &&
-		!staged_is_pinned(relation))
-		relation = open_at(relid, NULL, latest);
+	if (advance_to(relation, snapshot, latest))
+		relation = open_at(relation->relid, snapshot, NULL);
 	(void) staged_begin(relation, use);
 }
 
@@ -319,7 +333,7 @@ lock_targets(const QueryDesc *query)
 		const RangeTblEntry *rte = rt_fetch(lfirst_int(cell), plan->rtable);
 
 		if (is_lake_entry(rte))
-			lock_version(rte->relid, open_at(rte->relid, query->snapshot, NULL),
+			lock_version(query->snapshot, open_at(rte->relid, query->snapshot, NULL),
 						 false, use_of_command(plan->commandType));
 	}
 }
@@ -348,7 +362,7 @@ mark_rows(const QueryDesc *query)
 					 errdetail("Rows of lake tables are not locked one by one.")));
 		relation = open_at(rte->relid, query->snapshot, NULL);
 		if (lake_write_lock)
-			lock_version(rte->relid, relation,
+			lock_version(query->snapshot, relation,
 						 mark->waitPolicy == LockWaitError, STAGED_LOCK);
 		else
 			(void) staged_begin(relation, STAGED_LOCK);

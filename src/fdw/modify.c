@@ -215,7 +215,7 @@ create_modify(Relation rel, Snapshot snapshot, StagedUse use)
 		lock_to_write(modify->relation);
 	modify->table = staged_begin(modify->relation, use);
 	if (use != STAGED_TRUNCATE)
-		staged_hold_writer(modify->table);
+		staged_hold_writer(modify->table, use);
 	return modify;
 }
 
@@ -375,7 +375,7 @@ lakeBeginForeignInsert(ModifyTableState *state, ResultRelInfo *result)
 										estate->es_snapshot :
 										GetActiveSnapshot());
 
-	staged_hold_writer(inserter->table);
+	staged_hold_writer(inserter->table, STAGED_INSERT);
 	/* The planner has not seen a partition that rows are routed to. */
 	if (result->ri_RootResultRelInfo != NULL && state->ps.plan != NULL)
 		system_columns_check_plan((ModifyTable *) state->ps.plan, relid);
@@ -476,6 +476,7 @@ lakeEndForeignModify(EState *estate, ResultRelInfo *result)
 
 	if (modify == NULL)
 		return;
+	staged_validate_stale_deletes(modify->table);
 	if (modify->carry != NULL)
 		staged_settle(modify->table);
 	release_inserter(modify);

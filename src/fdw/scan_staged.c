@@ -52,6 +52,7 @@ note_read(LakeScan *scan, StagedTable *table)
 		return;
 	staged_add_read(table, command == CMD_UPDATE ? STAGED_UPDATE :
 					STAGED_DELETE, decides ? scan->predicate : NULL);
+	staged_validate_read(table, scan->relation);
 	scan->has_noted_read = true;
 }
 

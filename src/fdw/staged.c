@@ -36,16 +36,28 @@ staged_grow(MemoryContext context, void *array, int count, int *room,
 StagedTable *
 staged_find(const LakeRelation *relation)
 {
+	return staged_find_key(relation->key);
+}
+
+StagedTable *
+staged_find_key(const char *key)
+{
 	dlist_iter	iter;
 
 	dlist_foreach(iter, &staged_tables)
 	{
 		StagedTable *table = dlist_container(StagedTable, node, iter.cur);
 
-		if (strcmp(table->key, relation->key) == 0)
+		if (strcmp(table->key, key) == 0)
 			return table;
 	}
 	return NULL;
+}
+
+const LakeRelation *
+staged_base(const StagedTable *table)
+{
+	return table->former == NULL ? table->relation : table->chain_base;
 }
 
 const StagedTable *
@@ -263,7 +275,7 @@ adopt_version(StagedTable *table, const LakeRelation *relation, StagedUse use)
 	}
 }
 
-/* from now on the table stays at the version that this statement reads */
+/* From now on the log can move to another version only by a rebase. */
 static void
 pin_table(StagedTable *table, const LakeRelation *relation)
 {
@@ -272,6 +284,8 @@ pin_table(StagedTable *table, const LakeRelation *relation)
 	if (table->extent.is_pinned)
 		return;
 	staged_note(table);
+	table->base_time = relation->pointer.location != NULL ?
+		relation->pointer.time : pin_time_now(relation);
 	pin = lake_relation_pin(relation);
 	pin_keep(&pin, GetActiveSnapshot());
 	table->extent.is_pinned = true;
@@ -306,8 +320,12 @@ log_of_branch(StagedTable *table, const LakeRelation *relation)
 				 errhint("Set the table property write.wap.enabled to true, or reset lakefdw.wap_id.")));
 	if (is_unused(table))
 	{
+		LakeRelation version = *relation;
+
+		/* The statement may be reading an older version than the log's. */
+		version.table = table->relation->table;
 		if (strcmp(table->branch, relation->branch) != 0)
-			keep_relation(table, relation, &relation->selector);
+			keep_relation(table, &version, &relation->selector);
 		table->wap_id = wap_id == NULL ? NULL :
 			MemoryContextStrdup(table->context, wap_id);
 		return table;
@@ -361,6 +379,8 @@ staged_begin(const LakeRelation *relation, StagedUse use)
 	staged_check_table(table, relation->table, false);
 	if (!table->extent.is_pinned)
 		adopt_version(table, relation, use);
+	else
+		staged_check_version(table, relation, use);
 	if (use != STAGED_LOCK)
 		file_table_check(table);
 	if (use != STAGED_LOCK && use != STAGED_HISTORY)
@@ -602,17 +622,9 @@ staged_forget(void)
 int
 staged_operation_count(const char *key)
 {
-	dlist_iter	iter;
 	int			count = 0;
 
-	dlist_foreach(iter, &staged_tables)
-	{
-		StagedTable *table = dlist_container(StagedTable, node, iter.cur);
-
-		if (strcmp(table->key, key) != 0)
-			continue;
-		for (; table != NULL; table = table->former)
-			count += table->extent.operations;
-	}
+	for (StagedTable *log = staged_find_key(key); log != NULL; log = log->former)
+		count += log->extent.operations;
 	return count;
 }

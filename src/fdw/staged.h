@@ -34,7 +34,7 @@ typedef struct StagedFile
 	const WrittenFile *written; /* NULL: a committed file */
 } StagedFile;
 
-/* why a table's base must stay what it is (decisions 3.2) */
+/* how a statement depends on the version that it reads */
 typedef enum StagedUse
 {
 	STAGED_INSERT,				/* does not depend on the base */
@@ -63,8 +63,8 @@ extern StagedTable *staged_find_visible(const LakeRelation *relation,
 /*
  * Begins to change a table: checks that the transaction and the version may be
  * written to (25006), that the table's properties can be honoured (0A000), and
- * keeps its pin from then on for all uses but STAGED_INSERT.  relation has been
- * opened under the statement's snapshot.
+ * pins the log for all uses but STAGED_INSERT, so that later statements rebase it.
+ * relation has been opened under the statement's snapshot.
  */
 extern StagedTable *staged_begin(const LakeRelation *relation, StagedUse use);
 
@@ -176,7 +176,7 @@ extern Carry *carry_create(StagedTable *table, const LakeRelation *relation,
 extern void carry_add(Carry *carry, RowNumber number, TupleTableSlot *slot,
 					  TupleTableSlot *old_slot);
 
-/* has this transaction fixed the version that it reads of the table? */
+/* Do pending changes depend on the version that they were made on? */
 extern bool staged_is_pinned(const LakeRelation *relation);
 
 /* ---- conflict_error.c ---- */

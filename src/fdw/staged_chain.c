@@ -6,7 +6,7 @@
  * the log of rows ends, its files and a metadata file are written, and so is the
  * next metadata file, which later commands read.  Nobody else can, since none of
  * the files is published.  If the table has changed meanwhile, all commits of
- * the chain are made again at the end, by the rules of each (see xact.c).
+ * the chain are made again, by the rules of each (staged_rebase.c, xact.c).
  *
  * What a subtransaction has done here goes with the files that it has written.
  */
@@ -164,11 +164,13 @@ begin_next(const Chain *chain, const LakeRelation *relation, size_t mark)
 	next = staged_create(&version, table);
 	next->commits = chain->commits;
 	next->versions = chain->versions;
+	next->chain_base = staged_base(table);
+	next->base_time = table->base_time;
 	next->first_put = mark;
 	next->begun_cid = GetCurrentCommandId(true);
 	next->begun_level = GetCurrentTransactionNestLevel();
 	pin = lake_relation_pin(next->relation);
-	pin_replace(&pin, next->relation->store->puts, next->begun_cid);
+	pin_replace(&pin);
 	table->is_sealed = true;
 	replace_log(table, next);
 	return next;
@@ -256,7 +258,7 @@ history_open(Oid relid, Oid function)
 	if (has_changed_rows(table))
 		table = staged_end_log(staged_begin(relation, STAGED_HISTORY),
 							   relation, NULL, NULL);
-	if (table->former == NULL)
+	if (!table->extent.is_pinned)
 		return relation;
 	how.metadata_location = table->relation->table->metadata_location;
 	how.puts = table->relation->store->puts;

@@ -317,8 +317,9 @@ write_deletes(ChangeBuilder *builder, ChangeSet *changes)
 	changes->referenced = referenced;
 }
 
-static void
-set_reads(const StagedTable *table, LakeArena *arena, ChangeSet *changes)
+void
+staged_describe_reads(const StagedTable *table, LakeArena *arena,
+					  ChangeSet *changes)
 {
 	ChangeRead *reads = lake_alloc_array(arena, table->extent.reads + 1,
 										 sizeof *reads);
@@ -366,6 +367,7 @@ staged_changes(StagedTable *table)
 	const LakeSnapshot *base = table->relation->snapshot;
 	ChangeSet  *changes;
 
+	staged_validate_stale_deletes(table);
 	staged_settle(table);
 	staged_end_sink(table);
 	/* a statement that found no row; nor does it need a transaction's number */
@@ -390,7 +392,7 @@ staged_changes(StagedTable *table)
 			builder.added = lappend(builder.added, (void *) files[i]);
 	}
 	write_deletes(&builder, changes);
-	set_reads(table, builder.arena, changes);
+	staged_describe_reads(table, builder.arena, changes);
 	set_files(&builder, changes);
 	if (changes->added_count == 0 && changes->removed_count == 0 &&
 		!changes->removes_all)

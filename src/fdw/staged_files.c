@@ -5,6 +5,7 @@
 #include "fdw/staged_int.h"
 
 #include "common/hashfn.h"
+#include "miscadmin.h"
 
 #include "table/duplicate_files.h"
 
@@ -77,19 +78,80 @@ copy_tuple(LakeArena *arena, const LakePartitionSpec *spec,
 	return copy;
 }
 
-static void
-copy_task(LakeArena *arena, const ScanTask *from, ScanTask *task)
+/* The types of partition fields are primitive. */
+static const LakeType *
+copy_type(const LakeType *type)
 {
+	return type == NULL ? NULL : memcpy(palloc(sizeof *type), type, sizeof *type);
+}
+
+/* Tasks outlive the metadata that they were planned from. */
+static const LakePartitionSpec *
+keep_spec(StagedTable *table, const LakePartitionSpec *from)
+{
+	MemoryContext caller;
+	LakePartitionSpec *spec;
+	ListCell   *cell;
+
+	foreach(cell, table->specs)
+	{
+		spec = lfirst(cell);
+		if (spec->id == from->id && spec->field_count == from->field_count)
+			return spec;
+	}
+	caller = MemoryContextSwitchTo(table->context);
+	spec = palloc(sizeof *spec);
+	*spec = *from;
+	spec->fields = palloc(from->field_count * sizeof *spec->fields);
+	for (int i = 0; i < from->field_count; i++)
+	{
+		PartitionField *field = &spec->fields[i];
+
+		*field = from->fields[i];
+		field->name = pstrdup(field->name);
+		if (field->transform.text != NULL)
+			field->transform.text = pstrdup(field->transform.text);
+		field->source_type = copy_type(field->source_type);
+		field->result_type = copy_type(field->result_type);
+	}
+	table->specs = lappend(table->specs, spec);
+	MemoryContextSwitchTo(caller);
+	return spec;
+}
+
+static ScanTask
+copy_task(StagedTable *table, const ScanTask *from)
+{
+	LakeArena  *arena = lake_arena_of(table->context);
 	const DeleteFile **deletes = lake_alloc_array(arena,
 												  from->delete_count + 1,
 												  sizeof *deletes);
+	ScanTask	task = *from;
 
-	*task = *from;
-	task->path = lake_strdup(arena, from->path);
-	task->partition = copy_tuple(arena, from->spec, from->partition);
+	task.path = lake_strdup(arena, from->path);
+	task.spec = keep_spec(table, from->spec);
+	task.partition = copy_tuple(arena, from->spec, from->partition);
 	for (int i = 0; i < from->delete_count; i++)
 		deletes[i] = copy_delete(arena, from->deletes[i]);
-	task->deletes = deletes;
+	task.deletes = deletes;
+	return task;
+}
+
+/* Compares the tasks of one data file in two versions of the table. */
+static bool
+is_same_task(const ScanTask *a, const ScanTask *b)
+{
+	if (a->delete_count != b->delete_count ||
+		a->sequence_number != b->sequence_number ||
+		a->first_row_id != b->first_row_id)
+		return false;
+	for (int i = 0; i < a->delete_count; i++)
+	{
+		if (a->deletes[i]->content_offset != b->deletes[i]->content_offset ||
+			strcmp(a->deletes[i]->path, b->deletes[i]->path) != 0)
+			return false;
+	}
+	return true;
 }
 
 typedef struct PathEntry
@@ -138,7 +200,12 @@ register_file(StagedTable *table, const ScanTask *task)
 	}
 	entry = hash_search(table->by_path, &task->path, HASH_FIND, NULL);
 	if (entry != NULL)
+	{
+		/* A rewrite or a new deletion vector must honor the current deletes. */
+		if (!is_same_task(&entry->file->file.task, task))
+			entry->file->file.task = copy_task(table, task);
 		return entry->file;
+	}
 	if (count >= STAGED_FIRST_ROW - table->next_first)
 		ereport(ERROR,
 				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
@@ -147,7 +214,7 @@ register_file(StagedTable *table, const ScanTask *task)
 	STAGED_GROW(table, table->registered, table->registered_count,
 				table->registered_room);
 	file = MemoryContextAllocZero(table->context, sizeof *file);
-	copy_task(lake_arena_of(table->context), task, &file->file.task);
+	file->file.task = copy_task(table, task);
 	file->file.first = table->next_first;
 	file->file.row_count = count;
 	entry = hash_search(table->by_path, &file->file.task.path, HASH_ENTER,
@@ -195,4 +262,120 @@ staged_add_file(StagedTable *table, const WrittenFile *written)
 	file = register_file(table, &task);
 	file->file.written = written;
 	table->files[table->extent.files++] = file;
+}
+
+/* ---- the same files in another version ---- */
+
+static bool
+has_deleted_rows(const RegisteredFile *file)
+{
+	for (uint64 i = 0; file->file.written == NULL && i < file->word_count; i++)
+	{
+		if (file->deleted[i] != 0)
+			return true;
+	}
+	return false;
+}
+
+/* Do the rows that the log deletes survive the task's delete files? */
+static bool
+rows_exist(TaskReader *reader, LakeArena *arena, const RegisteredFile *file,
+		   const ScanTask *task)
+{
+	LakeBitmap *positions = staged_bits_to_bitmap(arena, file->deleted,
+												  file->word_count);
+	uint64		count = 0;
+	LakeBatch	batch;
+
+	task_reader_begin(reader, task);
+	task_reader_select(reader, positions);
+	while (task_reader_next(reader, &batch))
+		count += batch.selected_count;
+	return count == bitmap_cardinality(positions);
+}
+
+static int
+compare_tasks(const void *a, const void *b)
+{
+	return strcmp(((const ScanTask *) a)->path, ((const ScanTask *) b)->path);
+}
+
+/* All tasks of a version, sorted by path. */
+static const ScanTask *
+list_tasks(const LakeRelation *relation, int *count)
+{
+	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+	const ScanPlan *plan = relation->snapshot == NULL ? NULL :
+		relation->table->format->plan(arena, relation->table, relation->store,
+									  relation->snapshot, NULL);
+	ScanTask   *tasks;
+
+	*count = plan == NULL ? 0 : plan->task_count;
+	tasks = lake_alloc_array(arena, *count + 1, sizeof *tasks);
+	for (int i = 0; i < *count; i++)
+		tasks[i] = plan->tasks[i];
+	qsort(tasks, *count, sizeof *tasks, compare_tasks);
+	return tasks;
+}
+
+List *
+staged_validate_deletes(const StagedTable *table, const LakeRelation *relation)
+{
+	LakeArena  *arena = lake_arena_create(lake_arena_of(CurrentMemoryContext),
+										  "lake deleted rows");
+	TaskReader *reader = scan_reader_create(arena, relation, NULL, 0, NULL);
+	const char *location = relation->table->metadata_location;
+	const ScanTask *tasks = NULL;
+	int			count = 0;
+	List	   *result = NIL;
+
+	for (int i = 0; i < table->registered_count; i++)
+	{
+		const RegisteredFile *file = table->registered[i];
+		const ScanTask *old = &file->file.task;
+		ScanTask   *task;
+
+		CHECK_FOR_INTERRUPTS();
+		if (!has_deleted_rows(file))
+			continue;
+		if (tasks == NULL)
+			tasks = list_tasks(relation, &count);
+		task = bsearch(old, tasks, count, sizeof *tasks, compare_tasks);
+		if (task == NULL)
+			conflict_throw(table->relation, table, location, CONFLICT_REMOVED_FILE,
+						   psprintf("Data file \"%s\", of which this transaction deletes or updates rows, has been removed by a concurrent commit.",
+									old->path));
+		/* The deleted positions would also hide rows of the second entry. */
+		if ((task > tasks && compare_tasks(task - 1, old) == 0) ||
+			(task + 1 < tasks + count && compare_tasks(task + 1, old) == 0))
+			conflict_throw(table->relation, table, location, CONFLICT_ADDED_ROWS,
+						   "A concurrent commit has added a data file again whose rows this transaction changes.");
+		if (task->delete_count > 0 &&
+			(table->has_stale_deleter || !is_same_task(old, task)) &&
+			!rows_exist(reader, arena, file, task))
+			conflict_throw(table->relation, table, location, CONFLICT_DELETED_ROWS,
+						   psprintf("A concurrent commit has deleted or updated a row of data file \"%s\", which this transaction deletes or updates, too.",
+									old->path));
+		result = lappend(result, task);
+	}
+	lake_arena_destroy(arena);
+	return result;
+}
+
+void
+staged_refresh_tasks(StagedTable *table, List *tasks)
+{
+	ListCell   *cell;
+
+	foreach(cell, tasks)
+		(void) register_file(table, lfirst(cell));
+}
+
+void
+staged_validate_stale_deletes(StagedTable *table)
+{
+	if (!table->has_stale_deleter)
+		return;
+	staged_refresh_tasks(table, staged_validate_deletes(table, table->relation));
+	table->has_stale_deleter = table->deleters > 0;
 }

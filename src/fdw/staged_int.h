@@ -72,6 +72,14 @@ typedef struct RegisteredFile
 	bool		is_duplicate;	/* the snapshot lists it more than once */
 } RegisteredFile;
 
+/* A committed version, and what the commits of a chain have made of it. */
+typedef struct StagedBase
+{
+	const LakeRelation *committed;
+	const LakeRelation *relation;
+	List	   *commits;		/* LakeCommit */
+} StagedBase;
+
 /*
  * A lake table's changes are a chain of logs: a change of history, or writing to
  * another branch, ends one and begins the next (decisions 5.6).  What the former
@@ -83,7 +91,7 @@ struct StagedTable
 	dlist_node	node;
 	char	   *key;
 	MemoryContext context;		/* of all that follows */
-	LakeRelation *relation;		/* as first staged, or as pinned */
+	LakeRelation *relation;		/* the version that the log applies to */
 	const char *branch;			/* that rows are added to */
 	const char *wap_id;			/* they are staged for an audit; NULL: not */
 
@@ -97,6 +105,14 @@ struct StagedTable
 	List	   *commits;		/* LakeCommit: from the committed version here */
 	List	   *versions;		/* metadata files that they have made */
 	List	   *superseded;		/* own files that are not needed at commit */
+
+	/* ---- rebasing ---- */
+	const LakeRelation *chain_base; /* see staged_base() */
+	PinTime		base_time;		/* when the base was looked up, if pinned */
+	MemoryContext base_context; /* of the last rebase; NULL: none */
+	List	   *old_bases;		/* StagedBase, of a log with commits */
+	int			deleters;		/* the writers that are UPDATEs or DELETEs */
+	bool		has_stale_deleter;	/* one was running during a rebase */
 
 	const WriteOptions *write;
 	const LakeSchema *row_schema;	/* of rows; NULL: not made yet */
@@ -126,6 +142,7 @@ struct StagedTable
 	int			registered_room;
 	RegisteredFile **registered;	/* by first number */
 	HTAB	   *by_path;
+	List	   *specs;			/* LakePartitionSpec of their tasks */
 	RowNumber	next_first;
 
 	/* rows of the store that are deleted, one bit each */
@@ -170,7 +187,13 @@ extern dlist_head staged_tables;
 /* counts transactions of the session, to tell what is from an earlier one */
 extern uint64 staged_transaction;
 
-/* the first of the chain: its relation is what everybody can see */
+/* staged_find() by the lake table's key */
+extern StagedTable *staged_find_key(const char *key);
+
+/* The committed version that the log and its chain are based on now. */
+extern const LakeRelation *staged_base(const StagedTable *table);
+
+/* the first log of the chain */
 extern const StagedTable *staged_first(const StagedTable *table);
 
 /*
@@ -226,14 +249,36 @@ extern bool staged_is_blank(const StagedTable *table);
 extern void staged_check_table(const StagedTable *table, const LakeTable *lake,
 							   bool as_files);
 
+/* Throws 40001 if a statement would begin to change rows of an outdated version. */
+extern void staged_check_version(StagedTable *table,
+								 const LakeRelation *relation, StagedUse use);
+
 /* Forgets everything that a log without rows has derived from the schema. */
 extern void staged_reset_layout(StagedTable *table);
 
 /* Does so if needed, after the log has moved to a version that was checked. */
 extern void staged_follow_layout(StagedTable *table);
 
-/* Keeps the layout fixed for as long as the current memory context lives. */
-extern void staged_hold_writer(StagedTable *table);
+/* Counts a running writer for as long as the current memory context lives. */
+extern void staged_hold_writer(StagedTable *table, StagedUse use);
+
+/* ---- staged_rebase.c ---- */
+
+extern void staged_rebase_init(void);
+
+/*
+ * Validates the filter that was added last, if its statement reads an older
+ * version (relation) than the log has been rebased onto.  Throws 40001.
+ */
+extern void staged_validate_read(StagedTable *table,
+								 const LakeRelation *relation);
+
+/*
+ * A commit does not describe rows that were deleted before a TRUNCATE.  Throws
+ * 40001 if one of them is missing from the committed version at location.
+ */
+extern void staged_validate_truncated(const StagedTable *table,
+									  const char *location);
 
 /* ---- staged_chain.c ---- */
 
@@ -261,6 +306,23 @@ extern StagedTable *staged_resume_log(StagedTable *table);
 
 /* takes back the log's last delete, which is not in it any more */
 extern void staged_undelete(StagedTable *table, RowNumber number);
+
+/*
+ * Throws 40001 unless every committed row that the log deletes exists in the
+ * relation's version.  Returns that version's ScanTasks of the files concerned,
+ * in the current memory context.
+ */
+extern List *staged_validate_deletes(const StagedTable *table,
+									 const LakeRelation *relation);
+
+/* Registers these tasks again, with the delete files that they have now. */
+extern void staged_refresh_tasks(StagedTable *table, List *tasks);
+
+/*
+ * An UPDATE or DELETE keeps reading its own version when a nested statement
+ * rebases the log.  Validates what it has deleted since; throws 40001.
+ */
+extern void staged_validate_stale_deletes(StagedTable *table);
 
 /* a file of our own */
 extern void staged_add_file(StagedTable *table, const WrittenFile *written);
@@ -303,6 +365,10 @@ extern void staged_drop_view(StagedTable *table);
 extern LakeBitmap *staged_bits_to_bitmap(LakeArena *arena,
 										 const uint64 *words,
 										 uint64 word_count);
+
+/* Sets the read filters of changes from the log; the array is in arena. */
+extern void staged_describe_reads(const StagedTable *table, LakeArena *arena,
+								  ChangeSet *changes);
 
 /* writes the files and returns what they change; NULL: nothing at all */
 extern const ChangeSet *staged_changes(StagedTable *table);

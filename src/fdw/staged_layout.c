@@ -134,9 +134,24 @@ staged_check_table(const StagedTable *table, const LakeTable *lake,
 					   "The table has been replaced by another table of the same name.");
 	for (const StagedTable *log = table; log != NULL; log = log->former)
 	{
-		if (staged_has_rows(log) || log->writers > 0)
+		if (staged_has_rows(log) || log->writers > 0 ||
+			(log->extent.is_truncated && log == table && !as_files))
 			check_layout(log, lake, as_files || log != table);
 	}
+}
+
+void
+staged_check_version(StagedTable *table, const LakeRelation *relation,
+					 StagedUse use)
+{
+	const char *base = staged_base(table)->table->metadata_location;
+
+	if (relation->pointer.location == NULL ||
+		strcmp(relation->pointer.location, base) == 0)
+		return;
+	if (use == STAGED_LOCK || use == STAGED_UPDATE || use == STAGED_DELETE)
+		conflict_throw(relation, NULL, base, CONFLICT_HISTORY,
+					   "The statement reads an older version than the one that this transaction has changed.");
 }
 
 /* ---- choosing the layout ---- */
@@ -153,6 +168,7 @@ staged_reset_layout(StagedTable *table)
 	table->inserters = NULL;
 	table->registered_count = 0;
 	table->by_path = NULL;
+	table->specs = NIL;
 	/* These statements changed nothing, and their filters have the old types. */
 	for (int i = 0; i < table->extent.reads; i++)
 		table->reads[i].filter = &no_rows;
@@ -175,6 +191,7 @@ typedef struct WriterHold
 {
 	StagedTable *table;
 	uint64		transaction;	/* in which table is valid */
+	bool		deletes;
 	MemoryContextCallback callback;
 } WriterHold;
 
@@ -183,19 +200,23 @@ release_writer(void *arg)
 {
 	const WriterHold *hold = arg;
 
-	if (hold->transaction == staged_transaction)
-		hold->table->writers--;
+	if (hold->transaction != staged_transaction)
+		return;
+	hold->table->writers--;
+	hold->table->deleters -= hold->deletes;
 }
 
 void
-staged_hold_writer(StagedTable *table)
+staged_hold_writer(StagedTable *table, StagedUse use)
 {
 	WriterHold *hold = palloc(sizeof *hold);
 
 	hold->table = table;
 	hold->transaction = staged_transaction;
+	hold->deletes = use != STAGED_INSERT;
 	hold->callback.func = release_writer;
 	hold->callback.arg = hold;
 	MemoryContextRegisterResetCallback(CurrentMemoryContext, &hold->callback);
 	table->writers++;
+	table->deleters += hold->deletes;
 }

@@ -65,7 +65,7 @@ static ProcessUtility_hook_type previous_utility = NULL;
 static pg_noinline void
 throw_conflict(const TablePointer *pointer, int kind, const char *reason)
 {
-	conflict_throw(staged_first(pointer->table)->relation, pointer->table,
+	conflict_throw(staged_base(pointer->table), pointer->table,
 				   pointer->location, kind, reason);
 }
 
@@ -78,8 +78,10 @@ begin_commit(TableCommit *commit)
 	const LakeFormat *format = table->relation->table->format;
 	const ChangeSet *changes = staged_changes(table);
 
-	commit->base = staged_first(table)->relation;
-	commit->settled_on = commit->base->table->metadata_location;
+	commit->base = staged_base(table);
+	commit->settled_on = staged_first(table)->relation->table->metadata_location;
+	for (int i = 0; i < list_length(table->commits); i++)
+		format->commit_discard_originals(list_nth(table->commits, i));
 	commit->steps = list_copy(table->commits);
 	commit->made_count = list_length(commit->steps);
 	commit->versions = list_copy(table->versions);
@@ -193,6 +195,8 @@ build(TableCommit *commit)
 		return;
 	head = lake_table_at(commit->base, location);
 	staged_check_table(commit->table, head, true);
+	if (strcmp(location, base->metadata_location) != 0)
+		staged_validate_truncated(commit->table, location);
 	build_on(commit, head);
 }
 
@@ -578,6 +582,7 @@ utility(PlannedStmt *statement, const char *query, bool is_read_only_tree,
 void
 xact_init(void)
 {
+	staged_rebase_init();
 	RegisterXactCallback(end_transaction, NULL);
 	RegisterSubXactCallback(end_subtransaction, NULL);
 	previous_executor_end = ExecutorEnd_hook;

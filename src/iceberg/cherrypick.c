@@ -566,3 +566,13 @@ pick_update(LakeCommit *commit, MetadataUpdate *update)
 		return go_forward(commit, follows, update);
 	return pick_again(commit, picked, index, is_ancestor, update);
 }
+
+Pick *
+pick_restart(LakeArena *arena, const Pick *original)
+{
+	Pick	   *pick = lake_alloc(arena, sizeof *pick);
+
+	pick->snapshot_id = original->snapshot_id;
+	pick->is_forward = original->is_forward;
+	return pick;
+}

@@ -381,22 +381,28 @@ is_done(const LakeCommit *commit)
 	return false;
 }
 
-/* what the last attempt alone needed */
 static void
-discard_attempt(LakeCommit *commit)
+discard_version(LakeCommit *commit)
 {
 	LakePutSet *puts = commit->options->store->puts;
 
-	/* an upgraded table's manifests have other fields */
-	if (commit->format_version != commit->head->format_version)
-		own_manifests_give_up(commit, -1);
-	commit->format_version = commit->head->format_version;
 	if (commit->manifest_list != NULL)
 		put_set_discard(puts, commit->manifest_list);
 	if (commit->metadata != NULL)
 		put_set_discard(puts, commit->metadata);
 	commit->manifest_list = NULL;
 	commit->metadata = NULL;
+}
+
+/* what the last attempt alone needed */
+static void
+discard_attempt(LakeCommit *commit)
+{
+	/* an upgraded table's manifests have other fields */
+	if (commit->format_version != commit->head->format_version)
+		own_manifests_give_up(commit, -1);
+	commit->format_version = commit->head->format_version;
+	discard_version(commit);
 }
 
 static bool
@@ -487,4 +493,72 @@ iceberg_commit_build(LakeCommit *commit, const LakeTable *head)
 	lake_arena_destroy(commit->scratch);
 	commit->scratch = NULL;
 	return result;
+}
+
+/* ---- rebasing before the end of the transaction ---- */
+
+CommitAttempt
+iceberg_commit_validate(LakeCommit *commit, const LakeTable *head)
+{
+	CommitAttempt result = {0};
+	const Conflict *conflict;
+
+	begin_attempt(commit, head);
+	conflict = find_branch(commit);
+	if (conflict == NULL)
+		conflict = conflict_find(commit);
+	if (conflict != NULL)
+	{
+		result.conflict = conflict->text;
+		result.conflict_kind = conflict->kind;
+	}
+	lake_arena_destroy(commit->scratch);
+	commit->scratch = NULL;
+	return result;
+}
+
+LakeCommit *
+iceberg_commit_copy(LakeArena *arena, LakeCommit *original,
+					const LakeCommit *former, const char *file_prefix)
+{
+	CommitOptions *options = lake_alloc(arena, sizeof *options);
+	LakeCommit *commit;
+
+	*options = *original->options;
+	options->former = former;
+	options->file_prefix = file_prefix;
+	if (options->changes != NULL)
+	{
+		ChangeSet  *changes = lake_alloc(arena, sizeof *changes);
+		CommitBase	seen = commit_seen_base(original);
+
+		/* Only the original chain knows what was below its own snapshots. */
+		*changes = *original->changes;
+		changes->base_snapshot_id = seen.snapshot_id;
+		changes->base_sequence_number = seen.sequence_number;
+		options->changes = changes;
+	}
+	commit = iceberg_commit_create(arena, options);
+	commit->original = original;
+	commit->snapshot_id = original->snapshot_id;
+	commit->attempt = original->attempt;
+	commit->seen_base_id = original->seen_base_id;
+	commit->seen_history = original->seen_history;
+	if (original->pick != NULL)
+		commit->pick = pick_restart(arena, original->pick);
+	return commit;
+}
+
+void
+iceberg_commit_discard_originals(LakeCommit *commit)
+{
+	for (LakeCommit *old = commit->original; old != NULL; old = old->original)
+	{
+		own_manifests_give_up(old, -1);
+		discard_version(old);
+		if (old->options->changes != NULL)
+			vectors_discard_unused(old->options->store->puts, old->changes,
+								   commit->changes);
+	}
+	commit->original = NULL;
 }

@@ -227,6 +227,14 @@ extern LakeCommit *iceberg_commit_create(LakeArena *arena,
 extern CommitAttempt iceberg_commit_build(LakeCommit *commit,
 										  const LakeTable *head);
 
+/* LakeFormat.commit_validate, commit_copy, commit_discard_originals */
+extern CommitAttempt iceberg_commit_validate(LakeCommit *commit,
+											 const LakeTable *head);
+extern LakeCommit *iceberg_commit_copy(LakeArena *arena, LakeCommit *original,
+									   const LakeCommit *former,
+									   const char *file_prefix);
+extern void iceberg_commit_discard_originals(LakeCommit *commit);
+
 /* a manifest of a commit's own */
 typedef struct OwnManifest OwnManifest;
 struct OwnManifest
@@ -285,6 +293,7 @@ struct LakeCommit
 	LakeArena  *arena;
 	const CommitOptions *options;
 	CommitChain *chain;
+	LakeCommit *original;		/* of a copy; its files are still in use */
 	const ChangeSet *changes;	/* those of the options, or put on a newer
 								 * head */
 	const char *table_uuid;		/* NULL: not known */
@@ -384,6 +393,9 @@ extern const Conflict *history_update(LakeCommit *commit,
 
 /* ---- cherrypick.c ---- */
 
+/* Copies the decisions of the first attempt, but none of its files. */
+extern Pick *pick_restart(LakeArena *arena, const Pick *original);
+
 /* history_update() for HISTORY_CHERRYPICK */
 extern const Conflict *pick_update(LakeCommit *commit,
 								   MetadataUpdate *update);
@@ -460,6 +472,10 @@ extern void commit_source_key(const ManifestFile *source, LakeBuffer *key);
  * positions that replace them.  The commit's own changes if there are none.
  */
 extern const ChangeSet *vectors_rebase(LakeCommit *commit);
+
+/* Discards the files of changes that its rebased form does not use. */
+extern void vectors_discard_unused(LakePutSet *puts, const ChangeSet *changes,
+								   const ChangeSet *result);
 
 /* ---- manifest_merge.c ---- */
 

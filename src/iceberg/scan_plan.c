@@ -532,5 +532,8 @@ const LakeFormat iceberg_format = {
 	.retry_policy = iceberg_retry_policy,
 	.commit_create = iceberg_commit_create,
 	.commit_build = iceberg_commit_build,
+	.commit_validate = iceberg_commit_validate,
+	.commit_copy = iceberg_commit_copy,
+	.commit_discard_originals = iceberg_commit_discard_originals,
 	.create = iceberg_create
 };

@@ -296,12 +296,10 @@ set_removed(const VectorRebase *rebase, ChangeSet *result)
 	result->removed_count = count;
 }
 
-/* files of vectors that were all written anew */
-static void
-discard_unused(const VectorRebase *rebase, const ChangeSet *result)
+void
+vectors_discard_unused(LakePutSet *puts, const ChangeSet *changes,
+					   const ChangeSet *result)
 {
-	const ChangeSet *changes = rebase->changes;
-
 	for (int i = 0; i < changes->added_count; i++)
 	{
 		bool		is_used = false;
@@ -312,8 +310,7 @@ discard_unused(const VectorRebase *rebase, const ChangeSet *result)
 			is_used = strcmp(result->added[j]->path,
 							 changes->added[i]->path) == 0;
 		if (!is_used)
-			put_set_discard(rebase->commit->options->store->puts,
-							changes->added[i]->path);
+			put_set_discard(puts, changes->added[i]->path);
 	}
 }
 
@@ -335,7 +332,9 @@ write_changes(VectorRebase *rebase)
 	set_removed(rebase, result);
 	result->base_snapshot_id = head->id;
 	result->base_sequence_number = head->sequence_number;
-	discard_unused(rebase, result);
+	if (rebase->commit->original == NULL)
+		vectors_discard_unused(rebase->commit->options->store->puts, changes,
+							   result);
 	return result;
 }
 

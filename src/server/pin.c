@@ -41,6 +41,7 @@ typedef struct Pin
 	/* marks of snapshots that it is for; 0: the transaction's */
 	uint32		first_mark;
 	uint32		last_mark;
+	PinTime		time;			/* of the last lookup that found it */
 	dlist_head	holds;
 } Pin;
 
@@ -59,6 +60,11 @@ static dlist_head pins = DLIST_STATIC_INIT(pins);
 /* of the newest snapshot that was marked in this transaction */
 static uint32 last_mark = 0;
 
+/* counts lookups in file catalogs */
+static uint64 lookups = 0;
+
+PinResolver pin_resolver = NULL;
+
 /* counts transactions: a portal can outlive the one of its pins */
 static uint64 epoch = 0;
 
@@ -76,8 +82,6 @@ typedef struct KeptPin
 								 * release pins in a loop */
 	LakePin    *pin;
 	Snapshot	snapshot;		/* registered with the transaction; or NULL */
-	LakePutSet *puts;			/* has the version's files; NULL: committed */
-	CommandId	cid;			/* of the command that made it */
 } KeptPin;
 
 /* in TopTransactionContext; of a table the newest first */
@@ -155,7 +159,37 @@ copy_pin(const LakePin *pin)
 	return copy;
 }
 
-/* ---- tables that stay where they are ---- */
+/* ---- the order of lookups ---- */
+
+static PinTime
+snapshot_time(Snapshot snapshot)
+{
+	return (PinTime) {snapshot->xmax, snapshot->xcnt, snapshot->curcid};
+}
+
+PinTime
+pin_time_now(const LakeRelation *relation)
+{
+	if (strcmp(relation->server->catalog, "hosted") == 0)
+		return snapshot_time(GetLatestSnapshot());
+	return (PinTime) {.step = ++lookups};
+}
+
+/*
+ * Of two snapshots of a session, the later one has the higher xmax, or fewer
+ * transactions below it that are still running.
+ */
+bool
+pin_time_precedes(const PinTime *a, const PinTime *b)
+{
+	if (a->xmax != b->xmax)
+		return TransactionIdPrecedes(a->xmax, b->xmax);
+	if (a->running != b->running)
+		return a->running > b->running;
+	return a->step < b->step;
+}
+
+/* ---- versions that pending changes depend on ---- */
 
 static KeptPin *
 find_kept(const char *key)
@@ -172,46 +206,10 @@ find_kept(const char *key)
 	return NULL;
 }
 
-/*
- * Was the snapshot taken before the one that the table is kept at, by a command
- * that sees none of this transaction's changes of it?  A cursor's may be, which
- * functions that it calls go on to read by.  Of two snapshots of a session the
- * later one has the higher xmax, or fewer transactions below it still running.
- */
-static bool
-is_before(Snapshot snapshot, Snapshot kept)
+bool
+pin_is_kept(const char *key)
 {
-	return snapshot->curcid <= kept->curcid &&
-		(TransactionIdPrecedes(snapshot->xmax, kept->xmax) ||
-		 (snapshot->xmax == kept->xmax && snapshot->xcnt > kept->xcnt));
-}
-
-/* commands see what earlier ones did, of a table's history too */
-static bool
-is_visible(const KeptPin *kept, Snapshot snapshot)
-{
-	if (snapshot == NULL)
-		return true;
-	if (kept->puts != NULL)
-		return kept->cid < snapshot->curcid;
-	return kept->snapshot == NULL || !is_before(snapshot, kept->snapshot);
-}
-
-const char *
-pin_kept(const char *key, Snapshot snapshot, LakePutSet **puts)
-{
-	dlist_iter	iter;
-
-	dlist_foreach(iter, &kept_pins)
-	{
-		KeptPin    *kept = dlist_container(KeptPin, node, iter.cur);
-
-		if (strcmp(kept->pin->key, key) != 0 || !is_visible(kept, snapshot))
-			continue;
-		*puts = kept->puts;
-		return kept->pin->metadata_location;
-	}
-	return NULL;
+	return find_kept(key) != NULL;
 }
 
 static KeptPin *
@@ -252,12 +250,20 @@ pin_keep(const LakePin *pin, Snapshot snapshot)
 }
 
 void
-pin_replace(const LakePin *pin, LakePutSet *puts, CommandId cid)
+pin_replace(const LakePin *pin)
 {
+	(void) keep_pin(pin);
+}
+
+void
+pin_move(const LakePin *pin)
+{
+	KeptPin    *old = find_kept(pin->key);
 	KeptPin    *kept = keep_pin(pin);
 
-	kept->puts = puts;
-	kept->cid = cid;
+	kept->snapshot = old->snapshot;
+	dlist_delete(&old->node);
+	MemoryContextDelete(old->context);
 }
 
 void
@@ -321,24 +327,43 @@ mark_snapshot(Snapshot snapshot)
 	return snapshot->speculativeToken;
 }
 
-const char *
-pin_find(const char *key, Snapshot snapshot)
+static Pin *
+find_pin(const char *key, Snapshot snapshot)
 {
-	uint32		mark = mark_snapshot(snapshot);
+	uint32		mark;
 	dlist_iter	iter;
 
+	if (dlist_is_empty(&pins))
+		return NULL;
+	mark = mark_snapshot(snapshot);
 	dlist_foreach(iter, &pins)
 	{
 		Pin		   *pin = dlist_container(Pin, node, iter.cur);
 
 		if (pin->first_mark <= mark && mark <= pin->last_mark &&
 			strcmp(pin->key, key) == 0)
-		{
-			hold_pin(pin);
-			return pin->metadata_location;
-		}
+			return pin;
 	}
 	return NULL;
+}
+
+const char *
+pin_find(const char *key, Snapshot snapshot)
+{
+	Pin		   *pin = find_pin(key, snapshot);
+
+	if (pin == NULL)
+		return NULL;
+	hold_pin(pin);
+	return pin->metadata_location;
+}
+
+PinTime
+pin_time(const char *key, Snapshot snapshot)
+{
+	const Pin  *pin = find_pin(key, snapshot);
+
+	return pin != NULL ? pin->time : snapshot_time(snapshot);
 }
 
 static void
@@ -385,29 +410,46 @@ widen_pin(const char *key, uint32 mark, const char *metadata_location)
 		strcmp(highest->metadata_location, metadata_location) != 0)
 		return false;
 	highest->last_mark = mark;
+	highest->time.step = ++lookups;
 	hold_pin(highest);
 	return true;
 }
 
-void
-pin_add(const char *key, Snapshot snapshot, const char *metadata_location)
+/* The new pin hides an older one with the same mark. */
+static void
+create_pin(const char *key, uint32 mark, const char *metadata_location,
+		   PinTime time)
 {
-	uint32		mark = mark_snapshot(snapshot);
 	MemoryContext caller;
 	Pin		   *pin;
 
-	if (widen_pin(key, mark, metadata_location))
-		return;
 	drop_loose_pins();
 	caller = MemoryContextSwitchTo(TopTransactionContext);
 	pin = palloc0(sizeof *pin);
 	pin->key = pstrdup(key);
 	pin->metadata_location = pstrdup(metadata_location);
 	pin->first_mark = pin->last_mark = mark;
+	pin->time = time;
 	dlist_init(&pin->holds);
 	MemoryContextSwitchTo(caller);
 	dlist_push_head(&pins, &pin->node);
 	hold_pin(pin);
+}
+
+void
+pin_add(const char *key, Snapshot snapshot, const char *metadata_location)
+{
+	uint32		mark = mark_snapshot(snapshot);
+
+	if (!widen_pin(key, mark, metadata_location))
+		create_pin(key, mark, metadata_location, (PinTime) {.step = ++lookups});
+}
+
+void
+pin_advance(const LakeRelation *relation, Snapshot snapshot, const char *latest)
+{
+	create_pin(relation->key, mark_snapshot(snapshot), latest,
+			   pin_time_now(relation));
 }
 
 /* ---- what lake.pins() shows ---- */

@@ -19,6 +19,7 @@
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
+#include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
 #include "iceberg/iceberg.h"
@@ -289,33 +290,71 @@ find_pinned_files(const ForeignServer *foreign, const LakeServerOptions *server,
 	return location;
 }
 
+/* The committed version under the snapshot; without one, the newest. */
+static LakePointer
+find_pointer(const ForeignServer *server, const LakeServerOptions *options,
+			 const LakeTableOptions *table, LakeStore *store, const char *key,
+			 Snapshot snapshot)
+{
+	const char *location = snapshot == NULL ? NULL : pin_find(key, snapshot);
+	LakePointer pointer = {0};
+
+	server_check_catalog(server, options);
+	if (!is_hosted(options))
+		location = snapshot == NULL ? find_in_files(options, table, store) :
+			find_pinned_files(server, options, table, store, snapshot);
+	else if (location == NULL)
+		location = hosted_catalog_locate(options, table->name_space,
+										 table->table, snapshot);
+	pointer.location = pstrdup(location);
+	if (snapshot != NULL)
+		pointer.time = pin_time(key, snapshot);
+	return pointer;
+}
+
+/* Sets *pointer only if the catalog is read under how->snapshot. */
 static const char *
 find_metadata(const ForeignServer *server, const LakeServerOptions *options,
 			  const LakeTableOptions *table, LakeStore *store,
-			  const LakeOpen *how)
+			  const LakeOpen *how, LakePointer *pointer)
 {
-	const char *kept;
+	CommandId	curcid = how->snapshot == NULL ? InvalidCommandId :
+		how->snapshot->curcid;
+	const char *key;
+	LakePointer found;
 
 	if (how->metadata_location != NULL)
 		return how->metadata_location;
-	kept = pin_kept(lake_table_key(options, table), how->snapshot, &store->puts);
-	if (kept != NULL)
-		return kept;
 	if (table->metadata_location != NULL)
 		return table->metadata_location;
-	server_check_catalog(server, options);
-	if (is_hosted(options))
-		return hosted_catalog_locate(options, table->name_space, table->table,
-									 how->snapshot);
-	if (how->snapshot == NULL)
-		return find_in_files(options, table, store);
-	return find_pinned_files(server, options, table, store, how->snapshot);
+	key = lake_table_key(options, table);
+	if (pin_is_kept(key) &&
+		(IsolationUsesXactSnapshot() ||
+		 (how->snapshot == NULL && !ActiveSnapshotSet())))
+		return pin_resolver(key, NULL, curcid, &store->puts);
+	found = find_pointer(server, options, table, store, key, how->snapshot);
+	if (how->snapshot != NULL)
+		*pointer = found;
+	if (!pin_is_kept(key))
+		return found.location;
+	if (how->snapshot != NULL)
+		return pin_resolver(key, &found, curcid, &store->puts);
+
+	/*
+	 * The planner needs a private version if there is one, but must not rebase
+	 * it past the snapshot that the executor may go on to use.
+	 */
+	(void) pin_resolver(key, NULL, curcid, &store->puts);
+	if (store->puts == NULL)
+		return found.location;
+	found = find_pointer(server, options, table, store, key, GetActiveSnapshot());
+	return pin_resolver(key, &found, curcid, &store->puts);
 }
 
 static const LakeTable *
 open_table(Oid server_oid, const LakeServerOptions *server_options,
 		   const LakeTableOptions *options, Oid role, const LakeOpen *how,
-		   LakeStore **store)
+		   LakeStore **store, LakePointer *pointer)
 {
 	ForeignServer *server = GetForeignServer(server_oid);
 
@@ -325,7 +364,7 @@ open_table(Oid server_oid, const LakeServerOptions *server_options,
 	(*store)->puts = how->puts;
 	return metadata_cache_open(*store,
 							   find_metadata(server, server_options, options,
-											 *store, how),
+											 *store, how, pointer),
 							   CurrentMemoryContext);
 }
 
@@ -345,7 +384,7 @@ lake_table_open(Oid server_oid, const LakeTableOptions *options, Oid role)
 
 	options_get_server(server_oid, &server_options);
 	return open_table(server_oid, &server_options, options, role, &newest,
-					  &store);
+					  &store, NULL);
 }
 
 const LakeTable *
@@ -358,7 +397,7 @@ lake_metadata_open(Oid server_oid, const char *metadata_location, Oid role)
 
 	options_get_server(server_oid, &server_options);
 	return open_table(server_oid, &server_options, &options, role, &how,
-					  &store);
+					  &store, NULL);
 }
 
 /* ---- which version ---- */
@@ -444,7 +483,7 @@ lake_relation_open(Oid relid, const LakeOpen *how)
 	choose_selector(&relation->selector, relid, how, options);
 	relation->table = open_table(server_oid, server, options,
 								 rel->rd_rel->relowner, how,
-								 &relation->store);
+								 &relation->store, &relation->pointer);
 	version = resolve(relation->table, &relation->selector);
 	relation->snapshot = version.snapshot;
 	relation->schema = version.schema;

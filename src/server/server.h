@@ -459,6 +459,21 @@ extern bool file_reads_exist(void);
 
 /* ---- pin.c: which version each running statement reads ---- */
 
+/* When a catalog entry was read.  Only times of one table can be compared. */
+typedef struct PinTime
+{
+	TransactionId xmax;			/* hosted catalog: from the snapshot */
+	uint32		running;		/* ... its number of running transactions */
+	uint64		step;			/* ... its command id; else a counter */
+} PinTime;
+
+/* The committed version that a catalog entry named at some time. */
+typedef struct LakePointer
+{
+	const char *location;		/* NULL: not looked up under a snapshot */
+	PinTime		time;
+} LakePointer;
+
 /* what lake.pins() shows of one pin */
 typedef struct LakePin
 {
@@ -480,18 +495,40 @@ typedef struct LakePin
  */
 extern List *pin_list(void);
 
+/* The time of a lookup in the relation's catalog that has just been made. */
+extern PinTime pin_time_now(const LakeRelation *relation);
+extern bool pin_time_precedes(const PinTime *a, const PinTime *b);
+
 /*
- * From now on to the end of the transaction, or to pin_release, a lake table is
- * read at this version under every snapshot of READ COMMITTED (decisions 3.2);
- * snapshot is the one that it was read under, and stays registered.
+ * Makes everything under the snapshot read the table at its latest version, which
+ * the caller has just looked up after waiting for a lock.  READ COMMITTED only.
+ */
+extern void pin_advance(const LakeRelation *relation, Snapshot snapshot,
+						const char *latest);
+
+/*
+ * Returns the metadata location that command curcid reads of a table with a kept
+ * pin, and sets *puts if that version is not committed.  pointer is what the
+ * statement has found in the catalog; NULL means the base of the pending changes.
+ * InvalidCommandId selects the newest private version.
+ * Throws 40001 if the changes cannot be rebased.
+ */
+typedef const char *(*PinResolver) (const char *key, const LakePointer *pointer,
+									CommandId curcid, LakePutSet **puts);
+
+extern PinResolver pin_resolver;
+
+/*
+ * Records that pending changes depend on this version, until pin_release or the
+ * end of the transaction.  snapshot stays registered to protect the files.
  */
 extern void pin_keep(const LakePin *pin, Snapshot snapshot);
 
-/*
- * The same for commands after cid, with a version that the transaction has made
- * and whose files are in puts, which lives as long as the transaction.
- */
-extern void pin_replace(const LakePin *pin, LakePutSet *puts, CommandId cid);
+/* The same, on top of that, for a version that the transaction has created. */
+extern void pin_replace(const LakePin *pin);
+
+/* Updates the table's newest kept pin after a rebase. */
+extern void pin_move(const LakePin *pin);
 
 /* takes back the last of the two for the table */
 extern void pin_release(const char *key);
@@ -648,6 +685,7 @@ struct LakeRelation
 	const char *name;			/* schema-qualified, for messages */
 	LakeStore  *store;			/* with this table's path rules */
 	const LakeTable *table;
+	LakePointer pointer;		/* table may be a private version on top of it */
 	LakeSelector selector;		/* that decided on the version */
 	const LakeSnapshot *snapshot;	/* pinned; NULL: no rows */
 	const LakeSchema *schema;	/* to read with */

@@ -279,21 +279,19 @@ extern _Noreturn void struct_throw_no_field(const LakeType *type,
 /* ---- pin.c ---- */
 
 /*
- * The metadata location that a lake table of a file catalog is pinned to under
- * the snapshot, valid until the next pin is added; NULL when it has none yet.
+ * The metadata location that pin_add or pin_advance has pinned a lake table to
+ * under the snapshot, valid until the next pin is added; NULL when there is none.
  * key is the lake table's identity.
  */
 extern const char *pin_find(const char *key, Snapshot snapshot);
 extern void pin_add(const char *key, Snapshot snapshot,
 					const char *metadata_location);
 
-/*
- * Where pin_keep or pin_replace keeps a table for commands that read under the
- * snapshot (NULL: for the newest), NULL: nowhere.  *puts: what has the files of a
- * version that is not committed; left alone when it is.
- */
-extern const char *pin_kept(const char *key, Snapshot snapshot,
-							LakePutSet **puts);
+/* When the table was pinned under the snapshot; else the snapshot's own time. */
+extern PinTime pin_time(const char *key, Snapshot snapshot);
+
+/* Do pending changes depend on a version of the table (see pin_keep)? */
+extern bool pin_is_kept(const char *key);
 
 /*
  * Lets lake.pins() show a version that was opened: to the end of the transaction

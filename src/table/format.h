@@ -142,6 +142,24 @@ typedef struct LakeFormat
 	CommitAttempt (*commit_build) (LakeCommit *commit, const LakeTable *head);
 
 	/*
+	 * Checks only the read filters of the changes against what happened
+	 * between base and head.  Writes nothing; sets only the conflict fields.
+	 */
+	CommitAttempt (*commit_validate) (LakeCommit *commit, const LakeTable *head);
+
+	/*
+	 * Returns a commit, in arena, with the same changes and snapshot id, that
+	 * follows former (NULL: none).  Building it leaves the files of the
+	 * original readable.  The original must outlive the copy.
+	 */
+	LakeCommit *(*commit_copy) (LakeArena *arena, LakeCommit *original,
+								const LakeCommit *former,
+								const char *file_prefix);
+
+	/* Discards the files that only the originals of a copy needed. */
+	void		(*commit_discard_originals) (LakeCommit *commit);
+
+	/*
 	 * Writes the first metadata file of a table, unpublished, and returns its
 	 * location.  Throws INVALID, naming column or option, for what the format
 	 * version or the partition fields cannot be.

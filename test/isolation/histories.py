@@ -10,6 +10,10 @@ commit.  Versions, modes and levels vary.  A commit that is allowed must leave
 the rows of both, may have changed no row that the first has changed,
 and at level serializable no row that the first has made may
 match what the second has looked for.  One that is refused must leave no trace.
+
+In some histories the second runs further statements before it commits.  They
+rebase its changes and must see the rows of both.  Some also create a tag in
+between, which turns the earlier changes into a commit of a chain.
 """
 
 import collections
@@ -23,7 +27,7 @@ Insert = collections.namedtuple("Insert", "id val")
 Update = collections.namedtuple("Update", "low high by")
 Delete = collections.namedtuple("Delete", "low high")
 History = collections.namedtuple(
-    "History", "version mode level before second first is_late")
+    "History", "version mode level before second first is_late later tag_at")
 
 
 def random_statement(rand, new_id):
@@ -46,10 +50,15 @@ def random_history(rand):
 
     second = [random_statement(rand, 60 + i)
               for i in range(rand.choice([1, 1, 2, 3]))]
+    is_late = len(second) == 1 and rand.random() < 0.5
+    later = [random_statement(rand, 70 + i)
+             for i in range(0 if is_late else rand.choice([0, 1, 2]))]
+    tag_at = rand.randrange(len(second) + 1) \
+        if not is_late and rand.random() < 0.4 else None
     return History(rand.choice([2, 3]), rand.choice(MODES),
                    rand.choice(["serializable", "snapshot"]),
                    alone([0, 0, 1, 2], 30), second, alone([1, 1, 2, 3], 90),
-                   len(second) == 1 and rand.random() < 0.5)
+                   is_late, later, tag_at)
 
 
 def sql(statement, table):
@@ -77,7 +86,10 @@ def call(history, statements):
 def spec(histories):
     steps, others, permutations = [], [], []
     for i, h in enumerate(histories):
-        text = "; ".join(sql(s, "t_rc") for s in h.second)
+        parts = [sql(s, "t_rc") for s in h.second]
+        if h.tag_at is not None:
+            parts.insert(h.tag_at, "SELECT lake.create_tag('t_rc', 'x')")
+        text = "; ".join(parts)
         steps.append("step b%d { %s%s; }" % (
             i, "" if h.is_late else "BEGIN; ", text))
         others.append("step base%d { CALL create_races(%d, '%s', '%s'); }"
@@ -85,6 +97,10 @@ def spec(histories):
         others.append("step before%d { %s; }" % (i, call(h, h.before)))
         others.append("step a%d { %s; }" % (i, call(h, h.first)))
         order = "b{0} a{0} commit"
+        if h.later:
+            steps.append("step c%d { %s; }" % (
+                i, "; ".join(sql(s, "t_rc") for s in h.later)))
+            order = "b{0} a{0} c{0} commit"
         if h.is_late:
             order = "stop hold b{0} a{0} release"
         permutations.append("permutation base{0} before{0} %s rows".format(i)
@@ -133,7 +149,9 @@ def judge(history, is_refused, found):
             right.pop(i, None)
             if i in second:
                 right[i] = second[i]
-        for s in history.second:
+        right = apply(right, history.later)
+        # each commit of a chain validates only its own statements
+        for s in history.second if history.tag_at is None else []:
             if not changed or history.level == "snapshot" or \
                     isinstance(s, Insert):
                 continue

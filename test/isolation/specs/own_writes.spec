@@ -91,7 +91,7 @@ permutation s1_rc s1_declare s1_insert s1_update s1_fetch s1_seen s1_commit
 # nor a function that such a cursor calls later, even if the change has pinned the
 # table to a version that is newer than the cursor
 permutation s1_rc s1_calls s1_next s2_both s1_next s1_update s1_next s1_counted s1_commit
-# who has only inserted sees what others commit, beside what is its own
+# a writer sees what others commit, together with its own changes
 permutation s1_rc s1_insert s2_insert s1_seen s2_add s1_seen s1_commit s2_seen
 permutation s1_rc s1_update s2_insert s1_seen s1_commit s2_seen
 permutation s1_ser s1_insert s2_insert s1_seen s1_commit s2_seen

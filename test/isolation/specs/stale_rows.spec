@@ -27,6 +27,7 @@ step begin		{ BEGIN; }
 step insert		{ INSERT INTO t VALUES (2, 'b', 20); }
 step insert2	{ INSERT INTO t2 VALUES (30, 3); }
 step update		{ UPDATE t SET val = val + 1; }
+step miss		{ DELETE FROM t WHERE id = 9; }
 step truncate	{ TRUNCATE t2; }
 step read		{ SELECT * FROM t ORDER BY id; }
 step save		{ SAVEPOINT s; }
@@ -55,6 +56,13 @@ step replace
 		OPTIONS (namespace 'db', "table" 't', create_if_missing 'true');
 }
 step upgrade	{ SELECT commit_metadata('t', read_metadata('t') || jsonb_build_object('format-version', 3, 'next-row-id', 0)); }
+step partition
+{
+	SELECT commit_metadata('t', m || jsonb_build_object('default-spec-id', 1, 'partition-specs', (m->'partition-specs') ||
+		jsonb_build_object('spec-id', 1, 'fields', jsonb_build_array(
+			jsonb_build_object('name', 'grp', 'transform', 'identity', 'source-id', 2, 'field-id', 1000)))))
+	FROM read_metadata('t') m;
+}
 step optional	{ SELECT evolve(ARRAY['fields', '3'], jsonb_build_object('id', 4, 'name', 'x', 'type', 'int', 'required', false)); }
 step required	{ SELECT evolve(ARRAY['fields', '3'], jsonb_build_object('id', 4, 'name', 'x', 'type', 'int', 'required', true)); }
 step not_null	{ SELECT evolve(ARRAY['fields', '1', 'required'], 'true'); }
@@ -69,6 +77,9 @@ permutation begin insert replace commit read
 permutation begin insert own_replace update commit read
 permutation begin insert upgrade update commit read
 permutation begin insert optional insert2 commit read
+permutation begin update upgrade read commit read
+permutation begin update replace read commit read
+permutation begin truncate optional read commit read
 
 # COMMIT accepts the changes under which the data files are valid, and no others.
 permutation begin insert upgrade commit read
@@ -82,6 +93,13 @@ permutation begin save scale1 undo scale3 commit read_d
 permutation begin save insert undo replace insert update commit read
 permutation begin save insert update undo upgrade insert update commit read
 permutation begin save insert undo own_replace insert update commit read
+
+# Nor does a statement that changed nothing.
+permutation begin miss upgrade read insert update commit read
+permutation begin miss optional read commit
+
+# Files stay valid when the partition spec changes.
+permutation begin insert update partition update commit read
 
 # The rows do not depend on the foreign table through which they were written.
 permutation begin insert update remap update commit read

@@ -1,0 +1,284 @@
+/*
+ * Rebasing pending changes onto the version that a new statement reads.
+ *
+ * In READ COMMITTED every statement looks up the table's current version.  If
+ * that is newer than the base of the transaction's log, the log is validated
+ * against the commits in between and moves to it.  Deleted rows are kept as
+ * positions in data files, so the log itself needs no rewriting, and it still
+ * applies to the older versions that cursors and outer statements are reading.
+ * Only the commits of a chain (staged_chain.c) have to be built again.
+ *
+ * A rebase either completes or changes nothing.  ROLLBACK TO SAVEPOINT does not
+ * undo it, because any prefix of a valid log is valid too.
+ */
+#include "fdw/staged_int.h"
+
+#include "access/xact.h"
+
+#include "iceberg/iceberg.h"
+
+/* The same relation at another version; at main if its branch is gone there. */
+static LakeRelation *
+relation_at(const LakeRelation *from, const char *location)
+{
+	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+	LakeRelation *relation = palloc(sizeof *relation);
+	LakeVersion version;
+
+	*relation = *from;
+	relation->table = lake_table_at(from, location);
+	if (from->selector.kind == LAKE_SELECT_REF)
+	{
+		const IcebergRef *ref = iceberg_find_ref(arena, relation->table,
+												 from->branch);
+
+		if (ref == NULL || ref->is_tag)
+		{
+			relation->selector = (LakeSelector) {LAKE_SELECT_CURRENT};
+			relation->branch = "main";
+		}
+	}
+	version = relation->table->format->resolve(arena, relation->table,
+											   &relation->selector);
+	relation->snapshot = version.snapshot;
+	relation->schema = version.schema;
+	return relation;
+}
+
+static bool
+is_based_on(const StagedBase *base, const char *location)
+{
+	return strcmp(base->committed->table->metadata_location, location) == 0;
+}
+
+static StagedBase
+current_base(const StagedTable *table)
+{
+	return (StagedBase) {staged_base(table), table->relation, table->commits};
+}
+
+static _Noreturn void
+throw_conflict(const StagedTable *table, const StagedBase *onto, int kind,
+			   const char *reason)
+{
+	conflict_throw(staged_base(table), table,
+				   onto->committed->table->metadata_location, kind, reason);
+}
+
+/* What a log with commits has made of a committed version, now or earlier. */
+static StagedBase
+find_base(const StagedTable *table, const char *location)
+{
+	StagedBase	current = current_base(table);
+	ListCell   *cell;
+
+	if (is_based_on(&current, location))
+		return current;
+	foreach(cell, table->old_bases)
+	{
+		if (is_based_on(lfirst(cell), location))
+			return *(const StagedBase *) lfirst(cell);
+	}
+	throw_conflict(table, &current, CONFLICT_HISTORY,
+				   "The statement reads an older version than the one that this transaction's changes of history are based on.");
+}
+
+/* ---- validation ---- */
+
+/* Validates the filters from first_read on against the commits in between. */
+static void
+validate_reads(StagedTable *table, int first_read, const StagedBase *from,
+			   const StagedBase *onto)
+{
+	const LakeFormat *format = onto->relation->table->format;
+	const LakeSnapshot *seen = from->relation->snapshot;
+	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+	ChangeSet	changes = {
+		.base_snapshot_id = seen == NULL ? -1 : seen->id,
+		.base_sequence_number = seen == NULL ? 0 : seen->sequence_number
+	};
+	CommitOptions options = {
+		.store = staged_store(table),
+		.changes = &changes,
+		.branch = strcmp(table->branch, "main") == 0 ? NULL : table->branch,
+		.former = from->commits == NIL ? NULL : llast(from->commits)
+	};
+	LakeCommit *commit;
+	CommitAttempt attempt;
+
+	staged_describe_reads(table, arena, &changes);
+	changes.reads += first_read;
+	changes.read_count -= first_read;
+	commit = format->commit_copy(arena, format->commit_create(arena, &options),
+								 onto->commits == NIL ? NULL :
+								 llast(onto->commits), NULL);
+	attempt = format->commit_validate(commit, onto->relation->table);
+	if (attempt.conflict != NULL)
+		throw_conflict(table, onto, attempt.conflict_kind, attempt.conflict);
+}
+
+void
+staged_validate_read(StagedTable *table, const LakeRelation *relation)
+{
+	StagedBase	onto = current_base(table);
+	StagedBase	from = {.relation = relation};
+
+	if (!table->has_stale_deleter ||
+		is_based_on(&onto, relation->pointer.location))
+		return;
+	if (table->commits != NIL)
+		from = find_base(table, relation->pointer.location);
+	validate_reads(table, table->extent.reads - 1, &from, &onto);
+}
+
+void
+staged_validate_truncated(const StagedTable *table, const char *location)
+{
+	const StagedTable *first = staged_first(table);
+
+	if (first->extent.is_truncated && first->extent.deletes > 0)
+		(void) staged_validate_deletes(first,
+									   relation_at(first->relation, location));
+}
+
+/* ---- moving the log ---- */
+
+/*
+ * Builds copies of the chain's commits on the new version; cursors may still be
+ * reading the files of the originals.  Returns the metadata files written.
+ */
+static List *
+rebuild_chain(StagedTable *table, StagedBase *onto)
+{
+	const LakeTable *head = onto->committed->table;
+	LakeCommit *commit = NULL;
+	List	   *versions = NIL;
+	ListCell   *cell;
+
+	foreach(cell, table->commits)
+	{
+		CommitAttempt attempt;
+
+		commit = head->format->commit_copy(lake_arena_of(CurrentMemoryContext),
+										   lfirst(cell), commit,
+										   staged_make_prefix());
+		attempt = head->format->commit_build(commit, head);
+		if (attempt.metadata_location == NULL)
+			throw_conflict(table, onto, attempt.conflict_kind, attempt.conflict);
+		onto->commits = lappend(onto->commits, commit);
+		if (strcmp(attempt.metadata_location, head->metadata_location) == 0)
+			continue;
+		versions = lappend(versions, (void *) attempt.metadata_location);
+		head = lake_table_at(table->relation, attempt.metadata_location);
+	}
+	onto->relation = relation_at(table->relation, head->metadata_location);
+	return versions;
+}
+
+/* Allocates the new base in the current memory context. */
+static void
+move_log(StagedTable *table, const char *location)
+{
+	StagedBase *from = palloc(sizeof *from);
+	StagedBase	onto = {.committed = relation_at(staged_base(table), location)};
+	List	   *versions;
+	List	   *tasks;
+
+	*from = current_base(table);
+	staged_check_table(table, onto.committed->table, false);
+	for (const StagedTable *log = table; log != NULL; log = log->former)
+	{
+		if (log->extent.is_locked)
+			throw_conflict(table, &onto, SERVER_CONFLICT_LOCKED_ROWS,
+						   "The table has changed since its rows were locked by SELECT FOR UPDATE or SHARE.");
+	}
+	versions = rebuild_chain(table, &onto);
+	if (strcmp(onto.relation->branch, table->branch) != 0 &&
+		(table->rows != NULL || table->extent.operations > 0 || table->writers > 0))
+		throw_conflict(table, &onto, CONFLICT_HISTORY,
+					   psprintf("The table has no branch \"%s\".", table->branch));
+	/* As at COMMIT, statements that changed nothing conflict with nothing. */
+	if (staged_has_rows(table) || table->extent.is_truncated ||
+		table->deleters > 0)
+		validate_reads(table, 0, from, &onto);
+	tasks = staged_validate_deletes(table, onto.relation);
+
+	/* If memory runs out halfway, this flag makes the next use repair it. */
+	table->has_stale_deleter = true;
+	staged_refresh_tasks(table, tasks);
+	if (table->commits != NIL)
+		table->old_bases = lappend(table->old_bases, from);
+	table->has_stale_deleter = table->deleters > 0;
+	table->chain_base = onto.committed;
+	table->relation = unconstify(LakeRelation *, onto.relation);
+	table->branch = onto.relation->branch;
+	table->commits = onto.commits;
+	table->versions = versions;
+}
+
+static void
+rebase(StagedTable *table, const LakePointer *pointer)
+{
+	MemoryContext context = AllocSetContextCreate(table->context, "lake rebase",
+												  ALLOCSET_SMALL_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(context);
+	LakePutSet *puts = staged_store(table)->puts;
+	size_t		mark = put_set_mark(puts);
+	LakePin		pin;
+
+	PG_TRY();
+	{
+		move_log(table, pointer->location);
+	}
+	PG_CATCH();
+	{
+		MemoryContextSwitchTo(caller);
+		put_set_discard_since(puts, mark);
+		MemoryContextDelete(context);
+		PG_RE_THROW();
+	}
+	PG_END_TRY();
+	MemoryContextSwitchTo(caller);
+	table->base_time = pointer->time;
+	/* Copies of commits refer to their originals; otherwise one base is enough. */
+	if (table->base_context != NULL && table->commits == NIL)
+		MemoryContextDelete(table->base_context);
+	table->base_context = context;
+	staged_follow_layout(table);
+	pin = lake_relation_pin(table->relation);
+	pin_move(&pin);
+}
+
+/* ---- the version that a statement reads ---- */
+
+/* The PinResolver; it is called only for tables whose log is pinned. */
+static const char *
+resolve_pin(const char *key, const LakePointer *pointer, CommandId curcid,
+			LakePutSet **puts)
+{
+	StagedTable *table = staged_find_key(key);
+
+	if (pointer != NULL && !pin_time_precedes(&pointer->time, &table->base_time))
+	{
+		if (strcmp(staged_base(table)->table->metadata_location,
+				   pointer->location) != 0)
+			rebase(table, pointer);
+		else
+			staged_validate_stale_deletes(table);
+	}
+	while (table->former != NULL && table->begun_cid >= curcid)
+		table = table->former;
+	if (table->commits != NIL)
+		*puts = staged_store(table)->puts;
+	if (pointer == NULL || curcid == InvalidCommandId)
+		return table->relation->table->metadata_location;
+	if (table->commits == NIL)
+		return pointer->location;
+	return find_base(table, pointer->location).relation->table->metadata_location;
+}
+
+void
+staged_rebase_init(void)
+{
+	pin_resolver = resolve_pin;
+}
