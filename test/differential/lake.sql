@@ -38,7 +38,8 @@ $$;
 CREATE PROCEDURE import_table(name text, server text) LANGUAGE sql AS $$
 	SELECT run(format('DROP FOREIGN TABLE %I;
 		IMPORT FOREIGN SCHEMA test LIMIT TO (%1$I) FROM SERVER %I INTO test;
-		ALTER TABLE %1$I ALTER c TYPE pair', name, server))
+		ALTER TABLE %1$I ALTER c TYPE pair;
+		ALTER TABLE %1$I OPTIONS (schema_changes ''lake'')', name, server))
 $$;
 
 -- Drops the lake table and creates it again with the same rows, but with its

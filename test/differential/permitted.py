@@ -22,7 +22,9 @@ ROW_ERRORS = {"22012", "23502", "23514", "27000", "44000"}
 
 # name, SQLSTATE, pattern of the statement
 REFUSALS = [
-    ("schema change", "0A000", r"^ALTER TABLE \w+ (ADD COLUMN|DROP COLUMN|ALTER \w+ (TYPE|\w+ NOT NULL))"),
+    ("schema change", "0A000", r"^ALTER TABLE \w+ (ADD COLUMN|DROP COLUMN|ALTER spare TYPE)"),
+    ("schema change", "42702", r"^ALTER TABLE \w+ ADD COLUMN spare"),
+    ("schema change", "42804", r"^ALTER TABLE \w+ ALTER spare TYPE text"),
     ("drop_table", "55006", r"^CALL drop_table"),
     ("TABLESAMPLE", "0A000", r"(?i) tablesample "),
 ]

@@ -158,6 +158,8 @@ class Generator:
             f"ON x.n = y.id WHERE {where}",
             f"SELECT g, (SELECT sum(n) FROM {one} WHERE m = g) FROM generate_series(0, 4) g",
             f"SELECT g, stable_value('SELECT sum(id + n) FROM {one}') FROM generate_series(0, 3) g",
+            f"SELECT g, (SELECT count(s) FROM {one} x WHERE {where} AND "
+            f"id NOT IN (SELECT id FROM {other} WHERE m = g)) FROM generate_series(0, 2) g",
             f"SELECT id, n FROM {one} UNION ALL SELECT id, m FROM {other}")
 
     # Actions, which return lines of the script

@@ -195,9 +195,8 @@ class Twins:
         else:
             refusal = permitted.refusal(sql, lake)
         if refusal:
-            # Put the heap transaction into the same state.
             self.permit(refusal)
-            execute(self.heap["first"], "SELECT 1 / 0" if self.in_transaction() else "ROLLBACK")
+            self.fail_on_heap()
             return
         if lake_only:
             self.compare_states(lake, execute(self.heap["first"], "SELECT"))
@@ -232,12 +231,24 @@ class Twins:
             heap = execute(self.heap["second"], sql)
         self.compare(sql, lake, heap)
 
+    def fail_on_heap(self):
+        """Puts the heap connection into the state that an error left on the lake."""
+        if self.in_transaction():
+            execute(self.heap["first"], "SELECT 1 / 0")
+        else:
+            # PostgreSQL keeps WITH HOLD cursors when COMMIT fails at a late stage.
+            execute(self.heap["first"], "ROLLBACK; CLOSE ALL")
+            execute(self.lake["first"], "CLOSE ALL")
+
     def end_transaction(self):
         """Tries to commit on the lake, makes the heap follow, and tells if it did."""
         lake = self.on_lake("first", "COMMIT")
         if lake.state not in (None, SERIALIZATION_FAILURE):
             raise Failure(f"{lake.state} at COMMIT", lake.message)
-        execute(self.heap["first"], lake.tag or "ROLLBACK")
+        if lake.state:
+            self.fail_on_heap()
+        else:
+            execute(self.heap["first"], "COMMIT")
         return lake.tag == "COMMIT"
 
     def compare_states(self, lake, heap):
