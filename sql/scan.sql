@@ -173,5 +173,15 @@ WHERE c.id < 3 ORDER BY 1 FOR SHARE OF c;
 SELECT ctid FROM orders;
 SELECT id FROM orders WHERE xmin = '1';
 
+-- a cursor keeps the table in use even if its scan replaces an aggregate or a join
+BEGIN;
+DECLARE counted CURSOR FOR SELECT count(*) FROM orders;
+ALTER TABLE orders ALTER id SET DEFAULT 0;
+ROLLBACK;
+BEGIN;
+DECLARE changed CURSOR FOR SELECT (c."row").id FROM lake.changes(NULL::orders, NULL) c;
+ALTER TABLE orders ALTER id SET DEFAULT 0;
+ROLLBACK;
+
 SET client_min_messages = warning;
 DROP SCHEMA scan CASCADE;

@@ -327,6 +327,22 @@ return_count(LakeScan *scan, TupleTableSlot *slot)
 
 /* ---- callbacks ---- */
 
+/*
+ * The executor opens no table for a scan that replaces an aggregate or a join.
+ * Keeping it open makes ALTER, TRUNCATE and DROP fail while a cursor reads it.
+ */
+static void
+hold_relations(const ForeignScan *plan, EState *estate)
+{
+	int			rtindex = -1;
+
+	while ((rtindex = bms_next_member(compat_scan_relids(plan), rtindex)) >= 0)
+	{
+		if (exec_rt_fetch(rtindex, estate)->rtekind == RTE_RELATION)
+			(void) ExecOpenScanRelation(estate, rtindex, 0);
+	}
+}
+
 void
 lakeBeginForeignScan(ForeignScanState *node, int eflags)
 {
@@ -356,6 +372,8 @@ lakeBeginForeignScan(ForeignScanState *node, int eflags)
 	scan->run_rows = RUN_ROWS_FIRST;
 	scan->slot = scan->counts ? node->ss.ss_ScanTupleSlot :
 		scan_slot_create(scan);
+	if (plan->scan.scanrelid == 0)
+		hold_relations(plan, node->ss.ps.state);
 	scan_begin_relation(scan);
 	scan->attnums = list_nth(plan->fdw_private, LAKE_PRIVATE_ATTNUMS);
 	scan->wants_tid = list_member_int(scan->attnums,
