@@ -56,6 +56,11 @@ step branch		{ DO $$ BEGIN PERFORM lake.create_branch('t', 'b'); END $$; }
 step on_branch	{ SET LOCAL lakefdw.branch = 'b'; }
 step on_main	{ SET LOCAL lakefdw.branch = ''; }
 step roll_back	{ DO $$ BEGIN PERFORM lake.rollback_to_snapshot('t', parent_id) FROM lake.snapshots('t') WHERE parent_id IS NOT NULL; END $$; }
+step pick		{ DO $$ BEGIN PERFORM lake.cherrypick_snapshot('t', snapshot_id) FROM lake.refs('t') WHERE name = 'b'; END $$; }
+step expire		{ DO $$ BEGIN PERFORM lake.expire_snapshots('t', now() + interval '1 hour', dry_run => false); END $$; }
+step insert7	{ INSERT INTO t VALUES (7, 70); }
+step prepare	{ PREPARE p AS UPDATE t SET val = val + 1 WHERE id IN (1, 5); }
+step execute	{ EXECUTE p; }
 step declare	{ DECLARE c CURSOR FOR SELECT sum(val), seen() FROM t; }
 step fetch		{ FETCH c; }
 step save		{ SAVEPOINT s; }
@@ -65,6 +70,7 @@ step commit		{ COMMIT; }
 
 session s2
 step cow		{ CALL make('hosted', 2, 'copy-on-write', 'serializable'); }
+step v1			{ CALL make('hosted', 1, 'copy-on-write', 'serializable'); }
 step v2			{ CALL make('hosted', 2, 'merge-on-read', 'snapshot'); }
 step v3			{ CALL make('hosted', 3, 'merge-on-read', 'snapshot'); }
 step file		{ CALL make('file', 3, 'merge-on-read', 'snapshot'); }
@@ -132,3 +138,10 @@ permutation v3 hold begin update1 tag outer_late add5 release commit result
 permutation cow branch begin update1 on_branch update2 add5 read on_main update5 commit result
 permutation cow begin update1 lock add5 locking update5 unlock commit result
 permutation file begin update1 lock add5 locking update5 unlock commit result
+
+# Other kinds of chains, and a cached plan
+permutation v2 branch begin on_branch insert7 commit add6 begin pick add5 read remove2 update5 commit result files
+permutation v2 add6 begin expire add5 read update5 commit result
+permutation v2 add5 begin roll_back property read update1 commit result files
+permutation v1 begin update1 tag add5 update5 add6 read commit result files
+permutation v2 prepare begin execute add5 execute commit result
