@@ -269,7 +269,7 @@ static inline LakeChanges *
 lake_read(LakeChanges *changes, bool is_update, bool is_rewrite,
 		  ChangeIsolation isolation, const Predicate *filter)
 {
-	ChangeRead	read = {is_update, is_rewrite, isolation, filter};
+	ChangeRead	read = {is_update, is_rewrite, isolation, filter, false};
 
 	changes->reads[changes->set.read_count++] = read;
 	return changes;

@@ -484,7 +484,7 @@ a_word_that_is_not_known_may_mean_anything(LakeArena *arena)
 }
 
 static void
-a_delete_of_a_whole_file_minds_updates_of_its_rows_alone(LakeArena *arena)
+a_delete_of_a_whole_file_conflicts_with_row_deletes(LakeArena *arena)
 {
 	for (int version = 2; version <= 3; version++)
 	{
@@ -501,8 +501,7 @@ a_delete_of_a_whole_file_minds_updates_of_its_rows_alone(LakeArena *arena)
 		commit_first(&d, MOR_UPDATES_F);
 		CHECK_INT(commit_outcome(&c, update), '5');
 		CHECK_INT(commit_outcome(&d, second), '5');
-		lake_commit(c.lake, first);
-		CHECK(strstr(lake_files(c.lake), "/f") == NULL);
+		CHECK_INT(commit_outcome(&c, first), '5');
 	}
 }
 
@@ -563,7 +562,7 @@ static const UnitTest tests[] = {
 	UNIT(who_read_an_empty_table_minds_all_that_came),
 	UNIT(a_compaction_does_not_hide_what_was_inserted),
 	UNIT(a_word_that_is_not_known_may_mean_anything),
-	UNIT(a_delete_of_a_whole_file_minds_updates_of_its_rows_alone),
+	UNIT(a_delete_of_a_whole_file_conflicts_with_row_deletes),
 	UNIT(a_deletion_does_not_hide_an_update_that_it_took_over),
 	UNIT(the_strictest_statement_of_a_transaction_counts),
 	UNIT(a_base_that_has_expired_is_a_conflict),
