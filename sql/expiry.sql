@@ -279,7 +279,7 @@ ROLLBACK;
 \set VERBOSITY terse
 \echo == refused
 \set VERBOSITY default
-SELECT total_records_count FROM lake.register_table('old', 't.twin', (SELECT metadata_location FROM lake.iceberg_tables WHERE table_name = 'litter'));
+INSERT INTO lake.iceberg_tables SELECT 'old', 't', 'twin', metadata_location FROM lake.iceberg_tables WHERE table_name = 'litter';
 SELECT count(*) FROM orphans;
 SELECT lake.drop_table('old', 't.twin');
 SELECT lake.remove_orphan_files('litter', now() - interval '23 hours');

@@ -172,11 +172,9 @@ SELECT * FROM lake.file_commits;
 \echo == a table that another catalog has, too: its files are no orphans
 SELECT count(*) FROM lake.register_table('files_hosted', 'made.twice', 'file:///srv/lake/shop/orders/metadata/v3.metadata.json');
 CREATE FOREIGN TABLE twice () SERVER files_hosted OPTIONS (namespace 'made', "table" 'twice');
+\set VERBOSITY terse
 SELECT lake.remove_orphan_files('twice');
-SELECT count(*) FROM lake.remove_orphan_files('orders');
-SELECT lake.create_tag('twice', 'seen') IS NOT NULL AS committed;
-DO $$ BEGIN PERFORM lake.remove_orphan_files('orders');
-EXCEPTION WHEN feature_not_supported THEN RAISE INFO '%', regexp_replace(SQLERRM, '\d{5}-[-0-9a-f]+', 'ID'); END $$;
+SELECT lake.remove_orphan_files('orders');
 
 SET client_min_messages = error;
 DELETE FROM lake.deletion_queue WHERE server = 'files_server';

@@ -67,3 +67,35 @@ FROM pg_foreign_table t
 WHERE w.fdwhandler = 'lakefdw_handler()'::regprocedure::oid
 ORDER BY t.ftrelid;
 DROP FUNCTION lakefdw_update_foreign_table(oid);
+-- File ownership and recovery
+
+-- Without a replica identity, a publication of all tables would forbid updates.
+ALTER TABLE catalog_identity
+  REPLICA IDENTITY FULL,
+  ADD claimed_by xid,
+  ADD is_takeover boolean NOT NULL DEFAULT false;
+COMMENT ON COLUMN catalog_identity.claimed_by IS
+  'the xmin of this row, unless the row was restored from a dump';
+COMMENT ON COLUMN catalog_identity.is_takeover IS
+  'true if claimed by lake.claim_catalog() rather than by CREATE EXTENSION';
+-- The first update gives the row the xmin that the second one records.
+UPDATE catalog_identity SET claimed_by = NULL;
+UPDATE catalog_identity SET claimed_by = xmin;
+COMMENT ON FUNCTION claim_catalog() IS
+  'declares that this database replaces the one it was restored, cloned, promoted or upgraded from';
+
+ALTER TABLE deletion_queue
+  ADD table_location text,
+  ADD metadata_directory text;
+COMMENT ON COLUMN deletion_queue.table_location IS
+  'directory of the table, which is checked for other owners before the file is deleted';
+COMMENT ON COLUMN deletion_queue.metadata_directory IS
+  'directory of the table''s metadata files';
+
+CREATE FUNCTION repair_table(server name, ident text, as_of timestamptz = NULL,
+    OUT repaired boolean, OUT metadata_location text,
+    OUT current_snapshot_id bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_repair_table'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION repair_table(name, text, timestamptz) IS
+  'points a catalog entry whose files are gone at a surviving version of the table';

@@ -30,6 +30,7 @@
 #include "iceberg/iceberg.h"
 #include "metastore/metastore.h"
 #include "server/compat.h"
+#include "server/ownership.h"
 
 /* what the options ask for; strings are UTF-8, NULL: not said */
 typedef struct CreateOrder
@@ -292,7 +293,7 @@ name_first_version(CreatedFile *file, const char *location,
 }
 
 /* Rejects a table that could not be written to, before it becomes visible. */
-static void
+static const LakeTable *
 check_new_table(LakeStore *store, const char *metadata_location,
 				const CreateOrder *order)
 {
@@ -303,6 +304,17 @@ check_new_table(LakeStore *store, const char *metadata_location,
 	iceberg_check_property_changes(arena, store, table, order->property_count,
 								   order->properties);
 	(void) lake_format()->write_options(arena, table);
+	return table;
+}
+
+/* Checks the directories of the new table before anything is written there. */
+static void
+check_location(KnownTable *table, const CreateOrder *order, const char *location)
+{
+	known_table_locate(table, location);
+	if (placement_add_properties(table, order->property_count, order->properties))
+		ownership_lock(OWNERSHIP_PLACE);
+	placement_check_new(table, known_tables_list(table->server));
 }
 
 /* writes the first metadata file and adds the table to the catalog */
@@ -334,16 +346,21 @@ make_lake_table(Relation rel, const CreateOrder *order,
 		.name = options->table,
 		.type = "TABLE"
 	};
+	KnownTable *known = known_table_make(store, server, options, NULL);
 
 	for (int i = 0; i < order->property_count && in_files; i++)
 		file_table_check_property(order->properties[2 * i]);
+	check_location(known, order, creation.location);
 	row.metadata_location = lake_format()->create(arena, store, &creation);
-	check_new_table(store, row.metadata_location, order);
+	known->uuid = check_new_table(store, row.metadata_location, order)->uuid;
 	put_set_publish(store, store->puts);
 	if (in_files)
 		name_first_version(file, creation.location, row.metadata_location);
 	else
 		hosted_catalog_insert(server, &row);
+
+	/* of two concurrent creations, at least one now sees the other's file */
+	placement_check_new(known, NIL);
 }
 
 /* does the catalog have the table by now? */

@@ -185,6 +185,8 @@ check_writable(const LakeRelation *relation, StagedUse use)
 				 errmsg("owner \"%s\" of the foreign server may not write files",
 						GetUserNameFromId(relation->server->owner, false)),
 				 errhint("Grant it the role \"%s\".", "pg_write_server_files")));
+	if (use != STAGED_LOCK)
+		catalog_identity_check_write();
 }
 
 /* the same version of the table again, to live as long as the log */

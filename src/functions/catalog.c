@@ -11,6 +11,7 @@
 
 #include "fdw/fdw.h"
 #include "metastore/metastore.h"
+#include "server/ownership.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_tables);
 PG_FUNCTION_INFO_V1(lakefdw_register_table);
@@ -222,14 +223,25 @@ warn_of_other_names(const LakeServerOptions *options,
 					(errmsg("lake table \"%s.%s\" has its metadata in the same directory",
 							name_from_lake(other->name_space),
 							name_from_lake(other->name)),
-					 errdetail("If it is the same table, commits by one name are not seen by the other, and each may remove files of the other.")));
+					 errdetail("If it is the same table, commits by one name are not seen by the other, and no files can be deleted until one name is dropped.")));
 	}
 }
 
-/*
- * The files of a table that was purged go sooner or later, whether it is in the
- * catalog again or not.
- */
+static void
+check_location(const ForeignServer *server, const LakeServerOptions *catalog,
+			   const HostedTable *entry, const LakeTable *table)
+{
+	const LakeTableOptions options = {
+		.name_space = entry->name_space,
+		.table = entry->name
+	};
+	LakeStore  *store = lake_server_store(server->serverid, GetUserId());
+
+	placement_check(known_table_make(store, catalog, &options, table),
+					known_tables_list(catalog));
+}
+
+/* Some files of a purged table may have been deleted already. */
 static void
 check_not_purged(const ForeignServer *server, const char *metadata_location)
 {
@@ -274,6 +286,7 @@ lakefdw_register_table(PG_FUNCTION_ARGS)
 	HostedTable table = {.type = "TABLE"};
 	LakeServerOptions options;
 	ForeignServer *server;
+	const LakeTable *metadata;
 	const LakeSnapshot *snapshot;
 	Datum		values[REGISTER_COLUMNS] = {0};
 	bool		nulls[REGISTER_COLUMNS] = {true, true, true};
@@ -293,8 +306,11 @@ lakefdw_register_table(PG_FUNCTION_ARGS)
 					 &table);
 	table.metadata_location =
 		name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(2)));
-	snapshot = lake_metadata_open(server->serverid, table.metadata_location,
-								  GetUserId())->current_snapshot;
+	ownership_lock(OWNERSHIP_ADOPT);
+	metadata = lake_metadata_open(server->serverid, table.metadata_location,
+								  GetUserId());
+	snapshot = metadata->current_snapshot;
+	check_location(server, &options, &table, metadata);
 	check_not_purged(server, table.metadata_location);
 	hosted_catalog_insert(&options, &table);
 	warn_of_other_names(&options, &table);

@@ -8,9 +8,24 @@
 #include "utils/builtins.h"
 
 #include "fdw/fdw.h"
+#include "server/ownership.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_set_properties);
 PG_FUNCTION_INFO_V1(lakefdw_unset_properties);
+
+static void
+check_new_directories(const LakeRelation *relation, int count,
+					  const char *const *pairs)
+{
+	KnownTable *table = known_table_of(relation);
+
+	/* ignore the present ones, so that a table can move out of a shared one */
+	table->directories = NIL;
+	if (!placement_add_properties(table, count, pairs))
+		return;
+	ownership_lock(OWNERSHIP_PLACE);
+	placement_check(table, known_tables_list(relation->server));
+}
 
 Datum
 lakefdw_set_properties(PG_FUNCTION_ARGS)
@@ -23,6 +38,7 @@ lakefdw_set_properties(PG_FUNCTION_ARGS)
 	for (int i = 0; i < count; i++)
 		options_check_property(pairs[2 * i]);
 	properties_check_values(count, pairs);
+	check_new_directories(relation, count, pairs);
 	properties_stage(relation, count, pairs);
 	PG_RETURN_VOID();
 }

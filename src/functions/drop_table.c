@@ -8,6 +8,8 @@
 #include "utils/builtins.h"
 
 #include "fdw/fdw.h"
+#include "iceberg/table_traces.h"
+#include "server/ownership.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_drop_table);
 
@@ -90,9 +92,31 @@ report_purge(const Purge *purge, bool with_contents, size_t missing)
 				 errdetail("Files that only they named stay.")));
 }
 
+/* Versions that have left the metadata log would keep the directory occupied. */
+static void
+queue_old_versions(Purge *purge, const KnownTable *known, const LakeTable *table)
+{
+	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+	size_t		log_count;
+	const IcebergMetadataLogEntry *log = iceberg_metadata_log(arena, table,
+															  &log_count);
+	size_t		count;
+	const MetadataFile *files =
+		iceberg_list_metadata_files(arena, known->store,
+									known->metadata_directory, &count);
+
+	for (size_t i = 0; i < count && log_count > 0; i++)
+	{
+		if (files[i].table_uuid != NULL &&
+			files[i].updated_ms < log[0].timestamp_ms)
+			queue_file(purge, ICEBERG_METADATA_FILE, files[i].location);
+	}
+}
+
 /* queues all that any version of the table has (reference: "Drop table") */
 static void
-purge_files(const ForeignServer *server, const char *metadata_location)
+purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
+			const HostedTable *entry, const char *metadata_location)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	LakeStore  *store = lake_writing_store(server->serverid, GetUserId());
@@ -100,13 +124,19 @@ purge_files(const ForeignServer *server, const char *metadata_location)
 												metadata_location,
 												GetUserId());
 	bool		with_contents = iceberg_property_bool(table, "gc.enabled", true);
-	Purge		purge = {
-		.queue = deletion_queue_begin(server->serverid, store, table)
+	const LakeTableOptions options = {
+		.name_space = entry->name_space,
+		.table = entry->name
 	};
-	size_t		missing = iceberg_visit_files(arena, store, table,
-											  with_contents, queue_file,
-											  &purge);
+	const KnownTable *known = known_table_make(store, catalog, &options, table);
+	Purge		purge = {0};
+	size_t		missing;
 
+	(void) ownership_check(known, known_tables_list(catalog));
+	purge.queue = deletion_queue_begin(server->serverid, store, table);
+	queue_old_versions(&purge, known, table);
+	missing = iceberg_visit_files(arena, store, table, with_contents, queue_file,
+								  &purge);
 	deletion_queue_end(purge.queue);
 	report_purge(&purge, with_contents, missing);
 }
@@ -139,6 +169,6 @@ lakefdw_drop_table(PG_FUNCTION_ARGS)
 		catalog_identity_check();
 	location = hosted_catalog_delete(&options, table.name_space, table.name);
 	if (purge && location != NULL)
-		purge_files(server, location);
+		purge_files(server, &options, &table, location);
 	PG_RETURN_VOID();
 }

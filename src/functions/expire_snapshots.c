@@ -16,6 +16,7 @@
 #include "utils/builtins.h"
 
 #include "fdw/fdw.h"
+#include "server/ownership.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_expire_snapshots);
 
@@ -92,7 +93,8 @@ check_table(const LakeRelation *relation)
 				 errmsg("cannot expire snapshots of lake table \"%s\", since its property gc.enabled is false",
 						change_table_name(relation)),
 				 errdetail("Its files may belong to other tables.")));
-	catalog_identity_check();
+	(void) ownership_check(known_table_of(relation),
+						   known_tables_list(relation->server));
 }
 
 /*

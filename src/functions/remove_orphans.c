@@ -23,6 +23,7 @@
 #include "utils/snapmgr.h"
 
 #include "fdw/fdw.h"
+#include "server/ownership.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_remove_orphan_files);
 
@@ -112,126 +113,39 @@ check_table(const LakeRelation *relation)
 				 errmsg("cannot look for orphans of lake table \"%s\", since this transaction has changed or locked it",
 						change_table_name(relation)),
 				 errhint("Do it in a transaction of its own.")));
-	catalog_identity_check();
 }
 
-/* ---- other tables ---- */
-
-typedef struct Neighbours
-{
-	const LakeRelation *relation;
-	const char *own_path;		/* where the table is */
-	const char *root;			/* that is searched */
-	int			count;
-	const char **paths;			/* other tables' directories below the root */
-} Neighbours;
-
-static const char *
-resolve(const LakeRelation *relation, const char *location)
-{
-	return path_rules_resolve(lake_arena_of(CurrentMemoryContext),
-							  relation->store->rules, location);
-}
-
-/* NULL where the server's rules do not lead: no file that is listed is there */
-static const char *
-resolve_if_allowed(const LakeRelation *relation, const char *location)
-{
-	MemoryContext caller = CurrentMemoryContext;
-	const char *volatile path = NULL;
-
-	PG_TRY();
-	{
-		path = resolve(relation, location);
-	}
-	PG_CATCH();
-	{
-		/* nothing but text has been looked at */
-		MemoryContextSwitchTo(caller);
-		FlushErrorState();
-	}
-	PG_END_TRY();
-	return path;
-}
-
+/*
+ * Unlike expired files, orphans are not known ever to have belonged to the table,
+ * so a neighbor that cannot be read is reason enough to stop.
+ */
 static void
-add_neighbour(Neighbours *neighbours, const HostedTable *table,
-			  const char *path)
+check_ownership(const LakeRelation *relation, const char *location)
 {
-	if (strcmp(path, neighbours->own_path) == 0 ||
-		strcmp(path, neighbours->root) == 0)
-		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("cannot tell which files of lake table \"%s\" are orphans",
-						change_table_name(neighbours->relation)),
-				 errdetail("Lake table \"%s.%s\" has the same directory.",
-						   name_from_lake(table->name_space),
-						   name_from_lake(table->name))));
-	if (!path_is_below(path, neighbours->root))
-		return;
-	neighbours->paths = neighbours->count == 0 ? palloc(sizeof(char *)) :
-		repalloc(neighbours->paths,
-				 (neighbours->count + 1) * sizeof(char *));
-	neighbours->paths[neighbours->count++] = path;
-}
-
-static void
-add_table(Neighbours *neighbours, const HostedTable *table)
-{
-	const LakeRelation *relation = neighbours->relation;
-	const TableDirectories *directories;
-	const char *location;
-	LakeFrame	frame;
-
-	if (resolve_if_allowed(relation, table->metadata_location) == NULL)
-		return;
-	/* a table that cannot be read may have files anywhere */
-	lake_frame_push(&frame, "looking for the files of lake table",
-					psprintf("%s.%s", name_from_lake(table->name_space),
-							 name_from_lake(table->name)));
-	directories =
-		iceberg_directories(lake_arena_of(CurrentMemoryContext),
-							lake_table_at(relation, table->metadata_location));
-	for (int i = 0;
-		 (location = iceberg_directory_at(directories, i)) != NULL; i++)
-	{
-		const char *path = resolve_if_allowed(relation, location);
-
-		if (path != NULL)
-			add_neighbour(neighbours, table, path);
-	}
-	lake_frame_pop(&frame);
-}
-
-/* tables of the catalog whose files could be taken for orphans */
-static Neighbours
-find_neighbours(const LakeRelation *relation, const char *location)
-{
-	Neighbours	neighbours = {
-		.relation = relation,
-		.own_path = resolve(relation, relation->table->location),
-		.root = resolve(relation, location)
-	};
-	bool		exists;
+	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+	LakeStore  *store = relation->store;
+	const KnownTable *table = known_table_of(relation);
+	List	   *known = known_tables_list(relation->server);
 	ListCell   *cell;
 
-	if (strcmp(relation->server->catalog, "hosted") != 0)
-		return neighbours;
-	/* the transaction's snapshot would miss those whose files are listed */
-	PushActiveSnapshot(GetLatestSnapshot());
-	foreach(cell, hosted_catalog_list(relation->server, NULL, &exists))
+	(void) ownership_check(table, known);
+	ownership_check_directory(table, known,
+							  lake_store_canonical(store, arena, location));
+	foreach(cell, known)
 	{
-		const HostedTable *table = lfirst(cell);
+		const KnownTable *other = lfirst(cell);
 
-		CHECK_FOR_INTERRUPTS();
-		if (table->metadata_location != NULL &&
-			(table->type == NULL || strcmp(table->type, "TABLE") == 0) &&
-			(strcmp(table->name_space, relation->options->name_space) != 0 ||
-			 strcmp(table->name, relation->options->table) != 0))
-			add_table(&neighbours, table);
+		if (other->kind == KNOWN_HOSTED && other->error != NULL &&
+			strcmp(lake_table_key(relation->server, other->options),
+				   other->key) == 0 &&
+			lake_store_allows(store, arena,
+							  lake_store_canonical(store, arena,
+												   other->metadata_location)))
+			ereport(ERROR,
+					(errcode(other->error->sqlerrcode),
+					 errmsg("could not determine the directories of %s: %s",
+							other->description, other->error->message)));
 	}
-	PopActiveSnapshot();
-	return neighbours;
 }
 
 /* ---- files ---- */
@@ -336,16 +250,13 @@ lakefdw_remove_orphan_files(PG_FUNCTION_ARGS)
 	LakeRelation *relation = open_newest(relid, NULL);
 	int64		older_than = get_older_than(fcinfo);
 	const char *location = get_location(fcinfo, relation);
-	Neighbours	neighbours;
 	OrphanSearch *search;
 
 	InitMaterializedSRF(fcinfo, MAT_SRF_USE_EXPECTED_DESC);
 	check_table(relation);
-	neighbours = find_neighbours(relation, location);
+	check_ownership(relation, location);
 	search = orphans_list(lake_arena_of(CurrentMemoryContext), relation->store,
-						  relation->table,
-						  strcmp(relation->server->catalog, "file") == 0,
-						  location, neighbours.paths, neighbours.count);
+						  relation->table, location);
 	keep_young_files(search, older_than, !PG_ARGISNULL(1));
 	relation = open_newest(relid, relation);
 	orphans_match(search, relation->table);

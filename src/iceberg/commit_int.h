@@ -166,11 +166,7 @@ extern const char *metadata_put(LakeArena *arena, LakeStore *store,
 								const char *base_location, bool hidden_name,
 								LakeBytes text);
 
-/* where manifests and metadata files go: write.metadata.path, or its default */
-extern const char *metadata_directory(LakeArena *arena,
-									  const LakeTable *table);
-
-/* the same once the update's property changes have been applied */
+/* metadata_directory once the update's property changes have been applied */
 extern const char *metadata_directory_after(LakeArena *arena,
 											const LakeTable *table,
 											const MetadataUpdate *update);

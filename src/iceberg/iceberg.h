@@ -210,10 +210,13 @@ typedef struct TableDirectories TableDirectories;
 extern const TableDirectories *iceberg_directories(LakeArena *arena,
 												   const LakeTable *table);
 
-/* is it one of the properties that say so? */
+/* where the table's new metadata files go; in arena */
+extern const char *metadata_directory(LakeArena *arena, const LakeTable *table);
+
+/* is it one of the properties that say where a table writes? */
 extern bool iceberg_is_path_property(const char *key);
 
-/* comparable, without a slash at the end; NULL after the last */
+/* the location of one of them; NULL after the last */
 extern const char *iceberg_directory_at(const TableDirectories *directories,
 										int index);
 
@@ -413,16 +416,12 @@ typedef struct OrphanSearch OrphanSearch;
 
 /*
  * Lists the files below a directory, without hidden ones, links, and directories
- * of other tables: those in excluded (paths as the store has them), and those
- * with metadata of their own, whatever their format.  In arena.  Throws MISSING
- * if there is no such directory, UNSUPPORTED if a table of another format is in
- * it or in the table's, or if another catalog has the table, too: is_in_files says
- * that a file catalog has it, which names versions by their numbers.
+ * that hold the metadata of another table in any format.  In arena.  Throws
+ * MISSING if there is no such directory.  The caller must have checked that the
+ * table is the only owner of the directory.
  */
 extern OrphanSearch *orphans_list(LakeArena *arena, LakeStore *store,
-								  const LakeTable *table, bool is_in_files,
-								  const char *location,
-								  const char *const *excluded, int excluded_count);
+								  const LakeTable *table, const char *location);
 
 /* the file of that path, if it is listed, is needed for another reason */
 extern void orphans_need(const OrphanSearch *search, const char *path);
@@ -751,6 +750,12 @@ typedef void (*IcebergFileVisitor) (void *arg, IcebergFileKind kind,
 extern size_t iceberg_visit_files(LakeArena *arena, LakeStore *store,
 								  const LakeTable *table, bool with_contents,
 								  IcebergFileVisitor visitor, void *arg);
+
+/* the same without files that manifests only mention as deleted */
+extern size_t iceberg_visit_live_files(LakeArena *arena, LakeStore *store,
+									   const LakeTable *table,
+									   bool with_contents,
+									   IcebergFileVisitor visitor, void *arg);
 
 /* ---- snapshot_check.c ---- */
 

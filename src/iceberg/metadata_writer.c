@@ -384,6 +384,18 @@ metadata_put(LakeArena *arena, LakeStore *store, const char *directory,
 		directory = lake_strndup(scratch, base_location,
 								 (size_t) (slash - base_location));
 	random_uuid(uuid);
+
+	/*
+	 * A custom UUID (RFC 9562, version 8) that ends in the writer's id lets a
+	 * listing reveal that two databases write to one directory.
+	 */
+	if (store->writer_id != 0)
+	{
+		uuid[14] = '8';
+		memcpy(uuid + 24,
+			   lake_printf(scratch, "%012llx",
+						   (unsigned long long) store->writer_id), 12);
+	}
 	location = location_join(arena, directory,
 							 lake_printf(scratch, "%s%s%s.metadata.json",
 										 number, uuid, gzip ? ".gz" : ""));

@@ -25,8 +25,6 @@ struct OrphanSearch
 	const char *location;		/* that was asked for */
 	const char *root;			/* as the store has it, no slash at the end */
 	const char *real_root;		/* links resolved; NULL: not known yet */
-	int			excluded_count;
-	const char *const *excluded;
 	LakeBuffer	directories;	/* of const char *, to be listed */
 	LakeBuffer	files;			/* of OrphanFile * */
 	BytesMap	by_path;
@@ -82,17 +80,6 @@ is_hidden(const OrphanSearch *search, const LakeListEntry *entry)
 		!(entry->is_directory && is_partition(search->table, entry->name));
 }
 
-static bool
-is_excluded(const OrphanSearch *search, const char *path)
-{
-	for (int i = 0; i < search->excluded_count; i++)
-	{
-		if (path_is_below(path, search->excluded[i]))
-			return true;
-	}
-	return false;
-}
-
 /* NULL, or another format that has a table in the directory of these entries */
 static const OtherFormat *
 find_format(const LakeListEntry *entries, size_t count)
@@ -144,99 +131,6 @@ is_other_table(const OrphanSearch *search, const char *directory,
 		 has_metadata(search, directory, entries, count));
 }
 
-/* where two formats have tables, nobody can tell whose a file is */
-static void
-check_formats(const OrphanSearch *search, const char *location)
-{
-	LakeListEntry *entries;
-	size_t		count;
-	const OtherFormat *format = NULL;
-
-	if (lake_store_list(search->store, search->scratch, location, &entries,
-						&count))
-		format = find_format(entries, count);
-	if (format != NULL)
-		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
-						lake_printf(search->arena, "If nobody uses that table, "
-									"remove its directory \"%s\".",
-									format->mark),
-						"\"%s\" is a %s table, too, whose files would be taken "
-						"for orphans", location, format->name);
-}
-
-/* "v7.metadata.json" of file catalogs, "00007-<uuid>.metadata.json" of others */
-static bool
-parse_version(const char *name, bool *is_in_files, long long *version)
-{
-	const char *digits = name + (name[0] == 'v');
-	char	   *end;
-
-	*is_in_files = digits > name;
-	*version = strtoll(digits, &end, 10);
-	return end > digits && strstr(end, METADATA_SUFFIX) != NULL;
-}
-
-static const char *
-last_name(const char *location)
-{
-	const char *slash = strrchr(location, '/');
-
-	return slash == NULL ? location : slash + 1;
-}
-
-static bool
-is_own_version(const OrphanSearch *search, const char *name)
-{
-	size_t		count;
-	const IcebergMetadataLogEntry *log =
-		iceberg_metadata_log(search->scratch, search->table, &count);
-
-	for (size_t i = 0; i < count; i++)
-	{
-		if (strcmp(last_name(log[i].file), name) == 0)
-			return true;
-	}
-	return strcmp(last_name(search->table->metadata_location), name) == 0;
-}
-
-/*
- * A table that a file catalog and another one have both is two tables in one
- * directory, once either has committed.  The other one's newest version shows: a
- * table that has moved from catalog to catalog has it in its log.
- */
-static void
-check_catalogs(const OrphanSearch *search, bool is_own_in_files)
-{
-	const char *directory = location_join(search->arena, search->table->location,
-										  "metadata");
-	const char *newest = NULL;
-	long long	newest_version = -1;
-	long long	version;
-	bool		is_in_files;
-	LakeListEntry *entries;
-	size_t		count;
-
-	if (!lake_store_list(search->store, search->scratch, directory, &entries,
-						 &count))
-		return;
-	for (size_t i = 0; i < count; i++)
-	{
-		if (!parse_version(entries[i].name, &is_in_files, &version) ||
-			is_in_files == is_own_in_files || version <= newest_version)
-			continue;
-		newest = entries[i].name;
-		newest_version = version;
-	}
-	if (newest == NULL || is_own_version(search, newest))
-		return;
-	lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
-					"Map the table by one catalog only.  If nobody uses it by "
-					"the other one any more, remove that one's metadata files.",
-					"\"%s\" is a table of another catalog, too, whose files "
-					"would be taken for orphans: \"%s\" is no version of "
-					"this one", search->table->location, newest);
-}
-
 static void
 add_entry(OrphanSearch *search, const char *directory,
 		  const LakeListEntry *entry)
@@ -251,8 +145,7 @@ add_entry(OrphanSearch *search, const char *directory,
 	path = lake_printf(search->arena, "%s/%s", directory, entry->name);
 	if (entry->is_directory)
 	{
-		if (!is_excluded(search, path))
-			buffer_append(&search->directories, &path, sizeof path);
+		buffer_append(&search->directories, &path, sizeof path);
 		return;
 	}
 	file = lake_alloc(search->arena, sizeof *file);
@@ -288,8 +181,7 @@ list_directory(OrphanSearch *search, const char *directory)
 
 OrphanSearch *
 orphans_list(LakeArena *arena, LakeStore *store, const LakeTable *table,
-			 bool is_in_files, const char *location,
-			 const char *const *excluded, int excluded_count)
+			 const char *location)
 {
 	OrphanSearch *search = lake_alloc(arena, sizeof *search);
 
@@ -298,14 +190,9 @@ orphans_list(LakeArena *arena, LakeStore *store, const LakeTable *table,
 	search->store = store;
 	search->table = table;
 	search->location = lake_strdup(arena, location);
-	search->excluded = excluded;
-	search->excluded_count = excluded_count;
 	buffer_init(&search->directories, arena);
 	buffer_init(&search->files, arena);
 	bytes_map_init(&search->by_path, arena);
-	check_formats(search, table->location);
-	check_formats(search, location);
-	check_catalogs(search, is_in_files);
 	search->root = path_rules_resolve(arena, store->rules, location);
 	if (!list_directory(search, search->root))
 		lake_throw(LAKE_ERROR_MISSING, "directory \"%s\" does not exist",

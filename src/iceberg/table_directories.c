@@ -27,6 +27,7 @@ struct TableDirectories
 {
 	int			count;
 	const char *paths[MAX_DIRECTORIES]; /* comparable, no slash at the end */
+	const char *locations[MAX_DIRECTORIES]; /* as the metadata has them */
 };
 
 static void
@@ -43,9 +44,11 @@ add_directory(LakeArena *arena, TableDirectories *directories,
 	while (len > 0 && comparable[len - 1] == '/')
 		len--;
 	/* the root directory is no table's own */
-	if (len > 0)
-		directories->paths[directories->count++] =
-			lake_strndup(arena, comparable, len);
+	if (len == 0)
+		return;
+	directories->locations[directories->count] = location;
+	directories->paths[directories->count++] =
+		lake_strndup(arena, comparable, len);
 }
 
 const TableDirectories *
@@ -75,7 +78,7 @@ iceberg_is_path_property(const char *key)
 const char *
 iceberg_directory_at(const TableDirectories *directories, int index)
 {
-	return index < directories->count ? directories->paths[index] : NULL;
+	return index < directories->count ? directories->locations[index] : NULL;
 }
 
 /* dots could lead out of the directory */

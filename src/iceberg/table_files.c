@@ -34,6 +34,7 @@ typedef struct FileWalk
 	LakeStore  *store;
 	const LakeTable *table;
 	bool		with_contents;
+	bool		only_live;		/* skip entries with status DELETED */
 	IcebergFileVisitor visit;
 	void	   *arg;
 	SeenFiles	seen;
@@ -116,6 +117,8 @@ visit_contents(FileWalk *walk, LakeArena *scratch, const ManifestFile *manifest)
 	while ((entry = entry_walk_next(entries)) != NULL)
 	{
 		lake_check_interrupts();
+		if (walk->only_live && entry->status == STATUS_DELETED)
+			continue;
 		(void) visit(walk, entry->content == CONTENT_DATA ?
 					 ICEBERG_DATA_FILE : ICEBERG_DELETE_FILE,
 					 lake_strndup(name, (const char *) entry->path.data,
@@ -187,15 +190,17 @@ visit_metadata(FileWalk *walk, LakeArena *scratch)
 	(void) visit(walk, ICEBERG_METADATA_FILE, walk->table->metadata_location);
 }
 
-size_t
-iceberg_visit_files(LakeArena *arena, LakeStore *store, const LakeTable *table,
-					bool with_contents, IcebergFileVisitor visitor, void *arg)
+static size_t
+visit_table(LakeArena *arena, LakeStore *store, const LakeTable *table,
+			bool with_contents, bool only_live, IcebergFileVisitor visitor,
+			void *arg)
 {
 	FileWalk	walk = {
 		.arena = lake_arena_create(arena, "lake table files"),
 		.store = store,
 		.table = table,
 		.with_contents = with_contents,
+		.only_live = only_live,
 		.visit = visitor,
 		.arg = arg
 	};
@@ -212,4 +217,19 @@ iceberg_visit_files(LakeArena *arena, LakeStore *store, const LakeTable *table,
 	visit_metadata(&walk, scratch);
 	lake_arena_destroy(walk.arena);
 	return walk.missing;
+}
+
+size_t
+iceberg_visit_files(LakeArena *arena, LakeStore *store, const LakeTable *table,
+					bool with_contents, IcebergFileVisitor visitor, void *arg)
+{
+	return visit_table(arena, store, table, with_contents, false, visitor, arg);
+}
+
+size_t
+iceberg_visit_live_files(LakeArena *arena, LakeStore *store,
+						 const LakeTable *table, bool with_contents,
+						 IcebergFileVisitor visitor, void *arg)
+{
+	return visit_table(arena, store, table, with_contents, true, visitor, arg);
 }

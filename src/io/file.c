@@ -138,6 +138,14 @@ is_written_later(LakeStore *store, LakeArena *arena, const char *path,
 		status.modified_ms > time;
 }
 
+bool
+lake_store_has_old(LakeStore *store, LakeArena *arena, const char *path,
+				   int64_t written_until)
+{
+	return is_there(store, arena, path) &&
+		!is_written_later(store, arena, path, written_until);
+}
+
 void
 lake_store_remove_old(LakeStore *store, LakeArena *arena, const char *path,
 					  int64_t written_until)

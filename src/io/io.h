@@ -23,6 +23,12 @@ extern const char *location_comparable(LakeArena *arena, const char *location);
 /* dir + "/" + name, with one slash between */
 extern char *location_join(LakeArena *arena, const char *dir, const char *name);
 
+/* the last component of a location; points into it */
+extern const char *location_name(const char *location);
+
+/* the location without its last component, in arena; "" if it has only one */
+extern char *location_parent(LakeArena *arena, const char *location);
+
 /*
  * Is path a prefix itself, or below it?  Both without trailing slash; "" is
  * the root directory.
@@ -125,6 +131,13 @@ typedef struct LakeStoreOps
 	bool		(*inspect) (LakeStore *store, LakeArena *arena,
 							const char *path, LakeFileStatus *status);
 
+	/*
+	 * The path with symbolic links resolved, in arena; NULL if it does not
+	 * exist.  The rules are not checked.  NULL: the store has no links.
+	 */
+	char	   *(*real_path) (LakeStore *store, LakeArena *arena,
+							  const char *path);
+
 	/* ---- writing; NULL: the store cannot ---- */
 
 	/*
@@ -180,6 +193,12 @@ struct LakeStore
 	 * can be opened by their locations already.  NULL: there are none.
 	 */
 	LakePutSet *puts;
+
+	/*
+	 * 48 bits that identify the writing database in the names of metadata
+	 * files; 0: anonymous.
+	 */
+	uint64_t	writer_id;
 	bool		durable;		/* publish waits for the disk (fsync) */
 	uint64_t	bytes_read;		/* by all files of this store object */
 	uint64_t	bytes_written;
@@ -254,6 +273,22 @@ extern LakeBytes lake_file_read_all(LakeFile *file, LakeArena *arena,
 extern bool lake_store_list(LakeStore *store, LakeArena *arena,
 							const char *location, LakeListEntry **entries,
 							size_t *count);
+
+/*
+ * The canonical path of a location: after path_map, with symbolic links resolved
+ * as far as the path exists, and without a trailing slash.  It serves to compare
+ * locations, so it is also returned for those that the rules deny.  In arena.
+ */
+extern char *lake_store_canonical(LakeStore *store, LakeArena *arena,
+								  const char *location);
+
+/* the same for a path to which path_map has already been applied */
+extern char *lake_store_real_path(LakeStore *store, LakeArena *arena,
+								  const char *path);
+
+/* Is a canonical path within the allowed directories? */
+extern bool lake_store_allows(LakeStore *store, LakeArena *arena,
+							  const char *path);
 
 /* ---- put_set.c: files that are written before anybody may see them ---- */
 
@@ -339,6 +374,10 @@ extern void lake_store_remove(LakeStore *store, LakeArena *arena,
 /* the same, unless the file has been written after that time (ms since 1970) */
 extern void lake_store_remove_old(LakeStore *store, LakeArena *arena,
 								  const char *path, int64_t written_until);
+
+/* Is there a file that lake_store_remove_old would remove? */
+extern bool lake_store_has_old(LakeStore *store, LakeArena *arena,
+							   const char *path, int64_t written_until);
 
 /*
  * Gives a published file of the store's set another name in its directory, which

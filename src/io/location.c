@@ -416,3 +416,85 @@ path_rules_resolve(LakeArena *arena, const LakePathRules *rules,
 	path_rules_candidates(arena, rules, location, &candidates);
 	return candidates.paths[0];
 }
+
+const char *
+location_name(const char *location)
+{
+	const char *slash = strrchr(location, '/');
+
+	return slash == NULL ? location : slash + 1;
+}
+
+char *
+location_parent(LakeArena *arena, const char *location)
+{
+	const char *slash = strrchr(location, '/');
+
+	return lake_strndup(arena, location,
+						slash == NULL ? 0 : (size_t) (slash - location));
+}
+
+/* ---- canonical paths ---- */
+
+static char *
+find_real_path(LakeStore *store, LakeArena *arena, const char *path)
+{
+	return store->ops->real_path == NULL ? NULL :
+		store->ops->real_path(store, arena, path);
+}
+
+char *
+lake_store_real_path(LakeStore *store, LakeArena *arena, const char *path)
+{
+	char	   *existing = lake_strdup(arena, path);
+
+	while (existing[0] == '/' && strlen(existing) < MAX_LOCATION)
+	{
+		const char *real = find_real_path(store, arena, existing);
+
+		if (real != NULL)
+			return lake_printf(arena, "%s%s", real, path + strlen(existing));
+		*strrchr(existing, '/') = '\0';
+	}
+	return lake_strdup(arena, path);
+}
+
+char *
+lake_store_canonical(LakeStore *store, LakeArena *arena, const char *location)
+{
+	const char *mapped = apply_maps(arena, store->rules, location);
+	LocationParts parts;
+	char	   *path;
+
+	if (mapped == NULL)
+		mapped = location;
+	split_location(mapped, &parts);
+	if (parts.path[0] != '/')
+		return lake_strdup(arena, mapped);
+	path = normalize_path(arena, parts.path);
+	if (parts.scheme != NULL && !is_text(parts.scheme, parts.scheme_len, "file"))
+		return lake_printf(arena, "%.*s%s", (int) (parts.path - mapped), mapped,
+						   path);
+	/* as when opening, the decoded name is the second choice */
+	if (strchr(path, '%') != NULL && find_real_path(store, arena, path) == NULL)
+	{
+		char	   *real = find_real_path(store, arena,
+										  text_percent_decode(arena, path));
+
+		if (real != NULL)
+			return real;
+	}
+	return lake_store_real_path(store, arena, path);
+}
+
+bool
+lake_store_allows(LakeStore *store, LakeArena *arena, const char *path)
+{
+	for (int i = 0; i < store->rules->allowed_count; i++)
+	{
+		if (path_is_below(path, lake_store_real_path(store, arena,
+													 store->rules->allowed[i])))
+			return true;
+	}
+	return false;
+}

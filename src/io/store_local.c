@@ -475,12 +475,24 @@ local_list(LakeStore *store, LakeArena *arena, const char *path,
 	return true;
 }
 
+static char *
+local_real_path(LakeStore *store, LakeArena *arena, const char *path)
+{
+	char		real[PATH_MAX];
+
+	(void) store;
+	if (path[0] != '/' || realpath(path, real) == NULL)
+		return NULL;
+	return lake_strdup(arena, strcmp(real, "/") == 0 ? "" : real);
+}
+
 static const LakeStoreOps local_ops = {
 	.name = "local",
 	.open = local_open,
 	.read_ranges = local_read_ranges,
 	.list = local_list,
 	.inspect = local_inspect,
+	.real_path = local_real_path,
 	.create = local_create,
 	.check_writable = local_check_writable,
 	.write = local_write,

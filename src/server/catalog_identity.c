@@ -1,12 +1,12 @@
 /*
- * Whose catalog it is: only the database that has claimed it removes files.
+ * Detects that a database is a copy of the one that the catalog belongs to.
  *
- * A copy of the database names the files of the original.  It does no harm by
- * reading them, nor by commits, which only add files; but snapshots that expire
- * in the copy may be the newest ones of the original.  So lake.catalog_identity
- * says which database of which cluster, on which timeline, the catalog belongs
- * to.  It is copied with the catalog, by whatever means, and does not match then
- * (decisions 2.4).
+ * A copy refers to the files of the original, and each would take the other's
+ * files for garbage.  lake.catalog_identity records the cluster, database and
+ * timeline that claimed the catalog.  It is copied along with the catalog, and
+ * then no longer matches.  A copy can neither write nor delete.  A promoted
+ * standby or an upgraded cluster can write, but cannot delete, because only the
+ * administrator knows whether the old server has been retired.
  *
  * A base backup that is started without recovery.signal goes on with the cluster's
  * identifier on the same timeline.  What it cannot have is the same file
@@ -21,11 +21,16 @@
 #include "access/heapam.h"
 #include "access/htup_details.h"
 #include "access/table.h"
+#include "access/xact.h"
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
+#include "access/xlogrecovery.h"
 #include "catalog/indexing.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_database.h"
 #include "miscadmin.h"
+#include "storage/fd.h"
+#include "tcop/utility.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/timestamp.h"
@@ -41,6 +46,8 @@ enum
 	IDENTITY_TIMELINE,
 	IDENTITY_CLAIMED_AT,
 	IDENTITY_CONTROL_FILE,		/* NULL: claimed before there was the column */
+	IDENTITY_CLAIMED_BY,		/* these two were added in version 0.5.0 */
+	IDENTITY_IS_TAKEOVER,
 	IDENTITY_COLUMNS
 };
 
@@ -48,10 +55,13 @@ enum
 static int64
 identify_control_file(void)
 {
+	static int64 id = 0;
 	char		path[MAXPGPATH];
 	struct statx status;
 	int64		marks[3] = {0};
 
+	if (id != 0)
+		return id;
 	snprintf(path, sizeof path, "%s/%s", DataDir, XLOG_CONTROL_FILE);
 	if (statx(AT_FDCWD, path, 0, STATX_INO | STATX_BTIME, &status) != 0)
 		ereport(ERROR,
@@ -63,7 +73,8 @@ identify_control_file(void)
 		marks[1] = status.stx_btime.tv_sec;
 		marks[2] = status.stx_btime.tv_nsec;
 	}
-	return (int64) hash_xxh64(marks, sizeof marks, 0);
+	id = (int64) hash_xxh64(marks, sizeof marks, 0);
+	return id;
 }
 
 Relation
@@ -81,61 +92,152 @@ own_table_open(const char *name, LOCKMODE mode)
 	return table_open(relid, mode);
 }
 
-/* what a row must say here */
-static void
-get_own(Datum values[IDENTITY_COLUMNS])
+/* ---- writer ids ---- */
+
+static uint64
+make_writer_id(Oid database)
 {
-	values[IDENTITY_SYSTEM_IDENTIFIER] =
-		Int64GetDatum((int64) GetSystemIdentifier());
-	values[IDENTITY_DATABASE_OID] = ObjectIdGetDatum(MyDatabaseId);
-	values[IDENTITY_TIMELINE] =
-		Int32GetDatum((int32) GetWALInsertionTimeLine());
-	values[IDENTITY_CLAIMED_AT] =
-		TimestampTzGetDatum(GetCurrentTimestamp());
-	values[IDENTITY_CONTROL_FILE] = Int64GetDatum(identify_control_file());
+	const uint64 marks[] = {
+		GetSystemIdentifier(), GetWALInsertionTimeLine(),
+		(uint64) identify_control_file(), database
+	};
+
+	return hash_xxh64(marks, sizeof marks, 0) >> 16 | 1;
 }
 
-static pg_noinline void
-throw_copy(const char *detail)
+uint64
+catalog_identity_writer_id(void)
 {
-	ereport(ERROR,
-			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			 errmsg("this database may be a copy, which must not remove files of the original"),
-			 errdetail_internal("%s", detail),
-			 errhint("If the original is not used any more, a superuser can let this database take its place: SELECT lake.claim_catalog().")));
+	return RecoveryInProgress() ? 0 : make_writer_id(MyDatabaseId);
 }
 
-static void
-check_row(const Datum *row, const bool *nulls, const Datum *own)
+const char *
+catalog_identity_find_database(uint64 writer_id)
 {
-	if (DatumGetInt64(row[IDENTITY_SYSTEM_IDENTIFIER]) !=
-		DatumGetInt64(own[IDENTITY_SYSTEM_IDENTIFIER]))
-		throw_copy("Table lake.catalog_identity is of a database of another cluster.");
-	if (DatumGetObjectId(row[IDENTITY_DATABASE_OID]) !=
-		DatumGetObjectId(own[IDENTITY_DATABASE_OID]))
-		throw_copy("Table lake.catalog_identity is of another database of this cluster.");
-	if (DatumGetInt32(row[IDENTITY_TIMELINE]) !=
-		DatumGetInt32(own[IDENTITY_TIMELINE]))
-		throw_copy(psprintf("The catalog was claimed on timeline %d, and this is timeline %d: the server has been promoted or recovered since.",
-							DatumGetInt32(row[IDENTITY_TIMELINE]),
-							DatumGetInt32(own[IDENTITY_TIMELINE])));
+	Relation	rel = table_open(DatabaseRelationId, AccessShareLock);
+	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
+	const char *name = NULL;
+	HeapTuple	tuple;
+
+	while (name == NULL && (tuple = systable_getnext(scan)) != NULL)
+	{
+		Form_pg_database database = (Form_pg_database) GETSTRUCT(tuple);
+
+		if (make_writer_id(database->oid) == writer_id)
+			name = pstrdup(NameStr(database->datname));
+	}
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+	return name;
+}
+
+/* ---- how this cluster came to be ---- */
+
+/* Was this data directory started from a base backup of the current timeline? */
+static bool
+is_clone(void)
+{
+	FILE	   *file = AllocateFile(BACKUP_LABEL_OLD, "r");
+	char		line[MAXPGPATH];
+	TimeLineID	timeline = 0;
+
+	if (file == NULL)
+		return false;
+	while (timeline == 0 && fgets(line, sizeof line, file) != NULL)
+		(void) sscanf(line, "START TIMELINE: %u", &timeline);
+	FreeFile(file);
+	return timeline == GetWALInsertionTimeLine();
+}
+
+/*
+ * Was every timeline switch after the given timeline the promotion of a standby?
+ * The history file gives the reason for each.  Recovery to the end of the archive
+ * records the same reason, and can be recognized only until the next restart.
+ */
+static bool
+is_promoted_since(TimeLineID since)
+{
+	TimeLineID	current = GetWALInsertionTimeLine();
+	TimeLineID	timeline;
+	char		line[MAXPGPATH];
+	bool		is_promoted = true;
+	FILE	   *file;
+
+	if (current <= since)
+		return current == since;
+	if (GetXLogReplayRecPtr(&timeline) != InvalidXLogRecPtr &&
+		timeline != current && !PromoteIsTriggered())
+		return false;
+	TLHistoryFilePath(line, current);
+	file = AllocateFile(line, "r");
+	if (file == NULL)
+		return false;
+	while (fgets(line, sizeof line, file) != NULL)
+	{
+		if (sscanf(line, "%u", &timeline) == 1 && timeline >= since &&
+			strstr(line, "no recovery target specified") == NULL)
+			is_promoted = false;
+	}
+	FreeFile(file);
+	return is_promoted;
+}
+
+/* ---- the claim ---- */
+
+typedef struct Claim
+{
+	const char *mismatch;		/* why it is not ours, as a DETAIL; or NULL */
+	bool		may_write;
+	int64		takeover_ms;
+} Claim;
+
+static const char *
+find_mismatch(const Datum *row, const bool *nulls)
+{
+	if (DatumGetUInt64(row[IDENTITY_SYSTEM_IDENTIFIER]) != GetSystemIdentifier())
+		return "Table lake.catalog_identity is of a database of another cluster.";
+	if (DatumGetObjectId(row[IDENTITY_DATABASE_OID]) != MyDatabaseId)
+		return "Table lake.catalog_identity is of another database of this cluster.";
+	if (DatumGetUInt32(row[IDENTITY_TIMELINE]) != GetWALInsertionTimeLine())
+		return psprintf("The catalog was claimed on timeline %u, and this is timeline %u: the server has been promoted or recovered since.",
+						DatumGetUInt32(row[IDENTITY_TIMELINE]),
+						GetWALInsertionTimeLine());
 	if (!nulls[IDENTITY_CONTROL_FILE] &&
-		DatumGetInt64(row[IDENTITY_CONTROL_FILE]) !=
-		DatumGetInt64(own[IDENTITY_CONTROL_FILE]))
-		throw_copy("The catalog was claimed in another data directory: this one has been copied, by a base backup say.");
+		DatumGetInt64(row[IDENTITY_CONTROL_FILE]) != identify_control_file())
+		return "The catalog was claimed in another data directory: this one has been copied, by a base backup say.";
+	return NULL;
 }
 
-void
-catalog_identity_check(void)
+/*
+ * Did a row that does not match get here by promotion or by pg_upgrade?  Both
+ * preserve the database's OID and the row's xmin, which a dump does not.  An
+ * upgraded cluster has a new system identifier and starts on timeline 1.
+ */
+static bool
+is_inherited(HeapTuple tuple, const Datum *row, const bool *nulls)
+{
+	TimeLineID	timeline = DatumGetUInt32(row[IDENTITY_TIMELINE]);
+
+	if (DatumGetObjectId(row[IDENTITY_DATABASE_OID]) != MyDatabaseId ||
+		(!nulls[IDENTITY_CLAIMED_BY] &&
+		 DatumGetTransactionId(row[IDENTITY_CLAIMED_BY]) !=
+		 HeapTupleHeaderGetRawXmin(tuple->t_data)) || is_clone())
+		return false;
+	if (DatumGetUInt64(row[IDENTITY_SYSTEM_IDENTIFIER]) != GetSystemIdentifier())
+		return is_promoted_since(1);
+	return timeline < GetWALInsertionTimeLine() && is_promoted_since(timeline);
+}
+
+/* A restored dump has the original's row beside that of CREATE EXTENSION. */
+static Claim
+read_claim(void)
 {
 	Relation	rel = own_table_open("catalog_identity", AccessShareLock);
-	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0,
-										  NULL);
-	Datum		own[IDENTITY_COLUMNS];
+	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
+	Claim		claim = {0};
 	HeapTuple	tuple;
-	bool		is_empty = true;
+	int			count = 0;
 
-	get_own(own);
 	while ((tuple = systable_getnext(scan)) != NULL)
 	{
 		Datum		row[IDENTITY_COLUMNS];
@@ -143,13 +245,57 @@ catalog_identity_check(void)
 
 		memset(nulls, true, sizeof nulls);
 		heap_deform_tuple(tuple, RelationGetDescr(rel), row, nulls);
-		check_row(row, nulls, own);
-		is_empty = false;
+		if (claim.mismatch == NULL)
+			claim.mismatch = find_mismatch(row, nulls);
+		claim.may_write = claim.mismatch == NULL ||
+			(count == 0 && is_inherited(tuple, row, nulls));
+		if (nulls[IDENTITY_IS_TAKEOVER] || DatumGetBool(row[IDENTITY_IS_TAKEOVER]))
+			claim.takeover_ms =
+				timestamp_to_unix_ms(DatumGetTimestampTz(row[IDENTITY_CLAIMED_AT]));
+		count++;
 	}
 	systable_endscan(scan);
-	table_close(rel, NoLock);
-	if (is_empty)
-		throw_copy("Table lake.catalog_identity is empty.");
+	table_close(rel, AccessShareLock);
+	if (count == 0)
+		claim.mismatch = "Table lake.catalog_identity is empty.";
+	return claim;
+}
+
+static pg_noinline void
+throw_copy(const char *action, const char *detail)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("this database may be a copy, which must not %s of the original",
+					action),
+			 errdetail_internal("%s", detail),
+			 errhint("If the original is not used any more, a superuser can let this database take its place: SELECT lake.claim_catalog().")));
+}
+
+void
+catalog_identity_check(void)
+{
+	Claim		claim = read_claim();
+
+	if (claim.mismatch != NULL)
+		throw_copy("remove files", claim.mismatch);
+}
+
+void
+catalog_identity_check_write(void)
+{
+	Claim		claim;
+
+	PreventCommandDuringRecovery("a write to a lake table");
+	claim = read_claim();
+	if (!claim.may_write)
+		throw_copy("write to lake tables", claim.mismatch);
+}
+
+int64
+catalog_identity_takeover_ms(void)
+{
+	return read_claim().takeover_ms;
 }
 
 void
@@ -166,7 +312,13 @@ catalog_identity_claim(void)
 	while ((tuple = systable_getnext(scan)) != NULL)
 		CatalogTupleDelete(rel, &tuple->t_self);
 	systable_endscan(scan);
-	get_own(own);
+	own[IDENTITY_SYSTEM_IDENTIFIER] = UInt64GetDatum(GetSystemIdentifier());
+	own[IDENTITY_DATABASE_OID] = ObjectIdGetDatum(MyDatabaseId);
+	own[IDENTITY_TIMELINE] = UInt32GetDatum(GetWALInsertionTimeLine());
+	own[IDENTITY_CLAIMED_AT] = TimestampTzGetDatum(GetCurrentTimestamp());
+	own[IDENTITY_CONTROL_FILE] = Int64GetDatum(identify_control_file());
+	own[IDENTITY_CLAIMED_BY] = TransactionIdGetDatum(GetCurrentTransactionId());
+	own[IDENTITY_IS_TAKEOVER] = BoolGetDatum(true);
 	tuple = heap_form_tuple(RelationGetDescr(rel), own, nulls);
 	CatalogTupleInsert(rel, tuple);
 	heap_freetuple(tuple);

@@ -92,8 +92,8 @@ table_directory(LakeArena *arena, const char *metadata_location)
 }
 
 /* a table's maps come before its server's (decisions 1.4) */
-static LakeStore *
-create_store(const LakeServerOptions *server, const LakeTableOptions *table)
+LakeStore *
+lake_store_create(const LakeServerOptions *server, const LakeTableOptions *table)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	LakePathRules *rules = lake_alloc(arena, sizeof *rules);
@@ -112,6 +112,7 @@ create_store(const LakeServerOptions *server, const LakeTableOptions *table)
 						 table_directory(arena, table->metadata_location));
 	store = store_local_create(arena, rules);
 	store->cache = metadata_cache();
+	store->writer_id = catalog_identity_writer_id();
 	return store;
 }
 
@@ -124,7 +125,7 @@ lake_server_store(Oid server_oid, Oid role)
 	options_get_server(server_oid, &options);
 	check_mapping(server, &options, role);
 	check_server_owner(server);
-	return create_store(&options, NULL);
+	return lake_store_create(&options, NULL);
 }
 
 LakeStore *
@@ -141,6 +142,7 @@ lake_writing_store(Oid server_oid, Oid role)
 						server->servername),
 				 errhint("Grant it the role \"%s\".",
 						 "pg_write_server_files")));
+	catalog_identity_check_write();
 	store->durable = enableFsync;
 	return store;
 }
@@ -360,7 +362,7 @@ open_table(Oid server_oid, const LakeServerOptions *server_options,
 
 	check_mapping(server, server_options, role);
 	check_server_owner(server);
-	*store = create_store(server_options, options);
+	*store = lake_store_create(server_options, options);
 	(*store)->puts = how->puts;
 	return metadata_cache_open(*store,
 							   find_metadata(server, server_options, options,

@@ -606,6 +606,21 @@ extern uint64 commit_stats_table(const char *key);
  */
 extern void catalog_identity_check(void);
 
+/*
+ * Throws 55000 in a restored or cloned database that has not claimed the catalog.
+ * Unlike the above, it accepts a promoted standby and an upgraded cluster.
+ */
+extern void catalog_identity_check_write(void);
+
+/* LakeStore.writer_id of this database; 0 during recovery */
+extern uint64 catalog_identity_writer_id(void);
+
+/* the name (palloc'd) of the database of this cluster with that id, or NULL */
+extern const char *catalog_identity_find_database(uint64 writer_id);
+
+/* when lake.claim_catalog() was last called, in ms since 1970; 0: never */
+extern int64 catalog_identity_takeover_ms(void);
+
 /* records the running server and this database as whose it is */
 extern void catalog_identity_claim(void);
 
@@ -629,7 +644,7 @@ typedef struct DeletionQueue DeletionQueue;
  * Begins to queue files of a table that no version needs once the current
  * (sub)transaction has committed; store is one that may write to the table.  In
  * the current memory context.  No rights are asked for: that is the caller's to
- * do, as is catalog_identity_check.  Works in PRE_COMMIT too.
+ * do.  Ownership is checked when the queue is processed.  Works in PRE_COMMIT too.
  */
 extern DeletionQueue *deletion_queue_begin(Oid server_oid, LakeStore *store,
 										   const LakeTable *table);
@@ -651,6 +666,8 @@ extern void deletion_queue_visit(void (*visit) (void *arg, const char *path),
 
 /* is the file queued, by whatever table of whatever server? */
 extern bool deletion_queue_has(LakeStore *store, const char *location);
+
+/* ---- deletion_run.c: deleting the queued files ---- */
 
 typedef struct DeletionCounts
 {

@@ -118,6 +118,23 @@ extern DomainCheck *domain_check_create(MemoryContext context, Oid domain);
 extern void domain_check_apply(DomainCheck *check, const Datum *values,
 							   const bool *nulls, uint32 count);
 
+/* milliseconds since 1970, as Iceberg and the stores count time */
+static inline int64
+timestamp_to_unix_ms(TimestampTz time)
+{
+	return time / 1000 + (POSTGRES_EPOCH_JDATE - UNIX_EPOCH_JDATE) *
+		SECS_PER_DAY * INT64CONST(1000);
+}
+
+/* ---- relation.c ---- */
+
+/*
+ * A store with the path rules of a server and, unless NULL, of a foreign table;
+ * in the current memory context.  No privileges are checked.
+ */
+extern LakeStore *lake_store_create(const LakeServerOptions *server,
+									const LakeTableOptions *table);
+
 /* ---- hosted_catalog.c ---- */
 
 /* columns of iceberg_tables; the key's come first, in its order */

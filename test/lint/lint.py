@@ -22,7 +22,9 @@ ROW = {folder: i for i, row in enumerate(ROWS) for folder in row}
 # folders of which every header is public
 VOCABULARIES = {"base", "table"}
 # offered beside the header of the folder's name
-OFFERED = {("server", "compat.h"), ("server", "privilege.h"), ("server", "column_binding.h")}
+OFFERED = {("iceberg", "table_traces.h"), ("server", "ownership.h"),
+           ("server", "compat.h"), ("server", "privilege.h"),
+           ("server", "column_binding.h")}
 FILE_LINES, FUNCTION_LINES = 1500, 120
 
 # parts of the extension's script as released versions have them: an update

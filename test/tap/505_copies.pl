@@ -66,6 +66,7 @@ $clone->init_from_backup($origin, 'base');
 $clone->start;
 $clone->{warehouse} = $origin->{warehouse};
 like(rows_of($clone), qr/^t\|20$/, 'a clone is where the backup was');
+$clone->safe_psql('postgres', 'SELECT lake.claim_catalog()');
 $standby->promote;
 $standby->{warehouse} = $origin->{warehouse};
 foreach my $number (10 .. 13)
@@ -90,6 +91,7 @@ change($origin, 20);
 $origin->safe_psql('postgres', 'CREATE DATABASE restored');
 $origin->command_ok([ 'pg_restore', '-e', '-d', $origin->connstr('restored'), $file ], '... is restored');
 is(rows_of($origin, 'restored'), $expected, '... with the rows of its time');
+$origin->safe_psql('restored', 'SELECT lake.claim_catalog()');
 change($origin, $_, 'restored') foreach 21, 22;
 change($origin, 23);
 like(rows_of($origin, $_), qr/^t\|/, "... and $_ goes on alone") foreach 'restored', 'postgres';

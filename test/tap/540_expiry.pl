@@ -144,8 +144,7 @@ foreach my $copy ([ $clone, 'postgres', 'a clone' ], [ $node, 'restored', 'a res
 
 		like($err, qr/ERROR:  55000: this database may be a copy/, "$name must not call $call");
 	}
-	is($server->safe_psql($database, 'INSERT INTO u VALUES (4, 4); SELECT count(*) FROM u'), 4,
-		'... but writes to its own version');
+	like(($server->psql($database, 'INSERT INTO u VALUES (4, 4)'))[2], qr/may be a copy/, '... nor write');
 }
 is(join(' ', grep { index("$before ", "$_ ") >= 0 } all_files($node, 'u')), $before, 'all files are there');
 $clone->safe_psql('postgres', 'SELECT lake.claim_catalog()');

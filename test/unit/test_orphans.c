@@ -33,12 +33,12 @@ compare(const void *a, const void *b)
 
 /* paths below the table, sorted; location NULL: its own */
 static const char *
-orphans(const Lake *lake, const char *location, const char *excluded)
+orphans(const Lake *lake, const char *location)
 {
 	const LakeTable *head = lake_head(lake);
-	OrphanSearch *search = orphans_list(lake->arena, lake->store, head, false,
+	OrphanSearch *search = orphans_list(lake->arena, lake->store, head,
 										location == NULL ? lake->directory :
-										location, &excluded, excluded != NULL);
+										location);
 	const char *names[64];
 	const char *text = "";
 	size_t		position = 0;
@@ -71,14 +71,14 @@ what_a_version_has_is_no_orphan(LakeArena *arena)
 	append(lake, "data/a");
 	append(lake, "data/b");
 	append(lake, "elsewhere/c");
-	CHECK_STRING(orphans(lake, NULL, NULL), "");
+	CHECK_STRING(orphans(lake, NULL), "");
 	run(lake, "touch data/x elsewhere/y metadata/z.avro metadata/version-hint.text");
-	CHECK_STRING(orphans(lake, NULL, NULL), "data/x elsewhere/y metadata/z.avro");
+	CHECK_STRING(orphans(lake, NULL), "data/x elsewhere/y metadata/z.avro");
 	/* main does not have it any more, its history does */
 	(void) lake_commit(lake, lake_drop(lake_changes(lake),
 									   lake_printf(arena, "%s/data/a",
 												   lake->directory)));
-	CHECK_STRING(orphans(lake, NULL, NULL), "data/x elsewhere/y metadata/z.avro");
+	CHECK_STRING(orphans(lake, NULL), "data/x elsewhere/y metadata/z.avro");
 }
 
 static void
@@ -88,10 +88,10 @@ hidden_files_are_nobodys_business(LakeArena *arena)
 
 	append(lake, "data/a");
 	run(lake, "mkdir -p _tmp .cache data/part=1 && touch _tmp/x .cache/x _SUCCESS .a.crc data/part=1/x");
-	CHECK_STRING(orphans(lake, NULL, NULL), "data/part=1/x");
+	CHECK_STRING(orphans(lake, NULL), "data/part=1/x");
 	/* what a writer did not get to publish */
 	run(lake, "touch data/.a.parquet.0123456789abcdef.tmp metadata/.x.metadata.json");
-	CHECK_STRING(orphans(lake, NULL, NULL),
+	CHECK_STRING(orphans(lake, NULL),
 				 "data/.a.parquet.0123456789abcdef.tmp data/part=1/x "
 				 "metadata/.x.metadata.json");
 }
@@ -104,7 +104,7 @@ directories_of_hidden_looking_partitions_count(LakeArena *arena)
 	lake_edit(lake, "\"name\":\"part\",\"transform\"",
 			  "\"name\":\"_part\",\"transform\"");
 	run(lake, "rm metadata/00000-a.metadata.json && mkdir -p data/_part=1 data/_parts=1 data/_part && touch data/_part=1/x data/_parts=1/x data/_part/x");
-	CHECK_STRING(orphans(lake, NULL, NULL), "data/_part=1/x");
+	CHECK_STRING(orphans(lake, NULL), "data/_part=1/x");
 }
 
 static void
@@ -128,8 +128,8 @@ files_are_known_by_every_name(LakeArena *arena)
 	(void) lake_append(lake, lake_data(lake, lake_printf(arena, "%s/data/g", link),
 									   1, -1, 1, 1));
 	run(lake, "touch data/e 'data/f f' data/g data/x");
-	CHECK_STRING(orphans(lake, NULL, NULL), "data/x");
-	CHECK_STRING(orphans(lake, link, NULL), "data/x");
+	CHECK_STRING(orphans(lake, NULL), "data/x");
+	CHECK_STRING(orphans(lake, link), "data/x");
 	CHECK(unlink(link) == 0);
 }
 
@@ -142,7 +142,7 @@ paths_are_compared_after_maps(LakeArena *arena)
 					   lake_printf(arena, "s3://bucket/t=%s", lake->directory));
 	(void) lake_append(lake, lake_data(lake, "s3a://bucket/t/data/a", 1, -1, 1, 1));
 	run(lake, "mkdir -p data && touch data/a data/x");
-	CHECK_STRING(orphans(lake, NULL, NULL), "data/x");
+	CHECK_STRING(orphans(lake, NULL), "data/x");
 }
 
 static void
@@ -153,10 +153,7 @@ other_tables_keep_their_files(LakeArena *arena)
 	append(lake, "data/a");
 	run(lake, "mkdir -p inner/metadata inner/data other/deep otherwise && "
 		"touch inner/metadata/v1.metadata.json inner/data/x other/deep/x otherwise/x");
-	CHECK_STRING(orphans(lake, NULL, NULL), "other/deep/x otherwise/x");
-	CHECK_STRING(orphans(lake, NULL, lake_printf(arena, "%s/other",
-												 lake->directory)),
-				 "otherwise/x");
+	CHECK_STRING(orphans(lake, NULL), "other/deep/x otherwise/x");
 }
 
 /* a file catalog's, with its metadata compressed as older versions did it */
@@ -168,33 +165,7 @@ tables_of_other_kinds_keep_theirs(LakeArena *arena)
 	append(lake, "data/a");
 	run(lake, "mkdir -p gzip/metadata delta/_delta_log delta/p=1 hudi/.hoodie && "
 		"touch gzip/metadata/v1.metadata.json.gz gzip/x delta/p=1/x hudi/x x");
-	CHECK_STRING(orphans(lake, NULL, NULL), "x");
-	/* one directory, two tables: each takes the other's for its orphans */
-	run(lake, "mkdir _delta_log");
-	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "is a Delta table, too",
-				 orphans(lake, NULL, NULL));
-	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "is a Delta table, too",
-				 orphans(lake, lake_printf(arena, "%s/data", lake->directory),
-						 NULL));
-}
-
-static void
-a_table_of_two_catalogs_keeps_its_files(LakeArena *arena)
-{
-	Lake	   *lake = lake_create(arena, 2, 0, "");
-
-	append(lake, "data/a");
-	run(lake, "touch data/x metadata/v7.metadata.json");
-	CHECK_THROWS_HINT(LAKE_ERROR_UNSUPPORTED, "\"v7.metadata.json\" is no version",
-					  "one catalog only", orphans(lake, NULL, NULL));
-	/* one that has moved from there to here has the version in its log */
-	lake_edit(lake, "\"metadata-log\":[",
-			  lake_printf(arena, "\"metadata-log\":[{\"timestamp-ms\":1,"
-						  "\"metadata-file\":\"%s/metadata/v7.metadata.json\"},",
-						  lake->directory));
-	run(lake, "touch metadata/v6.metadata.json");
-	CHECK(strstr(orphans(lake, NULL, NULL), "/v6.metadata.json") != NULL);
-	CHECK(strstr(orphans(lake, NULL, NULL), "/v7.metadata.json") == NULL);
+	CHECK_STRING(orphans(lake, NULL), "x");
 }
 
 static void
@@ -203,7 +174,7 @@ links_are_not_followed(LakeArena *arena)
 	Lake	   *lake = lake_create(arena, 2, 0, "");
 
 	run(lake, "mkdir -p data && touch data/x && ln -s . loop && ln -s data more && ln -s data/x y");
-	CHECK_STRING(orphans(lake, NULL, NULL), "data/x");
+	CHECK_STRING(orphans(lake, NULL), "data/x");
 }
 
 static void
@@ -213,11 +184,10 @@ nothing_is_told_of_a_damaged_table(LakeArena *arena)
 
 	append(lake, "data/a");
 	CHECK_THROWS(LAKE_ERROR_MISSING, "does not exist",
-				 orphans(lake, lake_printf(arena, "%s/none", lake->directory),
-						 NULL));
+				 orphans(lake, lake_printf(arena, "%s/none", lake->directory)));
 	run(lake, "rm metadata/snap-*");
 	CHECK_THROWS(LAKE_ERROR_MISSING, "1 manifests or manifest lists",
-				 orphans(lake, NULL, NULL));
+				 orphans(lake, NULL));
 }
 
 static const UnitTest tests[] = {
@@ -228,7 +198,6 @@ static const UnitTest tests[] = {
 	UNIT(paths_are_compared_after_maps),
 	UNIT(other_tables_keep_their_files),
 	UNIT(tables_of_other_kinds_keep_theirs),
-	UNIT(a_table_of_two_catalogs_keeps_its_files),
 	UNIT(links_are_not_followed),
 	UNIT(nothing_is_told_of_a_damaged_table),
 };

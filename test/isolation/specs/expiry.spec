@@ -78,7 +78,7 @@ session s3
 step s3_update	{ UPDATE t SET val = val + 100; }
 step s3_restore	{ SELECT restore(); }
 step s3_insert	{ INSERT INTO t VALUES (5, 'a', 50); }
-step s3_inner	{ SELECT create_lake_table('inner_table', 2, jsonb_build_object('write.data.path', read_metadata('t')->>'location' || '/inner')); INSERT INTO inner_table VALUES (1, 'a', 10); }
+step s3_inner	{ SELECT create_lake_table('inner_table'); SELECT commit_metadata('inner_table', jsonb_set(read_metadata('inner_table'), ARRAY['properties', 'write.data.path'], to_jsonb(read_metadata('t')->>'location' || '/inner'))); INSERT INTO inner_table VALUES (1, 'a', 10); }
 step s3_stage	{ SET lakefdw.wap_id = 'w'; INSERT INTO t VALUES (6, 'a', 60); RESET lakefdw.wap_id; }
 
 # a cursor reads on in files that have gone from the table

@@ -1,0 +1,272 @@
+/*
+ * Finding metadata files and table roots by listing and reading a store.
+ */
+#include "iceberg/table_traces.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "iceberg/iceberg.h"
+
+/* all known writers put the UUID and the time near the start of the file */
+#define HEAD_BYTES		4096
+
+/* enough for a table in a nested namespace of a warehouse */
+#define MAX_DEPTH		4
+
+/* ---- metadata files ---- */
+
+static bool
+is_metadata_file(const LakeListEntry *entry)
+{
+	const char *suffix = strstr(entry->name, ".metadata.json");
+
+	return !entry->is_directory && entry->name[0] != '.' && suffix != NULL &&
+		(strcmp(suffix, ".metadata.json") == 0 ||
+		 strcmp(suffix, ".metadata.json.gz") == 0);
+}
+
+/*
+ * Extracts the UUID and the time; returns whether both were found.  This is not
+ * a JSON parser, because the text may be cut off or still be being written.
+ */
+static bool
+scan_text(LakeArena *arena, const char *text, MetadataFile *file)
+{
+	const char *uuid = strstr(text, "\"table-uuid\"");
+	const char *updated = strstr(text, "\"last-updated-ms\"");
+	char		value[64];
+	char		end;
+
+	if (uuid != NULL &&
+		sscanf(uuid, "\"table-uuid\" : \"%63[^\"]%c", value, &end) == 2)
+		file->table_uuid = lake_strdup(arena, value);
+	if (updated != NULL &&
+		sscanf(updated, "\"last-updated-ms\" : %18[0-9]%c", value, &end) == 2)
+		file->updated_ms = strtoll(value, NULL, 10);
+	return file->table_uuid != NULL && file->updated_ms >= 0;
+}
+
+/* Returns false if the file has disappeared since it was listed. */
+static bool
+read_contents(LakeArena *arena, LakeArena *scratch, LakeStore *store,
+			  MetadataFile *file)
+{
+	LakeFile   *input = lake_file_find(store, scratch, file->location);
+	char		head[HEAD_BYTES + 1] = {0};
+	LakeBytes	text;
+
+	if (input == NULL)
+		return false;
+	lake_file_read(input, 0, input->size < HEAD_BYTES ? input->size : HEAD_BYTES,
+				   head);
+	if (scan_text(arena, head, file))
+		return true;
+	text = iceberg_read_metadata_text(scratch, store, file->location);
+	(void) scan_text(arena,
+					 lake_strndup(scratch, (const char *) text.data, text.len),
+					 file);
+	return true;
+}
+
+/* the reverse of what metadata_put does to the UUID in the name */
+static uint64_t
+parse_writer_id(const char *name)
+{
+	unsigned long long id;
+
+	return sscanf(name, "%*[0-9]-%*8x-%*4x-8%*3x-%*4x-%12llx", &id) == 1 ? id : 0;
+}
+
+static int
+compare_files(const void *a, const void *b)
+{
+	const MetadataFile *left = a;
+	const MetadataFile *right = b;
+
+	if (left->updated_ms != right->updated_ms)
+		return left->updated_ms < right->updated_ms ? -1 : 1;
+	return strcmp(left->name, right->name);
+}
+
+MetadataFile *
+iceberg_list_metadata_files(LakeArena *arena, LakeStore *store,
+							const char *directory, size_t *count)
+{
+	LakeArena  *scratch = lake_arena_create(arena, "lake metadata file");
+	LakeListEntry *entries;
+	size_t		entry_count;
+	MetadataFile *files;
+
+	(void) lake_store_list(store, arena, directory, &entries, &entry_count);
+	files = lake_alloc_array(arena, entry_count + 1, sizeof *files);
+	*count = 0;
+	for (size_t i = 0; i < entry_count; i++)
+	{
+		const char *name = entries[i].name;
+		size_t		digits = strspn(name, "0123456789");
+		MetadataFile file = {.name = name, .updated_ms = -1};
+
+		if (!is_metadata_file(&entries[i]))
+			continue;
+		lake_check_interrupts();
+		file.location = location_join(arena, directory, name);
+		file.is_file_catalog = name[0] == 'v' && name[1] >= '0' && name[1] <= '9';
+		/* eight digits are the start of a UUID, a temporary name */
+		file.is_numbered = digits > 0 && digits < 8 && name[digits] == '-';
+		file.writer_id = parse_writer_id(name);
+		if (read_contents(arena, scratch, store, &file))
+			files[(*count)++] = file;
+		lake_arena_reset(scratch);
+	}
+	lake_arena_destroy(scratch);
+	qsort(files, *count, sizeof *files, compare_files);
+	return files;
+}
+
+/* The name alone is not enough: a copied directory has the same names. */
+static bool
+is_same_file(LakeArena *arena, LakeStore *store, const char *location,
+			 const MetadataFile *file)
+{
+	return strcmp(location_name(location), file->name) == 0 &&
+		strcmp(lake_store_canonical(store, arena, location),
+			   lake_store_canonical(store, arena, file->location)) == 0;
+}
+
+bool
+iceberg_descends_from(LakeArena *arena, LakeStore *store, const LakeTable *head,
+					  const MetadataFile *file)
+{
+	LakeArena  *scratch = lake_arena_create(arena, "lake metadata log");
+	size_t		count;
+	const IcebergMetadataLogEntry *log = iceberg_metadata_log(scratch, head,
+															  &count);
+	int64_t		oldest_ms = count > 0 ? log[0].timestamp_ms :
+		iceberg_last_updated_ms(head);
+	bool		found = file->updated_ms <= oldest_ms ||
+		is_same_file(scratch, store, head->metadata_location, file);
+
+	for (size_t i = 0; i < count && !found; i++)
+		found = is_same_file(scratch, store, log[i].file, file);
+	lake_arena_destroy(scratch);
+	return found;
+}
+
+/* ---- table roots ---- */
+
+typedef struct RootSearch
+{
+	LakeArena  *arena;
+	LakeStore  *store;
+	const char *own_root;
+	const char *own_metadata;
+} RootSearch;
+
+static bool
+is_same_path(const char *path, const char *other)
+{
+	return other != NULL && strcmp(path, other) == 0;
+}
+
+/* Returns the format of the table whose root is directory, or NULL. */
+static const char *
+find_format(const RootSearch *search, LakeArena *scratch, const char *directory)
+{
+	LakeStore  *store = search->store;
+	const char *metadata = location_join(scratch, directory, "metadata");
+	LakeListEntry *entries;
+	size_t		count;
+
+	for (int i = 0; i < OTHER_FORMATS; i++)
+	{
+		if (store->ops->list(store, scratch,
+							 location_join(scratch, directory,
+										   other_formats[i].mark),
+							 &entries, &count))
+			return other_formats[i].name;
+	}
+	if (is_same_path(directory, search->own_root) ||
+		is_same_path(metadata, search->own_metadata) ||
+		!store->ops->list(store, scratch, metadata, &entries, &count))
+		return NULL;
+	for (size_t i = 0; i < count; i++)
+	{
+		if (is_metadata_file(&entries[i]))
+			return "Iceberg";
+	}
+	return NULL;
+}
+
+static const TableRoot *
+root_at(const RootSearch *search, const char *directory)
+{
+	LakeArena  *scratch = lake_arena_create(search->arena, "lake table root");
+	const char *format = find_format(search, scratch, directory);
+	TableRoot  *root;
+
+	lake_arena_destroy(scratch);
+	if (format == NULL)
+		return NULL;
+	root = lake_alloc(search->arena, sizeof *root);
+	root->path = lake_strdup(search->arena, directory);
+	root->format = format;
+	return root;
+}
+
+const TableRoot *
+table_root_above(LakeArena *arena, LakeStore *store, const char *directory,
+				 const char *own_root, const char *own_metadata)
+{
+	const RootSearch search = {arena, store, own_root, own_metadata};
+	const TableRoot *root = NULL;
+
+	while (root == NULL && directory[0] != '\0' &&
+		   lake_store_allows(store, arena, directory))
+	{
+		root = root_at(&search, directory);
+		directory = location_parent(arena, directory);
+	}
+	return root;
+}
+
+static const TableRoot *
+search_below(const RootSearch *search, const char *directory, int depth)
+{
+	LakeArena  *scratch = lake_arena_create(search->arena, "lake table roots");
+	const TableRoot *root = NULL;
+	LakeListEntry *entries;
+	size_t		count;
+
+	if (!search->store->ops->list(search->store, scratch, directory, &entries,
+								  &count))
+		count = 0;
+	for (size_t i = 0; i < count && root == NULL; i++)
+	{
+		const char *name = entries[i].name;
+		const char *child;
+
+		/* skip partitions, and the internals of other formats */
+		if (!entries[i].is_directory || entries[i].is_link ||
+			strchr(name, '=') != NULL || name[0] == '.')
+			continue;
+		lake_check_interrupts();
+		child = location_join(scratch, directory, name);
+		root = root_at(search, child);
+		if (root == NULL && depth < MAX_DEPTH)
+			root = search_below(search, child, depth + 1);
+	}
+	lake_arena_destroy(scratch);
+	return root;
+}
+
+const TableRoot *
+table_root_below(LakeArena *arena, LakeStore *store, const char *directory,
+				 const char *own_root, const char *own_metadata)
+{
+	const RootSearch search = {arena, store, own_root, own_metadata};
+
+	return lake_store_allows(store, arena, directory) ?
+		search_below(&search, directory, 1) : NULL;
+}

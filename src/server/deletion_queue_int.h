@@ -1,0 +1,23 @@
+/*
+ * The layout of lake.deletion_queue.
+ */
+#ifndef LAKE_DELETION_QUEUE_INT_H
+#define LAKE_DELETION_QUEUE_INT_H
+
+enum
+{
+	QUEUE_SERVER,
+	QUEUE_TABLE_UUID,
+	QUEUE_PATH,
+	QUEUE_KIND,
+	QUEUE_QUEUED_BY,
+	QUEUE_QUEUED_AT,
+	/* absent before extension version 0.5.0, and NULL in older rows */
+	QUEUE_TABLE_LOCATION,
+	QUEUE_METADATA_DIRECTORY,
+	QUEUE_COLUMNS
+};
+
+#define QUEUE_KIND_METADATA "metadata"
+
+#endif							/* LAKE_DELETION_QUEUE_INT_H */
