@@ -287,6 +287,7 @@ typedef struct LakeScan
 	int			qual_count;
 	ScanQual   *quals;
 	List	   *plan_quals;		/* ExprState of each qual that is not pushed */
+	ExprState  *all_quals;		/* the same as one expression, or NULL */
 	List	   *values;			/* ScanValue, made when first asked for */
 	Bitmapset  *value_params;	/* executor parameters in quals */
 
@@ -303,6 +304,7 @@ typedef struct LakeScan
 	int			column_count;
 	ScanColumn *columns;
 	List	   *filters;		/* quals to evaluate; see scan_filter.c */
+	struct ScanFilter *combined;	/* the same as one filter, or NULL */
 
 	/* parallel.c's */
 	struct ParallelScan *parallel;	/* NULL: nobody else takes part */

@@ -10,6 +10,7 @@
 
 #include "access/sysattr.h"
 #include "executor/executor.h"
+#include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
 #include "utils/rel.h"
 
@@ -40,6 +41,9 @@ scan_filter_begin(LakeScan *scan)
 		scan->plan_quals = lappend(scan->plan_quals,
 								   ExecInitQual(list_make1(lfirst(cell)), node));
 	MemoryContextSwitchTo(caller);
+	/* A subplan must not be run through two expression states. */
+	if (!contain_subplans((Node *) node->plan->qual))
+		scan->all_quals = node->qual;
 	node->qual = NULL;
 	if (scan->node->ss.ss_currentRelation != NULL)
 		scan->slot->tts_tableOid =
@@ -47,7 +51,7 @@ scan_filter_begin(LakeScan *scan)
 }
 
 static ScanFilter *
-add_filter(LakeScan *scan, Expr *clause, ExprState *state)
+make_filter(LakeScan *scan, Expr *clause, ExprState *state)
 {
 	const Scan *plan = (Scan *) scan->node->ss.ps.plan;
 	ScanFilter *filter = palloc0(sizeof *filter);
@@ -68,7 +72,6 @@ add_filter(LakeScan *scan, Expr *clause, ExprState *state)
 			filter->columns = lappend(filter->columns, column);
 		}
 	}
-	scan->filters = lappend(scan->filters, filter);
 	return filter;
 }
 
@@ -82,16 +85,45 @@ scan_filter_bind(LakeScan *scan)
 	for (int i = 0; i < scan->qual_count; i++)
 	{
 		if (scan->quals[i].is_local)
-			add_filter(scan, scan->quals[i].clause, scan->quals[i].local);
+			scan->filters = lappend(scan->filters,
+									make_filter(scan, scan->quals[i].clause,
+												scan->quals[i].local));
 	}
 	for (int i = 0; i < list_length(scan->plan_quals); i++)
 	{
-		ScanFilter *filter = add_filter(scan, list_nth(plan->scan.plan.qual, i),
-										list_nth(scan->plan_quals, i));
+		ScanFilter *filter = make_filter(scan, list_nth(plan->scan.plan.qual, i),
+										 list_nth(scan->plan_quals, i));
 
 		filter->security_level = levels == NIL ? 0 : list_nth_int(levels, i);
 		filter->is_counted = true;
+		scan->filters = lappend(scan->filters, filter);
 	}
+	scan->combined = NULL;
+	if (scan->all_quals != NULL && !scan->has_local)
+	{
+		scan->combined = make_filter(scan, (Expr *) plan->scan.plan.qual,
+									 scan->all_quals);
+		scan->combined->is_counted = true;
+	}
+}
+
+/* Fetches the filter's columns if all of them have been converted already. */
+static inline bool
+fetch_converted(LakeScan *scan, const ScanFilter *filter)
+{
+	uint64		row = scan->row - 1;
+	ListCell   *cell;
+
+	foreach(cell, filter->columns)
+	{
+		const ScanColumn *column = lfirst(cell);
+
+		if (unlikely(row >= column->converted))
+			return false;
+		scan->slot->tts_values[column->attribute] = column->values[row];
+		scan->slot->tts_isnull[column->attribute] = column->nulls[row];
+	}
+	return true;
 }
 
 static inline bool
@@ -104,17 +136,14 @@ fetch_columns(LakeScan *scan, const ScanFilter *filter, bool missing_ok)
 	{
 		ScanColumn *column = lfirst(cell);
 
-		if (unlikely(row >= column->converted))
-		{
-			if (!missing_ok)
-				scan_column_convert(scan, column);
-			else if (!scan_column_try(scan, column))
-				return false;
-		}
-		scan->slot->tts_values[column->attribute] = column->values[row];
-		scan->slot->tts_isnull[column->attribute] = column->nulls[row];
+		if (row < column->converted)
+			continue;
+		if (!missing_ok)
+			scan_column_convert(scan, column);
+		else if (!scan_column_try(scan, column))
+			return false;
 	}
-	return true;
+	return fetch_converted(scan, filter);
 }
 
 static inline bool
@@ -131,8 +160,8 @@ evaluate(LakeScan *scan, const ScanFilter *filter)
 	return false;
 }
 
-static inline bool
-evaluate_all(LakeScan *scan)
+static pg_noinline bool
+evaluate_each(LakeScan *scan)
 {
 	int			max_level = INT_MAX;
 	ListCell   *cell;
@@ -173,7 +202,10 @@ scan_filter_passes(LakeScan *scan)
 		scan_feed_fill(scan->feed, slot, natts);
 	/* Keep the quals from fetching attributes that they do not read. */
 	slot->tts_nvalid = natts;
-	passes = evaluate_all(scan);
+	if (scan->combined != NULL && fetch_converted(scan, scan->combined))
+		passes = evaluate(scan, scan->combined);
+	else
+		passes = evaluate_each(scan);
 	slot->tts_nvalid = 0;
 	return passes;
 }
