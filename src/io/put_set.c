@@ -49,6 +49,8 @@ typedef struct PutEnd
 {
 	LakePutSet *set;
 	size_t		index;
+	/* Copied from the store, which may be freed before the set is. */
+	void		(*discard) (LakeOutput *output);
 } PutEnd;
 
 static Put *
@@ -123,7 +125,7 @@ end_put(void *arg)
 	if (put->output == NULL || put->is_published || end->set->removals_left == 0)
 		return;
 	end->set->removals_left--;
-	put->store->ops->discard(put->output);
+	end->discard(put->output);
 }
 
 LakePutSet *
@@ -170,6 +172,7 @@ lake_output_create(LakeStore *store, const char *location)
 	end = lake_alloc(put.arena, sizeof *end);
 	end->set = set;
 	end->index = put_count(set);
+	end->discard = store->ops->discard;
 	put.output = store->ops->create(store, put.arena, put.path);
 	put.output->store = store;
 	put.output->location = put.location;
