@@ -15,7 +15,9 @@
 #include "executor/executor.h"
 #include "nodes/makefuncs.h"
 #include "optimizer/appendinfo.h"
+#include "optimizer/inherit.h"
 #include "optimizer/optimizer.h"
+#include "optimizer/pathnode.h"
 #include "parser/parsetree.h"
 #include "utils/builtins.h"
 #include "utils/inval.h"
@@ -87,13 +89,33 @@ lakeAddForeignUpdateTargets(PlannerInfo *root, Index rtindex,
 	add_row_identity_var(root, var, rtindex, ROW_NAME);
 }
 
+/*
+ * Returns the attribute numbers that an UPDATE assigns, including dependent
+ * generated columns.  The executor of PostgreSQL 15 must not be asked for them
+ * as early as BeginForeignModify.
+ */
+static List *
+updated_columns(PlannerInfo *root, Index result_relation)
+{
+	Bitmapset  *updated =
+		get_rel_all_updated_cols(root, find_base_rel(root, result_relation));
+	List	   *attnums = NIL;
+	int			member = -1;
+
+	while ((member = bms_next_member(updated, member)) >= 0)
+		attnums = lappend_int(attnums,
+							  member + FirstLowInvalidHeapAttributeNumber);
+	return attnums;
+}
+
 List *
 lakePlanForeignModify(PlannerInfo *root, ModifyTable *plan,
 					  Index result_relation, int subplan_index)
 {
 	system_columns_check_plan(plan,
 							  planner_rt_fetch(result_relation, root)->relid);
-	return NIL;
+	return plan->operation == CMD_UPDATE ?
+		updated_columns(root, result_relation) : NIL;
 }
 
 /* ---- inserters ---- */
@@ -237,19 +259,17 @@ check_carried(const LakeModify *modify, const char *what)
 }
 
 static void
-begin_update(LakeModify *modify, EState *estate, ResultRelInfo *result)
+begin_update(LakeModify *modify, ResultRelInfo *result, const List *updated)
 {
 	const TriggerDesc *triggers = result->ri_TrigDesc;
 	bool		has_trigger = triggers != NULL &&
 		triggers->trig_update_before_row;
-	Bitmapset  *updated = ExecGetAllUpdatedCols(result, estate);
 	Bitmapset  *attnums = NULL;
-	int			member = -1;
+	ListCell   *cell;
 
 	check_carried(modify, "update");
-	while ((member = bms_next_member(updated, member)) >= 0)
-		attnums = bms_add_member(attnums, member +
-								 FirstLowInvalidHeapAttributeNumber);
+	foreach(cell, updated)
+		attnums = bms_add_member(attnums, lfirst_int(cell));
 	modify->carry = carry_create(modify->table, modify->relation, attnums,
 								 has_trigger);
 }
@@ -348,7 +368,7 @@ lakeBeginForeignModify(ModifyTableState *state, ResultRelInfo *result,
 	if (!AttributeNumberIsValid(modify->tid_attribute))
 		elog(ERROR, "could not find junk %s column", TID_NAME);
 	if (state->operation == CMD_UPDATE)
-		begin_update(modify, estate, result);
+		begin_update(modify, result, fdw_private);
 	else
 		check_delete(modify);
 	if (result->ri_TrigDesc != NULL &&
