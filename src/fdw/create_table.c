@@ -28,6 +28,7 @@
 
 #include "fdw/ddl.h"
 #include "iceberg/iceberg.h"
+#include "iceberg/table_traces.h"
 #include "metastore/metastore.h"
 #include "server/compat.h"
 #include "server/ownership.h"
@@ -307,14 +308,28 @@ check_new_table(LakeStore *store, const char *metadata_location,
 	return table;
 }
 
-/* Checks the directories of the new table before anything is written there. */
+/*
+ * Checks the directories of the new table before anything is written there.
+ *
+ * Reading every known table is slow in a large catalog.  A directory with a random
+ * name can only overlap a table that encloses its parent, and that has been ruled
+ * out if the parent already holds a table.
+ */
 static void
 check_location(KnownTable *table, const CreateOrder *order, const char *location)
 {
+	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+	bool		has_sibling = false;
+
 	known_table_locate(table, location);
 	if (placement_add_properties(table, order->property_count, order->properties))
 		ownership_lock(OWNERSHIP_PLACE);
-	placement_check_new(table, known_tables_list(table->server));
+	else if (order->location == NULL && table->kind == KNOWN_HOSTED)
+		has_sibling = table_root_below(arena, table->store,
+									   location_parent(arena, table->root),
+									   NULL, NULL) != NULL;
+	placement_check_new(table,
+						has_sibling ? NIL : known_tables_list(table->server));
 }
 
 /* writes the first metadata file and adds the table to the catalog */
