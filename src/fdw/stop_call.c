@@ -222,7 +222,8 @@ void
 __wrap_CatalogTupleUpdate(Relation rel, ItemPointer tid, HeapTuple tuple)
 {
 	__real_CatalogTupleUpdate(rel, tid, tuple);
-	tell("moved a pointer in", RelationGetRelationName(rel));
+	if (strcmp(RelationGetRelationName(rel), "iceberg_tables") == 0)
+		tell("moved a pointer in", RelationGetRelationName(rel));
 }
 
 void
