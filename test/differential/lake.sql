@@ -21,6 +21,12 @@ CREATE PROCEDURE drop_table(name text) LANGUAGE sql AS $$
 	SELECT lake.drop_table('hosted', 'test.' || name);
 $$;
 
+-- Makes the same table available as <name>_alias.
+CREATE PROCEDURE create_alias(name text, server text) LANGUAGE sql AS $$
+	SELECT run(format('CREATE FOREIGN TABLE %I %s SERVER %I OPTIONS (%s)',
+		name || '_alias', column_list(2), server, table_options(name)))
+$$;
+
 -- Makes the table's present rows available as <name>_tag.
 CREATE PROCEDURE create_tag(name text) LANGUAGE sql AS $$
 	SELECT run(format('CREATE VIEW %I AS SELECT * FROM lake.at(NULL::%I, ref => %L)',

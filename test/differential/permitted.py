@@ -6,7 +6,7 @@ REASONS = {
                 "transaction uses; Iceberg detects conflicts by file, not by row",
     "late conflict": "the heap raised 40001 at the statement; the lake "
                      "transaction must then be unable to commit",
-    "no row lock": "the heap would wait for a row lock; either the lock holder "
+    "no lock": "only the heap would wait for a lock; either the lock holder "
                    "fails on the lake, or the result is that of waiting",
     "table lock": "the second connection would wait for a table that the open "
                   "transaction uses, so its statement is skipped",

@@ -55,9 +55,9 @@ class Generator:
         for action in (self.savepoint, self.savepoint, self.cursor, self.cursor, self.nested,
                        self.failing, self.prepared, self.ddl, self.trigger, self.role,
                        self.setting, self.new_table, self.metadata, self.truncate):
-            self.actions += [action] * self.pick(0, 1, 1)
+            self.actions += [action] * self.pick(0, 0, 0, 1, 2)
         if self.concurrent:
-            self.actions += [self.second] * self.pick(1, 3)
+            self.actions += [self.second] * self.pick(2, 5)
         elif self.ddl not in self.actions:
             self.actions += [self.history] * self.pick(1, 2)
 
@@ -255,7 +255,8 @@ class Generator:
     def fetch(self):
         name = self.pick(*self.cursors)
         count = self.pick(5, "BACKWARD 2", "FIRST") if name.startswith("ordered") else self.pick(1, 2)
-        return first(f"FETCH {count} FROM {name}")
+        fetch = f"FETCH {count} FROM {name}"
+        return self.pick(first(fetch), first("SAVEPOINT fetching", fetch, "ROLLBACK TO fetching"))
 
     def prepared(self):
         return first(f"EXECUTE {self.favorite}_{self.pick('select', 'insert', 'update', 'delete')}"
@@ -309,9 +310,10 @@ class Generator:
         return first(self.pick(*SETTINGS))
 
     def new_table(self):
-        return self.guarded("CALL drop_table('w')") + self.guarded(
+        lines = self.guarded("CALL drop_table('w')") + first("SAVEPOINT creating") + self.guarded(
             f"CALL create_table('w', {self.pick(2, 4)}, 'hosted', {self.options()})",
             self.pick("TRUNCATE w", self.change("w")), self.insert("w"), self.change("w"), "TABLE w")
+        return lines + first(self.pick("RELEASE creating", "ROLLBACK TO creating"))
 
     def metadata_change(self):
         table = self.lake_table()
@@ -336,6 +338,9 @@ class Generator:
                 f"CALL upgrade_table('{table}')", self.metadata_change())]
         if self.chance(0.15):
             return [f"second: TABLE {table}"]
+        # Another foreign table does not share the locks, triggers or defaults.
+        if table in ("t", "u") and not {self.ddl, self.trigger} & set(self.actions) and self.chance(0.5):
+            return [f"second: {self.change(table + '_alias')}{self.returning()}"]
         return [f"second: {self.change(self.table())}{self.returning()}"]
 
     # Scripts
@@ -399,9 +404,11 @@ class Generator:
             f"PREPARE {table}_insert(int) AS INSERT INTO {table} (id, n, d) VALUES ($1, 1, 12.5)",
             f"PREPARE {table}_update(int) AS UPDATE {table} SET n = m WHERE id = $1 RETURNING s",
             f"PREPARE {table}_delete(int) AS DELETE FROM {table} WHERE id = $1")
+        lines += [f"second: CALL create_alias('{name}', '{self.servers[name]}')"
+                  for name in ("t", "u") if self.ddl not in self.actions]
         if self.wide:
             lines += first(SETTINGS[0])
-        for _ in range(8):
+        for _ in range(10):
             lines += self.transaction()
             if self.chance(0.3):
                 lines += self.pick(self.write, self.cleanup)()

@@ -223,7 +223,7 @@ class Twins:
             return
         heap = execute(self.heap["second"], sql)
         if heap.state == BLOCKED:
-            self.permit("no row lock")
+            self.permit("no lock")
             if lake.state:
                 check_internal_error(lake)
                 return
