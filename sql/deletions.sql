@@ -135,7 +135,7 @@ TRUNCATE lake.catalog_identity;
 SELECT * FROM lake.process_deletions();
 SELECT * FROM files;
 INSERT INTO lake.catalog_identity VALUES (1, 2, 3, now());
-SELECT lake.claim_catalog();
+SELECT lake.claim_catalog() FROM generate_series(1, 2);
 SELECT count(*) FROM lake.catalog_identity;
 SELECT * FROM lake.process_deletions();
 SELECT * FROM files;

@@ -323,4 +323,6 @@ catalog_identity_claim(void)
 	CatalogTupleInsert(rel, tuple);
 	heap_freetuple(tuple);
 	table_close(rel, NoLock);
+	/* Later calls in the same statement must see the claim. */
+	CommandCounterIncrement();
 }
