@@ -15,6 +15,8 @@
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
 
+#include "fdw/staged.h"
+
 /* A column or an attribute that is being checked. */
 typedef struct ColumnChange
 {
@@ -364,6 +366,7 @@ ddl_check_rows(const TableChange *change, List *columns)
 	for (int i = 0; i < lengthof(settings); i++)
 		(void) set_config_option(settings[i], "", PGC_SUSET, PGC_S_SESSION,
 								 GUC_ACTION_SAVE, true, 0, false);
+	lock_check_snapshot(change->relid);
 	SPI_connect();
 	foreach(cell, columns)
 		check_column_values(change, lfirst(cell));

@@ -177,6 +177,18 @@ open_at(Oid relid, Snapshot snapshot, const char *metadata_location)
 	return lake_relation_open(relid, &how);
 }
 
+void
+lock_check_snapshot(Oid relid)
+{
+	const LakeRelation *relation;
+
+	if (!IsolationUsesXactSnapshot())
+		return;
+	relation = open_at(relid, GetTransactionSnapshot(), NULL);
+	if (relation->options->metadata_location == NULL)
+		check_unmoved(relation, latest_location(relation));
+}
+
 static LakeRelation *
 open_head(Oid relid)
 {

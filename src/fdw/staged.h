@@ -202,6 +202,12 @@ extern void modify_begin_direct_delete(Relation rel, Snapshot snapshot);
 extern void lock_init(void);
 
 /*
+ * In REPEATABLE READ and SERIALIZABLE, raises 40001 if the foreign table's lake
+ * table has changed since the transaction's snapshot.
+ */
+extern void lock_check_snapshot(Oid relid);
+
+/*
  * A foreign table at main's head, without columns: as the active snapshot sees
  * it, or with lakefdw.write_lock as it is under the lock.
  * For function, see history_open.
