@@ -142,7 +142,9 @@ def function_script(random):
         FROM pg_proc WHERE pronamespace = 'lake'::regnamespace ORDER BY 1, 2""")
     statements = []
     for sql in sqlsmith(random, "lake", LAKE_FUNCTIONS, 100):
-        statements += ["BEGIN", sql, "ROLLBACK"]
+        # Writing to the extension's own tables is like editing a system catalog.
+        if not re.match(r"(insert into|update|delete from) lake\.", sql):
+            statements += ["BEGIN", sql, "ROLLBACK"]
     for _ in range(30):
         statements.append("BEGIN")
         for _ in range(12):

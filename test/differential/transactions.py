@@ -246,9 +246,11 @@ class Generator:
             return first(f"DECLARE {name} SCROLL CURSOR FOR "
                          f"SELECT id, n, s FROM {self.relation()} ORDER BY 1, 2, 3")
         query = self.query()
-        # A heap table's TRUNCATE and rewrite are not MVCC-safe, and a cursor does
-        # not prevent them on a table that it reads only through a function.
-        while "stable_value" in query and {self.truncate, self.ddl} & set(self.actions):
+        # DECLARE does not open a table that is read only through a function.  So
+        # it neither pins a file catalog's table, nor prevents a heap table's
+        # TRUNCATE and rewrite, which are not MVCC-safe.
+        while "stable_value" in query and ({self.truncate, self.ddl} & set(self.actions) or
+                                           self.concurrent and self.servers["u"] == "file"):
             query = self.query()
         return first(f"DECLARE {name} NO SCROLL CURSOR FOR {query}")
 
