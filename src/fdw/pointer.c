@@ -151,6 +151,11 @@ pointers_swap(TablePointer *pointers, int count)
 	TablePointer *volatile loser = NULL;
 	ErrorData  *volatile error = NULL;
 
+	/*
+	 * RollbackAndReleaseCurrentSubTransaction asserts that the parent is not
+	 * executing COMMIT, so interpose a level that is always released.
+	 */
+	BeginInternalSubTransaction(NULL);
 	BeginInternalSubTransaction("lakefdw commit");
 	MemoryContextSwitchTo(context);
 	PG_TRY();
@@ -168,6 +173,7 @@ pointers_swap(TablePointer *pointers, int count)
 		ReleaseCurrentSubTransaction();
 	else
 		RollbackAndReleaseCurrentSubTransaction();
+	ReleaseCurrentSubTransaction();
 	MemoryContextSwitchTo(context);
 	CurrentResourceOwner = owner;
 	if (error != NULL)
