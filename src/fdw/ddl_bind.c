@@ -5,15 +5,24 @@
 #include "fdw/ddl.h"
 
 #include "access/table.h"
-#include "access/xact.h"
 #include "foreign/fdwapi.h"
 #include "utils/rel.h"
-#include "utils/resowner.h"
 #include "utils/snapmgr.h"
 
-static void
-open_scope(const TableChange *change, TableDefinition *definition)
+#include "server/try.h"
+
+typedef struct ScopeRequest
 {
+	const TableChange *change;
+	TableDefinition *definition;
+} ScopeRequest;
+
+static void
+open_scope(void *arg)
+{
+	const ScopeRequest *request = arg;
+	const TableChange *change = request->change;
+	TableDefinition *definition = request->definition;
 	Relation	rel = table_open(change->relid, NoLock);
 	const LakeTable *table;
 	LakeVersion version;
@@ -42,37 +51,10 @@ open_scope(const TableChange *change, TableDefinition *definition)
 static void
 try_open_scope(const TableChange *change, TableDefinition *definition)
 {
-	MemoryContext context = CurrentMemoryContext;
-	ResourceOwner owner = CurrentResourceOwner;
-	int			category;
+	ScopeRequest request = {change, definition};
 
 	options_parse_table(definition->options, &definition->parsed);
-	BeginInternalSubTransaction(NULL);
-	MemoryContextSwitchTo(context);
-	PG_TRY();
-	{
-		open_scope(change, definition);
-		ReleaseCurrentSubTransaction();
-	}
-	PG_CATCH();
-	{
-		MemoryContextSwitchTo(context);
-		definition->error = CopyErrorData();
-		FlushErrorState();
-		RollbackAndReleaseCurrentSubTransaction();
-	}
-	PG_END_TRY();
-	MemoryContextSwitchTo(context);
-	CurrentResourceOwner = owner;
-	if (definition->error == NULL)
-		return;
-
-	/* These errors say nothing about the table. */
-	category = ERRCODE_TO_CATEGORY(definition->error->sqlerrcode);
-	if (category == ERRCODE_OPERATOR_INTERVENTION ||
-		category == ERRCODE_TRANSACTION_ROLLBACK ||
-		category == ERRCODE_INSUFFICIENT_RESOURCES)
-		ReThrowError(definition->error);
+	definition->error = lake_try(open_scope, &request);
 }
 
 static void

@@ -21,7 +21,6 @@
 #include "nodes/makefuncs.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
-#include "utils/resowner.h"
 #include "utils/syscache.h"
 
 #include "base/text.h"
@@ -29,6 +28,7 @@
 #include "fdw/fdw.h"
 #include "fdw/import_default.h"
 #include "metastore/metastore.h"
+#include "server/try.h"
 
 /* a lake column as PostgreSQL may have it */
 typedef struct ImportColumn
@@ -236,9 +236,17 @@ concerns_one_table(int sqlstate)
 	return sqlstate == ERRCODE_UNTRANSLATABLE_CHARACTER;
 }
 
-static char *
-import_table(const ImportTarget *target)
+typedef struct ImportAttempt
 {
+	const ImportTarget *target;
+	char	   *sql;			/* the resulting CREATE FOREIGN TABLE */
+} ImportAttempt;
+
+static void
+import_table(void *arg)
+{
+	ImportAttempt *attempt = arg;
+	const ImportTarget *target = attempt->target;
 	LakeTableOptions options = {0};
 	const LakeTable *table;
 
@@ -246,54 +254,33 @@ import_table(const ImportTarget *target)
 	options.table = name_to_lake(target->name);
 	options_get_selector(target->version, &options.selector);
 	table = lake_table_open(target->server_oid, &options, GetUserId());
-	return create_statement(lake_table_schema(table, &options), table->uuid,
-							target);
+	attempt->sql = create_statement(lake_table_schema(table, &options),
+									table->uuid, target);
 }
 
-/*
- * The same in a subtransaction, so that a table that cannot be read ends in a
- * warning; NULL then.
- */
+/* Returns NULL, with a warning, if the table cannot be read. */
 static char *
 try_import_table(const ImportTarget *target)
 {
-	MemoryContext context = CurrentMemoryContext;
-	ResourceOwner owner = CurrentResourceOwner;
-	MemoryContext work = AllocSetContextCreate(context, "lake import",
+	MemoryContext work = AllocSetContextCreate(CurrentMemoryContext,
+											   "lake import",
 											   ALLOCSET_DEFAULT_SIZES);
-	char	   *volatile sql = NULL;
+	MemoryContext caller = MemoryContextSwitchTo(work);
+	ImportAttempt attempt = {.target = target};
+	ErrorData  *error = lake_try(import_table, &attempt);
+	char	   *sql = NULL;
 
-	BeginInternalSubTransaction(NULL);
-	MemoryContextSwitchTo(work);
-	PG_TRY();
-	{
-		sql = MemoryContextStrdup(context, import_table(target));
-		ReleaseCurrentSubTransaction();
-		MemoryContextSwitchTo(context);
-		CurrentResourceOwner = owner;
-	}
-	PG_CATCH();
-	{
-		ErrorData  *error;
-
-		MemoryContextSwitchTo(context);
-		error = CopyErrorData();
-		FlushErrorState();
-		/* on every way out: it would be left for the user to roll back */
-		RollbackAndReleaseCurrentSubTransaction();
-		MemoryContextSwitchTo(context);
-		CurrentResourceOwner = owner;
-		if (!concerns_one_table(error->sqlerrcode))
-			ReThrowError(error);
-		sql = NULL;
+	MemoryContextSwitchTo(caller);
+	if (error == NULL)
+		sql = pstrdup(attempt.sql);
+	else if (!concerns_one_table(error->sqlerrcode))
+		ReThrowError(error);
+	else
 		ereport(WARNING,
 				(errcode(error->sqlerrcode),
 				 errmsg("skipping lake table \"%s\": %s", target->name,
 						error->message),
 				 error->hint == NULL ? 0 : errhint("%s", error->hint)));
-		FreeErrorData(error);
-	}
-	PG_END_TRY();
 	MemoryContextDelete(work);
 	return sql;
 }

@@ -21,6 +21,7 @@
 #include "iceberg/iceberg.h"
 #include "server/compat.h"
 #include "server/privilege.h"
+#include "server/try.h"
 
 /* ---- what commits are made with ---- */
 
@@ -286,43 +287,48 @@ copy_text(MemoryContext context, const char *text)
 	return text == NULL ? NULL : MemoryContextStrdup(context, text);
 }
 
+typedef struct RestoreCheck
+{
+	LakeArena  *arena;
+	const LakeRelation *staged;
+	const LakeSnapshot *target;
+	const LakeSnapshot *trusted;	/* its files are skipped; may be NULL */
+} RestoreCheck;
+
+static void
+check_snapshot(void *arg)
+{
+	const RestoreCheck *check = arg;
+
+	iceberg_check_snapshot(check->arena, check->staged->store,
+						   check->staged->table, check->target, check->trusted);
+}
+
 /*
- * Checks the files of the snapshot that a ref has been moved to, except for what
- * it shares with main as the relation shows it.  Damage to main must not prevent
- * a rollback, so after a file error the target is checked on its own.
+ * Checks the files of the snapshot that a ref has been moved to, except those
+ * that main had before the move.  Damage to main must not prevent a rollback, so
+ * after an error the target is checked again without reading main.
  */
 static void
 check_restored_files(const LakeRelation *relation, int64 snapshot_id)
 {
-	const LakeSnapshot *current = relation->table->current_snapshot;
-	const LakeRelation *staged = staged_find(relation)->relation;
-	MemoryContext caller = CurrentMemoryContext;
-	const LakeSnapshot *target;
-	LakeArena  *arena;
+	RestoreCheck check = {
+		.staged = staged_find(relation)->relation,
+		.trusted = relation->table->current_snapshot
+	};
 
-	if (current != NULL && current->id == snapshot_id)
+	if (check.trusted != NULL && check.trusted->id == snapshot_id)
 		return;
-	arena = lake_arena_create(lake_arena_of(caller), "lake snapshot check");
-	target = iceberg_find_snapshot(arena, staged->table, snapshot_id);
-	PG_TRY();
+	check.arena = lake_arena_create(lake_arena_of(CurrentMemoryContext),
+									"lake snapshot check");
+	check.target = iceberg_find_snapshot(check.arena, check.staged->table,
+										 snapshot_id);
+	if (lake_try(check_snapshot, &check) != NULL)
 	{
-		iceberg_check_snapshot(arena, staged->store, staged->table, target,
-							   current);
+		check.trusted = NULL;
+		check_snapshot(&check);
 	}
-	PG_CATCH();
-	{
-		int			code = geterrcode();
-
-		if (code != ERRCODE_UNDEFINED_FILE && code != ERRCODE_DATA_CORRUPTED &&
-			code != ERRCODE_IO_ERROR && code != ERRCODE_INSUFFICIENT_PRIVILEGE &&
-			code != ERRCODE_FEATURE_NOT_SUPPORTED)
-			PG_RE_THROW();
-		MemoryContextSwitchTo(caller);
-		FlushErrorState();
-		iceberg_check_snapshot(arena, staged->store, staged->table, target, NULL);
-	}
-	PG_END_TRY();
-	lake_arena_destroy(arena);
+	lake_arena_destroy(check.arena);
 }
 
 int64

@@ -13,6 +13,7 @@
 
 #include "iceberg/table_traces.h"
 #include "server/ownership.h"
+#include "server/try.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_repair_table);
 

@@ -34,6 +34,7 @@
 #include "server/deletion_queue_int.h"
 #include "server/ownership.h"
 #include "server/server_int.h"
+#include "server/try.h"
 
 /* files that are named when they cannot be deleted; the others are counted */
 #define MAX_WARNINGS	10

@@ -37,12 +37,6 @@ typedef struct KnownTable
 } KnownTable;
 
 /*
- * Calls function in a subtransaction and returns its error, or NULL.  Errors that
- * concern the session rather than the object, such as a cancel, are rethrown.
- */
-extern ErrorData *lake_try(void (*function) (void *arg), void *arg);
-
-/*
  * Describes a catalog entry.  Its metadata is table, or NULL if there is none
  * yet; then known_table_locate must follow.  The arguments are borrowed.
  */

@@ -1,0 +1,18 @@
+/*
+ * Catching an error in a subtransaction.
+ */
+#ifndef LAKE_TRY_H
+#define LAKE_TRY_H
+
+#include "postgres.h"
+
+/*
+ * Calls function(arg) in a subtransaction and returns its error, or NULL.  The
+ * function runs in the current memory context, where the error is allocated too.
+ *
+ * Errors that concern the session rather than the object are rethrown: a cancel,
+ * a timeout, a deadlock, a serialization failure or a lack of resources.
+ */
+extern ErrorData *lake_try(void (*function) (void *arg), void *arg);
+
+#endif							/* LAKE_TRY_H */
