@@ -11,7 +11,6 @@
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/pg_depend.h"
-#include "catalog/pg_inherits.h"
 #include "catalog/pg_type.h"
 #include "commands/event_trigger.h"
 #include "executor/spi.h"
@@ -23,6 +22,7 @@
 #include "utils/snapmgr.h"
 
 #include "fdw/fdw.h"
+#include "server/lake_objects.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_ddl_end);
 PG_FUNCTION_INFO_V1(lakefdw_update_foreign_table);
@@ -187,24 +187,6 @@ add_type_users(List *relids, Oid type_oid)
 	systable_endscan(scan);
 	table_close(catalog, AccessShareLock);
 	return relids;
-}
-
-/* Returns the relations and all their descendants, in OID order. */
-static List *
-with_descendants(List *relids)
-{
-	List	   *all = NIL;
-	ListCell   *cell;
-
-	foreach(cell, relids)
-	{
-		if (get_rel_relkind(lfirst_oid(cell)) != '\0')
-			all = list_concat(all, find_all_inheritors(lfirst_oid(cell), NoLock,
-													   NULL));
-	}
-	list_sort(all, list_oid_cmp);
-	list_deduplicate_oid(all);
-	return all;
 }
 
 static void

@@ -722,12 +722,6 @@ extern bool lakeAnalyzeForeignTable(Relation relation,
 
 /* ---- import.c ---- */
 
-/* is it a server of this foreign-data wrapper? */
-extern bool is_lake_server(Oid server_oid);
-
-/* Is it a foreign table of such a server?  The relation need not be locked. */
-extern bool is_lake_foreign_table(Oid relid);
-
 extern List *lakeImportForeignSchema(ImportForeignSchemaStmt *stmt,
 									 Oid server_oid);
 

@@ -13,7 +13,6 @@
 #include "access/xact.h"
 #include "catalog/heap.h"
 #include "catalog/namespace.h"
-#include "catalog/pg_foreign_table.h"
 #include "commands/defrem.h"
 #include "executor/spi.h"
 #include "mb/pg_wchar.h"
@@ -21,7 +20,6 @@
 #include "nodes/makefuncs.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
-#include "utils/syscache.h"
 
 #include "base/text.h"
 #include "fdw/ddl.h"
@@ -506,30 +504,6 @@ lakeImportForeignSchema(ImportForeignSchemaStmt *stmt, Oid server_oid)
 }
 
 /* ---- CREATE FOREIGN TABLE t () ---- */
-
-bool
-is_lake_server(Oid server_oid)
-{
-	ForeignDataWrapper *wrapper =
-		GetForeignDataWrapper(GetForeignServer(server_oid)->fdwid);
-
-	return OidIsValid(wrapper->fdwhandler) &&
-		GetFdwRoutine(wrapper->fdwhandler)->ImportForeignSchema ==
-		lakeImportForeignSchema;
-}
-
-bool
-is_lake_foreign_table(Oid relid)
-{
-	HeapTuple	tuple = SearchSysCache1(FOREIGNTABLEREL, ObjectIdGetDatum(relid));
-	Oid			server_oid;
-
-	if (!HeapTupleIsValid(tuple))
-		return false;
-	server_oid = ((Form_pg_foreign_table) GETSTRUCT(tuple))->ftserver;
-	ReleaseSysCache(tuple);
-	return is_lake_server(server_oid);
-}
 
 static char *
 add_columns_statement(Oid relid)

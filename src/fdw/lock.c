@@ -26,6 +26,8 @@
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 
+#include "server/lake_objects.h"
+
 /* beside 1 and 2, which pg_advisory_lock() has */
 #define LOCK_CLASS	3
 
@@ -331,7 +333,7 @@ is_lake_entry(const RangeTblEntry *rte)
 {
 	return rte->rtekind == RTE_RELATION &&
 		rte->relkind == RELKIND_FOREIGN_TABLE &&
-		is_lake_server(GetForeignServerIdByRelId(rte->relid));
+		is_lake_foreign_table(rte->relid);
 }
 
 static void

@@ -14,7 +14,6 @@
  */
 #include "fdw/fdw.h"
 
-#include "catalog/pg_inherits.h"
 #include "catalog/pg_type.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
@@ -30,6 +29,7 @@
 
 #include "fdw/not_null.h"
 #include "server/compat.h"
+#include "server/lake_objects.h"
 
 /* The parse location that identifies the COALESCE nodes made here. */
 #define MASK_LOCATION (-2)
@@ -139,19 +139,6 @@ unmask_test(NullTest *test)
 
 	if (IsA(mask, CoalesceExpr) && mask->location == MASK_LOCATION)
 		test->arg = linitial(mask->args);
-}
-
-static bool
-has_lake_partition(Oid relid)
-{
-	ListCell   *cell;
-
-	foreach(cell, find_all_inheritors(relid, NoLock, NULL))
-	{
-		if (is_lake_foreign_table(lfirst_oid(cell)))
-			return true;
-	}
-	return false;
 }
 
 static bool

@@ -30,6 +30,7 @@
 
 #include "fdw/calls.h"
 #include "server/compat.h"
+#include "server/lake_objects.h"
 
 /* lake.at's arguments after the table */
 #define FIRST_SELECTOR 1
@@ -108,7 +109,6 @@ time_travel_relation(Oid type, const char *function)
 {
 	Oid			relid = get_typ_typrelid(type);
 	Relation	rel;
-	bool		is_lake;
 
 	if (!SearchSysCacheExists1(TYPEOID, ObjectIdGetDatum(type)))
 		ereport(ERROR,
@@ -122,10 +122,7 @@ time_travel_relation(Oid type, const char *function)
 				errhint("Write %s(NULL::table_name, ...).", function));
 	/* the planner's lock; stays */
 	rel = relation_open(relid, AccessShareLock);
-	is_lake = rel->rd_rel->relkind == RELKIND_FOREIGN_TABLE &&
-		GetFdwRoutineForRelation(rel, false)->GetForeignRelSize ==
-		lakeGetForeignRelSize;
-	if (!is_lake)
+	if (!is_lake_foreign_table(relid))
 		ereport(ERROR,
 				errcode(ERRCODE_WRONG_OBJECT_TYPE),
 				errmsg("\"%s\" is not a lake table",

@@ -11,6 +11,7 @@
 
 #include "fdw/fdw.h"
 #include "metastore/metastore.h"
+#include "server/lake_objects.h"
 #include "server/ownership.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_tables);

@@ -7,7 +7,6 @@
 #include "access/relation.h"
 #include "catalog/pg_class.h"
 #include "common/int.h"
-#include "foreign/fdwapi.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
@@ -17,23 +16,8 @@
 #include "utils/timestamp.h"
 
 #include "fdw/fdw.h"
+#include "server/lake_objects.h"
 #include "server/privilege.h"
-
-/* of our wrapper, whatever its name; some wrappers have no handler at all */
-static bool
-is_lake_table(Relation rel)
-{
-	ForeignServer *server;
-	ForeignDataWrapper *wrapper;
-
-	if (rel->rd_rel->relkind != RELKIND_FOREIGN_TABLE)
-		return false;
-	server = GetForeignServer(GetForeignServerIdByRelId(RelationGetRelid(rel)));
-	wrapper = GetForeignDataWrapper(server->fdwid);
-	return OidIsValid(wrapper->fdwhandler) &&
-		GetFdwRoutine(wrapper->fdwhandler)->GetForeignRelSize ==
-		lakeGetForeignRelSize;
-}
 
 bool
 inspect_may_select(Oid relid, InspectRight right)
@@ -55,7 +39,7 @@ inspect_check_lake_table(Oid relid)
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_TABLE),
 				errmsg("relation with OID %u does not exist", relid));
-	if (!is_lake_table(rel))
+	if (!is_lake_foreign_table(relid))
 		ereport(ERROR,
 				errcode(ERRCODE_WRONG_OBJECT_TYPE),
 				errmsg("\"%s\" is not a lake table",

@@ -18,6 +18,7 @@
 #include "utils/syscache.h"
 
 #include "fdw/fdw.h"
+#include "server/lake_objects.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_stat_get_commits);
 

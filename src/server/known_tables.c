@@ -20,6 +20,7 @@
 
 #include "iceberg/iceberg.h"
 #include "metastore/metastore.h"
+#include "server/lake_objects.h"
 #include "server/ownership.h"
 #include "server/server_int.h"
 #include "server/try.h"
@@ -410,12 +411,9 @@ find_servers(Inventory *inventory)
 	while ((tuple = systable_getnext(scan)) != NULL)
 	{
 		Form_pg_foreign_server form = (Form_pg_foreign_server) GETSTRUCT(tuple);
-		const char *handler =
-			get_func_name(GetForeignDataWrapper(form->srvfdw)->fdwhandler);
 		LakeServerOptions *server;
 
-		/* compare names, so as not to load the libraries of other wrappers */
-		if (handler == NULL || strcmp(handler, "lakefdw_handler") != 0)
+		if (!is_lake_server(form->oid))
 			continue;
 		server = palloc(sizeof *server);
 		options_get_server(form->oid, server);

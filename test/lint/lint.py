@@ -24,7 +24,8 @@ VOCABULARIES = {"base", "table"}
 # offered beside the header of the folder's name
 OFFERED = {("iceberg", "table_traces.h"), ("server", "ownership.h"),
            ("server", "compat.h"), ("server", "privilege.h"),
-           ("server", "column_binding.h"), ("server", "try.h")}
+           ("server", "column_binding.h"), ("server", "try.h"),
+           ("server", "lake_objects.h")}
 FILE_LINES, FUNCTION_LINES = 1500, 120
 
 # parts of the extension's script as released versions have them: an update

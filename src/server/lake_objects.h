@@ -1,0 +1,29 @@
+/*
+ * Telling lakefdw's servers and foreign tables from other objects.
+ *
+ * These functions read only the system catalogs.  They take no locks on the
+ * objects, and they tolerate objects that are dropped concurrently.
+ */
+#ifndef LAKE_OBJECTS_H
+#define LAKE_OBJECTS_H
+
+#include "postgres.h"
+
+#include "nodes/pg_list.h"
+
+/* Does the server's foreign-data wrapper, whatever its name, use our handler? */
+extern bool is_lake_server(Oid server_oid);
+
+/* Is the relation a foreign table of such a server? */
+extern bool is_lake_foreign_table(Oid relid);
+
+/* Is there such a table among the partitions, at any depth? */
+extern bool has_lake_partition(Oid relid);
+
+/*
+ * Returns a new list with the given relation OIDs and those of all their
+ * descendants, sorted and without duplicates.
+ */
+extern List *with_descendants(const List *relids);
+
+#endif							/* LAKE_OBJECTS_H */
