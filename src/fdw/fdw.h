@@ -132,15 +132,6 @@ extern List *plan_private(List *attnums, List *selector, List *target,
 /* does the scan decide the qual, or will it under its parameters' values? */
 extern bool plan_is_pushable(RelOptInfo *baserel, RestrictInfo *info);
 
-/*
- * Rows of a lake table have no ctid and no xmin; throws 0A000 when attnums (as
- * pull_varattnos gives them) have one, but for a target's ctid.  name: the
- * table's, for the message.
- */
-extern void plan_refuse_system_columns(const char *name,
-									   const Bitmapset *attnums,
-									   bool allow_tid);
-
 /* for a path whose node may be executed by any process, as a whole */
 extern void plan_set_parallel_safety(ForeignPath *path, const LakePlan *plan);
 

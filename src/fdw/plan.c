@@ -6,7 +6,6 @@
 #include "fdw/fdw.h"
 
 #include "access/sysattr.h"
-#include "catalog/heap.h"
 #include "catalog/pg_type.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
@@ -14,7 +13,6 @@
 #include "optimizer/optimizer.h"
 #include "optimizer/pathnode.h"
 #include "optimizer/planmain.h"
-#include "optimizer/prep.h"
 #include "optimizer/restrictinfo.h"
 #include "optimizer/tlist.h"
 #include "parser/parsetree.h"
@@ -24,6 +22,7 @@
 
 #include "fdw/changelog.h"
 #include "fdw/not_null.h"
+#include "fdw/system_columns.h"
 #include "fdw/whole_row.h"
 #include "server/compat.h"
 #include "server/privilege.h"
@@ -89,91 +88,11 @@ wanted_attnums(const RelOptInfo *baserel, List *local)
 	return attnums;
 }
 
-void
-plan_refuse_system_columns(const char *name, const Bitmapset *attnums,
-						   bool allow_tid)
-{
-	int			member = -1;
-
-	while ((member = bms_next_member(attnums, member)) >= 0)
-	{
-		int			attnum = member + FirstLowInvalidHeapAttributeNumber;
-		NameData	column;
-
-		if (attnum >= 0)
-			break;
-		if (attnum == TableOidAttributeNumber ||
-			(allow_tid && attnum == SelfItemPointerAttributeNumber))
-			continue;
-		column = SystemAttributeDefinition(attnum)->attname;
-		ereport(ERROR,
-				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("lake table %s has no system column \"%s\"",
-					   name, NameStr(column)),
-				errhint("Columns named _file and _pos identify rows."));
-	}
-}
-
 /* are the relation's rows updated or deleted? */
 static bool
 is_target(const PlannerInfo *root, const RelOptInfo *rel)
 {
 	return bms_is_member(rel->relid, root->all_result_relids);
-}
-
-typedef struct CtidCount
-{
-	int			varno;
-	int			level;			/* of the subquery being walked */
-	int			references;
-} CtidCount;
-
-static bool
-count_ctid_references(Node *node, CtidCount *count)
-{
-	if (node == NULL)
-		return false;
-	if (IsA(node, Query))
-	{
-		count->level++;
-		query_tree_walker((Query *) node, count_ctid_references, count, 0);
-		count->level--;
-		return false;
-	}
-	if (IsA(node, Var))
-	{
-		const Var  *var = (const Var *) node;
-
-		if (var->varno == count->varno && var->varlevelsup == count->level &&
-			var->varattno == SelfItemPointerAttributeNumber)
-			count->references++;
-	}
-	return expression_tree_walker(node, count_ctid_references, count);
-}
-
-/*
- * Is the relation's ctid needed only by a row mark?
- *
- * When a parent table is locked, or joined in an UPDATE, DELETE or MERGE, the
- * planner fetches ctid from all of its children, but uses it only for heap
- * tables.  That adds one reference to the query; any other is the user's.
- */
-static bool
-ctid_is_only_for_row_mark(const PlannerInfo *root, const RelOptInfo *rel)
-{
-	const PlanRowMark *mark = get_plan_rowmark(root->rowMarks, rel->relid);
-	Query		query = *root->parse;
-	CtidCount	count = {.level = -1};
-
-	if (mark == NULL)
-		return false;
-	mark = get_plan_rowmark(root->rowMarks, mark->prti);
-	if (mark->allMarkTypes == (1 << ROW_MARK_COPY))
-		return false;
-	count.varno = mark->rti;
-	query.targetList = root->processed_tlist;
-	count_ctid_references((Node *) &query, &count);
-	return count.references == 1;
 }
 
 /*
@@ -301,13 +220,7 @@ lakeGetForeignRelSize(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 	whole_row_set_type(root, baserel, relid);
 	classify_quals(baserel, plan);
 	plan->attnums = wanted_attnums(baserel, plan->local);
-	if (ctid_is_only_for_row_mark(root, baserel))
-		plan->attnums = bms_del_member(plan->attnums,
-									   SelfItemPointerAttributeNumber -
-									   FirstLowInvalidHeapAttributeNumber);
-	/* a target's ctid is the executor's; modify.c has looked at the user's */
-	plan_refuse_system_columns(plan->relation->name, plan->attnums,
-							   is_target(root, baserel));
+	system_columns_check_scan(root, baserel, is_target(root, baserel));
 	cost_estimate_size(root, baserel, plan);
 	lake_frame_pop(&frame);
 }

@@ -1,11 +1,14 @@
 /*
- * Rejects the system columns of rows that a statement writes.  The executor
+ * Rejects the system columns of lake tables, other than tableoid.  The executor
  * would supply meaningless values for them.
  */
 #include "fdw/system_columns.h"
 
+#include "catalog/heap.h"
 #include "commands/trigger.h"
+#include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
+#include "optimizer/prep.h"
 #include "parser/parsetree.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
@@ -15,6 +18,100 @@ qualified_name(Oid relid)
 {
 	return psprintf("%s.%s", get_namespace_name(get_rel_namespace(relid)),
 					get_rel_name(relid));
+}
+
+/* attnums are offset as by pull_varattnos; name is that of the table. */
+static void
+reject_system_columns(const char *name, const Bitmapset *attnums,
+						   bool allow_tid)
+{
+	int			member = -1;
+
+	while ((member = bms_next_member(attnums, member)) >= 0)
+	{
+		int			attnum = member + FirstLowInvalidHeapAttributeNumber;
+		NameData	column;
+
+		if (attnum >= 0)
+			break;
+		if (attnum == TableOidAttributeNumber ||
+			(allow_tid && attnum == SelfItemPointerAttributeNumber))
+			continue;
+		column = SystemAttributeDefinition(attnum)->attname;
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("lake table %s has no system column \"%s\"",
+					   name, NameStr(column)),
+				errhint("Columns named _file and _pos identify rows."));
+	}
+}
+
+typedef struct CtidCount
+{
+	int			varno;
+	int			level;			/* of the subquery being walked */
+	int			references;
+} CtidCount;
+
+static bool
+count_ctid_references(Node *node, CtidCount *count)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, Query))
+	{
+		count->level++;
+		query_tree_walker((Query *) node, count_ctid_references, count, 0);
+		count->level--;
+		return false;
+	}
+	if (IsA(node, Var))
+	{
+		const Var  *var = (const Var *) node;
+
+		if (var->varno == count->varno && var->varlevelsup == count->level &&
+			var->varattno == SelfItemPointerAttributeNumber)
+			count->references++;
+	}
+	return expression_tree_walker(node, count_ctid_references, count);
+}
+
+/*
+ * Is the relation's ctid needed only by a row mark?
+ *
+ * When a parent table is locked, or joined in an UPDATE, DELETE or MERGE, the
+ * planner fetches ctid from all of its children, but uses it only for heap
+ * tables.  That adds one reference to the query; any other is the user's.
+ */
+static bool
+ctid_is_only_for_row_mark(const PlannerInfo *root, const RelOptInfo *rel)
+{
+	const PlanRowMark *mark = get_plan_rowmark(root->rowMarks, rel->relid);
+	Query		query = *root->parse;
+	CtidCount	count = {.level = -1};
+
+	if (mark == NULL)
+		return false;
+	mark = get_plan_rowmark(root->rowMarks, mark->prti);
+	if (mark->allMarkTypes == (1 << ROW_MARK_COPY))
+		return false;
+	count.varno = mark->rti;
+	query.targetList = root->processed_tlist;
+	count_ctid_references((Node *) &query, &count);
+	return count.references == 1;
+}
+
+void
+system_columns_check_scan(PlannerInfo *root, RelOptInfo *baserel, bool is_target)
+{
+	LakePlan   *plan = baserel->fdw_private;
+
+	if (ctid_is_only_for_row_mark(root, baserel))
+		plan->attnums = bms_del_member(plan->attnums,
+									   SelfItemPointerAttributeNumber -
+									   FirstLowInvalidHeapAttributeNumber);
+	/* system_columns_check_target has rejected the user's own references. */
+	reject_system_columns(plan->relation->name, plan->attnums, is_target);
 }
 
 void
@@ -30,7 +127,7 @@ system_columns_check_target(PlannerInfo *root, Relation relation)
 	pull_varattnos((Node *) query->withCheckOptions, varno, &attnums);
 	pull_varattnos((Node *) planner_rt_fetch(varno, root)->securityQuals, varno,
 				   &attnums);
-	plan_refuse_system_columns(qualified_name(RelationGetRelid(relation)),
+	reject_system_columns(qualified_name(RelationGetRelid(relation)),
 							   attnums, false);
 }
 
@@ -49,7 +146,7 @@ system_columns_check_plan(const ModifyTable *plan, Oid relid)
 	if (plan->withCheckOptionLists != NIL)
 		pull_varattnos(linitial(plan->withCheckOptionLists), varno, &attnums);
 	if (attnums != NULL)
-		plan_refuse_system_columns(qualified_name(relid), attnums, false);
+		reject_system_columns(qualified_name(relid), attnums, false);
 }
 
 void
@@ -72,5 +169,5 @@ system_columns_check_triggers(const ResultRelInfo *result, int event)
 		pull_varattnos(condition, PRS2_NEW_VARNO, &attnums);
 	}
 	if (attnums != NULL)
-		plan_refuse_system_columns(qualified_name(relid), attnums, false);
+		reject_system_columns(qualified_name(relid), attnums, false);
 }

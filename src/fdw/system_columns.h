@@ -1,11 +1,18 @@
 /*
  * Checks that raise 0A000 if a statement uses a system column, other than
- * tableoid, of the lake table that it writes.  Private to this folder.
+ * tableoid, of a lake table.  Private to this folder.
  */
 #ifndef LAKE_SYSTEM_COLUMNS_H
 #define LAKE_SYSTEM_COLUMNS_H
 
 #include "fdw/fdw.h"
+
+/*
+ * Checks LakePlan.attnums, after removing a ctid that only a row mark asks for.
+ * The target of an UPDATE or DELETE keeps its ctid, which identifies the row.
+ */
+extern void system_columns_check_scan(PlannerInfo *root, RelOptInfo *baserel,
+									  bool is_target);
 
 /* Checks an UPDATE or DELETE, before the row identity has been added to it. */
 extern void system_columns_check_target(PlannerInfo *root, Relation relation);
