@@ -135,3 +135,12 @@ SELECT c, * FROM computed c;
 SELECT c, * FROM lake.at(NULL::computed, ref => 'main') c;
 SELECT lake.at(NULL::computed, ref => 'main');
 SELECT "row", ("row").triple FROM lake.changes(NULL::computed, NULL, net => true);
+
+-- The event triggers do not call the handlers of other wrappers.
+BEGIN;
+CREATE FUNCTION failing_handler() RETURNS fdw_handler LANGUAGE internal AS 'fdw_handler_in';
+CREATE FOREIGN DATA WRAPPER failing HANDLER failing_handler;
+CREATE SERVER failing FOREIGN DATA WRAPPER failing;
+CREATE FOREIGN TABLE elsewhere (a int) SERVER failing;
+ALTER FOREIGN TABLE elsewhere ADD b int;
+ROLLBACK;

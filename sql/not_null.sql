@@ -36,6 +36,14 @@ SELECT line FROM public.explain_lines('SELECT id FROM book WHERE phone IS NULL')
 -- The constraint still applies to new rows.
 INSERT INTO contacts VALUES (3, NULL);
 
+-- A table that had no lake partition when it was last planned can acquire one.
+SET constraint_exclusion = on;
+ALTER TABLE chapter DETACH PARTITION contacts;
+SELECT count(*) FROM book WHERE phone IS NULL;
+ALTER TABLE chapter ATTACH PARTITION contacts DEFAULT;
+SELECT count(*) FROM book WHERE phone IS NULL;
+RESET constraint_exclusion;
+
 -- In a new session, the planner sees a parent before the library is loaded.  The
 -- DELETE then fails on PostgreSQL 17 and later, but never deletes the null.
 \c
