@@ -379,7 +379,7 @@ path_rules_candidates(LakeArena *arena, const LakePathRules *rules,
 	char	   *decoded;
 
 	if (strlen(location) >= MAX_LOCATION)
-		lake_throw(LAKE_ERROR_CORRUPT,
+		lake_throw(LAKE_ERROR_LIMIT,
 				   "location of %zu bytes is too long: \"%.100s...\"",
 				   strlen(location), location);
 	split_location(location, &parts);

@@ -294,7 +294,7 @@ a_very_long_location_is_refused(LakeArena *arena)
 
 	memset(location, 'a', 100000);
 	location[0] = '/';
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "too long",
+	CHECK_THROWS(LAKE_ERROR_LIMIT, "too long",
 				 resolve(arena, "/", NULL, location));
 }
 
