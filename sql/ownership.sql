@@ -207,6 +207,49 @@ SELECT lake.drop_table('lake', 'n.e', purge => true);
 TABLE process;
 SELECT make('e3', $$, location '@/n/e'$$);
 
+-- Another catalog's only commit is neither an orphan nor purged.
+CREATE FUNCTION fork(parent text, target text) RETURNS text LANGUAGE sql AS $$
+  SELECT forge(parent, target, jsonb_build_object(
+    'last-updated-ms', (pg_read_file(parent)::jsonb ->> 'last-updated-ms')::bigint + 1,
+    'metadata-log', jsonb_build_array(jsonb_build_object('timestamp-ms', 1, 'metadata-file', parent)))) $$;
+CALL fill('g');
+SELECT fork(earlier('g'), '/n/g/metadata/00002-fork') AS fork \gset
+SELECT count(*) FROM lake.remove_orphan_files('g');
+CALL shell('touch -t 200001010000 n/g/metadata/*');
+SELECT try($$SELECT lake.remove_orphan_files('g')$$);
+SELECT try($$SELECT lake.drop_table('lake', 'n.g', true)$$);
+-- A fork is still recognized when it is older than the whole metadata log.
+SELECT FROM fork(:'fork', '/n/g/metadata/00003-fork');
+SELECT lake.set_properties('g', '{"write.metadata.previous-versions-max": "1"}');
+INSERT INTO g VALUES (3);
+SELECT delete_all_ways('g');
+-- Incomplete files, and a failed commit that was retried, are orphans.
+CALL shell('cd n/g/metadata && rm 00003-fork* && touch -t 200001010000 00008-empty.metadata.json');
+UPDATE lake.iceberg_tables SET metadata_location = fork(metadata_location, '/n/g/metadata/00005-retry')
+WHERE table_name = 'g';
+SELECT substring(f FROM 'fork|empty') FROM lake.remove_orphan_files('g') f WHERE f ~ '-(fork|empty)' ORDER BY 1;
+SELECT lake.drop_table('lake', 'n.g', true);
+TABLE process;
+SELECT pg_ls_dir(:'here' || '/n/g/metadata');
+
+-- A table dropped without purge keeps the files that it had taken back.
+CALL fill('h');
+SELECT expire('h');
+UPDATE lake.iceberg_tables SET metadata_location = earlier('h') WHERE table_name = 'h';
+SELECT pg_sleep(0.003);
+INSERT INTO h VALUES (3);
+SELECT pointer('h') AS dropped \gset
+SELECT lake.drop_table('lake', 'n.h');
+TABLE process;
+SELECT FROM lake.register_table('lake', 'n.h', :'dropped');
+TABLE process;
+-- Malformed queue rows do not delete live files.
+INSERT INTO lake.deletion_queue (server, path, kind)
+SELECT 'lake', replace(file_path, 'file://', '') || suffix, 'metadata' FROM lake.files('h'), unnest('{"",/,/.}'::text[]) suffix;
+TABLE process;
+SELECT id FROM h ORDER BY id;
+TRUNCATE lake.deletion_queue;
+
 -- lake.repair_table
 CALL fill('r');
 CREATE FUNCTION rewind() RETURNS void LANGUAGE sql AS $$
@@ -216,6 +259,7 @@ SELECT repaired FROM lake.repair_table('lake', 'n.r', :'at');
 SELECT rewind();
 CALL shell('rm ' || earlier('r'));
 SELECT try('TABLE r');
+CALL shell($$echo '{"last-updated-ms": 9000000000000,' >n/r/metadata/00003-incomplete.metadata.json$$);
 BEGIN;
 SELECT repaired FROM lake.repair_table('lake', 'n.r');
 TABLE r;

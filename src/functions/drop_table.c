@@ -92,23 +92,20 @@ report_purge(const Purge *purge, bool with_contents, size_t missing)
 				 errdetail("Files that only they named stay.")));
 }
 
-/* Versions that have left the metadata log would keep the directory occupied. */
+/* Versions that are not in the metadata log would keep the directory occupied. */
 static void
 queue_old_versions(Purge *purge, const KnownTable *known, const LakeTable *table)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
-	size_t		log_count;
-	const IcebergMetadataLogEntry *log = iceberg_metadata_log(arena, table,
-															  &log_count);
 	size_t		count;
-	const MetadataFile *files =
+	MetadataFile *files =
 		iceberg_list_metadata_files(arena, known->store,
 									known->metadata_directory, &count);
 
-	for (size_t i = 0; i < count && log_count > 0; i++)
+	iceberg_mark_history(arena, known->store, table, files, count);
+	for (size_t i = 0; i < count; i++)
 	{
-		if (files[i].table_uuid != NULL &&
-			files[i].updated_ms < log[0].timestamp_ms)
+		if (files[i].table_uuid != NULL && !files[i].is_logged)
 			queue_file(purge, ICEBERG_METADATA_FILE, files[i].location);
 	}
 }
@@ -131,8 +128,10 @@ purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
 	const KnownTable *known = known_table_make(store, catalog, &options, table);
 	Purge		purge = {0};
 	size_t		missing;
+	ListCell   *cell;
 
-	(void) ownership_check(known, known_tables_list(catalog));
+	foreach(cell, ownership_check(known, known_tables_list(catalog)))
+		ownership_check_stray(known, lfirst(cell));
 	purge.queue = deletion_queue_begin(server->serverid, store, table);
 	queue_old_versions(&purge, known, table);
 	missing = iceberg_visit_files(arena, store, table, with_contents, queue_file,

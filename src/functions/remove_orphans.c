@@ -117,18 +117,19 @@ check_table(const LakeRelation *relation)
 
 /*
  * Unlike expired files, orphans are not known ever to have belonged to the table,
- * so a neighbor that cannot be read is reason enough to stop.
+ * so a neighbor that cannot be read is reason enough to stop.  Returns the result
+ * of ownership_check.
  */
-static void
+static List *
 check_ownership(const LakeRelation *relation, const char *location)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	LakeStore  *store = relation->store;
 	const KnownTable *table = known_table_of(relation);
 	List	   *known = known_tables_list(relation->server);
+	List	   *strays = ownership_check(table, known);
 	ListCell   *cell;
 
-	(void) ownership_check(table, known);
 	ownership_check_directory(table, known,
 							  lake_store_canonical(store, arena, location));
 	foreach(cell, known)
@@ -146,6 +147,7 @@ check_ownership(const LakeRelation *relation, const char *location)
 					 errmsg("could not determine the directories of %s: %s",
 							other->description, other->error->message)));
 	}
+	return strays;
 }
 
 /* ---- files ---- */
@@ -214,6 +216,30 @@ kind_of(const char *name)
 	return DELETION_DATA;
 }
 
+/* Strays that are too young to be orphans may be commits in progress. */
+static void
+check_strays(const LakeRelation *relation, const OrphanSearch *search,
+			 List *strays)
+{
+	const KnownTable *table = known_table_of(relation);
+	size_t		position = 0;
+	const OrphanFile *file;
+	ListCell   *cell;
+
+	while ((file = orphans_next(search, &position)) != NULL)
+	{
+		if (kind_of(file->name) != DELETION_METADATA)
+			continue;
+		foreach(cell, strays)
+		{
+			const KnownTable *stray = lfirst(cell);
+
+			if (strcmp(location_name(stray->metadata_location), file->name) == 0)
+				ownership_check_stray(table, stray);
+		}
+	}
+}
+
 static void
 report(ReturnSetInfo *result, const LakeRelation *relation,
 	   const OrphanSearch *search, bool is_dry)
@@ -251,16 +277,18 @@ lakefdw_remove_orphan_files(PG_FUNCTION_ARGS)
 	int64		older_than = get_older_than(fcinfo);
 	const char *location = get_location(fcinfo, relation);
 	OrphanSearch *search;
+	List	   *strays;
 
 	InitMaterializedSRF(fcinfo, MAT_SRF_USE_EXPECTED_DESC);
 	check_table(relation);
-	check_ownership(relation, location);
+	strays = check_ownership(relation, location);
 	search = orphans_list(lake_arena_of(CurrentMemoryContext), relation->store,
 						  relation->table, location);
 	keep_young_files(search, older_than, !PG_ARGISNULL(1));
 	relation = open_newest(relid, relation);
 	orphans_match(search, relation->table);
 	deletion_queue_visit(keep_queued_file, search);
+	check_strays(relation, search, strays);
 	report(result, relation, search, PG_ARGISNULL(3) || PG_GETARG_BOOL(3));
 	return (Datum) 0;
 }

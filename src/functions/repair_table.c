@@ -48,15 +48,20 @@ check_entry(void *arg)
 }
 
 /* Lists the surviving versions, which must all belong to one table. */
-static const MetadataFile *
+static MetadataFile *
 list_versions(const Repair *repair, size_t *count)
 {
 	const char *directory = location_parent(repair->arena, repair->broken);
-	const MetadataFile *files =
+	MetadataFile *files =
 		iceberg_list_metadata_files(repair->arena, repair->relation.store,
 									directory, count);
 	const char *uuid = NULL;
 
+	/* a crash can leave the newest file incomplete */
+	while (*count > 0 &&
+		   metadata_open_if_valid(repair->relation.store,
+								  files[*count - 1].location) == NULL)
+		(*count)--;
 	if (*count == 0)
 		throw_unrepairable(repair,
 						   psprintf("Directory \"%s\" contains no metadata files.",
@@ -97,16 +102,16 @@ choose_version(const Repair *repair, int64 as_of_ms)
 {
 	const LakeRelation *relation = &repair->relation;
 	size_t		count;
-	const MetadataFile *files = list_versions(repair, &count);
+	MetadataFile *files = list_versions(repair, &count);
 	const MetadataFile *later = &files[count - 1];
 	const LakeTable *newest = lake_table_at(relation, later->location);
 
 	if (later->updated_ms <= as_of_ms)
 		return newest;
+	iceberg_mark_history(repair->arena, relation->store, newest, files, count);
 	for (size_t i = count - 1; i-- > 0;)
 	{
-		if (!iceberg_descends_from(repair->arena, relation->store, newest,
-								   &files[i]))
+		if (!files[i].is_ancestor)
 			continue;
 		if (files[i].updated_ms > as_of_ms)
 			later = &files[i];

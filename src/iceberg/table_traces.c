@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "iceberg/iceberg.h"
+#include "iceberg/iceberg_int.h"
 
 /* all known writers put the UUID and the time near the start of the file */
 #define HEAD_BYTES		4096
@@ -48,7 +48,7 @@ scan_text(LakeArena *arena, const char *text, MetadataFile *file)
 	return file->table_uuid != NULL && file->updated_ms >= 0;
 }
 
-/* Returns false if the file has disappeared since it was listed. */
+/* Returns false if the file is empty, or has disappeared since it was listed. */
 static bool
 read_contents(LakeArena *arena, LakeArena *scratch, LakeStore *store,
 			  MetadataFile *file)
@@ -57,7 +57,7 @@ read_contents(LakeArena *arena, LakeArena *scratch, LakeStore *store,
 	char		head[HEAD_BYTES + 1] = {0};
 	LakeBytes	text;
 
-	if (input == NULL)
+	if (input == NULL || input->size == 0)
 		return false;
 	lake_file_read(input, 0, input->size < HEAD_BYTES ? input->size : HEAD_BYTES,
 				   head);
@@ -115,6 +115,7 @@ iceberg_list_metadata_files(LakeArena *arena, LakeStore *store,
 		file.is_file_catalog = name[0] == 'v' && name[1] >= '0' && name[1] <= '9';
 		/* eight digits are the start of a UUID, a temporary name */
 		file.is_numbered = digits > 0 && digits < 8 && name[digits] == '-';
+		file.version = file.is_numbered ? strtoll(name, NULL, 10) : -1;
 		file.writer_id = parse_writer_id(name);
 		if (read_contents(arena, scratch, store, &file))
 			files[(*count)++] = file;
@@ -125,33 +126,93 @@ iceberg_list_metadata_files(LakeArena *arena, LakeStore *store,
 	return files;
 }
 
-/* The name alone is not enough: a copied directory has the same names. */
-static bool
-is_same_file(LakeArena *arena, LakeStore *store, const char *location,
-			 const MetadataFile *file)
+/* ---- history ---- */
+
+static LakeBytes
+name_key(const char *name)
 {
-	return strcmp(location_name(location), file->name) == 0 &&
-		strcmp(lake_store_canonical(store, arena, location),
-			   lake_store_canonical(store, arena, file->location)) == 0;
+	return (LakeBytes) {(const uint8_t *) name, strlen(name)};
 }
 
-bool
-iceberg_descends_from(LakeArena *arena, LakeStore *store, const LakeTable *head,
-					  const MetadataFile *file)
+/* Returns the time of the oldest version that another writer has duplicated. */
+static int64_t
+find_first_fork(LakeArena *arena, const LakeStore *store, MetadataFile *files,
+				size_t count)
 {
-	LakeArena  *scratch = lake_arena_create(arena, "lake metadata log");
-	size_t		count;
-	const IcebergMetadataLogEntry *log = iceberg_metadata_log(scratch, head,
-															  &count);
-	int64_t		oldest_ms = count > 0 ? log[0].timestamp_ms :
-		iceberg_last_updated_ms(head);
-	bool		found = file->updated_ms <= oldest_ms ||
-		is_same_file(scratch, store, head->metadata_location, file);
+	int64_t		fork_ms = INT64_MAX;
+	BytesMap	versions;
 
-	for (size_t i = 0; i < count && !found; i++)
-		found = is_same_file(scratch, store, log[i].file, file);
-	lake_arena_destroy(scratch);
-	return found;
+	bytes_map_init(&versions, arena);
+	for (MetadataFile *file = files; file < files + count; file++)
+	{
+		LakeBytes	key = {(const uint8_t *) &file->version, sizeof file->version};
+		const MetadataFile *first = bytes_map_find(&versions, key);
+
+		if (first == NULL)
+			bytes_map_add(&versions, key, file);
+		else if (file->is_numbered && first->updated_ms < fork_ms &&
+				 (first->writer_id != store->writer_id ||
+				  file->writer_id != store->writer_id))
+			fork_ms = first->updated_ms;
+	}
+	return fork_ms;
+}
+
+/* Marks the file at location; returns it, unless it is absent or was marked. */
+static const MetadataFile *
+mark_ancestor(LakeArena *arena, LakeStore *store, const BytesMap *names,
+			  const char *location, bool is_logged)
+{
+	MetadataFile *file = bytes_map_find(names, name_key(location_name(location)));
+
+	if (file == NULL || file->is_ancestor)
+		return NULL;
+	/* the name alone is not enough: a copied directory has the same names */
+	if (strcmp(location, file->location) != 0 &&
+		strcmp(lake_store_canonical(store, arena, location),
+			   lake_store_canonical(store, arena, file->location)) != 0)
+		return NULL;
+	file->is_ancestor = true;
+	file->is_logged = is_logged;
+	return file;
+}
+
+void
+iceberg_mark_history(LakeArena *arena, LakeStore *store, const LakeTable *head,
+					 MetadataFile *files, size_t count)
+{
+	LakeArena  *index = lake_arena_create(arena, "lake metadata history");
+	LakeArena  *scratch = lake_arena_create(index, "lake metadata log");
+	int64_t		fork_ms = find_first_fork(index, store, files, count);
+	int64_t		oldest_ms = iceberg_last_updated_ms(head);
+	const LakeTable *table = head;
+	BytesMap	names;
+
+	bytes_map_init(&names, index);
+	for (size_t i = 0; i < count; i++)
+		bytes_map_add(&names, name_key(files[i].name), &files[i]);
+	(void) mark_ancestor(scratch, store, &names, head->metadata_location, true);
+	for (;;)
+	{
+		size_t		length;
+		const IcebergMetadataLogEntry *log = iceberg_metadata_log(scratch, table,
+																  &length);
+		const MetadataFile *oldest = NULL;
+
+		while (length-- > 0)
+		{
+			oldest = mark_ancestor(scratch, store, &names, log[length].file,
+								   table == head);
+			oldest_ms = log[length].timestamp_ms;
+		}
+		if (oldest == NULL || oldest_ms < fork_ms)
+			break;
+		lake_arena_reset(scratch);
+		table = head->format->open(scratch, store, oldest->location);
+	}
+	for (size_t i = 0; i < count && files[i].updated_ms <= oldest_ms; i++)
+		files[i].is_ancestor = true;
+	lake_arena_destroy(index);
 }
 
 /* ---- table roots ---- */

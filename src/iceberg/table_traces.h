@@ -17,12 +17,15 @@ typedef struct MetadataFile
 	bool		is_file_catalog;	/* named vN.metadata.json */
 	bool		is_numbered;	/* named NNNNN-*, as other catalogs do */
 	uint64_t	writer_id;		/* see LakeStore; 0 for other engines */
+	int64_t		version;		/* NNNNN, if is_numbered */
+	bool		is_logged;		/* these two: see iceberg_mark_history */
+	bool		is_ancestor;
 } MetadataFile;
 
 /*
  * Returns the metadata files in a directory, oldest first, allocated in arena.
- * Hidden files are skipped, and a missing directory is empty.  Normally only the
- * start of each file is read.  Throws DENIED, IO and CORRUPT.
+ * Hidden and empty files are skipped, and a missing directory is empty.  Normally
+ * only the start of each file is read.  Throws DENIED, IO and CORRUPT.
  */
 extern MetadataFile *iceberg_list_metadata_files(LakeArena *arena,
 												 LakeStore *store,
@@ -30,13 +33,15 @@ extern MetadataFile *iceberg_list_metadata_files(LakeArena *arena,
 												 size_t *count);
 
 /*
- * Is file, which lies in the metadata directory of head, head itself or an
- * earlier version of it?  Files older than the whole metadata log are assumed to
- * be (specification: "Table Metadata Fields", metadata-log).
+ * Classifies the result of iceberg_list_metadata_files.  Sets is_logged for head
+ * and the files in its metadata log (specification: "Table Metadata Fields"), and
+ * is_ancestor for those and all earlier versions.  Earlier logs are read only if a
+ * version number occurs twice; files older than every log that was read are
+ * assumed to be ancestors.  Throws DENIED, IO and CORRUPT.
  */
-extern bool iceberg_descends_from(LakeArena *arena, LakeStore *store,
-								  const LakeTable *head,
-								  const MetadataFile *file);
+extern void iceberg_mark_history(LakeArena *arena, LakeStore *store,
+								 const LakeTable *head, MetadataFile *files,
+								 size_t count);
 
 /* the root directory of a table */
 typedef struct TableRoot

@@ -28,7 +28,7 @@ static const char *const kinds[DELETION_KINDS] = {
 	[DELETION_DELETES] = "deletes",
 	[DELETION_MANIFEST] = "manifest",
 	[DELETION_MANIFEST_LIST] = "manifest list",
-	[DELETION_METADATA] = QUEUE_KIND_METADATA,
+	[DELETION_METADATA] = "metadata",
 	[DELETION_STATISTICS] = "statistics"
 };
 

@@ -18,6 +18,4 @@ enum
 	QUEUE_COLUMNS
 };
 
-#define QUEUE_KIND_METADATA "metadata"
-
 #endif							/* LAKE_DELETION_QUEUE_INT_H */

@@ -224,8 +224,7 @@ read_row(QueueRun *run, HeapTuple tuple, const char *server,
 
 	/* only a file catalog reuses names, when a table is created again */
 	row->written_until = PG_INT64_MAX;
-	row->is_metadata = strcmp(get_text(values, nulls, QUEUE_KIND),
-							  QUEUE_KIND_METADATA) == 0;
+	row->is_metadata = strstr(location_name(row->path), ".metadata.json") != NULL;
 	if (!row->is_metadata)
 		run->has_contents = true;
 	else if (location_name(row->path)[0] == 'v')
@@ -484,7 +483,11 @@ delete_file(void *arg)
 	QueueGroup *group = row->group;
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	const char *problem = group->problem;
+	const char *name = location_name(row->path);
 
+	/* references are found by name, which "file/" or "file/." would evade */
+	if (problem == NULL && name[strspn(name, ".")] == '\0')
+		problem = "The path does not end in a file name.";
 	if (problem == NULL && row->needed_by != NULL)
 		problem = psprintf("It is still used by %s.", row->needed_by->description);
 	if (problem == NULL && !row->is_metadata && group->table->is_gc_disabled)

@@ -137,6 +137,34 @@ known_reader_make(LakeStore *store, const char *location)
 	return known;
 }
 
+typedef struct MetadataRead
+{
+	LakeStore  *store;
+	const char *location;
+	const LakeTable *table;
+} MetadataRead;
+
+static void
+read_metadata(void *arg)
+{
+	MetadataRead *read = arg;
+
+	read->table = metadata_cache_open(read->store, read->location,
+									  CurrentMemoryContext);
+}
+
+const LakeTable *
+metadata_open_if_valid(LakeStore *store, const char *location)
+{
+	MetadataRead read = {store, location, NULL};
+	ErrorData  *error = lake_try(read_metadata, &read);
+
+	if (error != NULL && error->sqlerrcode != ERRCODE_DATA_CORRUPTED &&
+		error->sqlerrcode != ERRCODE_UNDEFINED_FILE)
+		ReThrowError(error);
+	return read.table;
+}
+
 /* ---- all tables ---- */
 
 typedef struct Inventory

@@ -17,6 +17,9 @@
 #include "server/ownership.h"
 #include "server/server_int.h"
 
+/* how far a failed commit can be from the winning commit, or from its retry */
+#define RETRY_WINDOW_MS (10 * 60 * 1000)
+
 static LakeArena *
 current_arena(void)
 {
@@ -124,8 +127,7 @@ find_other_database(const KnownTable *table, const LakeTable *head,
 		return NULL;
 	database = catalog_identity_find_database(file->writer_id);
 	if (file->updated_ms <= claimed_ms &&
-		(database == NULL || head == NULL ||
-		 iceberg_descends_from(current_arena(), table->store, head, file)))
+		(database == NULL || head == NULL || file->is_ancestor))
 		return NULL;
 	return psprintf("Metadata file \"%s\" was written by %s.",
 					name_from_lake(file->location),
@@ -176,34 +178,76 @@ open_head(const KnownTable *table)
 }
 
 /*
- * Nothing builds on a failed commit.  A file that follows one of strays, the
- * MetadataFiles outside our history, shows that some catalog accepted that one.
+ * Nothing builds on a failed commit.  A version that follows one of strays, the
+ * readers outside our history, shows that some catalog accepted that one.
  */
 static bool
-follows_stray(const KnownTable *table, const MetadataFile *file, List *strays)
+follows_stray(const LakeTable *version, List *strays)
 {
-	const IcebergMetadataLogEntry *log;
 	size_t		count;
+	const IcebergMetadataLogEntry *log = iceberg_metadata_log(current_arena(),
+															  version, &count);
 	ListCell   *cell;
 
-	if (strays == NIL)
-		return false;
-	log = iceberg_metadata_log(current_arena(),
-							   metadata_cache_open(table->store, file->location,
-												   CurrentMemoryContext),
-							   &count);
 	foreach(cell, strays)
 	{
-		const MetadataFile *stray = lfirst(cell);
+		const KnownTable *stray = lfirst(cell);
 
-		if (count > 0 &&
-			strcmp(location_name(log[count - 1].file), stray->name) == 0)
+		if (count > 0 && strcmp(location_name(log[count - 1].file),
+								location_name(stray->metadata_location)) == 0)
 			return true;
 	}
 	return false;
 }
 
-/* Returns the MetadataFiles of other engines outside the table's history. */
+/*
+ * A file outside the history looks the same whether its commit to our catalog
+ * failed or its commit to another catalog succeeded.  We assume the former only if
+ * another engine did commit to our catalog at about that time.  A plain copy of one
+ * of our versions is not a commit at all.
+ */
+static bool
+is_leftover(const MetadataFile *stray, const MetadataFile *files, size_t count)
+{
+	for (const MetadataFile *file = files; file < files + count; file++)
+	{
+		int64		distance = llabs(file->updated_ms - stray->updated_ms);
+
+		if (file->is_ancestor &&
+			(distance == 0 ||
+			 (file->writer_id == 0 && file->version >= stray->version &&
+			  distance <= RETRY_WINDOW_MS)))
+			return true;
+	}
+	return false;
+}
+
+/* Adds a reader for a file outside the history, unless the file is incomplete. */
+static List *
+add_stray(const KnownTable *table, List *strays, const MetadataFile *file,
+		  bool is_after_claim, bool is_explained)
+{
+	MemoryContext scratch = AllocSetContextCreate(CurrentMemoryContext,
+												  "lake stray metadata",
+												  ALLOCSET_SMALL_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(scratch);
+	const LakeTable *version = metadata_open_if_valid(table->store, file->location);
+	bool		is_valid = version != NULL;
+	KnownTable *stray;
+
+	if (is_valid && ((table->kind != KNOWN_HOSTED && file->is_numbered) ||
+					 (is_after_claim && follows_stray(version, strays))))
+		refuse_other_catalog(table, file);
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(scratch);
+	if (!is_valid)
+		return strays;
+	stray = known_reader_make(table->store, file->location);
+	stray->may_be_current = file->is_numbered && is_after_claim && !is_explained;
+	return lappend(strays, stray);
+}
+
+/* Returns readers for the files of other engines outside the table's history. */
 static List *
 check_metadata_files(const KnownTable *table)
 {
@@ -218,6 +262,8 @@ check_metadata_files(const KnownTable *table)
 	bool		is_hosted = table->kind == KNOWN_HOSTED;
 	List	   *strays = NIL;
 
+	if (head != NULL)
+		iceberg_mark_history(current_arena(), table->store, head, files, count);
 	for (MetadataFile *file = files; file < files + count; file++)
 	{
 		refuse_deletion(table, find_other_uuid(table, file),
@@ -228,25 +274,20 @@ check_metadata_files(const KnownTable *table)
 			refuse_other_catalog(table, file);
 		if (file->is_file_catalog || (is_hosted && file->writer_id != 0))
 			continue;
-		/* a dropped table may live on elsewhere, at its newest version */
-		if (head == NULL)
-			strays = file == files + count - 1 ? list_make1(file) : NIL;
-		else if (!iceberg_descends_from(current_arena(), table->store, head, file))
-		{
-			if ((!is_hosted && file->is_numbered) ||
-				(file->updated_ms > claimed_ms &&
-				 follows_stray(table, file, strays)))
-				refuse_other_catalog(table, file);
-			strays = lappend(strays, file);
-		}
+		if (head != NULL && !file->is_ancestor)
+			strays = add_stray(table, strays, file, file->updated_ms > claimed_ms,
+							   is_leftover(file, files, count));
 	}
+	/* a dropped table may live on elsewhere, at its newest version */
+	if (head == NULL && count > 0)
+		return list_make1(known_reader_make(table->store,
+											files[count - 1].location));
 	return strays;
 }
 
 List *
 ownership_check(const KnownTable *table, List *known)
 {
-	List	   *readers = NIL;
 	ListCell   *cell;
 
 	catalog_identity_check();
@@ -256,14 +297,17 @@ ownership_check(const KnownTable *table, List *known)
 		refuse_deletion(table, find_enclosing_table(table, lfirst(cell)), NULL);
 	if (table->metadata_directory == NULL)
 		return NIL;
-	foreach(cell, check_metadata_files(table))
-	{
-		const MetadataFile *stray = lfirst(cell);
+	return check_metadata_files(table);
+}
 
-		readers = lappend(readers,
-						  known_reader_make(table->store, stray->location));
-	}
-	return readers;
+void
+ownership_check_stray(const KnownTable *table, const KnownTable *stray)
+{
+	if (stray->may_be_current)
+		refuse_deletion(table,
+						psprintf("Metadata file \"%s\" may be the current version in another catalog.",
+								 name_from_lake(stray->metadata_location)),
+						"If it is left over from a failed commit, delete it.");
 }
 
 void

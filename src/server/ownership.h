@@ -34,6 +34,7 @@ typedef struct KnownTable
 	const char *root;			/* canonical path of the table's location */
 	List	   *directories;	/* canonical paths of all that it writes to */
 	bool		is_gc_disabled; /* property gc.enabled is false */
+	bool		may_be_current; /* a reader that no failed commit explains */
 } KnownTable;
 
 /*
@@ -48,6 +49,10 @@ extern KnownTable *known_table_of(const LakeRelation *relation);
 
 /* Describes a metadata file that is no catalog entry's current one. */
 extern KnownTable *known_reader_make(LakeStore *store, const char *location);
+
+/* Opens a metadata file; returns NULL if it is incomplete, corrupt or gone. */
+extern const LakeTable *metadata_open_if_valid(LakeStore *store,
+											   const char *location);
 
 /* Sets the table's location; adds a further directory that it writes to. */
 extern void known_table_locate(KnownTable *known, const char *location);
@@ -75,6 +80,13 @@ extern List *known_tables_list(const LakeServerOptions *server);
  * The files that those refer to must be kept as long as they exist.
  */
 extern List *ownership_check(const KnownTable *table, List *known);
+
+/*
+ * Throws 55000 unless stray, one of the readers that ownership_check returned, is
+ * left over from a failed commit.  Call this before queueing that file itself.
+ */
+extern void ownership_check_stray(const KnownTable *table,
+								  const KnownTable *stray);
 
 /*
  * Throws 55000 if a directory (a canonical path) from which files of table are
