@@ -329,7 +329,7 @@ check_location(KnownTable *table, const CreateOrder *order, const char *location
 									   location_parent(arena, table->root),
 									   NULL, NULL) != NULL;
 	placement_check_new(table,
-						has_sibling ? NIL : known_tables_list(table->server));
+						has_sibling ? NIL : known_tables_near(table));
 }
 
 /* writes the first metadata file and adds the table to the catalog */

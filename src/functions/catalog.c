@@ -237,9 +237,9 @@ check_location(const ForeignServer *server, const LakeServerOptions *catalog,
 		.table = entry->name
 	};
 	LakeStore  *store = lake_server_store(server->serverid, GetUserId());
+	const KnownTable *known = known_table_make(store, catalog, &options, table);
 
-	placement_check(known_table_make(store, catalog, &options, table),
-					known_tables_list(catalog));
+	placement_check(known, known_tables_near(known));
 }
 
 /* Some files of a purged table may have been deleted already. */

@@ -24,7 +24,7 @@ check_new_directories(const LakeRelation *relation, int count,
 	if (!placement_add_properties(table, count, pairs))
 		return;
 	ownership_lock(OWNERSHIP_PLACE);
-	placement_check(table, known_tables_list(relation->server));
+	placement_check(table, known_tables_near(table));
 }
 
 Datum

@@ -130,7 +130,7 @@ purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
 	size_t		missing;
 	ListCell   *cell;
 
-	foreach(cell, ownership_check(known, known_tables_list(catalog)))
+	foreach(cell, ownership_check(known, known_tables_near(known)))
 		ownership_check_stray(known, lfirst(cell));
 	purge.queue = deletion_queue_begin(server->serverid, store, table);
 	queue_old_versions(&purge, known, table);

@@ -87,14 +87,15 @@ get_rules(FunctionCallInfo fcinfo)
 static void
 check_table(const LakeRelation *relation)
 {
+	const KnownTable *table = known_table_of(relation);
+
 	if (!iceberg_allows_deletion(relation->table))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("cannot expire snapshots of lake table \"%s\", since its property gc.enabled is false",
 						change_table_name(relation)),
 				 errdetail("Its files may belong to other tables.")));
-	(void) ownership_check(known_table_of(relation),
-						   known_tables_list(relation->server));
+	(void) ownership_check(table, known_tables_near(table));
 }
 
 /*

@@ -126,7 +126,7 @@ check_ownership(const LakeRelation *relation, const char *location)
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	LakeStore  *store = relation->store;
 	const KnownTable *table = known_table_of(relation);
-	List	   *known = known_tables_list(relation->server);
+	List	   *known = known_tables_near(table);
 	List	   *strays = ownership_check(table, known);
 	ListCell   *cell;
 

@@ -9,6 +9,7 @@
 
 #include "access/genam.h"
 #include "access/htup_details.h"
+#include "access/reloptions.h"
 #include "access/table.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_foreign_server.h"
@@ -21,6 +22,7 @@
 #include "iceberg/iceberg.h"
 #include "metastore/metastore.h"
 #include "server/lake_objects.h"
+#include "server/directory_cache.h"
 #include "server/ownership.h"
 #include "server/server_int.h"
 #include "server/try.h"
@@ -53,13 +55,17 @@ known_table_contains(const KnownTable *known, const char *path)
 	return false;
 }
 
+static void
+add_path(KnownTable *known, const char *path)
+{
+	if (path[0] != '\0' && !known_table_contains(known, path))
+		known->directories = lappend(known->directories, pstrdup(path));
+}
+
 void
 known_table_add_directory(KnownTable *known, const char *location)
 {
-	char	   *path = canonical(known, location);
-
-	if (path[0] != '\0' && !known_table_contains(known, path))
-		known->directories = lappend(known->directories, path);
+	add_path(known, canonical(known, location));
 }
 
 void
@@ -69,7 +75,7 @@ known_table_locate(KnownTable *known, const char *location)
 
 	known->root = canonical(known, location);
 	known->metadata_directory = location_join(arena, location, "metadata");
-	known_table_add_directory(known, location);
+	add_path(known, known->root);
 	/* these two may be symbolic links */
 	known_table_add_directory(known, known->metadata_directory);
 	known_table_add_directory(known, location_join(arena, location, "data"));
@@ -91,10 +97,15 @@ copy_metadata(KnownTable *known, const LakeTable *table)
 	known->metadata_location = pstrdup(table->metadata_location);
 	known->uuid = table->uuid == NULL ? NULL : pstrdup(table->uuid);
 	known_table_locate(known, table->location);
-	known->metadata_directory = metadata_directory(arena, table);
 	known->is_gc_disabled = !iceberg_allows_deletion(table);
 	for (int i = 0; (location = iceberg_directory_at(directories, i)) != NULL; i++)
-		known_table_add_directory(known, location);
+	{
+		/* resolving a path is expensive, and these two have been added */
+		if (strcmp(location, table->location) != 0 &&
+			strcmp(location, known->metadata_directory) != 0)
+			known_table_add_directory(known, location);
+	}
+	known->metadata_directory = metadata_directory(arena, table);
 }
 
 KnownTable *
@@ -169,9 +180,11 @@ metadata_open_if_valid(LakeStore *store, const char *location)
 
 typedef struct Inventory
 {
+	const KnownTable *near;		/* see known_tables_near; NULL: list all */
 	List	   *servers;		/* LakeServerOptions, the preferred one first */
 	List	   *stores;			/* one for each of those */
 	List	   *server_oids;
+	List	   *hosted_oids;
 	List	   *remapped;		/* hosted KnownTables with their own path_map */
 	List	   *tables;			/* the result */
 	MemoryContext scratch;		/* holds the metadata of one table */
@@ -231,6 +244,7 @@ add_through_store(Inventory *inventory, const KnownTable *entry,
 	path = makeString(canonical(known, known->metadata_location));
 	if (list_member(paths, path) || !try_store(inventory, known, store))
 		return paths;
+	directory_cache_add(known);
 	inventory->tables = lappend(inventory->tables, known);
 	return lappend(paths, path);
 }
@@ -250,6 +264,9 @@ add_hosted_table(Inventory *inventory, KnownTable *entry)
 		if (strcmp(mapping->key, entry->key) == 0)
 			paths = add_through_store(inventory, entry, mapping->store, paths);
 	}
+	if (paths == NIL && inventory->near != NULL &&
+		directory_cache_is_apart(entry, inventory->near))
+		return;
 	forboth(cell, inventory->servers, store, inventory->stores)
 	{
 		if (strcmp(lake_table_key(lfirst(cell), entry->options), entry->key) == 0)
@@ -368,6 +385,28 @@ add_hosted_tables(void *arg)
 		add_hosted_table(inventory, lfirst(cell));
 }
 
+/* Does the foreign table add nothing to the entry of a hosted catalog? */
+static bool
+is_plain_mapping(const Inventory *inventory, Relation rel, HeapTuple tuple)
+{
+	Form_pg_foreign_table form = (Form_pg_foreign_table) GETSTRUCT(tuple);
+	bool		is_null;
+	Datum		options = heap_getattr(tuple, Anum_pg_foreign_table_ftoptions,
+									   RelationGetDescr(rel), &is_null);
+	ListCell   *cell;
+
+	if (is_null || !list_member_oid(inventory->hosted_oids, form->ftserver))
+		return false;
+	foreach(cell, untransformRelOptions(options))
+	{
+		const char *name = lfirst_node(DefElem, cell)->defname;
+
+		if (strcmp(name, "metadata_location") == 0 || strcmp(name, "path_map") == 0)
+			return false;
+	}
+	return true;
+}
+
 static void
 add_foreign_table(void *arg)
 {
@@ -422,7 +461,8 @@ add_foreign_tables(Inventory *inventory)
 
 		/* a foreign table that leads nowhere needs no files */
 		inventory->relid = form->ftrelid;
-		if (list_member_oid(inventory->server_oids, form->ftserver))
+		if (list_member_oid(inventory->server_oids, form->ftserver) &&
+			!is_plain_mapping(inventory, rel, tuple))
 			(void) lake_try(add_foreign_table, inventory);
 	}
 	systable_endscan(scan);
@@ -446,17 +486,19 @@ find_servers(Inventory *inventory)
 		server = palloc(sizeof *server);
 		options_get_server(form->oid, server);
 		inventory->server_oids = lappend_oid(inventory->server_oids, form->oid);
-		if (is_hosted(server))
-			inventory->servers = lappend(inventory->servers, server);
+		if (!is_hosted(server))
+			continue;
+		inventory->hosted_oids = lappend_oid(inventory->hosted_oids, form->oid);
+		inventory->servers = lappend(inventory->servers, server);
 	}
 	systable_endscan(scan);
 	table_close(rel, AccessShareLock);
 }
 
-List *
-known_tables_list(const LakeServerOptions *server)
+static List *
+list_tables(const LakeServerOptions *server, const KnownTable *near)
 {
-	Inventory	inventory = {.servers = list_make1((void *) server)};
+	Inventory	inventory = {.near = near, .servers = list_make1((void *) server)};
 	List	   *schemas = list_make1(makeString("lake"));
 	ListCell   *cell;
 
@@ -487,4 +529,16 @@ known_tables_list(const LakeServerOptions *server)
 	}
 	MemoryContextDelete(inventory.scratch);
 	return inventory.tables;
+}
+
+List *
+known_tables_list(const LakeServerOptions *server)
+{
+	return list_tables(server, NULL);
+}
+
+List *
+known_tables_near(const KnownTable *table)
+{
+	return list_tables(table->server, table);
 }

@@ -69,6 +69,12 @@ extern bool known_table_contains(const KnownTable *known, const char *path);
  */
 extern List *known_tables_list(const LakeServerOptions *server);
 
+/*
+ * The same, but may omit hosted tables that this session has found not to overlap
+ * table.  That is faster, but too weak for the final check before a deletion.
+ */
+extern List *known_tables_near(const KnownTable *table);
+
 /* ---- ownership.c ---- */
 
 /*
