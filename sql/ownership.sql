@@ -250,6 +250,21 @@ TABLE process;
 SELECT id FROM h ORDER BY id;
 TRUNCATE lake.deletion_queue;
 
+-- Queued files follow a renamed server.
+CALL fill('i');
+SELECT expire('i');
+ALTER SERVER lake RENAME TO renamed;
+TABLE process;
+ALTER SERVER renamed RENAME TO lake;
+
+-- The final check does not rely on the directories that the session remembers.
+CALL fill('j');
+SELECT expire('j');
+CALL shell('mv n/i/data n/j/moved && ln -s ../j/moved n/i/data');
+TABLE process;
+CALL shell('rm n/i/data && mv n/j/moved n/i/data');
+TABLE process;
+
 -- lake.repair_table
 CALL fill('r');
 CREATE FUNCTION rewind() RETURNS void LANGUAGE sql AS $$

@@ -248,6 +248,15 @@ lakefdw_ddl_end(PG_FUNCTION_ARGS)
 		(is_drop && IsA(trigger->parsetree, AlterTableStmt)))
 		PG_RETURN_NULL();
 
+	if (trigger->tag == CMDTAG_ALTER_SERVER)
+	{
+		const RenameStmt *stmt = (const RenameStmt *) trigger->parsetree;
+
+		if (IsA(trigger->parsetree, RenameStmt))
+			deletion_queue_rename_server(strVal(stmt->object), stmt->newname);
+		PG_RETURN_NULL();
+	}
+
 	/* The command's own snapshot does not see what the command has done. */
 	start = GetActiveSnapshot()->curcid;
 	if (!IsA(trigger->parsetree, CreateForeignTableStmt))

@@ -216,3 +216,29 @@ deletion_queue_has(LakeStore *store, const char *location)
 	table_close(rel, NoLock);
 	return found;
 }
+
+void
+deletion_queue_rename_server(const char *from, const char *to)
+{
+	Relation	rel = own_table_open("deletion_queue", RowExclusiveLock);
+	int			column = QUEUE_SERVER + 1;
+	Datum		name = DirectFunctionCall1(namein, CStringGetDatum(to));
+	bool		is_null = false;
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple	tuple;
+
+	ScanKeyInit(&key, column, BTEqualStrategyNumber, F_NAMEEQ,
+				CStringGetDatum(from));
+	scan = systable_beginscan(rel, InvalidOid, false, NULL, 1, &key);
+	while ((tuple = systable_getnext(scan)) != NULL)
+	{
+		HeapTuple	copy = heap_modify_tuple_by_cols(tuple, RelationGetDescr(rel),
+													 1, &column, &name, &is_null);
+
+		CatalogTupleUpdate(rel, &tuple->t_self, copy);
+		heap_freetuple(copy);
+	}
+	systable_endscan(scan);
+	table_close(rel, NoLock);
+}

@@ -667,6 +667,9 @@ extern void deletion_queue_visit(void (*visit) (void *arg, const char *path),
 /* is the file queued, by whatever table of whatever server? */
 extern bool deletion_queue_has(LakeStore *store, const char *location);
 
+/* Makes the rows of a foreign server follow ALTER SERVER ... RENAME. */
+extern void deletion_queue_rename_server(const char *from, const char *to);
+
 /* ---- deletion_run.c: deleting the queued files ---- */
 
 typedef struct DeletionCounts
