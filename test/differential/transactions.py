@@ -110,7 +110,7 @@ class Generator:
             f"{column} = {one}", f"{column} {self.pick('<', '<=', '>', '>=', '<>')} {one}",
             f"{column} {self.pick('IN', 'IN', 'NOT IN')} ({one}, {other})",
             f"id % 5 = {self.random.randrange(5)}", f"id = {self.random.randrange(40)}",
-            self.pick(f"{column} IS NULL", "s LIKE 'a%'", "a[1] > 20", "c IS NULL"))
+            self.pick(f"{column.replace('id', 'n')} IS NULL", "s LIKE 'a%'", "a[1] > 20", "c IS NULL"))
 
     def assignments(self, relation):
         column = self.pick("s", "d", "f", "ts", "b")
@@ -267,7 +267,7 @@ class Generator:
     def ddl(self):
         table = self.table()
         alter = f"ALTER TABLE {table}"
-        return self.guarded(*self.pick(
+        statements = self.pick(
             [f"{alter} RENAME n TO swap; {alter} RENAME m TO n; {alter} RENAME swap TO m"],
             [f"{alter} RENAME spare TO renamed", f"{alter} ADD COLUMN spare integer",
              f"UPDATE {table} SET spare = id"],
@@ -283,7 +283,11 @@ class Generator:
             ["ALTER TABLE p DETACH PARTITION p_low", "TABLE p", "DELETE FROM p_low WHERE b",
              "ALTER TABLE p ATTACH PARTITION p_low FOR VALUES FROM (0) TO (15)"],
             [f"CREATE TABLE copied AS TABLE {table}", "TABLE copied", "DROP TABLE copied"],
-            [f"ANALYZE {table}"]))
+            [f"ANALYZE {table}"])
+        # Whether a cursor keeps a partitioned table in use depends on its plan.
+        if self.cursors and any(sql.startswith("ALTER TABLE p ") for sql in statements):
+            return []
+        return self.guarded(*statements)
 
     def trigger(self):
         table, when = self.table(), self.pick("BEFORE", "AFTER")
@@ -342,7 +346,9 @@ class Generator:
             return [f"second: TABLE {table}"]
         # Another foreign table does not share the locks, triggers or defaults.
         if table in ("t", "u") and not {self.ddl, self.trigger} & set(self.actions) and self.chance(0.5):
-            return [f"second: {self.change(table + '_alias')}{self.returning()}"]
+            # A DELETE can be serialized before an open TRUNCATE; on the heap it waits.
+            change = self.insert if self.truncate in self.actions else self.change
+            return [f"second: {change(table + '_alias')}{self.returning()}"]
         return [f"second: {self.change(self.table())}{self.returning()}"]
 
     # Scripts
