@@ -265,6 +265,18 @@ TABLE process;
 CALL shell('rm n/i/data && mv n/j/moved n/i/data');
 TABLE process;
 
+-- The versions that reveal a fork are kept, and with them the fork's data.
+CALL fill('k');
+SELECT lake.set_properties('k', '{"write.metadata.delete-after-commit.enabled": "true"}');
+SELECT FROM fork(earlier('k'), '/n/k/metadata/00002-fork');
+SELECT lake.set_properties('k', '{"write.metadata.previous-versions-max": "1"}');
+TABLE process;
+SELECT expire('k');
+SELECT FROM lake.process_deletions();
+SELECT count(*) FROM pg_ls_dir(:'here' || '/n/k/data');
+CALL shell('rm n/k/metadata/*-fork.*');
+TABLE process;
+
 -- lake.repair_table
 CALL fill('r');
 CREATE FUNCTION rewind() RETURNS void LANGUAGE sql AS $$

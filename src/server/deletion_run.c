@@ -49,6 +49,7 @@ typedef struct QueueGroup
 	const char *first_path;
 	LakeStore  *store;
 	KnownTable *table;
+	List	   *strays;			/* readers that ownership_check returned */
 	const char *problem;		/* why no file may be deleted, or NULL */
 	char	   *checked_directory;	/* the last one that passed the check */
 } QueueGroup;
@@ -81,7 +82,7 @@ typedef struct QueueRun
 	HTAB	   *names;			/* of all rows */
 	bool		has_contents;	/* is anything but metadata files due? */
 	List	   *known;			/* KnownTables */
-	List	   *strays;			/* readers that ownership_check returned */
+	List	   *strays;			/* of all groups */
 	int64		failed;
 	DeletionCounts counts;
 
@@ -315,8 +316,8 @@ check_group(void *arg)
 	group->table = find_live_table(run, group);
 	if (group->table == NULL)
 		group->table = make_unlisted_table(run, group, server);
-	run->strays = list_concat(run->strays,
-							  ownership_check(group->table, run->known));
+	group->strays = ownership_check(group->table, run->known);
+	run->strays = list_concat(run->strays, group->strays);
 }
 
 /* ---- references ---- */
@@ -494,6 +495,9 @@ delete_file(void *arg)
 		problem = "The table's property gc.enabled is false.";
 	if (problem == NULL)
 	{
+		/* a fork can only be recognized while our own versions exist */
+		for (int i = 0; row->is_metadata && i < list_length(group->strays); i++)
+			ownership_check_stray(group->table, list_nth(group->strays, i));
 		check_directory(run, group, location_parent(arena, row->path));
 		lake_store_remove_old(group->store, arena, row->path, row->written_until);
 	}

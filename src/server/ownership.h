@@ -89,7 +89,7 @@ extern List *ownership_check(const KnownTable *table, List *known);
 
 /*
  * Throws 55000 unless stray, one of the readers that ownership_check returned, is
- * left over from a failed commit.  Call this before queueing that file itself.
+ * left over from a failed commit.  Call this before deleting metadata files.
  */
 extern void ownership_check_stray(const KnownTable *table,
 								  const KnownTable *stray);
