@@ -10,19 +10,21 @@ ALTER FUNCTION at(anyelement, bigint, timestamptz, text)
   SUPPORT lakefdw_call_support;
 ALTER FUNCTION changes(anyelement, bigint, bigint, text[], boolean)
   SUPPORT lakefdw_call_support;
+ALTER FUNCTION at_pin(internal) SUPPORT lakefdw_call_support;
 
 CREATE FUNCTION lakefdw_rule_start() RETURNS event_trigger
   AS 'MODULE_PATHNAME' LANGUAGE C;
 COMMENT ON FUNCTION lakefdw_rule_start() IS
-  'loads the library before a view or rule is created';
+  'loads the library before a view, rule or policy is stored';
 CREATE EVENT TRIGGER lakefdw_rule_start ON ddl_command_start
-  WHEN TAG IN ('CREATE VIEW', 'CREATE RULE', 'CREATE SCHEMA')
+  WHEN TAG IN ('CREATE VIEW', 'CREATE RULE', 'CREATE SCHEMA', 'CREATE POLICY',
+    'ALTER POLICY')
   EXECUTE FUNCTION lakefdw_rule_start();
 ALTER EVENT TRIGGER lakefdw_rule_start ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER lakefdw_rule_start IS
   'makes lake.at and lake.changes in a view or rule use the privileges of its owner';
 
--- Views and rules that exist already are marked once.
+-- Views, rules and policies that exist already are marked once.
 CREATE FUNCTION lakefdw_mark_rules() RETURNS void
   AS 'MODULE_PATHNAME' LANGUAGE C;
 COMMENT ON FUNCTION lakefdw_mark_rules() IS

@@ -1,5 +1,5 @@
 /*
- * Whose privileges apply to lake.at and lake.changes in a view or rule.
+ * Whose privileges apply to lake.at and lake.changes in a view, rule or policy.
  *
  * Tables in a view or rule are accessed with the privileges of its owner.
  * Since PostgreSQL 16, the rewriter records that role only for relations, not
@@ -11,6 +11,10 @@
  * no collation: the parser always leaves the field zero, so that SQL cannot
  * forge a mark, and neither deparsing nor dependency tracking reads it.  A call
  * without a mark gains no privileges.
+ *
+ * A row-level security policy uses the role that its table is accessed as.  Its
+ * calls are marked with POLICY_MARK, and have the table's OID in inputcollid,
+ * which neither function uses.
  *
  * Dumps contain no marks; they are set again when the rule is restored.  That
  * needs the library to be loaded, which an event trigger ensures.  pg_upgrade
@@ -26,13 +30,22 @@
 #include "catalog/indexing.h"
 #include "catalog/objectaccess.h"
 #include "catalog/objectaddress.h"
+#include "catalog/pg_policy.h"
 #include "catalog/pg_rewrite.h"
 #include "nodes/nodeFuncs.h"
+#include "parser/parsetree.h"
+#include "rewrite/rewriteManip.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/inval.h"
+#include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
+
+#include "server/compat.h"
+
+/* Neither a rule nor a collation has this OID. */
+#define POLICY_MARK PolicyRelationId
 
 PG_FUNCTION_INFO_V1(lakefdw_rule_start);
 PG_FUNCTION_INFO_V1(lakefdw_mark_rules);
@@ -68,7 +81,8 @@ call_owner(const FuncExpr *call, Oid otherwise)
 	HeapTuple	tuple;
 	Form_pg_rewrite rule;
 
-	if (!OidIsValid(call->funccollid))
+	/* lake.at(NULL::text) has a real collation; the conversion rejects it. */
+	if (!OidIsValid(call->funccollid) || !type_is_rowtype(call->funcresulttype))
 		return otherwise;
 	catalog = table_open(RewriteRelationId, AccessShareLock);
 	tuple = get_catalog_object_by_oid(catalog, Anum_pg_rewrite_oid,
@@ -80,18 +94,77 @@ call_owner(const FuncExpr *call, Oid otherwise)
 	return rule_owner(rule->ev_class, rule->ev_type == '0' + CMD_SELECT);
 }
 
+bool
+call_is_in_policy(const FuncExpr *call)
+{
+	return call->funccollid == POLICY_MARK;
+}
+
+/*
+ * A query may access the policy's table as several roles.  subquery_planner()
+ * plans the sublinks of check options first, then those of security quals in
+ * range table order, and replaces them as it goes.  So the call belongs to the
+ * first reference to the table that still has a sublink.
+ */
+Oid
+call_owner_in_policy(const PlannerInfo *root, const FuncExpr *call)
+{
+	while ((root = root->parent_root) != NULL)
+	{
+		const Query *query = root->parse;
+		RangeTblEntry *rte;
+		ListCell   *cell;
+
+		if (checkExprHasSubLink((Node *) query->withCheckOptions))
+		{
+			rte = rt_fetch(query->resultRelation, query->rtable);
+			if (rte->relid == call->inputcollid)
+				return compat_check_as_user(query, rte);
+		}
+		foreach(cell, query->rtable)
+		{
+			rte = lfirst(cell);
+			if (rte->relid == call->inputcollid &&
+				checkExprHasSubLink((Node *) rte->securityQuals))
+				return compat_check_as_user(query, rte);
+		}
+	}
+	return InvalidOid;
+}
+
 /* ---- setting marks ---- */
 
-typedef struct RuleMarks
+/* A system catalog that stores expressions in which calls are marked. */
+typedef struct MarkedCatalog
 {
-	Oid			rule;
+	Oid			relid;
+	Oid			oid_index;
+	int			oid_column;
+	int			table_column;
+	int			tree_columns[2];
+} MarkedCatalog;
+
+static const MarkedCatalog rules = {
+	RewriteRelationId, RewriteOidIndexId, Anum_pg_rewrite_oid,
+	Anum_pg_rewrite_ev_class, {Anum_pg_rewrite_ev_qual, Anum_pg_rewrite_ev_action}
+};
+
+static const MarkedCatalog policies = {
+	PolicyRelationId, PolicyOidIndexId, Anum_pg_policy_oid,
+	Anum_pg_policy_polrelid, {Anum_pg_policy_polqual, Anum_pg_policy_polwithcheck}
+};
+
+typedef struct Marks
+{
+	Oid			mark;			/* a rule, or POLICY_MARK */
+	Oid			table;			/* that has the rule or policy */
 	int			count;			/* calls marked so far */
-} RuleMarks;
+} Marks;
 
 static bool
 mark_calls(Node *node, void *arg)
 {
-	RuleMarks  *marks = arg;
+	Marks	   *marks = arg;
 
 	if (node == NULL)
 		return false;
@@ -101,32 +174,38 @@ mark_calls(Node *node, void *arg)
 	{
 		FuncExpr   *call = (FuncExpr *) ((RangeTblFunction *) node)->funcexpr;
 
-		if (IsA(call, FuncExpr) &&
+		if (IsA(call, FuncExpr) && type_is_rowtype(call->funcresulttype) &&
 			time_travel_identify(call->funcid) != FUNCTION_OTHER)
 		{
-			call->funccollid = marks->rule;
+			call->funccollid = marks->mark;
+			if (marks->mark == POLICY_MARK)
+				call->inputcollid = marks->table;
 			marks->count++;
 		}
 	}
 	return expression_tree_walker(node, mark_calls, arg);
 }
 
-/* Updates a row of pg_rewrite, if it has any of our calls. */
+/* Updates the row of a rule or policy, if it has any of our calls. */
 static void
-mark_rule(Relation catalog, HeapTuple tuple)
+mark_row(const MarkedCatalog *kind, Relation catalog, HeapTuple tuple)
 {
-	Form_pg_rewrite rule = (Form_pg_rewrite) GETSTRUCT(tuple);
 	TupleDesc	desc = RelationGetDescr(catalog);
-	int			columns[] = {Anum_pg_rewrite_ev_qual, Anum_pg_rewrite_ev_action};
+	int			columns[] = {kind->tree_columns[0], kind->tree_columns[1]};
 	Node	   *trees[lengthof(columns)];
 	Datum		values[lengthof(columns)];
 	bool		nulls[lengthof(columns)];
-	RuleMarks	marks = {.rule = rule->oid};
+	bool		is_null;
+	Marks		marks = {.mark = POLICY_MARK};
 
+	if (kind == &rules)
+		marks.mark = ((Form_pg_rewrite) GETSTRUCT(tuple))->oid;
+	marks.table = DatumGetObjectId(heap_getattr(tuple, kind->table_column, desc,
+												&is_null));
 	for (int i = 0; i < lengthof(columns); i++)
 	{
 		values[i] = heap_getattr(tuple, columns[i], desc, &nulls[i]);
-		trees[i] = stringToNode(TextDatumGetCString(values[i]));
+		trees[i] = nulls[i] ? NULL : stringToNode(TextDatumGetCString(values[i]));
 		mark_calls(trees[i], &marks);
 	}
 	if (marks.count == 0)
@@ -138,41 +217,48 @@ mark_rule(Relation catalog, HeapTuple tuple)
 	tuple = heap_modify_tuple_by_cols(tuple, desc, lengthof(columns), columns,
 									  values, nulls);
 	CatalogTupleUpdate(catalog, &tuple->t_self, tuple);
-	CacheInvalidateRelcacheByRelid(rule->ev_class);
+	CacheInvalidateRelcacheByRelid(marks.table);
 }
 
-/* PostgreSQL reports a replaced rule as created, too. */
+/* Marks a rule or policy that the current command has stored. */
 static void
-mark_new_rule(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id,
-			  void *arg)
+mark_object(const MarkedCatalog *kind, Oid object_id)
 {
-	Relation	catalog;
+	Relation	catalog = table_open(kind->relid, RowExclusiveLock);
 	ScanKeyData key;
 	SysScanDesc scan;
 	HeapTuple	tuple;
 
-	if (previous_object_access != NULL)
-		previous_object_access(access, class_id, object_id, sub_id, arg);
-	if (access != OAT_POST_CREATE || class_id != RewriteRelationId)
-		return;
-	catalog = table_open(RewriteRelationId, RowExclusiveLock);
-	ScanKeyInit(&key, Anum_pg_rewrite_oid, BTEqualStrategyNumber, F_OIDEQ,
+	ScanKeyInit(&key, kind->oid_column, BTEqualStrategyNumber, F_OIDEQ,
 				ObjectIdGetDatum(object_id));
-	scan = systable_beginscan(catalog, RewriteOidIndexId, true, SnapshotSelf,
-							  1, &key);
+	scan = systable_beginscan(catalog, kind->oid_index, true, SnapshotSelf, 1,
+							  &key);
 	tuple = systable_getnext(scan);
 	if (!HeapTupleIsValid(tuple))
-		elog(ERROR, "could not find tuple for rule %u", object_id);
-	mark_rule(catalog, tuple);
+		elog(ERROR, "could not find tuple for rule or policy %u", object_id);
+	mark_row(kind, catalog, tuple);
 	systable_endscan(scan);
 	table_close(catalog, RowExclusiveLock);
 }
 
-/* Marks the rules of the whole database; called by the update script. */
-Datum
-lakefdw_mark_rules(PG_FUNCTION_ARGS)
+/* PostgreSQL reports a replaced rule as created, too. */
+static void
+object_accessed(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id,
+				void *arg)
 {
-	Relation	catalog = table_open(RewriteRelationId, RowExclusiveLock);
+	if (previous_object_access != NULL)
+		previous_object_access(access, class_id, object_id, sub_id, arg);
+	if (class_id == RewriteRelationId && access == OAT_POST_CREATE)
+		mark_object(&rules, object_id);
+	else if (class_id == PolicyRelationId &&
+			 (access == OAT_POST_CREATE || access == OAT_POST_ALTER))
+		mark_object(&policies, object_id);
+}
+
+static void
+mark_catalog(const MarkedCatalog *kind)
+{
+	Relation	catalog = table_open(kind->relid, RowExclusiveLock);
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext,
 												  "lake rule",
 												  ALLOCSET_DEFAULT_SIZES);
@@ -180,19 +266,27 @@ lakefdw_mark_rules(PG_FUNCTION_ARGS)
 	SysScanDesc scan;
 	HeapTuple	tuple;
 
-	ScanKeyInit(&key, Anum_pg_rewrite_oid, BTGreaterEqualStrategyNumber,
-				F_OIDGE, ObjectIdGetDatum(FirstNormalObjectId));
-	scan = systable_beginscan(catalog, RewriteOidIndexId, true, NULL, 1, &key);
+	ScanKeyInit(&key, kind->oid_column, BTGreaterEqualStrategyNumber, F_OIDGE,
+				ObjectIdGetDatum(FirstNormalObjectId));
+	scan = systable_beginscan(catalog, kind->oid_index, true, NULL, 1, &key);
 	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
 	{
 		MemoryContext caller = MemoryContextSwitchTo(context);
 
-		mark_rule(catalog, tuple);
+		mark_row(kind, catalog, tuple);
 		MemoryContextSwitchTo(caller);
 		MemoryContextReset(context);
 	}
 	systable_endscan(scan);
 	table_close(catalog, RowExclusiveLock);
+}
+
+/* Marks the rules and policies of the database; called by the update script. */
+Datum
+lakefdw_mark_rules(PG_FUNCTION_ARGS)
+{
+	mark_catalog(&rules);
+	mark_catalog(&policies);
 	PG_RETURN_VOID();
 }
 
@@ -207,5 +301,5 @@ void
 call_owner_init(void)
 {
 	previous_object_access = object_access_hook;
-	object_access_hook = mark_new_rule;
+	object_access_hook = object_accessed;
 }

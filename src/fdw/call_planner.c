@@ -4,7 +4,8 @@
  * The planner hook sees the complete query, so it checks privileges even in
  * parts that the planner goes on to discard.  But it cannot see the query that
  * loads the library, nor the bodies of SQL functions that the planner inlines.
- * The support function of the two functions converts those calls.
+ * The support function of the two functions converts those calls, and the calls
+ * in row-level security policies.
  */
 #include "fdw/calls.h"
 
@@ -45,9 +46,6 @@ convert_entry(Query *query, RangeTblEntry *rte, Index varno, Oid view_owner)
 {
 	const FuncExpr *call = find_call(rte);
 
-	if (call == NULL)
-		return;
-	view_owner = call_owner(call, view_owner);
 	if (time_travel_identify(call->funcid) == FUNCTION_CHANGES)
 		changelog_convert_call(rte, call, view_owner);
 	else
@@ -56,7 +54,7 @@ convert_entry(Query *query, RangeTblEntry *rte, Index varno, Oid view_owner)
 
 /*
  * Converts the calls in a query.  arg points to the owner of the enclosing
- * view, which applies to calls that come from row-level security policies.
+ * view, which applies to calls that have not been marked.
  */
 static bool
 convert_calls(Node *node, void *arg)
@@ -72,8 +70,11 @@ convert_calls(Node *node, void *arg)
 	foreach(cell, query->rtable)
 	{
 		RangeTblEntry *rte = lfirst(cell);
+		const FuncExpr *call = find_call(rte);
 
-		convert_entry(query, rte, foreach_current_index(cell) + 1, view_owner);
+		if (call != NULL && !call_is_in_policy(call))
+			convert_entry(query, rte, foreach_current_index(cell) + 1,
+						  call_owner(call, view_owner));
 		if (rte->rtekind == RTE_SUBQUERY)
 		{
 			Oid			below = OidIsValid(rte->relid) ?
@@ -99,6 +100,8 @@ plan_query(Query *query, const char *text, int options, ParamListInfo params)
 }
 
 /*
+ * The support function of lake.at, lake.changes and lake.at_pin.
+ *
  * preprocess_function_rtes() simplifies the functions in FROM in range table
  * order, before it pulls up subqueries.  So the request is for the first entry
  * that still has a call; if there is none, the call is in a target list.
@@ -118,18 +121,26 @@ lakefdw_call_support(PG_FUNCTION_ARGS)
 	if (!IsA(request, SupportRequestSimplify) || request->root == NULL ||
 		request->root->parse == NULL)
 		PG_RETURN_POINTER(NULL);
+	if (time_travel_identify(request->fcall->funcid) == FUNCTION_OTHER)
+		PG_RETURN_POINTER(time_travel_unwrap_selector(request->root,
+													  request->fcall));
 	query = request->root->parse;
 	foreach(cell, query->rtable)
 	{
 		RangeTblEntry *rte = lfirst(cell);
 		Index		varno = list_length(query->rtable) + 1;
+		const FuncExpr *call = find_call(rte);
+		Oid			owner;
 
-		if (find_call(rte) == NULL)
+		if (call == NULL)
 			continue;
+		owner = call_is_in_policy(call) ?
+			call_owner_in_policy(request->root, call) :
+			call_owner(call, InvalidOid);
 		ChangeVarNodes((Node *) query, foreach_current_index(cell) + 1, varno,
 					   0);
 		query->rtable = lappend(query->rtable, copyObject(rte));
-		convert_entry(query, llast(query->rtable), varno, InvalidOid);
+		convert_entry(query, llast(query->rtable), varno, owner);
 		PG_RETURN_POINTER(makeNullConst(request->fcall->funcresulttype, -1,
 										InvalidOid));
 	}

@@ -28,9 +28,13 @@ extern void time_travel_convert_call(Query *query, RangeTblEntry *rte,
 									 Index varno, const FuncExpr *call,
 									 Oid view_owner);
 
+/* Simplifies the call of lake.at_pin that the conversion puts around a selector. */
+extern Node *time_travel_unwrap_selector(PlannerInfo *root,
+										 const FuncExpr *wrapper);
+
 /* ---- call_owner.c ---- */
 
-/* Installs the hook that marks the calls in new views and rules. */
+/* Installs the hook that marks the calls in new views, rules and policies. */
 extern void call_owner_init(void);
 
 /*
@@ -41,6 +45,12 @@ extern Oid	call_owner(const FuncExpr *call, Oid otherwise);
 
 /* The same for tables that the query of a view reads; the view is locked. */
 extern Oid	call_owner_of_view(Oid view);
+
+/* Is the call stored in a row-level security policy? */
+extern bool call_is_in_policy(const FuncExpr *call);
+
+/* Returns the role for such a call, which is in the query that root plans. */
+extern Oid	call_owner_in_policy(const PlannerInfo *root, const FuncExpr *call);
 
 /* ---- call_planner.c ---- */
 

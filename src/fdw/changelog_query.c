@@ -132,6 +132,16 @@ column_names(Oid relid)
 	return names;
 }
 
+/* Does the expression depend on rows of any query level? */
+static bool
+depends_on_rows(Node *node, void *arg)
+{
+	if (node == NULL)
+		return false;
+	return IsA(node, Var) || IsA(node, PlaceHolderVar) || IsA(node, SubLink) ||
+		expression_tree_walker(node, depends_on_rows, arg);
+}
+
 /*
  * What the estimates need of an argument: nothing if it depends on other
  * tables, on which the table would depend then.
@@ -141,8 +151,7 @@ estimable(List *args, int argument)
 {
 	Node	   *arg = list_nth(args, argument);
 
-	if (contain_var_clause(arg) || contain_vars_of_level(arg, 1) ||
-		checkExprHasSubLink(arg))
+	if (depends_on_rows(arg, NULL))
 		return (Expr *) makeNullConst(INT8OID, -1, InvalidOid);
 	return copyObject((Expr *) arg);
 }

@@ -451,13 +451,24 @@ check_column(const Var *var, const ColumnUse *use)
 						  format_type_be(var->vartype)));
 }
 
+/* Is this the test by which MERGE tells whether there is a source row? */
+static bool
+is_row_presence_test(const Node *node)
+{
+	const NullTest *test = (const NullTest *) node;
+
+	return IsA(node, NullTest) && !test->argisrow && IsA(test->arg, Var) &&
+		((const Var *) test->arg)->varattno == InvalidAttrNumber;
+}
+
 static bool
 collect_columns(Node *node, void *arg)
 {
 	ColumnUse  *use = arg;
 	bool		result;
 
-	if (node == NULL)
+	if (node == NULL ||
+		(use->query->commandType == CMD_MERGE && is_row_presence_test(node)))
 		return false;
 	if (IsA(node, Var))
 	{
@@ -520,6 +531,34 @@ time_travel_refuse_shape(const RangeTblEntry *rte, const char *function)
 }
 
 /*
+ * The planner does not expand columns of joins in a TABLESAMPLE clause, and we
+ * cannot do that until it has pulled up subqueries.  So the selector is wrapped
+ * in a call of the marker, whose support function unwraps it at the right time.
+ * The marker has no support function before the update to version 0.5.0.
+ */
+static Expr *
+wrap_selector(Expr *selector, Oid marker)
+{
+	if (!OidIsValid(get_func_support(marker)))
+		return selector;
+	return (Expr *) makeFuncExpr(marker, exprType((Node *) selector),
+								 list_make1(selector),
+								 exprCollation((Node *) selector), InvalidOid,
+								 COERCE_EXPLICIT_CALL);
+}
+
+Node *
+time_travel_unwrap_selector(PlannerInfo *root, const FuncExpr *wrapper)
+{
+	Node	   *selector = linitial(wrapper->args);
+
+	if (!root->hasJoinRTEs)
+		return selector;
+	return eval_const_expressions(root,
+								  compat_flatten_join_alias_vars(root, selector));
+}
+
+/*
  * Vars keep their numbers: columns of a function that returns a table's row
  * type are numbered as the table's attributes, dropped ones included.
  */
@@ -534,11 +573,8 @@ time_travel_convert_call(Query *query, RangeTblEntry *rte, Index varno,
 	rte->relid = time_travel_relation(call->funcresulttype, "lake.at");
 	time_travel_depend(rte->relid, call->funcid);
 	selector = selector_argument(call);
-	/* the planner does it for functions in FROM, but not for samples */
-	selector = (Expr *) compat_flatten_join_alias_vars(query,
-													   (Node *) selector);
 	carrier->tsmhandler = find_pin_function(call->funcid);
-	carrier->args = list_make2(selector,
+	carrier->args = list_make2(wrap_selector(selector, carrier->tsmhandler),
 							   makeConst(OIDOID, -1, InvalidOid, sizeof(Oid),
 										 ObjectIdGetDatum(call->funcid),
 										 false, true));

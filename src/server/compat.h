@@ -233,14 +233,25 @@ compat_check_permissions(const Query *query, RangeTblEntry *rte)
 #endif
 }
 
-/* columns of joins as those of their inputs, outside of the planner */
-static inline Node *
-compat_flatten_join_alias_vars(Query *query, Node *node)
+/* The role that a relation is accessed as; InvalidOid for the current user. */
+static inline Oid
+compat_check_as_user(const Query *query, RangeTblEntry *rte)
 {
 #if PG_VERSION_NUM >= 160000
-	return flatten_join_alias_vars(NULL, query, node);
+	return getRTEPermissionInfo(query->rteperminfos, rte)->checkAsUser;
 #else
-	return flatten_join_alias_vars(query, node);
+	return rte->checkAsUser;
+#endif
+}
+
+/* Replaces columns of joins by those of their inputs. */
+static inline Node *
+compat_flatten_join_alias_vars(PlannerInfo *root, Node *node)
+{
+#if PG_VERSION_NUM >= 160000
+	return flatten_join_alias_vars(root, root->parse, node);
+#else
+	return flatten_join_alias_vars(root->parse, node);
 #endif
 }
 

@@ -1,5 +1,5 @@
 # lake.at and lake.changes have the same plan and privileges whether or not the
-# library is loaded, and use the owner's privileges in views and rules.
+# library is loaded, and use the owner's privileges in views, rules and policies.
 use strict;
 use warnings;
 use Lake;
@@ -89,14 +89,50 @@ check('NONE', "SELECT sum(id) FROM (TABLE plain UNION ALL TABLE changed) u", '6'
 check('NONE', "SELECT max(id) FROM (SELECT 'main' AS r) s, lake.at(NULL::t, ref => (SELECT s.r))", '2');
 check('NONE', "MERGE INTO local l USING $at a ON a.id = l.id WHEN MATCHED THEN DELETE; TABLE local", '3|0');
 
+check('NONE', 'SELECT * FROM lake.at(NULL::text, 1)', qr/not the row type of a lake table/);
+check('id_reader', "CREATE TEMP TABLE m AS SELECT 9 AS id;
+	MERGE INTO m USING $at a ON a.id = m.id WHEN NOT MATCHED BY SOURCE THEN DELETE; SELECT count(*) FROM m", '0')
+  if $node->pg_version >= 17;
+
+# The version comes from a column of a join, or from its whole row.
+my $join = q{(unnest('{main}'::text[]) a(r) FULL JOIN unnest('{main}'::text[]) b(r) USING (r)) j};
+foreach my $call ('lake.at(NULL::t, ref => j.r)', 'lake.changes(NULL::t, nullif(length(j.r), 4))')
+{
+	check('NONE', "SELECT count(*) FROM $join, LATERAL (SELECT * FROM $call) s", '2');
+}
+check('NONE', "SELECT count(*) FROM local LEFT JOIN $join ON true, lake.at(NULL::t, ref => to_json(j)->>'r')", '4');
+
+# A policy uses the role that its table is accessed as.
+$node->safe_psql('postgres', $_) foreach qq{
+	CREATE TABLE guarded AS SELECT id FROM local;
+	ALTER TABLE guarded ENABLE ROW LEVEL SECURITY;
+	CREATE POLICY listed ON guarded USING (id IN (SELECT id FROM $at))},
+  "ALTER POLICY listed ON guarded WITH CHECK (id IN (SELECT id FROM $at))", qq{
+	CREATE VIEW as_reader AS TABLE guarded;
+	CREATE VIEW as_guest AS TABLE guarded;
+	GRANT SELECT, INSERT, UPDATE ON guarded, as_guest TO id_reader;
+	ALTER VIEW as_reader OWNER TO id_reader;
+	ALTER VIEW as_guest OWNER TO guest;
+	CREATE TABLE nested (id int);
+	ALTER TABLE nested ENABLE ROW LEVEL SECURITY;
+	CREATE POLICY borrow ON nested USING (EXISTS (SELECT FROM as_reader WHERE id = (SELECT max(id) FROM $at)))};
+check('guest', $_, '2')
+  foreach 'TABLE as_reader', 'UPDATE as_reader SET id = id RETURNING id', 'INSERT INTO as_reader VALUES (2) RETURNING id';
+check('guest', $_, $denied)
+  foreach 'SELECT FROM as_reader, guarded', 'SELECT FROM guarded, as_reader', 'TABLE nested',
+  "UPDATE as_reader SET id = (SELECT max(id) FROM $at)";
+check('id_reader', $_, $denied) foreach 'SELECT FROM as_reader, as_guest', 'INSERT INTO as_guest VALUES (2)';
+
 # Version 0.4.0 stored views without marks.
 $node->safe_psql('postgres', 'CREATE DATABASE old');
 $node->safe_psql('old', q{CREATE EXTENSION lakefdw VERSION '0.4.0'; CREATE TABLE t (id int)});
-$node->safe_psql('old', "CREATE VIEW v AS SELECT * FROM $at");
+$node->safe_psql('old', "CREATE VIEW v AS SELECT * FROM $at; CREATE POLICY p ON t USING (EXISTS (SELECT FROM $at))");
 my $is_marked = q{SELECT ev_action::text ~ (':funccollid ' || oid) FROM pg_rewrite WHERE ev_class = 'v'::regclass};
 is($node->safe_psql('old', $is_marked), 'f', 'an old view has no mark');
 $node->safe_psql('old', 'ALTER EXTENSION lakefdw UPDATE');
 is($node->safe_psql('old', $is_marked), 't', 'the update marks it');
+is($node->safe_psql('old', q{SELECT polqual::text ~ (':inputcollid ' || polrelid) FROM pg_policy}),
+	't', 'the update marks policies');
 
 $node->stop;
 my $upgraded = PostgreSQL::Test::Cluster->new('upgraded');
@@ -110,5 +146,6 @@ $node = $upgraded;
 $node->start;
 is($node->safe_psql('old', $is_marked), 't', 'pg_upgrade marks views again');
 check('guest', 'UPDATE known SET n = 1 RETURNING id', '2');
+check('guest', 'TABLE as_reader', '2');
 $node->stop;
 done_testing();
