@@ -30,6 +30,8 @@ TABLE counts;
 SET constraint_exclusion = on;
 TABLE counts;
 RESET constraint_exclusion;
+SELECT (r).id FROM (SELECT c FROM contacts c UNION ALL SELECT c FROM contacts c) u(r) WHERE (r).phone IS NULL;
+SELECT id FROM (SELECT id, ROW(phone) FROM book UNION ALL SELECT id, ROW(phone) FROM appendix) u(id, r) WHERE r IS NULL;
 
 -- The test is still pushed down, and the heap partition is still excluded.
 SELECT line FROM public.explain_lines('SELECT id FROM book WHERE phone IS NULL') line WHERE line ~ 'Scan|Filter';

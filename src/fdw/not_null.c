@@ -120,6 +120,21 @@ tested_column(PlannerInfo *root, const RelOptInfo *rel, const NullTest *test)
 	return not_null ? var : NULL;
 }
 
+/*
+ * In a branch of a UNION ALL, a test of a row or of an expression may be
+ * simplified to tests of columns.
+ */
+static bool
+may_test_column(PlannerInfo *root, const RelOptInfo *rel, const NullTest *test)
+{
+	const AppendRelInfo *info = append_info(root, rel);
+
+	if (info != NULL && !OidIsValid(info->parent_reloid) &&
+		(test->argisrow || !IsA(test->arg, Var)))
+		return true;
+	return tested_column(root, rel, test) != NULL;
+}
+
 static void
 mask_test(NullTest *test)
 {
@@ -181,7 +196,7 @@ relation_info(PlannerInfo *root, Oid relid, bool is_parent, RelOptInfo *rel)
 		if (resets_masks)
 			unmask_test(lfirst(cell));
 		if ((is_lake || is_partitioned) &&
-			tested_column(root, rel, lfirst(cell)) != NULL)
+			may_test_column(root, rel, lfirst(cell)))
 			tests = lappend(tests, lfirst(cell));
 	}
 	if (!is_lake && (tests == NIL || !has_lake_partition(relid)))
