@@ -42,6 +42,8 @@ EXECUTE cached;
 REFRESH MATERIALIZED VIEW m;
 SELECT count(*) FROM lake.files('t');
 SELECT count(*) FROM lake.changes(NULL::t, NULL);
+SELECT count(*) FROM lake.history('t');
+SELECT lake.set_current_snapshot('t', ref => 'old');
 -- an explicit version takes precedence, and needs no privilege
 SELECT sum(id) FROM lake.at(NULL::t, ref => 'old');
 SELECT sum(id) FROM on_main;
@@ -96,6 +98,16 @@ SET ROLE regress_app;
 EXECUTE cached;
 ANALYZE t;
 SELECT reltuples FROM pg_class WHERE oid = 't'::regclass;
+-- no command disregards a setting silently
+\set VERBOSITY terse
+SELECT name FROM lake.create_tag('t', 'latest');
+SET lakefdw.branch = 'old';
+SELECT lake.rollback_to_snapshot('t', min(parent_id)) FROM lake.snapshots('t');
+RESET ROLE;
+CREATE PROCEDURE gather() LANGUAGE sql SECURITY DEFINER AS 'ANALYZE t';
+ALTER FOREIGN TABLE t OWNER TO CURRENT_USER;
+SET ROLE regress_app;
+CALL gather();
 
 RESET ROLE;
 SET client_min_messages = warning;

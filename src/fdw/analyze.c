@@ -451,6 +451,11 @@ lakeAnalyzeForeignTable(Relation relation, AcquireSampleRowsFunc *func,
 	LakeRelation *lake = open_relation(relation);
 	int64		size = lake->snapshot == NULL ? 0 : lake->snapshot->total_size;
 
+	if (lake->options->selector.kind == LAKE_SELECT_CURRENT)
+	{
+		selector_check_settings(lake->relid);
+		selector_report_unused("ANALYZE");
+	}
 	*func = acquire_sample;
 	*total_pages = Min(Max(size, 0) / BLCKSZ + 1, MaxBlockNumber - 1);
 	return true;

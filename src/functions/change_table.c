@@ -106,6 +106,8 @@ change_check(FunctionCallInfo fcinfo, const char *function, ChangeRight right)
 	relid = PG_GETARG_OID(0);
 	inspect_check_lake_table(relid);
 	check_right(relid, right);
+	selector_check_settings(relid);
+	selector_report_unused(function);
 	return relid;
 }
 

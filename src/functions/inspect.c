@@ -76,8 +76,10 @@ inspect_open(FunctionCallInfo fcinfo, InspectRight right)
 		.selector = &current,
 		.without_columns = true,
 	};
+	Oid			relid = checked_relation(fcinfo, right);
 
-	return lake_relation_open(checked_relation(fcinfo, right), &how);
+	selector_check_settings(relid);
+	return lake_relation_open(relid, &how);
 }
 
 /* false: all arguments are NULL */

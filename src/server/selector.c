@@ -102,6 +102,25 @@ selector_check_setting(Oid relid, const char *name, const char *value)
 					name));
 }
 
+void
+selector_check_settings(Oid relid)
+{
+	selector_check_setting(relid, "lakefdw.branch", lake_branch);
+	selector_check_setting(relid, "lakefdw.as_of", lake_as_of);
+	selector_check_setting(relid, "lakefdw.wap_id", lake_wap_id);
+}
+
+void
+selector_report_unused(const char *command)
+{
+	if (selector_has_settings())
+		ereport(NOTICE,
+				errmsg("parameter \"%s\" does not apply to %s",
+					   lake_branch[0] != '\0' ? "lakefdw.branch" :
+					   lake_as_of[0] != '\0' ? "lakefdw.as_of" : "lakefdw.wap_id",
+					   command));
+}
+
 bool
 selector_has_settings(void)
 {
@@ -114,9 +133,7 @@ selector_of_settings(Oid relid, LakeSelector *selector)
 {
 	LakeFrame	frame;
 
-	selector_check_setting(relid, "lakefdw.branch", lake_branch);
-	selector_check_setting(relid, "lakefdw.as_of", lake_as_of);
-	selector_check_setting(relid, "lakefdw.wap_id", lake_wap_id);
+	selector_check_settings(relid);
 	if (lake_branch != NULL && lake_branch[0] != '\0')
 	{
 		selector->kind = LAKE_SELECT_REF;

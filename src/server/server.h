@@ -298,6 +298,12 @@ extern void selector_parse_snapshot(LakeSelector *selector, const char *text);
 extern void selector_check_setting(Oid relid, const char *name,
 								   const char *value);
 
+/* The same for all three settings that redirect a table. */
+extern void selector_check_settings(Oid relid);
+
+/* If one of them is set, reports in a notice that the command does not use it. */
+extern void selector_report_unused(const char *command);
+
 /* Is any of lakefdw.as_of, lakefdw.branch and lakefdw.wap_id set? */
 extern bool selector_has_settings(void);
 
