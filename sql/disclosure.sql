@@ -79,7 +79,9 @@ SELECT relname FROM pg_class WHERE relnamespace = 'lake'::regnamespace AND relki
 SELECT reveals_bound('barrier'), reveals_bound('secured');
 SELECT plan('SELECT id FROM t WHERE id = 1') ~ 'Files Skipped';
 SELECT error_of('EXPLAIN SELECT FROM secured WHERE fee <<< 5');
+SELECT count(*) FROM public.explain_lines('SELECT FROM barrier WHERE fee = 700001', 'ANALYZE') line WHERE line ~ 'Removed by Filter';
 RESET ROLE;
+SELECT count(*) FROM public.explain_lines('SELECT FROM barrier WHERE fee = 700001', 'ANALYZE') line WHERE line ~ 'Removed by Filter';
 SELECT reveals_bound('barrier'), reveals_bound('secured');
 ALTER TABLE secured DISABLE ROW LEVEL SECURITY;
 SET ROLE regress_clerk;
@@ -107,6 +109,53 @@ SELECT error_of('SELECT sum(id) FROM t');
 \! find "$LAKE_WORK/clinic" -path '*cardiology*' -type f -delete
 SELECT error_of('SELECT sum(id) FROM ' || rel) FROM unnest('{ids,barrier}'::text[]) rel;
 SELECT error_of('SELECT count(contact) FROM wards');
+
+-- a directory that is named after a value, but not as name=value
+RESET ROLE;
+CREATE FOREIGN TABLE visits (id int, fee int, contact contact) SERVER ward_server
+  OPTIONS (namespace 'clinic', "table" 'visits', create_if_missing 'true', properties '{"write.delete.mode": "merge-on-read"}');
+CREATE FOREIGN TABLE cities (id int, contact city_only) SERVER ward_server OPTIONS (namespace 'clinic', "table" 'visits');
+GRANT SELECT (id) ON visits TO regress_clerk;
+GRANT SELECT ON cities TO regress_clerk;
+SELECT regexp_replace(metadata_location, '/metadata/.*', '') AS visits FROM lake.iceberg_tables
+  WHERE table_namespace = 'clinic' AND table_name = 'visits' \gset
+\setenv VISITS :visits
+SELECT FROM lake.set_properties('visits', jsonb_build_object('write.data.path', :'visits' || '/data/the "new" cardiology'));
+INSERT INTO visits VALUES (1), (2);
+DELETE FROM visits WHERE id % 2 = 0;
+\! rm -r "${VISITS:?}/data"
+SELECT error_of('SELECT sum(id) FROM visits');
+SET ROLE regress_clerk;
+SELECT error_of('SELECT sum(id) FROM visits');
+
+-- defaults and encryption keys; another field of the manifest is relabeled as key_metadata
+\! sed -i -E 's/"name":"(id|fee)",/&"write-default":7,/g; s/"name":"contact",/&"write-default":{"5":"555-0100"},/g' "$VISITS"/metadata/*.json
+\! LC_ALL=C sed -i -E 's/("field-id": ?)131/\1199/; s/("field-id": ?)143/\1131/' "$VISITS"/metadata/*.avro
+\c
+SET search_path = clinic;
+PREPARE secrets AS SELECT array_agg(path ORDER BY path), (SELECT count(key_metadata) FROM lake.files('cities')),
+    (SELECT count(data_file->>'key_metadata') FROM lake.entries('cities'))
+  FROM lake.schemas('cities') WHERE write_default IS NOT NULL;
+EXECUTE secrets;
+SET ROLE regress_clerk;
+EXECUTE secrets;
+
+-- altering a table does not run the domain checks of a role that uses its row type
+RESET ROLE;
+CREATE TABLE rooms (number int);
+CREATE FUNCTION show_user(int) RETURNS boolean LANGUAGE plpgsql
+  AS $$ BEGIN RAISE NOTICE 'checked as %', current_user; RETURN true; END $$;
+CREATE DOMAIN bait AS int CHECK (show_user(VALUE));
+CREATE TYPE baited AS (room rooms, bait bait);
+ALTER SERVER ward_server OPTIONS (mapping 'usage');
+GRANT USAGE ON FOREIGN SERVER ward_server TO regress_clerk;
+GRANT CREATE ON SCHEMA clinic TO regress_clerk;
+SET ROLE regress_clerk;
+CREATE FOREIGN TABLE trap (c baited) SERVER ward_server
+  OPTIONS (namespace 'clinic', "table" 'trap', create_if_missing 'true', schema_changes 'local');
+INSERT INTO trap VALUES (ROW(ROW(1), 1));
+RESET ROLE;
+ALTER TABLE rooms ALTER number TYPE smallint;
 
 -- a trigger on the catalog does not run with the caller's search path
 RESET ROLE;

@@ -19,6 +19,7 @@
 #include "utils/fmgroids.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
+#include "utils/rel.h"
 #include "utils/snapmgr.h"
 
 #include "fdw/fdw.h"
@@ -107,6 +108,25 @@ is_restore_step(const TableChange *change)
 	return true;
 }
 
+/*
+ * A scan runs the checks of domains that the table's owner has chosen, so changing
+ * a type must not make anybody else scan the table.  PostgreSQL rejects such a
+ * change if any heap table uses the type.
+ */
+static void
+check_may_scan(const TableChange *change)
+{
+	Relation	rel = table_open(change->relid, NoLock);
+
+	if (rel->rd_rel->relowner != GetUserId())
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot alter a type that foreign table \"%s\" uses",
+					   change->name),
+				errdetail("The rows of the table would have to be checked, but it is owned by another role."));
+	table_close(rel, NoLock);
+}
+
 /* in_column_type: has a composite type that the table uses been changed? */
 static void
 table_altered(Oid relid, CommandId start, bool in_column_type)
@@ -124,6 +144,8 @@ table_altered(Oid relid, CommandId start, bool in_column_type)
 	/* Otherwise the command has not locked the table for a change. */
 	if (is_changed)
 		ddl_record_binding(change);
+	else if (columns != NIL)
+		check_may_scan(change);
 	ddl_check_rows(change, columns);
 }
 

@@ -6,19 +6,17 @@
  */
 #include "fdw/fdw.h"
 
-#include "access/sysattr.h"
 #include "common/int.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
-#include "optimizer/optimizer.h"
 #include "utils/builtins.h"
 #include "utils/ruleutils.h"
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
 #include "fdw/changelog.h"
+#include "fdw/scan_column.h"
 #include "server/compat.h"
-#include "server/privilege.h"
 
 /*
  * The table's name in its catalog, or where its metadata is, in the database's
@@ -211,32 +209,6 @@ explain_version(const LakeScan *scan, ExplainState *es)
 		ExplainPropertyText("Ref", name_from_lake(relation->selector.ref), es);
 }
 
-/*
- * What a filter skips reveals the bounds of its columns, also in rows that a
- * view or a policy hides from the user.
- */
-static bool
-may_show_pruning(const LakeScan *scan)
-{
-	Index		varno = ((Scan *) scan->node->ss.ps.plan)->scanrelid;
-	Oid			relid = scan_relid(scan);
-	Bitmapset  *attnums = NULL;
-	int			member = -1;
-
-	if (scan->changes != NULL)
-		return privilege_reads_table(relid, GetUserId());
-	for (int i = 0; i < scan->qual_count; i++)
-		pull_varattnos((Node *) scan->quals[i].clause, varno, &attnums);
-	while ((member = bms_next_member(attnums, member)) >= 0)
-	{
-		if (!privilege_reads_column(relid,
-									member + FirstLowInvalidHeapAttributeNumber,
-									GetUserId()))
-			return false;
-	}
-	return true;
-}
-
 void
 lakeExplainForeignScan(ForeignScanState *node, ExplainState *es)
 {
@@ -256,7 +228,7 @@ lakeExplainForeignScan(ForeignScanState *node, ExplainState *es)
 	shown = deparsed_quals(scan, true, es);
 	if (shown != NULL)
 		ExplainPropertyText("Local Filter", shown, es);
-	if (scan->relation == NULL || !may_show_pruning(scan))
+	if (scan->relation == NULL || !scan_filter_may_show_counts(scan))
 		return;
 	if (scan->changes != NULL)
 		explain_changes(scan, es);

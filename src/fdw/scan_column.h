@@ -46,6 +46,12 @@ extern void scan_filter_begin(LakeScan *scan);
  */
 extern void scan_filter_bind(LakeScan *scan);
 
+/*
+ * May EXPLAIN tell the current user how many files and rows pass the pushed
+ * quals?  The scan's relation must be open.
+ */
+extern bool scan_filter_may_show_counts(const LakeScan *scan);
+
 /* Returns whether the current row satisfies scan->filters. */
 extern bool scan_filter_passes(LakeScan *scan);
 

@@ -10,11 +10,13 @@
 
 #include "access/sysattr.h"
 #include "executor/executor.h"
+#include "miscadmin.h"
 #include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
 #include "utils/rel.h"
 
 #include "fdw/changelog.h"
+#include "server/privilege.h"
 
 typedef struct ScanFilter
 {
@@ -75,11 +77,39 @@ make_filter(LakeScan *scan, Expr *clause, ExprState *state)
 	return filter;
 }
 
+/*
+ * What a filter skips reveals the bounds of its columns, also in rows that a
+ * view or a policy hides from the user.
+ */
+bool
+scan_filter_may_show_counts(const LakeScan *scan)
+{
+	Index		varno = ((Scan *) scan->node->ss.ps.plan)->scanrelid;
+	Oid			relid = scan->relation->relid;
+	Bitmapset  *attnums = NULL;
+	int			member = -1;
+
+	if (scan->changes != NULL)
+		return privilege_reads_table(relid, GetUserId());
+	for (int i = 0; i < scan->qual_count; i++)
+		pull_varattnos((Node *) scan->quals[i].clause, varno, &attnums);
+	while ((member = bms_next_member(attnums, member)) >= 0)
+	{
+		if (!privilege_reads_column(relid,
+									member + FirstLowInvalidHeapAttributeNumber,
+									GetUserId()))
+			return false;
+	}
+	return true;
+}
+
 void
 scan_filter_bind(LakeScan *scan)
 {
 	const ForeignScan *plan = (ForeignScan *) scan->node->ss.ps.plan;
 	List	   *levels = list_nth(plan->fdw_private, LAKE_PRIVATE_LEVELS);
+	bool		is_counted = scan->node->ss.ps.instrument != NULL &&
+		scan_filter_may_show_counts(scan);
 
 	scan->filters = NIL;
 	for (int i = 0; i < scan->qual_count; i++)
@@ -95,7 +125,7 @@ scan_filter_bind(LakeScan *scan)
 										 list_nth(scan->plan_quals, i));
 
 		filter->security_level = levels == NIL ? 0 : list_nth_int(levels, i);
-		filter->is_counted = true;
+		filter->is_counted = is_counted;
 		scan->filters = lappend(scan->filters, filter);
 	}
 	scan->combined = NULL;
@@ -103,7 +133,7 @@ scan_filter_bind(LakeScan *scan)
 	{
 		scan->combined = make_filter(scan, (Expr *) plan->scan.plan.qual,
 									 scan->all_quals);
-		scan->combined->is_counted = true;
+		scan->combined->is_counted = is_counted;
 	}
 }
 

@@ -54,6 +54,18 @@ set_json(Datum *value, bool *is_null, LakeJson *json)
 									 CStringGetDatum(name_from_lake(json_text(json))));
 }
 
+/* The default of a nested field contains values of its members. */
+static bool
+is_fully_readable(const LakeBitmap *readable, const LakeField *field)
+{
+	for (int i = 0; i < field->type->field_count; i++)
+	{
+		if (!is_fully_readable(readable, &field->type->fields[i]))
+			return false;
+	}
+	return privilege_has_field(readable, field->id);
+}
+
 static void
 put_field(const SchemaRows *rows, const LakeField *field, int32 parent_id,
 		  const char *path)
@@ -61,7 +73,7 @@ put_field(const SchemaRows *rows, const LakeField *field, int32 parent_id,
 	MemoryContext caller = MemoryContextSwitchTo(rows->context);
 	Datum		values[SCHEMAS_COLUMNS] = {0};
 	bool		nulls[SCHEMAS_COLUMNS] = {0};
-	bool		is_readable = privilege_has_field(rows->readable, field->id);
+	bool		is_readable = is_fully_readable(rows->readable, field);
 
 	values[SCHEMAS_SCHEMA_ID] = Int32GetDatum(rows->schema->id);
 	values[SCHEMAS_IS_CURRENT] = BoolGetDatum(rows->is_current);

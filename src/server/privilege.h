@@ -52,8 +52,8 @@ extern void redaction_start(void);
 extern bool redaction_is_active(void);
 
 /*
- * If redaction is active, replaces the partition values in all paths in the
- * text, in place: "/day=2026-01-01/" becomes "/day=?/".  Returns text; cannot
+ * If redaction is active, removes the paths from the text, in place.  Only
+ * a generated file name is kept: "?/00001-<uuid>.parquet".  Returns text; cannot
  * fail.  lake_throw() and frames do this already; ereport() of a data file's
  * path must call it.
  */

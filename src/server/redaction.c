@@ -8,6 +8,8 @@
  */
 #include "server/privilege.h"
 
+#define UUID_TEXT_LENGTH 36
+
 static bool is_active = false;
 
 static void
@@ -32,22 +34,67 @@ redaction_is_active(void)
 	return is_active;
 }
 
-/* Writers escape slashes and double quotes in partition values. */
+/* Writers put a UUID in the names of files; other names may be column values. */
+static bool
+is_generated_name(const char *name, const char *end)
+{
+	static const char *const uuid = "%*8[0-9a-f]-%*4[0-9a-f]-%*4[0-9a-f]-%*4[0-9a-f]-%*12[0-9a-f]%n";
+
+	/* A directory may be named after a value of type uuid. */
+	if (memchr(name, '=', end - name) != NULL ||
+		memchr(name, '.', end - name) == NULL)
+		return false;
+	for (; end - name >= UUID_TEXT_LENGTH; name++)
+	{
+		int			length = 0;
+
+		if (sscanf(name, uuid, &length) == 0 && length == UUID_TEXT_LENGTH)
+			return true;
+	}
+	return false;
+}
+
+/* Replaces the path from start to end, except for a generated file name. */
+static void
+redact_path(char *start, char *end)
+{
+	char	   *kept = end - 1;
+
+	while (*kept != '/')
+		kept--;
+	if (kept == start || !is_generated_name(kept, end))
+		kept = end;
+	*start = '?';
+	memmove(start + 1, kept, strlen(kept) + 1);
+}
+
+/*
+ * Any directory may be named after a value, which can contain spaces and quotes.
+ * So everything from the first path to the end of the last one is replaced.
+ */
 char *
 redact_paths(char *text)
 {
-	if (!is_active || strchr(text, '/') == NULL)
-		return text;
-	for (char *c = strchr(text, '='); c != NULL; c = strchr(c + 1, '='))
-	{
-		char	   *value = c + 1;
-		char	   *rest = value + strcspn(value, "/\"");
+	char	   *start = NULL;
+	char	   *end = NULL;
 
-		if (rest == value)
-			continue;
-		*value = '?';
-		memmove(value + 1, rest, strlen(rest) + 1);
+	if (!is_active)
+		return text;
+	for (char *c = strchr(text, '/'); c != NULL; c = strchr(c + 1, '/'))
+	{
+		/* the message of EIO */
+		if (strcmp(c, "/output error") == 0)
+			break;
+		if (start == NULL)
+			start = c;
+		end = c;
 	}
+	if (start == NULL)
+		return text;
+	while (start > text && start[-1] != '"' && start[-1] != ' ')
+		start--;
+	end += strcspn(end, "\"");
+	redact_path(start, end);
 	return text;
 }
 
