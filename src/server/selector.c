@@ -113,11 +113,10 @@ selector_check_settings(Oid relid)
 void
 selector_report_unused(const char *command)
 {
-	if (selector_has_settings())
+	if (lake_branch[0] != '\0' || lake_as_of[0] != '\0')
 		ereport(NOTICE,
 				errmsg("parameter \"%s\" does not apply to %s",
-					   lake_branch[0] != '\0' ? "lakefdw.branch" :
-					   lake_as_of[0] != '\0' ? "lakefdw.as_of" : "lakefdw.wap_id",
+					   lake_branch[0] != '\0' ? "lakefdw.branch" : "lakefdw.as_of",
 					   command));
 }
 

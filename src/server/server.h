@@ -301,7 +301,7 @@ extern void selector_check_setting(Oid relid, const char *name,
 /* The same for all three settings that redirect a table. */
 extern void selector_check_settings(Oid relid);
 
-/* If one of them is set, reports in a notice that the command does not use it. */
+/* If they select a version, reports in a notice that the command ignores it. */
 extern void selector_report_unused(const char *command);
 
 /* Is any of lakefdw.as_of, lakefdw.branch and lakefdw.wap_id set? */
