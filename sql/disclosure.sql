@@ -155,7 +155,7 @@ CREATE FOREIGN TABLE trap (c baited) SERVER ward_server
   OPTIONS (namespace 'clinic', "table" 'trap', create_if_missing 'true', schema_changes 'local');
 INSERT INTO trap VALUES (ROW(ROW(1), 1));
 RESET ROLE;
-ALTER TABLE rooms ALTER number TYPE smallint;
+SELECT left(error_of('ALTER TABLE rooms ALTER number TYPE smallint'), 5);
 
 -- a trigger on the catalog does not run with the caller's search path
 RESET ROLE;
