@@ -169,11 +169,12 @@ follow_hint(LakeArena *arena, LakeStore *store, const char *directory,
 {
 	size_t		digits;
 	int64_t		number = parse_digits(hint, &digits);
+	const char *hinted;
 	const char *found;
 
 	if (digits == 0 || hint[digits] != '\0')
 		return NULL;
-	found = metadata_find_version(arena, store, directory, number);
+	found = hinted = metadata_find_version(arena, store, directory, number);
 	for (int probes = 0; found != NULL; probes++)
 	{
 		const char *next;
@@ -187,6 +188,11 @@ follow_hint(LakeArena *arena, LakeStore *store, const char *directory,
 			break;
 		found = next;
 	}
+	/* The higher numbers may have been left behind by a dropped table. */
+	if (found != hinted)
+		metadata_check_same_table(arena, store, directory,
+								  strrchr(hinted, '/') + 1,
+								  strrchr(found, '/') + 1);
 	return found;
 }
 

@@ -52,21 +52,31 @@ read_uuid(const IdentityCheck *check, const char *name)
 }
 
 static void
-check_file(IdentityCheck *check, const MetadataFile *file)
+check_file(IdentityCheck *check, const char *name)
 {
 	const char *uuid;
 
-	if (strcmp(file->entry->name, check->newest) == 0)
+	if (strcmp(name, check->newest) == 0)
 		return;
 	if (check->uuid == NULL)
 		check->uuid = read_uuid(check, check->newest);
-	uuid = read_uuid(check, file->entry->name);
+	uuid = read_uuid(check, name);
 	if (uuid[0] != '\0' && check->uuid[0] != '\0' &&
 		strcmp(uuid, check->uuid) != 0)
 		lake_throw_hint(LAKE_ERROR_CORRUPT,
 						"If the table was dropped and recreated, delete the old table's metadata files, or use the option metadata_location.",
 						"cannot identify the current table in \"%s\": \"%s\" and \"%s\" have different table UUIDs",
-						check->directory, check->newest, file->entry->name);
+						check->directory, check->newest, name);
+}
+
+void
+metadata_check_same_table(LakeArena *arena, LakeStore *store,
+						  const char *directory, const char *older,
+						  const char *newest)
+{
+	IdentityCheck check = {arena, store, directory, newest, NULL};
+
+	check_file(&check, older);
 }
 
 /* Sorts by naming scheme, then by descending number. */
@@ -113,11 +123,11 @@ metadata_check_one_table(LakeArena *arena, LakeStore *store,
 			(file->name.number != above->name.number - 1 &&
 			 breaks++ < MAX_BREAKS))
 		{
-			check_file(&check, above);
-			check_file(&check, file);
+			check_file(&check, above->entry->name);
+			check_file(&check, file->entry->name);
 		}
 	}
 	if (count > 0)
-		check_file(&check, last_written);
+		check_file(&check, last_written->entry->name);
 	lake_arena_destroy(scratch);
 }

@@ -36,4 +36,9 @@ extern void metadata_check_one_table(LakeArena *arena, LakeStore *store,
 									 const LakeListEntry *entries,
 									 size_t entry_count, const char *newest);
 
+/* Throws CORRUPT if the two named files of a directory have different UUIDs. */
+extern void metadata_check_same_table(LakeArena *arena, LakeStore *store,
+									  const char *directory, const char *older,
+									  const char *newest);
+
 #endif							/* LAKE_METASTORE_INT_H */

@@ -300,7 +300,21 @@ files_of_two_tables_are_an_error(LakeArena *arena)
 	}
 }
 
+static void
+a_hint_is_not_followed_into_another_table(LakeArena *arena)
+{
+	MemoryStore *memory = memory_store_create(arena);
+
+	memory_store_put_text(memory, META "version-hint.text", "1");
+	memory_store_put_text(memory, META "v1.metadata.json", "{\"table-uuid\":\"a\"}");
+	memory_store_put_text(memory, META "v2.metadata.json", "{\"table-uuid\":\"a\"}");
+	CHECK_STRING(find(arena, memory), META "v2.metadata.json");
+	memory_store_put_text(memory, META "v3.metadata.json", "{\"table-uuid\":\"b\"}");
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "different table UUIDs", find(arena, memory));
+}
+
 static const UnitTest tests[] = {
+	UNIT(a_hint_is_not_followed_into_another_table),
 	UNIT(the_highest_number_wins_not_the_last_name),
 	UNIT(a_file_that_has_no_version_yet_is_none),
 	UNIT(gzip_names_count_in_both_spellings),
