@@ -92,7 +92,7 @@ END $$;
 CALL harmful('{"write.manifest.compression-codec": "x", "write.manifest.compression-level": "99",
   "write.parquet.compression-level": "99", "write.metadata.compression-codec": "zstd", "write.summary.partition-limit": "x",
   "commit.manifest.target-size-bytes": "0", "write.metadata.previous-versions-max": "x", "commit.manifest-merge.enabled": true,
-  "write.data.path": "/nowhere", "write.metadata.path": "/nowhere"}');
+  "write.data.path": "/nowhere", "write.metadata.path": "/nowhere", "write.metadata.delete-after-commit.enabled": true}');
 \! chmod a-w "$LAKE_WORK"/table_properties/n/t*/data
 SELECT try('INSERT INTO t VALUES (3)');
 \! chmod u+w "$LAKE_WORK"/table_properties/n/t*/data

@@ -151,8 +151,8 @@ leftovers_queue_metadata(const LakeRelation *relation, const char *former,
 	size_t		old_count;
 	size_t		count;
 
-	if (!iceberg_property_bool(old, "write.metadata.delete-after-commit.enabled",
-							   false))
+	/* This may be the commit that repairs a malformed value. */
+	if (!iceberg_property_is_true(old, "write.metadata.delete-after-commit.enabled"))
 		return;
 	old_log = iceberg_metadata_log(arena, old, &old_count);
 	log = iceberg_metadata_log(arena, lake_table_at(relation, next), &count);

@@ -495,6 +495,9 @@ extern const char *iceberg_creation_mismatch(LakeArena *arena, LakeStore *store,
  */
 extern const char *iceberg_property(const LakeTable *table, const char *key);
 
+/* Is the value the string "true", in any case?  A malformed value is no error. */
+extern bool iceberg_property_is_true(const LakeTable *table, const char *key);
+
 /* as Java reads it: everything but "true", in any case, is false */
 extern bool iceberg_property_bool(const LakeTable *table, const char *key,
 								  bool if_unset);

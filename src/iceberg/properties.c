@@ -9,6 +9,8 @@
  */
 #include "iceberg/commit_int.h"
 
+#include <strings.h>
+
 #include "base/json.h"
 
 /* the bytes of a string, in arena; raw: what stands between its quotes */
@@ -151,6 +153,15 @@ properties_have_value(const LakeTable *table, const char *key,
 	if (property == NULL || property->value == NULL)
 		return value == NULL;
 	return value != NULL && strcmp(property->value, value) == 0;
+}
+
+bool
+iceberg_property_is_true(const LakeTable *table, const char *key)
+{
+	const IcebergProperty *property = find_property(table, key);
+
+	return property != NULL && property->fault == NULL &&
+		property->value != NULL && strcasecmp(property->value, "true") == 0;
 }
 
 int
