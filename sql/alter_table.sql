@@ -64,6 +64,13 @@ DO $$ BEGIN
 END $$;
 ALTER TABLE report DROP tag, ALTER id TYPE bigint;
 SELECT cost, id FROM report WHERE cost = 1;
+-- A dump's settings let two columns read one field, but never write it.
+BEGIN;
+SET LOCAL check_function_bodies = off;
+CREATE FOREIGN TABLE doubled (id int, cost int) SERVER ddl OPTIONS (namespace 'n', table 'goods');
+ALTER TABLE doubled ALTER cost OPTIONS (column_name 'id');
+UPDATE doubled SET cost = 0;
+ROLLBACK;
 -- Hiding a required column makes INSERT impossible, so it has to be asked for.
 ALTER TABLE report DROP cost;
 ALTER FOREIGN TABLE report OPTIONS (schema_changes 'local'), DROP cost;

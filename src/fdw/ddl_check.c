@@ -95,6 +95,10 @@ check_dropped(const ColumnChange *column)
 	if (table->after.parsed.shares_schema)
 		report_unsupported(column, "drop",
 						   "The lake table still has the column", true);
+	ereport(NOTICE,
+			errmsg("column \"%s\" of foreign table \"%s\" remains in the lake table",
+				   column->path, table->name),
+			errdetail("Its values are not deleted, and adding the column again will show them."));
 }
 
 /* Rejects a column without a field, unless the command is not to blame. */
