@@ -114,6 +114,18 @@ COMMIT;
 DELETE FROM twice3 WHERE id = 1;
 SELECT array_agg(id ORDER BY id) FROM twice3;
 
+\echo == the second entry has another spelling, in a partition that the scan prunes
+CALL make('pruned', 'id int, p text', $$, format_version '3', partition_by 'p'$$, '{"write.delete.mode": "merge-on-read"}');
+INSERT INTO pruned VALUES (1, 'a'), (2, 'a');
+SELECT replace(data_file('pruned'), '/p=a/', '/p=a//') AS first \gset
+INSERT INTO pruned VALUES (1, 'bb'), (2, 'bb');
+SELECT redirect(manifest('pruned'), data_file('pruned'), :'first');
+\set VERBOSITY sqlstate
+DELETE FROM pruned WHERE id = 1 AND p = 'a';
+UPDATE pruned SET id = 3 WHERE id = 1 AND p = 'a';
+\set VERBOSITY default
+SELECT count(*) FROM pruned;
+
 \echo == the second entry is committed between the statement and COMMIT
 CREATE PROCEDURE race(name text) LANGUAGE plpgsql AS $$
 DECLARE
@@ -223,6 +235,12 @@ SELECT * FROM defaults ORDER BY id;
 UPDATE defaults SET p = '{"y": 8}' WHERE id = 1;
 UPDATE narrow SET p.x = 2 WHERE id IN (1, 5);
 SELECT id, p FROM defaults WHERE id IN (1, 5) ORDER BY id;
+-- Columns declared by hand get the default too, unless they have their own.
+CREATE FOREIGN TABLE by_hand (id int, s varchar(20), d float8 DEFAULT 1) SERVER other_engines OPTIONS (namespace 'n', "table" 'defaults');
+ALTER TABLE by_hand ADD n numeric;
+INSERT INTO by_hand VALUES (6, DEFAULT) RETURNING *;
+ALTER TABLE by_hand ALTER n DROP DEFAULT, ALTER s TYPE text;
+INSERT INTO by_hand VALUES (7) RETURNING *;
 
 \echo == columns of type unknown
 CALL make('unknowns', 'absent int, id int, p pair, n numeric(4,1)', $$, format_version '3', partition_by 'p.y'$$);

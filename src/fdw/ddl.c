@@ -23,6 +23,7 @@
 #include "utils/snapmgr.h"
 
 #include "fdw/fdw.h"
+#include "fdw/import_default.h"
 #include "server/lake_objects.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_ddl_end);
@@ -41,9 +42,22 @@ has_field_ids(const TableChange *change)
 	return false;
 }
 
+/* Gives the columns that the command added the write-defaults of their fields. */
+static void
+import_defaults(const TableChange *change)
+{
+	for (int i = 0; i < change->column_count; i++)
+	{
+		const LakeField *field = change->after.columns[i].field;
+
+		if (field != NULL && !change->before.columns[i].is_stored)
+			import_column_default(change->relid, i + 1, field);
+	}
+}
+
 /*
  * A plain declaration is not checked, since the lake table may be created later.
- * A restored one has no column options yet, so the lake is not accessed for it.
+ * The lake is not accessed for a restored one; see is_restore_step.
  */
 static void
 table_created(Oid relid, const CreateStmt *statement, CommandId start)
@@ -63,6 +77,9 @@ table_created(Oid relid, const CreateStmt *statement, CommandId start)
 		ddl_record_binding(change);
 		ddl_check_rows(change, columns);
 	}
+	else if (check_function_bodies)
+		ddl_bind(change);
+	import_defaults(change);
 }
 
 static void
@@ -147,6 +164,7 @@ table_altered(Oid relid, CommandId start, bool in_column_type)
 	else if (columns != NIL)
 		check_may_scan(change);
 	ddl_check_rows(change, columns);
+	import_defaults(change);
 }
 
 /* ---- finding the affected tables ---- */

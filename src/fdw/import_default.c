@@ -6,10 +6,13 @@
  */
 #include "postgres.h"
 
+#include "access/table.h"
+#include "executor/spi.h"
 #include "parser/parse_type.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
+#include "utils/rel.h"
 
 #include "fdw/import_default.h"
 #include "server/server.h"
@@ -73,22 +76,69 @@ output_exactly(Datum value, Oid type_oid)
 	return text;
 }
 
-char *
-import_default_literal(const LakeField *field, const char *type_name)
+static char *
+default_literal(const LakeField *field, Oid type_oid, int32 typmod)
 {
 	ColumnConverter *converter;
-	Oid			type_oid;
-	int32		typmod;
 	Datum		value;
 
-	if (field->write_default == NULL)
-		return NULL;
-	/* The last argument is a bool in 15 and a pointer in later versions. */
-	parseTypeString(type_name, &type_oid, &typmod, 0);
 	converter = column_converter_create(CurrentMemoryContext, field->type,
 										type_oid, typmod,
 										name_from_lake(field->name));
 	if (!convert_default(field, converter, &value))
 		return NULL;
 	return quote_literal_cstr(output_exactly(value, type_oid));
+}
+
+char *
+import_default_literal(const LakeField *field, const char *type_name)
+{
+	Oid			type_oid;
+	int32		typmod;
+
+	if (field->write_default == NULL)
+		return NULL;
+	/* The last argument is a bool in 15 and a pointer in later versions. */
+	parseTypeString(type_name, &type_oid, &typmod, 0);
+	return default_literal(field, type_oid, typmod);
+}
+
+static bool
+has_local_default(Oid relid, AttrNumber attnum)
+{
+	Relation	rel = table_open(relid, NoLock);
+	Form_pg_attribute attribute = TupleDescAttr(RelationGetDescr(rel), attnum - 1);
+	bool		result = attribute->atthasdef || attribute->attidentity != '\0' ||
+		get_typdefault(attribute->atttypid) != NULL;
+
+	table_close(rel, NoLock);
+	return result;
+}
+
+void
+import_column_default(Oid relid, AttrNumber attnum, const LakeField *field)
+{
+	Oid			type_oid;
+	int32		typmod;
+	Oid			collation;
+	char	   *literal;
+	char	   *sql;
+
+	if (field->write_default == NULL || has_local_default(relid, attnum))
+		return;
+	get_atttypetypmodcoll(relid, attnum, &type_oid, &typmod, &collation);
+	type_oid = getBaseTypeAndTypmod(type_oid, &typmod);
+	if (!typemap_is_readable(field->type, type_oid, typmod))
+		return;
+	literal = default_literal(field, type_oid, typmod);
+	if (literal == NULL)
+		return;
+	sql = psprintf("ALTER FOREIGN TABLE ONLY %s ALTER %s SET DEFAULT %s",
+				   quote_qualified_identifier(get_namespace_name(get_rel_namespace(relid)),
+											  get_rel_name(relid)),
+				   quote_identifier(get_attname(relid, attnum, false)), literal);
+	SPI_connect();
+	if (SPI_execute(sql, false, 0) != SPI_OK_UTILITY)
+		elog(ERROR, "could not set the default of a column");
+	SPI_finish();
 }

@@ -4,6 +4,8 @@
 #ifndef LAKE_IMPORT_DEFAULT_H
 #define LAKE_IMPORT_DEFAULT_H
 
+#include "access/attnum.h"
+
 #include "table/type.h"
 
 /*
@@ -14,5 +16,12 @@
  */
 extern char *import_default_literal(const LakeField *field,
 									const char *type_name);
+
+/*
+ * Makes the field's write-default the DEFAULT of a column that was declared by
+ * hand, unless the column or its domain has one.  The table must be locked.
+ */
+extern void import_column_default(Oid relid, AttrNumber attnum,
+								  const LakeField *field);
 
 #endif							/* LAKE_IMPORT_DEFAULT_H */

@@ -15,12 +15,14 @@
 
 #include "table/duplicate_files.h"
 
+/* A merge-on-read commit to a larger table does not read all data manifests. */
+#define MAX_FILES_TO_CHECK 5000
+
 /* a file of ChangeSet.removed */
 typedef struct RemovedState
 {
 	const RemovedFile *file;
 	int			attempt;		/* that found it last */
-	int			counted;		/* last attempt that counted an entry for it */
 } RemovedState;
 
 /* a manifest of some head without what goes, written for that or another one */
@@ -43,6 +45,8 @@ struct Removal
 	/* by comparable path of a data file -> RemovedFile, WrittenFile */
 	BytesMap	data_paths;
 	BytesMap	vectors;		/* new ones by the file that they are of */
+	BytesMap	changed;		/* files with deleted rows -> int, the last
+								 * attempt that found an entry */
 	BytesMap	filtered;		/* see commit_source_key -> Filtered */
 	LakeBuffer	key;
 
@@ -143,6 +147,18 @@ add_vector(Removal *removal, const WrittenFile *file)
 	bytes_map_add(&removal->vectors, path, removal);
 }
 
+/* Notes a data file whose rows an UPDATE or DELETE has changed. */
+static void
+add_changed(Removal *removal, const char *location)
+{
+	LakeBytes	path = text_bytes(location_comparable(removal->arena, location));
+
+	if (removal->changes->read_count > 0 && !removal->changes->removes_all &&
+		bytes_map_find(&removal->changed, path) == NULL)
+		bytes_map_add(&removal->changed, path,
+					  lake_alloc(removal->arena, sizeof(int)));
+}
+
 Removal *
 removal_create(LakeArena *arena, const ChangeSet *changes)
 {
@@ -155,13 +171,20 @@ removal_create(LakeArena *arena, const ChangeSet *changes)
 	bytes_map_init(&removal->by_key, arena);
 	bytes_map_init(&removal->data_paths, arena);
 	bytes_map_init(&removal->vectors, arena);
+	bytes_map_init(&removal->changed, arena);
 	bytes_map_init(&removal->filtered, arena);
 	buffer_init(&removal->key, arena);
 	removal->state_count = changes->removed_count;
 	removal->states = lake_alloc_array(arena, (size_t) changes->removed_count,
 									   sizeof *removal->states);
 	for (int i = 0; i < changes->removed_count; i++)
+	{
 		add_removed(removal, &changes->removed[i], &removal->states[i]);
+		if (!changes->removed[i].is_deletes)
+			add_changed(removal, changes->removed[i].path);
+	}
+	for (int i = 0; i < changes->referenced_count; i++)
+		add_changed(removal, changes->referenced[i]);
 	for (int i = 0; i < changes->added_count; i++)
 	{
 		if (changes->added[i]->kind == WRITTEN_DELETION_VECTOR)
@@ -225,23 +248,41 @@ is_removed(LakeCommit *commit, const LiveFile *file)
 /* ---- looking through manifests ---- */
 
 /*
- * UPDATE and DELETE have rewritten the file's surviving rows once, so removing a
- * second entry would lose rows.  The statement cannot notice an entry that its
- * scan pruned or that a concurrent commit has added.
+ * Rows are identified by file and position, so changing a file that has a second
+ * entry would lose that entry's rows.  The statement cannot notice an entry that
+ * its scan pruned or that a concurrent commit has added.
  */
 static void
 check_first_entry(LakeCommit *commit, const char *path)
 {
-	Removal    *removal = commit->removal;
-	RemovedState *state;
+	const BytesMap *changed = &commit->removal->changed;
+	int		   *seen_in;
 
-	if (removal->changes->read_count == 0 || removal->changes->removes_all)
+	if (changed->count == 0)
 		return;
-	state = bytes_map_find(&removal->by_key,
-						   file_key(&removal->key, false, text_bytes(path), -1));
-	if (state->counted == commit->attempt)
+	seen_in = bytes_map_find(changed,
+							 text_bytes(location_comparable(commit->scratch,
+															path)));
+	if (seen_in == NULL)
+		return;
+	if (*seen_in == commit->attempt)
 		duplicate_file_throw(path);
-	state->counted = commit->attempt;
+	*seen_in = commit->attempt;
+}
+
+/* Should data manifests be read for that check alone? */
+static bool
+wants_entry_check(const Removal *removal, const ManifestFile *manifests,
+				  size_t count)
+{
+	int64_t		left = MAX_FILES_TO_CHECK;
+
+	for (size_t i = 0; i < count && left >= 0; i++)
+	{
+		if (!manifests[i].has_deletes && manifests[i].live_files > 0)
+			left -= manifests[i].live_files;
+	}
+	return removal->changed.count > 0 && left >= 0;
 }
 
 /* does some data file of the manifest go?  Notes the age of the others. */
@@ -258,11 +299,9 @@ look_at_data(LakeCommit *commit, const ManifestContents *contents)
 			.path = text_bytes(data->path),
 		.sequence_number = data->sequence_number};
 
+		check_first_entry(commit, data->path);
 		if (is_removed(commit, &file))
-		{
-			check_first_entry(commit, data->path);
 			is_concerned = true;
-		}
 		else if (file.sequence_number < removal->oldest_data)
 			removal->oldest_data = file.sequence_number < 0 ? 0 :
 				file.sequence_number;
@@ -452,7 +491,8 @@ removal_apply(LakeCommit *commit, const ManifestFile *manifests, size_t count,
 {
 	Removal    *removal = commit->removal;
 	bool		looks = removal->has_data ||
-		(has_deletes && (removal->has_deletes || removal->vectors.count > 0));
+		(has_deletes ? removal->has_deletes || removal->vectors.count > 0 :
+		 wants_entry_check(removal, manifests, count));
 
 	/* data comes first: what is new has the number of this commit */
 	if (!has_deletes)
