@@ -70,3 +70,14 @@ SELECT twin($$UPDATE t SET v = undo('DELETE FROM t')$$);
 SELECT twin($$UPDATE t SET v = run('UPDATE t SET v = 1 WHERE id = 5') FROM generate_series(1, 2) WHERE id < 5$$);
 SELECT twin($$WITH w AS (UPDATE t SET v = run('SELECT fill(1)') RETURNING id) DELETE FROM t WHERE id <= (SELECT max(id) FROM w)$$);
 SELECT twin($$WITH w AS (UPDATE t SET v = run('SELECT fill(1)')) DELETE FROM t$$);
+-- A statement whose table gets another history or branch meanwhile must not change the wrong rows.
+SELECT count(lake.create_branch('t', 'side'));
+CREATE FOREIGN TABLE side () SERVER nested_commands OPTIONS (namespace 'nested_commands', "table" 't', ref 'side');
+SELECT outcome('nc_lake', block) FROM unnest(ARRAY[
+  $$WITH w AS (DELETE FROM side WHERE id = 1) DELETE FROM t WHERE id = 2$$,
+  $$PERFORM lake.create_tag('t', 'x'); WITH w AS (UPDATE side SET v = 1 WHERE id = 1) DELETE FROM t WHERE id = 2$$,
+  $$PERFORM lake.create_tag('t', 'x'); WITH w AS (DELETE FROM t WHERE id = 1) INSERT INTO side VALUES (6)$$,
+  $$INSERT INTO t VALUES (100); DELETE FROM t WHERE id = (SELECT run('SELECT lake.create_tag(''t'', ''x'')'))$$,
+  $$INSERT INTO t VALUES (100); UPDATE t SET v = 1 WHERE id = (SELECT run('INSERT INTO side VALUES (6)'))$$]) block;
+-- After its last row, that is harmless.
+SELECT outcome('nc_lake', $$UPDATE t SET v = 1 WHERE id = 1 RETURNING run('DELETE FROM side') INTO r$$);

@@ -58,13 +58,20 @@ commit_timer_stop(void)
 	is_expired = false;
 }
 
-const char *
-commit_timer_expired(void)
+void
+commit_timer_rethrow(void)
 {
-	if (!is_expired)
-		return NULL;
-	return is_table_timeout ? "commit.retry.total-timeout-ms" :
-		"lakefdw.commit_timeout";
+	ErrorData  *error;
+
+	if (!is_expired || geterrcode() != ERRCODE_QUERY_CANCELED)
+		PG_RE_THROW();
+	error = CopyErrorData();
+	FlushErrorState();
+	error->message = pstrdup("canceling commit due to lake commit timeout");
+	error->detail = psprintf("The commit took longer than %s allows.",
+							 is_table_timeout ? "commit.retry.total-timeout-ms" :
+							 "lakefdw.commit_timeout");
+	ReThrowError(error);
 }
 
 void

@@ -19,8 +19,11 @@ extern void commit_timer_start(void);
 /* Stops both timeouts.  Must be called however the commit ends. */
 extern void commit_timer_stop(void);
 
-/* The name of the setting or property that canceled the commit, or NULL. */
-extern const char *commit_timer_expired(void);
+/*
+ * Call in PG_CATCH, outside ErrorContext.  Rethrows the error; if one of the
+ * timeouts caused it, the message says so instead of blaming a user request.
+ */
+extern _Noreturn void commit_timer_rethrow(void);
 
 /*
  * Call before the first attempt.  Unless lakefdw.commit_timeout overrides it,

@@ -62,8 +62,7 @@ lakeBeginDirectModify(ForeignScanState *node, int eflags)
 	MemoryContext caller = MemoryContextSwitchTo(estate->es_query_cxt);
 
 	if ((eflags & EXEC_FLAG_EXPLAIN_ONLY) == 0)
-		modify_begin_direct_delete(node->ss.ss_currentRelation,
-								   estate->es_snapshot);
+		modify_begin_direct_delete(node->ss.ss_currentRelation, estate);
 	MemoryContextSwitchTo(caller);
 	lakeBeginForeignScan(node, eflags);
 }

@@ -284,9 +284,12 @@ check_delete(const LakeModify *modify)
 }
 
 void
-modify_begin_direct_delete(Relation rel, Snapshot snapshot)
+modify_begin_direct_delete(Relation rel, EState *estate)
 {
-	check_delete(create_modify(rel, snapshot, STAGED_DELETE));
+	LakeModify *modify = create_modify(rel, estate->es_snapshot, STAGED_DELETE);
+
+	check_delete(modify);
+	(void) statement_target(estate, modify->table);
 }
 
 static AttrNumber

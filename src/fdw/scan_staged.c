@@ -91,7 +91,8 @@ staged_scan_bind(LakeScan *scan)
 	if (scan->explain_only || relation->branch == NULL)
 		return;
 	curcid = scan->node->ss.ps.state->es_snapshot->curcid;
-	table = scan->wants_tid ? staged_find(relation) :
+	table = scan->wants_tid ?
+		statement_target_log(scan->node->ss.ps.state, relation) :
 		staged_find_visible(relation, curcid);
 	if (table == NULL)
 	{

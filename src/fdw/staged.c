@@ -130,12 +130,7 @@ staged_note(StagedTable *table)
 
 	if (table->is_settling)
 		return;
-	/* what it came to is there already, without what would follow now */
-	if (table->is_sealed)
-		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_IN_USE),
-				 errmsg("history of foreign table \"%s\" was changed while a statement was writing to it",
-						table->relation->name)));
+	staged_check_unsealed(table);
 	/* a command that touches no heap must count as one all the same */
 	cid = GetCurrentCommandId(true);
 	nest_level = GetCurrentTransactionNestLevel();
@@ -297,7 +292,7 @@ pin_table(StagedTable *table, const LakeRelation *relation)
 static bool
 is_unused(const StagedTable *table)
 {
-	return table->rows == NULL && table->sink == NULL &&
+	return table->rows == NULL && table->sink == NULL && table->writers == 0 &&
 		table->registered_count == 0 && table->extent.operations == 0;
 }
 

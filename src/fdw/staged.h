@@ -194,7 +194,7 @@ extern _Noreturn void conflict_throw(const LakeRelation *base,
 /* ---- modify.c ---- */
 
 /* begins to change a table by a DELETE that no ModifyTable node drives */
-extern void modify_begin_direct_delete(Relation rel, Snapshot snapshot);
+extern void modify_begin_direct_delete(Relation rel, EState *estate);
 
 /* ---- lock.c ---- */
 

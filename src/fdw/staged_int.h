@@ -253,6 +253,9 @@ extern void staged_check_table(const StagedTable *table, const LakeTable *lake,
 extern void staged_check_version(StagedTable *table,
 								 const LakeRelation *relation, StagedUse use);
 
+/* Throws 55006 if the log has ended, so that further changes would be lost. */
+extern void staged_check_unsealed(const StagedTable *table);
+
 /* Forgets everything that a log without rows has derived from the schema. */
 extern void staged_reset_layout(StagedTable *table);
 
@@ -275,9 +278,10 @@ extern void staged_validate_read(StagedTable *table,
 
 /*
  * A commit does not describe rows that were deleted before a TRUNCATE.  Throws
- * 40001 if one of them is missing from the committed version at location.
+ * 40001 if one of them is missing from the version at location, on which the
+ * chain's commit with index step is about to be built.
  */
-extern void staged_validate_truncated(const StagedTable *table,
+extern void staged_validate_truncated(const StagedTable *table, int step,
 									  const char *location);
 
 /* ---- staged_chain.c ---- */

@@ -154,6 +154,17 @@ staged_check_version(StagedTable *table, const LakeRelation *relation,
 					   "The statement reads an older version than the one that this transaction has changed.");
 }
 
+void
+staged_check_unsealed(const StagedTable *table)
+{
+	if (table->is_sealed)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_IN_USE),
+				 errmsg("history of foreign table \"%s\" was changed while a statement was writing to it",
+						table->relation->name),
+				 errhint("Use a separate statement to change the history or to write to another branch.")));
+}
+
 /* ---- choosing the layout ---- */
 
 void

@@ -132,13 +132,17 @@ staged_validate_read(StagedTable *table, const LakeRelation *relation)
 }
 
 void
-staged_validate_truncated(const StagedTable *table, const char *location)
+staged_validate_truncated(const StagedTable *table, int step,
+						  const char *location)
 {
-	const StagedTable *first = staged_first(table);
-
-	if (first->extent.is_truncated && first->extent.deletes > 0)
-		(void) staged_validate_deletes(first,
-									   relation_at(first->relation, location));
+	for (const StagedTable *log = table; log != NULL; log = log->former)
+	{
+		if (list_length(log->commits) == step && log->extent.is_truncated &&
+			log->extent.deletes > 0 &&
+			strcmp(location, log->relation->table->metadata_location) != 0)
+			(void) staged_validate_deletes(log,
+										   relation_at(log->relation, location));
+	}
 }
 
 /* ---- moving the log ---- */
@@ -159,6 +163,8 @@ rebuild_chain(StagedTable *table, StagedBase *onto)
 	{
 		CommitAttempt attempt;
 
+		staged_validate_truncated(table, foreach_current_index(cell),
+								  head->metadata_location);
 		commit = head->format->commit_copy(lake_arena_of(CurrentMemoryContext),
 										   lfirst(cell), commit,
 										   staged_make_prefix());

@@ -113,6 +113,21 @@ statement_target(EState *estate, StagedTable *table)
 	return target;
 }
 
+StagedTable *
+statement_target_log(EState *estate, const LakeRelation *relation)
+{
+	ListCell   *cell;
+
+	foreach(cell, open_statement(estate)->targets)
+	{
+		const StatementTarget *target = lfirst(cell);
+
+		if (strcmp(target->table->key, relation->key) == 0)
+			staged_check_unsealed(target->table);
+	}
+	return staged_find(relation);
+}
+
 bool
 statement_has_deleted(const StatementTarget *target, RowNumber number)
 {

@@ -49,4 +49,12 @@ extern bool statement_delete_row(StatementTarget *target, RowNumber number,
 extern bool statement_delete_file(StatementTarget *target,
 								  const ScanTask *task, uint64 *rows);
 
+/*
+ * Returns the log in which an UPDATE or DELETE numbers the relation's rows.  Throws
+ * 55006 if a change of history or a write to another branch has ended the log
+ * that the statement began with, because the next one describes other rows.
+ */
+extern StagedTable *statement_target_log(EState *estate,
+										 const LakeRelation *relation);
+
 #endif							/* LAKE_STATEMENT_H */

@@ -129,6 +129,7 @@ build_steps(TableCommit *commit, int first, const LakeTable *head)
 	{
 		LakeCommit *step = list_nth(commit->steps, i);
 
+		staged_validate_truncated(commit->table, i, location);
 		commit->attempt = head->format->commit_build(step, head);
 		if (commit->attempt.metadata_location == NULL)
 			throw_conflict(commit->pointer, commit->attempt.conflict_kind,
@@ -195,8 +196,6 @@ build(TableCommit *commit)
 		return;
 	head = lake_table_at(commit->base, location);
 	staged_check_table(commit->table, head, true);
-	if (strcmp(location, base->metadata_location) != 0)
-		staged_validate_truncated(commit->table, location);
 	build_on(commit, head);
 }
 
@@ -427,11 +426,7 @@ begin_commits(Commits *commits)
 static void
 add_context(void *arg)
 {
-	if (commit_timer_expired() != NULL)
-		errcontext("committing lake tables, for longer than %s allows",
-				   commit_timer_expired());
-	else
-		errcontext("committing lake tables");
+	errcontext("committing lake tables");
 }
 
 static void
@@ -457,10 +452,19 @@ pre_commit(void)
 											ALLOCSET_DEFAULT_SIZES);
 	caller = MemoryContextSwitchTo(commits.context);
 	commit_timer_start();
-	stop_point("before-put");
-	begin_commits(&commits);
-	if (commits.count > 0)
-		commit_tables(&commits);
+	PG_TRY();
+	{
+		stop_point("before-put");
+		begin_commits(&commits);
+		if (commits.count > 0)
+			commit_tables(&commits);
+	}
+	PG_CATCH();
+	{
+		MemoryContextSwitchTo(caller);
+		commit_timer_rethrow();
+	}
+	PG_END_TRY();
 	commit_timer_stop();
 	file_pointer_rest();
 	MemoryContextSwitchTo(caller);

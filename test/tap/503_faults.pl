@@ -250,7 +250,7 @@ foreach my $place (@everywhere, 'after-swap', 'before-commit-record')
 	do_sql($other, "SELECT pg_advisory_lock(hashtext('$place'));");
 	do_sql($session, "SET lakefdw.stop_point = '$place';");
 	like(overdue("commit_timeout, $place", '57014', "lakefdw.commit_timeout = '50ms'"),
-		qr/committing lake tables, for longer than lakefdw.commit_timeout allows/, '... and why')
+		qr/due to lake commit timeout.*longer than lakefdw.commit_timeout allows/s, '... and why')
 		if $place ne 'before-commit-record';
 	overdue("statement_timeout of a procedure that commits, $place", '57014', "statement_timeout = '50ms'",
 		'CALL add(-1);');

@@ -28,7 +28,7 @@ set_retry('t', 'total-timeout-ms' => 0);
 is(do_sql($session, 'INSERT INTO t VALUES (1);'), '', 'an uncontended commit never times out');
 set_retry('t', 'total-timeout-ms' => 50);
 do_sql($other, 'BEGIN; SELECT FROM lake.iceberg_tables FOR UPDATE;');
-like(do_sql($session, $_), qr/57014.*longer than commit.retry.total-timeout-ms/s, "the table's timeout: $_")
+like(do_sql($session, $_), qr/57014.*commit timeout.*longer than commit.retry.total-timeout-ms/s, "the table's timeout: $_")
 	foreach 'INSERT INTO t VALUES (2);', "BEGIN; SELECT lake.create_tag('t', 'x'); COMMIT;";
 like(do_sql($session, "BEGIN; SET LOCAL lakefdw.commit_timeout = 200; INSERT INTO t VALUES (2); COMMIT;"),
 	qr/57014.*longer than lakefdw.commit_timeout/s, 'the setting overrides it');

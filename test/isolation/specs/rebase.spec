@@ -109,6 +109,9 @@ permutation v2 add5 begin roll_back add6 read commit result
 
 # A row is not deleted twice behind a TRUNCATE or an earlier commit of the chain.
 permutation v2 begin delete2 truncate remove2 commit result
+permutation v2 begin tag delete2 truncate remove2 commit result
+permutation v2 begin delete2 truncate tag remove2 read commit result
+permutation v2 begin update1 tag delete_all truncate property commit result
 permutation v3 begin update1 tag delete_all remove2 commit result
 permutation v3 begin update1 tag delete2 remove2 read commit result
 permutation v3 begin update1 tag delete_all commit result
