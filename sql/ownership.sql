@@ -268,7 +268,8 @@ TABLE process;
 -- The versions that reveal a fork are kept, and with them the fork's data.
 CALL fill('k');
 SELECT lake.set_properties('k', '{"write.metadata.delete-after-commit.enabled": "true"}');
-SELECT FROM fork(earlier('k'), '/n/k/metadata/00002-fork');
+-- This fork has the same timestamp as one of our own versions.
+SELECT FROM forge(earlier('k'), '/n/k/metadata/00002-fork', '{"properties": {"a": "b"}}');
 SELECT lake.set_properties('k', '{"write.metadata.previous-versions-max": "1"}');
 TABLE process;
 SELECT expire('k');

@@ -116,6 +116,7 @@ iceberg_list_metadata_files(LakeArena *arena, LakeStore *store,
 		/* eight digits are the start of a UUID, a temporary name */
 		file.is_numbered = digits > 0 && digits < 8 && name[digits] == '-';
 		file.version = file.is_numbered ? strtoll(name, NULL, 10) : -1;
+		file.size = entries[i].size;
 		file.writer_id = parse_writer_id(name);
 		if (read_contents(arena, scratch, store, &file))
 			files[(*count)++] = file;

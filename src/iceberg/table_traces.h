@@ -17,6 +17,7 @@ typedef struct MetadataFile
 	bool		is_file_catalog;	/* named vN.metadata.json */
 	bool		is_numbered;	/* named NNNNN-*, as other catalogs do */
 	uint64_t	writer_id;		/* see LakeStore; 0 for other engines */
+	uint64_t	size;			/* in bytes */
 	int64_t		version;		/* NNNNN, if is_numbered */
 	bool		is_logged;		/* these two: see iceberg_mark_history */
 	bool		is_ancestor;

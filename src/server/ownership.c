@@ -214,7 +214,7 @@ is_leftover(const MetadataFile *stray, const MetadataFile *files, size_t count)
 		int64		distance = llabs(file->updated_ms - stray->updated_ms);
 
 		if (file->is_ancestor &&
-			(distance == 0 ||
+			((distance == 0 && file->size == stray->size) ||
 			 (file->writer_id == 0 && file->version >= stray->version &&
 			  distance <= RETRY_WINDOW_MS)))
 			return true;
