@@ -264,6 +264,18 @@ relations_altered(List *relids, CommandId start)
 	}
 }
 
+/*
+ * Only a cascading drop removes columns of a table that remains.  ALTER TABLE
+ * does so too, but it is checked later, at ddl_command_end.
+ */
+static bool
+drop_needs_check(const Node *statement)
+{
+	if (IsA(statement, DropStmt))
+		return ((const DropStmt *) statement)->behavior == DROP_CASCADE;
+	return !IsA(statement, AlterTableStmt);
+}
+
 /* The function of the extension's ddl_command_end and sql_drop event triggers. */
 Datum
 lakefdw_ddl_end(PG_FUNCTION_ARGS)
@@ -279,13 +291,10 @@ lakefdw_ddl_end(PG_FUNCTION_ARGS)
 				errmsg("function \"%s\" was not called by an event trigger",
 					   "lakefdw_ddl_end"));
 
-	/*
-	 * CONCURRENTLY commands end without a snapshot, but change no columns.
-	 * ALTER TABLE fires both events and is checked at the later one.
-	 */
+	/* CONCURRENTLY commands end without a snapshot, but change no columns. */
 	is_drop = strcmp(trigger->event, "sql_drop") == 0;
 	if (IsBinaryUpgrade || !ActiveSnapshotSet() ||
-		(is_drop && IsA(trigger->parsetree, AlterTableStmt)))
+		(is_drop && !drop_needs_check(trigger->parsetree)))
 		PG_RETURN_NULL();
 
 	if (trigger->tag == CMDTAG_ALTER_SERVER)
