@@ -65,6 +65,9 @@ extern LakeTable *iceberg_metadata_read(LakeArena *arena, LakeStore *store,
 extern void properties_parse(LakeArena *arena, LakeBytes text,
 							 IcebergTable *table);
 
+/* Like iceberg_property, but returns NULL for a value that is not a string. */
+extern const char *properties_get_if_valid(const LakeTable *table, const char *key);
+
 /*
  * Does the property have this value (NULL for unset)?  A malformed value equals
  * nothing and is not an error, so that it can be replaced.

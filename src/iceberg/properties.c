@@ -142,6 +142,14 @@ iceberg_property(const LakeTable *table, const char *key)
 	return property == NULL ? NULL : get_value(property);
 }
 
+const char *
+properties_get_if_valid(const LakeTable *table, const char *key)
+{
+	const IcebergProperty *property = find_property(table, key);
+
+	return property == NULL || property->fault != NULL ? NULL : property->value;
+}
+
 bool
 properties_have_value(const LakeTable *table, const char *key,
 					  const char *value)

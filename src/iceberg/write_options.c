@@ -420,38 +420,34 @@ set_changes(const LakeTable *table, WriteOptions *options)
 		iceberg_property_bool(table, "write.wap.enabled", false);
 }
 
-/* A malformed value must not prevent the commits that repair a table. */
+/*
+ * A malformed value must not prevent the commit that repairs it.  Writes of rows
+ * reject it in iceberg_check_write_properties.
+ */
 static int64_t
-retry_property(const LakeTable *table, const char *key, int64_t if_unset,
-			   bool strict)
+retry_property(const LakeTable *table, const char *key, int64_t if_unset)
 {
-	const char *text = iceberg_property(table, key);
+	const char *text = properties_get_if_valid(table, key);
 	char	   *end;
 	long long	value;
 
-	if (strict || text == NULL)
-		return iceberg_property_int64(table, key, 0, if_unset);
+	if (text == NULL)
+		return if_unset;
 	value = strtoll(text, &end, 10);
 	return end == text || *end != '\0' || value < 0 ? if_unset : value;
-}
-
-static RetryPolicy
-read_retry_policy(const LakeTable *table, bool strict)
-{
-	RetryPolicy policy = {
-		.retries = retry_property(table, "commit.retry.num-retries", 4, strict),
-		.min_wait_ms = retry_property(table, "commit.retry.min-wait-ms", 100, strict),
-		.max_wait_ms = retry_property(table, "commit.retry.max-wait-ms", 60000, strict),
-		.total_ms = retry_property(table, "commit.retry.total-timeout-ms", 1800000, strict)
-	};
-
-	return policy;
 }
 
 RetryPolicy
 iceberg_retry_policy(const LakeTable *table)
 {
-	return read_retry_policy(table, false);
+	RetryPolicy policy = {
+		.retries = retry_property(table, "commit.retry.num-retries", 4),
+		.min_wait_ms = retry_property(table, "commit.retry.min-wait-ms", 100),
+		.max_wait_ms = retry_property(table, "commit.retry.max-wait-ms", 60000),
+		.total_ms = retry_property(table, "commit.retry.total-timeout-ms", 1800000)
+	};
+
+	return policy;
 }
 
 const WriteOptions *
@@ -489,7 +485,6 @@ iceberg_write_options(LakeArena *arena, const LakeTable *table)
 	options->schema_json = (const char *) schema.data;
 	set_parquet(table, options);
 	set_changes(table, options);
-	(void) read_retry_policy(table, true);
 	set_columns(arena, table, options);
 	return options;
 }
