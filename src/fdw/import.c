@@ -406,7 +406,7 @@ list_tables(ImportForeignSchemaStmt *stmt, Oid server_oid, size_t *count)
 
 	options_get_server(server_oid, &options);
 	server_check_catalog(server, &options);
-	if (strcmp(options.catalog, "hosted") == 0)
+	if (is_hosted(&options))
 	{
 		if (!list_hosted_tables(&options, name_space, &tables, count))
 			ereport(ERROR,

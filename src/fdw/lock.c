@@ -222,7 +222,7 @@ open_latest(Oid relid)
 
 	options_get_server(GetForeignServerIdByRelId(relid), &server);
 	options_get_table(relid, &table);
-	if (table.metadata_location == NULL && strcmp(server.catalog, "hosted") == 0)
+	if (table.metadata_location == NULL && is_hosted(&server))
 		how.metadata_location = hosted_catalog_latest(&server, table.name_space,
 													  table.table);
 	return lake_relation_open(relid, &how);

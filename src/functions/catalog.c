@@ -42,12 +42,6 @@ get_own_server(const char *name)
 	return server;
 }
 
-static bool
-is_hosted(const LakeServerOptions *options)
-{
-	return strcmp(options->catalog, "hosted") == 0;
-}
-
 /* ---- lake.tables() ---- */
 
 enum

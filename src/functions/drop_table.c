@@ -155,7 +155,7 @@ lakefdw_drop_table(PG_FUNCTION_ARGS)
 	server = get_own_server(NameStr(*PG_GETARG_NAME(0)));
 	options_get_server(server->serverid, &options);
 	server_check_catalog(server, &options);
-	if (strcmp(options.catalog, "hosted") != 0)
+	if (!is_hosted(&options))
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("tables cannot be dropped from catalog '%s' of server \"%s\"",

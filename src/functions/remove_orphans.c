@@ -85,7 +85,7 @@ open_newest(Oid relid, const LakeRelation *relation)
 
 	/* the statement's snapshot would miss commits whose files are listed */
 	if (relation != NULL && relation->options->metadata_location == NULL &&
-		strcmp(relation->server->catalog, "hosted") == 0)
+		is_hosted(relation->server))
 		how.metadata_location =
 			hosted_catalog_latest(relation->server,
 								  relation->options->name_space,

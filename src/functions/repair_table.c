@@ -215,7 +215,7 @@ open_entry(Repair *repair, const ForeignServer *server, const char *ident)
 
 	options_get_server(server->serverid, catalog);
 	server_check_catalog(server, catalog);
-	if (strcmp(catalog->catalog, "hosted") != 0)
+	if (!is_hosted(catalog))
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("tables cannot be repaired in catalog '%s' of server \"%s\"",

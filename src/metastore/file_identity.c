@@ -17,11 +17,11 @@
 /* How many breaks in the numbering are examined, starting at the highest. */
 #define MAX_BREAKS 4
 
-typedef struct MetadataFile
+typedef struct NumberedFile
 {
 	const LakeListEntry *entry;
 	MetadataName name;
-} MetadataFile;
+} NumberedFile;
 
 typedef struct IdentityCheck
 {
@@ -83,8 +83,8 @@ metadata_check_same_table(LakeArena *arena, LakeStore *store,
 static int
 compare_files(const void *left, const void *right)
 {
-	const MetadataFile *a = left;
-	const MetadataFile *b = right;
+	const NumberedFile *a = left;
+	const NumberedFile *b = right;
 
 	if (a->name.is_versioned != b->name.is_versioned)
 		return a->name.is_versioned ? -1 : 1;
@@ -100,8 +100,8 @@ metadata_check_one_table(LakeArena *arena, LakeStore *store,
 {
 	LakeArena  *scratch = lake_arena_create(arena, "table identity");
 	IdentityCheck check = {scratch, store, directory, newest, NULL};
-	MetadataFile *files = lake_alloc_array(scratch, entry_count, sizeof *files);
-	const MetadataFile *last_written = files;
+	NumberedFile *files = lake_alloc_array(scratch, entry_count, sizeof *files);
+	const NumberedFile *last_written = files;
 	size_t		count = 0;
 	int			breaks = 0;
 
@@ -114,8 +114,8 @@ metadata_check_one_table(LakeArena *arena, LakeStore *store,
 	qsort(files, count, sizeof *files, compare_files);
 	for (size_t i = 1; i < count; i++)
 	{
-		const MetadataFile *file = &files[i];
-		const MetadataFile *above = &files[i - 1];
+		const NumberedFile *file = &files[i];
+		const NumberedFile *above = &files[i - 1];
 
 		if (file->entry->modified_ms > last_written->entry->modified_ms)
 			last_written = file;

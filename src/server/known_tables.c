@@ -29,12 +29,6 @@
 
 /* ---- one table ---- */
 
-static bool
-is_hosted(const LakeServerOptions *server)
-{
-	return strcmp(server->catalog, "hosted") == 0;
-}
-
 static char *
 canonical(const KnownTable *known, const char *location)
 {

@@ -170,7 +170,7 @@ snapshot_time(Snapshot snapshot)
 PinTime
 pin_time_now(const LakeRelation *relation)
 {
-	if (strcmp(relation->server->catalog, "hosted") == 0)
+	if (is_hosted(relation->server))
 		return snapshot_time(GetLatestSnapshot());
 	return (PinTime) {.step = ++lookups};
 }

@@ -155,12 +155,6 @@ lake_format(void)
 
 /* ---- which metadata file ---- */
 
-static bool
-is_hosted(const LakeServerOptions *options)
-{
-	return strcmp(options->catalog, "hosted") == 0;
-}
-
 void
 server_check_catalog(const ForeignServer *server,
 					 const LakeServerOptions *options)

@@ -215,6 +215,13 @@ typedef struct LakeServerOptions
 	const char *catalog_name;	/* its key in the tables; "lake" */
 } LakeServerOptions;
 
+/* Is the server's catalog stored in tables of this database? */
+static inline bool
+is_hosted(const LakeServerOptions *server)
+{
+	return strcmp(server->catalog, "hosted") == 0;
+}
+
 typedef struct LakeTableOptions
 {
 	const char *name_space;

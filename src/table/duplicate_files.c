@@ -47,10 +47,8 @@ void
 duplicate_file_throw(const char *path)
 {
 	/* The directories would reveal partition values. */
-	const char *slash = strrchr(path, '/');
-
 	lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
 					"Roll back the commit that added the file again, or reload the table with TRUNCATE and INSERT.",
 					"cannot change rows of data file \"%s\" because the table lists it more than once",
-					slash == NULL ? path : slash + 1);
+					location_name(path));
 }

@@ -362,13 +362,12 @@ void
 task_reader_check_count(const TaskReader *reader)
 {
 	const ScanTask *task = reader->task;
-	const char *slash = strrchr(task->path, '/');
 
 	if (task->record_count >= 0 &&
 		task->record_count != parquet_file_rows(reader->schema->parquet))
 		lake_throw(LAKE_ERROR_CORRUPT,
 				   "row count of data file \"%s\" does not match its manifest entry",
-				   slash == NULL ? task->path : slash + 1);
+				   location_name(task->path));
 }
 
 /* ---- rows in memory ---- */
