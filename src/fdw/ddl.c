@@ -158,7 +158,7 @@ table_altered(Oid relid, CommandId start, bool in_column_type)
 	ddl_bind(change);
 	columns = ddl_check_change(change);
 
-	/* Otherwise the command has not locked the table for a change. */
+	/* Altering only a composite type has not locked the table exclusively. */
 	if (is_changed)
 		ddl_record_binding(change);
 	else if (columns != NIL)

@@ -82,7 +82,7 @@ rebind_column(const TableChange *change, const ColumnDefinition *before,
 	else if (before->is_stored && after->key.column_name == NULL &&
 			 strcmp(before->key.attribute, after->key.attribute) != 0)
 	{
-		/* A renamed column keeps its field, if it had one or may have had. */
+		/* A renamed column keeps its field, even if the lake is unreachable. */
 		if (before->field != NULL)
 			after->key.column_name = before->field->name;
 		else if (scope.table == NULL)

@@ -88,7 +88,7 @@ check_dropped(const ColumnChange *column)
 		ddl_get_option(table->after.options, "schema_changes") == NULL)
 		report_unsupported(column, "drop", "The lake column is required", true);
 
-	/* One of two columns for a field may go, but not to be added again. */
+	/* Allow dropping a duplicate, unless this command added the other column. */
 	if (other != NULL &&
 		column->parent->before.columns[other - column->parent->after.columns].is_stored)
 		return;
@@ -101,7 +101,7 @@ check_dropped(const ColumnChange *column)
 			errdetail("Its values are not deleted, and adding the column again will show them."));
 }
 
-/* Rejects a column without a field, unless the command is not to blame. */
+/* Rejects a column without a field, unless it had none before the command. */
 static void
 check_unbound(const ColumnChange *column)
 {

@@ -141,7 +141,7 @@ latest_location(const LakeRelation *relation)
 	return latest;
 }
 
-/* where the table is now that nobody else who locks can move it */
+/* Takes the table lock, and returns the latest metadata location. */
 static const char *
 acquire(const LakeRelation *relation, bool nowait)
 {

@@ -17,8 +17,8 @@
 #include "utils/typcache.h"
 
 /*
- * Where by-reference Datums end a run: a few bytes of a file can put a large
- * dictionary entry into each of its rows.
+ * A run ends early when its Datums take this much memory.  Even a small file can
+ * repeat a large dictionary entry in every row.
  */
 #define RUN_BYTES ((Size) 16 << 20)
 
@@ -138,9 +138,9 @@ set_placeholder(LakeScan *scan, ScanColumn *column, uint32 row)
 }
 
 /*
- * The first row that asks is converted alone, since it may be the only one of
- * its run that passes a join; the second takes the others with it.  Large rows
- * end the run early, and make the next ones short.
+ * The first value requested from a run is converted alone, since its row may be
+ * the only one that passes a join.  The second request converts the rest of the
+ * run.  Large values end the run early and shorten the following runs.
  */
 static bool
 convert_current(LakeScan *scan, ScanColumn *column, bool missing_ok)

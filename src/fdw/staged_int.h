@@ -72,7 +72,7 @@ typedef struct RegisteredFile
 	bool		is_duplicate;	/* the snapshot lists it more than once */
 } RegisteredFile;
 
-/* A committed version, and what the commits of a chain have made of it. */
+/* A committed version, and the result of applying a chain of commits to it. */
 typedef struct StagedBase
 {
 	const LakeRelation *committed;
@@ -259,7 +259,7 @@ extern void staged_check_unsealed(const StagedTable *table);
 /* Forgets everything that a log without rows has derived from the schema. */
 extern void staged_reset_layout(StagedTable *table);
 
-/* Does so if needed, after the log has moved to a version that was checked. */
+/* Resets the layout if the log has moved to another schema or format version. */
 extern void staged_follow_layout(StagedTable *table);
 
 /* Counts a running writer for as long as the current memory context lives. */
@@ -267,6 +267,7 @@ extern void staged_hold_writer(StagedTable *table, StagedUse use);
 
 /* ---- staged_rebase.c ---- */
 
+/* Installs the pin_resolver, which rebases a log when its table is opened. */
 extern void staged_rebase_init(void);
 
 /*

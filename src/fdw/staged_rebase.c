@@ -65,7 +65,7 @@ throw_conflict(const StagedTable *table, const StagedBase *onto, int kind,
 				   onto->committed->table->metadata_location, kind, reason);
 }
 
-/* What a log with commits has made of a committed version, now or earlier. */
+/* Finds the log's current or earlier base at location, or throws 40001. */
 static StagedBase
 find_base(const StagedTable *table, const char *location)
 {

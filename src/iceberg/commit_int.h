@@ -203,7 +203,7 @@ extern const char *iceberg_create(LakeArena *arena, LakeStore *store,
 
 /* ---- write_options.c ---- */
 
-/* LakeFormat.write_options */
+/* LakeFormat.retry_policy and write_options */
 extern RetryPolicy iceberg_retry_policy(const LakeTable *table);
 extern const WriteOptions *iceberg_write_options(LakeArena *arena,
 												 const LakeTable *table);

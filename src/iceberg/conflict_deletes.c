@@ -2,13 +2,11 @@
  * Conflicts with deletes that others have added: delete files of the head whose
  * sequence number is above the base's.
  *
- * Who rewrites a file needs it to have no new deletes, since they would not
- * reach the new file.  Who adds deletes of its own minds others' less: the same
- * row is refused, which the positions tell.  At level
- * serializable an UPDATE refuses all that may reach what it has looked for, too,
- * and no vector is replaced.
- *
- * Reference, 6.2 (C4-C6); decisions, 6.1 (ii).
+ * Copy-on-write conflicts with any new delete for a file that it rewrites,
+ * because that delete would not apply to the new file.  Merge-on-read conflicts
+ * if both commits delete the same row.  With serializable isolation, an UPDATE
+ * also conflicts with new deletes that may match its filter, and deletion vectors
+ * are never merged.
  */
 #include "iceberg/commit_int.h"
 

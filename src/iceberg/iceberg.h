@@ -216,7 +216,7 @@ extern const char *metadata_directory(LakeArena *arena, const LakeTable *table);
 /* is it one of the properties that say where a table writes? */
 extern bool iceberg_is_path_property(const char *key);
 
-/* the location of one of them; NULL after the last */
+/* Returns the location of the directory at index, or NULL after the last. */
 extern const char *iceberg_directory_at(const TableDirectories *directories,
 										int index);
 

@@ -221,8 +221,8 @@ typedef enum AvroFileKind
 } AvroFileKind;
 
 /*
- * Opens a manifest list or manifest; what: "manifest".  The file is closed
- * with arena.  Throws MISSING, UNSUPPORTED when the file is encrypted.
+ * Opens a manifest list or manifest.  The file is closed with arena.
+ * Throws MISSING, UNSUPPORTED when the file is encrypted.
  */
 extern AvroReader *avro_field_open(LakeArena *arena, LakeStore *store,
 								   const char *path, AvroFileKind kind);

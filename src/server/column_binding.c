@@ -49,8 +49,8 @@ has_upper_case(const char *name)
 }
 
 /*
- * The only field whose name is that but for case.  Two of them are an error
- * unless missing_ok: which one an unquoted name means cannot be told.
+ * Finds a field by name, ignoring case.  If several fields match, returns NULL
+ * if missing_ok, and raises an error otherwise.
  */
 static const LakeField *
 find_folded(const LakeSchema *schema, const char *name,
@@ -162,9 +162,9 @@ find_field(const ColumnScope *scope, const LakeSchema *schema,
 }
 
 /*
- * The newest field that the key means.  A column that the lake dropped has no
- * values in versions from before it was added, which is no reason to refuse
- * them: so old versions search the table's whole history.
+ * Finds the field in the declared schema, then in the schema being read.  Time
+ * travel also searches all other schemas, newest first, because a column may have
+ * been added after the version being read and dropped again since.
  */
 static const LakeField *
 search_field(const ColumnScope *scope, const ColumnKey *key, bool missing_ok)
@@ -181,10 +181,10 @@ search_field(const ColumnScope *scope, const ColumnKey *key, bool missing_ok)
 }
 
 /*
- * The field as the version has it, which all of its files can be read as.  A
- * column may be declared so that it shows only what the field became since
- * (date, then timestamp): so the current type, which is no narrower, is next.
- * What the version does not have is absent from its files, required or not.
+ * Returns the definition of the field to read the version's files with.  That is
+ * the version's own, unless the column's type fits only a later promotion (date to
+ * timestamp, for example).  A field that the version lacks is made optional,
+ * because its files have no values for it.
  */
 static const LakeField *
 field_to_read(const ColumnScope *scope, const LakeField *field,

@@ -6,7 +6,7 @@
 
 #include "server/server.h"
 
-/* What the field_id options of a foreign table are worth. */
+/* Whether the field_id options of a foreign table can be trusted. */
 typedef enum FieldIdState
 {
 	FIELD_IDS_VALID,			/* they belong to this lake table */

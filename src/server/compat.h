@@ -142,7 +142,7 @@ compat_knows_not_null(const RelOptInfo *rel)
 #endif
 }
 
-/* Prevents that. */
+/* Keeps the planner from simplifying those null tests. */
 static inline void
 compat_forget_not_null(RelOptInfo *rel)
 {

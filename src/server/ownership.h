@@ -45,17 +45,21 @@ extern KnownTable *known_table_make(LakeStore *store,
 									const LakeServerOptions *server,
 									const LakeTableOptions *options,
 									const LakeTable *table);
+
+/* Describes the catalog entry of an open relation, which is borrowed. */
 extern KnownTable *known_table_of(const LakeRelation *relation);
 
-/* Describes a metadata file that is no catalog entry's current one. */
+/* Describes a metadata file that no catalog entry points to. */
 extern KnownTable *known_reader_make(LakeStore *store, const char *location);
 
 /* Opens a metadata file; returns NULL if it is incomplete, corrupt or gone. */
 extern const LakeTable *metadata_open_if_valid(LakeStore *store,
 											   const char *location);
 
-/* Sets the table's location; adds a further directory that it writes to. */
+/* Sets the table's location, with its default data and metadata directories. */
 extern void known_table_locate(KnownTable *known, const char *location);
+
+/* Adds another directory that the table writes to. */
 extern void known_table_add_directory(KnownTable *known, const char *location);
 
 /* Is the canonical path inside one of the table's directories? */

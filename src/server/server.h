@@ -475,9 +475,9 @@ extern bool file_reads_exist(void);
 /* When a catalog entry was read.  Only times of one table can be compared. */
 typedef struct PinTime
 {
-	TransactionId xmax;			/* hosted catalog: from the snapshot */
-	uint32		running;		/* ... its number of running transactions */
-	uint64		step;			/* ... its command id; else a counter */
+	TransactionId xmax;			/* hosted catalog: the snapshot's xmax */
+	uint32		running;		/* hosted catalog: the snapshot's xcnt */
+	uint64		step;			/* its command id, or a count of file lookups */
 } PinTime;
 
 /* The committed version that a catalog entry named at some time. */
@@ -510,6 +510,7 @@ extern List *pin_list(void);
 
 /* The time of a lookup in the relation's catalog that has just been made. */
 extern PinTime pin_time_now(const LakeRelation *relation);
+/* Was lookup a made strictly before lookup b? */
 extern bool pin_time_precedes(const PinTime *a, const PinTime *b);
 
 /*
@@ -537,13 +538,13 @@ extern PinResolver pin_resolver;
  */
 extern void pin_keep(const LakePin *pin, Snapshot snapshot);
 
-/* The same, on top of that, for a version that the transaction has created. */
+/* Adds a kept pin for a version that this transaction has created. */
 extern void pin_replace(const LakePin *pin);
 
 /* Updates the table's newest kept pin after a rebase. */
 extern void pin_move(const LakePin *pin);
 
-/* takes back the last of the two for the table */
+/* Undoes the table's latest pin_keep or pin_replace. */
 extern void pin_release(const char *key);
 
 /* ---- commit_stats.c: what commits have met ---- */
@@ -718,7 +719,7 @@ struct LakeRelation
 	const char *name;			/* schema-qualified, for messages */
 	LakeStore  *store;			/* with this table's path rules */
 	const LakeTable *table;
-	LakePointer pointer;		/* table may be a private version on top of it */
+	LakePointer pointer;		/* the committed version that table builds on */
 	LakeSelector selector;		/* that decided on the version */
 	const LakeSnapshot *snapshot;	/* pinned; NULL: no rows */
 	const LakeSchema *schema;	/* to read with */

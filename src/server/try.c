@@ -1,6 +1,7 @@
 /*
  * Catching an error in a subtransaction, which releases whatever the failed code
- * held: locks, buffers, snapshots and open files.
+ * held: locks, buffers and snapshots.  Memory, and the lake files that it keeps
+ * open, remain until the caller resets its context.
  */
 #include "server/try.h"
 
