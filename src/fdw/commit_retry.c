@@ -91,9 +91,9 @@ const char *
 commit_retry_lost(CommitRetry *retry)
 {
 	if (retry->failures++ >= retry->retries)
-		return "Others committed first, and the table's commit.retry.num-retries allows no further try.";
+		return "Another transaction committed first, and the table's commit.retry.num-retries allows no more retries.";
 	if (GetCurrentTimestamp() >= retry->deadline)
-		return "Others committed first, and the table's commit.retry.total-timeout-ms has passed.";
+		return "Another transaction committed first, and the table's commit.retry.total-timeout-ms has passed.";
 	return NULL;
 }
 

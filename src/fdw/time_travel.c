@@ -91,7 +91,10 @@ time_travel_companion(Oid function, const char *name, const Oid *types,
 										ObjectIdGetDatum(get_func_namespace(function)));
 
 	if (!OidIsValid(found))
-		elog(ERROR, "function %s of lakefdw does not exist", name);
+		ereport(ERROR,
+				errcode(ERRCODE_UNDEFINED_FUNCTION),
+				errmsg("function \"%s\" of extension \"lakefdw\" does not exist", name),
+				errhint("Run ALTER EXTENSION lakefdw UPDATE."));
 	return found;
 }
 

@@ -195,16 +195,16 @@ static const char *
 find_mismatch(const Datum *row, const bool *nulls)
 {
 	if (DatumGetUInt64(row[IDENTITY_SYSTEM_IDENTIFIER]) != GetSystemIdentifier())
-		return "Table lake.catalog_identity is of a database of another cluster.";
+		return "The catalog was claimed in another cluster.";
 	if (DatumGetObjectId(row[IDENTITY_DATABASE_OID]) != MyDatabaseId)
-		return "Table lake.catalog_identity is of another database of this cluster.";
+		return "The catalog was claimed by another database of this cluster.";
 	if (DatumGetUInt32(row[IDENTITY_TIMELINE]) != GetWALInsertionTimeLine())
 		return psprintf("The catalog was claimed on timeline %u, and this is timeline %u: the server has been promoted or recovered since.",
 						DatumGetUInt32(row[IDENTITY_TIMELINE]),
 						GetWALInsertionTimeLine());
 	if (!nulls[IDENTITY_CONTROL_FILE] &&
 		DatumGetInt64(row[IDENTITY_CONTROL_FILE]) != identify_control_file())
-		return "The catalog was claimed in another data directory: this one has been copied, by a base backup say.";
+		return "The catalog was claimed in another data directory, of which this one is a copy.";
 	return NULL;
 }
 

@@ -135,7 +135,7 @@ my $said = result_of($session);
 do_sql($session, "SET lakefdw.stop_point = '';");
 like($said, qr/ERROR:  40001: could not serialize access to lake table "db\.$table" due to a concurrent commit$/m,
 	'... SQLSTATE and table');
-like($said, qr/^DETAIL:  Others committed first, and the table's commit\.retry\.num-retries allows no further try\. The transaction's INSERT is based on snapshot $before of table "db\.$table"\. The table's current snapshot is $after, operation append\.$/m,
+like($said, qr/^DETAIL:  Another transaction committed first, and the table's commit\.retry\.num-retries allows no more retries\. The transaction's INSERT is based on snapshot $before of table "db\.$table"\. The table's current snapshot is $after, operation append\.$/m,
 	'... reason, snapshots and operations');
 like($said, qr/^HINT:.* The table's property commit\.retry\.num-retries allows more tries/m, '... the cure');
 
