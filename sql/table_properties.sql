@@ -93,6 +93,10 @@ CALL harmful('{"write.manifest.compression-codec": "x", "write.manifest.compress
   "write.parquet.compression-level": "99", "write.metadata.compression-codec": "zstd", "write.summary.partition-limit": "x",
   "commit.manifest.target-size-bytes": "0", "write.metadata.previous-versions-max": "x", "commit.manifest-merge.enabled": true,
   "write.data.path": "/nowhere", "write.metadata.path": "/nowhere", "write.metadata.delete-after-commit.enabled": true}');
+-- A commit that writes no rows uses the default for a malformed retry property.
+CALL edit('t', '{properties}', '{"commit.retry.num-retries": 5}');
+SELECT lake.set_properties('t', '{"team": "a"}');
+SELECT lake.unset_properties('t', '{team,commit.retry.num-retries}');
 \! chmod a-w "$LAKE_WORK"/table_properties/n/t*/data
 SELECT try('INSERT INTO t VALUES (3)');
 \! chmod u+w "$LAKE_WORK"/table_properties/n/t*/data
