@@ -79,7 +79,7 @@ is(do_sql($other, 'SELECT count(*) FROM f;'), '1', '... before the commit succee
 
 set_retry('f', 'num-retries' => 1);
 lose(2, \&engine_commit);
-like(result_of($session), qr/40001.*num-retries allows no further/s, 'retries are counted');
+like(result_of($session), qr/40001.*num-retries allows no more/s, 'retries are counted');
 
 set_retry('f', 'min-wait-ms' => 600000, 'max-wait-ms' => 600000);
 lose(1, sub { do_sql($other, 'INSERT INTO f VALUES (2);') });
