@@ -1,0 +1,277 @@
+/*
+ * Preparing a table's log for a statement: checking that the table can be
+ * written, creating the log, and choosing its version and branch.
+ */
+#include "fdw/staged_int.h"
+
+#include "access/xact.h"
+#include "catalog/pg_authid.h"
+#include "miscadmin.h"
+#include "utils/acl.h"
+#include "utils/snapmgr.h"
+
+#include "iceberg/iceberg.h"
+#include "server/server.h"
+
+static void
+check_writable(const LakeRelation *relation, StagedUse use)
+{
+	const char *what = use == STAGED_LOCK ? "lock rows of" : "write to";
+
+	if (relation->options->metadata_location != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot %s foreign table \"%s\": it names a metadata file, not a table of a catalog",
+						what, relation->name),
+				 errhint("Register the metadata file with lake.register_table, and map that table.")));
+	if (relation->branch == NULL)
+		ereport(ERROR,
+				(errcode(use == STAGED_LOCK ? ERRCODE_FEATURE_NOT_SUPPORTED :
+						 ERRCODE_READ_ONLY_SQL_TRANSACTION),
+				 errmsg("cannot %s an old version of foreign table \"%s\"",
+						what, relation->name),
+				 errhint("Reset lakefdw.as_of, lakefdw.branch and the table's options snapshot_id, as_of_timestamp and ref.")));
+	if (use != STAGED_LOCK &&
+		!has_privs_of_role(relation->server->owner,
+						   ROLE_PG_WRITE_SERVER_FILES))
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("owner \"%s\" of the foreign server may not write files",
+						GetUserNameFromId(relation->server->owner, false)),
+				 errhint("Grant it the role \"%s\".", "pg_write_server_files")));
+	if (use != STAGED_LOCK)
+		catalog_identity_check_write();
+}
+
+/* the same version of the table again, to live as long as the log */
+static void
+keep_relation(StagedTable *table, const LakeRelation *relation,
+			  const LakeSelector *selector)
+{
+	MemoryContext caller = MemoryContextSwitchTo(table->context);
+	LakePutSet *puts = table->relation != NULL ? table->relation->store->puts :
+		table->former != NULL ? table->former->relation->store->puts :
+		put_set_create(lake_arena_of(table->context));
+	LakeOpen	how = {
+		.selector = selector,
+		.metadata_location = relation->table->metadata_location,
+		.puts = puts,
+		.without_columns = true
+	};
+	LakeRelation *kept = lake_relation_open(relation->relid, &how);
+
+	kept->store->durable = enableFsync;
+	table->relation = kept;
+	table->branch = kept->branch;
+	MemoryContextSwitchTo(caller);
+}
+
+/* The options point into the metadata, which the log's context must hold. */
+static void
+load_write_options(StagedTable *table)
+{
+	MemoryContext caller = MemoryContextSwitchTo(table->context);
+	const LakeTable *lake = lake_table_at(table->relation,
+										  table->relation->table->metadata_location);
+
+	table->write = lake->format->write_options(lake_arena_of(table->context),
+											   lake);
+	MemoryContextSwitchTo(caller);
+}
+
+/* not for changes of history, which write no rows: properties may forbid them */
+static void
+begin_writing(StagedTable *table)
+{
+	if (table->write == NULL)
+		load_write_options(table);
+}
+
+StagedTable *
+staged_create(const LakeRelation *relation, StagedTable *former)
+{
+	MemoryContext context = AllocSetContextCreate(TopTransactionContext,
+												  "lake staged table",
+												  ALLOCSET_DEFAULT_SIZES);
+	StagedTable *table = MemoryContextAllocZero(context, sizeof *table);
+
+	table->context = context;
+	table->key = MemoryContextStrdup(context, relation->key);
+	table->former = former;
+	table->extent.is_pinned = former != NULL;
+	keep_relation(table, relation, &relation->selector);
+	return table;
+}
+
+/*
+ * Moves a log that is not pinned to the version that a statement has opened.
+ * Such a log holds only inserted rows, which fit any version of equal layout.
+ */
+static void
+adopt_version(StagedTable *table, const LakeRelation *relation, StagedUse use)
+{
+	bool		is_moved = strcmp(table->relation->table->metadata_location,
+								  relation->table->metadata_location) != 0;
+
+	if (staged_is_blank(table))
+	{
+		if (!is_moved && table->relation->relid == relation->relid)
+			return;
+		keep_relation(table, relation, &relation->selector);
+		staged_reset_layout(table);
+	}
+	else if (is_moved && (use != STAGED_INSERT || !staged_has_rows(table) ||
+						  strcmp(table->branch, relation->branch) != 0))
+	{
+		keep_relation(table, relation, &table->relation->selector);
+		staged_follow_layout(table);
+		/* Files that have been written stay valid under a new partition spec. */
+		if (table->write != NULL)
+			load_write_options(table);
+	}
+}
+
+/* From now on the log can move to another version only by a rebase. */
+static void
+pin_table(StagedTable *table, const LakeRelation *relation)
+{
+	LakePin		pin;
+
+	if (table->extent.is_pinned)
+		return;
+	staged_note(table);
+	table->base_time = relation->pointer.location != NULL ?
+		relation->pointer.time : pin_time_now(relation);
+	pin = lake_relation_pin(relation);
+	pin_keep(&pin, GetActiveSnapshot());
+	table->extent.is_pinned = true;
+}
+
+/* has nothing been done to rows yet? */
+static bool
+is_unused(const StagedTable *table)
+{
+	return table->rows == NULL && table->sink == NULL && table->writers == 0 &&
+		table->registered_count == 0 && table->extent.operations == 0;
+}
+
+/*
+ * The log for rows of the relation's branch.  Rows for an audit and others cannot
+ * be told apart by who reads the branch, so a transaction has one kind.
+ */
+static StagedTable *
+log_of_branch(StagedTable *table, const LakeRelation *relation)
+{
+	const char *wap_id;
+
+	begin_writing(table);
+	/* This setting applies even if a table option has chosen the branch. */
+	selector_check_setting(relation->relid, "lakefdw.wap_id", lake_wap_id);
+	wap_id = lake_wap_id[0] != '\0' ? lake_wap_id : NULL;
+	if (wap_id != NULL && !table->write->stages_for_audit)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("lakefdw.wap_id is set, but foreign table \"%s\" does not allow staged writes",
+						relation->name),
+				 errhint("Set the table property write.wap.enabled to true, or reset lakefdw.wap_id.")));
+	if (is_unused(table))
+	{
+		LakeRelation version = *relation;
+
+		/* The statement may be reading an older version than the log's. */
+		version.table = table->relation->table;
+		if (strcmp(table->branch, relation->branch) != 0)
+			keep_relation(table, &version, &relation->selector);
+		table->wap_id = wap_id == NULL ? NULL :
+			MemoryContextStrdup(table->context, wap_id);
+		return table;
+	}
+	if ((wap_id == NULL) != (table->wap_id == NULL) ||
+		(wap_id != NULL && strcmp(wap_id, table->wap_id) != 0))
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("lakefdw.wap_id has changed since the transaction wrote to foreign table \"%s\"",
+						relation->name),
+				 errhint("Commit before you change the setting.")));
+	if (strcmp(table->branch, relation->branch) == 0)
+		return table;
+	pin_table(table, relation);
+	return staged_end_log(table, relation, NULL, NULL);
+}
+
+/* Files are written at commit; report now what would make that fail. */
+static void
+check_files_writable(const StagedTable *table, StagedUse use)
+{
+	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+	LakeStore  *store = table->relation->store;
+	const WriteOptions *write = table->write;
+
+	lake_store_check_writable(store, arena, write->metadata_directory);
+	if (use == STAGED_TRUNCATE)
+	{
+		iceberg_check_truncate(arena, store, table->relation->table,
+							   table->relation->snapshot);
+		return;
+	}
+	lake_store_check_writable(store, arena, write->data_directory);
+	if (use != STAGED_DELETE || !write->delete_merges ||
+		write->format_version == 1)
+		file_sink_check(arena, write);
+}
+
+StagedTable *
+staged_begin(const LakeRelation *relation, StagedUse use)
+{
+	StagedTable *table;
+
+	check_writable(relation, use);
+	table = staged_find(relation);
+	if (table == NULL)
+	{
+		table = staged_create(relation, NULL);
+		dlist_push_tail(&staged_tables, &table->node);
+	}
+	staged_check_table(table, relation->table, false);
+	if (!table->extent.is_pinned)
+		adopt_version(table, relation, use);
+	else
+		staged_check_version(table, relation, use);
+	if (use != STAGED_LOCK)
+		file_table_check(table);
+	if (use != STAGED_LOCK && use != STAGED_HISTORY)
+		table = log_of_branch(table, relation);
+	xact_run_first();
+	if (use != STAGED_INSERT)
+		pin_table(table, relation);
+	if (use != STAGED_HISTORY)
+		begin_writing(table);
+	if (use != STAGED_LOCK && use != STAGED_HISTORY)
+		check_files_writable(table, use);
+	if (use == STAGED_LOCK)
+	{
+		staged_note(table);
+		table->extent.is_locked = true;
+	}
+	return table;
+}
+
+bool
+staged_is_pinned(const LakeRelation *relation)
+{
+	const StagedTable *table = staged_find(relation);
+
+	return table != NULL && table->extent.is_pinned;
+}
+
+const WriteOptions *
+staged_write_options(const StagedTable *table)
+{
+	return table->write;
+}
+
+LakeStore *
+staged_store(StagedTable *table)
+{
+	return table->relation->store;
+}
