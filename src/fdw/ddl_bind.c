@@ -39,11 +39,11 @@ open_scope(void *arg)
 	definition->scope = (ColumnScope)
 	{
 		.table = table,
-		.relation_name = change->name,
-		.ids = binding_id_state(table, definition->parsed.table_uuid),
-		.declared = version.schema,
-		.read = version.schema,
-		.in_history = !version.is_branch
+			.relation_name = change->name,
+			.ids = binding_id_state(table, definition->parsed.table_uuid),
+			.declared = version.schema,
+			.read = version.schema,
+			.in_history = !version.is_branch
 	};
 }
 
@@ -137,7 +137,7 @@ column_options(const TableChange *change, int index)
 	List	   *options = column->options;
 	bool		wants_id = ddl_get_option(options, "field_id") != NULL ||
 		(!change->before.columns[index].is_stored &&
-		 (after->parsed.table_uuid != NULL || after->parsed.shares_schema));
+	 (after->parsed.table_uuid != NULL || after->parsed.shares_schema));
 
 	if (wants_id && field != NULL && field->id <= LAKE_MAX_USER_FIELD_ID)
 	{

@@ -175,7 +175,7 @@ check_type(const ColumnChange *column)
 		(before->type_oid != after->type_oid || before->typmod != after->typmod);
 	bool		was_unreadable = before->field != NULL &&
 		!typemap_is_readable(before->field->type, before->type_oid,
-							 before->typmod);
+						 before->typmod);
 
 	/* The converter raises the error that a query would get. */
 	if (!typemap_is_readable(type, after->type_oid, after->typmod) &&

@@ -185,7 +185,7 @@ ddl_with_option(List *options, const char *name, const char *value)
 	List	   *result = NIL;
 	List	   *pending = value == NULL ? NIL :
 		list_make1(makeDefElem(pstrdup(name),
-							   (Node *) makeString(pstrdup(value)), -1));
+						   (Node *) makeString(pstrdup(value)), -1));
 	ListCell   *cell;
 
 	foreach(cell, options)

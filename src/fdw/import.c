@@ -150,8 +150,8 @@ append_column(StringInfo sql, const ImportColumn *column)
 {
 	const char *literal =
 		import_default_literal(column->field,
-							   psprintf("%s%s", type_schema(column->type),
-										column->type));
+						   psprintf("%s%s", type_schema(column->type),
+									column->type));
 
 	appendStringInfo(sql, "%s %s%s OPTIONS (", quote_identifier(column->name),
 					 type_schema(column->type), column->type);

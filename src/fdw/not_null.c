@@ -180,7 +180,7 @@ relation_info(PlannerInfo *root, Oid relid, bool is_parent, RelOptInfo *rel)
 	const AppendRelInfo *info = append_info(root, rel);
 	bool		resets_masks = info != NULL &&
 		!(is_partitioned_table(root, info->parent_relid) &&
-		  is_excludable(root->simple_rel_array[info->parent_relid]));
+	  is_excludable(root->simple_rel_array[info->parent_relid]));
 	bool		is_partitioned = is_partitioned_table(root, rel->relid);
 	bool		is_lake = rel->fdwroutine != NULL &&
 		rel->fdwroutine->GetForeignRelSize == lakeGetForeignRelSize;
@@ -227,7 +227,7 @@ add_guard(PlannerInfo *root, RelOptInfo *rel, Var *column)
 	Oid			wrapper = GetForeignServer(rel->serverid)->fdwid;
 	Oid			function =
 		time_travel_companion(GetForeignDataWrapper(wrapper)->fdwhandler,
-							  "lakefdw_report_null", types, lengthof(types));
+						  "lakefdw_report_null", types, lengthof(types));
 	char	   *name = psprintf("%s.%s", get_rel_name(relid),
 								get_attname(relid, column->varattno, false));
 	Const	   *argument = makeConst(TEXTOID, -1, InvalidOid, -1,

@@ -276,8 +276,8 @@ change_files(ChangeBuilder *builder)
 			remove_file(builder, file->file.task.path, false, -1);
 
 			/*
-			 * An earlier commit of the chain may merge concurrent deletes into
-			 * its own vector.  Naming the vector makes that a conflict.
+			 * An earlier commit of the chain may merge concurrent deletes
+			 * into its own vector.  Naming the vector makes that a conflict.
 			 */
 			if (table->former != NULL)
 				remove_vectors(builder, &file->file.task);

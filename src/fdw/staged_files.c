@@ -307,7 +307,7 @@ list_tasks(const LakeRelation *relation, int *count)
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	const ScanPlan *plan = relation->snapshot == NULL ? NULL :
 		relation->table->format->plan(arena, relation->table, relation->store,
-									  relation->snapshot, NULL);
+								  relation->snapshot, NULL);
 	ScanTask   *tasks;
 
 	*count = plan == NULL ? 0 : plan->task_count;

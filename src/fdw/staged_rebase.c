@@ -246,7 +246,11 @@ rebase(StagedTable *table, const LakePointer *pointer)
 	PG_END_TRY();
 	MemoryContextSwitchTo(caller);
 	table->base_time = pointer->time;
-	/* Copies of commits refer to their originals; otherwise one base is enough. */
+
+	/*
+	 * Copies of commits refer to their originals; otherwise one base is
+	 * enough.
+	 */
 	if (table->base_context != NULL && table->commits == NIL)
 		MemoryContextDelete(table->base_context);
 	table->base_context = context;

@@ -23,7 +23,7 @@ qualified_name(Oid relid)
 /* attnums are offset as by pull_varattnos; name is that of the table. */
 static void
 reject_system_columns(const char *name, const Bitmapset *attnums,
-						   bool allow_tid)
+					  bool allow_tid)
 {
 	int			member = -1;
 
@@ -128,7 +128,7 @@ system_columns_check_target(PlannerInfo *root, Relation relation)
 	pull_varattnos((Node *) planner_rt_fetch(varno, root)->securityQuals, varno,
 				   &attnums);
 	reject_system_columns(qualified_name(RelationGetRelid(relation)),
-							   attnums, false);
+						  attnums, false);
 }
 
 /*

@@ -100,7 +100,7 @@ queue_old_versions(Purge *purge, const KnownTable *known, const LakeTable *table
 	size_t		count;
 	MetadataFile *files =
 		iceberg_list_metadata_files(arena, known->store,
-									known->metadata_directory, &count);
+								known->metadata_directory, &count);
 
 	iceberg_mark_history(arena, known->store, table, files, count);
 	for (size_t i = 0; i < count; i++)

@@ -54,7 +54,7 @@ list_versions(const Repair *repair, size_t *count)
 	const char *directory = location_parent(repair->arena, repair->broken);
 	MetadataFile *files =
 		iceberg_list_metadata_files(repair->arena, repair->relation.store,
-									directory, count);
+								directory, count);
 	const char *uuid = NULL;
 
 	/* a crash can leave the newest file incomplete */

@@ -492,7 +492,7 @@ removal_apply(LakeCommit *commit, const ManifestFile *manifests, size_t count,
 	Removal    *removal = commit->removal;
 	bool		looks = removal->has_data ||
 		(has_deletes ? removal->has_deletes || removal->vectors.count > 0 :
-		 wants_entry_check(removal, manifests, count));
+	 wants_entry_check(removal, manifests, count));
 
 	/* data comes first: what is new has the number of this commit */
 	if (!has_deletes)

@@ -132,6 +132,7 @@ static const struct
 	const char *fallback;		/* the key that applies if codec is not set */
 	bool		is_avro;
 }			compressions[] = {
+
 	{"write.parquet.compression-level", "write.parquet.compression-codec",
 	NULL, false},
 	{"write.delete.parquet.compression-level",

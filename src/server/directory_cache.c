@@ -22,7 +22,7 @@ typedef struct CacheEntry
 } CacheEntry;
 
 static MemoryContext cache_context = NULL;
-static HTAB *cache = NULL;
+static HTAB * cache = NULL;
 
 /* A server's path_map may have changed.  The memory is freed on the next use. */
 static void

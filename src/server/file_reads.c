@@ -90,7 +90,7 @@ file_reads_validate(void)
 		const FileRead *read = lfirst(cell);
 		const char *latest =
 			file_catalog_find(lake_arena_of(CurrentMemoryContext), read->store,
-							  read->warehouse, read->name_space, read->table);
+						  read->warehouse, read->name_space, read->table);
 
 		if (latest == NULL || strcmp(latest, read->location) != 0)
 			throw_changed(read->name_space, read->table);

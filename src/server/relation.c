@@ -337,8 +337,8 @@ find_metadata(const ForeignServer *server, const LakeServerOptions *options,
 		return pin_resolver(key, &found, curcid, &store->puts);
 
 	/*
-	 * The planner needs a private version if there is one, but must not rebase
-	 * it past the snapshot that the executor may go on to use.
+	 * The planner needs a private version if there is one, but must not
+	 * rebase it past the snapshot that the executor may go on to use.
 	 */
 	(void) pin_resolver(key, NULL, curcid, &store->puts);
 	if (store->puts == NULL)

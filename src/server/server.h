@@ -510,6 +510,7 @@ extern List *pin_list(void);
 
 /* The time of a lookup in the relation's catalog that has just been made. */
 extern PinTime pin_time_now(const LakeRelation *relation);
+
 /* Was lookup a made strictly before lookup b? */
 extern bool pin_time_precedes(const PinTime *a, const PinTime *b);
 
