@@ -199,6 +199,7 @@ do_sql($_, '\c template1') foreach $session, $other, $third;
 $node->safe_psql('template1', 'CREATE DATABASE another TEMPLATE postgres');
 do_sql($_, '\c postgres') foreach $session, $other, $third;
 $before = stat_of('commits', 't');
+$node->safe_psql('another', 'SELECT lake.claim_catalog()');
 $node->safe_psql('another', 'INSERT INTO t VALUES (50, 0)');
 is(stat_of('commits', 't', 'another'), '1', 'a table of that name in another database');
 is(stat_of('commits', 't'), $before, '... has counters of its own');

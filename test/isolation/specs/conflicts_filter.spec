@@ -88,6 +88,8 @@ permutation begin insert own unlike commit rows snapshots
 # what an INSERT has read does not count; a row that was locked does
 permutation begin copy match commit rows
 permutation begin locked insert unlike commit rows
-# TRUNCATE takes what was changed before it, and what others have added
+# TRUNCATE discards earlier changes, and conflicts with rows that others add later
+permutation begin insert match truncate commit rows snapshots
+permutation begin match truncate insert commit rows snapshots
 permutation begin insert truncate match commit rows snapshots
 permutation begin truncate insert match commit rows snapshots
