@@ -15,9 +15,6 @@
 
 #include "table/duplicate_files.h"
 
-/* A merge-on-read commit to a larger table does not read all data manifests. */
-#define MAX_FILES_TO_CHECK 5000
-
 /* a file of ChangeSet.removed */
 typedef struct RemovedState
 {
@@ -250,7 +247,8 @@ is_removed(LakeCommit *commit, const LiveFile *file)
 /*
  * Rows are identified by file and position, so changing a file that has a second
  * entry would lose that entry's rows.  The statement cannot notice an entry that
- * its scan pruned or that a concurrent commit has added.
+ * its scan pruned or that a concurrent commit has added.  No manifest can be
+ * skipped by partition, because a delete that names a file applies in any of them.
  */
 static void
 check_first_entry(LakeCommit *commit, const char *path)
@@ -268,21 +266,6 @@ check_first_entry(LakeCommit *commit, const char *path)
 	if (*seen_in == commit->attempt)
 		duplicate_file_throw(path);
 	*seen_in = commit->attempt;
-}
-
-/* Should data manifests be read for that check alone? */
-static bool
-wants_entry_check(const Removal *removal, const ManifestFile *manifests,
-				  size_t count)
-{
-	int64_t		left = MAX_FILES_TO_CHECK;
-
-	for (size_t i = 0; i < count && left >= 0; i++)
-	{
-		if (!manifests[i].has_deletes && manifests[i].live_files > 0)
-			left -= manifests[i].live_files;
-	}
-	return removal->changed.count > 0 && left >= 0;
 }
 
 /* does some data file of the manifest go?  Notes the age of the others. */
@@ -492,7 +475,7 @@ removal_apply(LakeCommit *commit, const ManifestFile *manifests, size_t count,
 	Removal    *removal = commit->removal;
 	bool		looks = removal->has_data ||
 		(has_deletes ? removal->has_deletes || removal->vectors.count > 0 :
-	 wants_entry_check(removal, manifests, count));
+	 removal->changed.count > 0);
 
 	/* data comes first: what is new has the number of this commit */
 	if (!has_deletes)

@@ -556,7 +556,25 @@ a_base_that_has_expired_is_a_conflict(LakeArena *arena)
 	CHECK_INT(commit_outcome(&c, insert), '.');
 }
 
+static void
+a_second_entry_is_found_in_a_large_table(LakeArena *arena)
+{
+	Case		c = make_case(arena, 3);
+	LakeChanges *changes = lake_changes(c.lake);
+	const WrittenFile *files[6000];
+
+	for (int i = 0; i < 6000; i++)
+		files[i] = lake_data(c.lake, i == 0 ? "/f" : lake_printf(arena, "/%d", i),
+							 10, 2, 1, 10);
+	changes->set.added = files;
+	changes->set.added_count = 6000;
+	lake_commit(c.lake, changes);
+	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "more than once",
+				 lake_commit(c.lake, plan_second(&c, DELETE_OTHER_ROW)));
+}
+
 static const UnitTest tests[] = {
+	UNIT(a_second_entry_is_found_in_a_large_table),
 	UNIT(the_truth_table_of_v2),
 	UNIT(the_truth_table_of_v3),
 	UNIT(who_read_an_empty_table_minds_all_that_came),
