@@ -246,12 +246,12 @@ find_format(const RootSearch *search, LakeArena *scratch, const char *directory)
 		if (store->ops->list(store, scratch,
 							 location_join(scratch, directory,
 										   other_formats[i].mark),
-							 &entries, &count))
+							 NULL, &entries, &count))
 			return other_formats[i].name;
 	}
 	if (is_same_path(directory, search->own_root) ||
 		is_same_path(metadata, search->own_metadata) ||
-		!store->ops->list(store, scratch, metadata, &entries, &count))
+		!store->ops->list(store, scratch, metadata, NULL, &entries, &count))
 		return NULL;
 	for (size_t i = 0; i < count; i++)
 	{
@@ -301,7 +301,7 @@ search_below(const RootSearch *search, const char *directory, int depth)
 	LakeListEntry *entries;
 	size_t		count;
 
-	if (!search->store->ops->list(search->store, scratch, directory, &entries,
+	if (!search->store->ops->list(search->store, scratch, directory, NULL, &entries,
 								  &count))
 		count = 0;
 	for (size_t i = 0; i < count && root == NULL; i++)

@@ -244,6 +244,21 @@ bool
 lake_store_list(LakeStore *store, LakeArena *arena, const char *location,
 				LakeListEntry **entries, size_t *count)
 {
+	return lake_store_list_matching(store, arena, location, NULL, entries, count);
+}
+
+uint64_t
+lake_store_directory_version(LakeStore *store, const char *path)
+{
+	return store->ops->directory_version == NULL ? 0 :
+		store->ops->directory_version(path);
+}
+
+bool
+lake_store_list_matching(LakeStore *store, LakeArena *arena,
+						 const char *location, LakeNameFilter filter,
+						 LakeListEntry **entries, size_t *count)
+{
 	PathCandidates candidates;
 
 	*entries = NULL;
@@ -251,7 +266,7 @@ lake_store_list(LakeStore *store, LakeArena *arena, const char *location,
 	path_rules_candidates(arena, store->rules, location, &candidates);
 	for (int i = 0; i < candidates.count; i++)
 	{
-		if (store->ops->list(store, arena, candidates.paths[i],
+		if (store->ops->list(store, arena, candidates.paths[i], filter,
 							 entries, count))
 			return true;
 	}

@@ -99,6 +99,9 @@ typedef struct LakeListEntry
 	int64_t		modified_ms;	/* since 1970 */
 } LakeListEntry;
 
+/* Should a listing include the entry with this name? */
+typedef bool (*LakeNameFilter) (const char *name);
+
 /* which file a location leads to, without what it takes to read it */
 typedef struct LakeFileStatus
 {
@@ -122,7 +125,10 @@ typedef struct LakeStoreOps
 								size_t count);
 	/* entries of one directory, sorted by name; false when absent */
 	bool		(*list) (LakeStore *store, LakeArena *arena, const char *path,
-						 LakeListEntry **entries, size_t *count);
+						 LakeNameFilter filter, LakeListEntry **entries,
+						 size_t *count);
+	/* see lake_store_directory_version; NULL if the store cannot tell */
+	uint64_t	(*directory_version) (const char *path);
 
 	/*
 	 * As open, rules included, but false when absent; NULL: the store has
@@ -273,6 +279,18 @@ extern LakeBytes lake_file_read_all(LakeFile *file, LakeArena *arena,
 extern bool lake_store_list(LakeStore *store, LakeArena *arena,
 							const char *location, LakeListEntry **entries,
 							size_t *count);
+
+/* The same for the names that filter accepts; NULL accepts all. */
+extern bool lake_store_list_matching(LakeStore *store, LakeArena *arena,
+									 const char *location,
+									 LakeNameFilter filter,
+									 LakeListEntry **entries, size_t *count);
+
+/*
+ * Returns a number that changes when an entry is added to or removed from the
+ * directory with this canonical path, or 0 if that cannot be guaranteed.
+ */
+extern uint64_t lake_store_directory_version(LakeStore *store, const char *path);
 
 /*
  * The canonical path of a location: after path_map, with symbolic links resolved

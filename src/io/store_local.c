@@ -19,6 +19,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/bytes.h"
@@ -415,7 +416,7 @@ compare_entries(const void *a, const void *b)
 
 static void
 read_entries(DIR *dir, LakeArena *arena, const char *path,
-			 LakeBuffer *entries)
+			 LakeNameFilter filter, LakeBuffer *entries)
 {
 	for (size_t seen = 0;; seen++)
 	{
@@ -428,7 +429,7 @@ read_entries(DIR *dir, LakeArena *arena, const char *path,
 			local_throw_errno(errno, "list", path);
 		if (next == NULL)
 			break;
-		if (seen >= MAX_ENTRIES)
+		if (entries->len / sizeof entry >= MAX_ENTRIES)
 			lake_throw(LAKE_ERROR_LIMIT,
 					   "directory \"%s\" has more than %d entries", path,
 					   MAX_ENTRIES);
@@ -436,6 +437,7 @@ read_entries(DIR *dir, LakeArena *arena, const char *path,
 			lake_check_interrupts();
 		if (strcmp(next->d_name, ".") == 0 ||
 			strcmp(next->d_name, "..") == 0 ||
+			(filter != NULL && !filter(next->d_name)) ||
 			!inspect_entry(dirfd(dir), next->d_name, &entry))
 			continue;
 		entry.name = lake_strdup(arena, next->d_name);
@@ -445,7 +447,7 @@ read_entries(DIR *dir, LakeArena *arena, const char *path,
 
 static bool
 local_list(LakeStore *store, LakeArena *arena, const char *path,
-		   LakeListEntry **entries, size_t *count)
+		   LakeNameFilter filter, LakeListEntry **entries, size_t *count)
 {
 	LocalStore *local = (LocalStore *) store;
 	Handle	   *handle = create_handle(arena);
@@ -466,13 +468,33 @@ local_list(LakeStore *store, LakeArena *arena, const char *path,
 		local_throw_errno(errno, "list", path);
 	handle->fd = -1;
 	buffer_init(&buffer, arena);
-	read_entries(handle->dir, arena, path, &buffer);
+	read_entries(handle->dir, arena, path, filter, &buffer);
 	close_handle(handle);
 	*entries = (LakeListEntry *) (void *) buffer.data;
 	*count = buffer.len / sizeof(LakeListEntry);
 	if (*count > 1)
 		qsort(*entries, *count, sizeof(LakeListEntry), compare_entries);
 	return true;
+}
+
+/*
+ * A second change within one tick of the file system's clock leaves the timestamps
+ * as they are, so a directory that has just changed has no version.
+ */
+static uint64_t
+local_directory_version(const char *path)
+{
+	struct timespec now;
+	struct stat status;
+	int64_t		age_ms;
+	int			tick_ms;
+
+	if (clock_gettime(CLOCK_REALTIME, &now) < 0 || stat(path, &status) < 0)
+		return 0;
+	age_ms = (int64_t) now.tv_sec * 1000 + now.tv_nsec / 1000000 -
+		modified_ms(&status);
+	tick_ms = status.st_mtim.tv_nsec == 0 ? 2000 : 20;
+	return llabs(age_ms) <= tick_ms ? 0 : file_version(&status);
 }
 
 static char *
@@ -491,6 +513,7 @@ static const LakeStoreOps local_ops = {
 	.open = local_open,
 	.read_ranges = local_read_ranges,
 	.list = local_list,
+	.directory_version = local_directory_version,
 	.inspect = local_inspect,
 	.real_path = local_real_path,
 	.create = local_create,

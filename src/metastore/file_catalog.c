@@ -297,9 +297,9 @@ find_other_format(LakeArena *arena, LakeStore *store, const char *directory)
 	return NULL;
 }
 
-const char *
-file_catalog_find_metadata(LakeArena *arena, LakeStore *store,
-						   const char *table_location)
+static const char *
+find_metadata(LakeArena *arena, LakeStore *store, const char *table_location,
+			  bool verify_hint)
 {
 	char	   *directory = location_join(arena, table_location, "metadata");
 	const char *hint = read_hint(arena, store, directory);
@@ -307,6 +307,9 @@ file_catalog_find_metadata(LakeArena *arena, LakeStore *store,
 
 	if (hint != NULL)
 		found = follow_hint(arena, store, directory, hint);
+	if (found != NULL && verify_hint)
+		metadata_check_no_successor(arena, store, directory,
+									location_name(found));
 	if (found == NULL)
 		found = find_newest(arena, store, directory);
 	if (found == NULL)
@@ -319,6 +322,13 @@ file_catalog_find_metadata(LakeArena *arena, LakeStore *store,
 					   table_location, format);
 	}
 	return found;
+}
+
+const char *
+file_catalog_find_metadata(LakeArena *arena, LakeStore *store,
+						   const char *table_location)
+{
+	return find_metadata(arena, store, table_location, false);
 }
 
 static _Noreturn void
@@ -408,15 +418,14 @@ file_catalog_find(LakeArena *arena, LakeStore *store, const char *warehouse,
 	if (!is_valid_level(table, strlen(table)))
 		throw_bad_name("table", table);
 	/* without listing the namespace, which may have thousands of tables */
-	found = file_catalog_find_metadata(arena, store,
-									   location_join(arena, plain, table));
+	found = find_metadata(arena, store, location_join(arena, plain, table), true);
 	if (found != NULL)
 		return found;
 	location = find_namespace(arena, store, warehouse, name_space);
 	if (location == NULL || strcmp(location, plain) == 0)
 		return NULL;
-	return file_catalog_find_metadata(arena, store,
-									  location_join(arena, location, table));
+	return find_metadata(arena, store, location_join(arena, location, table),
+						 true);
 }
 
 /*

@@ -22,14 +22,18 @@ typedef struct CatalogTable
  * layout and its relatives): version-hint.text as far as it can be believed,
  * then the highest vN.metadata.json (all three gzip spellings) or
  * NNNNN-uuid.metadata.json.  NULL when there is no such table.  Throws
- * UNSUPPORTED when the directory is a Delta or Hudi table.
+ * UNSUPPORTED when the directory is a Delta or Hudi table, and CORRUPT when it
+ * holds the metadata of several tables.
  */
 extern const char *file_catalog_find(LakeArena *arena, LakeStore *store,
 									 const char *warehouse,
 									 const char *name_space,
 									 const char *table);
 
-/* the same for a table's own directory */
+/*
+ * The same for the directory of a table that was identified earlier, as in a
+ * commit.  With a usable hint, this never lists the directory.
+ */
 extern const char *file_catalog_find_metadata(LakeArena *arena,
 											  LakeStore *store,
 											  const char *table_location);

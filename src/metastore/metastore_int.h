@@ -41,4 +41,13 @@ extern void metadata_check_same_table(LakeArena *arena, LakeStore *store,
 									  const char *directory, const char *older,
 									  const char *newest);
 
+/*
+ * Throws CORRUPT if files named <N>-<anything>, to which no version hint leads,
+ * belong to another table than the file named "newest".  The store's cache saves
+ * the listing until the directory changes.
+ */
+extern void metadata_check_no_successor(LakeArena *arena, LakeStore *store,
+										const char *directory,
+										const char *newest);
+
 #endif							/* LAKE_METASTORE_INT_H */

@@ -76,7 +76,7 @@ memory_store_compare(const void *a, const void *b)
 
 static inline bool
 memory_store_list(LakeStore *store, LakeArena *arena, const char *path,
-				  LakeListEntry **entries, size_t *count)
+				  LakeNameFilter filter, LakeListEntry **entries, size_t *count)
 {
 	MemoryStore *memory = (MemoryStore *) store;
 	size_t		len = strlen(path);
@@ -98,7 +98,7 @@ memory_store_list(LakeStore *store, LakeArena *arena, const char *path,
 		entry.size = memory->contents[i].len;
 		for (size_t j = 0; j < *count; j++)
 			is_known |= strcmp((*entries)[j].name, entry.name) == 0;
-		if (!is_known)
+		if (!is_known && (filter == NULL || filter(entry.name)))
 			(*entries)[(*count)++] = entry;
 	}
 	qsort(*entries, *count, sizeof(LakeListEntry), memory_store_compare);

@@ -80,7 +80,8 @@ a_good_hint_spares_the_listing(LakeArena *arena)
 	MemoryStore *memory = with_hint(STORE(M "v1.metadata.json",
 										  M "v2.gz.metadata.json"), " 2\n");
 
-	CHECK_STRING(find(arena, memory), META "v2.gz.metadata.json");
+	CHECK_STRING(file_catalog_find_metadata(arena, &memory->store, "/lake/ns/t"),
+				 META "v2.gz.metadata.json");
 	CHECK_INT(memory->listed, 0);
 }
 

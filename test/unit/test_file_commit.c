@@ -8,7 +8,9 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include <utime.h>
 
+#include "base/cache.h"
 #include "iceberg/iceberg.h"
 #include "unit.h"
 
@@ -583,7 +585,36 @@ a_copy_is_not_taken_for_its_original(LakeArena *arena)
 	file_catalog_check_commit(arena, w->store, head(w));
 }
 
+static uint64_t
+lookup_requests(const Warehouse *w)
+{
+	w->store->requests = 0;
+	(void) file_catalog_find(w->arena, w->store, w->directory, "ns", "t");
+	return w->store->requests;
+}
+
+static void
+a_stale_hint_does_not_hide_a_successor(LakeArena *arena)
+{
+	Warehouse  *w = warehouse(arena);
+	const struct utimbuf long_ago = {1, 1};
+	uint64_t	with_listing;
+
+	create_table(w, NULL, 0);
+	w->store->cache = cache_create(lake_arena_create(arena, "cache"));
+	CHECK(utime(in_metadata(w, ""), &long_ago) == 0);
+	with_listing = lookup_requests(w);
+	CHECK_INT(lookup_requests(w), with_listing - 1);
+
+	write_file(w, "00000-b.metadata.json", "");
+	CHECK(utime(in_metadata(w, ""), &(struct utimbuf) {2, 2}) == 0);
+	CHECK_INT(lookup_requests(w), with_listing);
+	write_file(w, "00000-b.metadata.json", "{\"table-uuid\":\"b\"}");
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "different table UUIDs", lookup_requests(w));
+}
+
 static const UnitTest tests[] = {
+	UNIT(a_stale_hint_does_not_hide_a_successor),
 	UNIT(versions_follow_each_other_and_the_hint_them),
 	UNIT(a_name_that_is_taken_in_any_spelling_is_a_lost_race),
 	UNIT(the_loser_of_a_race_goes_on_from_the_winner),
