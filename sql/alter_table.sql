@@ -143,6 +143,24 @@ SELECT c, * FROM lake.at(NULL::computed, ref => 'main') c;
 SELECT lake.at(NULL::computed, ref => 'main');
 SELECT "row", ("row").triple FROM lake.changes(NULL::computed, NULL, net => true);
 
+-- ALTER cannot recompute stored generated columns.
+CREATE FOREIGN TABLE stored (a int, b int GENERATED ALWAYS AS (a * 2) STORED) SERVER ddl
+  OPTIONS (namespace 'n', table 'stored', create_if_missing 'true', schema_changes 'local');
+INSERT INTO stored VALUES (1);
+\set readd 'DROP b, ADD b int GENERATED ALWAYS AS (a * 3) STORED'
+ALTER TABLE stored :readd;
+SELECT CASE WHEN :SERVER_VERSION_NUM >= 170000 THEN 'ALTER b SET EXPRESSION AS (a * 3)' ELSE :'readd' END AS action \gset
+ALTER TABLE stored :action;
+ALTER TABLE stored ALTER b TYPE bigint;
+ALTER TABLE stored RENAME a TO c;
+ALTER TABLE stored ALTER b DROP EXPRESSION;
+-- The statements of a dump still work.
+SET check_function_bodies = off;
+CREATE FOREIGN TABLE reloaded (a int, b int GENERATED ALWAYS AS (a * 2) STORED) SERVER ddl OPTIONS (namespace 'n', table 'stored');
+ALTER FOREIGN TABLE reloaded ALTER b OPTIONS (field_id '2');
+RESET check_function_bodies;
+SELECT * FROM stored, reloaded;
+
 -- The event triggers do not call the handlers of other wrappers.
 BEGIN;
 CREATE FUNCTION failing_handler() RETURNS fdw_handler LANGUAGE internal AS 'fdw_handler_in';

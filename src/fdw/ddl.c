@@ -103,6 +103,24 @@ reject_creation_options(const TableChange *change)
 }
 
 /*
+ * PostgreSQL would rewrite a heap table.  Dumps are not affected, since they
+ * declare generated columns in CREATE FOREIGN TABLE.
+ */
+static void
+reject_new_generation(const TableChange *change)
+{
+	const ColumnDefinition *column = ddl_newly_generated(change);
+
+	if (column != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot add or change stored generated column \"%s\" of foreign table \"%s\"",
+					   column->key.attribute, change->name),
+				errdetail("The values in the lake table would not be recomputed."),
+				errhint("Set the values with UPDATE on an ordinary column, then recreate the foreign table with the generated column."));
+}
+
+/*
  * A dump sets options and NOT NULL one column at a time, before the catalog's
  * rows are loaded, and they must be restored exactly as they were.  Dumps turn
  * off check_function_bodies to defer checks of this kind.
@@ -152,6 +170,7 @@ table_altered(Oid relid, CommandId start, bool in_column_type)
 	bool		is_changed = ddl_changes_definition(change);
 	List	   *columns;
 
+	reject_new_generation(change);
 	if (!in_column_type && (!is_changed || is_restore_step(change)))
 		return;
 	reject_creation_options(change);

@@ -18,6 +18,7 @@ typedef struct ColumnDefinition
 	Oid			type_oid;
 	int32		typmod;
 	bool		not_null;
+	Node	   *generation;		/* expression of a generated column, or NULL */
 	const LakeField *field;		/* NULL if not bound */
 } ColumnDefinition;
 
@@ -52,7 +53,10 @@ extern TableChange *ddl_read_change(Oid relid, CommandId start);
 /* Was a column added, dropped, renamed or given another type? */
 extern bool ddl_changes_row_type(const TableChange *change);
 
-/* The same, or has an option or a NOT NULL constraint changed? */
+/* Returns a stored column with a new generation expression, or NULL. */
+extern const ColumnDefinition *ddl_newly_generated(const TableChange *change);
+
+/* Has the row type, an option or a NOT NULL constraint changed? */
 extern bool ddl_changes_definition(const TableChange *change);
 
 /* Returns the value of an option in a list of DefElems, or NULL. */

@@ -13,10 +13,12 @@
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/indexing.h"
+#include "catalog/pg_attrdef.h"
 #include "catalog/pg_foreign_table.h"
 #include "catalog/pg_type.h"
 #include "commands/defrem.h"
 #include "nodes/makefuncs.h"
+#include "nodes/nodeFuncs.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/inval.h"
@@ -58,6 +60,36 @@ read_table_options(Oid relid, Snapshot snapshot)
 	return options;
 }
 
+/* Omits the cast to the column's type, which ALTER COLUMN TYPE replaces. */
+static Node *
+read_generation(Oid relid, AttrNumber attnum, Snapshot snapshot)
+{
+	Relation	catalog = table_open(AttrDefaultRelationId, AccessShareLock);
+	Node	   *expression = NULL;
+	ScanKeyData keys[2];
+	SysScanDesc scan;
+	HeapTuple	tuple;
+
+	ScanKeyInit(&keys[0], Anum_pg_attrdef_adrelid, BTEqualStrategyNumber,
+				F_OIDEQ, ObjectIdGetDatum(relid));
+	ScanKeyInit(&keys[1], Anum_pg_attrdef_adnum, BTEqualStrategyNumber,
+				F_INT2EQ, Int16GetDatum(attnum));
+	scan = systable_beginscan(catalog, AttrDefaultIndexId, true, snapshot, 2,
+							  keys);
+	tuple = systable_getnext(scan);
+	if (HeapTupleIsValid(tuple))
+	{
+		bool		is_null;
+		Datum		tree = heap_getattr(tuple, Anum_pg_attrdef_adbin,
+										RelationGetDescr(catalog), &is_null);
+
+		expression = stringToNode(TextDatumGetCString(tree));
+	}
+	systable_endscan(scan);
+	table_close(catalog, AccessShareLock);
+	return strip_implicit_coercions(expression);
+}
+
 static ColumnDefinition *
 read_columns(Oid relid, int count, Snapshot snapshot)
 {
@@ -87,6 +119,9 @@ read_columns(Oid relid, int count, Snapshot snapshot)
 		column->type_oid = attribute->atttypid;
 		column->typmod = attribute->atttypmod;
 		column->not_null = attribute->attnotnull;
+		if (attribute->attgenerated == ATTRIBUTE_GENERATED_STORED)
+			column->generation = read_generation(relid, attribute->attnum,
+												 snapshot);
 	}
 	systable_endscan(scan);
 	table_close(catalog, AccessShareLock);
@@ -139,6 +174,20 @@ ddl_changes_row_type(const TableChange *change)
 			return true;
 	}
 	return false;
+}
+
+const ColumnDefinition *
+ddl_newly_generated(const TableChange *change)
+{
+	for (int i = 0; i < change->column_count; i++)
+	{
+		const ColumnDefinition *after = &change->after.columns[i];
+
+		if (after->generation != NULL &&
+			!equal(change->before.columns[i].generation, after->generation))
+			return after;
+	}
+	return NULL;
 }
 
 bool
