@@ -13,6 +13,8 @@
 #include "access/xact.h"
 #include "catalog/indexing.h"
 #include "catalog/pg_collation.h"
+#include "common/string.h"
+#include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
@@ -22,6 +24,7 @@
 #include "iceberg/iceberg.h"
 #include "server/deletion_queue_int.h"
 #include "server/server_int.h"
+#include "server/try.h"
 
 static const char *const kinds[DELETION_KINDS] = {
 	[DELETION_DATA] = "data",
@@ -174,6 +177,23 @@ deletion_queue_end(DeletionQueue *queue)
 	MemoryContextDelete(queue->scratch);
 }
 
+static void
+convert_text(void *arg)
+{
+	(void) name_to_lake(arg);
+}
+
+bool
+deletion_queue_is_convertible(Datum value)
+{
+	char	   *string = TextDatumGetCString(value);
+	bool		result = GetDatabaseEncoding() == PG_UTF8 ||
+		pg_is_ascii(string) || lake_try(convert_text, string) == NULL;
+
+	pfree(string);
+	return result;
+}
+
 void
 deletion_queue_visit(void (*visit) (void *arg, const char *path), void *arg)
 {
@@ -190,7 +210,8 @@ deletion_queue_visit(void (*visit) (void *arg, const char *path), void *arg)
 		char	   *copy = TextDatumGetCString(path);
 
 		CHECK_FOR_INTERRUPTS();
-		visit(arg, name_to_lake(copy));
+		if (deletion_queue_is_convertible(path))
+			visit(arg, name_to_lake(copy));
 		pfree(copy);
 	}
 	systable_endscan(scan);

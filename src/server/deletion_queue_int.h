@@ -4,6 +4,8 @@
 #ifndef LAKE_DELETION_QUEUE_INT_H
 #define LAKE_DELETION_QUEUE_INT_H
 
+#include "postgres.h"
+
 enum
 {
 	QUEUE_SERVER,
@@ -17,5 +19,11 @@ enum
 	QUEUE_METADATA_DIRECTORY,
 	QUEUE_COLUMNS
 };
+
+/*
+ * Can a text value of the queue be converted to UTF-8?  That may not hold for a
+ * row that was inserted by hand or restored with the wrong encoding.
+ */
+extern bool deletion_queue_is_convertible(Datum value);
 
 #endif							/* LAKE_DELETION_QUEUE_INT_H */

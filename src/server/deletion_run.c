@@ -20,6 +20,7 @@
 #include "access/xloginsert.h"
 #include "catalog/indexing.h"
 #include "catalog/pg_control.h"
+#include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "storage/procarray.h"
 #include "utils/acl.h"
@@ -191,6 +192,31 @@ is_requested(const char *requested, const char *name)
 	return server != NULL && has_privs_of_role(GetUserId(), server->owner);
 }
 
+static bool
+is_convertible(TupleDesc desc, const Datum *values, const bool *nulls)
+{
+	for (int i = 0; i < QUEUE_COLUMNS; i++)
+	{
+		if (!nulls[i] && TupleDescAttr(desc, i)->atttypid == TEXTOID &&
+			!deletion_queue_is_convertible(values[i]))
+			return false;
+	}
+	return true;
+}
+
+/* The warning omits the path, which could not be sent to a UTF-8 client. */
+static void
+keep_unconvertible(QueueRun *run, ItemPointer tid)
+{
+	run->counts.kept++;
+	if (run->failed++ < MAX_WARNINGS)
+		ereport(WARNING,
+				(errmsg("row with ctid (%u,%u) stays in lake.deletion_queue",
+						ItemPointerGetBlockNumber(tid),
+						ItemPointerGetOffsetNumber(tid)),
+				 errdetail("Its text cannot be converted to UTF-8.")));
+}
+
 /*
  * The row's xmin is compared with the horizon rather than queued_by, which after
  * a restore from a dump is a transaction ID of another cluster.
@@ -207,6 +233,12 @@ read_row(QueueRun *run, HeapTuple tuple, const char *server,
 
 	memset(nulls, true, sizeof nulls);
 	heap_deform_tuple(tuple, RelationGetDescr(run->rel), values, nulls);
+	if (!is_convertible(RelationGetDescr(run->rel), values, nulls))
+	{
+		if (is_requested(server, NameStr(*DatumGetName(values[QUEUE_SERVER]))))
+			keep_unconvertible(run, &tuple->t_self);
+		return;
+	}
 	queued_at = DatumGetTimestampTz(values[QUEUE_QUEUED_AT]);
 	row->tid = tuple->t_self;
 	row->path = MemoryContextStrdup(run->context,
