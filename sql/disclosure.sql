@@ -157,6 +157,22 @@ INSERT INTO trap VALUES (ROW(ROW(1), 1));
 RESET ROLE;
 SELECT left(error_of('ALTER TABLE rooms ALTER number TYPE smallint'), 5);
 
+-- that role's foreign table does not prevent other changes
+ALTER TABLE rooms ADD floor int;
+SELECT error_of('SELECT count(c) FROM trap');
+ALTER TABLE rooms DROP floor;
+BEGIN;
+CREATE ROLE regress_landlord;
+GRANT USAGE ON SCHEMA clinic TO regress_landlord;
+ALTER TABLE rooms OWNER TO regress_landlord;
+CREATE FOREIGN TABLE squatter (id int, room rooms) SERVER ward_server
+  OPTIONS (namespace 'clinic', "table" 'squatter', create_if_missing 'true');
+SET LOCAL ROLE regress_landlord;
+SET LOCAL client_min_messages = error;
+ALTER TABLE rooms RENAME number TO door;
+DROP TABLE rooms CASCADE;
+ROLLBACK;
+
 -- a trigger on the catalog does not run with the caller's search path
 RESET ROLE;
 BEGIN;

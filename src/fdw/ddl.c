@@ -16,11 +16,12 @@
 #include "executor/spi.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
+#include "utils/acl.h"
 #include "utils/fmgroids.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
-#include "utils/rel.h"
 #include "utils/snapmgr.h"
+#include "utils/syscache.h"
 
 #include "fdw/fdw.h"
 #include "fdw/import_default.h"
@@ -143,6 +144,14 @@ is_restore_step(const TableChange *change)
 	return true;
 }
 
+/* Needs no lock.  Returns InvalidOid if the relation has been dropped. */
+static Oid
+relation_owner(Oid relid)
+{
+	return GetSysCacheOid1(RELOID, Anum_pg_class_relowner,
+						   ObjectIdGetDatum(relid));
+}
+
 /*
  * A scan runs the checks of domains that the table's owner has chosen, so changing
  * a type must not make anybody else scan the table.  PostgreSQL rejects such a
@@ -151,15 +160,12 @@ is_restore_step(const TableChange *change)
 static void
 check_may_scan(const TableChange *change)
 {
-	Relation	rel = table_open(change->relid, NoLock);
-
-	if (rel->rd_rel->relowner != GetUserId())
+	if (relation_owner(change->relid) != GetUserId())
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot alter a type that foreign table \"%s\" uses",
 					   change->name),
 				errdetail("The rows of the table would have to be checked, but it is owned by another role."));
-	table_close(rel, NoLock);
 }
 
 /* in_column_type: has a composite type that the table uses been changed? */
@@ -248,8 +254,53 @@ add_type_users(List *relids, Oid type_oid)
 	return relids;
 }
 
+static bool
+retypes_column(const TableChange *change)
+{
+	for (int i = 0; i < change->column_count; i++)
+	{
+		const ColumnDefinition *before = &change->before.columns[i];
+		const ColumnDefinition *after = &change->after.columns[i];
+
+		if (before->is_stored && after->is_stored &&
+			(before->type_oid != after->type_oid ||
+			 before->typmod != after->typmod))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Adds to relids the users of a changed row type that have to be checked.  Any
+ * role can use a row type, so an unrelated role's table may only prevent what a
+ * heap table would prevent: changing the type of a column.
+ */
+static List *
+add_checked_users(List *relids, const TableChange *change)
+{
+	List	   *users = add_type_users(NIL, get_rel_type_id(change->relid));
+	ListCell   *cell;
+
+	foreach(cell, users)
+	{
+		Oid			relid = lfirst_oid(cell);
+		Oid			owner = relation_owner(relid);
+
+		if (retypes_column(change) || owner == relation_owner(change->relid) ||
+			is_member_of_role_nosuper(GetUserId(), owner))
+			relids = list_append_unique_oid(relids, relid);
+		else if (is_lake_foreign_table(relid))
+			ereport(WARNING,
+					errmsg("foreign table \"%s\" may no longer match its lake table",
+						   get_rel_name(relid)),
+					errdetail("It uses type \"%s\", but was not checked because another role owns it.",
+							  change->name));
+	}
+	return relids;
+}
+
 static void
-relations_altered(List *relids, CommandId start)
+relations_altered(List *relids, CommandId start, bool is_drop)
 {
 	List	   *reshaped = NIL;
 	List	   *type_users = NIL;
@@ -262,8 +313,8 @@ relations_altered(List *relids, CommandId start)
 			reshaped = lappend_oid(reshaped, lfirst_oid(cell));
 	}
 	foreach(cell, with_descendants(reshaped))
-		type_users = add_type_users(type_users,
-									get_rel_type_id(lfirst_oid(cell)));
+		type_users = add_checked_users(type_users,
+									   ddl_read_change(lfirst_oid(cell), start));
 
 	/* Do not keep the metadata of all partitions in memory at once. */
 	work = AllocSetContextCreate(CurrentMemoryContext, "lake DDL",
@@ -276,7 +327,10 @@ relations_altered(List *relids, CommandId start)
 
 		if (uses_type && get_rel_relkind(relid) == RELKIND_FOREIGN_TABLE)
 			LockRelationOid(relid, AccessShareLock);
-		if (is_lake_foreign_table(relid))
+
+		/* Another role's table must not prevent DROP ... CASCADE either. */
+		if (is_lake_foreign_table(relid) &&
+			(!is_drop || has_privs_of_role(GetUserId(), relation_owner(relid))))
 			table_altered(relid, start, uses_type);
 		MemoryContextSwitchTo(caller);
 		MemoryContextReset(work);
@@ -329,7 +383,7 @@ lakefdw_ddl_end(PG_FUNCTION_ARGS)
 	start = GetActiveSnapshot()->curcid;
 	if (!IsA(trigger->parsetree, CreateForeignTableStmt))
 	{
-		relations_altered(command_relations(is_drop), start);
+		relations_altered(command_relations(is_drop), start, is_drop);
 		PG_RETURN_NULL();
 	}
 	foreach(cell, command_relations(is_drop))
