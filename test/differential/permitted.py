@@ -6,6 +6,8 @@ REASONS = {
                 "transaction uses; Iceberg detects conflicts by file, not by row",
     "late conflict": "the heap raised 40001 at the statement; the lake "
                      "transaction must then be unable to commit",
+    "undone conflict": "the heap raised 40001 for a change that the statement "
+                       "rolls back itself, so that it never reaches a lake commit",
     "no lock": "only the heap would wait for a lock; either the lock holder "
                    "fails on the lake, or the result is that of waiting",
     "table lock": "the second connection would wait for a table that the open "

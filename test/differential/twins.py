@@ -204,6 +204,10 @@ class Twins:
         heap = execute(self.heap["first"], sql)
         if heap.state == SERIALIZATION_FAILURE:
             check_internal_error(lake)
+            if "run_and_undo" in heap.message:
+                self.permit("undone conflict")
+                self.on_lake("first", "SELECT 1 / 0")
+                return
             if self.end_transaction():
                 raise Failure("missed conflict", heap.message)
             self.permit("late conflict")
