@@ -173,6 +173,16 @@ ALTER TABLE rooms RENAME number TO door;
 DROP TABLE rooms CASCADE;
 ROLLBACK;
 
+-- MAINTAIN, which ALL includes from PostgreSQL 17 on, does not reveal paths
+RESET ROLE;
+BEGIN;
+GRANT ALL ON ids TO regress_clerk;
+SET LOCAL ROLE regress_clerk;
+\set VERBOSITY sqlstate
+SELECT lake.remove_orphan_files('ids');
+\set VERBOSITY default
+ROLLBACK;
+
 -- a trigger on the catalog does not run with the caller's search path
 RESET ROLE;
 BEGIN;

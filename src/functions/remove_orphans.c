@@ -24,6 +24,7 @@
 
 #include "fdw/fdw.h"
 #include "server/ownership.h"
+#include "server/privilege.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_remove_orphan_files);
 
@@ -267,6 +268,18 @@ report(ReturnSetInfo *result, const LakeRelation *relation,
 		deletion_queue_end(queue);
 }
 
+/* Paths contain partition values, and MAINTAIN does not imply SELECT. */
+static void
+check_may_see_paths(const LakeRelation *relation)
+{
+	if (!privilege_reads_partitions(relation, GetUserId()))
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("permission denied for foreign table %s",
+					   relation->name),
+				errdetail("Listing orphan files requires the SELECT privilege on all partition columns."));
+}
+
 Datum
 lakefdw_remove_orphan_files(PG_FUNCTION_ARGS)
 {
@@ -280,6 +293,7 @@ lakefdw_remove_orphan_files(PG_FUNCTION_ARGS)
 	List	   *strays;
 
 	InitMaterializedSRF(fcinfo, MAT_SRF_USE_EXPECTED_DESC);
+	check_may_see_paths(relation);
 	check_table(relation);
 	strays = check_ownership(relation, location);
 	search = orphans_list(lake_arena_of(CurrentMemoryContext), relation->store,
