@@ -414,7 +414,8 @@ add_foreign_table(void *arg)
 	options_get_table(inventory->relid, options);
 	known = known_table_make(lake_store_create(server, options), server,
 							 options, NULL);
-	known->description = psprintf("foreign table \"%s\"",
+	known->description = psprintf("foreign table \"%s.%s\"",
+								  get_namespace_name(get_rel_namespace(inventory->relid)),
 								  get_rel_name(inventory->relid));
 	known->metadata_location = options->metadata_location;
 	if (known->metadata_location == NULL && is_hosted(server))
