@@ -41,6 +41,8 @@ check_writable(const LakeRelation *relation, StagedUse use)
 				 errhint("Grant it the role \"%s\".", "pg_write_server_files")));
 	if (use != STAGED_LOCK)
 		catalog_identity_check_write();
+	if (use == STAGED_INSERT && relation->table->current_snapshot != NULL)
+		catalog_identity_check_restore();
 }
 
 /* the same version of the table again, to live as long as the log */

@@ -31,8 +31,10 @@
 #include "miscadmin.h"
 #include "storage/fd.h"
 #include "tcop/utility.h"
+#include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
+#include "utils/rls.h"
 #include "utils/timestamp.h"
 
 #include "base/hash.h"
@@ -290,6 +292,19 @@ catalog_identity_check_write(void)
 	claim = read_claim();
 	if (!claim.may_write)
 		throw_copy("write to lake tables", claim.mismatch);
+}
+
+/*
+ * A dump can load a table's rows before those of lake.catalog_identity, while the
+ * database still looks like a new one.  Every dump turns off these two settings.
+ */
+void
+catalog_identity_check_restore(void)
+{
+	if (!check_function_bodies && !row_security &&
+		read_claim().takeover_ms == 0)
+		throw_copy("write to lake tables",
+				   "A dump is being restored into a lake table that already has data.");
 }
 
 int64

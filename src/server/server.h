@@ -627,6 +627,12 @@ extern void catalog_identity_check(void);
  */
 extern void catalog_identity_check_write(void);
 
+/*
+ * Throws 55000 if the session is restoring a dump and lake.claim_catalog() has
+ * never been called.  Call this before inserting into a table that has data.
+ */
+extern void catalog_identity_check_restore(void);
+
 /* LakeStore.writer_id of this database; 0 during recovery */
 extern uint64 catalog_identity_writer_id(void);
 

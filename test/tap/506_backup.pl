@@ -106,6 +106,20 @@ $primary->command_ok([ 'pg_restore', '--data-only', '--table=orders', '-d', 'reb
 is(sql($primary, $rows, 'rebuilt'), '1', '... once');
 $primary->safe_psql('postgres', 'CREATE DATABASE cloned TEMPLATE rebuilt');
 like(sql($primary, 'INSERT INTO orders VALUES (0)', 'cloned'), $no_write, 'a copy of a template cannot write');
+
+# The rows of schema "app" are restored before those of lake.catalog_identity.
+$primary->safe_psql('postgres', "CREATE DATABASE $_") foreach qw(files files_copy);
+$primary->safe_psql('files', "CREATE EXTENSION lakefdw; CREATE SCHEMA app; SET search_path = app;
+	CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse '$temp/files');"
+	. create_table('orders') . '; INSERT INTO orders VALUES (1)');
+$primary->command_ok([ 'pg_dump', '-Fc', '--include-foreign-data=lake', '-f', "$temp/files.dump", 'files' ],
+	'dump of a file catalog');
+$primary->command_fails_like([ 'pg_restore', '-d', 'files_copy', "$temp/files.dump" ], qr/dump is being restored/,
+	'restoring its rows fails');
+is(sql($primary, 'TABLE app.orders', 'files'), '1', '... and leaves the original unchanged');
+is(sql($primary, "$claim SET check_function_bodies = off; SET row_security = off;
+	INSERT INTO app.orders VALUES (2)", 'files'), '', 'a claim allows loading a dump');
+$primary->safe_psql('postgres', "DROP DATABASE $_") foreach qw(files files_copy);
 $primary->stop;
 
 # ---- restoring a base backup ----
