@@ -1,18 +1,25 @@
 /*
- * The seam between the core half and whatever hosts it.
+ * Runtime services for the core: memory, errors, interrupts and logging.
  *
- * The core half calls outward through these functions only.  Two files
- * implement them: server/seam.c on PostgreSQL's memory contexts and error
- * reports, and test/support/seam_std.c on malloc and siglongjmp for unit tests,
- * fuzzers and command-line tools.
+ * The core is the code that does not include PostgreSQL headers.  It reaches
+ * its host program only through these functions.  server/seam.c implements
+ * them with memory contexts and ereport(); test/support/seam_std.c uses malloc
+ * and siglongjmp, for unit tests, fuzzers and command-line tools.
  *
- * Rules of the seam:
- *  1. The core throws and never catches.  Expected outcomes (absent file, lost
- *     race, end of data) are return values.
- *  2. No throw crosses a foreign library's frame, and none leaves a thread.
- *     Every foreign handle goes on an arena with lake_defer() in the line after
- *     its creation.
- *  3. Long-lived state changes by one store, after everything that can throw.
+ * To "throw" is to raise an error with lake_throw(), which does not return.
+ * Comments name error codes without their LAKE_ERROR_ prefix, and usually do
+ * not mention that a function that allocates can throw NO_MEMORY.  Core code
+ * follows three rules:
+ *
+ * 1. It throws errors but never catches them.  Expected outcomes, such as an
+ * absent file, a lost race or the end of the data, are return values.
+ *
+ * 2. It never throws through an external library's stack frame or out of a
+ * thread.  It registers each library handle with lake_defer() immediately
+ * after creating it, so that a later error cannot leak the handle.
+ *
+ * 3. It updates long-lived state with a single assignment, after every step
+ * that can throw.
  */
 #ifndef LAKE_BASE_H
 #define LAKE_BASE_H
@@ -21,114 +28,150 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/*
- * What went wrong, by kind.  server/seam.c maps each kind to one SQLSTATE; the
- * message carries the particulars.
- */
+/* Error categories.  server/seam.c maps each to the SQLSTATE shown. */
 typedef enum LakeErrorCode
 {
-	LAKE_ERROR_CORRUPT,			/* XX001 the bytes break the format's rules */
-	LAKE_ERROR_UNSUPPORTED,		/* 0A000 valid, but refused by name */
-	LAKE_ERROR_IO,				/* 58030 the store failed */
-	LAKE_ERROR_MISSING,			/* 58P01 a file that must exist is absent */
+	LAKE_ERROR_CORRUPT,			/* XX001 data violates its file format */
+	LAKE_ERROR_UNSUPPORTED,		/* 0A000 valid, but not supported */
+	LAKE_ERROR_IO,				/* 58030 storage operation failed */
+	LAKE_ERROR_MISSING,			/* 58P01 required file does not exist */
 	LAKE_ERROR_DENIED,			/* 42501 path outside the allowed prefixes */
-	LAKE_ERROR_CONFLICT,		/* 40001 lost a race */
+	LAKE_ERROR_CONFLICT,		/* 40001 conflict with a concurrent change */
 	LAKE_ERROR_LIMIT,			/* 54000 a documented limit is exceeded */
-	LAKE_ERROR_NO_MEMORY,		/* 53200 */
-	LAKE_ERROR_INVALID,			/* 22023 bad argument of the user's */
+	LAKE_ERROR_NO_MEMORY,		/* 53200 out of memory */
+	LAKE_ERROR_INVALID,			/* 22023 invalid user-supplied argument */
 	LAKE_ERROR_OUT_OF_RANGE,	/* 22003 number does not fit the target type */
-	LAKE_ERROR_DATETIME,		/* 22008 date or time does not fit */
+	LAKE_ERROR_DATETIME,		/* 22008 date or time out of range */
 	LAKE_ERROR_ENCODING,		/* 22021 text is not valid UTF-8 or has NUL */
 	LAKE_ERROR_UNDEFINED,		/* 42704 unknown snapshot or ref */
 	LAKE_ERROR_NO_TABLE,		/* 42P01 no such lake table */
-	LAKE_ERROR_UNKNOWN_OUTCOME, /* 08007 it may have been committed */
-	LAKE_ERROR_INTERNAL			/* XX000 a bug of ours */
+	LAKE_ERROR_UNKNOWN_OUTCOME, /* 08007 commit may or may not have
+								 * succeeded */
+	LAKE_ERROR_INTERNAL			/* XX000 bug in lakefdw */
 } LakeErrorCode;
 
 /*
- * An arena owns memory and foreign handles; destroying it (or unwinding past
- * its owner) releases both, children first.  In the server an arena is a
- * memory context.  Returned memory is 8-byte aligned.
+ * An arena owns memory, cleanup callbacks and child arenas.  All are released,
+ * children first, when the arena or an ancestor is reset or destroyed, which
+ * is also how the host cleans up after an error.  In the server an arena is a
+ * memory context.  Allocations are 8-byte aligned.
  */
 typedef struct LakeArena LakeArena;
 
-/* parent NULL: the host's current context.  name: a string literal */
+/*
+ * Create an arena owned by parent, or by the host's current memory context if
+ * parent is NULL.  name is not copied and must be a string literal.
+ */
 extern LakeArena *lake_arena_create(LakeArena *parent, const char *name);
 
-/* frees all memory, runs the deferred calls, destroys the children */
+/*
+ * Destroy the arena's children, run its cleanup callbacks and free its
+ * allocations.  The arena itself remains usable.
+ */
 extern void lake_arena_reset(LakeArena *arena);
+
+/* Release everything that the arena owns, and then the arena itself. */
 extern void lake_arena_destroy(LakeArena *arena);
 
 /*
- * Moves an arena with all it owns below another parent, whose end is its own
- * from then on.  Cannot fail: what was built below the caller's arena, where a
- * throw would have released it, is handed over by this one step.
+ * Make arena a child of parent.  This cannot fail, so a caller can build an
+ * object under a short-lived arena, where an error would release it, and
+ * transfer it to a long-lived one when it is complete.
  */
 extern void lake_arena_adopt(LakeArena *parent, LakeArena *arena);
 
-/* bytes that the arena and its children have taken from the host */
+/*
+ * Return the bytes that the arena and its descendants obtained from the host.
+ */
 extern size_t lake_arena_size(const LakeArena *arena);
 
-/* zeroed, never NULL; throws NO_MEMORY */
+/* Allocate size zeroed bytes in arena.  Throws NO_MEMORY on failure. */
 extern void *lake_alloc(LakeArena *arena, size_t size);
 
-/* the same, not zeroed */
+/* Allocate size uninitialized bytes in arena.  Throws NO_MEMORY on failure. */
 extern void *lake_alloc_raw(LakeArena *arena, size_t size);
 
-/* not zeroed, NULL when there is no memory: for foreign callbacks */
+/*
+ * Allocate size uninitialized bytes in arena, or return NULL on failure.
+ * Never throws, so it is safe in callbacks from external libraries.
+ */
 extern void *lake_alloc_try(LakeArena *arena, size_t size);
 
-/* count * size with overflow check, zeroed */
+/*
+ * Allocate count zeroed elements of size bytes each in arena.  Throws
+ * NO_MEMORY on failure, including overflow of count * size.
+ */
 extern void *lake_alloc_array(LakeArena *arena, size_t count, size_t size);
 
 /*
- * Grows (or shrinks) ptr of this arena, which may be NULL; keeps
- * min(old_size, new_size) bytes; the old pointer is invalid afterwards.
+ * Resize ptr, which must be NULL or allocated in arena, to new_size bytes.
+ * The first min(old_size, new_size) bytes are preserved; any others are
+ * uninitialized.  The old pointer becomes invalid.  Throws NO_MEMORY on
+ * failure.
  */
 extern void *lake_realloc(LakeArena *arena, void *ptr, size_t old_size,
 						  size_t new_size);
 
-/* gives ptr back early; a hint that an arena may ignore for small blocks */
+/*
+ * Free ptr, which must be NULL or allocated in arena.  The arena may retain
+ * the memory of small allocations until it is reset.
+ */
 extern void lake_free(LakeArena *arena, void *ptr);
+
+/* Copy a NUL-terminated string into arena. */
 extern char *lake_strdup(LakeArena *arena, const char *text);
 
-/* copies len bytes and adds a NUL */
+/* Copy exactly len bytes into arena and append a NUL. */
 extern char *lake_strndup(LakeArena *arena, const char *text, size_t len);
+
+/* Return a printf-formatted string allocated in arena. */
 extern char *lake_printf(LakeArena *arena, const char *fmt,...)
 			__attribute__((format(printf, 2, 3)));
 
-/* fn(arg) runs once when the arena is reset or destroyed, newest first */
+/*
+ * Register fn(arg) to run once when the arena is reset or destroyed.
+ * Callbacks run in reverse order of registration.  Can throw NO_MEMORY.
+ */
 extern void lake_defer(LakeArena *arena, void (*fn) (void *), void *arg);
 
+/* Raise an error with a printf-formatted message. */
 extern _Noreturn void lake_throw(LakeErrorCode code, const char *fmt,...)
 			__attribute__((format(printf, 2, 3)));
 
 /*
- * The same with a second line that says what to do about it (PostgreSQL's
- * HINT).  hint is a complete sentence, not a format.
+ * Raise an error with a printf-formatted message and a HINT that suggests a
+ * fix.  hint is a complete sentence, not a format string.
  */
 extern _Noreturn void lake_throw_hint(LakeErrorCode code, const char *hint,
 									  const char *fmt,...)
 			__attribute__((format(printf, 3, 4)));
 
 /*
- * A frame says what was being done ("reading manifest", its path) while the
- * code between push and pop threw; the host shows the frames as the error's
- * context.  The frame lives in the caller's stack, what and name are borrowed
- * until the pop.  An unwinding throw pops by itself.
+ * An entry in the error context stack, normally a local variable.  An error
+ * thrown while the frame is pushed reports the frame's activity and object
+ * name as its CONTEXT.
  */
 typedef struct LakeFrame
 {
-	void	   *host[3];		/* the host's own link */
-	const char *what;			/* "reading manifest" */
-	const char *name;			/* a path or a name, may be NULL */
+	void	   *host[3];		/* private to the runtime */
+	const char *what;			/* activity, such as "reading manifest" */
+	const char *name;			/* path or object name, or NULL */
 } LakeFrame;
 
+/*
+ * Push an error context.  frame, what and name must remain valid until the
+ * frame is popped.  Unwinding after an error pops it automatically.
+ */
 extern void lake_frame_push(LakeFrame *frame, const char *what,
 							const char *name);
+
+/* Pop frame, which must be the innermost error context. */
 extern void lake_frame_pop(LakeFrame *frame);
 
-/* answers a cancel request by throwing; cheap enough for every page or file */
+/*
+ * Throw if a query cancel is pending.  This is cheap enough to call for every
+ * page or file.
+ */
 extern void lake_check_interrupts(void);
 
 typedef enum LakeLogLevel
@@ -138,24 +181,30 @@ typedef enum LakeLogLevel
 	LAKE_LOG_WARNING
 } LakeLogLevel;
 
+/* Emit a printf-formatted message at the given level. */
 extern void lake_log(LakeLogLevel level, const char *fmt,...)
 			__attribute__((format(printf, 2, 3)));
 
 /*
- * Accounts for one descriptor that the host does not know of.  acquire throws
- * LIMIT when the host has none to give.
+ * Count one file descriptor that the core opens itself against the host's
+ * limit.  Throws LIMIT if no more descriptors are available.
  */
 extern void lake_fd_acquire(void);
+
+/* Undo one lake_fd_acquire().  This does not close the descriptor. */
 extern void lake_fd_release(void);
 
-/* a borrowed run of bytes, not NUL-terminated */
+/* A byte string that does not own its data and need not end with a NUL. */
 typedef struct LakeBytes
 {
 	const uint8_t *data;
 	size_t		len;
 } LakeBytes;
 
-/* see decimal.h for arithmetic; 8-byte aligned, since arenas give no more */
+/*
+ * A 128-bit integer with its alignment reduced to the 8 bytes that arenas
+ * guarantee.  See decimal.h for its use in decimals.
+ */
 typedef __int128 LakeInt128 __attribute__((aligned(8)));
 
 #endif							/* LAKE_BASE_H */

@@ -1,8 +1,8 @@
 /*
- * Bitmaps in memory: what can be asked of them.
+ * Queries on Roaring bitmaps: membership, counts and row masks.
  *
- * Marking is what counts: each batch of a scan asks for its rows' bytes, so
- * that bitsets are spread eight bits at a time and runs are filled as such.
+ * bitmap_mark() is the hot path, because scans call it for every batch of
+ * rows.  It expands bitsets eight bits at a time and fills runs with memset.
  */
 #include "base/bitmap.h"
 
@@ -113,7 +113,7 @@ bitmap_cardinality(const LakeBitmap *bitmap)
 	return cardinality;
 }
 
-/* how many values are below end, 0..65536 */
+/* Count the container's values that are less than end (0 to 65536). */
 static uint32_t
 container_rank(const BitmapContainer *container, uint32_t end)
 {
@@ -145,7 +145,10 @@ container_rank(const BitmapContainer *container, uint32_t end)
 	return rank;
 }
 
-/* the part of [first, end) that lies in a container, counted from its start */
+/*
+ * Intersect [first, end) with the container's range, which it must overlap.
+ * The result [*from, *to) is relative to the start of the container.
+ */
 static void
 clip(const BitmapContainer *container, uint64_t first, uint64_t end,
 	 uint32_t *from, uint32_t *to)
@@ -181,7 +184,7 @@ bitmap_count_range(const LakeBitmap *bitmap, uint64_t first, uint64_t end)
 	return count;
 }
 
-/* bit i of bits becomes byte i */
+/* Expand eight bits into eight bytes: byte i of the result equals bit i. */
 static uint64_t
 spread_bits(uint8_t bits)
 {
@@ -190,7 +193,10 @@ spread_bits(uint8_t bits)
 	return (bytes + 0x7f7f7f7f7f7f7f7fu) >> 7 & 0x0101010101010101u;
 }
 
-/* marks the bits from..to of words; mask[0] belongs to from */
+/*
+ * Set mask[i - from] for each set bit i in [from, to), and return the number
+ * of such bits.
+ */
 static uint32_t
 mark_words(const uint64_t *words, uint32_t from, uint32_t to, uint8_t *mask)
 {
@@ -227,6 +233,10 @@ mark_words(const uint64_t *words, uint32_t from, uint32_t to, uint8_t *mask)
 	return found;
 }
 
+/*
+ * Set mask[v - from] for each of the container's values v in [from, to), and
+ * return the number of such values.
+ */
 static uint32_t
 mark_container(const BitmapContainer *container, uint32_t from, uint32_t to,
 			   uint8_t *mask)

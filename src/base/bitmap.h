@@ -1,9 +1,9 @@
 /*
- * Sets of row positions: the portable Roaring serialisation that deletion
- * vectors use, read with every bound checked.
+ * Compressed sets of row positions (64-bit Roaring bitmaps).
  *
- * Iceberg spec, "Deletion vectors"; Roaring format specification, "portable"
- * layout, array, bitset and run containers.
+ * Deletion vectors store these in the portable Roaring format.  See "Deletion
+ * Vectors" in the Iceberg specification, the deletion-vector-v1 blob type in
+ * the Puffin specification, and the Roaring format specification.
  */
 #ifndef LAKE_BITMAP_H
 #define LAKE_BITMAP_H
@@ -12,48 +12,65 @@
 
 typedef struct LakeBitmap LakeBitmap;
 
+/* Create an empty bitmap.  arena owns it and all memory it later allocates. */
 extern LakeBitmap *bitmap_create(LakeArena *arena);
 
-/* position < 2^63 */
+/* Add a position, which must be less than 2^63.  Duplicates are ignored. */
 extern void bitmap_add(LakeBitmap *bitmap, uint64_t position);
 
-/* adds all of other */
+/*
+ * Add all positions of other to bitmap.  The two share no memory afterwards.
+ * If this throws (cancel or NO_MEMORY), bitmap must not be used again.
+ */
 extern void bitmap_union(LakeBitmap *bitmap, const LakeBitmap *other);
+
+/* Return true if the bitmap contains position. */
 extern bool bitmap_contains(const LakeBitmap *bitmap, uint64_t position);
+
+/* Return the number of positions in the bitmap. */
 extern uint64_t bitmap_cardinality(const LakeBitmap *bitmap);
 
-/* blocks of 65536 positions that it has some of: what its memory goes by */
+/*
+ * Return the number of nonempty blocks of 65536 positions, from which callers
+ * can estimate memory use.
+ */
 extern size_t bitmap_block_count(const LakeBitmap *bitmap);
 
 /*
- * Sets mask[i] = 1 for each position first + i (i < count) that is in the
- * bitmap, leaves the others; returns how many it found.
+ * For each i < count, set mask[i] to 1 if the bitmap contains first + i.
+ * Other bytes are unchanged.  Returns the number of positions found.
  */
 extern uint32_t bitmap_mark(const LakeBitmap *bitmap, uint64_t first,
 							uint32_t count, uint8_t *mask);
 
-/* how many positions p with first <= p < end are in it */
+/* Return the number of positions in the range [first, end). */
 extern uint64_t bitmap_count_range(const LakeBitmap *bitmap, uint64_t first,
 								   uint64_t end);
 
 /*
- * The 64-bit form: little-endian count of 32-bit bitmaps, then for each a key
- * and the portable bytes, keys strictly ascending and < 2^31.  Throws CORRUPT
- * on anything malformed, also on bytes left over.
+ * Deserialize the portable 64-bit format: a little-endian count of 32-bit
+ * bitmaps, then each bitmap preceded by its key (the high 32 bits of its
+ * positions).  Keys must be strictly ascending and less than 2^31.
+ *
+ * The result is allocated in arena and does not reference bytes.  Throws
+ * CORRUPT if the input is malformed or has trailing bytes.
  */
 extern LakeBitmap *bitmap_parse64(LakeArena *arena, LakeBytes bytes);
 
 /*
- * Appends the 64-bit form, with run containers where they are smaller, and keys
- * that have positions alone.  (Java writes empty bitmaps for the others, up to
- * the highest; a single high position would cost gigabytes.)  Throws LIMIT for
- * a key of 2^31 or more.
+ * Append the bitmap to out in the portable 64-bit format.  Throws LIMIT if it
+ * contains a position of 2^63 or more.
+ *
+ * Keys without positions are omitted.  Iceberg's Java library writes an empty
+ * bitmap for each unused key below the highest, but that way a single high
+ * position could take gigabytes.
  */
 extern void bitmap_format64(const LakeBitmap *bitmap, LakeBuffer *out);
 
 /*
- * Ascending positions from first on, at most room of them; returns how many.
- * To go on, call again with the last one + 1.
+ * Store the positions >= first, in ascending order, in an array of "room"
+ * elements.  Returns the number stored.  To continue, call again with first
+ * set to the last position plus one.
  */
 extern size_t bitmap_list(const LakeBitmap *bitmap, uint64_t first,
 						  uint64_t *positions, size_t room);

@@ -1,8 +1,9 @@
 /*
- * Bitmaps in memory: adding to them.
+ * Creation of Roaring bitmaps, insertion of positions, and union.
  *
- * An array becomes a bitset when that is smaller; runs stay runs for as long
- * as they are, so that a short text of long runs costs what it is long.
+ * Array and run containers are converted to bitsets when they reach the size
+ * of a bitset or are merged with one.  Preserving runs until then prevents a
+ * small file of long runs from consuming a large amount of memory.
  */
 #include <string.h>
 
@@ -17,6 +18,7 @@ bitmap_create(LakeArena *arena)
 	return bitmap;
 }
 
+/* Ensure capacity for one more container. */
 static void
 reserve_container(LakeBitmap *bitmap)
 {
@@ -44,14 +46,14 @@ bitmap_append(LakeBitmap *bitmap, uint64_t key)
 	return container;
 }
 
-/* the container of key, made and put in its place if there is none */
+/* Find the container for key, inserting an empty one if there is none. */
 static BitmapContainer *
 get_container(LakeBitmap *bitmap, uint64_t key)
 {
 	size_t		index;
 	BitmapContainer *place;
 
-	/* positions mostly come in ascending order */
+	/* Fast path: positions usually arrive in ascending order. */
 	if (bitmap->count == 0 ||
 		bitmap->containers[bitmap->count - 1].key < key)
 		return bitmap_append(bitmap, key);
@@ -61,7 +63,7 @@ get_container(LakeBitmap *bitmap, uint64_t key)
 	if (bitmap->containers[index].key == key)
 		return &bitmap->containers[index];
 
-	/* with hostile positions the moves add up: let a cancel through */
+	/* Out-of-order insertions can take quadratic time, so allow a cancel. */
 	lake_check_interrupts();
 	reserve_container(bitmap);
 	place = &bitmap->containers[index];
@@ -72,6 +74,7 @@ get_container(LakeBitmap *bitmap, uint64_t key)
 	return place;
 }
 
+/* Set the bits in the range [start, end). */
 static void
 set_bits(uint64_t *words, uint32_t start, uint32_t end)
 {
@@ -83,7 +86,7 @@ set_bits(uint64_t *words, uint32_t start, uint32_t end)
 		words[start / 64] |= (uint64_t) 1 << (start % 64);
 }
 
-/* sets in words what is in the container */
+/* Add the container's values to the bitset "words". */
 static void
 add_to_words(const BitmapContainer *container, uint64_t *words)
 {
@@ -106,6 +109,7 @@ add_to_words(const BitmapContainer *container, uint64_t *words)
 	}
 }
 
+/* Convert a container to a bitset in place, unless it already is one. */
 static void
 make_bitset(LakeArena *arena, BitmapContainer *container)
 {
@@ -122,7 +126,7 @@ make_bitset(LakeArena *arena, BitmapContainer *container)
 	container->capacity = 0;
 }
 
-/* room for one more value or run of width bytes */
+/* Ensure capacity for one more value or run, of width bytes each. */
 static void
 reserve_item(LakeArena *arena, BitmapContainer *container, size_t width)
 {
@@ -160,6 +164,7 @@ add_to_array(LakeArena *arena, BitmapContainer *container, uint32_t low)
 	container->cardinality++;
 }
 
+/* Add a value to a run container, extending or joining adjacent runs. */
 static void
 add_to_runs(LakeArena *arena, BitmapContainer *container, uint32_t low)
 {
@@ -246,7 +251,10 @@ copy_container(LakeArena *arena, const BitmapContainer *container)
 	return copy;
 }
 
-/* the start and end of the index-th piece of an array or run container */
+/*
+ * Get an element of an array or run container as the range [*start, *end).
+ * Returns false if index is past the last element.
+ */
 static bool
 piece_at(const BitmapContainer *container, uint32_t index, uint32_t *start,
 		 uint32_t *end)
@@ -267,8 +275,9 @@ piece_at(const BitmapContainer *container, uint32_t index, uint32_t *start,
 }
 
 /*
- * The union of array or run containers as runs; false when there would be more
- * of them than a bitset is worth.
+ * Merge other into "into", which becomes a run container.  Neither may be a
+ * bitset.  Returns false, changing nothing, if the result would have more than
+ * RUN_MAX runs.
  */
 static bool
 union_runs(LakeArena *arena, BitmapContainer *into,
@@ -280,7 +289,7 @@ union_runs(LakeArena *arena, BitmapContainer *into,
 	};
 	uint32_t	a = 0;
 	uint32_t	b = 0;
-	uint32_t	end = 0;		/* of the last run */
+	uint32_t	end = 0;		/* exclusive end of the last output run */
 
 	result.runs = runs;
 	for (;;)
@@ -325,6 +334,7 @@ union_runs(LakeArena *arena, BitmapContainer *into,
 	return true;
 }
 
+/* Merge other into "into", using a bitset if an array or runs do not suit. */
 static void
 union_container(LakeArena *arena, BitmapContainer *into,
 				const BitmapContainer *other)

@@ -1,8 +1,9 @@
 /*
- * The serialised form of bitmaps, written.
+ * Serialization of bitmaps in the portable Roaring format.
  *
- * Every container gets the smallest of its three forms, whatever it is in
- * memory; all of them are made from its runs.
+ * Each container is written in the smallest of the three encodings (array,
+ * runs or bitset), regardless of its representation in memory.  An iterator
+ * that presents any container as a series of runs does the conversions.
  */
 #include <string.h>
 
@@ -10,17 +11,27 @@
 
 #define COOKIE_PLAIN		12346
 #define COOKIE_RUNS			12347
-/* with runs, fewer containers than this have no offsets */
+
+/*
+ * With COOKIE_RUNS, offsets are present only for at least this many
+ * containers.
+ */
 #define OFFSETS_MIN			4
 
-/* where a walk over a container's runs is: an index, or a bit of a bitset */
+/*
+ * Iterator over a container's runs.  "at" is the next array index, run index
+ * or bit number, depending on the kind of container.
+ */
 typedef struct RunWalk
 {
 	const BitmapContainer *container;
 	uint32_t	at;
 } RunWalk;
 
-/* the first bit from at on that is set (or is not); CONTAINER_SIZE: none */
+/*
+ * Return the index of the first bit at or after "at" whose value equals "set",
+ * or CONTAINER_SIZE if there is none.
+ */
 static uint32_t
 find_bit(const uint64_t *words, uint32_t at, bool set)
 {
@@ -36,7 +47,7 @@ find_bit(const uint64_t *words, uint32_t at, bool set)
 	return CONTAINER_SIZE;
 }
 
-/* the next positions without a gap, as many as there are; false at the end */
+/* Get the next maximal run as [*start, *end).  Returns false at the end. */
 static bool
 next_run(RunWalk *walk, uint32_t *start, uint32_t *end)
 {
@@ -154,7 +165,11 @@ append_bitset(LakeBuffer *out, const BitmapContainer *container)
 	buffer_append(out, words, sizeof words);
 }
 
-/* one 32-bit bitmap: containers whose keys differ in their lower half only */
+/*
+ * Write one 32-bit bitmap from containers whose positions share their high 32
+ * bits.  The layout is: cookie, run flags or container count, keys and
+ * cardinalities, optional offsets, container data.
+ */
 static void
 append_bitmap32(LakeBuffer *out, const BitmapContainer *containers,
 				uint32_t count)
@@ -212,7 +227,7 @@ append_bitmap32(LakeBuffer *out, const BitmapContainer *containers,
 	lake_free(out->arena, runs);
 }
 
-/* containers from first on that are in the same 32-bit bitmap */
+/* Count the containers, starting at first, that form one 32-bit bitmap. */
 static uint32_t
 count_same(const LakeBitmap *bitmap, size_t first)
 {

@@ -1,10 +1,11 @@
 /*
- * Bitmaps, listed: their positions one after the other.
+ * Enumeration of a Roaring bitmap's positions in ascending order.
  */
 #include "base/bitmap.h"
 
 #include "base/bitmap_int.h"
 
+/* The caller's output array, with count of its "room" elements filled. */
 typedef struct Listing
 {
 	uint64_t   *positions;
@@ -12,7 +13,7 @@ typedef struct Listing
 	size_t		room;
 } Listing;
 
-/* false: there is no room for it */
+/* Append a position.  Returns false if the array is already full. */
 static bool
 put(Listing *listing, uint64_t position)
 {
@@ -22,6 +23,7 @@ put(Listing *listing, uint64_t position)
 	return true;
 }
 
+/* Append base + v for each v >= from in the run; false if out of space. */
 static bool
 list_run(Listing *listing, uint64_t base, const BitmapRun *run, uint32_t from)
 {
@@ -34,6 +36,7 @@ list_run(Listing *listing, uint64_t base, const BitmapRun *run, uint32_t from)
 	return true;
 }
 
+/* Append base + i for each set bit i of word; false if out of space. */
 static bool
 list_word(Listing *listing, uint64_t base, uint64_t word)
 {
@@ -45,7 +48,10 @@ list_word(Listing *listing, uint64_t base, uint64_t word)
 	return true;
 }
 
-/* the container's positions from that one on; false when the room is used up */
+/*
+ * Append the container's positions whose low 16 bits are >= from.  Returns
+ * false if they do not all fit.
+ */
 static bool
 list_container(Listing *listing, const BitmapContainer *container,
 			   uint32_t from)

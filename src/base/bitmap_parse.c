@@ -1,9 +1,10 @@
 /*
- * The serialised form of bitmaps.
+ * Parsing and validation of bitmaps in the portable Roaring format.
  *
- * Nothing is reserved by a count that the bytes do not bear out: containers
- * are appended as they are met, and each costs its bytes in the input.  Java
- * writes a bitmap for every key up to the highest, empty ones included.
+ * The input is untrusted.  Memory is allocated only for data that is actually
+ * present, never on the strength of a declared count.  Empty 32-bit bitmaps
+ * are accepted, because Iceberg's Java library writes one for each unused key
+ * below the highest.
  */
 #include <string.h>
 
@@ -13,19 +14,23 @@
 
 #define COOKIE_PLAIN		12346
 #define COOKIE_RUNS			12347
-/* with runs, fewer containers than this have no offsets */
+
+/*
+ * With COOKIE_RUNS, offsets are present only for at least this many
+ * containers.
+ */
 #define OFFSETS_MIN			4
 #define CONTAINERS_MAX		65536
 
 static const char what[] = "deletion vector bitmap";
 
-/* the header of one 32-bit bitmap; the pointers are into the input */
+/* Header of one 32-bit bitmap.  The pointers point into the input. */
 typedef struct Header
 {
 	uint32_t	count;
-	const uint8_t *run_flags;	/* NULL: no run containers */
+	const uint8_t *run_flags;	/* one bit per container, or NULL if no runs */
 	const uint8_t *descriptors; /* key and cardinality - 1, two bytes each */
-	const uint8_t *offsets;		/* NULL: none */
+	const uint8_t *offsets;		/* four bytes per container, or NULL */
 } Header;
 
 static uint32_t
@@ -113,7 +118,7 @@ read_runs(LakeArena *arena, ByteCursor *cursor, BitmapContainer *container)
 	size_t		size = count * sizeof(BitmapRun);
 	const uint8_t *bytes = cursor_take(cursor, size);
 	uint64_t	actual = 0;
-	uint32_t	end = 0;		/* of the run before */
+	uint32_t	end = 0;		/* exclusive end of the previous run */
 
 	container->kind = CONTAINER_RUN;
 	container->count = container->capacity = count;
@@ -137,7 +142,7 @@ read_runs(LakeArena *arena, ByteCursor *cursor, BitmapContainer *container)
 		throw_cardinality(container, actual);
 }
 
-/* one 32-bit bitmap, whose positions begin at high << 32 */
+/* Read one 32-bit bitmap; high supplies the high 32 bits of its positions. */
 static void
 read_bitmap32(LakeBitmap *bitmap, ByteCursor *cursor, uint64_t high)
 {

@@ -1,5 +1,7 @@
 /*
- * Unaligned loads and small integer arithmetic.
+ * Unaligned loads and integer helpers for decoding binary formats.
+ *
+ * The loads assume a little-endian machine and do not check bounds.
  */
 #ifndef LAKE_BITS_H
 #define LAKE_BITS_H
@@ -7,6 +9,7 @@
 #include <stdint.h>
 #include <string.h>
 
+/* Load a little-endian 32-bit integer. */
 static inline uint32_t
 bits_load_u32le(const uint8_t *data)
 {
@@ -16,6 +19,7 @@ bits_load_u32le(const uint8_t *data)
 	return value;
 }
 
+/* Load a little-endian 64-bit integer. */
 static inline uint64_t
 bits_load_u64le(const uint8_t *data)
 {
@@ -25,26 +29,28 @@ bits_load_u64le(const uint8_t *data)
 	return value;
 }
 
+/* Load a big-endian 32-bit integer. */
 static inline uint32_t
 bits_load_u32be(const uint8_t *data)
 {
 	return __builtin_bswap32(bits_load_u32le(data));
 }
 
+/* Decode a zigzag-encoded integer: 0, 1, 2, 3 become 0, -1, 1, -2. */
 static inline int64_t
 bits_zigzag(uint64_t value)
 {
 	return (int64_t) (value >> 1) ^ -(int64_t) (value & 1);
 }
 
-/* bits needed for values 0..max */
+/* Return the number of bits needed to represent the values 0 to max. */
 static inline int
 bits_width(uint32_t max)
 {
 	return max == 0 ? 0 : 32 - __builtin_clz(max);
 }
 
-/* division rounding toward minus infinity; divisor > 0 */
+/* Divide, rounding toward minus infinity.  divisor must be positive. */
 static inline int64_t
 bits_floor_div(int64_t value, int64_t divisor)
 {

@@ -1,5 +1,8 @@
 /*
- * Growable buffers and bounded cursors.
+ * Growable byte buffers, and varint decoding for bounds-checked cursors.
+ *
+ * Buffers grow by doubling, so appending takes amortized constant time per
+ * byte.
  */
 #include "base/bytes.h"
 

@@ -1,6 +1,9 @@
 /*
- * A growable buffer, and a bounded cursor over input that throws CORRUPT
- * instead of reading past its end.
+ * Growable output buffers and bounds-checked input cursors.
+ *
+ * Any call that grows or trims a buffer can move its data.  The contents are
+ * not NUL-terminated.  Every cursor read advances the cursor, and throws
+ * CORRUPT if too few bytes remain.
  */
 #ifndef LAKE_BYTES_H
 #define LAKE_BYTES_H
@@ -17,20 +20,32 @@ typedef struct LakeBuffer
 	size_t		capacity;
 } LakeBuffer;
 
+/* Initialize an empty buffer that will allocate its data in arena. */
 extern void buffer_init(LakeBuffer *buffer, LakeArena *arena);
 
-/* room for size more bytes after len */
+/*
+ * Ensure capacity for size more bytes, without changing len.  Throws NO_MEMORY
+ * on failure.
+ */
 extern void buffer_reserve(LakeBuffer *buffer, size_t size);
 
-/* gives back what was reserved and is not used */
+/* Shrink the allocation to len bytes.  Does nothing to an empty buffer. */
 extern void buffer_trim(LakeBuffer *buffer);
+
+/* Append size bytes.  data must not point into the buffer. */
 extern void buffer_append(LakeBuffer *buffer, const void *data, size_t size);
+
+/* Append one byte. */
 extern void buffer_append_byte(LakeBuffer *buffer, uint8_t byte);
+
+/* Append a string without its terminating NUL. */
 extern void buffer_append_text(LakeBuffer *buffer, const char *text);
+
+/* Append printf-formatted text. */
 extern void buffer_printf(LakeBuffer *buffer, const char *fmt,...)
 			__attribute__((format(printf, 2, 3)));
 
-/* what names the input in the error message, e.g. "Parquet footer" */
+/* A read position in a byte string that the caller owns. */
 typedef struct ByteCursor
 {
 	const uint8_t *pos;
@@ -38,8 +53,13 @@ typedef struct ByteCursor
 	const char *what;
 } ByteCursor;
 
+/* Throw CORRUPT to report that the cursor's input is truncated. */
 extern _Noreturn void cursor_throw_truncated(const ByteCursor *cursor);
 
+/*
+ * Start reading len bytes at data.  "what" names the input in error messages,
+ * for example "Parquet footer".  Neither is copied.
+ */
 static inline void
 cursor_init(ByteCursor *cursor, const void *data, size_t len, const char *what)
 {
@@ -48,13 +68,14 @@ cursor_init(ByteCursor *cursor, const void *data, size_t len, const char *what)
 	cursor->what = what;
 }
 
+/* Return the number of unread bytes. */
 static inline size_t
 cursor_left(const ByteCursor *cursor)
 {
 	return (size_t) (cursor->end - cursor->pos);
 }
 
-/* the next len bytes, which the cursor passes */
+/* Consume len bytes and return their address within the input. */
 static inline const uint8_t *
 cursor_take(ByteCursor *cursor, uint64_t len)
 {
@@ -66,12 +87,14 @@ cursor_take(ByteCursor *cursor, uint64_t len)
 	return start;
 }
 
+/* Read one byte. */
 static inline uint8_t
 cursor_u8(ByteCursor *cursor)
 {
 	return *cursor_take(cursor, 1);
 }
 
+/* Read a little-endian 32-bit integer. */
 static inline uint32_t
 cursor_u32le(ByteCursor *cursor)
 {
@@ -81,6 +104,7 @@ cursor_u32le(ByteCursor *cursor)
 	return value;
 }
 
+/* Read a little-endian 64-bit integer. */
 static inline uint64_t
 cursor_u64le(ByteCursor *cursor)
 {
@@ -90,10 +114,13 @@ cursor_u64le(ByteCursor *cursor)
 	return value;
 }
 
-/* unsigned LEB128; more than 64 bits is CORRUPT */
+/* Read an unsigned LEB128 varint.  Throws CORRUPT if it exceeds 64 bits. */
 extern uint64_t cursor_varint(ByteCursor *cursor);
 
-/* zigzag on top of it (Thrift compact and Avro integers) */
+/*
+ * Read a zigzag-encoded signed varint, as used by Avro and the Thrift compact
+ * protocol.  Throws CORRUPT if it exceeds 64 bits.
+ */
 extern int64_t cursor_zigzag(ByteCursor *cursor);
 
 #endif							/* LAKE_BYTES_H */

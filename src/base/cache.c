@@ -1,8 +1,13 @@
 /*
- * Entries in a hash table by path and in a list by use.
+ * LRU cache of values parsed from files.
  *
- * Everything that may throw comes before the first change of a list: a throw
- * finds the cache as it was, and the entry still below its maker's arena.
+ * Entries are linked into a chained hash table, for lookup by path, and a list
+ * ordered by last use, for eviction.  A pin is a cleanup callback on the
+ * holder's arena, so it is also released after an error.
+ *
+ * Insertion does everything that can throw before it links the entry.  An
+ * error therefore leaves the cached entries unchanged and the new entry's
+ * arena still owned by the caller.
  */
 #include "base/cache.h"
 
@@ -15,19 +20,20 @@
 typedef struct CacheEntry CacheEntry;
 struct CacheEntry
 {
-	CacheEntry *chain;			/* next of the bucket */
-	CacheEntry *newer;			/* used later, NULL: the last one used */
+	CacheEntry *chain;			/* next entry in the hash bucket */
+	CacheEntry *newer;			/* NULL for the most recently used entry */
 	CacheEntry *older;
 	LakeCache  *cache;
-	LakeArena  *arena;			/* owns all of it, this struct too */
+	LakeArena  *arena;			/* owns the value, the path and this struct */
 	const char *kind;
 	const char *path;
-	uint64_t	hash;			/* of path */
+	uint64_t	hash;			/* hash of path */
 	uint64_t	version;
 	void	   *value;
-	size_t		bytes;			/* of arena, when it was measured */
+	size_t		bytes;			/* size of arena when last measured */
 	size_t		holders;
-	bool		is_replaced;	/* in no bucket: goes with its last holder */
+	bool		is_replaced;	/* removed from the hash table; destroy when
+								 * the last pin is released */
 };
 
 struct LakeCache
@@ -41,7 +47,9 @@ struct LakeCache
 	CacheStatistics statistics;
 };
 
-/* what a holder's arena lets go of; entry NULL: nothing yet */
+/*
+ * One pin, allocated in the holder's arena.  entry is NULL until set_hold().
+ */
 typedef struct CacheHold
 {
 	CacheEntry *entry;
@@ -60,7 +68,7 @@ cache_create(LakeArena *arena)
 	return cache;
 }
 
-/* ---- the two structures ---- */
+/* ---- LRU list and hash table ---- */
 
 static void
 link_newest(LakeCache *cache, CacheEntry *entry)
@@ -74,6 +82,7 @@ link_newest(LakeCache *cache, CacheEntry *entry)
 	cache->newest = entry;
 }
 
+/* Remove an entry from the LRU list. */
 static void
 unlink_use(LakeCache *cache, CacheEntry *entry)
 {
@@ -112,7 +121,7 @@ link_bucket(LakeCache *cache, CacheEntry *entry)
 	*bucket = entry;
 }
 
-/* keeps chains short; the only allocation here that is not an entry's */
+/* Double the hash table once it has as many entries as buckets.  Can throw. */
 static void
 grow(LakeCache *cache)
 {
@@ -147,7 +156,7 @@ find(const LakeCache *cache, const char *kind, const char *path,
 	return entry;
 }
 
-/* ---- giving up ---- */
+/* ---- eviction ---- */
 
 static void
 destroy(LakeCache *cache, CacheEntry *entry)
@@ -160,6 +169,7 @@ destroy(LakeCache *cache, CacheEntry *entry)
 	lake_arena_destroy(entry->arena);
 }
 
+/* Evict unpinned entries, oldest first, while the cache exceeds its limit. */
 static void
 trim(LakeCache *cache)
 {
@@ -182,6 +192,10 @@ cache_set_limit(LakeCache *cache, size_t bytes)
 	trim(cache);
 }
 
+/*
+ * Retire a superseded entry.  If it is pinned, hide it from lookups and let
+ * release() destroy it later.
+ */
 static void
 replace(LakeCache *cache, CacheEntry *entry)
 {
@@ -194,8 +208,9 @@ replace(LakeCache *cache, CacheEntry *entry)
 	entry->is_replaced = true;
 }
 
-/* ---- holding ---- */
+/* ---- pinning ---- */
 
+/* Arena cleanup callback that releases the pin in a CacheHold. */
 static void
 release(void *arg)
 {
@@ -212,6 +227,10 @@ release(void *arg)
 		trim(cache);
 }
 
+/*
+ * Allocate and register an unused pin.  This can throw, so it is separate from
+ * set_hold(), which cannot.
+ */
 static CacheHold *
 prepare_hold(LakeArena *holder)
 {
@@ -228,7 +247,7 @@ set_hold(CacheHold *hold, CacheEntry *entry)
 	entry->holders++;
 }
 
-/* ---- what callers ask for ---- */
+/* ---- lookup and insertion ---- */
 
 void *
 cache_find(LakeCache *cache, LakeArena *holder, const char *kind,
@@ -267,7 +286,7 @@ cache_add(LakeCache *cache, LakeArena *holder, const char *kind,
 	hold = prepare_hold(holder);
 	grow(cache);
 	entry->bytes = lake_arena_size(arena);
-	/* nothing throws from here on */
+	/* Nothing below can throw. */
 	older = find(cache, kind, path, entry->hash);
 	if (older != NULL)
 		replace(cache, older);
@@ -283,7 +302,7 @@ cache_add(LakeCache *cache, LakeArena *holder, const char *kind,
 void
 cache_measure(LakeCache *cache, const void *value)
 {
-	/* whoever has let a value grow has just used it */
+	/* The value was probably used recently, so search from the newest end. */
 	for (CacheEntry *entry = cache->newest; entry != NULL;
 		 entry = entry->older)
 	{

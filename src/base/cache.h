@@ -1,15 +1,16 @@
 /*
- * A cache of what was parsed from immutable files, bounded by memory.
+ * A memory-bounded LRU cache of values parsed from immutable files.
  *
- * An entry is an arena with a value in it.  It is built below the caller's own
- * arena, where a throw releases it, and handed over when it is complete.
- * Whoever uses a value holds it until an arena of his is reset: entries that
- * are held are never given up, so the limit may be passed by what a query needs.
+ * Each value has its own arena.  The caller builds the value in a child of its
+ * own arena, so that an error releases it, and then transfers that child to
+ * the cache.  Finding or adding an entry pins it until a "holder" arena chosen
+ * by the caller is reset or destroyed.  Pinned entries are never evicted, so
+ * the cache can exceed its limit while queries use them.
  *
- * A key names a file by the path that it was really found at; version (see
- * LakeFile) tells a file that was replaced under its name from the one that was
- * parsed.  Finding an entry is no right to read the file: the caller has opened
- * it, or resolved and checked its path, before.
+ * The key is the kind of value and the file's resolved path.  A version (see
+ * LakeFile) detects that the file has been replaced since it was parsed.  The
+ * cache does no access checks: before a lookup, the caller must open the file,
+ * or resolve and check its path.
  */
 #ifndef LAKE_CACHE_H
 #define LAKE_CACHE_H
@@ -19,30 +20,39 @@
 typedef struct LakeCache LakeCache;
 
 /*
- * arena owns the cache with all entries, and must outlive every holder.  There
- * is no limit until one is set.
+ * Create an empty cache with no size limit.  arena owns the cache and its
+ * entries, and must outlive every holder.
  */
 extern LakeCache *cache_create(LakeArena *arena);
 
-/* bytes of all entries; gives up the least recently used ones at once */
+/*
+ * Set the limit on the total size of the entries, and immediately evict
+ * unpinned entries, least recently used first, to meet it.
+ */
 extern void cache_set_limit(LakeCache *cache, size_t bytes);
 
 /*
- * The value, held until holder is reset, or NULL.  kind: what the value is, a
- * string literal, compared by content.
+ * Return the cached value, or NULL if there is none with this version.  The
+ * cache owns the value, which stays pinned until holder is reset or destroyed.
+ * kind names the type of the value and is compared with strcmp().
  */
 extern void *cache_find(LakeCache *cache, LakeArena *holder, const char *kind,
 						const char *path, uint64_t version);
 
 /*
- * Adopts the entry's arena, in which value is, and holds it for holder.  An
- * older entry of the same kind and path goes as soon as nobody holds it.
+ * Insert value, which is allocated in the arena "entry", and pin it for
+ * holder.  The cache takes ownership of that arena unless this throws
+ * NO_MEMORY.  path is copied; kind must be a string literal.  A previous entry
+ * with this kind and path is destroyed as soon as it is unpinned.
  */
 extern void cache_add(LakeCache *cache, LakeArena *holder, const char *kind,
 					  const char *path, uint64_t version, LakeArena *entry,
 					  void *value);
 
-/* measures an entry again whose value has grown in its arena */
+/*
+ * Update the recorded size of a value whose arena has grown, evicting unpinned
+ * entries if necessary.  Does nothing if value is not cached.
+ */
 extern void cache_measure(LakeCache *cache, const void *value);
 
 typedef struct CacheStatistics
@@ -53,6 +63,7 @@ typedef struct CacheStatistics
 	uint64_t	misses;
 } CacheStatistics;
 
+/* Return the current size and the cumulative hit and miss counts. */
 extern CacheStatistics cache_statistics(const LakeCache *cache);
 
 #endif							/* LAKE_CACHE_H */

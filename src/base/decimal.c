@@ -1,6 +1,8 @@
 /*
- * Decimals.  The text form of a 128-bit number is made from two halves of at
- * most 19 digits, since 128-bit division is slow.
+ * Conversion of 128-bit decimals to and from big-endian bytes and text.
+ *
+ * Because 128-bit division is slow, formatting splits off groups of 18 digits
+ * and converts each with 64-bit arithmetic.
  */
 #include "base/decimal.h"
 
@@ -26,7 +28,7 @@ decimal_from_bytes(const uint8_t *data, size_t len, LakeInt128 *result)
 	}
 	fill = data[0] & 0x80 ? 0xff : 0;
 
-	/* a writer may pad: drop bytes that only repeat the sign */
+	/* Writers may pad the value, so skip excess sign-extension bytes. */
 	while (len > sizeof value && data[0] == fill)
 	{
 		data++;
@@ -75,7 +77,7 @@ decimal_fits(LakeInt128 value, int precision)
 	return value < limit && value > -limit;
 }
 
-/* writes value's digits so that they end before end; returns their start */
+/* Write value's digits immediately before end, and return their start. */
 static char *
 format_digits(uint64_t value, char *end)
 {
@@ -105,7 +107,7 @@ decimal_format(LakeInt128 value, int scale, char *out)
 	}
 	while (rest > UINT64_MAX)
 	{
-		/* 18 digits at a time, zeros in front of them kept */
+		/* Emit the low 18 digits, padded with leading zeros. */
 		char	   *until = start - 18;
 
 		start = format_digits((uint64_t) (rest % (uint64_t) powers10[18]),
@@ -131,7 +133,10 @@ decimal_format(LakeInt128 value, int scale, char *out)
 	return (size_t) (pos - out);
 }
 
-/* value * 10^exponent; false if it is not exact or has more than 38 digits */
+/*
+ * Compute value * 10^exponent.  Returns false if the result is not an integer
+ * or has more than 38 digits.
+ */
 static bool
 shift_exact(LakeInt128 value, int64_t exponent, LakeInt128 *result)
 {
@@ -157,7 +162,11 @@ shift_exact(LakeInt128 value, int64_t exponent, LakeInt128 *result)
 	return decimal_fits(*result, DECIMAL_MAX_PRECISION);
 }
 
-/* "e", a sign and digits; saturates, since shift_exact refuses large ones */
+/*
+ * Parse the optional sign and the digits that follow "e".  Huge exponents
+ * saturate instead of overflowing; shift_exact() rejects them for any nonzero
+ * value.
+ */
 static bool
 parse_exponent(const char *pos, const char *end, int64_t *exponent)
 {
@@ -185,9 +194,9 @@ decimal_parse(const char *text, size_t len, int scale, LakeInt128 *result)
 	const char *pos = text;
 	const char *end = text + len;
 	LakeInt128	value = 0;
-	int64_t		exponent = 0;	/* of the number as written */
-	int64_t		shift = 0;		/* of the digits taken into value */
-	int64_t		zeros = 0;		/* digits 0 not yet taken: maybe trailing */
+	int64_t		exponent = 0;	/* exponent written after "e" */
+	int64_t		shift = 0;		/* minus the number of fractional digits */
+	int64_t		zeros = 0;		/* trailing zeros not yet applied to value */
 	bool		negative = false;
 	bool		has_digit = false;
 	bool		has_point = false;

@@ -1,6 +1,7 @@
 /*
- * Hash functions, in the byte order of little-endian machines: that is how the
- * formats define all three.
+ * Implementations of Murmur3 and XXH64, and a wrapper for libdeflate's CRC-32.
+ *
+ * Both hash algorithms are defined to read their input as little-endian words.
  */
 #include "base/hash.h"
 
@@ -42,7 +43,7 @@ hash_murmur3(const void *data, size_t len, uint32_t seed)
 		tail = tail << 8 | pos[i - 1];
 	hash ^= murmur3_scramble(tail);
 
-	/* only the low 32 bits of the length count */
+	/* Murmur3 uses only the low 32 bits of the length. */
 	hash ^= (uint32_t) len;
 	hash = (hash ^ hash >> 16) * 0x85ebca6bu;
 	hash = (hash ^ hash >> 13) * 0xc2b2ae35u;
@@ -67,7 +68,7 @@ xxh64_merge(uint64_t hash, uint64_t lane)
 	return (hash ^ xxh64_round(0, lane)) * XXH_PRIME1 + XXH_PRIME4;
 }
 
-/* the 32-byte stripes of an input that has at least one */
+/* Hash one or more 32-byte stripes and merge the four accumulators. */
 static uint64_t
 xxh64_stripes(const uint8_t *pos, size_t stripes, uint64_t seed)
 {
@@ -127,6 +128,6 @@ hash_xxh64(const void *data, size_t len, uint64_t seed)
 uint32_t
 hash_crc32(uint32_t crc, const void *data, size_t len)
 {
-	/* libdeflate returns the start value, 0, for a NULL buffer */
+	/* Empty input may be NULL, for which libdeflate returns 0, not crc. */
 	return len == 0 ? crc : libdeflate_crc32(crc, data, len);
 }

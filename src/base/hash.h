@@ -1,18 +1,27 @@
 /*
- * The hash functions of the formats: murmur3 for bucket partitions, xxh64 for
- * bloom filters, crc32 for pages and deletion vectors, and a seeded 64-bit
- * hash for our own tables.
+ * Non-cryptographic hashes and checksums required by the file formats.
  */
 #ifndef LAKE_HASH_H
 #define LAKE_HASH_H
 
 #include "base/base.h"
 
-/* murmur3_x86_32 (Iceberg spec, appendix B); seed 0 in all of its uses */
+/*
+ * Return the 32-bit x86 Murmur3 hash of len bytes.  The bucket transform uses
+ * it with seed 0 (Iceberg specification, Appendix B).
+ */
 extern int32_t hash_murmur3(const void *data, size_t len, uint32_t seed);
+
+/*
+ * Return the XXH64 hash of len bytes.  It is used for Parquet Bloom filters
+ * (with seed 0) and for in-memory hash tables.
+ */
 extern uint64_t hash_xxh64(const void *data, size_t len, uint64_t seed);
 
-/* zlib's polynomial; start with crc 0 */
+/*
+ * Update a zlib-compatible CRC-32 with len bytes; pass 0 as crc to start.
+ * Parquet pages and deletion vectors use this checksum.
+ */
 extern uint32_t hash_crc32(uint32_t crc, const void *data, size_t len);
 
 #endif							/* LAKE_HASH_H */

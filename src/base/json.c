@@ -1,22 +1,26 @@
 /*
- * Parsed JSON: json-c behind limits, and typed access to its values.
+ * JSON parsing with resource limits, and type-checked access to the result.
  *
- * json-c calls nothing of ours, so that no throw crosses it; what it allocates
- * is malloc's and goes back through deferred calls.
+ * json-c does the parsing.  It never calls back into our code, so no error is
+ * thrown through it.  It allocates with malloc, so its objects are freed by
+ * arena cleanup callbacks.
  */
 #include "base/json.h"
 
 #include <inttypes.h>
 #include <string.h>
 
-/* json-c has a type of the name of our function */
+/* Rename json-c's json_bool type, which conflicts with our function. */
 #define json_bool json_c_bool
 #include <json-c/json.h>
 #undef json_bool
 
-/* bytes that json-c is given between two looks at interrupts */
+/* Bytes of input passed to json-c between two interrupt checks. */
 #define PIECE_SIZE	((size_t) 1 << 20)
 
+/*
+ * Arena cleanup callback; the argument is the address of a LakeJson pointer.
+ */
 static void
 put_object(void *object)
 {
@@ -38,9 +42,9 @@ is_space(char c)
 }
 
 /*
- * What json-c allocates for the text, rather too much: "{}" alone costs it 760
- * bytes, an array 130, a member 140 with its key, any value 80.  Brackets
- * within strings are counted too.
+ * Estimate, on the high side, the bytes that json-c will allocate for text.
+ * It needs about 760 per object, 130 per array, 140 per member with its key,
+ * and 80 per value.  Punctuation inside strings is counted too.
  */
 static size_t
 estimate_memory(LakeBytes text)
@@ -58,7 +62,10 @@ estimate_memory(LakeBytes text)
 	return total;
 }
 
-/* the next piece of the text, which cuts no character */
+/*
+ * Return the length of the input chunk at offset start, extended if necessary
+ * to avoid splitting a UTF-8 sequence.
+ */
 static size_t
 piece_size(LakeBytes text, size_t start)
 {
@@ -71,7 +78,10 @@ piece_size(LakeBytes text, size_t start)
 	return end - start;
 }
 
-/* runs the tokener over the whole text; throws with what went wrong */
+/*
+ * Parse text in chunks, checking for interrupts.  The caller must release the
+ * result.  Throws CORRUPT on invalid JSON or trailing garbage.
+ */
 static LakeJson *
 tokenize(json_tokener *tokener, LakeBytes text, const char *what)
 {
@@ -89,7 +99,7 @@ tokenize(json_tokener *tokener, LakeBytes text, const char *what)
 	} while (error == json_tokener_continue && end < text.len);
 	if (error == json_tokener_continue)
 	{
-		/* a number at the end of the text ends with the text */
+		/* Signal the end of input, which terminates a top-level number. */
 		result = json_tokener_parse_ex(tokener, "", 1);
 		error = json_tokener_get_error(tokener);
 		end = text.len;
@@ -136,7 +146,7 @@ json_parse(LakeArena *arena, LakeBytes text, const char *what)
 	json_tokener_set_flags(tokener, JSON_TOKENER_STRICT |
 						   JSON_TOKENER_VALIDATE_UTF8);
 
-	/* the deferred call exists first: then the object cannot be lost */
+	/* lake_defer() can throw, so call it before there is a result to leak. */
 	lake_defer(arena, put_object, result);
 	*result = tokenize(tokener, text, what);
 	lake_arena_destroy(scratch);
@@ -182,7 +192,7 @@ int64_t
 json_int64(LakeJson *value, const char *what)
 {
 	require_kind(value, JSON_INT, what);
-	/* json-c keeps integers above INT64_MAX apart and saturates the rest */
+	/* json_object_get_int64() would silently clamp values above INT64_MAX. */
 	if (json_object_get_uint64(value) > INT64_MAX)
 		lake_throw(LAKE_ERROR_CORRUPT,
 				   "\"%s\" is an integer that does not fit 64 bits", what);
@@ -302,6 +312,7 @@ json_get_bool(LakeJson *object, const char *key)
 	return json_bool(json_get(object, key), key);
 }
 
+/* Return a JSON string as a C string, rejecting embedded NULs. */
 static const char *
 to_text(LakeJson *value, const char *key)
 {

@@ -1,10 +1,11 @@
 /*
- * JSON: json-c behind depth and size limits, and a string-aware scanner that
- * finds members and elements so that only the needed ones are parsed.
+ * JSON scanning, parsing and string escaping.
  *
- * A table's metadata with 10,000 snapshots takes json-c 75 ms and the scanner
- * 4 ms; that is the reason for the scanner.  It checks the structure it walks
- * over, not the text inside of skipped strings.
+ * The parser wraps json-c with limits on depth, size and memory.  The scanner
+ * locates object members and array elements in unparsed text, so that callers
+ * can parse only those they need: table metadata with 10,000 snapshots takes
+ * 75 ms to parse but 4 ms to scan.  Within a value that it skips, the scanner
+ * checks only that strings are terminated and brackets match.
  */
 #ifndef LAKE_JSON_H
 #define LAKE_JSON_H
@@ -13,26 +14,32 @@
 #include "base/bytes.h"
 
 /*
- * Limits of both halves: CORRUPT when nested deeper (a struct in a schema
- * costs three levels, see LAKE_MAX_TYPE_DEPTH), LIMIT when a text to be parsed
- * is larger or has more values than json-c can hold in that memory (it needs
- * up to 260 bytes a byte; the scanner needs none).  The fields of a schema cost
- * some 1,800 bytes each.
+ * Nesting beyond JSON_MAX_DEPTH makes both the scanner and the parser throw
+ * CORRUPT.  Each nested struct in a schema takes three levels; see
+ * LAKE_MAX_TYPE_DEPTH.
+ *
+ * The other limits, in bytes, apply only to the parser, which throws LIMIT.
+ * Memory is limited separately because json-c can allocate 260 bytes per byte
+ * of input.  One schema field takes about 1,800 bytes.
  */
 #define JSON_MAX_DEPTH	640
 #define JSON_MAX_SIZE	(64 * 1024 * 1024)
 #define JSON_MAX_MEMORY	((size_t) 512 << 20)
 
-/* ---- scanner: works on text, allocates nothing, throws CORRUPT ---- */
+/*
+ * The scanner allocates nothing.  The keys and values that it returns point
+ * into the input text and exclude surrounding white space.
+ */
 
 /*
- * The value of a member of the object in text; false if there is none.  If a
- * key is repeated the last one counts, as in json-c.  value is borrowed from
- * text, without surrounding white space.
+ * Set *value to the member named key (ASCII) of the object in text, or return
+ * false if there is none.  The last duplicate key wins, as in json-c.  Throws
+ * CORRUPT if text is malformed or is not an object.
  */
 extern bool json_scan_member(LakeBytes text, const char *key,
 							 LakeBytes *value);
 
+/* Iterator over the elements of an array or the members of an object. */
 typedef struct JsonScan
 {
 	const uint8_t *pos;
@@ -40,54 +47,104 @@ typedef struct JsonScan
 	bool		first;
 } JsonScan;
 
-/* walks the elements of the array in text */
+/* Start iterating over an array.  Throws CORRUPT if text is not an array. */
 extern void json_scan_begin(JsonScan *scan, LakeBytes text);
+
+/*
+ * Set *element to the text of the next element, or return false at the end of
+ * the array.  Throws CORRUPT on malformed input.
+ */
 extern bool json_scan_next(JsonScan *scan, LakeBytes *element);
 
-/* walks the members of an object; key is the raw text between its quotes */
+/* Start iterating over an object.  Throws CORRUPT if text is not an object. */
 extern void json_scan_begin_object(JsonScan *scan, LakeBytes text);
+
+/*
+ * Fetch the next member, or return false at the end of the object.  *key is
+ * the text between the quotes, with escapes not decoded.  Throws CORRUPT on
+ * malformed input.
+ */
 extern bool json_scan_next_member(JsonScan *scan, LakeBytes *key,
 								  LakeBytes *value);
 
-/* is it the literal null? */
+/* Return true if a scanned value is the literal null. */
 extern bool json_scan_is_null(LakeBytes value);
 
-/* an integer literal that fits; false if value is anything else */
+/*
+ * Convert a scanned value to an integer.  Returns false unless it is an
+ * integer literal within the range of int64_t.
+ */
 extern bool json_scan_int64(LakeBytes value, int64_t *result);
 
 /* ---- parsed values ---- */
 
-/* a json-c object; borrowed from the arena that json_parse was given */
+/*
+ * A parsed value, valid until the arena passed to json_parse() is reset or
+ * destroyed.  A NULL pointer represents JSON null.  In the functions below,
+ * "what" names the text or value in error messages.
+ */
 typedef struct json_object LakeJson;
 
 /*
- * Parses a whole text; the result (NULL for the literal null) is owned by the
- * arena.  what names the text in messages.
+ * Parse a complete JSON text.  arena owns the result, which does not reference
+ * text.  Throws CORRUPT for invalid JSON, and LIMIT if JSON_MAX_SIZE or
+ * JSON_MAX_MEMORY would be exceeded.
  */
 extern LakeJson *json_parse(LakeArena *arena, LakeBytes text,
 							const char *what);
 
 /*
- * Typed access to a member.  find_* return false (or NULL) when it is absent or
- * null; get_* throw CORRUPT then; both throw CORRUPT, naming the key, when it
- * has another type or does not fit.  Strings are NUL-terminated, borrowed from
- * the parsed value, and refused when they have an embedded NUL.
+ * Return the member named key, or NULL if it is absent or null.
+ *
+ * All json_find and json_get functions throw CORRUPT if object is not a JSON
+ * object.  The typed variants also throw CORRUPT, naming the key, if the
+ * member has the wrong type or is out of range.  When they return false,
+ * *result is unchanged.  Returned pointers belong to object.
  */
 extern LakeJson *json_find(LakeJson *object, const char *key);
+
+/* Return a required member.  Throws CORRUPT if it is absent or null. */
 extern LakeJson *json_get(LakeJson *object, const char *key);
+
+/* Fetch a 64-bit integer member.  Returns false if it is absent or null. */
 extern bool json_find_int64(LakeJson *object, const char *key,
 							int64_t *result);
+
+/* Return a 64-bit integer member.  Throws CORRUPT if it is absent or null. */
 extern int64_t json_get_int64(LakeJson *object, const char *key);
+
+/* Fetch a 32-bit integer member.  Returns false if it is absent or null. */
 extern bool json_find_int32(LakeJson *object, const char *key,
 							int32_t *result);
+
+/* Return a 32-bit integer member.  Throws CORRUPT if it is absent or null. */
 extern int32_t json_get_int32(LakeJson *object, const char *key);
+
+/* Fetch a boolean member.  Returns false if it is absent or null. */
 extern bool json_find_bool(LakeJson *object, const char *key, bool *result);
+
+/* Return a boolean member.  Throws CORRUPT if it is absent or null. */
 extern bool json_get_bool(LakeJson *object, const char *key);
+
+/*
+ * Return a string member as a C string, or NULL if it is absent or null.
+ * Throws CORRUPT if it contains a NUL.
+ */
 extern const char *json_find_string(LakeJson *object, const char *key);
+
+/*
+ * Return a string member as a C string.  Throws CORRUPT if it is absent, is
+ * null or contains a NUL.
+ */
 extern const char *json_get_string(LakeJson *object, const char *key);
 
-/* the elements of an array value; what names it when it is no array */
+/* Return the length of an array.  Throws CORRUPT for any other type. */
 extern size_t json_array_count(LakeJson *array, const char *what);
+
+/*
+ * Return the element at a zero-based index; it belongs to array.  The caller
+ * must first check the type and length with json_array_count().
+ */
 extern LakeJson *json_array_at(LakeJson *array, size_t index);
 
 typedef enum JsonKind
@@ -101,24 +158,43 @@ typedef enum JsonKind
 	JSON_OBJECT
 } JsonKind;
 
+/* Return the type of a value, which is JSON_NULL for a NULL pointer. */
 extern JsonKind json_kind(LakeJson *value);
 
-/* json-c turns integers below INT64_MIN into INT64_MIN: not noticed here */
+/*
+ * Return the value of an integer.  Throws CORRUPT for any other type or a
+ * value above INT64_MAX.  json-c silently clamps values below INT64_MIN, so
+ * those are not detected.
+ */
 extern int64_t json_int64(LakeJson *value, const char *what);
+
+/* Return any number as a double.  Throws CORRUPT for any other type. */
 extern double json_double(LakeJson *value, const char *what);
+
+/* Return the value of a boolean.  Throws CORRUPT for any other type. */
 extern bool json_bool(LakeJson *value, const char *what);
+
+/*
+ * Return the decoded bytes of a string, which belong to value and can include
+ * NULs.  Throws CORRUPT for any other type.
+ */
 extern LakeBytes json_string(LakeJson *value, const char *what);
 
-/* the value as JSON text, borrowed from it; numbers as they were parsed */
+/*
+ * Serialize value as compact JSON, preserving the original text of
+ * floating-point numbers.  The result belongs to value and is valid until
+ * value is serialized again.
+ */
 extern const char *json_text(LakeJson *value);
 
 /* ---- writing ---- */
 
-/* appends a string literal of valid UTF-8 text, quotes included */
+/* Append text, which must be valid UTF-8, as a quoted and escaped string. */
 extern void json_append_string(LakeBuffer *out, const char *text);
 
 /*
- * A shorter name for the core half; the server has a function of the same name.
+ * This alias is available only in the core, because PostgreSQL has its own
+ * json_array_length().
  */
 #ifndef POSTGRES_H
 #define json_array_length	json_array_count

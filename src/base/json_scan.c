@@ -1,9 +1,9 @@
 /*
- * The JSON scanner: finds where values end without looking into them.
+ * A JSON scanner that finds the boundaries of values without parsing them.
  *
- * Outside of strings only quotes and brackets matter for that; brackets are
- * matched on a stack of bits, so that depth costs no recursion.  Inside of
- * strings only the closing quote matters, and memchr finds it.
+ * To skip an array or object, only quotes and brackets need to be examined.
+ * Brackets are matched with a stack of bits, which avoids recursion.  Strings
+ * are skipped by searching for the closing quote with memchr.
  */
 #include "base/json.h"
 
@@ -15,7 +15,7 @@ is_space(uint8_t c)
 	return c == ' ' || c == '\t' || c == '\n' || c == '\r';
 }
 
-/* characters of numbers and of true, false, null */
+/* Return true if c is accepted in an unquoted value (number or keyword). */
 static bool
 is_word(uint8_t c)
 {
@@ -37,7 +37,10 @@ skip_space(const uint8_t *pos, const uint8_t *end)
 	return pos;
 }
 
-/* pos is after the opening quote; returns the closing one */
+/*
+ * Find a string's closing quote, the first that is not preceded by an odd
+ * number of backslashes.  pos points just past the opening quote.
+ */
 static const uint8_t *
 find_quote(const uint8_t *pos, const uint8_t *end)
 {
@@ -54,16 +57,16 @@ find_quote(const uint8_t *pos, const uint8_t *end)
 			slash--;
 		if ((quote - slash) % 2 == 0)
 			return quote;
-		/* no backslash is counted twice: a quote ends each run of them */
+		/* The quote was escaped; resume the search after it. */
 		pos = start = quote + 1;
 	}
 }
 
-/* pos is at an opening bracket; returns what follows the closing one */
+/* Skip the array or object at pos, and return the address just past it. */
 static const uint8_t *
 skip_brackets(const uint8_t *pos, const uint8_t *end)
 {
-	/* for each level: is it an object? */
+	/* one bit per nesting level: 1 for an object, 0 for an array */
 	uint64_t	objects[JSON_MAX_DEPTH / 64] = {0};
 	unsigned	depth = 0;
 
@@ -106,7 +109,7 @@ skip_brackets(const uint8_t *pos, const uint8_t *end)
 	throw_early_end();
 }
 
-/* the end of the value that starts at pos */
+/* Skip the value at pos, and return the address just past it. */
 static const uint8_t *
 skip_value(const uint8_t *pos, const uint8_t *end)
 {
@@ -127,6 +130,7 @@ skip_value(const uint8_t *pos, const uint8_t *end)
 	return pos;
 }
 
+/* Initialize scan and consume the expected opening bracket. */
 static void
 begin(JsonScan *scan, LakeBytes text, char open, const char *what)
 {
@@ -138,7 +142,7 @@ begin(JsonScan *scan, LakeBytes text, char open, const char *what)
 	scan->pos++;
 }
 
-/* stands before the next element or key; false after the closing bracket */
+/* Move to the next element or key.  Returns false at the closing bracket. */
 static bool
 advance(JsonScan *scan, char close)
 {
@@ -148,7 +152,7 @@ advance(JsonScan *scan, char close)
 		throw_early_end();
 	if (*pos == close)
 	{
-		/* the caller's text is one value, with space around it at most */
+		/* Only white space may follow the closing bracket. */
 		if (skip_space(pos + 1, scan->end) != scan->end)
 			lake_throw(LAKE_ERROR_CORRUPT, "JSON goes on after its end");
 		scan->pos = pos;
@@ -228,8 +232,9 @@ hex_digit(uint8_t c)
 }
 
 /*
- * The character that the escape at pos (after its backslash) means, and its
- * length; -1 for one that is not ASCII, since no key that is looked for is.
+ * Decode the escape sequence whose backslash precedes pos, and set *len to its
+ * length without the backslash.  Returns -1 if it is invalid or not ASCII;
+ * callers only search for ASCII keys.
  */
 static int
 decode_escape(const uint8_t *pos, size_t left, size_t *len)
@@ -256,7 +261,7 @@ decode_escape(const uint8_t *pos, size_t left, size_t *len)
 	return code < 0x80 ? code : -1;
 }
 
-/* does the raw text of a key, escapes included, mean key? */
+/* Return true if raw equals key after its escapes are decoded. */
 static bool
 key_equals(LakeBytes raw, const char *key)
 {
@@ -313,7 +318,7 @@ json_scan_int64(LakeBytes value, int64_t *result)
 	size_t		pos = negative;
 	int64_t		number = 0;
 
-	/* no digits at all, or a leading zero before others */
+	/* JSON requires at least one digit and forbids leading zeros. */
 	if (pos == value.len || (value.data[pos] == '0' && value.len > pos + 1))
 		return false;
 	for (; pos < value.len; pos++)
@@ -325,7 +330,7 @@ json_scan_int64(LakeBytes value, int64_t *result)
 			__builtin_sub_overflow(number, digit, &number))
 			return false;
 	}
-	/* counted downward, because the negative range is the larger one */
+	/* The number was accumulated as a negative value to allow INT64_MIN. */
 	if (!negative && number == INT64_MIN)
 		return false;
 	*result = negative ? number : -number;

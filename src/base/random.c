@@ -1,5 +1,5 @@
 /*
- * Random bytes from the operating system.
+ * Random bytes and version 4 UUIDs, generated with getrandom(2).
  */
 #include "base/random.h"
 

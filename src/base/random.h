@@ -1,15 +1,18 @@
 /*
- * Random bytes from the operating system, and ids made of them.
+ * Random bytes and UUIDs from the operating system's generator.
  */
 #ifndef LAKE_RANDOM_H
 #define LAKE_RANDOM_H
 
 #include "base/base.h"
 
-/* throws IO when the system has none to give */
+/* Fill dst with size random bytes.  Throws IO if the system call fails. */
 extern void random_fill(void *dst, size_t size);
 
-/* a UUID of version 4, as text with a NUL */
+/*
+ * Write a random UUID (RFC 4122, version 4) to out as NUL-terminated text.
+ * Throws IO if random bytes are unavailable.
+ */
 extern void random_uuid(char out[37]);
 
 #endif							/* LAKE_RANDOM_H */

@@ -1,7 +1,10 @@
 /*
- * Text forms.  The calendar is the proleptic Gregorian one, by the era method:
- * 400 years are 146097 days, and years begin on March 1st so that the leap day
- * comes last.
+ * UTF-8 handling, and text conversions for UUIDs, binary data, dates and
+ * times.
+ *
+ * Date arithmetic divides the proleptic Gregorian calendar into 400-year eras
+ * of 146097 days.  Internally, years start on March 1 so that the leap day
+ * comes last; 719468 is the number of days from 0000-03-01 to 1970-01-01.
  */
 #include "base/text.h"
 
@@ -9,7 +12,7 @@
 
 #include "base/bits.h"
 
-/* length of the well-formed sequence at pos, 0 if there is none */
+/* Return the length of the UTF-8 sequence at pos, or 0 if invalid or NUL. */
 static size_t
 utf8_sequence(const uint8_t *pos, size_t left)
 {
@@ -25,7 +28,7 @@ utf8_sequence(const uint8_t *pos, size_t left)
 	len = lead < 0xe0 ? 2 : lead < 0xf0 ? 3 : 4;
 	if (len > left)
 		return 0;
-	/* overlong forms, surrogates and what is above U+10FFFF */
+	/* Reject overlong forms, surrogates and code points above U+10FFFF. */
 	if (lead == 0xe0)
 		low = 0xa0;
 	else if (lead == 0xed)
@@ -58,7 +61,7 @@ text_is_valid(LakeBytes text)
 		{
 			uint64_t	word = bits_load_u64le(pos);
 
-			/* eight bytes at once when all are in 0x01..0x7f */
+			/* Fast path: skip eight bytes if all are in 0x01..0x7f. */
 			if (((word | (word - 0x0101010101010101u)) &
 				 0x8080808080808080u) == 0)
 			{
@@ -115,12 +118,12 @@ text_encode(uint32_t code_point, uint8_t *out)
 	}
 	for (size_t i = len - 1; i > 0; i--, code_point >>= 6)
 		out[i] = (uint8_t) (0x80 | (code_point & 0x3f));
-	/* as many ones as there are bytes, and a zero */
+	/* The leading byte starts with len one bits followed by a zero bit. */
 	out[0] = (uint8_t) (0xf00u >> len | code_point);
 	return len;
 }
 
-/* the value of a hex digit, -1 if it is none */
+/* Return the value of a hexadecimal digit, or -1 for any other character. */
 static int
 hex_digit(char c)
 {
@@ -133,7 +136,7 @@ hex_digit(char c)
 	return -1;
 }
 
-/* the byte that two hex digits give, -1 if they do not */
+/* Decode two hexadecimal digits, or return -1 if either is invalid. */
 static int
 hex_byte(const char *text)
 {
@@ -153,7 +156,7 @@ text_percent_decode(LakeArena *arena, const char *text)
 	{
 		int			byte = *text == '%' ? hex_byte(text + 1) : -1;
 
-		/* a NUL would end the text before its end */
+		/* Do not decode %00, which would truncate the string. */
 		if (byte > 0)
 		{
 			*out++ = (char) byte;
@@ -265,7 +268,10 @@ text_civil_from_days(int64_t days, int64_t *year, int *month, int *day)
 	*year = year_of_era + era * 400 + (*month <= 2);
 }
 
-/* what is left of the text being parsed */
+/*
+ * The unparsed remainder of a text.  The take_* functions consume input from
+ * it, and do not restore the position when they fail.
+ */
 typedef struct TextCursor
 {
 	const char *pos;
@@ -281,7 +287,10 @@ take_char(TextCursor *cursor, char c)
 	return true;
 }
 
-/* min to max digits; returns how many it took, 0 if too few */
+/*
+ * Read up to max decimal digits into *value.  Returns the number of digits, or
+ * 0 if there are fewer than min.
+ */
 static int
 take_digits(TextCursor *cursor, int min, int max, int64_t *value)
 {
@@ -297,6 +306,7 @@ take_digits(TextCursor *cursor, int min, int max, int64_t *value)
 	return count < min ? 0 : count;
 }
 
+/* Read a two-digit number, which must be less than limit. */
 static bool
 take_two(TextCursor *cursor, int limit, int64_t *value)
 {
@@ -314,6 +324,7 @@ month_days(int64_t year, int month)
 	return days[month - 1] + (month == 2 && leap);
 }
 
+/* Read [+-]YYYY-MM-DD as days since 1970-01-01. */
 static bool
 take_date(TextCursor *cursor, int64_t *days)
 {
@@ -336,7 +347,7 @@ take_date(TextCursor *cursor, int64_t *days)
 	return true;
 }
 
-/* hh:mm[:ss[.fraction]], in units of 10^-digits seconds */
+/* Read hh:mm[:ss[.fraction]] in units of 10^-digits seconds. */
 static bool
 take_time(TextCursor *cursor, int digits, int64_t *value)
 {
@@ -366,7 +377,7 @@ take_time(TextCursor *cursor, int digits, int64_t *value)
 	return true;
 }
 
-/* Z or +hh:mm, in seconds */
+/* Read Z, +hh:mm or -hh:mm as seconds east of UTC. */
 static bool
 take_offset(TextCursor *cursor, int64_t *offset)
 {
@@ -428,7 +439,10 @@ text_parse_timestamp(const char *text, size_t len, int digits, bool zone,
 	for (int i = 0; i < digits; i++)
 		second *= 10;
 
-	/* where the range ends its first second's start may be outside of it */
+	/*
+	 * Use 128 bits: near INT64_MIN, the start of the day can be out of range
+	 * even though the timestamp is not.
+	 */
 	total = (LakeInt128) (days * 86400 - offset) * second + time;
 	*value = (int64_t) total;
 	return total >= INT64_MIN && total <= INT64_MAX;

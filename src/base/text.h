@@ -1,53 +1,96 @@
 /*
- * Text forms: UTF-8, percent-encoding, UUID, ISO dates and times.
+ * Text utilities: UTF-8, percent-encoding, UUIDs, hexadecimal, ISO 8601 dates
+ * and times, and Avro names.
+ *
+ * The text_parse functions read exactly len bytes and need no terminating NUL.
+ * They accept the forms in "JSON single-value serialization" (Iceberg
+ * specification, Appendix D).  Dates use the proleptic Gregorian calendar.
  */
 #ifndef LAKE_TEXT_H
 #define LAKE_TEXT_H
 
 #include "base/base.h"
 
-/* well-formed UTF-8 (no surrogates, no overlong forms) and free of NUL */
+/*
+ * Return true if text is well-formed UTF-8 (no surrogates or overlong
+ * sequences) and contains no NUL.
+ */
 extern bool text_is_valid(LakeBytes text);
 
-/* length in bytes of the first n code points (or of all, if fewer) */
+/*
+ * Return the length in bytes of the first code_points characters of UTF-8
+ * text, or text.len if it has fewer.
+ */
 extern size_t text_prefix(LakeBytes text, size_t code_points);
 
-/* the code point of a well-formed sequence, of 1 to 4 bytes */
+/* Decode one UTF-8 sequence of len (1 to 4) bytes, without validating it. */
 extern uint32_t text_code_point(const uint8_t *sequence, size_t len);
 
-/* its UTF-8 in out, which has room for 4 bytes; returns the length */
+/*
+ * Encode a code point as UTF-8 in out, which must hold 4 bytes.  Returns the
+ * number of bytes written.
+ */
 extern size_t text_encode(uint32_t code_point, uint8_t *out);
 
-/* %XX decoded into arena; malformed escapes and %00 are kept as they stand */
+/*
+ * Return a copy of text, allocated in arena, with %XX escapes decoded.
+ * Malformed escapes and %00 are copied unchanged.
+ */
 extern char *text_percent_decode(LakeArena *arena, const char *text);
 
-/* 8-4-4-4-12 hex digits, either case, dashes required; false if malformed */
+/*
+ * Parse a UUID written as 8-4-4-4-12 hexadecimal digits of either case.  The
+ * hyphens are required.  Returns false if the text is malformed.
+ */
 extern bool text_parse_uuid(const char *text, size_t len, uint8_t uuid[16]);
+
+/* Format a UUID as lowercase, hyphenated, NUL-terminated text. */
 extern void text_format_uuid(const uint8_t uuid[16], char out[37]);
+
+/*
+ * Decode pairs of hexadecimal digits into bytes allocated in arena.  Returns
+ * false if len is odd or a character is not a hexadecimal digit.
+ */
 extern bool text_parse_hex(LakeArena *arena, const char *text, size_t len,
 						   LakeBytes *result);
 
 /*
- * ISO 8601 as Iceberg's JSON values use it.  Proleptic Gregorian calendar,
- * years -9999..9999999.  False if malformed.  Units are given by the names;
- * a timestamp's offset (Z or +hh:mm) is required when zone is true and refused
- * otherwise.  digits: 6 for microseconds, 9 for nanoseconds.
+ * Parse [+-]YYYY-MM-DD into days since 1970-01-01.  A year that is not
+ * negative can have up to seven digits.  Returns false if the date is invalid
+ * or the result does not fit in 32 bits.
  */
 extern bool text_parse_date(const char *text, size_t len, int32_t *days);
+
+/*
+ * Parse hh:mm[:ss[.fraction]] into the time since midnight.  digits selects
+ * the unit: 6 for microseconds, 9 for nanoseconds.  Returns false if the time
+ * is invalid or has more fractional digits than that.
+ */
 extern bool text_parse_time(const char *text, size_t len, int digits,
 							int64_t *value);
+
+/*
+ * Parse a date, "T" and a time into microseconds (digits = 6) or nanoseconds
+ * (digits = 9) since 1970-01-01 00:00.  If zone is true, an offset (Z, +hh:mm
+ * or -hh:mm) is required and the result is in UTC; otherwise an offset is not
+ * allowed.  Returns false on invalid input or overflow.
+ */
 extern bool text_parse_timestamp(const char *text, size_t len, int digits,
 								 bool zone, int64_t *value);
 
-/* days since 1970-01-01 from a civil date and back */
+/* Convert a valid date to days since 1970-01-01.  month and day start at 1. */
 extern int64_t text_days_from_civil(int64_t year, int month, int day);
+
+/* Convert days since 1970-01-01 to a date.  *month and *day start at 1. */
 extern void text_civil_from_days(int64_t days, int64_t *year, int *month,
 								 int *day);
 
 /*
- * A name that Avro allows for any other, as Java makes it: a digit at the
- * beginning gets an underscore, what is no letter is _x and the hex of its
- * UTF-16 units.  In arena.
+ * Convert a UTF-8 name to one that Avro allows (Avro specification, "Names"),
+ * using the escapes of Iceberg's Java library.  A leading digit is prefixed
+ * with an underscore.  For a character outside [A-Za-z0-9_], each UTF-16 code
+ * unit becomes "_x" and its hexadecimal value.  The result is allocated in
+ * arena.
  */
 extern const char *text_avro_name(LakeArena *arena, const char *name);
 

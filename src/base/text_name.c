@@ -1,5 +1,6 @@
 /*
- * Names for file formats that allow letters, digits and underscores only.
+ * Escaping of field names for Avro, which allows only ASCII letters, digits
+ * and underscores.
  */
 #include "base/text.h"
 
@@ -7,7 +8,7 @@
 
 #include "base/bytes.h"
 
-/* bytes of a code point */
+/* Maximum length of a UTF-8 sequence, in bytes. */
 #define MAX_SEQUENCE	4
 
 static bool
@@ -16,14 +17,14 @@ is_letter(uint8_t c)
 	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_';
 }
 
-/* a UTF-16 unit, as Java names them */
+/* Append the escape for one UTF-16 code unit. */
 static void
 append_unit(LakeBuffer *name, uint32_t unit)
 {
 	buffer_printf(name, "_x%X", unit);
 }
 
-/* a code point that a name cannot have */
+/* Escape a code point, using a surrogate pair above U+FFFF as Java does. */
 static void
 append_escaped(LakeBuffer *name, uint32_t code)
 {
@@ -49,7 +50,7 @@ text_avro_name(LakeArena *arena, const char *name)
 		bool		is_digit = *left.data >= '0' && *left.data <= '9';
 
 		if (len > MAX_SEQUENCE)
-			len = MAX_SEQUENCE; /* it is no UTF-8 */
+			len = MAX_SEQUENCE; /* invalid UTF-8 */
 		if (is_digit && result.len == 0)
 			buffer_append_byte(&result, '_');
 		if (is_letter(*left.data) || is_digit)

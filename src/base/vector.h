@@ -1,18 +1,22 @@
 /*
- * Column vectors: what a file reader produces, what predicates evaluate and
- * what the server turns into Datums.
+ * Column vectors, which hold one column of a batch of rows.  File readers
+ * produce them, predicates are evaluated on them, and the server converts them
+ * to Datums.
  *
- * A vector holds one value slot a row, NULL rows included (their slot is
- * initialised, its value meaningless).  A dictionary vector has codes instead
- * of values, so that work per distinct value (a predicate, a Datum) is done
- * once an entry.  Codes of non-NULL rows are always < dict->count; codes of
- * NULL rows are 0 and must not be looked up when the dictionary is empty.
+ * A vector has one slot per row.  The slot of a NULL row is initialized, but
+ * its value is meaningless.
+ *
+ * A dictionary-encoded vector stores codes (dictionary indexes) instead of
+ * values, so a predicate or conversion needs to run only once per dictionary
+ * entry.  Codes of non-NULL rows are always less than dict->count.  NULL rows
+ * have code 0, which must not be looked up if the dictionary is empty.
  */
 #ifndef LAKE_VECTOR_H
 #define LAKE_VECTOR_H
 
 #include "base/base.h"
 
+/* Physical representation of a vector's values. */
 typedef enum VectorLayout
 {
 	VECTOR_BOOL,				/* uint8_t, 0 or 1 */
@@ -24,16 +28,16 @@ typedef enum VectorLayout
 	VECTOR_BYTES,				/* LakeBytes, borrowed from the vector's owner */
 	VECTOR_LIST,				/* offsets + children[0] */
 	VECTOR_MAP,					/* offsets + children[0] keys, [1] values */
-	VECTOR_STRUCT				/* children, each of this vector's count */
+	VECTOR_STRUCT				/* one child per field, each with count rows */
 } VectorLayout;
 
 typedef struct LakeDictionary
 {
-	/* unique in this process: a key for caches of work done an entry */
+	/* unique within the process, so it can key caches of per-entry results */
 	uint64_t	id;
-	VectorLayout layout;		/* a scalar one */
+	VectorLayout layout;		/* always a scalar layout */
 	uint32_t	count;
-	const void *values;			/* count values of layout */
+	const void *values;			/* array of count values */
 } LakeDictionary;
 
 typedef struct LakeVector LakeVector;
@@ -41,19 +45,19 @@ struct LakeVector
 {
 	VectorLayout layout;
 	uint32_t	count;			/* rows, or elements of a child vector */
-	/* one byte a row, 1 = NULL; NULL pointer = no row is NULL */
+	/* one byte per row, 1 if the row is NULL; may be NULL if no row is */
 	const uint8_t *nulls;
 	/* scalar layouts: exactly one of values and dict is set (if count > 0) */
-	const void *values;			/* count values of layout */
+	const void *values;			/* array of count values */
 	const LakeDictionary *dict;
-	const uint32_t *codes;		/* count codes, with dict */
+	const uint32_t *codes;		/* count indexes into dict, if dict is set */
 	/* VECTOR_LIST, VECTOR_MAP: count + 1 ascending offsets into children */
 	const uint32_t *offsets;
-	uint32_t	child_count;	/* vectors in children */
+	uint32_t	child_count;	/* length of children */
 	LakeVector **children;
 };
 
-/* bytes of one value of a scalar layout, 0 for nested ones */
+/* Return the size in bytes of a scalar value, or 0 for a nested layout. */
 static inline size_t
 vector_layout_width(VectorLayout layout)
 {
@@ -79,13 +83,17 @@ vector_layout_width(VectorLayout layout)
 	return 0;
 }
 
+/* Return true if the value at the zero-based index "row" is NULL. */
 static inline bool
 vector_is_null(const LakeVector *vector, uint32_t row)
 {
 	return vector->nulls != NULL && vector->nulls[row] != 0;
 }
 
-/* address of the value of a row that is not NULL, scalar layouts only */
+/*
+ * Return a pointer to a row's value within the vector or its dictionary.  The
+ * layout must be scalar and the row must not be NULL.
+ */
 static inline const void *
 vector_value(const LakeVector *vector, uint32_t row)
 {

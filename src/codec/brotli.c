@@ -1,6 +1,8 @@
 /*
- * Brotli streams.  The library bounds its window to 16 MiB unless asked
- * otherwise, so that memory needs no limit of ours.
+ * Brotli compression and decompression, used for Parquet pages.
+ *
+ * The library limits its window to 16 MiB by default, so no additional memory
+ * limit is needed.
  */
 #include "codec/codec_int.h"
 
@@ -26,7 +28,7 @@ codec_brotli_compress(CodecContext *context, int level,
 	size_t		size = BrotliEncoderMaxCompressedSize(src_size);
 
 	(void) context;
-	/* 0: more than the library can say */
+	/* Zero means that the size bound overflowed. */
 	if (size == 0)
 		return false;
 	buffer_reserve(dst, size);

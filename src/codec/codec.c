@@ -1,5 +1,9 @@
 /*
- * The table of codecs, and the one place where their outcomes become errors.
+ * Codec lookup and dispatch.
+ *
+ * One table lists each codec's identifiers, compression levels and
+ * implementation.  The entry points call through that table and convert
+ * failure results into errors.
  */
 #include "codec/codec_int.h"
 
@@ -14,10 +18,10 @@ typedef struct CodecEntry
 	int32_t		parquet_id;		/* CompressionCodec of parquet.thrift */
 	const char *avro_name;		/* avro.codec, NULL if Avro does not have it */
 	CodecDecompress decompress;
-	CodecAppend append;			/* NULL: no format needs it */
-	CodecCompress compress;		/* NULL: nobody should write it */
-	CodecLevels levels;			/* all 0: there are none */
-	/* in table properties, lower case; NULL: Parquet or Avro do not have it */
+	CodecAppend append;			/* NULL if the output size is always known */
+	CodecCompress compress;		/* NULL if supported only for reading */
+	CodecLevels levels;			/* all zero if the codec has no levels */
+	/* names in table properties; NULL if not writable in that file format */
 	const char *parquet_property;
 	const char *avro_property;
 } CodecEntry;
@@ -103,7 +107,7 @@ static const CodecEntry codecs[] = {
 	[CODEC_BROTLI] = {
 		"brotli", 4, NULL,
 		codec_brotli_decompress, NULL,
-		/* the library's own default, 11, takes a second a megabyte */
+		/* The library's default level, 11, takes a second per megabyte. */
 		codec_brotli_compress, {0, 11, 4}, "brotli", NULL
 	},
 };
@@ -111,7 +115,7 @@ static const CodecEntry codecs[] = {
 #define CODEC_COUNT		(sizeof(codecs) / sizeof(codecs[0]))
 #define PARQUET_LZO		3
 
-/* stands for an empty input or output, which callers may give as NULL */
+/* Substitute for empty buffers, so that libraries never receive NULL. */
 static uint8_t nothing[1];
 
 void
@@ -243,6 +247,10 @@ codec_decompress_append(CodecContext *context, LakeCodec codec,
 				   codecs[codec].name, src_size);
 }
 
+/*
+ * Validate level and resolve CODEC_DEFAULT_LEVEL.  Returns 0 for a codec
+ * without levels.
+ */
 static int
 checked_level(LakeCodec codec, int32_t level)
 {

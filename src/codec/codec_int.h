@@ -1,9 +1,10 @@
 /*
- * What the codecs of this folder share: one function pair a library, all
- * listed in codec.c's table.
+ * Interface between the dispatch table in codec.c and the wrappers around each
+ * compression library.
  *
- * No function here throws from within a library's frame; the states that
- * libraries allocate live in the context and go with its arena.
+ * The functions named *_decompress, *_append and *_compress follow the
+ * contracts of CodecDecompress, CodecAppend and CodecCompress below.  None of
+ * them throws while library code is on the stack.
  */
 #ifndef LAKE_CODEC_INT_H
 #define LAKE_CODEC_INT_H
@@ -11,8 +12,8 @@
 #include "codec/codec.h"
 
 /*
- * States are created when a codec is first used.  Their types belong to the
- * libraries, whose headers only the codec's own file includes.
+ * Library states are created on first use and freed with the arena.  They are
+ * void pointers so that this header needs no library headers.
  */
 struct CodecContext
 {
@@ -24,123 +25,162 @@ struct CodecContext
 	void	   *lz4_frame;		/* LZ4F_dctx */
 	void	   *zstd_out;		/* ZSTD_CCtx */
 	void	   *deflate_out;	/* struct libdeflate_compressor */
-	int			deflate_level;	/* of deflate_out, fixed at its creation */
+	int			deflate_level;	/* level that deflate_out was created with */
 };
 
 /*
- * Decompresses src into dst.  True only if that gives exactly dst_size bytes;
- * never writes more than those.  dst is not NULL, not even for dst_size 0.
+ * Decompress src into dst, writing at most dst_size bytes.  Returns true only
+ * if the input is valid and yields exactly dst_size bytes.  dst is never NULL,
+ * even if dst_size is 0.
  */
 typedef bool (*CodecDecompress) (CodecContext *context,
 								 const uint8_t *src, size_t src_size,
 								 uint8_t *dst, size_t dst_size);
 
 /*
- * Appends to dst.  False if the input is corrupt; throws through
- * codec_throw_limit when the result would exceed limit bytes.
+ * Decompress src and append the result to dst.  Returns false if the input is
+ * corrupt.  Throws LIMIT if more than limit bytes would be appended.
  */
 typedef bool (*CodecAppend) (CodecContext *context,
 							 const uint8_t *src, size_t src_size,
 							 LakeBuffer *dst, size_t limit);
 
 /*
- * Appends the compressed src to dst, where there may be no room yet.  level is
- * within the codec's levels.  False if the library refuses.
+ * Compress src and append the result to dst, growing it as needed.  The caller
+ * has validated level.  Returns false if the input is too large or the library
+ * fails.
  */
 typedef bool (*CodecCompress) (CodecContext *context, int level,
 							   const uint8_t *src, size_t src_size,
 							   LakeBuffer *dst);
 
-/* the levels of a codec that has some */
+/* Inclusive range of a codec's compression levels. */
 typedef struct CodecLevels
 {
 	int			lowest;
 	int			highest;
-	int			standard;		/* CODEC_DEFAULT_LEVEL */
+	int			standard;		/* level used for CODEC_DEFAULT_LEVEL */
 } CodecLevels;
 
+/* Throw LIMIT to report that decompressed data exceeds limit bytes. */
 extern _Noreturn void codec_throw_limit(size_t limit);
+
+/* Throw NO_MEMORY to report that the library could not allocate its state. */
 extern _Noreturn void codec_throw_no_state(const char *library);
 
-/* a piece of output: small enough to look at interrupts after each */
+/* Maximum bytes of streaming output between two interrupt checks. */
 #define CODEC_PIECE_MAX	((size_t) 8 << 20)
 
 /*
- * Room for the next piece of output of an append that started at length start:
- * at least one byte, at most CODEC_PIECE_MAX and what limit leaves, growing
- * with what is there.  Returns the room; throws LIMIT when there is none left.
+ * Reserve space in dst for the next chunk of streaming output.  start is the
+ * length of dst when decompression began, and limit is the most that may be
+ * appended after that point.  Returns the number of bytes the caller may
+ * write, from 1 to CODEC_PIECE_MAX.  Throws LIMIT if the limit has been
+ * reached.
  */
 extern size_t codec_make_room(LakeBuffer *dst, size_t start, size_t limit);
 
+/* Decompress concatenated gzip (RFC 1952) or zlib (RFC 1950) streams. */
 extern bool codec_gzip_decompress(CodecContext *context,
 								  const uint8_t *src, size_t src_size,
 								  uint8_t *dst, size_t dst_size);
 extern bool codec_gzip_append(CodecContext *context,
 							  const uint8_t *src, size_t src_size,
 							  LakeBuffer *dst, size_t limit);
+
+/* Decompress one raw deflate stream (RFC 1951), ignoring trailing bytes. */
 extern bool codec_deflate_decompress(CodecContext *context,
 									 const uint8_t *src, size_t src_size,
 									 uint8_t *dst, size_t dst_size);
 extern bool codec_deflate_append(CodecContext *context,
 								 const uint8_t *src, size_t src_size,
 								 LakeBuffer *dst, size_t limit);
+
+/* Decompress one raw Snappy block. */
 extern bool codec_snappy_decompress(CodecContext *context,
 									const uint8_t *src, size_t src_size,
 									uint8_t *dst, size_t dst_size);
 extern bool codec_snappy_append(CodecContext *context,
 								const uint8_t *src, size_t src_size,
 								LakeBuffer *dst, size_t limit);
+
+/* Decompress one Snappy block and verify the CRC-32 that follows it. */
 extern bool codec_snappy_avro_decompress(CodecContext *context,
 										 const uint8_t *src, size_t src_size,
 										 uint8_t *dst, size_t dst_size);
 extern bool codec_snappy_avro_append(CodecContext *context,
 									 const uint8_t *src, size_t src_size,
 									 LakeBuffer *dst, size_t limit);
+
+/* Decompress one raw LZ4 block. */
 extern bool codec_lz4_raw_decompress(CodecContext *context,
 									 const uint8_t *src, size_t src_size,
 									 uint8_t *dst, size_t dst_size);
+
+/* Decompress LZ4, trying Hadoop framing, a raw block, then an LZ4 frame. */
 extern bool codec_lz4_hadoop_decompress(CodecContext *context,
 										const uint8_t *src, size_t src_size,
 										uint8_t *dst, size_t dst_size);
+
+/* Decompress exactly one LZ4 frame. */
 extern bool codec_lz4_frame_decompress(CodecContext *context,
 									   const uint8_t *src, size_t src_size,
 									   uint8_t *dst, size_t dst_size);
 extern bool codec_lz4_frame_append(CodecContext *context,
 								   const uint8_t *src, size_t src_size,
 								   LakeBuffer *dst, size_t limit);
+
+/* Decompress concatenated Zstandard frames (RFC 8878). */
 extern bool codec_zstd_decompress(CodecContext *context,
 								  const uint8_t *src, size_t src_size,
 								  uint8_t *dst, size_t dst_size);
 extern bool codec_zstd_append(CodecContext *context,
 							  const uint8_t *src, size_t src_size,
 							  LakeBuffer *dst, size_t limit);
+
+/* Decompress one Brotli stream (RFC 7932). */
 extern bool codec_brotli_decompress(CodecContext *context,
 									const uint8_t *src, size_t src_size,
 									uint8_t *dst, size_t dst_size);
 
 /* ---- compression ---- */
 
+/* Write one gzip member. */
 extern bool codec_gzip_compress(CodecContext *context, int level,
 								const uint8_t *src, size_t src_size,
 								LakeBuffer *dst);
+
+/* Write one raw deflate stream. */
 extern bool codec_deflate_compress(CodecContext *context, int level,
 								   const uint8_t *src, size_t src_size,
 								   LakeBuffer *dst);
+
+/* Write one raw Snappy block.  level is ignored. */
 extern bool codec_snappy_compress(CodecContext *context, int level,
 								  const uint8_t *src, size_t src_size,
 								  LakeBuffer *dst);
+
+/* Write one Snappy block and the CRC-32 of src.  level is ignored. */
 extern bool codec_snappy_avro_compress(CodecContext *context, int level,
 									   const uint8_t *src, size_t src_size,
 									   LakeBuffer *dst);
+
+/* Write one raw LZ4 block.  level is ignored. */
 extern bool codec_lz4_raw_compress(CodecContext *context, int level,
 								   const uint8_t *src, size_t src_size,
 								   LakeBuffer *dst);
+
+/* Write one LZ4 frame.  level is ignored. */
 extern bool codec_lz4_frame_compress(CodecContext *context, int level,
 									 const uint8_t *src, size_t src_size,
 									 LakeBuffer *dst);
+
+/* Write one Zstandard frame. */
 extern bool codec_zstd_compress(CodecContext *context, int level,
 								const uint8_t *src, size_t src_size,
 								LakeBuffer *dst);
+
+/* Write one Brotli stream. */
 extern bool codec_brotli_compress(CodecContext *context, int level,
 								  const uint8_t *src, size_t src_size,
 								  LakeBuffer *dst);

@@ -1,20 +1,25 @@
 /*
- * Deflate bare (Avro), in zlib's wrapper and in gzip's (Parquet, metadata).
+ * Deflate compression and decompression: raw streams for Avro, and gzip for
+ * Parquet and table metadata.  zlib streams are accepted in place of gzip.
  *
- * libdeflate is twice as fast as zlib but wants all output in one piece and
- * cannot be interrupted.  So results of unknown size that turn out to be large
- * are left to zlib, which delivers them bit by bit.
+ * libdeflate is about twice as fast as zlib, but it needs the whole output
+ * buffer in advance and cannot be interrupted.  When the output size is
+ * unknown and appears to be large, we use zlib's streaming interface instead.
  */
 #include "codec/codec_int.h"
 
 #include <libdeflate.h>
 #include <zlib.h>
 
-/* libdeflate fills this in well under the time a cancel may take */
+/*
+ * Largest output buffer to try with libdeflate when the size is unknown.  It
+ * fills this quickly enough not to delay a query cancel noticeably.
+ */
 #define ONE_PIECE_MAX	((size_t) 32 << 20)
-/* zlib's input between two looks at interrupts */
+/* Maximum bytes of input passed to zlib between two interrupt checks. */
 #define PIECE_SIZE		((size_t) 1 << 20)
 
+/* The kind of header and trailer around a deflate stream. */
 typedef enum Wrapper
 {
 	WRAPPER_NONE,
@@ -54,7 +59,10 @@ get_state(CodecContext *context)
 	return state;
 }
 
-/* Parquet says gzip, but some writers' pages have zlib's wrapper */
+/*
+ * Detect the wrapper from the first two bytes.  Parquet specifies gzip, but
+ * some writers produce zlib streams.
+ */
 static Wrapper
 wrapper_of(const uint8_t *src, size_t src_size)
 {
@@ -64,7 +72,10 @@ wrapper_of(const uint8_t *src, size_t src_size)
 	return WRAPPER_GZIP;
 }
 
-/* one stream after another, as in concatenated gzip members */
+/*
+ * Decompress one raw stream, or concatenated gzip or zlib streams.  Returns
+ * true if they yield exactly dst_size bytes.
+ */
 static bool
 inflate_all(CodecContext *context, Wrapper wrapper,
 			const uint8_t *src, size_t src_size,
@@ -85,7 +96,11 @@ inflate_all(CodecContext *context, Wrapper wrapper,
 			return false;
 		used += in_size;
 		produced += out_size;
-		/* fastavro leaves the end of zlib's checksum behind a raw stream */
+
+		/*
+		 * Ignore data after a raw stream: fastavro leaves part of the zlib
+		 * checksum there.
+		 */
 	} while (used < src_size && wrapper != WRAPPER_NONE);
 	return produced == dst_size;
 }
@@ -96,6 +111,7 @@ destroy_stream(void *arg)
 	inflateEnd(arg);
 }
 
+/* Return the context's zlib state for wrapper, ready for a new stream. */
 static z_stream *
 get_stream(CodecContext *context, Wrapper wrapper)
 {
@@ -109,7 +125,7 @@ get_stream(CodecContext *context, Wrapper wrapper)
 		return stream;
 	}
 	stream = lake_alloc(context->arena, sizeof *stream);
-	/* + 32: recognises either wrapper */
+	/* Negative window bits select raw deflate; + 32 detects gzip or zlib. */
 	if (inflateInit2(stream, wrapper == WRAPPER_NONE ? -MAX_WBITS :
 					 MAX_WBITS + 32) != Z_OK)
 		codec_throw_no_state("zlib");
@@ -118,7 +134,10 @@ get_stream(CodecContext *context, Wrapper wrapper)
 	return stream;
 }
 
-/* as append_stream, by zlib and in pieces */
+/*
+ * Decompress one stream in chunks with zlib, checking for interrupts.  See
+ * append_stream() for the arguments and result.
+ */
 static bool
 append_pieces(CodecContext *context, Wrapper wrapper,
 			  const uint8_t *src, size_t src_size, size_t *used,
@@ -134,7 +153,10 @@ append_pieces(CodecContext *context, Wrapper wrapper,
 		size_t		room = 0;
 		size_t		in_size = src_size - *used;
 
-		/* a full result may still be followed by the stream's end */
+		/*
+		 * At the limit, only the trailer may remain.  Use a spare byte to
+		 * detect any further output.
+		 */
 		if (dst->len - start < limit)
 			room = codec_make_room(dst, start, limit);
 		in_size = in_size > PIECE_SIZE ? PIECE_SIZE : in_size;
@@ -156,8 +178,11 @@ append_pieces(CodecContext *context, Wrapper wrapper,
 }
 
 /*
- * Appends one stream, whose size only the attempt tells.  *used: how much of
- * src it took.  limit counts from start, where the first stream went.
+ * Decompress one stream of unknown size and append it to dst.  Tries
+ * libdeflate with increasing buffer sizes, then falls back to zlib.
+ *
+ * Sets *used to the input bytes consumed, or returns false if the input is
+ * corrupt.  Throws LIMIT if dst would grow beyond start + limit bytes.
  */
 static bool
 append_stream(CodecContext *context, Wrapper wrapper,
@@ -196,6 +221,10 @@ append_stream(CodecContext *context, Wrapper wrapper,
 						 limit);
 }
 
+/*
+ * Decompress one raw stream, or concatenated gzip or zlib streams, appending
+ * at most limit bytes in total to dst.
+ */
 static bool
 append_all(CodecContext *context, Wrapper wrapper,
 		   const uint8_t *src, size_t src_size,
@@ -261,7 +290,10 @@ destroy_compressor(void *arg)
 	libdeflate_free_compressor(context->deflate_out);
 }
 
-/* a state knows one level; callers keep to theirs */
+/*
+ * Return a compressor for level.  libdeflate fixes the level at creation, so a
+ * different level replaces the cached compressor; that is rare.
+ */
 static struct libdeflate_compressor *
 get_compressor(CodecContext *context, int level)
 {

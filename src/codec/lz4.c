@@ -1,9 +1,10 @@
 /*
- * LZ4 in its three framings.
+ * LZ4 as raw blocks, standard LZ4 frames and (for reading only) Hadoop frames.
  *
- * Parquet's codec 5 was never specified: parquet-mr wrote Hadoop's framing,
- * older parquet-cpp bare blocks and still older ones LZ4 frames.  They are
- * told apart by trying: a wrong guess does not give exactly the wanted size.
+ * The framing of Parquet's deprecated LZ4 codec (value 5) was never specified.
+ * parquet-mr wrote Hadoop frames, while versions of parquet-cpp wrote raw
+ * blocks or LZ4 frames.  We try each in turn and accept the first that yields
+ * exactly the expected size.
  */
 #include "codec/codec_int.h"
 
@@ -13,7 +14,10 @@
 
 #include "base/bits.h"
 
-/* decompressed size of a block, -1 if it is corrupt or exceeds dst_size */
+/*
+ * Decompress a raw block.  Returns the output size, or a negative value if the
+ * block is corrupt or does not fit in dst_size bytes.
+ */
 static int
 decompress_block(const uint8_t *src, size_t src_size,
 				 uint8_t *dst, size_t dst_size)
@@ -37,8 +41,9 @@ codec_lz4_raw_decompress(CodecContext *context,
 }
 
 /*
- * Hadoop's BlockCompressorStream: frames of a decompressed size and the blocks
- * that make it up, each behind its compressed size, all sizes big-endian.
+ * Decompress the format of Hadoop's BlockCompressorStream.  Each frame is an
+ * uncompressed size followed by blocks, each prefixed with its compressed
+ * size.  All sizes are big-endian 32-bit integers.
  */
 static bool
 decompress_hadoop(const uint8_t *src, size_t src_size,
@@ -47,7 +52,7 @@ decompress_hadoop(const uint8_t *src, size_t src_size,
 	const uint8_t *end = src + src_size;
 	uint8_t    *dst_end = dst + dst_size;
 
-	/* behind a size of 0, Arrow writes an empty block and Hadoop none */
+	/* After a size of 0, Arrow writes an empty block but Hadoop does not. */
 	if (dst_size == 0)
 		return src_size >= 4 && bits_load_u32be(src) == 0;
 	while (end - src >= 4)
@@ -85,6 +90,7 @@ destroy_frame_state(void *arg)
 	LZ4F_freeDecompressionContext(arg);
 }
 
+/* Return the context's frame decompressor, ready for a new frame. */
 static LZ4F_dctx *
 get_frame_state(CodecContext *context)
 {
@@ -143,7 +149,7 @@ codec_lz4_frame_append(CodecContext *context,
 		size_t		in_size = src_size - used;
 		size_t		out_size = 0;
 
-		/* a full result may still be followed by the frame's end mark */
+		/* At the limit, continue without output space to read the end mark. */
 		if (dst->len - start < limit)
 			out_size = codec_make_room(dst, start, limit);
 		hint = LZ4F_decompress(state, out_size == 0 ? &spare :
@@ -196,7 +202,7 @@ codec_lz4_raw_compress(CodecContext *context, int level,
 	return true;
 }
 
-/* says the size of the content, as Puffin asks for */
+/* The frame header includes the content size, which Puffin requires. */
 bool
 codec_lz4_frame_compress(CodecContext *context, int level,
 						 const uint8_t *src, size_t src_size, LakeBuffer *dst)

@@ -1,5 +1,6 @@
 /*
- * Snappy blocks, bare and with Avro's checksum behind them.
+ * Snappy compression and decompression.  Parquet uses raw blocks; Avro follows
+ * each block with the big-endian CRC-32 of the uncompressed data.
  */
 #include "codec/codec_int.h"
 
@@ -8,7 +9,10 @@
 
 #include "base/bits.h"
 
-/* the densest element is a copy: 3 bytes for 64 */
+/*
+ * Upper bound on the compression ratio: at best, a 3-byte copy element yields
+ * 64 bytes.  A larger declared size is rejected before memory is allocated.
+ */
 #define MAX_EXPANSION	22
 
 #define AVRO_CRC_SIZE	4
@@ -21,7 +25,7 @@ codec_snappy_decompress(CodecContext *context,
 	size_t		size = 0;
 
 	(void) context;
-	/* the library trusts dst to hold what the block says */
+	/* Check the block's declared size before writing anything to dst. */
 	if (snappy_uncompressed_length((const char *) src, src_size,
 								   &size) != SNAPPY_OK || size != dst_size)
 		return false;
@@ -50,6 +54,7 @@ codec_snappy_append(CodecContext *context,
 	return true;
 }
 
+/* Return true if the big-endian checksum at crc matches data. */
 static bool
 has_crc(const uint8_t *crc, const uint8_t *data, size_t size)
 {
@@ -90,7 +95,7 @@ codec_snappy_compress(CodecContext *context, int level,
 
 	(void) context;
 	(void) level;
-	/* the block says its size in 32 bits */
+	/* The format limits the uncompressed size to 32 bits. */
 	if (src_size > UINT32_MAX)
 		return false;
 	buffer_reserve(dst, size);

@@ -1,16 +1,17 @@
 /*
- * Zstandard frames, one or more, skippable ones included.
+ * Zstandard compression and decompression.  The input can consist of several
+ * frames, including skippable frames.
  *
- * Decompressing to a known size writes straight into the caller's memory.  To
- * an unknown size the library keeps a window, whose size the frame chooses:
- * that is limited here.
+ * If the output size is known, the library decompresses directly into the
+ * caller's buffer.  Otherwise it allocates a window whose size comes from the
+ * untrusted frame header, so we limit that size.
  */
 #include "codec/codec_int.h"
 
 #define ZSTD_STATIC_LINKING_ONLY
 #include <zstd.h>
 
-/* 128 MiB: what the library itself accepts by default, and level 22 uses */
+/* 128 MiB is the library's default limit and the window size of level 22. */
 #define MAX_WINDOW_LOG	27
 
 static void
@@ -47,9 +48,9 @@ codec_zstd_decompress(CodecContext *context,
 }
 
 /*
- * Where the first frame says how long its content is, reserving that lets the
- * library skip the window.  The number is believed only as far as is plausible
- * for the input; more room is made as output really appears.
+ * Reserve the content size declared by the first frame, which can let the
+ * library bypass its window buffer.  Ignore a size above limit or above about
+ * 64 times the input size; dst then grows as output is produced.
  */
 static void
 reserve_content(const uint8_t *src, size_t src_size, LakeBuffer *dst,
@@ -75,7 +76,7 @@ codec_zstd_append(CodecContext *context,
 
 	ZSTD_DCtx_reset(state, ZSTD_reset_session_only);
 	reserve_content(src, src_size, dst, limit);
-	/* "more" is 0 at the end of a frame; another one may follow */
+	/* "more" is 0 at the end of a frame, but another frame may follow. */
 	while (in.pos < in.size || more != 0)
 	{
 		size_t		room = 0;
@@ -83,7 +84,10 @@ codec_zstd_append(CodecContext *context,
 		ZSTD_outBuffer out;
 		uint8_t		spare;
 
-		/* a full result may still be followed by a frame's last, empty part */
+		/*
+		 * At the limit, an empty block or checksum may remain.  Use a spare
+		 * byte to detect any further output.
+		 */
 		if (dst->len - start < limit)
 			room = codec_make_room(dst, start, limit);
 		out.dst = room == 0 ? &spare : dst->data + dst->len;
@@ -96,7 +100,7 @@ codec_zstd_append(CodecContext *context,
 			codec_throw_limit(limit);
 		dst->len += out.pos;
 		if (out.pos == 0 && in.pos == consumed)
-			return false;		/* the frame is cut off */
+			return false;		/* no progress: the frame is truncated */
 		lake_check_interrupts();
 	}
 	return true;
