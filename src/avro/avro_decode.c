@@ -1,9 +1,11 @@
 /*
- * Runs a program over a record's bytes.
+ * Interpreter that decodes one Avro record by running a compiled program. See
+ * "Binary Encoding" in the Avro specification.
  *
- * Every length and count is checked against what is left of the block before
- * it is used.  Items that take no bytes are never counted through, so that the
- * work is bounded by the block's size.
+ * The input is untrusted, so every length and count is checked against the
+ * remaining bytes of the block. We never loop over zero-length items, so the
+ * block's size bounds the work. Functions that consume input take the current
+ * position and return the new one.
  */
 #include "avro/avro_int.h"
 
@@ -11,9 +13,9 @@
 
 #include "base/bits.h"
 
-/* slots of a record's lists; more is LIMIT */
+/* maximum number of slots in all lists of one record */
 #define MAX_ITEMS		((size_t) 1 << 22)
-/* items between two looks at interrupts; a power of two */
+/* items between interrupt checks; a power of two */
 #define ITEMS_PER_CHECK	65536
 
 static const uint8_t *run(AvroDecoder *decoder, const uint8_t *pos,
@@ -48,8 +50,8 @@ skip(const AvroDecoder *decoder, const uint8_t *pos, uint64_t size)
 }
 
 /*
- * Bits beyond the 64th are dropped, as Java's and other decoders do: writers
- * have encoded ids of 2^63 and more.
+ * Slow path of read_varint. Like the Java decoder, we discard bits beyond the
+ * 64th, because some writers have encoded IDs of 2^63 and above.
  */
 static const uint8_t *
 read_long_varint(const AvroDecoder *decoder, const uint8_t *pos,
@@ -96,7 +98,7 @@ read_int(const AvroDecoder *decoder, const uint8_t *pos, int64_t *value)
 	return pos;
 }
 
-/* the length of bytes that follow at the returned position */
+/* Read a length prefix and check that the block contains that many bytes. */
 static inline const uint8_t *
 read_length(const AvroDecoder *decoder, const uint8_t *pos, size_t *length)
 {
@@ -130,8 +132,9 @@ skip_bytes(const AvroDecoder *decoder, const uint8_t *pos)
 }
 
 /*
- * A varint ends at each byte below 0x80.  Eight bytes at once: a one for each
- * such byte, and the multiplication adds them up in the highest byte.
+ * Skip count varints. Each byte below 0x80 ends one. To examine eight bytes at
+ * a time, reduce each such byte to 1 and the others to 0; the multiplication
+ * then sums them in the highest byte.
  */
 static const uint8_t *
 skip_varints(const AvroDecoder *decoder, const uint8_t *pos, uint64_t count)
@@ -149,8 +152,9 @@ skip_varints(const AvroDecoder *decoder, const uint8_t *pos, uint64_t count)
 }
 
 /*
- * The head of an array's or map's next block: *count items follow (0: it was
- * the last one), *size bytes if the writer says so, else -1.
+ * Read the header of the next block of an array or map. *count is the number
+ * of items, or 0 at the end. *size is their size in bytes, or -1 if the writer
+ * did not record it.
  */
 static const uint8_t *
 read_block_head(const AvroDecoder *decoder, const uint8_t *pos,
@@ -159,7 +163,7 @@ read_block_head(const AvroDecoder *decoder, const uint8_t *pos,
 	uint64_t	item_size = node->children[0]->min_size;
 	int64_t		value;
 
-	/* a map's items begin with a key, at least its length */
+	/* A map entry needs at least one more byte, for its key's length. */
 	if (node->type == AVRO_TYPE_MAP)
 		item_size++;
 	pos = read_varint(decoder, pos, &value);
@@ -180,7 +184,7 @@ read_block_head(const AvroDecoder *decoder, const uint8_t *pos,
 	return pos;
 }
 
-/* items that were read must end where their block's size says */
+/* Verify that the items consumed the block's declared size, if any. */
 static void
 check_block_end(const AvroDecoder *decoder, const uint8_t *start, int64_t size,
 				const uint8_t *pos)
@@ -192,7 +196,7 @@ check_block_end(const AvroDecoder *decoder, const uint8_t *start, int64_t size,
 				   (long long) size);
 }
 
-/* called for each item: a block may have many millions */
+/* Check for interrupts periodically; a block can have millions of items. */
 static inline void
 check_items(uint64_t left)
 {
@@ -200,6 +204,7 @@ check_items(uint64_t left)
 		lake_check_interrupts();
 }
 
+/* Execute AVRO_OP_SKIP_ITEMS: skip a whole array or map. */
 static const uint8_t *
 skip_items(AvroDecoder *decoder, const uint8_t *pos, const AvroOp *op)
 {
@@ -254,7 +259,7 @@ skip_items(AvroDecoder *decoder, const uint8_t *pos, const AvroOp *op)
 	}
 }
 
-/* room for count more slots of the record's lists, zeroed */
+/* Append count zeroed slots to decoder->items and return the first. */
 static AvroSlot *
 add_items(AvroDecoder *decoder, size_t count)
 {
@@ -281,6 +286,7 @@ add_items(AvroDecoder *decoder, size_t count)
 	return items;
 }
 
+/* Execute AVRO_OP_LIST: read a whole array into slot. */
 static const uint8_t *
 read_list(AvroDecoder *decoder, const uint8_t *pos, const AvroOp *op,
 		  AvroSlot *slot)
@@ -289,7 +295,7 @@ read_list(AvroDecoder *decoder, const uint8_t *pos, const AvroOp *op,
 	uint64_t	count;
 	int64_t		size;
 
-	/* items may move until the record is complete: see list_starts */
+	/* Store an index, since items may be reallocated during this record. */
 	decoder->list_starts[slot - decoder->slots] = decoder->item_count;
 	slot->kind = AVRO_LIST;
 	slot->list.count = 0;
@@ -314,7 +320,7 @@ read_list(AvroDecoder *decoder, const uint8_t *pos, const AvroOp *op,
 	}
 }
 
-/* the slot for a key of a map, NULL if nobody asked for it */
+/* Return the slot of a map key, or NULL if the key is not projected. */
 static inline AvroSlot *
 find_key(const AvroNode *node, int64_t key, AvroSlot *base)
 {
@@ -335,6 +341,7 @@ find_key(const AvroNode *node, int64_t key, AvroSlot *base)
 	return base + node->keys[low].slot;
 }
 
+/* Execute AVRO_OP_FIND: store the values of a map's projected keys. */
 static const uint8_t *
 find_entries(AvroDecoder *decoder, const uint8_t *pos, const AvroOp *op,
 			 AvroSlot *base)
@@ -375,7 +382,7 @@ find_entries(AvroDecoder *decoder, const uint8_t *pos, const AvroOp *op,
 			else
 			{
 				pos = run(decoder, pos, op + 1, entry);
-				/* an entry that is NULL, or has no key */
+				/* Ignore null entries and null keys. */
 				if (entry[0].kind == AVRO_NULL)
 					continue;
 			}
@@ -387,7 +394,7 @@ find_entries(AvroDecoder *decoder, const uint8_t *pos, const AvroOp *op,
 	}
 }
 
-/* one of the operations that fill a slot and do nothing else */
+/* Execute one of the AVRO_OP_READ operations. */
 static inline const uint8_t *
 read_scalar(const AvroDecoder *decoder, const uint8_t *pos, const AvroOp *op,
 			AvroSlot *slot)
@@ -459,7 +466,7 @@ read_branch(const AvroDecoder *decoder, const uint8_t *pos, uint64_t count,
 	return pos;
 }
 
-/* runs op and those behind it to their end; slots count from base */
+/* Execute from op to AVRO_OP_END. Slot numbers are relative to base. */
 static const uint8_t *
 run(AvroDecoder *decoder, const uint8_t *pos, const AvroOp *op,
 	AvroSlot *base)

@@ -1,20 +1,19 @@
 /*
- * Inside the Avro reader: a writer's schema as a tree of nodes, and the program
- * that it is compiled into.
+ * Internal declarations of the Avro reader.
  *
- *	avro_schema.c	JSON -> nodes
- *	avro_program.c	nodes and what was asked of them -> operations
- *	avro_decode.c	operations, bytes -> slots
- *	avro_reader.c	the container file around all that
+ * avro_schema.c parses the file's schema into a tree of AvroNodes.
+ * avro_reader.c reads the container file and records projections in that tree.
+ * avro_program.c compiles the tree into a program, an array of AvroOps, which
+ * avro_decode.c executes once per record to fill the slots.
  */
 #ifndef LAKE_AVRO_INT_H
 #define LAKE_AVRO_INT_H
 
 #include "avro/avro.h"
 
-/* levels of types within types; also bounds every recursion here */
+/* maximum nesting of types, which also bounds all recursion in the reader */
 #define AVRO_MAX_DEPTH	64
-/* nodes of a schema, references to named types counted each time */
+/* maximum nodes in a schema, after expanding references to named types */
 #define AVRO_MAX_NODES	100000
 
 typedef enum AvroType
@@ -42,75 +41,80 @@ typedef struct AvroMapKey
 } AvroMapKey;
 
 /*
- * One occurrence of a type: a named type that is used twice has two nodes,
- * since different things may be asked of them.
+ * One occurrence of a type in the schema. A named type that is used twice has
+ * two nodes, because each use can be projected differently.
  */
 typedef struct AvroNode AvroNode;
 struct AvroNode
 {
 	AvroType	type;
 	AvroNode   *parent;
-	const char *name;			/* as a record's field, else NULL */
-	int32_t		field_id;		/* as a record's field, -1 = none */
-	uint32_t	fixed_size;		/* bytes */
-	/* the fewest bytes of a value; 0 = every value is empty */
+	const char *name;			/* field name, or NULL if not a record field */
+	int32_t		field_id;		/* Iceberg field ID, or -1 */
+	uint32_t	fixed_size;		/* size of a fixed type, in bytes */
+	/* lower bound on the encoded size in bytes; 0 if always empty */
 	uint64_t	min_size;
-	/* fields, branches, or the one type of items or map values */
+	/* record fields, union branches, or the array item or map value type */
 	int			child_count;
 	AvroNode  **children;
 
-	/* what was asked for: all zero and -1 until avro_reader_project */
-	bool		wanted;			/* it, or something below it */
-	int			slot;			/* -1 = none; below an array: within an item */
-	int			width;			/* array: slots an item has in the list */
-	int			key_count;		/* array as a map: entries to look for */
-	AvroMapKey *keys;			/* ascending once compiled */
+	/* The remaining members are set by projection. */
+	bool		wanted;			/* is this node or a descendant projected? */
+	int			slot;			/* output slot or -1; inside an array, relative
+								 * to the item */
+	int			width;			/* array read as a list: slots per item */
+	int			key_count;		/* array read as a map: number of keys */
+	AvroMapKey *keys;			/* projected keys, sorted by the compiler */
 };
 
-/* throws CORRUPT, UNSUPPORTED, LIMIT */
+/*
+ * Parse a JSON schema into a tree allocated in arena. Throws CORRUPT if the
+ * schema is invalid, UNSUPPORTED if it is recursive or not a record, and LIMIT
+ * beyond AVRO_MAX_DEPTH or AVRO_MAX_NODES.
+ */
 extern AvroNode *avro_schema_parse(LakeArena *arena, LakeBytes text);
 
-/* the field of a record with that id, or NULL */
+/* Return the record's field with the given ID, or NULL. */
 extern AvroNode *avro_find_field(const AvroNode *record, int32_t field_id);
 
-/* see avro_reader_map_names */
+/* Assign IDs from the name mapping to fields below node that have none. */
 extern void avro_schema_map_names(AvroNode *node, const AvroFieldName *names);
 
-/* "record", "array", ... */
+/* Return a type's Avro name, such as "record", as a static string. */
 extern const char *avro_type_name(AvroType type);
 
 typedef enum AvroOpCode
 {
-	AVRO_OP_END,				/* of the record or of an item */
-	AVRO_OP_SKIP_VARINTS,		/* number of them */
-	AVRO_OP_SKIP_FIXED,			/* number of bytes */
-	AVRO_OP_SKIP_BYTES,			/* behind their length */
+	AVRO_OP_END,				/* end of the record or item */
+	AVRO_OP_SKIP_VARINTS,		/* skip "number" varints */
+	AVRO_OP_SKIP_FIXED,			/* skip "number" bytes */
+	AVRO_OP_SKIP_BYTES,			/* skip a length-prefixed value */
 	AVRO_OP_READ_BOOL,
-	AVRO_OP_READ_INT,			/* fails beyond 32 bits */
+	AVRO_OP_READ_INT,			/* throws if the value exceeds 32 bits */
 	AVRO_OP_READ_LONG,
 	AVRO_OP_READ_FLOAT,
 	AVRO_OP_READ_DOUBLE,
 	AVRO_OP_READ_BYTES,
-	AVRO_OP_READ_FIXED,			/* number of bytes */
-	AVRO_OP_OPTIONAL,			/* number = the index of null; jumps then */
-	AVRO_OP_UNION,				/* number of branches, a jump each follows */
+	AVRO_OP_READ_FIXED,			/* read "number" bytes */
+	AVRO_OP_OPTIONAL,			/* jump if the branch is "number" (null) */
+	AVRO_OP_UNION,				/* followed by a table of "number" jumps */
 	AVRO_OP_JUMP,
-	/* these have an item's operations behind them and jump over those */
-	AVRO_OP_SKIP_ITEMS,			/* array or map */
-	AVRO_OP_LIST,				/* number of slots an item has */
-	AVRO_OP_FIND				/* map entries, by keys */
+	/* These loop over the item program that follows, then jump past it. */
+	AVRO_OP_SKIP_ITEMS,			/* skip an array or map */
+	AVRO_OP_LIST,				/* read an array, "number" slots per item */
+	AVRO_OP_FIND				/* read the projected keys of a map */
 } AvroOpCode;
 
-/* item forms worth a loop of their own */
+/* Common item layouts for which the decoder has specialized loops. */
 typedef enum AvroItemShape
 {
 	AVRO_ITEM_ANY,
 	AVRO_ITEM_EMPTY,			/* no bytes */
-	AVRO_ITEM_VARINTS,			/* only those */
+	AVRO_ITEM_VARINTS,			/* varints only */
 	AVRO_ITEM_FIXED,			/* a fixed number of bytes */
 	AVRO_ITEM_BYTES,
-	AVRO_ITEM_INT_BYTES,		/* as in Iceberg's maps of bounds */
-	AVRO_ITEM_INT_LONG			/* as in its maps of counts */
+	AVRO_ITEM_INT_BYTES,		/* int and bytes: Iceberg's maps of bounds */
+	AVRO_ITEM_INT_LONG			/* int and long: Iceberg's maps of counts */
 } AvroItemShape;
 
 typedef struct AvroOp
@@ -118,28 +122,35 @@ typedef struct AvroOp
 	AvroOpCode	code;
 	AvroItemShape shape;
 	int			slot;
-	uint32_t	jump;			/* operations forward */
+	uint32_t	jump;			/* forward distance, in operations */
 	uint64_t	number;
-	const AvroNode *node;		/* with items: the array or map */
+	const AvroNode *node;		/* the array or map that a loop reads */
 } AvroOp;
 
-/* operations of the top record */
+/*
+ * Compile the schema and its projections into a program that decodes one
+ * record. The program is allocated in arena and points into the tree.
+ */
 extern const AvroOp *avro_program_compile(LakeArena *arena, AvroNode *top);
 
-/* what runs a program */
+/* Execution state of a program. */
 typedef struct AvroDecoder
 {
 	LakeArena  *arena;			/* owns items */
-	const char *what;			/* for messages */
-	const uint8_t *end;			/* of the block */
-	AvroSlot   *slots;			/* the record's */
-	size_t	   *list_starts;	/* a slot's first item, in items */
-	AvroSlot   *items;			/* of all the record's lists */
+	const char *what;			/* file description for error messages */
+	const uint8_t *end;			/* end of the current block */
+	AvroSlot   *slots;			/* output slots of the current record */
+	size_t	   *list_starts;	/* per slot, index of its first list item */
+	AvroSlot   *items;			/* items of all lists in the record */
 	size_t		item_count;
 	size_t		item_capacity;
 } AvroDecoder;
 
-/* decodes one record at pos into slots, which are zeroed; returns its end */
+/*
+ * Decode the record at pos into decoder->slots, which the caller must have
+ * zeroed, and return the position after it. The caller must then set each
+ * list's items pointer from list_starts. Throws CORRUPT or LIMIT.
+ */
 extern const uint8_t *avro_decode_record(AvroDecoder *decoder,
 										 const AvroOp *ops,
 										 const uint8_t *pos);

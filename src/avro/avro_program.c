@@ -1,9 +1,10 @@
 /*
- * Compiles what is asked of a schema into a flat program.
+ * Compiler from a projected Avro schema to a flat decoding program.
  *
- * What nobody asked for becomes as few operations as possible: neighbouring
- * integers and fixed bytes are skipped together, and items of the forms that
- * Iceberg's metrics have get loops of their own (AvroItemShape).
+ * Fields that are not projected must still be parsed, so skipping them is made
+ * cheap: adjacent skips of varints or of fixed-size values are merged, and the
+ * item layouts of Iceberg's column metrics are marked for the decoder's
+ * specialized loops (AvroItemShape).
  */
 #include "avro/avro_int.h"
 
@@ -14,12 +15,13 @@
 typedef struct Compiler
 {
 	LakeBuffer	ops;
-	/* something jumps here: nothing may be merged into earlier operations */
+	/* latest jump target; skips must not be merged across it */
 	size_t		label;
 } Compiler;
 
 static void compile(Compiler *compiler, AvroNode *node);
 
+/* Return the index of the next operation to be emitted. */
 static size_t
 here(const Compiler *compiler)
 {
@@ -41,7 +43,7 @@ emit(Compiler *compiler, AvroOpCode code, uint64_t number, int slot)
 	return here(compiler) - 1;
 }
 
-/* lets an operation jump to the next one that will be emitted */
+/* Make operation "from" jump to the next operation to be emitted. */
 static void
 land_here(Compiler *compiler, size_t from)
 {
@@ -49,7 +51,7 @@ land_here(Compiler *compiler, size_t from)
 	compiler->label = here(compiler);
 }
 
-/* skips that add up */
+/* Emit a skip, merging it into the previous operation if possible. */
 static void
 emit_skip(Compiler *compiler, AvroOpCode code, uint64_t number)
 {
@@ -63,6 +65,7 @@ emit_skip(Compiler *compiler, AvroOpCode code, uint64_t number)
 		emit(compiler, code, number, -1);
 }
 
+/* Classify an item's program; count includes the final AVRO_OP_END. */
 static AvroItemShape
 item_shape(const AvroOp *ops, size_t count)
 {
@@ -97,6 +100,7 @@ compare_keys(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
+/* Emit the loop for an array or map, followed by the program for an item. */
 static void
 compile_collection(Compiler *compiler, AvroNode *node)
 {
@@ -123,7 +127,7 @@ compile_collection(Compiler *compiler, AvroNode *node)
 	land_here(compiler, start);
 }
 
-/* a union of null and one other type */
+/* Compile a union of null and one other type. */
 static void
 compile_optional(Compiler *compiler, AvroNode *node)
 {
@@ -136,6 +140,7 @@ compile_optional(Compiler *compiler, AvroNode *node)
 	land_here(compiler, start);
 }
 
+/* Compile a general union as a jump table followed by the branches. */
 static void
 compile_union(Compiler *compiler, AvroNode *node)
 {
@@ -148,7 +153,7 @@ compile_union(Compiler *compiler, AvroNode *node)
 	{
 		land_here(compiler, branches + (size_t) i);
 		compile(compiler, node->children[i]);
-		/* the table's entry leads in, this one out */
+		/* Jump past the other branches; the target is filled in below. */
 		emit(compiler, AVRO_OP_JUMP, 0, -1);
 	}
 	for (size_t i = branches + (size_t) node->child_count;

@@ -1,8 +1,10 @@
 /*
- * The container file: header, blocks, and what callers ask of its records.
+ * Reader for Avro container files: parses the header, records the caller's
+ * projections in the schema tree, and decompresses blocks for the decoder. See
+ * "Object Container Files" in the Avro specification.
  *
- * Avro specification, "Object Container Files".  The file is read through a
- * window that holds at least the block at hand.
+ * The file is read sequentially through a buffer, the window, which grows to
+ * hold at least one whole block.
  */
 #include "avro/avro_int.h"
 
@@ -12,13 +14,13 @@
 #include "base/bytes.h"
 
 #define SYNC_SIZE		16
-/* what one request reads, if the file has it */
+/* normal size of the window, in bytes */
 #define WINDOW_SIZE		((size_t) 4 << 20)
 #define MAX_HEADER_SIZE	((size_t) 64 << 20)
 #define MAX_HEADER_ENTRIES 10000
-/* a block, compressed or not */
+/* applies both before and after decompression */
 #define MAX_BLOCK_SIZE	((size_t) 256 << 20)
-/* records of a block that take no bytes at all */
+/* maximum records per block if their encoded size is zero */
 #define MAX_EMPTY_RECORDS 1000000
 #define RECORDS_PER_CHECK 1024
 
@@ -33,11 +35,11 @@ struct AvroReader
 	LakeArena  *arena;
 	LakeFile   *file;
 	const char *what;
-	const char *doing;			/* "reading <what>", for the frame */
+	const char *doing;			/* "reading <what>", for the error context */
 
-	uint64_t	offset;			/* of the next byte not taken yet */
-	LakeBuffer	window;			/* bytes of the file */
-	size_t		window_pos;		/* where offset is in it */
+	uint64_t	offset;			/* file offset of the next unconsumed byte */
+	LakeBuffer	window;			/* buffered part of the file */
+	size_t		window_pos;		/* position of offset within window */
 
 	uint8_t		sync[SYNC_SIZE];
 	LakeBuffer	header;			/* HeaderEntry[] */
@@ -48,9 +50,9 @@ struct AvroReader
 
 	const AvroOp *ops;			/* NULL before the first record */
 	AvroDecoder decoder;
-	LakeBuffer	block;			/* decompressed */
+	LakeBuffer	block;			/* current block, if it needed decompression */
 	const uint8_t *pos;			/* next record */
-	uint64_t	records_left;	/* in the block */
+	uint64_t	records_left;	/* unread records in the current block */
 };
 
 static _Noreturn void
@@ -61,7 +63,7 @@ throw_corrupt(const AvroReader *reader, const char *problem)
 			   (unsigned long long) reader->offset);
 }
 
-/* the next size bytes of the file, borrowed until the next take */
+/* Consume size bytes of the file. The result is valid until the next call. */
 static const uint8_t *
 take(AvroReader *reader, uint64_t size)
 {
@@ -77,7 +79,7 @@ take(AvroReader *reader, uint64_t size)
 		uint64_t	wanted = size > WINDOW_SIZE ? size : WINDOW_SIZE;
 		size_t		fresh;
 
-		/* size is checked, so that this is at most what the file has */
+		/* Keep the unconsumed bytes and refill, stopping at end of file. */
 		wanted -= have;
 		fresh = (size_t) (wanted < reader->file->size - next ?
 						  wanted : reader->file->size - next);
@@ -111,7 +113,7 @@ take_long(AvroReader *reader)
 	throw_corrupt(reader, "has an integer of more than 10 bytes");
 }
 
-/* a copy, since the window moves */
+/* Read a header key or value, copying it because the window is reused. */
 static LakeBytes
 take_header_bytes(AvroReader *reader)
 {
@@ -215,7 +217,7 @@ avro_reader_open(LakeArena *arena, LakeFile *file, const char *what)
 	return reader;
 }
 
-/* the other branch of a union of null and one type; else node itself */
+/* Unwrap a union of null and one type; return other nodes unchanged. */
 static AvroNode *
 non_null(AvroNode *node)
 {
@@ -246,7 +248,7 @@ throw_unsupported(const AvroReader *reader, AvroNode *node,
 			   avro_type_name(non_null(node)->type), instead_of);
 }
 
-/* the field at path, NULL if the writer has none; depth 0: the top record */
+/* Return the field at path (the top-level record for depth 0), or NULL. */
 static AvroNode *
 find_path(const AvroReader *reader, const int32_t *path, int depth)
 {
@@ -272,7 +274,10 @@ mark_wanted(AvroNode *node)
 		node->wanted = true;
 }
 
-/* lets every scalar that node can be go to slot; field is for messages */
+/*
+ * Assign slot to a scalar node, or to every branch of a union of scalars.
+ * field is used only in error messages.
+ */
 static void
 ask_scalar(const AvroReader *reader, AvroNode *field, AvroNode *node, int slot)
 {
@@ -289,8 +294,8 @@ ask_scalar(const AvroReader *reader, AvroNode *field, AvroNode *node, int slot)
 }
 
 /*
- * The slots of an array's items belong to one projection: to be checked before
- * any of them is given.
+ * Reject an array that is already projected as a list. Call this before
+ * assigning item slots, which would overwrite the earlier projection.
  */
 static void
 check_not_list(const AvroNode *field, const AvroNode *array)
@@ -301,6 +306,7 @@ check_not_list(const AvroNode *field, const AvroNode *array)
 				   field->field_id);
 }
 
+/* Check that an array can be projected as a list. */
 static void
 check_list(const AvroReader *reader, AvroNode *field, const AvroNode *array)
 {
@@ -309,12 +315,12 @@ check_list(const AvroReader *reader, AvroNode *field, const AvroNode *array)
 		lake_throw(LAKE_ERROR_INTERNAL,
 				   "Avro array of field %d is projected in two ways",
 				   field->field_id);
-	/* such items would cost nothing to write and much to read */
+	/* Zero-length items would let a tiny file produce huge lists. */
 	if (array->children[0]->min_size == 0)
 		throw_unsupported(reader, field, "an array of items with content");
 }
 
-/* gives the array width slots an item and a slot for the list */
+/* Project an array into slot as a list with width slots per item. */
 static void
 ask_list(AvroNode *array, int width, int slot)
 {
@@ -323,6 +329,10 @@ ask_list(AvroNode *array, int width, int slot)
 	mark_wanted(array);
 }
 
+/*
+ * Project a scalar or an array of scalars. A missing (NULL) field gets a slot
+ * that is never filled.
+ */
 static int
 project_node(AvroReader *reader, AvroNode *field)
 {
@@ -408,7 +418,7 @@ avro_reader_record_field_id(AvroReader *reader, const int32_t *path, int depth,
 	return record->children[position]->field_id;
 }
 
-/* the record of an array's items; throws unless field is such an array */
+/* Return the item type of an array of records; throw for other fields. */
 static AvroNode *
 find_item_record(const AvroReader *reader, AvroNode *field)
 {
@@ -424,8 +434,8 @@ find_item_record(const AvroReader *reader, AvroNode *field)
 }
 
 /*
- * The entry's key and value go into slots 0 and 1 of an item.  BigQuery
- * declares entries, keys and values to be optional, which they never are.
+ * Project a map entry's key and value into item slots 0 and 1. We accept
+ * optional entries, keys and values because BigQuery declares them that way.
  */
 static void
 ask_map(const AvroReader *reader, AvroNode *field, AvroNode *array)
@@ -519,6 +529,7 @@ avro_reader_project_records(AvroReader *reader, const int32_t *path, int depth,
 	return reader->slot_count++;
 }
 
+/* Allocate the slots and compile the program, which ends projection. */
 static void
 start(AvroReader *reader)
 {
@@ -531,6 +542,7 @@ start(AvroReader *reader)
 	reader->ops = avro_program_compile(reader->arena, reader->top);
 }
 
+/* Reject a record count that is implausible for a block of size bytes. */
 static void
 check_record_count(AvroReader *reader, int64_t count, size_t size)
 {
@@ -545,7 +557,7 @@ check_record_count(AvroReader *reader, int64_t count, size_t size)
 				   reader->what, reader->file->location, MAX_EMPTY_RECORDS);
 }
 
-/* false at the end of the file */
+/* Read and decompress the next block; return false at end of file. */
 static bool
 next_block(AvroReader *reader)
 {
@@ -568,7 +580,7 @@ next_block(AvroReader *reader)
 		lake_throw(LAKE_ERROR_LIMIT,
 				   "%s \"%s\" has a block of more than %zu bytes",
 				   reader->what, reader->file->location, MAX_BLOCK_SIZE);
-	/* with its sync marker, so that the window holds both */
+	/* Include the sync marker, since another take could move the window. */
 	bytes.data = take(reader, (uint64_t) size + SYNC_SIZE);
 	bytes.len = (size_t) size;
 	if (memcmp(bytes.data + size, reader->sync, SYNC_SIZE) != 0)

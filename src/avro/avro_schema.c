@@ -1,9 +1,10 @@
 /*
- * Writers' schemas: JSON into a tree of nodes.
+ * Parser that turns an Avro file's JSON schema into a tree of AvroNodes. See
+ * "Schema Declaration" and "Names" in the Avro specification.
  *
- * Avro specification, "Schema Declaration" and "Names".  Logical types,
- * aliases, defaults and docs say nothing about the bytes and are passed over.
- * A type that contains itself is refused: nothing that Iceberg writes does.
+ * Logical types, aliases, defaults and documentation do not affect the
+ * encoding and are ignored. References to named types are expanded in place,
+ * so recursive types are not supported; Iceberg does not use them.
  */
 #include "avro/avro_int.h"
 
@@ -11,17 +12,17 @@
 
 #include "base/json.h"
 
-/* saturates sums of sizes, far beyond any block */
+/* cap on min_size that prevents overflow; larger than any block */
 #define HUGE_SIZE	((uint64_t) 1 << 40)
 
-/* a named type's definition, built anew for each reference */
+/* A named type. Its JSON is converted to new nodes for each reference. */
 typedef struct Definition
 {
 	struct Definition *next;
 	const char *full_name;
-	const char *name_space;		/* in which its own names are resolved */
+	const char *name_space;		/* namespace for names inside the type */
 	LakeJson   *json;
-	bool		open;			/* being built: a reference is recursion */
+	bool		open;			/* being expanded? (detects recursion) */
 } Definition;
 
 typedef struct SchemaParser
@@ -51,7 +52,7 @@ static const char *const type_names[] = {
 
 #define TYPE_COUNT	(sizeof(type_names) / sizeof(type_names[0]))
 
-/* the fewest bytes of a value; complex types work theirs out */
+/* minimum encoded bytes; computed instead for fixed, record and union */
 static const uint8_t min_sizes[TYPE_COUNT] = {
 	[AVRO_TYPE_BOOLEAN] = 1,
 	[AVRO_TYPE_INT] = 1,
@@ -128,7 +129,7 @@ find_definition(SchemaParser *parser, const char *name)
 	return NULL;
 }
 
-/* the definition of json, entered when it is met for the first time */
+/* Return the Definition for json, registering it on first use. */
 static Definition *
 enter_definition(SchemaParser *parser, LakeJson *json, const char *name_space)
 {
@@ -202,7 +203,7 @@ parse_fixed(SchemaParser *parser, LakeJson *json)
 	return node;
 }
 
-/* builds a named type; marks it as open meanwhile */
+/* Build the nodes for one use of a named type, rejecting recursion. */
 static AvroNode *
 build_named(SchemaParser *parser, Definition *definition)
 {
@@ -224,7 +225,7 @@ build_named(SchemaParser *parser, Definition *definition)
 	return node;
 }
 
-/* an array's items or a map's values */
+/* Build an array or map node; item is the schema of its items or values. */
 static AvroNode *
 parse_collection(SchemaParser *parser, AvroType type, LakeJson *item,
 				 const char *name_space)
@@ -258,12 +259,12 @@ parse_union(SchemaParser *parser, LakeJson *json, const char *name_space)
 		if (branch->min_size < smallest)
 			smallest = branch->min_size;
 	}
-	/* the branch's index takes a byte at least */
+	/* The branch index needs at least one byte. */
 	add_size(node, smallest + 1);
 	return node;
 }
 
-/* a primitive type or a reference to a named one */
+/* Resolve the name of a primitive type or of a previously defined type. */
 static AvroNode *
 parse_type_name(SchemaParser *parser, const char *name, const char *name_space)
 {
@@ -289,7 +290,7 @@ parse_object(SchemaParser *parser, LakeJson *json, const char *name_space)
 	LakeJson   *type = json_get(json, "type");
 	const char *name;
 
-	/* {"type": {"type": "array", ...}}: the inner one says it all */
+	/* Unwrap a nested declaration: {"type": {"type": "array", ...}}. */
 	if (json_kind(type) != JSON_STRING)
 		return parse_type(parser, type, name_space);
 	name = json_get_string(json, "type");

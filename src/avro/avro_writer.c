@@ -1,11 +1,12 @@
 /*
- * Container files, written: records are encoded into a block, which is
- * compressed and handed on when it is large enough.
+ * Writer for Avro container files. Records are encoded into a block, which is
+ * compressed and written to the output when it is full.
  *
- * The schema is the caller's word: nothing here compares it with what is
- * appended, which is why only our own manifests are written so.
+ * Values are not validated against the schema; the caller must append them
+ * with the right types and in the right order.
  *
- * Avro specification, "Object Container Files", "Binary Encoding".
+ * See "Object Container Files" and "Binary Encoding" in the Avro
+ * specification.
  */
 #include "avro/avro.h"
 
@@ -16,7 +17,7 @@
 #include "base/bytes.h"
 
 #define SYNC_SIZE	16
-/* a block ends with the record that reaches it; before compression */
+/* A block ends after the record that reaches this uncompressed size. */
 #define BLOCK_SIZE	((size_t) 64 << 10)
 #define MAX_VARINT	10
 
@@ -28,11 +29,12 @@ struct AvroWriter
 	CodecContext *context;
 	uint8_t		sync[SYNC_SIZE];
 	LakeBuffer	block;			/* encoded records */
-	uint64_t	records;		/* in the block */
+	uint64_t	records;		/* number of records in block */
 	LakeBuffer	compressed;
-	LakeBuffer	framed;			/* what is about to be written */
+	LakeBuffer	framed;			/* file header or complete block to write */
 };
 
+/* Append a zigzag-encoded varint. */
 static void
 put_long(LakeBuffer *out, int64_t value)
 {
@@ -93,7 +95,7 @@ avro_writer_create(LakeArena *arena, LakeOutput *output, const char *schema,
 	buffer_init(&writer->block, arena);
 	buffer_init(&writer->compressed, arena);
 	buffer_init(&writer->framed, arena);
-	/* unlike any other file's, so that joined files are not taken for one */
+	/* A random marker lets readers detect blocks from a different file. */
 	if (getentropy(writer->sync, SYNC_SIZE) != 0)
 		lake_throw(LAKE_ERROR_IO, "could not get random bytes: %s",
 				   strerror(errno));
@@ -148,7 +150,7 @@ avro_write_branch(AvroWriter *writer, int branch)
 void
 avro_write_array_begin(AvroWriter *writer, size_t count)
 {
-	/* an empty array is its end alone */
+	/* An empty array consists of just the terminating zero count. */
 	if (count > 0)
 		put_long(&writer->block, (int64_t) count);
 }
