@@ -1,12 +1,12 @@
 /*
- * Split-block bloom filters, written.
+ * Construction of the split-block Bloom filter of a Parquet column chunk.
  *
- * How many distinct values there will be is not known beforehand.  So hashes
- * are collected until a filter of the greatest size is smaller than they are,
- * and in the end the filter is folded as long as the result is good enough: the
- * block of a hash in half a filter is half its block in the whole one.
+ * The number of distinct values is not known in advance, so we build a
+ * generously sized filter and then halve it for as long as the estimated false
+ * positive probability meets the target. Halving needs no rehashing: a hash in
+ * block i belongs to block i / 2 of the smaller filter.
  *
- * Parquet format: BloomFilter.md; parquet.thrift, BloomFilterHeader.
+ * See BloomFilter.md, and BloomFilterHeader in parquet.thrift.
  */
 #include "parquet/writer.h"
 
@@ -23,7 +23,7 @@ static const uint32_t salts[BLOCK_WORDS] = {
 	0x705495c7, 0x2df1424b, 0x9efc4947, 0x5c6bfb31
 };
 
-/* at most max, at least one block */
+/* Round max down to a power of two, but return at least BLOCK_BYTES. */
 static size_t
 power_of_two_below(size_t max)
 {
@@ -57,6 +57,7 @@ set_bits(BloomWriter *bloom, uint64_t hash)
 		block[i] |= 1u << ((uint32_t) hash * salts[i] >> 27);
 }
 
+/* Allocate a bitset of size bytes and move the collected hashes into it. */
 static void
 make_filter(BloomWriter *bloom, size_t size)
 {
@@ -97,7 +98,7 @@ bloom_writer_add(BloomWriter *bloom, const uint8_t *values, size_t count,
 		make_filter(bloom, bloom->max_bytes);
 }
 
-/* how likely it is that an absent value finds all of its bits set */
+/* Estimate the probability that all bits of an absent value are set. */
 static double
 estimate_fpp(const uint32_t *words, size_t word_count)
 {
@@ -114,7 +115,11 @@ estimate_fpp(const uint32_t *words, size_t word_count)
 	return sum / (double) (word_count / BLOCK_WORDS);
 }
 
-/* two neighbouring blocks become one; false: that would say too much */
+/*
+ * Halve the filter by merging adjacent blocks. Returns false, changing
+ * nothing, if only one block is left or the result would exceed the target
+ * false positive probability.
+ */
 static bool
 fold(BloomWriter *bloom)
 {
@@ -149,7 +154,7 @@ bloom_writer_finish(BloomWriter *bloom, LakeBuffer *out)
 
 	if (bloom->words == NULL)
 	{
-		/* 32 bits a value: more than any useful rate of errors takes */
+		/* 32 bits per value suffice for any practical false positive rate. */
 		size_t		wanted = bloom->hashes.len / sizeof(uint64_t) * 4;
 		size_t		size = power_of_two_below(wanted * 2);
 

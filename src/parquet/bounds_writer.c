@@ -1,13 +1,13 @@
 /*
- * Bounds of what is written: of a page's values in loops by type, then merged
- * for chunk and file.
+ * Minimum and maximum statistics (bounds) for the Parquet writer. They are
+ * computed per page and merged for the column chunk and the file.
  *
- * Numbers are compared as numbers, so that decimals are ordered by value
- * whatever their bytes are; NaN is no bound and a zero is the zero on the far
- * side.  Texts are cut to whole characters, and an upper bound that was cut is
- * raised to stay one.
+ * Numbers are compared before encoding, so decimals sort by value whatever
+ * their physical type. NaNs are ignored. A zero minimum is written as -0.0 and
+ * a zero maximum as +0.0. Long strings are truncated at a character boundary,
+ * and a truncated maximum is incremented so that it remains an upper bound.
  *
- * Parquet format: parquet.thrift, Statistics and ColumnOrder.
+ * See Statistics and ColumnOrder in parquet.thrift.
  */
 #include "parquet/writer.h"
 
@@ -26,11 +26,11 @@ bounds_init(Bounds *bounds, LakeArena *arena)
 	buffer_init(&bounds->store[1], arena);
 }
 
-/* ---- of a page ---- */
+/* ---- computing the bounds of a page ---- */
 
 /*
- * Several pairs at a time, which do not wait for each other and which the
- * compiler may keep in vectors.
+ * Track several independent minimum/maximum pairs, so that the comparisons can
+ * be pipelined or vectorized.
  */
 #define LANES 8
 
@@ -67,7 +67,7 @@ bounds_init(Bounds *bounds, LakeArena *arena)
 		bounds->is_set = true; \
 	} while (0)
 
-/* a comparison with NaN is false, so that NaN takes no part */
+/* NaN never becomes a bound, because < and > are false for it. */
 #define FIND_FLOATS(type, member, zero) \
 	do { \
 		const type *in = (const type *) (const void *) values->data; \
@@ -125,9 +125,9 @@ find_wide(const LakeBuffer *values, size_t count, Bounds *bounds)
 }
 
 /*
- * A byte string while it is compared: its first bytes as a number say most of
- * it.  Shorter ones are filled with zeros, which may be equal to what they are
- * not.
+ * A byte string with an abbreviated sort key: head is its first eight bytes as
+ * a big-endian integer, padded with zeros. Only strings with equal heads need
+ * a full comparison.
  */
 typedef struct Candidate
 {
@@ -171,7 +171,7 @@ take_candidate(Candidate *low, Candidate *high, const uint8_t *data,
 		*high = next;
 }
 
-/* width 0: each behind its length */
+/* Find the bounds of byte arrays; width 0 means they are length-prefixed. */
 static void
 find_bytes(const LakeBuffer *values, size_t count, size_t width,
 		   Bounds *bounds)
@@ -236,8 +236,9 @@ bounds_find(const ParquetField *field, ValueKind kind,
 				   value_plain_width(field), bounds);
 }
 
-/* ---- of all pages ---- */
+/* ---- merging and checking bounds ---- */
 
+/* Replace one side of bounds with a copy of that side of "by". */
 static void
 take_side(const ParquetField *field, Bounds *bounds, const Bounds *by,
 		  int side)
@@ -290,7 +291,7 @@ bounds_check(const ParquetField *field, const Bounds *bounds)
 	}
 }
 
-/* ---- in the file ---- */
+/* ---- truncating and encoding bounds ---- */
 
 static bool
 is_text(const ParquetField *field)
@@ -300,7 +301,10 @@ is_text(const ParquetField *field)
 		field->logical == PARQUET_LOGICAL_JSON;
 }
 
-/* the longest beginning of whole characters, at most BOUND_BYTES */
+/*
+ * Return the length of the longest prefix of whole UTF-8 characters that fits
+ * in BOUND_BYTES. The text must be longer than BOUND_BYTES.
+ */
 static size_t
 cut_text(LakeBytes text)
 {
@@ -311,7 +315,11 @@ cut_text(LakeBytes text)
 	return len;
 }
 
-/* the last byte that can be raised is, and those after it go; 0: none can */
+/*
+ * Turn a prefix into an upper bound by dropping trailing 0xff bytes and
+ * incrementing the last byte left. Returns the new length, or 0 if none is
+ * left.
+ */
 static size_t
 raise_bytes(uint8_t *bytes, size_t len)
 {
@@ -323,15 +331,15 @@ raise_bytes(uint8_t *bytes, size_t len)
 }
 
 /*
- * Raises a well-formed character of count bytes to the next one, in as many
- * bytes; false: it is the last one of that length.
+ * Increment a valid UTF-8 character of count bytes in place. Returns false,
+ * possibly clobbering it, if it is the highest character of that length.
  */
 static bool
 raise_character(uint8_t *at, size_t count)
 {
 	static const uint8_t last_lead[] = {0, 0x7f, 0xdf, 0xef, 0xf4};
 
-	/* U+10FFFF; and what follows U+D7FF is U+E000 */
+	/* U+10FFFF has no successor. After U+D7FF, skip the surrogates. */
 	if (count == 4 && memcmp(at, "\xf4\x8f\xbf\xbf", 4) == 0)
 		return false;
 	if (count == 3 && memcmp(at, "\xed\x9f\xbf", 3) == 0)
@@ -354,12 +362,16 @@ raise_character(uint8_t *at, size_t count)
 	return true;
 }
 
-/* the first character of n + 1 bytes, after all of n bytes */
+/* the lowest UTF-8 character of each length in bytes */
 static const char *const first_of_length[] = {
 	"", "", "\xc2\x80", "\xe0\xa0\x80", "\xf0\x90\x80\x80"
 };
 
-/* as raise_bytes for characters; the text may become longer by one byte */
+/*
+ * Turn a UTF-8 prefix into an upper bound by incrementing the last character
+ * that has a successor and dropping the rest. Returns the new length, which
+ * can be len + 1, or 0 if there is no such character.
+ */
 static size_t
 raise_text(uint8_t *text, size_t len)
 {
@@ -383,6 +395,7 @@ raise_text(uint8_t *text, size_t len)
 	return 0;
 }
 
+/* Copy an exact bound, or omit it if it exceeds BOUND_MAX_BYTES. */
 static EncodedBound
 whole_bound(LakeArena *arena, LakeBytes bytes)
 {
@@ -396,6 +409,7 @@ whole_bound(LakeArena *arena, LakeBytes bytes)
 	return bound;
 }
 
+/* Encode a byte array bound, truncating it if necessary and possible. */
 static EncodedBound
 cut_bound(const ParquetField *field, LakeArena *arena, LakeBytes bytes,
 		  int side)
@@ -410,7 +424,7 @@ cut_bound(const ParquetField *field, LakeArena *arena, LakeBytes bytes,
 		return whole_bound(arena, bytes);
 	if (by_character)
 		len = cut_text(bytes);
-	/* what claims to be text and is not is cut as bytes */
+	/* Treat invalid UTF-8 as binary data. */
 	if (len == 0 || !text_is_valid(encoding_bytes(bytes.data, len)))
 	{
 		by_character = false;
@@ -442,7 +456,7 @@ bound_encode(const ParquetField *field, LakeArena *arena,
 	buffer_init(&out, arena);
 	values_encode(field, value, 1, &out);
 	bound.bytes = encoding_bytes(out.data, out.len);
-	/* the length of a byte array is not part of it */
+	/* Statistics store byte arrays without the length prefix. */
 	if (field->physical == PARQUET_BYTE_ARRAY)
 		bound.bytes = encoding_bytes(out.data + 4, out.len - 4);
 	return bound;

@@ -1,30 +1,32 @@
 /*
- * A leaf being written: rows become levels and values, these become pages, and
- * the pages of a chunk wait, as they will be in the file, for the end of the
- * row group.
+ * Buffering of one Parquet leaf column: collects levels and values, chooses
+ * their encoding and decides where pages end. Finished pages stay in memory
+ * until the row group is written.
  *
- * A chunk begins with a dictionary.  It is given up when it does not pay (most
- * values are new ones) or grows beyond its limit; what is coded by then stays
- * so, unless it is all in the current page.  The rows being added meanwhile are
- * taken back and added once more, so that a page is of one encoding.
+ * A chunk starts with dictionary encoding, unless that is disabled or the
+ * column is boolean. It falls back to PLAIN if too many values are distinct or
+ * the dictionary fills up. A page has only one encoding, so the current page
+ * is then either converted or finished, and any rows that the dictionary
+ * rejected are added again.
  *
- * Parquet format: README.md, "Data Pages"; Encodings.md.
+ * See "Data Pages" in the Parquet format's README.md, and Encodings.md.
  */
 #include "parquet/writer.h"
 
 #include <string.h>
 
 /*
- * After so many values, and whenever they have doubled, a dictionary has to
- * show that it pays: of the values since, no more than this many in a hundred
- * may be new.  Few are known at first, so that a column of ten thousand
- * different ones must not be taken for unique.
+ * Dictionary efficiency is checked after FIRST_LOOK values and whenever the
+ * count has doubled. most_new gives, for each check, the highest acceptable
+ * percentage of new values since the previous one. Early checks are lenient
+ * because even a column with only 10,000 distinct values looks nearly unique
+ * at first.
  */
 #define FIRST_LOOK		4096
 
 static const uint32_t most_new[] = {97, 90, 80, 60, 40, 30, 20};
 
-/* entries of a vector's dictionary; clearing a larger map takes too long */
+/* largest input dictionary to map; zeroing a larger map costs too much */
 #define MAX_MAPPED		65536
 
 #define LAST_RATE		(sizeof(most_new) / sizeof(most_new[0]) - 1)
@@ -79,7 +81,11 @@ leaf_writer_begin(LeafWriter *leaf)
 
 /* ---- values ---- */
 
-/* the current page's codes become values, if they are all that is coded */
+/*
+ * Convert the current page's codes back to values. Returns false, changing
+ * nothing, if an earlier page needs the dictionary anyway or the values would
+ * exceed limit bytes.
+ */
 static bool
 undo_codes(LeafWriter *leaf, size_t limit)
 {
@@ -94,7 +100,7 @@ undo_codes(LeafWriter *leaf, size_t limit)
 	return true;
 }
 
-/* new values are no longer coded */
+/* Fall back to PLAIN encoding for the rest of the chunk. */
 static void
 abandon_dictionary(LeafWriter *leaf)
 {
@@ -120,7 +126,7 @@ check_lengths(const ParquetField *field, const LakeBytes *values,
 	}
 }
 
-/* the codes that we have for those of a vector's dictionary, by these */
+/* Return the cached map from an input dictionary's codes to ours. */
 static uint32_t *
 map_of(LeafWriter *leaf, const LakeDictionary *dict)
 {
@@ -135,7 +141,10 @@ map_of(LeafWriter *leaf, const LakeDictionary *dict)
 	return leaf->map;
 }
 
-/* as dict_add, for a vector with codes: an entry is looked up once */
+/*
+ * Compute our codes for a dictionary-encoded vector, hashing each distinct
+ * value only once. Returns false if dict_add fails.
+ */
 static bool
 add_mapped(LeafWriter *leaf, const LakeVector *vector, const uint32_t *rows,
 		   uint32_t first, uint32_t count, uint32_t *codes)
@@ -147,7 +156,7 @@ add_mapped(LeafWriter *leaf, const LakeVector *vector, const uint32_t *rows,
 		uint32_t	row = rows != NULL ? rows[i] : first + i;
 		uint32_t	code = vector->codes[row];
 
-		/* 0: not looked up yet */
+		/* The map stores code + 1, so zero means not yet looked up. */
 		if (map[code] == 0)
 		{
 			const LakeBytes *bytes = vector_value(vector, row);
@@ -163,7 +172,10 @@ add_mapped(LeafWriter *leaf, const LakeVector *vector, const uint32_t *rows,
 	return true;
 }
 
-/* the same for any vector */
+/*
+ * Append the rows' codes to the page. Returns false if dict_add fails; the
+ * caller must then restore codes.len.
+ */
 static bool
 add_codes(LeafWriter *leaf, const LakeVector *vector, const uint32_t *rows,
 		  uint32_t first, uint32_t count)
@@ -196,9 +208,10 @@ add_plain(LeafWriter *leaf, const LakeVector *vector, const uint32_t *rows,
 }
 
 /*
- * Adds values to the current page: rows, or (NULL) first, first + 1, ...
- * False, and nothing is added, when the dictionary could not take them: it is
- * abandoned then, and the page may have ended.
+ * Add non-NULL values to the current page; see values_gather for the
+ * arguments. Returns false, adding nothing, if the dictionary rejected them.
+ * The leaf has then switched to PLAIN and may have started a new page, so the
+ * caller must recompute how many rows fit and retry.
  */
 static bool
 add_values(LeafWriter *leaf, const LakeVector *vector, const uint32_t *rows,
@@ -221,7 +234,7 @@ add_values(LeafWriter *leaf, const LakeVector *vector, const uint32_t *rows,
 	return true;
 }
 
-/* have there been too many new values since the last look? */
+/* Report whether too many values were new, and schedule the next check. */
 static bool
 is_dictionary_vain(LeafWriter *leaf)
 {
@@ -236,7 +249,7 @@ is_dictionary_vain(LeafWriter *leaf)
 	return added * 100 > values * most_new[rate];
 }
 
-/* ends what has become too large, after rows were added */
+/* After adding rows, drop an inefficient dictionary and finish a full page. */
 static void
 look_after(LeafWriter *leaf)
 {
@@ -256,7 +269,7 @@ length_of(const LakeVector *vector, uint32_t row)
 	return ((const LakeBytes *) vector_value(vector, row))->len;
 }
 
-/* rows whose byte arrays have room */
+/* Count the leading rows whose PLAIN byte arrays fit in room bytes. */
 static uint32_t
 byte_rows_that_fit(const LakeVector *vector, const uint32_t *selection,
 				   uint32_t first, uint32_t count, size_t room)
@@ -280,8 +293,8 @@ byte_rows_that_fit(const LakeVector *vector, const uint32_t *selection,
 }
 
 /*
- * How many of the next rows the current page takes: none if it should end
- * first, one at least if it is empty.
+ * Return how many of the next rows fit in the current page. Zero means that
+ * the page must be finished first; an empty page accepts at least one row.
  */
 static uint32_t
 rows_that_fit(const LeafWriter *leaf, const LakeVector *vector,
@@ -303,7 +316,10 @@ rows_that_fit(const LeafWriter *leaf, const LakeVector *vector,
 	return fitting == 0 && leaf->page_rows == 0 ? 1 : fitting;
 }
 
-/* room for more levels; those so far were all there, if there are none yet */
+/*
+ * Reserve space for "more" additional levels. If the definition levels were
+ * implicit so far, fill in max_def for the existing entries.
+ */
 static void
 reserve_levels(LeafWriter *leaf, size_t more)
 {
@@ -332,7 +348,10 @@ reserve_levels(LeafWriter *leaf, size_t more)
 	leaf->level_capacity = capacity;
 }
 
-/* the rows that are not NULL, in the workspace; *present: how many */
+/*
+ * Return the indexes of the non-NULL rows, and their number in *present. The
+ * result is either selection, which can be NULL, or an array in the workspace.
+ */
 static const uint32_t *
 present_rows(LeafWriter *leaf, const LakeVector *vector,
 			 const uint32_t *selection, uint32_t first, uint32_t count,
@@ -412,7 +431,7 @@ leaf_writer_add(LeafWriter *leaf, const LakeVector *vector,
 
 /* ---- rows of nested columns ---- */
 
-/* a run of levels, and what belongs to them */
+/* The size of a sequence of whole rows of a nested leaf. */
 typedef struct LevelRun
 {
 	uint32_t	levels;
@@ -421,8 +440,8 @@ typedef struct LevelRun
 } LevelRun;
 
 /*
- * The next levels that make up whole rows and fit the current page: none if it
- * should end first, a row at least if it is empty.
+ * Measure the whole rows that fit in the current page. Zero rows means that
+ * the page must be finished first; an empty page accepts at least one row.
  */
 static LevelRun
 levels_that_fit(const LeafWriter *leaf, const uint16_t *reps,
@@ -440,7 +459,7 @@ levels_that_fit(const LeafWriter *leaf, const uint16_t *reps,
 	LevelRun	fitting = {0, 0, 0};
 	uint32_t	value = 0;
 
-	/* how wide codes will be is known when they are there */
+	/* The final code width is not known yet, so use an estimate. */
 	if (leaf->coded)
 		value_bits = 16;
 	for (uint32_t i = 0; i < count && fitting.rows < most_rows;)
@@ -508,7 +527,7 @@ leaf_writer_size(const LeafWriter *leaf)
 
 	if (leaf->coded || leaf->coded_pages > 0)
 		waiting += leaf->dict.values.len;
-	/* the rest will shrink as what is done has */
+	/* Assume that buffered data compresses as well as the finished pages. */
 	if (leaf->plain > 0)
 		waiting = (uint64_t) ((double) waiting * (double) leaf->encoded /
 							  (double) leaf->plain);
@@ -530,7 +549,7 @@ add_to_totals(LeafWriter *leaf)
 void
 leaf_writer_finish(LeafWriter *leaf, LakeArena *arena, ChunkRecord *chunk)
 {
-	/* one small page may be smaller without its dictionary */
+	/* Write a single-page chunk as PLAIN if the dictionary saves no space. */
 	if (leaf->coded && leaf->coded_pages == 0 &&
 		undo_codes(leaf, leaf->dict.values.len + page_code_bytes(leaf)))
 		leaf->coded = false;

@@ -1,11 +1,13 @@
 /*
- * The dictionary of a column chunk: values to codes.
+ * Dictionary encoder that maps the values of a Parquet column chunk to codes.
  *
- * One table with open addressing.  A slot has the code and 32 bits of the hash,
- * so that a step over a slot of another value costs no look at that value, and
- * so that a table grows without looking at any.  Four-byte values are their own
- * 32 bits.  A dictionary of values that collide, by chance or by malice, is
- * given up like one that is too large.
+ * The hash table uses linear probing. Each slot holds a code and a 32-bit tag,
+ * so most mismatches are detected, and the table is resized, without reading
+ * the values. The tag is the value's hash, or for four-byte types the value
+ * itself.
+ *
+ * A probe longer than MAX_STEPS is treated like a full dictionary, so that
+ * colliding values cannot make writing take quadratic time.
  */
 #include "parquet/writer.h"
 
@@ -43,7 +45,7 @@ dict_close(DictWriter *dict)
 	dict->slots = NULL;
 }
 
-/* ---- hashes: 32 bits, of which the upper ones say the slot ---- */
+/* ---- 32-bit hashes, whose high bits select the slot ---- */
 
 static inline uint64_t
 fold_product(uint64_t a, uint64_t b)
@@ -90,7 +92,7 @@ hash_bytes(const uint8_t *data, size_t len)
 	return hash_u64(hash ^ tail);
 }
 
-/* the hash of four bytes is made from what the slot has */
+/* Hash the tag of a four-byte value, which is just the value's bits. */
 static inline uint32_t
 spread(uint32_t tag)
 {
@@ -105,7 +107,7 @@ slot_of(const DictWriter *dict, uint32_t tag)
 	return hash >> (32 - dict->slot_bits);
 }
 
-/* ---- the table ---- */
+/* ---- the hash table ---- */
 
 static void
 grow(DictWriter *dict)
@@ -132,7 +134,7 @@ grow(DictWriter *dict)
 	lake_free(dict->arena, old);
 }
 
-/* may another entry be added, so many bytes long? */
+/* Is there space for another entry of size bytes? */
 static bool
 has_room(DictWriter *dict, size_t size)
 {
@@ -153,7 +155,7 @@ entry_bytes(const DictWriter *dict, uint32_t code, uint32_t *len)
 	return entry + 4;
 }
 
-/* without a call for what most strings are, short ones */
+/* Test for equality, avoiding a memcmp call for short strings. */
 static inline bool
 are_equal(const uint8_t *a, const uint8_t *b, size_t len)
 {
@@ -194,9 +196,10 @@ append_bytes(DictWriter *dict, LakeBytes bytes)
 }
 
 /*
- * One function a kind.  TAG is the slot's upper half for a value, IS says
- * whether entry code is the value when that agrees, SIZE what an entry takes,
- * APPEND adds it.  REPEATS is a short way to the code of the value before.
+ * Define the dict_add loop for one kind of value. REPEATS tests whether the
+ * previous value's code can be reused. TAG computes the value's tag. IS tests
+ * whether entry "code", whose tag matches, equals the value. SIZE is the size
+ * of a new entry in bytes, and APPEND stores it.
  */
 #define ADDER(name, type, REPEATS, TAG, IS, SIZE, APPEND) \
 static bool \
@@ -269,10 +272,13 @@ ADDER(add_fixed, LakeBytes, false, hash_bytes(value.data, dict->width),
 	  buffer_append(&dict->values, value.data, dict->width))
 /* *INDENT-ON* */
 
-/* of so many values in the beginning */
+/* number of leading values that HAS_RUNS examines */
 #define SAMPLE 64
 
-/* are most values those before them?  Else asking costs more than it saves */
+/*
+ * Do most sampled values equal their predecessor? If not, the REPEATS test
+ * costs more than it saves.
+ */
 #define HAS_RUNS(type) \
 static bool \
 has_runs_##type(const type *values, uint32_t count) \
@@ -289,7 +295,7 @@ HAS_RUNS(Bits32)
 HAS_RUNS(Bits64)
 /* *INDENT-ON* */
 
-/* forgets the entries after the first count ones */
+/* Discard all but the first count entries, without updating the slots. */
 static void
 roll_back(DictWriter *dict, uint32_t count)
 {
@@ -341,7 +347,7 @@ dict_add(DictWriter *dict, const void *values, uint32_t count,
 	return is_added;
 }
 
-/* ---- the way back ---- */
+/* ---- converting codes back to values ---- */
 
 static void
 look_up_bytes(const DictWriter *dict, const uint32_t *codes, size_t count,

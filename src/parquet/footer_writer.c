@@ -1,14 +1,15 @@
 /*
- * The footer, written: file metadata, row groups and column chunks.
+ * Serialization of the Parquet footer: the metadata of the file, its row
+ * groups and their column chunks. The numeric field IDs come from
+ * parquet.thrift; see also "File format" in the Parquet format's README.md.
  *
- * Bounds are written in min_value and max_value alone, whose order is declared;
- * their predecessors were compared in ways that readers have to guess.
- *
- * Parquet format: README.md, "File format"; parquet.thrift.
+ * Bounds are written only to min_value and max_value, whose sort order the
+ * footer declares. Writers disagree on the order of the deprecated min and max
+ * fields.
  */
 #include "parquet/writer.h"
 
-/* the format's version: RLE_DICTIONARY and LogicalType are of the second */
+/* RLE_DICTIONARY and LogicalType belong to version 2 of the format. */
 #define FORMAT_VERSION 2
 
 static void
@@ -30,7 +31,7 @@ write_statistics(ThriftOutput *output, const ChunkRecord *chunk)
 	thrift_end(output);
 }
 
-/* readers see from the second whether a dictionary has all values */
+/* List the chunk's encodings. Levels use RLE and dictionary pages PLAIN. */
 static void
 write_encodings(ThriftOutput *output, const ChunkRecord *chunk)
 {
@@ -58,6 +59,10 @@ write_encoding_pages(ThriftOutput *output, int type, int encoding,
 	thrift_end(output);
 }
 
+/*
+ * Write the page counts per encoding, which tell readers whether the
+ * dictionary contains all of the chunk's values.
+ */
 static void
 write_encoding_statistics(ThriftOutput *output, const ChunkRecord *chunk)
 {
@@ -99,7 +104,7 @@ write_column_metadata(ThriftOutput *output, const FooterParts *parts,
 	thrift_end(output);
 }
 
-/* the indexes of all chunks are behind the last row group, kind by kind */
+/* Write a ColumnChunk, converting its index positions to file offsets. */
 static void
 write_chunk(ThriftOutput *output, const FooterParts *parts,
 			const LeafWriter *leaf, const ChunkRecord *chunk)
@@ -180,7 +185,7 @@ footer_write(const FooterParts *parts, LakeBuffer *out)
 	thrift_write_list(&output, 7, THRIFT_STRUCT, (size_t) parts->leaf_count);
 	for (int i = 0; i < parts->leaf_count; i++)
 	{
-		/* TYPE_ORDER */
+		/* Declare the column's sort order as TYPE_ORDER. */
 		thrift_add_struct(&output);
 		thrift_write_empty(&output, 1);
 		thrift_end(&output);

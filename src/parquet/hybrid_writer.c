@@ -1,17 +1,18 @@
 /*
- * The RLE / bit-packed hybrid, written.
+ * Encoder for Parquet's RLE/bit-packing hybrid, which stores levels and
+ * dictionary codes.
  *
- * Values are looked at in groups of eight, which fill whole bytes at any width.
- * A run is taken where a group begins with it and nothing else is in the group,
- * so shorter ones stay packed: they would save little and cost a header more.
+ * Values are examined in groups of eight, which fill whole bytes at any bit
+ * width. An RLE run starts only at a group of equal values. Shorter runs stay
+ * bit-packed, since they would save little and need extra headers.
  *
- * Parquet format: Encodings.md, "Run Length Encoding / Bit-Packing Hybrid".
+ * See "Run Length Encoding / Bit-Packing Hybrid" in Encodings.md.
  */
 #include "parquet/writer.h"
 
 #include <string.h>
 
-/* stored beyond what a group needs */
+/* Packers store whole words, so they need spare bytes after the output. */
 #define PACK_SLACK 4
 
 #define STORE_32(at, value) \
@@ -20,7 +21,7 @@
 		memcpy(out + (at), &word, sizeof word); \
 	} while (0)
 
-/* bit i * width is in word i * width / 32; whole words are stored */
+/* Add value i to the accumulator, and store a 32-bit word once it is full. */
 #define PACK_ONE(i, width) \
 	bits |= (uint64_t) in[i] << (i) * (width) % 32; \
 	if ((i) * (width) % 32 + (width) >= 32) \
@@ -29,7 +30,7 @@
 		bits >>= 32; \
 	}
 
-/* groups of eight; a function a width, so that all shifts are constants */
+/* Define one packing function per width, so that all shifts are constants. */
 #define PACKER(width) \
 static void \
 pack_##width(const uint32_t *in, uint8_t *out, size_t groups) \
@@ -115,6 +116,10 @@ hybrid_write_run(LakeBuffer *out, uint32_t value, uint64_t count, int width)
 	buffer_append(out, &value, (size_t) (width + 7) / 8);
 }
 
+/*
+ * Append a bit-packed run. A partial group is padded with zeros, which is
+ * valid only at the end of the data.
+ */
 static void
 write_packed(LakeBuffer *out, const uint32_t *values, size_t count, int width)
 {
@@ -148,6 +153,7 @@ is_run(const uint32_t *group)
 	return difference == 0;
 }
 
+/* Measure a run whose first eight values are known to be equal. */
 static size_t
 run_length(const uint32_t *values, size_t count)
 {
@@ -161,9 +167,12 @@ run_length(const uint32_t *values, size_t count)
 void
 hybrid_write(LakeBuffer *out, const uint32_t *values, size_t count, int width)
 {
-	/* a run takes two bytes and parts two groups by another one */
+	/*
+	 * At small widths a run must be longer to save space: it costs two bytes,
+	 * plus a header to resume bit-packing.
+	 */
 	size_t		shortest = width == 1 ? 40 : width == 2 ? 24 : 8;
-	size_t		packed = 0;		/* where the values not yet written begin */
+	size_t		packed = 0;		/* index of the first unwritten value */
 	size_t		at = 0;
 
 	if (count == 0 || width == 0)

@@ -1,18 +1,19 @@
 /*
- * Structs, lists and maps to the levels of their leaves.
+ * Conversion of structs, lists and maps to the repetition and definition
+ * levels of their Parquet leaf columns.
  *
- * A field is gone through from the outside: for each of its nodes there is an
- * array of entries, which have the levels reached so far and where their value
- * is.  An entry that turns out to be NULL or an empty list keeps the level at
- * which it ended; all leaves below get it.
+ * We walk the field's tree from the top, starting with one entry per row. An
+ * entry holds the levels reached so far and the index of its value. Lists and
+ * maps expand an entry into one per element. An entry for a NULL or an empty
+ * list is passed unchanged to every leaf below it.
  *
- * Parquet format: README.md, "Nested Encoding".
+ * See "Nested Encoding" in the Parquet format's README.md.
  */
 #include "parquet/writer.h"
 
 #include <string.h>
 
-/* of an entry without a value */
+/* value index of an entry that ended at a NULL or an empty list */
 #define NO_VALUE UINT32_MAX
 
 typedef struct Entries
@@ -20,7 +21,7 @@ typedef struct Entries
 	uint32_t	count;
 	uint16_t   *reps;
 	uint16_t   *defs;
-	uint32_t   *values;			/* index in the node's vector, NO_VALUE */
+	uint32_t   *values;			/* index in the node's vector, or NO_VALUE */
 } Entries;
 
 static void
@@ -35,7 +36,10 @@ allocate(LakeArena *arena, Entries *entries, size_t count)
 	entries->values = lake_alloc_raw(arena, count * sizeof *entries->values);
 }
 
-/* entries that are not NULL reach the node's own level */
+/*
+ * Derive a node's entries from its parent's: non-NULL values advance to the
+ * node's definition level, and NULLs become NO_VALUE.
+ */
 static void
 mark_nulls(const WriterNode *node, const LakeVector *vector,
 		   LakeArena *arena, const Entries *outer, Entries *entries)
@@ -80,7 +84,7 @@ count_elements(const LakeVector *vector, const Entries *lists)
 	return count;
 }
 
-/* an entry an element, and one for each list that has none */
+/* Produce one entry per element, and one per NULL or empty list. */
 static void
 expand_lists(const WriterNode *node, const LakeVector *vector,
 			 LakeArena *arena, const Entries *lists, Entries *elements)
@@ -109,6 +113,7 @@ expand_lists(const WriterNode *node, const LakeVector *vector,
 	}
 }
 
+/* Compact the value indexes in place and pass the entries to the leaf. */
 static void
 write_leaf(const WriterNode *node, const LakeVector *vector,
 		   const Entries *entries)
@@ -124,7 +129,7 @@ write_leaf(const WriterNode *node, const LakeVector *vector,
 						   entries->count, vector, entries->values);
 }
 
-/* depth is bounded by schema_check */
+/* Write a subtree. schema_check has bounded the recursion depth. */
 static void
 write_node(const WriterNode *node, const LakeVector *vector,
 		   LakeArena *arena, const Entries *outer)

@@ -1,14 +1,15 @@
 /*
- * The page index, written: bounds and places of the pages of each chunk, kept
- * as bytes until all row groups are written.
+ * Serialization of the Parquet page index, which lets readers skip pages. A
+ * chunk's column index holds the bounds of its pages, and its offset index
+ * their locations. Both are buffered until all row groups are written.
  *
- * Parquet format: PageIndex.md; parquet.thrift, ColumnIndex and OffsetIndex.
+ * See PageIndex.md, and ColumnIndex and OffsetIndex in parquet.thrift.
  */
 #include "parquet/writer.h"
 
 #include <string.h>
 
-/* the enum BoundaryOrder */
+/* BoundaryOrder in parquet.thrift */
 enum
 {
 	BOUNDARY_UNORDERED,
@@ -16,7 +17,11 @@ enum
 	BOUNDARY_DESCENDING
 };
 
-/* every page has bounds or no value; else readers would take it for empty */
+/*
+ * Does every page with values have both bounds? A column index can omit bounds
+ * only by marking a page as all NULL, which would make readers skip its
+ * values.
+ */
 static bool
 has_all_bounds(const PageRecord *pages, uint32_t count)
 {
@@ -29,7 +34,7 @@ has_all_bounds(const PageRecord *pages, uint32_t count)
 	return true;
 }
 
-/* do the bounds of a side go up, or down, from page to page? */
+/* Determine whether both minimums and maximums are sorted across pages. */
 static void
 compare_neighbours(const ParquetField *field, LakeArena *arena,
 				   const PageRecord *pages, uint32_t count, bool *ascending,
@@ -81,6 +86,7 @@ boundary_order(const ParquetField *field, LakeArena *arena,
 	return descending ? BOUNDARY_DESCENDING : BOUNDARY_UNORDERED;
 }
 
+/* Append a ColumnIndex. */
 static void
 write_columns(LakeBuffer *out, const ParquetField *field,
 			  const PageRecord *pages, uint32_t count)
@@ -109,6 +115,7 @@ write_columns(LakeBuffer *out, const ParquetField *field,
 	thrift_end(&output);
 }
 
+/* Append an OffsetIndex for consecutive pages starting at a file offset. */
 static void
 write_offsets(LakeBuffer *out, const PageRecord *pages, uint32_t count,
 			  int64_t offset)

@@ -1,8 +1,10 @@
 /*
- * Pages as they are in the file: levels and values of a leaf, compressed behind
- * their header, and what is remembered of each.
+ * Assembly of Parquet data pages (version 1) and dictionary pages. A leaf's
+ * buffered levels and values are encoded, compressed and prefixed with a
+ * header. Statistics and the Bloom filter are updated along the way.
  *
- * Parquet format: README.md, "Data Pages"; parquet.thrift, PageHeader.
+ * See "Data Pages" in the Parquet format's README.md, and PageHeader in
+ * parquet.thrift.
  */
 #include "parquet/writer.h"
 
@@ -11,9 +13,9 @@
 #include "base/bits.h"
 #include "base/hash.h"
 
-/* ---- how large ---- */
+/* ---- size estimates ---- */
 
-/* 0 would do for one entry, but not every reader knows */
+/* Width 0 is valid for a one-value dictionary, but some readers reject it. */
 int
 page_code_width(const LeafWriter *leaf)
 {
@@ -49,9 +51,9 @@ page_size(const LeafWriter *leaf)
 		value_plain_width(leaf->field);
 }
 
-/* ---- contents ---- */
+/* ---- encoding and compression ---- */
 
-/* levels NULL: all are max */
+/* Append length-prefixed levels to the page; NULL means all equal max. */
 static void
 write_levels(LeafWriter *leaf, const uint16_t *levels, uint16_t max)
 {
@@ -81,7 +83,7 @@ write_levels(LeafWriter *leaf, const uint16_t *levels, uint16_t max)
 	memcpy(page->data + start, &len, sizeof len);
 }
 
-/* values as kept to their bytes at the end of the page */
+/* Append buffered values as PLAIN, and add them to any Bloom filter. */
 static void
 write_values(LeafWriter *leaf, const LakeBuffer *values, size_t count)
 {
@@ -134,7 +136,7 @@ write_header(LeafWriter *leaf, int type, uint32_t count, int encoding,
 	thrift_end(&output);
 }
 
-/* the workspace's page as a block, which is not linked yet */
+/* Compress workspace->page into a new block, which the caller must link. */
 static PageBlock *
 make_block(LeafWriter *leaf, int type, uint32_t count, int encoding)
 {
@@ -169,9 +171,9 @@ make_block(LeafWriter *leaf, int type, uint32_t count, int encoding)
 	return block;
 }
 
-/* ---- what a page's values are ---- */
+/* ---- statistics and page completion ---- */
 
-/* marks for as many codes as the dictionary has */
+/* Return a zeroed workspace array with a flag for every dictionary code. */
 static uint8_t *
 reserve_marks(LeafWriter *leaf)
 {
@@ -190,7 +192,7 @@ reserve_marks(LeafWriter *leaf)
 	return workspace->marks;
 }
 
-/* the entries that the page's codes stand for, as kept; returns their number */
+/* Store a coded page's distinct values in *values and return their number. */
 static size_t
 find_distinct(LeafWriter *leaf, LakeBuffer *values)
 {
@@ -235,7 +237,7 @@ count_coded_nans(const LeafWriter *leaf)
 	return nans;
 }
 
-/* bounds of the current page, in chunk and file too */
+/* Compute the page's statistics and add them to the running totals. */
 static void
 take_statistics(LeafWriter *leaf, PageRecord *page)
 {
@@ -320,7 +322,7 @@ page_finish(LeafWriter *leaf)
 	leaf->page_values = 0;
 	leaf->values.len = 0;
 	leaf->codes.len = 0;
-	/* levels of flat columns begin again as "all there" */
+	/* A flat column needs no level array until its next NULL. */
 	if (leaf->max_rep == 0 && leaf->max_def <= 1 && leaf->defs != NULL)
 	{
 		lake_free(leaf->arena, leaf->defs);

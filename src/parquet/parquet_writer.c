@@ -1,10 +1,10 @@
 /*
- * Parquet files, written: fields to leaves, rows to row groups, and the file's
- * parts in their order.
+ * Top level of the Parquet writer: creates a writer for each leaf column,
+ * divides rows into row groups and lays out the file. Each row group is
+ * followed by its Bloom filters; the page indexes and the footer come last.
  *
- * What a row group needs lives on an arena of its own, which is reset when the
- * group is in the output; what the footer needs of it is small and stays.  Bloom
- * filters follow their row group, page indexes the last one.
+ * A row group is buffered in its own arena, which is reset once the group has
+ * been written. Only the metadata for the page indexes and footer is kept.
  */
 #include "parquet/writer.h"
 
@@ -12,7 +12,7 @@
 
 #include "base/bits.h"
 
-/* rows that go through all columns together */
+/* rows added to all columns between checks of the row group's size */
 #define SLICE_ROWS		1024
 
 struct ParquetWriter
@@ -24,13 +24,13 @@ struct ParquetWriter
 	int			field_count;
 	ParquetWriterOptions options;
 	ParquetWorkspace *workspace;
-	WriterNode *nodes;			/* one a field */
+	WriterNode *nodes;			/* one per top-level field */
 	int			leaf_count;
 	LeafWriter *leaves;
 	ParquetLeafTotals *leaf_totals;
 	int64_t		group_rows;
-	uint64_t	group_size;		/* encoded, about */
-	/* what is in the output */
+	uint64_t	group_size;		/* estimated compressed size, in bytes */
+	/* row groups already written */
 	int64_t		rows;
 	int			group_count;
 	int			group_capacity;
@@ -55,7 +55,7 @@ parquet_workspace_create(LakeArena *arena)
 	return workspace;
 }
 
-/* ---- fields to leaves ---- */
+/* ---- building the tree of writers ---- */
 
 static int
 count_leaves(const ParquetField *field)
@@ -67,12 +67,12 @@ count_leaves(const ParquetField *field)
 	return count;
 }
 
-/* where in the tree a node is built */
+/* A position in the schema tree, with the levels accumulated down to it. */
 typedef struct Place
 {
 	const struct Place *above;
 	const char *name;
-	int			length;			/* of the path, this name included */
+	int			length;			/* path length, including this name */
 	uint16_t	defined;
 	uint16_t	repeated;
 } Place;
@@ -121,7 +121,7 @@ build_leaf(ParquetWriter *writer, const ParquetField *field,
 	return leaf;
 }
 
-/* depth is bounded by schema_check */
+/* Build a field's subtree. schema_check has bounded the recursion depth. */
 static void
 build_node(ParquetWriter *writer, WriterNode *node, const ParquetField *field,
 		   const Place *above, const char *name)
@@ -146,7 +146,7 @@ build_node(ParquetWriter *writer, WriterNode *node, const ParquetField *field,
 	inner = place;
 	if (field->shape != PARQUET_STRUCT)
 	{
-		/* the repeated group between */
+		/* Account for the repeated group of the three-level layout. */
 		inner.above = &place;
 		inner.name = field->shape == PARQUET_LIST ? "list" : "key_value";
 		inner.length++;
@@ -353,6 +353,7 @@ parquet_writer_flush(ParquetWriter *writer)
 
 /* ---- the end of the file ---- */
 
+/* Write the page indexes, the footer, its length and the magic number. */
 static void
 write_footer(ParquetWriter *writer)
 {
@@ -383,7 +384,7 @@ write_footer(ParquetWriter *writer)
 	lake_output_write(writer->output, footer.data, footer.len);
 }
 
-/* the bounds as the two values of a vector */
+/* Store a leaf's file-level bounds in its totals, as a two-value vector. */
 static void
 set_total_bounds(ParquetWriter *writer, LeafWriter *leaf)
 {

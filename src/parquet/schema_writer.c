@@ -1,11 +1,13 @@
 /*
- * The schema as the footer has it: fields to a flat list of elements, with both
- * kinds of annotation.
+ * Validation of a Parquet writer's schema, and its serialization as the
+ * footer's flat list of SchemaElements.
  *
- * Lists and maps have the three-level layout and its names.  Local times are
- * annotated the older way as if they were instants, as the format wants it.
+ * Lists and maps use the standard three-level layout. Fields get both a
+ * LogicalType and the legacy ConvertedType, where these exist. As the format
+ * requires, local times and timestamps get the ConvertedType of their
+ * UTC-adjusted counterparts.
  *
- * Parquet format: parquet.thrift, SchemaElement; LogicalTypes.md.
+ * See SchemaElement in parquet.thrift, and LogicalTypes.md.
  */
 #include "parquet/writer.h"
 
@@ -14,8 +16,8 @@
 #define NO_ANNOTATION (-1)
 
 /*
- * ConvertedType and the field of the union LogicalType, by ParquetLogical;
- * those with parameters are below
+ * The ConvertedType value and LogicalType union field ID of each logical type.
+ * For times, timestamps and integers, converted_type() adds an offset.
  */
 static const struct
 {
@@ -43,7 +45,7 @@ static const struct
 	[PARQUET_LOGICAL_VARIANT] = {NO_ANNOTATION, 16}
 };
 
-/* ---- what can be written ---- */
+/* ---- validation ---- */
 
 static void
 check_primitive(const ParquetField *field)
@@ -70,7 +72,7 @@ check_primitive(const ParquetField *field)
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
 				   "column \"%s\" is a decimal of %d digits, more than %d",
 				   field->name, field->precision, DECIMAL_MAX_PRECISION);
-	/* the bytes that the largest number takes must be there */
+	/* The physical type must hold the largest value of this precision. */
 	if (field->physical == PARQUET_FIXED_LEN_BYTE_ARRAY)
 	{
 		uint8_t		bytes[16];
@@ -143,7 +145,7 @@ converted_type(const ParquetField *field, ParquetLogical logical)
 			return field->unit == PARQUET_NANOS ? NO_ANNOTATION :
 				converted + (int) field->unit;
 		case PARQUET_LOGICAL_INTEGER:
-			/* 8, 16, 32, 64 bits, the signed ones after the others */
+			/* The enum has UINT_8 to UINT_64, then INT_8 to INT_64. */
 			return converted + __builtin_ctz((unsigned) field->bits) - 3 +
 				(field->is_signed ? 4 : 0);
 		default:
@@ -151,6 +153,7 @@ converted_type(const ParquetField *field, ParquetLogical logical)
 	}
 }
 
+/* Write the fields of a LogicalType union member, if it has any. */
 static void
 write_parameters(ThriftOutput *output, const ParquetField *field,
 				 ParquetLogical logical)
@@ -177,7 +180,7 @@ write_parameters(ThriftOutput *output, const ParquetField *field,
 	}
 }
 
-/* of the group or primitive that field is in the file */
+/* Write a SchemaElement's type annotations and field ID. */
 static void
 write_annotation(ThriftOutput *output, const ParquetField *field,
 				 ParquetLogical logical)
@@ -208,7 +211,7 @@ write_annotation(ThriftOutput *output, const ParquetField *field,
 static size_t
 count_elements(const ParquetField *field)
 {
-	/* lists and maps have a group of their elements between */
+	/* Lists and maps have an extra element for their repeated group. */
 	size_t		count = 1 + (field->shape == PARQUET_LIST ||
 							 field->shape == PARQUET_MAP);
 
@@ -240,7 +243,7 @@ write_primitive(ThriftOutput *output, const ParquetField *field,
 	write_annotation(output, field, field->logical);
 }
 
-/* depth is bounded by schema_check */
+/* Write a field's subtree. schema_check has bounded the recursion depth. */
 static void
 write_field(ThriftOutput *output, const ParquetField *field, const char *name)
 {

@@ -1,6 +1,6 @@
 /*
- * The writing half of Thrift's compact protocol: only what the format's own
- * structures need, which have no maps, sets or doubles.
+ * Encoder for the Thrift compact protocol, in which Parquet stores metadata.
+ * Maps, sets and doubles are omitted because no structure we write uses them.
  */
 #include "parquet/writer.h"
 
@@ -13,6 +13,7 @@ put_zigzag(LakeBuffer *out, int64_t value)
 						(value < 0 ? UINT64_MAX : 0));
 }
 
+/* Write a field header, as a delta from the previous ID if that fits. */
 static void
 put_head(ThriftOutput *output, int32_t id, int type)
 {

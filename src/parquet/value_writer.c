@@ -1,8 +1,9 @@
 /*
- * Values on their way into a page: out of vectors, as they are kept, and in the
- * PLAIN encoding of their physical type.
+ * Value conversions for the Parquet writer: gathering values from input
+ * vectors, buffering them for a page, and PLAIN-encoding them as their
+ * physical type. writer.h describes the three forms.
  *
- * Parquet format: Encodings.md, "Plain"; LogicalTypes.md, "DECIMAL", "FLOAT16".
+ * See "Plain" in Encodings.md, and "DECIMAL" and "FLOAT16" in LogicalTypes.md.
  */
 #include "parquet/writer.h"
 
@@ -62,11 +63,11 @@ value_plain_width(const ParquetField *field)
 		case PARQUET_BYTE_ARRAY:
 			break;
 	}
-	/* the length, and of decimals what 38 digits take */
+	/* Count the length prefix, plus 16 bytes for the largest decimal. */
 	return field->logical == PARQUET_LOGICAL_DECIMAL ? 4 + 16 : 4;
 }
 
-/* ---- out of vectors ---- */
+/* ---- gathering values from vectors ---- */
 
 #define GATHER(type) \
 	do { \
@@ -124,9 +125,9 @@ values_gather(const LakeVector *vector, const uint32_t *rows, uint32_t first,
 	return out;
 }
 
-/* ---- as they are kept ---- */
+/* ---- buffering values ---- */
 
-/* copies len bytes; most strings are short, which a call would cost more */
+/* Copy len bytes, avoiding a function call for short strings. */
 static inline void
 copy_short(uint8_t *to, const uint8_t *from, size_t len)
 {
@@ -158,7 +159,7 @@ append_bytes(const ParquetField *field, const LakeBytes *values,
 
 	for (uint32_t i = 0; i < count; i++)
 		size += values[i].len;
-	/* lengths are of 32 bits, and readers have limits */
+	/* The page size limit also ensures that each length fits in 32 bits. */
 	if (size > PARQUET_MAX_PAGE_BYTES)
 		lake_throw(LAKE_ERROR_LIMIT,
 				   "column \"%s\" has values of %zu bytes in a row, more than a page may have: %zu",
@@ -234,7 +235,7 @@ wide_value(const ParquetField *field, const void *values, size_t at)
 	return ((const LakeInt128 *) values)[at];
 }
 
-/* two's complement, big-endian, in type_length bytes */
+/* Encode decimals as big-endian two's complement in type_length bytes. */
 static void
 encode_fixed_decimals(const ParquetField *field, const void *values,
 					  size_t count, LakeBuffer *out)
@@ -257,6 +258,7 @@ encode_fixed_decimals(const ParquetField *field, const void *values,
 	out->len += count * width;
 }
 
+/* Encode decimals as length-prefixed byte arrays of minimal length. */
 static void
 encode_short_decimals(const ParquetField *field, const void *values,
 					  size_t count, LakeBuffer *out)
@@ -272,7 +274,7 @@ encode_short_decimals(const ParquetField *field, const void *values,
 	}
 }
 
-/* rounds to the nearest, ties to even; NaN stays one */
+/* Convert to half precision, rounding to nearest even. NaN remains NaN. */
 static uint16_t
 half_from_float(float value)
 {
@@ -292,13 +294,13 @@ half_from_float(float value)
 		return (uint16_t) (sign | 0x7c00);
 	if (bits >= 0x38800000)
 	{
-		/* normal: the exponent's bias goes from 127 to 15 */
+		/* Normal result: change the exponent bias from 127 to 15. */
 		bits -= 112u << 23;
 		return (uint16_t) (sign | (bits + 0xfff + (bits >> 13 & 1)) >> 13);
 	}
 	if (bits < 0x33000000)
 		return (uint16_t) sign;
-	/* subnormal: in units of 2^-24 */
+	/* Subnormal result: express the value in units of 2^-24. */
 	shift = 126 - (int) (bits >> 23);
 	bits = (bits & 0x7fffff) | 0x800000;
 	rest = bits & ((1u << shift) - 1);
