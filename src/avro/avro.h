@@ -146,6 +146,12 @@ extern int	avro_reader_record_fields(AvroReader *reader, const int32_t *path,
 extern int32_t avro_reader_record_field_id(AvroReader *reader,
 										   const int32_t *path, int depth,
 										   int position);
+
+/*
+ * Project the field at a zero-based position in the record at path and return
+ * its slot number; see avro_reader_project for the supported types. This is
+ * needed for Iceberg v1 partition tuples without usable field IDs.
+ */
 extern int	avro_reader_project_position(AvroReader *reader,
 										 const int32_t *path, int depth,
 										 int position);
