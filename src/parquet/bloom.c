@@ -1,9 +1,10 @@
 /*
- * Split-block bloom filters.
+ * Reading and probing split-block bloom filters.
  *
- * A question needs one block of 32 bytes, a filter has megabytes of them: small
- * filters are read whole, of the others single blocks until so many were asked
- * for that the whole is cheaper.
+ * A probe needs one 32-byte block, but a filter can occupy megabytes.  Small
+ * filters are read together with their header.  Larger ones are read one
+ * block at a time for the first MAX_SINGLE_BLOCKS probes, then loaded in
+ * full.
  *
  * Parquet format: BloomFilter.md; parquet.thrift, BloomFilterHeader.
  */
@@ -15,7 +16,7 @@
 
 #define BLOCK_WORDS			8
 #define BLOCK_BYTES			(BLOCK_WORDS * sizeof(uint32_t))
-/* a header as it is written, and some more; small filters come with it */
+/* Size of the first read, enough for the header and a small filter */
 #define FIRST_BYTES			((size_t) 4096)
 #define MIN_HEADER_BYTES	15
 #define MAX_SINGLE_BLOCKS	16
@@ -24,14 +25,17 @@ struct ParquetBloom
 {
 	const ParquetFile *file;
 	LakeArena  *arena;
-	ParquetPlace bits;			/* a multiple of BLOCK_BYTES */
-	LakeBytes	loaded;			/* of the bits; len 0: not yet */
-	int			single_blocks;	/* read so far */
+	ParquetPlace bits;			/* bitset; size is a multiple of BLOCK_BYTES */
+	LakeBytes	loaded;			/* entire bitset, or empty if not loaded */
+	int			single_blocks;	/* blocks read individually so far */
 };
 
 /* ---- the header ---- */
 
-/* the only member that there is of each of three unions */
+/*
+ * Read one of the header's unions and return true if it holds member 1, the
+ * only one that each of them defines.
+ */
 static bool
 is_known_union(ByteCursor *cursor, const ThriftField *field)
 {
@@ -48,7 +52,10 @@ is_known_union(ByteCursor *cursor, const ThriftField *field)
 	return is_known;
 }
 
-/* the size of the bits and of the header; false: not one that we can read */
+/*
+ * Parse the header and get the sizes of the bitset and header, both in bytes.
+ * Returns false if the filter is invalid or unsupported.
+ */
 static bool
 read_header(LakeBytes bytes, int64_t *bit_size, size_t *header_size)
 {
@@ -81,7 +88,7 @@ read_header(LakeBytes bytes, int64_t *bit_size, size_t *header_size)
 		(uint64_t) *bit_size <= PARQUET_MAX_BLOOM_BYTES;
 }
 
-/* the first bytes at the chunk's filter, as many as there can be of them */
+/* Fetch up to FIRST_BYTES of a filter; false if its location is invalid. */
 static bool
 read_first_bytes(const ParquetFile *file, LakeArena *arena,
 				 const ParquetPlace *place, LakeBytes *bytes)
@@ -119,7 +126,7 @@ parquet_bloom_read(const ParquetFile *file, LakeArena *arena, int row_group,
 	if (!read_header(first, &bloom->bits.size, &header_size))
 		return NULL;
 	bloom->bits.offset = chunk->bloom.offset + (int64_t) header_size;
-	/* length, where it is given, is that of both */
+	/* The footer's optional length covers both header and bitset. */
 	if ((uint64_t) bloom->bits.size >
 		file->data_end - (uint64_t) bloom->bits.offset ||
 		(chunk->bloom.size > 0 &&
@@ -131,9 +138,9 @@ parquet_bloom_read(const ParquetFile *file, LakeArena *arena, int row_group,
 	return bloom;
 }
 
-/* ---- questions ---- */
+/* ---- probing ---- */
 
-/* copies the block to words */
+/* Copy one block of the bitset into words, fetching it if necessary. */
 static void
 read_block(ParquetBloom *bloom, uint64_t block, uint32_t *words)
 {

@@ -1,16 +1,17 @@
 /*
- * A leaf of a row group: its pages one after the other, its dictionary, and the
- * vectors of leaves that are columns by themselves.
+ * Reading one column chunk: stepping through its pages, loading its
+ * dictionary, seeking with the offset index, and building the vectors of flat
+ * (top-level primitive) columns.
  *
- * Skipping only counts; the rows are passed when something is read after them,
- * so that a column of which nothing more is wanted costs nothing.  Byte arrays
- * point into the memory of their page, which is kept until the next read.
+ * Skipped rows accumulate in leaf->pending until the next read, so a column
+ * that is never read again costs nothing.  Byte array values point into their
+ * pages, which are therefore retained until the next read.
  */
 #include "parquet/parquet_int.h"
 
 #include <string.h>
 
-/* a key of caches; dictionaries of one process never share one */
+/* Dictionary IDs are unique within a process, so they can be cache keys. */
 static uint64_t last_dictionary_id;
 
 void
@@ -69,7 +70,7 @@ leaf_begin(LeafReader *leaf, int row_group, const RowRanges *wanted)
 	page_stream_begin(&leaf->stream, leaf->file->file, chunk->codec,
 					  leaf->start, end);
 	leaf->stream.wanted = *wanted;
-	/* before ARROW-10353, v2 pages said is_compressed = false and were */
+	/* ARROW-10353: compressed v2 pages were marked is_compressed = false. */
 	leaf->stream.always_compressed =
 		parquet_written_before(leaf->file, "parquet-cpp", 2, 0, 0);
 }
@@ -79,7 +80,7 @@ leaf_reserve(LeafReader *leaf, void *buffer, size_t *capacity, size_t size)
 {
 	size_t		wanted = *capacity + *capacity / 2;
 
-	/* never NULL, of which even an offset of 0 is undefined */
+	/* Allocate even for size 0, since adding 0 to NULL is undefined. */
 	if (buffer != NULL && size <= *capacity)
 		return buffer;
 	if (wanted < size)
@@ -91,7 +92,7 @@ leaf_reserve(LeafReader *leaf, void *buffer, size_t *capacity, size_t size)
 
 /* ---- pages ---- */
 
-/* values of a leaf's layout from a decoder; out has room for count of them */
+/* Decode count values into out, converting them to the leaf's layout. */
 static void
 decode_values(LeafReader *leaf, ValueDecoder *decoder, void *out,
 			  uint32_t count)
@@ -114,11 +115,14 @@ decode_values(LeafReader *leaf, ValueDecoder *decoder, void *out,
 	values_convert(field, leaf->raw, out, count);
 }
 
-/* can a page of so many bytes have so many values?  (PLAIN) */
+/*
+ * Can count PLAIN-encoded values fit in size bytes? This keeps a corrupt
+ * count from causing a huge allocation.
+ */
 static bool
 is_count_possible(const ParquetField *field, uint64_t count, uint64_t size)
 {
-	/* bits; of BYTE_ARRAY those of the length */
+	/* minimum bits per value, indexed by physical type */
 	static const uint8_t widths[] = {1, 32, 64, 96, 32, 64, 32, 8};
 	uint64_t	width = widths[field->physical];
 
@@ -161,7 +165,7 @@ load_dictionary(LeafReader *leaf, const PageHeader *header)
 									  leaf->dict_page->size), dict->count);
 	decode_values(leaf, &decoder, values, dict->count);
 	leaf->dict = dict;
-	/* converted or copied values do not need the page */
+	/* Only byte array values point into the page. */
 	if (field->layout != VECTOR_BYTES)
 		drop_page(leaf, &leaf->dict_page);
 }
@@ -182,7 +186,10 @@ leaf_doubt_index(LeafReader *leaf)
 	leaf->index = leaf->stream.index = NULL;
 }
 
-/* is the announced page the next one of the index, with as many rows? */
+/*
+ * Check the announced page's offset, and its row count if known, against the
+ * offset index.
+ */
 static void
 check_location(LeafReader *leaf)
 {
@@ -237,6 +244,7 @@ leaf_pass(LeafReader *leaf)
 	leaf->counters->pages_skipped++;
 }
 
+/* Initialize both level decoders and advance cursor to the page's values. */
 static void
 start_levels(LeafReader *leaf, ByteCursor *cursor)
 {
@@ -250,7 +258,7 @@ start_levels(LeafReader *leaf, ByteCursor *cursor)
 					   node->repeated, header->value_count);
 		levels_init_v1(&leaf->def, cursor, header->def_encoding,
 					   node->defined, header->value_count);
-		/* IMPALA-3006 */
+		/* Impala reverses the bit order of BIT_PACKED levels (IMPALA-3006). */
 		leaf->rep.low_first = leaf->def.low_first =
 			leaf->file->created_by != NULL &&
 			strncmp(leaf->file->created_by, "impala ", 7) == 0;
@@ -264,7 +272,7 @@ start_levels(LeafReader *leaf, ByteCursor *cursor)
 	levels_init(&leaf->def, levels, node->defined);
 }
 
-/* a seek has left out what is in front of the pages */
+/* Go back for the dictionary page if a seek jumped over it. */
 static void
 fetch_dictionary(LeafReader *leaf)
 {
@@ -285,8 +293,9 @@ fetch_dictionary(LeafReader *leaf)
 }
 
 /*
- * Counts the rows that begin in a v1 page of a list, whose header does not say
- * them.
+ * Check that a v1 page of a repeated leaf starts a row and has the row count
+ * given by the offset index.  A v1 header has no row count, so we scan the
+ * repetition levels.
  */
 static void
 check_page_rows(LeafReader *leaf)
@@ -320,7 +329,7 @@ leaf_open(LeafReader *leaf)
 	ByteCursor	cursor;
 	LakeBytes	rest;
 
-	/* only plain byte arrays outlive their page in a vector */
+	/* Retain the old page if the vector's byte arrays may point into it. */
 	if (leaf->page != NULL && field->layout == VECTOR_BYTES && !leaf->coded)
 	{
 		leaf->page->next = leaf->retired;
@@ -360,8 +369,8 @@ leaf_open(LeafReader *leaf)
 /* ---- the offset index ---- */
 
 /*
- * Sets the index, if there is one that knows where we are.  The pages so far
- * were passed by their headers.
+ * Load the offset index, and use it only if it agrees with the position
+ * reached by reading the page headers sequentially.
  */
 static void
 ask_index(LeafReader *leaf)
@@ -476,7 +485,7 @@ leaf_take_values(LeafReader *leaf, uint32_t at, uint32_t count)
 		codes_read(&leaf->codes, reserve_codes(leaf, at + count) + at, count);
 		return;
 	}
-	/* the writer fell back from the dictionary to plain values */
+	/* The writer fell back from dictionary encoding; expand earlier codes. */
 	if (sink->dict != NULL)
 	{
 		values_look_up(sink->dict, sink->codes, reserve_values(leaf, at), at);
@@ -505,6 +514,7 @@ leaf_skip_values(LeafReader *leaf, uint64_t count)
 
 /* ---- flat columns ---- */
 
+/* Skip the pending rows, decompressing only a page that is partly skipped. */
 static void
 skip_flat(LeafReader *leaf)
 {
@@ -535,9 +545,9 @@ skip_flat(LeafReader *leaf)
 }
 
 /*
- * Plain numbers without NULLs, where they lie in the page: count of them, or
- * NULL if they are not all there or not aligned.  The page lives until the next
- * read, as the vector does.
+ * Zero-copy path for PLAIN numbers: consume count values and return a pointer
+ * into the page, valid until the next read.  Returns NULL unless the values
+ * are aligned, known to be non-NULL and all in the current page.
  */
 static const void *
 borrow_values(LeafReader *leaf, uint32_t count)
@@ -557,8 +567,9 @@ borrow_values(LeafReader *leaf, uint32_t count)
 }
 
 /*
- * The next count rows of the page to slot at and after.  Returns whether one of
- * them is NULL.
+ * Decode count rows of the current page into the sink, starting at slot "at".
+ * Returns true if any is NULL; only then is that part of leaf->nulls
+ * guaranteed to be filled in.
  */
 static bool
 take_flat(LeafReader *leaf, uint32_t at, uint32_t count)

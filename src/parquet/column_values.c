@@ -1,6 +1,9 @@
 /*
- * Values on their way from a page into a vector: conversion of decimals and
- * half floats, dictionary look-up, slots for NULLs.
+ * Transforming decoded values into vector form: converting decimals and
+ * half-precision floats, looking up dictionary codes, and inserting slots for
+ * NULLs.
+ *
+ * Parquet format: LogicalTypes.md, "DECIMAL" and "FLOAT16".
  */
 #include "parquet/parquet_int.h"
 
@@ -24,6 +27,10 @@ throw_decimal(const ParquetField *field)
 			   field->name, field->precision, field->scale);
 }
 
+/*
+ * Convert big-endian two's complement decimals to int64, with a fast path for
+ * lengths of 1 to 8 bytes.
+ */
 static void
 convert_to_i64(const ParquetField *field, const LakeBytes *raw, int64_t *out,
 			   uint32_t count)
@@ -60,7 +67,7 @@ convert_to_i128(const ParquetField *field, const LakeBytes *raw,
 	}
 }
 
-/* IEEE 754 binary16, two bytes little-endian */
+/* Convert a little-endian IEEE 754 binary16 value to float. */
 static float
 half_to_float(const uint8_t *data)
 {
@@ -103,8 +110,8 @@ values_convert(const ParquetField *field, const LakeBytes *raw, void *out,
 }
 
 /*
- * From the end, so that no value is overwritten before it has moved; below the
- * last NULL all is in place.
+ * Work backward so that no value is overwritten before it has moved.  Values
+ * before the first NULL are already in place.
  */
 #define SPREAD(width) \
 	for (uint32_t i = count; dense < i;) \
@@ -155,7 +162,7 @@ values_look_up(const LakeDictionary *dict, const uint32_t *codes, void *out,
 	uint8_t    *bytes = out;
 	size_t		width = vector_layout_width(dict->layout);
 
-	/* only NULLs can have come from an empty dictionary */
+	/* With an empty dictionary, every slot must be NULL. */
 	if (dict->count == 0)
 	{
 		if (count > 0)

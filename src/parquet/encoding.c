@@ -1,7 +1,8 @@
 /*
- * The value encodings by name and number, and which types each of them serves.
+ * Dispatch for value decoders.  Selects the implementation for an encoding
+ * and physical type, and keeps reads within the page's value count.
  *
- * Parquet format: Encodings.md, "Supported Encodings".
+ * Parquet format: Encodings.md.
  */
 #include "parquet/encoding.h"
 
@@ -28,7 +29,7 @@ static const char *const encoding_names[] = {
 static const struct
 {
 	const char *name;
-	uint32_t	width;			/* bytes a value, 0: variable, or the schema's */
+	uint32_t	width;			/* bytes per value; 0 for byte arrays */
 }			physical_types[] =
 
 {
@@ -131,7 +132,7 @@ value_decoder_init(ValueDecoder *decoder, LakeArena *arena, int32_t encoding,
 	decoder->ops->init(decoder, data);
 }
 
-/* counts values off, at most as many as the page has */
+/* Deduct count from the remaining values; throw CORRUPT if too few remain. */
 static void
 take_values(ValueDecoder *decoder, uint64_t count)
 {

@@ -1,12 +1,12 @@
 /*
- * What is inside of a Parquet page: levels, dictionary codes and values.
- * Private to the folder.
+ * Decoders for the contents of a Parquet page: levels, dictionary codes and
+ * values.  Private to this directory.
  *
- * Decoders are structs of the caller.  They borrow the page's bytes, which must
- * stay valid and unchanged as long as the decoder and, for byte arrays, its
- * results are in use.  Every decoder throws CORRUPT when the input ends before
- * the values asked for, or breaks the rules of the encoding; none believes a
- * count or a length that the input has not proved.
+ * The caller allocates each decoder.  A decoder borrows the page's bytes,
+ * which must remain valid and unchanged while the decoder, or any byte array
+ * it returned, is in use.  Output arrays belong to the caller and must hold
+ * count elements.  All decoders check counts and lengths against the input,
+ * and throw CORRUPT if it is truncated or malformed.
  *
  * Parquet format: Encodings.md.
  */
@@ -18,13 +18,13 @@
 #include "parquet/parquet.h"
 
 /*
- * So many bytes after the end of every input that is given to a decoder must
- * be readable (zero, if checkers of uninitialised memory shall stay quiet):
- * unpacking loads whole words.  No result depends on them.
+ * Number of readable bytes required after the end of every decoder input,
+ * because bit unpacking loads whole words.  Their contents never affect the
+ * result, but should be zeroed to keep memory checkers quiet.
  */
 #define PARQUET_PAGE_SLACK 64
 
-/* the numbers of parquet.thrift */
+/* The values match enum Encoding in parquet.thrift. */
 typedef enum ParquetEncoding
 {
 	PARQUET_ENCODING_PLAIN = 0,
@@ -38,9 +38,10 @@ typedef enum ParquetEncoding
 	PARQUET_ENCODING_BYTE_STREAM_SPLIT = 9
 } ParquetEncoding;
 
-/* "DELTA_BYTE_ARRAY"; NULL for a number that the format does not know */
+/* Return an encoding's name as a static string, or NULL if it is unknown. */
 extern const char *parquet_encoding_name(int32_t encoding);
 
+/* Wrap len bytes at data in a LakeBytes, without copying them. */
 static inline LakeBytes
 encoding_bytes(const uint8_t *data, size_t len)
 {
@@ -54,17 +55,24 @@ encoding_bytes(const uint8_t *data, size_t len)
 /* ---- bit unpacking ---- */
 
 /*
- * Unpacks count values of width bits (0..32, least significant bit first) from
- * data.  Reads at most PARQUET_PAGE_SLACK bytes past the last value.
+ * Unpack count values of width bits (0..32, least significant bit first) into
+ * out.  The caller must check that data is long enough.  Reads at most
+ * PARQUET_PAGE_SLACK bytes past the last value.
  */
 extern void unpack_u32(const uint8_t *data, int width, uint32_t *out,
 					   size_t count);
 
-/* the same for widths 0..64 */
+/*
+ * Unpack count values of width bits (0..64) into 64-bit words.  The input
+ * must meet the requirements of unpack_u32().
+ */
 extern void unpack_u64(const uint8_t *data, int width, uint64_t *out,
 					   size_t count);
 
-/* bits first, first + 1, ... of data as bytes 0 or 1, each xored with flip */
+/*
+ * Expand count bits of data, starting at bit number first, into one byte (0
+ * or 1) each.  flip is 1 to invert the results, otherwise 0.
+ */
 extern void unpack_bools(const uint8_t *data, uint64_t first, uint8_t flip,
 						 uint8_t *out, size_t count);
 
@@ -74,32 +82,40 @@ typedef struct HybridDecoder
 {
 	const uint8_t *pos;			/* next run header */
 	const uint8_t *end;
-	int			width;			/* bits a value */
+	int			width;			/* bits per value */
 	/* the current run */
-	uint64_t	run_left;		/* values */
-	bool		packed;			/* bit-packed, else run_value repeated */
+	uint64_t	run_left;		/* values remaining */
+	bool		packed;			/* if false, run_value repeats */
 	uint32_t	run_value;
 	uint32_t	packed_next;	/* next value's index in *packed_group */
 	const uint8_t *packed_group;	/* 8 values, width bytes */
 } HybridDecoder;
 
 /*
- * width 0..32.  A decoder of width 0 gives any number of zeros and looks at no
- * byte, since some writers emit none.  A bit-packed run that is cut short by
- * the input's end has the values that are whole.
+ * Start decoding values of width bits (0..32); data has no length prefix.
+ * With width 0, the decoder returns any number of zeros and ignores data,
+ * since some writers emit no bytes.  A truncated bit-packed run yields the
+ * complete values it contains.
  */
 extern void hybrid_init(HybridDecoder *decoder, LakeBytes data, int width);
+
+/* Decode the next count values into out. */
 extern void hybrid_read(HybridDecoder *decoder, uint32_t *out, size_t count);
 
-/* the same for width 1: bytes 0 or 1, each xored with flip */
+/*
+ * Decode the next count values of a 1-bit stream into one byte (0 or 1) each.
+ * flip is 1 to invert the results, otherwise 0.
+ */
 extern void hybrid_read_bools(HybridDecoder *decoder, uint8_t flip,
 							  uint8_t *out, size_t count);
+
+/* Skip count values without unpacking them. */
 extern void hybrid_skip(HybridDecoder *decoder, uint64_t count);
 
 /*
- * How many of the next values are known to be equal without unpacking them,
- * and that value; 0 when the next one is bit-packed or the input has ended.
- * Consumes nothing.
+ * If the next value is in an RLE run, store it in *value and return the
+ * remaining length of the run.  Return 0 in a bit-packed run or at the end of
+ * the input.  No values are consumed.
  */
 extern uint64_t hybrid_peek_run(HybridDecoder *decoder, uint32_t *value);
 
@@ -109,53 +125,55 @@ typedef struct LevelDecoder
 {
 	uint16_t	max_level;
 	bool		legacy;			/* BIT_PACKED, most significant bit first */
-	bool		low_first;		/* the other way round, against the format:
-								 * set after the start, for files of Impala */
+	bool		low_first;		/* Impala's reversed BIT_PACKED order; the
+								 * caller sets this after initialization */
 	HybridDecoder hybrid;
-	/* legacy */
+	/* BIT_PACKED state */
 	const uint8_t *data;
-	uint64_t	bit;			/* next */
+	uint64_t	bit;			/* offset of the next bit */
 	uint64_t	bit_count;
 } LevelDecoder;
 
 /*
- * The levels of a v2 page (RLE without a length).  max_level 0: all levels are
- * 0 and data is not looked at.
+ * Start decoding the levels of a v2 data page (RLE, no length prefix).  If
+ * max_level is 0, all levels are 0 and data is ignored.
  */
 extern void levels_init(LevelDecoder *decoder, LakeBytes data,
 						uint16_t max_level);
 
 /*
- * Takes the levels of a v1 page off its front: RLE with a length of 4 bytes
- * before it, or BIT_PACKED of count levels.  Other encodings are CORRUPT.
- * Nothing is taken when max_level is 0.
+ * Start decoding the count levels of a v1 data page, and advance the page
+ * cursor past them.  Throws CORRUPT unless encoding is RLE (with a 4-byte
+ * length prefix) or BIT_PACKED.  If max_level is 0, no levels are stored, so
+ * encoding is ignored and the cursor does not move.
  */
 extern void levels_init_v1(LevelDecoder *decoder, ByteCursor *page,
 						   int32_t encoding, uint16_t max_level,
 						   uint32_t count);
 
-/* the next levels, each checked to be <= max_level */
+/* Decode count levels into out. Throws CORRUPT if one exceeds max_level. */
 extern void levels_read(LevelDecoder *decoder, uint16_t *out, size_t count);
 
 /*
- * The next levels as a NULL map: 1 where the level is below max_level, else 0.
- * Returns the number of zeros, the values that follow.
+ * Decode count definition levels into a NULL map: 1 where the level is below
+ * max_level, otherwise 0.  Returns the number of non-NULL values.
  */
 extern size_t levels_read_nulls(LevelDecoder *decoder, uint8_t *nulls,
 								size_t count);
 
-/* skips count levels and returns how many of them equal max_level */
+/* Skip count levels and return how many of them equal max_level. */
 extern uint64_t levels_skip(LevelDecoder *decoder, uint64_t count);
 
 /*
- * How many of the next levels are known to be equal without unpacking them, and
- * that level; 0 when that is not known.  Consumes nothing.
+ * If the next level is in an RLE run, store it in *level and return the
+ * remaining length of the run; otherwise return 0.  No levels are consumed.
  */
 extern uint64_t levels_peek_run(LevelDecoder *decoder, uint16_t *level);
 
 /*
- * Are the next count levels one run of max_level (a page without NULLs)?  False
- * means "not known".  Consumes nothing.
+ * Return true if the next count levels lie in one RLE run of max_level, which
+ * proves that no value is NULL.  A false result proves nothing.  No levels
+ * are consumed.
  */
 extern bool levels_all_max(LevelDecoder *decoder, uint64_t count);
 
@@ -168,49 +186,67 @@ typedef struct CodeDecoder
 } CodeDecoder;
 
 /*
- * The values of a page encoded RLE_DICTIONARY or PLAIN_DICTIONARY: one byte of
- * bit width, then the hybrid.  Empty data is a page without values.
+ * Start decoding the codes (dictionary indexes) of an RLE_DICTIONARY or
+ * PLAIN_DICTIONARY page, for a dictionary of dict_count entries.  data holds
+ * a bit-width byte followed by hybrid runs; it may be empty if the page has
+ * no values.
  */
 extern void codes_init(CodeDecoder *decoder, LakeBytes data,
 					   uint32_t dict_count);
 
-/* every code given is < dict_count; others are CORRUPT */
+/*
+ * Decode count codes into out.  Throws CORRUPT unless all are less than
+ * dict_count.
+ */
 extern void codes_read(CodeDecoder *decoder, uint32_t *out, size_t count);
 
-/* codes that are skipped are not checked */
+/* Skip count codes without checking their range. */
 extern void codes_skip(CodeDecoder *decoder, uint64_t count);
 
 /* ---- values ---- */
 
 /*
- * DELTA_BINARY_PACKED as a stream.  Sums wrap around, in 64 bits; users of 32
- * bits take the low half.
+ * Streaming decoder for DELTA_BINARY_PACKED.  Sums wrap around at 64 bits;
+ * 32-bit values are the low half of the sum.
  */
 typedef struct DeltaDecoder
 {
 	ByteCursor	cursor;			/* next block or miniblock */
-	uint64_t	left;			/* values not given yet */
-	bool		at_first;		/* the next value is that of the header */
-	uint64_t	value;			/* the last one given */
-	uint64_t	min_delta;		/* of the block */
-	uint32_t	mini_count;		/* miniblocks a block */
-	uint32_t	mini_values;	/* values a miniblock, a multiple of 8 */
-	const uint8_t *widths;		/* of the block's miniblocks */
-	uint32_t	mini_next;		/* index of the miniblock after the current */
+	uint64_t	left;			/* values remaining */
+	bool		at_first;		/* next value is the one in the header */
+	uint64_t	value;			/* last value returned */
+	uint64_t	min_delta;		/* minimum delta of the current block */
+	uint32_t	mini_count;		/* miniblocks per block */
+	uint32_t	mini_values;	/* values per miniblock, a multiple of 8 */
+	const uint8_t *widths;		/* bit widths of the block's miniblocks */
+	uint32_t	mini_next;		/* index of the next miniblock */
 	/* the current miniblock */
 	const uint8_t *mini;		/* first byte */
-	size_t		mini_size;		/* bytes that are there */
+	size_t		mini_size;		/* unused */
 	int			mini_width;
-	uint32_t	mini_at;		/* next value's index in it */
-	uint32_t	mini_left;		/* values in it not given yet */
+	uint32_t	mini_at;		/* index of the next value */
+	uint32_t	mini_left;		/* values remaining */
 } DeltaDecoder;
 
+/*
+ * Parse the DELTA_BINARY_PACKED header at the start of data.  Empty data is
+ * accepted as a sequence of no values.
+ */
 extern void delta_init(DeltaDecoder *decoder, LakeBytes data);
+
+/* Decode the next count values as 64-bit integers. */
 extern void delta_read_i64(DeltaDecoder *decoder, int64_t *out, size_t count);
+
+/* Decode the next count values, keeping the low 32 bits of each. */
 extern void delta_read_i32(DeltaDecoder *decoder, int32_t *out, size_t count);
+
+/* Skip count values, still accumulating their deltas. */
 extern void delta_skip(DeltaDecoder *decoder, uint64_t count);
 
-/* the first byte after all blocks; of a decoder that has given nothing yet */
+/*
+ * Return a pointer just past the last block, without advancing the decoder.
+ * Call this before reading any values.
+ */
 extern const uint8_t *delta_find_end(const DeltaDecoder *decoder);
 
 typedef struct ValueDecoder ValueDecoder;
@@ -225,31 +261,32 @@ typedef struct ValueDecoderOps
 struct ValueDecoder
 {
 	const ValueDecoderOps *ops;
-	LakeArena  *arena;			/* of byte arrays that are put together */
+	LakeArena  *arena;			/* holds reconstructed byte arrays */
 	ParquetEncoding encoding;
 	ParquetPhysical physical;
-	uint32_t	width;			/* bytes a value, 0 for BYTE_ARRAY */
-	uint64_t	left;			/* values, at most */
+	uint32_t	width;			/* bytes per value, 0 for BYTE_ARRAY */
+	uint64_t	left;			/* upper bound on values remaining */
 	ByteCursor	cursor;			/* PLAIN; suffixes or contents of DELTA_* */
-	uint32_t	bit;			/* PLAIN BOOLEAN: next in the cursor's byte */
+	uint32_t	bit;			/* PLAIN BOOLEAN: next bit in current byte */
 	HybridDecoder hybrid;		/* RLE */
 	DeltaDecoder lengths;		/* DELTA_*: values, or (suffix) lengths */
 	/* DELTA_BYTE_ARRAY */
 	DeltaDecoder prefixes;
-	LakeBytes	previous;		/* value, borrowed from page, arena, scratch */
+	LakeBytes	previous;		/* last value; in page, arena or scratch */
 	LakeBuffer	scratch;		/* the previous value, when it was skipped */
-	uint64_t	copied;			/* bytes put together for this page */
+	uint64_t	copied;			/* bytes reconstructed for this page */
 	/* BYTE_STREAM_SPLIT */
-	uint64_t	stride;			/* values a stream has */
+	uint64_t	stride;			/* length of each stream, in values */
 	uint64_t	at;				/* next value's index */
 };
 
 /*
- * Starts on the values of a page (data ends where they end).  value_count is an
- * upper bound, the page's number of values with or without the NULLs.
- * type_length: bytes of FIXED_LEN_BYTE_ARRAY.  Throws UNSUPPORTED for encodings
- * that the format does not define for the type, and for dictionary encodings,
- * which have their own decoder above.
+ * Start decoding data, the values section of a page.  value_count is an upper
+ * bound and may include NULLs.  type_length is the size in bytes of a
+ * FIXED_LEN_BYTE_ARRAY.  arena holds any reconstructed byte arrays.
+ *
+ * Throws UNSUPPORTED if the encoding is unknown, is not defined for the
+ * physical type, or is a dictionary encoding (use CodeDecoder for those).
  */
 extern void value_decoder_init(ValueDecoder *decoder, LakeArena *arena,
 							   int32_t encoding, ParquetPhysical physical,
@@ -257,21 +294,24 @@ extern void value_decoder_init(ValueDecoder *decoder, LakeArena *arena,
 							   uint64_t value_count);
 
 /*
- * The next count values, dense (no slots for NULLs): uint8_t 0 or 1 for
- * BOOLEAN, int32_t, int64_t, float, double, LakeBytes for BYTE_ARRAY,
- * FIXED_LEN_BYTE_ARRAY and INT96 (12 bytes).  LakeBytes point into the page, or
- * into memory of the arena that stays valid until the arena is reset; the arena
- * may be reset before the next init, not between.  What DELTA_BYTE_ARRAY puts
- * together for a page may not exceed PARQUET_MAX_PAGE_BYTES (LIMIT).
+ * Decode the next count values into out, leaving no slots for NULLs.  The
+ * element type is uint8_t (0 or 1) for BOOLEAN; int32_t, int64_t, float or
+ * double for numbers; and LakeBytes for byte arrays and INT96.
+ *
+ * LakeBytes results point into the page or the decoder's arena, which must
+ * not be reset while the decoder or its results are in use.  Throws LIMIT if
+ * DELTA_BYTE_ARRAY reconstructs more than PARQUET_MAX_PAGE_BYTES for a page.
  */
 extern void value_decoder_read(ValueDecoder *decoder, void *out,
 							   uint32_t count);
+
+/* Skip the next count non-NULL values. */
 extern void value_decoder_skip(ValueDecoder *decoder, uint64_t count);
 
-/* what the encodings' files offer to value_decoder_init */
+/* Implementations from which value_decoder_init() chooses */
 extern const ValueDecoderOps plain_bool_ops;
 extern const ValueDecoderOps plain_fixed_ops;	/* numbers */
-extern const ValueDecoderOps plain_flba_ops;	/* and INT96 */
+extern const ValueDecoderOps plain_flba_ops;	/* also used for INT96 */
 extern const ValueDecoderOps plain_bytes_ops;
 extern const ValueDecoderOps rle_bool_ops;
 extern const ValueDecoderOps delta_i32_ops;
@@ -281,7 +321,10 @@ extern const ValueDecoderOps delta_bytes_ops;
 extern const ValueDecoderOps split_fixed_ops;
 extern const ValueDecoderOps split_flba_ops;
 
-/* the input ended before the values asked for */
+/*
+ * Throw CORRUPT for truncated input; missing is the number of values that
+ * were still expected.
+ */
 extern _Noreturn void encoding_throw_short(ParquetEncoding encoding,
 										   uint64_t missing);
 

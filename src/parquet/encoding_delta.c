@@ -1,10 +1,11 @@
 /*
- * DELTA_BINARY_PACKED integers, and the two encodings of byte arrays that have
- * their lengths in it.
+ * Decoders for DELTA_BINARY_PACKED integers, and for DELTA_LENGTH_BYTE_ARRAY
+ * and DELTA_BYTE_ARRAY, which store their lengths in that encoding.
  *
- * A few bytes can announce 2^31 values (miniblocks of width 0), so nothing here
- * is sized by a count: lengths are decoded in small steps beside their bytes,
- * and the end of a sequence of lengths is found by walking its block headers.
+ * With zero-width miniblocks, a few bytes can represent 2^31 values, so no
+ * allocation is sized from a declared count.  Lengths are decoded in small
+ * batches as needed, and the bytes that follow them are located by scanning
+ * the block headers.
  *
  * Parquet format: Encodings.md, "Delta Encoding", "Delta-length byte array",
  * "Delta Strings".
@@ -13,9 +14,9 @@
 
 #include <string.h>
 
-/* values unpacked, and lengths decoded, at a time */
+/* Number of values or lengths decoded per batch */
 #define CHUNK 256
-/* unpacking may have to begin up to 7 values earlier; 8 keeps it aligned */
+/* Leave space for up to 7 extra values unpacked from a byte boundary. */
 #define STEP (CHUNK - 8)
 
 /* ---- integers ---- */
@@ -30,7 +31,7 @@ delta_init(DeltaDecoder *decoder, LakeBytes data)
 	memset(decoder, 0, sizeof *decoder);
 	cursor_init(cursor, data.data, data.len, "DELTA_BINARY_PACKED data");
 
-	/* some writers leave a page of NULLs empty */
+	/* Some writers omit the header when all values are NULL. */
 	if (data.len == 0)
 		return;
 	block_values = cursor_varint(cursor);
@@ -40,9 +41,9 @@ delta_init(DeltaDecoder *decoder, LakeBytes data)
 	decoder->at_first = decoder->left > 0;
 
 	/*
-	 * The specification wants blocks of 128 n and miniblocks of 32 n values;
-	 * whole bytes are what decoding needs.  Without a block the sizes mean
-	 * nothing, and some writers say 0.
+	 * The specification requires multiples of 128 values per block and 32 per
+	 * miniblock, but we only need miniblocks to fill whole bytes.  With at
+	 * most one value there are no blocks, and some writers give sizes of 0.
 	 */
 	if (decoder->left <= 1)
 		return;
@@ -59,8 +60,8 @@ delta_init(DeltaDecoder *decoder, LakeBytes data)
 }
 
 /*
- * Starts the next miniblock, which must have the bytes of the values that are
- * still to come from it; its padding may be missing.
+ * Start the next miniblock, reading a block header if needed.  All its values
+ * must be present, but trailing padding may be missing.
  */
 static void
 begin_miniblock(DeltaDecoder *decoder)
@@ -97,8 +98,8 @@ begin_miniblock(DeltaDecoder *decoder)
 }
 
 /*
- * Where decoded values go: as 64 or as 32 bits, or nowhere.  Functions that
- * take it are inlined, so that no loop asks.
+ * Output type for decoded values; TARGET_NONE discards them.  Functions that
+ * take a Target are inlined so that their loops need not test it.
  */
 typedef enum Target
 {
@@ -117,7 +118,10 @@ put(void *out, size_t i, uint64_t value, Target target)
 		((int32_t *) out)[i] = (int32_t) (uint32_t) value;
 }
 
-/* the next count values of the miniblock, at most STEP */
+/*
+ * Decode count (at most STEP) values of the current miniblock.  The caller
+ * then advances the position with pass().
+ */
 __attribute__((always_inline))
 static inline void
 read_step(DeltaDecoder *decoder, void *out, size_t count, Target target)
@@ -126,7 +130,7 @@ read_step(DeltaDecoder *decoder, void *out, size_t count, Target target)
 	uint64_t	value = decoder->value;
 	int			width = decoder->mini_width;
 
-	/* unpacking starts at whole bytes */
+	/* Groups of eight values start on byte boundaries. */
 	size_t		skipped = decoder->mini_at % 8;
 	const uint8_t *group = decoder->mini +
 		decoder->mini_at / 8 * (size_t) width;
@@ -155,7 +159,10 @@ read_step(DeltaDecoder *decoder, void *out, size_t count, Target target)
 	decoder->value = value;
 }
 
-/* begins reading count values: checks and counts them, gives the header's */
+/*
+ * Check that count values remain.  If the first of them is the value stored
+ * in the header, consume it and return true.
+ */
 static bool
 take_first(DeltaDecoder *decoder, uint64_t count)
 {
@@ -169,7 +176,10 @@ take_first(DeltaDecoder *decoder, uint64_t count)
 	return true;
 }
 
-/* values of the current miniblock, at most count and STEP */
+/*
+ * Return the size of the next batch, at most count and STEP, starting a new
+ * miniblock if the current one is exhausted.
+ */
 static size_t
 next_step(DeltaDecoder *decoder, uint64_t count)
 {
@@ -180,6 +190,7 @@ next_step(DeltaDecoder *decoder, uint64_t count)
 	return count < STEP ? (size_t) count : STEP;
 }
 
+/* Advance the position in the current miniblock by count values. */
 static void
 pass(DeltaDecoder *decoder, uint32_t count)
 {
@@ -237,7 +248,7 @@ delta_skip(DeltaDecoder *decoder, uint64_t count)
 
 		if (decoder->mini_width == 0)
 		{
-			/* the whole rest of the miniblock at once */
+			/* All deltas equal min_delta, so multiply instead of looping. */
 			n = count < decoder->mini_left ? (size_t) count : decoder->mini_left;
 			decoder->value += n * decoder->min_delta;
 		}
@@ -291,7 +302,7 @@ const ValueDecoderOps delta_i64_ops = {init_integers, read_i64, skip_integers};
 
 /* ---- DELTA_LENGTH_BYTE_ARRAY ---- */
 
-/* the bytes of data after a sequence of integers that decoder starts */
+/* Start decoder on the integers in data and return the bytes after them. */
 static LakeBytes
 init_sequence(DeltaDecoder *decoder, LakeBytes data)
 {
@@ -362,7 +373,10 @@ const ValueDecoderOps delta_length_ops = {
 
 /* ---- DELTA_BYTE_ARRAY ---- */
 
-/* lengths of the next values, checked against each other and the page */
+/*
+ * Prefix and suffix lengths for a batch of values.  Each value consists of a
+ * prefix of the previous value followed by a suffix stored in the page.
+ */
 typedef struct Affixes
 {
 	int32_t		prefix[CHUNK];
@@ -378,6 +392,7 @@ init_affixes(ValueDecoder *decoder, LakeBytes data)
 	buffer_init(&decoder->scratch, decoder->arena);
 }
 
+/* Decode and validate the lengths of count (at most CHUNK) values. */
 static void
 read_affixes(ValueDecoder *decoder, Affixes *affixes, uint32_t count)
 {
@@ -410,8 +425,8 @@ read_affixes(ValueDecoder *decoder, Affixes *affixes, uint32_t count)
 }
 
 /*
- * Memory for values put together, counted against the limit: values may share
- * prefixes of a page's size, so that n bytes of input can mean n^2 of output.
+ * Allocate memory for reconstructed values, subject to a per-page limit.
+ * Shared prefixes allow the output to grow quadratically with the input.
  */
 static uint8_t *
 alloc_values(ValueDecoder *decoder, size_t size)
@@ -425,9 +440,9 @@ alloc_values(ValueDecoder *decoder, size_t size)
 }
 
 /*
- * memcpy for the short pieces that strings mostly are.  May read and write up
- * to 15 bytes more; the pages and alloc_values() have the slack, and what
- * follows in the destination is written later.
+ * Copy a short string in 16-byte blocks.  This can read and write up to 15
+ * extra bytes, which is safe because all buffers have PARQUET_PAGE_SLACK and
+ * the destination is filled in ascending order.
  */
 static inline void
 copy_short(uint8_t *dst, const uint8_t *src, size_t len)
@@ -441,14 +456,17 @@ copy_short(uint8_t *dst, const uint8_t *src, size_t len)
 	}
 }
 
-/* a value equal to the one before shares its bytes; one without prefix has
- * its own in the page */
+/*
+ * Does this value need its own copy? A value with no prefix can point into
+ * the page, and a repeat of the previous value can share its bytes.
+ */
 static inline bool
 is_put_together(int32_t prefix, int32_t suffix, size_t previous_len)
 {
 	return prefix != 0 && (suffix != 0 || (size_t) prefix != previous_len);
 }
 
+/* Return the number of bytes needed to reconstruct a batch of values. */
 static size_t
 measure_copies(const ValueDecoder *decoder, const Affixes *affixes,
 			   uint32_t count)
@@ -499,7 +517,7 @@ read_strings(ValueDecoder *decoder, void *out, uint32_t count)
 {
 	LakeBytes  *values = out;
 
-	/* scratch changes with the next skip, values given must not */
+	/* Results must not point into scratch, which the next skip overwrites. */
 	if (decoder->previous.len > 0 &&
 		decoder->previous.data == decoder->scratch.data)
 	{
@@ -520,7 +538,10 @@ read_strings(ValueDecoder *decoder, void *out, uint32_t count)
 	}
 }
 
-/* skipped values are put together too, one after the other in scratch */
+/*
+ * Reconstruct a skipped value in the scratch buffer, since the next value may
+ * use it as a prefix.
+ */
 static void
 skip_string(ValueDecoder *decoder, size_t prefix, LakeBytes suffix)
 {

@@ -1,8 +1,8 @@
 /*
- * Dictionary codes.
+ * Decoder for the codes (dictionary indexes) in dictionary-encoded pages.
  *
- * Codes stay codes until somebody needs values, so the one check that makes
- * looking them up safe is here.
+ * Codes are range-checked here, so that users of a vector can index the
+ * dictionary without further checks.
  *
  * Parquet format: Encodings.md, "Dictionary Encoding".
  */
@@ -26,8 +26,9 @@ codes_init(CodeDecoder *decoder, LakeBytes data, uint32_t dict_count)
 }
 
 /*
- * All codes < dict_count?  Blocks of eight, for which compilers use vectors at
- * -O2 too; the sign bit of last - code tells as long as both are below 2^31.
+ * Return true if all codes are less than dict_count.  An invalid code sets
+ * the top bit of either (dict_count - 1 - code) or the code itself.  Working
+ * in blocks of eight lets compilers vectorize the loop at -O2.
  */
 static bool
 all_below(const uint32_t *codes, size_t count, uint32_t dict_count)

@@ -1,8 +1,8 @@
 /*
- * PLAIN values of all types, and booleans in RLE.
+ * Decoders for PLAIN values of every physical type, and for RLE booleans.
  *
- * Byte arrays are given as pointers into the page; only their lengths need
- * checking.
+ * Byte arrays are returned as pointers into the page, after checking their
+ * lengths.
  *
  * Parquet format: Encodings.md, "Plain" and "Run Length Encoding".
  */
@@ -18,7 +18,7 @@ init_cursor(ValueDecoder *decoder, LakeBytes data)
 	cursor_init(&decoder->cursor, data.data, data.len, "PLAIN data");
 }
 
-/* count values of width bytes, which the cursor passes */
+/* Consume count fixed-width values and return a pointer to the first. */
 static const uint8_t *
 take_fixed(ValueDecoder *decoder, uint64_t count)
 {
@@ -60,7 +60,9 @@ read_flba(ValueDecoder *decoder, void *out, uint32_t count)
 
 const ValueDecoderOps plain_flba_ops = {init_cursor, read_flba, skip_fixed};
 
-/* the value at pos, which must end before end */
+/*
+ * Return the length-prefixed value at pos; throw CORRUPT if it overruns end.
+ */
 static inline LakeBytes
 bytes_at(const uint8_t *pos, const uint8_t *end)
 {
@@ -110,7 +112,7 @@ const ValueDecoderOps plain_bytes_ops = {init_cursor, read_bytes, skip_bytes};
 
 /* ---- booleans ---- */
 
-/* passes count bits; the cursor stays at the byte of the next one */
+/* Skip count bits, leaving the cursor at the byte containing the next bit. */
 static void
 skip_bits(ValueDecoder *decoder, uint64_t count)
 {
@@ -141,7 +143,7 @@ init_rle(ValueDecoder *decoder, LakeBytes data)
 	ByteCursor	cursor;
 	LakeBytes	runs = data;
 
-	/* a page of NULLs only need not have the length either */
+	/* An all-NULL page may omit even the length prefix. */
 	if (data.len != 0)
 	{
 		cursor_init(&cursor, data.data, data.len, "RLE data");

@@ -1,8 +1,9 @@
 /*
- * BYTE_STREAM_SPLIT: the first bytes of all values, then the second ones, ...
+ * Decoder for BYTE_STREAM_SPLIT, in which stream k holds byte k of every
+ * value and the streams are concatenated.
  *
- * The number of values follows from the size of the page, not from what the
- * page's header says, since a v1 header counts NULLs too.
+ * The stream length is derived from the data size, because the value count in
+ * the page header includes NULLs.
  *
  * Parquet format: Encodings.md, "Byte Stream Split".
  */
@@ -26,7 +27,7 @@ init_split(ValueDecoder *decoder, LakeBytes data)
 	decoder->stride = data.len / decoder->width;
 }
 
-/* passes count values; returns the place of the first one in stream 0 */
+/* Consume count values and return the address of the first in stream 0. */
 static const uint8_t *
 take_split(ValueDecoder *decoder, uint64_t count)
 {
@@ -44,7 +45,7 @@ skip_split(ValueDecoder *decoder, uint64_t count)
 	take_split(decoder, count);
 }
 
-/* values from..count, byte by byte */
+/* Reassemble the values in the range [from, count), one byte at a time. */
 static void
 join_bytes(const uint8_t *streams, size_t stride, size_t width, uint8_t *out,
 		   size_t from, size_t count)
@@ -59,8 +60,8 @@ join_bytes(const uint8_t *streams, size_t stride, size_t width, uint8_t *out,
 #if defined(__SSE2__)
 
 /*
- * GCC leaves loops of eight alone at -O2, and the vectors in memory with them;
- * clang unrolls by itself.
+ * At -O2, GCC needs a pragma to unroll these loops and keep the vectors in
+ * registers.  Clang unrolls them by default.
  */
 #if defined(__clang__)
 #define each(i, end) for (size_t i = 0; i < (end); i++)
@@ -69,9 +70,9 @@ join_bytes(const uint8_t *streams, size_t stride, size_t width, uint8_t *out,
 #endif
 
 /*
- * Sixteen values at a time: interleaving the lower and upper halves of the
- * streams log2(width) = steps times, each time joining stream k with
- * k + width / 2.
+ * Reassemble 16 values at a time with SSE2.  Each of the log2(width) steps
+ * interleaves stream k with stream k + width / 2.  Returns the number of
+ * values done; the caller handles the remainder.
  */
 __attribute__((always_inline))
 static inline size_t
@@ -133,7 +134,7 @@ read_fixed(ValueDecoder *decoder, void *out, uint32_t count)
 	size_t		stride = (size_t) decoder->stride;
 	size_t		done;
 
-	/* constant widths, for which the loops inside are unrolled */
+	/* Pass constant widths so that the inlined loops can be unrolled. */
 	if (decoder->width == 4)
 		done = join_blocks(streams, stride, 4, 2, out, count);
 	else

@@ -1,9 +1,10 @@
 /*
- * The footer: file metadata, row groups and column chunks.
+ * Parsing the Parquet footer, and accessors for its file, row group and
+ * column chunk metadata.
  *
- * What is wrong with a column chunk is said when it is read, not at open, so
- * that the other columns of the file stay readable.  Statistics are kept as
- * they are in the footer and parsed when somebody asks for them.
+ * A column chunk is validated only when a reader starts on it, so that one
+ * bad chunk leaves the other columns readable.  Statistics stay in Thrift
+ * form until requested.  Numeric case labels are Thrift field IDs.
  *
  * Parquet format: README.md, "File format"; parquet.thrift.
  */
@@ -25,7 +26,10 @@
 
 /* ---- column chunks and row groups ---- */
 
-/* where the first page is; writers without dictionary give 0 or data_offset */
+/*
+ * Return the file offset of a chunk's first page.  If there is no dictionary,
+ * writers set dict_offset to either 0 or data_offset.
+ */
 static int64_t
 chunk_start(const ParquetChunk *chunk)
 {
@@ -34,8 +38,9 @@ chunk_start(const ParquetChunk *chunk)
 }
 
 /*
- * A number of what nothing depends on but speed.  Ids that are its today were
- * other fields in files of old writers (Dremio): those are passed over.
+ * Read the offset or length of an optional index or bloom filter.  Ignore
+ * non-integer values, because old writers (Dremio) used these field IDs for
+ * other purposes.
  */
 static void
 read_place(ByteCursor *cursor, const ThriftField *field, int64_t *number)
@@ -251,7 +256,7 @@ read_properties(LakeArena *arena, ByteCursor *cursor,
 	file->property_count = count;
 }
 
-/* the union ColumnOrder: its only member so far is 1, TYPE_ORDER */
+/* Record which leaves declare TYPE_ORDER (member 1 of union ColumnOrder). */
 static void
 read_column_orders(LakeArena *arena, ByteCursor *cursor,
 				   const ThriftField *field, ParquetFile *file)
@@ -287,8 +292,8 @@ throw_encrypted_footer(void)
 }
 
 /*
- * The schema comes before what is checked against it in every file, since the
- * fields of a Thrift struct are written in the order of their ids.
+ * Parse FileMetaData.  Row groups and column orders are checked against the
+ * schema, which precedes them because writers emit fields in ID order.
  */
 static void
 read_file_metadata(LakeArena *arena, ByteCursor *cursor, ParquetFile *file)
@@ -337,7 +342,10 @@ read_file_metadata(LakeArena *arena, ByteCursor *cursor, ParquetFile *file)
 		lake_throw(LAKE_ERROR_CORRUPT, "the footer has no schema");
 }
 
-/* the row groups count; Impala 2.8 wrote files that say 0 rows beside them */
+/*
+ * Check the file's row count against the sum over its row groups.  A count of
+ * 0 is replaced by the sum, since Impala 2.8 wrote 0 for nonempty files.
+ */
 static void
 check_rows(ParquetFile *file)
 {
@@ -357,9 +365,9 @@ check_rows(ParquetFile *file)
 }
 
 /*
- * Offsets are taken as they come as long as they ascend: whatever they say,
- * every group has one place in the file, and no group is before another one
- * that comes first.
+ * Assign each row group a file offset.  An offset that is out of order or out
+ * of range is replaced by the previous one, so that offsets never decrease
+ * even if the footer is wrong.
  */
 static void
 place_row_groups(ParquetFile *file)
@@ -380,8 +388,9 @@ place_row_groups(ParquetFile *file)
 }
 
 /*
- * The footer's bytes, without length and magic.  One read is enough for most
- * files, and often for what lies before the footer, too.
+ * Return the footer's bytes, excluding the length and magic number.  If the
+ * first read covers the whole footer, keep it in parquet->tail, since it
+ * often includes the page indexes too.
  */
 static LakeBytes
 fetch_footer(LakeArena *arena, LakeFile *file, ParquetFile *parquet)
@@ -456,7 +465,7 @@ parquet_file_attach(LakeArena *arena, const ParquetFile *parsed,
 	return parquet;
 }
 
-/* ---- answers ---- */
+/* ---- accessors ---- */
 
 bool
 parquet_written_before(const ParquetFile *file, const char *application,
@@ -494,7 +503,7 @@ chunk_of(const ParquetFile *file, int row_group, int leaf)
 	return &file->row_groups[row_group].chunks[leaf];
 }
 
-/* is it all before the footer? */
+/* Is this a valid byte range that lies entirely before the footer? */
 static bool
 is_in_data(const ParquetFile *file, int64_t offset, int64_t size)
 {
@@ -650,7 +659,7 @@ parquet_row_group_field_bytes(const ParquetFile *file, int row_group,
 		int64_t		size =
 			chunk_of(file, row_group, node->first_leaf + i)->size;
 
-		/* a lie shows when the chunk is read; here it must not overflow */
+		/* Avoid overflow; a bad size is reported when the chunk is read. */
 		if (size > 0 && (uint64_t) size <= file->data_end)
 			bytes += size;
 	}

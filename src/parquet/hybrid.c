@@ -1,9 +1,10 @@
 /*
- * The RLE / bit-packed hybrid: dictionary codes, levels and booleans.
+ * Decoder for the RLE / bit-packed hybrid encoding, used for dictionary
+ * codes, levels and booleans.
  *
- * The input has no count of values; a bit-packed run is padded to a multiple of
- * eight, and some writers cut the padding of the last one off the file.  Hence
- * a run has as many values as its bytes hold, and the user's count decides.
+ * The input does not record its number of values, so the caller decides when
+ * to stop.  Bit-packed runs are padded to a multiple of eight values, but
+ * some writers omit the final padding, so we accept a truncated run.
  *
  * Parquet format: Encodings.md, "Run Length Encoding / Bit-Packing Hybrid".
  */
@@ -18,14 +19,14 @@ hybrid_init(HybridDecoder *decoder, LakeBytes data, int width)
 {
 	memset(decoder, 0, sizeof *decoder);
 	decoder->pos = data.data;
-	/* data without bytes may be NULL, to which C allows no addition */
+	/* Empty input may be a NULL pointer, on which arithmetic is undefined. */
 	decoder->end = data.len == 0 ? data.data : data.data + data.len;
 	decoder->width = width;
 	if (width == 0)
 		decoder->run_left = UINT64_MAX;
 }
 
-/* a run of groups of eight, as far as the bytes reach */
+/* Start a bit-packed run of groups * 8 values, or fewer if the input ends. */
 static void
 begin_packed(HybridDecoder *decoder, uint64_t groups)
 {
@@ -61,13 +62,13 @@ begin_repeated(HybridDecoder *decoder, ByteCursor *cursor, uint64_t count)
 }
 
 /*
- * Makes the next value the first of the current run.  Returns how many values
- * the run has left, 0 at the end of the input.
+ * Start a new run if the current one is exhausted.  Returns the number of
+ * values left in the run, or 0 at the end of the input.
  */
 static uint64_t
 begin_run(HybridDecoder *decoder)
 {
-	/* runs of no values are legal, if pointless */
+	/* Tolerate empty runs. */
 	while (decoder->run_left == 0 && decoder->pos < decoder->end)
 	{
 		ByteCursor	cursor;
@@ -85,7 +86,10 @@ begin_run(HybridDecoder *decoder)
 	return decoder->run_left;
 }
 
-/* the run that holds the next value, of at most count values */
+/*
+ * Return how many of the next count values are available in a single run.
+ * Throws CORRUPT at the end of the input.
+ */
 static size_t
 next_run(HybridDecoder *decoder, uint64_t count)
 {
@@ -96,7 +100,7 @@ next_run(HybridDecoder *decoder, uint64_t count)
 	return (size_t) (left < count ? left : count);
 }
 
-/* passes count values of the current run */
+/* Consume count values of the current run. */
 static void
 advance(HybridDecoder *decoder, uint64_t count)
 {
@@ -125,7 +129,10 @@ fill(uint32_t *out, uint32_t value, size_t count)
 		out[i] = value;
 }
 
-/* count values of the current bit-packed run, which has them */
+/*
+ * Unpack count values without consuming them.  The current bit-packed run
+ * must have that many left.
+ */
 static void
 read_packed(const HybridDecoder *decoder, uint32_t *out, size_t count)
 {

@@ -1,9 +1,9 @@
 /*
- * Repetition and definition levels.
+ * Decoders for repetition and definition levels.
  *
- * Most pages have no NULL, or one level of optionality; both have a shorter way
- * than unpacking levels to integers.  A level above the schema's maximum is
- * CORRUPT here, so that nobody behind has to ask again.
+ * Two common cases avoid unpacking levels into integers: runs without NULLs,
+ * and a maximum level of 1.  Levels above the schema's maximum throw CORRUPT
+ * here, so callers need not check them.
  *
  * Parquet format: Encodings.md, "Run Length Encoding" and "Bit-packed
  * (Deprecated)".
@@ -60,7 +60,7 @@ throw_too_high(const LevelDecoder *decoder, const uint32_t *levels,
 			   max, (unsigned) decoder->max_level);
 }
 
-/* passes count legacy levels, which must be there */
+/* Consume count BIT_PACKED levels and return the bit offset of the first. */
 static uint64_t
 advance_legacy(LevelDecoder *decoder, uint64_t count)
 {
@@ -90,9 +90,9 @@ read_legacy(LevelDecoder *decoder, uint32_t *out, size_t count)
 }
 
 /*
- * At most CHUNK levels, checked.  The array has CHUNK of them; its last block
- * of eight is filled up, so that loops over whole blocks, which compilers turn
- * into vectors, may work on it.
+ * Decode and validate count levels into an array of CHUNK entries.  The
+ * result is zero-padded to a multiple of eight so that the check can be
+ * vectorized.
  */
 static void
 read_chunk(LevelDecoder *decoder, uint32_t *levels, size_t count)
@@ -107,7 +107,10 @@ read_chunk(LevelDecoder *decoder, uint32_t *levels, size_t count)
 	for (size_t i = count; i % 8 != 0; i++)
 		levels[i] = 0;
 
-	/* levels of either kind have at most 16 bits: the sign tells */
+	/*
+	 * Levels fit in 16 bits, so an excessive one sets the difference's top
+	 * bit.
+	 */
 	for (size_t i = 0; i < count; i += 8)
 	{
 		for (size_t k = 0; k < 8; k++)
@@ -141,7 +144,7 @@ levels_read(LevelDecoder *decoder, uint16_t *out, size_t count)
 	}
 }
 
-/* the NULL map of levels of more than one bit, or legacy ones */
+/* Build a NULL map from multi-bit or BIT_PACKED levels. */
 static void
 read_wide_nulls(LevelDecoder *decoder, uint8_t *nulls, size_t count)
 {
@@ -164,7 +167,9 @@ count_zeros(const uint8_t *bytes, size_t count)
 	size_t		ones = 0;
 	size_t		i = 0;
 
-	/* the product's top byte is the sum of a word's bytes, each 0 or 1 */
+	/*
+	 * Each byte is 0 or 1, so the product's top byte is the sum of all eight.
+	 */
 	for (; i + 8 <= count; i += 8)
 		ones += bits_load_u64le(bytes + i) * UINT64_C(0x0101010101010101) >> 56;
 	for (; i < count; i++)

@@ -1,16 +1,19 @@
 /*
- * Lists, maps and structs: rows of a leaf by its levels, and vectors out of the
- * levels of all leaves of a field (Dremel's record assembly, by columns).
+ * Reading lists, maps and structs.  First, each leaf's levels and values are
+ * read for a batch of rows.  Then the levels are converted into nested
+ * vectors with NULL maps and offsets (a columnar form of Dremel record
+ * assembly).
  *
- * A row begins at repetition level 0 and nowhere else; in v1 pages it may go on
- * in the next page.  So a row is known to be complete only when the next level
- * has been seen, or the chunk has ended.
+ * Repetition level 0 starts a row.  A row can span v1 pages, so finding its
+ * end may require opening the next page.
+ *
+ * Parquet format: README.md, "Nested Encoding".
  */
 #include "parquet/parquet_int.h"
 
 #include <string.h>
 
-/* levels decoded at a time; page headers may announce any number */
+/* Levels decoded at a time, so that a page header cannot dictate memory use */
 #define BLOCK_LEVELS	4096
 
 /* ---- levels ---- */
@@ -35,8 +38,9 @@ read_block(LeafReader *leaf)
 }
 
 /*
- * Where in the block the rows asked for end.  started counts the rows that have
- * begun.  *complete: the level there begins a further row.
+ * Return the index in the level block at which the requested rows end, or the
+ * block length if no end is found.  *started counts the rows begun, across
+ * calls.  Sets *complete if the start of the following row was seen.
  */
 static uint32_t
 find_end(const LeafReader *leaf, uint64_t rows, uint64_t *started,
@@ -63,6 +67,7 @@ find_end(const LeafReader *leaf, uint64_t rows, uint64_t *started,
 	return i;
 }
 
+/* Count the non-NULL values between the block position and end. */
 static uint32_t
 count_values(const LeafReader *leaf, uint32_t end)
 {
@@ -73,6 +78,7 @@ count_values(const LeafReader *leaf, uint32_t end)
 	return count;
 }
 
+/* Append the block's levels up to end, and their values, to the batch. */
 static void
 keep_levels(LeafReader *leaf, uint32_t end)
 {
@@ -97,20 +103,23 @@ keep_levels(LeafReader *leaf, uint32_t end)
 }
 
 /*
- * Does the next page, of which nothing was read yet, begin with a new row?
- * True at the end of the chunk.
+ * Return true if the next page is known to start a new row without opening
+ * it, or if the chunk has ended.
  */
 static bool
 is_at_row_border(LeafReader *leaf)
 {
-	/* a page that an index knows begins with a row, which leaf_open checks */
+	/* Indexed pages must start a row; leaf_open() checks this for v1 pages. */
 	if (leaf->node->repeated == 0 || !leaf_has_more(leaf) || leaf->has_sought)
 		return true;
 	leaf_announce(leaf);
 	return leaf->header.type == PAGE_DATA_V2;
 }
 
-/* of the announced page, which begins with a row; v1 headers do not say it */
+/*
+ * Return the row count of the announced page.  Valid only if
+ * is_at_row_border() is true, because v1 headers have no row count.
+ */
 static uint64_t
 announced_rows(const LeafReader *leaf)
 {
@@ -124,7 +133,10 @@ announced_rows(const LeafReader *leaf)
 	return location[1].first_row - location->first_row;
 }
 
-/* passes whole pages of rows that are to be skipped, as far as that is known */
+/*
+ * Skip whole pages whose row counts are known, up to the given number of
+ * rows.  Returns the number of rows still to be skipped.
+ */
 static uint64_t
 skip_pages(LeafReader *leaf, uint64_t rows)
 {
@@ -143,7 +155,10 @@ skip_pages(LeafReader *leaf, uint64_t rows)
 	return rows;
 }
 
-/* moves over rows, keeping their levels and values or not */
+/*
+ * Advance over rows, adding their levels and values to the batch if keep is
+ * set.
+ */
 static void
 consume_rows(LeafReader *leaf, uint64_t rows, bool keep)
 {
@@ -208,8 +223,9 @@ leaf_check_end(const LeafReader *leaf)
 /* ---- vectors ---- */
 
 /*
- * The slots that a field has in its innermost list: one for each level with
- * rep <= repeated and def >= element.
+ * The innermost list or map around a field, or the batch itself at top level.
+ * The field's vector has one slot for each level pair with rep <= repeated
+ * and def >= element.
  */
 typedef struct Scope
 {
@@ -223,6 +239,9 @@ typedef struct Scope
 
 static LakeVector *build(const Scope *scope, const ParquetNode *node);
 
+/*
+ * Return the node's first leaf, whose levels determine its NULLs and offsets.
+ */
 static LeafReader *
 guide_of(const Scope *scope, const ParquetNode *node)
 {
@@ -247,7 +266,7 @@ create_vector(const Scope *scope, const ParquetNode *node)
 	return vector;
 }
 
-/* which slots are below the node's own definition level */
+/* Mark as NULL the slots whose definition level is below node->defined. */
 static void
 build_nulls(const Scope *scope, const ParquetNode *node, LakeVector *vector)
 {
@@ -271,6 +290,10 @@ build_nulls(const Scope *scope, const ParquetNode *node, LakeVector *vector)
 		vector->nulls = nulls;
 }
 
+/*
+ * Fill a primitive vector.  Without NULLs it points directly into the leaf's
+ * sink; otherwise the values are copied and spread out.
+ */
 static void
 build_leaf(const Scope *scope, const ParquetNode *node, LakeVector *vector)
 {
@@ -317,6 +340,7 @@ build_children(const Scope *scope, const ParquetNode *node,
 									parquet_node(node->field.children[i]));
 }
 
+/* Compute the index of each list's first element, plus a final end offset. */
 static void
 build_offsets(const Scope *scope, const ParquetNode *node, LakeVector *vector)
 {
@@ -375,7 +399,9 @@ build_struct(const Scope *scope, const ParquetNode *node, LakeVector *vector)
 		build_nulls(scope, node, vector);
 	else if (node->field.optional)
 	{
-		/* without columns there is nothing that says it is not NULL */
+		/*
+		 * No leaf records whether the struct is present, so treat it as NULL.
+		 */
 		uint8_t    *nulls = lake_alloc_raw(scope->arena, scope->slots);
 
 		if (scope->slots > 0)
@@ -385,7 +411,7 @@ build_struct(const Scope *scope, const ParquetNode *node, LakeVector *vector)
 	build_children(scope, node, vector);
 }
 
-/* as deep as the schema, which PARQUET_MAX_NESTING bounds */
+/* Build a node's vector. PARQUET_MAX_NESTING limits the recursion depth. */
 static LakeVector *
 build(const Scope *scope, const ParquetNode *node)
 {

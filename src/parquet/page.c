@@ -1,9 +1,11 @@
 /*
- * Pages of a column chunk: headers, and bytes as they were before compression.
+ * Fetching the pages of a column chunk: header parsing, checksum
+ * verification, decompression and buffer reuse.
  *
- * The chunk is fetched a window at a time.  Headers follow each other without
- * an index, so every one must be read, but a page that is passed costs no more
- * than its header unless it happened to be fetched with its neighbours.
+ * The chunk is read through a read-ahead buffer, the window.  Without an
+ * offset index, every header must be parsed to find the next one, but skipped
+ * pages are not decompressed.  With an index and a set of wanted rows,
+ * read-ahead also avoids unneeded pages.
  *
  * Parquet format: README.md, "Data Pages"; parquet.thrift, PageHeader.
  */
@@ -15,11 +17,13 @@
 
 #define WINDOW_BYTES		((size_t) 1 << 20)
 #define FIRST_HEADER_BYTES	((size_t) 256)
-/* a header has statistics in it, that is two values of any length */
+/*
+ * Headers can be large, because they may contain minimum and maximum values.
+ */
 #define MAX_HEADER_BYTES	((size_t) 16 << 20)
-/* what is read along to spare a request */
+/* Read through gaps up to this size rather than issue another request. */
 #define GAP_BYTES			((uint64_t) 64 << 10)
-/* pages kept for reuse; a vector seldom spans more */
+/* Page buffers kept for reuse; a vector seldom spans more pages. */
 #define MAX_SPARE_PAGES		2
 
 void
@@ -45,7 +49,7 @@ page_stream_begin(PageStream *stream, LakeFile *file, int32_t codec,
 	stream->window_len = 0;
 }
 
-/* is any row of the page wanted? */
+/* Does the page overlap any of the wanted row ranges? */
 static bool
 is_wanted(const PageStream *stream, uint32_t page)
 {
@@ -55,7 +59,7 @@ is_wanted(const PageStream *stream, uint32_t page)
 	int			low = 0;
 	int			high = stream->wanted.count;
 
-	/* the first range that ends after the page's first row */
+	/* Find the first range that ends after the page's first row. */
 	while (low < high)
 	{
 		int			middle = low + (high - low) / 2;
@@ -68,7 +72,10 @@ is_wanted(const PageStream *stream, uint32_t page)
 	return low < stream->wanted.count && ranges[low].first < end;
 }
 
-/* the first page that begins at offset or after it, or the count of pages */
+/*
+ * Return the first page starting at or after offset, or the page count if
+ * none.
+ */
 static uint32_t
 page_at(const OffsetIndex *index, uint64_t offset)
 {
@@ -88,8 +95,9 @@ page_at(const OffsetIndex *index, uint64_t offset)
 }
 
 /*
- * How many bytes to fetch at offset when len are needed: up to a window, as far
- * as they are wanted.
+ * Choose how many bytes to fetch at offset when len are required.  Read ahead
+ * up to WINDOW_BYTES in total, stopping early if the offset index shows that
+ * the following pages are not wanted.
  */
 static size_t
 fetch_size(const PageStream *stream, uint64_t offset, size_t len)
@@ -103,7 +111,7 @@ fetch_size(const PageStream *stream, uint64_t offset, size_t len)
 	limit += offset;
 	if (index == NULL || stream->wanted.count == 0)
 		return (size_t) (limit - offset);
-	/* the dictionary is in front of the pages */
+	/* Include the dictionary, which precedes the first data page. */
 	if (offset < index->pages[0].offset && end < index->pages[0].offset)
 		end = index->pages[0].offset;
 	for (uint32_t i = page_at(index, offset); i < index->count &&
@@ -125,8 +133,9 @@ page_stream_is_ahead(const PageStream *stream)
 }
 
 /*
- * The chunk's bytes at offset; there are at least len of them in the window,
- * which the caller knows to be in the chunk.
+ * Make len bytes at a file offset available in the window and return a
+ * pointer to them, valid until the next call.  The range must lie within the
+ * chunk.
  */
 static const uint8_t *
 window_at(PageStream *stream, uint64_t offset, size_t len)
@@ -247,7 +256,7 @@ read_data_header_v2(ByteCursor *cursor, PageHeader *header)
 	}
 }
 
-/* the part of the header that is about one type of page, by its field id */
+/* Thrift field ID and parser of each page type's specific header */
 static const struct
 {
 	int32_t		id;
@@ -360,9 +369,9 @@ page_stream_next(PageStream *stream, PageHeader *header)
 	return true;
 }
 
-/* ---- bytes ---- */
+/* ---- page contents ---- */
 
-/* what the limit counts */
+/* Free a page's buffer and deduct it from the reader's held_bytes. */
 static void
 give_bytes_back(PageStream *stream, Page *page)
 {
@@ -374,6 +383,9 @@ give_bytes_back(PageStream *stream, Page *page)
 	page->capacity = 0;
 }
 
+/*
+ * Get a buffer for size bytes plus zeroed slack, reusing a spare if possible.
+ */
 static Page *
 take_page(PageStream *stream, size_t size)
 {
@@ -404,7 +416,10 @@ take_page(PageStream *stream, size_t size)
 	return page;
 }
 
-/* the levels of a v2 page are never compressed and come first */
+/*
+ * Decompress or copy the stored page into bytes.  The levels at the start of
+ * a v2 page are never compressed.
+ */
 static void
 unpack_page(PageStream *stream, const PageHeader *header,
 			const uint8_t *stored, uint8_t *bytes)
@@ -416,7 +431,7 @@ unpack_page(PageStream *stream, const PageHeader *header,
 
 	if (levels > 0)
 		memcpy(bytes, stored, levels);
-	/* a page of NULLs has no values, and writers store them as nothing */
+	/* An all-NULL page may have no compressed stream at all. */
 	if (dst_size == 0)
 		return;
 	if (stream->codec != CODEC_NONE &&

@@ -1,10 +1,11 @@
 /*
- * The page index: where the data pages of a chunk are, and their bounds.
+ * Reading and validating the page index, which consists of the offset index
+ * (page locations) and the column index (page bounds and NULL counts).
  *
- * Nothing depends on an index but speed, so whatever is wrong with one makes it
- * absent, down to bytes that are not Thrift at all: tools that copy row groups
- * have left places behind at which something else is.  A wrong bound loses
- * rows, so the bounds are held against the footer's, too.
+ * An index is only an optimization, so an invalid one is ignored rather than
+ * reported.  That includes invalid Thrift data, since tools that copy row
+ * groups have left stale index offsets behind.  Wrong bounds would make scans
+ * miss rows, so they are also checked against the footer's statistics.
  *
  * Parquet format: PageIndex.md; parquet.thrift, ColumnIndex and OffsetIndex.
  */
@@ -12,11 +13,11 @@
 
 #include <string.h>
 
-/* what an entry takes in the file at least, which bounds what we allocate */
+/* Minimum encoded size of an entry, used to limit allocations */
 #define MIN_LOCATION_BYTES	7
 #define MIN_BOUNDS_BYTES	3
 
-/* the enum BoundaryOrder */
+/* enum BoundaryOrder in parquet.thrift */
 enum
 {
 	BOUNDARY_UNORDERED,
@@ -28,16 +29,16 @@ struct ParquetPageIndex
 {
 	const ParquetNode *node;
 	const OffsetIndex *pages;
-	/* a page each */
+	/* arrays with one entry per page */
 	uint8_t    *values;			/* min and max, in the field's layout */
-	uint8_t		(*nulls)[2];	/* 1: there is no such bound */
-	int64_t    *null_counts;	/* -1 unknown */
+	uint8_t		(*nulls)[2];	/* 1 if that bound is missing */
+	int64_t    *null_counts;	/* -1 if unknown */
 };
 
-/* the same, while it is read */
+/* A parsed ColumnIndex, before its bounds are decoded and validated */
 typedef struct RawColumnIndex
 {
-	uint32_t	count;			/* pages of the offset index */
+	uint32_t	count;			/* page count from the offset index */
 	int64_t		order;
 	uint8_t    *is_null;
 	LakeBytes  *mins;
@@ -45,7 +46,10 @@ typedef struct RawColumnIndex
 	int64_t    *null_counts;	/* NULL: absent */
 } RawColumnIndex;
 
-/* ---- Thrift that was found to be whole, without a throw ---- */
+/*
+ * These readers take input that has passed thrift_is_struct().  They return
+ * false, rather than throw, on an unexpected type or list length.
+ */
 
 static bool
 is_integer(int type)
@@ -62,7 +66,7 @@ read_integer(ByteCursor *cursor, const ThriftField *field, int64_t *value)
 	return true;
 }
 
-/* a list of count elements; *type is that of each */
+/* Read a list header into *item; false unless there are count elements. */
 static bool
 open_list(ByteCursor *cursor, const ThriftField *field, uint32_t count,
 		  ThriftField *item)
@@ -112,7 +116,7 @@ read_binaries(ByteCursor *cursor, const ThriftField *field, uint32_t count,
 	return true;
 }
 
-/* ---- where the pages are ---- */
+/* ---- offset index ---- */
 
 static bool
 read_location(ByteCursor *cursor, PageLocation *location)
@@ -179,7 +183,10 @@ parse_offset_index(LakeArena *arena, LakeBytes bytes, OffsetIndex *index)
 	return index->pages != NULL;
 }
 
-/* one page after the other, in the chunk and in the row group */
+/*
+ * Check that pages are ordered and disjoint, lie within bytes [start, end),
+ * and have first rows that increase from 0 within the row group.
+ */
 static bool
 locations_are_sound(const OffsetIndex *index, uint64_t start, uint64_t end,
 					uint64_t rows)
@@ -199,10 +206,11 @@ locations_are_sound(const OffsetIndex *index, uint64_t start, uint64_t end,
 }
 
 /*
- * Rows of a list may go on in the next page when there is no index, and some
- * writers have given indexes to such pages, or have counted elements for rows
- * (ClickHouse before 25.7, arrow-go before 18.7).  Only the rows that a page
- * has can be checked, not those before it, so the writer must be known.
+ * Can the offset index's row numbers be trusted for this leaf? For repeated
+ * leaves, some writers have indexed pages that split a row, or counted
+ * elements instead of rows (ClickHouse before 25.7, arrow-go before 18.7).
+ * We cannot verify pages that we skip, so accept only writers known to be
+ * correct.
  */
 static bool
 writer_counts_rows(const ParquetFile *file, const ParquetNode *leaf)
@@ -257,7 +265,7 @@ offset_index_find(const OffsetIndex *index, uint64_t row)
 	uint32_t	low = 0;
 	uint32_t	high = index->count;
 
-	/* the last page that does not begin after row */
+	/* Find the last page that starts at or before row. */
 	while (high - low > 1)
 	{
 		uint32_t	middle = low + (high - low) / 2;
@@ -270,7 +278,7 @@ offset_index_find(const OffsetIndex *index, uint64_t row)
 	return low;
 }
 
-/* ---- bounds of the pages ---- */
+/* ---- column index ---- */
 
 static bool
 parse_column_index(LakeArena *arena, LakeBytes bytes, RawColumnIndex *raw)
@@ -317,7 +325,7 @@ parse_column_index(LakeArena *arena, LakeBytes bytes, RawColumnIndex *raw)
 				thrift_skip(&cursor, &field);
 		}
 	}
-	/* all but the NULL counts must be there */
+	/* Fields 1 to 4 are required; null_counts is optional. */
 	return is_sound && (seen & 0x1e) == 0x1e;
 }
 
@@ -329,8 +337,8 @@ page_rows(const OffsetIndex *pages, uint32_t page)
 }
 
 /*
- * Takes the NULL counts, which must agree with the pages that are said to be
- * NULL altogether, and with the footer's count (-1: not known).
+ * Store or infer each page's NULL count.  Returns false if the counts
+ * contradict the all-NULL flags or total, the footer's count (-1 if unknown).
  */
 static bool
 take_null_counts(ParquetPageIndex *index, const RawColumnIndex *raw,
@@ -362,6 +370,7 @@ take_null_counts(ParquetPageIndex *index, const RawColumnIndex *raw,
 		(raw->null_counts != NULL ? sum == total : sum <= total);
 }
 
+/* Return a pointer to a page's minimum (side 0) or maximum (side 1). */
 static const void *
 bound_of(const ParquetPageIndex *index, uint32_t page, int side)
 {
@@ -370,7 +379,7 @@ bound_of(const ParquetPageIndex *index, uint32_t page, int side)
 	return index->values + (2 * (size_t) page + (size_t) side) * width;
 }
 
-/* are the bounds in the order that the index says they are in? */
+/* Do the page bounds follow the declared boundary order? */
 static bool
 order_is_kept(const ParquetPageIndex *index, int64_t order)
 {
@@ -402,9 +411,10 @@ order_is_kept(const ParquetPageIndex *index, int64_t order)
 }
 
 /*
- * Do the pages' bounds agree with those of the row group?  All of them lie
- * within these, and of types whose bounds are never cut or widened, one page
- * has each.
+ * Check the page bounds against the row group's.  Each page's range must lie
+ * within the row group's range, or merely overlap it for byte arrays.  For
+ * types with exact bounds, the row group's minimum and maximum must each be
+ * reached by some page.
  */
 static bool
 bounds_agree(const ParquetPageIndex *index, const ParquetStatistics *whole)
@@ -425,7 +435,7 @@ bounds_agree(const ParquetPageIndex *index, const ParquetStatistics *whole)
 
 		if (index->nulls[i][0] || index->nulls[i][1])
 			continue;
-		/* cut bounds of a page may be beyond those of the group */
+		/* Truncated page bounds can be wider than the row group's. */
 		if (bounds_are_inverted(field, min, outer + width) ||
 			bounds_are_inverted(field, outer, max))
 			return false;
@@ -463,6 +473,7 @@ null_pages_agree(const RawColumnIndex *raw, const ParquetStatistics *whole)
 	return has_values || !(whole->has_min || whole->has_max);
 }
 
+/* Decode all page bounds; return false if any is invalid or out of order. */
 static bool
 take_bounds(ParquetPageIndex *index, const RawColumnIndex *raw)
 {
@@ -480,6 +491,7 @@ take_bounds(ParquetPageIndex *index, const RawColumnIndex *raw)
 	return order_is_kept(index, raw->order);
 }
 
+/* Fill index from raw; return false if any consistency check fails. */
 static bool
 take_column_index(const ParquetFile *file, LakeArena *arena, int row_group,
 				  const RawColumnIndex *raw, ParquetPageIndex *index)
@@ -500,7 +512,7 @@ take_column_index(const ParquetFile *file, LakeArena *arena, int row_group,
 		 (take_bounds(index, raw) && bounds_agree(index, &whole)));
 }
 
-/* ---- the contract ---- */
+/* ---- public functions ---- */
 
 ParquetPageIndex *
 parquet_page_index_read(const ParquetFile *file, LakeArena *arena,

@@ -1,12 +1,16 @@
 /*
- * Parquet files: footer, schema, statistics, and column vectors out of row
- * groups.
+ * Public interface for reading and writing Parquet files: footer, schema,
+ * statistics, page indexes, bloom filters and column vectors.
  *
- * The schema is given in normalised shape: whatever legacy list or map layout a
- * writer chose, a list is one child, a map two, and the vectors have the same
- * shape.  Values come in the layout of their physical type; only decimals and
- * half floats are converted (see ParquetField.layout), everything else the
- * logical type says is left to the reader's user.
+ * Schemas and vectors are normalized: a list has one child and a map has two,
+ * whichever legacy layout the file uses.  Values keep their physical
+ * representation, except for decimals and half-precision floats (see
+ * ParquetField.layout).  The caller interprets all other logical types.
+ *
+ * A "leaf" is a primitive field, which Parquet stores as one column chunk per
+ * row group.  Row groups, columns, pages and rows are numbered from 0, and
+ * callers must pass valid numbers.  Functions that access the file can throw
+ * I/O errors in addition to the errors listed here.
  */
 #ifndef LAKE_PARQUET_H
 #define LAKE_PARQUET_H
@@ -46,7 +50,7 @@ typedef enum ParquetLogical
 	PARQUET_LOGICAL_UNKNOWN,	/* always NULL */
 	PARQUET_LOGICAL_GEOMETRY,
 	PARQUET_LOGICAL_GEOGRAPHY,
-	/* of groups */
+	/* annotations of groups */
 	PARQUET_LOGICAL_LIST,
 	PARQUET_LOGICAL_MAP,
 	PARQUET_LOGICAL_VARIANT
@@ -62,35 +66,36 @@ typedef enum ParquetUnit
 typedef enum ParquetShape
 {
 	PARQUET_PRIMITIVE,
-	PARQUET_STRUCT,				/* any number of children, also none */
-	PARQUET_LIST,				/* children[0] the element */
-	PARQUET_MAP					/* children[0] key, children[1] value; a map
-								 * without values has one child */
+	PARQUET_STRUCT,				/* zero or more children */
+	PARQUET_LIST,				/* children[0] is the element */
+	PARQUET_MAP					/* children are the key and, if the file
+								 * stores one, the value */
 } ParquetShape;
 
 typedef struct ParquetField ParquetField;
 struct ParquetField
 {
 	const char *name;
-	int32_t		field_id;		/* -1: the file gives none */
+	int32_t		field_id;		/* -1 if the file has none */
 	ParquetShape shape;
-	bool		optional;		/* may be NULL */
+	bool		optional;		/* field is nullable */
 	ParquetLogical logical;
 	/* PARQUET_PRIMITIVE only */
 	ParquetPhysical physical;
-	int32_t		type_length;	/* bytes, of FIXED_LEN_BYTE_ARRAY */
-	int32_t		precision;		/* of DECIMAL */
+	int32_t		type_length;	/* FIXED_LEN_BYTE_ARRAY size in bytes */
+	int32_t		precision;		/* for DECIMAL */
 	int32_t		scale;
-	ParquetUnit unit;			/* of TIME, TIMESTAMP */
+	ParquetUnit unit;			/* for TIME and TIMESTAMP */
 	bool		utc;
-	int32_t		bits;			/* of INTEGER */
+	int32_t		bits;			/* for INTEGER */
 	bool		is_signed;
-	int			leaf;			/* column index in a row group, -1 if nested */
+	int			leaf;			/* column chunk index; -1 for a group */
 
 	/*
-	 * Layout of the vectors: BOOL, I32, I64, F32, F64 by physical type;
-	 * FLOAT16 is F32; DECIMAL over bytes is I64 up to precision 18, else
-	 * I128; INT96 and other bytes are BYTES.
+	 * Vector layout.  Booleans and numbers use BOOL, I32, I64, F32 or F64,
+	 * following the physical type.  FLOAT16 uses F32.  A DECIMAL stored as a
+	 * byte array uses I64 up to precision 18, and I128 above that.  INT96 and
+	 * other byte arrays use BYTES.
 	 */
 	VectorLayout layout;
 	int			child_count;
@@ -100,83 +105,108 @@ struct ParquetField
 
 typedef struct ParquetFile ParquetFile;
 
-/* limits, all LAKE_ERROR_LIMIT when exceeded */
+/* Exceeding any of these limits throws LAKE_ERROR_LIMIT. */
 #define PARQUET_MAX_FOOTER_BYTES	((size_t) 256 << 20)
 #define PARQUET_MAX_PAGE_BYTES		((size_t) 512 << 20)
-/* of all pages that a reader holds at a time, decompressed */
+/* total size of one reader's buffers for decompressed pages */
 #define PARQUET_MAX_HELD_BYTES		((uint64_t) 2 << 30)
 #define PARQUET_MAX_SCHEMA_NODES	100000
 #define PARQUET_MAX_NESTING			200
-/* elements of lists, NULLs and empty lists included, a read and leaf */
+/* list elements per leaf in one read, counting NULLs and empty lists */
 #define PARQUET_MAX_BATCH_LEVELS	((uint32_t) 1 << 27)
 
 /*
- * Reads and checks the footer.  CORRUPT for broken files, UNSUPPORTED for
- * encrypted footers.  The file is borrowed and stays open.
+ * Read and validate the footer (parquet.thrift, FileMetaData).  The result is
+ * allocated in arena and borrows file, which the caller must keep open.
+ * Throws CORRUPT for a malformed footer, UNSUPPORTED for an encrypted footer
+ * or unknown physical type, and LIMIT for an oversized footer or schema.
  */
 extern ParquetFile *parquet_file_open(LakeArena *arena, LakeFile *file);
 
 /*
- * A file whose footer was parsed before, when it was opened by another handle;
- * parsed is borrowed.
+ * Reuse a parsed footer with another handle on that file, without any I/O.
+ * Returns a shallow copy in arena; parsed and file must outlive it.
  */
 extern ParquetFile *parquet_file_attach(LakeArena *arena,
 										const ParquetFile *parsed,
 										LakeFile *file);
+
+/* Return the total number of rows in all row groups. */
 extern int64_t parquet_file_rows(const ParquetFile *file);
+
+/* Return the number of row groups. */
 extern int	parquet_file_row_groups(const ParquetFile *file);
 
-/* top-level fields in file order */
+/*
+ * Return the number of top-level fields and point *fields at them, in schema
+ * order.  The array belongs to file.
+ */
 extern int	parquet_file_fields(const ParquetFile *file,
 								const ParquetField *const **fields);
 
-/* does any field, at any depth, have a field id? */
+/* Return true if any field, at any depth, has a field ID. */
 extern bool parquet_file_has_field_ids(const ParquetFile *file);
 
-/* NULL when absent */
+/*
+ * Look up key in the footer's key-value metadata.  Returns a string owned by
+ * file, or NULL if the key is absent.
+ */
 extern const char *parquet_file_metadata(const ParquetFile *file,
 										 const char *key);
+
+/* Return the writer's name and version (owned by file), or NULL if absent. */
 extern const char *parquet_file_created_by(const ParquetFile *file);
 
+/* Return the number of rows in a row group. */
 extern int64_t parquet_row_group_rows(const ParquetFile *file, int row_group);
 
-/* rows of all groups before it */
+/* Return the position in the file of a row group's first row. */
 extern int64_t parquet_row_group_first_row(const ParquetFile *file,
 										   int row_group);
 
 /*
- * Where the group's first page begins, as far as the footer can be believed:
- * in the file's data, and never before the groups that precede it.
+ * Return the byte offset of a row group's first page.  An offset that is out
+ * of order or beyond the data is replaced by the previous group's (0 for the
+ * first group), so the results never decrease.
  */
 extern int64_t parquet_row_group_offset(const ParquetFile *file,
 										int row_group);
 
-/* bytes of a top-level field's column chunks (compressed) */
+/*
+ * Return the compressed size in bytes of a field's column chunks in a row
+ * group.  Chunks with an impossible size count as zero.
+ */
 extern int64_t parquet_row_group_field_bytes(const ParquetFile *file,
 											 int row_group,
 											 const ParquetField *field);
 
 /*
- * What the footer says of a primitive field that is not inside a list or map,
- * as far as it can be believed: bounds of types, orders or writers known to be
- * wrong are not given, nor are bounds with min > max.
+ * Row group or page statistics for a leaf that is not inside a list or map.
+ * Unreliable bounds are omitted, for example if their sort order is undefined
+ * or min > max.
  */
 typedef struct ParquetStatistics
 {
 	int64_t		value_count;	/* rows, NULLs included */
-	int64_t		null_count;		/* -1 unknown */
+	int64_t		null_count;		/* -1 if unknown */
 
 	/*
-	 * A vector of two values in the field's layout, min and max; an absent
-	 * one is NULL.  Text and binary bounds may be truncated: min is a lower,
-	 * max an upper bound.  NaNs are outside of the bounds of floating-point
-	 * numbers: a row group may have some whatever max says.
+	 * Minimum and maximum, as a two-element vector in the field's layout; a
+	 * missing bound is NULL.  String and binary bounds may be truncated, so
+	 * they need not occur in the data.  Floating-point bounds ignore NaN,
+	 * which may be present regardless of them.
 	 */
 	LakeVector	bounds;
 	bool		has_min;
 	bool		has_max;
 } ParquetStatistics;
 
+/*
+ * Fill *statistics from the footer (parquet.thrift, Statistics).  The bounds
+ * are allocated in arena, but byte arrays point into the footer.  Throws
+ * CORRUPT for malformed Thrift data, and INTERNAL unless field is a leaf
+ * outside any list or map.
+ */
 extern void parquet_statistics_get(const ParquetFile *file, LakeArena *arena,
 								   int row_group, const ParquetField *field,
 								   ParquetStatistics *statistics);
@@ -184,53 +214,70 @@ extern void parquet_statistics_get(const ParquetFile *file, LakeArena *arena,
 /* ---- page index and bloom filters ---- */
 
 /*
- * The page index of one leaf in a row group: bounds and first rows of its data
- * pages.  Bounds are believed as those of the footer are; a file without an
- * index, or with one that contradicts itself or the footer, has none.
+ * Page index of one column chunk: the first row and the statistics of each
+ * data page.  Parquet format: PageIndex.md.
  */
 typedef struct ParquetPageIndex ParquetPageIndex;
 
-/* of one leaf and kind in a row group; an index above it counts for none */
+/* A column index or offset index larger than this is ignored. */
 #define PARQUET_MAX_INDEX_BYTES		((size_t) 4 << 20)
 
-/* NULL: there is none.  Read from the file now, on arena. */
+/*
+ * Read a field's page index into arena.  Returns NULL if the index is
+ * missing, too large, malformed or inconsistent with the footer, or if field
+ * is not a leaf outside any list or map.
+ */
 extern ParquetPageIndex *parquet_page_index_read(const ParquetFile *file,
 												 LakeArena *arena,
 												 int row_group,
 												 const ParquetField *field);
+
+/* Return the number of data pages, which is at least 1. */
 extern int	parquet_page_index_count(const ParquetPageIndex *index);
 
-/* the first row of a page in its row group; of count: the row group's rows */
+/*
+ * Return a page's first row, relative to the row group.  If page equals the
+ * page count, return the number of rows in the row group.
+ */
 extern int64_t parquet_page_index_row(const ParquetPageIndex *index, int page);
 
-/* value_count is the page's rows */
+/*
+ * Fill *statistics for one page; value_count is its number of rows.  The
+ * bounds point into index, and arena is unused.
+ */
 extern void parquet_page_index_statistics(const ParquetPageIndex *index,
 										  LakeArena *arena, int page,
 										  ParquetStatistics *statistics);
 
 /*
- * A split-block bloom filter of one leaf in a row group; NULL when there is
- * none, or none that we can read.  A filter above PARQUET_MAX_BLOOM_BYTES
- * counts for none.  Its blocks are read when they are asked for.
+ * Split-block bloom filter of one column chunk.  Parquet format:
+ * BloomFilter.md.
  */
 typedef struct ParquetBloom ParquetBloom;
 
 #define PARQUET_MAX_BLOOM_BYTES		((size_t) 128 << 20)
 
+/*
+ * Open a leaf's bloom filter.  The result is allocated in arena and borrows
+ * file, from which blocks are read on demand.  Returns NULL if the filter is
+ * missing, malformed, of an unknown kind or larger than
+ * PARQUET_MAX_BLOOM_BYTES.
+ */
 extern ParquetBloom *parquet_bloom_read(const ParquetFile *file,
 										LakeArena *arena, int row_group,
 										const ParquetField *field);
 
 /*
- * False: surely absent.  value is in the PLAIN encoding of the leaf's physical
- * type (bytes without their length).
+ * Return false if value is definitely absent from the column chunk.  value
+ * must be PLAIN-encoded for the leaf's physical type, without a length prefix
+ * for byte arrays.  May read from the file.
  */
 extern bool parquet_bloom_may_contain(ParquetBloom *bloom, LakeBytes value);
 
 /*
- * Reads the rows of one row group after the other.  Each column (a top-level
- * field) has its own position and advances alone; its pages are fetched and
- * decompressed when rows of them are read, not when they are skipped.
+ * A reader returns column vectors from one row group at a time.  Each column
+ * (a top-level field) advances independently.  Pages are fetched and
+ * decompressed on demand, so skipping rows is cheap.
  */
 typedef struct ParquetReader ParquetReader;
 
@@ -238,15 +285,23 @@ typedef struct ParquetReaderCounters
 {
 	uint64_t	pages_read;
 	uint64_t	pages_skipped;	/* never decompressed */
-	uint64_t	held_bytes;		/* in pages, now */
+	uint64_t	held_bytes;		/* current size of page buffers */
 } ParquetReaderCounters;
 
+/*
+ * Create a reader in arena for the given top-level fields of file, which must
+ * outlive it.  Later calls identify a column by its index in columns.
+ */
 extern ParquetReader *parquet_reader_create(LakeArena *arena,
 											const ParquetFile *file,
 											const ParquetField *const *columns,
 											int column_count);
 
-/* starts a row group; vectors of the former one become invalid */
+/*
+ * Position all columns at the start of a row group, invalidating earlier
+ * vectors.  Throws CORRUPT for invalid column chunk metadata, and UNSUPPORTED
+ * for a chunk that needs an unsupported feature such as encryption.
+ */
 extern void parquet_reader_begin(ParquetReader *reader, int row_group);
 
 /* rows first .. end - 1 of a row group */
@@ -257,79 +312,95 @@ typedef struct ParquetRows
 } ParquetRows;
 
 /*
- * The same for a caller who will read rows of these ranges only, which ascend
- * and do not overlap: where there is an offset index, pages without any of them
- * are not even fetched.  The ranges are borrowed until the next begin.
+ * Start a row group as parquet_reader_begin() does, declaring that only the
+ * given row ranges will be read (all rows if count is 0).  With an offset
+ * index, this avoids fetching unneeded pages.  The caller must still skip the
+ * rows between ranges.  The ranges must be sorted and disjoint, and are
+ * borrowed until the next row group begins.
  */
 extern void parquet_reader_begin_rows(ParquetReader *reader, int row_group,
 									  const ParquetRows *ranges, int count);
 
-/* ends the row group: pages that were not reached count as skipped */
+/*
+ * Finish the current row group, if any.  Where an offset index was loaded,
+ * the remaining pages are counted as skipped.
+ */
 extern void parquet_reader_end(ParquetReader *reader);
 
 /*
- * The next rows of a column.  count must not pass the row group's end.  The
- * vector is owned by the reader and valid until the next read or skip of the
- * same column or the next begin; dictionaries are valid until the next begin.
+ * Read the next count rows of a column.  The vector belongs to the reader and
+ * is valid until that column is next read or skipped, or another row group
+ * begins.  Its dictionaries remain valid until another row group begins.
+ *
+ * Throws CORRUPT, UNSUPPORTED or LIMIT if a page cannot be decoded, and
+ * INTERNAL if fewer than count rows remain in the row group.
  */
 extern const LakeVector *parquet_reader_read(ParquetReader *reader, int column,
 											 uint32_t count);
+
+/*
+ * Skip count rows of a column; the work is deferred until its next read.
+ * Throws INTERNAL if fewer than count rows remain in the row group.
+ */
 extern void parquet_reader_skip(ParquetReader *reader, int column,
 								uint64_t count);
 
-/* rows of the column passed in this row group so far */
+/* Return the number of rows a column has read or skipped in this row group. */
 extern uint64_t parquet_reader_position(const ParquetReader *reader,
 										int column);
+
+/* Return the reader's live counters, which cover all row groups so far. */
 extern const ParquetReaderCounters *parquet_reader_counters(
 															const ParquetReader *reader);
 
-/* ---- parquet_writer.c ---- */
+/* ---- writing ---- */
 
 /*
- * Memory that no writer needs between calls: the states of codecs, and some
- * pages' worth of buffers.  Any number of writers share it.
+ * Codec state and page buffers that a writer needs only during a call.  Any
+ * number of writers can share one workspace.
  */
 typedef struct ParquetWorkspace ParquetWorkspace;
 
+/* Create a workspace in arena, which must outlive the writers that use it. */
 extern ParquetWorkspace *parquet_workspace_create(LakeArena *arena);
 
 typedef struct ParquetWriterOptions
 {
-	ParquetWorkspace *workspace;	/* NULL: the writer has its own */
+	ParquetWorkspace *workspace;	/* NULL to create a private one */
 	LakeCodec	codec;
 	int32_t		level;
-	uint64_t	row_group_bytes;	/* encoded and compressed, about */
-	size_t		page_bytes;		/* before compression, about */
-	uint32_t	page_rows;		/* at most */
-	size_t		dictionary_bytes;	/* of a column's dictionary, at most; 0:
-									 * no dictionaries */
+	uint64_t	row_group_bytes;	/* target size after compression */
+	size_t		page_bytes;		/* target size before compression */
+	uint32_t	page_rows;		/* maximum rows per page */
+	size_t		dictionary_bytes;	/* size limit per dictionary; 0 disables
+									 * dictionaries */
 	const char *created_by;
-	int			metadata_count; /* pairs */
+	int			metadata_count; /* number of key-value pairs */
 	const char *const *metadata;	/* key, value, key, value, ... */
 
 	/*
-	 * One a leaf in order of the schema; NULL: no bloom filters.  Booleans
-	 * and half floats never get one.
+	 * One flag per leaf, in schema order, requesting a bloom filter; NULL for
+	 * none.  Ignored for booleans and half-precision floats.
 	 */
 	const bool *bloom;
 	double		bloom_fpp;
-	size_t		bloom_max_bytes;	/* a filter and row group */
+	size_t		bloom_max_bytes;	/* size limit per filter */
 } ParquetWriterOptions;
 
-/* what a leaf's values were; on the writer's arena */
+/* Whole-file statistics for one leaf, allocated in the writer's arena */
 typedef struct ParquetLeafTotals
 {
 	const ParquetField *field;
 	int64_t		size;			/* compressed bytes, headers included */
 	int64_t		value_count;	/* values, NULLs included */
 	int64_t		null_count;
-	int64_t		nan_count;		/* floats; 0 for the others */
+	int64_t		nan_count;		/* 0 unless floating-point */
 
 	/*
-	 * A vector of two values in the field's layout: the least and the
-	 * greatest, whole, NULL and NaN aside, bytes unsigned, decimals by value;
-	 * a zero is -0.0 as a minimum and 0.0 as a maximum.  Only of leaves
-	 * outside of lists and maps.
+	 * Untruncated minimum and maximum, as a two-element vector in the field's
+	 * layout, ignoring NULL and NaN.  Bytes compare as unsigned, decimals
+	 * numerically.  A zero minimum is -0.0 and a zero maximum is +0.0.  Not
+	 * available for leaves inside lists or maps.
 	 */
 	LakeVector	bounds;
 	bool		has_bounds;
@@ -338,20 +409,21 @@ typedef struct ParquetLeafTotals
 typedef struct ParquetTotals
 {
 	int64_t		row_count;
-	int64_t		size;			/* of the file */
+	int64_t		size;			/* file size in bytes */
 	int			row_group_count;
-	const int64_t *row_group_offsets;	/* first pages, ascending */
+	const int64_t *row_group_offsets;	/* in bytes, ascending */
 	int			leaf_count;
-	const ParquetLeafTotals *leaves;	/* in order of the schema */
+	const ParquetLeafTotals *leaves;	/* in schema order */
 } ParquetTotals;
 
 typedef struct ParquetWriter ParquetWriter;
 
 /*
- * Begins a file.  fields are top-level ones, of which name, field_id, shape,
- * optional, logical, physical with what belongs to it, and children count; they
- * and options are borrowed.  Lists and maps get the three-level layout.
- * Throws UNSUPPORTED for what has no place in a file: a struct without fields.
+ * Create a writer in arena for count top-level fields.  The caller sets each
+ * field's name, field_id, shape, optional, children, and logical and physical
+ * types with their parameters.  output, fields and options are borrowed.
+ * Lists and maps use the three-level layout of LogicalTypes.md.  Throws
+ * UNSUPPORTED for a struct with no fields.
  */
 extern ParquetWriter *parquet_writer_create(LakeArena *arena,
 											LakeOutput *output,
@@ -360,32 +432,35 @@ extern ParquetWriter *parquet_writer_create(LakeArena *arena,
 											const ParquetWriterOptions *options);
 
 /*
- * Adds the selected rows (selection NULL: rows 0 .. count - 1): one vector a
- * top-level field, as parquet_reader_read gives it (layout as ParquetField.layout
- * describes; decimals over bytes are I64 or I128).  Throws INTERNAL for a NULL in
- * a required field, LIMIT for a value that makes a page larger than
- * PARQUET_MAX_PAGE_BYTES, and at the end of a page, at the latest in finish,
- * OUT_OF_RANGE for a decimal beyond its precision.
+ * Append the count rows whose indexes are in selection, or the first count
+ * rows if selection is NULL.  columns has one vector per top-level field,
+ * laid out as described at ParquetField.layout.
+ *
+ * Throws INTERNAL for a NULL in a required field, and LIMIT if a value makes
+ * a page exceed PARQUET_MAX_PAGE_BYTES.  A decimal that exceeds its precision
+ * throws OUT_OF_RANGE when its page is completed, which can be as late as
+ * parquet_writer_finish().
  */
 extern void parquet_writer_write(ParquetWriter *writer,
 								 const LakeVector *const *columns,
 								 const uint32_t *selection, uint32_t count);
 
-/* bytes in the file so far, with what is not written yet */
+/* Estimate the file size so far in bytes, including buffered rows. */
 extern uint64_t parquet_writer_size(const ParquetWriter *writer);
 
 /*
- * Bytes of memory for rows that are not written yet, all that flush gives back.
- * A workspace is not among them: it has about four times a page.
+ * Return the bytes of memory used by buffered rows, which a flush would
+ * release.  This excludes the workspace (about four pages).
  */
 extern size_t parquet_writer_held_bytes(const ParquetWriter *writer);
 
-/* writes the rows so far as a row group, to have their memory back */
+/* Write the buffered rows as a row group and release their memory. */
 extern void parquet_writer_flush(ParquetWriter *writer);
 
 /*
- * Writes footer and page index; the output is the caller's to finish.  A file
- * without rows is one without row groups.
+ * Write any buffered rows, the page index and the footer.  The caller must
+ * then finish the output.  Returns totals allocated in the writer's arena.  A
+ * file with no rows has no row groups.
  */
 extern const ParquetTotals *parquet_writer_finish(ParquetWriter *writer);
 

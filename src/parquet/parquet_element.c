@@ -1,12 +1,13 @@
 /*
- * One element of the schema: its type, and what both kinds of annotation say of
- * it.
+ * Parsing and validating a single schema element.  The LogicalType annotation
+ * and the legacy ConvertedType annotation are merged into one logical type.
+ * Thrift fields are identified by their numeric IDs.
  *
  * Parquet format: parquet.thrift, SchemaElement; LogicalTypes.md.
  */
 #include "parquet/parquet_int.h"
 
-/* ConvertedType, by its number (LogicalTypes.md) */
+/* Equivalent logical types, indexed by ConvertedType value */
 static const struct
 {
 	int			logical;
@@ -38,7 +39,7 @@ static const struct
 	{.logical = PARQUET_LOGICAL_INTERVAL}
 };
 
-/* the fields of the union LogicalType, by their ids */
+/* Members of union LogicalType, indexed by Thrift field ID */
 static const int logical_types[] = {
 	[1] = PARQUET_LOGICAL_STRING,
 	[2] = PARQUET_LOGICAL_MAP,
@@ -65,14 +66,15 @@ static const int logical_types[] = {
 	(PHYSICAL(BYTE_ARRAY) | PHYSICAL(FIXED_LEN_BYTE_ARRAY))
 
 /*
- * Which physical types a logical one may annotate, and its name.  Texts of
- * fixed length are against the letter of the format, but harmless and seen.
+ * Name and permitted physical types of each logical type.  The specification
+ * does not allow fixed-length strings, but they are harmless and occur in
+ * real files.
  */
 static const struct
 {
 	const char *name;
 	unsigned	physical;
-	int32_t		length;			/* of FIXED_LEN_BYTE_ARRAY, 0 = any */
+	int32_t		length;			/* required type_length, or 0 for any */
 }			logical_rules[] = {
 	[PARQUET_LOGICAL_STRING] = {"STRING", ANY_BYTES, 0},
 	[PARQUET_LOGICAL_ENUM] = {"ENUM", ANY_BYTES, 0},
@@ -113,7 +115,7 @@ read_time_unit(ByteCursor *cursor, const ThriftField *parent,
 	}
 }
 
-/* the parameters of a member of the union LogicalType */
+/* Read a logical type's parameters, such as precision or time unit. */
 static void
 read_logical_parameters(ByteCursor *cursor, const ThriftField *parent,
 						SchemaElement *element)
@@ -156,7 +158,7 @@ read_logical_parameters(ByteCursor *cursor, const ThriftField *parent,
 	}
 }
 
-/* annotations that are newer than this reader are ignored */
+/* Read a LogicalType union, ignoring unrecognized annotations. */
 static void
 read_logical(ByteCursor *cursor, const ThriftField *parent,
 			 SchemaElement *element)
@@ -178,8 +180,8 @@ read_logical(ByteCursor *cursor, const ThriftField *parent,
 }
 
 /*
- * The older annotation; LogicalType has priority, except that parquet-mr 1.12
- * has UNKNOWN there for INTERVAL.
+ * Apply the legacy ConvertedType unless there is a LogicalType.  UNKNOWN is
+ * overridden too, because parquet-mr 1.12 writes it for INTERVAL columns.
  */
 static void
 apply_converted(SchemaElement *element, int32_t converted)
@@ -192,7 +194,7 @@ apply_converted(SchemaElement *element, int32_t converted)
 	element->unit = converted_types[converted].unit;
 	element->bits = converted_types[converted].bits;
 	element->is_signed = converted_types[converted].is_signed;
-	/* before LogicalType, times and timestamps were instants */
+	/* Legacy time and timestamp annotations imply isAdjustedToUTC. */
 	element->utc = element->logical == PARQUET_LOGICAL_TIME ||
 		element->logical == PARQUET_LOGICAL_TIMESTAMP;
 }

@@ -1,9 +1,11 @@
 /*
- * What the files of this folder share: Thrift reading, the parsed footer, and
- * the three layers of reading (pages, a leaf's values, a field's vectors).
+ * Internal interfaces of the Parquet reader: Thrift decoding, the parsed
+ * footer, and three layers of data access.  PageStream fetches and
+ * decompresses pages, LeafReader decodes their levels and values, and
+ * nested_build() assembles leaves into list, map and struct vectors.
  *
- * A leaf is a column of the file in Parquet's sense; a column of a
- * ParquetReader is a top-level field, which has one leaf or many.
+ * A "leaf" is what Parquet calls a column.  A "column" of a ParquetReader is
+ * a top-level field, which can contain many leaves.
  */
 #ifndef LAKE_PARQUET_INT_H
 #define LAKE_PARQUET_INT_H
@@ -33,7 +35,10 @@ enum
 	THRIFT_UUID
 };
 
-/* start a struct with {0}: ids are stored as differences */
+/*
+ * A field header.  Initialize it to {0} before reading each struct, because
+ * field IDs are delta-encoded.
+ */
 typedef struct ThriftField
 {
 	int			type;
@@ -41,52 +46,67 @@ typedef struct ThriftField
 } ThriftField;
 
 /*
- * All throw CORRUPT on truncated or malformed input and on a value of another
- * type than asked for; integers of any size are taken where they fit.
+ * Unless noted otherwise, these functions advance the cursor and throw
+ * CORRUPT if the input is truncated, malformed or of the wrong type.  field
+ * is the header obtained from thrift_next() or thrift_list().
  */
 
-/* the next field's head; false at the end of the struct */
+/* Read the next field header. Returns false at the end of the struct. */
 extern bool thrift_next(ByteCursor *cursor, ThriftField *field);
+
+/* Read an integer of any Thrift width. */
 extern int64_t thrift_i64(ByteCursor *cursor, const ThriftField *field);
+
+/* Read an integer of any Thrift width; its value must fit in 32 bits. */
 extern int32_t thrift_i32(ByteCursor *cursor, const ThriftField *field);
+
+/*
+ * Return a boolean field's value, which is stored in its header.  Not usable
+ * for list elements.
+ */
 extern bool thrift_bool(ByteCursor *cursor, const ThriftField *field);
 
-/* borrowed from the cursor's input */
+/* Read a string or binary value. The result points into the input. */
 extern LakeBytes thrift_binary(ByteCursor *cursor, const ThriftField *field);
 
-/* checks that a struct follows, whose fields the caller reads */
+/* Check that field is a struct; the caller then reads its fields. */
 extern void thrift_struct(ByteCursor *cursor, const ThriftField *field);
 
 /*
- * The number of elements, never above the bytes that are left; element is
- * what to give to the functions above for each of them.
+ * Read a list or set header and return the element count, which never exceeds
+ * the remaining bytes.  Sets *element to the header with which to read each
+ * element.
  */
 extern uint32_t thrift_list(ByteCursor *cursor, const ThriftField *field,
 							ThriftField *element);
+
+/* Skip a field's value, including any nested values. */
 extern void thrift_skip(ByteCursor *cursor, const ThriftField *field);
 
 /*
- * Do the bytes begin with a whole struct?  Then the functions above read it
- * without throwing, when they are asked for values of the types that it has.
+ * Return true if bytes starts with a complete, well-formed struct.  Never
+ * throws.  After this check, a caller can avoid errors by testing each
+ * field's type before reading it.
  */
 extern bool thrift_is_struct(LakeBytes bytes);
 
 /*
- * Bytes of the struct at the cursor, which does not move.  False when the input
- * ends inside of it.
+ * Store the size in bytes of the struct at the cursor in *size, without
+ * moving the cursor.  Returns false if the struct is truncated.
  */
 extern bool thrift_measure_struct(const ByteCursor *cursor, size_t *size);
 
 /* ---- footer ---- */
 
 /*
- * A field with its levels.  field comes first: every ParquetField of a file is
- * the field of a node.
+ * A schema field and its levels.  Every ParquetField read from a file is the
+ * first member of a ParquetNode.
  *
- * A definition level below `defined` means that the field is NULL or in
- * something that is NULL or empty.  For lists and maps, `repeated` is the
- * repetition level at which a further element of the same list begins, and a
- * definition level of at least `element` says that there is an element.
+ * A definition level below "defined" means that the field is NULL, or that an
+ * ancestor is NULL or empty.  For lists and maps, "repeated" is the
+ * repetition level that starts another element of the current list, and a
+ * definition level of at least "element" means that an element exists.  For
+ * leaves, "defined" and "repeated" are the maximum levels.
  */
 typedef struct ParquetNode
 {
@@ -99,13 +119,14 @@ typedef struct ParquetNode
 	int			leaf_count;
 } ParquetNode;
 
+/* Return the node of a field, which must belong to a ParquetFile. */
 static inline const ParquetNode *
 parquet_node(const ParquetField *field)
 {
 	return (const ParquetNode *) field;
 }
 
-/* what reading this chunk would need and we do not have */
+/* Unsupported feature that prevents reading a column chunk */
 typedef enum ParquetRefusal
 {
 	PARQUET_REFUSE_NONE,
@@ -113,35 +134,35 @@ typedef enum ParquetRefusal
 	PARQUET_REFUSE_ELSEWHERE	/* its pages are in another file */
 } ParquetRefusal;
 
-/* a structure outside of the footer; size 0: there is none */
+/* Byte range of an index or bloom filter; all zero if there is none */
 typedef struct ParquetPlace
 {
 	int64_t		offset;			/* in the file */
 	int64_t		size;
 } ParquetPlace;
 
-/* a column chunk; checked by parquet_chunk_check before its pages are read */
+/* Column chunk metadata, unvalidated until parquet_chunk_check() is called */
 typedef struct ParquetChunk
 {
-	int64_t		value_count;	/* levels, that is with NULLs */
-	int64_t		data_offset;	/* in the file */
-	int64_t		dict_offset;	/* 0 = none given */
+	int64_t		value_count;	/* number of levels, including NULLs */
+	int64_t		data_offset;	/* file offset of the first data page */
+	int64_t		dict_offset;	/* file offset of the dictionary, or 0 */
 	int64_t		size;			/* bytes of all pages with their headers */
 	LakeBytes	statistics;		/* Thrift, in the footer; empty if absent */
 	int32_t		physical;
-	int32_t		codec;			/* Parquet's number */
+	int32_t		codec;			/* CompressionCodec in parquet.thrift */
 	ParquetRefusal refusal;
 	ParquetPlace column_index;
 	ParquetPlace offset_index;
-	ParquetPlace bloom;			/* size may be unknown: then 0, with offset */
+	ParquetPlace bloom;			/* size is 0 if only the offset is known */
 } ParquetChunk;
 
 typedef struct ParquetRowGroup
 {
 	int64_t		rows;
 	int64_t		first_row;
-	int64_t		offset;			/* parquet_row_group_offset */
-	ParquetChunk *chunks;		/* one a leaf */
+	int64_t		offset;			/* see parquet_row_group_offset() */
+	ParquetChunk *chunks;		/* one per leaf */
 } ParquetRowGroup;
 
 typedef struct ParquetProperty
@@ -153,8 +174,8 @@ typedef struct ParquetProperty
 struct ParquetFile
 {
 	LakeFile   *file;			/* borrowed */
-	uint64_t	data_end;		/* where the footer begins */
-	/* what was read with the footer, from tail_offset on */
+	uint64_t	data_end;		/* file offset of the footer */
+	/* cached end of the file, starting at tail_offset; may be empty */
 	uint64_t	tail_offset;
 	LakeBytes	tail;
 	int64_t		rows;
@@ -166,7 +187,7 @@ struct ParquetFile
 	int			leaf_count;
 	const ParquetNode **leaves;
 	bool		has_field_ids;
-	/* per leaf: is the order of min_value and max_value declared? */
+	/* per leaf, whether TYPE_ORDER is declared; NULL without column orders */
 	bool	   *ordered;
 	uint32_t	property_count;
 	ParquetProperty *properties;
@@ -174,29 +195,36 @@ struct ParquetFile
 };
 
 /*
- * Is the file's writer this application ("parquet-mr") in a version before
- * major.minor.patch?  An unreadable version is before all.
+ * Return true if created_by names application (such as "parquet-mr") with a
+ * version older than major.minor.patch.  A missing or unparsable version
+ * counts as older.
  */
 extern bool parquet_written_before(const ParquetFile *file,
 								   const char *application, int major,
 								   int minor, int patch);
 
 /*
- * Where the pages of a chunk are, after checking it against its leaf, its row
- * group and the file's size.  UNSUPPORTED when it is encrypted or elsewhere.
+ * Validate a column chunk against the schema, row count and file size, and
+ * return the byte range [*start, *end) of its pages.  Throws CORRUPT on a
+ * mismatch, and UNSUPPORTED if the chunk is encrypted, is in another file or
+ * holds decimals wider than DECIMAL_MAX_PRECISION.
  */
 extern void parquet_chunk_check(const ParquetFile *file, int row_group,
 								const ParquetNode *leaf, uint64_t *start,
 								uint64_t *end);
 
-/* the same place without a complaint; false: it is not within the data */
+/*
+ * Get a chunk's declared byte range [*start, *end) without throwing.  Returns
+ * false unless the range is valid and lies before the footer.
+ */
 extern bool parquet_chunk_place(const ParquetFile *file,
 								const ParquetChunk *chunk, uint64_t *start,
 								uint64_t *end);
 
 /*
- * Some of the file's data, borrowed if it was read with the footer, else on
- * arena.  False when it is not all within the data, or more than limit.
+ * Fetch a byte range.  *bytes points into the cached end of the file if
+ * possible; otherwise it is allocated in arena.  Returns false if the range
+ * is invalid, extends into the footer or exceeds limit bytes.
  */
 extern bool parquet_file_bytes(const ParquetFile *file, LakeArena *arena,
 							   const ParquetPlace *place, size_t limit,
@@ -204,59 +232,63 @@ extern bool parquet_file_bytes(const ParquetFile *file, LakeArena *arena,
 
 /* ---- bounds ---- */
 
-/* does the format define an order of the type's values? */
+/* Return true if Parquet defines a sort order for the field's type. */
 extern bool bounds_have_order(const ParquetField *field);
 
 /*
- * May bounds in the form of min_value and max_value be believed?  They need a
- * declared order that the type has.
+ * Return true if a leaf's min_value and max_value are usable: its type has a
+ * sort order and the footer declares it (parquet.thrift, ColumnOrder).
  */
 extern bool bounds_are_ordered(const ParquetFile *file,
 							   const ParquetField *field);
 
 /*
- * Decodes two bounds, data NULL for an absent one, to values[0] and [1] in the
- * field's layout; nulls[i] is 1 where there is none after all.  False when one
- * cannot be a bound of the type, or they contradict each other.
+ * Decode min and max (data is NULL if absent) into the caller's two-element
+ * array values, in the field's layout.  Byte arrays are not copied.  Sets
+ * nulls[i] to 1 for an absent or unusable bound.  Returns false if a bound is
+ * invalid for the type or min > max.
  */
 extern bool bounds_decode(const ParquetField *field, LakeBytes min,
 						  LakeBytes max, void *values, uint8_t nulls[2]);
 
-/* values and nulls as bounds_decode gives them; borrowed */
+/* Point *statistics at the output of bounds_decode(), without copying it. */
 extern void statistics_set_bounds(ParquetStatistics *statistics,
 								  const ParquetField *field,
 								  const void *values, const uint8_t nulls[2]);
 
-/* is *a above *b, two bounds, in the order of the field? */
+/* Return true if decoded bound *a sorts after *b in the field's order. */
 extern bool bounds_are_inverted(const ParquetField *field, const void *a,
 								const void *b);
 
 /* ---- page index ---- */
 
-/* one data page by the offset index */
+/* Offset index entry for one data page */
 typedef struct PageLocation
 {
-	uint64_t	offset;			/* of its header */
-	uint64_t	end;			/* of its bytes; a hint, writers differ */
+	uint64_t	offset;			/* file offset of the page header */
+	uint64_t	end;			/* end offset; only a hint, as writers
+								 * differ */
 	uint64_t	first_row;		/* in the row group */
 } PageLocation;
 
-/* at least one page; the first one begins with row 0 */
+/* Locations of a chunk's data pages. There is always one starting at row 0. */
 typedef struct OffsetIndex
 {
 	uint32_t	count;
-	PageLocation *pages;		/* count + 1: the last begins after all rows */
+	PageLocation *pages;		/* count entries plus an end sentinel */
 } OffsetIndex;
 
 /*
- * NULL: the chunk has none, or one that cannot be right.  Offsets and rows
- * ascend strictly, pages are apart from each other and in the chunk.
+ * Read a chunk's offset index into arena (parquet.thrift, OffsetIndex).
+ * Returns NULL if it is missing, invalid or unreliable.  In the result,
+ * offsets and rows strictly increase, and pages are disjoint and lie within
+ * the chunk.
  */
 extern const OffsetIndex *offset_index_read(const ParquetFile *file,
 											LakeArena *arena, int row_group,
 											const ParquetNode *leaf);
 
-/* the page that has a row of the row group */
+/* Return the page containing row, which is relative to the row group. */
 extern uint32_t offset_index_find(const OffsetIndex *index, uint64_t row);
 
 /* ---- schema ---- */
@@ -268,14 +300,14 @@ enum
 	REPETITION_REPEATED
 };
 
-/* the older annotation of a map, beside PARQUET_LOGICAL_MAP */
+/* Legacy map annotation, which has no ParquetLogical value */
 #define LOGICAL_MAP_KEY_VALUE	(PARQUET_LOGICAL_VARIANT + 1)
 
-/* a schema element as the footer has it */
+/* One entry of the footer's flat schema list, before normalization */
 typedef struct SchemaElement
 {
 	const char *name;
-	int32_t		physical;		/* -1: a group */
+	int32_t		physical;		/* -1 for a group */
 	int32_t		type_length;
 	int32_t		repetition;
 	int32_t		child_count;
@@ -289,20 +321,28 @@ typedef struct SchemaElement
 	bool		is_signed;
 } SchemaElement;
 
-/* reads the struct at the cursor; name is copied to the arena */
+/*
+ * Parse a Thrift SchemaElement into *element, which must be zeroed.  The name
+ * is copied into arena.  Throws CORRUPT for invalid input and UNSUPPORTED for
+ * an unknown physical type.
+ */
 extern void parquet_element_read(LakeArena *arena, ByteCursor *cursor,
 								 SchemaElement *element);
 
-/* CORRUPT if the annotation of a primitive does not fit its type */
+/*
+ * Throw CORRUPT if a primitive's logical type has invalid parameters or is
+ * not allowed on its physical type (LogicalTypes.md).
+ */
 extern void parquet_element_check(const SchemaElement *element);
 
-/* see ParquetField.layout */
+/* Return the vector layout of a primitive type; see ParquetField.layout. */
 extern VectorLayout parquet_layout(ParquetPhysical physical, int logical,
 								   int32_t precision);
 
 /*
- * Reads the footer's list of schema elements and fills the schema's fields of
- * file.
+ * Parse the footer's schema list and set the schema members of *file,
+ * allocating in arena.  Throws CORRUPT for an invalid schema, UNSUPPORTED for
+ * an unknown physical type, and LIMIT if the schema is too large or too deep.
  */
 extern void parquet_schema_read(LakeArena *arena, ByteCursor *cursor,
 								const ThriftField *field, ParquetFile *file);
@@ -312,21 +352,21 @@ extern void parquet_schema_read(LakeArena *arena, ByteCursor *cursor,
 typedef struct PageHeader
 {
 	int32_t		type;			/* PAGE_DATA, ... */
-	uint32_t	size;			/* bytes after decompression, levels too */
+	uint32_t	size;			/* uncompressed bytes, including levels */
 	uint32_t	stored_size;	/* bytes in the file */
 	bool		has_crc;
 	uint32_t	crc;
 	uint32_t	value_count;	/* levels, or entries of a dictionary */
 	int32_t		encoding;
-	/* v1 */
+	/* v1 data pages only */
 	int32_t		def_encoding;
 	int32_t		rep_encoding;
-	/* v2 */
+	/* v2 data pages only */
 	uint32_t	row_count;
 	uint32_t	def_size;
 	uint32_t	rep_size;
 	bool		compressed;
-	uint64_t	offset;			/* of the page's bytes, after the header */
+	uint64_t	offset;			/* file offset just past the header */
 } PageHeader;
 
 enum
@@ -337,17 +377,17 @@ enum
 	PAGE_DATA_V2
 };
 
-/* the memory of a loaded page, reused for later ones */
+/* Reusable buffer holding one decompressed page */
 typedef struct Page
 {
 	struct Page *next;
-	LakeArena  *arena;			/* what its decoder puts together */
+	LakeArena  *arena;			/* holds reconstructed byte arrays */
 	uint8_t    *bytes;
 	size_t		capacity;		/* without PARQUET_PAGE_SLACK */
 	size_t		size;
 } Page;
 
-/* some ranges of rows, ascending and apart, and the only ones to be read */
+/* Sorted, disjoint ranges of the rows that the caller will read */
 typedef struct RowRanges
 {
 	int			count;			/* 0: all rows */
@@ -355,20 +395,20 @@ typedef struct RowRanges
 } RowRanges;
 
 /*
- * Walks the pages of one column chunk.  The window holds the part of the chunk
- * that was fetched; it follows what is asked for.
+ * Iterator over the pages of one column chunk.  File reads go through a
+ * read-ahead buffer, called the window.
  */
 typedef struct PageStream
 {
 	LakeArena  *arena;			/* owns the buffers */
 	LakeFile   *file;
-	CodecContext *context;		/* shared */
-	ParquetReaderCounters *counters;	/* the reader's */
+	CodecContext *context;		/* shared by all leaves of the reader */
+	ParquetReaderCounters *counters;	/* owned by the reader */
 	LakeCodec	codec;
-	bool		always_compressed;	/* whatever the header of a v2 page says */
-	uint64_t	pos;			/* next header, offset in the file */
-	uint64_t	end;			/* of the chunk */
-	/* with both of them, pages that are not wanted need not be fetched */
+	bool		always_compressed;	/* ignore is_compressed in v2 headers */
+	uint64_t	pos;			/* file offset of the next header */
+	uint64_t	end;			/* file offset of the chunk's end */
+	/* If both are set, read-ahead avoids pages with no wanted rows. */
 	const OffsetIndex *index;
 	RowRanges	wanted;
 	uint8_t    *window;
@@ -378,41 +418,53 @@ typedef struct PageStream
 	Page	   *spare;			/* pages not in use */
 } PageStream;
 
+/*
+ * Initialize a stream that allocates its buffers in arena.  context and
+ * counters are borrowed.
+ */
 extern void page_stream_init(PageStream *stream, LakeArena *arena,
 							 CodecContext *context,
 							 ParquetReaderCounters *counters);
+
+/*
+ * Start on the chunk at bytes [start, end) of file, which is borrowed.  codec
+ * is a CompressionCodec value from parquet.thrift.  Clears the stream's
+ * offset index and wanted ranges.
+ */
 extern void page_stream_begin(PageStream *stream, LakeFile *file,
 							  int32_t codec, uint64_t start, uint64_t end);
 
-/* is what follows in memory already? */
+/* Return true if the start of the next page is already in the window. */
 extern bool page_stream_is_ahead(const PageStream *stream);
 
 /*
- * The next page's header; false at the end of the chunk.  The page's bytes are
- * passed, whether they are loaded or not.
+ * Read the next page header and advance past the page.  Returns false at the
+ * end of the chunk.  Throws CORRUPT for an invalid header, and LIMIT if the
+ * page exceeds PARQUET_MAX_PAGE_BYTES.
  */
 extern bool page_stream_next(PageStream *stream, PageHeader *header);
 
 /*
- * Fetches, checks and decompresses the page: its bytes as they were before
- * compression, followed by PARQUET_PAGE_SLACK zero bytes.  Only of the header
- * last given.  The page is the caller's until page_stream_recycle.
+ * Fetch and decompress the page last returned by page_stream_next().  The
+ * contents are followed by PARQUET_PAGE_SLACK zero bytes and remain valid
+ * until page_stream_recycle().  Throws CORRUPT for a bad checksum or
+ * contents, and LIMIT if the reader would exceed PARQUET_MAX_HELD_BYTES.
  */
 extern Page *page_stream_load(PageStream *stream, const PageHeader *header);
 
-/* a list of pages */
+/* Return a linked list of pages (possibly NULL) to the stream for reuse. */
 extern void page_stream_recycle(PageStream *stream, Page *pages);
 
 /* ---- a leaf's values ---- */
 
 /*
- * The values of one vector while they are put together.  They are codes as long
- * as all come from pages that are coded by the same dictionary.
+ * Accumulates the values of one vector.  It holds dictionary codes as long as
+ * every contributing page is dictionary-encoded, and values otherwise.
  */
 typedef struct ValueSink
 {
-	bool		empty;			/* nothing taken: neither codes nor values */
-	const LakeDictionary *dict; /* set: codes into it, else values */
+	bool		empty;			/* nothing has been added yet */
+	const LakeDictionary *dict; /* non-NULL if holding codes */
 	uint32_t   *codes;
 	size_t		codes_capacity; /* bytes */
 	uint8_t    *values;
@@ -421,37 +473,37 @@ typedef struct ValueSink
 
 typedef struct LeafReader
 {
-	LakeArena  *arena;			/* of the reader: buffers that are reused */
-	LakeArena  *chunk_arena;	/* the chunk's dictionary */
+	LakeArena  *arena;			/* reader's arena, for reusable buffers */
+	LakeArena  *chunk_arena;	/* holds the dictionary and offset index */
 	const ParquetFile *file;
 	const ParquetNode *node;
 	ParquetReaderCounters *counters;
 	PageStream	stream;
-	LakeDictionary *dict;		/* of the chunk; NULL = none met so far */
-	Page	   *dict_page;		/* its byte arrays point into this */
-	uint64_t	start;			/* of the chunk, where its dictionary is */
+	LakeDictionary *dict;		/* chunk's dictionary; NULL until loaded */
+	Page	   *dict_page;		/* backs the dictionary's byte arrays */
+	uint64_t	start;			/* file offset of the chunk */
 	int			row_group;
-	uint64_t	row;			/* the next to be read, but for pending ones */
+	uint64_t	row;			/* next row, before applying pending */
 	uint64_t	pending;		/* rows to skip before the next read */
 	/* levels in pages after the current one; an upper bound after a seek */
 	uint64_t	unread;
 
 	/*
-	 * The offset index, once it was worth reading.  next_page is then the
-	 * number of the page that leaf_announce gives.  Until the first seek it
-	 * is only a hope: if the pages are others, it is forgotten.
+	 * The offset index is loaded on demand.  next_page is the number of the
+	 * page that leaf_announce() reports.  has_sought records that a seek has
+	 * relied on the index; see leaf_doubt_index().
 	 */
 	bool		asked_index;
 	bool		has_sought;
 	const OffsetIndex *index;
 	uint32_t	next_page;
-	/* the current page, NULL before the first */
-	bool		announced;		/* header is that of the page after it */
+	/* state of the current page; page is NULL before the first is opened */
+	bool		announced;		/* header describes the next data page */
 	PageHeader	header;
 	uint64_t	header_offset;
 	Page	   *page;
-	Page	   *retired;		/* earlier ones that the vector points into */
-	uint32_t	left;			/* levels that are not decoded */
+	Page	   *retired;		/* earlier pages the vector points into */
+	uint32_t	left;			/* levels not yet decoded in this page */
 	LevelDecoder rep;
 	LevelDecoder def;
 	bool		coded;
@@ -461,16 +513,16 @@ typedef struct LeafReader
 	ValueSink	sink;
 	LakeBytes  *raw;			/* byte arrays before conversion */
 	size_t		raw_capacity;	/* bytes */
-	/* of a flat column: its vector */
+	/* flat columns: the result vector */
 	uint8_t    *nulls;
 	size_t		nulls_capacity;
 	LakeVector	vector;
-	/* of a nested one: levels decoded ahead of their values */
+	/* nested columns: levels decoded ahead of their values */
 	uint16_t   *block_reps;
 	uint16_t   *block_defs;
 	uint32_t	block_len;
 	uint32_t	block_pos;
-	/* and the levels of the rows last read, value_count dense values in sink */
+	/* nested columns: levels of the last read, whose values are in sink */
 	uint16_t   *reps;
 	uint16_t   *defs;
 	size_t		reps_capacity;	/* bytes */
@@ -479,89 +531,132 @@ typedef struct LeafReader
 	uint32_t	value_count;
 } LeafReader;
 
+/*
+ * Initialize a reader for the leaf node, allocating its buffers in arena.
+ * file, node, context and counters are borrowed.
+ */
 extern void leaf_init(LeafReader *leaf, LakeArena *arena,
 					  const ParquetFile *file, const ParquetNode *node,
 					  CodecContext *context, ParquetReaderCounters *counters);
+
+/*
+ * Start on the leaf's chunk in row_group, releasing the previous pages and
+ * dictionary.  wanted->ranges is borrowed.  Throws the errors of
+ * parquet_chunk_check().
+ */
 extern void leaf_begin(LeafReader *leaf, int row_group,
 					   const RowRanges *wanted);
 
-/* counts the pages that were not reached */
+/* Count the remaining pages as skipped, if an offset index is loaded. */
 extern void leaf_end(LeafReader *leaf);
 
-/* the next rows of a top-level primitive */
+/*
+ * Skip the pending rows and read count rows of a top-level primitive.  The
+ * vector belongs to leaf and is valid until the next read or leaf_begin().
+ * Throws CORRUPT, UNSUPPORTED or LIMIT if a page cannot be decoded.
+ */
 extern const LakeVector *leaf_read_flat(LeafReader *leaf, uint32_t count);
 
 /*
- * The levels and values of the next rows of any leaf: reps, defs, level_count,
- * sink and value_count, valid until the next call.
+ * Skip the pending rows and read the given number of rows into leaf->reps,
+ * defs and sink, setting level_count and value_count.  The results are valid
+ * until the next call.  Throws page decoding errors, and LIMIT above
+ * PARQUET_MAX_BATCH_LEVELS levels.
  */
 extern void leaf_read_levels(LeafReader *leaf, uint32_t rows);
 
-/* CORRUPT if there are rows after those that leaf_read_levels has read */
+/* Throw CORRUPT if levels remain after the row group's last row was read. */
 extern void leaf_check_end(const LeafReader *leaf);
 
 /*
- * What the two ways of reading share.  leaf_announce gives the header of the
- * next page that has values, for leaf_pass or leaf_open to go on with; CORRUPT
- * when there is none.  leaf_start forgets what was read.
+ * Begin a new batch: empty the sink and release the pages that were retained
+ * for the previous batch.
  */
 extern void leaf_start(LeafReader *leaf);
+
+/*
+ * Read the header of the next nonempty data page into leaf->header, loading
+ * any dictionary page on the way.  That page stays "announced" until
+ * leaf_pass() or leaf_open() consumes it.  Throws CORRUPT if no page remains.
+ */
 extern void leaf_announce(LeafReader *leaf);
+
+/* Skip the announced page without decompressing it. */
 extern void leaf_pass(LeafReader *leaf);
+
+/*
+ * Load the announced page and initialize its level and value decoders.
+ * Throws CORRUPT, UNSUPPORTED or LIMIT if the page cannot be decoded.
+ */
 extern void leaf_open(LeafReader *leaf);
 
-/* are there pages that have values after the current one? */
+/* Return true if more values are expected after the current page. */
 extern bool leaf_has_more(const LeafReader *leaf);
 
 /*
- * Moves on to the page that has the first row after the pending ones, if the
- * offset index tells and it is not the current one; leaves less pending then.
- * What is left of the current page is dropped.
+ * Use the offset index to jump to the page containing the first row after the
+ * pending ones, reducing leaf->pending accordingly.  Does not move if no
+ * index is in use or that row is in the current page.
  */
 extern void leaf_seek(LeafReader *leaf);
 
 /*
- * The index and the pages contradict each other: forgets it, or throws CORRUPT
- * if a seek has trusted it.
+ * Handle a mismatch between the offset index and the pages: discard the
+ * index, or throw CORRUPT if a seek has already relied on it.
  */
 extern void leaf_doubt_index(LeafReader *leaf);
 
-/* the next count values of the page to slot at and after of the sink */
+/*
+ * Decode count non-NULL values of the current page into the sink, starting at
+ * slot "at".  The sink grows as needed.
+ */
 extern void leaf_take_values(LeafReader *leaf, uint32_t at, uint32_t count);
+
+/* Skip count non-NULL values of the current page, but not their levels. */
 extern void leaf_skip_values(LeafReader *leaf, uint64_t count);
 
 /*
- * A buffer of the reader, grown geometrically; keeps its contents.  Never NULL,
- * also for no bytes, so that one may compute with it.
+ * Grow buffer in the leaf's arena to at least size bytes, preserving its
+ * contents and updating *capacity.  Returns its possibly new address, which
+ * is never NULL, even for size 0.
  */
 extern void *leaf_reserve(LeafReader *leaf, void *buffer, size_t *capacity,
 						  size_t size);
 
 /*
- * Converts byte arrays to the layout of a decimal or half float.
+ * Convert count byte arrays of a DECIMAL or FLOAT16 field into the caller's
+ * array out, in the field's layout.  Throws CORRUPT if a decimal does not fit
+ * that layout.
  */
 extern void values_convert(const ParquetField *field, const LakeBytes *raw,
 						   void *out, uint32_t count);
 
-/* does the leaf's layout differ from what its decoder gives? */
+/* Return true if the field's decoded values need values_convert(). */
 extern bool values_need_conversion(const ParquetField *field);
 
 /*
- * Moves values of width bytes (1, 4, 8, 16) that are dense at the front of
- * slots to the slots whose nulls byte is 0; the other slots are zeroed.
+ * Expand values in place to leave gaps for NULLs.  slots has count slots of
+ * width bytes (1, 4, 8 or 16), of which the first "dense" hold values.  These
+ * move to the slots where nulls[i] is 0; the other slots are zeroed.
  */
 extern void values_spread(void *slots, size_t width, const uint8_t *nulls,
 						  uint32_t count, uint32_t dense);
 
-/* out[i] = the dictionary's value of codes[i], zero if it has no values */
+/*
+ * Store the dictionary values for count validated codes in out.  Byte arrays
+ * still point into the dictionary.  An empty dictionary yields zeros.
+ */
 extern void values_look_up(const LakeDictionary *dict, const uint32_t *codes,
 						   void *out, uint32_t count);
 
 /* ---- a field's vectors ---- */
 
 /*
- * Builds the vectors of a nested field from its leaves, all of which have read
- * the same count of rows.  leaves is indexed from the field's first leaf.
+ * Assemble the vector of a nested top-level field.  leaves holds the field's
+ * leaf readers, each of which must have just read "rows" rows with
+ * leaf_read_levels().  The result is allocated in arena but can point into
+ * the leaves' buffers.  Throws CORRUPT for inconsistent levels, and
+ * UNSUPPORTED for a list or map with no leaves.
  */
 extern LakeVector *nested_build(LakeArena *arena, const ParquetNode *node,
 								LeafReader *leaves, uint32_t rows);

@@ -1,6 +1,8 @@
 /*
- * The reader that the folder offers: columns of a row group, each with its own
- * position.
+ * The public row group reader.  It tracks a separate position for each
+ * requested top-level field and owns one LeafReader per leaf.  A primitive
+ * field is read directly from its leaf; a nested field is assembled from the
+ * levels and values of all its leaves.
  */
 #include "parquet/parquet_int.h"
 
@@ -9,16 +11,16 @@
 typedef struct Column
 {
 	const ParquetNode *node;
-	LeafReader *leaves;			/* node->leaf_count */
+	LeafReader *leaves;			/* array of node->leaf_count readers */
 	LakeArena  *batch;			/* vectors of a nested column's last read */
-	uint64_t	position;		/* rows passed */
+	uint64_t	position;		/* rows read or skipped in this row group */
 } Column;
 
 struct ParquetReader
 {
 	LakeArena  *arena;
 	const ParquetFile *file;
-	int			row_group;		/* -1 before the first */
+	int			row_group;		/* -1 if no row group is active */
 	int			column_count;
 	Column	   *columns;
 	ParquetReaderCounters counters;
@@ -102,7 +104,10 @@ group_rows(const ParquetReader *reader)
 	return (uint64_t) reader->file->row_groups[reader->row_group].rows;
 }
 
-/* moves the position, which must stay in the row group */
+/*
+ * Advance a column's position by count rows and return the column.  Throws
+ * INTERNAL if that would pass the end of the row group.
+ */
 static Column *
 advance(ParquetReader *reader, int index, uint64_t count)
 {

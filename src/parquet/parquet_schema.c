@@ -1,13 +1,12 @@
 /*
- * The schema: from the footer's flat list of elements to normalised fields with
- * their levels.
+ * Building the normalized field tree, with definition and repetition levels,
+ * from the footer's depth-first list of schema elements.
  *
- * Lists and maps come in every shape that a writer ever chose
- * (LogicalTypes.md, "Backward-compatibility rules").  A group that is annotated
- * as list or map but has not the shape of one is a struct: the annotation is
- * ignored, since the values can be read all the same.  An annotation that does
- * not fit its physical type, however, makes the values' meaning unknown, and is
- * CORRUPT.
+ * Legacy list and map layouts are accepted (LogicalTypes.md,
+ * "Backward-compatibility rules").  A group annotated as a list or map that
+ * lacks the required structure is treated as a struct, since its values are
+ * still readable.  In contrast, an annotation that conflicts with a physical
+ * type leaves the values uninterpretable, and throws CORRUPT.
  */
 #include "parquet/parquet_int.h"
 
@@ -19,14 +18,14 @@ typedef struct SchemaBuilder
 	ParquetFile *file;
 	const SchemaElement *elements;
 	uint32_t	element_count;
-	uint32_t	next;			/* the element to build from */
+	uint32_t	next;			/* index of the next element to consume */
 } SchemaBuilder;
 
-/* where in the tree a field is built */
+/* Position in the tree of the field being built */
 typedef struct Place
 {
 	const ParquetField *parent;
-	uint16_t	defined;		/* levels of the surroundings */
+	uint16_t	defined;		/* levels inherited from ancestors */
 	uint16_t	repeated;
 	int			depth;
 } Place;
@@ -48,7 +47,7 @@ create_node(SchemaBuilder *builder, const SchemaElement *element,
 {
 	ParquetNode *node = lake_alloc(builder->arena, sizeof *node);
 
-	/* which bounds the levels too: a field adds two at most */
+	/* This also limits the levels, since a field adds at most two. */
 	if (place->depth > PARQUET_MAX_NESTING)
 		lake_throw(LAKE_ERROR_LIMIT,
 				   "column \"%s\" is nested more than %d levels deep",
@@ -65,7 +64,7 @@ create_node(SchemaBuilder *builder, const SchemaElement *element,
 	return node;
 }
 
-/* the surroundings of a node's children */
+/* Return the position of a node's children. */
 static Place
 place_below(const ParquetNode *node, const Place *place)
 {
@@ -99,7 +98,7 @@ build_primitive(SchemaBuilder *builder, ParquetNode *node,
 	ParquetField *field = &node->field;
 	ParquetFile *file = builder->file;
 
-	/* 0: parquet-dotnet omits it when there are only NULLs */
+	/* Allow 0: parquet-dotnet omits the length for all-NULL columns. */
 	if (element->type_length < 0)
 		lake_throw(LAKE_ERROR_CORRUPT,
 				   "column \"%s\" has values of %d bytes", element->name,
@@ -156,7 +155,10 @@ is_element_group(const SchemaBuilder *builder, const SchemaElement *list,
 static ParquetField *build_body(SchemaBuilder *builder, Place place,
 								bool optional);
 
-/* node is the list, and the repeated element is next */
+/*
+ * Make node a list; the next schema element is its repeated child.  list is
+ * the LIST-annotated group, or NULL for an unannotated repeated field.
+ */
 static void
 build_list(SchemaBuilder *builder, ParquetNode *node,
 		   const SchemaElement *list, Place below)
@@ -180,14 +182,17 @@ build_list(SchemaBuilder *builder, ParquetNode *node,
 		builder->next++;
 		children[0] = build_field(builder, below);
 	}
-	/* an unannotated list has its element's id for itself */
+	/*
+	 * An unannotated repeated field's ID belongs to the list, not the
+	 * element.
+	 */
 	if (list == NULL)
 		children[0]->field_id = -1;
 	node->field.children = children;
 	node->field.child_count = 1;
 }
 
-/* node is the map, and its repeated group of key and value is next */
+/* Make node a map; the next schema element is its repeated key-value group. */
 static void
 build_map(SchemaBuilder *builder, ParquetNode *node, Place below)
 {
@@ -204,6 +209,7 @@ build_map(SchemaBuilder *builder, ParquetNode *node, Place below)
 	build_children(builder, node, repeated->child_count, below);
 }
 
+/* Build a group as a list, map or struct, by its annotation and structure. */
 static void
 build_group(SchemaBuilder *builder, ParquetNode *node,
 			const SchemaElement *element, Place below)
@@ -229,7 +235,7 @@ build_group(SchemaBuilder *builder, ParquetNode *node,
 	}
 }
 
-/* the next element as a field, whatever repetition it has */
+/* Build a field from the next element; the caller handles its repetition. */
 static ParquetField *
 build_body(SchemaBuilder *builder, Place place, bool optional)
 {
@@ -249,7 +255,7 @@ build_body(SchemaBuilder *builder, Place place, bool optional)
 	below = place_below(node, &place);
 	if (element->physical >= 0)
 	{
-		/* what annotates groups says nothing of a primitive */
+		/* Ignore group-only annotations on a primitive. */
 		if (element->logical <= PARQUET_LOGICAL_GEOGRAPHY)
 			node->field.logical = (ParquetLogical) element->logical;
 		build_primitive(builder, node, element);
@@ -260,7 +266,7 @@ build_body(SchemaBuilder *builder, Place place, bool optional)
 	return &node->field;
 }
 
-/* a repeated field that no annotation explains: a list that is never NULL */
+/* Build an unannotated repeated field as a required list. */
 static ParquetField *
 build_repeated(SchemaBuilder *builder, Place place)
 {
@@ -312,8 +318,8 @@ parquet_schema_read(LakeArena *arena, ByteCursor *cursor,
 	file->leaves = lake_alloc_array(arena, count, sizeof *file->leaves);
 
 	/*
-	 * The root is the row: its own repetition (Impala) and type (segmentio's
-	 * parquet-go) mean nothing.
+	 * The root represents the row.  Ignore its repetition (set by Impala) and
+	 * its type (set by segmentio's parquet-go).
 	 */
 	if ((uint32_t) elements[0].child_count >= count)
 		lake_throw(LAKE_ERROR_CORRUPT, "the schema has no valid root");

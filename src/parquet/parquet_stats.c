@@ -1,11 +1,12 @@
 /*
- * Bounds of row groups and pages, as far as they can be believed.
+ * Decoding and validating column statistics, including the minimum and
+ * maximum values used to skip row groups and pages.
  *
- * min_value and max_value count only where the footer declares their order; the
- * deprecated min and max were compared as signed numbers by every writer, so
- * they count for the types that are.  Bounds that no correct writer can have
- * written are dropped rather than reported: a wrong bound loses rows, a missing
- * one costs time.
+ * min_value and max_value are used only if the footer declares their sort
+ * order.  The deprecated min and max were computed with signed comparison, so
+ * they are used only for types that sort that way.  Invalid bounds are
+ * silently discarded: a wrong bound makes a scan miss rows, whereas a missing
+ * one only slows it down.
  *
  * Parquet format: parquet.thrift, Statistics and ColumnOrder.
  */
@@ -18,8 +19,8 @@
 
 typedef struct RawStatistics
 {
-	int64_t		null_count;		/* -1 absent */
-	/* data NULL: absent */
+	int64_t		null_count;		/* -1 if absent */
+	/* encoded bounds; data is NULL if absent */
 	LakeBytes	old_min;
 	LakeBytes	old_max;
 	LakeBytes	min;
@@ -108,7 +109,7 @@ order_of(const ParquetField *field)
 		ORDER_BYTES;
 }
 
-/* the bound in the field's layout; false if it cannot be one of the type */
+/* Decode a bound into the field's layout; false if invalid for the type. */
 static bool
 decode_bound(const ParquetField *field, LakeBytes raw, void *out)
 {
@@ -145,7 +146,10 @@ decode_bound(const ParquetField *field, LakeBytes raw, void *out)
 	return field->layout != VECTOR_BOOL || raw.data[0] <= 1;
 }
 
-/* is *bound NaN?  A zero is widened to the zero beyond it. */
+/*
+ * Return true if *bound is NaN.  Also turn a zero minimum into -0.0 and a
+ * zero maximum into +0.0, so that the range covers both zeros.
+ */
 static bool
 normalise_float(VectorLayout layout, void *bound, bool is_max)
 {
@@ -231,7 +235,7 @@ bounds_decode(const ParquetField *field, LakeBytes min, LakeBytes max,
 	uint8_t    *upper = (uint8_t *) values + vector_layout_width(field->layout);
 	bool		is_sound;
 
-	/* writers that had nothing to say have said two empty strings */
+	/* Some writers use two empty strings to mean "unknown". */
 	if (order_of(field) == ORDER_BYTES && min.len == 0 && max.len == 0)
 		max.data = NULL;
 	nulls[0] = min.data == NULL || !decode_bound(field, min, values);
@@ -251,7 +255,10 @@ bounds_decode(const ParquetField *field, LakeBytes min, LakeBytes max,
 	return is_sound;
 }
 
-/* the two raw bounds that count, or absent ones */
+/*
+ * Select the current or the deprecated pair of bounds.  Both outputs are
+ * marked absent if neither pair is usable.
+ */
 static void
 choose_bounds(const ParquetFile *file, const ParquetField *field,
 			  const RawStatistics *raw, LakeBytes *min, LakeBytes *max)

@@ -1,16 +1,17 @@
 /*
- * The reading half of Thrift's compact protocol.
+ * Decoder for the Thrift compact protocol, in which Parquet stores its
+ * metadata.
  *
- * Every element of every collection takes at least one byte, so counts are
- * bounded by the input that is left and no count is believed beyond it.
- * Measuring a value works without throwing, because a page header may reach
- * past the bytes that are in memory.
+ * Every collection element occupies at least one byte, so element counts are
+ * checked against the remaining input.  The step_* functions skip values and
+ * return a status instead of throwing.  This lets callers fetch more bytes
+ * for an incomplete page header, or ignore a malformed index.
  */
 #include "parquet/parquet_int.h"
 
 #include "base/bits.h"
 
-/* nesting of skipped values; the deepest structure of the format has 6 */
+/* Recursion limit for skipping, well above the depth of Parquet's structs */
 #define MAX_SKIP_DEPTH	32
 
 static const char *const type_names[] = {
@@ -119,7 +120,7 @@ thrift_list(ByteCursor *cursor, const ThriftField *field,
 	return (uint32_t) count;
 }
 
-/* what a step over a value met */
+/* Result of skipping a value */
 typedef enum Step
 {
 	STEP_OK,
@@ -158,7 +159,10 @@ step_varint(ByteCursor *cursor, uint64_t *value)
 
 static Step step_value(ByteCursor *cursor, int type, int depth);
 
-/* an element of a collection; other than a field, a boolean has a byte */
+/*
+ * Skip a collection element.  Unlike a boolean field, a boolean element
+ * occupies a byte of its own.
+ */
 static Step
 step_element(ByteCursor *cursor, int type, int depth)
 {
@@ -283,6 +287,7 @@ step_value(ByteCursor *cursor, int type, int depth)
 	}
 }
 
+/* Throw CORRUPT unless step is STEP_OK. */
 static void
 finish_step(const ByteCursor *cursor, Step step)
 {

@@ -1,12 +1,11 @@
 /*
- * Bit unpacking: values of a fixed number of bits, least significant bit first,
- * into words.
+ * Unpacking bit-packed values (fixed width, least significant bit first) into
+ * arrays of integers.
  *
- * Eight values of any width fill whole bytes, so groups of eight are the unit.
- * All kernels load whole words and may look past the last value; see
- * PARQUET_PAGE_SLACK.  On x86-64 the AVX2 kernel is chosen at run time; it
- * unpacks about twice as many values a second as the portable ones (10 and 4.5
- * thousand million in cache).
+ * The 32-bit kernels process groups of eight values, which always end on a
+ * byte boundary.  They load whole words and can read past the last value; see
+ * PARQUET_PAGE_SLACK.  On x86-64, an AVX2 kernel that is about twice as fast
+ * as the portable ones is selected at run time if the CPU supports it.
  */
 #include "parquet/encoding.h"
 
@@ -19,7 +18,7 @@
 #define HAVE_AVX2_KERNEL
 #endif
 
-/* the widest values of which any four fit the 16 bytes of a shuffle's lane */
+/* Widest value that fits in a 32-bit word at any bit offset from 0 to 7 */
 #define AVX2_MAX_WIDTH 25
 
 #define MASK32(width) ((uint32_t) ((UINT64_C(1) << (width)) - 1))
@@ -28,7 +27,7 @@
 	out[i] = (uint32_t) (bits_load_u64le(data + (i) * (width) / 8) >> \
 						 ((i) * (width) % 8)) & MASK32(width)
 
-/* groups of eight; a function a width, so that all shifts are constants */
+/* Define one function per bit width, so that all shifts are constants. */
 #define UNPACKER(width) \
 static void \
 unpack_##width(const uint8_t *data, uint32_t *out, size_t groups) \
@@ -96,10 +95,10 @@ static const Unpacker unpackers[33] = {
 #ifdef HAVE_AVX2_KERNEL
 
 /*
- * A group of eight is loaded as two lanes of four values, the upper one from
- * the byte in which the fifth value begins.  BIT is a value's first bit within
- * its lane; the shuffle brings the four bytes from there into the value's word,
- * the shift moves its first bit down.
+ * A group of eight values is loaded as two 128-bit lanes of four; the upper
+ * lane starts at the byte where the fifth value begins.  BIT is a value's bit
+ * offset within its lane.  The shuffle gathers the four bytes containing each
+ * value into a 32-bit word, and the shift aligns the value with bit 0.
  */
 #define BIT(w, i)	((i) < 4 ? (i) * (w) : ((i) - 4) * (w) + 4 * (w) % 8)
 #define BYTES(w, i)	BIT(w, i) / 8, BIT(w, i) / 8 + 1, BIT(w, i) / 8 + 2, \
@@ -188,7 +187,7 @@ unpack_u64(const uint8_t *data, int width, uint64_t *out, size_t count)
 		int			shift = (int) (bit % 8);
 		uint64_t	value = bits_load_u64le(start) >> shift;
 
-		/* a value may touch nine bytes */
+		/* An unaligned value can span nine bytes. */
 		if (shift + width > 64)
 			value |= (uint64_t) start[8] << (64 - shift);
 		out[i] = value & mask;
@@ -215,8 +214,8 @@ unpack_bools(const uint8_t *data, uint64_t first, uint8_t flip, uint8_t *out,
 	}
 
 	/*
-	 * Eight at a time: each byte of the word keeps its own bit of the source,
-	 * and adding 127 carries a bit that is set, whichever it is, into bit 7.
+	 * Expand eight bits at a time.  Replicate the source byte and keep bit k
+	 * in byte k; adding 127 to each byte then carries any set bit into bit 7.
 	 */
 	for (; i + 8 <= count; i += 8)
 	{
