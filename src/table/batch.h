@@ -1,13 +1,19 @@
 /*
- * A batch: some consecutive rows of a file, the selected ones among them, and
- * columns that are decoded when first asked for.
+ * Batches of rows, and the vector layout of each type.
  *
- * Layouts of column vectors by LakeType, whatever the file's physical type was:
- * boolean BOOL; int, date I32; long, time, timestamps I64 (micro- or, for _NS,
- * nanoseconds); float F32; double F64; decimal I64 up to precision 18, else
- * I128, at the type's scale; string, uuid, fixed, binary BYTES; list, map,
- * struct as such, struct children in the type's order; variant STRUCT of
- * metadata and value BYTES, plus typed_value when shredded.
+ * A batch is a run of consecutive rows of one file, with a selection of the
+ * rows that passed the filters.  Its columns are decoded on first use.
+ *
+ * The layout of a column vector depends on its LakeType, not on the physical
+ * type in the file.  Boolean uses BOOL; int and date use I32; float uses F32;
+ * double uses F64; string, uuid, fixed and binary use BYTES.  Long, time and
+ * the timestamps use I64, with times in microseconds (nanoseconds for the _NS
+ * types).  A decimal is its unscaled value, in I64 up to precision 18 and in
+ * I128 above that.
+ *
+ * Lists, maps and structs use LIST, MAP and STRUCT, with struct children in
+ * the type's field order.  A variant is a STRUCT of metadata and value (both
+ * BYTES), plus typed_value if it is shredded.
  */
 #ifndef LAKE_BATCH_H
 #define LAKE_BATCH_H

@@ -1,8 +1,10 @@
 /*
- * What a transaction wants to change in a table: files that it has written,
- * files that shall go, and what must not have happened meanwhile.
+ * Description of the changes that a transaction makes to a table.
  *
- * Plain data, made by the server half, turned into a commit by a format.
+ * The PostgreSQL layer records the files it added, the files it removed and
+ * the filters needed to detect conflicts.  The table format turns these into
+ * a commit.  Write options, history changes, and the options and result of a
+ * commit attempt are also declared here.
  */
 #ifndef LAKE_CHANGES_H
 #define LAKE_CHANGES_H
@@ -13,7 +15,7 @@
 #include "table/task.h"
 #include "table/transform.h"
 
-/* of one column in one file; -1 and NULL: not given */
+/* Metrics of one column in one file.  Absent values are -1 or NULL. */
 typedef struct ColumnMetrics
 {
 	int32_t		field_id;
@@ -21,7 +23,7 @@ typedef struct ColumnMetrics
 	int64_t		value_count;	/* NULLs and NaNs included */
 	int64_t		null_count;
 	int64_t		nan_count;
-	/* single-value binary form, cut as the table's properties say */
+	/* single-value serialization, truncated according to the metrics mode */
 	LakeBytes	lower;
 	LakeBytes	upper;
 } ColumnMetrics;
@@ -33,71 +35,69 @@ typedef enum WrittenKind
 	WRITTEN_DELETION_VECTOR		/* a blob of a Puffin file */
 } WrittenKind;
 
-/* a complete file, not necessarily published yet */
+/* A fully written data or delete file, which may not be synced yet. */
 typedef struct WrittenFile
 {
 	WrittenKind kind;
-	const char *path;			/* as metadata shall say it */
+	const char *path;			/* location to record in the manifest */
 	const LakePartitionSpec *spec;
 	const LakeValue *partition; /* spec->field_count values */
-	int64_t		record_count;	/* of a vector: its cardinality */
-	int64_t		size;			/* bytes of the file */
+	int64_t		record_count;	/* rows, or deletion vector cardinality */
+	int64_t		size;			/* file size in bytes */
 	int			metric_count;
 	const ColumnMetrics *metrics;	/* ascending by field id */
 	int			split_count;
 	const int64_t *split_offsets;
-	int32_t		sort_order_id;	/* -1: none is said */
-	/* the one data file that deletes are of; NULL: several */
+	int32_t		sort_order_id;	/* -1 if not specified */
+	/* data file that all the deletes apply to; NULL if there are several */
 	const char *referenced_file;
-	int64_t		content_offset; /* of a vector's blob; -1 */
+	int64_t		content_offset; /* deletion vector's byte offset, or -1 */
 	int64_t		content_size;
 } WrittenFile;
 
-/* a live file that shall go */
+/* A live file to be removed from the table. */
 typedef struct RemovedFile
 {
-	const char *path;			/* as the manifest says it */
+	const char *path;			/* exactly as in the manifest */
 	bool		is_deletes;
-	int64_t		content_offset; /* of a deletion vector; -1 */
+	int64_t		content_offset; /* deletion vector's byte offset, or -1 */
 } RemovedFile;
 
-/* isolation by the table's properties: write.{delete,update}.isolation-level */
+/* Values of the table properties write.{delete,update}.isolation-level. */
 typedef enum ChangeIsolation
 {
 	CHANGE_SNAPSHOT,
 	CHANGE_SERIALIZABLE
 } ChangeIsolation;
 
-/*
- * A statement that deleted or updated rows, as far as conflicts go (reference,
- * 6.3, 6.4).
- */
+/* Conflict detection data for one statement that deleted or updated rows. */
 typedef struct ChangeRead
 {
-	bool		is_update;		/* else a delete */
+	bool		is_update;		/* false for a delete */
 	bool		is_rewrite;		/* copy-on-write, else merge-on-read */
 	ChangeIsolation isolation;
-	/* what it looked for; normalised, NULL: any row */
+	/* the statement's normalized row filter; NULL matches every row */
 	const Predicate *filter;
-	bool		is_truncate;	/* the delete is a TRUNCATE; for messages */
+	bool		is_truncate;	/* TRUNCATE? (used in messages) */
 } ChangeRead;
 
+/* File changes to be committed as one snapshot. */
 typedef struct ChangeSet
 {
 	int			added_count;
-	const WrittenFile *const *added;	/* of all kinds */
+	const WrittenFile *const *added;	/* data and delete files */
 	int			removed_count;
-	const RemovedFile *removed; /* each must be live: else a conflict */
+	const RemovedFile *removed; /* a conflict unless all are still live */
 
 	/*
-	 * Every live file goes, whoever added it (TRUNCATE); removed is empty
-	 * then.
+	 * Remove every live file, including concurrently added ones (TRUNCATE).
+	 * If this is set, "removed" is empty.
 	 */
 	bool		removes_all;
 
 	/*
-	 * The head that statements read, -1: an empty table; and the sequence
-	 * number that it had (0).
+	 * The snapshot that the statements read and its sequence number; -1 and 0
+	 * for a table without snapshots.
 	 */
 	int64_t		base_snapshot_id;
 	int64_t		base_sequence_number;
@@ -105,31 +105,31 @@ typedef struct ChangeSet
 	const ChangeRead *reads;
 
 	/*
-	 * Data files for which added has deletes: they must be live, and no one
-	 * else may have deleted rows of them where the format or isolation says
-	 * so.
+	 * Data files that the added deletes refer to.  They must still be live.
+	 * Depending on the format and isolation level, concurrent deletes from
+	 * them are also a conflict.
 	 */
 	int			referenced_count;
 	const char *const *referenced;
 } ChangeSet;
 
-/* what a format and the table's properties ask of files that are written */
+/* Settings for new files, derived from the table's metadata and properties. */
 typedef struct WriteOptions WriteOptions;
 
-/* how much of a column's metrics manifests get (write.metadata.metrics.*) */
+/* Which metrics manifests record for a column (write.metadata.metrics.*). */
 typedef enum MetricsMode
 {
 	METRICS_NONE,
 	METRICS_COUNTS,
-	METRICS_TRUNCATE,			/* width */
+	METRICS_TRUNCATE,			/* counts and truncated bounds */
 	METRICS_FULL
 } MetricsMode;
 
 typedef struct ColumnWriteOptions
 {
-	int32_t		field_id;		/* of a leaf, at any depth */
+	int32_t		field_id;		/* a primitive field at any depth */
 	MetricsMode metrics;
-	int			width;			/* of METRICS_TRUNCATE */
+	int			width;			/* bound length for METRICS_TRUNCATE */
 	bool		bloom;
 	double		bloom_fpp;
 } ColumnWriteOptions;
@@ -137,23 +137,23 @@ typedef struct ColumnWriteOptions
 struct WriteOptions
 {
 	int			format_version;
-	const LakeSchema *schema;	/* current */
-	const LakePartitionSpec *spec;	/* default */
-	int32_t		sort_order_id;	/* of files whose rows are sorted so; 0 */
+	const LakeSchema *schema;	/* current schema */
+	const LakePartitionSpec *spec;	/* default partition spec */
+	int32_t		sort_order_id;	/* id for sorted files; 0 is unsorted */
 	const char *data_directory; /* location, no trailing slash */
-	const char *metadata_directory; /* likewise */
+	const char *metadata_directory; /* location, no trailing slash */
 
 	/*
-	 * The location of a data file: name is unique within the table.  In
-	 * arena.
+	 * Returns the location for a new file in the given partition, allocated
+	 * in arena.  The file name must be unique within the table.
 	 */
 	const char *(*locate) (LakeArena *arena, const WriteOptions *options,
 						   const LakePartitionSpec *spec,
 						   const LakeValue *partition, const char *name);
 	bool		object_layout;	/* write.object-storage.enabled */
-	bool		object_partitions;	/* ... .partitioned-paths */
+	bool		object_partitions;	/* include partitions in such paths? */
 	const char *table_location;
-	const char *created_by;		/* of files */
+	const char *created_by;		/* writer name for file footers */
 	const char *schema_json;	/* footer key iceberg.schema */
 	/* write.parquet.* and, for delete files, write.delete.parquet.* */
 	LakeCodec	codec;
@@ -187,148 +187,153 @@ typedef struct RetryPolicy
 	int64_t		total_ms;
 } RetryPolicy;
 
-/* ---- changes of a table's history, which write no rows ---- */
+/* ---- history changes, which write no rows ---- */
 
 typedef enum HistoryKind
 {
-	HISTORY_MOVE_BRANCH,		/* an existing snapshot becomes its head */
-	HISTORY_SET_REF,			/* makes a branch or a tag, or replaces it */
+	HISTORY_MOVE_BRANCH,		/* point a branch at an existing snapshot */
+	HISTORY_SET_REF,			/* create or replace a branch or tag */
 	HISTORY_DROP_REF,
-	HISTORY_CHERRYPICK,			/* main takes over what a snapshot did */
-	HISTORY_EXPIRE				/* snapshots go, and refs */
+	HISTORY_CHERRYPICK,			/* apply a snapshot's changes to main */
+	HISTORY_EXPIRE				/* remove snapshots and refs */
 } HistoryKind;
 
 /*
- * Whoever asks for it has looked at the table: what that showed of the ref must
- * still be so at the commit (decisions 6.10).  The first attempt to build it is on
- * what the caller has seen, and throws INVALID or UNDEFINED for what is wrong
- * there; later ones find conflicts.
+ * A change to a table's refs or snapshots.
+ *
+ * The ref must still be in the state that the caller saw when the change is
+ * committed.  The first attempt is built on the metadata that the caller saw
+ * and throws INVALID or UNDEFINED for an invalid request.  Later attempts
+ * report a conflict instead.
  */
 typedef struct HistoryChange
 {
 	HistoryKind kind;
-	const char *ref;			/* "main" or another; not of the last two */
-	bool		is_tag;			/* else a branch */
+	const char *ref;			/* name; unused for cherry-pick and expire */
+	bool		is_tag;			/* false for a branch */
 
 	/*
-	 * New head, tagged or picked snapshot.  -1 in HISTORY_SET_REF: the branch
-	 * begins with an empty snapshot, as that of an empty table must.
+	 * The snapshot to move to, tag or cherry-pick.  For HISTORY_SET_REF, -1
+	 * starts the branch at a new empty snapshot, which is necessary if the
+	 * table has no snapshot yet.
 	 */
 	int64_t		snapshot_id;
-	int64_t		seen_id;		/* the ref's snapshot so far; -1: no such ref */
+	int64_t		seen_id;		/* ref's expected snapshot; -1 if no such
+								 * ref */
 
 	/*
-	 * Retention of HISTORY_SET_REF: -1 leaves what a replaced ref has, or
-	 * sets none.
+	 * Retention settings for HISTORY_SET_REF.  -1 keeps the setting of the
+	 * replaced ref, if there is one.
 	 */
 	int64_t		max_ref_age_ms;
 	int64_t		max_snapshot_age_ms;
 	int64_t		min_snapshots_to_keep;
 
 	/*
-	 * HISTORY_CHERRYPICK: the picked snapshot may itself become the head
-	 * where it follows it.  The first attempt settles whether it does, since
-	 * the caller returns its id: later ones do the same, or find a conflict.
+	 * For HISTORY_CHERRYPICK, allow a fast-forward if the snapshot is a child
+	 * of the head.  The caller reports the resulting snapshot id after the
+	 * first attempt, so later attempts must make that attempt's choice or
+	 * report a conflict.
 	 */
 	bool		may_fast_forward;
 
 	/*
-	 * HISTORY_EXPIRE, for what iceberg_find_expired() has found.  The commit
-	 * takes them out of the metadata, with their entries of the snapshot log
-	 * and their statistics; which files nobody needs then garbage.c knows.
+	 * For HISTORY_EXPIRE, the result of iceberg_find_expired().  The commit
+	 * removes the snapshots, their snapshot log entries and their statistics
+	 * from the metadata.  Unreferenced files are identified separately.
 	 *
-	 * It is a conflict, at the first attempt too, if a ref that stays is at
-	 * one of the snapshots.  Others may let some of them go first.  But if
-	 * they have moved a ref that is dropped, have built on one of the
-	 * snapshots or picked one since the first attempt, that is a conflict: no
-	 * snapshot that is newer than that needs files of those that went.
+	 * Any attempt reports a conflict if a retained ref points to one of the
+	 * snapshots.  It is also a conflict if, since the first attempt, another
+	 * writer has moved a dropped ref, or has built on or cherry-picked one of
+	 * the snapshots.  This ensures that no newer snapshot needs the expired
+	 * files.  Concurrent expiration of the snapshots is not a conflict.
 	 */
 	int			expired_count;
-	const int64_t *expired;		/* snapshots */
+	const int64_t *expired;		/* snapshot ids */
 	int			dropped_count;
-	const char *const *dropped; /* refs, not main */
+	const char *const *dropped; /* ref names, never "main" */
 } HistoryChange;
 
-/* ---- making a commit ---- */
+/* ---- building a commit ---- */
 
 typedef struct LakeCommit LakeCommit;
 
 typedef struct CommitOptions
 {
-	LakeStore  *store;			/* with a put set */
-	const ChangeSet *changes;	/* NULL: properties or history alone */
-	const HistoryChange *history;	/* instead of changes; NULL: none */
+	LakeStore  *store;			/* must have a put set */
+	const ChangeSet *changes;	/* NULL if no files change */
+	const HistoryChange *history;	/* alternative to changes, or NULL */
 
 	/*
-	 * The branch that gets the changes, NULL: main.  One that does not exist
-	 * is a conflict (CONFLICT_HISTORY).
+	 * Target branch, or NULL for main.  A missing branch is reported as
+	 * CONFLICT_HISTORY.
 	 */
 	const char *branch;
 
 	/*
-	 * The snapshot follows the branch's head, but no ref leads to it: staged
-	 * for an audit (write.wap.enabled).
+	 * Stage the snapshot for write-audit-publish (write.wap.enabled): its
+	 * parent is the branch head, but the branch is not moved.
 	 */
 	bool		is_staged_only;
 
 	/*
-	 * The commit of the same transaction that this one follows, whose result
-	 * is its head; NULL: the head is everybody's.  Readers see all of them at
-	 * once: logs tell the last one only (reference, 1.4), whose metadata file
-	 * alone is published.  Statements of such a transaction may have the own
-	 * snapshots as their base.
+	 * The previous commit of this transaction, whose result this one builds
+	 * on, or NULL to build on committed metadata.  The whole chain becomes
+	 * visible atomically, so only the last commit appears in the logs and has
+	 * its metadata file synced.  The base snapshot of the changes may be one
+	 * that an earlier commit in the chain created.
 	 */
 	const LakeCommit *former;
 
 	/*
-	 * The uuid of the table that the changes are of: a head with another one
-	 * is a conflict.  NULL: what the first head has.
+	 * Expected table UUID; any other UUID is a conflict.  If NULL, the UUID
+	 * seen by the first attempt is expected.
 	 */
 	const char *table_uuid;
-	/* pairs for the summary: key, value, key, value, ... */
+	/* snapshot summary entries, as alternating keys and values */
 	int			summary_count;
 	const char *const *summary;
-	/* pairs of properties to change: key, value (NULL: unset), ... */
+	/* property changes, as alternating keys and values (NULL to unset) */
 	int			property_count;
 	const char *const *properties;
-	const char *file_prefix;	/* of manifests' names; the commit's alone */
+	const char *file_prefix;	/* manifest name prefix, unique per commit */
 
 	/*
-	 * The metadata file is for a file catalog, which names versions when it
-	 * commits them: no reader finds the name that it has until then.  Else
-	 * NNNNN-<uuid>.metadata.json.
+	 * Give the metadata file a name that readers will not discover.  This is
+	 * for file catalogs, which assign the versioned name at commit.  If
+	 * false, the name is NNNNN-<uuid>.metadata.json.
 	 */
 	bool		hidden_name;
 } CommitOptions;
 
-/* why changes cannot be committed to a head */
+/* Ways in which a concurrent commit can conflict with ours. */
 typedef enum ConflictKind
 {
 	CONFLICT_NONE,
-	CONFLICT_ADDED_ROWS,		/* somebody added rows that may match a filter */
-	CONFLICT_REMOVED_FILE,		/* a file that the changes are of is gone */
-	CONFLICT_DELETED_ROWS,		/* somebody deleted rows of such a file */
-	CONFLICT_HISTORY,			/* the base is no ancestor of the head; a ref
-								 * or snapshot is not as it was seen */
-	CONFLICT_TABLE,				/* format version, spec or uuid are others */
+	CONFLICT_ADDED_ROWS,		/* it added rows that may match a filter */
+	CONFLICT_REMOVED_FILE,		/* it removed a file that we change */
+	CONFLICT_DELETED_ROWS,		/* it deleted rows from such a file */
+	CONFLICT_HISTORY,			/* the base is not an ancestor of the head,
+								 * or a ref or snapshot changed */
+	CONFLICT_TABLE,				/* format version, spec or UUID changed */
 	CONFLICT_KINDS
 } ConflictKind;
 
+/* Result of building a commit on one version of the table (the head). */
 typedef struct CommitAttempt
 {
-	/* NULL: a conflict; equal to the head's: there is nothing to change */
+	/* NULL on conflict; the head's location if there is nothing to change */
 	const char *metadata_location;
 
 	/*
-	 * Where the ref is that the commit is of, changed or not; the snapshot
-	 * that was staged; else main's.  The commit's own keep their ids in all
-	 * attempts.
+	 * The target ref's resulting snapshot, or the staged snapshot, or
+	 * otherwise main's.  A new snapshot keeps its id across attempts.
 	 */
 	int64_t		snapshot_id;
 
 	/*
-	 * Of a conflict: what stands in the way, a sentence that names the first
-	 * file or the filter, for the error's DETAIL.
+	 * On conflict, a sentence for the error's DETAIL that names the first
+	 * conflicting file or the filter.
 	 */
 	const char *conflict;
 	ConflictKind conflict_kind;

@@ -1,9 +1,10 @@
 /*
- * Bounds of files to null fraction, distinct values and quantiles of a column.
+ * Estimation of a column's null fraction, distinct count and quantiles.
  *
- * Within a file values are taken to be spread evenly between its bounds.  The
- * sum of these is a density that changes where a file begins or ends, and one
- * sweep over the bounds in order finds the quantiles.
+ * The only inputs are each file's counts and bounds.  We assume that a file's
+ * values are uniformly distributed between its bounds.  The sum of these
+ * distributions is a density that changes only at a bound, so one sweep over
+ * the sorted bounds finds the quantiles.
  */
 #include "table/column_summary.h"
 
@@ -15,10 +16,10 @@
 #include "base/decimal.h"
 #include "table/table_int.h"
 
-/* what core takes for the number of distinct values where it knows nothing */
+/* Matches PostgreSQL's DEFAULT_NUM_DISTINCT. */
 #define FEW_DISTINCT 200
 
-/* rows of a file that lie evenly between two values */
+/* The bounds of one file and the number of rows between them. */
 typedef struct SummaryRange
 {
 	double		lower;
@@ -26,12 +27,12 @@ typedef struct SummaryRange
 	double		rows;
 } SummaryRange;
 
-/* where the density of rows changes, or many rows have one value */
+/* A point where the density changes, or where all of a file's rows lie. */
 typedef struct SummaryEdge
 {
 	double		at;
-	double		density;		/* added from here on */
-	double		rows;			/* here */
+	double		density;		/* change in rows per unit at this point */
+	double		rows;			/* rows with exactly this value */
 } SummaryEdge;
 
 struct ColumnSummary
@@ -42,14 +43,16 @@ struct ColumnSummary
 	bool		has_bounds;		/* min and max are set */
 	LakeValue	min;
 	LakeValue	max;
-	double		rows;			/* all of them */
-	double		counted_rows;	/* of files whose NULLs are counted */
+	double		rows;			/* rows in all files */
+	double		counted_rows;	/* rows in files with a null count */
 	double		null_rows;
-	double		known_rows;		/* not NULL, of files with bounds */
-	double		unknown_rows;	/* of files that have values but no bounds */
+	double		known_rows;		/* non-NULL rows in files with usable bounds */
+	double		unknown_rows;	/* non-NULL rows in the other files */
 };
 
-/* where neighbouring values are one apart, so that a range limits their number */
+/*
+ * Is the type stored as an integer, so that bounds limit the distinct count?
+ */
 static bool
 is_stepped(const LakeType *type)
 {
@@ -76,7 +79,10 @@ is_float(const LakeType *type)
 	return type->kind == LAKE_FLOAT || type->kind == LAKE_DOUBLE;
 }
 
-/* a fraction, or a point in time, mostly uses few of the values it could */
+/*
+ * Is the type likely to fill its range densely? Fractional decimals and times
+ * usually take only a few of their possible values.
+ */
 static bool
 is_integer(const LakeType *type)
 {
@@ -91,6 +97,7 @@ is_number(const LakeType *type)
 	return is_stepped(type) || is_float(type);
 }
 
+/* Converts a value to a double for interpolation; decimals stay unscaled. */
 static double
 number(const LakeType *type, const LakeValue *value)
 {
@@ -100,7 +107,7 @@ number(const LakeType *type, const LakeValue *value)
 		return (double) value->decimal;
 	if (!is_float(type))
 		return (double) value->i;
-	/* differences of these are finite */
+	/* Clamp, so that the difference between two values is finite. */
 	limit = type->kind == LAKE_FLOAT ? FLT_MAX / 4 : DBL_MAX / 4;
 	return fmax(fmin(value->d, limit), -limit);
 }
@@ -116,8 +123,9 @@ column_summary_create(LakeArena *arena, const LakeType *type)
 	return summary;
 }
 
-/* ---- files ---- */
+/* ---- accumulating files ---- */
 
+/* Copies a value, duplicating string data into arena. */
 static LakeValue
 keep_value(LakeArena *arena, const LakeType *type, const LakeValue *value)
 {
@@ -130,7 +138,7 @@ keep_value(LakeArena *arena, const LakeType *type, const LakeValue *value)
 	return kept;
 }
 
-/* bounds of text and numbers that fit their type */
+/* We need both bounds, and they must be strings or in-range numbers. */
 static bool
 are_usable(const LakeType *type, const LakeBounds *bounds)
 {
@@ -202,9 +210,12 @@ compare_ranges(const void *a, const void *b)
 }
 
 /*
- * Ranges that overlap have no more distinct values than fit between their ends,
- * nor than rows.  Where there is room for far more values than rows, a column
- * may be a key or refer to one: a tenth of the rows lies between the two.
+ * Estimates the number of distinct values, or returns 0 if unknown.
+ *
+ * A group of overlapping ranges has no more distinct values than its width or
+ * its row count.  If the ranges are much wider than the row count, the column
+ * could be a unique key or a foreign key, so we compromise on a tenth of the
+ * rows.
  */
 static double
 estimate_distinct(ColumnSummary *summary)
@@ -252,6 +263,7 @@ compare_edges(const void *a, const void *b)
 	return (left->at > right->at) - (left->at < right->at);
 }
 
+/* Converts the files' ranges to a sorted array of edges. */
 static SummaryEdge *
 create_edges(ColumnSummary *summary, size_t *edge_count)
 {
@@ -279,7 +291,7 @@ create_edges(ColumnSummary *summary, size_t *edge_count)
 	return edges;
 }
 
-/* writes count >= 2 numbers */
+/* Computes count (at least 2) quantiles, evenly spaced by row count. */
 static void
 find_quantiles(ColumnSummary *summary, double *quantiles, int count)
 {
@@ -315,7 +327,7 @@ find_quantiles(ColumnSummary *summary, double *quantiles, int count)
 		quantiles[next] = at;
 }
 
-/* a number between the ends, as a value of the type */
+/* Converts a quantile to the column's type, clamped to its overall bounds. */
 static LakeValue
 value_of_number(const ColumnSummary *summary, double quantile)
 {
@@ -362,6 +374,7 @@ store_value(void *values, VectorLayout layout, int i, const LakeType *type,
 	}
 }
 
+/* Builds the vector for ColumnEstimate.quantiles in arena. */
 static void
 make_quantiles(ColumnSummary *summary, LakeArena *arena, LakeVector *vector)
 {
@@ -399,7 +412,11 @@ column_summary_finish(ColumnSummary *summary, LakeArena *arena,
 		summary->counted_rows * 2 >= summary->rows)
 		estimate->null_fraction = fmin(summary->null_rows /
 									   summary->counted_rows, 1);
-	/* files without bounds are taken to be like the others, unless most are */
+
+	/*
+	 * Extrapolate from the files with bounds only if they hold at least half
+	 * of the values.
+	 */
 	if (summary->unknown_rows > summary->known_rows)
 		return;
 	estimate->distinct = estimate_distinct(summary);

@@ -1,6 +1,7 @@
 /*
- * What the files of a table say of a column, put together: for a planner's
- * estimates, never for an answer.
+ * Column statistics for the planner, derived from per-file metrics.
+ *
+ * The results are estimates and must not be used to answer a query.
  */
 #ifndef LAKE_COLUMN_SUMMARY_H
 #define LAKE_COLUMN_SUMMARY_H
@@ -15,26 +16,35 @@ typedef struct ColumnSummary ColumnSummary;
 
 typedef struct ColumnEstimate
 {
-	double		null_fraction;	/* -1 unknown */
-	double		distinct;		/* values but NULL; 0 unknown */
+	double		null_fraction;	/* -1 if unknown */
+	double		distinct;		/* distinct non-NULL values; 0 if unknown */
 
 	/*
-	 * Ascending values with as many rows between two neighbours each, in the
-	 * layout of batch.h; of text the ends only.  count 1: all values are this
-	 * one; 0: nothing is known.
+	 * Ascending bounds of an equal-depth histogram, in the layout given in
+	 * batch.h.  Strings have only the minimum and maximum.  A count of 1
+	 * means that all values are equal, and 0 that nothing is known.
 	 */
 	LakeVector	quantiles;
 } ColumnEstimate;
 
-/* of a scalar type, which is borrowed */
+/*
+ * Creates an empty summary in arena.  type must be primitive and must outlive
+ * the summary.
+ */
 extern ColumnSummary *column_summary_create(LakeArena *arena,
 											const LakeType *type);
 
-/* one file's rows (-1 unknown) and bounds; bounds NULL: nothing is known */
+/*
+ * Adds one file's metrics.  rows is its row count, or -1 if unknown.  bounds
+ * is NULL if the file has no metrics for the column; it is not retained.
+ */
 extern void column_summary_add(ColumnSummary *summary, int64_t rows,
 							   const LakeBounds *bounds);
 
-/* puts values into arena; call it once, after the last file */
+/*
+ * Fills *estimate, allocating the quantiles in arena.  Call this once, after
+ * adding the last file.
+ */
 extern void column_summary_finish(ColumnSummary *summary, LakeArena *arena,
 								  ColumnEstimate *estimate);
 

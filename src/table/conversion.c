@@ -1,9 +1,10 @@
 /*
- * Which Parquet types a wanted type can be read from, and the functions that
- * convert their values.
+ * Conversion of Parquet values to the types of the table schema.
  *
- * NULL slots are converted with the others, because a branch a row would cost
- * more: a function complains of a value only after it has looked at the NULLs.
+ * A rule table lists the Parquet types that each table type can be read from,
+ * with the function that converts or validates an array of values.  To avoid
+ * a branch per row, these functions also process NULL slots, and consult the
+ * null flags only after a value has failed to convert.
  *
  * Iceberg spec, "Schema Evolution", "Parquet".
  */
@@ -19,8 +20,9 @@
 /* ---- conversion functions ---- */
 
 /*
- * ONE(conversion, in, &out) converts one value and returns its Misfit.  The
- * second loop runs only when the first one met a misfit, maybe a NULL's.
+ * Defines a ConvertFunction from ONE(conversion, in, &out), which converts
+ * one value and returns a Misfit.  If any value fails, a second pass finds
+ * the first failure that is not in a NULL slot.
  */
 #define CONVERT_FUNCTION(name, InType, OutType, ONE) \
 static uint32_t \
@@ -46,7 +48,7 @@ name(Conversion *conversion, const void *in, const uint8_t *nulls, \
 	return count; \
 }
 
-/* the same for functions that only look */
+/* Defines a ConvertFunction that validates values but writes no output. */
 #define CHECK_FUNCTION(name, InType, ONE) \
 static uint32_t \
 name(Conversion *conversion, const void *in, const uint8_t *nulls, \
@@ -135,7 +137,7 @@ scale_long(const Conversion *conversion, int64_t in, int64_t *out)
 		MISFIT_RANGE : FITS;
 }
 
-/* nanoseconds to microseconds */
+/* Converts nanoseconds to microseconds, rounding down if that is allowed. */
 static inline Misfit
 floor_long(const Conversion *conversion, int64_t in, int64_t *out)
 {
@@ -144,8 +146,10 @@ floor_long(const Conversion *conversion, int64_t in, int64_t *out)
 }
 
 /*
- * INT96: nanoseconds of the day, then the Julian day, both little-endian.
- * Writers are known to put more than a day, or less than none, into the first.
+ * Splits an INT96 timestamp into days since 1970 and nanoseconds.  It stores
+ * the nanoseconds of the day, then the Julian day, both little-endian.  Some
+ * writers store nanoseconds that are negative or exceed a day, so we accept
+ * those.
  */
 static inline Misfit
 read_int96(LakeBytes in, int64_t *days, int64_t *nanos)
@@ -223,19 +227,19 @@ CHECK_FUNCTION(convert_unsigned_int, int32_t, check_unsigned)
 CHECK_FUNCTION(convert_unsigned_64, int64_t, check_unsigned_long)
 CHECK_FUNCTION(convert_length, LakeBytes, check_length)
 
-/* ---- which conversion ---- */
+/* ---- choosing a conversion ---- */
 
 #define L(logical)		(UINT32_C(1) << PARQUET_LOGICAL_##logical)
 #define ANY_DETAIL		-1
-/* details of INTEGER; those of TIME and TIMESTAMP are ParquetUnits */
+/* Rule details for INTEGER; TIME and TIMESTAMP use a ParquetUnit instead. */
 #define DETAIL_FITS		0		/* signed, or unsigned with fewer bits */
-#define DETAIL_UNSIGNED 1		/* needs the sign bit */
+#define DETAIL_UNSIGNED 1		/* unsigned, using all bits */
 
 typedef struct ConversionRule
 {
 	LakeTypeKind kind;
 	ParquetPhysical physical;
-	uint32_t	logical;		/* set of them */
+	uint32_t	logical;		/* bitmask of logical types, built with L() */
 	int			detail;
 	ConvertFunction convert;
 	int64_t		factor;
@@ -306,7 +310,7 @@ static const ConversionRule rules[] =
 	L(NONE) | L(GEOMETRY) | L(GEOGRAPHY), ANY_DETAIL, NULL, 0},
 };
 
-/* decimals go by layout: any precision of the same scale */
+/* Decimal rules depend only on layout; the scales must already be equal. */
 static const struct
 {
 	VectorLayout from;
@@ -356,7 +360,7 @@ static const char *const logical_names[] = {
 	[PARQUET_LOGICAL_VARIANT] = " (VARIANT)",
 };
 
-/* "address.city", for messages */
+/* Returns a dotted field path such as "address.city", for messages. */
 static const char *
 source_path(LakeArena *arena, const ParquetField *field)
 {
@@ -367,6 +371,7 @@ source_path(LakeArena *arena, const ParquetField *field)
 	return path;
 }
 
+/* Returns the value to match against ConversionRule.detail. */
 static int
 rule_detail(const ParquetField *source)
 {
@@ -384,7 +389,10 @@ rule_detail(const ParquetField *source)
 	}
 }
 
-/* the zone is the table's to know: files are often annotated wrongly */
+/*
+ * Maps timestamptz kinds to timestamp kinds.  Files often have the wrong UTC
+ * annotation, so only the table schema decides whether there is a time zone.
+ */
 static LakeTypeKind
 kind_without_zone(const LakeType *type)
 {
@@ -412,7 +420,7 @@ find_rule(Conversion *conversion, const ParquetField *source,
 			(rules[i].logical & (UINT32_C(1) << source->logical)) == 0 ||
 			(rules[i].detail != ANY_DETAIL && rules[i].detail != detail))
 			continue;
-		/* days have no zone to be converted from */
+		/* A date can be promoted to timestamp, but not to timestamptz. */
 		if (type->kind != rules[i].kind &&
 			source->logical == PARQUET_LOGICAL_DATE)
 			return false;

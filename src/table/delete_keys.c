@@ -1,13 +1,14 @@
 /*
- * Keys of equality deletes.
+ * Storage and lookup of equality delete keys.
  *
- * A tuple of key values becomes a string of bytes, so that equality is
- * equality of bytes: NULL equals NULL, NaN equals NaN, and -0.0 is not 0.0,
- * as in Java's total order of floats.  Vectors are encoded a part at a time.
+ * Each key is encoded as a byte string, one column ("part") at a time, so
+ * that keys can be compared bytewise.  NULL equals NULL, NaN equals NaN, and
+ * -0.0 differs from 0.0, as in Java's total order of floats.
  *
- * The keys of all delete files with the same field ids are in one set, each
- * with the list of files that have it.  A data file is probed once, however
- * many delete files apply to it, and only lists that name one of those count.
+ * Delete files with equal field ids share one set, in which each key has a
+ * list of the files that contain it.  A row therefore needs a single lookup,
+ * however many delete files there are.  It is deleted if the list includes a
+ * file that applies to its data file.
  *
  * Iceberg spec, "Equality Delete Files".
  */
@@ -21,18 +22,18 @@
 #define NO_LINK			UINT32_MAX
 #define FIRST_LINKS		64
 
-/* for functions that are only fast when their arguments are constants */
+/* For functions that must be specialized on constant arguments to be fast. */
 #define ALWAYS_INLINE	inline __attribute__((always_inline))
 
-/* ---- tuples as byte strings ---- */
+/* ---- key encoding ---- */
 
-/* rows of a batch, encoded; row i is bytes[starts[i]..starts[i + 1]) */
+/* The encoded keys of a batch; row i is bytes[starts[i]..starts[i + 1]). */
 typedef struct EncodedRows
 {
 	LakeBuffer	bytes;
 	uint32_t	starts[BATCH_MAX_ROWS + 1];
-	uint32_t	ends[BATCH_MAX_ROWS];	/* while parts are appended */
-	uint32_t	numbers[BATCH_MAX_ROWS];	/* of the keys in the set */
+	uint32_t	ends[BATCH_MAX_ROWS];	/* write offsets during encoding */
+	uint32_t	numbers[BATCH_MAX_ROWS];	/* key numbers in the set */
 } EncodedRows;
 
 static inline bool
@@ -51,8 +52,9 @@ part_slot(const LakeVector *part, uint32_t row, size_t width)
 }
 
 /*
- * A part is a NULL flag and the value, zeros if it is NULL; bytes come with
- * their length.  Without bytes all rows are equally long.
+ * Returns the encoded size of a part, excluding variable-length data.  A part
+ * is a NULL flag followed by the value, which is zeroed if NULL.  A byte
+ * string is stored as its length followed by its data.
  */
 static uint32_t
 fixed_size(const LakeVector *part)
@@ -69,6 +71,7 @@ throw_too_long(void)
 			   KEY_SET_MAX_BYTES);
 }
 
+/* Adds the lengths of a byte string part to the row sizes in rows->ends. */
 static void
 add_lengths(EncodedRows *rows, const LakeVector *part, uint32_t count)
 {
@@ -85,7 +88,7 @@ add_lengths(EncodedRows *rows, const LakeVector *part, uint32_t count)
 	}
 }
 
-/* sets starts, and ends to the same; returns the bytes of all rows */
+/* Sets starts[] and ends[] to each row's offset; returns the total bytes. */
 static size_t
 measure_rows(EncodedRows *rows, const LakeVector *parts, int part_count,
 			 uint32_t count)
@@ -112,7 +115,7 @@ measure_rows(EncodedRows *rows, const LakeVector *parts, int part_count,
 	return total;
 }
 
-/* one NaN for all, so that equal values are equal bytes */
+/* Copies a value, canonicalizing NaN so that all NaNs compare equal. */
 static ALWAYS_INLINE void
 copy_value(uint8_t *dst, const uint8_t *src, VectorLayout layout,
 		   size_t width)
@@ -157,7 +160,7 @@ append_bytes_part(EncodedRows *rows, const LakeVector *part, uint32_t count)
 	}
 }
 
-/* inlined for each width, so that the copies are single moves */
+/* Inlined for each width, so that each copy compiles to a single move. */
 static ALWAYS_INLINE void
 append_fixed_part(EncodedRows *rows, const LakeVector *part, uint32_t count,
 				  size_t width)
@@ -206,7 +209,7 @@ append_part(EncodedRows *rows, const LakeVector *part, uint32_t count)
 	}
 }
 
-/* count <= BATCH_MAX_ROWS */
+/* Encodes up to BATCH_MAX_ROWS keys.  The result points into rows. */
 static KeyRows
 encode_rows(EncodedRows *rows, const LakeVector *parts, int part_count,
 			uint32_t count)
@@ -225,7 +228,7 @@ encode_rows(EncodedRows *rows, const LakeVector *parts, int part_count,
 
 /* ---- keys of delete files ---- */
 
-/* a file that has a key, in the key's list */
+/* An entry in the list of delete files that contain a key. */
 typedef struct KeyLink
 {
 	uint32_t	file;
@@ -237,7 +240,7 @@ struct DeleteKeys
 	LakeArena  *arena;
 	int			part_count;
 	KeySet	   *set;
-	uint32_t   *heads;			/* of each key's list */
+	uint32_t   *heads;			/* first link of each key's list */
 	uint32_t	head_capacity;
 	uint32_t	link_count;
 	uint32_t	link_capacity;
@@ -288,7 +291,7 @@ add_link(DeleteKeys *keys, uint32_t key, uint32_t file)
 	keys->heads[key] = keys->link_count++;
 }
 
-/* room for the lists of count keys, the first known ones of which exist */
+/* Grows heads[] from known to count keys, giving the new keys empty lists. */
 static void
 reserve_heads(DeleteKeys *keys, uint32_t known, uint32_t count)
 {
@@ -321,7 +324,7 @@ delete_keys_add(DeleteKeys *keys, uint32_t file, const LakeVector *parts,
 		uint32_t	key = rows->numbers[i];
 		uint32_t	head = keys->heads[key];
 
-		/* a key may be in a file more than once */
+		/* Link the file only once, even if it repeats the key. */
 		if (head == NO_LINK || keys->links[head].file != file)
 			add_link(keys, key, file);
 	}
@@ -333,10 +336,10 @@ struct KeyProbe
 {
 	LakeArena  *arena;
 	DeleteKeys *keys;
-	const uint8_t *applies;		/* a byte a file */
-	/* single keys that come as a dictionary: one lookup an entry */
-	uint64_t	dictionary;		/* id of the one that verdicts is of */
-	uint8_t    *verdicts;		/* NULL: none yet */
+	const uint8_t *applies;		/* flags, indexed by file number */
+	/* cached results for a dictionary-encoded, single-column key */
+	uint64_t	dictionary;		/* id of the cached dictionary */
+	uint8_t    *verdicts;		/* deleted flag per entry, or NULL */
 	size_t		verdicts_size;
 	uint8_t		null_verdict;
 };
@@ -366,7 +369,7 @@ is_deleted(const KeyProbe *probe, uint32_t key)
 	return 0;
 }
 
-/* mask[i] |= row i is deleted */
+/* Looks up every row and sets mask[i] if row i is deleted. */
 static void
 probe_rows(KeyProbe *probe, const LakeVector *parts, uint32_t count,
 		   uint8_t *mask)
@@ -380,6 +383,7 @@ probe_rows(KeyProbe *probe, const LakeVector *parts, uint32_t count,
 		mask[i] |= is_deleted(probe, rows->numbers[i]);
 }
 
+/* Looks up NULL and every dictionary entry, and caches the results. */
 static void
 judge_dictionary(KeyProbe *probe, const LakeDictionary *dictionary)
 {
@@ -411,10 +415,11 @@ judge_dictionary(KeyProbe *probe, const LakeDictionary *dictionary)
 	probe->dictionary = dictionary->id;
 }
 
+/* Should we look up the dictionary's entries instead of the rows? */
 static bool
 is_worth_judging(const LakeVector *part, const KeyProbe *probe)
 {
-	/* a dictionary is looked up whole, so it should not outweigh many rows */
+	/* A large dictionary could cost more lookups than it saves. */
 	return part->dict != NULL && part->dict->count > 0 &&
 		(probe->dictionary == part->dict->id ||
 		 part->dict->count <= 4 * BATCH_MAX_ROWS);

@@ -1,5 +1,9 @@
 /*
- * Rows of a delete file: the columns that say what is deleted, in batches.
+ * Batch reader for Parquet delete files.
+ *
+ * The position and equality delete loaders use this to read selected columns,
+ * converted to the requested types.  Each batch is passed to a callback.  A
+ * missing top-level column is an error, unlike in a data file.
  */
 #include "table/table_int.h"
 

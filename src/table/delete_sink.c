@@ -1,10 +1,9 @@
 /*
- * Files of deletes: position delete files, and Puffin files of deletion
- * vectors.
+ * Writing of position delete files and of deletion vectors in Puffin files.
  *
- * Rows of a position delete file are sorted by path and position; a file that
- * is of one data file says so, by its bounds and by name, so that readers of
- * others can leave it aside.
+ * Position deletes are sorted by path and position.  If a delete file covers
+ * a single data file, we record that path in its bounds and as its referenced
+ * data file, so that scans of other data files can skip it.
  *
  * Iceberg spec, "Position Delete Files", "Deletion Vectors"; Puffin spec.
  */
@@ -16,12 +15,12 @@
 #include "base/json.h"
 #include "table/table_int.h"
 
-/* positions that become rows at a time */
+/* Number of positions passed to the Parquet writer at a time. */
 #define CHUNK_ROWS		BATCH_MAX_ROWS
 
-/* ---- in order ---- */
+/* ---- sorting ---- */
 
-/* deletes with their partition as bytes that are equal for equal ones */
+/* A data file's deletes, with its partition encoded as a sort key. */
 typedef struct SortedDeletes
 {
 	FileDeletes deletes;
@@ -40,7 +39,7 @@ compare_deletes(const void *a, const void *b)
 		strcmp(left->deletes.path, right->deletes.path);
 }
 
-/* by partition, then by path */
+/* Returns a copy of the entries, sorted by partition and then by path. */
 static SortedDeletes *
 sort_deletes(LakeArena *arena, const FileDeletes *deletes, int count)
 {
@@ -84,19 +83,19 @@ static const ParquetField *const delete_columns[] = {
 
 typedef struct DeleteWriter
 {
-	LakeArena  *arena;			/* of the results */
+	LakeArena  *arena;			/* holds the results */
 	const FileSinkOptions *options;
 	LakeArena  *scratch;
 	ParquetWriterOptions parquet;
-	LakeBytes  *paths;			/* CHUNK_ROWS, all of the current data file */
-	uint64_t   *positions;		/* CHUNK_ROWS */
+	LakeBytes  *paths;			/* CHUNK_ROWS copies of the data file's path */
+	uint64_t   *positions;		/* buffer for CHUNK_ROWS positions */
 	LakeBuffer	files;			/* of WrittenFile * */
-	/* the open file, NULL: none */
+	/* the open delete file; writer is NULL if there is none */
 	LakeArena  *file_arena;
 	ParquetWriter *writer;
 	LakeOutput *output;
 	WrittenFile *file;
-	int			path_count;		/* data files that it has rows of */
+	int			path_count;		/* number of data files it covers */
 } DeleteWriter;
 
 static void
@@ -117,7 +116,7 @@ set_delete_options(DeleteWriter *writer)
 	};
 }
 
-/* a name that no other file of the prefix has */
+/* Returns a unique file name, consuming the next file number. */
 static const char *
 file_name(LakeArena *arena, const FileSinkOptions *options,
 		  const char *suffix)
@@ -152,8 +151,8 @@ begin_delete_file(DeleteWriter *writer, const FileDeletes *deletes)
 }
 
 /*
- * Counts of these columns say nothing, and their bounds are for readers that
- * look for one data file's deletes.
+ * Records the column sizes, and also the bounds if the file covers a single
+ * data file.  Value and null counts would be of no use to readers.
  */
 static void
 set_delete_metrics(DeleteWriter *writer, const ParquetTotals *totals)
@@ -164,7 +163,7 @@ set_delete_metrics(DeleteWriter *writer, const ParquetTotals *totals)
 
 	for (int i = 0; i < 2; i++)
 	{
-		/* ascending by field id: the position first */
+		/* Metrics are ordered by field id, so pos precedes file_path. */
 		const ParquetLeafTotals *leaf = &totals->leaves[1 - i];
 
 		metrics[i] = (ColumnMetrics)
@@ -209,7 +208,10 @@ end_delete_file(DeleteWriter *writer)
 	writer->writer = NULL;
 }
 
-/* positions of one data file; false: the file has grown enough before the end */
+/*
+ * Writes a data file's positions starting at *next, and advances *next.
+ * Stops and returns false when the delete file reaches its target size.
+ */
 static bool
 write_positions(DeleteWriter *writer, const FileDeletes *deletes,
 				uint64_t *next)
@@ -235,6 +237,7 @@ write_positions(DeleteWriter *writer, const FileDeletes *deletes,
 	return true;
 }
 
+/* Writes all deletes of one data file, starting new files as needed. */
 static void
 write_deletes(DeleteWriter *writer, const FileDeletes *deletes)
 {
@@ -265,7 +268,7 @@ position_deletes_write(LakeArena *arena, const FileSinkOptions *options,
 
 	writer.scratch = lake_arena_create(arena, "lake position deletes");
 	buffer_init(&writer.files, arena);
-	/* a result without files is an array all the same */
+	/* Return a non-NULL array even if no file is written. */
 	buffer_reserve(&writer.files, sizeof(WrittenFile *));
 	set_delete_options(&writer);
 	writer.paths = lake_alloc_array(writer.scratch, CHUNK_ROWS,
@@ -298,7 +301,7 @@ store_u32be(uint8_t *out, uint32_t value)
 	memcpy(out, &value, sizeof value);
 }
 
-/* length, magic, bitmap, checksum */
+/* Builds a deletion vector blob: length, magic, Roaring bitmap and CRC-32. */
 static void
 format_vector(const LakeBitmap *positions, LakeBuffer *blob)
 {
@@ -330,7 +333,7 @@ append_blob_json(LakeBuffer *footer, const WrittenFile *file)
 				  (long long) file->record_count);
 }
 
-/* magic, JSON, its length, flags, magic */
+/* Builds the Puffin footer: magic, JSON payload, its length, flags, magic. */
 static void
 format_footer(const WriteOptions *write, WrittenFile *const *files, int count,
 			  LakeBuffer *footer)
@@ -360,7 +363,7 @@ const WrittenFile *const *
 deletion_vectors_write(LakeArena *arena, const FileSinkOptions *options,
 					   const FileDeletes *deletes, int count)
 {
-	/* its vectors may be of several partitions, so the file is in none */
+	/* The file can span partitions, so use an unpartitioned location. */
 	static const LakePartitionSpec no_partition = {0};
 	const WriteOptions *write = options->write;
 	WrittenFile **files = lake_alloc_array(arena, (size_t) count + 1,

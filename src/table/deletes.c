@@ -1,9 +1,10 @@
 /*
- * Deletes of a task: deletion vectors, and a cache of delete files, which are
- * loaded once a scan and shared by the tasks they apply to.
+ * Loading and caching of the deletes that apply to a scan task.
  *
- * A deletion vector replaces all position delete files of its data file.  Which
- * files apply at all (sequence numbers, partitions) is the planner's decision.
+ * Position and equality delete files are cached, since many tasks can share
+ * them.  A deletion vector is read for its task alone and supersedes all
+ * position delete files of that data file.  Scan planning has already chosen
+ * the applicable files by sequence number and partition.
  *
  * Iceberg spec, "Delete Formats", "Deletion Vectors", "Scan Planning".
  */
@@ -15,7 +16,7 @@
 #include "base/hash.h"
 #include "table/table_int.h"
 
-/* a deletion vector blob: length, magic, bitmap, CRC; 4 bytes each but one */
+/* A blob is a 4-byte length, a 4-byte magic, the bitmap and a 4-byte CRC. */
 #define VECTOR_MAGIC			UINT32_C(0xd1d33964)	/* big-endian */
 #define VECTOR_OVERHEAD			12
 
@@ -23,7 +24,7 @@ struct DeleteCache
 {
 	LakeArena  *parent;
 	TaskReaderOptions options;
-	LakeArena  *arena;			/* all that follows */
+	LakeArena  *arena;			/* holds everything below */
 	uint64_t	position_bytes;
 	KeySet	   *files;			/* paths of position delete files */
 	uint32_t	file_capacity;
@@ -104,7 +105,7 @@ delete_cache_create(LakeArena *arena, const TaskReaderOptions *options)
 
 	cache->parent = arena;
 	cache->options = *options;
-	/* readers come and go, and with them what is theirs */
+	/* The cache can outlive a reader, so drop the per-reader options. */
 	cache->options.column_count = 0;
 	cache->options.columns = NULL;
 	cache->options.predicate = NULL;
@@ -146,8 +147,9 @@ remember_position_file(DeleteCache *cache, const char *path,
 }
 
 /*
- * Positions of one data file in one delete file, NULL when there are none.  A
- * file that is too large to be kept gives a bitmap in arena.
+ * Reads a position delete file and returns the positions for data_path (NULL
+ * or empty if there are none).  The bitmap belongs to the cache, unless the
+ * file is too large to cache, in which case it is allocated in arena.
  */
 static LakeBitmap *
 load_positions(DeleteCache *cache, LakeArena *arena, const char *path,
@@ -172,6 +174,7 @@ load_positions(DeleteCache *cache, LakeArena *arena, const char *path,
 	return bitmap;
 }
 
+/* Gets a data file's positions from the cache, reading the file on a miss. */
 static LakeBitmap *
 find_positions(DeleteCache *cache, LakeArena *arena, const char *path,
 			   const char *data_path)
@@ -218,6 +221,7 @@ load_vector(DeleteCache *cache, LakeArena *arena, const DeleteFile *deletes)
 	return bitmap;
 }
 
+/* Returns the union of the task's position deletes; may be NULL if none. */
 static const LakeBitmap *
 load_all_positions(DeleteCache *cache, LakeArena *arena, const ScanTask *task)
 {
@@ -243,7 +247,7 @@ load_all_positions(DeleteCache *cache, LakeArena *arena, const ScanTask *task)
 			result = bitmap;
 			continue;
 		}
-		/* the cache's bitmaps are not this task's to change */
+		/* Copy before merging, because cached bitmaps are shared. */
 		if (!is_own)
 		{
 			LakeBitmap *own = bitmap_create(arena);
@@ -257,7 +261,7 @@ load_all_positions(DeleteCache *cache, LakeArena *arena, const ScanTask *task)
 	return result;
 }
 
-/* the group of a delete file's key ids, made when it is the first */
+/* Returns the group for a delete file's field ids, creating it if needed. */
 static KeyGroup *
 find_or_add_group(DeleteCache *cache, LakeArena *arena,
 				  const DeleteFile *deletes)
@@ -277,6 +281,7 @@ find_or_add_group(DeleteCache *cache, LakeArena *arena,
 	return group;
 }
 
+/* Returns a delete file's number in its group, reading the file if needed. */
 static uint32_t
 find_or_load_keys(DeleteCache *cache, LakeArena *arena, KeyGroup *group,
 				  const DeleteFile *deletes)
@@ -293,7 +298,7 @@ find_or_load_keys(DeleteCache *cache, LakeArena *arena, KeyGroup *group,
 	return number;
 }
 
-/* one probe for each group that has a file of the task */
+/* Loads the task's equality deletes and creates one probe per group used. */
 static void
 load_all_keys(DeleteCache *cache, LakeArena *arena, const ScanTask *task,
 			  TaskDeletes *deletes)

@@ -1,10 +1,10 @@
 /*
- * Equality delete files: keys out of the files, and which columns they are of.
+ * Resolution of equality delete key columns, and loading of their values.
  *
- * A key column is found by its id in the read schema, or in the newest schema
- * that has it, since columns dropped later still decide about rows deleted
- * before.  A key inside of a struct is read through a copy of the top-level
- * field that has nothing but the way to the key.
+ * A key column is looked up by field id in the read schema, then in the
+ * table's other schemas, because deletes still apply after their key column
+ * is dropped.  A key inside a struct is read through a copy of the top-level
+ * field that is pruned to contain only that key.
  *
  * Iceberg spec, "Equality Delete Files".
  */
@@ -15,6 +15,11 @@
 
 #include "table/table_int.h"
 
+/*
+ * Searches field and its nested structs for id.  If found, sets *pruned to a
+ * copy containing only the path to it, adds the number of enclosing structs
+ * to *depth, and returns true.
+ */
 static bool
 prune_to_key(LakeArena *arena, const LakeField *field, int32_t id,
 			 LakeField *pruned, int *depth)
@@ -65,7 +70,10 @@ find_key_part(LakeArena *arena, const LakeSchema *schema, int32_t id,
 	return false;
 }
 
-/* the newest schema that has a dropped column knows its last type */
+/*
+ * Finds the key field with the given id.  For a dropped column, search the
+ * newest schema first, to get its type after any promotions.
+ */
 static void
 resolve_key_part(LakeArena *arena, const TaskReaderOptions *options,
 				 int32_t id, KeyPart *part)
@@ -165,9 +173,10 @@ typedef struct KeyCollector
 	KeyGroup   *group;
 	uint32_t	file;
 	LakeVector *parts;
-	uint8_t   **nulls;			/* BATCH_MAX_ROWS for each part */
+	uint8_t   **nulls;			/* BATCH_MAX_ROWS flags per nested part */
 } KeyCollector;
 
+/* Callback for delete_scan_row_group: adds a batch of keys to the group. */
 static void
 collect_keys(void *arg, const LakeVector *const *columns, uint32_t count)
 {
@@ -207,6 +216,6 @@ key_group_load(KeyGroup *group, LakeArena *arena,
 	for (int i = 0; i < parquet_file_row_groups(scan.schema->parquet); i++)
 		delete_scan_row_group(&scan, i, collect_keys, &collector);
 	lake_arena_destroy(temporary);
-	/* last, so that a file is known only when all of its keys are */
+	/* Register the path last, so a partly read file is not seen as loaded. */
 	return key_set_add(group->files, key);
 }

@@ -1,8 +1,11 @@
 /*
- * What manifests say of a file's columns, by the modes that the table's
- * properties ask for.
+ * Conversion of Parquet writer statistics to the metrics stored in manifests.
  *
- * Reference, 2.7.
+ * Each column's metrics mode (write.metadata.metrics.*) determines whether it
+ * gets counts and bounds, and whether the bounds are truncated.  Fields
+ * inside lists and maps get only a size.
+ *
+ * Iceberg spec, "Manifests", "Binary single-value serialization".
  */
 #include "table/table_int.h"
 
@@ -31,7 +34,7 @@ write_options_column(const WriteOptions *write, int32_t field_id)
 	return NULL;
 }
 
-/* a bound of a leaf as a value of its lake type */
+/* Extracts the lower (which = 0) or upper (1) bound as a LakeValue. */
 static void
 bound_value(const LakeType *type, const LakeVector *bounds, uint32_t which,
 			LakeValue *value)
@@ -73,6 +76,7 @@ bound_value(const LakeType *type, const LakeVector *bounds, uint32_t which,
 	}
 }
 
+/* Serializes a bound into arena, so that it outlives the Parquet writer. */
 static LakeBytes
 copy_bound(LakeArena *arena, const LakeType *type, const LakeValue *value)
 {
@@ -84,6 +88,7 @@ copy_bound(LakeArena *arena, const LakeType *type, const LakeValue *value)
 	return bytes;
 }
 
+/* Sets the bounds, omitting one that cannot be truncated as required. */
 static void
 set_bounds(LakeArena *arena, ColumnMetrics *metrics, const LakeType *type,
 		   const ColumnWriteOptions *options,
@@ -104,6 +109,7 @@ set_bounds(LakeArena *arena, ColumnMetrics *metrics, const LakeType *type,
 		metrics->upper = copy_bound(arena, type, &upper);
 }
 
+/* Is the field nested in a list or a map? */
 static bool
 is_in_list(const ParquetField *field)
 {
@@ -115,6 +121,7 @@ is_in_list(const ParquetField *field)
 	return false;
 }
 
+/* Fills in one column's metrics; returns false if it should have none. */
 static bool
 set_column(LakeArena *arena, ColumnMetrics *metrics, const WriteOptions *write,
 		   const ParquetLeafTotals *totals)

@@ -1,16 +1,18 @@
 /*
- * Rows to data files.
+ * Writing of rows to partitioned Parquet data files.
  *
- * A sink has one open file a partition.  The rows of a batch are grouped by the
- * partition that their values say, then each group is written at once.
+ * Each partition has at most one open file.  Incoming rows are grouped by
+ * partition, and each group is written in one call.
  *
- * What open files hold in memory has a limit.  Beyond it the largest ones write
- * their rows as row groups, and where that does not help, since footers take
- * memory too, the largest ones end.  So a thousand partitions take no more
- * memory than one, and get more row groups and files.
+ * All open files share a memory limit.  When it is exceeded, the files with
+ * the most buffered data flush a row group.  If that is not enough, because
+ * footers also take memory, the largest files are closed.  Writing to many
+ * partitions thus produces more row groups and files rather than using more
+ * memory.
  *
- * Writers without rows take some 40 kB.  When those alone come near the limit,
- * it gives way a little, since files of a few rows each would help nobody.
+ * Even an empty Parquet writer takes about 40 kB.  When that overhead exceeds
+ * half the limit, we raise the limit by up to MAX_BEYOND to avoid producing
+ * files of only a few rows.
  */
 #include "table/file_sink.h"
 
@@ -18,22 +20,22 @@
 
 #include "table/table_int.h"
 
-/* bytes that open files may hold beyond the limit when they are very many */
+/* Maximum extra bytes allowed when very many files are open. */
 #define MAX_BEYOND		((size_t) 64 << 20)
 
-/* a partition that rows were written to */
+/* Write state of one partition. */
 typedef struct SinkPartition
 {
 	const LakePartitionSpec *spec;
 	const LakeValue *values;
-	/* the open file, NULL: none */
+	/* the open file; file and writer are NULL if there is none */
 	WrittenFile *file;
-	LakeArena  *arena;			/* of the file's writer */
+	LakeArena  *arena;			/* holds the Parquet writer */
 	LakeOutput *output;
 	ParquetWriter *writer;
-	size_t		held;			/* bytes of arena, when it was looked at last */
-	size_t		empty;			/* of them without any rows */
-	/* rows of the current batch, in the sink's array of sorted rows */
+	size_t		held;			/* bytes in arena when last measured */
+	size_t		empty;			/* bytes in arena before the first row */
+	/* this partition's slice of the sorted row numbers */
 	uint32_t	row_count;
 	uint32_t	first_row;
 } SinkPartition;
@@ -47,25 +49,26 @@ struct FileSink
 	int			column_count;
 	const ParquetField *const *fields;
 	ParquetWriterOptions parquet;
-	LakeBuffer	files;			/* of WrittenFile *, as they were begun */
-	/* of all partitions */
+	LakeBuffer	files;			/* WrittenFile pointers, in creation order */
+	/* sums of the partitions' held and empty bytes */
 	size_t		held;
 	size_t		empty;
-	KeySet	   *keys;			/* of partitions, by number */
+	KeySet	   *keys;			/* maps partition keys to numbers */
 	LakeBuffer	partitions;		/* of SinkPartition *, by number */
-	/* of the current batch */
+	/* state for the current batch */
 	LakeArena  *scratch;
-	const LakeVector **columns; /* as the files want them */
+	const LakeVector **columns; /* converted to the Parquet layouts */
 	PartitionRows *rows;		/* NULL: the table is not partitioned */
-	const LakeValue *no_values; /* all of the default spec's NULL */
-	uint32_t   *numbers;		/* of rows' partitions */
-	uint32_t   *sorted;			/* rows by partition */
-	LakeBuffer	touched;		/* uint32_t: partitions with rows in it */
-	RowStore   *gathered;		/* rows of one partition; NULL: not needed yet */
+	const LakeValue *no_values; /* all-NULL tuple for the default spec */
+	uint32_t   *numbers;		/* partition number of each row */
+	uint32_t   *sorted;			/* row numbers, grouped by partition */
+	LakeBuffer	touched;		/* uint32_t numbers of partitions with rows */
+	RowStore   *gathered;		/* buffer for write_gathered, or NULL */
 };
 
 /* ---- creation ---- */
 
+/* Enables Bloom filters for the columns that are configured to have them. */
 static void
 set_bloom(FileSink *sink, int leaf_count)
 {
@@ -84,7 +87,7 @@ set_bloom(FileSink *sink, int leaf_count)
 			continue;
 		bloom[leaf] = true;
 		sink->parquet.bloom = bloom;
-		/* a file has one rate for all */
+		/* The writer takes one false positive rate, so use the lowest. */
 		if (sink->parquet.bloom_fpp == 0 ||
 			column->bloom_fpp < sink->parquet.bloom_fpp)
 			sink->parquet.bloom_fpp = column->bloom_fpp;
@@ -205,6 +208,7 @@ count_files(const FileSink *sink)
 	return sink->files.len / sizeof(WrittenFile *);
 }
 
+/* Updates the memory accounting after a partition's writer has changed. */
 static void
 count_held(FileSink *sink, SinkPartition *partition)
 {
@@ -227,14 +231,14 @@ begin_file(FileSink *sink, SinkPartition *partition)
 	file->kind = WRITTEN_DATA;
 	file->spec = partition->spec;
 	file->partition = partition->values;
-	/* rows are as they came: in no order that a sort order promises */
+	/* Rows are written in arrival order; sort order 0 means unsorted. */
 	file->sort_order_id = 0;
 	file->content_offset = -1;
 	file->path = options->write->locate(sink->arena, options->write,
 										partition->spec, partition->values,
 										name);
 	partition->output = lake_output_create(options->store, file->path);
-	/* from now on it is the sink's to cancel */
+	/* Record the file now, so file_sink_cancel finds it after an error. */
 	buffer_append(&sink->files, &file, sizeof file);
 	partition->file = file;
 	partition->arena = lake_arena_create(sink->arena, "lake data file");
@@ -268,6 +272,10 @@ file_sink_held_bytes(const FileSink *sink)
 	return sink->held;
 }
 
+/*
+ * Writes rows of the current batch to a partition, opening a file if needed
+ * and closing it once it reaches the target size.
+ */
 static void
 write_rows(FileSink *sink, SinkPartition *partition,
 		   const uint32_t *selection, uint32_t count)
@@ -283,9 +291,12 @@ write_rows(FileSink *sink, SinkPartition *partition,
 		end_file(sink, partition);
 }
 
-/* ---- the limit of memory ---- */
+/* ---- memory limit ---- */
 
-/* with as much for rows and footers as for what writers take without them */
+/*
+ * Returns the effective limit in bytes: twice the overhead of the open
+ * writers, clamped between memory_limit and memory_limit + MAX_BEYOND.
+ */
 static size_t
 current_limit(const FileSink *sink)
 {
@@ -317,7 +328,10 @@ partition_at(const FileSink *sink, size_t number)
 	return ((SinkPartition *const *) (void *) sink->partitions.data)[number];
 }
 
-/* open files, the largest first: by rows that are not written, or by all */
+/*
+ * Lists the open files, largest first.  They are measured by buffered row
+ * data if "rows" is true, and otherwise by total memory.
+ */
 static HeldBytes *
 list_held(FileSink *sink, bool rows, size_t *count)
 {
@@ -341,8 +355,9 @@ list_held(FileSink *sink, bool rows, size_t *count)
 }
 
 /*
- * Rows go until half of what they had is free, so that what is written is worth
- * it.  If that leaves too little for the next ones, files end.
+ * Enforces the memory limit.  Flush row groups until usage falls to 3/4 of
+ * the limit, so that the next write does not immediately flush again.  If
+ * usage remains above 7/8, close files until it falls to 3/4.
  */
 static void
 make_room(FileSink *sink)
@@ -370,7 +385,7 @@ make_room(FileSink *sink)
 	}
 }
 
-/* ---- rows to partitions ---- */
+/* ---- routing rows to partitions ---- */
 
 static SinkPartition *
 add_partition(FileSink *sink, const LakePartitionSpec *spec,
@@ -384,6 +399,7 @@ add_partition(FileSink *sink, const LakePartitionSpec *spec,
 	return partition;
 }
 
+/* Returns the state for a partition tuple, creating it if needed. */
 static SinkPartition *
 find_partition(FileSink *sink, const LakePartitionSpec *spec,
 			   const LakeValue *values)
@@ -400,8 +416,8 @@ find_partition(FileSink *sink, const LakePartitionSpec *spec,
 }
 
 /*
- * Sets the numbers of rows' partitions, and adds to how many rows those have;
- * at most BATCH_MAX_ROWS rows.
+ * Stores the partition number of up to BATCH_MAX_ROWS rows in numbers[].
+ * Also creates new partitions and updates row counts and the touched list.
  */
 static void
 number_rows(FileSink *sink, const LakeVector *const *columns,
@@ -444,8 +460,9 @@ touched_at(const FileSink *sink, size_t i)
 }
 
 /*
- * Sorts the numbered rows by partition, each one's in their order: rows
- * selection[i], or (NULL) first + i.
+ * Groups the rows counted by number_rows by partition, using a stable
+ * counting sort.  Input row i is selection[i], or first + i if selection is
+ * NULL.
  */
 static void
 sort_rows(FileSink *sink, const uint32_t *numbers, const uint32_t *selection,
@@ -470,7 +487,7 @@ sort_rows(FileSink *sink, const uint32_t *numbers, const uint32_t *selection,
 	}
 }
 
-/* the rows of a partition that are to be written, which it has no more then */
+/* Returns the partition's pending row count and resets it to zero. */
 static uint32_t
 take_rows(SinkPartition *partition)
 {
@@ -480,7 +497,10 @@ take_rows(SinkPartition *partition)
 	return count;
 }
 
-/* at most BATCH_MAX_ROWS rows, which begin at first without a selection */
+/*
+ * Partitions and writes up to BATCH_MAX_ROWS rows.  If selection is NULL,
+ * they are consecutive rows starting at "first".
+ */
 static void
 write_piece(FileSink *sink, const LakeVector *const *columns,
 			const uint32_t *selection, uint32_t first, uint32_t count)
@@ -499,7 +519,7 @@ write_piece(FileSink *sink, const LakeVector *const *columns,
 	}
 }
 
-/* ---- the interface ---- */
+/* ---- writing batches ---- */
 
 static void
 begin_batch(FileSink *sink, const LakeVector *const *columns)
@@ -542,25 +562,26 @@ file_sink_write(FileSink *sink, const LakeVector *const *columns,
 	}
 }
 
-/* ---- rows of a store ---- */
+/* ---- writing from a row store ---- */
 
-/* rows that are sorted together; their numbers take 12 bytes each */
+/* Maximum rows sorted together; the work arrays take 12 bytes per row. */
 #define WINDOW_ROWS		((uint32_t) 1 << 20)
-/* rows of a batch that a partition must have to be written by themselves */
+/* Gather rows across batches if a partition averages fewer rows per batch. */
 #define MIN_ROWS		32
 
+/* A range of a row store whose rows are grouped by partition together. */
 typedef struct Window
 {
 	RowStore   *store;
-	uint64_t	first;			/* row of the store */
-	uint32_t	count;			/* rows that are written */
+	uint64_t	first;			/* first row, as a position in the store */
+	uint32_t	count;			/* number of rows to write */
 	uint32_t	batch_count;
-	uint32_t   *rows;			/* from first on */
-	uint32_t   *numbers;		/* of their partitions */
+	uint32_t   *rows;			/* row numbers, relative to first */
+	uint32_t   *numbers;		/* partition number of each row */
 	uint32_t   *sorted;
 } Window;
 
-/* rows of a batch that are not in without */
+/* Selects the rows of a batch that are not in "without"; returns how many. */
 static uint32_t
 select_rows(const LakeBitmap *without, uint64_t first, uint32_t count,
 			uint32_t *selection)
@@ -578,7 +599,7 @@ select_rows(const LakeBitmap *without, uint64_t first, uint32_t count,
 	return selected;
 }
 
-/* batches end where the store's pieces do */
+/* Fetches the store's batch at "row"; returns its length, clipped to end. */
 static uint32_t
 next_batch(RowStore *store, uint64_t row, uint64_t end,
 		   const LakeVector *const **columns)
@@ -588,7 +609,10 @@ next_batch(RowStore *store, uint64_t row, uint64_t end,
 	return count > end - row ? (uint32_t) (end - row) : count;
 }
 
-/* the partitions of rows from first on; returns the row after them */
+/*
+ * Fills the window with rows and their partition numbers, starting at
+ * window->first.  Returns the first row after the window.
+ */
 static uint64_t
 fill_window(FileSink *sink, Window *window, uint64_t end,
 			const LakeBitmap *without)
@@ -619,7 +643,7 @@ fill_window(FileSink *sink, Window *window, uint64_t end,
 	return row;
 }
 
-/* copies rows of one partition together, as many as a batch has, and writes */
+/* Copies up to BATCH_MAX_ROWS rows of a partition to a batch and writes it. */
 static void
 write_gathered(FileSink *sink, SinkPartition *partition,
 			   const Window *window, const uint32_t *rows, uint32_t count)
@@ -669,7 +693,7 @@ write_window(FileSink *sink, const Window *window)
 	}
 }
 
-/* batch by batch: the rows of a partition are together already */
+/* Writes a range of the store without regrouping rows across batches. */
 static void
 write_batches(FileSink *sink, RowStore *store, uint64_t first, uint64_t end,
 			  const LakeBitmap *without)
@@ -732,7 +756,7 @@ file_sink_write_store(FileSink *sink, RowStore *store, uint64_t first,
 	lake_arena_destroy(arena);
 }
 
-/* ---- the end ---- */
+/* ---- finishing and canceling ---- */
 
 const WrittenFile *const *
 file_sink_finish(FileSink *sink, int *count)
@@ -754,7 +778,7 @@ file_sink_finish(FileSink *sink, int *count)
 void
 file_sink_cancel(FileSink *sink)
 {
-	/* the newest first: so the set finds them at once */
+	/* Discard the newest first, since the put set finds those fastest. */
 	for (size_t i = count_files(sink); i-- > 0;)
 		put_set_discard(sink->options.store->puts, file_array(sink)[i]->path);
 }

@@ -1,6 +1,10 @@
 /*
- * Rows to data files: rolling at a target size, one open file a partition,
- * within a limit of memory; and the files of deletes.
+ * Writers for data files, position delete files and deletion vectors.
+ *
+ * A FileSink routes rows to one open Parquet file per partition, starts a new
+ * file at the target size, and limits the memory that open files use.  New
+ * files stay in the store's put set (its uncommitted files) until the
+ * transaction syncs them.
  */
 #ifndef LAKE_FILE_SINK_H
 #define LAKE_FILE_SINK_H
@@ -13,13 +17,13 @@
 
 typedef struct FileSinkOptions
 {
-	LakeStore  *store;			/* with a put set */
+	LakeStore  *store;			/* must have a put set */
 	const WriteOptions *write;
 	const char *file_prefix;	/* files are <prefix>-<n>.parquet */
-	int		   *file_number;	/* of the prefix's next file; counted on */
-	size_t		memory_limit;	/* bytes that open files may hold */
-	/* row lineage: columns that follow the schema's (v3 rewrites) */
-	bool		row_ids;		/* two more columns: _row_id, _last_updated… */
+	int		   *file_number;	/* next <n>; incremented for each file */
+	size_t		memory_limit;	/* soft limit for open files, in bytes */
+	/* Do _row_id and _last_updated_sequence_number follow the columns? */
+	bool		row_ids;		/* preserves row lineage in v3 rewrites */
 } FileSinkOptions;
 
 typedef struct FileSink FileSink;
@@ -30,45 +34,63 @@ typedef struct FileSink FileSink;
  */
 extern void file_sink_check(LakeArena *arena, const WriteOptions *write);
 
-/* options are copied, write is borrowed; files and results are on arena */
+/*
+ * Creates a data writer in arena.  *options is copied, but everything it
+ * points to must outlive the writer.  Throws UNSUPPORTED in the cases that
+ * file_sink_check detects.
+ */
 extern FileSink *file_sink_create(LakeArena *arena,
 								  const FileSinkOptions *options);
 
 /*
- * Adds the selected rows (selection NULL: 0 .. count - 1), one vector a field
- * of write->schema in its order, in the layouts of batch.h.  Rows go to the
- * partition of the default spec that their values say; into the files of given
- * partitions by file_sink_write_to.
+ * Writes count rows, partitioning them by the default spec.  selection lists
+ * the row numbers; NULL means 0 ..  count - 1.  columns has one vector per
+ * field of write->schema, then the two lineage columns if row_ids is set, in
+ * the layouts of batch.h.  The vectors are needed only during the call.
+ * Throws LIMIT if the partition values are too large.
  */
 extern void file_sink_write(FileSink *sink, const LakeVector *const *columns,
 							const uint32_t *selection, uint32_t count);
 
-/* the same for rows of one known partition of any spec: rewritten files */
+/*
+ * Writes rows to a given partition of any spec, as when rewriting a file.
+ * The rows are passed as for file_sink_write and are not checked against the
+ * partition.  partition is copied; spec must outlive the results.
+ */
 extern void file_sink_write_to(FileSink *sink, const LakePartitionSpec *spec,
 							   const LakeValue *partition,
 							   const LakeVector *const *columns,
 							   const uint32_t *selection, uint32_t count);
 
 /*
- * Rows first .. end - 1 of a store, but for the positions in without (NULL:
- * none), by the default spec.  All of a partition's rows go to its file
- * together: what a batch has of many partitions would be very little.
+ * Writes rows first ..  end - 1 of a row store, skipping the positions in
+ * "without" (which may be NULL) and partitioning by the default spec.  If
+ * there are many partitions, rows are grouped across batches to avoid writing
+ * only a few at a time.
  */
 extern void file_sink_write_store(FileSink *sink, RowStore *store,
 								  uint64_t first, uint64_t end,
 								  const LakeBitmap *without);
+
+/* Returns the memory used by the open files, in bytes. */
 extern size_t file_sink_held_bytes(const FileSink *sink);
 
-/* ends all files; in the order in which they were begun */
+/*
+ * Closes the open files and returns all *count files in creation order.  The
+ * result is in the writer's arena.  No more rows may be written.
+ */
 extern const WrittenFile *const *file_sink_finish(FileSink *sink, int *count);
 
 /*
- * Drops what the sink has written, ended files among them, from the store's put
- * set.  Never throws; the sink is of no use afterwards.
+ * Discards all of the writer's files, including finished ones, from the
+ * store's put set.  Never throws.  The writer cannot be used afterwards.
  */
 extern void file_sink_cancel(FileSink *sink);
 
-/* the mode of a column's metrics */
+/*
+ * Returns the metrics and Bloom filter options of a primitive field, or NULL
+ * if it has none.  The result points into write->columns.
+ */
 extern const ColumnWriteOptions *write_options_column(const WriteOptions *write,
 													  int32_t field_id);
 
@@ -84,19 +106,22 @@ extern void partition_check_last_row(const LakePartitionSpec *spec,
 
 /* ---- delete_sink.c ---- */
 
-/* rows of a data file that are deleted; no two of one file */
+/* The deleted rows of a data file.  Pass at most one entry per data file. */
 typedef struct FileDeletes
 {
-	const char *path;			/* as the manifest says it */
+	const char *path;			/* exactly as in the manifest */
 	const LakePartitionSpec *spec;
 	const LakeValue *partition;
 	const LakeBitmap *positions;	/* not empty */
 } FileDeletes;
 
 /*
- * Position delete files (v2), by file or by partition as the options say;
- * sorted by path and position.  deletes need not be in order; their specs and
- * partitions are borrowed by the results.
+ * Writes position delete files (format version 2) for count entries in any
+ * order.  Each data file or each partition, according to deletes_by_file,
+ * gets its own delete files, split at the target size.  Returns *file_count
+ * files in arena, which borrow the specs and partitions of the entries.
+ *
+ * Iceberg spec, "Position Delete Files".
  */
 extern const WrittenFile *const *position_deletes_write(LakeArena *arena,
 														const FileSinkOptions *options,
@@ -105,8 +130,12 @@ extern const WrittenFile *const *position_deletes_write(LakeArena *arena,
 														int *file_count);
 
 /*
- * Deletion vectors (v3), all in one Puffin file; one WrittenFile each, in the
- * order of deletes, whose specs and partitions they borrow.
+ * Writes count deletion vectors (format version 3) to one Puffin file, or
+ * nothing if count is 0.  Returns one WrittenFile per entry, in input order
+ * and in arena; they borrow the specs and partitions of the entries.  Throws
+ * LIMIT if a vector or the footer is too large.
+ *
+ * Iceberg spec, "Deletion Vectors".
  */
 extern const WrittenFile *const *deletion_vectors_write(LakeArena *arena,
 														const FileSinkOptions *options,

@@ -1,6 +1,8 @@
 /*
- * What a table format must offer to be queried.  Iceberg implements it; Delta
- * and Hudi will.
+ * The interface that a table format implements.
+ *
+ * LakeFormat covers loading metadata, choosing a snapshot, planning scans and
+ * building commits.  Iceberg is currently the only implementation.
  */
 #ifndef LAKE_FORMAT_H
 #define LAKE_FORMAT_H
@@ -12,18 +14,18 @@
 #include "table/task_reader.h"
 #include "table/type.h"
 
-/* a table as one metadata file describes it; immutable */
+/* The immutable state of a table, as described by one metadata file. */
 typedef struct LakeTable LakeTable;
 
 typedef struct LakeSnapshot
 {
 	int64_t		id;
-	int64_t		parent_id;		/* -1 none */
+	int64_t		parent_id;		/* -1 if none */
 	int64_t		sequence_number;
 	int64_t		timestamp_ms;	/* since 1970 UTC */
-	int32_t		schema_id;		/* -1 unknown */
-	const char *operation;		/* NULL unknown */
-	/* from the summary, -1 when it does not say */
+	int32_t		schema_id;		/* -1 if unknown */
+	const char *operation;		/* NULL if unknown */
+	/* totals from the snapshot summary; -1 if absent */
 	int64_t		total_records;
 	int64_t		total_data_files;
 	int64_t		total_size;		/* bytes */
@@ -31,12 +33,12 @@ typedef struct LakeSnapshot
 	int64_t		total_equality_deletes;
 } LakeSnapshot;
 
-/* which version of a table a user asks for */
+/* Ways to specify which version of a table to read. */
 typedef enum LakeSelectorKind
 {
-	LAKE_SELECT_CURRENT,		/* what the main branch has */
+	LAKE_SELECT_CURRENT,		/* the head of the main branch */
 	LAKE_SELECT_SNAPSHOT,		/* snapshot_id */
-	LAKE_SELECT_TIME,			/* what was current at time_us */
+	LAKE_SELECT_TIME,			/* the snapshot current at time_us */
 	LAKE_SELECT_REF				/* a branch or tag */
 } LakeSelectorKind;
 
@@ -48,10 +50,10 @@ typedef struct LakeSelector
 	const char *ref;
 } LakeSelector;
 
-/* what a selector leads to */
+/* The snapshot and schema that a selector resolves to. */
 typedef struct LakeVersion
 {
-	const LakeSnapshot *snapshot;	/* NULL: an empty table */
+	const LakeSnapshot *snapshot;	/* NULL for an empty table */
 
 	/*
 	 * The schema to read with: the table's current one for branches, the
@@ -61,15 +63,15 @@ typedef struct LakeVersion
 	bool		is_branch;
 } LakeVersion;
 
-/* a table that shall be made */
+/* Definition of a table to be created. */
 typedef struct TableCreation
 {
 	const char *location;		/* no trailing slash */
 	int			format_version; /* 1, 2, 3 */
 
 	/*
-	 * Columns; their ids are assigned anew from 1 (spec: top-level fields
-	 * first, then what is nested in each), into these very fields.
+	 * The columns.  Creation overwrites their field ids in place, numbering
+	 * from 1: top-level fields first, then the nested fields of each.
 	 */
 	LakeSchema *schema;
 	const char *partition_by;	/* 'day(a), bucket(16, b)'; NULL: none */
@@ -82,30 +84,35 @@ typedef struct TableCreation
 typedef struct LakeFormat
 {
 	const char *name;			/* "iceberg" */
-	/* reads a table's metadata; throws MISSING, CORRUPT, UNSUPPORTED */
+
+	/*
+	 * Reads a metadata file into arena.  Throws MISSING, CORRUPT or
+	 * UNSUPPORTED if it is absent, invalid or uses an unsupported feature.
+	 */
 	LakeTable  *(*open) (LakeArena *arena, LakeStore *store,
 						 const char *metadata_location);
 
 	/*
-	 * The version that a selector means (reference: "Time travel and ref
-	 * resolution").  What is not the table's own already goes on arena.
-	 * Throws UNDEFINED, naming the nearest known snapshot, time or ref.
+	 * Resolves a selector.  The result points into table or arena.  If there
+	 * is no match, throws UNDEFINED, naming the nearest known snapshot, time
+	 * or ref.
 	 */
 	LakeVersion (*resolve) (LakeArena *arena, const LakeTable *table,
 							const LakeSelector *selector);
 
 	/*
-	 * Files of a snapshot that may hold rows of the predicate (normalised,
-	 * NULL = all), with their deletes.  snapshot NULL: an empty plan.
+	 * Returns, in arena, the snapshot's data files that may contain matching
+	 * rows, with their deletes.  predicate is normalized, or NULL for all
+	 * rows.  A NULL snapshot gives an empty plan.
 	 */
 	const ScanPlan *(*plan) (LakeArena *arena, const LakeTable *table,
 							 LakeStore *store, const LakeSnapshot *snapshot,
 							 const Predicate *predicate);
 
 	/*
-	 * What the bounds of all data files of a snapshot say of top-level
-	 * primitive fields, whatever deletes there are; for the planner.  The
-	 * estimates' values are to be read only, and valid until arena is reset.
+	 * Fills estimates[] for count top-level primitive fields from the metrics
+	 * of the snapshot's data files, ignoring deletes.  The values are
+	 * read-only and valid until arena is reset.
 	 */
 	void		(*estimate) (LakeArena *arena, const LakeTable *table,
 							 LakeStore *store, const LakeSnapshot *snapshot,
@@ -115,10 +122,9 @@ typedef struct LakeFormat
 	/* ---- writing ---- */
 
 	/*
-	 * What the table asks of files that are written to it.  Throws INVALID
-	 * for properties that cannot be understood, UNSUPPORTED for those that
-	 * cannot be honoured (encryption, other file formats, unknown
-	 * transforms).
+	 * Returns the settings for writing files to the table, in arena.  Throws
+	 * INVALID for a malformed property, and UNSUPPORTED for encryption, other
+	 * file formats or unknown transforms.
 	 */
 	const WriteOptions *(*write_options) (LakeArena *arena,
 										  const LakeTable *table);
@@ -127,17 +133,17 @@ typedef struct LakeFormat
 	RetryPolicy (*retry_policy) (const LakeTable *table);
 
 	/*
-	 * A commit of changes, made once and tried on each head that a table has
-	 * meanwhile; options are borrowed as long as arena lives.
+	 * Creates the state of a commit in arena, to be reused by all its
+	 * attempts.  options must remain valid for the lifetime of arena.
 	 */
 	LakeCommit *(*commit_create) (LakeArena *arena,
 								  const CommitOptions *options);
 
 	/*
-	 * Checks the changes against what happened between base and head, and
-	 * writes what a new version on top of head needs into the store's put
-	 * set, unpublished.  What an earlier attempt wrote is used again or
-	 * discarded. The caller publishes, then swaps.
+	 * Checks for conflicts between the base snapshot and head, then writes
+	 * the files for a new version on top of head to the store's put set.
+	 * Files from earlier attempts are reused or discarded.  The caller must
+	 * sync the files and then commit the new location to the catalog.
 	 */
 	CommitAttempt (*commit_build) (LakeCommit *commit, const LakeTable *head);
 
@@ -160,9 +166,10 @@ typedef struct LakeFormat
 	void		(*commit_discard_originals) (LakeCommit *commit);
 
 	/*
-	 * Writes the first metadata file of a table, unpublished, and returns its
-	 * location.  Throws INVALID, naming column or option, for what the format
-	 * version or the partition fields cannot be.
+	 * Writes a table's first metadata file, without syncing it, and returns
+	 * its location.  Throws INVALID, naming the column or option, if the
+	 * definition is invalid for the format version or has invalid partition
+	 * fields.
 	 */
 	const char *(*create) (LakeArena *arena, LakeStore *store,
 						   const TableCreation *creation);
@@ -171,12 +178,12 @@ typedef struct LakeFormat
 struct LakeTable
 {
 	const LakeFormat *format;
-	LakeArena  *arena;			/* owns all of it */
+	LakeArena  *arena;			/* owns the table and its contents */
 	const char *metadata_location;
 	const char *location;
-	const char *uuid;			/* NULL when v1 has none */
+	const char *uuid;			/* may be NULL in format version 1 */
 	int			format_version;
-	const LakeSchema *schema;	/* current */
+	const LakeSchema *schema;	/* current schema */
 	int			schema_count;
 	const LakeSchema *const *schemas;
 	const LakeSnapshot *current_snapshot;	/* NULL: empty table */

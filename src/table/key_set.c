@@ -1,5 +1,9 @@
 /*
- * Sets of byte strings: open addressing over numbered keys.
+ * A hash set of byte strings that numbers its keys in insertion order.
+ *
+ * Callers use the numbers as indexes into their own arrays.  The table uses
+ * linear probing, and key data is copied into one buffer.  Keys cannot be
+ * removed.
  */
 #include "table/deletes.h"
 
@@ -12,11 +16,11 @@
 #define FIRST_SLOTS		64		/* a power of two */
 #define HASH_BLOCK		256		/* rows hashed ahead of their lookup */
 
-/* the hash is here, so that other keys are passed without a look at them */
+/* A slot stores the hash, so most mismatches need no access to key data. */
 typedef struct KeySlot
 {
 	uint32_t	hash;
-	uint32_t	number;			/* of the key + 1; 0 = free */
+	uint32_t	number;			/* key number + 1, or 0 if the slot is free */
 } KeySlot;
 
 typedef struct KeyEntry
@@ -30,17 +34,14 @@ struct KeySet
 	LakeArena  *arena;
 	uint64_t	seed;
 	uint32_t	count;
-	uint32_t	capacity;		/* of entries */
+	uint32_t	capacity;		/* allocated length of entries */
 	KeyEntry   *entries;
-	LakeBuffer	bytes;			/* the strings */
+	LakeBuffer	bytes;			/* concatenated key data */
 	uint32_t	slot_count;		/* a power of two > count */
 	KeySlot    *slots;
 };
 
-/*
- * Short keys are the rule and get two multiplications.  The seed differs from
- * run to run, so that no file can be made to collide.
- */
+/* Multiplies to 128 bits and folds the product to 64. */
 static inline uint64_t
 mix(uint64_t a, uint64_t b)
 {
@@ -49,6 +50,11 @@ mix(uint64_t a, uint64_t b)
 	return (uint64_t) product ^ (uint64_t) (product >> 64);
 }
 
+/*
+ * Hashes a key.  Most keys are short and need only two multiplications.  The
+ * seed comes from the set's address, which makes it harder to craft a file
+ * whose keys collide.
+ */
 static inline uint32_t
 hash_bytes(const uint8_t *data, size_t len, uint64_t seed)
 {
@@ -103,7 +109,7 @@ key_set_size(const KeySet *set)
 		set->slot_count * sizeof(KeySlot);
 }
 
-/* the call of memcmp would cost more than to compare a short key */
+/* Compares keys, avoiding the cost of calling memcmp for common lengths. */
 static inline bool
 is_equal(const uint8_t *a, const uint8_t *b, size_t len)
 {
@@ -113,7 +119,7 @@ is_equal(const uint8_t *a, const uint8_t *b, size_t len)
 	return len == 0 || memcmp(a, b, len) == 0;
 }
 
-/* the slot that holds the key, or the free one where it belongs */
+/* Returns the slot holding the key, or the free slot where it belongs. */
 static inline KeySlot *
 find_slot(const KeySet *set, const uint8_t *data, size_t len, uint32_t hash)
 {
@@ -190,7 +196,7 @@ add_hashed(KeySet *set, const uint8_t *data, size_t len, uint32_t hash)
 	buffer_append(&set->bytes, data, len);
 	slot->hash = hash;
 	slot->number = ++set->count;
-	/* at most three quarters full */
+	/* Keep the table at most three quarters full. */
 	if (set->count > set->slot_count / 4 * 3)
 		grow_slots(set);
 	return set->count - 1;
@@ -208,13 +214,13 @@ key_set_find(const KeySet *set, LakeBytes key)
 {
 	uint32_t	hash = hash_bytes(key.data, key.len, set->seed);
 
-	/* a free slot gives KEY_SET_NONE */
+	/* For a free slot, 0 - 1 wraps around to KEY_SET_NONE. */
 	return find_slot(set, key.data, key.len, hash)->number - 1;
 }
 
 /*
- * The set is larger than the caches as a rule: all slots of a block of rows are
- * on their way before the first one is looked at.
+ * Hashes a block of keys and prefetches their slots.  The table is often
+ * larger than the CPU caches, so this overlaps the cache misses.
  */
 static void
 hash_rows(const KeySet *set, const KeyRows *rows, uint32_t first,

@@ -1,8 +1,10 @@
 /*
- * schema.name-mapping.default: field ids for files that carry none.
+ * Parsing and lookup of name mappings.
  *
- * Each level is a list of names sorted for lookup; one field may have several
- * names, one name means one field.  A name without an id is known and ignored.
+ * The table property schema.name-mapping.default supplies field ids for files
+ * that have none.  Each nesting level becomes an array sorted by name.  A
+ * field may have several names, but a name must be unique within its level.
+ * A name without a field id gets the id -1, and its column is ignored.
  *
  * Iceberg spec, "Column Projection", "Name Mapping Serialization".
  */
@@ -24,6 +26,7 @@ compare_names(const void *a, const void *b)
 				  ((const MappedName *) b)->name);
 }
 
+/* Counts the names of one level and enforces the limit on the total. */
 static size_t
 count_names(MappingParser *parser, LakeJson *array, size_t length)
 {
@@ -49,7 +52,10 @@ check_unique(const NameMapping *mapping)
 					   mapping->names[i].name);
 }
 
-/* array NULL: a level without names.  JSON_MAX_DEPTH bounds the recursion. */
+/*
+ * Parses one level and its children; a NULL array gives an empty level.
+ * JSON_MAX_DEPTH bounds the recursion.
+ */
 static NameMapping *
 parse_level(MappingParser *parser, LakeJson *array)
 {

@@ -1,17 +1,19 @@
 /*
- * Columns of a table as columns of the Parquet files that are written for it.
+ * Mapping of a table schema to the Parquet schema of new data files.
  *
- * Java names columns as Avro would; nobody finds a column by its name.
- * Columns and struct fields of type unknown are omitted from files.
+ * Field names are escaped by Avro's rules, as in the Java implementation;
+ * readers match columns by field id.  Columns and struct fields of type
+ * unknown are omitted.  This module also adapts column vectors to the
+ * resulting Parquet schema.
  *
- * Iceberg spec, appendix A, "Parquet"; reference, 4.9.
+ * Iceberg spec, Appendix A, "Parquet".
  */
 #include "table/table_int.h"
 
 #include "base/decimal.h"
 #include "table/field_names.h"
 
-/* bytes that two's complement numbers of so many digits need */
+/* Returns the bytes needed for this many digits in two's complement. */
 static int32_t
 decimal_width(int precision)
 {
@@ -141,6 +143,7 @@ is_omitted(const LakeField *field)
 	return field->type->kind == LAKE_UNKNOWN;
 }
 
+/* Builds a Parquet field and its children.  *leaf is the next leaf number. */
 static ParquetField *
 make_field(LakeArena *arena, const LakeField *field, const char *name,
 		   const ParquetField *parent, int *leaf)
@@ -236,7 +239,7 @@ parquet_fields_leaf(const ParquetField *const *fields, int count,
 	return -1;
 }
 
-/* ---- decimals of up to nine digits, which the file has in 32 bits ---- */
+/* ---- adapting vectors to the Parquet schema ---- */
 
 static const void *
 narrow_values(LakeArena *arena, const int64_t *values, uint32_t count)
@@ -248,6 +251,10 @@ narrow_values(LakeArena *arena, const int64_t *values, uint32_t count)
 	return out;
 }
 
+/*
+ * Converts decimals of up to nine digits to the 32 bits that the file uses,
+ * recursing into nested types.  Unchanged data is shared with the input.
+ */
 static const LakeVector *
 narrow_vector(LakeArena *arena, const LakeType *type, const ParquetField *field,
 			  const LakeVector *vector)
@@ -274,7 +281,7 @@ narrow_vector(LakeArena *arena, const LakeType *type, const ParquetField *field,
 	{
 		LakeDictionary *dict = lake_alloc(arena, sizeof *dict);
 
-		/* the id stays: entry by entry it is the same dictionary */
+		/* Keep the dictionary id, since the entries keep their values. */
 		*dict = *vector->dict;
 		dict->layout = VECTOR_I32;
 		dict->values = narrow_values(arena, vector->dict->values,

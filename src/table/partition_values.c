@@ -1,24 +1,25 @@
 /*
- * Partition tuples as writers need them: of the rows of a batch, as bytes that
- * are equal for equal tuples, and as copies that outlive the rows.
+ * Computation, encoding and copying of partition tuples for writers.
  *
- * NULL equals NULL, NaN equals NaN, and -0.0 is not 0.0 (reference, 3.6).
+ * A tuple is encoded with its spec id as a byte string that can serve as a
+ * hash key.  NULL equals NULL, NaN equals NaN, and -0.0 differs from 0.0.
  *
- * A transform is applied to a whole column before the next one.  Rows often
- * come in the order of what they are partitioned by, so a row with the source
- * value of the row before has its result too.
+ * Transforms are applied one column at a time.  Input is often ordered by the
+ * source column, so we reuse the previous result when a value repeats.
+ *
+ * Iceberg spec, "Partitioning", "Partition Transforms".
  */
 #include "table/table_int.h"
 
 #include "base/decimal.h"
 #include "table/file_sink.h"
 
-/* ---- tuples as bytes ---- */
+/* ---- encoding and copying tuples ---- */
 
-/* without the bytes of byte strings */
+/* Maximum encoded size of a value, excluding the data of a byte string. */
 #define MAX_VALUE_KEY	(1 + sizeof(LakeInt128))
 
-/* appends to room that is there; returns its new end */
+/* Encodes a value into space reserved by the caller; returns the new end. */
 static inline uint8_t *
 put_value(uint8_t *end, ValueForm form, const LakeValue *value)
 {
@@ -53,7 +54,7 @@ put_value(uint8_t *end, ValueForm form, const LakeValue *value)
 	return end;
 }
 
-/* a type that nobody knows has no values */
+/* Returns the form of a field's values, or VALUE_NONE for an unknown type. */
 static ValueForm
 result_form(const PartitionField *field)
 {
@@ -111,33 +112,33 @@ partition_values_copy(LakeArena *arena, const LakePartitionSpec *spec,
 	return copy;
 }
 
-/* ---- tuples of rows ---- */
+/* ---- computing the tuples of a batch ---- */
 
-/* where a partition field's source is among the columns */
+/* The path to a source column, linked from the leaf up to the top level. */
 typedef struct SourcePath
 {
 	const struct SourcePath *above;
-	int			place;			/* among columns, or a struct's children */
+	int			place;			/* index among its sibling fields */
 	const LakeType *type;
-	int			depth;			/* structs above */
+	int			depth;			/* number of enclosing structs */
 } SourcePath;
 
 typedef struct RowField
 {
-	const PartitionField *field;	/* NULL: values are all NULL */
+	const PartitionField *field;	/* NULL for the void transform */
 	const SourcePath *source;
-	ValueForm	form;			/* of results */
-	LakeValue  *results;		/* BATCH_MAX_ROWS */
+	ValueForm	form;			/* form of the results */
+	LakeValue  *results;		/* BATCH_MAX_ROWS transformed values */
 } RowField;
 
 struct PartitionRows
 {
 	LakeArena  *arena;
 	const LakePartitionSpec *spec;
-	RowField   *fields;			/* one a field of the spec */
-	LakeArena  *scratch;		/* of the current rows */
-	LakeBuffer	bytes;			/* keys */
-	uint32_t   *starts;			/* BATCH_MAX_ROWS + 1 */
+	RowField   *fields;			/* one per field of the spec */
+	LakeArena  *scratch;		/* reset for each batch */
+	LakeBuffer	bytes;			/* encoded tuples */
+	uint32_t   *starts;			/* BATCH_MAX_ROWS + 1 offsets into bytes */
 	LakeValue  *tuple;
 };
 
@@ -206,7 +207,10 @@ partition_rows_create(LakeArena *arena, const LakeSchema *schema,
 	return rows;
 }
 
-/* the column itself, and in nulls where a struct above it is NULL */
+/*
+ * Returns the source column's vector.  *nulls, allocated only if needed,
+ * flags the rows in which an enclosing struct is NULL.
+ */
 static const LakeVector *
 source_vector(const PartitionRows *rows, const SourcePath *source,
 			  const LakeVector *const *columns, uint8_t **nulls)
@@ -226,6 +230,9 @@ source_vector(const PartitionRows *rows, const SourcePath *source,
 	return outer->children[source->place];
 }
 
+/*
+ * Tests whether a result can be reused; always false for floats and decimals.
+ */
 static bool
 is_same_value(ValueForm form, const LakeValue *a, const LakeValue *b)
 {
@@ -237,6 +244,7 @@ is_same_value(ValueForm form, const LakeValue *a, const LakeValue *b)
 		memcmp(a->bytes.data, b->bytes.data, a->bytes.len) == 0;
 }
 
+/* Applies one field's transform to the rows, filling field->results. */
 static void
 transform_rows(PartitionRows *rows, RowField *field,
 			   const LakeVector *const *columns, const uint32_t *selection,
@@ -327,8 +335,12 @@ partition_rows_tuple(PartitionRows *rows, uint32_t row)
 	return rows->tuple;
 }
 
-/* ---- rows that have no partition ---- */
+/* ---- validating partition values ---- */
 
+/*
+ * Finds the field's decimal source column, and throws OUT_OF_RANGE if
+ * truncating its value in this row exceeds the column's precision.
+ */
 static void
 check_truncated(const PartitionField *field, const LakeField *columns, int count,
 				const LakeVector *const *vectors, uint32_t row)

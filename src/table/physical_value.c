@@ -1,11 +1,10 @@
 /*
- * A value as a file stores it, for bloom filters: the way back from what
- * conversion.c reads.
+ * Encoding of a value as a Parquet column stores it, for Bloom filter probes.
  *
- * An answer is given only where each value has exactly one stored form.  That
- * leaves out the zeros of floating-point numbers, timestamps that are rounded
- * while they are read, and decimals over byte arrays, which may have more bytes
- * than they need.
+ * This is the inverse of the conversions applied when reading.  A probe is
+ * safe only if the value has exactly one stored form.  That excludes
+ * floating-point zeros and NaNs, timestamps that are rounded when read, and
+ * decimals in variable-length byte arrays, which may be padded.
  *
  * Parquet format: BloomFilter.md; Encodings.md, "Plain".
  */
@@ -18,13 +17,13 @@
 #define ANY_UNIT		-1
 #define L(logical)		(UINT32_C(1) << PARQUET_LOGICAL_##logical)
 
-/* integers of a wanted type are stored ones times factor */
+/* Invertible integer conversions: table value = stored value * factor. */
 static const struct
 {
 	LakeTypeKind kind;
 	ParquetPhysical physical;
-	uint32_t	logical;		/* set of them */
-	int			unit;			/* of TIME, TIMESTAMP */
+	uint32_t	logical;		/* bitmask of logical types, built with L() */
+	int			unit;			/* ParquetUnit, for TIME and TIMESTAMP */
 	int64_t		factor;
 }			integer_forms[] = {
 	{LAKE_INT, PARQUET_INT32, L(NONE) | L(INTEGER), ANY_UNIT, 1},
@@ -43,7 +42,7 @@ static const struct
 	{LAKE_TIMESTAMP_NS, PARQUET_INT64, L(TIMESTAMP), PARQUET_MILLIS, 1000000},
 };
 
-/* 0: there is no such form */
+/* Returns the factor from integer_forms, or 0 if no entry matches. */
 static int64_t
 integer_factor(const ParquetField *source, LakeTypeKind kind)
 {
@@ -65,7 +64,10 @@ integer_factor(const ParquetField *source, LakeTypeKind kind)
 	return 0;
 }
 
-/* little-endian, as wide as the physical type, in which value must fit */
+/*
+ * Encodes a little-endian INT32 or INT64.  Returns PHYSICAL_ABSENT if the
+ * value is out of range for the column.
+ */
 static PhysicalForm
 store_integer(const ParquetField *source, LakeInt128 value,
 			  PhysicalValue *out)
@@ -146,7 +148,7 @@ encode_decimal(const ParquetField *source, const LakeType *type,
 		len == 0 || len > sizeof out->bytes)
 		return PHYSICAL_UNKNOWN;
 	out->len = len;
-	/* big-endian; division by shifting keeps the sign */
+	/* Store big-endian; the value fits if only sign bits remain. */
 	for (size_t i = len; i > 0; i--)
 	{
 		out->bytes[i - 1] = (uint8_t) rest;

@@ -1,9 +1,9 @@
 /*
- * Position delete files: bitmaps of deleted rows by data file.
+ * Reading of position delete files into one bitmap per data file.
  *
- * A writer may spell the path of a data file otherwise than the manifest does,
- * so paths are compared without scheme and authority.  Rows are sorted by path
- * and position as a rule, but nothing here depends on it.
+ * A delete file may spell a data file's path differently from the manifest,
+ * so paths are compared without scheme and authority.  Rows should be sorted
+ * by path and position, but unsorted files are also read correctly.
  *
  * Iceberg spec, "Position Delete Files".
  */
@@ -13,15 +13,15 @@
 
 #include "table/table_int.h"
 
-/* of a bitmap's block of positions, without the positions */
+/* Approximate overhead of one bitmap block, excluding its positions. */
 #define BLOCK_BYTES		80
 
-/* the positions in one delete file, by data file */
+/* The contents of one delete file. */
 struct PositionFile
 {
-	KeySet	   *paths;			/* comparable ones */
+	KeySet	   *paths;			/* normalized by location_comparable */
 	uint32_t	capacity;
-	LakeBitmap **bitmaps;		/* by number of path */
+	LakeBitmap **bitmaps;		/* indexed by path number */
 };
 
 static const LakeType string_type = {.kind = LAKE_STRING};
@@ -39,7 +39,7 @@ static const LakeField position_field = {
 
 static const NameMapping no_names;
 
-/* for position delete files without field ids */
+/* Name mapping for position delete files without field ids. */
 static MappedName position_names[] = {
 	{"file_path", LAKE_FIELD_DELETE_PATH, &no_names},
 	{"pos", LAKE_FIELD_DELETE_POS, &no_names},
@@ -52,12 +52,12 @@ static const NameMapping position_mapping = {
 typedef struct PositionCollector
 {
 	DeleteScan *scan;
-	LakeArena  *arena;			/* of the bitmaps */
-	LakeArena  *scratch;		/* emptied for every batch */
-	const char *only;			/* comparable path; NULL: all paths */
-	LakeBitmap *bitmap;			/* of only */
-	PositionFile *file;			/* of all paths */
-	/* bitmaps of a dictionary's entries, NULL for those not wanted */
+	LakeArena  *arena;			/* holds the bitmaps */
+	LakeArena  *scratch;		/* reset for each batch */
+	const char *only;			/* normalized path to collect; NULL for all */
+	LakeBitmap *bitmap;			/* result, if "only" is set */
+	PositionFile *file;			/* result, if "only" is NULL */
+	/* bitmap for each entry of the path dictionary; NULL if not collected */
 	bool		has_dictionary;
 	uint64_t	dictionary;
 	size_t		entry_capacity;
@@ -87,7 +87,7 @@ find_or_add_bitmap(PositionCollector *collector, const char *path)
 	return file->bitmaps[number];
 }
 
-/* where positions of a data file go, NULL when it is not asked for */
+/* Returns the bitmap for a data file, or NULL if we are not collecting it. */
 static LakeBitmap *
 bitmap_of_path(PositionCollector *collector, const LakeBytes *text)
 {
@@ -105,6 +105,7 @@ bitmap_of_path(PositionCollector *collector, const LakeBytes *text)
 	return strcmp(path, collector->only) == 0 ? collector->bitmap : NULL;
 }
 
+/* Looks up the bitmap for each path in a dictionary, once per dictionary. */
 static void
 map_dictionary(PositionCollector *collector, const LakeDictionary *dictionary)
 {
@@ -132,6 +133,7 @@ has_null(const LakeVector *vector, uint32_t count)
 	return vector->nulls != NULL && memchr(vector->nulls, 1, count) != NULL;
 }
 
+/* Callback for delete_scan_row_group: validates and records a batch. */
 static void
 collect_positions(void *arg, const LakeVector *const *columns, uint32_t count)
 {
@@ -161,7 +163,7 @@ collect_positions(void *arg, const LakeVector *const *columns, uint32_t count)
 		{
 			const LakeBytes *path = (const LakeBytes *) paths->values + i;
 
-			/* rows are sorted by path as a rule */
+			/* Paths usually repeat, so look one up only when it changes. */
 			if (last == NULL || last->len != path->len ||
 				(path->len > 0 &&
 				 memcmp(last->data, path->data, path->len) != 0))
@@ -179,9 +181,9 @@ collect_positions(void *arg, const LakeVector *const *columns, uint32_t count)
 }
 
 /*
- * Does a row group have positions of another data file only?  Its bounds are
- * believed when they name a single path: any two different paths may enclose
- * another spelling of the one that is looked for.
+ * Can the row group be skipped because it covers only another data file? We
+ * rely on the bounds only if they are equal: a range of paths could include a
+ * different spelling of the path we want.
  */
 static bool
 is_of_another_file(PositionCollector *collector, int row_group)
