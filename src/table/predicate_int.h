@@ -1,5 +1,6 @@
 /*
- * What the files of the predicate share.
+ * Internal declarations for predicates: compiled LIKE patterns and vectorized
+ * comparisons.
  */
 #ifndef LAKE_PREDICATE_INT_H
 #define LAKE_PREDICATE_INT_H
@@ -7,14 +8,16 @@
 #include "table/predicate.h"
 
 /*
- * A LIKE pattern, cut at its % signs.  Text matches when the first piece is at
- * its start, the last one at its end and the others in between in their order;
- * the leftmost place of each is as good as any other.
+ * A LIKE pattern is split into pieces at its % signs. A string matches if it
+ * starts with the first piece, ends with the last, and contains the others in
+ * order between them. Taking the leftmost match of each piece is always
+ * sufficient, so no backtracking is needed.
  */
 typedef struct LikePiece
 {
 	const uint8_t *bytes;		/* escapes resolved */
-	const uint8_t *any;			/* 1 = any one character; NULL: none is */
+	const uint8_t *any;			/* per byte, 1 for a _; NULL if there is
+								 * none */
 	size_t		len;
 } LikePiece;
 
@@ -22,54 +25,70 @@ typedef struct LikePattern
 {
 	int			count;			/* >= 1; 1 = no % sign */
 	LikePiece  *pieces;
-	size_t		min_length;		/* bytes that a match has at least */
+	size_t		min_length;		/* minimum length of a match, in bytes */
 } LikePattern;
 
+/*
+ * Compile a UTF-8 pattern into arena, copying its bytes. Backslash is the
+ * escape character; a trailing backslash matches itself.
+ */
 extern LikePattern *like_compile(LakeArena *arena, LakeBytes pattern);
+
+/* Test whether the whole UTF-8 string matches, case-sensitively. */
 extern bool like_matches(const LikePattern *pattern, LakeBytes text);
 
-/* the bytes with which every match begins, borrowed from the pattern */
+/* Return the bytes before the first wildcard, borrowed from the pattern. */
 extern LakeBytes like_prefix(const LikePattern *pattern);
 
-/* is it prefix followed by nothing but %? */
+/* Is the pattern a literal prefix followed only by %? */
 extern bool like_is_prefix(const LikePattern *pattern);
 
-/* the pattern of all texts that begin with prefix */
+/*
+ * Return prefix with its special characters escaped and % appended, in arena.
+ */
 extern LakeBytes like_from_prefix(LakeArena *arena, LakeBytes prefix);
 
-/* index of the first of a leaf's sorted values that is not below value */
+/*
+ * Return the index of the first value of a normalized leaf that is >= value,
+ * or value_count if there is none.
+ */
 extern int	predicate_lower_value(const Predicate *leaf,
 								  const LakeValue *value);
 
-/*
- * One comparison, ready to run on an array of values of a layout.
- */
+/* A comparison prepared for arrays of values in one vector layout. */
 typedef struct PredicateTerm PredicateTerm;
 
-/* keeps the rows of selection whose value passes; returns how many */
+/*
+ * Filter selection in place and return the number of rows whose value passes.
+ * The caller must have removed the NULL rows.
+ */
 typedef uint32_t (*TermFilter) (const PredicateTerm *term, const void *values,
 								uint32_t *selection, uint32_t count);
 
 struct PredicateTerm
 {
 	TermFilter	filter;
-	/* the literal, in the widest form of its layout */
+	/* The literal, widened. The layout determines which member is used. */
 	int64_t		i;
 	double		d;
 	LakeInt128	decimal;
 	LakeBytes	bytes;
-	/* lists: sorted, in the same forms; NaN apart */
+	/* IN lists: a sorted array of widened literals, excluding NaN. */
 	uint32_t	count;
 	const void *list;
 	bool		has_nan;
 	bool		is_negated;		/* NOT IN, NOT LIKE */
-	/* integer lists of narrow span: bit i - low says that i is in it */
+	/* Narrow integer lists: bit n is set if the list contains i + n. */
 	const uint64_t *bits;
 	uint64_t	span;			/* highest - lowest value */
 	const LikePattern *like;
 };
 
-/* a leaf other than IS [NOT] NULL, whose vectors have layout */
+/*
+ * Prepare term for a normalized leaf other than IS [NOT] NULL and for vectors
+ * of the given layout. Allocates in arena and borrows from leaf. Throws
+ * INTERNAL if the type is not comparable.
+ */
 extern void predicate_term_init(PredicateTerm *term, LakeArena *arena,
 								const Predicate *leaf, VectorLayout layout);
 

@@ -1,9 +1,8 @@
 /*
- * Which rows of two sets are the same: rows become digests, and digests find
- * their partners.
+ * Pairing of equal rows from two sets by their digests.
  *
- * Both sets are bags: a row that is three times in one and twice in the other
- * is once without a partner.
+ * Both sets are multisets: if a row occurs three times in one and twice in
+ * the other, one occurrence remains unmatched.
  */
 #ifndef LAKE_ROW_MATCH_H
 #define LAKE_ROW_MATCH_H
@@ -13,9 +12,8 @@
 /* ---- row_digest.c ---- */
 
 /*
- * 128 bits that are equal for equal rows, under a seed of their own each time.
- * That different rows have equal ones is less likely than a fault of the memory
- * that they are in: with 10^9 rows, about 10^-21.
+ * A 128-bit hash of a row. Equal digests are taken to mean equal rows; with
+ * 10^9 rows, the probability of a collision is about 10^-21.
  */
 typedef struct RowDigest
 {
@@ -25,12 +23,19 @@ typedef struct RowDigest
 
 typedef struct RowDigester RowDigester;
 
+/*
+ * Create a digester in arena. It is seeded randomly, so digests from
+ * different digesters cannot be compared.
+ */
 extern RowDigester *row_digester_create(LakeArena *arena, int column_count);
 
 /*
- * Digests of the selected rows, out of a vector a column in the layouts of
- * batch.h, the same each time.  As in equality deletes NULL equals NULL, NaN
- * equals NaN, and -0.0 is not 0.0; maps are equal in any order of their entries.
+ * Store the digest of row selection[i] in digests[i], for count rows. columns
+ * has one vector per column, whose layout (see batch.h) must not vary between
+ * calls.
+ *
+ * As in equality deletes, NULL equals NULL, NaN equals NaN, and -0.0 differs
+ * from 0.0. The order of map entries is ignored.
  */
 extern void row_digester_apply(RowDigester *digester,
 							   const LakeVector *const *columns,
@@ -41,29 +46,39 @@ extern void row_digester_apply(RowDigester *digester,
 
 typedef struct RowPlace
 {
-	uint32_t	file;			/* the caller's number */
+	uint32_t	file;			/* file number assigned by the caller */
 	uint64_t	position;
 } RowPlace;
 
 typedef enum MatchResult
 {
-	MATCH_FOUND,				/* both rows are done with */
-	MATCH_KEPT,					/* it waits for its partner */
-	MATCH_FULL					/* no room to keep it: nothing has changed */
+	MATCH_FOUND,				/* the partner was found and removed */
+	MATCH_KEPT,					/* the row was stored as unmatched */
+	MATCH_FULL					/* memory limit reached; row not stored */
 } MatchResult;
 
-/* rows of either set that wait for a partner */
+/* A hash table of the unmatched rows of both sets. */
 typedef struct RowMatch RowMatch;
 
-/* takes max_bytes of memory at most, but for a first few kilobytes */
+/*
+ * Create an empty table in arena. It does not grow beyond max_bytes, but the
+ * initial few kilobytes are always allocated.
+ */
 extern RowMatch *row_match_create(LakeArena *arena, size_t max_bytes);
 
-/* set: 0 or 1.  partner: of MATCH_FOUND. */
+/*
+ * Add a row of set 0 or 1. If the other set has an unmatched row with this
+ * digest, remove that row and return its location in *partner. Otherwise
+ * store a copy of digest and place, memory permitting.
+ */
 extern MatchResult row_match_add(RowMatch *match, int set,
 								 const RowDigest *digest,
 								 const RowPlace *place, RowPlace *partner);
 
-/* takes out one of those that wait, in no order; false when there is none */
+/*
+ * Remove an arbitrary unmatched row and return it in the output arguments.
+ * Returns false if the table is empty.
+ */
 extern bool row_match_take(RowMatch *match, int *set, RowDigest *digest,
 						   RowPlace *place);
 

@@ -1,9 +1,9 @@
 /*
- * Rows in memory, column by column: what a transaction has inserted and not
- * written to files yet.
+ * Columnar in-memory storage for rows that a transaction has inserted but not
+ * yet written to files.
  *
- * Append-only but for its tail, which a rolled back subtransaction takes back.
- * Rows are numbered from 0 in the order in which they came.
+ * Rows are numbered from 0 in insertion order. They can only be appended, or
+ * removed from the end when a subtransaction rolls back.
  */
 #ifndef LAKE_ROW_STORE_H
 #define LAKE_ROW_STORE_H
@@ -15,31 +15,54 @@
 
 typedef struct RowStore RowStore;
 
-/* one column, or one of its children, that values are appended to */
+/*
+ * Accumulates the values of a column or nested field. The vector_append
+ * functions allocate in the store, and throw LIMIT if lists have too many
+ * elements.
+ */
 typedef struct VectorBuilder VectorBuilder;
 
-/* columns are the schema's top-level fields, which are borrowed */
+/*
+ * Create an empty store, in a child of arena, with one column per top-level
+ * field. schema is borrowed.
+ */
 extern RowStore *row_store_create(LakeArena *arena, const LakeSchema *schema);
+
+/* Return the schema that the store was created with. */
 extern const LakeSchema *row_store_schema(const RowStore *store);
+
+/* Return the number of complete rows. */
 extern uint64_t row_store_count(const RowStore *store);
 
-/* bytes of memory */
+/* Return the memory allocated for rows, in bytes. */
 extern size_t row_store_size(const RowStore *store);
 
 /*
- * The column to append the next row's value to; valid until row_store_end_row.
- * A row is complete when each column got one value.
+ * Return the builder for a zero-based column of the next row. It is valid
+ * until row_store_end_row(). Throws UNSUPPORTED if the schema contains a
+ * variant.
  */
 extern VectorBuilder *row_store_column(RowStore *store, int column);
+
+/*
+ * Complete the current row. Throws INTERNAL unless exactly one value was
+ * appended to each column.
+ */
 extern void row_store_end_row(RowStore *store);
 
-/* drops what an incomplete row has left in its columns */
+/* Discard the values of an incomplete row, if there is one. */
 extern void row_store_cancel_row(RowStore *store);
 
-/* forgets all rows from count on; those are the caller's no more */
+/*
+ * Keep only the first count complete rows. Pointers into the removed rows
+ * become invalid.
+ */
 extern void row_store_truncate(RowStore *store, uint64_t count);
 
-/* one value each, in the layout of batch.h; bytes are copied */
+/*
+ * Append one value. Except for NULL, the function must match the layout of
+ * the builder's type (see batch.h). Bytes are copied.
+ */
 extern void vector_append_null(VectorBuilder *builder);
 extern void vector_append_bool(VectorBuilder *builder, bool value);
 extern void vector_append_i32(VectorBuilder *builder, int32_t value);
@@ -49,35 +72,52 @@ extern void vector_append_f32(VectorBuilder *builder, float value);
 extern void vector_append_f64(VectorBuilder *builder, double value);
 extern void vector_append_bytes(VectorBuilder *builder, LakeBytes value);
 
-/* room for bytes that the caller fills at once */
+/*
+ * Append a value of size bytes and return its storage, which the caller must
+ * fill immediately. Returns NULL if size is 0.
+ */
 extern uint8_t *vector_append_bytes_room(VectorBuilder *builder, size_t size);
 
 /*
- * A struct that is not NULL: one value must then be appended to each of its
- * children.  (A NULL struct's children get theirs from vector_append_null.)
+ * Append a non-NULL struct. The caller must then append one value to each
+ * child. (For a NULL struct, vector_append_null() does that itself.)
  */
 extern void vector_append_struct(VectorBuilder *builder);
 
 /*
- * A list or map: exactly count values must then be appended to the child, or to
- * both children.
+ * Append a list or map of count entries. The caller must then append exactly
+ * count values to each child.
  */
 extern void vector_append_list(VectorBuilder *builder, uint32_t count);
+
+/*
+ * Return the builder of a struct field (by position), of list elements (0),
+ * or of map keys (0) or values (1). The store owns it.
+ */
 extern VectorBuilder *vector_child(VectorBuilder *builder, int child);
 
-/* a value of the type, for defaults */
+/*
+ * Append a copy of a scalar of the given type. Throws UNSUPPORTED for a
+ * nested type unless the value is NULL.
+ */
 extern void vector_append_value(VectorBuilder *builder, const LakeType *type,
 								const LakeValue *value);
 
-/* a copy of one value of a vector of the same shape, of any depth */
+/*
+ * Append a deep copy of one row of vector. Throws INTERNAL if its layout or
+ * nesting differs from the builder's.
+ */
 extern void vector_append_copy(VectorBuilder *builder,
 							   const LakeVector *vector, uint32_t row);
 
 /*
- * Rows from first on as vectors, one a column: at most BATCH_MAX_ROWS and as
- * many as lie in one piece; 0 at the end.  The vectors of pieces (first is a
- * multiple of BATCH_MAX_ROWS) are valid as long as their rows are in the store,
- * whatever is added meanwhile; others until the next call.
+ * Set *columns to one vector per column, starting at row first, and return
+ * the number of rows, or 0 at the end. A batch ends no later than the next
+ * multiple of BATCH_MAX_ROWS.
+ *
+ * The store owns the vectors. If first is a multiple of BATCH_MAX_ROWS, they
+ * stay valid until their rows are removed, even if rows are appended.
+ * Otherwise they are valid until the next call.
  */
 extern uint32_t row_store_batch(RowStore *store, uint64_t first,
 								const LakeVector *const **columns);

@@ -1,6 +1,6 @@
 /*
- * The neutral table model: what every format turns into and what every query
- * needs.  Gathers the headers of this folder.
+ * Umbrella header for the table model, which is independent of the table
+ * format.
  */
 #ifndef LAKE_TABLE_H
 #define LAKE_TABLE_H

@@ -1,5 +1,7 @@
 /*
- * Private declarations of table/.
+ * Internal declarations of the table layer: mapping Parquet columns to table
+ * fields, type conversion, row group pruning, reading delete files, and
+ * helpers for writers.
  */
 #ifndef LAKE_TABLE_INT_H
 #define LAKE_TABLE_INT_H
@@ -15,42 +17,42 @@
 typedef struct MappedName
 {
 	const char *name;
-	int32_t		field_id;		/* -1: the name is known and to be ignored */
+	int32_t		field_id;		/* -1 if the name maps to no field */
 	const NameMapping *children;	/* never NULL */
 } MappedName;
 
-/* one level, sorted by name */
+/* One nesting level of a name mapping, sorted by name. */
 struct NameMapping
 {
 	int			count;
 	MappedName *names;
 };
 
-/* NULL when the level does not have the name */
+/* Look up name in one level. Returns a pointer into mapping, or NULL. */
 extern const MappedName *name_mapping_find(const NameMapping *mapping,
 										   const char *name);
 
 /* ---- schema.c ---- */
 
-/* where a file's field ids come from */
+/* How the field IDs of a file are determined. */
 typedef enum FileIds
 {
-	FILE_IDS_STORED,			/* the file has them */
+	FILE_IDS_STORED,			/* stored in the file */
 	FILE_IDS_MAPPED,			/* by a name mapping */
-	FILE_IDS_POSITION			/* 1.. at top level, names below it */
+	FILE_IDS_POSITION			/* by position at top level, by name below */
 } FileIds;
 
-/* a top-level field's id and its place in the file */
+/* The ID of a top-level field and its position in the file. */
 typedef struct FileFieldId
 {
 	int32_t		id;
 	int			position;
 } FileFieldId;
 
-/* an open Parquet file with ids for its fields */
+/* An open Parquet file and the IDs of its fields. */
 typedef struct FileSchema
 {
-	const char *what;			/* "data file" */
+	const char *what;			/* for messages, such as "data file" */
 	LakeFile   *file;
 	ParquetFile *parquet;
 	FileIds		ids;
@@ -62,18 +64,21 @@ typedef struct FileSchema
 } FileSchema;
 
 /*
- * Opens a file and reads its footer; all of it lives in arena.  Throws MISSING
- * when it is absent, UNSUPPORTED when it is an ORC or Avro file.  mapping
- * (NULL: none) matters for files without any ids only.  keep: the footer is
- * taken from the store's cache, and put there.
+ * Open a Parquet file and read its footer. The result lives in arena. what
+ * describes the file in messages. mapping, which may be NULL, is used only if
+ * the file has no field IDs; both are borrowed. If keep is true, the footer
+ * is cached in the store.
+ *
+ * Throws MISSING if the file does not exist, and UNSUPPORTED if it is an ORC
+ * or Avro file.
  */
 extern FileSchema *file_schema_open(LakeArena *arena, LakeStore *store,
 									const char *path, const char *what,
 									const NameMapping *mapping, bool keep);
 
 /*
- * How a wanted field comes out of a file.  Without a source every row has the
- * same value: constant, or NULL, or (structs) what the children say.
+ * Describes how to read a requested field from a file. If source is NULL,
+ * every row has one value: NULL, constant, or a struct built from children.
  */
 typedef struct ColumnMap ColumnMap;
 struct ColumnMap
@@ -81,45 +86,56 @@ struct ColumnMap
 	const LakeField *field;
 	const ParquetField *source; /* NULL: not in the file */
 	bool		is_null;		/* no source: every row is NULL */
-	bool		is_raw;			/* whatever the file has, not converted */
-	LakeValue	constant;		/* no source, primitive */
-	int			child_count;	/* of nested types, in the wanted order */
+	bool		is_raw;			/* return the stored values unconverted */
+	LakeValue	constant;		/* value of a primitive without a source */
+	int			child_count;	/* nested fields, in requested order */
 	ColumnMap  *children;
-	int			position;		/* among the source's siblings, -1 without */
+	int			position;		/* index of source in its parent, or -1 */
 };
 
-/* false when the file has no such top-level field: map is unchanged then */
+/*
+ * Map a top-level field to its column in the file, allocating in arena and
+ * borrowing field. Returns false, leaving map unchanged, if the file lacks
+ * the field. Throws CORRUPT if the nesting differs. Missing struct members
+ * are handled by column_map_absent(). Iceberg spec, "Column Projection".
+ */
 extern bool column_map_resolve(ColumnMap *map, LakeArena *arena,
 							   const FileSchema *schema,
 							   const LakeField *field);
 
 /*
- * A field that the file lacks: its initial default, else NULL.  Throws CORRUPT
- * when it is required and has no default.
+ * Map a field that the file lacks to its initial default, or else to NULL.
+ * Allocates in arena. Throws CORRUPT if the default is invalid or a required
+ * field has none, and UNSUPPORTED for the default of a list or map. Iceberg
+ * spec, "Default values".
  */
 extern void column_map_absent(ColumnMap *map, LakeArena *arena,
 							  const LakeField *field);
 
-/* a primitive field with one value for all rows */
+/*
+ * Map a primitive field to a constant. field and the value's bytes are
+ * borrowed.
+ */
 extern void column_map_constant(ColumnMap *map, const LakeField *field,
 								const LakeValue *value);
 
 /* ---- conversion.c ---- */
 
-/* why a value does not convert; a set while many values are looked at */
+/* Reasons why a value cannot be converted; usable as a bit mask. */
 typedef enum Misfit
 {
 	FITS = 0,
-	MISFIT_RANGE = 1,			/* does not fit the wanted type */
-	MISFIT_NANOSECONDS = 2,		/* would lose digits */
+	MISFIT_RANGE = 1,			/* out of range for the requested type */
+	MISFIT_NANOSECONDS = 2,		/* would lose sub-microsecond digits */
 	MISFIT_LENGTH = 4			/* bytes of the wrong length */
 } Misfit;
 
 typedef struct Conversion Conversion;
 
 /*
- * Converts count values, NULL ones with any result, and returns count or the
- * row of the first value that does not fit (conversion->misfit says why).
+ * Convert count values from in to out; the output for NULL rows is undefined.
+ * Returns count on success. Otherwise sets conversion->misfit and returns the
+ * index of the first value that cannot be converted.
  */
 typedef uint32_t (*ConvertFunction) (Conversion *conversion, const void *in,
 									 const uint8_t *nulls, uint32_t count,
@@ -127,21 +143,21 @@ typedef uint32_t (*ConvertFunction) (Conversion *conversion, const void *in,
 
 struct Conversion
 {
-	ConvertFunction convert;	/* NULL: values are right as they are */
+	ConvertFunction convert;	/* NULL if no conversion is needed */
 	bool		checks_only;	/* convert writes nothing */
-	bool		truncate;		/* caller's: round nanoseconds down */
-	int64_t		factor;			/* of units; or the wanted length */
+	bool		truncate;		/* set by caller: round nanoseconds down */
+	int64_t		factor;			/* unit ratio, or the required length */
 	Misfit		misfit;
 };
 
 /*
- * Sets all but truncate.  Throws CORRUPT, naming column and both types, when
- * the wanted type cannot be read from source, a primitive field.
+ * Choose the conversion from the primitive column source to type, setting
+ * every member except truncate. Throws CORRUPT if the types are incompatible.
  */
 extern void conversion_find(Conversion *conversion, LakeArena *arena,
 							const ParquetField *source, const LakeType *type);
 
-/* the error for a value that convert refused */
+/* Throw the error that corresponds to conversion->misfit. */
 extern _Noreturn void conversion_throw(const Conversion *conversion,
 									   LakeArena *arena,
 									   const ParquetField *source,
@@ -149,59 +165,65 @@ extern _Noreturn void conversion_throw(const Conversion *conversion,
 
 /* ---- vector_convert.c ---- */
 
-/* room for one value of any scalar layout */
+/* Aligned storage for one value of any scalar layout. */
 typedef union ScalarSlot
 {
 	LakeInt128	align;
 	uint8_t		bytes[sizeof(LakeInt128)];
 } ScalarSlot;
 
-/* the layout that batch.h promises for a type */
+/* Return the vector layout that batch.h defines for a type. */
 extern VectorLayout lake_type_layout(const LakeType *type);
 
-/*
- * Turns vectors of a file into vectors of the wanted type.  Dictionaries are
- * converted once; a converter that has nothing to do returns its argument.
- */
+/* Converts the vectors of a Parquet column to the requested type. */
 typedef struct VectorConverter VectorConverter;
 
 /*
- * Throws CORRUPT, naming column and both types, when the file's type is none
- * that the wanted one can be read from.  map is borrowed.
+ * Create a converter in arena; map is borrowed. truncate_nanoseconds allows
+ * rounding down to microseconds. Throws CORRUPT if the file's type cannot be
+ * read as the requested type.
  */
 extern VectorConverter *vector_converter_create(LakeArena *arena,
 												const ColumnMap *map,
 												bool truncate_nanoseconds);
 
 /*
- * vector: of map->source (NULL without one), count rows.  The result is valid
- * until the next call and as long as vector.  Throws OUT_OF_RANGE or DATETIME
- * for a value that does not fit.
+ * Convert count rows. vector holds the values of map->source, or is NULL if
+ * there is no source. The result may borrow from vector and is valid until
+ * the next call. Throws OUT_OF_RANGE or DATETIME if a value does not fit.
  */
 extern const LakeVector *vector_converter_apply(VectorConverter *converter,
 												const LakeVector *vector,
 												uint32_t count);
 
 /*
- * The same in two steps.  Loading leaves the values that do not fit undefined.
- * Checking throws if one of count rows has such a value; a NULL selection means
- * the first rows.
+ * Like vector_converter_apply(), but leave values that do not fit undefined.
+ * Call vector_converter_check() before using any row. A value of the wrong
+ * length still throws at once.
  */
 extern const LakeVector *vector_converter_load(VectorConverter *converter,
 											   const LakeVector *vector,
 											   uint32_t count);
+
+/*
+ * Throw OUT_OF_RANGE or DATETIME if one of count selected rows of the last
+ * loaded vector does not fit. A NULL selection means the first count rows.
+ */
 extern void vector_converter_check(VectorConverter *converter,
 								   const uint32_t *selection, uint32_t count);
 
 /*
- * One value of a source vector, for bounds; false when it does not fit.
- * Primitive columns only; bytes are borrowed from vector.
+ * Convert one non-NULL row of a primitive source vector to *value, which
+ * borrows any bytes from vector. Returns false if the value does not fit.
  */
 extern bool vector_converter_value(VectorConverter *converter,
 								   const LakeVector *vector, uint32_t row,
 								   LakeValue *value);
 
-/* a value slot of the type's layout, which is scalar */
+/*
+ * Read *value from a vector element in the scalar layout of type. Bytes are
+ * borrowed.
+ */
 extern void lake_value_from_slot(const LakeType *type, const void *slot,
 								 LakeValue *value);
 
@@ -210,68 +232,79 @@ extern void lake_value_from_slot(const LakeType *type, const void *slot,
 /* the member of LakeValue that holds a type's values */
 typedef enum ValueForm
 {
-	VALUE_NONE,					/* no scalar */
+	VALUE_NONE,					/* not representable as a LakeValue */
 	VALUE_INTEGER,				/* i */
 	VALUE_FLOAT,				/* d */
 	VALUE_DECIMAL,				/* decimal */
 	VALUE_BYTES					/* bytes */
 } ValueForm;
 
+/* Return which member of LakeValue holds values of type. */
 extern ValueForm value_form(const LakeType *type);
 
-/* unsigned bytes, the shorter one first */
+/* Compare as unsigned bytes, like memcmp(). A prefix sorts first. */
 extern int	value_compare_bytes(LakeBytes a, LakeBytes b);
 
 /* ---- reader_column.c ---- */
 
-/* a column of a task reader; all but field is of the current task */
+/* A column of a task reader. All members but field depend on the task. */
 typedef struct ReaderColumn
 {
 	const LakeField *field;
 	ColumnMap	map;
 	VectorConverter *converter;
-	int			parquet_column; /* of the Parquet reader, -1: none */
+	int			parquet_column; /* index in the Parquet reader, or -1 */
 
 	/*
-	 * Rows have numbers: first_number + position * step, but for those where
-	 * the file has a stored one.
+	 * If is_numbered is set, a row's value is first_number + position * step,
+	 * unless the file stores a non-NULL value for it.
 	 */
 	bool		is_numbered;
 	int			step;			/* 0 or 1 */
 	int64_t		first_number;
-	int64_t    *numbers;		/* BATCH_MAX_ROWS */
+	int64_t    *numbers;		/* BATCH_MAX_ROWS entries */
 	LakeVector	synthesised;
-	/* of the current batch, NULL: not loaded */
+	/* Values of the current batch, or NULL if not loaded yet. */
 	const LakeVector *vector;
 } ReaderColumn;
 
 /*
- * Resolves column->field; the rest was zero.  The caller sets parquet_column
- * where map.source is not NULL.
+ * Prepare to read column->field from the task's file, allocating in arena.
+ * The other members must be zero on entry. If map.source is set afterwards,
+ * the caller must assign parquet_column. Throws CORRUPT if the file is
+ * incompatible with the field. Iceberg spec, "Column Projection".
  */
 extern void reader_column_begin(ReaderColumn *column, LakeArena *arena,
 								const FileSchema *schema, const ScanTask *task,
 								bool truncate_nanoseconds);
 
-/* sets bounds to nothing known of so many rows */
+/* Initialize bounds for a column of which only the row count is known. */
 extern void reader_bounds_unknown(const LakeType *type, int64_t rows,
 								  LakeBounds *bounds);
 
 /*
- * What is known of the column in some rows of a row group, from first_row of
- * the file on.  The caller has called reader_bounds_unknown; false: nothing
- * else is known.
+ * Fill in bounds for a range of rows within row_group, starting at file
+ * position first_row. The caller must first pass the length of the range to
+ * reader_bounds_unknown(). May allocate in arena. Returns false if nothing
+ * more is known.
  */
 extern bool reader_column_bounds(const ReaderColumn *column, LakeArena *arena,
 								 const FileSchema *schema, int row_group,
 								 int64_t first_row, LakeBounds *bounds);
 
-/* adds what the statistics of a stored column say; borrows from them */
+/*
+ * Convert Parquet statistics into initialized bounds, borrowing their bytes.
+ * A bound that does not fit the column's type stays unknown.
+ */
 extern void reader_bounds_take(const ReaderColumn *column,
 							   const ParquetStatistics *statistics,
 							   LakeBounds *bounds);
 
-/* sets vector to count rows from start in the row group */
+/*
+ * Load count rows into column->vector, from row start of the row group that
+ * begins at file position group_first. The vector is valid until the next
+ * load. Check rows with vector_converter_check() before using them.
+ */
 extern void reader_column_load(ReaderColumn *column, ParquetReader *parquet,
 							   int64_t group_first, int64_t start,
 							   uint32_t count);
@@ -280,12 +313,12 @@ extern void reader_column_load(ReaderColumn *column, ParquetReader *parquet,
 
 typedef enum PhysicalForm
 {
-	PHYSICAL_KNOWN,				/* it has one form */
-	PHYSICAL_ABSENT,			/* the file's type cannot have the value */
-	PHYSICAL_UNKNOWN			/* it may have several */
+	PHYSICAL_KNOWN,				/* the value has exactly one encoding */
+	PHYSICAL_ABSENT,			/* the column cannot hold the value */
+	PHYSICAL_UNKNOWN			/* the value may have several encodings */
 } PhysicalForm;
 
-/* room for what is not borrowed */
+/* Storage for the result of physical_value_encode(). */
 typedef struct PhysicalValue
 {
 	uint8_t		bytes[32];
@@ -294,9 +327,9 @@ typedef struct PhysicalValue
 } PhysicalValue;
 
 /*
- * The PLAIN encoding of a value of type in a file's column, from which the type
- * can be read; bytes is set when the form is known, and borrows from value and
- * out.
+ * Compute the PLAIN encoding that a value of type would have in the
+ * compatible column source, for probing a bloom filter. On PHYSICAL_KNOWN,
+ * *bytes is set and borrows from value or out.
  */
 extern PhysicalForm physical_value_encode(const ParquetField *source,
 										  const LakeType *type,
@@ -315,19 +348,27 @@ typedef enum RowGroupVerdict
 
 typedef struct RowGroupFilter RowGroupFilter;
 
-/* fields has those of the predicate; both are borrowed */
+/*
+ * Create a filter in arena for a normalized predicate, which is borrowed.
+ * fields lists the reader's columns and must include every field of the
+ * predicate.
+ */
 extern RowGroupFilter *row_group_filter_create(LakeArena *arena,
 											   const Predicate *predicate,
 											   const LakeField *const *fields);
 
-/* columns: those of the fields in the file; borrowed until the next call */
+/*
+ * Start filtering a file. columns must be in the order of the fields given at
+ * creation. schema and columns are borrowed until the next call.
+ */
 extern void row_group_filter_begin(RowGroupFilter *filter,
 								   const FileSchema *schema,
 								   const ReaderColumn *columns);
 
 /*
- * May a row group have rows that satisfy the predicate?  Of one that may, the
- * ranges of such rows, valid until the next call; count 0: all of it.
+ * Decide whether a row group may contain matching rows. On ROW_GROUP_WANTED,
+ * *ranges holds *count row ranges relative to the row group, valid until the
+ * next call. A count of 0 means the whole row group.
  */
 extern RowGroupVerdict row_group_filter_apply(RowGroupFilter *filter,
 											  int row_group,
@@ -339,28 +380,36 @@ extern RowGroupVerdict row_group_filter_apply(RowGroupFilter *filter,
 /* a delete file being read */
 struct DeleteScan
 {
-	LakeArena  *arena;			/* until the file's end */
+	LakeArena  *arena;			/* must last while the file is read */
 	bool		truncate;		/* nanoseconds, as in TaskReaderOptions */
 	FileSchema *schema;
 	int			column_count;
 	ColumnMap  *maps;
 	VectorConverter **converters;
 	ParquetReader *reader;
-	const LakeVector **vectors; /* of the current rows */
+	const LakeVector **vectors; /* columns of the current batch */
 };
 
-/* takes at most BATCH_MAX_ROWS rows */
+/* Callback that receives a batch of at most BATCH_MAX_ROWS rows. */
 typedef void (*RowsFunction) (void *arg, const LakeVector *const *columns,
 							  uint32_t count);
 
-/* opens the file and reads its footer; mapping: see file_schema_open */
+/*
+ * Open a delete file and initialize scan, allocating in arena. See
+ * file_schema_open() for mapping and for the errors.
+ */
 extern void delete_scan_open(DeleteScan *scan, LakeArena *arena,
 							 const TaskReaderOptions *options,
 							 const char *path, const NameMapping *mapping);
 
-/* asks for columns; throws CORRUPT when the file lacks one */
+/* Select the count fields to read. Throws CORRUPT if the file lacks one. */
 extern void delete_scan_begin(DeleteScan *scan,
 							  const LakeField *const *fields, int count);
+
+/*
+ * Read a row group and pass each batch to take, along with arg. The vectors
+ * are valid only during the callback.
+ */
 extern void delete_scan_row_group(DeleteScan *scan, int row_group,
 								  RowsFunction take, void *arg);
 
@@ -375,7 +424,9 @@ extern const ParquetField *parquet_fields_make(LakeArena *arena,
 											   const LakeType *row,
 											   int *leaf_count);
 
-/* the number of the leaf with the field id; -1: there is none */
+/*
+ * Return the index of the leaf column with field_id, or -1 if there is none.
+ */
 extern int	parquet_fields_leaf(const ParquetField *const *fields, int count,
 								int32_t field_id);
 
@@ -391,45 +442,63 @@ extern const LakeVector **parquet_fields_narrow(LakeArena *arena,
 
 /* ---- file_metrics.c ---- */
 
-/* rows, size and row groups of a finished file; in arena */
+/*
+ * Record the row count, size and row groups of a finished file, allocating in
+ * arena.
+ */
 extern void file_totals_set(LakeArena *arena, WrittenFile *file,
 							const ParquetTotals *totals);
 
-/* the same with its columns' metrics, as the options want them */
+/*
+ * Record the totals of a finished file and the column metrics that the write
+ * options request, allocating in arena.
+ */
 extern void file_metrics_set(LakeArena *arena, WrittenFile *file,
 							 const WriteOptions *write,
 							 const ParquetTotals *totals);
 
 /* ---- partition_values.c ---- */
 
-/* appends bytes that are equal when spec and tuple are (reference, 3.6) */
+/*
+ * Append to key a byte string that identifies a partition: keys are equal
+ * when both the spec and the tuple are equal.
+ */
 extern void partition_values_key(const LakePartitionSpec *spec,
 								 const LakeValue *values, LakeBuffer *key);
 
-/* with their bytes, and all NaNs the same */
+/*
+ * Return a deep copy of a partition tuple in arena, with NaNs canonicalized.
+ */
 extern const LakeValue *partition_values_copy(LakeArena *arena,
 											  const LakePartitionSpec *spec,
 											  const LakeValue *values);
 
-/* the tuples of rows, by a spec that schema has the sources of */
+/* Computes the partition tuples of batches of rows. */
 typedef struct PartitionRows PartitionRows;
 
-/* schema and spec are borrowed; UNSUPPORTED when a source is missing */
+/*
+ * Prepare, in arena, to partition rows of schema by spec; both are borrowed.
+ * Throws UNSUPPORTED if a source column is missing from schema.
+ */
 extern PartitionRows *partition_rows_create(LakeArena *arena,
 											const LakeSchema *schema,
 											const LakePartitionSpec *spec);
 
 /*
- * The tuples of at most BATCH_MAX_ROWS rows as partition_values_key has them:
- * selection[0 .. count - 1], or (selection NULL) first .. first + count - 1.
- * Valid until the next call.
+ * Compute the keys, as defined by partition_values_key(), of count rows (at
+ * most BATCH_MAX_ROWS). The rows are those in selection or, if that is NULL,
+ * consecutive rows starting at first. The result is valid until the next
+ * call.
  */
 extern KeyRows partition_rows_keys(PartitionRows *rows,
 								   const LakeVector *const *columns,
 								   const uint32_t *selection, uint32_t first,
 								   uint32_t count);
 
-/* one of them as values, which may borrow from the columns */
+/*
+ * Return the tuple of one row of the last partition_rows_keys() call. The
+ * values may borrow from the columns.
+ */
 extern const LakeValue *partition_rows_tuple(PartitionRows *rows,
 											 uint32_t row);
 

@@ -1,5 +1,6 @@
 /*
- * Scan tasks: one data file with everything that is needed to read it.
+ * The result of scan planning. A scan task describes one data file, with the
+ * partition values and delete files needed to read it.
  */
 #ifndef LAKE_TASK_H
 #define LAKE_TASK_H
@@ -10,8 +11,8 @@
 
 typedef enum DeleteKind
 {
-	DELETE_POSITION,			/* rows of file_path, pos */
-	DELETE_EQUALITY,			/* rows equal on equality_ids */
+	DELETE_POSITION,			/* lists (file_path, pos) of deleted rows */
+	DELETE_EQUALITY,			/* deletes rows that match on equality_ids */
 	DELETE_VECTOR				/* a bitmap in a Puffin file */
 } DeleteKind;
 
@@ -19,19 +20,19 @@ typedef struct DeleteFile
 {
 	DeleteKind	kind;
 	const char *path;
-	int64_t		record_count;	/* of vectors: the cardinality */
-	int64_t		size;			/* bytes of the file */
-	int64_t		content_offset; /* vectors: the blob */
+	int64_t		record_count;	/* for a deletion vector, its cardinality */
+	int64_t		size;			/* file size in bytes */
+	int64_t		content_offset; /* byte range of a deletion vector's blob */
 	int64_t		content_size;
-	int			equality_count; /* equality deletes */
+	int			equality_count; /* key fields of an equality delete file */
 	const int32_t *equality_ids;
 } DeleteFile;
 
 typedef struct ScanTask
 {
-	const char *path;			/* as the manifest says it */
+	const char *path;			/* as recorded in the manifest */
 	int64_t		record_count;	/* -1 unknown */
-	int64_t		size;			/* bytes of the file */
+	int64_t		size;			/* file size in bytes */
 	const LakePartitionSpec *spec;
 	const LakeValue *partition; /* spec->field_count values */
 	int64_t		sequence_number;	/* data sequence number */
@@ -40,7 +41,7 @@ typedef struct ScanTask
 	const DeleteFile *const *deletes;
 } ScanTask;
 
-/* what planning found; the numbers are EXPLAIN's */
+/* The tasks of a scan, and the planning counters that EXPLAIN shows. */
 typedef struct ScanPlan
 {
 	int			task_count;
@@ -48,11 +49,11 @@ typedef struct ScanPlan
 	int64_t		files_total;
 	int64_t		files_skipped_by_partition;
 	int64_t		files_skipped_by_bounds;
-	int64_t		delete_files;	/* that apply to planned tasks, each once */
-	int64_t		bytes_planned;	/* of planned data files */
+	int64_t		delete_files;	/* distinct delete files of the tasks */
+	int64_t		bytes_planned;	/* total size of the planned data files */
 	/* rows of planned files before deletes; -1 if some count is unknown */
 	int64_t		rows_planned;
-	/* rows that deletes are known to remove at most (position, vectors) */
+	/* upper bound on rows removed by position deletes and deletion vectors */
 	int64_t		rows_deleted;
 	bool		has_equality_deletes;
 } ScanPlan;

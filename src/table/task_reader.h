@@ -1,11 +1,13 @@
 /*
- * Tasks to batches: projection of an old file onto today's columns, deletes,
- * the predicate, late decoding.
+ * Reads scan tasks as batches of rows. The reader projects a data file onto
+ * the requested columns, applies deletes and the predicate, and decodes
+ * columns on demand.
  *
- * A column is resolved by the rules of the Iceberg spec, "Column Projection":
- * by field id in the file; identity partition value; name mapping (files
- * without ids only); initial default; NULL.  Reserved ids (_file, _pos,
- * _spec_id, _row_id, _last_updated_sequence_number) are columns like others.
+ * A column is looked up in the file by field ID, using the name mapping if
+ * the file has no IDs. A missing column takes its identity partition value,
+ * its initial default or NULL, in that order. The metadata columns (_file,
+ * _pos, _spec_id, _row_id, _last_updated_sequence_number) are requested by
+ * their reserved IDs. Iceberg spec, "Column Projection".
  */
 #ifndef LAKE_TASK_READER_H
 #define LAKE_TASK_READER_H
@@ -18,39 +20,44 @@
 
 typedef struct NameMapping NameMapping;
 
-/* schema.name-mapping.default; throws CORRUPT */
+/*
+ * Parse the table property schema.name-mapping.default into arena. Throws
+ * CORRUPT if it is malformed. Iceberg spec, "Name Mapping Serialization".
+ */
 extern NameMapping *name_mapping_parse(LakeArena *arena, LakeBytes json);
 
-/* loaded delete files, which tasks often share, and a scan's readers may */
+/*
+ * Loaded delete files, shared between tasks and optionally between readers.
+ */
 typedef struct DeleteCache DeleteCache;
 
 typedef struct TaskReaderOptions
 {
 	LakeStore  *store;
-	const LakeSchema *schema;	/* read schema: for equality deletes and paths */
+	const LakeSchema *schema;	/* the schema that the scan reads with */
 
 	/*
-	 * Schemas of all versions, for the types of delete keys whose column was
-	 * dropped; may be empty.
+	 * All schemas of the table, used to find the types of equality delete
+	 * columns that have been dropped. May be empty.
 	 */
 	int			schema_count;
 	const LakeSchema *const *schemas;
 	int			column_count;
-	const LakeField *const *columns;	/* by id; reserved ones too */
-	const Predicate *predicate; /* normalised, NULL = all rows */
+	const LakeField *const *columns;	/* may include metadata columns */
+	const Predicate *predicate; /* normalized; NULL selects all rows */
 	const NameMapping *name_mapping;	/* NULL = none */
-	bool		truncate_nanoseconds;	/* else INT96 below 1 us throws */
-	bool		keep_footers;	/* of data files, in the store's cache */
+	bool		truncate_nanoseconds;	/* round INT96 instead of throwing */
+	bool		keep_footers;	/* cache data file footers in the store */
 	DeleteCache *deletes;		/* NULL: the reader has its own */
 } TaskReaderOptions;
 
 typedef struct TaskReaderCounters
 {
 	uint64_t	row_groups_total;
-	uint64_t	row_groups_read;	/* of which some column was decoded */
+	uint64_t	row_groups_read;	/* at least one column was loaded */
 	uint64_t	row_groups_skipped;
-	uint64_t	row_groups_skipped_by_bloom;	/* some of the former */
-	uint64_t	pages_skipped;	/* of columns that were read */
+	uint64_t	row_groups_skipped_by_bloom;	/* subset of the above */
+	uint64_t	pages_skipped;	/* in the columns that were read */
 	uint64_t	rows_deleted;	/* removed by deletes */
 	uint64_t	rows_filtered;	/* removed by the predicate */
 } TaskReaderCounters;
@@ -58,51 +65,68 @@ typedef struct TaskReaderCounters
 typedef struct TaskReader TaskReader;
 
 /*
- * For readers of the same table and version that follow each other, whatever
- * their columns and predicates.  options are copied.
+ * Create a cache in arena for readers of one table version. They may differ
+ * in columns and predicate, but must use the cache one at a time. The options
+ * struct is copied.
  */
 extern DeleteCache *delete_cache_create(LakeArena *arena,
 										const TaskReaderOptions *options);
 
+/*
+ * Create a reader in arena. The options struct is copied, but the objects it
+ * points to must outlive the reader.
+ */
 extern TaskReader *task_reader_create(LakeArena *arena,
 									  const TaskReaderOptions *options);
 
-/* ends the former task, if any.  Throws MISSING when the file is gone. */
+/*
+ * End any previous task, open the task's data file and load its deletes. task
+ * is borrowed. Throws MISSING if a file does not exist, UNSUPPORTED for ORC
+ * and Avro files, and CORRUPT if a file is damaged or incompatible with the
+ * columns.
+ */
 extern void task_reader_begin(TaskReader *reader, const ScanTask *task);
 
 /*
- * The same for those row groups only whose first page starts in the byte range
- * [from, to) of the file: ranges that do not overlap and together cover the
- * file read each row once, so that workers can share a file without having seen
- * its footer.  The counters count what is in the range.  The last range should
- * end at INT64_MAX, since what a manifest says of a file's size may be wrong:
- * until then the file stays open for more ranges of the same task.
+ * Like task_reader_begin(), but read and count only the row groups whose
+ * first page starts in the byte range [from, to). Disjoint ranges that cover
+ * the file return each row once, so workers can split a file without reading
+ * its footer.
+ *
+ * The last range should end at INT64_MAX, because the file size in the
+ * manifest may be wrong. After any other range, the file stays open for
+ * further ranges of this task.
  */
 extern void task_reader_begin_range(TaskReader *reader, const ScanTask *task,
 									int64_t from, int64_t to);
 
 /*
- * The same for rows [from, to) of a store that has not become files: columns
- * are found by field id, positions are row numbers.  The store must not change
- * below to while the task is read.
+ * End any previous task and start reading rows [from, to) of a row store.
+ * Columns are matched by field ID, and positions are row numbers. The store
+ * is borrowed, and its first "to" rows must not change during the read.
  */
 extern void task_reader_begin_rows(TaskReader *reader, RowStore *rows,
 								   uint64_t from, uint64_t to);
 
-/* the same for positions to be kept: all others are deleted */
+/*
+ * Restrict the current task to the given row positions. Call this before
+ * reading the first batch. The bitmap is borrowed.
+ */
 extern void task_reader_select(TaskReader *reader,
 							   const LakeBitmap *positions);
 
 /*
- * Positions that are deleted besides what the task's own deletes say, for the
- * task that was begun last and has not been read yet; borrowed.
+ * Exclude the given row positions in addition to the current task's deletes.
+ * Call this before reading the first batch. The bitmap is borrowed and
+ * replaces any passed earlier.
  */
 extern void task_reader_delete(TaskReader *reader,
 							   const LakeBitmap *positions);
 
 /*
- * Positions that position deletes and vectors remove from the file that was
- * begun last; NULL: none.  Valid until the next begin.
+ * Return the positions that position deletes and deletion vectors remove from
+ * the current file, or NULL if there are none. The bitmap is valid until the
+ * task ends.
  */
 extern const LakeBitmap *task_reader_positions(const TaskReader *reader);
 
@@ -113,40 +137,50 @@ extern const LakeBitmap *task_reader_positions(const TaskReader *reader);
 extern void task_reader_check_count(const TaskReader *reader);
 
 /*
- * The next batch with at least one selected row; false at the task's end.
- * Selected rows pass deletes and predicate.
+ * Fetch the next batch in which at least one row survives the deletes and the
+ * predicate. Returns false at the end of the task or range. The reader owns
+ * the selection, which is valid until the next call.
  */
 extern bool task_reader_next(TaskReader *reader, LakeBatch *batch);
 
 /*
- * A column (index into options.columns) of the current batch, in the layout
- * of batch.h; decoded now if it was not.  Values of rows that are not selected
- * are undefined.  Valid until the next call of next or begin.
+ * Return a column (an index into options.columns) of the current batch,
+ * decoding it on first use. The vector has the layout defined in batch.h and
+ * is valid until the next batch or task. Unselected rows are undefined.
+ * Throws OUT_OF_RANGE or DATETIME if a selected value does not fit the
+ * field's type.
  */
 extern const LakeVector *task_reader_column(TaskReader *reader, int column);
 
 /*
- * The same for count rows of the batch.  A stored value that does not fit the
- * field's type throws OUT_OF_RANGE or DATETIME only if it is in one of them.
+ * Like task_reader_column(), but only the count rows in selection are defined
+ * and checked for values that do not fit.
  */
 extern const LakeVector *task_reader_column_rows(TaskReader *reader, int column,
 												 const uint32_t *selection,
 												 uint32_t count);
+
+/* Return the counters accumulated over all tasks. The reader owns them. */
 extern const TaskReaderCounters *task_reader_counters(const TaskReader *reader);
 
 /* ---- task_difference.c ---- */
 
-/* for files that two versions of a table have, with other deletes */
+/* Compares the deletes that two table versions apply to one data file. */
 typedef struct TaskDifference TaskDifference;
 
-/* options are copied, but for columns and predicate */
+/*
+ * Create the comparison state in arena. options is used as in
+ * task_reader_create(), except that columns, predicate and deletes are
+ * ignored.
+ */
 extern TaskDifference *task_difference_create(LakeArena *arena,
 											  const TaskReaderOptions *options);
 
 /*
- * Restricts a reader that has begun the task, and not read yet, to the rows
- * that the deletes of other, which is the same file, remove.  Valid until the
- * next call.
+ * Restrict reader to the rows that are live in task but deleted in other, a
+ * task for the same data file. reader must have begun task and not read from
+ * it yet. It borrows a bitmap that is valid until the next call. Throws the
+ * errors of task_reader_begin().
  */
 extern void task_difference_apply(TaskDifference *difference,
 								  TaskReader *reader, const ScanTask *task,

@@ -1,7 +1,6 @@
 /*
- * Partition transforms, and specs made of them.
- *
- * Iceberg spec, "Partition Transforms".
+ * Partition specs, and the transforms that derive partition values from
+ * columns. Iceberg spec, "Partition Transforms".
  */
 #ifndef LAKE_TRANSFORM_H
 #define LAKE_TRANSFORM_H
@@ -19,27 +18,27 @@ typedef enum TransformKind
 	TRANSFORM_DAY,
 	TRANSFORM_HOUR,
 	TRANSFORM_VOID,
-	TRANSFORM_UNKNOWN			/* kept, never used for pruning */
+	TRANSFORM_UNKNOWN			/* unrecognized; never used for pruning */
 } TransformKind;
 
 typedef struct LakeTransform
 {
 	TransformKind kind;
 	int32_t		parameter;
-	const char *text;			/* as the spec spells it */
+	const char *text;			/* original spelling, such as "bucket[16]" */
 } LakeTransform;
 
 typedef struct PartitionField
 {
 	int32_t		source_id;
-	int32_t		field_id;		/* 1000.. */
+	int32_t		field_id;		/* partition field IDs start at 1000 */
 	const char *name;
 	LakeTransform transform;
 
 	/*
-	 * The source's type in the current schema (NULL when the column was
-	 * dropped), and the type of the partition values (NULL when it cannot be
-	 * known: never used then).
+	 * source_type is the column's type in the current schema, or NULL if the
+	 * column was dropped. result_type is the type of the partition values, or
+	 * NULL if it cannot be determined, in which case they are not used.
 	 */
 	const LakeType *source_type;
 	const LakeType *result_type;
@@ -52,20 +51,30 @@ typedef struct LakePartitionSpec
 	PartitionField *fields;
 } LakePartitionSpec;
 
-/* "bucket[16]"; any case; unknown text gives TRANSFORM_UNKNOWN */
+/*
+ * Parse a transform such as "bucket[16]", ignoring case. text is copied into
+ * arena. Unrecognized or malformed text yields TRANSFORM_UNKNOWN.
+ */
 extern LakeTransform transform_parse(LakeArena *arena, const char *text);
 
-/* the type of f(source); in arena.  NULL for a source it cannot take. */
+/*
+ * Return the transform's result type, which is either source itself or
+ * allocated in arena. Returns NULL if the transform does not accept source.
+ */
 extern const LakeType *transform_result_type(LakeArena *arena,
 											 const LakeTransform *transform,
 											 const LakeType *source);
 
-/* f(value); NULL gives NULL.  Bytes may borrow from value. */
+/*
+ * Apply the transform to a value of type source; NULL maps to NULL. *result
+ * may borrow bytes from value. Throws INTERNAL if the transform does not
+ * accept the type.
+ */
 extern void transform_apply(const LakeTransform *transform,
 							const LakeType *source, const LakeValue *value,
 							LakeValue *result);
 
-/* no fields, or void ones only */
+/* Return true if the spec has no fields other than void transforms. */
 extern bool partition_spec_is_unpartitioned(const LakePartitionSpec *spec);
 
 /*
@@ -74,7 +83,7 @@ extern bool partition_spec_is_unpartitioned(const LakePartitionSpec *spec);
  */
 extern const PartitionField *partition_spec_find_unwritable(const LakePartitionSpec *spec);
 
-/* Throws UNSUPPORTED if the spec has such a field. */
+/* Throws UNSUPPORTED if partition_spec_find_unwritable() finds a field. */
 extern void partition_spec_check_writable(const LakePartitionSpec *spec);
 
 #endif							/* LAKE_TRANSFORM_H */

@@ -1,7 +1,6 @@
 /*
- * The neutral type system: Iceberg's, which Delta's and Hudi's map into.
- *
- * Iceberg spec, "Schemas and Data Types".
+ * Types, fields and schemas of lake tables. The table model uses Iceberg's
+ * type system. Iceberg spec, "Schemas and Data Types".
  */
 #ifndef LAKE_TYPE_H
 #define LAKE_TYPE_H
@@ -45,7 +44,7 @@ typedef struct LakeType
 	int			precision;		/* LAKE_DECIMAL */
 	int			scale;
 	int			length;			/* LAKE_FIXED, bytes */
-	int			field_count;	/* nested kinds */
+	int			field_count;	/* for structs, lists and maps */
 	LakeField  *fields;
 } LakeType;
 
@@ -56,7 +55,7 @@ struct LakeField
 	bool		required;
 	const LakeType *type;
 	const char *doc;			/* NULL if none */
-	/* NULL if none or null; of the JSON that the schema was parsed from */
+	/* Defaults, borrowed from the schema's JSON; NULL if absent or null. */
 	LakeJson   *initial_default;
 	LakeJson   *write_default;
 };
@@ -70,7 +69,7 @@ typedef struct LakeSchema
 	int32_t    *identifier_ids;
 } LakeSchema;
 
-/* limits: LAKE_ERROR_LIMIT */
+/* The parser throws LAKE_ERROR_LIMIT beyond these limits. */
 #define LAKE_MAX_TYPE_DEPTH		200
 #define LAKE_MAX_SCHEMA_FIELDS	100000
 
@@ -84,30 +83,51 @@ typedef struct LakeSchema
 #define LAKE_FIELD_SEQUENCE		2147483539	/* _last_updated_sequence_number */
 #define LAKE_MAX_USER_FIELD_ID	2147483447
 
-/* a type in Iceberg's JSON form; throws CORRUPT, UNSUPPORTED for unknown names */
+/*
+ * Parse a type into arena; only default values borrow from json. Throws
+ * CORRUPT for malformed input or duplicate field IDs or names, UNSUPPORTED
+ * for an unrecognized type name, and LIMIT if the limits above are exceeded.
+ * Iceberg spec, Appendix C.
+ */
 extern LakeType *lake_type_parse(LakeArena *arena, LakeJson *json);
 
-/* a struct with schema-id and identifier-field-ids; only defaults borrow json */
+/*
+ * Parse a schema, including schema-id (0 if absent) and identifier-field-ids,
+ * into arena. See lake_type_parse() for ownership and errors.
+ */
 extern LakeSchema *lake_schema_parse(LakeArena *arena, LakeJson *json);
 
-/* append the JSON form; ids, docs and defaults included */
+/*
+ * Append a type to out as JSON, including field IDs, docs and defaults.
+ * Iceberg spec, Appendix C.
+ */
 extern void lake_type_to_json(LakeBuffer *out, const LakeType *type);
+
+/* Append a schema to out as JSON, including its ID and identifier fields. */
 extern void lake_schema_to_json(LakeBuffer *out,
 								const LakeSchema *schema);
 
-/* "decimal(9,2)", "list<long>", "struct<...>": for messages */
+/* Format a type for messages, in arena: "decimal(9,2)", "list<long>". */
 extern const char *lake_type_text(LakeArena *arena, const LakeType *type);
+
+/* Is the type a struct, list or map? */
 extern bool lake_type_is_nested(const LakeType *type);
 
-/* any depth; NULL if absent */
+/* Find a field by ID at any depth. Returns a pointer into schema, or NULL. */
 extern const LakeField *lake_schema_find_id(const LakeSchema *schema,
 											int32_t id);
 
-/* top level, case-sensitive; NULL if absent */
+/*
+ * Find a top-level field by its case-sensitive name. Returns a pointer into
+ * schema, or NULL.
+ */
 extern const LakeField *lake_schema_find_name(const LakeSchema *schema,
 											  const char *name);
 
-/* "a.b.element" of a field id; NULL if absent */
+/*
+ * Return the dotted path of a field, such as "a.b.element", in arena, or NULL
+ * if no field has this ID.
+ */
 extern const char *lake_schema_path(LakeArena *arena, const LakeSchema *schema,
 									int32_t id);
 

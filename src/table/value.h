@@ -1,5 +1,6 @@
 /*
- * Typed scalars: literals of predicates, partition values, bounds, defaults.
+ * Scalar values, used for predicate literals, partition values, column bounds
+ * and defaults.
  */
 #ifndef LAKE_VALUE_H
 #define LAKE_VALUE_H
@@ -25,46 +26,53 @@ typedef struct LakeValue
 	};
 } LakeValue;
 
-/* are its values bytes? */
+/* Are values of this type stored in LakeValue.bytes? */
 extern bool lake_type_has_bytes(const LakeType *type);
 
 /*
- * The order of PostgreSQL and of all comparisons here: numbers by value with
- * NaN equal to itself and above all others and -0.0 = 0.0, bytes unsigned,
- * false < true.  Neither value is NULL.
+ * Compare two non-NULL values and return a negative, zero or positive result.
+ * As in PostgreSQL, NaN equals itself and exceeds all other numbers, -0.0
+ * equals 0.0, and false < true. Strings and binary values compare as unsigned
+ * bytes. Throws INTERNAL if the type has no ordering.
  */
 extern int	lake_value_compare(const LakeType *type, const LakeValue *a,
 							   const LakeValue *b);
 
 /*
- * Iceberg's single-value binary form (spec, appendix D), as bounds use it.
- * Accepts the narrower form that a bound had before its column was promoted
- * (int for long, float for double, date for timestamp).  False when the bytes
- * cannot be a value of type: the caller treats the bound as unknown.  bytes
- * values borrow from bytes.
+ * Decode a column bound into *value, which may borrow from bytes. Bounds
+ * written before a type promotion are accepted (int for long, float for
+ * double, date for timestamp). Returns false if the bytes are invalid for
+ * type; the caller should then treat the bound as unknown. Iceberg spec,
+ * "Binary single-value serialization".
  */
 extern bool lake_value_from_bound(const LakeType *type, LakeBytes bytes,
 								  LakeValue *value);
 
-/* the JSON form of defaults (spec, appendix C); throws CORRUPT */
+/*
+ * Decode a default into *value; a NULL json yields NULL. Strings borrow from
+ * json, and other bytes are allocated in arena. Throws CORRUPT if json is
+ * invalid for type. Iceberg spec, "JSON single-value serialization".
+ */
 extern void lake_value_from_json(LakeArena *arena, const LakeType *type,
 								 LakeJson *json, LakeValue *value);
 
-/* readable text, for messages */
+/* Format a value for messages. The result is a constant or is in arena. */
 extern const char *lake_value_text(LakeArena *arena, const LakeType *type,
 								   const LakeValue *value);
 
 /*
- * The single-value binary form of a value that is not NULL; may borrow from it,
- * else on arena.
+ * Encode a non-NULL value as a column bound. The result borrows from value or
+ * is allocated in arena. Throws INTERNAL if the type has no ordering. Iceberg
+ * spec, "Binary single-value serialization".
  */
 extern LakeBytes lake_value_to_bound(LakeArena *arena, const LakeType *type,
 									 const LakeValue *value);
 
 /*
- * Cut to a length in code points (string) or bytes (binary), other types as they
- * are: the result of lower bounds is not above, of upper bounds not below the
- * value.  False: there is no such upper bound.  May borrow from value.
+ * Truncate a bound to width code points (string) or bytes (binary); other
+ * types are unchanged. *result is >= value if upper is true, and <= value
+ * otherwise. It borrows from value or is allocated in arena. Returns false if
+ * no upper bound of that width exists.
  */
 extern bool lake_value_truncate_bound(LakeArena *arena, const LakeType *type,
 									  const LakeValue *value, int width,

@@ -17,17 +17,20 @@ typedef struct VectorCell
 typedef enum MergeResult
 {
 	MERGE_DONE,
-	MERGE_AMBIGUOUS,			/* a changed list or map has values to keep */
-	MERGE_REQUIRED				/* a required field has no value to keep */
+	MERGE_AMBIGUOUS,			/* a changed list or map would lose fields */
+	MERGE_REQUIRED				/* a required field would be NULL */
 } MergeResult;
 
 /*
- * Appends a value of old.type to builder.  given.type is that type without some
- * struct fields at any depth; parts that lack nothing are the same pointers.
- * Fields that it has are copied from given, the others from old.  A NULL, an
- * empty list and an empty map replace the old value completely.
+ * Merge given into old and append a copy of the result, of old.type, to
+ * builder.
  *
- * Any result but MERGE_DONE sets *field to the field concerned, and leaves an
+ * given.type is old.type with some struct fields omitted, at any depth.
+ * Subtypes with nothing omitted must be pointer-equal to those of old.type.
+ * Omitted fields are copied from old, and all others from given. A NULL, an
+ * empty list or an empty map replaces the old value completely.
+ *
+ * Any result but MERGE_DONE sets *field to the offending field and leaves an
  * incomplete value in builder.
  */
 extern MergeResult vector_append_merged(VectorBuilder *builder, VectorCell old,
