@@ -1,8 +1,9 @@
 /*
- * The predicate tree: constructors, the normal form, text for EXPLAIN.
+ * Construction and normalization of predicate trees, and their text form for
+ * EXPLAIN.
  *
- * A tree comes from an SQL expression, whose depth the server limits; ours is
- * a second line.
+ * Trees come from SQL expressions, whose depth the server already limits.
+ * MAX_DEPTH is an additional guard against stack overflow.
  */
 #include "table/predicate.h"
 
@@ -18,7 +19,7 @@
 /* EXPLAIN shows this many values of a list */
 #define MAX_SHOWN		20
 
-/* one row an op, in the order of the enum */
+/* Negation and SQL spelling of each operator. */
 static const struct
 {
 	PredicateOp negation;
@@ -85,7 +86,7 @@ predicate_leaf(LakeArena *arena, PredicateOp op, const LakeField *field,
 	return node;
 }
 
-/* qsort has no argument for the type, qsort_r of glibc has */
+/* qsort_r() comparator; the context argument is the LakeType. */
 static int
 compare_values(const void *a, const void *b, void *type)
 {
@@ -110,7 +111,7 @@ predicate_lower_value(const Predicate *leaf, const LakeValue *value)
 	return low;
 }
 
-/* copies the values, NULLs left out; returns whether there were any */
+/* Deep-copy the non-NULL values into leaf. Returns true if any was NULL. */
 static bool
 copy_values(LakeArena *arena, Predicate *leaf, const Predicate *from)
 {
@@ -138,6 +139,10 @@ copy_values(LakeArena *arena, Predicate *leaf, const Predicate *from)
 	return has_null;
 }
 
+/*
+ * Sort and deduplicate a [NOT] IN list. An empty list becomes a constant, and
+ * a single value becomes = or <>.
+ */
 static void
 normalize_list(Predicate *leaf)
 {
@@ -159,7 +164,10 @@ normalize_list(Predicate *leaf)
 		leaf->op = leaf->op == PREDICATE_IN ? PREDICATE_EQ : PREDICATE_NE;
 }
 
-/* patterns that say less than LIKE can */
+/*
+ * Compile the pattern, and use a simpler operator if it has no wildcards or
+ * consists only of %.
+ */
 static void
 normalize_like(LakeArena *arena, Predicate *leaf)
 {
@@ -230,8 +238,9 @@ static Predicate *normalize(LakeArena *arena, const Predicate *from,
 							bool negate, int depth);
 
 /*
- * Adds what is left of child to the children of node; false when that decides
- * the whole node.
+ * Add a normalized child to an AND or OR node, flattening nested nodes and
+ * dropping neutral constants. Returns false if the child is a constant that
+ * determines the node's result.
  */
 static bool
 add_child(LakeArena *arena, Predicate *node, size_t *capacity,
@@ -283,6 +292,7 @@ normalize_combination(LakeArena *arena, const Predicate *from, bool negate,
 	return node->child_count == 1 ? node->children[0] : node;
 }
 
+/* Return a normalized copy of from, or of NOT from if negate is set. */
 static Predicate *
 normalize(LakeArena *arena, const Predicate *from, bool negate, int depth)
 {
@@ -329,7 +339,7 @@ predicate_normalize(LakeArena *arena, const Predicate *predicate)
 	return result;
 }
 
-/* types of leaves are primitive, so that a struct is all there is to them */
+/* Copy the leaf types. They are primitive, so a shallow copy suffices. */
 static void
 own_types(LakeArena *arena, Predicate *node)
 {
@@ -403,7 +413,7 @@ predicate_leaf_count(const Predicate *predicate)
 	return count;
 }
 
-/* text between quotes, which are doubled inside */
+/* Append text in quotes, doubling any embedded quote characters. */
 static void
 append_quoted(LakeBuffer *out, const char *text, char quote)
 {
@@ -438,7 +448,7 @@ append_name(LakeBuffer *out, const LakeSchema *schema, int32_t field_id)
 		append_quoted(out, field->name, '"');
 }
 
-/* as SQL would write it */
+/* Append a value as an SQL literal. */
 static void
 append_value(LakeBuffer *out, const LakeType *type, const LakeValue *value)
 {

@@ -1,11 +1,11 @@
 /*
- * Predicates on bounds: which files, row groups and partitions can hold no row
- * that satisfies one.
+ * Evaluation of predicates on column statistics, to skip partitions, files
+ * and row groups that cannot contain a matching row.
  *
- * Iceberg's own evaluators cannot be copied, for their order and their logic
- * are not PostgreSQL's: NaN is above all numbers here and satisfies >, >= and
- * <>, though it is not in the bounds; -0.0 equals 0.0; NULL satisfies nothing.
- * What is not known, inverted or NaN widens the answer.
+ * The rules follow PostgreSQL and so differ from Iceberg's own evaluators.
+ * NaN is greater than every number and satisfies >, >= and <>, although the
+ * bounds exclude it. -0.0 equals 0.0, and NULL satisfies no comparison.
+ * Missing, inverted or NaN bounds never exclude a row.
  */
 #include <math.h>
 #include <string.h>
@@ -13,25 +13,26 @@
 #include "table/predicate_int.h"
 #include "table/table_int.h"
 
-/* what is asked for a leaf's column */
+/* The caller's sources of column statistics. */
 typedef struct Knowledge
 {
 	BoundsLookup lookup;
-	ValueLookup may_have;		/* NULL: nothing is known of single values */
+	ValueLookup may_have;		/* NULL if single values cannot be tested */
 	void	   *arg;
 } Knowledge;
 
-/* the bounds of a leaf's column, with what follows from them */
+/* The bounds of a column and the facts derived from them. */
 typedef struct KnownBounds
 {
 	LakeBounds	bounds;
 	bool		is_all_null;
-	bool		has_no_nan;		/* known to have none */
+	bool		has_no_nan;		/* known to contain no NaN */
 	bool		is_all_nan;		/* every value that is not NULL is NaN */
 	bool		has_other;		/* may have values that are not NaN */
 	bool		is_one_value;	/* all values but NaN equal bounds.lower */
 } KnownBounds;
 
+/* Discard unreliable bounds and compute the derived flags. */
 static void
 know_bounds(const LakeType *type, KnownBounds *known)
 {
@@ -41,8 +42,9 @@ know_bounds(const LakeType *type, KnownBounds *known)
 		bounds->null_count >= 0;
 
 	/*
-	 * Java compares uuids as signed pairs when it merges row groups, so that
-	 * their bounds can exclude values that are there in any order.
+	 * Iceberg's Java library compares UUIDs as pairs of signed integers when
+	 * merging row group bounds. The result can exclude stored values under
+	 * either signed or unsigned ordering.
 	 */
 	if (type->kind == LAKE_UUID)
 		bounds->has_lower = bounds->has_upper = false;
@@ -81,7 +83,7 @@ upper_is_below(const Predicate *leaf, const KnownBounds *known,
 		(or_equal ? 0 : -1);
 }
 
-/* comparisons with NaN, the greatest value */
+/* Test a comparison with the literal NaN, which is the greatest value. */
 static bool
 may_match_nan(PredicateOp op, const KnownBounds *known)
 {
@@ -144,7 +146,7 @@ may_match_comparison(const Predicate *leaf, const KnownBounds *known,
 	}
 }
 
-/* NaN, if it is in a list, is its last value */
+/* Lists are sorted, so NaN can only be the last value. */
 static bool
 list_has_nan(const Predicate *leaf)
 {
@@ -197,7 +199,10 @@ starts_with(LakeBytes text, LakeBytes prefix)
 		(prefix.len == 0 || memcmp(text.data, prefix.data, prefix.len) == 0);
 }
 
-/* texts that begin with prefix lie between it and the end of its extensions */
+/*
+ * Test whether the bounds overlap the range of strings that start with the
+ * pattern's literal prefix.
+ */
 static bool
 may_match_like(const Predicate *leaf, const KnownBounds *known)
 {
@@ -215,7 +220,7 @@ may_match_not_like(const Predicate *leaf, const KnownBounds *known)
 
 	if (known->is_one_value)
 		return !like_matches(leaf->like, known->bounds.lower.bytes);
-	/* what lies between two extensions of a prefix is one itself */
+	/* If both bounds start with the prefix, so does every value. */
 	return !like_is_prefix(leaf->like) || !known->bounds.has_lower ||
 		!known->bounds.has_upper ||
 		!starts_with(known->bounds.lower.bytes, prefix) ||

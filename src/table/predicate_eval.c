@@ -1,10 +1,11 @@
 /*
  * Exact evaluation of predicates on column vectors.
  *
- * A node narrows a selection in place.  AND hands it from term to term, so
- * that later columns are looked at, or even decoded, for survivors only; the
- * terms of one AND on one column are one leaf.  On a dictionary vector a leaf is
- * decided once an entry and then looked up by code.
+ * Each node filters a selection (an array of row numbers) in place. AND
+ * passes the selection from child to child, so later columns are tested only
+ * for surviving rows, and are not decoded at all if none survive. For
+ * dictionary-encoded vectors, a leaf can be evaluated once per dictionary
+ * entry and the result looked up by code.
  */
 #include <string.h>
 
@@ -15,39 +16,39 @@
 typedef struct EvalColumn
 {
 	int32_t		field_id;
-	const LakeVector *vector;	/* of this batch; NULL: not loaded yet */
+	const LakeVector *vector;	/* current batch, or NULL if not loaded yet */
 } EvalColumn;
 
-/* all conditions of one AND on one column */
+/* The conditions of an AND that test one column, merged into one leaf. */
 typedef struct EvalLeaf
 {
 	int			column;			/* index into the evaluator's columns */
 	const LakeType *type;
-	bool		wants_null;		/* IS NULL, alone */
+	bool		wants_null;		/* IS NULL, which is never merged */
 	int			term_count;		/* 0: IS NOT NULL */
 	PredicateTerm *terms;
 
-	/* what the terms say of each entry of the dictionary seen last */
+	/* Cached results for the entries of the most recent dictionary. */
 	bool		has_dict;
 	bool		has_map;
 	uint64_t	dict_id;
 	uint32_t	pass_count;		/* entries that pass */
 	uint64_t	gathered;		/* values tested without the map */
-	uint8_t    *map;			/* 1 = passes */
+	uint8_t    *map;			/* per entry, 1 if it passes */
 	size_t		map_capacity;
 } EvalLeaf;
 
 typedef struct EvalNode EvalNode;
 struct EvalNode
 {
-	PredicateOp op;				/* TRUE, FALSE, AND, OR, or a leaf's */
+	PredicateOp op;				/* TRUE, FALSE, AND, OR or a leaf operator */
 	int			child_count;
 	EvalNode  **children;
 	EvalLeaf	leaf;
-	/* OR: made at the first use */
-	uint32_t   *rest;			/* rows that no child has taken yet */
+	/* Workspace for OR, allocated on first use. */
+	uint32_t   *rest;			/* rows that no child has matched yet */
 	uint32_t   *candidates;
-	uint8_t    *taken;			/* by row */
+	uint8_t    *taken;			/* per row, 1 if a child matched it */
 };
 
 struct PredicateEvaluator
@@ -58,7 +59,7 @@ struct PredicateEvaluator
 	EvalNode   *root;
 	int			column_count;
 	EvalColumn *columns;
-	/* for dictionaries: row numbers and values in a row */
+	/* Workspace for testing up to BATCH_MAX_ROWS dictionary entries. */
 	uint32_t   *indexes;
 	void	   *gathered;
 };
@@ -80,7 +81,7 @@ load_column(PredicateEvaluator *evaluator, const EvalLeaf *leaf)
 	return column->vector;
 }
 
-/* the rows whose byte, 0 or 1, is wanted */
+/* Keep the rows whose flag in nulls equals wanted (0 or 1). */
 static uint32_t
 filter_nulls(const uint8_t *nulls, uint8_t wanted, uint32_t *selection,
 			 uint32_t count)
@@ -114,7 +115,7 @@ fill_indexes(uint32_t *indexes, uint32_t count)
 		indexes[i] = i;
 }
 
-/* decides every entry of the dictionary */
+/* Evaluate the leaf for every dictionary entry and fill leaf->map. */
 static void
 make_map(PredicateEvaluator *evaluator, EvalLeaf *leaf,
 		 const LakeDictionary *dict)
@@ -149,13 +150,13 @@ make_map(PredicateEvaluator *evaluator, EvalLeaf *leaf,
 	leaf->has_map = true;
 }
 
-/* puts the selected values, by their codes, one after the other */
+/* Copy the selected rows' dictionary entries into a contiguous array. */
 #define GATHER(width) \
 	for (uint32_t i = 0; i < count; i++) \
 		memcpy(to + i * (size_t) (width), \
 			   from + codes[selection[i]] * (size_t) (width), width)
 
-/* tests the selected rows' entries only, when a map would cost more */
+/* Test only the dictionary entries that the selected rows refer to. */
 static uint32_t
 filter_gathered(PredicateEvaluator *evaluator, const EvalLeaf *leaf,
 				const LakeDictionary *dict, const uint32_t *codes,
@@ -203,6 +204,11 @@ filter_codes(const uint8_t *map, const uint32_t *codes, uint32_t *selection,
 	return kept;
 }
 
+/*
+ * Filter a dictionary-encoded vector. Evaluating the whole dictionary is
+ * wasteful for a few rows, so wait until the number of rows tested reaches
+ * half its size.
+ */
 static uint32_t
 filter_dictionary(PredicateEvaluator *evaluator, EvalLeaf *leaf,
 				  const LakeVector *vector, uint32_t *selection,
@@ -253,7 +259,7 @@ filter_leaf(PredicateEvaluator *evaluator, EvalLeaf *leaf,
 static uint32_t filter_node(PredicateEvaluator *evaluator, EvalNode *node,
 							uint32_t *selection, uint32_t count);
 
-/* each child sees only the rows that the ones before it have not taken */
+/* Evaluate OR, testing each child only on rows that have not matched yet. */
 static uint32_t
 filter_or(PredicateEvaluator *evaluator, EvalNode *node, uint32_t *selection,
 		  uint32_t count)
@@ -324,6 +330,7 @@ predicate_evaluate(PredicateEvaluator *evaluator, uint32_t *selection,
 	return filter_node(evaluator, evaluator->root, selection, in_count);
 }
 
+/* Return the index of the field's column, adding it if necessary. */
 static int
 find_column(PredicateEvaluator *evaluator, int32_t field_id)
 {
@@ -337,7 +344,7 @@ find_column(PredicateEvaluator *evaluator, int32_t field_id)
 	return i;
 }
 
-/* the leaf of an earlier sibling that can take one more condition on column */
+/* Find a child leaf into which a condition on column can be merged. */
 static EvalLeaf *
 find_sibling(EvalNode *node, int column)
 {

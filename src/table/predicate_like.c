@@ -1,9 +1,10 @@
 /*
- * LIKE: patterns are cut into pieces once, so that '%a%b%' costs a memmem a
- * piece.
+ * LIKE matching on UTF-8 strings.
  *
- * UTF-8 makes bytes enough: a piece without _ can only be found at the start
- * of a character, and _ takes a lead byte with what continues it.
+ * A pattern is split at its % signs once, so matching '%a%b%' takes one
+ * memmem() per piece. Bytewise matching is correct for UTF-8: a literal piece
+ * can match only at a character boundary, and _ consumes a lead byte together
+ * with its continuation bytes.
  */
 #include "table/predicate_int.h"
 
@@ -39,7 +40,7 @@ like_compile(LakeArena *arena, LakeBytes pattern)
 		{
 			piece->any = has_any ? any + (piece->bytes - bytes) : NULL;
 			has_any = false;
-			/* between two % signs nothing is wanted */
+			/* Consecutive % signs are equivalent to one. */
 			if (piece->len > 0 || piece == result->pieces)
 				piece++;
 			piece->bytes = bytes + used;
@@ -59,7 +60,7 @@ like_compile(LakeArena *arena, LakeBytes pattern)
 	return result;
 }
 
-/* length of the text at its start that piece takes; -1 if it does not match */
+/* Match piece at the start of text. Returns the bytes consumed, or -1. */
 static ptrdiff_t
 match_start(const LikePiece *piece, const uint8_t *text, size_t len)
 {
@@ -82,7 +83,7 @@ match_start(const LikePiece *piece, const uint8_t *text, size_t len)
 	return (ptrdiff_t) pos;
 }
 
-/* the same from the end backward */
+/* Match piece at the end of text. Returns the bytes consumed, or -1. */
 static ptrdiff_t
 match_end(const LikePiece *piece, const uint8_t *text, size_t len)
 {
@@ -111,7 +112,7 @@ match_end(const LikePiece *piece, const uint8_t *text, size_t len)
 	return (ptrdiff_t) (len - left);
 }
 
-/* what follows the leftmost match, NULL if there is none */
+/* Return a pointer just past the leftmost match, or NULL if there is none. */
 static const uint8_t *
 find_piece(const LikePiece *piece, const uint8_t *text, const uint8_t *end)
 {
@@ -145,7 +146,7 @@ like_matches(const LikePattern *pattern, LakeBytes text)
 
 	if (text.len < pattern->min_length)
 		return false;
-	/* empty text may have no address to count from */
+	/* The data pointer of an empty string may be NULL. */
 	if (text.len == 0)
 		return pattern->count > 1 || pattern->pieces[0].len == 0;
 	taken = match_start(pattern->pieces, pos, text.len);

@@ -1,10 +1,12 @@
 /*
- * The inclusive projection of row predicates onto partition tuples.
+ * Inclusive projection of row predicates onto partition tuples, for partition
+ * pruning. Iceberg spec, "Scan Planning".
  *
- * Transforms that keep order (identity, truncate, times) turn a comparison
- * into the same comparison, or its inclusive form, with the transformed
- * literal; of x < v it is that of the neighbour v - 1, which spares the border.
- * Buckets keep equality only.  A leaf that says nothing becomes TRUE.
+ * An order-preserving transform f (truncate or a time transform) turns x <= v
+ * into f(x) <= f(v). For discrete types, x < v is first rewritten as x <= v -
+ * 1, which excludes the partition that starts at v. Identity preserves every
+ * operator, and bucket preserves only equality. A leaf that cannot be
+ * projected becomes TRUE.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -14,7 +16,7 @@
 #include "table/predicate_int.h"
 #include "table/table_int.h"
 
-/* one leaf on its way through one partition field */
+/* Arguments for projecting one leaf onto one partition field. */
 typedef struct Projection
 {
 	LakeArena  *arena;
@@ -47,7 +49,10 @@ apply(const Projection *projection, const LakeValue *value, LakeValue *result)
 					value, result);
 }
 
-/* f of all of the leaf's values, as one comparison or a list */
+/*
+ * Build a leaf from the transformed literals. If widen is set, also include n
+ * + 1 for each negative result n; see project_time().
+ */
 static Predicate *
 project_values(const Projection *projection, PredicateOp op, bool widen)
 {
@@ -91,7 +96,8 @@ project_bucket(const Projection *projection)
 }
 
 /*
- * The literal's neighbour by one unit of its type; false where there is none.
+ * Add step times the type's smallest unit to value. Returns false on
+ * overflow.
  */
 static bool
 neighbour(const LakeType *type, const LakeValue *value, int step,
@@ -110,8 +116,8 @@ neighbour(const LakeType *type, const LakeValue *value, int step,
 }
 
 /*
- * x < v, <=, >, >= under a transform of integers that keeps order: the
- * inclusive form with f of the last value that satisfies it.
+ * Convert the literal of a <, <=, > or >= leaf to an inclusive limit, not yet
+ * transformed. Returns false on overflow.
  */
 static bool
 ordered_value(const Projection *projection, LakeValue *value, bool *is_upper)
@@ -132,8 +138,10 @@ is_ordering(PredicateOp op)
 }
 
 /*
- * Java before 0.11 rounded times before 1970 toward zero, so that such files
- * say one too much: upper limits and equalities below zero admit it.
+ * Project through year, month, day or hour. Iceberg's Java library before
+ * 0.11 rounded times before 1970 toward zero, so stored partition values may
+ * be one too high. Negative upper limits and equality values are widened to
+ * allow for that.
  */
 static Predicate *
 project_time(const Projection *projection)
@@ -158,8 +166,8 @@ project_time(const Projection *projection)
 }
 
 /*
- * Does truncate wrap for values down here?  What other writers than Java store
- * then is not known.
+ * Is value so close to the type's minimum that truncate may wrap around? We
+ * do not know what writers other than Java store in that case.
  */
 static bool
 wraps(const Projection *projection, const LakeValue *value)
@@ -177,7 +185,10 @@ wraps(const Projection *projection, const LakeValue *value)
 	}
 }
 
-/* x <= v also where the lowest values have wrapped to the highest tuples */
+/*
+ * Extend an upper limit to match the highest partition values too, because
+ * the lowest integers can wrap around to them.
+ */
 static Predicate *
 or_wrapped(const Projection *projection, Predicate *predicate)
 {
@@ -219,7 +230,7 @@ project_truncated_number(const Projection *projection)
 					  partition_leaf(projection, PREDICATE_LE, &result, 1));
 }
 
-/* LIKE and NOT LIKE under truncate: what they say of the first characters */
+/* Project [NOT] LIKE through truncate, using the pattern's literal prefix. */
 static Predicate *
 project_truncated_like(const Projection *projection)
 {
@@ -231,7 +242,7 @@ project_truncated_like(const Projection *projection)
 
 	if (prefix.bytes.len == 0 || (!is_like && !like_is_prefix(pattern)))
 		return project_to_true(projection);
-	/* a prefix that the width cuts says what the whole tuple value is */
+	/* A prefix longer than the width determines the partition value. */
 	if (kept < prefix.bytes.len)
 	{
 		prefix.bytes.len = kept;
@@ -271,8 +282,8 @@ project_truncated_bytes(const Projection *projection)
 }
 
 /*
- * Are literals of the leaf's type literals of the field's source?  The column
- * may have been promoted between the schema of the query and the current one.
+ * Can the leaf's literals be used as values of the partition source type? The
+ * column may have been promoted since the schema that the query uses.
  */
 static bool
 is_same_source(const LakeType *leaf, const LakeType *source)
@@ -296,7 +307,7 @@ project_field(const Projection *projection)
 		field->transform.kind == TRANSFORM_UNKNOWN ||
 		!is_same_source(leaf->type, field->source_type))
 		return project_to_true(projection);
-	/* f of NULL is NULL, and of nothing else */
+	/* The remaining transforms return NULL exactly when the input is NULL. */
 	if (leaf->op == PREDICATE_IS_NULL || leaf->op == PREDICATE_NOT_NULL)
 		return partition_leaf(projection, leaf->op, NULL, 0);
 	switch (field->transform.kind)
@@ -313,6 +324,7 @@ project_field(const Projection *projection)
 	}
 }
 
+/* AND together the projections onto all partition fields of the column. */
 static Predicate *
 project_leaf(LakeArena *arena, const Predicate *leaf,
 			 const LakePartitionSpec *spec)

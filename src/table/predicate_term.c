@@ -1,9 +1,11 @@
 /*
- * Comparisons of one column with literals, as loops over a selection.
+ * Filter loops that compare a column with literals, generated for each
+ * operator and vector layout.
  *
- * Each loop stores every row number and moves on by the outcome, so that
- * nothing in it depends on a branch.  > and >= are written as the negation of
- * <= and <: for floats that makes NaN greater than every literal.
+ * To avoid branching on the result, each loop stores every row number and
+ * advances the output position only if the row passes. > and >= are written
+ * as the negations of <= and <, which makes NaN greater than every number, as
+ * in PostgreSQL.
  */
 #include <math.h>
 #include <string.h>
@@ -11,7 +13,7 @@
 #include "table/predicate_int.h"
 #include "table/table_int.h"
 
-/* lists of integers whose values span less have a bit for each of them */
+/* Integer IN lists that span less than this are tested with a bitmap. */
 #define MAX_SPAN	65536
 
 #define FILTER(name, ctype, setup, pass) \
@@ -75,7 +77,7 @@ BYTES_FILTER(le_bytes, value_compare_bytes(value, literal) <= 0)
 BYTES_FILTER(gt_bytes, value_compare_bytes(value, literal) > 0)
 BYTES_FILTER(ge_bytes, value_compare_bytes(value, literal) >= 0)
 
-/* is value in the sorted list?  at_most(a, b): a <= b */
+/* Define a binary search of a nonempty list. at_most(a, b) tests a <= b. */
 #define LIST_SEARCH(name, wide, at_most, equal) \
 static bool \
 name(const PredicateTerm *term, wide value) \
@@ -140,7 +142,7 @@ like_bytes(const PredicateTerm *term, const void *values, uint32_t *selection,
 	{
 		uint32_t	row = selection[i];
 
-		/* texts may be long */
+		/* Matching a single long string can be slow. */
 		lake_check_interrupts();
 		selection[kept] = row;
 		kept += like_matches(term->like, slots[row]) != term->is_negated;
@@ -179,7 +181,7 @@ keep_none(const PredicateTerm *term, const void *values, uint32_t *selection,
 	[PREDICATE_GE - PREDICATE_EQ] = ge_##suffix, \
 }
 
-/* by layout */
+/* Filter functions, indexed by VectorLayout. */
 static const struct
 {
 	TermFilter	order[ORDER_COUNT];
@@ -197,7 +199,10 @@ static const struct
 	[VECTOR_BYTES] = {ORDER_ROW(bytes), in_texts, NULL, NULL, NULL},
 };
 
-/* a literal as an integer: decimals of up to 18 digits are kept as such */
+/*
+ * Return a literal as an int64. Vectors also use that layout for decimals of
+ * up to 18 digits.
+ */
 static int64_t
 integer_literal(const Predicate *leaf, int index)
 {
@@ -258,7 +263,10 @@ init_list(PredicateTerm *term, LakeArena *arena, const Predicate *leaf,
 			break;
 		case VECTOR_F32:
 		case VECTOR_F64:
-			/* NaN sorts last; a list has another value besides */
+			/*
+			 * NaN sorts last. A normalized list has at least two distinct
+			 * values, so removing NaN cannot empty it.
+			 */
 			numbers = lake_alloc_array(arena, term->count, sizeof *numbers);
 			for (uint32_t i = 0; i < term->count; i++)
 				numbers[i] = leaf->values[i].d;
@@ -278,7 +286,10 @@ init_list(PredicateTerm *term, LakeArena *arena, const Predicate *leaf,
 	}
 }
 
-/* the literal NaN is equal to NaN and above the rest */
+/*
+ * Choose the filter for the literal NaN, which equals itself and is greater
+ * than every other value.
+ */
 static TermFilter
 nan_filter(PredicateOp op, VectorLayout layout)
 {

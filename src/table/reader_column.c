@@ -1,10 +1,10 @@
 /*
- * One column of a task: where its values come from, and its vectors.
+ * Supplies the vectors and bounds of one column of a scan task.
  *
- * Reserved columns are numbers that go up with the row, or stay the same, but
- * for the rows where the file has stored one.
- *
- * Iceberg spec, "Column Projection", "Reserved Field IDs", "Row Lineage".
+ * A column is read from the file, is constant (such as a partition value or a
+ * default), or is computed from the row position. For row lineage columns, a
+ * value stored in the file overrides the computed one. Iceberg spec, "Column
+ * Projection", "Reserved Field IDs", "Row Lineage".
  */
 #include "table/table_int.h"
 
@@ -42,7 +42,10 @@ number_rows(ReaderColumn *column, int64_t first, int step)
 	column->step = step;
 }
 
-/* _row_id and its like: NULL in files from before row lineage */
+/*
+ * Map _row_id or _last_updated_sequence_number. Both are NULL if the file has
+ * no first row ID.
+ */
 static void
 map_lineage(ReaderColumn *column, LakeArena *arena, const FileSchema *schema,
 			const ScanTask *task, int64_t first, int step)
@@ -54,7 +57,7 @@ map_lineage(ReaderColumn *column, LakeArena *arena, const FileSchema *schema,
 		map_null(&column->map, column->field);
 }
 
-/* the value of an identity partition of the column, if the file has one */
+/* Map field to its identity partition value. Returns false if it has none. */
 static bool
 map_partition(ColumnMap *map, const LakeField *field, const ScanTask *task)
 {
@@ -144,7 +147,7 @@ constant_bounds(const ReaderColumn *column, LakeBounds *bounds)
 	bounds->lower = bounds->upper = *value;
 }
 
-/* nothing, when the numbers overflow */
+/* Compute the bounds of a numbered column; they stay unknown on overflow. */
 static void
 number_bounds(const ReaderColumn *column, int64_t first_row,
 			  LakeBounds *bounds)
@@ -189,7 +192,7 @@ reader_bounds_take(const ReaderColumn *column,
 												   &bounds->upper);
 }
 
-/* of the whole row group, which hold for any part of it */
+/* Use the statistics of the whole row group, which cover any part of it. */
 static void
 stored_bounds(const ReaderColumn *column, LakeArena *arena,
 			  const FileSchema *schema, int row_group, LakeBounds *bounds)
@@ -210,7 +213,7 @@ reader_column_bounds(const ReaderColumn *column, LakeArena *arena,
 		return false;
 	if (column->is_numbered)
 	{
-		/* stored numbers may be any */
+		/* Stored values can lie outside the computed range. */
 		if (column->map.source != NULL)
 			return false;
 		number_bounds(column, first_row, bounds);
@@ -224,7 +227,10 @@ reader_column_bounds(const ReaderColumn *column, LakeArena *arena,
 
 /* ---- vectors ---- */
 
-/* a column that other batches did not need is behind */
+/*
+ * Read count rows from start, first skipping the rows of earlier batches that
+ * did not load this column.
+ */
 static const LakeVector *
 read_stored(const ReaderColumn *column, ParquetReader *parquet,
 			uint64_t start, uint32_t count)
@@ -237,6 +243,7 @@ read_stored(const ReaderColumn *column, ParquetReader *parquet,
 	return parquet_reader_read(parquet, column->parquet_column, count);
 }
 
+/* Compute a numbered column, preferring non-NULL stored values. */
 static const LakeVector *
 number_vector(ReaderColumn *column, const LakeVector *stored,
 			  int64_t first_row, uint32_t count)

@@ -1,9 +1,9 @@
 /*
- * Digests of rows, a column at a time.
+ * Computes 128-bit row digests, one column at a time.
  *
- * Each half of a digest is a chain of steps that are invertible, one for each
- * value: two rows that differ in one column alone never have the same half.
- * Entries of dictionaries are digested once.
+ * Each 64-bit half of a digest mixes in the digest of one value per column.
+ * The mixing step is invertible, so a difference in a single column's digest
+ * is never lost. The digests of dictionary entries are cached.
  */
 #include "table/row_match.h"
 
@@ -12,7 +12,7 @@
 #include "base/hash.h"
 #include "base/random.h"
 
-/* for functions that are only fast when their arguments are constants */
+/* For functions that must be specialized for constant arguments. */
 #define ALWAYS_INLINE	inline __attribute__((always_inline))
 
 /* larger dictionaries are digested row by row */
@@ -21,7 +21,7 @@
 /* the digests of a dictionary's entries */
 typedef struct EntryDigests
 {
-	uint64_t	dictionary;		/* id; 0: none yet */
+	uint64_t	dictionary;		/* dictionary ID, or 0 if none yet */
 	uint32_t	capacity;
 	RowDigest  *entries;
 } EntryDigests;
@@ -30,9 +30,9 @@ struct RowDigester
 {
 	LakeArena  *arena;
 	RowDigest	seed;
-	RowDigest	null;			/* stands for NULL */
+	RowDigest	null;			/* random digest that represents NULL */
 	int			column_count;
-	EntryDigests *dictionaries; /* of each column */
+	EntryDigests *dictionaries; /* one per column */
 };
 
 RowDigester *
@@ -49,7 +49,7 @@ row_digester_create(LakeArena *arena, int column_count)
 	return digester;
 }
 
-/* invertible for a given state, as for a given value */
+/* Mix value into state. With either argument fixed, this is a bijection. */
 static inline uint64_t
 mix(uint64_t state, uint64_t value)
 {
@@ -87,7 +87,7 @@ digest_integer(uint64_t value)
 	};
 }
 
-/* one NaN for all */
+/* Return the bits of a float, mapping all NaNs to one value. */
 static inline uint64_t
 single_bits(float value)
 {
@@ -171,7 +171,7 @@ digest_list(const RowDigester *digester, const LakeVector *vector,
 	return digest;
 }
 
-/* the sum of its entries' digests, which has no order */
+/* Sum the digests of the entries, so that their order does not matter. */
 static RowDigest
 digest_map(const RowDigester *digester, const LakeVector *vector, uint32_t row)
 {
@@ -212,7 +212,10 @@ digest_value(const RowDigester *digester, const LakeVector *vector,
 
 /* ---- columns ---- */
 
-/* inlined for each layout, so that the loop has no switch in it */
+/*
+ * Mix a plain scalar column into digests. Inlining with a constant layout
+ * removes the switch from the loop.
+ */
 static ALWAYS_INLINE void
 add_values(const RowDigester *digester, const LakeVector *column,
 		   VectorLayout layout, const uint32_t *selection, uint32_t count,

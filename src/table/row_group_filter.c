@@ -1,45 +1,45 @@
 /*
- * Which rows of a row group may satisfy a predicate, by what the file says of
- * them before any page is read.
+ * Uses Parquet metadata to find the rows of a row group that may satisfy a
+ * predicate, without reading data pages.
  *
- * Cheapest first: the footer's bounds are in memory, a question to a bloom
- * filter reads a block or two, a page index is read and parsed.  Pages of
- * different columns begin at different rows, so the predicate is evaluated as a
- * whole for every range between two borders, each column with the bounds of the
- * page that covers it.
+ * The checks run in order of cost: footer statistics, bloom filters, then
+ * page indexes. Page boundaries differ between columns, so the row group is
+ * split at every boundary. The whole predicate is evaluated for each
+ * resulting range, using the bounds of the page that covers it in each
+ * column.
  */
 #include "table/table_int.h"
 
 #include <string.h>
 
-/* a column that the predicate names */
+/* A column referenced by the predicate. */
 typedef struct FilterColumn
 {
 	int32_t		field_id;
-	int			number;			/* of the reader's columns */
+	int			number;			/* index into the reader's columns */
 	bool		has_values;		/* is there an EQ or IN leaf on it? */
-	/* of the current row group */
+	/* State for the current row group. */
 	bool		asked_bloom;
 	ParquetBloom *bloom;
 	ParquetPageIndex *index;	/* NULL: none */
-	LakeBounds *pages;			/* a page each */
-	int			page;			/* that covers the current range */
+	LakeBounds *pages;			/* bounds of each page */
+	int			page;			/* page that covers the current range */
 } FilterColumn;
 
 struct RowGroupFilter
 {
-	LakeArena  *arena;			/* of the current row group */
+	LakeArena  *arena;			/* reset for each row group */
 	const Predicate *predicate;
 	int			column_count;
 	FilterColumn *columns;
 	bool		has_values;		/* is there any EQ or IN leaf? */
-	/* of the current task */
+	/* State for the current task. */
 	const FileSchema *schema;
 	const ReaderColumn *reader_columns;
-	/* of the current row group */
+	/* State for the current row group. */
 	int			row_group;
 	int64_t		first_row;		/* position of the current range in the file */
-	int64_t		rows;			/* of the current range */
+	int64_t		rows;			/* length of the current range */
 	ParquetRows *ranges;
 	int			range_count;
 	int			range_capacity;
@@ -101,8 +101,9 @@ row_group_filter_begin(RowGroupFilter *filter, const FileSchema *schema,
 	filter->reader_columns = columns;
 }
 
-/* ---- what is known ---- */
+/* ---- statistics and bloom filters ---- */
 
+/* BoundsLookup callback; prefers page bounds once they have been read. */
 static bool
 known_bounds(void *arg, int32_t field_id, const LakeType *type,
 			 LakeBounds *bounds)
@@ -121,7 +122,11 @@ known_bounds(void *arg, int32_t field_id, const LakeType *type,
 								filter->row_group, filter->first_row, bounds);
 }
 
-/* stored row ids are NULL where they are made up, so no filter has them */
+/*
+ * Return the Parquet column whose bloom filter and page index apply, or NULL.
+ * Those of row lineage columns do not cover computed values, which are stored
+ * as NULL.
+ */
 static const ParquetField *
 stored_source(const RowGroupFilter *filter, const FilterColumn *column)
 {
@@ -130,6 +135,7 @@ stored_source(const RowGroupFilter *filter, const FilterColumn *column)
 	return stored->is_numbered ? NULL : stored->map.source;
 }
 
+/* ValueLookup callback; opens the column's bloom filter on first use. */
 static bool
 may_have_value(void *arg, const Predicate *leaf, const LakeValue *value)
 {
@@ -165,7 +171,7 @@ may_have_value(void *arg, const Predicate *leaf, const LakeValue *value)
 
 /* ---- pages ---- */
 
-/* reads the index of a column and converts its bounds */
+/* Read the column's page index, if any, and convert its bounds. */
 static void
 read_index(RowGroupFilter *filter, FilterColumn *column)
 {
@@ -207,7 +213,10 @@ read_indexes(RowGroupFilter *filter)
 	return found;
 }
 
-/* where the range ends that begins at row; moves the columns to its pages */
+/*
+ * Advance each column to the page that contains row. Returns the nearest
+ * following page boundary, or end if that comes first.
+ */
 static int64_t
 find_border(RowGroupFilter *filter, int64_t row, int64_t end)
 {
@@ -271,7 +280,7 @@ find_ranges(RowGroupFilter *filter, int64_t group_first, int64_t group_rows)
 	}
 }
 
-/* ---- all of it ---- */
+/* ---- row groups ---- */
 
 static void
 begin_row_group(RowGroupFilter *filter, int row_group)
@@ -319,7 +328,11 @@ row_group_filter_apply(RowGroupFilter *filter, int row_group,
 	find_ranges(filter, first, rows);
 	if (filter->range_count == 0)
 		return ROW_GROUP_SKIPPED;
-	/* without ranges, other columns need not ask where their pages are */
+
+	/*
+	 * If every row qualifies, return no ranges, so that the reader need not
+	 * look up the page locations of other columns.
+	 */
 	if (filter->range_count == 1 && filter->ranges[0].end == rows &&
 		filter->ranges[0].first == 0)
 		return ROW_GROUP_WANTED;

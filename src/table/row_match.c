@@ -1,9 +1,9 @@
 /*
- * Rows that wait for a partner: open addressing over their digests.
+ * A hash table of unmatched rows, keyed by digest, with linear probing.
  *
- * Rows under one digest are all of the same set, since others would have found
- * each other; they are a list, so that a table of a million equal rows costs no
- * more than one of different ones.
+ * All rows stored under one digest belong to one set, since rows of different
+ * sets would have been paired. They form a linked list in a single slot, so
+ * duplicates do not lengthen probe sequences.
  */
 #include "table/row_match.h"
 
@@ -12,11 +12,12 @@
 #define FIRST_SLOTS		256		/* a power of two */
 #define FIRST_ROWS		128
 
-/* a digest that some row waits under */
+/* A digest and its list of unmatched rows. */
 typedef struct MatchSlot
 {
 	RowDigest	digest;
-	uint32_t	first;			/* of its rows, by number + 1; 0: free */
+	uint32_t	first;			/* first row's index + 1; 0 if the slot is
+								 * free */
 	int			set;
 } MatchSlot;
 
@@ -24,7 +25,7 @@ typedef struct WaitingRow
 {
 	uint64_t	position;
 	uint32_t	file;
-	uint32_t	next;			/* number + 1; 0 at the end */
+	uint32_t	next;			/* next row's index + 1; 0 at the end */
 } WaitingRow;
 
 struct RowMatch
@@ -32,13 +33,13 @@ struct RowMatch
 	LakeArena  *arena;
 	size_t		max_bytes;
 	size_t		slot_count;		/* a power of two */
-	size_t		used;			/* slots, at most three quarters */
+	size_t		used;			/* occupied slots, at most three quarters */
 	MatchSlot  *slots;
 	uint32_t	row_capacity;
-	uint32_t	row_count;		/* those that were ever used */
-	uint32_t	free_row;		/* given back, by number + 1; 0: none */
+	uint32_t	row_count;		/* high-water mark of the rows array */
+	uint32_t	free_row;		/* free list head, as index + 1; 0 if empty */
 	WaitingRow *rows;
-	size_t		next_slot;		/* those before have nothing to take */
+	size_t		next_slot;		/* where row_match_take() resumes */
 };
 
 RowMatch *
@@ -55,7 +56,10 @@ row_match_create(LakeArena *arena, size_t max_bytes)
 	return match;
 }
 
-/* may the table grow by that, the old memory being there for a while? */
+/*
+ * Can "more" bytes be allocated within the limit? The old array counts too,
+ * because it exists until it has been copied.
+ */
 static bool
 has_room(const RowMatch *match, size_t more)
 {
@@ -71,7 +75,7 @@ home(const RowMatch *match, const RowDigest *digest)
 	return (size_t) digest->low & (match->slot_count - 1);
 }
 
-/* the digest's slot, or the free one where it belongs */
+/* Return the digest's slot, or the free slot in which to insert it. */
 static MatchSlot *
 find_slot(const RowMatch *match, const RowDigest *digest)
 {
@@ -104,7 +108,7 @@ grow_slots(RowMatch *match)
 	return true;
 }
 
-/* frees a slot, and moves up those that were behind it for its sake */
+/* Free a slot, shifting later entries back to keep probe sequences intact. */
 static void
 remove_slot(RowMatch *match, MatchSlot *slot)
 {
@@ -129,7 +133,7 @@ remove_slot(RowMatch *match, MatchSlot *slot)
 
 /* ---- rows ---- */
 
-/* a row's number + 1; 0: there is no room */
+/* Allocate a row entry. Returns its index + 1, or 0 at the memory limit. */
 static uint32_t
 new_row(RowMatch *match)
 {
@@ -152,6 +156,7 @@ new_row(RowMatch *match)
 	return ++match->row_count;
 }
 
+/* Remove the slot's first row, and free the slot if it becomes empty. */
 static RowPlace
 take_row(RowMatch *match, MatchSlot *slot)
 {

@@ -1,14 +1,15 @@
 /*
- * Rows in memory, column by column.
+ * Columnar in-memory row storage.
  *
- * A store is a list of chunks of BATCH_MAX_ROWS rows, a chunk one builder a
- * column, a builder the arrays that a LakeVector points to.  Arrays begin small
- * and double, since a transaction inserts one row as often as a million.  Only
- * the last chunk grows; rows leave at the end only, whole chunks with their
- * arena.
+ * A store is a sequence of chunks of up to BATCH_MAX_ROWS rows. Each chunk
+ * has its own arena and one builder per column, which owns the arrays of a
+ * LakeVector. The first chunk's arrays start small and double, because many
+ * transactions insert only one row. Rows are added and removed only at the
+ * end.
  *
- * Bytes are copied to pieces that never move, so that a value can point to
- * them.  A piece is freed with the row for which it was allocated.
+ * Variable-length values are copied into blocks ("pieces") that never move,
+ * so vectors can point into them. A piece is freed when the row that caused
+ * its allocation is removed.
  */
 #include "table/row_store.h"
 
@@ -28,28 +29,28 @@ typedef struct Piece
 	uint8_t		bytes[];
 } Piece;
 
-/* bytes of a chunk's values */
+/* Allocator for the variable-length values of a chunk. */
 typedef struct Pieces
 {
 	LakeArena  *arena;
-	const uint32_t *row_count;	/* the chunk's */
+	const uint32_t *row_count;	/* points to the chunk's row count */
 	Piece	   *newest;
 	uint8_t    *next;
 	size_t		left;
-	size_t		size;			/* of the newest piece */
+	size_t		size;			/* size of the piece being filled */
 } Pieces;
 
 struct VectorBuilder
 {
-	LakeArena  *arena;			/* the chunk's */
+	LakeArena  *arena;			/* the chunk's arena */
 	Pieces	   *pieces;
-	LakeVector	vector;			/* layout, count and the arrays so far */
-	uint32_t	capacity;		/* of the arrays */
+	LakeVector	vector;			/* the values appended so far */
+	uint32_t	capacity;		/* number of values the arrays can hold */
 	uint32_t	first_capacity;
-	size_t		width;			/* of a value; 0: nested */
-	/* the same as the vector's, to write to */
+	size_t		width;			/* bytes per value; 0 for nested types */
+	/* Writable pointers to the vector's arrays. */
 	uint8_t    *values;
-	uint8_t    *nulls;			/* NULL: none is NULL so far */
+	uint8_t    *nulls;			/* allocated when the first NULL is added */
 	uint32_t   *offsets;
 	VectorBuilder *children;
 };
@@ -59,9 +60,9 @@ typedef struct Chunk
 	LakeArena  *arena;
 	Pieces		pieces;
 	uint32_t	row_count;
-	size_t		full_size;		/* bytes, as counted when the next one came */
+	size_t		full_size;		/* bytes used when the next chunk was added */
 	VectorBuilder *columns;
-	const LakeVector **vectors; /* of the columns */
+	const LakeVector **vectors; /* one per column */
 } Chunk;
 
 struct RowStore
@@ -69,10 +70,10 @@ struct RowStore
 	LakeArena  *arena;
 	const LakeSchema *schema;
 	LakeBuffer	chunks;			/* of Chunk *; all but the last are full */
-	Chunk	   *last;			/* NULL: there is none */
+	Chunk	   *last;			/* NULL if there are no chunks */
 	uint64_t	count;
-	size_t		full_size;		/* of all chunks but the last */
-	/* row_store_batch's: columns from the middle of a chunk */
+	size_t		full_size;		/* bytes in all chunks but the last */
+	/* Result of row_store_batch() when it starts within a chunk. */
 	LakeVector *slices;
 	const LakeVector **slice_pointers;
 };
@@ -121,7 +122,7 @@ has_offsets(const VectorBuilder *builder)
 		builder->vector.layout == VECTOR_MAP;
 }
 
-/* an array with room for more; the old one stays as it is */
+/* Return a larger copy of an array, without freeing the original. */
 static void *
 grown(const VectorBuilder *builder, const void *old, size_t old_size,
 	  size_t size)
@@ -134,8 +135,8 @@ grown(const VectorBuilder *builder, const void *old, size_t old_size,
 }
 
 /*
- * Arrays are left behind rather than freed: a scan of the transaction's own rows
- * may look at them while its statement adds others.
+ * Double the builder's capacity. The old arrays are not freed, because a
+ * statement may be scanning them while it inserts more rows.
  */
 static void
 grow(VectorBuilder *builder)
@@ -166,7 +167,7 @@ grow(VectorBuilder *builder)
 	builder->vector.offsets = builder->offsets;
 }
 
-/* the place of the next value, which counts from now on */
+/* Reserve the next value and return its index. */
 static inline uint32_t
 next_row(VectorBuilder *builder)
 {
@@ -197,7 +198,10 @@ vector_append_null(VectorBuilder *builder)
 	}
 }
 
-/* rows that leave and come again are marked anew, hence the store to nulls */
+/*
+ * Define the append function for a fixed-width type. The null flag must be
+ * cleared, as it may be uninitialized or left over from a removed row.
+ */
 #define DEFINE_APPEND(suffix, type) \
 	void \
 	vector_append_##suffix(VectorBuilder *builder, type value) \
@@ -261,7 +265,7 @@ pieces_take(Pieces *pieces, size_t size)
 		size_t		next = pieces->size == 0 ? FIRST_PIECE :
 			pieces->size < MAX_PIECE ? pieces->size * 2 : MAX_PIECE;
 
-		/* what is large gets a piece of its own */
+		/* A large value gets its own piece. */
 		if (size >= next / 2)
 			return pieces_add(pieces, size);
 		pieces->next = pieces_add(pieces, next - sizeof(Piece));
@@ -284,7 +288,7 @@ vector_append_bytes_room(VectorBuilder *builder, size_t size)
 
 	if (builder->nulls != NULL)
 		builder->nulls[row] = 0;
-	/* an empty value is one all the same */
+	/* Even an empty value needs a non-NULL data pointer. */
 	values[row].data = place == NULL ? (const uint8_t *) "" : place;
 	values[row].len = size;
 	return place;
@@ -419,7 +423,7 @@ vector_append_copy(VectorBuilder *builder, const LakeVector *vector,
 	}
 }
 
-/* forgets values from count on, with the elements that they have */
+/* Keep only the first count values and their nested elements. */
 static void
 builder_truncate(VectorBuilder *builder, uint32_t count)
 {
@@ -583,7 +587,7 @@ row_store_truncate(RowStore *store, uint64_t count)
 	row_store_cancel_row(store);
 }
 
-/* a vector without its first rows */
+/* Set *out to a view of vector that starts at row first. */
 static void
 slice(const LakeVector *vector, uint32_t first, LakeArena *arena,
 	  LakeVector *out)

@@ -1,12 +1,12 @@
 /*
- * Resolution of an old file's fields against the schema a query wants.
+ * Opens Parquet files and maps their columns to the fields that a query
+ * requests, allowing for schema evolution.
  *
- * Ids decide.  A file without any gets them from the name mapping, applied by
- * the file's own structure, or, without a mapping, by position at top level as
- * the Java library does; names then match below it.  Elements, keys and values
- * need no ids: there is only one of each.
- *
- * Iceberg spec, "Column Projection", "Default values".
+ * Fields are matched by ID. A file without IDs gets them from the name
+ * mapping. If there is no mapping either, top-level fields are numbered by
+ * position, as in Iceberg's Java library, and nested fields are matched by
+ * name. List elements, map keys and map values are always matched by
+ * position. Iceberg spec, "Column Projection", "Default values".
  */
 #include "table/table_int.h"
 
@@ -25,9 +25,9 @@ static const LakeField variant_parts[] =
 };
 
 #define VARIANT_PARTS		3
-#define VARIANT_TYPED_VALUE 2	/* there only when shredded */
+#define VARIANT_TYPED_VALUE 2	/* present only if shredded */
 
-/* data files of other formats by their first bytes */
+/* Magic bytes of unsupported file formats, for a clear error message. */
 static const struct
 {
 	const char *magic;
@@ -66,7 +66,7 @@ compare_ids(const void *a, const void *b)
 	return (x->position > y->position) - (x->position < y->position);
 }
 
-/* the id of a field below a level of the mapping; -1 when it has none */
+/* Return the field's stored ID or its ID in the mapping level; -1 if none. */
 static int32_t
 field_id(FileIds ids, const NameMapping *level, const ParquetField *field)
 {
@@ -100,10 +100,10 @@ index_fields(FileSchema *schema, LakeArena *arena)
 }
 
 /*
- * The footer as it was parsed for another handle of the same file: by path and
- * version, so that one which took its place since it was opened is not meant.
- * What it saves is not counted among the store's cache_hits, as the file is
- * read in any case.
+ * Attach the cached footer to file, parsing and caching it on a miss. The key
+ * includes the version of the open handle, in case the path has since been
+ * replaced. Hits are not counted in the store's cache_hits, because the file
+ * is still read.
  */
 static ParquetFile *
 recall_parquet(LakeArena *arena, LakeStore *store, LakeFile *file,
@@ -158,7 +158,7 @@ file_schema_open(LakeArena *arena, LakeStore *store, const char *path,
 	return schema;
 }
 
-/* the first of the fields with the id, as its position; -1 when absent */
+/* Return the position of the first top-level field with this ID, or -1. */
 static int
 find_top_level(const FileSchema *schema, int32_t id)
 {
@@ -212,9 +212,11 @@ find_child(const FileSchema *schema, bool by_name, const NameMapping *level,
 }
 
 /*
- * Hive's migration numbers the fields of the mapping in another order than
- * those of the schema as soon as there are nested ones.  A mapping that would
- * read a list out of a string is not one of this schema: names decide then.
+ * Should the members of a struct be matched by name instead of by ID?
+ *
+ * Migration from Hive can number nested fields differently in the name
+ * mapping and in the schema. If the mapping pairs fields of different shapes,
+ * such as a list and a string, assume that it is wrong and use names.
  */
 static bool
 names_decide(const FileSchema *schema, const NameMapping *level,
@@ -250,7 +252,9 @@ allocate_children(ColumnMap *map, LakeArena *arena, int count)
 	map->children = lake_alloc_array(arena, (size_t) count, sizeof(ColumnMap));
 }
 
-/* NULL in every row; nested vectors need their children all the same */
+/*
+ * Map field to NULL. A nested vector needs children even if it is all NULL.
+ */
 static void
 map_null(ColumnMap *map, LakeArena *arena, const LakeField *field)
 {
@@ -280,7 +284,7 @@ column_map_constant(ColumnMap *map, const LakeField *field,
 	map->constant = *value;
 }
 
-/* the default "{}": the struct is there, made of its children's defaults */
+/* Map a struct with a non-NULL default to the defaults of its members. */
 static void
 map_default_struct(ColumnMap *map, LakeArena *arena, const LakeField *field)
 {
@@ -349,7 +353,7 @@ map_struct(ColumnMap *map, LakeArena *arena, const FileSchema *schema,
 	}
 }
 
-/* lists and maps: elements, keys and values by their roles */
+/* Map a list's element, or a map's key and value, by position. */
 static void
 map_repeated(ColumnMap *map, LakeArena *arena, const FileSchema *schema,
 			 const NameMapping *level)
@@ -374,8 +378,9 @@ map_repeated(ColumnMap *map, LakeArena *arena, const FileSchema *schema,
 }
 
 /*
- * What a writer shredded is handed on as it is: its type is the row's own, and
- * whoever shows the variant has to see at least that there is something.
+ * Map the parts of a variant by name. A shredded typed_value has no type in
+ * the table schema, so it is passed through unconverted; the consumer must at
+ * least be able to detect it.
  */
 static void
 map_variant(ColumnMap *map, LakeArena *arena)
@@ -407,7 +412,9 @@ map_variant(ColumnMap *map, LakeArena *arena)
 				   map->field->name);
 }
 
-/* the recursion is as deep as the wanted type, which LAKE_MAX_TYPE_DEPTH bounds */
+/*
+ * Map field to the column source. LAKE_MAX_TYPE_DEPTH bounds the recursion.
+ */
 static void
 map_field(ColumnMap *map, LakeArena *arena, const FileSchema *schema,
 		  const NameMapping *level, const ParquetField *source,

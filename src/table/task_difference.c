@@ -1,8 +1,10 @@
 /*
- * Rows of a file that one set of deletes leaves and another removes.
+ * Finds the rows of a data file that are live under one set of deletes and
+ * removed by another.
  *
- * Positions tell it by themselves.  Where equality deletes differ, the file is
- * read under the other set first, which decodes no more than its key columns.
+ * If both sets have identical equality deletes, the position bitmaps give the
+ * answer. Otherwise the file is first scanned under the other set, which
+ * decodes only the equality key columns.
  */
 #include "table/task_reader.h"
 
@@ -11,8 +13,8 @@
 struct TaskDifference
 {
 	LakeArena  *arena;
-	TaskReader *other;			/* without columns; has its own deletes */
-	LakeArena  *bitmaps;		/* of the current file */
+	TaskReader *other;			/* applies the other set; returns no columns */
+	LakeArena  *bitmaps;		/* reset for each file */
 };
 
 TaskDifference *
@@ -24,7 +26,7 @@ task_difference_create(LakeArena *arena, const TaskReaderOptions *options)
 	bare.column_count = 0;
 	bare.columns = NULL;
 	bare.predicate = NULL;
-	/* the reader's own deletes are in use while these are */
+	/* Both readers are active at once, so they cannot share a cache. */
 	bare.deletes = NULL;
 	difference->arena = arena;
 	difference->other = task_reader_create(arena, &bare);
@@ -32,7 +34,7 @@ task_difference_create(LakeArena *arena, const TaskReaderOptions *options)
 	return difference;
 }
 
-/* the task's next equality delete file from i on, NULL after the last */
+/* Return the next equality delete file from index *i on, or NULL. */
 static const DeleteFile *
 next_equality(const ScanTask *task, int *i)
 {
@@ -46,7 +48,10 @@ next_equality(const ScanTask *task, int *i)
 	return NULL;
 }
 
-/* false may be said of the same files in another order */
+/*
+ * Do both tasks list identical equality delete files? A different order
+ * yields false, which only costs an extra scan.
+ */
 static bool
 has_same_keys(const ScanTask *a, const ScanTask *b)
 {
@@ -66,7 +71,7 @@ has_same_keys(const ScanTask *a, const ScanTask *b)
 	return true;
 }
 
-/* positions of the rows that the other reader has left to give */
+/* Collect the positions of the rows that survive the other task's deletes. */
 static const LakeBitmap *
 find_live(TaskDifference *difference)
 {

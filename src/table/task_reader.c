@@ -1,16 +1,14 @@
 /*
- * Tasks to batches.
+ * Reads a scan task, or rows held in memory, as a sequence of batches.
  *
- * A batch is some consecutive rows of a row group, out of those ranges that may
- * satisfy the predicate.  Deletes mark rows by their
- * physical position and by their keys, the predicate narrows what is left, and
- * only then are other columns decoded, each when it is asked for.  A column
- * that a batch did not need stays behind and skips the rows when it is needed
- * again, so pages without a selected row are never decompressed.
+ * A batch is a run of consecutive rows from a part of a row group that may
+ * satisfy the predicate. Position and equality deletes are applied first,
+ * then the predicate. Other columns are decoded only on request. A column
+ * that was not needed for some batches skips their rows on its next use,
+ * which avoids decompressing unneeded pages.
  *
- * Positions count all rows of the file, skipped ones included.
- *
- * Iceberg spec, "Column Projection", "Scan Planning", "Row Lineage".
+ * Row positions count all rows of the file, including skipped ones. Iceberg
+ * spec, "Column Projection", "Scan Planning", "Row Lineage".
  */
 #include "table/task_reader.h"
 
@@ -19,11 +17,11 @@
 #include "table/deletes.h"
 #include "table/table_int.h"
 
-/* a set of delete keys and where its parts come from */
+/* A set of equality delete keys and the columns to probe it with. */
 typedef struct ReaderKeys
 {
 	const TaskKeys *keys;
-	int		   *columns;		/* of each part */
+	int		   *columns;		/* reader column of each key part */
 	LakeVector *parts;
 	uint8_t   **nulls;
 } ReaderKeys;
@@ -36,42 +34,42 @@ struct TaskReader
 	DeleteCache *cache;
 	PredicateEvaluator *evaluator;	/* NULL: no predicate */
 	RowGroupFilter *filter;		/* NULL: no predicate */
-	/* the asked columns, then those that only the predicate needs */
+	/* The requested columns, then those that only the predicate needs. */
 	int			fixed_count;
 	const LakeField **fixed;
 
-	/* of the current task */
+	/* State for the current task. */
 	LakeArena  *task_arena;
 	const ScanTask *task;		/* NULL: none */
-	bool		has_more;		/* its file does, beyond the current range */
+	bool		has_more;		/* more byte ranges of the file may follow */
 	FileSchema *schema;
-	int			column_count;	/* fixed ones, then those of delete keys */
+	int			column_count;	/* fixed columns, then equality key columns */
 	ReaderColumn *columns;
 	ParquetReader *parquet;		/* NULL: no stored column is needed */
-	uint64_t	pages_before;	/* skipped in former tasks */
+	uint64_t	pages_before;	/* pages skipped in previous tasks */
 	TaskDeletes deletes;
-	ReaderKeys *keys;			/* deletes.key_count */
-	const LakeBitmap *more_deletes; /* task_reader_delete's; NULL: none */
-	const LakeBitmap *wanted;	/* task_reader_select's; NULL: all rows */
-	/* rows in memory, instead of a file; NULL: it is one */
+	ReaderKeys *keys;			/* deletes.key_count entries */
+	const LakeBitmap *more_deletes; /* from task_reader_delete(), or NULL */
+	const LakeBitmap *wanted;	/* from task_reader_select(), or NULL */
+	/* State for reading a row store; rows is NULL when reading a file. */
 	RowStore   *rows;
 	uint64_t	rows_from;
-	uint64_t	rows_next;		/* where the next piece begins */
+	uint64_t	rows_next;		/* first row of the next batch */
 	uint64_t	rows_to;
 
-	/* of the current row group */
+	/* State for the current row group. */
 	int			next_row_group;
 	int			end_row_group;
 	int			row_group;
 	int64_t		group_first;	/* position of its first row */
-	int			range_count;	/* of rows to be read, after the current one */
+	int			range_count;	/* row ranges left after the current one */
 	const ParquetRows *ranges;
-	int64_t		next_row;		/* in the row group, of the current range */
+	int64_t		next_row;		/* relative to the row group */
 	int64_t		range_end;
-	bool		group_is_read;	/* some column of it was decoded */
+	bool		group_is_read;	/* already counted in row_groups_read */
 
-	/* of the current batch */
-	int64_t		batch_start;	/* in the row group */
+	/* State for the current batch. */
+	int64_t		batch_start;	/* relative to the row group */
 	uint32_t	batch_rows;
 	LakeBatch	batch;			/* as last returned */
 	uint32_t	identity[BATCH_MAX_ROWS];
@@ -93,7 +91,10 @@ has_fixed(const TaskReader *reader, int32_t id)
 	return false;
 }
 
-/* the field of a leaf: the schema's, or a reserved one's */
+/*
+ * Return the schema field that a leaf tests. If the schema has none, as for a
+ * metadata column, build one from the leaf.
+ */
 static const LakeField *
 leaf_field(TaskReader *reader, const Predicate *leaf)
 {
@@ -169,7 +170,7 @@ is_same_type(const LakeType *a, const LakeType *b)
 		a->scale == b->scale && a->length == b->length;
 }
 
-/* the number of the column that a key is read from, maybe a new one */
+/* Return the index of the column for a key part, adding it if necessary. */
 static int
 key_column(TaskReader *reader, const KeyPart *part)
 {
@@ -226,7 +227,7 @@ begin_columns(TaskReader *reader)
 		begin_keys(reader, &reader->keys[i], &reader->deletes.keys[i]);
 }
 
-/* a Parquet reader for the columns that the file has */
+/* Create a Parquet reader for the columns stored in the file, if any. */
 static void
 begin_parquet(TaskReader *reader)
 {
@@ -278,7 +279,9 @@ end_task(TaskReader *reader)
 	lake_arena_reset(reader->task_arena);
 }
 
-/* the row groups that begin in a range are neighbours, see their offsets */
+/*
+ * Select the consecutive row groups that start in the byte range [from, to).
+ */
 static void
 begin_row_groups(TaskReader *reader, int64_t from, int64_t to)
 {
@@ -311,7 +314,7 @@ task_reader_begin_range(TaskReader *reader, const ScanTask *task,
 {
 	LakeFrame	frame;
 
-	/* whoever reads a file in parts mostly comes back to it */
+	/* Reuse the open file and its deletes for another range of this task. */
 	if (reader->task == task && reader->has_more)
 	{
 		reader->more_deletes = NULL;
@@ -372,7 +375,7 @@ task_reader_check_count(const TaskReader *reader)
 
 /* ---- rows in memory ---- */
 
-/* what names them in messages */
+/* Placeholder task, whose path appears in error contexts. */
 static const ScanTask memory_task = {
 	.path = "rows of this transaction",
 	.record_count = -1,
@@ -398,7 +401,9 @@ task_reader_begin_rows(TaskReader *reader, RowStore *rows, uint64_t from,
 		reader->columns[i].field = reader->fixed[i];
 }
 
-/* a column that rows in memory do not have: positions, or nothing */
+/*
+ * Build a column that the row store lacks: row numbers for _pos, else NULLs.
+ */
 static const LakeVector *
 memory_column(TaskReader *reader, ReaderColumn *column)
 {
@@ -444,7 +449,7 @@ load_memory(TaskReader *reader, const LakeVector *const *columns)
 	}
 }
 
-/* the rows of the next piece that are asked for; 0 at the end */
+/* Load the next batch from the row store. Returns false at the end. */
 static bool
 next_memory(TaskReader *reader)
 {
@@ -478,7 +483,7 @@ find_column(TaskReader *reader, int32_t field_id)
 			   (int) field_id);
 }
 
-/* are there rows that may satisfy the predicate?  Sets the ranges of them. */
+/* Set the row ranges to read. Returns false to skip the whole row group. */
 static bool
 filter_row_group(TaskReader *reader)
 {
@@ -513,7 +518,7 @@ begin_row_group(TaskReader *reader, int64_t rows)
 								  reader->ranges, reader->range_count);
 }
 
-/* moves to the next row group that may have rows; false at the file's end */
+/* Advance to the next row group that may match. Returns false at the end. */
 static bool
 next_row_group(TaskReader *reader)
 {
@@ -537,7 +542,10 @@ next_row_group(TaskReader *reader)
 	return false;
 }
 
-/* moves to the next rows, if those of the current range were given */
+/*
+ * Advance to the next row range if the current one is exhausted. Returns
+ * false at the end.
+ */
 static bool
 next_rows(TaskReader *reader)
 {
@@ -558,7 +566,10 @@ next_rows(TaskReader *reader)
 
 /* ---- batches ---- */
 
-/* Throws if one of the selected rows has a value that does not fit its type. */
+/*
+ * Load a column of the current batch on first use. Throws if a selected value
+ * does not fit its type.
+ */
 static const LakeVector *
 load_column(TaskReader *reader, ReaderColumn *column,
 			const uint32_t *selection, uint32_t count)
@@ -585,6 +596,7 @@ load_for_predicate(void *arg, int32_t field_id)
 					   reader->batch_rows);
 }
 
+/* Mark the rows that match one set of equality delete keys. */
 static void
 mark_keys(TaskReader *reader, ReaderKeys *keys)
 {
@@ -603,7 +615,10 @@ mark_keys(TaskReader *reader, ReaderKeys *keys)
 				   reader->mask);
 }
 
-/* marks what a caller asks for besides the task's own deletes */
+/*
+ * Mark the rows that the caller excluded by a bitmap or by rows_from. The
+ * mask must be clear on entry.
+ */
 static void
 mark_callers(TaskReader *reader)
 {
@@ -625,7 +640,7 @@ mark_callers(TaskReader *reader)
 		memset(reader->mask, 1, (size_t) (reader->rows_from - first));
 }
 
-/* fills the selection with the rows that no delete removes */
+/* Fill the selection with the rows not deleted, and return their number. */
 static uint32_t
 apply_deletes(TaskReader *reader)
 {
@@ -651,6 +666,7 @@ apply_deletes(TaskReader *reader)
 	return left;
 }
 
+/* Apply deletes and the predicate. Returns the number of surviving rows. */
 static uint32_t
 select_rows(TaskReader *reader, const uint32_t **selection)
 {

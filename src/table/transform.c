@@ -1,5 +1,6 @@
 /*
- * Partition transforms: names, result types, values.
+ * Parsing, type checking and evaluation of partition transforms. Iceberg
+ * spec, "Partition Transforms".
  */
 #include "table/transform.h"
 
@@ -32,7 +33,7 @@ static const struct
 	{"void", TRANSFORM_VOID, false},
 };
 
-/* "[16]" at text; false unless it is a positive int32 */
+/* Parse a suffix such as "[16]". The number must be a positive int32. */
 static bool
 parse_parameter(const char *text, int32_t *parameter)
 {
@@ -73,7 +74,6 @@ transform_parse(LakeArena *arena, const char *text)
 	return transform;
 }
 
-/* what a transform takes */
 static bool
 is_timestamp(LakeTypeKind kind)
 {
@@ -81,6 +81,7 @@ is_timestamp(LakeTypeKind kind)
 		kind == LAKE_TIMESTAMP_NS || kind == LAKE_TIMESTAMPTZ_NS;
 }
 
+/* Is the transform defined for the source type? */
 static bool
 takes(TransformKind transform, const LakeType *source)
 {
@@ -134,6 +135,7 @@ transform_result_type(LakeArena *arena, const LakeTransform *transform,
 	return type;
 }
 
+/* Hash a value for the bucket transform. Iceberg spec, Appendix B. */
 static int32_t
 hash_value(const LakeType *source, const LakeValue *value)
 {
@@ -150,14 +152,17 @@ hash_value(const LakeType *source, const LakeValue *value)
 		default:
 			break;
 	}
-	/* int and date count as 64 bits, nanoseconds as microseconds */
+	/* Hash int and date as 64 bits, and nanoseconds as microseconds. */
 	if (source->kind == LAKE_TIMESTAMP_NS ||
 		source->kind == LAKE_TIMESTAMPTZ_NS)
 		integer = bits_floor_div(integer, 1000);
 	return hash_murmur3(&integer, sizeof integer, 0);
 }
 
-/* value - (value mod width), wrapping as Java does next to the minimum */
+/*
+ * Shorten a string or binary value to width, or round a number down to a
+ * multiple of width. Integers near the minimum wrap around, as in Java.
+ */
 static void
 truncate_value(const LakeType *source, int32_t width, const LakeValue *value,
 			   LakeValue *result)
@@ -189,7 +194,7 @@ truncate_value(const LakeType *source, int32_t width, const LakeValue *value,
 	}
 }
 
-/* units of a timestamp type in a second */
+/* Return the number of units per second of a timestamp type. */
 static int64_t
 units_a_second(const LakeType *source)
 {
@@ -205,6 +210,7 @@ days_of(const LakeType *source, int64_t value)
 	return bits_floor_div(value, units_a_second(source) * SECONDS_A_DAY);
 }
 
+/* Convert days since 1970-01-01 to whole years or months since then. */
 static int64_t
 year_or_month(TransformKind kind, int64_t days)
 {

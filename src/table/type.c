@@ -1,10 +1,9 @@
 /*
- * Types and schemas out of Iceberg's JSON, and the ways to look into them.
+ * Parsing of types and schemas from Iceberg's JSON, and field lookup.
  *
- * Names and ids come from files that anybody may have written: a schema is
- * accepted only when its ids are unique over the whole tree and the names of
- * each struct are unique too, so that nothing behind this file has to ask
- * which of two equal fields was meant.
+ * Metadata files are untrusted. A schema is accepted only if field IDs are
+ * unique across the whole tree and names are unique within each struct, so
+ * other code can rely on unambiguous lookups.
  */
 #include "table/type.h"
 
@@ -18,10 +17,10 @@
 typedef struct TypeParser
 {
 	LakeArena  *arena;
-	int			depth;			/* of the type being parsed */
-	int			field_count;	/* fields made so far, at any depth */
+	int			depth;			/* current nesting depth */
+	int			field_count;	/* fields parsed so far, at any depth */
 	int			id_capacity;
-	int32_t    *ids;			/* theirs */
+	int32_t    *ids;			/* their IDs, for the duplicate check */
 } TypeParser;
 
 static const struct
@@ -61,7 +60,10 @@ skip_blanks(const char *text)
 	return text;
 }
 
-/* a decimal number below 2^31; NULL when there is none */
+/*
+ * Parse an unsigned integer below 2^31 and any surrounding blanks. Returns
+ * the remaining text, or NULL on failure.
+ */
 static const char *
 parse_number(const char *text, int *number)
 {
@@ -80,7 +82,7 @@ parse_number(const char *text, int *number)
 	return skip_blanks(text);
 }
 
-/* the text between the brackets of "decimal(9, 2)" */
+/* Parse the text that follows "decimal(", such as "9, 2)". */
 static bool
 parse_decimal(const char *text, LakeType *type)
 {
@@ -133,6 +135,7 @@ parse_primitive(const char *name, LakeType *type)
 	lake_throw(LAKE_ERROR_UNSUPPORTED, "type \"%s\" is not supported", name);
 }
 
+/* Validate a field ID and record it for check_ids(). */
 static void
 register_id(TypeParser *parser, int32_t id, const char *name)
 {
@@ -214,7 +217,7 @@ parse_fields(TypeParser *parser, LakeJson *json, int *count,
 	check_names(parser->arena, *fields, *count);
 }
 
-/* one of the fields that lists and maps have instead of named ones */
+/* Parse the element field of a list, or the key or value field of a map. */
 static void
 parse_nested_field(TypeParser *parser, LakeJson *json, LakeField *field,
 				   const char *name, const char *id_key,
@@ -223,7 +226,7 @@ parse_nested_field(TypeParser *parser, LakeJson *json, LakeField *field,
 	field->name = name;
 	field->id = json_get_int32(json, id_key);
 	register_id(parser, field->id, name);
-	/* keys are always required and have no member that says so */
+	/* Map keys are always required, so they have no JSON member for it. */
 	field->required = required_key == NULL ||
 		json_get_bool(json, required_key);
 	field->type = parse_type(parser, json_get(json, name));
@@ -355,7 +358,7 @@ lake_schema_parse(LakeArena *arena, LakeJson *json)
 
 	if (kind != NULL && strcmp(kind, "struct") != 0)
 		lake_throw(LAKE_ERROR_CORRUPT, "a schema is of type \"%s\"", kind);
-	/* format version 1 may leave the id out: it has one schema only */
+	/* The schema ID is optional in format version 1. */
 	if (!json_find_int32(json, "schema-id", &schema->id))
 		schema->id = 0;
 	parse_fields(&parser, json, &schema->field_count, &schema->fields);
@@ -457,7 +460,10 @@ lake_schema_find_name(const LakeSchema *schema, const char *name)
 	return NULL;
 }
 
-/* appends the path of id below fields; false and unchanged when absent */
+/*
+ * Append the dotted path of field id. Returns false, leaving buffer
+ * unchanged, if it is not found under fields.
+ */
 static bool
 append_path(LakeBuffer *buffer, const LakeField *fields, int count,
 			int32_t id)

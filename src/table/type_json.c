@@ -1,7 +1,6 @@
 /*
- * Types and schemas as JSON.
- *
- * Iceberg spec, appendix C; spellings and the order of members are Java's.
+ * Serialization of types and schemas to JSON (Iceberg spec, Appendix C).
+ * Spelling and member order follow Iceberg's Java library.
  */
 #include "table/type.h"
 

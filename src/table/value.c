@@ -1,8 +1,6 @@
 /*
- * Typed scalars: their order, and the binary, JSON and readable forms.
- *
- * One table says for each kind which member of LakeValue is meant and how
- * large its single-value form is, so that no function lists all kinds again.
+ * Scalar values: comparison, encoding and truncation of column bounds,
+ * decoding of JSON defaults, and formatting for messages.
  */
 #include "table/value.h"
 
@@ -24,14 +22,14 @@
 #define MAX_CODE_POINT	0x10ffff
 #define MAX_CODE_POINT_SIZE 4
 
-/* indexed by LakeTypeKind */
+/* Representation of each type, indexed by LakeTypeKind. */
 static const struct
 {
 	ValueForm	form;
-	int8_t		bound_size;		/* bytes of the single-value form, 0 any */
-	/* bytes of the form before a promotion, 0 none */
+	int8_t		bound_size;		/* bytes in a bound; 0 if variable */
+	/* bytes in a bound written before type promotion; 0 if not applicable */
 	int8_t		narrow_size;
-	int8_t		second_digits;	/* of times: digits below a second */
+	int8_t		second_digits;	/* fractional digits of a second */
 }			kinds[] = {
 	[LAKE_BOOLEAN] = {VALUE_INTEGER, 1, 0, 0},
 	[LAKE_INT] = {VALUE_INTEGER, 4, 0, 0},
@@ -70,7 +68,7 @@ lake_type_has_bytes(const LakeType *type)
 	return value_form(type) == VALUE_BYTES;
 }
 
-/* NaN equal to itself and above all others, -0.0 = 0.0 */
+/* Compare as PostgreSQL does: NaN is greatest, and -0.0 equals 0.0. */
 static int
 compare_doubles(double a, double b)
 {
@@ -121,7 +119,7 @@ integer_from_bound(const LakeType *type, LakeBytes bytes, LakeValue *value)
 	else
 		value->i = bytes.data[0] != 0;
 
-	/* a timestamp that was a date when the bound was written */
+	/* A 4-byte timestamp bound was written when the column was a date. */
 	if (bytes.len == 8 || (type->kind != LAKE_TIMESTAMP &&
 						   type->kind != LAKE_TIMESTAMP_NS))
 		return true;
@@ -167,7 +165,7 @@ lake_value_from_bound(const LakeType *type, LakeBytes bytes, LakeValue *value)
 				decimal_fits(value->decimal, type->precision);
 		case VALUE_BYTES:
 			value->bytes = bytes;
-			/* some writers cut an upper bound inside of a character */
+			/* Some writers truncate an upper bound within a character. */
 			if (type->kind == LAKE_STRING)
 				return text_is_valid(bytes);
 			return type->kind != LAKE_FIXED ||
@@ -178,7 +176,7 @@ lake_value_from_bound(const LakeType *type, LakeBytes bytes, LakeValue *value)
 	return false;
 }
 
-/* ---- bounds, written ---- */
+/* ---- writing bounds ---- */
 
 LakeBytes
 lake_value_to_bound(LakeArena *arena, const LakeType *type,
@@ -191,7 +189,7 @@ lake_value_to_bound(LakeArena *arena, const LakeType *type,
 	switch (kinds[type->kind].form)
 	{
 		case VALUE_INTEGER:
-			/* little-endian: its lowest bytes */
+			/* On a little-endian host, the low-order bytes come first. */
 			memcpy(out, &value->i, size);
 			return (LakeBytes) {out, size};
 		case VALUE_FLOAT:
@@ -203,7 +201,7 @@ lake_value_to_bound(LakeArena *arena, const LakeType *type,
 			size = decimal_to_bytes(value->decimal, out);
 			return (LakeBytes) {out, size};
 		case VALUE_BYTES:
-			/* a bound without data would be none */
+			/* A NULL data pointer would mean that there is no bound. */
 			return value->bytes.len > 0 ? value->bytes : (LakeBytes) {out, 0};
 		case VALUE_NONE:
 			break;
@@ -213,8 +211,9 @@ lake_value_to_bound(LakeArena *arena, const LakeType *type,
 }
 
 /*
- * The least text of no more code points that is above all that begin with this
- * prefix: the last code point that can be is incremented, and ends it.
+ * Compute an upper bound for all strings that start with prefix: increment
+ * the last code point that can be incremented and drop the rest. Returns
+ * false if there is no such code point.
  */
 static bool
 increment_text(LakeArena *arena, LakeBytes prefix, LakeBytes *result)
@@ -230,7 +229,7 @@ increment_text(LakeArena *arena, LakeBytes prefix, LakeBytes *result)
 		while (start > 0 && (prefix.data[start] & 0xc0) == 0x80)
 			start--;
 		if (end - start > MAX_CODE_POINT_SIZE)
-			return false;		/* this is no UTF-8 */
+			return false;		/* invalid UTF-8 */
 		code = text_code_point(prefix.data + start, end - start) + 1;
 		if (code == FIRST_SURROGATE)
 			code = LAST_SURROGATE + 1;
@@ -246,7 +245,10 @@ increment_text(LakeArena *arena, LakeBytes prefix, LakeBytes *result)
 	return false;
 }
 
-/* the same by bytes */
+/*
+ * Compute an upper bound for all binary values that start with prefix.
+ * Returns false if every byte is 0xff.
+ */
 static bool
 increment_bytes(LakeArena *arena, LakeBytes prefix, LakeBytes *result)
 {
@@ -318,7 +320,7 @@ integer_from_json(const LakeType *type, LakeJson *json, int64_t *value)
 	return type->kind == LAKE_LONG || *value == (int32_t) *value;
 }
 
-/* dates, times and timestamps: text */
+/* Parse an ISO 8601 date, time or timestamp into the units of type. */
 static bool
 time_from_text(const LakeType *type, LakeBytes bytes, int64_t *value)
 {
@@ -410,7 +412,7 @@ lake_value_from_json(LakeArena *arena, const LakeType *type, LakeJson *json,
 		throw_default(arena, type, json);
 }
 
-/* "2017-11-16", with the year as PostgreSQL shows it; BC comes at the end */
+/* Format a date as "2017-11-16". If *is_bc is set, the caller adds "BC". */
 static const char *
 date_text(LakeArena *arena, int64_t days, bool *is_bc)
 {
@@ -424,7 +426,7 @@ date_text(LakeArena *arena, int64_t days, bool *is_bc)
 					   year <= 0 ? 1 - year : year, month, day);
 }
 
-/* "22:31:08.123456", without trailing zeros */
+/* Format a time as "22:31:08.123456", without trailing fractional zeros. */
 static const char *
 time_text(LakeArena *arena, int64_t value, int digits)
 {
@@ -455,7 +457,10 @@ timestamp_text(LakeArena *arena, const LakeType *type, int64_t value)
 		type->kind == LAKE_TIMESTAMPTZ_NS;
 	const char *date = date_text(arena, days, &is_bc);
 
-	/* days * day may lie outside of the range, but not the difference */
+	/*
+	 * Use unsigned arithmetic: days * day may overflow, though the difference
+	 * cannot.
+	 */
 	int64_t		time = (int64_t) ((uint64_t) value -
 								  (uint64_t) days * (uint64_t) day);
 
@@ -464,7 +469,7 @@ timestamp_text(LakeArena *arena, const LakeType *type, int64_t value)
 					   has_zone ? "+00" : "", is_bc ? " BC" : "");
 }
 
-/* the shortest digits that read back as the same number */
+/* Format a float, adding digits until the text reads back exactly. */
 static const char *
 float_text(LakeArena *arena, double value, bool is_single)
 {

@@ -1,10 +1,12 @@
 /*
- * Parquet vectors into the layouts of batch.h.
+ * Converts vectors read from Parquet to the layouts that batch.h defines for
+ * the requested types.
  *
- * A converter is a tree in the shape of the wanted type.  It converts a
- * dictionary once and leaves the codes alone; where nothing is to be done, it
- * hands on what it was given; a field that the file lacks is a dictionary of
- * one entry.
+ * Converters form a tree that mirrors the requested type. A dictionary is
+ * converted once and its codes are reused. Vectors that need no conversion
+ * are passed through. A primitive field that the file lacks becomes a
+ * dictionary with one entry. Values that do not fit the type ("misfits") are
+ * reported in a separate step, so that unused rows need not cause errors.
  */
 #include "table/table_int.h"
 
@@ -14,22 +16,22 @@ struct VectorConverter
 {
 	LakeArena  *arena;
 	const ColumnMap *map;
-	VectorLayout layout;		/* of the result */
-	bool		is_identity;	/* nothing to do here and below */
-	Conversion	conversion;		/* of primitives with a source */
-	uint64_t	source_dictionary;	/* id of what dictionary comes from */
+	VectorLayout layout;		/* layout of the result */
+	bool		is_identity;	/* no conversion needed at any depth */
+	Conversion	conversion;		/* for primitives stored in the file */
+	uint64_t	source_dictionary;	/* ID of the last dictionary converted */
 	LakeDictionary dictionary;	/* converted or constant; id 0: none */
-	void	   *entries;		/* its values */
+	void	   *entries;		/* values of the converted dictionary */
 	size_t		entries_size;	/* bytes */
-	/* values; of constants, codes or the offsets of empty lists */
+	/* Converted values or, for a constant, all-zero codes or list offsets. */
 	void	   *buffer;
 	size_t		buffer_size;	/* bytes */
-	void	   *nulls;			/* of NULL constants: all ones */
+	void	   *nulls;			/* all ones, for a NULL constant */
 	size_t		nulls_size;
 	ScalarSlot	constant;
 	LakeVector	result;
-	const LakeVector *input;	/* what result was made of */
-	bool		has_misfit;		/* some value of it may not fit */
+	const LakeVector *input;	/* the vector last loaded */
+	bool		has_misfit;		/* some input value may not fit */
 	bool		dictionary_has_misfit;
 	int			child_count;
 	VectorConverter **children;
@@ -155,8 +157,8 @@ value_to_slot(const LakeType *type, const LakeValue *value, void *slot)
 }
 
 /*
- * Ids for dictionaries made here.  The Parquet reader counts its own upwards;
- * counting downwards from the other end keeps the two apart.
+ * Assign a dictionary ID. These count down from the maximum to avoid the
+ * Parquet reader's IDs, which count up.
  */
 static uint64_t
 next_dictionary_id(void)
@@ -206,7 +208,7 @@ init_nested(VectorConverter *converter)
 	}
 }
 
-/* the recursion is as deep as the map, see map_field */
+/* LAKE_MAX_TYPE_DEPTH bounds the recursion through init_nested(). */
 VectorConverter *
 vector_converter_create(LakeArena *arena, const ColumnMap *map,
 						bool truncate_nanoseconds)
@@ -232,7 +234,10 @@ vector_converter_create(LakeArena *arena, const ColumnMap *map,
 	return converter;
 }
 
-/* at least size bytes; the contents are not kept */
+/*
+ * Ensure that *buffer has at least size bytes. Growing it replaces the
+ * contents with zeros.
+ */
 static void
 reserve(LakeArena *arena, void **buffer, size_t *capacity, size_t size)
 {
@@ -245,7 +250,7 @@ reserve(LakeArena *arena, void **buffer, size_t *capacity, size_t size)
 	*capacity = size;
 }
 
-/* ones or zeros for every row, made when more rows come than ever before */
+/* Ensure that a constant's null flags and codes cover count rows. */
 static void
 fill_constant(VectorConverter *converter, uint32_t count)
 {
@@ -259,7 +264,7 @@ fill_constant(VectorConverter *converter, uint32_t count)
 		if (capacity != converter->nulls_size)
 			memset(converter->nulls, 1, rows);
 	}
-	/* codes, or the offsets of empty lists: zeros either way */
+	/* Zeros serve both as dictionary codes and as offsets of empty lists. */
 	reserve(converter->arena, &converter->buffer, &converter->buffer_size,
 			(rows + 1) * sizeof(uint32_t));
 }
@@ -352,7 +357,7 @@ apply_primitive(VectorConverter *converter, const LakeVector *vector)
 
 	if (vector->count == 0)
 	{
-		/* no dictionary to look at, maybe no values */
+		/* An empty vector may have neither a dictionary nor values. */
 		*result = *vector;
 		result->layout = converter->layout;
 		result->dict = NULL;
@@ -426,6 +431,7 @@ vector_converter_load(VectorConverter *converter, const LakeVector *vector,
 	return apply_primitive(converter, vector);
 }
 
+/* Throw if the input row, or a value nested in it, does not fit its type. */
 static void
 check_row(VectorConverter *converter, uint32_t row)
 {

@@ -15,7 +15,9 @@ is_null(VectorCell cell)
 	return cell.vector == NULL || vector_is_null(cell.vector, cell.row);
 }
 
-/* the number of values that a nested value has in each child vector */
+/*
+ * Return the number of entries that a nested value has in each child vector.
+ */
 static uint32_t
 length_of(VectorCell cell)
 {
@@ -115,6 +117,7 @@ find_hidden_value(VectorCell old, const LakeType *type)
 	return NULL;
 }
 
+/* Append the merged fields or elements of a value that was just started. */
 static MergeResult
 merge_children(VectorBuilder *builder, VectorCell old, VectorCell given,
 			   const LakeField **field)
