@@ -1,5 +1,5 @@
 """The hosted catalog as Spark and PyIceberg are given it: a role of the database,
-and the settings that README.md shows.
+and the settings that doc/other-engines.md shows.
 
 The database is rows.DATABASE; the server is found through PGHOST and its
 relatives, and by the engines through 127.0.0.1:PGPORT.

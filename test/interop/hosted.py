@@ -3,7 +3,7 @@
     hosted.py WAREHOUSE SPARK_JAR JDBC_JAR PSQL
 
 Both engines are given nothing but a role of the database, by the settings that
-README.md shows.  Histories are random (INTEROP_SEED); after each commit our rows
+doc/other-engines.md shows.  Histories are random (INTEROP_SEED); after each commit our rows
 must be the engine's, while a REPEATABLE READ transaction keeps the rows it had,
 and at the end every snapshot, time, branch and tag must be what Spark reads by
 VERSION AS OF and TIMESTAMP AS OF.  The server is found through PGHOST and its

@@ -12,7 +12,7 @@ installed()
 }
 
 if ! command -v apt-get >/dev/null; then
-	echo "make deps knows Debian only; README.md lists the packages" >&2
+	echo "make deps knows Debian only; doc/install.md lists the packages" >&2
 	exit 0
 fi
 
