@@ -149,6 +149,7 @@ class Twins:
             execute(side["second"], "SET lock_timeout = 1")
         self.used = set()       # tables that the open transaction has used
         self.changed = set()    # tables that "second" has changed meanwhile
+        self.failed_cursors = set()     # cursors that raised a conflict
         self.fetched = {}       # unordered cursor -> (lake rows, heap rows)
 
     def close(self):
@@ -177,6 +178,7 @@ class Twins:
         if not self.in_transaction():
             self.used.clear()
             self.changed.clear()
+            self.failed_cursors.clear()
         if session == "unchecked":
             result = self.on_lake("first", sql)
             check_internal_error(result)
@@ -190,7 +192,12 @@ class Twins:
     def run_first(self, sql, lake_only):
         self.used |= tables_in(sql)
         lake = self.on_lake("first", sql)
+        cursors = set(re.findall(r"^(?:FETCH|MOVE) .* (\w+)$", sql))
         if lake.state == SERIALIZATION_FAILURE and self.used & self.changed:
+            refusal = "conflict"
+            self.failed_cursors |= cursors
+        elif lake.state == "55000" and cursors & self.failed_cursors:
+            # PostgreSQL does not run a cursor again after an error.
             refusal = "conflict"
         else:
             refusal = permitted.refusal(sql, lake)
