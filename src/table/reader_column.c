@@ -57,6 +57,42 @@ map_lineage(ReaderColumn *column, LakeArena *arena, const FileSchema *schema,
 		map_null(&column->map, column->field);
 }
 
+/* Map kinds whose LakeValues are interchangeable to the same number. */
+static int
+value_family(const LakeType *type)
+{
+	switch (type->kind)
+	{
+		case LAKE_INT:
+			return LAKE_LONG;
+		case LAKE_FLOAT:
+			return LAKE_DOUBLE;
+		case LAKE_STRING:
+			return LAKE_BINARY;
+		case LAKE_TIMESTAMPTZ:
+			return LAKE_TIMESTAMP;
+		case LAKE_TIMESTAMPTZ_NS:
+			return LAKE_TIMESTAMP_NS;
+		default:
+			return (int) type->kind;
+	}
+}
+
+/*
+ * Partition values have the column's current type, which can differ from its
+ * type in the schema being read. The promotions that Iceberg allows for the
+ * source of an identity partition need no conversion; reject other changes.
+ */
+static void
+check_partition_type(const LakeField *field, const LakeType *type)
+{
+	if (value_family(type) != value_family(field->type) ||
+		(type->kind == LAKE_DECIMAL && type->scale != field->type->scale))
+		lake_throw(LAKE_ERROR_UNSUPPORTED,
+				   "cannot read field \"%s\" from a partition value of a different type",
+				   field->name);
+}
+
 /* Map field to its identity partition value. Returns false if it has none. */
 static bool
 map_partition(ColumnMap *map, const LakeField *field, const ScanTask *task)
@@ -74,6 +110,8 @@ map_partition(ColumnMap *map, const LakeField *field, const ScanTask *task)
 			partition->transform.kind != TRANSFORM_IDENTITY ||
 			partition->result_type == NULL)
 			continue;
+		if (!task->partition[i].is_null)
+			check_partition_type(field, partition->result_type);
 		column_map_constant(map, field, &task->partition[i]);
 		return true;
 	}

@@ -975,7 +975,31 @@ readers_can_share_loaded_deletes(LakeArena *arena)
 	CHECK(bytes_of_rows(s, "0 1") < alone);
 }
 
+static void
+partition_values_need_a_compatible_type(LakeArena *arena)
+{
+	Scan	   *s = scan(arena, "old.parquet",
+						 "{\"id\":11,\"name\":\"p\",\"required\":true,\"type\":\"int\"}");
+	LakeType	type = {.kind = LAKE_LONG};
+	PartitionField field = {.source_id = 11, .result_type = &type};
+	LakePartitionSpec spec = {.field_count = 1, .fields = &field};
+	LakeValue	value = {.i = 5};
+
+	field.transform.kind = TRANSFORM_IDENTITY;
+	s->task.spec = &spec;
+	s->task.partition = &value;
+	CHECK_STRING(rows(s), "5 5 5");
+
+	s = scan(arena, "old.parquet",
+			 "{\"id\":11,\"name\":\"p\",\"required\":true,\"type\":\"date\"}");
+	type.kind = LAKE_TIMESTAMP;
+	s->task.spec = &spec;
+	s->task.partition = &value;
+	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "of a different type", rows(s));
+}
+
 static const UnitTest tests[] = {
+	UNIT(partition_values_need_a_compatible_type),
 	UNIT(promoted_columns_come_in_the_wanted_type),
 	UNIT(missing_columns_are_their_default_or_null),
 	UNIT(a_missing_required_column_is_corrupt),
