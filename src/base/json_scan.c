@@ -226,7 +226,7 @@ static int
 hex_digit(uint8_t c)
 {
 	static const char digits[] = "0123456789abcdef";
-	const char *found = c == 0 ? NULL : strchr(digits, c | 0x20);
+	const char *found = c < '0' ? NULL : strchr(digits, c | 0x20);
 
 	return found == NULL ? -1 : (int) (found - digits);
 }

@@ -356,13 +356,15 @@ take_time(TextCursor *cursor, int digits, int64_t *value)
 	int64_t		second = 0;
 	int64_t		fraction = 0;
 	int			count = 0;
+	bool		has_seconds;
 
 	if (!take_two(cursor, 24, &hour) || !take_char(cursor, ':') ||
 		!take_two(cursor, 60, &minute))
 		return false;
-	if (take_char(cursor, ':') && !take_two(cursor, 60, &second))
+	has_seconds = take_char(cursor, ':');
+	if (has_seconds && !take_two(cursor, 60, &second))
 		return false;
-	if (take_char(cursor, '.'))
+	if (has_seconds && take_char(cursor, '.'))
 	{
 		count = take_digits(cursor, 1, digits, &fraction);
 		if (count == 0)

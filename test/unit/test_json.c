@@ -198,6 +198,7 @@ scanner_compares_keys_with_escapes_decoded(LakeArena *arena)
 	CHECK(json_scan_member(bytes("{\"\\u0073nap\":1}"), "snap", &value));
 	CHECK(json_scan_member(bytes("{\"a\\/b\\n\":1}"), "a/b\n", &value));
 	CHECK(!json_scan_member(bytes("{\"\\u0173nap\":1}"), "snap", &value));
+	CHECK(!json_scan_member(bytes("{\"\\u007\023nap\":1}"), "snap", &value));
 	CHECK(!json_scan_member(bytes("{\"snap\\u0000\":1}"), "snap", &value));
 	CHECK(!json_scan_member(bytes("{\"snaps\":1}"), "snap", &value));
 	CHECK(!json_scan_member(bytes("{\"sna\":1}"), "snap", &value));

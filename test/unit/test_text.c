@@ -208,6 +208,7 @@ times_are_parsed_strictly(LakeArena *arena)
 	CHECK(time_is("22:31:08.1", 9, 81068100000000));
 	CHECK(time_is("22:31", 6, 81060000000));
 	CHECK(!text_parse_time("24:00:00", 8, 6, &value));
+	CHECK(!text_parse_time("12:30.5", 7, 6, &value));
 	CHECK(!text_parse_time("22:60:00", 8, 6, &value));
 	CHECK(!text_parse_time("22:31:60", 8, 6, &value));
 	CHECK(!text_parse_time("22:31:08.", 9, 6, &value));
