@@ -94,9 +94,12 @@ read_first_bytes(const ParquetFile *file, LakeArena *arena,
 				 const ParquetPlace *place, LakeBytes *bytes)
 {
 	ParquetPlace first = {place->offset, (int64_t) FIRST_BYTES};
-	int64_t		left = (int64_t) file->data_end - place->offset;
+	int64_t		left;
 
-	if (place->offset <= 0 || left < MIN_HEADER_BYTES || place->size < 0)
+	if (place->offset <= 0 || place->size < 0)
+		return false;
+	left = (int64_t) file->data_end - place->offset;
+	if (left < MIN_HEADER_BYTES)
 		return false;
 	if (place->size > 0 && place->size < left)
 		left = place->size;

@@ -109,8 +109,10 @@ read_time_unit(ByteCursor *cursor, const ThriftField *parent,
 	thrift_struct(cursor, parent);
 	while (thrift_next(cursor, &field))
 	{
-		if (field.id >= 1 && field.id <= 3)
-			element->unit = (ParquetUnit) (PARQUET_MILLIS + field.id - 1);
+		if (field.id < 1 || field.id > 3)
+			lake_throw(LAKE_ERROR_UNSUPPORTED,
+					   "Parquet time unit %d is not supported", (int) field.id);
+		element->unit = (ParquetUnit) (PARQUET_MILLIS + field.id - 1);
 		thrift_skip(cursor, &field);
 	}
 }

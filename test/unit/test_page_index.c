@@ -388,7 +388,24 @@ a_filter_of_another_kind_or_size_is_none(LakeArena *arena)
 	CHECK(bloom_of(arena, words, 1, 32, 1, 33) == NULL);
 }
 
+/* UBSan reports an overflow if the offset is used before it is checked. */
+static void
+a_filter_at_a_negative_offset_is_ignored(LakeArena *arena)
+{
+	BuildChunk	chunk = {.physical = PARQUET_INT64, .values = ROWS, .size = 8};
+	ParquetFile *parquet;
+	LakeBuffer	out;
+
+	build_begin(&out, arena);
+	chunk.offset = (int64_t) out.len;
+	buffer_append(&out, "12345678", 8);
+	parquet = finish(arena, &out, &chunk, false);
+	parquet->row_groups[0].chunks[0].bloom.offset = INT64_MIN;
+	CHECK(parquet_bloom_read(parquet, arena, 0, parquet->fields[0]) == NULL);
+}
+
 static const UnitTest tests[] = {
+	UNIT(a_filter_at_a_negative_offset_is_ignored),
 	UNIT(a_sound_index_is_read),
 	UNIT(pages_of_nulls_have_no_bounds),
 	UNIT(pages_must_be_in_the_chunk_one_after_the_other),

@@ -412,7 +412,20 @@ field_ids_are_noticed_at_any_depth(LakeArena *arena)
 	CHECK(parquet_file_has_field_ids(build_schema(arena, elements, 3)));
 }
 
+static void
+unknown_time_unit_is_rejected(LakeArena *arena)
+{
+	/* logicalType { TIMESTAMP { unit { member 4 {} } } } */
+	static const uint8_t data[] = {0xac, 0x8c, 0x2c, 0x4c, 0, 0, 0, 0, 0};
+	ByteCursor	cursor = {data, data + sizeof data, "schema element"};
+	SchemaElement element = {0};
+
+	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "time unit 4",
+				 parquet_element_read(arena, &cursor, &element));
+}
+
 static const UnitTest tests[] = {
+	UNIT(unknown_time_unit_is_rejected),
 	UNIT(three_level_list_has_its_element_as_child),
 	UNIT(repeated_primitive_in_list_is_the_element),
 	UNIT(repeated_group_of_several_fields_is_the_element),
