@@ -60,8 +60,8 @@ struct AvroNode
 
 	/* The remaining members are set by projection. */
 	bool		wanted;			/* is this node or a descendant projected? */
-	int			slot;			/* output slot or -1; inside an array, relative
-								 * to the item */
+	int			slot;			/* output slot or -1; inside an array,
+								 * relative to the item */
 	int			width;			/* array read as a list: slots per item */
 	int			key_count;		/* array read as a map: number of keys */
 	AvroMapKey *keys;			/* projected keys, sorted by the compiler */

@@ -266,8 +266,7 @@ extern bool bounds_are_inverted(const ParquetField *field, const void *a,
 typedef struct PageLocation
 {
 	uint64_t	offset;			/* file offset of the page header */
-	uint64_t	end;			/* end offset; only a hint, as writers
-								 * differ */
+	uint64_t	end;			/* end offset; only a hint, as writers differ */
 	uint64_t	first_row;		/* in the row group */
 } PageLocation;
 

@@ -182,6 +182,7 @@ build_list(SchemaBuilder *builder, ParquetNode *node,
 		builder->next++;
 		children[0] = build_field(builder, below);
 	}
+
 	/*
 	 * An unannotated repeated field's ID belongs to the list, not the
 	 * element.

@@ -218,8 +218,7 @@ typedef struct HistoryChange
 	 * table has no snapshot yet.
 	 */
 	int64_t		snapshot_id;
-	int64_t		seen_id;		/* ref's expected snapshot; -1 if no such
-								 * ref */
+	int64_t		seen_id;		/* ref's expected snapshot; -1 if no such ref */
 
 	/*
 	 * Retention settings for HISTORY_SET_REF.  -1 keeps the setting of the
@@ -313,8 +312,8 @@ typedef enum ConflictKind
 	CONFLICT_ADDED_ROWS,		/* it added rows that may match a filter */
 	CONFLICT_REMOVED_FILE,		/* it removed a file that we change */
 	CONFLICT_DELETED_ROWS,		/* it deleted rows from such a file */
-	CONFLICT_HISTORY,			/* the base is not an ancestor of the head,
-								 * or a ref or snapshot changed */
+	CONFLICT_HISTORY,			/* the base is not an ancestor of the head, or
+								 * a ref or snapshot changed */
 	CONFLICT_TABLE,				/* format version, spec or UUID changed */
 	CONFLICT_KINDS
 } ConflictKind;

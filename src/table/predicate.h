@@ -32,8 +32,8 @@ typedef enum PredicateOp
 	PREDICATE_GE,
 	PREDICATE_IN,				/* no NULL values after normalization */
 	PREDICATE_NOT_IN,			/* normalized to FALSE if a value is NULL */
-	PREDICATE_LIKE,				/* values[0] is the pattern, with backslash
-								 * as the escape character */
+	PREDICATE_LIKE,				/* values[0] is the pattern, with backslash as
+								 * the escape character */
 	PREDICATE_NOT_LIKE
 } PredicateOp;
 

@@ -16,8 +16,7 @@
 typedef struct LikePiece
 {
 	const uint8_t *bytes;		/* escapes resolved */
-	const uint8_t *any;			/* per byte, 1 for a _; NULL if there is
-								 * none */
+	const uint8_t *any;			/* per byte, 1 for a _; NULL if there is none */
 	size_t		len;
 } LikePiece;
 

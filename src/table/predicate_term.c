@@ -263,6 +263,7 @@ init_list(PredicateTerm *term, LakeArena *arena, const Predicate *leaf,
 			break;
 		case VECTOR_F32:
 		case VECTOR_F64:
+
 			/*
 			 * NaN sorts last. A normalized list has at least two distinct
 			 * values, so removing NaN cannot empty it.
