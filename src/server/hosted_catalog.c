@@ -261,7 +261,7 @@ hosted_heap_scan(const HostedHeap *heap, Snapshot snapshot,
 const char *
 hosted_heap_text(const HostedHeap *heap, HeapTuple tuple, int column)
 {
-	Datum		datum;
+	Datum		datum = (Datum) 0;
 	bool		is_null = true;
 
 	if (heap->columns[column] != InvalidAttrNumber)

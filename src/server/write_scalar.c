@@ -267,7 +267,7 @@ write_time(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 static inline int64
 unix_usecs(const DatumWriter *writer, Timestamp timestamp)
 {
-	int64		usecs;
+	int64		usecs = 0;
 
 	if (unlikely(TIMESTAMP_NOT_FINITE(timestamp) ||
 				 pg_add_s64_overflow(timestamp, USECS_1970_TO_2000, &usecs)))
