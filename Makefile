@@ -4,7 +4,7 @@
 #   make test        the same for every test; ends with "N passed, N failed"
 #   make, make install, make installcheck, make clean   as of any extension
 #
-# DEVELOPING.md has the others.  The core half (CORE_FOLDERS) is compiled
+# DEVELOPING.md has the others.  The core half (outside src/pg) is compiled
 # without PostgreSQL's include path: that is the boundary, and the compiler
 # checks it.
 
@@ -13,13 +13,10 @@ EXTENSION_VERSION := $(shell sed -n "s/^default_version = '\(.*\)'/\1/p" lakefdw
 PG_CONFIG ?= pg_config
 BUILD ?= build
 
-CORE_FOLDERS = base io codec avro parquet table iceberg metastore
-SERVER_FOLDERS = server fdw functions
-
-CORE_SOURCES := $(sort $(wildcard $(CORE_FOLDERS:%=src/%/*.c)))
-STOP_SOURCES = src/fdw/stop_point.c src/fdw/stop_call.c
-SERVER_SOURCES := $(filter-out $(STOP_SOURCES), \
-	$(sort $(wildcard $(SERVER_FOLDERS:%=src/%/*.c))))
+SOURCES := $(sort $(shell find src -name '*.c'))
+CORE_SOURCES := $(filter-out src/pg/%,$(SOURCES))
+STOP_SOURCES := $(filter src/pg/testing/%,$(SOURCES))
+SERVER_SOURCES := $(filter-out $(CORE_SOURCES) $(STOP_SOURCES),$(SOURCES))
 CORE_OBJECTS = $(CORE_SOURCES:src/%.c=$(BUILD)/core/%.o)
 OBJS = $(SERVER_SOURCES:src/%.c=$(BUILD)/server/%.o)
 CORE_LIBRARY = $(BUILD)/liblakecore.a
@@ -153,29 +150,29 @@ $(CORE_LIBRARY): $(CORE_OBJECTS)
 	rm -f $@
 	$(AR) rcs $@ $^
 
-$(BUILD)/support/%.o: test/support/%.c
+$(BUILD)/fixtures/%.o: test/fixtures/%.c
 	@mkdir -p $(@D)
-	$(CC) $(CORE_CFLAGS) $(CFLAGS_EXTRA) -Itest/support -c $< -o $@
+	$(CC) $(CORE_CFLAGS) $(CFLAGS_EXTRA) -Itest/fixtures -c $< -o $@
 
-$(BUILD)/parquet_digest: $(BUILD)/support/parquet_digest.o \
-		$(BUILD)/support/seam_std.o $(CORE_LIBRARY)
+$(BUILD)/parquet_digest: $(BUILD)/fixtures/parquet_digest.o \
+		$(BUILD)/fixtures/runtime_std.o $(CORE_LIBRARY)
 	$(CC) $(CFLAGS_EXTRA) $^ $(CORE_LIBS) -lcrypto -o $@
 
-# one unit test: make build/unit/test_json && build/unit/test_json
-$(BUILD)/unit/%: test/unit/%.c $(BUILD)/support/seam_std.o $(CORE_LIBRARY)
+# one unit test: make build/unit/base/test_json && build/unit/base/test_json
+$(BUILD)/unit/%: test/unit/%.c $(BUILD)/fixtures/runtime_std.o $(CORE_LIBRARY)
 	@mkdir -p $(@D)
-	$(CC) $(CORE_CFLAGS) $(CFLAGS_EXTRA) -Itest/support $< \
-		$(BUILD)/support/seam_std.o $(CORE_LIBRARY) $(CORE_LIBS) -o $@
+	$(CC) $(CORE_CFLAGS) $(CFLAGS_EXTRA) -Itest/fixtures $< \
+		$(BUILD)/fixtures/runtime_std.o $(CORE_LIBRARY) $(CORE_LIBS) -o $@
 
 # a harness with the replaying driver, for any compiler
-$(BUILD)/fuzz/%: test/fuzz/%.c test/fuzz/driver.c $(BUILD)/support/seam_std.o \
+$(BUILD)/fuzz/%: test/fuzz/%.c test/fuzz/driver.c $(BUILD)/fixtures/runtime_std.o \
 		$(CORE_LIBRARY)
 	@mkdir -p $(@D)
 	$(CC) $(CORE_CFLAGS) -Wno-missing-prototypes $(CFLAGS_EXTRA) \
-		-Itest/support $< test/fuzz/driver.c $(BUILD)/support/seam_std.o \
+		-Itest/fixtures $< test/fuzz/driver.c $(BUILD)/fixtures/runtime_std.o \
 		$(CORE_LIBRARY) $(CORE_LIBS) -o $@
 
-UNIT_TESTS := $(patsubst test/unit/%.c,%,$(sort $(wildcard test/unit/test_*.c)))
+UNIT_TESTS := $(patsubst test/unit/%.c,%,$(sort $(shell find test/unit -name '*.c')))
 FUZZ_TESTS := $(patsubst test/fuzz/%.c,%,$(sort $(wildcard test/fuzz/fuzz_*.c)))
 unit-tests: $(UNIT_TESTS:%=$(BUILD)/unit/%)
 fuzz-tests: $(FUZZ_TESTS:%=$(BUILD)/fuzz/%)

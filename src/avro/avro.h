@@ -20,9 +20,9 @@
 #ifndef LAKE_AVRO_H
 #define LAKE_AVRO_H
 
-#include "base/base.h"
+#include "runtime/runtime.h"
 #include "codec/codec.h"
-#include "io/io.h"
+#include "io/store.h"
 
 typedef enum AvroKind
 {

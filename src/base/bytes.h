@@ -10,7 +10,7 @@
 
 #include <string.h>
 
-#include "base/base.h"
+#include "runtime/runtime.h"
 
 typedef struct LakeBuffer
 {

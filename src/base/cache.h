@@ -15,7 +15,7 @@
 #ifndef LAKE_CACHE_H
 #define LAKE_CACHE_H
 
-#include "base/base.h"
+#include "runtime/runtime.h"
 
 typedef struct LakeCache LakeCache;
 

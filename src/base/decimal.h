@@ -7,7 +7,7 @@
 #ifndef LAKE_DECIMAL_H
 #define LAKE_DECIMAL_H
 
-#include "base/base.h"
+#include "runtime/runtime.h"
 
 #define DECIMAL_MAX_PRECISION 38
 

@@ -4,7 +4,7 @@
 #ifndef LAKE_HASH_H
 #define LAKE_HASH_H
 
-#include "base/base.h"
+#include "runtime/runtime.h"
 
 /*
  * Return the 32-bit x86 Murmur3 hash of len bytes.  The bucket transform uses

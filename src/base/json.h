@@ -10,7 +10,7 @@
 #ifndef LAKE_JSON_H
 #define LAKE_JSON_H
 
-#include "base/base.h"
+#include "runtime/runtime.h"
 #include "base/bytes.h"
 
 /*

@@ -4,7 +4,7 @@
 #ifndef LAKE_RANDOM_H
 #define LAKE_RANDOM_H
 
-#include "base/base.h"
+#include "runtime/runtime.h"
 
 /* Fill dst with size random bytes.  Throws IO if the system call fails. */
 extern void random_fill(void *dst, size_t size);

@@ -9,7 +9,7 @@
 #ifndef LAKE_TEXT_H
 #define LAKE_TEXT_H
 
-#include "base/base.h"
+#include "runtime/runtime.h"
 
 /*
  * Return true if text is well-formed UTF-8 (no surrogates or overlong

@@ -7,7 +7,7 @@
 #ifndef LAKE_CODEC_H
 #define LAKE_CODEC_H
 
-#include "base/base.h"
+#include "runtime/runtime.h"
 #include "base/bytes.h"
 
 typedef enum LakeCodec

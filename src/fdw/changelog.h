@@ -12,7 +12,7 @@
 #include "fdw/fdw.h"
 
 #include "iceberg/iceberg.h"
-#include "table/row_match.h"
+#include "compute/row_match.h"
 
 /* rows of one kind, in the order in which those of a snapshot come */
 typedef enum ChangeKind

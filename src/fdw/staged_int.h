@@ -5,7 +5,7 @@
 #ifndef LAKE_STAGED_INT_H
 #define LAKE_STAGED_INT_H
 
-#include "fdw/staged.h"
+#include "pg/pending/pending_table.h"
 
 #include "lib/ilist.h"
 #include "utils/hsearch.h"

@@ -4,7 +4,7 @@
 #ifndef LAKE_IO_INT_H
 #define LAKE_IO_INT_H
 
-#include "io/io.h"
+#include "io/store.h"
 
 #include <limits.h>
 #include <sys/types.h>

@@ -4,7 +4,7 @@
 #ifndef LAKE_METASTORE_INT_H
 #define LAKE_METASTORE_INT_H
 
-#include "metastore/metastore.h"
+#include "catalogs/file_catalog.h"
 
 /* what can follow v<N>, in the order in which readers look for them */
 #define METADATA_SUFFIX_COUNT 3

@@ -12,8 +12,8 @@
 
 #include "base/bytes.h"
 #include "codec/codec.h"
-#include "parquet/encoding.h"
-#include "parquet/parquet.h"
+#include "parquet/encoding/encoding.h"
+#include "parquet/format/parquet.h"
 
 /* ---- Thrift compact protocol ---- */
 

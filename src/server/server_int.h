@@ -7,7 +7,7 @@
 #include "server/server.h"
 
 #include "access/genam.h"
-#include "base/vector.h"
+#include "types/vector.h"
 #include "lib/stringinfo.h"
 #include "utils/jsonb.h"
 #include "utils/numeric.h"

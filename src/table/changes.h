@@ -10,10 +10,10 @@
 #define LAKE_CHANGES_H
 
 #include "codec/codec.h"
-#include "io/io.h"
-#include "table/predicate.h"
+#include "io/store.h"
+#include "compute/predicate.h"
 #include "table/task.h"
-#include "table/transform.h"
+#include "compute/transform.h"
 
 /* Metrics of one column in one file.  Absent values are -1 or NULL. */
 typedef struct ColumnMetrics

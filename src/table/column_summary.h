@@ -6,9 +6,9 @@
 #ifndef LAKE_COLUMN_SUMMARY_H
 #define LAKE_COLUMN_SUMMARY_H
 
-#include "base/vector.h"
-#include "table/predicate.h"
-#include "table/type.h"
+#include "types/vector.h"
+#include "compute/predicate.h"
+#include "types/type.h"
 
 typedef struct ColumnSummary ColumnSummary;
 

@@ -7,12 +7,12 @@
 #ifndef LAKE_FORMAT_H
 #define LAKE_FORMAT_H
 
-#include "io/io.h"
+#include "io/store.h"
 #include "table/changes.h"
 #include "table/column_summary.h"
 #include "table/task.h"
-#include "table/task_reader.h"
-#include "table/type.h"
+#include "data/read/task_reader.h"
+#include "types/type.h"
 
 /* The immutable state of a table, as described by one metadata file. */
 typedef struct LakeTable LakeTable;

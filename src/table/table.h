@@ -5,16 +5,16 @@
 #ifndef LAKE_TABLE_H
 #define LAKE_TABLE_H
 
-#include "table/batch.h"
+#include "types/batch.h"
 #include "table/changes.h"
-#include "table/file_sink.h"
+#include "data/write/data_writer.h"
 #include "table/format.h"
-#include "table/predicate.h"
-#include "table/row_store.h"
+#include "compute/predicate.h"
+#include "types/row_buffer.h"
 #include "table/task.h"
-#include "table/task_reader.h"
-#include "table/transform.h"
-#include "table/type.h"
-#include "table/value.h"
+#include "data/read/task_reader.h"
+#include "compute/transform.h"
+#include "types/type.h"
+#include "types/value.h"
 
 #endif							/* LAKE_TABLE_H */

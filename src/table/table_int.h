@@ -6,10 +6,10 @@
 #ifndef LAKE_TABLE_INT_H
 #define LAKE_TABLE_INT_H
 
-#include "io/io.h"
-#include "parquet/parquet.h"
+#include "io/store.h"
+#include "parquet/format/parquet.h"
 #include "table/changes.h"
-#include "table/deletes.h"
+#include "data/read/deletes.h"
 #include "table/table.h"
 
 /* ---- name_mapping.c ---- */

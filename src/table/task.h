@@ -5,9 +5,9 @@
 #ifndef LAKE_TASK_H
 #define LAKE_TASK_H
 
-#include "table/predicate.h"
-#include "table/transform.h"
-#include "table/type.h"
+#include "compute/predicate.h"
+#include "compute/transform.h"
+#include "types/type.h"
 
 typedef enum DeleteKind
 {

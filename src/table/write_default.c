@@ -3,7 +3,7 @@
  */
 #include "table/write_default.h"
 
-#include "table/row_store.h"
+#include "types/row_buffer.h"
 
 static void append_json(LakeArena *arena, VectorBuilder *out,
 						const LakeField *field, LakeJson *json);

@@ -4,8 +4,8 @@
 #ifndef LAKE_WRITE_DEFAULT_H
 #define LAKE_WRITE_DEFAULT_H
 
-#include "base/vector.h"
-#include "table/type.h"
+#include "types/vector.h"
+#include "types/type.h"
 
 /*
  * Returns the field's write-default as a vector of one row, allocated in arena,

@@ -15,7 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "seam_std.h"
+#include "runtime_std.h"
 
 #define ALLOC_CEILING ((size_t) 1 << 30)
 

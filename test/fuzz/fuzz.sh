@@ -11,10 +11,10 @@ seconds=${2:-60}
 
 make -s -j"$(nproc)" BUILD=build-fuzz CC=clang \
 	CFLAGS_EXTRA="-fsanitize=fuzzer-no-link,address,undefined" \
-	build-fuzz/liblakecore.a build-fuzz/support/seam_std.o
-clang -std=c11 -D_GNU_SOURCE -O1 -g -Isrc -Itest/support \
+	build-fuzz/liblakecore.a build-fuzz/fixtures/runtime_std.o
+clang -std=c11 -D_GNU_SOURCE -O1 -g -Isrc -Itest/fixtures \
 	-fsanitize=fuzzer,address,undefined -fno-sanitize-recover=undefined \
-	"test/fuzz/fuzz_$target.c" build-fuzz/support/seam_std.o \
+	"test/fuzz/fuzz_$target.c" build-fuzz/fixtures/runtime_std.o \
 	build-fuzz/liblakecore.a -ljson-c -lzstd -llz4 -lsnappy -lbrotlidec -lbrotlienc \
 	-ldeflate -lz -lm -o "build-fuzz/fuzz_$target"
 mkdir -p "build-fuzz/$target"

@@ -4,7 +4,7 @@
  */
 #include <stdlib.h>
 
-#include "seam_std.h"
+#include "runtime_std.h"
 
 #include "avro/avro.h"
 

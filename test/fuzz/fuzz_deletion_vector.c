@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "seam_std.h"
+#include "runtime_std.h"
 
-#include "base/bitmap.h"
+#include "base/roaring/bitmap.h"
 
 #define WINDOW	300
 #define SAMPLES 24

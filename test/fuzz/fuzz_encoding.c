@@ -11,7 +11,7 @@
 #include <stdlib.h>
 
 #include "encode.h"
-#include "seam_std.h"
+#include "runtime_std.h"
 
 #define HEADER 6
 #define ALLOC_CEILING ((size_t) 64 << 20)

@@ -9,8 +9,8 @@
 #include <math.h>
 
 #include "encode.h"
-#include "parquet/parquet.h"
-#include "seam_std.h"
+#include "parquet/format/parquet.h"
+#include "runtime_std.h"
 #include "vector_check.h"
 
 #define ALLOC_CEILING ((size_t) 32 << 20)

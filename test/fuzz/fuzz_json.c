@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "seam_std.h"
+#include "runtime_std.h"
 
 #include "base/json.h"
 

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "seam_std.h"
+#include "runtime_std.h"
 
 #include "base/json.h"
 #include "iceberg/commit_int.h"

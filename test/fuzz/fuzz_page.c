@@ -10,7 +10,7 @@
  */
 #include "parquet/parquet_int.h"
 #include "parquet_check.h"
-#include "seam_std.h"
+#include "runtime_std.h"
 
 #define HEADER 8
 #define ALLOC_CEILING ((size_t) 32 << 20)

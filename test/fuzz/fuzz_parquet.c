@@ -8,7 +8,7 @@
  * Input: a Parquet file.
  */
 #include "parquet_check.h"
-#include "seam_std.h"
+#include "runtime_std.h"
 
 #define ALLOC_CEILING ((size_t) 32 << 20)
 /* a few bytes can announce any number of columns and groups */

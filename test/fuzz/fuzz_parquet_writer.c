@@ -12,9 +12,9 @@
 #include <stdlib.h>
 
 #include "memory_output.h"
-#include "parquet/writer.h"
+#include "parquet/write/writer_state.h"
 #include "random_table.h"
-#include "seam_std.h"
+#include "runtime_std.h"
 #include "vector_check.h"
 
 #define HEADER	10

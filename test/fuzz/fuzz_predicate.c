@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "seam_std.h"
+#include "runtime_std.h"
 
 #include "predicate_cases.h"
 #include "table/table_int.h"

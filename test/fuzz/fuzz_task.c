@@ -11,7 +11,7 @@
 #include <stdlib.h>
 
 #include "base/bytes.h"
-#include "seam_std.h"
+#include "runtime_std.h"
 #include "table/table_int.h"
 #include "vector_check.h"
 

@@ -10,7 +10,7 @@
 
 #include "encode.h"
 #include "parquet/parquet_int.h"
-#include "seam_std.h"
+#include "runtime_std.h"
 
 static void walk_struct(ByteCursor *cursor);
 

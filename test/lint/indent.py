@@ -22,7 +22,7 @@ TOP = os.path.dirname(os.path.dirname(os.path.dirname(
 os.chdir(TOP)
 CORE_LIST = "test/lint/lakefdw.typedefs"
 SERVER_LIST = "test/lint/server.typedefs"
-SERVER_HALF = ("src/server/", "src/fdw/", "src/functions/")
+SERVER_HALF = "src/pg/"
 BUILT_IN = ("bool size_t ssize_t va_list uintptr_t sigjmp_buf int8_t int16_t"
             " int32_t int64_t uint8_t uint16_t uint32_t uint64_t __m128i"
             " __m256i json_tokener json_object DIR EVP_MD_CTX unsigned___int128").split()

@@ -168,9 +168,9 @@ def check_documented():
     function = r"(?i)^CREATE (?:OR REPLACE )?FUNCTION (?:lake\.)?(\w+)"
     sql = "\n".join(read(p) for p in tracked("sql/extension/*.sql"))
     for path, text, pattern in (
-            ("src/server/option.c", read("src/server/option.c"),
+            ("src/pg/config/option.c", read("src/pg/config/option.c"),
              r'^\t\{"([a-z_]+)",'),
-            ("src/server/guc.c", read("src/server/guc.c"),
+            ("src/pg/config/guc.c", read("src/pg/config/guc.c"),
              r'"(lakefdw\.[a-z_]+)"'),
             ("sql/extension", sql, function)):
         found = re.findall(pattern, text, re.M)

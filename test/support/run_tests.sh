@@ -77,7 +77,7 @@ suite_unit()
 {
 	local names
 
-	names=$(basename -s .c test/unit/test_*.c)
+	names=$(find test/unit -name '*.c' -printf '%P\n' | sed 's/\.c$//' | sort)
 	make -s -j"$JOBS" unit-tests &&
 	make -s -j"$JOBS" BUILD=build-asan CFLAGS_EXTRA="$SANITIZE" unit-tests &&
 	# shellcheck disable=SC2086

@@ -1,0 +1,187 @@
+/*
+ * Predicates pushed down by the planner. They are evaluated on column bounds
+ * to skip data, and exactly, on column vectors, to filter rows.
+ *
+ * A row matches if the predicate is true in SQL's three-valued logic.
+ * Normalization removes NOT. Every leaf except IS NULL can then return false
+ * for a NULL input, so evaluation needs only two-valued logic.
+ */
+#ifndef LAKE_PREDICATE_H
+#define LAKE_PREDICATE_H
+
+#include "types/vector.h"
+#include "compute/transform.h"
+#include "types/type.h"
+#include "types/value.h"
+
+typedef enum PredicateOp
+{
+	PREDICATE_TRUE,
+	PREDICATE_FALSE,			/* also a comparison with NULL */
+	PREDICATE_AND,				/* any number of children */
+	PREDICATE_OR,
+	PREDICATE_NOT,				/* one child; removed by normalization */
+	/* Leaf operators, which test one field. */
+	PREDICATE_IS_NULL,
+	PREDICATE_NOT_NULL,
+	PREDICATE_EQ,
+	PREDICATE_NE,
+	PREDICATE_LT,
+	PREDICATE_LE,
+	PREDICATE_GT,
+	PREDICATE_GE,
+	PREDICATE_IN,				/* no NULL values after normalization */
+	PREDICATE_NOT_IN,			/* normalized to FALSE if a value is NULL */
+	PREDICATE_LIKE,				/* values[0] is the pattern, with backslash as
+								 * the escape character */
+	PREDICATE_NOT_LIKE
+} PredicateOp;
+
+typedef struct Predicate Predicate;
+struct Predicate
+{
+	PredicateOp op;
+	int			child_count;
+	Predicate **children;
+	/* Used by leaves only. */
+	int32_t		field_id;		/* a top-level primitive field */
+	const LakeType *type;		/* type of the field and of the values */
+	int			value_count;
+	LakeValue  *values;
+	/* set by predicate_normalize */
+	int			leaf_index;		/* zero-based position among the leaves */
+	const struct LikePattern *like; /* compiled pattern of [NOT] LIKE */
+};
+
+/* Create a TRUE or FALSE node in arena. */
+extern Predicate *predicate_constant(LakeArena *arena, bool value);
+
+/* Create an AND, OR or NOT node in arena. The children array is borrowed. */
+extern Predicate *predicate_combine(LakeArena *arena, PredicateOp op,
+									Predicate **children, int count);
+
+/*
+ * Create a leaf in arena that tests field against count literals. The values
+ * array is copied; the bytes it points to and the field's type are borrowed.
+ */
+extern Predicate *predicate_leaf(LakeArena *arena, PredicateOp op,
+								 const LakeField *field,
+								 const LakeValue *values, int count);
+
+/*
+ * Return a normalized copy in arena: NOT is pushed into the leaves, AND and
+ * OR are flattened, constants are folded, IN lists are sorted and
+ * deduplicated, LIKE patterns are compiled and leaves are numbered. Only the
+ * types are borrowed. Throws LIMIT if the tree is too deep.
+ */
+extern Predicate *predicate_normalize(LakeArena *arena,
+									  const Predicate *predicate);
+
+/* Count the leaves, excluding TRUE and FALSE nodes. */
+extern int	predicate_leaf_count(const Predicate *predicate);
+
+/*
+ * Return a normalized predicate, in arena, that matches the rows that fail
+ * the given normalized predicate or have a NULL in one of its columns. If
+ * predicate_may_match() returns false for the result, every row satisfies the
+ * original predicate.
+ */
+extern Predicate *predicate_doubt(LakeArena *arena,
+								  const Predicate *predicate);
+
+/*
+ * Return a normalized deep copy in arena, including the types of the leaves.
+ */
+extern Predicate *predicate_copy(LakeArena *arena, const Predicate *predicate);
+
+/*
+ * Format a predicate for EXPLAIN, in arena: "(a >= 3 AND b IN ('x', 'y'))".
+ * Long lists are abbreviated. Fields are shown by ID if schema is NULL or
+ * does not contain them.
+ */
+extern const char *predicate_text(LakeArena *arena, const Predicate *predicate,
+								  const LakeSchema *schema);
+
+/*
+ * Statistics of a column in a manifest, file, row group or page. The bounds
+ * exclude NULL and NaN. Unknown members only make pruning less effective.
+ */
+typedef struct LakeBounds
+{
+	int64_t		value_count;	/* NULLs and NaNs included; -1 unknown */
+	int64_t		null_count;		/* -1 unknown */
+	int64_t		nan_count;		/* -1 unknown; 0 for types without NaN */
+	bool		has_lower;
+	bool		has_upper;
+	LakeValue	lower;			/* of the leaf's type */
+	LakeValue	upper;
+} LakeBounds;
+
+/*
+ * Callback that fills *bounds for a field, with values of the given type.
+ * Returns false if there are no statistics.
+ */
+typedef bool (*BoundsLookup) (void *arg, int32_t field_id,
+							  const LakeType *type, LakeBounds *bounds);
+
+/*
+ * Return false only if the bounds prove that no row satisfies the normalized
+ * predicate. arg is passed to lookup. NaN and signed zeros compare as in
+ * PostgreSQL. Inverted bounds, NaN bounds and uuid bounds are ignored.
+ */
+extern bool predicate_may_match(const Predicate *predicate,
+								BoundsLookup lookup, void *arg);
+
+/*
+ * Callback that tests one literal of an EQ or IN leaf. Returns false only if
+ * no row has that value in the leaf's field.
+ */
+typedef bool (*ValueLookup) (void *arg, const Predicate *leaf,
+							 const LakeValue *value);
+
+/*
+ * Like predicate_may_match(), but also test EQ and IN literals with may_have,
+ * for example against a bloom filter. Both callbacks receive arg.
+ */
+extern bool predicate_may_match_values(const Predicate *predicate,
+									   BoundsLookup lookup,
+									   ValueLookup may_have, void *arg);
+
+/*
+ * Compute the inclusive projection of a normalized predicate onto spec: if a
+ * row matches the predicate, its partition tuple matches the result. The
+ * result is normalized, is allocated in arena, and uses the IDs and borrows
+ * the types of the partition fields. Iceberg spec, "Scan Planning".
+ */
+extern Predicate *predicate_project(LakeArena *arena,
+									const Predicate *predicate,
+									const LakePartitionSpec *spec);
+
+/*
+ * Evaluates a predicate on column vectors. It calls the VectorLoader at most
+ * once per column and batch, and only if rows remain to be tested on that
+ * column.
+ */
+typedef struct PredicateEvaluator PredicateEvaluator;
+
+typedef const LakeVector *(*VectorLoader) (void *arg, int32_t field_id);
+
+/*
+ * Create an evaluator in arena. The predicate must be normalized and must
+ * outlive the evaluator. arg is passed to load.
+ */
+extern PredicateEvaluator *predicate_evaluator_create(LakeArena *arena,
+													  const Predicate *predicate,
+													  VectorLoader load,
+													  void *arg);
+
+/*
+ * Filter selection in place and return the number of matching rows. selection
+ * holds in_count ascending row numbers below BATCH_MAX_ROWS. Each call starts
+ * a new batch. Loaded vectors must have the layout that batch.h defines for
+ * their type.
+ */
+extern uint32_t predicate_evaluate(PredicateEvaluator *evaluator,
+								   uint32_t *selection, uint32_t in_count);
+
+#endif							/* LAKE_PREDICATE_H */

@@ -1,0 +1,189 @@
+/*
+ * Reads scan tasks as batches of rows. The reader projects a data file onto
+ * the requested columns, applies deletes and the predicate, and decodes
+ * columns on demand.
+ *
+ * A column is looked up in the file by field ID, using the name mapping if
+ * the file has no IDs. A missing column takes its identity partition value,
+ * its initial default or NULL, in that order. The metadata columns (_file,
+ * _pos, _spec_id, _row_id, _last_updated_sequence_number) are requested by
+ * their reserved IDs. Iceberg spec, "Column Projection".
+ */
+#ifndef LAKE_TASK_READER_H
+#define LAKE_TASK_READER_H
+
+#include "base/roaring/bitmap.h"
+#include "io/store.h"
+#include "types/batch.h"
+#include "types/row_buffer.h"
+#include "table/task.h"
+
+typedef struct NameMapping NameMapping;
+
+/*
+ * Parse the table property schema.name-mapping.default into arena. Throws
+ * CORRUPT if it is malformed. Iceberg spec, "Name Mapping Serialization".
+ */
+extern NameMapping *name_mapping_parse(LakeArena *arena, LakeBytes json);
+
+/*
+ * Loaded delete files, shared between tasks and optionally between readers.
+ */
+typedef struct DeleteCache DeleteCache;
+
+typedef struct TaskReaderOptions
+{
+	LakeStore  *store;
+	const LakeSchema *schema;	/* the schema that the scan reads with */
+
+	/*
+	 * All schemas of the table, used to find the types of equality delete
+	 * columns that have been dropped. May be empty.
+	 */
+	int			schema_count;
+	const LakeSchema *const *schemas;
+	int			column_count;
+	const LakeField *const *columns;	/* may include metadata columns */
+	const Predicate *predicate; /* normalized; NULL selects all rows */
+	const NameMapping *name_mapping;	/* NULL = none */
+	bool		truncate_nanoseconds;	/* round INT96 instead of throwing */
+	bool		keep_footers;	/* cache data file footers in the store */
+	DeleteCache *deletes;		/* NULL: the reader has its own */
+} TaskReaderOptions;
+
+typedef struct TaskReaderCounters
+{
+	uint64_t	row_groups_total;
+	uint64_t	row_groups_read;	/* at least one column was loaded */
+	uint64_t	row_groups_skipped;
+	uint64_t	row_groups_skipped_by_bloom;	/* subset of the above */
+	uint64_t	pages_skipped;	/* in the columns that were read */
+	uint64_t	rows_deleted;	/* removed by deletes */
+	uint64_t	rows_filtered;	/* removed by the predicate */
+} TaskReaderCounters;
+
+typedef struct TaskReader TaskReader;
+
+/*
+ * Create a cache in arena for readers of one table version. They may differ
+ * in columns and predicate, but must use the cache one at a time. The options
+ * struct is copied.
+ */
+extern DeleteCache *delete_cache_create(LakeArena *arena,
+										const TaskReaderOptions *options);
+
+/*
+ * Create a reader in arena. The options struct is copied, but the objects it
+ * points to must outlive the reader.
+ */
+extern TaskReader *task_reader_create(LakeArena *arena,
+									  const TaskReaderOptions *options);
+
+/*
+ * End any previous task, open the task's data file and load its deletes. task
+ * is borrowed. Throws MISSING if a file does not exist, UNSUPPORTED for ORC
+ * and Avro files, and CORRUPT if a file is damaged or incompatible with the
+ * columns.
+ */
+extern void task_reader_begin(TaskReader *reader, const ScanTask *task);
+
+/*
+ * Like task_reader_begin(), but read and count only the row groups whose
+ * first page starts in the byte range [from, to). Disjoint ranges that cover
+ * the file return each row once, so workers can split a file without reading
+ * its footer.
+ *
+ * The last range should end at INT64_MAX, because the file size in the
+ * manifest may be wrong. After any other range, the file stays open for
+ * further ranges of this task.
+ */
+extern void task_reader_begin_range(TaskReader *reader, const ScanTask *task,
+									int64_t from, int64_t to);
+
+/*
+ * End any previous task and start reading rows [from, to) of a row store.
+ * Columns are matched by field ID, and positions are row numbers. The store
+ * is borrowed, and its first "to" rows must not change during the read.
+ */
+extern void task_reader_begin_rows(TaskReader *reader, RowStore *rows,
+								   uint64_t from, uint64_t to);
+
+/*
+ * Restrict the current task to the given row positions. Call this before
+ * reading the first batch. The bitmap is borrowed.
+ */
+extern void task_reader_select(TaskReader *reader,
+							   const LakeBitmap *positions);
+
+/*
+ * Exclude the given row positions in addition to the current task's deletes.
+ * Call this before reading the first batch. The bitmap is borrowed and
+ * replaces any passed earlier.
+ */
+extern void task_reader_delete(TaskReader *reader,
+							   const LakeBitmap *positions);
+
+/*
+ * Return the positions that position deletes and deletion vectors remove from
+ * the current file, or NULL if there are none. The bitmap is valid until the
+ * task ends.
+ */
+extern const LakeBitmap *task_reader_positions(const TaskReader *reader);
+
+/*
+ * Throws CORRUPT if the file that was begun last does not have the number of
+ * rows that its manifest entry declares.
+ */
+extern void task_reader_check_count(const TaskReader *reader);
+
+/*
+ * Fetch the next batch in which at least one row survives the deletes and the
+ * predicate. Returns false at the end of the task or range. The reader owns
+ * the selection, which is valid until the next call.
+ */
+extern bool task_reader_next(TaskReader *reader, LakeBatch *batch);
+
+/*
+ * Return a column (an index into options.columns) of the current batch,
+ * decoding it on first use. The vector has the layout defined in batch.h and
+ * is valid until the next batch or task. Unselected rows are undefined.
+ * Throws OUT_OF_RANGE or DATETIME if a selected value does not fit the
+ * field's type.
+ */
+extern const LakeVector *task_reader_column(TaskReader *reader, int column);
+
+/*
+ * Like task_reader_column(), but only the count rows in selection are defined
+ * and checked for values that do not fit.
+ */
+extern const LakeVector *task_reader_column_rows(TaskReader *reader, int column,
+												 const uint32_t *selection,
+												 uint32_t count);
+
+/* Return the counters accumulated over all tasks. The reader owns them. */
+extern const TaskReaderCounters *task_reader_counters(const TaskReader *reader);
+
+/* ---- task_difference.c ---- */
+
+/* Compares the deletes that two table versions apply to one data file. */
+typedef struct TaskDifference TaskDifference;
+
+/*
+ * Create the comparison state in arena. options is used as in
+ * task_reader_create(), except that columns, predicate and deletes are
+ * ignored.
+ */
+extern TaskDifference *task_difference_create(LakeArena *arena,
+											  const TaskReaderOptions *options);
+
+/*
+ * Restrict reader to the rows that are live in task but deleted in other, a
+ * task for the same data file. reader must have begun task and not read from
+ * it yet. It borrows a bitmap that is valid until the next call. Throws the
+ * errors of task_reader_begin().
+ */
+extern void task_difference_apply(TaskDifference *difference,
+								  TaskReader *reader, const ScanTask *task,
+								  const ScanTask *other);
+
+#endif							/* LAKE_TASK_READER_H */

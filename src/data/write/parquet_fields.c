@@ -1,0 +1,312 @@
+/*
+ * Mapping of a table schema to the Parquet schema of new data files.
+ *
+ * Field names are escaped by Avro's rules, as in the Java implementation;
+ * readers match columns by field id.  Columns and struct fields of type
+ * unknown are omitted.  This module also adapts column vectors to the
+ * resulting Parquet schema.
+ *
+ * Iceberg spec, Appendix A, "Parquet".
+ */
+#include "table/table_int.h"
+
+#include "base/decimal.h"
+#include "types/field_names.h"
+
+/* Returns the bytes needed for this many digits in two's complement. */
+static int32_t
+decimal_width(int precision)
+{
+	uint8_t		bytes[16];
+
+	return (int32_t) decimal_to_bytes(decimal_power10(precision) - 1, bytes);
+}
+
+static void
+set_decimal(ParquetField *out, const LakeType *type)
+{
+	out->logical = PARQUET_LOGICAL_DECIMAL;
+	out->precision = type->precision;
+	out->scale = type->scale;
+	if (type->precision <= 9)
+	{
+		out->physical = PARQUET_INT32;
+		out->layout = VECTOR_I32;
+	}
+	else if (type->precision <= 18)
+	{
+		out->physical = PARQUET_INT64;
+		out->layout = VECTOR_I64;
+	}
+	else
+	{
+		out->physical = PARQUET_FIXED_LEN_BYTE_ARRAY;
+		out->type_length = decimal_width(type->precision);
+		out->layout = VECTOR_I128;
+	}
+}
+
+static void
+set_time(ParquetField *out, ParquetLogical logical, ParquetUnit unit, bool utc)
+{
+	out->physical = PARQUET_INT64;
+	out->layout = VECTOR_I64;
+	out->logical = logical;
+	out->unit = unit;
+	out->utc = utc;
+}
+
+static void
+set_plain(ParquetField *out, ParquetPhysical physical, VectorLayout layout,
+		  ParquetLogical logical, int32_t length)
+{
+	out->physical = physical;
+	out->layout = layout;
+	out->logical = logical;
+	out->type_length = length;
+}
+
+static void
+set_primitive(LakeArena *arena, ParquetField *out, const LakeField *field)
+{
+	const LakeType *type = field->type;
+
+	out->shape = PARQUET_PRIMITIVE;
+	switch (type->kind)
+	{
+		case LAKE_BOOLEAN:
+			set_plain(out, PARQUET_BOOLEAN, VECTOR_BOOL, PARQUET_LOGICAL_NONE,
+					  0);
+			return;
+		case LAKE_INT:
+			set_plain(out, PARQUET_INT32, VECTOR_I32, PARQUET_LOGICAL_NONE, 0);
+			return;
+		case LAKE_LONG:
+			set_plain(out, PARQUET_INT64, VECTOR_I64, PARQUET_LOGICAL_NONE, 0);
+			return;
+		case LAKE_FLOAT:
+			set_plain(out, PARQUET_FLOAT, VECTOR_F32, PARQUET_LOGICAL_NONE, 0);
+			return;
+		case LAKE_DOUBLE:
+			set_plain(out, PARQUET_DOUBLE, VECTOR_F64, PARQUET_LOGICAL_NONE,
+					  0);
+			return;
+		case LAKE_DECIMAL:
+			set_decimal(out, type);
+			return;
+		case LAKE_DATE:
+			set_plain(out, PARQUET_INT32, VECTOR_I32, PARQUET_LOGICAL_DATE, 0);
+			return;
+		case LAKE_TIME:
+			set_time(out, PARQUET_LOGICAL_TIME, PARQUET_MICROS, false);
+			return;
+		case LAKE_TIMESTAMP:
+		case LAKE_TIMESTAMPTZ:
+			set_time(out, PARQUET_LOGICAL_TIMESTAMP, PARQUET_MICROS,
+					 type->kind == LAKE_TIMESTAMPTZ);
+			return;
+		case LAKE_TIMESTAMP_NS:
+		case LAKE_TIMESTAMPTZ_NS:
+			set_time(out, PARQUET_LOGICAL_TIMESTAMP, PARQUET_NANOS,
+					 type->kind == LAKE_TIMESTAMPTZ_NS);
+			return;
+		case LAKE_STRING:
+			set_plain(out, PARQUET_BYTE_ARRAY, VECTOR_BYTES,
+					  PARQUET_LOGICAL_STRING, 0);
+			return;
+		case LAKE_UUID:
+			set_plain(out, PARQUET_FIXED_LEN_BYTE_ARRAY, VECTOR_BYTES,
+					  PARQUET_LOGICAL_UUID, 16);
+			return;
+		case LAKE_FIXED:
+			set_plain(out, PARQUET_FIXED_LEN_BYTE_ARRAY, VECTOR_BYTES,
+					  PARQUET_LOGICAL_NONE, type->length);
+			return;
+		case LAKE_BINARY:
+			set_plain(out, PARQUET_BYTE_ARRAY, VECTOR_BYTES,
+					  PARQUET_LOGICAL_NONE, 0);
+			return;
+		default:
+			break;
+	}
+	lake_throw(LAKE_ERROR_UNSUPPORTED,
+			   "column \"%s\" has type %s, which cannot be written",
+			   field->name, lake_type_text(arena, type));
+}
+
+static void make_children(LakeArena *arena, ParquetField *out,
+						  const LakeField *field, int *leaf);
+
+static bool
+is_omitted(const LakeField *field)
+{
+	return field->type->kind == LAKE_UNKNOWN;
+}
+
+/* Builds a Parquet field and its children.  *leaf is the next leaf number. */
+static ParquetField *
+make_field(LakeArena *arena, const LakeField *field, const char *name,
+		   const ParquetField *parent, int *leaf)
+{
+	ParquetField *out = lake_alloc(arena, sizeof *out);
+	const LakeType *type = field->type;
+
+	out->name = name;
+	out->field_id = field->id;
+	out->optional = !field->required;
+	out->parent = parent;
+	out->leaf = -1;
+	if (!lake_type_is_nested(type))
+	{
+		set_primitive(arena, out, field);
+		out->leaf = (*leaf)++;
+		return out;
+	}
+	out->shape = type->kind == LAKE_STRUCT ? PARQUET_STRUCT :
+		type->kind == LAKE_LIST ? PARQUET_LIST : PARQUET_MAP;
+	out->logical = type->kind == LAKE_STRUCT ? PARQUET_LOGICAL_NONE :
+		type->kind == LAKE_LIST ? PARQUET_LOGICAL_LIST : PARQUET_LOGICAL_MAP;
+	out->layout = type->kind == LAKE_STRUCT ? VECTOR_STRUCT :
+		type->kind == LAKE_LIST ? VECTOR_LIST : VECTOR_MAP;
+	make_children(arena, out, field, leaf);
+	return out;
+}
+
+static void
+make_children(LakeArena *arena, ParquetField *out, const LakeField *field,
+			  int *leaf)
+{
+	const LakeType *type = field->type;
+	size_t		room = (size_t) type->field_count + 1;
+	ParquetField **children = lake_alloc_array(arena, room, sizeof *children);
+	const char **names = lake_alloc_array(arena, room, sizeof *names);
+
+	for (int i = 0; i < type->field_count; i++)
+		names[i] = type->fields[i].name;
+	names = field_names_escape(arena, names, type->field_count);
+	for (int i = 0; i < type->field_count; i++)
+	{
+		if (!is_omitted(&type->fields[i]))
+			children[out->child_count++] =
+				make_field(arena, &type->fields[i], names[i], out, leaf);
+	}
+	out->children = children;
+	/* Parquet has no empty groups, and a map needs both of its parts. */
+	if (out->child_count >= (type->kind == LAKE_MAP ? 2 : 1))
+		return;
+	if (field->name == NULL)
+		lake_throw(LAKE_ERROR_UNSUPPORTED,
+				   "table has no column that can be written");
+	lake_throw(LAKE_ERROR_UNSUPPORTED,
+			   "column \"%s\" has type %s, which cannot be written",
+			   field->name, lake_type_text(arena, type));
+}
+
+const ParquetField *
+parquet_fields_make(LakeArena *arena, const LakeType *row, int *leaf_count)
+{
+	ParquetField *root = lake_alloc(arena, sizeof *root);
+	LakeField	field = {.type = row};
+
+	*leaf_count = 0;
+	root->shape = PARQUET_STRUCT;
+	make_children(arena, root, &field, leaf_count);
+	for (int i = 0; i < root->child_count; i++)
+		root->children[i]->parent = NULL;
+	return root;
+}
+
+int
+parquet_fields_leaf(const ParquetField *const *fields, int count,
+					int32_t field_id)
+{
+	for (int i = 0; i < count; i++)
+	{
+		int			leaf;
+
+		if (fields[i]->shape == PARQUET_PRIMITIVE)
+		{
+			if (fields[i]->field_id == field_id)
+				return fields[i]->leaf;
+			continue;
+		}
+		leaf = parquet_fields_leaf((const ParquetField *const *)
+								   fields[i]->children,
+								   fields[i]->child_count, field_id);
+		if (leaf >= 0)
+			return leaf;
+	}
+	return -1;
+}
+
+/* ---- adapting vectors to the Parquet schema ---- */
+
+static const void *
+narrow_values(LakeArena *arena, const int64_t *values, uint32_t count)
+{
+	int32_t    *out = lake_alloc_array(arena, (size_t) count + 1, sizeof *out);
+
+	for (uint32_t i = 0; i < count; i++)
+		out[i] = (int32_t) values[i];
+	return out;
+}
+
+/*
+ * Converts decimals of up to nine digits to the 32 bits that the file uses,
+ * recursing into nested types.  Unchanged data is shared with the input.
+ */
+static const LakeVector *
+narrow_vector(LakeArena *arena, const LakeType *type, const ParquetField *field,
+			  const LakeVector *vector)
+{
+	LakeVector *out;
+
+	if (field->shape == PARQUET_PRIMITIVE &&
+		(type->kind != LAKE_DECIMAL || field->layout != VECTOR_I32))
+		return vector;
+	out = lake_alloc(arena, sizeof *out);
+	*out = *vector;
+	if (field->shape != PARQUET_PRIMITIVE)
+	{
+		out->child_count = (uint32_t) field->child_count;
+		out->children = (LakeVector **)
+			parquet_fields_narrow(arena, type, field,
+								  (const LakeVector *const *) vector->children);
+		return out;
+	}
+	out->layout = VECTOR_I32;
+	if (vector->dict == NULL)
+		out->values = narrow_values(arena, vector->values, vector->count);
+	else
+	{
+		LakeDictionary *dict = lake_alloc(arena, sizeof *dict);
+
+		/* Keep the dictionary id, since the entries keep their values. */
+		*dict = *vector->dict;
+		dict->layout = VECTOR_I32;
+		dict->values = narrow_values(arena, vector->dict->values,
+									 vector->dict->count);
+		out->dict = dict;
+	}
+	return out;
+}
+
+const LakeVector **
+parquet_fields_narrow(LakeArena *arena, const LakeType *type,
+					  const ParquetField *group,
+					  const LakeVector *const *vectors)
+{
+	const LakeVector **out = lake_alloc_array(arena, (size_t) group->child_count,
+											  sizeof *out);
+	int			next = 0;
+
+	for (int i = 0; i < type->field_count; i++)
+	{
+		if (is_omitted(&type->fields[i]))
+			continue;
+		out[next] = narrow_vector(arena, type->fields[i].type,
+								  group->children[next], vectors[i]);
+		next++;
+	}
+	return out;
+}

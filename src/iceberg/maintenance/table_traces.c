@@ -1,0 +1,334 @@
+/*
+ * Finding metadata files and table roots by listing and reading a store.
+ */
+#include "iceberg/maintenance/table_traces.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "iceberg/iceberg_int.h"
+
+/* all known writers put the UUID and the time near the start of the file */
+#define HEAD_BYTES		4096
+
+/* enough for a table in a nested namespace of a warehouse */
+#define MAX_DEPTH		4
+
+/* ---- metadata files ---- */
+
+static bool
+is_metadata_file(const LakeListEntry *entry)
+{
+	const char *suffix = strstr(entry->name, ".metadata.json");
+
+	return !entry->is_directory && entry->name[0] != '.' && suffix != NULL &&
+		(strcmp(suffix, ".metadata.json") == 0 ||
+		 strcmp(suffix, ".metadata.json.gz") == 0);
+}
+
+/*
+ * Extracts the UUID and the time; returns whether both were found.  This is not
+ * a JSON parser, because the text may be cut off or still be being written.
+ */
+static bool
+scan_text(LakeArena *arena, const char *text, MetadataFile *file)
+{
+	const char *uuid = strstr(text, "\"table-uuid\"");
+	const char *updated = strstr(text, "\"last-updated-ms\"");
+	char		value[64];
+	char		end;
+
+	if (uuid != NULL &&
+		sscanf(uuid, "\"table-uuid\" : \"%63[^\"]%c", value, &end) == 2)
+		file->table_uuid = lake_strdup(arena, value);
+	if (updated != NULL &&
+		sscanf(updated, "\"last-updated-ms\" : %18[0-9]%c", value, &end) == 2)
+		file->updated_ms = strtoll(value, NULL, 10);
+	return file->table_uuid != NULL && file->updated_ms >= 0;
+}
+
+/* Returns false if the file is empty, or has disappeared since it was listed. */
+static bool
+read_contents(LakeArena *arena, LakeArena *scratch, LakeStore *store,
+			  MetadataFile *file)
+{
+	LakeFile   *input = lake_file_find(store, scratch, file->location);
+	char		head[HEAD_BYTES + 1] = {0};
+	LakeBytes	text;
+
+	if (input == NULL || input->size == 0)
+		return false;
+	lake_file_read(input, 0, input->size < HEAD_BYTES ? input->size : HEAD_BYTES,
+				   head);
+	if (scan_text(arena, head, file))
+		return true;
+	text = iceberg_read_metadata_text(scratch, store, file->location);
+	(void) scan_text(arena,
+					 lake_strndup(scratch, (const char *) text.data, text.len),
+					 file);
+	return true;
+}
+
+/* the reverse of what metadata_put does to the UUID in the name */
+static uint64_t
+parse_writer_id(const char *name)
+{
+	unsigned long long id;
+
+	return sscanf(name, "%*[0-9]-%*8x-%*4x-8%*3x-%*4x-%12llx", &id) == 1 ? id : 0;
+}
+
+static int
+compare_files(const void *a, const void *b)
+{
+	const MetadataFile *left = a;
+	const MetadataFile *right = b;
+
+	if (left->updated_ms != right->updated_ms)
+		return left->updated_ms < right->updated_ms ? -1 : 1;
+	return strcmp(left->name, right->name);
+}
+
+MetadataFile *
+iceberg_list_metadata_files(LakeArena *arena, LakeStore *store,
+							const char *directory, size_t *count)
+{
+	LakeArena  *scratch = lake_arena_create(arena, "lake metadata file");
+	LakeListEntry *entries;
+	size_t		entry_count;
+	MetadataFile *files;
+
+	(void) lake_store_list(store, arena, directory, &entries, &entry_count);
+	files = lake_alloc_array(arena, entry_count + 1, sizeof *files);
+	*count = 0;
+	for (size_t i = 0; i < entry_count; i++)
+	{
+		const char *name = entries[i].name;
+		size_t		digits = strspn(name, "0123456789");
+		MetadataFile file = {.name = name, .updated_ms = -1};
+
+		if (!is_metadata_file(&entries[i]))
+			continue;
+		lake_check_interrupts();
+		file.location = location_join(arena, directory, name);
+		file.is_file_catalog = name[0] == 'v' && name[1] >= '0' && name[1] <= '9';
+		/* eight digits are the start of a UUID, a temporary name */
+		file.is_numbered = digits > 0 && digits < 8 && name[digits] == '-';
+		file.version = file.is_numbered ? strtoll(name, NULL, 10) : -1;
+		file.size = entries[i].size;
+		file.writer_id = parse_writer_id(name);
+		if (read_contents(arena, scratch, store, &file))
+			files[(*count)++] = file;
+		lake_arena_reset(scratch);
+	}
+	lake_arena_destroy(scratch);
+	qsort(files, *count, sizeof *files, compare_files);
+	return files;
+}
+
+/* ---- history ---- */
+
+static LakeBytes
+name_key(const char *name)
+{
+	return (LakeBytes) {(const uint8_t *) name, strlen(name)};
+}
+
+/* Returns the time of the oldest version that another writer has duplicated. */
+static int64_t
+find_first_fork(LakeArena *arena, const LakeStore *store, MetadataFile *files,
+				size_t count)
+{
+	int64_t		fork_ms = INT64_MAX;
+	BytesMap	versions;
+
+	bytes_map_init(&versions, arena);
+	for (MetadataFile *file = files; file < files + count; file++)
+	{
+		LakeBytes	key = {(const uint8_t *) &file->version, sizeof file->version};
+		const MetadataFile *first = bytes_map_find(&versions, key);
+
+		if (first == NULL)
+			bytes_map_add(&versions, key, file);
+		else if (file->is_numbered && first->updated_ms < fork_ms &&
+				 (first->writer_id != store->writer_id ||
+				  file->writer_id != store->writer_id))
+			fork_ms = first->updated_ms;
+	}
+	return fork_ms;
+}
+
+/* Marks the file at location; returns it, unless it is absent or was marked. */
+static const MetadataFile *
+mark_ancestor(LakeArena *arena, LakeStore *store, const BytesMap *names,
+			  const char *location, bool is_logged)
+{
+	MetadataFile *file = bytes_map_find(names, name_key(location_name(location)));
+
+	if (file == NULL || file->is_ancestor)
+		return NULL;
+	/* the name alone is not enough: a copied directory has the same names */
+	if (strcmp(location, file->location) != 0 &&
+		strcmp(lake_store_canonical(store, arena, location),
+			   lake_store_canonical(store, arena, file->location)) != 0)
+		return NULL;
+	file->is_ancestor = true;
+	file->is_logged = is_logged;
+	return file;
+}
+
+void
+iceberg_mark_history(LakeArena *arena, LakeStore *store, const LakeTable *head,
+					 MetadataFile *files, size_t count)
+{
+	LakeArena  *index = lake_arena_create(arena, "lake metadata history");
+	LakeArena  *scratch = lake_arena_create(index, "lake metadata log");
+	int64_t		fork_ms = find_first_fork(index, store, files, count);
+	int64_t		oldest_ms = iceberg_last_updated_ms(head);
+	const LakeTable *table = head;
+	BytesMap	names;
+
+	bytes_map_init(&names, index);
+	for (size_t i = 0; i < count; i++)
+		bytes_map_add(&names, name_key(files[i].name), &files[i]);
+	(void) mark_ancestor(scratch, store, &names, head->metadata_location, true);
+	for (;;)
+	{
+		size_t		length;
+		const IcebergMetadataLogEntry *log = iceberg_metadata_log(scratch, table,
+																  &length);
+		const MetadataFile *oldest = NULL;
+
+		while (length-- > 0)
+		{
+			oldest = mark_ancestor(scratch, store, &names, log[length].file,
+								   table == head);
+			oldest_ms = log[length].timestamp_ms;
+		}
+		if (oldest == NULL || oldest_ms < fork_ms)
+			break;
+		lake_arena_reset(scratch);
+		table = head->format->open(scratch, store, oldest->location);
+	}
+	for (size_t i = 0; i < count && files[i].updated_ms <= oldest_ms; i++)
+		files[i].is_ancestor = true;
+	lake_arena_destroy(index);
+}
+
+/* ---- table roots ---- */
+
+typedef struct RootSearch
+{
+	LakeArena  *arena;
+	LakeStore  *store;
+	const char *own_root;
+	const char *own_metadata;
+} RootSearch;
+
+static bool
+is_same_path(const char *path, const char *other)
+{
+	return other != NULL && strcmp(path, other) == 0;
+}
+
+/* Returns the format of the table whose root is directory, or NULL. */
+static const char *
+find_format(const RootSearch *search, LakeArena *scratch, const char *directory)
+{
+	LakeStore  *store = search->store;
+	const char *metadata = location_join(scratch, directory, "metadata");
+	LakeListEntry *entries;
+	size_t		count;
+
+	for (int i = 0; i < OTHER_FORMATS; i++)
+	{
+		if (store->ops->list(store, scratch,
+							 location_join(scratch, directory,
+										   other_formats[i].mark),
+							 NULL, &entries, &count))
+			return other_formats[i].name;
+	}
+	if (is_same_path(directory, search->own_root) ||
+		is_same_path(metadata, search->own_metadata) ||
+		!store->ops->list(store, scratch, metadata, NULL, &entries, &count))
+		return NULL;
+	for (size_t i = 0; i < count; i++)
+	{
+		if (is_metadata_file(&entries[i]))
+			return "Iceberg";
+	}
+	return NULL;
+}
+
+static const TableRoot *
+root_at(const RootSearch *search, const char *directory)
+{
+	LakeArena  *scratch = lake_arena_create(search->arena, "lake table root");
+	const char *format = find_format(search, scratch, directory);
+	TableRoot  *root;
+
+	lake_arena_destroy(scratch);
+	if (format == NULL)
+		return NULL;
+	root = lake_alloc(search->arena, sizeof *root);
+	root->path = lake_strdup(search->arena, directory);
+	root->format = format;
+	return root;
+}
+
+const TableRoot *
+table_root_above(LakeArena *arena, LakeStore *store, const char *directory,
+				 const char *own_root, const char *own_metadata)
+{
+	const RootSearch search = {arena, store, own_root, own_metadata};
+	const TableRoot *root = NULL;
+
+	while (root == NULL && directory[0] != '\0' &&
+		   lake_store_allows(store, arena, directory))
+	{
+		root = root_at(&search, directory);
+		directory = location_parent(arena, directory);
+	}
+	return root;
+}
+
+static const TableRoot *
+search_below(const RootSearch *search, const char *directory, int depth)
+{
+	LakeArena  *scratch = lake_arena_create(search->arena, "lake table roots");
+	const TableRoot *root = NULL;
+	LakeListEntry *entries;
+	size_t		count;
+
+	if (!search->store->ops->list(search->store, scratch, directory, NULL, &entries,
+								  &count))
+		count = 0;
+	for (size_t i = 0; i < count && root == NULL; i++)
+	{
+		const char *name = entries[i].name;
+		const char *child;
+
+		/* skip partitions, and the internals of other formats */
+		if (!entries[i].is_directory || entries[i].is_link ||
+			strchr(name, '=') != NULL || name[0] == '.')
+			continue;
+		lake_check_interrupts();
+		child = location_join(scratch, directory, name);
+		root = root_at(search, child);
+		if (root == NULL && depth < MAX_DEPTH)
+			root = search_below(search, child, depth + 1);
+	}
+	lake_arena_destroy(scratch);
+	return root;
+}
+
+const TableRoot *
+table_root_below(LakeArena *arena, LakeStore *store, const char *directory,
+				 const char *own_root, const char *own_metadata)
+{
+	const RootSearch search = {arena, store, own_root, own_metadata};
+
+	return lake_store_allows(store, arena, directory) ?
+		search_below(&search, directory, 1) : NULL;
+}

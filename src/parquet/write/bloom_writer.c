@@ -1,0 +1,177 @@
+/*
+ * Construction of the split-block Bloom filter of a Parquet column chunk.
+ *
+ * The number of distinct values is not known in advance, so we build a
+ * generously sized filter and then halve it for as long as the estimated false
+ * positive probability meets the target. Halving needs no rehashing: a hash in
+ * block i belongs to block i / 2 of the smaller filter.
+ *
+ * See BloomFilter.md, and BloomFilterHeader in parquet.thrift.
+ */
+#include "parquet/write/writer_state.h"
+
+#include <string.h>
+
+#include "base/bits.h"
+#include "base/hash.h"
+
+#define BLOCK_WORDS			8
+#define BLOCK_BYTES			(BLOCK_WORDS * sizeof(uint32_t))
+
+static const uint32_t salts[BLOCK_WORDS] = {
+	0x47b6137b, 0x44974d91, 0x8824ad5b, 0xa2b7289d,
+	0x705495c7, 0x2df1424b, 0x9efc4947, 0x5c6bfb31
+};
+
+/* Round max down to a power of two, but return at least BLOCK_BYTES. */
+static size_t
+power_of_two_below(size_t max)
+{
+	size_t		size = BLOCK_BYTES;
+
+	while (size <= max / 2)
+		size *= 2;
+	return size;
+}
+
+void
+bloom_writer_init(BloomWriter *bloom, LakeArena *arena, double fpp,
+				  size_t max_bytes)
+{
+	memset(bloom, 0, sizeof *bloom);
+	bloom->arena = arena;
+	bloom->fpp = fpp;
+	bloom->max_bytes = power_of_two_below(max_bytes < PARQUET_MAX_BLOOM_BYTES ?
+										  max_bytes : PARQUET_MAX_BLOOM_BYTES);
+	buffer_init(&bloom->hashes, arena);
+}
+
+static void
+set_bits(BloomWriter *bloom, uint64_t hash)
+{
+	uint64_t	blocks = bloom->word_count / BLOCK_WORDS;
+	uint32_t   *block = bloom->words +
+		((hash >> 32) * blocks >> 32) * BLOCK_WORDS;
+
+	for (int i = 0; i < BLOCK_WORDS; i++)
+		block[i] |= 1u << ((uint32_t) hash * salts[i] >> 27);
+}
+
+/* Allocate a bitset of size bytes and move the collected hashes into it. */
+static void
+make_filter(BloomWriter *bloom, size_t size)
+{
+	const uint64_t *hashes = (const uint64_t *) (void *) bloom->hashes.data;
+	size_t		count = bloom->hashes.len / sizeof *hashes;
+
+	bloom->word_count = size / sizeof *bloom->words;
+	bloom->words = lake_alloc_array(bloom->arena, bloom->word_count,
+									sizeof *bloom->words);
+	for (size_t i = 0; i < count; i++)
+		set_bits(bloom, hashes[i]);
+	lake_free(bloom->arena, bloom->hashes.data);
+	buffer_init(&bloom->hashes, bloom->arena);
+}
+
+void
+bloom_writer_add(BloomWriter *bloom, const uint8_t *values, size_t count,
+				 size_t width)
+{
+	for (size_t i = 0; i < count; i++)
+	{
+		size_t		len = width;
+		uint64_t	hash;
+
+		if (width == 0)
+		{
+			len = bits_load_u32le(values);
+			values += 4;
+		}
+		hash = hash_xxh64(values, len, 0);
+		values += len;
+		if (bloom->words != NULL)
+			set_bits(bloom, hash);
+		else
+			buffer_append(&bloom->hashes, &hash, sizeof hash);
+	}
+	if (bloom->words == NULL && bloom->hashes.len >= bloom->max_bytes)
+		make_filter(bloom, bloom->max_bytes);
+}
+
+/* Estimate the probability that all bits of an absent value are set. */
+static double
+estimate_fpp(const uint32_t *words, size_t word_count)
+{
+	double		sum = 0;
+
+	for (size_t i = 0; i < word_count; i += BLOCK_WORDS)
+	{
+		double		product = 1;
+
+		for (size_t k = 0; k < BLOCK_WORDS; k++)
+			product *= __builtin_popcount(words[i + k]) / 32.0;
+		sum += product;
+	}
+	return sum / (double) (word_count / BLOCK_WORDS);
+}
+
+/*
+ * Halve the filter by merging adjacent blocks. Returns false, changing
+ * nothing, if only one block is left or the result would exceed the target
+ * false positive probability.
+ */
+static bool
+fold(BloomWriter *bloom)
+{
+	size_t		half = bloom->word_count / 2;
+	uint32_t   *folded;
+
+	if (half < BLOCK_WORDS)
+		return false;
+	folded = lake_alloc_array(bloom->arena, half, sizeof *folded);
+	for (size_t i = 0; i < half; i++)
+	{
+		const uint32_t *pair = bloom->words +
+			i / BLOCK_WORDS * 2 * BLOCK_WORDS + i % BLOCK_WORDS;
+
+		folded[i] = pair[0] | pair[BLOCK_WORDS];
+	}
+	if (estimate_fpp(folded, half) > bloom->fpp)
+	{
+		lake_free(bloom->arena, folded);
+		return false;
+	}
+	lake_free(bloom->arena, bloom->words);
+	bloom->words = folded;
+	bloom->word_count = half;
+	return true;
+}
+
+void
+bloom_writer_finish(BloomWriter *bloom, LakeBuffer *out)
+{
+	ThriftOutput output = {.out = out};
+
+	if (bloom->words == NULL)
+	{
+		/* 32 bits per value suffice for any practical false positive rate. */
+		size_t		wanted = bloom->hashes.len / sizeof(uint64_t) * 4;
+		size_t		size = power_of_two_below(wanted * 2);
+
+		make_filter(bloom, size < bloom->max_bytes ? size : bloom->max_bytes);
+	}
+	while (fold(bloom))
+		;
+	thrift_write_i32(&output, 1, (int32_t)
+					 (bloom->word_count * sizeof *bloom->words));
+	for (int32_t id = 2; id <= 4; id++)
+	{
+		/* BLOCK, XXHASH, UNCOMPRESSED: the only members of their unions */
+		thrift_begin(&output, id);
+		thrift_write_empty(&output, 1);
+		thrift_end(&output);
+	}
+	thrift_end(&output);
+	buffer_append(out, bloom->words,
+				  bloom->word_count * sizeof *bloom->words);
+}

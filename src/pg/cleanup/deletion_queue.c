@@ -1,0 +1,265 @@
+/*
+ * Files that no version of a table needs any more, until they may go.
+ *
+ * Whatever makes files superfluous queues them in its own transaction: if that
+ * rolls back, nothing has happened.  deletion_run.c deletes the files later.
+ */
+#include "postgres.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/stratnum.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/indexing.h"
+#include "catalog/pg_collation.h"
+#include "common/string.h"
+#include "mb/pg_wchar.h"
+#include "miscadmin.h"
+#include "utils/builtins.h"
+#include "utils/fmgroids.h"
+#include "utils/rel.h"
+#include "utils/xid8.h"
+
+#include "iceberg/iceberg.h"
+#include "pg/cleanup/deletion_queue_int.h"
+#include "server/server_int.h"
+#include "pg/util/try.h"
+
+static const char *const kinds[DELETION_KINDS] = {
+	[DELETION_DATA] = "data",
+	[DELETION_DELETES] = "deletes",
+	[DELETION_MANIFEST] = "manifest",
+	[DELETION_MANIFEST_LIST] = "manifest list",
+	[DELETION_METADATA] = "metadata",
+	[DELETION_STATISTICS] = "statistics"
+};
+
+struct DeletionQueue
+{
+	Relation	rel;
+	CatalogIndexState indexes;
+	LakeStore  *store;
+	const TableDirectories *directories;
+	MemoryContext scratch;		/* of one file */
+	Datum		values[QUEUE_COLUMNS];
+	bool		nulls[QUEUE_COLUMNS];
+};
+
+/* Records a directory, unless it is one that the server cannot reach. */
+static void
+set_directory(DeletionQueue *queue, int column, const char *location)
+{
+	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+	LakeStore  *store = queue->store;
+
+	queue->nulls[column] =
+		!lake_store_allows(store, arena,
+						   lake_store_canonical(store, arena, location));
+	if (!queue->nulls[column])
+		queue->values[column] =
+			CStringGetTextDatum(name_from_lake(path_rules_resolve(arena, store->rules,
+																  location)));
+}
+
+DeletionQueue *
+deletion_queue_begin(Oid server_oid, LakeStore *store, const LakeTable *table)
+{
+	DeletionQueue *queue = palloc0(sizeof *queue);
+	const char *server = GetForeignServer(server_oid)->servername;
+
+	queue->rel = own_table_open("deletion_queue", RowExclusiveLock);
+	queue->indexes = CatalogOpenIndexes(queue->rel);
+	queue->store = store;
+	queue->directories =
+		iceberg_directories(lake_arena_of(CurrentMemoryContext), table);
+	queue->scratch = AllocSetContextCreate(CurrentMemoryContext,
+										   "lake deletion queue",
+										   ALLOCSET_SMALL_SIZES);
+	queue->values[QUEUE_SERVER] =
+		DirectFunctionCall1(namein, CStringGetDatum(server));
+	queue->nulls[QUEUE_TABLE_UUID] = table->uuid == NULL;
+	if (table->uuid != NULL)
+		queue->values[QUEUE_TABLE_UUID] =
+			CStringGetTextDatum(name_from_lake(table->uuid));
+	queue->values[QUEUE_QUEUED_BY] =
+		FullTransactionIdGetDatum(GetTopFullTransactionId());
+	queue->values[QUEUE_QUEUED_AT] =
+		TimestampTzGetDatum(GetCurrentTimestamp());
+	set_directory(queue, QUEUE_TABLE_LOCATION, table->location);
+	set_directory(queue, QUEUE_METADATA_DIRECTORY,
+				  metadata_directory(lake_arena_of(CurrentMemoryContext), table));
+	return queue;
+}
+
+static bool
+is_own_file(const DeletionQueue *queue, const char *location)
+{
+	return iceberg_directories_have(queue->directories,
+									location_comparable(lake_arena_of(CurrentMemoryContext),
+														location));
+}
+
+static void
+add_file(DeletionQueue *queue, DeletionKind kind, const char *location)
+{
+	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+	HeapTuple	tuple;
+
+	queue->values[QUEUE_PATH] =
+		CStringGetTextDatum(name_from_lake(lake_store_path(queue->store, arena,
+														   location)));
+	queue->values[QUEUE_KIND] = CStringGetTextDatum(kinds[kind]);
+	tuple = heap_form_tuple(RelationGetDescr(queue->rel), queue->values,
+							queue->nulls);
+	CatalogTupleInsertWithInfo(queue->rel, tuple, queue->indexes);
+}
+
+bool
+deletion_queue_add(DeletionQueue *queue, DeletionKind kind,
+				   const char *location)
+{
+	MemoryContext caller = MemoryContextSwitchTo(queue->scratch);
+	bool		is_own = is_own_file(queue, location);
+
+	CHECK_FOR_INTERRUPTS();
+	if (is_own)
+		add_file(queue, kind, location);
+	MemoryContextSwitchTo(caller);
+	MemoryContextReset(queue->scratch);
+	return is_own;
+}
+
+static bool
+is_own_row(const DeletionQueue *queue, HeapTuple tuple)
+{
+	Datum		values[QUEUE_COLUMNS];
+	bool		nulls[QUEUE_COLUMNS];
+
+	heap_deform_tuple(tuple, RelationGetDescr(queue->rel), values, nulls);
+	if (!FullTransactionIdEquals(DatumGetFullTransactionId(values[QUEUE_QUEUED_BY]),
+								 DatumGetFullTransactionId(queue->values[QUEUE_QUEUED_BY])) ||
+		strcmp(NameStr(*DatumGetName(values[QUEUE_SERVER])),
+			   NameStr(*DatumGetName(queue->values[QUEUE_SERVER]))) != 0 ||
+		nulls[QUEUE_TABLE_UUID] != queue->nulls[QUEUE_TABLE_UUID])
+		return false;
+	return nulls[QUEUE_TABLE_UUID] ||
+		strcmp(TextDatumGetCString(values[QUEUE_TABLE_UUID]),
+			   TextDatumGetCString(queue->values[QUEUE_TABLE_UUID])) == 0;
+}
+
+void
+deletion_queue_take_back(DeletionQueue *queue)
+{
+	MemoryContext caller;
+	SysScanDesc scan;
+	HeapTuple	tuple;
+
+	CommandCounterIncrement();
+	scan = systable_beginscan(queue->rel, InvalidOid, false, NULL, 0, NULL);
+	caller = MemoryContextSwitchTo(queue->scratch);
+	while ((tuple = systable_getnext(scan)) != NULL)
+	{
+		CHECK_FOR_INTERRUPTS();
+		if (is_own_row(queue, tuple))
+			CatalogTupleDelete(queue->rel, &tuple->t_self);
+		MemoryContextReset(queue->scratch);
+	}
+	MemoryContextSwitchTo(caller);
+	systable_endscan(scan);
+}
+
+void
+deletion_queue_end(DeletionQueue *queue)
+{
+	CatalogCloseIndexes(queue->indexes);
+	table_close(queue->rel, NoLock);
+	MemoryContextDelete(queue->scratch);
+}
+
+static void
+convert_text(void *arg)
+{
+	(void) name_to_lake(arg);
+}
+
+bool
+deletion_queue_is_convertible(Datum value)
+{
+	char	   *string = TextDatumGetCString(value);
+	bool		result = GetDatabaseEncoding() == PG_UTF8 ||
+		pg_is_ascii(string) || lake_try(convert_text, string) == NULL;
+
+	pfree(string);
+	return result;
+}
+
+void
+deletion_queue_visit(void (*visit) (void *arg, const char *path), void *arg)
+{
+	Relation	rel = own_table_open("deletion_queue", AccessShareLock);
+	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0,
+										  NULL);
+	HeapTuple	tuple;
+
+	while ((tuple = systable_getnext(scan)) != NULL)
+	{
+		bool		is_null;
+		Datum		path = heap_getattr(tuple, QUEUE_PATH + 1,
+										RelationGetDescr(rel), &is_null);
+		char	   *copy = TextDatumGetCString(path);
+
+		CHECK_FOR_INTERRUPTS();
+		if (deletion_queue_is_convertible(path))
+			visit(arg, name_to_lake(copy));
+		pfree(copy);
+	}
+	systable_endscan(scan);
+	table_close(rel, NoLock);
+}
+
+bool
+deletion_queue_has(LakeStore *store, const char *location)
+{
+	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+	const char *path = name_from_lake(lake_store_path(store, arena, location));
+	Relation	rel = own_table_open("deletion_queue", AccessShareLock);
+	ScanKeyData key;
+	SysScanDesc scan;
+	bool		found;
+
+	ScanKeyInit(&key, QUEUE_PATH + 1, BTEqualStrategyNumber, F_TEXTEQ,
+				CStringGetTextDatum(path));
+	key.sk_collation = C_COLLATION_OID;
+	scan = systable_beginscan(rel, InvalidOid, false, NULL, 1, &key);
+	found = HeapTupleIsValid(systable_getnext(scan));
+	systable_endscan(scan);
+	table_close(rel, NoLock);
+	return found;
+}
+
+void
+deletion_queue_rename_server(const char *from, const char *to)
+{
+	Relation	rel = own_table_open("deletion_queue", RowExclusiveLock);
+	int			column = QUEUE_SERVER + 1;
+	Datum		name = DirectFunctionCall1(namein, CStringGetDatum(to));
+	bool		is_null = false;
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple	tuple;
+
+	ScanKeyInit(&key, column, BTEqualStrategyNumber, F_NAMEEQ,
+				CStringGetDatum(from));
+	scan = systable_beginscan(rel, InvalidOid, false, NULL, 1, &key);
+	while ((tuple = systable_getnext(scan)) != NULL)
+	{
+		HeapTuple	copy = heap_modify_tuple_by_cols(tuple, RelationGetDescr(rel),
+													 1, &column, &name, &is_null);
+
+		CatalogTupleUpdate(rel, &tuple->t_self, copy);
+		heap_freetuple(copy);
+	}
+	systable_endscan(scan);
+	table_close(rel, NoLock);
+}

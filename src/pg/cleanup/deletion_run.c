@@ -1,0 +1,629 @@
+/*
+ * Processing the deletion queue.
+ *
+ * A row is due when lakefdw.deletion_delay has passed and no snapshot can predate
+ * it, by the horizon that VACUUM uses.  Much can have changed by then, so the
+ * ownership check is repeated for each table, and every known table is searched
+ * for references to the files.  A problem keeps only the rows that it concerns.
+ *
+ * A row is deleted after its file.  A crash in between leaves a row without a
+ * file, which the next run deletes.
+ */
+#include "postgres.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "access/tableam.h"
+#include "access/xact.h"
+#include "access/xlog.h"
+#include "access/xloginsert.h"
+#include "catalog/indexing.h"
+#include "catalog/pg_control.h"
+#include "catalog/pg_type.h"
+#include "miscadmin.h"
+#include "storage/procarray.h"
+#include "utils/acl.h"
+#include "utils/builtins.h"
+#include "utils/hsearch.h"
+#include "utils/rel.h"
+#include "utils/snapmgr.h"
+
+#include "base/hash.h"
+#include "iceberg/iceberg.h"
+#include "catalogs/file_catalog.h"
+#include "pg/cleanup/deletion_queue_int.h"
+#include "pg/cleanup/ownership.h"
+#include "server/server_int.h"
+#include "pg/util/try.h"
+
+/* files that are named when they cannot be deleted; the others are counted */
+#define MAX_WARNINGS	10
+
+/* what the due rows of one table have in common */
+typedef struct QueueGroup
+{
+	const char *server;
+	const char *uuid;			/* these three are "" if unknown */
+	const char *location;
+	const char *metadata_directory;
+	const char *first_path;
+	LakeStore  *store;
+	KnownTable *table;
+	List	   *strays;			/* readers that ownership_check returned */
+	const char *problem;		/* why no file may be deleted, or NULL */
+	char	   *checked_directory;	/* the last one that passed the check */
+} QueueGroup;
+
+typedef struct QueueRow
+{
+	ItemPointerData tid;
+	QueueGroup *group;			/* NULL: not due */
+	const char *path;
+	bool		is_metadata;
+	int64		written_until;	/* ms since 1970; a later file is another one */
+	const KnownTable *needed_by;	/* NULL: nothing refers to the file */
+	struct QueueRow *same_name;
+} QueueRow;
+
+/* Files are looked up by name first, since resolving a path is expensive. */
+typedef struct NameEntry
+{
+	uint64		hash;
+	QueueRow   *rows;
+} NameEntry;
+
+typedef struct QueueRun
+{
+	Relation	rel;
+	MemoryContext context;		/* lives as long as the run */
+	MemoryContext scratch;		/* for one row, or one reference */
+	List	   *groups;
+	List	   *rows;			/* those that are due */
+	HTAB	   *names;			/* of all rows */
+	bool		has_contents;	/* is anything but metadata files due? */
+	List	   *known;			/* KnownTables */
+	List	   *strays;			/* of all groups */
+	int64		failed;
+	DeletionCounts counts;
+
+	/* arguments of the functions that lake_try calls */
+	QueueGroup *group;
+	QueueRow   *row;
+	const KnownTable *table;
+} QueueRun;
+
+/* Calls function and returns its error as text, or NULL. */
+static const char *
+attempt(void (*function) (void *arg), QueueRun *run)
+{
+	const ErrorData *error = lake_try(function, run);
+
+	if (error == NULL)
+		return NULL;
+	return error->detail == NULL ? error->message :
+		psprintf("%s: %s", error->message, error->detail);
+}
+
+static const char *
+canonical(LakeStore *store, const char *path)
+{
+	return lake_store_real_path(store, lake_arena_of(CurrentMemoryContext), path);
+}
+
+static NameEntry *
+find_name(const QueueRun *run, const char *path, HASHACTION action)
+{
+	const char *name = location_name(path);
+	uint64		hash = hash_xxh64(name, strlen(name), 0);
+	bool		found;
+	NameEntry  *entry = hash_search(run->names, &hash, action, &found);
+
+	if (entry != NULL && !found)
+		entry->rows = NULL;
+	return entry;
+}
+
+/* ---- reading the queue ---- */
+
+static const char *
+get_text(const Datum *values, const bool *nulls, int column)
+{
+	return nulls[column] ? "" : name_to_lake(TextDatumGetCString(values[column]));
+}
+
+/* for rows of version 0.4.0, which did not record the table's location */
+static const char *
+guess_location(const char *path)
+{
+	while (path[0] != '\0')
+	{
+		const char *name = location_name(path);
+
+		path = location_parent(lake_arena_of(CurrentMemoryContext), path);
+		if (strcmp(name, "data") == 0 || strcmp(name, "metadata") == 0)
+			break;
+	}
+	return path;
+}
+
+static QueueGroup *
+find_group(QueueRun *run, const Datum *values, const bool *nulls,
+		   const char *path)
+{
+	const char *server = NameStr(*DatumGetName(values[QUEUE_SERVER]));
+	const char *uuid = get_text(values, nulls, QUEUE_TABLE_UUID);
+	const char *location = nulls[QUEUE_TABLE_LOCATION] ? guess_location(path) :
+		get_text(values, nulls, QUEUE_TABLE_LOCATION);
+	MemoryContext caller;
+	QueueGroup *group;
+	ListCell   *cell;
+
+	foreach(cell, run->groups)
+	{
+		group = lfirst(cell);
+		if (strcmp(group->uuid, uuid) == 0 &&
+			strcmp(group->location, location) == 0 &&
+			strcmp(group->server, server) == 0)
+			return group;
+	}
+	caller = MemoryContextSwitchTo(run->context);
+	group = palloc0(sizeof *group);
+	group->server = pstrdup(server);
+	group->uuid = pstrdup(uuid);
+	group->location = pstrdup(location);
+	group->metadata_directory = get_text(values, nulls, QUEUE_METADATA_DIRECTORY);
+	group->first_path = path;
+	run->groups = lcons(group, run->groups);
+	MemoryContextSwitchTo(caller);
+	return group;
+}
+
+static bool
+is_requested(const char *requested, const char *name)
+{
+	const ForeignServer *server;
+
+	if (requested != NULL)
+		return strcmp(requested, name) == 0;
+	if (superuser())
+		return true;
+	server = GetForeignServerByName(name, true);
+	return server != NULL && has_privs_of_role(GetUserId(), server->owner);
+}
+
+static bool
+is_convertible(TupleDesc desc, const Datum *values, const bool *nulls)
+{
+	for (int i = 0; i < QUEUE_COLUMNS; i++)
+	{
+		if (!nulls[i] && TupleDescAttr(desc, i)->atttypid == TEXTOID &&
+			!deletion_queue_is_convertible(values[i]))
+			return false;
+	}
+	return true;
+}
+
+/* The warning omits the path, which could not be sent to a UTF-8 client. */
+static void
+keep_unconvertible(QueueRun *run, ItemPointer tid)
+{
+	run->counts.kept++;
+	if (run->failed++ < MAX_WARNINGS)
+		ereport(WARNING,
+				(errmsg("row with ctid (%u,%u) stays in lake.deletion_queue",
+						ItemPointerGetBlockNumber(tid),
+						ItemPointerGetOffsetNumber(tid)),
+				 errdetail("Its text cannot be converted to UTF-8.")));
+}
+
+/*
+ * The row's xmin is compared with the horizon rather than queued_by, which after
+ * a restore from a dump is a transaction ID of another cluster.
+ */
+static void
+read_row(QueueRun *run, HeapTuple tuple, const char *server,
+		 TransactionId horizon, TimestampTz cutoff)
+{
+	QueueRow   *row = MemoryContextAllocZero(run->context, sizeof *row);
+	Datum		values[QUEUE_COLUMNS];
+	bool		nulls[QUEUE_COLUMNS];
+	TimestampTz queued_at;
+	NameEntry  *entry;
+
+	memset(nulls, true, sizeof nulls);
+	heap_deform_tuple(tuple, RelationGetDescr(run->rel), values, nulls);
+	if (!is_convertible(RelationGetDescr(run->rel), values, nulls))
+	{
+		if (is_requested(server, NameStr(*DatumGetName(values[QUEUE_SERVER]))))
+			keep_unconvertible(run, &tuple->t_self);
+		return;
+	}
+	queued_at = DatumGetTimestampTz(values[QUEUE_QUEUED_AT]);
+	row->tid = tuple->t_self;
+	row->path = MemoryContextStrdup(run->context,
+									get_text(values, nulls, QUEUE_PATH));
+	entry = find_name(run, row->path, HASH_ENTER);
+	row->same_name = entry->rows;
+	entry->rows = row;
+	if (!is_requested(server, NameStr(*DatumGetName(values[QUEUE_SERVER]))))
+		return;
+	if (queued_at > cutoff ||
+		!TransactionIdPrecedes(HeapTupleHeaderGetXmin(tuple->t_data), horizon))
+	{
+		run->counts.kept++;
+		return;
+	}
+
+	/* only a file catalog reuses names, when a table is created again */
+	row->written_until = PG_INT64_MAX;
+	row->is_metadata = strstr(location_name(row->path), ".metadata.json") != NULL;
+	if (!row->is_metadata)
+		run->has_contents = true;
+	else if (location_name(row->path)[0] == 'v')
+		row->written_until = timestamp_to_unix_ms(queued_at);
+	row->group = find_group(run, values, nulls, row->path);
+	MemoryContextSwitchTo(run->context);
+	run->rows = lappend(run->rows, row);
+}
+
+static void
+read_queue(QueueRun *run, const char *server)
+{
+	TransactionId horizon = GetOldestNonRemovableTransactionId(run->rel);
+	TimestampTz cutoff = GetCurrentTimestamp() -
+		lake_deletion_delay_s * USECS_PER_SEC;
+	SysScanDesc scan = systable_beginscan(run->rel, InvalidOid, false, NULL, 0,
+										  NULL);
+	HeapTuple	tuple;
+
+	while ((tuple = systable_getnext(scan)) != NULL)
+	{
+		CHECK_FOR_INTERRUPTS();
+		MemoryContextSwitchTo(run->scratch);
+		read_row(run, tuple, server, horizon, cutoff);
+		MemoryContextSwitchTo(run->context);
+		MemoryContextReset(run->scratch);
+	}
+	systable_endscan(scan);
+}
+
+/* ---- the ownership check ---- */
+
+/* The table may have been renamed, or dropped and registered again. */
+static KnownTable *
+find_live_table(const QueueRun *run, const QueueGroup *group)
+{
+	const char *root = canonical(group->store, group->location);
+	const char *path = canonical(group->store, group->first_path);
+	ListCell   *cell;
+
+	foreach(cell, run->known)
+	{
+		KnownTable *known = lfirst(cell);
+
+		if (known->kind != KNOWN_READER && known->root != NULL &&
+			(group->uuid[0] == '\0' || known->uuid == NULL ||
+			 pg_strcasecmp(known->uuid, group->uuid) == 0) &&
+			(strcmp(known->root, root) == 0 || known_table_contains(known, path)))
+			return known;
+	}
+	return NULL;
+}
+
+/* a dropped table, or one in a file catalog that no foreign table maps */
+static KnownTable *
+make_unlisted_table(QueueRun *run, const QueueGroup *group,
+					const LakeServerOptions *server)
+{
+	KnownTable *table = known_table_make(group->store, server, NULL, NULL);
+
+	table->uuid = group->uuid[0] == '\0' ? NULL : group->uuid;
+	if (group->location[0] == '\0')
+		return table;
+	known_table_locate(table, group->location);
+	if (group->metadata_directory[0] != '\0')
+		table->metadata_directory = group->metadata_directory;
+	if (table->kind == KNOWN_FILE)
+		table->metadata_location =
+			file_catalog_find_metadata(lake_arena_of(run->context), group->store,
+									   group->location);
+	if (table->metadata_location != NULL)
+		run->known = lappend(run->known, table);
+	return table;
+}
+
+static void
+check_group(void *arg)
+{
+	QueueRun   *run = arg;
+	QueueGroup *group = run->group;
+	Oid			server_oid = get_foreign_server_oid(group->server, false);
+	LakeServerOptions *server = palloc(sizeof *server);
+
+	options_get_server(server_oid, server);
+	group->store = lake_writing_store(server_oid, GetUserId());
+	if (run->known == NIL)
+		run->known = known_tables_list(server);
+	group->table = find_live_table(run, group);
+	if (group->table == NULL)
+		group->table = make_unlisted_table(run, group, server);
+	group->strays = ownership_check(group->table, run->known);
+	run->strays = list_concat(run->strays, group->strays);
+}
+
+/* ---- references ---- */
+
+static void
+note_reference(void *arg, IcebergFileKind kind, const char *location)
+{
+	QueueRun   *run = arg;
+	const KnownTable *table = run->table;
+	MemoryContext caller;
+	const NameEntry *entry;
+	const char *path;
+
+	/* a reader does not need the files in its metadata log */
+	if (kind == ICEBERG_METADATA_FILE && table->kind == KNOWN_READER &&
+		strcmp(location, table->metadata_location) != 0)
+		return;
+	entry = find_name(run, location, HASH_FIND);
+	if (entry == NULL && strchr(location_name(location), '%') == NULL)
+		return;
+	caller = MemoryContextSwitchTo(run->scratch);
+	path = lake_store_canonical(table->store, lake_arena_of(run->scratch),
+								location);
+	if (entry == NULL)
+		entry = find_name(run, path, HASH_FIND);
+	for (QueueRow *row = entry ? entry->rows : NULL; row; row = row->same_name)
+	{
+		if (row->group != NULL &&
+			(row->needed_by == NULL || row->group->table == table) &&
+			strcmp(canonical(table->store, row->path), path) == 0)
+			row->needed_by = table;
+	}
+	MemoryContextSwitchTo(caller);
+	MemoryContextReset(run->scratch);
+}
+
+static void
+visit_table(void *arg)
+{
+	QueueRun   *run = arg;
+	LakeStore  *store = run->table->store;
+	const LakeTable *table = metadata_cache_open(store,
+												 run->table->metadata_location,
+												 CurrentMemoryContext);
+
+	(void) iceberg_visit_live_files(lake_arena_of(CurrentMemoryContext), store,
+									table, run->has_contents,
+									note_reference, run);
+}
+
+/*
+ * Marks the rows whose files the table refers to.  If it cannot be read, it is
+ * assumed to need everything in its own directories and nothing else.
+ */
+static void
+find_references(QueueRun *run, const KnownTable *table)
+{
+	MemoryContext context = AllocSetContextCreate(run->context, "lake references",
+												  ALLOCSET_DEFAULT_SIZES);
+	const char *problem;
+	ListCell   *cell;
+
+	MemoryContextSwitchTo(context);
+	run->table = table;
+	problem = attempt(visit_table, run);
+	MemoryContextSwitchTo(run->context);
+	foreach(cell, run->groups)
+	{
+		QueueGroup *group = lfirst(cell);
+
+		if (problem != NULL && group->problem == NULL &&
+			(group->table == table ||
+			 (table->error == NULL &&
+			  known_table_contains(table, canonical(group->store,
+													group->first_path)))))
+			group->problem = psprintf("Could not read %s: %s.",
+									  table->description, problem);
+	}
+	MemoryContextDelete(context);
+}
+
+/* Is there a row for path that is due, or one that is not? */
+static bool
+is_queued(const QueueRun *run, const char *path, bool is_due)
+{
+	const NameEntry *entry = find_name(run, path, HASH_FIND);
+
+	for (QueueRow *row = entry ? entry->rows : NULL; row; row = row->same_name)
+	{
+		if ((row->group != NULL) == is_due && strcmp(row->path, path) == 0)
+			return true;
+	}
+	return false;
+}
+
+static void
+check_rows(QueueRun *run)
+{
+	ListCell   *cell;
+
+	ownership_lock(OWNERSHIP_DELETE);
+	foreach(cell, run->groups)
+	{
+		run->group = lfirst(cell);
+		run->group->problem = attempt(check_group, run);
+	}
+	foreach(cell, run->known)
+		find_references(run, lfirst(cell));
+	foreach(cell, run->strays)
+	{
+		const KnownTable *stray = lfirst(cell);
+		const char *path = lake_store_path(stray->store,
+										   lake_arena_of(run->context),
+										   stray->metadata_location);
+
+		if (!is_queued(run, path, true))
+			find_references(run, stray);
+	}
+}
+
+/* ---- deleting ---- */
+
+/*
+ * An asynchronous commit is visible before it is durable.  Flush a new WAL
+ * record, which follows the commit record of everything that we have seen.
+ */
+static void
+flush_visible_commits(void)
+{
+	char		nothing = 0;
+
+	XLogBeginInsert();
+	XLogRegisterData(&nothing, sizeof nothing);
+	XLogFlush(XLogInsert(RM_XLOG_ID, XLOG_NOOP));
+}
+
+static void
+check_directory(const QueueRun *run, QueueGroup *group, const char *directory)
+{
+	const char *real;
+
+	if (group->checked_directory != NULL &&
+		strcmp(group->checked_directory, directory) == 0)
+		return;
+	real = canonical(group->store, directory);
+	ownership_check_directory(group->table, run->known, real);
+	if (group->location[0] != '\0' && path_is_below(directory, group->location) &&
+		!known_table_contains(group->table, real))
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("directory \"%s\" leads out of the table's location",
+						name_from_lake(directory))));
+	if (group->checked_directory != NULL)
+		pfree(group->checked_directory);
+	group->checked_directory = MemoryContextStrdup(run->context, directory);
+}
+
+/* Throws unless the file is gone afterwards. */
+static void
+delete_file(void *arg)
+{
+	const QueueRun *run = arg;
+	const QueueRow *row = run->row;
+	QueueGroup *group = row->group;
+	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+	const char *problem = group->problem;
+	const char *name = location_name(row->path);
+
+	/* references are found by name, which "file/" or "file/." would evade */
+	if (problem == NULL && name[strspn(name, ".")] == '\0')
+		problem = "The path does not end in a file name.";
+	if (problem == NULL && row->needed_by != NULL)
+		problem = psprintf("It is still used by %s.", row->needed_by->description);
+	if (problem == NULL && !row->is_metadata && group->table->is_gc_disabled)
+		problem = "The table's property gc.enabled is false.";
+	if (problem == NULL)
+	{
+		/* a fork can only be recognized while our own versions exist */
+		for (int i = 0; row->is_metadata && i < list_length(group->strays); i++)
+			ownership_check_stray(group->table, list_nth(group->strays, i));
+		check_directory(run, group, location_parent(arena, row->path));
+		lake_store_remove_old(group->store, arena, row->path, row->written_until);
+	}
+	else if (group->store == NULL ||
+			 lake_store_has_old(group->store, arena, row->path,
+								row->written_until))
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_IN_USE), errmsg_internal("%s", problem)));
+}
+
+static void
+process_row(QueueRun *run, QueueRow *row, TupleTableSlot *slot)
+{
+	TM_FailureData failure;
+	const char *problem;
+
+	/* skip rows that another session is processing */
+	if (table_tuple_lock(run->rel, &row->tid, GetActiveSnapshot(), slot,
+						 GetCurrentCommandId(true), LockTupleExclusive,
+						 LockWaitSkip, 0, &failure) != TM_Ok)
+		return;
+	ExecClearTuple(slot);
+
+	/* the row is obsolete if its table has taken the file back, even briefly */
+	if ((row->group->problem == NULL && row->needed_by == row->group->table) ||
+		is_queued(run, row->path, false))
+	{
+		CatalogTupleDelete(run->rel, &row->tid);
+		return;
+	}
+	run->row = row;
+	problem = attempt(delete_file, run);
+	if (problem == NULL)
+	{
+		CatalogTupleDelete(run->rel, &row->tid);
+		run->counts.deleted++;
+		return;
+	}
+	run->counts.kept++;
+	if (run->failed++ < MAX_WARNINGS)
+		ereport(WARNING,
+				(errmsg("file \"%s\" stays in lake.deletion_queue",
+						name_from_lake(row->path)),
+				 errdetail_internal("%s", problem)));
+}
+
+static void
+process_rows(QueueRun *run, int64 max_files)
+{
+	TupleTableSlot *slot = table_slot_create(run->rel, NULL);
+	ListCell   *cell;
+
+	check_rows(run);
+	flush_visible_commits();
+	MemoryContextSwitchTo(run->scratch);
+	foreach(cell, run->rows)
+	{
+		CHECK_FOR_INTERRUPTS();
+		if (run->counts.deleted < max_files)
+			process_row(run, lfirst(cell), slot);
+		else
+			run->counts.kept++;
+		MemoryContextReset(run->scratch);
+	}
+	ExecDropSingleTupleTableSlot(slot);
+	CommandCounterIncrement();
+}
+
+DeletionCounts
+deletion_queue_process(const char *server, int64 max_files)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	HASHCTL		names = {.keysize = sizeof(uint64), .entrysize = sizeof(NameEntry)};
+	QueueRun	run = {.rel = own_table_open("deletion_queue", RowExclusiveLock)};
+
+	catalog_identity_check();
+	run.context = names.hcxt = AllocSetContextCreate(caller, "lake deletions",
+													 ALLOCSET_DEFAULT_SIZES);
+	run.scratch = AllocSetContextCreate(run.context, "lake deletion",
+										ALLOCSET_DEFAULT_SIZES);
+	run.names = hash_create("lake queued files", 1024, &names,
+							HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
+	MemoryContextSwitchTo(run.context);
+	read_queue(&run, server);
+	if (run.rows != NIL)
+		process_rows(&run, max_files);
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(run.context);
+	table_close(run.rel, NoLock);
+	if (run.failed > MAX_WARNINGS)
+		ereport(WARNING,
+				(errmsg_plural("%lld more file stays in lake.deletion_queue",
+							   "%lld more files stay in lake.deletion_queue",
+							   run.failed - MAX_WARNINGS,
+							   (long long) (run.failed - MAX_WARNINGS))));
+	return run.counts;
+}

@@ -1,0 +1,539 @@
+/*
+ * The lake tables that this database knows of, and their directories.
+ *
+ * A table that cannot be read must not block the maintenance of all others, so
+ * errors are recorded instead of thrown.  Such a table is assumed to be where its
+ * metadata file is.
+ */
+#include "postgres.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/reloptions.h"
+#include "access/table.h"
+#include "catalog/pg_authid.h"
+#include "catalog/pg_foreign_server.h"
+#include "catalog/pg_foreign_table.h"
+#include "miscadmin.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
+#include "utils/snapmgr.h"
+
+#include "iceberg/iceberg.h"
+#include "catalogs/file_catalog.h"
+#include "pg/util/lake_objects.h"
+#include "pg/catalog/directory_cache.h"
+#include "pg/cleanup/ownership.h"
+#include "server/server_int.h"
+#include "pg/util/try.h"
+
+/* ---- one table ---- */
+
+static char *
+canonical(const KnownTable *known, const char *location)
+{
+	return lake_store_canonical(known->store,
+								lake_arena_of(CurrentMemoryContext), location);
+}
+
+bool
+known_table_contains(const KnownTable *known, const char *path)
+{
+	ListCell   *cell;
+
+	foreach(cell, known->directories)
+	{
+		if (path_is_below(path, lfirst(cell)))
+			return true;
+	}
+	return false;
+}
+
+static void
+add_path(KnownTable *known, const char *path)
+{
+	if (path[0] != '\0' && !known_table_contains(known, path))
+		known->directories = lappend(known->directories, pstrdup(path));
+}
+
+void
+known_table_add_directory(KnownTable *known, const char *location)
+{
+	add_path(known, canonical(known, location));
+}
+
+void
+known_table_locate(KnownTable *known, const char *location)
+{
+	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+
+	known->root = canonical(known, location);
+	known->metadata_directory = location_join(arena, location, "metadata");
+	add_path(known, known->root);
+	/* these two may be symbolic links */
+	known_table_add_directory(known, known->metadata_directory);
+	known_table_add_directory(known, location_join(arena, location, "data"));
+
+	/* in a file catalog, the directory is the entry */
+	if (known->kind == KNOWN_FILE)
+		known->key = canonical(known, known->metadata_location == NULL ?
+							   known->metadata_directory :
+							   location_parent(arena, known->metadata_location));
+}
+
+static void
+copy_metadata(KnownTable *known, const LakeTable *table)
+{
+	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+	const TableDirectories *directories = iceberg_directories(arena, table);
+	const char *location;
+
+	known->metadata_location = pstrdup(table->metadata_location);
+	known->uuid = table->uuid == NULL ? NULL : pstrdup(table->uuid);
+	known_table_locate(known, table->location);
+	known->is_gc_disabled = !iceberg_allows_deletion(table);
+	for (int i = 0; (location = iceberg_directory_at(directories, i)) != NULL; i++)
+	{
+		/* resolving a path is expensive, and these two have been added */
+		if (strcmp(location, table->location) != 0 &&
+			strcmp(location, known->metadata_directory) != 0)
+			known_table_add_directory(known, location);
+	}
+	known->metadata_directory = metadata_directory(arena, table);
+}
+
+KnownTable *
+known_table_make(LakeStore *store, const LakeServerOptions *server,
+				 const LakeTableOptions *options, const LakeTable *table)
+{
+	KnownTable *known = palloc0(sizeof *known);
+
+	known->kind = is_hosted(server) ? KNOWN_HOSTED : KNOWN_FILE;
+	known->store = store;
+	known->server = server;
+	known->options = options;
+	known->key = options == NULL ? "" : lake_table_key(server, options);
+	known->description = options == NULL || options->table == NULL ?
+		"a lake table" :
+		psprintf("lake table \"%s.%s\"", name_from_lake(options->name_space),
+				 name_from_lake(options->table));
+	if (table != NULL)
+		copy_metadata(known, table);
+	return known;
+}
+
+KnownTable *
+known_table_of(const LakeRelation *relation)
+{
+	return known_table_make(relation->store, relation->server,
+							relation->options, relation->table);
+}
+
+KnownTable *
+known_reader_make(LakeStore *store, const char *location)
+{
+	KnownTable *known = palloc0(sizeof *known);
+
+	known->kind = KNOWN_READER;
+	known->key = known->metadata_location = location;
+	known->description = psprintf("metadata file \"%s\"",
+								  name_from_lake(location));
+	known->store = store;
+	return known;
+}
+
+typedef struct MetadataRead
+{
+	LakeStore  *store;
+	const char *location;
+	const LakeTable *table;
+} MetadataRead;
+
+static void
+read_metadata(void *arg)
+{
+	MetadataRead *read = arg;
+
+	read->table = metadata_cache_open(read->store, read->location,
+									  CurrentMemoryContext);
+}
+
+const LakeTable *
+metadata_open_if_valid(LakeStore *store, const char *location)
+{
+	MetadataRead read = {store, location, NULL};
+	ErrorData  *error = lake_try(read_metadata, &read);
+
+	if (error != NULL && error->sqlerrcode != ERRCODE_DATA_CORRUPTED &&
+		error->sqlerrcode != ERRCODE_UNDEFINED_FILE)
+		ReThrowError(error);
+	return read.table;
+}
+
+/* ---- all tables ---- */
+
+typedef struct Inventory
+{
+	const KnownTable *near;		/* see known_tables_near; NULL: list all */
+	List	   *servers;		/* LakeServerOptions, the preferred one first */
+	List	   *stores;			/* one for each of those */
+	List	   *server_oids;
+	List	   *hosted_oids;
+	List	   *remapped;		/* hosted KnownTables with their own path_map */
+	List	   *tables;			/* the result */
+	MemoryContext scratch;		/* holds the metadata of one table */
+
+	/* arguments of the functions that lake_try calls */
+	KnownTable *table;
+	Oid			relid;
+	const char *schema;
+} Inventory;
+
+static void
+read_table(void *arg)
+{
+	Inventory  *inventory = arg;
+	KnownTable *known = inventory->table;
+
+	copy_metadata(known, metadata_cache_open(known->store,
+											 known->metadata_location,
+											 inventory->scratch));
+}
+
+/* Returns false if the table cannot be read through this store. */
+static bool
+try_store(Inventory *inventory, KnownTable *known, LakeStore *store)
+{
+	CHECK_FOR_INTERRUPTS();
+	inventory->table = known;
+	known->store = store;
+	known->error = lake_try(read_table, inventory);
+	MemoryContextReset(inventory->scratch);
+	return known->error == NULL;
+}
+
+static void
+guess_location(KnownTable *known)
+{
+	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+	const char *directory = location_parent(arena, known->metadata_location);
+
+	if (strcmp(location_name(directory), "metadata") == 0)
+		known_table_locate(known, location_parent(arena, directory));
+}
+
+/*
+ * Adds a hosted entry as it appears through a store.  paths lists the metadata
+ * files that other stores have led to; returns the updated list.
+ */
+static List *
+add_through_store(Inventory *inventory, const KnownTable *entry,
+				  LakeStore *store, List *paths)
+{
+	KnownTable *known = palloc(sizeof *known);
+	String	   *path;
+
+	*known = *entry;
+	known->store = store;
+	path = makeString(canonical(known, known->metadata_location));
+	if (list_member(paths, path) || !try_store(inventory, known, store))
+		return paths;
+	directory_cache_add(known);
+	inventory->tables = lappend(inventory->tables, known);
+	return lappend(paths, path);
+}
+
+/* Servers and foreign tables may map one entry to different directories. */
+static void
+add_hosted_table(Inventory *inventory, KnownTable *entry)
+{
+	List	   *paths = NIL;
+	ListCell   *cell;
+	ListCell   *store;
+
+	foreach(cell, inventory->remapped)
+	{
+		const KnownTable *mapping = lfirst(cell);
+
+		if (strcmp(mapping->key, entry->key) == 0)
+			paths = add_through_store(inventory, entry, mapping->store, paths);
+	}
+	if (paths == NIL && inventory->near != NULL &&
+		directory_cache_is_apart(entry, inventory->near))
+		return;
+	forboth(cell, inventory->servers, store, inventory->stores)
+	{
+		if (strcmp(lake_table_key(lfirst(cell), entry->options), entry->key) == 0)
+			paths = add_through_store(inventory, entry, lfirst(store), paths);
+	}
+	if (paths != NIL)
+		return;
+	if (!try_store(inventory, entry, linitial(inventory->stores)))
+		guess_location(entry);
+	inventory->tables = lappend(inventory->tables, entry);
+}
+
+/* Returns NULL for a row that is not a table. */
+static KnownTable *
+make_hosted_table(const HostedHeap *heap, const LakeServerOptions *catalog,
+				  HeapTuple tuple)
+{
+	const char *type = hosted_heap_text(heap, tuple, HOSTED_ICEBERG_TYPE);
+	const char *location = hosted_heap_text(heap, tuple, HOSTED_METADATA_LOCATION);
+	LakeServerOptions *server = palloc(sizeof *server);
+	LakeTableOptions *options = palloc0(sizeof *options);
+	KnownTable *known;
+
+	if (location == NULL || (type != NULL && strcmp(type, "TABLE") != 0))
+		return NULL;
+	*server = *catalog;
+	server->catalog_name = hosted_heap_text(heap, tuple, HOSTED_CATALOG_NAME);
+	options->name_space = hosted_heap_text(heap, tuple, HOSTED_TABLE_NAMESPACE);
+	options->table = hosted_heap_text(heap, tuple, HOSTED_TABLE_NAME);
+	known = known_table_make(NULL, server, options, NULL);
+	known->description = psprintf("%s of catalog \"%s\"", known->description,
+								  name_from_lake(server->catalog_name));
+	known->metadata_location = location;
+	return known;
+}
+
+static List *
+scan_catalog(const HostedHeap *heap, const LakeServerOptions *catalog,
+			 Snapshot snapshot)
+{
+	SysScanDesc scan = systable_beginscan(heap->rel, InvalidOid, false,
+										  snapshot, 0, NULL);
+	List	   *tables = NIL;
+	HeapTuple	tuple;
+
+	while ((tuple = systable_getnext(scan)) != NULL)
+	{
+		KnownTable *known = make_hosted_table(heap, catalog, tuple);
+
+		if (known != NULL)
+			tables = lappend(tables, known);
+	}
+	systable_endscan(scan);
+	return tables;
+}
+
+static int
+compare_keys(const void *a, const void *b)
+{
+	const KnownTable *left = lfirst((const ListCell *) a);
+	const KnownTable *right = lfirst((const ListCell *) b);
+
+	return strcmp(left->key, right->key);
+}
+
+/*
+ * An entry whose deletion may still roll back, or that older snapshots can see,
+ * still needs its files.  Those are the rows that VACUUM would keep.
+ */
+static List *
+find_invisible_entries(const HostedHeap *heap, const LakeServerOptions *catalog,
+					   List *visible)
+{
+	List	   *readers = NIL;
+	SnapshotData snapshot = {0};
+	ListCell   *cell;
+
+	if (visible != NIL)
+		qsort(list_head(visible), list_length(visible), sizeof(ListCell),
+			  compare_keys);
+	InitNonVacuumableSnapshot(snapshot, GlobalVisTestFor(heap->rel));
+	foreach(cell, scan_catalog(heap, catalog, &snapshot))
+	{
+		KnownTable *known = lfirst(cell);
+
+		if (visible != NIL &&
+			bsearch(cell, list_head(visible), list_length(visible),
+					sizeof(ListCell), compare_keys) != NULL)
+			continue;
+		known->kind = KNOWN_READER;
+		readers = lappend(readers, known);
+	}
+	return readers;
+}
+
+static void
+add_hosted_tables(void *arg)
+{
+	Inventory  *inventory = arg;
+	const LakeServerOptions catalog = {
+		.owner = BOOTSTRAP_SUPERUSERID,
+		.catalog = "hosted",
+		.catalog_schema = inventory->schema
+	};
+	HostedHeap	heap;
+	List	   *tables;
+	ListCell   *cell;
+
+	hosted_heap_open(&heap, &catalog);
+	PushActiveSnapshot(GetLatestSnapshot());
+	tables = scan_catalog(&heap, &catalog, GetActiveSnapshot());
+	tables = list_concat(tables, find_invisible_entries(&heap, &catalog, tables));
+	PopActiveSnapshot();
+	hosted_heap_close(&heap);
+	foreach(cell, tables)
+		add_hosted_table(inventory, lfirst(cell));
+}
+
+/* Does the foreign table add nothing to the entry of a hosted catalog? */
+static bool
+is_plain_mapping(const Inventory *inventory, Relation rel, HeapTuple tuple)
+{
+	Form_pg_foreign_table form = (Form_pg_foreign_table) GETSTRUCT(tuple);
+	bool		is_null;
+	Datum		options = heap_getattr(tuple, Anum_pg_foreign_table_ftoptions,
+									   RelationGetDescr(rel), &is_null);
+	ListCell   *cell;
+
+	if (is_null || !list_member_oid(inventory->hosted_oids, form->ftserver))
+		return false;
+	foreach(cell, untransformRelOptions(options))
+	{
+		const char *name = lfirst_node(DefElem, cell)->defname;
+
+		if (strcmp(name, "metadata_location") == 0 || strcmp(name, "path_map") == 0)
+			return false;
+	}
+	return true;
+}
+
+static void
+add_foreign_table(void *arg)
+{
+	Inventory  *inventory = arg;
+	Oid			server_oid = GetForeignTable(inventory->relid)->serverid;
+	LakeServerOptions *server = palloc(sizeof *server);
+	LakeTableOptions *options = palloc0(sizeof *options);
+	KnownTable *known;
+
+	options_get_server(server_oid, server);
+	options_get_table(inventory->relid, options);
+	known = known_table_make(lake_store_create(server, options), server,
+							 options, NULL);
+	known->description = psprintf("foreign table \"%s.%s\"",
+								  get_namespace_name(get_rel_namespace(inventory->relid)),
+								  get_rel_name(inventory->relid));
+	known->metadata_location = options->metadata_location;
+	if (known->metadata_location == NULL && is_hosted(server))
+	{
+		if (options->path_map != NULL)
+			inventory->remapped = lappend(inventory->remapped, known);
+		return;
+	}
+	if (known->metadata_location == NULL)
+	{
+		server_check_catalog(GetForeignServer(server_oid), server);
+		known->metadata_location =
+			file_catalog_find(lake_arena_of(CurrentMemoryContext), known->store,
+							  server->warehouse, options->name_space,
+							  options->table);
+	}
+	if (known->metadata_location == NULL)
+		return;
+	/* a file catalog can also show, read-only, a table of another catalog */
+	if (options->metadata_location != NULL ||
+		location_name(known->metadata_location)[0] != 'v')
+		known->kind = KNOWN_READER;
+	if (!try_store(inventory, known, known->store))
+		guess_location(known);
+	inventory->tables = lappend(inventory->tables, known);
+}
+
+static void
+add_foreign_tables(Inventory *inventory)
+{
+	Relation	rel = table_open(ForeignTableRelationId, AccessShareLock);
+	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
+	HeapTuple	tuple;
+
+	while ((tuple = systable_getnext(scan)) != NULL)
+	{
+		Form_pg_foreign_table form = (Form_pg_foreign_table) GETSTRUCT(tuple);
+
+		/* a foreign table that leads nowhere needs no files */
+		inventory->relid = form->ftrelid;
+		if (list_member_oid(inventory->server_oids, form->ftserver) &&
+			!is_plain_mapping(inventory, rel, tuple))
+			(void) lake_try(add_foreign_table, inventory);
+	}
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+}
+
+static void
+find_servers(Inventory *inventory)
+{
+	Relation	rel = table_open(ForeignServerRelationId, AccessShareLock);
+	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
+	HeapTuple	tuple;
+
+	while ((tuple = systable_getnext(scan)) != NULL)
+	{
+		Form_pg_foreign_server form = (Form_pg_foreign_server) GETSTRUCT(tuple);
+		LakeServerOptions *server;
+
+		if (!is_lake_server(form->oid))
+			continue;
+		server = palloc(sizeof *server);
+		options_get_server(form->oid, server);
+		inventory->server_oids = lappend_oid(inventory->server_oids, form->oid);
+		if (!is_hosted(server))
+			continue;
+		inventory->hosted_oids = lappend_oid(inventory->hosted_oids, form->oid);
+		inventory->servers = lappend(inventory->servers, server);
+	}
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+}
+
+static List *
+list_tables(const LakeServerOptions *server, const KnownTable *near)
+{
+	Inventory	inventory = {.near = near, .servers = list_make1((void *) server)};
+	List	   *schemas = list_make1(makeString("lake"));
+	ListCell   *cell;
+
+	inventory.scratch = AllocSetContextCreate(CurrentMemoryContext,
+											  "lake known table",
+											  ALLOCSET_SMALL_SIZES);
+	find_servers(&inventory);
+	add_foreign_tables(&inventory);
+	foreach(cell, inventory.servers)
+	{
+		const LakeServerOptions *other = lfirst(cell);
+
+		inventory.stores = lappend(inventory.stores,
+								   lake_store_create(other, NULL));
+		schemas = list_append_unique(schemas,
+									 makeString(pstrdup(other->catalog_schema)));
+	}
+	foreach(cell, schemas)
+	{
+		ErrorData  *error;
+
+		/* class 42 means that the schema holds no catalog */
+		inventory.schema = strVal(lfirst(cell));
+		error = lake_try(add_hosted_tables, &inventory);
+		if (error != NULL && ERRCODE_TO_CATEGORY(error->sqlerrcode) !=
+			ERRCODE_SYNTAX_ERROR_OR_ACCESS_RULE_VIOLATION)
+			ReThrowError(error);
+	}
+	MemoryContextDelete(inventory.scratch);
+	return inventory.tables;
+}
+
+List *
+known_tables_list(const LakeServerOptions *server)
+{
+	return list_tables(server, NULL);
+}
+
+List *
+known_tables_near(const KnownTable *table)
+{
+	return list_tables(table->server, table);
+}

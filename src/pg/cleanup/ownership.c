@@ -1,0 +1,431 @@
+/*
+ * Checks that a table is the only owner of its directories.
+ *
+ * Iceberg has no record of who uses a file, so we look for evidence of another
+ * owner: in the catalogs of this database, in the directories around the table,
+ * and in the metadata files next to its own.  The same evidence prevents placing
+ * a table and deleting files.  The store is only listed and read.
+ */
+#include "postgres.h"
+
+#include "catalog/pg_extension.h"
+#include "commands/extension.h"
+#include "storage/lmgr.h"
+
+#include "iceberg/iceberg.h"
+#include "iceberg/maintenance/table_traces.h"
+#include "pg/cleanup/ownership.h"
+#include "server/server_int.h"
+
+/* how far a failed commit can be from the winning commit, or from its retry */
+#define RETRY_WINDOW_MS (10 * 60 * 1000)
+
+static LakeArena *
+current_arena(void)
+{
+	return lake_arena_of(CurrentMemoryContext);
+}
+
+void
+ownership_lock(OwnershipLock purpose)
+{
+	static const LOCKMODE modes[] = {
+		[OWNERSHIP_PLACE] = ExclusiveLock,
+		[OWNERSHIP_ADOPT] = RowExclusiveLock,
+		[OWNERSHIP_DELETE] = ShareLock
+	};
+
+	LockDatabaseObject(ExtensionRelationId, get_extension_oid("lakefdw", false),
+					   purpose == OWNERSHIP_PLACE ? 1 : 2, modes[purpose]);
+}
+
+/* ---- evidence: each function returns a sentence for a DETAIL, or NULL ---- */
+
+static bool
+is_other_owner(const KnownTable *table, const KnownTable *other)
+{
+	return other->kind != KNOWN_READER && strcmp(table->key, other->key) != 0;
+}
+
+static const char *
+find_overlap(const KnownTable *table, const KnownTable *other)
+{
+	ListCell   *own;
+	ListCell   *cell;
+
+	if (!is_other_owner(table, other))
+		return NULL;
+	foreach(own, table->directories)
+	{
+		foreach(cell, other->directories)
+		{
+			if (strcmp(lfirst(own), lfirst(cell)) == 0)
+				return psprintf("It shares a directory with %s.",
+								other->description);
+			if (path_is_below(lfirst(own), lfirst(cell)))
+				return psprintf("It is inside a directory of %s.",
+								other->description);
+			if (path_is_below(lfirst(cell), lfirst(own)))
+				return psprintf("It contains a directory of %s.",
+								other->description);
+		}
+	}
+	return NULL;
+}
+
+static const char *
+canonical_metadata(const KnownTable *table)
+{
+	return table->metadata_directory == NULL ? NULL :
+		lake_store_canonical(table->store, current_arena(),
+							 table->metadata_directory);
+}
+
+static const char *
+describe_root(const TableRoot *root)
+{
+	return root == NULL ? NULL :
+		psprintf("Directory \"%s\" holds another table, in %s format.",
+				 name_from_lake(root->path), root->format);
+}
+
+static const char *
+find_enclosing_table(const KnownTable *table, const char *directory)
+{
+	return describe_root(table_root_above(current_arena(), table->store,
+										  directory, table->root,
+										  canonical_metadata(table)));
+}
+
+static bool
+is_other_uuid(const char *a, const char *b)
+{
+	return a != NULL && b != NULL && pg_strcasecmp(a, b) != 0;
+}
+
+static const char *
+find_other_uuid(const KnownTable *table, const MetadataFile *file)
+{
+	if (!is_other_uuid(table->uuid, file->table_uuid))
+		return NULL;
+	return psprintf("Metadata file \"%s\" belongs to another table, with UUID %s.",
+					name_from_lake(file->location),
+					name_from_lake(file->table_uuid));
+}
+
+/*
+ * Claiming the catalog declares that earlier writers are gone.  We do not believe
+ * that of a database of this cluster whose history has diverged from ours.
+ */
+static const char *
+find_other_database(const KnownTable *table, const LakeTable *head,
+					const MetadataFile *file, int64 claimed_ms)
+{
+	const char *database;
+
+	if (file->writer_id == 0 || file->writer_id == table->store->writer_id)
+		return NULL;
+	database = catalog_identity_find_database(file->writer_id);
+	if (file->updated_ms <= claimed_ms &&
+		(database == NULL || head == NULL || file->is_ancestor))
+		return NULL;
+	return psprintf("Metadata file \"%s\" was written by %s.",
+					name_from_lake(file->location),
+					database == NULL ? "another database" :
+					psprintf("database \"%s\"", database));
+}
+
+/* ---- deleting ---- */
+
+static void
+refuse_deletion(const KnownTable *table, const char *evidence, const char *hint)
+{
+	if (evidence == NULL)
+		return;
+	ereport(ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("cannot delete files of %s because they may have another owner",
+					table->description),
+			 errdetail_internal("%s", evidence),
+			 hint == NULL ? 0 : errhint("%s", hint)));
+}
+
+static void
+refuse_other_catalog(const KnownTable *table, const MetadataFile *file)
+{
+	refuse_deletion(table,
+					psprintf("Metadata file \"%s\" belongs to %s.",
+							 name_from_lake(file->location),
+							 file->is_file_catalog ? "a file catalog" :
+							 "another catalog"),
+					"If the table has left that catalog, commit to it here, then delete that catalog's metadata files.");
+}
+
+/* Returns the table's latest committed metadata, or NULL if it was dropped. */
+static const LakeTable *
+open_head(const KnownTable *table)
+{
+	const char *location = NULL;
+
+	if (table->kind == KNOWN_HOSTED && table->options != NULL)
+		location = hosted_catalog_latest(table->server,
+										 table->options->name_space,
+										 table->options->table);
+	if (location == NULL)
+		location = table->metadata_location;
+	return location == NULL ? NULL :
+		metadata_cache_open(table->store, location, CurrentMemoryContext);
+}
+
+/*
+ * Nothing builds on a failed commit.  A version that follows one of strays, the
+ * readers outside our history, shows that some catalog accepted that one.
+ */
+static bool
+follows_stray(const LakeTable *version, List *strays)
+{
+	size_t		count;
+	const IcebergMetadataLogEntry *log = iceberg_metadata_log(current_arena(),
+															  version, &count);
+	ListCell   *cell;
+
+	foreach(cell, strays)
+	{
+		const KnownTable *stray = lfirst(cell);
+
+		if (count > 0 && strcmp(location_name(log[count - 1].file),
+								location_name(stray->metadata_location)) == 0)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * A file outside the history looks the same whether its commit to our catalog
+ * failed or its commit to another catalog succeeded.  We assume the former only if
+ * another engine did commit to our catalog at about that time.  A plain copy of one
+ * of our versions is not a commit at all.
+ */
+static bool
+is_leftover(const MetadataFile *stray, const MetadataFile *files, size_t count)
+{
+	for (const MetadataFile *file = files; file < files + count; file++)
+	{
+		int64		distance = llabs(file->updated_ms - stray->updated_ms);
+
+		if (file->is_ancestor &&
+			((distance == 0 && file->size == stray->size) ||
+			 (file->writer_id == 0 && file->version >= stray->version &&
+			  distance <= RETRY_WINDOW_MS)))
+			return true;
+	}
+	return false;
+}
+
+/* Adds a reader for a file outside the history, unless the file is incomplete. */
+static List *
+add_stray(const KnownTable *table, List *strays, const MetadataFile *file,
+		  bool is_after_claim, bool is_explained)
+{
+	MemoryContext scratch = AllocSetContextCreate(CurrentMemoryContext,
+												  "lake stray metadata",
+												  ALLOCSET_SMALL_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(scratch);
+	const LakeTable *version = metadata_open_if_valid(table->store, file->location);
+	bool		is_valid = version != NULL;
+	KnownTable *stray;
+
+	if (is_valid && ((table->kind != KNOWN_HOSTED && file->is_numbered) ||
+					 (is_after_claim && follows_stray(version, strays))))
+		refuse_other_catalog(table, file);
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(scratch);
+	if (!is_valid)
+		return strays;
+	stray = known_reader_make(table->store, file->location);
+	stray->may_be_current = file->is_numbered && is_after_claim && !is_explained;
+	return lappend(strays, stray);
+}
+
+/* Returns readers for the files of other engines outside the table's history. */
+static List *
+check_metadata_files(const KnownTable *table)
+{
+	size_t		count;
+	MetadataFile *files = iceberg_list_metadata_files(current_arena(), table->store,
+													  table->metadata_directory,
+													  &count);
+
+	/* read after the listing, so that concurrent commits are in its log */
+	const LakeTable *head = open_head(table);
+	int64		claimed_ms = catalog_identity_takeover_ms();
+	bool		is_hosted = table->kind == KNOWN_HOSTED;
+	List	   *strays = NIL;
+
+	if (head != NULL)
+		iceberg_mark_history(current_arena(), table->store, head, files, count);
+	for (MetadataFile *file = files; file < files + count; file++)
+	{
+		refuse_deletion(table, find_other_uuid(table, file),
+						"If that table was dropped, delete its metadata files.");
+		refuse_deletion(table, find_other_database(table, head, file, claimed_ms),
+						"Drop or shut down the other database, then call lake.claim_catalog().");
+		if (is_hosted && file->is_file_catalog)
+			refuse_other_catalog(table, file);
+		if (file->is_file_catalog || (is_hosted && file->writer_id != 0))
+			continue;
+		if (head != NULL && !file->is_ancestor)
+			strays = add_stray(table, strays, file, file->updated_ms > claimed_ms,
+							   is_leftover(file, files, count));
+	}
+	/* a dropped table may live on elsewhere, at its newest version */
+	if (head == NULL && count > 0)
+		return list_make1(known_reader_make(table->store,
+											files[count - 1].location));
+	return strays;
+}
+
+List *
+ownership_check(const KnownTable *table, List *known)
+{
+	ListCell   *cell;
+
+	catalog_identity_check();
+	foreach(cell, known)
+		refuse_deletion(table, find_overlap(table, lfirst(cell)), NULL);
+	foreach(cell, table->directories)
+		refuse_deletion(table, find_enclosing_table(table, lfirst(cell)), NULL);
+	if (table->metadata_directory == NULL)
+		return NIL;
+	return check_metadata_files(table);
+}
+
+void
+ownership_check_stray(const KnownTable *table, const KnownTable *stray)
+{
+	if (stray->may_be_current)
+		refuse_deletion(table,
+						psprintf("Metadata file \"%s\" may be the current version in another catalog.",
+								 name_from_lake(stray->metadata_location)),
+						"If it is left over from a failed commit, delete it.");
+}
+
+void
+ownership_check_directory(const KnownTable *table, List *known,
+						  const char *directory)
+{
+	ListCell   *cell;
+
+	foreach(cell, known)
+	{
+		const KnownTable *other = lfirst(cell);
+
+		if (is_other_owner(table, other) &&
+			known_table_contains(other, directory))
+			refuse_deletion(table, psprintf("The file is in a directory of %s.",
+											other->description), NULL);
+	}
+	refuse_deletion(table, find_enclosing_table(table, directory), NULL);
+}
+
+/* ---- placing ---- */
+
+static void
+refuse_placement(const KnownTable *table, const char *evidence)
+{
+	if (evidence == NULL)
+		return;
+	ereport(ERROR,
+			(errcode(ERRCODE_INVALID_OBJECT_DEFINITION),
+			 errmsg("location of %s overlaps another table", table->description),
+			 errdetail_internal("%s", evidence),
+			 errhint("Every table needs directories of its own.")));
+}
+
+static bool
+is_same_table(const KnownTable *table, const KnownTable *other)
+{
+	return other->root != NULL && strcmp(table->root, other->root) == 0 &&
+		!is_other_uuid(table->uuid, other->uuid);
+}
+
+void
+placement_check(const KnownTable *table, List *known)
+{
+	ListCell   *cell;
+
+	foreach(cell, known)
+	{
+		if (!is_same_table(table, lfirst(cell)))
+			refuse_placement(table, find_overlap(table, lfirst(cell)));
+	}
+	foreach(cell, table->directories)
+	{
+		const char *directory = lfirst(cell);
+		const char *above = directory;
+
+		/* an existing table may also be published in another format */
+		if (table->metadata_location != NULL &&
+			strcmp(directory, table->root) == 0)
+			above = location_parent(current_arena(), directory);
+		refuse_placement(table, find_enclosing_table(table, above));
+		refuse_placement(table,
+						 describe_root(table_root_below(current_arena(),
+														table->store, directory,
+														table->root,
+														canonical_metadata(table))));
+	}
+}
+
+/* Such a directory would make its parent look like a table of that format. */
+static void
+check_reserved_names(const KnownTable *table)
+{
+	for (int i = 0; i < OTHER_FORMATS; i++)
+	{
+		if (strstr(psprintf("%s/", table->root),
+				   psprintf("/%s/", other_formats[i].mark)) != NULL)
+			refuse_placement(table,
+							 psprintf("Directories named \"%s\" belong to %s tables.",
+									  other_formats[i].mark,
+									  other_formats[i].name));
+	}
+}
+
+void
+placement_check_new(const KnownTable *table, List *known)
+{
+	KnownTable	new_table = *table;
+	const MetadataFile *files;
+	size_t		count;
+
+	/* until it has a UUID, it differs from every table that has one */
+	if (new_table.uuid == NULL)
+		new_table.uuid = "";
+	check_reserved_names(table);
+	placement_check(&new_table, known);
+	files = iceberg_list_metadata_files(current_arena(), table->store,
+										table->metadata_directory, &count);
+	for (size_t i = 0; i < count; i++)
+	{
+		/* a file catalog resolves concurrent creation of a table itself */
+		if (table->kind != KNOWN_FILE || !files[i].is_file_catalog)
+			refuse_placement(table, find_other_uuid(&new_table, &files[i]));
+	}
+}
+
+bool
+placement_add_properties(KnownTable *table, int count,
+						 const char *const *properties)
+{
+	bool		found = false;
+
+	for (int i = 0; i < count; i++)
+	{
+		if (!iceberg_is_path_property(properties[2 * i]))
+			continue;
+		known_table_add_directory(table, properties[2 * i + 1]);
+		found = true;
+	}
+	return found;
+}

@@ -1,0 +1,504 @@
+/*
+ * CREATE FOREIGN TABLE ... OPTIONS (create_if_missing 'true', ...): the lake table
+ * comes with its foreign table.
+ *
+ * The options are orders, not state (decisions 5.2): what was ordered is done
+ * once, at the end of the statement, and nothing of it is kept but the field ids
+ * of columns.  The first metadata file is written at once, and the catalog's row
+ * is one of the transaction: ROLLBACK takes it back, and the file with it.  In a
+ * file catalog the file is the table: others see it, empty, before the transaction
+ * commits.
+ */
+#include "fdw/staged_int.h"
+
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/pg_authid.h"
+#include "catalog/pg_foreign_table.h"
+#include "commands/defrem.h"
+#include "lib/ilist.h"
+#include "miscadmin.h"
+#include "nodes/parsenodes.h"
+#include "utils/acl.h"
+#include "utils/builtins.h"
+#include "utils/jsonb.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
+#include "utils/snapmgr.h"
+
+#include "pg/commands/ddl.h"
+#include "iceberg/iceberg.h"
+#include "iceberg/maintenance/table_traces.h"
+#include "catalogs/file_catalog.h"
+#include "pg/util/compat.h"
+#include "pg/cleanup/ownership.h"
+
+/* what the options ask for; strings are UTF-8, NULL: not said */
+typedef struct CreateOrder
+{
+	bool		is_given;		/* create_if_missing 'true' */
+	bool		has_orders;		/* any of the other options */
+	const char *partition_by;
+	const char *sort_by;
+	const char *location;
+	int			format_version; /* 0: not specified */
+	int			property_count; /* pairs */
+	const char **properties;
+} CreateOrder;
+
+/* names of the options, which go once they have been acted on */
+static const char *const order_names[] = {
+	"create_if_missing", "partition_by", "sort_by", "location",
+	"format_version", "properties"
+};
+
+/* ---- files of tables that do not come to be ---- */
+
+typedef struct CreatedFile
+{
+	dlist_node	node;
+	int			nest_level;		/* whose end takes it away */
+	LakeStore  *store;
+	const char *version;		/* path in a file catalog; NULL: in another */
+} CreatedFile;
+
+/* in TopTransactionContext, newest first */
+static dlist_head created_files = DLIST_STATIC_INIT(created_files);
+
+static void
+remove_file(const CreatedFile *file)
+{
+	if (file->version != NULL)
+		(void) file->store->ops->remove(file->store, file->version);
+	(void) put_set_remove_published(file->store->puts, 1);
+}
+
+static void
+forget_files(XactEvent event, void *arg)
+{
+	dlist_iter	iter;
+
+	/* nobody would know of the files when ROLLBACK PREPARED comes */
+	if (event == XACT_EVENT_PRE_PREPARE && !dlist_is_empty(&created_files))
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot PREPARE a transaction that has made lake tables")));
+	if (event == XACT_EVENT_ABORT)
+	{
+		dlist_foreach(iter, &created_files)
+			remove_file(dlist_container(CreatedFile, node, iter.cur));
+	}
+	if (event == XACT_EVENT_ABORT || event == XACT_EVENT_COMMIT)
+		dlist_init(&created_files);
+}
+
+static void
+end_subtransaction(SubXactEvent event, SubTransactionId id,
+				   SubTransactionId parent, void *arg)
+{
+	int			nest_level = GetCurrentTransactionNestLevel();
+	dlist_mutable_iter iter;
+
+	if (event != SUBXACT_EVENT_ABORT_SUB && event != SUBXACT_EVENT_COMMIT_SUB)
+		return;
+	dlist_foreach_modify(iter, &created_files)
+	{
+		CreatedFile *file = dlist_container(CreatedFile, node, iter.cur);
+
+		if (file->nest_level < nest_level)
+			continue;
+		file->nest_level = nest_level - 1;
+		if (event == SUBXACT_EVENT_COMMIT_SUB)
+			continue;
+		remove_file(file);
+		dlist_delete(&file->node);
+	}
+}
+
+/* store: one that lives as long as the transaction */
+static CreatedFile *
+begin_file(LakeStore *store)
+{
+	static bool is_registered = false;
+	CreatedFile *file;
+
+	if (!is_registered)
+	{
+		RegisterXactCallback(forget_files, NULL);
+		RegisterSubXactCallback(end_subtransaction, NULL);
+	}
+	is_registered = true;
+	file = MemoryContextAllocZero(TopTransactionContext, sizeof *file);
+	file->nest_level = GetCurrentTransactionNestLevel();
+	file->store = store;
+	store->puts = put_set_create(lake_arena_of(TopTransactionContext));
+	dlist_push_head(&created_files, &file->node);
+	return file;
+}
+
+/* ---- the order ---- */
+
+bool
+is_creation_option(const char *name)
+{
+	for (int i = 0; i < lengthof(order_names); i++)
+	{
+		if (strcmp(order_names[i], name) == 0)
+			return true;
+	}
+	return false;
+}
+
+static void
+read_order(Oid relid, CreateOrder *order)
+{
+	ListCell   *cell;
+
+	memset(order, 0, sizeof *order);
+	foreach(cell, GetForeignTable(relid)->options)
+	{
+		DefElem    *option = lfirst(cell);
+		char	   *value = defGetString(option);
+
+		if (!is_creation_option(option->defname))
+			continue;
+		order->has_orders |= strcmp(option->defname, "create_if_missing") != 0;
+		if (strcmp(option->defname, "create_if_missing") == 0)
+			order->is_given = defGetBoolean(option);
+		else if (strcmp(option->defname, "partition_by") == 0)
+			order->partition_by = name_to_lake(value);
+		else if (strcmp(option->defname, "sort_by") == 0)
+			order->sort_by = name_to_lake(value);
+		else if (strcmp(option->defname, "location") == 0)
+			order->location = name_to_lake(value);
+		else if (strcmp(option->defname, "format_version") == 0)
+			order->format_version = pg_strtoint32(value);
+		else
+			order->properties =
+				properties_from_json(DirectFunctionCall1(jsonb_in,
+														 CStringGetDatum(value)),
+									 &order->property_count);
+	}
+	if (order->has_orders && !order->is_given)
+		ereport(ERROR,
+				(errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
+				 errmsg("options that say how a lake table is made need \"create_if_missing\"")));
+}
+
+/* ---- the table ---- */
+
+static LakeSchema *
+make_schema(LakeArena *arena, Relation rel)
+{
+	TupleDesc	desc = RelationGetDescr(rel);
+	LakeSchema *schema = lake_alloc(arena, sizeof *schema);
+
+	schema->fields = lake_alloc_array(arena, desc->natts + 1,
+									  sizeof *schema->fields);
+	for (int i = 0; i < desc->natts; i++)
+	{
+		Form_pg_attribute attribute = TupleDescAttr(desc, i);
+		LakeField  *field = &schema->fields[schema->field_count];
+		const char *name;
+		int32		id;
+
+		if (attribute->attisdropped ||
+			compat_is_virtual_generated(attribute))
+			continue;
+		options_get_column(RelationGetRelid(rel), attribute->attnum, &name,
+						   &id);
+		if (id >= 0 && id != schema->field_count + 1)
+			ereport(ERROR,
+					errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+					errmsg("column \"%s\" of a new lake table cannot have field id %d",
+						   NameStr(attribute->attname), id),
+					errdetail("Field ids are assigned in column order."));
+		field->name = name != NULL ? name :
+			name_to_lake(NameStr(attribute->attname));
+		field->required = attribute->attnotnull;
+		field->type = typemap_lake_type(arena, attribute->atttypid,
+										attribute->atttypmod,
+										NameStr(attribute->attname));
+		schema->field_count++;
+	}
+	return schema;
+}
+
+/*
+ * The directory name ends in a random suffix, so that a table never shares it
+ * with a dropped or renamed table, a namespace, or a table of another catalog.
+ */
+static const char *
+default_location(LakeArena *arena, const LakeServerOptions *server,
+				 const LakeTableOptions *table)
+{
+	uint64		suffix;
+
+	if (server->warehouse == NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
+				 errmsg("the server has no warehouse to make lake tables in"),
+				 errhint("Set the server's option warehouse, or the option location.")));
+	if (!pg_strong_random(&suffix, sizeof suffix))
+		elog(ERROR, "could not generate a random number");
+	return lake_printf(arena, "%s-%016llx",
+					   catalog_default_place(arena, server->warehouse,
+											 table->name_space, table->table),
+					   (unsigned long long) suffix);
+}
+
+static const char *
+trimmed(LakeArena *arena, const char *location)
+{
+	size_t		len = strlen(location);
+
+	while (len > 1 && location[len - 1] == '/')
+		len--;
+	return lake_strndup(arena, location, len);
+}
+
+static CreatedFile *
+make_store(Relation rel)
+{
+	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
+	CreatedFile *file =
+		begin_file(lake_writing_store(GetForeignServerIdByRelId(RelationGetRelid(rel)),
+								  rel->rd_rel->relowner));
+
+	MemoryContextSwitchTo(caller);
+	return file;
+}
+
+static bool
+is_in_file_catalog(const LakeServerOptions *server)
+{
+	return strcmp(server->catalog, "file") == 0;
+}
+
+/*
+ * Gives the table its first version, unless somebody else has just made it.  There
+ * is no hint yet, which nobody needs and a ROLLBACK would leave behind.
+ */
+static void
+name_first_version(CreatedFile *file, const char *location,
+				   const char *metadata)
+{
+	static const FileVersion none;
+	const FileCommit first = {.metadata = metadata};
+	LakeArena  *arena = lake_arena_of(TopTransactionContext);
+	FileVersion version;
+
+	if (file_catalog_swap(arena, file->store, location, &none, &first,
+						  &version) == FILE_UNCHANGED)
+		file->version = lake_store_path(file->store, arena, version.location);
+}
+
+/* Rejects a table that could not be written to, before it becomes visible. */
+static const LakeTable *
+check_new_table(LakeStore *store, const char *metadata_location,
+				const CreateOrder *order)
+{
+	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+	const LakeTable *table = lake_format()->open(arena, store,
+												 metadata_location);
+
+	iceberg_check_property_changes(arena, store, table, order->property_count,
+								   order->properties);
+	(void) lake_format()->write_options(arena, table);
+	return table;
+}
+
+/*
+ * Checks the directories of the new table before anything is written there.
+ *
+ * Reading every known table is slow in a large catalog.  A directory with a random
+ * name can only overlap a table that encloses its parent, and that has been ruled
+ * out if the parent already holds a table.
+ */
+static void
+check_location(KnownTable *table, const CreateOrder *order, const char *location)
+{
+	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+	bool		has_sibling = false;
+
+	known_table_locate(table, location);
+	if (placement_add_properties(table, order->property_count, order->properties))
+		ownership_lock(OWNERSHIP_PLACE);
+	else if (order->location == NULL && table->kind == KNOWN_HOSTED)
+		has_sibling = table_root_below(arena, table->store,
+									   location_parent(arena, table->root),
+									   NULL, NULL) != NULL;
+	placement_check_new(table,
+						has_sibling ? NIL : known_tables_near(table));
+}
+
+/* writes the first metadata file and adds the table to the catalog */
+static void
+make_lake_table(Relation rel, const CreateOrder *order,
+				const LakeServerOptions *server,
+				const LakeTableOptions *options)
+{
+	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+	CreatedFile *file = make_store(rel);
+	LakeStore  *store = file->store;
+	bool		in_files = is_in_file_catalog(server);
+	TableCreation creation = {
+		.location = in_files ?
+		file_catalog_place(arena, store, server->warehouse,
+						   options->name_space, options->table) :
+		trimmed(arena, order->location != NULL ? order->location :
+				default_location(arena, server, options)),
+		.format_version = order->format_version != 0 ? order->format_version : 2,
+		.schema = make_schema(arena, rel),
+		.partition_by = order->partition_by,
+		.sort_by = order->sort_by,
+		.property_count = order->property_count,
+		.properties = order->properties,
+		.hidden_name = in_files
+	};
+	HostedTable row = {
+		.name_space = options->name_space,
+		.name = options->table,
+		.type = "TABLE"
+	};
+	KnownTable *known = known_table_make(store, server, options, NULL);
+
+	for (int i = 0; i < order->property_count && in_files; i++)
+		file_table_check_property(order->properties[2 * i]);
+	check_location(known, order, creation.location);
+	row.metadata_location = lake_format()->create(arena, store, &creation);
+	known->uuid = check_new_table(store, row.metadata_location, order)->uuid;
+	put_set_publish(store, store->puts);
+	if (in_files)
+		name_first_version(file, creation.location, row.metadata_location);
+	else
+		hosted_catalog_insert(server, &row);
+
+	/* of two concurrent creations, at least one now sees the other's file */
+	placement_check_new(known, NIL);
+}
+
+/* does the catalog have the table by now? */
+static bool
+is_there(Relation rel, const LakeServerOptions *server,
+		 const LakeTableOptions *options)
+{
+	HostedTable row;
+
+	if (is_in_file_catalog(server))
+		return file_catalog_find(lake_arena_of(CurrentMemoryContext),
+								 lake_server_store(GetForeignServerIdByRelId(RelationGetRelid(rel)),
+												   rel->rd_rel->relowner),
+								 server->warehouse, options->name_space,
+								 options->table) != NULL;
+	return hosted_catalog_find(server, options->name_space, options->table,
+							   NULL, &row);
+}
+
+/* An existing table is mapped only if it has the settings that were asked for. */
+static void
+check_existing(Relation rel, const CreateOrder *order,
+			   const LakeTableOptions *options)
+{
+	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+	const LakeSelector current = {LAKE_SELECT_CURRENT};
+	const LakeOpen how = {.selector = &current, .without_columns = true};
+	const TableCreation creation = {
+		.location = order->location == NULL ? NULL :
+		trimmed(arena, order->location),
+		.format_version = order->format_version,
+		.partition_by = order->partition_by,
+		.sort_by = order->sort_by,
+		.property_count = order->property_count,
+		.properties = order->properties
+	};
+	LakeRelation *relation = lake_relation_open(RelationGetRelid(rel), &how);
+	const char *option = iceberg_creation_mismatch(arena, relation->store,
+												   relation->table, &creation);
+
+	if (option != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_DUPLICATE_TABLE),
+				errmsg("lake table \"%s.%s\" already exists and does not match option \"%s\"",
+					   name_from_lake(options->name_space),
+					   name_from_lake(options->table), option),
+				errhint("Omit the option to use the existing table."));
+}
+
+/* ---- the foreign table ---- */
+
+List *
+without_creation_options(List *options)
+{
+	for (int i = 0; i < lengthof(order_names); i++)
+		options = ddl_with_option(options, order_names[i], NULL);
+	return options;
+}
+
+static void
+check_catalog(Oid relid, const CreateOrder *order,
+			  const LakeServerOptions *server,
+			  const LakeTableOptions *options)
+{
+	if (options->metadata_location != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
+				 errmsg("options \"create_if_missing\" and \"metadata_location\" exclude each other")));
+	if (options->selector.kind != LAKE_SELECT_CURRENT)
+		ereport(ERROR,
+				(errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
+				 errmsg("a lake table cannot be made as an old version of itself"),
+				 errhint("Leave out the options snapshot_id, as_of_timestamp and ref.")));
+	server_check_catalog(GetForeignServer(GetForeignServerIdByRelId(relid)),
+						 server);
+	if (order->location != NULL && is_in_file_catalog(server))
+		ereport(ERROR,
+				(errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
+				 errmsg("option \"location\" cannot be given for a table of a file catalog"),
+				 errdetail("Its namespace and name say where it is.")));
+}
+
+bool
+create_lake_table(Oid relid)
+{
+	LakeServerOptions server;
+	LakeTableOptions options;
+	CreateOrder order;
+	Relation	rel;
+	bool		has_columns = get_attname(relid, 1, true) != NULL;
+	List	   *stored = without_creation_options(GetForeignTable(relid)->options);
+
+	read_order(relid, &order);
+	if (order.is_given && ddl_get_option(stored, "schema_changes") == NULL)
+		stored = ddl_with_option(stored, "schema_changes", "lake");
+	ddl_store_table_options(relid, stored);
+	if (!order.is_given)
+		return false;
+	options_get_server(GetForeignServerIdByRelId(relid), &server);
+	options_get_table(relid, &options);
+	check_catalog(relid, &order, &server, &options);
+	properties_check_values(order.property_count, order.properties);
+	rel = table_open(relid, NoLock);
+	if (is_there(rel, &server, &options))
+		check_existing(rel, &order, &options);
+	else
+	{
+		if (!has_columns)
+			ereport(ERROR,
+					(errcode(ERRCODE_INVALID_TABLE_DEFINITION),
+					 errmsg("lake table \"%s.%s\" does not exist and cannot be made without columns",
+							name_from_lake(options.name_space),
+							name_from_lake(options.table))));
+		make_lake_table(rel, &order, &server, &options);
+		/* In a file catalog, another session may have created it first. */
+		if (order.has_orders && is_in_file_catalog(&server))
+			check_existing(rel, &order, &options);
+		if (order.sort_by != NULL)
+			ereport(NOTICE,
+					(errmsg("lakefdw does not sort the rows that it writes"),
+					 errdetail("Option \"sort_by\" sets the table's sort order for other engines.")));
+	}
+	table_close(rel, NoLock);
+	CommandCounterIncrement();
+	return true;
+}

@@ -1,0 +1,421 @@
+/*
+ * The event triggers that find the lake foreign tables a command has affected.
+ *
+ * Unlike a utility hook, an event trigger also works in a session that has not
+ * loaded the library yet.
+ */
+#include "pg/commands/ddl.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/pg_depend.h"
+#include "catalog/pg_type.h"
+#include "commands/event_trigger.h"
+#include "executor/spi.h"
+#include "miscadmin.h"
+#include "storage/lmgr.h"
+#include "utils/acl.h"
+#include "utils/fmgroids.h"
+#include "utils/guc.h"
+#include "utils/lsyscache.h"
+#include "utils/snapmgr.h"
+#include "utils/syscache.h"
+
+#include "fdw/fdw.h"
+#include "pg/commands/import_default.h"
+#include "pg/util/lake_objects.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_ddl_end);
+PG_FUNCTION_INFO_V1(lakefdw_update_foreign_table);
+
+/* ---- one foreign table ---- */
+
+static bool
+has_field_ids(const TableChange *change)
+{
+	for (int i = 0; i < change->column_count; i++)
+	{
+		if (ddl_get_option(change->after.columns[i].options, "field_id") != NULL)
+			return true;
+	}
+	return false;
+}
+
+/* Gives the columns that the command added the write-defaults of their fields. */
+static void
+import_defaults(const TableChange *change)
+{
+	for (int i = 0; i < change->column_count; i++)
+	{
+		const LakeField *field = change->after.columns[i].field;
+
+		if (field != NULL && !change->before.columns[i].is_stored)
+			import_column_default(change->relid, i + 1, field);
+	}
+}
+
+/*
+ * A plain declaration is not checked, since the lake table may be created later.
+ * The lake is not accessed for a restored one; see is_restore_step.
+ */
+static void
+table_created(Oid relid, const CreateStmt *statement, CommandId start)
+{
+	bool		is_checked = create_lake_table(relid);
+	TableChange *change = ddl_read_change(relid, start);
+	List	   *columns = NIL;
+
+	if (change->column_count == 0 && statement->tableElts == NIL &&
+		statement->inhRelations == NIL)
+		import_columns(relid);
+	else if (is_checked || has_field_ids(change))
+	{
+		ddl_bind(change);
+		if (is_checked)
+			columns = ddl_check_change(change);
+		ddl_record_binding(change);
+		ddl_check_rows(change, columns);
+	}
+	else if (check_function_bodies)
+		ddl_bind(change);
+	import_defaults(change);
+}
+
+static void
+reject_creation_options(const TableChange *change)
+{
+	ListCell   *cell;
+
+	foreach(cell, change->after.options)
+	{
+		const char *name = lfirst_node(DefElem, cell)->defname;
+
+		if (is_creation_option(name) &&
+			ddl_sets_option(change->before.options, change->after.options, name))
+			ereport(ERROR,
+					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("option \"%s\" can only be specified in CREATE FOREIGN TABLE",
+						   name),
+					strcmp(name, "properties") != 0 ? 0 :
+					errhint("Use lake.set_properties() to change table properties."));
+	}
+}
+
+/*
+ * PostgreSQL would rewrite a heap table.  Dumps are not affected, since they
+ * declare generated columns in CREATE FOREIGN TABLE.
+ */
+static void
+reject_new_generation(const TableChange *change)
+{
+	const ColumnDefinition *column = ddl_newly_generated(change);
+
+	if (column != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot add or change stored generated column \"%s\" of foreign table \"%s\"",
+					   column->key.attribute, change->name),
+				errdetail("The values in the lake table would not be recomputed."),
+				errhint("Set the values with UPDATE on an ordinary column, then recreate the foreign table with the generated column."));
+}
+
+/*
+ * A dump sets options and NOT NULL one column at a time, before the catalog's
+ * rows are loaded, and they must be restored exactly as they were.  Dumps turn
+ * off check_function_bodies to defer checks of this kind.
+ */
+static bool
+is_restore_step(const TableChange *change)
+{
+	if (check_function_bodies || ddl_changes_row_type(change) ||
+		!equal(change->before.options, change->after.options))
+		return false;
+	for (int i = 0; i < change->column_count; i++)
+	{
+		const ColumnDefinition *before = &change->before.columns[i];
+		const ColumnDefinition *after = &change->after.columns[i];
+
+		if ((before->not_null && !after->not_null) ||
+			(before->options != NIL && !equal(before->options, after->options)))
+			return false;
+	}
+	return true;
+}
+
+/* Needs no lock.  Returns InvalidOid if the relation has been dropped. */
+static Oid
+relation_owner(Oid relid)
+{
+	return GetSysCacheOid1(RELOID, Anum_pg_class_relowner,
+						   ObjectIdGetDatum(relid));
+}
+
+/*
+ * A scan runs the checks of domains that the table's owner has chosen, so changing
+ * a type must not make anybody else scan the table.  PostgreSQL rejects such a
+ * change if any heap table uses the type.
+ */
+static void
+check_may_scan(const TableChange *change)
+{
+	if (relation_owner(change->relid) != GetUserId())
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot alter a type that foreign table \"%s\" uses",
+					   change->name),
+				errdetail("The rows of the table would have to be checked, but it is owned by another role."));
+}
+
+/* in_column_type: has a composite type that the table uses been changed? */
+static void
+table_altered(Oid relid, CommandId start, bool in_column_type)
+{
+	TableChange *change = ddl_read_change(relid, start);
+	bool		is_changed = ddl_changes_definition(change);
+	List	   *columns;
+
+	reject_new_generation(change);
+	if (!in_column_type && (!is_changed || is_restore_step(change)))
+		return;
+	reject_creation_options(change);
+	ddl_bind(change);
+	columns = ddl_check_change(change);
+
+	/* Altering only a composite type has not locked the table exclusively. */
+	if (is_changed)
+		ddl_record_binding(change);
+	else if (columns != NIL)
+		check_may_scan(change);
+	ddl_check_rows(change, columns);
+	import_defaults(change);
+}
+
+/* ---- finding the affected tables ---- */
+
+/* Returns the relations that the command created, altered or took columns from. */
+static List *
+command_relations(bool is_drop)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	List	   *relids = NIL;
+	char	   *sql;
+
+	sql = psprintf("SELECT objid FROM pg_catalog.%s pg_catalog.oideq(classid, '%u')",
+				   is_drop ?
+				   "pg_event_trigger_dropped_objects() WHERE pg_catalog.int4gt(objsubid, 0) AND" :
+				   "pg_event_trigger_ddl_commands() WHERE", RelationRelationId);
+	SPI_connect();
+	if (SPI_execute(sql, true, 0) != SPI_OK_SELECT)
+		elog(ERROR, "could not list the objects of a command");
+	MemoryContextSwitchTo(caller);
+	for (uint64 i = 0; i < SPI_processed; i++)
+	{
+		bool		is_null;
+		Datum		relid = SPI_getbinval(SPI_tuptable->vals[i],
+										  SPI_tuptable->tupdesc, 1, &is_null);
+
+		relids = list_append_unique_oid(relids, DatumGetObjectId(relid));
+	}
+	SPI_finish();
+	return relids;
+}
+
+/* Adds to relids the relations that contain a type, at any depth. */
+static List *
+add_type_users(List *relids, Oid type_oid)
+{
+	Relation	catalog = table_open(DependRelationId, AccessShareLock);
+	ScanKeyData keys[2];
+	SysScanDesc scan;
+	HeapTuple	tuple;
+
+	check_stack_depth();
+	ScanKeyInit(&keys[0], Anum_pg_depend_refclassid, BTEqualStrategyNumber,
+				F_OIDEQ, ObjectIdGetDatum(TypeRelationId));
+	ScanKeyInit(&keys[1], Anum_pg_depend_refobjid, BTEqualStrategyNumber,
+				F_OIDEQ, ObjectIdGetDatum(type_oid));
+	scan = systable_beginscan(catalog, DependReferenceIndexId, true, NULL, 2,
+							  keys);
+	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	{
+		Form_pg_depend user = (Form_pg_depend) GETSTRUCT(tuple);
+
+		if (user->classid == TypeRelationId)
+			relids = add_type_users(relids, user->objid);
+		else if (user->classid == RelationRelationId &&
+				 !list_member_oid(relids, user->objid))
+			relids = add_type_users(lappend_oid(relids, user->objid),
+									get_rel_type_id(user->objid));
+	}
+	systable_endscan(scan);
+	table_close(catalog, AccessShareLock);
+	return relids;
+}
+
+static bool
+retypes_column(const TableChange *change)
+{
+	for (int i = 0; i < change->column_count; i++)
+	{
+		const ColumnDefinition *before = &change->before.columns[i];
+		const ColumnDefinition *after = &change->after.columns[i];
+
+		if (before->is_stored && after->is_stored &&
+			(before->type_oid != after->type_oid ||
+			 before->typmod != after->typmod))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Adds to relids the users of a changed row type that have to be checked.  Any
+ * role can use a row type, so an unrelated role's table may only prevent what a
+ * heap table would prevent: changing the type of a column.
+ */
+static List *
+add_checked_users(List *relids, const TableChange *change)
+{
+	List	   *users = add_type_users(NIL, get_rel_type_id(change->relid));
+	ListCell   *cell;
+
+	foreach(cell, users)
+	{
+		Oid			relid = lfirst_oid(cell);
+		Oid			owner = relation_owner(relid);
+
+		if (retypes_column(change) || owner == relation_owner(change->relid) ||
+			is_member_of_role_nosuper(GetUserId(), owner))
+			relids = list_append_unique_oid(relids, relid);
+		else if (is_lake_foreign_table(relid))
+			ereport(WARNING,
+					errmsg("foreign table \"%s\" may no longer match its lake table",
+						   get_rel_name(relid)),
+					errdetail("It uses type \"%s\", but was not checked because another role owns it.",
+							  change->name));
+	}
+	return relids;
+}
+
+static void
+relations_altered(List *relids, CommandId start, bool is_drop)
+{
+	List	   *reshaped = NIL;
+	List	   *type_users = NIL;
+	MemoryContext work;
+	ListCell   *cell;
+
+	foreach(cell, relids)
+	{
+		if (ddl_changes_row_type(ddl_read_change(lfirst_oid(cell), start)))
+			reshaped = lappend_oid(reshaped, lfirst_oid(cell));
+	}
+	foreach(cell, with_descendants(reshaped))
+		type_users = add_checked_users(type_users,
+									   ddl_read_change(lfirst_oid(cell), start));
+
+	/* Do not keep the metadata of all partitions in memory at once. */
+	work = AllocSetContextCreate(CurrentMemoryContext, "lake DDL",
+								 ALLOCSET_DEFAULT_SIZES);
+	foreach(cell, with_descendants(list_concat(relids, type_users)))
+	{
+		Oid			relid = lfirst_oid(cell);
+		bool		uses_type = list_member_oid(type_users, relid);
+		MemoryContext caller = MemoryContextSwitchTo(work);
+
+		if (uses_type && get_rel_relkind(relid) == RELKIND_FOREIGN_TABLE)
+			LockRelationOid(relid, AccessShareLock);
+
+		/* Another role's table must not prevent DROP ... CASCADE either. */
+		if (is_lake_foreign_table(relid) &&
+			(!is_drop || has_privs_of_role(GetUserId(), relation_owner(relid))))
+			table_altered(relid, start, uses_type);
+		MemoryContextSwitchTo(caller);
+		MemoryContextReset(work);
+	}
+}
+
+/*
+ * Only a cascading drop removes columns of a table that remains.  ALTER TABLE
+ * does so too, but it is checked later, at ddl_command_end.
+ */
+static bool
+drop_needs_check(const Node *statement)
+{
+	if (IsA(statement, DropStmt))
+		return ((const DropStmt *) statement)->behavior == DROP_CASCADE;
+	return !IsA(statement, AlterTableStmt);
+}
+
+/* The function of the extension's ddl_command_end and sql_drop event triggers. */
+Datum
+lakefdw_ddl_end(PG_FUNCTION_ARGS)
+{
+	EventTriggerData *trigger = (EventTriggerData *) fcinfo->context;
+	CommandId	start;
+	bool		is_drop;
+	ListCell   *cell;
+
+	if (!CALLED_AS_EVENT_TRIGGER(fcinfo))
+		ereport(ERROR,
+				errcode(ERRCODE_E_R_I_E_EVENT_TRIGGER_PROTOCOL_VIOLATED),
+				errmsg("function \"%s\" was not called by an event trigger",
+					   "lakefdw_ddl_end"));
+
+	/* CONCURRENTLY commands end without a snapshot, but change no columns. */
+	is_drop = strcmp(trigger->event, "sql_drop") == 0;
+	if (IsBinaryUpgrade || !ActiveSnapshotSet() ||
+		(is_drop && !drop_needs_check(trigger->parsetree)))
+		PG_RETURN_NULL();
+
+	if (trigger->tag == CMDTAG_ALTER_SERVER)
+	{
+		const RenameStmt *stmt = (const RenameStmt *) trigger->parsetree;
+
+		if (IsA(trigger->parsetree, RenameStmt))
+			deletion_queue_rename_server(strVal(stmt->object), stmt->newname);
+		PG_RETURN_NULL();
+	}
+
+	/* The command's own snapshot does not see what the command has done. */
+	start = GetActiveSnapshot()->curcid;
+	if (!IsA(trigger->parsetree, CreateForeignTableStmt))
+	{
+		relations_altered(command_relations(is_drop), start, is_drop);
+		PG_RETURN_NULL();
+	}
+	foreach(cell, command_relations(is_drop))
+	{
+		if (is_lake_foreign_table(lfirst_oid(cell)))
+			table_created(lfirst_oid(cell), (CreateStmt *) trigger->parsetree,
+						  start);
+	}
+	PG_RETURN_NULL();
+}
+
+/*
+ * Called by the update to version 0.5.0 for each foreign table.  Records the table
+ * UUID, and removes creation options that ALTER had stored without effect.
+ */
+Datum
+lakefdw_update_foreign_table(PG_FUNCTION_ARGS)
+{
+	Oid			relid = PG_GETARG_OID(0);
+	TableChange *change;
+
+	LockRelationOid(relid, AccessExclusiveLock);
+	if (!is_lake_foreign_table(relid))
+		PG_RETURN_VOID();
+	ddl_store_table_options(relid,
+							without_creation_options(GetForeignTable(relid)->options));
+	change = ddl_read_change(relid, GetCurrentCommandId(false));
+	if (has_field_ids(change))
+	{
+		ddl_bind(change);
+		ddl_adopt_field_ids(change);
+		ddl_record_binding(change);
+	}
+	PG_RETURN_VOID();
+}

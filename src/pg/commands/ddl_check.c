@@ -1,0 +1,379 @@
+/*
+ * The rules for changing the definition of a lake foreign table.
+ *
+ * DDL does not change the lake table's schema, so a command is rejected if it
+ * would need that.  Only what the command changed is checked, which allows a
+ * broken definition to be repaired one step at a time.  Attributes of composite
+ * types follow the same rules as columns.
+ */
+#include "pg/commands/ddl.h"
+
+#include "catalog/pg_type.h"
+#include "executor/spi.h"
+#include "miscadmin.h"
+#include "utils/builtins.h"
+#include "utils/guc.h"
+#include "utils/lsyscache.h"
+
+#include "pg/pending/pending_table.h"
+
+/* A column or an attribute that is being checked. */
+typedef struct ColumnChange
+{
+	const TableChange *table;
+	const TableChange *parent;	/* the table, or a composite type within it */
+	const ColumnDefinition *before;
+	const ColumnDefinition *after;
+	const char *path;			/* "column.attribute", for messages */
+} ColumnChange;
+
+static bool check_column(const TableChange *table, const TableChange *parent,
+						 int index, const char *parent_path);
+
+static bool
+is_writable(const TableChange *table)
+{
+	return table->after.parsed.metadata_location == NULL &&
+		!table->after.scope.in_history;
+}
+
+/* Reports a change that would take schema evolution. */
+static void
+report_unsupported(const ColumnChange *column, const char *action,
+				   const char *detail, bool works_locally)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			errmsg("cannot %s column \"%s\" of foreign table \"%s\"",
+				   action, column->path, column->table->name),
+			errdetail("%s, and changing the schema of a lake table is not supported.",
+					  detail),
+			works_locally ?
+			errhint("Change the lake table with another engine first, or set the option schema_changes to 'local' to change only the foreign table.") :
+			errhint("Change the lake table with another engine first."));
+}
+
+/* Returns another column that is bound to the field after the command. */
+static const ColumnDefinition *
+find_other_column(const ColumnChange *column, const LakeField *field)
+{
+	for (int i = 0; i < column->parent->column_count; i++)
+	{
+		const ColumnDefinition *other = &column->parent->after.columns[i];
+
+		if (other != column->after && other->field != NULL &&
+			other->field->id == field->id)
+			return other;
+	}
+	return NULL;
+}
+
+/* Checks that the table can do without the field that a column had. */
+static void
+check_dropped(const ColumnChange *column)
+{
+	const TableChange *table = column->table;
+	const LakeField *field = column->before->field;
+	const ColumnDefinition *other;
+
+	if (field == NULL || field->id > LAKE_MAX_USER_FIELD_ID ||
+		strcmp(table->before.scope.table->location,
+			   table->after.scope.table->location) != 0)
+		return;
+	other = find_other_column(column, field);
+
+	/* This makes INSERT impossible, so the default mode does not allow it. */
+	if (other == NULL && field->required && field->write_default == NULL &&
+		is_writable(table) &&
+		ddl_get_option(table->after.options, "schema_changes") == NULL)
+		report_unsupported(column, "drop", "The lake column is required", true);
+
+	/* Allow dropping a duplicate, unless this command added the other column. */
+	if (other != NULL &&
+		column->parent->before.columns[other - column->parent->after.columns].is_stored)
+		return;
+	if (table->after.parsed.shares_schema)
+		report_unsupported(column, "drop",
+						   "The lake table still has the column", true);
+	ereport(NOTICE,
+			errmsg("column \"%s\" of foreign table \"%s\" remains in the lake table",
+				   column->path, table->name),
+			errdetail("Its values are not deleted, and adding the column again will show them."));
+}
+
+/* Rejects a column without a field, unless it had none before the command. */
+static void
+check_unbound(const ColumnChange *column)
+{
+	const TableChange *table = column->table;
+	const ColumnDefinition *before = column->before;
+	const ColumnDefinition *after = column->after;
+	ColumnScope scope = table->after.scope;
+
+	if (before->is_stored && before->field == NULL &&
+		equal(before->options, after->options))
+		return;
+	if (column->parent == table &&
+		(before->is_stored || table->before.options == NIL))
+	{
+		/* Raise the error that a query would get. */
+		if (after->key.field_id != before->key.field_id)
+			scope.ids = FIELD_IDS_VALID;
+		(void) binding_find_field(&scope, &after->key, false);
+	}
+	report_unsupported(column, "add", "The lake table has no such column", false);
+}
+
+static void
+check_duplicate(const ColumnChange *column)
+{
+	const ColumnDefinition *before = column->before;
+	const ColumnDefinition *after = column->after;
+	const ColumnDefinition *other;
+
+	if (before->field != NULL &&
+		strcmp(before->field->name, after->field->name) == 0)
+		return;
+	other = find_other_column(column, after->field);
+	if (other != NULL)
+		binding_report_duplicate(column->table->name, other->key.attribute,
+								 after->key.attribute, after->field);
+}
+
+/* Does the type hold every value of all lake types that it can read? */
+static bool
+holds_all_values(const ColumnDefinition *column)
+{
+	Oid			type = column->type_oid;
+
+	return column->typmod < 0 &&
+		(type == INT8OID || type == FLOAT8OID || type == NUMERICOID ||
+		 type == TEXTOID || type == VARCHAROID || type == JSONBOID);
+}
+
+/* Would a new column of this PostgreSQL type be given the field's lake type? */
+static bool
+has_same_lake_type(const ColumnChange *column)
+{
+	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+	const ColumnDefinition *after = column->after;
+	const LakeType *wanted = typemap_lake_type(arena, after->type_oid,
+											   after->typmod, column->path);
+
+	return strcmp(lake_type_text(arena, wanted),
+				  lake_type_text(arena, after->field->type)) == 0;
+}
+
+/* Returns whether existing values have to be checked against the type. */
+static bool
+check_type(const ColumnChange *column)
+{
+	const ColumnDefinition *before = column->before;
+	const ColumnDefinition *after = column->after;
+	const LakeType *type = after->field->type;
+	bool		is_retyped = before->is_stored &&
+		(before->type_oid != after->type_oid || before->typmod != after->typmod);
+	bool		was_unreadable = before->field != NULL &&
+		!typemap_is_readable(before->field->type, before->type_oid,
+						 before->typmod);
+
+	/* The converter raises the error that a query would get. */
+	if (!typemap_is_readable(type, after->type_oid, after->typmod) &&
+		(is_retyped || !was_unreadable))
+		(void) column_converter_create(CurrentMemoryContext, type,
+									   after->type_oid, after->typmod,
+									   column->path);
+	if (is_retyped && column->table->after.parsed.shares_schema &&
+		!has_same_lake_type(column))
+		report_unsupported(column, "change the type of",
+						   psprintf("The lake column has type %s",
+									name_from_lake(lake_type_text(lake_arena_of(CurrentMemoryContext),
+																  type))),
+						   true);
+	return is_retyped && !holds_all_values(after);
+}
+
+/* Returns whether existing values have to be checked for nulls. */
+static bool
+check_not_null(const ColumnChange *column)
+{
+	bool		is_required = column->after->field->required;
+
+	if (column->before->not_null && !column->after->not_null && is_required &&
+		is_writable(column->table))
+		report_unsupported(column, "drop NOT NULL from",
+						   "The lake column is required", false);
+	return column->after->not_null && !column->before->not_null && !is_required;
+}
+
+/* Returns the relation of the composite type within arrays and domains, if any. */
+static Oid
+composite_relid(Oid type_oid)
+{
+	Oid			element;
+
+	while (OidIsValid(element = get_base_element_type(type_oid)))
+		type_oid = element;
+	return get_typ_typrelid(getBaseType(type_oid));
+}
+
+static void
+bind_attributes(ColumnDefinition *attributes, int count, const LakeType *type)
+{
+	while (type->kind == LAKE_LIST)
+		type = type->fields[0].type;
+	for (int i = 0; i < count; i++)
+	{
+		if (attributes[i].is_stored)
+			attributes[i].field =
+				binding_find_member(type, attributes[i].key.attribute);
+		/* A table's constraints do not apply to its row type. */
+		attributes[i].not_null = false;
+	}
+}
+
+/* Checks the attributes of a column of a composite type; see check_column. */
+static bool
+check_attributes(const ColumnChange *column)
+{
+	Oid			relid = composite_relid(column->after->type_oid);
+	TableChange *type;
+	bool		needs_scan = false;
+
+	if (!OidIsValid(relid))
+		return false;
+	type = ddl_read_change(relid, column->table->start);
+	bind_attributes(type->after.columns, type->column_count,
+					column->after->field->type);
+	if (column->before->field != NULL &&
+		column->before->type_oid == column->after->type_oid)
+		bind_attributes(type->before.columns, type->column_count,
+						column->before->field->type);
+	else
+		type->before.columns = palloc0_array(ColumnDefinition,
+											 type->column_count);
+	for (int i = 0; i < type->column_count; i++)
+		needs_scan |= check_column(column->table, type, i, column->path);
+	return needs_scan;
+}
+
+/* Checks one column.  Returns whether its existing values must be checked too. */
+static bool
+check_column(const TableChange *table, const TableChange *parent, int index,
+			 const char *parent_path)
+{
+	const ColumnDefinition *before = &parent->before.columns[index];
+	const ColumnDefinition *after = &parent->after.columns[index];
+	ColumnChange column = {table, parent, before, after};
+	bool		needs_scan = false;
+
+	check_stack_depth();
+	if (!before->is_stored && !after->is_stored)
+		return false;
+	column.path = (before->is_stored ? before : after)->key.attribute;
+	if (parent_path != NULL)
+		column.path = psprintf("%s.%s", parent_path, column.path);
+	if (!after->is_stored)
+		check_dropped(&column);
+	else if (before->field != NULL && after->field != before->field &&
+			 strcmp(before->key.attribute, after->key.attribute) != 0)
+		report_unsupported(&column, "rename",
+						   "The lake column is matched by name", false);
+	else if (after->field == NULL)
+		check_unbound(&column);
+	else
+	{
+		check_duplicate(&column);
+		needs_scan |= check_type(&column);
+		needs_scan |= check_not_null(&column);
+		needs_scan |= check_attributes(&column);
+	}
+	return needs_scan;
+}
+
+/*
+ * Nothing can be checked if the lake table cannot be opened.  That is acceptable
+ * if it does not exist, or if the command is a step towards reaching it.
+ */
+static void
+check_unreachable(const TableChange *change)
+{
+	if (change->before.error == NULL ||
+		ddl_sets_option(change->before.options, change->after.options,
+						"table_uuid") ||
+		(change->after.error->sqlerrcode != ERRCODE_UNDEFINED_TABLE &&
+		 (ddl_changes_row_type(change) ||
+		  equal(change->before.options, change->after.options))))
+		ReThrowError(change->after.error);
+}
+
+List *
+ddl_check_change(const TableChange *change)
+{
+	const TableDefinition *after = &change->after;
+	List	   *columns = NIL;
+
+	if (after->error != NULL)
+	{
+		check_unreachable(change);
+		return NIL;
+	}
+	if (ddl_sets_option(change->before.options, after->options, "table_uuid") &&
+		binding_id_state(after->scope.table,
+						 after->parsed.table_uuid) != FIELD_IDS_VALID)
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errmsg("option \"table_uuid\" of foreign table \"%s\" is not the UUID of its lake table",
+					   change->name));
+	for (int i = 0; i < change->column_count; i++)
+	{
+		if (check_column(change, change, i, NULL))
+			columns = lappend(columns, &after->columns[i]);
+	}
+	return columns;
+}
+
+static void
+check_column_values(const TableChange *change, const ColumnDefinition *column)
+{
+	char	   *schema = get_namespace_name(get_rel_namespace(change->relid));
+	char	   *sql;
+	bool		is_null;
+
+	sql = psprintf("SELECT pg_catalog.int8lt(pg_catalog.count(%s), pg_catalog.count(*)) FROM ONLY %s",
+				   quote_identifier(column->key.attribute),
+				   quote_qualified_identifier(schema,
+											  get_rel_name(change->relid)));
+	if (SPI_execute(sql, false, 0) != SPI_OK_SELECT)
+		elog(ERROR, "could not scan foreign table \"%s\"", change->name);
+	if (column->not_null &&
+		DatumGetBool(SPI_getbinval(SPI_tuptable->vals[0], SPI_tuptable->tupdesc,
+								   1, &is_null)))
+		ereport(ERROR,
+				errcode(ERRCODE_NOT_NULL_VIOLATION),
+				errmsg("column \"%s\" of relation \"%s\" contains null values",
+					   column->key.attribute, get_rel_name(change->relid)));
+}
+
+void
+ddl_check_rows(const TableChange *change, List *columns)
+{
+	static const char *const settings[] = {"lakefdw.as_of", "lakefdw.branch"};
+	int			nest_level;
+	ListCell   *cell;
+
+	if (columns == NIL)
+		return;
+
+	/* The definition must hold for the version that other sessions read. */
+	nest_level = NewGUCNestLevel();
+	for (int i = 0; i < lengthof(settings); i++)
+		(void) set_config_option(settings[i], "", PGC_SUSET, PGC_S_SESSION,
+								 GUC_ACTION_SAVE, true, 0, false);
+	lock_check_snapshot(change->relid);
+	SPI_connect();
+	foreach(cell, columns)
+		check_column_values(change, lfirst(cell));
+	SPI_finish();
+	AtEOXact_GUC(true, nest_level);
+}

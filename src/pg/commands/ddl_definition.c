@@ -1,0 +1,290 @@
+/*
+ * Reading table definitions from the system catalogs, and storing options.
+ *
+ * The definition before a command is read with a snapshot whose command id is
+ * set back.  That covers every way in which a command can reach a table, without
+ * interpreting parse trees or keeping state between event triggers.
+ */
+#include "pg/commands/ddl.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/reloptions.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/indexing.h"
+#include "catalog/pg_attrdef.h"
+#include "catalog/pg_foreign_table.h"
+#include "catalog/pg_type.h"
+#include "commands/defrem.h"
+#include "nodes/makefuncs.h"
+#include "nodes/nodeFuncs.h"
+#include "utils/builtins.h"
+#include "utils/fmgroids.h"
+#include "utils/inval.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
+#include "utils/snapmgr.h"
+#include "utils/syscache.h"
+
+#include "pg/util/compat.h"
+
+static List *
+tuple_options(Relation catalog, HeapTuple tuple, int attnum)
+{
+	bool		is_null;
+	Datum		array = heap_getattr(tuple, attnum, RelationGetDescr(catalog),
+									 &is_null);
+
+	return is_null ? NIL : untransformRelOptions(array);
+}
+
+static List *
+read_table_options(Oid relid, Snapshot snapshot)
+{
+	Relation	catalog = table_open(ForeignTableRelationId, AccessShareLock);
+	List	   *options = NIL;
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple	tuple;
+
+	ScanKeyInit(&key, Anum_pg_foreign_table_ftrelid, BTEqualStrategyNumber,
+				F_OIDEQ, ObjectIdGetDatum(relid));
+	scan = systable_beginscan(catalog, ForeignTableRelidIndexId, true,
+							  snapshot, 1, &key);
+	tuple = systable_getnext(scan);
+	if (HeapTupleIsValid(tuple))
+		options = tuple_options(catalog, tuple, Anum_pg_foreign_table_ftoptions);
+	systable_endscan(scan);
+	table_close(catalog, AccessShareLock);
+	return options;
+}
+
+/* Omits the cast to the column's type, which ALTER COLUMN TYPE replaces. */
+static Node *
+read_generation(Oid relid, AttrNumber attnum, Snapshot snapshot)
+{
+	Relation	catalog = table_open(AttrDefaultRelationId, AccessShareLock);
+	Node	   *expression = NULL;
+	ScanKeyData keys[2];
+	SysScanDesc scan;
+	HeapTuple	tuple;
+
+	ScanKeyInit(&keys[0], Anum_pg_attrdef_adrelid, BTEqualStrategyNumber,
+				F_OIDEQ, ObjectIdGetDatum(relid));
+	ScanKeyInit(&keys[1], Anum_pg_attrdef_adnum, BTEqualStrategyNumber,
+				F_INT2EQ, Int16GetDatum(attnum));
+	scan = systable_beginscan(catalog, AttrDefaultIndexId, true, snapshot, 2,
+							  keys);
+	tuple = systable_getnext(scan);
+	if (HeapTupleIsValid(tuple))
+	{
+		bool		is_null;
+		Datum		tree = heap_getattr(tuple, Anum_pg_attrdef_adbin,
+										RelationGetDescr(catalog), &is_null);
+
+		expression = stringToNode(TextDatumGetCString(tree));
+	}
+	systable_endscan(scan);
+	table_close(catalog, AccessShareLock);
+	return strip_implicit_coercions(expression);
+}
+
+static ColumnDefinition *
+read_columns(Oid relid, int count, Snapshot snapshot)
+{
+	Relation	catalog = table_open(AttributeRelationId, AccessShareLock);
+	ColumnDefinition *columns = palloc0_array(ColumnDefinition, count);
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple	tuple;
+
+	ScanKeyInit(&key, Anum_pg_attribute_attrelid, BTEqualStrategyNumber,
+				F_OIDEQ, ObjectIdGetDatum(relid));
+	scan = systable_beginscan(catalog, AttributeRelidNumIndexId, true,
+							  snapshot, 1, &key);
+	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	{
+		Form_pg_attribute attribute = (Form_pg_attribute) GETSTRUCT(tuple);
+		ColumnDefinition *column;
+
+		if (attribute->attnum <= 0 || attribute->attnum > count ||
+			attribute->attisdropped || compat_is_virtual_generated(attribute))
+			continue;
+		column = &columns[attribute->attnum - 1];
+		column->is_stored = true;
+		column->options = tuple_options(catalog, tuple,
+										Anum_pg_attribute_attfdwoptions);
+		column->key.attribute = pstrdup(NameStr(attribute->attname));
+		column->type_oid = attribute->atttypid;
+		column->typmod = attribute->atttypmod;
+		column->not_null = attribute->attnotnull;
+		if (attribute->attgenerated == ATTRIBUTE_GENERATED_STORED)
+			column->generation = read_generation(relid, attribute->attnum,
+												 snapshot);
+	}
+	systable_endscan(scan);
+	table_close(catalog, AccessShareLock);
+	return columns;
+}
+
+TableChange *
+ddl_read_change(Oid relid, CommandId start)
+{
+	TableChange *change = palloc0(sizeof *change);
+	HeapTuple	tuple = SearchSysCache1(RELOID, ObjectIdGetDatum(relid));
+	Form_pg_class form;
+	Snapshot	snapshot;
+
+	change->relid = relid;
+	change->start = start;
+	if (!HeapTupleIsValid(tuple))
+		return change;
+	form = (Form_pg_class) GETSTRUCT(tuple);
+	change->column_count = form->relnatts;
+	change->name = psprintf("%s.%s", get_namespace_name(form->relnamespace),
+							NameStr(form->relname));
+	ReleaseSysCache(tuple);
+
+	/* The snapshot is a private copy, so its command id may be changed. */
+	PushCopiedSnapshot(GetLatestSnapshot());
+	snapshot = GetActiveSnapshot();
+	change->after.options = read_table_options(relid, snapshot);
+	change->after.columns = read_columns(relid, change->column_count, snapshot);
+	snapshot->curcid = start;
+	change->before.options = read_table_options(relid, snapshot);
+	change->before.columns = read_columns(relid, change->column_count, snapshot);
+	PopActiveSnapshot();
+	return change;
+}
+
+bool
+ddl_changes_row_type(const TableChange *change)
+{
+	for (int i = 0; i < change->column_count; i++)
+	{
+		const ColumnDefinition *before = &change->before.columns[i];
+		const ColumnDefinition *after = &change->after.columns[i];
+
+		if (before->is_stored != after->is_stored ||
+			before->type_oid != after->type_oid ||
+			before->typmod != after->typmod ||
+			(after->is_stored &&
+			 strcmp(before->key.attribute, after->key.attribute) != 0))
+			return true;
+	}
+	return false;
+}
+
+const ColumnDefinition *
+ddl_newly_generated(const TableChange *change)
+{
+	for (int i = 0; i < change->column_count; i++)
+	{
+		const ColumnDefinition *after = &change->after.columns[i];
+
+		if (after->generation != NULL &&
+			!equal(change->before.columns[i].generation, after->generation))
+			return after;
+	}
+	return NULL;
+}
+
+bool
+ddl_changes_definition(const TableChange *change)
+{
+	for (int i = 0; i < change->column_count; i++)
+	{
+		const ColumnDefinition *before = &change->before.columns[i];
+		const ColumnDefinition *after = &change->after.columns[i];
+
+		if (before->not_null != after->not_null ||
+			!equal(before->options, after->options))
+			return true;
+	}
+	return ddl_changes_row_type(change) ||
+		!equal(change->before.options, change->after.options);
+}
+
+const char *
+ddl_get_option(List *options, const char *name)
+{
+	ListCell   *cell;
+
+	foreach(cell, options)
+	{
+		if (strcmp(lfirst_node(DefElem, cell)->defname, name) == 0)
+			return defGetString(lfirst(cell));
+	}
+	return NULL;
+}
+
+bool
+ddl_sets_option(List *before, List *after, const char *name)
+{
+	const char *old_value = ddl_get_option(before, name);
+	const char *value = ddl_get_option(after, name);
+
+	return value != NULL && (old_value == NULL || strcmp(old_value, value) != 0);
+}
+
+List *
+ddl_with_option(List *options, const char *name, const char *value)
+{
+	List	   *result = NIL;
+	List	   *pending = value == NULL ? NIL :
+		list_make1(makeDefElem(pstrdup(name),
+						   (Node *) makeString(pstrdup(value)), -1));
+	ListCell   *cell;
+
+	foreach(cell, options)
+	{
+		if (strcmp(lfirst_node(DefElem, cell)->defname, name) != 0)
+			result = lappend(result, lfirst(cell));
+		else
+		{
+			result = list_concat(result, pending);
+			pending = NIL;
+		}
+	}
+	return list_concat(result, pending);
+}
+
+static void
+store_options(Oid relid, Oid catalog_oid, HeapTuple tuple, int attnum,
+			  List *options)
+{
+	Relation	catalog = table_open(catalog_oid, RowExclusiveLock);
+
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "cache lookup failed for foreign table %u", relid);
+	if (!equal(tuple_options(catalog, tuple, attnum), options))
+	{
+		Datum		array = transformGenericOptions(catalog_oid, (Datum) 0,
+													options, InvalidOid);
+		bool		is_null = options == NIL;
+
+		tuple = heap_modify_tuple_by_cols(tuple, RelationGetDescr(catalog), 1,
+										  &attnum, &array, &is_null);
+		CatalogTupleUpdate(catalog, &tuple->t_self, tuple);
+		CacheInvalidateRelcacheByRelid(relid);
+		CommandCounterIncrement();
+	}
+	table_close(catalog, RowExclusiveLock);
+}
+
+void
+ddl_store_table_options(Oid relid, List *options)
+{
+	store_options(relid, ForeignTableRelationId,
+				  SearchSysCacheCopy1(FOREIGNTABLEREL, ObjectIdGetDatum(relid)),
+				  Anum_pg_foreign_table_ftoptions, options);
+}
+
+void
+ddl_store_column_options(Oid relid, AttrNumber attnum, List *options)
+{
+	store_options(relid, AttributeRelationId,
+				  SearchSysCacheCopyAttNum(relid, attnum),
+				  Anum_pg_attribute_attfdwoptions, options);
+}

@@ -1,0 +1,144 @@
+/*
+ * Conversion of Iceberg write-defaults to SQL literals.
+ *
+ * PostgreSQL fills in omitted columns before a foreign-data wrapper sees the
+ * row, so the default of a declared column has to be a local one.
+ */
+#include "postgres.h"
+
+#include "access/table.h"
+#include "executor/spi.h"
+#include "parser/parse_type.h"
+#include "utils/builtins.h"
+#include "utils/guc.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
+
+#include "pg/commands/import_default.h"
+#include "server/server.h"
+#include "table/write_default.h"
+
+/* Only computes in memory, so an error can be caught without a subtransaction. */
+static bool
+convert_default(const LakeField *field, ColumnConverter *converter,
+				Datum *value)
+{
+	MemoryContext context = CurrentMemoryContext;
+	volatile bool is_converted = false;
+
+	PG_TRY();
+	{
+		const LakeVector *vector = write_default_vector(lake_arena_of(context),
+														field);
+		uint32		row = 0;
+		bool		is_null;
+
+		(void) column_converter_convert(converter, vector, &row, 1,
+										MaxAllocSize, context, value, &is_null);
+		is_converted = !is_null;
+	}
+	PG_CATCH();
+	{
+		ErrorData  *error;
+
+		MemoryContextSwitchTo(context);
+		error = CopyErrorData();
+		if (ERRCODE_TO_CATEGORY(error->sqlerrcode) != ERRCODE_DATA_EXCEPTION &&
+			error->sqlerrcode != ERRCODE_DATA_CORRUPTED &&
+			error->sqlerrcode != ERRCODE_FEATURE_NOT_SUPPORTED)
+			PG_RE_THROW();
+		FlushErrorState();
+		ereport(WARNING,
+				(errcode(error->sqlerrcode),
+				 errmsg("skipping default of column \"%s\": %s",
+						name_from_lake(field->name), error->message)));
+	}
+	PG_END_TRY();
+	return is_converted;
+}
+
+/* The text must read back as the same value, whatever the session's settings. */
+static char *
+output_exactly(Datum value, Oid type_oid)
+{
+	int			nest_level = NewGUCNestLevel();
+	Oid			function;
+	bool		is_varlena;
+	char	   *text;
+
+	(void) set_config_option("datestyle", "ISO", PGC_USERSET, PGC_S_SESSION,
+							 GUC_ACTION_SAVE, true, 0, false);
+	(void) set_config_option("extra_float_digits", "3", PGC_USERSET,
+							 PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
+	getTypeOutputInfo(type_oid, &function, &is_varlena);
+	text = OidOutputFunctionCall(function, value);
+	AtEOXact_GUC(true, nest_level);
+	return text;
+}
+
+static char *
+default_literal(const LakeField *field, Oid type_oid, int32 typmod)
+{
+	ColumnConverter *converter;
+	Datum		value;
+
+	converter = column_converter_create(CurrentMemoryContext, field->type,
+										type_oid, typmod,
+										name_from_lake(field->name));
+	if (!convert_default(field, converter, &value))
+		return NULL;
+	return quote_literal_cstr(output_exactly(value, type_oid));
+}
+
+char *
+import_default_literal(const LakeField *field, const char *type_name)
+{
+	Oid			type_oid;
+	int32		typmod;
+
+	if (field->write_default == NULL)
+		return NULL;
+	/* The last argument is a bool in 15 and a pointer in later versions. */
+	parseTypeString(type_name, &type_oid, &typmod, 0);
+	return default_literal(field, type_oid, typmod);
+}
+
+static bool
+has_local_default(Oid relid, AttrNumber attnum)
+{
+	Relation	rel = table_open(relid, NoLock);
+	Form_pg_attribute attribute = TupleDescAttr(RelationGetDescr(rel), attnum - 1);
+	bool		result = attribute->atthasdef || attribute->attidentity != '\0' ||
+		get_typdefault(attribute->atttypid) != NULL;
+
+	table_close(rel, NoLock);
+	return result;
+}
+
+void
+import_column_default(Oid relid, AttrNumber attnum, const LakeField *field)
+{
+	Oid			type_oid;
+	int32		typmod;
+	Oid			collation;
+	char	   *literal;
+	char	   *sql;
+
+	if (field->write_default == NULL || has_local_default(relid, attnum))
+		return;
+	get_atttypetypmodcoll(relid, attnum, &type_oid, &typmod, &collation);
+	type_oid = getBaseTypeAndTypmod(type_oid, &typmod);
+	if (!typemap_is_readable(field->type, type_oid, typmod))
+		return;
+	literal = default_literal(field, type_oid, typmod);
+	if (literal == NULL)
+		return;
+	sql = psprintf("ALTER FOREIGN TABLE ONLY %s ALTER %s SET DEFAULT %s",
+				   quote_qualified_identifier(get_namespace_name(get_rel_namespace(relid)),
+											  get_rel_name(relid)),
+				   quote_identifier(get_attname(relid, attnum, false)), literal);
+	SPI_connect();
+	if (SPI_execute(sql, false, 0) != SPI_OK_UTILITY)
+		elog(ERROR, "could not set the default of a column");
+	SPI_finish();
+}

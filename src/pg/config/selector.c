@@ -1,0 +1,148 @@
+/*
+ * Which version of a table is asked for: texts and Datums to selectors.
+ *
+ * Whoever asks most precisely decides: a query's lake.at, then the foreign
+ * table's options, then lakefdw.branch, then lakefdw.as_of (decisions 4.3).
+ */
+#include "postgres.h"
+
+#include "common/int.h"
+#include "datatype/timestamp.h"
+#include "fmgr.h"
+#include "miscadmin.h"
+#include "utils/acl.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/timestamp.h"
+
+#include "pg/relation/privilege.h"
+#include "server/server_int.h"
+
+/* of YYYYMMDDhhmmss; milliseconds have them from the year 2286 on */
+#define DATE_AND_TIME_DIGITS 14
+
+#define EPOCH_DIFFERENCE \
+	((POSTGRES_EPOCH_JDATE - UNIX_EPOCH_JDATE) * USECS_PER_DAY)
+
+void
+selector_set_time(LakeSelector *selector, TimestampTz time)
+{
+	selector->kind = LAKE_SELECT_TIME;
+	if (TIMESTAMP_NOT_FINITE(time))
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errmsg("a lake table has no version at \"%s\"",
+					   TIMESTAMP_IS_NOBEGIN(time) ? "-infinity" : "infinity"));
+	/* the last 30 years that timestamptz has do not fit */
+	if (pg_add_s64_overflow(time, EPOCH_DIFFERENCE, &selector->time_us))
+		selector->time_us = PG_INT64_MAX;
+}
+
+void
+selector_parse_time(LakeSelector *selector, const char *text)
+{
+	Datum		time;
+
+	if (text[0] != '\0' && text[strspn(text, "0123456789")] == '\0')
+	{
+		int64		milliseconds;
+
+		/* a time in the far future would mean what is current */
+		if (strlen(text) == DATE_AND_TIME_DIGITS)
+			ereport(ERROR,
+					errcode(ERRCODE_INVALID_DATETIME_FORMAT),
+					errmsg("time \"%s\" could be a date or milliseconds since 1970",
+						   text),
+					errhint("Write it with separators, as in \"2026-12-31 23:59:59\"."));
+		errno = 0;
+		milliseconds = strtoll(text, NULL, 10);
+		selector->kind = LAKE_SELECT_TIME;
+		if (errno != 0 || pg_mul_s64_overflow(milliseconds, 1000,
+											  &selector->time_us))
+			ereport(ERROR,
+					errcode(ERRCODE_DATETIME_VALUE_OUT_OF_RANGE),
+					errmsg("time out of range: \"%s\"", text));
+		return;
+	}
+	time = DirectFunctionCall3(timestamptz_in, CStringGetDatum(text),
+							   ObjectIdGetDatum(InvalidOid),
+							   Int32GetDatum(-1));
+	selector_set_time(selector, DatumGetTimestampTz(time));
+}
+
+void
+selector_parse_snapshot(LakeSelector *selector, const char *text)
+{
+	selector->kind = LAKE_SELECT_SNAPSHOT;
+	selector->snapshot_id =
+		DatumGetInt64(DirectFunctionCall1(int8in, CStringGetDatum(text)));
+}
+
+/*
+ * The settings apply inside views and SECURITY DEFINER functions too, so it is
+ * the outer user who needs the privilege.  Making them PGC_SUSET would not do:
+ * a value that was set before the library was loaded would then be discarded
+ * with only a warning.
+ */
+void
+selector_check_setting(Oid relid, const char *name, const char *value)
+{
+	Oid			role = GetOuterUserId();
+
+	if (value[0] == '\0' || privilege_is_owner(relid, role) ||
+		pg_parameter_aclcheck(name, role, ACL_SET) == ACLCHECK_OK)
+		return;
+	ereport(ERROR,
+			errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+			errmsg("permission denied to apply parameter \"%s\" to foreign table \"%s\"",
+				   name, get_rel_name(relid)),
+			errdetail("Role \"%s\" neither owns the table nor has the SET privilege on the parameter.",
+					  GetUserNameFromId(role, false)),
+			errhint("Reset the parameter, or have a superuser run GRANT SET ON PARAMETER %s. lake.at() and the table option \"ref\" do not need this privilege.",
+					name));
+}
+
+void
+selector_check_settings(Oid relid)
+{
+	selector_check_setting(relid, "lakefdw.branch", lake_branch);
+	selector_check_setting(relid, "lakefdw.as_of", lake_as_of);
+	selector_check_setting(relid, "lakefdw.wap_id", lake_wap_id);
+}
+
+void
+selector_report_unused(const char *command)
+{
+	if (lake_branch[0] != '\0' || lake_as_of[0] != '\0')
+		ereport(NOTICE,
+				errmsg("parameter \"%s\" does not apply to %s",
+					   lake_branch[0] != '\0' ? "lakefdw.branch" : "lakefdw.as_of",
+					   command));
+}
+
+bool
+selector_has_settings(void)
+{
+	return lake_as_of[0] != '\0' || lake_branch[0] != '\0' ||
+		lake_wap_id[0] != '\0';
+}
+
+bool
+selector_of_settings(Oid relid, LakeSelector *selector)
+{
+	LakeFrame	frame;
+
+	selector_check_settings(relid);
+	if (lake_branch != NULL && lake_branch[0] != '\0')
+	{
+		selector->kind = LAKE_SELECT_REF;
+		selector->ref = pstrdup(name_to_lake(lake_branch));
+		return true;
+	}
+	if (lake_as_of == NULL || lake_as_of[0] == '\0')
+		return false;
+	lake_frame_push(&frame, "reading setting", "lakefdw.as_of");
+	selector_parse_time(selector, lake_as_of);
+	lake_frame_pop(&frame);
+	return true;
+}

@@ -1,0 +1,546 @@
+/*
+ * Executor callbacks that change rows: slots to what the transaction has staged.
+ *
+ * Nothing is written here but to memory (staged.c).  Core leaves more to us than
+ * for its own tables: CHECK, NOT NULL and partition constraints, the row that
+ * DELETE ... RETURNING shows, and that a row which a command reaches twice is
+ * changed once.
+ */
+#include "fdw/staged_int.h"
+
+#include "access/htup_details.h"
+#include "access/sysattr.h"
+#include "catalog/pg_trigger.h"
+#include "catalog/pg_type.h"
+#include "executor/executor.h"
+#include "nodes/makefuncs.h"
+#include "optimizer/appendinfo.h"
+#include "optimizer/inherit.h"
+#include "optimizer/optimizer.h"
+#include "optimizer/pathnode.h"
+#include "parser/parsetree.h"
+#include "utils/builtins.h"
+#include "utils/inval.h"
+#include "utils/lsyscache.h"
+
+#include "pg/executor/modify/plan_filter.h"
+#include "pg/executor/modify/row_check.h"
+#include "pg/pending/statement.h"
+#include "pg/pushdown/system_columns.h"
+#include "utils/rel.h"
+#include "utils/snapmgr.h"
+#include "utils/syscache.h"
+
+/* names of row identity columns; the second is core's too */
+#define TID_NAME	"ctid"
+#define ROW_NAME	"wholerow"
+
+/*
+ * What it takes to insert into a foreign table, from one statement of the
+ * transaction to the next: to open it costs ten times as much as a row.  An
+ * INSERT does not depend on the table's version, so there is nothing to look up
+ * again unless the catalogs have changed.
+ */
+typedef struct Inserter Inserter;
+struct Inserter
+{
+	Inserter   *next;			/* of the staged table, by other mappings */
+	bool		is_for_settings;	/* which can change: not to be used again */
+	Oid			relid;
+	uint64		generation;		/* of the catalogs */
+	int			users;			/* statements; may be too many after errors */
+	MemoryContext context;		/* of all that follows */
+	LakeRelation *relation;
+	StagedTable *table;
+	RowWriter  *writer;
+};
+
+/* ResultRelInfo.ri_FdwState */
+typedef struct LakeModify
+{
+	LakeRelation *relation;
+	StagedTable *table;
+	Inserter   *inserter;		/* NULL: rows are not inserted */
+	const ModifyTableState *insert_state;	/* the node that inserts them */
+	Carry	   *carry;			/* NULL: rows are not updated */
+	AttrNumber	tid_attribute;	/* in the subplan's rows */
+	AttrNumber	row_attribute;	/* the whole row; invalid if there is none */
+	StatementTarget *target;	/* NULL: rows are only inserted */
+} LakeModify;
+
+/* ---- planning ---- */
+
+void
+lakeAddForeignUpdateTargets(PlannerInfo *root, Index rtindex,
+							RangeTblEntry *target_rte,
+							Relation target_relation)
+{
+	Var		   *var;
+
+	/* before it has one of our own: the ctid that a user asks for is no ctid */
+	system_columns_check_target(root, target_relation);
+	var = makeVar(rtindex, SelfItemPointerAttributeNumber, TIDOID, -1,
+				  InvalidOid, 0);
+	add_row_identity_var(root, var, rtindex, TID_NAME);
+	if (root->parse->commandType != CMD_DELETE ||
+		root->parse->returningList == NIL)
+		return;
+	var = makeVar(rtindex, InvalidAttrNumber, RECORDOID, -1, InvalidOid, 0);
+	add_row_identity_var(root, var, rtindex, ROW_NAME);
+}
+
+/*
+ * Returns the attribute numbers that an UPDATE assigns, including dependent
+ * generated columns.  The executor of PostgreSQL 15 must not be asked for them
+ * as early as BeginForeignModify.
+ */
+static List *
+updated_columns(PlannerInfo *root, Index result_relation)
+{
+	Bitmapset  *updated =
+		get_rel_all_updated_cols(root, find_base_rel(root, result_relation));
+	List	   *attnums = NIL;
+	int			member = -1;
+
+	while ((member = bms_next_member(updated, member)) >= 0)
+		attnums = lappend_int(attnums,
+							  member + FirstLowInvalidHeapAttributeNumber);
+	return attnums;
+}
+
+List *
+lakePlanForeignModify(PlannerInfo *root, ModifyTable *plan,
+					  Index result_relation, int subplan_index)
+{
+	system_columns_check_plan(plan,
+							  planner_rt_fetch(result_relation, root)->relid);
+	return plan->operation == CMD_UPDATE ?
+		updated_columns(root, result_relation) : NIL;
+}
+
+/* ---- inserters ---- */
+
+/* changes with whatever an inserter depends on */
+static uint64 generation = 0;
+
+static void
+forget_relation(Datum arg, Oid relid)
+{
+	generation++;
+}
+
+static void
+forget_object(Datum arg, int cache, uint32 hash)
+{
+	generation++;
+}
+
+void
+modify_init(void)
+{
+	CacheRegisterRelcacheCallback(forget_relation, 0);
+	CacheRegisterSyscacheCallback(FOREIGNSERVEROID, forget_object, 0);
+	CacheRegisterSyscacheCallback(AUTHOID, forget_object, 0);
+	CacheRegisterSyscacheCallback(AUTHMEMMEMROLE, forget_object, 0);
+}
+
+/* of a statement before, with the table's outdated ones removed */
+static Inserter *
+find_inserter(Oid relid)
+{
+	dlist_iter	iter;
+
+	if (selector_has_settings())
+		return NULL;
+	dlist_foreach(iter, &staged_tables)
+	{
+		StagedTable *table = dlist_container(StagedTable, node, iter.cur);
+		Inserter  **link = &table->inserters;
+
+		while (*link != NULL)
+		{
+			Inserter   *inserter = *link;
+
+			if (inserter->generation == generation)
+			{
+				if (inserter->relid == relid && !inserter->is_for_settings)
+					return inserter;
+				link = &inserter->next;
+				continue;
+			}
+			*link = inserter->next;
+			if (inserter->users == 0)
+				MemoryContextDelete(inserter->context);
+		}
+	}
+	return NULL;
+}
+
+static Inserter *
+create_inserter(Oid relid, Snapshot snapshot)
+{
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext,
+												  "lake inserter",
+												  ALLOCSET_SMALL_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(context);
+	Inserter   *inserter = palloc0(sizeof *inserter);
+	LakeOpen	how = {.snapshot = snapshot};
+
+	inserter->relid = relid;
+	inserter->context = context;
+	/* what changes while it is made must not go unnoticed */
+	inserter->generation = generation;
+	inserter->relation = lake_relation_open(relid, &how);
+	inserter->is_for_settings = selector_has_settings();
+	lock_to_write(inserter->relation);
+	inserter->table = staged_begin(inserter->relation, STAGED_INSERT);
+	inserter->writer =
+		row_writer_create(context, inserter->relation,
+						  row_store_schema(staged_rows(inserter->table)),
+						  NULL);
+	MemoryContextSwitchTo(caller);
+	MemoryContextSetParent(context, inserter->table->context);
+	inserter->next = inserter->table->inserters;
+	inserter->table->inserters = inserter;
+	return inserter;
+}
+
+/*
+ * A log without rows is not tied to a layout, so the table may have been altered
+ * or replaced since its inserters were created.  staged_begin() then drops them.
+ */
+static Inserter *
+get_inserter(Oid relid, Snapshot snapshot)
+{
+	Inserter   *inserter = find_inserter(relid);
+
+	if (inserter != NULL && !staged_has_rows(inserter->table))
+	{
+		LakeOpen	how = {.snapshot = snapshot, .without_columns = true};
+
+		(void) staged_begin(lake_relation_open(relid, &how), STAGED_INSERT);
+		inserter = find_inserter(relid);
+	}
+	return inserter != NULL ? inserter : create_inserter(relid, snapshot);
+}
+
+/* ---- beginning ---- */
+
+static LakeModify *
+create_modify(Relation rel, Snapshot snapshot, StagedUse use)
+{
+	LakeModify *modify = palloc0(sizeof *modify);
+	LakeOpen	how = {.snapshot = snapshot};
+
+	modify->relation = lake_relation_open(RelationGetRelid(rel), &how);
+	if (use == STAGED_TRUNCATE)
+		lock_to_write(modify->relation);
+	modify->table = staged_begin(modify->relation, use);
+	if (use != STAGED_TRUNCATE)
+		staged_hold_writer(modify->table, use);
+	return modify;
+}
+
+/* rows whose other columns cannot be written again cannot be moved */
+static void
+check_carried(const LakeModify *modify, const char *what)
+{
+	const LakeSchema *schema = staged_write_options(modify->table)->schema;
+	const LakeField *field = typemap_find_unwritable(schema);
+	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+
+	if (field != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot %s foreign table \"%s\": its lake column \"%s\" has type %s, which cannot be written",
+						what, modify->relation->name,
+						name_from_lake(field->name),
+						name_from_lake(lake_type_text(arena, field->type)))));
+}
+
+static void
+begin_update(LakeModify *modify, ResultRelInfo *result, const List *updated)
+{
+	const TriggerDesc *triggers = result->ri_TrigDesc;
+	bool		has_trigger = triggers != NULL &&
+		triggers->trig_update_before_row;
+	Bitmapset  *attnums = NULL;
+	ListCell   *cell;
+
+	check_carried(modify, "update");
+	foreach(cell, updated)
+		attnums = bms_add_member(attnums, lfirst_int(cell));
+	modify->carry = carry_create(modify->table, modify->relation, attnums,
+								 has_trigger);
+}
+
+static void
+check_delete(const LakeModify *modify)
+{
+	const WriteOptions *options = staged_write_options(modify->table);
+
+	if (!options->delete_merges || options->format_version == 1)
+		check_carried(modify, "delete rows of");
+}
+
+void
+modify_begin_direct_delete(Relation rel, EState *estate)
+{
+	LakeModify *modify = create_modify(rel, estate->es_snapshot, STAGED_DELETE);
+
+	check_delete(modify);
+	(void) statement_target(estate, modify->table);
+}
+
+static AttrNumber
+junk_attribute(const ModifyTableState *state, const char *name)
+{
+	Plan	   *subplan = outerPlanState(state)->plan;
+
+	return ExecFindJunkAttributeInTlist(subplan->targetlist, name);
+}
+
+static RowNumber
+row_number(const LakeModify *modify, TupleTableSlot *plan_slot)
+{
+	bool		is_null;
+	Datum		tid = ExecGetJunkAttribute(plan_slot, modify->tid_attribute,
+										   &is_null);
+
+	if (is_null)
+		elog(ERROR, "%s is NULL", TID_NAME);
+	return row_number_from_tid((ItemPointer) DatumGetPointer(tid));
+}
+
+/*
+ * Is this a lake row that the statement has already changed?  A join can return
+ * a row several times.  The executor fires BEFORE ROW triggers only once for a
+ * heap row, but every time for a foreign one, so it must not see the repeats.
+ */
+static bool
+is_repeated_row(TupleTableSlot *plan_slot, void *arg)
+{
+	ModifyTableState *state = arg;
+	const ResultRelInfo *result = state->resultRelInfo;
+	const LakeModify *modify;
+
+	if (AttributeNumberIsValid(state->mt_resultOidAttno))
+	{
+		bool		is_null;
+		Datum		relid = ExecGetJunkAttribute(plan_slot,
+												 state->mt_resultOidAttno,
+												 &is_null);
+
+		if (is_null)
+			return false;
+		result = ExecLookupResultRelByOid(state, DatumGetObjectId(relid),
+										  false, false);
+	}
+	if (result->ri_FdwRoutine == NULL || result->ri_usesFdwDirectModify ||
+		result->ri_FdwRoutine->BeginForeignModify != lakeBeginForeignModify)
+		return false;
+	modify = result->ri_FdwState;
+	return statement_has_deleted(modify->target, row_number(modify, plan_slot));
+}
+
+void
+lakeBeginForeignModify(ModifyTableState *state, ResultRelInfo *result,
+					   List *fdw_private, int subplan_index, int eflags)
+{
+	EState	   *estate = state->ps.state;
+	Relation	rel = result->ri_RelationDesc;
+	MemoryContext caller;
+	LakeModify *modify;
+
+	if ((eflags & EXEC_FLAG_EXPLAIN_ONLY) != 0)
+		return;
+	if (state->operation == CMD_INSERT)
+	{
+		lakeBeginForeignInsert(state, result);
+		return;
+	}
+	caller = MemoryContextSwitchTo(estate->es_query_cxt);
+	modify = create_modify(rel, estate->es_snapshot,
+						   state->operation == CMD_UPDATE ?
+						   STAGED_UPDATE : STAGED_DELETE);
+	system_columns_check_triggers(result, state->operation == CMD_UPDATE ?
+								  TRIGGER_TYPE_UPDATE : TRIGGER_TYPE_DELETE);
+	modify->target = statement_target(estate, modify->table);
+	modify->tid_attribute = junk_attribute(state, TID_NAME);
+	modify->row_attribute = junk_attribute(state, ROW_NAME);
+	if (!AttributeNumberIsValid(modify->tid_attribute))
+		elog(ERROR, "could not find junk %s column", TID_NAME);
+	if (state->operation == CMD_UPDATE)
+		begin_update(modify, result, fdw_private);
+	else
+		check_delete(modify);
+	if (result->ri_TrigDesc != NULL &&
+		(result->ri_TrigDesc->trig_update_before_row ||
+		 result->ri_TrigDesc->trig_delete_before_row))
+		plan_filter_install(outerPlanState(state), is_repeated_row, state);
+	result->ri_FdwState = modify;
+	MemoryContextSwitchTo(caller);
+}
+
+/*
+ * Of INSERT and COPY, and of partitions that rows are routed to.  Such a
+ * partition may be the target of an UPDATE at the same time.  COPY has no
+ * snapshot in its executor state.
+ */
+void
+lakeBeginForeignInsert(ModifyTableState *state, ResultRelInfo *result)
+{
+	EState	   *estate = state->ps.state;
+	MemoryContext caller = MemoryContextSwitchTo(estate->es_query_cxt);
+	Oid			relid = RelationGetRelid(result->ri_RelationDesc);
+	LakeModify *modify = result->ri_FdwState;
+	Inserter   *inserter = get_inserter(relid, estate->es_snapshot != NULL ?
+										estate->es_snapshot :
+										GetActiveSnapshot());
+
+	staged_hold_writer(inserter->table, STAGED_INSERT);
+	/* The planner has not seen a partition that rows are routed to. */
+	if (result->ri_RootResultRelInfo != NULL && state->ps.plan != NULL)
+		system_columns_check_plan((ModifyTable *) state->ps.plan, relid);
+	system_columns_check_triggers(result, TRIGGER_TYPE_INSERT);
+	inserter->users++;
+	statement_register(estate);
+	if (modify == NULL)
+		modify = palloc0(sizeof *modify);
+	modify->relation = inserter->relation;
+	modify->table = inserter->table;
+	modify->inserter = inserter;
+	modify->insert_state = state;
+	result->ri_FdwState = modify;
+	MemoryContextSwitchTo(caller);
+}
+
+/* ---- rows ---- */
+
+TupleTableSlot *
+lakeExecForeignInsert(EState *estate, ResultRelInfo *result,
+					  TupleTableSlot *slot, TupleTableSlot *plan_slot)
+{
+	LakeModify *modify = result->ri_FdwState;
+
+	row_check_insert(modify->insert_state, result, slot);
+	row_writer_append(modify->inserter->writer, staged_next_row(modify->table),
+					  slot);
+	partition_check_last_row(modify->table->write->spec, modify->table->rows);
+	staged_row_added(modify->table);
+	return slot;
+}
+
+TupleTableSlot *
+lakeExecForeignUpdate(EState *estate, ResultRelInfo *result,
+					  TupleTableSlot *slot, TupleTableSlot *plan_slot)
+{
+	LakeModify *modify = result->ri_FdwState;
+	RowNumber	number = row_number(modify, plan_slot);
+
+	row_check_update(estate, result, slot);
+	if (!statement_delete_row(modify->target, number, CMD_UPDATE))
+		return NULL;
+	carry_add(modify->carry, number, slot, result->ri_oldTupleSlot);
+	return slot;
+}
+
+/* the deleted row, for RETURNING */
+static void
+show_row(const LakeModify *modify, TupleTableSlot *plan_slot,
+		 TupleTableSlot *slot)
+{
+	HeapTupleData tuple;
+	bool		is_null;
+	Datum		row = ExecGetJunkAttribute(plan_slot, modify->row_attribute,
+										   &is_null);
+
+	if (is_null)
+		elog(ERROR, "%s is NULL", ROW_NAME);
+	tuple.t_data = DatumGetHeapTupleHeader(row);
+	tuple.t_len = HeapTupleHeaderGetDatumLength(tuple.t_data);
+	ItemPointerSetInvalid(&tuple.t_self);
+	tuple.t_tableOid = InvalidOid;
+	ExecForceStoreHeapTuple(heap_copytuple(&tuple), slot, true);
+}
+
+TupleTableSlot *
+lakeExecForeignDelete(EState *estate, ResultRelInfo *result,
+					  TupleTableSlot *slot, TupleTableSlot *plan_slot)
+{
+	LakeModify *modify = result->ri_FdwState;
+
+	if (!statement_delete_row(modify->target, row_number(modify, plan_slot),
+							  CMD_DELETE))
+		return NULL;
+	if (AttributeNumberIsValid(modify->row_attribute))
+		show_row(modify, plan_slot, slot);
+	return slot;
+}
+
+/* ---- ends ---- */
+
+static void
+release_inserter(LakeModify *modify)
+{
+	if (modify->inserter != NULL)
+		modify->inserter->users--;
+	modify->inserter = NULL;
+}
+
+/*
+ * Complete the updated rows now, so that they belong to the statement's
+ * subtransaction and the statement reports any error.
+ */
+void
+lakeEndForeignModify(EState *estate, ResultRelInfo *result)
+{
+	LakeModify *modify = result->ri_FdwState;
+
+	if (modify == NULL)
+		return;
+	staged_validate_stale_deletes(modify->table);
+	if (modify->carry != NULL)
+		staged_settle(modify->table);
+	release_inserter(modify);
+	result->ri_FdwState = NULL;
+}
+
+/* a partition that is updated as well has its other end to come */
+void
+lakeEndForeignInsert(EState *estate, ResultRelInfo *result)
+{
+	LakeModify *modify = result->ri_FdwState;
+
+	if (modify != NULL)
+		release_inserter(modify);
+}
+
+/*
+ * Sequences are core's, and nothing references a foreign table: the other
+ * arguments ask for nothing here.
+ */
+void
+lakeExecForeignTruncate(List *relations, DropBehavior behavior,
+						bool restart_sequences)
+{
+	ListCell   *cell;
+
+	/* The statement's snapshot misses the writers that it has waited for. */
+	PushActiveSnapshot(GetTransactionSnapshot());
+	foreach(cell, relations)
+	{
+		LakeModify *modify = create_modify(lfirst(cell), GetActiveSnapshot(),
+										   STAGED_TRUNCATE);
+
+		/*
+		 * PostgreSQL's lock does not stop other engines or other mappings, so
+		 * rows that they add from now on must be a conflict.  A TRUNCATE that
+		 * is the whole transaction simply takes effect when it commits.
+		 */
+		if (!autocommit_truncates())
+			staged_add_read(modify->table, STAGED_TRUNCATE, NULL);
+		staged_truncate(modify->table);
+	}
+	PopActiveSnapshot();
+}

@@ -1,0 +1,79 @@
+/*
+ * Discarding rows between an executor node and its parent.
+ *
+ * The FDW API has no callback between ModifyTable's subplan and BEFORE ROW
+ * triggers, so the subplan's ExecProcNode function is wrapped instead.  A
+ * PlanState has no room for private data, hence the list.
+ */
+#include "pg/executor/modify/plan_filter.h"
+
+#include "executor/executor.h"
+#include "lib/ilist.h"
+
+typedef struct PlanFilter
+{
+	dlist_node	link;
+	const PlanState *node;
+	ExecProcNodeMtd next_row;	/* the node's own function */
+	PlanFilterFunction skip;
+	void	   *arg;
+	MemoryContextCallback callback;
+} PlanFilter;
+
+/* newest first */
+static dlist_head filters = DLIST_STATIC_INIT(filters);
+
+static PlanFilter *
+find_filter(const PlanState *node)
+{
+	dlist_iter	iter;
+
+	dlist_foreach(iter, &filters)
+	{
+		PlanFilter *filter = dlist_container(PlanFilter, link, iter.cur);
+
+		if (filter->node == node)
+			return filter;
+	}
+	return NULL;
+}
+
+static TupleTableSlot *
+next_filtered_row(PlanState *node)
+{
+	const PlanFilter *filter = find_filter(node);
+
+	for (;;)
+	{
+		TupleTableSlot *slot = filter->next_row(node);
+
+		if (TupIsNull(slot) || !filter->skip(slot, filter->arg))
+			return slot;
+	}
+}
+
+static void
+remove_filter(void *arg)
+{
+	dlist_delete(&((PlanFilter *) arg)->link);
+}
+
+void
+plan_filter_install(PlanState *node, PlanFilterFunction skip, void *arg)
+{
+	MemoryContext context = node->state->es_query_cxt;
+	PlanFilter *filter;
+
+	if (find_filter(node) != NULL)
+		return;
+	filter = MemoryContextAlloc(context, sizeof *filter);
+	filter->node = node;
+	filter->next_row = node->ExecProcNodeReal;
+	filter->skip = skip;
+	filter->arg = arg;
+	filter->callback.func = remove_filter;
+	filter->callback.arg = filter;
+	MemoryContextRegisterResetCallback(context, &filter->callback);
+	dlist_push_head(&filters, &filter->link);
+	ExecSetExecProcNode(node, next_filtered_row);
+}

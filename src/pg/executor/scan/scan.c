@@ -1,0 +1,478 @@
+/*
+ * Executor callbacks: tasks to batches to Datums to slots.
+ *
+ * Rows move in three strides.  A task is a file, a batch some thousand rows of
+ * it, and a run some selected rows of a batch: Datums of a column are made for
+ * the whole run when its rows ask (slot.c), each row then copies one Datum a
+ * column.  Runs start short, so that LIMIT 1 does not pay for rows that
+ * nobody fetches.
+ */
+#include "fdw/fdw.h"
+
+#include "access/sysattr.h"
+#include "common/int.h"
+#include "executor/executor.h"
+#include "miscadmin.h"
+
+#include "fdw/changelog.h"
+#include "pg/executor/scan/scan_column.h"
+#include "pg/util/compat.h"
+
+#define RUN_ROWS_FIRST 32
+
+/*
+ * Scans of more files do not keep their footers: they would drive each other and
+ * better things out of the session's cache.
+ */
+#define FOOTERS_KEPT 100
+
+/* ---- counters ---- */
+
+void
+scan_add_counters(TaskReaderCounters *sum, const TaskReaderCounters *add)
+{
+	sum->row_groups_total += add->row_groups_total;
+	sum->row_groups_skipped += add->row_groups_skipped;
+	sum->row_groups_skipped_by_bloom += add->row_groups_skipped_by_bloom;
+	sum->pages_skipped += add->pages_skipped;
+	sum->rows_deleted += add->rows_deleted;
+	sum->rows_filtered += add->rows_filtered;
+}
+
+TaskReaderCounters
+scan_counters(const LakeScan *scan)
+{
+	TaskReaderCounters sum = scan->counters;
+
+	if (scan->reader != NULL)
+		scan_add_counters(&sum, task_reader_counters(scan->reader));
+	return sum;
+}
+
+uint64
+scan_bytes_read(const LakeScan *scan)
+{
+	uint64		bytes = scan->bytes_before;
+
+	if (scan->relation != NULL)
+		bytes += scan->relation->store->bytes_read;
+	return bytes - scan->plan_bytes;
+}
+
+uint64
+scan_cache_hits(const LakeScan *scan)
+{
+	return scan->hits_before +
+		(scan->relation == NULL ? 0 : scan->relation->store->cache_hits);
+}
+
+/* ---- rows ---- */
+
+static TaskReaderOptions
+reader_options(const LakeRelation *relation, const LakeField *const *fields,
+			   int count, const Predicate *predicate)
+{
+	TaskReaderOptions options = {
+		.store = relation->store,
+		.schema = relation->schema,
+		.schema_count = relation->table->schema_count,
+		.schemas = relation->table->schemas,
+		.column_count = count,
+		.columns = fields,
+		.predicate = predicate,
+		.name_mapping = relation->table->name_mapping,
+		.truncate_nanoseconds = lake_truncate_nanoseconds,
+	};
+
+	return options;
+}
+
+TaskReader *
+scan_reader_create(LakeArena *arena, const LakeRelation *relation,
+				   const LakeField *const *fields, int count,
+				   const Predicate *predicate)
+{
+	TaskReaderOptions options = reader_options(relation, fields, count,
+											   predicate);
+
+	return task_reader_create(arena, &options);
+}
+
+TaskReader *
+scan_rewriter_create(LakeArena *arena, const LakeRelation *relation,
+					 const LakeField *const *fields, int count)
+{
+	TaskReaderOptions options = reader_options(relation, fields, count, NULL);
+
+	options.truncate_nanoseconds = false;
+	return task_reader_create(arena, &options);
+}
+
+TaskDifference *
+scan_difference_create(LakeArena *arena, const LakeRelation *relation)
+{
+	TaskReaderOptions options = reader_options(relation, NULL, 0, NULL);
+
+	return task_difference_create(arena, &options);
+}
+
+/*
+ * A rescan with other values gets a reader of its own, but what deletes say
+ * stays, and footers of files that it may come back to.
+ */
+static void
+create_reader(LakeScan *scan)
+{
+	LakeArena  *arena = lake_arena_of(scan->bind_context);
+	const LakeField **fields = lake_alloc_array(arena, scan->column_count + 1,
+												sizeof *fields);
+	TaskReaderOptions options;
+
+	for (int i = 0; i < scan->column_count; i++)
+		fields[i] = scan->columns[i].source->field;
+	options = reader_options(scan->relation, fields, scan->column_count,
+							 scan->predicate);
+	if (scan->deletes == NULL)
+		scan->deletes = delete_cache_create(lake_arena_of(scan->open_context),
+											&options);
+	options.deletes = scan->deletes;
+	options.keep_footers = scan->plan != NULL &&
+		scan->plan->task_count <= FOOTERS_KEPT;
+	scan->reader = task_reader_create(arena, &options);
+}
+
+/* a whole file, or what a process of a parallel scan takes next */
+static bool
+next_planned_unit(LakeScan *scan, ScanUnit *unit)
+{
+	if (scan->parallel != NULL)
+		return parallel_next_unit(scan, unit);
+	if (scan->plan == NULL || scan->next_task >= scan->plan->task_count)
+		return false;
+	unit->task = &scan->plan->tasks[scan->next_task++];
+	unit->from = 0;
+	unit->to = PG_INT64_MAX;
+	return true;
+}
+
+/* of the parts that the outer rows bring, or of the selector's */
+static bool
+next_changed_unit(LakeScan *scan, ScanUnit *unit)
+{
+	while (!changelog_scan_next_unit(scan, unit))
+	{
+		if (scan->feed == NULL || !scan_feed_next(scan))
+			return false;
+		scan_bind(scan);
+	}
+	return true;
+}
+
+static bool
+next_unit(LakeScan *scan, ScanUnit *unit)
+{
+	memset(unit, 0, sizeof *unit);
+	if (scan->changes != NULL)
+		return next_changed_unit(scan, unit);
+	if (!next_planned_unit(scan, unit) &&
+		(scan->staged == NULL || !staged_scan_next_unit(scan, unit)))
+		return false;
+	if (scan->staged != NULL)
+		staged_scan_begin_unit(scan, unit);
+	return true;
+}
+
+/*
+ * How many rows a unit has, if nothing else matters of them and they need not be
+ * read for that; -1 otherwise.
+ */
+static int64
+unread_rows(const LakeScan *scan, const ScanUnit *unit)
+{
+	const ScanTask *task = unit->task;
+	int64		deleted = 0;
+
+	if (scan->column_count > 0 || scan->predicate != NULL || task == NULL ||
+		task->delete_count > 0 || task->record_count < 0 ||
+		unit->selected != NULL || unit->other != NULL)
+		return -1;
+	if (unit->from > 0)
+		return 0;
+	if (unit->deleted != NULL)
+	{
+		/* which ones they are matters to who deletes more of them */
+		if (scan->wants_tid)
+			return -1;
+		deleted = bitmap_count_range(unit->deleted, 0, task->record_count);
+	}
+	return task->record_count - deleted;
+}
+
+/* begins the next unit; false after the last */
+static bool
+begin_task(LakeScan *scan)
+{
+	ScanUnit	unit;
+	int64		rows;
+
+	if (!next_unit(scan, &unit))
+		return false;
+	rows = unread_rows(scan, &unit);
+	if (rows >= 0)
+	{
+		scan->row = 0;
+		scan->row_count = rows;
+		return true;
+	}
+	if (scan->reader == NULL)
+		create_reader(scan);
+	if (unit.task == NULL)
+		staged_scan_begin_rows(scan, &unit);
+	else
+		task_reader_begin_range(scan->reader, unit.task, unit.from, unit.to);
+	/* Row numbers come from the manifest; extra rows would alias other files. */
+	if (unit.task != NULL && scan->wants_tid)
+		task_reader_check_count(scan->reader);
+	if (unit.deleted != NULL)
+		task_reader_delete(scan->reader, unit.deleted);
+	if (unit.selected != NULL)
+		task_reader_select(scan->reader, unit.selected);
+	if (unit.other != NULL)
+		changelog_scan_restrict(scan, &unit);
+	scan->in_task = true;
+	return true;
+}
+
+/* where the current row is in its file */
+static uint64
+row_position(const LakeScan *scan)
+{
+	uint64		row = scan->row - 1;
+
+	if (!scan->in_task)
+		return row;
+	return scan->batch.first_position +
+		scan->batch.selection[scan->run_first + row];
+}
+
+/* the next selected rows of the batch; false when there are none */
+static bool
+next_run(LakeScan *scan, uint32 first)
+{
+	uint32		left = scan->batch.selected_count - first;
+
+	scan->run_first = first;
+	scan->row = 0;
+	scan->row_count = scan->column_count == 0 ? left :
+		Min(left, scan->run_rows);
+	for (int i = 0; i < scan->column_count; i++)
+		scan->columns[i].converted = 0;
+	scan->run_rows = Min(scan->run_rows * 4, SCAN_RUN_ROWS);
+	return left > 0;
+}
+
+/* makes rows row .. row_count - 1 available; false at the end */
+static bool
+next_rows(LakeScan *scan)
+{
+	LakeFrame	frame;
+
+	if (scan->feed != NULL && scan->feed->row == NULL && !scan_feed_next(scan))
+		return false;
+	if (!scan->is_bound || scan->selector_is_stale)
+		scan_bind(scan);
+	lake_frame_push(&frame, "scanning", scan->title);
+	MemoryContextReset(scan->row_context);
+	if (!scan->in_task || !next_run(scan, scan->run_first + scan->row_count))
+	{
+		scan->row = scan->row_count = 0;
+		while (scan->row_count == 0)
+		{
+			CHECK_FOR_INTERRUPTS();
+			if (!scan->in_task)
+			{
+				if (!begin_task(scan))
+					break;
+			}
+			else if (task_reader_next(scan->reader, &scan->batch))
+				next_run(scan, 0);
+			else
+				scan->in_task = false;
+		}
+	}
+	lake_frame_pop(&frame);
+	return scan->row < scan->row_count;
+}
+
+static TupleTableSlot *
+return_count(LakeScan *scan, TupleTableSlot *slot)
+{
+	int64		count = 0;
+
+	if (scan->is_done)
+		return slot;
+	while (next_rows(scan))
+	{
+		if (scan->row_count > PG_INT64_MAX ||
+			pg_add_s64_overflow(count, scan->row_count, &count))
+			ereport(ERROR,
+					errcode(ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE),
+					errmsg("bigint out of range"));
+	}
+	scan->is_done = true;
+	slot->tts_values[0] = Int64GetDatum(count);
+	slot->tts_isnull[0] = false;
+	return ExecStoreVirtualTuple(slot);
+}
+
+/* ---- callbacks ---- */
+
+/*
+ * The executor opens no table for a scan that replaces an aggregate or a join.
+ * Keeping it open makes ALTER, TRUNCATE and DROP fail while a cursor reads it.
+ */
+static void
+hold_relations(const ForeignScan *plan, EState *estate)
+{
+	int			rtindex = -1;
+
+	while ((rtindex = bms_next_member(compat_scan_relids(plan), rtindex)) >= 0)
+	{
+		if (exec_rt_fetch(rtindex, estate)->rtekind == RTE_RELATION)
+			(void) ExecOpenScanRelation(estate, rtindex, 0);
+	}
+}
+
+void
+lakeBeginForeignScan(ForeignScanState *node, int eflags)
+{
+	const ForeignScan *plan = (ForeignScan *) node->ss.ps.plan;
+	EState	   *estate = node->ss.ps.state;
+	MemoryContext context;
+	MemoryContext old_context;
+	LakeScan   *scan;
+	ListCell   *cell;
+
+	context = AllocSetContextCreate(estate->es_query_cxt, "lake scan",
+									ALLOCSET_DEFAULT_SIZES);
+	old_context = MemoryContextSwitchTo(context);
+	scan = palloc0(sizeof *scan);
+	scan->node = node;
+	scan->context = context;
+	scan->open_context = AllocSetContextCreate(context, "lake scan version",
+											   ALLOCSET_DEFAULT_SIZES);
+	scan->bind_context = AllocSetContextCreate(context, "lake scan files",
+											   ALLOCSET_DEFAULT_SIZES);
+	scan->row_context = AllocSetContextCreate(context, "lake scan rows",
+											  ALLOCSET_DEFAULT_SIZES);
+	scan->explain_only = (eflags & EXEC_FLAG_EXPLAIN_ONLY) != 0;
+	scan->counts = plan->scan.scanrelid == 0 &&
+		list_nth(plan->fdw_private, LAKE_PRIVATE_FEED) == NIL;
+	scan->is_exact = !scan->counts && plan->fdw_scan_tlist != NIL;
+	scan->run_rows = RUN_ROWS_FIRST;
+	scan->slot = scan->counts ? node->ss.ss_ScanTupleSlot :
+		scan_slot_create(scan);
+	if (plan->scan.scanrelid == 0)
+		hold_relations(plan, node->ss.ps.state);
+	scan_begin_relation(scan);
+	scan->attnums = list_nth(plan->fdw_private, LAKE_PRIVATE_ATTNUMS);
+	scan->wants_tid = list_member_int(scan->attnums,
+									  SelfItemPointerAttributeNumber);
+	scan->quals = palloc0(sizeof *scan->quals *
+						  (list_length(plan->fdw_exprs) + 1));
+	for_each_from(cell, plan->fdw_exprs, scan->selector != NULL ? 1 : 0)
+	{
+		Expr	   *clause = lfirst(cell);
+
+		scan->quals[scan->qual_count++].clause = clause;
+		scan_collect_parameters((Node *) clause, &scan->value_params);
+	}
+	scan_filter_begin(scan);
+	node->fdw_state = scan;
+	if (scan->explain_only)
+		scan_bind(scan);
+	else if (scan->relation != NULL)
+		staged_scan_prepare(scan->relation);
+	MemoryContextSwitchTo(old_context);
+}
+
+TupleTableSlot *
+lakeIterateForeignScan(ForeignScanState *node)
+{
+	LakeScan   *scan = node->fdw_state;
+	TupleTableSlot *slot = scan->slot;
+
+	ExecClearTuple(slot);
+	if (unlikely(scan->staged != NULL))
+		staged_scan_check(scan);
+	if (unlikely(scan->counts))
+		return return_count(scan, slot);
+	for (;;)
+	{
+		if (unlikely(scan->row == scan->row_count) && !next_rows(scan))
+			return slot;
+		scan->row++;
+		/* not empty, but with no attribute filled yet */
+		slot->tts_flags &= ~TTS_FLAG_EMPTY;
+		if (unlikely(scan->wants_tid))
+			staged_scan_set_tid(scan, row_position(scan), slot);
+		if (scan->filters == NIL || scan_filter_passes(scan))
+			return slot;
+		CHECK_FOR_INTERRUPTS();
+		ExecClearTuple(slot);
+	}
+}
+
+/*
+ * EvalPlanQual asks this of rows that it has kept from the first attempt.  Of a
+ * count there is none, but servers before 15.15, 16.11, 17.7 and 18.1 ask all
+ * the same where a sub-select has to count again.  So it does.
+ */
+bool
+lakeRecheckForeignScan(ForeignScanState *node, TupleTableSlot *slot)
+{
+	const LakeScan *scan = node->fdw_state;
+
+	if (scan->counts)
+		(void) lakeIterateForeignScan(node);
+	/* a count has been put into the same slot */
+	return !TupIsNull(slot);
+}
+
+void
+lakeReScanForeignScan(ForeignScanState *node)
+{
+	LakeScan   *scan = node->fdw_state;
+
+	/* its row is of a run that is about to go */
+	ExecClearTuple(scan->slot);
+	if (scan->is_bound &&
+		bms_overlap(node->ss.ps.chgParam, scan->value_params))
+		scan_unbind(scan);
+	/* a sub-plan's parameters are its own affair */
+	if (scan->selector_is_open && node->ss.ps.chgParam != NULL)
+		scan->selector_is_stale = true;
+	scan->next_task = 0;
+	if (scan->staged != NULL)
+		staged_scan_rewind(scan->staged);
+	if (scan->changes != NULL)
+		changelog_scan_rewind(scan->changes);
+	if (scan->feed != NULL)
+		scan_feed_rewind(scan->feed);
+	scan->has_joined = false;
+	scan->in_task = false;
+	scan->run_rows = RUN_ROWS_FIRST;
+	scan->row = scan->row_count = 0;
+	scan->is_done = false;
+}
+
+void
+lakeEndForeignScan(ForeignScanState *node)
+{
+	LakeScan   *scan = node->fdw_state;
+
+	if (scan == NULL)
+		return;
+	node->fdw_state = NULL;
+	MemoryContextDelete(scan->context);
+}

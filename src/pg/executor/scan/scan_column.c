@@ -1,0 +1,208 @@
+/*
+ * Converts columns in batches without failing on rows that are never used.
+ *
+ * A value may have no equivalent in its column's declared type.  When a batch
+ * fails for that reason, the error is discarded and the rest of the run is
+ * converted one row at a time, so that only a row that is read can raise it.
+ */
+#include "pg/executor/scan/scan_column.h"
+
+#include "catalog/pg_type.h"
+#include "funcapi.h"
+#include "miscadmin.h"
+#include "utils/array.h"
+#include "utils/fmgrprotos.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
+#include "utils/typcache.h"
+
+/*
+ * A run ends early when its Datums take this much memory.  Even a small file can
+ * repeat a large dictionary entry in every row.
+ */
+#define RUN_BYTES ((Size) 16 << 20)
+
+/* where the values of a column come from */
+typedef struct ColumnInput
+{
+	TaskReader *reader;
+	int			index;			/* of the reader's column */
+	const uint32 *selection;	/* batch row for each of column->values */
+	MemoryContext context;		/* for Datums */
+} ColumnInput;
+
+static Size
+room_left(MemoryContext context)
+{
+	Size		used = MemoryContextMemAllocated(context, true);
+
+	return used < RUN_BYTES ? RUN_BYTES - used : 0;
+}
+
+static uint32
+convert(ScanColumn *column, const ColumnInput *input, uint32 first,
+		uint32 count)
+{
+	const uint32 *selection = input->selection + first;
+	MemoryContext caller = MemoryContextSwitchTo(input->context);
+	const LakeVector *vector =
+		task_reader_column_rows(input->reader, input->index, selection, count);
+
+	count = column_converter_convert(column->converter, vector, selection,
+									 count, room_left(input->context),
+									 input->context, column->values + first,
+									 column->nulls + first);
+	MemoryContextSwitchTo(caller);
+	return count;
+}
+
+/*
+ * Returns 0 if some value cannot be converted.
+ *
+ * Catching the error needs no subtransaction, because a conversion holds no
+ * resource other than memory when it raises a data exception.  That is not true
+ * of reading the file, which is therefore done first, nor of domain constraints,
+ * which can call any function and must not see rows that the query filters out.
+ */
+static uint32
+try_convert(ScanColumn *column, const ColumnInput *input, uint32 first,
+			uint32 count)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	uint32		holdoff = InterruptHoldoffCount;
+	volatile uint32 done = 0;
+
+	if (column_converter_checks_domains(column->converter))
+		return 0;
+	(void) task_reader_column_rows(input->reader, input->index, NULL, 0);
+	PG_TRY();
+	{
+		done = convert(column, input, first, count);
+	}
+	PG_CATCH();
+	{
+		MemoryContextSwitchTo(caller);
+		if (ERRCODE_TO_CATEGORY(geterrcode()) != ERRCODE_DATA_EXCEPTION)
+			PG_RE_THROW();
+		FlushErrorState();
+		InterruptHoldoffCount = holdoff;
+	}
+	PG_END_TRY();
+	return done;
+}
+
+/* Returns some valid value of a type that a lake column can be declared as. */
+static Datum
+placeholder_value(Oid type)
+{
+	int16		length = get_typlen(type);
+	void	   *zeros;
+
+	if (get_typbyval(type))
+		return (Datum) 0;
+	if (type == NUMERICOID)
+		return DirectFunctionCall1(int4_numeric, Int32GetDatum(0));
+	if (type == JSONBOID)
+		return DirectFunctionCall1(jsonb_in, CStringGetDatum("null"));
+	if (type_is_array(type))
+		return PointerGetDatum(construct_empty_array(get_element_type(type)));
+	if (type_is_rowtype(type))
+	{
+		TupleDesc	desc = lookup_rowtype_tupdesc_copy(type, -1);
+		bool	   *nulls = memset(palloc(desc->natts), true, desc->natts);
+
+		zeros = palloc0(desc->natts * sizeof(Datum));
+		return HeapTupleGetDatum(heap_form_tuple(desc, zeros, nulls));
+	}
+	zeros = palloc0(Max(length, VARHDRSZ));
+	if (length < 0)
+		SET_VARSIZE(zeros, VARHDRSZ);
+	return PointerGetDatum(zeros);
+}
+
+/*
+ * Stands in for an unconvertible value of an unused column.  It is never stored,
+ * but UPDATE checks the row against the NOT NULL constraints.
+ */
+static void
+set_placeholder(LakeScan *scan, ScanColumn *column, uint32 row)
+{
+	TupleDesc	desc = RelationGetDescr(scan->node->ss.ss_currentRelation);
+	Form_pg_attribute form = TupleDescAttr(desc, column->source->attnum - 1);
+	MemoryContext caller = MemoryContextSwitchTo(scan->row_context);
+
+	column->nulls[row] = !form->attnotnull;
+	column->values[row] = form->attnotnull ?
+		placeholder_value(getBaseType(form->atttypid)) : (Datum) 0;
+	MemoryContextSwitchTo(caller);
+}
+
+/*
+ * The first value requested from a run is converted alone, since its row may be
+ * the only one that passes a join.  The second request converts the rest of the
+ * run.  Large values end the run early and shorten the following runs.
+ */
+static bool
+convert_current(LakeScan *scan, ScanColumn *column, bool missing_ok)
+{
+	ColumnInput input = {
+		.reader = scan->reader,
+		.index = column - scan->columns,
+		.selection = scan->batch.selection + scan->run_first,
+		.context = scan->row_context
+	};
+	uint32		row = scan->row - 1;
+	uint32		done = 0;
+	bool		ends_run;
+	LakeFrame	frame;
+
+	lake_frame_push(&frame, "scanning", scan->title);
+	if (column->converted == 0)
+		column->is_row_by_row = false;
+	else if (!column->is_row_by_row)
+	{
+		done = try_convert(column, &input, row, scan->row_count - row);
+		column->is_row_by_row = done == 0;
+	}
+	ends_run = done > 0 || room_left(scan->row_context) == 0;
+	if (done == 0)
+		done = missing_ok ? try_convert(column, &input, row, 1) :
+			convert(column, &input, row, 1);
+	lake_frame_pop(&frame);
+	if (done == 0)
+		return false;
+	column->converted = row + done;
+	if (ends_run && column->converted < scan->row_count)
+		scan->row_count = scan->run_rows = column->converted;
+	return true;
+}
+
+void
+scan_column_convert(LakeScan *scan, ScanColumn *column)
+{
+	if (!convert_current(scan, column, column->is_unused))
+		set_placeholder(scan, column, scan->row - 1);
+}
+
+bool
+scan_column_try(LakeScan *scan, ScanColumn *column)
+{
+	return convert_current(scan, column, true);
+}
+
+uint32
+scan_column_sample(ScanColumn *column, TaskReader *reader, int index,
+				   const uint32 *selection, uint32 count, MemoryContext context)
+{
+	ColumnInput input = {reader, index, selection, context};
+	uint32		done = try_convert(column, &input, 0, count);
+
+	if (done > 0)
+		return done;
+	do
+	{
+		if (try_convert(column, &input, done, 1) == 0)
+			column->nulls[done] = true;
+	} while (++done < count && room_left(context) > 0);
+	return done;
+}

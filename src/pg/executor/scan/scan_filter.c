@@ -1,0 +1,241 @@
+/*
+ * Evaluates the quals that are not pushed down.
+ *
+ * The executor would fetch every attribute up to the last one that any qual
+ * mentions, so an unconvertible value would fail the query even if its row is
+ * filtered out.  Here each qual fetches only its own columns, and a qual whose
+ * columns cannot be converted waits until the others have accepted the row.
+ */
+#include "pg/executor/scan/scan_column.h"
+
+#include "access/sysattr.h"
+#include "executor/executor.h"
+#include "miscadmin.h"
+#include "optimizer/clauses.h"
+#include "optimizer/optimizer.h"
+#include "utils/rel.h"
+
+#include "fdw/changelog.h"
+#include "pg/relation/privilege.h"
+
+typedef struct ScanFilter
+{
+	ExprState  *state;
+	List	   *columns;		/* ScanColumn */
+	int			security_level;
+	bool		is_counted;		/* in EXPLAIN's "Rows Removed by Filter" */
+	bool		is_postponed;	/* for the current row */
+} ScanFilter;
+
+void
+scan_filter_begin(LakeScan *scan)
+{
+	PlanState  *node = &scan->node->ss.ps;
+	MemoryContext caller;
+	ListCell   *cell;
+
+	/* EvalPlanQual tests saved rows, which do not pass through the scan. */
+	if (node->state->es_epq_active != NULL || scan->explain_only)
+		return;
+	/* Subplans have slots, which the executor clears after the scan ends. */
+	caller = MemoryContextSwitchTo(node->state->es_query_cxt);
+	foreach(cell, node->plan->qual)
+		scan->plan_quals = lappend(scan->plan_quals,
+								   ExecInitQual(list_make1(lfirst(cell)), node));
+	MemoryContextSwitchTo(caller);
+	/* A subplan must not be run through two expression states. */
+	if (!contain_subplans((Node *) node->plan->qual))
+		scan->all_quals = node->qual;
+	node->qual = NULL;
+	if (scan->node->ss.ss_currentRelation != NULL)
+		scan->slot->tts_tableOid =
+			RelationGetRelid(scan->node->ss.ss_currentRelation);
+}
+
+static ScanFilter *
+make_filter(LakeScan *scan, Expr *clause, ExprState *state)
+{
+	const Scan *plan = (Scan *) scan->node->ss.ps.plan;
+	ScanFilter *filter = palloc0(sizeof *filter);
+	Bitmapset  *attnums = NULL;
+
+	filter->state = state;
+	pull_varattnos((Node *) clause,
+				   scan->is_exact ? INDEX_VAR : plan->scanrelid, &attnums);
+	for (int i = 0; i < scan->column_count; i++)
+	{
+		ScanColumn *column = &scan->columns[i];
+
+		if (bms_is_member(0 - FirstLowInvalidHeapAttributeNumber, attnums) ||
+			bms_is_member(column->attribute + 1 -
+						  FirstLowInvalidHeapAttributeNumber, attnums))
+		{
+			column->is_unused = false;
+			filter->columns = lappend(filter->columns, column);
+		}
+	}
+	return filter;
+}
+
+/*
+ * What a filter skips reveals the bounds of its columns, also in rows that a
+ * view or a policy hides from the user.
+ */
+bool
+scan_filter_may_show_counts(const LakeScan *scan)
+{
+	Index		varno = ((Scan *) scan->node->ss.ps.plan)->scanrelid;
+	Oid			relid = scan->relation->relid;
+	Bitmapset  *attnums = NULL;
+	int			member = -1;
+
+	if (scan->changes != NULL)
+		return privilege_reads_table(relid, GetUserId());
+	for (int i = 0; i < scan->qual_count; i++)
+		pull_varattnos((Node *) scan->quals[i].clause, varno, &attnums);
+	while ((member = bms_next_member(attnums, member)) >= 0)
+	{
+		if (!privilege_reads_column(relid,
+									member + FirstLowInvalidHeapAttributeNumber,
+									GetUserId()))
+			return false;
+	}
+	return true;
+}
+
+void
+scan_filter_bind(LakeScan *scan)
+{
+	const ForeignScan *plan = (ForeignScan *) scan->node->ss.ps.plan;
+	List	   *levels = list_nth(plan->fdw_private, LAKE_PRIVATE_LEVELS);
+	bool		is_counted = scan->node->ss.ps.instrument != NULL &&
+		scan_filter_may_show_counts(scan);
+
+	scan->filters = NIL;
+	for (int i = 0; i < scan->qual_count; i++)
+	{
+		if (scan->quals[i].is_local)
+			scan->filters = lappend(scan->filters,
+									make_filter(scan, scan->quals[i].clause,
+												scan->quals[i].local));
+	}
+	for (int i = 0; i < list_length(scan->plan_quals); i++)
+	{
+		ScanFilter *filter = make_filter(scan, list_nth(plan->scan.plan.qual, i),
+										 list_nth(scan->plan_quals, i));
+
+		filter->security_level = levels == NIL ? 0 : list_nth_int(levels, i);
+		filter->is_counted = is_counted;
+		scan->filters = lappend(scan->filters, filter);
+	}
+	scan->combined = NULL;
+	if (scan->all_quals != NULL && !scan->has_local)
+	{
+		scan->combined = make_filter(scan, (Expr *) plan->scan.plan.qual,
+									 scan->all_quals);
+		scan->combined->is_counted = is_counted;
+	}
+}
+
+/* Fetches the filter's columns if all of them have been converted already. */
+static inline bool
+fetch_converted(LakeScan *scan, const ScanFilter *filter)
+{
+	uint64		row = scan->row - 1;
+	ListCell   *cell;
+
+	foreach(cell, filter->columns)
+	{
+		const ScanColumn *column = lfirst(cell);
+
+		if (unlikely(row >= column->converted))
+			return false;
+		scan->slot->tts_values[column->attribute] = column->values[row];
+		scan->slot->tts_isnull[column->attribute] = column->nulls[row];
+	}
+	return true;
+}
+
+static inline bool
+fetch_columns(LakeScan *scan, const ScanFilter *filter, bool missing_ok)
+{
+	uint64		row = scan->row - 1;
+	ListCell   *cell;
+
+	foreach(cell, filter->columns)
+	{
+		ScanColumn *column = lfirst(cell);
+
+		if (row < column->converted)
+			continue;
+		if (!missing_ok)
+			scan_column_convert(scan, column);
+		else if (!scan_column_try(scan, column))
+			return false;
+	}
+	return fetch_converted(scan, filter);
+}
+
+static inline bool
+evaluate(LakeScan *scan, const ScanFilter *filter)
+{
+	ExprContext *econtext = scan->node->ss.ps.ps_ExprContext;
+
+	econtext->ecxt_scantuple = scan->slot;
+	if (ExecQual(filter->state, econtext))
+		return true;
+	if (filter->is_counted)
+		InstrCountFiltered1(scan->node, 1);
+	ResetExprContext(econtext);
+	return false;
+}
+
+static pg_noinline bool
+evaluate_each(LakeScan *scan)
+{
+	int			max_level = INT_MAX;
+	ListCell   *cell;
+
+	foreach(cell, scan->filters)
+	{
+		ScanFilter *filter = lfirst(cell);
+
+		/* A qual must not overtake one of a lower security level. */
+		filter->is_postponed = filter->security_level > max_level ||
+			!fetch_columns(scan, filter, true);
+		if (unlikely(filter->is_postponed))
+			max_level = Min(max_level, filter->security_level);
+		else if (!evaluate(scan, filter))
+			return false;
+	}
+	if (likely(max_level == INT_MAX))
+		return true;
+	foreach(cell, scan->filters)
+	{
+		ScanFilter *filter = lfirst(cell);
+
+		if (filter->is_postponed && fetch_columns(scan, filter, false) &&
+			!evaluate(scan, filter))
+			return false;
+	}
+	return true;
+}
+
+bool
+scan_filter_passes(LakeScan *scan)
+{
+	TupleTableSlot *slot = scan->slot;
+	int			natts = slot->tts_tupleDescriptor->natts;
+	bool		passes;
+
+	if (scan->feed != NULL)
+		scan_feed_fill(scan->feed, slot, natts);
+	/* Keep the quals from fetching attributes that they do not read. */
+	slot->tts_nvalid = natts;
+	if (scan->combined != NULL && fetch_converted(scan, scan->combined))
+		passes = evaluate(scan, scan->combined);
+	else
+		passes = evaluate_each(scan);
+	slot->tts_nvalid = 0;
+	return passes;
+}

@@ -1,0 +1,226 @@
+/*
+ * What the functions that show metadata share: who may call them, on what, and
+ * how text and times come out.
+ */
+#include "functions/functions.h"
+
+#include "access/relation.h"
+#include "catalog/pg_class.h"
+#include "common/int.h"
+#include "miscadmin.h"
+#include "utils/acl.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
+#include "utils/snapmgr.h"
+#include "utils/timestamp.h"
+
+#include "fdw/fdw.h"
+#include "pg/util/lake_objects.h"
+#include "pg/relation/privilege.h"
+
+bool
+inspect_may_select(Oid relid, InspectRight right)
+{
+	AclMaskHow	how = right == INSPECT_ANY_COLUMN ? ACLMASK_ANY : ACLMASK_ALL;
+
+	return pg_class_aclcheck(relid, GetUserId(), ACL_SELECT) ==
+		ACLCHECK_OK ||
+		pg_attribute_aclcheck_all(relid, GetUserId(), ACL_SELECT, how) ==
+		ACLCHECK_OK;
+}
+
+void
+inspect_check_lake_table(Oid relid)
+{
+	Relation	rel = try_relation_open(relid, AccessShareLock);
+
+	if (rel == NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_UNDEFINED_TABLE),
+				errmsg("relation with OID %u does not exist", relid));
+	if (!is_lake_foreign_table(relid))
+		ereport(ERROR,
+				errcode(ERRCODE_WRONG_OBJECT_TYPE),
+				errmsg("\"%s\" is not a lake table",
+					   RelationGetRelationName(rel)),
+				rel->rd_rel->relkind == RELKIND_PARTITIONED_TABLE ?
+				errhint("Name one of its partitions.") : 0);
+	relation_close(rel, NoLock);
+}
+
+/* the argument, a lake table that is locked and that the user may read */
+static Oid
+checked_relation(FunctionCallInfo fcinfo, InspectRight right)
+{
+	Oid			relid;
+
+	if (PG_ARGISNULL(0))
+		ereport(ERROR,
+				errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
+				errmsg("argument \"rel\" must not be NULL"));
+	relid = PG_GETARG_OID(0);
+	inspect_check_lake_table(relid);
+	if (!inspect_may_select(relid, right))
+		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FOREIGN_TABLE,
+					   get_rel_name(relid));
+	return relid;
+}
+
+LakeRelation *
+inspect_open(FunctionCallInfo fcinfo, InspectRight right)
+{
+	static const LakeSelector current;
+	LakeOpen	how = {
+		.snapshot = GetActiveSnapshot(),
+		.selector = &current,
+		.without_columns = true,
+	};
+	Oid			relid = checked_relation(fcinfo, right);
+
+	selector_check_settings(relid);
+	return lake_relation_open(relid, &how);
+}
+
+/* false: all arguments are NULL */
+static bool
+get_selector(FunctionCallInfo fcinfo, int first, LakeSelector *selector)
+{
+	int			count = 0;
+
+	memset(selector, 0, sizeof *selector);
+	if (!PG_ARGISNULL(first))
+	{
+		selector->kind = LAKE_SELECT_SNAPSHOT;
+		selector->snapshot_id = PG_GETARG_INT64(first);
+		count++;
+	}
+	if (!PG_ARGISNULL(first + 1))
+	{
+		selector_set_time(selector, PG_GETARG_TIMESTAMPTZ(first + 1));
+		count++;
+	}
+	if (!PG_ARGISNULL(first + 2))
+	{
+		selector->kind = LAKE_SELECT_REF;
+		selector->ref =
+			name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(first + 2)));
+		count++;
+	}
+	if (count > 1)
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errmsg("only one of snapshot, as_of and ref can be given"));
+	return count == 1;
+}
+
+LakeRelation *
+inspect_open_version(FunctionCallInfo fcinfo, InspectRight right, int first)
+{
+	LakeSelector selector;
+	LakeOpen	how = {
+		.snapshot = GetActiveSnapshot(),
+		.without_columns = true,
+	};
+	LakeRelation *relation;
+
+	if (get_selector(fcinfo, first, &selector))
+		how.selector = &selector;
+	relation = lake_relation_open(checked_relation(fcinfo, right), &how);
+	/* Paths, and even the grouping of rows into files, reveal partitions. */
+	if (right == INSPECT_EVERY_COLUMN &&
+		!privilege_reads_partitions(relation, GetUserId()))
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("permission denied for foreign table %s",
+					   get_rel_name(relation->relid)),
+				errdetail("The lake table is or was partitioned by a column that the foreign table does not declare."),
+				errhint("The owner of the foreign table can call this function."));
+	return relation;
+}
+
+Datum
+inspect_text(const char *text)
+{
+	return CStringGetTextDatum(name_from_lake(text));
+}
+
+Datum
+inspect_text_bytes(LakeBytes text)
+{
+	const char *copy = pnstrdup((const char *) text.data, text.len);
+
+	if (strlen(copy) != text.len)
+		ereport(ERROR,
+				errcode(ERRCODE_CHARACTER_NOT_IN_REPERTOIRE),
+				errmsg("text in the lake has a NUL character"));
+	return inspect_text(copy);
+}
+
+Datum
+inspect_row(FunctionCallInfo fcinfo, Datum *values, bool *nulls)
+{
+	TupleDesc	desc;
+
+	if (get_call_result_type(fcinfo, NULL, &desc) != TYPEFUNC_COMPOSITE)
+		elog(ERROR, "return type must be a row type");
+	return HeapTupleGetDatum(heap_form_tuple(BlessTupleDesc(desc), values,
+											 nulls));
+}
+
+int64
+inspect_current_id(const LakeTable *table)
+{
+	return table->current_snapshot == NULL ? -1 : table->current_snapshot->id;
+}
+
+void
+inspect_check_snapshot(const LakeRelation *relation, int64 snapshot_id)
+{
+	LakeSelector selector = {
+		.kind = LAKE_SELECT_SNAPSHOT,
+		.snapshot_id = snapshot_id
+	};
+
+	(void) relation->table->format->resolve(lake_arena_of(CurrentMemoryContext),
+											relation->table, &selector);
+}
+
+bool
+inspect_to_time(int64 milliseconds, TimestampTz *time)
+{
+	const int64 epoch = (int64) (POSTGRES_EPOCH_JDATE - UNIX_EPOCH_JDATE) *
+		USECS_PER_DAY;
+
+	return !pg_mul_s64_overflow(milliseconds, 1000, time) &&
+		!pg_sub_s64_overflow(*time, epoch, time) &&
+		IS_VALID_TIMESTAMP(*time);
+}
+
+Datum
+inspect_snapshot_time(int64 milliseconds, int64 snapshot_id)
+{
+	TimestampTz time;
+
+	if (!inspect_to_time(milliseconds, &time))
+		ereport(ERROR,
+				errcode(ERRCODE_DATETIME_VALUE_OUT_OF_RANGE),
+				errmsg("time of snapshot " INT64_FORMAT " is out of range: "
+					   INT64_FORMAT " milliseconds since 1970",
+					   snapshot_id, milliseconds));
+	return TimestampTzGetDatum(time);
+}
+
+Datum
+inspect_file_time(int64 milliseconds, const char *file)
+{
+	TimestampTz time;
+
+	if (!inspect_to_time(milliseconds, &time))
+		ereport(ERROR,
+				errcode(ERRCODE_DATETIME_VALUE_OUT_OF_RANGE),
+				errmsg("time of metadata file \"%s\" is out of range: "
+					   INT64_FORMAT " milliseconds since 1970",
+					   name_from_lake(file), milliseconds));
+	return TimestampTzGetDatum(time);
+}

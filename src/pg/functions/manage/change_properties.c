@@ -1,0 +1,69 @@
+/*
+ * lake.set_properties() and lake.unset_properties().
+ */
+#include "functions/functions_int.h"
+
+#include "catalog/pg_type.h"
+#include "utils/array.h"
+#include "utils/builtins.h"
+
+#include "fdw/fdw.h"
+#include "pg/cleanup/ownership.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_set_properties);
+PG_FUNCTION_INFO_V1(lakefdw_unset_properties);
+
+static void
+check_new_directories(const LakeRelation *relation, int count,
+					  const char *const *pairs)
+{
+	KnownTable *table = known_table_of(relation);
+
+	/* ignore the present ones, so that a table can move out of a shared one */
+	table->directories = NIL;
+	if (!placement_add_properties(table, count, pairs))
+		return;
+	ownership_lock(OWNERSHIP_PLACE);
+	placement_check(table, known_tables_near(table));
+}
+
+Datum
+lakefdw_set_properties(PG_FUNCTION_ARGS)
+{
+	LakeRelation *relation = change_open(fcinfo, "lake.set_properties()",
+										 CHANGE_AS_OWNER);
+	int			count;
+	const char **pairs = properties_from_json(PG_GETARG_DATUM(1), &count);
+
+	for (int i = 0; i < count; i++)
+		options_check_property(pairs[2 * i]);
+	properties_check_values(count, pairs);
+	check_new_directories(relation, count, pairs);
+	properties_stage(relation, count, pairs);
+	PG_RETURN_VOID();
+}
+
+Datum
+lakefdw_unset_properties(PG_FUNCTION_ARGS)
+{
+	LakeRelation *relation = change_open(fcinfo, "lake.unset_properties()",
+										 CHANGE_AS_OWNER);
+	Datum	   *keys;
+	bool	   *nulls;
+	int			count;
+	const char **pairs;
+
+	deconstruct_array(PG_GETARG_ARRAYTYPE_P(1), TEXTOID, -1, false, TYPALIGN_INT,
+					  &keys, &nulls, &count);
+	pairs = palloc0_array(const char *, 2 * count + 1);
+	for (int i = 0; i < count; i++)
+	{
+		if (nulls[i])
+			ereport(ERROR,
+					(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
+					 errmsg("names of table properties must not be NULL")));
+		pairs[2 * i] = name_to_lake(TextDatumGetCString(keys[i]));
+	}
+	properties_stage(relation, count, pairs);
+	PG_RETURN_VOID();
+}

@@ -1,0 +1,173 @@
+/*
+ * lake.drop_table(): a table leaves the hosted catalog, and with purge its files
+ * go, too, when nobody can read them any more.
+ */
+#include "functions/functions_int.h"
+
+#include "miscadmin.h"
+#include "utils/builtins.h"
+
+#include "fdw/fdw.h"
+#include "iceberg/maintenance/table_traces.h"
+#include "pg/cleanup/ownership.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_drop_table);
+
+static const DeletionKind deletion_kinds[] = {
+	[ICEBERG_DATA_FILE] = DELETION_DATA,
+	[ICEBERG_DELETE_FILE] = DELETION_DELETES,
+	[ICEBERG_MANIFEST] = DELETION_MANIFEST,
+	[ICEBERG_MANIFEST_LIST] = DELETION_MANIFEST_LIST,
+	[ICEBERG_METADATA_FILE] = DELETION_METADATA,
+	[ICEBERG_STATISTICS_FILE] = DELETION_STATISTICS
+};
+
+typedef struct Purge
+{
+	DeletionQueue *queue;
+	int64		foreign_files;	/* outside of the table's directories */
+} Purge;
+
+static void
+check_arguments(FunctionCallInfo fcinfo)
+{
+	static const char *const names[] = {"server", "ident", "purge"};
+
+	for (int i = 0; i < lengthof(names); i++)
+	{
+		if (PG_ARGISNULL(i))
+			ereport(ERROR,
+					(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
+					 errmsg("argument \"%s\" must not be NULL", names[i])));
+	}
+}
+
+/* what has been staged would be committed to a table that is not there */
+static void
+check_not_changed(const LakeServerOptions *server, const HostedTable *table)
+{
+	const LakeTableOptions options = {
+		.name_space = table->name_space,
+		.table = table->name
+	};
+
+	if (staged_operation_count(lake_table_key(server, &options)) == 0)
+		return;
+	ereport(ERROR,
+			(errcode(ERRCODE_OBJECT_IN_USE),
+			 errmsg("cannot drop lake table \"%s.%s\", since this transaction has changed or locked it",
+					name_from_lake(table->name_space),
+					name_from_lake(table->name)),
+			 errhint("Drop it in a transaction of its own.")));
+}
+
+static void
+queue_file(void *arg, IcebergFileKind kind, const char *location)
+{
+	Purge	   *purge = arg;
+
+	if (!deletion_queue_add(purge->queue, deletion_kinds[kind], location))
+		purge->foreign_files++;
+}
+
+static void
+report_purge(const Purge *purge, bool with_contents, size_t missing)
+{
+	if (!with_contents)
+		ereport(NOTICE,
+				(errmsg("data files stay, since the table's property gc.enabled is false"),
+				 errdetail("They may belong to other tables.")));
+	if (purge->foreign_files > 0)
+		ereport(NOTICE,
+				(errmsg_plural("%lld file stays, since it is outside of the table's directories",
+							   "%lld files stay, since they are outside of the table's directories",
+							   purge->foreign_files,
+							   (long long) purge->foreign_files),
+				 errdetail("They may belong to other tables.")));
+	if (missing > 0)
+		ereport(WARNING,
+				(errmsg_plural("%lld manifest or manifest list of the table is gone",
+							   "%lld manifests or manifest lists of the table are gone",
+							   missing, (long long) missing),
+				 errdetail("Files that only they named stay.")));
+}
+
+/* Versions that are not in the metadata log would keep the directory occupied. */
+static void
+queue_old_versions(Purge *purge, const KnownTable *known, const LakeTable *table)
+{
+	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+	size_t		count;
+	MetadataFile *files =
+		iceberg_list_metadata_files(arena, known->store,
+								known->metadata_directory, &count);
+
+	iceberg_mark_history(arena, known->store, table, files, count);
+	for (size_t i = 0; i < count; i++)
+	{
+		if (files[i].table_uuid != NULL && !files[i].is_logged)
+			queue_file(purge, ICEBERG_METADATA_FILE, files[i].location);
+	}
+}
+
+/* queues all that any version of the table has (reference: "Drop table") */
+static void
+purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
+			const HostedTable *entry, const char *metadata_location)
+{
+	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+	LakeStore  *store = lake_writing_store(server->serverid, GetUserId());
+	const LakeTable *table = lake_metadata_open(server->serverid,
+												metadata_location,
+												GetUserId());
+	bool		with_contents = iceberg_property_bool(table, "gc.enabled", true);
+	const LakeTableOptions options = {
+		.name_space = entry->name_space,
+		.table = entry->name
+	};
+	const KnownTable *known = known_table_make(store, catalog, &options, table);
+	Purge		purge = {0};
+	size_t		missing;
+	ListCell   *cell;
+
+	foreach(cell, ownership_check(known, known_tables_near(known)))
+		ownership_check_stray(known, lfirst(cell));
+	purge.queue = deletion_queue_begin(server->serverid, store, table);
+	queue_old_versions(&purge, known, table);
+	missing = iceberg_visit_files(arena, store, table, with_contents, queue_file,
+								  &purge);
+	deletion_queue_end(purge.queue);
+	report_purge(&purge, with_contents, missing);
+}
+
+Datum
+lakefdw_drop_table(PG_FUNCTION_ARGS)
+{
+	LakeServerOptions options;
+	ForeignServer *server;
+	HostedTable table;
+	const char *location;
+	bool		purge;
+
+	change_check_command("lake.drop_table()");
+	check_arguments(fcinfo);
+	purge = PG_GETARG_BOOL(2);
+	server = get_own_server(NameStr(*PG_GETARG_NAME(0)));
+	options_get_server(server->serverid, &options);
+	server_check_catalog(server, &options);
+	if (!is_hosted(&options))
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("tables cannot be dropped from catalog '%s' of server \"%s\"",
+						options.catalog, server->servername),
+				 errhint("A table of a file catalog is a directory: remove that.")));
+	split_lake_ident(name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1))),
+					 &table);
+	check_not_changed(&options, &table);
+	if (purge)
+		catalog_identity_check();
+	location = hosted_catalog_delete(&options, table.name_space, table.name);
+	if (purge && location != NULL)
+		purge_files(server, &options, &table, location);
+	PG_RETURN_VOID();
+}

@@ -1,0 +1,264 @@
+/*
+ * lake.expire_snapshots(): old versions of a table go, and the files that nothing
+ * else needs.
+ *
+ * The files are queued, not removed: a statement that began before may read them
+ * still, and the transaction can roll back.
+ *
+ * Reference, 10.1; decisions, 6.6 and 6.7.
+ */
+#include "functions/functions_int.h"
+
+#include "catalog/pg_type.h"
+#include "miscadmin.h"
+#include "utils/acl.h"
+#include "utils/array.h"
+#include "utils/builtins.h"
+
+#include "fdw/fdw.h"
+#include "pg/cleanup/ownership.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_expire_snapshots);
+
+/* arguments */
+enum
+{
+	ARG_REL,
+	ARG_OLDER_THAN,
+	ARG_RETAIN_LAST,
+	ARG_SNAPSHOT_IDS,
+	ARG_DRY_RUN
+};
+
+/* columns of the result: a count for each kind of file that is removed */
+#define EXPIRE_COLUMNS	(GARBAGE_FOREIGN + 1)
+
+/* ---- what is asked for ---- */
+
+static void
+get_snapshot_ids(FunctionCallInfo fcinfo, ExpiryRules *rules)
+{
+	int64	   *ids;
+	Datum	   *values;
+	bool	   *nulls;
+
+	if (PG_ARGISNULL(ARG_SNAPSHOT_IDS))
+		return;
+	deconstruct_array(PG_GETARG_ARRAYTYPE_P(ARG_SNAPSHOT_IDS), INT8OID,
+					  sizeof(int64), FLOAT8PASSBYVAL, TYPALIGN_DOUBLE, &values,
+					  &nulls, &rules->named_count);
+	ids = palloc_array(int64, rules->named_count + 1);
+	for (int i = 0; i < rules->named_count; i++)
+	{
+		if (nulls[i])
+			ereport(ERROR,
+					(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
+					 errmsg("ids of snapshots must not be NULL")));
+		ids[i] = DatumGetInt64(values[i]);
+	}
+	rules->named = ids;
+}
+
+static ExpiryRules
+get_rules(FunctionCallInfo fcinfo)
+{
+	ExpiryRules rules = {
+		.now_ms = change_now(),
+		.older_than_ms = ICEBERG_NONE
+	};
+
+	if (!PG_ARGISNULL(ARG_OLDER_THAN))
+		rules.older_than_ms = change_get_time(fcinfo, ARG_OLDER_THAN,
+											  "older_than");
+	if (!PG_ARGISNULL(ARG_RETAIN_LAST))
+	{
+		rules.retain_last = PG_GETARG_INT32(ARG_RETAIN_LAST);
+		if (rules.retain_last < 1)
+			ereport(ERROR,
+					(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+					 errmsg("argument \"retain_last\" must be positive")));
+	}
+	get_snapshot_ids(fcinfo, &rules);
+	return rules;
+}
+
+/* ---- what forbids it ---- */
+
+static void
+check_table(const LakeRelation *relation)
+{
+	const KnownTable *table = known_table_of(relation);
+
+	if (!iceberg_allows_deletion(relation->table))
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("cannot expire snapshots of lake table \"%s\", since its property gc.enabled is false",
+						change_table_name(relation)),
+				 errdetail("Its files may belong to other tables.")));
+	(void) ownership_check(table, known_tables_near(table));
+}
+
+/*
+ * What the database cannot know of reads old versions too: other engines, and
+ * standbys without feedback.  So those that are hardly old are a matter of who
+ * runs the server (decisions 6.7).
+ */
+static void
+check_age(const LakeRelation *relation, const ExpiryRules *rules,
+		  const Expiry *expiry)
+{
+	int64		limit = rules->now_ms - lake_min_expire_age_s * INT64CONST(1000);
+
+	if ((rules->older_than_ms == ICEBERG_NONE ||
+		 rules->older_than_ms <= limit) &&
+		(expiry->snapshot_count == 0 || expiry->newest_ms <= limit))
+		return;
+	if (has_privs_of_role(GetUserId(), relation->server->owner))
+		return;
+	ereport(ERROR,
+			(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+			 errmsg("permission denied to expire snapshots of lake table \"%s\" that are younger than lakefdw.min_expire_age",
+					change_table_name(relation)),
+			 errdetail("Other engines may read them. Only the owner of the server may do this.")));
+}
+
+static const Expiry *
+find_expired(const LakeRelation *relation, const ExpiryRules *rules)
+{
+	const Expiry *expiry =
+		iceberg_find_expired(lake_arena_of(CurrentMemoryContext),
+						 relation->table, rules);
+
+	if (expiry->needed_by != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("cannot expire snapshot " INT64_FORMAT " of lake table \"%s\"",
+						(int64) expiry->needed_id,
+						change_table_name(relation)),
+				 errdetail("Branches or tags are at it: %s.",
+						   name_from_lake(expiry->needed_by))));
+	check_age(relation, rules, expiry);
+	return expiry;
+}
+
+/* ---- files ---- */
+
+/* what a file that cannot be read is like; others are about the session */
+static bool
+is_about_file(int code)
+{
+	return code == ERRCODE_DATA_CORRUPTED || code == ERRCODE_IO_ERROR ||
+		code == ERRCODE_UNDEFINED_FILE ||
+		code == ERRCODE_INSUFFICIENT_PRIVILEGE ||
+		code == ERRCODE_FEATURE_NOT_SUPPORTED;
+}
+
+/* true: there is more.  Old versions with damaged files must be able to go. */
+static bool
+read_some(Garbage *garbage)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	volatile bool is_more = true;
+
+	PG_TRY();
+	{
+		is_more = garbage_read(garbage);
+	}
+	PG_CATCH();
+	{
+		ErrorData  *error;
+
+		MemoryContextSwitchTo(caller);
+		error = CopyErrorData();
+		if (!is_about_file(error->sqlerrcode))
+			PG_RE_THROW();
+		FlushErrorState();
+		ereport(WARNING,
+				(errmsg("files that only an expired snapshot names may be left behind"),
+				 errdetail_internal("%s", error->message),
+				 errhint("lake.remove_orphan_files() finds them.")));
+	}
+	PG_END_TRY();
+	return is_more;
+}
+
+static Garbage *
+find_garbage(const LakeRelation *relation, const Expiry *expiry)
+{
+	Garbage    *garbage = garbage_create(lake_arena_of(CurrentMemoryContext),
+										 relation->store, relation->table,
+										 expiry->snapshots,
+										 expiry->snapshot_count);
+
+	while (read_some(garbage))
+		;
+	garbage_settle(garbage, NULL);
+	return garbage;
+}
+
+/* ---- the result ---- */
+
+static Datum
+make_row(FunctionCallInfo fcinfo, const Expiry *expiry, const Garbage *garbage)
+{
+	Datum		values[EXPIRE_COLUMNS];
+	bool		nulls[EXPIRE_COLUMNS] = {false};
+	Datum	   *ids = palloc_array(Datum, expiry->snapshot_count + 1);
+
+	for (int i = 0; i < GARBAGE_FOREIGN; i++)
+		values[i] = Int64GetDatum(garbage == NULL ? 0 :
+								  (int64) garbage_count(garbage, i));
+	for (int i = 0; i < expiry->snapshot_count; i++)
+		ids[i] = Int64GetDatum(expiry->snapshots[i]);
+	values[GARBAGE_FOREIGN] =
+		PointerGetDatum(construct_array(ids, expiry->snapshot_count, INT8OID,
+										sizeof(int64), FLOAT8PASSBYVAL,
+										TYPALIGN_DOUBLE));
+	return inspect_row(fcinfo, values, nulls);
+}
+
+static void
+expire(const LakeRelation *relation, const Expiry *expiry, Garbage *garbage)
+{
+	HistoryChange change = {
+		.kind = HISTORY_EXPIRE,
+		.expired_count = expiry->snapshot_count,
+		.expired = expiry->snapshots,
+		.dropped_count = expiry->ref_count,
+		.dropped = expiry->refs
+	};
+
+	(void) history_stage(relation, &change);
+	if (garbage != NULL)
+		leftovers_queue(relation, garbage);
+}
+
+Datum
+lakefdw_expire_snapshots(PG_FUNCTION_ARGS)
+{
+	/* the files are looked at again if others commit first */
+	MemoryContext context = AllocSetContextCreate(CurTransactionContext,
+												  "lake expiry",
+												  ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(context);
+	LakeRelation *relation = change_open(fcinfo, "lake.expire_snapshots()",
+										 CHANGE_AS_OWNER);
+	ExpiryRules rules = get_rules(fcinfo);
+	const Expiry *expiry;
+	Garbage    *garbage = NULL;
+	bool		is_dry = !PG_ARGISNULL(ARG_DRY_RUN) &&
+		PG_GETARG_BOOL(ARG_DRY_RUN);
+	Datum		row;
+
+	check_table(relation);
+	expiry = find_expired(relation, &rules);
+	if (expiry->snapshot_count > 0)
+		garbage = find_garbage(relation, expiry);
+	if (!is_dry && (expiry->snapshot_count > 0 || expiry->ref_count > 0))
+		expire(relation, expiry, garbage);
+	MemoryContextSwitchTo(caller);
+	row = make_row(fcinfo, expiry, garbage);
+	if (is_dry || garbage == NULL)
+		MemoryContextDelete(context);
+	return row;
+}

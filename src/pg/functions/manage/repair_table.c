@@ -1,0 +1,264 @@
+/*
+ * lake.repair_table(): points a catalog entry whose files are gone at a version
+ * of the table that still exists.
+ *
+ * After a restore or a failover, the catalog can be older than the files.  Later
+ * metadata files still describe earlier snapshots until those expire, so the
+ * state of a given time can often be recovered from one of them.
+ */
+#include "functions/functions_int.h"
+
+#include "miscadmin.h"
+#include "utils/builtins.h"
+
+#include "iceberg/maintenance/table_traces.h"
+#include "pg/cleanup/ownership.h"
+#include "pg/util/try.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_repair_table);
+
+typedef struct Repair
+{
+	LakeArena  *arena;
+	LakeRelation relation;		/* only the store and the options are set */
+	const char *broken;			/* where the entry points */
+} Repair;
+
+static pg_noinline void
+throw_unrepairable(const Repair *repair, const char *detail)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("cannot repair lake table \"%s\"",
+					change_table_name(&repair->relation)),
+			 errdetail_internal("%s", detail),
+			 errhint("Specify another as_of, or choose a metadata file with lake.drop_table and lake.register_table.")));
+}
+
+/* Throws 58P01 if a file of the entry's current version is gone. */
+static void
+check_entry(void *arg)
+{
+	const Repair *repair = arg;
+	const LakeTable *table = lake_table_at(&repair->relation, repair->broken);
+
+	if (table->current_snapshot != NULL)
+		iceberg_check_snapshot(repair->arena, repair->relation.store, table,
+							   table->current_snapshot, NULL);
+}
+
+/* Lists the surviving versions, which must all belong to one table. */
+static MetadataFile *
+list_versions(const Repair *repair, size_t *count)
+{
+	const char *directory = location_parent(repair->arena, repair->broken);
+	MetadataFile *files =
+		iceberg_list_metadata_files(repair->arena, repair->relation.store,
+								directory, count);
+	const char *uuid = NULL;
+
+	/* a crash can leave the newest file incomplete */
+	while (*count > 0 &&
+		   metadata_open_if_valid(repair->relation.store,
+								  files[*count - 1].location) == NULL)
+		(*count)--;
+	if (*count == 0)
+		throw_unrepairable(repair,
+						   psprintf("Directory \"%s\" contains no metadata files.",
+									name_from_lake(directory)));
+	for (size_t i = 0; i < *count; i++)
+	{
+		if (files[i].table_uuid == NULL)
+			continue;
+		if (uuid != NULL && pg_strcasecmp(uuid, files[i].table_uuid) != 0)
+			throw_unrepairable(repair,
+							   psprintf("Its directory contains tables with UUIDs %s and %s.",
+										name_from_lake(uuid),
+										name_from_lake(files[i].table_uuid)));
+		uuid = files[i].table_uuid;
+	}
+	return files;
+}
+
+static bool
+is_predecessor(const Repair *repair, const MetadataFile *file,
+			   const LakeTable *table)
+{
+	size_t		count;
+	const IcebergMetadataLogEntry *log = iceberg_metadata_log(repair->arena,
+															  table, &count);
+
+	return count > 0 &&
+		strcmp(location_name(log[count - 1].file), file->name) == 0;
+}
+
+/*
+ * Returns the version that was current at as_of_ms if it has survived, otherwise
+ * the next one that has.  Files that are not ancestors of the newest one are left
+ * over from failed commits.
+ */
+static const LakeTable *
+choose_version(const Repair *repair, int64 as_of_ms)
+{
+	const LakeRelation *relation = &repair->relation;
+	size_t		count;
+	MetadataFile *files = list_versions(repair, &count);
+	const MetadataFile *later = &files[count - 1];
+	const LakeTable *newest = lake_table_at(relation, later->location);
+
+	if (later->updated_ms <= as_of_ms)
+		return newest;
+	iceberg_mark_history(repair->arena, relation->store, newest, files, count);
+	for (size_t i = count - 1; i-- > 0;)
+	{
+		if (!files[i].is_ancestor)
+			continue;
+		if (files[i].updated_ms > as_of_ms)
+			later = &files[i];
+		else if (is_predecessor(repair, &files[i],
+								lake_table_at(relation, later->location)))
+			return lake_table_at(relation, files[i].location);
+	}
+	return lake_table_at(relation, later->location);
+}
+
+/*
+ * Writes a new version in which snapshot is current.  If the transaction rolls
+ * back, the file remains as an orphan.
+ */
+static const LakeTable *
+write_version(const Repair *repair, const LakeTable *base,
+			  const LakeSnapshot *snapshot)
+{
+	LakeStore  *store = repair->relation.store;
+	const HistoryChange change = {
+		.kind = HISTORY_MOVE_BRANCH,
+		.ref = "main",
+		.snapshot_id = snapshot->id,
+		.seen_id = inspect_current_id(base)
+	};
+	const CommitOptions options = {
+		.store = store,
+		.history = &change,
+		.file_prefix = "repair"
+	};
+	LakeCommit *commit;
+	CommitAttempt attempt;
+
+	store->puts = put_set_create(repair->arena);
+	commit = base->format->commit_create(repair->arena, &options);
+	attempt = base->format->commit_build(commit, base);
+	if (attempt.metadata_location == NULL)
+		throw_unrepairable(repair, name_from_lake(attempt.conflict));
+	put_set_publish(store, store->puts);
+	return lake_table_at(&repair->relation, attempt.metadata_location);
+}
+
+/* Returns the version that the entry should point at. */
+static const LakeTable *
+find_replacement(Repair *repair, const LakeSelector *as_of)
+{
+	const LakeRelation *relation = &repair->relation;
+	int64		as_of_ms = as_of->kind == LAKE_SELECT_TIME ?
+		as_of->time_us / 1000 : PG_INT64_MAX;
+	const LakeTable *table = choose_version(repair, as_of_ms);
+	const LakeSnapshot *snapshot = table->current_snapshot;
+
+	if (iceberg_last_updated_ms(table) > as_of_ms)
+		snapshot = table->format->resolve(repair->arena, table, as_of).snapshot;
+	if (snapshot != NULL)
+		iceberg_check_snapshot(repair->arena, relation->store, table, snapshot,
+							   NULL);
+	placement_check(known_table_make(relation->store, relation->server,
+									 relation->options, table),
+					known_tables_list(relation->server));
+	if (strtoll(location_name(table->metadata_location), NULL, 10) <
+		strtoll(location_name(repair->broken), NULL, 10))
+		ereport(WARNING,
+				(errmsg("lake table \"%s\" is restored to an earlier version than the catalog had",
+						change_table_name(relation))));
+	if (snapshot != NULL && snapshot->id != inspect_current_id(table))
+		table = write_version(repair, table, snapshot);
+	return table;
+}
+
+static const LakeTable *
+repair_entry(Repair *repair, const LakeSelector *as_of)
+{
+	const LakeRelation *relation = &repair->relation;
+	const LakeTable *table;
+	const char *current;
+	instr_time	locked_at;
+	ErrorData  *error = lake_try(check_entry, repair);
+
+	if (error == NULL)
+		return lake_table_at(relation, repair->broken);
+	if (error->sqlerrcode != ERRCODE_UNDEFINED_FILE)
+		ReThrowError(error);
+	table = find_replacement(repair, as_of);
+	if (hosted_catalog_swap(relation, repair->broken, table->metadata_location,
+							false, commit_stats_of(relation), &current,
+							&locked_at) != HOSTED_UNCHANGED)
+		ereport(ERROR,
+				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				 errmsg("lake table \"%s\" was changed concurrently",
+						change_table_name(relation))));
+	return table;
+}
+
+static void
+open_entry(Repair *repair, const ForeignServer *server, const char *ident)
+{
+	LakeServerOptions *catalog = palloc(sizeof *catalog);
+	LakeTableOptions *options = palloc0(sizeof *options);
+	HostedTable entry;
+
+	options_get_server(server->serverid, catalog);
+	server_check_catalog(server, catalog);
+	if (!is_hosted(catalog))
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("tables cannot be repaired in catalog '%s' of server \"%s\"",
+						catalog->catalog, server->servername)));
+	split_lake_ident(ident, &entry);
+	options->name_space = entry.name_space;
+	options->table = entry.name;
+	repair->relation.server_oid = server->serverid;
+	repair->relation.server = catalog;
+	repair->relation.options = options;
+	repair->relation.key = lake_table_key(catalog, options);
+	repair->relation.store = lake_writing_store(server->serverid, GetUserId());
+	ownership_lock(OWNERSHIP_ADOPT);
+	repair->broken = hosted_catalog_latest(catalog, entry.name_space, entry.name);
+	if (repair->broken == NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_UNDEFINED_TABLE),
+				 errmsg("lake table \"%s\" does not exist", name_from_lake(ident))));
+}
+
+Datum
+lakefdw_repair_table(PG_FUNCTION_ARGS)
+{
+	Repair		repair = {.arena = lake_arena_of(CurrentMemoryContext)};
+	LakeSelector as_of = {.kind = LAKE_SELECT_CURRENT};
+	const LakeTable *table;
+	Datum		values[3];
+	bool		nulls[3] = {false};
+
+	change_check_command("lake.repair_table()");
+	if (PG_ARGISNULL(0) || PG_ARGISNULL(1))
+		ereport(ERROR,
+				(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
+				 errmsg("argument \"%s\" must not be NULL",
+						PG_ARGISNULL(0) ? "server" : "ident")));
+	if (!PG_ARGISNULL(2))
+		selector_set_time(&as_of, PG_GETARG_TIMESTAMPTZ(2));
+	open_entry(&repair, get_own_server(NameStr(*PG_GETARG_NAME(0))),
+			   name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1))));
+	table = repair_entry(&repair, &as_of);
+	values[0] = BoolGetDatum(strcmp(table->metadata_location, repair.broken) != 0);
+	values[1] = inspect_text(table->metadata_location);
+	values[2] = Int64GetDatum(inspect_current_id(table));
+	nulls[2] = table->current_snapshot == NULL;
+	return inspect_row(fcinfo, values, nulls);
+}

@@ -1,0 +1,381 @@
+/*
+ * Several commits to one lake table in a transaction: changes of its history,
+ * with rows before and after them, and rows of several branches.
+ *
+ * Such a change is made at once, on top of what the transaction has done so far:
+ * the log of rows ends, its files and a metadata file are written, and so is the
+ * next metadata file, which later commands read.  Nobody else can, since none of
+ * the files is published.  If the table has changed meanwhile, all commits of
+ * the chain are made again, by the rules of each (staged_rebase.c, xact.c).
+ *
+ * What a subtransaction has done here goes with the files that it has written.
+ */
+#include "fdw/staged_int.h"
+
+#include "access/transam.h"
+#include "access/xact.h"
+#include "miscadmin.h"
+#include "utils/guc.h"
+#include "utils/snapmgr.h"
+
+#include "iceberg/iceberg.h"
+#include "pg/util/compat.h"
+#include "pg/relation/privilege.h"
+#include "pg/util/try.h"
+
+/* ---- what commits are made with ---- */
+
+static const char *const *
+make_summary(const char *wap_id, int *count)
+{
+	const char **pairs = palloc_array(const char *, 8);
+	const char *application = application_name == NULL ? "" :
+		application_name;
+	int			size = 0;
+
+	pairs[size++] = "lakefdw.xid";
+	pairs[size++] = psprintf("%llu", (unsigned long long)
+							 U64FromFullTransactionId(GetTopFullTransactionId()));
+	pairs[size++] = "lakefdw.user";
+	pairs[size++] = name_to_lake(GetUserNameFromId(GetSessionUserId(), false));
+	if (application[0] != '\0')
+	{
+		pairs[size++] = "lakefdw.application-name";
+		pairs[size++] = name_to_lake(application);
+	}
+	if (wap_id != NULL)
+	{
+		pairs[size++] = "wap.id";
+		pairs[size++] = name_to_lake(wap_id);
+	}
+	*count = size / 2;
+	return pairs;
+}
+
+CommitOptions *
+staged_commit_options(StagedTable *table, const ChangeSet *changes)
+{
+	MemoryContext caller = MemoryContextSwitchTo(table->context);
+	CommitOptions *options = palloc0(sizeof *options);
+
+	options->store = table->relation->store;
+	options->changes = changes;
+	options->summary = make_summary(changes == NULL ? NULL : table->wap_id,
+									&options->summary_count);
+	options->file_prefix = staged_make_prefix();
+	options->table_uuid = table->relation->table->uuid;
+	if (changes != NULL && strcmp(table->branch, "main") != 0)
+		options->branch = table->branch;
+	options->is_staged_only = changes != NULL && table->wap_id != NULL;
+	if (table->commits != NIL)
+		options->former = llast(table->commits);
+	options->hidden_name = is_in_files(table->relation);
+	MemoryContextSwitchTo(caller);
+	return options;
+}
+
+/* ---- the next log ---- */
+
+typedef struct Chain
+{
+	StagedTable *table;			/* whose log ends */
+	const LakeTable *head;		/* what its commits have come to */
+	List	   *commits;
+	List	   *versions;
+	CommitAttempt attempt;		/* the last one */
+} Chain;
+
+/* false: there was nothing to change, or it cannot be (attempt says so) */
+static bool
+add_commit(Chain *chain, CommitOptions *options)
+{
+	const LakeFormat *format = chain->head->format;
+	LakeCommit *commit;
+	const char *location;
+
+	if (chain->commits != NIL)
+		options->former = llast(chain->commits);
+	commit = format->commit_create(lake_arena_of(chain->table->context),
+								   options);
+	chain->attempt = format->commit_build(commit, chain->head);
+	location = chain->attempt.metadata_location;
+	if (location == NULL ||
+		strcmp(location, chain->head->metadata_location) == 0)
+		return false;
+	chain->commits = lappend(chain->commits, commit);
+	chain->versions = lappend(chain->versions, (void *) location);
+	chain->head = lake_table_at(chain->table->relation, location);
+	return true;
+}
+
+/* nobody else is concerned yet: the table's own state forbids it */
+static pg_noinline void
+throw_refused(const LakeRelation *relation, const char *reason)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("cannot change the history of lake table \"%s.%s\"",
+					name_from_lake(relation->options->name_space),
+					name_from_lake(relation->options->table)),
+			 errdetail("%s", redact_paths(pstrdup(name_from_lake(reason))))));
+}
+
+/* the commits that end the log; false: history does not change by them */
+static bool
+build_commits(Chain *chain, CommitOptions *options)
+{
+	StagedTable *table = chain->table;
+	const ChangeSet *changes = staged_changes(table);
+
+	if (changes != NULL)
+	{
+		(void) add_commit(chain, staged_commit_options(table, changes));
+		if (chain->attempt.metadata_location == NULL)
+			conflict_throw(table->relation, table,
+						   table->relation->table->metadata_location,
+						   chain->attempt.conflict_kind,
+						   chain->attempt.conflict);
+	}
+	if (options == NULL)
+		return true;
+	if (add_commit(chain, options))
+		return true;
+	if (chain->attempt.metadata_location == NULL)
+		throw_refused(table->relation, chain->attempt.conflict);
+	return false;
+}
+
+/* puts a log into the place of another */
+static void
+replace_log(StagedTable *old, StagedTable *new)
+{
+	dlist_insert_after(&old->node, &new->node);
+	dlist_delete(&old->node);
+}
+
+static StagedTable *
+begin_next(const Chain *chain, const LakeRelation *relation, size_t mark)
+{
+	StagedTable *table = chain->table;
+	LakeRelation version = *relation;
+	StagedTable *next;
+	LakePin		pin;
+
+	version.table = chain->head;
+	next = staged_create(&version, table);
+	next->commits = chain->commits;
+	next->versions = chain->versions;
+	next->chain_base = staged_base(table);
+	next->base_time = table->base_time;
+	next->first_put = mark;
+	next->begun_cid = GetCurrentCommandId(true);
+	next->begun_level = GetCurrentTransactionNestLevel();
+	pin = lake_relation_pin(next->relation);
+	pin_replace(&pin);
+	table->is_sealed = true;
+	replace_log(table, next);
+	return next;
+}
+
+StagedTable *
+staged_end_log(StagedTable *table, const LakeRelation *relation,
+			   CommitOptions *options, CommitAttempt *attempt)
+{
+	LakePutSet *puts = table->relation->store->puts;
+	MemoryContext caller = MemoryContextSwitchTo(table->context);
+	StagedTable *volatile next = table;
+	Chain		chain = {.table = table, .head = table->relation->table};
+	size_t		mark;
+
+	/* what outer levels have in memory becomes files of theirs first */
+	staged_note(table);
+	staged_settle(table);
+	staged_end_sink(table);
+	mark = put_set_mark(puts);
+	chain.commits = list_copy(table->commits);
+	chain.versions = list_copy(table->versions);
+	PG_TRY();
+	{
+		if (build_commits(&chain, options))
+			next = begin_next(&chain, relation, mark);
+		else
+			put_set_discard_since(puts, mark);
+	}
+	PG_CATCH();
+	{
+		table->superseded = NIL;
+		put_set_discard_since(puts, mark);
+		PG_RE_THROW();
+	}
+	PG_END_TRY();
+	if (next == table)
+		table->superseded = NIL;
+	MemoryContextSwitchTo(caller);
+	if (attempt != NULL)
+		*attempt = chain.attempt;
+	return next;
+}
+
+StagedTable *
+staged_resume_log(StagedTable *table)
+{
+	StagedTable *former = table->former;
+
+	staged_cancel_sink(table);
+	put_set_discard_since(table->relation->store->puts, table->first_put);
+	pin_release(table->key);
+	former->is_sealed = false;
+	former->superseded = NIL;
+	replace_log(table, former);
+	return former;
+}
+
+/* ---- what SQL functions ask for ---- */
+
+static bool
+has_changed_rows(const StagedTable *table)
+{
+	return staged_has_rows(table) || table->extent.is_truncated;
+}
+
+bool
+staged_has_changes(const StagedTable *table)
+{
+	return table->commits != NIL || has_changed_rows(table);
+}
+
+LakeRelation *
+history_open(Oid relid, Oid function)
+{
+	LakeRelation *relation = lock_open_head(relid, function);
+	StagedTable *table = staged_find(relation);
+	LakeOpen	how = {
+		.selector = &relation->selector,
+		.without_columns = true
+	};
+
+	if (table == NULL)
+		return relation;
+	if (has_changed_rows(table))
+		table = staged_end_log(staged_begin(relation, STAGED_HISTORY),
+							   relation, NULL, NULL);
+	if (!table->extent.is_pinned)
+		return relation;
+	how.metadata_location = table->relation->table->metadata_location;
+	how.puts = table->relation->store->puts;
+	return lake_relation_open(relid, &how);
+}
+
+static CommitAttempt
+stage(const LakeRelation *relation, const HistoryChange *history,
+	  int property_count, const char *const *properties)
+{
+	StagedTable *table = staged_begin(relation, STAGED_HISTORY);
+	CommitOptions *options = staged_commit_options(table, NULL);
+	CommitAttempt attempt;
+
+	options->history = history;
+	options->property_count = property_count;
+	options->properties = properties;
+	(void) staged_end_log(table, relation, options, &attempt);
+	return attempt;
+}
+
+static const char *
+copy_text(MemoryContext context, const char *text)
+{
+	return text == NULL ? NULL : MemoryContextStrdup(context, text);
+}
+
+typedef struct RestoreCheck
+{
+	LakeArena  *arena;
+	const LakeRelation *staged;
+	const LakeSnapshot *target;
+	const LakeSnapshot *trusted;	/* its files are skipped; may be NULL */
+} RestoreCheck;
+
+static void
+check_snapshot(void *arg)
+{
+	const RestoreCheck *check = arg;
+
+	iceberg_check_snapshot(check->arena, check->staged->store,
+						   check->staged->table, check->target, check->trusted);
+}
+
+/*
+ * Checks the files of the snapshot that a ref has been moved to, except those
+ * that main had before the move.  Damage to main must not prevent a rollback, so
+ * after an error the target is checked again without reading main.
+ */
+static void
+check_restored_files(const LakeRelation *relation, int64 snapshot_id)
+{
+	RestoreCheck check = {
+		.staged = staged_find(relation)->relation,
+		.trusted = relation->table->current_snapshot
+	};
+
+	if (check.trusted != NULL && check.trusted->id == snapshot_id)
+		return;
+	check.arena = lake_arena_create(lake_arena_of(CurrentMemoryContext),
+									"lake snapshot check");
+	check.target = iceberg_find_snapshot(check.arena, check.staged->table,
+										 snapshot_id);
+	if (lake_try(check_snapshot, &check) != NULL)
+	{
+		check.trusted = NULL;
+		check_snapshot(&check);
+	}
+	lake_arena_destroy(check.arena);
+}
+
+int64
+history_stage(const LakeRelation *relation, const HistoryChange *change)
+{
+	MemoryContext context = TopTransactionContext;
+	HistoryChange *copy = MemoryContextAlloc(context, sizeof *copy);
+	int64	   *expired;
+	const char **dropped;
+	int64		result;
+
+	/* commits look at it until the transaction's end */
+	*copy = *change;
+	copy->ref = copy_text(context, change->ref);
+	expired = MemoryContextAlloc(context, (change->expired_count + 1) *
+								 sizeof *expired);
+	dropped = MemoryContextAlloc(context, (change->dropped_count + 1) *
+								 sizeof *dropped);
+	for (int i = 0; i < change->expired_count; i++)
+		expired[i] = change->expired[i];
+	for (int i = 0; i < change->dropped_count; i++)
+		dropped[i] = copy_text(context, change->dropped[i]);
+	copy->expired = expired;
+	copy->dropped = dropped;
+	result = stage(relation, copy, 0, NULL).snapshot_id;
+	if (change->kind != HISTORY_DROP_REF && change->kind != HISTORY_EXPIRE &&
+		result != change->seen_id)
+		check_restored_files(relation, result);
+	return result;
+}
+
+void
+properties_stage(const LakeRelation *relation, int count,
+				 const char *const *properties)
+{
+	const char **copy = MemoryContextAlloc(TopTransactionContext,
+										   (2 * count + 1) * sizeof *copy);
+
+	for (int i = 0; i < count && is_in_files(relation); i++)
+	{
+		if (properties[2 * i + 1] != NULL)
+			file_table_check_property(properties[2 * i]);
+	}
+	iceberg_check_property_changes(lake_arena_of(CurrentMemoryContext),
+								   relation->store, relation->table, count,
+								   properties);
+	for (int i = 0; i < 2 * count; i++)
+		copy[i] = copy_text(TopTransactionContext, properties[i]);
+	(void) stage(relation, NULL, count, copy);
+}

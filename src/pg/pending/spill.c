@@ -1,0 +1,312 @@
+/*
+ * Rows that leave memory before the commit: a command that adds more of them
+ * than lakefdw.write_memory allows goes on in a file sink, and so do the rows of
+ * many small ones.  The sink's files join the log when somebody wants to see the
+ * rows, so that commands which only add share a file.
+ *
+ * Only rows leave that no scan and no ctid knows: the running command's, which
+ * nobody has seen, or all of them between two commands.
+ */
+#include "fdw/staged_int.h"
+
+#include "access/transam.h"
+#include "access/xact.h"
+#include "access/xlog.h"
+#include "miscadmin.h"
+#include "port.h"
+
+#include "pg/pending/statement.h"
+
+/*
+ * Unique, also among clones of this cluster; the transaction's number tells
+ * whoever removes orphans whether it was aborted.
+ */
+char *
+staged_make_prefix(void)
+{
+	uint64		random;
+
+	if (!pg_strong_random(&random, sizeof random))
+		elog(ERROR, "could not generate a random number");
+	return psprintf("lakefdw-%016llx-%llu-%016llx",
+					(unsigned long long) GetSystemIdentifier(),
+					(unsigned long long)
+					U64FromFullTransactionId(GetTopFullTransactionId()),
+					(unsigned long long) random);
+}
+
+/* rows that were there before keep their ids */
+static bool
+rows_have_ids(const StagedTable *table)
+{
+	return table->write->format_version >= 3 &&
+		(table->extent.deletes > 0 || table->extent.reads > 0);
+}
+
+void
+staged_sink_options(StagedTable *table, FileSinkOptions *options)
+{
+	if (table->file_prefix == NULL)
+	{
+		MemoryContext caller = MemoryContextSwitchTo(table->context);
+
+		table->file_prefix = staged_make_prefix();
+		MemoryContextSwitchTo(caller);
+	}
+	memset(options, 0, sizeof *options);
+	options->store = table->relation->store;
+	options->write = table->write;
+	options->file_prefix = table->file_prefix;
+	options->file_number = &table->file_number;
+	options->row_ids = rows_have_ids(table);
+	options->memory_limit = (Size) lake_write_memory_kb * 1024 / 8 * 3;
+}
+
+/* rows in memory, of the memory that a transaction may take for a table */
+static Size
+store_limit(void)
+{
+	return (Size) lake_write_memory_kb * 1024 / 4;
+}
+
+static CommandId
+current_cid(const StagedTable *table)
+{
+	return table->mark_count == 0 ? FirstCommandId :
+		table->marks[table->mark_count - 1].cid;
+}
+
+/* the first row that no outer level has added */
+static uint64
+first_level_row(const StagedTable *table)
+{
+	return table->level_count == 0 ? 0 :
+		table->levels[table->level_count - 1].before.rows;
+}
+
+/* the first row that no earlier command, and no outer level, has added */
+static uint64
+first_own_row(const StagedTable *table)
+{
+	uint64		first = table->mark_count < 2 ? 0 :
+		table->marks[table->mark_count - 2].end.rows;
+
+	return Max(first, first_level_row(table));
+}
+
+static void end_sink(StagedTable *table);
+
+static void
+begin_sink(StagedTable *table)
+{
+	FileSinkOptions options;
+
+	if (table->sink != NULL)
+		return;
+	table->sink_context = AllocSetContextCreate(table->context,
+												"lake file sink",
+												ALLOCSET_DEFAULT_SIZES);
+	staged_sink_options(table, &options);
+	table->sink_level = staged_level(table);
+	table->sink_failed = false;
+	table->sink_has_ids = options.row_ids;
+	table->sink = file_sink_create(lake_arena_of(table->sink_context),
+								   &options);
+}
+
+/* rows from first on are the sink's */
+static void
+move_rows(StagedTable *table, uint64 first, const LakeBitmap *without)
+{
+	file_sink_write_store(table->sink, table->rows, first,
+						  table->extent.rows, without);
+	row_store_truncate(table->rows, first);
+	table->extent.rows = first;
+	table->sink_cid = current_cid(table);
+}
+
+/*
+ * When the sink has the command's rows already and a file takes all of them,
+ * they follow while the processor's caches have them still.
+ */
+void
+staged_spill(StagedTable *table)
+{
+	bool		follows = table->sink != NULL &&
+		table->sink_cid == current_cid(table) &&
+		partition_spec_is_unpartitioned(table->write->spec);
+	uint64		first;
+
+	if (!(follows && table->extent.rows % BATCH_MAX_ROWS == 0) &&
+		row_store_size(table->rows) <= store_limit())
+		return;
+	first = first_own_row(table);
+	/* many small commands: their rows go together, before the next one */
+	if ((table->extent.rows - first) * 2 < table->extent.rows)
+		return;
+	/* nobody could tell the rows of two commands in one file apart */
+	if (table->sink != NULL && table->sink_cid != current_cid(table))
+		staged_end_sink(table);
+	begin_sink(table);
+	move_rows(table, first, NULL);
+}
+
+/* takes deletes of rows in memory out of the level's part of the log */
+static void
+forget_deletes(StagedTable *table, uint64 first)
+{
+	uint64		kept = table->level_count == 0 ? 0 :
+		table->levels[table->level_count - 1].before.deletes;
+
+	for (uint64 i = kept; i < table->extent.deletes; i++)
+	{
+		RowNumber	number = table->deletes[i];
+
+		if ((number & STAGED_WHOLE_FILE) != 0 ||
+			number < STAGED_FIRST_ROW + first)
+			table->deletes[kept++] = number;
+	}
+	table->extent.deletes = kept;
+	for (uint64 row = first; row < table->deleted_words * 64; row++)
+		table->deleted_rows[row / 64] &= ~(UINT64CONST(1) << (row % 64));
+}
+
+/*
+ * A file is visible as a whole, so it must not mix rows that an open statement
+ * can see with rows that it cannot.  The older rows stay in memory.
+ */
+static void
+spill_former(StagedTable *table)
+{
+	CommandId	boundary = statement_newest_snapshot(current_cid(table));
+	int			visible = staged_marks_before(table, boundary);
+	CommandId	extended_cid;
+	uint64		first = first_level_row(table);
+	LakeArena  *scratch;
+
+	if (visible > 0)
+		first = Max(first, table->marks[visible - 1].end.rows);
+	/* what a TRUNCATE has hidden stays where it is */
+	if (table->extent.is_truncated)
+		first = Max(first, table->extent.truncated_rows);
+	if (table->extent.rows <= first ||
+		(table->extent.rows - first) * 2 < table->extent.rows)
+		return;
+	if (table->sink != NULL &&
+		(table->sink_cid < boundary ||
+		 (!table->sink_has_ids && rows_have_ids(table))))
+		end_sink(table);
+	extended_cid = table->sink != NULL ? table->sink_cid : InvalidCommandId;
+	begin_sink(table);
+	scratch = lake_arena_create(lake_arena_of(table->context), "lake deletes");
+	move_rows(table, first,
+			  staged_bits_to_bitmap(scratch, table->deleted_rows,
+									table->deleted_words));
+	lake_arena_destroy(scratch);
+	forget_deletes(table, first);
+	staged_drop_view(table);
+	/* the last mark's end comes with the next one */
+	for (int i = visible; i < table->mark_count - 1; i++)
+	{
+		if (table->marks[i].end.rows > first ||
+			table->marks[i].cid >= extended_cid)
+		{
+			table->marks[i].is_merged = true;
+			table->marks[i].end = table->extent;
+		}
+	}
+}
+
+static void
+end_sink(StagedTable *table)
+{
+	const WrittenFile *const *files;
+	int			count;
+
+	/* the running command's last rows are worth no file of their own */
+	if (table->rows != NULL && table->sink_cid == current_cid(table) &&
+		table->sink_level == staged_level(table))
+		move_rows(table, first_own_row(table), NULL);
+	files = file_sink_finish(table->sink, &count);
+	/* the context stays: it has the files' descriptions */
+	table->sink = NULL;
+	for (int i = 0; i < count; i++)
+		staged_add_file(table, files[i]);
+	for (int i = table->mark_count - 2;
+		 i >= 0 && table->marks[i].cid >= table->sink_cid; i--)
+		table->marks[i].end.files += count;
+}
+
+void
+staged_check_sink(const StagedTable *table)
+{
+	if (table->sink != NULL && table->sink_failed)
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_TRANSACTION_STATE),
+				 errmsg("rows added to foreign table \"%s\" could not be written",
+						table->relation->name),
+				 errhint("Roll back the transaction, or to a savepoint that is older than these rows.")));
+}
+
+/*
+ * What an outer level has is whole or of no use, and an error here ends an inner
+ * one only.  So interrupts wait until it is done; and if something else fails,
+ * that level must roll back, too, unless its rows are all in memory still.
+ */
+static void
+run_for_level(StagedTable *table, void (*fn) (StagedTable *table))
+{
+	const FileSink *before = table->sink;
+
+	staged_check_sink(table);
+	if (GetCurrentTransactionNestLevel() <= staged_level(table))
+	{
+		fn(table);
+		return;
+	}
+	HOLD_INTERRUPTS();
+	PG_TRY();
+	{
+		fn(table);
+	}
+	PG_CATCH();
+	{
+		if (before == NULL)
+			staged_cancel_sink(table);
+		else
+			table->sink_failed = true;
+		PG_RE_THROW();
+	}
+	PG_END_TRY();
+	RESUME_INTERRUPTS();
+}
+
+/*
+ * What former commands of this level have added becomes rows of files together.
+ * The numbers of those rows end, which running scans would have; and nobody can
+ * look at some of those commands only from then on (see staged_view).
+ */
+void
+staged_spill_former(StagedTable *table)
+{
+	if (table->rows != NULL && dlist_is_empty(&table->view_holds) &&
+		row_store_size(table->rows) > store_limit())
+		run_for_level(table, spill_former);
+}
+
+void
+staged_end_sink(StagedTable *table)
+{
+	if (table->sink != NULL)
+		run_for_level(table, end_sink);
+}
+
+void
+staged_cancel_sink(StagedTable *table)
+{
+	if (table->sink == NULL)
+		return;
+	file_sink_cancel(table->sink);
+	table->sink = NULL;
+	MemoryContextDelete(table->sink_context);
+}

@@ -1,0 +1,180 @@
+/*
+ * Open statements: their snapshots, and the rows that they have changed.
+ *
+ * A heap tuple carries the IDs of the commands that inserted and deleted it.
+ * Pending lake rows do not, so the equivalent information is kept here for as
+ * long as a statement can need it.
+ */
+#include "pg/pending/statement.h"
+
+#include "access/xact.h"
+#include "utils/snapmgr.h"
+
+#include "fdw/staged_int.h"
+
+typedef struct OpenStatement
+{
+	dlist_node	node;
+	const EState *estate;
+	CommandId	curcid;			/* of its snapshot */
+	List	   *targets;		/* StatementTarget */
+	MemoryContextCallback callback;
+} OpenStatement;
+
+struct StatementTarget
+{
+	StagedTable *table;
+	CommandId	cid;
+	LakeBitmap *rows;			/* row numbers deleted one at a time */
+	LakeBitmap *files;			/* first row numbers of files deleted whole */
+};
+
+/* newest first */
+static dlist_head open_statements = DLIST_STATIC_INIT(open_statements);
+
+static void
+close_statement(void *arg)
+{
+	dlist_delete(&((OpenStatement *) arg)->node);
+}
+
+static OpenStatement *
+open_statement(EState *estate)
+{
+	OpenStatement *statement;
+	dlist_iter	iter;
+
+	dlist_foreach(iter, &open_statements)
+	{
+		statement = dlist_container(OpenStatement, node, iter.cur);
+		if (statement->estate == estate)
+			return statement;
+	}
+	statement = MemoryContextAllocZero(estate->es_query_cxt, sizeof *statement);
+	statement->estate = estate;
+	/* COPY has no snapshot in its executor state. */
+	if (estate->es_snapshot != NULL)
+		statement->curcid = estate->es_snapshot->curcid;
+	else if (ActiveSnapshotSet())
+		statement->curcid = GetActiveSnapshot()->curcid;
+	statement->callback.func = close_statement;
+	statement->callback.arg = statement;
+	MemoryContextRegisterResetCallback(estate->es_query_cxt,
+									   &statement->callback);
+	dlist_push_head(&open_statements, &statement->node);
+	return statement;
+}
+
+void
+statement_register(EState *estate)
+{
+	(void) open_statement(estate);
+}
+
+CommandId
+statement_newest_snapshot(CommandId limit)
+{
+	CommandId	newest = FirstCommandId;
+	dlist_iter	iter;
+
+	dlist_foreach(iter, &open_statements)
+	{
+		const OpenStatement *statement =
+			dlist_container(OpenStatement, node, iter.cur);
+
+		if (statement->curcid <= limit)
+			newest = Max(newest, statement->curcid);
+	}
+	return newest;
+}
+
+StatementTarget *
+statement_target(EState *estate, StagedTable *table)
+{
+	OpenStatement *statement = open_statement(estate);
+	StatementTarget *target;
+	MemoryContext caller;
+	ListCell   *cell;
+
+	foreach(cell, statement->targets)
+	{
+		target = lfirst(cell);
+		if (target->table == table)
+			return target;
+	}
+	caller = MemoryContextSwitchTo(estate->es_query_cxt);
+	target = palloc(sizeof *target);
+	target->table = table;
+	target->cid = estate->es_output_cid;
+	target->rows = bitmap_create(lake_arena_of(CurrentMemoryContext));
+	target->files = bitmap_create(lake_arena_of(CurrentMemoryContext));
+	statement->targets = lappend(statement->targets, target);
+	MemoryContextSwitchTo(caller);
+	return target;
+}
+
+StagedTable *
+statement_target_log(EState *estate, const LakeRelation *relation)
+{
+	ListCell   *cell;
+
+	foreach(cell, open_statement(estate)->targets)
+	{
+		const StatementTarget *target = lfirst(cell);
+
+		if (strcmp(target->table->key, relation->key) == 0)
+			staged_check_unsealed(target->table);
+	}
+	return staged_find(relation);
+}
+
+bool
+statement_has_deleted(const StatementTarget *target, RowNumber number)
+{
+	const StagedFile *file = staged_file_of(target->table, number);
+
+	return bitmap_contains(target->rows, number) ||
+		(file != NULL && bitmap_contains(target->files, file->first));
+}
+
+bool
+statement_delete_row(StatementTarget *target, RowNumber number,
+					 CmdType operation)
+{
+	if (staged_delete_row(target->table, number))
+	{
+		bitmap_add(target->rows, number);
+		return true;
+	}
+
+	/*
+	 * The row is visible to the statement's snapshot, so either the statement
+	 * or a later command has deleted it.
+	 */
+	if (!statement_has_deleted(target, number))
+		ereport(ERROR,
+				(errcode(ERRCODE_TRIGGERED_DATA_CHANGE_VIOLATION),
+				 operation == CMD_UPDATE ?
+				 errmsg("tuple to be updated was already modified by an operation triggered by the current command") :
+				 errmsg("tuple to be deleted was already modified by an operation triggered by the current command"),
+				 errhint("Consider using an AFTER trigger instead of a BEFORE trigger to propagate changes to other rows.")));
+	return false;
+}
+
+bool
+statement_delete_file(StatementTarget *target, const ScanTask *task,
+					  uint64 *rows)
+{
+	RowNumber	first;
+	const RegisteredFile *file;
+
+	if (task->record_count == 0)
+		return true;
+	first = staged_register_task(target->table, task);
+	file = (const RegisteredFile *) staged_file_of(target->table, first);
+	if (file->deleted != NULL && GetCurrentCommandId(false) != target->cid)
+		return false;
+	*rows += staged_delete_file(target->table, task);
+	bitmap_add(target->files, first);
+	return true;
+}

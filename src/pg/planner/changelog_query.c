@@ -1,0 +1,257 @@
+/*
+ * lake.changes() in FROM: what stands in its place.
+ *
+ *	SELECT s.type, s.ordinal, s.snapshot_id, t
+ *	FROM lake.change_parts(...) s, <scan of t for s.part>
+ *
+ * The planner pulls that up.  Then (c."row").id is a column of t, conditions on
+ * it reach the scan, and conditions on the other columns keep parts from being
+ * read at all.
+ */
+#include "fdw/changelog.h"
+
+#include "access/relation.h"
+#include "access/sysattr.h"
+#include "catalog/pg_collation.h"
+#include "catalog/pg_type.h"
+#include "nodes/makefuncs.h"
+#include "nodes/nodeFuncs.h"
+#include "optimizer/clauses.h"
+#include "optimizer/optimizer.h"
+#include "rewrite/rewriteManip.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
+#include "utils/syscache.h"
+
+#include "pg/util/compat.h"
+
+/* lake.changes's arguments after the table */
+enum
+{
+	ARGUMENT_FROM = 1,
+	ARGUMENT_TO
+};
+
+/* columns of lake.change_parts, and types of the first three of lake.changes */
+static const struct
+{
+	const char *name;
+	Oid			type;
+}			part_columns[] = {
+	{"_change_type", TEXTOID},
+	{"_change_ordinal", INT4OID},
+	{"_commit_snapshot_id", INT8OID},
+	{"part", BYTEAOID},
+};
+
+#define PART_COLUMN lengthof(part_columns)
+
+/* in the new query */
+enum
+{
+	PARTS_VARNO = 1,
+	TABLE_VARNO
+};
+
+static Var *
+part_var(int column)
+{
+	Oid			type = part_columns[column - 1].type;
+
+	return makeVar(PARTS_VARNO, column, type, -1, get_typcollation(type), 0);
+}
+
+/* the call's arguments, defaults included, one level further down */
+static List *
+call_arguments(const FuncExpr *call)
+{
+	HeapTuple	tuple = SearchSysCache1(PROCOID,
+										ObjectIdGetDatum(call->funcid));
+	List	   *args;
+
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "cache lookup failed for function %u", call->funcid);
+	args = copyObject(expand_function_arguments(call->args, false,
+												call->funcresulttype, tuple));
+	ReleaseSysCache(tuple);
+	IncrementVarSublevelsUp((Node *) args, 1, 0);
+	return args;
+}
+
+/*
+ * The list of parts.  The function does not ask who may read the table, since
+ * the query does; so the call has a form that SQL does not offer for it.
+ */
+static RangeTblEntry *
+make_parts(const FuncExpr *call, Oid relid, List *args, const char *alias)
+{
+	static const Oid types[] = {REGCLASSOID, INT8OID, INT8OID, TEXTARRAYOID,
+	BOOLOID};
+	Oid			function = time_travel_companion(call->funcid, "change_parts",
+												 types, lengthof(types));
+	RangeTblEntry *rte = makeNode(RangeTblEntry);
+	RangeTblFunction *part = makeNode(RangeTblFunction);
+	List	   *table = list_make1(makeConst(REGCLASSOID, -1, InvalidOid,
+											 sizeof(Oid),
+											 ObjectIdGetDatum(relid), false,
+											 true));
+
+	part->funcexpr = (Node *)
+		makeFuncExpr(function, RECORDOID,
+					 list_concat(table, list_copy_tail(args, ARGUMENT_FROM)),
+					 InvalidOid, DEFAULT_COLLATION_OID,
+					 CHANGE_PARTS_FORMAT);
+	((FuncExpr *) part->funcexpr)->funcretset = true;
+	part->funccolcount = PART_COLUMN;
+	rte->rtekind = RTE_FUNCTION;
+	rte->functions = list_make1(part);
+	rte->eref = makeAlias(alias, NIL);
+	for (int i = 0; i < PART_COLUMN; i++)
+		rte->eref->colnames = lappend(rte->eref->colnames,
+									  makeString(pstrdup(part_columns[i].name)));
+	rte->lateral = contain_vars_of_level((Node *) args, 1);
+	rte->inFromCl = true;
+	return rte;
+}
+
+static List *
+column_names(Oid relid)
+{
+	Relation	rel = relation_open(relid, NoLock);
+	TupleDesc	desc = RelationGetDescr(rel);
+	List	   *names = NIL;
+
+	for (int i = 0; i < desc->natts; i++)
+	{
+		Form_pg_attribute attribute = TupleDescAttr(desc, i);
+
+		names = lappend(names, makeString(pstrdup(attribute->attisdropped ? "" :
+												  NameStr(attribute->attname))));
+	}
+	relation_close(rel, NoLock);
+	return names;
+}
+
+/* Does the expression depend on rows of any query level? */
+static bool
+depends_on_rows(Node *node, void *arg)
+{
+	if (node == NULL)
+		return false;
+	return IsA(node, Var) || IsA(node, PlaceHolderVar) || IsA(node, SubLink) ||
+		expression_tree_walker(node, depends_on_rows, arg);
+}
+
+/*
+ * What the estimates need of an argument: nothing if it depends on other
+ * tables, on which the table would depend then.
+ */
+static Expr *
+estimable(List *args, int argument)
+{
+	Node	   *arg = list_nth(args, argument);
+
+	if (depends_on_rows(arg, NULL))
+		return (Expr *) makeNullConst(INT8OID, -1, InvalidOid);
+	return copyObject((Expr *) arg);
+}
+
+static RangeTblEntry *
+make_table(const FuncExpr *call, Oid relid, List *args)
+{
+	static const Oid types[] = {INTERNALOID};
+	RangeTblEntry *rte = makeNode(RangeTblEntry);
+	TableSampleClause *carrier = makeNode(TableSampleClause);
+
+	carrier->tsmhandler = time_travel_companion(call->funcid, "at_pin", types,
+												lengthof(types));
+	carrier->args = list_make4(part_var(PART_COLUMN),
+							   makeConst(OIDOID, -1, InvalidOid, sizeof(Oid),
+										 ObjectIdGetDatum(call->funcid), false,
+										 true),
+							   estimable(args, ARGUMENT_FROM),
+							   estimable(args, ARGUMENT_TO));
+	rte->rtekind = RTE_RELATION;
+	rte->relid = relid;
+	rte->relkind = RELKIND_FOREIGN_TABLE;
+	rte->rellockmode = AccessShareLock;
+	rte->tablesample = carrier;
+	rte->eref = makeAlias(get_rel_name(relid), column_names(relid));
+	rte->lateral = true;
+	rte->inFromCl = true;
+	return rte;
+}
+
+bool
+changelog_bounds(const RangeTblEntry *rte, Expr **from, Expr **to)
+{
+	if (rte->tablesample == NULL || list_length(rte->tablesample->args) != 4)
+		return false;
+	*from = lthird(rte->tablesample->args);
+	*to = lfourth(rte->tablesample->args);
+	return true;
+}
+
+static List *
+make_target_list(Oid row_type)
+{
+	List	   *targets = NIL;
+
+	for (int i = 1; i < PART_COLUMN; i++)
+		targets = lappend(targets,
+						  makeTargetEntry((Expr *) part_var(i), i,
+										  pstrdup(part_columns[i - 1].name),
+										  false));
+	return lappend(targets,
+				   makeTargetEntry((Expr *) makeVar(TABLE_VARNO,
+													InvalidAttrNumber,
+													row_type, -1, InvalidOid,
+													0),
+								   PART_COLUMN, pstrdup("row"), false));
+}
+
+static Node *
+make_reference(int varno)
+{
+	RangeTblRef *reference = makeNode(RangeTblRef);
+
+	reference->rtindex = varno;
+	return (Node *) reference;
+}
+
+/*
+ * Rows are compared by all columns, whichever the query names: so it needs the
+ * right to read them all.
+ */
+void
+changelog_convert_call(RangeTblEntry *rte, const FuncExpr *call,
+					   Oid view_owner)
+{
+	Query	   *query = makeNode(Query);
+	List	   *args = call_arguments(call);
+	Oid			row_type = exprType(linitial(args));
+	Oid			relid;
+	RangeTblEntry *table;
+
+	time_travel_refuse_shape(rte, "lake.changes");
+	relid = time_travel_relation(row_type, "lake.changes");
+	time_travel_depend(relid, call->funcid);
+	table = make_table(call, relid, args);
+	compat_copy_reader(table, rte);
+	query->commandType = CMD_SELECT;
+	query->canSetTag = true;
+	query->rtable = list_make2(make_parts(call, relid, args,
+										  rte->eref->aliasname), table);
+	compat_require_select(query, table,
+						  bms_make_singleton(InvalidAttrNumber -
+											 FirstLowInvalidHeapAttributeNumber),
+						  view_owner);
+	query->jointree = makeFromExpr(list_make2(make_reference(PARTS_VARNO),
+											  make_reference(TABLE_VARNO)),
+								   NULL);
+	query->targetList = make_target_list(row_type);
+	query->hasSubLinks = checkExprHasSubLink((Node *) args);
+	rte->rtekind = RTE_SUBQUERY;
+	rte->subquery = query;
+	rte->functions = NIL;
+}

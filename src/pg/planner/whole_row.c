@@ -1,0 +1,171 @@
+/*
+ * Finds the columns that a scan fetches only as part of a whole row.
+ *
+ * The planner adds a whole-row reference for the target of UPDATE and DELETE
+ * ... RETURNING, and for any foreign table that EvalPlanQual may have to
+ * recheck.  An unconvertible value in such a row must not fail the statement
+ * unless something reads it.  UPDATE itself copies the unassigned columns from
+ * the data file.
+ *
+ * Sets of attribute numbers are offset as by pull_varattnos.
+ */
+#include "pg/planner/whole_row.h"
+
+#include "access/sysattr.h"
+#include "access/table.h"
+#include "optimizer/optimizer.h"
+#include "optimizer/plancat.h"
+#include "optimizer/prep.h"
+#include "optimizer/tlist.h"
+#include "parser/parsetree.h"
+#include "utils/lsyscache.h"
+#include "utils/partcache.h"
+#include "utils/rel.h"
+
+#include "pg/util/compat.h"
+
+#define MEMBER(attnum)	((attnum) - FirstLowInvalidHeapAttributeNumber)
+#define WHOLE_ROW		MEMBER(0)
+
+/* Does the query itself mention the whole row, apart from RETURNING? */
+static bool
+mentions_whole_row(PlannerInfo *root, RelOptInfo *top, RelOptInfo *rel)
+{
+	Bitmapset  *attnums = NULL;
+	ListCell   *cell;
+
+	/* Member 0 stands for the target list, the others for joins. */
+	if (bms_next_member(top->attr_needed[0 - top->min_attr], 0) > 0)
+		return true;
+	foreach(cell, root->processed_tlist)
+	{
+		TargetEntry *entry = lfirst(cell);
+
+		if (!entry->resjunk || entry->resname == NULL ||
+			strncmp(entry->resname, "wholerow", strlen("wholerow")) != 0)
+			pull_varattnos((Node *) entry->expr, top->relid, &attnums);
+	}
+	pull_varattnos((Node *) root->parse->mergeActionList, top->relid, &attnums);
+	foreach(cell, rel->baserestrictinfo)
+		pull_varattnos((Node *) lfirst_node(RestrictInfo, cell)->clause,
+					   rel->relid, &attnums);
+	return bms_is_member(WHOLE_ROW, attnums);
+}
+
+/* the columns of a new row that constraints and generated columns read */
+static Bitmapset *
+checked_columns(Oid relid)
+{
+	Relation	rel = table_open(relid, NoLock);
+	const TupleConstr *constr = RelationGetDescr(rel)->constr;
+	Bitmapset  *attnums = NULL;
+
+	for (int i = 0; constr != NULL && i < constr->num_check; i++)
+		pull_varattnos(stringToNode(constr->check[i].ccbin), 1, &attnums);
+	for (int i = 0; constr != NULL && i < constr->num_defval; i++)
+		pull_varattnos(stringToNode(constr->defval[i].adbin), 1, &attnums);
+	pull_varattnos((Node *) RelationGetPartitionQual(rel), 1, &attnums);
+	table_close(rel, NoLock);
+	return attnums;
+}
+
+/* Translates columns of the table that the query names to those of a child. */
+static Bitmapset *
+translate(const Bitmapset *attnums, Oid parent, Oid child)
+{
+	Bitmapset  *result = NULL;
+	int			member = -1;
+
+	while ((member = bms_next_member(attnums, member)) >= 0)
+	{
+		AttrNumber	attnum = member + FirstLowInvalidHeapAttributeNumber;
+
+		if (attnum > 0 && parent != child)
+			attnum = get_attnum(child, get_attname(parent, attnum, false));
+		result = bms_add_member(result, MEMBER(attnum));
+	}
+	return result;
+}
+
+/* the columns that are read after the plan has produced a row */
+static Bitmapset *
+columns_read_later(PlannerInfo *root, Index top, Oid relid)
+{
+	const Query *query = root->parse;
+	Oid			parent = planner_rt_fetch(top, root)->relid;
+	Bitmapset  *used = NULL;
+	Bitmapset  *assigned = NULL;
+	ListCell   *cell;
+
+	pull_varattnos((Node *) query->returningList, top, &used);
+	pull_varattnos((Node *) query->withCheckOptions, top, &used);
+	used = translate(used, parent, relid);
+	if (top != query->resultRelation || query->commandType != CMD_UPDATE)
+		return used;
+	used = bms_join(used, checked_columns(relid));
+
+	/* These see the new values of assigned columns, except through OLD. */
+	foreach(cell, pull_vars_of_level((Node *) query->returningList, 0))
+	{
+		if (!IsA(lfirst(cell), Var) || compat_var_is_old(lfirst(cell)))
+			return used;
+	}
+	foreach(cell, root->update_colnos)
+		assigned = bms_add_member(assigned, MEMBER(lfirst_int(cell)));
+	return bms_del_members(used, translate(assigned, parent, relid));
+}
+
+List *
+whole_row_unused_columns(PlannerInfo *root, RelOptInfo *rel, List *pushed)
+{
+	const LakePlan *plan = rel->fdw_private;
+	Index		top = rel->relid;
+	Bitmapset  *used;
+	List	   *unused = NIL;
+
+	if (!bms_is_member(WHOLE_ROW, plan->attnums))
+		return NIL;
+	if (IS_OTHER_REL(rel))
+		top = bms_singleton_member(rel->top_parent_relids);
+	if (planner_rt_fetch(top, root)->rtekind != RTE_RELATION ||
+		mentions_whole_row(root, root->simple_rel_array[top], rel))
+		return NIL;
+	used = columns_read_later(root, top, plan->relation->relid);
+	if (top != root->parse->resultRelation)
+	{
+		if (get_plan_rowmark(root->rowMarks, top) == NULL)
+			return NIL;
+		/* EvalPlanQual evaluates these on the saved row. */
+		pull_varattnos((Node *) pushed, rel->relid, &used);
+	}
+	else if (has_row_triggers(root, rel->relid, root->parse->commandType))
+		return NIL;
+	if (bms_is_member(WHOLE_ROW, used))
+		return NIL;
+	used = bms_add_members(used, plan->attnums);
+	for (AttrNumber attnum = 1; attnum <= rel->max_attr; attnum++)
+	{
+		if (!bms_is_member(MEMBER(attnum), used))
+			unused = lappend_int(unused, attnum);
+	}
+	return unused;
+}
+
+void
+whole_row_set_type(PlannerInfo *root, RelOptInfo *rel, Oid relid)
+{
+	List	   *exprs;
+	ListCell   *cell;
+
+	if (rel->relid != root->parse->resultRelation)
+		return;
+	exprs = list_concat(get_tlist_exprs(root->processed_tlist, true),
+						rel->reltarget->exprs);
+	foreach(cell, exprs)
+	{
+		Var		   *var = lfirst(cell);
+
+		if (IsA(var, Var) && var->varno == rel->relid && var->varattno == 0)
+			var->vartype = get_rel_type_id(relid);
+	}
+}

@@ -1,0 +1,308 @@
+/*
+ * Column binding: which field of a lake table a PostgreSQL column stands for.
+ *
+ * A field id follows renames in the lake, but a table that is dropped and
+ * recreated assigns the same ids to other columns.  So ids are used only with the
+ * table UUID that they were recorded for, and names are used otherwise.
+ */
+#include "pg/relation/column_binding.h"
+
+#include "pg/util/compat.h"
+#include "server/server_int.h"
+
+static const LakeType string_type = {.kind = LAKE_STRING};
+static const LakeType int_type = {.kind = LAKE_INT};
+static const LakeType long_type = {.kind = LAKE_LONG};
+
+/* columns that every table has without declaring them */
+static const LakeField reserved_fields[] = {
+	{.id = LAKE_FIELD_FILE, .name = "_file", .type = &string_type},
+	{.id = LAKE_FIELD_POS, .name = "_pos", .type = &long_type},
+	{.id = LAKE_FIELD_SPEC_ID, .name = "_spec_id", .type = &int_type},
+	{.id = LAKE_FIELD_ROW_ID, .name = "_row_id", .type = &long_type},
+	{.id = LAKE_FIELD_SEQUENCE, .name = "_last_updated_sequence_number",
+	.type = &long_type},
+};
+
+/* PostgreSQL folds ASCII letters of unquoted names only */
+static bool
+equal_but_for_case(const char *a, const char *b)
+{
+	for (; *a != '\0' && *b != '\0'; a++, b++)
+	{
+		if (pg_ascii_tolower((unsigned char) *a) !=
+			pg_ascii_tolower((unsigned char) *b))
+			return false;
+	}
+	return *a == *b;
+}
+
+static bool
+has_upper_case(const char *name)
+{
+	for (; *name != '\0'; name++)
+	{
+		if (*name >= 'A' && *name <= 'Z')
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Finds a field by name, ignoring case.  If several fields match, returns NULL
+ * if missing_ok, and raises an error otherwise.
+ */
+static const LakeField *
+find_folded(const LakeSchema *schema, const char *name,
+			const char *relation_name, bool missing_ok)
+{
+	const LakeField *found = NULL;
+
+	for (int i = 0; i < schema->field_count; i++)
+	{
+		const LakeField *field = &schema->fields[i];
+
+		if (!equal_but_for_case(field->name, name))
+			continue;
+		if (found != NULL && missing_ok)
+			return NULL;
+		if (found != NULL)
+			ereport(ERROR,
+					(errcode(ERRCODE_AMBIGUOUS_COLUMN),
+					 errmsg("column \"%s\" of foreign table \"%s\" could be lake column \"%s\" or \"%s\"",
+							name_from_lake(name), relation_name,
+							name_from_lake(found->name),
+							name_from_lake(field->name)),
+					 errhint("Set the column's option column_name.")));
+		found = field;
+	}
+	return found;
+}
+
+static const LakeField *
+find_by_id(const LakeSchema *schema, int32 id)
+{
+	for (int i = 0; i < schema->field_count; i++)
+	{
+		if (schema->fields[i].id == id)
+			return &schema->fields[i];
+	}
+	return NULL;
+}
+
+static const LakeField *
+find_reserved(const char *name)
+{
+	for (size_t i = 0; i < lengthof(reserved_fields); i++)
+	{
+		if (strcmp(reserved_fields[i].name, name) == 0)
+			return &reserved_fields[i];
+	}
+	return NULL;
+}
+
+static const char *
+lake_name(const ColumnKey *key)
+{
+	return key->column_name != NULL ? key->column_name :
+		name_to_lake(key->attribute);
+}
+
+static bool
+uses_id(const ColumnScope *scope, const ColumnKey *key)
+{
+	return key->field_id >= 0 && scope->ids != FIELD_IDS_STALE;
+}
+
+static pg_noinline void
+throw_no_field(const ColumnScope *scope, const ColumnKey *key)
+{
+	NearMatch	match;
+
+	if (uses_id(scope, key))
+		ereport(ERROR,
+				(errcode(ERRCODE_UNDEFINED_COLUMN),
+				 errmsg("column \"%s\" of foreign table \"%s\" shows field id %d, which the lake table does not have",
+						key->attribute, scope->relation_name, key->field_id),
+				 errhint("The lake column may have been dropped.")));
+	near_match_init(&match, lake_name(key));
+	for (int i = 0; i < scope->declared->field_count; i++)
+		near_match_consider(&match, scope->declared->fields[i].name);
+	ereport(ERROR,
+			(errcode(ERRCODE_UNDEFINED_COLUMN),
+			 errmsg("the lake table of foreign table \"%s\" has no column \"%s\"",
+					scope->relation_name, name_from_lake(match.wanted)),
+			 scope->ids != FIELD_IDS_STALE ? 0 :
+			 errdetail("The lake table was replaced, so columns are matched by name."),
+			 match.best == NULL ? 0 :
+			 errhint("Perhaps you meant the lake column \"%s\".",
+					 name_from_lake(match.best))));
+}
+
+static const LakeField *
+find_by_name(const ColumnScope *scope, const LakeSchema *schema,
+			 const ColumnKey *key, bool missing_ok)
+{
+	const char *name = lake_name(key);
+	const LakeField *field = lake_schema_find_name(schema, name);
+
+	if (field == NULL)
+		field = find_reserved(name);
+	if (field == NULL && key->column_name == NULL && !has_upper_case(name))
+		field = find_folded(schema, name, scope->relation_name, missing_ok);
+	return field;
+}
+
+static const LakeField *
+find_field(const ColumnScope *scope, const LakeSchema *schema,
+		   const ColumnKey *key, bool missing_ok)
+{
+	return uses_id(scope, key) ? find_by_id(schema, key->field_id) :
+		find_by_name(scope, schema, key, missing_ok);
+}
+
+/*
+ * Finds the field in the declared schema, then in the schema being read.  Time
+ * travel also searches all other schemas, newest first, because a column may have
+ * been added after the version being read and dropped again since.
+ */
+static const LakeField *
+search_field(const ColumnScope *scope, const ColumnKey *key, bool missing_ok)
+{
+	const LakeField *field = find_field(scope, scope->declared, key, missing_ok);
+
+	if (field == NULL && scope->read != scope->declared)
+		field = find_field(scope, scope->read, key, missing_ok);
+	if (!scope->in_history)
+		return field;
+	for (int i = scope->table->schema_count - 1; field == NULL && i >= 0; i--)
+		field = find_field(scope, scope->table->schemas[i], key, missing_ok);
+	return field;
+}
+
+/*
+ * Returns the definition of the field to read the version's files with.  That is
+ * the version's own, unless the column's type fits only a later promotion (date to
+ * timestamp, for example).  A field that the version lacks is made optional,
+ * because its files have no values for it.
+ */
+static const LakeField *
+field_to_read(const ColumnScope *scope, const LakeField *field,
+			  Form_pg_attribute attribute)
+{
+	const LakeField *of_version = find_by_id(scope->read, field->id);
+	const LakeField *current;
+	LakeField  *absent;
+
+	if (of_version == field || find_reserved(field->name) == field)
+		return field;
+	if (of_version == NULL)
+	{
+		absent = palloc(sizeof *absent);
+		*absent = *field;
+		absent->required = false;
+		return absent;
+	}
+	if (typemap_is_readable(of_version->type, attribute->atttypid,
+							attribute->atttypmod))
+		return of_version;
+	current = find_by_id(scope->table->schema, field->id);
+	return current != NULL ? current : of_version;
+}
+
+/* Has the field with the column's id ever had the column's name? */
+static bool
+name_confirms_id(const ColumnScope *scope, const ColumnKey *key)
+{
+	for (int i = scope->table->schema_count - 1; i >= 0; i--)
+	{
+		const LakeField *field = find_by_name(scope, scope->table->schemas[i],
+											  key, true);
+
+		if (field != NULL && field->id == key->field_id)
+			return true;
+	}
+	return false;
+}
+
+FieldIdState
+binding_id_state(const LakeTable *table, const char *table_uuid)
+{
+	if (table_uuid == NULL)
+		return FIELD_IDS_UNVERIFIED;
+	return table->uuid != NULL && equal_but_for_case(table->uuid, table_uuid) ?
+		FIELD_IDS_VALID : FIELD_IDS_STALE;
+}
+
+const LakeField *
+binding_find_field(const ColumnScope *scope, const ColumnKey *key,
+				   bool missing_ok)
+{
+	const LakeField *field = search_field(scope, key, missing_ok);
+
+	if (field == NULL && !missing_ok)
+		throw_no_field(scope, key);
+	if (field == NULL || key->field_id < 0 ||
+		scope->ids != FIELD_IDS_UNVERIFIED || name_confirms_id(scope, key))
+		return field;
+	if (!missing_ok)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("the lake table of foreign table \"%s\" may have been replaced",
+					   scope->relation_name),
+				errdetail("Field id %d of column \"%s\" belongs to a lake column with another name, and no table UUID is recorded.",
+						  key->field_id, key->attribute),
+				errhint("Set the column's option column_name or field_id, or import the table again."));
+	return NULL;
+}
+
+const LakeField *
+binding_find_member(const LakeType *type, const char *attribute)
+{
+	int			index = struct_field_index(type, attribute);
+
+	return index < 0 ? NULL : &type->fields[index];
+}
+
+void
+binding_report_duplicate(const char *relation_name, const char *first,
+						 const char *second, const LakeField *field)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_AMBIGUOUS_COLUMN),
+			errmsg("columns \"%s\" and \"%s\" of foreign table \"%s\" are both lake column \"%s\"",
+				   first, second, relation_name, name_from_lake(field->name)));
+}
+
+static const LakeField *
+bind_column(const ColumnScope *scope, Oid relid, Form_pg_attribute attribute)
+{
+	ColumnKey	key = {.attribute = NameStr(attribute->attname)};
+
+	options_get_column(relid, attribute->attnum, &key.column_name,
+					   &key.field_id);
+	return field_to_read(scope, binding_find_field(scope, &key, false),
+						 attribute);
+}
+
+void
+binding_bind_columns(LakeRelation *relation, const ColumnScope *scope,
+					 TupleDesc descriptor)
+{
+	relation->column_count = descriptor->natts;
+	relation->columns = palloc0(sizeof(LakeColumn) * descriptor->natts);
+	for (int i = 0; i < descriptor->natts; i++)
+	{
+		Form_pg_attribute attribute = TupleDescAttr(descriptor, i);
+		LakeColumn *column = &relation->columns[i];
+
+		column->attnum = attribute->attnum;
+		if (attribute->attisdropped || compat_is_virtual_generated(attribute))
+			continue;
+		column->name = pstrdup(NameStr(attribute->attname));
+		column->type_oid = attribute->atttypid;
+		column->typmod = attribute->atttypmod;
+		column->collation = attribute->attcollation;
+		column->field = bind_column(scope, relation->relid, attribute);
+	}
+}

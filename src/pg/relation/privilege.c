@@ -1,0 +1,262 @@
+/*
+ * Maps PostgreSQL's privileges on a foreign table to fields of the lake table.
+ */
+#include "pg/relation/privilege.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "catalog/pg_inherits.h"
+#include "miscadmin.h"
+#include "utils/acl.h"
+#include "utils/fmgroids.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
+#include "utils/rls.h"
+#include "utils/syscache.h"
+#include "utils/typcache.h"
+
+#include "iceberg/iceberg.h"
+#include "pg/relation/column_binding.h"
+#include "pg/util/compat.h"
+#include "server/server_int.h"
+
+/* ---- columns ---- */
+
+bool
+privilege_is_owner(Oid relid, Oid role)
+{
+	HeapTuple	tuple = SearchSysCache1(RELOID, ObjectIdGetDatum(relid));
+	Oid			owner;
+
+	if (!HeapTupleIsValid(tuple))
+		return false;
+	owner = ((Form_pg_class) GETSTRUCT(tuple))->relowner;
+	ReleaseSysCache(tuple);
+	return has_privs_of_role(role, owner);
+}
+
+static List *
+add_parents(List *relids, Oid relid)
+{
+	Relation	catalog = table_open(InheritsRelationId, AccessShareLock);
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple	tuple;
+
+	ScanKeyInit(&key, Anum_pg_inherits_inhrelid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(relid));
+	scan = systable_beginscan(catalog, InheritsRelidSeqnoIndexId, true, NULL, 1,
+							  &key);
+	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	{
+		Form_pg_inherits form = (Form_pg_inherits) GETSTRUCT(tuple);
+
+		if (!form->inhdetachpending)
+			relids = list_append_unique_oid(relids, form->inhparent);
+	}
+	systable_endscan(scan);
+	table_close(catalog, AccessShareLock);
+	return relids;
+}
+
+/* The table, and those ancestors that show the role all of its rows. */
+static List *
+unfiltered_tables(Oid relid, Oid role)
+{
+	List	   *family = list_make1_oid(relid);
+	List	   *result = NIL;
+
+	for (int i = 0; i < list_length(family); i++)
+	{
+		Oid			member = list_nth_oid(family, i);
+
+		family = add_parents(family, member);
+		if (check_enable_rls(member, role, true) != RLS_ENABLED)
+			result = lappend_oid(result, member);
+	}
+	return result;
+}
+
+static bool
+may_select_in_any(const List *relids, const char *column, Oid role)
+{
+	ListCell   *cell;
+
+	foreach(cell, relids)
+	{
+		Oid			relid = lfirst_oid(cell);
+		AttrNumber	attnum = get_attnum(relid, column);
+
+		if (attnum != InvalidAttrNumber &&
+			(pg_class_aclcheck(relid, role, ACL_SELECT) == ACLCHECK_OK ||
+			 pg_attribute_aclcheck(relid, attnum, role,
+								   ACL_SELECT) == ACLCHECK_OK))
+			return true;
+	}
+	return false;
+}
+
+bool
+privilege_reads_column(Oid relid, AttrNumber attnum, Oid role)
+{
+	return pg_class_aclcheck(relid, role, ACL_SELECT) == ACLCHECK_OK ||
+		may_select_in_any(unfiltered_tables(relid, role),
+						  get_attname(relid, attnum, false), role);
+}
+
+bool
+privilege_reads_table(Oid relid, Oid role)
+{
+	Relation	rel;
+	List	   *tables;
+	bool		result = true;
+
+	if (pg_class_aclcheck(relid, role, ACL_SELECT) == ACLCHECK_OK)
+		return true;
+	tables = unfiltered_tables(relid, role);
+	rel = table_open(relid, NoLock);
+	for (int i = 0; result && i < RelationGetNumberOfAttributes(rel); i++)
+	{
+		Form_pg_attribute attribute = TupleDescAttr(RelationGetDescr(rel), i);
+
+		result = attribute->attisdropped ||
+			may_select_in_any(tables, NameStr(attribute->attname), role);
+	}
+	table_close(rel, NoLock);
+	return result;
+}
+
+/* ---- fields ---- */
+
+/*
+ * Adds a field, and the nested fields that the declared type shows: a composite
+ * type may leave some out, whereas jsonb shows all of them.
+ */
+static void
+add_field(LakeBitmap *fields, const LakeField *field, Oid declared)
+{
+	const LakeType *type = field->type;
+	Oid			element = get_base_element_type(declared);
+	TupleDesc	desc;
+
+	bitmap_add(fields, field->id);
+	declared = getBaseType(OidIsValid(element) ? element : declared);
+	if (type->kind == LAKE_LIST || !type_is_rowtype(declared))
+	{
+		for (int i = 0; i < type->field_count; i++)
+			add_field(fields, &type->fields[i], declared);
+		return;
+	}
+	desc = lookup_rowtype_tupdesc(declared, -1);
+	for (int i = 0; i < desc->natts; i++)
+	{
+		Form_pg_attribute attribute = TupleDescAttr(desc, i);
+		const LakeField *member = attribute->attisdropped ? NULL :
+			binding_find_member(type, NameStr(attribute->attname));
+
+		if (member != NULL)
+			add_field(fields, member, attribute->atttypid);
+	}
+	ReleaseTupleDesc(desc);
+}
+
+/* lake.at can read a declared column even if the lake has dropped it. */
+static ColumnScope
+widest_scope(const LakeRelation *relation)
+{
+	const LakeTable *table = relation->table;
+	ColumnScope scope = {
+		.table = table,
+		.relation_name = relation->name,
+		.ids = binding_id_state(table, relation->options->table_uuid),
+		.declared = table->format->resolve(lake_arena_of(CurrentMemoryContext),
+										   table,
+										   &relation->options->selector).schema,
+		.read = relation->schema,
+		.in_history = true,
+	};
+
+	return scope;
+}
+
+const LakeBitmap *
+privilege_readable_fields(const LakeRelation *relation, Oid role)
+{
+	LakeBitmap *fields;
+	ColumnScope scope;
+	List	   *tables;
+	Relation	rel;
+
+	if (privilege_is_owner(relation->relid, role))
+		return NULL;
+	fields = bitmap_create(lake_arena_of(CurrentMemoryContext));
+	scope = widest_scope(relation);
+	tables = unfiltered_tables(relation->relid, role);
+	rel = table_open(relation->relid, NoLock);
+	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
+	{
+		Form_pg_attribute attribute = TupleDescAttr(RelationGetDescr(rel), i);
+		ColumnKey	key = {.attribute = NameStr(attribute->attname)};
+		const LakeField *field;
+
+		if (attribute->attisdropped || compat_is_virtual_generated(attribute) ||
+			!may_select_in_any(tables, key.attribute, role))
+			continue;
+		options_get_column(relation->relid, attribute->attnum, &key.column_name,
+						   &key.field_id);
+		field = binding_find_field(&scope, &key, true);
+		if (field != NULL)
+			add_field(fields, field, attribute->atttypid);
+	}
+	table_close(rel, NoLock);
+	return fields;
+}
+
+bool
+privilege_has_field(const LakeBitmap *readable, int32 field_id)
+{
+	return readable == NULL || field_id > LAKE_MAX_USER_FIELD_ID ||
+		(field_id >= 0 && bitmap_contains(readable, field_id));
+}
+
+bool
+privilege_reads_partitions(const LakeRelation *relation, Oid role)
+{
+	int			count;
+	const LakePartitionSpec *specs = iceberg_specs(relation->table, &count);
+	const LakeBitmap *readable;
+
+	if (count == 1 && specs[0].field_count == 0)
+		return true;
+	readable = privilege_readable_fields(relation, role);
+	for (int i = 0; i < count; i++)
+	{
+		for (int j = 0; j < specs[i].field_count; j++)
+		{
+			if (!privilege_has_field(readable, specs[i].fields[j].source_id))
+				return false;
+		}
+	}
+	return true;
+}
+
+/* ---- errors ---- */
+
+static bool
+may_see_errors(const LakeRelation *relation, Oid role)
+{
+	return privilege_reads_table(relation->relid, role) &&
+		privilege_reads_partitions(relation, role);
+}
+
+void
+privilege_protect_errors(const LakeRelation *relation)
+{
+	if (redaction_is_active())
+		return;
+	if (!may_see_errors(relation, GetUserId()) ||
+		(GetOuterUserId() != GetUserId() &&
+		 !may_see_errors(relation, GetOuterUserId())))
+		redaction_start();
+}

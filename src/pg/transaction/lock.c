@@ -1,0 +1,415 @@
+/*
+ * Locks of whole lake tables: pessimism for those whose writers collide often,
+ * and SELECT ... FOR UPDATE or SHARE.
+ *
+ * A table lock is one of the server's own, of the advisory class, so that it
+ * shows in pg_locks and takes part in the detection of deadlocks.  It stops
+ * sessions of this database that ask for it; other engines know nothing of it,
+ * and the swap's comparison still guards against them.
+ *
+ * lake.lock_table() also locks the catalog entry, which makes commits wait: those
+ * of every engine in a hosted catalog, those of this database in a file catalog.
+ *
+ * FOR UPDATE takes no lock.  It makes the transaction depend on the table: the
+ * pointer must be, at commit, where it was (decisions 6.2, 6.3).
+ */
+#include "fdw/staged_int.h"
+
+#include "access/xact.h"
+#include "catalog/pg_class.h"
+#include "common/hashfn.h"
+#include "executor/executor.h"
+#include "miscadmin.h"
+#include "nodes/plannodes.h"
+#include "parser/parsetree.h"
+#include "storage/lock.h"
+#include "utils/lsyscache.h"
+#include "utils/snapmgr.h"
+
+#include "pg/util/lake_objects.h"
+
+/* beside 1 and 2, which pg_advisory_lock() has */
+#define LOCK_CLASS	3
+
+/* who commits to a file catalog */
+#define COMMIT_CLASS	4
+
+static ExecutorStart_hook_type previous_executor_start = NULL;
+
+/* ---- the lock ---- */
+
+static pg_noinline void
+throw_unavailable(const LakeRelation *relation)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_LOCK_NOT_AVAILABLE),
+			 errmsg("could not obtain lock on lake table \"%s.%s\"",
+					name_from_lake(relation->options->name_space),
+					name_from_lake(relation->options->table))));
+}
+
+/* a transaction with one snapshot cannot go on from what came after it */
+static void
+check_unmoved(const LakeRelation *relation, const char *latest)
+{
+	const StagedTable *table = staged_find(relation);
+	const LakeTable *seen = table == NULL || table->former == NULL ?
+		relation->table : staged_base(table)->table;
+
+	if (!IsolationUsesXactSnapshot() ||
+		strcmp(latest, seen->metadata_location) == 0)
+		return;
+	conflict_throw(relation, NULL, latest, SERVER_CONFLICT_TABLE_LOCK,
+				   "The table has changed between the transaction's snapshot and its lock on the table.");
+}
+
+/* false: nowait, and somebody has it; waits that end in an error count, too */
+static bool
+wait_for_lock(const LakeRelation *relation, int lock_class, LOCKMODE mode,
+			  bool nowait, CommitStats *stats)
+{
+	volatile bool has_lock = false;
+	uint64		key =
+		DatumGetUInt64(hash_any_extended((const unsigned char *) relation->key,
+									 strlen(relation->key), 0));
+	LOCKTAG		tag;
+	instr_time	since;
+
+	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, (uint32) (key >> 32),
+						 (uint32) key, lock_class);
+	INSTR_TIME_SET_CURRENT(since);
+	PG_TRY();
+	{
+		has_lock = LockAcquire(&tag, mode, false, nowait) !=
+			LOCKACQUIRE_NOT_AVAIL;
+	}
+	PG_CATCH();
+	{
+		commit_stats_waited(stats, &since);
+		PG_RE_THROW();
+	}
+	PG_END_TRY();
+	commit_stats_waited(stats, &since);
+	return has_lock;
+}
+
+void
+lock_commits(const LakeRelation *relation, bool shared, CommitStats *stats)
+{
+	(void) wait_for_lock(relation, COMMIT_CLASS,
+						 shared ? ShareLock : ExclusiveLock, false, stats);
+}
+
+static void
+take_table_lock(const LakeRelation *relation, bool nowait)
+{
+	if (relation->options->metadata_location != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot lock foreign table \"%s\": it names a metadata file, not a table of a catalog",
+						relation->name)));
+	if (!wait_for_lock(relation, LOCK_CLASS, ExclusiveLock, nowait,
+					   commit_stats_of(relation)))
+		throw_unavailable(relation);
+}
+
+/* Takes the table lock, then the lock that a commit of the table needs. */
+static void
+block_commits(const LakeRelation *relation, bool nowait)
+{
+	CommitStats *stats;
+
+	take_table_lock(relation, nowait);
+	stats = commit_stats_of(relation);
+	if (is_in_files(relation) ?
+		!wait_for_lock(relation, COMMIT_CLASS, ExclusiveLock, nowait, stats) :
+		!hosted_catalog_lock(relation, nowait, stats))
+		throw_unavailable(relation);
+}
+
+static const char *
+latest_location(const LakeRelation *relation)
+{
+	const char *latest = pointer_latest(relation);
+
+	if (latest == NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_UNDEFINED_TABLE),
+				 errmsg("lake table \"%s.%s\" does not exist any more",
+						name_from_lake(relation->options->name_space),
+						name_from_lake(relation->options->table))));
+	return latest;
+}
+
+/* Takes the table lock, and returns the latest metadata location. */
+static const char *
+acquire(const LakeRelation *relation, bool nowait)
+{
+	const char *latest;
+
+	take_table_lock(relation, nowait);
+	latest = latest_location(relation);
+	check_unmoved(relation, latest);
+	return latest;
+}
+
+/*
+ * Lets a READ COMMITTED statement read the version that a lock now guards, if that
+ * is newer than its snapshot.  Returns true if the table must be opened again.
+ */
+static bool
+advance_to(const LakeRelation *relation, Snapshot snapshot, const char *latest)
+{
+	if (IsolationUsesXactSnapshot() ||
+		strcmp(latest, relation->pointer.location) == 0)
+		return false;
+	pin_advance(relation, snapshot, latest);
+	return true;
+}
+
+static LakeRelation *
+open_at(Oid relid, Snapshot snapshot, const char *metadata_location)
+{
+	LakeOpen	how = {
+		.snapshot = snapshot,
+		.metadata_location = metadata_location,
+		.without_columns = true
+	};
+
+	return lake_relation_open(relid, &how);
+}
+
+void
+lock_check_snapshot(Oid relid)
+{
+	const LakeRelation *relation;
+
+	if (!IsolationUsesXactSnapshot())
+		return;
+	relation = open_at(relid, GetTransactionSnapshot(), NULL);
+	if (relation->options->metadata_location == NULL)
+		check_unmoved(relation, latest_location(relation));
+}
+
+static LakeRelation *
+open_head(Oid relid)
+{
+	static const LakeSelector current;
+	LakeOpen	how = {
+		.snapshot = GetActiveSnapshot(),
+		.selector = &current,
+		.without_columns = true
+	};
+	LakeRelation *relation = lake_relation_open(relid, &how);
+	const char *latest;
+
+	if (!lake_write_lock)
+		return relation;
+	latest = acquire(relation, false);
+	if (!advance_to(relation, how.snapshot, latest))
+		return relation;
+	return lake_relation_open(relid, &how);
+}
+
+/* Opens the newest version without using the transaction's snapshot. */
+static LakeRelation *
+open_latest(Oid relid)
+{
+	static const LakeSelector current;
+	LakeOpen	how = {.selector = &current, .without_columns = true};
+	LakeServerOptions server;
+	LakeTableOptions table;
+
+	options_get_server(GetForeignServerIdByRelId(relid), &server);
+	options_get_table(relid, &table);
+	if (table.metadata_location == NULL && is_hosted(&server))
+		how.metadata_location = hosted_catalog_latest(&server, table.name_space,
+													  table.table);
+	return lake_relation_open(relid, &how);
+}
+
+LakeRelation *
+lock_open_head(Oid relid, Oid function)
+{
+	LakeRelation *relation;
+
+	if (!OidIsValid(function) || IsTransactionBlock())
+		return open_head(relid);
+	relation = open_latest(relid);
+	if (relation->options->metadata_location != NULL)
+		return relation;
+	block_commits(relation, false);
+	/* Pending changes are rebased onto the version that the lock guards. */
+	if (staged_is_pinned(relation) && !IsolationUsesXactSnapshot())
+		pin_advance(relation, GetActiveSnapshot(), latest_location(relation));
+
+	/*
+	 * The snapshot predates the lock.  Above READ COMMITTED, it can only be
+	 * disregarded if no other statement could notice.
+	 */
+	if (staged_is_pinned(relation) ||
+		(IsolationUsesXactSnapshot() &&
+		 !autocommit_calls(function, IsolationIsSerializable())))
+		return open_head(relid);
+	return open_latest(relid);
+}
+
+static void
+lock_exclusively(const LakeRelation *relation, bool nowait)
+{
+	block_commits(relation, nowait);
+	check_unmoved(relation, latest_location(relation));
+}
+
+void
+lock_lake_table(Oid relid, bool nowait)
+{
+	lock_exclusively(open_at(relid, GetActiveSnapshot(), NULL), nowait);
+}
+
+static int
+compare_keys(const ListCell *a, const ListCell *b)
+{
+	return pointer_compare(lfirst(a), lfirst(b));
+}
+
+void
+lock_lake_tables(List *relids)
+{
+	List	   *relations = NIL;
+	ListCell   *cell;
+
+	foreach(cell, relids)
+		relations = lappend(relations, open_at(lfirst_oid(cell),
+											   GetActiveSnapshot(), NULL));
+	/* Use the order in which commits lock, to avoid deadlocks with them. */
+	list_sort(relations, compare_keys);
+	foreach(cell, relations)
+		lock_exclusively(lfirst(cell), false);
+}
+
+/* ---- statements ---- */
+
+/*
+ * Rows are locked and changed in the version that the lock guards: where that is
+ * newer than the statement's snapshot, the table alone is read at the newer one.
+ */
+static void
+lock_version(Snapshot snapshot, LakeRelation *relation, bool nowait,
+			 StagedUse use)
+{
+	const char *latest = acquire(relation, nowait);
+
+	if (use == STAGED_INSERT)
+		return;
+	if (advance_to(relation, snapshot, latest))
+		relation = open_at(relation->relid, snapshot, NULL);
+	(void) staged_begin(relation, use);
+}
+
+void
+lock_to_write(const LakeRelation *relation)
+{
+	if (lake_write_lock)
+		(void) acquire(relation, false);
+}
+
+static StagedUse
+use_of_command(CmdType command)
+{
+	switch (command)
+	{
+		case CMD_INSERT:
+			return STAGED_INSERT;
+		case CMD_UPDATE:
+			return STAGED_UPDATE;
+		default:
+			return STAGED_DELETE;
+	}
+}
+
+static bool
+is_lake_entry(const RangeTblEntry *rte)
+{
+	return rte->rtekind == RTE_RELATION &&
+		rte->relkind == RELKIND_FOREIGN_TABLE &&
+		is_lake_foreign_table(rte->relid);
+}
+
+static void
+lock_targets(const QueryDesc *query)
+{
+	const PlannedStmt *plan = query->plannedstmt;
+	ListCell   *cell;
+
+	foreach(cell, plan->resultRelations)
+	{
+		const RangeTblEntry *rte = rt_fetch(lfirst_int(cell), plan->rtable);
+
+		if (is_lake_entry(rte))
+			lock_version(query->snapshot, open_at(rte->relid, query->snapshot, NULL),
+						 false, use_of_command(plan->commandType));
+	}
+}
+
+static void
+mark_rows(const QueryDesc *query)
+{
+	const PlannedStmt *plan = query->plannedstmt;
+	ListCell   *cell;
+
+	foreach(cell, plan->rowMarks)
+	{
+		const PlanRowMark *mark = lfirst(cell);
+		const RangeTblEntry *rte;
+		LakeRelation *relation;
+
+		if (mark->isParent || mark->strength == LCS_NONE)
+			continue;
+		rte = rt_fetch(mark->rti, plan->rtable);
+		if (!is_lake_entry(rte))
+			continue;
+		if (mark->waitPolicy == LockWaitSkip)
+			ereport(ERROR,
+					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					 errmsg("SKIP LOCKED is not supported on lake tables"),
+					 errdetail("Rows of lake tables are not locked one by one.")));
+		relation = open_at(rte->relid, query->snapshot, NULL);
+		if (lake_write_lock)
+			lock_version(query->snapshot, relation,
+						 mark->waitPolicy == LockWaitError, STAGED_LOCK);
+		else
+			(void) staged_begin(relation, STAGED_LOCK);
+	}
+}
+
+static void
+executor_start(QueryDesc *query, int eflags)
+{
+	if ((eflags & EXEC_FLAG_EXPLAIN_ONLY) == 0 && !IsParallelWorker() &&
+		(query->plannedstmt->rowMarks != NIL ||
+		 (lake_write_lock && query->plannedstmt->resultRelations != NIL)))
+	{
+		MemoryContext context = AllocSetContextCreate(CurrentMemoryContext,
+													  "lake locks",
+													  ALLOCSET_SMALL_SIZES);
+		MemoryContext caller = MemoryContextSwitchTo(context);
+
+		mark_rows(query);
+		if (lake_write_lock)
+			lock_targets(query);
+		MemoryContextSwitchTo(caller);
+		MemoryContextDelete(context);
+	}
+	if (previous_executor_start != NULL)
+		previous_executor_start(query, eflags);
+	else
+		standard_ExecutorStart(query, eflags);
+}
+
+void
+lock_init(void)
+{
+	previous_executor_start = ExecutorStart_hook;
+	ExecutorStart_hook = executor_start;
+}

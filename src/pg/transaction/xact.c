@@ -1,0 +1,596 @@
+/*
+ * From staged tables to commits, in PRE_COMMIT.
+ *
+ * Files are written and made durable with no lock held.  Then the tables'
+ * pointers are swapped (pointer.c): when one of them has moved, the commit is
+ * built anew on the new head, and tried again (see prepare_retry).  After
+ * the swap nothing is done but to return, since the pointers stay locked until
+ * the transaction is durable.
+ *
+ * Whether a moved pointer is a conflict is the format's to say, except in
+ * SERIALIZABLE, where it always is (decisions 6.1).
+ */
+#include "fdw/staged_int.h"
+
+#include "access/transam.h"
+#include "access/xact.h"
+#include "executor/executor.h"
+#include "miscadmin.h"
+#include "tcop/utility.h"
+#include "utils/acl.h"
+#include "utils/guc.h"
+#include "utils/snapmgr.h"
+
+#include "pg/transaction/commit_retry.h"
+#include "pg/util/compat.h"
+#include "server/server.h"
+
+/* files that an aborted transaction removes at once, of all tables together */
+#define MAX_UNLINKS		64
+
+typedef struct TableCommit
+{
+	StagedTable *table;
+	TablePointer *pointer;
+	const LakeRelation *base;	/* what others see of it, as it was read */
+	List	   *steps;			/* LakeCommit, each on the former; NIL: rows
+								 * were locked, nothing has changed */
+	int			made_count;		/* steps that have been built on the base */
+	List	   *versions;		/* metadata files that they have made */
+	const char *built_on;		/* metadata location; NULL: not built yet */
+	const char *settled_on;		/* the same, of what leftovers agree with */
+	CommitAttempt attempt;		/* of the last step */
+	bool		is_locked;		/* the base must be the newest */
+	int			tries;
+} TableCommit;
+
+typedef struct Commits
+{
+	int			count;
+	TableCommit *tables;		/* by key */
+	TablePointer *pointers;		/* in the same order */
+	const TablePointer *loser;	/* of the last try: it had moved */
+	MemoryContext context;
+} Commits;
+
+/* whose lost swap is being made up for, and since when; NULL: nobody's */
+static CommitStats *retried = NULL;
+static instr_time retried_since;
+
+static ExecutorEnd_hook_type previous_executor_end = NULL;
+static ProcessUtility_hook_type previous_utility = NULL;
+
+/* ---- errors ---- */
+
+static pg_noinline void
+throw_conflict(const TablePointer *pointer, int kind, const char *reason)
+{
+	conflict_throw(staged_base(pointer->table), pointer->table,
+				   pointer->location, kind, reason);
+}
+
+/* ---- building ---- */
+
+static void
+begin_commit(TableCommit *commit)
+{
+	StagedTable *table = commit->table;
+	const LakeFormat *format = table->relation->table->format;
+	const ChangeSet *changes = staged_changes(table);
+
+	commit->base = staged_base(table);
+	commit->settled_on = staged_first(table)->relation->table->metadata_location;
+	for (int i = 0; i < list_length(table->commits); i++)
+		format->commit_discard_originals(list_nth(table->commits, i));
+	commit->steps = list_copy(table->commits);
+	commit->made_count = list_length(commit->steps);
+	commit->versions = list_copy(table->versions);
+	if (changes != NULL)
+		commit->steps =
+			lappend(commit->steps,
+					format->commit_create(lake_arena_of(table->context),
+										  staged_commit_options(table, changes)));
+	for (const StagedTable *log = table; log != NULL; log = log->former)
+	{
+		ListCell   *cell;
+
+		commit->is_locked |= log->extent.is_locked;
+		foreach(cell, log->superseded)
+			put_set_discard(table->relation->store->puts, lfirst(cell));
+	}
+}
+
+/* what others get is the last version alone */
+static void
+keep_version(TableCommit *commit, const char *location)
+{
+	ListCell   *cell;
+
+	foreach(cell, commit->versions)
+	{
+		if (strcmp(lfirst(cell), location) != 0)
+			put_set_discard(commit->table->relation->store->puts,
+							lfirst(cell));
+	}
+	commit->versions = list_make1((void *) location);
+}
+
+/* makes the commits from a step on, on top of each other, the first on head */
+static void
+build_steps(TableCommit *commit, int first, const LakeTable *head)
+{
+	const LakeRelation *relation = commit->table->relation;
+	const char *location = head->metadata_location;
+
+	commit->attempt.metadata_location = location;
+	commit->attempt.snapshot_id = head->current_snapshot == NULL ? -1 :
+		head->current_snapshot->id;
+	for (int i = first; i < list_length(commit->steps); i++)
+	{
+		LakeCommit *step = list_nth(commit->steps, i);
+
+		staged_validate_truncated(commit->table, i, location);
+		commit->attempt = head->format->commit_build(step, head);
+		if (commit->attempt.metadata_location == NULL)
+			throw_conflict(commit->pointer, commit->attempt.conflict_kind,
+						   commit->attempt.conflict);
+		if (strcmp(commit->attempt.metadata_location, location) == 0)
+			continue;
+		location = commit->attempt.metadata_location;
+		commit->versions = lappend(commit->versions, (void *) location);
+		if (i + 1 < list_length(commit->steps))
+			head = lake_table_at(relation, location);
+	}
+	keep_version(commit, location);
+}
+
+/* writes what the head asks for, and counts what it has to do with others */
+static void
+build_on(TableCommit *commit, const LakeTable *head)
+{
+	const LakeRelation *relation = commit->table->relation;
+	CommitStats *stats = commit->table->stats;
+	uint64		before = relation->store->bytes_written;
+	const char *location = head->metadata_location;
+	bool		is_moved = strcmp(location,
+								  commit->base->table->metadata_location) != 0;
+
+	/* where nobody else was, what has been made already is the beginning */
+	if (!is_moved && commit->tries == 0 && commit->made_count > 0)
+		build_steps(commit, commit->made_count, relation->table);
+	else
+		build_steps(commit, 0, head);
+	if (commit->tries++ > 0)
+		commit_stats_add(stats, COMMIT_BYTES_REWRITTEN,
+						 relation->store->bytes_written - before);
+	if (is_moved)
+		commit_stats_add(stats, COMMIT_REBASES, 1);
+	/* changes can come to nothing on a new head */
+	commit->pointer->next =
+		strcmp(commit->attempt.metadata_location, location) == 0 ? NULL :
+		commit->attempt.metadata_location;
+	commit->pointer->snapshot_id = commit->attempt.snapshot_id;
+	pointer_prepare(commit->pointer);
+}
+
+static void
+build(TableCommit *commit)
+{
+	const LakeTable *base = commit->base->table;
+	const char *location = commit->pointer->location;
+	const LakeTable *head;
+
+	if (commit->built_on != NULL && strcmp(commit->built_on, location) == 0)
+		return;
+	if (strcmp(location, base->metadata_location) != 0)
+	{
+		if (commit->is_locked)
+			throw_conflict(commit->pointer, SERVER_CONFLICT_LOCKED_ROWS,
+						   "The table has changed since its rows were locked by SELECT FOR UPDATE or SHARE.");
+		if (IsolationIsSerializable())
+			throw_conflict(commit->pointer, SERVER_CONFLICT_SERIALIZABLE,
+						   "The table has changed since this SERIALIZABLE transaction began.");
+	}
+	commit->built_on = location;
+	if (commit->steps == NIL)
+		return;
+	head = lake_table_at(commit->base, location);
+	staged_check_table(commit->table, head, true);
+	build_on(commit, head);
+}
+
+static void
+find_heads(Commits *commits)
+{
+	for (int i = 0; i < commits->count; i++)
+		pointer_find(&commits->pointers[i]);
+}
+
+/* what was found superfluous on one head can be needed on another */
+static void
+settle_leftovers(TableCommit *commit)
+{
+	const TablePointer *pointer = commit->pointer;
+
+	if (strcmp(commit->settled_on, commit->built_on) == 0)
+		return;
+	leftovers_settle(commit->base, pointer->next == NULL ? pointer->location :
+					 pointer->next);
+	commit->settled_on = commit->built_on;
+}
+
+/* writes what the heads ask for, until the disk has it */
+static void
+build_all(Commits *commits)
+{
+	for (int i = 0; i < commits->count; i++)
+		build(&commits->tables[i]);
+	for (int i = 0; i < commits->count; i++)
+	{
+		LakeStore  *store = commits->tables[i].table->relation->store;
+
+		put_set_publish(store, store->puts);
+	}
+	for (int i = 0; i < commits->count; i++)
+		settle_leftovers(&commits->tables[i]);
+	stop_point("after-put");
+}
+
+/* ---- tries ---- */
+
+static void
+end_retry(void)
+{
+	if (retried != NULL)
+		commit_stats_add(retried, COMMIT_RETRY_US,
+						 commit_stats_microseconds(&retried_since));
+	retried = NULL;
+}
+
+/* a swap that somebody else was faster with */
+static void
+lose_swap(Commits *commits, const TablePointer *loser)
+{
+	end_retry();
+	commits->loser = loser;
+	retried = loser->table->stats;
+	INSTR_TIME_SET_CURRENT(retried_since);
+	commit_stats_add(retried, COMMIT_CAS_LOSSES, 1);
+}
+
+static bool
+try_swaps(Commits *commits)
+{
+	const TablePointer *loser;
+
+	stop_point("before-swap");
+	loser = pointers_swap(commits->pointers, commits->count);
+	if (loser != NULL)
+		lose_swap(commits, loser);
+	return loser == NULL;
+}
+
+static RetryPolicy
+retry_policy(const TableCommit *commit)
+{
+	const LakeTable *table = commit->table->relation->table;
+
+	return table->format->retry_policy(table);
+}
+
+/* The strictest limits among the tables apply to the transaction. */
+static void
+begin_retries(const Commits *commits, CommitRetry *retry)
+{
+	int64		retries = PG_INT64_MAX;
+	int64		total_ms = PG_INT64_MAX;
+
+	for (int i = 0; i < commits->count; i++)
+	{
+		RetryPolicy policy = retry_policy(&commits->tables[i]);
+
+		retries = Min(retries, policy.retries);
+		total_ms = Min(total_ms, policy.total_ms);
+	}
+	commit_retry_begin(retry, retries, total_ms);
+}
+
+/*
+ * After a failed attempt, lock the catalog entries before rebuilding: eight
+ * appending sessions commit a third more than with a second unlocked attempt.
+ * Back off instead if the winner is an engine that our locks do not stop.
+ * since is a snapshot from before the first attempt.
+ */
+static void
+prepare_retry(Commits *commits, CommitRetry *retry, Snapshot since)
+{
+	const TableCommit *lost = &commits->tables[commits->loser - commits->pointers];
+	const char *reason = commit_retry_lost(retry);
+
+	if (reason != NULL)
+		throw_conflict(commits->loser, SERVER_CONFLICT_RETRIES, reason);
+	if (is_in_files(lost->base) && !file_commits_follow(lost->built_on, since))
+	{
+		RetryPolicy policy = retry_policy(lost);
+
+		commit_retry_back_off(retry, &policy);
+		find_heads(commits);
+	}
+	else
+		pointers_lock(commits->pointers, commits->count);
+}
+
+/* how long others have waited for us so far, who now wait for the disk */
+static void
+report(const Commits *commits)
+{
+	for (int i = 0; i < commits->count; i++)
+	{
+		const TableCommit *commit = &commits->tables[i];
+		const LakeRelation *relation = commit->table->relation;
+
+		ereport(DEBUG1,
+				(errmsg_internal("lake table \"%s.%s\": commit of snapshot %lld is ready after %d tries; its pointer has been locked for %.3f ms",
+								 name_from_lake(relation->options->name_space),
+								 name_from_lake(relation->options->table),
+								 (long long) commit->attempt.snapshot_id,
+								 commit->tries,
+								 commit_stats_microseconds(&commit->pointer->locked_at) / 1000.0)));
+	}
+}
+
+static void
+commit_tables(Commits *commits)
+{
+	Snapshot	since = RegisterSnapshot(GetLatestSnapshot());
+	CommitRetry retry;
+
+	find_heads(commits);
+	build_all(commits);
+	begin_retries(commits, &retry);
+	while (!try_swaps(commits))
+	{
+		prepare_retry(commits, &retry, since);
+		build_all(commits);
+	}
+	UnregisterSnapshot(since);
+	end_retry();
+	for (int i = 0; i < commits->count; i++)
+		commits->tables[i].table->is_swapped =
+			commits->pointers[i].next != NULL;
+	stop_point("after-swap");
+	report(commits);
+}
+
+/* ---- the callbacks ---- */
+
+static int
+compare_tables(const void *a, const void *b)
+{
+	return pointer_compare(((const TableCommit *) a)->table->relation,
+						   ((const TableCommit *) b)->table->relation);
+}
+
+/* they have no commit in common */
+static void
+check_files(const Commits *commits)
+{
+	const LakeRelation *first = NULL;
+
+	for (int i = 0; i < commits->count; i++)
+	{
+		const LakeRelation *relation = commits->tables[i].table->relation;
+
+		if (!is_in_files(relation) || commits->tables[i].steps == NIL)
+			continue;
+		if (first != NULL)
+			file_table_throw_second(first, relation);
+		first = relation;
+	}
+}
+
+static void
+begin_commits(Commits *commits)
+{
+	dlist_iter	iter;
+	int			count = 0;
+
+	dlist_foreach(iter, &staged_tables)
+		count++;
+	commits->tables = palloc0_array(TableCommit, count);
+	dlist_foreach(iter, &staged_tables)
+	{
+		TableCommit *commit = &commits->tables[commits->count];
+
+		memset(commit, 0, sizeof *commit);
+		commit->table = dlist_container(StagedTable, node, iter.cur);
+		begin_commit(commit);
+		if (commit->steps != NIL || commit->is_locked)
+		{
+			commit->table->stats = commit_stats_of(commit->table->relation);
+			commits->count++;
+		}
+	}
+	qsort(commits->tables, commits->count, sizeof *commits->tables,
+		  compare_tables);
+	check_files(commits);
+	commits->pointers = palloc0_array(TablePointer, count);
+	for (int i = 0; i < commits->count; i++)
+	{
+		commits->tables[i].pointer = &commits->pointers[i];
+		commits->pointers[i].table = commits->tables[i].table;
+		commits->pointers[i].may_move = commits->tables[i].steps != NIL;
+	}
+}
+
+static void
+add_context(void *arg)
+{
+	errcontext("committing lake tables");
+}
+
+static void
+pre_commit(void)
+{
+	Commits		commits = {0};
+	MemoryContext caller;
+	ErrorContextCallback context = {
+		.previous = error_context_stack,
+		.callback = add_context
+	};
+
+	if (dlist_is_empty(&staged_tables))
+	{
+		file_reads_validate();
+		return;
+	}
+	error_context_stack = &context;
+	/* rows of the catalog that the last command added count as well */
+	CommandCounterIncrement();
+	commits.context = AllocSetContextCreate(TopTransactionContext,
+											"lake commit",
+											ALLOCSET_DEFAULT_SIZES);
+	caller = MemoryContextSwitchTo(commits.context);
+	commit_timer_start();
+	PG_TRY();
+	{
+		stop_point("before-put");
+		begin_commits(&commits);
+		if (commits.count > 0)
+			commit_tables(&commits);
+	}
+	PG_CATCH();
+	{
+		MemoryContextSwitchTo(caller);
+		commit_timer_rethrow();
+	}
+	PG_END_TRY();
+	commit_timer_stop();
+	file_pointer_rest();
+	MemoryContextSwitchTo(caller);
+	error_context_stack = context.previous;
+}
+
+/* what an aborted transaction published is nobody's */
+static void
+remove_files(void)
+{
+	dlist_iter	iter;
+	size_t		count = 0;
+
+	dlist_foreach(iter, &staged_tables)
+		count++;
+	dlist_foreach(iter, &staged_tables)
+	{
+		StagedTable *table = dlist_container(StagedTable, node, iter.cur);
+
+		(void) put_set_remove_published(table->relation->store->puts,
+										Max(MAX_UNLINKS / count, 1));
+	}
+}
+
+/* now that nothing can undo them */
+static void
+count_commits(void)
+{
+	dlist_iter	iter;
+
+	dlist_foreach(iter, &staged_tables)
+	{
+		StagedTable *table = dlist_container(StagedTable, node, iter.cur);
+
+		if (table->is_swapped)
+			commit_stats_add(table->stats, COMMIT_COMMITS, 1);
+	}
+}
+
+static void
+end_transaction(XactEvent event, void *arg)
+{
+	switch (event)
+	{
+		case XACT_EVENT_PRE_COMMIT:
+			pre_commit();
+			break;
+		case XACT_EVENT_PRE_PREPARE:
+			if (!dlist_is_empty(&staged_tables))
+				ereport(ERROR,
+						(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						 errmsg("cannot PREPARE a transaction that has written to lake tables")));
+			file_reads_validate();
+			break;
+		case XACT_EVENT_ABORT:
+			commit_timer_stop();
+			end_retry();
+			remove_files();
+			staged_forget();
+			break;
+		case XACT_EVENT_COMMIT:
+			count_commits();
+			staged_forget();
+			break;
+		default:
+			break;
+	}
+}
+
+static void
+end_subtransaction(SubXactEvent event, SubTransactionId id,
+				   SubTransactionId parent, void *arg)
+{
+	if (event == SUBXACT_EVENT_ABORT_SUB)
+		staged_end_subtransaction(false, GetCurrentTransactionNestLevel());
+	else if (event == SUBXACT_EVENT_COMMIT_SUB)
+		staged_end_subtransaction(true, GetCurrentTransactionNestLevel());
+}
+
+void
+xact_run_first(void)
+{
+	UnregisterXactCallback(end_transaction, NULL);
+	RegisterXactCallback(end_transaction, NULL);
+}
+
+/*
+ * Another wrapper registers its callback when it is used first, which can be
+ * after our last statement: so it is looked to after each statement.
+ */
+static void
+executor_end(QueryDesc *query)
+{
+	if (previous_executor_end != NULL)
+		previous_executor_end(query);
+	else
+		standard_ExecutorEnd(query);
+	if (!dlist_is_empty(&staged_tables) || file_reads_exist())
+		xact_run_first();
+}
+
+/* COPY and TRUNCATE use other wrappers, too, and have no executor to end */
+static void
+utility(PlannedStmt *statement, const char *query, bool is_read_only_tree,
+		ProcessUtilityContext context, ParamListInfo params,
+		QueryEnvironment *environment, DestReceiver *receiver,
+		QueryCompletion *completion)
+{
+	if (previous_utility != NULL)
+		previous_utility(statement, query, is_read_only_tree, context, params,
+						 environment, receiver, completion);
+	else
+		standard_ProcessUtility(statement, query, is_read_only_tree, context,
+								params, environment, receiver, completion);
+	if (!dlist_is_empty(&staged_tables) || file_reads_exist())
+		xact_run_first();
+}
+
+void
+xact_init(void)
+{
+	staged_rebase_init();
+	RegisterXactCallback(end_transaction, NULL);
+	RegisterSubXactCallback(end_subtransaction, NULL);
+	previous_executor_end = ExecutorEnd_hook;
+	ExecutorEnd_hook = executor_end;
+	previous_utility = ProcessUtility_hook;
+	ProcessUtility_hook = utility;
+}

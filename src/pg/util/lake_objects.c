@@ -1,0 +1,158 @@
+/*
+ * Telling lakefdw's servers and foreign tables from other objects.
+ *
+ * Our hooks and event triggers run this code for statements that have nothing to
+ * do with the lake, so it has to be cheap and must not raise errors.
+ */
+#include "pg/util/lake_objects.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "catalog/pg_class.h"
+#include "catalog/pg_foreign_data_wrapper.h"
+#include "catalog/pg_foreign_server.h"
+#include "catalog/pg_foreign_table.h"
+#include "catalog/pg_inherits.h"
+#include "catalog/pg_proc.h"
+#include "utils/builtins.h"
+#include "utils/fmgroids.h"
+#include "utils/inval.h"
+#include "utils/memutils.h"
+#include "utils/syscache.h"
+
+/*
+ * Partitioned tables known to have no lake partition, in CacheMemoryContext.
+ * Attaching a table invalidates only its direct parent, so any relcache
+ * invalidation makes the whole list stale.
+ */
+static List *plain_parents = NIL;
+static bool plain_parents_valid = false;
+
+/* Returns an OID column of a catalog row, or InvalidOid if there is no row. */
+static Oid
+referenced_oid(int cache, AttrNumber column, Oid key)
+{
+	return GetSysCacheOid1(cache, column, ObjectIdGetDatum(key));
+}
+
+/* Calling the handler instead would load the libraries of other wrappers. */
+bool
+is_lake_server(Oid server_oid)
+{
+	Oid			wrapper = referenced_oid(FOREIGNSERVEROID,
+										 Anum_pg_foreign_server_srvfdw, server_oid);
+	Oid			handler = referenced_oid(FOREIGNDATAWRAPPEROID,
+										 Anum_pg_foreign_data_wrapper_fdwhandler,
+										 wrapper);
+	HeapTuple	tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(handler));
+	Datum		symbol;
+	bool		is_null;
+	bool		result;
+
+	if (!HeapTupleIsValid(tuple))
+		return false;
+	symbol = SysCacheGetAttr(PROCOID, tuple, Anum_pg_proc_prosrc, &is_null);
+	result = !is_null &&
+		strcmp(TextDatumGetCString(symbol), "lakefdw_handler") == 0;
+	ReleaseSysCache(tuple);
+	return result;
+}
+
+bool
+is_lake_foreign_table(Oid relid)
+{
+	Oid			server_oid = referenced_oid(FOREIGNTABLEREL,
+											Anum_pg_foreign_table_ftserver, relid);
+
+	return OidIsValid(server_oid) && is_lake_server(server_oid);
+}
+
+/* Unlike has_subclass(), this accepts a relation that no longer exists. */
+static bool
+may_have_children(Oid relid)
+{
+	HeapTuple	tuple = SearchSysCache1(RELOID, ObjectIdGetDatum(relid));
+	bool		result;
+
+	if (!HeapTupleIsValid(tuple))
+		return false;
+	result = ((Form_pg_class) GETSTRUCT(tuple))->relhassubclass;
+	ReleaseSysCache(tuple);
+	return result;
+}
+
+static List *
+add_children(List *relids, Oid parent)
+{
+	Relation	catalog = table_open(InheritsRelationId, AccessShareLock);
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple	tuple;
+
+	ScanKeyInit(&key, Anum_pg_inherits_inhparent, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(parent));
+	scan = systable_beginscan(catalog, InheritsParentIndexId, true, NULL, 1, &key);
+	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+		relids = lappend_oid(relids, ((Form_pg_inherits) GETSTRUCT(tuple))->inhrelid);
+	systable_endscan(scan);
+	table_close(catalog, AccessShareLock);
+	return relids;
+}
+
+/* Without locks, find_all_inheritors() fails if a child is dropped meanwhile. */
+List *
+with_descendants(const List *relids)
+{
+	List	   *all = list_copy(relids);
+	List	   *expanded = NIL;
+
+	for (int i = 0; i < list_length(all); i++)
+	{
+		Oid			relid = list_nth_oid(all, i);
+
+		if (!may_have_children(relid) || list_member_oid(expanded, relid))
+			continue;
+		expanded = lappend_oid(expanded, relid);
+		all = add_children(all, relid);
+	}
+	list_sort(all, list_oid_cmp);
+	list_deduplicate_oid(all);
+	return all;
+}
+
+static void
+invalidate_plain_parents(Datum arg, Oid relid)
+{
+	plain_parents_valid = false;
+}
+
+bool
+has_lake_partition(Oid relid)
+{
+	static bool has_callback = false;
+	MemoryContext caller;
+	ListCell   *cell;
+
+	if (!has_callback)
+		CacheRegisterRelcacheCallback(invalidate_plain_parents, (Datum) 0);
+	has_callback = true;
+	if (!plain_parents_valid)
+	{
+		list_free(plain_parents);
+		plain_parents = NIL;
+		plain_parents_valid = true;
+	}
+	if (list_member_oid(plain_parents, relid))
+		return false;
+
+	foreach(cell, with_descendants(list_make1_oid(relid)))
+	{
+		if (is_lake_foreign_table(lfirst_oid(cell)))
+			return true;
+	}
+	caller = MemoryContextSwitchTo(CacheMemoryContext);
+	plain_parents = lappend_oid(plain_parents, relid);
+	MemoryContextSwitchTo(caller);
+	return false;
+}

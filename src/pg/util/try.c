@@ -1,0 +1,49 @@
+/*
+ * Catching an error in a subtransaction, which releases whatever the failed code
+ * held: locks, buffers and snapshots.  Memory, and the lake files that it keeps
+ * open, remain until the caller resets its context.
+ */
+#include "pg/util/try.h"
+
+#include "access/xact.h"
+#include "utils/resowner.h"
+
+static bool
+is_session_error(int code)
+{
+	int			category = ERRCODE_TO_CATEGORY(code);
+
+	return category == ERRCODE_OPERATOR_INTERVENTION ||
+		category == ERRCODE_TRANSACTION_ROLLBACK ||
+		category == ERRCODE_INSUFFICIENT_RESOURCES ||
+		code == ERRCODE_LOCK_NOT_AVAILABLE;
+}
+
+ErrorData *
+lake_try(void (*function) (void *arg), void *arg)
+{
+	MemoryContext context = CurrentMemoryContext;
+	ResourceOwner owner = CurrentResourceOwner;
+	ErrorData  *volatile error = NULL;
+
+	BeginInternalSubTransaction(NULL);
+	MemoryContextSwitchTo(context);
+	PG_TRY();
+	{
+		function(arg);
+		ReleaseCurrentSubTransaction();
+	}
+	PG_CATCH();
+	{
+		MemoryContextSwitchTo(context);
+		error = CopyErrorData();
+		FlushErrorState();
+		RollbackAndReleaseCurrentSubTransaction();
+	}
+	PG_END_TRY();
+	MemoryContextSwitchTo(context);
+	CurrentResourceOwner = owner;
+	if (error != NULL && is_session_error(error->sqlerrcode))
+		ReThrowError(error);
+	return error;
+}

@@ -1,0 +1,125 @@
+/*
+ * Columnar in-memory storage for rows that a transaction has inserted but not
+ * yet written to files.
+ *
+ * Rows are numbered from 0 in insertion order. They can only be appended, or
+ * removed from the end when a subtransaction rolls back.
+ */
+#ifndef LAKE_ROW_STORE_H
+#define LAKE_ROW_STORE_H
+
+#include "types/vector.h"
+#include "types/batch.h"
+#include "types/type.h"
+#include "types/value.h"
+
+typedef struct RowStore RowStore;
+
+/*
+ * Accumulates the values of a column or nested field. The vector_append
+ * functions allocate in the store, and throw LIMIT if lists have too many
+ * elements.
+ */
+typedef struct VectorBuilder VectorBuilder;
+
+/*
+ * Create an empty store, in a child of arena, with one column per top-level
+ * field. schema is borrowed.
+ */
+extern RowStore *row_store_create(LakeArena *arena, const LakeSchema *schema);
+
+/* Return the schema that the store was created with. */
+extern const LakeSchema *row_store_schema(const RowStore *store);
+
+/* Return the number of complete rows. */
+extern uint64_t row_store_count(const RowStore *store);
+
+/* Return the memory allocated for rows, in bytes. */
+extern size_t row_store_size(const RowStore *store);
+
+/*
+ * Return the builder for a zero-based column of the next row. It is valid
+ * until row_store_end_row(). Throws UNSUPPORTED if the schema contains a
+ * variant.
+ */
+extern VectorBuilder *row_store_column(RowStore *store, int column);
+
+/*
+ * Complete the current row. Throws INTERNAL unless exactly one value was
+ * appended to each column.
+ */
+extern void row_store_end_row(RowStore *store);
+
+/* Discard the values of an incomplete row, if there is one. */
+extern void row_store_cancel_row(RowStore *store);
+
+/*
+ * Keep only the first count complete rows. Pointers into the removed rows
+ * become invalid.
+ */
+extern void row_store_truncate(RowStore *store, uint64_t count);
+
+/*
+ * Append one value. Except for NULL, the function must match the layout of
+ * the builder's type (see batch.h). Bytes are copied.
+ */
+extern void vector_append_null(VectorBuilder *builder);
+extern void vector_append_bool(VectorBuilder *builder, bool value);
+extern void vector_append_i32(VectorBuilder *builder, int32_t value);
+extern void vector_append_i64(VectorBuilder *builder, int64_t value);
+extern void vector_append_i128(VectorBuilder *builder, LakeInt128 value);
+extern void vector_append_f32(VectorBuilder *builder, float value);
+extern void vector_append_f64(VectorBuilder *builder, double value);
+extern void vector_append_bytes(VectorBuilder *builder, LakeBytes value);
+
+/*
+ * Append a value of size bytes and return its storage, which the caller must
+ * fill immediately. Returns NULL if size is 0.
+ */
+extern uint8_t *vector_append_bytes_room(VectorBuilder *builder, size_t size);
+
+/*
+ * Append a non-NULL struct. The caller must then append one value to each
+ * child. (For a NULL struct, vector_append_null() does that itself.)
+ */
+extern void vector_append_struct(VectorBuilder *builder);
+
+/*
+ * Append a list or map of count entries. The caller must then append exactly
+ * count values to each child.
+ */
+extern void vector_append_list(VectorBuilder *builder, uint32_t count);
+
+/*
+ * Return the builder of a struct field (by position), of list elements (0),
+ * or of map keys (0) or values (1). The store owns it.
+ */
+extern VectorBuilder *vector_child(VectorBuilder *builder, int child);
+
+/*
+ * Append a copy of a scalar of the given type. Throws UNSUPPORTED for a
+ * nested type unless the value is NULL.
+ */
+extern void vector_append_value(VectorBuilder *builder, const LakeType *type,
+								const LakeValue *value);
+
+/*
+ * Append a deep copy of one row of vector. Throws INTERNAL if its layout or
+ * nesting differs from the builder's.
+ */
+extern void vector_append_copy(VectorBuilder *builder,
+							   const LakeVector *vector, uint32_t row);
+
+/*
+ * Set *columns to one vector per column, starting at row first, and return
+ * the number of rows, or 0 at the end. A batch ends no later than the next
+ * multiple of BATCH_MAX_ROWS.
+ *
+ * The store owns the vectors. If first is a multiple of BATCH_MAX_ROWS, they
+ * stay valid until their rows are removed, even if rows are appended.
+ * Otherwise they are valid until the next call.
+ */
+extern uint32_t row_store_batch(RowStore *store, uint64_t first,
+								const LakeVector *const **columns);
+
+#endif							/* LAKE_ROW_STORE_H */

@@ -1,0 +1,134 @@
+/*
+ * Types, fields and schemas of lake tables. The table model uses Iceberg's
+ * type system. Iceberg spec, "Schemas and Data Types".
+ */
+#ifndef LAKE_TYPE_H
+#define LAKE_TYPE_H
+
+#include "runtime/runtime.h"
+#include "base/bytes.h"
+#include "base/json.h"
+
+typedef enum LakeTypeKind
+{
+	LAKE_BOOLEAN,
+	LAKE_INT,
+	LAKE_LONG,
+	LAKE_FLOAT,
+	LAKE_DOUBLE,
+	LAKE_DECIMAL,				/* precision, scale */
+	LAKE_DATE,					/* days since 1970-01-01 */
+	LAKE_TIME,					/* microseconds since midnight */
+	LAKE_TIMESTAMP,				/* microseconds since 1970, no zone */
+	LAKE_TIMESTAMPTZ,			/* microseconds since 1970 UTC */
+	LAKE_TIMESTAMP_NS,
+	LAKE_TIMESTAMPTZ_NS,
+	LAKE_STRING,
+	LAKE_UUID,
+	LAKE_FIXED,					/* length */
+	LAKE_BINARY,
+	LAKE_UNKNOWN,				/* always NULL */
+	LAKE_VARIANT,
+	LAKE_GEOMETRY,
+	LAKE_GEOGRAPHY,
+	LAKE_STRUCT,				/* fields */
+	LAKE_LIST,					/* fields[0] the element */
+	LAKE_MAP					/* fields[0] key, fields[1] value */
+} LakeTypeKind;
+
+typedef struct LakeField LakeField;
+
+typedef struct LakeType
+{
+	LakeTypeKind kind;
+	int			precision;		/* LAKE_DECIMAL */
+	int			scale;
+	int			length;			/* LAKE_FIXED, bytes */
+	int			field_count;	/* for structs, lists and maps */
+	LakeField  *fields;
+} LakeType;
+
+struct LakeField
+{
+	int32_t		id;
+	const char *name;			/* "element", "key", "value" in lists, maps */
+	bool		required;
+	const LakeType *type;
+	const char *doc;			/* NULL if none */
+	/* Defaults, borrowed from the schema's JSON; NULL if absent or null. */
+	LakeJson   *initial_default;
+	LakeJson   *write_default;
+};
+
+typedef struct LakeSchema
+{
+	int32_t		id;
+	int			field_count;
+	LakeField  *fields;			/* top level */
+	int			identifier_count;
+	int32_t    *identifier_ids;
+} LakeSchema;
+
+/* The parser throws LAKE_ERROR_LIMIT beyond these limits. */
+#define LAKE_MAX_TYPE_DEPTH		200
+#define LAKE_MAX_SCHEMA_FIELDS	100000
+
+/* reserved field ids (Iceberg spec, "Reserved Field IDs") */
+#define LAKE_FIELD_FILE			2147483646	/* _file string */
+#define LAKE_FIELD_POS			2147483645	/* _pos long */
+#define LAKE_FIELD_SPEC_ID		2147483643	/* _spec_id int */
+#define LAKE_FIELD_DELETE_PATH	2147483546	/* file_path of delete files */
+#define LAKE_FIELD_DELETE_POS	2147483545	/* pos of delete files */
+#define LAKE_FIELD_ROW_ID		2147483540	/* _row_id long */
+#define LAKE_FIELD_SEQUENCE		2147483539	/* _last_updated_sequence_number */
+#define LAKE_MAX_USER_FIELD_ID	2147483447
+
+/*
+ * Parse a type into arena; only default values borrow from json. Throws
+ * CORRUPT for malformed input or duplicate field IDs or names, UNSUPPORTED
+ * for an unrecognized type name, and LIMIT if the limits above are exceeded.
+ * Iceberg spec, Appendix C.
+ */
+extern LakeType *lake_type_parse(LakeArena *arena, LakeJson *json);
+
+/*
+ * Parse a schema, including schema-id (0 if absent) and identifier-field-ids,
+ * into arena. See lake_type_parse() for ownership and errors.
+ */
+extern LakeSchema *lake_schema_parse(LakeArena *arena, LakeJson *json);
+
+/*
+ * Append a type to out as JSON, including field IDs, docs and defaults.
+ * Iceberg spec, Appendix C.
+ */
+extern void lake_type_to_json(LakeBuffer *out, const LakeType *type);
+
+/* Append a schema to out as JSON, including its ID and identifier fields. */
+extern void lake_schema_to_json(LakeBuffer *out,
+								const LakeSchema *schema);
+
+/* Format a type for messages, in arena: "decimal(9,2)", "list<long>". */
+extern const char *lake_type_text(LakeArena *arena, const LakeType *type);
+
+/* Is the type a struct, list or map? */
+extern bool lake_type_is_nested(const LakeType *type);
+
+/* Find a field by ID at any depth. Returns a pointer into schema, or NULL. */
+extern const LakeField *lake_schema_find_id(const LakeSchema *schema,
+											int32_t id);
+
+/*
+ * Find a top-level field by its case-sensitive name. Returns a pointer into
+ * schema, or NULL.
+ */
+extern const LakeField *lake_schema_find_name(const LakeSchema *schema,
+											  const char *name);
+
+/*
+ * Return the dotted path of a field, such as "a.b.element", in arena, or NULL
+ * if no field has this ID.
+ */
+extern const char *lake_schema_path(LakeArena *arena, const LakeSchema *schema,
+									int32_t id);
+
+#endif							/* LAKE_TYPE_H */

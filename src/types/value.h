@@ -1,0 +1,81 @@
+/*
+ * Scalar values, used for predicate literals, partition values, column bounds
+ * and defaults.
+ */
+#ifndef LAKE_VALUE_H
+#define LAKE_VALUE_H
+
+#include "types/type.h"
+
+/*
+ * A scalar of a type known from elsewhere.  Which member holds it:
+ * i: boolean (0, 1), int, long, date, time, all timestamps
+ * d: float (widened), double
+ * decimal: decimal, unscaled
+ * bytes: string, uuid (16), fixed, binary; borrowed
+ */
+typedef struct LakeValue
+{
+	bool		is_null;
+	union
+	{
+		int64_t		i;
+		double		d;
+		LakeInt128	decimal;
+		LakeBytes	bytes;
+	};
+} LakeValue;
+
+/* Are values of this type stored in LakeValue.bytes? */
+extern bool lake_type_has_bytes(const LakeType *type);
+
+/*
+ * Compare two non-NULL values and return a negative, zero or positive result.
+ * As in PostgreSQL, NaN equals itself and exceeds all other numbers, -0.0
+ * equals 0.0, and false < true. Strings and binary values compare as unsigned
+ * bytes. Throws INTERNAL if the type has no ordering.
+ */
+extern int	lake_value_compare(const LakeType *type, const LakeValue *a,
+							   const LakeValue *b);
+
+/*
+ * Decode a column bound into *value, which may borrow from bytes. Bounds
+ * written before a type promotion are accepted (int for long, float for
+ * double, date for timestamp). Returns false if the bytes are invalid for
+ * type; the caller should then treat the bound as unknown. Iceberg spec,
+ * "Binary single-value serialization".
+ */
+extern bool lake_value_from_bound(const LakeType *type, LakeBytes bytes,
+								  LakeValue *value);
+
+/*
+ * Decode a default into *value; a NULL json yields NULL. Strings borrow from
+ * json, and other bytes are allocated in arena. Throws CORRUPT if json is
+ * invalid for type. Iceberg spec, "JSON single-value serialization".
+ */
+extern void lake_value_from_json(LakeArena *arena, const LakeType *type,
+								 LakeJson *json, LakeValue *value);
+
+/* Format a value for messages. The result is a constant or is in arena. */
+extern const char *lake_value_text(LakeArena *arena, const LakeType *type,
+								   const LakeValue *value);
+
+/*
+ * Encode a non-NULL value as a column bound. The result borrows from value or
+ * is allocated in arena. Throws INTERNAL if the type has no ordering. Iceberg
+ * spec, "Binary single-value serialization".
+ */
+extern LakeBytes lake_value_to_bound(LakeArena *arena, const LakeType *type,
+									 const LakeValue *value);
+
+/*
+ * Truncate a bound to width code points (string) or bytes (binary); other
+ * types are unchanged. *result is >= value if upper is true, and <= value
+ * otherwise. It borrows from value or is allocated in arena. Returns false if
+ * no upper bound of that width exists.
+ */
+extern bool lake_value_truncate_bound(LakeArena *arena, const LakeType *type,
+									  const LakeValue *value, int width,
+									  bool upper, LakeValue *result);
+
+#endif							/* LAKE_VALUE_H */

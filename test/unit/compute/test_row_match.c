@@ -1,0 +1,292 @@
+/*
+ * Rows of two bags: equal ones have equal digests whatever their vectors look
+ * like, and find each other one by one.
+ */
+#include <math.h>
+
+#include "compute/row_match.h"
+#include "unit.h"
+
+#define ALL_ROWS 8
+
+static const uint32_t all_rows[ALL_ROWS] = {0, 1, 2, 3, 4, 5, 6, 7};
+
+static bool
+is_equal(RowDigest a, RowDigest b)
+{
+	return a.low == b.low && a.high == b.high;
+}
+
+/* the digests of a table of one column */
+static void
+digest(RowDigester *digester, const LakeVector *column, RowDigest *digests)
+{
+	row_digester_apply(digester, &column, all_rows, column->count, digests);
+}
+
+/* rows are equal exactly where kinds are */
+static void
+check_kinds(const RowDigest *digests, const int *kinds, int count)
+{
+	for (int i = 0; i < count; i++)
+		for (int j = 0; j < count; j++)
+			CHECK_INT(is_equal(digests[i], digests[j]), kinds[i] == kinds[j]);
+}
+
+/* ---- digests ---- */
+
+static void
+equality_is_that_of_equality_deletes(LakeArena *arena)
+{
+	const double doubles[] = {0.0, -0.0, NAN, -NAN, INFINITY, 1.5, 0, 0};
+	const uint8_t nulls[] = {0, 0, 0, 0, 0, 0, 1, 1};
+	const int	kinds[] = {0, 1, 2, 2, 3, 4, 5, 5};
+	LakeVector	column = {.layout = VECTOR_F64, .count = 8, .nulls = nulls,
+	.values = doubles};
+	RowDigest	digests[ALL_ROWS];
+
+	digest(row_digester_create(arena, 1), &column, digests);
+	check_kinds(digests, kinds, 8);
+}
+
+static void
+dictionaries_do_not_matter(LakeArena *arena)
+{
+	const LakeBytes texts[] = {{(const uint8_t *) "ab", 2},
+	{(const uint8_t *) "", 0}, {(const uint8_t *) "abc", 3}};
+	const LakeBytes plain[] = {texts[2], texts[0], texts[1], texts[2]};
+	const uint32_t codes[] = {2, 0, 1, 2};
+	LakeDictionary dictionary = {.id = 7, .layout = VECTOR_BYTES, .count = 3,
+	.values = texts};
+	LakeVector	values = {.layout = VECTOR_BYTES, .count = 4, .values = plain};
+	LakeVector	coded = {.layout = VECTOR_BYTES, .count = 4,
+	.dict = &dictionary, .codes = codes};
+	RowDigester *digester = row_digester_create(arena, 1);
+	RowDigest	a[ALL_ROWS];
+	RowDigest	b[ALL_ROWS];
+
+	digest(digester, &values, a);
+	digest(digester, &coded, b);
+	for (int i = 0; i < 4; i++)
+		CHECK(is_equal(a[i], b[i]));
+	CHECK(is_equal(a[0], a[3]) && !is_equal(a[0], a[1]) &&
+		  !is_equal(a[1], a[2]));
+}
+
+/* another dictionary in the place of the last one, with more entries */
+static void
+entries_are_of_the_dictionary_at_hand(LakeArena *arena)
+{
+	const int32_t first[] = {1, 2};
+	const int32_t second[] = {3, 1, 2};
+	const uint32_t codes[] = {0, 1};
+	LakeDictionary dictionaries[] = {
+		{.id = 1, .layout = VECTOR_I32, .count = 2, .values = first},
+		{.id = 2, .layout = VECTOR_I32, .count = 3, .values = second},
+	};
+	LakeVector	column = {.layout = VECTOR_I32, .count = 2,
+	.dict = &dictionaries[0], .codes = codes};
+	RowDigester *digester = row_digester_create(arena, 1);
+	RowDigest	a[ALL_ROWS];
+	RowDigest	b[ALL_ROWS];
+
+	digest(digester, &column, a);
+	column.dict = &dictionaries[1];
+	digest(digester, &column, b);
+	CHECK(is_equal(a[0], b[1]));
+	CHECK(!is_equal(a[0], b[0]) && !is_equal(a[1], b[1]));
+}
+
+static void
+columns_have_an_order(LakeArena *arena)
+{
+	const int64_t left[] = {1, 2, 1};
+	const int64_t right[] = {2, 1, 2};
+	LakeVector	a = {.layout = VECTOR_I64, .count = 3, .values = left};
+	LakeVector	b = {.layout = VECTOR_I64, .count = 3, .values = right};
+	const LakeVector *columns[] = {&a, &b};
+	RowDigest	digests[3];
+
+	row_digester_apply(row_digester_create(arena, 2), columns, all_rows, 3,
+					   digests);
+	CHECK(is_equal(digests[0], digests[2]));
+	CHECK(!is_equal(digests[0], digests[1]));
+}
+
+/* lists [1,2] [2,1] [] NULL [NULL] [1,2], as maps to themselves too */
+static void
+lists_have_an_order_and_maps_have_none(LakeArena *arena)
+{
+	int32_t		elements[] = {1, 2, 2, 1, 0, 1, 2};
+	uint8_t		element_nulls[] = {0, 0, 0, 0, 1, 0, 0};
+	const uint32_t offsets[] = {0, 2, 4, 4, 4, 5, 7};
+	const uint8_t nulls[] = {0, 0, 0, 1, 0, 0};
+	const int	list_kinds[] = {0, 1, 2, 3, 4, 0};
+	const int	map_kinds[] = {0, 0, 2, 3, 4, 0};
+	LakeVector	element = {.layout = VECTOR_I32, .count = 7,
+	.nulls = element_nulls, .values = elements};
+	LakeVector *children[] = {&element, &element};
+	LakeVector	column = {.layout = VECTOR_LIST, .count = 6, .nulls = nulls,
+	.offsets = offsets, .child_count = 1, .children = children};
+	RowDigester *digester = row_digester_create(arena, 1);
+	RowDigest	digests[ALL_ROWS];
+
+	digest(digester, &column, digests);
+	check_kinds(digests, list_kinds, 6);
+	column.layout = VECTOR_MAP;
+	column.child_count = 2;
+	digest(digester, &column, digests);
+	check_kinds(digests, map_kinds, 6);
+}
+
+static void
+a_struct_of_nulls_is_not_null(LakeArena *arena)
+{
+	const uint8_t first[] = {1, 1, 0};
+	const uint8_t second[] = {0, 1, 0};
+	int32_t		numbers[3] = {0};
+	LakeVector	child = {.layout = VECTOR_I32, .count = 3, .nulls = first,
+	.values = numbers};
+	LakeVector *children[] = {&child};
+	LakeVector	column = {.layout = VECTOR_STRUCT, .count = 3,
+	.nulls = second, .child_count = 1, .children = children};
+	const int	kinds[] = {0, 1, 2};
+	RowDigest	digests[ALL_ROWS];
+
+	digest(row_digester_create(arena, 1), &column, digests);
+	check_kinds(digests, kinds, 3);
+}
+
+/* ---- matching ---- */
+
+static MatchResult
+add(RowMatch *match, int set, uint64_t row, uint32_t file, uint64_t position,
+	RowPlace *partner)
+{
+	/* digests that begin to be looked for in few places */
+	RowDigest	key = {row % 5 + (row << 32), row};
+	RowPlace	place = {file, position};
+
+	return row_match_add(match, set, &key, &place, partner);
+}
+
+static void
+equal_rows_find_each_other_one_by_one(LakeArena *arena)
+{
+	RowMatch   *match = row_match_create(arena, 1 << 20);
+	RowPlace	partner;
+	RowDigest	key;
+	int			set;
+
+	CHECK_INT(add(match, 0, 9, 1, 10, &partner), MATCH_KEPT);
+	CHECK_INT(add(match, 0, 9, 2, 20, &partner), MATCH_KEPT);
+	CHECK_INT(add(match, 1, 8, 3, 30, &partner), MATCH_KEPT);
+	CHECK_INT(add(match, 1, 9, 3, 31, &partner), MATCH_FOUND);
+	CHECK(partner.position == (partner.file == 1 ? 10 : 20));
+	CHECK_INT(add(match, 1, 9, 3, 32, &partner), MATCH_FOUND);
+	/* now it is the other set that waits */
+	CHECK_INT(add(match, 1, 9, 3, 33, &partner), MATCH_KEPT);
+	CHECK_INT(add(match, 0, 8, 1, 11, &partner), MATCH_FOUND);
+	CHECK_INT(partner.position, 30);
+	CHECK(row_match_take(match, &set, &key, &partner));
+	CHECK_INT(set, 1);
+	CHECK_INT(key.high, 9);
+	CHECK_INT(partner.file, 3);
+	CHECK_INT(partner.position, 33);
+	CHECK(!row_match_take(match, &set, &key, &partner));
+}
+
+/* what waits is, for each row, the difference of its numbers in both sets */
+static void
+random_bags_leave_their_difference(LakeArena *arena)
+{
+	enum
+	{
+		ROWS = 3000, STEPS = 60000
+	};
+	RowMatch   *match = row_match_create(arena, 1 << 20);
+	int		   *balance = lake_alloc_array(arena, ROWS, sizeof *balance);
+	uint64_t	random = 88172645463325252;
+	RowPlace	place;
+	RowDigest	key;
+	int			set;
+
+	for (int i = 0; i < STEPS; i++)
+	{
+		int			row;
+		bool		waits;
+
+		random ^= random << 13;
+		random ^= random >> 7;
+		random ^= random << 17;
+		/* a few rows are very frequent */
+		row = (int) (random >> 8) % (random % 3 == 0 ? 4 : ROWS);
+		row = row < 0 ? -row : row;
+		set = (int) (random >> 40) & 1;
+		waits = set == 0 ? balance[row] < 0 : balance[row] > 0;
+		CHECK_INT(add(match, set, (uint64_t) row, 0, (uint64_t) row, &place),
+				  waits ? MATCH_FOUND : MATCH_KEPT);
+		if (waits)
+			CHECK_INT(place.position, row);
+		balance[row] += set == 0 ? 1 : -1;
+	}
+	while (row_match_take(match, &set, &key, &place))
+	{
+		CHECK(set == 0 ? balance[place.position] > 0 :
+			  balance[place.position] < 0);
+		balance[place.position] += set == 0 ? -1 : 1;
+	}
+	for (int i = 0; i < ROWS; i++)
+		CHECK_INT(balance[i], 0);
+}
+
+static void
+a_full_table_still_finds_partners(LakeArena *arena)
+{
+	RowMatch   *match = row_match_create(arena, 100000);
+	uint64_t	row = 0;
+	uint64_t	taken = 0;
+	RowPlace	place;
+	RowDigest	key;
+	int			set;
+
+	while (add(match, 0, row, 0, row, &place) == MATCH_KEPT)
+		row++;
+	CHECK(row > 1000);
+	CHECK(lake_arena_size(arena) < 200000);
+	CHECK_INT(add(match, 0, row, 0, row, &place), MATCH_FULL);
+	CHECK_INT(add(match, 1, 17, 0, 0, &place), MATCH_FOUND);
+	while (row_match_take(match, &set, &key, &place))
+		taken++;
+	CHECK_INT(taken, row - 1);
+	CHECK_INT(add(match, 0, row, 0, row, &place), MATCH_KEPT);
+}
+
+/* a million equal rows are one list */
+static void
+equal_rows_are_no_slower_than_others(LakeArena *arena)
+{
+	RowMatch   *match = row_match_create(arena, (size_t) 64 << 20);
+	RowPlace	place;
+
+	for (uint64_t i = 0; i < 1000000; i++)
+		CHECK_INT(add(match, 0, 5, 0, i, &place), MATCH_KEPT);
+	for (uint64_t i = 0; i < 1000000; i++)
+		CHECK_INT(add(match, 1, 5, 1, i, &place), MATCH_FOUND);
+	CHECK_INT(add(match, 1, 5, 1, 0, &place), MATCH_KEPT);
+}
+
+static const UnitTest tests[] = {
+	UNIT(equality_is_that_of_equality_deletes),
+	UNIT(dictionaries_do_not_matter),
+	UNIT(entries_are_of_the_dictionary_at_hand),
+	UNIT(columns_have_an_order),
+	UNIT(lists_have_an_order_and_maps_have_none),
+	UNIT(a_struct_of_nulls_is_not_null),
+	UNIT(equal_rows_find_each_other_one_by_one),
+	UNIT(random_bags_leave_their_difference),
+	UNIT(a_full_table_still_finds_partners),
+	UNIT(equal_rows_are_no_slower_than_others),
+};
+
+UNIT_MAIN(tests)
