@@ -7,10 +7,12 @@
  * block's size bounds the work. Functions that consume input take the current
  * position and return the new one.
  */
-#include "avro/avro_int.h"
-
 #include <string.h>
 
+#include "avro/avro.h"
+#include "avro/avro_decode.h"
+#include "avro/avro_program.h"
+#include "avro/avro_schema.h"
 #include "base/bits.h"
 
 /* maximum number of slots in all lists of one record */

@@ -6,10 +6,10 @@
  * item layouts of Iceberg's column metrics are marked for the decoder's
  * specialized loops (AvroItemShape).
  */
-#include "avro/avro_int.h"
-
 #include <stdlib.h>
 
+#include "avro/avro_program.h"
+#include "avro/avro_schema.h"
 #include "base/bytes.h"
 
 typedef struct Compiler

@@ -6,12 +6,18 @@
  * The file is read sequentially through a buffer, the window, which grows to
  * hold at least one whole block.
  */
-#include "avro/avro_int.h"
-
 #include <string.h>
 
+#include "avro/avro.h"
+#include "avro/avro_decode.h"
+#include "avro/avro_program.h"
+#include "avro/avro_reader.h"
+#include "avro/avro_schema.h"
 #include "base/bits.h"
 #include "base/bytes.h"
+#include "codec/codec.h"
+#include "io/file.h"
+#include "io/store.h"
 
 #define SYNC_SIZE		16
 /* normal size of the window, in bytes */

@@ -6,10 +6,10 @@
  * encoding and are ignored. References to named types are expanded in place,
  * so recursive types are not supported; Iceberg does not use them.
  */
-#include "avro/avro_int.h"
-
 #include <string.h>
 
+#include "avro/avro_reader.h"
+#include "avro/avro_schema.h"
 #include "base/json.h"
 
 /* cap on min_size that prevents overflow; larger than any block */

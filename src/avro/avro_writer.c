@@ -8,13 +8,15 @@
  * See "Object Container Files" and "Binary Encoding" in the Avro
  * specification.
  */
-#include "avro/avro.h"
-
 #include <errno.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "avro/avro_writer.h"
 #include "base/bytes.h"
+#include "codec/codec.h"
+#include "io/store.h"
+#include "io/uncommitted_files.h"
 
 #define SYNC_SIZE	16
 /* A block ends after the record that reaches this uncompressed size. */

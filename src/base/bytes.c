@@ -4,12 +4,12 @@
  * Buffers grow by doubling, so appending takes amortized constant time per
  * byte.
  */
-#include "base/bytes.h"
-
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "base/bits.h"
+#include "base/bytes.h"
 
 void
 buffer_init(LakeBuffer *buffer, LakeArena *arena)

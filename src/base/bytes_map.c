@@ -2,8 +2,9 @@
  * A hash map from byte strings to pointers: open addressing, at most half
  * full.
  */
-#include "iceberg/iceberg_int.h"
+#include <string.h>
 
+#include "base/bytes_map.h"
 #include "base/hash.h"
 
 #define FIRST_CAPACITY 64

@@ -2,7 +2,9 @@
  * Many short byte strings in few allocations, which live and die together: an
  * allocation of its own would double what a path takes.
  */
-#include "iceberg/iceberg_int.h"
+#include <string.h>
+
+#include "base/bytes_pool.h"
 
 #define POOL_PIECE ((size_t) 32 << 10)
 

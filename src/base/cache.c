@@ -9,10 +9,9 @@
  * error therefore leaves the cached entries unchanged and the new entry's
  * arena still owned by the caller.
  */
-#include "base/cache.h"
-
 #include <string.h>
 
+#include "base/cache.h"
 #include "base/hash.h"
 
 #define FIRST_BUCKETS	64

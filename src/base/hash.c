@@ -3,11 +3,10 @@
  *
  * Both hash algorithms are defined to read their input as little-endian words.
  */
-#include "base/hash.h"
-
 #include <libdeflate.h>
 
 #include "base/bits.h"
+#include "base/hash.h"
 
 static uint32_t
 rotate32(uint32_t value, int by)

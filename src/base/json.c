@@ -5,7 +5,9 @@
  * thrown through it.  It allocates with malloc, so its objects are freed by
  * arena cleanup callbacks.
  */
+#include "base/bytes.h"
 #include "base/json.h"
+#include "base/json_scan.h"
 
 #include <inttypes.h>
 #include <string.h>

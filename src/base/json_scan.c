@@ -5,7 +5,7 @@
  * Brackets are matched with a stack of bits, which avoids recursion.  Strings
  * are skipped by searching for the closing quote with memchr.
  */
-#include "base/json.h"
+#include "base/json_scan.h"
 
 #include <string.h>
 

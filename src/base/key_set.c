@@ -5,13 +5,12 @@
  * linear probing, and key data is copied into one buffer.  Keys cannot be
  * removed.
  */
-#include "data/read/deletes.h"
-
 #include <string.h>
 
 #include "base/bits.h"
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "base/key_set.h"
 
 #define FIRST_SLOTS		64		/* a power of two */
 #define HASH_BLOCK		256		/* rows hashed ahead of their lookup */

@@ -1,12 +1,11 @@
 /*
  * Random bytes and version 4 UUIDs, generated with getrandom(2).
  */
-#include "base/random.h"
-
 #include <errno.h>
 #include <string.h>
 #include <sys/random.h>
 
+#include "base/random.h"
 #include "base/text.h"
 
 void

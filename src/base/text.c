@@ -6,11 +6,10 @@
  * of 146097 days.  Internally, years start on March 1 so that the leap day
  * comes last; 719468 is the number of days from 0000-03-01 to 1970-01-01.
  */
-#include "base/text.h"
-
 #include <string.h>
 
 #include "base/bits.h"
+#include "base/text.h"
 
 /* Return the length of the UTF-8 sequence at pos, or 0 if invalid or NUL. */
 static size_t

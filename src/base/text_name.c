@@ -2,11 +2,11 @@
  * Escaping of field names for Avro, which allows only ASCII letters, digits
  * and underscores.
  */
-#include "base/text.h"
-
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/text.h"
+#include "base/text_name.h"
 
 /* Maximum length of a UTF-8 sequence, in bytes. */
 #define MAX_SEQUENCE	4

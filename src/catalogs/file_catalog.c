@@ -5,12 +5,16 @@
  * version-hint.text is a hint, written after the commit and by hand: it can be
  * empty, behind, or name a file that is gone.  README.md has the rules.
  */
-#include "metastore/metastore_int.h"
-
 #include <string.h>
 
-#include "base/json.h"
-#include "iceberg/iceberg.h"
+#include "base/json_scan.h"
+#include "catalogs/file_catalog.h"
+#include "catalogs/file_identity.h"
+#include "iceberg/metadata/metadata.h"
+#include "iceberg/metadata/table_directories.h"
+#include "io/file.h"
+#include "io/location.h"
+#include "io/store.h"
 
 /* a hint is a number or a file name */
 #define MAX_HINT_BYTES 1024

@@ -1,10 +1,10 @@
 /*
  * Catalogs outside of PostgreSQL: the file catalog now, REST later.
  */
-#ifndef LAKE_METASTORE_H
-#define LAKE_METASTORE_H
+#ifndef LAKE_FILE_CATALOG_H
+#define LAKE_FILE_CATALOG_H
 
-#include "table/table.h"
+#include "io/store.h"
 
 /* directories that one listing looks into */
 #define FILE_CATALOG_MAX_DIRECTORIES 100000
@@ -63,66 +63,25 @@ extern const char *file_catalog_place(LakeArena *arena, LakeStore *store,
 									  const char *name_space,
 									  const char *table);
 
-/* ---- file_commit.c: the next version of a table ---- */
+/* what can follow v<N>, in the order in which readers look for them */
+#define METADATA_SUFFIX_COUNT 3
+extern const char *const metadata_suffixes[METADATA_SUFFIX_COUNT];
 
-/* a metadata file: names alone can come again when a table is made anew */
-typedef struct FileVersion
+typedef struct MetadataName
 {
-	const char *location;		/* NULL: none */
-	uint64_t	file;			/* see LakeFileStatus.identity */
-} FileVersion;
-
-/* the newest one of a table's own directory; false: there is no table */
-extern bool file_catalog_newest(LakeArena *arena, LakeStore *store,
-								const char *table_location,
-								FileVersion *newest);
+	bool		is_versioned;	/* v<N>, else <N>-<anything> */
+	int64_t		number;
+} MetadataName;
 
 /*
- * Throws UNSUPPORTED, with the cure, for a table that cannot be committed to
- * safely: its newest metadata is not named by versions, or is not where its
- * metadata says that the table is.
+ * v3.metadata.json, 00003-uuid.metadata.json, gzip in both spellings; false: not
+ * the name of a version
  */
-extern void file_catalog_check_commit(LakeArena *arena, LakeStore *store,
-									  const LakeTable *table);
+extern bool metadata_name_parse(const char *name, MetadataName *result);
 
-/*
- * What a commit has in the store's put set.  metadata has a hidden name
- * (CommitOptions); the hint is file_catalog_write_hint's.
- */
-typedef struct FileCommit
-{
-	const char *metadata;
-	const char *hint;			/* NULL: not written */
-} FileCommit;
+/* the location of v<number> in whichever spelling it has, or NULL */
+extern const char *metadata_find_version(LakeArena *arena, LakeStore *store,
+										 const char *directory,
+										 int64_t number);
 
-/*
- * Writes the hint that will go with the version after base (NULL: the first one),
- * instead of a former one; publish it together with the rest.
- */
-extern void file_catalog_write_hint(LakeArena *arena, LakeStore *store,
-									const char *base, FileCommit *commit);
-
-typedef enum FileSwap
-{
-	FILE_UNCHANGED,				/* it was as expected; if asked for, it is
-								 * next */
-	FILE_MOVED,					/* somebody else has committed */
-	FILE_GONE					/* there is no table, or it was made anew */
-} FileSwap;
-
-/*
- * Compares a table's newest version with the expected one (location NULL: no
- * table), and makes next, which has been published, the one after it; next NULL:
- * compares only.  Nobody can be locked out: what decides is who gives the next
- * version its name.  *current: the newest version then, in arena.
- *
- * From when the version may have its name, the put set's files are kept; a throw
- * can leave it open whether it has (put_set_is_kept).
- */
-extern FileSwap file_catalog_swap(LakeArena *arena, LakeStore *store,
-								  const char *table_location,
-								  const FileVersion *expected,
-								  const FileCommit *next,
-								  FileVersion *current);
-
-#endif							/* LAKE_METASTORE_H */
+#endif							/* LAKE_FILE_CATALOG_H */

@@ -7,12 +7,19 @@
  *
  * Reference, 11.2.
  */
-#include "metastore/metastore_int.h"
-
 #include <string.h>
 
 #include "base/random.h"
-#include "iceberg/iceberg.h"
+#include "catalogs/file_catalog.h"
+#include "catalogs/file_commit.h"
+#include "iceberg/metadata/properties.h"
+#include "iceberg/metadata/table_history.h"
+#include "iceberg/scan/scan_plan.h"
+#include "io/file.h"
+#include "io/location.h"
+#include "io/store.h"
+#include "io/uncommitted_files.h"
+#include "table/format.h"
 
 static const char hint_name[] = "version-hint.text";
 

@@ -6,14 +6,17 @@
  * may then belong to the dropped table.  Reading every file for every query would
  * be too slow, so only those are read that do not fit into a single history.
  */
-#include "metastore/metastore_int.h"
-
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/cache.h"
-#include "base/json.h"
-#include "iceberg/iceberg.h"
+#include "base/json_scan.h"
+#include "catalogs/file_catalog.h"
+#include "catalogs/file_identity.h"
+#include "iceberg/metadata/metadata.h"
+#include "io/file.h"
+#include "io/location.h"
+#include "io/store.h"
 
 /* How many breaks in the numbering are examined, starting at the highest. */
 #define MAX_BREAKS 4

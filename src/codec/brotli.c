@@ -4,7 +4,9 @@
  * The library limits its window to 16 MiB by default, so no additional memory
  * limit is needed.
  */
-#include "codec/codec_int.h"
+#include "base/bytes.h"
+#include "codec/brotli.h"
+#include "codec/codec.h"
 
 #include <brotli/decode.h>
 #include <brotli/encode.h>

@@ -5,7 +5,14 @@
  * implementation.  The entry points call through that table and convert
  * failure results into errors.
  */
+#include "base/bytes.h"
+#include "codec/brotli.h"
+#include "codec/codec.h"
 #include "codec/codec_int.h"
+#include "codec/gzip.h"
+#include "codec/lz4.h"
+#include "codec/snappy.h"
+#include "codec/zstd.h"
 
 #include <string.h>
 #include <strings.h>

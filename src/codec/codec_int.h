@@ -9,6 +9,7 @@
 #ifndef LAKE_CODEC_INT_H
 #define LAKE_CODEC_INT_H
 
+#include "base/bytes.h"
 #include "codec/codec.h"
 
 /*
@@ -62,127 +63,7 @@ typedef struct CodecLevels
 	int			standard;		/* level used for CODEC_DEFAULT_LEVEL */
 } CodecLevels;
 
-/* Throw LIMIT to report that decompressed data exceeds limit bytes. */
-extern _Noreturn void codec_throw_limit(size_t limit);
-
-/* Throw NO_MEMORY to report that the library could not allocate its state. */
-extern _Noreturn void codec_throw_no_state(const char *library);
-
 /* Maximum bytes of streaming output between two interrupt checks. */
 #define CODEC_PIECE_MAX	((size_t) 8 << 20)
-
-/*
- * Reserve space in dst for the next chunk of streaming output.  start is the
- * length of dst when decompression began, and limit is the most that may be
- * appended after that point.  Returns the number of bytes the caller may
- * write, from 1 to CODEC_PIECE_MAX.  Throws LIMIT if the limit has been
- * reached.
- */
-extern size_t codec_make_room(LakeBuffer *dst, size_t start, size_t limit);
-
-/* Decompress concatenated gzip (RFC 1952) or zlib (RFC 1950) streams. */
-extern bool codec_gzip_decompress(CodecContext *context,
-								  const uint8_t *src, size_t src_size,
-								  uint8_t *dst, size_t dst_size);
-extern bool codec_gzip_append(CodecContext *context,
-							  const uint8_t *src, size_t src_size,
-							  LakeBuffer *dst, size_t limit);
-
-/* Decompress one raw deflate stream (RFC 1951), ignoring trailing bytes. */
-extern bool codec_deflate_decompress(CodecContext *context,
-									 const uint8_t *src, size_t src_size,
-									 uint8_t *dst, size_t dst_size);
-extern bool codec_deflate_append(CodecContext *context,
-								 const uint8_t *src, size_t src_size,
-								 LakeBuffer *dst, size_t limit);
-
-/* Decompress one raw Snappy block. */
-extern bool codec_snappy_decompress(CodecContext *context,
-									const uint8_t *src, size_t src_size,
-									uint8_t *dst, size_t dst_size);
-extern bool codec_snappy_append(CodecContext *context,
-								const uint8_t *src, size_t src_size,
-								LakeBuffer *dst, size_t limit);
-
-/* Decompress one Snappy block and verify the CRC-32 that follows it. */
-extern bool codec_snappy_avro_decompress(CodecContext *context,
-										 const uint8_t *src, size_t src_size,
-										 uint8_t *dst, size_t dst_size);
-extern bool codec_snappy_avro_append(CodecContext *context,
-									 const uint8_t *src, size_t src_size,
-									 LakeBuffer *dst, size_t limit);
-
-/* Decompress one raw LZ4 block. */
-extern bool codec_lz4_raw_decompress(CodecContext *context,
-									 const uint8_t *src, size_t src_size,
-									 uint8_t *dst, size_t dst_size);
-
-/* Decompress LZ4, trying Hadoop framing, a raw block, then an LZ4 frame. */
-extern bool codec_lz4_hadoop_decompress(CodecContext *context,
-										const uint8_t *src, size_t src_size,
-										uint8_t *dst, size_t dst_size);
-
-/* Decompress exactly one LZ4 frame. */
-extern bool codec_lz4_frame_decompress(CodecContext *context,
-									   const uint8_t *src, size_t src_size,
-									   uint8_t *dst, size_t dst_size);
-extern bool codec_lz4_frame_append(CodecContext *context,
-								   const uint8_t *src, size_t src_size,
-								   LakeBuffer *dst, size_t limit);
-
-/* Decompress concatenated Zstandard frames (RFC 8878). */
-extern bool codec_zstd_decompress(CodecContext *context,
-								  const uint8_t *src, size_t src_size,
-								  uint8_t *dst, size_t dst_size);
-extern bool codec_zstd_append(CodecContext *context,
-							  const uint8_t *src, size_t src_size,
-							  LakeBuffer *dst, size_t limit);
-
-/* Decompress one Brotli stream (RFC 7932). */
-extern bool codec_brotli_decompress(CodecContext *context,
-									const uint8_t *src, size_t src_size,
-									uint8_t *dst, size_t dst_size);
-
-/* ---- compression ---- */
-
-/* Write one gzip member. */
-extern bool codec_gzip_compress(CodecContext *context, int level,
-								const uint8_t *src, size_t src_size,
-								LakeBuffer *dst);
-
-/* Write one raw deflate stream. */
-extern bool codec_deflate_compress(CodecContext *context, int level,
-								   const uint8_t *src, size_t src_size,
-								   LakeBuffer *dst);
-
-/* Write one raw Snappy block.  level is ignored. */
-extern bool codec_snappy_compress(CodecContext *context, int level,
-								  const uint8_t *src, size_t src_size,
-								  LakeBuffer *dst);
-
-/* Write one Snappy block and the CRC-32 of src.  level is ignored. */
-extern bool codec_snappy_avro_compress(CodecContext *context, int level,
-									   const uint8_t *src, size_t src_size,
-									   LakeBuffer *dst);
-
-/* Write one raw LZ4 block.  level is ignored. */
-extern bool codec_lz4_raw_compress(CodecContext *context, int level,
-								   const uint8_t *src, size_t src_size,
-								   LakeBuffer *dst);
-
-/* Write one LZ4 frame.  level is ignored. */
-extern bool codec_lz4_frame_compress(CodecContext *context, int level,
-									 const uint8_t *src, size_t src_size,
-									 LakeBuffer *dst);
-
-/* Write one Zstandard frame. */
-extern bool codec_zstd_compress(CodecContext *context, int level,
-								const uint8_t *src, size_t src_size,
-								LakeBuffer *dst);
-
-/* Write one Brotli stream. */
-extern bool codec_brotli_compress(CodecContext *context, int level,
-								  const uint8_t *src, size_t src_size,
-								  LakeBuffer *dst);
 
 #endif							/* LAKE_CODEC_INT_H */

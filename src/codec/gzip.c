@@ -6,7 +6,10 @@
  * buffer in advance and cannot be interrupted.  When the output size is
  * unknown and appears to be large, we use zlib's streaming interface instead.
  */
+#include "base/bytes.h"
+#include "codec/codec.h"
 #include "codec/codec_int.h"
+#include "codec/gzip.h"
 
 #include <libdeflate.h>
 #include <zlib.h>

@@ -6,13 +6,15 @@
  * blocks or LZ4 frames.  We try each in turn and accept the first that yields
  * exactly the expected size.
  */
-#include "codec/codec_int.h"
-
 #include <limits.h>
 #include <lz4.h>
 #include <lz4frame.h>
 
 #include "base/bits.h"
+#include "base/bytes.h"
+#include "codec/codec.h"
+#include "codec/codec_int.h"
+#include "codec/lz4.h"
 
 /*
  * Decompress a raw block.  Returns the output size, or a negative value if the

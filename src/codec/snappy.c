@@ -2,12 +2,13 @@
  * Snappy compression and decompression.  Parquet uses raw blocks; Avro follows
  * each block with the big-endian CRC-32 of the uncompressed data.
  */
-#include "codec/codec_int.h"
-
 #include <libdeflate.h>
 #include <snappy-c.h>
 
 #include "base/bits.h"
+#include "base/bytes.h"
+#include "codec/codec.h"
+#include "codec/snappy.h"
 
 /*
  * Upper bound on the compression ratio: at best, a 3-byte copy element yields

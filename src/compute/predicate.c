@@ -5,15 +5,15 @@
  * Trees come from SQL expressions, whose depth the server already limits.
  * MAX_DEPTH is an additional guard against stack overflow.
  */
-#include "compute/predicate.h"
-
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/bytes.h"
-#include "compute/predicate_int.h"
-#include "table/table_int.h"
+#include "compute/predicate.h"
+#include "compute/predicate_like.h"
+#include "types/type.h"
+#include "types/value.h"
 
 #define MAX_DEPTH		5000
 /* EXPLAIN shows this many values of a list */

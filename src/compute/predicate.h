@@ -9,8 +9,6 @@
 #ifndef LAKE_PREDICATE_H
 #define LAKE_PREDICATE_H
 
-#include "types/vector.h"
-#include "compute/transform.h"
 #include "types/type.h"
 #include "types/value.h"
 
@@ -103,36 +101,6 @@ extern const char *predicate_text(LakeArena *arena, const Predicate *predicate,
 								  const LakeSchema *schema);
 
 /*
- * Statistics of a column in a manifest, file, row group or page. The bounds
- * exclude NULL and NaN. Unknown members only make pruning less effective.
- */
-typedef struct LakeBounds
-{
-	int64_t		value_count;	/* NULLs and NaNs included; -1 unknown */
-	int64_t		null_count;		/* -1 unknown */
-	int64_t		nan_count;		/* -1 unknown; 0 for types without NaN */
-	bool		has_lower;
-	bool		has_upper;
-	LakeValue	lower;			/* of the leaf's type */
-	LakeValue	upper;
-} LakeBounds;
-
-/*
- * Callback that fills *bounds for a field, with values of the given type.
- * Returns false if there are no statistics.
- */
-typedef bool (*BoundsLookup) (void *arg, int32_t field_id,
-							  const LakeType *type, LakeBounds *bounds);
-
-/*
- * Return false only if the bounds prove that no row satisfies the normalized
- * predicate. arg is passed to lookup. NaN and signed zeros compare as in
- * PostgreSQL. Inverted bounds, NaN bounds and uuid bounds are ignored.
- */
-extern bool predicate_may_match(const Predicate *predicate,
-								BoundsLookup lookup, void *arg);
-
-/*
  * Callback that tests one literal of an EQ or IN leaf. Returns false only if
  * no row has that value in the leaf's field.
  */
@@ -140,48 +108,10 @@ typedef bool (*ValueLookup) (void *arg, const Predicate *leaf,
 							 const LakeValue *value);
 
 /*
- * Like predicate_may_match(), but also test EQ and IN literals with may_have,
- * for example against a bloom filter. Both callbacks receive arg.
+ * Return the index of the first value of a normalized leaf that is >= value,
+ * or value_count if there is none.
  */
-extern bool predicate_may_match_values(const Predicate *predicate,
-									   BoundsLookup lookup,
-									   ValueLookup may_have, void *arg);
-
-/*
- * Compute the inclusive projection of a normalized predicate onto spec: if a
- * row matches the predicate, its partition tuple matches the result. The
- * result is normalized, is allocated in arena, and uses the IDs and borrows
- * the types of the partition fields. Iceberg spec, "Scan Planning".
- */
-extern Predicate *predicate_project(LakeArena *arena,
-									const Predicate *predicate,
-									const LakePartitionSpec *spec);
-
-/*
- * Evaluates a predicate on column vectors. It calls the VectorLoader at most
- * once per column and batch, and only if rows remain to be tested on that
- * column.
- */
-typedef struct PredicateEvaluator PredicateEvaluator;
-
-typedef const LakeVector *(*VectorLoader) (void *arg, int32_t field_id);
-
-/*
- * Create an evaluator in arena. The predicate must be normalized and must
- * outlive the evaluator. arg is passed to load.
- */
-extern PredicateEvaluator *predicate_evaluator_create(LakeArena *arena,
-													  const Predicate *predicate,
-													  VectorLoader load,
-													  void *arg);
-
-/*
- * Filter selection in place and return the number of matching rows. selection
- * holds in_count ascending row numbers below BATCH_MAX_ROWS. Each call starts
- * a new batch. Loaded vectors must have the layout that batch.h defines for
- * their type.
- */
-extern uint32_t predicate_evaluate(PredicateEvaluator *evaluator,
-								   uint32_t *selection, uint32_t in_count);
+extern int	predicate_lower_value(const Predicate *leaf,
+								  const LakeValue *value);
 
 #endif							/* LAKE_PREDICATE_H */

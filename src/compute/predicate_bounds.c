@@ -10,8 +10,11 @@
 #include <math.h>
 #include <string.h>
 
-#include "compute/predicate_int.h"
-#include "table/table_int.h"
+#include "compute/predicate.h"
+#include "compute/predicate_bounds.h"
+#include "compute/predicate_like.h"
+#include "types/type.h"
+#include "types/value.h"
 
 /* The caller's sources of column statistics. */
 typedef struct Knowledge

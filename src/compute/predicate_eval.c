@@ -9,9 +9,13 @@
  */
 #include <string.h>
 
+#include "compute/predicate.h"
+#include "compute/predicate_eval.h"
+#include "compute/predicate_term.h"
+#include "data/read/vector_convert.h"
 #include "types/batch.h"
-#include "compute/predicate_int.h"
-#include "table/table_int.h"
+#include "types/type.h"
+#include "types/vector.h"
 
 typedef struct EvalColumn
 {

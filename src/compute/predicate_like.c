@@ -6,7 +6,7 @@
  * can match only at a character boundary, and _ consumes a lead byte together
  * with its continuation bytes.
  */
-#include "compute/predicate_int.h"
+#include "compute/predicate_like.h"
 
 #include <string.h>
 

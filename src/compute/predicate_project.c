@@ -13,8 +13,12 @@
 
 #include "base/decimal.h"
 #include "base/text.h"
-#include "compute/predicate_int.h"
-#include "table/table_int.h"
+#include "compute/predicate.h"
+#include "compute/predicate_like.h"
+#include "compute/predicate_project.h"
+#include "compute/transform.h"
+#include "types/type.h"
+#include "types/value.h"
 
 /* Arguments for projecting one leaf onto one partition field. */
 typedef struct Projection

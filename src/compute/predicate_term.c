@@ -10,8 +10,12 @@
 #include <math.h>
 #include <string.h>
 
-#include "compute/predicate_int.h"
-#include "table/table_int.h"
+#include "compute/predicate.h"
+#include "compute/predicate_like.h"
+#include "compute/predicate_term.h"
+#include "types/type.h"
+#include "types/value.h"
+#include "types/vector.h"
 
 /* Integer IN lists that span less than this are tested with a bitmap. */
 #define MAX_SPAN	65536

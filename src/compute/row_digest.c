@@ -5,12 +5,12 @@
  * The mixing step is invertible, so a difference in a single column's digest
  * is never lost. The digests of dictionary entries are cached.
  */
-#include "compute/row_match.h"
-
 #include <string.h>
 
 #include "base/hash.h"
 #include "base/random.h"
+#include "compute/row_digest.h"
+#include "types/vector.h"
 
 /* For functions that must be specialized for constant arguments. */
 #define ALWAYS_INLINE	inline __attribute__((always_inline))

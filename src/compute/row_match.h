@@ -7,42 +7,7 @@
 #ifndef LAKE_ROW_MATCH_H
 #define LAKE_ROW_MATCH_H
 
-#include "types/vector.h"
-
-/* ---- row_digest.c ---- */
-
-/*
- * A 128-bit hash of a row. Equal digests are taken to mean equal rows; with
- * 10^9 rows, the probability of a collision is about 10^-21.
- */
-typedef struct RowDigest
-{
-	uint64_t	low;
-	uint64_t	high;
-} RowDigest;
-
-typedef struct RowDigester RowDigester;
-
-/*
- * Create a digester in arena. It is seeded randomly, so digests from
- * different digesters cannot be compared.
- */
-extern RowDigester *row_digester_create(LakeArena *arena, int column_count);
-
-/*
- * Store the digest of row selection[i] in digests[i], for count rows. columns
- * has one vector per column, whose layout (see batch.h) must not vary between
- * calls.
- *
- * As in equality deletes, NULL equals NULL, NaN equals NaN, and -0.0 differs
- * from 0.0. The order of map entries is ignored.
- */
-extern void row_digester_apply(RowDigester *digester,
-							   const LakeVector *const *columns,
-							   const uint32_t *selection, uint32_t count,
-							   RowDigest *digests);
-
-/* ---- row_match.c ---- */
+#include "compute/row_digest.h"
 
 typedef struct RowPlace
 {

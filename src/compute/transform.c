@@ -2,8 +2,6 @@
  * Parsing, type checking and evaluation of partition transforms. Iceberg
  * spec, "Partition Transforms".
  */
-#include "compute/transform.h"
-
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -12,7 +10,9 @@
 #include "base/decimal.h"
 #include "base/hash.h"
 #include "base/text.h"
-#include "table/table_int.h"
+#include "compute/transform.h"
+#include "types/type.h"
+#include "types/value.h"
 
 #define SECONDS_AN_HOUR	3600
 #define SECONDS_A_DAY	86400

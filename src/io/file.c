@@ -1,12 +1,15 @@
 /*
  * Files of any store, and files over memory.
  */
-#include "io/io_int.h"
-
 #include <errno.h>
 #include <string.h>
 
 #include "base/cache.h"
+#include "io/file.h"
+#include "io/local/local_read.h"
+#include "io/location.h"
+#include "io/store.h"
+#include "io/uncommitted_files.h"
 
 typedef struct MemoryFile
 {

@@ -5,13 +5,13 @@
  * is checked by the store when it has it open; but text that leads out of the
  * allowed prefixes is refused before anything is opened.
  */
-#include "io/io_int.h"
-
 #include <limits.h>
 #include <string.h>
 
 #include "base/bytes.h"
 #include "base/text.h"
+#include "io/location.h"
+#include "io/store.h"
 
 #define MAX_LOCATION	PATH_MAX
 

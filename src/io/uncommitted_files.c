@@ -5,12 +5,13 @@
  * transaction opens could be one of them.  They leave it by being published or
  * discarded; what is still there when the set's arena ends is taken away.
  */
-#include "io/io_int.h"
-
 #include <string.h>
 
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "io/location.h"
+#include "io/store.h"
+#include "io/uncommitted_files.h"
 
 /* temporary files that the end of an arena removes: it must not take long */
 #define MAX_REMOVED_AT_END 64

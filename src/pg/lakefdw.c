@@ -5,12 +5,31 @@
  * Inserts come row by row: core copies each row of a batch, and rows are
  * gathered by column here anyway.
  */
-#include "fdw/calls.h"
-#include "fdw/changelog.h"
-#include "pg/planner/not_null.h"
-#include "fdw/staged_int.h"
+#include "postgres.h"
 
 #include "fmgr.h"
+
+#include "pg/commands/analyze.h"
+#include "pg/commands/import.h"
+#include "pg/config/guc.h"
+#include "pg/executor/modify/direct_modify.h"
+#include "pg/executor/modify/modify.h"
+#include "pg/executor/scan/explain.h"
+#include "pg/executor/scan/parallel.h"
+#include "pg/executor/scan/scan.h"
+#include "pg/executor/scan/scan_pending.h"
+#include "pg/planner/call_owner.h"
+#include "pg/planner/changelog_join.h"
+#include "pg/planner/not_null.h"
+#include "pg/planner/plan.h"
+#include "pg/planner/planner_hook.h"
+#include "pg/planner/statistics.h"
+#include "pg/planner/time_travel.h"
+#include "pg/relation/commit_stats.h"
+#include "pg/testing/injection_point.h"
+#include "pg/transaction/external_commit.h"
+#include "pg/transaction/lock.h"
+#include "pg/transaction/xact.h"
 
 PG_MODULE_MAGIC;
 

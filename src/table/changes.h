@@ -10,10 +10,11 @@
 #define LAKE_CHANGES_H
 
 #include "codec/codec.h"
-#include "io/store.h"
 #include "compute/predicate.h"
-#include "table/task.h"
 #include "compute/transform.h"
+#include "io/store.h"
+#include "types/type.h"
+#include "types/value.h"
 
 /* Metrics of one column in one file.  Absent values are -1 or NULL. */
 typedef struct ColumnMetrics
@@ -187,8 +188,6 @@ typedef struct RetryPolicy
 	int64_t		total_ms;
 } RetryPolicy;
 
-/* ---- history changes, which write no rows ---- */
-
 typedef enum HistoryKind
 {
 	HISTORY_MOVE_BRANCH,		/* point a branch at an existing snapshot */
@@ -252,8 +251,6 @@ typedef struct HistoryChange
 	int			dropped_count;
 	const char *const *dropped; /* ref names, never "main" */
 } HistoryChange;
-
-/* ---- building a commit ---- */
 
 typedef struct LakeCommit LakeCommit;
 

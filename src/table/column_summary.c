@@ -6,15 +6,18 @@
  * distributions is a density that changes only at a bound, so one sweep over
  * the sorted bounds finds the quantiles.
  */
-#include "table/column_summary.h"
-
 #include <float.h>
 #include <math.h>
 #include <stdlib.h>
 
 #include "base/bytes.h"
 #include "base/decimal.h"
-#include "table/table_int.h"
+#include "compute/predicate_bounds.h"
+#include "data/read/vector_convert.h"
+#include "table/column_summary.h"
+#include "types/type.h"
+#include "types/value.h"
+#include "types/vector.h"
 
 /* Matches PostgreSQL's DEFAULT_NUM_DISTINCT. */
 #define FEW_DISTINCT 200

@@ -6,9 +6,9 @@
 #ifndef LAKE_COLUMN_SUMMARY_H
 #define LAKE_COLUMN_SUMMARY_H
 
-#include "types/vector.h"
-#include "compute/predicate.h"
+#include "compute/predicate_bounds.h"
 #include "types/type.h"
+#include "types/vector.h"
 
 typedef struct ColumnSummary ColumnSummary;
 

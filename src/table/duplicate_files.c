@@ -1,12 +1,12 @@
 /*
  * Detection of data files that a snapshot lists more than once.
  */
-#include "table/duplicate_files.h"
-
 #include <stdlib.h>
 #include <string.h>
 
-#include "io/store.h"
+#include "io/location.h"
+#include "table/duplicate_files.h"
+#include "table/task.h"
 
 typedef struct TaskPath
 {

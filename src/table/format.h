@@ -7,11 +7,12 @@
 #ifndef LAKE_FORMAT_H
 #define LAKE_FORMAT_H
 
+#include "compute/predicate.h"
 #include "io/store.h"
 #include "table/changes.h"
 #include "table/column_summary.h"
+#include "table/name_mapping.h"
 #include "table/task.h"
-#include "data/read/task_reader.h"
 #include "types/type.h"
 
 /* The immutable state of a table, as described by one metadata file. */

@@ -8,7 +8,9 @@
  *
  * Iceberg spec, "Column Projection", "Name Mapping Serialization".
  */
-#include "table/table_int.h"
+#include "base/json.h"
+#include "table/name_mapping.h"
+#include "types/type.h"
 
 #include <stdlib.h>
 #include <string.h>

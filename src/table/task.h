@@ -5,9 +5,11 @@
 #ifndef LAKE_TASK_H
 #define LAKE_TASK_H
 
-#include "compute/predicate.h"
 #include "compute/transform.h"
-#include "types/type.h"
+#include "types/value.h"
+
+/* Maximum size of a deletion vector blob; a larger one throws LIMIT. */
+#define DELETES_MAX_VECTOR_BYTES ((int64_t) 512 << 20)
 
 typedef enum DeleteKind
 {

@@ -1,9 +1,12 @@
 /*
  * Decoding of write-defaults, including those of nested types.
  */
+#include "base/json.h"
 #include "table/write_default.h"
-
 #include "types/row_buffer.h"
+#include "types/type.h"
+#include "types/value.h"
+#include "types/vector.h"
 
 static void append_json(LakeArena *arena, VectorBuilder *out,
 						const LakeField *field, LakeJson *json);

@@ -4,8 +4,8 @@
 #ifndef LAKE_WRITE_DEFAULT_H
 #define LAKE_WRITE_DEFAULT_H
 
-#include "types/vector.h"
 #include "types/type.h"
+#include "types/vector.h"
 
 /*
  * Returns the field's write-default as a vector of one row, allocated in arena,

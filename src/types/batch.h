@@ -18,7 +18,7 @@
 #ifndef LAKE_BATCH_H
 #define LAKE_BATCH_H
 
-#include "types/vector.h"
+#include "runtime/runtime.h"
 
 #define BATCH_MAX_ROWS 4096
 

@@ -1,12 +1,11 @@
 /*
  * Escaping the names of sibling fields without making two of them equal.
  */
-#include "types/field_names.h"
-
 #include <string.h>
 
-#include "base/text.h"
-#include "table/table_int.h"
+#include "base/key_set.h"
+#include "base/text_name.h"
+#include "types/field_names.h"
 
 /* Adds a name to the set; returns false if it is empty or already taken. */
 static bool

@@ -11,12 +11,15 @@
  * so vectors can point into them. A piece is freed when the row that caused
  * its allocation is removed.
  */
-#include "types/row_buffer.h"
-
 #include <string.h>
 
 #include "base/bytes.h"
-#include "table/table_int.h"
+#include "data/read/vector_convert.h"
+#include "types/batch.h"
+#include "types/row_buffer.h"
+#include "types/type.h"
+#include "types/value.h"
+#include "types/vector.h"
 
 #define FIRST_CAPACITY	16
 #define FIRST_PIECE		256

@@ -5,13 +5,12 @@
  * Rows are numbered from 0 in insertion order. They can only be appended, or
  * removed from the end when a subtransaction rolls back.
  */
-#ifndef LAKE_ROW_STORE_H
-#define LAKE_ROW_STORE_H
+#ifndef LAKE_ROW_BUFFER_H
+#define LAKE_ROW_BUFFER_H
 
-#include "types/vector.h"
-#include "types/batch.h"
 #include "types/type.h"
 #include "types/value.h"
+#include "types/vector.h"
 
 typedef struct RowStore RowStore;
 
@@ -122,4 +121,4 @@ extern void vector_append_copy(VectorBuilder *builder,
 extern uint32_t row_store_batch(RowStore *store, uint64_t first,
 								const LakeVector *const **columns);
 
-#endif							/* LAKE_ROW_STORE_H */
+#endif							/* LAKE_ROW_BUFFER_H */

@@ -5,14 +5,14 @@
  * unique across the whole tree and names are unique within each struct, so
  * other code can rely on unambiguous lookups.
  */
-#include "types/type.h"
-
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #include "base/bytes.h"
 #include "base/decimal.h"
+#include "base/json.h"
+#include "types/type.h"
 
 typedef struct TypeParser
 {

@@ -5,8 +5,6 @@
 #ifndef LAKE_TYPE_H
 #define LAKE_TYPE_H
 
-#include "runtime/runtime.h"
-#include "base/bytes.h"
 #include "base/json.h"
 
 typedef enum LakeTypeKind
@@ -96,16 +94,6 @@ extern LakeType *lake_type_parse(LakeArena *arena, LakeJson *json);
  * into arena. See lake_type_parse() for ownership and errors.
  */
 extern LakeSchema *lake_schema_parse(LakeArena *arena, LakeJson *json);
-
-/*
- * Append a type to out as JSON, including field IDs, docs and defaults.
- * Iceberg spec, Appendix C.
- */
-extern void lake_type_to_json(LakeBuffer *out, const LakeType *type);
-
-/* Append a schema to out as JSON, including its ID and identifier fields. */
-extern void lake_schema_to_json(LakeBuffer *out,
-								const LakeSchema *schema);
 
 /* Format a type for messages, in arena: "decimal(9,2)", "list<long>". */
 extern const char *lake_type_text(LakeArena *arena, const LakeType *type);

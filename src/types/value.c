@@ -2,8 +2,6 @@
  * Scalar values: comparison, encoding and truncation of column bounds,
  * decoding of JSON defaults, and formatting for messages.
  */
-#include "types/value.h"
-
 #include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
@@ -12,8 +10,10 @@
 
 #include "base/bits.h"
 #include "base/decimal.h"
+#include "base/json.h"
 #include "base/text.h"
-#include "table/table_int.h"
+#include "types/type.h"
+#include "types/value.h"
 
 #define MICROS_A_DAY	INT64_C(86400000000)
 

@@ -5,6 +5,7 @@
 #ifndef LAKE_VALUE_H
 #define LAKE_VALUE_H
 
+#include "base/json.h"
 #include "types/type.h"
 
 /*
@@ -77,5 +78,21 @@ extern LakeBytes lake_value_to_bound(LakeArena *arena, const LakeType *type,
 extern bool lake_value_truncate_bound(LakeArena *arena, const LakeType *type,
 									  const LakeValue *value, int width,
 									  bool upper, LakeValue *result);
+
+/* the member of LakeValue that holds a type's values */
+typedef enum ValueForm
+{
+	VALUE_NONE,					/* not representable as a LakeValue */
+	VALUE_INTEGER,				/* i */
+	VALUE_FLOAT,				/* d */
+	VALUE_DECIMAL,				/* decimal */
+	VALUE_BYTES					/* bytes */
+} ValueForm;
+
+/* Return which member of LakeValue holds values of type. */
+extern ValueForm value_form(const LakeType *type);
+
+/* Compare as unsigned bytes, like memcmp(). A prefix sorts first. */
+extern int	value_compare_bytes(LakeBytes a, LakeBytes b);
 
 #endif							/* LAKE_VALUE_H */

@@ -7,6 +7,9 @@
 #include "runtime_std.h"
 
 #include "avro/avro.h"
+#include "avro/avro_reader.h"
+#include "io/file.h"
+#include "io/store.h"
 
 int			LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

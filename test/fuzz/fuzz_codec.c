@@ -7,6 +7,7 @@
 
 #include "runtime_std.h"
 
+#include "base/bytes.h"
 #include "codec/codec.h"
 
 #define APPEND_LIMIT	((size_t) 1 << 20)

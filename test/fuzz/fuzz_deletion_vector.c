@@ -9,7 +9,13 @@
 
 #include "runtime_std.h"
 
+#include "base/bytes.h"
 #include "base/roaring/bitmap.h"
+#include "base/roaring/bitmap_build.h"
+#include "base/roaring/bitmap_format.h"
+#include "base/roaring/bitmap_int.h"
+#include "base/roaring/bitmap_list.h"
+#include "base/roaring/bitmap_parse.h"
 
 #define WINDOW	300
 #define SAMPLES 24

@@ -10,6 +10,15 @@
  */
 #include <stdlib.h>
 
+#include "base/bytes.h"
+#include "parquet/encoding/encoding.h"
+#include "parquet/encoding/encoding_dict.h"
+#include "parquet/encoding/hybrid.h"
+#include "parquet/encoding/level.h"
+#include "parquet/encoding/unpack.h"
+#include "parquet/encoding/value_decoder.h"
+#include "parquet/format/parquet.h"
+
 #include "encode.h"
 #include "runtime_std.h"
 

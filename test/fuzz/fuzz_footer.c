@@ -9,7 +9,14 @@
 #include <math.h>
 
 #include "encode.h"
+#include "base/bytes.h"
+#include "io/file.h"
+#include "io/store.h"
+#include "parquet/encoding/encoding.h"
 #include "parquet/format/parquet.h"
+#include "parquet/format/parquet_stats.h"
+#include "parquet/read/footer.h"
+#include "types/vector.h"
 #include "runtime_std.h"
 #include "vector_check.h"
 

@@ -8,6 +8,7 @@
 #include "runtime_std.h"
 
 #include "base/json.h"
+#include "base/json_scan.h"
 
 /* json-c's text of both is the same; a double keeps its spelling */
 #define json_bool json_c_bool

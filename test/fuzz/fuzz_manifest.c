@@ -9,6 +9,14 @@
 #include "runtime_std.h"
 
 #include "base/cache.h"
+#include "compute/predicate.h"
+#include "iceberg/manifest/manifest_list.h"
+#include "iceberg/metadata/properties.h"
+#include "iceberg/scan/scan_plan.h"
+#include "table/format.h"
+#include "table/task.h"
+#include "types/type.h"
+#include "types/value.h"
 #include "iceberg_fixture.h"
 
 int			LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

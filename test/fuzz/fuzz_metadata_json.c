@@ -10,8 +10,20 @@
 
 #include "runtime_std.h"
 
-#include "base/json.h"
-#include "iceberg/commit_int.h"
+#include "base/json_scan.h"
+#include "compute/transform.h"
+#include "iceberg/inspect/history_lanes.h"
+#include "iceberg/inspect/history_tree.h"
+#include "iceberg/maintenance/expire.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/metadata.h"
+#include "iceberg/metadata/partition_spec.h"
+#include "iceberg/metadata/properties.h"
+#include "iceberg/metadata/snapshot.h"
+#include "iceberg/metadata/table_history.h"
+#include "iceberg/scan/scan_plan.h"
+#include "iceberg/update/metadata_writer.h"
+#include "table/format.h"
 #include "memory_store.h"
 
 #define LOCATION "/lake/t/metadata/v1.metadata.json"

@@ -8,7 +8,11 @@
  * Input: physical type, codec, shape of the column, type length (of bytes),
  * 2 bytes of row count, 2 bytes of level count; then the chunk.
  */
-#include "parquet/parquet_int.h"
+#include "io/file.h"
+#include "parquet/encoding/encoding.h"
+#include "parquet/format/file_metadata.h"
+#include "parquet/format/parquet.h"
+#include "types/vector.h"
 #include "parquet_check.h"
 #include "runtime_std.h"
 

@@ -7,6 +7,12 @@
  *
  * Input: a Parquet file.
  */
+#include "io/file.h"
+#include "io/store.h"
+#include "parquet/encoding/encoding.h"
+#include "parquet/format/parquet.h"
+#include "parquet/read/footer.h"
+
 #include "parquet_check.h"
 #include "runtime_std.h"
 

@@ -9,7 +9,14 @@
 #include "runtime_std.h"
 
 #include "predicate_cases.h"
-#include "table/table_int.h"
+#include "compute/predicate.h"
+#include "compute/predicate_bounds.h"
+#include "compute/predicate_eval.h"
+#include "compute/predicate_project.h"
+#include "compute/transform.h"
+#include "types/type.h"
+#include "types/value.h"
+#include "types/vector.h"
 
 int			LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -10,9 +10,20 @@
  */
 #include <stdlib.h>
 
-#include "base/bytes.h"
 #include "runtime_std.h"
-#include "table/table_int.h"
+#include "base/bytes.h"
+#include "compute/predicate.h"
+#include "data/read/read_options.h"
+#include "data/read/task_reader.h"
+#include "io/file.h"
+#include "io/location.h"
+#include "io/store.h"
+#include "parquet/format/parquet.h"
+#include "parquet/read/footer.h"
+#include "table/task.h"
+#include "types/batch.h"
+#include "types/type.h"
+#include "types/value.h"
 #include "vector_check.h"
 
 #define ALLOC_CEILING	((size_t) 64 << 20)

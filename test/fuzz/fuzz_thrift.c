@@ -9,7 +9,8 @@
 #include <stdlib.h>
 
 #include "encode.h"
-#include "parquet/parquet_int.h"
+#include "base/bytes.h"
+#include "parquet/format/thrift.h"
 #include "runtime_std.h"
 
 static void walk_struct(ByteCursor *cursor);

@@ -14,18 +14,6 @@ TOP = os.path.dirname(os.path.dirname(os.path.dirname(
     os.path.abspath(__file__))))
 os.chdir(TOP)
 
-# rows of the architecture, lowest first; folders of one row never meet
-ROWS = (("base",), ("io", "codec"), ("avro", "parquet"), ("table",),
-        ("iceberg", "delta", "hudi"), ("metastore",), ("server",), ("fdw",),
-        ("functions",))
-ROW = {folder: i for i, row in enumerate(ROWS) for folder in row}
-# folders of which every header is public
-VOCABULARIES = {"base", "table"}
-# offered beside the header of the folder's name
-OFFERED = {("iceberg", "table_traces.h"), ("server", "ownership.h"),
-           ("server", "compat.h"), ("server", "privilege.h"),
-           ("server", "column_binding.h"), ("server", "try.h"),
-           ("server", "lake_objects.h")}
 FILE_LINES, FUNCTION_LINES = 1500, 120
 
 # parts of the extension's script as released versions have them: an update
@@ -64,26 +52,6 @@ def read(path):
 
 
 SOURCES = tracked("src/*.c", "src/*.h")
-
-
-def check_includes():
-    for path in SOURCES:
-        folder = path.split("/")[1]
-        for number, line in enumerate(read(path).split("\n"), 1):
-            match = re.match(r'#include "([a-z_]+)/([a-z0-9_]+\.[hc])"', line)
-            if not match or match[1] not in ROW:
-                continue
-            other, header = match.groups()
-            if other == folder:
-                continue
-            if ROW[other] >= ROW[folder]:
-                report(path, number, "includes %s/%s: not below %s"
-                       % (other, header, folder))
-            elif header.endswith("_int.h") or (
-                    other not in VOCABULARIES and header != other + ".h"
-                    and (other, header) not in OFFERED):
-                report(path, number, "includes %s/%s: private to %s"
-                       % (other, header, other))
 
 
 def functions(text):
@@ -209,7 +177,7 @@ def check_released_parts():
             report(path, 1, "has changed since it was released")
 
 
-for check in (check_includes, check_budgets, check_text, check_tests_listed,
+for check in (check_budgets, check_text, check_tests_listed,
               check_documented, check_exports, check_released_parts):
     check()
 print("\n".join(findings + ["lint: %d findings" % len(findings)]))

@@ -4,12 +4,11 @@
  * bitmap_mark() is the hot path, because scans call it for every batch of
  * rows.  It expands bitsets eight bits at a time and fills runs with memset.
  */
-#include "base/roaring/bitmap.h"
-
 #include <string.h>
 
-#include "base/roaring/bitmap_int.h"
 #include "base/bits.h"
+#include "base/roaring/bitmap.h"
+#include "base/roaring/bitmap_int.h"
 
 size_t
 bitmap_lower_container(const LakeBitmap *bitmap, uint64_t key)

@@ -8,21 +8,7 @@
 #ifndef LAKE_BITMAP_H
 #define LAKE_BITMAP_H
 
-#include "base/bytes.h"
-
-typedef struct LakeBitmap LakeBitmap;
-
-/* Create an empty bitmap.  arena owns it and all memory it later allocates. */
-extern LakeBitmap *bitmap_create(LakeArena *arena);
-
-/* Add a position, which must be less than 2^63.  Duplicates are ignored. */
-extern void bitmap_add(LakeBitmap *bitmap, uint64_t position);
-
-/*
- * Add all positions of other to bitmap.  The two share no memory afterwards.
- * If this throws (cancel or NO_MEMORY), bitmap must not be used again.
- */
-extern void bitmap_union(LakeBitmap *bitmap, const LakeBitmap *other);
+#include "base/roaring/bitmap_int.h"
 
 /* Return true if the bitmap contains position. */
 extern bool bitmap_contains(const LakeBitmap *bitmap, uint64_t position);
@@ -48,31 +34,23 @@ extern uint64_t bitmap_count_range(const LakeBitmap *bitmap, uint64_t first,
 								   uint64_t end);
 
 /*
- * Deserialize the portable 64-bit format: a little-endian count of 32-bit
- * bitmaps, then each bitmap preceded by its key (the high 32 bits of its
- * positions).  Keys must be strictly ascending and less than 2^31.
- *
- * The result is allocated in arena and does not reference bytes.  Throws
- * CORRUPT if the input is malformed or has trailing bytes.
+ * Return the index of the first container whose key is >= key, or
+ * bitmap->count if there is none.
  */
-extern LakeBitmap *bitmap_parse64(LakeArena *arena, LakeBytes bytes);
+extern size_t bitmap_lower_container(const LakeBitmap *bitmap, uint64_t key);
 
 /*
- * Append the bitmap to out in the portable 64-bit format.  Throws LIMIT if it
- * contains a position of 2^63 or more.
- *
- * Keys without positions are omitted.  Iceberg's Java library writes an empty
- * bitmap for each unused key below the highest, but that way a single high
- * position could take gigabytes.
+ * Return the index of an array container's first element >= value, or
+ * container->count if there is none.
  */
-extern void bitmap_format64(const LakeBitmap *bitmap, LakeBuffer *out);
+extern uint32_t container_lower_value(const BitmapContainer *container,
+									  uint32_t value);
 
 /*
- * Store the positions >= first, in ascending order, in an array of "room"
- * elements.  Returns the number stored.  To continue, call again with first
- * set to the last position plus one.
+ * Return the index of the first run that contains or follows value, or
+ * container->count if there is none.
  */
-extern size_t bitmap_list(const LakeBitmap *bitmap, uint64_t first,
-						  uint64_t *positions, size_t room);
+extern uint32_t container_lower_run(const BitmapContainer *container,
+									uint32_t value);
 
 #endif							/* LAKE_BITMAP_H */

@@ -7,6 +7,8 @@
  */
 #include <string.h>
 
+#include "base/roaring/bitmap.h"
+#include "base/roaring/bitmap_build.h"
 #include "base/roaring/bitmap_int.h"
 
 LakeBitmap *

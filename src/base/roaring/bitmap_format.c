@@ -7,6 +7,8 @@
  */
 #include <string.h>
 
+#include "base/bytes.h"
+#include "base/roaring/bitmap_format.h"
 #include "base/roaring/bitmap_int.h"
 
 #define COOKIE_PLAIN		12346

@@ -2,8 +2,8 @@
  * Enumeration of a Roaring bitmap's positions in ascending order.
  */
 #include "base/roaring/bitmap.h"
-
 #include "base/roaring/bitmap_int.h"
+#include "base/roaring/bitmap_list.h"
 
 /* The caller's output array, with count of its "room" elements filled. */
 typedef struct Listing

@@ -8,9 +8,11 @@
  */
 #include <string.h>
 
-#include "base/roaring/bitmap_int.h"
 #include "base/bits.h"
 #include "base/bytes.h"
+#include "base/roaring/bitmap_build.h"
+#include "base/roaring/bitmap_int.h"
+#include "base/roaring/bitmap_parse.h"
 
 #define COOKIE_PLAIN		12346
 #define COOKIE_RUNS			12347

@@ -8,12 +8,18 @@
  * name. List elements, map keys and map values are always matched by
  * position. Iceberg spec, "Column Projection", "Default values".
  */
-#include "table/table_int.h"
-
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/cache.h"
+#include "data/read/column_map.h"
+#include "io/file.h"
+#include "io/store.h"
+#include "parquet/format/parquet.h"
+#include "parquet/read/footer.h"
+#include "table/name_mapping.h"
+#include "types/type.h"
+#include "types/value.h"
 
 static const LakeType variant_part_type = {.kind = LAKE_BINARY};
 

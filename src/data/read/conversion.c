@@ -8,9 +8,12 @@
  *
  * Iceberg spec, "Schema Evolution", "Parquet".
  */
-#include "table/table_int.h"
-
 #include "base/bits.h"
+#include "data/read/conversion.h"
+#include "data/read/vector_convert.h"
+#include "parquet/format/parquet.h"
+#include "types/type.h"
+#include "types/vector.h"
 
 #define MICROS_PER_DAY	INT64_C(86400000000)
 #define NANOS_PER_DAY	INT64_C(86400000000000)

@@ -12,12 +12,13 @@
  *
  * Iceberg spec, "Equality Delete Files".
  */
-#include "data/read/deletes.h"
-
 #include <string.h>
 
 #include "base/bytes.h"
-#include "table/table_int.h"
+#include "base/key_set.h"
+#include "data/read/delete_keys.h"
+#include "types/batch.h"
+#include "types/vector.h"
 
 #define NO_LINK			UINT32_MAX
 #define FIRST_LINKS		64

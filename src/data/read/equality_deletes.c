@@ -8,12 +8,20 @@
  *
  * Iceberg spec, "Equality Delete Files".
  */
-#include "data/read/deletes.h"
-
 #include <stdlib.h>
 #include <string.h>
 
-#include "table/table_int.h"
+#include "base/key_set.h"
+#include "data/read/delete_keys.h"
+#include "data/read/delete_scan.h"
+#include "data/read/equality_deletes.h"
+#include "data/read/read_options.h"
+#include "data/read/vector_convert.h"
+#include "parquet/read/footer.h"
+#include "table/task.h"
+#include "types/batch.h"
+#include "types/type.h"
+#include "types/vector.h"
 
 /*
  * Searches field and its nested structs for id.  If found, sets *pruned to a

@@ -8,7 +8,10 @@
  *
  * Parquet format: BloomFilter.md; Encodings.md, "Plain".
  */
-#include "table/table_int.h"
+#include "data/read/physical_value.h"
+#include "parquet/format/parquet.h"
+#include "types/type.h"
+#include "types/value.h"
 
 #include <float.h>
 #include <math.h>

@@ -7,11 +7,22 @@
  *
  * Iceberg spec, "Position Delete Files".
  */
-#include "data/read/deletes.h"
-
 #include <string.h>
 
-#include "table/table_int.h"
+#include "base/key_set.h"
+#include "base/roaring/bitmap.h"
+#include "base/roaring/bitmap_build.h"
+#include "base/roaring/bitmap_int.h"
+#include "data/read/delete_scan.h"
+#include "data/read/position_deletes.h"
+#include "data/read/read_options.h"
+#include "io/location.h"
+#include "parquet/format/parquet.h"
+#include "parquet/format/parquet_stats.h"
+#include "parquet/read/footer.h"
+#include "table/name_mapping.h"
+#include "types/type.h"
+#include "types/vector.h"
 
 /* Approximate overhead of one bitmap block, excluding its positions. */
 #define BLOCK_BYTES		80

@@ -6,7 +6,19 @@
  * value stored in the file overrides the computed one. Iceberg spec, "Column
  * Projection", "Reserved Field IDs", "Row Lineage".
  */
-#include "table/table_int.h"
+#include "compute/predicate_bounds.h"
+#include "compute/transform.h"
+#include "data/read/column_map.h"
+#include "data/read/reader_column.h"
+#include "data/read/vector_convert.h"
+#include "parquet/format/parquet.h"
+#include "parquet/format/parquet_stats.h"
+#include "parquet/read/parquet_reader.h"
+#include "table/task.h"
+#include "types/batch.h"
+#include "types/type.h"
+#include "types/value.h"
+#include "types/vector.h"
 
 #include <string.h>
 

@@ -10,12 +10,30 @@
  * Row positions count all rows of the file, including skipped ones. Iceberg
  * spec, "Column Projection", "Scan Planning", "Row Lineage".
  */
-#include "data/read/task_reader.h"
-
 #include <string.h>
 
+#include "base/roaring/bitmap.h"
+#include "base/roaring/bitmap_int.h"
+#include "compute/predicate.h"
+#include "compute/predicate_eval.h"
+#include "data/read/column_map.h"
+#include "data/read/delete_keys.h"
 #include "data/read/deletes.h"
-#include "table/table_int.h"
+#include "data/read/equality_deletes.h"
+#include "data/read/read_options.h"
+#include "data/read/reader_column.h"
+#include "data/read/row_group_filter.h"
+#include "data/read/task_reader.h"
+#include "data/read/vector_convert.h"
+#include "io/location.h"
+#include "parquet/format/parquet.h"
+#include "parquet/read/footer.h"
+#include "parquet/read/parquet_reader.h"
+#include "table/task.h"
+#include "types/batch.h"
+#include "types/row_buffer.h"
+#include "types/type.h"
+#include "types/vector.h"
 
 /* A set of equality delete keys and the columns to probe it with. */
 typedef struct ReaderKeys

@@ -12,44 +12,12 @@
 #ifndef LAKE_TASK_READER_H
 #define LAKE_TASK_READER_H
 
-#include "base/roaring/bitmap.h"
-#include "io/store.h"
+#include "base/roaring/bitmap_int.h"
+#include "data/read/read_options.h"
+#include "table/task.h"
 #include "types/batch.h"
 #include "types/row_buffer.h"
-#include "table/task.h"
-
-typedef struct NameMapping NameMapping;
-
-/*
- * Parse the table property schema.name-mapping.default into arena. Throws
- * CORRUPT if it is malformed. Iceberg spec, "Name Mapping Serialization".
- */
-extern NameMapping *name_mapping_parse(LakeArena *arena, LakeBytes json);
-
-/*
- * Loaded delete files, shared between tasks and optionally between readers.
- */
-typedef struct DeleteCache DeleteCache;
-
-typedef struct TaskReaderOptions
-{
-	LakeStore  *store;
-	const LakeSchema *schema;	/* the schema that the scan reads with */
-
-	/*
-	 * All schemas of the table, used to find the types of equality delete
-	 * columns that have been dropped. May be empty.
-	 */
-	int			schema_count;
-	const LakeSchema *const *schemas;
-	int			column_count;
-	const LakeField *const *columns;	/* may include metadata columns */
-	const Predicate *predicate; /* normalized; NULL selects all rows */
-	const NameMapping *name_mapping;	/* NULL = none */
-	bool		truncate_nanoseconds;	/* round INT96 instead of throwing */
-	bool		keep_footers;	/* cache data file footers in the store */
-	DeleteCache *deletes;		/* NULL: the reader has its own */
-} TaskReaderOptions;
+#include "types/vector.h"
 
 typedef struct TaskReaderCounters
 {
@@ -63,14 +31,6 @@ typedef struct TaskReaderCounters
 } TaskReaderCounters;
 
 typedef struct TaskReader TaskReader;
-
-/*
- * Create a cache in arena for readers of one table version. They may differ
- * in columns and predicate, but must use the cache one at a time. The options
- * struct is copied.
- */
-extern DeleteCache *delete_cache_create(LakeArena *arena,
-										const TaskReaderOptions *options);
 
 /*
  * Create a reader in arena. The options struct is copied, but the objects it
@@ -162,28 +122,5 @@ extern const LakeVector *task_reader_column_rows(TaskReader *reader, int column,
 
 /* Return the counters accumulated over all tasks. The reader owns them. */
 extern const TaskReaderCounters *task_reader_counters(const TaskReader *reader);
-
-/* ---- task_difference.c ---- */
-
-/* Compares the deletes that two table versions apply to one data file. */
-typedef struct TaskDifference TaskDifference;
-
-/*
- * Create the comparison state in arena. options is used as in
- * task_reader_create(), except that columns, predicate and deletes are
- * ignored.
- */
-extern TaskDifference *task_difference_create(LakeArena *arena,
-											  const TaskReaderOptions *options);
-
-/*
- * Restrict reader to the rows that are live in task but deleted in other, a
- * task for the same data file. reader must have begun task and not read from
- * it yet. It borrows a bitmap that is valid until the next call. Throws the
- * errors of task_reader_begin().
- */
-extern void task_difference_apply(TaskDifference *difference,
-								  TaskReader *reader, const ScanTask *task,
-								  const ScanTask *other);
 
 #endif							/* LAKE_TASK_READER_H */

@@ -8,7 +8,13 @@
  * dictionary with one entry. Values that do not fit the type ("misfits") are
  * reported in a separate step, so that unused rows need not cause errors.
  */
-#include "table/table_int.h"
+#include "data/read/column_map.h"
+#include "data/read/conversion.h"
+#include "data/read/vector_convert.h"
+#include "types/batch.h"
+#include "types/type.h"
+#include "types/value.h"
+#include "types/vector.h"
 
 #include <string.h>
 

@@ -5,6 +5,8 @@
 #define LAKE_VECTOR_MERGE_H
 
 #include "types/row_buffer.h"
+#include "types/type.h"
+#include "types/vector.h"
 
 /* one value of a vector */
 typedef struct VectorCell

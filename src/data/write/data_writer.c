@@ -14,11 +14,28 @@
  * half the limit, we raise the limit by up to MAX_BEYOND to avoid producing
  * files of only a few rows.
  */
-#include "data/write/data_writer.h"
-
 #include <stdlib.h>
 
-#include "table/table_int.h"
+#include "base/bytes.h"
+#include "base/key_set.h"
+#include "base/roaring/bitmap.h"
+#include "base/roaring/bitmap_int.h"
+#include "compute/transform.h"
+#include "data/write/data_writer.h"
+#include "data/write/file_metrics.h"
+#include "data/write/parquet_fields.h"
+#include "data/write/partition_values.h"
+#include "io/store.h"
+#include "io/uncommitted_files.h"
+#include "parquet/format/parquet.h"
+#include "parquet/write/parquet_writer.h"
+#include "parquet/write/writer_options.h"
+#include "table/changes.h"
+#include "types/batch.h"
+#include "types/row_buffer.h"
+#include "types/type.h"
+#include "types/value.h"
+#include "types/vector.h"
 
 /* Maximum extra bytes allowed when very many files are open. */
 #define MAX_BEYOND		((size_t) 64 << 20)

@@ -6,14 +6,16 @@
  * files stay in the store's put set (its uncommitted files) until the
  * transaction syncs them.
  */
-#ifndef LAKE_FILE_SINK_H
-#define LAKE_FILE_SINK_H
+#ifndef LAKE_DATA_WRITER_H
+#define LAKE_DATA_WRITER_H
 
-#include "base/roaring/bitmap.h"
+#include "base/roaring/bitmap_int.h"
+#include "compute/transform.h"
 #include "io/store.h"
-#include "types/batch.h"
 #include "table/changes.h"
 #include "types/row_buffer.h"
+#include "types/value.h"
+#include "types/vector.h"
 
 typedef struct FileSinkOptions
 {
@@ -87,59 +89,4 @@ extern const WrittenFile *const *file_sink_finish(FileSink *sink, int *count);
  */
 extern void file_sink_cancel(FileSink *sink);
 
-/*
- * Returns the metrics and Bloom filter options of a primitive field, or NULL
- * if it has none.  The result points into write->columns.
- */
-extern const ColumnWriteOptions *write_options_column(const WriteOptions *write,
-													  int32_t field_id);
-
-/* ---- partition_values.c ---- */
-
-/*
- * Throws OUT_OF_RANGE if the last row of the store has no partition in the spec.
- * That happens when truncate rounds a negative decimal down to more digits than
- * its type has.  Source columns that the store lacks are not checked.
- */
-extern void partition_check_last_row(const LakePartitionSpec *spec,
-									 RowStore *store);
-
-/* ---- delete_sink.c ---- */
-
-/* The deleted rows of a data file.  Pass at most one entry per data file. */
-typedef struct FileDeletes
-{
-	const char *path;			/* exactly as in the manifest */
-	const LakePartitionSpec *spec;
-	const LakeValue *partition;
-	const LakeBitmap *positions;	/* not empty */
-} FileDeletes;
-
-/*
- * Writes position delete files (format version 2) for count entries in any
- * order.  Each data file or each partition, according to deletes_by_file,
- * gets its own delete files, split at the target size.  Returns *file_count
- * files in arena, which borrow the specs and partitions of the entries.
- *
- * Iceberg spec, "Position Delete Files".
- */
-extern const WrittenFile *const *position_deletes_write(LakeArena *arena,
-														const FileSinkOptions *options,
-														const FileDeletes *deletes,
-														int count,
-														int *file_count);
-
-/*
- * Writes count deletion vectors (format version 3) to one Puffin file, or
- * nothing if count is 0.  Returns one WrittenFile per entry, in input order
- * and in arena; they borrow the specs and partitions of the entries.  Throws
- * LIMIT if a vector or the footer is too large.
- *
- * Iceberg spec, "Deletion Vectors".
- */
-extern const WrittenFile *const *deletion_vectors_write(LakeArena *arena,
-														const FileSinkOptions *options,
-														const FileDeletes *deletes,
-														int count);
-
-#endif							/* LAKE_FILE_SINK_H */
+#endif							/* LAKE_DATA_WRITER_H */

@@ -7,13 +7,32 @@
  *
  * Iceberg spec, "Position Delete Files", "Deletion Vectors"; Puffin spec.
  */
-#include "data/write/data_writer.h"
-
 #include <stdlib.h>
+#include <string.h>
 
+#include "base/bytes.h"
 #include "base/hash.h"
 #include "base/json.h"
-#include "table/table_int.h"
+#include "base/roaring/bitmap.h"
+#include "base/roaring/bitmap_format.h"
+#include "base/roaring/bitmap_int.h"
+#include "base/roaring/bitmap_list.h"
+#include "compute/transform.h"
+#include "data/write/data_writer.h"
+#include "data/write/delete_writer.h"
+#include "data/write/file_metrics.h"
+#include "data/write/partition_values.h"
+#include "io/store.h"
+#include "io/uncommitted_files.h"
+#include "parquet/format/parquet.h"
+#include "parquet/write/parquet_writer.h"
+#include "parquet/write/writer_options.h"
+#include "table/changes.h"
+#include "table/task.h"
+#include "types/batch.h"
+#include "types/type.h"
+#include "types/value.h"
+#include "types/vector.h"
 
 /* Number of positions passed to the Parquet writer at a time. */
 #define CHUNK_ROWS		BATCH_MAX_ROWS

@@ -7,11 +7,16 @@
  *
  * Iceberg spec, "Manifests", "Binary single-value serialization".
  */
-#include "table/table_int.h"
-
 #include <stdlib.h>
+#include <string.h>
 
-#include "data/write/data_writer.h"
+#include "data/write/file_metrics.h"
+#include "parquet/format/parquet.h"
+#include "parquet/write/writer_options.h"
+#include "table/changes.h"
+#include "types/type.h"
+#include "types/value.h"
+#include "types/vector.h"
 
 const ColumnWriteOptions *
 write_options_column(const WriteOptions *write, int32_t field_id)

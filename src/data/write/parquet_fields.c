@@ -8,10 +8,12 @@
  *
  * Iceberg spec, Appendix A, "Parquet".
  */
-#include "table/table_int.h"
-
 #include "base/decimal.h"
+#include "data/write/parquet_fields.h"
+#include "parquet/format/parquet.h"
 #include "types/field_names.h"
+#include "types/type.h"
+#include "types/vector.h"
 
 /* Returns the bytes needed for this many digits in two's complement. */
 static int32_t

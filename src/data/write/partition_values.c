@@ -9,10 +9,19 @@
  *
  * Iceberg spec, "Partitioning", "Partition Transforms".
  */
-#include "table/table_int.h"
+#include <string.h>
 
+#include "base/bytes.h"
 #include "base/decimal.h"
-#include "data/write/data_writer.h"
+#include "base/key_set.h"
+#include "compute/transform.h"
+#include "data/read/vector_convert.h"
+#include "data/write/partition_values.h"
+#include "types/batch.h"
+#include "types/row_buffer.h"
+#include "types/type.h"
+#include "types/value.h"
+#include "types/vector.h"
 
 /* ---- encoding and copying tuples ---- */
 

@@ -13,7 +13,31 @@
  *
  * Reference, 7.2; decisions, 6.10.
  */
-#include "iceberg/commit_int.h"
+#include <string.h>
+
+#include "base/bytes.h"
+#include "base/bytes_map.h"
+#include "compute/transform.h"
+#include "iceberg/commit/cherrypick.h"
+#include "iceberg/commit/commit.h"
+#include "iceberg/commit/commit_state.h"
+#include "iceberg/commit/manifest_filter.h"
+#include "iceberg/commit/new_manifests.h"
+#include "iceberg/commit/snapshot_producer.h"
+#include "iceberg/commit/summary.h"
+#include "iceberg/commit/validate.h"
+#include "iceberg/manifest/manifest_entries.h"
+#include "iceberg/manifest/manifest_list.h"
+#include "iceberg/manifest/manifest_writer.h"
+#include "iceberg/metadata/resolve.h"
+#include "iceberg/metadata/snapshot.h"
+#include "iceberg/metadata/table_history.h"
+#include "iceberg/scan/manifest_cache.h"
+#include "iceberg/update/metadata_writer.h"
+#include "io/file.h"
+#include "io/store.h"
+#include "table/changes.h"
+#include "table/format.h"
 
 struct Pick
 {

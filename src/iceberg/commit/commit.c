@@ -14,9 +14,34 @@
  *
  * Reference, section 5.
  */
-#include "iceberg/commit_int.h"
+#include <string.h>
 
+#include "base/bytes.h"
+#include "base/json_scan.h"
 #include "base/random.h"
+#include "codec/codec.h"
+#include "iceberg/commit/cherrypick.h"
+#include "iceberg/commit/commit.h"
+#include "iceberg/commit/commit_state.h"
+#include "iceberg/commit/dv_merge.h"
+#include "iceberg/commit/manage_snapshots.h"
+#include "iceberg/commit/manifest_filter.h"
+#include "iceberg/commit/manifest_merge.h"
+#include "iceberg/commit/new_manifests.h"
+#include "iceberg/commit/snapshot_producer.h"
+#include "iceberg/commit/summary.h"
+#include "iceberg/commit/validate.h"
+#include "iceberg/commit/write_options.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/metadata.h"
+#include "iceberg/metadata/properties.h"
+#include "iceberg/metadata/snapshot.h"
+#include "iceberg/metadata/table_history.h"
+#include "iceberg/update/metadata_writer.h"
+#include "io/store.h"
+#include "io/uncommitted_files.h"
+#include "table/changes.h"
+#include "table/format.h"
 
 /* ---- the commit ---- */
 

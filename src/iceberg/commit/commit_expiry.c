@@ -8,7 +8,19 @@
  *
  * Reference, 10.1.
  */
-#include "iceberg/commit_int.h"
+#include <string.h>
+
+#include "base/bytes.h"
+#include "iceberg/commit/commit.h"
+#include "iceberg/commit/commit_expiry.h"
+#include "iceberg/commit/commit_state.h"
+#include "iceberg/commit/validate.h"
+#include "iceberg/metadata/resolve.h"
+#include "iceberg/metadata/snapshot.h"
+#include "iceberg/metadata/table_history.h"
+#include "iceberg/update/metadata_writer.h"
+#include "table/changes.h"
+#include "table/format.h"
 
 /* what there was when the caller looked */
 struct SeenHistory

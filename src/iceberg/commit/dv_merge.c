@@ -8,9 +8,31 @@
  *
  * Decisions, 6.1 (ii).
  */
-#include "iceberg/commit_int.h"
+#include <string.h>
 
+#include "base/bytes_map.h"
+#include "base/roaring/bitmap_build.h"
+#include "base/roaring/bitmap_int.h"
+#include "compute/transform.h"
 #include "data/read/deletes.h"
+#include "data/write/data_writer.h"
+#include "data/write/delete_writer.h"
+#include "iceberg/commit/commit.h"
+#include "iceberg/commit/commit_state.h"
+#include "iceberg/commit/dv_merge.h"
+#include "iceberg/commit/write_options.h"
+#include "iceberg/manifest/avro_field.h"
+#include "iceberg/manifest/manifest_list.h"
+#include "iceberg/manifest/manifest_reader.h"
+#include "iceberg/metadata/snapshot.h"
+#include "iceberg/scan/manifest_cache.h"
+#include "io/file.h"
+#include "io/location.h"
+#include "io/store.h"
+#include "io/uncommitted_files.h"
+#include "table/changes.h"
+#include "table/format.h"
+#include "table/task.h"
 
 /* a vector of the changes, by the data file that it is of */
 typedef struct Rebased

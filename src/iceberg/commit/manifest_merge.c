@@ -8,7 +8,18 @@
  *
  * Iceberg spec, "Manifests"; reference, 2.9.
  */
-#include "iceberg/commit_int.h"
+#include "base/bytes.h"
+#include "base/bytes_map.h"
+#include "compute/transform.h"
+#include "iceberg/commit/cherrypick.h"
+#include "iceberg/commit/commit_state.h"
+#include "iceberg/commit/manifest_filter.h"
+#include "iceberg/commit/manifest_merge.h"
+#include "iceberg/commit/new_manifests.h"
+#include "iceberg/commit/write_options.h"
+#include "iceberg/manifest/manifest_list.h"
+#include "iceberg/manifest/manifest_writer.h"
+#include "table/changes.h"
 
 struct ManifestMerge
 {

@@ -5,7 +5,16 @@
  * They are kept from attempt to attempt and given up when one does not list
  * them: then their file goes, and who wants them again has to write them.
  */
-#include "iceberg/commit_int.h"
+#include "base/bytes.h"
+#include "compute/transform.h"
+#include "iceberg/commit/commit_state.h"
+#include "iceberg/commit/new_manifests.h"
+#include "iceberg/commit/write_options.h"
+#include "iceberg/manifest/manifest_writer.h"
+#include "iceberg/update/metadata_writer.h"
+#include "io/location.h"
+#include "io/uncommitted_files.h"
+#include "table/changes.h"
 
 #include <stdlib.h>
 

@@ -1,7 +1,16 @@
 /*
  * Checking that a snapshot's files exist before a branch or tag is moved to it.
  */
-#include "iceberg/commit_int.h"
+#include <string.h>
+
+#include "base/bytes_map.h"
+#include "compute/transform.h"
+#include "iceberg/commit/snapshot_check.h"
+#include "iceberg/manifest/manifest_entries.h"
+#include "iceberg/manifest/manifest_list.h"
+#include "io/file.h"
+#include "io/store.h"
+#include "table/format.h"
 
 static LakeBytes
 path_key(const char *path)

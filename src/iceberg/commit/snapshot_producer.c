@@ -4,7 +4,28 @@
  *
  * Reference, 5.1, 5.4 and 5.8.
  */
-#include "iceberg/commit_int.h"
+#include "base/bytes.h"
+#include "compute/transform.h"
+#include "iceberg/commit/cherrypick.h"
+#include "iceberg/commit/commit_state.h"
+#include "iceberg/commit/dv_merge.h"
+#include "iceberg/commit/manifest_filter.h"
+#include "iceberg/commit/manifest_merge.h"
+#include "iceberg/commit/new_manifests.h"
+#include "iceberg/commit/snapshot_producer.h"
+#include "iceberg/commit/summary.h"
+#include "iceberg/commit/validate.h"
+#include "iceberg/commit/write_options.h"
+#include "iceberg/manifest/manifest_list.h"
+#include "iceberg/manifest/manifest_list_writer.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/partition_spec.h"
+#include "iceberg/metadata/snapshot.h"
+#include "iceberg/metadata/table_history.h"
+#include "iceberg/update/metadata_writer.h"
+#include "io/location.h"
+#include "table/changes.h"
+#include "table/format.h"
 
 #include <time.h>
 

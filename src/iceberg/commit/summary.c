@@ -7,7 +7,19 @@
  *
  * Iceberg spec, "Optional Snapshot Summary Fields".
  */
-#include "iceberg/commit_int.h"
+#include <string.h>
+
+#include "base/bytes.h"
+#include "base/bytes_map.h"
+#include "compute/transform.h"
+#include "iceberg/commit/commit_state.h"
+#include "iceberg/commit/summary.h"
+#include "iceberg/manifest/avro_field.h"
+#include "iceberg/manifest/manifest_entries.h"
+#include "iceberg/metadata/partition_path.h"
+#include "iceberg/metadata/table_history.h"
+#include "table/changes.h"
+#include "types/value.h"
 
 #include <errno.h>
 #include <stdlib.h>

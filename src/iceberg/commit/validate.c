@@ -13,7 +13,29 @@
  *
  * Reference, 6.2-6.4 and 6.8; decisions, 6.1.
  */
-#include "iceberg/commit_int.h"
+#include <string.h>
+
+#include "base/bytes.h"
+#include "base/bytes_map.h"
+#include "base/json_scan.h"
+#include "compute/predicate.h"
+#include "compute/predicate_bounds.h"
+#include "compute/predicate_project.h"
+#include "compute/transform.h"
+#include "iceberg/commit/commit.h"
+#include "iceberg/commit/commit_state.h"
+#include "iceberg/commit/validate.h"
+#include "iceberg/commit/validate_deletes.h"
+#include "iceberg/manifest/manifest_entries.h"
+#include "iceberg/manifest/manifest_list.h"
+#include "iceberg/manifest/manifest_reader.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/snapshot.h"
+#include "iceberg/metadata/table_history.h"
+#include "iceberg/scan/scan_plan.h"
+#include "table/changes.h"
+#include "table/format.h"
+#include "types/type.h"
 
 #include <stdarg.h>
 #include <stdio.h>

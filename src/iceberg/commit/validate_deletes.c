@@ -8,9 +8,32 @@
  * also conflicts with new deletes that may match its filter, and deletion vectors
  * are never merged.
  */
-#include "iceberg/commit_int.h"
+#include <string.h>
 
+#include "base/bytes.h"
+#include "base/bytes_map.h"
+#include "base/roaring/bitmap.h"
+#include "base/roaring/bitmap_build.h"
+#include "base/roaring/bitmap_int.h"
+#include "base/roaring/bitmap_list.h"
+#include "compute/transform.h"
 #include "data/read/deletes.h"
+#include "data/read/read_options.h"
+#include "iceberg/commit/commit.h"
+#include "iceberg/commit/commit_state.h"
+#include "iceberg/commit/validate.h"
+#include "iceberg/commit/validate_deletes.h"
+#include "iceberg/manifest/avro_field.h"
+#include "iceberg/manifest/manifest_entries.h"
+#include "iceberg/manifest/manifest_list.h"
+#include "iceberg/manifest/manifest_reader.h"
+#include "iceberg/metadata/snapshot.h"
+#include "iceberg/scan/delete_index.h"
+#include "iceberg/scan/manifest_cache.h"
+#include "io/location.h"
+#include "table/changes.h"
+#include "table/format.h"
+#include "table/task.h"
 
 /* a data file that the changes concern */
 typedef struct ConcernedFile

@@ -6,14 +6,29 @@
  *
  * Reference, sections 2.7, 3.7 and 12.
  */
-#include "iceberg/commit_int.h"
-
 #include <ctype.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <strings.h>
+#include <string.h>
 
+#include "base/bytes.h"
 #include "base/hash.h"
+#include "codec/codec.h"
+#include "compute/transform.h"
+#include "iceberg/commit/write_options.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/partition_path.h"
+#include "iceberg/metadata/partition_spec.h"
+#include "iceberg/metadata/properties.h"
+#include "iceberg/metadata/schema_json.h"
+#include "iceberg/update/metadata_writer.h"
+#include "iceberg/update/property_rules.h"
+#include "io/location.h"
+#include "table/changes.h"
+#include "table/format.h"
+#include "types/type.h"
+#include "types/value.h"
 
 #define MAX_INFERRED_COLUMNS	100
 #define DEFAULT_WIDTH			16

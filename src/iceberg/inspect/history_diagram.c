@@ -4,8 +4,12 @@
  * Both are boxes and arrows from a snapshot to what followed it, upwards; refs
  * are round.  They differ in spelling alone, of which there is a table.
  */
-#include "iceberg/commit_int.h"
-#include "iceberg/history_int.h"
+#include <string.h>
+
+#include "base/bytes.h"
+#include "iceberg/inspect/history_diagram.h"
+#include "iceberg/inspect/history_label.h"
+#include "iceberg/inspect/history_tree.h"
 
 /* what stands before and after something */
 typedef struct Brackets

@@ -5,12 +5,15 @@
  * that would end a line, move a cursor or turn the direction of writing are
  * shown by their numbers; long names are cut.
  */
-#include "iceberg/commit_int.h"
-#include "iceberg/history_int.h"
-
 #include <stdio.h>
+#include <string.h>
 
+#include "base/bytes.h"
 #include "base/text.h"
+#include "iceberg/inspect/history_label.h"
+#include "iceberg/inspect/history_tree.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/table_history.h"
 
 /* characters of a name that are shown */
 #define NAME_MAX_SHOWN	40

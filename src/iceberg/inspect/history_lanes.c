@@ -7,10 +7,15 @@
  * lane keeps its column as long as it lives, which makes each line's cost that
  * of the lanes that are open; there is a limit to those.
  */
-#include "iceberg/commit_int.h"
-#include "iceberg/history_int.h"
+#include <string.h>
 
+#include "base/bytes.h"
 #include "base/text.h"
+#include "iceberg/inspect/history_diagram.h"
+#include "iceberg/inspect/history_label.h"
+#include "iceberg/inspect/history_lanes.h"
+#include "iceberg/inspect/history_tree.h"
+#include "table/format.h"
 
 /* snapshots for which none is left are shown beside them, without a line */
 #define MAX_LANES	12

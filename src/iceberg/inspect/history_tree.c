@@ -11,8 +11,13 @@
  * Iceberg spec, "Snapshots" and "Snapshot References"; reference, "Snapshot
  * summary".
  */
-#include "iceberg/commit_int.h"
-#include "iceberg/history_int.h"
+#include <string.h>
+
+#include "iceberg/inspect/history_tree.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/snapshot.h"
+#include "iceberg/metadata/table_history.h"
+#include "table/format.h"
 
 #include <errno.h>
 #include <stdlib.h>

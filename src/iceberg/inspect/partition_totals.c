@@ -5,7 +5,16 @@
  * Memory grows with the partitions, not with the files: manifests are read one
  * after the other, without statistics.
  */
-#include "iceberg/iceberg_int.h"
+#include "base/bytes.h"
+#include "base/bytes_map.h"
+#include "compute/transform.h"
+#include "iceberg/inspect/partition_totals.h"
+#include "iceberg/manifest/manifest_entries.h"
+#include "iceberg/manifest/manifest_list.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/table_history.h"
+#include "io/store.h"
+#include "table/format.h"
 
 typedef struct Totaling
 {

@@ -1,7 +1,14 @@
 /*
  * The one partition type that files of all a table's specs can be shown by.
  */
-#include "iceberg/commit_int.h"
+#include <string.h>
+
+#include "base/bytes.h"
+#include "base/bytes_map.h"
+#include "compute/transform.h"
+#include "iceberg/inspect/partition_type.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "table/format.h"
 
 #include <stdlib.h>
 

@@ -7,7 +7,15 @@
  *
  * Iceberg spec, "Snapshot Retention Policy"; reference, 10.1.
  */
-#include "iceberg/commit_int.h"
+#include <string.h>
+
+#include "base/bytes.h"
+#include "iceberg/commit/write_options.h"
+#include "iceberg/maintenance/expire.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/resolve.h"
+#include "iceberg/metadata/table_history.h"
+#include "table/format.h"
 
 #include <stdlib.h>
 

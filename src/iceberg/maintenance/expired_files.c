@@ -13,7 +13,23 @@
  *
  * Reference, 10.1.
  */
-#include "iceberg/commit_int.h"
+#include <string.h>
+
+#include "avro/avro.h"
+#include "avro/avro_reader.h"
+#include "base/bytes.h"
+#include "base/bytes_map.h"
+#include "base/bytes_pool.h"
+#include "iceberg/maintenance/expired_files.h"
+#include "iceberg/manifest/avro_field.h"
+#include "iceberg/manifest/manifest_entries.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/snapshot.h"
+#include "iceberg/metadata/table_directories.h"
+#include "iceberg/metadata/table_history.h"
+#include "io/location.h"
+#include "io/store.h"
+#include "table/format.h"
 
 #include <stdlib.h>
 

@@ -9,7 +9,17 @@
  *
  * Reference, 10.2.
  */
-#include "iceberg/commit_int.h"
+#include "base/bytes.h"
+#include "base/bytes_map.h"
+#include "compute/transform.h"
+#include "iceberg/maintenance/orphans.h"
+#include "iceberg/maintenance/reachable_files.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/table_directories.h"
+#include "io/file.h"
+#include "io/location.h"
+#include "io/store.h"
+#include "table/format.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -5,9 +5,19 @@
  * have told: a table that has lost files must not stay for that.  Others that
  * cannot be read are errors.
  */
-#include "iceberg/commit_int.h"
+#include <string.h>
 
 #include "base/hash.h"
+#include "compute/transform.h"
+#include "iceberg/maintenance/reachable_files.h"
+#include "iceberg/manifest/manifest_entries.h"
+#include "iceberg/manifest/manifest_list.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/snapshot.h"
+#include "iceberg/metadata/table_history.h"
+#include "io/file.h"
+#include "io/store.h"
+#include "table/format.h"
 
 /*
  * What tells a location from others: a million files are named by many manifests

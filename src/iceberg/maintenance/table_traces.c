@@ -1,13 +1,19 @@
 /*
  * Finding metadata files and table roots by listing and reading a store.
  */
-#include "iceberg/maintenance/table_traces.h"
-
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "iceberg/iceberg_int.h"
+#include "base/bytes_map.h"
+#include "iceberg/maintenance/table_traces.h"
+#include "iceberg/metadata/metadata.h"
+#include "iceberg/metadata/table_directories.h"
+#include "iceberg/metadata/table_history.h"
+#include "io/file.h"
+#include "io/location.h"
+#include "io/store.h"
+#include "table/format.h"
 
 /* all known writers put the UUID and the time near the start of the file */
 #define HEAD_BYTES		4096

@@ -5,7 +5,8 @@
 #ifndef LAKE_TABLE_TRACES_H
 #define LAKE_TABLE_TRACES_H
 
-#include "table/table.h"
+#include "io/store.h"
+#include "table/format.h"
 
 /* a table metadata file found by listing a directory */
 typedef struct MetadataFile

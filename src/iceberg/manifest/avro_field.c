@@ -1,7 +1,13 @@
 /*
  * Fields of manifest lists and manifests as checked C values.
  */
-#include "iceberg/commit_int.h"
+#include <string.h>
+
+#include "avro/avro.h"
+#include "avro/avro_reader.h"
+#include "iceberg/manifest/avro_field.h"
+#include "io/file.h"
+#include "io/store.h"
 
 /*
  * The standard field names (Iceberg spec, "Manifests" and "Manifest Lists").

@@ -7,7 +7,19 @@
  *
  * Iceberg spec, "Manifest Lists".
  */
-#include "iceberg/iceberg_int.h"
+#include <string.h>
+
+#include "avro/avro.h"
+#include "avro/avro_reader.h"
+#include "base/bytes.h"
+#include "iceberg/manifest/avro_field.h"
+#include "iceberg/manifest/manifest_list.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/properties.h"
+#include "io/file.h"
+#include "io/store.h"
+#include "table/format.h"
+#include "types/type.h"
 
 #include <stdio.h>
 

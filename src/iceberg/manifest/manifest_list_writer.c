@@ -8,7 +8,22 @@
  *
  * Iceberg spec, "Manifest Lists", "First Row ID Assignment".
  */
-#include "iceberg/commit_int.h"
+#include <string.h>
+
+#include "avro/avro.h"
+#include "avro/avro_reader.h"
+#include "avro/avro_writer.h"
+#include "base/bytes.h"
+#include "codec/codec.h"
+#include "iceberg/manifest/avro_field.h"
+#include "iceberg/manifest/manifest_entries.h"
+#include "iceberg/manifest/manifest_list.h"
+#include "iceberg/manifest/manifest_list_writer.h"
+#include "iceberg/manifest/manifest_schema.h"
+#include "iceberg/manifest/manifest_spec.h"
+#include "io/file.h"
+#include "io/store.h"
+#include "io/uncommitted_files.h"
 
 typedef enum ListColumn
 {

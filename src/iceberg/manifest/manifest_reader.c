@@ -8,11 +8,24 @@
  * Iceberg spec, "Manifests", "Sequence Number Inheritance", "First Row ID
  * Inheritance".
  */
-#include "iceberg/commit_int.h"
-
 #include <math.h>
 
+#include "avro/avro.h"
+#include "avro/avro_reader.h"
+#include "base/bytes.h"
 #include "base/text.h"
+#include "compute/predicate_bounds.h"
+#include "compute/transform.h"
+#include "iceberg/manifest/avro_field.h"
+#include "iceberg/manifest/manifest_entries.h"
+#include "iceberg/manifest/manifest_list.h"
+#include "iceberg/manifest/manifest_reader.h"
+#include "iceberg/manifest/manifest_spec.h"
+#include "iceberg/manifest/partition_tuple.h"
+#include "io/store.h"
+#include "table/format.h"
+#include "types/type.h"
+#include "types/value.h"
 
 typedef enum EntryField
 {

@@ -9,11 +9,15 @@
  *
  * Iceberg spec, appendix A, "Avro".
  */
-#include "iceberg/commit_int.h"
+#include <string.h>
 
+#include "base/bytes.h"
 #include "base/decimal.h"
 #include "base/json.h"
+#include "compute/transform.h"
+#include "iceberg/manifest/manifest_schema.h"
 #include "types/field_names.h"
+#include "types/type.h"
 
 static void
 append_field(LakeBuffer *schema, const char *name, const char *safe_name,

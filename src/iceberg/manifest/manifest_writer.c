@@ -7,9 +7,26 @@
  *
  * Iceberg spec, "Manifests", "Sequence Number Inheritance".
  */
-#include "iceberg/commit_int.h"
+#include <string.h>
 
-#include "base/json.h"
+#include "avro/avro_writer.h"
+#include "base/bytes.h"
+#include "codec/codec.h"
+#include "compute/transform.h"
+#include "iceberg/manifest/manifest_entries.h"
+#include "iceberg/manifest/manifest_list.h"
+#include "iceberg/manifest/manifest_schema.h"
+#include "iceberg/manifest/manifest_writer.h"
+#include "iceberg/manifest/partition_summary.h"
+#include "iceberg/manifest/partition_tuple.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/partition_spec.h"
+#include "iceberg/metadata/schema_json.h"
+#include "io/store.h"
+#include "io/uncommitted_files.h"
+#include "table/changes.h"
+#include "types/type.h"
+#include "types/value.h"
 
 /* Avro's deprecated block size, which v1 requires */
 #define BLOCK_SIZE_IN_BYTES (64 * 1024 * 1024)

@@ -4,7 +4,12 @@
  *
  * Iceberg spec, "Manifest Lists", field_summary.
  */
-#include "iceberg/commit_int.h"
+#include "base/bytes.h"
+#include "compute/transform.h"
+#include "iceberg/manifest/manifest_list.h"
+#include "iceberg/manifest/partition_summary.h"
+#include "types/type.h"
+#include "types/value.h"
 
 #include <math.h>
 

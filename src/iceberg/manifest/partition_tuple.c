@@ -5,12 +5,19 @@
  * A tuple keeps the type that its column had when the manifest was written:
  * what was promoted since must still be the same value, and the same key.
  */
-#include "iceberg/commit_int.h"
-
 #include <math.h>
+#include <string.h>
 
+#include "avro/avro.h"
+#include "avro/avro_writer.h"
+#include "base/bytes.h"
 #include "base/decimal.h"
 #include "base/text.h"
+#include "compute/transform.h"
+#include "iceberg/manifest/manifest_schema.h"
+#include "iceberg/manifest/partition_tuple.h"
+#include "types/type.h"
+#include "types/value.h"
 
 /* all NaNs are one value, but -0.0 is another than 0.0, as in Java's order */
 static uint64_t

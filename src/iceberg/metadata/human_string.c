@@ -5,16 +5,19 @@
  * Numbers follow Java's own toString, whose forms nobody else has: "1.0E10" of
  * a double, "1E-8" of a decimal, no seconds in a time that has none.
  */
-#include "iceberg/commit_int.h"
-
 #include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/bits.h"
 #include "base/decimal.h"
 #include "base/text.h"
+#include "compute/transform.h"
+#include "iceberg/metadata/human_string.h"
+#include "types/type.h"
+#include "types/value.h"
 
 #define MICROS_A_SECOND	INT64_C(1000000)
 #define SECONDS_A_DAY	86400

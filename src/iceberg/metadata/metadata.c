@@ -7,12 +7,25 @@
  *
  * Iceberg spec, "Table Metadata".
  */
-#include "iceberg/commit_int.h"
-
 #include <stdlib.h>
+#include <string.h>
 
+#include "base/bytes.h"
 #include "base/json.h"
+#include "base/json_scan.h"
 #include "codec/codec.h"
+#include "compute/transform.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/metadata.h"
+#include "iceberg/metadata/partition_spec.h"
+#include "iceberg/metadata/properties.h"
+#include "iceberg/metadata/snapshot.h"
+#include "iceberg/scan/scan_plan.h"
+#include "io/file.h"
+#include "io/store.h"
+#include "table/format.h"
+#include "table/name_mapping.h"
+#include "types/type.h"
 
 #define NEWEST_FORMAT_VERSION 3
 

@@ -4,7 +4,13 @@
  *
  * A convention of layout alone: nothing is ever read from such a path.
  */
-#include "iceberg/commit_int.h"
+#include <string.h>
+
+#include "base/bytes.h"
+#include "compute/transform.h"
+#include "iceberg/metadata/human_string.h"
+#include "iceberg/metadata/partition_path.h"
+#include "types/value.h"
 
 /* as Java's URLEncoder: what forms are submitted in */
 static void

@@ -4,9 +4,13 @@
  * Binding is lenient: a spec outlives the columns it was made of, and a
  * transform that we do not know still partitions (it only cannot prune).
  */
-#include "iceberg/iceberg_int.h"
-
+#include "base/bytes.h"
 #include "base/json.h"
+#include "compute/transform.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/partition_spec.h"
+#include "table/format.h"
+#include "types/type.h"
 
 /* v1 wrote specs without ids, which count from here by position */
 #define FIRST_FIELD_ID 1000

@@ -7,11 +7,15 @@
  * json-c would cut a key at its NUL and so make another property of it; so the
  * scanner walks over the members.
  */
-#include "iceberg/commit_int.h"
-
 #include <strings.h>
+#include <string.h>
 
+#include "base/bytes_map.h"
 #include "base/json.h"
+#include "base/json_scan.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/properties.h"
+#include "table/format.h"
 
 /* the bytes of a string, in arena; raw: what stands between its quotes */
 static LakeBytes

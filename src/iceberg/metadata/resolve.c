@@ -8,8 +8,14 @@
  * Iceberg spec, "Snapshot References" and "Point in Time Reads"; reference,
  * "Time travel and ref resolution".
  */
-#include "iceberg/iceberg_int.h"
+#include <string.h>
 
+#include "base/bytes.h"
+#include "iceberg/metadata/resolve.h"
+#include "iceberg/metadata/snapshot.h"
+#include "iceberg/metadata/table_history.h"
+#include "table/format.h"
+#include "types/type.h"
 #include "types/value.h"
 
 /* an unknown ref's hint has all names if they are that few, else a similar one */

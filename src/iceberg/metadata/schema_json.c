@@ -2,9 +2,10 @@
  * Serialization of types and schemas to JSON (Iceberg spec, Appendix C).
  * Spelling and member order follow Iceberg's Java library.
  */
-#include "types/type.h"
-
+#include "base/bytes.h"
 #include "base/json.h"
+#include "iceberg/metadata/schema_json.h"
+#include "types/type.h"
 
 static void
 append_field(LakeBuffer *out, const LakeField *field)

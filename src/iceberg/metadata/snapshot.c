@@ -4,12 +4,17 @@
  * A table keeps thousands of them and a query needs one: the others are only
  * walked over.
  */
-#include "iceberg/commit_int.h"
-
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 
+#include "base/bytes.h"
 #include "base/json.h"
+#include "base/json_scan.h"
+#include "iceberg/manifest/manifest_list.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/snapshot.h"
+#include "table/format.h"
 
 static bool
 key_is(LakeBytes key, const char *name)

@@ -4,7 +4,13 @@
  * Files elsewhere were added to the table where they were, and others may have
  * them, too: nobody removes them for this table's sake.
  */
-#include "iceberg/commit_int.h"
+#include <string.h>
+
+#include "iceberg/metadata/properties.h"
+#include "iceberg/metadata/table_directories.h"
+#include "iceberg/update/metadata_writer.h"
+#include "io/location.h"
+#include "table/format.h"
 
 /* they say where a table's files go; old names count as well */
 static const char *const path_properties[] = {

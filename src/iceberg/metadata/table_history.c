@@ -8,11 +8,16 @@
  *
  * Iceberg spec, "Table Metadata Fields" and "Snapshots".
  */
-#include "iceberg/commit_int.h"
-
 #include <stdlib.h>
+#include <string.h>
 
+#include "base/bytes.h"
 #include "base/json.h"
+#include "base/json_scan.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/snapshot.h"
+#include "iceberg/metadata/table_history.h"
+#include "table/format.h"
 
 struct IcebergSnapshotWalk
 {

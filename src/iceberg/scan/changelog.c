@@ -10,7 +10,19 @@
  * A file that stays may lose rows to new delete files, which can be any file of
  * their partition: only then are all manifests planned.
  */
-#include "iceberg/commit_int.h"
+#include <string.h>
+
+#include "base/bytes.h"
+#include "base/bytes_map.h"
+#include "compute/predicate.h"
+#include "iceberg/manifest/manifest_list.h"
+#include "iceberg/metadata/table_history.h"
+#include "iceberg/scan/changelog.h"
+#include "iceberg/scan/scan_plan.h"
+#include "io/location.h"
+#include "io/store.h"
+#include "table/format.h"
+#include "table/task.h"
 
 #include <stdlib.h>
 

@@ -4,9 +4,20 @@
  * Manifests are read as for planning, but none is passed over.  What is found
  * is kept beside the manifest list, which is what it depends on.
  */
-#include "iceberg/commit_int.h"
-
 #include "base/cache.h"
+#include "compute/predicate_bounds.h"
+#include "compute/transform.h"
+#include "iceberg/manifest/manifest_list.h"
+#include "iceberg/manifest/manifest_reader.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/scan/column_bounds.h"
+#include "iceberg/scan/manifest_cache.h"
+#include "iceberg/scan/packed_bounds.h"
+#include "io/file.h"
+#include "io/store.h"
+#include "table/column_summary.h"
+#include "table/format.h"
+#include "types/type.h"
 
 /* one column's estimate; they are never changed */
 typedef struct KnownEstimate KnownEstimate;

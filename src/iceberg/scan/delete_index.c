@@ -12,7 +12,18 @@
  * deleted rows back.  For the same reason whatever contradicts itself is an
  * error here, not a delete less.
  */
-#include "iceberg/commit_int.h"
+#include <string.h>
+
+#include "base/bytes.h"
+#include "base/bytes_map.h"
+#include "compute/transform.h"
+#include "iceberg/manifest/avro_field.h"
+#include "iceberg/manifest/manifest_entries.h"
+#include "iceberg/manifest/manifest_reader.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/scan/delete_index.h"
+#include "io/location.h"
+#include "table/task.h"
 
 #include <stdlib.h>
 

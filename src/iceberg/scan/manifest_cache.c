@@ -11,9 +11,27 @@
  * Bounds of a column are read when a predicate asks for the column first, and
  * added to the contents.
  */
-#include "iceberg/commit_int.h"
+#include <string.h>
 
+#include "avro/avro.h"
+#include "base/bytes.h"
+#include "base/bytes_map.h"
+#include "base/bytes_pool.h"
 #include "base/cache.h"
+#include "compute/predicate_bounds.h"
+#include "compute/transform.h"
+#include "iceberg/manifest/avro_field.h"
+#include "iceberg/manifest/manifest_entries.h"
+#include "iceberg/manifest/manifest_list.h"
+#include "iceberg/manifest/manifest_reader.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/partition_spec.h"
+#include "iceberg/scan/manifest_cache.h"
+#include "iceberg/scan/packed_bounds.h"
+#include "io/file.h"
+#include "io/store.h"
+#include "table/format.h"
+#include "types/type.h"
 
 static const char what[] = "manifest";
 

@@ -10,7 +10,15 @@
  * kept instead of the counts; that also makes them safe to merge, where sums
  * could overflow, or hide that one file's counts contradict each other.
  */
-#include "iceberg/commit_int.h"
+#include <string.h>
+
+#include "base/bytes.h"
+#include "base/bytes_pool.h"
+#include "compute/predicate.h"
+#include "compute/predicate_bounds.h"
+#include "iceberg/scan/packed_bounds.h"
+#include "types/type.h"
+#include "types/value.h"
 
 #include <stddef.h>
 

@@ -8,7 +8,33 @@
  *
  * Iceberg spec, "Scan Planning".
  */
-#include "iceberg/commit_int.h"
+#include <string.h>
+
+#include "base/bytes.h"
+#include "base/bytes_map.h"
+#include "compute/predicate.h"
+#include "compute/predicate_bounds.h"
+#include "compute/predicate_project.h"
+#include "compute/transform.h"
+#include "iceberg/commit/commit.h"
+#include "iceberg/commit/write_options.h"
+#include "iceberg/manifest/manifest_list.h"
+#include "iceberg/manifest/manifest_reader.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/metadata.h"
+#include "iceberg/metadata/partition_spec.h"
+#include "iceberg/metadata/resolve.h"
+#include "iceberg/scan/column_bounds.h"
+#include "iceberg/scan/delete_index.h"
+#include "iceberg/scan/manifest_cache.h"
+#include "iceberg/scan/packed_bounds.h"
+#include "iceberg/scan/scan_plan.h"
+#include "iceberg/update/table_creation.h"
+#include "io/store.h"
+#include "table/format.h"
+#include "table/task.h"
+#include "types/type.h"
+#include "types/value.h"
 
 /* a spec and the predicate's projection on it */
 typedef struct Projection

@@ -3,11 +3,20 @@
  *
  * Iceberg spec, "Partitioning" and "Sorting".
  */
-#include "iceberg/commit_int.h"
-
 #include <string.h>
 
 #include "base/json.h"
+#include "base/json_scan.h"
+#include "compute/transform.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/metadata.h"
+#include "iceberg/metadata/partition_spec.h"
+#include "iceberg/metadata/properties.h"
+#include "iceberg/update/creation_match.h"
+#include "iceberg/update/field_term.h"
+#include "io/file.h"
+#include "io/store.h"
+#include "table/format.h"
 
 static bool
 has_partitioning(LakeArena *arena, const LakeTable *table, const char *text)

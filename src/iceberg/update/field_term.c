@@ -7,7 +7,10 @@
  * names can be written as in the DDL around them; a quoted one is taken as it
  * is, "" for a quote.
  */
-#include "iceberg/commit_int.h"
+#include "base/bytes.h"
+#include "compute/transform.h"
+#include "iceberg/update/field_term.h"
+#include "types/type.h"
 
 #include <string.h>
 #include <strings.h>

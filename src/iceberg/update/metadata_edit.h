@@ -5,9 +5,8 @@
 #ifndef LAKE_METADATA_EDIT_H
 #define LAKE_METADATA_EDIT_H
 
-#include "iceberg/commit_int.h"
-
-#include "base/json.h"
+#include "base/bytes.h"
+#include "iceberg/update/metadata_writer.h"
 
 /* members that an update may rewrite */
 typedef enum EditKey
@@ -47,8 +46,6 @@ typedef struct MetadataEditor
 	LakeBuffer	kept;
 } MetadataEditor;
 
-/* ---- metadata_writer.c ---- */
-
 /* the member's new text, empty; with that it is edited */
 extern LakeBuffer *edit_begin(MetadataEditor *editor, EditKey key);
 
@@ -67,25 +64,5 @@ extern bool edit_is_key(MetadataEditor *editor, LakeBytes raw,
 /* the value of a property after the update, or NULL */
 extern const char *edit_property_after(MetadataEditor *editor,
 									   const char *key);
-
-/* ---- metadata_snapshots.c ---- */
-
-/* adds snapshots, and removes others with their statistics */
-extern void edit_snapshots(MetadataEditor *editor);
-
-/* is the snapshot one that goes? */
-extern bool edit_removes_snapshot(const MetadataEditor *editor, int64_t id);
-
-/* when snapshots go: is it one of those that are left? */
-extern bool edit_keeps_snapshot(const MetadataEditor *editor, int64_t id);
-
-/* ---- metadata_refs.c: after the snapshots, in this order ---- */
-
-extern void edit_refs(MetadataEditor *editor);
-extern void edit_snapshot_log(MetadataEditor *editor);
-
-/* base_location NULL: the base is no version that readers have seen */
-extern void edit_metadata_log(MetadataEditor *editor,
-							  const char *base_location);
 
 #endif							/* LAKE_METADATA_EDIT_H */

@@ -7,7 +7,16 @@
  *
  * Iceberg spec, "Snapshot References"; reference, 1.4 and 7.4.
  */
+#include <string.h>
+
+#include "base/bytes.h"
+#include "base/json.h"
+#include "base/json_scan.h"
+#include "iceberg/metadata/snapshot.h"
 #include "iceberg/update/metadata_edit.h"
+#include "iceberg/update/metadata_refs.h"
+#include "iceberg/update/metadata_snapshots.h"
+#include "iceberg/update/metadata_writer.h"
 
 #include <stdlib.h>
 

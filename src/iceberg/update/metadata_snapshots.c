@@ -7,7 +7,13 @@
  *
  * Iceberg spec, "Snapshots", "Table Statistics"; reference, 1.4 and 10.1.
  */
+#include "base/bytes.h"
+#include "base/json.h"
+#include "base/json_scan.h"
+#include "iceberg/metadata/snapshot.h"
 #include "iceberg/update/metadata_edit.h"
+#include "iceberg/update/metadata_snapshots.h"
+#include "iceberg/update/metadata_writer.h"
 
 /* ---- those that come ---- */
 

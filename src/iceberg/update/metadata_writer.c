@@ -7,14 +7,25 @@
  *
  * Iceberg spec, "Table Metadata Fields"; reference, 1.4 and 1.5.
  */
-#include "iceberg/update/metadata_edit.h"
-
 #include <ctype.h>
 #include <stdlib.h>
 #include <strings.h>
+#include <string.h>
 
+#include "base/bytes.h"
+#include "base/json.h"
+#include "base/json_scan.h"
 #include "base/random.h"
 #include "codec/codec.h"
+#include "iceberg/metadata/properties.h"
+#include "iceberg/update/metadata_edit.h"
+#include "iceberg/update/metadata_refs.h"
+#include "iceberg/update/metadata_snapshots.h"
+#include "iceberg/update/metadata_writer.h"
+#include "io/location.h"
+#include "io/store.h"
+#include "io/uncommitted_files.h"
+#include "table/format.h"
 
 static const char *const edit_keys[EDIT_COUNT] = {
 	[EDIT_LAST_UPDATED_MS] = "last-updated-ms",

@@ -5,7 +5,17 @@
  * A property that another engine has stored is checked only if a write could not
  * do without it.  doc/table-properties.md documents the same list.
  */
-#include "iceberg/commit_int.h"
+#include <string.h>
+
+#include "codec/codec.h"
+#include "iceberg/metadata/properties.h"
+#include "iceberg/update/property_rules.h"
+#include "io/store.h"
+#include "io/uncommitted_files.h"
+#include "table/changes.h"
+#include "table/format.h"
+#include "table/name_mapping.h"
+#include "types/type.h"
 
 #include <ctype.h>
 #include <errno.h>

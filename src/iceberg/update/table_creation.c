@@ -6,12 +6,23 @@
  *
  * Iceberg spec, "Table Metadata Fields"; reference, 1.4, 3.1 and 4.2.
  */
-#include "iceberg/commit_int.h"
-
 #include <string.h>
 
+#include "base/bytes.h"
+#include "base/bytes_map.h"
 #include "base/json.h"
 #include "base/random.h"
+#include "compute/transform.h"
+#include "iceberg/commit/snapshot_producer.h"
+#include "iceberg/metadata/partition_spec.h"
+#include "iceberg/metadata/schema_json.h"
+#include "iceberg/update/field_term.h"
+#include "iceberg/update/metadata_writer.h"
+#include "iceberg/update/table_creation.h"
+#include "io/location.h"
+#include "io/store.h"
+#include "table/format.h"
+#include "types/type.h"
 
 #define FIRST_PARTITION_ID	1000
 

@@ -9,8 +9,6 @@
  *
  * The kernel's path of a descriptor comes from /proc/self/fd.
  */
-#include "io/io_int.h"
-
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -24,6 +22,11 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "io/local/local_publish.h"
+#include "io/local/local_read.h"
+#include "io/local/local_write.h"
+#include "io/location.h"
+#include "io/store.h"
 
 /* bytes between two looks at interrupts */
 #define READ_PIECE		((size_t) 8 << 20)

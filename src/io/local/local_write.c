@@ -12,8 +12,6 @@
  * and directories get the permissions that their directory gives: other
  * engines' users read what the server writes, or do not, as its owner set up.
  */
-#include "io/io_int.h"
-
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -25,6 +23,11 @@
 #include <unistd.h>
 
 #include "base/bytes.h"
+#include "io/local/local_publish.h"
+#include "io/local/local_read.h"
+#include "io/local/local_write.h"
+#include "io/location.h"
+#include "io/store.h"
 
 /* small writes are put together up to this size, a file */
 #define WRITE_BUFFER	((size_t) 32 << 10)

@@ -5,6 +5,11 @@
  * Parquet format: Encodings.md.
  */
 #include "parquet/encoding/encoding.h"
+#include "parquet/encoding/encoding_delta.h"
+#include "parquet/encoding/encoding_plain.h"
+#include "parquet/encoding/encoding_split.h"
+#include "parquet/encoding/value_decoder.h"
+#include "parquet/format/parquet.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -10,7 +10,12 @@
  * Parquet format: Encodings.md, "Delta Encoding", "Delta-length byte array",
  * "Delta Strings".
  */
+#include "base/bytes.h"
 #include "parquet/encoding/encoding.h"
+#include "parquet/encoding/encoding_delta.h"
+#include "parquet/encoding/unpack.h"
+#include "parquet/encoding/value_decoder.h"
+#include "parquet/format/parquet.h"
 
 #include <string.h>
 

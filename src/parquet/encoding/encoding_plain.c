@@ -6,11 +6,15 @@
  *
  * Parquet format: Encodings.md, "Plain" and "Run Length Encoding".
  */
-#include "parquet/encoding/encoding.h"
-
 #include <string.h>
 
 #include "base/bits.h"
+#include "base/bytes.h"
+#include "parquet/encoding/encoding.h"
+#include "parquet/encoding/encoding_plain.h"
+#include "parquet/encoding/hybrid.h"
+#include "parquet/encoding/unpack.h"
+#include "parquet/encoding/value_decoder.h"
 
 static void
 init_cursor(ValueDecoder *decoder, LakeBytes data)

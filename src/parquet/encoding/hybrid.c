@@ -8,11 +8,13 @@
  *
  * Parquet format: Encodings.md, "Run Length Encoding / Bit-Packing Hybrid".
  */
-#include "parquet/encoding/encoding.h"
-
 #include <string.h>
 
 #include "base/bits.h"
+#include "base/bytes.h"
+#include "parquet/encoding/encoding.h"
+#include "parquet/encoding/hybrid.h"
+#include "parquet/encoding/unpack.h"
 
 void
 hybrid_init(HybridDecoder *decoder, LakeBytes data, int width)

@@ -8,7 +8,8 @@
  *
  * See "Run Length Encoding / Bit-Packing Hybrid" in Encodings.md.
  */
-#include "parquet/write/writer_state.h"
+#include "base/bytes.h"
+#include "parquet/encoding/hybrid_writer.h"
 
 #include <string.h>
 

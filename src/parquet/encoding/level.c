@@ -8,11 +8,13 @@
  * Parquet format: Encodings.md, "Run Length Encoding" and "Bit-packed
  * (Deprecated)".
  */
-#include "parquet/encoding/encoding.h"
-
 #include <string.h>
 
 #include "base/bits.h"
+#include "base/bytes.h"
+#include "parquet/encoding/encoding.h"
+#include "parquet/encoding/hybrid.h"
+#include "parquet/encoding/level.h"
 
 /* levels unpacked at a time */
 #define CHUNK 256

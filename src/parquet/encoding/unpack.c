@@ -7,11 +7,10 @@
  * PARQUET_PAGE_SLACK.  On x86-64, an AVX2 kernel that is about twice as fast
  * as the portable ones is selected at run time if the CPU supports it.
  */
-#include "parquet/encoding/encoding.h"
-
 #include <string.h>
 
 #include "base/bits.h"
+#include "parquet/encoding/unpack.h"
 
 #if defined(__x86_64__) && !defined(LAKE_PORTABLE_KERNELS)
 #include <immintrin.h>

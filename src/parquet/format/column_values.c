@@ -5,11 +5,12 @@
  *
  * Parquet format: LogicalTypes.md, "DECIMAL" and "FLOAT16".
  */
-#include "parquet/parquet_int.h"
-
 #include <string.h>
 
 #include "base/decimal.h"
+#include "parquet/format/column_values.h"
+#include "parquet/format/parquet.h"
+#include "types/vector.h"
 
 bool
 values_need_conversion(const ParquetField *field)

@@ -5,7 +5,10 @@
  *
  * Parquet format: parquet.thrift, SchemaElement; LogicalTypes.md.
  */
-#include "parquet/parquet_int.h"
+#include "base/bytes.h"
+#include "parquet/format/parquet.h"
+#include "parquet/format/parquet_element.h"
+#include "parquet/format/thrift.h"
 
 /* Equivalent logical types, indexed by ConvertedType value */
 static const struct

@@ -10,12 +10,17 @@
  *
  * Parquet format: parquet.thrift, Statistics and ColumnOrder.
  */
-#include "parquet/parquet_int.h"
-
 #include <math.h>
 #include <string.h>
 
+#include "base/bytes.h"
 #include "base/decimal.h"
+#include "parquet/format/column_values.h"
+#include "parquet/format/file_metadata.h"
+#include "parquet/format/parquet.h"
+#include "parquet/format/parquet_stats.h"
+#include "parquet/format/thrift.h"
+#include "types/vector.h"
 
 typedef struct RawStatistics
 {

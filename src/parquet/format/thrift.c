@@ -7,9 +7,9 @@
  * return a status instead of throwing.  This lets callers fetch more bytes
  * for an incomplete page header, or ignore a malformed index.
  */
-#include "parquet/parquet_int.h"
-
 #include "base/bits.h"
+#include "base/bytes.h"
+#include "parquet/format/thrift.h"
 
 /* Recursion limit for skipping, well above the depth of Parquet's structs */
 #define MAX_SKIP_DEPTH	32

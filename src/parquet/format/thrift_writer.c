@@ -2,7 +2,10 @@
  * Encoder for the Thrift compact protocol, in which Parquet stores metadata.
  * Maps, sets and doubles are omitted because no structure we write uses them.
  */
-#include "parquet/write/writer_state.h"
+#include "base/bytes.h"
+#include "parquet/encoding/hybrid_writer.h"
+#include "parquet/format/thrift.h"
+#include "parquet/format/thrift_writer.h"
 
 #include <string.h>
 

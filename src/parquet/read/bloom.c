@@ -8,11 +8,17 @@
  *
  * Parquet format: BloomFilter.md; parquet.thrift, BloomFilterHeader.
  */
-#include "parquet/parquet_int.h"
-
 #include <string.h>
 
+#include "base/bytes.h"
 #include "base/hash.h"
+#include "io/file.h"
+#include "parquet/encoding/encoding.h"
+#include "parquet/format/file_metadata.h"
+#include "parquet/format/parquet.h"
+#include "parquet/format/thrift.h"
+#include "parquet/read/bloom.h"
+#include "parquet/read/footer.h"
 
 #define BLOCK_WORDS			8
 #define BLOCK_BYTES			(BLOCK_WORDS * sizeof(uint32_t))

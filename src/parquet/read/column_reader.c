@@ -7,7 +7,21 @@
  * that is never read again costs nothing.  Byte array values point into their
  * pages, which are therefore retained until the next read.
  */
-#include "parquet/parquet_int.h"
+#include "base/bytes.h"
+#include "codec/codec.h"
+#include "parquet/encoding/encoding.h"
+#include "parquet/encoding/encoding_dict.h"
+#include "parquet/encoding/encoding_plain.h"
+#include "parquet/encoding/level.h"
+#include "parquet/encoding/value_decoder.h"
+#include "parquet/format/column_values.h"
+#include "parquet/format/file_metadata.h"
+#include "parquet/format/parquet.h"
+#include "parquet/read/column_reader.h"
+#include "parquet/read/footer.h"
+#include "parquet/read/page.h"
+#include "parquet/read/page_index.h"
+#include "types/vector.h"
 
 #include <string.h>
 

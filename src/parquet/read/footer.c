@@ -8,13 +8,20 @@
  *
  * Parquet format: README.md, "File format"; parquet.thrift.
  */
-#include "parquet/parquet_int.h"
-
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/bits.h"
+#include "base/bytes.h"
 #include "base/decimal.h"
+#include "io/file.h"
+#include "io/store.h"
+#include "parquet/encoding/encoding.h"
+#include "parquet/format/file_metadata.h"
+#include "parquet/format/parquet.h"
+#include "parquet/format/parquet_schema.h"
+#include "parquet/format/thrift.h"
+#include "parquet/read/footer.h"
 
 #define TAIL_BYTES			8	/* length and magic */
 #define FIRST_READ			((size_t) 64 << 10)

@@ -9,7 +9,13 @@
  *
  * Parquet format: README.md, "Nested Encoding".
  */
-#include "parquet/parquet_int.h"
+#include "parquet/encoding/level.h"
+#include "parquet/format/column_values.h"
+#include "parquet/format/file_metadata.h"
+#include "parquet/format/parquet.h"
+#include "parquet/read/column_reader.h"
+#include "parquet/read/nested_reader.h"
+#include "types/vector.h"
 
 #include <string.h>
 

@@ -9,11 +9,18 @@
  *
  * Parquet format: README.md, "Data Pages"; parquet.thrift, PageHeader.
  */
-#include "parquet/parquet_int.h"
-
 #include <string.h>
 
+#include "base/bytes.h"
 #include "base/hash.h"
+#include "codec/codec.h"
+#include "io/file.h"
+#include "io/store.h"
+#include "parquet/encoding/encoding.h"
+#include "parquet/format/file_metadata.h"
+#include "parquet/format/parquet.h"
+#include "parquet/format/thrift.h"
+#include "parquet/read/page.h"
 
 #define WINDOW_BYTES		((size_t) 1 << 20)
 #define FIRST_HEADER_BYTES	((size_t) 256)

@@ -9,7 +9,14 @@
  *
  * Parquet format: PageIndex.md; parquet.thrift, ColumnIndex and OffsetIndex.
  */
-#include "parquet/parquet_int.h"
+#include "base/bytes.h"
+#include "parquet/format/file_metadata.h"
+#include "parquet/format/parquet.h"
+#include "parquet/format/parquet_stats.h"
+#include "parquet/format/thrift.h"
+#include "parquet/read/footer.h"
+#include "parquet/read/page_index.h"
+#include "types/vector.h"
 
 #include <string.h>
 

@@ -4,7 +4,14 @@
  * field is read directly from its leaf; a nested field is assembled from the
  * levels and values of all its leaves.
  */
-#include "parquet/parquet_int.h"
+#include "codec/codec.h"
+#include "parquet/format/file_metadata.h"
+#include "parquet/format/parquet.h"
+#include "parquet/read/column_reader.h"
+#include "parquet/read/nested_reader.h"
+#include "parquet/read/page.h"
+#include "parquet/read/parquet_reader.h"
+#include "types/vector.h"
 
 #include <string.h>
 

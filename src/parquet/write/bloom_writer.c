@@ -8,12 +8,14 @@
  *
  * See BloomFilter.md, and BloomFilterHeader in parquet.thrift.
  */
-#include "parquet/write/writer_state.h"
-
 #include <string.h>
 
 #include "base/bits.h"
+#include "base/bytes.h"
 #include "base/hash.h"
+#include "parquet/format/thrift_writer.h"
+#include "parquet/read/bloom.h"
+#include "parquet/write/bloom_writer.h"
 
 #define BLOCK_WORDS			8
 #define BLOCK_BYTES			(BLOCK_WORDS * sizeof(uint32_t))

@@ -9,14 +9,19 @@
  *
  * See Statistics and ColumnOrder in parquet.thrift.
  */
-#include "parquet/write/writer_state.h"
-
 #include <math.h>
 #include <string.h>
 
 #include "base/bits.h"
+#include "base/bytes.h"
 #include "base/decimal.h"
 #include "base/text.h"
+#include "parquet/encoding/encoding.h"
+#include "parquet/format/parquet.h"
+#include "parquet/format/parquet_stats.h"
+#include "parquet/write/bounds_writer.h"
+#include "parquet/write/value_writer.h"
+#include "types/vector.h"
 
 void
 bounds_init(Bounds *bounds, LakeArena *arena)

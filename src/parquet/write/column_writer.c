@@ -11,7 +11,18 @@
  *
  * See "Data Pages" in the Parquet format's README.md, and Encodings.md.
  */
+#include "base/bytes.h"
+#include "parquet/format/parquet.h"
+#include "parquet/write/bloom_writer.h"
+#include "parquet/write/bounds_writer.h"
+#include "parquet/write/column_writer.h"
+#include "parquet/write/dictionary_writer.h"
+#include "parquet/write/file_layout.h"
+#include "parquet/write/page_writer.h"
+#include "parquet/write/value_writer.h"
+#include "parquet/write/writer_options.h"
 #include "parquet/write/writer_state.h"
+#include "types/vector.h"
 
 #include <string.h>
 

@@ -9,11 +9,14 @@
  * A probe longer than MAX_STEPS is treated like a full dictionary, so that
  * colliding values cannot make writing take quadratic time.
  */
-#include "parquet/write/writer_state.h"
-
 #include <string.h>
 
 #include "base/bits.h"
+#include "base/bytes.h"
+#include "parquet/format/parquet.h"
+#include "parquet/write/dictionary_writer.h"
+#include "parquet/write/value_writer.h"
+#include "types/vector.h"
 
 #define FIRST_SLOT_BITS	6
 #define MAX_SLOT_BITS	24

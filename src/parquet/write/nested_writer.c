@@ -9,7 +9,10 @@
  *
  * See "Nested Encoding" in the Parquet format's README.md.
  */
-#include "parquet/write/writer_state.h"
+#include "parquet/format/parquet.h"
+#include "parquet/write/column_writer.h"
+#include "parquet/write/nested_writer.h"
+#include "types/vector.h"
 
 #include <string.h>
 

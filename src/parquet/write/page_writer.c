@@ -6,12 +6,26 @@
  * See "Data Pages" in the Parquet format's README.md, and PageHeader in
  * parquet.thrift.
  */
-#include "parquet/write/writer_state.h"
-
 #include <string.h>
 
 #include "base/bits.h"
+#include "base/bytes.h"
 #include "base/hash.h"
+#include "codec/codec.h"
+#include "parquet/encoding/encoding.h"
+#include "parquet/encoding/hybrid_writer.h"
+#include "parquet/format/file_metadata.h"
+#include "parquet/format/parquet.h"
+#include "parquet/format/thrift_writer.h"
+#include "parquet/write/bloom_writer.h"
+#include "parquet/write/bounds_writer.h"
+#include "parquet/write/dictionary_writer.h"
+#include "parquet/write/file_layout.h"
+#include "parquet/write/page_writer.h"
+#include "parquet/write/value_writer.h"
+#include "parquet/write/writer_options.h"
+#include "parquet/write/writer_state.h"
+#include "types/vector.h"
 
 /* ---- size estimates ---- */
 

@@ -6,11 +6,28 @@
  * A row group is buffered in its own arena, which is reset once the group has
  * been written. Only the metadata for the page indexes and footer is kept.
  */
-#include "parquet/write/writer_state.h"
-
 #include <string.h>
 
-#include "base/bits.h"
+#include "base/bytes.h"
+#include "codec/codec.h"
+#include "io/store.h"
+#include "io/uncommitted_files.h"
+#include "parquet/format/parquet.h"
+#include "parquet/format/parquet_schema.h"
+#include "parquet/format/parquet_stats.h"
+#include "parquet/write/bloom_writer.h"
+#include "parquet/write/bounds_writer.h"
+#include "parquet/write/column_writer.h"
+#include "parquet/write/file_layout.h"
+#include "parquet/write/footer_writer.h"
+#include "parquet/write/nested_writer.h"
+#include "parquet/write/page_index_writer.h"
+#include "parquet/write/parquet_writer.h"
+#include "parquet/write/schema_writer.h"
+#include "parquet/write/value_writer.h"
+#include "parquet/write/writer_options.h"
+#include "parquet/write/writer_state.h"
+#include "types/vector.h"
 
 /* rows added to all columns between checks of the row group's size */
 #define SLICE_ROWS		1024

@@ -5,11 +5,14 @@
  *
  * See "Plain" in Encodings.md, and "DECIMAL" and "FLOAT16" in LogicalTypes.md.
  */
-#include "parquet/write/writer_state.h"
-
 #include <string.h>
 
+#include "base/bytes.h"
 #include "base/decimal.h"
+#include "parquet/format/column_values.h"
+#include "parquet/format/parquet.h"
+#include "parquet/write/value_writer.h"
+#include "types/vector.h"
 
 ValueKind
 value_kind(const ParquetField *field)

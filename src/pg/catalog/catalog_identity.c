@@ -38,7 +38,8 @@
 #include "utils/timestamp.h"
 
 #include "base/hash.h"
-#include "server/server_int.h"
+#include "pg/catalog/catalog_identity.h"
+#include "pg/datum/value_from_datum.h"
 
 /* columns of lake.catalog_identity */
 enum

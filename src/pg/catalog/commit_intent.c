@@ -26,7 +26,11 @@
 #include "utils/snapmgr.h"
 #include "utils/xid8.h"
 
-#include "server/server_int.h"
+#include "io/location.h"
+#include "pg/catalog/catalog_identity.h"
+#include "pg/catalog/commit_intent.h"
+#include "pg/relation/relation.h"
+#include "pg/util/runtime_pg.h"
 
 enum
 {

@@ -7,10 +7,13 @@
 
 #include "utils/hsearch.h"
 #include "utils/inval.h"
+#include "utils/memutils.h"
 #include "utils/syscache.h"
 
 #include "base/hash.h"
+#include "io/location.h"
 #include "pg/catalog/directory_cache.h"
+#include "pg/cleanup/known_tables.h"
 
 /* every version of a table adds an entry; start over at this size */
 #define MAX_BYTES		(32 * 1024 * 1024)

@@ -4,7 +4,7 @@
 #ifndef LAKE_DIRECTORY_CACHE_H
 #define LAKE_DIRECTORY_CACHE_H
 
-#include "pg/cleanup/ownership.h"
+#include "pg/cleanup/known_tables.h"
 
 /* Copies the directories of table, which has been read through its store. */
 extern void directory_cache_add(const KnownTable *table);

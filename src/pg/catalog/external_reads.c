@@ -18,7 +18,12 @@
 #include "utils/memutils.h"
 
 #include "catalogs/file_catalog.h"
-#include "server/server_int.h"
+#include "io/store.h"
+#include "pg/catalog/commit_intent.h"
+#include "pg/catalog/external_reads.h"
+#include "pg/config/option.h"
+#include "pg/util/autocommit.h"
+#include "pg/util/runtime_pg.h"
 
 typedef struct FileRead
 {

@@ -26,8 +26,10 @@
 #include "utils/rls.h"
 #include "utils/snapmgr.h"
 
+#include "pg/catalog/hosted_catalog.h"
+#include "pg/config/option.h"
 #include "pg/util/compat.h"
-#include "server/server_int.h"
+#include "pg/util/runtime_pg.h"
 
 #define TABLES "iceberg_tables"
 #define PROPERTIES "iceberg_namespace_properties"

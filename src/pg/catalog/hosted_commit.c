@@ -25,8 +25,13 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "pg/catalog/hosted_catalog.h"
+#include "pg/catalog/hosted_commit.h"
+#include "pg/config/option.h"
+#include "pg/relation/commit_stats.h"
+#include "pg/relation/relation.h"
 #include "pg/util/compat.h"
-#include "server/server_int.h"
+#include "pg/util/runtime_pg.h"
 
 /* a row that is being looked at */
 typedef struct LockedRow

@@ -13,8 +13,13 @@
 #include "utils/memutils.h"
 
 #include "base/cache.h"
-#include "iceberg/iceberg.h"
-#include "server/server_int.h"
+#include "iceberg/scan/scan_plan.h"
+#include "io/file.h"
+#include "io/store.h"
+#include "pg/catalog/metadata_cache.h"
+#include "pg/config/guc.h"
+#include "pg/util/runtime_pg.h"
+#include "table/format.h"
 
 /* below TopMemoryContext; NULL until the first store */
 static LakeCache *cache = NULL;

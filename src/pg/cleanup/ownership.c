@@ -11,11 +11,19 @@
 #include "catalog/pg_extension.h"
 #include "commands/extension.h"
 #include "storage/lmgr.h"
+#include "utils/memutils.h"
 
-#include "iceberg/iceberg.h"
 #include "iceberg/maintenance/table_traces.h"
+#include "iceberg/metadata/table_directories.h"
+#include "iceberg/metadata/table_history.h"
+#include "io/location.h"
+#include "pg/catalog/catalog_identity.h"
+#include "pg/catalog/hosted_commit.h"
+#include "pg/catalog/metadata_cache.h"
+#include "pg/cleanup/known_tables.h"
 #include "pg/cleanup/ownership.h"
-#include "server/server_int.h"
+#include "pg/util/runtime_pg.h"
+#include "table/format.h"
 
 /* how far a failed commit can be from the winning commit, or from its retry */
 #define RETRY_WINDOW_MS (10 * 60 * 1000)

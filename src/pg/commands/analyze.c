@@ -10,7 +10,7 @@
  * The sample is in the order of files and rows: core takes the correlation from
  * it.
  */
-#include "fdw/fdw.h"
+#include "postgres.h"
 
 #include <math.h>
 
@@ -19,11 +19,25 @@
 #include "common/pg_prng.h"
 #include "miscadmin.h"
 #include "utils/guc.h"
+#include "utils/memutils.h"
 #include "utils/rel.h"
 #include "utils/sampling.h"
 #include "utils/snapmgr.h"
 
+#include "data/read/task_reader.h"
+#include "pg/commands/analyze.h"
+#include "pg/config/option.h"
+#include "pg/config/selector.h"
+#include "pg/datum/to_datum.h"
+#include "pg/executor/scan/scan.h"
 #include "pg/executor/scan/scan_column.h"
+#include "pg/executor/scan/scan_state.h"
+#include "pg/relation/relation.h"
+#include "pg/util/runtime_pg.h"
+#include "table/format.h"
+#include "table/task.h"
+#include "types/batch.h"
+#include "types/type.h"
 
 /* rows that pass, for one row of the sample; beyond them windows are cut */
 #define ROWS_PER_SAMPLE_ROW 100

@@ -9,13 +9,14 @@
  * file catalog the file is the table: others see it, empty, before the transaction
  * commits.
  */
-#include "fdw/staged_int.h"
+#include "postgres.h"
 
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_foreign_table.h"
 #include "commands/defrem.h"
+#include "foreign/fdwapi.h"
 #include "lib/ilist.h"
 #include "miscadmin.h"
 #include "nodes/parsenodes.h"
@@ -23,15 +24,32 @@
 #include "utils/builtins.h"
 #include "utils/jsonb.h"
 #include "utils/lsyscache.h"
+#include "utils/memutils.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
-#include "pg/commands/ddl.h"
-#include "iceberg/iceberg.h"
-#include "iceberg/maintenance/table_traces.h"
 #include "catalogs/file_catalog.h"
-#include "pg/util/compat.h"
+#include "catalogs/file_commit.h"
+#include "iceberg/maintenance/table_traces.h"
+#include "iceberg/update/creation_match.h"
+#include "iceberg/update/property_rules.h"
+#include "io/file.h"
+#include "io/location.h"
+#include "io/store.h"
+#include "io/uncommitted_files.h"
+#include "pg/catalog/hosted_catalog.h"
+#include "pg/cleanup/known_tables.h"
 #include "pg/cleanup/ownership.h"
+#include "pg/commands/create_table.h"
+#include "pg/commands/ddl_definition.h"
+#include "pg/config/option.h"
+#include "pg/datum/typemap.h"
+#include "pg/relation/relation.h"
+#include "pg/transaction/external_commit.h"
+#include "pg/util/compat.h"
+#include "pg/util/runtime_pg.h"
+#include "table/format.h"
+#include "types/type.h"
 
 /* what the options ask for; strings are UTF-8, NULL: not said */
 typedef struct CreateOrder

@@ -4,7 +4,7 @@
  * Unlike a utility hook, an event trigger also works in a session that has not
  * loaded the library yet.
  */
-#include "pg/commands/ddl.h"
+#include "postgres.h"
 
 #include "access/genam.h"
 #include "access/htup_details.h"
@@ -20,12 +20,19 @@
 #include "utils/fmgroids.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
+#include "utils/memutils.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
-#include "fdw/fdw.h"
+#include "pg/cleanup/deletion_queue.h"
+#include "pg/commands/create_table.h"
+#include "pg/commands/ddl_bind.h"
+#include "pg/commands/ddl_check.h"
+#include "pg/commands/ddl_definition.h"
+#include "pg/commands/import.h"
 #include "pg/commands/import_default.h"
 #include "pg/util/lake_objects.h"
+#include "types/type.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_ddl_end);
 PG_FUNCTION_INFO_V1(lakefdw_update_foreign_table);

@@ -2,14 +2,22 @@
  * Binding a foreign table's columns before and after a DDL command, and
  * recording the result in its options.
  */
-#include "pg/commands/ddl.h"
+#include "postgres.h"
 
 #include "access/table.h"
 #include "foreign/fdwapi.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "pg/commands/ddl_bind.h"
+#include "pg/commands/ddl_definition.h"
+#include "pg/config/option.h"
+#include "pg/relation/column_binding.h"
+#include "pg/relation/relation.h"
+#include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
+#include "table/format.h"
+#include "types/type.h"
 
 typedef struct ScopeRequest
 {

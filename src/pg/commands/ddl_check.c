@@ -6,7 +6,7 @@
  * broken definition to be repaired one step at a time.  Attributes of composite
  * types follow the same rules as columns.
  */
-#include "pg/commands/ddl.h"
+#include "postgres.h"
 
 #include "catalog/pg_type.h"
 #include "executor/spi.h"
@@ -15,7 +15,15 @@
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
 
-#include "pg/pending/pending_table.h"
+#include "pg/commands/ddl_check.h"
+#include "pg/commands/ddl_definition.h"
+#include "pg/datum/to_datum.h"
+#include "pg/datum/typemap.h"
+#include "pg/relation/column_binding.h"
+#include "pg/transaction/lock.h"
+#include "pg/util/compat.h"
+#include "pg/util/runtime_pg.h"
+#include "types/type.h"
 
 /* A column or an attribute that is being checked. */
 typedef struct ColumnChange

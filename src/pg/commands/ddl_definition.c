@@ -5,7 +5,7 @@
  * set back.  That covers every way in which a command can reach a table, without
  * interpreting parse trees or keeping state between event triggers.
  */
-#include "pg/commands/ddl.h"
+#include "postgres.h"
 
 #include "access/genam.h"
 #include "access/htup_details.h"
@@ -27,6 +27,7 @@
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
+#include "pg/commands/ddl_definition.h"
 #include "pg/util/compat.h"
 
 static List *

@@ -7,6 +7,7 @@
 #include "postgres.h"
 
 #include "access/table.h"
+#include "common/fe_memutils.h"
 #include "executor/spi.h"
 #include "parser/parse_type.h"
 #include "utils/builtins.h"
@@ -15,8 +16,13 @@
 #include "utils/rel.h"
 
 #include "pg/commands/import_default.h"
-#include "server/server.h"
+#include "pg/datum/converter.h"
+#include "pg/datum/to_datum.h"
+#include "pg/datum/typemap.h"
+#include "pg/util/runtime_pg.h"
 #include "table/write_default.h"
+#include "types/type.h"
+#include "types/vector.h"
 
 /* Only computes in memory, so an error can be caught without a subtransaction. */
 static bool

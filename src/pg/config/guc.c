@@ -5,9 +5,11 @@
 
 #include <limits.h>
 
+#include "datatype/timestamp.h"
 #include "utils/guc.h"
 
-#include "server/server_int.h"
+#include "pg/catalog/metadata_cache.h"
+#include "pg/config/guc.h"
 
 bool		lake_truncate_nanoseconds = false;
 int			lake_metadata_cache_kb = 65536;

@@ -18,10 +18,18 @@
 #include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
+#include "utils/jsonb.h"
 #include "utils/varlena.h"
 
-#include "iceberg/iceberg.h"
-#include "server/server_int.h"
+#include "iceberg/metadata/table_directories.h"
+#include "iceberg/update/property_rules.h"
+#include "io/location.h"
+#include "pg/config/option.h"
+#include "pg/config/selector.h"
+#include "pg/util/compat.h"
+#include "pg/util/runtime_pg.h"
+#include "table/format.h"
+#include "types/type.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_validator);
 

@@ -15,8 +15,11 @@
 #include "utils/lsyscache.h"
 #include "utils/timestamp.h"
 
+#include "pg/config/guc.h"
+#include "pg/config/selector.h"
 #include "pg/relation/privilege.h"
-#include "server/server_int.h"
+#include "pg/util/runtime_pg.h"
+#include "table/format.h"
 
 /* of YYYYMMDDhhmmss; milliseconds have them from the year 2286 on */
 #define DATE_AND_TIME_DIGITS 14

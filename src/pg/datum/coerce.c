@@ -13,7 +13,10 @@
 #include "utils/numeric.h"
 #include "utils/timestamp.h"
 
-#include "server/server_int.h"
+#include "pg/datum/coerce.h"
+#include "pg/datum/typemap.h"
+#include "pg/util/compat.h"
+#include "types/type.h"
 
 typedef Datum (*CoerceValue) (const Coercion *coercion, Datum value);
 

@@ -2,11 +2,11 @@
  * Datums to values of rows in memory: what the files that write share.
  * Private to this folder.
  */
-#ifndef LAKE_WRITER_INT_H
-#define LAKE_WRITER_INT_H
+#ifndef LAKE_DATUM_WRITER_H
+#define LAKE_DATUM_WRITER_H
 
-#include "server/server_int.h"
-#include "table/write_default.h"
+#include "types/row_buffer.h"
+#include "types/type.h"
 
 typedef struct DatumWriter DatumWriter;
 
@@ -35,12 +35,6 @@ struct DatumWriter
 	JsonWriter *json;
 };
 
-/* ---- row_writer.c ---- */
-
-/* for a pair of types that is writable; allocates in the current context */
-extern DatumWriter *datum_writer_create(const LakeType *type, bool required,
-										Oid type_oid, int32 typmod,
-										const char *name);
 extern _Noreturn void writer_throw_null(const char *name);
 
 static inline void
@@ -55,37 +49,4 @@ datum_writer_put(const DatumWriter *writer, Datum datum, bool is_null,
 		vector_append_null(out);
 }
 
-/* ---- write_scalar.c ---- */
-
-extern void datum_writer_init_scalar(DatumWriter *writer, Oid base);
-
-/* "value 12 of column "a" does not fit lake type int": 22003 */
-extern _Noreturn void writer_throw_range(const char *name, const LakeType *type,
-										 const char *value);
-
-/* a decimal whose scaled value is exact, checked against the precision */
-extern void writer_put_numeric(const char *name, const LakeType *type,
-							   Numeric numeric, VectorBuilder *out);
-extern void writer_put_integer(const char *name, const LakeType *type,
-							   int64 value, VectorBuilder *out);
-extern void writer_put_float(const char *name, const LakeType *type,
-							 double value, VectorBuilder *out);
-
-/* text of the database's encoding */
-extern void writer_put_text(const char *data, int len, VectorBuilder *out);
-
-/* checks the length of fixed: 22001 */
-extern void writer_put_bytes(const char *name, const LakeType *type,
-							 LakeBytes bytes, VectorBuilder *out);
-
-/* ---- write_nested.c ---- */
-
-extern void datum_writer_init_array(DatumWriter *writer, Oid array_oid,
-									int32 typmod);
-extern void datum_writer_init_composite(DatumWriter *writer, Oid row_oid);
-
-/* ---- write_json.c ---- */
-
-extern void datum_writer_init_json(DatumWriter *writer);
-
-#endif							/* LAKE_WRITER_INT_H */
+#endif							/* LAKE_DATUM_WRITER_H */

@@ -16,6 +16,15 @@
 #include "utils/typcache.h"
 
 #include "pg/datum/datum_writer.h"
+#include "pg/datum/from_datum.h"
+#include "pg/datum/to_datum_nested.h"
+#include "pg/datum/typemap.h"
+#include "pg/executor/modify/row_writer.h"
+#include "pg/util/runtime_pg.h"
+#include "table/write_default.h"
+#include "types/row_buffer.h"
+#include "types/type.h"
+#include "types/vector.h"
 
 struct ArrayWriter
 {

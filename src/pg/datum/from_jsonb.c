@@ -15,6 +15,14 @@
 
 #include "base/text.h"
 #include "pg/datum/datum_writer.h"
+#include "pg/datum/from_datum_scalar.h"
+#include "pg/datum/from_jsonb.h"
+#include "pg/datum/json_scalar.h"
+#include "pg/util/runtime_pg.h"
+#include "table/write_default.h"
+#include "types/row_buffer.h"
+#include "types/type.h"
+#include "types/vector.h"
 
 struct JsonWriter
 {

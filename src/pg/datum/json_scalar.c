@@ -18,7 +18,11 @@
 
 #include "base/bits.h"
 #include "base/text.h"
-#include "server/server_int.h"
+#include "pg/datum/json_scalar.h"
+#include "pg/datum/numeric_build.h"
+#include "pg/datum/to_datum_scalar.h"
+#include "types/type.h"
+#include "types/value.h"
 
 static void
 set_text(JsonbValue *json, const char *text)

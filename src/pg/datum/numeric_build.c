@@ -14,7 +14,9 @@
 #include "utils/numeric.h"
 
 #include "base/decimal.h"
-#include "server/server_int.h"
+#include "pg/datum/numeric_build.h"
+#include "pg/datum/value_from_datum.h"
+#include "pg/util/compat.h"
 
 /* header bits of numeric.c */
 #define SIGN_MASK			0xC000

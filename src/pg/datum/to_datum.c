@@ -12,8 +12,17 @@
 #include "utils/lsyscache.h"
 #include "utils/typcache.h"
 
-#include "pg/relation/privilege.h"
-#include "server/server_int.h"
+#include "pg/datum/coerce.h"
+#include "pg/datum/converter.h"
+#include "pg/datum/to_datum.h"
+#include "pg/datum/to_datum_nested.h"
+#include "pg/datum/to_datum_scalar.h"
+#include "pg/datum/to_jsonb.h"
+#include "pg/datum/typemap.h"
+#include "pg/relation/redaction.h"
+#include "pg/util/runtime_pg.h"
+#include "types/type.h"
+#include "types/vector.h"
 
 static void
 json_rows(ColumnConverter *converter, const LakeVector *vector,

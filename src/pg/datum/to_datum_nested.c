@@ -17,7 +17,13 @@
 #include "utils/lsyscache.h"
 #include "utils/typcache.h"
 
-#include "server/server_int.h"
+#include "pg/datum/converter.h"
+#include "pg/datum/to_datum.h"
+#include "pg/datum/to_datum_nested.h"
+#include "pg/datum/typemap.h"
+#include "pg/util/runtime_pg.h"
+#include "types/type.h"
+#include "types/vector.h"
 
 struct ArrayConverter
 {

@@ -9,17 +9,25 @@
 #include "postgres.h"
 
 #include "catalog/pg_type.h"
+#include "common/fe_memutils.h"
 #include "common/int.h"
 #include "mb/pg_wchar.h"
 #include "utils/builtins.h"
 #include "utils/date.h"
+#include "utils/memutils.h"
 #include "utils/timestamp.h"
 #include "utils/uuid.h"
 
 #include "base/bits.h"
 #include "base/decimal.h"
 #include "base/text.h"
-#include "server/server_int.h"
+#include "pg/config/guc.h"
+#include "pg/datum/converter.h"
+#include "pg/datum/numeric_build.h"
+#include "pg/datum/to_datum_scalar.h"
+#include "pg/util/compat.h"
+#include "types/type.h"
+#include "types/vector.h"
 
 #define DAYS_1970_TO_2000	(POSTGRES_EPOCH_JDATE - UNIX_EPOCH_JDATE)
 #define USECS_1970_TO_2000	(DAYS_1970_TO_2000 * USECS_PER_DAY)

@@ -8,8 +8,14 @@
 #include "postgres.h"
 
 #include "miscadmin.h"
+#include "utils/memutils.h"
 
-#include "server/server_int.h"
+#include "pg/datum/converter.h"
+#include "pg/datum/json_scalar.h"
+#include "pg/datum/to_jsonb.h"
+#include "pg/datum/variant.h"
+#include "types/type.h"
+#include "types/vector.h"
 
 struct JsonConverter
 {

@@ -16,7 +16,9 @@
 #include "utils/typcache.h"
 
 #include "base/decimal.h"
-#include "server/server_int.h"
+#include "pg/datum/typemap.h"
+#include "pg/util/runtime_pg.h"
+#include "types/type.h"
 
 typedef struct ScalarType
 {

@@ -22,7 +22,11 @@
 
 #include "base/bits.h"
 #include "base/decimal.h"
-#include "server/server_int.h"
+#include "pg/datum/numeric_build.h"
+#include "pg/datum/value_from_datum.h"
+#include "pg/util/compat.h"
+#include "types/type.h"
+#include "types/value.h"
 
 #define DAYS_1970_TO_2000	(POSTGRES_EPOCH_JDATE - UNIX_EPOCH_JDATE)
 #define USECS_1970_TO_2000	(DAYS_1970_TO_2000 * USECS_PER_DAY)

@@ -11,10 +11,10 @@
 
 #include "miscadmin.h"
 
-#include "base/bits.h"
 #include "base/bytes.h"
 #include "base/decimal.h"
-#include "server/server_int.h"
+#include "pg/datum/json_scalar.h"
+#include "pg/datum/variant.h"
 
 #define VARIANT_VERSION		1
 #define VARIANT_MAX_DEPTH	1000

@@ -2,11 +2,12 @@
  * What the functions that show metadata share: who may call them, on what, and
  * how text and times come out.
  */
-#include "functions/functions.h"
+#include "postgres.h"
 
 #include "access/relation.h"
 #include "catalog/pg_class.h"
 #include "common/int.h"
+#include "funcapi.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
@@ -15,9 +16,13 @@
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
-#include "fdw/fdw.h"
-#include "pg/util/lake_objects.h"
+#include "pg/config/selector.h"
+#include "pg/functions/arguments.h"
 #include "pg/relation/privilege.h"
+#include "pg/relation/relation.h"
+#include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
+#include "table/format.h"
 
 bool
 inspect_may_select(Oid relid, InspectRight right)

@@ -2,10 +2,18 @@
  * Conflicts as errors: 40001, with what the transaction has read, what the table
  * has now, what stands in the way, and what to do about it.
  */
-#include "fdw/staged_int.h"
+#include "postgres.h"
 
-#include "iceberg/iceberg.h"
-#include "pg/relation/privilege.h"
+#include "iceberg/metadata/snapshot.h"
+#include "iceberg/metadata/table_history.h"
+#include "pg/pending/conflict_error.h"
+#include "pg/pending/pending_table.h"
+#include "pg/relation/commit_stats.h"
+#include "pg/relation/redaction.h"
+#include "pg/relation/relation.h"
+#include "pg/util/runtime_pg.h"
+#include "table/changes.h"
+#include "table/format.h"
 
 #define RETRY "The transaction might succeed if retried."
 

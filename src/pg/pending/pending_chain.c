@@ -10,18 +10,37 @@
  *
  * What a subtransaction has done here goes with the files that it has written.
  */
-#include "fdw/staged_int.h"
+#include "postgres.h"
 
 #include "access/transam.h"
 #include "access/xact.h"
 #include "miscadmin.h"
 #include "utils/guc.h"
+#include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
-#include "iceberg/iceberg.h"
+#include "iceberg/commit/snapshot_check.h"
+#include "iceberg/metadata/snapshot.h"
+#include "iceberg/update/property_rules.h"
+#include "io/store.h"
+#include "io/uncommitted_files.h"
+#include "pg/pending/conflict_error.h"
+#include "pg/pending/pending_chain.h"
+#include "pg/pending/pending_changes.h"
+#include "pg/pending/pending_layout.h"
+#include "pg/pending/pending_table.h"
+#include "pg/pending/spill.h"
+#include "pg/relation/pin.h"
+#include "pg/relation/redaction.h"
+#include "pg/relation/relation.h"
+#include "pg/transaction/begin_write.h"
+#include "pg/transaction/external_commit.h"
+#include "pg/transaction/lock.h"
 #include "pg/util/compat.h"
-#include "pg/relation/privilege.h"
+#include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
+#include "table/changes.h"
+#include "table/format.h"
 
 /* ---- what commits are made with ---- */
 

@@ -6,12 +6,29 @@
  * without them, as the table's properties ask; a file without a row left goes
  * as a whole.
  */
-#include "fdw/staged_int.h"
+#include "postgres.h"
 
 #include "miscadmin.h"
 #include "port/pg_bitutils.h"
 
+#include "base/roaring/bitmap_build.h"
+#include "base/roaring/bitmap_int.h"
+#include "data/read/task_reader.h"
+#include "data/write/data_writer.h"
+#include "data/write/delete_writer.h"
+#include "pg/executor/scan/scan.h"
+#include "pg/pending/pending_changes.h"
+#include "pg/pending/pending_files.h"
+#include "pg/pending/pending_table.h"
+#include "pg/pending/spill.h"
 #include "pg/util/compat.h"
+#include "pg/util/runtime_pg.h"
+#include "table/changes.h"
+#include "table/format.h"
+#include "table/task.h"
+#include "types/batch.h"
+#include "types/type.h"
+#include "types/vector.h"
 
 typedef struct ChangeBuilder
 {

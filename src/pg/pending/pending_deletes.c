@@ -2,11 +2,16 @@
  * Deletes of rows by their numbers: a bit for each row of a file, or of those in
  * memory, and the log of them in order.
  */
-#include "fdw/staged_int.h"
+#include "postgres.h"
 
 #include "port/pg_bitutils.h"
 
+#include "compute/transform.h"
+#include "pg/pending/pending_deletes.h"
+#include "pg/pending/pending_files.h"
+#include "pg/pending/pending_table.h"
 #include "table/duplicate_files.h"
+#include "table/task.h"
 
 /* sets a bit in an array that grows; false if it was set */
 static bool

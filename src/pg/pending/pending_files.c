@@ -2,12 +2,28 @@
  * Files whose rows have numbers in this transaction: committed ones that some
  * command has changed, and our own.
  */
-#include "fdw/staged_int.h"
+#include "postgres.h"
 
 #include "common/hashfn.h"
 #include "miscadmin.h"
 
+#include "base/roaring/bitmap.h"
+#include "base/roaring/bitmap_int.h"
+#include "compute/transform.h"
+#include "data/read/task_reader.h"
+#include "pg/executor/scan/scan.h"
+#include "pg/pending/conflict_error.h"
+#include "pg/pending/pending_changes.h"
+#include "pg/pending/pending_files.h"
+#include "pg/pending/pending_table.h"
+#include "pg/relation/relation.h"
+#include "pg/util/runtime_pg.h"
+#include "table/changes.h"
 #include "table/duplicate_files.h"
+#include "table/task.h"
+#include "types/batch.h"
+#include "types/type.h"
+#include "types/value.h"
 
 /* numbers that a file takes whose manifest does not say how many rows it has */
 #define UNKNOWN_ROWS	(UINT64CONST(1) << 36)

@@ -6,7 +6,20 @@
  * the transaction runs, so every scan, write and commit calls
  * staged_check_table() with the metadata that it is about to use.
  */
-#include "fdw/staged_int.h"
+#include "postgres.h"
+
+#include "base/bytes.h"
+#include "compute/predicate.h"
+#include "iceberg/metadata/schema_json.h"
+#include "pg/pending/conflict_error.h"
+#include "pg/pending/pending_layout.h"
+#include "pg/pending/pending_table.h"
+#include "pg/relation/commit_stats.h"
+#include "pg/relation/relation.h"
+#include "pg/util/runtime_pg.h"
+#include "table/changes.h"
+#include "table/format.h"
+#include "types/type.h"
 
 /* ---- comparing two versions of a table ---- */
 

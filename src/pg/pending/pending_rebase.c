@@ -11,11 +11,28 @@
  * A rebase either completes or changes nothing.  ROLLBACK TO SAVEPOINT does not
  * undo it, because any prefix of a valid log is valid too.
  */
-#include "fdw/staged_int.h"
+#include "postgres.h"
 
 #include "access/xact.h"
+#include "utils/memutils.h"
 
-#include "iceberg/iceberg.h"
+#include "iceberg/metadata/table_history.h"
+#include "io/store.h"
+#include "io/uncommitted_files.h"
+#include "pg/pending/conflict_error.h"
+#include "pg/pending/pending_changes.h"
+#include "pg/pending/pending_files.h"
+#include "pg/pending/pending_layout.h"
+#include "pg/pending/pending_rebase.h"
+#include "pg/pending/pending_table.h"
+#include "pg/pending/spill.h"
+#include "pg/relation/commit_stats.h"
+#include "pg/relation/pin.h"
+#include "pg/relation/relation.h"
+#include "pg/transaction/begin_write.h"
+#include "pg/util/runtime_pg.h"
+#include "table/changes.h"
+#include "table/format.h"
 
 /* The same relation at another version; at main if its branch is gone there. */
 static LakeRelation *

@@ -5,12 +5,24 @@
  * Memory is the transaction's.  An operation is noted after it is complete, so
  * that an error leaves nothing half done behind that a savepoint would keep.
  */
-#include "fdw/staged_int.h"
+#include "postgres.h"
 
 #include "access/xact.h"
 #include "miscadmin.h"
 
-#include "server/server.h"
+#include "compute/predicate.h"
+#include "io/uncommitted_files.h"
+#include "pg/pending/pending_chain.h"
+#include "pg/pending/pending_deletes.h"
+#include "pg/pending/pending_layout.h"
+#include "pg/pending/pending_table.h"
+#include "pg/pending/pending_view.h"
+#include "pg/pending/spill.h"
+#include "pg/relation/pin.h"
+#include "pg/relation/relation.h"
+#include "pg/util/runtime_pg.h"
+#include "types/row_buffer.h"
+#include "types/type.h"
 
 dlist_head	staged_tables = DLIST_STATIC_INIT(staged_tables);
 uint64		staged_transaction = 0;

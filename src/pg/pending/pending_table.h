@@ -7,10 +7,22 @@
  * subtransaction that rolls back takes the log's tail with it.  State is kept
  * by lake table, whatever foreign tables map it (decisions 1.5).
  */
-#ifndef LAKE_STAGED_H
-#define LAKE_STAGED_H
+#ifndef LAKE_PENDING_TABLE_H
+#define LAKE_PENDING_TABLE_H
 
-#include "fdw/fdw.h"
+#include "lib/ilist.h"
+#include "utils/hsearch.h"
+
+#include "base/roaring/bitmap_int.h"
+#include "compute/predicate.h"
+#include "data/write/data_writer.h"
+#include "pg/relation/commit_stats.h"
+#include "pg/relation/pin.h"
+#include "pg/relation/relation.h"
+#include "table/changes.h"
+#include "table/task.h"
+#include "types/row_buffer.h"
+#include "types/type.h"
 
 /*
  * A row's number in this transaction, which travels as a ctid: rows of files
@@ -21,9 +33,6 @@ typedef uint64 RowNumber;
 
 #define STAGED_FIRST_ROW	(UINT64CONST(1) << 46)
 #define STAGED_MAX_ROW		((UINT64CONST(1) << 47) - 1)
-
-extern void row_number_to_tid(RowNumber number, ItemPointer tid);
-extern RowNumber row_number_from_tid(const ItemPointerData *tid);
 
 /* a data file that rows have numbers of: a committed one, or one of ours */
 typedef struct StagedFile
@@ -61,20 +70,6 @@ extern StagedTable *staged_find_visible(const LakeRelation *relation,
 										CommandId curcid);
 
 /*
- * Begins to change a table: checks that the transaction and the version may be
- * written to (25006), that the table's properties can be honoured (0A000), and
- * pins the log for all uses but STAGED_INSERT, so that later statements rebase it.
- * relation has been opened under the statement's snapshot.
- */
-extern StagedTable *staged_begin(const LakeRelation *relation, StagedUse use);
-
-/* what files are written by; the base's */
-extern const WriteOptions *staged_write_options(const StagedTable *table);
-
-/* for files, and to read those that are not published */
-extern LakeStore *staged_store(StagedTable *table);
-
-/*
  * The rows that have been added, of the table's columns and, in v3, the reserved
  * ones of row lineage (row_store_schema() has them).
  */
@@ -87,18 +82,6 @@ extern RowStore *staged_rows(StagedTable *table);
 extern RowStore *staged_next_row(StagedTable *table);
 extern void staged_row_added(StagedTable *table);
 
-/*
- * Deletes a row.  False: this transaction has deleted it before (the same
- * command reached it twice, say), and nothing is done.
- */
-extern bool staged_delete_row(StagedTable *table, RowNumber number);
-
-/*
- * Deletes all rows of a file whose number of rows is known; returns how many
- * were there still.
- */
-extern uint64 staged_delete_file(StagedTable *table, const ScanTask *task);
-
 /* deletes every row of the table, whoever adds it before the commit */
 extern void staged_truncate(StagedTable *table);
 
@@ -108,20 +91,6 @@ extern void staged_truncate(StagedTable *table);
  */
 extern void staged_add_read(StagedTable *table, StagedUse use,
 							const Predicate *filter);
-
-/* the number of a committed file's first row; the same file, the same number */
-extern RowNumber staged_register_task(StagedTable *table,
-									  const ScanTask *task);
-
-/*
- * Notes the files that occur more than once in the plan of an UPDATE or DELETE,
- * so that deleting one of their rows raises an error.
- */
-extern void staged_note_duplicates(StagedTable *table, const ScanPlan *plan);
-
-/* whose row it is; NULL: a row of staged_rows(), number - STAGED_FIRST_ROW */
-extern const StagedFile *staged_file_of(const StagedTable *table,
-										RowNumber number);
 
 /*
  * Something that must be done before later commands look at the table, such as
@@ -146,97 +115,206 @@ typedef struct StagedView
 	bool		is_rolled_back; /* set when its rows or files are discarded */
 } StagedView;
 
-/*
- * As commands before curcid left it, in the current memory context; NULL when
- * nothing is to be seen.
- */
-extern const StagedView *staged_view(StagedTable *table, CommandId curcid);
-
-/* positions of a file, committed or our own, that a view does not show, or NULL */
-extern const LakeBitmap *staged_view_deletes(const StagedView *view,
-											 const char *path);
-
-/* ---- carry.c: updated rows keep what was not assigned ---- */
-
-/* an UPDATE of a table; lives as long as the statement */
-typedef struct Carry Carry;
+/* commands that have changed the lake table of that key, for lake.pins() */
+extern int	staged_operation_count(const char *key);
 
 /*
- * assigned: attribute numbers of the columns that the statement gives values;
- * has_trigger: a trigger may give some to others.  In the current memory
- * context.  Throws as row_writer_create does.
+ * Among the deletes of a log: all rows of the file whose first row it is.  No row
+ * has such a number.
  */
-extern Carry *carry_create(StagedTable *table, const LakeRelation *relation,
-						   const Bitmapset *assigned, bool has_trigger);
+#define STAGED_WHOLE_FILE	(UINT64CONST(1) << 63)
+
+/* how much of a table's log there is */
+typedef struct StagedExtent
+{
+	uint64		rows;			/* in staged_rows() */
+	uint64		deletes;		/* row numbers */
+	int			files;			/* of our own */
+	int			reads;
+	int			deferred;
+	int			settled;		/* of the deferred ones */
+	int			operations;
+	/* after a TRUNCATE: what comes before these is gone */
+	bool		is_truncated;
+	uint64		truncated_rows;
+	int			truncated_files;
+	bool		is_pinned;
+	bool		is_locked;		/* the base must be the newest at commit */
+} StagedExtent;
+
+/* what a command has staged; commands in order */
+typedef struct StagedMark
+{
+	CommandId	cid;
+	bool		is_merged;		/* its rows are in files with later ones */
+	StagedExtent end;			/* of all but the last, which goes on */
+} StagedMark;
+
+/* a subtransaction that has staged something */
+typedef struct StagedLevel
+{
+	int			nest_level;
+	StagedExtent before;
+	int			mark_count;
+	StagedMark	last_mark;
+} StagedLevel;
+
+typedef struct StagedRead
+{
+	StagedUse	use;
+	const Predicate *filter;
+} StagedRead;
+
+typedef struct StagedDeferred
+{
+	void		(*fn) (void *arg);
+	void	   *arg;
+} StagedDeferred;
+
+/* a file that rows have numbers of, and which of them are deleted */
+typedef struct RegisteredFile
+{
+	StagedFile	file;			/* first: the two are cast to each other */
+	uint64	   *deleted;		/* one bit a row, NULL: none yet */
+	uint64		word_count;
+	bool		is_duplicate;	/* the snapshot lists it more than once */
+} RegisteredFile;
+
+/* A committed version, and the result of applying a chain of commits to it. */
+typedef struct StagedBase
+{
+	const LakeRelation *committed;
+	const LakeRelation *relation;
+	List	   *commits;		/* LakeCommit */
+} StagedBase;
 
 /*
- * Adds a row that takes the place of one that has just been deleted by its
- * number.  old_slot has that one's columns, for triggers.
+ * A lake table's changes are a chain of logs: a change of history, or writing to
+ * another branch, ends one and begins the next (decisions 5.6).  What the former
+ * ones have come to is a version that this transaction alone can read; the last
+ * one is in staged_tables.
  */
-extern void carry_add(Carry *carry, RowNumber number, TupleTableSlot *slot,
-					  TupleTableSlot *old_slot);
+struct StagedTable
+{
+	dlist_node	node;
+	char	   *key;
+	MemoryContext context;		/* of all that follows */
+	LakeRelation *relation;		/* the version that the log applies to */
+	const char *branch;			/* that rows are added to */
+	const char *wap_id;			/* they are staged for an audit; NULL: not */
 
-/* Do pending changes depend on the version that they were made on? */
-extern bool staged_is_pinned(const LakeRelation *relation);
+	/* ---- the chain ---- */
+	StagedTable *former;		/* NULL: the relation's version is committed */
+	bool		is_sealed;		/* it is a former one */
+	bool		is_checked;		/* a file catalog can commit it */
+	CommandId	begun_cid;		/* that ended the former one */
+	int			begun_level;	/* nest level that takes it back */
+	size_t		first_put;		/* files from here on go with it */
+	List	   *commits;		/* LakeCommit: from the committed version here */
+	List	   *versions;		/* metadata files that they have made */
+	List	   *superseded;		/* own files that are not needed at commit */
 
-/* ---- conflict_error.c ---- */
+	/* ---- rebasing ---- */
+	const LakeRelation *chain_base; /* see staged_base() */
+	PinTime		base_time;		/* when the base was looked up, if pinned */
+	MemoryContext base_context; /* of the last rebase; NULL: none */
+	List	   *old_bases;		/* StagedBase, of a log with commits */
+	int			deleters;		/* the writers that are UPDATEs or DELETEs */
+	bool		has_stale_deleter;	/* one was running during a rebase */
 
-/*
- * Throws 40001.  base is the table as the transaction has read it, location the
- * metadata that it has now; table what was to be committed, or NULL; reason a
- * sentence that names what stands in the way.
- */
-extern _Noreturn void conflict_throw(const LakeRelation *base,
-									 const StagedTable *table,
-									 const char *location, int kind,
-									 const char *reason);
+	const WriteOptions *write;
+	const LakeSchema *row_schema;	/* of rows; NULL: not made yet */
+	RowStore   *rows;
+	char	   *file_prefix;	/* NULL until a file is named */
+	int			file_number;	/* of the next file */
 
-/* ---- modify.c ---- */
+	/* the log */
+	StagedExtent extent;
+	int			mark_count;
+	int			mark_room;
+	StagedMark *marks;
+	int			level_count;
+	int			level_room;
+	StagedLevel *levels;
+	uint64		delete_room;
+	RowNumber  *deletes;
+	int			file_room;
+	RegisteredFile **files;		/* our own */
+	int			read_room;
+	StagedRead *reads;
+	int			deferred_room;
+	StagedDeferred *deferred;
 
-/* begins to change a table by a DELETE that no ModifyTable node drives */
-extern void modify_begin_direct_delete(Relation rel, EState *estate);
+	/* numbers of rows of files */
+	int			registered_count;
+	int			registered_room;
+	RegisteredFile **registered;	/* by first number */
+	HTAB	   *by_path;
+	List	   *specs;			/* LakePartitionSpec of their tasks */
+	RowNumber	next_first;
 
-/* ---- lock.c ---- */
+	/* rows of the store that are deleted, one bit each */
+	uint64	   *deleted_rows;
+	uint64		deleted_words;
 
-/* FOR UPDATE and lakefdw.write_lock, at the start of statements */
-extern void lock_init(void);
+	/* rows that have become too many for memory */
+	FileSink   *sink;
+	MemoryContext sink_context;
+	int			sink_level;		/* nest level that takes them with it */
+	CommandId	sink_cid;		/* of their last command */
+	bool		sink_has_ids;	/* of rows (v3) */
+	bool		sink_failed;	/* its level must roll back */
 
-/*
- * In REPEATABLE READ and SERIALIZABLE, raises 40001 if the foreign table's lake
- * table has changed since the transaction's snapshot.
- */
-extern void lock_check_snapshot(Oid relid);
+	/* xact.c's */
+	CommitStats *stats;			/* NULL until the commit */
+	bool		is_swapped;		/* the pointer was moved */
 
-/*
- * A foreign table at main's head, without columns: as the active snapshot sees
- * it, or with lakefdw.write_lock as it is under the lock.
- * For function, see history_open.
- */
-extern LakeRelation *lock_open_head(Oid relid, Oid function);
+	struct Inserter *inserters; /* modify.c's */
+	int			writers;		/* running statements that write to the log */
+	bool		is_settling;
+	dlist_head	view_holds;		/* one for each scan that uses a view */
+	struct BuiltView *newest_view;
+};
 
-/*
- * lakefdw.write_lock for what no plan shows: COPY, TRUNCATE, and partitions that
- * rows are routed to.
- */
-extern void lock_to_write(const LakeRelation *relation);
+/* StagedTable of this transaction, in the order of their first operations */
+extern dlist_head staged_tables;
 
-/*
- * Stops other sessions of this database from committing to a table whose catalog
- * has no locks, to the end of the (sub)transaction; shared: beside others who want
- * it unchanged.
- */
-extern void lock_commits(const LakeRelation *relation, bool shared,
-						 CommitStats *stats);
+/* counts transactions of the session, to tell what is from an earlier one */
+extern uint64 staged_transaction;
 
-/* ---- xact.c: how they become commits ---- */
+/* staged_find() by the lake table's key */
+extern StagedTable *staged_find_key(const char *key);
 
-/* registers the callbacks of transactions */
-extern void xact_init(void);
+/* The committed version that the log and its chain are based on now. */
+extern const LakeRelation *staged_base(const StagedTable *table);
 
-/*
- * Lets our callback be the first to run at commit, before other wrappers commit
- * what cannot be taken back (decisions 6.5).
- */
-extern void xact_run_first(void);
+/* the first log of the chain */
+extern const StagedTable *staged_first(const StagedTable *table);
 
-#endif							/* LAKE_STAGED_H */
+/* grows an array in the table's context to hold count + 1 elements */
+#define STAGED_GROW(table, array, count, room) \
+	((array) = staged_grow((table)->context, (array), (count), &(room), \
+						   sizeof *(array)))
+
+extern void *staged_grow(MemoryContext context, void *array, int count,
+						 int *room, Size size);
+
+/* columns of rows and of files that are written anew */
+extern const LakeSchema *staged_row_schema(StagedTable *table);
+
+/* adds to the log as an operation of the current command */
+extern void staged_note(StagedTable *table);
+
+/* nest level of the (sub)transaction that the log's end belongs to */
+extern int	staged_level(const StagedTable *table);
+
+/* runs what has been deferred */
+extern void staged_settle(StagedTable *table);
+
+/* a subtransaction at that nest level is over */
+extern void staged_end_subtransaction(bool is_commit, int nest_level);
+
+/* the transaction is over: whatever there was is gone with its memory */
+extern void staged_forget(void);
+
+#endif							/* LAKE_PENDING_TABLE_H */

@@ -5,7 +5,17 @@
  * has bitmaps of its own.  The newest one is kept, since a loop of statements
  * that only reads asks for the same prefix again and again.
  */
-#include "fdw/staged_int.h"
+#include "postgres.h"
+
+#include "utils/memutils.h"
+
+#include "base/roaring/bitmap_build.h"
+#include "base/roaring/bitmap_int.h"
+#include "pg/pending/pending_deletes.h"
+#include "pg/pending/pending_table.h"
+#include "pg/pending/pending_view.h"
+#include "pg/pending/spill.h"
+#include "pg/util/runtime_pg.h"
 
 typedef struct ViewDeletes
 {

@@ -7,15 +7,29 @@
  * Only rows leave that no scan and no ctid knows: the running command's, which
  * nobody has seen, or all of them between two commands.
  */
-#include "fdw/staged_int.h"
+#include "postgres.h"
 
 #include "access/transam.h"
 #include "access/xact.h"
 #include "access/xlog.h"
 #include "miscadmin.h"
 #include "port.h"
+#include "utils/memutils.h"
 
+#include "base/roaring/bitmap_int.h"
+#include "compute/transform.h"
+#include "data/write/data_writer.h"
+#include "pg/config/guc.h"
+#include "pg/pending/pending_changes.h"
+#include "pg/pending/pending_files.h"
+#include "pg/pending/pending_table.h"
+#include "pg/pending/pending_view.h"
+#include "pg/pending/spill.h"
 #include "pg/pending/statement.h"
+#include "pg/util/runtime_pg.h"
+#include "table/changes.h"
+#include "types/batch.h"
+#include "types/row_buffer.h"
 
 /*
  * Unique, also among clones of this cluster; the transaction's number tells

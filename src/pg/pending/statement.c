@@ -5,12 +5,22 @@
  * Pending lake rows do not, so the equivalent information is kept here for as
  * long as a statement can need it.
  */
-#include "pg/pending/statement.h"
+#include "postgres.h"
 
 #include "access/xact.h"
 #include "utils/snapmgr.h"
 
-#include "fdw/staged_int.h"
+#include "base/roaring/bitmap.h"
+#include "base/roaring/bitmap_build.h"
+#include "base/roaring/bitmap_int.h"
+#include "pg/pending/pending_deletes.h"
+#include "pg/pending/pending_files.h"
+#include "pg/pending/pending_layout.h"
+#include "pg/pending/pending_table.h"
+#include "pg/pending/statement.h"
+#include "pg/relation/relation.h"
+#include "pg/util/runtime_pg.h"
+#include "table/task.h"
 
 typedef struct OpenStatement
 {

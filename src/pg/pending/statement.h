@@ -5,7 +5,11 @@
 #ifndef LAKE_STATEMENT_H
 #define LAKE_STATEMENT_H
 
+#include "nodes/execnodes.h"
+
 #include "pg/pending/pending_table.h"
+#include "pg/relation/relation.h"
+#include "table/task.h"
 
 /*
  * Records that a statement, or a STABLE function that it calls, may read lake

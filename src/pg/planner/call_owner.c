@@ -21,7 +21,7 @@
  * restores event triggers last, but its session has loaded the library to
  * validate the extension's functions.
  */
-#include "fdw/calls.h"
+#include "postgres.h"
 
 #include "access/genam.h"
 #include "access/htup_details.h"
@@ -39,9 +39,12 @@
 #include "utils/fmgroids.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
+#include "utils/memutils.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "pg/planner/call_owner.h"
+#include "pg/planner/time_travel.h"
 #include "pg/util/compat.h"
 
 /* Neither a rule nor a collation has this OID. */

@@ -7,9 +7,10 @@
  * reading them.  So the scan itself takes the rows of the list, and shows their
  * columns beside the table's.
  */
-#include "fdw/changelog.h"
+#include "postgres.h"
 
 #include "executor/executor.h"
+#include "foreign/fdwapi.h"
 #include "nodes/makefuncs.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/pathnode.h"
@@ -19,6 +20,12 @@
 #include "optimizer/tlist.h"
 #include "utils/lsyscache.h"
 
+#include "pg/executor/scan/scan_state.h"
+#include "pg/planner/changelog_join.h"
+#include "pg/planner/cost.h"
+#include "pg/planner/plan.h"
+#include "pg/planner/rel_info.h"
+#include "pg/relation/relation.h"
 #include "pg/util/compat.h"
 
 static set_join_pathlist_hook_type previous_hook;

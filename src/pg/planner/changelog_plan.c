@@ -1,9 +1,16 @@
 /*
  * Planning scans of lake.changes.
  */
-#include "fdw/changelog.h"
+#include "postgres.h"
 
 #include "optimizer/optimizer.h"
+
+#include "iceberg/metadata/snapshot.h"
+#include "pg/planner/changelog_plan.h"
+#include "pg/planner/rel_info.h"
+#include "pg/relation/relation.h"
+#include "pg/util/runtime_pg.h"
+#include "table/format.h"
 
 /* false: the value is not known, or NULL */
 static bool

@@ -8,7 +8,7 @@
  * it reach the scan, and conditions on the other columns keep parts from being
  * read at all.
  */
-#include "fdw/changelog.h"
+#include "postgres.h"
 
 #include "access/relation.h"
 #include "access/sysattr.h"
@@ -23,6 +23,9 @@
 #include "utils/rel.h"
 #include "utils/syscache.h"
 
+#include "pg/planner/changelog_query.h"
+#include "pg/planner/time_travel.h"
+#include "pg/pushdown/changelog_part.h"
 #include "pg/util/compat.h"
 
 /* lake.changes's arguments after the table */

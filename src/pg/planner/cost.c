@@ -5,7 +5,7 @@
  * a hard upper limit beside the guess, and the smaller of the two counts.
  * Multiplying them would count one condition twice.
  */
-#include "fdw/fdw.h"
+#include "postgres.h"
 
 #include <math.h>
 
@@ -16,7 +16,19 @@
 #include "optimizer/restrictinfo.h"
 #include "utils/lsyscache.h"
 
-#include "iceberg/iceberg.h"
+#include "compute/predicate.h"
+#include "iceberg/manifest/manifest_list.h"
+#include "iceberg/metadata/properties.h"
+#include "iceberg/scan/changelog.h"
+#include "pg/executor/scan/parallel.h"
+#include "pg/executor/scan/scan_pending.h"
+#include "pg/planner/cost.h"
+#include "pg/planner/rel_info.h"
+#include "pg/pushdown/quals.h"
+#include "pg/relation/relation.h"
+#include "pg/util/runtime_pg.h"
+#include "table/format.h"
+#include "table/task.h"
 
 /*
  * Tables with more files are estimated from the manifest list alone: reading

@@ -12,9 +12,11 @@
  *   has no hook, so we present that test as "COALESCE(column) IS NULL", about
  *   which it can prove nothing, until the scan is planned.
  */
-#include "fdw/fdw.h"
+#include "postgres.h"
 
+#include "catalog/pg_class.h"
 #include "catalog/pg_type.h"
+#include "foreign/fdwapi.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/appendinfo.h"
@@ -28,6 +30,8 @@
 #include "utils/syscache.h"
 
 #include "pg/planner/not_null.h"
+#include "pg/planner/plan.h"
+#include "pg/planner/time_travel.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 

@@ -6,7 +6,7 @@
  * puts parameters in the place of the other relation's columns when it makes
  * the plan.
  */
-#include "fdw/fdw.h"
+#include "postgres.h"
 
 #include "access/sysattr.h"
 #include "catalog/pg_statistic.h"
@@ -16,13 +16,20 @@
 #include "optimizer/pathnode.h"
 #include "optimizer/paths.h"
 #include "optimizer/restrictinfo.h"
-
 #include "parser/parse_coerce.h"
 #include "utils/datum.h"
 #include "utils/lsyscache.h"
 #include "utils/selfuncs.h"
 
+#include "pg/planner/cost.h"
+#include "pg/planner/param_paths.h"
+#include "pg/planner/plan.h"
+#include "pg/planner/rel_info.h"
+#include "pg/pushdown/quals.h"
+#include "pg/relation/relation.h"
 #include "pg/util/compat.h"
+#include "pg/util/runtime_pg.h"
+#include "table/task.h"
 
 /* a column that members of equivalence classes are compared with */
 typedef struct ColumnMatch

@@ -3,10 +3,11 @@
  *
  * More aggregates are further calls beside the ones here.
  */
-#include "fdw/fdw.h"
+#include "postgres.h"
 
 #include "access/sysattr.h"
 #include "catalog/pg_type.h"
+#include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/clauses.h"
@@ -20,12 +21,26 @@
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
-#include "fdw/changelog.h"
+#include "compute/predicate.h"
+#include "pg/executor/scan/scan_pending.h"
+#include "pg/planner/changelog_join.h"
+#include "pg/planner/changelog_plan.h"
+#include "pg/planner/changelog_query.h"
+#include "pg/planner/cost.h"
 #include "pg/planner/not_null.h"
-#include "pg/pushdown/system_columns.h"
+#include "pg/planner/param_paths.h"
+#include "pg/planner/plan.h"
+#include "pg/planner/rel_info.h"
+#include "pg/planner/time_travel.h"
 #include "pg/planner/whole_row.h"
-#include "pg/util/compat.h"
+#include "pg/pushdown/plan_private.h"
+#include "pg/pushdown/quals.h"
+#include "pg/pushdown/system_columns.h"
 #include "pg/relation/privilege.h"
+#include "pg/relation/relation.h"
+#include "pg/util/compat.h"
+#include "pg/util/runtime_pg.h"
+#include "table/format.h"
 
 /*
  * Below a security barrier a qual runs early only if it is leakproof or no qual

@@ -7,7 +7,7 @@
  * The support function of the two functions converts those calls, and the calls
  * in row-level security policies.
  */
-#include "fdw/calls.h"
+#include "postgres.h"
 
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
@@ -15,7 +15,10 @@
 #include "optimizer/planner.h"
 #include "rewrite/rewriteManip.h"
 
-#include "fdw/changelog.h"
+#include "pg/planner/call_owner.h"
+#include "pg/planner/changelog_query.h"
+#include "pg/planner/planner_hook.h"
+#include "pg/planner/time_travel.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_call_support);
 

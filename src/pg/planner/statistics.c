@@ -7,7 +7,7 @@
  * GROUP BY are estimated by the one code that knows how, and no condition counts
  * twice.  A column that was analyzed has its row, which wins.
  */
-#include "fdw/fdw.h"
+#include "postgres.h"
 
 #include <math.h>
 
@@ -15,7 +15,9 @@
 #include "access/table.h"
 #include "catalog/pg_statistic.h"
 #include "catalog/pg_type.h"
+#include "foreign/fdwapi.h"
 #include "mb/pg_wchar.h"
+#include "miscadmin.h"
 #include "nodes/pathnodes.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/paths.h"
@@ -23,13 +25,24 @@
 #include "utils/array.h"
 #include "utils/date.h"
 #include "utils/lsyscache.h"
+#include "utils/memutils.h"
 #include "utils/rel.h"
 #include "utils/selfuncs.h"
 #include "utils/syscache.h"
 #include "utils/typcache.h"
 
-#include "pg/util/compat.h"
+#include "pg/datum/converter.h"
+#include "pg/datum/to_datum.h"
+#include "pg/planner/plan.h"
+#include "pg/planner/rel_info.h"
+#include "pg/planner/statistics.h"
 #include "pg/relation/privilege.h"
+#include "pg/relation/relation.h"
+#include "pg/util/compat.h"
+#include "pg/util/runtime_pg.h"
+#include "table/column_summary.h"
+#include "types/type.h"
+#include "types/vector.h"
 
 /*
  * Tables with more files have no statistics: to read the bounds of so many takes

@@ -7,13 +7,14 @@
  * pull-up, LATERAL, constant folding, sub-selects), and which core never looks
  * at for a foreign table, but for the parallel label of its handler.
  */
-#include "fdw/fdw.h"
+#include "postgres.h"
 
 #include "access/relation.h"
 #include "access/sysattr.h"
 #include "catalog/pg_language.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
+#include "executor/executor.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
@@ -26,11 +27,15 @@
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/syscache.h"
+#include "utils/timestamp.h"
 #include "utils/typcache.h"
 
-#include "fdw/calls.h"
+#include "pg/config/selector.h"
+#include "pg/planner/time_travel.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
+#include "table/format.h"
 
 /* lake.at's arguments after the table */
 #define FIRST_SELECTOR 1

@@ -9,7 +9,7 @@
  *
  * Sets of attribute numbers are offset as by pull_varattnos.
  */
-#include "pg/planner/whole_row.h"
+#include "postgres.h"
 
 #include "access/sysattr.h"
 #include "access/table.h"
@@ -22,6 +22,8 @@
 #include "utils/partcache.h"
 #include "utils/rel.h"
 
+#include "pg/planner/rel_info.h"
+#include "pg/planner/whole_row.h"
 #include "pg/util/compat.h"
 
 #define MEMBER(attnum)	((attnum) - FirstLowInvalidHeapAttributeNumber)

@@ -5,7 +5,7 @@
 #ifndef LAKE_WHOLE_ROW_H
 #define LAKE_WHOLE_ROW_H
 
-#include "fdw/fdw.h"
+#include "nodes/pathnodes.h"
 
 /*
  * Returns the attribute numbers, as an integer list, of the columns that the

@@ -6,9 +6,10 @@
  * leaves while building, so that a NULL value in any leaf means "this row is
  * not kept" under either sign, and the result has no NOT in it.
  */
-#include "fdw/fdw.h"
+#include "postgres.h"
 
 #include "access/stratnum.h"
+#include "access/transam.h"
 #include "catalog/pg_collation.h"
 #include "catalog/pg_operator.h"
 #include "catalog/pg_proc.h"
@@ -26,7 +27,13 @@
 #include "utils/numeric.h"
 #include "utils/typcache.h"
 
+#include "compute/predicate.h"
+#include "pg/datum/value_from_datum.h"
+#include "pg/pushdown/quals.h"
+#include "pg/relation/relation.h"
 #include "pg/util/compat.h"
+#include "types/type.h"
+#include "types/value.h"
 
 /*
  * PostgreSQL types that show every value of a lake type as itself, so that a

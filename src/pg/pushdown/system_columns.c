@@ -2,7 +2,7 @@
  * Rejects the system columns of lake tables, other than tableoid.  The executor
  * would supply meaningless values for them.
  */
-#include "pg/pushdown/system_columns.h"
+#include "postgres.h"
 
 #include "catalog/heap.h"
 #include "commands/trigger.h"
@@ -12,6 +12,9 @@
 #include "parser/parsetree.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
+
+#include "pg/planner/rel_info.h"
+#include "pg/pushdown/system_columns.h"
 
 static const char *
 qualified_name(Oid relid)

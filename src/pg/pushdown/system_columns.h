@@ -5,7 +5,8 @@
 #ifndef LAKE_SYSTEM_COLUMNS_H
 #define LAKE_SYSTEM_COLUMNS_H
 
-#include "fdw/fdw.h"
+#include "nodes/execnodes.h"
+#include "nodes/pathnodes.h"
 
 /*
  * Checks LakePlan.attnums, after removing a ctid that only a row mark asks for.

@@ -5,10 +5,17 @@
  * recreated assigns the same ids to other columns.  So ids are used only with the
  * table UUID that they were recorded for, and names are used otherwise.
  */
-#include "pg/relation/column_binding.h"
+#include "postgres.h"
 
+#include "pg/config/option.h"
+#include "pg/datum/to_datum_nested.h"
+#include "pg/datum/typemap.h"
+#include "pg/relation/column_binding.h"
+#include "pg/relation/relation.h"
 #include "pg/util/compat.h"
-#include "server/server_int.h"
+#include "pg/util/runtime_pg.h"
+#include "table/format.h"
+#include "types/type.h"
 
 static const LakeType string_type = {.kind = LAKE_STRING};
 static const LakeType int_type = {.kind = LAKE_INT};

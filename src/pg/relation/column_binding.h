@@ -4,7 +4,11 @@
 #ifndef LAKE_COLUMN_BINDING_H
 #define LAKE_COLUMN_BINDING_H
 
-#include "server/server.h"
+#include "access/tupdesc.h"
+
+#include "pg/relation/relation.h"
+#include "table/format.h"
+#include "types/type.h"
 
 /* Whether the field_id options of a foreign table can be trusted. */
 typedef enum FieldIdState

@@ -20,7 +20,9 @@
 #include "utils/hsearch.h"
 #include "utils/memutils.h"
 
-#include "server/server_int.h"
+#include "pg/relation/commit_stats.h"
+#include "pg/relation/relation.h"
+#include "table/changes.h"
 
 /* places in shared memory */
 #define MAX_SHARED_TABLES	1000

@@ -22,7 +22,9 @@
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
-#include "server/server_int.h"
+#include "pg/config/option.h"
+#include "pg/relation/pin.h"
+#include "pg/relation/relation.h"
 
 /*
  * Pins that no portal holds are kept as long as there are no more than these: a

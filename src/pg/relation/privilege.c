@@ -1,7 +1,7 @@
 /*
  * Maps PostgreSQL's privileges on a foreign table to fields of the lake table.
  */
-#include "pg/relation/privilege.h"
+#include "postgres.h"
 
 #include "access/genam.h"
 #include "access/htup_details.h"
@@ -16,10 +16,20 @@
 #include "utils/syscache.h"
 #include "utils/typcache.h"
 
-#include "iceberg/iceberg.h"
+#include "base/roaring/bitmap.h"
+#include "base/roaring/bitmap_build.h"
+#include "base/roaring/bitmap_int.h"
+#include "compute/transform.h"
+#include "iceberg/metadata/partition_spec.h"
+#include "pg/config/option.h"
 #include "pg/relation/column_binding.h"
+#include "pg/relation/privilege.h"
+#include "pg/relation/redaction.h"
+#include "pg/relation/relation.h"
 #include "pg/util/compat.h"
-#include "server/server_int.h"
+#include "pg/util/runtime_pg.h"
+#include "table/format.h"
+#include "types/type.h"
 
 /* ---- columns ---- */
 

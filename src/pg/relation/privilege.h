@@ -8,9 +8,8 @@
 #ifndef LAKE_PRIVILEGE_H
 #define LAKE_PRIVILEGE_H
 
-#include "server/server.h"
-
-/* ---- privilege.c ---- */
+#include "base/roaring/bitmap_int.h"
+#include "pg/relation/relation.h"
 
 /* Does the role have the privileges of the relation's owner? */
 extern bool privilege_is_owner(Oid relid, Oid role);
@@ -44,25 +43,5 @@ extern bool privilege_reads_partitions(const LakeRelation *relation, Oid role);
  * receives the error, may see all that an error about the table could contain.
  */
 extern void privilege_protect_errors(const LakeRelation *relation);
-
-/* ---- redaction.c ---- */
-
-/* Keeps column values out of messages until the end of the transaction. */
-extern void redaction_start(void);
-extern bool redaction_is_active(void);
-
-/*
- * If redaction is active, removes the paths from the text, in place.  Only
- * a generated file name is kept: "?/00001-<uuid>.parquet".  Returns text; cannot
- * fail.  lake_throw() and frames do this already; ereport() of a data file's
- * path must call it.
- */
-extern char *redact_paths(char *text);
-
-/*
- * An error context callback for code that converts stored values.  If redaction
- * is active, it replaces the message of a data exception.  arg is unused.
- */
-extern void redact_value_error(void *arg);
 
 #endif							/* LAKE_PRIVILEGE_H */

@@ -6,7 +6,11 @@
  * is one switch for the whole transaction, which is turned on when it opens a
  * table that the user cannot read completely.
  */
-#include "pg/relation/privilege.h"
+#include "postgres.h"
+
+#include "utils/memutils.h"
+
+#include "pg/relation/redaction.h"
 
 #define UUID_TEXT_LENGTH 36
 

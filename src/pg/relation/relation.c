@@ -7,8 +7,8 @@
  */
 #include "postgres.h"
 
-#include "access/parallel.h"
 #include "access/htup_details.h"
+#include "access/parallel.h"
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/pg_authid.h"
@@ -18,16 +18,30 @@
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
+#include "utils/memutils.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
-#include "iceberg/iceberg.h"
 #include "catalogs/file_catalog.h"
+#include "iceberg/scan/scan_plan.h"
+#include "io/local/local_read.h"
+#include "io/location.h"
+#include "io/store.h"
+#include "pg/catalog/catalog_identity.h"
+#include "pg/catalog/external_reads.h"
+#include "pg/catalog/hosted_catalog.h"
+#include "pg/catalog/metadata_cache.h"
+#include "pg/config/option.h"
+#include "pg/config/selector.h"
 #include "pg/relation/column_binding.h"
-#include "pg/util/compat.h"
+#include "pg/relation/pin.h"
 #include "pg/relation/privilege.h"
-#include "server/server_int.h"
+#include "pg/relation/relation.h"
+#include "pg/util/compat.h"
+#include "pg/util/runtime_pg.h"
+#include "table/format.h"
+#include "types/type.h"
 
 /* ---- who may, and which paths ---- */
 

@@ -6,7 +6,7 @@
  * session tells the client what it does in which order; lakefdw.stop_fault says
  * which call fails, how, and from which of its calls on: 'write ENOSPC 3'.
  */
-#include "fdw/staged_int.h"
+#include "postgres.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -19,6 +19,8 @@
 #include "utils/guc.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
+
+#include "pg/testing/injection_point.h"
 
 static bool is_traced = false;
 static char *fault_text = "";

@@ -7,7 +7,7 @@
  * as it is free.  The wait is an ordinary one: it shows in pg_locks, and can be
  * canceled or killed.
  */
-#include "fdw/staged_int.h"
+#include "postgres.h"
 
 #include "access/xact.h"
 #include "catalog/pg_collation.h"
@@ -15,6 +15,9 @@
 #include "storage/lock.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
+
+#include "pg/pending/pending_table.h"
+#include "pg/testing/injection_point.h"
 
 static char *wanted = "";
 

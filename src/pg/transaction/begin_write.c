@@ -2,16 +2,33 @@
  * Preparing a table's log for a statement: checking that the table can be
  * written, creating the log, and choosing its version and branch.
  */
-#include "fdw/staged_int.h"
+#include "postgres.h"
 
 #include "access/xact.h"
 #include "catalog/pg_authid.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
+#include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
-#include "iceberg/iceberg.h"
-#include "server/server.h"
+#include "data/write/data_writer.h"
+#include "iceberg/commit/manifest_filter.h"
+#include "io/store.h"
+#include "io/uncommitted_files.h"
+#include "pg/catalog/catalog_identity.h"
+#include "pg/config/guc.h"
+#include "pg/config/selector.h"
+#include "pg/pending/pending_chain.h"
+#include "pg/pending/pending_layout.h"
+#include "pg/pending/pending_table.h"
+#include "pg/relation/pin.h"
+#include "pg/relation/relation.h"
+#include "pg/transaction/begin_write.h"
+#include "pg/transaction/external_commit.h"
+#include "pg/transaction/xact.h"
+#include "pg/util/runtime_pg.h"
+#include "table/changes.h"
+#include "table/format.h"
 
 static void
 check_writable(const LakeRelation *relation, StagedUse use)

@@ -5,12 +5,18 @@
  * them if they are still there: all of them, in the order of the tables' keys,
  * or none.  What is moved stays locked until the transaction is durable.
  */
-#include "fdw/staged_int.h"
+#include "postgres.h"
 
 #include "access/xact.h"
 #include "utils/resowner.h"
 
-#include "server/server.h"
+#include "pg/catalog/hosted_commit.h"
+#include "pg/config/option.h"
+#include "pg/relation/relation.h"
+#include "pg/transaction/catalog_commit.h"
+#include "pg/transaction/external_commit.h"
+#include "pg/transaction/file_cleanup.h"
+#include "pg/util/runtime_pg.h"
 
 void
 pointer_throw_gone(const TablePointer *pointer)

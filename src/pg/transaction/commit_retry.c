@@ -4,7 +4,7 @@
  * PostgreSQL disarms statement_timeout before it commits, so commits have a timer
  * of their own.  The backoff follows Iceberg's commit.retry.* table properties.
  */
-#include "pg/transaction/commit_retry.h"
+#include "postgres.h"
 
 #include <math.h>
 
@@ -15,6 +15,10 @@
 #include "utils/timeout.h"
 #include "utils/timestamp.h"
 #include "utils/wait_event.h"
+
+#include "pg/config/guc.h"
+#include "pg/transaction/commit_retry.h"
+#include "table/changes.h"
 
 /* How often an overdue commit is checked for waiting on a lock. */
 #define RECHECK_MS	10

@@ -4,7 +4,9 @@
 #ifndef LAKE_COMMIT_RETRY_H
 #define LAKE_COMMIT_RETRY_H
 
-#include "fdw/fdw.h"
+#include "datatype/timestamp.h"
+
+#include "table/changes.h"
 
 typedef struct CommitRetry
 {

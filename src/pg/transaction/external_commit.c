@@ -10,12 +10,25 @@
  * Sessions of this database queue up for a lock first, so that they do not lose
  * races against each other.
  */
-#include "fdw/staged_int.h"
+#include "postgres.h"
 
 #include "access/xact.h"
 #include "miscadmin.h"
+#include "utils/memutils.h"
 
-#include "catalogs/file_catalog.h"
+#include "catalogs/file_commit.h"
+#include "io/store.h"
+#include "io/uncommitted_files.h"
+#include "pg/catalog/commit_intent.h"
+#include "pg/catalog/external_reads.h"
+#include "pg/pending/pending_chain.h"
+#include "pg/pending/pending_table.h"
+#include "pg/relation/relation.h"
+#include "pg/testing/injection_point.h"
+#include "pg/transaction/catalog_commit.h"
+#include "pg/transaction/external_commit.h"
+#include "pg/transaction/lock.h"
+#include "pg/util/runtime_pg.h"
 
 /* the table that has got a version by this transaction; NULL: none has */
 static const char *named_table = NULL;

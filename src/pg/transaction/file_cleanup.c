@@ -11,9 +11,18 @@
  * Metadata files that leave the table's log are queued together with the swap,
  * which a lost race takes back (write.metadata.delete-after-commit.enabled).
  */
-#include "fdw/staged_int.h"
+#include "postgres.h"
 
-#include "iceberg/iceberg.h"
+#include "lib/ilist.h"
+
+#include "iceberg/maintenance/expired_files.h"
+#include "iceberg/metadata/properties.h"
+#include "iceberg/metadata/table_history.h"
+#include "pg/cleanup/deletion_queue.h"
+#include "pg/relation/relation.h"
+#include "pg/transaction/file_cleanup.h"
+#include "pg/util/runtime_pg.h"
+#include "table/format.h"
 
 /* what one call has let expire */
 typedef struct Leftovers

@@ -13,12 +13,13 @@
  * FOR UPDATE takes no lock.  It makes the transaction depend on the table: the
  * pointer must be, at commit, where it was (decisions 6.2, 6.3).
  */
-#include "fdw/staged_int.h"
+#include "postgres.h"
 
 #include "access/xact.h"
 #include "catalog/pg_class.h"
 #include "common/hashfn.h"
 #include "executor/executor.h"
+#include "foreign/fdwapi.h"
 #include "miscadmin.h"
 #include "nodes/plannodes.h"
 #include "parser/parsetree.h"
@@ -26,7 +27,22 @@
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 
+#include "pg/catalog/hosted_commit.h"
+#include "pg/config/guc.h"
+#include "pg/config/option.h"
+#include "pg/pending/conflict_error.h"
+#include "pg/pending/pending_table.h"
+#include "pg/relation/commit_stats.h"
+#include "pg/relation/pin.h"
+#include "pg/relation/relation.h"
+#include "pg/transaction/begin_write.h"
+#include "pg/transaction/catalog_commit.h"
+#include "pg/transaction/external_commit.h"
+#include "pg/transaction/lock.h"
+#include "pg/util/autocommit.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
+#include "table/format.h"
 
 /* beside 1 and 2, which pg_advisory_lock() has */
 #define LOCK_CLASS	3

@@ -10,7 +10,7 @@
  * Whether a moved pointer is a conflict is the format's to say, except in
  * SERIALIZABLE, where it always is (decisions 6.1).
  */
-#include "fdw/staged_int.h"
+#include "postgres.h"
 
 #include "access/transam.h"
 #include "access/xact.h"
@@ -21,9 +21,28 @@
 #include "utils/guc.h"
 #include "utils/snapmgr.h"
 
+#include "io/store.h"
+#include "io/uncommitted_files.h"
+#include "pg/catalog/commit_intent.h"
+#include "pg/catalog/external_reads.h"
+#include "pg/pending/conflict_error.h"
+#include "pg/pending/pending_chain.h"
+#include "pg/pending/pending_changes.h"
+#include "pg/pending/pending_layout.h"
+#include "pg/pending/pending_rebase.h"
+#include "pg/pending/pending_table.h"
+#include "pg/relation/commit_stats.h"
+#include "pg/relation/relation.h"
+#include "pg/testing/injection_point.h"
+#include "pg/transaction/catalog_commit.h"
 #include "pg/transaction/commit_retry.h"
+#include "pg/transaction/external_commit.h"
+#include "pg/transaction/file_cleanup.h"
+#include "pg/transaction/xact.h"
 #include "pg/util/compat.h"
-#include "server/server.h"
+#include "pg/util/runtime_pg.h"
+#include "table/changes.h"
+#include "table/format.h"
 
 /* files that an aborted transaction removes at once, of all tables together */
 #define MAX_UNLINKS		64

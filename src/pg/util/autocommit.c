@@ -10,7 +10,7 @@
 #include "tcop/pquery.h"
 #include "utils/syscache.h"
 
-#include "server/server_int.h"
+#include "pg/util/autocommit.h"
 
 /* The client's running statement, or NULL if the transaction has others. */
 static const PlannedStmt *

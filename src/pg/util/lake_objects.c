@@ -4,7 +4,7 @@
  * Our hooks and event triggers run this code for statements that have nothing to
  * do with the lake, so it has to be cheap and must not raise errors.
  */
-#include "pg/util/lake_objects.h"
+#include "postgres.h"
 
 #include "access/genam.h"
 #include "access/htup_details.h"
@@ -20,6 +20,8 @@
 #include "utils/inval.h"
 #include "utils/memutils.h"
 #include "utils/syscache.h"
+
+#include "pg/util/lake_objects.h"
 
 /*
  * Partitioned tables known to have no lake partition, in CacheMemoryContext.

@@ -4,10 +4,8 @@
  * These functions read only the system catalogs.  They take no locks on the
  * objects, and they tolerate objects that are dropped concurrently.
  */
-#ifndef LAKE_OBJECTS_H
-#define LAKE_OBJECTS_H
-
-#include "postgres.h"
+#ifndef LAKE_LAKE_OBJECTS_H
+#define LAKE_LAKE_OBJECTS_H
 
 #include "nodes/pg_list.h"
 
@@ -26,4 +24,4 @@ extern bool has_lake_partition(Oid relid);
  */
 extern List *with_descendants(const List *relids);
 
-#endif							/* LAKE_OBJECTS_H */
+#endif							/* LAKE_LAKE_OBJECTS_H */

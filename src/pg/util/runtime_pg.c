@@ -13,8 +13,8 @@
 #include "storage/fd.h"
 #include "utils/memutils.h"
 
-#include "pg/relation/privilege.h"
-#include "server/server_int.h"
+#include "pg/relation/redaction.h"
+#include "pg/util/runtime_pg.h"
 
 /* longer messages are cut; they come from long names in files */
 #define MESSAGE_MAX 2048

@@ -3,10 +3,12 @@
  * held: locks, buffers and snapshots.  Memory, and the lake files that it keeps
  * open, remain until the caller resets its context.
  */
-#include "pg/util/try.h"
+#include "postgres.h"
 
 #include "access/xact.h"
 #include "utils/resowner.h"
+
+#include "pg/util/try.h"
 
 static bool
 is_session_error(int code)

@@ -4,8 +4,6 @@
 #ifndef LAKE_TRY_H
 #define LAKE_TRY_H
 
-#include "postgres.h"
-
 /*
  * Calls function(arg) in a subtransaction and returns its error, or NULL.  The
  * function runs in the current memory context, where the error is allocated too.

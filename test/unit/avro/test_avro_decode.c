@@ -2,6 +2,10 @@
  * Records that no library writes: odd but valid encodings are read, lies are
  * CORRUPT, and nothing takes longer than its bytes allow.
  */
+#include "avro/avro.h"
+#include "avro/avro_reader.h"
+#include "base/bytes.h"
+
 #include "avro_file.h"
 
 #define MAP_ITEM \

@@ -2,6 +2,10 @@
  * Container files: those that fastavro and PyIceberg wrote (test/data/avro,
  * by test/interop/write_avro_fixtures.py), and the same cut and bent.
  */
+#include "avro/avro.h"
+#include "avro/avro_reader.h"
+#include "base/bytes.h"
+
 #include "avro_file.h"
 
 #include <stdlib.h>

@@ -1,6 +1,10 @@
 /*
  * Writers' schemas: names, references, and those that are refused.
  */
+#include "avro/avro.h"
+#include "avro/avro_reader.h"
+#include "base/bytes.h"
+
 #include "avro_file.h"
 
 /* opens a file of one record whose bytes are content */

@@ -1,6 +1,11 @@
 /*
  * Container files that we write, read by our own reader.
  */
+#include "avro/avro.h"
+#include "avro/avro_reader.h"
+#include "avro/avro_writer.h"
+#include "codec/codec.h"
+
 #include "avro_file.h"
 #include "memory_output.h"
 

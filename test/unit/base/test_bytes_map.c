@@ -1,7 +1,7 @@
 /*
  * The hash map against its own keys, over many growths.
  */
-#include "iceberg/iceberg_int.h"
+#include "base/bytes_map.h"
 #include "unit.h"
 
 static LakeBytes

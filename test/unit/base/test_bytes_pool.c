@@ -1,7 +1,7 @@
 /*
  * The pool of byte strings: copies that stay apart, whatever their lengths.
  */
-#include "iceberg/commit_int.h"
+#include "base/bytes_pool.h"
 
 #include "unit.h"
 

@@ -3,7 +3,9 @@
  */
 #include "unit.h"
 
+#include "base/bytes.h"
 #include "base/json.h"
+#include "base/json_scan.h"
 
 static LakeBytes
 bytes(const char *text)

@@ -2,8 +2,6 @@
  * Commits to the file catalog: who gives a version its name, and what is there
  * when several want to.
  */
-#include "catalogs/file_catalog.h"
-
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -11,7 +9,17 @@
 #include <utime.h>
 
 #include "base/cache.h"
-#include "iceberg/iceberg.h"
+#include "catalogs/file_catalog.h"
+#include "catalogs/file_commit.h"
+#include "iceberg/metadata/partition_spec.h"
+#include "iceberg/scan/scan_plan.h"
+#include "io/local/local_read.h"
+#include "io/location.h"
+#include "io/store.h"
+#include "io/uncommitted_files.h"
+#include "table/changes.h"
+#include "table/format.h"
+#include "types/type.h"
 #include "unit.h"
 
 typedef struct Warehouse

@@ -2,6 +2,7 @@
  * Codecs: round trips through each library's own compressor, framings, and
  * what happens to sizes and bytes that lie.
  */
+#include "base/bytes.h"
 #include "codec/codec.h"
 
 #include <libdeflate.h>

@@ -4,7 +4,10 @@
 #include "unit.h"
 
 #include "predicate_cases.h"
-#include "compute/predicate_int.h"
+#include "compute/predicate.h"
+#include "compute/predicate_like.h"
+#include "types/type.h"
+#include "types/value.h"
 
 static LakeType int_type = {.kind = LAKE_INT};
 static LakeType string_type = {.kind = LAKE_STRING};

@@ -2,6 +2,13 @@
  * Pruning never loses a matching row: bounds that were forgotten in part or
  * widened, and partition tuples under every transform.
  */
+#include "compute/predicate.h"
+#include "compute/predicate_bounds.h"
+#include "compute/predicate_project.h"
+#include "compute/transform.h"
+#include "types/type.h"
+#include "types/value.h"
+
 #include "unit.h"
 
 #include "predicate_cases.h"

@@ -5,7 +5,11 @@
 #include "unit.h"
 
 #include "predicate_cases.h"
-#include "table/table_int.h"
+#include "compute/predicate.h"
+#include "compute/predicate_eval.h"
+#include "types/type.h"
+#include "types/value.h"
+#include "types/vector.h"
 
 #define CASES	10000
 

@@ -4,7 +4,9 @@
  */
 #include <math.h>
 
+#include "compute/row_digest.h"
 #include "compute/row_match.h"
+#include "types/vector.h"
 #include "unit.h"
 
 #define ALL_ROWS 8

@@ -4,7 +4,9 @@
  */
 #include "unit.h"
 
-#include "table/table.h"
+#include "compute/transform.h"
+#include "types/type.h"
+#include "types/value.h"
 
 static const LakeType int_type = {.kind = LAKE_INT};
 static const LakeType long_type = {.kind = LAKE_LONG};

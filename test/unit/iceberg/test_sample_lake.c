@@ -6,9 +6,25 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "base/json.h"
-#include "iceberg/commit_int.h"
+#include "base/json_scan.h"
 #include "catalogs/file_catalog.h"
+#include "compute/predicate.h"
+#include "data/read/read_options.h"
+#include "data/read/task_reader.h"
+#include "iceberg/manifest/manifest_list.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/properties.h"
+#include "iceberg/metadata/snapshot.h"
+#include "iceberg/scan/scan_plan.h"
+#include "io/local/local_read.h"
+#include "io/location.h"
+#include "io/store.h"
+#include "table/format.h"
+#include "table/task.h"
+#include "types/batch.h"
+#include "types/type.h"
+#include "types/value.h"
+#include "types/vector.h"
 #include "unit.h"
 
 #define VALUES_PER_FILE 12

@@ -1,7 +1,7 @@
 /*
  * Locations as text: the form in which they are compared, maps, prefixes.
  */
-#include "io/store.h"
+#include "io/location.h"
 
 #include "unit.h"
 

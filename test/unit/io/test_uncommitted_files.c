@@ -3,7 +3,11 @@
  *
  * Each test has a directory of its own, LAKE below it being the allowed one.
  */
-#include "io/io_int.h"
+#include "io/file.h"
+#include "io/local/local_read.h"
+#include "io/location.h"
+#include "io/store.h"
+#include "io/uncommitted_files.h"
 
 #include <dirent.h>
 #include <stdlib.h>

@@ -7,7 +7,10 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "compute/predicate_bounds.h"
 #include "table/column_summary.h"
+#include "types/type.h"
+#include "types/vector.h"
 
 static const LakeType int_type = {.kind = LAKE_INT};
 static const LakeType long_type = {.kind = LAKE_LONG};

@@ -3,7 +3,7 @@
  */
 #include "unit.h"
 
-#include "table/table_int.h"
+#include "table/name_mapping.h"
 
 static NameMapping *
 parse(LakeArena *arena, const char *text)

@@ -2,9 +2,16 @@
  * Rows in memory: each row's values follow from a number, so that any row can
  * be checked at any time.
  */
-#include "types/row_buffer.h"
-
+#include "base/roaring/bitmap_build.h"
+#include "base/roaring/bitmap_int.h"
+#include "compute/predicate.h"
+#include "data/read/read_options.h"
 #include "data/read/task_reader.h"
+#include "types/batch.h"
+#include "types/row_buffer.h"
+#include "types/type.h"
+#include "types/value.h"
+#include "types/vector.h"
 #include "unit.h"
 
 static LakeType type_long = {.kind = LAKE_LONG};

@@ -4,6 +4,7 @@
 #include "unit.h"
 
 #include "base/bytes.h"
+#include "base/json.h"
 #include "types/type.h"
 
 static LakeJson *

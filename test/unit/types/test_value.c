@@ -5,7 +5,9 @@
 
 #include <math.h>
 
-#include "table/table.h"
+#include "base/json.h"
+#include "types/type.h"
+#include "types/value.h"
 
 static const LakeType boolean = {.kind = LAKE_BOOLEAN};
 static const LakeType int_type = {.kind = LAKE_INT};

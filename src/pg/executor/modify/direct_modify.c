@@ -5,14 +5,27 @@
  * are dropped without being opened.  What is left is scanned for positions
  * alone, no column is turned into Datums.
  */
-#include "fdw/staged_int.h"
-#include "pg/pending/statement.h"
+#include "postgres.h"
 
 #include "executor/executor.h"
 #include "miscadmin.h"
 #include "nodes/plannodes.h"
 #include "optimizer/planmain.h"
 #include "utils/rel.h"
+
+#include "compute/predicate.h"
+#include "pg/executor/modify/direct_modify.h"
+#include "pg/executor/modify/modify.h"
+#include "pg/executor/scan/scan.h"
+#include "pg/executor/scan/scan_bind.h"
+#include "pg/executor/scan/scan_state.h"
+#include "pg/pending/pending_files.h"
+#include "pg/pending/pending_table.h"
+#include "pg/pending/statement.h"
+#include "pg/pushdown/plan_private.h"
+#include "pg/relation/relation.h"
+#include "pg/util/runtime_pg.h"
+#include "table/task.h"
 
 static ForeignScan *
 find_scan(ModifyTable *plan, Index result_relation, int subplan_index)

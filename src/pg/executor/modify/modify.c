@@ -6,13 +6,14 @@
  * DELETE ... RETURNING shows, and that a row which a command reaches twice is
  * changed once.
  */
-#include "fdw/staged_int.h"
+#include "postgres.h"
 
 #include "access/htup_details.h"
 #include "access/sysattr.h"
 #include "catalog/pg_trigger.h"
 #include "catalog/pg_type.h"
 #include "executor/executor.h"
+#include "foreign/fdwapi.h"
 #include "nodes/makefuncs.h"
 #include "optimizer/appendinfo.h"
 #include "optimizer/inherit.h"
@@ -22,14 +23,31 @@
 #include "utils/builtins.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
-
-#include "pg/executor/modify/plan_filter.h"
-#include "pg/executor/modify/row_check.h"
-#include "pg/pending/statement.h"
-#include "pg/pushdown/system_columns.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
+
+#include "data/write/partition_values.h"
+#include "pg/config/selector.h"
+#include "pg/datum/typemap.h"
+#include "pg/executor/modify/modify.h"
+#include "pg/executor/modify/plan_filter.h"
+#include "pg/executor/modify/row_check.h"
+#include "pg/executor/modify/row_writer.h"
+#include "pg/executor/modify/update_rows.h"
+#include "pg/pending/pending_files.h"
+#include "pg/pending/pending_layout.h"
+#include "pg/pending/pending_table.h"
+#include "pg/pending/statement.h"
+#include "pg/pushdown/system_columns.h"
+#include "pg/relation/relation.h"
+#include "pg/transaction/begin_write.h"
+#include "pg/transaction/lock.h"
+#include "pg/util/autocommit.h"
+#include "pg/util/runtime_pg.h"
+#include "table/changes.h"
+#include "types/row_buffer.h"
+#include "types/type.h"
 
 /* names of row identity columns; the second is core's too */
 #define TID_NAME	"ctid"

@@ -5,10 +5,12 @@
  * triggers, so the subplan's ExecProcNode function is wrapped instead.  A
  * PlanState has no room for private data, hence the list.
  */
-#include "pg/executor/modify/plan_filter.h"
+#include "postgres.h"
 
 #include "executor/executor.h"
 #include "lib/ilist.h"
+
+#include "pg/executor/modify/plan_filter.h"
 
 typedef struct PlanFilter
 {

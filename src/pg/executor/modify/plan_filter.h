@@ -5,8 +5,6 @@
 #ifndef LAKE_PLAN_FILTER_H
 #define LAKE_PLAN_FILTER_H
 
-#include "postgres.h"
-
 #include "nodes/execnodes.h"
 
 typedef bool (*PlanFilterFunction) (TupleTableSlot *slot, void *arg);

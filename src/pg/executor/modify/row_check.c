@@ -5,10 +5,12 @@
  * tables only.  A lake table has the policies of the parent that the statement
  * names.  The order of the checks is that of ExecInsert and ExecUpdateAct.
  */
-#include "pg/executor/modify/row_check.h"
+#include "postgres.h"
 
 #include "executor/executor.h"
 #include "utils/rel.h"
+
+#include "pg/executor/modify/row_check.h"
 
 void
 row_check_insert(const ModifyTableState *state, ResultRelInfo *result,

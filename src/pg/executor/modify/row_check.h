@@ -4,8 +4,6 @@
 #ifndef LAKE_ROW_CHECK_H
 #define LAKE_ROW_CHECK_H
 
-#include "postgres.h"
-
 #include "nodes/execnodes.h"
 
 /*

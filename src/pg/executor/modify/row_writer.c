@@ -12,9 +12,21 @@
 #include "mb/pg_wchar.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
+#include "utils/memutils.h"
 
-#include "pg/relation/column_binding.h"
 #include "pg/datum/datum_writer.h"
+#include "pg/datum/from_datum.h"
+#include "pg/datum/from_datum_scalar.h"
+#include "pg/datum/from_jsonb.h"
+#include "pg/datum/typemap.h"
+#include "pg/executor/modify/row_writer.h"
+#include "pg/relation/column_binding.h"
+#include "pg/relation/relation.h"
+#include "pg/util/runtime_pg.h"
+#include "table/write_default.h"
+#include "types/row_buffer.h"
+#include "types/type.h"
+#include "types/vector.h"
 
 typedef struct RowField
 {

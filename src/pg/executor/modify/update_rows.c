@@ -11,15 +11,34 @@
  * nested command uses the table, or when it has grown large.  In each case its
  * rows count as added by the command that updated them.
  */
-#include "fdw/staged_int.h"
+#include "postgres.h"
 
 #include "access/xact.h"
 #include "utils/datum.h"
 #include "utils/lsyscache.h"
+#include "utils/memutils.h"
 #include "utils/rel.h"
 
-#include "server/server.h"
+#include "base/roaring/bitmap_build.h"
+#include "base/roaring/bitmap_int.h"
+#include "data/read/task_reader.h"
 #include "data/read/vector_merge.h"
+#include "data/write/partition_values.h"
+#include "pg/datum/from_datum.h"
+#include "pg/datum/typemap.h"
+#include "pg/executor/modify/row_writer.h"
+#include "pg/executor/modify/update_rows.h"
+#include "pg/executor/scan/scan.h"
+#include "pg/pending/pending_deletes.h"
+#include "pg/pending/pending_table.h"
+#include "pg/relation/relation.h"
+#include "pg/transaction/begin_write.h"
+#include "pg/util/runtime_pg.h"
+#include "table/task.h"
+#include "types/batch.h"
+#include "types/row_buffer.h"
+#include "types/type.h"
+#include "types/vector.h"
 
 /* rows and bytes of values that wait at most */
 #define BATCH_ROWS		(1 << 20)

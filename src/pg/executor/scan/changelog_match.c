@@ -9,7 +9,7 @@
  * What is left are positions, so that the scan reads those rows alone, and of
  * them the columns that the query wants.
  */
-#include "fdw/changelog.h"
+#include "postgres.h"
 
 #include "access/tupdesc.h"
 #include "catalog/pg_operator.h"
@@ -17,7 +17,22 @@
 #include "executor/tuptable.h"
 #include "miscadmin.h"
 #include "nodes/execnodes.h"
+#include "utils/memutils.h"
 #include "utils/tuplesort.h"
+
+#include "base/roaring/bitmap_build.h"
+#include "base/roaring/bitmap_int.h"
+#include "compute/row_digest.h"
+#include "compute/row_match.h"
+#include "data/read/task_difference.h"
+#include "data/read/task_reader.h"
+#include "pg/executor/scan/changelog_match.h"
+#include "pg/executor/scan/scan.h"
+#include "pg/relation/relation.h"
+#include "pg/util/runtime_pg.h"
+#include "types/batch.h"
+#include "types/type.h"
+#include "types/vector.h"
 
 /* rows that wait in the sort */
 enum

@@ -2,13 +2,21 @@
  * What lake.changes() is asked for, as a list of parts: for each snapshot on
  * the way the rows that went, that were updated and that came.
  */
-#include "fdw/changelog.h"
+#include "postgres.h"
 
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/snapmgr.h"
+
+#include "iceberg/scan/changelog.h"
+#include "pg/executor/scan/changelog_parts.h"
+#include "pg/pushdown/changelog_part.h"
+#include "pg/relation/relation.h"
+#include "pg/util/runtime_pg.h"
+#include "table/format.h"
+#include "types/type.h"
 
 static const char *const kind_names[CHANGE_KINDS] = {
 	[CHANGE_DELETE] = "delete",

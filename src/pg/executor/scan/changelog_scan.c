@@ -4,9 +4,24 @@
  * The parts of one snapshot come one after the other: its files are planned for
  * the first, and compared for the first that needs it, and kept for the others.
  */
-#include "fdw/changelog.h"
+#include "postgres.h"
 
 #include "miscadmin.h"
+#include "utils/memutils.h"
+
+#include "compute/predicate.h"
+#include "data/read/task_difference.h"
+#include "iceberg/metadata/snapshot.h"
+#include "iceberg/scan/changelog.h"
+#include "pg/executor/scan/changelog_match.h"
+#include "pg/executor/scan/changelog_scan.h"
+#include "pg/executor/scan/scan.h"
+#include "pg/executor/scan/scan_state.h"
+#include "pg/pushdown/changelog_part.h"
+#include "pg/relation/relation.h"
+#include "pg/util/runtime_pg.h"
+#include "table/format.h"
+#include "types/type.h"
 
 /* of a scan that reads changes */
 struct ChangelogScan

@@ -4,7 +4,7 @@
  * Without ANALYZE it comes from pointer, metadata and manifests; no data file
  * is opened.
  */
-#include "fdw/fdw.h"
+#include "postgres.h"
 
 #include "common/int.h"
 #include "nodes/makefuncs.h"
@@ -14,9 +14,22 @@
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
-#include "fdw/changelog.h"
-#include "pg/executor/scan/scan_column.h"
+#include "compute/predicate.h"
+#include "data/read/task_reader.h"
+#include "pg/config/option.h"
+#include "pg/executor/scan/changelog_scan.h"
+#include "pg/executor/scan/explain.h"
+#include "pg/executor/scan/scan.h"
+#include "pg/executor/scan/scan_bind.h"
+#include "pg/executor/scan/scan_filter.h"
+#include "pg/executor/scan/scan_state.h"
+#include "pg/planner/time_travel.h"
+#include "pg/relation/relation.h"
 #include "pg/util/compat.h"
+#include "pg/util/runtime_pg.h"
+#include "table/format.h"
+#include "table/task.h"
+#include "types/type.h"
 
 /*
  * The table's name in its catalog, or where its metadata is, in the database's

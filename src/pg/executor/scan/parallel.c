@@ -7,7 +7,7 @@
  * the next number.  Numbers mean the same only if all have planned the same
  * files: the first one leaves a check value, which the others compare.
  */
-#include "fdw/fdw.h"
+#include "postgres.h"
 
 #include "access/parallel.h"
 #include "optimizer/paths.h"
@@ -17,6 +17,14 @@
 #include "storage/spin.h"
 
 #include "base/hash.h"
+#include "data/read/task_reader.h"
+#include "pg/executor/scan/parallel.h"
+#include "pg/executor/scan/scan.h"
+#include "pg/executor/scan/scan_bind.h"
+#include "pg/executor/scan/scan_state.h"
+#include "pg/util/runtime_pg.h"
+#include "table/format.h"
+#include "table/task.h"
 
 /*
  * Units are small enough that processes end at about the same time, and large

@@ -7,16 +7,35 @@
  * column.  Runs start short, so that LIMIT 1 does not pay for rows that
  * nobody fetches.
  */
-#include "fdw/fdw.h"
+#include "postgres.h"
 
 #include "access/sysattr.h"
 #include "common/int.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
 
-#include "fdw/changelog.h"
-#include "pg/executor/scan/scan_column.h"
+#include "base/roaring/bitmap.h"
+#include "compute/predicate.h"
+#include "data/read/deletes.h"
+#include "data/read/read_options.h"
+#include "data/read/task_difference.h"
+#include "data/read/task_reader.h"
+#include "pg/config/guc.h"
+#include "pg/executor/scan/changelog_scan.h"
+#include "pg/executor/scan/parallel.h"
+#include "pg/executor/scan/scan.h"
+#include "pg/executor/scan/scan_bind.h"
+#include "pg/executor/scan/scan_filter.h"
+#include "pg/executor/scan/scan_pending.h"
+#include "pg/executor/scan/scan_state.h"
+#include "pg/executor/scan/slot.h"
+#include "pg/planner/changelog_join.h"
+#include "pg/pushdown/plan_private.h"
+#include "pg/relation/relation.h"
 #include "pg/util/compat.h"
+#include "pg/util/runtime_pg.h"
+#include "table/task.h"
+#include "types/type.h"
 
 #define RUN_ROWS_FIRST 32
 

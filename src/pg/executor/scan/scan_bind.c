@@ -2,7 +2,7 @@
  * What a scan reads under the current values: the version that its selector
  * names, and of that the predicate, columns and files.
  */
-#include "fdw/fdw.h"
+#include "postgres.h"
 
 #include "access/parallel.h"
 #include "access/sysattr.h"
@@ -13,12 +13,27 @@
 #include "nodes/nodeFuncs.h"
 #include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
+#include "utils/acl.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
-#include "fdw/changelog.h"
-#include "pg/executor/scan/scan_column.h"
+#include "compute/predicate.h"
+#include "pg/datum/converter.h"
+#include "pg/datum/to_datum.h"
+#include "pg/executor/scan/changelog_scan.h"
+#include "pg/executor/scan/scan.h"
+#include "pg/executor/scan/scan_bind.h"
+#include "pg/executor/scan/scan_filter.h"
+#include "pg/executor/scan/scan_pending.h"
+#include "pg/executor/scan/scan_state.h"
+#include "pg/planner/changelog_join.h"
+#include "pg/planner/time_travel.h"
+#include "pg/pushdown/plan_private.h"
+#include "pg/pushdown/quals.h"
+#include "pg/relation/relation.h"
 #include "pg/util/compat.h"
+#include "pg/util/runtime_pg.h"
+#include "table/format.h"
 
 /* ---- values of expressions in pushed quals ---- */
 

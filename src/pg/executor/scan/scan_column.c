@@ -5,7 +5,7 @@
  * fails for that reason, the error is discarded and the rest of the run is
  * converted one row at a time, so that only a row that is read can raise it.
  */
-#include "pg/executor/scan/scan_column.h"
+#include "postgres.h"
 
 #include "catalog/pg_type.h"
 #include "funcapi.h"
@@ -15,6 +15,12 @@
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/typcache.h"
+
+#include "data/read/task_reader.h"
+#include "pg/datum/to_datum.h"
+#include "pg/executor/scan/scan_column.h"
+#include "pg/executor/scan/scan_state.h"
+#include "types/vector.h"
 
 /*
  * A run ends early when its Datums take this much memory.  Even a small file can

@@ -5,9 +5,8 @@
 #ifndef LAKE_SCAN_COLUMN_H
 #define LAKE_SCAN_COLUMN_H
 
-#include "fdw/fdw.h"
-
-/* ---- scan_column.c ---- */
+#include "data/read/task_reader.h"
+#include "pg/executor/scan/scan_state.h"
 
 /*
  * Converts the current row's value of a column, and possibly the later values
@@ -31,28 +30,5 @@ extern bool scan_column_try(LakeScan *scan, ScanColumn *column);
 extern uint32 scan_column_sample(ScanColumn *column, TaskReader *reader,
 								 int index, const uint32 *selection,
 								 uint32 count, MemoryContext context);
-
-/* ---- scan_filter.c ---- */
-
-/*
- * Takes over the evaluation of the plan node's quals from the executor.
- * Their state is freed with the executor state.
- */
-extern void scan_filter_begin(LakeScan *scan);
-
-/*
- * Sets scan->filters, in the current memory context, after the pushed quals and
- * the columns have been bound.
- */
-extern void scan_filter_bind(LakeScan *scan);
-
-/*
- * May EXPLAIN tell the current user how many files and rows pass the pushed
- * quals?  The scan's relation must be open.
- */
-extern bool scan_filter_may_show_counts(const LakeScan *scan);
-
-/* Returns whether the current row satisfies scan->filters. */
-extern bool scan_filter_passes(LakeScan *scan);
 
 #endif							/* LAKE_SCAN_COLUMN_H */

@@ -6,7 +6,7 @@
  * filtered out.  Here each qual fetches only its own columns, and a qual whose
  * columns cannot be converted waits until the others have accepted the row.
  */
-#include "pg/executor/scan/scan_column.h"
+#include "postgres.h"
 
 #include "access/sysattr.h"
 #include "executor/executor.h"
@@ -15,7 +15,11 @@
 #include "optimizer/optimizer.h"
 #include "utils/rel.h"
 
-#include "fdw/changelog.h"
+#include "pg/executor/scan/scan_column.h"
+#include "pg/executor/scan/scan_filter.h"
+#include "pg/executor/scan/scan_state.h"
+#include "pg/planner/changelog_join.h"
+#include "pg/pushdown/plan_private.h"
 #include "pg/relation/privilege.h"
 
 typedef struct ScanFilter

@@ -9,12 +9,23 @@
  * A scan for UPDATE or DELETE numbers its rows, files that were not changed
  * before among them, and says for conflicts what it looked for.
  */
-#include "fdw/staged_int.h"
+#include "postgres.h"
 
 #include "executor/executor.h"
 #include "utils/rel.h"
 
+#include "data/read/task_reader.h"
+#include "pg/executor/scan/scan_pending.h"
+#include "pg/executor/scan/scan_state.h"
+#include "pg/pending/pending_files.h"
+#include "pg/pending/pending_layout.h"
+#include "pg/pending/pending_rebase.h"
+#include "pg/pending/pending_table.h"
+#include "pg/pending/pending_view.h"
 #include "pg/pending/statement.h"
+#include "pg/pushdown/plan_private.h"
+#include "pg/relation/relation.h"
+#include "pg/transaction/begin_write.h"
 
 struct StagedScan
 {

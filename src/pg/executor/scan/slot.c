@@ -7,13 +7,15 @@
  * whose functions it borrows.  A foreign scan may return slots of any kind
  * (its scanopsfixed is false), so expressions ask before they read.
  */
-#include "fdw/fdw.h"
+#include "postgres.h"
 
 #include "access/htup_details.h"
 #include "executor/tuptable.h"
 
-#include "fdw/changelog.h"
 #include "pg/executor/scan/scan_column.h"
+#include "pg/executor/scan/scan_state.h"
+#include "pg/executor/scan/slot.h"
+#include "pg/planner/changelog_join.h"
 #include "pg/util/compat.h"
 
 typedef struct LakeSlot

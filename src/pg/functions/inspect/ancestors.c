@@ -2,11 +2,18 @@
  * lake.ancestors_of() and lake.preview_rollback(): a snapshot and what it
  * follows, and what a rollback would take out of that.
  */
-#include "functions/functions.h"
+#include "postgres.h"
 
+#include "funcapi.h"
 #include "miscadmin.h"
 
-#include "iceberg/iceberg.h"
+#include "iceberg/inspect/history_tree.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/table_history.h"
+#include "pg/functions/arguments.h"
+#include "pg/relation/relation.h"
+#include "pg/util/runtime_pg.h"
+#include "table/format.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_ancestors_of);
 PG_FUNCTION_INFO_V1(lakefdw_preview_rollback);

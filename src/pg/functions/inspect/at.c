@@ -4,15 +4,18 @@
  * That happens only in a target list; in FROM, the planner turns the call into
  * a scan.  The function therefore runs a query that has the same call in FROM.
  */
-#include "functions/functions_int.h"
+#include "postgres.h"
 
 #include "access/htup_details.h"
 #include "catalog/pg_type.h"
+#include "funcapi.h"
 #include "nodes/primnodes.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 
-#include "fdw/fdw.h"
+#include "pg/functions/inspect/planned_call.h"
+#include "pg/planner/time_travel.h"
+#include "table/format.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_at);
 PG_FUNCTION_INFO_V1(lakefdw_at_pin);

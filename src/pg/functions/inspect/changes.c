@@ -2,19 +2,24 @@
  * lake.changes() when it is called (see at.c), the list of parts that its scans
  * read, and views of it.
  */
-#include "functions/functions_int.h"
+#include "postgres.h"
 
 #include "access/xact.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_type.h"
 #include "executor/spi.h"
+#include "funcapi.h"
 #include "nodes/makefuncs.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/varlena.h"
 
-#include "fdw/fdw.h"
+#include "pg/executor/scan/changelog_parts.h"
+#include "pg/functions/arguments.h"
+#include "pg/functions/inspect/planned_call.h"
+#include "pg/planner/time_travel.h"
+#include "pg/pushdown/changelog_part.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_changes);
 PG_FUNCTION_INFO_V1(lakefdw_change_parts);

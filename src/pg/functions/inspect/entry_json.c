@@ -10,7 +10,15 @@
 #include "miscadmin.h"
 #include "utils/builtins.h"
 
-#include "functions/functions_int.h"
+#include "compute/transform.h"
+#include "iceberg/manifest/manifest_entries.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "pg/datum/json_scalar.h"
+#include "pg/functions/inspect/entry_json.h"
+#include "pg/functions/inspect/json_object.h"
+#include "table/format.h"
+#include "types/type.h"
+#include "types/value.h"
 
 static const char *const metric_names[METRIC_COUNT] = {
 	[METRIC_COLUMN_SIZE] = "column_size",

@@ -5,13 +5,23 @@
 #include "postgres.h"
 
 #include "catalog/pg_type.h"
+#include "funcapi.h"
 #include "miscadmin.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
 
-#include "functions/functions_int.h"
-
+#include "base/roaring/bitmap_int.h"
+#include "compute/transform.h"
+#include "iceberg/inspect/partition_type.h"
+#include "iceberg/manifest/manifest_entries.h"
+#include "iceberg/manifest/manifest_list.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "pg/functions/arguments.h"
+#include "pg/functions/inspect/entry_json.h"
 #include "pg/relation/privilege.h"
+#include "pg/relation/relation.h"
+#include "pg/util/runtime_pg.h"
+#include "types/value.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_files);
 PG_FUNCTION_INFO_V1(lakefdw_data_files);

@@ -4,14 +4,19 @@
  * The core draws it; what a session adds is its time zone, its encoding and the
  * rows of the result.
  */
-#include "functions/functions.h"
+#include "postgres.h"
 
-#include "miscadmin.h"
+#include "funcapi.h"
 #include "mb/pg_wchar.h"
+#include "miscadmin.h"
 #include "utils/builtins.h"
 #include "utils/datetime.h"
 
-#include "iceberg/iceberg.h"
+#include "iceberg/inspect/history_lanes.h"
+#include "iceberg/inspect/history_tree.h"
+#include "pg/functions/arguments.h"
+#include "pg/relation/relation.h"
+#include "pg/util/runtime_pg.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_history_graph);
 

@@ -6,7 +6,8 @@
  */
 #include "postgres.h"
 
-#include "functions/functions_int.h"
+#include "pg/datum/json_scalar.h"
+#include "pg/functions/inspect/json_object.h"
 
 typedef struct Member
 {

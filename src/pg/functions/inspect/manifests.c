@@ -4,10 +4,23 @@
 #include "postgres.h"
 
 #include "catalog/pg_type.h"
+#include "funcapi.h"
 #include "miscadmin.h"
 #include "utils/array.h"
 
-#include "functions/functions_int.h"
+#include "compute/transform.h"
+#include "iceberg/manifest/manifest_entries.h"
+#include "iceberg/manifest/manifest_list.h"
+#include "iceberg/metadata/human_string.h"
+#include "iceberg/metadata/partition_spec.h"
+#include "io/file.h"
+#include "pg/datum/json_scalar.h"
+#include "pg/functions/arguments.h"
+#include "pg/functions/inspect/json_object.h"
+#include "pg/relation/relation.h"
+#include "pg/util/runtime_pg.h"
+#include "types/type.h"
+#include "types/value.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_manifests);
 

@@ -3,9 +3,16 @@
  */
 #include "postgres.h"
 
+#include "funcapi.h"
 #include "miscadmin.h"
 
-#include "functions/functions_int.h"
+#include "compute/transform.h"
+#include "iceberg/inspect/partition_totals.h"
+#include "iceberg/inspect/partition_type.h"
+#include "pg/functions/arguments.h"
+#include "pg/functions/inspect/entry_json.h"
+#include "pg/relation/relation.h"
+#include "pg/util/runtime_pg.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_partitions);
 

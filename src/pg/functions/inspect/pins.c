@@ -5,12 +5,17 @@
  * A pin shows the version of a table that a view's owner may read and the user
  * may not; such rows are left out.
  */
-#include "functions/functions.h"
+#include "postgres.h"
 
+#include "funcapi.h"
 #include "utils/builtins.h"
 #include "utils/syscache.h"
+#include "utils/timestamp.h"
 
-#include "fdw/fdw.h"
+#include "pg/functions/arguments.h"
+#include "pg/pending/pending_table.h"
+#include "pg/relation/pin.h"
+#include "pg/util/runtime_pg.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_pins);
 

@@ -2,11 +2,13 @@
  * Executes a call of lake.at or lake.changes in a target list, by running a
  * query that has the same call in FROM, where the planner turns it into a scan.
  */
-#include "functions/functions_int.h"
+#include "postgres.h"
 
 #include "executor/spi.h"
 #include "executor/tstoreReceiver.h"
 #include "tcop/dest.h"
+
+#include "pg/functions/inspect/planned_call.h"
 
 void
 planned_call_set(ParamListInfo params, FunctionCallInfo fcinfo, int argument,

@@ -2,13 +2,21 @@
  * lake.schemas(): every schema that the table ever had, a row for each field,
  * nested ones included.
  */
-#include "functions/functions.h"
+#include "postgres.h"
 
+#include "funcapi.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
 #include "utils/fmgrprotos.h"
 
+#include "base/json.h"
+#include "base/roaring/bitmap_int.h"
+#include "pg/functions/arguments.h"
 #include "pg/relation/privilege.h"
+#include "pg/relation/relation.h"
+#include "pg/util/runtime_pg.h"
+#include "table/format.h"
+#include "types/type.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_schemas);
 

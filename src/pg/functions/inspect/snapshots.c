@@ -5,14 +5,21 @@
  * Names, order and meaning of the columns are those of Iceberg's metadata
  * tables (reference: "Metadata tables").
  */
-#include "functions/functions.h"
+#include "postgres.h"
 
+#include "common/fe_memutils.h"
+#include "funcapi.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
 #include "utils/jsonb.h"
 
-#include "iceberg/iceberg.h"
+#include "iceberg/metadata/properties.h"
+#include "iceberg/metadata/table_history.h"
+#include "pg/functions/arguments.h"
 #include "pg/relation/privilege.h"
+#include "pg/relation/relation.h"
+#include "pg/util/runtime_pg.h"
+#include "table/format.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_snapshots);
 PG_FUNCTION_INFO_V1(lakefdw_history);

@@ -4,21 +4,24 @@
  * They tell how busy a table is, so a role sees those of tables that it has some
  * right on by a foreign table; pg_read_all_stats sees all.
  */
-#include "functions/functions.h"
+#include "postgres.h"
 
 #include "access/genam.h"
 #include "access/htup_details.h"
 #include "access/table.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_foreign_table.h"
+#include "funcapi.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/rel.h"
 #include "utils/syscache.h"
 
-#include "fdw/fdw.h"
+#include "pg/relation/commit_stats.h"
+#include "pg/relation/relation.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_stat_get_commits);
 

@@ -2,17 +2,28 @@
  * lake.tables(), lake.register_table() and lake.create_namespace(): what is in a
  * server's catalog.
  */
-#include "functions/functions_int.h"
+#include "postgres.h"
 
 #include "catalog/pg_authid.h"
+#include "funcapi.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 
-#include "fdw/fdw.h"
 #include "catalogs/file_catalog.h"
-#include "pg/util/lake_objects.h"
+#include "io/store.h"
+#include "pg/catalog/hosted_catalog.h"
+#include "pg/cleanup/deletion_queue.h"
+#include "pg/cleanup/known_tables.h"
 #include "pg/cleanup/ownership.h"
+#include "pg/config/option.h"
+#include "pg/functions/arguments.h"
+#include "pg/functions/manage/catalog_functions.h"
+#include "pg/functions/manage/change_table.h"
+#include "pg/relation/relation.h"
+#include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
+#include "table/format.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_tables);
 PG_FUNCTION_INFO_V1(lakefdw_register_table);

@@ -1,14 +1,20 @@
 /*
  * lake.set_properties() and lake.unset_properties().
  */
-#include "functions/functions_int.h"
+#include "postgres.h"
 
 #include "catalog/pg_type.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
 
-#include "fdw/fdw.h"
+#include "pg/cleanup/known_tables.h"
 #include "pg/cleanup/ownership.h"
+#include "pg/config/option.h"
+#include "pg/functions/manage/change_table.h"
+#include "pg/pending/pending_chain.h"
+#include "pg/relation/relation.h"
+#include "pg/util/compat.h"
+#include "pg/util/runtime_pg.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_set_properties);
 PG_FUNCTION_INFO_V1(lakefdw_unset_properties);

@@ -3,12 +3,20 @@
  *
  * Reference, "Branches and tags".
  */
-#include "functions/functions_int.h"
+#include "postgres.h"
 
 #include "utils/builtins.h"
 #include "utils/timestamp.h"
 
-#include "fdw/fdw.h"
+#include "iceberg/metadata/table_history.h"
+#include "pg/functions/arguments.h"
+#include "pg/functions/manage/change_refs.h"
+#include "pg/functions/manage/change_table.h"
+#include "pg/pending/pending_chain.h"
+#include "pg/relation/relation.h"
+#include "pg/util/runtime_pg.h"
+#include "table/changes.h"
+#include "table/format.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_create_branch);
 PG_FUNCTION_INFO_V1(lakefdw_replace_branch);

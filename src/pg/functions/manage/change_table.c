@@ -2,10 +2,11 @@
  * What the functions that change a table's history, refs or properties share:
  * when they may run, who may call them, and the table as they find it.
  */
-#include "functions/functions.h"
+#include "postgres.h"
 
 #include "access/htup_details.h"
 #include "catalog/pg_proc.h"
+#include "funcapi.h"
 #include "miscadmin.h"
 #include "tcop/utility.h"
 #include "utils/acl.h"
@@ -13,8 +14,15 @@
 #include "utils/syscache.h"
 #include "utils/timestamp.h"
 
-#include "fdw/fdw.h"
+#include "pg/config/option.h"
+#include "pg/config/selector.h"
+#include "pg/functions/arguments.h"
+#include "pg/functions/manage/change_table.h"
+#include "pg/pending/pending_chain.h"
+#include "pg/relation/relation.h"
 #include "pg/util/compat.h"
+#include "pg/util/runtime_pg.h"
+#include "table/format.h"
 
 /* they can do no more than statements with all of these rights can */
 #define MOVE_RIGHTS (ACL_INSERT | ACL_UPDATE | ACL_DELETE | ACL_TRUNCATE)

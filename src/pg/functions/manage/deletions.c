@@ -2,9 +2,15 @@
  * lake.process_deletions() and lake.claim_catalog(): removing files that nobody
  * needs, and who may.
  */
-#include "functions/functions_int.h"
+#include "postgres.h"
 
 #include "miscadmin.h"
+
+#include "pg/catalog/catalog_identity.h"
+#include "pg/cleanup/deletion_run.h"
+#include "pg/functions/arguments.h"
+#include "pg/functions/manage/catalog_functions.h"
+#include "pg/functions/manage/change_table.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_process_deletions);
 PG_FUNCTION_INFO_V1(lakefdw_claim_catalog);

@@ -2,14 +2,28 @@
  * lake.drop_table(): a table leaves the hosted catalog, and with purge its files
  * go, too, when nobody can read them any more.
  */
-#include "functions/functions_int.h"
+#include "postgres.h"
 
 #include "miscadmin.h"
 #include "utils/builtins.h"
 
-#include "fdw/fdw.h"
+#include "iceberg/commit/write_options.h"
+#include "iceberg/maintenance/reachable_files.h"
 #include "iceberg/maintenance/table_traces.h"
+#include "io/store.h"
+#include "pg/catalog/catalog_identity.h"
+#include "pg/catalog/hosted_catalog.h"
+#include "pg/catalog/hosted_commit.h"
+#include "pg/cleanup/deletion_queue.h"
+#include "pg/cleanup/known_tables.h"
 #include "pg/cleanup/ownership.h"
+#include "pg/config/option.h"
+#include "pg/functions/manage/catalog_functions.h"
+#include "pg/functions/manage/change_table.h"
+#include "pg/pending/pending_table.h"
+#include "pg/relation/relation.h"
+#include "pg/util/runtime_pg.h"
+#include "table/format.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_drop_table);
 

@@ -7,16 +7,29 @@
  *
  * Reference, 10.1; decisions, 6.6 and 6.7.
  */
-#include "functions/functions_int.h"
+#include "postgres.h"
 
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
+#include "utils/memutils.h"
 
-#include "fdw/fdw.h"
+#include "iceberg/maintenance/expire.h"
+#include "iceberg/maintenance/expired_files.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "pg/cleanup/known_tables.h"
 #include "pg/cleanup/ownership.h"
+#include "pg/config/guc.h"
+#include "pg/functions/arguments.h"
+#include "pg/functions/manage/change_table.h"
+#include "pg/pending/pending_chain.h"
+#include "pg/relation/relation.h"
+#include "pg/transaction/file_cleanup.h"
+#include "pg/util/compat.h"
+#include "pg/util/runtime_pg.h"
+#include "table/changes.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_expire_snapshots);
 

@@ -1,7 +1,7 @@
 /*
  * lake.lock_table() and lake.lock_tables().
  */
-#include "functions/functions.h"
+#include "postgres.h"
 
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
@@ -12,7 +12,8 @@
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 
-#include "fdw/fdw.h"
+#include "pg/functions/arguments.h"
+#include "pg/transaction/lock.h"
 #include "pg/util/compat.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_lock_table);

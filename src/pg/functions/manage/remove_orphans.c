@@ -12,19 +12,34 @@
  *
  * Reference, 10.2; decisions, 2.4.
  */
-#include "functions/functions_int.h"
+#include "postgres.h"
 
 #include "access/transam.h"
 #include "access/xlog.h"
+#include "funcapi.h"
 #include "miscadmin.h"
 #include "storage/procarray.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/snapmgr.h"
 
-#include "fdw/fdw.h"
+#include "iceberg/maintenance/expire.h"
+#include "iceberg/maintenance/orphans.h"
+#include "iceberg/metadata/table_directories.h"
+#include "io/location.h"
+#include "io/store.h"
+#include "pg/catalog/hosted_commit.h"
+#include "pg/cleanup/deletion_queue.h"
+#include "pg/cleanup/known_tables.h"
 #include "pg/cleanup/ownership.h"
+#include "pg/config/option.h"
+#include "pg/functions/arguments.h"
+#include "pg/functions/manage/change_table.h"
+#include "pg/pending/pending_table.h"
 #include "pg/relation/privilege.h"
+#include "pg/relation/relation.h"
+#include "pg/util/runtime_pg.h"
+#include "table/format.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_remove_orphan_files);
 

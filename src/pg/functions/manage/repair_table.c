@@ -6,14 +6,33 @@
  * metadata files still describe earlier snapshots until those expire, so the
  * state of a given time can often be recovered from one of them.
  */
-#include "functions/functions_int.h"
+#include "postgres.h"
 
 #include "miscadmin.h"
 #include "utils/builtins.h"
+#include "utils/timestamp.h"
 
+#include "iceberg/commit/snapshot_check.h"
 #include "iceberg/maintenance/table_traces.h"
+#include "iceberg/metadata/table_history.h"
+#include "io/location.h"
+#include "io/store.h"
+#include "io/uncommitted_files.h"
+#include "pg/catalog/hosted_catalog.h"
+#include "pg/catalog/hosted_commit.h"
+#include "pg/cleanup/known_tables.h"
 #include "pg/cleanup/ownership.h"
+#include "pg/config/option.h"
+#include "pg/config/selector.h"
+#include "pg/functions/arguments.h"
+#include "pg/functions/manage/catalog_functions.h"
+#include "pg/functions/manage/change_table.h"
+#include "pg/relation/commit_stats.h"
+#include "pg/relation/relation.h"
+#include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
+#include "table/changes.h"
+#include "table/format.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_repair_table);
 

@@ -5,12 +5,23 @@
  * Names, arguments and results are those of Spark's procedures; what they ask of
  * the table is in the reference, "Snapshot management".
  */
-#include "functions/functions_int.h"
+#include "postgres.h"
 
 #include "utils/builtins.h"
+#include "utils/memutils.h"
 #include "utils/timestamp.h"
 
-#include "fdw/fdw.h"
+#include "iceberg/metadata/table_history.h"
+#include "pg/config/guc.h"
+#include "pg/config/selector.h"
+#include "pg/functions/arguments.h"
+#include "pg/functions/manage/change_refs.h"
+#include "pg/functions/manage/change_table.h"
+#include "pg/pending/pending_chain.h"
+#include "pg/relation/relation.h"
+#include "pg/util/runtime_pg.h"
+#include "table/changes.h"
+#include "table/format.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_rollback_to_snapshot);
 PG_FUNCTION_INFO_V1(lakefdw_rollback_to_timestamp);

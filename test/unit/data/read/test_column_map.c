@@ -3,7 +3,12 @@
  */
 #include "unit.h"
 
-#include "table/table_int.h"
+#include "base/json.h"
+#include "data/read/column_map.h"
+#include "data/read/vector_convert.h"
+#include "parquet/format/parquet.h"
+#include "types/type.h"
+#include "types/vector.h"
 
 static ParquetField *
 primitive(LakeArena *arena, const char *name, int32_t id,

@@ -6,8 +6,11 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "base/key_set.h"
+#include "data/read/delete_keys.h"
+#include "data/read/equality_deletes.h"
 #include "types/batch.h"
-#include "data/read/deletes.h"
+#include "types/vector.h"
 
 static LakeVector
 longs(const int64_t *values, uint32_t count, const uint8_t *nulls)

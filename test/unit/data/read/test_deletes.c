@@ -4,8 +4,13 @@
  */
 #include "unit.h"
 
+#include "base/roaring/bitmap.h"
+#include "base/roaring/bitmap_int.h"
 #include "base/text.h"
 #include "data/read/deletes.h"
+#include "io/file.h"
+#include "io/store.h"
+#include "table/task.h"
 
 /* {1,3,5,7,9} */
 static const char odd_digits[] =

@@ -6,7 +6,10 @@
 
 #include <math.h>
 
-#include "table/table_int.h"
+#include "data/read/physical_value.h"
+#include "parquet/format/parquet.h"
+#include "types/type.h"
+#include "types/value.h"
 
 #define SOURCE(physical_, ...) \
 	{.shape = PARQUET_PRIMITIVE, .physical = PARQUET_##physical_, __VA_ARGS__}

@@ -2,7 +2,17 @@
  * Which rows of a row group are read: by page indexes whose pages do not begin
  * at the same rows, and by bloom filters, where a value has one stored form.
  */
-#include "table/table_int.h"
+#include "base/bytes.h"
+#include "compute/predicate.h"
+#include "data/read/column_map.h"
+#include "data/read/reader_column.h"
+#include "data/read/row_group_filter.h"
+#include "parquet/encoding/encoding.h"
+#include "parquet/format/parquet.h"
+#include "parquet/format/thrift.h"
+#include "table/task.h"
+#include "types/type.h"
+#include "types/value.h"
 
 #include <math.h>
 

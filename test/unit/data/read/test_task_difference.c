@@ -7,7 +7,15 @@
 #include <stdlib.h>
 
 #include "base/bytes.h"
-#include "table/table.h"
+#include "data/read/read_options.h"
+#include "data/read/task_difference.h"
+#include "data/read/task_reader.h"
+#include "io/local/local_read.h"
+#include "io/location.h"
+#include "io/store.h"
+#include "table/task.h"
+#include "types/batch.h"
+#include "types/type.h"
 
 static const int32_t id_key[] = {1};
 static const int32_t name_key[] = {2};

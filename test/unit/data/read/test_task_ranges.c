@@ -8,7 +8,18 @@
 
 #include "memory_store.h"
 #include "parquet_build.h"
+#include "base/bytes.h"
+#include "data/read/read_options.h"
 #include "data/read/task_reader.h"
+#include "io/file.h"
+#include "parquet/encoding/encoding.h"
+#include "parquet/format/file_metadata.h"
+#include "parquet/format/parquet.h"
+#include "parquet/read/footer.h"
+#include "table/task.h"
+#include "types/batch.h"
+#include "types/type.h"
+#include "types/vector.h"
 
 #define PATH			"/lake/data.parquet"
 #define GROUPS			40

@@ -10,7 +10,26 @@
 
 #include "base/bytes.h"
 #include "base/cache.h"
-#include "table/table_int.h"
+#include "base/json.h"
+#include "base/roaring/bitmap.h"
+#include "base/roaring/bitmap_int.h"
+#include "compute/predicate.h"
+#include "compute/transform.h"
+#include "data/read/delete_scan.h"
+#include "data/read/deletes.h"
+#include "data/read/position_deletes.h"
+#include "data/read/read_options.h"
+#include "data/read/task_reader.h"
+#include "data/read/vector_convert.h"
+#include "io/local/local_read.h"
+#include "io/location.h"
+#include "io/store.h"
+#include "table/name_mapping.h"
+#include "table/task.h"
+#include "types/batch.h"
+#include "types/type.h"
+#include "types/value.h"
+#include "types/vector.h"
 
 /* a scan being set up; the rows it gives are rendered as text */
 typedef struct Scan

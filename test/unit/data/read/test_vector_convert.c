@@ -5,7 +5,12 @@
 
 #include <stdlib.h>
 
-#include "table/table_int.h"
+#include "data/read/column_map.h"
+#include "data/read/vector_convert.h"
+#include "parquet/format/parquet.h"
+#include "types/type.h"
+#include "types/value.h"
+#include "types/vector.h"
 
 #define DAY INT64_C(86400000000)
 

@@ -2,14 +2,32 @@
  * Rows to files and back: whatever the schema, the partitions and the limits,
  * each row comes back once, from a file of its partition whose metrics hold.
  */
-#include "data/write/data_writer.h"
-
 #include <dirent.h>
 #include <math.h>
 
 #include "random_rows.h"
 #include "writer_fixture.h"
-#include "table/table_int.h"
+#include "base/bytes.h"
+#include "base/roaring/bitmap.h"
+#include "base/roaring/bitmap_build.h"
+#include "base/roaring/bitmap_int.h"
+#include "compute/transform.h"
+#include "data/read/read_options.h"
+#include "data/read/task_reader.h"
+#include "data/read/vector_convert.h"
+#include "data/write/data_writer.h"
+#include "data/write/partition_values.h"
+#include "io/file.h"
+#include "io/uncommitted_files.h"
+#include "parquet/format/parquet.h"
+#include "parquet/read/footer.h"
+#include "table/changes.h"
+#include "table/task.h"
+#include "types/batch.h"
+#include "types/row_buffer.h"
+#include "types/type.h"
+#include "types/value.h"
+#include "types/vector.h"
 #include "unit.h"
 #include "vector_check.h"
 

@@ -2,15 +2,31 @@
  * Files of deletes, read back by the readers of deletes: as whole scans would,
  * and byte by byte where other engines look.
  */
-#include "data/write/data_writer.h"
-
 #include <math.h>
 
-#include "base/json.h"
 #include "encode.h"
 #include "writer_fixture.h"
+#include "base/bytes.h"
+#include "base/json.h"
+#include "base/roaring/bitmap.h"
+#include "base/roaring/bitmap_build.h"
+#include "base/roaring/bitmap_format.h"
+#include "base/roaring/bitmap_int.h"
+#include "compute/transform.h"
+#include "data/read/delete_scan.h"
 #include "data/read/deletes.h"
-#include "table/table_int.h"
+#include "data/read/position_deletes.h"
+#include "data/read/read_options.h"
+#include "data/write/delete_writer.h"
+#include "data/write/partition_values.h"
+#include "io/file.h"
+#include "io/store.h"
+#include "parquet/read/footer.h"
+#include "table/changes.h"
+#include "table/task.h"
+#include "types/type.h"
+#include "types/value.h"
+#include "types/vector.h"
 #include "unit.h"
 
 #define DATA_FILES 12

@@ -2,6 +2,11 @@
  * Cherry-picks: what main takes over from other snapshots, what it refuses, and
  * what others' commits make of it.
  */
+#include "io/file.h"
+#include "io/location.h"
+#include "io/uncommitted_files.h"
+#include "table/changes.h"
+
 #include "commit_fixture.h"
 
 /* an empty table, where "/a" is a file below its directory */

@@ -3,6 +3,16 @@
  * what a moved head makes of them.  Our own planning is the judge of what is
  * live.
  */
+#include "iceberg/commit/commit.h"
+#include "iceberg/commit/commit_state.h"
+#include "iceberg/manifest/manifest_list.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/properties.h"
+#include "iceberg/metadata/table_history.h"
+#include "io/uncommitted_files.h"
+#include "table/changes.h"
+#include "table/format.h"
+
 #include "commit_fixture.h"
 
 /* ---- the worked trace (reference, appendix E) ---- */

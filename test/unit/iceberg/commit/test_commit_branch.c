@@ -2,6 +2,13 @@
  * Files that are committed to other branches than main, or staged for an audit;
  * what conflicts with what then.
  */
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/resolve.h"
+#include "iceberg/metadata/snapshot.h"
+#include "iceberg/metadata/table_history.h"
+#include "table/changes.h"
+#include "table/format.h"
+
 #include "commit_fixture.h"
 
 /* main has /a and /m, branch b has /a and /b */

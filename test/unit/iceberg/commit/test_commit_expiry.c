@@ -2,6 +2,11 @@
  * Snapshots and refs that a commit lets go, and what others may have done with
  * them meanwhile.
  */
+#include "iceberg/metadata/metadata.h"
+#include "iceberg/metadata/table_history.h"
+#include "table/changes.h"
+#include "table/format.h"
+
 #include "commit_fixture.h"
 
 /* main is at D, whose ancestors are C, B and A; branch b is at S, a child of B */

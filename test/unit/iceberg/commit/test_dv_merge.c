@@ -3,7 +3,17 @@
  * written, what is removed, and what a further lost race makes of it.
  */
 #include "commit_fixture.h"
+#include "base/roaring/bitmap_list.h"
 #include "data/read/deletes.h"
+#include "iceberg/commit/commit.h"
+#include "iceberg/commit/commit_state.h"
+#include "iceberg/scan/scan_plan.h"
+#include "io/file.h"
+#include "io/store.h"
+#include "io/uncommitted_files.h"
+#include "table/changes.h"
+#include "table/format.h"
+#include "table/task.h"
 
 /* the positions that a scan would not show of each file: "/f:1,3 /g:" */
 static const char *

@@ -2,6 +2,13 @@
  * Branches and tags that are moved, made and dropped, alone and within
  * transactions that do more; and what others' commits make of it.
  */
+#include "iceberg/manifest/manifest_list.h"
+#include "iceberg/metadata/resolve.h"
+#include "iceberg/metadata/snapshot.h"
+#include "iceberg/metadata/table_history.h"
+#include "table/changes.h"
+#include "table/format.h"
+
 #include "commit_fixture.h"
 
 /* main is at C, whose parents are B and A; a file each */

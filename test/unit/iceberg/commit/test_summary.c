@@ -2,7 +2,15 @@
  * Summaries: what is counted under which name, how totals go on, and which
  * word an operation gets.
  */
-#include "iceberg/commit_int.h"
+#include "compute/transform.h"
+#include "iceberg/commit/commit_state.h"
+#include "iceberg/commit/summary.h"
+#include "iceberg/manifest/manifest_entries.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/table_history.h"
+#include "table/changes.h"
+#include "types/type.h"
+#include "types/value.h"
 #include "unit.h"
 
 static PartitionField part_field;

@@ -3,6 +3,26 @@
  * both planned on the same snapshot, for every pair of operations that the
  * table names; and what decides at level snapshot.
  */
+#include "codec/codec.h"
+#include "compute/predicate.h"
+#include "compute/transform.h"
+#include "iceberg/commit/commit.h"
+#include "iceberg/commit/commit_state.h"
+#include "iceberg/manifest/manifest_entries.h"
+#include "iceberg/manifest/manifest_list.h"
+#include "iceberg/manifest/manifest_list_writer.h"
+#include "iceberg/manifest/manifest_writer.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/metadata.h"
+#include "iceberg/metadata/partition_spec.h"
+#include "iceberg/metadata/table_history.h"
+#include "iceberg/update/metadata_writer.h"
+#include "io/uncommitted_files.h"
+#include "table/changes.h"
+#include "table/format.h"
+#include "types/type.h"
+#include "types/value.h"
+
 #include "commit_fixture.h"
 
 /*

@@ -2,11 +2,16 @@
  * Pictures of a table's history: which lines lead where, what is said of a
  * snapshot, and metadata that is wrong or means harm.
  */
-#include "iceberg/commit_int.h"
-
 #include <stdlib.h>
 
+#include "base/bytes.h"
 #include "base/text.h"
+#include "iceberg/inspect/history_lanes.h"
+#include "iceberg/inspect/history_tree.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/table_history.h"
+#include "iceberg/scan/scan_plan.h"
+#include "table/format.h"
 #include "encode.h"
 #include "memory_store.h"
 #include "unit.h"

@@ -1,6 +1,10 @@
 /*
  * Totals of a snapshot's live files by partition.
  */
+#include "iceberg/inspect/partition_totals.h"
+#include "iceberg/inspect/partition_type.h"
+#include "table/format.h"
+
 #include "iceberg_fixture.h"
 #include "unit.h"
 

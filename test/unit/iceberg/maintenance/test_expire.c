@@ -1,7 +1,10 @@
 /*
  * Which snapshots and refs expire: a table of histories, rules and results.
  */
-#include "iceberg/commit_int.h"
+#include "iceberg/maintenance/expire.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/scan/scan_plan.h"
+#include "table/format.h"
 
 #include "memory_store.h"
 #include "unit.h"

@@ -3,7 +3,13 @@
  */
 #include "commit_fixture.h"
 
-#include "base/json.h"
+#include "base/json_scan.h"
+#include "iceberg/maintenance/expired_files.h"
+#include "iceberg/manifest/manifest_list.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/snapshot.h"
+#include "table/changes.h"
+#include "table/format.h"
 
 static const char *
 path_of(const Lake *lake, const char *name)

@@ -1,6 +1,11 @@
 /*
  * Files that no version of a table has, in tables that real commits have made.
  */
+#include "iceberg/maintenance/orphans.h"
+#include "io/file.h"
+#include "io/location.h"
+#include "table/format.h"
+
 #include "commit_fixture.h"
 
 #include <sys/stat.h>

@@ -2,6 +2,15 @@
  * Walks over all entries: every field, what is inherited, tuples of a table
  * whose specs changed.
  */
+#include "base/bytes.h"
+#include "compute/transform.h"
+#include "iceberg/inspect/partition_type.h"
+#include "iceberg/manifest/manifest_entries.h"
+#include "iceberg/manifest/manifest_list.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "table/format.h"
+#include "types/value.h"
+
 #include "iceberg_fixture.h"
 #include "unit.h"
 

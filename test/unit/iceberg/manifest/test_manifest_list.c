@@ -1,6 +1,12 @@
 /*
  * Manifest lists: what absent fields mean, and what is refused.
  */
+#include "base/bytes.h"
+#include "iceberg/manifest/manifest_list.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/properties.h"
+#include "table/format.h"
+
 #include "iceberg_fixture.h"
 #include "unit.h"
 

@@ -1,6 +1,15 @@
 /*
  * Manifest lists that we write, read back by our own reader.
  */
+#include "avro/avro_reader.h"
+#include "compute/transform.h"
+#include "iceberg/manifest/manifest_entries.h"
+#include "iceberg/manifest/manifest_list.h"
+#include "iceberg/manifest/manifest_list_writer.h"
+#include "iceberg/manifest/manifest_writer.h"
+#include "iceberg/metadata/partition_spec.h"
+#include "table/changes.h"
+
 #include "manifest_fixture.h"
 
 static const FieldSummary summaries[] = {

@@ -3,6 +3,14 @@
  */
 #include <math.h>
 
+#include "base/bytes.h"
+#include "compute/predicate_bounds.h"
+#include "iceberg/manifest/manifest_list.h"
+#include "iceberg/manifest/manifest_reader.h"
+#include "table/format.h"
+#include "types/type.h"
+#include "types/value.h"
+
 #include "iceberg_fixture.h"
 #include "unit.h"
 

@@ -1,6 +1,20 @@
 /*
  * Manifests that we write, read back by our own walk.
  */
+#include "avro/avro_reader.h"
+#include "base/json.h"
+#include "compute/transform.h"
+#include "iceberg/manifest/manifest_entries.h"
+#include "iceberg/manifest/manifest_list.h"
+#include "iceberg/manifest/manifest_writer.h"
+#include "iceberg/manifest/partition_summary.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/partition_spec.h"
+#include "io/file.h"
+#include "table/changes.h"
+#include "types/type.h"
+#include "types/value.h"
+
 #include "manifest_fixture.h"
 
 #define FILES 40

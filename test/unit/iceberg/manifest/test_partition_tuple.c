@@ -4,7 +4,12 @@
  */
 #include <math.h>
 
-#include "iceberg/commit_int.h"
+#include "avro/avro.h"
+#include "base/bytes.h"
+#include "compute/transform.h"
+#include "iceberg/manifest/partition_tuple.h"
+#include "types/type.h"
+#include "types/value.h"
 #include "unit.h"
 
 static LakeBytes

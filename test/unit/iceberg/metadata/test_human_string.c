@@ -4,7 +4,10 @@
 #include <math.h>
 
 #include "base/text.h"
-#include "iceberg/iceberg_int.h"
+#include "compute/transform.h"
+#include "iceberg/metadata/human_string.h"
+#include "types/type.h"
+#include "types/value.h"
 #include "unit.h"
 
 static const char *

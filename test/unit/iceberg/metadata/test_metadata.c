@@ -2,7 +2,14 @@
  * Table metadata: what each format version may leave out, and what must be
  * refused.
  */
-#include "iceberg/commit_int.h"
+#include "base/json.h"
+#include "compute/transform.h"
+#include "iceberg/metadata/partition_spec.h"
+#include "iceberg/metadata/properties.h"
+#include "iceberg/metadata/snapshot.h"
+#include "iceberg/scan/scan_plan.h"
+#include "table/format.h"
+#include "types/type.h"
 
 #include "memory_store.h"
 #include "unit.h"

@@ -3,6 +3,9 @@
  * cannot be a spec.
  */
 #include "base/json.h"
+#include "compute/transform.h"
+#include "iceberg/metadata/partition_spec.h"
+#include "types/type.h"
 #include "iceberg_fixture.h"
 #include "unit.h"
 

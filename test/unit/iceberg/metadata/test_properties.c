@@ -1,7 +1,9 @@
 /*
  * Table properties: which there are, and what is no property.
  */
-#include "iceberg/iceberg_int.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/properties.h"
+#include "table/format.h"
 
 #include "unit.h"
 

@@ -5,7 +5,8 @@
  * Expected versions are those of Java (reference, "Time travel and ref
  * resolution").
  */
-#include "iceberg/commit_int.h"
+#include "iceberg/scan/scan_plan.h"
+#include "table/format.h"
 
 #include "memory_store.h"
 #include "unit.h"

@@ -1,7 +1,9 @@
 /*
  * Snapshots: ids, summaries that say little or nonsense, and inline manifests.
  */
-#include "iceberg/iceberg_int.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/snapshot.h"
+#include "table/format.h"
 #include "unit.h"
 
 static LakeBytes

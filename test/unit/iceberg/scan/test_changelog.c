@@ -2,6 +2,14 @@
  * What two snapshots differ in: their lineage, and files, whatever manifests
  * they are listed in.
  */
+#include "base/bytes.h"
+#include "compute/predicate.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/scan/changelog.h"
+#include "iceberg/scan/scan_plan.h"
+#include "table/format.h"
+#include "types/value.h"
+
 #include "iceberg_fixture.h"
 #include "unit.h"
 

@@ -6,8 +6,15 @@
 #include <unistd.h>
 
 #include "base/cache.h"
-#include "iceberg/iceberg.h"
 #include "catalogs/file_catalog.h"
+#include "iceberg/scan/scan_plan.h"
+#include "io/local/local_read.h"
+#include "io/location.h"
+#include "io/store.h"
+#include "table/column_summary.h"
+#include "table/format.h"
+#include "types/type.h"
+#include "types/vector.h"
 #include "unit.h"
 
 typedef struct Fixture

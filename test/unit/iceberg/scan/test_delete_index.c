@@ -2,6 +2,13 @@
  * Which deletes reach which data files: the scopes of the specification, and
  * paths that are spelled differently in manifests and delete files.
  */
+#include "avro/avro.h"
+#include "compute/transform.h"
+#include "iceberg/manifest/manifest_entries.h"
+#include "iceberg/manifest/manifest_reader.h"
+#include "iceberg/scan/delete_index.h"
+#include "table/task.h"
+
 #include "iceberg_fixture.h"
 #include "unit.h"
 

@@ -5,7 +5,21 @@
  */
 #include <math.h>
 
+#include "base/bytes.h"
 #include "base/cache.h"
+#include "compute/predicate.h"
+#include "compute/predicate_bounds.h"
+#include "compute/predicate_project.h"
+#include "compute/transform.h"
+#include "iceberg/manifest/manifest_entries.h"
+#include "iceberg/manifest/manifest_list.h"
+#include "iceberg/manifest/manifest_reader.h"
+#include "iceberg/metadata/partition_spec.h"
+#include "iceberg/scan/scan_plan.h"
+#include "table/format.h"
+#include "table/task.h"
+#include "types/type.h"
+#include "types/value.h"
 #include "iceberg_fixture.h"
 #include "unit.h"
 

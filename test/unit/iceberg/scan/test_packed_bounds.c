@@ -2,7 +2,11 @@
  * Packed bounds: pruning by blocks and by packed facts is the same as asking
  * the predicate file by file with what was packed.
  */
-#include "iceberg/commit_int.h"
+#include "compute/predicate.h"
+#include "compute/predicate_bounds.h"
+#include "iceberg/scan/packed_bounds.h"
+#include "types/type.h"
+#include "types/value.h"
 
 #include "predicate_cases.h"
 #include "unit.h"

@@ -5,6 +5,13 @@
 #include <math.h>
 
 #include "base/cache.h"
+#include "compute/predicate.h"
+#include "compute/transform.h"
+#include "iceberg/scan/scan_plan.h"
+#include "table/format.h"
+#include "table/task.h"
+#include "types/type.h"
+#include "types/value.h"
 #include "iceberg_fixture.h"
 #include "unit.h"
 

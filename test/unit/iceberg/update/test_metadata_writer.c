@@ -1,9 +1,9 @@
 /*
  * The next metadata file out of the last one's text, member by member.
  */
-#include "iceberg/commit_int.h"
-
 #include "base/json.h"
+#include "base/json_scan.h"
+#include "iceberg/update/metadata_writer.h"
 #include "unit.h"
 
 static LakeBytes

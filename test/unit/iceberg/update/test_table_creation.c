@@ -2,12 +2,19 @@
  * The first metadata file of a table: ids, partition and sort fields, members,
  * and what is refused.
  */
-#include "iceberg/commit_int.h"
-
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "base/json.h"
+#include "base/json_scan.h"
+#include "iceberg/metadata/metadata.h"
+#include "iceberg/update/table_creation.h"
+#include "io/local/local_read.h"
+#include "io/location.h"
+#include "io/store.h"
+#include "io/uncommitted_files.h"
+#include "table/format.h"
+#include "types/type.h"
 #include "unit.h"
 
 static const LakeType int_type = {.kind = LAKE_INT};

@@ -5,7 +5,11 @@
  * The program has functions of its own under the names of system calls: they
  * write down what they are asked for, and fail when a test wants it.
  */
+#include "io/file.h"
+#include "io/local/local_read.h"
+#include "io/location.h"
 #include "io/store.h"
+#include "io/uncommitted_files.h"
 
 #include <dirent.h>
 #include <errno.h>

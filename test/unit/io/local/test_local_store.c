@@ -3,8 +3,6 @@
  *
  * Each test has a directory of its own, LAKE below it being the allowed one.
  */
-#include "io/store.h"
-
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -13,6 +11,10 @@
 #include <unistd.h>
 
 #include "base/cache.h"
+#include "io/file.h"
+#include "io/local/local_read.h"
+#include "io/location.h"
+#include "io/store.h"
 #include "unit.h"
 
 typedef struct Scratch

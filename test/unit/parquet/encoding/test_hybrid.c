@@ -1,6 +1,12 @@
 /*
  * Bit unpacking, the RLE / bit-packed hybrid and dictionary codes.
  */
+#include "base/bytes.h"
+#include "parquet/encoding/encoding.h"
+#include "parquet/encoding/encoding_dict.h"
+#include "parquet/encoding/hybrid.h"
+#include "parquet/encoding/unpack.h"
+
 #include "unit.h"
 
 #include "encode.h"

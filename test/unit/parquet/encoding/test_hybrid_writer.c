@@ -2,7 +2,9 @@
  * The hybrid as it is written, read by its decoder, and the shape of what is
  * written: runs where there are some.
  */
-#include "parquet/write/writer_state.h"
+#include "base/bytes.h"
+#include "parquet/encoding/hybrid.h"
+#include "parquet/encoding/hybrid_writer.h"
 
 #include "encode.h"
 #include "unit.h"

@@ -1,6 +1,10 @@
 /*
  * Repetition and definition levels.
  */
+#include "base/bytes.h"
+#include "parquet/encoding/encoding.h"
+#include "parquet/encoding/level.h"
+
 #include "unit.h"
 
 #include "encode.h"

@@ -2,6 +2,10 @@
  * PLAIN and BYTE_STREAM_SPLIT values, booleans in RLE, and what every value
  * decoder has in common.
  */
+#include "parquet/encoding/encoding.h"
+#include "parquet/encoding/value_decoder.h"
+#include "parquet/format/parquet.h"
+
 #include "unit.h"
 
 #include "encode.h"

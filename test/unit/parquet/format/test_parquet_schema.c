@@ -2,6 +2,13 @@
  * Normalised schemas: every legacy layout of lists and maps, logical types from
  * both kinds of annotation, and trees that are none.
  */
+#include "base/bytes.h"
+#include "parquet/format/file_metadata.h"
+#include "parquet/format/parquet.h"
+#include "parquet/format/parquet_element.h"
+#include "parquet/read/footer.h"
+#include "types/vector.h"
+
 #include "parquet_build.h"
 #include "unit.h"
 

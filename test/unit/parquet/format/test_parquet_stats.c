@@ -4,6 +4,14 @@
  */
 #include <math.h>
 
+#include "base/bytes.h"
+#include "parquet/encoding/encoding.h"
+#include "parquet/format/file_metadata.h"
+#include "parquet/format/parquet.h"
+#include "parquet/format/parquet_stats.h"
+#include "parquet/read/footer.h"
+#include "types/vector.h"
+
 #include "parquet_build.h"
 #include "unit.h"
 

@@ -1,6 +1,9 @@
 /*
  * Thrift's compact protocol: what the reader takes and what it refuses.
  */
+#include "base/bytes.h"
+#include "parquet/format/thrift.h"
+
 #include "parquet_build.h"
 #include "unit.h"
 

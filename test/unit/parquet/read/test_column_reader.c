@@ -2,6 +2,14 @@
  * Columns page by page: dictionaries, NULLs, skipping, nested rows across
  * pages, and chunks that lie.
  */
+#include "base/bytes.h"
+#include "parquet/encoding/encoding.h"
+#include "parquet/format/file_metadata.h"
+#include "parquet/format/parquet.h"
+#include "parquet/read/footer.h"
+#include "parquet/read/parquet_reader.h"
+#include "types/vector.h"
+
 #include "parquet_build.h"
 #include "unit.h"
 

@@ -2,7 +2,15 @@
  * Page indexes and bloom filters: a sound one is read, and one that contradicts
  * itself, the footer or the file is none.
  */
+#include "base/bytes.h"
 #include "base/hash.h"
+#include "parquet/encoding/encoding.h"
+#include "parquet/format/file_metadata.h"
+#include "parquet/format/parquet.h"
+#include "parquet/format/thrift.h"
+#include "parquet/read/bloom.h"
+#include "parquet/read/footer.h"
+#include "parquet/read/page_index.h"
 #include "parquet_build.h"
 #include "unit.h"
 

@@ -3,6 +3,15 @@
  * one, pages outside of them are passed unread, and an index that lies gives
  * the right values or an error, never others.
  */
+#include "base/bytes.h"
+#include "parquet/encoding/encoding.h"
+#include "parquet/format/file_metadata.h"
+#include "parquet/format/parquet.h"
+#include "parquet/format/thrift.h"
+#include "parquet/read/footer.h"
+#include "parquet/read/parquet_reader.h"
+#include "types/vector.h"
+
 #include "parquet_build.h"
 #include "unit.h"
 

@@ -5,7 +5,13 @@
  */
 #include <stdio.h>
 
-#include "base/decimal.h"
+#include "base/bytes.h"
+#include "io/file.h"
+#include "parquet/encoding/encoding.h"
+#include "parquet/format/parquet.h"
+#include "parquet/read/footer.h"
+#include "parquet/read/parquet_reader.h"
+#include "types/vector.h"
 #include "parquet_build.h"
 #include "unit.h"
 

@@ -2,7 +2,13 @@
  * Bounds: what is left aside, in which order values are, and how bounds of
  * bytes are cut.
  */
-#include "parquet/write/writer_state.h"
+#include "base/bytes.h"
+#include "parquet/encoding/encoding.h"
+#include "parquet/format/parquet.h"
+#include "parquet/format/parquet_stats.h"
+#include "parquet/write/bounds_writer.h"
+#include "parquet/write/value_writer.h"
+#include "types/vector.h"
 
 #include <math.h>
 

@@ -2,7 +2,17 @@
  * How a column's values are laid out: dictionaries that pay and those that do
  * not, where pages and row groups end, and what memory that takes.
  */
+#include "codec/codec.h"
+#include "parquet/encoding/encoding.h"
+#include "parquet/format/file_metadata.h"
+#include "parquet/format/parquet.h"
+#include "parquet/read/footer.h"
+#include "parquet/read/page.h"
+#include "parquet/read/parquet_reader.h"
+#include "parquet/write/parquet_writer.h"
+#include "parquet/write/writer_options.h"
 #include "parquet/write/writer_state.h"
+#include "types/vector.h"
 
 #include "memory_output.h"
 #include "random_table.h"

@@ -2,7 +2,21 @@
  * The writer, held against the reader: what is written is read back equal, and
  * nothing that the file says of its values excludes one of them.
  */
-#include "parquet/write/writer_state.h"
+#include "base/bytes.h"
+#include "codec/codec.h"
+#include "parquet/encoding/encoding.h"
+#include "parquet/format/parquet.h"
+#include "parquet/format/parquet_stats.h"
+#include "parquet/format/thrift.h"
+#include "parquet/read/bloom.h"
+#include "parquet/read/footer.h"
+#include "parquet/read/page_index.h"
+#include "parquet/read/parquet_reader.h"
+#include "parquet/write/bounds_writer.h"
+#include "parquet/write/parquet_writer.h"
+#include "parquet/write/value_writer.h"
+#include "parquet/write/writer_options.h"
+#include "types/vector.h"
 
 #include "memory_output.h"
 #include "random_table.h"

@@ -1,0 +1,60 @@
+/*
+ * Writer for Avro container files. Records are encoded into a block, which is
+ * compressed and written to the output when it is full.
+ */
+#ifndef LAKE_AVRO_WRITER_H
+#define LAKE_AVRO_WRITER_H
+
+#include "codec/codec.h"
+#include "io/store.h"
+
+typedef struct AvroWriter AvroWriter;
+
+/*
+ * Create a writer in arena and write the file header to output, which must
+ * outlive the writer. Throws IO if no random sync marker can be generated.
+ *
+ * schema is the Avro schema in JSON; records are not validated against it.
+ * header holds header_count metadata pairs as alternating keys and values, to
+ * which "avro.schema" and "avro.codec" are added. codec is CODEC_NONE,
+ * CODEC_DEFLATE, CODEC_SNAPPY_AVRO or CODEC_ZSTD, and level is its compression
+ * level.
+ */
+extern AvroWriter *avro_writer_create(LakeArena *arena, LakeOutput *output,
+									  const char *schema,
+									  const char *const *header,
+									  int header_count, LakeCodec codec,
+									  int32_t level);
+
+/*
+ * Append one primitive value to the current record. All avro_write functions
+ * must be called in schema order. See "Binary Encoding" in the Avro
+ * specification.
+ */
+extern void avro_write_long(AvroWriter *writer, int64_t value); /* or int */
+extern void avro_write_bool(AvroWriter *writer, bool value);
+extern void avro_write_float(AvroWriter *writer, float value);
+extern void avro_write_double(AvroWriter *writer, double value);
+
+/* Append a copy of a bytes or string value, prefixed with its length. */
+extern void avro_write_bytes(AvroWriter *writer, LakeBytes value);
+
+/* Append a copy of a fixed value, whose length must match the schema. */
+extern void avro_write_fixed(AvroWriter *writer, LakeBytes value);
+
+/* Select a union's branch by zero-based index; its value must follow. */
+extern void avro_write_branch(AvroWriter *writer, int branch);
+
+/* Begin an array. The caller must then append exactly count items. */
+extern void avro_write_array_begin(AvroWriter *writer, size_t count);
+
+/* End an array. This is required even if the array is empty. */
+extern void avro_write_array_end(AvroWriter *writer);
+
+/* End the current record, and write the block out if it is full. */
+extern void avro_writer_end_record(AvroWriter *writer);
+
+/* Write the last block. The caller must still finish the output. */
+extern void avro_writer_finish(AvroWriter *writer);
+
+#endif							/* LAKE_AVRO_WRITER_H */

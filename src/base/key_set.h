@@ -1,0 +1,58 @@
+/*
+ * A hash set of byte strings that numbers its keys in insertion order.
+ */
+#ifndef LAKE_KEY_SET_H
+#define LAKE_KEY_SET_H
+
+#include "runtime/runtime.h"
+
+/* Limits on one key set and on key columns; exceeding them throws LIMIT. */
+#define KEY_SET_MAX_KEYS		(UINT32_C(1) << 25)
+#define KEY_SET_MAX_BYTES		((size_t) 512 << 20)
+
+/* A set of byte strings, numbered from 0 in insertion order. */
+typedef struct KeySet KeySet;
+
+#define KEY_SET_NONE			UINT32_MAX
+
+/* Creates an empty set that allocates all its memory in arena. */
+extern KeySet *key_set_create(LakeArena *arena);
+
+/*
+ * Returns the number of key, adding a copy of it if it is new.  Throws LIMIT
+ * beyond KEY_SET_MAX_KEYS or KEY_SET_MAX_BYTES.
+ */
+extern uint32_t key_set_add(KeySet *set, LakeBytes key);
+
+/* Returns the number of key, or KEY_SET_NONE if it is absent. */
+extern uint32_t key_set_find(const KeySet *set, LakeBytes key);
+
+/* Returns the number of keys in the set. */
+extern uint32_t key_set_count(const KeySet *set);
+
+/* Returns the memory used by the set, in bytes. */
+extern uint64_t key_set_size(const KeySet *set);
+
+/* A batch of keys; key i is data[starts[i]..starts[i + 1]). */
+typedef struct KeyRows
+{
+	uint32_t	count;
+	const uint8_t *data;
+	const uint32_t *starts;		/* count + 1 byte offsets */
+} KeyRows;
+
+/*
+ * Adds each key as key_set_add does and stores its number in numbers, which
+ * must have rows->count elements.
+ */
+extern void key_set_add_rows(KeySet *set, const KeyRows *rows,
+							 uint32_t *numbers);
+
+/*
+ * Stores the number of each key, or KEY_SET_NONE, in numbers, which must have
+ * rows->count elements.
+ */
+extern void key_set_find_rows(const KeySet *set, const KeyRows *rows,
+							  uint32_t *numbers);
+
+#endif							/* LAKE_KEY_SET_H */

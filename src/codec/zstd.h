@@ -1,0 +1,24 @@
+/*
+ * Zstandard compression and decompression.  The input can consist of several
+ * frames, including skippable frames.
+ */
+#ifndef LAKE_ZSTD_H
+#define LAKE_ZSTD_H
+
+#include "base/bytes.h"
+#include "codec/codec.h"
+
+/* Decompress concatenated Zstandard frames (RFC 8878). */
+extern bool codec_zstd_decompress(CodecContext *context,
+								  const uint8_t *src, size_t src_size,
+								  uint8_t *dst, size_t dst_size);
+extern bool codec_zstd_append(CodecContext *context,
+							  const uint8_t *src, size_t src_size,
+							  LakeBuffer *dst, size_t limit);
+
+/* Write one Zstandard frame. */
+extern bool codec_zstd_compress(CodecContext *context, int level,
+								const uint8_t *src, size_t src_size,
+								LakeBuffer *dst);
+
+#endif							/* LAKE_ZSTD_H */

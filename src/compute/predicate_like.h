@@ -1,0 +1,49 @@
+/*
+ * LIKE matching on UTF-8 strings.
+ */
+#ifndef LAKE_PREDICATE_LIKE_H
+#define LAKE_PREDICATE_LIKE_H
+
+#include "runtime/runtime.h"
+
+/*
+ * A LIKE pattern is split into pieces at its % signs. A string matches if it
+ * starts with the first piece, ends with the last, and contains the others in
+ * order between them. Taking the leftmost match of each piece is always
+ * sufficient, so no backtracking is needed.
+ */
+typedef struct LikePiece
+{
+	const uint8_t *bytes;		/* escapes resolved */
+	const uint8_t *any;			/* per byte, 1 for a _; NULL if there is none */
+	size_t		len;
+} LikePiece;
+
+typedef struct LikePattern
+{
+	int			count;			/* >= 1; 1 = no % sign */
+	LikePiece  *pieces;
+	size_t		min_length;		/* minimum length of a match, in bytes */
+} LikePattern;
+
+/*
+ * Compile a UTF-8 pattern into arena, copying its bytes. Backslash is the
+ * escape character; a trailing backslash matches itself.
+ */
+extern LikePattern *like_compile(LakeArena *arena, LakeBytes pattern);
+
+/* Test whether the whole UTF-8 string matches, case-sensitively. */
+extern bool like_matches(const LikePattern *pattern, LakeBytes text);
+
+/* Return the bytes before the first wildcard, borrowed from the pattern. */
+extern LakeBytes like_prefix(const LikePattern *pattern);
+
+/* Is the pattern a literal prefix followed only by %? */
+extern bool like_is_prefix(const LikePattern *pattern);
+
+/*
+ * Return prefix with its special characters escaped and % appended, in arena.
+ */
+extern LakeBytes like_from_prefix(LakeArena *arena, LakeBytes prefix);
+
+#endif							/* LAKE_PREDICATE_LIKE_H */

@@ -1,0 +1,52 @@
+/*
+ * Conversion of Parquet values to the types of the table schema.
+ */
+#ifndef LAKE_CONVERSION_H
+#define LAKE_CONVERSION_H
+
+#include "parquet/format/parquet.h"
+#include "types/type.h"
+
+/* Reasons why a value cannot be converted; usable as a bit mask. */
+typedef enum Misfit
+{
+	FITS = 0,
+	MISFIT_RANGE = 1,			/* out of range for the requested type */
+	MISFIT_NANOSECONDS = 2,		/* would lose sub-microsecond digits */
+	MISFIT_LENGTH = 4			/* bytes of the wrong length */
+} Misfit;
+
+typedef struct Conversion Conversion;
+
+/*
+ * Convert count values from in to out; the output for NULL rows is undefined.
+ * Returns count on success. Otherwise sets conversion->misfit and returns the
+ * index of the first value that cannot be converted.
+ */
+typedef uint32_t (*ConvertFunction) (Conversion *conversion, const void *in,
+									 const uint8_t *nulls, uint32_t count,
+									 void *out);
+
+struct Conversion
+{
+	ConvertFunction convert;	/* NULL if no conversion is needed */
+	bool		checks_only;	/* convert writes nothing */
+	bool		truncate;		/* set by caller: round nanoseconds down */
+	int64_t		factor;			/* unit ratio, or the required length */
+	Misfit		misfit;
+};
+
+/*
+ * Choose the conversion from the primitive column source to type, setting
+ * every member except truncate. Throws CORRUPT if the types are incompatible.
+ */
+extern void conversion_find(Conversion *conversion, LakeArena *arena,
+							const ParquetField *source, const LakeType *type);
+
+/* Throw the error that corresponds to conversion->misfit. */
+extern _Noreturn void conversion_throw(const Conversion *conversion,
+									   LakeArena *arena,
+									   const ParquetField *source,
+									   const LakeType *type);
+
+#endif							/* LAKE_CONVERSION_H */

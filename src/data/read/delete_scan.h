@@ -1,0 +1,53 @@
+/*
+ * Batch reader for Parquet delete files.
+ */
+#ifndef LAKE_DELETE_SCAN_H
+#define LAKE_DELETE_SCAN_H
+
+#include "data/read/column_map.h"
+#include "data/read/read_options.h"
+#include "data/read/vector_convert.h"
+#include "parquet/read/parquet_reader.h"
+#include "table/name_mapping.h"
+#include "types/type.h"
+#include "types/vector.h"
+
+typedef struct DeleteScan DeleteScan;
+
+/* a delete file being read */
+struct DeleteScan
+{
+	LakeArena  *arena;			/* must last while the file is read */
+	bool		truncate;		/* nanoseconds, as in TaskReaderOptions */
+	FileSchema *schema;
+	int			column_count;
+	ColumnMap  *maps;
+	VectorConverter **converters;
+	ParquetReader *reader;
+	const LakeVector **vectors; /* columns of the current batch */
+};
+
+/* Callback that receives a batch of at most BATCH_MAX_ROWS rows. */
+typedef void (*RowsFunction) (void *arg, const LakeVector *const *columns,
+							  uint32_t count);
+
+/*
+ * Open a delete file and initialize scan, allocating in arena. See
+ * file_schema_open() for mapping and for the errors.
+ */
+extern void delete_scan_open(DeleteScan *scan, LakeArena *arena,
+							 const TaskReaderOptions *options,
+							 const char *path, const NameMapping *mapping);
+
+/* Select the count fields to read. Throws CORRUPT if the file lacks one. */
+extern void delete_scan_begin(DeleteScan *scan,
+							  const LakeField *const *fields, int count);
+
+/*
+ * Read a row group and pass each batch to take, along with arg. The vectors
+ * are valid only during the callback.
+ */
+extern void delete_scan_row_group(DeleteScan *scan, int row_group,
+								  RowsFunction take, void *arg);
+
+#endif							/* LAKE_DELETE_SCAN_H */

@@ -1,0 +1,44 @@
+/*
+ * Reading of position delete files into one bitmap per data file.
+ */
+#ifndef LAKE_POSITION_DELETES_H
+#define LAKE_POSITION_DELETES_H
+
+#include "base/roaring/bitmap_int.h"
+#include "data/read/delete_scan.h"
+#include "table/name_mapping.h"
+
+/* The contents of a position delete file: one bitmap per data file. */
+typedef struct PositionFile PositionFile;
+
+/* Returns the static name mapping for position delete files without ids. */
+extern const NameMapping *position_file_mapping(void);
+
+/*
+ * Reads a whole position delete file, opened by delete_scan_open, into arena.
+ * Throws CORRUPT if any row has a NULL, a negative position or a path with a
+ * zero byte.
+ *
+ * Iceberg spec, "Position Delete Files".
+ */
+extern PositionFile *position_file_read(LakeArena *arena, DeleteScan *scan);
+
+/* Returns the approximate memory used by the loaded file, in bytes. */
+extern uint64_t position_file_size(const PositionFile *file);
+
+/*
+ * Returns the deleted positions of a data file, or NULL if there are none.
+ * data_path must come from location_comparable.  The bitmap belongs to file.
+ */
+extern LakeBitmap *position_file_find(const PositionFile *file,
+									  const char *data_path);
+
+/*
+ * Reads only the positions of data_path (from location_comparable) into a
+ * bitmap in arena, which may be empty.  Throws CORRUPT for an invalid row,
+ * and LIMIT beyond DELETES_MAX_BLOCKS.
+ */
+extern LakeBitmap *position_file_read_path(LakeArena *arena, DeleteScan *scan,
+										   const char *data_path);
+
+#endif							/* LAKE_POSITION_DELETES_H */

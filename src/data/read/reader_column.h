@@ -1,0 +1,78 @@
+/*
+ * Supplies the vectors and bounds of one column of a scan task.
+ */
+#ifndef LAKE_READER_COLUMN_H
+#define LAKE_READER_COLUMN_H
+
+#include "compute/predicate_bounds.h"
+#include "data/read/column_map.h"
+#include "data/read/vector_convert.h"
+#include "parquet/format/parquet.h"
+#include "parquet/read/parquet_reader.h"
+#include "table/task.h"
+#include "types/type.h"
+#include "types/vector.h"
+
+/* A column of a task reader. All members but field depend on the task. */
+typedef struct ReaderColumn
+{
+	const LakeField *field;
+	ColumnMap	map;
+	VectorConverter *converter;
+	int			parquet_column; /* index in the Parquet reader, or -1 */
+
+	/*
+	 * If is_numbered is set, a row's value is first_number + position * step,
+	 * unless the file stores a non-NULL value for it.
+	 */
+	bool		is_numbered;
+	int			step;			/* 0 or 1 */
+	int64_t		first_number;
+	int64_t    *numbers;		/* BATCH_MAX_ROWS entries */
+	LakeVector	synthesised;
+	/* Values of the current batch, or NULL if not loaded yet. */
+	const LakeVector *vector;
+} ReaderColumn;
+
+/*
+ * Prepare to read column->field from the task's file, allocating in arena.
+ * The other members must be zero on entry. If map.source is set afterwards,
+ * the caller must assign parquet_column. Throws CORRUPT if the file is
+ * incompatible with the field. Iceberg spec, "Column Projection".
+ */
+extern void reader_column_begin(ReaderColumn *column, LakeArena *arena,
+								const FileSchema *schema, const ScanTask *task,
+								bool truncate_nanoseconds);
+
+/* Initialize bounds for a column of which only the row count is known. */
+extern void reader_bounds_unknown(const LakeType *type, int64_t rows,
+								  LakeBounds *bounds);
+
+/*
+ * Fill in bounds for a range of rows within row_group, starting at file
+ * position first_row. The caller must first pass the length of the range to
+ * reader_bounds_unknown(). May allocate in arena. Returns false if nothing
+ * more is known.
+ */
+extern bool reader_column_bounds(const ReaderColumn *column, LakeArena *arena,
+								 const FileSchema *schema, int row_group,
+								 int64_t first_row, LakeBounds *bounds);
+
+/*
+ * Convert Parquet statistics into initialized bounds, borrowing their bytes.
+ * A bound that does not fit the column's type stays unknown.
+ */
+extern void reader_bounds_take(const ReaderColumn *column,
+							   const ParquetStatistics *statistics,
+							   LakeBounds *bounds);
+
+/*
+ * Load count rows into column->vector, from row start of the row group that
+ * begins at file position group_first. The vector is valid until the next
+ * load. Check rows with vector_converter_check() before using them.
+ */
+extern void reader_column_load(ReaderColumn *column, ParquetReader *parquet,
+							   int64_t group_first, int64_t start,
+							   uint32_t count);
+
+#endif							/* LAKE_READER_COLUMN_H */

@@ -1,0 +1,75 @@
+/*
+ * Converts vectors read from Parquet to the layouts that batch.h defines for
+ * the requested types.
+ */
+#ifndef LAKE_VECTOR_CONVERT_H
+#define LAKE_VECTOR_CONVERT_H
+
+#include "data/read/column_map.h"
+#include "types/type.h"
+#include "types/value.h"
+#include "types/vector.h"
+
+/* Aligned storage for one value of any scalar layout. */
+typedef union ScalarSlot
+{
+	LakeInt128	align;
+	uint8_t		bytes[sizeof(LakeInt128)];
+} ScalarSlot;
+
+/* Return the vector layout that batch.h defines for a type. */
+extern VectorLayout lake_type_layout(const LakeType *type);
+
+/* Converts the vectors of a Parquet column to the requested type. */
+typedef struct VectorConverter VectorConverter;
+
+/*
+ * Create a converter in arena; map is borrowed. truncate_nanoseconds allows
+ * rounding down to microseconds. Throws CORRUPT if the file's type cannot be
+ * read as the requested type.
+ */
+extern VectorConverter *vector_converter_create(LakeArena *arena,
+												const ColumnMap *map,
+												bool truncate_nanoseconds);
+
+/*
+ * Convert count rows. vector holds the values of map->source, or is NULL if
+ * there is no source. The result may borrow from vector and is valid until
+ * the next call. Throws OUT_OF_RANGE or DATETIME if a value does not fit.
+ */
+extern const LakeVector *vector_converter_apply(VectorConverter *converter,
+												const LakeVector *vector,
+												uint32_t count);
+
+/*
+ * Like vector_converter_apply(), but leave values that do not fit undefined.
+ * Call vector_converter_check() before using any row. A value of the wrong
+ * length still throws at once.
+ */
+extern const LakeVector *vector_converter_load(VectorConverter *converter,
+											   const LakeVector *vector,
+											   uint32_t count);
+
+/*
+ * Throw OUT_OF_RANGE or DATETIME if one of count selected rows of the last
+ * loaded vector does not fit. A NULL selection means the first count rows.
+ */
+extern void vector_converter_check(VectorConverter *converter,
+								   const uint32_t *selection, uint32_t count);
+
+/*
+ * Convert one non-NULL row of a primitive source vector to *value, which
+ * borrows any bytes from vector. Returns false if the value does not fit.
+ */
+extern bool vector_converter_value(VectorConverter *converter,
+								   const LakeVector *vector, uint32_t row,
+								   LakeValue *value);
+
+/*
+ * Read *value from a vector element in the scalar layout of type. Bytes are
+ * borrowed.
+ */
+extern void lake_value_from_slot(const LakeType *type, const void *slot,
+								 LakeValue *value);
+
+#endif							/* LAKE_VECTOR_CONVERT_H */

@@ -1,0 +1,66 @@
+/*
+ * Computation, encoding and copying of partition tuples for writers.
+ */
+#ifndef LAKE_PARTITION_VALUES_H
+#define LAKE_PARTITION_VALUES_H
+
+#include "base/bytes.h"
+#include "base/key_set.h"
+#include "compute/transform.h"
+#include "types/row_buffer.h"
+#include "types/type.h"
+#include "types/value.h"
+#include "types/vector.h"
+
+/*
+ * Throws OUT_OF_RANGE if the last row of the store has no partition in the spec.
+ * That happens when truncate rounds a negative decimal down to more digits than
+ * its type has.  Source columns that the store lacks are not checked.
+ */
+extern void partition_check_last_row(const LakePartitionSpec *spec,
+									 RowStore *store);
+
+/*
+ * Append to key a byte string that identifies a partition: keys are equal
+ * when both the spec and the tuple are equal.
+ */
+extern void partition_values_key(const LakePartitionSpec *spec,
+								 const LakeValue *values, LakeBuffer *key);
+
+/*
+ * Return a deep copy of a partition tuple in arena, with NaNs canonicalized.
+ */
+extern const LakeValue *partition_values_copy(LakeArena *arena,
+											  const LakePartitionSpec *spec,
+											  const LakeValue *values);
+
+/* Computes the partition tuples of batches of rows. */
+typedef struct PartitionRows PartitionRows;
+
+/*
+ * Prepare, in arena, to partition rows of schema by spec; both are borrowed.
+ * Throws UNSUPPORTED if a source column is missing from schema.
+ */
+extern PartitionRows *partition_rows_create(LakeArena *arena,
+											const LakeSchema *schema,
+											const LakePartitionSpec *spec);
+
+/*
+ * Compute the keys, as defined by partition_values_key(), of count rows (at
+ * most BATCH_MAX_ROWS). The rows are those in selection or, if that is NULL,
+ * consecutive rows starting at first. The result is valid until the next
+ * call.
+ */
+extern KeyRows partition_rows_keys(PartitionRows *rows,
+								   const LakeVector *const *columns,
+								   const uint32_t *selection, uint32_t first,
+								   uint32_t count);
+
+/*
+ * Return the tuple of one row of the last partition_rows_keys() call. The
+ * values may borrow from the columns.
+ */
+extern const LakeValue *partition_rows_tuple(PartitionRows *rows,
+											 uint32_t row);
+
+#endif							/* LAKE_PARTITION_VALUES_H */

@@ -1,0 +1,23 @@
+/*
+ * metadata.json: one walk over the top-level members, then only what a query
+ * needs is parsed.
+ */
+#ifndef LAKE_METADATA_H
+#define LAKE_METADATA_H
+
+#include "io/store.h"
+#include "table/format.h"
+
+/*
+ * The text of a metadata file, decompressed if it is gzip; in arena.  Throws
+ * MISSING, CORRUPT, LIMIT.
+ */
+extern LakeBytes iceberg_read_metadata_text(LakeArena *arena,
+											LakeStore *store,
+											const char *location);
+
+/* LakeFormat.open */
+extern LakeTable *iceberg_metadata_read(LakeArena *arena, LakeStore *store,
+										const char *metadata_location);
+
+#endif							/* LAKE_METADATA_H */

@@ -1,0 +1,13 @@
+/*
+ * Decoder for BYTE_STREAM_SPLIT, in which stream k holds byte k of every
+ * value and the streams are concatenated.
+ */
+#ifndef LAKE_ENCODING_SPLIT_H
+#define LAKE_ENCODING_SPLIT_H
+
+#include "parquet/encoding/value_decoder.h"
+
+extern const ValueDecoderOps split_fixed_ops;
+extern const ValueDecoderOps split_flba_ops;
+
+#endif							/* LAKE_ENCODING_SPLIT_H */

@@ -1,0 +1,113 @@
+/*
+ * Parsing the Parquet footer, and accessors for its file, row group and
+ * column chunk metadata.
+ */
+#ifndef LAKE_FOOTER_H
+#define LAKE_FOOTER_H
+
+#include "io/store.h"
+#include "parquet/format/file_metadata.h"
+#include "parquet/format/parquet.h"
+
+/*
+ * Read and validate the footer (parquet.thrift, FileMetaData).  The result is
+ * allocated in arena and borrows file, which the caller must keep open.
+ * Throws CORRUPT for a malformed footer, UNSUPPORTED for an encrypted footer
+ * or unknown physical type, and LIMIT for an oversized footer or schema.
+ */
+extern ParquetFile *parquet_file_open(LakeArena *arena, LakeFile *file);
+
+/*
+ * Reuse a parsed footer with another handle on that file, without any I/O.
+ * Returns a shallow copy in arena; parsed and file must outlive it.
+ */
+extern ParquetFile *parquet_file_attach(LakeArena *arena,
+										const ParquetFile *parsed,
+										LakeFile *file);
+
+/* Return the total number of rows in all row groups. */
+extern int64_t parquet_file_rows(const ParquetFile *file);
+
+/* Return the number of row groups. */
+extern int	parquet_file_row_groups(const ParquetFile *file);
+
+/*
+ * Return the number of top-level fields and point *fields at them, in schema
+ * order.  The array belongs to file.
+ */
+extern int	parquet_file_fields(const ParquetFile *file,
+								const ParquetField *const **fields);
+
+/* Return true if any field, at any depth, has a field ID. */
+extern bool parquet_file_has_field_ids(const ParquetFile *file);
+
+/*
+ * Look up key in the footer's key-value metadata.  Returns a string owned by
+ * file, or NULL if the key is absent.
+ */
+extern const char *parquet_file_metadata(const ParquetFile *file,
+										 const char *key);
+
+/* Return the writer's name and version (owned by file), or NULL if absent. */
+extern const char *parquet_file_created_by(const ParquetFile *file);
+
+/* Return the number of rows in a row group. */
+extern int64_t parquet_row_group_rows(const ParquetFile *file, int row_group);
+
+/* Return the position in the file of a row group's first row. */
+extern int64_t parquet_row_group_first_row(const ParquetFile *file,
+										   int row_group);
+
+/*
+ * Return the byte offset of a row group's first page.  An offset that is out
+ * of order or beyond the data is replaced by the previous group's (0 for the
+ * first group), so the results never decrease.
+ */
+extern int64_t parquet_row_group_offset(const ParquetFile *file,
+										int row_group);
+
+/*
+ * Return the compressed size in bytes of a field's column chunks in a row
+ * group.  Chunks with an impossible size count as zero.
+ */
+extern int64_t parquet_row_group_field_bytes(const ParquetFile *file,
+											 int row_group,
+											 const ParquetField *field);
+
+/*
+ * Return true if created_by names application (such as "parquet-mr") with a
+ * version older than major.minor.patch.  A missing or unparsable version
+ * counts as older.
+ */
+extern bool parquet_written_before(const ParquetFile *file,
+								   const char *application, int major,
+								   int minor, int patch);
+
+/*
+ * Validate a column chunk against the schema, row count and file size, and
+ * return the byte range [*start, *end) of its pages.  Throws CORRUPT on a
+ * mismatch, and UNSUPPORTED if the chunk is encrypted, is in another file or
+ * holds decimals wider than DECIMAL_MAX_PRECISION.
+ */
+extern void parquet_chunk_check(const ParquetFile *file, int row_group,
+								const ParquetNode *leaf, uint64_t *start,
+								uint64_t *end);
+
+/*
+ * Get a chunk's declared byte range [*start, *end) without throwing.  Returns
+ * false unless the range is valid and lies before the footer.
+ */
+extern bool parquet_chunk_place(const ParquetFile *file,
+								const ParquetChunk *chunk, uint64_t *start,
+								uint64_t *end);
+
+/*
+ * Fetch a byte range.  *bytes points into the cached end of the file if
+ * possible; otherwise it is allocated in arena.  Returns false if the range
+ * is invalid, extends into the footer or exceeds limit bytes.
+ */
+extern bool parquet_file_bytes(const ParquetFile *file, LakeArena *arena,
+							   const ParquetPlace *place, size_t limit,
+							   LakeBytes *bytes);
+
+#endif							/* LAKE_FOOTER_H */

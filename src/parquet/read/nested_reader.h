@@ -1,0 +1,35 @@
+/*
+ * Reading lists, maps and structs.  First, each leaf's levels and values are
+ * read for a batch of rows.  Then the levels are converted into nested
+ * vectors with NULL maps and offsets (a columnar form of Dremel record
+ * assembly).
+ */
+#ifndef LAKE_NESTED_READER_H
+#define LAKE_NESTED_READER_H
+
+#include "parquet/format/file_metadata.h"
+#include "parquet/read/column_reader.h"
+#include "types/vector.h"
+
+/*
+ * Skip the pending rows and read the given number of rows into leaf->reps,
+ * defs and sink, setting level_count and value_count.  The results are valid
+ * until the next call.  Throws page decoding errors, and LIMIT above
+ * PARQUET_MAX_BATCH_LEVELS levels.
+ */
+extern void leaf_read_levels(LeafReader *leaf, uint32_t rows);
+
+/* Throw CORRUPT if levels remain after the row group's last row was read. */
+extern void leaf_check_end(const LeafReader *leaf);
+
+/*
+ * Assemble the vector of a nested top-level field.  leaves holds the field's
+ * leaf readers, each of which must have just read "rows" rows with
+ * leaf_read_levels().  The result is allocated in arena but can point into
+ * the leaves' buffers.  Throws CORRUPT for inconsistent levels, and
+ * UNSUPPORTED for a list or map with no leaves.
+ */
+extern LakeVector *nested_build(LakeArena *arena, const ParquetNode *node,
+								LeafReader *leaves, uint32_t rows);
+
+#endif							/* LAKE_NESTED_READER_H */

@@ -1,0 +1,78 @@
+/*
+ * The public row group reader.  It tracks a separate position for each
+ * requested top-level field and owns one LeafReader per leaf.  A primitive
+ * field is read directly from its leaf; a nested field is assembled from the
+ * levels and values of all its leaves.
+ */
+#ifndef LAKE_PARQUET_READER_H
+#define LAKE_PARQUET_READER_H
+
+#include "parquet/format/parquet.h"
+#include "types/vector.h"
+
+/*
+ * A reader returns column vectors from one row group at a time.  Each column
+ * (a top-level field) advances independently.  Pages are fetched and
+ * decompressed on demand, so skipping rows is cheap.
+ */
+typedef struct ParquetReader ParquetReader;
+
+/*
+ * Create a reader in arena for the given top-level fields of file, which must
+ * outlive it.  Later calls identify a column by its index in columns.
+ */
+extern ParquetReader *parquet_reader_create(LakeArena *arena,
+											const ParquetFile *file,
+											const ParquetField *const *columns,
+											int column_count);
+
+/*
+ * Position all columns at the start of a row group, invalidating earlier
+ * vectors.  Throws CORRUPT for invalid column chunk metadata, and UNSUPPORTED
+ * for a chunk that needs an unsupported feature such as encryption.
+ */
+extern void parquet_reader_begin(ParquetReader *reader, int row_group);
+
+/*
+ * Start a row group as parquet_reader_begin() does, declaring that only the
+ * given row ranges will be read (all rows if count is 0).  With an offset
+ * index, this avoids fetching unneeded pages.  The caller must still skip the
+ * rows between ranges.  The ranges must be sorted and disjoint, and are
+ * borrowed until the next row group begins.
+ */
+extern void parquet_reader_begin_rows(ParquetReader *reader, int row_group,
+									  const ParquetRows *ranges, int count);
+
+/*
+ * Finish the current row group, if any.  Where an offset index was loaded,
+ * the remaining pages are counted as skipped.
+ */
+extern void parquet_reader_end(ParquetReader *reader);
+
+/*
+ * Read the next count rows of a column.  The vector belongs to the reader and
+ * is valid until that column is next read or skipped, or another row group
+ * begins.  Its dictionaries remain valid until another row group begins.
+ *
+ * Throws CORRUPT, UNSUPPORTED or LIMIT if a page cannot be decoded, and
+ * INTERNAL if fewer than count rows remain in the row group.
+ */
+extern const LakeVector *parquet_reader_read(ParquetReader *reader, int column,
+											 uint32_t count);
+
+/*
+ * Skip count rows of a column; the work is deferred until its next read.
+ * Throws INTERNAL if fewer than count rows remain in the row group.
+ */
+extern void parquet_reader_skip(ParquetReader *reader, int column,
+								uint64_t count);
+
+/* Return the number of rows a column has read or skipped in this row group. */
+extern uint64_t parquet_reader_position(const ParquetReader *reader,
+										int column);
+
+/* Return the reader's live counters, which cover all row groups so far. */
+extern const ParquetReaderCounters *parquet_reader_counters(
+															const ParquetReader *reader);
+
+#endif							/* LAKE_PARQUET_READER_H */

@@ -1,0 +1,44 @@
+/*
+ * Types shared by the modules of this folder.
+ */
+#ifndef LAKE_FILE_LAYOUT_H
+#define LAKE_FILE_LAYOUT_H
+
+#include "parquet/format/file_metadata.h"
+#include "parquet/write/bounds_writer.h"
+
+typedef struct PageRecord
+{
+	uint64_t	size;			/* bytes in the file, including the header */
+	int64_t		first_row;		/* relative to the row group */
+	int64_t		null_count;
+	bool		is_null;		/* does the page contain only NULLs? */
+	EncodedBound bounds[2];
+} PageRecord;
+
+/* A chunk's metadata, kept in the writer's arena for the footer. */
+typedef struct ChunkRecord
+{
+	int64_t		offset;			/* file offset of the first page */
+	int64_t		data_offset;	/* file offset of the first data page */
+	bool		has_dictionary;
+	int64_t		size;
+	int64_t		plain_size;		/* uncompressed bytes, including headers */
+	int64_t		value_count;	/* number of entries, including NULLs */
+	int64_t		null_count;
+	EncodedBound bounds[2];
+	int32_t		coded_pages;
+	int32_t		plain_pages;
+	ParquetPlace bloom;
+	/* These offsets are relative to the buffers of PageIndexWriter. */
+	ParquetPlace column_index;	/* size is 0 if there is none */
+	ParquetPlace offset_index;
+} ChunkRecord;
+
+typedef struct GroupRecord
+{
+	int64_t		rows;
+	ChunkRecord *chunks;		/* one per leaf */
+} GroupRecord;
+
+#endif							/* LAKE_FILE_LAYOUT_H */

@@ -1,0 +1,69 @@
+/*
+ * Types shared by the modules of this folder.
+ */
+#ifndef LAKE_WRITER_OPTIONS_H
+#define LAKE_WRITER_OPTIONS_H
+
+#include "codec/codec.h"
+#include "parquet/format/parquet.h"
+#include "types/vector.h"
+
+/*
+ * Codec state and page buffers that a writer needs only during a call.  Any
+ * number of writers can share one workspace.
+ */
+typedef struct ParquetWorkspace ParquetWorkspace;
+
+typedef struct ParquetWriterOptions
+{
+	ParquetWorkspace *workspace;	/* NULL to create a private one */
+	LakeCodec	codec;
+	int32_t		level;
+	uint64_t	row_group_bytes;	/* target size after compression */
+	size_t		page_bytes;		/* target size before compression */
+	uint32_t	page_rows;		/* maximum rows per page */
+	size_t		dictionary_bytes;	/* size limit per dictionary; 0 disables
+									 * dictionaries */
+	const char *created_by;
+	int			metadata_count; /* number of key-value pairs */
+	const char *const *metadata;	/* key, value, key, value, ... */
+
+	/*
+	 * One flag per leaf, in schema order, requesting a bloom filter; NULL for
+	 * none.  Ignored for booleans and half-precision floats.
+	 */
+	const bool *bloom;
+	double		bloom_fpp;
+	size_t		bloom_max_bytes;	/* size limit per filter */
+} ParquetWriterOptions;
+
+/* Whole-file statistics for one leaf, allocated in the writer's arena */
+typedef struct ParquetLeafTotals
+{
+	const ParquetField *field;
+	int64_t		size;			/* compressed bytes, headers included */
+	int64_t		value_count;	/* values, NULLs included */
+	int64_t		null_count;
+	int64_t		nan_count;		/* 0 unless floating-point */
+
+	/*
+	 * Untruncated minimum and maximum, as a two-element vector in the field's
+	 * layout, ignoring NULL and NaN.  Bytes compare as unsigned, decimals
+	 * numerically.  A zero minimum is -0.0 and a zero maximum is +0.0.  Not
+	 * available for leaves inside lists or maps.
+	 */
+	LakeVector	bounds;
+	bool		has_bounds;
+} ParquetLeafTotals;
+
+typedef struct ParquetTotals
+{
+	int64_t		row_count;
+	int64_t		size;			/* file size in bytes */
+	int			row_group_count;
+	const int64_t *row_group_offsets;	/* in bytes, ascending */
+	int			leaf_count;
+	const ParquetLeafTotals *leaves;	/* in schema order */
+} ParquetTotals;
+
+#endif							/* LAKE_WRITER_OPTIONS_H */

@@ -1,0 +1,25 @@
+/*
+ * The session's cache of what was parsed from metadata files, manifest lists
+ * and manifests, and the setting that limits it.
+ */
+#ifndef LAKE_METADATA_CACHE_H
+#define LAKE_METADATA_CACHE_H
+
+#include "io/store.h"
+#include "table/format.h"
+
+/* the session's; every store of tables has it */
+extern struct LakeCache *metadata_cache(void);
+
+/* what lakefdw.metadata_cache says from now on; throws nothing */
+extern void metadata_cache_set_limit(int kilobytes);
+
+/*
+ * The table that a metadata file describes, parsed now or before.  Valid until
+ * the holder is reset.  Checks the path in any case; throws MISSING.
+ */
+extern const LakeTable *metadata_cache_open(LakeStore *store,
+											const char *location,
+											MemoryContext holder);
+
+#endif							/* LAKE_METADATA_CACHE_H */

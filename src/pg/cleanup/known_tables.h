@@ -1,0 +1,79 @@
+/*
+ * The lake tables that this database knows of, and their directories.
+ */
+#ifndef LAKE_KNOWN_TABLES_H
+#define LAKE_KNOWN_TABLES_H
+
+#include "io/store.h"
+#include "pg/config/option.h"
+#include "pg/relation/relation.h"
+#include "table/format.h"
+
+typedef enum KnownKind
+{
+	KNOWN_HOSTED,				/* an entry of a hosted catalog */
+	KNOWN_FILE,					/* a table of a file catalog */
+	KNOWN_READER				/* needs files, but owns no directory */
+} KnownKind;
+
+typedef struct KnownTable
+{
+	KnownKind	kind;
+	const char *key;			/* equal for all mappings of a catalog entry */
+	const char *description;	/* such as: lake table "a.b" */
+	LakeStore  *store;
+	const LakeServerOptions *server;
+	const LakeTableOptions *options;	/* NULL: not in a catalog */
+	const char *metadata_location;	/* NULL: not known */
+	ErrorData  *error;			/* why it could not be read; NULL: it could */
+	const char *uuid;			/* NULL: not known */
+	const char *metadata_directory; /* where new metadata files go */
+	const char *root;			/* canonical path of the table's location */
+	List	   *directories;	/* canonical paths of all that it writes to */
+	bool		is_gc_disabled; /* property gc.enabled is false */
+	bool		may_be_current; /* a reader that no failed commit explains */
+} KnownTable;
+
+/*
+ * Describes a catalog entry.  Its metadata is table, or NULL if there is none
+ * yet; then known_table_locate must follow.  The arguments are borrowed.
+ */
+extern KnownTable *known_table_make(LakeStore *store,
+									const LakeServerOptions *server,
+									const LakeTableOptions *options,
+									const LakeTable *table);
+
+/* Describes the catalog entry of an open relation, which is borrowed. */
+extern KnownTable *known_table_of(const LakeRelation *relation);
+
+/* Describes a metadata file that no catalog entry points to. */
+extern KnownTable *known_reader_make(LakeStore *store, const char *location);
+
+/* Opens a metadata file; returns NULL if it is incomplete, corrupt or gone. */
+extern const LakeTable *metadata_open_if_valid(LakeStore *store,
+											   const char *location);
+
+/* Sets the table's location, with its default data and metadata directories. */
+extern void known_table_locate(KnownTable *known, const char *location);
+
+/* Adds another directory that the table writes to. */
+extern void known_table_add_directory(KnownTable *known, const char *location);
+
+/* Is the canonical path inside one of the table's directories? */
+extern bool known_table_contains(const KnownTable *known, const char *path);
+
+/*
+ * Returns a KnownTable for every entry of every hosted catalog of this database,
+ * and for every other table that a foreign table maps, as of now and regardless
+ * of privileges.  Entries that only other transactions can see are readers.
+ * Entries that no server of their own catalog can read are tried with server.
+ */
+extern List *known_tables_list(const LakeServerOptions *server);
+
+/*
+ * The same, but may omit hosted tables that this session has found not to overlap
+ * table.  That is faster, but too weak for the final check before a deletion.
+ */
+extern List *known_tables_near(const KnownTable *table);
+
+#endif							/* LAKE_KNOWN_TABLES_H */

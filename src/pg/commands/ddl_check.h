@@ -1,0 +1,21 @@
+/*
+ * The rules for changing the definition of a lake foreign table.
+ */
+#ifndef LAKE_DDL_CHECK_H
+#define LAKE_DDL_CHECK_H
+
+#include "pg/commands/ddl_definition.h"
+
+/*
+ * After ddl_bind, raises an error if the change breaks or misbinds the table.
+ * Returns the ColumnDefinitions whose existing values still have to be checked.
+ */
+extern List *ddl_check_change(const TableChange *change);
+
+/*
+ * Scans those columns.  Raises 23502 for a null in a NOT NULL column, or the
+ * conversion error of a value that does not fit the column's type.
+ */
+extern void ddl_check_rows(const TableChange *change, List *columns);
+
+#endif							/* LAKE_DDL_CHECK_H */

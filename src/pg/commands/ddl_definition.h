@@ -1,0 +1,77 @@
+/*
+ * Reading table definitions from the system catalogs, and storing options.
+ */
+#ifndef LAKE_DDL_DEFINITION_H
+#define LAKE_DDL_DEFINITION_H
+
+#include "pg/config/option.h"
+#include "pg/relation/column_binding.h"
+#include "types/type.h"
+
+/* A column of a table, or an attribute of a composite type. */
+typedef struct ColumnDefinition
+{
+	bool		is_stored;		/* false if absent, dropped or virtual */
+	List	   *options;		/* DefElems */
+	ColumnKey	key;
+	Oid			type_oid;
+	int32		typmod;
+	bool		not_null;
+	Node	   *generation;		/* expression of a generated column, or NULL */
+	const LakeField *field;		/* NULL if not bound */
+} ColumnDefinition;
+
+typedef struct TableDefinition
+{
+	List	   *options;		/* DefElems; NIL unless it is a foreign table */
+	ColumnDefinition *columns;	/* indexed by attnum - 1 */
+	LakeTableOptions parsed;	/* this and the rest are set by ddl_bind */
+	ColumnScope scope;
+	ErrorData  *error;			/* why the lake table could not be opened */
+} TableDefinition;
+
+/* What the current command has done to one relation. */
+typedef struct TableChange
+{
+	Oid			relid;
+	const char *name;			/* schema-qualified, for messages */
+	CommandId	start;			/* the command's first command id */
+	int			column_count;	/* of both definitions */
+	TableDefinition before;
+	TableDefinition after;
+} TableChange;
+
+/*
+ * Reads a relation's definition as it was before command id "start" and as it is
+ * now.  Only this transaction's changes show as differences; no lock is needed.
+ */
+extern TableChange *ddl_read_change(Oid relid, CommandId start);
+
+/* Was a column added, dropped, renamed or given another type? */
+extern bool ddl_changes_row_type(const TableChange *change);
+
+/* Returns a stored column with a new generation expression, or NULL. */
+extern const ColumnDefinition *ddl_newly_generated(const TableChange *change);
+
+/* Has the row type, an option or a NOT NULL constraint changed? */
+extern bool ddl_changes_definition(const TableChange *change);
+
+/* Returns the value of an option in a list of DefElems, or NULL. */
+extern const char *ddl_get_option(List *options, const char *name);
+
+/* Does "after" give the option a value that it does not have in "before"? */
+extern bool ddl_sets_option(List *before, List *after, const char *name);
+
+/* Returns a copy of the list with the option set, or removed if value is NULL. */
+extern List *ddl_with_option(List *options, const char *name,
+							 const char *value);
+
+/*
+ * Replace the options of a foreign table, which the caller has locked, or of one
+ * of its columns.  Neither the validator nor event triggers run.
+ */
+extern void ddl_store_table_options(Oid relid, List *options);
+extern void ddl_store_column_options(Oid relid, AttrNumber attnum,
+									 List *options);
+
+#endif							/* LAKE_DDL_DEFINITION_H */

@@ -1,0 +1,96 @@
+/*
+ * Options of servers, foreign tables and columns: one table of them, the
+ * validator, and readers.
+ */
+#ifndef LAKE_OPTION_H
+#define LAKE_OPTION_H
+
+#include "access/attnum.h"
+#include "nodes/pg_list.h"
+
+#include "io/location.h"
+#include "table/format.h"
+
+typedef struct LakeServerOptions
+{
+	Oid			owner;			/* of the server */
+	const char *catalog;		/* "hosted", "file" */
+	const char *warehouse;		/* NULL: none */
+	const char *allowed_locations;	/* comma list, NULL: none */
+	const char *path_map;
+	bool		mapping_by_usage;	/* mapping 'usage' */
+	const char *catalog_schema; /* of a hosted catalog; "lake" */
+	const char *catalog_name;	/* its key in the tables; "lake" */
+} LakeServerOptions;
+
+/* Is the server's catalog stored in tables of this database? */
+static inline bool
+is_hosted(const LakeServerOptions *server)
+{
+	return strcmp(server->catalog, "hosted") == 0;
+}
+
+typedef struct LakeTableOptions
+{
+	const char *name_space;
+	const char *table;
+	const char *metadata_location;
+	const char *path_map;
+	LakeSelector selector;		/* of snapshot_id, as_of_timestamp, ref */
+	const char *table_uuid;		/* that the field ids belong to, or NULL */
+	bool		shares_schema;	/* schema_changes 'lake' */
+} LakeTableOptions;
+
+/* strings are UTF-8, in the current memory context */
+extern void options_get_server(Oid server_oid, LakeServerOptions *options);
+extern void options_get_table(Oid relid, LakeTableOptions *options);
+
+/*
+ * The version that DefElems named snapshot_id, as_of_timestamp or ref ask for;
+ * throws 22023 for two of them, and as selector.c does for their values.
+ */
+extern void options_get_selector(List *options, LakeSelector *selector);
+
+/*
+ * Properties in a jsonb object: count names and values, in turn, in UTF-8.  Throws
+ * 22023 for other values than strings.
+ */
+extern const char **properties_from_json(Datum properties, int *count);
+
+/*
+ * Throws 42501 if the table property says where files go, and the current user may
+ * not write files of the server (decisions 1.3).
+ */
+extern void options_check_property(const char *key);
+
+/*
+ * Validates count table properties (key, value, ...) that a user sets.  Throws
+ * 22023 for an invalid value and 0A000 for a property that is not supported.
+ */
+extern void properties_check_values(int count, const char *const *pairs);
+
+/* column_name (NULL) and field_id (-1) of an attribute */
+extern void options_get_column(Oid relid, AttrNumber attnum,
+							   const char **column_name, int32 *field_id);
+
+/* Like options_get_table and options_get_column, for lists of DefElems. */
+extern void options_parse_table(List *list, LakeTableOptions *options);
+extern void options_parse_column(List *list, const char **column_name,
+								 int32 *field_id);
+
+/* finds the candidate that wanted was probably meant to be */
+typedef struct NearMatch
+{
+	const char *wanted;
+	const char *best;			/* borrowed candidate; NULL: none is near */
+	int			distance;		/* of best, in edits */
+} NearMatch;
+
+extern void near_match_init(NearMatch *match, const char *wanted);
+extern void near_match_consider(NearMatch *match, const char *candidate);
+
+/* allows each location of a comma-separated list; throws INVALID */
+extern void options_allow_list(LakeArena *arena, LakePathRules *rules,
+							   const char *list);
+
+#endif							/* LAKE_OPTION_H */

@@ -1,0 +1,30 @@
+/*
+ * Updated rows keep what was not assigned, to the bit.
+ */
+#ifndef LAKE_UPDATE_ROWS_H
+#define LAKE_UPDATE_ROWS_H
+
+#include "executor/tuptable.h"
+
+#include "pg/pending/pending_table.h"
+#include "pg/relation/relation.h"
+
+/* an UPDATE of a table; lives as long as the statement */
+typedef struct Carry Carry;
+
+/*
+ * assigned: attribute numbers of the columns that the statement gives values;
+ * has_trigger: a trigger may give some to others.  In the current memory
+ * context.  Throws as row_writer_create does.
+ */
+extern Carry *carry_create(StagedTable *table, const LakeRelation *relation,
+						   const Bitmapset *assigned, bool has_trigger);
+
+/*
+ * Adds a row that takes the place of one that has just been deleted by its
+ * number.  old_slot has that one's columns, for triggers.
+ */
+extern void carry_add(Carry *carry, RowNumber number, TupleTableSlot *slot,
+					  TupleTableSlot *old_slot);
+
+#endif							/* LAKE_UPDATE_ROWS_H */

@@ -1,0 +1,23 @@
+/*
+ * What is left of a table's log at commit: the net effect, as files.
+ */
+#ifndef LAKE_PENDING_CHANGES_H
+#define LAKE_PENDING_CHANGES_H
+
+#include "base/roaring/bitmap_int.h"
+#include "pg/pending/pending_table.h"
+#include "table/changes.h"
+
+/* the bits that are set, of an array that may be NULL */
+extern LakeBitmap *staged_bits_to_bitmap(LakeArena *arena,
+										 const uint64 *words,
+										 uint64 word_count);
+
+/* Sets the read filters of changes from the log; the array is in arena. */
+extern void staged_describe_reads(const StagedTable *table, LakeArena *arena,
+								  ChangeSet *changes);
+
+/* writes the files and returns what they change; NULL: nothing at all */
+extern const ChangeSet *staged_changes(StagedTable *table);
+
+#endif							/* LAKE_PENDING_CHANGES_H */

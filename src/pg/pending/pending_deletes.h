@@ -1,0 +1,30 @@
+/*
+ * Deletes of rows by their numbers: a bit for each row of a file, or of those in
+ * memory, and the log of them in order.
+ */
+#ifndef LAKE_PENDING_DELETES_H
+#define LAKE_PENDING_DELETES_H
+
+#include "pg/pending/pending_table.h"
+#include "table/task.h"
+
+/*
+ * Deletes a row.  False: this transaction has deleted it before (the same
+ * command reached it twice, say), and nothing is done.
+ */
+extern bool staged_delete_row(StagedTable *table, RowNumber number);
+
+/*
+ * Deletes all rows of a file whose number of rows is known; returns how many
+ * were there still.
+ */
+extern uint64 staged_delete_file(StagedTable *table, const ScanTask *task);
+
+/* whose row it is; NULL: a row of staged_rows(), number - STAGED_FIRST_ROW */
+extern const StagedFile *staged_file_of(const StagedTable *table,
+										RowNumber number);
+
+/* takes back the log's last delete, which is not in it any more */
+extern void staged_undelete(StagedTable *table, RowNumber number);
+
+#endif							/* LAKE_PENDING_DELETES_H */

@@ -1,0 +1,27 @@
+/*
+ * Whose privileges apply to lake.at and lake.changes in a view, rule or policy.
+ */
+#ifndef LAKE_CALL_OWNER_H
+#define LAKE_CALL_OWNER_H
+
+#include "nodes/pathnodes.h"
+
+/* Installs the hook that marks the calls in new views, rules and policies. */
+extern void call_owner_init(void);
+
+/*
+ * Returns the role whose privileges apply to a call that is stored in a view or
+ * rule, and "otherwise" for any other call.  InvalidOid means the current user.
+ */
+extern Oid	call_owner(const FuncExpr *call, Oid otherwise);
+
+/* The same for tables that the query of a view reads; the view is locked. */
+extern Oid	call_owner_of_view(Oid view);
+
+/* Is the call stored in a row-level security policy? */
+extern bool call_is_in_policy(const FuncExpr *call);
+
+/* Returns the role for such a call, which is in the query that root plans. */
+extern Oid	call_owner_in_policy(const PlannerInfo *root, const FuncExpr *call);
+
+#endif							/* LAKE_CALL_OWNER_H */

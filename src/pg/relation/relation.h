@@ -1,0 +1,173 @@
+/*
+ * A foreign table resolved to a lake table: who may, which paths, which
+ * metadata file, which field each column shows.
+ */
+#ifndef LAKE_RELATION_H
+#define LAKE_RELATION_H
+
+#include "foreign/foreign.h"
+#include "utils/snapshot.h"
+
+#include "io/store.h"
+#include "pg/config/option.h"
+#include "pg/relation/pin.h"
+#include "table/format.h"
+#include "types/type.h"
+
+typedef struct LakeRelation LakeRelation;
+
+typedef struct LakeColumn
+{
+	AttrNumber	attnum;
+	const char *name;			/* the attribute's */
+	Oid			type_oid;
+	int32		typmod;
+	Oid			collation;
+	const LakeField *field;		/* NULL: dropped or virtual */
+} LakeColumn;
+
+struct LakeRelation
+{
+	Oid			relid;
+	const char *name;			/* schema-qualified, for messages */
+	LakeStore  *store;			/* with this table's path rules */
+	const LakeTable *table;
+	LakePointer pointer;		/* the committed version that table builds on */
+	LakeSelector selector;		/* that decided on the version */
+	const LakeSnapshot *snapshot;	/* pinned; NULL: no rows */
+	const LakeSchema *schema;	/* to read with */
+	const char *branch;			/* whose head it is; NULL: a fixed version */
+	int			column_count;	/* = relnatts */
+	LakeColumn *columns;		/* by attnum - 1 */
+	/* which lake table it is (decisions 1.5), and by which options */
+	const char *key;
+	Oid			server_oid;
+	const LakeServerOptions *server;
+	const LakeTableOptions *options;
+};
+
+/* how a foreign table is opened; zeroed: the newest version, nothing is pinned */
+typedef struct LakeOpen
+{
+	/*
+	 * Pins: a statement's snapshot in READ COMMITTED, the transaction's
+	 * otherwise.  NULL: newest, for planning and maintenance.
+	 */
+	Snapshot	snapshot;
+	/* lake.at's; NULL: the table's options and the settings decide */
+	const LakeSelector *selector;
+
+	/*
+	 * The version is not known yet, only that it need not be the newest:
+	 * columns may be of any schema that the table ever had.
+	 */
+	bool		any_version;
+
+	/* metadata alone is wanted: columns are not bound, there are none */
+	bool		without_columns;
+
+	/*
+	 * A parallel leader's, together with its selector: the version that it
+	 * reads, whatever the catalog says by now.  NULL otherwise.
+	 */
+	const char *metadata_location;
+
+	/* what has the files of a metadata_location that is not committed */
+	LakePutSet *puts;
+} LakeOpen;
+
+/*
+ * Resolves a foreign table to a version of a lake table, checks who may map it
+ * and which paths it may read (decisions 1.1-1.4), and binds its columns to
+ * fields.  In the current memory context; the parsed metadata is shared through
+ * a cache keyed by its immutable location.  Without a selector of the caller's,
+ * the foreign table's options decide on the version, then lakefdw.as_of.
+ *
+ * A column is looked for in the schema that the foreign table was declared by
+ * (the current one, or that of the version which its own options name), then in
+ * the other of the two: a column that the lake dropped since shows the values
+ * of an old version again, and is an error (42703) under the newest.  Versions
+ * that are no branch's head look in all of the table's schemas after that.
+ */
+extern LakeRelation *lake_relation_open(Oid relid, const LakeOpen *how);
+
+/*
+ * LakeRelation.key: two foreign tables of one lake table share pins and changes
+ * (decisions 1.5).  Of the table options it needs namespace and table, or
+ * metadata_location.
+ */
+extern char *lake_table_key(const LakeServerOptions *server,
+							const LakeTableOptions *table);
+
+/*
+ * LakeRelation.key of the lake table that a foreign table maps; NULL if its owner
+ * may not map tables of the server, so that it maps none, or if it is gone.
+ */
+extern const char *lake_relation_key(Oid relid);
+
+/* what lake.pins() shows of the relation's version; borrows from it */
+extern LakePin lake_relation_pin(const LakeRelation *relation);
+
+/*
+ * The relation's lake table as another metadata file has it; valid as long as the
+ * current memory context.
+ */
+extern const LakeTable *lake_table_at(const LakeRelation *relation,
+									  const char *metadata_location);
+
+/*
+ * Does a snapshot say by itself which version of the table is read, so that a
+ * parallel worker finds the one that its leader reads?  Not for tables of a file
+ * catalog, which a worker can open only by LakeOpen.metadata_location.
+ */
+extern bool relation_pins_by_snapshot(Oid relid);
+
+/*
+ * The newest metadata of a table that has no foreign table yet, for IMPORT and
+ * for CREATE FOREIGN TABLE without columns.  role is the foreign table's owner
+ * to be; the checks are those of lake_relation_open.
+ */
+extern const LakeTable *lake_table_open(Oid server_oid,
+										const LakeTableOptions *options,
+										Oid role);
+
+/*
+ * The table that a metadata file describes, which must be within the server's
+ * own prefixes; the other checks are those of lake_relation_open.
+ */
+extern const LakeTable *lake_metadata_open(Oid server_oid,
+										   const char *metadata_location,
+										   Oid role);
+
+/* the schema of the version that the options name, else the current one */
+extern const LakeSchema *lake_table_schema(const LakeTable *table,
+										   const LakeTableOptions *options);
+
+/*
+ * A store with the server's path rules (decisions 1.2), for its catalog.
+ * Throws 42501 unless the role may map the server's tables and the server's
+ * owner may read files.
+ */
+extern LakeStore *lake_server_store(Oid server_oid, Oid role);
+
+/*
+ * The same for who writes new files: durable, and 42501 unless the server's owner
+ * may write files.
+ */
+extern LakeStore *lake_writing_store(Oid server_oid, Oid role);
+
+/* the format of tables that are made */
+extern const LakeFormat *lake_format(void);
+
+/* throws unless the server's catalog can be read: 0A000 names it */
+extern void server_check_catalog(const ForeignServer *server,
+								 const LakeServerOptions *options);
+
+/*
+ * A store with the path rules of a server and, unless NULL, of a foreign table;
+ * in the current memory context.  No privileges are checked.
+ */
+extern LakeStore *lake_store_create(const LakeServerOptions *server,
+									const LakeTableOptions *table);
+
+#endif							/* LAKE_RELATION_H */

@@ -1,0 +1,35 @@
+/*
+ * Files that a transaction makes superfluous, which go into lake.deletion_queue
+ * with it (decisions 6.6).
+ */
+#ifndef LAKE_FILE_CLEANUP_H
+#define LAKE_FILE_CLEANUP_H
+
+#include "pg/relation/relation.h"
+
+struct Garbage;
+
+/*
+ * Queues the files, which are those of snapshots that history_stage has let
+ * expire, to be removed.  What the table needs again by the time of the commit
+ * stays.  Relation and garbage must live in the current memory context, and that
+ * as long as the (sub)transaction.
+ */
+extern void leftovers_queue(const LakeRelation *relation,
+							struct Garbage *garbage);
+
+/*
+ * Takes back what leftovers_queue has queued of the table's files if the version,
+ * which has been published and will be committed, needs them.
+ */
+extern void leftovers_settle(const LakeRelation *relation,
+							 const char *metadata_location);
+
+/*
+ * Queues the metadata files that the table's log has in the former version and
+ * not in the next one, where its properties say so.
+ */
+extern void leftovers_queue_metadata(const LakeRelation *relation,
+									 const char *former, const char *next);
+
+#endif							/* LAKE_FILE_CLEANUP_H */
