@@ -48,7 +48,7 @@ DATA_built = $(BUILD)/lakefdw--$(EXTENSION_VERSION).sql \
 	$(BUILD)/lakefdw--0.4.0--0.5.0.sql
 EXTRA_CLEAN = $(BUILD) $(STOP_LIBRARY) build-asan build-fuzz results
 
-# make STOP_POINTS=1 [install]: beside the rest, a library that tests can hold
+# make INJECTION_POINTS=1 [install]: beside the rest, a library that tests can hold
 # at places that they name, and a version of the extension that is made of it
 STOP_LIBRARY = lakefdw_stop$(DLSUFFIX)
 STOP_OBJS = $(SERVER_SOURCES:src/%.c=$(BUILD)/stop/%.o) \
@@ -71,7 +71,7 @@ all: $(BUILD)/parquet_digest
 # a demo that was kept is known by a file that clean removes
 clean: demo-stop
 installcheck: check-regress
-ifdef STOP_POINTS
+ifdef INJECTION_POINTS
 all: $(STOP_LIBRARY) $(STOP_DATA)
 install: install-stop
 endif
@@ -108,7 +108,7 @@ $(BUILD)/server/%.o: src/%.c $(SERVER_STAMP)
 
 $(BUILD)/stop/%.o: src/%.c $(SERVER_STAMP)
 	@mkdir -p $(@D)
-	$(CC) $(CFLAGS) $(CPPFLAGS) $(SERVER_CFLAGS) -DLAKE_STOP_POINTS -fPIC -c $< -o $@
+	$(CC) $(CFLAGS) $(CPPFLAGS) $(SERVER_CFLAGS) -DLAKE_INJECTION_POINTS -fPIC -c $< -o $@
 
 $(STOP_LIBRARY): $(STOP_OBJS) $(CORE_LIBRARY) src/lakefdw.map
 	$(CC) $(CFLAGS) -shared $(STOP_OBJS) $(LDFLAGS) $(STOP_CALLS:%=-Wl,--wrap=%) \

@@ -39,7 +39,7 @@ typedef struct HeaderEntry
 struct AvroReader
 {
 	LakeArena  *arena;
-	LakeFile   *file;
+	InputFile  *file;
 	const char *what;
 	const char *doing;			/* "reading <what>", for the error context */
 
@@ -196,10 +196,10 @@ avro_reader_header(const AvroReader *reader, const char *key,
 }
 
 AvroReader *
-avro_reader_open(LakeArena *arena, LakeFile *file, const char *what)
+avro_reader_open(LakeArena *arena, InputFile *file, const char *what)
 {
 	AvroReader *reader = lake_alloc(arena, sizeof *reader);
-	LakeFrame	frame;
+	LakeErrorContext frame;
 	LakeBytes	value;
 
 	reader->arena = arena;
@@ -212,14 +212,14 @@ avro_reader_open(LakeArena *arena, LakeFile *file, const char *what)
 	reader->context = codec_context_create(arena);
 	reader->decoder.arena = arena;
 	reader->decoder.what = what;
-	lake_frame_push(&frame, reader->doing, file->location);
+	lake_context_push(&frame, reader->doing, file->location);
 	read_header(reader);
 	if (avro_reader_header(reader, "avro.codec", &value))
 		reader->codec = codec_from_avro_name(value);
 	if (!avro_reader_header(reader, "avro.schema", &value))
 		throw_corrupt(reader, "has no schema");
 	reader->top = avro_schema_parse(arena, value);
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	return reader;
 }
 
@@ -612,14 +612,14 @@ avro_reader_next(AvroReader *reader)
 {
 	AvroDecoder *decoder = &reader->decoder;
 	size_t		count = (size_t) reader->slot_count;
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
-	lake_frame_push(&frame, reader->doing, reader->file->location);
+	lake_context_push(&frame, reader->doing, reader->file->location);
 	while (reader->records_left == 0)
 	{
 		if (!next_block(reader))
 		{
-			lake_frame_pop(&frame);
+			lake_context_pop(&frame);
 			return NULL;
 		}
 	}
@@ -628,7 +628,7 @@ avro_reader_next(AvroReader *reader)
 	memset(decoder->slots, 0, count * sizeof(AvroSlot));
 	reader->pos = avro_decode_record(decoder, reader->ops, reader->pos);
 	reader->records_left--;
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	if (decoder->item_count > 0)
 	{
 		for (size_t i = 0; i < count; i++)

@@ -19,7 +19,7 @@ typedef struct AvroReader AvroReader;
  * Throws CORRUPT or LIMIT for an invalid or oversized header, and UNSUPPORTED
  * if the schema is recursive or its top-level type is not a record.
  */
-extern AvroReader *avro_reader_open(LakeArena *arena, LakeFile *file,
+extern AvroReader *avro_reader_open(LakeArena *arena, InputFile *file,
 									const char *what);
 
 /* An entry of a name mapping. A NULL name terminates an array of entries. */

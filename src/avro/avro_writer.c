@@ -25,7 +25,7 @@
 
 struct AvroWriter
 {
-	LakeOutput *output;
+	OutputFile *output;
 	LakeCodec	codec;
 	int32_t		level;
 	CodecContext *context;
@@ -84,7 +84,7 @@ write_header(AvroWriter *writer, const char *schema,
 }
 
 AvroWriter *
-avro_writer_create(LakeArena *arena, LakeOutput *output, const char *schema,
+avro_writer_create(LakeArena *arena, OutputFile *output, const char *schema,
 				   const char *const *header, int header_count,
 				   LakeCodec codec, int32_t level)
 {

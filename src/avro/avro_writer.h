@@ -20,7 +20,7 @@ typedef struct AvroWriter AvroWriter;
  * CODEC_DEFLATE, CODEC_SNAPPY_AVRO or CODEC_ZSTD, and level is its compression
  * level.
  */
-extern AvroWriter *avro_writer_create(LakeArena *arena, LakeOutput *output,
+extern AvroWriter *avro_writer_create(LakeArena *arena, OutputFile *output,
 									  const char *schema,
 									  const char *const *header,
 									  int header_count, LakeCodec codec,

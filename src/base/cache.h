@@ -8,7 +8,7 @@
  * the cache can exceed its limit while queries use them.
  *
  * The key is the kind of value and the file's resolved path.  A version (see
- * LakeFile) detects that the file has been replaced since it was parsed.  The
+ * InputFile) detects that the file has been replaced since it was parsed.  The
  * cache does no access checks: before a lookup, the caller must open the file,
  * or resolve and check its path.
  */

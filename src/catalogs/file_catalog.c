@@ -98,7 +98,7 @@ metadata_name_parse(const char *name, MetadataName *result)
 }
 
 static bool
-file_exists(LakeStore *store, LakeArena *arena, const char *location)
+file_exists(ObjectStore *store, LakeArena *arena, const char *location)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "metadata probe");
 	bool		exists = lake_file_find(store, scratch, location) != NULL;
@@ -108,7 +108,7 @@ file_exists(LakeStore *store, LakeArena *arena, const char *location)
 }
 
 static bool
-directory_exists(LakeStore *store, LakeArena *arena, const char *location)
+directory_exists(ObjectStore *store, LakeArena *arena, const char *location)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "directory probe");
 	LakeListEntry *entries;
@@ -121,7 +121,7 @@ directory_exists(LakeStore *store, LakeArena *arena, const char *location)
 }
 
 const char *
-metadata_find_version(LakeArena *arena, LakeStore *store,
+metadata_find_version(LakeArena *arena, ObjectStore *store,
 					  const char *directory, int64_t number)
 {
 	for (size_t i = 0; i < METADATA_SUFFIX_COUNT; i++)
@@ -138,10 +138,10 @@ metadata_find_version(LakeArena *arena, LakeStore *store,
 
 /* the hint's text without white space around it; NULL if there is no hint */
 static const char *
-read_hint(LakeArena *arena, LakeStore *store, const char *directory)
+read_hint(LakeArena *arena, ObjectStore *store, const char *directory)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "version hint");
-	LakeFile   *file = lake_file_find(store, scratch,
+	InputFile  *file = lake_file_find(store, scratch,
 									  location_join(scratch, directory,
 													"version-hint.text"));
 	const char *hint = NULL;
@@ -168,7 +168,7 @@ read_hint(LakeArena *arena, LakeStore *store, const char *directory)
  * without a gap.  NULL when the hinted version is not there.
  */
 static const char *
-follow_hint(LakeArena *arena, LakeStore *store, const char *directory,
+follow_hint(LakeArena *arena, ObjectStore *store, const char *directory,
 			const char *hint)
 {
 	size_t		digits;
@@ -202,7 +202,7 @@ follow_hint(LakeArena *arena, LakeStore *store, const char *directory,
 
 /* last-updated-ms of a metadata file; INT64_MIN when it does not say */
 static int64_t
-read_last_updated(LakeArena *arena, LakeStore *store, const char *location)
+read_last_updated(LakeArena *arena, ObjectStore *store, const char *location)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "metadata file");
 	int64_t		result = INT64_MIN;
@@ -224,7 +224,7 @@ typedef struct Candidate
 
 /* does b replace a, when their names cannot tell? */
 static bool
-is_newer(LakeArena *arena, LakeStore *store, const char *directory,
+is_newer(LakeArena *arena, ObjectStore *store, const char *directory,
 		 Candidate *a, Candidate *b)
 {
 	Candidate  *both[] = {a, b};
@@ -250,7 +250,7 @@ is_newer(LakeArena *arena, LakeStore *store, const char *directory,
  * last-updated-ms.
  */
 static const char *
-find_newest(LakeArena *arena, LakeStore *store, const char *directory)
+find_newest(LakeArena *arena, ObjectStore *store, const char *directory)
 {
 	Candidate	newest[2] = {{NULL, {false, 0}, 0}, {NULL, {false, 0}, 0}};
 	LakeListEntry *entries;
@@ -289,7 +289,7 @@ find_newest(LakeArena *arena, LakeStore *store, const char *directory)
 
 /* the other table format whose mark is in a directory, or NULL */
 static const char *
-find_other_format(LakeArena *arena, LakeStore *store, const char *directory)
+find_other_format(LakeArena *arena, ObjectStore *store, const char *directory)
 {
 	for (int i = 0; i < OTHER_FORMATS; i++)
 	{
@@ -302,7 +302,7 @@ find_other_format(LakeArena *arena, LakeStore *store, const char *directory)
 }
 
 static const char *
-find_metadata(LakeArena *arena, LakeStore *store, const char *table_location,
+find_metadata(LakeArena *arena, ObjectStore *store, const char *table_location,
 			  bool verify_hint)
 {
 	char	   *directory = location_join(arena, table_location, "metadata");
@@ -329,7 +329,7 @@ find_metadata(LakeArena *arena, LakeStore *store, const char *table_location,
 }
 
 const char *
-file_catalog_find_metadata(LakeArena *arena, LakeStore *store,
+file_catalog_find_metadata(LakeArena *arena, ObjectStore *store,
 						   const char *table_location)
 {
 	return find_metadata(arena, store, table_location, false);
@@ -389,7 +389,7 @@ catalog_default_place(LakeArena *arena, const char *warehouse,
  * Spark writes to as well, call the directory of a database "name.db".
  */
 static const char *
-find_namespace(LakeArena *arena, LakeStore *store, const char *warehouse,
+find_namespace(LakeArena *arena, ObjectStore *store, const char *warehouse,
 			   const char *name_space)
 {
 	char	   *location = namespace_location(arena, warehouse, name_space);
@@ -401,7 +401,7 @@ find_namespace(LakeArena *arena, LakeStore *store, const char *warehouse,
 }
 
 const char *
-file_catalog_place(LakeArena *arena, LakeStore *store, const char *warehouse,
+file_catalog_place(LakeArena *arena, ObjectStore *store, const char *warehouse,
 				   const char *name_space, const char *table)
 {
 	const char *location = find_namespace(arena, store, warehouse, name_space);
@@ -412,7 +412,7 @@ file_catalog_place(LakeArena *arena, LakeStore *store, const char *warehouse,
 }
 
 const char *
-file_catalog_find(LakeArena *arena, LakeStore *store, const char *warehouse,
+file_catalog_find(LakeArena *arena, ObjectStore *store, const char *warehouse,
 				  const char *name_space, const char *table)
 {
 	char	   *plain = namespace_location(arena, warehouse, name_space);
@@ -437,7 +437,7 @@ file_catalog_find(LakeArena *arena, LakeStore *store, const char *warehouse,
  * tables too: whoever lists them must learn that they are refused.
  */
 static bool
-is_table(LakeArena *arena, LakeStore *store, const char *directory,
+is_table(LakeArena *arena, ObjectStore *store, const char *directory,
 		 const char **other_format)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "table directory");
@@ -472,7 +472,7 @@ typedef struct Namespace
 typedef struct Listing
 {
 	LakeArena  *arena;
-	LakeStore  *store;
+	ObjectStore *store;
 	CatalogTable *tables;
 	size_t		table_count;
 	size_t		table_room;
@@ -569,7 +569,7 @@ list_namespace(Listing *listing, const char *name, const char *location)
 }
 
 bool
-file_catalog_list(LakeArena *arena, LakeStore *store, const char *warehouse,
+file_catalog_list(LakeArena *arena, ObjectStore *store, const char *warehouse,
 				  const char *name_space, CatalogTable **tables,
 				  size_t *count)
 {

@@ -25,7 +25,7 @@ typedef struct CatalogTable
  * UNSUPPORTED when the directory is a Delta or Hudi table, and CORRUPT when it
  * holds the metadata of several tables.
  */
-extern const char *file_catalog_find(LakeArena *arena, LakeStore *store,
+extern const char *file_catalog_find(LakeArena *arena, ObjectStore *store,
 									 const char *warehouse,
 									 const char *name_space,
 									 const char *table);
@@ -35,7 +35,7 @@ extern const char *file_catalog_find(LakeArena *arena, LakeStore *store,
  * commit.  With a usable hint, this never lists the directory.
  */
 extern const char *file_catalog_find_metadata(LakeArena *arena,
-											  LakeStore *store,
+											  ObjectStore *store,
 											  const char *table_location);
 
 /*
@@ -44,7 +44,7 @@ extern const char *file_catalog_find_metadata(LakeArena *arena,
  * each after the ones that contain it.  Throws LIMIT when those are more
  * directories than FILE_CATALOG_MAX_DIRECTORIES.
  */
-extern bool file_catalog_list(LakeArena *arena, LakeStore *store,
+extern bool file_catalog_list(LakeArena *arena, ObjectStore *store,
 							  const char *warehouse, const char *name_space,
 							  CatalogTable **tables, size_t *count);
 
@@ -58,7 +58,7 @@ extern const char *catalog_default_place(LakeArena *arena,
 										 const char *table);
 
 /* the directory that a table has, or would have if it were made now */
-extern const char *file_catalog_place(LakeArena *arena, LakeStore *store,
+extern const char *file_catalog_place(LakeArena *arena, ObjectStore *store,
 									  const char *warehouse,
 									  const char *name_space,
 									  const char *table);
@@ -80,7 +80,7 @@ typedef struct MetadataName
 extern bool metadata_name_parse(const char *name, MetadataName *result);
 
 /* the location of v<number> in whichever spelling it has, or NULL */
-extern const char *metadata_find_version(LakeArena *arena, LakeStore *store,
+extern const char *metadata_find_version(LakeArena *arena, ObjectStore *store,
 										 const char *directory,
 										 int64_t number);
 

@@ -56,7 +56,7 @@ version_number(const char *location)
 /* ---- what can be committed to ---- */
 
 bool
-file_catalog_newest(LakeArena *arena, LakeStore *store,
+file_catalog_newest(LakeArena *arena, ObjectStore *store,
 					const char *table_location, FileVersion *newest)
 {
 	LakeFileStatus status;
@@ -65,8 +65,8 @@ file_catalog_newest(LakeArena *arena, LakeStore *store,
 												  table_location);
 	if (newest->location == NULL)
 		return false;
-	lake_file_inspect(store, arena, newest->location, "metadata file",
-					  &status);
+	lake_file_stat(store, arena, newest->location, "metadata file",
+				   &status);
 	newest->file = status.identity;
 	return true;
 }
@@ -76,7 +76,7 @@ file_catalog_newest(LakeArena *arena, LakeStore *store,
  * that would be the original, whose owner would take them for nobody's.
  */
 static void
-check_place(LakeArena *arena, LakeStore *store, const LakeTable *table)
+check_place(LakeArena *arena, ObjectStore *store, const LakeTable *table)
 {
 	const char *directory = location_join(arena, table->location, "metadata");
 	const char *same = location_join(arena, directory,
@@ -84,11 +84,11 @@ check_place(LakeArena *arena, LakeStore *store, const LakeTable *table)
 	LakeFileStatus status;
 	LakeFileStatus status_there;
 
-	lake_file_inspect(store, arena, table->metadata_location, "metadata file",
-					  &status);
+	lake_file_stat(store, arena, table->metadata_location, "metadata file",
+				   &status);
 	if (lake_file_find(store, arena, same) != NULL)
 	{
-		lake_file_inspect(store, arena, same, "metadata file", &status_there);
+		lake_file_stat(store, arena, same, "metadata file", &status_there);
 		if (strcmp(status.path, status_there.path) == 0)
 			return;
 	}
@@ -99,7 +99,7 @@ check_place(LakeArena *arena, LakeStore *store, const LakeTable *table)
 }
 
 void
-file_catalog_check_commit(LakeArena *arena, LakeStore *store,
+file_catalog_check_commit(LakeArena *arena, ObjectStore *store,
 						  const LakeTable *table)
 {
 	static const char key[] = "write.metadata.path";
@@ -117,7 +117,7 @@ file_catalog_check_commit(LakeArena *arena, LakeStore *store,
 /* ---- the hint ---- */
 
 void
-file_catalog_write_hint(LakeArena *arena, LakeStore *store, const char *base,
+file_catalog_write_hint(LakeArena *arena, ObjectStore *store, const char *base,
 						FileCommit *commit)
 {
 	int64_t		number = base == NULL ? 0 : version_number(base);
@@ -126,7 +126,7 @@ file_catalog_write_hint(LakeArena *arena, LakeStore *store, const char *base,
 	LakeBytes	bytes = {(const uint8_t *) text, strlen(text)};
 
 	if (commit->hint != NULL)
-		put_set_discard(store->puts, commit->hint);
+		uncommitted_discard(store->puts, commit->hint);
 	random_uuid(uuid);
 	commit->hint = location_join(arena, directory_of(arena, commit->metadata),
 								 lake_printf(arena, ".%s.%s", hint_name,
@@ -136,7 +136,7 @@ file_catalog_write_hint(LakeArena *arena, LakeStore *store, const char *base,
 
 /* whatever has that name, if that is possible */
 static void
-remove_file(LakeArena *arena, LakeStore *store, const char *directory,
+remove_file(LakeArena *arena, ObjectStore *store, const char *directory,
 			const char *name)
 {
 	const char *location = location_join(arena, directory, name);
@@ -150,7 +150,7 @@ remove_file(LakeArena *arena, LakeStore *store, const char *directory,
  * and believes it whoever writes the file next.
  */
 static void
-remove_checksum(LakeArena *arena, LakeStore *store, const char *directory,
+remove_checksum(LakeArena *arena, ObjectStore *store, const char *directory,
 				const char *name)
 {
 	remove_file(arena, store, directory, lake_printf(arena, ".%s.crc", name));
@@ -159,7 +159,7 @@ remove_checksum(LakeArena *arena, LakeStore *store, const char *directory,
 /* ---- the next version ---- */
 
 static FileSwap
-compare(LakeArena *arena, LakeStore *store, const char *table_location,
+compare(LakeArena *arena, ObjectStore *store, const char *table_location,
 		const FileVersion *expected, FileVersion *current)
 {
 	bool		exists = file_catalog_newest(arena, store, table_location,
@@ -175,7 +175,7 @@ compare(LakeArena *arena, LakeStore *store, const char *table_location,
 }
 
 static bool
-is_in_log(LakeArena *arena, LakeStore *store, const char *newest,
+is_in_log(LakeArena *arena, ObjectStore *store, const char *newest,
 		  const char *name)
 {
 	size_t		count;
@@ -198,7 +198,7 @@ is_in_log(LakeArena *arena, LakeStore *store, const char *newest,
  * given that name up (write.metadata.delete-after-commit.enabled).
  */
 static bool
-is_committed(LakeArena *arena, LakeStore *store, const char *directory,
+is_committed(LakeArena *arena, ObjectStore *store, const char *directory,
 			 const char *name, const char *newest)
 {
 	int64_t		number = version_number(name);
@@ -224,7 +224,7 @@ is_committed(LakeArena *arena, LakeStore *store, const char *directory,
  * has come since the versions were compared is no gap, but a lost race.
  */
 static bool
-has_later(LakeArena *arena, LakeStore *store, const char *table_location,
+has_later(LakeArena *arena, ObjectStore *store, const char *table_location,
 		  const FileVersion *expected, int64_t number, const char *directory)
 {
 	const char *later = metadata_find_version(arena, store, directory,
@@ -243,7 +243,7 @@ has_later(LakeArena *arena, LakeStore *store, const char *table_location,
 
 /* the new location, or NULL: somebody else has it */
 static const char *
-name_version(LakeArena *arena, LakeStore *store, const char *table_location,
+name_version(LakeArena *arena, ObjectStore *store, const char *table_location,
 			 const FileVersion *expected, const FileCommit *next)
 {
 	int64_t		number = expected->location == NULL ? 1 :
@@ -265,13 +265,13 @@ name_version(LakeArena *arena, LakeStore *store, const char *table_location,
 												table_location)))
 		return location;
 	remove_file(arena, store, directory, name);
-	put_set_release(store->puts);
+	uncommitted_release(store->puts);
 	return NULL;
 }
 
 /* best effort: readers go on from an older hint */
 static void
-replace_hint(LakeArena *arena, LakeStore *store, const FileCommit *next)
+replace_hint(LakeArena *arena, ObjectStore *store, const FileCommit *next)
 {
 	if (next->hint == NULL)
 		return;
@@ -280,7 +280,7 @@ replace_hint(LakeArena *arena, LakeStore *store, const FileCommit *next)
 }
 
 FileSwap
-file_catalog_swap(LakeArena *arena, LakeStore *store,
+file_catalog_swap(LakeArena *arena, ObjectStore *store,
 				  const char *table_location, const FileVersion *expected,
 				  const FileCommit *next, FileVersion *current)
 {
@@ -301,7 +301,7 @@ file_catalog_swap(LakeArena *arena, LakeStore *store,
 		else
 		{
 			current->location = lake_strdup(arena, location);
-			put_set_discard(store->puts, next->metadata);
+			uncommitted_discard(store->puts, next->metadata);
 			replace_hint(scratch, store, next);
 		}
 	}

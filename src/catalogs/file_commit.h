@@ -15,7 +15,7 @@ typedef struct FileVersion
 } FileVersion;
 
 /* the newest one of a table's own directory; false: there is no table */
-extern bool file_catalog_newest(LakeArena *arena, LakeStore *store,
+extern bool file_catalog_newest(LakeArena *arena, ObjectStore *store,
 								const char *table_location,
 								FileVersion *newest);
 
@@ -24,7 +24,7 @@ extern bool file_catalog_newest(LakeArena *arena, LakeStore *store,
  * safely: its newest metadata is not named by versions, or is not where its
  * metadata says that the table is.
  */
-extern void file_catalog_check_commit(LakeArena *arena, LakeStore *store,
+extern void file_catalog_check_commit(LakeArena *arena, ObjectStore *store,
 									  const LakeTable *table);
 
 /*
@@ -41,7 +41,7 @@ typedef struct FileCommit
  * Writes the hint that will go with the version after base (NULL: the first one),
  * instead of a former one; publish it together with the rest.
  */
-extern void file_catalog_write_hint(LakeArena *arena, LakeStore *store,
+extern void file_catalog_write_hint(LakeArena *arena, ObjectStore *store,
 									const char *base, FileCommit *commit);
 
 typedef enum FileSwap
@@ -59,9 +59,9 @@ typedef enum FileSwap
  * version its name.  *current: the newest version then, in arena.
  *
  * From when the version may have its name, the put set's files are kept; a throw
- * can leave it open whether it has (put_set_is_kept).
+ * can leave it open whether it has (uncommitted_is_kept).
  */
-extern FileSwap file_catalog_swap(LakeArena *arena, LakeStore *store,
+extern FileSwap file_catalog_swap(LakeArena *arena, ObjectStore *store,
 								  const char *table_location,
 								  const FileVersion *expected,
 								  const FileCommit *next,

@@ -30,7 +30,7 @@ typedef struct NumberedFile
 typedef struct IdentityCheck
 {
 	LakeArena  *arena;
-	LakeStore  *store;
+	ObjectStore *store;
 	const char *directory;
 	const char *newest;			/* file name */
 	const char *uuid;			/* of that file; NULL until it is read */
@@ -74,7 +74,7 @@ check_file(IdentityCheck *check, const char *name)
 }
 
 void
-metadata_check_same_table(LakeArena *arena, LakeStore *store,
+metadata_check_same_table(LakeArena *arena, ObjectStore *store,
 						  const char *directory, const char *older,
 						  const char *newest)
 {
@@ -98,7 +98,7 @@ compare_files(const void *left, const void *right)
 }
 
 void
-metadata_check_one_table(LakeArena *arena, LakeStore *store,
+metadata_check_one_table(LakeArena *arena, ObjectStore *store,
 						 const char *directory, const LakeListEntry *entries,
 						 size_t entry_count, const char *newest)
 {
@@ -145,7 +145,7 @@ is_unversioned_name(const char *name)
 }
 
 void
-metadata_check_no_successor(LakeArena *arena, LakeStore *store,
+metadata_check_no_successor(LakeArena *arena, ObjectStore *store,
 							const char *directory, const char *newest)
 {
 	static const char kind[] = "checked metadata directory";

@@ -10,13 +10,13 @@
  * Throws CORRUPT if the listing of a metadata directory shows files of a table
  * other than the one that the file named "newest" describes.
  */
-extern void metadata_check_one_table(LakeArena *arena, LakeStore *store,
+extern void metadata_check_one_table(LakeArena *arena, ObjectStore *store,
 									 const char *directory,
 									 const LakeListEntry *entries,
 									 size_t entry_count, const char *newest);
 
 /* Throws CORRUPT if the two named files of a directory have different UUIDs. */
-extern void metadata_check_same_table(LakeArena *arena, LakeStore *store,
+extern void metadata_check_same_table(LakeArena *arena, ObjectStore *store,
 									  const char *directory, const char *older,
 									  const char *newest);
 
@@ -25,7 +25,7 @@ extern void metadata_check_same_table(LakeArena *arena, LakeStore *store,
  * belong to another table than the file named "newest".  The store's cache saves
  * the listing until the directory changes.
  */
-extern void metadata_check_no_successor(LakeArena *arena, LakeStore *store,
+extern void metadata_check_no_successor(LakeArena *arena, ObjectStore *store,
 										const char *directory,
 										const char *newest);
 

@@ -13,17 +13,17 @@
 
 typedef struct MemoryFile
 {
-	LakeFile	file;
-	LakeStore	store;			/* of its own: there is no other file in it */
+	InputFile	file;
+	ObjectStore store;			/* of its own: there is no other file in it */
 	const uint8_t *data;
 } MemoryFile;
 
-LakeFile *
-lake_file_find(LakeStore *store, LakeArena *arena, const char *location)
+InputFile *
+lake_file_find(ObjectStore *store, LakeArena *arena, const char *location)
 {
 	PathCandidates candidates;
 	const char *temporary = store->puts == NULL ? NULL :
-		put_set_path(store->puts, location);
+		uncommitted_path(store->puts, location);
 
 	path_rules_candidates(arena, store->rules, location, &candidates);
 	if (temporary != NULL)
@@ -33,7 +33,7 @@ lake_file_find(LakeStore *store, LakeArena *arena, const char *location)
 	}
 	for (int i = 0; i < candidates.count; i++)
 	{
-		LakeFile   *file = store->ops->open(store, arena, candidates.paths[i]);
+		InputFile  *file = store->ops->open(store, arena, candidates.paths[i]);
 
 		if (file == NULL)
 			continue;
@@ -49,11 +49,11 @@ throw_missing(const char *location, const char *what)
 	lake_throw(LAKE_ERROR_MISSING, "%s \"%s\" does not exist", what, location);
 }
 
-LakeFile *
-lake_file_open(LakeStore *store, LakeArena *arena, const char *location,
+InputFile *
+lake_file_open(ObjectStore *store, LakeArena *arena, const char *location,
 			   const char *what)
 {
-	LakeFile   *file = lake_file_find(store, arena, location);
+	InputFile  *file = lake_file_find(store, arena, location);
 
 	if (file == NULL)
 		throw_missing(location, what);
@@ -61,11 +61,11 @@ lake_file_open(LakeStore *store, LakeArena *arena, const char *location,
 }
 
 static bool
-inspect_by_opening(LakeStore *store, LakeArena *arena, const char *path,
+inspect_by_opening(ObjectStore *store, LakeArena *arena, const char *path,
 				   LakeFileStatus *status)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "inspected file");
-	const LakeFile *file = store->ops->open(store, scratch, path);
+	const InputFile *file = store->ops->open(store, scratch, path);
 	bool		is_there = file != NULL;
 
 	if (is_there)
@@ -78,12 +78,12 @@ inspect_by_opening(LakeStore *store, LakeArena *arena, const char *path,
 }
 
 void
-lake_file_inspect(LakeStore *store, LakeArena *arena, const char *location,
-				  const char *what, LakeFileStatus *status)
+lake_file_stat(ObjectStore *store, LakeArena *arena, const char *location,
+			   const char *what, LakeFileStatus *status)
 {
 	PathCandidates candidates;
 	const char *temporary = store->puts == NULL ? NULL :
-		put_set_path(store->puts, location);
+		uncommitted_path(store->puts, location);
 
 	path_rules_candidates(arena, store->rules, location, &candidates);
 	if (temporary != NULL)
@@ -105,7 +105,7 @@ lake_file_inspect(LakeStore *store, LakeArena *arena, const char *location,
 
 /* is there a file by that path? */
 static bool
-is_there(LakeStore *store, LakeArena *arena, const char *path)
+is_there(ObjectStore *store, LakeArena *arena, const char *path)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "lake path");
 	LakeFileStatus status;
@@ -118,7 +118,7 @@ is_there(LakeStore *store, LakeArena *arena, const char *path)
 }
 
 const char *
-lake_store_path(LakeStore *store, LakeArena *arena, const char *location)
+lake_store_path(ObjectStore *store, LakeArena *arena, const char *location)
 {
 	PathCandidates candidates;
 
@@ -131,7 +131,7 @@ lake_store_path(LakeStore *store, LakeArena *arena, const char *location)
 }
 
 static bool
-is_written_later(LakeStore *store, LakeArena *arena, const char *path,
+is_written_later(ObjectStore *store, LakeArena *arena, const char *path,
 				 int64_t time)
 {
 	LakeFileStatus status;
@@ -142,7 +142,7 @@ is_written_later(LakeStore *store, LakeArena *arena, const char *path,
 }
 
 bool
-lake_store_has_old(LakeStore *store, LakeArena *arena, const char *path,
+lake_store_has_old(ObjectStore *store, LakeArena *arena, const char *path,
 				   int64_t written_until)
 {
 	return is_there(store, arena, path) &&
@@ -150,7 +150,7 @@ lake_store_has_old(LakeStore *store, LakeArena *arena, const char *path,
 }
 
 void
-lake_store_remove_old(LakeStore *store, LakeArena *arena, const char *path,
+lake_store_remove_old(ObjectStore *store, LakeArena *arena, const char *path,
 					  int64_t written_until)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "lake remove");
@@ -170,20 +170,20 @@ lake_store_remove_old(LakeStore *store, LakeArena *arena, const char *path,
 }
 
 void
-lake_store_remove(LakeStore *store, LakeArena *arena, const char *path)
+lake_store_remove(ObjectStore *store, LakeArena *arena, const char *path)
 {
 	lake_store_remove_old(store, arena, path, INT64_MAX);
 }
 
 void *
-lake_file_recall(LakeStore *store, LakeArena *holder, const char *location,
-				 const char *what, LakeFileStatus *status)
+lake_file_cache_lookup(ObjectStore *store, LakeArena *holder, const char *location,
+					   const char *what, LakeFileStatus *status)
 {
 	void	   *value;
 
 	if (store->cache == NULL)
 		return NULL;
-	lake_file_inspect(store, holder, location, what, status);
+	lake_file_stat(store, holder, location, what, status);
 	value = cache_find(store->cache, holder, what, status->path,
 					   status->version);
 	store->cache_hits += value != NULL;
@@ -191,8 +191,8 @@ lake_file_recall(LakeStore *store, LakeArena *holder, const char *location,
 }
 
 void
-lake_file_keep(LakeStore *store, LakeArena *holder, const char *what,
-			   const LakeFileStatus *status, LakeArena *entry, void *value)
+lake_file_cache_insert(ObjectStore *store, LakeArena *holder, const char *what,
+					   const LakeFileStatus *status, LakeArena *entry, void *value)
 {
 	if (store->cache == NULL)
 		lake_arena_adopt(holder, entry);
@@ -202,7 +202,7 @@ lake_file_keep(LakeStore *store, LakeArena *holder, const char *what,
 }
 
 void
-lake_file_read_ranges(LakeFile *file, const LakeRange *ranges, size_t count)
+lake_file_read_ranges(InputFile *file, const ReadRange *ranges, size_t count)
 {
 	for (size_t i = 0; i < count; i++)
 	{
@@ -219,15 +219,15 @@ lake_file_read_ranges(LakeFile *file, const LakeRange *ranges, size_t count)
 }
 
 void
-lake_file_read(LakeFile *file, uint64_t offset, size_t len, void *dst)
+lake_file_read(InputFile *file, uint64_t offset, size_t len, void *dst)
 {
-	LakeRange	range = {offset, len, dst};
+	ReadRange	range = {offset, len, dst};
 
 	lake_file_read_ranges(file, &range, 1);
 }
 
 LakeBytes
-lake_file_read_all(LakeFile *file, LakeArena *arena, size_t limit)
+lake_file_read_all(InputFile *file, LakeArena *arena, size_t limit)
 {
 	LakeBytes	bytes;
 	uint8_t    *data;
@@ -244,21 +244,21 @@ lake_file_read_all(LakeFile *file, LakeArena *arena, size_t limit)
 }
 
 bool
-lake_store_list(LakeStore *store, LakeArena *arena, const char *location,
+lake_store_list(ObjectStore *store, LakeArena *arena, const char *location,
 				LakeListEntry **entries, size_t *count)
 {
 	return lake_store_list_matching(store, arena, location, NULL, entries, count);
 }
 
 uint64_t
-lake_store_directory_version(LakeStore *store, const char *path)
+lake_store_directory_version(ObjectStore *store, const char *path)
 {
 	return store->ops->directory_version == NULL ? 0 :
 		store->ops->directory_version(path);
 }
 
 bool
-lake_store_list_matching(LakeStore *store, LakeArena *arena,
+lake_store_list_matching(ObjectStore *store, LakeArena *arena,
 						 const char *location, LakeNameFilter filter,
 						 LakeListEntry **entries, size_t *count)
 {
@@ -277,7 +277,7 @@ lake_store_list_matching(LakeStore *store, LakeArena *arena,
 }
 
 static void
-memory_read_ranges(LakeFile *file, const LakeRange *ranges, size_t count)
+memory_read_ranges(InputFile *file, const ReadRange *ranges, size_t count)
 {
 	const MemoryFile *memory = (const MemoryFile *) file;
 
@@ -291,12 +291,12 @@ memory_read_ranges(LakeFile *file, const LakeRange *ranges, size_t count)
 	file->store->requests += count;
 }
 
-static const LakeStoreOps memory_ops = {
+static const ObjectStoreOps memory_ops = {
 	.name = "memory",
 	.read_ranges = memory_read_ranges
 };
 
-LakeFile *
+InputFile *
 lake_file_from_memory(LakeArena *arena, const char *name, LakeBytes bytes)
 {
 	MemoryFile *memory = lake_alloc(arena, sizeof *memory);

@@ -437,14 +437,14 @@ location_parent(LakeArena *arena, const char *location)
 /* ---- canonical paths ---- */
 
 static char *
-find_real_path(LakeStore *store, LakeArena *arena, const char *path)
+find_real_path(ObjectStore *store, LakeArena *arena, const char *path)
 {
 	return store->ops->real_path == NULL ? NULL :
 		store->ops->real_path(store, arena, path);
 }
 
 char *
-lake_store_real_path(LakeStore *store, LakeArena *arena, const char *path)
+lake_store_real_path(ObjectStore *store, LakeArena *arena, const char *path)
 {
 	char	   *existing = lake_strdup(arena, path);
 
@@ -460,7 +460,7 @@ lake_store_real_path(LakeStore *store, LakeArena *arena, const char *path)
 }
 
 char *
-lake_store_canonical(LakeStore *store, LakeArena *arena, const char *location)
+lake_store_canonical(ObjectStore *store, LakeArena *arena, const char *location)
 {
 	const char *mapped = apply_maps(arena, store->rules, location);
 	LocationParts parts;
@@ -488,7 +488,7 @@ lake_store_canonical(LakeStore *store, LakeArena *arena, const char *location)
 }
 
 bool
-lake_store_allows(LakeStore *store, LakeArena *arena, const char *path)
+lake_store_allows(ObjectStore *store, LakeArena *arena, const char *path)
 {
 	for (int i = 0; i < store->rules->allowed_count; i++)
 	{

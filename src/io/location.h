@@ -4,7 +4,7 @@
 #ifndef LAKE_LOCATION_H
 #define LAKE_LOCATION_H
 
-struct LakeStore;
+struct ObjectStore;
 
 #include "runtime/runtime.h"
 
@@ -103,15 +103,15 @@ extern const char *path_rules_describe(LakeArena *arena,
  * as far as the path exists, and without a trailing slash.  It serves to compare
  * locations, so it is also returned for those that the rules deny.  In arena.
  */
-extern char *lake_store_canonical(struct LakeStore *store, LakeArena *arena,
+extern char *lake_store_canonical(struct ObjectStore *store, LakeArena *arena,
 								  const char *location);
 
 /* the same for a path to which path_map has already been applied */
-extern char *lake_store_real_path(struct LakeStore *store, LakeArena *arena,
+extern char *lake_store_real_path(struct ObjectStore *store, LakeArena *arena,
 								  const char *path);
 
 /* Is a canonical path within the allowed directories? */
-extern bool lake_store_allows(struct LakeStore *store, LakeArena *arena,
+extern bool lake_store_allows(struct ObjectStore *store, LakeArena *arena,
 							  const char *path);
 
 #endif							/* LAKE_LOCATION_H */

@@ -11,17 +11,17 @@
 
 #include "io/location.h"
 
-typedef struct LakeStore LakeStore;
-typedef struct LakeFile LakeFile;
-typedef struct LakeOutput LakeOutput;
-typedef struct LakePutSet LakePutSet;
+typedef struct ObjectStore ObjectStore;
+typedef struct InputFile InputFile;
+typedef struct OutputFile OutputFile;
+typedef struct UncommittedFiles UncommittedFiles;
 
-typedef struct LakeRange
+typedef struct ReadRange
 {
 	uint64_t	offset;
 	size_t		len;
 	void	   *dst;			/* caller's, len bytes */
-} LakeRange;
+} ReadRange;
 
 typedef struct LakeListEntry
 {
@@ -39,7 +39,7 @@ typedef bool (*LakeNameFilter) (const char *name);
 typedef struct LakeFileStatus
 {
 	const char *path;			/* where it was really found; in arena */
-	uint64_t	version;		/* see LakeFile */
+	uint64_t	version;		/* see InputFile */
 	uint64_t	identity;		/* likewise, but unaffected by link and chmod */
 	int64_t		modified_ms;	/* since 1970 */
 } LakeFileStatus;
@@ -48,16 +48,16 @@ typedef struct LakeFileStatus
  * What a store must offer.  Local files implement it now, object stores later.
  * path is a result of path_rules_resolve.
  */
-typedef struct LakeStoreOps
+typedef struct ObjectStoreOps
 {
 	const char *name;
 	/* NULL when absent; the file is closed with arena */
-	LakeFile   *(*open) (LakeStore *store, LakeArena *arena, const char *path);
+	InputFile  *(*open) (ObjectStore *store, LakeArena *arena, const char *path);
 	/* fills every range or throws; short files are CORRUPT */
-	void		(*read_ranges) (LakeFile *file, const LakeRange *ranges,
+	void		(*read_ranges) (InputFile *file, const ReadRange *ranges,
 								size_t count);
 	/* entries of one directory, sorted by name; false when absent */
-	bool		(*list) (LakeStore *store, LakeArena *arena, const char *path,
+	bool		(*list) (ObjectStore *store, LakeArena *arena, const char *path,
 						 LakeNameFilter filter, LakeListEntry **entries,
 						 size_t *count);
 	/* see lake_store_directory_version; NULL if the store cannot tell */
@@ -67,14 +67,14 @@ typedef struct LakeStoreOps
 	 * As open, rules included, but false when absent; NULL: the store has
 	 * nothing that is cheaper than to open the file.
 	 */
-	bool		(*inspect) (LakeStore *store, LakeArena *arena,
+	bool		(*inspect) (ObjectStore *store, LakeArena *arena,
 							const char *path, LakeFileStatus *status);
 
 	/*
 	 * The path with symbolic links resolved, in arena; NULL if it does not
 	 * exist.  The rules are not checked.  NULL: the store has no links.
 	 */
-	char	   *(*real_path) (LakeStore *store, LakeArena *arena,
+	char	   *(*real_path) (ObjectStore *store, LakeArena *arena,
 							  const char *path);
 
 	/* ---- writing; NULL: the store cannot ---- */
@@ -83,25 +83,25 @@ typedef struct LakeStoreOps
 	 * A new file, of which nobody sees anything before publish.  Its
 	 * directories are made.  Unfinished output vanishes with arena.
 	 */
-	LakeOutput *(*create) (LakeStore *store, LakeArena *arena,
+	OutputFile *(*create) (ObjectStore *store, LakeArena *arena,
 						   const char *path);
 	/* see lake_store_check_writable; NULL if the store cannot tell */
-	void		(*check_writable) (LakeStore *store, LakeArena *arena,
+	void		(*check_writable) (ObjectStore *store, LakeArena *arena,
 								   const char *path);
-	void		(*write) (LakeOutput *output, const void *data, size_t size);
+	void		(*write) (OutputFile *output, const void *data, size_t size);
 	/* no more writes: the bytes have left the process */
-	void		(*finish) (LakeOutput *output);
+	void		(*finish) (OutputFile *output);
 
 	/*
 	 * Makes finished files durable, then visible under their names, without
 	 * replacing a file.  All of them in one pass; throws IO when one exists.
 	 */
-	void		(*publish) (LakeStore *store, LakeOutput *const *outputs,
+	void		(*publish) (ObjectStore *store, OutputFile *const *outputs,
 							size_t count);
 	/* an output that is not published goes; never throws */
-	void		(*discard) (LakeOutput *output);
+	void		(*discard) (OutputFile *output);
 	/* a file, if it is there; false: it could not be removed, by errno */
-	bool		(*remove) (LakeStore *store, const char *path);
+	bool		(*remove) (ObjectStore *store, const char *path);
 
 	/*
 	 * Gives a published file another name in its directory, which replaces
@@ -109,20 +109,20 @@ typedef struct LakeStoreOps
 	 * *is_named is true from when the file may have it until it surely has
 	 * not, also when it throws.
 	 */
-	bool		(*link) (LakeStore *store, const char *path,
+	bool		(*link) (ObjectStore *store, const char *path,
 						 const char *name, bool *is_named);
 
 	/*
 	 * Renames a file within its directory, in place of whatever has the name.
 	 * Never throws; false: it could not.
 	 */
-	bool		(*replace) (LakeStore *store, const char *path,
+	bool		(*replace) (ObjectStore *store, const char *path,
 							const char *name);
-} LakeStoreOps;
+} ObjectStoreOps;
 
-struct LakeStore
+struct ObjectStore
 {
-	const LakeStoreOps *ops;
+	const ObjectStoreOps *ops;
 	const LakePathRules *rules;
 	/* what was parsed from immutable files before; NULL: nothing is kept */
 	struct LakeCache *cache;
@@ -131,7 +131,7 @@ struct LakeStore
 	 * Files that the current transaction wrote and has not published: they
 	 * can be opened by their locations already.  NULL: there are none.
 	 */
-	LakePutSet *puts;
+	UncommittedFiles *puts;
 
 	/*
 	 * 48 bits that identify the writing database in the names of metadata
@@ -146,18 +146,18 @@ struct LakeStore
 };
 
 /* a store's own outputs begin with this */
-struct LakeOutput
+struct OutputFile
 {
-	LakeStore  *store;
+	ObjectStore *store;
 	const char *location;		/* as metadata will say it */
 	const char *temporary;		/* path to read it by before it is published */
 	uint64_t	size;			/* bytes written */
 	bool		is_finished;
 };
 
-struct LakeFile
+struct InputFile
 {
-	LakeStore  *store;
+	ObjectStore *store;
 	const char *location;		/* as metadata says it: for messages */
 	uint64_t	size;			/* bytes */
 	/* another one after the file was replaced, as far as the store can tell */

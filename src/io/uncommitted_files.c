@@ -20,8 +20,8 @@
 
 typedef struct Put
 {
-	LakeOutput *output;			/* NULL: dropped */
-	LakeStore  *store;
+	OutputFile *output;			/* NULL: dropped */
+	ObjectStore *store;
 	LakeArena  *arena;			/* the output's */
 	uint64_t	hash;			/* of the location */
 	const char *location;
@@ -29,7 +29,7 @@ typedef struct Put
 	bool		is_published;
 } Put;
 
-struct LakePutSet
+struct UncommittedFiles
 {
 	LakeArena  *arena;
 	LakeBuffer	puts;			/* of Put */
@@ -48,20 +48,20 @@ struct LakePutSet
 /* arenas end with what is below them first: each output sees to itself */
 typedef struct PutEnd
 {
-	LakePutSet *set;
+	UncommittedFiles *set;
 	size_t		index;
 	/* Copied from the store, which may be freed before the set is. */
-	void		(*discard) (LakeOutput *output);
+	void		(*discard) (OutputFile *output);
 } PutEnd;
 
 static Put *
-put_at(const LakePutSet *set, size_t i)
+put_at(const UncommittedFiles *set, size_t i)
 {
 	return (Put *) (void *) set->puts.data + i;
 }
 
 static size_t
-put_count(const LakePutSet *set)
+put_count(const UncommittedFiles *set)
 {
 	return set->puts.len / sizeof(Put);
 }
@@ -73,7 +73,7 @@ hash_location(const char *location)
 }
 
 static Put *
-find_put(const LakePutSet *set, const char *location)
+find_put(const UncommittedFiles *set, const char *location)
 {
 	uint64_t	hash = hash_location(location);
 	size_t		mask = set->slot_count - 1;
@@ -90,7 +90,7 @@ find_put(const LakePutSet *set, const char *location)
 }
 
 static void
-add_slot(LakePutSet *set, size_t index)
+add_slot(UncommittedFiles *set, size_t index)
 {
 	size_t		mask = set->slot_count - 1;
 	size_t		i = put_at(set, index)->hash & mask;
@@ -102,7 +102,7 @@ add_slot(LakePutSet *set, size_t index)
 
 /* room for one more put */
 static void
-reserve_slot(LakePutSet *set)
+reserve_slot(UncommittedFiles *set)
 {
 	size_t	   *old = set->slots;
 
@@ -129,11 +129,11 @@ end_put(void *arg)
 	end->discard(put->output);
 }
 
-LakePutSet *
-put_set_create(LakeArena *arena)
+UncommittedFiles *
+uncommitted_create(LakeArena *arena)
 {
 	LakeArena  *own = lake_arena_create(arena, "lake put set");
-	LakePutSet *set = lake_alloc(own, sizeof *set);
+	UncommittedFiles *set = lake_alloc(own, sizeof *set);
 
 	set->arena = own;
 	set->removals_left = MAX_REMOVED_AT_END;
@@ -143,11 +143,11 @@ put_set_create(LakeArena *arena)
 	return set;
 }
 
-LakeOutput *
-lake_output_create(LakeStore *store, const char *location)
+OutputFile *
+lake_output_create(ObjectStore *store, const char *location)
 {
-	LakePutSet *set = store->puts;
-	LakeFrame	frame;
+	UncommittedFiles *set = store->puts;
+	LakeErrorContext frame;
 	PutEnd	   *end;
 	Put			put = {0};
 
@@ -165,7 +165,7 @@ lake_output_create(LakeStore *store, const char *location)
 	put.arena = set->failed = lake_arena_create(set->arena, "lake output");
 	put.location = lake_strdup(put.arena, location);
 	put.hash = hash_location(location);
-	lake_frame_push(&frame, "writing file", put.location);
+	lake_context_push(&frame, "writing file", put.location);
 	put.path = path_rules_resolve(put.arena, store->rules, put.location);
 	/* the place first: what is created must be known to the set */
 	buffer_reserve(&set->puts, sizeof put);
@@ -181,61 +181,61 @@ lake_output_create(LakeStore *store, const char *location)
 	buffer_append(&set->puts, &put, sizeof put);
 	add_slot(set, end->index);
 	set->failed = NULL;
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	return put.output;
 }
 
 void
-lake_output_write(LakeOutput *output, const void *data, size_t size)
+lake_output_write(OutputFile *output, const void *data, size_t size)
 {
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
 	if (size == 0)
 		return;
 	if (output->is_finished)
 		lake_throw(LAKE_ERROR_INTERNAL, "file \"%s\" is written after its end",
 				   output->location);
-	lake_frame_push(&frame, "writing file", output->location);
+	lake_context_push(&frame, "writing file", output->location);
 	output->store->ops->write(output, data, size);
 	output->size += size;
 	output->store->bytes_written += size;
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 }
 
 uint64_t
-lake_output_size(const LakeOutput *output)
+lake_output_size(const OutputFile *output)
 {
 	return output->size;
 }
 
 void
-lake_output_finish(LakeOutput *output)
+lake_output_finish(OutputFile *output)
 {
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
 	if (output->is_finished)
 		return;
-	lake_frame_push(&frame, "writing file", output->location);
+	lake_context_push(&frame, "writing file", output->location);
 	output->store->ops->finish(output);
 	output->is_finished = true;
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 }
 
 void
-lake_store_put(LakeStore *store, const char *location, LakeBytes bytes)
+lake_store_put(ObjectStore *store, const char *location, LakeBytes bytes)
 {
-	LakeOutput *output = lake_output_create(store, location);
+	OutputFile *output = lake_output_create(store, location);
 
 	lake_output_write(output, bytes.data, bytes.len);
 	lake_output_finish(output);
 }
 
 void
-put_set_publish(LakeStore *store, LakePutSet *set)
+uncommitted_sync(ObjectStore *store, UncommittedFiles *set)
 {
 	size_t		count = 0;
 	LakeArena  *scratch = lake_arena_create(set->arena, "lake publish");
-	LakeOutput **outputs = lake_alloc_array(scratch, put_count(set) + 1,
+	OutputFile **outputs = lake_alloc_array(scratch, put_count(set) + 1,
 											sizeof *outputs);
 
 	for (size_t i = 0; i < put_count(set); i++)
@@ -269,7 +269,7 @@ drop(Put *put)
 }
 
 void
-put_set_discard(LakePutSet *set, const char *location)
+uncommitted_discard(UncommittedFiles *set, const char *location)
 {
 	Put		   *put = find_put(set, location);
 
@@ -278,13 +278,13 @@ put_set_discard(LakePutSet *set, const char *location)
 }
 
 size_t
-put_set_mark(const LakePutSet *set)
+uncommitted_mark(const UncommittedFiles *set)
 {
 	return put_count(set);
 }
 
 void
-put_set_discard_since(LakePutSet *set, size_t mark)
+uncommitted_discard_since(UncommittedFiles *set, size_t mark)
 {
 	for (size_t i = mark; i < put_count(set); i++)
 	{
@@ -296,7 +296,7 @@ put_set_discard_since(LakePutSet *set, size_t mark)
 }
 
 size_t
-put_set_remove_published(LakePutSet *set, size_t limit)
+uncommitted_remove_synced(UncommittedFiles *set, size_t limit)
 {
 	size_t		left = 0;
 
@@ -325,7 +325,7 @@ put_set_remove_published(LakePutSet *set, size_t limit)
 /* ---- names that are given later ---- */
 
 static Put *
-find_published(const LakePutSet *set, const char *location)
+find_published(const UncommittedFiles *set, const char *location)
 {
 	Put		   *put = find_put(set, location);
 
@@ -333,35 +333,35 @@ find_published(const LakePutSet *set, const char *location)
 }
 
 bool
-lake_store_link(LakeStore *store, const char *location, const char *name)
+lake_store_link(ObjectStore *store, const char *location, const char *name)
 {
 	const Put  *put = find_published(store->puts, location);
-	LakeFrame	frame;
+	LakeErrorContext frame;
 	bool		done;
 
 	if (put == NULL || store->ops->link == NULL)
 		lake_throw(LAKE_ERROR_INTERNAL, "file \"%s\" cannot be named \"%s\"",
 				   location, name);
-	lake_frame_push(&frame, "naming file", location);
+	lake_context_push(&frame, "naming file", location);
 	done = store->ops->link(store, put->path, name, &store->puts->is_kept);
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	return done;
 }
 
 bool
-put_set_is_kept(const LakePutSet *set)
+uncommitted_is_kept(const UncommittedFiles *set)
 {
 	return set->is_kept;
 }
 
 void
-put_set_release(LakePutSet *set)
+uncommitted_release(UncommittedFiles *set)
 {
 	set->is_kept = false;
 }
 
 bool
-lake_store_replace(LakeStore *store, const char *location, const char *name)
+lake_store_replace(ObjectStore *store, const char *location, const char *name)
 {
 	Put		   *put = find_published(store->puts, location);
 
@@ -372,7 +372,7 @@ lake_store_replace(LakeStore *store, const char *location, const char *name)
 }
 
 const char *
-put_set_path(const LakePutSet *set, const char *location)
+uncommitted_path(const UncommittedFiles *set, const char *location)
 {
 	const Put  *put = find_put(set, location);
 
@@ -382,7 +382,7 @@ put_set_path(const LakePutSet *set, const char *location)
 }
 
 void
-lake_store_check_writable(LakeStore *store, LakeArena *arena,
+lake_store_check_writable(ObjectStore *store, LakeArena *arena,
 						  const char *directory)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "lake directory check");

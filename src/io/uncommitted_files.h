@@ -10,49 +10,49 @@
  * Of one transaction.  The set owns its outputs on arena: what has not been
  * published when arena ends is removed then, as far as that goes quickly.
  */
-extern LakePutSet *put_set_create(LakeArena *arena);
+extern UncommittedFiles *uncommitted_create(LakeArena *arena);
 
 /*
  * Begins a new file in the store's set (store->puts must be set).  Throws
  * DENIED as path_rules_resolve does, INVALID when the set has the location
  * already.
  */
-extern LakeOutput *lake_output_create(LakeStore *store, const char *location);
-extern void lake_output_write(LakeOutput *output, const void *data,
+extern OutputFile *lake_output_create(ObjectStore *store, const char *location);
+extern void lake_output_write(OutputFile *output, const void *data,
 							  size_t size);
-extern uint64_t lake_output_size(const LakeOutput *output);
+extern uint64_t lake_output_size(const OutputFile *output);
 
 /*
  * Ends the file.  From now on lake_file_open finds it by its location, through
  * stores with this set alone.
  */
-extern void lake_output_finish(LakeOutput *output);
+extern void lake_output_finish(OutputFile *output);
 
 /* create, write and finish in one */
-extern void lake_store_put(LakeStore *store, const char *location,
+extern void lake_store_put(ObjectStore *store, const char *location,
 						   LakeBytes bytes);
 
 /*
  * Publishes all finished files of the set (in one pass, so that the disk sees
  * them together).  Afterwards the set is empty but for those published, which
- * put_set_remove_published can still remove.  Throws IO, DENIED; then none of
+ * uncommitted_remove_synced can still remove.  Throws IO, DENIED; then none of
  * them is published: names that were given by then are taken back when the
  * store's arena ends, at the latest.
  */
-extern void put_set_publish(LakeStore *store, LakePutSet *set);
+extern void uncommitted_sync(ObjectStore *store, UncommittedFiles *set);
 
 /*
  * Drops one location, whether it is finished or published or not; nothing if it
  * is absent.
  */
-extern void put_set_discard(LakePutSet *set, const char *location);
+extern void uncommitted_discard(UncommittedFiles *set, const char *location);
 
 /*
  * How many files the set has had; and drops all that came after that, published
  * or not.
  */
-extern size_t put_set_mark(const LakePutSet *set);
-extern void put_set_discard_since(LakePutSet *set, size_t mark);
+extern size_t uncommitted_mark(const UncommittedFiles *set);
+extern void uncommitted_discard_since(UncommittedFiles *set, size_t mark);
 
 /*
  * Removes files that were published but turned out not to be needed (a lost
@@ -60,14 +60,14 @@ extern void put_set_discard_since(LakePutSet *set, size_t mark);
  * left behind.  The last ones go first: metadata files, whose names do not tell
  * whoever looks for orphans which transaction they are of.
  */
-extern size_t put_set_remove_published(LakePutSet *set, size_t limit);
+extern size_t uncommitted_remove_synced(UncommittedFiles *set, size_t limit);
 
 /*
  * Throws the error that creating a file in the directory would throw, as far as
  * that is known without writing.  The directory need not exist yet.  arena is
  * only used for temporary memory.
  */
-extern void lake_store_check_writable(LakeStore *store, LakeArena *arena,
+extern void lake_store_check_writable(ObjectStore *store, LakeArena *arena,
 									  const char *directory);
 
 /*
@@ -76,24 +76,24 @@ extern void lake_store_check_writable(LakeStore *store, LakeArena *arena,
  *
  * What the name is worth is the caller's to know: from when the file may have it,
  * also after a throw, other files of the set may be referenced, and
- * put_set_remove_published removes none of them until put_set_release.  Throws
+ * uncommitted_remove_synced removes none of them until uncommitted_release.  Throws
  * UNKNOWN_OUTCOME when it cannot be told whether it has the name.
  */
-extern bool lake_store_link(LakeStore *store, const char *location,
+extern bool lake_store_link(ObjectStore *store, const char *location,
 							const char *name);
-extern bool put_set_is_kept(const LakePutSet *set);
+extern bool uncommitted_is_kept(const UncommittedFiles *set);
 
 /* the name was taken back before anybody could rely on it */
-extern void put_set_release(LakePutSet *set);
+extern void uncommitted_release(UncommittedFiles *set);
 
 /*
  * Renames a published file of the store's set within its directory, in place of
  * whatever has the name; it leaves the set.  Never throws; false: it could not.
  */
-extern bool lake_store_replace(LakeStore *store, const char *location,
+extern bool lake_store_replace(ObjectStore *store, const char *location,
 							   const char *name);
 
 /* the temporary path of a finished file that is not published; else NULL */
-extern const char *put_set_path(const LakePutSet *set, const char *location);
+extern const char *uncommitted_path(const UncommittedFiles *set, const char *location);
 
 #endif							/* LAKE_UNCOMMITTED_FILES_H */

@@ -41,7 +41,7 @@ void
 _PG_init(void)
 {
 	file_pointer_init();
-	stop_points_init();
+	injection_points_init();
 	guc_define();
 	commit_stats_init();
 	statistics_init();
@@ -52,7 +52,7 @@ _PG_init(void)
 	call_planner_init();
 	call_owner_init();
 	changelog_join_init();
-	staged_scan_init();
+	pending_scan_init();
 	modify_init();
 }
 

@@ -150,22 +150,22 @@ extern _Noreturn void lake_throw_hint(LakeErrorCode code, const char *hint,
  * thrown while the frame is pushed reports the frame's activity and object
  * name as its CONTEXT.
  */
-typedef struct LakeFrame
+typedef struct LakeErrorContext
 {
 	void	   *host[3];		/* private to the runtime */
 	const char *what;			/* activity, such as "reading manifest" */
 	const char *name;			/* path or object name, or NULL */
-} LakeFrame;
+} LakeErrorContext;
 
 /*
  * Push an error context.  frame, what and name must remain valid until the
  * frame is popped.  Unwinding after an error pops it automatically.
  */
-extern void lake_frame_push(LakeFrame *frame, const char *what,
-							const char *name);
+extern void lake_context_push(LakeErrorContext *frame, const char *what,
+							  const char *name);
 
 /* Pop frame, which must be the innermost error context. */
-extern void lake_frame_pop(LakeFrame *frame);
+extern void lake_context_pop(LakeErrorContext *frame);
 
 /*
  * Throw if a query cancel is pending.  This is cheap enough to call for every

@@ -256,7 +256,7 @@ typedef struct LakeCommit LakeCommit;
 
 typedef struct CommitOptions
 {
-	LakeStore  *store;			/* must have a put set */
+	ObjectStore *store;			/* must have a put set */
 	const ChangeSet *changes;	/* NULL if no files change */
 	const HistoryChange *history;	/* alternative to changes, or NULL */
 
@@ -279,7 +279,7 @@ typedef struct CommitOptions
 	 * its metadata file synced.  The base snapshot of the changes may be one
 	 * that an earlier commit in the chain created.
 	 */
-	const LakeCommit *former;
+	const LakeCommit *previous;
 
 	/*
 	 * Expected table UUID; any other UUID is a conflict.  If NULL, the UUID

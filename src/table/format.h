@@ -1,7 +1,7 @@
 /*
  * The interface that a table format implements.
  *
- * LakeFormat covers loading metadata, choosing a snapshot, planning scans and
+ * TableFormat covers loading metadata, choosing a snapshot, planning scans and
  * building commits.  Iceberg is currently the only implementation.
  */
 #ifndef LAKE_FORMAT_H
@@ -82,7 +82,7 @@ typedef struct TableCreation
 	bool		hidden_name;	/* see CommitOptions */
 } TableCreation;
 
-typedef struct LakeFormat
+typedef struct TableFormat
 {
 	const char *name;			/* "iceberg" */
 
@@ -90,7 +90,7 @@ typedef struct LakeFormat
 	 * Reads a metadata file into arena.  Throws MISSING, CORRUPT or
 	 * UNSUPPORTED if it is absent, invalid or uses an unsupported feature.
 	 */
-	LakeTable  *(*open) (LakeArena *arena, LakeStore *store,
+	LakeTable  *(*open) (LakeArena *arena, ObjectStore *store,
 						 const char *metadata_location);
 
 	/*
@@ -107,7 +107,7 @@ typedef struct LakeFormat
 	 * rows.  A NULL snapshot gives an empty plan.
 	 */
 	const ScanPlan *(*plan) (LakeArena *arena, const LakeTable *table,
-							 LakeStore *store, const LakeSnapshot *snapshot,
+							 ObjectStore *store, const LakeSnapshot *snapshot,
 							 const Predicate *predicate);
 
 	/*
@@ -116,7 +116,7 @@ typedef struct LakeFormat
 	 * read-only and valid until arena is reset.
 	 */
 	void		(*estimate) (LakeArena *arena, const LakeTable *table,
-							 LakeStore *store, const LakeSnapshot *snapshot,
+							 ObjectStore *store, const LakeSnapshot *snapshot,
 							 const LakeField *const *fields, int count,
 							 ColumnEstimate *estimates);
 
@@ -160,7 +160,7 @@ typedef struct LakeFormat
 	 * original readable.  The original must outlive the copy.
 	 */
 	LakeCommit *(*commit_copy) (LakeArena *arena, LakeCommit *original,
-								const LakeCommit *former,
+								const LakeCommit *previous,
 								const char *file_prefix);
 
 	/* Discards the files that only the originals of a copy needed. */
@@ -172,13 +172,13 @@ typedef struct LakeFormat
 	 * definition is invalid for the format version or has invalid partition
 	 * fields.
 	 */
-	const char *(*create) (LakeArena *arena, LakeStore *store,
+	const char *(*create) (LakeArena *arena, ObjectStore *store,
 						   const TableCreation *creation);
-} LakeFormat;
+} TableFormat;
 
 struct LakeTable
 {
-	const LakeFormat *format;
+	const TableFormat *format;
 	LakeArena  *arena;			/* owns the table and its contents */
 	const char *metadata_location;
 	const char *location;

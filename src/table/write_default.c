@@ -84,13 +84,13 @@ write_default_vector(LakeArena *arena, const LakeField *field)
 	LakeField	column = *field;
 	LakeSchema	schema = {.field_count = 1, .fields = &column};
 	const LakeVector *const *vectors;
-	RowStore   *rows;
+	RowBuffer  *rows;
 
 	if (field->write_default == NULL)
 		return NULL;
-	rows = row_store_create(arena, &schema);
-	append_json(arena, row_store_column(rows, 0), field, field->write_default);
-	row_store_end_row(rows);
-	(void) row_store_batch(rows, 0, &vectors);
+	rows = row_buffer_create(arena, &schema);
+	append_json(arena, row_buffer_column(rows, 0), field, field->write_default);
+	row_buffer_end_row(rows);
+	(void) row_buffer_batch(rows, 0, &vectors);
 	return vectors[0];
 }

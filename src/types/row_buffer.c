@@ -68,7 +68,7 @@ typedef struct Chunk
 	const LakeVector **vectors; /* one per column */
 } Chunk;
 
-struct RowStore
+struct RowBuffer
 {
 	LakeArena  *arena;
 	const LakeSchema *schema;
@@ -76,7 +76,7 @@ struct RowStore
 	Chunk	   *last;			/* NULL if there are no chunks */
 	uint64_t	count;
 	size_t		full_size;		/* bytes in all chunks but the last */
-	/* Result of row_store_batch() when it starts within a chunk. */
+	/* Result of row_buffer_batch() when it starts within a chunk. */
 	LakeVector *slices;
 	const LakeVector **slice_pointers;
 };
@@ -442,19 +442,19 @@ builder_truncate(VectorBuilder *builder, uint32_t count)
 /* ---- chunks ---- */
 
 static Chunk *
-chunk_at(const RowStore *store, size_t i)
+chunk_at(const RowBuffer *store, size_t i)
 {
 	return ((Chunk **) (void *) store->chunks.data)[i];
 }
 
 static size_t
-chunk_count(const RowStore *store)
+chunk_count(const RowBuffer *store)
 {
 	return store->chunks.len / sizeof(Chunk *);
 }
 
 static Chunk *
-add_chunk(RowStore *store)
+add_chunk(RowBuffer *store)
 {
 	LakeArena  *arena = lake_arena_create(store->arena, "lake rows");
 	Chunk	   *chunk = lake_alloc(arena, sizeof *chunk);
@@ -485,11 +485,11 @@ add_chunk(RowStore *store)
 	return chunk;
 }
 
-RowStore *
-row_store_create(LakeArena *arena, const LakeSchema *schema)
+RowBuffer *
+row_buffer_create(LakeArena *arena, const LakeSchema *schema)
 {
 	LakeArena  *own = lake_arena_create(arena, "lake row store");
-	RowStore   *store = lake_alloc(own, sizeof *store);
+	RowBuffer  *store = lake_alloc(own, sizeof *store);
 	size_t		count = (size_t) schema->field_count + 1;
 
 	store->arena = own;
@@ -502,26 +502,26 @@ row_store_create(LakeArena *arena, const LakeSchema *schema)
 }
 
 const LakeSchema *
-row_store_schema(const RowStore *store)
+row_buffer_schema(const RowBuffer *store)
 {
 	return store->schema;
 }
 
 uint64_t
-row_store_count(const RowStore *store)
+row_buffer_count(const RowBuffer *store)
 {
 	return store->count;
 }
 
 size_t
-row_store_size(const RowStore *store)
+row_buffer_size(const RowBuffer *store)
 {
 	return store->full_size +
 		(store->last == NULL ? 0 : lake_arena_size(store->last->arena));
 }
 
 VectorBuilder *
-row_store_column(RowStore *store, int column)
+row_buffer_column(RowBuffer *store, int column)
 {
 	Chunk	   *chunk = store->last;
 
@@ -531,7 +531,7 @@ row_store_column(RowStore *store, int column)
 }
 
 void
-row_store_end_row(RowStore *store)
+row_buffer_end_row(RowBuffer *store)
 {
 	Chunk	   *chunk = store->last;
 
@@ -548,7 +548,7 @@ row_store_end_row(RowStore *store)
 }
 
 void
-row_store_cancel_row(RowStore *store)
+row_buffer_cancel_row(RowBuffer *store)
 {
 	Chunk	   *chunk = store->last;
 
@@ -559,13 +559,13 @@ row_store_cancel_row(RowStore *store)
 }
 
 void
-row_store_truncate(RowStore *store, uint64_t count)
+row_buffer_truncate(RowBuffer *store, uint64_t count)
 {
 	Chunk	   *chunk;
 
 	if (count >= store->count)
 	{
-		row_store_cancel_row(store);
+		row_buffer_cancel_row(store);
 		return;
 	}
 	while ((chunk = store->last) != NULL)
@@ -587,7 +587,7 @@ row_store_truncate(RowStore *store, uint64_t count)
 			store->full_size -= store->last->full_size;
 	}
 	store->count = count;
-	row_store_cancel_row(store);
+	row_buffer_cancel_row(store);
 }
 
 /* Set *out to a view of vector that starts at row first. */
@@ -618,8 +618,8 @@ slice(const LakeVector *vector, uint32_t first, LakeArena *arena,
 }
 
 uint32_t
-row_store_batch(RowStore *store, uint64_t first,
-				const LakeVector *const **columns)
+row_buffer_batch(RowBuffer *store, uint64_t first,
+				 const LakeVector *const **columns)
 {
 	Chunk	   *chunk;
 	uint32_t	skipped = (uint32_t) (first % BATCH_MAX_ROWS);

@@ -12,7 +12,7 @@
 #include "types/value.h"
 #include "types/vector.h"
 
-typedef struct RowStore RowStore;
+typedef struct RowBuffer RowBuffer;
 
 /*
  * Accumulates the values of a column or nested field. The vector_append
@@ -25,38 +25,38 @@ typedef struct VectorBuilder VectorBuilder;
  * Create an empty store, in a child of arena, with one column per top-level
  * field. schema is borrowed.
  */
-extern RowStore *row_store_create(LakeArena *arena, const LakeSchema *schema);
+extern RowBuffer *row_buffer_create(LakeArena *arena, const LakeSchema *schema);
 
 /* Return the schema that the store was created with. */
-extern const LakeSchema *row_store_schema(const RowStore *store);
+extern const LakeSchema *row_buffer_schema(const RowBuffer *store);
 
 /* Return the number of complete rows. */
-extern uint64_t row_store_count(const RowStore *store);
+extern uint64_t row_buffer_count(const RowBuffer *store);
 
 /* Return the memory allocated for rows, in bytes. */
-extern size_t row_store_size(const RowStore *store);
+extern size_t row_buffer_size(const RowBuffer *store);
 
 /*
  * Return the builder for a zero-based column of the next row. It is valid
- * until row_store_end_row(). Throws UNSUPPORTED if the schema contains a
+ * until row_buffer_end_row(). Throws UNSUPPORTED if the schema contains a
  * variant.
  */
-extern VectorBuilder *row_store_column(RowStore *store, int column);
+extern VectorBuilder *row_buffer_column(RowBuffer *store, int column);
 
 /*
  * Complete the current row. Throws INTERNAL unless exactly one value was
  * appended to each column.
  */
-extern void row_store_end_row(RowStore *store);
+extern void row_buffer_end_row(RowBuffer *store);
 
 /* Discard the values of an incomplete row, if there is one. */
-extern void row_store_cancel_row(RowStore *store);
+extern void row_buffer_cancel_row(RowBuffer *store);
 
 /*
  * Keep only the first count complete rows. Pointers into the removed rows
  * become invalid.
  */
-extern void row_store_truncate(RowStore *store, uint64_t count);
+extern void row_buffer_truncate(RowBuffer *store, uint64_t count);
 
 /*
  * Append one value. Except for NULL, the function must match the layout of
@@ -118,7 +118,7 @@ extern void vector_append_copy(VectorBuilder *builder,
  * stay valid until their rows are removed, even if rows are appended.
  * Otherwise they are valid until the next call.
  */
-extern uint32_t row_store_batch(RowStore *store, uint64_t first,
-								const LakeVector *const **columns);
+extern uint32_t row_buffer_batch(RowBuffer *store, uint64_t first,
+								 const LakeVector *const **columns);
 
 #endif							/* LAKE_ROW_BUFFER_H */

@@ -109,7 +109,7 @@ count_records(const uint8_t *data, size_t size, bool asking)
 
 	if (lake_try_begin(&try))
 	{
-		LakeFile   *file = lake_file_from_memory(arena, "input", bytes);
+		InputFile  *file = lake_file_from_memory(arena, "input", bytes);
 		AvroReader *reader = avro_reader_open(arena, file, "manifest");
 		const AvroSlot *slots;
 		int			slot_count;

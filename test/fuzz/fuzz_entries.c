@@ -79,17 +79,17 @@ walk(LakeArena *arena, MemoryStore *memory, const LakeTable *table)
 								   table->current_snapshot, &count);
 	for (size_t i = 0; i < count; i++)
 	{
-		EntryWalk  *entries = entry_walk_open(arena, table, &memory->store,
-											  &manifests[i], type, true);
+		EntryIterator *entries = entry_iterator_open(arena, table, &memory->store,
+													 &manifests[i], type, true);
 		const IcebergEntry *entry;
 
-		touched += (uint64_t) entry_walk_spec_id(entries);
-		while ((entry = entry_walk_next(entries)) != NULL)
+		touched += (uint64_t) entry_iterator_spec_id(entries);
+		while ((entry = entry_iterator_next(entries)) != NULL)
 		{
 			check_entry(entry);
-			entry_walk_partition(entries, arena);
+			entry_iterator_partition(entries, arena);
 			key.len = 0;
-			entry_walk_partition_key(entries, &key);
+			entry_iterator_partition_key(entries, &key);
 		}
 	}
 }

@@ -118,7 +118,7 @@ walk(LakeArena *arena, const ParquetFile *file, const ParquetField *field,
 static void
 run(LakeArena *arena, const uint8_t *footer, size_t size)
 {
-	LakeFile   *memory =
+	InputFile  *memory =
 		lake_file_from_memory(arena, "fuzz", make_file(arena, footer, size));
 	ParquetFile *file = parquet_file_open(arena, memory);
 	const ParquetField *const *fields;

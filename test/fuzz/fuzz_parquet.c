@@ -41,7 +41,7 @@ try_column(LakeArena *arena, const ParquetFile *file, int group,
 static void
 run(LakeArena *arena, LakeBytes bytes)
 {
-	LakeFile   *memory = lake_file_from_memory(arena, "fuzz", bytes);
+	InputFile  *memory = lake_file_from_memory(arena, "fuzz", bytes);
 	ParquetFile *file = parquet_file_open(arena, memory);
 	const ParquetField *const *fields;
 	int			count = parquet_file_fields(file, &fields);

@@ -42,7 +42,7 @@ static const uint8_t odd_digits[] = {
 /* "/f/vector" is the vector, every other path the input */
 typedef struct FuzzStore
 {
-	LakeStore	store;
+	ObjectStore store;
 	LakeBytes	input;
 } FuzzStore;
 
@@ -55,8 +55,8 @@ typedef struct FuzzRows
 	size_t		starts[MAX_ROWS + 1];
 } FuzzRows;
 
-static LakeFile *
-open_file(LakeStore *store, LakeArena *arena, const char *path)
+static InputFile *
+open_file(ObjectStore *store, LakeArena *arena, const char *path)
 {
 	LakeBytes	bytes = {odd_digits, sizeof odd_digits};
 
@@ -65,7 +65,7 @@ open_file(LakeStore *store, LakeArena *arena, const char *path)
 	return lake_file_from_memory(arena, path, bytes);
 }
 
-static const LakeStoreOps fuzz_ops = {.name = "fuzz", .open = open_file};
+static const ObjectStoreOps fuzz_ops = {.name = "fuzz", .open = open_file};
 
 static LakeTypeKind
 primitive_kind(const ParquetField *field)

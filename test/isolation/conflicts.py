@@ -233,7 +233,7 @@ def seconds(name, rows):
     out = []
     if is_late(name):
         out.append("session rc\n"
-                   "setup\t{ SET lakefdw.stop_point = 'before-swap'; }\n")
+                   "setup\t{ SET lakefdw.injection_point = 'before-swap'; }\n")
         for statement in statements:
             out.append("step rc_%s\t{ %s }\n" % (
                 statement, STATEMENTS[statement] % "t_rc"))

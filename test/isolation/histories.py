@@ -106,8 +106,8 @@ def spec(histories):
         permutations.append("permutation base{0} before{0} %s rows".format(i)
                             % order.format(i))
     return "\n".join(
-        ["session rc", "setup { SET lakefdw.stop_point = ''; }"] + steps +
-        ["step stop { SET lakefdw.stop_point = 'before-swap'; }",
+        ["session rc", "setup { SET lakefdw.injection_point = ''; }"] + steps +
+        ["step stop { SET lakefdw.injection_point = 'before-swap'; }",
          "step commit { COMMIT; }", "session other"] + others +
         ["step hold { SELECT pg_advisory_lock(hashtext('before-swap')); }",
          "step release { SELECT pg_advisory_unlock_all(); }",

@@ -165,8 +165,8 @@ def check_exports():
         if line and not allowed.match(line.split()[-1].split("@")[0]):
             report("src/lakefdw.map", 1, "exports " + line.split()[-1])
     with open("lakefdw.so", "rb") as file:
-        if re.search(b"stop[-_ ]point|before-swap", file.read()):
-            report("Makefile", 1, "lakefdw.so has stop points")
+        if re.search(b"injection[-_ ]point|before-swap", file.read()):
+            report("Makefile", 1, "lakefdw.so has injection points")
 
 
 def check_released_parts():

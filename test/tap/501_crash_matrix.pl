@@ -12,7 +12,7 @@ use LakeWrite;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $node = write_node('crash', stop_points => 1, settings => [
+my $node = write_node('crash', injection_points => 1, settings => [
 	'max_wal_senders = 4', 'wal_level = replica', 'autovacuum = off',
 	'restart_after_crash = on' ]);
 my $number = 0;
@@ -115,7 +115,7 @@ sub hold
 	else
 	{
 		do_sql($holder, "SELECT pg_advisory_lock(hashtext('$place'));");
-		$also{setting} = "SET lakefdw.stop_point = '$place';";
+		$also{setting} = "SET lakefdw.injection_point = '$place';";
 	}
 	foreach my $kind (sort keys %kinds)
 	{

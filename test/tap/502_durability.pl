@@ -8,8 +8,8 @@ use LakeWrite;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $node = write_node('durability', stop_points => 1, settings => [ 'fsync = on' ]);
-my $traced = open_session($node, 'SET lakefdw.stop_trace = on;');
+my $node = write_node('durability', injection_points => 1, settings => [ 'fsync = on' ]);
+my $traced = open_session($node, 'SET lakefdw.injection_trace = on;');
 my $other = open_session($node);
 my $mor = { map { +"write.$_.mode" => 'merge-on-read' } 'update', 'delete' };
 
@@ -116,7 +116,7 @@ in_order('a table that is made', 'BEGIN; CREATE FOREIGN TABLE made (id int) SERV
 my %before = map { $_ => 1 } all_files($node, 'cow');
 my $holder = open_session($node);
 
-do_sql($traced, "SET lakefdw.stop_point = 'before-swap';");
+do_sql($traced, "SET lakefdw.injection_point = 'before-swap';");
 do_sql($holder, "SELECT pg_advisory_lock(hashtext('before-swap'));");
 send_sql($traced, 'INSERT INTO cow VALUES (5, 5);');
 ok(wait_blocked($node, $traced), 'a commit is held before its swap');
@@ -129,7 +129,7 @@ is(do_sql($traced, "SELECT cas_losses FROM lake.stat_commits WHERE ident = 'db.c
 	'... the swap is lost');
 cmp_ok(scalar @mine, '>=', 3, '... and done');
 is(disorder($raced, \@mine), '', '... what it names was durable before the pointer moved');
-do_sql($traced, "SET lakefdw.stop_point = '';");
+do_sql($traced, "SET lakefdw.injection_point = '';");
 
 # ---- what cannot be made durable is not committed ----
 
@@ -138,9 +138,9 @@ foreach my $fault ([ 'fsync EIO', '58030' ], [ 'link EIO', '58030' ], [ 'link EN
 	my $before = pointer($node, 'cow');
 	my $files = join ' ', all_files($node, 'cow');
 
-	do_sql($traced, "SET lakefdw.stop_fault = '$fault->[0]';");
+	do_sql($traced, "SET lakefdw.injection_fault = '$fault->[0]';");
 	like(do_sql($traced, 'INSERT INTO cow VALUES (7, 7);'), qr/ERROR:  $fault->[1]/, "$fault->[0] is an error");
-	do_sql($traced, "SET lakefdw.stop_fault = '';");
+	do_sql($traced, "SET lakefdw.injection_fault = '';");
 	is(pointer($node, 'cow'), $before, '... the pointer stays');
 	is(join(' ', all_files($node, 'cow')), $files, '... no file is left');
 	in_order('the next INSERT', 'INSERT INTO cow VALUES (8, 8);', 'cow');
@@ -151,7 +151,7 @@ foreach my $fault ([ 'fsync EIO', '58030' ], [ 'link EIO', '58030' ], [ 'link EN
 $node->append_conf('postgresql.conf', "fsync = off\n");
 $node->reload;
 wait_until($node, "current_setting('fsync') = 'off'");
-my $fast = open_session($node, 'SET lakefdw.stop_trace = on;');
+my $fast = open_session($node, 'SET lakefdw.injection_trace = on;');
 my $said = do_sql($fast, 'INSERT INTO cow VALUES (9, 9);');
 like($said, qr/named .*moved a pointer/s, 'fsync = off: a commit');
 unlike($said, qr/synced/, '... that waits for no disk');

@@ -9,7 +9,7 @@ use LakeWrite;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $node = write_node('files', stop_points => 1, settings => [
+my $node = write_node('files', injection_points => 1, settings => [
 	'restart_after_crash = on', 'wal_writer_delay = 10s' ]);
 my $number = 0;
 
@@ -57,7 +57,7 @@ foreach my $place ('before-put', 'after-put', 'before-swap', 'before-name',
 		my $name = "$end, $place";
 		my $holder = open_session($node,
 			"SELECT pg_advisory_lock(hashtext('$place'));");
-		my $session = open_session($node, "SET lakefdw.stop_point = '$place';");
+		my $session = open_session($node, "SET lakefdw.injection_point = '$place';");
 		# no signal comes between the name and what PostgreSQL does
 		my $is_late = defined $ends{$end} && $place eq 'after-swap';
 		my $said;

@@ -11,7 +11,7 @@ use LakeWrite;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $node = write_node('faults', stop_points => 1, settings => [ 'fsync = on', 'autovacuum = off',
+my $node = write_node('faults', injection_points => 1, settings => [ 'fsync = on', 'autovacuum = off',
 	'deadlock_timeout = 100ms' ]);
 my $mor = { map { +"write.$_.mode" => 'merge-on-read' } 'update', 'delete' };
 my @tables = ('parted', 'cow', 'mor', 'vectors');
@@ -90,7 +90,7 @@ sub sweep
 
 	for (;; $from += $step)
 	{
-		do_sql($session, "SET lakefdw.stop_fault = '$fault $from';");
+		do_sql($session, "SET lakefdw.injection_fault = '$fault $from';");
 		my $said = do_sql($session, $transaction->());
 		my $error = first_error($said);
 		last if $error eq '';
@@ -105,7 +105,7 @@ sub sweep
 		push @odd, "$from: something is left" if state_of_lake() ne $before;
 		last if @odd > 5;
 	}
-	do_sql($session, "SET lakefdw.stop_fault = '';");
+	do_sql($session, "SET lakefdw.injection_fault = '';");
 	is(join("\n", @odd), '', "$fault, $name: none of $failures transactions leaves anything");
 	cmp_ok($failures, '>', 0, '... and there were some');
 	return $half;
@@ -146,7 +146,7 @@ sub hold
 	my ($place, $sql) = @_;
 
 	do_sql($other, "SELECT pg_advisory_lock(hashtext('$place'));");
-	do_sql($session, "SET lakefdw.stop_point = '$place';");
+	do_sql($session, "SET lakefdw.injection_point = '$place';");
 	send_sql($session, $sql // transaction());
 	return wait_blocked($node, $session);
 }
@@ -155,7 +155,7 @@ sub let_go
 {
 	do_sql($other, 'SELECT pg_advisory_unlock_all();');
 	my $said = result_of($session);
-	do_sql($session, "SET lakefdw.stop_point = '';");
+	do_sql($session, "SET lakefdw.injection_point = '';");
 	return $said;
 }
 
@@ -248,13 +248,13 @@ do_sql($session, 'CREATE PROCEDURE add(n int) LANGUAGE plpgsql AS $$
 foreach my $place (@everywhere, 'after-swap', 'before-commit-record')
 {
 	do_sql($other, "SELECT pg_advisory_lock(hashtext('$place'));");
-	do_sql($session, "SET lakefdw.stop_point = '$place';");
+	do_sql($session, "SET lakefdw.injection_point = '$place';");
 	like(overdue("commit_timeout, $place", '57014', "lakefdw.commit_timeout = '50ms'"),
 		qr/due to lake commit timeout.*longer than lakefdw.commit_timeout allows/s, '... and why')
 		if $place ne 'before-commit-record';
 	overdue("statement_timeout of a procedure that commits, $place", '57014', "statement_timeout = '50ms'",
 		'CALL add(-1);');
-	do_sql($session, "SET lakefdw.stop_point = '';");
+	do_sql($session, "SET lakefdw.injection_point = '';");
 	do_sql($other, 'SELECT pg_advisory_unlock_all();');
 }
 

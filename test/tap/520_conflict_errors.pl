@@ -7,7 +7,7 @@ use LakeWrite;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $node = write_node('conflict_errors', stop_points => 1);
+my $node = write_node('conflict_errors', injection_points => 1);
 my $number = 0;
 my $table;
 
@@ -124,7 +124,7 @@ refused('a lock that comes too late',
 
 next_table(properties => { 'commit.retry.num-retries' => 0 });
 do_sql($other, "SELECT pg_advisory_lock(hashtext('before-swap'));");
-do_sql($session, "SET lakefdw.stop_point = 'before-swap';");
+do_sql($session, "SET lakefdw.injection_point = 'before-swap';");
 my $before = current();
 send_sql($session, "INSERT INTO $table VALUES (30, 0);");
 wait_blocked($node, $session);
@@ -132,7 +132,7 @@ is(do_sql($other, "INSERT INTO $table VALUES (31, 0);"), '', 'no more tries: ano
 my $after = current();
 do_sql($other, 'SELECT pg_advisory_unlock_all();');
 my $said = result_of($session);
-do_sql($session, "SET lakefdw.stop_point = '';");
+do_sql($session, "SET lakefdw.injection_point = '';");
 like($said, qr/ERROR:  40001: could not serialize access to lake table "db\.$table" due to a concurrent commit$/m,
 	'... SQLSTATE and table');
 like($said, qr/^DETAIL:  Another transaction committed first, and the table's commit\.retry\.num-retries allows no more retries\. The transaction's INSERT is based on snapshot $before of table "db\.$table"\. The table's current snapshot is $after, operation append\.$/m,
@@ -174,7 +174,7 @@ like(do_sql($session, 'COMMIT;'),
 next_table();
 my $third = open_session($node, "SET lock_timeout = '20ms';");
 do_sql($other, "SELECT pg_advisory_lock(hashtext('after-swap'));");
-do_sql($session, "SET lakefdw.stop_point = 'after-swap';");
+do_sql($session, "SET lakefdw.injection_point = 'after-swap';");
 send_sql($session, "INSERT INTO $table VALUES (30, 0);");
 wait_blocked($node, $session);
 like(do_sql($third, "INSERT INTO $table VALUES (31, 0);"), qr/55P03/, 'a wait that is given up');

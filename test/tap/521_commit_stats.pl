@@ -1,5 +1,5 @@
 # lake.stat_commits: of the cluster when the library is preloaded, of the session
-# otherwise.  Races are held at stop points, so every number is exact; times are
+# otherwise.  Races are held at injection points, so every number is exact; times are
 # compared with times that the test has seen pass.
 use strict;
 use warnings;
@@ -9,7 +9,7 @@ use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $node = write_node('commit_stats', stop_points => 1, settings => [
+my $node = write_node('commit_stats', injection_points => 1, settings => [
 	"shared_preload_libraries = 'lakefdw_stop'", 'max_connections = 30',
 	'restart_after_crash = on' ]);
 my $session = open_session($node);
@@ -42,7 +42,7 @@ sub held
 	my ($place, $sql) = @_;
 
 	do_sql($other, "SELECT pg_advisory_lock(hashtext('$place'));");
-	do_sql($session, "SET lakefdw.stop_point = '$place';");
+	do_sql($session, "SET lakefdw.injection_point = '$place';");
 	send_sql($session, $sql);
 	return ok(wait_blocked($node, $session), "a session is held $place");
 }
@@ -53,7 +53,7 @@ sub let_go
 
 	do_sql($other, 'SELECT pg_advisory_unlock_all();');
 	my $said = result_of($session);
-	do_sql($session, "ROLLBACK; SET lakefdw.stop_point = '';");
+	do_sql($session, "ROLLBACK; SET lakefdw.injection_point = '';");
 	return $said;
 }
 
@@ -74,7 +74,7 @@ is(numbers('t'), 'cluster|3|1|{}|1|t|t', '... one swap was lost, one commit made
 
 # the next try is made under the lock: others wait for it, and lose
 do_sql($other, "SELECT pg_advisory_lock(hashtext('before-swap'));");
-do_sql($session, "SET lakefdw.stop_point = 'before-swap';");
+do_sql($session, "SET lakefdw.injection_point = 'before-swap';");
 send_sql($session, 'INSERT INTO u VALUES (1, 0);');
 wait_blocked($node, $session);
 do_sql($other, 'INSERT INTO u VALUES (2, 0);');
@@ -91,7 +91,7 @@ ok(wait_blocked($node, $other), '... while another one waits for the pointer');
 do_sql($third, 'SELECT pg_advisory_unlock_all();');
 is(result_of($session), '', '... it commits at the second try');
 is(result_of($other), '', '... and the other one after it');
-do_sql($session, "SET lakefdw.stop_point = '';");
+do_sql($session, "SET lakefdw.injection_point = '';");
 is(numbers('u'), 'cluster|3|2|{}|2|t|t', '... two swaps were lost, two commits made anew');
 
 # ---- conflicts ----

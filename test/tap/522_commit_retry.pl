@@ -8,7 +8,7 @@ use Test::More;
 use File::Copy;
 use Time::HiRes qw(time);
 
-my $node = write_node('retry', stop_points => 1);
+my $node = write_node('retry', injection_points => 1);
 my $session = open_session($node);
 my $other = open_session($node);
 
@@ -41,7 +41,7 @@ $node->safe_psql('postgres', "
 	CREATE SERVER files FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse '$dir');
 	CREATE FOREIGN TABLE f (id int) SERVER files
 		OPTIONS (namespace 'db', \"table\" 'f', create_if_missing 'true')");
-do_sql($session, "SET lakefdw.stop_point = 'before-swap'; SET client_min_messages = debug1;");
+do_sql($session, "SET lakefdw.injection_point = 'before-swap'; SET client_min_messages = debug1;");
 
 sub engine_commit
 {

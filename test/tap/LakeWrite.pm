@@ -17,7 +17,7 @@ our @EXPORT = qw(write_node lake_table table_json pointer open_session
 	damage_of_history all_files temporary_files crash);
 
 # A running node with a warehouse of its own in $node->{warehouse}.  With
-# stop_points, commits can be held.
+# injection_points, commits can be held.
 sub write_node
 {
 	my ($name, %options) = @_;
@@ -31,7 +31,7 @@ sub write_node
 	$node->append_conf('postgresql.conf', "$_\n")
 		foreach 'lakefdw.deletion_delay = 0', @{ $options{settings} // [] };
 	$node->start;
-	my $version = $options{stop_points} ? "VERSION 'stop'" : '';
+	my $version = $options{injection_points} ? "VERSION 'stop'" : '';
 	$node->safe_psql('postgres', "CREATE EXTENSION lakefdw $version;
 		CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw
 			OPTIONS (warehouse '$dir')");

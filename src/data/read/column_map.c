@@ -46,7 +46,7 @@ static const struct
 };
 
 static void
-refuse_other_formats(LakeFile *file, const char *what)
+refuse_other_formats(InputFile *file, const char *what)
 {
 	char		head[4];
 
@@ -112,7 +112,7 @@ index_fields(FileSchema *schema, LakeArena *arena)
  * is still read.
  */
 static ParquetFile *
-recall_parquet(LakeArena *arena, LakeStore *store, LakeFile *file,
+recall_parquet(LakeArena *arena, ObjectStore *store, InputFile *file,
 			   const char *path, const char *what)
 {
 	static const char kind[] = "Parquet footer";
@@ -120,7 +120,7 @@ recall_parquet(LakeArena *arena, LakeStore *store, LakeFile *file,
 	LakeArena  *entry;
 	ParquetFile *parsed;
 
-	lake_file_inspect(store, arena, path, what, &status);
+	lake_file_stat(store, arena, path, what, &status);
 	parsed = cache_find(store->cache, arena, kind, status.path, file->version);
 	if (parsed == NULL)
 	{
@@ -134,7 +134,7 @@ recall_parquet(LakeArena *arena, LakeStore *store, LakeFile *file,
 }
 
 FileSchema *
-file_schema_open(LakeArena *arena, LakeStore *store, const char *path,
+file_schema_open(LakeArena *arena, ObjectStore *store, const char *path,
 				 const char *what, const NameMapping *mapping, bool keep)
 {
 	FileSchema *schema = lake_alloc(arena, sizeof(FileSchema));

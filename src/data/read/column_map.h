@@ -30,7 +30,7 @@ typedef struct FileFieldId
 typedef struct FileSchema
 {
 	const char *what;			/* for messages, such as "data file" */
-	LakeFile   *file;
+	InputFile  *file;
 	ParquetFile *parquet;
 	FileIds		ids;
 	const NameMapping *mapping; /* FILE_IDS_MAPPED */
@@ -49,7 +49,7 @@ typedef struct FileSchema
  * Throws MISSING if the file does not exist, and UNSUPPORTED if it is an ORC
  * or Avro file.
  */
-extern FileSchema *file_schema_open(LakeArena *arena, LakeStore *store,
+extern FileSchema *file_schema_open(LakeArena *arena, ObjectStore *store,
 									const char *path, const char *what,
 									const NameMapping *mapping, bool keep);
 

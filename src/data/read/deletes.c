@@ -49,7 +49,7 @@ struct DeleteCache
 /* ---- deletion vectors ---- */
 
 LakeBitmap *
-deletes_read_vector(LakeArena *arena, LakeFile *file,
+deletes_read_vector(LakeArena *arena, InputFile *file,
 					const DeleteFile *deletes)
 {
 	int64_t		size = deletes->content_size;
@@ -222,15 +222,15 @@ find_vector(const ScanTask *task)
 static const LakeBitmap *
 load_vector(DeleteCache *cache, LakeArena *arena, const DeleteFile *deletes)
 {
-	LakeFrame	frame;
-	LakeFile   *file;
+	LakeErrorContext frame;
+	InputFile  *file;
 	LakeBitmap *bitmap;
 
-	lake_frame_push(&frame, "reading deletion vector", deletes->path);
+	lake_context_push(&frame, "reading deletion vector", deletes->path);
 	file = lake_file_open(cache->options.store, arena, deletes->path,
 						  "deletion vector file");
 	bitmap = deletes_read_vector(arena, file, deletes);
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	return bitmap;
 }
 
@@ -244,15 +244,15 @@ load_all_positions(DeleteCache *cache, LakeArena *arena, const ScanTask *task)
 
 	for (int i = 0; i < task->delete_count; i++)
 	{
-		LakeFrame	frame;
+		LakeErrorContext frame;
 		LakeBitmap *bitmap;
 
 		if (task->deletes[i]->kind != DELETE_POSITION)
 			continue;
-		lake_frame_push(&frame, "reading delete file", task->deletes[i]->path);
+		lake_context_push(&frame, "reading delete file", task->deletes[i]->path);
 		bitmap = find_positions(cache, arena, task->deletes[i]->path,
 								data_path);
-		lake_frame_pop(&frame);
+		lake_context_pop(&frame);
 		if (bitmap == NULL)
 			continue;
 		if (result == NULL)
@@ -301,13 +301,13 @@ find_or_load_keys(DeleteCache *cache, LakeArena *arena, KeyGroup *group,
 {
 	LakeBytes	key = {(const uint8_t *) deletes->path, strlen(deletes->path)};
 	uint32_t	number = key_set_find(group->files, key);
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
 	if (number != KEY_SET_NONE)
 		return number;
-	lake_frame_push(&frame, "reading delete file", deletes->path);
+	lake_context_push(&frame, "reading delete file", deletes->path);
 	number = key_group_load(group, arena, &cache->options, deletes->path);
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	return number;
 }
 

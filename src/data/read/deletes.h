@@ -25,7 +25,7 @@
  *
  * Puffin spec, "deletion-vector-v1" blob type.
  */
-extern LakeBitmap *deletes_read_vector(LakeArena *arena, LakeFile *file,
+extern LakeBitmap *deletes_read_vector(LakeArena *arena, InputFile *file,
 									   const DeleteFile *deletes);
 
 /* The equality deletes of one key group that apply to a task. */

@@ -35,7 +35,7 @@ typedef struct DeleteCache DeleteCache;
 
 typedef struct TaskReaderOptions
 {
-	LakeStore  *store;
+	ObjectStore *store;
 	const LakeSchema *schema;	/* the schema that the scan reads with */
 
 	/*

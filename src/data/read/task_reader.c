@@ -70,7 +70,7 @@ struct TaskReader
 	const LakeBitmap *more_deletes; /* from task_reader_delete(), or NULL */
 	const LakeBitmap *wanted;	/* from task_reader_select(), or NULL */
 	/* State for reading a row store; rows is NULL when reading a file. */
-	RowStore   *rows;
+	RowBuffer  *rows;
 	uint64_t	rows_from;
 	uint64_t	rows_next;		/* first row of the next batch */
 	uint64_t	rows_to;
@@ -330,7 +330,7 @@ void
 task_reader_begin_range(TaskReader *reader, const ScanTask *task,
 						int64_t from, int64_t to)
 {
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
 	/* Reuse the open file and its deletes for another range of this task. */
 	if (reader->task == task && reader->has_more)
@@ -342,7 +342,7 @@ task_reader_begin_range(TaskReader *reader, const ScanTask *task,
 		return;
 	}
 	end_task(reader);
-	lake_frame_push(&frame, "reading data file", task->path);
+	lake_context_push(&frame, "reading data file", task->path);
 	reader->schema = file_schema_open(reader->task_arena,
 									  reader->options.store, task->path,
 									  "data file",
@@ -358,7 +358,7 @@ task_reader_begin_range(TaskReader *reader, const ScanTask *task,
 							   reader->columns);
 	begin_row_groups(reader, from, to);
 	reader->has_more = to != INT64_MAX;
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 }
 
 void
@@ -401,7 +401,7 @@ static const ScanTask memory_task = {
 };
 
 void
-task_reader_begin_rows(TaskReader *reader, RowStore *rows, uint64_t from,
+task_reader_begin_rows(TaskReader *reader, RowBuffer *rows, uint64_t from,
 					   uint64_t to)
 {
 	end_task(reader);
@@ -450,7 +450,7 @@ memory_column(TaskReader *reader, ReaderColumn *column)
 static void
 load_memory(TaskReader *reader, const LakeVector *const *columns)
 {
-	const LakeSchema *schema = row_store_schema(reader->rows);
+	const LakeSchema *schema = row_buffer_schema(reader->rows);
 
 	for (int i = 0; i < reader->column_count; i++)
 	{
@@ -477,8 +477,8 @@ next_memory(TaskReader *reader)
 	if (reader->rows_next >= reader->rows_to)
 		return false;
 	reader->batch_start = (int64_t) reader->rows_next;
-	reader->batch_rows = row_store_batch(reader->rows, reader->rows_next,
-										 &columns);
+	reader->batch_rows = row_buffer_batch(reader->rows, reader->rows_next,
+										  &columns);
 	if (reader->batch_rows == 0)
 		return false;
 	end = reader->rows_next + reader->batch_rows;
@@ -755,15 +755,15 @@ next_batch(TaskReader *reader, LakeBatch *batch)
 bool
 task_reader_next(TaskReader *reader, LakeBatch *batch)
 {
-	LakeFrame	frame;
+	LakeErrorContext frame;
 	bool		found;
 
 	if (reader->task == NULL)
 		return false;
-	lake_frame_push(&frame, "reading data file", reader->task->path);
+	lake_context_push(&frame, "reading data file", reader->task->path);
 	found = next_batch(reader, batch);
 	count_pages(reader);
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	if (!found && !reader->has_more)
 		end_task(reader);
 	return found;
@@ -781,11 +781,11 @@ task_reader_column_rows(TaskReader *reader, int column,
 						const uint32_t *selection, uint32_t count)
 {
 	const LakeVector *vector;
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
-	lake_frame_push(&frame, "reading data file", reader->task->path);
+	lake_context_push(&frame, "reading data file", reader->task->path);
 	vector = load_column(reader, &reader->columns[column], selection, count);
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	return vector;
 }
 

@@ -65,7 +65,7 @@ extern void task_reader_begin_range(TaskReader *reader, const ScanTask *task,
  * Columns are matched by field ID, and positions are row numbers. The store
  * is borrowed, and its first "to" rows must not change during the read.
  */
-extern void task_reader_begin_rows(TaskReader *reader, RowStore *rows,
+extern void task_reader_begin_rows(TaskReader *reader, RowBuffer *rows,
 								   uint64_t from, uint64_t to);
 
 /*

@@ -41,26 +41,26 @@
 #define MAX_BEYOND		((size_t) 64 << 20)
 
 /* Write state of one partition. */
-typedef struct SinkPartition
+typedef struct WriterPartition
 {
 	const LakePartitionSpec *spec;
 	const LakeValue *values;
 	/* the open file; file and writer are NULL if there is none */
 	WrittenFile *file;
 	LakeArena  *arena;			/* holds the Parquet writer */
-	LakeOutput *output;
+	OutputFile *output;
 	ParquetWriter *writer;
 	size_t		held;			/* bytes in arena when last measured */
 	size_t		empty;			/* bytes in arena before the first row */
 	/* this partition's slice of the sorted row numbers */
 	uint32_t	row_count;
 	uint32_t	first_row;
-} SinkPartition;
+} WriterPartition;
 
-struct FileSink
+struct DataWriter
 {
 	LakeArena  *arena;
-	FileSinkOptions options;
+	DataWriterOptions options;
 	LakeType	row;			/* a struct of the incoming columns */
 	const ParquetField *root;	/* its children are the fields below */
 	int			column_count;
@@ -71,7 +71,7 @@ struct FileSink
 	size_t		held;
 	size_t		empty;
 	KeySet	   *keys;			/* maps partition keys to numbers */
-	LakeBuffer	partitions;		/* of SinkPartition *, by number */
+	LakeBuffer	partitions;		/* of WriterPartition *, by number */
 	/* state for the current batch */
 	LakeArena  *scratch;
 	const LakeVector **columns; /* converted to the Parquet layouts */
@@ -80,14 +80,14 @@ struct FileSink
 	uint32_t   *numbers;		/* partition number of each row */
 	uint32_t   *sorted;			/* row numbers, grouped by partition */
 	LakeBuffer	touched;		/* uint32_t numbers of partitions with rows */
-	RowStore   *gathered;		/* buffer for write_gathered, or NULL */
+	RowBuffer  *gathered;		/* buffer for write_gathered, or NULL */
 };
 
 /* ---- creation ---- */
 
 /* Enables Bloom filters for the columns that are configured to have them. */
 static void
-set_bloom(FileSink *sink, int leaf_count)
+set_bloom(DataWriter *sink, int leaf_count)
 {
 	const WriteOptions *write = sink->options.write;
 	bool	   *bloom = lake_alloc_array(sink->arena, (size_t) leaf_count + 1,
@@ -112,7 +112,7 @@ set_bloom(FileSink *sink, int leaf_count)
 }
 
 static void
-set_parquet_options(FileSink *sink)
+set_parquet_options(DataWriter *sink)
 {
 	const WriteOptions *write = sink->options.write;
 	const char **metadata = lake_alloc_array(sink->arena, 2,
@@ -145,8 +145,8 @@ all_null(LakeArena *arena, const LakePartitionSpec *spec)
 	return values;
 }
 
-FileSink *
-file_sink_create(LakeArena *arena, const FileSinkOptions *options)
+DataWriter *
+data_writer_create(LakeArena *arena, const DataWriterOptions *options)
 {
 	static const LakeType type_long = {.kind = LAKE_LONG};
 	static const LakeField lineage[] = {
@@ -156,7 +156,7 @@ file_sink_create(LakeArena *arena, const FileSinkOptions *options)
 	};
 	const WriteOptions *write = options->write;
 	const LakeSchema *schema = write->schema;
-	FileSink   *sink = lake_alloc(arena, sizeof *sink);
+	DataWriter *sink = lake_alloc(arena, sizeof *sink);
 	int			count = schema->field_count;
 	int			leaf_count;
 	LakeField  *fields = lake_alloc_array(arena, (size_t) count + 2,
@@ -195,7 +195,7 @@ file_sink_create(LakeArena *arena, const FileSinkOptions *options)
 }
 
 void
-file_sink_check(LakeArena *arena, const WriteOptions *write)
+data_writer_check(LakeArena *arena, const WriteOptions *write)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "lake sink check");
 	LakeType	row = {
@@ -214,20 +214,20 @@ file_sink_check(LakeArena *arena, const WriteOptions *write)
 /* ---- files ---- */
 
 static WrittenFile *const *
-file_array(const FileSink *sink)
+file_array(const DataWriter *sink)
 {
 	return (WrittenFile *const *) (void *) sink->files.data;
 }
 
 static size_t
-count_files(const FileSink *sink)
+count_files(const DataWriter *sink)
 {
 	return sink->files.len / sizeof(WrittenFile *);
 }
 
 /* Updates the memory accounting after a partition's writer has changed. */
 static void
-count_held(FileSink *sink, SinkPartition *partition)
+count_held(DataWriter *sink, WriterPartition *partition)
 {
 	size_t		held = partition->writer == NULL ? 0 :
 		lake_arena_size(partition->arena);
@@ -237,9 +237,9 @@ count_held(FileSink *sink, SinkPartition *partition)
 }
 
 static void
-begin_file(FileSink *sink, SinkPartition *partition)
+begin_file(DataWriter *sink, WriterPartition *partition)
 {
-	const FileSinkOptions *options = &sink->options;
+	const DataWriterOptions *options = &sink->options;
 	WrittenFile *file = lake_alloc(sink->arena, sizeof *file);
 	const char *name = lake_printf(sink->scratch, "%s-%05d.parquet",
 								   options->file_prefix,
@@ -255,7 +255,7 @@ begin_file(FileSink *sink, SinkPartition *partition)
 										partition->spec, partition->values,
 										name);
 	partition->output = lake_output_create(options->store, file->path);
-	/* Record the file now, so file_sink_cancel finds it after an error. */
+	/* Record the file now, so data_writer_cancel finds it after an error. */
 	buffer_append(&sink->files, &file, sizeof file);
 	partition->file = file;
 	partition->arena = lake_arena_create(sink->arena, "lake data file");
@@ -269,7 +269,7 @@ begin_file(FileSink *sink, SinkPartition *partition)
 }
 
 static void
-end_file(FileSink *sink, SinkPartition *partition)
+end_file(DataWriter *sink, WriterPartition *partition)
 {
 	const ParquetTotals *totals = parquet_writer_finish(partition->writer);
 
@@ -284,7 +284,7 @@ end_file(FileSink *sink, SinkPartition *partition)
 }
 
 size_t
-file_sink_held_bytes(const FileSink *sink)
+data_writer_held_bytes(const DataWriter *sink)
 {
 	return sink->held;
 }
@@ -294,7 +294,7 @@ file_sink_held_bytes(const FileSink *sink)
  * and closing it once it reaches the target size.
  */
 static void
-write_rows(FileSink *sink, SinkPartition *partition,
+write_rows(DataWriter *sink, WriterPartition *partition,
 		   const uint32_t *selection, uint32_t count)
 {
 	if (count == 0)
@@ -315,7 +315,7 @@ write_rows(FileSink *sink, SinkPartition *partition,
  * writers, clamped between memory_limit and memory_limit + MAX_BEYOND.
  */
 static size_t
-current_limit(const FileSink *sink)
+current_limit(const DataWriter *sink)
 {
 	size_t		limit = sink->options.memory_limit;
 	size_t		most = limit < SIZE_MAX - MAX_BEYOND ? limit + MAX_BEYOND : limit;
@@ -326,7 +326,7 @@ current_limit(const FileSink *sink)
 
 typedef struct HeldBytes
 {
-	SinkPartition *partition;
+	WriterPartition *partition;
 	size_t		bytes;
 } HeldBytes;
 
@@ -339,10 +339,10 @@ compare_held(const void *a, const void *b)
 	return (left < right) - (left > right);
 }
 
-static SinkPartition *
-partition_at(const FileSink *sink, size_t number)
+static WriterPartition *
+partition_at(const DataWriter *sink, size_t number)
 {
-	return ((SinkPartition *const *) (void *) sink->partitions.data)[number];
+	return ((WriterPartition *const *) (void *) sink->partitions.data)[number];
 }
 
 /*
@@ -350,16 +350,16 @@ partition_at(const FileSink *sink, size_t number)
  * data if "rows" is true, and otherwise by total memory.
  */
 static HeldBytes *
-list_held(FileSink *sink, bool rows, size_t *count)
+list_held(DataWriter *sink, bool rows, size_t *count)
 {
-	size_t		partitions = sink->partitions.len / sizeof(SinkPartition *);
+	size_t		partitions = sink->partitions.len / sizeof(WriterPartition *);
 	HeldBytes  *list = lake_alloc_array(sink->scratch, partitions + 1,
 										sizeof *list);
 
 	*count = 0;
 	for (size_t i = 0; i < partitions; i++)
 	{
-		SinkPartition *partition = partition_at(sink, i);
+		WriterPartition *partition = partition_at(sink, i);
 
 		if (partition->writer == NULL)
 			continue;
@@ -377,7 +377,7 @@ list_held(FileSink *sink, bool rows, size_t *count)
  * usage remains above 7/8, close files until it falls to 3/4.
  */
 static void
-make_room(FileSink *sink)
+make_room(DataWriter *sink)
 {
 	size_t		limit = current_limit(sink);
 	size_t		count;
@@ -404,11 +404,11 @@ make_room(FileSink *sink)
 
 /* ---- routing rows to partitions ---- */
 
-static SinkPartition *
-add_partition(FileSink *sink, const LakePartitionSpec *spec,
+static WriterPartition *
+add_partition(DataWriter *sink, const LakePartitionSpec *spec,
 			  const LakeValue *values)
 {
-	SinkPartition *partition = lake_alloc(sink->arena, sizeof *partition);
+	WriterPartition *partition = lake_alloc(sink->arena, sizeof *partition);
 
 	partition->spec = spec;
 	partition->values = partition_values_copy(sink->arena, spec, values);
@@ -417,8 +417,8 @@ add_partition(FileSink *sink, const LakePartitionSpec *spec,
 }
 
 /* Returns the state for a partition tuple, creating it if needed. */
-static SinkPartition *
-find_partition(FileSink *sink, const LakePartitionSpec *spec,
+static WriterPartition *
+find_partition(DataWriter *sink, const LakePartitionSpec *spec,
 			   const LakeValue *values)
 {
 	LakeBuffer	key;
@@ -437,7 +437,7 @@ find_partition(FileSink *sink, const LakePartitionSpec *spec,
  * Also creates new partitions and updates row counts and the touched list.
  */
 static void
-number_rows(FileSink *sink, const LakeVector *const *columns,
+number_rows(DataWriter *sink, const LakeVector *const *columns,
 			const uint32_t *selection, uint32_t first, uint32_t count,
 			uint32_t *numbers)
 {
@@ -449,7 +449,7 @@ number_rows(FileSink *sink, const LakeVector *const *columns,
 	key_set_add_rows(sink->keys, &keys, numbers);
 	for (uint32_t i = 0; i < count; i++)
 	{
-		SinkPartition *partition;
+		WriterPartition *partition;
 
 		if (numbers[i] == known)
 		{
@@ -464,13 +464,13 @@ number_rows(FileSink *sink, const LakeVector *const *columns,
 }
 
 static size_t
-count_touched(const FileSink *sink)
+count_touched(const DataWriter *sink)
 {
 	return sink->touched.len / sizeof(uint32_t);
 }
 
-static SinkPartition *
-touched_at(const FileSink *sink, size_t i)
+static WriterPartition *
+touched_at(const DataWriter *sink, size_t i)
 {
 	return partition_at(sink,
 						((const uint32_t *) (void *) sink->touched.data)[i]);
@@ -482,14 +482,14 @@ touched_at(const FileSink *sink, size_t i)
  * NULL.
  */
 static void
-sort_rows(FileSink *sink, const uint32_t *numbers, const uint32_t *selection,
+sort_rows(DataWriter *sink, const uint32_t *numbers, const uint32_t *selection,
 		  uint32_t first, uint32_t count, uint32_t *sorted)
 {
 	uint32_t	at = 0;
 
 	for (size_t i = 0; i < count_touched(sink); i++)
 	{
-		SinkPartition *partition = touched_at(sink, i);
+		WriterPartition *partition = touched_at(sink, i);
 
 		partition->first_row = at;
 		at += partition->row_count;
@@ -497,7 +497,7 @@ sort_rows(FileSink *sink, const uint32_t *numbers, const uint32_t *selection,
 	}
 	for (uint32_t i = 0; i < count; i++)
 	{
-		SinkPartition *partition = partition_at(sink, numbers[i]);
+		WriterPartition *partition = partition_at(sink, numbers[i]);
 
 		sorted[partition->first_row + partition->row_count++] =
 			selection == NULL ? first + i : selection[i];
@@ -506,7 +506,7 @@ sort_rows(FileSink *sink, const uint32_t *numbers, const uint32_t *selection,
 
 /* Returns the partition's pending row count and resets it to zero. */
 static uint32_t
-take_rows(SinkPartition *partition)
+take_rows(WriterPartition *partition)
 {
 	uint32_t	count = partition->row_count;
 
@@ -519,7 +519,7 @@ take_rows(SinkPartition *partition)
  * they are consecutive rows starting at "first".
  */
 static void
-write_piece(FileSink *sink, const LakeVector *const *columns,
+write_piece(DataWriter *sink, const LakeVector *const *columns,
 			const uint32_t *selection, uint32_t first, uint32_t count)
 {
 	sink->touched.len = 0;
@@ -527,7 +527,7 @@ write_piece(FileSink *sink, const LakeVector *const *columns,
 	sort_rows(sink, sink->numbers, selection, first, count, sink->sorted);
 	for (size_t i = 0; i < count_touched(sink); i++)
 	{
-		SinkPartition *partition = touched_at(sink, i);
+		WriterPartition *partition = touched_at(sink, i);
 		uint32_t	rows = take_rows(partition);
 
 		write_rows(sink, partition, sink->sorted + partition->first_row,
@@ -539,7 +539,7 @@ write_piece(FileSink *sink, const LakeVector *const *columns,
 /* ---- writing batches ---- */
 
 static void
-begin_batch(FileSink *sink, const LakeVector *const *columns)
+begin_batch(DataWriter *sink, const LakeVector *const *columns)
 {
 	lake_arena_reset(sink->scratch);
 	sink->columns = parquet_fields_narrow(sink->scratch, &sink->row, sink->root,
@@ -547,10 +547,10 @@ begin_batch(FileSink *sink, const LakeVector *const *columns)
 }
 
 void
-file_sink_write_to(FileSink *sink, const LakePartitionSpec *spec,
-				   const LakeValue *partition,
-				   const LakeVector *const *columns,
-				   const uint32_t *selection, uint32_t count)
+data_writer_write_to(DataWriter *sink, const LakePartitionSpec *spec,
+					 const LakeValue *partition,
+					 const LakeVector *const *columns,
+					 const uint32_t *selection, uint32_t count)
 {
 	begin_batch(sink, columns);
 	write_rows(sink, find_partition(sink, spec, partition), selection, count);
@@ -558,15 +558,15 @@ file_sink_write_to(FileSink *sink, const LakePartitionSpec *spec,
 }
 
 void
-file_sink_write(FileSink *sink, const LakeVector *const *columns,
-				const uint32_t *selection, uint32_t count)
+data_writer_write(DataWriter *sink, const LakeVector *const *columns,
+				  const uint32_t *selection, uint32_t count)
 {
 	const LakePartitionSpec *spec = sink->options.write->spec;
 
 	if (sink->rows == NULL)
 	{
-		file_sink_write_to(sink, spec, sink->no_values, columns, selection,
-						   count);
+		data_writer_write_to(sink, spec, sink->no_values, columns, selection,
+							 count);
 		return;
 	}
 	begin_batch(sink, columns);
@@ -589,7 +589,7 @@ file_sink_write(FileSink *sink, const LakeVector *const *columns,
 /* A range of a row store whose rows are grouped by partition together. */
 typedef struct Window
 {
-	RowStore   *store;
+	RowBuffer  *store;
 	uint64_t	first;			/* first row, as a position in the store */
 	uint32_t	count;			/* number of rows to write */
 	uint32_t	batch_count;
@@ -618,10 +618,10 @@ select_rows(const LakeBitmap *without, uint64_t first, uint32_t count,
 
 /* Fetches the store's batch at "row"; returns its length, clipped to end. */
 static uint32_t
-next_batch(RowStore *store, uint64_t row, uint64_t end,
+next_batch(RowBuffer *store, uint64_t row, uint64_t end,
 		   const LakeVector *const **columns)
 {
-	uint32_t	count = row >= end ? 0 : row_store_batch(store, row, columns);
+	uint32_t	count = row >= end ? 0 : row_buffer_batch(store, row, columns);
 
 	return count > end - row ? (uint32_t) (end - row) : count;
 }
@@ -631,7 +631,7 @@ next_batch(RowStore *store, uint64_t row, uint64_t end,
  * window->first.  Returns the first row after the window.
  */
 static uint64_t
-fill_window(FileSink *sink, Window *window, uint64_t end,
+fill_window(DataWriter *sink, Window *window, uint64_t end,
 			const LakeBitmap *without)
 {
 	const LakeVector *const *columns;
@@ -662,39 +662,39 @@ fill_window(FileSink *sink, Window *window, uint64_t end,
 
 /* Copies up to BATCH_MAX_ROWS rows of a partition to a batch and writes it. */
 static void
-write_gathered(FileSink *sink, SinkPartition *partition,
+write_gathered(DataWriter *sink, WriterPartition *partition,
 			   const Window *window, const uint32_t *rows, uint32_t count)
 {
-	RowStore   *gathered = sink->gathered;
-	int			column_count = row_store_schema(gathered)->field_count;
+	RowBuffer  *gathered = sink->gathered;
+	int			column_count = row_buffer_schema(gathered)->field_count;
 	const LakeVector *const *columns;
 
-	row_store_truncate(gathered, 0);
+	row_buffer_truncate(gathered, 0);
 	for (uint32_t i = 0; i < count; i++)
 	{
 		uint64_t	row = window->first + rows[i];
 		uint32_t	place = (uint32_t) (row % BATCH_MAX_ROWS);
 
-		(void) row_store_batch(window->store, row - place, &columns);
+		(void) row_buffer_batch(window->store, row - place, &columns);
 		for (int c = 0; c < column_count; c++)
-			vector_append_copy(row_store_column(gathered, c), columns[c],
+			vector_append_copy(row_buffer_column(gathered, c), columns[c],
 							   place);
-		row_store_end_row(gathered);
+		row_buffer_end_row(gathered);
 	}
-	(void) row_store_batch(gathered, 0, &columns);
+	(void) row_buffer_batch(gathered, 0, &columns);
 	begin_batch(sink, columns);
 	write_rows(sink, partition, NULL, count);
 	make_room(sink);
 }
 
 static void
-write_window(FileSink *sink, const Window *window)
+write_window(DataWriter *sink, const Window *window)
 {
 	sort_rows(sink, window->numbers, window->rows, 0, window->count,
 			  window->sorted);
 	for (size_t i = 0; i < count_touched(sink); i++)
 	{
-		SinkPartition *partition = touched_at(sink, i);
+		WriterPartition *partition = touched_at(sink, i);
 		const uint32_t *rows = window->sorted + partition->first_row;
 		uint32_t	left = take_rows(partition);
 
@@ -712,7 +712,7 @@ write_window(FileSink *sink, const Window *window)
 
 /* Writes a range of the store without regrouping rows across batches. */
 static void
-write_batches(FileSink *sink, RowStore *store, uint64_t first, uint64_t end,
+write_batches(DataWriter *sink, RowBuffer *store, uint64_t first, uint64_t end,
 			  const LakeBitmap *without)
 {
 	const LakeVector *const *columns;
@@ -726,14 +726,14 @@ write_batches(FileSink *sink, RowStore *store, uint64_t first, uint64_t end,
 			select_rows(without, row, count, selection);
 
 		lake_check_interrupts();
-		file_sink_write(sink, columns, without == NULL ? NULL : selection,
-						selected);
+		data_writer_write(sink, columns, without == NULL ? NULL : selection,
+						  selected);
 	}
 }
 
 void
-file_sink_write_store(FileSink *sink, RowStore *store, uint64_t first,
-					  uint64_t end, const LakeBitmap *without)
+data_writer_write_buffer(DataWriter *sink, RowBuffer *store, uint64_t first,
+						 uint64_t end, const LakeBitmap *without)
 {
 	LakeArena  *arena;
 	Window		window = {.store = store};
@@ -751,8 +751,8 @@ file_sink_write_store(FileSink *sink, RowStore *store, uint64_t first,
 	window.sorted = lake_alloc_array(arena, WINDOW_ROWS,
 									 sizeof *window.sorted);
 	if (sink->gathered == NULL)
-		sink->gathered = row_store_create(sink->arena,
-										  row_store_schema(store));
+		sink->gathered = row_buffer_create(sink->arena,
+										   row_buffer_schema(store));
 	for (; first < end; first = next)
 	{
 		window.first = first;
@@ -769,19 +769,19 @@ file_sink_write_store(FileSink *sink, RowStore *store, uint64_t first,
 			write_batches(sink, store, first, next, without);
 		}
 	}
-	row_store_truncate(sink->gathered, 0);
+	row_buffer_truncate(sink->gathered, 0);
 	lake_arena_destroy(arena);
 }
 
 /* ---- finishing and canceling ---- */
 
 const WrittenFile *const *
-file_sink_finish(FileSink *sink, int *count)
+data_writer_finish(DataWriter *sink, int *count)
 {
-	for (size_t i = 0; i < sink->partitions.len / sizeof(SinkPartition *);
+	for (size_t i = 0; i < sink->partitions.len / sizeof(WriterPartition *);
 		 i++)
 	{
-		SinkPartition *partition = partition_at(sink, i);
+		WriterPartition *partition = partition_at(sink, i);
 
 		lake_check_interrupts();
 		if (partition->writer != NULL)
@@ -793,9 +793,9 @@ file_sink_finish(FileSink *sink, int *count)
 }
 
 void
-file_sink_cancel(FileSink *sink)
+data_writer_cancel(DataWriter *sink)
 {
 	/* Discard the newest first, since the put set finds those fastest. */
 	for (size_t i = count_files(sink); i-- > 0;)
-		put_set_discard(sink->options.store->puts, file_array(sink)[i]->path);
+		uncommitted_discard(sink->options.store->puts, file_array(sink)[i]->path);
 }

@@ -1,7 +1,7 @@
 /*
  * Writers for data files, position delete files and deletion vectors.
  *
- * A FileSink routes rows to one open Parquet file per partition, starts a new
+ * A DataWriter routes rows to one open Parquet file per partition, starts a new
  * file at the target size, and limits the memory that open files use.  New
  * files stay in the store's put set (its uncommitted files) until the
  * transaction syncs them.
@@ -17,32 +17,32 @@
 #include "types/value.h"
 #include "types/vector.h"
 
-typedef struct FileSinkOptions
+typedef struct DataWriterOptions
 {
-	LakeStore  *store;			/* must have a put set */
+	ObjectStore *store;			/* must have a put set */
 	const WriteOptions *write;
 	const char *file_prefix;	/* files are <prefix>-<n>.parquet */
 	int		   *file_number;	/* next <n>; incremented for each file */
 	size_t		memory_limit;	/* soft limit for open files, in bytes */
 	/* Do _row_id and _last_updated_sequence_number follow the columns? */
 	bool		row_ids;		/* preserves row lineage in v3 rewrites */
-} FileSinkOptions;
+} DataWriterOptions;
 
-typedef struct FileSink FileSink;
+typedef struct DataWriter DataWriter;
 
 /*
  * Throws UNSUPPORTED if data files cannot be written for the table's schema and
  * default partition spec.  arena is only used for temporary memory.
  */
-extern void file_sink_check(LakeArena *arena, const WriteOptions *write);
+extern void data_writer_check(LakeArena *arena, const WriteOptions *write);
 
 /*
  * Creates a data writer in arena.  *options is copied, but everything it
  * points to must outlive the writer.  Throws UNSUPPORTED in the cases that
- * file_sink_check detects.
+ * data_writer_check detects.
  */
-extern FileSink *file_sink_create(LakeArena *arena,
-								  const FileSinkOptions *options);
+extern DataWriter *data_writer_create(LakeArena *arena,
+									  const DataWriterOptions *options);
 
 /*
  * Writes count rows, partitioning them by the default spec.  selection lists
@@ -51,18 +51,18 @@ extern FileSink *file_sink_create(LakeArena *arena,
  * the layouts of batch.h.  The vectors are needed only during the call.
  * Throws LIMIT if the partition values are too large.
  */
-extern void file_sink_write(FileSink *sink, const LakeVector *const *columns,
-							const uint32_t *selection, uint32_t count);
+extern void data_writer_write(DataWriter *sink, const LakeVector *const *columns,
+							  const uint32_t *selection, uint32_t count);
 
 /*
  * Writes rows to a given partition of any spec, as when rewriting a file.
- * The rows are passed as for file_sink_write and are not checked against the
+ * The rows are passed as for data_writer_write and are not checked against the
  * partition.  partition is copied; spec must outlive the results.
  */
-extern void file_sink_write_to(FileSink *sink, const LakePartitionSpec *spec,
-							   const LakeValue *partition,
-							   const LakeVector *const *columns,
-							   const uint32_t *selection, uint32_t count);
+extern void data_writer_write_to(DataWriter *sink, const LakePartitionSpec *spec,
+								 const LakeValue *partition,
+								 const LakeVector *const *columns,
+								 const uint32_t *selection, uint32_t count);
 
 /*
  * Writes rows first ..  end - 1 of a row store, skipping the positions in
@@ -70,23 +70,23 @@ extern void file_sink_write_to(FileSink *sink, const LakePartitionSpec *spec,
  * there are many partitions, rows are grouped across batches to avoid writing
  * only a few at a time.
  */
-extern void file_sink_write_store(FileSink *sink, RowStore *store,
-								  uint64_t first, uint64_t end,
-								  const LakeBitmap *without);
+extern void data_writer_write_buffer(DataWriter *sink, RowBuffer *store,
+									 uint64_t first, uint64_t end,
+									 const LakeBitmap *without);
 
 /* Returns the memory used by the open files, in bytes. */
-extern size_t file_sink_held_bytes(const FileSink *sink);
+extern size_t data_writer_held_bytes(const DataWriter *sink);
 
 /*
  * Closes the open files and returns all *count files in creation order.  The
  * result is in the writer's arena.  No more rows may be written.
  */
-extern const WrittenFile *const *file_sink_finish(FileSink *sink, int *count);
+extern const WrittenFile *const *data_writer_finish(DataWriter *sink, int *count);
 
 /*
  * Discards all of the writer's files, including finished ones, from the
  * store's put set.  Never throws.  The writer cannot be used afterwards.
  */
-extern void file_sink_cancel(FileSink *sink);
+extern void data_writer_cancel(DataWriter *sink);
 
 #endif							/* LAKE_DATA_WRITER_H */

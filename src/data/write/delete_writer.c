@@ -103,7 +103,7 @@ static const ParquetField *const delete_columns[] = {
 typedef struct DeleteWriter
 {
 	LakeArena  *arena;			/* holds the results */
-	const FileSinkOptions *options;
+	const DataWriterOptions *options;
 	LakeArena  *scratch;
 	ParquetWriterOptions parquet;
 	LakeBytes  *paths;			/* CHUNK_ROWS copies of the data file's path */
@@ -112,7 +112,7 @@ typedef struct DeleteWriter
 	/* the open delete file; writer is NULL if there is none */
 	LakeArena  *file_arena;
 	ParquetWriter *writer;
-	LakeOutput *output;
+	OutputFile *output;
 	WrittenFile *file;
 	int			path_count;		/* number of data files it covers */
 } DeleteWriter;
@@ -137,7 +137,7 @@ set_delete_options(DeleteWriter *writer)
 
 /* Returns a unique file name, consuming the next file number. */
 static const char *
-file_name(LakeArena *arena, const FileSinkOptions *options,
+file_name(LakeArena *arena, const DataWriterOptions *options,
 		  const char *suffix)
 {
 	return lake_printf(arena, "%s-%05d%s", options->file_prefix,
@@ -278,7 +278,7 @@ write_deletes(DeleteWriter *writer, const FileDeletes *deletes)
 }
 
 const WrittenFile *const *
-position_deletes_write(LakeArena *arena, const FileSinkOptions *options,
+position_deletes_write(LakeArena *arena, const DataWriterOptions *options,
 					   const FileDeletes *deletes, int count,
 					   int *file_count)
 {
@@ -379,7 +379,7 @@ format_footer(const WriteOptions *write, WrittenFile *const *files, int count,
 }
 
 const WrittenFile *const *
-deletion_vectors_write(LakeArena *arena, const FileSinkOptions *options,
+deletion_vectors_write(LakeArena *arena, const DataWriterOptions *options,
 					   const FileDeletes *deletes, int count)
 {
 	/* The file can span partitions, so use an unpartitioned location. */
@@ -388,7 +388,7 @@ deletion_vectors_write(LakeArena *arena, const FileSinkOptions *options,
 	WrittenFile **files = lake_alloc_array(arena, (size_t) count + 1,
 										   sizeof *files);
 	const char *path;
-	LakeOutput *output;
+	OutputFile *output;
 	LakeArena  *scratch;
 	LakeBuffer	bytes;
 

@@ -28,7 +28,7 @@ typedef struct FileDeletes
  * Iceberg spec, "Position Delete Files".
  */
 extern const WrittenFile *const *position_deletes_write(LakeArena *arena,
-														const FileSinkOptions *options,
+														const DataWriterOptions *options,
 														const FileDeletes *deletes,
 														int count,
 														int *file_count);
@@ -42,7 +42,7 @@ extern const WrittenFile *const *position_deletes_write(LakeArena *arena,
  * Iceberg spec, "Deletion Vectors".
  */
 extern const WrittenFile *const *deletion_vectors_write(LakeArena *arena,
-														const FileSinkOptions *options,
+														const DataWriterOptions *options,
 														const FileDeletes *deletes,
 														int count);
 

@@ -378,7 +378,7 @@ check_truncated(const PartitionField *field, const LakeField *columns, int count
 }
 
 void
-partition_check_last_row(const LakePartitionSpec *spec, RowStore *store)
+partition_check_last_row(const LakePartitionSpec *spec, RowBuffer *store)
 {
 	for (int i = 0; i < spec->field_count; i++)
 	{
@@ -390,9 +390,9 @@ partition_check_last_row(const LakePartitionSpec *spec, RowStore *store)
 		if (field->transform.kind != TRANSFORM_TRUNCATE ||
 			result_form(field) != VALUE_DECIMAL)
 			continue;
-		schema = row_store_schema(store);
-		last = row_store_count(store) - 1;
-		(void) row_store_batch(store, last - last % BATCH_MAX_ROWS, &vectors);
+		schema = row_buffer_schema(store);
+		last = row_buffer_count(store) - 1;
+		(void) row_buffer_batch(store, last - last % BATCH_MAX_ROWS, &vectors);
 		check_truncated(field, schema->fields, schema->field_count, vectors,
 						(uint32_t) (last % BATCH_MAX_ROWS));
 	}

@@ -18,7 +18,7 @@
  * its type has.  Source columns that the store lacks are not checked.
  */
 extern void partition_check_last_row(const LakePartitionSpec *spec,
-									 RowStore *store);
+									 RowBuffer *store);
 
 /*
  * Append to key a byte string that identifies a partition: keys are equal

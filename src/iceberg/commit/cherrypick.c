@@ -153,21 +153,21 @@ is_whole_table(const LakePartitionSpec *spec)
 
 /* as manifest_reader_partition_key has it */
 static void
-note_partition(Pick *pick, const EntryWalk *walk,
+note_partition(Pick *pick, const EntryIterator *walk,
 			   const LakePartitionSpec *spec)
 {
 	LakeBuffer *key = &pick->key;
 
 	key->len = 0;
 	buffer_append(key, &spec->id, sizeof spec->id);
-	entry_walk_partition_key(walk, key);
+	entry_iterator_partition_key(walk, key);
 	(void) add_to_set(&pick->partitions, (LakeBytes) {key->data, key->len});
 	pick->is_of_all |= is_whole_table(spec);
 }
 
 static void
 note_added(LakeCommit *commit, const IcebergEntry *entry,
-		   const EntryWalk *walk, const LakePartitionSpec *spec,
+		   const EntryIterator *walk, const LakePartitionSpec *spec,
 		   LakeArena *arena)
 {
 	Pick	   *pick = commit->pick;
@@ -176,10 +176,10 @@ note_added(LakeCommit *commit, const IcebergEntry *entry,
 
 	/* the snapshot would be of no use without */
 	if (path != NULL)
-		lake_file_inspect(commit->options->store, arena, path, "data file",
-						  &status);
+		lake_file_stat(commit->options->store, arena, path, "data file",
+					   &status);
 	summary_add_entry(pick->summary, entry, spec,
-					  entry_walk_partition(walk, arena));
+					  entry_iterator_partition(walk, arena));
 	if (pick->is_overwrite)
 		note_partition(pick, walk, spec);
 }
@@ -193,14 +193,14 @@ read_manifest(LakeCommit *commit, const ManifestFile *manifest,
 	LakeArena  *arena = lake_arena_create(commit->scratch, "picked manifest");
 	LakeArena  *values = lake_arena_create(arena, "picked file");
 	const LakePartitionSpec *spec = commit_source_spec(commit, manifest);
-	EntryWalk  *walk = entry_walk_open(arena, commit->head,
-									   commit->options->store, manifest, spec,
-									   false);
+	EntryIterator *walk = entry_iterator_open(arena, commit->head,
+											  commit->options->store, manifest, spec,
+											  false);
 	const Conflict *conflict = NULL;
 	const IcebergEntry *entry;
 	bool		has_added = false;
 
-	while (conflict == NULL && (entry = entry_walk_next(walk)) != NULL)
+	while (conflict == NULL && (entry = entry_iterator_next(walk)) != NULL)
 	{
 		RemovedFile file = {.content_offset = -1};
 
@@ -284,21 +284,21 @@ pick_copy(LakeCommit *commit, const ManifestFile *source,
 {
 	LakeArena  *arena = lake_arena_create(commit->scratch, "manifest copy");
 	LakeArena  *values = lake_arena_create(arena, "partition");
-	EntryWalk  *walk = entry_walk_open(arena, commit->head,
-									   commit->options->store, source,
-									   commit_source_spec(commit, source),
-									   true);
+	EntryIterator *walk = entry_iterator_open(arena, commit->head,
+											  commit->options->store, source,
+											  commit_source_spec(commit, source),
+											  true);
 	const IcebergEntry *entry;
 
-	while ((entry = entry_walk_next(walk)) != NULL)
+	while ((entry = entry_iterator_next(walk)) != NULL)
 	{
 		lake_check_interrupts();
 		if (entry->status != STATUS_ADDED || entry->content != CONTENT_DATA ||
 			entry->snapshot_id != commit->pick->snapshot_id)
 			continue;
-		manifest_writer_carry(writer, entry,
-							  entry_walk_partition(walk, values),
-							  STATUS_ADDED);
+		manifest_writer_add_existing(writer, entry,
+									 entry_iterator_partition(walk, values),
+									 STATUS_ADDED);
 		lake_arena_reset(values);
 	}
 	lake_arena_destroy(arena);
@@ -414,13 +414,13 @@ check_head(LakeCommit *commit, int64_t base_number)
 		LakeArena  *arena;
 		const LakePartitionSpec *spec;
 		const ManifestContents *contents;
-		LakeFrame	frame;
+		LakeErrorContext frame;
 
 		lake_check_interrupts();
 		if (manifests[i].live_files == 0 ||
 			(manifests[i].has_deletes && !commit->pick->is_overwrite))
 			continue;
-		lake_frame_push(&frame, "reading manifest", manifests[i].path);
+		lake_context_push(&frame, "reading manifest", manifests[i].path);
 		arena = lake_arena_create(commit->scratch, "manifest");
 		contents = manifest_contents_get(arena, arena, commit->head,
 										 commit->options->store, &manifests[i],
@@ -429,7 +429,7 @@ check_head(LakeCommit *commit, int64_t base_number)
 		if (conflict == NULL && commit->pick->is_overwrite)
 			conflict = check_deletes(commit, contents, base_number);
 		lake_arena_destroy(arena);
-		lake_frame_pop(&frame);
+		lake_context_pop(&frame);
 	}
 	return conflict;
 }

@@ -76,8 +76,8 @@ iceberg_commit_create(LakeArena *arena, const CommitOptions *options)
 
 	commit->arena = arena;
 	commit->options = options;
-	commit->chain = options->former == NULL ? chain_create(arena) :
-		options->former->chain;
+	commit->chain = options->previous == NULL ? chain_create(arena) :
+		options->previous->chain;
 	commit->changes = options->changes;
 	commit->table_uuid = options->table_uuid;
 	commit->snapshot_id = random_id();
@@ -106,12 +106,12 @@ bases_of(const LakeCommit *commit)
 static const LakeCommit *
 find_maker(const LakeCommit *commit, int64_t snapshot_id)
 {
-	const LakeCommit *former = commit->options->former;
+	const LakeCommit *previous = commit->options->previous;
 
-	while (former != NULL && (former->snapshot_id != snapshot_id ||
-							  base_count(former) == 0))
-		former = former->options->former;
-	return former;
+	while (previous != NULL && (previous->snapshot_id != snapshot_id ||
+								base_count(previous) == 0))
+		previous = previous->options->previous;
+	return previous;
 }
 
 bool
@@ -291,14 +291,14 @@ static void
 find_seen(LakeCommit *commit)
 {
 	const LakeTable *head = commit->head;
-	const LakeCommit *former = commit->options->former;
+	const LakeCommit *previous = commit->options->previous;
 
-	while (former != NULL && (former->metadata == NULL ||
-							  strcmp(former->metadata,
-									 head->metadata_location) != 0))
-		former = former->options->former;
-	commit->is_continued = former != NULL;
-	if (former == NULL)
+	while (previous != NULL && (previous->metadata == NULL ||
+								strcmp(previous->metadata,
+									   head->metadata_location) != 0))
+		previous = previous->options->previous;
+	commit->is_continued = previous != NULL;
+	if (previous == NULL)
 	{
 		commit->seen_location = lake_strdup(commit->arena,
 											head->metadata_location);
@@ -307,9 +307,9 @@ find_seen(LakeCommit *commit)
 		commit->is_main_logged = false;
 		return;
 	}
-	commit->seen_location = former->seen_location;
-	commit->seen_main_id = former->seen_main_id;
-	commit->is_main_logged = former->is_main_logged;
+	commit->seen_location = previous->seen_location;
+	commit->seen_main_id = previous->seen_main_id;
+	commit->is_main_logged = previous->is_main_logged;
 }
 
 static void
@@ -409,12 +409,12 @@ is_done(const LakeCommit *commit)
 static void
 discard_version(LakeCommit *commit)
 {
-	LakePutSet *puts = commit->options->store->puts;
+	UncommittedFiles *puts = commit->options->store->puts;
 
 	if (commit->manifest_list != NULL)
-		put_set_discard(puts, commit->manifest_list);
+		uncommitted_discard(puts, commit->manifest_list);
 	if (commit->metadata != NULL)
-		put_set_discard(puts, commit->metadata);
+		uncommitted_discard(puts, commit->metadata);
 	commit->manifest_list = NULL;
 	commit->metadata = NULL;
 }
@@ -496,12 +496,12 @@ CommitAttempt
 iceberg_commit_build(LakeCommit *commit, const LakeTable *head)
 {
 	CommitAttempt result = {.metadata_location = head->metadata_location};
-	int64_t		former_id = commit->result_id;
+	int64_t		previous_id = commit->result_id;
 	const Conflict *conflict = NULL;
 
 	begin_attempt(commit, head);
 	if (is_done(commit))
-		commit->result_id = former_id;
+		commit->result_id = previous_id;
 	else
 	{
 		conflict = build(commit);
@@ -544,13 +544,13 @@ iceberg_commit_validate(LakeCommit *commit, const LakeTable *head)
 
 LakeCommit *
 iceberg_commit_copy(LakeArena *arena, LakeCommit *original,
-					const LakeCommit *former, const char *file_prefix)
+					const LakeCommit *previous, const char *file_prefix)
 {
 	CommitOptions *options = lake_alloc(arena, sizeof *options);
 	LakeCommit *commit;
 
 	*options = *original->options;
-	options->former = former;
+	options->previous = previous;
 	options->file_prefix = file_prefix;
 	if (options->changes != NULL)
 	{

@@ -9,17 +9,17 @@
 #include "table/changes.h"
 #include "table/format.h"
 
-/* LakeFormat.commit_create, commit_build */
+/* TableFormat.commit_create, commit_build */
 extern LakeCommit *iceberg_commit_create(LakeArena *arena,
 										 const CommitOptions *options);
 extern CommitAttempt iceberg_commit_build(LakeCommit *commit,
 										  const LakeTable *head);
 
-/* LakeFormat.commit_validate, commit_copy, commit_discard_originals */
+/* TableFormat.commit_validate, commit_copy, commit_discard_originals */
 extern CommitAttempt iceberg_commit_validate(LakeCommit *commit,
 											 const LakeTable *head);
 extern LakeCommit *iceberg_commit_copy(LakeArena *arena, LakeCommit *original,
-									   const LakeCommit *former,
+									   const LakeCommit *previous,
 									   const char *file_prefix);
 extern void iceberg_commit_discard_originals(LakeCommit *commit);
 

@@ -185,7 +185,7 @@ visit_deletes(VectorRebase *rebase, const LakeSnapshot *snapshot,
 			  DeleteVisitor visit)
 {
 	LakeCommit *commit = rebase->commit;
-	LakeStore  *store = commit->options->store;
+	ObjectStore *store = commit->options->store;
 	size_t		count;
 	const ManifestFile *manifests = manifest_list_read(rebase->scratch, store,
 													   snapshot, &count);
@@ -195,19 +195,19 @@ visit_deletes(VectorRebase *rebase, const LakeSnapshot *snapshot,
 		LakeArena  *arena;
 		const LakePartitionSpec *spec;
 		const ManifestContents *contents;
-		LakeFrame	frame;
+		LakeErrorContext frame;
 
 		lake_check_interrupts();
 		if (!manifests[i].has_deletes || manifests[i].live_files == 0)
 			continue;
-		lake_frame_push(&frame, "reading manifest", manifests[i].path);
+		lake_context_push(&frame, "reading manifest", manifests[i].path);
 		arena = lake_arena_create(rebase->scratch, "delete manifest");
 		contents = manifest_contents_get(arena, arena, commit->head, store,
 										 &manifests[i], NULL, 0, &spec);
 		for (size_t j = 0; j < contents->delete_count; j++)
 			visit(rebase, &contents->deletes[j].entry);
 		lake_arena_destroy(arena);
-		lake_frame_pop(&frame);
+		lake_context_pop(&frame);
 	}
 }
 
@@ -216,7 +216,7 @@ visit_deletes(VectorRebase *rebase, const LakeSnapshot *snapshot,
 static LakeBitmap *
 read_vector(const VectorRebase *rebase, const DeleteFile *deletes)
 {
-	LakeFile   *file = lake_file_open(rebase->commit->options->store,
+	InputFile  *file = lake_file_open(rebase->commit->options->store,
 									  rebase->scratch, deletes->path,
 									  "delete file");
 
@@ -243,7 +243,7 @@ write_vectors(const VectorRebase *rebase, const WrittenFile **added)
 {
 	LakeCommit *commit = rebase->commit;
 	int			number = 0;
-	FileSinkOptions options = {
+	DataWriterOptions options = {
 		.store = commit->options->store,
 		.write = iceberg_write_options(rebase->arena, commit->head),
 		.file_prefix = lake_printf(rebase->arena, "%s-%d",
@@ -319,7 +319,7 @@ set_removed(const VectorRebase *rebase, ChangeSet *result)
 }
 
 void
-vectors_discard_unused(LakePutSet *puts, const ChangeSet *changes,
+vectors_discard_unused(UncommittedFiles *puts, const ChangeSet *changes,
 					   const ChangeSet *result)
 {
 	for (int i = 0; i < changes->added_count; i++)
@@ -332,7 +332,7 @@ vectors_discard_unused(LakePutSet *puts, const ChangeSet *changes,
 			is_used = strcmp(result->added[j]->path,
 							 changes->added[i]->path) == 0;
 		if (!is_used)
-			put_set_discard(puts, changes->added[i]->path);
+			uncommitted_discard(puts, changes->added[i]->path);
 	}
 }
 

@@ -16,7 +16,7 @@
 extern const ChangeSet *vectors_rebase(LakeCommit *commit);
 
 /* Discards the files of changes that its rebased form does not use. */
-extern void vectors_discard_unused(LakePutSet *puts, const ChangeSet *changes,
+extern void vectors_discard_unused(UncommittedFiles *puts, const ChangeSet *changes,
 								   const ChangeSet *result);
 
 #endif							/* LAKE_DV_MERGE_H */

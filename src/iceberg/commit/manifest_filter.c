@@ -230,7 +230,7 @@ has_path(Removal *removal, const BytesMap *map, LakeBytes path)
 }
 
 static bool
-is_garbage(const Removal *removal, const LiveFile *file)
+is_expired_files(const Removal *removal, const LiveFile *file)
 {
 	return removal->has_data && file->is_among_deletes &&
 		file->sequence_number > 0 &&
@@ -260,7 +260,7 @@ is_removed(LakeCommit *commit, const LiveFile *file)
 	return is_deletes &&
 		((file->is_vector &&
 		  has_path(removal, &removal->data_paths, file->referenced_file)) ||
-		 is_garbage(removal, file));
+		 is_expired_files(removal, file));
 }
 
 /* ---- looking through manifests ---- */
@@ -352,15 +352,15 @@ look_at(LakeCommit *commit, const ManifestFile *manifest)
 	const LakePartitionSpec *spec;
 	const ManifestContents *contents;
 	bool		is_concerned;
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
-	lake_frame_push(&frame, "reading manifest", manifest->path);
+	lake_context_push(&frame, "reading manifest", manifest->path);
 	contents = manifest_contents_get(arena, arena, commit->head,
 									 commit->options->store, manifest, NULL,
 									 0, &spec);
 	is_concerned = look_at_data(commit, contents);
 	is_concerned |= look_at_deletes(commit, contents, manifest->has_deletes);
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	lake_arena_destroy(arena);
 	return is_concerned;
 }
@@ -398,12 +398,12 @@ removal_copy(LakeCommit *commit, const ManifestFile *source,
 	LakeArena  *arena = lake_arena_create(commit->scratch, "manifest copy");
 	LakeArena  *values = lake_arena_create(arena, "partition");
 	const LakePartitionSpec *spec = commit_source_spec(commit, source);
-	EntryWalk  *walk = entry_walk_open(arena, commit->head,
-									   commit->options->store, source, spec,
-									   true);
+	EntryIterator *walk = entry_iterator_open(arena, commit->head,
+											  commit->options->store, source, spec,
+											  true);
 	const IcebergEntry *entry;
 
-	while ((entry = entry_walk_next(walk)) != NULL)
+	while ((entry = entry_iterator_next(walk)) != NULL)
 	{
 		LiveFile	file = {.content = entry->content,
 			.is_among_deletes = source->has_deletes, .path = entry->path,
@@ -416,12 +416,12 @@ removal_copy(LakeCommit *commit, const ManifestFile *source,
 		lake_check_interrupts();
 		if (entry->status == STATUS_DELETED)
 			continue;
-		partition = entry_walk_partition(walk, values);
+		partition = entry_iterator_partition(walk, values);
 		if (!is_removed(commit, &file))
-			manifest_writer_carry(writer, entry, partition, STATUS_EXISTING);
+			manifest_writer_add_existing(writer, entry, partition, STATUS_EXISTING);
 		else
 		{
-			manifest_writer_carry(writer, entry, partition, STATUS_DELETED);
+			manifest_writer_add_existing(writer, entry, partition, STATUS_DELETED);
 			if (summary != NULL)
 				summary_remove_entry(summary, entry, spec, partition);
 		}
@@ -464,16 +464,16 @@ filter(LakeCommit *commit, const ManifestFile *source, LakeBuffer *rows)
 	{
 		OwnManifest *own = own_manifest_create(commit);
 		ManifestWriter *writer;
-		LakeFrame	frame;
+		LakeErrorContext frame;
 
-		lake_frame_push(&frame, "rewriting manifest", source->path);
+		lake_context_push(&frame, "rewriting manifest", source->path);
 		writer = own_manifest_begin(commit, own,
 									commit_source_spec(commit, source),
 									source->has_deletes);
 		filtered->summary = summary_create(own->arena);
 		removal_copy(commit, source, writer, filtered->summary);
 		own_manifest_finish(own, writer);
-		lake_frame_pop(&frame);
+		lake_context_pop(&frame);
 		filtered->own = own;
 		filtered->oldest_data = removal->oldest_data;
 	}
@@ -543,7 +543,7 @@ removal_conflict(LakeCommit *commit)
 }
 
 void
-iceberg_check_truncate(LakeArena *arena, LakeStore *store,
+iceberg_check_truncate(LakeArena *arena, ObjectStore *store,
 					   const LakeTable *table, const LakeSnapshot *snapshot)
 {
 	const ManifestFile *manifests;

@@ -19,7 +19,7 @@
  * (NULL for an empty table), because a manifest's partition spec cannot be
  * written.  Reads the manifest list into arena.
  */
-extern void iceberg_check_truncate(LakeArena *arena, LakeStore *store,
+extern void iceberg_check_truncate(LakeArena *arena, ObjectStore *store,
 								   const LakeTable *table,
 								   const LakeSnapshot *snapshot);
 

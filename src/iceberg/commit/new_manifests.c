@@ -58,7 +58,7 @@ own_manifest_finish(OwnManifest *own, ManifestWriter *writer)
 static void
 give_up(LakeCommit *commit, OwnManifest *own)
 {
-	put_set_discard(commit->options->store->puts, own->manifest->file.path);
+	uncommitted_discard(commit->options->store->puts, own->manifest->file.path);
 	own->manifest = NULL;
 	lake_arena_destroy(own->arena);
 	own->arena = NULL;

@@ -21,16 +21,16 @@ path_key(const char *path)
 }
 
 static void
-check_live_files(LakeArena *arena, LakeStore *store, const LakeTable *table,
+check_live_files(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 				 const ManifestFile *manifest)
 {
 	static const LakePartitionSpec no_fields = {.id = -1};
-	EntryWalk  *walk = entry_walk_open(arena, table, store, manifest,
-									   &no_fields, false);
+	EntryIterator *walk = entry_iterator_open(arena, table, store, manifest,
+											  &no_fields, false);
 	LakeArena  *scratch = lake_arena_create(arena, "checked file");
 	const IcebergEntry *entry;
 
-	while ((entry = entry_walk_next(walk)) != NULL)
+	while ((entry = entry_iterator_next(walk)) != NULL)
 	{
 		lake_check_interrupts();
 		if (entry->status == STATUS_DELETED)
@@ -45,7 +45,7 @@ check_live_files(LakeArena *arena, LakeStore *store, const LakeTable *table,
 }
 
 void
-iceberg_check_snapshot(LakeArena *arena, LakeStore *store, const LakeTable *table,
+iceberg_check_snapshot(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 					   const LakeSnapshot *target, const LakeSnapshot *current)
 {
 	const ManifestFile *manifests = NULL;

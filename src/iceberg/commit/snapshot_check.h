@@ -12,7 +12,7 @@
  * and delete files exist.  Manifests that are shared with current, which may be
  * NULL, are not read.  Leaves working memory in arena.
  */
-extern void iceberg_check_snapshot(LakeArena *arena, LakeStore *store,
+extern void iceberg_check_snapshot(LakeArena *arena, ObjectStore *store,
 								   const LakeTable *table,
 								   const LakeSnapshot *target,
 								   const LakeSnapshot *current);

@@ -285,12 +285,12 @@ find_removed_in(const ConflictCheck *check, const ManifestFile *manifest,
 {
 	static const LakePartitionSpec no_fields = {.id = -1};
 	LakeArena  *arena = lake_arena_create(check->scratch, "removed data files");
-	EntryWalk  *walk = entry_walk_open(arena, check->head, check->store,
-									   manifest, &no_fields, false);
+	EntryIterator *walk = entry_iterator_open(arena, check->head, check->store,
+											  manifest, &no_fields, false);
 	const Conflict *conflict = NULL;
 	const IcebergEntry *entry;
 
-	while (conflict == NULL && (entry = entry_walk_next(walk)) != NULL)
+	while (conflict == NULL && (entry = entry_iterator_next(walk)) != NULL)
 	{
 		lake_check_interrupts();
 		if (entry->status == STATUS_DELETED &&

@@ -30,7 +30,7 @@ typedef struct ConflictCheck
 	const LakeCommit *commit;
 	LakeArena  *arena;			/* of the sentence */
 	LakeArena  *scratch;
-	LakeStore  *store;
+	ObjectStore *store;
 	const LakeTable *head;
 	const ChangeSet *changes;
 	CommitBase	base;

@@ -184,14 +184,14 @@ locate_files(DeleteCheck *deletes, const ManifestFile *manifests,
 {
 	for (size_t i = 0; i < count && deletes->files.count > 0; i++)
 	{
-		LakeFrame	frame;
+		LakeErrorContext frame;
 
 		lake_check_interrupts();
 		if (manifests[i].has_deletes || manifests[i].live_files == 0)
 			continue;
-		lake_frame_push(&frame, "reading manifest", manifests[i].path);
+		lake_context_push(&frame, "reading manifest", manifests[i].path);
 		locate_files_in(deletes, &manifests[i]);
-		lake_frame_pop(&frame);
+		lake_context_pop(&frame);
 	}
 }
 
@@ -309,16 +309,16 @@ index_deletes(DeleteCheck *deletes, const ManifestFile *manifests,
 
 	for (size_t i = 0; i < count && conflict == NULL; i++)
 	{
-		LakeFrame	frame;
+		LakeErrorContext frame;
 
 		lake_check_interrupts();
 		if (!manifests[i].has_deletes || manifests[i].live_files == 0 ||
 			manifests[i].sequence_number <= after)
 			continue;
-		lake_frame_push(&frame, "reading manifest", manifests[i].path);
+		lake_context_push(&frame, "reading manifest", manifests[i].path);
 		conflict = index_manifest(deletes, &manifests[i], after, checks,
 								  index);
-		lake_frame_pop(&frame);
+		lake_context_pop(&frame);
 	}
 	return conflict;
 }
@@ -395,7 +395,7 @@ base_positions(DeleteCheck *deletes, const ConcernedFile *file)
 						  check->base.snapshot_id);
 	DeleteIndex *index = delete_index_create(deletes->scratch,
 											 deletes->scratch);
-	DeleteCheck former = *deletes;
+	DeleteCheck previous = *deletes;
 	ScanTask	task = file->task;
 	ScanPlan	plan = {0};
 	const ManifestFile *manifests;
@@ -404,12 +404,12 @@ base_positions(DeleteCheck *deletes, const ConcernedFile *file)
 	if (base == NULL)
 		return NULL;
 	/* partitions have the lists of deletes */
-	bytes_map_init(&former.partitions, deletes->scratch);
+	bytes_map_init(&previous.partitions, deletes->scratch);
 	manifests = manifest_list_read(deletes->scratch, check->store, base,
 								   &count);
-	index_deletes(&former, manifests, count, -1, false, index);
+	index_deletes(&previous, manifests, count, -1, false, index);
 	delete_index_attach(index, &task,
-						find_partition(&former, file->partition->spec,
+						find_partition(&previous, file->partition->spec,
 									   file->partition->key), &plan);
 	return load_positions(deletes, file, task.deletes, task.delete_count);
 }

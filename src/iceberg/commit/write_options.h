@@ -11,7 +11,7 @@
 extern bool iceberg_property_bool(const LakeTable *table, const char *key,
 								  bool if_unset);
 
-/* LakeFormat.retry_policy and write_options */
+/* TableFormat.retry_policy and write_options */
 extern RetryPolicy iceberg_retry_policy(const LakeTable *table);
 extern const WriteOptions *iceberg_write_options(LakeArena *arena,
 												 const LakeTable *table);

@@ -20,7 +20,7 @@ typedef struct Totaling
 {
 	LakeArena  *arena;			/* of the result */
 	const LakeTable *table;
-	LakeStore  *store;
+	ObjectStore *store;
 	const LakePartitionSpec *type;
 	const IcebergSnapshotIndex *snapshots;
 	BytesMap	partitions;		/* from key to PartitionTotals */
@@ -29,21 +29,21 @@ typedef struct Totaling
 } Totaling;
 
 static PartitionTotals *
-find_partition(Totaling *totaling, const EntryWalk *walk)
+find_partition(Totaling *totaling, const EntryIterator *walk)
 {
 	PartitionTotals *partition;
 	LakeBytes	key;
 
 	totaling->key.len = 0;
-	entry_walk_partition_key(walk, &totaling->key);
+	entry_iterator_partition_key(walk, &totaling->key);
 	key.data = totaling->key.data;
 	key.len = totaling->key.len;
 	partition = bytes_map_find(&totaling->partitions, key);
 	if (partition != NULL)
 		return partition;
 	partition = lake_alloc(totaling->arena, sizeof *partition);
-	partition->values = entry_walk_partition(walk, totaling->arena);
-	partition->spec_id = entry_walk_spec_id(walk);
+	partition->values = entry_iterator_partition(walk, totaling->arena);
+	partition->spec_id = entry_iterator_spec_id(walk);
 	if (key.len > 0)
 		key.data = (const uint8_t *)
 			lake_strndup(totaling->partitions.arena,
@@ -71,7 +71,7 @@ count_file(int32_t *files)
 }
 
 static void
-count_entry(Totaling *totaling, const EntryWalk *walk,
+count_entry(Totaling *totaling, const EntryIterator *walk,
 			const IcebergEntry *entry)
 {
 	PartitionTotals *partition = find_partition(totaling, walk);
@@ -82,7 +82,7 @@ count_entry(Totaling *totaling, const EntryWalk *walk,
 							 added_by->timestamp_ms > partition->updated_ms))
 	{
 		partition->has_update = true;
-		partition->spec_id = entry_walk_spec_id(walk);
+		partition->spec_id = entry_iterator_spec_id(walk);
 		partition->updated_ms = added_by->timestamp_ms;
 		partition->updated_snapshot_id = added_by->id;
 	}
@@ -110,12 +110,12 @@ static void
 count_manifest(Totaling *totaling, LakeArena *arena,
 			   const ManifestFile *manifest)
 {
-	EntryWalk  *walk = entry_walk_open(arena, totaling->table,
-									   totaling->store, manifest,
-									   totaling->type, false);
+	EntryIterator *walk = entry_iterator_open(arena, totaling->table,
+											  totaling->store, manifest,
+											  totaling->type, false);
 	const IcebergEntry *entry;
 
-	while ((entry = entry_walk_next(walk)) != NULL)
+	while ((entry = entry_iterator_next(walk)) != NULL)
 	{
 		if (entry->status != STATUS_DELETED)
 			count_entry(totaling, walk, entry);
@@ -124,7 +124,7 @@ count_manifest(Totaling *totaling, LakeArena *arena,
 
 const PartitionTotals *
 iceberg_partition_totals(LakeArena *arena, const LakeTable *table,
-						 LakeStore *store, const LakeSnapshot *snapshot,
+						 ObjectStore *store, const LakeSnapshot *snapshot,
 						 const LakePartitionSpec *type, size_t *count)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "partition totals");

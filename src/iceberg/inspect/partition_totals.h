@@ -38,7 +38,7 @@ typedef struct PartitionTotals
  */
 extern const PartitionTotals *iceberg_partition_totals(LakeArena *arena,
 													   const LakeTable *table,
-													   LakeStore *store,
+													   ObjectStore *store,
 													   const LakeSnapshot *snapshot,
 													   const LakePartitionSpec *type,
 													   size_t *count);

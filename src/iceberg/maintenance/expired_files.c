@@ -35,21 +35,21 @@
 
 typedef struct Candidate
 {
-	GarbageFile file;			/* first: the two are cast to each other */
+	ExpiredFile file;			/* first: the two are cast to each other */
 	bool		is_needed;		/* or not known to be garbage yet */
 } Candidate;
 
-struct Garbage
+struct ExpiredFiles
 {
 	LakeArena  *arena;
 	LakeArena  *scratch;		/* of the file that is read */
-	LakeStore  *store;
+	ObjectStore *store;
 	const LakeTable *table;		/* before the snapshots go */
 	const IcebergSnapshotIndex *snapshots;
 	bool	   *is_expired;		/* by their place in the index */
 	const TableDirectories *directories;
 
-	/* where garbage_read() is */
+	/* where expired_files_read() is */
 	size_t		next_snapshot;
 	size_t		next_manifest;
 	LakeBuffer	manifests;		/* new ones of the last snapshot: Candidate * */
@@ -61,7 +61,7 @@ struct Garbage
 	/* what may go; keys are comparable paths, values Candidate */
 	BytesMap	files;
 	LakeBuffer	order;			/* of Candidate * */
-	size_t		counts[GARBAGE_KINDS];
+	size_t		counts[EXPIRED_KINDS];
 	BytesPool	pool;			/* of paths */
 	LakeBuffer	text;			/* the path that is looked at */
 };
@@ -78,7 +78,7 @@ make_key(LakeArena *arena, const char *path)
 
 /* a copy for good, and its key */
 static const char *
-keep_path(Garbage *garbage, const char *path, LakeBytes *key)
+keep_path(ExpiredFiles *garbage, const char *path, LakeBytes *key)
 {
 	LakeBytes	bytes = {(const uint8_t *) path, strlen(path)};
 
@@ -89,7 +89,7 @@ keep_path(Garbage *garbage, const char *path, LakeBytes *key)
 
 /* with an end behind it, until the next call */
 static const char *
-borrow_path(Garbage *garbage, LakeBytes path)
+borrow_path(ExpiredFiles *garbage, LakeBytes path)
 {
 	garbage->text.len = 0;
 	buffer_append(&garbage->text, path.data, path.len);
@@ -101,7 +101,7 @@ borrow_path(Garbage *garbage, LakeBytes path)
 
 /* NULL if it is known already; else it stays until count_file() */
 static Candidate *
-add_candidate(Garbage *garbage, GarbageKind kind, const char *path)
+add_candidate(ExpiredFiles *garbage, ExpiredFileKind kind, const char *path)
 {
 	LakeBytes	key = make_key(garbage->scratch, path);
 	Candidate  *candidate;
@@ -113,7 +113,7 @@ add_candidate(Garbage *garbage, GarbageKind kind, const char *path)
 	candidate->file.kind =
 		iceberg_directories_have(garbage->directories,
 								 (const char *) key.data) ? kind :
-		GARBAGE_FOREIGN;
+		EXPIRED_FOREIGN;
 	candidate->file.path = keep_path(garbage, path, &key);
 	candidate->is_needed = true;
 	bytes_map_add(&garbage->files, key, candidate);
@@ -122,14 +122,14 @@ add_candidate(Garbage *garbage, GarbageKind kind, const char *path)
 }
 
 static void
-count_file(Garbage *garbage, Candidate *candidate)
+count_file(ExpiredFiles *garbage, Candidate *candidate)
 {
 	candidate->is_needed = false;
 	garbage->counts[candidate->file.kind]++;
 }
 
 static void
-add_file(Garbage *garbage, GarbageKind kind, const char *path)
+add_file(ExpiredFiles *garbage, ExpiredFileKind kind, const char *path)
 {
 	Candidate  *candidate = add_candidate(garbage, kind, path);
 
@@ -140,7 +140,7 @@ add_file(Garbage *garbage, GarbageKind kind, const char *path)
 /* ---- what stays ---- */
 
 static void
-keep_file(Garbage *garbage, const char *path)
+keep_file(ExpiredFiles *garbage, const char *path)
 {
 	Candidate  *candidate =
 		bytes_map_find(&garbage->files, make_key(garbage->scratch, path));
@@ -152,7 +152,7 @@ keep_file(Garbage *garbage, const char *path)
 }
 
 static bool
-is_known(Garbage *garbage, const char *path)
+is_known(ExpiredFiles *garbage, const char *path)
 {
 	return bytes_map_find(&garbage->needed,
 						  make_key(garbage->scratch, path)) != NULL;
@@ -160,7 +160,7 @@ is_known(Garbage *garbage, const char *path)
 
 /* what the metadata or a list names; returns the path for good */
 static const char *
-need(Garbage *garbage, const char *path)
+need(ExpiredFiles *garbage, const char *path)
 {
 	LakeBytes	key;
 
@@ -171,7 +171,7 @@ need(Garbage *garbage, const char *path)
 }
 
 static void
-need_manifest(Garbage *garbage, const char *path)
+need_manifest(ExpiredFiles *garbage, const char *path)
 {
 	if (is_known(garbage, path))
 		return;
@@ -181,11 +181,11 @@ need_manifest(Garbage *garbage, const char *path)
 
 /* ---- lists ---- */
 
-typedef void (*ManifestVisit) (Garbage *garbage, const char *path);
+typedef void (*ManifestVisit) (ExpiredFiles *garbage, const char *path);
 
 /* v1 snapshots without a list have their manifests in the metadata */
 static void
-visit_inline_manifests(Garbage *garbage, const LakeTable *table, int64_t id,
+visit_inline_manifests(ExpiredFiles *garbage, const LakeTable *table, int64_t id,
 					   ManifestVisit visit)
 {
 	const IcebergSnapshot *snapshot = (const IcebergSnapshot *)
@@ -197,7 +197,7 @@ visit_inline_manifests(Garbage *garbage, const LakeTable *table, int64_t id,
 
 /* the manifests of a snapshot; false if may_lack, and there is no list any more */
 static bool
-visit_manifests(Garbage *garbage, const LakeTable *table,
+visit_manifests(ExpiredFiles *garbage, const LakeTable *table,
 				const IcebergSnapshotInfo *snapshot, bool may_lack,
 				ManifestVisit visit)
 {
@@ -205,7 +205,7 @@ visit_manifests(Garbage *garbage, const LakeTable *table,
 	const char *list = snapshot->manifest_list;
 	const AvroSlot *slots;
 	AvroReader *avro;
-	LakeFrame	frame;
+	LakeErrorContext frame;
 	int			slot;
 
 	lake_arena_reset(garbage->scratch);
@@ -214,7 +214,7 @@ visit_manifests(Garbage *garbage, const LakeTable *table,
 		visit_inline_manifests(garbage, table, snapshot->id, visit);
 		return false;
 	}
-	lake_frame_push(&frame, "reading manifest list", list);
+	lake_context_push(&frame, "reading manifest list", list);
 	avro = may_lack ?
 		avro_field_find(garbage->scratch, garbage->store, list,
 						AVRO_MANIFEST_LIST) :
@@ -229,13 +229,13 @@ visit_manifests(Garbage *garbage, const LakeTable *table,
 							  avro_field_location(&slots[slot],
 												  "manifest_path")));
 	}
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	return avro != NULL;
 }
 
 /* snapshots that stay (is_expired NULL: all), but for those whose lists are known */
 static void
-need_snapshots(Garbage *garbage, const LakeTable *table,
+need_snapshots(ExpiredFiles *garbage, const LakeTable *table,
 			   const IcebergSnapshotIndex *index, const bool *is_expired)
 {
 	for (size_t i = 0; i < index->count; i++)
@@ -260,31 +260,31 @@ need_snapshots(Garbage *garbage, const LakeTable *table,
  * added and the manifest is gone.
  */
 static bool
-read_manifest(Garbage *garbage, const char *path, bool adds)
+read_manifest(ExpiredFiles *garbage, const char *path, bool adds)
 {
 	static const int32_t status_id = 0;
 	static const int32_t content_ids[] = {2, 134};
 	static const int32_t path_ids[] = {2, 100};
-	static const GarbageKind kinds[] = {
-		[CONTENT_DATA] = GARBAGE_DATA,
-		[CONTENT_POSITION_DELETES] = GARBAGE_POSITION_DELETES,
-		[CONTENT_EQUALITY_DELETES] = GARBAGE_EQUALITY_DELETES
+	static const ExpiredFileKind kinds[] = {
+		[CONTENT_DATA] = EXPIRED_DATA,
+		[CONTENT_POSITION_DELETES] = EXPIRED_POSITION_DELETES,
+		[CONTENT_EQUALITY_DELETES] = EXPIRED_EQUALITY_DELETES
 	};
 	const AvroSlot *slots;
 	AvroReader *avro;
-	LakeFrame	frame;
+	LakeErrorContext frame;
 	int			status;
 	int			content;
 	int			file_path;
 
 	lake_arena_reset(garbage->scratch);
-	lake_frame_push(&frame, "reading manifest", path);
+	lake_context_push(&frame, "reading manifest", path);
 	avro = adds ?
 		avro_field_find(garbage->scratch, garbage->store, path, AVRO_MANIFEST) :
 		avro_field_open(garbage->scratch, garbage->store, path, AVRO_MANIFEST);
 	if (avro == NULL)
 	{
-		lake_frame_pop(&frame);
+		lake_context_pop(&frame);
 		return false;
 	}
 	status = avro_reader_project(avro, &status_id, 1);
@@ -310,14 +310,14 @@ read_manifest(Garbage *garbage, const char *path, bool adds)
 		else
 			add_file(garbage, kinds[kind], location);
 	}
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	return true;
 }
 
 /* ---- the whole ---- */
 
 static void
-add_statistics(Garbage *garbage)
+add_statistics(ExpiredFiles *garbage)
 {
 	size_t		count;
 	const IcebergStatisticsFile *files =
@@ -336,18 +336,18 @@ add_statistics(Garbage *garbage)
 				is_expired)
 				continue;
 			if (is_expired)
-				add_file(garbage, GARBAGE_STATISTICS, files[i].path);
+				add_file(garbage, EXPIRED_STATISTICS, files[i].path);
 			else
 				(void) need(garbage, files[i].path);
 		}
 	}
 }
 
-Garbage *
-garbage_create(LakeArena *arena, LakeStore *store, const LakeTable *table,
-			   const int64_t *expired, int count)
+ExpiredFiles *
+expired_files_create(LakeArena *arena, ObjectStore *store, const LakeTable *table,
+					 const int64_t *expired, int count)
 {
-	Garbage    *garbage = lake_alloc(arena, sizeof *garbage);
+	ExpiredFiles *garbage = lake_alloc(arena, sizeof *garbage);
 
 	garbage->arena = arena;
 	garbage->scratch = lake_arena_create(arena, "garbage of a file");
@@ -381,9 +381,9 @@ garbage_create(LakeArena *arena, LakeStore *store, const LakeTable *table,
 
 /* of a snapshot that goes: each has one turn to be read */
 static void
-note_manifest(Garbage *garbage, const char *path)
+note_manifest(ExpiredFiles *garbage, const char *path)
 {
-	Candidate  *manifest = add_candidate(garbage, GARBAGE_MANIFEST, path);
+	Candidate  *manifest = add_candidate(garbage, EXPIRED_MANIFEST, path);
 
 	if (manifest != NULL)
 		buffer_append(&garbage->manifests, &manifest, sizeof manifest);
@@ -391,7 +391,7 @@ note_manifest(Garbage *garbage, const char *path)
 
 /* false after the last of those that go */
 static bool
-read_next_list(Garbage *garbage)
+read_next_list(ExpiredFiles *garbage)
 {
 	while (garbage->next_snapshot < garbage->snapshots->count)
 	{
@@ -404,14 +404,14 @@ read_next_list(Garbage *garbage)
 		garbage->manifests.len = 0;
 		if (visit_manifests(garbage, garbage->table, snapshot, true,
 							note_manifest))
-			add_file(garbage, GARBAGE_MANIFEST_LIST, snapshot->manifest_list);
+			add_file(garbage, EXPIRED_MANIFEST_LIST, snapshot->manifest_list);
 		return true;
 	}
 	return false;
 }
 
 bool
-garbage_read(Garbage *garbage)
+expired_files_read(ExpiredFiles *garbage)
 {
 	Candidate  *const *manifests =
 	(Candidate *const *) (const void *) garbage->manifests.data;
@@ -427,16 +427,16 @@ garbage_read(Garbage *garbage)
 }
 
 static bool
-has_content_files(const Garbage *garbage)
+has_content_files(const ExpiredFiles *garbage)
 {
-	return garbage->counts[GARBAGE_DATA] > 0 ||
-		garbage->counts[GARBAGE_POSITION_DELETES] > 0 ||
-		garbage->counts[GARBAGE_EQUALITY_DELETES] > 0 ||
-		garbage->counts[GARBAGE_FOREIGN] > 0;
+	return garbage->counts[EXPIRED_DATA] > 0 ||
+		garbage->counts[EXPIRED_POSITION_DELETES] > 0 ||
+		garbage->counts[EXPIRED_EQUALITY_DELETES] > 0 ||
+		garbage->counts[EXPIRED_FOREIGN] > 0;
 }
 
 static void
-need_newer(Garbage *garbage, const LakeTable *newer)
+need_newer(ExpiredFiles *garbage, const LakeTable *newer)
 {
 	size_t		count;
 	const IcebergStatisticsFile *files =
@@ -449,7 +449,7 @@ need_newer(Garbage *garbage, const LakeTable *newer)
 }
 
 void
-garbage_settle(Garbage *garbage, const LakeTable *newer)
+expired_files_recheck(ExpiredFiles *garbage, const LakeTable *newer)
 {
 	if (newer != NULL)
 		need_newer(garbage, newer);
@@ -466,13 +466,13 @@ garbage_settle(Garbage *garbage, const LakeTable *newer)
 }
 
 size_t
-garbage_count(const Garbage *garbage, GarbageKind kind)
+expired_files_count(const ExpiredFiles *garbage, ExpiredFileKind kind)
 {
 	return garbage->counts[kind];
 }
 
-const GarbageFile *
-garbage_next(const Garbage *garbage, size_t *position)
+const ExpiredFile *
+expired_files_next(const ExpiredFiles *garbage, size_t *position)
 {
 	Candidate  *const *candidates =
 	(Candidate *const *) (const void *) garbage->order.data;
@@ -482,7 +482,7 @@ garbage_next(const Garbage *garbage, size_t *position)
 		const Candidate *candidate = candidates[(*position)++];
 
 		if (!candidate->is_needed &&
-			candidate->file.kind != GARBAGE_FOREIGN)
+			candidate->file.kind != EXPIRED_FOREIGN)
 			return &candidate->file;
 	}
 	return NULL;

@@ -7,55 +7,55 @@
 #include "io/store.h"
 #include "table/format.h"
 
-typedef enum GarbageKind
+typedef enum ExpiredFileKind
 {
-	GARBAGE_DATA,
-	GARBAGE_POSITION_DELETES,	/* files of deletion vectors too */
-	GARBAGE_EQUALITY_DELETES,
-	GARBAGE_MANIFEST,
-	GARBAGE_MANIFEST_LIST,
-	GARBAGE_STATISTICS,
+	EXPIRED_DATA,
+	EXPIRED_POSITION_DELETES,	/* files of deletion vectors too */
+	EXPIRED_EQUALITY_DELETES,
+	EXPIRED_MANIFEST,
+	EXPIRED_MANIFEST_LIST,
+	EXPIRED_STATISTICS,
 	/* outside of the table's directories: may be somebody else's, and stays */
-	GARBAGE_FOREIGN,
-	GARBAGE_KINDS
-} GarbageKind;
+	EXPIRED_FOREIGN,
+	EXPIRED_KINDS
+} ExpiredFileKind;
 
-typedef struct GarbageFile
+typedef struct ExpiredFile
 {
-	GarbageKind kind;
+	ExpiredFileKind kind;
 	const char *path;			/* as the metadata has it */
-} GarbageFile;
+} ExpiredFile;
 
-typedef struct Garbage Garbage;
+typedef struct ExpiredFiles ExpiredFiles;
 
 /*
  * Begins with the table as it is with the snapshots that shall go; all in arena.
  * Reads the manifest lists of the others, and throws where one cannot be read.
- * Then garbage_read() until it is false, then garbage_settle(): nothing may be
+ * Then expired_files_read() until it is false, then expired_files_recheck(): nothing may be
  * deleted before.
  */
-extern Garbage *garbage_create(LakeArena *arena, LakeStore *store,
-							   const LakeTable *table, const int64_t *expired,
-							   int count);
+extern ExpiredFiles *expired_files_create(LakeArena *arena, ObjectStore *store,
+										  const LakeTable *table, const int64_t *expired,
+										  int count);
 
 /*
  * Reads one of the lists and manifests that go.  What is absent is passed over.
  * A throw concerns that one alone: who catches it can call again, and the files
  * that it names stay.
  */
-extern bool garbage_read(Garbage *garbage);
+extern bool expired_files_read(ExpiredFiles *garbage);
 
 /*
  * Finds the files that snapshots still need among those that may go.  With newer,
  * those of another version of the table too; what both have is not read again.
  * Throws where a manifest that stays cannot be read: then nothing may be deleted.
  */
-extern void garbage_settle(Garbage *garbage, const LakeTable *newer);
+extern void expired_files_recheck(ExpiredFiles *garbage, const LakeTable *newer);
 
-extern size_t garbage_count(const Garbage *garbage, GarbageKind kind);
+extern size_t expired_files_count(const ExpiredFiles *garbage, ExpiredFileKind kind);
 
 /* all but foreign files, from position 0 on; NULL at the end */
-extern const GarbageFile *garbage_next(const Garbage *garbage,
-									   size_t *position);
+extern const ExpiredFile *expired_files_next(const ExpiredFiles *garbage,
+											 size_t *position);
 
 #endif							/* LAKE_EXPIRED_FILES_H */

@@ -30,7 +30,7 @@ struct OrphanSearch
 {
 	LakeArena  *arena;
 	LakeArena  *scratch;		/* of one directory, or one reference */
-	LakeStore  *store;
+	ObjectStore *store;
 	const LakeTable *table;
 	const char *location;		/* that was asked for */
 	const char *root;			/* as the store has it, no slash at the end */
@@ -190,7 +190,7 @@ list_directory(OrphanSearch *search, const char *directory)
 }
 
 OrphanSearch *
-orphans_list(LakeArena *arena, LakeStore *store, const LakeTable *table,
+orphans_list(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 			 const char *location)
 {
 	OrphanSearch *search = lake_alloc(arena, sizeof *search);
@@ -264,7 +264,7 @@ real_path(const OrphanSearch *search, const char *path)
 
 	if (lake_file_find(search->store, search->scratch, path) == NULL)
 		return NULL;
-	lake_file_inspect(search->store, search->scratch, path, "file", &status);
+	lake_file_stat(search->store, search->scratch, path, "file", &status);
 	return status.path;
 }
 

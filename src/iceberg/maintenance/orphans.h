@@ -26,7 +26,7 @@ typedef struct OrphanSearch OrphanSearch;
  * MISSING if there is no such directory.  The caller must have checked that the
  * table is the only owner of the directory.
  */
-extern OrphanSearch *orphans_list(LakeArena *arena, LakeStore *store,
+extern OrphanSearch *orphans_list(LakeArena *arena, ObjectStore *store,
 								  const LakeTable *table, const char *location);
 
 /* the file of that path, if it is listed, is needed for another reason */

@@ -41,7 +41,7 @@ typedef struct SeenFiles
 typedef struct FileWalk
 {
 	LakeArena  *arena;
-	LakeStore  *store;
+	ObjectStore *store;
 	const LakeTable *table;
 	bool		with_contents;
 	bool		only_live;		/* skip entries with status DELETED */
@@ -119,12 +119,12 @@ static void
 visit_contents(FileWalk *walk, LakeArena *scratch, const ManifestFile *manifest)
 {
 	static const LakePartitionSpec no_fields = {.id = -1};
-	EntryWalk  *entries = entry_walk_open(scratch, walk->table, walk->store,
-										  manifest, &no_fields, false);
+	EntryIterator *entries = entry_iterator_open(scratch, walk->table, walk->store,
+												 manifest, &no_fields, false);
 	LakeArena  *name = lake_arena_create(scratch, "lake table file");
 	const IcebergEntry *entry;
 
-	while ((entry = entry_walk_next(entries)) != NULL)
+	while ((entry = entry_iterator_next(entries)) != NULL)
 	{
 		lake_check_interrupts();
 		if (walk->only_live && entry->status == STATUS_DELETED)
@@ -201,7 +201,7 @@ visit_metadata(FileWalk *walk, LakeArena *scratch)
 }
 
 static size_t
-visit_table(LakeArena *arena, LakeStore *store, const LakeTable *table,
+visit_table(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 			bool with_contents, bool only_live, IcebergFileVisitor visitor,
 			void *arg)
 {
@@ -230,14 +230,14 @@ visit_table(LakeArena *arena, LakeStore *store, const LakeTable *table,
 }
 
 size_t
-iceberg_visit_files(LakeArena *arena, LakeStore *store, const LakeTable *table,
+iceberg_visit_files(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 					bool with_contents, IcebergFileVisitor visitor, void *arg)
 {
 	return visit_table(arena, store, table, with_contents, false, visitor, arg);
 }
 
 size_t
-iceberg_visit_live_files(LakeArena *arena, LakeStore *store,
+iceberg_visit_live_files(LakeArena *arena, ObjectStore *store,
 						 const LakeTable *table, bool with_contents,
 						 IcebergFileVisitor visitor, void *arg)
 {

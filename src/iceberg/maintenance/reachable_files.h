@@ -26,12 +26,12 @@ typedef void (*IcebergFileVisitor) (void *arg, IcebergFileKind kind,
  * delete files.  Returns how many lists and manifests are gone: what they alone
  * led to is not visited.
  */
-extern size_t iceberg_visit_files(LakeArena *arena, LakeStore *store,
+extern size_t iceberg_visit_files(LakeArena *arena, ObjectStore *store,
 								  const LakeTable *table, bool with_contents,
 								  IcebergFileVisitor visitor, void *arg);
 
 /* the same without files that manifests only mention as deleted */
-extern size_t iceberg_visit_live_files(LakeArena *arena, LakeStore *store,
+extern size_t iceberg_visit_live_files(LakeArena *arena, ObjectStore *store,
 									   const LakeTable *table,
 									   bool with_contents,
 									   IcebergFileVisitor visitor, void *arg);

@@ -56,10 +56,10 @@ scan_text(LakeArena *arena, const char *text, MetadataFile *file)
 
 /* Returns false if the file is empty, or has disappeared since it was listed. */
 static bool
-read_contents(LakeArena *arena, LakeArena *scratch, LakeStore *store,
+read_contents(LakeArena *arena, LakeArena *scratch, ObjectStore *store,
 			  MetadataFile *file)
 {
-	LakeFile   *input = lake_file_find(store, scratch, file->location);
+	InputFile  *input = lake_file_find(store, scratch, file->location);
 	char		head[HEAD_BYTES + 1] = {0};
 	LakeBytes	text;
 
@@ -97,7 +97,7 @@ compare_files(const void *a, const void *b)
 }
 
 MetadataFile *
-iceberg_list_metadata_files(LakeArena *arena, LakeStore *store,
+iceberg_list_metadata_files(LakeArena *arena, ObjectStore *store,
 							const char *directory, size_t *count)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "lake metadata file");
@@ -143,7 +143,7 @@ name_key(const char *name)
 
 /* Returns the time of the oldest version that another writer has duplicated. */
 static int64_t
-find_first_fork(LakeArena *arena, const LakeStore *store, MetadataFile *files,
+find_first_fork(LakeArena *arena, const ObjectStore *store, MetadataFile *files,
 				size_t count)
 {
 	int64_t		fork_ms = INT64_MAX;
@@ -167,7 +167,7 @@ find_first_fork(LakeArena *arena, const LakeStore *store, MetadataFile *files,
 
 /* Marks the file at location; returns it, unless it is absent or was marked. */
 static const MetadataFile *
-mark_ancestor(LakeArena *arena, LakeStore *store, const BytesMap *names,
+mark_ancestor(LakeArena *arena, ObjectStore *store, const BytesMap *names,
 			  const char *location, bool is_logged)
 {
 	MetadataFile *file = bytes_map_find(names, name_key(location_name(location)));
@@ -185,7 +185,7 @@ mark_ancestor(LakeArena *arena, LakeStore *store, const BytesMap *names,
 }
 
 void
-iceberg_mark_history(LakeArena *arena, LakeStore *store, const LakeTable *head,
+iceberg_mark_history(LakeArena *arena, ObjectStore *store, const LakeTable *head,
 					 MetadataFile *files, size_t count)
 {
 	LakeArena  *index = lake_arena_create(arena, "lake metadata history");
@@ -227,7 +227,7 @@ iceberg_mark_history(LakeArena *arena, LakeStore *store, const LakeTable *head,
 typedef struct RootSearch
 {
 	LakeArena  *arena;
-	LakeStore  *store;
+	ObjectStore *store;
 	const char *own_root;
 	const char *own_metadata;
 } RootSearch;
@@ -242,7 +242,7 @@ is_same_path(const char *path, const char *other)
 static const char *
 find_format(const RootSearch *search, LakeArena *scratch, const char *directory)
 {
-	LakeStore  *store = search->store;
+	ObjectStore *store = search->store;
 	const char *metadata = location_join(scratch, directory, "metadata");
 	LakeListEntry *entries;
 	size_t		count;
@@ -284,7 +284,7 @@ root_at(const RootSearch *search, const char *directory)
 }
 
 const TableRoot *
-table_root_above(LakeArena *arena, LakeStore *store, const char *directory,
+table_root_above(LakeArena *arena, ObjectStore *store, const char *directory,
 				 const char *own_root, const char *own_metadata)
 {
 	const RootSearch search = {arena, store, own_root, own_metadata};
@@ -330,7 +330,7 @@ search_below(const RootSearch *search, const char *directory, int depth)
 }
 
 const TableRoot *
-table_root_below(LakeArena *arena, LakeStore *store, const char *directory,
+table_root_below(LakeArena *arena, ObjectStore *store, const char *directory,
 				 const char *own_root, const char *own_metadata)
 {
 	const RootSearch search = {arena, store, own_root, own_metadata};

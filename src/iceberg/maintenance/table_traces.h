@@ -17,7 +17,7 @@ typedef struct MetadataFile
 	int64_t		updated_ms;		/* last-updated-ms; -1 if it has none */
 	bool		is_file_catalog;	/* named vN.metadata.json */
 	bool		is_numbered;	/* named NNNNN-*, as other catalogs do */
-	uint64_t	writer_id;		/* see LakeStore; 0 for other engines */
+	uint64_t	writer_id;		/* see ObjectStore; 0 for other engines */
 	uint64_t	size;			/* in bytes */
 	int64_t		version;		/* NNNNN, if is_numbered */
 	bool		is_logged;		/* these two: see iceberg_mark_history */
@@ -30,7 +30,7 @@ typedef struct MetadataFile
  * only the start of each file is read.  Throws DENIED, IO and CORRUPT.
  */
 extern MetadataFile *iceberg_list_metadata_files(LakeArena *arena,
-												 LakeStore *store,
+												 ObjectStore *store,
 												 const char *directory,
 												 size_t *count);
 
@@ -41,7 +41,7 @@ extern MetadataFile *iceberg_list_metadata_files(LakeArena *arena,
  * version number occurs twice; files older than every log that was read are
  * assumed to be ancestors.  Throws DENIED, IO and CORRUPT.
  */
-extern void iceberg_mark_history(LakeArena *arena, LakeStore *store,
+extern void iceberg_mark_history(LakeArena *arena, ObjectStore *store,
 								 const LakeTable *head, MetadataFile *files,
 								 size_t count);
 
@@ -59,11 +59,11 @@ typedef struct TableRoot
  * metadata is in own_metadata is ignored; both may be NULL.  Return NULL if there
  * is none; the result is allocated in arena.  Throw DENIED and IO.
  */
-extern const TableRoot *table_root_above(LakeArena *arena, LakeStore *store,
+extern const TableRoot *table_root_above(LakeArena *arena, ObjectStore *store,
 										 const char *directory,
 										 const char *own_root,
 										 const char *own_metadata);
-extern const TableRoot *table_root_below(LakeArena *arena, LakeStore *store,
+extern const TableRoot *table_root_below(LakeArena *arena, ObjectStore *store,
 										 const char *directory,
 										 const char *own_root,
 										 const char *own_metadata);

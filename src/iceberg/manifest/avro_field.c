@@ -87,7 +87,7 @@ static const struct
 };
 
 static AvroReader *
-open_file(LakeArena *arena, LakeFile *file, AvroFileKind kind)
+open_file(LakeArena *arena, InputFile *file, AvroFileKind kind)
 {
 	const char *what = file_kinds[kind].what;
 	char		magic[4];
@@ -108,7 +108,7 @@ open_file(LakeArena *arena, LakeFile *file, AvroFileKind kind)
 }
 
 AvroReader *
-avro_field_open(LakeArena *arena, LakeStore *store, const char *path,
+avro_field_open(LakeArena *arena, ObjectStore *store, const char *path,
 				AvroFileKind kind)
 {
 	return open_file(arena, lake_file_open(store, arena, path,
@@ -116,10 +116,10 @@ avro_field_open(LakeArena *arena, LakeStore *store, const char *path,
 }
 
 AvroReader *
-avro_field_find(LakeArena *arena, LakeStore *store, const char *path,
+avro_field_find(LakeArena *arena, ObjectStore *store, const char *path,
 				AvroFileKind kind)
 {
-	LakeFile   *file = lake_file_find(store, arena, path);
+	InputFile  *file = lake_file_find(store, arena, path);
 
 	return file == NULL ? NULL : open_file(arena, file, kind);
 }

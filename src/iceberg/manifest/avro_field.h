@@ -18,11 +18,11 @@ typedef enum AvroFileKind
  * Opens a manifest list or manifest.  The file is closed with arena.
  * Throws MISSING, UNSUPPORTED when the file is encrypted.
  */
-extern AvroReader *avro_field_open(LakeArena *arena, LakeStore *store,
+extern AvroReader *avro_field_open(LakeArena *arena, ObjectStore *store,
 								   const char *path, AvroFileKind kind);
 
 /* the same, but NULL when there is no such file */
-extern AvroReader *avro_field_find(LakeArena *arena, LakeStore *store,
+extern AvroReader *avro_field_find(LakeArena *arena, ObjectStore *store,
 								   const char *path, AvroFileKind kind);
 
 /* name: the spec's word for the field; CORRUPT when it is no integer */

@@ -96,7 +96,7 @@ static const struct
 	[METRIC_UPPER_BOUND] = {{DATA_FILE_ID, 128}, "upper_bounds", true},
 };
 
-struct EntryWalk
+struct EntryIterator
 {
 	const ManifestFile *manifest;
 	const LakePartitionSpec *type;
@@ -119,7 +119,7 @@ struct EntryWalk
 /* ---- opening ---- */
 
 static void
-bind_type(EntryWalk *walk, LakeArena *arena)
+bind_type(EntryIterator *walk, LakeArena *arena)
 {
 	const LakePartitionSpec *spec = walk->spec.spec;
 
@@ -138,12 +138,12 @@ bind_type(EntryWalk *walk, LakeArena *arena)
 	}
 }
 
-EntryWalk *
-entry_walk_open(LakeArena *arena, const LakeTable *table, LakeStore *store,
-				const ManifestFile *manifest, const LakePartitionSpec *type,
-				bool metrics)
+EntryIterator *
+entry_iterator_open(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+					const ManifestFile *manifest, const LakePartitionSpec *type,
+					bool metrics)
 {
-	EntryWalk  *walk = lake_alloc(arena, sizeof *walk);
+	EntryIterator *walk = lake_alloc(arena, sizeof *walk);
 	int			count = metrics ? WALK_FIELD_COUNT : FIRST_OPTIONAL_FIELD;
 
 	walk->manifest = manifest;
@@ -168,7 +168,7 @@ entry_walk_open(LakeArena *arena, const LakeTable *table, LakeStore *store,
 }
 
 int32_t
-entry_walk_spec_id(const EntryWalk *walk)
+entry_iterator_spec_id(const EntryIterator *walk)
 {
 	return walk->spec.spec->id;
 }
@@ -176,14 +176,14 @@ entry_walk_spec_id(const EntryWalk *walk)
 /* ---- entries ---- */
 
 static int64_t
-int_field(const EntryWalk *walk, WalkField field, int64_t if_null)
+int_field(const EntryIterator *walk, WalkField field, int64_t if_null)
 {
 	return avro_field_int64(&walk->slots[walk->fields[field]],
 							places[field].name, if_null);
 }
 
 static LakeBytes
-bytes_field(const EntryWalk *walk, WalkField field)
+bytes_field(const EntryIterator *walk, WalkField field)
 {
 	return avro_field_bytes(&walk->slots[walk->fields[field]],
 							places[field].name);
@@ -198,7 +198,7 @@ throw_entry(const IcebergEntry *entry, const char *name, const char *problem)
 }
 
 static int64_t
-inherit_sequence_number(const EntryWalk *walk, WalkField field)
+inherit_sequence_number(const EntryIterator *walk, WalkField field)
 {
 	int64_t		number = int_field(walk, field, ICEBERG_NONE);
 
@@ -211,7 +211,7 @@ inherit_sequence_number(const EntryWalk *walk, WalkField field)
 
 /* row ids count through the live entries of a data manifest without one */
 static int64_t
-inherit_first_row_id(EntryWalk *walk)
+inherit_first_row_id(EntryIterator *walk)
 {
 	int64_t		row_id;
 
@@ -231,7 +231,7 @@ inherit_first_row_id(EntryWalk *walk)
 }
 
 static IntegerList
-read_list(const EntryWalk *walk, WalkField field, LakeBuffer *buffer)
+read_list(const EntryIterator *walk, WalkField field, LakeBuffer *buffer)
 {
 	const AvroSlot *slot = &walk->slots[walk->fields[field]];
 	IntegerList list = {0, NULL};
@@ -288,7 +288,7 @@ sort_fields(FieldMetric *fields, size_t count)
 }
 
 static void
-read_metrics(EntryWalk *walk, MetricKind kind)
+read_metrics(EntryIterator *walk, MetricKind kind)
 {
 	const AvroSlot *slot = &walk->slots[walk->maps[kind]];
 	FieldMetrics *metrics = &walk->entry.metrics[kind];
@@ -325,7 +325,7 @@ read_metrics(EntryWalk *walk, MetricKind kind)
 }
 
 static void
-read_optional_fields(EntryWalk *walk)
+read_optional_fields(EntryIterator *walk)
 {
 	IcebergEntry *entry = &walk->entry;
 
@@ -354,7 +354,7 @@ read_optional_fields(EntryWalk *walk)
 }
 
 static void
-read_entry(EntryWalk *walk)
+read_entry(EntryIterator *walk)
 {
 	IcebergEntry *entry = &walk->entry;
 	int64_t		status = int_field(walk, WALK_STATUS, ICEBERG_NONE);
@@ -388,16 +388,16 @@ read_entry(EntryWalk *walk)
 }
 
 const IcebergEntry *
-entry_walk_next(EntryWalk *walk)
+entry_iterator_next(EntryIterator *walk)
 {
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
 	walk->slots = avro_reader_next(walk->avro);
 	if (walk->slots == NULL)
 		return NULL;
-	lake_frame_push(&frame, "reading manifest", walk->manifest->path);
+	lake_context_push(&frame, "reading manifest", walk->manifest->path);
 	read_entry(walk);
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	return &walk->entry;
 }
 
@@ -405,7 +405,7 @@ entry_walk_next(EntryWalk *walk)
 
 /* the slot of a value of the type; NULL when it is NULL */
 static const AvroSlot *
-type_slot(const EntryWalk *walk, int field)
+type_slot(const EntryIterator *walk, int field)
 {
 	if (walk->type_fields[field] < 0)
 		return NULL;
@@ -414,7 +414,7 @@ type_slot(const EntryWalk *walk, int field)
 }
 
 LakeValue *
-entry_walk_partition(const EntryWalk *walk, LakeArena *arena)
+entry_iterator_partition(const EntryIterator *walk, LakeArena *arena)
 {
 	const LakePartitionSpec *type = walk->type;
 	LakeValue  *values = lake_alloc_array(arena, (size_t) type->field_count,
@@ -427,7 +427,7 @@ entry_walk_partition(const EntryWalk *walk, LakeArena *arena)
 }
 
 void
-entry_walk_partition_key(const EntryWalk *walk, LakeBuffer *key)
+entry_iterator_partition_key(const EntryIterator *walk, LakeBuffer *key)
 {
 	for (int i = 0; i < walk->type->field_count; i++)
 		partition_value_key(&walk->type->fields[i], type_slot(walk, i), key);

@@ -88,33 +88,33 @@ typedef struct IcebergEntry
 	int64_t		content_size;
 } IcebergEntry;
 
-typedef struct EntryWalk EntryWalk;
+typedef struct EntryIterator EntryIterator;
 
 /*
- * The entries of a manifest in order.  type: what entry_walk_partition gives,
+ * The entries of a manifest in order.  type: what entry_iterator_partition gives,
  * see iceberg_partition_type.  Without metrics, maps and lists are left out.
  * All in arena.
  */
-extern EntryWalk *entry_walk_open(LakeArena *arena, const LakeTable *table,
-								  LakeStore *store,
-								  const ManifestFile *manifest,
-								  const LakePartitionSpec *type,
-								  bool metrics);
+extern EntryIterator *entry_iterator_open(LakeArena *arena, const LakeTable *table,
+										  ObjectStore *store,
+										  const ManifestFile *manifest,
+										  const LakePartitionSpec *type,
+										  bool metrics);
 
 /* of the manifest: the list may not know it */
-extern int32_t entry_walk_spec_id(const EntryWalk *walk);
+extern int32_t entry_iterator_spec_id(const EntryIterator *walk);
 
 /* NULL at the end */
-extern const IcebergEntry *entry_walk_next(EntryWalk *walk);
+extern const IcebergEntry *entry_iterator_next(EntryIterator *walk);
 
 /*
  * The current entry's values of the type's fields, in arena: NULL where the
  * manifest's spec lacks the field.
  */
-extern LakeValue *entry_walk_partition(const EntryWalk *walk,
-									   LakeArena *arena);
+extern LakeValue *entry_iterator_partition(const EntryIterator *walk,
+										   LakeArena *arena);
 
 /* appends bytes that are equal exactly for equal values of the type's fields */
-extern void entry_walk_partition_key(const EntryWalk *walk, LakeBuffer *key);
+extern void entry_iterator_partition_key(const EntryIterator *walk, LakeBuffer *key);
 
 #endif							/* LAKE_MANIFEST_ENTRIES_H */

@@ -254,16 +254,16 @@ typedef struct ManifestList
 } ManifestList;
 
 static ManifestList *
-parse_list(LakeArena *arena, LakeArena *scratch, LakeStore *store,
+parse_list(LakeArena *arena, LakeArena *scratch, ObjectStore *store,
 		   const char *path)
 {
 	ManifestList *result = lake_alloc(arena, sizeof *result);
 	ListReader	list;
 	LakeBuffer	manifests;
 	const AvroSlot *slots;
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
-	lake_frame_push(&frame, "reading manifest list", path);
+	lake_context_push(&frame, "reading manifest list", path);
 	buffer_init(&manifests, arena);
 	list.arena = arena;
 	list.reader = avro_field_open(scratch, store, path, AVRO_MANIFEST_LIST);
@@ -280,18 +280,18 @@ parse_list(LakeArena *arena, LakeArena *scratch, LakeStore *store,
 		read_entry(&list, slots, &manifest);
 		buffer_append(&manifests, &manifest, sizeof manifest);
 	}
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	buffer_trim(&manifests);
 	result->manifests = (const void *) manifests.data;
 	return result;
 }
 
 static const ManifestFile *
-read_list(LakeArena *arena, LakeStore *store, const char *path,
+read_list(LakeArena *arena, ObjectStore *store, const char *path,
 		  size_t *count)
 {
 	LakeFileStatus status;
-	ManifestList *list = lake_file_recall(store, arena, path, what, &status);
+	ManifestList *list = lake_file_cache_lookup(store, arena, path, what, &status);
 
 	if (list == NULL)
 	{
@@ -300,7 +300,7 @@ read_list(LakeArena *arena, LakeStore *store, const char *path,
 
 		list = parse_list(entry, scratch, store, path);
 		lake_arena_destroy(scratch);
-		lake_file_keep(store, arena, what, &status, entry, list);
+		lake_file_cache_insert(store, arena, what, &status, entry, list);
 	}
 	*count = list->count;
 	return list->manifests;
@@ -334,21 +334,21 @@ inline_list(LakeArena *arena, const IcebergSnapshot *snapshot, size_t *count)
 }
 
 const ManifestFile *
-manifest_list_read(LakeArena *arena, LakeStore *store,
+manifest_list_read(LakeArena *arena, ObjectStore *store,
 				   const LakeSnapshot *snapshot, size_t *count)
 {
 	const IcebergSnapshot *iceberg = (const IcebergSnapshot *) snapshot;
 	const ManifestFile *manifests;
 	char		id[24];
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
 	if (iceberg->manifest_list == NULL)
 		return inline_list(arena, iceberg, count);
 	/* an old version's list may be gone: say whose it was */
 	snprintf(id, sizeof id, "%lld", (long long) snapshot->id);
-	lake_frame_push(&frame, "reading snapshot", id);
+	lake_context_push(&frame, "reading snapshot", id);
 	manifests = read_list(arena, store, iceberg->manifest_list, count);
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	return manifests;
 }
 
@@ -360,7 +360,7 @@ add_total(int64_t *total, int64_t part)
 }
 
 void
-iceberg_totals(LakeArena *arena, LakeStore *store,
+iceberg_totals(LakeArena *arena, ObjectStore *store,
 			   const LakeSnapshot *snapshot, IcebergTotals *totals)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "snapshot totals");

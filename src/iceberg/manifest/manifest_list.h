@@ -11,7 +11,7 @@
 
 #define ICEBERG_MAX_MANIFEST_LIST_ENTRIES 1000000
 
-extern void iceberg_totals(LakeArena *arena, LakeStore *store,
+extern void iceberg_totals(LakeArena *arena, ObjectStore *store,
 						   const LakeSnapshot *snapshot, IcebergTotals *totals);
 
 /* of the values of one partition field in a manifest */
@@ -50,7 +50,7 @@ typedef struct ManifestFile
 
 /* the manifests of a snapshot, in arena */
 extern const ManifestFile *manifest_list_read(LakeArena *arena,
-											  LakeStore *store,
+											  ObjectStore *store,
 											  const LakeSnapshot *snapshot,
 											  size_t *count);
 

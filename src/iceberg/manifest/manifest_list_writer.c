@@ -103,7 +103,7 @@ static const size_t count_places[] = {
 typedef struct ListWriter
 {
 	LakeArena  *arena;			/* ends with the list */
-	LakeStore  *store;
+	ObjectStore *store;
 	const ManifestListHeader *header;
 	ManifestFile *rows;
 	size_t		count;
@@ -163,7 +163,7 @@ complete_row(const ListWriter *list, ManifestFile *row)
 	bool		count_rows = needs_row_ids(list, row) && row->live_rows < 0;
 	LakeArena  *scratch;
 	AvroReader *avro;
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
 	if (row->length >= 0 && row->spec_id != -1 && !count_rows)
 		return;
@@ -171,13 +171,13 @@ complete_row(const ListWriter *list, ManifestFile *row)
 	if (row->length < 0)
 		row->length = (int64_t) lake_file_open(list->store, scratch, row->path,
 											   "manifest")->size;
-	lake_frame_push(&frame, "reading manifest", row->path);
+	lake_context_push(&frame, "reading manifest", row->path);
 	avro = avro_field_open(scratch, list->store, row->path, AVRO_MANIFEST);
 	if (row->spec_id == -1)
 		row->spec_id = manifest_spec_header_id(avro);
 	if (count_rows)
 		row->live_rows = read_live_rows(avro);
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	lake_arena_destroy(scratch);
 }
 
@@ -252,7 +252,7 @@ number(const ListWriter *list, int64_t value)
 }
 
 static void
-begin_list(ListWriter *list, LakeOutput *output, LakeCodec codec,
+begin_list(ListWriter *list, OutputFile *output, LakeCodec codec,
 		   int32_t level)
 {
 	const ManifestListHeader *header = list->header;
@@ -374,7 +374,7 @@ write_rows(const ListWriter *list)
 }
 
 int64_t
-manifest_list_write(LakeArena *arena, LakeStore *store, const char *location,
+manifest_list_write(LakeArena *arena, ObjectStore *store, const char *location,
 					const ManifestListHeader *header,
 					const ListedManifest *manifests, size_t count,
 					LakeCodec codec, int32_t level)
@@ -383,10 +383,10 @@ manifest_list_write(LakeArena *arena, LakeStore *store, const char *location,
 	ListWriter	list = {.arena = scratch, .store = store, .header = header,
 		.count = count, .next_row_id = header->first_row_id
 	};
-	LakeOutput *output;
-	LakeFrame	frame;
+	OutputFile *output;
+	LakeErrorContext frame;
 
-	lake_frame_push(&frame, "writing manifest list", location);
+	lake_context_push(&frame, "writing manifest list", location);
 	if (count > ICEBERG_MAX_MANIFEST_LIST_ENTRIES)
 		lake_throw_hint(LAKE_ERROR_LIMIT,
 						"Rewriting the table's manifests makes them fewer.",
@@ -398,7 +398,7 @@ manifest_list_write(LakeArena *arena, LakeStore *store, const char *location,
 	begin_list(&list, output, codec, level);
 	write_rows(&list);
 	lake_output_finish(output);
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	lake_arena_destroy(scratch);
 	return list.next_row_id;
 }

@@ -31,7 +31,7 @@ typedef struct ManifestListHeader
  * of its manifests (v3; else first_row_id).  What newer versions require of old
  * rows is looked up in their manifests, which may throw as reading them does.
  */
-extern int64_t manifest_list_write(LakeArena *arena, LakeStore *store,
+extern int64_t manifest_list_write(LakeArena *arena, ObjectStore *store,
 								   const char *location,
 								   const ManifestListHeader *header,
 								   const ListedManifest *manifests,

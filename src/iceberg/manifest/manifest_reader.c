@@ -147,7 +147,7 @@ project_columns(LakeArena *arena, ManifestReader *reader,
 
 ManifestReader *
 manifest_reader_open(LakeArena *arena, LakeArena *spec_arena,
-					 const LakeTable *table, LakeStore *store,
+					 const LakeTable *table, ObjectStore *store,
 					 const ManifestFile *manifest,
 					 const BoundsColumn *columns, int column_count)
 {

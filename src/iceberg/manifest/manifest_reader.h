@@ -54,7 +54,7 @@ typedef struct BoundsColumn
 extern ManifestReader *manifest_reader_open(LakeArena *arena,
 											LakeArena *spec_arena,
 											const LakeTable *table,
-											LakeStore *store,
+											ObjectStore *store,
 											const ManifestFile *manifest,
 											const BoundsColumn *columns,
 											int column_count);

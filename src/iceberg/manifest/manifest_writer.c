@@ -131,7 +131,7 @@ struct ManifestWriter
 	LakeArena  *arena;
 	int			format_version;
 	const LakePartitionSpec *spec;
-	LakeOutput *output;
+	OutputFile *output;
 	AvroWriter *avro;
 	ManifestFile file;			/* what is known so far */
 	PartitionSummary *summary;
@@ -229,7 +229,7 @@ begin_file(ManifestWriter *writer, const LakeSchema *schema, LakeCodec codec,
 }
 
 ManifestWriter *
-manifest_writer_create(LakeArena *arena, LakeStore *store,
+manifest_writer_create(LakeArena *arena, ObjectStore *store,
 					   const char *location, int format_version,
 					   const LakeSchema *schema, const LakePartitionSpec *spec,
 					   bool has_deletes, int64_t snapshot_id, LakeCodec codec,
@@ -427,9 +427,9 @@ static void
 write_entry(ManifestWriter *writer, const IcebergEntry *entry,
 			const LakeValue *partition)
 {
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
-	lake_frame_push(&frame, "writing manifest", writer->file.path);
+	lake_context_push(&frame, "writing manifest", writer->file.path);
 	if (writer->file.has_deletes && entry->content == CONTENT_DATA)
 		throw_entry(entry, "content", "is data in a manifest of deletes");
 	write_columns(writer, entry_columns, LENGTH(entry_columns), entry,
@@ -439,7 +439,7 @@ write_entry(ManifestWriter *writer, const IcebergEntry *entry,
 	avro_writer_end_record(writer->avro);
 	count_entry(writer, entry);
 	partition_summary_add(writer->summary, partition);
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 }
 
 static LakeBytes
@@ -543,8 +543,8 @@ manifest_writer_add(ManifestWriter *writer, const WrittenFile *file)
 }
 
 void
-manifest_writer_carry(ManifestWriter *writer, const IcebergEntry *entry,
-					  const LakeValue *partition, EntryStatus status)
+manifest_writer_add_existing(ManifestWriter *writer, const IcebergEntry *entry,
+							 const LakeValue *partition, EntryStatus status)
 {
 	IcebergEntry carried = *entry;
 
@@ -585,12 +585,12 @@ manifest_writer_finish(ManifestWriter *writer)
 {
 	NewManifest *manifest = lake_alloc(writer->arena, sizeof *manifest);
 	ManifestFile *file = &writer->file;
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
-	lake_frame_push(&frame, "writing manifest", file->path);
+	lake_context_push(&frame, "writing manifest", file->path);
 	avro_writer_finish(writer->avro);
 	lake_output_finish(writer->output);
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	file->length = (int64_t) lake_output_size(writer->output);
 	file->live_files = file->added_files + file->existing_files;
 	if (__builtin_add_overflow(file->added_rows, file->existing_rows,

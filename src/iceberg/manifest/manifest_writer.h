@@ -33,7 +33,7 @@ typedef struct ManifestWriter ManifestWriter;
  * be written.
  */
 extern ManifestWriter *manifest_writer_create(LakeArena *arena,
-											  LakeStore *store,
+											  ObjectStore *store,
 											  const char *location,
 											  int format_version,
 											  const LakeSchema *schema,
@@ -52,10 +52,10 @@ extern void manifest_writer_add(ManifestWriter *writer,
  * lacks what must be explicit.  Or STATUS_ADDED: this commit adds the file anew,
  * and the numbers of then are left out.  partition: of the spec's fields.
  */
-extern void manifest_writer_carry(ManifestWriter *writer,
-								  const IcebergEntry *entry,
-								  const LakeValue *partition,
-								  EntryStatus status);
+extern void manifest_writer_add_existing(ManifestWriter *writer,
+										 const IcebergEntry *entry,
+										 const LakeValue *partition,
+										 EntryStatus status);
 
 /* bytes so far, without those of the block that is not full yet */
 extern uint64_t manifest_writer_size(const ManifestWriter *writer);

@@ -616,15 +616,15 @@ parse_counters(const MetadataText *text, IcebergTable *table)
 }
 
 LakeBytes
-iceberg_read_metadata_text(LakeArena *arena, LakeStore *store,
+iceberg_read_metadata_text(LakeArena *arena, ObjectStore *store,
 						   const char *location)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "metadata file");
-	LakeFrame	frame;
-	LakeFile   *file;
+	LakeErrorContext frame;
+	InputFile  *file;
 	LakeBytes	bytes;
 
-	lake_frame_push(&frame, "reading table metadata", location);
+	lake_context_push(&frame, "reading table metadata", location);
 	file = lake_file_open(store, scratch, location, "metadata file");
 	bytes = lake_file_read_all(file, arena, ICEBERG_MAX_METADATA_BYTES);
 	/* gzip is told by its first bytes, whatever the name says */
@@ -641,13 +641,13 @@ iceberg_read_metadata_text(LakeArena *arena, LakeStore *store,
 	}
 	if (bytes.len == 0)
 		lake_throw(LAKE_ERROR_CORRUPT, "the file is empty");
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	lake_arena_destroy(scratch);
 	return bytes;
 }
 
 LakeTable *
-iceberg_metadata_read(LakeArena *arena, LakeStore *store,
+iceberg_metadata_read(LakeArena *arena, ObjectStore *store,
 					  const char *metadata_location)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "table metadata");
@@ -656,9 +656,9 @@ iceberg_metadata_read(LakeArena *arena, LakeStore *store,
 	LakeBytes	json = iceberg_read_metadata_text(arena, store,
 												  metadata_location);
 	MetadataText text;
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
-	lake_frame_push(&frame, "reading table metadata", metadata_location);
+	lake_context_push(&frame, "reading table metadata", metadata_location);
 	table->format = &iceberg_format;
 	table->arena = arena;
 	table->metadata_location = lake_strdup(arena, metadata_location);
@@ -672,7 +672,7 @@ iceberg_metadata_read(LakeArena *arena, LakeStore *store,
 	parse_properties(arena, &text, iceberg);
 	parse_snapshots(arena, scratch, &text, iceberg);
 	parse_counters(&text, iceberg);
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	lake_arena_destroy(scratch);
 	return table;
 }

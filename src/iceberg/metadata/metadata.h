@@ -13,11 +13,11 @@
  * MISSING, CORRUPT, LIMIT.
  */
 extern LakeBytes iceberg_read_metadata_text(LakeArena *arena,
-											LakeStore *store,
+											ObjectStore *store,
 											const char *location);
 
-/* LakeFormat.open */
-extern LakeTable *iceberg_metadata_read(LakeArena *arena, LakeStore *store,
+/* TableFormat.open */
+extern LakeTable *iceberg_metadata_read(LakeArena *arena, ObjectStore *store,
 										const char *metadata_location);
 
 #endif							/* LAKE_METADATA_H */

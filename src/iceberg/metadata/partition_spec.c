@@ -27,7 +27,7 @@ source_type_in(const LakeSchema *schema, int32_t source_id)
 
 /* of a dropped column: schemas are listed oldest first */
 static const LakeType *
-former_source_type(const LakeTable *table, int32_t source_id)
+previous_source_type(const LakeTable *table, int32_t source_id)
 {
 	for (int i = table->schema_count - 1; i >= 0; i--)
 	{
@@ -84,7 +84,7 @@ parse_field(LakeArena *arena, LakeJson *json, int position,
 	field->source_type = source_type_in(table->schema, field->source_id);
 	type = field->source_type;
 	if (type == NULL)
-		type = former_source_type(table, field->source_id);
+		type = previous_source_type(table, field->source_id);
 	if (type != NULL && field->transform.kind != TRANSFORM_UNKNOWN)
 		field->result_type =
 			transform_result_type(arena, &field->transform, type);

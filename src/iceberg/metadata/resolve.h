@@ -6,7 +6,7 @@
 
 #include "table/format.h"
 
-/* LakeFormat.resolve */
+/* TableFormat.resolve */
 extern LakeVersion iceberg_resolve(LakeArena *arena, const LakeTable *table,
 								   const LakeSelector *selector);
 

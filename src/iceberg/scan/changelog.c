@@ -137,7 +137,7 @@ text_key(const char *text)
 }
 
 static void
-read_side(Side *side, LakeArena *arena, LakeStore *store,
+read_side(Side *side, LakeArena *arena, ObjectStore *store,
 		  const LakeSnapshot *snapshot)
 {
 	memset(side, 0, sizeof *side);
@@ -209,7 +209,7 @@ find_own(Side *side, const Side *other, LakeArena *arena)
 
 static void
 plan_side(Side *side, LakeArena *arena, const LakeTable *table,
-		  LakeStore *store, const Predicate *predicate, bool all)
+		  ObjectStore *store, const Predicate *predicate, bool all)
 {
 	if (all)
 		side->plan = plan_manifest_files(arena, table, store, side->manifests,
@@ -375,7 +375,7 @@ make_plan(Comparison *comparison)
 
 const ChangePlan *
 iceberg_plan_changes(LakeArena *arena, const LakeTable *table,
-					 LakeStore *store, const LakeSnapshot *before,
+					 ObjectStore *store, const LakeSnapshot *before,
 					 const LakeSnapshot *after, const Predicate *predicate)
 {
 	Comparison	comparison = {.arena = arena};

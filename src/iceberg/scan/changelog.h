@@ -68,7 +68,7 @@ typedef struct ChangePlan
  */
 extern const ChangePlan *iceberg_plan_changes(LakeArena *arena,
 											  const LakeTable *table,
-											  LakeStore *store,
+											  ObjectStore *store,
 											  const LakeSnapshot *before,
 											  const LakeSnapshot *after,
 											  const Predicate *predicate);

@@ -40,7 +40,7 @@ typedef struct BoundsScan
 {
 	LakeArena  *arena;			/* ends with the scan */
 	const LakeTable *table;
-	LakeStore  *store;
+	ObjectStore *store;
 	int			count;
 	BoundsColumn *columns;
 	ColumnSummary **summaries;	/* of each column */
@@ -68,9 +68,9 @@ add_manifest(const BoundsScan *scan, const ManifestFile *manifest)
 	LakeArena  *arena = lake_arena_create(scan->arena, "manifest");
 	const ManifestContents *contents;
 	const LakePartitionSpec *spec;
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
-	lake_frame_push(&frame, "reading manifest", manifest->path);
+	lake_context_push(&frame, "reading manifest", manifest->path);
 	contents = manifest_contents_get(arena, arena, scan->table, scan->store,
 									 manifest, scan->columns, scan->count,
 									 &spec);
@@ -79,7 +79,7 @@ add_manifest(const BoundsScan *scan, const ManifestFile *manifest)
 		lake_check_interrupts();
 		add_column(contents, &scan->columns[i], scan->summaries[i]);
 	}
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	lake_arena_destroy(arena);
 }
 
@@ -158,7 +158,7 @@ learn(SnapshotEstimates *known, BoundsScan *scan,
  * that of a snapshot without manifest list is the caller's alone.
  */
 static SnapshotEstimates *
-recall(LakeArena *arena, LakeStore *store, const LakeSnapshot *snapshot)
+recall(LakeArena *arena, ObjectStore *store, const LakeSnapshot *snapshot)
 {
 	static const char what[] = "manifest list of estimates";
 	const char *location =
@@ -168,19 +168,19 @@ recall(LakeArena *arena, LakeStore *store, const LakeSnapshot *snapshot)
 	LakeArena  *entry;
 
 	if (location != NULL)
-		known = lake_file_recall(store, arena, location, what, &status);
+		known = lake_file_cache_lookup(store, arena, location, what, &status);
 	if (known != NULL)
 		return known;
 	entry = lake_arena_create(arena, "column estimates");
 	known = lake_alloc(entry, sizeof *known);
 	known->arena = entry;
 	if (location != NULL)
-		lake_file_keep(store, arena, what, &status, entry, known);
+		lake_file_cache_insert(store, arena, what, &status, entry, known);
 	return known;
 }
 
 void
-iceberg_estimate(LakeArena *arena, const LakeTable *table, LakeStore *store,
+iceberg_estimate(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 				 const LakeSnapshot *snapshot, const LakeField *const *fields,
 				 int count, ColumnEstimate *estimates)
 {

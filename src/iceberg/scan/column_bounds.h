@@ -9,9 +9,9 @@
 #include "table/format.h"
 #include "types/type.h"
 
-/* LakeFormat.estimate */
+/* TableFormat.estimate */
 extern void iceberg_estimate(LakeArena *arena, const LakeTable *table,
-							 LakeStore *store, const LakeSnapshot *snapshot,
+							 ObjectStore *store, const LakeSnapshot *snapshot,
 							 const LakeField *const *fields, int count,
 							 ColumnEstimate *estimates);
 

@@ -392,7 +392,7 @@ find_column(const ManifestContents *contents, const BoundsColumn *column)
  * the one any more that they were read from.
  */
 static bool
-add_columns(Loader *loader, LakeStore *store, const ManifestFile *manifest,
+add_columns(Loader *loader, ObjectStore *store, const ManifestFile *manifest,
 			const LakeFileStatus *status)
 {
 	ManifestContents *contents = loader->contents;
@@ -411,7 +411,7 @@ add_columns(Loader *loader, LakeStore *store, const ManifestFile *manifest,
 		left--;
 		add_column_bounds(loader);
 	}
-	lake_file_inspect(store, loader->scratch, manifest->path, what, &now);
+	lake_file_stat(store, loader->scratch, manifest->path, what, &now);
 	if (left > 0 || now.version != status->version ||
 		strcmp(now.path, status->path) != 0)
 		return false;
@@ -428,7 +428,7 @@ typedef struct Request
 	LakeArena  *holder;
 	LakeArena  *spec_arena;
 	const LakeTable *table;
-	LakeStore  *store;
+	ObjectStore *store;
 	const ManifestFile *manifest;
 	const BoundsColumn *columns;
 	int			column_count;
@@ -501,14 +501,14 @@ load_and_keep(const Request *request, const LakeFileStatus *status,
 	*spec = manifest_reader_spec(loader.reader);
 	contents = load(&loader, request->manifest, *spec);
 	lake_arena_destroy(scratch);
-	lake_file_keep(request->store, request->holder, what, status, entry,
-				   contents);
+	lake_file_cache_insert(request->store, request->holder, what, status, entry,
+						   contents);
 	return contents;
 }
 
 const ManifestContents *
 manifest_contents_get(LakeArena *holder, LakeArena *spec_arena,
-					  const LakeTable *table, LakeStore *store,
+					  const LakeTable *table, ObjectStore *store,
 					  const ManifestFile *manifest,
 					  const BoundsColumn *columns, int column_count,
 					  const LakePartitionSpec **spec)
@@ -517,9 +517,9 @@ manifest_contents_get(LakeArena *holder, LakeArena *spec_arena,
 		holder, spec_arena, table, store, manifest, columns, column_count
 	};
 	LakeFileStatus status;
-	ManifestContents *contents = lake_file_recall(store, holder,
-												  manifest->path, what,
-												  &status);
+	ManifestContents *contents = lake_file_cache_lookup(store, holder,
+														manifest->path, what,
+														&status);
 	bool		is_current;
 
 	if (contents != NULL)

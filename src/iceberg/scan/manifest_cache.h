@@ -63,7 +63,7 @@ typedef struct ManifestContents
 extern const ManifestContents *manifest_contents_get(LakeArena *holder,
 													 LakeArena *spec_arena,
 													 const LakeTable *table,
-													 LakeStore *store,
+													 ObjectStore *store,
 													 const ManifestFile *manifest,
 													 const BoundsColumn *columns,
 													 int column_count,

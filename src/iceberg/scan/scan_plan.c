@@ -48,7 +48,7 @@ typedef struct Planner
 	LakeArena  *arena;			/* the plan's */
 	LakeArena  *scratch;		/* ends with planning */
 	const LakeTable *table;
-	LakeStore  *store;
+	ObjectStore *store;
 	const Predicate *predicate; /* NULL = all rows */
 	LakeBuffer	columns;		/* of BoundsColumn, the predicate's */
 	LakeBuffer	projections;	/* of Projection */
@@ -422,9 +422,9 @@ plan_manifest(Planner *planner, const ManifestFile *manifest)
 	int			column_count =
 		(int) (planner->columns.len / sizeof *columns);
 	const ManifestContents *contents;
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
-	lake_frame_push(&frame, "reading manifest", manifest->path);
+	lake_context_push(&frame, "reading manifest", manifest->path);
 	if (planner->manifest_arena == NULL)
 		planner->manifest_arena = lake_arena_create(planner->scratch,
 													"manifest planning");
@@ -436,7 +436,7 @@ plan_manifest(Planner *planner, const ManifestFile *manifest)
 	plan_deletes(planner, contents);
 	if (contents->file_count > 0)
 		plan_data_files(planner, contents);
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	if (planner->manifest_arena != NULL)
 		lake_arena_reset(planner->manifest_arena);
 }
@@ -498,7 +498,7 @@ finish_tasks(Planner *planner)
 }
 
 const ScanPlan *
-plan_manifest_files(LakeArena *arena, const LakeTable *table, LakeStore *store,
+plan_manifest_files(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 					const ManifestFile *manifests, size_t count,
 					const Predicate *predicate)
 {
@@ -530,7 +530,7 @@ plan_manifest_files(LakeArena *arena, const LakeTable *table, LakeStore *store,
 }
 
 static const ScanPlan *
-iceberg_plan(LakeArena *arena, const LakeTable *table, LakeStore *store,
+iceberg_plan(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 			 const LakeSnapshot *snapshot, const Predicate *predicate)
 {
 	LakeArena  *scratch;
@@ -548,7 +548,7 @@ iceberg_plan(LakeArena *arena, const LakeTable *table, LakeStore *store,
 	return plan;
 }
 
-const LakeFormat iceberg_format = {
+const TableFormat iceberg_format = {
 	.name = "iceberg",
 	.open = iceberg_metadata_read,
 	.resolve = iceberg_resolve,

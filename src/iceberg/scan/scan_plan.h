@@ -17,13 +17,13 @@
 #include "types/type.h"
 #include "types/value.h"
 
-/* the LakeFormat of Iceberg; its LakeTable is an IcebergTable */
-extern const LakeFormat iceberg_format;
+/* the TableFormat of Iceberg; its LakeTable is an IcebergTable */
+extern const TableFormat iceberg_format;
 
-/* LakeFormat.plan of those manifests, which end with planning */
+/* TableFormat.plan of those manifests, which end with planning */
 extern const ScanPlan *plan_manifest_files(LakeArena *arena,
 										   const LakeTable *table,
-										   LakeStore *store,
+										   ObjectStore *store,
 										   const ManifestFile *manifests,
 										   size_t count,
 										   const Predicate *predicate);

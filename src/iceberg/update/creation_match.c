@@ -46,7 +46,7 @@ has_partitioning(LakeArena *arena, const LakeTable *table, const char *text)
 
 /* Returns the JSON array of the default sort order's fields, or NULL. */
 static LakeJson *
-read_sort_fields(LakeArena *arena, LakeStore *store, const LakeTable *table)
+read_sort_fields(LakeArena *arena, ObjectStore *store, const LakeTable *table)
 {
 	static const char key[] = "sort-orders";
 	LakeBytes	text;
@@ -69,7 +69,7 @@ read_sort_fields(LakeArena *arena, LakeStore *store, const LakeTable *table)
 }
 
 static bool
-has_sort_order(LakeArena *arena, LakeStore *store, const LakeTable *table,
+has_sort_order(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 			   const char *text)
 {
 	LakeJson   *fields = read_sort_fields(arena, store, table);
@@ -96,7 +96,7 @@ has_sort_order(LakeArena *arena, LakeStore *store, const LakeTable *table,
 }
 
 const char *
-iceberg_creation_mismatch(LakeArena *arena, LakeStore *store,
+iceberg_creation_mismatch(LakeArena *arena, ObjectStore *store,
 						  const LakeTable *table, const TableCreation *creation)
 {
 	if (creation->format_version != 0 &&

@@ -12,7 +12,7 @@
  * not satisfy, or NULL.  The schema and members that are NULL or 0 are ignored.
  * Allocates in arena.  Throws INVALID for a bad partition_by or sort_by.
  */
-extern const char *iceberg_creation_mismatch(LakeArena *arena, LakeStore *store,
+extern const char *iceberg_creation_mismatch(LakeArena *arena, ObjectStore *store,
 											 const LakeTable *table,
 											 const TableCreation *creation);
 

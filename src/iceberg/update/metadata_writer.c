@@ -377,7 +377,7 @@ is_compressed(LakeArena *arena, LakeBytes text)
 }
 
 const char *
-metadata_put(LakeArena *arena, LakeStore *store, const char *directory,
+metadata_put(LakeArena *arena, ObjectStore *store, const char *directory,
 			 const char *base_location, bool hidden_name, LakeBytes text)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "lake metadata");

@@ -71,7 +71,7 @@ extern LakeBytes metadata_apply(LakeArena *arena, LakeBytes base,
  * properties say; returns its location.  With a hidden name (CommitOptions) it is where the base
  * is: a file catalog knows its tables' directories, not what metadata says.
  */
-extern const char *metadata_put(LakeArena *arena, LakeStore *store,
+extern const char *metadata_put(LakeArena *arena, ObjectStore *store,
 								const char *directory,
 								const char *base_location, bool hidden_name,
 								LakeBytes text);

@@ -348,7 +348,7 @@ check_compression(const PropertyChanges *changes, size_t i)
 	const char *key = compressions[i].codec;
 	const char *name;
 	LakeCodec	codec;
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
 	if (level == NULL)
 		return;
@@ -357,12 +357,12 @@ check_compression(const PropertyChanges *changes, size_t i)
 	name = new_value(changes, key);
 	codec = codec_from_property(key, name == NULL ? "gzip" : name,
 								compressions[i].is_avro);
-	lake_frame_push(&frame, "checking table property", level_key);
+	lake_context_push(&frame, "checking table property", level_key);
 	if (!codec_check_level(codec, (int32_t) strtol(level, NULL, 10)) &&
 		find_change(changes, level_key) != NULL)
 		lake_throw(LAKE_ERROR_INVALID, "codec %s has no compression levels",
 				   name);
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 }
 
 /* Is path the dotted name of a primitive field?  Names may contain dots. */
@@ -386,7 +386,7 @@ has_leaf(const LakeField *fields, int count, const char *path)
 }
 
 static void
-check_applies(LakeArena *arena, LakeStore *store, const LakeTable *table,
+check_applies(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 			  const char *key, const char *value)
 {
 	const PropertyRule *rule = find_rule(key);
@@ -409,7 +409,7 @@ check_applies(LakeArena *arena, LakeStore *store, const LakeTable *table,
 }
 
 void
-iceberg_check_property_changes(LakeArena *arena, LakeStore *store,
+iceberg_check_property_changes(LakeArena *arena, ObjectStore *store,
 							   const LakeTable *table, int count,
 							   const char *const *changes)
 {

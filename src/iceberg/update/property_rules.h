@@ -24,7 +24,7 @@ extern void iceberg_check_property(LakeArena *arena, const char *key,
  * Properties unrelated to the changes are not examined, so bad ones can be
  * repaired one at a time.  Allocates in arena.
  */
-extern void iceberg_check_property_changes(LakeArena *arena, LakeStore *store,
+extern void iceberg_check_property_changes(LakeArena *arena, ObjectStore *store,
 										   const LakeTable *table, int count,
 										   const char *const *changes);
 

@@ -386,7 +386,7 @@ directory(LakeArena *arena, const TableCreation *creation)
 }
 
 const char *
-iceberg_create(LakeArena *arena, LakeStore *store,
+iceberg_create(LakeArena *arena, ObjectStore *store,
 			   const TableCreation *creation)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "lake table creation");

@@ -7,8 +7,8 @@
 #include "io/store.h"
 #include "table/format.h"
 
-/* LakeFormat.create */
-extern const char *iceberg_create(LakeArena *arena, LakeStore *store,
+/* TableFormat.create */
+extern const char *iceberg_create(LakeArena *arena, ObjectStore *store,
 								  const TableCreation *creation);
 
 #endif							/* LAKE_TABLE_CREATION_H */

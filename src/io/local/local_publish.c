@@ -21,7 +21,7 @@
 #include <unistd.h>
 
 static void
-sync_files(LakeOutput *const *outputs, size_t count)
+sync_files(OutputFile *const *outputs, size_t count)
 {
 	for (size_t i = 0; i < count; i++)
 	{
@@ -143,7 +143,7 @@ is_first(LocalOutput *const *outputs, size_t i)
 
 /* outputs are sorted by directory */
 static void
-link_files(LakeStore *store, LakeArena *arena, LocalOutput *const *outputs,
+link_files(ObjectStore *store, LakeArena *arena, LocalOutput *const *outputs,
 		   size_t count, Links *links)
 {
 	Directory  *directory = NULL;
@@ -166,7 +166,7 @@ link_files(LakeStore *store, LakeArena *arena, LocalOutput *const *outputs,
 }
 
 void
-local_publish(LakeStore *store, LakeOutput *const *outputs, size_t count)
+local_publish(ObjectStore *store, OutputFile *const *outputs, size_t count)
 {
 	LakeArena  *scratch = lake_arena_create(((LocalStore *) store)->arena,
 											"lake publish");
@@ -224,7 +224,7 @@ is_final(int error)
  * itself, and its answer was lost: the file tells.
  */
 bool
-local_link(LakeStore *store, const char *path, const char *name,
+local_link(ObjectStore *store, const char *path, const char *name,
 		   bool *is_named)
 {
 	LakeArena  *scratch = lake_arena_create(((LocalStore *) store)->arena,
@@ -259,7 +259,7 @@ local_link(LakeStore *store, const char *path, const char *name,
 }
 
 bool
-local_replace(LakeStore *store, const char *path, const char *name)
+local_replace(ObjectStore *store, const char *path, const char *name)
 {
 	int			fd = local_find_directory(store, path);
 	bool		done;

@@ -6,11 +6,11 @@
 
 #include "io/store.h"
 
-extern void local_publish(LakeStore *store, LakeOutput *const *outputs,
+extern void local_publish(ObjectStore *store, OutputFile *const *outputs,
 						  size_t count);
-extern bool local_link(LakeStore *store, const char *path, const char *name,
+extern bool local_link(ObjectStore *store, const char *path, const char *name,
 					   bool *is_named);
-extern bool local_replace(LakeStore *store, const char *path,
+extern bool local_replace(ObjectStore *store, const char *path,
 						  const char *name);
 
 /* Flushes a directory to disk.  An unreadable one is an error if must_open. */

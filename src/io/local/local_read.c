@@ -36,7 +36,7 @@
 
 typedef struct LocalFile
 {
-	LakeFile	file;
+	InputFile	file;
 	int			fd;
 } LocalFile;
 
@@ -243,8 +243,8 @@ follow_to_file(LocalStore *local, LakeArena *arena, Handle *handle,
 	return true;
 }
 
-static LakeFile *
-local_open(LakeStore *store, LakeArena *arena, const char *path)
+static InputFile *
+local_open(ObjectStore *store, LakeArena *arena, const char *path)
 {
 	LocalStore *local = (LocalStore *) store;
 	LocalFile  *file = lake_alloc(arena, sizeof *file);
@@ -313,7 +313,7 @@ inspect_directory(LocalStore *local, const char *path, size_t len)
  * be read.
  */
 static bool
-local_inspect(LakeStore *store, LakeArena *arena, const char *path,
+local_inspect(ObjectStore *store, LakeArena *arena, const char *path,
 			  LakeFileStatus *status)
 {
 	LocalStore *local = (LocalStore *) store;
@@ -336,7 +336,7 @@ local_inspect(LakeStore *store, LakeArena *arena, const char *path,
 }
 
 static void
-read_range(const LocalFile *file, const LakeRange *range)
+read_range(const LocalFile *file, const ReadRange *range)
 {
 	size_t		done = 0;
 
@@ -366,7 +366,7 @@ read_range(const LocalFile *file, const LakeRange *range)
  * of one after another, from the page cache at no cost that could be measured.
  */
 static void
-announce(const LocalFile *file, const LakeRange *ranges, size_t count)
+announce(const LocalFile *file, const ReadRange *ranges, size_t count)
 {
 	for (size_t i = 0; i < count; i++)
 		(void) posix_fadvise(file->fd, (off_t) ranges[i].offset,
@@ -374,7 +374,7 @@ announce(const LocalFile *file, const LakeRange *ranges, size_t count)
 }
 
 static void
-local_read_ranges(LakeFile *file, const LakeRange *ranges, size_t count)
+local_read_ranges(InputFile *file, const ReadRange *ranges, size_t count)
 {
 	const LocalFile *local = (const LocalFile *) file;
 
@@ -449,7 +449,7 @@ read_entries(DIR *dir, LakeArena *arena, const char *path,
 }
 
 static bool
-local_list(LakeStore *store, LakeArena *arena, const char *path,
+local_list(ObjectStore *store, LakeArena *arena, const char *path,
 		   LakeNameFilter filter, LakeListEntry **entries, size_t *count)
 {
 	LocalStore *local = (LocalStore *) store;
@@ -501,7 +501,7 @@ local_directory_version(const char *path)
 }
 
 static char *
-local_real_path(LakeStore *store, LakeArena *arena, const char *path)
+local_real_path(ObjectStore *store, LakeArena *arena, const char *path)
 {
 	char		real[PATH_MAX];
 
@@ -511,7 +511,7 @@ local_real_path(LakeStore *store, LakeArena *arena, const char *path)
 	return lake_strdup(arena, strcmp(real, "/") == 0 ? "" : real);
 }
 
-static const LakeStoreOps local_ops = {
+static const ObjectStoreOps local_ops = {
 	.name = "local",
 	.open = local_open,
 	.read_ranges = local_read_ranges,
@@ -530,8 +530,8 @@ static const LakeStoreOps local_ops = {
 	.replace = local_replace
 };
 
-LakeStore *
-store_local_create(LakeArena *arena, const LakePathRules *rules)
+ObjectStore *
+local_store_create(LakeArena *arena, const LakePathRules *rules)
 {
 	LocalStore *local = lake_alloc(arena, sizeof *local);
 

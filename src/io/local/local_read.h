@@ -11,8 +11,8 @@
 #include "io/store.h"
 
 /* a store for local files below rules' prefixes; rules are borrowed */
-extern LakeStore *store_local_create(LakeArena *arena,
-									 const LakePathRules *rules);
+extern ObjectStore *local_store_create(LakeArena *arena,
+									   const LakePathRules *rules);
 
 /* where a directory really is */
 typedef struct KnownDirectory
@@ -23,7 +23,7 @@ typedef struct KnownDirectory
 
 typedef struct LocalStore
 {
-	LakeStore	store;
+	ObjectStore store;
 	LakeArena  *arena;
 	/* real paths of rules->allowed, NULL where absent; NULL = not yet known */
 	char	  **roots;

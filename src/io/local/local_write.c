@@ -133,7 +133,7 @@ is_in_missing_root(const LakePathRules *rules, const char *path,
 }
 
 void
-local_open_directory(LakeStore *store, LakeArena *arena, Directory *directory,
+local_open_directory(ObjectStore *store, LakeArena *arena, Directory *directory,
 					 const char *path, bool make)
 {
 	char		real[PATH_MAX];
@@ -173,7 +173,7 @@ local_open_directory(LakeStore *store, LakeArena *arena, Directory *directory,
 }
 
 void
-local_check_writable(LakeStore *store, LakeArena *arena, const char *path)
+local_check_writable(ObjectStore *store, LakeArena *arena, const char *path)
 {
 	char	   *existing = lake_strdup(arena, path);
 
@@ -237,8 +237,8 @@ create_temporary(LocalOutput *output, const Directory *directory,
 	output->inode = status.st_ino;
 }
 
-LakeOutput *
-local_create(LakeStore *store, LakeArena *arena, const char *path)
+OutputFile *
+local_create(ObjectStore *store, LakeArena *arena, const char *path)
 {
 	LocalOutput *output = lake_alloc(arena, sizeof *output);
 	LakeArena  *scratch = lake_arena_create(arena, "lake directories");
@@ -322,7 +322,7 @@ close_written(LocalOutput *output)
 }
 
 void
-local_write(LakeOutput *out, const void *data, size_t size)
+local_write(OutputFile *out, const void *data, size_t size)
 {
 	LocalOutput *output = (LocalOutput *) out;
 
@@ -337,7 +337,7 @@ local_write(LakeOutput *out, const void *data, size_t size)
 
 /* the disk can begin: publishing waits for all files together */
 void
-local_finish(LakeOutput *out)
+local_finish(OutputFile *out)
 {
 	LocalOutput *output = (LocalOutput *) out;
 
@@ -350,7 +350,7 @@ local_finish(LakeOutput *out)
 }
 
 void
-local_discard(LakeOutput *out)
+local_discard(OutputFile *out)
 {
 	LocalOutput *output = (LocalOutput *) out;
 
@@ -359,7 +359,7 @@ local_discard(LakeOutput *out)
 }
 
 int
-local_find_directory(LakeStore *store, const char *path)
+local_find_directory(ObjectStore *store, const char *path)
 {
 	const char *slash = strrchr(path, '/');
 	char		directory[PATH_MAX];
@@ -392,7 +392,7 @@ local_find_directory(LakeStore *store, const char *path)
  * permission.
  */
 bool
-local_remove(LakeStore *store, const char *path)
+local_remove(ObjectStore *store, const char *path)
 {
 	int			fd = local_find_directory(store, path);
 	int			error = errno;

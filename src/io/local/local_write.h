@@ -9,7 +9,7 @@
 
 typedef struct LocalOutput
 {
-	LakeOutput	output;			/* first: the two are cast to each other */
+	OutputFile	output;			/* first: the two are cast to each other */
 	LakeArena  *arena;
 	char	   *directory;		/* of both names, without a slash at the end */
 	char	   *name;			/* the final one */
@@ -36,7 +36,7 @@ extern _Noreturn void local_throw_write(int error, const char *what,
  * Opens a directory below the store's prefixes; with make, what is missing is
  * made.
  */
-extern void local_open_directory(LakeStore *store, LakeArena *arena,
+extern void local_open_directory(ObjectStore *store, LakeArena *arena,
 								 Directory *directory, const char *path,
 								 bool make);
 extern void local_close_directory(void *directory);
@@ -45,16 +45,16 @@ extern void local_close_directory(void *directory);
  * The same of a path's directory, as a plain descriptor, -1: it is not there or
  * not allowed.  Never throws.
  */
-extern int	local_find_directory(LakeStore *store, const char *path);
+extern int	local_find_directory(ObjectStore *store, const char *path);
 
-/* the LakeStoreOps of the same names */
-extern void local_check_writable(LakeStore *store, LakeArena *arena,
+/* the ObjectStoreOps of the same names */
+extern void local_check_writable(ObjectStore *store, LakeArena *arena,
 								 const char *path);
-extern LakeOutput *local_create(LakeStore *store, LakeArena *arena,
+extern OutputFile *local_create(ObjectStore *store, LakeArena *arena,
 								const char *path);
-extern void local_write(LakeOutput *output, const void *data, size_t size);
-extern void local_finish(LakeOutput *output);
-extern void local_discard(LakeOutput *output);
-extern bool local_remove(LakeStore *store, const char *path);
+extern void local_write(OutputFile *output, const void *data, size_t size);
+extern void local_finish(OutputFile *output);
+extern void local_discard(OutputFile *output);
+extern bool local_remove(ObjectStore *store, const char *path);
 
 #endif							/* LAKE_LOCAL_WRITE_H */

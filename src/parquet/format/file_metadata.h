@@ -82,7 +82,7 @@ typedef struct ParquetProperty
 
 struct ParquetFile
 {
-	LakeFile   *file;			/* borrowed */
+	InputFile  *file;			/* borrowed */
 	uint64_t	data_end;		/* file offset of the footer */
 	/* cached end of the file, starting at tail_offset; may be empty */
 	uint64_t	tail_offset;

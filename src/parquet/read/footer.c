@@ -400,7 +400,7 @@ place_row_groups(ParquetFile *file)
  * often includes the page indexes too.
  */
 static LakeBytes
-fetch_footer(LakeArena *arena, LakeFile *file, ParquetFile *parquet)
+fetch_footer(LakeArena *arena, InputFile *file, ParquetFile *parquet)
 {
 	size_t		tail_len = file->size < FIRST_READ ?
 		(size_t) file->size : FIRST_READ;
@@ -442,14 +442,14 @@ fetch_footer(LakeArena *arena, LakeFile *file, ParquetFile *parquet)
 }
 
 ParquetFile *
-parquet_file_open(LakeArena *arena, LakeFile *file)
+parquet_file_open(LakeArena *arena, InputFile *file)
 {
 	ParquetFile *parquet = lake_alloc(arena, sizeof *parquet);
-	LakeFrame	frame;
+	LakeErrorContext frame;
 	LakeBytes	footer;
 	ByteCursor	cursor;
 
-	lake_frame_push(&frame, "reading Parquet footer", file->location);
+	lake_context_push(&frame, "reading Parquet footer", file->location);
 	parquet->file = file;
 	footer = fetch_footer(arena, file, parquet);
 	parquet->data_end = file->size - TAIL_BYTES - footer.len;
@@ -457,13 +457,13 @@ parquet_file_open(LakeArena *arena, LakeFile *file)
 	read_file_metadata(arena, &cursor, parquet);
 	check_rows(parquet);
 	place_row_groups(parquet);
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	return parquet;
 }
 
 ParquetFile *
 parquet_file_attach(LakeArena *arena, const ParquetFile *parsed,
-					LakeFile *file)
+					InputFile *file)
 {
 	ParquetFile *parquet = lake_alloc(arena, sizeof *parquet);
 

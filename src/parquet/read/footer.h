@@ -15,7 +15,7 @@
  * Throws CORRUPT for a malformed footer, UNSUPPORTED for an encrypted footer
  * or unknown physical type, and LIMIT for an oversized footer or schema.
  */
-extern ParquetFile *parquet_file_open(LakeArena *arena, LakeFile *file);
+extern ParquetFile *parquet_file_open(LakeArena *arena, InputFile *file);
 
 /*
  * Reuse a parsed footer with another handle on that file, without any I/O.
@@ -23,7 +23,7 @@ extern ParquetFile *parquet_file_open(LakeArena *arena, LakeFile *file);
  */
 extern ParquetFile *parquet_file_attach(LakeArena *arena,
 										const ParquetFile *parsed,
-										LakeFile *file);
+										InputFile *file);
 
 /* Return the total number of rows in all row groups. */
 extern int64_t parquet_file_rows(const ParquetFile *file);

@@ -44,7 +44,7 @@ page_stream_init(PageStream *stream, LakeArena *arena, CodecContext *context,
 }
 
 void
-page_stream_begin(PageStream *stream, LakeFile *file, int32_t codec,
+page_stream_begin(PageStream *stream, InputFile *file, int32_t codec,
 				  uint64_t start, uint64_t end)
 {
 	stream->file = file;

@@ -54,7 +54,7 @@ typedef struct RowRanges
 typedef struct PageStream
 {
 	LakeArena  *arena;			/* owns the buffers */
-	LakeFile   *file;
+	InputFile  *file;
 	CodecContext *context;		/* shared by all leaves of the reader */
 	ParquetReaderCounters *counters;	/* owned by the reader */
 	LakeCodec	codec;
@@ -84,7 +84,7 @@ extern void page_stream_init(PageStream *stream, LakeArena *arena,
  * is a CompressionCodec value from parquet.thrift.  Clears the stream's
  * offset index and wanted ranges.
  */
-extern void page_stream_begin(PageStream *stream, LakeFile *file,
+extern void page_stream_begin(PageStream *stream, InputFile *file,
 							  int32_t codec, uint64_t start, uint64_t end);
 
 /* Return true if the start of the next page is already in the window. */

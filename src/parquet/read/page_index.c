@@ -530,14 +530,14 @@ parquet_page_index_read(const ParquetFile *file, LakeArena *arena,
 	ParquetPageIndex *index;
 	RawColumnIndex raw;
 	LakeBytes	bytes;
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
 	if (field->shape != PARQUET_PRIMITIVE || node->repeated > 0)
 		return NULL;
 	chunk = &file->row_groups[row_group].chunks[field->leaf];
 	if (chunk->column_index.size <= 0)
 		return NULL;
-	lake_frame_push(&frame, "reading page index", file->file->location);
+	lake_context_push(&frame, "reading page index", file->file->location);
 	index = lake_alloc(arena, sizeof *index);
 	index->node = node;
 	index->pages = offset_index_read(file, arena, row_group, node);
@@ -549,7 +549,7 @@ parquet_page_index_read(const ParquetFile *file, LakeArena *arena,
 		!parse_column_index(arena, bytes, &raw) ||
 		!take_column_index(file, arena, row_group, &raw, index))
 		index = NULL;
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	return index;
 }
 

@@ -85,12 +85,12 @@ parquet_reader_begin_rows(ParquetReader *reader, int row_group,
 						  const ParquetRows *ranges, int count)
 {
 	const RowRanges wanted = {count, ranges};
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
 	parquet_reader_end(reader);
 
-	lake_frame_push(&frame, "reading Parquet file",
-					reader->file->file->location);
+	lake_context_push(&frame, "reading Parquet file",
+					  reader->file->file->location);
 	if (row_group < 0 || row_group >= reader->file->row_group_count)
 		lake_throw(LAKE_ERROR_INTERNAL, "no row group %d", row_group);
 	for (int i = 0; i < reader->column_count; i++)
@@ -102,7 +102,7 @@ parquet_reader_begin_rows(ParquetReader *reader, int row_group,
 		column->position = 0;
 	}
 	reader->row_group = row_group;
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 }
 
 static uint64_t
@@ -137,13 +137,13 @@ parquet_reader_read(ParquetReader *reader, int index, uint32_t count)
 	Column	   *column = advance(reader, index, count);
 	uint64_t	rows = group_rows(reader);
 	const LakeVector *vector;
-	LakeFrame	file_frame;
-	LakeFrame	column_frame;
+	LakeErrorContext file_frame;
+	LakeErrorContext column_frame;
 
-	lake_frame_push(&file_frame, "reading Parquet file",
-					reader->file->file->location);
-	lake_frame_push(&column_frame, "reading column",
-					column->node->field.name);
+	lake_context_push(&file_frame, "reading Parquet file",
+					  reader->file->file->location);
+	lake_context_push(&column_frame, "reading column",
+					  column->node->field.name);
 	if (column->node->field.shape == PARQUET_PRIMITIVE)
 		vector = leaf_read_flat(column->leaves, count);
 	else
@@ -158,8 +158,8 @@ parquet_reader_read(ParquetReader *reader, int index, uint32_t count)
 		vector = nested_build(column->batch, column->node, column->leaves,
 							  count);
 	}
-	lake_frame_pop(&column_frame);
-	lake_frame_pop(&file_frame);
+	lake_context_pop(&column_frame);
+	lake_context_pop(&file_frame);
 	return vector;
 }
 

@@ -36,7 +36,7 @@ struct ParquetWriter
 {
 	LakeArena  *arena;
 	LakeArena  *group_arena;
-	LakeOutput *output;
+	OutputFile *output;
 	const ParquetField *const *fields;
 	int			field_count;
 	ParquetWriterOptions options;
@@ -190,7 +190,7 @@ begin_group(ParquetWriter *writer)
 }
 
 ParquetWriter *
-parquet_writer_create(LakeArena *arena, LakeOutput *output,
+parquet_writer_create(LakeArena *arena, OutputFile *output,
 					  const ParquetField *const *fields, int count,
 					  const ParquetWriterOptions *options)
 {

@@ -24,7 +24,7 @@ typedef struct ParquetWriter ParquetWriter;
  * UNSUPPORTED for a struct with no fields.
  */
 extern ParquetWriter *parquet_writer_create(LakeArena *arena,
-											LakeOutput *output,
+											OutputFile *output,
 											const ParquetField *const *fields,
 											int count,
 											const ParquetWriterOptions *options);

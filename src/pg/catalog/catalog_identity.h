@@ -26,7 +26,7 @@ extern void catalog_identity_check_write(void);
  */
 extern void catalog_identity_check_restore(void);
 
-/* LakeStore.writer_id of this database; 0 during recovery */
+/* ObjectStore.writer_id of this database; 0 during recovery */
 extern uint64 catalog_identity_writer_id(void);
 
 /* the name (palloc'd) of the database of this cluster with that id, or NULL */

@@ -27,7 +27,7 @@
 
 typedef struct FileRead
 {
-	LakeStore  *store;
+	ObjectStore *store;
 	const char *warehouse;
 	const char *name_space;
 	const char *table;
@@ -56,7 +56,7 @@ throw_changed(const char *name_space, const char *table)
 
 void
 file_reads_add(const LakeServerOptions *server, const LakeTableOptions *table,
-			   LakeStore *store, const char *location, Snapshot snapshot)
+			   ObjectStore *store, const char *location, Snapshot snapshot)
 {
 	MemoryContext caller;
 	FileRead   *read;

@@ -15,7 +15,7 @@
  * if that version may disagree with the snapshot.
  */
 extern void file_reads_add(const LakeServerOptions *server,
-						   const LakeTableOptions *table, LakeStore *store,
+						   const LakeTableOptions *table, ObjectStore *store,
 						   const char *location, Snapshot snapshot);
 
 /* Called before commit.  Throws 40001 if a recorded table has changed. */

@@ -5,7 +5,7 @@
  * These files are immutable, so that whatever was parsed is shared by everything
  * that reads the same path.  A name may come back all the same: the first
  * versions of a table that was dropped and made again are called what they were.
- * So a file is looked at each time (see lake_file_recall), which is also the
+ * So a file is looked at each time (see lake_file_cache_lookup), which is also the
  * check of its path for this user.
  */
 #include "postgres.h"
@@ -47,21 +47,21 @@ metadata_cache_set_limit(int kilobytes)
 }
 
 const LakeTable *
-metadata_cache_open(LakeStore *store, const char *location,
+metadata_cache_open(ObjectStore *store, const char *location,
 					MemoryContext holder)
 {
 	static const char what[] = "metadata file";
 	LakeArena  *arena = lake_arena_of(holder);
 	LakeArena  *entry;
 	LakeFileStatus status;
-	LakeTable  *table = lake_file_recall(store, arena, location, what,
-										 &status);
+	LakeTable  *table = lake_file_cache_lookup(store, arena, location, what,
+											   &status);
 
 	/* found under another name, it would tell that one to workers and users */
 	if (table != NULL && strcmp(table->metadata_location, location) == 0)
 		return table;
 	entry = lake_arena_create(arena, "lake table");
 	table = iceberg_format.open(entry, store, lake_strdup(entry, location));
-	lake_file_keep(store, arena, what, &status, entry, table);
+	lake_file_cache_insert(store, arena, what, &status, entry, table);
 	return table;
 }

@@ -18,7 +18,7 @@ extern void metadata_cache_set_limit(int kilobytes);
  * The table that a metadata file describes, parsed now or before.  Valid until
  * the holder is reset.  Checks the path in any case; throws MISSING.
  */
-extern const LakeTable *metadata_cache_open(LakeStore *store,
+extern const LakeTable *metadata_cache_open(ObjectStore *store,
 											const char *location,
 											MemoryContext holder);
 

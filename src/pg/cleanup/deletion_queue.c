@@ -48,7 +48,7 @@ struct DeletionQueue
 {
 	Relation	rel;
 	CatalogIndexState indexes;
-	LakeStore  *store;
+	ObjectStore *store;
 	const TableDirectories *directories;
 	MemoryContext scratch;		/* of one file */
 	Datum		values[QUEUE_COLUMNS];
@@ -60,7 +60,7 @@ static void
 set_directory(DeletionQueue *queue, int column, const char *location)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
-	LakeStore  *store = queue->store;
+	ObjectStore *store = queue->store;
 
 	queue->nulls[column] =
 		!lake_store_allows(store, arena,
@@ -72,7 +72,7 @@ set_directory(DeletionQueue *queue, int column, const char *location)
 }
 
 DeletionQueue *
-deletion_queue_begin(Oid server_oid, LakeStore *store, const LakeTable *table)
+deletion_queue_begin(Oid server_oid, ObjectStore *store, const LakeTable *table)
 {
 	DeletionQueue *queue = palloc0(sizeof *queue);
 	const char *server = GetForeignServer(server_oid)->servername;
@@ -228,7 +228,7 @@ deletion_queue_visit(void (*visit) (void *arg, const char *path), void *arg)
 }
 
 bool
-deletion_queue_has(LakeStore *store, const char *location)
+deletion_queue_has(ObjectStore *store, const char *location)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	const char *path = name_from_lake(lake_store_path(store, arena, location));

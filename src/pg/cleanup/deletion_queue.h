@@ -47,7 +47,7 @@ typedef struct DeletionQueue DeletionQueue;
  * the current memory context.  No rights are asked for: that is the caller's to
  * do.  Ownership is checked when the queue is processed.  Works in PRE_COMMIT too.
  */
-extern DeletionQueue *deletion_queue_begin(Oid server_oid, LakeStore *store,
+extern DeletionQueue *deletion_queue_begin(Oid server_oid, ObjectStore *store,
 										   const LakeTable *table);
 
 /*
@@ -66,7 +66,7 @@ extern void deletion_queue_visit(void (*visit) (void *arg, const char *path),
 								 void *arg);
 
 /* is the file queued, by whatever table of whatever server? */
-extern bool deletion_queue_has(LakeStore *store, const char *location);
+extern bool deletion_queue_has(ObjectStore *store, const char *location);
 
 /* Makes the rows of a foreign server follow ALTER SERVER ... RENAME. */
 extern void deletion_queue_rename_server(const char *from, const char *to);

@@ -61,7 +61,7 @@ typedef struct QueueGroup
 	const char *location;
 	const char *metadata_directory;
 	const char *first_path;
-	LakeStore  *store;
+	ObjectStore *store;
 	KnownTable *table;
 	List	   *strays;			/* readers that ownership_check returned */
 	const char *problem;		/* why no file may be deleted, or NULL */
@@ -119,7 +119,7 @@ attempt(void (*function) (void *arg), QueueRun *run)
 }
 
 static const char *
-canonical(LakeStore *store, const char *path)
+canonical(ObjectStore *store, const char *path)
 {
 	return lake_store_real_path(store, lake_arena_of(CurrentMemoryContext), path);
 }
@@ -403,7 +403,7 @@ static void
 visit_table(void *arg)
 {
 	QueueRun   *run = arg;
-	LakeStore  *store = run->table->store;
+	ObjectStore *store = run->table->store;
 	const LakeTable *table = metadata_cache_open(store,
 												 run->table->metadata_location,
 												 CurrentMemoryContext);

@@ -113,7 +113,7 @@ copy_metadata(KnownTable *known, const LakeTable *table)
 }
 
 KnownTable *
-known_table_make(LakeStore *store, const LakeServerOptions *server,
+known_table_make(ObjectStore *store, const LakeServerOptions *server,
 				 const LakeTableOptions *options, const LakeTable *table)
 {
 	KnownTable *known = palloc0(sizeof *known);
@@ -140,7 +140,7 @@ known_table_of(const LakeRelation *relation)
 }
 
 KnownTable *
-known_reader_make(LakeStore *store, const char *location)
+known_reader_make(ObjectStore *store, const char *location)
 {
 	KnownTable *known = palloc0(sizeof *known);
 
@@ -154,7 +154,7 @@ known_reader_make(LakeStore *store, const char *location)
 
 typedef struct MetadataRead
 {
-	LakeStore  *store;
+	ObjectStore *store;
 	const char *location;
 	const LakeTable *table;
 } MetadataRead;
@@ -169,7 +169,7 @@ read_metadata(void *arg)
 }
 
 const LakeTable *
-metadata_open_if_valid(LakeStore *store, const char *location)
+metadata_open_if_valid(ObjectStore *store, const char *location)
 {
 	MetadataRead read = {store, location, NULL};
 	ErrorData  *error = lake_try(read_metadata, &read);
@@ -212,7 +212,7 @@ read_table(void *arg)
 
 /* Returns false if the table cannot be read through this store. */
 static bool
-try_store(Inventory *inventory, KnownTable *known, LakeStore *store)
+try_store(Inventory *inventory, KnownTable *known, ObjectStore *store)
 {
 	CHECK_FOR_INTERRUPTS();
 	inventory->table = known;
@@ -238,7 +238,7 @@ guess_location(KnownTable *known)
  */
 static List *
 add_through_store(Inventory *inventory, const KnownTable *entry,
-				  LakeStore *store, List *paths)
+				  ObjectStore *store, List *paths)
 {
 	KnownTable *known = palloc(sizeof *known);
 	String	   *path;

@@ -21,7 +21,7 @@ typedef struct KnownTable
 	KnownKind	kind;
 	const char *key;			/* equal for all mappings of a catalog entry */
 	const char *description;	/* such as: lake table "a.b" */
-	LakeStore  *store;
+	ObjectStore *store;
 	const LakeServerOptions *server;
 	const LakeTableOptions *options;	/* NULL: not in a catalog */
 	const char *metadata_location;	/* NULL: not known */
@@ -38,7 +38,7 @@ typedef struct KnownTable
  * Describes a catalog entry.  Its metadata is table, or NULL if there is none
  * yet; then known_table_locate must follow.  The arguments are borrowed.
  */
-extern KnownTable *known_table_make(LakeStore *store,
+extern KnownTable *known_table_make(ObjectStore *store,
 									const LakeServerOptions *server,
 									const LakeTableOptions *options,
 									const LakeTable *table);
@@ -47,10 +47,10 @@ extern KnownTable *known_table_make(LakeStore *store,
 extern KnownTable *known_table_of(const LakeRelation *relation);
 
 /* Describes a metadata file that no catalog entry points to. */
-extern KnownTable *known_reader_make(LakeStore *store, const char *location);
+extern KnownTable *known_reader_make(ObjectStore *store, const char *location);
 
 /* Opens a metadata file; returns NULL if it is incomplete, corrupt or gone. */
-extern const LakeTable *metadata_open_if_valid(LakeStore *store,
+extern const LakeTable *metadata_open_if_valid(ObjectStore *store,
 											   const char *location);
 
 /* Sets the table's location, with its default data and metadata directories. */

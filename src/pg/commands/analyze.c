@@ -428,14 +428,14 @@ acquire_sample(Relation rel, int elevel, HeapTuple *rows, int target,
 	Sample	   *sample = palloc0(sizeof *sample);
 	int			count;
 	int			guc_level = NewGUCNestLevel();
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
 	/* A rounded timestamp makes better statistics than a missing one. */
 	(void) set_config_option("lakefdw.truncate_nanoseconds", "on", PGC_USERSET,
 							 PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
 	sample->rel = rel;
 	sample->relation = open_relation(rel);
-	lake_frame_push(&frame, "sampling", sample->relation->name);
+	lake_context_push(&frame, "sampling", sample->relation->name);
 	sample->rows = rows;
 	sample->capacity = target;
 	sample->thinning = 1;
@@ -448,7 +448,7 @@ acquire_sample(Relation rel, int elevel, HeapTuple *rows, int target,
 		sample_table(sample, elevel);
 	*dead_rows = 0;
 	AtEOXact_GUC(true, guc_level);
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	MemoryContextSwitchTo(old_context);
 	count = sample->count;
 	ereport(elevel,

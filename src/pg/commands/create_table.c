@@ -76,7 +76,7 @@ typedef struct CreatedFile
 {
 	dlist_node	node;
 	int			nest_level;		/* whose end takes it away */
-	LakeStore  *store;
+	ObjectStore *store;
 	const char *version;		/* path in a file catalog; NULL: in another */
 } CreatedFile;
 
@@ -88,7 +88,7 @@ remove_file(const CreatedFile *file)
 {
 	if (file->version != NULL)
 		(void) file->store->ops->remove(file->store, file->version);
-	(void) put_set_remove_published(file->store->puts, 1);
+	(void) uncommitted_remove_synced(file->store->puts, 1);
 }
 
 static void
@@ -135,7 +135,7 @@ end_subtransaction(SubXactEvent event, SubTransactionId id,
 
 /* store: one that lives as long as the transaction */
 static CreatedFile *
-begin_file(LakeStore *store)
+begin_file(ObjectStore *store)
 {
 	static bool is_registered = false;
 	CreatedFile *file;
@@ -149,7 +149,7 @@ begin_file(LakeStore *store)
 	file = MemoryContextAllocZero(TopTransactionContext, sizeof *file);
 	file->nest_level = GetCurrentTransactionNestLevel();
 	file->store = store;
-	store->puts = put_set_create(lake_arena_of(TopTransactionContext));
+	store->puts = uncommitted_create(lake_arena_of(TopTransactionContext));
 	dlist_push_head(&created_files, &file->node);
 	return file;
 }
@@ -313,7 +313,7 @@ name_first_version(CreatedFile *file, const char *location,
 
 /* Rejects a table that could not be written to, before it becomes visible. */
 static const LakeTable *
-check_new_table(LakeStore *store, const char *metadata_location,
+check_new_table(ObjectStore *store, const char *metadata_location,
 				const CreateOrder *order)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
@@ -358,7 +358,7 @@ make_lake_table(Relation rel, const CreateOrder *order,
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	CreatedFile *file = make_store(rel);
-	LakeStore  *store = file->store;
+	ObjectStore *store = file->store;
 	bool		in_files = is_in_file_catalog(server);
 	TableCreation creation = {
 		.location = in_files ?
@@ -386,7 +386,7 @@ make_lake_table(Relation rel, const CreateOrder *order,
 	check_location(known, order, creation.location);
 	row.metadata_location = lake_format()->create(arena, store, &creation);
 	known->uuid = check_new_table(store, row.metadata_location, order)->uuid;
-	put_set_publish(store, store->puts);
+	uncommitted_sync(store, store->puts);
 	if (in_files)
 		name_first_version(file, creation.location, row.metadata_location);
 	else

@@ -408,7 +408,7 @@ list_tables(ImportForeignSchemaStmt *stmt, Oid server_oid, size_t *count)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	ForeignServer *server = GetForeignServer(server_oid);
-	LakeStore  *store = lake_server_store(server_oid, GetUserId());
+	ObjectStore *store = lake_server_store(server_oid, GetUserId());
 	const char *name_space = name_to_lake(stmt->remote_schema);
 	LakeServerOptions options;
 	CatalogTable *tables;

@@ -373,7 +373,7 @@ check_option(const DefElem *def, Oid catalog)
 {
 	const LakeOption *option = find_option(def->defname, catalog);
 	const char *value;
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
 	if (option == NULL)
 		throw_unknown_option(def->defname, catalog);
@@ -386,9 +386,9 @@ check_option(const DefElem *def, Oid catalog)
 				 errhint("Valid values are %s.", quote_words(option->words))));
 	if (option->check == NULL)
 		return;
-	lake_frame_push(&frame, "checking option", option->name);
+	lake_context_push(&frame, "checking option", option->name);
 	option->check(option->name, value);
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 }
 
 static const char *

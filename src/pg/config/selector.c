@@ -133,7 +133,7 @@ selector_has_settings(void)
 bool
 selector_of_settings(Oid relid, LakeSelector *selector)
 {
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
 	selector_check_settings(relid);
 	if (lake_branch != NULL && lake_branch[0] != '\0')
@@ -144,8 +144,8 @@ selector_of_settings(Oid relid, LakeSelector *selector)
 	}
 	if (lake_as_of == NULL || lake_as_of[0] == '\0')
 		return false;
-	lake_frame_push(&frame, "reading setting", "lakefdw.as_of");
+	lake_context_push(&frame, "reading setting", "lakefdw.as_of");
 	selector_parse_time(selector, lake_as_of);
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	return true;
 }

@@ -186,13 +186,13 @@ column_converter_convert(ColumnConverter *converter, const LakeVector *vector,
 		.previous = error_context_stack,
 		.callback = redact_value_error
 	};
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
 	error_context_stack = &redaction;
-	lake_frame_push(&frame, "converting column", converter->column_name);
+	lake_context_push(&frame, "converting column", converter->column_name);
 	count = converter_convert(converter, vector, selection, count, room,
 							  context, values, nulls);
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	error_context_stack = redaction.previous;
 	return count;
 }

@@ -32,7 +32,7 @@ static const char *const hints[SERVER_CONFLICT_KINDS] = {
 
 /* the operations of the transaction, as SQL calls them */
 static const char *
-operations_text(const StagedTable *table)
+operations_text(const PendingTable *table)
 {
 	bool		has_delete = false;
 	bool		has_update = false;
@@ -43,12 +43,12 @@ operations_text(const StagedTable *table)
 	StringInfoData text;
 
 	initStringInfo(&text);
-	for (; table != NULL; table = table->former)
+	for (; table != NULL; table = table->previous)
 	{
 		for (int i = 0; i < table->extent.reads; i++)
 		{
-			has_update |= table->reads[i].use == STAGED_UPDATE;
-			has_delete |= table->reads[i].use == STAGED_DELETE;
+			has_update |= table->reads[i].use == PENDING_UPDATE;
+			has_delete |= table->reads[i].use == PENDING_DELETE;
 		}
 		has_rows |= table->extent.rows > 0 || table->extent.files > 0;
 		has_truncate |= table->extent.is_truncated;
@@ -106,7 +106,7 @@ head_text(const LakeRelation *base, const LakeTable *table)
 }
 
 static const char *
-hint_text(const StagedTable *table, int kind)
+hint_text(const PendingTable *table, int kind)
 {
 	/* No isolation level lets a history change or TRUNCATE skip a commit. */
 	if (table != NULL && (table->commits != NIL || table->extent.is_truncated) &&
@@ -134,7 +134,7 @@ reason_text(int kind, const char *reason)
 }
 
 void
-conflict_throw(const LakeRelation *base, const StagedTable *table,
+conflict_throw(const LakeRelation *base, const PendingTable *table,
 			   const char *location, int kind, const char *reason)
 {
 	const LakeTable *latest = lake_table_at(base, location);

@@ -14,7 +14,7 @@
  * sentence that names what stands in the way.
  */
 extern _Noreturn void conflict_throw(const LakeRelation *base,
-									 const StagedTable *table,
+									 const PendingTable *table,
 									 const char *location, int kind,
 									 const char *reason);
 

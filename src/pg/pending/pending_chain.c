@@ -72,7 +72,7 @@ make_summary(const char *wap_id, int *count)
 }
 
 CommitOptions *
-staged_commit_options(StagedTable *table, const ChangeSet *changes)
+pending_commit_options(PendingTable *table, const ChangeSet *changes)
 {
 	MemoryContext caller = MemoryContextSwitchTo(table->context);
 	CommitOptions *options = palloc0(sizeof *options);
@@ -81,13 +81,13 @@ staged_commit_options(StagedTable *table, const ChangeSet *changes)
 	options->changes = changes;
 	options->summary = make_summary(changes == NULL ? NULL : table->wap_id,
 									&options->summary_count);
-	options->file_prefix = staged_make_prefix();
+	options->file_prefix = pending_make_prefix();
 	options->table_uuid = table->relation->table->uuid;
 	if (changes != NULL && strcmp(table->branch, "main") != 0)
 		options->branch = table->branch;
 	options->is_staged_only = changes != NULL && table->wap_id != NULL;
 	if (table->commits != NIL)
-		options->former = llast(table->commits);
+		options->previous = llast(table->commits);
 	options->hidden_name = is_in_files(table->relation);
 	MemoryContextSwitchTo(caller);
 	return options;
@@ -97,7 +97,7 @@ staged_commit_options(StagedTable *table, const ChangeSet *changes)
 
 typedef struct Chain
 {
-	StagedTable *table;			/* whose log ends */
+	PendingTable *table;		/* whose log ends */
 	const LakeTable *head;		/* what its commits have come to */
 	List	   *commits;
 	List	   *versions;
@@ -108,12 +108,12 @@ typedef struct Chain
 static bool
 add_commit(Chain *chain, CommitOptions *options)
 {
-	const LakeFormat *format = chain->head->format;
+	const TableFormat *format = chain->head->format;
 	LakeCommit *commit;
 	const char *location;
 
 	if (chain->commits != NIL)
-		options->former = llast(chain->commits);
+		options->previous = llast(chain->commits);
 	commit = format->commit_create(lake_arena_of(chain->table->context),
 								   options);
 	chain->attempt = format->commit_build(commit, chain->head);
@@ -143,12 +143,12 @@ throw_refused(const LakeRelation *relation, const char *reason)
 static bool
 build_commits(Chain *chain, CommitOptions *options)
 {
-	StagedTable *table = chain->table;
-	const ChangeSet *changes = staged_changes(table);
+	PendingTable *table = chain->table;
+	const ChangeSet *changes = pending_changes(table);
 
 	if (changes != NULL)
 	{
-		(void) add_commit(chain, staged_commit_options(table, changes));
+		(void) add_commit(chain, pending_commit_options(table, changes));
 		if (chain->attempt.metadata_location == NULL)
 			conflict_throw(table->relation, table,
 						   table->relation->table->metadata_location,
@@ -166,25 +166,25 @@ build_commits(Chain *chain, CommitOptions *options)
 
 /* puts a log into the place of another */
 static void
-replace_log(StagedTable *old, StagedTable *new)
+replace_log(PendingTable *old, PendingTable *new)
 {
 	dlist_insert_after(&old->node, &new->node);
 	dlist_delete(&old->node);
 }
 
-static StagedTable *
+static PendingTable *
 begin_next(const Chain *chain, const LakeRelation *relation, size_t mark)
 {
-	StagedTable *table = chain->table;
+	PendingTable *table = chain->table;
 	LakeRelation version = *relation;
-	StagedTable *next;
+	PendingTable *next;
 	LakePin		pin;
 
 	version.table = chain->head;
-	next = staged_create(&version, table);
+	next = pending_create(&version, table);
 	next->commits = chain->commits;
 	next->versions = chain->versions;
-	next->chain_base = staged_base(table);
+	next->chain_base = pending_base(table);
 	next->base_time = table->base_time;
 	next->first_put = mark;
 	next->begun_cid = GetCurrentCommandId(true);
@@ -196,21 +196,21 @@ begin_next(const Chain *chain, const LakeRelation *relation, size_t mark)
 	return next;
 }
 
-StagedTable *
-staged_end_log(StagedTable *table, const LakeRelation *relation,
-			   CommitOptions *options, CommitAttempt *attempt)
+PendingTable *
+pending_end_log(PendingTable *table, const LakeRelation *relation,
+				CommitOptions *options, CommitAttempt *attempt)
 {
-	LakePutSet *puts = table->relation->store->puts;
+	UncommittedFiles *puts = table->relation->store->puts;
 	MemoryContext caller = MemoryContextSwitchTo(table->context);
-	StagedTable *volatile next = table;
+	PendingTable *volatile next = table;
 	Chain		chain = {.table = table, .head = table->relation->table};
 	size_t		mark;
 
 	/* what outer levels have in memory becomes files of theirs first */
-	staged_note(table);
-	staged_settle(table);
-	staged_end_sink(table);
-	mark = put_set_mark(puts);
+	pending_note(table);
+	pending_flush_rows(table);
+	pending_end_writer(table);
+	mark = uncommitted_mark(puts);
 	chain.commits = list_copy(table->commits);
 	chain.versions = list_copy(table->versions);
 	PG_TRY();
@@ -218,12 +218,12 @@ staged_end_log(StagedTable *table, const LakeRelation *relation,
 		if (build_commits(&chain, options))
 			next = begin_next(&chain, relation, mark);
 		else
-			put_set_discard_since(puts, mark);
+			uncommitted_discard_since(puts, mark);
 	}
 	PG_CATCH();
 	{
 		table->superseded = NIL;
-		put_set_discard_since(puts, mark);
+		uncommitted_discard_since(puts, mark);
 		PG_RE_THROW();
 	}
 	PG_END_TRY();
@@ -235,30 +235,30 @@ staged_end_log(StagedTable *table, const LakeRelation *relation,
 	return next;
 }
 
-StagedTable *
-staged_resume_log(StagedTable *table)
+PendingTable *
+pending_resume_log(PendingTable *table)
 {
-	StagedTable *former = table->former;
+	PendingTable *previous = table->previous;
 
-	staged_cancel_sink(table);
-	put_set_discard_since(table->relation->store->puts, table->first_put);
+	pending_cancel_writer(table);
+	uncommitted_discard_since(table->relation->store->puts, table->first_put);
 	pin_release(table->key);
-	former->is_sealed = false;
-	former->superseded = NIL;
-	replace_log(table, former);
-	return former;
+	previous->is_sealed = false;
+	previous->superseded = NIL;
+	replace_log(table, previous);
+	return previous;
 }
 
 /* ---- what SQL functions ask for ---- */
 
 static bool
-has_changed_rows(const StagedTable *table)
+has_changed_rows(const PendingTable *table)
 {
-	return staged_has_rows(table) || table->extent.is_truncated;
+	return pending_has_rows(table) || table->extent.is_truncated;
 }
 
 bool
-staged_has_changes(const StagedTable *table)
+pending_has_changes(const PendingTable *table)
 {
 	return table->commits != NIL || has_changed_rows(table);
 }
@@ -267,7 +267,7 @@ LakeRelation *
 history_open(Oid relid, Oid function)
 {
 	LakeRelation *relation = lock_open_head(relid, function);
-	StagedTable *table = staged_find(relation);
+	PendingTable *table = pending_find(relation);
 	LakeOpen	how = {
 		.selector = &relation->selector,
 		.without_columns = true
@@ -276,8 +276,8 @@ history_open(Oid relid, Oid function)
 	if (table == NULL)
 		return relation;
 	if (has_changed_rows(table))
-		table = staged_end_log(staged_begin(relation, STAGED_HISTORY),
-							   relation, NULL, NULL);
+		table = pending_end_log(pending_begin(relation, PENDING_HISTORY),
+								relation, NULL, NULL);
 	if (!table->extent.is_pinned)
 		return relation;
 	how.metadata_location = table->relation->table->metadata_location;
@@ -289,14 +289,14 @@ static CommitAttempt
 stage(const LakeRelation *relation, const HistoryChange *history,
 	  int property_count, const char *const *properties)
 {
-	StagedTable *table = staged_begin(relation, STAGED_HISTORY);
-	CommitOptions *options = staged_commit_options(table, NULL);
+	PendingTable *table = pending_begin(relation, PENDING_HISTORY);
+	CommitOptions *options = pending_commit_options(table, NULL);
 	CommitAttempt attempt;
 
 	options->history = history;
 	options->property_count = property_count;
 	options->properties = properties;
-	(void) staged_end_log(table, relation, options, &attempt);
+	(void) pending_end_log(table, relation, options, &attempt);
 	return attempt;
 }
 
@@ -309,7 +309,7 @@ copy_text(MemoryContext context, const char *text)
 typedef struct RestoreCheck
 {
 	LakeArena  *arena;
-	const LakeRelation *staged;
+	const LakeRelation *pending;
 	const LakeSnapshot *target;
 	const LakeSnapshot *trusted;	/* its files are skipped; may be NULL */
 } RestoreCheck;
@@ -319,8 +319,8 @@ check_snapshot(void *arg)
 {
 	const RestoreCheck *check = arg;
 
-	iceberg_check_snapshot(check->arena, check->staged->store,
-						   check->staged->table, check->target, check->trusted);
+	iceberg_check_snapshot(check->arena, check->pending->store,
+						   check->pending->table, check->target, check->trusted);
 }
 
 /*
@@ -332,7 +332,7 @@ static void
 check_restored_files(const LakeRelation *relation, int64 snapshot_id)
 {
 	RestoreCheck check = {
-		.staged = staged_find(relation)->relation,
+		.pending = pending_find(relation)->relation,
 		.trusted = relation->table->current_snapshot
 	};
 
@@ -340,7 +340,7 @@ check_restored_files(const LakeRelation *relation, int64 snapshot_id)
 		return;
 	check.arena = lake_arena_create(lake_arena_of(CurrentMemoryContext),
 									"lake snapshot check");
-	check.target = iceberg_find_snapshot(check.arena, check.staged->table,
+	check.target = iceberg_find_snapshot(check.arena, check.pending->table,
 										 snapshot_id);
 	if (lake_try(check_snapshot, &check) != NULL)
 	{
@@ -351,7 +351,7 @@ check_restored_files(const LakeRelation *relation, int64 snapshot_id)
 }
 
 int64
-history_stage(const LakeRelation *relation, const HistoryChange *change)
+history_change_add(const LakeRelation *relation, const HistoryChange *change)
 {
 	MemoryContext context = TopTransactionContext;
 	HistoryChange *copy = MemoryContextAlloc(context, sizeof *copy);
@@ -380,8 +380,8 @@ history_stage(const LakeRelation *relation, const HistoryChange *change)
 }
 
 void
-properties_stage(const LakeRelation *relation, int count,
-				 const char *const *properties)
+property_change_add(const LakeRelation *relation, int count,
+					const char *const *properties)
 {
 	const char **copy = MemoryContextAlloc(TopTransactionContext,
 										   (2 * count + 1) * sizeof *copy);

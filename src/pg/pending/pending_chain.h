@@ -28,34 +28,34 @@ extern LakeRelation *history_open(Oid relid, Oid function);
  * none.  Throws 55000 with the format's reason, 40001 and others as writing does.
  * Whoever calls has checked rights.
  */
-extern int64 history_stage(const LakeRelation *relation,
-						   const HistoryChange *change);
+extern int64 history_change_add(const LakeRelation *relation,
+								const HistoryChange *change);
 
 /* the same for table properties: key, value (NULL: unset), ... in UTF-8 */
-extern void properties_stage(const LakeRelation *relation, int count,
-							 const char *const *properties);
+extern void property_change_add(const LakeRelation *relation, int count,
+								const char *const *properties);
 
 /* has anything been done to rows or history that is there still? */
-extern bool staged_has_changes(const StagedTable *table);
+extern bool pending_has_changes(const PendingTable *table);
 
 /*
  * What a commit is made with, of the table's rows (changes), or of what the
  * caller adds.
  */
-extern CommitOptions *staged_commit_options(StagedTable *table,
-											const ChangeSet *changes);
+extern CommitOptions *pending_commit_options(PendingTable *table,
+											 const ChangeSet *changes);
 
 /*
  * Ends the log, for another branch or a change of history that options describe
  * (NULL: none), and returns the next one.  *attempt, unless NULL: what came of
  * the change.  Returns the same log if there was nothing to change.
  */
-extern StagedTable *staged_end_log(StagedTable *table,
-								   const LakeRelation *relation,
-								   CommitOptions *options,
-								   CommitAttempt *attempt);
+extern PendingTable *pending_end_log(PendingTable *table,
+									 const LakeRelation *relation,
+									 CommitOptions *options,
+									 CommitAttempt *attempt);
 
 /* the former log again, since the subtransaction that ended it is taken back */
-extern StagedTable *staged_resume_log(StagedTable *table);
+extern PendingTable *pending_resume_log(PendingTable *table);
 
 #endif							/* LAKE_PENDING_CHAIN_H */

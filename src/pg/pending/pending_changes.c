@@ -32,10 +32,10 @@
 
 typedef struct ChangeBuilder
 {
-	StagedTable *table;
+	PendingTable *table;
 	LakeArena  *arena;			/* the staged table's */
-	FileSinkOptions options;
-	FileSink   *sink;			/* NULL until a row needs it */
+	DataWriterOptions options;
+	DataWriter *sink;			/* NULL until a row needs it */
 	TaskReader *reader;			/* of whole rows, NULL until a file needs it */
 	const LakeField **fields;
 	const LakeVector **columns;
@@ -55,7 +55,7 @@ count_bits(const uint64 *words, uint64 word_count)
 }
 
 LakeBitmap *
-staged_bits_to_bitmap(LakeArena *arena, const uint64 *words, uint64 word_count)
+pending_bits_to_bitmap(LakeArena *arena, const uint64 *words, uint64 word_count)
 {
 	LakeBitmap *bitmap = bitmap_create(arena);
 
@@ -72,11 +72,11 @@ staged_bits_to_bitmap(LakeArena *arena, const uint64 *words, uint64 word_count)
 	return bitmap;
 }
 
-static FileSink *
+static DataWriter *
 data_sink(ChangeBuilder *builder)
 {
 	if (builder->sink == NULL)
-		builder->sink = file_sink_create(builder->arena, &builder->options);
+		builder->sink = data_writer_create(builder->arena, &builder->options);
 	return builder->sink;
 }
 
@@ -85,16 +85,16 @@ data_sink(ChangeBuilder *builder)
 static void
 write_rows(ChangeBuilder *builder)
 {
-	StagedTable *table = builder->table;
+	PendingTable *table = builder->table;
 	uint64		first = table->extent.is_truncated ?
 		table->extent.truncated_rows : 0;
 
 	if (table->rows == NULL || first >= table->extent.rows)
 		return;
-	file_sink_write_store(data_sink(builder), table->rows, first,
-						  table->extent.rows,
-						  staged_bits_to_bitmap(builder->arena, table->deleted_rows,
-												table->deleted_words));
+	data_writer_write_buffer(data_sink(builder), table->rows, first,
+							 table->extent.rows,
+							 pending_bits_to_bitmap(builder->arena, table->deleted_rows,
+													table->deleted_words));
 }
 
 /* ---- files, without some of their rows ---- */
@@ -102,7 +102,7 @@ write_rows(ChangeBuilder *builder)
 static void
 create_reader(ChangeBuilder *builder)
 {
-	const LakeSchema *schema = staged_row_schema(builder->table);
+	const LakeSchema *schema = pending_row_schema(builder->table);
 
 	builder->fields = palloc_array(const LakeField *, schema->field_count + 1);
 	builder->columns = palloc_array(const LakeVector *,
@@ -119,7 +119,7 @@ create_reader(ChangeBuilder *builder)
 static void
 rewrite_file(ChangeBuilder *builder, const RegisteredFile *file)
 {
-	int			count = staged_row_schema(builder->table)->field_count;
+	int			count = pending_row_schema(builder->table)->field_count;
 	LakeArena  *scratch = lake_arena_create(builder->arena, "lake deletes");
 	LakeBatch	batch;
 
@@ -127,14 +127,14 @@ rewrite_file(ChangeBuilder *builder, const RegisteredFile *file)
 		create_reader(builder);
 	task_reader_begin(builder->reader, &file->file.task);
 	task_reader_delete(builder->reader,
-					   staged_bits_to_bitmap(scratch, file->deleted,
-											 file->word_count));
+					   pending_bits_to_bitmap(scratch, file->deleted,
+											  file->word_count));
 	while (task_reader_next(builder->reader, &batch))
 	{
 		for (int i = 0; i < count; i++)
 			builder->columns[i] = task_reader_column(builder->reader, i);
-		file_sink_write(data_sink(builder), builder->columns,
-						batch.selection, batch.selected_count);
+		data_writer_write(data_sink(builder), builder->columns,
+						  batch.selection, batch.selected_count);
 	}
 	lake_arena_destroy(scratch);
 }
@@ -214,16 +214,16 @@ static void
 take_in_deletes(ChangeBuilder *builder, const ScanTask *task,
 				LakeBitmap *positions)
 {
-	const LakeBitmap *former;
+	const LakeBitmap *previous;
 
 	if (task->delete_count == 0)
 		return;
 	if (builder->reader == NULL)
 		create_reader(builder);
 	task_reader_begin(builder->reader, task);
-	former = task_reader_positions(builder->reader);
-	if (former != NULL)
-		bitmap_union(positions, former);
+	previous = task_reader_positions(builder->reader);
+	if (previous != NULL)
+		bitmap_union(positions, previous);
 	remove_vectors(builder, task);
 }
 
@@ -231,8 +231,8 @@ static void
 add_deletes(ChangeBuilder *builder, const RegisteredFile *file)
 {
 	FileDeletes *deletes = lake_alloc(builder->arena, sizeof *deletes);
-	LakeBitmap *positions = staged_bits_to_bitmap(builder->arena, file->deleted,
-												  file->word_count);
+	LakeBitmap *positions = pending_bits_to_bitmap(builder->arena, file->deleted,
+												   file->word_count);
 
 	if (builder->table->write->format_version >= 3)
 		take_in_deletes(builder, &file->file.task, positions);
@@ -244,13 +244,13 @@ add_deletes(ChangeBuilder *builder, const RegisteredFile *file)
 }
 
 static bool
-merges_on_read(const StagedTable *table)
+merges_on_read(const PendingTable *table)
 {
 	if (table->write->format_version == 1)
 		return false;
 	for (int i = 0; i < table->extent.reads; i++)
 	{
-		if (table->reads[i].use == STAGED_UPDATE)
+		if (table->reads[i].use == PENDING_UPDATE)
 			return table->write->update_merges;
 	}
 	return table->write->delete_merges;
@@ -259,7 +259,7 @@ merges_on_read(const StagedTable *table)
 static void
 change_files(ChangeBuilder *builder)
 {
-	const StagedTable *table = builder->table;
+	const PendingTable *table = builder->table;
 	bool		merges = merges_on_read(table);
 	int			first = table->extent.is_truncated ?
 		table->extent.truncated_files : 0;
@@ -296,7 +296,7 @@ change_files(ChangeBuilder *builder)
 			 * An earlier commit of the chain may merge concurrent deletes
 			 * into its own vector.  Naming the vector makes that a conflict.
 			 */
-			if (table->former != NULL)
+			if (table->previous != NULL)
 				remove_vectors(builder, &file->file.task);
 		}
 	}
@@ -335,8 +335,8 @@ write_deletes(ChangeBuilder *builder, ChangeSet *changes)
 }
 
 void
-staged_describe_reads(const StagedTable *table, LakeArena *arena,
-					  ChangeSet *changes)
+pending_describe_reads(const PendingTable *table, LakeArena *arena,
+					   ChangeSet *changes)
 {
 	ChangeRead *reads = lake_alloc_array(arena, table->extent.reads + 1,
 										 sizeof *reads);
@@ -344,11 +344,11 @@ staged_describe_reads(const StagedTable *table, LakeArena *arena,
 
 	for (int i = 0; i < table->extent.reads; i++)
 	{
-		reads[i].is_update = table->reads[i].use == STAGED_UPDATE;
+		reads[i].is_update = table->reads[i].use == PENDING_UPDATE;
 		reads[i].is_rewrite = rewrites;
 		reads[i].isolation = reads[i].is_update ?
 			table->write->update_isolation : table->write->delete_isolation;
-		reads[i].is_truncate = table->reads[i].use == STAGED_TRUNCATE;
+		reads[i].is_truncate = table->reads[i].use == PENDING_TRUNCATE;
 		if (reads[i].is_truncate)
 			reads[i].isolation = CHANGE_SERIALIZABLE;
 		reads[i].filter = table->reads[i].filter;
@@ -378,21 +378,21 @@ set_files(ChangeBuilder *builder, ChangeSet *changes)
 }
 
 const ChangeSet *
-staged_changes(StagedTable *table)
+pending_changes(PendingTable *table)
 {
 	ChangeBuilder builder = {.table = table};
 	const LakeSnapshot *base = table->relation->snapshot;
 	ChangeSet  *changes;
 
-	staged_validate_stale_deletes(table);
-	staged_settle(table);
-	staged_end_sink(table);
+	pending_validate_stale_deletes(table);
+	pending_flush_rows(table);
+	pending_end_writer(table);
 	/* a statement that found no row; nor does it need a transaction's number */
 	if (table->extent.rows == 0 && table->extent.deletes == 0 &&
 		table->extent.files == 0 && !table->extent.is_truncated)
 		return NULL;
 	builder.arena = lake_arena_of(table->context);
-	staged_sink_options(table, &builder.options);
+	pending_writer_options(table, &builder.options);
 	changes = lake_alloc(builder.arena, sizeof *changes);
 	changes->base_snapshot_id = base == NULL ? -1 : base->id;
 	changes->base_sequence_number = base == NULL ? 0 : base->sequence_number;
@@ -402,14 +402,14 @@ staged_changes(StagedTable *table)
 	if (builder.sink != NULL)
 	{
 		int			count;
-		const WrittenFile *const *files = file_sink_finish(builder.sink,
-														   &count);
+		const WrittenFile *const *files = data_writer_finish(builder.sink,
+															 &count);
 
 		for (int i = 0; i < count; i++)
 			builder.added = lappend(builder.added, (void *) files[i]);
 	}
 	write_deletes(&builder, changes);
-	staged_describe_reads(table, builder.arena, changes);
+	pending_describe_reads(table, builder.arena, changes);
 	set_files(&builder, changes);
 	if (changes->added_count == 0 && changes->removed_count == 0 &&
 		!changes->removes_all)

@@ -9,15 +9,15 @@
 #include "table/changes.h"
 
 /* the bits that are set, of an array that may be NULL */
-extern LakeBitmap *staged_bits_to_bitmap(LakeArena *arena,
-										 const uint64 *words,
-										 uint64 word_count);
+extern LakeBitmap *pending_bits_to_bitmap(LakeArena *arena,
+										  const uint64 *words,
+										  uint64 word_count);
 
 /* Sets the read filters of changes from the log; the array is in arena. */
-extern void staged_describe_reads(const StagedTable *table, LakeArena *arena,
-								  ChangeSet *changes);
+extern void pending_describe_reads(const PendingTable *table, LakeArena *arena,
+								   ChangeSet *changes);
 
 /* writes the files and returns what they change; NULL: nothing at all */
-extern const ChangeSet *staged_changes(StagedTable *table);
+extern const ChangeSet *pending_changes(PendingTable *table);
 
 #endif							/* LAKE_PENDING_CHANGES_H */

@@ -15,7 +15,7 @@
 
 /* sets a bit in an array that grows; false if it was set */
 static bool
-set_bit(StagedTable *table, uint64 **words, uint64 *word_count, uint64 bit)
+set_bit(PendingTable *table, uint64 **words, uint64 *word_count, uint64 bit)
 {
 	uint64		word = bit / 64;
 	uint64		mask = UINT64CONST(1) << (bit % 64);
@@ -38,7 +38,7 @@ set_bit(StagedTable *table, uint64 **words, uint64 *word_count, uint64 bit)
 }
 
 static RegisteredFile *
-file_of(const StagedTable *table, RowNumber number)
+file_of(const PendingTable *table, RowNumber number)
 {
 	int			low = 0;
 	int			high = table->registered_count;
@@ -58,10 +58,10 @@ file_of(const StagedTable *table, RowNumber number)
 	return table->registered[low - 1];
 }
 
-const StagedFile *
-staged_file_of(const StagedTable *table, RowNumber number)
+const PendingFile *
+pending_file_of(const PendingTable *table, RowNumber number)
 {
-	return number >= STAGED_FIRST_ROW ? NULL : &file_of(table, number)->file;
+	return number >= PENDING_FIRST_ROW ? NULL : &file_of(table, number)->file;
 }
 
 /* Rejects a delete that could not be committed correctly. */
@@ -75,13 +75,13 @@ check_deletable(const RegisteredFile *file)
 }
 
 static bool
-mark_deleted(StagedTable *table, RowNumber number)
+mark_deleted(PendingTable *table, RowNumber number)
 {
 	RegisteredFile *file;
 
-	if (number >= STAGED_FIRST_ROW)
+	if (number >= PENDING_FIRST_ROW)
 		return set_bit(table, &table->deleted_rows, &table->deleted_words,
-					   number - STAGED_FIRST_ROW);
+					   number - PENDING_FIRST_ROW);
 	file = file_of(table, number);
 	check_deletable(file);
 	return set_bit(table, &file->deleted, &file->word_count,
@@ -90,7 +90,7 @@ mark_deleted(StagedTable *table, RowNumber number)
 
 /* how many bits were set; the last word has some more, which stay clear */
 static uint64
-mark_whole(StagedTable *table, RegisteredFile *file)
+mark_whole(PendingTable *table, RegisteredFile *file)
 {
 	uint64		count = file->file.row_count;
 	uint64		before = 0;
@@ -112,15 +112,15 @@ mark_whole(StagedTable *table, RegisteredFile *file)
 }
 
 void
-staged_undelete(StagedTable *table, RowNumber number)
+pending_undelete(PendingTable *table, RowNumber number)
 {
 	uint64	   *words = table->deleted_rows;
-	uint64		bit = number - STAGED_FIRST_ROW;
+	uint64		bit = number - PENDING_FIRST_ROW;
 	RegisteredFile *file;
 
-	if ((number & STAGED_WHOLE_FILE) != 0)
+	if ((number & PENDING_WHOLE_FILE) != 0)
 	{
-		file = file_of(table, number & ~STAGED_WHOLE_FILE);
+		file = file_of(table, number & ~PENDING_WHOLE_FILE);
 		memset(file->deleted, 0, file->word_count * sizeof(uint64));
 		/* what was deleted before stays so */
 		for (uint64 i = 0; i < table->extent.deletes; i++)
@@ -133,7 +133,7 @@ staged_undelete(StagedTable *table, RowNumber number)
 		}
 		return;
 	}
-	if (number < STAGED_FIRST_ROW)
+	if (number < PENDING_FIRST_ROW)
 	{
 		file = file_of(table, number);
 		words = file->deleted;
@@ -143,7 +143,7 @@ staged_undelete(StagedTable *table, RowNumber number)
 }
 
 static void
-add_delete(StagedTable *table, RowNumber number)
+add_delete(PendingTable *table, RowNumber number)
 {
 	if (table->extent.deletes >= table->delete_room)
 	{
@@ -161,9 +161,9 @@ add_delete(StagedTable *table, RowNumber number)
 }
 
 bool
-staged_delete_row(StagedTable *table, RowNumber number)
+pending_delete_row(PendingTable *table, RowNumber number)
 {
-	staged_note(table);
+	pending_note(table);
 	if (!mark_deleted(table, number))
 		return false;
 	add_delete(table, number);
@@ -171,16 +171,16 @@ staged_delete_row(StagedTable *table, RowNumber number)
 }
 
 uint64
-staged_delete_file(StagedTable *table, const ScanTask *task)
+pending_delete_file(PendingTable *table, const ScanTask *task)
 {
 	RegisteredFile *file;
 	uint64		before;
 
-	staged_note(table);
-	file = file_of(table, staged_register_task(table, task));
+	pending_note(table);
+	file = file_of(table, pending_register_task(table, task));
 	check_deletable(file);
 	before = mark_whole(table, file);
 	if (before < file->file.row_count)
-		add_delete(table, file->file.first | STAGED_WHOLE_FILE);
+		add_delete(table, file->file.first | PENDING_WHOLE_FILE);
 	return file->file.row_count - before;
 }

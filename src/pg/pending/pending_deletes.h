@@ -12,19 +12,19 @@
  * Deletes a row.  False: this transaction has deleted it before (the same
  * command reached it twice, say), and nothing is done.
  */
-extern bool staged_delete_row(StagedTable *table, RowNumber number);
+extern bool pending_delete_row(PendingTable *table, RowNumber number);
 
 /*
  * Deletes all rows of a file whose number of rows is known; returns how many
  * were there still.
  */
-extern uint64 staged_delete_file(StagedTable *table, const ScanTask *task);
+extern uint64 pending_delete_file(PendingTable *table, const ScanTask *task);
 
-/* whose row it is; NULL: a row of staged_rows(), number - STAGED_FIRST_ROW */
-extern const StagedFile *staged_file_of(const StagedTable *table,
-										RowNumber number);
+/* whose row it is; NULL: a row of pending_rows(), number - PENDING_FIRST_ROW */
+extern const PendingFile *pending_file_of(const PendingTable *table,
+										  RowNumber number);
 
 /* takes back the log's last delete, which is not in it any more */
-extern void staged_undelete(StagedTable *table, RowNumber number);
+extern void pending_undelete(PendingTable *table, RowNumber number);
 
 #endif							/* LAKE_PENDING_DELETES_H */

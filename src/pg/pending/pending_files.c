@@ -34,7 +34,7 @@
 void
 row_number_to_tid(RowNumber number, ItemPointer tid)
 {
-	Assert(number <= STAGED_MAX_ROW);
+	Assert(number <= PENDING_MAX_ROW);
 	ItemPointerSet(tid, (BlockNumber) (number >> 15),
 				   (OffsetNumber) ((number & 0x7FFF) + 1));
 }
@@ -103,7 +103,7 @@ copy_type(const LakeType *type)
 
 /* Tasks outlive the metadata that they were planned from. */
 static const LakePartitionSpec *
-keep_spec(StagedTable *table, const LakePartitionSpec *from)
+keep_spec(PendingTable *table, const LakePartitionSpec *from)
 {
 	MemoryContext caller;
 	LakePartitionSpec *spec;
@@ -136,7 +136,7 @@ keep_spec(StagedTable *table, const LakePartitionSpec *from)
 }
 
 static ScanTask
-copy_task(StagedTable *table, const ScanTask *from)
+copy_task(PendingTable *table, const ScanTask *from)
 {
 	LakeArena  *arena = lake_arena_of(table->context);
 	const DeleteFile **deletes = lake_alloc_array(arena,
@@ -192,7 +192,7 @@ match_path(const void *a, const void *b, Size size)
 }
 
 static RegisteredFile *
-register_file(StagedTable *table, const ScanTask *task)
+register_file(PendingTable *table, const ScanTask *task)
 {
 	RegisteredFile *file;
 	PathEntry  *entry;
@@ -222,13 +222,13 @@ register_file(StagedTable *table, const ScanTask *task)
 			entry->file->file.task = copy_task(table, task);
 		return entry->file;
 	}
-	if (count >= STAGED_FIRST_ROW - table->next_first)
+	if (count >= PENDING_FIRST_ROW - table->next_first)
 		ereport(ERROR,
 				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
 				 errmsg("foreign table \"%s\" has more rows than a transaction can change",
 						table->relation->name)));
-	STAGED_GROW(table, table->registered, table->registered_count,
-				table->registered_room);
+	PENDING_GROW(table, table->registered, table->registered_count,
+				 table->registered_room);
 	file = MemoryContextAllocZero(table->context, sizeof *file);
 	file->file.task = copy_task(table, task);
 	file->file.first = table->next_first;
@@ -242,13 +242,13 @@ register_file(StagedTable *table, const ScanTask *task)
 }
 
 RowNumber
-staged_register_task(StagedTable *table, const ScanTask *task)
+pending_register_task(PendingTable *table, const ScanTask *task)
 {
 	return register_file(table, task)->file.first;
 }
 
 void
-staged_note_duplicates(StagedTable *table, const ScanPlan *plan)
+pending_note_duplicates(PendingTable *table, const ScanPlan *plan)
 {
 	const bool *is_duplicate =
 		duplicate_files_find(lake_arena_of(CurrentMemoryContext), plan);
@@ -261,7 +261,7 @@ staged_note_duplicates(StagedTable *table, const ScanPlan *plan)
 }
 
 void
-staged_add_file(StagedTable *table, const WrittenFile *written)
+pending_add_file(PendingTable *table, const WrittenFile *written)
 {
 	ScanTask	task = {
 		.path = written->path,
@@ -274,7 +274,7 @@ staged_add_file(StagedTable *table, const WrittenFile *written)
 	};
 	RegisteredFile *file;
 
-	STAGED_GROW(table, table->files, table->extent.files, table->file_room);
+	PENDING_GROW(table, table->files, table->extent.files, table->file_room);
 	file = register_file(table, &task);
 	file->file.written = written;
 	table->files[table->extent.files++] = file;
@@ -298,8 +298,8 @@ static bool
 rows_exist(TaskReader *reader, LakeArena *arena, const RegisteredFile *file,
 		   const ScanTask *task)
 {
-	LakeBitmap *positions = staged_bits_to_bitmap(arena, file->deleted,
-												  file->word_count);
+	LakeBitmap *positions = pending_bits_to_bitmap(arena, file->deleted,
+												   file->word_count);
 	uint64		count = 0;
 	LakeBatch	batch;
 
@@ -335,7 +335,7 @@ list_tasks(const LakeRelation *relation, int *count)
 }
 
 List *
-staged_validate_deletes(const StagedTable *table, const LakeRelation *relation)
+pending_validate_deletes(const PendingTable *table, const LakeRelation *relation)
 {
 	LakeArena  *arena = lake_arena_create(lake_arena_of(CurrentMemoryContext),
 										  "lake deleted rows");
@@ -379,7 +379,7 @@ staged_validate_deletes(const StagedTable *table, const LakeRelation *relation)
 }
 
 void
-staged_refresh_tasks(StagedTable *table, List *tasks)
+pending_refresh_tasks(PendingTable *table, List *tasks)
 {
 	ListCell   *cell;
 
@@ -388,10 +388,10 @@ staged_refresh_tasks(StagedTable *table, List *tasks)
 }
 
 void
-staged_validate_stale_deletes(StagedTable *table)
+pending_validate_stale_deletes(PendingTable *table)
 {
 	if (!table->has_stale_deleter)
 		return;
-	staged_refresh_tasks(table, staged_validate_deletes(table, table->relation));
+	pending_refresh_tasks(table, pending_validate_deletes(table, table->relation));
 	table->has_stale_deleter = table->deleters > 0;
 }

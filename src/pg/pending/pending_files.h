@@ -16,33 +16,33 @@ extern void row_number_to_tid(RowNumber number, ItemPointer tid);
 extern RowNumber row_number_from_tid(const ItemPointerData *tid);
 
 /* the number of a committed file's first row; the same file, the same number */
-extern RowNumber staged_register_task(StagedTable *table,
-									  const ScanTask *task);
+extern RowNumber pending_register_task(PendingTable *table,
+									   const ScanTask *task);
 
 /*
  * Notes the files that occur more than once in the plan of an UPDATE or DELETE,
  * so that deleting one of their rows raises an error.
  */
-extern void staged_note_duplicates(StagedTable *table, const ScanPlan *plan);
+extern void pending_note_duplicates(PendingTable *table, const ScanPlan *plan);
 
 /*
  * Throws 40001 unless every committed row that the log deletes exists in the
  * relation's version.  Returns that version's ScanTasks of the files concerned,
  * in the current memory context.
  */
-extern List *staged_validate_deletes(const StagedTable *table,
-									 const LakeRelation *relation);
+extern List *pending_validate_deletes(const PendingTable *table,
+									  const LakeRelation *relation);
 
 /* Registers these tasks again, with the delete files that they have now. */
-extern void staged_refresh_tasks(StagedTable *table, List *tasks);
+extern void pending_refresh_tasks(PendingTable *table, List *tasks);
 
 /*
  * An UPDATE or DELETE keeps reading its own version when a nested statement
  * rebases the log.  Validates what it has deleted since; throws 40001.
  */
-extern void staged_validate_stale_deletes(StagedTable *table);
+extern void pending_validate_stale_deletes(PendingTable *table);
 
 /* a file of our own */
-extern void staged_add_file(StagedTable *table, const WrittenFile *written);
+extern void pending_add_file(PendingTable *table, const WrittenFile *written);
 
 #endif							/* LAKE_PENDING_FILES_H */

@@ -4,7 +4,7 @@
  * A log is found by the table's name in the catalog, but its rows are encoded
  * for one table UUID, format version and schema.  Any of these can change while
  * the transaction runs, so every scan, write and commit calls
- * staged_check_table() with the metadata that it is about to use.
+ * pending_check_table() with the metadata that it is about to use.
  */
 #include "postgres.h"
 
@@ -99,21 +99,21 @@ can_evolve(const LakeField *old, int old_count, const LakeField *new,
 /* ---- the check ---- */
 
 bool
-staged_has_rows(const StagedTable *table)
+pending_has_rows(const PendingTable *table)
 {
 	return table->extent.rows > 0 || table->extent.deletes > 0 ||
 		table->extent.files > 0 || table->sink != NULL;
 }
 
 bool
-staged_is_blank(const StagedTable *table)
+pending_is_blank(const PendingTable *table)
 {
-	return table->former == NULL && table->extent.operations == 0 &&
+	return table->previous == NULL && table->extent.operations == 0 &&
 		table->writers == 0;
 }
 
 static void
-check_layout(const StagedTable *log, const LakeTable *lake, bool as_files)
+check_layout(const PendingTable *log, const LakeTable *lake, bool as_files)
 {
 	const LakeSchema *schema = log->write->schema;
 	int			version = log->write->format_version;
@@ -136,39 +136,39 @@ check_layout(const StagedTable *log, const LakeTable *lake, bool as_files)
 }
 
 void
-staged_check_table(const StagedTable *table, const LakeTable *lake,
-				   bool as_files)
+pending_check_table(const PendingTable *table, const LakeTable *lake,
+					bool as_files)
 {
-	if (staged_is_blank(table))
+	if (pending_is_blank(table))
 		return;
 	if (!is_same_table(table->relation->table, lake))
 		conflict_throw(table->relation, table, lake->metadata_location,
 					   CONFLICT_TABLE,
 					   "The table has been replaced by another table of the same name.");
-	for (const StagedTable *log = table; log != NULL; log = log->former)
+	for (const PendingTable *log = table; log != NULL; log = log->previous)
 	{
-		if (staged_has_rows(log) || log->writers > 0 ||
+		if (pending_has_rows(log) || log->writers > 0 ||
 			(log->extent.is_truncated && log == table && !as_files))
 			check_layout(log, lake, as_files || log != table);
 	}
 }
 
 void
-staged_check_version(StagedTable *table, const LakeRelation *relation,
-					 StagedUse use)
+pending_check_version(PendingTable *table, const LakeRelation *relation,
+					  PendingUse use)
 {
-	const char *base = staged_base(table)->table->metadata_location;
+	const char *base = pending_base(table)->table->metadata_location;
 
 	if (relation->pointer.location == NULL ||
 		strcmp(relation->pointer.location, base) == 0)
 		return;
-	if (use == STAGED_LOCK || use == STAGED_UPDATE || use == STAGED_DELETE)
+	if (use == PENDING_LOCK || use == PENDING_UPDATE || use == PENDING_DELETE)
 		conflict_throw(relation, NULL, base, CONFLICT_HISTORY,
 					   "The statement reads an older version than the one that this transaction has changed.");
 }
 
 void
-staged_check_unsealed(const StagedTable *table)
+pending_check_unsealed(const PendingTable *table)
 {
 	if (table->is_sealed)
 		ereport(ERROR,
@@ -181,11 +181,11 @@ staged_check_unsealed(const StagedTable *table)
 /* ---- choosing the layout ---- */
 
 void
-staged_reset_layout(StagedTable *table)
+pending_reset_layout(PendingTable *table)
 {
 	static const Predicate no_rows = {.op = PREDICATE_FALSE};
 
-	Assert(!staged_has_rows(table) && table->writers == 0);
+	Assert(!pending_has_rows(table) && table->writers == 0);
 	table->write = NULL;
 	table->row_schema = NULL;
 	table->rows = NULL;
@@ -199,21 +199,21 @@ staged_reset_layout(StagedTable *table)
 }
 
 void
-staged_follow_layout(StagedTable *table)
+pending_follow_layout(PendingTable *table)
 {
 	const LakeTable *lake = table->relation->table;
 
 	if (table->write != NULL &&
 		(table->write->format_version != lake->format_version ||
 		 !is_same_schema(table->write->schema, lake->schema)))
-		staged_reset_layout(table);
+		pending_reset_layout(table);
 }
 
 /* ---- running statements ---- */
 
 typedef struct WriterHold
 {
-	StagedTable *table;
+	PendingTable *table;
 	uint64		transaction;	/* in which table is valid */
 	bool		deletes;
 	MemoryContextCallback callback;
@@ -224,20 +224,20 @@ release_writer(void *arg)
 {
 	const WriterHold *hold = arg;
 
-	if (hold->transaction != staged_transaction)
+	if (hold->transaction != pending_transaction)
 		return;
 	hold->table->writers--;
 	hold->table->deleters -= hold->deletes;
 }
 
 void
-staged_hold_writer(StagedTable *table, StagedUse use)
+pending_hold_writer(PendingTable *table, PendingUse use)
 {
 	WriterHold *hold = palloc(sizeof *hold);
 
 	hold->table = table;
-	hold->transaction = staged_transaction;
-	hold->deletes = use != STAGED_INSERT;
+	hold->transaction = pending_transaction;
+	hold->deletes = use != PENDING_INSERT;
 	hold->callback.func = release_writer;
 	hold->callback.arg = hold;
 	MemoryContextRegisterResetCallback(CurrentMemoryContext, &hold->callback);

@@ -9,10 +9,10 @@
 #include "table/format.h"
 
 /* Does this log (not its chain) hold added or deleted rows? */
-extern bool staged_has_rows(const StagedTable *table);
+extern bool pending_has_rows(const PendingTable *table);
 
 /* Is the log independent of any table, for example after a rollback? */
-extern bool staged_is_blank(const StagedTable *table);
+extern bool pending_is_blank(const PendingTable *table);
 
 /*
  * Throws 40001 unless the pending changes fit this version of the table.  Scans
@@ -20,23 +20,23 @@ extern bool staged_is_blank(const StagedTable *table);
  * as_files, because data files also survive an upgrade and compatible schema
  * evolution.
  */
-extern void staged_check_table(const StagedTable *table, const LakeTable *lake,
-							   bool as_files);
+extern void pending_check_table(const PendingTable *table, const LakeTable *lake,
+								bool as_files);
 
 /* Throws 40001 if a statement would begin to change rows of an outdated version. */
-extern void staged_check_version(StagedTable *table,
-								 const LakeRelation *relation, StagedUse use);
+extern void pending_check_version(PendingTable *table,
+								  const LakeRelation *relation, PendingUse use);
 
 /* Throws 55006 if the log has ended, so that further changes would be lost. */
-extern void staged_check_unsealed(const StagedTable *table);
+extern void pending_check_unsealed(const PendingTable *table);
 
 /* Forgets everything that a log without rows has derived from the schema. */
-extern void staged_reset_layout(StagedTable *table);
+extern void pending_reset_layout(PendingTable *table);
 
 /* Resets the layout if the log has moved to another schema or format version. */
-extern void staged_follow_layout(StagedTable *table);
+extern void pending_follow_layout(PendingTable *table);
 
 /* Counts a running writer for as long as the current memory context lives. */
-extern void staged_hold_writer(StagedTable *table, StagedUse use);
+extern void pending_hold_writer(PendingTable *table, PendingUse use);
 
 #endif							/* LAKE_PENDING_LAYOUT_H */

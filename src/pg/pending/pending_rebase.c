@@ -63,30 +63,30 @@ relation_at(const LakeRelation *from, const char *location)
 }
 
 static bool
-is_based_on(const StagedBase *base, const char *location)
+is_based_on(const PendingBase *base, const char *location)
 {
 	return strcmp(base->committed->table->metadata_location, location) == 0;
 }
 
-static StagedBase
-current_base(const StagedTable *table)
+static PendingBase
+current_base(const PendingTable *table)
 {
-	return (StagedBase) {staged_base(table), table->relation, table->commits};
+	return (PendingBase) {pending_base(table), table->relation, table->commits};
 }
 
 static _Noreturn void
-throw_conflict(const StagedTable *table, const StagedBase *onto, int kind,
+throw_conflict(const PendingTable *table, const PendingBase *onto, int kind,
 			   const char *reason)
 {
-	conflict_throw(staged_base(table), table,
+	conflict_throw(pending_base(table), table,
 				   onto->committed->table->metadata_location, kind, reason);
 }
 
 /* Finds the log's current or earlier base at location, or throws 40001. */
-static StagedBase
-find_base(const StagedTable *table, const char *location)
+static PendingBase
+find_base(const PendingTable *table, const char *location)
 {
-	StagedBase	current = current_base(table);
+	PendingBase current = current_base(table);
 	ListCell   *cell;
 
 	if (is_based_on(&current, location))
@@ -94,7 +94,7 @@ find_base(const StagedTable *table, const char *location)
 	foreach(cell, table->old_bases)
 	{
 		if (is_based_on(lfirst(cell), location))
-			return *(const StagedBase *) lfirst(cell);
+			return *(const PendingBase *) lfirst(cell);
 	}
 	throw_conflict(table, &current, CONFLICT_HISTORY,
 				   "The statement reads an older version than the one that this transaction's changes of history are based on.");
@@ -104,10 +104,10 @@ find_base(const StagedTable *table, const char *location)
 
 /* Validates the filters from first_read on against the commits in between. */
 static void
-validate_reads(StagedTable *table, int first_read, const StagedBase *from,
-			   const StagedBase *onto)
+validate_reads(PendingTable *table, int first_read, const PendingBase *from,
+			   const PendingBase *onto)
 {
-	const LakeFormat *format = onto->relation->table->format;
+	const TableFormat *format = onto->relation->table->format;
 	const LakeSnapshot *seen = from->relation->snapshot;
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	ChangeSet	changes = {
@@ -115,15 +115,15 @@ validate_reads(StagedTable *table, int first_read, const StagedBase *from,
 		.base_sequence_number = seen == NULL ? 0 : seen->sequence_number
 	};
 	CommitOptions options = {
-		.store = staged_store(table),
+		.store = pending_store(table),
 		.changes = &changes,
 		.branch = strcmp(table->branch, "main") == 0 ? NULL : table->branch,
-		.former = from->commits == NIL ? NULL : llast(from->commits)
+		.previous = from->commits == NIL ? NULL : llast(from->commits)
 	};
 	LakeCommit *commit;
 	CommitAttempt attempt;
 
-	staged_describe_reads(table, arena, &changes);
+	pending_describe_reads(table, arena, &changes);
 	changes.reads += first_read;
 	changes.read_count -= first_read;
 	commit = format->commit_copy(arena, format->commit_create(arena, &options),
@@ -135,10 +135,10 @@ validate_reads(StagedTable *table, int first_read, const StagedBase *from,
 }
 
 void
-staged_validate_read(StagedTable *table, const LakeRelation *relation)
+pending_validate_read(PendingTable *table, const LakeRelation *relation)
 {
-	StagedBase	onto = current_base(table);
-	StagedBase	from = {.relation = relation};
+	PendingBase onto = current_base(table);
+	PendingBase from = {.relation = relation};
 
 	if (!table->has_stale_deleter ||
 		is_based_on(&onto, relation->pointer.location))
@@ -149,16 +149,16 @@ staged_validate_read(StagedTable *table, const LakeRelation *relation)
 }
 
 void
-staged_validate_truncated(const StagedTable *table, int step,
-						  const char *location)
+pending_validate_truncated(const PendingTable *table, int step,
+						   const char *location)
 {
-	for (const StagedTable *log = table; log != NULL; log = log->former)
+	for (const PendingTable *log = table; log != NULL; log = log->previous)
 	{
 		if (list_length(log->commits) == step && log->extent.is_truncated &&
 			log->extent.deletes > 0 &&
 			strcmp(location, log->relation->table->metadata_location) != 0)
-			(void) staged_validate_deletes(log,
-										   relation_at(log->relation, location));
+			(void) pending_validate_deletes(log,
+											relation_at(log->relation, location));
 	}
 }
 
@@ -169,7 +169,7 @@ staged_validate_truncated(const StagedTable *table, int step,
  * reading the files of the originals.  Returns the metadata files written.
  */
 static List *
-rebuild_chain(StagedTable *table, StagedBase *onto)
+rebuild_chain(PendingTable *table, PendingBase *onto)
 {
 	const LakeTable *head = onto->committed->table;
 	LakeCommit *commit = NULL;
@@ -180,11 +180,11 @@ rebuild_chain(StagedTable *table, StagedBase *onto)
 	{
 		CommitAttempt attempt;
 
-		staged_validate_truncated(table, foreach_current_index(cell),
-								  head->metadata_location);
+		pending_validate_truncated(table, foreach_current_index(cell),
+								   head->metadata_location);
 		commit = head->format->commit_copy(lake_arena_of(CurrentMemoryContext),
 										   lfirst(cell), commit,
-										   staged_make_prefix());
+										   pending_make_prefix());
 		attempt = head->format->commit_build(commit, head);
 		if (attempt.metadata_location == NULL)
 			throw_conflict(table, onto, attempt.conflict_kind, attempt.conflict);
@@ -200,16 +200,16 @@ rebuild_chain(StagedTable *table, StagedBase *onto)
 
 /* Allocates the new base in the current memory context. */
 static void
-move_log(StagedTable *table, const char *location)
+move_log(PendingTable *table, const char *location)
 {
-	StagedBase *from = palloc(sizeof *from);
-	StagedBase	onto = {.committed = relation_at(staged_base(table), location)};
+	PendingBase *from = palloc(sizeof *from);
+	PendingBase onto = {.committed = relation_at(pending_base(table), location)};
 	List	   *versions;
 	List	   *tasks;
 
 	*from = current_base(table);
-	staged_check_table(table, onto.committed->table, false);
-	for (const StagedTable *log = table; log != NULL; log = log->former)
+	pending_check_table(table, onto.committed->table, false);
+	for (const PendingTable *log = table; log != NULL; log = log->previous)
 	{
 		if (log->extent.is_locked)
 			throw_conflict(table, &onto, SERVER_CONFLICT_LOCKED_ROWS,
@@ -221,14 +221,14 @@ move_log(StagedTable *table, const char *location)
 		throw_conflict(table, &onto, CONFLICT_HISTORY,
 					   psprintf("The table has no branch \"%s\".", table->branch));
 	/* As at COMMIT, statements that changed nothing conflict with nothing. */
-	if (staged_has_rows(table) || table->extent.is_truncated ||
+	if (pending_has_rows(table) || table->extent.is_truncated ||
 		table->deleters > 0)
 		validate_reads(table, 0, from, &onto);
-	tasks = staged_validate_deletes(table, onto.relation);
+	tasks = pending_validate_deletes(table, onto.relation);
 
 	/* If memory runs out halfway, this flag makes the next use repair it. */
 	table->has_stale_deleter = true;
-	staged_refresh_tasks(table, tasks);
+	pending_refresh_tasks(table, tasks);
 	if (table->commits != NIL)
 		table->old_bases = lappend(table->old_bases, from);
 	table->has_stale_deleter = table->deleters > 0;
@@ -240,13 +240,13 @@ move_log(StagedTable *table, const char *location)
 }
 
 static void
-rebase(StagedTable *table, const LakePointer *pointer)
+rebase(PendingTable *table, const LakePointer *pointer)
 {
 	MemoryContext context = AllocSetContextCreate(table->context, "lake rebase",
 												  ALLOCSET_SMALL_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
-	LakePutSet *puts = staged_store(table)->puts;
-	size_t		mark = put_set_mark(puts);
+	UncommittedFiles *puts = pending_store(table)->puts;
+	size_t		mark = uncommitted_mark(puts);
 	LakePin		pin;
 
 	PG_TRY();
@@ -256,7 +256,7 @@ rebase(StagedTable *table, const LakePointer *pointer)
 	PG_CATCH();
 	{
 		MemoryContextSwitchTo(caller);
-		put_set_discard_since(puts, mark);
+		uncommitted_discard_since(puts, mark);
 		MemoryContextDelete(context);
 		PG_RE_THROW();
 	}
@@ -271,7 +271,7 @@ rebase(StagedTable *table, const LakePointer *pointer)
 	if (table->base_context != NULL && table->commits == NIL)
 		MemoryContextDelete(table->base_context);
 	table->base_context = context;
-	staged_follow_layout(table);
+	pending_follow_layout(table);
 	pin = lake_relation_pin(table->relation);
 	pin_move(&pin);
 }
@@ -281,22 +281,22 @@ rebase(StagedTable *table, const LakePointer *pointer)
 /* The PinResolver; it is called only for tables whose log is pinned. */
 static const char *
 resolve_pin(const char *key, const LakePointer *pointer, CommandId curcid,
-			LakePutSet **puts)
+			UncommittedFiles **puts)
 {
-	StagedTable *table = staged_find_key(key);
+	PendingTable *table = pending_find_key(key);
 
 	if (pointer != NULL && !pin_time_precedes(&pointer->time, &table->base_time))
 	{
-		if (strcmp(staged_base(table)->table->metadata_location,
+		if (strcmp(pending_base(table)->table->metadata_location,
 				   pointer->location) != 0)
 			rebase(table, pointer);
 		else
-			staged_validate_stale_deletes(table);
+			pending_validate_stale_deletes(table);
 	}
-	while (table->former != NULL && table->begun_cid >= curcid)
-		table = table->former;
+	while (table->previous != NULL && table->begun_cid >= curcid)
+		table = table->previous;
 	if (table->commits != NIL)
-		*puts = staged_store(table)->puts;
+		*puts = pending_store(table)->puts;
 	if (pointer == NULL || curcid == InvalidCommandId)
 		return table->relation->table->metadata_location;
 	if (table->commits == NIL)
@@ -305,7 +305,7 @@ resolve_pin(const char *key, const LakePointer *pointer, CommandId curcid,
 }
 
 void
-staged_rebase_init(void)
+pending_rebase_init(void)
 {
 	pin_resolver = resolve_pin;
 }

@@ -8,21 +8,21 @@
 #include "pg/relation/relation.h"
 
 /* Installs the pin_resolver, which rebases a log when its table is opened. */
-extern void staged_rebase_init(void);
+extern void pending_rebase_init(void);
 
 /*
  * Validates the filter that was added last, if its statement reads an older
  * version (relation) than the log has been rebased onto.  Throws 40001.
  */
-extern void staged_validate_read(StagedTable *table,
-								 const LakeRelation *relation);
+extern void pending_validate_read(PendingTable *table,
+								  const LakeRelation *relation);
 
 /*
  * A commit does not describe rows that were deleted before a TRUNCATE.  Throws
  * 40001 if one of them is missing from the version at location, on which the
  * chain's commit with index step is about to be built.
  */
-extern void staged_validate_truncated(const StagedTable *table, int step,
-									  const char *location);
+extern void pending_validate_truncated(const PendingTable *table, int step,
+									   const char *location);
 
 #endif							/* LAKE_PENDING_REBASE_H */

@@ -24,12 +24,12 @@
 #include "types/row_buffer.h"
 #include "types/type.h"
 
-dlist_head	staged_tables = DLIST_STATIC_INIT(staged_tables);
-uint64		staged_transaction = 0;
+dlist_head	pending_tables = DLIST_STATIC_INIT(pending_tables);
+uint64		pending_transaction = 0;
 
 void *
-staged_grow(MemoryContext context, void *array, int count, int *room,
-			Size size)
+pending_grow(MemoryContext context, void *array, int count, int *room,
+			 Size size)
 {
 	if (count < *room)
 		return array;
@@ -41,20 +41,20 @@ staged_grow(MemoryContext context, void *array, int count, int *room,
 
 /* ---- the log ---- */
 
-StagedTable *
-staged_find(const LakeRelation *relation)
+PendingTable *
+pending_find(const LakeRelation *relation)
 {
-	return staged_find_key(relation->key);
+	return pending_find_key(relation->key);
 }
 
-StagedTable *
-staged_find_key(const char *key)
+PendingTable *
+pending_find_key(const char *key)
 {
 	dlist_iter	iter;
 
-	dlist_foreach(iter, &staged_tables)
+	dlist_foreach(iter, &pending_tables)
 	{
-		StagedTable *table = dlist_container(StagedTable, node, iter.cur);
+		PendingTable *table = dlist_container(PendingTable, node, iter.cur);
 
 		if (strcmp(table->key, key) == 0)
 			return table;
@@ -63,41 +63,41 @@ staged_find_key(const char *key)
 }
 
 const LakeRelation *
-staged_base(const StagedTable *table)
+pending_base(const PendingTable *table)
 {
-	return table->former == NULL ? table->relation : table->chain_base;
+	return table->previous == NULL ? table->relation : table->chain_base;
 }
 
-const StagedTable *
-staged_first(const StagedTable *table)
+const PendingTable *
+pending_first(const PendingTable *table)
 {
-	while (table->former != NULL)
-		table = table->former;
+	while (table->previous != NULL)
+		table = table->previous;
 	return table;
 }
 
-StagedTable *
-staged_find_visible(const LakeRelation *relation, CommandId curcid)
+PendingTable *
+pending_find_visible(const LakeRelation *relation, CommandId curcid)
 {
-	StagedTable *table;
+	PendingTable *table;
 
 	if (relation->branch == NULL)
 		return NULL;
-	table = staged_find(relation);
-	while (table != NULL && table->former != NULL &&
+	table = pending_find(relation);
+	while (table != NULL && table->previous != NULL &&
 		   table->begun_cid >= curcid)
-		table = table->former;
+		table = table->previous;
 	return table != NULL && strcmp(table->branch, relation->branch) == 0 ?
 		table : NULL;
 }
 
 static void
-begin_level(StagedTable *table, int nest_level)
+begin_level(PendingTable *table, int nest_level)
 {
-	StagedLevel *level;
+	PendingLevel *level;
 
-	staged_end_sink(table);
-	STAGED_GROW(table, table->levels, table->level_count, table->level_room);
+	pending_end_writer(table);
+	PENDING_GROW(table, table->levels, table->level_count, table->level_room);
 	level = &table->levels[table->level_count++];
 	level->nest_level = nest_level;
 	level->before = table->extent;
@@ -107,9 +107,9 @@ begin_level(StagedTable *table, int nest_level)
 }
 
 static void
-begin_mark(StagedTable *table, CommandId cid)
+begin_mark(PendingTable *table, CommandId cid)
 {
-	STAGED_GROW(table, table->marks, table->mark_count, table->mark_room);
+	PENDING_GROW(table, table->marks, table->mark_count, table->mark_room);
 	if (table->mark_count > 0)
 		table->marks[table->mark_count - 1].end = table->extent;
 	table->marks[table->mark_count].cid = cid;
@@ -117,7 +117,7 @@ begin_mark(StagedTable *table, CommandId cid)
 }
 
 int
-staged_level(const StagedTable *table)
+pending_level(const PendingTable *table)
 {
 	return table->level_count == 0 ? 1 :
 		table->levels[table->level_count - 1].nest_level;
@@ -129,7 +129,7 @@ staged_level(const StagedTable *table)
  * the current command id never goes back.
  */
 void
-staged_note(StagedTable *table)
+pending_note(PendingTable *table)
 {
 	CommandId	cid;
 	int			nest_level;
@@ -138,20 +138,20 @@ staged_note(StagedTable *table)
 
 	if (table->is_settling)
 		return;
-	staged_check_unsealed(table);
+	pending_check_unsealed(table);
 	/* a command that touches no heap must count as one all the same */
 	cid = GetCurrentCommandId(true);
 	nest_level = GetCurrentTransactionNestLevel();
-	is_deeper = nest_level > staged_level(table);
+	is_deeper = nest_level > pending_level(table);
 	is_new = table->mark_count == 0 ||
 		table->marks[table->mark_count - 1].cid != cid;
 	if (!is_deeper && !is_new)
 		return;
-	staged_settle(table);
+	pending_flush_rows(table);
 	/* by the level that they are of: an exception block has its own */
 	if (is_new)
-		staged_spill_former(table);
-	if (nest_level > staged_level(table))
+		pending_spill_previous(table);
+	if (nest_level > pending_level(table))
 		begin_level(table, nest_level);
 	if (is_new)
 	{
@@ -167,7 +167,7 @@ staged_note(StagedTable *table)
  * been updated: their row id (reference, 9.6).
  */
 static const LakeSchema *
-make_row_schema(StagedTable *table)
+make_row_schema(PendingTable *table)
 {
 	static const LakeType type_long = {.kind = LAKE_LONG};
 	const LakeSchema *schema = table->write->schema;
@@ -192,54 +192,54 @@ make_row_schema(StagedTable *table)
 }
 
 const LakeSchema *
-staged_row_schema(StagedTable *table)
+pending_row_schema(PendingTable *table)
 {
 	if (table->row_schema == NULL)
 		table->row_schema = make_row_schema(table);
 	return table->row_schema;
 }
 
-RowStore *
-staged_rows(StagedTable *table)
+RowBuffer *
+pending_rows(PendingTable *table)
 {
 	if (table->rows == NULL)
-		table->rows = row_store_create(lake_arena_of(table->context),
-									   staged_row_schema(table));
+		table->rows = row_buffer_create(lake_arena_of(table->context),
+										pending_row_schema(table));
 	return table->rows;
 }
 
 /* former rows may leave memory now, not when there is another one behind them */
-RowStore *
-staged_next_row(StagedTable *table)
+RowBuffer *
+pending_next_row(PendingTable *table)
 {
-	staged_note(table);
-	return staged_rows(table);
+	pending_note(table);
+	return pending_rows(table);
 }
 
 void
-staged_row_added(StagedTable *table)
+pending_row_added(PendingTable *table)
 {
-	table->extent.rows = row_store_count(table->rows);
-	staged_spill(table);
+	table->extent.rows = row_buffer_count(table->rows);
+	pending_spill(table);
 }
 
 void
-staged_truncate(StagedTable *table)
+pending_truncate(PendingTable *table)
 {
-	staged_note(table);
-	staged_end_sink(table);
+	pending_note(table);
+	pending_end_writer(table);
 	table->extent.is_truncated = true;
 	table->extent.truncated_rows = table->extent.rows;
 	table->extent.truncated_files = table->extent.files;
 }
 
 void
-staged_add_read(StagedTable *table, StagedUse use, const Predicate *filter)
+pending_add_read(PendingTable *table, PendingUse use, const Predicate *filter)
 {
-	StagedRead *read;
+	PendingRead *read;
 
-	staged_note(table);
-	STAGED_GROW(table, table->reads, table->extent.reads, table->read_room);
+	pending_note(table);
+	PENDING_GROW(table, table->reads, table->extent.reads, table->read_room);
 	read = &table->reads[table->extent.reads];
 	read->use = use;
 	read->filter = filter == NULL ? NULL :
@@ -248,11 +248,11 @@ staged_add_read(StagedTable *table, StagedUse use, const Predicate *filter)
 }
 
 void
-staged_defer(StagedTable *table, void (*fn) (void *arg), void *arg)
+pending_defer(PendingTable *table, void (*fn) (void *arg), void *arg)
 {
-	staged_note(table);
-	STAGED_GROW(table, table->deferred, table->extent.deferred,
-				table->deferred_room);
+	pending_note(table);
+	PENDING_GROW(table, table->deferred, table->extent.deferred,
+				 table->deferred_room);
 	table->deferred[table->extent.deferred].fn = fn;
 	table->deferred[table->extent.deferred].arg = arg;
 	table->extent.deferred++;
@@ -263,18 +263,18 @@ staged_defer(StagedTable *table, void (*fn) (void *arg), void *arg)
  * rolls back, and it is done again later.
  */
 void
-staged_settle(StagedTable *table)
+pending_flush_rows(PendingTable *table)
 {
 	int			nest_level = GetCurrentTransactionNestLevel();
 
 	if (table->is_settling || table->extent.settled == table->extent.deferred)
 		return;
-	if (nest_level > staged_level(table))
+	if (nest_level > pending_level(table))
 		begin_level(table, nest_level);
 	table->is_settling = true;
 	while (table->extent.settled < table->extent.deferred)
 	{
-		const StagedDeferred *next = &table->deferred[table->extent.settled];
+		const PendingDeferred *next = &table->deferred[table->extent.settled];
 
 		next->fn(next->arg);
 		table->extent.settled++;
@@ -285,29 +285,29 @@ staged_settle(StagedTable *table)
 /* ---- subtransactions ---- */
 
 static void
-roll_back(StagedTable *table, const StagedLevel *level)
+roll_back(PendingTable *table, const PendingLevel *level)
 {
 	if (table->sink != NULL && table->sink_level >= level->nest_level)
-		staged_cancel_sink(table);
+		pending_cancel_writer(table);
 	while (table->extent.deletes > level->before.deletes)
-		staged_undelete(table, table->deletes[--table->extent.deletes]);
+		pending_undelete(table, table->deletes[--table->extent.deletes]);
 	for (int i = level->before.files; i < table->extent.files; i++)
-		put_set_discard(table->relation->store->puts,
-						table->files[i]->file.task.path);
+		uncommitted_discard(table->relation->store->puts,
+							table->files[i]->file.task.path);
 	if (table->rows != NULL)
-		row_store_truncate(table->rows, level->before.rows);
+		row_buffer_truncate(table->rows, level->before.rows);
 	if (table->extent.is_pinned && !level->before.is_pinned)
 		pin_release(table->key);
 	table->extent = level->before;
 	table->is_settling = false;
-	staged_invalidate_views(table);
+	pending_invalidate_views(table);
 	table->mark_count = level->mark_count;
 	if (table->mark_count > 0)
 		table->marks[table->mark_count - 1] = level->last_mark;
 }
 
 static void
-end_level(StagedTable *table, bool is_commit, int nest_level)
+end_level(PendingTable *table, bool is_commit, int nest_level)
 {
 	if (is_commit && table->begun_level >= nest_level)
 		table->begun_level = nest_level - 1;
@@ -316,7 +316,7 @@ end_level(StagedTable *table, bool is_commit, int nest_level)
 	while (table->level_count > 0 &&
 		   table->levels[table->level_count - 1].nest_level >= nest_level)
 	{
-		StagedLevel *level = &table->levels[table->level_count - 1];
+		PendingLevel *level = &table->levels[table->level_count - 1];
 
 		if (!is_commit)
 		{
@@ -336,35 +336,35 @@ end_level(StagedTable *table, bool is_commit, int nest_level)
 }
 
 void
-staged_end_subtransaction(bool is_commit, int nest_level)
+pending_end_subtransaction(bool is_commit, int nest_level)
 {
 	dlist_mutable_iter iter;
 
-	dlist_foreach_modify(iter, &staged_tables)
+	dlist_foreach_modify(iter, &pending_tables)
 	{
-		StagedTable *table = dlist_container(StagedTable, node, iter.cur);
+		PendingTable *table = dlist_container(PendingTable, node, iter.cur);
 
-		while (!is_commit && table->former != NULL &&
+		while (!is_commit && table->previous != NULL &&
 			   table->begun_level >= nest_level)
-			table = staged_resume_log(table);
-		for (; table != NULL; table = table->former)
+			table = pending_resume_log(table);
+		for (; table != NULL; table = table->previous)
 			end_level(table, is_commit, nest_level);
 	}
 }
 
 void
-staged_forget(void)
+pending_forget(void)
 {
-	dlist_init(&staged_tables);
-	staged_transaction++;
+	dlist_init(&pending_tables);
+	pending_transaction++;
 }
 
 int
-staged_operation_count(const char *key)
+pending_operation_count(const char *key)
 {
 	int			count = 0;
 
-	for (StagedTable *log = staged_find_key(key); log != NULL; log = log->former)
+	for (PendingTable *log = pending_find_key(key); log != NULL; log = log->previous)
 		count += log->extent.operations;
 	return count;
 }

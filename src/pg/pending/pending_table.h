@@ -27,107 +27,107 @@
 /*
  * A row's number in this transaction, which travels as a ctid: rows of files
  * are numbered from where their file was registered, rows in memory from
- * STAGED_FIRST_ROW on.
+ * PENDING_FIRST_ROW on.
  */
 typedef uint64 RowNumber;
 
-#define STAGED_FIRST_ROW	(UINT64CONST(1) << 46)
-#define STAGED_MAX_ROW		((UINT64CONST(1) << 47) - 1)
+#define PENDING_FIRST_ROW	(UINT64CONST(1) << 46)
+#define PENDING_MAX_ROW		((UINT64CONST(1) << 47) - 1)
 
 /* a data file that rows have numbers of: a committed one, or one of ours */
-typedef struct StagedFile
+typedef struct PendingFile
 {
 	RowNumber	first;
 	uint64		row_count;		/* numbers that it takes */
 	ScanTask	task;			/* a copy; deletes as planned */
 	const WrittenFile *written; /* NULL: a committed file */
-} StagedFile;
+} PendingFile;
 
 /* how a statement depends on the version that it reads */
-typedef enum StagedUse
+typedef enum PendingUse
 {
-	STAGED_INSERT,				/* does not depend on the base */
-	STAGED_DELETE,
-	STAGED_UPDATE,
-	STAGED_TRUNCATE,
-	STAGED_LOCK,				/* FOR UPDATE, FOR SHARE: must not change */
-	STAGED_HISTORY				/* not of rows: history.c's */
-} StagedUse;
+	PENDING_INSERT,				/* does not depend on the base */
+	PENDING_DELETE,
+	PENDING_UPDATE,
+	PENDING_TRUNCATE,
+	PENDING_LOCK,				/* FOR UPDATE, FOR SHARE: must not change */
+	PENDING_HISTORY				/* not of rows: history.c's */
+} PendingUse;
 
-typedef struct StagedTable StagedTable;
+typedef struct PendingTable PendingTable;
 
 /*
  * The newest log of the table's changes, of whichever branch; NULL when there is
  * none, which is the usual case and cheap.
  */
-extern StagedTable *staged_find(const LakeRelation *relation);
+extern PendingTable *pending_find(const LakeRelation *relation);
 
 /*
  * The log that a command before curcid has left of the branch that the relation
  * shows; NULL: its version has all there is to see.
  */
-extern StagedTable *staged_find_visible(const LakeRelation *relation,
-										CommandId curcid);
+extern PendingTable *pending_find_visible(const LakeRelation *relation,
+										  CommandId curcid);
 
 /*
  * The rows that have been added, of the table's columns and, in v3, the reserved
- * ones of row lineage (row_store_schema() has them).
+ * ones of row lineage (row_buffer_schema() has them).
  */
-extern RowStore *staged_rows(StagedTable *table);
+extern RowBuffer *pending_rows(PendingTable *table);
 
 /*
- * The same, to append the current command's next row to; call staged_row_added
- * once for each row_store_end_row.  It may spill to files when it ends a row.
+ * The same, to append the current command's next row to; call pending_row_added
+ * once for each row_buffer_end_row.  It may spill to files when it ends a row.
  */
-extern RowStore *staged_next_row(StagedTable *table);
-extern void staged_row_added(StagedTable *table);
+extern RowBuffer *pending_next_row(PendingTable *table);
+extern void pending_row_added(PendingTable *table);
 
 /* deletes every row of the table, whoever adds it before the commit */
-extern void staged_truncate(StagedTable *table);
+extern void pending_truncate(PendingTable *table);
 
 /*
  * What statements have looked for, for conflicts: the (normalised) filter of a
  * DELETE, UPDATE or TRUNCATE, copied; NULL: any row.
  */
-extern void staged_add_read(StagedTable *table, StagedUse use,
-							const Predicate *filter);
+extern void pending_add_read(PendingTable *table, PendingUse use,
+							 const Predicate *filter);
 
 /*
  * Something that must be done before later commands look at the table, such as
  * updated rows that wait for the columns which they keep.  fn is called with
  * arg before the next view and before the commit; never if the subtransaction
  * rolls back.  It is called again when a subtransaction that called it has
- * rolled back: what arg leads to must stay valid until staged_settle has run
+ * rolled back: what arg leads to must stay valid until pending_flush_rows has run
  * in the caller's own subtransaction.
  */
-extern void staged_defer(StagedTable *table, void (*fn) (void *arg),
-						 void *arg);
+extern void pending_defer(PendingTable *table, void (*fn) (void *arg),
+						  void *arg);
 
 /* what a scan sees of the log; immutable */
-typedef struct StagedView
+typedef struct PendingView
 {
 	bool		hides_base;		/* TRUNCATE: no committed file is read */
-	uint64		first_row;		/* of staged_rows() */
+	uint64		first_row;		/* of pending_rows() */
 	uint64		row_end;
-	const LakeBitmap *deleted_rows; /* by row of staged_rows(); NULL: none */
+	const LakeBitmap *deleted_rows; /* by row of pending_rows(); NULL: none */
 	int			file_count;		/* of our own, to be read after the others */
-	const StagedFile *const *files;
+	const PendingFile *const *files;
 	bool		is_rolled_back; /* set when its rows or files are discarded */
-} StagedView;
+} PendingView;
 
 /* commands that have changed the lake table of that key, for lake.pins() */
-extern int	staged_operation_count(const char *key);
+extern int	pending_operation_count(const char *key);
 
 /*
  * Among the deletes of a log: all rows of the file whose first row it is.  No row
  * has such a number.
  */
-#define STAGED_WHOLE_FILE	(UINT64CONST(1) << 63)
+#define PENDING_WHOLE_FILE	(UINT64CONST(1) << 63)
 
 /* how much of a table's log there is */
-typedef struct StagedExtent
+typedef struct PendingExtent
 {
-	uint64		rows;			/* in staged_rows() */
+	uint64		rows;			/* in pending_rows() */
 	uint64		deletes;		/* row numbers */
 	int			files;			/* of our own */
 	int			reads;
@@ -140,61 +140,61 @@ typedef struct StagedExtent
 	int			truncated_files;
 	bool		is_pinned;
 	bool		is_locked;		/* the base must be the newest at commit */
-} StagedExtent;
+} PendingExtent;
 
 /* what a command has staged; commands in order */
-typedef struct StagedMark
+typedef struct PendingMark
 {
 	CommandId	cid;
 	bool		is_merged;		/* its rows are in files with later ones */
-	StagedExtent end;			/* of all but the last, which goes on */
-} StagedMark;
+	PendingExtent end;			/* of all but the last, which goes on */
+} PendingMark;
 
 /* a subtransaction that has staged something */
-typedef struct StagedLevel
+typedef struct PendingLevel
 {
 	int			nest_level;
-	StagedExtent before;
+	PendingExtent before;
 	int			mark_count;
-	StagedMark	last_mark;
-} StagedLevel;
+	PendingMark last_mark;
+} PendingLevel;
 
-typedef struct StagedRead
+typedef struct PendingRead
 {
-	StagedUse	use;
+	PendingUse	use;
 	const Predicate *filter;
-} StagedRead;
+} PendingRead;
 
-typedef struct StagedDeferred
+typedef struct PendingDeferred
 {
 	void		(*fn) (void *arg);
 	void	   *arg;
-} StagedDeferred;
+} PendingDeferred;
 
 /* a file that rows have numbers of, and which of them are deleted */
 typedef struct RegisteredFile
 {
-	StagedFile	file;			/* first: the two are cast to each other */
+	PendingFile file;			/* first: the two are cast to each other */
 	uint64	   *deleted;		/* one bit a row, NULL: none yet */
 	uint64		word_count;
 	bool		is_duplicate;	/* the snapshot lists it more than once */
 } RegisteredFile;
 
 /* A committed version, and the result of applying a chain of commits to it. */
-typedef struct StagedBase
+typedef struct PendingBase
 {
 	const LakeRelation *committed;
 	const LakeRelation *relation;
 	List	   *commits;		/* LakeCommit */
-} StagedBase;
+} PendingBase;
 
 /*
  * A lake table's changes are a chain of logs: a change of history, or writing to
  * another branch, ends one and begins the next (decisions 5.6).  What the former
  * ones have come to is a version that this transaction alone can read; the last
- * one is in staged_tables.
+ * one is in pending_tables.
  */
-struct StagedTable
+struct PendingTable
 {
 	dlist_node	node;
 	char	   *key;
@@ -204,7 +204,7 @@ struct StagedTable
 	const char *wap_id;			/* they are staged for an audit; NULL: not */
 
 	/* ---- the chain ---- */
-	StagedTable *former;		/* NULL: the relation's version is committed */
+	PendingTable *previous;		/* NULL: the relation's version is committed */
 	bool		is_sealed;		/* it is a former one */
 	bool		is_checked;		/* a file catalog can commit it */
 	CommandId	begun_cid;		/* that ended the former one */
@@ -215,35 +215,35 @@ struct StagedTable
 	List	   *superseded;		/* own files that are not needed at commit */
 
 	/* ---- rebasing ---- */
-	const LakeRelation *chain_base; /* see staged_base() */
+	const LakeRelation *chain_base; /* see pending_base() */
 	PinTime		base_time;		/* when the base was looked up, if pinned */
 	MemoryContext base_context; /* of the last rebase; NULL: none */
-	List	   *old_bases;		/* StagedBase, of a log with commits */
+	List	   *old_bases;		/* PendingBase, of a log with commits */
 	int			deleters;		/* the writers that are UPDATEs or DELETEs */
 	bool		has_stale_deleter;	/* one was running during a rebase */
 
 	const WriteOptions *write;
 	const LakeSchema *row_schema;	/* of rows; NULL: not made yet */
-	RowStore   *rows;
+	RowBuffer  *rows;
 	char	   *file_prefix;	/* NULL until a file is named */
 	int			file_number;	/* of the next file */
 
 	/* the log */
-	StagedExtent extent;
+	PendingExtent extent;
 	int			mark_count;
 	int			mark_room;
-	StagedMark *marks;
+	PendingMark *marks;
 	int			level_count;
 	int			level_room;
-	StagedLevel *levels;
+	PendingLevel *levels;
 	uint64		delete_room;
 	RowNumber  *deletes;
 	int			file_room;
 	RegisteredFile **files;		/* our own */
 	int			read_room;
-	StagedRead *reads;
+	PendingRead *reads;
 	int			deferred_room;
-	StagedDeferred *deferred;
+	PendingDeferred *deferred;
 
 	/* numbers of rows of files */
 	int			registered_count;
@@ -258,7 +258,7 @@ struct StagedTable
 	uint64		deleted_words;
 
 	/* rows that have become too many for memory */
-	FileSink   *sink;
+	DataWriter *sink;
 	MemoryContext sink_context;
 	int			sink_level;		/* nest level that takes them with it */
 	CommandId	sink_cid;		/* of their last command */
@@ -276,45 +276,45 @@ struct StagedTable
 	struct BuiltView *newest_view;
 };
 
-/* StagedTable of this transaction, in the order of their first operations */
-extern dlist_head staged_tables;
+/* PendingTable of this transaction, in the order of their first operations */
+extern dlist_head pending_tables;
 
 /* counts transactions of the session, to tell what is from an earlier one */
-extern uint64 staged_transaction;
+extern uint64 pending_transaction;
 
-/* staged_find() by the lake table's key */
-extern StagedTable *staged_find_key(const char *key);
+/* pending_find() by the lake table's key */
+extern PendingTable *pending_find_key(const char *key);
 
 /* The committed version that the log and its chain are based on now. */
-extern const LakeRelation *staged_base(const StagedTable *table);
+extern const LakeRelation *pending_base(const PendingTable *table);
 
 /* the first log of the chain */
-extern const StagedTable *staged_first(const StagedTable *table);
+extern const PendingTable *pending_first(const PendingTable *table);
 
 /* grows an array in the table's context to hold count + 1 elements */
-#define STAGED_GROW(table, array, count, room) \
-	((array) = staged_grow((table)->context, (array), (count), &(room), \
+#define PENDING_GROW(table, array, count, room) \
+	((array) = pending_grow((table)->context, (array), (count), &(room), \
 						   sizeof *(array)))
 
-extern void *staged_grow(MemoryContext context, void *array, int count,
-						 int *room, Size size);
+extern void *pending_grow(MemoryContext context, void *array, int count,
+						  int *room, Size size);
 
 /* columns of rows and of files that are written anew */
-extern const LakeSchema *staged_row_schema(StagedTable *table);
+extern const LakeSchema *pending_row_schema(PendingTable *table);
 
 /* adds to the log as an operation of the current command */
-extern void staged_note(StagedTable *table);
+extern void pending_note(PendingTable *table);
 
 /* nest level of the (sub)transaction that the log's end belongs to */
-extern int	staged_level(const StagedTable *table);
+extern int	pending_level(const PendingTable *table);
 
 /* runs what has been deferred */
-extern void staged_settle(StagedTable *table);
+extern void pending_flush_rows(PendingTable *table);
 
 /* a subtransaction at that nest level is over */
-extern void staged_end_subtransaction(bool is_commit, int nest_level);
+extern void pending_end_subtransaction(bool is_commit, int nest_level);
 
 /* the transaction is over: whatever there was is gone with its memory */
-extern void staged_forget(void);
+extern void pending_forget(void);
 
 #endif							/* LAKE_PENDING_TABLE_H */

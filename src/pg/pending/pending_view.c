@@ -25,9 +25,9 @@ typedef struct ViewDeletes
 
 typedef struct BuiltView
 {
-	StagedView	view;			/* first: the two are cast to each other */
+	PendingView view;			/* first: the two are cast to each other */
 	MemoryContext context;
-	StagedExtent extent;
+	PendingExtent extent;
 	int			delete_count;
 	int			delete_room;
 	ViewDeletes *deletes;		/* sorted by path when complete */
@@ -48,17 +48,17 @@ release_view(void *arg)
 	ViewHold   *hold = arg;
 
 	/* whatever outlives the transaction finds no table */
-	if (hold->transaction == staged_transaction)
+	if (hold->transaction == pending_transaction)
 		dlist_delete(&hold->node);
 }
 
 static void
-hold_view(StagedTable *table)
+hold_view(PendingTable *table)
 {
 	ViewHold   *hold = palloc(sizeof *hold);
 
 	hold->built = table->newest_view;
-	hold->transaction = staged_transaction;
+	hold->transaction = pending_transaction;
 	hold->callback.func = release_view;
 	hold->callback.arg = hold;
 	MemoryContextRegisterResetCallback(CurrentMemoryContext,
@@ -67,14 +67,14 @@ hold_view(StagedTable *table)
 }
 
 void
-staged_invalidate_views(StagedTable *table)
+pending_invalidate_views(PendingTable *table)
 {
 	dlist_iter	iter;
 
 	dlist_foreach(iter, &table->view_holds)
 	{
 		ViewHold   *hold = dlist_container(ViewHold, node, iter.cur);
-		const StagedExtent *seen = &hold->built->extent;
+		const PendingExtent *seen = &hold->built->extent;
 
 		if (seen->rows > table->extent.rows ||
 			seen->files > table->extent.files ||
@@ -86,7 +86,7 @@ staged_invalidate_views(StagedTable *table)
 }
 
 int
-staged_marks_before(const StagedTable *table, CommandId curcid)
+pending_marks_before(const PendingTable *table, CommandId curcid)
 {
 	int			low = 0;
 	int			high = table->mark_count;
@@ -105,10 +105,10 @@ staged_marks_before(const StagedTable *table, CommandId curcid)
 
 /* the log's extent before a command; false: there was nothing */
 static bool
-extent_before(const StagedTable *table, CommandId curcid,
-			  StagedExtent *extent)
+extent_before(const PendingTable *table, CommandId curcid,
+			  PendingExtent *extent)
 {
-	int			low = staged_marks_before(table, curcid);
+	int			low = pending_marks_before(table, curcid);
 
 	if (low == 0)
 		return false;
@@ -170,9 +170,9 @@ compare_numbers(const void *a, const void *b)
 }
 
 static void
-add_whole(BuiltView *built, const StagedTable *table, RowNumber first)
+add_whole(BuiltView *built, const PendingTable *table, RowNumber first)
 {
-	const StagedFile *file = staged_file_of(table, first);
+	const PendingFile *file = pending_file_of(table, first);
 	LakeBitmap *positions = deletes_of(built, (const RegisteredFile *) file);
 
 	for (uint64 i = 0; i < file->row_count; i++)
@@ -181,12 +181,12 @@ add_whole(BuiltView *built, const StagedTable *table, RowNumber first)
 
 /* sorted, so that the deletes of a file follow each other */
 static void
-add_deletes(BuiltView *built, const StagedTable *table)
+add_deletes(BuiltView *built, const PendingTable *table)
 {
 	uint64		count = built->extent.deletes;
 	RowNumber  *numbers;
 	LakeBitmap *positions = NULL;
-	const StagedFile *file = NULL;
+	const PendingFile *file = NULL;
 
 	if (count == 0)
 		return;
@@ -198,23 +198,23 @@ add_deletes(BuiltView *built, const StagedTable *table)
 	{
 		RowNumber	number = numbers[i];
 
-		if ((number & STAGED_WHOLE_FILE) != 0)
+		if ((number & PENDING_WHOLE_FILE) != 0)
 		{
-			add_whole(built, table, number & ~STAGED_WHOLE_FILE);
+			add_whole(built, table, number & ~PENDING_WHOLE_FILE);
 			continue;
 		}
-		if (number >= STAGED_FIRST_ROW)
+		if (number >= PENDING_FIRST_ROW)
 		{
 			if (built->view.deleted_rows == NULL)
 				built->view.deleted_rows = positions =
 					bitmap_create(lake_arena_of(built->context));
 			file = NULL;
-			bitmap_add(positions, number - STAGED_FIRST_ROW);
+			bitmap_add(positions, number - PENDING_FIRST_ROW);
 			continue;
 		}
 		if (file == NULL || number - file->first >= file->row_count)
 		{
-			file = staged_file_of(table, number);
+			file = pending_file_of(table, number);
 			positions = deletes_of(built, (const RegisteredFile *) file);
 		}
 		bitmap_add(positions, number - file->first);
@@ -225,13 +225,13 @@ add_deletes(BuiltView *built, const StagedTable *table)
 }
 
 static BuiltView *
-build_view(StagedTable *table, const StagedExtent *extent)
+build_view(PendingTable *table, const PendingExtent *extent)
 {
 	MemoryContext context = AllocSetContextCreate(table->context,
 												  "lake staged view",
 												  ALLOCSET_SMALL_SIZES);
 	BuiltView  *built = MemoryContextAllocZero(context, sizeof *built);
-	const StagedFile **files;
+	const PendingFile **files;
 	int			first = extent->is_truncated ? extent->truncated_files : 0;
 
 	built->context = context;
@@ -251,7 +251,7 @@ build_view(StagedTable *table, const StagedExtent *extent)
 }
 
 void
-staged_drop_view(StagedTable *table)
+pending_drop_view(PendingTable *table)
 {
 	if (table->newest_view == NULL)
 		return;
@@ -260,15 +260,15 @@ staged_drop_view(StagedTable *table)
 	table->newest_view = NULL;
 }
 
-const StagedView *
-staged_view(StagedTable *table, CommandId curcid)
+const PendingView *
+pending_view(PendingTable *table, CommandId curcid)
 {
-	StagedExtent extent;
+	PendingExtent extent;
 	const BuiltView *newest;
 
-	staged_settle(table);
+	pending_flush_rows(table);
 	if (table->sink != NULL && table->sink_cid < curcid)
-		staged_end_sink(table);
+		pending_end_writer(table);
 	if (!extent_before(table, curcid, &extent))
 		return NULL;
 	newest = table->newest_view;
@@ -286,7 +286,7 @@ staged_view(StagedTable *table, CommandId curcid)
 }
 
 const LakeBitmap *
-staged_view_deletes(const StagedView *view, const char *path)
+pending_view_deletes(const PendingView *view, const char *path)
 {
 	const BuiltView *built = (const BuiltView *) view;
 	int			low = 0;

@@ -11,19 +11,19 @@
  * As commands before curcid left it, in the current memory context; NULL when
  * nothing is to be seen.
  */
-extern const StagedView *staged_view(StagedTable *table, CommandId curcid);
+extern const PendingView *pending_view(PendingTable *table, CommandId curcid);
 
 /* positions of a file, committed or our own, that a view does not show, or NULL */
-extern const LakeBitmap *staged_view_deletes(const StagedView *view,
-											 const char *path);
+extern const LakeBitmap *pending_view_deletes(const PendingView *view,
+											  const char *path);
 
 /* Returns how many of the table's marks belong to commands before curcid. */
-extern int	staged_marks_before(const StagedTable *table, CommandId curcid);
+extern int	pending_marks_before(const PendingTable *table, CommandId curcid);
 
 /* After a rollback, flags the views that reach beyond the end of the log. */
-extern void staged_invalidate_views(StagedTable *table);
+extern void pending_invalidate_views(PendingTable *table);
 
 /* the newest view, which nobody uses */
-extern void staged_drop_view(StagedTable *table);
+extern void pending_drop_view(PendingTable *table);
 
 #endif							/* LAKE_PENDING_VIEW_H */

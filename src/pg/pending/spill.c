@@ -36,7 +36,7 @@
  * whoever removes orphans whether it was aborted.
  */
 char *
-staged_make_prefix(void)
+pending_make_prefix(void)
 {
 	uint64		random;
 
@@ -51,20 +51,20 @@ staged_make_prefix(void)
 
 /* rows that were there before keep their ids */
 static bool
-rows_have_ids(const StagedTable *table)
+rows_have_ids(const PendingTable *table)
 {
 	return table->write->format_version >= 3 &&
 		(table->extent.deletes > 0 || table->extent.reads > 0);
 }
 
 void
-staged_sink_options(StagedTable *table, FileSinkOptions *options)
+pending_writer_options(PendingTable *table, DataWriterOptions *options)
 {
 	if (table->file_prefix == NULL)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(table->context);
 
-		table->file_prefix = staged_make_prefix();
+		table->file_prefix = pending_make_prefix();
 		MemoryContextSwitchTo(caller);
 	}
 	memset(options, 0, sizeof *options);
@@ -84,7 +84,7 @@ store_limit(void)
 }
 
 static CommandId
-current_cid(const StagedTable *table)
+current_cid(const PendingTable *table)
 {
 	return table->mark_count == 0 ? FirstCommandId :
 		table->marks[table->mark_count - 1].cid;
@@ -92,7 +92,7 @@ current_cid(const StagedTable *table)
 
 /* the first row that no outer level has added */
 static uint64
-first_level_row(const StagedTable *table)
+first_level_row(const PendingTable *table)
 {
 	return table->level_count == 0 ? 0 :
 		table->levels[table->level_count - 1].before.rows;
@@ -100,7 +100,7 @@ first_level_row(const StagedTable *table)
 
 /* the first row that no earlier command, and no outer level, has added */
 static uint64
-first_own_row(const StagedTable *table)
+first_own_row(const PendingTable *table)
 {
 	uint64		first = table->mark_count < 2 ? 0 :
 		table->marks[table->mark_count - 2].end.rows;
@@ -108,33 +108,33 @@ first_own_row(const StagedTable *table)
 	return Max(first, first_level_row(table));
 }
 
-static void end_sink(StagedTable *table);
+static void end_sink(PendingTable *table);
 
 static void
-begin_sink(StagedTable *table)
+begin_sink(PendingTable *table)
 {
-	FileSinkOptions options;
+	DataWriterOptions options;
 
 	if (table->sink != NULL)
 		return;
 	table->sink_context = AllocSetContextCreate(table->context,
 												"lake file sink",
 												ALLOCSET_DEFAULT_SIZES);
-	staged_sink_options(table, &options);
-	table->sink_level = staged_level(table);
+	pending_writer_options(table, &options);
+	table->sink_level = pending_level(table);
 	table->sink_failed = false;
 	table->sink_has_ids = options.row_ids;
-	table->sink = file_sink_create(lake_arena_of(table->sink_context),
-								   &options);
+	table->sink = data_writer_create(lake_arena_of(table->sink_context),
+									 &options);
 }
 
 /* rows from first on are the sink's */
 static void
-move_rows(StagedTable *table, uint64 first, const LakeBitmap *without)
+move_rows(PendingTable *table, uint64 first, const LakeBitmap *without)
 {
-	file_sink_write_store(table->sink, table->rows, first,
-						  table->extent.rows, without);
-	row_store_truncate(table->rows, first);
+	data_writer_write_buffer(table->sink, table->rows, first,
+							 table->extent.rows, without);
+	row_buffer_truncate(table->rows, first);
 	table->extent.rows = first;
 	table->sink_cid = current_cid(table);
 }
@@ -144,7 +144,7 @@ move_rows(StagedTable *table, uint64 first, const LakeBitmap *without)
  * they follow while the processor's caches have them still.
  */
 void
-staged_spill(StagedTable *table)
+pending_spill(PendingTable *table)
 {
 	bool		follows = table->sink != NULL &&
 		table->sink_cid == current_cid(table) &&
@@ -152,7 +152,7 @@ staged_spill(StagedTable *table)
 	uint64		first;
 
 	if (!(follows && table->extent.rows % BATCH_MAX_ROWS == 0) &&
-		row_store_size(table->rows) <= store_limit())
+		row_buffer_size(table->rows) <= store_limit())
 		return;
 	first = first_own_row(table);
 	/* many small commands: their rows go together, before the next one */
@@ -160,14 +160,14 @@ staged_spill(StagedTable *table)
 		return;
 	/* nobody could tell the rows of two commands in one file apart */
 	if (table->sink != NULL && table->sink_cid != current_cid(table))
-		staged_end_sink(table);
+		pending_end_writer(table);
 	begin_sink(table);
 	move_rows(table, first, NULL);
 }
 
 /* takes deletes of rows in memory out of the level's part of the log */
 static void
-forget_deletes(StagedTable *table, uint64 first)
+forget_deletes(PendingTable *table, uint64 first)
 {
 	uint64		kept = table->level_count == 0 ? 0 :
 		table->levels[table->level_count - 1].before.deletes;
@@ -176,8 +176,8 @@ forget_deletes(StagedTable *table, uint64 first)
 	{
 		RowNumber	number = table->deletes[i];
 
-		if ((number & STAGED_WHOLE_FILE) != 0 ||
-			number < STAGED_FIRST_ROW + first)
+		if ((number & PENDING_WHOLE_FILE) != 0 ||
+			number < PENDING_FIRST_ROW + first)
 			table->deletes[kept++] = number;
 	}
 	table->extent.deletes = kept;
@@ -190,10 +190,10 @@ forget_deletes(StagedTable *table, uint64 first)
  * can see with rows that it cannot.  The older rows stay in memory.
  */
 static void
-spill_former(StagedTable *table)
+spill_previous(PendingTable *table)
 {
 	CommandId	boundary = statement_newest_snapshot(current_cid(table));
-	int			visible = staged_marks_before(table, boundary);
+	int			visible = pending_marks_before(table, boundary);
 	CommandId	extended_cid;
 	uint64		first = first_level_row(table);
 	LakeArena  *scratch;
@@ -214,11 +214,11 @@ spill_former(StagedTable *table)
 	begin_sink(table);
 	scratch = lake_arena_create(lake_arena_of(table->context), "lake deletes");
 	move_rows(table, first,
-			  staged_bits_to_bitmap(scratch, table->deleted_rows,
-									table->deleted_words));
+			  pending_bits_to_bitmap(scratch, table->deleted_rows,
+									 table->deleted_words));
 	lake_arena_destroy(scratch);
 	forget_deletes(table, first);
-	staged_drop_view(table);
+	pending_drop_view(table);
 	/* the last mark's end comes with the next one */
 	for (int i = visible; i < table->mark_count - 1; i++)
 	{
@@ -232,27 +232,27 @@ spill_former(StagedTable *table)
 }
 
 static void
-end_sink(StagedTable *table)
+end_sink(PendingTable *table)
 {
 	const WrittenFile *const *files;
 	int			count;
 
 	/* the running command's last rows are worth no file of their own */
 	if (table->rows != NULL && table->sink_cid == current_cid(table) &&
-		table->sink_level == staged_level(table))
+		table->sink_level == pending_level(table))
 		move_rows(table, first_own_row(table), NULL);
-	files = file_sink_finish(table->sink, &count);
+	files = data_writer_finish(table->sink, &count);
 	/* the context stays: it has the files' descriptions */
 	table->sink = NULL;
 	for (int i = 0; i < count; i++)
-		staged_add_file(table, files[i]);
+		pending_add_file(table, files[i]);
 	for (int i = table->mark_count - 2;
 		 i >= 0 && table->marks[i].cid >= table->sink_cid; i--)
 		table->marks[i].end.files += count;
 }
 
 void
-staged_check_sink(const StagedTable *table)
+pending_check_writer(const PendingTable *table)
 {
 	if (table->sink != NULL && table->sink_failed)
 		ereport(ERROR,
@@ -268,12 +268,12 @@ staged_check_sink(const StagedTable *table)
  * that level must roll back, too, unless its rows are all in memory still.
  */
 static void
-run_for_level(StagedTable *table, void (*fn) (StagedTable *table))
+run_for_level(PendingTable *table, void (*fn) (PendingTable *table))
 {
-	const FileSink *before = table->sink;
+	const DataWriter *before = table->sink;
 
-	staged_check_sink(table);
-	if (GetCurrentTransactionNestLevel() <= staged_level(table))
+	pending_check_writer(table);
+	if (GetCurrentTransactionNestLevel() <= pending_level(table))
 	{
 		fn(table);
 		return;
@@ -286,7 +286,7 @@ run_for_level(StagedTable *table, void (*fn) (StagedTable *table))
 	PG_CATCH();
 	{
 		if (before == NULL)
-			staged_cancel_sink(table);
+			pending_cancel_writer(table);
 		else
 			table->sink_failed = true;
 		PG_RE_THROW();
@@ -298,29 +298,29 @@ run_for_level(StagedTable *table, void (*fn) (StagedTable *table))
 /*
  * What former commands of this level have added becomes rows of files together.
  * The numbers of those rows end, which running scans would have; and nobody can
- * look at some of those commands only from then on (see staged_view).
+ * look at some of those commands only from then on (see pending_view).
  */
 void
-staged_spill_former(StagedTable *table)
+pending_spill_previous(PendingTable *table)
 {
 	if (table->rows != NULL && dlist_is_empty(&table->view_holds) &&
-		row_store_size(table->rows) > store_limit())
-		run_for_level(table, spill_former);
+		row_buffer_size(table->rows) > store_limit())
+		run_for_level(table, spill_previous);
 }
 
 void
-staged_end_sink(StagedTable *table)
+pending_end_writer(PendingTable *table)
 {
 	if (table->sink != NULL)
 		run_for_level(table, end_sink);
 }
 
 void
-staged_cancel_sink(StagedTable *table)
+pending_cancel_writer(PendingTable *table)
 {
 	if (table->sink == NULL)
 		return;
-	file_sink_cancel(table->sink);
+	data_writer_cancel(table->sink);
 	table->sink = NULL;
 	MemoryContextDelete(table->sink_context);
 }

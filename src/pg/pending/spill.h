@@ -11,22 +11,22 @@
 #include "pg/pending/pending_table.h"
 
 /* the running command's rows go to a sink when they take too much memory */
-extern void staged_spill(StagedTable *table);
+extern void pending_spill(PendingTable *table);
 
 /* so do those of former commands, before another one begins */
-extern void staged_spill_former(StagedTable *table);
+extern void pending_spill_previous(PendingTable *table);
 
 /* ends the sink: its files join the log, as of the command that added the rows */
-extern void staged_end_sink(StagedTable *table);
+extern void pending_end_writer(PendingTable *table);
 
 /* throws when the sink is not whole: an outer level's in which something failed */
-extern void staged_check_sink(const StagedTable *table);
+extern void pending_check_writer(const PendingTable *table);
 
 /* the sink's files vanish */
-extern void staged_cancel_sink(StagedTable *table);
-extern void staged_sink_options(StagedTable *table, FileSinkOptions *options);
+extern void pending_cancel_writer(PendingTable *table);
+extern void pending_writer_options(PendingTable *table, DataWriterOptions *options);
 
 /* for names of files that belong together; in the current memory context */
-extern char *staged_make_prefix(void);
+extern char *pending_make_prefix(void);
 
 #endif							/* LAKE_SPILL_H */

@@ -33,7 +33,7 @@ typedef struct OpenStatement
 
 struct StatementTarget
 {
-	StagedTable *table;
+	PendingTable *table;
 	CommandId	cid;
 	LakeBitmap *rows;			/* row numbers deleted one at a time */
 	LakeBitmap *files;			/* first row numbers of files deleted whole */
@@ -99,7 +99,7 @@ statement_newest_snapshot(CommandId limit)
 }
 
 StatementTarget *
-statement_target(EState *estate, StagedTable *table)
+statement_target(EState *estate, PendingTable *table)
 {
 	OpenStatement *statement = open_statement(estate);
 	StatementTarget *target;
@@ -123,7 +123,7 @@ statement_target(EState *estate, StagedTable *table)
 	return target;
 }
 
-StagedTable *
+PendingTable *
 statement_target_log(EState *estate, const LakeRelation *relation)
 {
 	ListCell   *cell;
@@ -133,15 +133,15 @@ statement_target_log(EState *estate, const LakeRelation *relation)
 		const StatementTarget *target = lfirst(cell);
 
 		if (strcmp(target->table->key, relation->key) == 0)
-			staged_check_unsealed(target->table);
+			pending_check_unsealed(target->table);
 	}
-	return staged_find(relation);
+	return pending_find(relation);
 }
 
 bool
 statement_has_deleted(const StatementTarget *target, RowNumber number)
 {
-	const StagedFile *file = staged_file_of(target->table, number);
+	const PendingFile *file = pending_file_of(target->table, number);
 
 	return bitmap_contains(target->rows, number) ||
 		(file != NULL && bitmap_contains(target->files, file->first));
@@ -151,7 +151,7 @@ bool
 statement_delete_row(StatementTarget *target, RowNumber number,
 					 CmdType operation)
 {
-	if (staged_delete_row(target->table, number))
+	if (pending_delete_row(target->table, number))
 	{
 		bitmap_add(target->rows, number);
 		return true;
@@ -180,11 +180,11 @@ statement_delete_file(StatementTarget *target, const ScanTask *task,
 
 	if (task->record_count == 0)
 		return true;
-	first = staged_register_task(target->table, task);
-	file = (const RegisteredFile *) staged_file_of(target->table, first);
+	first = pending_register_task(target->table, task);
+	file = (const RegisteredFile *) pending_file_of(target->table, first);
 	if (file->deleted != NULL && GetCurrentCommandId(false) != target->cid)
 		return false;
-	*rows += staged_delete_file(target->table, task);
+	*rows += pending_delete_file(target->table, task);
 	bitmap_add(target->files, first);
 	return true;
 }

@@ -31,7 +31,7 @@ typedef struct StatementTarget StatementTarget;
  * Returns the target that all plan nodes of the statement share for this table.
  * It is freed with the executor state.
  */
-extern StatementTarget *statement_target(EState *estate, StagedTable *table);
+extern StatementTarget *statement_target(EState *estate, PendingTable *table);
 
 /* Returns true if the statement itself has updated or deleted the row. */
 extern bool statement_has_deleted(const StatementTarget *target,
@@ -58,7 +58,7 @@ extern bool statement_delete_file(StatementTarget *target,
  * 55006 if a change of history or a write to another branch has ended the log
  * that the statement began with, because the next one describes other rows.
  */
-extern StagedTable *statement_target_log(EState *estate,
-										 const LakeRelation *relation);
+extern PendingTable *statement_target_log(EState *estate,
+										  const LakeRelation *relation);
 
 #endif							/* LAKE_STATEMENT_H */

@@ -186,22 +186,22 @@ estimate_changes(LakePlan *plan, Index varno)
 
 /* what the transaction itself has added and deleted since */
 static void
-estimate_staged(LakePlan *plan)
+estimate_pending(LakePlan *plan)
 {
-	StagedEstimate staged;
+	PendingEstimate pending;
 
-	if (!staged_scan_estimate(plan->relation, &staged))
+	if (!pending_scan_estimate(plan->relation, &pending))
 		return;
-	if (staged.hides_base)
+	if (pending.hides_base)
 	{
 		plan->table_rows = plan->planned_rows = 0;
 		plan->planned_files = plan->planned_bytes = 0;
 	}
-	plan->table_rows = Max(plan->table_rows + staged.added - staged.deleted,
+	plan->table_rows = Max(plan->table_rows + pending.added - pending.deleted,
 						   0);
-	plan->planned_rows += staged.added;
-	plan->planned_files += staged.files;
-	plan->planned_bytes += staged.bytes;
+	plan->planned_rows += pending.added;
+	plan->planned_files += pending.files;
+	plan->planned_bytes += pending.bytes;
 }
 
 /* the columns of pushed quals are read whether they are returned or not */
@@ -273,7 +273,7 @@ cost_estimate_size(PlannerInfo *root, RelOptInfo *baserel, LakePlan *plan)
 			estimate_files(plan, baserel->relid);
 	}
 	if (!plan->reads_changes)
-		estimate_staged(plan);
+		estimate_pending(plan);
 	baserel->tuples = plan->table_rows;
 	baserel->pages = Min(plan->planned_bytes / BLCKSZ, MaxBlockNumber - 1);
 	set_baserel_size_estimates(root, baserel);
@@ -314,8 +314,8 @@ cost_parallel_workers(RelOptInfo *baserel, const LakePlan *plan)
 	workers = compute_parallel_worker(baserel,
 									  ceil(plan->read_bytes / BLCKSZ), -1,
 									  max_parallel_workers_per_gather);
-	units = parallel_units(plan->planned_files, plan->planned_bytes,
-						   workers + 1);
+	units = parallel_splits(plan->planned_files, plan->planned_bytes,
+							workers + 1);
 	return Min(workers, Max(units - 1, 0));
 }
 

@@ -218,7 +218,7 @@ lakeGetForeignRelSize(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 	LakePlan   *plan = palloc0(sizeof *plan);
 	Expr	   *from;
 	Expr	   *to;
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
 	check_permissions(root, baserel->relid);
 	reject_tablesample(rte);
@@ -230,14 +230,14 @@ lakeGetForeignRelSize(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 	else
 		plan->relation = open_relation(root, relid, plan->selector);
 	baserel->fdw_private = plan;
-	lake_frame_push(&frame, "planning a scan of", plan->relation->name);
+	lake_context_push(&frame, "planning a scan of", plan->relation->name);
 	not_null_prepare_quals(root, baserel);
 	whole_row_set_type(root, baserel, relid);
 	classify_quals(baserel, plan);
 	plan->attnums = wanted_attnums(baserel, plan->local);
 	system_columns_check_scan(root, baserel, is_target(root, baserel));
 	cost_estimate_size(root, baserel, plan);
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 }
 
 /*
@@ -248,7 +248,7 @@ bool
 lakeIsForeignScanParallelSafe(PlannerInfo *root, RelOptInfo *rel,
 							  RangeTblEntry *rte)
 {
-	return !staged_scan_is_serial();
+	return !pending_scan_is_serial();
 }
 
 /*

@@ -97,7 +97,7 @@ static const struct
 	{LAKE_BINARY, BYTEAOID},
 };
 
-static get_relation_stats_hook_type former_hook = NULL;
+static get_relation_stats_hook_type previous_hook = NULL;
 
 /* the declared type's place in shown_types; -1: none */
 static int
@@ -379,9 +379,9 @@ lake_relation_stats(PlannerInfo *root, RangeTblEntry *rte, AttrNumber attnum,
 	RelOptInfo *rel;
 	LakePlan   *plan;
 	MemoryContext old_context;
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
-	if (former_hook != NULL && former_hook(root, rte, attnum, vardata))
+	if (previous_hook != NULL && previous_hook(root, rte, attnum, vardata))
 		return true;
 	rel = attnum > 0 ? find_lake_relation(root, rte) : NULL;
 	if (rel == NULL)
@@ -394,9 +394,9 @@ lake_relation_stats(PlannerInfo *root, RangeTblEntry *rte, AttrNumber attnum,
 	{
 		/* the genetic optimizer's own context would end too soon */
 		old_context = MemoryContextSwitchTo(GetMemoryChunkContext(plan));
-		lake_frame_push(&frame, "estimating columns of", plan->relation->name);
+		lake_context_push(&frame, "estimating columns of", plan->relation->name);
 		summarise(root, rel, plan, attnum);
-		lake_frame_pop(&frame);
+		lake_context_pop(&frame);
 		MemoryContextSwitchTo(old_context);
 	}
 	if (plan->statistics == NULL || plan->statistics[attnum - 1] == NULL)
@@ -413,6 +413,6 @@ lake_relation_stats(PlannerInfo *root, RangeTblEntry *rte, AttrNumber attnum,
 void
 statistics_init(void)
 {
-	former_hook = get_relation_stats_hook;
+	previous_hook = get_relation_stats_hook;
 	get_relation_stats_hook = lake_relation_stats;
 }

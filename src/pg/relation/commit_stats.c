@@ -235,12 +235,12 @@ commit_stats_waited(CommitStats *stats, const instr_time * since)
 {
 	uint64		us = commit_stats_microseconds(since);
 	pg_atomic_uint64 *most = &stats->counters[COMMIT_LOCK_WAIT_MAX_US];
-	uint64		former = pg_atomic_read_u64(most);
+	uint64		previous = pg_atomic_read_u64(most);
 
 	commit_stats_add(stats, COMMIT_LOCK_WAIT_US, us);
 	/* a failed exchange says what is there now */
-	while (us > former &&
-		   !pg_atomic_compare_exchange_u64(most, &former, us))
+	while (us > previous &&
+		   !pg_atomic_compare_exchange_u64(most, &previous, us))
 		;
 }
 

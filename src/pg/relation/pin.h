@@ -69,7 +69,7 @@ extern void pin_advance(const struct LakeRelation *relation, Snapshot snapshot,
  * Throws 40001 if the changes cannot be rebased.
  */
 typedef const char *(*PinResolver) (const char *key, const LakePointer *pointer,
-									CommandId curcid, LakePutSet **puts);
+									CommandId curcid, UncommittedFiles **puts);
 
 extern PinResolver pin_resolver;
 

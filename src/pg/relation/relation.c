@@ -106,12 +106,12 @@ table_directory(LakeArena *arena, const char *metadata_location)
 }
 
 /* a table's maps come before its server's (decisions 1.4) */
-LakeStore *
+ObjectStore *
 lake_store_create(const LakeServerOptions *server, const LakeTableOptions *table)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	LakePathRules *rules = lake_alloc(arena, sizeof *rules);
-	LakeStore  *store;
+	ObjectStore *store;
 
 	if (table != NULL && table->path_map != NULL)
 		path_rules_add_map(arena, rules, table->path_map);
@@ -124,13 +124,13 @@ lake_store_create(const LakeServerOptions *server, const LakeTableOptions *table
 	if (table != NULL && table->metadata_location != NULL)
 		path_rules_allow(arena, rules,
 						 table_directory(arena, table->metadata_location));
-	store = store_local_create(arena, rules);
+	store = local_store_create(arena, rules);
 	store->cache = metadata_cache();
 	store->writer_id = catalog_identity_writer_id();
 	return store;
 }
 
-LakeStore *
+ObjectStore *
 lake_server_store(Oid server_oid, Oid role)
 {
 	ForeignServer *server = GetForeignServer(server_oid);
@@ -142,11 +142,11 @@ lake_server_store(Oid server_oid, Oid role)
 	return lake_store_create(&options, NULL);
 }
 
-LakeStore *
+ObjectStore *
 lake_writing_store(Oid server_oid, Oid role)
 {
 	ForeignServer *server = GetForeignServer(server_oid);
-	LakeStore  *store = lake_server_store(server_oid, role);
+	ObjectStore *store = lake_server_store(server_oid, role);
 
 	if (!has_privs_of_role(server->owner, ROLE_PG_WRITE_SERVER_FILES))
 		ereport(ERROR,
@@ -161,7 +161,7 @@ lake_writing_store(Oid server_oid, Oid role)
 	return store;
 }
 
-const LakeFormat *
+const TableFormat *
 lake_format(void)
 {
 	return &iceberg_format;
@@ -199,7 +199,7 @@ server_check_catalog(const ForeignServer *server,
 
 static const char *
 find_in_files(const LakeServerOptions *options, const LakeTableOptions *table,
-			  LakeStore *store)
+			  ObjectStore *store)
 {
 	const char *location;
 
@@ -271,7 +271,7 @@ relation_pins_by_snapshot(Oid relid)
 /* the version that everything under the snapshot reads */
 static const char *
 find_pinned_files(const ForeignServer *foreign, const LakeServerOptions *server,
-				  const LakeTableOptions *table, LakeStore *store,
+				  const LakeTableOptions *table, ObjectStore *store,
 				  Snapshot snapshot)
 {
 	char	   *key = lake_table_key(server, table);
@@ -291,7 +291,7 @@ find_pinned_files(const ForeignServer *foreign, const LakeServerOptions *server,
 	if (IsolationIsSerializable())
 	{
 		MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
-		LakeStore  *lasting = lake_server_store(foreign->serverid, foreign->owner);
+		ObjectStore *lasting = lake_server_store(foreign->serverid, foreign->owner);
 
 		MemoryContextSwitchTo(caller);
 		file_reads_add(server, table, lasting, location, snapshot);
@@ -303,7 +303,7 @@ find_pinned_files(const ForeignServer *foreign, const LakeServerOptions *server,
 /* The committed version under the snapshot; without one, the newest. */
 static LakePointer
 find_pointer(const ForeignServer *server, const LakeServerOptions *options,
-			 const LakeTableOptions *table, LakeStore *store, const char *key,
+			 const LakeTableOptions *table, ObjectStore *store, const char *key,
 			 Snapshot snapshot)
 {
 	const char *location = snapshot == NULL ? NULL : pin_find(key, snapshot);
@@ -325,7 +325,7 @@ find_pointer(const ForeignServer *server, const LakeServerOptions *options,
 /* Sets *pointer only if the catalog is read under how->snapshot. */
 static const char *
 find_metadata(const ForeignServer *server, const LakeServerOptions *options,
-			  const LakeTableOptions *table, LakeStore *store,
+			  const LakeTableOptions *table, ObjectStore *store,
 			  const LakeOpen *how, LakePointer *pointer)
 {
 	CommandId	curcid = how->snapshot == NULL ? InvalidCommandId :
@@ -364,7 +364,7 @@ find_metadata(const ForeignServer *server, const LakeServerOptions *options,
 static const LakeTable *
 open_table(Oid server_oid, const LakeServerOptions *server_options,
 		   const LakeTableOptions *options, Oid role, const LakeOpen *how,
-		   LakeStore **store, LakePointer *pointer)
+		   ObjectStore **store, LakePointer *pointer)
 {
 	ForeignServer *server = GetForeignServer(server_oid);
 
@@ -390,7 +390,7 @@ lake_table_open(Oid server_oid, const LakeTableOptions *options, Oid role)
 {
 	static const LakeOpen newest;
 	LakeServerOptions server_options;
-	LakeStore  *store;
+	ObjectStore *store;
 
 	options_get_server(server_oid, &server_options);
 	return open_table(server_oid, &server_options, options, role, &newest,
@@ -403,7 +403,7 @@ lake_metadata_open(Oid server_oid, const char *metadata_location, Oid role)
 	const LakeTableOptions options = {0};
 	const LakeOpen how = {.metadata_location = metadata_location};
 	LakeServerOptions server_options;
-	LakeStore  *store;
+	ObjectStore *store;
 
 	options_get_server(server_oid, &server_options);
 	return open_table(server_oid, &server_options, &options, role, &how,
@@ -477,13 +477,13 @@ lake_relation_open(Oid relid, const LakeOpen *how)
 	LakeTableOptions *options = palloc(sizeof *options);
 	ColumnScope scope;
 	LakeVersion version;
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
 	relation->relid = relid;
 	relation->name = psprintf("%s.%s",
 							  get_namespace_name(RelationGetNamespace(rel)),
 							  RelationGetRelationName(rel));
-	lake_frame_push(&frame, "opening foreign table", relation->name);
+	lake_context_push(&frame, "opening foreign table", relation->name);
 	options_get_server(server_oid, server);
 	options_get_table(relid, options);
 	relation->server_oid = server_oid;
@@ -516,7 +516,7 @@ lake_relation_open(Oid relid, const LakeOpen *how)
 
 		pin_show(&pin);
 	}
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	table_close(rel, NoLock);
 	return relation;
 }

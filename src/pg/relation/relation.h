@@ -30,7 +30,7 @@ struct LakeRelation
 {
 	Oid			relid;
 	const char *name;			/* schema-qualified, for messages */
-	LakeStore  *store;			/* with this table's path rules */
+	ObjectStore *store;			/* with this table's path rules */
 	const LakeTable *table;
 	LakePointer pointer;		/* the committed version that table builds on */
 	LakeSelector selector;		/* that decided on the version */
@@ -73,7 +73,7 @@ typedef struct LakeOpen
 	const char *metadata_location;
 
 	/* what has the files of a metadata_location that is not committed */
-	LakePutSet *puts;
+	UncommittedFiles *puts;
 } LakeOpen;
 
 /*
@@ -148,16 +148,16 @@ extern const LakeSchema *lake_table_schema(const LakeTable *table,
  * Throws 42501 unless the role may map the server's tables and the server's
  * owner may read files.
  */
-extern LakeStore *lake_server_store(Oid server_oid, Oid role);
+extern ObjectStore *lake_server_store(Oid server_oid, Oid role);
 
 /*
  * The same for who writes new files: durable, and 42501 unless the server's owner
  * may write files.
  */
-extern LakeStore *lake_writing_store(Oid server_oid, Oid role);
+extern ObjectStore *lake_writing_store(Oid server_oid, Oid role);
 
 /* the format of tables that are made */
-extern const LakeFormat *lake_format(void);
+extern const TableFormat *lake_format(void);
 
 /* throws unless the server's catalog can be read: 0A000 names it */
 extern void server_check_catalog(const ForeignServer *server,
@@ -167,7 +167,7 @@ extern void server_check_catalog(const ForeignServer *server,
  * A store with the path rules of a server and, unless NULL, of a foreign table;
  * in the current memory context.  No privileges are checked.
  */
-extern LakeStore *lake_store_create(const LakeServerOptions *server,
-									const LakeTableOptions *table);
+extern ObjectStore *lake_store_create(const LakeServerOptions *server,
+									  const LakeTableOptions *table);
 
 #endif							/* LAKE_RELATION_H */

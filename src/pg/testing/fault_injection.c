@@ -1,9 +1,9 @@
 /*
- * Calls that tests watch, and let fail.  Compiled by make STOP_POINTS=1 only.
+ * Calls that tests watch, and let fail.  Compiled by make INJECTION_POINTS=1 only.
  *
  * The linker has our calls go to the functions here (--wrap), and what they hand
- * on to the system or the server (__real_).  With lakefdw.stop_trace on, a
- * session tells the client what it does in which order; lakefdw.stop_fault says
+ * on to the system or the server (__real_).  With lakefdw.injection_trace on, a
+ * session tells the client what it does in which order; lakefdw.injection_fault says
  * which call fails, how, and from which of its calls on: 'write ENOSPC 3'.
  */
 #include "postgres.h"
@@ -229,13 +229,13 @@ __wrap_CatalogTupleUpdate(Relation rel, ItemPointer tid, HeapTuple tuple)
 }
 
 void
-stop_calls_init(void)
+fault_injection_init(void)
 {
-	DefineCustomBoolVariable("lakefdw.stop_trace",
+	DefineCustomBoolVariable("lakefdw.injection_trace",
 							 "Tells the client which files are made durable, and when pointers move.",
 							 NULL, &is_traced, false, PGC_SUSET, 0,
 							 NULL, NULL, NULL);
-	DefineCustomStringVariable("lakefdw.stop_fault",
+	DefineCustomStringVariable("lakefdw.injection_fault",
 							   "Names a call that fails, its error, and from which one on.",
 							   NULL, &fault_text, "", PGC_SUSET, 0,
 							   NULL, assign_fault, NULL);

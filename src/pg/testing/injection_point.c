@@ -1,8 +1,8 @@
 /*
- * Stop points: named places where a test holds a transaction, so that a race is
- * made certain.  Compiled by make STOP_POINTS=1 only.
+ * Injection points: named places where a test holds a transaction, so that a race is
+ * made certain.  Compiled by make INJECTION_POINTS=1 only.
  *
- * A session waits at the place that lakefdw.stop_point names for the advisory
+ * A session waits at the place that lakefdw.injection_point names for the advisory
  * lock hashtext(name), which whoever drives the test holds, and goes on as soon
  * as it is free.  The wait is an ordinary one: it shows in pg_locks, and can be
  * canceled or killed.
@@ -22,7 +22,7 @@
 static char *wanted = "";
 
 void
-stop_point(const char *name)
+injection_point(const char *name)
 {
 	LOCKTAG		tag;
 	int64		key;
@@ -41,18 +41,18 @@ stop_point(const char *name)
 static void
 before_commit_record(XactEvent event, void *arg)
 {
-	if (event == XACT_EVENT_PRE_COMMIT && !dlist_is_empty(&staged_tables))
-		stop_point("before-commit-record");
+	if (event == XACT_EVENT_PRE_COMMIT && !dlist_is_empty(&pending_tables))
+		injection_point("before-commit-record");
 }
 
 /* before other callbacks are registered, and before "lakefdw" is reserved */
 void
-stop_points_init(void)
+injection_points_init(void)
 {
-	DefineCustomStringVariable("lakefdw.stop_point",
+	DefineCustomStringVariable("lakefdw.injection_point",
 							   "Names the place where this session waits for a test.",
 							   NULL, &wanted, "", PGC_SUSET, 0,
 							   NULL, NULL, NULL);
 	RegisterXactCallback(before_commit_record, NULL);
-	stop_calls_init();
+	fault_injection_init();
 }

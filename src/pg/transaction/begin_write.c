@@ -31,9 +31,9 @@
 #include "table/format.h"
 
 static void
-check_writable(const LakeRelation *relation, StagedUse use)
+check_writable(const LakeRelation *relation, PendingUse use)
 {
-	const char *what = use == STAGED_LOCK ? "lock rows of" : "write to";
+	const char *what = use == PENDING_LOCK ? "lock rows of" : "write to";
 
 	if (relation->options->metadata_location != NULL)
 		ereport(ERROR,
@@ -43,12 +43,12 @@ check_writable(const LakeRelation *relation, StagedUse use)
 				 errhint("Register the metadata file with lake.register_table, and map that table.")));
 	if (relation->branch == NULL)
 		ereport(ERROR,
-				(errcode(use == STAGED_LOCK ? ERRCODE_FEATURE_NOT_SUPPORTED :
+				(errcode(use == PENDING_LOCK ? ERRCODE_FEATURE_NOT_SUPPORTED :
 						 ERRCODE_READ_ONLY_SQL_TRANSACTION),
 				 errmsg("cannot %s an old version of foreign table \"%s\"",
 						what, relation->name),
 				 errhint("Reset lakefdw.as_of, lakefdw.branch and the table's options snapshot_id, as_of_timestamp and ref.")));
-	if (use != STAGED_LOCK &&
+	if (use != PENDING_LOCK &&
 		!has_privs_of_role(relation->server->owner,
 						   ROLE_PG_WRITE_SERVER_FILES))
 		ereport(ERROR,
@@ -56,21 +56,21 @@ check_writable(const LakeRelation *relation, StagedUse use)
 				 errmsg("owner \"%s\" of the foreign server may not write files",
 						GetUserNameFromId(relation->server->owner, false)),
 				 errhint("Grant it the role \"%s\".", "pg_write_server_files")));
-	if (use != STAGED_LOCK)
+	if (use != PENDING_LOCK)
 		catalog_identity_check_write();
-	if (use == STAGED_INSERT && relation->table->current_snapshot != NULL)
+	if (use == PENDING_INSERT && relation->table->current_snapshot != NULL)
 		catalog_identity_check_restore();
 }
 
 /* the same version of the table again, to live as long as the log */
 static void
-keep_relation(StagedTable *table, const LakeRelation *relation,
+keep_relation(PendingTable *table, const LakeRelation *relation,
 			  const LakeSelector *selector)
 {
 	MemoryContext caller = MemoryContextSwitchTo(table->context);
-	LakePutSet *puts = table->relation != NULL ? table->relation->store->puts :
-		table->former != NULL ? table->former->relation->store->puts :
-		put_set_create(lake_arena_of(table->context));
+	UncommittedFiles *puts = table->relation != NULL ? table->relation->store->puts :
+		table->previous != NULL ? table->previous->relation->store->puts :
+		uncommitted_create(lake_arena_of(table->context));
 	LakeOpen	how = {
 		.selector = selector,
 		.metadata_location = relation->table->metadata_location,
@@ -87,7 +87,7 @@ keep_relation(StagedTable *table, const LakeRelation *relation,
 
 /* The options point into the metadata, which the log's context must hold. */
 static void
-load_write_options(StagedTable *table)
+load_write_options(PendingTable *table)
 {
 	MemoryContext caller = MemoryContextSwitchTo(table->context);
 	const LakeTable *lake = lake_table_at(table->relation,
@@ -100,24 +100,24 @@ load_write_options(StagedTable *table)
 
 /* not for changes of history, which write no rows: properties may forbid them */
 static void
-begin_writing(StagedTable *table)
+begin_writing(PendingTable *table)
 {
 	if (table->write == NULL)
 		load_write_options(table);
 }
 
-StagedTable *
-staged_create(const LakeRelation *relation, StagedTable *former)
+PendingTable *
+pending_create(const LakeRelation *relation, PendingTable *previous)
 {
 	MemoryContext context = AllocSetContextCreate(TopTransactionContext,
 												  "lake staged table",
 												  ALLOCSET_DEFAULT_SIZES);
-	StagedTable *table = MemoryContextAllocZero(context, sizeof *table);
+	PendingTable *table = MemoryContextAllocZero(context, sizeof *table);
 
 	table->context = context;
 	table->key = MemoryContextStrdup(context, relation->key);
-	table->former = former;
-	table->extent.is_pinned = former != NULL;
+	table->previous = previous;
+	table->extent.is_pinned = previous != NULL;
 	keep_relation(table, relation, &relation->selector);
 	return table;
 }
@@ -127,23 +127,23 @@ staged_create(const LakeRelation *relation, StagedTable *former)
  * Such a log holds only inserted rows, which fit any version of equal layout.
  */
 static void
-adopt_version(StagedTable *table, const LakeRelation *relation, StagedUse use)
+adopt_version(PendingTable *table, const LakeRelation *relation, PendingUse use)
 {
 	bool		is_moved = strcmp(table->relation->table->metadata_location,
 								  relation->table->metadata_location) != 0;
 
-	if (staged_is_blank(table))
+	if (pending_is_blank(table))
 	{
 		if (!is_moved && table->relation->relid == relation->relid)
 			return;
 		keep_relation(table, relation, &relation->selector);
-		staged_reset_layout(table);
+		pending_reset_layout(table);
 	}
-	else if (is_moved && (use != STAGED_INSERT || !staged_has_rows(table) ||
+	else if (is_moved && (use != PENDING_INSERT || !pending_has_rows(table) ||
 						  strcmp(table->branch, relation->branch) != 0))
 	{
 		keep_relation(table, relation, &table->relation->selector);
-		staged_follow_layout(table);
+		pending_follow_layout(table);
 		/* Files that have been written stay valid under a new partition spec. */
 		if (table->write != NULL)
 			load_write_options(table);
@@ -152,13 +152,13 @@ adopt_version(StagedTable *table, const LakeRelation *relation, StagedUse use)
 
 /* From now on the log can move to another version only by a rebase. */
 static void
-pin_table(StagedTable *table, const LakeRelation *relation)
+pin_table(PendingTable *table, const LakeRelation *relation)
 {
 	LakePin		pin;
 
 	if (table->extent.is_pinned)
 		return;
-	staged_note(table);
+	pending_note(table);
 	table->base_time = relation->pointer.location != NULL ?
 		relation->pointer.time : pin_time_now(relation);
 	pin = lake_relation_pin(relation);
@@ -168,7 +168,7 @@ pin_table(StagedTable *table, const LakeRelation *relation)
 
 /* has nothing been done to rows yet? */
 static bool
-is_unused(const StagedTable *table)
+is_unused(const PendingTable *table)
 {
 	return table->rows == NULL && table->sink == NULL && table->writers == 0 &&
 		table->registered_count == 0 && table->extent.operations == 0;
@@ -178,8 +178,8 @@ is_unused(const StagedTable *table)
  * The log for rows of the relation's branch.  Rows for an audit and others cannot
  * be told apart by who reads the branch, so a transaction has one kind.
  */
-static StagedTable *
-log_of_branch(StagedTable *table, const LakeRelation *relation)
+static PendingTable *
+log_of_branch(PendingTable *table, const LakeRelation *relation)
 {
 	const char *wap_id;
 
@@ -215,82 +215,82 @@ log_of_branch(StagedTable *table, const LakeRelation *relation)
 	if (strcmp(table->branch, relation->branch) == 0)
 		return table;
 	pin_table(table, relation);
-	return staged_end_log(table, relation, NULL, NULL);
+	return pending_end_log(table, relation, NULL, NULL);
 }
 
 /* Files are written at commit; report now what would make that fail. */
 static void
-check_files_writable(const StagedTable *table, StagedUse use)
+check_files_writable(const PendingTable *table, PendingUse use)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
-	LakeStore  *store = table->relation->store;
+	ObjectStore *store = table->relation->store;
 	const WriteOptions *write = table->write;
 
 	lake_store_check_writable(store, arena, write->metadata_directory);
-	if (use == STAGED_TRUNCATE)
+	if (use == PENDING_TRUNCATE)
 	{
 		iceberg_check_truncate(arena, store, table->relation->table,
 							   table->relation->snapshot);
 		return;
 	}
 	lake_store_check_writable(store, arena, write->data_directory);
-	if (use != STAGED_DELETE || !write->delete_merges ||
+	if (use != PENDING_DELETE || !write->delete_merges ||
 		write->format_version == 1)
-		file_sink_check(arena, write);
+		data_writer_check(arena, write);
 }
 
-StagedTable *
-staged_begin(const LakeRelation *relation, StagedUse use)
+PendingTable *
+pending_begin(const LakeRelation *relation, PendingUse use)
 {
-	StagedTable *table;
+	PendingTable *table;
 
 	check_writable(relation, use);
-	table = staged_find(relation);
+	table = pending_find(relation);
 	if (table == NULL)
 	{
-		table = staged_create(relation, NULL);
-		dlist_push_tail(&staged_tables, &table->node);
+		table = pending_create(relation, NULL);
+		dlist_push_tail(&pending_tables, &table->node);
 	}
-	staged_check_table(table, relation->table, false);
+	pending_check_table(table, relation->table, false);
 	if (!table->extent.is_pinned)
 		adopt_version(table, relation, use);
 	else
-		staged_check_version(table, relation, use);
-	if (use != STAGED_LOCK)
+		pending_check_version(table, relation, use);
+	if (use != PENDING_LOCK)
 		file_table_check(table);
-	if (use != STAGED_LOCK && use != STAGED_HISTORY)
+	if (use != PENDING_LOCK && use != PENDING_HISTORY)
 		table = log_of_branch(table, relation);
 	xact_run_first();
-	if (use != STAGED_INSERT)
+	if (use != PENDING_INSERT)
 		pin_table(table, relation);
-	if (use != STAGED_HISTORY)
+	if (use != PENDING_HISTORY)
 		begin_writing(table);
-	if (use != STAGED_LOCK && use != STAGED_HISTORY)
+	if (use != PENDING_LOCK && use != PENDING_HISTORY)
 		check_files_writable(table, use);
-	if (use == STAGED_LOCK)
+	if (use == PENDING_LOCK)
 	{
-		staged_note(table);
+		pending_note(table);
 		table->extent.is_locked = true;
 	}
 	return table;
 }
 
 bool
-staged_is_pinned(const LakeRelation *relation)
+pending_is_pinned(const LakeRelation *relation)
 {
-	const StagedTable *table = staged_find(relation);
+	const PendingTable *table = pending_find(relation);
 
 	return table != NULL && table->extent.is_pinned;
 }
 
 const WriteOptions *
-staged_write_options(const StagedTable *table)
+pending_write_options(const PendingTable *table)
 {
 	return table->write;
 }
 
-LakeStore *
-staged_store(StagedTable *table)
+ObjectStore *
+pending_store(PendingTable *table)
 {
 	return table->relation->store;
 }

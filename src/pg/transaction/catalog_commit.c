@@ -123,8 +123,8 @@ swap_all(TablePointer *pointers, int count)
 	for (int i = 0; i < count; i++)
 	{
 		if (pointers[i].next != NULL)
-			leftovers_queue_metadata(pointers[i].table->relation,
-									 pointers[i].location, pointers[i].next);
+			file_cleanup_queue_metadata(pointers[i].table->relation,
+										pointers[i].location, pointers[i].next);
 	}
 	for (int i = 0; i < hosted; i++)
 	{

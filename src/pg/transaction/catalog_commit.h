@@ -9,7 +9,7 @@
 
 typedef struct TablePointer
 {
-	StagedTable *table;
+	PendingTable *table;
 	const char *location;		/* where it is, as far as known */
 	const char *next;			/* where it shall be; NULL: it must stay */
 	bool		may_move;		/* next can still be something */

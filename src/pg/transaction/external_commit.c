@@ -93,23 +93,23 @@ file_table_check_property(const char *key)
 
 /* early, to spare who has much to write: the commit looks for itself */
 void
-file_table_check(StagedTable *table)
+file_table_check(PendingTable *table)
 {
 	const LakeRelation *relation = table->relation;
 	dlist_iter	iter;
 
 	if (!is_in_files(relation))
 		return;
-	dlist_foreach(iter, &staged_tables)
+	dlist_foreach(iter, &pending_tables)
 	{
-		const StagedTable *other = dlist_container(StagedTable, node,
-												   iter.cur);
+		const PendingTable *other = dlist_container(PendingTable, node,
+													iter.cur);
 
 		if (other != table && is_in_files(other->relation) &&
-			staged_has_changes(other))
+			pending_has_changes(other))
 			file_table_throw_second(other->relation, relation);
 	}
-	if (table->is_checked || table->former != NULL)
+	if (table->is_checked || table->previous != NULL)
 		return;
 	file_catalog_check_commit(lake_arena_of(CurrentMemoryContext),
 							  relation->store, relation->table);
@@ -200,7 +200,7 @@ make_ready(const TablePointer *pointer)
 	file_reads_validate();
 	file_commit_note(relation, ident, pointer->location,
 					 pointer->snapshot_id);
-	stop_point("before-name");
+	injection_point("before-name");
 	return ident;
 }
 
@@ -208,7 +208,7 @@ make_ready(const TablePointer *pointer)
 static bool
 give_name(TablePointer *pointer, const FileCommit *next, const char *ident)
 {
-	const LakePutSet *puts = pointer->table->relation->store->puts;
+	const UncommittedFiles *puts = pointer->table->relation->store->puts;
 	volatile bool done = false;
 
 	PG_TRY();
@@ -217,7 +217,7 @@ give_name(TablePointer *pointer, const FileCommit *next, const char *ident)
 	}
 	PG_CATCH();
 	{
-		is_uncertain = put_set_is_kept(puts);
+		is_uncertain = uncommitted_is_kept(puts);
 		if (is_uncertain)
 			named_table = ident;
 		PG_RE_THROW();

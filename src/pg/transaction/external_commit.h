@@ -14,7 +14,7 @@ extern bool is_in_files(const LakeRelation *relation);
  * Throws 0A000 if the table cannot be written to: it is in a file catalog that
  * has other rules, or such a table has been changed before.
  */
-extern void file_table_check(StagedTable *table);
+extern void file_table_check(PendingTable *table);
 extern void file_table_check_property(const char *key);
 extern _Noreturn void file_table_throw_second(const LakeRelation *first,
 											  const LakeRelation *second);

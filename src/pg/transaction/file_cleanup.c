@@ -25,24 +25,24 @@
 #include "table/format.h"
 
 /* what one call has let expire */
-typedef struct Leftovers
+typedef struct FileCleanup
 {
 	dlist_node	node;
 	const LakeRelation *relation;
-	Garbage    *garbage;
+	ExpiredFiles *garbage;
 	MemoryContextCallback end;
-} Leftovers;
+} FileCleanup;
 
 /* of this transaction, without those that were rolled back */
 static dlist_head all_leftovers = DLIST_STATIC_INIT(all_leftovers);
 
-static const DeletionKind garbage_kinds[] = {
-	[GARBAGE_DATA] = DELETION_DATA,
-	[GARBAGE_POSITION_DELETES] = DELETION_DELETES,
-	[GARBAGE_EQUALITY_DELETES] = DELETION_DELETES,
-	[GARBAGE_MANIFEST] = DELETION_MANIFEST,
-	[GARBAGE_MANIFEST_LIST] = DELETION_MANIFEST_LIST,
-	[GARBAGE_STATISTICS] = DELETION_STATISTICS
+static const DeletionKind expired_files_kinds[] = {
+	[EXPIRED_DATA] = DELETION_DATA,
+	[EXPIRED_POSITION_DELETES] = DELETION_DELETES,
+	[EXPIRED_EQUALITY_DELETES] = DELETION_DELETES,
+	[EXPIRED_MANIFEST] = DELETION_MANIFEST,
+	[EXPIRED_MANIFEST_LIST] = DELETION_MANIFEST_LIST,
+	[EXPIRED_STATISTICS] = DELETION_STATISTICS
 };
 
 /* ---- files of expired snapshots ---- */
@@ -50,30 +50,30 @@ static const DeletionKind garbage_kinds[] = {
 static void
 forget_leftovers(void *arg)
 {
-	Leftovers  *leftovers = arg;
+	FileCleanup *leftovers = arg;
 
 	dlist_delete(&leftovers->node);
 }
 
 static void
-queue_garbage(DeletionQueue *queue, const Garbage *garbage)
+queue_expired_files(DeletionQueue *queue, const ExpiredFiles *garbage)
 {
 	size_t		position = 0;
-	const GarbageFile *file;
+	const ExpiredFile *file;
 
-	while ((file = garbage_next(garbage, &position)) != NULL)
-		(void) deletion_queue_add(queue, garbage_kinds[file->kind], file->path);
+	while ((file = expired_files_next(garbage, &position)) != NULL)
+		(void) deletion_queue_add(queue, expired_files_kinds[file->kind], file->path);
 }
 
 void
-leftovers_queue(const LakeRelation *relation, Garbage *garbage)
+file_cleanup_queue(const LakeRelation *relation, ExpiredFiles *garbage)
 {
-	Leftovers  *leftovers = palloc0(sizeof *leftovers);
+	FileCleanup *leftovers = palloc0(sizeof *leftovers);
 	DeletionQueue *queue = deletion_queue_begin(relation->server_oid,
 												relation->store,
 												relation->table);
 
-	queue_garbage(queue, garbage);
+	queue_expired_files(queue, garbage);
 	deletion_queue_end(queue);
 	leftovers->relation = relation;
 	leftovers->garbage = garbage;
@@ -84,12 +84,12 @@ leftovers_queue(const LakeRelation *relation, Garbage *garbage)
 }
 
 static size_t
-count_garbage(const Garbage *garbage)
+count_expired_files(const ExpiredFiles *garbage)
 {
 	size_t		count = 0;
 
-	for (int kind = 0; kind < GARBAGE_FOREIGN; kind++)
-		count += garbage_count(garbage, kind);
+	for (int kind = 0; kind < EXPIRED_FOREIGN; kind++)
+		count += expired_files_count(garbage, kind);
 	return count;
 }
 
@@ -102,19 +102,19 @@ settle(const char *key, const LakeTable *version)
 
 	dlist_foreach(iter, &all_leftovers)
 	{
-		const Leftovers *leftovers = dlist_container(Leftovers, node, iter.cur);
-		size_t		before = count_garbage(leftovers->garbage);
+		const FileCleanup *leftovers = dlist_container(FileCleanup, node, iter.cur);
+		size_t		before = count_expired_files(leftovers->garbage);
 
 		if (strcmp(leftovers->relation->key, key) != 0)
 			continue;
-		garbage_settle(leftovers->garbage, version);
-		is_changed |= count_garbage(leftovers->garbage) < before;
+		expired_files_recheck(leftovers->garbage, version);
+		is_changed |= count_expired_files(leftovers->garbage) < before;
 	}
 	return is_changed;
 }
 
 void
-leftovers_settle(const LakeRelation *relation, const char *metadata_location)
+file_cleanup_recheck(const LakeRelation *relation, const char *metadata_location)
 {
 	DeletionQueue *queue;
 	dlist_iter	iter;
@@ -127,10 +127,10 @@ leftovers_settle(const LakeRelation *relation, const char *metadata_location)
 	deletion_queue_take_back(queue);
 	dlist_foreach(iter, &all_leftovers)
 	{
-		const Leftovers *leftovers = dlist_container(Leftovers, node, iter.cur);
+		const FileCleanup *leftovers = dlist_container(FileCleanup, node, iter.cur);
 
 		if (strcmp(leftovers->relation->key, relation->key) == 0)
-			queue_garbage(queue, leftovers->garbage);
+			queue_expired_files(queue, leftovers->garbage);
 	}
 	deletion_queue_end(queue);
 }
@@ -149,11 +149,11 @@ has_file(const IcebergMetadataLogEntry *log, size_t count, const char *file)
 }
 
 void
-leftovers_queue_metadata(const LakeRelation *relation, const char *former,
-						 const char *next)
+file_cleanup_queue_metadata(const LakeRelation *relation, const char *previous,
+							const char *next)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
-	const LakeTable *old = lake_table_at(relation, former);
+	const LakeTable *old = lake_table_at(relation, previous);
 	const IcebergMetadataLogEntry *old_log;
 	const IcebergMetadataLogEntry *log;
 	DeletionQueue *queue;

@@ -7,29 +7,29 @@
 
 #include "pg/relation/relation.h"
 
-struct Garbage;
+struct ExpiredFiles;
 
 /*
- * Queues the files, which are those of snapshots that history_stage has let
+ * Queues the files, which are those of snapshots that history_change_add has let
  * expire, to be removed.  What the table needs again by the time of the commit
  * stays.  Relation and garbage must live in the current memory context, and that
  * as long as the (sub)transaction.
  */
-extern void leftovers_queue(const LakeRelation *relation,
-							struct Garbage *garbage);
+extern void file_cleanup_queue(const LakeRelation *relation,
+							   struct ExpiredFiles *garbage);
 
 /*
- * Takes back what leftovers_queue has queued of the table's files if the version,
+ * Takes back what file_cleanup_queue has queued of the table's files if the version,
  * which has been published and will be committed, needs them.
  */
-extern void leftovers_settle(const LakeRelation *relation,
-							 const char *metadata_location);
+extern void file_cleanup_recheck(const LakeRelation *relation,
+								 const char *metadata_location);
 
 /*
  * Queues the metadata files that the table's log has in the former version and
  * not in the next one, where its properties say so.
  */
-extern void leftovers_queue_metadata(const LakeRelation *relation,
-									 const char *former, const char *next);
+extern void file_cleanup_queue_metadata(const LakeRelation *relation,
+										const char *previous, const char *next);
 
 #endif							/* LAKE_FILE_CLEANUP_H */

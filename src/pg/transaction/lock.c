@@ -68,9 +68,9 @@ throw_unavailable(const LakeRelation *relation)
 static void
 check_unmoved(const LakeRelation *relation, const char *latest)
 {
-	const StagedTable *table = staged_find(relation);
-	const LakeTable *seen = table == NULL || table->former == NULL ?
-		relation->table : staged_base(table)->table;
+	const PendingTable *table = pending_find(relation);
+	const LakeTable *seen = table == NULL || table->previous == NULL ?
+		relation->table : pending_base(table)->table;
 
 	if (!IsolationUsesXactSnapshot() ||
 		strcmp(latest, seen->metadata_location) == 0)
@@ -256,14 +256,14 @@ lock_open_head(Oid relid, Oid function)
 		return relation;
 	block_commits(relation, false);
 	/* Pending changes are rebased onto the version that the lock guards. */
-	if (staged_is_pinned(relation) && !IsolationUsesXactSnapshot())
+	if (pending_is_pinned(relation) && !IsolationUsesXactSnapshot())
 		pin_advance(relation, GetActiveSnapshot(), latest_location(relation));
 
 	/*
 	 * The snapshot predates the lock.  Above READ COMMITTED, it can only be
 	 * disregarded if no other statement could notice.
 	 */
-	if (staged_is_pinned(relation) ||
+	if (pending_is_pinned(relation) ||
 		(IsolationUsesXactSnapshot() &&
 		 !autocommit_calls(function, IsolationIsSerializable())))
 		return open_head(relid);
@@ -312,15 +312,15 @@ lock_lake_tables(List *relids)
  */
 static void
 lock_version(Snapshot snapshot, LakeRelation *relation, bool nowait,
-			 StagedUse use)
+			 PendingUse use)
 {
 	const char *latest = acquire(relation, nowait);
 
-	if (use == STAGED_INSERT)
+	if (use == PENDING_INSERT)
 		return;
 	if (advance_to(relation, snapshot, latest))
 		relation = open_at(relation->relid, snapshot, NULL);
-	(void) staged_begin(relation, use);
+	(void) pending_begin(relation, use);
 }
 
 void
@@ -330,17 +330,17 @@ lock_to_write(const LakeRelation *relation)
 		(void) acquire(relation, false);
 }
 
-static StagedUse
+static PendingUse
 use_of_command(CmdType command)
 {
 	switch (command)
 	{
 		case CMD_INSERT:
-			return STAGED_INSERT;
+			return PENDING_INSERT;
 		case CMD_UPDATE:
-			return STAGED_UPDATE;
+			return PENDING_UPDATE;
 		default:
-			return STAGED_DELETE;
+			return PENDING_DELETE;
 	}
 }
 
@@ -393,9 +393,9 @@ mark_rows(const QueryDesc *query)
 		relation = open_at(rte->relid, query->snapshot, NULL);
 		if (lake_write_lock)
 			lock_version(query->snapshot, relation,
-						 mark->waitPolicy == LockWaitError, STAGED_LOCK);
+						 mark->waitPolicy == LockWaitError, PENDING_LOCK);
 		else
-			(void) staged_begin(relation, STAGED_LOCK);
+			(void) pending_begin(relation, PENDING_LOCK);
 	}
 }
 

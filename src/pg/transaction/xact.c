@@ -49,7 +49,7 @@
 
 typedef struct TableCommit
 {
-	StagedTable *table;
+	PendingTable *table;
 	TablePointer *pointer;
 	const LakeRelation *base;	/* what others see of it, as it was read */
 	List	   *steps;			/* LakeCommit, each on the former; NIL: rows
@@ -84,7 +84,7 @@ static ProcessUtility_hook_type previous_utility = NULL;
 static pg_noinline void
 throw_conflict(const TablePointer *pointer, int kind, const char *reason)
 {
-	conflict_throw(staged_base(pointer->table), pointer->table,
+	conflict_throw(pending_base(pointer->table), pointer->table,
 				   pointer->location, kind, reason);
 }
 
@@ -93,12 +93,12 @@ throw_conflict(const TablePointer *pointer, int kind, const char *reason)
 static void
 begin_commit(TableCommit *commit)
 {
-	StagedTable *table = commit->table;
-	const LakeFormat *format = table->relation->table->format;
-	const ChangeSet *changes = staged_changes(table);
+	PendingTable *table = commit->table;
+	const TableFormat *format = table->relation->table->format;
+	const ChangeSet *changes = pending_changes(table);
 
-	commit->base = staged_base(table);
-	commit->settled_on = staged_first(table)->relation->table->metadata_location;
+	commit->base = pending_base(table);
+	commit->settled_on = pending_first(table)->relation->table->metadata_location;
 	for (int i = 0; i < list_length(table->commits); i++)
 		format->commit_discard_originals(list_nth(table->commits, i));
 	commit->steps = list_copy(table->commits);
@@ -108,14 +108,14 @@ begin_commit(TableCommit *commit)
 		commit->steps =
 			lappend(commit->steps,
 					format->commit_create(lake_arena_of(table->context),
-										  staged_commit_options(table, changes)));
-	for (const StagedTable *log = table; log != NULL; log = log->former)
+										  pending_commit_options(table, changes)));
+	for (const PendingTable *log = table; log != NULL; log = log->previous)
 	{
 		ListCell   *cell;
 
 		commit->is_locked |= log->extent.is_locked;
 		foreach(cell, log->superseded)
-			put_set_discard(table->relation->store->puts, lfirst(cell));
+			uncommitted_discard(table->relation->store->puts, lfirst(cell));
 	}
 }
 
@@ -128,8 +128,8 @@ keep_version(TableCommit *commit, const char *location)
 	foreach(cell, commit->versions)
 	{
 		if (strcmp(lfirst(cell), location) != 0)
-			put_set_discard(commit->table->relation->store->puts,
-							lfirst(cell));
+			uncommitted_discard(commit->table->relation->store->puts,
+								lfirst(cell));
 	}
 	commit->versions = list_make1((void *) location);
 }
@@ -148,7 +148,7 @@ build_steps(TableCommit *commit, int first, const LakeTable *head)
 	{
 		LakeCommit *step = list_nth(commit->steps, i);
 
-		staged_validate_truncated(commit->table, i, location);
+		pending_validate_truncated(commit->table, i, location);
 		commit->attempt = head->format->commit_build(step, head);
 		if (commit->attempt.metadata_location == NULL)
 			throw_conflict(commit->pointer, commit->attempt.conflict_kind,
@@ -214,7 +214,7 @@ build(TableCommit *commit)
 	if (commit->steps == NIL)
 		return;
 	head = lake_table_at(commit->base, location);
-	staged_check_table(commit->table, head, true);
+	pending_check_table(commit->table, head, true);
 	build_on(commit, head);
 }
 
@@ -233,8 +233,8 @@ settle_leftovers(TableCommit *commit)
 
 	if (strcmp(commit->settled_on, commit->built_on) == 0)
 		return;
-	leftovers_settle(commit->base, pointer->next == NULL ? pointer->location :
-					 pointer->next);
+	file_cleanup_recheck(commit->base, pointer->next == NULL ? pointer->location :
+						 pointer->next);
 	commit->settled_on = commit->built_on;
 }
 
@@ -246,13 +246,13 @@ build_all(Commits *commits)
 		build(&commits->tables[i]);
 	for (int i = 0; i < commits->count; i++)
 	{
-		LakeStore  *store = commits->tables[i].table->relation->store;
+		ObjectStore *store = commits->tables[i].table->relation->store;
 
-		put_set_publish(store, store->puts);
+		uncommitted_sync(store, store->puts);
 	}
 	for (int i = 0; i < commits->count; i++)
 		settle_leftovers(&commits->tables[i]);
-	stop_point("after-put");
+	injection_point("after-put");
 }
 
 /* ---- tries ---- */
@@ -282,7 +282,7 @@ try_swaps(Commits *commits)
 {
 	const TablePointer *loser;
 
-	stop_point("before-swap");
+	injection_point("before-swap");
 	loser = pointers_swap(commits->pointers, commits->count);
 	if (loser != NULL)
 		lose_swap(commits, loser);
@@ -377,7 +377,7 @@ commit_tables(Commits *commits)
 	for (int i = 0; i < commits->count; i++)
 		commits->tables[i].table->is_swapped =
 			commits->pointers[i].next != NULL;
-	stop_point("after-swap");
+	injection_point("after-swap");
 	report(commits);
 }
 
@@ -414,15 +414,15 @@ begin_commits(Commits *commits)
 	dlist_iter	iter;
 	int			count = 0;
 
-	dlist_foreach(iter, &staged_tables)
+	dlist_foreach(iter, &pending_tables)
 		count++;
 	commits->tables = palloc0_array(TableCommit, count);
-	dlist_foreach(iter, &staged_tables)
+	dlist_foreach(iter, &pending_tables)
 	{
 		TableCommit *commit = &commits->tables[commits->count];
 
 		memset(commit, 0, sizeof *commit);
-		commit->table = dlist_container(StagedTable, node, iter.cur);
+		commit->table = dlist_container(PendingTable, node, iter.cur);
 		begin_commit(commit);
 		if (commit->steps != NIL || commit->is_locked)
 		{
@@ -458,7 +458,7 @@ pre_commit(void)
 		.callback = add_context
 	};
 
-	if (dlist_is_empty(&staged_tables))
+	if (dlist_is_empty(&pending_tables))
 	{
 		file_reads_validate();
 		return;
@@ -473,7 +473,7 @@ pre_commit(void)
 	commit_timer_start();
 	PG_TRY();
 	{
-		stop_point("before-put");
+		injection_point("before-put");
 		begin_commits(&commits);
 		if (commits.count > 0)
 			commit_tables(&commits);
@@ -497,14 +497,14 @@ remove_files(void)
 	dlist_iter	iter;
 	size_t		count = 0;
 
-	dlist_foreach(iter, &staged_tables)
+	dlist_foreach(iter, &pending_tables)
 		count++;
-	dlist_foreach(iter, &staged_tables)
+	dlist_foreach(iter, &pending_tables)
 	{
-		StagedTable *table = dlist_container(StagedTable, node, iter.cur);
+		PendingTable *table = dlist_container(PendingTable, node, iter.cur);
 
-		(void) put_set_remove_published(table->relation->store->puts,
-										Max(MAX_UNLINKS / count, 1));
+		(void) uncommitted_remove_synced(table->relation->store->puts,
+										 Max(MAX_UNLINKS / count, 1));
 	}
 }
 
@@ -514,9 +514,9 @@ count_commits(void)
 {
 	dlist_iter	iter;
 
-	dlist_foreach(iter, &staged_tables)
+	dlist_foreach(iter, &pending_tables)
 	{
-		StagedTable *table = dlist_container(StagedTable, node, iter.cur);
+		PendingTable *table = dlist_container(PendingTable, node, iter.cur);
 
 		if (table->is_swapped)
 			commit_stats_add(table->stats, COMMIT_COMMITS, 1);
@@ -532,7 +532,7 @@ end_transaction(XactEvent event, void *arg)
 			pre_commit();
 			break;
 		case XACT_EVENT_PRE_PREPARE:
-			if (!dlist_is_empty(&staged_tables))
+			if (!dlist_is_empty(&pending_tables))
 				ereport(ERROR,
 						(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						 errmsg("cannot PREPARE a transaction that has written to lake tables")));
@@ -542,11 +542,11 @@ end_transaction(XactEvent event, void *arg)
 			commit_timer_stop();
 			end_retry();
 			remove_files();
-			staged_forget();
+			pending_forget();
 			break;
 		case XACT_EVENT_COMMIT:
 			count_commits();
-			staged_forget();
+			pending_forget();
 			break;
 		default:
 			break;
@@ -558,9 +558,9 @@ end_subtransaction(SubXactEvent event, SubTransactionId id,
 				   SubTransactionId parent, void *arg)
 {
 	if (event == SUBXACT_EVENT_ABORT_SUB)
-		staged_end_subtransaction(false, GetCurrentTransactionNestLevel());
+		pending_end_subtransaction(false, GetCurrentTransactionNestLevel());
 	else if (event == SUBXACT_EVENT_COMMIT_SUB)
-		staged_end_subtransaction(true, GetCurrentTransactionNestLevel());
+		pending_end_subtransaction(true, GetCurrentTransactionNestLevel());
 }
 
 void
@@ -581,7 +581,7 @@ executor_end(QueryDesc *query)
 		previous_executor_end(query);
 	else
 		standard_ExecutorEnd(query);
-	if (!dlist_is_empty(&staged_tables) || file_reads_exist())
+	if (!dlist_is_empty(&pending_tables) || file_reads_exist())
 		xact_run_first();
 }
 
@@ -598,14 +598,14 @@ utility(PlannedStmt *statement, const char *query, bool is_read_only_tree,
 	else
 		standard_ProcessUtility(statement, query, is_read_only_tree, context,
 								params, environment, receiver, completion);
-	if (!dlist_is_empty(&staged_tables) || file_reads_exist())
+	if (!dlist_is_empty(&pending_tables) || file_reads_exist())
 		xact_run_first();
 }
 
 void
 xact_init(void)
 {
-	staged_rebase_init();
+	pending_rebase_init();
 	RegisterXactCallback(end_transaction, NULL);
 	RegisterSubXactCallback(end_subtransaction, NULL);
 	previous_executor_end = ExecutorEnd_hook;

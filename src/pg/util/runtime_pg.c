@@ -20,7 +20,7 @@
 #define MESSAGE_MAX 2048
 
 StaticAssertDecl(sizeof(ErrorContextCallback) ==
-				 sizeof(((LakeFrame *) NULL)->host),
+				 sizeof(((LakeErrorContext *) NULL)->host),
 				 "a frame must have room for an error context callback");
 
 static const int sqlstates[] = {
@@ -281,7 +281,7 @@ lake_throw_hint(LakeErrorCode code, const char *hint, const char *fmt,...)
 static void
 show_frame(void *arg)
 {
-	const LakeFrame *frame = arg;
+	const LakeErrorContext *frame = arg;
 	char		name[MESSAGE_MAX];
 
 	if (frame->name == NULL)
@@ -295,7 +295,7 @@ show_frame(void *arg)
 }
 
 void
-lake_frame_push(LakeFrame *frame, const char *what, const char *name)
+lake_context_push(LakeErrorContext *frame, const char *what, const char *name)
 {
 	ErrorContextCallback *callback = (ErrorContextCallback *) frame->host;
 
@@ -308,7 +308,7 @@ lake_frame_push(LakeFrame *frame, const char *what, const char *name)
 }
 
 void
-lake_frame_pop(LakeFrame *frame)
+lake_context_pop(LakeErrorContext *frame)
 {
 	error_context_stack = ((ErrorContextCallback *) frame->host)->previous;
 }

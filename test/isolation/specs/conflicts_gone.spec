@@ -12,7 +12,7 @@ step other_too	{ INSERT INTO t_rr VALUES (99, 'a', 990); }
 step commit		{ COMMIT; }
 
 session late
-setup			{ SET lakefdw.stop_point = 'before-swap'; }
+setup			{ SET lakefdw.injection_point = 'before-swap'; }
 step late_insert	{ INSERT INTO t_rc VALUES (99, 'a', 990); }
 step late_update	{ UPDATE t_rc SET val = val + 1000 WHERE val = 20; }
 

@@ -3,7 +3,7 @@
 # Made by conflicts.py, which has the rules.
 
 session rc
-setup	{ SET lakefdw.stop_point = 'before-swap'; }
+setup	{ SET lakefdw.injection_point = 'before-swap'; }
 step rc_insert	{ INSERT INTO t_rc VALUES (99, 'a', 990); }
 step rc_truncate	{ TRUNCATE t_rc; }
 step rc_update	{ UPDATE t_rc SET val = val + 1000 WHERE val = 20; }

@@ -56,10 +56,10 @@ teardown
 }
 
 session s1
-setup			{ SET lakefdw.stop_point = ''; }
-step s1_swap	{ SET lakefdw.stop_point = 'before-swap'; }
-step s1_name	{ SET lakefdw.stop_point = 'before-name'; }
-step s1_swapped	{ SET lakefdw.stop_point = 'after-swap'; }
+setup			{ SET lakefdw.injection_point = ''; }
+step s1_swap	{ SET lakefdw.injection_point = 'before-swap'; }
+step s1_name	{ SET lakefdw.injection_point = 'before-name'; }
+step s1_swapped	{ SET lakefdw.injection_point = 'after-swap'; }
 step s1_begin	{ BEGIN; }
 step s1_serial	{ BEGIN ISOLATION LEVEL SERIALIZABLE; }
 step s1_insert	{ INSERT INTO f VALUES (3, 30); }

@@ -27,8 +27,8 @@ setup
 teardown { SET client_min_messages = warning; DROP TABLE heap; DROP EXTENSION lakefdw CASCADE; }
 
 session s1
-setup			{ SET lakefdw.stop_point = ''; BEGIN ISOLATION LEVEL SERIALIZABLE; }
-step s1_stop	{ SET lakefdw.stop_point = 'before-name'; }
+setup			{ SET lakefdw.injection_point = ''; BEGIN ISOLATION LEVEL SERIALIZABLE; }
+step s1_stop	{ SET lakefdw.injection_point = 'before-name'; }
 step a_from_b	{ INSERT INTO a SELECT count(*) FROM b; }
 step a_from_heap	{ INSERT INTO a SELECT count(*) FROM heap; }
 step a_from_hosted	{ INSERT INTO a SELECT count(*) FROM hosted; }

@@ -23,12 +23,12 @@ teardown
 }
 
 session s1
-setup			{ SET lakefdw.stop_point = ''; }
-step s1_put		{ SET lakefdw.stop_point = 'before-put'; }
-step s1_written	{ SET lakefdw.stop_point = 'after-put'; }
-step s1_swap	{ SET lakefdw.stop_point = 'before-swap'; }
-step s1_swapped	{ SET lakefdw.stop_point = 'after-swap'; }
-step s1_record	{ SET lakefdw.stop_point = 'before-commit-record'; }
+setup			{ SET lakefdw.injection_point = ''; }
+step s1_put		{ SET lakefdw.injection_point = 'before-put'; }
+step s1_written	{ SET lakefdw.injection_point = 'after-put'; }
+step s1_swap	{ SET lakefdw.injection_point = 'before-swap'; }
+step s1_swapped	{ SET lakefdw.injection_point = 'after-swap'; }
+step s1_record	{ SET lakefdw.injection_point = 'before-commit-record'; }
 step s1_begin	{ BEGIN; }
 step s1_insert	{ INSERT INTO t VALUES (3, 'a', 30); }
 step s1_both	{ INSERT INTO u VALUES (3, 'a', 30); INSERT INTO local VALUES (3, 30); }

@@ -28,7 +28,7 @@ typedef struct Warehouse
 	char	   *directory;
 	char	   *table;			/* below it */
 	LakePathRules rules;
-	LakeStore  *store;
+	ObjectStore  *store;
 } Warehouse;
 
 static void
@@ -53,8 +53,8 @@ warehouse(LakeArena *arena)
 	lake_defer(arena, remove_warehouse, w->directory);
 	w->table = lake_printf(arena, "%s/ns/t", w->directory);
 	path_rules_allow(arena, &w->rules, w->directory);
-	w->store = store_local_create(arena, &w->rules);
-	w->store->puts = put_set_create(arena);
+	w->store = local_store_create(arena, &w->rules);
+	w->store->puts = uncommitted_create(arena);
 	return w;
 }
 
@@ -65,8 +65,8 @@ another(const Warehouse *w)
 	Warehouse  *copy = lake_alloc(w->arena, sizeof *copy);
 
 	*copy = *w;
-	copy->store = store_local_create(w->arena, &w->rules);
-	copy->store->puts = put_set_create(w->arena);
+	copy->store = local_store_create(w->arena, &w->rules);
+	copy->store->puts = uncommitted_create(w->arena);
 	return copy;
 }
 
@@ -133,7 +133,7 @@ create_table(const Warehouse *w, const char *const *properties, int count)
 
 	commit.metadata = iceberg_format.create(w->arena, w->store, &creation);
 	file_catalog_write_hint(w->arena, w->store, NULL, &commit);
-	put_set_publish(w->store, w->store->puts);
+	uncommitted_sync(w->store, w->store->puts);
 	return file_catalog_swap(w->arena, w->store, w->table, &none, &commit,
 							 &current);
 }
@@ -190,7 +190,7 @@ prepare(const Warehouse *w, LakeCommit *commit, const FileVersion *base,
 	result->metadata =
 		iceberg_format.commit_build(commit, table).metadata_location;
 	file_catalog_write_hint(w->arena, w->store, base->location, result);
-	put_set_publish(w->store, w->store->puts);
+	uncommitted_sync(w->store, w->store->puts);
 }
 
 /* on the newest version; returns the location that it has then */
@@ -223,8 +223,8 @@ versions_follow_each_other_and_the_hint_them(LakeArena *arena)
 	CHECK_INT(head(w)->current_snapshot->total_data_files, 2);
 	/* nothing else is left, and what is there is nobody's to remove */
 	CHECK_INT(count(w, ".*"), 0);
-	CHECK(put_set_is_kept(w->store->puts));
-	CHECK_INT(put_set_remove_published(w->store->puts, 100), 0);
+	CHECK(uncommitted_is_kept(w->store->puts));
+	CHECK_INT(uncommitted_remove_synced(w->store->puts, 100), 0);
 	CHECK_INT(count(w, "*.json"), 3);
 }
 
@@ -251,8 +251,8 @@ a_name_that_is_taken_in_any_spelling_is_a_lost_race(LakeArena *arena)
 									&current), FILE_MOVED);
 		CHECK_STRING(current.location, in_metadata(w, names[i]));
 		CHECK_STRING(hint(w), "1");
-		CHECK(!put_set_is_kept(w->store->puts));
-		CHECK_INT(put_set_remove_published(w->store->puts, 100), 0);
+		CHECK(!uncommitted_is_kept(w->store->puts));
+		CHECK_INT(uncommitted_remove_synced(w->store->puts, 100), 0);
 		CHECK_INT(count(w, "*.*"), 3);
 	}
 }
@@ -288,13 +288,13 @@ the_loser_of_a_race_goes_on_from_the_winner(LakeArena *arena)
 
 /* ---- what happens while a version gets its name ---- */
 
-static const LakeStoreOps *local_ops;
+static const ObjectStoreOps *local_ops;
 static void (*before_link) (void);
 static void (*after_link) (void);
 static const Warehouse *linking;
 
 static bool
-link_and_more(LakeStore *store, const char *path, const char *name,
+link_and_more(ObjectStore *store, const char *path, const char *name,
 			  bool *is_named)
 {
 	bool		done;
@@ -312,7 +312,7 @@ static FileSwap
 swap_beside(const Warehouse *w, void (*before) (void), void (*after) (void),
 			FileVersion *current)
 {
-	LakeStoreOps *ops = lake_alloc(w->arena, sizeof *ops);
+	ObjectStoreOps *ops = lake_alloc(w->arena, sizeof *ops);
 	FileVersion base;
 	FileCommit	commit = {NULL, NULL};
 
@@ -377,7 +377,7 @@ go_on_and_forget(void)
 										head(linking)).metadata_location;
 		file_catalog_write_hint(linking->arena, options.store, base.location,
 								&next);
-		put_set_publish(options.store, options.store->puts);
+		uncommitted_sync(options.store, options.store->puts);
 		CHECK_INT(file_catalog_swap(linking->arena, options.store,
 									linking->table, &base, &next, &current),
 				  FILE_UNCHANGED);
@@ -491,7 +491,7 @@ a_table_made_anew_is_another_one(LakeArena *arena)
 		abort();
 	CHECK_INT(file_catalog_swap(arena, w->store, w->table, &base, &next,
 								&current), FILE_GONE);
-	CHECK(!put_set_is_kept(w->store->puts));
+	CHECK(!uncommitted_is_kept(w->store->puts));
 }
 
 static void
@@ -502,7 +502,7 @@ one_of_two_makes_a_table(LakeArena *arena)
 
 	CHECK_INT(create_table(w, NULL, 0), FILE_UNCHANGED);
 	CHECK_INT(create_table(other, NULL, 0), FILE_MOVED);
-	CHECK_INT(put_set_remove_published(other->store->puts, 100), 0);
+	CHECK_INT(uncommitted_remove_synced(other->store->puts, 100), 0);
 	CHECK_INT(count(w, "*.*"), 2);
 }
 
@@ -522,7 +522,7 @@ a_gap_in_the_versions_is_refused(LakeArena *arena)
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "v3.metadata.json",
 				 file_catalog_swap(arena, w->store, w->table, &base, &next,
 								   &current));
-	CHECK(!put_set_is_kept(w->store->puts));
+	CHECK(!uncommitted_is_kept(w->store->puts));
 	CHECK_INT(count(w, "v2.*"), 0);
 }
 

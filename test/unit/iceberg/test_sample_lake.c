@@ -40,7 +40,7 @@ typedef struct Lake
 {
 	LakeArena  *arena;
 	LakePathRules rules;
-	LakeStore  *store;
+	ObjectStore *store;
 	char	   *directory;
 } Lake;
 
@@ -56,7 +56,7 @@ open_lake(LakeArena *arena)
 	path_rules_add_map(arena, &lake->rules,
 					   lake_printf(arena, "file:///srv/lake=%s",
 								   lake->directory));
-	lake->store = store_local_create(arena, &lake->rules);
+	lake->store = local_store_create(arena, &lake->rules);
 	return lake;
 }
 

@@ -21,7 +21,7 @@ typedef struct Scratch
 	char	   *top;			/* the test's directory */
 	char	   *lake;			/* top/lake, allowed */
 	LakePathRules rules;
-	LakeStore  *store;
+	ObjectStore *store;
 } Scratch;
 
 static void
@@ -50,9 +50,9 @@ scratch(LakeArena *arena)
 	if (mkdir(s->lake, 0750) != 0)
 		abort();
 	path_rules_allow(arena, &s->rules, s->lake);
-	s->store = store_local_create(arena, &s->rules);
+	s->store = local_store_create(arena, &s->rules);
 	s->store->durable = true;
-	s->store->puts = put_set_create(arena);
+	s->store->puts = uncommitted_create(arena);
 	return s;
 }
 
@@ -90,10 +90,10 @@ count_entries(const char *path)
 }
 
 static bool
-reads_as(LakeArena *arena, LakeStore *store, const char *location,
+reads_as(LakeArena *arena, ObjectStore *store, const char *location,
 		 const char *text)
 {
-	LakeFile   *file = lake_file_open(store, arena, location, "file");
+	InputFile  *file = lake_file_open(store, arena, location, "file");
 	LakeBytes	found = lake_file_read_all(file, arena, 1 << 20);
 
 	return found.len == strlen(text) &&
@@ -109,7 +109,7 @@ a_file_is_seen_once_it_is_published(LakeArena *arena)
 	lake_store_put(s->store, path, bytes("hello"));
 	CHECK(!exists(path));
 	CHECK(reads_as(arena, s->store, path, "hello"));
-	put_set_publish(s->store, s->store->puts);
+	uncommitted_sync(s->store, s->store->puts);
 	CHECK(exists(path));
 	CHECK_INT(count_entries(at(arena, s, "a/b")), 1);
 	CHECK(reads_as(arena, s->store, path, "hello"));
@@ -120,7 +120,7 @@ pieces_of_any_size_make_one_file(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	char	   *path = at(arena, s, "big");
-	LakeOutput *output = lake_output_create(s->store, path);
+	OutputFile *output = lake_output_create(s->store, path);
 	size_t		size = 0;
 	LakeBytes	all;
 
@@ -135,7 +135,7 @@ pieces_of_any_size_make_one_file(LakeArena *arena)
 		CHECK_INT(lake_output_size(output), size);
 	}
 	lake_output_finish(output);
-	put_set_publish(s->store, s->store->puts);
+	uncommitted_sync(s->store, s->store->puts);
 	all = lake_file_read_all(lake_file_open(s->store, arena, path, "file"),
 							 arena, 1 << 24);
 	CHECK_INT(all.len, size);
@@ -158,14 +158,14 @@ nothing_is_replaced(LakeArena *arena)
 	char	   *second = at(arena, s, "another");
 
 	*other = *s;
-	other->store = store_local_create(arena, &s->rules);
-	other->store->puts = put_set_create(arena);
+	other->store = local_store_create(arena, &s->rules);
+	other->store->puts = uncommitted_create(arena);
 	lake_store_put(s->store, path, bytes("first"));
 	lake_store_put(other->store, second, bytes("x"));
 	lake_store_put(other->store, path, bytes("second"));
-	put_set_publish(s->store, s->store->puts);
+	uncommitted_sync(s->store, s->store->puts);
 	CHECK_THROWS(LAKE_ERROR_IO, "exists already",
-				 put_set_publish(other->store, other->store->puts));
+				 uncommitted_sync(other->store, other->store->puts));
 	CHECK(reads_as(arena, s->store, path, "first"));
 }
 
@@ -174,11 +174,11 @@ an_arena_that_ends_takes_what_is_unpublished(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	LakeArena  *transaction = lake_arena_create(arena, "transaction");
-	LakeOutput *open_output;
+	OutputFile *open_output;
 
-	s->store->puts = put_set_create(transaction);
+	s->store->puts = uncommitted_create(transaction);
 	lake_store_put(s->store, at(arena, s, "kept"), bytes("1"));
-	put_set_publish(s->store, s->store->puts);
+	uncommitted_sync(s->store, s->store->puts);
 	lake_store_put(s->store, at(arena, s, "finished"), bytes("2"));
 	open_output = lake_output_create(s->store, at(arena, s, "open"));
 	lake_output_write(open_output, "3", 1);
@@ -197,11 +197,11 @@ what_was_published_can_be_removed_again(LakeArena *arena)
 	lake_store_put(s->store, at(arena, s, "a"), bytes("1"));
 	lake_store_put(s->store, at(arena, s, "b"), bytes("1"));
 	lake_store_put(s->store, at(arena, s, "c"), bytes("1"));
-	put_set_publish(s->store, s->store->puts);
-	CHECK_INT(put_set_remove_published(s->store->puts, 2), 1);
+	uncommitted_sync(s->store, s->store->puts);
+	CHECK_INT(uncommitted_remove_synced(s->store->puts, 2), 1);
 	CHECK_INT(count_entries(s->lake), 1);
 	CHECK(exists(at(arena, s, "a")));
-	CHECK_INT(put_set_remove_published(s->store->puts, 2), 0);
+	CHECK_INT(uncommitted_remove_synced(s->store->puts, 2), 0);
 	CHECK_INT(count_entries(s->lake), 0);
 }
 
@@ -212,13 +212,13 @@ discarding_works_before_and_after_publishing(LakeArena *arena)
 	char	   *path = at(arena, s, "a");
 
 	lake_store_put(s->store, path, bytes("1"));
-	put_set_discard(s->store->puts, path);
+	uncommitted_discard(s->store->puts, path);
 	CHECK_INT(count_entries(s->lake), 0);
 	lake_store_put(s->store, path, bytes("2"));
-	put_set_publish(s->store, s->store->puts);
-	put_set_discard(s->store->puts, path);
+	uncommitted_sync(s->store, s->store->puts);
+	uncommitted_discard(s->store->puts, path);
 	CHECK_INT(count_entries(s->lake), 0);
-	put_set_discard(s->store->puts, path);
+	uncommitted_discard(s->store->puts, path);
 }
 
 static void
@@ -273,7 +273,7 @@ permissions_follow_the_directory(LakeArena *arena)
 	if (chmod(s->lake, 0755) != 0)
 		abort();
 	lake_store_put(s->store, at(arena, s, "new/a"), bytes("1"));
-	put_set_publish(s->store, s->store->puts);
+	uncommitted_sync(s->store, s->store->puts);
 	CHECK(stat(at(arena, s, "new/a"), &status) == 0);
 	CHECK_INT(status.st_mode & 0777, 0644);
 	CHECK(stat(at(arena, s, "new"), &status) == 0);
@@ -281,7 +281,7 @@ permissions_follow_the_directory(LakeArena *arena)
 	if (chmod(s->lake, 0700) != 0)
 		abort();
 	lake_store_put(s->store, at(arena, s, "b"), bytes("1"));
-	put_set_publish(s->store, s->store->puts);
+	uncommitted_sync(s->store, s->store->puts);
 	CHECK(stat(at(arena, s, "b"), &status) == 0);
 	CHECK_INT(status.st_mode & 0777, 0600);
 }
@@ -293,14 +293,14 @@ a_name_that_is_given_later_replaces_nothing(LakeArena *arena)
 
 	lake_store_put(s->store, at(arena, s, ".first"), bytes("first"));
 	lake_store_put(s->store, at(arena, s, ".second"), bytes("second"));
-	put_set_publish(s->store, s->store->puts);
+	uncommitted_sync(s->store, s->store->puts);
 	CHECK(lake_store_link(s->store, at(arena, s, ".first"), "v1"));
-	put_set_release(s->store->puts);
+	uncommitted_release(s->store->puts);
 	CHECK(!lake_store_link(s->store, at(arena, s, ".second"), "v1"));
-	CHECK(!put_set_is_kept(s->store->puts));
+	CHECK(!uncommitted_is_kept(s->store->puts));
 	CHECK(reads_as(arena, s->store, at(arena, s, "v1"), "first"));
 	/* it has both names until its own is given up */
-	put_set_discard(s->store->puts, at(arena, s, ".first"));
+	uncommitted_discard(s->store->puts, at(arena, s, ".first"));
 	CHECK(!exists(at(arena, s, ".first")));
 	CHECK(reads_as(arena, s->store, at(arena, s, "v1"), "first"));
 }
@@ -315,13 +315,13 @@ a_name_can_change_hands_at_once(LakeArena *arena)
 		lake_store_put(s->store, at(arena, s, ".hint"),
 					   bytes(i == 0 ? "1" : "2"));
 		CHECK(!lake_store_replace(s->store, at(arena, s, ".hint"), "hint"));
-		put_set_publish(s->store, s->store->puts);
+		uncommitted_sync(s->store, s->store->puts);
 		CHECK(lake_store_replace(s->store, at(arena, s, ".hint"), "hint"));
 	}
 	CHECK(reads_as(arena, s->store, at(arena, s, "hint"), "2"));
 	CHECK_INT(count_entries(s->lake), 1);
 	/* it is nobody's to remove any more */
-	CHECK_INT(put_set_remove_published(s->store->puts, 10), 0);
+	CHECK_INT(uncommitted_remove_synced(s->store->puts, 10), 0);
 	CHECK(exists(at(arena, s, "hint")));
 }
 
@@ -335,7 +335,7 @@ many_files_are_found_by_their_locations(LakeArena *arena)
 		const char *location = at(arena, s, lake_printf(arena, "%d", i % 100));
 
 		/* dropped ones leave their locations free */
-		put_set_discard(s->store->puts, location);
+		uncommitted_discard(s->store->puts, location);
 		lake_store_put(s->store, location,
 					   bytes(lake_printf(arena, "%d", i)));
 	}
@@ -344,7 +344,7 @@ many_files_are_found_by_their_locations(LakeArena *arena)
 		CHECK(reads_as(arena, s->store,
 					   at(arena, s, lake_printf(arena, "%d", i)),
 					   lake_printf(arena, "%d", i + 200)));
-	CHECK(put_set_path(s->store->puts, at(arena, s, "100")) == NULL);
+	CHECK(uncommitted_path(s->store->puts, at(arena, s, "100")) == NULL);
 }
 
 static void

@@ -64,15 +64,15 @@ append_string(VectorBuilder *builder, LakeArena *arena, uint64_t n)
 }
 
 static void
-append_row(RowStore *store, uint64_t n)
+append_row(RowBuffer *store, uint64_t n)
 {
 	LakeArena  *scratch = lake_arena_create(NULL, "row");
 	VectorBuilder *builder;
 	uint32_t	count = (uint32_t) (mix(n) % 4);
 
-	vector_append_i64(row_store_column(store, 0), (int64_t) n);
-	append_string(row_store_column(store, 1), scratch, n);
-	builder = row_store_column(store, 2);
+	vector_append_i64(row_buffer_column(store, 0), (int64_t) n);
+	append_string(row_buffer_column(store, 1), scratch, n);
+	builder = row_buffer_column(store, 2);
 	if (count == 3)
 		vector_append_null(builder);
 	else
@@ -81,7 +81,7 @@ append_row(RowStore *store, uint64_t n)
 		for (uint32_t i = 0; i < count; i++)
 			vector_append_i32(vector_child(builder, 0), (int32_t) (n + i));
 	}
-	builder = row_store_column(store, 3);
+	builder = row_buffer_column(store, 3);
 	if (mix(n) % 5 == 0)
 		vector_append_null(builder);
 	else
@@ -90,7 +90,7 @@ append_row(RowStore *store, uint64_t n)
 		vector_append_i64(vector_child(builder, 0), -(int64_t) n);
 		append_string(vector_child(builder, 1), scratch, n + 1);
 	}
-	row_store_end_row(store);
+	row_buffer_end_row(store);
 	lake_arena_destroy(scratch);
 }
 
@@ -143,13 +143,13 @@ is_row(const LakeVector *const *columns, uint32_t row, uint64_t n)
 
 /* from any row on */
 static bool
-has_rows(RowStore *store, const uint64_t *numbers, uint64_t first,
+has_rows(RowBuffer *store, const uint64_t *numbers, uint64_t first,
 		 uint64_t count)
 {
 	const LakeVector *const *columns;
 	uint32_t	got;
 
-	while ((got = row_store_batch(store, first, &columns)) > 0)
+	while ((got = row_buffer_batch(store, first, &columns)) > 0)
 	{
 		for (uint32_t i = 0; i < got; i++)
 		{
@@ -168,7 +168,7 @@ has_rows(RowStore *store, const uint64_t *numbers, uint64_t first,
 static void
 rows_come_back_after_any_truncation(LakeArena *arena)
 {
-	RowStore   *store = row_store_create(arena, &schema);
+	RowBuffer  *store = row_buffer_create(arena, &schema);
 	uint64_t   *numbers = lake_alloc_array(arena, 20000, sizeof(uint64_t));
 	uint64_t	count = 0;
 
@@ -184,9 +184,9 @@ rows_come_back_after_any_truncation(LakeArena *arena)
 		if (mix(step) % 3 == 0)
 		{
 			count = count * (mix(step) % 16) / 16;
-			row_store_truncate(store, count);
+			row_buffer_truncate(store, count);
 		}
-		CHECK_INT(row_store_count(store), count);
+		CHECK_INT(row_buffer_count(store), count);
 		CHECK(has_rows(store, numbers, 0, count));
 		if (count > 0)
 			CHECK(has_rows(store, numbers, mix(step) % count, count));
@@ -196,14 +196,14 @@ rows_come_back_after_any_truncation(LakeArena *arena)
 static void
 a_canceled_row_leaves_nothing(LakeArena *arena)
 {
-	RowStore   *store = row_store_create(arena, &schema);
+	RowBuffer  *store = row_buffer_create(arena, &schema);
 	uint64_t	numbers[] = {1, 2};
 
 	append_row(store, 1);
-	vector_append_i64(row_store_column(store, 0), 17);
-	vector_append_list(row_store_column(store, 2), 2);
-	vector_append_i32(vector_child(row_store_column(store, 2), 0), 5);
-	row_store_cancel_row(store);
+	vector_append_i64(row_buffer_column(store, 0), 17);
+	vector_append_list(row_buffer_column(store, 2), 2);
+	vector_append_i32(vector_child(row_buffer_column(store, 2), 0), 5);
+	row_buffer_cancel_row(store);
 	append_row(store, 2);
 	CHECK(has_rows(store, numbers, 0, 2));
 }
@@ -211,17 +211,17 @@ a_canceled_row_leaves_nothing(LakeArena *arena)
 static void
 an_incomplete_row_is_refused(LakeArena *arena)
 {
-	RowStore   *store = row_store_create(arena, &schema);
+	RowBuffer  *store = row_buffer_create(arena, &schema);
 
-	vector_append_i64(row_store_column(store, 0), 17);
+	vector_append_i64(row_buffer_column(store, 0), 17);
 	CHECK_THROWS(LAKE_ERROR_INTERNAL, "values of column",
-				 row_store_end_row(store));
+				 row_buffer_end_row(store));
 }
 
 static void
 rows_stay_readable_while_others_are_added(LakeArena *arena)
 {
-	RowStore   *store = row_store_create(arena, &schema);
+	RowBuffer  *store = row_buffer_create(arena, &schema);
 	const LakeVector *const *columns;
 	LakeVector	before[4];
 	const LakeVector *kept[4];
@@ -229,7 +229,7 @@ rows_stay_readable_while_others_are_added(LakeArena *arena)
 
 	for (uint64_t n = 0; n < 20; n++)
 		append_row(store, n);
-	count = row_store_batch(store, 0, &columns);
+	count = row_buffer_batch(store, 0, &columns);
 	for (int i = 0; i < 4; i++)
 	{
 		before[i] = *columns[i];
@@ -247,22 +247,22 @@ rows_stay_readable_while_others_are_added(LakeArena *arena)
 static void
 copies_are_equal(LakeArena *arena)
 {
-	RowStore   *from = row_store_create(arena, &schema);
-	RowStore   *to = row_store_create(arena, &schema);
+	RowBuffer  *from = row_buffer_create(arena, &schema);
+	RowBuffer  *to = row_buffer_create(arena, &schema);
 	uint64_t	numbers[600];
 	const LakeVector *const *columns;
 	uint32_t	count;
 
 	for (uint64_t n = 0; n < 600; n++)
 		append_row(from, n);
-	count = row_store_batch(from, 0, &columns);
+	count = row_buffer_batch(from, 0, &columns);
 	for (uint32_t i = 0; i < count; i++)
 	{
 		/* backwards, so that offsets differ */
 		for (int c = 0; c < 4; c++)
-			vector_append_copy(row_store_column(to, c), columns[c],
+			vector_append_copy(row_buffer_column(to, c), columns[c],
 							   count - 1 - i);
-		row_store_end_row(to);
+		row_buffer_end_row(to);
 		numbers[i] = count - 1 - i;
 	}
 	CHECK(has_rows(to, numbers, 0, count));
@@ -302,7 +302,7 @@ a_task_reader_filters_and_deletes(LakeArena *arena)
 		.id = LAKE_FIELD_POS, .name = "_pos", .type = &type_long
 	};
 	const LakeField *columns[] = {&fields[0], &position};
-	RowStore   *store = row_store_create(arena, &schema);
+	RowBuffer  *store = row_buffer_create(arena, &schema);
 	LakeBitmap *bitmap = bitmap_create(arena);
 	LakeValue	limit = {.i = 8000};
 	TaskReaderOptions options = {

@@ -170,11 +170,11 @@ lakeIterateDirectModify(ForeignScanState *node)
 
 	if (!scan->is_bound)
 		scan_bind(scan);
-	table = statement_target(estate, staged_find(scan->relation));
+	table = statement_target(estate, pending_find(scan->relation));
 	if (scan->plan != NULL && !scan->has_local)
 		rows += delete_files(scan, table);
 	rows += delete_rows(node, table);
-	staged_validate_stale_deletes(staged_find(scan->relation));
+	pending_validate_stale_deletes(pending_find(scan->relation));
 	if (lthird_int(target))
 		estate->es_processed += rows;
 	if (node->ss.ps.instrument != NULL)

@@ -69,7 +69,7 @@ struct Inserter
 	int			users;			/* statements; may be too many after errors */
 	MemoryContext context;		/* of all that follows */
 	LakeRelation *relation;
-	StagedTable *table;
+	PendingTable *table;
 	RowWriter  *writer;
 };
 
@@ -77,10 +77,10 @@ struct Inserter
 typedef struct LakeModify
 {
 	LakeRelation *relation;
-	StagedTable *table;
+	PendingTable *table;
 	Inserter   *inserter;		/* NULL: rows are not inserted */
 	const ModifyTableState *insert_state;	/* the node that inserts them */
-	Carry	   *carry;			/* NULL: rows are not updated */
+	RowUpdater *carry;			/* NULL: rows are not updated */
 	AttrNumber	tid_attribute;	/* in the subplan's rows */
 	AttrNumber	row_attribute;	/* the whole row; invalid if there is none */
 	StatementTarget *target;	/* NULL: rows are only inserted */
@@ -170,9 +170,9 @@ find_inserter(Oid relid)
 
 	if (selector_has_settings())
 		return NULL;
-	dlist_foreach(iter, &staged_tables)
+	dlist_foreach(iter, &pending_tables)
 	{
-		StagedTable *table = dlist_container(StagedTable, node, iter.cur);
+		PendingTable *table = dlist_container(PendingTable, node, iter.cur);
 		Inserter  **link = &table->inserters;
 
 		while (*link != NULL)
@@ -211,10 +211,10 @@ create_inserter(Oid relid, Snapshot snapshot)
 	inserter->relation = lake_relation_open(relid, &how);
 	inserter->is_for_settings = selector_has_settings();
 	lock_to_write(inserter->relation);
-	inserter->table = staged_begin(inserter->relation, STAGED_INSERT);
+	inserter->table = pending_begin(inserter->relation, PENDING_INSERT);
 	inserter->writer =
 		row_writer_create(context, inserter->relation,
-						  row_store_schema(staged_rows(inserter->table)),
+						  row_buffer_schema(pending_rows(inserter->table)),
 						  NULL);
 	MemoryContextSwitchTo(caller);
 	MemoryContextSetParent(context, inserter->table->context);
@@ -225,18 +225,18 @@ create_inserter(Oid relid, Snapshot snapshot)
 
 /*
  * A log without rows is not tied to a layout, so the table may have been altered
- * or replaced since its inserters were created.  staged_begin() then drops them.
+ * or replaced since its inserters were created.  pending_begin() then drops them.
  */
 static Inserter *
 get_inserter(Oid relid, Snapshot snapshot)
 {
 	Inserter   *inserter = find_inserter(relid);
 
-	if (inserter != NULL && !staged_has_rows(inserter->table))
+	if (inserter != NULL && !pending_has_rows(inserter->table))
 	{
 		LakeOpen	how = {.snapshot = snapshot, .without_columns = true};
 
-		(void) staged_begin(lake_relation_open(relid, &how), STAGED_INSERT);
+		(void) pending_begin(lake_relation_open(relid, &how), PENDING_INSERT);
 		inserter = find_inserter(relid);
 	}
 	return inserter != NULL ? inserter : create_inserter(relid, snapshot);
@@ -245,17 +245,17 @@ get_inserter(Oid relid, Snapshot snapshot)
 /* ---- beginning ---- */
 
 static LakeModify *
-create_modify(Relation rel, Snapshot snapshot, StagedUse use)
+create_modify(Relation rel, Snapshot snapshot, PendingUse use)
 {
 	LakeModify *modify = palloc0(sizeof *modify);
 	LakeOpen	how = {.snapshot = snapshot};
 
 	modify->relation = lake_relation_open(RelationGetRelid(rel), &how);
-	if (use == STAGED_TRUNCATE)
+	if (use == PENDING_TRUNCATE)
 		lock_to_write(modify->relation);
-	modify->table = staged_begin(modify->relation, use);
-	if (use != STAGED_TRUNCATE)
-		staged_hold_writer(modify->table, use);
+	modify->table = pending_begin(modify->relation, use);
+	if (use != PENDING_TRUNCATE)
+		pending_hold_writer(modify->table, use);
 	return modify;
 }
 
@@ -263,7 +263,7 @@ create_modify(Relation rel, Snapshot snapshot, StagedUse use)
 static void
 check_carried(const LakeModify *modify, const char *what)
 {
-	const LakeSchema *schema = staged_write_options(modify->table)->schema;
+	const LakeSchema *schema = pending_write_options(modify->table)->schema;
 	const LakeField *field = typemap_find_unwritable(schema);
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 
@@ -288,14 +288,14 @@ begin_update(LakeModify *modify, ResultRelInfo *result, const List *updated)
 	check_carried(modify, "update");
 	foreach(cell, updated)
 		attnums = bms_add_member(attnums, lfirst_int(cell));
-	modify->carry = carry_create(modify->table, modify->relation, attnums,
-								 has_trigger);
+	modify->carry = row_updater_create(modify->table, modify->relation, attnums,
+									   has_trigger);
 }
 
 static void
 check_delete(const LakeModify *modify)
 {
-	const WriteOptions *options = staged_write_options(modify->table);
+	const WriteOptions *options = pending_write_options(modify->table);
 
 	if (!options->delete_merges || options->format_version == 1)
 		check_carried(modify, "delete rows of");
@@ -304,7 +304,7 @@ check_delete(const LakeModify *modify)
 void
 modify_begin_direct_delete(Relation rel, EState *estate)
 {
-	LakeModify *modify = create_modify(rel, estate->es_snapshot, STAGED_DELETE);
+	LakeModify *modify = create_modify(rel, estate->es_snapshot, PENDING_DELETE);
 
 	check_delete(modify);
 	(void) statement_target(estate, modify->table);
@@ -380,7 +380,7 @@ lakeBeginForeignModify(ModifyTableState *state, ResultRelInfo *result,
 	caller = MemoryContextSwitchTo(estate->es_query_cxt);
 	modify = create_modify(rel, estate->es_snapshot,
 						   state->operation == CMD_UPDATE ?
-						   STAGED_UPDATE : STAGED_DELETE);
+						   PENDING_UPDATE : PENDING_DELETE);
 	system_columns_check_triggers(result, state->operation == CMD_UPDATE ?
 								  TRIGGER_TYPE_UPDATE : TRIGGER_TYPE_DELETE);
 	modify->target = statement_target(estate, modify->table);
@@ -416,7 +416,7 @@ lakeBeginForeignInsert(ModifyTableState *state, ResultRelInfo *result)
 										estate->es_snapshot :
 										GetActiveSnapshot());
 
-	staged_hold_writer(inserter->table, STAGED_INSERT);
+	pending_hold_writer(inserter->table, PENDING_INSERT);
 	/* The planner has not seen a partition that rows are routed to. */
 	if (result->ri_RootResultRelInfo != NULL && state->ps.plan != NULL)
 		system_columns_check_plan((ModifyTable *) state->ps.plan, relid);
@@ -442,10 +442,10 @@ lakeExecForeignInsert(EState *estate, ResultRelInfo *result,
 	LakeModify *modify = result->ri_FdwState;
 
 	row_check_insert(modify->insert_state, result, slot);
-	row_writer_append(modify->inserter->writer, staged_next_row(modify->table),
+	row_writer_append(modify->inserter->writer, pending_next_row(modify->table),
 					  slot);
 	partition_check_last_row(modify->table->write->spec, modify->table->rows);
-	staged_row_added(modify->table);
+	pending_row_added(modify->table);
 	return slot;
 }
 
@@ -459,7 +459,7 @@ lakeExecForeignUpdate(EState *estate, ResultRelInfo *result,
 	row_check_update(estate, result, slot);
 	if (!statement_delete_row(modify->target, number, CMD_UPDATE))
 		return NULL;
-	carry_add(modify->carry, number, slot, result->ri_oldTupleSlot);
+	row_updater_add(modify->carry, number, slot, result->ri_oldTupleSlot);
 	return slot;
 }
 
@@ -517,9 +517,9 @@ lakeEndForeignModify(EState *estate, ResultRelInfo *result)
 
 	if (modify == NULL)
 		return;
-	staged_validate_stale_deletes(modify->table);
+	pending_validate_stale_deletes(modify->table);
 	if (modify->carry != NULL)
-		staged_settle(modify->table);
+		pending_flush_rows(modify->table);
 	release_inserter(modify);
 	result->ri_FdwState = NULL;
 }
@@ -549,7 +549,7 @@ lakeExecForeignTruncate(List *relations, DropBehavior behavior,
 	foreach(cell, relations)
 	{
 		LakeModify *modify = create_modify(lfirst(cell), GetActiveSnapshot(),
-										   STAGED_TRUNCATE);
+										   PENDING_TRUNCATE);
 
 		/*
 		 * PostgreSQL's lock does not stop other engines or other mappings, so
@@ -557,8 +557,8 @@ lakeExecForeignTruncate(List *relations, DropBehavior behavior,
 		 * is the whole transaction simply takes effect when it commits.
 		 */
 		if (!autocommit_truncates())
-			staged_add_read(modify->table, STAGED_TRUNCATE, NULL);
-		staged_truncate(modify->table);
+			pending_add_read(modify->table, PENDING_TRUNCATE, NULL);
+		pending_truncate(modify->table);
 	}
 	PopActiveSnapshot();
 }

@@ -262,7 +262,7 @@ check_reserved(const RowWriter *writer, const TupleTableSlot *slot)
 
 /* an error leaves an incomplete row behind, which goes when the next one comes */
 void
-row_writer_append(RowWriter *writer, RowStore *rows, TupleTableSlot *slot)
+row_writer_append(RowWriter *writer, RowBuffer *rows, TupleTableSlot *slot)
 {
 	MemoryContext caller;
 	const Datum *values;
@@ -275,11 +275,11 @@ row_writer_append(RowWriter *writer, RowStore *rows, TupleTableSlot *slot)
 	caller = MemoryContextSwitchTo(writer->work);
 	if (unlikely(writer->reserved_count > 0))
 		check_reserved(writer, slot);
-	row_store_cancel_row(rows);
+	row_buffer_cancel_row(rows);
 	for (int i = 0; i < writer->field_count; i++)
 	{
 		const RowField *field = &writer->fields[i];
-		VectorBuilder *out = row_store_column(rows, i);
+		VectorBuilder *out = row_buffer_column(rows, i);
 
 		if (likely(field->attribute >= 0))
 			datum_writer_put(field->datum, values[field->attribute],
@@ -287,6 +287,6 @@ row_writer_append(RowWriter *writer, RowStore *rows, TupleTableSlot *slot)
 		else
 			put_absent(field, out);
 	}
-	row_store_end_row(rows);
+	row_buffer_end_row(rows);
 	MemoryContextSwitchTo(caller);
 }

@@ -35,7 +35,7 @@ extern RowWriter *row_writer_create(MemoryContext context,
  * Appends the slot's row, complete; an error leaves rows as they were.  Throws
  * 23502, 22003, 22008, 22021 and so on, naming the column.
  */
-extern void row_writer_append(RowWriter *writer, RowStore *rows,
+extern void row_writer_append(RowWriter *writer, RowBuffer *rows,
 							  TupleTableSlot *slot);
 
 #endif							/* LAKE_ROW_WRITER_H */

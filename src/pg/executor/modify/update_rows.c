@@ -65,13 +65,13 @@ typedef struct CarryColumns
  */
 typedef struct CarryBatch
 {
-	StagedTable *table;
+	PendingTable *table;
 	MemoryContext context;		/* of all that follows */
 	SubTransactionId subtransaction;	/* that updated the rows */
 	bool		is_closed;		/* no row is added any more */
 	bool		is_done;		/* for good: context is gone */
 	CarryColumns *columns;
-	RowStore   *values;
+	RowBuffer  *values;
 	uint64		count;
 	uint64		room;
 	CarriedRow *rows;
@@ -88,9 +88,9 @@ typedef struct WatchedColumn
 	const char *name;
 } WatchedColumn;
 
-struct Carry
+struct RowUpdater
 {
-	StagedTable *table;
+	PendingTable *table;
 	const LakeSchema *schema;	/* of whole rows */
 	CarryColumns *columns;
 	RowWriter  *writer;
@@ -113,7 +113,7 @@ typedef struct CarryRun
 	uint64		first_value;
 	uint64		end_value;
 	const LakeVector *const *given;
-	RowStore   *whole;			/* rows that come from memory pass here */
+	RowBuffer  *whole;			/* rows that come from memory pass here */
 } CarryRun;
 
 static int
@@ -131,8 +131,8 @@ load_values(CarryRun *run, uint64 value)
 	if (value >= run->first_value && value < run->end_value)
 		return;
 	run->first_value = value;
-	run->end_value = value + row_store_batch(run->batch->values, value,
-											 &run->given);
+	run->end_value = value + row_buffer_batch(run->batch->values, value,
+											  &run->given);
 }
 
 static bool
@@ -188,14 +188,14 @@ put_given(const CarryRun *run, VectorBuilder *builder, int field,
 }
 
 static void
-put_row(CarryRun *run, RowStore *out, const CarriedRow *row, uint32 position)
+put_row(CarryRun *run, RowBuffer *out, const CarriedRow *row, uint32 position)
 {
 	CarryBatch *batch = run->batch;
 
 	load_values(run, row->value);
 	for (int i = 0; i < run->schema->field_count; i++)
 	{
-		VectorBuilder *builder = row_store_column(out, i);
+		VectorBuilder *builder = row_buffer_column(out, i);
 		int			source = batch->columns->sources[i];
 
 		if (is_given(batch, row, source))
@@ -205,33 +205,33 @@ put_row(CarryRun *run, RowStore *out, const CarriedRow *row, uint32 position)
 		else
 			vector_append_copy(builder, run->kept[i], position);
 	}
-	row_store_end_row(out);
+	row_buffer_end_row(out);
 }
 
 /* whole rows join the others; source and goal may be one store otherwise */
 static void
 move_rows(CarryRun *run)
 {
-	StagedTable *table = run->batch->table;
+	PendingTable *table = run->batch->table;
 	uint64		row = 0;
 	const LakeVector *const *columns;
 	uint32		count;
 
-	while ((count = row_store_batch(run->whole, row, &columns)) > 0)
+	while ((count = row_buffer_batch(run->whole, row, &columns)) > 0)
 	{
 		for (uint32 i = 0; i < count; i++)
 		{
-			RowStore   *rows = staged_rows(table);
+			RowBuffer  *rows = pending_rows(table);
 
-			row_store_cancel_row(rows);
+			row_buffer_cancel_row(rows);
 			for (int j = 0; j < run->schema->field_count; j++)
-				vector_append_copy(row_store_column(rows, j), columns[j], i);
-			row_store_end_row(rows);
-			staged_row_added(table);
+				vector_append_copy(row_buffer_column(rows, j), columns[j], i);
+			row_buffer_end_row(rows);
+			pending_row_added(table);
 		}
 		row += count;
 	}
-	row_store_truncate(run->whole, 0);
+	row_buffer_truncate(run->whole, 0);
 }
 
 /* the rows that a task has been begun for, whose first row has this number */
@@ -239,7 +239,7 @@ static void
 carry_task(CarryRun *run, const CarriedRow *rows, uint64 count,
 		   RowNumber first, bool in_memory)
 {
-	StagedTable *table = run->batch->table;
+	PendingTable *table = run->batch->table;
 	LakeBitmap *positions = bitmap_create(run->arena);
 	LakeBatch	batch;
 	uint64		done = 0;
@@ -255,15 +255,15 @@ carry_task(CarryRun *run, const CarriedRow *rows, uint64 count,
 		for (uint32 i = 0; i < batch.selected_count; i++)
 		{
 			uint32		position = batch.selection[i];
-			RowStore   *out = in_memory ? run->whole : staged_rows(table);
+			RowBuffer  *out = in_memory ? run->whole : pending_rows(table);
 
 			if (done >= count || rows[done].number !=
 				first + (uint64) batch.first_position + position)
 				elog(ERROR, "a row to be updated is not where it was");
-			row_store_cancel_row(out);
+			row_buffer_cancel_row(out);
 			put_row(run, out, &rows[done++], position);
 			if (!in_memory)
-				staged_row_added(table);
+				pending_row_added(table);
 		}
 		if (in_memory)
 			move_rows(run);
@@ -276,7 +276,7 @@ carry_task(CarryRun *run, const CarriedRow *rows, uint64 count,
 /* how many of the rows are of the same file, or in memory */
 static uint64
 count_neighbours(const CarryBatch *batch, uint64 first,
-				 const StagedFile *file)
+				 const PendingFile *file)
 {
 	uint64		end = first + 1;
 	RowNumber	stop = file == NULL ? PG_UINT64_MAX :
@@ -290,7 +290,7 @@ count_neighbours(const CarryBatch *batch, uint64 first,
 static void
 begin_run(CarryRun *run, CarryBatch *batch)
 {
-	StagedTable *table = batch->table;
+	PendingTable *table = batch->table;
 	const LakeField **fields;
 	int			count;
 
@@ -298,7 +298,7 @@ begin_run(CarryRun *run, CarryBatch *batch)
 	run->batch = batch;
 	run->arena = lake_arena_create(lake_arena_of(batch->context),
 								   "lake carry");
-	run->schema = row_store_schema(staged_rows(table));
+	run->schema = row_buffer_schema(pending_rows(table));
 	count = run->schema->field_count;
 	fields = lake_alloc_array(run->arena, count + 1, sizeof *fields);
 	for (int i = 0; i < count; i++)
@@ -306,7 +306,7 @@ begin_run(CarryRun *run, CarryBatch *batch)
 	run->kept = lake_alloc_array(run->arena, count + 1, sizeof *run->kept);
 	run->reader = scan_rewriter_create(run->arena, table->relation, fields,
 									   count);
-	run->whole = row_store_create(run->arena, run->schema);
+	run->whole = row_buffer_create(run->arena, run->schema);
 }
 
 static void
@@ -320,15 +320,15 @@ do_batch(CarryBatch *batch)
 	qsort(batch->rows, batch->count, sizeof *batch->rows, compare_rows);
 	while (row < batch->count)
 	{
-		const StagedFile *file = staged_file_of(batch->table,
-												batch->rows[row].number);
+		const PendingFile *file = pending_file_of(batch->table,
+												  batch->rows[row].number);
 		uint64		count = count_neighbours(batch, row, file);
 
 		if (file == NULL)
-			task_reader_begin_rows(run.reader, staged_rows(batch->table),
-								   batch->rows[row].number - STAGED_FIRST_ROW,
+			task_reader_begin_rows(run.reader, pending_rows(batch->table),
+								   batch->rows[row].number - PENDING_FIRST_ROW,
 								   batch->rows[row + count - 1].number -
-								   STAGED_FIRST_ROW + 1);
+								   PENDING_FIRST_ROW + 1);
 		else
 		{
 			/* The scan has applied the delete files of the version it read. */
@@ -337,27 +337,27 @@ do_batch(CarryBatch *batch)
 			task_reader_begin(run.reader, &task);
 		}
 		carry_task(&run, batch->rows + row, count,
-				   file == NULL ? STAGED_FIRST_ROW : file->first,
+				   file == NULL ? PENDING_FIRST_ROW : file->first,
 				   file == NULL);
 		row += count;
 	}
 	lake_arena_destroy(run.arena);
 }
 
-/* staged_defer's */
+/* pending_defer's */
 static void
 run_batch(void *arg)
 {
 	CarryBatch *batch = arg;
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
 	if (batch->is_done)
 		return;
 	batch->is_closed = true;
-	lake_frame_push(&frame, "carrying over updated rows of",
-					batch->table->relation->name);
+	lake_context_push(&frame, "carrying over updated rows of",
+					  batch->table->relation->name);
 	do_batch(batch);
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	/* another subtransaction could still take it back alone */
 	if (GetCurrentSubTransactionId() != batch->subtransaction &&
 		GetCurrentTransactionNestLevel() > 1)
@@ -369,7 +369,7 @@ run_batch(void *arg)
 /* ---- filling it ---- */
 
 static CarryBatch *
-begin_batch(Carry *carry)
+begin_batch(RowUpdater *carry)
 {
 	MemoryContext caller = MemoryContextSwitchTo(CurTransactionContext);
 	CarryBatch *batch = palloc0(sizeof *batch);
@@ -381,10 +381,10 @@ begin_batch(Carry *carry)
 										   ALLOCSET_DEFAULT_SIZES);
 	MemoryContextSwitchTo(batch->context);
 	batch->columns = carry->columns;
-	batch->values = row_store_create(lake_arena_of(batch->context),
-									 &batch->columns->schema);
+	batch->values = row_buffer_create(lake_arena_of(batch->context),
+									  &batch->columns->schema);
 	MemoryContextSwitchTo(caller);
-	staged_defer(carry->table, run_batch, batch);
+	pending_defer(carry->table, run_batch, batch);
 	return batch;
 }
 
@@ -424,7 +424,7 @@ has_changed(const WatchedColumn *column, const TupleTableSlot *slot,
 }
 
 static void
-mark_changes(const Carry *carry, TupleTableSlot *slot,
+mark_changes(const RowUpdater *carry, TupleTableSlot *slot,
 			 TupleTableSlot *old_slot, bool *changed)
 {
 	slot_getallattrs(slot);
@@ -446,8 +446,8 @@ mark_changes(const Carry *carry, TupleTableSlot *slot,
 }
 
 void
-carry_add(Carry *carry, RowNumber number, TupleTableSlot *slot,
-		  TupleTableSlot *old_slot)
+row_updater_add(RowUpdater *carry, RowNumber number, TupleTableSlot *slot,
+				TupleTableSlot *old_slot)
 {
 	CarryBatch *batch = carry->batch;
 
@@ -459,13 +459,13 @@ carry_add(Carry *carry, RowNumber number, TupleTableSlot *slot,
 		mark_changes(carry, slot, old_slot, batch->changed +
 					 batch->count * carry->columns->schema.field_count);
 	row_writer_append(carry->writer, batch->values, slot);
-	partition_check_last_row(staged_write_options(carry->table)->spec,
+	partition_check_last_row(pending_write_options(carry->table)->spec,
 							 batch->values);
 	batch->rows[batch->count].number = number;
 	batch->rows[batch->count].value = batch->count;
 	batch->count++;
 	if (batch->count >= BATCH_ROWS ||
-		row_store_size(batch->values) >= BATCH_BYTES)
+		row_buffer_size(batch->values) >= BATCH_BYTES)
 		run_batch(batch);
 }
 
@@ -484,7 +484,7 @@ field_index(const LakeSchema *schema, int32 id)
 
 /* may a trigger change the column? */
 static bool
-can_change(const Carry *carry, const LakeColumn *column)
+can_change(const RowUpdater *carry, const LakeColumn *column)
 {
 	return column->field->id <= LAKE_MAX_USER_FIELD_ID &&
 		field_index(carry->schema, column->field->id) >= 0 &&
@@ -507,7 +507,7 @@ assigned_field(LakeField field, const LakeColumn *column)
 }
 
 static CarryColumns *
-choose_columns(const Carry *carry, const LakeRelation *relation,
+choose_columns(const RowUpdater *carry, const LakeRelation *relation,
 			   const Bitmapset *attnums)
 {
 	CarryColumns *columns = palloc0(sizeof *columns);
@@ -537,7 +537,7 @@ choose_columns(const Carry *carry, const LakeRelation *relation,
 }
 
 static void
-watch_columns(Carry *carry, const LakeRelation *relation,
+watch_columns(RowUpdater *carry, const LakeRelation *relation,
 			  const Bitmapset *assigned)
 {
 	carry->watched = palloc0(sizeof *carry->watched *
@@ -560,15 +560,15 @@ watch_columns(Carry *carry, const LakeRelation *relation,
 	}
 }
 
-Carry *
-carry_create(StagedTable *table, const LakeRelation *relation,
-			 const Bitmapset *assigned, bool has_trigger)
+RowUpdater *
+row_updater_create(PendingTable *table, const LakeRelation *relation,
+				   const Bitmapset *assigned, bool has_trigger)
 {
-	Carry	   *carry = palloc0(sizeof *carry);
+	RowUpdater *carry = palloc0(sizeof *carry);
 	Bitmapset  *attnums = bms_copy(assigned);
 
 	carry->table = table;
-	carry->schema = row_store_schema(staged_rows(table));
+	carry->schema = row_buffer_schema(pending_rows(table));
 	for (int i = 0; has_trigger && i < relation->column_count; i++)
 	{
 		const LakeColumn *column = &relation->columns[i];

@@ -72,15 +72,15 @@ find_way(const LakeRelation *relation, const int64 *from)
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	LakeSelector selector = {LAKE_SELECT_SNAPSHOT};
 	IcebergLineage lineage = {.is_complete = true};
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
 	if (from != NULL)
 	{
 		/* one that does not exist is an error that names others */
 		selector.snapshot_id = *from;
-		lake_frame_push(&frame, "reading the history of", relation->name);
+		lake_context_push(&frame, "reading the history of", relation->name);
 		relation->table->format->resolve(arena, relation->table, &selector);
-		lake_frame_pop(&frame);
+		lake_context_pop(&frame);
 	}
 	if (relation->snapshot != NULL)
 		lineage = iceberg_lineage(arena, relation->table,

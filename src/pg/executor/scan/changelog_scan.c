@@ -233,7 +233,7 @@ is_added_kind(int32 kind)
 }
 
 bool
-changelog_scan_next_unit(LakeScan *scan, ScanUnit *unit)
+changelog_scan_next_split(LakeScan *scan, ScanSplit *unit)
 {
 	ChangelogScan *changes = scan->changes;
 	const ChangePart *part = changes->part;
@@ -263,7 +263,7 @@ changelog_scan_next_unit(LakeScan *scan, ScanUnit *unit)
 }
 
 void
-changelog_scan_restrict(LakeScan *scan, const ScanUnit *unit)
+changelog_scan_restrict(LakeScan *scan, const ScanSplit *unit)
 {
 	ChangelogScan *changes = scan->changes;
 

@@ -29,9 +29,9 @@ extern void changelog_scan_rewind(ChangelogScan *changes);
 extern void changelog_scan_forget(ChangelogScan *changes);
 
 /* the part's next file; false after the last */
-extern bool changelog_scan_next_unit(LakeScan *scan, ScanUnit *unit);
+extern bool changelog_scan_next_split(LakeScan *scan, ScanSplit *unit);
 
 /* restricts the reader, which has begun the unit, to what its other task lacks */
-extern void changelog_scan_restrict(LakeScan *scan, const ScanUnit *unit);
+extern void changelog_scan_restrict(LakeScan *scan, const ScanSplit *unit);
 
 #endif							/* LAKE_CHANGELOG_SCAN_H */

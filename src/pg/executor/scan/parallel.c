@@ -41,7 +41,7 @@
 /* in shared memory */
 struct ParallelScan
 {
-	pg_atomic_uint64 next_unit;
+	pg_atomic_uint64 next_split;
 
 	/* what a leader sets before its workers start */
 	int			process_count;
@@ -85,7 +85,7 @@ units_of_file(int64 size, int64 bytes)
 }
 
 double
-parallel_units(double files, double bytes, int process_count)
+parallel_splits(double files, double bytes, int process_count)
 {
 	int64		total = Min(bytes, (double) PG_INT64_MAX / 2);
 	int64		size = total / Max(files, 1);
@@ -151,7 +151,7 @@ join_scan(LakeScan *scan)
 }
 
 bool
-parallel_next_unit(LakeScan *scan, ScanUnit *unit)
+parallel_next_split(LakeScan *scan, ScanSplit *unit)
 {
 	uint64		number;
 
@@ -159,7 +159,7 @@ parallel_next_unit(LakeScan *scan, ScanUnit *unit)
 		join_scan(scan);
 	if (scan->plan == NULL)
 		return false;
-	number = pg_atomic_fetch_add_u64(&scan->parallel->next_unit, 1);
+	number = pg_atomic_fetch_add_u64(&scan->parallel->next_split, 1);
 	for (; scan->next_task < scan->plan->task_count; scan->next_task++)
 	{
 		const ScanTask *task = &scan->plan->tasks[scan->next_task];
@@ -276,7 +276,7 @@ lakeInitializeDSMForeignScan(ForeignScanState *node, ParallelContext *context,
 	if (context->seg == NULL)
 		return;
 	memset(parallel, 0, offsetof(ParallelScan, texts));
-	pg_atomic_init_u64(&parallel->next_unit, 0);
+	pg_atomic_init_u64(&parallel->next_split, 0);
 	SpinLockInit(&parallel->mutex);
 	parallel->process_count = context->nworkers + 1;
 	parallel->unit_bytes_min = unit_bytes_min();
@@ -307,7 +307,7 @@ lakeReInitializeDSMForeignScan(ForeignScanState *node,
 	scan_selector(scan, &selector);
 	put_selector(parallel, &selector);
 	parallel->is_checked = false;
-	pg_atomic_write_u64(&parallel->next_unit, 0);
+	pg_atomic_write_u64(&parallel->next_split, 0);
 	scan->has_joined = false;
 }
 

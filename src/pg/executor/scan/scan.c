@@ -162,10 +162,10 @@ create_reader(LakeScan *scan)
 
 /* a whole file, or what a process of a parallel scan takes next */
 static bool
-next_planned_unit(LakeScan *scan, ScanUnit *unit)
+next_planned_unit(LakeScan *scan, ScanSplit *unit)
 {
 	if (scan->parallel != NULL)
-		return parallel_next_unit(scan, unit);
+		return parallel_next_split(scan, unit);
 	if (scan->plan == NULL || scan->next_task >= scan->plan->task_count)
 		return false;
 	unit->task = &scan->plan->tasks[scan->next_task++];
@@ -176,9 +176,9 @@ next_planned_unit(LakeScan *scan, ScanUnit *unit)
 
 /* of the parts that the outer rows bring, or of the selector's */
 static bool
-next_changed_unit(LakeScan *scan, ScanUnit *unit)
+next_changed_unit(LakeScan *scan, ScanSplit *unit)
 {
-	while (!changelog_scan_next_unit(scan, unit))
+	while (!changelog_scan_next_split(scan, unit))
 	{
 		if (scan->feed == NULL || !scan_feed_next(scan))
 			return false;
@@ -188,16 +188,16 @@ next_changed_unit(LakeScan *scan, ScanUnit *unit)
 }
 
 static bool
-next_unit(LakeScan *scan, ScanUnit *unit)
+next_split(LakeScan *scan, ScanSplit *unit)
 {
 	memset(unit, 0, sizeof *unit);
 	if (scan->changes != NULL)
 		return next_changed_unit(scan, unit);
 	if (!next_planned_unit(scan, unit) &&
-		(scan->staged == NULL || !staged_scan_next_unit(scan, unit)))
+		(scan->pending == NULL || !pending_scan_next_split(scan, unit)))
 		return false;
-	if (scan->staged != NULL)
-		staged_scan_begin_unit(scan, unit);
+	if (scan->pending != NULL)
+		pending_scan_begin_split(scan, unit);
 	return true;
 }
 
@@ -206,7 +206,7 @@ next_unit(LakeScan *scan, ScanUnit *unit)
  * read for that; -1 otherwise.
  */
 static int64
-unread_rows(const LakeScan *scan, const ScanUnit *unit)
+unread_rows(const LakeScan *scan, const ScanSplit *unit)
 {
 	const ScanTask *task = unit->task;
 	int64		deleted = 0;
@@ -231,10 +231,10 @@ unread_rows(const LakeScan *scan, const ScanUnit *unit)
 static bool
 begin_task(LakeScan *scan)
 {
-	ScanUnit	unit;
+	ScanSplit	unit;
 	int64		rows;
 
-	if (!next_unit(scan, &unit))
+	if (!next_split(scan, &unit))
 		return false;
 	rows = unread_rows(scan, &unit);
 	if (rows >= 0)
@@ -246,7 +246,7 @@ begin_task(LakeScan *scan)
 	if (scan->reader == NULL)
 		create_reader(scan);
 	if (unit.task == NULL)
-		staged_scan_begin_rows(scan, &unit);
+		pending_scan_begin_rows(scan, &unit);
 	else
 		task_reader_begin_range(scan->reader, unit.task, unit.from, unit.to);
 	/* Row numbers come from the manifest; extra rows would alias other files. */
@@ -294,13 +294,13 @@ next_run(LakeScan *scan, uint32 first)
 static bool
 next_rows(LakeScan *scan)
 {
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
 	if (scan->feed != NULL && scan->feed->row == NULL && !scan_feed_next(scan))
 		return false;
 	if (!scan->is_bound || scan->selector_is_stale)
 		scan_bind(scan);
-	lake_frame_push(&frame, "scanning", scan->title);
+	lake_context_push(&frame, "scanning", scan->title);
 	MemoryContextReset(scan->row_context);
 	if (!scan->in_task || !next_run(scan, scan->run_first + scan->row_count))
 	{
@@ -319,7 +319,7 @@ next_rows(LakeScan *scan)
 				scan->in_task = false;
 		}
 	}
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	return scan->row < scan->row_count;
 }
 
@@ -411,7 +411,7 @@ lakeBeginForeignScan(ForeignScanState *node, int eflags)
 	if (scan->explain_only)
 		scan_bind(scan);
 	else if (scan->relation != NULL)
-		staged_scan_prepare(scan->relation);
+		pending_scan_prepare(scan->relation);
 	MemoryContextSwitchTo(old_context);
 }
 
@@ -422,8 +422,8 @@ lakeIterateForeignScan(ForeignScanState *node)
 	TupleTableSlot *slot = scan->slot;
 
 	ExecClearTuple(slot);
-	if (unlikely(scan->staged != NULL))
-		staged_scan_check(scan);
+	if (unlikely(scan->pending != NULL))
+		pending_scan_check(scan);
 	if (unlikely(scan->counts))
 		return return_count(scan, slot);
 	for (;;)
@@ -434,7 +434,7 @@ lakeIterateForeignScan(ForeignScanState *node)
 		/* not empty, but with no attribute filled yet */
 		slot->tts_flags &= ~TTS_FLAG_EMPTY;
 		if (unlikely(scan->wants_tid))
-			staged_scan_set_tid(scan, row_position(scan), slot);
+			pending_scan_set_tid(scan, row_position(scan), slot);
 		if (scan->filters == NIL || scan_filter_passes(scan))
 			return slot;
 		CHECK_FOR_INTERRUPTS();
@@ -472,8 +472,8 @@ lakeReScanForeignScan(ForeignScanState *node)
 	if (scan->selector_is_open && node->ss.ps.chgParam != NULL)
 		scan->selector_is_stale = true;
 	scan->next_task = 0;
-	if (scan->staged != NULL)
-		staged_scan_rewind(scan->staged);
+	if (scan->pending != NULL)
+		pending_scan_rewind(scan->pending);
 	if (scan->changes != NULL)
 		changelog_scan_rewind(scan->changes);
 	if (scan->feed != NULL)

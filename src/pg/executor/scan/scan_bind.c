@@ -257,7 +257,7 @@ bind_files(LakeScan *scan)
 												   relation->snapshot,
 												   scan->predicate);
 	scan->plan_bytes += relation->store->bytes_read - bytes_before;
-	staged_scan_bind(scan);
+	pending_scan_bind(scan);
 }
 
 void
@@ -266,7 +266,7 @@ scan_unbind(LakeScan *scan)
 	scan->counters = scan_counters(scan);
 	scan->reader = NULL;
 	scan->plan = NULL;
-	scan->staged = NULL;
+	scan->pending = NULL;
 	scan->columns = NULL;
 	scan->filters = NIL;
 	scan->is_bound = false;
@@ -447,19 +447,19 @@ scan_bind(LakeScan *scan)
 {
 	TupleTableSlot *slot = scan->slot;
 	MemoryContext old_context;
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
 	scan_open(scan);
 	if (scan->relation == NULL || scan->is_bound)
 		return;
-	lake_frame_push(&frame, "planning the scan of", scan->title);
+	lake_context_push(&frame, "planning the scan of", scan->title);
 	old_context = MemoryContextSwitchTo(scan->bind_context);
 	bind_quals(scan);
 	bind_columns(scan);
 	scan_filter_bind(scan);
 	bind_files(scan);
 	MemoryContextSwitchTo(old_context);
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 
 	/* attributes that the scan does not return stay NULL from here on */
 	ExecClearTuple(slot);

@@ -160,9 +160,9 @@ convert_current(LakeScan *scan, ScanColumn *column, bool missing_ok)
 	uint32		row = scan->row - 1;
 	uint32		done = 0;
 	bool		ends_run;
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
-	lake_frame_push(&frame, "scanning", scan->title);
+	lake_context_push(&frame, "scanning", scan->title);
 	if (column->converted == 0)
 		column->is_row_by_row = false;
 	else if (!column->is_row_by_row)
@@ -174,7 +174,7 @@ convert_current(LakeScan *scan, ScanColumn *column, bool missing_ok)
 	if (done == 0)
 		done = missing_ok ? try_convert(column, &input, row, 1) :
 			convert(column, &input, row, 1);
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	if (done == 0)
 		return false;
 	column->converted = row + done;

@@ -27,10 +27,10 @@
 #include "pg/relation/relation.h"
 #include "pg/transaction/begin_write.h"
 
-struct StagedScan
+struct PendingScan
 {
-	StagedTable *table;
-	const StagedView *view;		/* NULL: nothing to be seen */
+	PendingTable *table;
+	const PendingView *view;	/* NULL: nothing to be seen */
 	int			next_file;		/* of the view */
 	bool		has_read_rows;
 	RowNumber	first;			/* of the current unit's position 0 */
@@ -51,7 +51,7 @@ has_before_trigger(const LakeScan *scan, CmdType command)
 
 /* the filter is the predicate if that is all that decides on rows */
 static void
-note_read(LakeScan *scan, StagedTable *table)
+note_read(LakeScan *scan, PendingTable *table)
 {
 	const ForeignScan *plan = (ForeignScan *) scan->node->ss.ps.plan;
 	List	   *target = list_nth(plan->fdw_private, LAKE_PRIVATE_TARGET);
@@ -61,25 +61,25 @@ note_read(LakeScan *scan, StagedTable *table)
 
 	if (scan->has_noted_read)
 		return;
-	staged_add_read(table, command == CMD_UPDATE ? STAGED_UPDATE :
-					STAGED_DELETE, decides ? scan->predicate : NULL);
-	staged_validate_read(table, scan->relation);
+	pending_add_read(table, command == CMD_UPDATE ? PENDING_UPDATE :
+					 PENDING_DELETE, decides ? scan->predicate : NULL);
+	pending_validate_read(table, scan->relation);
 	scan->has_noted_read = true;
 }
 
 void
-staged_scan_prepare(const LakeRelation *relation)
+pending_scan_prepare(const LakeRelation *relation)
 {
-	StagedTable *table = staged_find(relation);
+	PendingTable *table = pending_find(relation);
 
 	if (table != NULL)
-		staged_settle(table);
+		pending_flush_rows(table);
 }
 
 void
-staged_scan_check(const LakeScan *scan)
+pending_scan_check(const LakeScan *scan)
 {
-	const StagedView *view = scan->staged->view;
+	const PendingView *view = scan->pending->view;
 
 	if (view != NULL && view->is_rolled_back)
 		ereport(ERROR,
@@ -90,21 +90,21 @@ staged_scan_check(const LakeScan *scan)
 }
 
 void
-staged_scan_bind(LakeScan *scan)
+pending_scan_bind(LakeScan *scan)
 {
 	LakeRelation *relation = scan->relation;
-	StagedTable *table;
-	const StagedView *view;
+	PendingTable *table;
+	const PendingView *view;
 	CommandId	curcid;
 
-	scan->staged = NULL;
+	scan->pending = NULL;
 	/* old versions do not show what is done to the branch */
 	if (scan->explain_only || relation->branch == NULL)
 		return;
 	curcid = scan->node->ss.ps.state->es_snapshot->curcid;
 	table = scan->wants_tid ?
 		statement_target_log(scan->node->ss.ps.state, relation) :
-		staged_find_visible(relation, curcid);
+		pending_find_visible(relation, curcid);
 	if (table == NULL)
 	{
 		if (scan->wants_tid)
@@ -112,51 +112,51 @@ staged_scan_bind(LakeScan *scan)
 				 relation->name);
 		return;
 	}
-	view = staged_view(table, curcid);
+	view = pending_view(table, curcid);
 	if (view != NULL)
 	{
-		staged_check_table(table, relation->table, false);
+		pending_check_table(table, relation->table, false);
 		/* files that nobody else can open yet */
-		relation->store->puts = staged_store(table)->puts;
+		relation->store->puts = pending_store(table)->puts;
 		if (view->hides_base)
 			scan->plan = NULL;
 	}
 	if (scan->wants_tid)
 		note_read(scan, table);
 	if (scan->wants_tid && scan->plan != NULL)
-		staged_note_duplicates(table, scan->plan);
+		pending_note_duplicates(table, scan->plan);
 	if (view == NULL && !scan->wants_tid)
 		return;
-	scan->staged = palloc0(sizeof *scan->staged);
-	scan->staged->table = table;
-	scan->staged->view = view;
+	scan->pending = palloc0(sizeof *scan->pending);
+	scan->pending->table = table;
+	scan->pending->view = view;
 }
 
 void
-staged_scan_rewind(StagedScan *staged)
+pending_scan_rewind(PendingScan *pending)
 {
-	staged->next_file = 0;
-	staged->has_read_rows = false;
+	pending->next_file = 0;
+	pending->has_read_rows = false;
 }
 
 bool
-staged_scan_next_unit(LakeScan *scan, ScanUnit *unit)
+pending_scan_next_split(LakeScan *scan, ScanSplit *unit)
 {
-	StagedScan *staged = scan->staged;
-	const StagedView *view = staged->view;
+	PendingScan *pending = scan->pending;
+	const PendingView *view = pending->view;
 
 	if (view == NULL)
 		return false;
-	if (staged->next_file < view->file_count)
+	if (pending->next_file < view->file_count)
 	{
-		unit->task = &view->files[staged->next_file++]->task;
+		unit->task = &view->files[pending->next_file++]->task;
 		unit->from = 0;
 		unit->to = PG_INT64_MAX;
 		return true;
 	}
-	if (staged->has_read_rows || view->first_row >= view->row_end)
+	if (pending->has_read_rows || view->first_row >= view->row_end)
 		return false;
-	staged->has_read_rows = true;
+	pending->has_read_rows = true;
 	unit->task = NULL;
 	unit->from = view->first_row;
 	unit->to = view->row_end;
@@ -164,42 +164,42 @@ staged_scan_next_unit(LakeScan *scan, ScanUnit *unit)
 }
 
 void
-staged_scan_begin_unit(LakeScan *scan, ScanUnit *unit)
+pending_scan_begin_split(LakeScan *scan, ScanSplit *unit)
 {
-	StagedScan *staged = scan->staged;
+	PendingScan *pending = scan->pending;
 
 	if (unit->task == NULL)
 	{
-		unit->deleted = staged->view->deleted_rows;
-		staged->first = STAGED_FIRST_ROW;
+		unit->deleted = pending->view->deleted_rows;
+		pending->first = PENDING_FIRST_ROW;
 		return;
 	}
-	if (staged->view != NULL)
-		unit->deleted = staged_view_deletes(staged->view, unit->task->path);
+	if (pending->view != NULL)
+		unit->deleted = pending_view_deletes(pending->view, unit->task->path);
 	if (scan->wants_tid)
-		staged->first = staged_register_task(staged->table, unit->task);
+		pending->first = pending_register_task(pending->table, unit->task);
 }
 
 void
-staged_scan_begin_rows(LakeScan *scan, const ScanUnit *unit)
+pending_scan_begin_rows(LakeScan *scan, const ScanSplit *unit)
 {
-	task_reader_begin_rows(scan->reader, staged_rows(scan->staged->table),
+	task_reader_begin_rows(scan->reader, pending_rows(scan->pending->table),
 						   unit->from, unit->to);
 }
 
 void
-staged_scan_set_tid(const LakeScan *scan, uint64 position,
-					TupleTableSlot *slot)
+pending_scan_set_tid(const LakeScan *scan, uint64 position,
+					 TupleTableSlot *slot)
 {
-	row_number_to_tid(scan->staged->first + position, &slot->tts_tid);
+	row_number_to_tid(scan->pending->first + position, &slot->tts_tid);
 }
 
 bool
-staged_scan_estimate(const LakeRelation *relation, StagedEstimate *estimate)
+pending_scan_estimate(const LakeRelation *relation, PendingEstimate *estimate)
 {
-	const StagedTable *table = staged_find_visible(relation,
-												   InvalidCommandId);
-	const StagedExtent *extent;
+	const PendingTable *table = pending_find_visible(relation,
+													 InvalidCommandId);
+	const PendingExtent *extent;
 	int			first;
 
 	memset(estimate, 0, sizeof *estimate);
@@ -226,9 +226,9 @@ staged_scan_estimate(const LakeRelation *relation, StagedEstimate *estimate)
 static ExecutorStart_hook_type previous_executor_start = NULL;
 
 bool
-staged_scan_is_serial(void)
+pending_scan_is_serial(void)
 {
-	return !dlist_is_empty(&staged_tables);
+	return !dlist_is_empty(&pending_tables);
 }
 
 /*
@@ -239,7 +239,7 @@ staged_scan_is_serial(void)
 static void
 executor_start(QueryDesc *query, int eflags)
 {
-	if (staged_scan_is_serial() && query->plannedstmt->parallelModeNeeded)
+	if (pending_scan_is_serial() && query->plannedstmt->parallelModeNeeded)
 	{
 		PlannedStmt *serial = palloc(sizeof *serial);
 
@@ -253,12 +253,12 @@ executor_start(QueryDesc *query, int eflags)
 	else
 		standard_ExecutorStart(query, eflags);
 	/* A statement that starts before the first change sees no pending rows. */
-	if (!dlist_is_empty(&staged_tables))
+	if (!dlist_is_empty(&pending_tables))
 		statement_register(query->estate);
 }
 
 void
-staged_scan_init(void)
+pending_scan_init(void)
 {
 	previous_executor_start = ExecutorStart_hook;
 	ExecutorStart_hook = executor_start;

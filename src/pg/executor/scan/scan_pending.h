@@ -7,64 +7,64 @@
 #include "pg/executor/scan/scan_state.h"
 #include "pg/relation/relation.h"
 
-typedef struct StagedScan StagedScan;
+typedef struct PendingScan PendingScan;
 
 /*
  * Finds what the scan sees of its own transaction's changes, when its files have
  * been planned, in the current memory context.
  */
-extern void staged_scan_bind(LakeScan *scan);
+extern void pending_scan_bind(LakeScan *scan);
 
 /*
  * Completes the rows of a running UPDATE when a scan nested in it starts.  This
  * cannot wait for the first row, which a cursor may fetch in a subtransaction
  * that is then rolled back.
  */
-extern void staged_scan_prepare(const LakeRelation *relation);
+extern void pending_scan_prepare(const LakeRelation *relation);
 
 /*
  * Raises 24000 if changes that the scan sees have been rolled back.  Only the
  * suspended query of a volatile set-returning function can outlive them.
  */
-extern void staged_scan_check(const LakeScan *scan);
+extern void pending_scan_check(const LakeScan *scan);
 
 /* from the start again */
-extern void staged_scan_rewind(StagedScan *staged);
+extern void pending_scan_rewind(PendingScan *pending);
 
 /* the next unit of added rows, after those of the plan; false at the end */
-extern bool staged_scan_next_unit(LakeScan *scan, ScanUnit *unit);
+extern bool pending_scan_next_split(LakeScan *scan, ScanSplit *unit);
 
 /* before any unit is begun: what else of it is deleted, and its rows' numbers */
-extern void staged_scan_begin_unit(LakeScan *scan, ScanUnit *unit);
+extern void pending_scan_begin_split(LakeScan *scan, ScanSplit *unit);
 
 /* begins to read a unit of rows in memory */
-extern void staged_scan_begin_rows(LakeScan *scan, const ScanUnit *unit);
+extern void pending_scan_begin_rows(LakeScan *scan, const ScanSplit *unit);
 
 /* sets the ctid of the row at a position of the current unit */
-extern void staged_scan_set_tid(const LakeScan *scan, uint64 position,
-								TupleTableSlot *slot);
+extern void pending_scan_set_tid(const LakeScan *scan, uint64 position,
+								 TupleTableSlot *slot);
 
 /* what there is of them by now, for the planner */
-typedef struct StagedEstimate
+typedef struct PendingEstimate
 {
 	bool		hides_base;		/* TRUNCATE */
 	double		added;			/* rows, deleted ones too */
 	double		deleted;		/* rows, added ones too */
 	double		files;
 	double		bytes;			/* of the files */
-} StagedEstimate;
+} PendingEstimate;
 
 /* false if there are none */
-extern bool staged_scan_estimate(const LakeRelation *relation,
-								 StagedEstimate *estimate);
+extern bool pending_scan_estimate(const LakeRelation *relation,
+								  PendingEstimate *estimate);
 
 /*
  * Lets no statement start parallel workers in a transaction that has changed
  * lake tables, since they know nothing of that.
  */
-extern void staged_scan_init(void);
+extern void pending_scan_init(void);
 
 /* does the transaction have changes that workers would not see? */
-extern bool staged_scan_is_serial(void);
+extern bool pending_scan_is_serial(void);
 
 #endif							/* LAKE_SCAN_PENDING_H */

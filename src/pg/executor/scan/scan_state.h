@@ -93,8 +93,8 @@ typedef struct LakeScan
 	bool		has_local;		/* some qual is evaluated here, row by row */
 	const Predicate *predicate; /* normalised; NULL: all rows */
 	const ScanPlan *plan;		/* NULL: no snapshot */
-	struct StagedScan *staged;	/* scan_staged.c's; NULL: this transaction has
-								 * changed nothing */
+	struct PendingScan *pending;	/* scan_staged.c's; NULL: this transaction
+									 * has changed nothing */
 	TaskReader *reader;			/* NULL until a task needs it */
 	int			column_count;
 	ScanColumn *columns;
@@ -133,7 +133,7 @@ typedef struct LakeScan
  * What is read in one go: of a file the row groups that begin in a byte range,
  * or rows that have not become a file.
  */
-typedef struct ScanUnit
+typedef struct ScanSplit
 {
 	const ScanTask *task;		/* NULL: rows in memory */
 	int64		from;
@@ -144,6 +144,6 @@ typedef struct ScanUnit
 	const LakeBitmap *selected;
 	/* changes: only rows that the deletes of this one remove; NULL: all */
 	const ScanTask *other;
-} ScanUnit;
+} ScanSplit;
 
 #endif							/* LAKE_SCAN_STATE_H */

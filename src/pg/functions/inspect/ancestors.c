@@ -27,11 +27,11 @@ lakefdw_ancestors_of(PG_FUNCTION_ARGS)
 	const IcebergSnapshotIndex *index;
 	const IcebergSnapshotInfo *const *lineage;
 	size_t		count;
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
 	relation = inspect_open(fcinfo, INSPECT_ANY_COLUMN);
 	InitMaterializedSRF(fcinfo, 0);
-	lake_frame_push(&frame, "reading the history of", relation->name);
+	lake_context_push(&frame, "reading the history of", relation->name);
 	index = iceberg_index_snapshots(arena, relation->table);
 	if (!PG_ARGISNULL(1))
 		inspect_check_snapshot(relation, PG_GETARG_INT64(1));
@@ -50,7 +50,7 @@ lakefdw_ancestors_of(PG_FUNCTION_ARGS)
 		tuplestore_putvalues(result->setResult, result->setDesc, values,
 							 nulls);
 	}
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	return (Datum) 0;
 }
 
@@ -177,7 +177,7 @@ lakefdw_preview_rollback(PG_FUNCTION_ARGS)
 	const IcebergSnapshotInfo *const *lineage;
 	Undone	   *undone;
 	size_t		count;
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
 	relation = inspect_open(fcinfo, INSPECT_ANY_COLUMN);
 	/* no row would look like nothing to lose */
@@ -186,7 +186,7 @@ lakefdw_preview_rollback(PG_FUNCTION_ARGS)
 				errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
 				errmsg("argument \"snapshot_id\" must not be NULL"));
 	InitMaterializedSRF(fcinfo, 0);
-	lake_frame_push(&frame, "reading the history of", relation->name);
+	lake_context_push(&frame, "reading the history of", relation->name);
 	index = iceberg_index_snapshots(arena, relation->table);
 	inspect_check_snapshot(relation, PG_GETARG_INT64(1));
 	lineage = iceberg_index_lineage(arena, index,
@@ -202,6 +202,6 @@ lakefdw_preview_rollback(PG_FUNCTION_ARGS)
 		CHECK_FOR_INTERRUPTS();
 		put_undone(result, &undone[i]);
 	}
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	return (Datum) 0;
 }

@@ -73,7 +73,7 @@ typedef enum WantedManifests
 typedef struct Showing
 {
 	EntryJson  *json;
-	const EntryWalk *walk;
+	const EntryIterator *walk;
 	const IcebergEntry *entry;
 	Datum	   *values;
 	bool	   *nulls;
@@ -144,8 +144,8 @@ set_list(Showing *showing, int column, const IntegerList *list, Oid type)
 static LakeValue *
 partition_of(const Showing *showing)
 {
-	return entry_walk_partition(showing->walk,
-								lake_arena_of(CurrentMemoryContext));
+	return entry_iterator_partition(showing->walk,
+									lake_arena_of(CurrentMemoryContext));
 }
 
 static void
@@ -157,7 +157,7 @@ show_file(Showing *showing)
 	set_optional_text(showing, FILES_FILE_PATH, entry->path);
 	set_optional_text(showing, FILES_FILE_FORMAT, entry_json_format(entry));
 	set(showing, FILES_SPEC_ID,
-		Int32GetDatum(entry_walk_spec_id(showing->walk)));
+		Int32GetDatum(entry_iterator_spec_id(showing->walk)));
 	set(showing, FILES_PARTITION,
 		entry_json_partition(showing->json, partition_of(showing)));
 	set_optional_int64(showing, FILES_RECORD_COUNT, entry->record_count);
@@ -195,7 +195,7 @@ show_entry(Showing *showing)
 					   entry->file_sequence_number);
 	set(showing, ENTRIES_DATA_FILE,
 		entry_json_data_file(showing->json, entry,
-							 entry_walk_spec_id(showing->walk),
+							 entry_iterator_spec_id(showing->walk),
 							 partition_of(showing)));
 	set(showing, ENTRIES_READABLE_METRICS,
 		entry_json_readable_metrics(showing->json, entry));
@@ -257,14 +257,14 @@ show_manifest(const FilesFunction *function, const LakeRelation *rel,
 	MemoryContext row = AllocSetContextCreate(context, "lake manifest row",
 											  ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(row);
-	EntryWalk  *walk = entry_walk_open(lake_arena_of(context), rel->table,
-									   rel->store, manifest, type, true);
+	EntryIterator *walk = entry_iterator_open(lake_arena_of(context), rel->table,
+											  rel->store, manifest, type, true);
 	Datum		values[FILES_COLUMN_COUNT];
 	bool		nulls[FILES_COLUMN_COUNT];
 	Showing		showing = {.json = json, .walk = walk, .values = values,
 	.nulls = nulls};
 
-	while ((showing.entry = entry_walk_next(walk)) != NULL)
+	while ((showing.entry = entry_iterator_next(walk)) != NULL)
 	{
 		CHECK_FOR_INTERRUPTS();
 		if (showing.entry->status == STATUS_DELETED && !function->deleted)

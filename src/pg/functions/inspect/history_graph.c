@@ -103,7 +103,7 @@ lakefdw_history_graph(PG_FUNCTION_ARGS)
 		.arg = &lines,
 	};
 	LakeRelation *relation;
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
 	relation = inspect_open(fcinfo, INSPECT_ANY_COLUMN);
 	picture.format = get_format(fcinfo);
@@ -112,9 +112,9 @@ lakefdw_history_graph(PG_FUNCTION_ARGS)
 	InitMaterializedSRF(fcinfo, MAT_SRF_USE_EXPECTED_DESC);
 	lines.context = AllocSetContextCreate(CurrentMemoryContext, "lake line",
 										  ALLOCSET_DEFAULT_SIZES);
-	lake_frame_push(&frame, "reading the history of", relation->name);
+	lake_context_push(&frame, "reading the history of", relation->name);
 	iceberg_draw_history(lake_arena_of(CurrentMemoryContext), relation->table,
 						 &picture);
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	return (Datum) 0;
 }

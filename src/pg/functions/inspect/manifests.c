@@ -158,8 +158,8 @@ complete_manifest(const LakeRelation *rel, ManifestFile *manifest)
 												  "manifest")->size;
 	if (manifest->spec_id == -1)
 		manifest->spec_id =
-			entry_walk_spec_id(entry_walk_open(arena, rel->table, rel->store,
-											   manifest, &no_type, false));
+			entry_iterator_spec_id(entry_iterator_open(arena, rel->table, rel->store,
+													   manifest, &no_type, false));
 }
 
 static void

@@ -76,7 +76,7 @@ lakefdw_pins(PG_FUNCTION_ARGS)
 		values[PINS_SCOPE] = CStringGetTextDatum(pin->is_transaction ?
 												 "transaction" : "statement");
 		values[PINS_STAGED_OPS] =
-			Int32GetDatum(staged_operation_count(pin->key));
+			Int32GetDatum(pending_operation_count(pin->key));
 		tuplestore_putvalues(result->setResult, result->setDesc, values,
 							 nulls);
 	}

@@ -252,10 +252,10 @@ lakefdw_snapshots(PG_FUNCTION_ARGS)
 	IcebergSnapshotWalk *walk;
 	MemoryContext caller;
 	Row			row;
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
 	rows_begin(fcinfo, &row);
-	lake_frame_push(&frame, "reading snapshots of", relation->name);
+	lake_context_push(&frame, "reading snapshots of", relation->name);
 	walk = iceberg_walk_snapshots(lake_arena_of(CurrentMemoryContext),
 								  relation->table);
 	caller = MemoryContextSwitchTo(row.context);
@@ -284,7 +284,7 @@ lakefdw_snapshots(PG_FUNCTION_ARGS)
 		row_end(&row);
 	}
 	MemoryContextSwitchTo(caller);
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	return (Datum) 0;
 }
 
@@ -302,10 +302,10 @@ lakefdw_history(PG_FUNCTION_ARGS)
 	size_t		count;
 	MemoryContext caller;
 	Row			row;
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
 	rows_begin(fcinfo, &row);
-	lake_frame_push(&frame, "reading the history of", relation->name);
+	lake_context_push(&frame, "reading the history of", relation->name);
 	log = iceberg_snapshot_log(arena, table, &count);
 	index = iceberg_index_snapshots(arena, table);
 	ancestors = iceberg_index_ancestors(arena, index,
@@ -329,7 +329,7 @@ lakefdw_history(PG_FUNCTION_ARGS)
 		row_end(&row);
 	}
 	MemoryContextSwitchTo(caller);
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	return (Datum) 0;
 }
 
@@ -343,10 +343,10 @@ lakefdw_refs(PG_FUNCTION_ARGS)
 	size_t		count;
 	MemoryContext caller;
 	Row			row;
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
 	rows_begin(fcinfo, &row);
-	lake_frame_push(&frame, "reading refs of", relation->name);
+	lake_context_push(&frame, "reading refs of", relation->name);
 	refs = iceberg_refs(lake_arena_of(CurrentMemoryContext), relation->table,
 						&count);
 	caller = MemoryContextSwitchTo(row.context);
@@ -364,7 +364,7 @@ lakefdw_refs(PG_FUNCTION_ARGS)
 		row_end(&row);
 	}
 	MemoryContextSwitchTo(caller);
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	return (Datum) 0;
 }
 
@@ -410,10 +410,10 @@ lakefdw_metadata_log_entries(PG_FUNCTION_ARGS)
 	size_t		time_count;
 	MemoryContext caller;
 	Row			row;
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
 	rows_begin(fcinfo, &row);
-	lake_frame_push(&frame, "reading the metadata log of", relation->name);
+	lake_context_push(&frame, "reading the metadata log of", relation->name);
 	timeline = iceberg_timeline(arena, table, &time_count);
 	files = iceberg_metadata_log(arena, table, &file_count);
 	index = iceberg_index_snapshots(arena, table);
@@ -430,7 +430,7 @@ lakefdw_metadata_log_entries(PG_FUNCTION_ARGS)
 										 entry->timestamp_ms), index);
 	}
 	MemoryContextSwitchTo(caller);
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	return (Datum) 0;
 }
 
@@ -443,10 +443,10 @@ lakefdw_properties(PG_FUNCTION_ARGS)
 	int			count = iceberg_property_count(relation->table);
 	MemoryContext caller;
 	Row			row;
-	LakeFrame	frame;
+	LakeErrorContext frame;
 
 	rows_begin(fcinfo, &row);
-	lake_frame_push(&frame, "reading properties of", relation->name);
+	lake_context_push(&frame, "reading properties of", relation->name);
 	caller = MemoryContextSwitchTo(row.context);
 	for (int i = 0; i < count; i++)
 	{
@@ -459,6 +459,6 @@ lakefdw_properties(PG_FUNCTION_ARGS)
 		row_end(&row);
 	}
 	MemoryContextSwitchTo(caller);
-	lake_frame_pop(&frame);
+	lake_context_pop(&frame);
 	return (Datum) 0;
 }

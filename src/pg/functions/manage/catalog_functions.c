@@ -100,7 +100,7 @@ put_hosted_tables(ReturnSetInfo *result, const LakeServerOptions *options,
 /* tables of other formats by that name, and without a metadata file */
 static bool
 put_file_tables(ReturnSetInfo *result, const LakeServerOptions *options,
-				LakeStore *store, const char *name_space)
+				ObjectStore *store, const char *name_space)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	CatalogTable *tables;
@@ -135,7 +135,7 @@ lakefdw_tables(PG_FUNCTION_ARGS)
 		name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1)));
 	LakeServerOptions options;
 	ForeignServer *server;
-	LakeStore  *store;
+	ObjectStore *store;
 
 	InitMaterializedSRF(fcinfo, 0);
 	if (PG_ARGISNULL(0))
@@ -241,7 +241,7 @@ check_location(const ForeignServer *server, const LakeServerOptions *catalog,
 		.name_space = entry->name_space,
 		.table = entry->name
 	};
-	LakeStore  *store = lake_server_store(server->serverid, GetUserId());
+	ObjectStore *store = lake_server_store(server->serverid, GetUserId());
 	const KnownTable *known = known_table_make(store, catalog, &options, table);
 
 	placement_check(known, known_tables_near(known));

@@ -45,7 +45,7 @@ lakefdw_set_properties(PG_FUNCTION_ARGS)
 		options_check_property(pairs[2 * i]);
 	properties_check_values(count, pairs);
 	check_new_directories(relation, count, pairs);
-	properties_stage(relation, count, pairs);
+	property_change_add(relation, count, pairs);
 	PG_RETURN_VOID();
 }
 
@@ -70,6 +70,6 @@ lakefdw_unset_properties(PG_FUNCTION_ARGS)
 					 errmsg("names of table properties must not be NULL")));
 		pairs[2 * i] = name_to_lake(TextDatumGetCString(keys[i]));
 	}
-	properties_stage(relation, count, pairs);
+	property_change_add(relation, count, pairs);
 	PG_RETURN_VOID();
 }

@@ -154,7 +154,7 @@ set_ref(FunctionCallInfo fcinfo, const LakeRelation *relation,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("lake table \"%s\" has no snapshot that a tag could name",
 						change_table_name(relation))));
-	(void) history_stage(relation, change);
+	(void) history_change_add(relation, change);
 	return ref_result(fcinfo, change->ref, change->snapshot_id);
 }
 
@@ -243,7 +243,7 @@ drop_ref(FunctionCallInfo fcinfo, const char *function, bool is_tag)
 	}
 	check_kind(relation, old, is_tag);
 	change.seen_id = old->snapshot_id;
-	(void) history_stage(relation, &change);
+	(void) history_change_add(relation, &change);
 	return true;
 }
 

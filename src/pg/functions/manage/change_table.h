@@ -28,7 +28,7 @@ extern Oid	change_check(FunctionCallInfo fcinfo, const char *function,
 
 /*
  * The same, and opens it at main's head as history_open finds it, for
- * history_stage and properties_stage.
+ * history_change_add and property_change_add.
  */
 extern LakeRelation *change_open(FunctionCallInfo fcinfo, const char *function,
 								 ChangeRight right);

@@ -65,7 +65,7 @@ check_not_changed(const LakeServerOptions *server, const HostedTable *table)
 		.table = table->name
 	};
 
-	if (staged_operation_count(lake_table_key(server, &options)) == 0)
+	if (pending_operation_count(lake_table_key(server, &options)) == 0)
 		return;
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_IN_USE),
@@ -130,7 +130,7 @@ purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
 			const HostedTable *entry, const char *metadata_location)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
-	LakeStore  *store = lake_writing_store(server->serverid, GetUserId());
+	ObjectStore *store = lake_writing_store(server->serverid, GetUserId());
 	const LakeTable *table = lake_metadata_open(server->serverid,
 												metadata_location,
 												GetUserId());

@@ -44,7 +44,7 @@ enum
 };
 
 /* columns of the result: a count for each kind of file that is removed */
-#define EXPIRE_COLUMNS	(GARBAGE_FOREIGN + 1)
+#define EXPIRE_COLUMNS	(EXPIRED_FOREIGN + 1)
 
 /* ---- what is asked for ---- */
 
@@ -168,14 +168,14 @@ is_about_file(int code)
 
 /* true: there is more.  Old versions with damaged files must be able to go. */
 static bool
-read_some(Garbage *garbage)
+read_some(ExpiredFiles *garbage)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	volatile bool is_more = true;
 
 	PG_TRY();
 	{
-		is_more = garbage_read(garbage);
+		is_more = expired_files_read(garbage);
 	}
 	PG_CATCH();
 	{
@@ -195,35 +195,35 @@ read_some(Garbage *garbage)
 	return is_more;
 }
 
-static Garbage *
-find_garbage(const LakeRelation *relation, const Expiry *expiry)
+static ExpiredFiles *
+find_expired_files(const LakeRelation *relation, const Expiry *expiry)
 {
-	Garbage    *garbage = garbage_create(lake_arena_of(CurrentMemoryContext),
-										 relation->store, relation->table,
-										 expiry->snapshots,
-										 expiry->snapshot_count);
+	ExpiredFiles *garbage = expired_files_create(lake_arena_of(CurrentMemoryContext),
+												 relation->store, relation->table,
+												 expiry->snapshots,
+												 expiry->snapshot_count);
 
 	while (read_some(garbage))
 		;
-	garbage_settle(garbage, NULL);
+	expired_files_recheck(garbage, NULL);
 	return garbage;
 }
 
 /* ---- the result ---- */
 
 static Datum
-make_row(FunctionCallInfo fcinfo, const Expiry *expiry, const Garbage *garbage)
+make_row(FunctionCallInfo fcinfo, const Expiry *expiry, const ExpiredFiles *garbage)
 {
 	Datum		values[EXPIRE_COLUMNS];
 	bool		nulls[EXPIRE_COLUMNS] = {false};
 	Datum	   *ids = palloc_array(Datum, expiry->snapshot_count + 1);
 
-	for (int i = 0; i < GARBAGE_FOREIGN; i++)
+	for (int i = 0; i < EXPIRED_FOREIGN; i++)
 		values[i] = Int64GetDatum(garbage == NULL ? 0 :
-								  (int64) garbage_count(garbage, i));
+								  (int64) expired_files_count(garbage, i));
 	for (int i = 0; i < expiry->snapshot_count; i++)
 		ids[i] = Int64GetDatum(expiry->snapshots[i]);
-	values[GARBAGE_FOREIGN] =
+	values[EXPIRED_FOREIGN] =
 		PointerGetDatum(construct_array(ids, expiry->snapshot_count, INT8OID,
 										sizeof(int64), FLOAT8PASSBYVAL,
 										TYPALIGN_DOUBLE));
@@ -231,7 +231,7 @@ make_row(FunctionCallInfo fcinfo, const Expiry *expiry, const Garbage *garbage)
 }
 
 static void
-expire(const LakeRelation *relation, const Expiry *expiry, Garbage *garbage)
+expire(const LakeRelation *relation, const Expiry *expiry, ExpiredFiles *garbage)
 {
 	HistoryChange change = {
 		.kind = HISTORY_EXPIRE,
@@ -241,9 +241,9 @@ expire(const LakeRelation *relation, const Expiry *expiry, Garbage *garbage)
 		.dropped = expiry->refs
 	};
 
-	(void) history_stage(relation, &change);
+	(void) history_change_add(relation, &change);
 	if (garbage != NULL)
-		leftovers_queue(relation, garbage);
+		file_cleanup_queue(relation, garbage);
 }
 
 Datum
@@ -258,7 +258,7 @@ lakefdw_expire_snapshots(PG_FUNCTION_ARGS)
 										 CHANGE_AS_OWNER);
 	ExpiryRules rules = get_rules(fcinfo);
 	const Expiry *expiry;
-	Garbage    *garbage = NULL;
+	ExpiredFiles *garbage = NULL;
 	bool		is_dry = !PG_ARGISNULL(ARG_DRY_RUN) &&
 		PG_GETARG_BOOL(ARG_DRY_RUN);
 	Datum		row;
@@ -266,7 +266,7 @@ lakefdw_expire_snapshots(PG_FUNCTION_ARGS)
 	check_table(relation);
 	expiry = find_expired(relation, &rules);
 	if (expiry->snapshot_count > 0)
-		garbage = find_garbage(relation, expiry);
+		garbage = find_expired_files(relation, expiry);
 	if (!is_dry && (expiry->snapshot_count > 0 || expiry->ref_count > 0))
 		expire(relation, expiry, garbage);
 	MemoryContextSwitchTo(caller);

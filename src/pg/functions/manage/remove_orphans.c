@@ -123,7 +123,7 @@ check_table(const LakeRelation *relation)
 				 errmsg("cannot remove files of lake table \"%s\", since its property gc.enabled is false",
 						change_table_name(relation)),
 				 errdetail("They may belong to other tables.")));
-	if (staged_operation_count(relation->key) > 0)
+	if (pending_operation_count(relation->key) > 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_IN_USE),
 				 errmsg("cannot look for orphans of lake table \"%s\", since this transaction has changed or locked it",
@@ -140,7 +140,7 @@ static List *
 check_ownership(const LakeRelation *relation, const char *location)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
-	LakeStore  *store = relation->store;
+	ObjectStore *store = relation->store;
 	const KnownTable *table = known_table_of(relation);
 	List	   *known = known_tables_near(table);
 	List	   *strays = ownership_check(table, known);
@@ -175,7 +175,7 @@ typedef enum WriterState
 	WRITER_DONE
 } WriterState;
 
-/* "...lakefdw-<cluster>-<transaction>-<random>..." (staged_make_prefix) */
+/* "...lakefdw-<cluster>-<transaction>-<random>..." (pending_make_prefix) */
 static WriterState
 find_writer(const char *name)
 {

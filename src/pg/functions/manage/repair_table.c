@@ -149,7 +149,7 @@ static const LakeTable *
 write_version(const Repair *repair, const LakeTable *base,
 			  const LakeSnapshot *snapshot)
 {
-	LakeStore  *store = repair->relation.store;
+	ObjectStore *store = repair->relation.store;
 	const HistoryChange change = {
 		.kind = HISTORY_MOVE_BRANCH,
 		.ref = "main",
@@ -164,12 +164,12 @@ write_version(const Repair *repair, const LakeTable *base,
 	LakeCommit *commit;
 	CommitAttempt attempt;
 
-	store->puts = put_set_create(repair->arena);
+	store->puts = uncommitted_create(repair->arena);
 	commit = base->format->commit_create(repair->arena, &options);
 	attempt = base->format->commit_build(commit, base);
 	if (attempt.metadata_location == NULL)
 		throw_unrepairable(repair, name_from_lake(attempt.conflict));
-	put_set_publish(store, store->puts);
+	uncommitted_sync(store, store->puts);
 	return lake_table_at(&repair->relation, attempt.metadata_location);
 }
 

@@ -81,7 +81,7 @@ move_main(FunctionCallInfo fcinfo, const LakeRelation *relation,
 				errmsg("cannot move branch \"main\" while \"lakefdw.branch\" selects another branch"),
 				errhint("Reset the parameter, or use lake.replace_branch() to move the selected branch."));
 	ids[0] = change.seen_id;
-	ids[1] = history_stage(relation, &change);
+	ids[1] = history_change_add(relation, &change);
 	return change_result(fcinfo, ids, 2);
 }
 
@@ -183,7 +183,7 @@ pick(FunctionCallInfo fcinfo, const LakeRelation *relation, int64 snapshot_id)
 	int64		ids[2];
 
 	ids[0] = snapshot_id;
-	ids[1] = history_stage(relation, &change);
+	ids[1] = history_change_add(relation, &change);
 	return change_result(fcinfo, ids, 2);
 }
 
@@ -284,7 +284,7 @@ lakefdw_fast_forward(PG_FUNCTION_ARGS)
 						name_from_lake(branch), change_table_name(relation))));
 	check_fast_forward(relation, branch, change.seen_id, to,
 					   change.snapshot_id);
-	(void) history_stage(relation, &change);
+	(void) history_change_add(relation, &change);
 	values[0] = inspect_text(branch);
 	values[1] = Int64GetDatum(change.seen_id);
 	nulls[1] = change.seen_id == -1;

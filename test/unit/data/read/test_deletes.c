@@ -110,7 +110,7 @@ static void
 places_outside_of_the_file_are_corrupt(LakeArena *arena)
 {
 	LakeBytes	blob = bytes_of(arena, odd_digits);
-	LakeFile   *file = lake_file_from_memory(arena, "vector", blob);
+	InputFile  *file = lake_file_from_memory(arena, "vector", blob);
 	static const int64_t places[][2] = {
 		{1, 50}, {0, 51}, {-1, 50}, {0, -1}, {INT64_MAX, 50}, {0, INT64_MAX},
 		{51, 0}, {0, 11}

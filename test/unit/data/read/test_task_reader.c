@@ -42,7 +42,7 @@ typedef struct Scan
 	TaskReader *reader;
 } Scan;
 
-static LakeStore *
+static ObjectStore *
 open_store(LakeArena *arena)
 {
 	LakePathRules *rules = lake_alloc(arena, sizeof(LakePathRules));
@@ -52,7 +52,7 @@ open_store(LakeArena *arena)
 		lake_throw(LAKE_ERROR_MISSING, "run this from the top of the tree");
 	path_rules_add_map(arena, rules,
 					   lake_printf(arena, "/srv/lake=%s", path));
-	return store_local_create(arena, rules);
+	return local_store_create(arena, rules);
 }
 
 static LakeSchema *

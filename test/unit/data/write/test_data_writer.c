@@ -105,13 +105,13 @@ random_spec(RandomRows *rows)
 /* ---- writing ---- */
 
 static void
-write_all(FileSink *sink, RandomRows *rows)
+write_all(DataWriter *sink, RandomRows *rows)
 {
 	const LakeVector *const *columns;
 	uint32_t	count;
 
-	for (uint64_t at = 0; (count = row_store_batch(rows->store, at,
-												   &columns)) > 0; at += count)
+	for (uint64_t at = 0; (count = row_buffer_batch(rows->store, at,
+													&columns)) > 0; at += count)
 	{
 		uint32_t   *selection = lake_alloc_array(rows->arena, count,
 												 sizeof *selection);
@@ -120,7 +120,7 @@ write_all(FileSink *sink, RandomRows *rows)
 		/* one half of some batches first, then the other */
 		if (random_rows_below(rows, 2) == 0)
 		{
-			file_sink_write(sink, columns, NULL, count);
+			data_writer_write(sink, columns, NULL, count);
 			continue;
 		}
 		for (int half = 0; half < 2; half++)
@@ -131,7 +131,7 @@ write_all(FileSink *sink, RandomRows *rows)
 				if (i % 3 == 0 ? half == 0 : half == 1)
 					selection[selected++] = i;
 			}
-			file_sink_write(sink, columns, selection, selected);
+			data_writer_write(sink, columns, selection, selected);
 		}
 	}
 }
@@ -313,7 +313,7 @@ check_row(Check *check, const LakeVector *const *columns, uint32_t row,
 	LakeBytes	wanted;
 	uint64_t	first = (uint64_t) number / BATCH_MAX_ROWS * BATCH_MAX_ROWS;
 
-	(void) row_store_batch(check->rows->store, first, &expected);
+	(void) row_buffer_batch(check->rows->store, first, &expected);
 	wanted = row_bytes(check, expected, (uint32_t) ((uint64_t) number - first),
 					   arena);
 	CHECK(value_compare_bytes(actual, wanted) == 0);
@@ -373,7 +373,7 @@ check_files_without(RandomRows *rows, SinkFixture *fixture,
 					const WrittenFile *const *files, int count,
 					const LakeBitmap *without)
 {
-	uint64_t	total = row_store_count(rows->store);
+	uint64_t	total = row_buffer_count(rows->store);
 	Check		check = {.rows = rows, .fixture = fixture};
 
 	check.seen = lake_alloc(rows->arena, total + 1);
@@ -429,7 +429,7 @@ random_tables_are_read_back(LakeArena *arena)
 		RandomRows *rows = random_rows_create(own, seed, (int) (seed % 4));
 		SinkFixture *fixture = sink_fixture_create(own, &rows->schema);
 		const WrittenFile *const *files;
-		FileSink   *sink;
+		DataWriter *sink;
 		int			count;
 
 		fixture->write.spec = random_spec(rows);
@@ -437,9 +437,9 @@ random_tables_are_read_back(LakeArena *arena)
 		fixture->write.target_file_bytes = seed % 3 == 0 ? 20000 : 1 << 30;
 		fixture->options.memory_limit = seed % 5 == 0 ? 200000 : 64 << 20;
 		random_rows_add(rows, seed % 7 == 0 ? 100 : ROWS / 3);
-		sink = file_sink_create(own, &fixture->options);
+		sink = data_writer_create(own, &fixture->options);
 		write_all(sink, rows);
-		files = file_sink_finish(sink, &count);
+		files = data_writer_finish(sink, &count);
 		check_files(rows, fixture, files, count);
 		CHECK_INT(count, fixture->file_number);
 		if (unit_failed)
@@ -471,7 +471,7 @@ simple_rows(LakeArena *arena, uint32_t count)
 	rows->last_id = 3;
 	rows->schema.field_count = 3;
 	rows->schema.fields = simple_fields;
-	rows->store = row_store_create(arena, &rows->schema);
+	rows->store = row_buffer_create(arena, &rows->schema);
 	random_rows_add(rows, count);
 	return rows;
 }
@@ -492,15 +492,15 @@ files_roll_at_the_target_size(LakeArena *arena)
 {
 	RandomRows *rows = simple_rows(arena, 60000);
 	SinkFixture *fixture = sink_fixture_create(arena, &rows->schema);
-	FileSink   *sink;
+	DataWriter *sink;
 	int			count;
 	const WrittenFile *const *files;
 
 	fixture->write.target_file_bytes = 100000;
 	fixture->write.page_rows = 1000;
-	sink = file_sink_create(arena, &fixture->options);
+	sink = data_writer_create(arena, &fixture->options);
 	write_all(sink, rows);
-	files = file_sink_finish(sink, &count);
+	files = data_writer_finish(sink, &count);
 	check_files(rows, fixture, files, count);
 	CHECK(count > 4);
 	for (int i = 0; i < count - 1; i++)
@@ -518,23 +518,23 @@ many_partitions_keep_within_the_limit(LakeArena *arena)
 	const WrittenFile *const *files;
 	uint32_t	count;
 	size_t		peak = 0;
-	FileSink   *sink;
+	DataWriter *sink;
 	int			file_count;
 	int			groups = 0;
 
 	fixture->write.spec = simple_spec(arena, 1, "bucket[200]");
 	fixture->options.memory_limit = limit;
-	sink = file_sink_create(arena, &fixture->options);
-	for (uint64_t at = 0; (count = row_store_batch(rows->store, at,
-												   &columns)) > 0; at += count)
+	sink = data_writer_create(arena, &fixture->options);
+	for (uint64_t at = 0; (count = row_buffer_batch(rows->store, at,
+													&columns)) > 0; at += count)
 	{
-		file_sink_write(sink, columns, NULL, count);
-		if (file_sink_held_bytes(sink) > peak)
-			peak = file_sink_held_bytes(sink);
+		data_writer_write(sink, columns, NULL, count);
+		if (data_writer_held_bytes(sink) > peak)
+			peak = data_writer_held_bytes(sink);
 	}
 	CHECK(peak <= limit && peak > limit / 4);
-	files = file_sink_finish(sink, &file_count);
-	CHECK_INT(file_sink_held_bytes(sink), 0);
+	files = data_writer_finish(sink, &file_count);
+	CHECK_INT(data_writer_held_bytes(sink), 0);
 	check_files(rows, fixture, files, file_count);
 	CHECK(file_count >= 200);
 	for (int i = 0; i < file_count; i++)
@@ -547,17 +547,17 @@ static void
 check_store(LakeArena *arena, RandomRows *rows, SinkFixture *fixture,
 			uint64_t first, uint64_t end, LakeBitmap *without)
 {
-	FileSink   *sink = file_sink_create(arena, &fixture->options);
+	DataWriter *sink = data_writer_create(arena, &fixture->options);
 	const WrittenFile *const *files;
 	int			count;
 
-	file_sink_write_store(sink, rows->store, first, end, without);
-	for (uint64_t row = 0; row < row_store_count(rows->store); row++)
+	data_writer_write_buffer(sink, rows->store, first, end, without);
+	for (uint64_t row = 0; row < row_buffer_count(rows->store); row++)
 	{
 		if (row < first || row >= end)
 			bitmap_add(without, row);
 	}
-	files = file_sink_finish(sink, &count);
+	files = data_writer_finish(sink, &count);
 	check_files_without(rows, fixture, files, count, without);
 }
 
@@ -594,7 +594,7 @@ sorted_rows_make_one_file_a_partition(LakeArena *arena)
 {
 	RandomRows *rows = simple_rows(arena, 30000);
 	SinkFixture *fixture = sink_fixture_create(arena, &rows->schema);
-	FileSink   *sink;
+	DataWriter *sink;
 	int			groups = 0;
 	int			count;
 	const WrittenFile *const *files;
@@ -602,9 +602,9 @@ sorted_rows_make_one_file_a_partition(LakeArena *arena)
 	/* a tenth of what the writers alone take */
 	fixture->write.spec = simple_spec(arena, 1, "bucket[500]");
 	fixture->options.memory_limit = 1 << 20;
-	sink = file_sink_create(arena, &fixture->options);
-	file_sink_write_store(sink, rows->store, 0, 30000, NULL);
-	files = file_sink_finish(sink, &count);
+	sink = data_writer_create(arena, &fixture->options);
+	data_writer_write_buffer(sink, rows->store, 0, 30000, NULL);
+	files = data_writer_finish(sink, &count);
 	CHECK_INT(count, 500);
 	for (int i = 0; i < count; i++)
 		groups += files[i]->split_count;
@@ -618,13 +618,13 @@ a_large_limit_makes_a_file_a_partition(LakeArena *arena)
 	RandomRows *rows = simple_rows(arena, 20000);
 	SinkFixture *fixture = sink_fixture_create(arena, &rows->schema);
 	const WrittenFile *const *files;
-	FileSink   *sink;
+	DataWriter *sink;
 	int			count;
 
 	fixture->write.spec = simple_spec(arena, 1, "bucket[100]");
-	sink = file_sink_create(arena, &fixture->options);
+	sink = data_writer_create(arena, &fixture->options);
 	write_all(sink, rows);
-	files = file_sink_finish(sink, &count);
+	files = data_writer_finish(sink, &count);
 	check_files(rows, fixture, files, count);
 	CHECK_INT(count, 100);
 	for (int i = 0; i < count; i++)
@@ -640,24 +640,24 @@ zeros_of_both_signs_are_two_partitions_and_nans_one(LakeArena *arena)
 	UINT64_C(0xfff8000000000001)};
 	double		values[6] = {0.0, -0.0, 0.0, -0.0};
 	const WrittenFile *const *files;
-	FileSink   *sink;
+	DataWriter *sink;
 	int			count;
 
 	memcpy(&values[4], nans, sizeof nans);
 	for (int i = 0; i < 8; i++)
 	{
-		vector_append_i64(row_store_column(rows->store, 0), i);
-		vector_append_null(row_store_column(rows->store, 1));
+		vector_append_i64(row_buffer_column(rows->store, 0), i);
+		vector_append_null(row_buffer_column(rows->store, 1));
 		if (i < 6)
-			vector_append_f64(row_store_column(rows->store, 2), values[i]);
+			vector_append_f64(row_buffer_column(rows->store, 2), values[i]);
 		else
-			vector_append_null(row_store_column(rows->store, 2));
-		row_store_end_row(rows->store);
+			vector_append_null(row_buffer_column(rows->store, 2));
+		row_buffer_end_row(rows->store);
 	}
 	fixture->write.spec = simple_spec(arena, 3, "identity");
-	sink = file_sink_create(arena, &fixture->options);
+	sink = data_writer_create(arena, &fixture->options);
 	write_all(sink, rows);
-	files = file_sink_finish(sink, &count);
+	files = data_writer_finish(sink, &count);
 	CHECK_INT(count, 4);
 	check_files(rows, fixture, files, count);
 	CHECK(signbit(files[0]->partition[0].d) == 0);
@@ -678,24 +678,24 @@ rows_go_to_the_partition_that_is_given(LakeArena *arena)
 		{.is_null = true}
 	};
 	const LakeVector *const *columns;
-	uint32_t	count = row_store_batch(rows->store, 0, &columns);
+	uint32_t	count = row_buffer_batch(rows->store, 0, &columns);
 	uint32_t	selection[1000];
 	const WrittenFile *const *files;
-	FileSink   *sink;
+	DataWriter *sink;
 	int			file_count;
 
 	old->id = 9;
-	sink = file_sink_create(arena, &fixture->options);
+	sink = data_writer_create(arena, &fixture->options);
 	for (uint32_t i = 0; i < 1000; i++)
 		selection[i] = i * 3;
-	file_sink_write_to(sink, old, &values[0], columns, selection, 1000);
-	file_sink_write_to(sink, old, &values[1], columns, selection, 500);
+	data_writer_write_to(sink, old, &values[0], columns, selection, 1000);
+	data_writer_write_to(sink, old, &values[1], columns, selection, 500);
 	/* what the caller does with its values is its own matter */
 	text[0] = 'O';
 	values[0].bytes.data = (const uint8_t *) "old";
-	file_sink_write_to(sink, old, &values[0], columns, selection, 10);
-	file_sink_write(sink, columns, NULL, count);
-	files = file_sink_finish(sink, &file_count);
+	data_writer_write_to(sink, old, &values[0], columns, selection, 10);
+	data_writer_write(sink, columns, NULL, count);
+	files = data_writer_finish(sink, &file_count);
 	CHECK_INT(file_count, 3);
 	CHECK_INT(files[0]->record_count, 1010);
 	CHECK_INT(files[0]->spec->id, 9);
@@ -747,17 +747,17 @@ rewritten_rows_keep_their_numbers(LakeArena *arena)
 	ScanTask	task;
 	TaskReader *reader;
 	LakeBatch	batch;
-	FileSink   *sink;
+	DataWriter *sink;
 	int			count;
 
 	fixture->options.row_ids = true;
-	(void) row_store_batch(rows->store, 0, &columns);
+	(void) row_buffer_batch(rows->store, 0, &columns);
 	memcpy(all, columns, 3 * sizeof *all);
 	all[3] = &ids;
 	all[4] = &numbers;
-	sink = file_sink_create(arena, &fixture->options);
-	file_sink_write(sink, all, NULL, 1000);
-	task = sink_fixture_task(file_sink_finish(sink, &count)[0]);
+	sink = data_writer_create(arena, &fixture->options);
+	data_writer_write(sink, all, NULL, 1000);
+	task = sink_fixture_task(data_writer_finish(sink, &count)[0]);
 	task.first_row_id = 100000;
 	task.sequence_number = 42;
 	reader = task_reader_create(arena, &options);
@@ -794,18 +794,18 @@ a_cancelled_sink_leaves_no_file(LakeArena *arena)
 	RandomRows *rows = simple_rows(arena, 9000);
 	SinkFixture *fixture = sink_fixture_create(arena, &rows->schema);
 	const char *data = lake_printf(arena, "%s/data/1", fixture->top);
-	FileSink   *sink;
+	DataWriter *sink;
 
 	fixture->write.spec = simple_spec(arena, 1, "bucket[20]");
 	fixture->write.target_file_bytes = 5000;
-	sink = file_sink_create(arena, &fixture->options);
+	sink = data_writer_create(arena, &fixture->options);
 	write_all(sink, rows);
 	CHECK(fixture->file_number > 20);
 	CHECK_INT(count_in_directory(data), fixture->file_number);
-	file_sink_cancel(sink);
+	data_writer_cancel(sink);
 	CHECK_INT(count_in_directory(data), 0);
 	/* the set has forgotten them: there is nothing to publish */
-	put_set_publish(fixture->store, fixture->store->puts);
+	uncommitted_sync(fixture->store, fixture->store->puts);
 	CHECK_INT(count_in_directory(data), 0);
 }
 
@@ -815,12 +815,12 @@ a_sink_without_rows_has_no_files(LakeArena *arena)
 	RandomRows *rows = simple_rows(arena, 1);
 	SinkFixture *fixture = sink_fixture_create(arena, &rows->schema);
 	const LakeVector *const *columns;
-	FileSink   *sink = file_sink_create(arena, &fixture->options);
+	DataWriter *sink = data_writer_create(arena, &fixture->options);
 	int			count = -1;
 
-	(void) row_store_batch(rows->store, 0, &columns);
-	file_sink_write(sink, columns, NULL, 0);
-	(void) file_sink_finish(sink, &count);
+	(void) row_buffer_batch(rows->store, 0, &columns);
+	data_writer_write(sink, columns, NULL, 0);
+	(void) data_writer_finish(sink, &count);
 	CHECK_INT(count, 0);
 	CHECK_INT(fixture->file_number, 0);
 }
@@ -833,14 +833,14 @@ footers_have_the_schema_and_legal_names(LakeArena *arena)
 	const WrittenFile *const *files;
 	const ParquetField *const *fields;
 	const ParquetFile *file;
-	FileSink   *sink;
+	DataWriter *sink;
 	int			count;
 
 	fixture->write.schema_json = "{\"type\":\"struct\"}";
 	random_rows_add(rows, 10);
-	sink = file_sink_create(arena, &fixture->options);
+	sink = data_writer_create(arena, &fixture->options);
 	write_all(sink, rows);
-	files = file_sink_finish(sink, &count);
+	files = data_writer_finish(sink, &count);
 	file = parquet_file_open(arena, lake_file_open(fixture->store, arena,
 												   files[0]->path, "file"));
 	CHECK_STRING(parquet_file_metadata(file, "iceberg.schema"),

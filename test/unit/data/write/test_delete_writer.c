@@ -386,7 +386,7 @@ no_deletes_are_no_files(LakeArena *arena)
 static LakeBytes
 read_whole(LakeArena *arena, const Deletes *all, const char *path)
 {
-	LakeFile   *file = lake_file_open(all->fixture->store, arena, path,
+	InputFile  *file = lake_file_open(all->fixture->store, arena, path,
 									  "Puffin file");
 
 	return lake_file_read_all(file, arena, 1 << 24);
@@ -409,7 +409,7 @@ a_vector_each_has_its_positions(LakeArena *arena)
 			.content_offset = files[i]->content_offset,
 			.content_size = files[i]->content_size
 		};
-		LakeFile   *file = lake_file_open(all->fixture->store, arena,
+		InputFile  *file = lake_file_open(all->fixture->store, arena,
 										  files[i]->path, "Puffin file");
 
 		CHECK_INT(file->size, files[i]->size);

@@ -28,7 +28,7 @@ data(Lake *lake, const char *name, int part)
 	static const LakeBytes text = {(const uint8_t *) "PAR1", 4};
 
 	lake_store_put(lake->store, name, text);
-	put_set_publish(lake->store, lake->store->puts);
+	uncommitted_sync(lake->store, lake->store->puts);
 	return lake_data(lake, name, 10, part, 1, 10);
 }
 
@@ -104,23 +104,23 @@ files_are_added_once_more(LakeArena *arena)
 	{
 		Lake	   *lake = make_lake(arena, version, "");
 		LakeChanges *changes;
-		int64_t		staged;
+		int64_t		pending;
 		int64_t		b;
 		int64_t		picked;
 
 		lake_commit(lake, insert(lake, "/a", 1));
 		changes = insert(lake, "/w", 1);
 		lake_add(changes, data(lake, "/0", -1));
-		staged = stage(lake, changes, "w1", false);
+		pending = stage(lake, changes, "w1", false);
 		b = lake_commit(lake, insert(lake, "/b", 1));
-		picked = pick(lake, staged);
-		CHECK(picked != staged);
+		picked = pick(lake, pending);
+		CHECK(picked != pending);
 		CHECK_INT(lake_head(lake)->current_snapshot->id, picked);
 		CHECK_INT(lake_snapshot(lake)->parent_id, b);
 		CHECK_STRING(lake_files(lake), "/0 /a /b /w");
 		CHECK_STRING(lake_summary(lake, "operation"), "append");
 		CHECK_STRING(lake_summary(lake, "source-snapshot-id"),
-					 lake_printf(arena, "%lld", (long long) staged));
+					 lake_printf(arena, "%lld", (long long) pending));
 		CHECK_STRING(lake_summary(lake, "published-wap-id"), "w1");
 		CHECK_STRING(lake_summary(lake, "wap.id"), "");
 		CHECK_STRING(lake_summary(lake, "added-data-files"), "2");
@@ -134,12 +134,12 @@ static void
 picked_files_are_new_ones(LakeArena *arena)
 {
 	Lake	   *lake = make_lake(arena, 3, "");
-	int64_t		staged;
+	int64_t		pending;
 
 	lake_commit(lake, insert(lake, "/a", 1));
-	staged = stage(lake, insert(lake, "/w", 1), "w1", false);
+	pending = stage(lake, insert(lake, "/w", 1), "w1", false);
 	lake_commit(lake, insert(lake, "/b", 1));
-	pick(lake, staged);
+	pick(lake, pending);
 	CHECK_STRING(lake_manifests(lake),
 				 "data 4 4 1/0/0 10/0/0 30: +/w(4,4,30)\n"
 				 "data 3 3 1/0/0 10/0/0 20: +/b(3,3,20)\n"
@@ -153,12 +153,12 @@ picked_manifests_are_merged_like_others(LakeArena *arena)
 								 "\"commit.manifest.min-count-to-merge\":"
 								 "\"2\"");
 	LakeSteps  *steps = lake_steps(lake);
-	int64_t		staged;
+	int64_t		pending;
 
 	lake_commit(lake, insert(lake, "/a", 1));
-	staged = stage(lake, insert(lake, "/w", 1), "w1", false);
+	pending = stage(lake, insert(lake, "/w", 1), "w1", false);
 	lake_commit(lake, insert(lake, "/b", 1));
-	lake_step_history(steps, pick_of(lake, staged));
+	lake_step_history(steps, pick_of(lake, pending));
 	lake_commit(lake, insert(lake, "/c", 1));
 	CHECK_STRING(lake_steps_again(steps), "");
 	lake_steps_swap(steps);
@@ -172,16 +172,16 @@ partitions_are_overwritten(LakeArena *arena)
 {
 	Lake	   *lake = make_lake(arena, 2, "");
 	LakeChanges *changes;
-	int64_t		staged;
+	int64_t		pending;
 
 	lake_commit(lake, insert(lake, "/a", 1));
 	lake_commit(lake, insert(lake, "/b", 2));
 	changes = lake_drop(insert(lake, "/w", 1), "/a");
-	staged = stage(lake, changes, "w1", true);
+	pending = stage(lake, changes, "w1", true);
 	/* another partition's, and the same values by another spec */
 	lake_commit(lake, insert(lake, "/c", 2));
 	lake_commit(lake, insert(lake, "/0", -1));
-	pick(lake, staged);
+	pick(lake, pending);
 	CHECK_STRING(lake_files(lake), "/0 /b /c /w");
 	CHECK_STRING(lake_summary(lake, "operation"), "overwrite");
 	CHECK_STRING(lake_summary(lake, "deleted-data-files"), "1");
@@ -224,46 +224,46 @@ static void
 files_that_are_there_are_not_added(LakeArena *arena)
 {
 	Lake	   *lake = make_lake(arena, 2, "");
-	int64_t		staged;
+	int64_t		pending;
 	int64_t		picked;
 
 	lake_commit(lake, insert(lake, "/a", 1));
-	staged = stage(lake, insert(lake, "/w", 1), "w1", false);
+	pending = stage(lake, insert(lake, "/w", 1), "w1", false);
 	lake_commit(lake, insert(lake, "/b", 1));
-	picked = pick(lake, staged);
+	picked = pick(lake, pending);
 	lake_commit(lake, insert(lake, "/c", 1));
 	lake_edit(lake, lake_printf(arena, "\"parent-snapshot-id\":%lld",
 								(long long) picked),
 			  "\"parent-snapshot-id\":4711");
-	CHECK_STRING(refusal(lake, staged),
+	CHECK_STRING(refusal(lake, pending),
 				 lake_printf(arena, "Data file \"/w\", which snapshot %lld has "
 							 "added, is in the table already.",
-							 (long long) staged));
+							 (long long) pending));
 }
 
 static void
 other_changes_are_picked_in_their_place_only(LakeArena *arena)
 {
 	Lake	   *lake = make_lake(arena, 2, "");
-	int64_t		staged;
+	int64_t		pending;
 	LakeChanges *changes;
 
 	lake_commit(lake, insert(lake, "/a", 1));
 	changes = lake_drop(insert(lake, "/w", 1), "/a");
-	staged = stage(lake, changes, "w1", false);
+	pending = stage(lake, changes, "w1", false);
 	lake_commit(lake, insert(lake, "/b", 1));
-	CHECK_STRING(refusal(lake, staged),
+	CHECK_STRING(refusal(lake, pending),
 				 lake_printf(arena, "Snapshot %lld does not follow the current "
 							 "snapshot, and its operation is overwrite: only "
 							 "appends and overwrites of whole partitions can "
-							 "be picked then.", (long long) staged));
+							 "be picked then.", (long long) pending));
 	/* it says that it is an append, but it is none */
 	lake_edit(lake, "\"operation\":\"overwrite\"", "\"operation\":\"append\"");
-	CHECK_STRING(refusal(lake, staged),
+	CHECK_STRING(refusal(lake, pending),
 				 lake_printf(arena, "Snapshot %lld has deleted rows, too, as "
 							 "\"/a\" shows: it can be picked only where it "
 							 "follows the current snapshot.",
-							 (long long) staged));
+							 (long long) pending));
 	CHECK_THROWS(LAKE_ERROR_UNDEFINED, "snapshot 4711 does not exist",
 				 refusal(lake, 4711));
 }
@@ -279,7 +279,7 @@ replaced_partitions_must_be_as_they_were(LakeArena *arena)
 		int64_t		a = lake_commit(lake, insert(lake, "/a", 1));
 		int64_t		b = lake_commit(lake, insert(lake, "/b", 1));
 		LakeChanges *changes = lake_drop(insert(lake, "/w", 1), "/a");
-		int64_t		staged = stage(lake, lake_drop(changes, "/b"), "w1", true);
+		int64_t		pending = stage(lake, lake_drop(changes, "/b"), "w1", true);
 		const char *reason = "";
 
 		switch (i)
@@ -305,16 +305,16 @@ replaced_partitions_must_be_as_they_were(LakeArena *arena)
 				lake_commit(lake, lake_drop(lake_changes(lake), "/a"));
 				CHECK_STRING(lake_step_history(lake_steps(lake),
 											   pick_of(lake,
-													   staged))->conflict,
+													   pending))->conflict,
 							 "Data file \"/a\", which this transaction "
 							 "replaces or removes, has been removed by a "
 							 "concurrent commit.");
 				continue;
 		}
-		reason = i == 2 ? lake_printf(arena, reason, (long long) staged,
+		reason = i == 2 ? lake_printf(arena, reason, (long long) pending,
 									  (long long) b) :
-			lake_printf(arena, reason, (long long) staged);
-		CHECK(strncmp(refusal(lake, staged), reason, strlen(reason)) == 0);
+			lake_printf(arena, reason, (long long) pending);
+		CHECK(strncmp(refusal(lake, pending), reason, strlen(reason)) == 0);
 	}
 }
 
@@ -322,14 +322,14 @@ static void
 files_must_be_there(LakeArena *arena)
 {
 	Lake	   *lake = make_lake(arena, 2, "");
-	int64_t		staged;
+	int64_t		pending;
 
 	lake_commit(lake, insert(lake, "/a", 1));
-	staged = stage(lake, insert(lake, "/w", 1), "w1", false);
+	pending = stage(lake, insert(lake, "/w", 1), "w1", false);
 	lake_commit(lake, insert(lake, "/b", 1));
 	lake_store_remove(lake->store, arena,
 					  lake_store_path(lake->store, arena, "/w"));
-	CHECK_THROWS(LAKE_ERROR_MISSING, "/w", refusal(lake, staged));
+	CHECK_THROWS(LAKE_ERROR_MISSING, "/w", refusal(lake, pending));
 }
 
 /* ---- on a moved head ---- */
@@ -339,29 +339,29 @@ the_returned_id_stays(LakeArena *arena)
 {
 	Lake	   *lake = make_lake(arena, 2, "");
 	int64_t		a = lake_commit(lake, insert(lake, "/a", 1));
-	int64_t		staged = stage(lake, insert(lake, "/w", 1), "w1", false);
+	int64_t		pending = stage(lake, insert(lake, "/w", 1), "w1", false);
 	LakeSteps  *forward = lake_steps(lake);
 	LakeSteps  *anew = lake_steps(lake);
 	HistoryChange *tag = lake_history(lake, HISTORY_SET_REF, "t", a);
 	int64_t		id;
 
 	/* main moved to the staged one: it can still, or not any more */
-	CHECK_INT(lake_step_history(forward, pick_of(lake, staged))->snapshot_id,
-			  staged);
+	CHECK_INT(lake_step_history(forward, pick_of(lake, pending))->snapshot_id,
+			  pending);
 	tag->is_tag = true;
 	lake_change_history(lake, tag);
 	CHECK_STRING(lake_steps_again(forward), "");
-	CHECK_INT(forward->attempts[0].snapshot_id, staged);
+	CHECK_INT(forward->attempts[0].snapshot_id, pending);
 	lake_commit(lake, insert(lake, "/b", 1));
 	CHECK_STRING(lake_steps_again(forward),
 				 lake_printf(arena, "Snapshot %lld, to which this transaction "
 							 "has moved the branch \"main\", does not follow "
 							 "the current snapshot any more.",
-							 (long long) staged));
+							 (long long) pending));
 	CHECK_INT(forward->attempts[0].conflict_kind, CONFLICT_HISTORY);
 	/* one was made: it stays, also where main could move by now */
-	id = lake_step_history(anew, pick_of(lake, staged))->snapshot_id;
-	CHECK(id != staged);
+	id = lake_step_history(anew, pick_of(lake, pending))->snapshot_id;
+	CHECK(id != pending);
 	lake_commit(lake, insert(lake, "/c", 1));
 	CHECK_STRING(lake_steps_again(anew), "");
 	CHECK_INT(anew->attempts[0].snapshot_id, id);
@@ -379,22 +379,22 @@ others_may_have_picked_or_removed_it(LakeArena *arena)
 	Lake	   *lake = make_lake(arena, 2, "");
 	LakeSteps  *steps = lake_steps(lake);
 	const char *pointer;
-	int64_t		staged;
+	int64_t		pending;
 
 	lake_commit(lake, insert(lake, "/a", 1));
-	staged = stage(lake, insert(lake, "/w", 1), "w1", false);
+	pending = stage(lake, insert(lake, "/w", 1), "w1", false);
 	lake_commit(lake, insert(lake, "/b", 1));
-	lake_step_history(steps, pick_of(lake, staged));
+	lake_step_history(steps, pick_of(lake, pending));
 	pointer = lake->pointer;
-	pick(lake, staged);
+	pick(lake, pending);
 	CHECK(strstr(lake_steps_again(steps), "has been picked already") != NULL);
 	lake->pointer = pointer;
 	lake_edit(lake, lake_printf(arena, "\"snapshot-id\":%lld",
-								(long long) staged), "\"snapshot-id\":4711");
+								(long long) pending), "\"snapshot-id\":4711");
 	CHECK_STRING(lake_steps_again(steps),
 				 lake_printf(arena, "Snapshot %lld, which this transaction has "
 							 "picked, has been removed by a concurrent commit.",
-							 (long long) staged));
+							 (long long) pending));
 }
 
 /* an unknown outcome, tried again: nothing is there twice, and nothing goes */
@@ -405,15 +405,15 @@ a_pick_that_was_done_after_all_is_known(LakeArena *arena)
 	{
 		Lake	   *lake = make_lake(arena, 2, "");
 		LakeSteps  *steps = lake_steps(lake);
-		int64_t		staged;
+		int64_t		pending;
 		int64_t		picked;
 		int			files;
 
 		lake_commit(lake, insert(lake, "/a", 1));
-		staged = stage(lake, insert(lake, "/w", 1), "w1", false);
+		pending = stage(lake, insert(lake, "/w", 1), "w1", false);
 		if (!follows)
 			lake_commit(lake, insert(lake, "/b", 1));
-		picked = lake_step_history(steps, pick_of(lake, staged))->snapshot_id;
+		picked = lake_step_history(steps, pick_of(lake, pending))->snapshot_id;
 		lake_steps_swap(steps);
 		lake_commit(lake, insert(lake, "/c", 1));
 		files = lake_metadata_files(lake);
@@ -449,16 +449,16 @@ own_snapshots_are_picked(LakeArena *arena)
 	LakeChanges *changes = insert(lake, "/w", 1);
 	CommitOptions options = {.changes = &changes->set,
 	.is_staged_only = true};
-	int64_t		staged;
+	int64_t		pending;
 	int64_t		older;
 
 	lake_commit(lake, insert(lake, "/a", 1));
 	older = stage(lake, insert(lake, "/v", 1), "w1", false);
 	lake_commit(lake, insert(lake, "/b", 1));
-	staged = lake_step(steps, &options)->snapshot_id;
+	pending = lake_step(steps, &options)->snapshot_id;
 	lake_step_history(steps, pick_of(lake, older));
-	CHECK(lake_step_history(steps, pick_of(lake, staged))->snapshot_id !=
-		  staged);
+	CHECK(lake_step_history(steps, pick_of(lake, pending))->snapshot_id !=
+		  pending);
 	lake_commit(lake, insert(lake, "/c", 1));
 	CHECK_STRING(lake_steps_again(steps), "");
 	lake_steps_swap(steps);

@@ -316,16 +316,16 @@ staged_snapshots_are_nobodys_head(LakeArena *arena)
 		const char *refs = lake_member(lake, "refs");
 		const char *log = lake_member(lake, "snapshot-log");
 		int64_t		sequence = iceberg_table(lake_head(lake))->last_sequence_number;
-		const LakeSnapshot *staged;
+		const LakeSnapshot *pending;
 
 		lake_steps_swap(steps);
 		CHECK_STRING(lake_member(lake, "refs"), refs);
 		CHECK_STRING(lake_member(lake, "snapshot-log"), log);
 		CHECK_STRING(lake_files(lake), "/a /m");
-		staged = iceberg_find_snapshot(arena, lake_head(lake), id);
-		CHECK_INT(staged->parent_id, made.m);
-		CHECK_INT(staged->sequence_number, sequence + 1);
-		CHECK_INT(staged->total_records, 30);
+		pending = iceberg_find_snapshot(arena, lake_head(lake), id);
+		CHECK_INT(pending->parent_id, made.m);
+		CHECK_INT(pending->sequence_number, sequence + 1);
+		CHECK_INT(pending->total_records, 30);
 		CHECK(strstr(lake_member(lake, "snapshots"),
 					 "\"wap.id\":\"w1\"") != NULL);
 		/* main goes on with the next number */

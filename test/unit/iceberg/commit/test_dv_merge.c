@@ -32,7 +32,7 @@ deleted_rows(const Lake *lake)
 
 		if (task->delete_count > 0)
 		{
-			LakeFile   *file = lake_file_open(lake->store, lake->arena,
+			InputFile  *file = lake_file_open(lake->store, lake->arena,
 											  task->deletes[0]->path, "test");
 
 			CHECK_INT(task->delete_count, 1);
@@ -143,11 +143,11 @@ a_lost_race_after_that_starts_from_the_new_vector(LakeArena *arena)
 	CommitAttempt attempt = iceberg_commit_build(commit, lake_head(lake));
 
 	/* each attempt has been published when it turns out to be too late */
-	put_set_publish(lake->store, lake->store->puts);
+	uncommitted_sync(lake->store, lake->store->puts);
 	lake_commit(lake, delete_from_f(lake, theirs, 1));
 	attempt = iceberg_commit_build(commit, lake_head(lake));
 	CHECK(attempt.conflict == NULL);
-	put_set_publish(lake->store, lake->store->puts);
+	uncommitted_sync(lake->store, lake->store->puts);
 	lake_commit(lake, delete_from_f(lake, theirs_later, 2));
 	attempt = iceberg_commit_build(commit, lake_head(lake));
 	lake_swap(lake, &attempt);

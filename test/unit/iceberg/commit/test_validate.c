@@ -154,7 +154,7 @@ commit_equality_deletes(Lake *lake, bool adds_data)
 										head->format_version, head->schema,
 										spec, i == 0, 77, CODEC_NONE, 0);
 		if (i == 0)
-			manifest_writer_carry(writer, &entry, &part, STATUS_EXISTING);
+			manifest_writer_add_existing(writer, &entry, &part, STATUS_EXISTING);
 		else
 			manifest_writer_add(writer, lake_data(lake, "/u", 1, 1, 5, 5));
 		rows[count++].added = manifest_writer_finish(writer);
@@ -167,7 +167,7 @@ commit_equality_deletes(Lake *lake, bool adds_data)
 	text = metadata_apply(lake->arena, text, lake->pointer, &update);
 	lake->pointer = metadata_put(lake->arena, lake->store, head->location,
 								 lake->pointer, false, text);
-	put_set_publish(lake->store, lake->store->puts);
+	uncommitted_sync(lake->store, lake->store->puts);
 }
 
 static void

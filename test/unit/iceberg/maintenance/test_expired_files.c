@@ -37,15 +37,15 @@ drop(Lake *lake, const char *name)
 									   path_of(lake, name)));
 }
 
-static Garbage *
+static ExpiredFiles *
 collect(Lake *lake, const int64_t *expired, int count)
 {
-	Garbage    *garbage = garbage_create(lake->arena, lake->store,
-										 lake_head(lake), expired, count);
+	ExpiredFiles *garbage = expired_files_create(lake->arena, lake->store,
+												 lake_head(lake), expired, count);
 
-	while (garbage_read(garbage))
+	while (expired_files_read(garbage))
 		;
-	garbage_settle(garbage, NULL);
+	expired_files_recheck(garbage, NULL);
 	return garbage;
 }
 
@@ -112,31 +112,31 @@ manifest_of(const Lake *lake, int64_t id)
  * kind, which the walk must agree with
  */
 static const char *
-describe(const Lake *lake, const Garbage *garbage)
+describe(const Lake *lake, const ExpiredFiles *garbage)
 {
 	const char *names[64];
-	size_t		counts[GARBAGE_KINDS] = {0};
+	size_t		counts[EXPIRED_KINDS] = {0};
 	const char *text = "";
 	size_t		position = 0;
 	size_t		count = 0;
-	const GarbageFile *file;
+	const ExpiredFile *file;
 
-	while ((file = garbage_next(garbage, &position)) != NULL)
+	while ((file = expired_files_next(garbage, &position)) != NULL)
 	{
 		counts[file->kind]++;
-		if (file->kind <= GARBAGE_EQUALITY_DELETES)
+		if (file->kind <= EXPIRED_EQUALITY_DELETES)
 			names[count++] = strrchr(file->path, '/') + 1;
 	}
 	qsort(names, count, sizeof *names, compare);
 	for (size_t i = 0; i < count; i++)
 		text = lake_printf(lake->arena, "%s%s ", text, names[i]);
 	text = lake_printf(lake->arena, "%s|", text);
-	for (int i = 0; i < GARBAGE_KINDS; i++)
+	for (int i = 0; i < EXPIRED_KINDS; i++)
 	{
-		CHECK_INT(garbage_count(garbage, i),
-				  i == GARBAGE_FOREIGN ? garbage_count(garbage, i) : counts[i]);
+		CHECK_INT(expired_files_count(garbage, i),
+				  i == EXPIRED_FOREIGN ? expired_files_count(garbage, i) : counts[i]);
 		text = lake_printf(lake->arena, "%s %d", text,
-						   (int) garbage_count(garbage, i));
+						   (int) expired_files_count(garbage, i));
 	}
 	return text;
 }
@@ -286,7 +286,7 @@ a_newer_version_may_need_them_again(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "");
 	LakeChanges *changes = lake_changes(lake);
-	Garbage    *garbage;
+	ExpiredFiles *garbage;
 	int64_t		id;
 
 	lake_add(lake_add(changes, data(lake, "a")), data(lake, "b"));
@@ -296,7 +296,7 @@ a_newer_version_may_need_them_again(LakeArena *arena)
 	lake_commit(lake, changes);
 	garbage = collect(lake, &id, 1);
 	CHECK_STRING(describe(lake, garbage), "a b | 2 0 0 1 1 0 0");
-	garbage_settle(garbage, lake_head(lake));
+	expired_files_recheck(garbage, lake_head(lake));
 	/* the snapshot is still there */
 	CHECK_STRING(describe(lake, garbage), "| 0 0 0 0 0 0 0");
 
@@ -304,16 +304,16 @@ a_newer_version_may_need_them_again(LakeArena *arena)
 	garbage = collect(lake, &id, 1);
 	append(lake, "a");
 	forget(lake, id);
-	garbage_settle(garbage, lake_head(lake));
+	expired_files_recheck(garbage, lake_head(lake));
 	CHECK_STRING(describe(lake, garbage), "b | 1 0 0 1 1 0 0");
 	/* and that again in a manifest that cannot be read: all of it is in doubt */
 	append(lake, "b");
 	damage(manifest_of(lake, lake_head(lake)->current_snapshot->id),
 		   "Obj");
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "",
-				 garbage_settle(garbage, lake_head(lake)));
+				 expired_files_recheck(garbage, lake_head(lake)));
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "",
-				 garbage_settle(garbage, lake_head(lake)));
+				 expired_files_recheck(garbage, lake_head(lake)));
 }
 
 /* ---- damage ---- */
@@ -323,25 +323,25 @@ nothing_is_garbage_while_a_snapshot_cannot_be_read(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "");
 	int64_t		ids[3];
-	Garbage    *garbage;
+	ExpiredFiles *garbage;
 	const char *list;
 
 	ids[0] = append(lake, "a");
 	ids[1] = drop(lake, "a");
 	ids[2] = append(lake, "b");
-	garbage = garbage_create(arena, lake->store, lake_head(lake), ids, 1);
-	while (garbage_read(garbage))
+	garbage = expired_files_create(arena, lake->store, lake_head(lake), ids, 1);
+	while (expired_files_read(garbage))
 		;
 	damage(manifest_of(lake, ids[2]), NULL);
 	CHECK_THROWS(LAKE_ERROR_MISSING, "manifest \"",
-				 garbage_settle(garbage, NULL));
+				 expired_files_recheck(garbage, NULL));
 	list = list_of(lake, ids[2]);
 	damage(list, "Obj");
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "",
-				 garbage_create(arena, lake->store, lake_head(lake), ids, 2));
+				 expired_files_create(arena, lake->store, lake_head(lake), ids, 2));
 	damage(list, NULL);
 	CHECK_THROWS(LAKE_ERROR_MISSING, "manifest list",
-				 garbage_create(arena, lake->store, lake_head(lake), ids, 2));
+				 expired_files_create(arena, lake->store, lake_head(lake), ids, 2));
 }
 
 static void
@@ -349,7 +349,7 @@ damaged_snapshots_can_go(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "");
 	int64_t		ids[4];
-	Garbage    *garbage;
+	ExpiredFiles *garbage;
 	LakeChanges *changes;
 
 	for (int i = 0; i < 4; i++)
@@ -368,12 +368,12 @@ damaged_snapshots_can_go(LakeArena *arena)
 	/* what is broken has its turn once */
 	damage(manifest_of(lake, ids[1]), "Obj");
 	damage(list_of(lake, ids[0]), "Obj");
-	garbage = garbage_create(arena, lake->store, lake_head(lake), ids, 4);
+	garbage = expired_files_create(arena, lake->store, lake_head(lake), ids, 4);
 	for (int i = 0; i < 2; i++)
-		CHECK_THROWS(LAKE_ERROR_CORRUPT, "", while (garbage_read(garbage)));
-	while (garbage_read(garbage))
+		CHECK_THROWS(LAKE_ERROR_CORRUPT, "", while (expired_files_read(garbage)));
+	while (expired_files_read(garbage))
 		;
-	garbage_settle(garbage, NULL);
+	expired_files_recheck(garbage, NULL);
 	CHECK_STRING(describe(lake, garbage), "c d | 2 0 0 2 2 0 0");
 }
 

@@ -79,12 +79,12 @@ check_list(Sample *sample, const LakeTable *table,
 	}
 }
 
-static EntryWalk *
+static EntryIterator *
 walk(Sample *sample, const LakeTable *table, const ManifestFile *manifest)
 {
-	return entry_walk_open(sample->lake->arena, table, sample->lake->store,
-						   manifest,
-						   iceberg_find_spec(table, manifest->spec_id), true);
+	return entry_iterator_open(sample->lake->arena, table, sample->lake->store,
+							   manifest,
+							   iceberg_find_spec(table, manifest->spec_id), true);
 }
 
 /* snapshot 1 removes what was removed before, which is all the same here */
@@ -92,7 +92,7 @@ static ManifestFile
 carry(Sample *sample, const LakeTable *table, const ManifestFile *manifest)
 {
 	Lake	   *lake = sample->lake;
-	EntryWalk  *entries = walk(sample, table, manifest);
+	EntryIterator *entries = walk(sample, table, manifest);
 	const char *name = lake_printf(lake->arena, "m%d.avro",
 								   sample->manifests++);
 	ManifestWriter *writer =
@@ -104,11 +104,11 @@ carry(Sample *sample, const LakeTable *table, const ManifestFile *manifest)
 	const IcebergEntry *entry;
 	ManifestFile result;
 
-	while ((entry = entry_walk_next(entries)) != NULL)
-		manifest_writer_carry(writer, entry,
-							  entry_walk_partition(entries, lake->arena),
-							  entry->status == STATUS_DELETED ?
-							  STATUS_DELETED : STATUS_EXISTING);
+	while ((entry = entry_iterator_next(entries)) != NULL)
+		manifest_writer_add_existing(writer, entry,
+									 entry_iterator_partition(entries, lake->arena),
+									 entry->status == STATUS_DELETED ?
+									 STATUS_DELETED : STATUS_EXISTING);
 	result = manifest_writer_finish(writer)->file;
 	/* nothing may inherit these */
 	result.sequence_number = table->format_version == 1 ? 0 : 1000;
@@ -137,13 +137,13 @@ check_manifest(Sample *sample, const LakeTable *table,
 	const LakePartitionSpec *spec = iceberg_find_spec(table,
 													  manifest->spec_id);
 	ManifestFile carried = carry(sample, table, manifest);
-	EntryWalk  *before = walk(sample, table, manifest);
-	EntryWalk  *after = walk(sample, table, &carried);
+	EntryIterator *before = walk(sample, table, manifest);
+	EntryIterator *after = walk(sample, table, &carried);
 	const IcebergEntry *old;
 
-	while ((old = entry_walk_next(before)) != NULL)
+	while ((old = entry_iterator_next(before)) != NULL)
 	{
-		const IcebergEntry *entry = entry_walk_next(after);
+		const IcebergEntry *entry = entry_iterator_next(after);
 
 		CHECK(entry != NULL);
 		if (entry == NULL)
@@ -151,10 +151,10 @@ check_manifest(Sample *sample, const LakeTable *table,
 		sample->entries++;
 		lake_check_entry(old, entry);
 		lake_check_partition(spec,
-							 entry_walk_partition(before, sample->lake->arena),
-							 entry_walk_partition(after, sample->lake->arena));
+							 entry_iterator_partition(before, sample->lake->arena),
+							 entry_iterator_partition(after, sample->lake->arena));
 	}
-	CHECK(entry_walk_next(after) == NULL);
+	CHECK(entry_iterator_next(after) == NULL);
 	if (manifest->has_summaries)
 		check_summaries(&carried, manifest);
 }

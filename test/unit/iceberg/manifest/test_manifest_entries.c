@@ -17,7 +17,7 @@
 typedef struct Walking
 {
 	const LakePartitionSpec *type;
-	EntryWalk  *walk;
+	EntryIterator *walk;
 } Walking;
 
 static const ManifestFile plain = {.sequence_number = 8, .snapshot_id = 77,
@@ -37,12 +37,12 @@ open_bytes(LakeArena *arena, LakeBytes bytes, const ManifestFile *file,
 	*copy = *file;
 	copy->path = "/lake/m.avro";
 	result.type = iceberg_partition_type(arena, table);
-	result.walk = entry_walk_open(arena, table, &memory->store, copy,
-								  result.type, metrics);
+	result.walk = entry_iterator_open(arena, table, &memory->store, copy,
+									  result.type, metrics);
 	return result;
 }
 
-static EntryWalk *
+static EntryIterator *
 open_entries(LakeArena *arena, const FixtureEntry *entries, int count,
 			 const ManifestFile *file)
 {
@@ -76,7 +76,7 @@ every_field_is_read(LakeArena *arena)
 			.value_count = 10, .null_count = 1, .nan_count = 2,
 			.lower = fixture_double_bound(arena, 0.5),
 	.upper = fixture_text_bound("")}};
-	const IcebergEntry *entry = entry_walk_next(OPEN(entries, &plain));
+	const IcebergEntry *entry = entry_iterator_next(OPEN(entries, &plain));
 
 	CHECK_INT(entry->status, STATUS_EXISTING);
 	CHECK_INT(entry->snapshot_id, 5);
@@ -112,7 +112,7 @@ static void
 what_is_absent_is_told_from_what_is_empty(LakeArena *arena)
 {
 	FixtureEntry entries[] = {{FIXTURE_DATA("/lake/a")}};
-	const IcebergEntry *entry = entry_walk_next(OPEN(entries, &plain));
+	const IcebergEntry *entry = entry_iterator_next(OPEN(entries, &plain));
 
 	CHECK_INT(entry->sort_order_id, ICEBERG_NONE);
 	CHECK_INT(entry->first_row_id, ICEBERG_NONE);
@@ -132,14 +132,14 @@ deleted_entries_come_too(LakeArena *arena)
 		{FIXTURE_DATA("/lake/a"), .status = 2, .sequence_number = 3},
 		{FIXTURE_DATA("/lake/b")}
 	};
-	EntryWalk  *walk = OPEN(entries, &plain);
-	const IcebergEntry *entry = entry_walk_next(walk);
+	EntryIterator *walk = OPEN(entries, &plain);
+	const IcebergEntry *entry = entry_iterator_next(walk);
 
 	CHECK_INT(entry->status, STATUS_DELETED);
 	CHECK_INT(entry->snapshot_id, 77);
 	CHECK_INT(entry->sequence_number, 3);
-	CHECK_INT(entry_walk_next(walk)->status, STATUS_ADDED);
-	CHECK(entry_walk_next(walk) == NULL);
+	CHECK_INT(entry_iterator_next(walk)->status, STATUS_ADDED);
+	CHECK(entry_iterator_next(walk) == NULL);
 }
 
 static void
@@ -150,15 +150,15 @@ added_entries_inherit_sequence_numbers(LakeArena *arena)
 		{FIXTURE_DATA("/lake/b"), .status = 0},
 		{FIXTURE_DATA("/lake/c"), .sequence_number = 5}
 	};
-	EntryWalk  *walk = OPEN(entries, &plain);
-	const IcebergEntry *entry = entry_walk_next(walk);
+	EntryIterator *walk = OPEN(entries, &plain);
+	const IcebergEntry *entry = entry_iterator_next(walk);
 
 	CHECK_INT(entry->sequence_number, 8);
 	CHECK_INT(entry->file_sequence_number, 8);
-	entry = entry_walk_next(walk);
+	entry = entry_iterator_next(walk);
 	CHECK_INT(entry->sequence_number, ICEBERG_NONE);
 	CHECK_INT(entry->file_sequence_number, ICEBERG_NONE);
-	entry = entry_walk_next(walk);
+	entry = entry_iterator_next(walk);
 	CHECK_INT(entry->sequence_number, 5);
 	CHECK_INT(entry->file_sequence_number, 8);
 }
@@ -170,7 +170,7 @@ a_snapshot_that_nobody_names_is_none(LakeArena *arena)
 	.first_row_id = -1};
 	FixtureEntry entries[] = {{FIXTURE_DATA("/lake/a")}};
 
-	CHECK_INT(entry_walk_next(OPEN(entries, &nameless))->snapshot_id,
+	CHECK_INT(entry_iterator_next(OPEN(entries, &nameless))->snapshot_id,
 			  ICEBERG_NONE);
 }
 
@@ -179,7 +179,7 @@ entries_of_v1_have_sequence_number_0(LakeArena *arena)
 {
 	static const ManifestFile v1 = {.snapshot_id = 77, .first_row_id = -1};
 	FixtureEntry entries[] = {{FIXTURE_DATA("/lake/a"), .status = 2}};
-	const IcebergEntry *entry = entry_walk_next(OPEN(entries, &v1));
+	const IcebergEntry *entry = entry_iterator_next(OPEN(entries, &v1));
 
 	CHECK_INT(entry->sequence_number, 0);
 	CHECK_INT(entry->file_sequence_number, 0);
@@ -198,10 +198,10 @@ row_ids_count_through_live_entries(LakeArena *arena)
 		{FIXTURE_DATA("/lake/e")}
 	};
 	static const int64_t expected[] = {100, ICEBERG_NONE, 7, 50, 110};
-	EntryWalk  *walk = OPEN(entries, &file);
+	EntryIterator *walk = OPEN(entries, &file);
 
 	for (int i = 0; i < 5; i++)
-		CHECK_INT(entry_walk_next(walk)->first_row_id, expected[i]);
+		CHECK_INT(entry_iterator_next(walk)->first_row_id, expected[i]);
 }
 
 static void
@@ -209,7 +209,7 @@ row_ids_are_void_where_the_manifest_has_none(LakeArena *arena)
 {
 	FixtureEntry entries[] = {{FIXTURE_DATA("/lake/a"), .first_row_id = 50}};
 
-	CHECK_INT(entry_walk_next(OPEN(entries, &plain))->first_row_id,
+	CHECK_INT(entry_iterator_next(OPEN(entries, &plain))->first_row_id,
 			  ICEBERG_NONE);
 }
 
@@ -219,9 +219,9 @@ row_ids_that_cannot_be_told_are_corrupt(LakeArena *arena)
 	static const ManifestFile file = {.snapshot_id = 77,
 	.first_row_id = INT64_MAX - 5};
 	FixtureEntry entries[] = {{FIXTURE_DATA("/lake/a")}};
-	EntryWalk  *walk = OPEN(entries, &file);
+	EntryIterator *walk = OPEN(entries, &file);
 
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "without row ids", entry_walk_next(walk));
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "without row ids", entry_iterator_next(walk));
 }
 
 static void
@@ -232,18 +232,18 @@ tuples_are_of_the_table_s_partition_type(LakeArena *arena)
 	static const ManifestFile other = {.spec_id = 3, .snapshot_id = 77,
 	.first_row_id = -1};
 	FixtureEntry entries[] = {{FIXTURE_DATA("/lake/a"), .partition = 2}};
-	EntryWalk  *walk = OPEN(entries, &file);
+	EntryIterator *walk = OPEN(entries, &file);
 	LakeValue  *values;
 
 	/* the type's fields are p (1000) and a_bucket (1001) */
-	CHECK(entry_walk_next(walk) != NULL);
-	CHECK_INT(entry_walk_spec_id(walk), 1);
-	values = entry_walk_partition(walk, arena);
+	CHECK(entry_iterator_next(walk) != NULL);
+	CHECK_INT(entry_iterator_spec_id(walk), 1);
+	values = entry_iterator_partition(walk, arena);
 	CHECK_INT(values[0].i, 2);
 	CHECK(values[1].is_null);
 	walk = OPEN(entries, &other);
-	CHECK(entry_walk_next(walk) != NULL);
-	values = entry_walk_partition(walk, arena);
+	CHECK(entry_iterator_next(walk) != NULL);
+	values = entry_iterator_partition(walk, arena);
 	CHECK(values[0].is_null);
 	CHECK_INT(values[1].i, 2);
 }
@@ -257,7 +257,7 @@ without_metrics_only_these_are_missing(LakeArena *arena)
 	Walking		walking = open_bytes(arena,
 									 fixture_manifest(arena, &manifest, 1000),
 									 &plain, false);
-	const IcebergEntry *read = entry_walk_next(walking.walk);
+	const IcebergEntry *read = entry_iterator_next(walking.walk);
 
 	CHECK_INT(read->record_count, 10);
 	CHECK_INT(read->sequence_number, 8);
@@ -266,7 +266,7 @@ without_metrics_only_these_are_missing(LakeArena *arena)
 }
 
 /* a manifest whose entries have a status, a path and value counts only */
-static EntryWalk *
+static EntryIterator *
 open_counts(LakeArena *arena, int status, int content, const char *path,
 			const int64_t *pairs, int count)
 {
@@ -301,9 +301,9 @@ maps_come_sorted_and_of_equal_fields_the_last_counts(LakeArena *arena)
 {
 	static const int64_t pairs[] = {7, 71, 2, 20, 7, 70, 5, 50};
 	static const int32_t ids[] = {2, 5, 7};
-	const IcebergEntry *entry = entry_walk_next(open_counts(arena, 1, 0,
-															"/lake/a", pairs,
-															4));
+	const IcebergEntry *entry = entry_iterator_next(open_counts(arena, 1, 0,
+																"/lake/a", pairs,
+																4));
 	const FieldMetrics *counts = &entry->metrics[METRIC_VALUE_COUNT];
 
 	CHECK_INT(counts->count, 3);
@@ -317,9 +317,9 @@ maps_come_sorted_and_of_equal_fields_the_last_counts(LakeArena *arena)
 static void
 an_empty_map_is_not_an_absent_one(LakeArena *arena)
 {
-	const IcebergEntry *entry = entry_walk_next(open_counts(arena, 1, 0,
-															"/lake/a", NULL,
-															0));
+	const IcebergEntry *entry = entry_iterator_next(open_counts(arena, 1, 0,
+																"/lake/a", NULL,
+																0));
 
 	CHECK_INT(entry->metrics[METRIC_VALUE_COUNT].count, 0);
 	CHECK(entry->metrics[METRIC_VALUE_COUNT].fields != NULL);
@@ -330,18 +330,18 @@ static void
 impossible_values_are_corrupt(LakeArena *arena)
 {
 	static const int64_t pairs[] = {INT64_C(1) << 40, 1};
-	EntryWalk  *walk = open_counts(arena, 1, 0, "/lake/a", pairs, 1);
+	EntryIterator *walk = open_counts(arena, 1, 0, "/lake/a", pairs, 1);
 
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "no field id", entry_walk_next(walk));
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "no field id", entry_iterator_next(walk));
 	walk = open_counts(arena, 3, 0, "/lake/a", NULL, 0);
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "\"status\" of \"/lake/a\"",
-				 entry_walk_next(walk));
+				 entry_iterator_next(walk));
 	walk = open_counts(arena, 1, 4, "/lake/a", NULL, 0);
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "\"content\" of \"/lake/a\"",
-				 entry_walk_next(walk));
+				 entry_iterator_next(walk));
 	walk = open_counts(arena, 1, 0, "", NULL, 0);
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "\"file_path\" is missing",
-				 entry_walk_next(walk));
+				 entry_iterator_next(walk));
 }
 
 static const UnitTest tests[] = {

@@ -207,8 +207,8 @@ write_manifest(Lake *lake, int spec_id)
 		file->record_count = 7 + i;
 		manifest_writer_add(writer, file);
 	}
-	manifest_writer_carry(writer, &entry,
-						  lake_random_partition(lake, spec), STATUS_DELETED);
+	manifest_writer_add_existing(writer, &entry,
+								 lake_random_partition(lake, spec), STATUS_DELETED);
 	return manifest_writer_finish(writer)->file;
 }
 

@@ -63,12 +63,12 @@ write_random(Lake *lake, int spec_id, bool has_deletes)
 	return written;
 }
 
-static EntryWalk *
+static EntryIterator *
 walk_open(Lake *lake, const ManifestFile *manifest,
 		  const LakePartitionSpec *spec)
 {
-	return entry_walk_open(lake->arena, lake->table, lake->store, manifest,
-						   spec, true);
+	return entry_iterator_open(lake->arena, lake->table, lake->store, manifest,
+							   spec, true);
 }
 
 static LakeBytes
@@ -167,24 +167,24 @@ for_all(LakeArena *arena, void (*check) (Lake *lake, const Written *written))
 static void
 check_all_added(Lake *lake, const Written *written)
 {
-	EntryWalk  *walk = walk_open(lake, &written->manifest, written->spec);
+	EntryIterator *walk = walk_open(lake, &written->manifest, written->spec);
 	int64_t		row_id = written->manifest.first_row_id;
 
 	for (int i = 0; i < FILES; i++)
 	{
-		const IcebergEntry *entry = entry_walk_next(walk);
+		const IcebergEntry *entry = entry_iterator_next(walk);
 
 		CHECK(entry != NULL);
 		if (entry == NULL)
 			return;
 		check_added(lake, written, written->files[i], entry);
 		lake_check_partition(written->spec, written->files[i]->partition,
-							 entry_walk_partition(walk, lake->arena));
+							 entry_iterator_partition(walk, lake->arena));
 		CHECK_INT(entry->first_row_id, row_id == -1 ? ICEBERG_NONE : row_id);
 		if (row_id != -1)
 			row_id += entry->record_count;
 	}
-	CHECK(entry_walk_next(walk) == NULL);
+	CHECK(entry_iterator_next(walk) == NULL);
 }
 
 static void
@@ -347,16 +347,16 @@ static ManifestFile
 carry_all(Lake *lake, const ManifestFile *manifest,
 		  const LakePartitionSpec *spec, const char *name)
 {
-	EntryWalk  *walk = walk_open(lake, manifest, spec);
+	EntryIterator *walk = walk_open(lake, manifest, spec);
 	ManifestWriter *writer = lake_manifest(lake, name, spec,
 										   manifest->has_deletes, 88);
 	const IcebergEntry *entry;
 	ManifestFile result;
 
-	for (int i = 0; (entry = entry_walk_next(walk)) != NULL; i++)
-		manifest_writer_carry(writer, entry,
-							  entry_walk_partition(walk, lake->arena),
-							  carried_status(i));
+	for (int i = 0; (entry = entry_iterator_next(walk)) != NULL; i++)
+		manifest_writer_add_existing(writer, entry,
+									 entry_iterator_partition(walk, lake->arena),
+									 carried_status(i));
 	result = manifest_writer_finish(writer)->file;
 	/* another one than what the entries had: nothing may inherit it */
 	result.sequence_number = lake->table->format_version == 1 ? 0 : 9;
@@ -373,23 +373,23 @@ check_all_carried(Lake *lake, const Written *written)
 									 lake_printf(lake->arena, "c%d-%d.avro",
 												 spec->id,
 												 written->manifest.has_deletes));
-	EntryWalk  *before = walk_open(lake, &written->manifest, spec);
-	EntryWalk  *after = walk_open(lake, &carried, spec);
+	EntryIterator *before = walk_open(lake, &written->manifest, spec);
+	EntryIterator *after = walk_open(lake, &carried, spec);
 	const IcebergEntry *old;
 	int			count = 0;
 
-	for (; (old = entry_walk_next(before)) != NULL; count++)
+	for (; (old = entry_iterator_next(before)) != NULL; count++)
 	{
-		const IcebergEntry *entry = entry_walk_next(after);
+		const IcebergEntry *entry = entry_iterator_next(after);
 
 		CHECK_INT(entry->status, carried_status(count));
 		CHECK_INT(entry->snapshot_id,
 				  entry->status == STATUS_DELETED ? 88 : 77);
 		lake_check_entry(old, entry);
-		lake_check_partition(spec, entry_walk_partition(before, lake->arena),
-							 entry_walk_partition(after, lake->arena));
+		lake_check_partition(spec, entry_iterator_partition(before, lake->arena),
+							 entry_iterator_partition(after, lake->arena));
 	}
-	CHECK(entry_walk_next(after) == NULL);
+	CHECK(entry_iterator_next(after) == NULL);
 	CHECK_INT(count, FILES);
 	CHECK_INT(carried.deleted_files, (FILES + 2) / 3);
 	CHECK_INT(carried.existing_files, FILES - (FILES + 2) / 3);
@@ -434,10 +434,10 @@ what_others_wrote_is_carried(LakeArena *arena)
 	ManifestFile manifest;
 	const IcebergEntry *read;
 
-	manifest_writer_carry(writer, &entry, NULL, STATUS_EXISTING);
+	manifest_writer_add_existing(writer, &entry, NULL, STATUS_EXISTING);
 	manifest = manifest_writer_finish(writer)->file;
 	manifest.sequence_number = 9;
-	read = entry_walk_next(walk_open(lake, &manifest, spec));
+	read = entry_iterator_next(walk_open(lake, &manifest, spec));
 	CHECK_INT(read->status, STATUS_EXISTING);
 	CHECK_INT(read->snapshot_id, 3);
 	lake_check_entry(&entry, read);
@@ -452,10 +452,10 @@ files_of_unknown_formats_are_parquet(LakeArena *arena)
 	IcebergEntry entry = {.path = text("/lake/a"), .snapshot_id = 1};
 	ManifestFile manifest;
 
-	manifest_writer_carry(writer, &entry, NULL, STATUS_EXISTING);
+	manifest_writer_add_existing(writer, &entry, NULL, STATUS_EXISTING);
 	manifest = manifest_writer_finish(writer)->file;
-	CHECK(lake_is_same_bytes(entry_walk_next(walk_open(lake, &manifest,
-													   spec))->format,
+	CHECK(lake_is_same_bytes(entry_iterator_next(walk_open(lake, &manifest,
+														   spec))->format,
 							 text("PARQUET")));
 }
 
@@ -469,13 +469,13 @@ entries_that_lack_what_is_required_are_refused(LakeArena *arena)
 
 	entry.snapshot_id = ICEBERG_NONE;
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "\"snapshot_id\" of \"/lake/a\"",
-				 manifest_writer_carry(writer, &entry, NULL,
-									   STATUS_EXISTING));
+				 manifest_writer_add_existing(writer, &entry, NULL,
+											  STATUS_EXISTING));
 	entry.snapshot_id = 1;
 	entry.record_count = ICEBERG_NONE;
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "\"record_count\" of \"/lake/a\"",
-				 manifest_writer_carry(writer, &entry, NULL,
-									   STATUS_EXISTING));
+				 manifest_writer_add_existing(writer, &entry, NULL,
+											  STATUS_EXISTING));
 }
 
 /* carries an entry without sequence number, and gives its new manifest */
@@ -493,10 +493,10 @@ carry_unnumbered(Lake *lake, FileContent content, EntryStatus status)
 	ManifestFile manifest;
 	const IcebergEntry *read;
 
-	manifest_writer_carry(writer, &entry, NULL, status);
+	manifest_writer_add_existing(writer, &entry, NULL, status);
 	manifest = manifest_writer_finish(writer)->file;
 	manifest.sequence_number = 9;
-	read = entry_walk_next(walk_open(lake, &manifest, spec));
+	read = entry_iterator_next(walk_open(lake, &manifest, spec));
 	CHECK_INT(read->sequence_number, ICEBERG_NONE);
 	CHECK_INT(read->file_sequence_number, ICEBERG_NONE);
 	return manifest;
@@ -526,9 +526,9 @@ deletes_among_data_are_carried(LakeArena *arena)
 	.path = text("/lake/a"), .snapshot_id = 1, .sequence_number = 4};
 	ManifestFile manifest;
 
-	manifest_writer_carry(writer, &entry, NULL, STATUS_EXISTING);
+	manifest_writer_add_existing(writer, &entry, NULL, STATUS_EXISTING);
 	manifest = manifest_writer_finish(writer)->file;
-	CHECK_INT(entry_walk_next(walk_open(lake, &manifest, spec))->content,
+	CHECK_INT(entry_iterator_next(walk_open(lake, &manifest, spec))->content,
 			  CONTENT_POSITION_DELETES);
 }
 

@@ -20,7 +20,7 @@
 typedef struct Fixture
 {
 	LakePathRules rules;
-	LakeStore  *store;
+	ObjectStore *store;
 	const LakeTable *table;
 } Fixture;
 
@@ -35,7 +35,7 @@ open_measures(LakeArena *arena)
 	lake = lake_printf(arena, "%s/test/data/lake", here);
 	path_rules_add_map(arena, &fixture->rules,
 					   lake_printf(arena, "file:///srv/lake=%s", lake));
-	fixture->store = store_local_create(arena, &fixture->rules);
+	fixture->store = local_store_create(arena, &fixture->rules);
 	fixture->table =
 		iceberg_format.open(arena, fixture->store,
 							file_catalog_find(arena, fixture->store, lake,

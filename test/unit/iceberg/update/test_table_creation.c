@@ -92,19 +92,19 @@ remove_directory(void *arg)
 }
 
 /* a store for a directory of the test's own, which is returned too */
-static LakeStore *
+static ObjectStore *
 make_store(LakeArena *arena, char **directory)
 {
 	LakePathRules *rules = lake_alloc(arena, sizeof *rules);
-	LakeStore  *store;
+	ObjectStore  *store;
 
 	*directory = lake_strdup(arena, "/tmp/lake_creation_XXXXXX");
 	if (mkdtemp(*directory) == NULL)
 		abort();
 	lake_defer(arena, remove_directory, *directory);
 	path_rules_allow(arena, rules, *directory);
-	store = store_local_create(arena, rules);
-	store->puts = put_set_create(arena);
+	store = local_store_create(arena, rules);
+	store->puts = uncommitted_create(arena);
 	return store;
 }
 
@@ -113,12 +113,12 @@ static const LakeTable *
 create(LakeArena *arena, TableCreation creation, LakeBytes *text)
 {
 	char	   *directory;
-	LakeStore  *store = make_store(arena, &directory);
+	ObjectStore  *store = make_store(arena, &directory);
 	const char *location;
 
 	creation.location = directory;
 	location = iceberg_create(arena, store, &creation);
-	put_set_publish(store, store->puts);
+	uncommitted_sync(store, store->puts);
 	CHECK(strncmp(location, directory, strlen(directory)) == 0);
 	CHECK(strncmp(location + strlen(directory), "/metadata/00000-", 16) == 0);
 	*text = iceberg_read_metadata_text(arena, store, location);
@@ -259,7 +259,7 @@ static void
 properties_say_where_metadata_goes_and_how(LakeArena *arena)
 {
 	char	   *directory;
-	LakeStore  *store = make_store(arena, &directory);
+	ObjectStore  *store = make_store(arena, &directory);
 	const char *pairs[] = {
 		"write.metadata.path", lake_printf(arena, "%s/other//", directory),
 		"write.metadata.compression-codec", "gzip"

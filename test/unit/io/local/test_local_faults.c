@@ -110,7 +110,7 @@ typedef struct Scratch
 	char	   *lake;			/* allowed */
 	LakePathRules rules;
 	LakeArena  *transaction;	/* has the store, and in another arena the set */
-	LakeStore  *store;
+	ObjectStore *store;
 } Scratch;
 
 static void
@@ -141,10 +141,10 @@ scratch(LakeArena *arena)
 		abort();
 	path_rules_allow(arena, &s->rules, s->lake);
 	s->transaction = lake_arena_create(arena, "transaction");
-	s->store = store_local_create(lake_arena_create(s->transaction, "store"),
+	s->store = local_store_create(lake_arena_create(s->transaction, "store"),
 								  &s->rules);
 	s->store->durable = true;
-	s->store->puts = put_set_create(s->transaction);
+	s->store->puts = uncommitted_create(s->transaction);
 	memset(fail_at, 0, sizeof fail_at);
 	fails_afterwards = false;
 	done[0] = '\0';
@@ -243,7 +243,7 @@ a_limit_on_file_sizes_is_an_error(LakeArena *arena)
 	Scratch    *s = scratch(arena);
 	struct rlimit old;
 	struct rlimit small;
-	LakeOutput *output = lake_output_create(s->store, at(s, "a"));
+	OutputFile *output = lake_output_create(s->store, at(s, "a"));
 	uint8_t    *data = lake_alloc(arena, 100000);
 
 	if (getrlimit(RLIMIT_FSIZE, &old) != 0)
@@ -288,7 +288,7 @@ nothing_has_its_name_before_all_is_on_disk(LakeArena *arena)
 	put(s, "t/data/p=2/y", "2");
 	put(s, "t/metadata/z", "3");
 	CHECK_STRING(done, "");
-	put_set_publish(s->store, s->store->puts);
+	uncommitted_sync(s->store, s->store->puts);
 	first_link = (size_t) (strstr(done, "link ") - done);
 	/* the files' fsyncs name temporary files */
 	for (const char *line = done; *line != '\0';
@@ -332,7 +332,7 @@ every_directory_up_to_the_prefix_is_flushed_once(LakeArena *arena)
 	put(s, "t/data/p=1/y", "2");
 	put(s, "t/data/p=2/x", "2");
 	put(s, "t/metadata/z", "3");
-	put_set_publish(s->store, s->store->puts);
+	uncommitted_sync(s->store, s->store->puts);
 	CHECK_INT(times(s, "fsync", at(s, "t/data/p=1")), 1);
 	CHECK_INT(times(s, "fsync", at(s, "t/data/p=2")), 1);
 	CHECK_INT(times(s, "fsync", at(s, "t/data")), 1);
@@ -349,7 +349,7 @@ a_store_that_need_not_be_durable_waits_for_nothing(LakeArena *arena)
 
 	s->store->durable = false;
 	put(s, "t/x", "1");
-	put_set_publish(s->store, s->store->puts);
+	uncommitted_sync(s->store, s->store->puts);
 	CHECK_STRING(done, "link x\n");
 }
 
@@ -362,7 +362,7 @@ a_file_that_does_not_reach_the_disk_is_not_named(LakeArena *arena)
 	put(s, "b", "2");
 	fail(CALL_FSYNC, 2, EIO);
 	CHECK_THROWS(LAKE_ERROR_IO, "flush to disk",
-				 put_set_publish(s->store, s->store->puts));
+				 uncommitted_sync(s->store, s->store->puts));
 	CHECK(strstr(done, "link") == NULL);
 	end_transaction(s);
 	CHECK_INT(count_files(s->lake), 0);
@@ -377,7 +377,7 @@ a_directory_that_does_not_reach_the_disk_takes_names_back(LakeArena *arena)
 	put(s, "q/b", "2");
 	fail(CALL_FSYNC, 4, EIO);
 	CHECK_THROWS(LAKE_ERROR_IO, "flush directory",
-				 put_set_publish(s->store, s->store->puts));
+				 uncommitted_sync(s->store, s->store->puts));
 	CHECK(strstr(done, "link b") != NULL);
 	end_transaction(s);
 	CHECK_INT(count_files(s->lake), 0);
@@ -392,7 +392,7 @@ names_are_all_given_or_none(LakeArena *arena)
 		put(s, lake_printf(arena, "p%d/f", i), "1");
 	fail(CALL_LINK, 4, ENOSPC);
 	CHECK_THROWS_HINT(LAKE_ERROR_IO, "p3/f", "Free space",
-					  put_set_publish(s->store, s->store->puts));
+					  uncommitted_sync(s->store, s->store->puts));
 	end_transaction(s);
 	CHECK_INT(count_files(s->lake), 0);
 }
@@ -404,12 +404,12 @@ names_are_taken_back_without_the_set(LakeArena *arena)
 	Scratch    *s = scratch(arena);
 	LakeArena  *set_arena = lake_arena_create(s->transaction, "set");
 
-	s->store->puts = put_set_create(set_arena);
+	s->store->puts = uncommitted_create(set_arena);
 	put(s, "a", "1");
 	put(s, "b", "2");
 	fail(CALL_LINK, 2, EIO);
 	CHECK_THROWS(LAKE_ERROR_IO, "lake/b",
-				 put_set_publish(s->store, s->store->puts));
+				 uncommitted_sync(s->store, s->store->puts));
 	lake_arena_destroy(set_arena);
 	end_transaction(s);
 	CHECK_INT(count_files(s->lake), 0);
@@ -427,12 +427,12 @@ a_name_whose_answer_was_lost_is_found_given(LakeArena *arena)
 		Scratch    *s = scratch(arena);
 
 		put(s, ".next", "1");
-		put_set_publish(s->store, s->store->puts);
+		uncommitted_sync(s->store, s->store->puts);
 		fails_afterwards = true;
 		fail(CALL_LINK, 1, errors[i]);
 		CHECK(lake_store_link(s->store, at(s, ".next"), "v1"));
 		CHECK(access(at(s, "v1"), F_OK) == 0);
-		CHECK(put_set_is_kept(s->store->puts));
+		CHECK(uncommitted_is_kept(s->store->puts));
 	}
 }
 
@@ -443,12 +443,12 @@ what_may_have_been_named_is_not_removed(LakeArena *arena)
 
 	put(s, "data", "1");
 	put(s, ".next", "1");
-	put_set_publish(s->store, s->store->puts);
+	uncommitted_sync(s->store, s->store->puts);
 	fail(CALL_LINK, 1, EIO);
 	CHECK_THROWS(LAKE_ERROR_UNKNOWN_OUTCOME, "v1",
 				 lake_store_link(s->store, at(s, ".next"), "v1"));
-	CHECK(put_set_is_kept(s->store->puts));
-	CHECK_INT(put_set_remove_published(s->store->puts, 10), 0);
+	CHECK(uncommitted_is_kept(s->store->puts));
+	CHECK_INT(uncommitted_remove_synced(s->store->puts, 10), 0);
 	end_transaction(s);
 	CHECK_INT(count_files(s->lake), 2);
 }
@@ -459,11 +459,11 @@ a_name_that_is_not_durable_is_given_all_the_same(LakeArena *arena)
 	Scratch    *s = scratch(arena);
 
 	put(s, ".next", "1");
-	put_set_publish(s->store, s->store->puts);
+	uncommitted_sync(s->store, s->store->puts);
 	fail(CALL_FSYNC, 1, EIO);
 	CHECK_THROWS(LAKE_ERROR_IO, "flush directory",
 				 lake_store_link(s->store, at(s, ".next"), "v1"));
-	CHECK(put_set_is_kept(s->store->puts));
+	CHECK(uncommitted_is_kept(s->store->puts));
 	CHECK(access(at(s, "v1"), F_OK) == 0);
 }
 
@@ -473,12 +473,12 @@ a_name_that_was_surely_not_given_keeps_nothing(LakeArena *arena)
 	Scratch    *s = scratch(arena);
 
 	put(s, ".next", "1");
-	put_set_publish(s->store, s->store->puts);
+	uncommitted_sync(s->store, s->store->puts);
 	fail(CALL_LINK, 1, ENOSPC);
 	CHECK_THROWS_HINT(LAKE_ERROR_IO, ".next", "Free space",
 					  lake_store_link(s->store, at(s, ".next"), "v1"));
-	CHECK(!put_set_is_kept(s->store->puts));
-	CHECK_INT(put_set_remove_published(s->store->puts, 10), 0);
+	CHECK(!uncommitted_is_kept(s->store->puts));
+	CHECK_INT(uncommitted_remove_synced(s->store->puts, 10), 0);
 	CHECK_INT(count_files(s->lake), 0);
 }
 
@@ -488,7 +488,7 @@ a_thousand_files_are_open_with_few_descriptors(LakeArena *arena)
 	Scratch    *s = scratch(arena);
 	struct rlimit old;
 	struct rlimit small;
-	LakeOutput *outputs[1000];
+	OutputFile *outputs[1000];
 	uint8_t    *data = lake_alloc(arena, 40000);
 
 	if (getrlimit(RLIMIT_NOFILE, &old) != 0)
@@ -509,7 +509,7 @@ a_thousand_files_are_open_with_few_descriptors(LakeArena *arena)
 	for (int i = 0; i < 1000; i++)
 		lake_output_finish(outputs[i]);
 	s->store->durable = false;
-	put_set_publish(s->store, s->store->puts);
+	uncommitted_sync(s->store, s->store->puts);
 	if (setrlimit(RLIMIT_NOFILE, &old) != 0)
 		abort();
 	CHECK_INT(count_files(s->lake), 1000);
@@ -522,7 +522,7 @@ a_file_that_is_exchanged_meanwhile_is_refused(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	char	   *other = at(s, "other");
-	LakeOutput *output = lake_output_create(s->store, at(s, "a"));
+	OutputFile *output = lake_output_create(s->store, at(s, "a"));
 	int			fd = open(other, O_CREAT | O_WRONLY, 0644);
 
 	if (fd < 0 || close(fd) != 0 || rename(other, output->temporary) != 0)

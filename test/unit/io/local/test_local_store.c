@@ -22,7 +22,7 @@ typedef struct Scratch
 	char	   *top;			/* the test's directory */
 	char	   *lake;			/* top/lake, allowed */
 	LakePathRules rules;
-	LakeStore  *store;
+	ObjectStore *store;
 } Scratch;
 
 static void
@@ -50,7 +50,7 @@ scratch(LakeArena *arena)
 	if (mkdir(s->lake, 0700) != 0)
 		abort();
 	path_rules_allow(arena, &s->rules, s->lake);
-	s->store = store_local_create(arena, &s->rules);
+	s->store = local_store_create(arena, &s->rules);
 	return s;
 }
 
@@ -96,7 +96,7 @@ make_link(LakeArena *arena, const Scratch *s, const char *target,
 static bool
 holds(LakeArena *arena, Scratch *s, const char *location, const char *text)
 {
-	LakeFile   *file = lake_file_open(s->store, arena, location, "test file");
+	InputFile  *file = lake_file_open(s->store, arena, location, "test file");
 	LakeBytes	bytes = lake_file_read_all(file, arena, 1000);
 
 	return bytes.len == strlen(text) &&
@@ -156,10 +156,10 @@ ranges_are_filled_each_in_its_place(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	char	   *path = write_file(arena, s, "lake/a", "0123456789");
-	LakeFile   *file = lake_file_open(s->store, arena, path, "file");
+	InputFile  *file = lake_file_open(s->store, arena, path, "file");
 	char		one[4] = {0};
 	char		two[3] = {0};
-	LakeRange	ranges[] = {{7, 3, one}, {0, 2, two}, {10, 0, NULL}};
+	ReadRange	ranges[] = {{7, 3, one}, {0, 2, two}, {10, 0, NULL}};
 
 	lake_file_read_ranges(file, ranges, 3);
 	CHECK_STRING(one, "789");
@@ -172,7 +172,7 @@ reading_past_the_end_is_corrupt(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	char	   *path = write_file(arena, s, "lake/a", "0123456789");
-	LakeFile   *file = lake_file_open(s->store, arena, path, "file");
+	InputFile  *file = lake_file_open(s->store, arena, path, "file");
 	char		out[16];
 
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, path, lake_file_read(file, 8, 3, out));
@@ -190,7 +190,7 @@ a_file_that_shrinks_while_open_is_corrupt(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	char	   *path = write_file(arena, s, "lake/a", "0123456789");
-	LakeFile   *file = lake_file_open(s->store, arena, path, "file");
+	InputFile  *file = lake_file_open(s->store, arena, path, "file");
 	char		out[16];
 
 	CHECK_INT(truncate(path, 4), 0);
@@ -203,7 +203,7 @@ reading_all_is_limited(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	char	   *path = write_file(arena, s, "lake/a", "0123456789");
-	LakeFile   *file = lake_file_open(s->store, arena, path, "file");
+	InputFile  *file = lake_file_open(s->store, arena, path, "file");
 
 	CHECK_INT(lake_file_read_all(file, arena, 10).len, 10);
 	CHECK_THROWS(LAKE_ERROR_LIMIT, path, lake_file_read_all(file, arena, 9));
@@ -223,9 +223,9 @@ a_replaced_file_has_another_version(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	char	   *path = write_file(arena, s, "lake/a", "old");
-	LakeFile   *old = lake_file_find(s->store, arena, path);
-	LakeFile   *same = lake_file_find(s->store, arena, path);
-	LakeFile   *new;
+	InputFile  *old = lake_file_find(s->store, arena, path);
+	InputFile  *same = lake_file_find(s->store, arena, path);
+	InputFile  *new;
 
 	CHECK(same->version == old->version);
 	if (rename(write_file(arena, s, "lake/b", "new"), path) != 0)
@@ -244,19 +244,19 @@ inspecting_tells_what_opening_does(LakeArena *arena)
 	char	   *out = make_link(arena, s, "/etc/passwd", "lake/out");
 	LakeFileStatus status;
 
-	lake_file_inspect(s->store, arena, link, "data file", &status);
+	lake_file_stat(s->store, arena, link, "data file", &status);
 	CHECK_STRING(status.path, path);
 	CHECK(status.version == lake_file_open(s->store, arena, path,
 										   "data file")->version);
 	CHECK_THROWS(LAKE_ERROR_DENIED, "outside the allowed",
-				 lake_file_inspect(s->store, arena, out, "data file",
-								   &status));
+				 lake_file_stat(s->store, arena, out, "data file",
+								&status));
 	CHECK_THROWS(LAKE_ERROR_MISSING, "data file \"",
-				 lake_file_inspect(s->store, arena, at(arena, s, "lake/none"),
-								   "data file", &status));
+				 lake_file_stat(s->store, arena, at(arena, s, "lake/none"),
+								"data file", &status));
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "not a regular file",
-				 lake_file_inspect(s->store, arena, s->lake, "data file",
-								   &status));
+				 lake_file_stat(s->store, arena, s->lake, "data file",
+								&status));
 }
 
 /* the directory is known by then, but not what its entries have become */
@@ -270,20 +270,20 @@ each_file_is_inspected_anew(LakeArena *arena)
 	uint64_t	version;
 	LakeFileStatus status;
 
-	lake_file_inspect(s->store, arena, one, "data file", &status);
+	lake_file_stat(s->store, arena, one, "data file", &status);
 	version = status.version;
-	lake_file_inspect(s->store, arena, two, "data file", &status);
+	lake_file_stat(s->store, arena, two, "data file", &status);
 	CHECK_STRING(status.path, two);
 	CHECK(status.version != version);
 	if (unlink(two) != 0 || unlink(three) != 0)
 		abort();
 	make_link(arena, s, "/etc/passwd", "lake/2");
 	CHECK_THROWS(LAKE_ERROR_DENIED, "/etc/passwd",
-				 lake_file_inspect(s->store, arena, two, "data file",
-								   &status));
+				 lake_file_stat(s->store, arena, two, "data file",
+								&status));
 	CHECK_THROWS(LAKE_ERROR_MISSING, "",
-				 lake_file_inspect(s->store, arena, three, "data file",
-								   &status));
+				 lake_file_stat(s->store, arena, three, "data file",
+								&status));
 }
 
 static void
@@ -299,16 +299,16 @@ a_linked_directory_is_inspected_where_it_leads(LakeArena *arena)
 	make_link(arena, s, file, "outside/back");
 	make_link(arena, s, inside, "lake/in");
 	make_link(arena, s, outside, "lake/out");
-	lake_file_inspect(s->store, arena, at(arena, s, "lake/in/f"), "data file",
-					  &status);
+	lake_file_stat(s->store, arena, at(arena, s, "lake/in/f"), "data file",
+				   &status);
 	CHECK_STRING(status.path, file);
 	CHECK_THROWS(LAKE_ERROR_DENIED, "outside the allowed",
-				 lake_file_inspect(s->store, arena,
-								   at(arena, s, "lake/out/f"), "data file",
-								   &status));
+				 lake_file_stat(s->store, arena,
+								at(arena, s, "lake/out/f"), "data file",
+								&status));
 	/* opening would follow this one */
-	lake_file_inspect(s->store, arena, at(arena, s, "lake/out/back"),
-					  "data file", &status);
+	lake_file_stat(s->store, arena, at(arena, s, "lake/out/back"),
+				   "data file", &status);
 	CHECK_STRING(status.path, file);
 }
 
@@ -324,12 +324,12 @@ recall(LakeArena *arena, Scratch *s, const char *path)
 	if (lake_try_begin(&try))
 	{
 		result = 1;
-		if (lake_file_recall(s->store, holder, path, "text", &status) == NULL)
+		if (lake_file_cache_lookup(s->store, holder, path, "text", &status) == NULL)
 		{
 			LakeArena  *entry = lake_arena_create(holder, "entry");
 
-			lake_file_keep(s->store, holder, "text", &status, entry,
-						   lake_strdup(entry, path));
+			lake_file_cache_insert(s->store, holder, "text", &status, entry,
+								   lake_strdup(entry, path));
 			result = 2;
 		}
 		lake_try_end(&try);
@@ -586,7 +586,7 @@ a_mapped_location_is_found(LakeArena *arena)
 	path_rules_add_map(arena, &rules,
 					   lake_printf(arena, "s3://b/wh=%s,data/t=%s",
 								   s->lake, s->lake));
-	s->store = store_local_create(arena, &rules);
+	s->store = local_store_create(arena, &rules);
 	CHECK(holds(arena, s, "s3://b/wh/a", "x"));
 	CHECK(holds(arena, s, "data/t/a", "x"));
 	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "\"s3\"",
@@ -667,7 +667,7 @@ a_file_that_has_got_the_name_since_stays(LakeArena *arena)
 	char	   *path = write_file(arena, s, "lake/v1", "x");
 	LakeFileStatus status;
 
-	lake_file_inspect(s->store, arena, path, "file", &status);
+	lake_file_stat(s->store, arena, path, "file", &status);
 	CHECK(status.modified_ms > 0);
 	lake_store_remove_old(s->store, arena, path, status.modified_ms - 1);
 	CHECK(access(path, F_OK) == 0);
@@ -749,7 +749,7 @@ static void
 a_file_over_memory_reads_like_any_other(LakeArena *arena)
 {
 	LakeBytes	bytes = {(const uint8_t *) "0123456789", 10};
-	LakeFile   *file = lake_file_from_memory(arena, "memory", bytes);
+	InputFile  *file = lake_file_from_memory(arena, "memory", bytes);
 	char		out[4] = {0};
 
 	CHECK_INT(file->size, 10);
