@@ -8,11 +8,11 @@
 
 #include "base/bytes.h"
 #include "compute/transform.h"
+#include "iceberg/iceberg_format.h"
 #include "iceberg/inspect/partition_totals.h"
 #include "iceberg/inspect/partition_type.h"
 #include "iceberg/manifest/manifest_entries.h"
 #include "iceberg/manifest/manifest_list.h"
-#include "iceberg/scan/scan_plan.h"
 #include "table/format.h"
 
 #include "runtime_std.h"

@@ -10,9 +10,9 @@
 
 #include "base/cache.h"
 #include "compute/predicate.h"
+#include "iceberg/iceberg_format.h"
 #include "iceberg/manifest/manifest_list.h"
 #include "iceberg/metadata/properties.h"
-#include "iceberg/scan/scan_plan.h"
 #include "table/format.h"
 #include "table/task.h"
 #include "types/type.h"

@@ -12,6 +12,7 @@
 
 #include "base/json_scan.h"
 #include "compute/transform.h"
+#include "iceberg/iceberg_format.h"
 #include "iceberg/inspect/history_lanes.h"
 #include "iceberg/inspect/history_tree.h"
 #include "iceberg/maintenance/expire.h"
@@ -21,7 +22,6 @@
 #include "iceberg/metadata/properties.h"
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
-#include "iceberg/scan/scan_plan.h"
 #include "iceberg/update/metadata_writer.h"
 #include "table/format.h"
 #include "memory_store.h"

@@ -20,7 +20,6 @@
 #include "iceberg/metadata/partition_spec.h"
 #include "iceberg/metadata/properties.h"
 #include "iceberg/metadata/snapshot.h"
-#include "iceberg/scan/scan_plan.h"
 #include "io/file.h"
 #include "io/store.h"
 #include "table/format.h"
@@ -659,7 +658,6 @@ iceberg_metadata_read(LakeArena *arena, ObjectStore *store,
 	LakeErrorContext frame;
 
 	lake_context_push(&frame, "reading table metadata", metadata_location);
-	table->format = &iceberg_format;
 	table->arena = arena;
 	table->metadata_location = lake_strdup(arena, metadata_location);
 	scan_members(json, &text);

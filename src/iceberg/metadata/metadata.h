@@ -16,7 +16,7 @@ extern LakeBytes iceberg_read_metadata_text(LakeArena *arena,
 											ObjectStore *store,
 											const char *location);
 
-/* TableFormat.open */
+/* Reads a metadata file into arena.  The caller sets LakeTable.format. */
 extern LakeTable *iceberg_metadata_read(LakeArena *arena, ObjectStore *store,
 										const char *metadata_location);
 

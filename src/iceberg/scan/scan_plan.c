@@ -16,20 +16,14 @@
 #include "compute/predicate_bounds.h"
 #include "compute/predicate_project.h"
 #include "compute/transform.h"
-#include "iceberg/commit/commit.h"
-#include "iceberg/commit/write_options.h"
 #include "iceberg/manifest/manifest_list.h"
 #include "iceberg/manifest/manifest_reader.h"
 #include "iceberg/metadata/iceberg_table.h"
-#include "iceberg/metadata/metadata.h"
 #include "iceberg/metadata/partition_spec.h"
-#include "iceberg/metadata/resolve.h"
-#include "iceberg/scan/column_bounds.h"
 #include "iceberg/scan/delete_index.h"
 #include "iceberg/scan/manifest_cache.h"
 #include "iceberg/scan/packed_bounds.h"
 #include "iceberg/scan/scan_plan.h"
-#include "iceberg/update/table_creation.h"
 #include "io/store.h"
 #include "table/format.h"
 #include "table/task.h"
@@ -529,7 +523,7 @@ plan_manifest_files(LakeArena *arena, const LakeTable *table, ObjectStore *store
 	return planner.plan;
 }
 
-static const ScanPlan *
+const ScanPlan *
 iceberg_plan(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 			 const LakeSnapshot *snapshot, const Predicate *predicate)
 {
@@ -547,19 +541,3 @@ iceberg_plan(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 	lake_arena_destroy(scratch);
 	return plan;
 }
-
-const TableFormat iceberg_format = {
-	.name = "iceberg",
-	.open = iceberg_metadata_read,
-	.resolve = iceberg_resolve,
-	.plan = iceberg_plan,
-	.estimate = iceberg_estimate,
-	.write_options = iceberg_write_options,
-	.retry_policy = iceberg_retry_policy,
-	.commit_create = iceberg_commit_create,
-	.commit_build = iceberg_commit_build,
-	.commit_validate = iceberg_commit_validate,
-	.commit_copy = iceberg_commit_copy,
-	.commit_discard_originals = iceberg_commit_discard_originals,
-	.create = iceberg_create
-};

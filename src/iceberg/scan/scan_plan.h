@@ -17,8 +17,11 @@
 #include "types/type.h"
 #include "types/value.h"
 
-/* the TableFormat of Iceberg; its LakeTable is an IcebergTable */
-extern const TableFormat iceberg_format;
+/* Implements TableFormat.plan. */
+extern const ScanPlan *iceberg_plan(LakeArena *arena, const LakeTable *table,
+									ObjectStore *store,
+									const LakeSnapshot *snapshot,
+									const Predicate *predicate);
 
 /* TableFormat.plan of those manifests, which end with planning */
 extern const ScanPlan *plan_manifest_files(LakeArena *arena,

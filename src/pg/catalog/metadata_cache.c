@@ -13,7 +13,7 @@
 #include "utils/memutils.h"
 
 #include "base/cache.h"
-#include "iceberg/scan/scan_plan.h"
+#include "iceberg/iceberg_format.h"
 #include "io/file.h"
 #include "io/store.h"
 #include "pg/catalog/metadata_cache.h"

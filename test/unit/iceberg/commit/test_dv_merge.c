@@ -7,7 +7,7 @@
 #include "data/read/deletes.h"
 #include "iceberg/commit/commit.h"
 #include "iceberg/commit/commit_state.h"
-#include "iceberg/scan/scan_plan.h"
+#include "iceberg/iceberg_format.h"
 #include "io/file.h"
 #include "io/store.h"
 #include "io/uncommitted_files.h"

@@ -6,11 +6,11 @@
 
 #include "base/bytes.h"
 #include "base/text.h"
+#include "iceberg/iceberg_format.h"
 #include "iceberg/inspect/history_lanes.h"
 #include "iceberg/inspect/history_tree.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/table_history.h"
-#include "iceberg/scan/scan_plan.h"
 #include "table/format.h"
 #include "encode.h"
 #include "memory_store.h"

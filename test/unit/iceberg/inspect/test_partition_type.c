@@ -2,8 +2,8 @@
  * One partition type for the specs that a table has had.
  */
 #include "compute/transform.h"
+#include "iceberg/iceberg_format.h"
 #include "iceberg/inspect/partition_type.h"
-#include "iceberg/scan/scan_plan.h"
 #include "types/type.h"
 
 #include "iceberg_fixture.h"

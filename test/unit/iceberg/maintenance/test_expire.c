@@ -1,9 +1,9 @@
 /*
  * Which snapshots and refs expire: a table of histories, rules and results.
  */
+#include "iceberg/iceberg_format.h"
 #include "iceberg/maintenance/expire.h"
 #include "iceberg/metadata/iceberg_table.h"
-#include "iceberg/scan/scan_plan.h"
 #include "table/format.h"
 
 #include "memory_store.h"

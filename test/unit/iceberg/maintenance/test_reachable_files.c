@@ -2,8 +2,8 @@
  * All files of a table: of every snapshot, each once, whatever is gone.
  */
 #include "base/bytes.h"
+#include "iceberg/iceberg_format.h"
 #include "iceberg/maintenance/reachable_files.h"
-#include "iceberg/scan/scan_plan.h"
 
 #include "iceberg_fixture.h"
 #include "unit.h"

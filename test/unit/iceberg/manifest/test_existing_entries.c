@@ -6,12 +6,12 @@
 #include "catalogs/file_catalog.h"
 #include "codec/codec.h"
 #include "compute/transform.h"
+#include "iceberg/iceberg_format.h"
 #include "iceberg/manifest/manifest_entries.h"
 #include "iceberg/manifest/manifest_list.h"
 #include "iceberg/manifest/manifest_list_writer.h"
 #include "iceberg/manifest/manifest_writer.h"
 #include "iceberg/metadata/partition_spec.h"
-#include "iceberg/scan/scan_plan.h"
 #include "io/location.h"
 #include "table/format.h"
 

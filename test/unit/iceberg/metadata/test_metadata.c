@@ -4,10 +4,10 @@
  */
 #include "base/json.h"
 #include "compute/transform.h"
+#include "iceberg/iceberg_format.h"
 #include "iceberg/metadata/partition_spec.h"
 #include "iceberg/metadata/properties.h"
 #include "iceberg/metadata/snapshot.h"
-#include "iceberg/scan/scan_plan.h"
 #include "table/format.h"
 #include "types/type.h"
 

@@ -5,7 +5,7 @@
  * Expected versions are those of Java (reference, "Time travel and ref
  * resolution").
  */
-#include "iceberg/scan/scan_plan.h"
+#include "iceberg/iceberg_format.h"
 #include "table/format.h"
 
 #include "memory_store.h"

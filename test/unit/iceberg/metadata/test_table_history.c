@@ -2,9 +2,9 @@
  * Walks over what a metadata file says of its table's history: snapshots of all
  * kinds, logs, refs, and what must be refused.
  */
+#include "iceberg/iceberg_format.h"
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
-#include "iceberg/scan/scan_plan.h"
 #include "table/format.h"
 
 #include "memory_store.h"

@@ -4,9 +4,9 @@
  */
 #include "base/bytes.h"
 #include "compute/predicate.h"
+#include "iceberg/iceberg_format.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/scan/changelog.h"
-#include "iceberg/scan/scan_plan.h"
 #include "table/format.h"
 #include "types/value.h"
 

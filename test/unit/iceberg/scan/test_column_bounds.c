@@ -7,7 +7,7 @@
 
 #include "base/cache.h"
 #include "catalogs/file_catalog.h"
-#include "iceberg/scan/scan_plan.h"
+#include "iceberg/iceberg_format.h"
 #include "io/local/local_read.h"
 #include "io/location.h"
 #include "io/store.h"

@@ -7,7 +7,7 @@
 #include "base/cache.h"
 #include "compute/predicate.h"
 #include "compute/transform.h"
-#include "iceberg/scan/scan_plan.h"
+#include "iceberg/iceberg_format.h"
 #include "table/format.h"
 #include "table/task.h"
 #include "types/type.h"
