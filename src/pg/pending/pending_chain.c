@@ -19,26 +19,20 @@
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
-#include "iceberg/commit/snapshot_check.h"
-#include "iceberg/metadata/snapshot.h"
-#include "iceberg/update/property_rules.h"
 #include "io/store.h"
 #include "io/uncommitted_files.h"
 #include "pg/pending/conflict_error.h"
 #include "pg/pending/pending_chain.h"
 #include "pg/pending/pending_changes.h"
-#include "pg/pending/pending_layout.h"
+#include "pg/pending/pending_log.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/spill.h"
 #include "pg/relation/pin.h"
 #include "pg/relation/redaction.h"
 #include "pg/relation/relation.h"
-#include "pg/transaction/begin_write.h"
 #include "pg/transaction/external_commit.h"
-#include "pg/transaction/lock.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
-#include "pg/util/try.h"
 #include "table/changes.h"
 #include "table/format.h"
 
@@ -247,154 +241,4 @@ pending_resume_log(PendingTable *table)
 	previous->superseded = NIL;
 	replace_log(table, previous);
 	return previous;
-}
-
-/* ---- what SQL functions ask for ---- */
-
-static bool
-has_changed_rows(const PendingTable *table)
-{
-	return pending_has_rows(table) || table->extent.is_truncated;
-}
-
-bool
-pending_has_changes(const PendingTable *table)
-{
-	return table->commits != NIL || has_changed_rows(table);
-}
-
-LakeRelation *
-history_open(Oid relid, Oid function)
-{
-	LakeRelation *relation = lock_open_head(relid, function);
-	PendingTable *table = pending_find(relation);
-	LakeOpen	how = {
-		.selector = &relation->selector,
-		.without_columns = true
-	};
-
-	if (table == NULL)
-		return relation;
-	if (has_changed_rows(table))
-		table = pending_end_log(pending_begin(relation, PENDING_HISTORY),
-								relation, NULL, NULL);
-	if (!table->extent.is_pinned)
-		return relation;
-	how.metadata_location = table->relation->table->metadata_location;
-	how.puts = table->relation->store->puts;
-	return lake_relation_open(relid, &how);
-}
-
-static CommitAttempt
-stage(const LakeRelation *relation, const HistoryChange *history,
-	  int property_count, const char *const *properties)
-{
-	PendingTable *table = pending_begin(relation, PENDING_HISTORY);
-	CommitOptions *options = pending_commit_options(table, NULL);
-	CommitAttempt attempt;
-
-	options->history = history;
-	options->property_count = property_count;
-	options->properties = properties;
-	(void) pending_end_log(table, relation, options, &attempt);
-	return attempt;
-}
-
-static const char *
-copy_text(MemoryContext context, const char *text)
-{
-	return text == NULL ? NULL : MemoryContextStrdup(context, text);
-}
-
-typedef struct RestoreCheck
-{
-	LakeArena  *arena;
-	const LakeRelation *pending;
-	const LakeSnapshot *target;
-	const LakeSnapshot *trusted;	/* its files are skipped; may be NULL */
-} RestoreCheck;
-
-static void
-check_snapshot(void *arg)
-{
-	const RestoreCheck *check = arg;
-
-	iceberg_check_snapshot(check->arena, check->pending->store,
-						   check->pending->table, check->target, check->trusted);
-}
-
-/*
- * Checks the files of the snapshot that a ref has been moved to, except those
- * that main had before the move.  Damage to main must not prevent a rollback, so
- * after an error the target is checked again without reading main.
- */
-static void
-check_restored_files(const LakeRelation *relation, int64 snapshot_id)
-{
-	RestoreCheck check = {
-		.pending = pending_find(relation)->relation,
-		.trusted = relation->table->current_snapshot
-	};
-
-	if (check.trusted != NULL && check.trusted->id == snapshot_id)
-		return;
-	check.arena = lake_arena_create(lake_arena_of(CurrentMemoryContext),
-									"lake snapshot check");
-	check.target = iceberg_find_snapshot(check.arena, check.pending->table,
-										 snapshot_id);
-	if (lake_try(check_snapshot, &check) != NULL)
-	{
-		check.trusted = NULL;
-		check_snapshot(&check);
-	}
-	lake_arena_destroy(check.arena);
-}
-
-int64
-history_change_add(const LakeRelation *relation, const HistoryChange *change)
-{
-	MemoryContext context = TopTransactionContext;
-	HistoryChange *copy = MemoryContextAlloc(context, sizeof *copy);
-	int64	   *expired;
-	const char **dropped;
-	int64		result;
-
-	/* commits look at it until the transaction's end */
-	*copy = *change;
-	copy->ref = copy_text(context, change->ref);
-	expired = MemoryContextAlloc(context, (change->expired_count + 1) *
-								 sizeof *expired);
-	dropped = MemoryContextAlloc(context, (change->dropped_count + 1) *
-								 sizeof *dropped);
-	for (int i = 0; i < change->expired_count; i++)
-		expired[i] = change->expired[i];
-	for (int i = 0; i < change->dropped_count; i++)
-		dropped[i] = copy_text(context, change->dropped[i]);
-	copy->expired = expired;
-	copy->dropped = dropped;
-	result = stage(relation, copy, 0, NULL).snapshot_id;
-	if (change->kind != HISTORY_DROP_REF && change->kind != HISTORY_EXPIRE &&
-		result != change->seen_id)
-		check_restored_files(relation, result);
-	return result;
-}
-
-void
-property_change_add(const LakeRelation *relation, int count,
-					const char *const *properties)
-{
-	const char **copy = MemoryContextAlloc(TopTransactionContext,
-										   (2 * count + 1) * sizeof *copy);
-
-	for (int i = 0; i < count && is_in_files(relation); i++)
-	{
-		if (properties[2 * i + 1] != NULL)
-			file_table_check_property(properties[2 * i]);
-	}
-	iceberg_check_property_changes(lake_arena_of(CurrentMemoryContext),
-								   relation->store, relation->table, count,
-								   properties);
-	for (int i = 0; i < 2 * count; i++)
-		copy[i] = copy_text(TopTransactionContext, properties[i]);
-	(void) stage(relation, NULL, count, copy);
 }

@@ -16,11 +16,12 @@
 #include "data/read/task_reader.h"
 #include "data/write/data_writer.h"
 #include "data/write/delete_writer.h"
-#include "pg/executor/scan/scan.h"
 #include "pg/pending/pending_changes.h"
 #include "pg/pending/pending_files.h"
+#include "pg/pending/pending_log.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/spill.h"
+#include "pg/relation/relation_reader.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/changes.h"
@@ -52,24 +53,6 @@ count_bits(const uint64 *words, uint64 word_count)
 	for (uint64 i = 0; i < word_count; i++)
 		count += pg_popcount64(words[i]);
 	return count;
-}
-
-LakeBitmap *
-pending_bits_to_bitmap(LakeArena *arena, const uint64 *words, uint64 word_count)
-{
-	LakeBitmap *bitmap = bitmap_create(arena);
-
-	for (uint64 i = 0; i < word_count; i++)
-	{
-		uint64		word = words[i];
-
-		while (word != 0)
-		{
-			bitmap_add(bitmap, i * 64 + pg_rightmost_one_pos64(word));
-			word &= word - 1;
-		}
-	}
-	return bitmap;
 }
 
 static DataWriter *

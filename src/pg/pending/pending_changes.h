@@ -4,14 +4,8 @@
 #ifndef LAKE_PENDING_CHANGES_H
 #define LAKE_PENDING_CHANGES_H
 
-#include "base/roaring/bitmap_int.h"
 #include "pg/pending/pending_table.h"
 #include "table/changes.h"
-
-/* the bits that are set, of an array that may be NULL */
-extern LakeBitmap *pending_bits_to_bitmap(LakeArena *arena,
-										  const uint64 *words,
-										  uint64 word_count);
 
 /* Sets the read filters of changes from the log; the array is in arena. */
 extern void pending_describe_reads(const PendingTable *table, LakeArena *arena,

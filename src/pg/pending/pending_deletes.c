@@ -9,6 +9,7 @@
 #include "compute/transform.h"
 #include "pg/pending/pending_deletes.h"
 #include "pg/pending/pending_files.h"
+#include "pg/pending/pending_log.h"
 #include "pg/pending/pending_table.h"
 #include "table/duplicate_files.h"
 #include "table/task.h"
@@ -37,33 +38,6 @@ set_bit(PendingTable *table, uint64 **words, uint64 *word_count, uint64 bit)
 	return true;
 }
 
-static RegisteredFile *
-file_of(const PendingTable *table, RowNumber number)
-{
-	int			low = 0;
-	int			high = table->registered_count;
-
-	while (low < high)
-	{
-		int			middle = low + (high - low) / 2;
-
-		if (table->registered[middle]->file.first <= number)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	if (low == 0 || number - table->registered[low - 1]->file.first >=
-		table->registered[low - 1]->file.row_count)
-		elog(ERROR, "row number " UINT64_FORMAT " is of no file", number);
-	return table->registered[low - 1];
-}
-
-const PendingFile *
-pending_file_of(const PendingTable *table, RowNumber number)
-{
-	return number >= PENDING_FIRST_ROW ? NULL : &file_of(table, number)->file;
-}
-
 /* Rejects a delete that could not be committed correctly. */
 static void
 check_deletable(const RegisteredFile *file)
@@ -82,7 +56,7 @@ mark_deleted(PendingTable *table, RowNumber number)
 	if (number >= PENDING_FIRST_ROW)
 		return set_bit(table, &table->deleted_rows, &table->deleted_words,
 					   number - PENDING_FIRST_ROW);
-	file = file_of(table, number);
+	file = pending_registered_file(table, number);
 	check_deletable(file);
 	return set_bit(table, &file->deleted, &file->word_count,
 				   number - file->file.first);
@@ -120,7 +94,7 @@ pending_undelete(PendingTable *table, RowNumber number)
 
 	if ((number & PENDING_WHOLE_FILE) != 0)
 	{
-		file = file_of(table, number & ~PENDING_WHOLE_FILE);
+		file = pending_registered_file(table, number & ~PENDING_WHOLE_FILE);
 		memset(file->deleted, 0, file->word_count * sizeof(uint64));
 		/* what was deleted before stays so */
 		for (uint64 i = 0; i < table->extent.deletes; i++)
@@ -135,7 +109,7 @@ pending_undelete(PendingTable *table, RowNumber number)
 	}
 	if (number < PENDING_FIRST_ROW)
 	{
-		file = file_of(table, number);
+		file = pending_registered_file(table, number);
 		words = file->deleted;
 		bit = number - file->file.first;
 	}
@@ -177,7 +151,7 @@ pending_delete_file(PendingTable *table, const ScanTask *task)
 	uint64		before;
 
 	pending_note(table);
-	file = file_of(table, pending_register_task(table, task));
+	file = pending_registered_file(table, pending_register_task(table, task));
 	check_deletable(file);
 	before = mark_whole(table, file);
 	if (before < file->file.row_count)

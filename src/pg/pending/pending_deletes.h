@@ -20,10 +20,6 @@ extern bool pending_delete_row(PendingTable *table, RowNumber number);
  */
 extern uint64 pending_delete_file(PendingTable *table, const ScanTask *task);
 
-/* whose row it is; NULL: a row of pending_rows(), number - PENDING_FIRST_ROW */
-extern const PendingFile *pending_file_of(const PendingTable *table,
-										  RowNumber number);
-
 /* takes back the log's last delete, which is not in it any more */
 extern void pending_undelete(PendingTable *table, RowNumber number);
 

@@ -11,12 +11,11 @@
 #include "base/roaring/bitmap_int.h"
 #include "compute/transform.h"
 #include "data/read/task_reader.h"
-#include "pg/executor/scan/scan.h"
 #include "pg/pending/conflict_error.h"
-#include "pg/pending/pending_changes.h"
 #include "pg/pending/pending_files.h"
 #include "pg/pending/pending_table.h"
 #include "pg/relation/relation.h"
+#include "pg/relation/relation_reader.h"
 #include "pg/util/runtime_pg.h"
 #include "table/changes.h"
 #include "table/duplicate_files.h"
@@ -394,4 +393,31 @@ pending_validate_stale_deletes(PendingTable *table)
 		return;
 	pending_refresh_tasks(table, pending_validate_deletes(table, table->relation));
 	table->has_stale_deleter = table->deleters > 0;
+}
+
+RegisteredFile *
+pending_registered_file(const PendingTable *table, RowNumber number)
+{
+	int			low = 0;
+	int			high = table->registered_count;
+
+	while (low < high)
+	{
+		int			middle = low + (high - low) / 2;
+
+		if (table->registered[middle]->file.first <= number)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	if (low == 0 || number - table->registered[low - 1]->file.first >=
+		table->registered[low - 1]->file.row_count)
+		elog(ERROR, "row number " UINT64_FORMAT " is of no file", number);
+	return table->registered[low - 1];
+}
+
+const PendingFile *
+pending_file_of(const PendingTable *table, RowNumber number)
+{
+	return number >= PENDING_FIRST_ROW ? NULL : &pending_registered_file(table, number)->file;
 }

@@ -45,4 +45,11 @@ extern void pending_validate_stale_deletes(PendingTable *table);
 /* a file of our own */
 extern void pending_add_file(PendingTable *table, const WrittenFile *written);
 
+/* whose row it is; NULL: a row of pending_rows(), number - PENDING_FIRST_ROW */
+extern const PendingFile *pending_file_of(const PendingTable *table,
+										  RowNumber number);
+
+/* Returns the file that contains the row; number is below PENDING_FIRST_ROW. */
+extern RegisteredFile *pending_registered_file(const PendingTable *table, RowNumber number);
+
 #endif							/* LAKE_PENDING_FILES_H */

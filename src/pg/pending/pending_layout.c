@@ -96,22 +96,6 @@ can_evolve(const LakeField *old, int old_count, const LakeField *new,
 	return true;
 }
 
-/* ---- the check ---- */
-
-bool
-pending_has_rows(const PendingTable *table)
-{
-	return table->extent.rows > 0 || table->extent.deletes > 0 ||
-		table->extent.files > 0 || table->sink != NULL;
-}
-
-bool
-pending_is_blank(const PendingTable *table)
-{
-	return table->previous == NULL && table->extent.operations == 0 &&
-		table->writers == 0;
-}
-
 static void
 check_layout(const PendingTable *log, const LakeTable *lake, bool as_files)
 {

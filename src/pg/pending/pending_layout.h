@@ -8,12 +8,6 @@
 #include "pg/relation/relation.h"
 #include "table/format.h"
 
-/* Does this log (not its chain) hold added or deleted rows? */
-extern bool pending_has_rows(const PendingTable *table);
-
-/* Is the log independent of any table, for example after a rollback? */
-extern bool pending_is_blank(const PendingTable *table);
-
 /*
  * Throws 40001 unless the pending changes fit this version of the table.  Scans
  * and writes need the same UUID, format version and schema.  A commit passes

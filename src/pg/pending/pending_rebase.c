@@ -29,7 +29,6 @@
 #include "pg/relation/commit_stats.h"
 #include "pg/relation/pin.h"
 #include "pg/relation/relation.h"
-#include "pg/transaction/begin_write.h"
 #include "pg/util/runtime_pg.h"
 #include "table/changes.h"
 #include "table/format.h"

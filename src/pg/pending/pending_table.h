@@ -16,10 +16,12 @@
 #include "base/roaring/bitmap_int.h"
 #include "compute/predicate.h"
 #include "data/write/data_writer.h"
+#include "io/store.h"
 #include "pg/relation/commit_stats.h"
 #include "pg/relation/pin.h"
 #include "pg/relation/relation.h"
 #include "table/changes.h"
+#include "table/format.h"
 #include "table/task.h"
 #include "types/row_buffer.h"
 #include "types/type.h"
@@ -74,34 +76,6 @@ extern PendingTable *pending_find_visible(const LakeRelation *relation,
  * ones of row lineage (row_buffer_schema() has them).
  */
 extern RowBuffer *pending_rows(PendingTable *table);
-
-/*
- * The same, to append the current command's next row to; call pending_row_added
- * once for each row_buffer_end_row.  It may spill to files when it ends a row.
- */
-extern RowBuffer *pending_next_row(PendingTable *table);
-extern void pending_row_added(PendingTable *table);
-
-/* deletes every row of the table, whoever adds it before the commit */
-extern void pending_truncate(PendingTable *table);
-
-/*
- * What statements have looked for, for conflicts: the (normalised) filter of a
- * DELETE, UPDATE or TRUNCATE, copied; NULL: any row.
- */
-extern void pending_add_read(PendingTable *table, PendingUse use,
-							 const Predicate *filter);
-
-/*
- * Something that must be done before later commands look at the table, such as
- * updated rows that wait for the columns which they keep.  fn is called with
- * arg before the next view and before the commit; never if the subtransaction
- * rolls back.  It is called again when a subtransaction that called it has
- * rolled back: what arg leads to must stay valid until pending_flush_rows has run
- * in the caller's own subtransaction.
- */
-extern void pending_defer(PendingTable *table, void (*fn) (void *arg),
-						  void *arg);
 
 /* what a scan sees of the log; immutable */
 typedef struct PendingView
@@ -302,19 +276,50 @@ extern void *pending_grow(MemoryContext context, void *array, int count,
 /* columns of rows and of files that are written anew */
 extern const LakeSchema *pending_row_schema(PendingTable *table);
 
-/* adds to the log as an operation of the current command */
-extern void pending_note(PendingTable *table);
-
 /* nest level of the (sub)transaction that the log's end belongs to */
 extern int	pending_level(const PendingTable *table);
 
-/* runs what has been deferred */
-extern void pending_flush_rows(PendingTable *table);
-
-/* a subtransaction at that nest level is over */
-extern void pending_end_subtransaction(bool is_commit, int nest_level);
-
 /* the transaction is over: whatever there was is gone with its memory */
 extern void pending_forget(void);
+
+/* Does this log (not its chain) hold added or deleted rows? */
+extern bool pending_has_rows(const PendingTable *table);
+
+/* Is the log independent of any table, for example after a rollback? */
+extern bool pending_is_blank(const PendingTable *table);
+
+/* has anything been done to rows or history that is there still? */
+extern bool pending_has_changes(const PendingTable *table);
+
+/* the bits that are set, of an array that may be NULL */
+extern LakeBitmap *pending_bits_to_bitmap(LakeArena *arena,
+										  const uint64 *words,
+										  uint64 word_count);
+
+/* what files are written by; the base's */
+extern const WriteOptions *pending_write_options(const PendingTable *table);
+
+/* for files, and to read those that are not published */
+extern ObjectStore *pending_store(PendingTable *table);
+
+/* Do pending changes depend on the version that they were made on? */
+extern bool pending_is_pinned(const LakeRelation *relation);
+
+/*
+ * A log for the table, pinned to the relation's version; former NULL: its first
+ * one.  The caller puts it into its place.
+ */
+extern PendingTable *pending_create(const LakeRelation *relation,
+									PendingTable *previous);
+
+/*
+ * Bases the log on the relation's version and the selector's branch.  The
+ * version is opened again in the log's memory context.
+ */
+extern void pending_set_relation(PendingTable *table, const LakeRelation *relation,
+			  const LakeSelector *selector);
+
+/* Does this log add or delete rows, or truncate the table? */
+extern bool pending_changes_rows(const PendingTable *table);
 
 #endif							/* LAKE_PENDING_TABLE_H */

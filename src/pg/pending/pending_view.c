@@ -11,10 +11,9 @@
 
 #include "base/roaring/bitmap_build.h"
 #include "base/roaring/bitmap_int.h"
-#include "pg/pending/pending_deletes.h"
+#include "pg/pending/pending_files.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/pending_view.h"
-#include "pg/pending/spill.h"
 #include "pg/util/runtime_pg.h"
 
 typedef struct ViewDeletes
@@ -261,14 +260,11 @@ pending_drop_view(PendingTable *table)
 }
 
 const PendingView *
-pending_view(PendingTable *table, CommandId curcid)
+pending_view_acquire(PendingTable *table, CommandId curcid)
 {
 	PendingExtent extent;
 	const BuiltView *newest;
 
-	pending_flush_rows(table);
-	if (table->sink != NULL && table->sink_cid < curcid)
-		pending_end_writer(table);
 	if (!extent_before(table, curcid, &extent))
 		return NULL;
 	newest = table->newest_view;

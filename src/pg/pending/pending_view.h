@@ -8,10 +8,11 @@
 #include "pg/pending/pending_table.h"
 
 /*
- * As commands before curcid left it, in the current memory context; NULL when
- * nothing is to be seen.
+ * Returns the part of the log that commands before curcid wrote, or NULL if it
+ * is empty.  The view is held until the current memory context is reset.  It
+ * lacks rows that are still being written, so scans use pending_view().
  */
-extern const PendingView *pending_view(PendingTable *table, CommandId curcid);
+extern const PendingView *pending_view_acquire(PendingTable *table, CommandId curcid);
 
 /* positions of a file, committed or our own, that a view does not show, or NULL */
 extern const LakeBitmap *pending_view_deletes(const PendingView *view,

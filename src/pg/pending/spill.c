@@ -20,7 +20,6 @@
 #include "compute/transform.h"
 #include "data/write/data_writer.h"
 #include "pg/config/guc.h"
-#include "pg/pending/pending_changes.h"
 #include "pg/pending/pending_files.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/pending_view.h"

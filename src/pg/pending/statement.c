@@ -10,34 +10,8 @@
 #include "access/xact.h"
 #include "utils/snapmgr.h"
 
-#include "base/roaring/bitmap.h"
-#include "base/roaring/bitmap_build.h"
-#include "base/roaring/bitmap_int.h"
-#include "pg/pending/pending_deletes.h"
-#include "pg/pending/pending_files.h"
-#include "pg/pending/pending_layout.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/statement.h"
-#include "pg/relation/relation.h"
-#include "pg/util/runtime_pg.h"
-#include "table/task.h"
-
-typedef struct OpenStatement
-{
-	dlist_node	node;
-	const EState *estate;
-	CommandId	curcid;			/* of its snapshot */
-	List	   *targets;		/* StatementTarget */
-	MemoryContextCallback callback;
-} OpenStatement;
-
-struct StatementTarget
-{
-	PendingTable *table;
-	CommandId	cid;
-	LakeBitmap *rows;			/* row numbers deleted one at a time */
-	LakeBitmap *files;			/* first row numbers of files deleted whole */
-};
 
 /* newest first */
 static dlist_head open_statements = DLIST_STATIC_INIT(open_statements);
@@ -48,8 +22,8 @@ close_statement(void *arg)
 	dlist_delete(&((OpenStatement *) arg)->node);
 }
 
-static OpenStatement *
-open_statement(EState *estate)
+OpenStatement *
+statement_register(EState *estate)
 {
 	OpenStatement *statement;
 	dlist_iter	iter;
@@ -75,12 +49,6 @@ open_statement(EState *estate)
 	return statement;
 }
 
-void
-statement_register(EState *estate)
-{
-	(void) open_statement(estate);
-}
-
 CommandId
 statement_newest_snapshot(CommandId limit)
 {
@@ -96,95 +64,4 @@ statement_newest_snapshot(CommandId limit)
 			newest = Max(newest, statement->curcid);
 	}
 	return newest;
-}
-
-StatementTarget *
-statement_target(EState *estate, PendingTable *table)
-{
-	OpenStatement *statement = open_statement(estate);
-	StatementTarget *target;
-	MemoryContext caller;
-	ListCell   *cell;
-
-	foreach(cell, statement->targets)
-	{
-		target = lfirst(cell);
-		if (target->table == table)
-			return target;
-	}
-	caller = MemoryContextSwitchTo(estate->es_query_cxt);
-	target = palloc(sizeof *target);
-	target->table = table;
-	target->cid = estate->es_output_cid;
-	target->rows = bitmap_create(lake_arena_of(CurrentMemoryContext));
-	target->files = bitmap_create(lake_arena_of(CurrentMemoryContext));
-	statement->targets = lappend(statement->targets, target);
-	MemoryContextSwitchTo(caller);
-	return target;
-}
-
-PendingTable *
-statement_target_log(EState *estate, const LakeRelation *relation)
-{
-	ListCell   *cell;
-
-	foreach(cell, open_statement(estate)->targets)
-	{
-		const StatementTarget *target = lfirst(cell);
-
-		if (strcmp(target->table->key, relation->key) == 0)
-			pending_check_unsealed(target->table);
-	}
-	return pending_find(relation);
-}
-
-bool
-statement_has_deleted(const StatementTarget *target, RowNumber number)
-{
-	const PendingFile *file = pending_file_of(target->table, number);
-
-	return bitmap_contains(target->rows, number) ||
-		(file != NULL && bitmap_contains(target->files, file->first));
-}
-
-bool
-statement_delete_row(StatementTarget *target, RowNumber number,
-					 CmdType operation)
-{
-	if (pending_delete_row(target->table, number))
-	{
-		bitmap_add(target->rows, number);
-		return true;
-	}
-
-	/*
-	 * The row is visible to the statement's snapshot, so either the statement
-	 * or a later command has deleted it.
-	 */
-	if (!statement_has_deleted(target, number))
-		ereport(ERROR,
-				(errcode(ERRCODE_TRIGGERED_DATA_CHANGE_VIOLATION),
-				 operation == CMD_UPDATE ?
-				 errmsg("tuple to be updated was already modified by an operation triggered by the current command") :
-				 errmsg("tuple to be deleted was already modified by an operation triggered by the current command"),
-				 errhint("Consider using an AFTER trigger instead of a BEFORE trigger to propagate changes to other rows.")));
-	return false;
-}
-
-bool
-statement_delete_file(StatementTarget *target, const ScanTask *task,
-					  uint64 *rows)
-{
-	RowNumber	first;
-	const RegisteredFile *file;
-
-	if (task->record_count == 0)
-		return true;
-	first = pending_register_task(target->table, task);
-	file = (const RegisteredFile *) pending_file_of(target->table, first);
-	if (file->deleted != NULL && GetCurrentCommandId(false) != target->cid)
-		return false;
-	*rows += pending_delete_file(target->table, task);
-	bitmap_add(target->files, first);
-	return true;
 }

@@ -20,6 +20,7 @@
 #include "pg/config/selector.h"
 #include "pg/pending/pending_chain.h"
 #include "pg/pending/pending_layout.h"
+#include "pg/pending/pending_log.h"
 #include "pg/pending/pending_table.h"
 #include "pg/relation/pin.h"
 #include "pg/relation/relation.h"
@@ -62,29 +63,6 @@ check_writable(const LakeRelation *relation, PendingUse use)
 		catalog_identity_check_restore();
 }
 
-/* the same version of the table again, to live as long as the log */
-static void
-keep_relation(PendingTable *table, const LakeRelation *relation,
-			  const LakeSelector *selector)
-{
-	MemoryContext caller = MemoryContextSwitchTo(table->context);
-	UncommittedFiles *puts = table->relation != NULL ? table->relation->store->puts :
-		table->previous != NULL ? table->previous->relation->store->puts :
-		uncommitted_create(lake_arena_of(table->context));
-	LakeOpen	how = {
-		.selector = selector,
-		.metadata_location = relation->table->metadata_location,
-		.puts = puts,
-		.without_columns = true
-	};
-	LakeRelation *kept = lake_relation_open(relation->relid, &how);
-
-	kept->store->durable = enableFsync;
-	table->relation = kept;
-	table->branch = kept->branch;
-	MemoryContextSwitchTo(caller);
-}
-
 /* The options point into the metadata, which the log's context must hold. */
 static void
 load_write_options(PendingTable *table)
@@ -106,22 +84,6 @@ begin_writing(PendingTable *table)
 		load_write_options(table);
 }
 
-PendingTable *
-pending_create(const LakeRelation *relation, PendingTable *previous)
-{
-	MemoryContext context = AllocSetContextCreate(TopTransactionContext,
-												  "lake staged table",
-												  ALLOCSET_DEFAULT_SIZES);
-	PendingTable *table = MemoryContextAllocZero(context, sizeof *table);
-
-	table->context = context;
-	table->key = MemoryContextStrdup(context, relation->key);
-	table->previous = previous;
-	table->extent.is_pinned = previous != NULL;
-	keep_relation(table, relation, &relation->selector);
-	return table;
-}
-
 /*
  * Moves a log that is not pinned to the version that a statement has opened.
  * Such a log holds only inserted rows, which fit any version of equal layout.
@@ -136,13 +98,13 @@ adopt_version(PendingTable *table, const LakeRelation *relation, PendingUse use)
 	{
 		if (!is_moved && table->relation->relid == relation->relid)
 			return;
-		keep_relation(table, relation, &relation->selector);
+		pending_set_relation(table, relation, &relation->selector);
 		pending_reset_layout(table);
 	}
 	else if (is_moved && (use != PENDING_INSERT || !pending_has_rows(table) ||
 						  strcmp(table->branch, relation->branch) != 0))
 	{
-		keep_relation(table, relation, &table->relation->selector);
+		pending_set_relation(table, relation, &table->relation->selector);
 		pending_follow_layout(table);
 		/* Files that have been written stay valid under a new partition spec. */
 		if (table->write != NULL)
@@ -200,7 +162,7 @@ log_of_branch(PendingTable *table, const LakeRelation *relation)
 		/* The statement may be reading an older version than the log's. */
 		version.table = table->relation->table;
 		if (strcmp(table->branch, relation->branch) != 0)
-			keep_relation(table, &version, &relation->selector);
+			pending_set_relation(table, &version, &relation->selector);
 		table->wap_id = wap_id == NULL ? NULL :
 			MemoryContextStrdup(table->context, wap_id);
 		return table;
@@ -273,24 +235,4 @@ pending_begin(const LakeRelation *relation, PendingUse use)
 		table->extent.is_locked = true;
 	}
 	return table;
-}
-
-bool
-pending_is_pinned(const LakeRelation *relation)
-{
-	const PendingTable *table = pending_find(relation);
-
-	return table != NULL && table->extent.is_pinned;
-}
-
-const WriteOptions *
-pending_write_options(const PendingTable *table)
-{
-	return table->write;
-}
-
-ObjectStore *
-pending_store(PendingTable *table)
-{
-	return table->relation->store;
 }

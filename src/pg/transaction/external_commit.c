@@ -21,7 +21,6 @@
 #include "io/uncommitted_files.h"
 #include "pg/catalog/commit_intent.h"
 #include "pg/catalog/external_reads.h"
-#include "pg/pending/pending_chain.h"
 #include "pg/pending/pending_table.h"
 #include "pg/relation/relation.h"
 #include "pg/testing/injection_point.h"

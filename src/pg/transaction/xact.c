@@ -31,6 +31,7 @@
 #include "pg/pending/pending_layout.h"
 #include "pg/pending/pending_rebase.h"
 #include "pg/pending/pending_table.h"
+#include "pg/pending/savepoint.h"
 #include "pg/relation/commit_stats.h"
 #include "pg/relation/relation.h"
 #include "pg/testing/injection_point.h"

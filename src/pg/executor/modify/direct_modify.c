@@ -21,7 +21,7 @@
 #include "pg/executor/scan/scan_state.h"
 #include "pg/pending/pending_files.h"
 #include "pg/pending/pending_table.h"
-#include "pg/pending/statement.h"
+#include "pg/pending/statement_target.h"
 #include "pg/pushdown/plan_private.h"
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"

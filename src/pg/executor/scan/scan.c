@@ -15,12 +15,9 @@
 #include "miscadmin.h"
 
 #include "base/roaring/bitmap.h"
-#include "compute/predicate.h"
 #include "data/read/deletes.h"
 #include "data/read/read_options.h"
-#include "data/read/task_difference.h"
 #include "data/read/task_reader.h"
-#include "pg/config/guc.h"
 #include "pg/executor/scan/changelog_scan.h"
 #include "pg/executor/scan/parallel.h"
 #include "pg/executor/scan/scan.h"
@@ -32,6 +29,7 @@
 #include "pg/planner/changelog_join.h"
 #include "pg/pushdown/plan_private.h"
 #include "pg/relation/relation.h"
+#include "pg/relation/relation_reader.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/task.h"
@@ -85,56 +83,6 @@ scan_cache_hits(const LakeScan *scan)
 		(scan->relation == NULL ? 0 : scan->relation->store->cache_hits);
 }
 
-/* ---- rows ---- */
-
-static TaskReaderOptions
-reader_options(const LakeRelation *relation, const LakeField *const *fields,
-			   int count, const Predicate *predicate)
-{
-	TaskReaderOptions options = {
-		.store = relation->store,
-		.schema = relation->schema,
-		.schema_count = relation->table->schema_count,
-		.schemas = relation->table->schemas,
-		.column_count = count,
-		.columns = fields,
-		.predicate = predicate,
-		.name_mapping = relation->table->name_mapping,
-		.truncate_nanoseconds = lake_truncate_nanoseconds,
-	};
-
-	return options;
-}
-
-TaskReader *
-scan_reader_create(LakeArena *arena, const LakeRelation *relation,
-				   const LakeField *const *fields, int count,
-				   const Predicate *predicate)
-{
-	TaskReaderOptions options = reader_options(relation, fields, count,
-											   predicate);
-
-	return task_reader_create(arena, &options);
-}
-
-TaskReader *
-scan_rewriter_create(LakeArena *arena, const LakeRelation *relation,
-					 const LakeField *const *fields, int count)
-{
-	TaskReaderOptions options = reader_options(relation, fields, count, NULL);
-
-	options.truncate_nanoseconds = false;
-	return task_reader_create(arena, &options);
-}
-
-TaskDifference *
-scan_difference_create(LakeArena *arena, const LakeRelation *relation)
-{
-	TaskReaderOptions options = reader_options(relation, NULL, 0, NULL);
-
-	return task_difference_create(arena, &options);
-}
-
 /*
  * A rescan with other values gets a reader of its own, but what deletes say
  * stays, and footers of files that it may come back to.
@@ -149,7 +97,7 @@ create_reader(LakeScan *scan)
 
 	for (int i = 0; i < scan->column_count; i++)
 		fields[i] = scan->columns[i].source->field;
-	options = reader_options(scan->relation, fields, scan->column_count,
+	options = relation_reader_options(scan->relation, fields, scan->column_count,
 							 scan->predicate);
 	if (scan->deletes == NULL)
 		scan->deletes = delete_cache_create(lake_arena_of(scan->open_context),

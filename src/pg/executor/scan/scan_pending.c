@@ -19,13 +19,14 @@
 #include "pg/executor/scan/scan_state.h"
 #include "pg/pending/pending_files.h"
 #include "pg/pending/pending_layout.h"
+#include "pg/pending/pending_log.h"
 #include "pg/pending/pending_rebase.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/pending_view.h"
 #include "pg/pending/statement.h"
+#include "pg/pending/statement_target.h"
 #include "pg/pushdown/plan_private.h"
 #include "pg/relation/relation.h"
-#include "pg/transaction/begin_write.h"
 
 struct PendingScan
 {

@@ -11,8 +11,8 @@
 #include "pg/cleanup/ownership.h"
 #include "pg/config/option.h"
 #include "pg/functions/manage/change_table.h"
-#include "pg/pending/pending_chain.h"
 #include "pg/relation/relation.h"
+#include "pg/transaction/metadata_change.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 

@@ -1,0 +1,82 @@
+/*
+ * Committing and rolling back the pending changes of a subtransaction.
+ */
+#include "postgres.h"
+
+#include "io/uncommitted_files.h"
+#include "pg/pending/pending_chain.h"
+#include "pg/pending/pending_deletes.h"
+#include "pg/pending/pending_table.h"
+#include "pg/pending/pending_view.h"
+#include "pg/pending/savepoint.h"
+#include "pg/pending/spill.h"
+#include "pg/relation/pin.h"
+#include "types/row_buffer.h"
+
+static void
+roll_back(PendingTable *table, const PendingLevel *level)
+{
+	if (table->sink != NULL && table->sink_level >= level->nest_level)
+		pending_cancel_writer(table);
+	while (table->extent.deletes > level->before.deletes)
+		pending_undelete(table, table->deletes[--table->extent.deletes]);
+	for (int i = level->before.files; i < table->extent.files; i++)
+		uncommitted_discard(table->relation->store->puts,
+							table->files[i]->file.task.path);
+	if (table->rows != NULL)
+		row_buffer_truncate(table->rows, level->before.rows);
+	if (table->extent.is_pinned && !level->before.is_pinned)
+		pin_release(table->key);
+	table->extent = level->before;
+	table->is_settling = false;
+	pending_invalidate_views(table);
+	table->mark_count = level->mark_count;
+	if (table->mark_count > 0)
+		table->marks[table->mark_count - 1] = level->last_mark;
+}
+
+static void
+end_level(PendingTable *table, bool is_commit, int nest_level)
+{
+	if (is_commit && table->begun_level >= nest_level)
+		table->begun_level = nest_level - 1;
+	if (is_commit && table->sink != NULL && table->sink_level >= nest_level)
+		table->sink_level = nest_level - 1;
+	while (table->level_count > 0 &&
+		   table->levels[table->level_count - 1].nest_level >= nest_level)
+	{
+		PendingLevel *level = &table->levels[table->level_count - 1];
+
+		if (!is_commit)
+		{
+			table->level_count--;
+			roll_back(table, level);
+		}
+		else if (nest_level > 2 &&
+				 (table->level_count == 1 ||
+				  level[-1].nest_level < nest_level - 1))
+		{
+			level->nest_level = nest_level - 1;
+			break;
+		}
+		else
+			table->level_count--;
+	}
+}
+
+void
+pending_end_subtransaction(bool is_commit, int nest_level)
+{
+	dlist_mutable_iter iter;
+
+	dlist_foreach_modify(iter, &pending_tables)
+	{
+		PendingTable *table = dlist_container(PendingTable, node, iter.cur);
+
+		while (!is_commit && table->previous != NULL &&
+			   table->begun_level >= nest_level)
+			table = pending_resume_log(table);
+		for (; table != NULL; table = table->previous)
+			end_level(table, is_commit, nest_level);
+	}
+}
