@@ -116,24 +116,6 @@ file_catalog_check_commit(LakeArena *arena, ObjectStore *store,
 
 /* ---- the hint ---- */
 
-void
-file_catalog_write_hint(LakeArena *arena, ObjectStore *store, const char *base,
-						FileCommit *commit)
-{
-	int64_t		number = base == NULL ? 0 : version_number(base);
-	char		uuid[37];
-	char	   *text = lake_printf(arena, "%lld", (long long) number + 1);
-	LakeBytes	bytes = {(const uint8_t *) text, strlen(text)};
-
-	if (commit->hint != NULL)
-		uncommitted_discard(store->puts, commit->hint);
-	random_uuid(uuid);
-	commit->hint = location_join(arena, directory_of(arena, commit->metadata),
-								 lake_printf(arena, ".%s.%s", hint_name,
-											 uuid));
-	lake_store_put(store, commit->hint, bytes);
-}
-
 /* whatever has that name, if that is possible */
 static void
 remove_file(LakeArena *arena, ObjectStore *store, const char *directory,
@@ -244,12 +226,12 @@ has_later(LakeArena *arena, ObjectStore *store, const char *table_location,
 /* the new location, or NULL: somebody else has it */
 static const char *
 name_version(LakeArena *arena, ObjectStore *store, const char *table_location,
-			 const FileVersion *expected, const FileCommit *next)
+			 const FileVersion *expected, const char *next)
 {
 	int64_t		number = expected->location == NULL ? 1 :
 		version_number(expected->location) + 1;
-	const char *directory = directory_of(arena, next->metadata);
-	bool		gzip = strstr(base_name(next->metadata),
+	const char *directory = directory_of(arena, next);
+	bool		gzip = strstr(base_name(next),
 							  metadata_suffixes[1]) != NULL;
 	const char *name = lake_printf(arena, "v%lld%s", (long long) number,
 								   metadata_suffixes[gzip]);
@@ -258,7 +240,7 @@ name_version(LakeArena *arena, ObjectStore *store, const char *table_location,
 	remove_checksum(arena, store, directory, name);
 	if (has_later(arena, store, table_location, expected, number,
 				  directory) ||
-		!lake_store_link(store, next->metadata, name))
+		!lake_store_link(store, next, name))
 		return NULL;
 	if (is_committed(arena, store, directory, name,
 					 file_catalog_find_metadata(arena, store,
@@ -269,20 +251,29 @@ name_version(LakeArena *arena, ObjectStore *store, const char *table_location,
 	return NULL;
 }
 
-/* best effort: readers go on from an older hint */
+/* Failure is harmless, because readers search forward from an older hint. */
 static void
-replace_hint(LakeArena *arena, ObjectStore *store, const FileCommit *next)
+write_hint(LakeArena *arena, ObjectStore *store, const char *version)
 {
-	if (next->hint == NULL)
-		return;
-	remove_checksum(arena, store, directory_of(arena, next->hint), hint_name);
-	(void) lake_store_replace(store, next->hint, hint_name);
+	const char *directory = location_parent(arena, version);
+	char	   *text = lake_printf(arena, "%lld",
+								   (long long) version_number(version));
+	LakeBytes	bytes = {(const uint8_t *) text, strlen(text)};
+	char		uuid[37];
+	char	   *hidden;
+
+	remove_checksum(arena, store, directory, hint_name);
+	random_uuid(uuid);
+	hidden = lake_printf(arena, "%s/.%s.%s", directory, hint_name, uuid);
+	lake_store_put(store, hidden, bytes);
+	uncommitted_sync(store, store->puts);
+	(void) lake_store_replace(store, hidden, hint_name);
 }
 
 FileSwap
 file_catalog_swap(LakeArena *arena, ObjectStore *store,
 				  const char *table_location, const FileVersion *expected,
-				  const FileCommit *next, FileVersion *current)
+				  const char *next, FileVersion *current)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "file catalog swap");
 	FileSwap	result = compare(arena, store, table_location, expected,
@@ -301,8 +292,10 @@ file_catalog_swap(LakeArena *arena, ObjectStore *store,
 		else
 		{
 			current->location = lake_strdup(arena, location);
-			uncommitted_discard(store->puts, next->metadata);
-			replace_hint(scratch, store, next);
+			uncommitted_discard(store->puts, next);
+			/* Rolling back a table's creation would leave its hint behind. */
+			if (expected->location != NULL)
+				write_hint(scratch, store, location);
 		}
 	}
 	lake_arena_destroy(scratch);

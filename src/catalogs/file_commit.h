@@ -27,23 +27,6 @@ extern bool file_catalog_newest(LakeArena *arena, ObjectStore *store,
 extern void file_catalog_check_commit(LakeArena *arena, ObjectStore *store,
 									  const LakeTable *table);
 
-/*
- * What a commit has in the store's put set.  metadata has a hidden name
- * (CommitOptions); the hint is file_catalog_write_hint's.
- */
-typedef struct FileCommit
-{
-	const char *metadata;
-	const char *hint;			/* NULL: not written */
-} FileCommit;
-
-/*
- * Writes the hint that will go with the version after base (NULL: the first one),
- * instead of a former one; publish it together with the rest.
- */
-extern void file_catalog_write_hint(LakeArena *arena, ObjectStore *store,
-									const char *base, FileCommit *commit);
-
 typedef enum FileSwap
 {
 	FILE_UNCHANGED,				/* it was as expected; if asked for, it is
@@ -53,18 +36,20 @@ typedef enum FileSwap
 } FileSwap;
 
 /*
- * Compares a table's newest version with the expected one (location NULL: no
- * table), and makes next, which has been published, the one after it; next NULL:
- * compares only.  Nobody can be locked out: what decides is who gives the next
- * version its name.  *current: the newest version then, in arena.
+ * Compare a table's newest version with expected, whose location is NULL for a
+ * new table.  If they match and next is not NULL, commit the next version.
+ * next is the location of its metadata, an uncommitted file with a hidden name
+ * in the metadata directory, which is discarded on success.  All files that it
+ * references must have been synced.  *current receives the newest version, in
+ * arena.
  *
- * From when the version may have its name, the put set's files are kept; a throw
- * can leave it open whether it has (uncommitted_is_kept).
+ * After an error, uncommitted_is_kept() tells whether the commit may have
+ * succeeded.
  */
 extern FileSwap file_catalog_swap(LakeArena *arena, ObjectStore *store,
 								  const char *table_location,
 								  const FileVersion *expected,
-								  const FileCommit *next,
+								  const char *next,
 								  FileVersion *current);
 
 #endif							/* LAKE_FILE_COMMIT_H */

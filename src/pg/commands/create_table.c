@@ -302,11 +302,10 @@ name_first_version(CreatedFile *file, const char *location,
 				   const char *metadata)
 {
 	static const FileVersion none;
-	const FileCommit first = {.metadata = metadata};
 	LakeArena  *arena = lake_arena_of(TopTransactionContext);
 	FileVersion version;
 
-	if (file_catalog_swap(arena, file->store, location, &none, &first,
+	if (file_catalog_swap(arena, file->store, location, &none, metadata,
 						  &version) == FILE_UNCHANGED)
 		file->version = lake_store_path(file->store, arena, version.location);
 }

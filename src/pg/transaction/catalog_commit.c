@@ -67,13 +67,6 @@ pointer_find(TablePointer *pointer)
 		pointer_throw_gone(pointer);
 }
 
-void
-pointer_prepare(TablePointer *pointer)
-{
-	if (pointer->next != NULL && is_in_files(pointer->table->relation))
-		file_pointer_prepare(pointer);
-}
-
 /* next NULL: locks it; false: it is somewhere else, which location tells now */
 static bool
 swap(TablePointer *pointer, const char *next, bool shared)

@@ -17,7 +17,6 @@ typedef struct TablePointer
 	int64		snapshot_id;	/* that next leads to; -1: none */
 	/* of a file catalog: see metastore.h */
 	uint64		file;
-	const char *hint;
 } TablePointer;
 
 /* where a table's is now, whatever snapshots say; NULL: there is no such table */
@@ -25,9 +24,6 @@ extern const char *pointer_latest(const LakeRelation *relation);
 
 /* the same; throws 42P01 if it is gone */
 extern void pointer_find(TablePointer *pointer);
-
-/* next has been written, and will be published with what this adds */
-extern void pointer_prepare(TablePointer *pointer);
 
 /*
  * The order in which pointers must be given: by key, those of file catalogs

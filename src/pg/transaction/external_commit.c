@@ -133,20 +133,6 @@ file_pointer_find(TablePointer *pointer)
 }
 
 void
-file_pointer_prepare(TablePointer *pointer)
-{
-	FileCommit	commit = {
-		.metadata = pointer->next,
-		.hint = pointer->hint
-	};
-
-	file_catalog_write_hint(lake_arena_of(CurrentMemoryContext),
-							pointer->table->relation->store, pointer->location,
-							&commit);
-	pointer->hint = commit.hint;
-}
-
-void
 file_pointer_lock(TablePointer *pointer)
 {
 	lock_commits(pointer->table->relation, !pointer->may_move,
@@ -155,7 +141,7 @@ file_pointer_lock(TablePointer *pointer)
 }
 
 static bool
-compare_or_swap(TablePointer *pointer, const FileCommit *next)
+compare_or_swap(TablePointer *pointer, const char *next)
 {
 	const LakeRelation *relation = pointer->table->relation;
 	const FileVersion expected = {
@@ -205,7 +191,7 @@ make_ready(const TablePointer *pointer)
 
 /* an error after the name was given does not take the version back */
 static bool
-give_name(TablePointer *pointer, const FileCommit *next, const char *ident)
+give_name(TablePointer *pointer, const char *next, const char *ident)
 {
 	const UncommittedFiles *puts = pointer->table->relation->store->puts;
 	volatile bool done = false;
@@ -230,10 +216,6 @@ give_name(TablePointer *pointer, const FileCommit *next, const char *ident)
 bool
 file_pointer_swap(TablePointer *pointer)
 {
-	const FileCommit next = {
-		.metadata = pointer->next,
-		.hint = pointer->hint
-	};
 	const char *ident;
 
 	if (!compare_or_swap(pointer, NULL))
@@ -243,7 +225,7 @@ file_pointer_swap(TablePointer *pointer)
 	ident = make_ready(pointer);
 	/* a cancel would come too late: see file_pointer_rest */
 	HOLD_INTERRUPTS();
-	if (give_name(pointer, &next, ident))
+	if (give_name(pointer, pointer->next, ident))
 		return true;
 	RESUME_INTERRUPTS();
 	return false;

@@ -21,7 +21,6 @@ extern _Noreturn void file_table_throw_second(const LakeRelation *first,
 
 extern const char *file_pointer_latest(const LakeRelation *relation);
 extern bool file_pointer_find(TablePointer *pointer);
-extern void file_pointer_prepare(TablePointer *pointer);
 extern void file_pointer_lock(TablePointer *pointer);
 
 /*

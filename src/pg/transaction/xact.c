@@ -190,7 +190,6 @@ build_on(TableCommit *commit, const LakeTable *head)
 		strcmp(commit->attempt.metadata_location, location) == 0 ? NULL :
 		commit->attempt.metadata_location;
 	commit->pointer->snapshot_id = commit->attempt.snapshot_id;
-	pointer_prepare(commit->pointer);
 }
 
 static void

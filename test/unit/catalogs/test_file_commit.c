@@ -128,13 +128,12 @@ create_table(const Warehouse *w, const char *const *properties, int count)
 	TableCreation creation = {.location = w->table, .format_version = 2,
 		.schema = &schema, .property_count = count, .properties = properties,
 	.hidden_name = true};
-	FileCommit	commit = {NULL, NULL};
+	const char *commit;
 	FileVersion current;
 
-	commit.metadata = iceberg_format.create(w->arena, w->store, &creation);
-	file_catalog_write_hint(w->arena, w->store, NULL, &commit);
+	commit = iceberg_format.create(w->arena, w->store, &creation);
 	uncommitted_sync(w->store, w->store->puts);
-	return file_catalog_swap(w->arena, w->store, w->table, &none, &commit,
+	return file_catalog_swap(w->arena, w->store, w->table, &none, commit,
 							 &current);
 }
 
@@ -182,14 +181,13 @@ begin(const Warehouse *w, const char *name)
 /* builds on a version and writes all, up to the name */
 static void
 prepare(const Warehouse *w, LakeCommit *commit, const FileVersion *base,
-		FileCommit *result)
+		const char **result)
 {
 	const LakeTable *table = iceberg_format.open(w->arena, w->store,
 												 base->location);
 
-	result->metadata =
+	*result =
 		iceberg_format.commit_build(commit, table).metadata_location;
-	file_catalog_write_hint(w->arena, w->store, base->location, result);
 	uncommitted_sync(w->store, w->store->puts);
 }
 
@@ -199,10 +197,10 @@ append(const Warehouse *w, const char *name)
 {
 	FileVersion base = newest(w);
 	FileVersion current;
-	FileCommit	commit = {NULL, NULL};
+	const char *commit;
 
 	prepare(w, begin(w, name), &base, &commit);
-	CHECK_INT(file_catalog_swap(w->arena, w->store, w->table, &base, &commit,
+	CHECK_INT(file_catalog_swap(w->arena, w->store, w->table, &base, commit,
 								&current), FILE_UNCHANGED);
 	return current.location;
 }
@@ -216,7 +214,7 @@ versions_follow_each_other_and_the_hint_them(LakeArena *arena)
 
 	CHECK_INT(create_table(w, NULL, 0), FILE_UNCHANGED);
 	CHECK_STRING(newest(w).location, in_metadata(w, "v1.metadata.json"));
-	CHECK_STRING(hint(w), "1");
+	CHECK_STRING(hint(w), "none");
 	CHECK_STRING(append(w, "a"), in_metadata(w, "v2.metadata.json"));
 	CHECK_STRING(append(w, "b"), in_metadata(w, "v3.metadata.json"));
 	CHECK_STRING(hint(w), "3");
@@ -240,20 +238,20 @@ a_name_that_is_taken_in_any_spelling_is_a_lost_race(LakeArena *arena)
 		Warehouse  *w = warehouse(arena);
 		FileVersion base;
 		FileVersion current;
-		FileCommit	commit = {NULL, NULL};
+		const char *commit;
 
 		create_table(w, NULL, 0);
 		w = another(w);
 		base = newest(w);
 		prepare(w, begin(w, "a"), &base, &commit);
 		write_file(w, names[i], "{}");
-		CHECK_INT(file_catalog_swap(arena, w->store, w->table, &base, &commit,
+		CHECK_INT(file_catalog_swap(arena, w->store, w->table, &base, commit,
 									&current), FILE_MOVED);
 		CHECK_STRING(current.location, in_metadata(w, names[i]));
-		CHECK_STRING(hint(w), "1");
+		CHECK_STRING(hint(w), "none");
 		CHECK(!uncommitted_is_kept(w->store->puts));
 		CHECK_INT(uncommitted_remove_synced(w->store->puts, 100), 0);
-		CHECK_INT(count(w, "*.*"), 3);
+		CHECK_INT(count(w, "*.*"), 2);
 	}
 }
 
@@ -265,7 +263,7 @@ the_loser_of_a_race_goes_on_from_the_winner(LakeArena *arena)
 	LakeCommit *commit;
 	FileVersion base;
 	FileVersion current;
-	FileCommit	next = {NULL, NULL};
+	const char *next;
 
 	create_table(w, NULL, 0);
 	other = another(w);
@@ -273,12 +271,12 @@ the_loser_of_a_race_goes_on_from_the_winner(LakeArena *arena)
 	commit = begin(w, "slow");
 	prepare(w, commit, &base, &next);
 	append(other, "fast");
-	CHECK_INT(file_catalog_swap(arena, w->store, w->table, &base, &next,
+	CHECK_INT(file_catalog_swap(arena, w->store, w->table, &base, next,
 								&current), FILE_MOVED);
 	CHECK_STRING(current.location, in_metadata(w, "v2.metadata.json"));
 	base = current;
 	prepare(w, commit, &base, &next);
-	CHECK_INT(file_catalog_swap(arena, w->store, w->table, &base, &next,
+	CHECK_INT(file_catalog_swap(arena, w->store, w->table, &base, next,
 								&current), FILE_UNCHANGED);
 	CHECK_STRING(current.location, in_metadata(w, "v3.metadata.json"));
 	CHECK_INT(head(w)->current_snapshot->total_data_files, 2);
@@ -314,7 +312,7 @@ swap_beside(const Warehouse *w, void (*before) (void), void (*after) (void),
 {
 	ObjectStoreOps *ops = lake_alloc(w->arena, sizeof *ops);
 	FileVersion base;
-	FileCommit	commit = {NULL, NULL};
+	const char *commit;
 
 	linking = w;
 	create_table(w, NULL, 0);
@@ -327,7 +325,7 @@ swap_beside(const Warehouse *w, void (*before) (void), void (*after) (void),
 	*ops = *local_ops;
 	ops->link = link_and_more;
 	w->store->ops = ops;
-	return file_catalog_swap(w->arena, w->store, w->table, &base, &commit,
+	return file_catalog_swap(w->arena, w->store, w->table, &base, commit,
 							 current);
 }
 
@@ -364,22 +362,20 @@ go_on_and_forget(void)
 	{
 		FileVersion base = newest(linking);
 		FileVersion current;
-		FileCommit	next = {NULL, NULL};
+		const char *next;
 
 		/* a property that changes each time */
 		options.properties = (const char *const[])
 		{
 			"write.metadata.previous-versions-max", i % 2 == 0 ? "1" : "01"
 		};
-		next.metadata =
+		next =
 			iceberg_format.commit_build(iceberg_format.commit_create(linking->arena,
 																	 &options),
 										head(linking)).metadata_location;
-		file_catalog_write_hint(linking->arena, options.store, base.location,
-								&next);
 		uncommitted_sync(options.store, options.store->puts);
 		CHECK_INT(file_catalog_swap(linking->arena, options.store,
-									linking->table, &base, &next, &current),
+									linking->table, &base, next, &current),
 				  FILE_UNCHANGED);
 	}
 	for (int i = 0; i < 3; i++)
@@ -439,7 +435,7 @@ processes_that_race_lose_nothing(LakeArena *arena)
 		{
 			Warehouse  *own = another(w);
 			LakeCommit *commit = begin(own, lake_printf(arena, "p%d-%d", p, i));
-			FileCommit	next = {NULL, NULL};
+			const char *next;
 			FileVersion base;
 			FileVersion current;
 
@@ -448,7 +444,7 @@ processes_that_race_lose_nothing(LakeArena *arena)
 				base = newest(own);
 				prepare(own, commit, &base, &next);
 			} while (file_catalog_swap(arena, own->store, w->table, &base,
-									   &next, &current) == FILE_MOVED);
+									   next, &current) == FILE_MOVED);
 		}
 		_exit(unit_failed);
 	}
@@ -474,7 +470,7 @@ a_table_made_anew_is_another_one(LakeArena *arena)
 	Warehouse  *other;
 	FileVersion base;
 	FileVersion current;
-	FileCommit	next = {NULL, NULL};
+	const char *next;
 
 	create_table(w, NULL, 0);
 	other = another(w);
@@ -485,11 +481,11 @@ a_table_made_anew_is_another_one(LakeArena *arena)
 			   in_metadata(w, "old")) != 0)
 		abort();
 	CHECK_INT(create_table(other, NULL, 0), FILE_UNCHANGED);
-	CHECK_INT(file_catalog_swap(arena, w->store, w->table, &base, &next,
+	CHECK_INT(file_catalog_swap(arena, w->store, w->table, &base, next,
 								&current), FILE_GONE);
 	if (unlink(in_metadata(w, "v1.metadata.json")) != 0)
 		abort();
-	CHECK_INT(file_catalog_swap(arena, w->store, w->table, &base, &next,
+	CHECK_INT(file_catalog_swap(arena, w->store, w->table, &base, next,
 								&current), FILE_GONE);
 	CHECK(!uncommitted_is_kept(w->store->puts));
 }
@@ -503,7 +499,7 @@ one_of_two_makes_a_table(LakeArena *arena)
 	CHECK_INT(create_table(w, NULL, 0), FILE_UNCHANGED);
 	CHECK_INT(create_table(other, NULL, 0), FILE_MOVED);
 	CHECK_INT(uncommitted_remove_synced(other->store->puts, 100), 0);
-	CHECK_INT(count(w, "*.*"), 2);
+	CHECK_INT(count(w, "*.*"), 1);
 }
 
 static void
@@ -512,15 +508,16 @@ a_gap_in_the_versions_is_refused(LakeArena *arena)
 	Warehouse  *w = warehouse(arena);
 	FileVersion base;
 	FileVersion current;
-	FileCommit	next = {NULL, NULL};
+	const char *next;
 
 	create_table(w, NULL, 0);
+	write_file(w, "version-hint.text", "1");
 	write_file(w, "v3.metadata.json", "{}");
 	w = another(w);
 	base = newest(w);
 	prepare(w, begin(w, "a"), &base, &next);
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "v3.metadata.json",
-				 file_catalog_swap(arena, w->store, w->table, &base, &next,
+				 file_catalog_swap(arena, w->store, w->table, &base, next,
 								   &current));
 	CHECK(!uncommitted_is_kept(w->store->puts));
 	CHECK_INT(count(w, "v2.*"), 0);
@@ -609,6 +606,7 @@ a_stale_hint_does_not_hide_a_successor(LakeArena *arena)
 	uint64_t	with_listing;
 
 	create_table(w, NULL, 0);
+	write_file(w, "version-hint.text", "1");
 	w->store->cache = cache_create(lake_arena_create(arena, "cache"));
 	CHECK(utime(in_metadata(w, ""), &long_ago) == 0);
 	with_listing = lookup_requests(w);
