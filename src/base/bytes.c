@@ -119,3 +119,15 @@ cursor_zigzag(ByteCursor *cursor)
 {
 	return bits_zigzag(cursor_varint(cursor));
 }
+
+void
+buffer_append_varint(LakeBuffer *out, uint64_t value)
+{
+	uint8_t		bytes[10];
+	size_t		len = 0;
+
+	for (; value >= 128; value >>= 7)
+		bytes[len++] = (uint8_t) (value | 128);
+	bytes[len++] = (uint8_t) value;
+	buffer_append(out, bytes, len);
+}

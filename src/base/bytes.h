@@ -123,4 +123,7 @@ extern uint64_t cursor_varint(ByteCursor *cursor);
  */
 extern int64_t cursor_zigzag(ByteCursor *cursor);
 
+/* Append an unsigned LEB128 varint. */
+extern void buffer_append_varint(LakeBuffer *out, uint64_t value);
+
 #endif							/* LAKE_BYTES_H */

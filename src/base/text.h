@@ -85,4 +85,13 @@ extern int64_t text_days_from_civil(int64_t year, int month, int day);
 extern void text_civil_from_days(int64_t days, int64_t *year, int *month,
 								 int *day);
 
+/*
+ * Convert a UTF-8 name to one that Avro allows (Avro specification, "Names"),
+ * using the escapes of Iceberg's Java library.  A leading digit is prefixed
+ * with an underscore.  For a character outside [A-Za-z0-9_], each UTF-16 code
+ * unit becomes "_x" and its hexadecimal value.  The result is allocated in
+ * arena.
+ */
+extern const char *text_avro_name(LakeArena *arena, const char *name);
+
 #endif							/* LAKE_TEXT_H */

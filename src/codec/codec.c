@@ -125,39 +125,6 @@ static const CodecEntry codecs[] = {
 /* Substitute for empty buffers, so that libraries never receive NULL. */
 static uint8_t nothing[1];
 
-void
-codec_throw_limit(size_t limit)
-{
-	lake_throw(LAKE_ERROR_LIMIT,
-			   "compressed data expands to more than %zu bytes", limit);
-}
-
-void
-codec_throw_no_state(const char *library)
-{
-	lake_throw(LAKE_ERROR_NO_MEMORY,
-			   "out of memory: cannot create a state of %s", library);
-}
-
-size_t
-codec_make_room(LakeBuffer *dst, size_t start, size_t limit)
-{
-	size_t		produced = dst->len - start;
-	size_t		left = limit - produced;
-	size_t		room = dst->capacity - dst->len;
-	size_t		most = left < CODEC_PIECE_MAX ? left : CODEC_PIECE_MAX;
-
-	if (left == 0)
-		codec_throw_limit(limit);
-	if (room == 0)
-	{
-		room = produced < 65536 ? 65536 : produced;
-		buffer_reserve(dst, room < most ? room : most);
-		room = dst->capacity - dst->len;
-	}
-	return room < most ? room : most;
-}
-
 LakeCodec
 codec_from_parquet_id(int32_t id)
 {

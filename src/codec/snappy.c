@@ -8,6 +8,7 @@
 #include "base/bits.h"
 #include "base/bytes.h"
 #include "codec/codec.h"
+#include "codec/codec_int.h"
 #include "codec/snappy.h"
 
 /*

@@ -12,7 +12,6 @@
 #include "compute/predicate.h"
 #include "compute/predicate_eval.h"
 #include "compute/predicate_term.h"
-#include "data/read/vector_convert.h"
 #include "types/batch.h"
 #include "types/type.h"
 #include "types/vector.h"

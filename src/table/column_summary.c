@@ -13,7 +13,6 @@
 #include "base/bytes.h"
 #include "base/decimal.h"
 #include "compute/predicate_bounds.h"
-#include "data/read/vector_convert.h"
 #include "table/column_summary.h"
 #include "types/type.h"
 #include "types/value.h"

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/key_set.h"
-#include "base/text_name.h"
+#include "base/text.h"
 #include "types/field_names.h"
 
 /* Adds a name to the set; returns false if it is empty or already taken. */

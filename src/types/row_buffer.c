@@ -14,7 +14,6 @@
 #include <string.h>
 
 #include "base/bytes.h"
-#include "data/read/vector_convert.h"
 #include "types/batch.h"
 #include "types/row_buffer.h"
 #include "types/type.h"

@@ -6,6 +6,7 @@
 #define LAKE_TYPE_H
 
 #include "base/json.h"
+#include "types/vector.h"
 
 typedef enum LakeTypeKind
 {
@@ -82,18 +83,10 @@ typedef struct LakeSchema
 #define LAKE_MAX_USER_FIELD_ID	2147483447
 
 /*
- * Parse a type into arena; only default values borrow from json. Throws
- * CORRUPT for malformed input or duplicate field IDs or names, UNSUPPORTED
- * for an unrecognized type name, and LIMIT if the limits above are exceeded.
- * Iceberg spec, Appendix C.
+ * Return the name of a primitive type as a static string, or NULL for decimal,
+ * fixed and nested types, which have no name without their parameters.
  */
-extern LakeType *lake_type_parse(LakeArena *arena, LakeJson *json);
-
-/*
- * Parse a schema, including schema-id (0 if absent) and identifier-field-ids,
- * into arena. See lake_type_parse() for ownership and errors.
- */
-extern LakeSchema *lake_schema_parse(LakeArena *arena, LakeJson *json);
+extern const char *lake_type_kind_name(LakeTypeKind kind);
 
 /* Format a type for messages, in arena: "decimal(9,2)", "list<long>". */
 extern const char *lake_type_text(LakeArena *arena, const LakeType *type);
@@ -118,5 +111,8 @@ extern const LakeField *lake_schema_find_name(const LakeSchema *schema,
  */
 extern const char *lake_schema_path(LakeArena *arena, const LakeSchema *schema,
 									int32_t id);
+
+/* Return the vector layout that batch.h defines for a type. */
+extern VectorLayout lake_type_layout(const LakeType *type);
 
 #endif							/* LAKE_TYPE_H */

@@ -14,6 +14,7 @@
 #include "base/text.h"
 #include "types/type.h"
 #include "types/value.h"
+#include "types/vector.h"
 
 #define MICROS_A_DAY	INT64_C(86400000000)
 
@@ -568,4 +569,41 @@ lake_value_text(LakeArena *arena, const LakeType *type,
 			break;
 	}
 	return "?";
+}
+
+void
+lake_value_from_slot(const LakeType *type, const void *slot, LakeValue *value)
+{
+	memset(value, 0, sizeof *value);
+	switch (lake_type_layout(type))
+	{
+		case VECTOR_BOOL:
+			value->i = *(const uint8_t *) slot;
+			break;
+		case VECTOR_I32:
+			value->i = *(const int32_t *) slot;
+			break;
+		case VECTOR_I64:
+			if (type->kind == LAKE_DECIMAL)
+				value->decimal = *(const int64_t *) slot;
+			else
+				value->i = *(const int64_t *) slot;
+			break;
+		case VECTOR_I128:
+			value->decimal = *(const LakeInt128 *) slot;
+			break;
+		case VECTOR_F32:
+			value->d = (double) *(const float *) slot;
+			break;
+		case VECTOR_F64:
+			value->d = *(const double *) slot;
+			break;
+		case VECTOR_BYTES:
+			value->bytes = *(const LakeBytes *) slot;
+			break;
+		case VECTOR_LIST:
+		case VECTOR_MAP:
+		case VECTOR_STRUCT:
+			lake_throw(LAKE_ERROR_INTERNAL, "a nested type has no scalar");
+	}
 }

@@ -95,4 +95,11 @@ extern ValueForm value_form(const LakeType *type);
 /* Compare as unsigned bytes, like memcmp(). A prefix sorts first. */
 extern int	value_compare_bytes(LakeBytes a, LakeBytes b);
 
+/*
+ * Read *value from a vector element in the scalar layout of type. Bytes are
+ * borrowed.
+ */
+extern void lake_value_from_slot(const LakeType *type, const void *slot,
+								 LakeValue *value);
+
 #endif							/* LAKE_VALUE_H */

@@ -8,7 +8,9 @@
 #ifndef LAKE_BITMAP_H
 #define LAKE_BITMAP_H
 
-#include "base/roaring/bitmap_int.h"
+#include "runtime/runtime.h"
+
+typedef struct LakeBitmap LakeBitmap;
 
 /* Return true if the bitmap contains position. */
 extern bool bitmap_contains(const LakeBitmap *bitmap, uint64_t position);
@@ -34,23 +36,11 @@ extern uint64_t bitmap_count_range(const LakeBitmap *bitmap, uint64_t first,
 								   uint64_t end);
 
 /*
- * Return the index of the first container whose key is >= key, or
- * bitmap->count if there is none.
+ * Store the positions >= first, in ascending order, in an array of "room"
+ * elements.  Returns the number stored.  To continue, call again with first
+ * set to the last position plus one.
  */
-extern size_t bitmap_lower_container(const LakeBitmap *bitmap, uint64_t key);
-
-/*
- * Return the index of an array container's first element >= value, or
- * container->count if there is none.
- */
-extern uint32_t container_lower_value(const BitmapContainer *container,
-									  uint32_t value);
-
-/*
- * Return the index of the first run that contains or follows value, or
- * container->count if there is none.
- */
-extern uint32_t container_lower_run(const BitmapContainer *container,
-									uint32_t value);
+extern size_t bitmap_list(const LakeBitmap *bitmap, uint64_t first,
+						  uint64_t *positions, size_t room);
 
 #endif							/* LAKE_BITMAP_H */

@@ -4,7 +4,7 @@
 #ifndef LAKE_BITMAP_BUILD_H
 #define LAKE_BITMAP_BUILD_H
 
-#include "base/roaring/bitmap_int.h"
+#include "base/roaring/bitmap.h"
 
 /* Create an empty bitmap.  arena owns it and all memory it later allocates. */
 extern LakeBitmap *bitmap_create(LakeArena *arena);
@@ -17,11 +17,5 @@ extern void bitmap_add(LakeBitmap *bitmap, uint64_t position);
  * If this throws (cancel or NO_MEMORY), bitmap must not be used again.
  */
 extern void bitmap_union(LakeBitmap *bitmap, const LakeBitmap *other);
-
-/*
- * Append an empty array container for the caller to fill.  key must exceed all
- * existing keys.  Invalidates pointers to the other containers.
- */
-extern BitmapContainer *bitmap_append(LakeBitmap *bitmap, uint64_t key);
 
 #endif							/* LAKE_BITMAP_BUILD_H */

@@ -5,7 +5,7 @@
 #define LAKE_BITMAP_FORMAT_H
 
 #include "base/bytes.h"
-#include "base/roaring/bitmap_int.h"
+#include "base/roaring/bitmap.h"
 
 /*
  * Append the bitmap to out in the portable 64-bit format.  Throws LIMIT if it

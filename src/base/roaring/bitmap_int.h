@@ -9,9 +9,7 @@
 #ifndef LAKE_BITMAP_INT_H
 #define LAKE_BITMAP_INT_H
 
-#include "runtime/runtime.h"
-
-typedef struct LakeBitmap LakeBitmap;
+#include "base/roaring/bitmap.h"
 
 #define CONTAINER_BITS		16
 #define CONTAINER_SIZE		65536
@@ -63,5 +61,31 @@ run_end(const BitmapRun *run)
 {
 	return (uint32_t) run->start + run->more + 1;
 }
+
+/*
+ * Return the index of the first container whose key is >= key, or
+ * bitmap->count if there is none.
+ */
+extern size_t bitmap_lower_container(const LakeBitmap *bitmap, uint64_t key);
+
+/*
+ * Return the index of an array container's first element >= value, or
+ * container->count if there is none.
+ */
+extern uint32_t container_lower_value(const BitmapContainer *container,
+									  uint32_t value);
+
+/*
+ * Return the index of the first run that contains or follows value, or
+ * container->count if there is none.
+ */
+extern uint32_t container_lower_run(const BitmapContainer *container,
+									uint32_t value);
+
+/*
+ * Append an empty array container for the caller to fill.  key must exceed all
+ * existing keys.  Invalidates pointers to the other containers.
+ */
+extern BitmapContainer *bitmap_append(LakeBitmap *bitmap, uint64_t key);
 
 #endif							/* LAKE_BITMAP_INT_H */

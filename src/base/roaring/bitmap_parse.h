@@ -4,7 +4,7 @@
 #ifndef LAKE_BITMAP_PARSE_H
 #define LAKE_BITMAP_PARSE_H
 
-#include "base/roaring/bitmap_int.h"
+#include "base/roaring/bitmap.h"
 
 /*
  * Deserialize the portable 64-bit format: a little-endian count of 32-bit

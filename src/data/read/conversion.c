@@ -10,7 +10,6 @@
  */
 #include "base/bits.h"
 #include "data/read/conversion.h"
-#include "data/read/vector_convert.h"
 #include "parquet/format/parquet.h"
 #include "types/type.h"
 #include "types/vector.h"

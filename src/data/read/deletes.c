@@ -15,7 +15,6 @@
 #include "base/key_set.h"
 #include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_build.h"
-#include "base/roaring/bitmap_int.h"
 #include "base/roaring/bitmap_parse.h"
 #include "data/read/delete_keys.h"
 #include "data/read/delete_scan.h"

@@ -10,12 +10,25 @@
 #ifndef LAKE_DELETES_H
 #define LAKE_DELETES_H
 
-#include "base/roaring/bitmap_int.h"
+#include "base/roaring/bitmap.h"
 #include "data/read/delete_keys.h"
 #include "data/read/equality_deletes.h"
 #include "data/read/read_options.h"
 #include "io/store.h"
 #include "table/task.h"
+
+/*
+ * When the delete cache exceeds this many bytes, it is emptied before the
+ * next task's deletes are loaded.  A single task may exceed the limit.
+ */
+#define DELETES_CACHE_BYTES		((uint64_t) 128 << 20)
+
+/*
+ * Position delete files with more rows than this are not cached; each task
+ * reads only its own positions.  A cached position takes 2 bytes, or about 80
+ * if it is alone in its bitmap block.
+ */
+#define DELETES_CACHED_ROWS		4000000
 
 /*
  * Reads the deletion vector at deletes->content_offset of file into a bitmap

@@ -16,7 +16,6 @@
 #include "data/read/delete_scan.h"
 #include "data/read/equality_deletes.h"
 #include "data/read/read_options.h"
-#include "data/read/vector_convert.h"
 #include "parquet/read/footer.h"
 #include "table/task.h"
 #include "types/batch.h"

@@ -11,6 +11,8 @@
 #include "types/type.h"
 #include "types/vector.h"
 
+#define DELETES_MAX_KEY_FIELDS	1000
+
 /*
  * One column of an equality key.  "column" is the top-level field containing
  * the key, pruned so that each enclosing struct has a single child.

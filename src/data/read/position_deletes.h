@@ -4,9 +4,15 @@
 #ifndef LAKE_POSITION_DELETES_H
 #define LAKE_POSITION_DELETES_H
 
-#include "base/roaring/bitmap_int.h"
+#include "base/roaring/bitmap.h"
 #include "data/read/delete_scan.h"
 #include "table/name_mapping.h"
+
+/*
+ * Maximum number of 65536-row bitmap blocks that position_file_read_path may
+ * build.  A block takes about 80 to 8,300 bytes.
+ */
+#define DELETES_MAX_BLOCKS		((size_t) 1 << 20)
 
 /* The contents of a position delete file: one bitmap per data file. */
 typedef struct PositionFile PositionFile;

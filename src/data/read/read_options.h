@@ -1,5 +1,5 @@
 /*
- * Types shared by the modules of this folder.
+ * Options for reading scan tasks and their delete files.
  */
 #ifndef LAKE_READ_OPTIONS_H
 #define LAKE_READ_OPTIONS_H
@@ -8,25 +8,6 @@
 #include "io/store.h"
 #include "table/name_mapping.h"
 #include "types/type.h"
-
-/*
- * When the delete cache exceeds this many bytes, it is emptied before the
- * next task's deletes are loaded.  A single task may exceed the limit.
- */
-#define DELETES_CACHE_BYTES		((uint64_t) 128 << 20)
-/*
- * Position delete files with more rows than this are not cached; each task
- * reads only its own positions.  A cached position takes 2 bytes, or about 80
- * if it is alone in its bitmap block.
- */
-#define DELETES_CACHED_ROWS		4000000
-/*
- * Maximum number of 65536-row bitmap blocks that position_file_read_path may
- * build.  A block takes about 80 to 8,300 bytes.
- */
-#define DELETES_MAX_BLOCKS		((size_t) 1 << 20)
-
-#define DELETES_MAX_KEY_FIELDS	1000
 
 /*
  * Loaded delete files, shared between tasks and optionally between readers.

@@ -6,8 +6,8 @@
  * answer. Otherwise the file is first scanned under the other set, which
  * decodes only the equality key columns.
  */
+#include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_build.h"
-#include "base/roaring/bitmap_int.h"
 #include "data/read/read_options.h"
 #include "data/read/task_difference.h"
 #include "data/read/task_reader.h"

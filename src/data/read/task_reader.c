@@ -13,7 +13,6 @@
 #include <string.h>
 
 #include "base/roaring/bitmap.h"
-#include "base/roaring/bitmap_int.h"
 #include "compute/predicate.h"
 #include "compute/predicate_eval.h"
 #include "data/read/column_map.h"

@@ -12,7 +12,7 @@
 #ifndef LAKE_TASK_READER_H
 #define LAKE_TASK_READER_H
 
-#include "base/roaring/bitmap_int.h"
+#include "base/roaring/bitmap.h"
 #include "data/read/read_options.h"
 #include "table/task.h"
 #include "types/batch.h"

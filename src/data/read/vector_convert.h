@@ -6,7 +6,6 @@
 #define LAKE_VECTOR_CONVERT_H
 
 #include "data/read/column_map.h"
-#include "types/type.h"
 #include "types/value.h"
 #include "types/vector.h"
 
@@ -16,9 +15,6 @@ typedef union ScalarSlot
 	LakeInt128	align;
 	uint8_t		bytes[sizeof(LakeInt128)];
 } ScalarSlot;
-
-/* Return the vector layout that batch.h defines for a type. */
-extern VectorLayout lake_type_layout(const LakeType *type);
 
 /* Converts the vectors of a Parquet column to the requested type. */
 typedef struct VectorConverter VectorConverter;
@@ -64,12 +60,5 @@ extern void vector_converter_check(VectorConverter *converter,
 extern bool vector_converter_value(VectorConverter *converter,
 								   const LakeVector *vector, uint32_t row,
 								   LakeValue *value);
-
-/*
- * Read *value from a vector element in the scalar layout of type. Bytes are
- * borrowed.
- */
-extern void lake_value_from_slot(const LakeType *type, const void *slot,
-								 LakeValue *value);
 
 #endif							/* LAKE_VECTOR_CONVERT_H */

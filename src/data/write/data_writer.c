@@ -19,7 +19,6 @@
 #include "base/bytes.h"
 #include "base/key_set.h"
 #include "base/roaring/bitmap.h"
-#include "base/roaring/bitmap_int.h"
 #include "compute/transform.h"
 #include "data/write/data_writer.h"
 #include "data/write/file_metrics.h"

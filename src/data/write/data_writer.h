@@ -9,7 +9,7 @@
 #ifndef LAKE_DATA_WRITER_H
 #define LAKE_DATA_WRITER_H
 
-#include "base/roaring/bitmap_int.h"
+#include "base/roaring/bitmap.h"
 #include "compute/transform.h"
 #include "io/store.h"
 #include "table/changes.h"

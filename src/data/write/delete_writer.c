@@ -15,8 +15,6 @@
 #include "base/json.h"
 #include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_format.h"
-#include "base/roaring/bitmap_int.h"
-#include "base/roaring/bitmap_list.h"
 #include "compute/transform.h"
 #include "data/write/data_writer.h"
 #include "data/write/delete_writer.h"

@@ -4,7 +4,7 @@
 #ifndef LAKE_DELETE_WRITER_H
 #define LAKE_DELETE_WRITER_H
 
-#include "base/roaring/bitmap_int.h"
+#include "base/roaring/bitmap.h"
 #include "compute/transform.h"
 #include "data/write/data_writer.h"
 #include "table/changes.h"

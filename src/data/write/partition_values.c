@@ -15,7 +15,6 @@
 #include "base/decimal.h"
 #include "base/key_set.h"
 #include "compute/transform.h"
-#include "data/read/vector_convert.h"
 #include "data/write/partition_values.h"
 #include "types/batch.h"
 #include "types/row_buffer.h"

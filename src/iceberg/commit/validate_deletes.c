@@ -14,8 +14,6 @@
 #include "base/bytes_map.h"
 #include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_build.h"
-#include "base/roaring/bitmap_int.h"
-#include "base/roaring/bitmap_list.h"
 #include "compute/transform.h"
 #include "data/read/deletes.h"
 #include "data/read/read_options.h"

@@ -19,6 +19,7 @@
 #include "iceberg/metadata/metadata.h"
 #include "iceberg/metadata/partition_spec.h"
 #include "iceberg/metadata/properties.h"
+#include "iceberg/metadata/schema_json.h"
 #include "iceberg/metadata/snapshot.h"
 #include "io/file.h"
 #include "io/store.h"

@@ -1,8 +1,17 @@
 /*
- * Serialization of types and schemas to JSON (Iceberg spec, Appendix C).
+ * Conversion of types and schemas to and from JSON (Iceberg spec, Appendix C).
  * Spelling and member order follow Iceberg's Java library.
+ *
+ * Metadata files are untrusted. A schema is accepted only if field IDs are
+ * unique across the whole tree and names are unique within each struct, so
+ * other code can rely on unambiguous lookups.
  */
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
 #include "base/bytes.h"
+#include "base/decimal.h"
 #include "base/json.h"
 #include "iceberg/metadata/schema_json.h"
 #include "types/type.h"
@@ -77,27 +86,6 @@ append_nested(LakeBuffer *out, const LakeType *type)
 void
 lake_type_to_json(LakeBuffer *out, const LakeType *type)
 {
-	static const char *const names[] = {
-		[LAKE_BOOLEAN] = "boolean",
-		[LAKE_INT] = "int",
-		[LAKE_LONG] = "long",
-		[LAKE_FLOAT] = "float",
-		[LAKE_DOUBLE] = "double",
-		[LAKE_DATE] = "date",
-		[LAKE_TIME] = "time",
-		[LAKE_TIMESTAMP] = "timestamp",
-		[LAKE_TIMESTAMPTZ] = "timestamptz",
-		[LAKE_TIMESTAMP_NS] = "timestamp_ns",
-		[LAKE_TIMESTAMPTZ_NS] = "timestamptz_ns",
-		[LAKE_STRING] = "string",
-		[LAKE_UUID] = "uuid",
-		[LAKE_BINARY] = "binary",
-		[LAKE_UNKNOWN] = "unknown",
-		[LAKE_VARIANT] = "variant",
-		[LAKE_GEOMETRY] = "geometry",
-		[LAKE_GEOGRAPHY] = "geography"
-	};
-
 	if (lake_type_is_nested(type))
 		append_nested(out, type);
 	else if (type->kind == LAKE_DECIMAL)
@@ -106,7 +94,7 @@ lake_type_to_json(LakeBuffer *out, const LakeType *type)
 	else if (type->kind == LAKE_FIXED)
 		buffer_printf(out, "\"fixed[%d]\"", type->length);
 	else
-		buffer_printf(out, "\"%s\"", names[type->kind]);
+		buffer_printf(out, "\"%s\"", lake_type_kind_name(type->kind));
 }
 
 void
@@ -124,4 +112,330 @@ lake_schema_to_json(LakeBuffer *out, const LakeSchema *schema)
 	}
 	append_fields(out, schema->fields, schema->field_count);
 	buffer_append_byte(out, '}');
+}
+
+/* ---- parsing ---- */
+
+typedef struct TypeParser
+{
+	LakeArena  *arena;
+	int			depth;			/* current nesting depth */
+	int			field_count;	/* fields parsed so far, at any depth */
+	int			id_capacity;
+	int32_t    *ids;			/* their IDs, for the duplicate check */
+} TypeParser;
+
+static const char *
+skip_blanks(const char *text)
+{
+	while (*text == ' ' || *text == '\t')
+		text++;
+	return text;
+}
+
+/*
+ * Parse an unsigned integer below 2^31 and any surrounding blanks. Returns
+ * the remaining text, or NULL on failure.
+ */
+static const char *
+parse_number(const char *text, int *number)
+{
+	int64_t		value = 0;
+
+	text = skip_blanks(text);
+	if (*text < '0' || *text > '9')
+		return NULL;
+	for (; *text >= '0' && *text <= '9'; text++)
+	{
+		value = value * 10 + (*text - '0');
+		if (value > INT32_MAX)
+			return NULL;
+	}
+	*number = (int) value;
+	return skip_blanks(text);
+}
+
+/* Parse the text that follows "decimal(", such as "9, 2)". */
+static bool
+parse_decimal(const char *text, LakeType *type)
+{
+	text = parse_number(text, &type->precision);
+	if (text == NULL || *text != ',')
+		return false;
+	text = parse_number(text + 1, &type->scale);
+	return text != NULL && strcmp(text, ")") == 0;
+}
+
+static bool
+parse_fixed(const char *text, LakeType *type)
+{
+	text = parse_number(text, &type->length);
+	return text != NULL && strcmp(text, "]") == 0;
+}
+
+static void
+parse_primitive(const char *name, LakeType *type)
+{
+	for (LakeTypeKind kind = LAKE_BOOLEAN; kind < LAKE_STRUCT; kind++)
+	{
+		const char *known = lake_type_kind_name(kind);
+		size_t		len = known == NULL ? 0 : strlen(known);
+		bool		takes_crs = kind == LAKE_GEOMETRY || kind == LAKE_GEOGRAPHY;
+
+		if (known != NULL && strncasecmp(name, known, len) == 0 &&
+			(name[len] == '\0' || (takes_crs && *skip_blanks(name + len) == '(')))
+		{
+			type->kind = kind;
+			return;
+		}
+	}
+	if (strncasecmp(name, "decimal(", 8) == 0)
+	{
+		type->kind = LAKE_DECIMAL;
+		if (!parse_decimal(name + 8, type) || type->precision < 1 ||
+			type->precision > DECIMAL_MAX_PRECISION ||
+			type->scale > type->precision)
+			lake_throw(LAKE_ERROR_CORRUPT, "type \"%s\" is malformed", name);
+		return;
+	}
+	if (strncasecmp(name, "fixed[", 6) == 0)
+	{
+		type->kind = LAKE_FIXED;
+		if (!parse_fixed(name + 6, type))
+			lake_throw(LAKE_ERROR_CORRUPT, "type \"%s\" is malformed", name);
+		return;
+	}
+	lake_throw(LAKE_ERROR_UNSUPPORTED, "type \"%s\" is not supported", name);
+}
+
+/* Validate a field ID and record it for check_ids(). */
+static void
+register_id(TypeParser *parser, int32_t id, const char *name)
+{
+	if (id < 0 || id > LAKE_MAX_USER_FIELD_ID)
+		lake_throw(LAKE_ERROR_CORRUPT,
+				   "field \"%s\" has the invalid id %d", name, (int) id);
+	if (parser->field_count >= LAKE_MAX_SCHEMA_FIELDS)
+		lake_throw(LAKE_ERROR_LIMIT, "schema has more than %d fields",
+				   LAKE_MAX_SCHEMA_FIELDS);
+	if (parser->field_count == parser->id_capacity)
+	{
+		int			capacity = parser->id_capacity == 0 ? 64 :
+			parser->id_capacity * 2;
+
+		parser->ids = lake_realloc(parser->arena, parser->ids,
+								   (size_t) parser->id_capacity *
+								   sizeof(int32_t),
+								   (size_t) capacity * sizeof(int32_t));
+		parser->id_capacity = capacity;
+	}
+	parser->ids[parser->field_count++] = id;
+}
+
+static LakeType *parse_type(TypeParser *parser, LakeJson *json);
+
+static void
+parse_struct_field(TypeParser *parser, LakeJson *json, LakeField *field)
+{
+	field->name = lake_strdup(parser->arena, json_get_string(json, "name"));
+	field->id = json_get_int32(json, "id");
+	register_id(parser, field->id, field->name);
+	field->required = json_get_bool(json, "required");
+	field->type = parse_type(parser, json_get(json, "type"));
+	field->doc = json_find_string(json, "doc");
+	if (field->doc != NULL)
+		field->doc = lake_strdup(parser->arena, field->doc);
+	field->initial_default = json_find(json, "initial-default");
+	field->write_default = json_find(json, "write-default");
+}
+
+static int
+compare_names(const void *a, const void *b)
+{
+	return strcmp(*(const char *const *) a, *(const char *const *) b);
+}
+
+static void
+check_names(LakeArena *arena, const LakeField *fields, int count)
+{
+	const char **names;
+
+	if (count < 2)
+		return;
+	names = lake_alloc_array(arena, (size_t) count, sizeof(char *));
+	for (int i = 0; i < count; i++)
+		names[i] = fields[i].name;
+	qsort(names, (size_t) count, sizeof(char *), compare_names);
+	for (int i = 1; i < count; i++)
+		if (strcmp(names[i - 1], names[i]) == 0)
+			lake_throw(LAKE_ERROR_CORRUPT,
+					   "schema has two fields named \"%s\"", names[i]);
+	lake_free(arena, names);
+}
+
+static void
+parse_fields(TypeParser *parser, LakeJson *json, int *count,
+			 LakeField **fields)
+{
+	LakeJson   *array = json_get(json, "fields");
+	size_t		length = json_array_length(array, "fields of a struct");
+
+	if (length > LAKE_MAX_SCHEMA_FIELDS)
+		lake_throw(LAKE_ERROR_LIMIT, "schema has more than %d fields",
+				   LAKE_MAX_SCHEMA_FIELDS);
+	*count = (int) length;
+	*fields = lake_alloc_array(parser->arena, length, sizeof(LakeField));
+	for (size_t i = 0; i < length; i++)
+		parse_struct_field(parser, json_array_at(array, i), &(*fields)[i]);
+	check_names(parser->arena, *fields, *count);
+}
+
+/* Parse the element field of a list, or the key or value field of a map. */
+static void
+parse_nested_field(TypeParser *parser, LakeJson *json, LakeField *field,
+				   const char *name, const char *id_key,
+				   const char *required_key)
+{
+	field->name = name;
+	field->id = json_get_int32(json, id_key);
+	register_id(parser, field->id, name);
+	/* Map keys are always required, so they have no JSON member for it. */
+	field->required = required_key == NULL ||
+		json_get_bool(json, required_key);
+	field->type = parse_type(parser, json_get(json, name));
+}
+
+static void
+parse_nested(TypeParser *parser, LakeJson *json, LakeType *type)
+{
+	const char *name = json_get_string(json, "type");
+
+	if (strcmp(name, "struct") == 0)
+	{
+		type->kind = LAKE_STRUCT;
+		parse_fields(parser, json, &type->field_count, &type->fields);
+	}
+	else if (strcmp(name, "list") == 0)
+	{
+		type->kind = LAKE_LIST;
+		type->field_count = 1;
+		type->fields = lake_alloc_array(parser->arena, 1, sizeof(LakeField));
+		parse_nested_field(parser, json, &type->fields[0], "element",
+						   "element-id", "element-required");
+	}
+	else if (strcmp(name, "map") == 0)
+	{
+		type->kind = LAKE_MAP;
+		type->field_count = 2;
+		type->fields = lake_alloc_array(parser->arena, 2, sizeof(LakeField));
+		parse_nested_field(parser, json, &type->fields[0], "key", "key-id",
+						   NULL);
+		parse_nested_field(parser, json, &type->fields[1], "value",
+						   "value-id", "value-required");
+	}
+	else
+		lake_throw(LAKE_ERROR_UNSUPPORTED, "nested type \"%s\" is not supported",
+				   name);
+}
+
+static LakeType *
+parse_type(TypeParser *parser, LakeJson *json)
+{
+	LakeType   *type = lake_alloc(parser->arena, sizeof(LakeType));
+
+	if (++parser->depth > LAKE_MAX_TYPE_DEPTH)
+		lake_throw(LAKE_ERROR_LIMIT, "types are nested more than %d deep",
+				   LAKE_MAX_TYPE_DEPTH);
+	if (json_kind(json) == JSON_STRING)
+	{
+		LakeBytes	text = json_string(json, "type");
+
+		parse_primitive(lake_strndup(parser->arena, (const char *) text.data,
+									 text.len), type);
+	}
+	else if (json_kind(json) == JSON_OBJECT)
+		parse_nested(parser, json, type);
+	else
+		lake_throw(LAKE_ERROR_CORRUPT,
+				   "a type is neither a string nor an object");
+	parser->depth--;
+	return type;
+}
+
+static int
+compare_ids(const void *a, const void *b)
+{
+	int32_t		x = *(const int32_t *) a;
+	int32_t		y = *(const int32_t *) b;
+
+	return (x > y) - (x < y);
+}
+
+static void
+check_ids(TypeParser *parser)
+{
+	if (parser->field_count == 0)
+		return;
+	qsort(parser->ids, (size_t) parser->field_count, sizeof(int32_t),
+		  compare_ids);
+	for (int i = 1; i < parser->field_count; i++)
+		if (parser->ids[i - 1] == parser->ids[i])
+			lake_throw(LAKE_ERROR_CORRUPT,
+					   "schema has two fields with the id %d",
+					   (int) parser->ids[i]);
+	lake_free(parser->arena, parser->ids);
+}
+
+LakeType *
+lake_type_parse(LakeArena *arena, LakeJson *json)
+{
+	TypeParser	parser = {.arena = arena};
+	LakeType   *type = parse_type(&parser, json);
+
+	check_ids(&parser);
+	return type;
+}
+
+static void
+parse_identifiers(LakeArena *arena, LakeJson *json, LakeSchema *schema)
+{
+	LakeJson   *array = json_find(json, "identifier-field-ids");
+	size_t		length;
+
+	if (array == NULL)
+		return;
+	length = json_array_length(array, "identifier-field-ids");
+	if (length > LAKE_MAX_SCHEMA_FIELDS)
+		lake_throw(LAKE_ERROR_LIMIT, "schema has more than %d identifier fields",
+				   LAKE_MAX_SCHEMA_FIELDS);
+	schema->identifier_ids = lake_alloc_array(arena, length, sizeof(int32_t));
+	for (size_t i = 0; i < length; i++)
+	{
+		int64_t		id = json_int64(json_array_at(array, i),
+									"identifier-field-ids");
+
+		if (id < 0 || id > INT32_MAX)
+			lake_throw(LAKE_ERROR_CORRUPT, "identifier field id %lld is invalid",
+					   (long long) id);
+		schema->identifier_ids[i] = (int32_t) id;
+	}
+	schema->identifier_count = (int) length;
+}
+
+LakeSchema *
+lake_schema_parse(LakeArena *arena, LakeJson *json)
+{
+	TypeParser	parser = {.arena = arena, .depth = 1};
+	LakeSchema *schema = lake_alloc(arena, sizeof(LakeSchema));
+	const char *kind = json_find_string(json, "type");
+
+	if (kind != NULL && strcmp(kind, "struct") != 0)
+		lake_throw(LAKE_ERROR_CORRUPT, "a schema is of type \"%s\"", kind);
+	/* The schema ID is optional in format version 1. */
+	if (!json_find_int32(json, "schema-id", &schema->id))
+		schema->id = 0;
+	parse_fields(&parser, json, &schema->field_count, &schema->fields);
+	check_ids(&parser);
+	parse_identifiers(arena, json, schema);
+	return schema;
 }

@@ -1,11 +1,11 @@
 /*
- * Serialization of types and schemas to JSON (Iceberg spec, Appendix C).
- * Spelling and member order follow Iceberg's Java library.
+ * Conversion of types and schemas to and from JSON (Iceberg spec, Appendix C).
  */
 #ifndef LAKE_SCHEMA_JSON_H
 #define LAKE_SCHEMA_JSON_H
 
 #include "base/bytes.h"
+#include "base/json.h"
 #include "types/type.h"
 
 /*
@@ -17,5 +17,19 @@ extern void lake_type_to_json(LakeBuffer *out, const LakeType *type);
 /* Append a schema to out as JSON, including its ID and identifier fields. */
 extern void lake_schema_to_json(LakeBuffer *out,
 								const LakeSchema *schema);
+
+/*
+ * Parse a type into arena; only default values borrow from json. Throws
+ * CORRUPT for malformed input or duplicate field IDs or names, UNSUPPORTED
+ * for an unrecognized type name, and LIMIT beyond the limits in type.h.
+ * Iceberg spec, Appendix C.
+ */
+extern LakeType *lake_type_parse(LakeArena *arena, LakeJson *json);
+
+/*
+ * Parse a schema, including schema-id (0 if absent) and identifier-field-ids,
+ * into arena. See lake_type_parse() for ownership and errors.
+ */
+extern LakeSchema *lake_schema_parse(LakeArena *arena, LakeJson *json);
 
 #endif							/* LAKE_SCHEMA_JSON_H */

@@ -11,10 +11,10 @@
  * "Delta Strings".
  */
 #include "base/bytes.h"
+#include "parquet/encoding/decoder_state.h"
 #include "parquet/encoding/encoding.h"
 #include "parquet/encoding/encoding_delta.h"
 #include "parquet/encoding/unpack.h"
-#include "parquet/encoding/value_decoder.h"
 #include "parquet/format/parquet.h"
 
 #include <string.h>

@@ -5,7 +5,7 @@
 #ifndef LAKE_ENCODING_DELTA_H
 #define LAKE_ENCODING_DELTA_H
 
-#include "parquet/encoding/value_decoder.h"
+#include "parquet/encoding/decoder_state.h"
 
 /*
  * Parse the DELTA_BINARY_PACKED header at the start of data.  Empty data is

@@ -10,11 +10,11 @@
 
 #include "base/bits.h"
 #include "base/bytes.h"
+#include "parquet/encoding/decoder_state.h"
 #include "parquet/encoding/encoding.h"
 #include "parquet/encoding/encoding_plain.h"
 #include "parquet/encoding/hybrid.h"
 #include "parquet/encoding/unpack.h"
-#include "parquet/encoding/value_decoder.h"
 
 static void
 init_cursor(ValueDecoder *decoder, LakeBytes data)

@@ -4,7 +4,7 @@
 #ifndef LAKE_ENCODING_PLAIN_H
 #define LAKE_ENCODING_PLAIN_H
 
-#include "parquet/encoding/value_decoder.h"
+#include "parquet/encoding/decoder_state.h"
 
 /* Implementations from which value_decoder_init() chooses */
 extern const ValueDecoderOps plain_bool_ops;

@@ -8,9 +8,9 @@
  * Parquet format: Encodings.md, "Byte Stream Split".
  */
 #include "base/bytes.h"
+#include "parquet/encoding/decoder_state.h"
 #include "parquet/encoding/encoding.h"
 #include "parquet/encoding/encoding_split.h"
-#include "parquet/encoding/value_decoder.h"
 
 #if defined(__SSE2__)
 #include <emmintrin.h>

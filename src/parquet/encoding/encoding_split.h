@@ -5,7 +5,7 @@
 #ifndef LAKE_ENCODING_SPLIT_H
 #define LAKE_ENCODING_SPLIT_H
 
-#include "parquet/encoding/value_decoder.h"
+#include "parquet/encoding/decoder_state.h"
 
 extern const ValueDecoderOps split_fixed_ops;
 extern const ValueDecoderOps split_flba_ops;

@@ -97,23 +97,11 @@ static const Packer packers[33] = {
 };
 
 void
-hybrid_write_varint(LakeBuffer *out, uint64_t value)
-{
-	uint8_t		bytes[10];
-	size_t		len = 0;
-
-	for (; value >= 128; value >>= 7)
-		bytes[len++] = (uint8_t) (value | 128);
-	bytes[len++] = (uint8_t) value;
-	buffer_append(out, bytes, len);
-}
-
-void
 hybrid_write_run(LakeBuffer *out, uint32_t value, uint64_t count, int width)
 {
 	if (count == 0)
 		return;
-	hybrid_write_varint(out, count << 1);
+	buffer_append_varint(out, count << 1);
 	buffer_append(out, &value, (size_t) (width + 7) / 8);
 }
 
@@ -130,7 +118,7 @@ write_packed(LakeBuffer *out, const uint32_t *values, size_t count, int width)
 
 	if (count == 0)
 		return;
-	hybrid_write_varint(out, (groups + (rest != 0)) << 1 | 1);
+	buffer_append_varint(out, (groups + (rest != 0)) << 1 | 1);
 	buffer_reserve(out, size + PACK_SLACK);
 	packers[width] (values, out->data + out->len, groups);
 	out->len += groups * (size_t) width;

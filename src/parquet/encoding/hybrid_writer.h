@@ -7,9 +7,6 @@
 
 #include "base/bytes.h"
 
-/* Append an unsigned LEB128 varint. */
-extern void hybrid_write_varint(LakeBuffer *out, uint64_t value);
-
 /*
  * Append count values in the RLE/bit-packing hybrid encoding (Encodings.md),
  * without a length prefix. Each value must fit in width bits, 0 to 32.

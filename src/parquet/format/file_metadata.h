@@ -1,5 +1,6 @@
 /*
- * Types shared by the modules of this folder.
+ * The parsed form of a Parquet file's metadata: schema nodes, row groups,
+ * column chunks and page locations.  Private to src/parquet.
  */
 #ifndef LAKE_FILE_METADATA_H
 #define LAKE_FILE_METADATA_H

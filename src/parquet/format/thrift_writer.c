@@ -12,7 +12,7 @@
 static void
 put_zigzag(LakeBuffer *out, int64_t value)
 {
-	hybrid_write_varint(out, (uint64_t) value << 1 ^
+	buffer_append_varint(out, (uint64_t) value << 1 ^
 						(value < 0 ? UINT64_MAX : 0));
 }
 
@@ -35,7 +35,7 @@ put_head(ThriftOutput *output, int32_t id, int type)
 static void
 put_binary(LakeBuffer *out, const void *data, size_t len)
 {
-	hybrid_write_varint(out, len);
+	buffer_append_varint(out, len);
 	buffer_append(out, data, len);
 }
 
@@ -89,7 +89,7 @@ thrift_write_list(ThriftOutput *output, int32_t id, int type, size_t count)
 	else
 	{
 		buffer_append_byte(output->out, (uint8_t) (0xf0 | type));
-		hybrid_write_varint(output->out, count);
+		buffer_append_varint(output->out, count);
 	}
 }
 

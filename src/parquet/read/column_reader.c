@@ -9,6 +9,7 @@
  */
 #include "base/bytes.h"
 #include "codec/codec.h"
+#include "parquet/encoding/decoder_state.h"
 #include "parquet/encoding/encoding.h"
 #include "parquet/encoding/encoding_dict.h"
 #include "parquet/encoding/encoding_plain.h"

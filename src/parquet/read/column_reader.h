@@ -7,9 +7,9 @@
 #define LAKE_COLUMN_READER_H
 
 #include "codec/codec.h"
+#include "parquet/encoding/decoder_state.h"
 #include "parquet/encoding/encoding_dict.h"
 #include "parquet/encoding/level.h"
-#include "parquet/encoding/value_decoder.h"
 #include "parquet/format/column_values.h"
 #include "parquet/format/file_metadata.h"
 #include "parquet/format/parquet.h"

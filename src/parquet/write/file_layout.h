@@ -1,5 +1,6 @@
 /*
- * Types shared by the modules of this folder.
+ * Locations, sizes and statistics of the pages, column chunks and row groups
+ * written so far, from which the page index and the footer are built.
  */
 #ifndef LAKE_FILE_LAYOUT_H
 #define LAKE_FILE_LAYOUT_H

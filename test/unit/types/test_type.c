@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/json.h"
+#include "iceberg/metadata/schema_json.h"
 #include "types/type.h"
 
 static LakeJson *

@@ -11,8 +11,6 @@
 #include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_build.h"
 #include "base/roaring/bitmap_format.h"
-#include "base/roaring/bitmap_int.h"
-#include "base/roaring/bitmap_list.h"
 #include "base/roaring/bitmap_parse.h"
 
 /* bytes of hex in arena */

@@ -3,7 +3,7 @@
  * written, what is removed, and what a further lost race makes of it.
  */
 #include "commit_fixture.h"
-#include "base/roaring/bitmap_list.h"
+#include "base/roaring/bitmap.h"
 #include "data/read/deletes.h"
 #include "iceberg/commit/commit.h"
 #include "iceberg/commit/commit_state.h"

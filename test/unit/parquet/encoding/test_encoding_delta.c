@@ -2,6 +2,7 @@
  * DELTA_BINARY_PACKED, DELTA_LENGTH_BYTE_ARRAY and DELTA_BYTE_ARRAY.
  */
 #include "base/bytes.h"
+#include "parquet/encoding/decoder_state.h"
 #include "parquet/encoding/encoding.h"
 #include "parquet/encoding/encoding_delta.h"
 #include "parquet/encoding/value_decoder.h"

@@ -2,6 +2,7 @@
  * PLAIN and BYTE_STREAM_SPLIT values, booleans in RLE, and what every value
  * decoder has in common.
  */
+#include "parquet/encoding/decoder_state.h"
 #include "parquet/encoding/encoding.h"
 #include "parquet/encoding/value_decoder.h"
 #include "parquet/format/parquet.h"
