@@ -27,7 +27,6 @@ typedef struct DeltaDecoder
 	uint32_t	mini_next;		/* index of the next miniblock */
 	/* the current miniblock */
 	const uint8_t *mini;		/* first byte */
-	size_t		mini_size;		/* unused */
 	int			mini_width;
 	uint32_t	mini_at;		/* index of the next value */
 	uint32_t	mini_left;		/* values remaining */

@@ -80,7 +80,6 @@ typedef struct LeafWriter
 	LakeBuffer	codes;			/* uint32_t, if coded */
 	/* the current chunk */
 	bool		coded;			/* is dictionary encoding still in use? */
-	bool		has_dictionary; /* unused */
 	DictWriter	dict;
 	/* maps codes of input dictionary map_id to our code + 1; 0 if unknown */
 	uint32_t   *map;
