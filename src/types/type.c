@@ -57,6 +57,8 @@ append_type(LakeBuffer *buffer, const LakeType *type)
 			break;
 		default:
 			buffer_append_text(buffer, lake_type_kind_name(type->kind));
+			if (type->geo_parameters != NULL)
+				buffer_append_text(buffer, type->geo_parameters);
 			return;
 	}
 	for (int i = 0; i < type->field_count; i++)

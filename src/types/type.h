@@ -45,6 +45,8 @@ typedef struct LakeType
 	int			length;			/* LAKE_FIXED, bytes */
 	int			field_count;	/* for structs, lists and maps */
 	LakeField  *fields;
+	/* Geospatial types: "(CRS)" or "(CRS, algorithm)"; NULL for the default */
+	const char *geo_parameters;
 } LakeType;
 
 struct LakeField

@@ -94,7 +94,7 @@ lake_type_to_json(LakeBuffer *out, const LakeType *type)
 	else if (type->kind == LAKE_FIXED)
 		buffer_printf(out, "\"fixed[%d]\"", type->length);
 	else
-		buffer_printf(out, "\"%s\"", lake_type_kind_name(type->kind));
+		json_append_string(out, lake_type_text(out->arena, type));
 }
 
 void
@@ -173,6 +173,7 @@ parse_fixed(const char *text, LakeType *type)
 	return text != NULL && strcmp(text, "]") == 0;
 }
 
+/* Parse the name of a primitive type, from which *type may borrow. */
 static void
 parse_primitive(const char *name, LakeType *type)
 {
@@ -186,6 +187,8 @@ parse_primitive(const char *name, LakeType *type)
 			(name[len] == '\0' || (takes_crs && *skip_blanks(name + len) == '(')))
 		{
 			type->kind = kind;
+			if (name[len] != '\0')
+				type->geo_parameters = skip_blanks(name + len);
 			return;
 		}
 	}

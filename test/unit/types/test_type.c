@@ -43,9 +43,10 @@ spelling_of_types_is_tolerated(LakeArena *arena)
 {
 	CHECK_STRING(type_text(arena, "\"decimal( 10 , 3 )\""), "decimal(10,3)");
 	CHECK_STRING(type_text(arena, "\"TimestampTZ\""), "timestamptz");
-	CHECK_STRING(type_text(arena, "\"geometry(OGC:CRS84)\""), "geometry");
+	CHECK_STRING(type_text(arena, "\"geometry(OGC:CRS84)\""),
+				 "geometry(OGC:CRS84)");
 	CHECK_STRING(type_text(arena, "\"geography (OGC:CRS84, karney)\""),
-				 "geography");
+				 "geography(OGC:CRS84, karney)");
 }
 
 static void
