@@ -19,7 +19,7 @@
 #include "pg/datum/to_datum_scalar.h"
 #include "pg/datum/to_jsonb.h"
 #include "pg/datum/typemap.h"
-#include "pg/relation/redaction.h"
+#include "pg/util/redaction.h"
 #include "pg/util/runtime_pg.h"
 #include "types/type.h"
 #include "types/vector.h"

@@ -13,7 +13,7 @@
 #include "storage/fd.h"
 #include "utils/memutils.h"
 
-#include "pg/relation/redaction.h"
+#include "pg/util/redaction.h"
 #include "pg/util/runtime_pg.h"
 
 /* longer messages are cut; they come from long names in files */

@@ -10,7 +10,7 @@
 
 #include "utils/memutils.h"
 
-#include "pg/relation/redaction.h"
+#include "pg/util/redaction.h"
 
 #define UUID_TEXT_LENGTH 36
 
