@@ -9,6 +9,7 @@
 
 #include "fmgr.h"
 
+#include "pg/catalog/metadata_cache.h"
 #include "pg/commands/analyze.h"
 #include "pg/commands/import.h"
 #include "pg/config/guc.h"
@@ -23,6 +24,7 @@
 #include "pg/planner/not_null.h"
 #include "pg/planner/plan.h"
 #include "pg/planner/planner_hook.h"
+#include "pg/planner/rel_info.h"
 #include "pg/planner/statistics.h"
 #include "pg/planner/time_travel.h"
 #include "pg/relation/commit_stats.h"
@@ -42,6 +44,7 @@ _PG_init(void)
 {
 	file_pointer_init();
 	injection_points_init();
+	metadata_cache_init();
 	guc_define();
 	commit_stats_init();
 	statistics_init();

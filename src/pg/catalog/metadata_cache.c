@@ -10,6 +10,9 @@
  */
 #include "postgres.h"
 
+#include <limits.h>
+
+#include "utils/guc.h"
 #include "utils/memutils.h"
 
 #include "base/cache.h"
@@ -17,12 +20,29 @@
 #include "io/file.h"
 #include "io/store.h"
 #include "pg/catalog/metadata_cache.h"
-#include "pg/config/guc.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
 
 /* below TopMemoryContext; NULL until the first store */
 static LakeCache *cache = NULL;
+static int	limit_kb = 65536;
+
+static void
+assign_limit(int kilobytes, void *extra)
+{
+	if (cache != NULL)
+		cache_set_limit(cache, (Size) kilobytes * 1024);
+}
+
+void
+metadata_cache_init(void)
+{
+	DefineCustomIntVariable("lakefdw.metadata_cache",
+							"Sets the memory that parsed metadata and manifests may keep in this session.",
+							"What a query uses is kept whatever its size.",
+							&limit_kb, limit_kb, 0, MAX_KILOBYTES,
+							PGC_USERSET, GUC_UNIT_KB, NULL, assign_limit, NULL);
+}
 
 LakeCache *
 metadata_cache(void)
@@ -34,16 +54,9 @@ metadata_cache(void)
 													  ALLOCSET_SMALL_SIZES);
 
 		cache = cache_create(lake_arena_of(context));
-		metadata_cache_set_limit(lake_metadata_cache_kb);
+		assign_limit(limit_kb, NULL);
 	}
 	return cache;
-}
-
-void
-metadata_cache_set_limit(int kilobytes)
-{
-	if (cache != NULL)
-		cache_set_limit(cache, (Size) kilobytes * 1024);
 }
 
 const LakeTable *

@@ -11,8 +11,8 @@
 /* the session's; every store of tables has it */
 extern struct LakeCache *metadata_cache(void);
 
-/* what lakefdw.metadata_cache says from now on; throws nothing */
-extern void metadata_cache_set_limit(int kilobytes);
+/* Defines lakefdw.metadata_cache; call before guc_define() reserves the prefix. */
+extern void metadata_cache_init(void);
 
 /*
  * The table that a metadata file describes, parsed now or before.  Valid until

@@ -8,11 +8,9 @@
 #include "datatype/timestamp.h"
 #include "utils/guc.h"
 
-#include "pg/catalog/metadata_cache.h"
 #include "pg/config/guc.h"
 
 bool		lake_truncate_nanoseconds = false;
-int			lake_metadata_cache_kb = 65536;
 bool		lake_write_lock = false;
 int			lake_write_memory_kb = 262144;
 int			lake_commit_timeout_ms = 0;
@@ -29,19 +27,12 @@ typedef struct LakeSetting
 	const char *detail;
 	bool	   *bool_value;		/* exactly one of the three is set */
 	int		   *int_value;
-	GucIntAssignHook int_assign;	/* NULL: none */
 	char	  **string_value;
 	int			min;
 	int			max;
 	int			flags;
 	bool		is_superusers;
 } LakeSetting;
-
-static void
-assign_metadata_cache(int value, void *extra)
-{
-	metadata_cache_set_limit(value);
-}
 
 static const LakeSetting settings[] = {
 	{
@@ -76,15 +67,6 @@ static const LakeSetting settings[] = {
 		.max = INT_MAX,
 		.flags = GUC_UNIT_S,
 		.is_superusers = true
-	},
-	{
-		.name = "lakefdw.metadata_cache",
-		.summary = "Sets the memory that parsed metadata and manifests may keep in this session.",
-		.detail = "What a query uses is kept whatever its size.",
-		.int_value = &lake_metadata_cache_kb,
-		.int_assign = assign_metadata_cache,
-		.max = MAX_KILOBYTES,
-		.flags = GUC_UNIT_KB
 	},
 	{
 		.name = "lakefdw.min_expire_age",
@@ -146,7 +128,7 @@ guc_define(void)
 			DefineCustomIntVariable(s->name, s->summary, s->detail,
 									s->int_value, *s->int_value, s->min, s->max,
 									context, s->flags,
-									NULL, s->int_assign, NULL);
+									NULL, NULL, NULL);
 	}
 	MarkGUCPrefixReserved("lakefdw");
 }

@@ -5,7 +5,6 @@
 #define LAKE_GUC_H
 
 extern bool lake_truncate_nanoseconds;
-extern int	lake_metadata_cache_kb;
 extern bool lake_write_lock;
 extern int	lake_write_memory_kb;
 extern int	lake_commit_timeout_ms; /* 0: none */

@@ -17,7 +17,7 @@
 
 #include "pg/config/guc.h"
 #include "pg/config/selector.h"
-#include "pg/relation/privilege.h"
+#include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
 

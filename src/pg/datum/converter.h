@@ -1,5 +1,5 @@
 /*
- * Types shared by the modules of this folder.
+ * Running a column converter: NULLs, dictionaries, type modifiers and domains.
  */
 #ifndef LAKE_CONVERTER_H
 #define LAKE_CONVERTER_H
@@ -66,5 +66,26 @@ converter_has_room(ColumnConverter *converter, Datum value, uint32 row)
 	converter->room -= size;
 	return true;
 }
+
+/*
+ * Datums of the selected rows, in selection order.  By-reference Datums are in
+ * context (reset by the caller a batch) or, for dictionary entries, owned by
+ * the converter until it meets another dictionary.  Returns the number of rows
+ * converted: fewer than count, but one at least, once Datums in context have
+ * taken room bytes.  Throws 22003, 22001, 22008, 22021 as decisions 3.5 says.
+ */
+extern uint32_t column_converter_convert(ColumnConverter *converter,
+										 const LakeVector *vector,
+										 const uint32_t *selection,
+										 uint32_t count, Size room,
+										 MemoryContext context,
+										 Datum *values, bool *nulls);
+
+/* column_converter_convert without a frame of its own */
+extern uint32 converter_convert(ColumnConverter *converter,
+								const LakeVector *vector,
+								const uint32 *selection, uint32 count,
+								Size room, MemoryContext context,
+								Datum *values, bool *nulls);
 
 #endif							/* LAKE_CONVERTER_H */

@@ -1,6 +1,5 @@
 /*
- * Datums to values of rows in memory: what the files that write share.
- * Private to this folder.
+ * The per-column state for converting Datums to vectors.
  */
 #ifndef LAKE_DATUM_WRITER_H
 #define LAKE_DATUM_WRITER_H

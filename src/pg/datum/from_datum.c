@@ -1,6 +1,5 @@
 /*
- * Arrays to lists and maps, composites to structs: the reverse of
- * convert_nested.c.
+ * Building the writer of a column, recursively for arrays and composite types.
  *
  * An array becomes lists as deep as the lake type has them, so it must have that
  * many dimensions; fields of a struct that the composite type does not show get
@@ -10,6 +9,7 @@
 
 #include "access/htup_details.h"
 #include "funcapi.h"
+#include "mb/pg_wchar.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -17,9 +17,10 @@
 
 #include "pg/datum/datum_writer.h"
 #include "pg/datum/from_datum.h"
+#include "pg/datum/from_datum_scalar.h"
+#include "pg/datum/from_jsonb.h"
 #include "pg/datum/to_datum_nested.h"
 #include "pg/datum/typemap.h"
-#include "pg/executor/modify/row_writer.h"
 #include "pg/util/runtime_pg.h"
 #include "table/write_default.h"
 #include "types/row_buffer.h"
@@ -166,7 +167,7 @@ create_composite(const LakeType *type, Oid row_oid, const char *name)
 	return composite;
 }
 
-void
+static void
 datum_writer_init_composite(DatumWriter *writer, Oid row_oid)
 {
 	writer->write = write_composite;
@@ -281,7 +282,7 @@ is_element_required(const LakeType *list, int dimensions)
 	return list->fields[0].required;
 }
 
-void
+static void
 datum_writer_init_array(DatumWriter *writer, Oid array_oid, int32 typmod)
 {
 	ArrayWriter *array = palloc0(sizeof *array);
@@ -381,4 +382,46 @@ row_writer_declared_type(const LakeType *type, Oid type_oid)
 			return NULL;
 	}
 	return is_complete ? type : declared;
+}
+
+static pg_noinline void
+throw_not_writable(const LakeType *type, Oid type_oid, int32 typmod,
+				   const char *name)
+{
+	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+
+	ereport(ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("cannot write column \"%s\" of type %s to lake type %s",
+					name, format_type_with_typemod(type_oid, typmod),
+					name_from_lake(lake_type_text(arena, type)))));
+}
+
+DatumWriter *
+datum_writer_create(const LakeType *type, bool required, Oid type_oid,
+					int32 typmod, const char *name)
+{
+	DatumWriter *writer = palloc0(sizeof *writer);
+	Oid			base = getBaseTypeAndTypmod(type_oid, &typmod);
+
+	if (!typemap_is_writable(type, type_oid, typmod))
+		throw_not_writable(type, type_oid, typmod, name);
+	if (GetDatabaseEncoding() == PG_SQL_ASCII &&
+		(type->kind == LAKE_STRING || lake_type_is_nested(type)))
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("column \"%s\" cannot be written in a database with encoding SQL_ASCII",
+						name)));
+	writer->type = type;
+	writer->required = required;
+	writer->name = pstrdup(name);
+	if (base == JSONBOID)
+		datum_writer_init_json(writer);
+	else if (type->kind == LAKE_LIST || type->kind == LAKE_MAP)
+		datum_writer_init_array(writer, base, typmod);
+	else if (type->kind == LAKE_STRUCT)
+		datum_writer_init_composite(writer, base);
+	else
+		datum_writer_init_scalar(writer, base);
+	return writer;
 }

@@ -1,16 +1,11 @@
 /*
- * Arrays to lists and maps, composites to structs: the reverse of
- * convert_nested.c.
+ * Building the writer of a column, recursively for arrays and composite types.
  */
 #ifndef LAKE_FROM_DATUM_H
 #define LAKE_FROM_DATUM_H
 
 #include "pg/datum/datum_writer.h"
 #include "types/type.h"
-
-extern void datum_writer_init_array(DatumWriter *writer, Oid array_oid,
-									int32 typmod);
-extern void datum_writer_init_composite(DatumWriter *writer, Oid row_oid);
 
 /*
  * Returns a lake type without the struct fields, at any depth, that a PostgreSQL
@@ -20,5 +15,10 @@ extern void datum_writer_init_composite(DatumWriter *writer, Oid row_oid);
  */
 extern const LakeType *row_writer_declared_type(const LakeType *type,
 												Oid type_oid);
+
+/* for a pair of types that is writable; allocates in the current context */
+extern DatumWriter *datum_writer_create(const LakeType *type, bool required,
+										Oid type_oid, int32 typmod,
+										const char *name);
 
 #endif							/* LAKE_FROM_DATUM_H */

@@ -1,8 +1,5 @@
 /*
- * Column vectors to Datums: which way a column goes, and what holds for all.
- *
- * Scalars are convert_scalar.c's, arrays and composites convert_nested.c's,
- * jsonb convert_json.c's; modifiers and domains (coerce.c) come after them.
+ * Building the converter of a column, recursively for nested types.
  */
 #include "postgres.h"
 
@@ -19,7 +16,6 @@
 #include "pg/datum/to_datum_scalar.h"
 #include "pg/datum/to_jsonb.h"
 #include "pg/datum/typemap.h"
-#include "pg/util/redaction.h"
 #include "pg/util/runtime_pg.h"
 #include "types/type.h"
 #include "types/vector.h"
@@ -76,6 +72,81 @@ nested_layout(const LakeType *type)
 			return VECTOR_MAP;
 		default:				/* variants are structs too */
 			return VECTOR_STRUCT;
+	}
+}
+
+static void
+converter_init_array(ColumnConverter *converter, MemoryContext context,
+					 Oid array_oid, int32 typmod)
+{
+	ArrayConverter *array = palloc0(sizeof *array);
+	const LakeType *element;
+
+	converter->convert = convert_array_rows;
+	converter->array = array;
+	array->element_oid = typemap_element_oid(array_oid);
+	get_typlenbyvalalign(array->element_oid, &array->element_len,
+						 &array->element_by_value, &array->element_align);
+	if (converter->type->kind == LAKE_MAP)
+	{
+		array->entry.kind = LAKE_STRUCT;
+		array->entry.field_count = converter->type->field_count;
+		array->entry.fields = converter->type->fields;
+		array->dimensions = 1;
+		element = &array->entry;
+	}
+	else
+		element = typemap_array_element(converter->type, array->element_oid,
+										&array->dimensions);
+	array->element = column_converter_create(context, element,
+											 array->element_oid, typmod,
+											 converter->column_name);
+	converter->domain_parts = list_copy(array->element->domain_parts);
+}
+
+static void
+init_attribute(ColumnConverter *converter, MemoryContext context,
+			   Form_pg_attribute attribute, Oid row_oid)
+{
+	RowConverter *row = converter->row;
+	RowAttribute *slot = &row->attributes[row->attribute_count++];
+	const char *name = NameStr(attribute->attname);
+
+	slot->attribute = attribute->attnum - 1;
+	slot->field = struct_field_index(converter->type, name);
+	if (slot->field < 0)
+		struct_throw_no_field(converter->type, converter->column_name,
+							  row_oid, name);
+	slot->converter =
+		column_converter_create(context,
+								converter->type->fields[slot->field].type,
+								attribute->atttypid, attribute->atttypmod,
+								psprintf("%s.%s", converter->column_name,
+										 name));
+	converter->domain_parts = list_concat(converter->domain_parts,
+										  slot->converter->domain_parts);
+}
+
+static void
+converter_init_row(ColumnConverter *converter, MemoryContext context,
+				   Oid row_oid)
+{
+	RowConverter *row = palloc0(sizeof *row);
+
+	converter->convert = convert_composite_rows;
+	converter->row = row;
+	row->desc = lookup_rowtype_tupdesc_copy(row_oid, -1);
+	row->attributes = palloc0(sizeof *row->attributes *
+							  (row->desc->natts + 1));
+	row->values = palloc0(sizeof *row->values * (row->desc->natts + 1));
+	row->nulls = palloc(sizeof *row->nulls * (row->desc->natts + 1));
+	memset(row->nulls, true, row->desc->natts);
+	for (int i = 0; i < row->desc->natts; i++)
+	{
+		Form_pg_attribute attribute = TupleDescAttr(row->desc, i);
+
+		if (!attribute->attisdropped)
+			init_attribute(converter, context, attribute, row_oid);
 	}
 }
 
@@ -137,62 +208,4 @@ column_converter_ignore_domains(ColumnConverter *converter)
 	foreach(cell, converter->domain_parts)
 		((ColumnConverter *) lfirst(cell))->domain = NULL;
 	converter->domain_parts = NIL;
-}
-
-static void
-copy_nulls(const LakeVector *vector, const uint32 *selection, uint32 count,
-		   bool *nulls)
-{
-	if (vector->nulls == NULL)
-	{
-		memset(nulls, false, count);
-		return;
-	}
-	for (uint32 i = 0; i < count; i++)
-		nulls[i] = vector->nulls[selection[i]] != 0;
-}
-
-uint32
-converter_convert(ColumnConverter *converter, const LakeVector *vector,
-				  const uint32 *selection, uint32 count, Size room,
-				  MemoryContext context, Datum *values, bool *nulls)
-{
-	if (vector->layout != converter->layout)
-		elog(ERROR, "vector of column \"%s\" has layout %d, not %d",
-			 converter->column_name, vector->layout, converter->layout);
-	copy_nulls(vector, selection, count, nulls);
-	converter->room = room;
-	converter->done = count;
-	if (vector->dict != NULL && converter->make != NULL)
-		converter_dictionary_rows(converter, vector, selection, count, values,
-								  nulls);
-	else
-		converter->convert(converter, vector, selection, count, context,
-						   values, nulls);
-	count = converter->done;
-	if (converter->coercion != NULL)
-		coercion_apply(converter->coercion, values, nulls, count, context);
-	if (converter->domain != NULL)
-		domain_check_apply(converter->domain, values, nulls, count);
-	return count;
-}
-
-uint32_t
-column_converter_convert(ColumnConverter *converter, const LakeVector *vector,
-						 const uint32_t *selection, uint32_t count, Size room,
-						 MemoryContext context, Datum *values, bool *nulls)
-{
-	ErrorContextCallback redaction = {
-		.previous = error_context_stack,
-		.callback = redact_value_error
-	};
-	LakeErrorContext frame;
-
-	error_context_stack = &redaction;
-	lake_context_push(&frame, "converting column", converter->column_name);
-	count = converter_convert(converter, vector, selection, count, room,
-							  context, values, nulls);
-	lake_context_pop(&frame);
-	error_context_stack = redaction.previous;
-	return count;
 }

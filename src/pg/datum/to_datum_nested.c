@@ -18,23 +18,9 @@
 #include "utils/typcache.h"
 
 #include "pg/datum/converter.h"
-#include "pg/datum/to_datum.h"
 #include "pg/datum/to_datum_nested.h"
-#include "pg/datum/typemap.h"
-#include "pg/util/runtime_pg.h"
 #include "types/type.h"
 #include "types/vector.h"
-
-struct ArrayConverter
-{
-	ColumnConverter *element;
-	LakeType	entry;			/* of a map: the struct of key and value */
-	int			dimensions;
-	Oid			element_oid;
-	int16		element_len;
-	bool		element_by_value;
-	char		element_align;
-};
 
 /* the extent of one row's array */
 typedef struct ArrayShape
@@ -44,26 +30,6 @@ typedef struct ArrayShape
 	uint32		first;
 	uint32		end;
 } ArrayShape;
-
-typedef struct RowAttribute
-{
-	int			attribute;		/* index in the tuple */
-	int			field;			/* index in the struct */
-	ColumnConverter *converter;
-	/* of the current call */
-	Datum	   *values;
-	bool	   *nulls;
-} RowAttribute;
-
-struct RowConverter
-{
-	TupleDesc	desc;
-	int			attribute_count;
-	RowAttribute *attributes;
-	/* one row's, NULL where no attribute is shown */
-	Datum	   *values;
-	bool	   *nulls;
-};
 
 /* ---- arrays ---- */
 
@@ -187,8 +153,8 @@ make_array(const ArrayConverter *array, ArrayShape *shape, Datum *values,
 											  array->element_align));
 }
 
-static void
-array_rows(ColumnConverter *converter, const LakeVector *vector,
+void
+convert_array_rows(ColumnConverter *converter, const LakeVector *vector,
 		   const uint32 *selection, uint32 count, MemoryContext context,
 		   Datum *values, const bool *nulls)
 {
@@ -236,35 +202,6 @@ array_rows(ColumnConverter *converter, const LakeVector *vector,
 	MemoryContextSwitchTo(caller);
 }
 
-void
-converter_init_array(ColumnConverter *converter, MemoryContext context,
-					 Oid array_oid, int32 typmod)
-{
-	ArrayConverter *array = palloc0(sizeof *array);
-	const LakeType *element;
-
-	converter->convert = array_rows;
-	converter->array = array;
-	array->element_oid = typemap_element_oid(array_oid);
-	get_typlenbyvalalign(array->element_oid, &array->element_len,
-						 &array->element_by_value, &array->element_align);
-	if (converter->type->kind == LAKE_MAP)
-	{
-		array->entry.kind = LAKE_STRUCT;
-		array->entry.field_count = converter->type->field_count;
-		array->entry.fields = converter->type->fields;
-		array->dimensions = 1;
-		element = &array->entry;
-	}
-	else
-		element = typemap_array_element(converter->type, array->element_oid,
-										&array->dimensions);
-	array->element = column_converter_create(context, element,
-											 array->element_oid, typmod,
-											 converter->column_name);
-	converter->domain_parts = list_copy(array->element->domain_parts);
-}
-
 /* ---- composites ---- */
 
 /*
@@ -310,8 +247,8 @@ make_row(const RowConverter *row, uint32 index)
 	return HeapTupleGetDatum(tuple);
 }
 
-static void
-composite_rows(ColumnConverter *converter, const LakeVector *vector,
+void
+convert_composite_rows(ColumnConverter *converter, const LakeVector *vector,
 			   const uint32 *selection, uint32 count, MemoryContext context,
 			   Datum *values, const bool *nulls)
 {
@@ -341,96 +278,4 @@ composite_rows(ColumnConverter *converter, const LakeVector *vector,
 			break;
 	}
 	MemoryContextSwitchTo(caller);
-}
-
-/*
- * The field that an attribute shows: of its name, or, as for columns, of its
- * name in other letters if there is just one such and the attribute's has no
- * upper case.  -1: none.
- */
-int
-struct_field_index(const LakeType *type, const char *attribute)
-{
-	const char *name = name_to_lake(attribute);
-	int			found = -1;
-
-	for (int i = 0; i < type->field_count; i++)
-	{
-		if (strcmp(type->fields[i].name, name) == 0)
-			return i;
-	}
-	for (const char *c = name; *c != '\0'; c++)
-	{
-		if (*c >= 'A' && *c <= 'Z')
-			return -1;
-	}
-	for (int i = 0; i < type->field_count; i++)
-	{
-		if (pg_strcasecmp(type->fields[i].name, name) != 0)
-			continue;
-		if (found >= 0)
-			return -1;
-		found = i;
-	}
-	return found;
-}
-
-pg_noinline void
-struct_throw_no_field(const LakeType *type, const char *column_name,
-					  Oid row_oid, const char *attribute)
-{
-	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
-
-	ereport(ERROR,
-			(errcode(ERRCODE_UNDEFINED_COLUMN),
-			 errmsg("column \"%s\" has no field \"%s\", which type %s declares",
-					column_name, attribute, format_type_be(row_oid)),
-			 errdetail("Its lake type is %s.",
-					   name_from_lake(lake_type_text(arena, type)))));
-}
-
-static void
-init_attribute(ColumnConverter *converter, MemoryContext context,
-			   Form_pg_attribute attribute, Oid row_oid)
-{
-	RowConverter *row = converter->row;
-	RowAttribute *slot = &row->attributes[row->attribute_count++];
-	const char *name = NameStr(attribute->attname);
-
-	slot->attribute = attribute->attnum - 1;
-	slot->field = struct_field_index(converter->type, name);
-	if (slot->field < 0)
-		struct_throw_no_field(converter->type, converter->column_name,
-							  row_oid, name);
-	slot->converter =
-		column_converter_create(context,
-								converter->type->fields[slot->field].type,
-								attribute->atttypid, attribute->atttypmod,
-								psprintf("%s.%s", converter->column_name,
-										 name));
-	converter->domain_parts = list_concat(converter->domain_parts,
-										  slot->converter->domain_parts);
-}
-
-void
-converter_init_row(ColumnConverter *converter, MemoryContext context,
-				   Oid row_oid)
-{
-	RowConverter *row = palloc0(sizeof *row);
-
-	converter->convert = composite_rows;
-	converter->row = row;
-	row->desc = lookup_rowtype_tupdesc_copy(row_oid, -1);
-	row->attributes = palloc0(sizeof *row->attributes *
-							  (row->desc->natts + 1));
-	row->values = palloc0(sizeof *row->values * (row->desc->natts + 1));
-	row->nulls = palloc(sizeof *row->nulls * (row->desc->natts + 1));
-	memset(row->nulls, true, row->desc->natts);
-	for (int i = 0; i < row->desc->natts; i++)
-	{
-		Form_pg_attribute attribute = TupleDescAttr(row->desc, i);
-
-		if (!attribute->attisdropped)
-			init_attribute(converter, context, attribute, row_oid);
-	}
 }

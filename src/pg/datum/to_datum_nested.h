@@ -4,22 +4,51 @@
 #ifndef LAKE_TO_DATUM_NESTED_H
 #define LAKE_TO_DATUM_NESTED_H
 
+#include "access/tupdesc.h"
+
 #include "pg/datum/converter.h"
 #include "types/type.h"
+#include "types/vector.h"
 
-/* for a list or map shown as the array type, which is readable */
-extern void converter_init_array(ColumnConverter *converter,
-								 MemoryContext context, Oid array_oid,
-								 int32 typmod);
+struct ArrayConverter
+{
+	ColumnConverter *element;
+	LakeType	entry;			/* of a map: the struct of key and value */
+	int			dimensions;
+	Oid			element_oid;
+	int16		element_len;
+	bool		element_by_value;
+	char		element_align;
+};
 
-/* for a struct, or an entry of a map, shown as the composite type */
-extern void converter_init_row(ColumnConverter *converter,
-							   MemoryContext context, Oid row_oid);
+typedef struct RowAttribute
+{
+	int			attribute;		/* index in the tuple */
+	int			field;			/* index in the struct */
+	ColumnConverter *converter;
+	/* of the current call */
+	Datum	   *values;
+	bool	   *nulls;
+} RowAttribute;
 
-/* the field of a struct that an attribute of that name shows; -1: none */
-extern int	struct_field_index(const LakeType *type, const char *attribute);
-extern _Noreturn void struct_throw_no_field(const LakeType *type,
-											const char *column_name, Oid row_oid,
-											const char *attribute);
+struct RowConverter
+{
+	TupleDesc	desc;
+	int			attribute_count;
+	RowAttribute *attributes;
+	/* one row's, NULL where no attribute is shown */
+	Datum	   *values;
+	bool	   *nulls;
+};
+
+/* The ConvertRows function for lists and maps; it uses converter->array. */
+extern void convert_array_rows(ColumnConverter *converter, const LakeVector *vector,
+		   const uint32 *selection, uint32 count, MemoryContext context,
+		   Datum *values, const bool *nulls);
+
+/* The ConvertRows function for structs; it uses converter->row. */
+extern void convert_composite_rows(ColumnConverter *converter, const LakeVector *vector,
+			   const uint32 *selection, uint32 count, MemoryContext context,
+			   Datum *values, const bool *nulls);
 
 #endif							/* LAKE_TO_DATUM_NESTED_H */

@@ -402,54 +402,6 @@ made_rows(ColumnConverter *converter, const LakeVector *vector,
 	MemoryContextSwitchTo(caller);
 }
 
-/*
- * Forgets the entries of the former dictionary.  dict_id is set last, so that a
- * throw leaves no entries of one dictionary under the id of another.
- */
-static void
-change_dictionary(ColumnConverter *converter, const LakeDictionary *dict)
-{
-	converter->dict_id = 0;
-	MemoryContextReset(converter->dict_context);
-	converter->entries =
-		MemoryContextAllocExtended(converter->dict_context,
-								   (Size) dict->count * sizeof(Datum),
-								   MCXT_ALLOC_HUGE | MCXT_ALLOC_ZERO);
-	converter->dict_id = dict->id;
-}
-
-void
-converter_dictionary_rows(ColumnConverter *converter,
-						  const LakeVector *vector, const uint32 *selection,
-						  uint32 count, Datum *values, const bool *nulls)
-{
-	const LakeDictionary *dict = vector->dict;
-	const uint32 *codes = vector->codes;
-	size_t		width = vector_layout_width(dict->layout);
-	MemoryContext caller;
-	Datum	   *entries;
-
-	if (converter->dict_id != dict->id)
-		change_dictionary(converter, dict);
-	entries = converter->entries;
-	caller = MemoryContextSwitchTo(converter->dict_context);
-	for (uint32 i = 0; i < count; i++)
-	{
-		uint32		code;
-
-		values[i] = 0;
-		if (nulls[i])
-			continue;
-		code = codes[selection[i]];
-		if (unlikely(entries[code] == 0))
-			entries[code] = converter->make(converter,
-											(const char *) dict->values +
-											code * width);
-		values[i] = entries[code];
-	}
-	MemoryContextSwitchTo(caller);
-}
-
 /* ---- which converter ---- */
 
 static const ConverterKind converter_kinds[] = {

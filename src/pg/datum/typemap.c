@@ -426,3 +426,49 @@ typemap_lake_type(LakeArena *arena, Oid type_oid, int32 typmod,
 {
 	return make_lake_type(arena, type_oid, typmod, column_name);
 }
+
+/*
+ * The field that an attribute shows: of its name, or, as for columns, of its
+ * name in other letters if there is just one such and the attribute's has no
+ * upper case.  -1: none.
+ */
+int
+struct_field_index(const LakeType *type, const char *attribute)
+{
+	const char *name = name_to_lake(attribute);
+	int			found = -1;
+
+	for (int i = 0; i < type->field_count; i++)
+	{
+		if (strcmp(type->fields[i].name, name) == 0)
+			return i;
+	}
+	for (const char *c = name; *c != '\0'; c++)
+	{
+		if (*c >= 'A' && *c <= 'Z')
+			return -1;
+	}
+	for (int i = 0; i < type->field_count; i++)
+	{
+		if (pg_strcasecmp(type->fields[i].name, name) != 0)
+			continue;
+		if (found >= 0)
+			return -1;
+		found = i;
+	}
+	return found;
+}
+
+pg_noinline void
+struct_throw_no_field(const LakeType *type, const char *column_name,
+					  Oid row_oid, const char *attribute)
+{
+	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+
+	ereport(ERROR,
+			(errcode(ERRCODE_UNDEFINED_COLUMN),
+			 errmsg("column \"%s\" has no field \"%s\", which type %s declares",
+					column_name, attribute, format_type_be(row_oid)),
+			 errdetail("Its lake type is %s.",
+					   name_from_lake(lake_type_text(arena, type)))));
+}

@@ -54,4 +54,11 @@ extern const LakeType *typemap_array_element(const LakeType *list,
 											 Oid element_oid,
 											 int *dimensions);
 
+/* the field of a struct that an attribute of that name shows; -1: none */
+extern int	struct_field_index(const LakeType *type, const char *attribute);
+
+extern _Noreturn void struct_throw_no_field(const LakeType *type,
+											const char *column_name, Oid row_oid,
+											const char *attribute);
+
 #endif							/* LAKE_TYPEMAP_H */

@@ -14,6 +14,7 @@
 #include "pg/pending/pending_files.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/pending_view.h"
+#include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
 
 typedef struct ViewDeletes
@@ -302,4 +303,37 @@ pending_view_deletes(const PendingView *view, const char *path)
 			low = middle + 1;
 	}
 	return NULL;
+}
+
+bool
+pending_scan_estimate(const LakeRelation *relation, PendingEstimate *estimate)
+{
+	const PendingTable *table = pending_find_visible(relation,
+													 InvalidCommandId);
+	const PendingExtent *extent;
+	int			first;
+
+	memset(estimate, 0, sizeof *estimate);
+	if (table == NULL)
+		return false;
+	extent = &table->extent;
+	estimate->hides_base = extent->is_truncated;
+	estimate->added = extent->rows;
+	estimate->deleted = extent->deletes;
+	if (extent->is_truncated)
+		estimate->added -= extent->truncated_rows;
+	first = extent->is_truncated ? extent->truncated_files : 0;
+	for (int i = first; i < extent->files; i++)
+	{
+		estimate->added += table->files[i]->file.row_count;
+		estimate->files += 1;
+		estimate->bytes += table->files[i]->file.task.size;
+	}
+	return true;
+}
+
+bool
+pending_scan_is_serial(void)
+{
+	return !dlist_is_empty(&pending_tables);
 }

@@ -6,6 +6,7 @@
 
 #include "base/roaring/bitmap_int.h"
 #include "pg/pending/pending_table.h"
+#include "pg/relation/relation.h"
 
 /*
  * Returns the part of the log that commands before curcid wrote, or NULL if it
@@ -26,5 +27,22 @@ extern void pending_invalidate_views(PendingTable *table);
 
 /* the newest view, which nobody uses */
 extern void pending_drop_view(PendingTable *table);
+
+/* The size of a table's pending changes, for the planner. */
+typedef struct PendingEstimate
+{
+	bool		hides_base;		/* TRUNCATE */
+	double		added;			/* rows, deleted ones too */
+	double		deleted;		/* rows, added ones too */
+	double		files;
+	double		bytes;			/* of the files */
+} PendingEstimate;
+
+/* false if there are none */
+extern bool pending_scan_estimate(const LakeRelation *relation,
+								  PendingEstimate *estimate);
+
+/* does the transaction have changes that workers would not see? */
+extern bool pending_scan_is_serial(void);
 
 #endif							/* LAKE_PENDING_VIEW_H */

@@ -10,6 +10,7 @@
 #include <math.h>
 
 #include "access/htup_details.h"
+#include "access/sysattr.h"
 #include "optimizer/cost.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/paths.h"
@@ -20,11 +21,11 @@
 #include "iceberg/manifest/manifest_list.h"
 #include "iceberg/metadata/properties.h"
 #include "iceberg/scan/changelog.h"
-#include "pg/executor/scan/parallel.h"
-#include "pg/executor/scan/scan_pending.h"
+#include "pg/pending/pending_view.h"
 #include "pg/planner/cost.h"
 #include "pg/planner/rel_info.h"
 #include "pg/pushdown/quals.h"
+#include "pg/pushdown/split_size.h"
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"

@@ -30,7 +30,7 @@
 #include "utils/syscache.h"
 
 #include "pg/planner/not_null.h"
-#include "pg/planner/plan.h"
+#include "pg/planner/rel_info.h"
 #include "pg/planner/time_travel.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
@@ -186,8 +186,7 @@ relation_info(PlannerInfo *root, Oid relid, bool is_parent, RelOptInfo *rel)
 		!(is_partitioned_table(root, info->parent_relid) &&
 	  is_excludable(root->simple_rel_array[info->parent_relid]));
 	bool		is_partitioned = is_partitioned_table(root, rel->relid);
-	bool		is_lake = rel->fdwroutine != NULL &&
-		rel->fdwroutine->GetForeignRelSize == lakeGetForeignRelSize;
+	bool		is_lake = plan_is_lake_rel(rel);
 	List	   *tests = NIL;
 	ListCell   *cell;
 

@@ -23,7 +23,6 @@
 
 #include "pg/planner/cost.h"
 #include "pg/planner/param_paths.h"
-#include "pg/planner/plan.h"
 #include "pg/planner/rel_info.h"
 #include "pg/pushdown/quals.h"
 #include "pg/relation/relation.h"

@@ -21,8 +21,6 @@
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
-#include "compute/predicate.h"
-#include "pg/executor/scan/scan_pending.h"
 #include "pg/planner/changelog_join.h"
 #include "pg/planner/changelog_plan.h"
 #include "pg/planner/changelog_query.h"
@@ -34,33 +32,12 @@
 #include "pg/planner/time_travel.h"
 #include "pg/planner/whole_row.h"
 #include "pg/pushdown/plan_private.h"
-#include "pg/pushdown/quals.h"
 #include "pg/pushdown/system_columns.h"
+#include "pg/pushdown/version_args.h"
 #include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
 #include "pg/util/compat.h"
-#include "pg/util/runtime_pg.h"
 #include "table/format.h"
-
-/*
- * Below a security barrier a qual runs early only if it is leakproof or no qual
- * of a lower level stays behind: core's rule for index quals.
- */
-bool
-plan_is_pushable(RelOptInfo *baserel, RestrictInfo *info)
-{
-	const LakePlan *plan = baserel->fdw_private;
-	PushScope	scope = {
-		.arena = lake_arena_of(CurrentMemoryContext),
-		.relation = plan->relation,
-		.varno = baserel->relid,
-		.value = pushdown_constant,
-	};
-	Predicate  *predicate;
-
-	return restriction_is_securely_promotable(info, baserel) &&
-		pushdown_qual(&scope, info->clause, &predicate) != PUSH_NO;
-}
 
 /* sorts the quals into those that the scan decides and the rest */
 static void
@@ -234,32 +211,11 @@ lakeGetForeignRelSize(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 	not_null_prepare_quals(root, baserel);
 	whole_row_set_type(root, baserel, relid);
 	classify_quals(baserel, plan);
-	plan->attnums = wanted_attnums(baserel, plan->local);
-	system_columns_check_scan(root, baserel, is_target(root, baserel));
+	plan->attnums = system_columns_check_scan(root, baserel, plan->relation->name,
+											  wanted_attnums(baserel, plan->local),
+											  is_target(root, baserel));
 	cost_estimate_size(root, baserel, plan);
 	lake_context_pop(&frame);
-}
-
-/*
- * Every process of a query can read a version that the leader has chosen for
- * it.  What a serial scan must not do is said of its paths.
- */
-bool
-lakeIsForeignScanParallelSafe(PlannerInfo *root, RelOptInfo *rel,
-							  RangeTblEntry *rte)
-{
-	return !pending_scan_is_serial();
-}
-
-/*
- * A serial scan within a worker takes a pin of its own, which is the leader's
- * only if the snapshot alone decides.
- */
-void
-plan_set_parallel_safety(ForeignPath *path, const LakePlan *plan)
-{
-	path->path.parallel_safe = path->path.parent->consider_parallel &&
-		relation_pins_by_snapshot(plan->relation->relid);
 }
 
 static void
@@ -437,16 +393,6 @@ exact_attnums(const PlannerInfo *root, const LakePlan *plan,
 		!bms_equal(members, plan->attnums))
 		return NIL;
 	return attnums;
-}
-
-List *
-plan_private(List *attnums, List *selector, List *target, List *feed)
-{
-	List	   *items = list_make4(attnums, selector, target, feed);
-
-	while (list_length(items) < LAKE_PRIVATE_LENGTH)
-		items = lappend(items, NIL);
-	return items;
 }
 
 /*

@@ -6,21 +6,6 @@
 
 #include "nodes/pathnodes.h"
 #include "nodes/plannodes.h"
-
-#include "pg/planner/rel_info.h"
-
-/* the list of them */
-extern List *plan_private(List *attnums, List *selector, List *target,
-						  List *feed);
-
-/* does the scan decide the qual, or will it under its parameters' values? */
-extern bool plan_is_pushable(RelOptInfo *baserel, RestrictInfo *info);
-
-/* for a path whose node may be executed by any process, as a whole */
-extern void plan_set_parallel_safety(ForeignPath *path, const LakePlan *plan);
-
-extern bool lakeIsForeignScanParallelSafe(PlannerInfo *root, RelOptInfo *rel,
-										  RangeTblEntry *rte);
 extern void lakeGetForeignRelSize(PlannerInfo *root, RelOptInfo *baserel,
 								  Oid relid);
 extern void lakeGetForeignPaths(PlannerInfo *root, RelOptInfo *baserel,

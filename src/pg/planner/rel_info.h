@@ -1,10 +1,11 @@
 /*
- * Types shared by the modules of this folder.
+ * Planner state of a lake table, and the properties that all its paths share.
  */
 #ifndef LAKE_REL_INFO_H
 #define LAKE_REL_INFO_H
 
 #include "access/htup.h"
+#include "nodes/pathnodes.h"
 
 #include "pg/relation/relation.h"
 #include "table/format.h"
@@ -39,5 +40,17 @@ typedef struct LakePlan
 	Bitmapset  *summarised;		/* attributes that were asked for */
 	HeapTuple  *statistics;		/* by attnum - 1, NULL: none; or all NULL */
 } LakePlan;
+
+/* does the scan decide the qual, or will it under its parameters' values? */
+extern bool plan_is_pushable(RelOptInfo *baserel, RestrictInfo *info);
+
+/* for a path whose node may be executed by any process, as a whole */
+extern void plan_set_parallel_safety(ForeignPath *path, const LakePlan *plan);
+
+extern bool lakeIsForeignScanParallelSafe(PlannerInfo *root, RelOptInfo *rel,
+										  RangeTblEntry *rte);
+
+/* Does this wrapper plan the relation?  Its fdw_private may still be NULL. */
+extern bool plan_is_lake_rel(const RelOptInfo *rel);
 
 #endif							/* LAKE_REL_INFO_H */

@@ -33,7 +33,6 @@
 
 #include "pg/datum/converter.h"
 #include "pg/datum/to_datum.h"
-#include "pg/planner/plan.h"
 #include "pg/planner/rel_info.h"
 #include "pg/planner/statistics.h"
 #include "pg/relation/privilege.h"
@@ -359,8 +358,7 @@ find_lake_relation(PlannerInfo *root, const RangeTblEntry *rte)
 		RelOptInfo *rel = root->simple_rel_array[i];
 
 		if (root->simple_rte_array[i] == rte)
-			return rel != NULL && rel->fdwroutine != NULL &&
-				rel->fdwroutine->GetForeignRelSize == lakeGetForeignRelSize &&
+			return rel != NULL && plan_is_lake_rel(rel) &&
 				rel->fdw_private != NULL ? rel : NULL;
 	}
 	return NULL;

@@ -7,8 +7,6 @@
 
 #include "nodes/pathnodes.h"
 
-#include "table/format.h"
-
 typedef enum KnownFunction
 {
 	FUNCTION_OTHER,
@@ -63,29 +61,7 @@ extern Oid	time_travel_companion(Oid function, const char *name,
  */
 extern Expr *time_travel_selector(const RangeTblEntry *rte);
 
-/* the expressions of lake.at's arguments that a selector is made of */
-extern List *time_travel_arguments(const Expr *selector);
-
-/* what a selector of that type, not a row, is */
-extern LakeSelectorKind time_travel_kind(Oid type);
-
 /* lake.at's OID, if the entry came from it */
 extern Oid	time_travel_function(const RangeTblEntry *rte);
-
-/* the argument of lake.at that gives this kind */
-extern const char *time_travel_name(LakeSelectorKind kind);
-
-/* unless lake.at has got one value, throws 22004 for none, 22023 for more */
-extern void time_travel_check_count(int count);
-
-/*
- * What the value of that selector means, in the current memory context; throws
- * as time_travel_check_count.
- */
-extern void time_travel_value(const Expr *expr, Datum value, bool is_null,
-							  LakeSelector *selector);
-
-/* the same of what the planner takes for its value; false if it has none */
-extern bool time_travel_guess(const Expr *guess, LakeSelector *selector);
 
 #endif							/* LAKE_TIME_TRAVEL_H */

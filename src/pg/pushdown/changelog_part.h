@@ -1,5 +1,5 @@
 /*
- * Types shared by the modules of this folder.
+ * The description of one part of a changelog, which a scan takes as a parameter.
  */
 #ifndef LAKE_CHANGELOG_PART_H
 #define LAKE_CHANGELOG_PART_H

@@ -1,8 +1,10 @@
 /*
- * Types shared by the modules of this folder.
+ * The information that the planner passes to the executor in a ForeignScan.
  */
 #ifndef LAKE_PLAN_PRIVATE_H
 #define LAKE_PLAN_PRIVATE_H
+
+#include "nodes/pg_list.h"
 
 /* ForeignScan.fdw_private; 64-bit values never go in as Integer */
 typedef enum LakePrivate
@@ -39,5 +41,9 @@ typedef enum LakePrivate
 	LAKE_PRIVATE_UNUSED,
 	LAKE_PRIVATE_LENGTH
 } LakePrivate;
+
+/* Builds fdw_private from its first four members; the others are NIL. */
+extern List *plan_private(List *attnums, List *selector, List *target,
+						  List *feed);
 
 #endif							/* LAKE_PLAN_PRIVATE_H */

@@ -13,7 +13,6 @@
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
-#include "pg/planner/rel_info.h"
 #include "pg/pushdown/system_columns.h"
 
 static const char *
@@ -104,17 +103,16 @@ ctid_is_only_for_row_mark(const PlannerInfo *root, const RelOptInfo *rel)
 	return count.references == 1;
 }
 
-void
-system_columns_check_scan(PlannerInfo *root, RelOptInfo *baserel, bool is_target)
+Bitmapset *
+system_columns_check_scan(PlannerInfo *root, RelOptInfo *baserel,
+						  const char *name, Bitmapset *attnums, bool is_target)
 {
-	LakePlan   *plan = baserel->fdw_private;
-
 	if (ctid_is_only_for_row_mark(root, baserel))
-		plan->attnums = bms_del_member(plan->attnums,
-									   SelfItemPointerAttributeNumber -
-									   FirstLowInvalidHeapAttributeNumber);
+		attnums = bms_del_member(attnums, SelfItemPointerAttributeNumber -
+								 FirstLowInvalidHeapAttributeNumber);
 	/* system_columns_check_target has rejected the user's own references. */
-	reject_system_columns(plan->relation->name, plan->attnums, is_target);
+	reject_system_columns(name, attnums, is_target);
+	return attnums;
 }
 
 void

@@ -9,11 +9,13 @@
 #include "nodes/pathnodes.h"
 
 /*
- * Checks LakePlan.attnums, after removing a ctid that only a row mark asks for.
- * The target of an UPDATE or DELETE keeps its ctid, which identifies the row.
+ * Checks the attributes that a scan of the named table must return, offset as by
+ * pull_varattnos().  Returns attnums after deleting a ctid that only a row mark
+ * needs.  The target of an UPDATE or DELETE keeps its ctid to identify the row.
  */
-extern void system_columns_check_scan(PlannerInfo *root, RelOptInfo *baserel,
-									  bool is_target);
+extern Bitmapset *system_columns_check_scan(PlannerInfo *root, RelOptInfo *baserel,
+											const char *name, Bitmapset *attnums,
+											bool is_target);
 
 /* Checks an UPDATE or DELETE, before the row identity has been added to it. */
 extern void system_columns_check_target(PlannerInfo *root, Relation relation);

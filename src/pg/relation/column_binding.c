@@ -8,7 +8,6 @@
 #include "postgres.h"
 
 #include "pg/config/option.h"
-#include "pg/datum/to_datum_nested.h"
 #include "pg/datum/typemap.h"
 #include "pg/relation/column_binding.h"
 #include "pg/relation/relation.h"

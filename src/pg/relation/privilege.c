@@ -26,25 +26,11 @@
 #include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
 #include "pg/util/compat.h"
+#include "pg/util/lake_objects.h"
 #include "pg/util/redaction.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
 #include "types/type.h"
-
-/* ---- columns ---- */
-
-bool
-privilege_is_owner(Oid relid, Oid role)
-{
-	HeapTuple	tuple = SearchSysCache1(RELOID, ObjectIdGetDatum(relid));
-	Oid			owner;
-
-	if (!HeapTupleIsValid(tuple))
-		return false;
-	owner = ((Form_pg_class) GETSTRUCT(tuple))->relowner;
-	ReleaseSysCache(tuple);
-	return has_privs_of_role(role, owner);
-}
 
 static List *
 add_parents(List *relids, Oid relid)

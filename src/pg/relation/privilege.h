@@ -11,9 +11,6 @@
 #include "base/roaring/bitmap_int.h"
 #include "pg/relation/relation.h"
 
-/* Does the role have the privileges of the relation's owner? */
-extern bool privilege_is_owner(Oid relid, Oid role);
-
 /*
  * Can the role read the column in every row, directly or through an ancestor
  * whose row-level security does not apply to the role?

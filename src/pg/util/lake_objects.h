@@ -24,4 +24,7 @@ extern bool has_lake_partition(Oid relid);
  */
 extern List *with_descendants(const List *relids);
 
+/* Does the role have the privileges of the relation's owner? */
+extern bool privilege_is_owner(Oid relid, Oid role);
+
 #endif							/* LAKE_LAKE_OBJECTS_H */

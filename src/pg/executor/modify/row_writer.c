@@ -16,9 +16,6 @@
 
 #include "pg/datum/datum_writer.h"
 #include "pg/datum/from_datum.h"
-#include "pg/datum/from_datum_scalar.h"
-#include "pg/datum/from_jsonb.h"
-#include "pg/datum/typemap.h"
 #include "pg/executor/modify/row_writer.h"
 #include "pg/relation/column_binding.h"
 #include "pg/relation/relation.h"
@@ -51,15 +48,6 @@ struct RowWriter
 	ReservedAttribute *reserved;
 };
 
-pg_noinline void
-writer_throw_null(const char *name)
-{
-	ereport(ERROR,
-			(errcode(ERRCODE_NOT_NULL_VIOLATION),
-			 errmsg("null value in column \"%s\", which the lake table requires",
-					name)));
-}
-
 static pg_noinline void
 throw_reserved(const char *name)
 {
@@ -67,48 +55,6 @@ throw_reserved(const char *name)
 			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 			 errmsg("cannot write to column \"%s\": it shows what the lake says of a row",
 					name)));
-}
-
-static pg_noinline void
-throw_not_writable(const LakeType *type, Oid type_oid, int32 typmod,
-				   const char *name)
-{
-	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
-
-	ereport(ERROR,
-			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-			 errmsg("cannot write column \"%s\" of type %s to lake type %s",
-					name, format_type_with_typemod(type_oid, typmod),
-					name_from_lake(lake_type_text(arena, type)))));
-}
-
-DatumWriter *
-datum_writer_create(const LakeType *type, bool required, Oid type_oid,
-					int32 typmod, const char *name)
-{
-	DatumWriter *writer = palloc0(sizeof *writer);
-	Oid			base = getBaseTypeAndTypmod(type_oid, &typmod);
-
-	if (!typemap_is_writable(type, type_oid, typmod))
-		throw_not_writable(type, type_oid, typmod, name);
-	if (GetDatabaseEncoding() == PG_SQL_ASCII &&
-		(type->kind == LAKE_STRING || lake_type_is_nested(type)))
-		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("column \"%s\" cannot be written in a database with encoding SQL_ASCII",
-						name)));
-	writer->type = type;
-	writer->required = required;
-	writer->name = pstrdup(name);
-	if (base == JSONBOID)
-		datum_writer_init_json(writer);
-	else if (type->kind == LAKE_LIST || type->kind == LAKE_MAP)
-		datum_writer_init_array(writer, base, typmod);
-	else if (type->kind == LAKE_STRUCT)
-		datum_writer_init_composite(writer, base);
-	else
-		datum_writer_init_scalar(writer, base);
-	return writer;
 }
 
 /* ---- creation ---- */

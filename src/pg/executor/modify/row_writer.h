@@ -7,15 +7,9 @@
 
 #include "executor/tuptable.h"
 
-#include "pg/datum/datum_writer.h"
 #include "pg/relation/relation.h"
 #include "types/row_buffer.h"
 #include "types/type.h"
-
-/* for a pair of types that is writable; allocates in the current context */
-extern DatumWriter *datum_writer_create(const LakeType *type, bool required,
-										Oid type_oid, int32 typmod,
-										const char *name);
 
 typedef struct RowWriter RowWriter;
 

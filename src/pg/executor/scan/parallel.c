@@ -19,22 +19,12 @@
 #include "base/hash.h"
 #include "data/read/task_reader.h"
 #include "pg/executor/scan/parallel.h"
-#include "pg/executor/scan/scan.h"
 #include "pg/executor/scan/scan_bind.h"
 #include "pg/executor/scan/scan_state.h"
+#include "pg/pushdown/split_size.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
 #include "table/task.h"
-
-/*
- * Units are small enough that processes end at about the same time, and large
- * enough that opening a file for each costs nothing beside: half of what is
- * worth a worker at least (min_parallel_table_scan_size).
- */
-#define UNITS_PER_PROCESS	16
-#define UNIT_BYTES_MAX		((int64) 64 << 20)
-/* whatever a manifest says of a file's size */
-#define UNITS_PER_FILE_MAX	4096
 /* a lake.at below a rescan may name another ref than it did first */
 #define REF_ROOM			((Size) 256)
 
@@ -58,41 +48,6 @@ struct ParallelScan
 
 	char		texts[FLEXIBLE_ARRAY_MEMBER];	/* metadata location, ref */
 };
-
-/* ---- units ---- */
-
-static int64
-unit_bytes_min(void)
-{
-	return Max((int64) min_parallel_table_scan_size * BLCKSZ / 2, 1);
-}
-
-static int64
-unit_bytes(int64 bytes, int process_count, int64 least)
-{
-	int64		wanted = bytes / ((int64) process_count * UNITS_PER_PROCESS);
-
-	return Min(Max(wanted, least), UNIT_BYTES_MAX);
-}
-
-/* a file is cut in two when both parts have three quarters of a unit */
-static int64
-units_of_file(int64 size, int64 bytes)
-{
-	int64		count = size / bytes + (size % bytes > bytes / 2 ? 1 : 0);
-
-	return Max(Min(count, UNITS_PER_FILE_MAX), 1);
-}
-
-double
-parallel_splits(double files, double bytes, int process_count)
-{
-	int64		total = Min(bytes, (double) PG_INT64_MAX / 2);
-	int64		size = total / Max(files, 1);
-
-	return files * units_of_file(size, unit_bytes(total, process_count,
-												  unit_bytes_min()));
-}
 
 static void
 mix(uint64 *check, const void *data, Size size)
@@ -128,7 +83,7 @@ join_scan(LakeScan *scan)
 	uint64		check;
 	bool		is_equal;
 
-	scan->unit_bytes = unit_bytes(scan->plan == NULL ? 0 :
+	scan->unit_bytes = split_bytes(scan->plan == NULL ? 0 :
 								  scan->plan->bytes_planned,
 								  parallel->process_count,
 								  parallel->unit_bytes_min);
@@ -163,7 +118,7 @@ parallel_next_split(LakeScan *scan, ScanSplit *unit)
 	for (; scan->next_task < scan->plan->task_count; scan->next_task++)
 	{
 		const ScanTask *task = &scan->plan->tasks[scan->next_task];
-		int64		count = units_of_file(task->size, scan->unit_bytes);
+		int64		count = split_count(task->size, scan->unit_bytes);
 		int64		step = Max(task->size, 0) / count;
 		int64		part;
 
@@ -279,7 +234,7 @@ lakeInitializeDSMForeignScan(ForeignScanState *node, ParallelContext *context,
 	pg_atomic_init_u64(&parallel->next_split, 0);
 	SpinLockInit(&parallel->mutex);
 	parallel->process_count = context->nworkers + 1;
-	parallel->unit_bytes_min = unit_bytes_min();
+	parallel->unit_bytes_min = split_min_bytes();
 	strcpy(parallel->texts, scan->relation->table->metadata_location);
 	scan_selector(scan, &selector);
 	parallel->ref_offset = location_size(scan);

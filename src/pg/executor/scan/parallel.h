@@ -14,9 +14,6 @@ typedef struct ParallelScan ParallelScan;
 /* the next unit that no process has taken; false when there is none */
 extern bool parallel_next_split(LakeScan *scan, ScanSplit *unit);
 
-/* about how many units files of so many bytes are cut into */
-extern double parallel_splits(double files, double bytes, int process_count);
-
 extern Size lakeEstimateDSMForeignScan(ForeignScanState *node,
 									   ParallelContext *context);
 extern void lakeInitializeDSMForeignScan(ForeignScanState *node,

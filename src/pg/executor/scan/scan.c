@@ -18,6 +18,7 @@
 #include "data/read/deletes.h"
 #include "data/read/read_options.h"
 #include "data/read/task_reader.h"
+#include "pg/executor/scan/changelog_input.h"
 #include "pg/executor/scan/changelog_scan.h"
 #include "pg/executor/scan/parallel.h"
 #include "pg/executor/scan/scan.h"
@@ -26,7 +27,6 @@
 #include "pg/executor/scan/scan_pending.h"
 #include "pg/executor/scan/scan_state.h"
 #include "pg/executor/scan/slot.h"
-#include "pg/planner/changelog_join.h"
 #include "pg/pushdown/plan_private.h"
 #include "pg/relation/relation.h"
 #include "pg/relation/relation_reader.h"
@@ -42,46 +42,6 @@
  * better things out of the session's cache.
  */
 #define FOOTERS_KEPT 100
-
-/* ---- counters ---- */
-
-void
-scan_add_counters(TaskReaderCounters *sum, const TaskReaderCounters *add)
-{
-	sum->row_groups_total += add->row_groups_total;
-	sum->row_groups_skipped += add->row_groups_skipped;
-	sum->row_groups_skipped_by_bloom += add->row_groups_skipped_by_bloom;
-	sum->pages_skipped += add->pages_skipped;
-	sum->rows_deleted += add->rows_deleted;
-	sum->rows_filtered += add->rows_filtered;
-}
-
-TaskReaderCounters
-scan_counters(const LakeScan *scan)
-{
-	TaskReaderCounters sum = scan->counters;
-
-	if (scan->reader != NULL)
-		scan_add_counters(&sum, task_reader_counters(scan->reader));
-	return sum;
-}
-
-uint64
-scan_bytes_read(const LakeScan *scan)
-{
-	uint64		bytes = scan->bytes_before;
-
-	if (scan->relation != NULL)
-		bytes += scan->relation->store->bytes_read;
-	return bytes - scan->plan_bytes;
-}
-
-uint64
-scan_cache_hits(const LakeScan *scan)
-{
-	return scan->hits_before +
-		(scan->relation == NULL ? 0 : scan->relation->store->cache_hits);
-}
 
 /*
  * A rescan with other values gets a reader of its own, but what deletes say

@@ -17,6 +17,7 @@
 #include "utils/typcache.h"
 
 #include "data/read/task_reader.h"
+#include "pg/datum/converter.h"
 #include "pg/datum/to_datum.h"
 #include "pg/executor/scan/scan_column.h"
 #include "pg/executor/scan/scan_state.h"

@@ -15,10 +15,10 @@
 #include "optimizer/optimizer.h"
 #include "utils/rel.h"
 
+#include "pg/executor/scan/changelog_input.h"
 #include "pg/executor/scan/scan_column.h"
 #include "pg/executor/scan/scan_filter.h"
 #include "pg/executor/scan/scan_state.h"
-#include "pg/planner/changelog_join.h"
 #include "pg/pushdown/plan_private.h"
 #include "pg/relation/privilege.h"
 

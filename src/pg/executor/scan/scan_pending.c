@@ -195,42 +195,9 @@ pending_scan_set_tid(const LakeScan *scan, uint64 position,
 	row_number_to_tid(scan->pending->first + position, &slot->tts_tid);
 }
 
-bool
-pending_scan_estimate(const LakeRelation *relation, PendingEstimate *estimate)
-{
-	const PendingTable *table = pending_find_visible(relation,
-													 InvalidCommandId);
-	const PendingExtent *extent;
-	int			first;
-
-	memset(estimate, 0, sizeof *estimate);
-	if (table == NULL)
-		return false;
-	extent = &table->extent;
-	estimate->hides_base = extent->is_truncated;
-	estimate->added = extent->rows;
-	estimate->deleted = extent->deletes;
-	if (extent->is_truncated)
-		estimate->added -= extent->truncated_rows;
-	first = extent->is_truncated ? extent->truncated_files : 0;
-	for (int i = first; i < extent->files; i++)
-	{
-		estimate->added += table->files[i]->file.row_count;
-		estimate->files += 1;
-		estimate->bytes += table->files[i]->file.task.size;
-	}
-	return true;
-}
-
 /* ---- no parallel workers ---- */
 
 static ExecutorStart_hook_type previous_executor_start = NULL;
-
-bool
-pending_scan_is_serial(void)
-{
-	return !dlist_is_empty(&pending_tables);
-}
 
 /*
  * A plan may be older than the changes, and a function that a worker calls may

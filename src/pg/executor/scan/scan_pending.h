@@ -44,27 +44,10 @@ extern void pending_scan_begin_rows(LakeScan *scan, const ScanSplit *unit);
 extern void pending_scan_set_tid(const LakeScan *scan, uint64 position,
 								 TupleTableSlot *slot);
 
-/* what there is of them by now, for the planner */
-typedef struct PendingEstimate
-{
-	bool		hides_base;		/* TRUNCATE */
-	double		added;			/* rows, deleted ones too */
-	double		deleted;		/* rows, added ones too */
-	double		files;
-	double		bytes;			/* of the files */
-} PendingEstimate;
-
-/* false if there are none */
-extern bool pending_scan_estimate(const LakeRelation *relation,
-								  PendingEstimate *estimate);
-
 /*
  * Lets no statement start parallel workers in a transaction that has changed
  * lake tables, since they know nothing of that.
  */
 extern void pending_scan_init(void);
-
-/* does the transaction have changes that workers would not see? */
-extern bool pending_scan_is_serial(void);
 
 #endif							/* LAKE_SCAN_PENDING_H */

@@ -1,5 +1,5 @@
 /*
- * Types shared by the modules of this folder.
+ * The state of a running scan, and its counters for EXPLAIN ANALYZE.
  */
 #ifndef LAKE_SCAN_STATE_H
 #define LAKE_SCAN_STATE_H
@@ -64,7 +64,7 @@ typedef struct LakeScan
 	bool		selector_is_stale;	/* a rescan may have changed it */
 	ChangelogScan *changes;		/* the selector is a part of lake.changes;
 								 * NULL: it is lake.at's */
-	struct ScanFeed *feed;		/* changelog_join.c's: where parts come from;
+	struct ScanFeed *feed;		/* changelog_input.c's: where parts come from;
 								 * NULL: from the selector */
 
 	/* made by open_relation(), in open_context */
@@ -145,5 +145,17 @@ typedef struct ScanSplit
 	/* changes: only rows that the deletes of this one remove; NULL: all */
 	const ScanTask *other;
 } ScanSplit;
+
+/* what the readers counted so far */
+extern TaskReaderCounters scan_counters(const LakeScan *scan);
+
+extern void scan_add_counters(TaskReaderCounters *sum,
+							  const TaskReaderCounters *add);
+
+/* of data files and what belongs to them */
+extern uint64 scan_bytes_read(const LakeScan *scan);
+
+/* metadata files, manifest lists and manifests that the cache made unnecessary */
+extern uint64 scan_cache_hits(const LakeScan *scan);
 
 #endif							/* LAKE_SCAN_STATE_H */

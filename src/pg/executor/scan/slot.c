@@ -12,10 +12,10 @@
 #include "access/htup_details.h"
 #include "executor/tuptable.h"
 
+#include "pg/executor/scan/changelog_input.h"
 #include "pg/executor/scan/scan_column.h"
 #include "pg/executor/scan/scan_state.h"
 #include "pg/executor/scan/slot.h"
-#include "pg/planner/changelog_join.h"
 #include "pg/util/compat.h"
 
 typedef struct LakeSlot

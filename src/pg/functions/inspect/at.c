@@ -15,6 +15,7 @@
 
 #include "pg/functions/inspect/planned_call.h"
 #include "pg/planner/time_travel.h"
+#include "pg/pushdown/version_args.h"
 #include "table/format.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_at);

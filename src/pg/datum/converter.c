@@ -1,0 +1,118 @@
+/*
+ * Running a column converter: NULLs, dictionaries, type modifiers and domains.
+ */
+#include "postgres.h"
+
+#include "utils/memutils.h"
+
+#include "pg/datum/coerce.h"
+#include "pg/datum/converter.h"
+#include "pg/util/redaction.h"
+#include "types/vector.h"
+
+/*
+ * Forgets the entries of the former dictionary.  dict_id is set last, so that a
+ * throw leaves no entries of one dictionary under the id of another.
+ */
+static void
+change_dictionary(ColumnConverter *converter, const LakeDictionary *dict)
+{
+	converter->dict_id = 0;
+	MemoryContextReset(converter->dict_context);
+	converter->entries =
+		MemoryContextAllocExtended(converter->dict_context,
+								   (Size) dict->count * sizeof(Datum),
+								   MCXT_ALLOC_HUGE | MCXT_ALLOC_ZERO);
+	converter->dict_id = dict->id;
+}
+
+/* the rows of a dictionary vector, where there is a maker of Datums */
+static void
+converter_dictionary_rows(ColumnConverter *converter,
+						  const LakeVector *vector, const uint32 *selection,
+						  uint32 count, Datum *values, const bool *nulls)
+{
+	const LakeDictionary *dict = vector->dict;
+	const uint32 *codes = vector->codes;
+	size_t		width = vector_layout_width(dict->layout);
+	MemoryContext caller;
+	Datum	   *entries;
+
+	if (converter->dict_id != dict->id)
+		change_dictionary(converter, dict);
+	entries = converter->entries;
+	caller = MemoryContextSwitchTo(converter->dict_context);
+	for (uint32 i = 0; i < count; i++)
+	{
+		uint32		code;
+
+		values[i] = 0;
+		if (nulls[i])
+			continue;
+		code = codes[selection[i]];
+		if (unlikely(entries[code] == 0))
+			entries[code] = converter->make(converter,
+											(const char *) dict->values +
+											code * width);
+		values[i] = entries[code];
+	}
+	MemoryContextSwitchTo(caller);
+}
+
+static void
+copy_nulls(const LakeVector *vector, const uint32 *selection, uint32 count,
+		   bool *nulls)
+{
+	if (vector->nulls == NULL)
+	{
+		memset(nulls, false, count);
+		return;
+	}
+	for (uint32 i = 0; i < count; i++)
+		nulls[i] = vector->nulls[selection[i]] != 0;
+}
+
+uint32
+converter_convert(ColumnConverter *converter, const LakeVector *vector,
+				  const uint32 *selection, uint32 count, Size room,
+				  MemoryContext context, Datum *values, bool *nulls)
+{
+	if (vector->layout != converter->layout)
+		elog(ERROR, "vector of column \"%s\" has layout %d, not %d",
+			 converter->column_name, vector->layout, converter->layout);
+	copy_nulls(vector, selection, count, nulls);
+	converter->room = room;
+	converter->done = count;
+	if (vector->dict != NULL && converter->make != NULL)
+		converter_dictionary_rows(converter, vector, selection, count, values,
+								  nulls);
+	else
+		converter->convert(converter, vector, selection, count, context,
+						   values, nulls);
+	count = converter->done;
+	if (converter->coercion != NULL)
+		coercion_apply(converter->coercion, values, nulls, count, context);
+	if (converter->domain != NULL)
+		domain_check_apply(converter->domain, values, nulls, count);
+	return count;
+}
+
+uint32_t
+column_converter_convert(ColumnConverter *converter, const LakeVector *vector,
+						 const uint32_t *selection, uint32_t count, Size room,
+						 MemoryContext context, Datum *values, bool *nulls)
+{
+	ErrorContextCallback redaction = {
+		.previous = error_context_stack,
+		.callback = redact_value_error
+	};
+	LakeErrorContext frame;
+
+	error_context_stack = &redaction;
+	lake_context_push(&frame, "converting column", converter->column_name);
+	count = converter_convert(converter, vector, selection, count, room,
+							  context, values, nulls);
+	lake_context_pop(&frame);
+	error_context_stack = redaction.previous;
+	return count;
+}

@@ -1,0 +1,45 @@
+/*
+ * The state of a running scan, and its counters for EXPLAIN ANALYZE.
+ */
+#include "postgres.h"
+
+#include "data/read/task_reader.h"
+#include "pg/executor/scan/scan_state.h"
+
+void
+scan_add_counters(TaskReaderCounters *sum, const TaskReaderCounters *add)
+{
+	sum->row_groups_total += add->row_groups_total;
+	sum->row_groups_skipped += add->row_groups_skipped;
+	sum->row_groups_skipped_by_bloom += add->row_groups_skipped_by_bloom;
+	sum->pages_skipped += add->pages_skipped;
+	sum->rows_deleted += add->rows_deleted;
+	sum->rows_filtered += add->rows_filtered;
+}
+
+TaskReaderCounters
+scan_counters(const LakeScan *scan)
+{
+	TaskReaderCounters sum = scan->counters;
+
+	if (scan->reader != NULL)
+		scan_add_counters(&sum, task_reader_counters(scan->reader));
+	return sum;
+}
+
+uint64
+scan_bytes_read(const LakeScan *scan)
+{
+	uint64		bytes = scan->bytes_before;
+
+	if (scan->relation != NULL)
+		bytes += scan->relation->store->bytes_read;
+	return bytes - scan->plan_bytes;
+}
+
+uint64
+scan_cache_hits(const LakeScan *scan)
+{
+	return scan->hits_before +
+		(scan->relation == NULL ? 0 : scan->relation->store->cache_hits);
+}

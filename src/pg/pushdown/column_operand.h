@@ -1,0 +1,24 @@
+/*
+ * Recognizing the columns whose values PostgreSQL and the scan compare alike.
+ */
+#ifndef LAKE_COLUMN_OPERAND_H
+#define LAKE_COLUMN_OPERAND_H
+
+#include "pg/relation/relation.h"
+#include "types/type.h"
+
+/* a column of the relation as an operand */
+typedef struct Operand
+{
+	const LakeField *field;
+	Oid			type_oid;		/* after lossless casts */
+} Operand;
+
+/*
+ * Returns true and fills *operand if node is a column of the relation, whose
+ * Vars have the given varno, and its type and casts preserve every stored value.
+ */
+extern bool column_operand_match(const LakeRelation *relation, Index varno,
+		  Node *node, Operand *operand);
+
+#endif							/* LAKE_COLUMN_OPERAND_H */
