@@ -33,19 +33,8 @@ SERVER_CFLAGS = -Isrc -Wall -Wextra -Wno-unused-parameter -Wno-sign-compare \
 MODULE_big = lakefdw
 SHLIB_LINK = $(CORE_LIBRARY) $(CORE_LIBS) \
 	-Wl,--version-script=src/lakefdw.map
-# the extension's objects, part by part; an update brings the parts that the
-# older version does not have
-SQL_0_1 = foundation
-SQL_0_2 = catalog time_travel inspection
-SQL_0_3 = writing
-SQL_0_4 = leftovers properties history changes expiry file_commits
-SQL_0_5 = update_0_5
-SQL_PARTS = $(SQL_0_1) $(SQL_0_2) $(SQL_0_3) $(SQL_0_4) $(SQL_0_5)
-DATA_built = $(BUILD)/lakefdw--$(EXTENSION_VERSION).sql \
-	$(BUILD)/lakefdw--0.1.0.sql $(BUILD)/lakefdw--0.2.0.sql \
-	$(BUILD)/lakefdw--0.3.0.sql $(BUILD)/lakefdw--0.1.0--0.2.0.sql \
-	$(BUILD)/lakefdw--0.2.0--0.3.0.sql $(BUILD)/lakefdw--0.3.0--0.4.0.sql \
-	$(BUILD)/lakefdw--0.4.0--0.5.0.sql
+# in the order in which CREATE EXTENSION runs them
+DATA = sql/lakefdw--0.4.0.sql sql/lakefdw--0.4.0--0.5.0.sql
 EXTRA_CLEAN = $(BUILD) $(STOP_LIBRARY) build-asan build-fuzz results
 
 # make INJECTION_POINTS=1 [install]: beside the rest, a library that tests can hold
@@ -114,28 +103,12 @@ $(STOP_LIBRARY): $(STOP_OBJS) $(CORE_LIBRARY) src/lakefdw.map
 	$(CC) $(CFLAGS) -shared $(STOP_OBJS) $(LDFLAGS) $(STOP_CALLS:%=-Wl,--wrap=%) \
 		$(SHLIB_LINK) -o $@
 
-$(BUILD)/stop/lakefdw--stop.sql: $(BUILD)/lakefdw--$(EXTENSION_VERSION).sql
+$(BUILD)/stop/lakefdw--stop.sql: $(DATA)
 	@mkdir -p $(@D)
-	cp $< $@
+	cat $^ >$@
 $(BUILD)/stop/lakefdw--stop.control: Makefile
 	@mkdir -p $(@D)
 	echo "module_pathname = '\$$libdir/lakefdw_stop'" >$@
-
-$(BUILD)/lakefdw--$(EXTENSION_VERSION).sql: $(SQL_PARTS:%=sql/extension/%.sql)
-$(BUILD)/lakefdw--0.1.0.sql: $(SQL_0_1:%=sql/extension/%.sql)
-$(BUILD)/lakefdw--0.2.0.sql: $(SQL_0_1:%=sql/extension/%.sql) \
-	$(SQL_0_2:%=sql/extension/%.sql)
-$(BUILD)/lakefdw--0.3.0.sql: $(SQL_0_1:%=sql/extension/%.sql) \
-	$(SQL_0_2:%=sql/extension/%.sql) $(SQL_0_3:%=sql/extension/%.sql)
-$(BUILD)/lakefdw--0.1.0--0.2.0.sql: $(SQL_0_2:%=sql/extension/%.sql)
-$(BUILD)/lakefdw--0.2.0--0.3.0.sql: $(SQL_0_3:%=sql/extension/%.sql)
-$(BUILD)/lakefdw--0.3.0--0.4.0.sql: $(SQL_0_4:%=sql/extension/%.sql)
-$(BUILD)/lakefdw--0.4.0--0.5.0.sql: $(SQL_0_5:%=sql/extension/%.sql)
-$(DATA_built): Makefile lakefdw.control
-	@mkdir -p $(@D)
-	printf '%s\n' '-- complain if script is sourced in psql' \
-		'\echo Use CREATE or ALTER EXTENSION lakefdw to load this file. \quit' >$@
-	cat $(filter %.sql,$^) >>$@
 
 # ---- the core half, and programs on it alone ----
 

@@ -16,21 +16,9 @@ os.chdir(TOP)
 
 FILE_LINES, FUNCTION_LINES = 1500, 120
 
-# parts of the extension's script as released versions have them: an update
-# would not bring what is added to one of them
-RELEASED_PARTS = {
-    "foundation": "e634b78c5a8c24a4",
-    "catalog": "352fabe17e93024d",
-    "time_travel": "7509cdb7abcd6d3d",
-    "inspection": "644ef57a21f6fbab",
-    "writing": "21d323c4836dd42a",
-    "leftovers": "b84ee48149d17660",
-    "properties": "61ff90e91e86361c",
-    "history": "2dc5238e3d2a9d17",
-    "changes": "c22cbdce29098b54",
-    "expiry": "251d6dc9b78dfca0",
-    "file_commits": "ce37259a6c989b9b",
-}
+# Digests of the released extension scripts, without comment lines.  A change to
+# one of these scripts would not reach existing installations.
+RELEASED_SCRIPTS = {"sql/lakefdw--0.4.0.sql": "462cceef5870816d"}
 
 findings = []
 
@@ -110,7 +98,7 @@ def check_text():
 
 def check_tests_listed():
     tests = {os.path.basename(p)[:-4] for p in tracked("sql/*.sql")
-             if not p.startswith("sql/extension/")}
+             if not p.startswith("sql/lakefdw--")}
     outputs = {os.path.basename(p)[:-4] for p in tracked("expected/*.out")}
     listed = set()
     for line in read("test/schedule").split("\n"):
@@ -134,13 +122,13 @@ def check_documented():
     """Options, settings and SQL functions appear in README.md or doc/."""
     readme = "\n".join(read(p) for p in tracked("README.md", "doc/*.md"))
     function = r"(?i)^CREATE (?:OR REPLACE )?FUNCTION (?:lake\.)?(\w+)"
-    sql = "\n".join(read(p) for p in tracked("sql/extension/*.sql"))
+    sql = "\n".join(read(p) for p in tracked("sql/lakefdw--*.sql"))
     for path, text, pattern in (
             ("src/pg/config/option.c", read("src/pg/config/option.c"),
              r'^\t\{"([a-z_]+)",'),
             ("src/pg/config/guc.c", read("src/pg/config/guc.c"),
              r'"(lakefdw\.[a-z_]+)"'),
-            ("sql/extension", sql, function)):
+            ("sql", sql, function)):
         found = re.findall(pattern, text, re.M)
         if not found:
             report(path, 1, "no names found: does the lint know its form?")
@@ -151,7 +139,7 @@ def check_documented():
     for name in re.findall(function, sql, re.M):
         if not re.search(r"(?i)COMMENT ON FUNCTION (?:lake\.)?%s\b" % name,
                          sql):
-            report("sql/extension", 1, "no COMMENT ON FUNCTION " + name)
+            report("sql", 1, "no COMMENT ON FUNCTION " + name)
 
 
 def check_exports():
@@ -170,9 +158,8 @@ def check_exports():
 
 
 def check_released_parts():
-    for part, digest in RELEASED_PARTS.items():
-        path = "sql/extension/%s.sql" % part
-        text = read(path).encode()
+    for path, digest in RELEASED_SCRIPTS.items():
+        text = re.sub(r"(?m)^(--.*)?\n", "", read(path)).encode()
         if hashlib.sha256(text).hexdigest()[:16] != digest:
             report(path, 1, "has changed since it was released")
 

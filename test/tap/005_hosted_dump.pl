@@ -73,16 +73,35 @@ my $config = q{SELECT array_length(extconfig, 1), extcondition FROM pg_extension
 
 $node->safe_psql('postgres', 'CREATE DATABASE updated; ');
 $node->safe_psql('updated', qq{
-	CREATE EXTENSION lakefdw VERSION '0.1.0';
+	CREATE EXTENSION lakefdw VERSION '0.4.0';
 	CREATE SERVER old FOREIGN DATA WRAPPER lakefdw
 		OPTIONS (catalog 'file', warehouse '$dir', path_map 'file:///srv/lake=$dir');
 	CREATE FOREIGN TABLE orders () SERVER old OPTIONS (namespace 'shop', "table" 'orders');
 });
 is($node->safe_psql('updated', 'SELECT count(*) FROM orders'), 1016,
-	'objects of the first version serve the library of this one');
+	'the old SQL objects work with the new library');
+my $warehouse = PostgreSQL::Test::Utils::tempdir();
+$node->safe_psql('updated', qq{
+	CREATE SERVER hosted FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$warehouse');
+	CREATE FOREIGN TABLE t (id int) SERVER hosted
+		OPTIONS (namespace 'n', "table" 't', create_if_missing 'true');
+	INSERT INTO t VALUES (1), (2);
+	SELECT lake.create_tag('t', 'before');
+	CREATE VIEW tagged AS SELECT * FROM lake.at(NULL::t, ref => 'before');
+});
 $node->safe_psql('updated', 'ALTER EXTENSION lakefdw UPDATE');
+is($node->safe_psql('updated', q{
+		UPDATE t SET id = 10 WHERE id = 2;
+		SELECT (SELECT sum(id) FROM t), (SELECT sum(id) FROM tagged)}),
+	'11|3', 'a hosted table keeps its rows and history, and is writable');
+is($node->safe_psql('updated', q{
+		SET lakefdw.deletion_delay = 0;
+		SELECT lake.drop_table('hosted', 'n.t', purge => true) \gset
+		SELECT * FROM lake.process_deletions() \gset
+		SELECT count(*) FROM lake.deletion_queue}),
+	0, 'the updated database may still delete files');
 is($node->safe_psql('updated', q{SELECT count(*) FROM lake.at(NULL::orders, ref => 'end-of-week')}),
-	1016, 'and the update brings what is new');
+	1016, 'a file catalog is readable after the update');
 foreach my $query ($objects, $columns, $config)
 {
 	my $fresh = $node->safe_psql('postgres', $query);
@@ -91,5 +110,14 @@ foreach my $query ($objects, $columns, $config)
 	is($node->safe_psql('updated', $query), $fresh,
 		'updated and fresh are the same');
 }
+
+# CREATE EXTENSION suggests this to users who already have a JDBC catalog.
+$node->safe_psql('postgres', 'CREATE DATABASE own_catalog');
+is($node->psql('own_catalog', q{
+		CREATE EXTENSION lakefdw VERSION '0.4.0';
+		ALTER EXTENSION lakefdw DROP TABLE lake.iceberg_tables;
+		DROP TABLE lake.iceberg_tables;
+		ALTER EXTENSION lakefdw UPDATE}),
+	0, 'the update does not need lake.iceberg_tables');
 
 done_testing();

@@ -1,0 +1,248 @@
+-- Changes from version 0.4.0 to version 0.5.0
+
+-- complain if script is sourced in psql, rather than via ALTER EXTENSION
+\echo Use "ALTER EXTENSION lakefdw UPDATE TO '0.5.0'" to load this file. \quit
+
+--
+-- Clearer descriptions of the objects of version 0.4.0
+--
+
+COMMENT ON SCHEMA @extschema@ IS
+  'functions and catalog tables of the lakefdw extension';
+COMMENT ON FOREIGN DATA WRAPPER lakefdw IS
+  'reads and writes Apache Iceberg tables';
+COMMENT ON FUNCTION tables(name, text) IS
+  'lists the tables and views in a server''s catalog';
+COMMENT ON FUNCTION register_table(name, text, text) IS
+  'adds an existing table to a catalog, given its metadata file';
+COMMENT ON FUNCTION drop_table(name, text, boolean) IS
+  'removes a table from a catalog and, with purge, queues its files for deletion';
+COMMENT ON FUNCTION create_namespace(name, text, jsonb) IS
+  'creates a namespace in a catalog';
+COMMENT ON FUNCTION at(anyelement, bigint, timestamptz, text) IS
+  'reads a lake table as of a snapshot, timestamp, branch or tag';
+COMMENT ON FUNCTION at_pin(internal) IS
+  'internal: marks the scans of lake.at in a plan';
+COMMENT ON FUNCTION pins() IS
+  'lists the table versions that this session is reading';
+COMMENT ON FUNCTION snapshots(regclass) IS
+  'lists all snapshots of a lake table, including staged and rolled-back ones';
+COMMENT ON FUNCTION history(regclass) IS
+  'lists when each snapshot of a lake table became current';
+COMMENT ON FUNCTION refs(regclass) IS
+  'lists the branches and tags of a lake table';
+COMMENT ON FUNCTION metadata_log_entries(regclass) IS
+  'lists the metadata files of a lake table, oldest first';
+COMMENT ON FUNCTION properties(regclass) IS
+  'lists the properties of a lake table';
+COMMENT ON FUNCTION schemas(regclass) IS
+  'lists the fields of the current and earlier schemas of a lake table';
+COMMENT ON FUNCTION files(regclass, bigint, timestamptz, text) IS
+  'lists the data files and delete files of a snapshot';
+COMMENT ON FUNCTION data_files(regclass, bigint, timestamptz, text) IS
+  'lists the data files of a snapshot';
+COMMENT ON FUNCTION delete_files(regclass, bigint, timestamptz, text) IS
+  'lists the delete files of a snapshot';
+COMMENT ON FUNCTION entries(regclass, bigint, timestamptz, text) IS
+  'lists the manifest entries of a snapshot';
+COMMENT ON FUNCTION manifests(regclass, bigint, timestamptz, text) IS
+  'lists the manifests of a snapshot';
+COMMENT ON FUNCTION partitions(regclass, bigint, timestamptz, text) IS
+  'lists the partitions of a snapshot with their row and file counts';
+COMMENT ON FUNCTION lock_table(regclass, boolean) IS
+  'makes other commits to a lake table wait until the end of the transaction';
+COMMENT ON FUNCTION lock_tables(regclass[]) IS
+  'locks several lake tables in a fixed order, to avoid deadlocks';
+COMMENT ON FUNCTION stat_get_commits() IS
+  'returns the rows of the view stat_commits';
+COMMENT ON VIEW stat_commits IS
+  'commit, conflict, retry and lock wait statistics of lake tables';
+COMMENT ON FUNCTION process_deletions(name, integer) IS
+  'deletes the queued files that are no longer in use';
+COMMENT ON FUNCTION rollback_to_snapshot(regclass, bigint) IS
+  'rolls a lake table back to an ancestor of its current snapshot';
+COMMENT ON FUNCTION rollback_to_timestamp(regclass, timestamptz) IS
+  'rolls a lake table back to the latest ancestor committed before a timestamp';
+COMMENT ON FUNCTION cherrypick_snapshot(regclass, bigint) IS
+  'applies the changes of a snapshot to the current state of a lake table';
+COMMENT ON FUNCTION publish_changes(regclass, text) IS
+  'publishes the snapshot staged with a write-audit-publish ID';
+COMMENT ON FUNCTION create_branch(regclass, text, bigint, interval, int, interval, boolean) IS
+  'creates a branch of a lake table';
+COMMENT ON FUNCTION create_tag(regclass, text, bigint, interval, boolean) IS
+  'creates a tag of a lake table';
+COMMENT ON FUNCTION replace_tag(regclass, text, bigint, interval) IS
+  'moves a tag to another snapshot or changes its retention';
+COMMENT ON FUNCTION history_graph(regclass, text, int) IS
+  'draws the snapshots, branches and tags of a lake table as a graph';
+COMMENT ON FUNCTION ancestors_of(regclass, bigint) IS
+  'lists a snapshot, by default the current one, and its ancestors';
+COMMENT ON FUNCTION preview_rollback(regclass, bigint) IS
+  'lists the snapshots that a rollback would undo';
+COMMENT ON FUNCTION changes(anyelement, bigint, bigint, text[], boolean) IS
+  'returns the rows that changed between two snapshots of a lake table';
+COMMENT ON FUNCTION change_parts(regclass, bigint, bigint, text[], boolean) IS
+  'internal: lists the work for the scans of lake.changes';
+COMMENT ON FUNCTION create_changelog_view(regclass, text, bigint, bigint) IS
+  'creates a view of lake.changes with the columns of the table';
+COMMENT ON FUNCTION expire_snapshots(regclass, timestamptz, int, bigint[], boolean) IS
+  'expires old snapshots and queues the files that only they use for deletion';
+COMMENT ON FUNCTION remove_orphan_files(regclass, timestamptz, text, boolean) IS
+  'lists unreferenced files in a table''s location and, unless dry_run, queues them for deletion';
+COMMENT ON TABLE catalog_identity IS
+  'identifies the database that may delete lake files, so that its copies do not';
+COMMENT ON COLUMN catalog_identity.system_identifier IS
+  'system identifier of the cluster, as in pg_control_system()';
+COMMENT ON COLUMN catalog_identity.database_oid IS
+  'OID of the database';
+COMMENT ON COLUMN catalog_identity.timeline IS
+  'WAL timeline, which changes on promotion and point-in-time recovery';
+COMMENT ON COLUMN catalog_identity.claimed_at IS
+  'time of CREATE EXTENSION or lake.claim_catalog()';
+COMMENT ON COLUMN catalog_identity.control_file IS
+  'identity of the file global/pg_control, which differs in a copy of the data directory';
+COMMENT ON TABLE deletion_queue IS
+  'files waiting to be deleted by lake.process_deletions()';
+COMMENT ON COLUMN deletion_queue.server IS
+  'foreign server through which the file is deleted';
+COMMENT ON COLUMN deletion_queue.table_uuid IS
+  'UUID of the lake table that the file belonged to';
+COMMENT ON COLUMN deletion_queue.path IS
+  'location of the file, after applying path_map';
+COMMENT ON COLUMN deletion_queue.queued_by IS
+  'transaction that queued the file';
+COMMENT ON COLUMN deletion_queue.queued_at IS
+  'time when the file was queued';
+COMMENT ON TABLE file_commits IS
+  'transactions that may have committed to a file catalog but not in PostgreSQL';
+COMMENT ON COLUMN file_commits.base_location IS
+  'metadata file on which the commit was based';
+COMMENT ON COLUMN file_commits.snapshot_id IS
+  'current snapshot of the table if the commit succeeded';
+COMMENT ON COLUMN file_commits.xid IS
+  'transaction ID, also stored as lakefdw.xid in the snapshot summary';
+COMMENT ON COLUMN file_commits.started_at IS
+  'time of the commit attempt';
+
+-- Users who had a JDBC catalog before the extension may have dropped this table.
+DO $$
+BEGIN
+  IF to_regclass('@extschema@.iceberg_tables') IS NOT NULL THEN
+    COMMENT ON TABLE iceberg_tables IS
+      'tables and views of the hosted catalog (Iceberg JDBC catalog, schema V1)';
+    COMMENT ON COLUMN iceberg_tables.catalog_name IS
+      'catalog name, which must be the same in all engines';
+    COMMENT ON COLUMN iceberg_tables.metadata_location IS
+      'location of the current metadata file';
+    COMMENT ON COLUMN iceberg_tables.previous_metadata_location IS
+      'location of the previous metadata file';
+  END IF;
+END $$;
+
+--
+-- Planning lake.at and lake.changes without preloading the library
+--
+
+CREATE FUNCTION lakefdw_call_support(internal) RETURNS internal
+  AS 'MODULE_PATHNAME' LANGUAGE C STRICT;
+COMMENT ON FUNCTION lakefdw_call_support(internal) IS
+  'planner support for lake.at and lake.changes';
+ALTER FUNCTION at(anyelement, bigint, timestamptz, text)
+  SUPPORT lakefdw_call_support;
+ALTER FUNCTION changes(anyelement, bigint, bigint, text[], boolean)
+  SUPPORT lakefdw_call_support;
+ALTER FUNCTION at_pin(internal) SUPPORT lakefdw_call_support;
+
+CREATE FUNCTION lakefdw_rule_start() RETURNS event_trigger
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+COMMENT ON FUNCTION lakefdw_rule_start() IS
+  'loads the library before a view, rule or policy is stored';
+CREATE EVENT TRIGGER lakefdw_rule_start ON ddl_command_start
+  WHEN TAG IN ('CREATE VIEW', 'CREATE RULE', 'CREATE SCHEMA', 'CREATE POLICY',
+    'ALTER POLICY')
+  EXECUTE FUNCTION lakefdw_rule_start();
+ALTER EVENT TRIGGER lakefdw_rule_start ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER lakefdw_rule_start IS
+  'makes lake.at and lake.changes in a view or rule use the privileges of its owner';
+
+-- Mark the calls in existing views, rules and policies.
+CREATE FUNCTION lakefdw_mark_rules() RETURNS void
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+COMMENT ON FUNCTION lakefdw_mark_rules() IS
+  'marks the calls of lake.at and lake.changes in existing views and rules';
+SELECT lakefdw_mark_rules();
+DROP FUNCTION lakefdw_mark_rules();
+
+--
+-- Table identity and checks of DDL
+--
+
+COMMENT ON FUNCTION lakefdw_ddl_end() IS
+  'completes and checks DDL commands that affect lake foreign tables';
+
+-- ALTER VIEW and ALTER MATERIALIZED VIEW can rename a column of any relation.
+CREATE EVENT TRIGGER lakefdw_alter ON ddl_command_end
+  WHEN TAG IN ('ALTER FOREIGN TABLE', 'ALTER TABLE', 'ALTER TYPE', 'ALTER VIEW',
+    'ALTER MATERIALIZED VIEW', 'ALTER SERVER')
+  EXECUTE FUNCTION lakefdw_ddl_end();
+ALTER EVENT TRIGGER lakefdw_alter ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER lakefdw_alter IS
+  'rejects ALTER commands that would break a lake foreign table';
+
+CREATE EVENT TRIGGER lakefdw_drop ON sql_drop
+  EXECUTE FUNCTION lakefdw_ddl_end();
+ALTER EVENT TRIGGER lakefdw_drop ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER lakefdw_drop IS
+  'rejects DROP ... CASCADE commands that would break a lake foreign table';
+
+CREATE FUNCTION lakefdw_report_null(column_name text) RETURNS boolean
+  AS 'MODULE_PATHNAME' LANGUAGE C STRICT VOLATILE PARALLEL SAFE;
+COMMENT ON FUNCTION lakefdw_report_null(text) IS
+  'stops a scan that finds a null value where the planner assumed NOT NULL';
+
+CREATE FUNCTION lakefdw_update_foreign_table(oid) RETURNS void
+  AS 'MODULE_PATHNAME' LANGUAGE C STRICT;
+COMMENT ON FUNCTION lakefdw_update_foreign_table(oid) IS
+  'records the table UUID in a foreign table created by an earlier version';
+SELECT lakefdw_update_foreign_table(t.ftrelid)
+FROM pg_foreign_table t
+  JOIN pg_foreign_server s ON s.oid = t.ftserver
+  JOIN pg_foreign_data_wrapper w ON w.oid = s.srvfdw
+WHERE w.fdwhandler = 'lakefdw_handler()'::regprocedure::oid
+ORDER BY t.ftrelid;
+DROP FUNCTION lakefdw_update_foreign_table(oid);
+
+--
+-- File ownership and recovery
+--
+
+-- Without a replica identity, a publication of all tables would forbid updates.
+ALTER TABLE catalog_identity
+  REPLICA IDENTITY FULL,
+  ADD claimed_by xid,
+  ADD is_takeover boolean NOT NULL DEFAULT false;
+COMMENT ON COLUMN catalog_identity.claimed_by IS
+  'the xmin of this row, unless the row was restored from a dump';
+COMMENT ON COLUMN catalog_identity.is_takeover IS
+  'true if claimed by lake.claim_catalog() rather than by CREATE EXTENSION';
+-- The first update gives the row the xmin that the second one records.
+UPDATE catalog_identity SET claimed_by = NULL;
+UPDATE catalog_identity SET claimed_by = xmin;
+COMMENT ON FUNCTION claim_catalog() IS
+  'declares that this database replaces the one it was restored, cloned, promoted or upgraded from';
+
+ALTER TABLE deletion_queue
+  ADD table_location text,
+  ADD metadata_directory text;
+COMMENT ON COLUMN deletion_queue.table_location IS
+  'directory of the table, which is checked for other owners before the file is deleted';
+COMMENT ON COLUMN deletion_queue.metadata_directory IS
+  'directory of the table''s metadata files';
+
+CREATE FUNCTION repair_table(server name, ident text, as_of timestamptz = NULL,
+    OUT repaired boolean, OUT metadata_location text,
+    OUT current_snapshot_id bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_repair_table'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION repair_table(name, text, timestamptz) IS
+  'points a catalog entry whose files are gone at a surviving version of the table';
