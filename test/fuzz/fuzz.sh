@@ -10,15 +10,10 @@ target=${1:?name a harness, e.g. avro}
 seconds=${2:-60}
 
 make -s -j"$(nproc)" BUILD=build-fuzz CC=clang \
-	CFLAGS_EXTRA="-fsanitize=fuzzer-no-link,address,undefined" \
-	build-fuzz/liblakecore.a build-fuzz/fixtures/runtime_std.o
-clang -std=c11 -D_GNU_SOURCE -O1 -g -Isrc -Itest/fixtures \
-	-fsanitize=fuzzer,address,undefined -fno-sanitize-recover=undefined \
-	"test/fuzz/fuzz_$target.c" build-fuzz/fixtures/runtime_std.o \
-	build-fuzz/liblakecore.a -ljson-c -lzstd -llz4 -lsnappy -lbrotlidec -lbrotlienc \
-	-ldeflate -lz -lm -o "build-fuzz/fuzz_$target"
+	CFLAGS_EXTRA="-fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=undefined" \
+	FUZZ_DRIVER=-fsanitize=fuzzer "build-fuzz/fuzz/fuzz_$target"
 mkdir -p "build-fuzz/$target"
-exec "build-fuzz/fuzz_$target" -max_total_time="$seconds" -timeout=20 \
+exec "build-fuzz/fuzz/fuzz_$target" -max_total_time="$seconds" -timeout=20 \
 	-rss_limit_mb=3000 -max_len=65536 -print_final_stats=1 \
 	-artifact_prefix="build-fuzz/$target-" "build-fuzz/$target" \
 	"test/fuzz/corpus/$target"

@@ -102,12 +102,12 @@ def spec(histories):
                 i, "; ".join(sql(s, "t_rc") for s in h.later)))
             order = "b{0} a{0} c{0} commit"
         if h.is_late:
-            order = "stop hold b{0} a{0} release"
+            order = "inject hold b{0} a{0} release"
         permutations.append("permutation base{0} before{0} %s rows".format(i)
                             % order.format(i))
     return "\n".join(
         ["session rc", "setup { SET lakefdw.injection_point = ''; }"] + steps +
-        ["step stop { SET lakefdw.injection_point = 'before-swap'; }",
+        ["step inject { SET lakefdw.injection_point = 'before-swap'; }",
          "step commit { COMMIT; }", "session other"] + others +
         ["step hold { SELECT pg_advisory_lock(hashtext('before-swap')); }",
          "step release { SELECT pg_advisory_unlock_all(); }",

@@ -3,9 +3,9 @@
 #   cluster_create [setting ...]   makes CLUSTER_DIR and starts a server in it
 #   cluster_psql ARG ...           psql on it
 #   cluster_destroy                stops the server, removes the directory
-#   install_extension              builds and puts it into the server's places
-#   install_injection_points            the same with the version "stop" of it, which
-#                                  tests can hold; uninstall_injection_points
+#   install_extension              builds and installs the extension
+#   install_test_library           the same, plus the library with injection
+#                                  points; undone by uninstall_test_library
 #
 # CLUSTER_DIR/lake is a copy of the sample lake that the server may read
 # wherever the checkout is.  The server listens on a socket in CLUSTER_DIR only.
@@ -51,15 +51,15 @@ install_extension()
 		as_root make -s PG_CONFIG="$PG_CONFIG" install >/dev/null
 }
 
-install_injection_points()
+install_test_library()
 {
-	make -s -j"$(nproc)" PG_CONFIG="$PG_CONFIG" INJECTION_POINTS=1 all &&
-		as_root make -s PG_CONFIG="$PG_CONFIG" INJECTION_POINTS=1 install >/dev/null
+	make -s -j"$(nproc)" PG_CONFIG="$PG_CONFIG" all test-library &&
+		as_root make -s PG_CONFIG="$PG_CONFIG" install-test-library >/dev/null
 }
 
-uninstall_injection_points()
+uninstall_test_library()
 {
-	as_root make -s PG_CONFIG="$PG_CONFIG" uninstall-stop
+	as_root make -s PG_CONFIG="$PG_CONFIG" uninstall-test-library
 }
 
 cluster_create()

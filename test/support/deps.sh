@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
-# Installs the Debian packages that building and testing need, if any is
-# missing.  Nothing else: not one byte from anywhere but the package archive.
-# Arguments name additional packages.
+# Installs whichever are missing of the Debian packages that the build needs and
+# the packages named as arguments.
 set -euo pipefail
 . "$(dirname "$0")/shell.sh"
 
@@ -16,13 +15,12 @@ if ! command -v apt-get >/dev/null; then
 	exit 0
 fi
 
-packages="build-essential libjson-c-dev libzstd-dev liblz4-dev
-	libsnappy-dev libbrotli-dev libdeflate-dev zlib1g-dev libssl-dev
-	libipc-run-perl python3 pg-bsd-indent universal-ctags $*"
+packages="gcc libc6-dev libjson-c-dev libzstd-dev liblz4-dev
+	libsnappy-dev libbrotli-dev libdeflate-dev zlib1g-dev $*"
 
-# the server that is there, however it was installed, else the packaged one of
-# the same version, else the distribution's own; a client's package may have
-# pg_config and PGXS without the headers
+# Use the installed server if it is complete: client packages provide pg_config
+# and PGXS without the headers.  Otherwise install the packages of the same
+# version, or of the distribution's default version.
 config=${PG_CONFIG:-pg_config}
 major=$("$config" --version 2>/dev/null |
 	sed -n 's/^PostgreSQL \([0-9]*\).*/\1/p' || true)

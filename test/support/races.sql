@@ -12,7 +12,7 @@
 CREATE TABLE lake_dir (path text);
 COPY lake_dir FROM PROGRAM 'printf "%s\n" "$LAKE_DIR"';
 
-CREATE EXTENSION lakefdw VERSION 'stop';
+CREATE EXTENSION lakefdw VERSION 'test';
 DO $$
 DECLARE
 	t text;

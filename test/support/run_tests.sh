@@ -190,7 +190,7 @@ suite_isolation()
 {
 	local out status=0
 
-	install_injection_points && cluster_create || return 1
+	install_test_library && cluster_create || return 1
 	cluster_psql -q -d postgres -c 'CREATE DATABASE isolation' \
 		-c 'CREATE DATABASE races' &&
 		tar -xzf test/data/races.tar.gz -C "$LAKE_DIR" &&
@@ -219,7 +219,7 @@ suite_isolation()
 	fi
 	regress_counts "$out/run.log"
 	cluster_destroy
-	uninstall_injection_points
+	uninstall_test_library
 	return $status
 }
 
@@ -245,7 +245,7 @@ suite_tap()
 	local dir status modules name names scripts=()
 
 	modules=$(tap_modules_dir) || return 1
-	install_injection_points || return 1
+	install_test_library || return 1
 	dir=$(mktemp -d "${TMPDIR:-/tmp}/lakefdw.XXXXXX")
 	CLUSTER_DIR=$dir
 	cp -r test/tap test/data/lake test/data/reader test/support/lake_tables.sql \
@@ -271,7 +271,7 @@ suite_tap()
 			if (s == 0) print n + 0 " passed, 0 failed";
 			else print (n > 1 ? n - 1 : 0) " passed, 1 failed"}'
 	cluster_destroy
-	uninstall_injection_points
+	uninstall_test_library
 	return $status
 }
 

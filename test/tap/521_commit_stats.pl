@@ -10,7 +10,7 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $node = write_node('commit_stats', injection_points => 1, settings => [
-	"shared_preload_libraries = 'lakefdw_stop'", 'max_connections = 30',
+	"shared_preload_libraries = 'lakefdw_test'", 'max_connections = 30',
 	'restart_after_crash = on' ]);
 my $session = open_session($node);
 my $other = open_session($node);

@@ -31,7 +31,7 @@ sub write_node
 	$node->append_conf('postgresql.conf', "$_\n")
 		foreach 'lakefdw.deletion_delay = 0', @{ $options{settings} // [] };
 	$node->start;
-	my $version = $options{injection_points} ? "VERSION 'stop'" : '';
+	my $version = $options{injection_points} ? "VERSION 'test'" : '';
 	$node->safe_psql('postgres', "CREATE EXTENSION lakefdw $version;
 		CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw
 			OPTIONS (warehouse '$dir')");

@@ -1,5 +1,5 @@
 /*
- * Calls that tests watch, and let fail.  Compiled by make INJECTION_POINTS=1 only.
+ * Calls that tests watch, and let fail.  Compiled by make test-library only.
  *
  * The linker has our calls go to the functions here (--wrap), and what they hand
  * on to the system or the server (__real_).  With lakefdw.injection_trace on, a

@@ -1,6 +1,6 @@
 /*
  * Injection points: named places where a test holds a transaction, so that a race is
- * made certain.  Compiled by make INJECTION_POINTS=1 only.
+ * made certain.  Compiled by make test-library only.
  *
  * A session waits at the place that lakefdw.injection_point names for the advisory
  * lock hashtext(name), which whoever drives the test holds, and goes on as soon

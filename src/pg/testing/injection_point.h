@@ -1,12 +1,12 @@
 /*
  * Injection points: named places where a test holds a transaction, so that a race is
- * made certain.  Compiled by make INJECTION_POINTS=1 only.
+ * made certain.  Compiled by make test-library only.
  */
 #ifndef LAKE_INJECTION_POINT_H
 #define LAKE_INJECTION_POINT_H
 
 /*
- * Places where tests hold a transaction (make INJECTION_POINTS=1); nothing in the
+ * Places where tests hold a transaction (make test-library); nothing in the
  * library that is installed.
  */
 #ifdef LAKE_INJECTION_POINTS

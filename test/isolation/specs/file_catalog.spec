@@ -4,7 +4,7 @@
 
 setup
 {
-	CREATE EXTENSION lakefdw VERSION 'stop';
+	CREATE EXTENSION lakefdw VERSION 'test';
 	SELECT create_lake_server();
 	SELECT create_lake_table('hosted', 2);
 	DO $$

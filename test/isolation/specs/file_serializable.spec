@@ -2,7 +2,7 @@
 
 setup
 {
-	CREATE EXTENSION lakefdw VERSION 'stop';
+	CREATE EXTENSION lakefdw VERSION 'test';
 	SELECT create_lake_server();
 	SELECT create_lake_table('hosted');
 	CREATE TABLE heap (id bigint);
@@ -28,7 +28,7 @@ teardown { SET client_min_messages = warning; DROP TABLE heap; DROP EXTENSION la
 
 session s1
 setup			{ SET lakefdw.injection_point = ''; BEGIN ISOLATION LEVEL SERIALIZABLE; }
-step s1_stop	{ SET lakefdw.injection_point = 'before-name'; }
+step s1_wait	{ SET lakefdw.injection_point = 'before-name'; }
 step a_from_b	{ INSERT INTO a SELECT count(*) FROM b; }
 step a_from_heap	{ INSERT INTO a SELECT count(*) FROM heap; }
 step a_from_hosted	{ INSERT INTO a SELECT count(*) FROM hosted; }
@@ -61,9 +61,9 @@ permutation a_from_hosted hosted_from_a c1 c2 rows
 permutation a_from_hosted hosted_from_a c2 c1 rows
 
 # The same while s1 has validated its reads but not yet published its version.
-permutation hold s1_stop a_from_b b_from_a c1 c2 release rows
-permutation hold s1_stop a_from_b c1 b_from_a c2 release rows
-permutation hold s1_stop a_from_heap heap_from_a c1 c2 release rows
+permutation hold s1_wait a_from_b b_from_a c1 c2 release rows
+permutation hold s1_wait a_from_b c1 b_from_a c2 release rows
+permutation hold s1_wait a_from_heap heap_from_a c1 c2 release rows
 
 # Nobody sees half of a transaction.
 permutation read_heap a_and_heap c1 read_a c2

@@ -1,0 +1,60 @@
+#!/usr/bin/env bash
+# Builds the Debian package for "make deb".  Does not need root.
+#
+#   mkdeb.sh DIR POSTGRESQL-MAJOR VERSION
+#
+# The extension must be installed in DIR/debian/tmp, where the dpkg tools expect
+# it.  The package is written to the parent of DIR.
+set -euo pipefail
+umask 022
+top=$(cd "$(dirname "$0")" && pwd)
+cd "$1"
+major=$2
+version=$3
+package=postgresql-$major-lakefdw
+maintainer="${DEBFULLNAME:-The lakefdw developers} <${DEBEMAIL:-lakefdw@example.org}>"
+library=debian/tmp/usr/lib/postgresql/$major/lib/lakefdw.so
+doc=debian/tmp/usr/share/doc/$package
+
+if [ ! -f "$library" ]; then
+	echo "make deb needs a packaged server:" \
+		"set PG_CONFIG=/usr/lib/postgresql/$major/bin/pg_config" >&2
+	exit 1
+fi
+
+cat >debian/control <<EOF
+Source: lakefdw
+Section: database
+Priority: optional
+Maintainer: $maintainer
+
+Package: $package
+Architecture: any
+Depends: postgresql-$major, \${shlibs:Depends}
+Description: Apache Iceberg foreign-data wrapper for PostgreSQL $major
+ lakefdw reads and writes Apache Iceberg tables as foreign tables, with
+ transactions, time travel, branches and rollback.
+EOF
+
+cat >debian/changelog <<EOF
+lakefdw ($version-1) unstable; urgency=medium
+
+  * Built from source with "make deb".
+
+ -- $maintainer  $(date -R ${SOURCE_DATE_EPOCH:+-d "@$SOURCE_DATE_EPOCH"})
+EOF
+
+strip --strip-unneeded --remove-section=.comment "$library"
+chmod 644 "$library"
+install -D -m 644 -t "$doc/doc" "$top"/doc/*.md
+install -m 644 "$top/README.md" "$doc"
+install -m 644 "$top/LICENSE" "$doc/copyright"
+gzip -9n <"$top/CHANGELOG.md" >"$doc/changelog.gz"
+gzip -9n <debian/changelog >"$doc/changelog.Debian.gz"
+
+mkdir debian/tmp/DEBIAN
+(cd debian/tmp && find usr -type f | sort | xargs md5sum >DEBIAN/md5sums)
+# Do not warn about the symbols that the server provides at run time.
+dpkg-shlibdeps --warnings=0 "$library"
+dpkg-gencontrol
+dpkg-deb --root-owner-group --build debian/tmp "$(dirname "$PWD")"

@@ -1,0 +1,129 @@
+# The demo, the tests and the development tools; see DEVELOPING.md.
+
+ifndef EXTENSION
+$(error test/Makefile is included by the top-level Makefile; run make there)
+endif
+
+# ---- commands ----
+
+TEST_PACKAGES = git libipc-run-perl libssl-dev python3
+SUITE_TARGETS = $(addprefix check-,unit fuzz regress isolation tap corpus differential)
+
+.PHONY: demo demo-stop test-deps test $(SUITE_TARGETS) check-versions interop \
+	bench fuzz lint indent-deps indent check-indent typedefs
+
+demo: deps
+	@test/demo/demo.sh
+
+demo-stop:
+	@test/demo/demo.sh stop
+
+# Cleaning removes the file that records where a running demo is.
+clean: demo-stop
+
+test-deps:
+	@test/support/deps.sh $(TEST_PACKAGES)
+
+test: test-deps
+	@test/support/run_tests.sh $(SUITES)
+
+$(SUITE_TARGETS): check-%:
+	@test/support/run_tests.sh $*
+
+installcheck: check-regress
+
+check-versions: test-deps
+	@test/support/versions.sh $(SUITES)
+
+interop bench: test-deps
+	@test/$@/run.sh
+
+# Coverage-guided fuzzing: make fuzz TARGET=avro SECONDS=600
+fuzz:
+	@test/fuzz/fuzz.sh $(TARGET) $(SECONDS)
+
+lint:
+	@python3 test/lint/lint.py
+
+indent-deps:
+	@test/support/deps.sh git python3 pg-bsd-indent universal-ctags
+
+indent: indent-deps
+	@python3 test/lint/indent.py
+
+check-indent: indent-deps
+	@python3 test/lint/indent.py --check
+
+typedefs: indent-deps
+	@python3 test/lint/indent.py --typedefs
+
+# ---- programs that use the core without a server ----
+
+TEST_CFLAGS = $(CORE_CFLAGS) -Itest/fixtures
+TEST_CORE = $(BUILD)/fixtures/runtime_std.o $(CORE_LIBRARY)
+
+.PHONY: unit-tests fuzz-tests
+unit-tests: $(patsubst test/%.c,$(BUILD)/%,$(shell find test/unit -name '*.c'))
+fuzz-tests: $(patsubst test/%.c,$(BUILD)/%,$(wildcard test/fuzz/fuzz_*.c))
+
+$(BUILD)/fixtures/%.o: test/fixtures/%.c
+	@mkdir -p $(@D)
+	$(CC) $(TEST_CFLAGS) -c $< -o $@
+
+$(BUILD)/parquet_digest: $(BUILD)/fixtures/parquet_digest.o $(TEST_CORE)
+	$(CC) $(CFLAGS_EXTRA) $^ $(CORE_LIBS) -lcrypto -o $@
+
+# Optimizing a test takes longer than running it.  The core stays optimized.
+$(BUILD)/unit/%: test/unit/%.c $(TEST_CORE)
+	@mkdir -p $(@D)
+	$(CC) $(TEST_CFLAGS) -O0 $< $(TEST_CORE) $(CORE_LIBS) -o $@
+
+# A fuzz harness, linked with the driver that replays a corpus or with libFuzzer
+FUZZ_DRIVER = test/fuzz/driver.c
+$(BUILD)/fuzz/%: test/fuzz/%.c test/fuzz/driver.c $(TEST_CORE)
+	@mkdir -p $(@D)
+	$(CC) $(TEST_CFLAGS) -Wno-missing-prototypes $(FUZZ_DRIVER) $< $(TEST_CORE) \
+		$(CORE_LIBS) -o $@
+
+# ---- the test library: the extension with injection points ----
+#
+# CREATE EXTENSION lakefdw VERSION 'test' creates the usual SQL objects on top
+# of it.  Only the files that include injection_point.h are compiled again.
+
+TEST_LIBRARY = $(BUILD)/injection/lakefdw_test$(DLSUFFIX)
+TEST_DATA = $(BUILD)/injection/lakefdw--test.sql $(BUILD)/injection/lakefdw--test.control
+INJECTION_SOURCES := $(filter src/pg/testing/%,$(SOURCES)) \
+	$(shell grep -l 'injection_point\.h' $(SERVER_SOURCES))
+TEST_OBJS = $(INJECTION_SOURCES:src/%.c=$(BUILD)/injection/%.o) \
+	$(filter-out $(INJECTION_SOURCES:src/%.c=$(BUILD)/server/%.o),$(OBJS))
+# The functions that fault_injection.c intercepts
+WRAPPED_CALLS = write fsync openat mkdirat linkat palloc palloc0 \
+	MemoryContextAllocExtended MemoryContextAllocHuge CatalogTupleUpdate
+
+.PHONY: test-library install-test-library uninstall-test-library
+test-library: $(TEST_LIBRARY) $(TEST_DATA)
+
+$(BUILD)/injection/%.o: src/%.c $(SERVER_STAMP)
+	@mkdir -p $(@D)
+	$(CC) $(SERVER_CFLAGS) -DLAKE_INJECTION_POINTS -c $< -o $@
+
+$(TEST_LIBRARY): $(TEST_OBJS) $(CORE_LIBRARY) src/lakefdw.map
+	$(CC) $(CFLAGS) -shared $(TEST_OBJS) $(LDFLAGS) $(WRAPPED_CALLS:%=-Wl,--wrap=%) \
+		$(SHLIB_LINK) -o $@
+
+$(BUILD)/injection/lakefdw--test.sql: $(DATA)
+	@mkdir -p $(@D)
+	cat $^ >$@
+
+$(BUILD)/injection/lakefdw--test.control:
+	@mkdir -p $(@D)
+	echo "module_pathname = '\$$libdir/lakefdw_test'" >$@
+
+install-test-library: test-library install
+	$(INSTALL_SHLIB) $(TEST_LIBRARY) '$(DESTDIR)$(pkglibdir)/'
+	$(INSTALL_DATA) $(TEST_DATA) '$(DESTDIR)$(datadir)/extension/'
+
+uninstall: uninstall-test-library
+uninstall-test-library:
+	rm -f '$(DESTDIR)$(pkglibdir)/$(notdir $(TEST_LIBRARY))' \
+		$(patsubst %,'$(DESTDIR)$(datadir)/extension/%',$(notdir $(TEST_DATA)))
