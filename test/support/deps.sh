@@ -15,7 +15,8 @@ if ! command -v apt-get >/dev/null; then
 	exit 0
 fi
 
-packages="gcc libc6-dev libjson-c-dev libzstd-dev liblz4-dev
+# The server's headers include ICU's, but its package does not depend on them.
+packages="gcc libc6-dev libicu-dev libjson-c-dev libzstd-dev liblz4-dev
 	libsnappy-dev libbrotli-dev libdeflate-dev zlib1g-dev $*"
 
 # Use the installed server if it is complete: client packages provide pg_config
