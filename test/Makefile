@@ -7,7 +7,7 @@ endif
 # ---- commands ----
 
 TEST_PACKAGES = git libipc-run-perl libssl-dev python3
-SUITE_TARGETS = $(addprefix check-,unit fuzz regress isolation tap corpus differential)
+SUITE_TARGETS = $(addprefix check-,unit fuzz regress isolation tap docs corpus differential)
 
 .PHONY: demo demo-stop test-deps test $(SUITE_TARGETS) check-versions interop \
 	bench fuzz lint indent-deps indent check-indent typedefs

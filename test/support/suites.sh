@@ -1,0 +1,325 @@
+#!/usr/bin/env bash
+# The test suites.  run_tests.sh installs the extension and then calls this.
+#
+#   TOTALS=FILE suites.sh suite ...
+#
+# A suite is a function suite_NAME whose output ends with "N passed, N failed".
+# The output goes to build/log/NAME.log, and that line is appended to FILE.
+# TESTS="a b" restricts a suite to those tests.
+set -uo pipefail
+TOP=$(cd "$(dirname "$0")/../.." && pwd)
+cd "$TOP" || exit 1
+. test/support/cluster.sh
+
+SANITIZE="-O1 -fsanitize=address,undefined -fno-sanitize-recover=undefined"
+LOG=$TOP/build/log
+JOBS=$(nproc)
+mkdir -p "$LOG"
+trap "trap '' INT TERM; cluster_destroy" EXIT
+trap 'exit 130' INT TERM
+
+# totals_of STATUS: prints the last "N passed, N failed" of its input.  It counts
+# a failure if there is no such line, or if the line contradicts the exit status.
+totals_of()
+{
+	awk -v status="$1" '/^[0-9]+ passed, [0-9]+ failed/ { p = $1; f = $3; seen = 1 }
+		END { if (f == 0 && (status != 0 || !seen)) f = 1
+			print p + 0 " passed, " f + 0 " failed" }'
+}
+
+# report SUITE STATUS SECONDS
+report()
+{
+	local suite=$1 log=$LOG/$1.log passed failed
+
+	read -r passed _ failed _ < <(totals_of "$2" <"$log")
+	if [ "$failed" -ne 0 ]; then
+		echo "---- $suite: the end of $log"
+		tail -n 60 "$log" | sed -E "/$TOTALS_LINE/d"
+		echo "----"
+	elif [ "$suite" = differential ]; then
+		# what was compared, and how often each difference was permitted
+		sed '$d' "$log"
+	fi
+	printf '%-10s %5d passed, %d failed (%d s)\n' "$suite" "$passed" "$failed" "$3"
+	echo "$passed passed, $failed failed" >>"$TOTALS"
+}
+
+# run_program DIR COMMAND ...: one job of run_programs
+run_program()
+{
+	local dir=$1 output status totals verdict=passed
+
+	shift
+	output=$("$@" 2>&1)
+	status=$?
+	totals=$(totals_of $status <<<"$output")
+	[[ $totals == *", 0 failed" ]] || verdict=failed
+	printf '== %s: exit %d (%d s)\n%s\n' "$*" $status $SECONDS "$output" >>"$dir/$verdict.$$"
+	echo "$totals" >>"$dir/totals"
+}
+export -f run_program totals_of
+
+# Runs each argument as a command, in parallel.  Prints their output, with the
+# failures last, and their totals.
+run_programs()
+(
+	dir=$(mktemp -d)
+	trap 'rm -rf "$dir"' EXIT
+	shopt -s nullglob
+	printf '%s\n' "$@" | xargs -L 1 -P "$JOBS" nice bash -c 'run_program "$@"' - "$dir" &&
+		cat /dev/null "$dir"/passed.* "$dir"/failed.* &&
+		sum_totals "$dir/totals"
+)
+
+# select_tests DIR PREFIX: prints the programs in test/DIR that TESTS selects.  An
+# entry of TESTS is a folder or a name, with or without PREFIX, and may be a glob.
+select_tests()
+{
+	local names name
+
+	read -ra names <<<"${TESTS:-*}"
+	for name in "${names[@]}"; do
+		find "test/$1" -name "$2*.c" \( -name "$2$name.c" -o -path "*/$name.c" \
+			-o -path "test/$1/$name/*" \) -printf "$1/%P\n" | grep . ||
+			{ echo "no $1 test matches \"$name\"" >&2; exit 1; }
+	done | sed 's/\.c$//' | sort -u
+}
+
+make_sanitized()
+{
+	nice make -s -j"$JOBS" BUILD=build-asan CFLAGS_EXTRA="$SANITIZE" "$@"
+}
+
+suite_unit()
+{
+	local names tests
+
+	names=$(select_tests unit test_) || return 1
+	mapfile -t tests <<<"$names"
+	nice make -s -j"$JOBS" BUILD=build "${tests[@]/#/build/}" &&
+		make_sanitized "${tests[@]/#/build-asan/}" &&
+		run_programs "${tests[@]/#/build-asan/}" "${tests[@]/#/build/}"
+}
+
+suite_fuzz()
+{
+	local names name commands=()
+
+	names=$(select_tests fuzz fuzz_) || return 1
+	for name in $names; do
+		commands+=("build-asan/$name test/fuzz/corpus/${name#fuzz/fuzz_}")
+	done
+	make_sanitized "${commands[@]%% *}" && run_programs "${commands[@]}"
+}
+
+suite_lint()
+{
+	make -s lint && echo "1 passed, 0 failed"
+}
+
+pgxs_dir()
+{
+	dirname "$(dirname "$(dirname "$("$PG_CONFIG" --pgxs)")")"
+}
+
+# counts of a run of pg_regress or isolationtester
+regress_counts()
+{
+	local passed failed
+
+	passed=$(grep -cE '^(test|ok|     ) .*(\.\.\. ok|- )' "$1" || true)
+	failed=$(grep -cE '^(test|not ok|     ) .*\.\.\. FAILED|^not ok' "$1" ||
+		true)
+	echo "$passed passed, $failed failed"
+}
+
+suite_regress()
+{
+	local out status
+
+	cluster_create || return 1
+	out=$CLUSTER_DIR/regress
+	mkdir "$out"
+	cp -r sql expected test/schedule "$out"
+	# shellcheck disable=SC2086
+	[ -z "${TESTS:-}" ] || printf 'test: %s\n' init $TESTS >"$out/schedule"
+	tar -xzf test/data/histories.tar.gz -C "$LAKE_DIR" || return 1
+	[ "$(id -u)" != 0 ] || chown -R "$CLUSTER_USER" "$out"
+	as_server env PGHOST="$PGHOST" PGPORT="$PGPORT" PGUSER="$PGUSER" \
+		LAKE_DIR="$LAKE_DIR" LAKE_WORK="$LAKE_WORK" \
+		"$(pgxs_dir)/src/test/regress/pg_regress" --inputdir="$out" \
+		--outputdir="$out" --bindir="$PG_BIN" --dbname=regression \
+		--schedule="$out/schedule" >"$out/run.log" 2>&1
+	status=$?
+	cat "$out/run.log"
+	if [ -f "$out/regression.diffs" ]; then
+		cat "$out/regression.diffs"
+		mkdir -p results && cp "$out"/results/*.out results/
+	fi
+	if grep -qE 'terminated by signal|PANIC|TRAP:' "$CLUSTER_DIR/server.log"
+	then
+		grep -nE 'terminated by signal|PANIC|TRAP:' "$CLUSTER_DIR/server.log"
+		status=1
+	fi
+	regress_counts "$out/run.log"
+	return $status
+}
+
+# run_specs DATABASE GREP-ARG ...: those that grep finds in the schedule
+run_specs()
+{
+	local database=$1 out=$CLUSTER_DIR/isolation status
+
+	shift
+	grep "$@" "$out/schedule" >"$out/$database.schedule" || return 0
+	as_server env PGHOST="$PGHOST" PGPORT="$PGPORT" PGUSER="$PGUSER" \
+		LAKE_DIR="$LAKE_DIR" LAKE_WORK="$LAKE_WORK" \
+		"$(pgxs_dir)/src/test/isolation/pg_isolation_regress" \
+		--inputdir="$out" --outputdir="$out" --bindir="$PG_BIN" \
+		--use-existing --dbname="$database" \
+		--schedule="$out/$database.schedule" >>"$out/run.log" 2>&1
+	status=$?
+	if [ -f "$out/regression.diffs" ]; then
+		mv "$out/regression.diffs" "$out/$database.diffs"
+	fi
+	return $status
+}
+
+# run_histories SEED COUNT: random ones, whose rows a model knows
+run_histories()
+{
+	local spec=$CLUSTER_DIR/isolation/histories.spec status
+
+	python3 test/isolation/histories.py write "$@" >"$spec"
+	as_server env PGHOST="$PGHOST" PGPORT="$PGPORT" PGUSER="$PGUSER" \
+		LAKE_DIR="$LAKE_DIR" LAKE_WORK="$LAKE_WORK" \
+		"$(pgxs_dir)/src/test/isolation/isolationtester" dbname=races \
+		<"$spec" >"$CLUSTER_DIR/histories.out" &&
+		python3 test/isolation/histories.py check "$@" \
+			"$CLUSTER_DIR/histories.out"
+}
+
+suite_isolation()
+{
+	local out status=0
+
+	cluster_create || return 1
+	cluster_psql -q -d postgres -c 'CREATE DATABASE isolation' \
+		-c 'CREATE DATABASE races' &&
+		tar -xzf test/data/races.tar.gz -C "$LAKE_DIR" &&
+		for database in isolation races; do
+			cluster_psql -q -v ON_ERROR_STOP=1 -d $database \
+				-f test/support/lake_tables.sql || return 1
+		done &&
+		cluster_psql -q -v ON_ERROR_STOP=1 -d races \
+			-f test/support/races.sql || return 1
+	out=$CLUSTER_DIR/isolation
+	cp -r test/isolation "$out"
+	# shellcheck disable=SC2086
+	[ -z "${TESTS:-}" ] || printf 'test: %s\n' $TESTS >"$out/schedule"
+	[ "$(id -u)" != 0 ] || chown -R "$CLUSTER_USER" "$out" "$LAKE_DIR/races"
+	# the tables of races are there once for all
+	run_specs isolation -v '^test: conflicts_' || status=1
+	run_specs races -e '^test: conflicts_' || status=1
+	python3 test/isolation/conflicts.py check || status=1
+	if [ -z "${TESTS:-}" ]; then
+		run_histories "${SEED:-2}" "${HISTORIES:-100}" || status=1
+	fi
+	cat "$out/run.log"
+	if ls "$out"/*.diffs >/dev/null 2>&1; then
+		cat "$out"/*.diffs
+		mkdir -p results && cp "$out"/results/*.out results/
+	fi
+	regress_counts "$out/run.log"
+	return $status
+}
+
+# Prints the directory of PostgreSQL's Perl test modules.  A server built
+# without --enable-tap-tests has none, but those of a packaged server can drive
+# other versions too.
+tap_modules_dir()
+{
+	local pgxs
+
+	for pgxs in "$(pgxs_dir)" /usr/lib/postgresql/*/lib/pgxs; do
+		if [ -f "$pgxs/src/test/perl/PostgreSQL/Test/Cluster.pm" ]; then
+			echo "$pgxs/src/test/perl"
+			return 0
+		fi
+	done
+	echo "the Perl module PostgreSQL::Test::Cluster is not installed" >&2
+	return 1
+}
+
+suite_tap()
+{
+	local dir status modules name names scripts=()
+
+	modules=$(tap_modules_dir) || return 1
+	dir=$(mktemp -d "${TMPDIR:-/tmp}/lakefdw.XXXXXX")
+	CLUSTER_DIR=$dir
+	cp -r test/tap test/data/lake test/data/reader test/support/lake_tables.sql \
+		"$dir"
+	[ "$(id -u)" != 0 ] || chown -R "$CLUSTER_USER" "$dir"
+	read -ra names <<<"${TESTS:-*}"
+	for name in "${names[@]}"; do
+		# shellcheck disable=SC2206
+		scripts+=("$dir"/tap/$name.pl)
+	done
+	# TESTDIR is for 15, the other two are for later versions
+	as_server env PATH="$PG_BIN:$PATH" TMPDIR="$dir" TESTDIR="$dir" \
+		TESTDATADIR="$dir/tmp_check" TESTLOGDIR="$dir/tmp_check/log" \
+		LAKE_DIR="$dir/lake" \
+		PG_REGRESS="$(pgxs_dir)/src/test/regress/pg_regress" \
+		prove -j 2 --timer -I "$modules" -I "$dir/tap" \
+		"${scripts[@]}" >"$dir/run.log" 2>&1
+	status=$?
+	cat "$dir/run.log"
+	[ $status -eq 0 ] || tail -n 40 "$dir"/tmp_check/log/regress_log_*
+	sed -n 's/^Files=[0-9]*, Tests=\([0-9]*\),.*/\1/p' "$dir/run.log" |
+		awk -v s=$status '{n = $1} END {
+			if (s == 0) print n + 0 " passed, 0 failed";
+			else print (n > 1 ? n - 1 : 0) " passed, 1 failed"}'
+	return $status
+}
+
+# Debian's psycopg2 is installed for Debian's Python only.
+suite_differential()
+{
+	local status
+
+	test/support/deps.sh sqlsmith python3-psycopg2 &&
+		cluster_create "autovacuum = off" "jit = off" \
+			"statement_timeout = 5min" "log_min_messages = log" \
+			"lakefdw.deletion_delay = 0" || return 1
+	/usr/bin/python3 test/differential/differential.py
+	status=$?
+	if grep -E 'terminated by signal|PANIC|TRAP:' "$CLUSTER_DIR/server.log"; then
+		status=1
+	fi
+	return $status
+}
+
+suite_corpus()
+{
+	cluster_create && run_programs "python3 test/corpus/run_parquet.py" \
+		"python3 test/corpus/run_iceberg.py"
+}
+
+suite_docs()
+{
+	# shellcheck disable=SC2086
+	cluster_create && python3 test/docs/run_examples.py ${TESTS:-}
+}
+
+for suite in "$@"; do
+	if [ "$suite" = corpus ] && [ -z "${LAKEFDW_CORPUS:-}" ]; then
+		echo "corpus: not run, LAKEFDW_CORPUS names no directory"
+		continue
+	fi
+	started=$SECONDS
+	"suite_$suite" >"$LOG/$suite.log" 2>&1
+	report "$suite" $? $((SECONDS - started))
+	cluster_destroy
+done
