@@ -1,0 +1,195 @@
+"""Checks the structure of src/: layers, cycles, headers and folder sizes.
+
+    layers.py OBJECT_DIRECTORY...
+
+Run from the top of the tree, after a build.  The object file of src/x/y.c is
+x/y.o in one of the given directories.  A module is a .c file together with the
+header of the same name; either may be missing.  One module depends on another
+if it includes that module's header or uses a symbol that it defines.
+"""
+
+import collections
+import graphlib
+import re
+import subprocess
+import sys
+from os.path import dirname
+from pathlib import Path
+
+# The folders of src/, lowest first.  A folder may depend only on those listed
+# before it.  Groups separated by "|" must not depend on each other at all.
+LAYERS = """
+    runtime
+    base base/roaring
+    types
+    codec | io io/local | compute
+    avro | parquet/format parquet/encoding parquet/read parquet/write
+    table
+    data/write data/read
+    iceberg/metadata iceberg/manifest iceberg/update iceberg/scan
+    iceberg/inspect | iceberg/maintenance iceberg/commit
+    iceberg
+    catalogs
+    pg/util pg/testing pg/config
+    pg/datum
+    pg/catalog
+    pg/relation
+    pg/cleanup | pg/pending | pg/pushdown
+    pg/transaction
+    pg/executor/scan pg/executor/modify | pg/planner
+    pg/commands
+    pg/functions
+    pg/functions/inspect | pg/functions/manage
+    pg
+"""
+
+MAX_MODULES = 20
+
+# The host program implements the runtime interface, so the functions of that
+# header count as part of the lowest layer although pg/ defines them.
+IMPLEMENTS = {"pg/util/runtime_pg": "runtime/runtime"}
+
+# This folder is not part of the regular build, so it may lack object files.
+TEST_ONLY = "pg/testing"
+
+# Symbols that PostgreSQL or the linker looks up by name need no header.
+ENTRY_POINT = re.compile(r"_PG_init$|Pg_magic_func$|pg_finfo_|lakefdw_|__")
+
+Place = collections.namedtuple("Place", "row group index")
+PLACES = {folder: Place(row, group, index)
+          for row, line in enumerate(LAYERS.splitlines())
+          for group, folders in enumerate(line.split("|"))
+          for index, folder in enumerate(folders.split())}
+
+
+def module_of(path):
+    """Returns "x/y" for src/x/y.c or src/x/y.h."""
+    return str(path.resolve().relative_to(Path("src").resolve()).with_suffix(""))
+
+
+def code_of(path):
+    return re.sub(r"/\*.*?\*/", "", path.read_text("utf-8"), flags=re.S)
+
+
+def declared_by(module):
+    """Returns the names in the extern declarations of the module's header."""
+    header = Path("src", module + ".h")
+    if not header.exists():
+        return set()
+    return set(re.findall(r"^extern\b[^;]*?(\w+)\s*(?:\((?!\*)|[;\[)])",
+                          code_of(header), re.M))
+
+
+def read_symbols(objects):
+    """Takes {object file: module}; returns the defined and the used symbols,
+    each as a list of (module, symbol)."""
+    defined, used = [], []
+    if objects:
+        listing = subprocess.check_output(["nm", "-gAP", *objects], text=True)
+        for path, symbol, kind in re.findall(r"^(.*): (\S+) (\S)", listing, re.M):
+            (used if kind in "Uwv" else defined).append((objects[path], symbol))
+    return defined, used
+
+
+def include_edges(paths):
+    """Yields (module, module it depends on, reason) for each #include."""
+    for path in paths:
+        for name in re.findall(r'^\s*#\s*include\s*["<](.*)[">]', code_of(path), re.M):
+            for header in (path.parent / name, Path("src", name)):
+                if header.exists():
+                    yield (module_of(path), module_of(header),
+                           f"{path} includes {name}")
+                    break
+
+
+def symbol_edges(defined, used):
+    """Yields (module, module it depends on, reason) for each symbol used."""
+    owners = {symbol: module for module, symbol in defined}
+    for interface in IMPLEMENTS.values():
+        owners.update(dict.fromkeys(declared_by(interface), interface))
+    for module, symbol in used:
+        if symbol in owners:
+            yield module, owners[symbol], f"src/{module}.c uses {symbol}"
+
+
+def check_order(edges):
+    for user, used, reason in edges:
+        source, target = PLACES.get(dirname(user)), PLACES.get(dirname(used))
+        if source is None or target is None:
+            continue
+        if source.row == target.row and source.group != target.group:
+            yield f"{reason}: {dirname(user)} must be independent of {dirname(used)}"
+        elif target > source:
+            yield f"{reason}: upward dependency on {dirname(used)}"
+
+
+def check_cycles(edges):
+    """A cycle through several folders has an edge that check_order reports."""
+    graph = collections.defaultdict(dict)
+    for user, used, reason in edges:
+        if user != used and dirname(user) == dirname(used):
+            graph[user][used] = reason
+    while True:
+        try:
+            graphlib.TopologicalSorter(graph).prepare()
+            return
+        except graphlib.CycleError as error:
+            cycle = error.args[1][::-1]
+            yield "cycle: " + "; ".join(graph[user].pop(used)
+                                        for user, used in zip(cycle, cycle[1:]))
+
+
+def check_headers(defined):
+    for module, symbol in defined:
+        if not (ENTRY_POINT.match(symbol) or symbol in declared_by(module) or
+                symbol in declared_by(IMPLEMENTS.get(module, module))):
+            yield f"src/{module}.c: {symbol} is not declared in {module}.h"
+
+
+def check_folders(sources):
+    sizes = collections.Counter(map(dirname, set(map(module_of, sources))))
+    for folder, size in sorted(sizes.items()):
+        if folder not in PLACES:
+            yield f"src/{folder}: not listed in LAYERS of test/lint/layers.py"
+        if size > MAX_MODULES:
+            yield f"src/{folder}: {size} modules, at most {MAX_MODULES} are allowed"
+
+
+def check_unit_tests(sources):
+    """A test named after a module is in that module's folder; other tests may
+    be in any folder that src/ has."""
+    homes = {"test_" + path.stem: path.parent for path in sources
+             if not path.is_relative_to("src/pg")}
+    for test in sorted(Path("test/unit").rglob("*.c")):
+        folder = "src" / test.parent.relative_to("test/unit")
+        if folder == Path("src") or not folder.is_dir():
+            yield f"{test}: its folder does not mirror a folder of src"
+        elif homes.get(test.stem, folder) != folder:
+            yield f"{test}: the module that it tests is in {homes[test.stem]}"
+
+
+def check(object_directories):
+    """Yields one message for each violation in the current directory."""
+    sources = sorted(Path("src").rglob("*.[ch]"))
+    objects = {}
+    for module in (module_of(path) for path in sources if path.suffix == ".c"):
+        paths = (Path(directory, module + ".o") for directory in object_directories)
+        found = next(filter(Path.exists, paths), None)
+        if found:
+            objects[str(found)] = module
+        elif dirname(module) != TEST_ONLY:
+            yield f"src/{module}.c: no object file; run make first"
+    defined, used = read_symbols(objects)
+    calls = list(symbol_edges(defined, used))
+    yield from check_folders(sources)
+    yield from check_order([*calls, *include_edges(sources)])
+    yield from check_cycles(calls)
+    yield from check_cycles(include_edges(p for p in sources if p.suffix == ".h"))
+    yield from check_headers(defined)
+    yield from check_unit_tests(sources)
+
+
+if __name__ == "__main__":
+    findings = list(check(sys.argv[1:]))
+    print(*findings, f"layers: {len(findings)} findings", sep="\n")
+    sys.exit(1 if findings else 0)

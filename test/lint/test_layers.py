@@ -1,0 +1,87 @@
+"""Shows that each rule of layers.py fails on a small tree that violates it."""
+
+import os
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+import layers
+
+
+def module(path, calls=None):
+    """A module that defines a function of its own name, and may call another
+    function without including its header."""
+    name = Path(path).name
+    body = f"extern void {calls}(void); {calls}();" if calls else ""
+    return {f"src/{path}.h": f"extern void {name}(void);",
+            f"src/{path}.c": f"void {name}(void) {{ {body} }}"}
+
+
+def header(path, includes=None):
+    return {f"src/{path}.h": f'#include "{includes}.h"' if includes else ""}
+
+
+def headers(count):
+    return {f"src/base/m{i}.h": "" for i in range(count)}
+
+
+VALID = [
+    module("base/a") | module("io/b", "a") | header("io/c", "io/b"),
+    module("base/a") | {"test/unit/base/test_a.c": ""},
+    headers(20),
+    module("base/a", "host") | {"src/runtime/runtime.h": "extern void host(void);",
+                                "src/pg/util/runtime_pg.c": "void host(void) {}"},
+]
+
+# The only finding that is expected, and the tree.
+INVALID = [
+    ("uses b: upward", module("base/a", "b") | module("io/b")),
+    ("includes io/b.h: upward", header("base/a", "io/b") | header("io/b")),
+    ("upward", header("base/a", "../io/b") | header("io/b")),
+    ("upward", header("io/a", "io/local/b") | header("io/local/b")),
+    ("independent", module("pg/planner/a", "b") | module("pg/executor/scan/b")),
+    ("independent", module("pg/planner/a") | module("pg/executor/scan/b", "a")),
+    ("independent", header("parquet/read/a", "avro/b") | header("avro/b")),
+    ("cycle", module("io/a", "b") | module("io/b", "c") | module("io/c", "a")),
+    ("cycle", header("io/a", "io/b") | header("io/b", "io/a")),
+    ("21 modules", headers(21)),
+    ("not listed", header("misc/a")),
+    ("not declared", {"src/io/a.c": "int a;", "src/io/b.h": "extern int a;"}),
+    ("not declared", module("io/a") | {"src/io/a.h": "extern int b(int a);"}),
+    ("does not mirror", header("io/a") | {"test/unit/misc/test_b.c": ""}),
+    ("is in src/io", header("io/a") | headers(1) | {"test/unit/base/test_a.c": ""}),
+]
+
+
+def check(files, build=True):
+    with tempfile.TemporaryDirectory() as top:
+        os.chdir(top)
+        for name, text in files.items():
+            Path(name).parent.mkdir(parents=True, exist_ok=True)
+            Path(name).write_text(text + "\n")
+        for path in Path("src").rglob("*.c") if build else ():
+            subprocess.run(["cc", "-c", path.name], cwd=path.parent, check=True)
+        findings = list(layers.check(["src"]))
+        os.chdir("/")
+    return findings
+
+
+class Rules(unittest.TestCase):
+    def test_valid(self):
+        for files in VALID:
+            self.assertEqual(check(files), [])
+
+    def test_invalid(self):
+        for expected, files in INVALID:
+            with self.subTest(files):
+                [finding] = check(files)
+                self.assertIn(expected, finding)
+
+    def test_missing_object(self):
+        [finding] = check(module("io/a"), build=False)
+        self.assertIn("no object file", finding)
+
+
+if __name__ == "__main__":
+    unittest.main()
