@@ -5,17 +5,8 @@
 CREATE SERVER made_server FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'here');
 CREATE SCHEMA made;
 SET search_path = made, public;
-CREATE FUNCTION refusal(statement text) RETURNS text LANGUAGE plpgsql AS $$
-DECLARE
-  state text;
-  message text;
-BEGIN
-  EXECUTE statement;
-  RETURN 'none';
-EXCEPTION WHEN OTHERS THEN
-  GET STACKED DIAGNOSTICS state = RETURNED_SQLSTATE, message = MESSAGE_TEXT;
-  RETURN concat_ws(' ', state, message);
-END $$;
+\getenv srcdir PG_ABS_SRCDIR
+\i :srcdir/sql/include/refusal.psql
 -- the newest metadata file of a table of the catalog
 CREATE FUNCTION metadata(name text) RETURNS jsonb LANGUAGE sql AS
   $$SELECT pg_read_file(metadata_location)::jsonb FROM lake.iceberg_tables WHERE table_namespace = 'a.b' AND table_name = name$$;

@@ -2,15 +2,8 @@
 \getenv work LAKE_WORK
 \set VERBOSITY terse
 -- autovacuum's snapshots are readers, too
-ALTER SYSTEM SET autovacuum = off;
-SELECT pg_reload_conf();
-DO $$BEGIN
-  FOR i IN 1..600 LOOP
-    PERFORM pg_stat_clear_snapshot();
-    EXIT WHEN NOT EXISTS (SELECT FROM pg_stat_activity WHERE backend_type LIKE 'autovacuum%');
-    PERFORM pg_sleep(0.1);
-  END LOOP;
-END$$;
+\getenv srcdir PG_ABS_SRCDIR
+\i :srcdir/sql/include/stop_autovacuum.psql
 CREATE SERVER bin FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'work');
 CREATE SERVER other_bin FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'work');
 CREATE TABLE bin AS SELECT :'work' || '/bin' AS dir;

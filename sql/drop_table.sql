@@ -1,14 +1,7 @@
 -- lake.drop_table: what leaves the catalog, what is left on disk, and who may
 \getenv work LAKE_WORK
-ALTER SYSTEM SET autovacuum = off;
-SELECT pg_reload_conf();
-DO $$BEGIN
-  FOR i IN 1..600 LOOP
-    PERFORM pg_stat_clear_snapshot();
-    EXIT WHEN NOT EXISTS (SELECT FROM pg_stat_activity WHERE backend_type LIKE 'autovacuum%');
-    PERFORM pg_sleep(0.1);
-  END LOOP;
-END$$;
+\getenv srcdir PG_ABS_SRCDIR
+\i :srcdir/sql/include/stop_autovacuum.psql
 COPY (SELECT) TO PROGRAM 'cat >/dev/null; mkdir "$LAKE_WORK/trash"';
 SELECT :'work' || '/trash' AS trash \gset
 CREATE SERVER trash FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'trash', catalog_name 'trash');

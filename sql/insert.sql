@@ -18,18 +18,8 @@ SELECT adopt('insert_server', 'ins.orders', 'shop/orders/metadata/v5.metadata.js
 CREATE SCHEMA ins;
 IMPORT FOREIGN SCHEMA ins FROM SERVER insert_server INTO ins;
 SET search_path = ins, public;
--- what a statement fails with
-CREATE FUNCTION refusal(statement text) RETURNS text LANGUAGE plpgsql AS $$
-DECLARE
-  state text;
-  message text;
-BEGIN
-  EXECUTE statement;
-  RETURN 'none';
-EXCEPTION WHEN OTHERS THEN
-  GET STACKED DIAGNOSTICS state = RETURNED_SQLSTATE, message = MESSAGE_TEXT;
-  RETURN concat_ws(' ', state, message);
-END $$;
+\getenv srcdir PG_ABS_SRCDIR
+\i :srcdir/sql/include/refusal.psql
 \echo == scalars, at their limits
 BEGIN;
 INSERT INTO types VALUES (9, true, -2147483648, 9223372036854775807, '-0', 'NaN', -9999999.99,

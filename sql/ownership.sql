@@ -8,15 +8,8 @@ CREATE DATABASE regression_ownership;
 \pset format unaligned
 \pset tuples_only on
 SET client_min_messages = error;
-ALTER SYSTEM SET autovacuum = off;
-SELECT pg_reload_conf();
-DO $$BEGIN
-  FOR i IN 1..600 LOOP
-    PERFORM pg_stat_clear_snapshot();
-    EXIT WHEN NOT EXISTS (SELECT FROM pg_stat_activity WHERE backend_type LIKE 'autovacuum%');
-    PERFORM pg_sleep(0.1);
-  END LOOP;
-END$$;
+\getenv srcdir PG_ABS_SRCDIR
+\i :srcdir/sql/include/stop_autovacuum.psql
 -- the extension's script updates a table that has no primary key
 CREATE PUBLICATION everything FOR ALL TABLES;
 CREATE EXTENSION lakefdw;

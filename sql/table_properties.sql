@@ -8,40 +8,8 @@ SET search_path = table_properties;
 \pset format unaligned
 \pset tuples_only on
 
--- Runs a statement and rolls it back, so an error that waits for COMMIT shows as "ok".
-CREATE FUNCTION try(statement text) RETURNS text LANGUAGE plpgsql AS $$
-BEGIN
-  EXECUTE statement;
-  RAISE 'ok';
-EXCEPTION WHEN raise_exception THEN RETURN 'ok';
-WHEN OTHERS THEN
-  RETURN SQLSTATE || ' ' || regexp_replace(regexp_replace(SQLERRM, '(file:)?/[^" ]*', 'PATH', 'g'), 'lakefdw-[0-9a-f-]+', 'FILE');
-END $$;
-CREATE PROCEDURE make(name text, columns text, options text DEFAULT '', properties jsonb DEFAULT '{}') LANGUAGE plpgsql AS $$
-BEGIN
-  EXECUTE format('CREATE FOREIGN TABLE %1$I (%2$s) SERVER table_properties OPTIONS (namespace ''n'', "table" %1$L,
-    create_if_missing ''true'', properties %4$L %3$s)', name, columns, options,
-    '{"write.manifest.compression-codec": "uncompressed"}' || properties);
-END $$;
-CREATE FUNCTION get_file(location text) RETURNS bytea LANGUAGE sql
-  RETURN pg_read_binary_file(regexp_replace(location, '^file:', ''));
-CREATE FUNCTION put_file(location text, content bytea) RETURNS void LANGUAGE plpgsql AS $$
-BEGIN
-  EXECUTE format('COPY (SELECT %L) TO PROGRAM %L', replace(encode(content, 'base64'), E'\n', ''),
-    format('base64 -d >"%1$s.new" && mv "%1$s.new" "%1$s"', regexp_replace(location, '^file:', '')));
-END $$;
-CREATE FUNCTION metadata_file(name text) RETURNS text LANGUAGE sql
-  RETURN (SELECT metadata_location FROM lake.iceberg_tables WHERE catalog_name = 'table_properties' AND table_name = name);
-CREATE FUNCTION metadata(name text) RETURNS jsonb LANGUAGE sql
-  RETURN convert_from(get_file(metadata_file(name)), 'UTF8')::jsonb;
--- Commits a change of the table metadata, as another engine would.
-CREATE PROCEDURE edit(name text, path text[], value jsonb) LANGUAGE plpgsql AS $$
-DECLARE
-  location text := regexp_replace(metadata_file(name), '[^/]*$', '00001-' || gen_random_uuid() || '.metadata.json');
-BEGIN
-  PERFORM put_file(location, convert_to(jsonb_set(metadata(name), path, value)::text, 'UTF8'));
-  UPDATE lake.iceberg_tables SET metadata_location = location WHERE catalog_name = 'table_properties' AND table_name = name;
-END $$;
+\getenv srcdir PG_ABS_SRCDIR
+\i :srcdir/sql/include/edit_metadata.psql
 
 \echo == set_properties and CREATE reject the same values
 CALL make('t', 'id int, s text');

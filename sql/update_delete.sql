@@ -19,17 +19,8 @@ SELECT adopt('upd.orders', 'shop', 'orders'), adopt('upd.events', 'shop', 'event
   adopt('upd.odd', 'py', 'odd'), adopt('upd.types', 'py', 'types'),
   adopt('upd.eq', 'cases', 'eq_deletes'), adopt('upd.day', 'transforms', 'day_ts');
 IMPORT FOREIGN SCHEMA upd FROM SERVER update_server INTO upd;
-CREATE FUNCTION refusal(statement text) RETURNS text LANGUAGE plpgsql AS $$
-DECLARE
-  state text;
-  message text;
-BEGIN
-  EXECUTE statement;
-  RETURN 'none';
-EXCEPTION WHEN OTHERS THEN
-  GET STACKED DIAGNOSTICS state = RETURNED_SQLSTATE, message = MESSAGE_TEXT;
-  RETURN concat_ws(' ', state, message);
-END $$;
+\getenv srcdir PG_ABS_SRCDIR
+\i :srcdir/sql/include/refusal.psql
 CREATE FUNCTION last_snapshot(rel regclass) RETURNS text LANGUAGE sql AS $$
   SELECT concat_ws(' ', operation,
     'data +' || coalesce(summary->>'added-data-files', '0') || ' -' || coalesce(summary->>'deleted-data-files', '0'),
