@@ -42,7 +42,9 @@ interop bench: test-deps
 fuzz:
 	@test/fuzz/fuzz.sh $(TARGET) $(SECONDS)
 
-lint:
+lint: all
+	@python3 test/lint/test_layers.py
+	@python3 test/lint/layers.py $(BUILD)/core $(BUILD)/server
 	@python3 test/lint/lint.py
 
 indent-deps:

@@ -11,6 +11,7 @@ parse is hidden from it, by other text of the same length.
 """
 
 import difflib
+import glob
 import os
 import re
 import subprocess
@@ -34,10 +35,8 @@ FLAGS = ("-bad -bap -bbb -bc -bl -cli1 -cp33 -cdb -nce -d0 -di12 -nfc1 -i4"
 
 
 def sources():
-    out = subprocess.run(
-        ("git", "ls-files", "-co", "--exclude-standard", "--", "src/*.[ch]",
-         "test/*.[ch]"), capture_output=True, text=True, check=True).stdout
-    return [path for path in out.split() if os.path.exists(path)]
+    return sorted(glob.glob("src/**/*.[ch]", recursive=True) +
+                  glob.glob("test/**/*.[ch]", recursive=True))
 
 
 def write_typedefs():

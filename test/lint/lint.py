@@ -4,6 +4,7 @@ Prints one line a finding and exits 1 if there is any.
 """
 
 import collections
+import glob
 import hashlib
 import os
 import re
@@ -27,11 +28,10 @@ def report(path, line, text):
     findings.append("%s:%d: %s" % (path, line, text))
 
 
-def tracked(*patterns):
-    out = subprocess.run(("git", "ls-files", "-co", "--exclude-standard",
-                          "--") + patterns,
-                         capture_output=True, text=True, check=True).stdout
-    return [p for p in out.split("\n") if p and os.path.exists(p)]
+def files(*patterns):
+    """Returns the paths that match; "**" stands for any number of folders."""
+    return sorted(path for pattern in patterns
+                  for path in glob.glob(pattern, recursive=True))
 
 
 def read(path):
@@ -39,7 +39,7 @@ def read(path):
         return file.read()
 
 
-SOURCES = tracked("src/*.c", "src/*.h")
+SOURCES = files("src/**/*.[ch]")
 
 
 def functions(text):
@@ -75,7 +75,7 @@ def check_budgets():
 
 def check_text():
     names = collections.defaultdict(list)
-    for path in SOURCES + tracked("test/*.c", "test/*.h"):
+    for path in SOURCES + files("test/**/*.[ch]"):
         text = read(path)
         names[os.path.basename(path)].append(path)
         head = text.split("*/", 1)[0]
@@ -97,9 +97,9 @@ def check_text():
 
 
 def check_tests_listed():
-    tests = {os.path.basename(p)[:-4] for p in tracked("sql/*.sql")
+    tests = {os.path.basename(p)[:-4] for p in files("sql/*.sql")
              if not p.startswith("sql/lakefdw--")}
-    outputs = {os.path.basename(p)[:-4] for p in tracked("expected/*.out")}
+    outputs = {os.path.basename(p)[:-4] for p in files("expected/*.out")}
     listed = set()
     for line in read("test/schedule").split("\n"):
         if line.startswith("test:"):
@@ -111,7 +111,7 @@ def check_tests_listed():
     for name in sorted(tests ^ outputs):
         report("sql/%s.sql" % name, 1, "needs both sql/ and expected/")
     specs = {os.path.basename(p)[:-5]
-             for p in tracked("test/isolation/specs/*.spec")}
+             for p in files("test/isolation/specs/*.spec")}
     if specs:
         listed = set(re.findall(r"\w+", read("test/isolation/schedule")))
         for name in sorted(specs - listed):
@@ -120,14 +120,16 @@ def check_tests_listed():
 
 def check_documented():
     """Options, settings and SQL functions appear in README.md or doc/."""
-    readme = "\n".join(read(p) for p in tracked("README.md", "doc/*.md"))
+    readme = "\n".join(read(p) for p in files("README.md", "doc/**/*.md"))
     function = r"(?i)^CREATE (?:OR REPLACE )?FUNCTION (?:lake\.)?(\w+)"
-    sql = "\n".join(read(p) for p in tracked("sql/lakefdw--*.sql"))
+    sql = "\n".join(read(p) for p in files("sql/lakefdw--*.sql"))
     for path, text, pattern in (
             ("src/pg/config/option.c", read("src/pg/config/option.c"),
              r'^\t\{"([a-z_]+)",'),
             ("src/pg/config/guc.c", read("src/pg/config/guc.c"),
              r'"(lakefdw\.[a-z_]+)"'),
+            ("src/pg/catalog/metadata_cache.c",
+             read("src/pg/catalog/metadata_cache.c"), r'"(lakefdw\.[a-z_]+)"'),
             ("sql", sql, function)):
         found = re.findall(pattern, text, re.M)
         if not found:
