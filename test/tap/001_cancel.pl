@@ -1,19 +1,19 @@
-# A statement that is cancelled ends at once, whatever it is doing inside of the
-# scan: the aim is 100 ms, a test on a busy machine asks for less than 2 s.
+# A canceled statement ends promptly, whatever the scan is doing.  The aim is 100 ms,
+# and the test allows a second.  It measures the backend's CPU time, which does not
+# depend on the load of the machine.
 use strict;
 use warnings;
 use Lake;
-use List::Util qw(max);
+use LakeWrite;
+use POSIX ();
 use PostgreSQL::Test::Utils;
 use Test::More;
-use Time::HiRes qw(sleep time);
 
 my $dir = lake_copy();
 my $leaf = "$dir/nested/deep/leaf";
 my $data = only_file("$leaf/data/*.parquet");
 my $manifest = only_file("$leaf/metadata/*-m0.avro");
 my $list = only_file("$leaf/metadata/snap-*.avro");
-my $slowest = 0;
 
 # ---- files that keep a scan busy ----
 
@@ -87,57 +87,30 @@ sub parquet
 my $node = lake_node('cancel');
 $node->safe_psql('postgres', import_lake($dir, 'nested.deep', 'shop'));
 
-# begins the statement, lets it work and cancels it
-sub is_cancelled
+# Returns the user and system time of a session's backend, in seconds.
+sub cpu_time
 {
-	my ($name, $sql) = @_;
-	my $session = begin_sql($node, 'victim', $sql);
-	my $began;
+	my ($session) = @_;
+	my @fields = split ' ', slurp("/proc/$session->{pid}/stat") =~ s/.*\)//sr;
 
-	sleep 0.3;
-	$began = time;
-	is($node->safe_psql('postgres', "SELECT pg_cancel_backend(pid)
-		FROM pg_stat_activity WHERE query LIKE '/* victim */%'
-			AND leader_pid IS NULL"), 't',
-		"$name: still at work");
-	like(finish_sql($session), qr/canceling statement due to user request/,
-		"$name: is cancelled");
-	my $took = time - $began;
-	note sprintf('%s: %.0f ms, with the session that asks for it',
-		$name, 1000 * $took);
-	cmp_ok($took, '<', 2, "$name: at once");
-	return;
+	return ($fields[11] + $fields[12]) / POSIX::sysconf(POSIX::_SC_CLK_TCK);
 }
 
-# Ends by its timeout of 300 ms; afterwards its session goes on.  The session's
-# own clock is the exact measure.
-sub times_out
+# Cancels a statement.  It runs in a loop, so that it cannot finish first.
+sub is_canceled
 {
 	my ($name, $sql) = @_;
-	my $clock = 'SELECT 1000 * extract(epoch FROM clock_timestamp())';
-	my ($out, $err);
+	my $session = open_session($node);
+	my $start = cpu_time($session);
 
-	$node->psql('postgres', "SET statement_timeout = '300ms'; $clock; $sql;
-		$clock; RESET statement_timeout;
-		SELECT 'goes on', count(*) FROM shop.events",
-		on_error_stop => 0, stdout => \$out, stderr => \$err);
-	like($err, qr/canceling statement due to statement timeout/,
-		"$name: times out");
-	like($out, qr/^goes on\|432$/m, "$name: the session goes on");
-	my ($began, $ended) = split /\n/, $out;
-	my $took = $ended - $began - 300;
-	$slowest = max($slowest, $took);
-	note sprintf('%s: %.0f ms after the timeout', $name, $took);
-	cmp_ok($took, '<', 2000, "$name: at once");
-	return;
-}
-
-sub both
-{
-	my ($name, $sql) = @_;
-
-	is_cancelled($name, $sql);
-	times_out($name, $sql);
+	send_sql($session, "DO \$\$ BEGIN LOOP EXECUTE '$sql'; ROLLBACK; END LOOP; END \$\$;");
+	poll("$name to run", sub { cpu_time($session) > $start + 0.3 });
+	kill 'INT', $session->{pid};
+	$start = cpu_time($session);
+	like(result_of($session), qr/canceling statement due to user request/, "$name: is canceled");
+	cmp_ok(cpu_time($session) - $start, '<', 1, '... promptly');
+	is(do_sql($session, 'SELECT count(*) FROM shop.events;'), 432, '... and the session goes on');
+	$session->{handle}->finish;
 	return;
 }
 
@@ -150,24 +123,26 @@ spew($data, parquet(40000000000, $dictionary, $page x 20));
 is($node->safe_psql('postgres',
 		'SELECT count(*) FROM (SELECT id FROM deep.leaf WHERE id = 1 LIMIT 9) l'),
 	9, 'the file of a long run is read');
-both('rows for an aggregate', 'SELECT sum(id) FROM deep.leaf');
-both('rows that the scan removes', 'SELECT id FROM deep.leaf WHERE id > 1');
-both('rows that a filter above removes',
+like(($node->psql('postgres', 'SET statement_timeout = 300; SELECT sum(id) FROM deep.leaf'))[2],
+	qr/canceling statement due to statement timeout/, 'a timeout cancels the scan');
+is_canceled('rows for an aggregate', 'SELECT sum(id) FROM deep.leaf');
+is_canceled('rows that the scan removes', 'SELECT id FROM deep.leaf WHERE id > 1');
+is_canceled('rows that a filter above removes',
 	'SELECT id FROM deep.leaf WHERE id % 7 = 3');
-both('rows that are passed over',
+is_canceled('rows that are passed over',
 	'SELECT id FROM deep.leaf OFFSET 39999999999');
-both('the inner side of a join', 'SELECT count(*) FROM shop.events e, LATERAL
+is_canceled('the inner side of a join', 'SELECT count(*) FROM shop.events e, LATERAL
 	(SELECT id FROM deep.leaf WHERE id > 1 + 0 * e.id) l');
 
 # a table by many names
 mkdir "$dir/many" or BAIL_OUT("many: $!");
 symlink $leaf, "$dir/many/t$_" or BAIL_OUT("t$_: $!") for 1 .. 3000;
-both('an import', 'IMPORT FOREIGN SCHEMA many FROM SERVER lake INTO public');
+is_canceled('an import', 'IMPORT FOREIGN SCHEMA many FROM SERVER lake INTO public');
 
 # pages of 40 MB each, all of which has to be read
 my $plain = page(10000000, 0);
 spew($data, parquet(80000000, '', $plain x 8));
-both('large pages', 'SELECT sum(id) FROM deep.leaf');
+is_canceled('large pages', 'SELECT sum(id) FROM deep.leaf');
 spew($data, $good);
 
 # the same small file 300,000 times
@@ -177,30 +152,29 @@ spew($manifest, repeat_records($entry, 300000));
 is($node->safe_psql('postgres', 'SELECT count(id) FROM
 		(SELECT id FROM deep.leaf LIMIT 9) l'), 9,
 	'the manifest of many files is read');
-both('many files', 'SELECT sum(id) FROM deep.leaf');
+is_canceled('many files', 'SELECT sum(id) FROM deep.leaf');
 # the workers end with their leader
-both('many files by several processes', 'SET parallel_setup_cost = 0;
+is_canceled('many files by several processes', 'SET parallel_setup_cost = 0;
 	SET min_parallel_table_scan_size = 0; SELECT sum(id) FROM deep.leaf');
 is($node->safe_psql('postgres', "SELECT count(*) FROM pg_stat_activity
 		WHERE backend_type = 'parallel worker'"), 0, 'no worker is left');
-both('lookups among many files', 'SET enable_hashjoin = off;
+is_canceled('lookups among many files', 'SET enable_hashjoin = off;
 	SET enable_mergejoin = off; SELECT count(*) FROM generate_series(1, 9) g
 	LEFT JOIN deep.leaf ON id = g % 3');
 # of the rows that the manifest counts: two in each file
-both('a sample', 'ANALYZE deep.leaf');
-both('many files without a row',
+is_canceled('a sample', 'ANALYZE deep.leaf');
+is_canceled('many files without a row',
 	'SELECT id FROM deep.leaf WHERE id + 0 = 7 AND id <> 1');
 # 3 million times, and 60 million times where none of them is kept
 spew($list, repeat_records($listed, 10));
-both('planning', 'EXPLAIN SELECT id FROM deep.leaf');
+is_canceled('planning', 'EXPLAIN SELECT id FROM deep.leaf');
 spew($list, repeat_records($listed, 200));
-both('planning with a condition', 'SELECT id FROM deep.leaf WHERE id > 5');
-both('estimating', 'EXPLAIN SELECT id FROM deep.leaf WHERE id > 5');
+is_canceled('planning with a condition', 'SELECT id FROM deep.leaf WHERE id > 5');
+is_canceled('estimating', 'EXPLAIN SELECT id FROM deep.leaf WHERE id > 5');
 spew($list, $listed);
 spew($manifest, $entry);
 
 is($node->safe_psql('postgres', 'SELECT sum(id) FROM deep.leaf'), 3,
 	'the table is well again');
-note sprintf('the slowest: %.0f ms after the timeout', $slowest);
 $node->stop;
 done_testing();

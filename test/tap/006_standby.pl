@@ -48,7 +48,7 @@ is($standby->safe_psql('postgres', $together), 't|1000', 'reads what was there')
 my ($in, $held) = ('', '');
 my $session = IPC::Run::start(
 	[ 'psql', '-XAtq', '-d', $standby->connstr('postgres'), '-f', '-' ],
-	'<', \$in, '>', \$held, '2>&1', IPC::Run::timeout(60));
+	'<', \$in, '>', \$held, '2>&1', IPC::Run::timeout($PostgreSQL::Test::Utils::timeout_default));
 $in = q{BEGIN ISOLATION LEVEL REPEATABLE READ;
 	SELECT 'before ' || count(id) FROM orders;
 };

@@ -155,7 +155,7 @@ sub let_go
 
 my %ends = (
 	'kill -9' => sub {
-		kill 'KILL', map { $_->{pid} } @_;
+		kill_backends($node, map { $_->{pid} } @_);
 		result_of($_) foreach @_;
 	},
 	'kill -9 of the postmaster' => sub { crash($node) },
@@ -182,7 +182,9 @@ foreach my $place ('before-put', 'after-put', 'before-swap', 'after-swap',
 		my $is_durable = $place eq 'after-commit-record';
 
 		$ends{$end}->(@sessions);
-		wait_until($node, 'true');
+		# A terminated backend reports the error before it deletes its files.
+		poll('the backends to exit', sub { !kill 0, map { $_->{pid} } @sessions })
+			if $end eq 'terminate';
 		let_go($place, $holder);
 		is($node->safe_psql('postgres', "SELECT count(*) FROM log
 			WHERE n = $number"), $is_durable ? scalar keys %kinds : 0,

@@ -67,7 +67,7 @@ foreach my $place ('before-put', 'after-put', 'before-swap', 'before-name',
 		ok(wait_blocked($node, $session), "$name: it is held");
 		$node->safe_psql('postgres', sprintf $ends{$end}, $session->{pid})
 			if defined $ends{$end};
-		kill 'KILL', $session->{pid} if $end eq 'kill -9';
+		kill_backends($node, $session->{pid}) if $end eq 'kill -9';
 		if ($end eq 'stop immediate')
 		{
 			$node->stop('immediate');
@@ -75,7 +75,7 @@ foreach my $place ('before-put', 'after-put', 'before-swap', 'before-name',
 		}
 		do_sql($holder, 'SELECT pg_advisory_unlock_all();') if $is_late;
 		$said = result_of($session);
-		wait_until($node, 'true');
+		poll('the backend to exit', sub { !kill 0, $session->{pid} }) if $end eq 'terminate';
 		is(places_of($number), $is_late ? '1 1 1' : $named{$place} ? '1 0 0' : '0 0 0',
 			'... what is there');
 		is($node->safe_psql('postgres', "SELECT count(*),

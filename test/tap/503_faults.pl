@@ -237,7 +237,8 @@ sub overdue
 
 	do_sql($session, "SET $setting;");
 	my $said = do_sql($session, $sql // transaction());
-	do_sql($session, 'RESET ' . ($setting =~ s/ =.*//r) . ';');
+	# The timeout also applies to RESET.
+	poll('RESET', sub { do_sql($session, 'RESET ' . ($setting =~ s/ =.*//r) . ';') eq '' });
 	is(first_error($said), $code, "$name: $code") or diag($said);
 	is(state_of_lake(), $before, '... and nothing is left');
 	return $said;

@@ -232,9 +232,8 @@ is($node->safe_psql('postgres', 'SELECT commits FROM lake.stat_commits WHERE ide
 
 # ---- restart ----
 
-kill 'KILL', do_sql($third, 'SELECT pg_backend_pid();');
-result_of($third);
-ok(wait_until($node, "NOT EXISTS (SELECT FROM lake.stat_commits)"),
+kill_backends($node, do_sql($third, 'SELECT pg_backend_pid();'));
+is($node->safe_psql('postgres', 'SELECT count(*) FROM lake.stat_commits'), '0',
 	'a crash begins anew');
 $node->safe_psql('postgres', 'INSERT INTO t VALUES (60, 0)');
 is(numbers('t'), 'cluster|1|0|{}|0|f|f', '... and goes on');

@@ -95,6 +95,7 @@ lake_table($node, 'busy');
 do_sql($other, "INSERT INTO busy VALUES (0); SELECT lake.create_tag('busy', 'good');");
 my $appender = open_session($node);
 send_sql($appender, 'DO $$ BEGIN LOOP INSERT INTO busy VALUES (1); COMMIT; END LOOP; END $$;');
+wait_until($node, 'EXISTS (SELECT FROM busy WHERE id = 1)');
 my $script = "$dir/rollback.sql";
 my $rollback = "SELECT lake.set_current_snapshot('busy', ref => 'good');";
 spew($script, join "\n\\sleep 5 ms\n",

@@ -173,7 +173,7 @@ sub any_backend
 my %faults = (
 	cancel => sub { $node->psql('postgres', "SELECT pg_cancel_backend($_)") foreach any_backend() },
 	terminate => sub { $node->psql('postgres', "SELECT pg_terminate_backend($_)") foreach any_backend() },
-	'kill a backend' => sub { kill 'KILL', any_backend() },
+	'kill a backend' => sub { kill_backends($node, any_backend()) },
 	'kill the server' => sub { crash($node) });
 
 sub disturb

@@ -5,14 +5,12 @@ use strict;
 use warnings;
 use Compress::Raw::Zlib;
 use Exporter 'import';
-use IPC::Run;
-use Time::HiRes qw(sleep time);
 use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 our @EXPORT = qw(lake_node lake_copy import_lake only_file slurp spew varint
-	zigzag repeat_records begin_sql finish_sql);
+	zigzag repeat_records);
 
 # a running node; its server "lake" has a copy of the sample lake of its own
 sub lake_node
@@ -153,38 +151,6 @@ sub repeat_records
 	my $many = zigzag(10 * $count) . zigzag(10 * length $block) .
 		$block x 10 . $sync;
 	return $out . $many x ($times / 10);
-}
-
-# ---- sessions ----
-
-# a statement in a session of its own, awaited until it is at work
-sub begin_sql
-{
-	my ($node, $mark, $sql) = @_;
-	my %session = (out => '', err => '');
-
-	$session{handle} = IPC::Run::start(
-		[ 'psql', '-XAtq', '-d', $node->connstr('postgres'),
-			'-c', "/* $mark */ $sql" ],
-		'<', \undef, '>', \$session{out}, '2>', \$session{err});
-	for (1 .. 100)
-	{
-		last if $node->safe_psql('postgres', "SELECT count(*)
-			FROM pg_stat_activity WHERE query LIKE '/* $mark */%'
-			AND leader_pid IS NULL
-			AND state = 'active'") == 1;
-		sleep 0.05;
-	}
-	return \%session;
-}
-
-# waits for its end; gives what it wrote
-sub finish_sql
-{
-	my ($session) = @_;
-
-	$session->{handle}->finish;
-	return $session->{out} . $session->{err};
 }
 
 1;

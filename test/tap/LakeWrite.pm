@@ -14,7 +14,10 @@ use Test::More;
 
 our @EXPORT = qw(write_node lake_table table_json pointer open_session
 	send_sql result_of do_sql pid_of wait_until wait_blocked damage_of
-	damage_of_history all_files temporary_files crash);
+	damage_of_history all_files temporary_files poll kill_backends crash);
+
+# Seconds after which a wait fails.  No passing test waits this long.
+my $TIMEOUT = $PostgreSQL::Test::Utils::timeout_default;
 
 # A running node with a warehouse of its own in $node->{warehouse}.  With
 # injection_points, commits can be held.
@@ -171,7 +174,7 @@ sub open_session
 	$session->{handle} = IPC::Run::start(
 		[ 'psql', '-XAtq', '-d', $node->connstr('postgres'), '-f', '-' ],
 		'<', \$session->{in}, '>', \$session->{out}, '2>', \$session->{err},
-		$session->{timer} = IPC::Run::timer(60));
+		$session->{timer} = IPC::Run::timer($TIMEOUT));
 	do_sql($session, '\set VERBOSITY verbose');
 	$session->{pid} = do_sql($session, 'SELECT pg_backend_pid();');
 	do_sql($session, $first) if defined $first;
@@ -200,17 +203,17 @@ sub result_of
 	my ($session) = @_;
 	my $end = qr/^end $session->{number}\n/m;
 
-	$session->{timer}->start(60);
+	$session->{timer}->start($TIMEOUT);
 	while ($session->{out} !~ $end || $session->{err} !~ $end)
 	{
 		last if $session->{timer}->is_expired;
 		last if !eval { $session->{handle}->pumpable } ||
 			!eval { $session->{handle}->pump; 1 };
 	}
-	$session->{timer}->reset;
 	my $said = $session->{out} . $session->{err};
 	$said =~ s/$end//g;
 	$said .= "no answer\n" if $session->{timer}->is_expired;
+	$session->{timer}->reset;
 	chomp $said;
 	return $said;
 }
@@ -223,28 +226,52 @@ sub do_sql
 	return result_of($session);
 }
 
-sub wait_until
+# Calls a function until it returns true.  Returns false after a timeout.
+sub poll
 {
-	my ($node, $condition) = @_;
+	my ($description, $is_done) = @_;
+	my $deadline = time + $TIMEOUT;
 
-	for (1 .. 300)
+	while (time < $deadline)
 	{
-		my ($status, $out, $err) = $node->psql('postgres', "SELECT $condition");
-		return 1 if ($out // '') eq 't';
+		return 1 if $is_done->();
 		sleep 0.03;
 	}
-	diag("has not come: $condition");
+	diag("timed out waiting for: $description");
 	return 0;
 }
 
-# until these sessions wait for a lock, or for a standby
+# Waits until an SQL condition is true.  The server may be restarting, so the query
+# is an argument: writing it to a psql that has failed to connect would be fatal.
+sub wait_until
+{
+	my ($node, $condition) = @_;
+	my $psql = [ 'psql', '-XAt', '-d', $node->connstr('postgres'), '-c', "SELECT $condition" ];
+
+	return poll($condition, sub { (run_command($psql))[0] eq 't' });
+}
+
+# Waits until these sessions wait for a lock or for a standby.  A lock's wait event
+# would remain visible from the grant until the process is next scheduled.
 sub wait_blocked
 {
 	my ($node, @sessions) = @_;
 
 	return wait_until($node, "count(*) = " . scalar(@sessions) . " FROM
 		pg_stat_activity WHERE pid IN (" . join(',', map { $_->{pid} } @sessions) .
-		") AND (wait_event_type = 'Lock' OR wait_event = 'SyncRep')");
+		") AND (pg_blocking_pids(pid) <> '{}' OR wait_event = 'SyncRep')");
+}
+
+# Kills backends and waits for the end of crash recovery.  The postmaster goes on
+# accepting connections until it has reaped one of them.
+sub kill_backends
+{
+	my ($node, @pids) = @_;
+
+	kill 'KILL', @pids;
+	poll('the backends to exit', sub { !kill 0, @pids });
+	wait_until($node, 'true');
+	return;
 }
 
 # kills the postmaster, and starts the server again
@@ -255,16 +282,12 @@ sub crash
 
 	$node->kill9;
 	# it is refused while there is the old one, or any of its backends
-	for (1 .. 200)
-	{
-		last if !kill 0, $pid;
-		sleep 0.02;
-	}
-	for (my $tries = 0; !$node->start(fail_ok => 1); $tries++)
-	{
-		BAIL_OUT('the server does not start again') if $tries == 50;
+	poll('the postmaster to exit', sub { !kill 0, $pid });
+	poll('the server to start', sub {
+		return 1 if $node->start(fail_ok => 1);
 		$node->stop('fast', fail_ok => 1);
-	}
+		return 0;
+	}) or BAIL_OUT('the server does not start again');
 	return;
 }
 
