@@ -183,7 +183,7 @@ COMMENT ON FUNCTION lakefdw_ddl_end() IS
 -- ALTER VIEW and ALTER MATERIALIZED VIEW can rename a column of any relation.
 CREATE EVENT TRIGGER lakefdw_alter ON ddl_command_end
   WHEN TAG IN ('ALTER FOREIGN TABLE', 'ALTER TABLE', 'ALTER TYPE', 'ALTER VIEW',
-    'ALTER MATERIALIZED VIEW', 'ALTER SERVER')
+    'ALTER MATERIALIZED VIEW', 'ALTER SERVER', 'CREATE STATISTICS')
   EXECUTE FUNCTION lakefdw_ddl_end();
 ALTER EVENT TRIGGER lakefdw_alter ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER lakefdw_alter IS
@@ -195,10 +195,15 @@ ALTER EVENT TRIGGER lakefdw_drop ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER lakefdw_drop IS
   'rejects DROP ... CASCADE commands that would break a lake foreign table';
 
-CREATE FUNCTION lakefdw_report_null(column_name text) RETURNS boolean
-  AS 'MODULE_PATHNAME' LANGUAGE C STRICT VOLATILE PARALLEL SAFE;
-COMMENT ON FUNCTION lakefdw_report_null(text) IS
-  'stops a scan that finds a null value where the planner assumed NOT NULL';
+CREATE FUNCTION lakefdw_load_support(internal) RETURNS internal
+  AS 'MODULE_PATHNAME' LANGUAGE C STRICT;
+COMMENT ON FUNCTION lakefdw_load_support(internal) IS
+  'planner support for lake.lakefdw_load';
+-- The planner would evaluate an immutable function instead of calling its support.
+CREATE FUNCTION lakefdw_load() RETURNS boolean
+  AS 'SELECT true' LANGUAGE sql STABLE SUPPORT lakefdw_load_support;
+COMMENT ON FUNCTION lakefdw_load() IS
+  'in a statistics object, loads the library before a query on the table is planned';
 
 CREATE FUNCTION lakefdw_update_foreign_table(oid) RETURNS void
   AS 'MODULE_PATHNAME' LANGUAGE C STRICT;

@@ -46,16 +46,11 @@ ALTER TABLE chapter ATTACH PARTITION contacts DEFAULT;
 SELECT count(*) FROM book WHERE phone IS NULL;
 RESET constraint_exclusion;
 
--- In a new session, the planner sees a parent before the library is loaded.  The
--- DELETE then fails on PostgreSQL 17 and later, but never deletes the null.
+-- In a new session, the planner sees a parent before the library is loaded.
 \c
 SET search_path = ddl;
 BEGIN;
-DO $$ BEGIN
-  DELETE FROM book WHERE phone IS NOT NULL;
-EXCEPTION WHEN not_null_violation THEN
-  DELETE FROM book WHERE phone IS NOT NULL;
-END $$;
+DELETE FROM book WHERE phone IS NOT NULL;
 SELECT id FROM book;
 ROLLBACK;
 \c

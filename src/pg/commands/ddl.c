@@ -10,6 +10,7 @@
 #include "access/htup_details.h"
 #include "access/table.h"
 #include "access/xact.h"
+#include "catalog/namespace.h"
 #include "catalog/pg_depend.h"
 #include "catalog/pg_type.h"
 #include "commands/event_trigger.h"
@@ -31,6 +32,7 @@
 #include "pg/commands/ddl_definition.h"
 #include "pg/commands/import.h"
 #include "pg/commands/import_default.h"
+#include "pg/commands/parent_loader.h"
 #include "pg/util/lake_objects.h"
 #include "types/type.h"
 
@@ -88,6 +90,7 @@ table_created(Oid relid, const CreateStmt *statement, CommandId start)
 	else if (check_function_bodies)
 		ddl_bind(change);
 	import_defaults(change);
+	parent_loaders_create(relid);
 }
 
 static void
@@ -184,6 +187,7 @@ table_altered(Oid relid, CommandId start, bool in_column_type)
 	List	   *columns;
 
 	reject_new_generation(change);
+	parent_loaders_create(relid);
 	if (!in_column_type && (!is_changed || is_restore_step(change)))
 		return;
 	reject_creation_options(change);
@@ -356,6 +360,31 @@ drop_needs_check(const Node *statement)
 	return !IsA(statement, AlterTableStmt);
 }
 
+/* Can the command have made a loader unnecessary?  See parent_loader.c. */
+static bool
+may_release_loader(const EventTriggerData *trigger, bool is_drop)
+{
+	const AlterTableStmt *alter = (const AlterTableStmt *) trigger->parsetree;
+	bool		found;
+
+	if (IsA(trigger->parsetree, AlterTableStmt))
+		return !is_drop &&
+			get_rel_relkind(RangeVarGetRelid(alter->relation, NoLock, true)) ==
+			RELKIND_PARTITIONED_TABLE;
+	if (!is_drop)
+		return trigger->tag == CMDTAG_CREATE_STATISTICS;
+	if (!ActiveSnapshotSet())
+		return false;
+	SPI_connect();
+	if (SPI_execute("SELECT FROM pg_catalog.pg_event_trigger_dropped_objects() "
+					"WHERE pg_catalog.texteq(object_type, 'foreign table')",
+					true, 1) != SPI_OK_SELECT)
+		elog(ERROR, "could not list the objects of a command");
+	found = SPI_processed > 0;
+	SPI_finish();
+	return found;
+}
+
 /* The function of the extension's ddl_command_end and sql_drop event triggers. */
 Datum
 lakefdw_ddl_end(PG_FUNCTION_ARGS)
@@ -371,10 +400,14 @@ lakefdw_ddl_end(PG_FUNCTION_ARGS)
 				errmsg("function \"%s\" was not called by an event trigger",
 					   "lakefdw_ddl_end"));
 
-	/* CONCURRENTLY commands end without a snapshot, but change no columns. */
+	if (IsBinaryUpgrade)
+		PG_RETURN_NULL();
 	is_drop = strcmp(trigger->event, "sql_drop") == 0;
-	if (IsBinaryUpgrade || !ActiveSnapshotSet() ||
-		(is_drop && !drop_needs_check(trigger->parsetree)))
+	if (may_release_loader(trigger, is_drop))
+		parent_loaders_prune();
+
+	/* CONCURRENTLY commands end without a snapshot, but change no columns. */
+	if (!ActiveSnapshotSet() || (is_drop && !drop_needs_check(trigger->parsetree)))
 		PG_RETURN_NULL();
 
 	if (trigger->tag == CMDTAG_ALTER_SERVER)
@@ -415,6 +448,7 @@ lakefdw_update_foreign_table(PG_FUNCTION_ARGS)
 	LockRelationOid(relid, AccessExclusiveLock);
 	if (!is_lake_foreign_table(relid))
 		PG_RETURN_VOID();
+	parent_loaders_create(relid);
 	ddl_store_table_options(relid,
 							without_creation_options(GetForeignTable(relid)->options));
 	change = ddl_read_change(relid, GetCurrentCommandId(false));

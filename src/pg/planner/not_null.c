@@ -11,34 +11,28 @@
  * - Constraint exclusion removes a scan whose clauses say "column IS NULL".  It
  *   has no hook, so we present that test as "COALESCE(column) IS NULL", about
  *   which it can prove nothing, until the scan is planned.
+ *
+ * commands/parent_loader.c ensures that the hook is installed in time for a
+ * partitioned table.
  */
 #include "postgres.h"
 
 #include "catalog/pg_class.h"
-#include "catalog/pg_type.h"
 #include "foreign/fdwapi.h"
-#include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
-#include "optimizer/appendinfo.h"
 #include "optimizer/cost.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/plancat.h"
-#include "optimizer/restrictinfo.h"
 #include "parser/parsetree.h"
-#include "utils/builtins.h"
-#include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
 #include "pg/planner/not_null.h"
 #include "pg/planner/rel_info.h"
-#include "pg/planner/time_travel.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 
 /* The parse location that identifies the COALESCE nodes made here. */
 #define MASK_LOCATION (-2)
-
-PG_FUNCTION_INFO_V1(lakefdw_report_null);
 
 static get_relation_info_hook_type previous_hook = NULL;
 
@@ -221,74 +215,8 @@ not_null_init(void)
 	get_relation_info_hook = relation_info;
 }
 
-/* Adds the clause "CASE WHEN column IS NULL THEN <error> ELSE true END". */
-static void
-add_guard(PlannerInfo *root, RelOptInfo *rel, Var *column)
-{
-	static const Oid types[] = {TEXTOID};
-	Oid			relid = planner_rt_fetch(rel->relid, root)->relid;
-	Oid			wrapper = GetForeignServer(rel->serverid)->fdwid;
-	Oid			function =
-		time_travel_companion(GetForeignDataWrapper(wrapper)->fdwhandler,
-						  "lakefdw_report_null", types, lengthof(types));
-	char	   *name = psprintf("%s.%s", get_rel_name(relid),
-								get_attname(relid, column->varattno, false));
-	Const	   *argument = makeConst(TEXTOID, -1, InvalidOid, -1,
-									 CStringGetTextDatum(name), false, false);
-	NullTest   *test = makeNode(NullTest);
-	CaseWhen   *when = makeNode(CaseWhen);
-	CaseExpr   *guard = makeNode(CaseExpr);
-	RestrictInfo *info;
-
-	test->arg = (Expr *) makeVar(rel->relid, column->varattno, column->vartype,
-								 column->vartypmod, column->varcollid, 0);
-	test->nulltesttype = IS_NULL;
-	when->expr = (Expr *) test;
-	when->result = (Expr *) makeFuncExpr(function, BOOLOID, list_make1(argument),
-										 InvalidOid, InvalidOid,
-										 COERCE_EXPLICIT_CALL);
-	guard->casetype = BOOLOID;
-	guard->args = list_make1(when);
-	guard->defresult = (Expr *) makeBoolConst(true, false);
-	info = make_simple_restrictinfo(root, (Expr *) guard);
-	info->security_level = root->qual_security_level;
-	info->norm_selec = 1.0;
-	rel->baserestrictinfo = lappend(rel->baserestrictinfo, info);
-}
-
-/*
- * If the library was loaded only when the planner reached a partition, null tests
- * on its parents may be gone already.  Returns the columns of those tests, as
- * Vars of this relation.
- */
-static List *
-trusted_columns(PlannerInfo *root, RelOptInfo *rel)
-{
-	AppendRelInfo *info = append_info(root, rel);
-	List	   *columns = NIL;
-	ListCell   *cell;
-
-	if (info != NULL)
-	{
-		columns = trusted_columns(root,
-								  root->simple_rel_array[info->parent_relid]);
-		columns = (List *) adjust_appendrel_attrs(root, (Node *) columns, 1,
-												  &info);
-	}
-	if (!compat_knows_not_null(rel))
-		return columns;
-	foreach(cell, source_tests(root, rel))
-	{
-		Var		   *column = tested_column(root, rel, lfirst(cell));
-
-		if (column != NULL)
-			columns = list_append_unique(columns, column);
-	}
-	return columns;
-}
-
 void
-not_null_prepare_quals(PlannerInfo *root, RelOptInfo *rel)
+not_null_prepare_quals(RelOptInfo *rel)
 {
 	List	   *tests = NIL;
 	ListCell   *cell;
@@ -296,18 +224,4 @@ not_null_prepare_quals(PlannerInfo *root, RelOptInfo *rel)
 	collect_null_tests((Node *) rel->baserestrictinfo, &tests);
 	foreach(cell, tests)
 		unmask_test(lfirst(cell));
-	foreach(cell, trusted_columns(root, rel))
-		add_guard(root, rel, lfirst_node(Var, cell));
-}
-
-/* Raises 23502 for the column that the argument names; see add_guard. */
-Datum
-lakefdw_report_null(PG_FUNCTION_ARGS)
-{
-	ereport(ERROR,
-			errcode(ERRCODE_NOT_NULL_VIOLATION),
-			errmsg("column \"%s\" is declared NOT NULL, but the lake table contains null values",
-				   text_to_cstring(PG_GETARG_TEXT_PP(0))),
-			errhint("Drop the NOT NULL constraint of the partitioned table."));
-	PG_RETURN_NULL();
 }

@@ -13,6 +13,6 @@ extern void not_null_init(void);
  * Finishes the restriction clauses of a lake relation.  GetForeignRelSize must
  * call this before it looks at them.
  */
-extern void not_null_prepare_quals(PlannerInfo *root, RelOptInfo *rel);
+extern void not_null_prepare_quals(RelOptInfo *rel);
 
 #endif							/* LAKE_NOT_NULL_H */

@@ -208,7 +208,7 @@ lakeGetForeignRelSize(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 		plan->relation = open_relation(root, relid, plan->selector);
 	baserel->fdw_private = plan;
 	lake_context_push(&frame, "planning a scan of", plan->relation->name);
-	not_null_prepare_quals(root, baserel);
+	not_null_prepare_quals(baserel);
 	whole_row_set_type(root, baserel, relid);
 	classify_quals(baserel, plan);
 	plan->attnums = system_columns_check_scan(root, baserel, plan->relation->name,

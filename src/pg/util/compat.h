@@ -134,18 +134,7 @@ compat_is_virtual_generated(Form_pg_attribute attribute)
 #endif
 }
 
-/* Does the planner simplify null tests on columns of the relation (17)? */
-static inline bool
-compat_knows_not_null(const RelOptInfo *rel)
-{
-#if PG_VERSION_NUM >= 170000
-	return !bms_is_empty(rel->notnullattnums);
-#else
-	return false;
-#endif
-}
-
-/* Keeps the planner from simplifying those null tests. */
+/* Keeps the planner from simplifying null tests on the relation's columns (17). */
 static inline void
 compat_forget_not_null(RelOptInfo *rel)
 {
