@@ -225,14 +225,25 @@ DROP FUNCTION lakefdw_update_foreign_table(oid);
 ALTER TABLE catalog_identity
   REPLICA IDENTITY FULL,
   ADD claimed_by xid,
-  ADD is_takeover boolean NOT NULL DEFAULT false;
+  ADD is_takeover boolean NOT NULL DEFAULT false,
+  ADD host_id bigint,
+  ADD copied_from oid[];
+COMMENT ON COLUMN catalog_identity.host_id IS
+  'a hash of the host name and the path of the data directory';
+COMMENT ON COLUMN catalog_identity.copied_from IS
+  'databases of this cluster that must be dropped before this copy deletes files';
 COMMENT ON COLUMN catalog_identity.claimed_by IS
   'the xmin of this row, unless the row was restored from a dump';
 COMMENT ON COLUMN catalog_identity.is_takeover IS
   'true if claimed by lake.claim_catalog() rather than by CREATE EXTENSION';
+CREATE FUNCTION lakefdw_host_id() RETURNS bigint
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+COMMENT ON FUNCTION lakefdw_host_id() IS
+  'the value of catalog_identity.host_id for this server';
 -- The first update gives the row the xmin that the second one records.
-UPDATE catalog_identity SET claimed_by = NULL;
+UPDATE catalog_identity SET host_id = lakefdw_host_id();
 UPDATE catalog_identity SET claimed_by = xmin;
+DROP FUNCTION lakefdw_host_id();
 COMMENT ON FUNCTION claim_catalog() IS
   'declares that this database replaces the one it was restored, cloned, promoted or upgraded from';
 

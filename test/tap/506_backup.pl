@@ -87,7 +87,7 @@ like(sql($primary, "BEGIN; $_", 'restored'), $no_write, '... and rejects ' . sub
 	"SELECT lake.create_tag('orders', 't')", q{SELECT lake.set_properties('orders', '{"a": "b"}')},
 	"SELECT lake.repair_table('lake', 'shop.orders')", create_table('other');
 is(sql($primary, "$claim INSERT INTO orders VALUES (3); $rows", 'restored'), '1,3', 'it writes once claimed');
-like(sql($primary, $expire, 'restored'), qr/55000.*written by database "postgres"/s,
+like(sql($primary, $expire, 'restored'), qr/55000.*database "postgres" may still need/,
 	'it cannot delete beside the original');
 like(sql($primary, "SELECT lake.remove_orphan_files('orders', dry_run => false)"),
 	qr/55000.*written by database "restored"/s, '... nor can the original');
@@ -106,6 +106,16 @@ $primary->command_ok([ 'pg_restore', '--data-only', '--table=orders', '-d', 'reb
 is(sql($primary, $rows, 'rebuilt'), '1', '... once');
 $primary->safe_psql('postgres', 'CREATE DATABASE cloned TEMPLATE rebuilt');
 like(sql($primary, 'INSERT INTO orders VALUES (0)', 'cloned'), $no_write, 'a copy of a template cannot write');
+
+# The original has not written since it was copied.
+$primary->safe_psql('cloned', "$claim TRUNCATE orders");
+$primary->safe_psql('postgres', 'CREATE DATABASE recloned TEMPLATE cloned; DROP DATABASE cloned');
+like(sql($primary, "$claim $_", 'recloned'), qr/55000.*database "rebuilt" may still need/,
+	'a claimed copy of a copy cannot delete beside an idle original') foreach $expire, $process_now;
+is(sql($primary, "BEGIN; UPDATE lake.catalog_identity SET copied_from = NULL; $claim $expire ROLLBACK", 'recloned'),
+	'', '... unless told to');
+is(sql($primary, "DROP DATABASE rebuilt; $expire $process_now", 'recloned'), 't|f', '... or the original is dropped');
+$primary->safe_psql('postgres', 'DROP DATABASE recloned');
 
 # The rows of schema "app" are restored before those of lake.catalog_identity.
 $primary->safe_psql('postgres', "CREATE DATABASE $_") foreach qw(files files_copy);
@@ -126,6 +136,8 @@ $primary->stop;
 
 my $node = start_copy('archive', $primary, 'recovery');
 like(sql($node, 'INSERT INTO orders VALUES (0)'), $no_write, 'recovery to the end of WAL needs a claim');
+$node->restart;
+like(sql($node, $process_now), $no_delete, '... and cannot delete after a restart either');
 $node->stop;
 $node = start_copy('pitr', $primary, 'recovery', 'recovery_target = immediate', 'recovery_target_action = promote');
 $node->restart;
@@ -171,5 +183,20 @@ $node->start;
 is(sql($node, "UPDATE orders SET id = 6; $rows"), '6', 'an upgraded cluster writes');
 like(sql($node, $expire), $no_delete, '... but does not delete');
 is(sql($node, "$claim $expire $process_now $rows"), "t|f\n6", '... until claimed');
+$node->stop;
+
+# ---- a disk snapshot, which has the same inodes under another path ----
+
+my $snapshot = PostgreSQL::Test::Cluster->new('snapshot');
+rename $node->data_dir, $snapshot->data_dir or BAIL_OUT("rename: $!");
+$snapshot->append_conf('postgresql.conf', 'port = ' . $snapshot->port);
+$snapshot->start;
+is(sql($snapshot, "UPDATE orders SET id = 7; $rows"), '7', 'a disk snapshot writes');
+like(sql($snapshot, $expire), $no_delete, '... but does not delete');
+$snapshot->stop;
+rename $snapshot->data_dir, $node->data_dir or BAIL_OUT("rename: $!");
+$node->append_conf('postgresql.conf', 'port = ' . $node->port);
+$node->start;
+like(sql($node, $expire), qr/55000.*written by another database/s, '... and the original notices its commit');
 $node->stop;
 done_testing();

@@ -10,12 +10,15 @@
  *
  * A base backup that is started without recovery.signal goes on with the cluster's
  * identifier on the same timeline.  What it cannot have is the same file
- * global/pg_control, which the server never replaces.
+ * global/pg_control, which the server never replaces.  A disk snapshot has even
+ * that, and differs only in its host or mount point.  So does a server that was
+ * moved or has failed over on shared storage, so it is treated as promoted.
  */
 #include "postgres.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "access/genam.h"
 #include "access/heapam.h"
@@ -28,18 +31,23 @@
 #include "catalog/indexing.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_database.h"
+#include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "storage/fd.h"
 #include "tcop/utility.h"
+#include "utils/array.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/rls.h"
+#include "utils/syscache.h"
 #include "utils/timestamp.h"
 
 #include "base/hash.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/datum/value_from_datum.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_host_id);
 
 /* columns of lake.catalog_identity */
 enum
@@ -49,8 +57,10 @@ enum
 	IDENTITY_TIMELINE,
 	IDENTITY_CLAIMED_AT,
 	IDENTITY_CONTROL_FILE,		/* NULL: claimed before there was the column */
-	IDENTITY_CLAIMED_BY,		/* these two were added in version 0.5.0 */
+	IDENTITY_CLAIMED_BY,		/* the rest were added in version 0.5.0 */
 	IDENTITY_IS_TAKEOVER,
+	IDENTITY_HOST_ID,
+	IDENTITY_COPIED_FROM,
 	IDENTITY_COLUMNS
 };
 
@@ -80,6 +90,31 @@ identify_control_file(void)
 	return id;
 }
 
+/* Hashes the host name and the data directory's path, without symbolic links. */
+static int64
+identify_host(void)
+{
+	static int64 id = 0;
+	char		host[256];
+	char		path[MAXPGPATH];
+
+	if (id != 0)
+		return id;
+	if (gethostname(host, sizeof host) != 0 || getcwd(path, sizeof path) == NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_SYSTEM_ERROR),
+				errmsg("could not identify host and data directory: %m"));
+	id = (int64) hash_xxh64(path, strlen(path), hash_xxh64(host, strlen(host), 0));
+	return id;
+}
+
+/* Called by the update to version 0.5.0, to complete the existing claim. */
+Datum
+lakefdw_host_id(PG_FUNCTION_ARGS)
+{
+	PG_RETURN_INT64(identify_host());
+}
+
 Relation
 own_table_open(const char *name, LOCKMODE mode)
 {
@@ -102,7 +137,7 @@ make_writer_id(Oid database)
 {
 	const uint64 marks[] = {
 		GetSystemIdentifier(), GetWALInsertionTimeLine(),
-		(uint64) identify_control_file(), database
+		(uint64) identify_control_file(), (uint64) identify_host(), database
 	};
 
 	return hash_xxh64(marks, sizeof marks, 0) >> 16 | 1;
@@ -192,6 +227,7 @@ typedef struct Claim
 	const char *mismatch;		/* why it is not ours, as a DETAIL; or NULL */
 	bool		may_write;
 	int64		takeover_ms;
+	List	   *originals;		/* Form_pg_database; see add_originals */
 } Claim;
 
 static const char *
@@ -208,11 +244,14 @@ find_mismatch(const Datum *row, const bool *nulls)
 	if (!nulls[IDENTITY_CONTROL_FILE] &&
 		DatumGetInt64(row[IDENTITY_CONTROL_FILE]) != identify_control_file())
 		return "The catalog was claimed in another data directory, of which this one is a copy.";
+	if (!nulls[IDENTITY_HOST_ID] &&
+		DatumGetInt64(row[IDENTITY_HOST_ID]) != identify_host())
+		return "The catalog was claimed on another host, or with another path of the data directory.";
 	return NULL;
 }
 
 /*
- * Did a row that does not match get here by promotion or by pg_upgrade?  Both
+ * Did a row that does not match get here by promotion, pg_upgrade or a move?  All
  * preserve the database's OID and the row's xmin, which a dump does not.  An
  * upgraded cluster has a new system identifier and starts on timeline 1.
  */
@@ -224,11 +263,50 @@ is_inherited(HeapTuple tuple, const Datum *row, const bool *nulls)
 	if (DatumGetObjectId(row[IDENTITY_DATABASE_OID]) != MyDatabaseId ||
 		(!nulls[IDENTITY_CLAIMED_BY] &&
 		 DatumGetTransactionId(row[IDENTITY_CLAIMED_BY]) !=
-		 HeapTupleHeaderGetRawXmin(tuple->t_data)) || is_clone())
+		 HeapTupleHeaderGetRawXmin(tuple->t_data)))
+		return false;
+	if (timeline == GetWALInsertionTimeLine() && !nulls[IDENTITY_CONTROL_FILE] &&
+		DatumGetUInt64(row[IDENTITY_SYSTEM_IDENTIFIER]) == GetSystemIdentifier())
+		return DatumGetInt64(row[IDENTITY_CONTROL_FILE]) == identify_control_file();
+	if (is_clone())
 		return false;
 	if (DatumGetUInt64(row[IDENTITY_SYSTEM_IDENTIFIER]) != GetSystemIdentifier())
 		return is_promoted_since(1);
 	return timeline < GetWALInsertionTimeLine() && is_promoted_since(timeline);
+}
+
+/* A template is not in use, and would block all of its copies forever. */
+static void
+add_original(Claim *claim, Datum oid)
+{
+	HeapTuple	tuple;
+
+	if (DatumGetObjectId(oid) == MyDatabaseId)
+		return;
+	tuple = SearchSysCacheCopy1(DATABASEOID, oid);
+	if (HeapTupleIsValid(tuple) &&
+		!((Form_pg_database) GETSTRUCT(tuple))->datistemplate)
+		claim->originals = lappend(claim->originals, GETSTRUCT(tuple));
+}
+
+/*
+ * Adds the existing databases from which a row of this cluster was copied, directly
+ * or not.  They need their files even if they never write.  That an original in
+ * another cluster is gone cannot be checked; the claim asserts it.
+ */
+static void
+add_originals(Claim *claim, const Datum *row, const bool *nulls)
+{
+	Datum	   *oids;
+	int			count;
+
+	add_original(claim, row[IDENTITY_DATABASE_OID]);
+	if (nulls[IDENTITY_COPIED_FROM])
+		return;
+	deconstruct_array(DatumGetArrayTypeP(row[IDENTITY_COPIED_FROM]), OIDOID,
+					  sizeof(Oid), true, TYPALIGN_INT, &oids, NULL, &count);
+	for (int i = 0; i < count; i++)
+		add_original(claim, oids[i]);
 }
 
 /* A restored dump has the original's row beside that of CREATE EXTENSION. */
@@ -255,6 +333,9 @@ read_claim(void)
 		if (nulls[IDENTITY_IS_TAKEOVER] || DatumGetBool(row[IDENTITY_IS_TAKEOVER]))
 			claim.takeover_ms =
 				timestamp_to_unix_ms(DatumGetTimestampTz(row[IDENTITY_CLAIMED_AT]));
+		if (claim.may_write ||
+			DatumGetUInt64(row[IDENTITY_SYSTEM_IDENTIFIER]) == GetSystemIdentifier())
+			add_originals(&claim, row, nulls);
 		count++;
 	}
 	systable_endscan(scan);
@@ -282,6 +363,13 @@ catalog_identity_check(void)
 
 	if (claim.mismatch != NULL)
 		throw_copy("remove files", claim.mismatch);
+	if (claim.originals != NIL)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot delete files that database \"%s\" may still need",
+					   NameStr(((Form_pg_database) linitial(claim.originals))->datname)),
+				errdetail("The current database is a copy of that one."),
+				errhint("Drop that database.  If the two share no lake tables, set lake.catalog_identity.copied_from to null and claim the catalog again."));
 }
 
 void
@@ -323,8 +411,14 @@ catalog_identity_claim(void)
 										  NULL);
 	Datum		own[IDENTITY_COLUMNS];
 	bool		nulls[IDENTITY_COLUMNS] = {false};
+	ArrayBuildState *originals = initArrayResult(OIDOID, CurrentMemoryContext, false);
 	HeapTuple	tuple;
+	ListCell   *cell;
 
+	foreach(cell, read_claim().originals)
+		accumArrayResult(originals,
+						 ObjectIdGetDatum(((Form_pg_database) lfirst(cell))->oid),
+						 false, OIDOID, CurrentMemoryContext);
 	while ((tuple = systable_getnext(scan)) != NULL)
 		CatalogTupleDelete(rel, &tuple->t_self);
 	systable_endscan(scan);
@@ -335,6 +429,8 @@ catalog_identity_claim(void)
 	own[IDENTITY_CONTROL_FILE] = Int64GetDatum(identify_control_file());
 	own[IDENTITY_CLAIMED_BY] = TransactionIdGetDatum(GetCurrentTransactionId());
 	own[IDENTITY_IS_TAKEOVER] = BoolGetDatum(true);
+	own[IDENTITY_HOST_ID] = Int64GetDatum(identify_host());
+	own[IDENTITY_COPIED_FROM] = makeArrayResult(originals, CurrentMemoryContext);
 	tuple = heap_form_tuple(RelationGetDescr(rel), own, nulls);
 	CatalogTupleInsert(rel, tuple);
 	heap_freetuple(tuple);

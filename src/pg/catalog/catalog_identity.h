@@ -10,7 +10,7 @@
 /*
  * Throws 55000 unless this database has claimed the catalog: the first thing
  * that whoever removes files of a lake, or lets them be removed, must call.  Not
- * during recovery.
+ * during recovery.  Also throws while the original of a copy exists in this cluster.
  */
 extern void catalog_identity_check(void);
 
