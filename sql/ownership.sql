@@ -216,10 +216,14 @@ SELECT FROM fork(:'fork', '/n/g/metadata/00003-fork');
 SELECT lake.set_properties('g', '{"write.metadata.previous-versions-max": "1"}');
 INSERT INTO g VALUES (3);
 SELECT delete_all_ways('g');
--- Incomplete files, and a failed commit that was retried, are orphans.
+-- An unrelated commit by another engine does not show that the fork's has failed.
 CALL shell('cd n/g/metadata && rm 00003-fork* && touch -t 200001010000 00008-empty.metadata.json');
-UPDATE lake.iceberg_tables SET metadata_location = fork(metadata_location, '/n/g/metadata/00005-retry')
+UPDATE lake.iceberg_tables SET metadata_location = fork(metadata_location, '/n/g/metadata/00005-other')
 WHERE table_name = 'g';
+SELECT try($$SELECT lake.remove_orphan_files('g')$$);
+SELECT try($$SELECT lake.drop_table('lake', 'n.g', true)$$);
+-- Incomplete files are orphans, and so is another attempt at one of our snapshots.
+CALL shell('cd n/g/metadata && sed -i s,/snap-,/attempt-, 00002-fork* && mv 00002-fork* 00001-fork.metadata.json && touch -t 200001010000 *-fork*');
 SELECT substring(f FROM 'fork|empty') FROM lake.remove_orphan_files('g') f WHERE f ~ '-(fork|empty)' ORDER BY 1;
 SELECT lake.drop_table('lake', 'n.g', true);
 TABLE process;

@@ -14,6 +14,7 @@
 #include "utils/memutils.h"
 
 #include "iceberg/maintenance/table_traces.h"
+#include "iceberg/metadata/metadata.h"
 #include "iceberg/metadata/table_directories.h"
 #include "iceberg/metadata/table_history.h"
 #include "io/location.h"
@@ -25,7 +26,7 @@
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
 
-/* how far a failed commit can be from the winning commit, or from its retry */
+/* how far from a failed commit we look for its retry */
 #define RETRY_WINDOW_MS (10 * 60 * 1000)
 
 static LakeArena *
@@ -208,32 +209,79 @@ follows_stray(const LakeTable *version, List *strays)
 	return false;
 }
 
-/*
- * A file outside the history looks the same whether its commit to our catalog
- * failed or its commit to another catalog succeeded.  We assume the former only if
- * another engine did commit to our catalog at about that time.  A plain copy of one
- * of our versions is not a commit at all.
- */
+/* A retry keeps the random id of its snapshot, but writes a new manifest list. */
 static bool
-is_leftover(const MetadataFile *stray, const MetadataFile *files, size_t count)
+is_retry(const LakeTable *version, const IcebergSnapshotIndex *attempt)
 {
-	for (const MetadataFile *file = files; file < files + count; file++)
-	{
-		int64		distance = llabs(file->updated_ms - stray->updated_ms);
+	const IcebergSnapshotIndex *index = iceberg_index_snapshots(current_arena(),
+																version);
 
-		if (file->is_ancestor &&
-			((distance == 0 && file->size == stray->size) ||
-			 (file->writer_id == 0 && file->version >= stray->version &&
-			  distance <= RETRY_WINDOW_MS)))
+	for (size_t i = 0; i < attempt->count; i++)
+	{
+		const IcebergSnapshotInfo *first = &attempt->snapshots[i];
+		const IcebergSnapshotInfo *second = iceberg_index_find(index, first->id);
+
+		if (second != NULL && first->manifest_list != NULL &&
+			second->manifest_list != NULL &&
+			strcmp(location_name(first->manifest_list),
+				   location_name(second->manifest_list)) != 0)
 			return true;
 	}
 	return false;
 }
 
+static bool
+is_copy(ObjectStore *store, const MetadataFile *a, const MetadataFile *b)
+{
+	LakeBytes	left;
+	LakeBytes	right;
+
+	if (a->updated_ms != b->updated_ms || a->size != b->size)
+		return false;
+	left = iceberg_read_metadata_text(current_arena(), store, a->location);
+	right = iceberg_read_metadata_text(current_arena(), store, b->location);
+	return left.len == right.len && memcmp(left.data, right.data, left.len) == 0;
+}
+
+/*
+ * A file outside the history looks the same whether its commit to our catalog
+ * failed or its commit to another catalog succeeded.  Only a retry in our history
+ * proves the former.  A plain copy of one of our versions is not a commit at all.
+ */
+static bool
+is_leftover(ObjectStore *store, const MetadataFile *stray, const LakeTable *version,
+			const MetadataFile *files, size_t count)
+{
+	const IcebergSnapshotIndex *attempt = iceberg_index_snapshots(current_arena(),
+																  version);
+	MemoryContext scratch = AllocSetContextCreate(CurrentMemoryContext,
+												  "lake retried commit",
+												  ALLOCSET_SMALL_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(scratch);
+	bool		found = false;
+
+	for (const MetadataFile *file = files; !found && file < files + count; file++)
+	{
+		const LakeTable *later = NULL;
+
+		if (!file->is_ancestor)
+			continue;
+		if (file->writer_id == 0 && file->version >= stray->version &&
+			llabs(file->updated_ms - stray->updated_ms) <= RETRY_WINDOW_MS)
+			later = metadata_open_if_valid(store, file->location);
+		found = (later != NULL && is_retry(later, attempt)) ||
+			is_copy(store, file, stray);
+		MemoryContextReset(scratch);
+	}
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(scratch);
+	return found;
+}
+
 /* Adds a reader for a file outside the history, unless the file is incomplete. */
 static List *
 add_stray(const KnownTable *table, List *strays, const MetadataFile *file,
-		  bool is_after_claim, bool is_explained)
+		  bool is_after_claim, const MetadataFile *files, size_t count)
 {
 	MemoryContext scratch = AllocSetContextCreate(CurrentMemoryContext,
 												  "lake stray metadata",
@@ -241,17 +289,20 @@ add_stray(const KnownTable *table, List *strays, const MetadataFile *file,
 	MemoryContext caller = MemoryContextSwitchTo(scratch);
 	const LakeTable *version = metadata_open_if_valid(table->store, file->location);
 	bool		is_valid = version != NULL;
+	bool		may_be_current;
 	KnownTable *stray;
 
 	if (is_valid && ((table->kind != KNOWN_HOSTED && file->is_numbered) ||
 					 (is_after_claim && follows_stray(version, strays))))
 		refuse_other_catalog(table, file);
+	may_be_current = is_valid && file->is_numbered && is_after_claim &&
+		!is_leftover(table->store, file, version, files, count);
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(scratch);
 	if (!is_valid)
 		return strays;
 	stray = known_reader_make(table->store, file->location);
-	stray->may_be_current = file->is_numbered && is_after_claim && !is_explained;
+	stray->may_be_current = may_be_current;
 	return lappend(strays, stray);
 }
 
@@ -284,7 +335,7 @@ check_metadata_files(const KnownTable *table)
 			continue;
 		if (head != NULL && !file->is_ancestor)
 			strays = add_stray(table, strays, file, file->updated_ms > claimed_ms,
-							   is_leftover(file, files, count));
+							   files, count);
 	}
 	/* a dropped table may live on elsewhere, at its newest version */
 	if (head == NULL && count > 0)
