@@ -146,6 +146,18 @@ CREATE FOREIGN TABLE pinned () SERVER lake OPTIONS (metadata_location :'pinned')
 TABLE process;
 TABLE pinned;
 DROP FOREIGN TABLE pinned;
+-- a table of a file catalog whose current version is ambiguous
+CALL shell('mkdir -p f/unclear/metadata');
+SELECT FROM forge(earlier('a'), '/f/unclear/metadata/v1',
+  jsonb_build_object('location', :'here' || '/f/unclear', 'table-uuid', gen_random_uuid()));
+CREATE FOREIGN TABLE unclear () SERVER files OPTIONS (namespace 'f', "table" 'unclear');
+SELECT FROM forge(pointer('t'), '/f/unclear/metadata/v2', '{}');
+CALL shell('echo 1 >f/unclear/metadata/version-hint.text');
+SELECT left(try('TABLE unclear'), 5);
+TABLE process;
+CALL shell('rm f/unclear/metadata/v2.*');
+TABLE unclear;
+DROP FOREIGN TABLE unclear;
 -- a table elsewhere that refers to the files
 CALL shell('mkdir -p borrower/metadata');
 SELECT FROM lake.register_table('lake', 'n.borrower', forge(earlier('a'), '/borrower/metadata/00001-b',

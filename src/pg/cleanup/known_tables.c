@@ -22,6 +22,7 @@
 
 #include "catalogs/file_catalog.h"
 #include "iceberg/maintenance/expire.h"
+#include "iceberg/maintenance/table_traces.h"
 #include "iceberg/metadata/table_directories.h"
 #include "iceberg/update/metadata_writer.h"
 #include "io/location.h"
@@ -453,6 +454,38 @@ add_foreign_table(void *arg)
 	inventory->tables = lappend(inventory->tables, known);
 }
 
+/*
+ * If the current version of a table in a file catalog cannot be identified, it may
+ * be any of the metadata files in its directory.  Adds a reader for each.
+ */
+static void
+add_possible_versions(void *arg)
+{
+	Inventory  *inventory = arg;
+	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+	LakeServerOptions *server = palloc(sizeof *server);
+	LakeTableOptions *options = palloc0(sizeof *options);
+	ObjectStore *store;
+	const char *root;
+	const MetadataFile *files;
+	size_t		count;
+
+	options_get_server(GetForeignTable(inventory->relid)->serverid, server);
+	options_get_table(inventory->relid, options);
+	if (is_hosted(server) || server->warehouse == NULL ||
+		options->metadata_location != NULL)
+		return;
+	store = lake_store_create(server, options);
+	root = file_catalog_place(arena, store, server->warehouse, options->name_space,
+							  options->table);
+	files = iceberg_list_metadata_files(arena, store,
+										location_join(arena, root, "metadata"),
+										&count);
+	for (size_t i = 0; i < count; i++)
+		inventory->tables = lappend(inventory->tables,
+									known_reader_make(store, files[i].location));
+}
+
 static void
 add_foreign_tables(Inventory *inventory)
 {
@@ -467,8 +500,9 @@ add_foreign_tables(Inventory *inventory)
 		/* a foreign table that leads nowhere needs no files */
 		inventory->relid = form->ftrelid;
 		if (list_member_oid(inventory->server_oids, form->ftserver) &&
-			!is_plain_mapping(inventory, rel, tuple))
-			(void) lake_try(add_foreign_table, inventory);
+			!is_plain_mapping(inventory, rel, tuple) &&
+			lake_try(add_foreign_table, inventory) != NULL)
+			(void) lake_try(add_possible_versions, inventory);
 	}
 	systable_endscan(scan);
 	table_close(rel, AccessShareLock);
