@@ -88,7 +88,7 @@ def claimed_rows(claim):
 
 
 def write_script(block, directory, claims):
-    """Writes a psql script with the page's line numbers and returns its path.
+    """Writes a psql script, padded to the block's line, and returns its path.
 
     Appends (place, expected lines, output file) to claims for each checked
     comment.
@@ -104,7 +104,8 @@ def write_script(block, directory, claims):
         if not statement.rstrip().endswith(";"):
             raise Failure(f"{where}: the comment does not follow a statement")
         if kind == "fails with":
-            statement = (rf"\set ON_ERROR_STOP off \\ {statement}"
+            # psql reads ON_ERROR_STOP only at the start of a line.
+            statement = (f"\\set ON_ERROR_STOP off\n{statement}"
                          r" \qecho :SQLSTATE \set ON_ERROR_STOP on")
         output = directory / f"{len(claims)}.out"
         lines[index] = rf"\o '{output}' \\ {statement} \o"
