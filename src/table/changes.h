@@ -254,6 +254,13 @@ typedef struct HistoryChange
 
 typedef struct LakeCommit LakeCommit;
 
+/*
+ * The changes that a commit makes to a table's metadata, and the requirements
+ * that the table must meet for them to apply.  Only the table format knows the
+ * contents.  They are immutable once the format has returned them.
+ */
+typedef struct TableUpdates TableUpdates;
+
 typedef struct CommitOptions
 {
 	ObjectStore *store;			/* must have a put set */
@@ -275,9 +282,8 @@ typedef struct CommitOptions
 	/*
 	 * The previous commit of this transaction, whose result this one builds
 	 * on, or NULL to build on committed metadata.  The whole chain becomes
-	 * visible atomically, so only the last commit appears in the logs and has
-	 * its metadata file synced.  The base snapshot of the changes may be one
-	 * that an earlier commit in the chain created.
+	 * visible atomically, as one new version.  The base snapshot of the
+	 * changes may be one that an earlier commit in the chain created.
 	 */
 	const LakeCommit *previous;
 
@@ -293,13 +299,6 @@ typedef struct CommitOptions
 	int			property_count;
 	const char *const *properties;
 	const char *file_prefix;	/* manifest name prefix, unique per commit */
-
-	/*
-	 * Give the metadata file a name that readers will not discover.  This is
-	 * for file catalogs, which assign the versioned name at commit.  If
-	 * false, the name is NNNNN-<uuid>.metadata.json.
-	 */
-	bool		hidden_name;
 } CommitOptions;
 
 /* Ways in which a concurrent commit can conflict with ours. */
@@ -318,8 +317,14 @@ typedef enum ConflictKind
 /* Result of building a commit on one version of the table (the head). */
 typedef struct CommitAttempt
 {
-	/* NULL on conflict; the head's location if there is nothing to change */
-	const char *metadata_location;
+	/*
+	 * The updates of this commit and all previous commits of its chain,
+	 * relative to the committed version on which the chain is built.  NULL on
+	 * conflict, or if none of them changes anything.  Valid as long as the
+	 * commits are.
+	 */
+	const TableUpdates *updates;
+	bool		changed;		/* did this commit add any updates? */
 
 	/*
 	 * The target ref's resulting snapshot, or the staged snapshot, or
@@ -329,7 +334,7 @@ typedef struct CommitAttempt
 
 	/*
 	 * On conflict, a sentence for the error's DETAIL that names the first
-	 * conflicting file or the filter.
+	 * conflicting file or the filter.  Otherwise NULL.
 	 */
 	const char *conflict;
 	ConflictKind conflict_kind;

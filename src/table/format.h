@@ -79,8 +79,15 @@ typedef struct TableCreation
 	const char *sort_by;		/* 'a DESC NULLS LAST, b'; NULL: none */
 	int			property_count;
 	const char *const *properties;	/* key, value, key, value, ... */
-	bool		hidden_name;	/* see CommitOptions */
 } TableCreation;
+
+/* A new version of a table's metadata, for the catalog to name and store. */
+typedef struct EncodedMetadata
+{
+	LakeBytes	contents;		/* compressed if the table asks for that */
+	const char *directory;		/* where the table keeps its metadata */
+	const char *suffix;			/* the required end of the file name */
+} EncodedMetadata;
 
 typedef struct TableFormat
 {
@@ -142,11 +149,18 @@ typedef struct TableFormat
 
 	/*
 	 * Checks for conflicts between the base snapshot and head, then writes
-	 * the files for a new version on top of head to the store's put set.
+	 * the manifests of a new version on top of head as uncommitted files.
 	 * Files from earlier attempts are reused or discarded.  The caller must
-	 * sync the files and then commit the new location to the catalog.
+	 * sync the files and pass the returned updates to the catalog.
+	 *
+	 * In a chain, head must be the result of the previous commit's latest
+	 * attempt.  If head already contains a snapshot from an earlier attempt,
+	 * that attempt succeeded, and no updates are returned.
 	 */
 	CommitAttempt (*commit_build) (LakeCommit *commit, const LakeTable *head);
+
+	/* Returns CommitAttempt.updates of the commit's latest attempt. */
+	const TableUpdates *(*commit_updates) (const LakeCommit *commit);
 
 	/*
 	 * Checks only the read filters of the changes against what happened
@@ -167,13 +181,28 @@ typedef struct TableFormat
 	void		(*commit_discard_originals) (LakeCommit *commit);
 
 	/*
-	 * Writes a table's first metadata file, without syncing it, and returns
-	 * its location.  Throws INVALID, naming the column or option, if the
-	 * definition is invalid for the format version or has invalid partition
-	 * fields.
+	 * Returns the updates that create a table, in arena.  Throws INVALID,
+	 * naming the column or option, if the definition is invalid for the
+	 * format version or has invalid partition fields.
 	 */
-	const char *(*create) (LakeArena *arena, ObjectStore *store,
-						   const TableCreation *creation);
+	const TableUpdates *(*create) (LakeArena *arena, const TableCreation *creation);
+
+	/*
+	 * Applies updates to base, which is NULL for a new table, and returns the
+	 * resulting metadata file in arena.  Performs no I/O.  Throws INTERNAL if
+	 * base does not meet the requirements; the version that the updates were
+	 * built on always does.
+	 */
+	EncodedMetadata (*encode) (LakeArena *arena, const LakeTable *base,
+							const TableUpdates *updates);
+
+	/*
+	 * Like encode, but returns the resulting table, which does not reference
+	 * base or updates.  location becomes its metadata_location; no such file
+	 * needs to exist.
+	 */
+	LakeTable  *(*apply) (LakeArena *arena, const LakeTable *base,
+						  const TableUpdates *updates, const char *location);
 } TableFormat;
 
 struct LakeTable

@@ -33,7 +33,7 @@
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
 #include "iceberg/scan/manifest_cache.h"
-#include "iceberg/update/metadata_writer.h"
+#include "iceberg/update/table_update.h"
 #include "io/file.h"
 #include "io/store.h"
 #include "table/changes.h"
@@ -487,13 +487,11 @@ set_pairs(LakeCommit *commit, const IcebergSnapshotInfo *picked)
 
 static const Conflict *
 pick_again(LakeCommit *commit, const IcebergSnapshotInfo *picked,
-		   const IcebergSnapshotIndex *index, const bool *is_ancestor,
-		   MetadataUpdate *update)
+		   const IcebergSnapshotIndex *index, const bool *is_ancestor)
 {
 	Pick	   *pick = commit->pick;
 	const IcebergSnapshotInfo *base = picked->has_parent ?
 		iceberg_index_find(index, picked->parent_id) : NULL;
-	NewSnapshot *snapshot = lake_alloc(commit->scratch, sizeof *snapshot);
 	const Conflict *conflict;
 
 	pick->is_overwrite = has_pair(picked, "replace-partitions", "true") &&
@@ -511,14 +509,11 @@ pick_again(LakeCommit *commit, const IcebergSnapshotInfo *picked,
 	if (conflict != NULL)
 		return conflict;
 	set_pairs(commit, picked);
-	conflict = commit_snapshot_build(commit, snapshot);
+	conflict = commit_snapshot_build(commit);
 	if (conflict != NULL || commit->manifest_list == NULL)
 		return conflict;
-	update->snapshot_count = 1;
-	update->snapshots = snapshot;
-	update->ref = "main";
-	update->ref_snapshot_id = snapshot->id;
-	commit->result_id = snapshot->id;
+	updates_move_branch(commit->updates, commit->head, "main", commit->snapshot_id);
+	commit->result_id = commit->snapshot_id;
 	return NULL;
 }
 
@@ -539,7 +534,7 @@ make_missing(const LakeCommit *commit)
 
 /* main moves to the picked snapshot, if that is what it did at first */
 static const Conflict *
-go_forward(LakeCommit *commit, bool follows, MetadataUpdate *update)
+go_forward(LakeCommit *commit, bool follows)
 {
 	int64_t		id = commit->pick->snapshot_id;
 
@@ -548,14 +543,13 @@ go_forward(LakeCommit *commit, bool follows, MetadataUpdate *update)
 							 "Snapshot %lld, to which this transaction has "
 							 "moved the branch \"main\", does not follow the "
 							 "current snapshot any more.", (long long) id);
-	update->ref = "main";
-	update->ref_snapshot_id = id;
+	updates_move_branch(commit->updates, commit->head, "main", id);
 	commit->result_id = id;
 	return NULL;
 }
 
 const Conflict *
-pick_update(LakeCommit *commit, MetadataUpdate *update)
+pick_update(LakeCommit *commit)
 {
 	const HistoryChange *history = commit->options->history;
 	const LakeSnapshot *head = commit->parent;
@@ -587,8 +581,8 @@ pick_update(LakeCommit *commit, MetadataUpdate *update)
 		commit->pick->is_forward = follows && history->may_fast_forward;
 	}
 	if (commit->pick->is_forward)
-		return go_forward(commit, follows, update);
-	return pick_again(commit, picked, index, is_ancestor, update);
+		return go_forward(commit, follows);
+	return pick_again(commit, picked, index, is_ancestor);
 }
 
 Pick *

@@ -9,15 +9,13 @@
 #include "iceberg/commit/commit_state.h"
 #include "iceberg/manifest/manifest_list.h"
 #include "iceberg/manifest/manifest_writer.h"
-#include "iceberg/update/metadata_writer.h"
 #include "table/changes.h"
 
 /* Copies the decisions of the first attempt, but none of its files. */
 extern Pick *pick_restart(LakeArena *arena, const Pick *original);
 
 /* history_update() for HISTORY_CHERRYPICK */
-extern const Conflict *pick_update(LakeCommit *commit,
-								   MetadataUpdate *update);
+extern const Conflict *pick_update(LakeCommit *commit);
 
 /*
  * Appends manifests of the files that are picked to rows, of CommitManifest, and

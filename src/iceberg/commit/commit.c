@@ -9,8 +9,7 @@
  * the end the put set has what the snapshot needs and no more.
  *
  * A transaction may have several commits, each on top of the last one's result.
- * Readers see the last one alone, and the metadata file says so: of what was in
- * between, it has the snapshots and no other trace.
+ * Their updates accumulate, and the catalog applies them as one change.
  *
  * Reference, section 5.
  */
@@ -33,11 +32,10 @@
 #include "iceberg/commit/validate.h"
 #include "iceberg/commit/write_options.h"
 #include "iceberg/metadata/iceberg_table.h"
-#include "iceberg/metadata/metadata.h"
 #include "iceberg/metadata/properties.h"
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
-#include "iceberg/update/metadata_writer.h"
+#include "iceberg/update/table_update.h"
 #include "io/store.h"
 #include "io/uncommitted_files.h"
 #include "table/changes.h"
@@ -59,16 +57,6 @@ random_id(void)
 	return (int64_t) bits;
 }
 
-static CommitChain *
-chain_create(LakeArena *arena)
-{
-	CommitChain *chain = lake_alloc(arena, sizeof *chain);
-
-	chain->arena = arena;
-	buffer_init(&chain->locations, arena);
-	return chain;
-}
-
 LakeCommit *
 iceberg_commit_create(LakeArena *arena, const CommitOptions *options)
 {
@@ -76,8 +64,13 @@ iceberg_commit_create(LakeArena *arena, const CommitOptions *options)
 
 	commit->arena = arena;
 	commit->options = options;
-	commit->chain = options->previous == NULL ? chain_create(arena) :
-		options->previous->chain;
+	if (options->previous != NULL)
+		commit->chain_ids = options->previous->chain_ids;
+	else
+	{
+		commit->chain_ids = lake_alloc(arena, sizeof *commit->chain_ids);
+		buffer_init(commit->chain_ids, arena);
+	}
 	commit->changes = options->changes;
 	commit->table_uuid = options->table_uuid;
 	commit->snapshot_id = random_id();
@@ -224,93 +217,7 @@ changes_properties(const LakeCommit *commit)
 	return false;
 }
 
-static bool
-is_empty(const MetadataUpdate *update)
-{
-	return update->snapshot_count == 0 && update->ref == NULL &&
-		update->dropped_count == 0 && update->removed_count == 0;
-}
-
-/* since when main is there: a new snapshot has brought its time along */
-static int64_t
-main_since(const LakeCommit *commit, const MetadataUpdate *update)
-{
-	if (update->snapshot_count == 0 &&
-		commit_is_own(commit, update->ref_snapshot_id))
-		return iceberg_find_snapshot(commit->scratch, commit->head,
-									 update->ref_snapshot_id)->timestamp_ms;
-	return update->last_updated_ms;
-}
-
-static void
-note_main(LakeCommit *commit, MetadataUpdate *update)
-{
-	if (update->ref == NULL || strcmp(update->ref, "main") != 0)
-		return;
-	update->main_since_ms = main_since(commit, update);
-	update->is_main_logged = commit->is_main_logged;
-	update->seen_main_id = commit->seen_main_id;
-	commit->is_main_logged = !commit->is_main_logged ||
-		update->ref_snapshot_id != commit->seen_main_id;
-}
-
-static void
-write_metadata(LakeCommit *commit, MetadataUpdate *update)
-{
-	const CommitOptions *options = commit->options;
-	const LakeTable *head = commit->head;
-	LakeBytes	text = iceberg_read_metadata_text(commit->scratch,
-												  options->store,
-												  head->metadata_location);
-	const char *copy;
-
-	update->property_count = options->property_count;
-	update->properties = options->properties;
-	update->last_updated_ms = update->snapshot_count > 0 ?
-		update->snapshots[update->snapshot_count - 1].timestamp_ms :
-		commit_time(commit);
-	note_main(commit, update);
-	text = metadata_apply(commit->scratch, text, commit->is_continued ? NULL :
-						  head->metadata_location, update);
-	commit->metadata = metadata_put(commit->arena, options->store,
-									metadata_directory_after(commit->scratch,
-															 head, update),
-									commit->seen_location,
-									options->hidden_name, text);
-	copy = lake_strdup(commit->chain->arena, commit->metadata);
-	buffer_append(&commit->chain->locations, &copy, sizeof copy);
-}
-
 /* ---- attempts ---- */
-
-/*
- * Is the head the result of an earlier commit of the transaction?  Then that one
- * knows what readers have seen.
- */
-static void
-find_seen(LakeCommit *commit)
-{
-	const LakeTable *head = commit->head;
-	const LakeCommit *previous = commit->options->previous;
-
-	while (previous != NULL && (previous->metadata == NULL ||
-								strcmp(previous->metadata,
-									   head->metadata_location) != 0))
-		previous = previous->options->previous;
-	commit->is_continued = previous != NULL;
-	if (previous == NULL)
-	{
-		commit->seen_location = lake_strdup(commit->arena,
-											head->metadata_location);
-		commit->seen_main_id = head->current_snapshot == NULL ? -1 :
-			head->current_snapshot->id;
-		commit->is_main_logged = false;
-		return;
-	}
-	commit->seen_location = previous->seen_location;
-	commit->seen_main_id = previous->seen_main_id;
-	commit->is_main_logged = previous->is_main_logged;
-}
 
 static void
 set_manifest_codec(LakeCommit *commit, const LakeTable *head)
@@ -328,6 +235,8 @@ set_manifest_codec(LakeCommit *commit, const LakeTable *head)
 static void
 begin_attempt(LakeCommit *commit, const LakeTable *head)
 {
+	const LakeCommit *previous = commit->options->previous;
+
 	commit->attempt++;
 	commit->head = head;
 	commit->parent = head->current_snapshot;
@@ -339,21 +248,9 @@ begin_attempt(LakeCommit *commit, const LakeTable *head)
 	/* A bad codec must not block the property change that repairs it. */
 	if (commit->options->changes != NULL || commit->options->history != NULL)
 		set_manifest_codec(commit, head);
-	find_seen(commit);
-}
-
-static bool
-is_written_here(const LakeCommit *commit, const char *location)
-{
-	const LakeBuffer *locations = &commit->chain->locations;
-	const char *const *written = (const void *) locations->data;
-
-	for (size_t i = 0; i < locations->len / sizeof *written; i++)
-	{
-		if (strcmp(written[i], location) == 0)
-			return true;
-	}
-	return false;
+	commit->updates = updates_create(commit->arena, head,
+									 previous == NULL ? NULL : previous->updates,
+									 commit_time(commit));
 }
 
 static bool
@@ -372,51 +269,32 @@ has_own_snapshot(const LakeCommit *commit)
 
 		lake_check_interrupts();
 		snapshot_scan(text, &id, NULL);
-		if (id == commit->snapshot_id)
+		if (snapshot_ids_have(commit->chain_ids, id))
 			return true;
 	}
 	return false;
 }
 
 /*
- * Is the head, or what it follows, an earlier attempt's, whose swap was taken
- * for lost?  What that has written must stay then.
+ * Did an earlier attempt of the chain succeed although it was reported as lost?
+ * Then its files must be kept, and it must not be applied again.  Only a committed
+ * head can tell, not one that previous commits of the chain have produced.
  */
 static bool
 is_done(const LakeCommit *commit)
 {
-	const IcebergMetadataLogEntry *log;
-	size_t		count;
-
-	if (commit->metadata == NULL || commit->is_continued)
-		return false;
-	if (has_own_snapshot(commit))
-		return true;
-	/* names that count up are everybody's */
-	if (commit->options->hidden_name)
-		return false;
-	if (is_written_here(commit, commit->head->metadata_location))
-		return true;
-	log = iceberg_metadata_log(commit->scratch, commit->head, &count);
-	for (size_t i = 0; i < count; i++)
-	{
-		if (is_written_here(commit, log[i].file))
-			return true;
-	}
-	return false;
+	return commit->chain_ids->len > 0 && updates_are_empty(commit->updates) &&
+		has_own_snapshot(commit);
 }
 
 static void
-discard_version(LakeCommit *commit)
+discard_manifest_list(LakeCommit *commit)
 {
 	UncommittedFiles *puts = commit->options->store->puts;
 
 	if (commit->manifest_list != NULL)
 		uncommitted_discard(puts, commit->manifest_list);
-	if (commit->metadata != NULL)
-		uncommitted_discard(puts, commit->metadata);
 	commit->manifest_list = NULL;
-	commit->metadata = NULL;
 }
 
 /* what the last attempt alone needed */
@@ -427,7 +305,7 @@ discard_attempt(LakeCommit *commit)
 	if (commit->format_version != commit->head->format_version)
 		own_manifests_give_up(commit, -1);
 	commit->format_version = commit->head->format_version;
-	discard_version(commit);
+	discard_manifest_list(commit);
 }
 
 static bool
@@ -438,56 +316,43 @@ changes_files(const ChangeSet *changes)
 							   changes->removes_all);
 }
 
-/* for who builds on it */
-static void
-note_base(LakeCommit *commit, const NewSnapshot *snapshot)
-{
-	CommitBase	base = commit_base(commit, commit->parent);
-
-	base.own_number = snapshot->sequence_number;
-	buffer_append(&commit->bases, &base, sizeof base);
-}
-
-/* NULL, or a conflict; an empty update if nothing changes */
+/* Adds the updates for changed files, if any.  Returns a conflict or NULL. */
 static const Conflict *
-build_changes(LakeCommit *commit, NewSnapshot *snapshot,
-			  MetadataUpdate *update)
+build_changes(LakeCommit *commit)
 {
 	const Conflict *conflict = find_branch(commit);
 
 	if (conflict != NULL || !changes_files(commit->changes))
 		return conflict;
-	conflict = commit_snapshot_build(commit, snapshot);
+
+	/* Validation depends on the branch even if the commit does not move it. */
+	updates_require_ref(commit->updates, branch_of(commit),
+						commit->parent == NULL ? -1 : commit->parent->id);
+	conflict = commit_snapshot_build(commit);
 	if (conflict != NULL || commit->manifest_list == NULL)
 		return conflict;
 	if (!commit->options->is_staged_only)
-		update->ref = branch_of(commit);
-	update->ref_snapshot_id = snapshot->id;
-	update->snapshot_count = 1;
-	update->snapshots = snapshot;
-	commit->result_id = snapshot->id;
+		updates_move_branch(commit->updates, commit->head, branch_of(commit),
+							commit->snapshot_id);
+	commit->result_id = commit->snapshot_id;
 	return NULL;
 }
 
 static const Conflict *
 build(LakeCommit *commit)
 {
-	NewSnapshot snapshot = {0};
-	MetadataUpdate update = {0};
 	const Conflict *conflict;
 
 	discard_attempt(commit);
 	conflict = check_head(commit);
 	if (conflict == NULL)
 		conflict = commit->options->history != NULL ?
-			history_update(commit, &update) :
-			build_changes(commit, &snapshot, &update);
+			history_update(commit) : build_changes(commit);
 	if (conflict != NULL)
 		return conflict;
-	if (!is_empty(&update) || changes_properties(commit))
-		write_metadata(commit, &update);
-	for (int i = 0; i < update.snapshot_count; i++)
-		note_base(commit, &update.snapshots[i]);
+	if (changes_properties(commit))
+		updates_change_properties(commit->updates, commit->options->properties,
+								  commit->options->property_count);
 	own_manifests_give_up(commit, commit->attempt);
 	return NULL;
 }
@@ -495,7 +360,7 @@ build(LakeCommit *commit)
 CommitAttempt
 iceberg_commit_build(LakeCommit *commit, const LakeTable *head)
 {
-	CommitAttempt result = {.metadata_location = head->metadata_location};
+	CommitAttempt result = {0};
 	int64_t		previous_id = commit->result_id;
 	const Conflict *conflict = NULL;
 
@@ -503,21 +368,28 @@ iceberg_commit_build(LakeCommit *commit, const LakeTable *head)
 	if (is_done(commit))
 		commit->result_id = previous_id;
 	else
-	{
 		conflict = build(commit);
-		if (commit->metadata != NULL)
-			result.metadata_location = commit->metadata;
-	}
 	result.snapshot_id = commit->result_id;
 	if (conflict != NULL)
 	{
-		result.metadata_location = NULL;
 		result.conflict = conflict->text;
 		result.conflict_kind = conflict->kind;
+		commit->updates = NULL;
+	}
+	else
+	{
+		result.updates = iceberg_commit_updates(commit);
+		result.changed = commit->updates->updates.len > 0;
 	}
 	lake_arena_destroy(commit->scratch);
 	commit->scratch = NULL;
 	return result;
+}
+
+const TableUpdates *
+iceberg_commit_updates(const LakeCommit *commit)
+{
+	return updates_are_empty(commit->updates) ? NULL : commit->updates;
 }
 
 /* ---- rebasing before the end of the transaction ---- */
@@ -580,7 +452,7 @@ iceberg_commit_discard_originals(LakeCommit *commit)
 	for (LakeCommit *old = commit->original; old != NULL; old = old->original)
 	{
 		own_manifests_give_up(old, -1);
-		discard_version(old);
+		discard_manifest_list(old);
 		if (old->options->changes != NULL)
 			vectors_discard_unused(old->options->store->puts, old->changes,
 								   commit->changes);

@@ -9,11 +9,12 @@
 #include "table/changes.h"
 #include "table/format.h"
 
-/* TableFormat.commit_create, commit_build */
+/* TableFormat.commit_create, commit_build, commit_updates */
 extern LakeCommit *iceberg_commit_create(LakeArena *arena,
 										 const CommitOptions *options);
 extern CommitAttempt iceberg_commit_build(LakeCommit *commit,
 										  const LakeTable *head);
+extern const TableUpdates *iceberg_commit_updates(const LakeCommit *commit);
 
 /* TableFormat.commit_validate, commit_copy, commit_discard_originals */
 extern CommitAttempt iceberg_commit_validate(LakeCommit *commit,

@@ -18,7 +18,7 @@
 #include "iceberg/metadata/resolve.h"
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
-#include "iceberg/update/metadata_writer.h"
+#include "iceberg/update/table_update.h"
 #include "table/changes.h"
 #include "table/format.h"
 
@@ -69,8 +69,9 @@ check_dropped(const LakeCommit *commit, const IcebergRef *ref, int64_t seen_id)
 						 (long long) ref->snapshot_id);
 }
 
+/* Removes the expired refs, and checks that no other needs an expired snapshot. */
 static const Conflict *
-check_refs(const LakeCommit *commit, LakeBuffer *dropped)
+remove_refs(const LakeCommit *commit)
 {
 	const HistoryChange *history = commit->options->history;
 	SeenHistory *seen = commit->seen_history;
@@ -91,8 +92,7 @@ check_refs(const LakeCommit *commit, LakeBuffer *dropped)
 			conflict = check_dropped(commit, ref, seen->dropped[place]);
 			if (conflict != NULL)
 				return conflict;
-			buffer_append(dropped, &history->dropped[place],
-						  sizeof history->dropped[place]);
+			updates_remove_ref(commit->updates, ref);
 		}
 		else if (snapshot_ids_have(&seen->expired, ref->snapshot_id))
 			return conflict_make(commit->arena, CONFLICT_HISTORY,
@@ -210,25 +210,23 @@ find_expired(const LakeCommit *commit, LakeBuffer *expired)
 }
 
 const Conflict *
-expiry_update(LakeCommit *commit, MetadataUpdate *update)
+expiry_update(LakeCommit *commit)
 {
 	const Conflict *conflict;
 	LakeBuffer	expired;
-	LakeBuffer	dropped;
 
 	buffer_init(&expired, commit->scratch);
-	buffer_init(&dropped, commit->scratch);
 	if (commit->attempt == 1)
 		note_seen(commit);
 	find_expired(commit, &expired);
-	conflict = check_refs(commit, &dropped);
+	conflict = remove_refs(commit);
 	if (conflict == NULL && commit->attempt > 1)
 		conflict = check_snapshots(commit);
 	if (conflict != NULL)
 		return conflict;
-	update->removed_count = (int) (expired.len / sizeof(int64_t));
-	update->removed = (const int64_t *) (const void *) expired.data;
-	update->dropped_count = (int) (dropped.len / sizeof(const char *));
-	update->dropped = (const char *const *) (const void *) dropped.data;
+	if (expired.len > 0)
+		updates_remove_snapshots(commit->updates, commit->head,
+								 (const void *) expired.data,
+								 (int) (expired.len / sizeof(int64_t)));
 	return NULL;
 }

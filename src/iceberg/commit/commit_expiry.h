@@ -5,11 +5,9 @@
 #define LAKE_COMMIT_EXPIRY_H
 
 #include "iceberg/commit/commit_state.h"
-#include "iceberg/update/metadata_writer.h"
 #include "table/changes.h"
 
 /* history_update() for HISTORY_EXPIRE */
-extern const Conflict *expiry_update(LakeCommit *commit,
-									 MetadataUpdate *update);
+extern const Conflict *expiry_update(LakeCommit *commit);
 
 #endif							/* LAKE_COMMIT_EXPIRY_H */

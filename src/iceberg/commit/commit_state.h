@@ -57,18 +57,12 @@ typedef struct CommitBase
 	int64_t		own_number;		/* the commit's own sequence number then */
 } CommitBase;
 
-/* what the commits of one transaction share: a swap is of the last one's file */
-typedef struct CommitChain
-{
-	LakeArena  *arena;
-	LakeBuffer	locations;		/* of const char *: all metadata files */
-} CommitChain;
-
 struct LakeCommit
 {
 	LakeArena  *arena;
 	const CommitOptions *options;
-	CommitChain *chain;
+	LakeBuffer *chain_ids;		/* sorted ids of all snapshots that the
+								 * commits of the chain have built */
 	LakeCommit *original;		/* of a copy; its files are still in use */
 	const ChangeSet *changes;	/* those of the options, or put on a newer
 								 * head */
@@ -103,17 +97,8 @@ struct LakeCommit
 	int			pair_count;
 	const char *const *pairs;
 	const char *manifest_list;	/* NULL: not written */
-	const char *metadata;
+	TableUpdates *updates;		/* NULL after a conflict */
 	int64_t		result_id;		/* as in CommitAttempt */
-
-	/*
-	 * What readers have seen last: the head, or what the transaction's first
-	 * commit began with.
-	 */
-	bool		is_continued;	/* the head is of the same transaction */
-	const char *seen_location;
-	int64_t		seen_main_id;	/* -1: none */
-	bool		is_main_logged; /* the transaction has an entry in the log */
 };
 
 /* of the manifest as it will be listed */

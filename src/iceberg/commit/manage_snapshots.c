@@ -20,7 +20,7 @@
 #include "iceberg/metadata/resolve.h"
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
-#include "iceberg/update/metadata_writer.h"
+#include "iceberg/update/table_update.h"
 #include "table/changes.h"
 #include "table/format.h"
 
@@ -130,21 +130,18 @@ check_target(const LakeCommit *commit)
 
 /* one member of a ref's retention; true: it changes */
 static bool
-set_retention(const char *name, int64_t value, int64_t limit, int64_t old,
-			  int64_t *result)
+check_setting(const char *name, int64_t value, int64_t limit, int64_t old)
 {
 	if (value == -1)
 		return false;
 	if (value < 1 || value > limit)
 		lake_throw(LAKE_ERROR_INVALID, "%s of a ref cannot be %lld", name,
 				   (long long) value);
-	*result = value;
 	return value != old;
 }
 
 static bool
-set_retentions(const HistoryChange *history, const IcebergRef *ref,
-			   MetadataUpdate *update)
+changes_retention(const HistoryChange *history, const IcebergRef *ref)
 {
 	IcebergRef	old = {.max_ref_age_ms = -1, .max_snapshot_age_ms = -1,
 	.min_snapshots_to_keep = -1};
@@ -157,42 +154,40 @@ set_retentions(const HistoryChange *history, const IcebergRef *ref,
 		lake_throw(LAKE_ERROR_INVALID,
 				   "tag \"%s\" keeps one snapshot: only a branch can say how "
 				   "many, and of what age", history->ref);
-	is_changed = set_retention("max-ref-age-ms", history->max_ref_age_ms,
-							   INT64_MAX, old.max_ref_age_ms,
-							   &update->max_ref_age_ms);
-	is_changed |= set_retention("max-snapshot-age-ms",
+	is_changed = check_setting("max-ref-age-ms", history->max_ref_age_ms,
+							   INT64_MAX, old.max_ref_age_ms);
+	is_changed |= check_setting("max-snapshot-age-ms",
 								history->max_snapshot_age_ms, INT64_MAX,
-								old.max_snapshot_age_ms,
-								&update->max_snapshot_age_ms);
-	is_changed |= set_retention("min-snapshots-to-keep",
+								old.max_snapshot_age_ms);
+	is_changed |= check_setting("min-snapshots-to-keep",
 								history->min_snapshots_to_keep, INT32_MAX,
-								old.min_snapshots_to_keep,
-								&update->min_snapshots_to_keep);
+								old.min_snapshots_to_keep);
 	return is_changed;
 }
 
 static void
-put_ref(LakeCommit *commit, int64_t snapshot_id, MetadataUpdate *update)
+put_ref(LakeCommit *commit, int64_t snapshot_id)
 {
 	const HistoryChange *history = commit->options->history;
+	IcebergRef	ref = {history->ref, history->is_tag, snapshot_id, -1, -1, -1};
 
-	update->ref = history->ref;
-	update->ref_snapshot_id = snapshot_id;
-	update->ref_is_tag = history->is_tag;
+	if (history->kind == HISTORY_SET_REF)
+	{
+		ref.max_ref_age_ms = history->max_ref_age_ms;
+		ref.max_snapshot_age_ms = history->max_snapshot_age_ms;
+		ref.min_snapshots_to_keep = history->min_snapshots_to_keep;
+	}
+	updates_set_ref(commit->updates, commit->head, &ref);
 	commit->result_id = snapshot_id;
 }
 
 /* a branch must be somewhere, and the table may have no snapshot to offer */
 static void
-make_empty_branch(LakeCommit *commit, MetadataUpdate *update)
+make_empty_branch(LakeCommit *commit)
 {
-	NewSnapshot *snapshot = lake_alloc(commit->scratch, sizeof *snapshot);
-
 	commit->parent = NULL;
-	commit_snapshot_build_empty(commit, snapshot);
-	update->snapshot_count = 1;
-	update->snapshots = snapshot;
-	put_ref(commit, snapshot->id, update);
+	commit_snapshot_build_empty(commit);
+	put_ref(commit, commit->snapshot_id);
 }
 
 /* ---- the changes ---- */
@@ -216,7 +211,7 @@ check_arguments(const HistoryChange *history)
 }
 
 static const Conflict *
-set_ref(LakeCommit *commit, MetadataUpdate *update)
+set_ref(LakeCommit *commit)
 {
 	const HistoryChange *history = commit->options->history;
 	const IcebergRef *ref = iceberg_find_ref(commit->scratch, commit->head,
@@ -227,23 +222,23 @@ set_ref(LakeCommit *commit, MetadataUpdate *update)
 	if (conflict != NULL)
 		return conflict;
 	if (history->kind == HISTORY_SET_REF)
-		is_changed = set_retentions(history, ref, update);
+		is_changed = changes_retention(history, ref);
 	if (history->snapshot_id == -1)
 	{
-		make_empty_branch(commit, update);
+		make_empty_branch(commit);
 		return NULL;
 	}
 	conflict = check_target(commit);
 	if (conflict != NULL)
 		return conflict;
 	if (is_changed || ref == NULL || ref->snapshot_id != history->snapshot_id)
-		put_ref(commit, history->snapshot_id, update);
+		put_ref(commit, history->snapshot_id);
 	commit->result_id = history->snapshot_id;
 	return NULL;
 }
 
 static const Conflict *
-drop_ref(LakeCommit *commit, MetadataUpdate *update)
+drop_ref(LakeCommit *commit)
 {
 	const HistoryChange *history = commit->options->history;
 	const IcebergRef *ref = iceberg_find_ref(commit->scratch, commit->head,
@@ -252,13 +247,12 @@ drop_ref(LakeCommit *commit, MetadataUpdate *update)
 
 	if (conflict != NULL || ref == NULL)
 		return conflict;
-	update->dropped_count = 1;
-	update->dropped = &history->ref;
+	updates_remove_ref(commit->updates, ref);
 	return NULL;
 }
 
 const Conflict *
-history_update(LakeCommit *commit, MetadataUpdate *update)
+history_update(LakeCommit *commit)
 {
 	const HistoryChange *history = commit->options->history;
 
@@ -267,14 +261,14 @@ history_update(LakeCommit *commit, MetadataUpdate *update)
 		case HISTORY_MOVE_BRANCH:
 		case HISTORY_SET_REF:
 			check_arguments(history);
-			return set_ref(commit, update);
+			return set_ref(commit);
 		case HISTORY_DROP_REF:
 			check_arguments(history);
-			return drop_ref(commit, update);
+			return drop_ref(commit);
 		case HISTORY_CHERRYPICK:
-			return pick_update(commit, update);
+			return pick_update(commit);
 		case HISTORY_EXPIRE:
-			return expiry_update(commit, update);
+			return expiry_update(commit);
 	}
 	lake_throw(LAKE_ERROR_INTERNAL, "change of history of kind %d",
 			   (int) history->kind);

@@ -6,7 +6,6 @@
 #define LAKE_MANAGE_SNAPSHOTS_H
 
 #include "iceberg/commit/commit_state.h"
-#include "iceberg/update/metadata_writer.h"
 #include "table/changes.h"
 
 /*
@@ -14,7 +13,6 @@
  * it is if there is nothing to do.  NULL, or a conflict.  The first attempt throws
  * INVALID and UNDEFINED for what the caller has got wrong.
  */
-extern const Conflict *history_update(LakeCommit *commit,
-									  MetadataUpdate *update);
+extern const Conflict *history_update(LakeCommit *commit);
 
 #endif							/* LAKE_MANAGE_SNAPSHOTS_H */

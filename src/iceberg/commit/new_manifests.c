@@ -11,7 +11,7 @@
 #include "iceberg/commit/new_manifests.h"
 #include "iceberg/commit/write_options.h"
 #include "iceberg/manifest/manifest_writer.h"
-#include "iceberg/update/metadata_writer.h"
+#include "iceberg/metadata/table_directories.h"
 #include "io/location.h"
 #include "io/uncommitted_files.h"
 #include "table/changes.h"

@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "compute/transform.h"
 #include "iceberg/commit/cherrypick.h"
+#include "iceberg/commit/commit.h"
 #include "iceberg/commit/commit_state.h"
 #include "iceberg/commit/dv_merge.h"
 #include "iceberg/commit/manifest_filter.h"
@@ -21,8 +22,9 @@
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/partition_spec.h"
 #include "iceberg/metadata/snapshot.h"
+#include "iceberg/metadata/table_directories.h"
 #include "iceberg/metadata/table_history.h"
-#include "iceberg/update/metadata_writer.h"
+#include "iceberg/update/table_update.h"
 #include "io/location.h"
 #include "table/changes.h"
 #include "table/format.h"
@@ -223,12 +225,27 @@ list_location(LakeCommit *commit)
 						 name);
 }
 
-/* the snapshot with its list and all that it lists */
+/* Records a new snapshot for later attempts and later commits of the chain. */
 static void
-write_snapshot(LakeCommit *commit, const LakeBuffer *rows,
-			   NewSnapshot *snapshot)
+remember_snapshot(LakeCommit *commit, const NewSnapshot *snapshot)
+{
+	CommitBase	base = commit_base(commit, commit->parent);
+
+	base.own_number = snapshot->sequence_number;
+	buffer_append(&commit->bases, &base, sizeof base);
+	if (!snapshot_ids_have(commit->chain_ids, snapshot->id))
+	{
+		buffer_append(commit->chain_ids, &snapshot->id, sizeof snapshot->id);
+		snapshot_ids_sort(commit->chain_ids);
+	}
+}
+
+/* Writes the manifest list and adds the snapshot to the commit's updates. */
+static void
+write_snapshot(LakeCommit *commit, const LakeBuffer *rows)
 {
 	const LakeTable *head = commit->head;
+	NewSnapshot *snapshot = lake_alloc(commit->scratch, sizeof *snapshot);
 	const IcebergSnapshotInfo *parent = commit->parent == NULL ? NULL :
 		snapshot_info_read(commit->scratch,
 					   snapshot_find_text(head, commit->parent->id));
@@ -253,15 +270,17 @@ write_snapshot(LakeCommit *commit, const LakeBuffer *rows,
 	commit->manifest_list = snapshot->manifest_list;
 	snapshot->added_rows = write_list(commit, snapshot, manifests, count) -
 		snapshot->first_row_id;
+	updates_add_snapshot(commit->updates, head, snapshot);
+	remember_snapshot(commit, snapshot);
 }
 
 void
-commit_snapshot_build_empty(LakeCommit *commit, NewSnapshot *snapshot)
+commit_snapshot_build_empty(LakeCommit *commit)
 {
 	LakeBuffer	rows;
 
 	buffer_init(&rows, commit->scratch);
-	write_snapshot(commit, &rows, snapshot);
+	write_snapshot(commit, &rows);
 }
 
 /* ---- changes ---- */
@@ -282,7 +301,7 @@ rebase_changes(LakeCommit *commit)
 }
 
 const Conflict *
-commit_snapshot_build(LakeCommit *commit, NewSnapshot *snapshot)
+commit_snapshot_build(LakeCommit *commit)
 {
 	LakeBuffer	rows;
 	const Conflict *conflict = check_files(commit);
@@ -297,6 +316,6 @@ commit_snapshot_build(LakeCommit *commit, NewSnapshot *snapshot)
 	buffer_init(&rows, commit->scratch);
 	conflict = collect_manifests(commit, &rows);
 	if (conflict == NULL && !summary_is_empty(commit->summary))
-		write_snapshot(commit, &rows, snapshot);
+		write_snapshot(commit, &rows);
 	return conflict;
 }

@@ -6,7 +6,6 @@
 #define LAKE_SNAPSHOT_PRODUCER_H
 
 #include "iceberg/commit/commit_state.h"
-#include "iceberg/update/metadata_writer.h"
 #include "table/changes.h"
 
 /* milliseconds since 1970 */
@@ -20,11 +19,9 @@ extern int64_t commit_time(const LakeCommit *commit);
  * lists; it is not made if nothing changes (manifest_list stays NULL).  NULL, or
  * a conflict.
  */
-extern const Conflict *commit_snapshot_build(LakeCommit *commit,
-											 NewSnapshot *snapshot);
+extern const Conflict *commit_snapshot_build(LakeCommit *commit);
 
 /* one without files, the first of its branch */
-extern void commit_snapshot_build_empty(LakeCommit *commit,
-										NewSnapshot *snapshot);
+extern void commit_snapshot_build_empty(LakeCommit *commit);
 
 #endif							/* LAKE_SNAPSHOT_PRODUCER_H */

@@ -22,7 +22,7 @@
 #include "iceberg/metadata/partition_spec.h"
 #include "iceberg/metadata/properties.h"
 #include "iceberg/metadata/schema_json.h"
-#include "iceberg/update/metadata_writer.h"
+#include "iceberg/metadata/table_directories.h"
 #include "iceberg/update/property_rules.h"
 #include "io/location.h"
 #include "table/changes.h"
@@ -470,7 +470,6 @@ iceberg_write_options(LakeArena *arena, const LakeTable *table)
 {
 	WriteOptions *options = lake_alloc(arena, sizeof *options);
 	const char *data_path = iceberg_property(table, "write.data.path");
-	LakeBuffer	schema;
 
 	options->format_version = table->format_version;
 	options->schema = table->schema;
@@ -494,10 +493,7 @@ iceberg_write_options(LakeArena *arena, const LakeTable *table)
 							  true);
 	/* Parquet readers look for the word "version" and a number after it */
 	options->created_by = "lakefdw version " LAKE_VERSION;
-	buffer_init(&schema, arena);
-	lake_schema_to_json(&schema, table->schema);
-	buffer_append_byte(&schema, '\0');
-	options->schema_json = (const char *) schema.data;
+	options->schema_json = lake_schema_to_text(arena, table->schema);
 	set_parquet(table, options);
 	set_changes(table, options);
 	set_columns(arena, table, options);

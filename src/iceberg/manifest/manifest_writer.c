@@ -11,6 +11,7 @@
 
 #include "avro/avro_writer.h"
 #include "base/bytes.h"
+#include "base/json_writer.h"
 #include "codec/codec.h"
 #include "compute/transform.h"
 #include "iceberg/manifest/manifest_entries.h"
@@ -184,37 +185,16 @@ entry_schema(const ManifestWriter *writer)
 	return (const char *) entry.data;
 }
 
-static const char *
-schema_json(LakeArena *arena, const LakeSchema *schema)
-{
-	LakeBuffer	json;
-
-	buffer_init(&json, arena);
-	lake_schema_to_json(&json, schema);
-	buffer_append_byte(&json, '\0');
-	return (const char *) json.data;
-}
-
-static const char *
-spec_json(LakeArena *arena, const LakePartitionSpec *spec)
-{
-	LakeBuffer	json;
-
-	buffer_init(&json, arena);
-	partition_spec_to_json(&json, spec);
-	buffer_append_byte(&json, '\0');
-	return (const char *) json.data;
-}
-
 static void
 begin_file(ManifestWriter *writer, const LakeSchema *schema, LakeCodec codec,
 		   int32_t level)
 {
 	LakeArena  *arena = writer->arena;
 	const char *header[] = {
-		"schema", schema_json(arena, schema),
+		"schema", lake_schema_to_text(arena, schema),
 		"schema-id", lake_printf(arena, "%d", schema->id),
-		"partition-spec", spec_json(arena, writer->spec),
+		"partition-spec",
+		json_to_cstring(arena, partition_spec_to_json(arena, writer->spec)),
 		"partition-spec-id", lake_printf(arena, "%d", writer->spec->id),
 		"format-version", lake_printf(arena, "%d", writer->format_version),
 		/* last: v1 does not have it */

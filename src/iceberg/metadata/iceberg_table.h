@@ -29,6 +29,7 @@ typedef struct IcebergProperty
 struct IcebergTable
 {
 	LakeTable	table;			/* first: a LakeTable of ours is cast to this */
+	LakeBytes	text;			/* the whole metadata file, uncompressed */
 	/* JSON, borrowed from the metadata text; empty if absent */
 	LakeBytes	snapshots;
 	LakeBytes	current_snapshot;	/* the one among them */

@@ -647,18 +647,17 @@ iceberg_read_metadata_text(LakeArena *arena, ObjectStore *store,
 }
 
 LakeTable *
-iceberg_metadata_read(LakeArena *arena, ObjectStore *store,
-					  const char *metadata_location)
+iceberg_metadata_parse(LakeArena *arena, LakeBytes json,
+ 					  const char *metadata_location)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "table metadata");
 	IcebergTable *iceberg = lake_alloc(arena, sizeof *iceberg);
 	LakeTable  *table = &iceberg->table;
-	LakeBytes	json = iceberg_read_metadata_text(arena, store,
-												  metadata_location);
 	MetadataText text;
 	LakeErrorContext frame;
 
 	lake_context_push(&frame, "reading table metadata", metadata_location);
+	iceberg->text = json;
 	table->arena = arena;
 	table->metadata_location = lake_strdup(arena, metadata_location);
 	scan_members(json, &text);
@@ -674,4 +673,13 @@ iceberg_metadata_read(LakeArena *arena, ObjectStore *store,
 	lake_context_pop(&frame);
 	lake_arena_destroy(scratch);
 	return table;
+}
+
+LakeTable *
+iceberg_metadata_read(LakeArena *arena, ObjectStore *store,
+					  const char *metadata_location)
+{
+	LakeBytes	json = iceberg_read_metadata_text(arena, store, metadata_location);
+
+	return iceberg_metadata_parse(arena, json, metadata_location);
 }

@@ -20,4 +20,11 @@ extern LakeBytes iceberg_read_metadata_text(LakeArena *arena,
 extern LakeTable *iceberg_metadata_read(LakeArena *arena, ObjectStore *store,
 										const char *metadata_location);
 
+/*
+ * Parses uncompressed table metadata into arena.  The result points into json,
+ * and its format is not set.  Throws CORRUPT, UNSUPPORTED or LIMIT.
+ */
+extern LakeTable *iceberg_metadata_parse(LakeArena *arena, LakeBytes json,
+										 const char *metadata_location);
+
 #endif							/* LAKE_METADATA_H */

@@ -4,8 +4,8 @@
  * Binding is lenient: a spec outlives the columns it was made of, and a
  * transform that we do not know still partitions (it only cannot prune).
  */
-#include "base/bytes.h"
 #include "base/json.h"
+#include "base/json_writer.h"
 #include "compute/transform.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/partition_spec.h"
@@ -153,20 +153,20 @@ iceberg_find_spec(const LakeTable *table, int32_t spec_id)
 	return NULL;
 }
 
-void
-partition_spec_to_json(LakeBuffer *out, const LakePartitionSpec *spec)
+LakeJson *
+partition_spec_to_json(LakeArena *arena, const LakePartitionSpec *spec)
 {
-	buffer_append_byte(out, '[');
+	LakeJson   *array = json_new_array(arena);
+
 	for (int i = 0; i < spec->field_count; i++)
 	{
 		const PartitionField *field = &spec->fields[i];
+		LakeJson   *json = json_push_object(array);
 
-		buffer_append_text(out, i == 0 ? "{\"name\":" : ",{\"name\":");
-		json_append_string(out, field->name);
-		buffer_append_text(out, ",\"transform\":");
-		json_append_string(out, field->transform.text);
-		buffer_printf(out, ",\"source-id\":%d,\"field-id\":%d}",
-					  field->source_id, field->field_id);
+		json_add_string(json, "name", field->name);
+		json_add_string(json, "transform", field->transform.text);
+		json_add_int(json, "source-id", field->source_id);
+		json_add_int(json, "field-id", field->field_id);
 	}
-	buffer_append_byte(out, ']');
+	return array;
 }

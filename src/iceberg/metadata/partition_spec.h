@@ -4,7 +4,6 @@
 #ifndef LAKE_PARTITION_SPEC_H
 #define LAKE_PARTITION_SPEC_H
 
-#include "base/bytes.h"
 #include "base/json.h"
 #include "compute/transform.h"
 #include "table/format.h"
@@ -30,8 +29,8 @@ extern LakePartitionSpec *partition_specs_parse(LakeArena *arena,
 												const LakeTable *table,
 												int *count);
 
-/* appends the JSON array of a spec's fields */
-extern void partition_spec_to_json(LakeBuffer *out,
-								   const LakePartitionSpec *spec);
+/* Returns the JSON array of a spec's fields, in arena.  Iceberg spec, Appendix C. */
+extern LakeJson *partition_spec_to_json(LakeArena *arena,
+										const LakePartitionSpec *spec);
 
 #endif							/* LAKE_PARTITION_SPEC_H */

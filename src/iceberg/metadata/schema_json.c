@@ -10,108 +10,104 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/bytes.h"
 #include "base/decimal.h"
 #include "base/json.h"
+#include "base/json_writer.h"
 #include "iceberg/metadata/schema_json.h"
 #include "types/type.h"
 
-static void
-append_field(LakeBuffer *out, const LakeField *field)
-{
-	buffer_printf(out, "{\"id\":%d,\"name\":", (int) field->id);
-	json_append_string(out, field->name);
-	buffer_printf(out, ",\"required\":%s,\"type\":",
-				  field->required ? "true" : "false");
-	lake_type_to_json(out, field->type);
-	if (field->doc != NULL)
-	{
-		buffer_append_text(out, ",\"doc\":");
-		json_append_string(out, field->doc);
-	}
-	if (field->initial_default != NULL)
-		buffer_printf(out, ",\"initial-default\":%s",
-					  json_text(field->initial_default));
-	if (field->write_default != NULL)
-		buffer_printf(out, ",\"write-default\":%s",
-					  json_text(field->write_default));
-	buffer_append_byte(out, '}');
-}
+static LakeJson *type_to_json(LakeArena *arena, const LakeType *type);
 
 static void
-append_fields(LakeBuffer *out, const LakeField *fields, int count)
+set_fields(LakeArena *arena, LakeJson *object, const LakeField *fields, int count)
 {
-	buffer_append_text(out, "\"fields\":[");
+	LakeJson   *array = json_add_array(object, "fields");
+
 	for (int i = 0; i < count; i++)
 	{
-		if (i > 0)
-			buffer_append_byte(out, ',');
-		append_field(out, &fields[i]);
+		const LakeField *field = &fields[i];
+		LakeJson   *json = json_push_object(array);
+
+		json_add_int(json, "id", field->id);
+		json_add_string(json, "name", field->name);
+		json_add_bool(json, "required", field->required);
+		json_add(json, "type", type_to_json(arena, field->type));
+		if (field->doc != NULL)
+			json_add_string(json, "doc", field->doc);
+		if (field->initial_default != NULL)
+			json_add(json, "initial-default", field->initial_default);
+		if (field->write_default != NULL)
+			json_add(json, "write-default", field->write_default);
 	}
-	buffer_append_byte(out, ']');
 }
 
-static void
-append_nested(LakeBuffer *out, const LakeType *type)
+static LakeJson *
+nested_to_json(LakeArena *arena, const LakeType *type)
 {
 	const LakeField *fields = type->fields;
+	LakeJson   *json = json_new_object(arena);
 
 	if (type->kind == LAKE_STRUCT)
 	{
-		buffer_append_text(out, "{\"type\":\"struct\",");
-		append_fields(out, fields, type->field_count);
+		json_add_string(json, "type", "struct");
+		set_fields(arena, json, fields, type->field_count);
 	}
 	else if (type->kind == LAKE_LIST)
 	{
-		buffer_printf(out, "{\"type\":\"list\",\"element-id\":%d,\"element\":",
-					  (int) fields[0].id);
-		lake_type_to_json(out, fields[0].type);
-		buffer_printf(out, ",\"element-required\":%s",
-					  fields[0].required ? "true" : "false");
+		json_add_string(json, "type", "list");
+		json_add_int(json, "element-id", fields[0].id);
+		json_add(json, "element", type_to_json(arena, fields[0].type));
+		json_add_bool(json, "element-required", fields[0].required);
 	}
 	else
 	{
-		buffer_printf(out, "{\"type\":\"map\",\"key-id\":%d,\"key\":",
-					  (int) fields[0].id);
-		lake_type_to_json(out, fields[0].type);
-		buffer_printf(out, ",\"value-id\":%d,\"value\":",
-					  (int) fields[1].id);
-		lake_type_to_json(out, fields[1].type);
-		buffer_printf(out, ",\"value-required\":%s",
-					  fields[1].required ? "true" : "false");
+		json_add_string(json, "type", "map");
+		json_add_int(json, "key-id", fields[0].id);
+		json_add(json, "key", type_to_json(arena, fields[0].type));
+		json_add_int(json, "value-id", fields[1].id);
+		json_add(json, "value", type_to_json(arena, fields[1].type));
+		json_add_bool(json, "value-required", fields[1].required);
 	}
-	buffer_append_byte(out, '}');
+	return json;
 }
 
-void
-lake_type_to_json(LakeBuffer *out, const LakeType *type)
+static LakeJson *
+type_to_json(LakeArena *arena, const LakeType *type)
 {
 	if (lake_type_is_nested(type))
-		append_nested(out, type);
-	else if (type->kind == LAKE_DECIMAL)
-		buffer_printf(out, "\"decimal(%d, %d)\"", type->precision,
-					  type->scale);
-	else if (type->kind == LAKE_FIXED)
-		buffer_printf(out, "\"fixed[%d]\"", type->length);
-	else
-		json_append_string(out, lake_type_text(out->arena, type));
+		return nested_to_json(arena, type);
+	if (type->kind == LAKE_DECIMAL)
+		return json_new_string(arena, lake_printf(arena, "decimal(%d, %d)",
+												  type->precision, type->scale));
+	return json_new_string(arena, lake_type_text(arena, type));
 }
 
-void
-lake_schema_to_json(LakeBuffer *out, const LakeSchema *schema)
+LakeJson *
+lake_schema_to_json(LakeArena *arena, const LakeSchema *schema)
 {
-	buffer_printf(out, "{\"type\":\"struct\",\"schema-id\":%d,",
-				  (int) schema->id);
+	LakeJson   *json = json_new_object(arena);
+
+	json_add_string(json, "type", "struct");
+	json_add_int(json, "schema-id", schema->id);
 	if (schema->identifier_count > 0)
 	{
-		buffer_append_text(out, "\"identifier-field-ids\":[");
+		LakeJson   *ids = json_add_array(json, "identifier-field-ids");
+
 		for (int i = 0; i < schema->identifier_count; i++)
-			buffer_printf(out, "%s%d", i == 0 ? "" : ",",
-						  (int) schema->identifier_ids[i]);
-		buffer_append_text(out, "],");
+			json_push_int(ids, schema->identifier_ids[i]);
 	}
-	append_fields(out, schema->fields, schema->field_count);
-	buffer_append_byte(out, '}');
+	set_fields(arena, json, schema->fields, schema->field_count);
+	return json;
+}
+
+const char *
+lake_schema_to_text(LakeArena *arena, const LakeSchema *schema)
+{
+	LakeArena  *scratch = lake_arena_create(arena, "JSON of a schema");
+	const char *text = json_to_cstring(arena, lake_schema_to_json(scratch, schema));
+
+	lake_arena_destroy(scratch);
+	return text;
 }
 
 /* ---- parsing ---- */

@@ -4,19 +4,17 @@
 #ifndef LAKE_SCHEMA_JSON_H
 #define LAKE_SCHEMA_JSON_H
 
-#include "base/bytes.h"
 #include "base/json.h"
 #include "types/type.h"
 
 /*
- * Append a type to out as JSON, including field IDs, docs and defaults.
- * Iceberg spec, Appendix C.
+ * Return a schema as JSON in arena, including its ID, identifier fields, docs
+ * and defaults.  Iceberg spec, Appendix C.
  */
-extern void lake_type_to_json(LakeBuffer *out, const LakeType *type);
+extern LakeJson *lake_schema_to_json(LakeArena *arena, const LakeSchema *schema);
 
-/* Append a schema to out as JSON, including its ID and identifier fields. */
-extern void lake_schema_to_json(LakeBuffer *out,
-								const LakeSchema *schema);
+/* Return the text of lake_schema_to_json() in arena, without keeping the tree. */
+extern const char *lake_schema_to_text(LakeArena *arena, const LakeSchema *schema);
 
 /*
  * Parse a type into arena; only default values borrow from json. Throws

@@ -8,7 +8,6 @@
 
 #include "iceberg/metadata/properties.h"
 #include "iceberg/metadata/table_directories.h"
-#include "iceberg/update/metadata_writer.h"
 #include "io/location.h"
 #include "table/format.h"
 
@@ -112,4 +111,25 @@ iceberg_directories_have(const TableDirectories *directories,
 			return true;
 	}
 	return false;
+}
+
+const char *
+metadata_directory_for(LakeArena *arena, const char *location, const char *path)
+{
+	char	   *copy;
+	size_t		len;
+
+	if (path == NULL)
+		return location_join(arena, location, "metadata");
+	copy = lake_strdup(arena, path);
+	for (len = strlen(copy); len > 1 && copy[len - 1] == '/'; len--)
+		copy[len - 1] = '\0';
+	return copy;
+}
+
+const char *
+metadata_directory(LakeArena *arena, const LakeTable *table)
+{
+	return metadata_directory_for(arena, table->location,
+								  iceberg_property(table, "write.metadata.path"));
 }

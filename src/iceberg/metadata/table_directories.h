@@ -8,6 +8,16 @@
 
 typedef struct TableDirectories TableDirectories;
 
+/* Returns the directory for new metadata files and manifests, in arena. */
+extern const char *metadata_directory(LakeArena *arena, const LakeTable *table);
+
+/*
+ * Like metadata_directory, given the table's location and the value of its
+ * write.metadata.path property, or NULL if that is not set.
+ */
+extern const char *metadata_directory_for(LakeArena *arena, const char *location,
+										  const char *path);
+
 /* the table's location, and where its properties say that it writes; in arena */
 extern const TableDirectories *iceberg_directories(LakeArena *arena,
 												   const LakeTable *table);

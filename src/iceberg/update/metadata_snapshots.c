@@ -1,214 +1,243 @@
 /*
- * Snapshots of a metadata file: new ones come last, and others go, with what is
- * known of them elsewhere in the file.
+ * Applying updates to the snapshots, refs and snapshot log of table metadata.
  *
- * Whoever is left keeps its bytes, also a parent's id that leads nowhere now:
- * readers take it for the end of the history.
+ * The updates are collected first, so that the large arrays are not copied
+ * once for each of them.
  *
- * Iceberg spec, "Snapshots", "Table Statistics"; reference, 1.4 and 10.1.
+ * Iceberg spec, "Snapshots", "Snapshot References" and "Table Metadata Fields".
  */
+#include <string.h>
+
 #include "base/bytes.h"
 #include "base/json.h"
 #include "base/json_scan.h"
+#include "base/json_writer.h"
 #include "iceberg/metadata/snapshot.h"
-#include "iceberg/update/metadata_edit.h"
+#include "iceberg/update/json_splice.h"
 #include "iceberg/update/metadata_snapshots.h"
-#include "iceberg/update/metadata_writer.h"
+#include "iceberg/update/table_update.h"
 
-/* ---- those that come ---- */
-
-static void
-append_summary(LakeBuffer *out, const NewSnapshot *snapshot)
+typedef struct SnapshotEditor
 {
-	buffer_append_text(out, "\"summary\":{\"operation\":");
-	json_append_string(out, snapshot->operation);
-	for (int i = 0; i < snapshot->summary_count; i++)
+	LakeArena  *arena;
+	SplicedObject *metadata;
+	SplicedObject *refs;		/* NULL until open_refs() is called */
+	LakeBuffer	added;			/* of LakeJson *: new snapshots */
+	LakeBuffer	removed;		/* of int64_t: snapshot ids */
+	int64_t		base_main_id;	/* main before the updates; -1 if none */
+	const TableUpdate *main;	/* the last update of main, or NULL */
+	bool		main_moved;		/* did main ever leave base_main_id? */
+} SnapshotEditor;
+
+static SplicedObject *
+open_refs(SnapshotEditor *editor)
+{
+	if (editor->refs != NULL)
+		return editor->refs;
+	editor->refs = splice_open(editor->arena, splice_get(editor->metadata, "refs"));
+
+	/* Old writers record main only as current-snapshot-id. */
+	if (editor->base_main_id != -1 && splice_get(editor->refs, "main").len == 0)
 	{
-		buffer_append_byte(out, ',');
-		json_append_string(out, snapshot->summary[2 * i]);
-		buffer_append_byte(out, ':');
-		json_append_string(out, snapshot->summary[2 * i + 1]);
+		LakeBytes	id = splice_get(editor->metadata, "current-snapshot-id");
+		LakeJson   *ref = json_new_object(editor->arena);
+
+		json_add(ref, "snapshot-id", json_parse(editor->arena, id, "snapshot id"));
+		json_add_string(ref, "type", "branch");
+		splice_set(editor->refs, "main", ref);
 	}
-	buffer_append_byte(out, '}');
+	return editor->refs;
 }
 
 static void
-append_snapshot(const MetadataEditor *editor, LakeBuffer *out,
-				const NewSnapshot *snapshot)
+set_ref(SnapshotEditor *editor, const TableUpdate *update)
 {
-	buffer_append_byte(out, '{');
-	if (editor->format_version >= 2)
-		buffer_printf(out, "\"sequence-number\":%lld,",
-					  (long long) snapshot->sequence_number);
-	buffer_printf(out, "\"snapshot-id\":%lld,", (long long) snapshot->id);
-	if (snapshot->parent_id != -1)
-		buffer_printf(out, "\"parent-snapshot-id\":%lld,",
-					  (long long) snapshot->parent_id);
-	buffer_printf(out, "\"timestamp-ms\":%lld,",
-				  (long long) snapshot->timestamp_ms);
-	append_summary(out, snapshot);
-	buffer_append_text(out, ",\"manifest-list\":");
-	json_append_string(out, snapshot->manifest_list);
-	buffer_printf(out, ",\"schema-id\":%d", (int) snapshot->schema_id);
-	if (editor->format_version >= 3)
-		buffer_printf(out, ",\"first-row-id\":%lld,\"added-rows\":%lld",
-					  (long long) snapshot->first_row_id,
-					  (long long) snapshot->added_rows);
-	buffer_append_byte(out, '}');
-}
+	LakeJson   *json = json_new_object(editor->arena);
 
-/* numbers that count over all snapshots; out has those before */
-static void
-add_snapshots(MetadataEditor *editor, LakeBuffer *out)
-{
-	const MetadataUpdate *update = editor->update;
-	int64_t		sequence = edit_old_integer(editor, EDIT_LAST_SEQUENCE_NUMBER,
-											0);
-	int64_t		row_id = edit_old_integer(editor, EDIT_NEXT_ROW_ID, 0);
-
-	for (int i = 0; i < update->snapshot_count; i++)
+	snapshot_ref_to_json(json, update->ref);
+	splice_set(open_refs(editor), update->ref->name, json);
+	if (strcmp(update->ref->name, "main") == 0)
 	{
-		const NewSnapshot *snapshot = &update->snapshots[i];
+		editor->main = update;
+		editor->main_moved |= update->ref->snapshot_id != editor->base_main_id;
+	}
+}
 
-		if (out->len > 1)
-			buffer_append_byte(out, ',');
-		append_snapshot(editor, out, snapshot);
-		if (editor->format_version >= 2 &&
-			snapshot->sequence_number <= sequence)
+static void
+add_snapshot(SnapshotEditor *editor, LakeJson *snapshot)
+{
+	SplicedObject *metadata = editor->metadata;
+	long long	id = json_get_int64(snapshot, "snapshot-id");
+	int64_t		number;
+
+	if (json_find_int64(snapshot, "sequence-number", &number))
+	{
+		int64_t		last = splice_get_int(metadata, "last-sequence-number", 0);
+
+		if (number <= last)
 			lake_throw(LAKE_ERROR_INTERNAL,
 					   "snapshot %lld has sequence number %lld, not above %lld",
-					   (long long) snapshot->id,
-					   (long long) snapshot->sequence_number,
-					   (long long) sequence);
-		sequence = snapshot->sequence_number;
-		/* readers add added-rows to the old value: gaps would be lost */
-		if (editor->format_version >= 3 && snapshot->first_row_id != row_id)
+					   id, (long long) number, (long long) last);
+		splice_set_int(metadata, "last-sequence-number", number);
+	}
+	if (json_find_int64(snapshot, "first-row-id", &number))
+	{
+		int64_t		next = splice_get_int(metadata, "next-row-id", 0);
+
+		if (number != next)
 			lake_throw(LAKE_ERROR_INTERNAL,
 					   "snapshot %lld has first-row-id %lld instead of %lld",
-					   (long long) snapshot->id,
-					   (long long) snapshot->first_row_id,
-					   (long long) row_id);
-		row_id += snapshot->added_rows;
+					   id, (long long) number, (long long) next);
+		splice_set_int(metadata, "next-row-id",
+					   next + json_get_int64(snapshot, "added-rows"));
 	}
-	if (editor->format_version >= 2)
-		buffer_printf(edit_begin(editor, EDIT_LAST_SEQUENCE_NUMBER), "%lld",
-					  (long long) sequence);
-	if (editor->format_version >= 3)
-		buffer_printf(edit_begin(editor, EDIT_NEXT_ROW_ID), "%lld",
-					  (long long) row_id);
-}
-
-/* ---- those that go ---- */
-
-bool
-edit_removes_snapshot(const MetadataEditor *editor, int64_t id)
-{
-	return snapshot_ids_have(&editor->removed, id);
-}
-
-bool
-edit_keeps_snapshot(const MetadataEditor *editor, int64_t id)
-{
-	return snapshot_ids_have(&editor->kept, id);
+	buffer_append(&editor->added, &snapshot, sizeof snapshot);
 }
 
 /*
- * An array of objects without those of snapshots that go; what does not say
- * which snapshot it is of stays.
+ * Records where main ends up.  Readers never saw its intermediate positions, so
+ * the log gets one entry, or none if main has returned to where it started.
  */
 static void
-remove_elements(MetadataEditor *editor, EditKey key)
+finish_main(SnapshotEditor *editor)
 {
-	LakeBytes	old = editor->old[key];
-	LakeBuffer *out;
-	JsonScan	scan;
-	LakeBytes	element;
-	bool		is_changed = false;
+	LakeJson  **added = (void *) editor->added.data;
+	int64_t		id = editor->main->ref->snapshot_id;
+	int64_t		since_ms = editor->main->timestamp_ms;
+	LakeJson   *entry;
 
-	if (old.len == 0)
+	splice_set_int(editor->metadata, "current-snapshot-id", id);
+	if (editor->main_moved && id == editor->base_main_id)
 		return;
-	out = edit_begin(editor, key);
-	buffer_append_byte(out, '[');
-	json_scan_begin(&scan, old);
-	while (json_scan_next(&scan, &element))
+	for (size_t i = 0; i < editor->added.len / sizeof *added; i++)
 	{
-		LakeBytes	member;
-		int64_t		id;
-
-		lake_check_interrupts();
-		if (element.data[0] == '{' &&
-			json_scan_member(element, "snapshot-id", &member) &&
-			snapshot_parse_id(member, &id) &&
-			edit_removes_snapshot(editor, id))
-		{
-			is_changed = true;
-			continue;
-		}
-		if (out->len > 1)
-			buffer_append_byte(out, ',');
-		buffer_append(out, element.data, element.len);
+		if (json_get_int64(added[i], "snapshot-id") == id)
+			since_ms = json_get_int64(added[i], "timestamp-ms");
 	}
-	buffer_append_byte(out, ']');
-	editor->is_edited[key] = is_changed;
+	entry = json_new_object(editor->arena);
+	json_add_int(entry, "timestamp-ms", since_ms);
+	json_add_int(entry, "snapshot-id", id);
+	splice_append(editor->metadata, "snapshot-log", &entry, 1);
 }
 
-/* ---- all of them ---- */
+/* ---- removing snapshots ---- */
 
-/* those of the base that are left, behind an open bracket */
-static void
-copy_snapshots(MetadataEditor *editor, LakeBuffer *out)
+/* Returns false unless text is an object with a valid "snapshot-id". */
+static bool
+find_snapshot_id(LakeBytes text, int64_t *id)
 {
-	bool		removes = editor->update->removed_count > 0;
-	JsonScan	scan;
-	LakeBytes	element;
+	LakeBytes	member;
 
-	buffer_append_byte(out, '[');
-	if (editor->old[EDIT_SNAPSHOTS].len == 0)
-		return;
-	json_scan_begin(&scan, editor->old[EDIT_SNAPSHOTS]);
-	while (json_scan_next(&scan, &element))
+	lake_check_interrupts();
+	return text.len > 0 && text.data[0] == '{' &&
+		json_scan_member(text, "snapshot-id", &member) &&
+		snapshot_parse_id(member, id);
+}
+
+/*
+ * Deletes the elements of an array that belong to removed snapshots.  The ids of
+ * the others are appended to kept_ids, unless that is NULL.
+ */
+static void
+remove_elements(SnapshotEditor *editor, const char *name, LakeBuffer *kept_ids)
+{
+	size_t		count;
+	size_t		kept = 0;
+	LakeBytes  *elements = splice_get_elements(editor->metadata, name, &count);
+
+	for (size_t i = 0; i < count; i++)
 	{
-		if (removes)
-		{
-			int64_t		id;
+		int64_t		id;
 
-			lake_check_interrupts();
-			snapshot_scan(element, &id, NULL);
-			if (edit_removes_snapshot(editor, id))
+		if (find_snapshot_id(elements[i], &id))
+		{
+			if (snapshot_ids_have(&editor->removed, id))
 				continue;
-			buffer_append(&editor->kept, &id, sizeof id);
+			if (kept_ids != NULL)
+				buffer_append(kept_ids, &id, sizeof id);
 		}
-		if (out->len > 1)
-			buffer_append_byte(out, ',');
-		buffer_append(out, element.data, element.len);
+		elements[kept++] = elements[i];
+	}
+	if (kept < count)
+		splice_set_elements(editor->metadata, name, elements, kept);
+}
+
+/*
+ * Deletes the log up to the last entry whose snapshot no longer exists.  With a
+ * gap, time travel would return a snapshot that was not current at that time.
+ */
+static void
+truncate_log(SplicedObject *metadata, const LakeBuffer *kept_ids)
+{
+	size_t		count;
+	LakeBytes  *log = splice_get_elements(metadata, "snapshot-log", &count);
+
+	for (size_t i = count; i > 0; i--)
+	{
+		int64_t		id;
+
+		if (find_snapshot_id(log[i - 1], &id) && !snapshot_ids_have(kept_ids, id))
+		{
+			splice_set_elements(metadata, "snapshot-log", log + i, count - i);
+			return;
+		}
+	}
+}
+
+/* Parent ids are left dangling; readers treat that as the end of the history. */
+static void
+remove_snapshots(SnapshotEditor *editor)
+{
+	LakeBuffer	kept_ids;
+
+	buffer_init(&kept_ids, editor->arena);
+	snapshot_ids_sort(&editor->removed);
+	remove_elements(editor, "snapshots", &kept_ids);
+	remove_elements(editor, "statistics", NULL);
+	remove_elements(editor, "partition-statistics", NULL);
+	snapshot_ids_sort(&kept_ids);
+	truncate_log(editor->metadata, &kept_ids);
+	for (SplicedMember *ref = open_refs(editor)->first; ref != NULL; ref = ref->next)
+	{
+		int64_t		id;
+
+		if (find_snapshot_id(ref->value, &id) && snapshot_ids_have(&editor->removed, id))
+			ref->value.len = 0;
 	}
 }
 
 void
-edit_snapshots(MetadataEditor *editor)
+metadata_update_snapshots(SplicedObject *metadata, const TableUpdate *updates,
+						  size_t count)
 {
-	const MetadataUpdate *update = editor->update;
-	LakeBuffer *out;
+	SnapshotEditor editor = {.arena = metadata->arena, .metadata = metadata};
+	LakeBytes	current = splice_get(metadata, "current-snapshot-id");
 
-	buffer_init(&editor->removed, editor->arena);
-	buffer_init(&editor->kept, editor->arena);
-	if (update->snapshot_count == 0 && update->removed_count == 0)
-		return;
-	buffer_append(&editor->removed, update->removed,
-				  (size_t) update->removed_count * sizeof *update->removed);
-	snapshot_ids_sort(&editor->removed);
-	out = edit_begin(editor, EDIT_SNAPSHOTS);
-	copy_snapshots(editor, out);
-	if (update->snapshot_count > 0)
-		add_snapshots(editor, out);
-	buffer_append_byte(out, ']');
-	for (int i = 0; i < update->snapshot_count; i++)
-		buffer_append(&editor->kept, &update->snapshots[i].id,
-					  sizeof(int64_t));
-	snapshot_ids_sort(&editor->kept);
-	if (update->removed_count > 0)
+	buffer_init(&editor.added, editor.arena);
+	buffer_init(&editor.removed, editor.arena);
+	if (current.len == 0 || !snapshot_parse_id(current, &editor.base_main_id))
+		editor.base_main_id = -1;
+	for (size_t i = 0; i < count; i++)
 	{
-		remove_elements(editor, EDIT_STATISTICS);
-		remove_elements(editor, EDIT_PARTITION_STATISTICS);
+		const TableUpdate *update = &updates[i];
+
+		if (update->action == UPDATE_ADD_SNAPSHOT)
+			add_snapshot(&editor, update->json);
+		else if (update->action == UPDATE_REMOVE_SNAPSHOTS)
+			buffer_append(&editor.removed, update->ids,
+						  (size_t) update->count * sizeof *update->ids);
+		else if (update->action == UPDATE_SET_SNAPSHOT_REF)
+			set_ref(&editor, update);
+		else if (update->action == UPDATE_REMOVE_SNAPSHOT_REF)
+			splice_remove(open_refs(&editor), update->text);
 	}
+	if (editor.added.len > 0)
+		splice_append(metadata, "snapshots", (void *) editor.added.data,
+					  editor.added.len / sizeof(LakeJson *));
+	if (editor.main != NULL)
+		finish_main(&editor);
+	if (editor.removed.len > 0)
+		remove_snapshots(&editor);
+	if (editor.refs != NULL)
+		splice_set_text(metadata, "refs", splice_text(editor.arena, editor.refs));
 }

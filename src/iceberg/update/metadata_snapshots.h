@@ -1,19 +1,18 @@
 /*
- * Snapshots of a metadata file: new ones come last, and others go, with what is
- * known of them elsewhere in the file.
+ * Applying updates to the snapshots, refs and snapshot log of table metadata.
  */
 #ifndef LAKE_METADATA_SNAPSHOTS_H
 #define LAKE_METADATA_SNAPSHOTS_H
 
-#include "iceberg/update/metadata_edit.h"
+#include "iceberg/update/json_splice.h"
+#include "iceberg/update/table_update.h"
 
-/* adds snapshots, and removes others with their statistics */
-extern void edit_snapshots(MetadataEditor *editor);
-
-/* is the snapshot one that goes? */
-extern bool edit_removes_snapshot(const MetadataEditor *editor, int64_t id);
-
-/* when snapshots go: is it one of those that are left? */
-extern bool edit_keeps_snapshot(const MetadataEditor *editor, int64_t id);
+/*
+ * Applies those of the updates that concern snapshots and refs to metadata, as
+ * one change, and ignores the others.  Throws INTERNAL if the sequence number or
+ * first row id of a new snapshot does not continue the table's.
+ */
+extern void metadata_update_snapshots(SplicedObject *metadata,
+									  const TableUpdate *updates, size_t count);
 
 #endif							/* LAKE_METADATA_SNAPSHOTS_H */

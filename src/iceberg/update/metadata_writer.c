@@ -1,427 +1,288 @@
 /*
- * The next metadata file, out of the text of the last one.
+ * Applying requirements and updates to table metadata, in memory.
  *
- * Members that a change does not concern keep their bytes, whoever wrote them
- * and whatever they mean; so do the elements of those that are added to.  A
- * member is rewritten where it stands, and a new one comes last.
+ * This does what a REST catalog server does with a commit request.  Members that
+ * the updates do not affect keep their original text.
  *
- * Iceberg spec, "Table Metadata Fields"; reference, 1.4 and 1.5.
+ * Iceberg spec, "Table Metadata Fields".
  */
-#include <ctype.h>
 #include <stdlib.h>
-#include <strings.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/bytes.h"
 #include "base/json.h"
-#include "base/json_scan.h"
-#include "base/random.h"
+#include "base/json_writer.h"
 #include "codec/codec.h"
-#include "iceberg/metadata/properties.h"
-#include "iceberg/update/metadata_edit.h"
-#include "iceberg/update/metadata_refs.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/table_directories.h"
+#include "iceberg/update/json_splice.h"
 #include "iceberg/update/metadata_snapshots.h"
 #include "iceberg/update/metadata_writer.h"
-#include "io/location.h"
-#include "io/store.h"
-#include "io/uncommitted_files.h"
+#include "iceberg/update/table_update.h"
+#include "table/changes.h"
 #include "table/format.h"
 
-static const char *const edit_keys[EDIT_COUNT] = {
-	[EDIT_LAST_UPDATED_MS] = "last-updated-ms",
-	[EDIT_LAST_SEQUENCE_NUMBER] = "last-sequence-number",
-	[EDIT_NEXT_ROW_ID] = "next-row-id",
-	[EDIT_CURRENT_SNAPSHOT_ID] = "current-snapshot-id",
-	[EDIT_REFS] = "refs",
-	[EDIT_SNAPSHOTS] = "snapshots",
-	[EDIT_STATISTICS] = "statistics",
-	[EDIT_PARTITION_STATISTICS] = "partition-statistics",
-	[EDIT_SNAPSHOT_LOG] = "snapshot-log",
-	[EDIT_METADATA_LOG] = "metadata-log",
-	[EDIT_PROPERTIES] = "properties"
+/* Default of write.metadata.previous-versions-max. */
+#define PREVIOUS_VERSIONS	100
+
+typedef struct MetadataEditor
+{
+	SplicedObject *metadata;
+	SplicedObject *properties;
+	bool		properties_changed;
+} MetadataEditor;
+
+/*
+ * The members of a new table, in the order of Iceberg's Java library.  Those
+ * without a value are filled in by updates.  Empty containers are optional in
+ * the specification, but some readers require them.
+ */
+static const struct
+{
+	const char *name;
+	const char *value;			/* JSON, or NULL */
+	int			first_version;
+}			initial_members[] =
+
+{
+	{"format-version", NULL, 1},
+	{"table-uuid", NULL, 1},
+	{"location", NULL, 1},
+	{"last-sequence-number", "0", 2},
+	{"last-updated-ms", NULL, 1},
+	{"last-column-id", NULL, 1},
+	{"schema", NULL, 1},
+	{"current-schema-id", NULL, 1},
+	{"schemas", NULL, 1},
+	{"partition-spec", NULL, 1},
+	{"default-spec-id", NULL, 1},
+	{"partition-specs", NULL, 1},
+	{"last-partition-id", NULL, 1},
+	{"default-sort-order-id", NULL, 1},
+	{"sort-orders", NULL, 1},
+	{"properties", "{}", 1},
+	{"current-snapshot-id", "-1", 1},
+	{"current-snapshot-id", "null", 3},
+	{"next-row-id", "0", 3},
+	{"refs", "{}", 1},
+	{"snapshots", "[]", 1},
+	{"statistics", "[]", 1},
+	{"partition-statistics", "[]", 1},
+	{"snapshot-log", "[]", 1},
+	{"metadata-log", "[]", 1},
 };
 
-/* ---- members ---- */
-
-LakeBuffer *
-edit_begin(MetadataEditor *editor, EditKey key)
+static void
+initialize_table(SplicedObject *metadata, int64_t format_version)
 {
-	buffer_init(&editor->new[key], editor->arena);
-	editor->is_edited[key] = true;
-	return &editor->new[key];
-}
-
-int64_t
-edit_old_integer(const MetadataEditor *editor, EditKey key, int64_t if_absent)
-{
-	int64_t		value;
-
-	if (editor->old[key].len == 0)
-		return if_absent;
-	if (!json_scan_int64(editor->old[key], &value))
-		lake_throw(LAKE_ERROR_CORRUPT,
-				   "table metadata: \"%s\" is not an integer",
-				   edit_keys[key]);
-	return value;
-}
-
-void
-edit_append_member(LakeBuffer *out, const char **separator, LakeBytes key,
-				   LakeBytes value)
-{
-	buffer_append_text(out, *separator);
-	*separator = ",";
-	buffer_append_byte(out, '"');
-	buffer_append(out, key.data, key.len);
-	buffer_append_text(out, "\":");
-	buffer_append(out, value.data, value.len);
-}
-
-bool
-edit_is_key(MetadataEditor *editor, LakeBytes raw, const char *name)
-{
-	LakeBytes	quoted = {raw.data - 1, raw.len + 2};
-
-	if (memchr(raw.data, '\\', raw.len) != NULL)
-		raw = json_string(json_parse(editor->arena, quoted, name), name);
-	return raw.len == strlen(name) && memcmp(raw.data, name, raw.len) == 0;
-}
-
-static int
-find_edit(LakeBytes key)
-{
-	for (int i = 0; i < EDIT_COUNT; i++)
+	if (metadata->first != NULL)
+		lake_throw(LAKE_ERROR_INTERNAL,
+				   "only the first update of a new table can set its format version");
+	for (size_t i = 0; i < sizeof initial_members / sizeof *initial_members; i++)
 	{
-		if (strlen(edit_keys[i]) == key.len &&
-			memcmp(edit_keys[i], key.data, key.len) == 0)
-			return i;
+		const char *value = initial_members[i].value;
+		LakeBytes	text = {(const uint8_t *) value, value == NULL ? 0 : strlen(value)};
+
+		if (format_version >= initial_members[i].first_version)
+			splice_set_text(metadata, initial_members[i].name, text);
 	}
-	return -1;
+	splice_set_int(metadata, "format-version", format_version);
+}
+
+/* Sets a member that must never decrease. */
+static void
+advance(SplicedObject *metadata, const char *name, int64_t value)
+{
+	if (value > splice_get_int(metadata, name, INT64_MIN))
+		splice_set_int(metadata, name, value);
+}
+
+/* Format version 1 repeats the current schema and partition spec. */
+static void
+set_v1_member(SplicedObject *metadata, const char *name, LakeJson *value)
+{
+	if (splice_get_int(metadata, "format-version", 0) == 1)
+		splice_set(metadata, name, value);
 }
 
 static void
-scan_base(MetadataEditor *editor)
+update_properties(MetadataEditor *editor, const TableUpdate *update)
 {
-	JsonScan	scan;
-	LakeBytes	key;
-	LakeBytes	value;
-	LakeBytes	version;
-
-	json_scan_begin_object(&scan, editor->base);
-	while (json_scan_next_member(&scan, &key, &value))
+	for (int i = 0; i < update->count; i++)
 	{
-		int			edit = find_edit(key);
-
-		if (edit < 0)
-			continue;
-		if (json_scan_is_null(value))
-			value.len = 0;
-		editor->old[edit] = value;
+		if (update->action == UPDATE_REMOVE_PROPERTIES)
+			splice_remove(editor->properties, update->strings[i]);
+		else
+			splice_set_string(editor->properties, update->strings[2 * i],
+							  update->strings[2 * i + 1]);
 	}
-	if (!json_scan_member(editor->base, "format-version", &version) ||
-		!json_scan_int64(version, &editor->format_version))
-		lake_throw(LAKE_ERROR_CORRUPT, "table metadata has no \"%s\"",
-				   "format-version");
+	editor->properties_changed = true;
 }
 
-/* ---- properties ---- */
-
-/* the value of a property after the update, or NULL; the base's need no escape */
-const char *
-edit_property_after(MetadataEditor *editor, const char *key)
+static void
+apply_update(MetadataEditor *editor, const TableUpdate *update)
 {
-	const MetadataUpdate *update = editor->update;
-	LakeBytes	value;
+	SplicedObject *metadata = editor->metadata;
 
-	for (int i = update->property_count - 1; i >= 0; i--)
+	switch (update->action)
 	{
-		if (strcmp(update->properties[2 * i], key) == 0)
-			return update->properties[2 * i + 1];
+		case UPDATE_FORMAT_VERSION:
+			initialize_table(metadata, update->number);
+			break;
+		case UPDATE_ASSIGN_UUID:
+			splice_set_string(metadata, "table-uuid", update->text);
+			break;
+		case UPDATE_SET_LOCATION:
+			splice_set_string(metadata, "location", update->text);
+			break;
+		case UPDATE_ADD_SCHEMA:
+			splice_append(metadata, "schemas", &update->json, 1);
+			advance(metadata, "last-column-id", update->number);
+			break;
+		case UPDATE_SET_CURRENT_SCHEMA:
+			splice_set(metadata, "current-schema-id", json_get(update->json, "schema-id"));
+			set_v1_member(metadata, "schema", update->json);
+			break;
+		case UPDATE_ADD_SPEC:
+			splice_append(metadata, "partition-specs", &update->json, 1);
+			advance(metadata, "last-partition-id", update->number);
+			break;
+		case UPDATE_SET_DEFAULT_SPEC:
+			splice_set(metadata, "default-spec-id", json_get(update->json, "spec-id"));
+			set_v1_member(metadata, "partition-spec", json_get(update->json, "fields"));
+			break;
+		case UPDATE_ADD_SORT_ORDER:
+			splice_append(metadata, "sort-orders", &update->json, 1);
+			break;
+		case UPDATE_SET_DEFAULT_SORT_ORDER:
+			splice_set(metadata, "default-sort-order-id",
+					   json_get(update->json, "order-id"));
+			break;
+		case UPDATE_SET_PROPERTIES:
+		case UPDATE_REMOVE_PROPERTIES:
+			update_properties(editor, update);
+			break;
+		case UPDATE_ADD_SNAPSHOT:
+		case UPDATE_REMOVE_SNAPSHOTS:
+		case UPDATE_SET_SNAPSHOT_REF:
+		case UPDATE_REMOVE_SNAPSHOT_REF:
+			/* left to metadata_update_snapshots() */
+			break;
 	}
-	if (editor->old[EDIT_PROPERTIES].len == 0 ||
-		!json_scan_member(editor->old[EDIT_PROPERTIES], key, &value) ||
-		value.len < 2 || value.data[0] != '"')
-		return NULL;
-	return lake_strndup(editor->arena, (const char *) value.data + 1,
-						value.len - 2);
+	advance(metadata, "last-updated-ms", update->timestamp_ms);
 }
 
-void
-metadata_check_property(const char *key)
+static size_t
+previous_versions_max(const MetadataEditor *editor)
 {
-	static const char *const reserved[] = {
-		"format-version", "uuid", "snapshot-count", "current-snapshot-summary",
-		"current-snapshot-id", "current-snapshot-timestamp-ms",
-		"current-schema", "default-partition-spec", "default-sort-order"
-	};
+	static const char key[] = "write.metadata.previous-versions-max";
+	const char *text = splice_get_string(editor->properties, key);
+	char	   *end;
+	long long	count;
 
-	for (size_t i = 0; i < sizeof reserved / sizeof *reserved; i++)
-	{
-		if (strcmp(key, reserved[i]) == 0)
-			lake_throw(LAKE_ERROR_INVALID,
-					   "table property \"%s\" is reserved", key);
-	}
-	if (key[0] == '\0')
+	if (text == NULL)
+		return PREVIOUS_VERSIONS;
+	count = strtoll(text, &end, 10);
+	if (*text == '\0' || *end != '\0')
 		lake_throw(LAKE_ERROR_INVALID,
-				   "the name of a table property must not be empty");
+				   "table property \"%s\" is not an integer: \"%s\"", key, text);
+	return count < 1 ? 1 : (size_t) count;
 }
 
-static bool
-is_changed(MetadataEditor *editor, LakeBytes key)
-{
-	for (int i = 0; i < editor->update->property_count; i++)
-	{
-		if (edit_is_key(editor, key, editor->update->properties[2 * i]))
-			return true;
-	}
-	return false;
-}
-
+/* Appends base to the metadata log, dropping the oldest entries if it is full. */
 static void
-edit_properties(MetadataEditor *editor)
+log_base(MetadataEditor *editor, const LakeTable *base)
 {
-	const MetadataUpdate *update = editor->update;
-	const char *separator = "";
-	LakeBuffer *out;
+	SplicedObject *metadata = editor->metadata;
+	LakeJson   *entry = json_new_object(metadata->arena);
+	size_t		keep = previous_versions_max(editor) - 1;
+	size_t		count;
+	LakeBytes  *log = splice_get_elements(metadata, "metadata-log", &count);
 
-	if (update->property_count == 0)
-		return;
-	out = edit_begin(editor, EDIT_PROPERTIES);
-	buffer_append_byte(out, '{');
-	if (editor->old[EDIT_PROPERTIES].len > 0)
-	{
-		JsonScan	scan;
-		LakeBytes	key;
-		LakeBytes	value;
-
-		json_scan_begin_object(&scan, editor->old[EDIT_PROPERTIES]);
-		while (json_scan_next_member(&scan, &key, &value))
-		{
-			if (is_changed(editor, key))
-				continue;
-			edit_append_member(out, &separator, key, value);
-		}
-	}
-	for (int i = 0; i < update->property_count; i++)
-	{
-		const char *key = update->properties[2 * i];
-		const char *value = update->properties[2 * i + 1];
-
-		metadata_check_property(key);
-		if (value == NULL)
-			continue;
-		buffer_append_text(out, separator);
-		separator = ",";
-		json_append_string(out, key);
-		buffer_append_byte(out, ':');
-		json_append_string(out, value);
-	}
-	buffer_append_byte(out, '}');
+	if (count > keep)
+		splice_set_elements(metadata, "metadata-log", log + count - keep, keep);
+	json_add_int(entry, "timestamp-ms", iceberg_table(base)->last_updated_ms);
+	json_add_string(entry, "metadata-file", base->metadata_location);
+	splice_append(metadata, "metadata-log", &entry, 1);
 }
 
-/* ---- the whole ---- */
-
-static LakeBytes
-edited(const MetadataEditor *editor, int key)
+static MetadataEditor
+edit_metadata(LakeArena *arena, const LakeTable *base, const TableUpdates *updates)
 {
-	LakeBytes	value = {editor->new[key].data, editor->new[key].len};
+	const TableRequirement *unmet = updates_find_unmet(arena, updates, base);
+	MetadataEditor editor = {0};
+	LakeBytes	text = {NULL, 0};
+	size_t		count;
+	const TableUpdate *list = updates_list(arena, updates, &count);
 
-	return value;
-}
-
-static LakeBytes
-write_all(MetadataEditor *editor)
-{
-	LakeBuffer	out;
-	JsonScan	scan;
-	LakeBytes	key;
-	LakeBytes	value;
-	const char *separator = "{";
-
-	buffer_init(&out, editor->arena);
-	buffer_reserve(&out, editor->base.len + 4096);
-	json_scan_begin_object(&scan, editor->base);
-	while (json_scan_next_member(&scan, &key, &value))
-	{
-		int			edit = find_edit(key);
-
-		if (edit >= 0 && editor->is_edited[edit])
-		{
-			/* of repeated members the last has counted: one is left */
-			if (editor->is_written[edit])
-				continue;
-			value = edited(editor, edit);
-			editor->is_written[edit] = true;
-		}
-		edit_append_member(&out, &separator, key, value);
-	}
-	for (int i = 0; i < EDIT_COUNT; i++)
-	{
-		if (!editor->is_edited[i] || editor->is_written[i])
-			continue;
-		key.data = (const uint8_t *) edit_keys[i];
-		key.len = strlen(edit_keys[i]);
-		edit_append_member(&out, &separator, key, edited(editor, i));
-	}
-	buffer_append_byte(&out, '}');
-	value.data = out.data;
-	value.len = out.len;
-	return value;
+	if (unmet != NULL)
+		lake_throw(LAKE_ERROR_INTERNAL, "table does not meet requirement %s(%s)",
+				   requirement_type(unmet->kind), unmet->name);
+	if (base != NULL)
+		text = iceberg_table(base)->text;
+	editor.metadata = splice_open(arena, text);
+	editor.properties = splice_open(arena, splice_get(editor.metadata, "properties"));
+	for (size_t i = 0; i < count; i++)
+		apply_update(&editor, &list[i]);
+	metadata_update_snapshots(editor.metadata, list, count);
+	if (base != NULL)
+		log_base(&editor, base);
+	if (editor.properties_changed)
+		splice_set_text(editor.metadata, "properties",
+						splice_text(arena, editor.properties));
+	return editor;
 }
 
 LakeBytes
-metadata_apply(LakeArena *arena, LakeBytes base, const char *base_location,
-			   const MetadataUpdate *update)
+metadata_apply(LakeArena *arena, const LakeTable *base, const TableUpdates *updates)
 {
-	MetadataEditor *editor = lake_alloc(arena, sizeof *editor);
+	LakeArena  *scratch = lake_arena_create(arena, "lake metadata");
+	LakeBytes	text = splice_text(arena, edit_metadata(scratch, base, updates).metadata);
 
-	editor->arena = arena;
-	editor->base = base;
-	editor->update = update;
-	scan_base(editor);
-	editor->base_updated_ms = edit_old_integer(editor, EDIT_LAST_UPDATED_MS, 0);
-	editor->updated_ms = update->last_updated_ms > editor->base_updated_ms ?
-		update->last_updated_ms : editor->base_updated_ms;
-	buffer_printf(edit_begin(editor, EDIT_LAST_UPDATED_MS), "%lld",
-				  (long long) editor->updated_ms);
-	edit_snapshots(editor);
-	edit_refs(editor);
-	edit_snapshot_log(editor);
-	edit_metadata_log(editor, base_location);
-	edit_properties(editor);
-	return write_all(editor);
-}
-
-/* ---- files ---- */
-
-/* the number that a metadata file's name begins with; -1: none, or no file */
-static int64_t
-version_of(const char *location)
-{
-	const char *slash = location == NULL ? NULL : strrchr(location, '/');
-	const char *name = slash == NULL ? location : slash + 1;
-	char	   *end;
-	long long	version;
-
-	if (name == NULL || !isdigit((unsigned char) name[0]))
-		return -1;
-	version = strtoll(name, &end, 10);
-	if (version < 0 || version >= INT32_MAX || (*end != '-' && *end != '.'))
-		return -1;
-	return version;
-}
-
-static const char *
-directory_or_default(LakeArena *arena, const LakeTable *table, const char *path)
-{
-	char	   *copy;
-	size_t		len;
-
-	if (path == NULL)
-		return location_join(arena, table->location, "metadata");
-	copy = lake_strdup(arena, path);
-	for (len = strlen(copy); len > 1 && copy[len - 1] == '/'; len--)
-		copy[len - 1] = '\0';
-	return copy;
-}
-
-const char *
-metadata_directory(LakeArena *arena, const LakeTable *table)
-{
-	return directory_or_default(arena, table,
-								iceberg_property(table, "write.metadata.path"));
-}
-
-const char *
-metadata_directory_after(LakeArena *arena, const LakeTable *table,
-						 const MetadataUpdate *update)
-{
-	for (int i = update->property_count - 1; i >= 0; i--)
-	{
-		if (strcmp(update->properties[2 * i], "write.metadata.path") == 0)
-			return directory_or_default(arena, table,
-										update->properties[2 * i + 1]);
-	}
-	return metadata_directory(arena, table);
-}
-
-/* a property of the text, which may not have been parsed yet */
-static const char *
-text_property(LakeArena *arena, LakeBytes text, const char *key)
-{
-	LakeBytes	properties;
-	LakeBytes	value;
-
-	if (!json_scan_member(text, "properties", &properties) ||
-		json_scan_is_null(properties) ||
-		!json_scan_member(properties, key, &value) ||
-		json_scan_is_null(value))
-		return NULL;
-	value = json_string(json_parse(arena, value, key), key);
-	return lake_strndup(arena, (const char *) value.data, value.len);
+	lake_arena_destroy(scratch);
+	return text;
 }
 
 static bool
-is_compressed(LakeArena *arena, LakeBytes text)
+is_compressed(const MetadataEditor *editor)
 {
 	static const char key[] = "write.metadata.compression-codec";
-	const char *codec = text_property(arena, text, key);
+	const char *codec = splice_get_string(editor->properties, key);
 
 	if (codec == NULL || strcasecmp(codec, "none") == 0)
 		return false;
 	if (strcasecmp(codec, "gzip") != 0)
 		lake_throw(LAKE_ERROR_INVALID,
-				   "table property \"%s\" is \"%s\", not none or gzip", key,
-				   codec);
+				   "table property \"%s\" is \"%s\", not none or gzip", key, codec);
 	return true;
 }
 
-const char *
-metadata_put(LakeArena *arena, ObjectStore *store, const char *directory,
-			 const char *base_location, bool hidden_name, LakeBytes text)
+EncodedMetadata
+metadata_encode(LakeArena *arena, const LakeTable *base, const TableUpdates *updates)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "lake metadata");
-	bool		gzip = is_compressed(scratch, text);
-	const char *slash = base_location == NULL ? NULL :
-		strrchr(base_location, '/');
-	const char *location;
-	const char *number = ".";
-	char		uuid[37];
+	MetadataEditor editor = edit_metadata(scratch, base, updates);
+	const char *location = splice_get_string(editor.metadata, "location");
+	const char *path = splice_get_string(editor.properties, "write.metadata.path");
+	EncodedMetadata file = {.directory = metadata_directory_for(arena, location, path)};
 
-	if (!hidden_name)
-		number = lake_printf(scratch, "%05lld-",
-							 (long long) version_of(base_location) + 1);
-	else if (slash != NULL)
-		directory = lake_strndup(scratch, base_location,
-								 (size_t) (slash - base_location));
-	random_uuid(uuid);
-
-	/*
-	 * A custom UUID (RFC 9562, version 8) that ends in the writer's id lets a
-	 * listing reveal that two databases write to one directory.
-	 */
-	if (store->writer_id != 0)
+	if (is_compressed(&editor))
 	{
-		uuid[14] = '8';
-		memcpy(uuid + 24,
-			   lake_printf(scratch, "%012llx",
-						   (unsigned long long) store->writer_id), 12);
-	}
-	location = location_join(arena, directory,
-							 lake_printf(scratch, "%s%s%s.metadata.json",
-										 number, uuid, gzip ? ".gz" : ""));
-	if (gzip)
-	{
+		LakeBytes	text = splice_text(scratch, editor.metadata);
 		LakeBuffer	packed;
 
-		buffer_init(&packed, scratch);
+		buffer_init(&packed, arena);
 		codec_compress_append(codec_context_create(scratch), CODEC_GZIP,
-							  CODEC_DEFAULT_LEVEL, text.data, text.len,
-							  &packed);
-		text.data = packed.data;
-		text.len = packed.len;
+							  CODEC_DEFAULT_LEVEL, text.data, text.len, &packed);
+		file.contents = (LakeBytes) {packed.data, packed.len};
+		file.suffix = ".gz.metadata.json";
 	}
-	lake_store_put(store, location, text);
+	else
+	{
+		file.contents = splice_text(arena, editor.metadata);
+		file.suffix = ".metadata.json";
+	}
 	lake_arena_destroy(scratch);
-	return location;
+	return file;
 }

@@ -1,5 +1,5 @@
 /*
- * The first metadata file of a table.
+ * Validating a table definition and turning it into updates.
  *
  * Ids, names and the order of members are what the reference writer makes of
  * the same table; what it refuses is refused here, before a file is written.
@@ -8,19 +8,19 @@
  */
 #include <string.h>
 
-#include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "base/json.h"
+#include "base/json_writer.h"
 #include "base/random.h"
 #include "compute/transform.h"
 #include "iceberg/commit/snapshot_producer.h"
 #include "iceberg/metadata/partition_spec.h"
 #include "iceberg/metadata/schema_json.h"
 #include "iceberg/update/field_term.h"
-#include "iceberg/update/metadata_writer.h"
 #include "iceberg/update/table_creation.h"
-#include "io/location.h"
+#include "iceberg/update/table_update.h"
 #include "io/store.h"
+#include "table/changes.h"
 #include "table/format.h"
 #include "types/type.h"
 
@@ -28,8 +28,6 @@
 
 /* the version that types and defaults came with, which older readers lack */
 #define NEW_TYPES_VERSION	3
-
-static const char codec_key[] = "write.parquet.compression-codec";
 
 typedef struct Creator
 {
@@ -242,156 +240,92 @@ prepare_spec(Creator *creator)
 	creator->spec.field_count = count;
 }
 
-/* ---- the text ---- */
+/* ---- the updates ---- */
 
+/* Adds a schema, partition spec or sort order and makes it the current one. */
 static void
-append_spec_member(LakeBuffer *out, const Creator *creator)
+add_and_select(TableUpdates *updates, UpdateAction add, UpdateAction select,
+			   LakeJson *json, int64_t last_id)
 {
-	buffer_append_text(out, "\"default-spec-id\":0,"
-					   "\"partition-specs\":[{\"spec-id\":0,\"fields\":");
-	partition_spec_to_json(out, &creator->spec);
-	buffer_printf(out, "}],\"last-partition-id\":%d,",
-				  FIRST_PARTITION_ID + creator->spec.field_count - 1);
+	TableUpdate update = {.action = add, .json = json, .number = last_id};
+
+	updates_add(updates, update);
+	update.action = select;
+	updates_add(updates, update);
 }
 
-/* order 0 is reserved for tables without one */
-static void
-append_sort_order(LakeBuffer *out, const Creator *creator)
+static LakeJson *
+sort_order_to_json(LakeArena *arena, const Creator *creator)
 {
-	int			id = creator->sort_count == 0 ? 0 : 1;
+	LakeJson   *order = json_new_object(arena);
+	LakeJson   *fields;
 
-	buffer_printf(out, "\"default-sort-order-id\":%d,"
-				  "\"sort-orders\":[{\"order-id\":%d,\"fields\":[", id, id);
+	/* Order id 0 is reserved for unsorted tables. */
+	json_add_int(order, "order-id", creator->sort_count == 0 ? 0 : 1);
+	fields = json_add_array(order, "fields");
 	for (int i = 0; i < creator->sort_count; i++)
 	{
 		const LakeTerm *term = &creator->sort[i];
+		LakeJson   *field = json_push_object(fields);
 
-		buffer_append_text(out, i == 0 ? "{\"transform\":" :
-						   ",{\"transform\":");
-		json_append_string(out, term->transform.text);
-		buffer_printf(out, ",\"source-id\":%d,\"direction\":\"%s\","
-					  "\"null-order\":\"%s\"}", (int) term->source->id,
-					  term->descending ? "desc" : "asc",
-					  term->nulls_first ? "nulls-first" : "nulls-last");
+		json_add_string(field, "transform", term->transform.text);
+		json_add_int(field, "source-id", term->source->id);
+		json_add_string(field, "direction", term->descending ? "desc" : "asc");
+		json_add_string(field, "null-order",
+						term->nulls_first ? "nulls-first" : "nulls-last");
 	}
-	buffer_append_text(out, "]}],");
-}
-
-/* the last of pairs with that key; NULL: there is none */
-static const char *
-find_property(const TableCreation *creation, const char *key)
-{
-	for (int i = creation->property_count - 1; i >= 0; i--)
-	{
-		if (strcmp(creation->properties[2 * i], key) == 0)
-			return creation->properties[2 * i + 1];
-	}
-	return NULL;
+	return order;
 }
 
 static void
-append_properties(LakeBuffer *out, const TableCreation *creation)
+add_properties(TableUpdates *updates, const TableCreation *creation)
 {
-	const char *separator = "";
+	/* Without this property, writers would fall back to gzip. */
+	static const char *const codec[] = {"write.parquet.compression-codec", "zstd"};
+	bool		has_codec = false;
 
-	buffer_append_text(out, "\"properties\":{");
-	/* what readers take for granted when nothing is said is gzip */
-	if (find_property(creation, codec_key) == NULL)
-	{
-		buffer_printf(out, "\"%s\":\"zstd\"", codec_key);
-		separator = ",";
-	}
 	for (int i = 0; i < creation->property_count; i++)
-	{
-		metadata_check_property(creation->properties[2 * i]);
-		buffer_append_text(out, separator);
-		separator = ",";
-		json_append_string(out, creation->properties[2 * i]);
-		buffer_append_byte(out, ':');
-		json_append_string(out, creation->properties[2 * i + 1]);
-	}
-	buffer_append_text(out, "},");
+		has_codec |= strcmp(creation->properties[2 * i], codec[0]) == 0;
+	if (!has_codec)
+		updates_change_properties(updates, codec, 1);
+	updates_change_properties(updates, creation->properties, creation->property_count);
 }
 
-static void
-append_schema(LakeBuffer *out, const Creator *creator)
-{
-	const LakeSchema *schema = creator->creation->schema;
-
-	buffer_printf(out, "\"last-column-id\":%d,",
-				  (int) creator->last_column_id);
-	if (creator->creation->format_version == 1)
-	{
-		buffer_append_text(out, "\"schema\":");
-		lake_schema_to_json(out, schema);
-		buffer_append_byte(out, ',');
-	}
-	buffer_append_text(out, "\"current-schema-id\":0,\"schemas\":[");
-	lake_schema_to_json(out, schema);
-	buffer_append_text(out, "],");
-	if (creator->creation->format_version == 1)
-	{
-		buffer_append_text(out, "\"partition-spec\":");
-		partition_spec_to_json(out, &creator->spec);
-		buffer_append_byte(out, ',');
-	}
-}
-
-/* members that stand for "nothing" are written: strict readers want them */
-static LakeBytes
-make_text(const Creator *creator)
+static TableUpdates *
+make_updates(LakeArena *arena, const Creator *creator)
 {
 	const TableCreation *creation = creator->creation;
-	int			version = creation->format_version;
-	char		uuid[37];
-	LakeBuffer	out;
-	LakeBytes	text;
+	TableUpdates *updates = updates_create(arena, NULL, NULL, iceberg_now_ms());
+	LakeJson   *spec = json_new_object(arena);
+	char	   *uuid = lake_alloc(arena, 37);
+	const TableUpdate first[] = {
+		{.action = UPDATE_FORMAT_VERSION, .number = creation->format_version},
+		{.action = UPDATE_ASSIGN_UUID, .text = uuid},
+		{.action = UPDATE_SET_LOCATION, .text = lake_strdup(arena, creation->location)}
+	};
 
 	random_uuid(uuid);
-	buffer_init(&out, creator->arena);
-	buffer_printf(&out, "{\"format-version\":%d,\"table-uuid\":\"%s\","
-				  "\"location\":", version, uuid);
-	json_append_string(&out, creation->location);
-	buffer_append_byte(&out, ',');
-	if (version >= 2)
-		buffer_append_text(&out, "\"last-sequence-number\":0,");
-	buffer_printf(&out, "\"last-updated-ms\":%lld,",
-				  (long long) iceberg_now_ms());
-	append_schema(&out, creator);
-	append_spec_member(&out, creator);
-	append_sort_order(&out, creator);
-	append_properties(&out, creation);
-	buffer_append_text(&out, version < 3 ? "\"current-snapshot-id\":-1," :
-					   "\"current-snapshot-id\":null,\"next-row-id\":0,");
-	buffer_append_text(&out, "\"refs\":{},\"snapshots\":[],"
-					   "\"statistics\":[],\"partition-statistics\":[],"
-					   "\"snapshot-log\":[],\"metadata-log\":[]}");
-	text.data = out.data;
-	text.len = out.len;
-	return text;
+	for (size_t i = 0; i < sizeof first / sizeof *first; i++)
+		updates_add(updates, first[i]);
+	add_and_select(updates, UPDATE_ADD_SCHEMA, UPDATE_SET_CURRENT_SCHEMA,
+				   lake_schema_to_json(arena, creation->schema),
+				   creator->last_column_id);
+	json_add_int(spec, "spec-id", 0);
+	json_add(spec, "fields", partition_spec_to_json(arena, &creator->spec));
+	add_and_select(updates, UPDATE_ADD_SPEC, UPDATE_SET_DEFAULT_SPEC, spec,
+				   FIRST_PARTITION_ID + creator->spec.field_count - 1);
+	add_and_select(updates, UPDATE_ADD_SORT_ORDER, UPDATE_SET_DEFAULT_SORT_ORDER,
+				   sort_order_to_json(arena, creator), 0);
+	add_properties(updates, creation);
+	return updates;
 }
 
-/* write.metadata.path, or its default; without slashes at its end */
-static const char *
-directory(LakeArena *arena, const TableCreation *creation)
-{
-	const char *path = find_property(creation, "write.metadata.path");
-	size_t		len;
-
-	if (path == NULL)
-		return location_join(arena, creation->location, "metadata");
-	for (len = strlen(path); len > 1 && path[len - 1] == '/';)
-		len--;
-	return lake_strndup(arena, path, len);
-}
-
-const char *
-iceberg_create(LakeArena *arena, ObjectStore *store,
-			   const TableCreation *creation)
+const TableUpdates *
+iceberg_create(LakeArena *arena, const TableCreation *creation)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "lake table creation");
 	Creator		creator = {.arena = scratch, .creation = creation};
-	const char *location;
+	const TableUpdates *updates;
 
 	if (creation->format_version < 1 || creation->format_version > 3)
 		lake_throw(LAKE_ERROR_INVALID,
@@ -403,8 +337,7 @@ iceberg_create(LakeArena *arena, ObjectStore *store,
 		creator.sort = lake_terms_parse(scratch, creation->schema, "sort_by",
 										creation->sort_by, true,
 										&creator.sort_count);
-	location = metadata_put(arena, store, directory(scratch, creation), NULL,
-							creation->hidden_name, make_text(&creator));
+	updates = make_updates(arena, &creator);
 	lake_arena_destroy(scratch);
-	return location;
+	return updates;
 }

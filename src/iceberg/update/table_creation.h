@@ -1,14 +1,14 @@
 /*
- * The first metadata file of a table.
+ * Validating a table definition and turning it into updates.
  */
 #ifndef LAKE_TABLE_CREATION_H
 #define LAKE_TABLE_CREATION_H
 
-#include "io/store.h"
+#include "table/changes.h"
 #include "table/format.h"
 
 /* TableFormat.create */
-extern const char *iceberg_create(LakeArena *arena, ObjectStore *store,
-								  const TableCreation *creation);
+extern const TableUpdates *iceberg_create(LakeArena *arena,
+										  const TableCreation *creation);
 
 #endif							/* LAKE_TABLE_CREATION_H */

@@ -25,7 +25,6 @@
 #include "utils/xid8.h"
 
 #include "iceberg/metadata/table_directories.h"
-#include "iceberg/update/metadata_writer.h"
 #include "io/file.h"
 #include "io/location.h"
 #include "io/store.h"

@@ -24,7 +24,6 @@
 #include "iceberg/maintenance/expire.h"
 #include "iceberg/maintenance/table_traces.h"
 #include "iceberg/metadata/table_directories.h"
-#include "iceberg/update/metadata_writer.h"
 #include "io/location.h"
 #include "io/store.h"
 #include "pg/catalog/directory_cache.h"

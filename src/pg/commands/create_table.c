@@ -30,6 +30,7 @@
 
 #include "catalogs/file_catalog.h"
 #include "catalogs/file_commit.h"
+#include "catalogs/metadata_file.h"
 #include "iceberg/maintenance/table_traces.h"
 #include "iceberg/update/creation_match.h"
 #include "iceberg/update/property_rules.h"
@@ -48,6 +49,7 @@
 #include "pg/transaction/external_commit.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
+#include "table/changes.h"
 #include "table/format.h"
 #include "types/type.h"
 
@@ -312,12 +314,11 @@ name_first_version(CreatedFile *file, const char *location,
 
 /* Rejects a table that could not be written to, before it becomes visible. */
 static const LakeTable *
-check_new_table(ObjectStore *store, const char *metadata_location,
+check_new_table(ObjectStore *store, const TableUpdates *updates,
 				const CreateOrder *order)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
-	const LakeTable *table = lake_format()->open(arena, store,
-												 metadata_location);
+	const LakeTable *table = lake_format()->apply(arena, NULL, updates, "");
 
 	iceberg_check_property_changes(arena, store, table, order->property_count,
 								   order->properties);
@@ -370,9 +371,9 @@ make_lake_table(Relation rel, const CreateOrder *order,
 		.partition_by = order->partition_by,
 		.sort_by = order->sort_by,
 		.property_count = order->property_count,
-		.properties = order->properties,
-		.hidden_name = in_files
+		.properties = order->properties
 	};
+	const TableUpdates *updates;
 	HostedTable row = {
 		.name_space = options->name_space,
 		.name = options->table,
@@ -383,8 +384,11 @@ make_lake_table(Relation rel, const CreateOrder *order,
 	for (int i = 0; i < order->property_count && in_files; i++)
 		file_table_check_property(order->properties[2 * i]);
 	check_location(known, order, creation.location);
-	row.metadata_location = lake_format()->create(arena, store, &creation);
-	known->uuid = check_new_table(store, row.metadata_location, order)->uuid;
+	updates = lake_format()->create(arena, &creation);
+	known->uuid = check_new_table(store, updates, order)->uuid;
+	row.metadata_location = in_files ?
+		metadata_file_write_hidden(arena, store, lake_format(), NULL, updates) :
+		metadata_file_write(arena, store, lake_format(), NULL, updates);
 	uncommitted_sync(store, store->puts);
 	if (in_files)
 		name_first_version(file, creation.location, row.metadata_location);

@@ -25,11 +25,11 @@
 #include "pg/pending/pending_chain.h"
 #include "pg/pending/pending_changes.h"
 #include "pg/pending/pending_log.h"
+#include "pg/pending/pending_rebase.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/spill.h"
 #include "pg/relation/pin.h"
 #include "pg/relation/relation.h"
-#include "pg/transaction/external_commit.h"
 #include "pg/util/compat.h"
 #include "pg/util/redaction.h"
 #include "pg/util/runtime_pg.h"
@@ -82,7 +82,6 @@ pending_commit_options(PendingTable *table, const ChangeSet *changes)
 	options->is_staged_only = changes != NULL && table->wap_id != NULL;
 	if (table->commits != NIL)
 		options->previous = llast(table->commits);
-	options->hidden_name = is_in_files(table->relation);
 	MemoryContextSwitchTo(caller);
 	return options;
 }
@@ -111,10 +110,10 @@ add_commit(Chain *chain, CommitOptions *options)
 	commit = format->commit_create(lake_arena_of(chain->table->context),
 								   options);
 	chain->attempt = format->commit_build(commit, chain->head);
-	location = chain->attempt.metadata_location;
-	if (location == NULL ||
-		strcmp(location, chain->head->metadata_location) == 0)
+	if (!chain->attempt.changed)
 		return false;
+	location = pending_write_version(pending_base(chain->table),
+									 chain->attempt.updates);
 	chain->commits = lappend(chain->commits, commit);
 	chain->versions = lappend(chain->versions, (void *) location);
 	chain->head = lake_table_at(chain->table->relation, location);
@@ -143,7 +142,7 @@ build_commits(Chain *chain, CommitOptions *options)
 	if (changes != NULL)
 	{
 		(void) add_commit(chain, pending_commit_options(table, changes));
-		if (chain->attempt.metadata_location == NULL)
+		if (chain->attempt.conflict != NULL)
 			conflict_throw(table->relation, table,
 						   table->relation->table->metadata_location,
 						   chain->attempt.conflict_kind,
@@ -153,7 +152,7 @@ build_commits(Chain *chain, CommitOptions *options)
 		return true;
 	if (add_commit(chain, options))
 		return true;
-	if (chain->attempt.metadata_location == NULL)
+	if (chain->attempt.conflict != NULL)
 		throw_refused(table->relation, chain->attempt.conflict);
 	return false;
 }

@@ -8,7 +8,6 @@
  */
 #include "postgres.h"
 
-#include "base/bytes.h"
 #include "compute/predicate.h"
 #include "iceberg/metadata/schema_json.h"
 #include "pg/pending/conflict_error.h"
@@ -37,19 +36,12 @@ static bool
 is_same_schema(const LakeSchema *a, const LakeSchema *b)
 {
 	LakeArena  *arena;
-	LakeBuffer	left;
-	LakeBuffer	right;
 	bool		is_same;
 
 	if (a == b)
 		return true;
 	arena = lake_arena_create(lake_arena_of(CurrentMemoryContext), "schemas");
-	buffer_init(&left, arena);
-	buffer_init(&right, arena);
-	lake_schema_to_json(&left, a);
-	lake_schema_to_json(&right, b);
-	is_same = left.len == right.len &&
-		memcmp(left.data, right.data, left.len) == 0;
+	is_same = strcmp(lake_schema_to_text(arena, a), lake_schema_to_text(arena, b)) == 0;
 	lake_arena_destroy(arena);
 	return is_same;
 }

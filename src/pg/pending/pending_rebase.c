@@ -16,6 +16,7 @@
 #include "access/xact.h"
 #include "utils/memutils.h"
 
+#include "catalogs/metadata_file.h"
 #include "iceberg/metadata/table_history.h"
 #include "io/store.h"
 #include "io/uncommitted_files.h"
@@ -29,6 +30,7 @@
 #include "pg/relation/commit_stats.h"
 #include "pg/relation/pin.h"
 #include "pg/relation/relation.h"
+#include "pg/transaction/external_commit.h"
 #include "pg/util/runtime_pg.h"
 #include "table/changes.h"
 #include "table/format.h"
@@ -163,6 +165,18 @@ pending_validate_truncated(const PendingTable *table, int step,
 
 /* ---- moving the log ---- */
 
+const char *
+pending_write_version(const LakeRelation *base, const TableUpdates *updates)
+{
+	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+
+	if (is_in_files(base))
+		return metadata_file_write_hidden(arena, base->store, base->table->format,
+										  base->table, updates);
+	return metadata_file_write(arena, base->store, base->table->format,
+							   base->table, updates);
+}
+
 /*
  * Builds copies of the chain's commits on the new version; cursors may still be
  * reading the files of the originals.  Returns the metadata files written.
@@ -178,6 +192,7 @@ rebuild_chain(PendingTable *table, PendingBase *onto)
 	foreach(cell, table->commits)
 	{
 		CommitAttempt attempt;
+		const char *location;
 
 		pending_validate_truncated(table, foreach_current_index(cell),
 								   head->metadata_location);
@@ -185,13 +200,14 @@ rebuild_chain(PendingTable *table, PendingBase *onto)
 										   lfirst(cell), commit,
 										   pending_make_prefix());
 		attempt = head->format->commit_build(commit, head);
-		if (attempt.metadata_location == NULL)
+		if (attempt.conflict != NULL)
 			throw_conflict(table, onto, attempt.conflict_kind, attempt.conflict);
 		onto->commits = lappend(onto->commits, commit);
-		if (strcmp(attempt.metadata_location, head->metadata_location) == 0)
+		if (!attempt.changed)
 			continue;
-		versions = lappend(versions, (void *) attempt.metadata_location);
-		head = lake_table_at(table->relation, attempt.metadata_location);
+		location = pending_write_version(onto->committed, attempt.updates);
+		versions = lappend(versions, (void *) location);
+		head = lake_table_at(table->relation, location);
 	}
 	onto->relation = relation_at(table->relation, head->metadata_location);
 	return versions;

@@ -6,6 +6,7 @@
 
 #include "pg/pending/pending_table.h"
 #include "pg/relation/relation.h"
+#include "table/changes.h"
 
 /* Installs the pin_resolver, which rebases a log when its table is opened. */
 extern void pending_rebase_init(void);
@@ -24,5 +25,13 @@ extern void pending_validate_read(PendingTable *table,
  */
 extern void pending_validate_truncated(const PendingTable *table, int step,
 									   const char *location);
+
+/*
+ * Applies updates to the committed version that base has open and writes the
+ * result as an uncommitted metadata file, from which later commands of the
+ * transaction read.  Returns its location, in the current memory context.
+ */
+extern const char *pending_write_version(const LakeRelation *base,
+										 const TableUpdates *updates);
 
 #endif							/* LAKE_PENDING_REBASE_H */

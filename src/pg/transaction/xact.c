@@ -135,14 +135,19 @@ keep_version(TableCommit *commit, const char *location)
 	commit->versions = list_make1((void *) location);
 }
 
-/* makes the commits from a step on, on top of each other, the first on head */
-static void
-build_steps(TableCommit *commit, int first, const LakeTable *head)
+/*
+ * Builds the commits from index first on.  head is the result of applying the
+ * earlier ones to committed.  Returns the location of the final version.
+ */
+static const char *
+build_steps(TableCommit *commit, int first, const LakeTable *committed,
+			const LakeTable *head)
 {
 	const LakeRelation *relation = commit->table->relation;
 	const char *location = head->metadata_location;
+	LakeRelation base = *relation;
 
-	commit->attempt.metadata_location = location;
+	base.table = committed;
 	commit->attempt.snapshot_id = head->current_snapshot == NULL ? -1 :
 		head->current_snapshot->id;
 	for (int i = first; i < list_length(commit->steps); i++)
@@ -151,17 +156,18 @@ build_steps(TableCommit *commit, int first, const LakeTable *head)
 
 		pending_validate_truncated(commit->table, i, location);
 		commit->attempt = head->format->commit_build(step, head);
-		if (commit->attempt.metadata_location == NULL)
+		if (commit->attempt.conflict != NULL)
 			throw_conflict(commit->pointer, commit->attempt.conflict_kind,
 						   commit->attempt.conflict);
-		if (strcmp(commit->attempt.metadata_location, location) == 0)
+		if (!commit->attempt.changed)
 			continue;
-		location = commit->attempt.metadata_location;
+		location = pending_write_version(&base, commit->attempt.updates);
 		commit->versions = lappend(commit->versions, (void *) location);
 		if (i + 1 < list_length(commit->steps))
 			head = lake_table_at(relation, location);
 	}
 	keep_version(commit, location);
+	return location;
 }
 
 /* writes what the head asks for, and counts what it has to do with others */
@@ -172,23 +178,22 @@ build_on(TableCommit *commit, const LakeTable *head)
 	CommitStats *stats = commit->table->stats;
 	uint64		before = relation->store->bytes_written;
 	const char *location = head->metadata_location;
+	const char *next;
 	bool		is_moved = strcmp(location,
 								  commit->base->table->metadata_location) != 0;
 
 	/* where nobody else was, what has been made already is the beginning */
 	if (!is_moved && commit->tries == 0 && commit->made_count > 0)
-		build_steps(commit, commit->made_count, relation->table);
+		next = build_steps(commit, commit->made_count, head, relation->table);
 	else
-		build_steps(commit, 0, head);
+		next = build_steps(commit, 0, head, head);
 	if (commit->tries++ > 0)
 		commit_stats_add(stats, COMMIT_BYTES_REWRITTEN,
 						 relation->store->bytes_written - before);
 	if (is_moved)
 		commit_stats_add(stats, COMMIT_REBASES, 1);
 	/* changes can come to nothing on a new head */
-	commit->pointer->next =
-		strcmp(commit->attempt.metadata_location, location) == 0 ? NULL :
-		commit->attempt.metadata_location;
+	commit->pointer->next = strcmp(next, location) == 0 ? NULL : next;
 	commit->pointer->snapshot_id = commit->attempt.snapshot_id;
 }
 

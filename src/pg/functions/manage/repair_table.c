@@ -12,6 +12,7 @@
 #include "utils/builtins.h"
 #include "utils/timestamp.h"
 
+#include "catalogs/metadata_file.h"
 #include "iceberg/commit/snapshot_check.h"
 #include "iceberg/maintenance/table_traces.h"
 #include "iceberg/metadata/table_history.h"
@@ -163,14 +164,17 @@ write_version(const Repair *repair, const LakeTable *base,
 	};
 	LakeCommit *commit;
 	CommitAttempt attempt;
+	const char *location;
 
 	store->puts = uncommitted_create(repair->arena);
 	commit = base->format->commit_create(repair->arena, &options);
 	attempt = base->format->commit_build(commit, base);
-	if (attempt.metadata_location == NULL)
+	if (attempt.conflict != NULL)
 		throw_unrepairable(repair, name_from_lake(attempt.conflict));
+	location = metadata_file_write(repair->arena, store, base->format, base,
+								   attempt.updates);
 	uncommitted_sync(store, store->puts);
-	return lake_table_at(&repair->relation, attempt.metadata_location);
+	return lake_table_at(&repair->relation, location);
 }
 
 /* Returns the version that the entry should point at. */

@@ -1,0 +1,52 @@
+/*
+ * Building and serializing JSON values.
+ *
+ * A value belongs to an arena or to a container from the moment it is created, so
+ * an error cannot leak it.  Keys and strings must be valid UTF-8 and are copied.
+ * Objects keep their members in insertion order.  All functions can throw
+ * NO_MEMORY.
+ */
+#ifndef LAKE_JSON_WRITER_H
+#define LAKE_JSON_WRITER_H
+
+#include "base/bytes.h"
+#include "base/json.h"
+
+/* Create a value that is valid until arena is reset or destroyed. */
+extern LakeJson *json_new_object(LakeArena *arena);
+extern LakeJson *json_new_array(LakeArena *arena);
+extern LakeJson *json_new_string(LakeArena *arena, const char *text);
+extern LakeJson *json_new_int(LakeArena *arena, int64_t number);
+
+/*
+ * Add or replace a member.  value is NULL for JSON null.  It is shared rather
+ * than copied, and the object keeps it alive even after its own arena is gone.
+ */
+extern void json_add(LakeJson *object, const char *key, LakeJson *value);
+
+/* Add or replace a scalar member. */
+extern void json_add_string(LakeJson *object, const char *key, const char *text);
+extern void json_add_int(LakeJson *object, const char *key, int64_t number);
+extern void json_add_bool(LakeJson *object, const char *key, bool flag);
+
+/* Add or replace string members, given as count pairs of key and value. */
+extern void json_add_strings(LakeJson *object, const char *const *pairs,
+							 int count);
+
+/* Set a member to an empty container and return it; it belongs to object. */
+extern LakeJson *json_add_object(LakeJson *object, const char *key);
+extern LakeJson *json_add_array(LakeJson *object, const char *key);
+
+/* Append an element to an array.  Ownership is as for the json_add functions. */
+extern void json_push(LakeJson *array, LakeJson *value);
+extern void json_push_string(LakeJson *array, const char *text);
+extern void json_push_int(LakeJson *array, int64_t number);
+extern LakeJson *json_push_object(LakeJson *array);
+
+/* Append the compact text of value to out, without a terminating NUL. */
+extern void json_write(LakeBuffer *out, LakeJson *value);
+
+/* Return the compact text of value as a C string in arena. */
+extern char *json_to_cstring(LakeArena *arena, LakeJson *value);
+
+#endif							/* LAKE_JSON_WRITER_H */

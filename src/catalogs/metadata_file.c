@@ -1,0 +1,89 @@
+/*
+ * Naming and writing metadata files, for catalogs that do not do it themselves.
+ */
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/random.h"
+#include "catalogs/metadata_file.h"
+#include "io/location.h"
+#include "io/store.h"
+#include "io/uncommitted_files.h"
+#include "table/changes.h"
+#include "table/format.h"
+
+/* the number that a metadata file's name begins with; -1: none, or no file */
+static int64_t
+version_of(const char *location)
+{
+	const char *slash = location == NULL ? NULL : strrchr(location, '/');
+	const char *name = slash == NULL ? location : slash + 1;
+	char	   *end;
+	long long	version;
+
+	if (name == NULL || !isdigit((unsigned char) name[0]))
+		return -1;
+	version = strtoll(name, &end, 10);
+	if (version < 0 || version >= INT32_MAX || (*end != '-' && *end != '.'))
+		return -1;
+	return version;
+}
+
+/* Writes the file as <prefix><uuid><suffix> and returns its location. */
+static const char *
+put_file(LakeArena *arena, ObjectStore *store, const EncodedMetadata *file,
+		 const char *prefix)
+{
+	const char *location;
+	char		uuid[37];
+
+	random_uuid(uuid);
+
+	/*
+	 * A custom UUID (RFC 9562, version 8) that ends in the writer's id lets a
+	 * listing reveal that two databases write to one directory.
+	 */
+	if (store->writer_id != 0)
+	{
+		uuid[14] = '8';
+		memcpy(uuid + 24,
+			   lake_printf(arena, "%012llx", (unsigned long long) store->writer_id),
+			   12);
+	}
+	location = location_join(arena, file->directory,
+							 lake_printf(arena, "%s%s%s", prefix, uuid, file->suffix));
+	lake_store_put(store, location, file->contents);
+	return location;
+}
+
+const char *
+metadata_file_write(LakeArena *arena, ObjectStore *store,
+					const TableFormat *format, const LakeTable *base,
+					const TableUpdates *updates)
+{
+	LakeArena  *scratch = lake_arena_create(arena, "lake metadata file");
+	EncodedMetadata file = format->encode(scratch, base, updates);
+	long long	version = base == NULL ? 0 : version_of(base->metadata_location) + 1;
+	const char *location = put_file(arena, store, &file,
+									lake_printf(scratch, "%05lld-", version));
+
+	lake_arena_destroy(scratch);
+	return location;
+}
+
+const char *
+metadata_file_write_hidden(LakeArena *arena, ObjectStore *store,
+						   const TableFormat *format, const LakeTable *base,
+						   const TableUpdates *updates)
+{
+	LakeArena  *scratch = lake_arena_create(arena, "lake metadata file");
+	EncodedMetadata file = format->encode(scratch, base, updates);
+	const char *location;
+
+	if (base != NULL)
+		file.directory = location_parent(scratch, base->metadata_location);
+	location = put_file(arena, store, &file, ".");
+	lake_arena_destroy(scratch);
+	return location;
+}

@@ -1,0 +1,232 @@
+/*
+ * Editing the text of a JSON object or array without parsing all of it.
+ */
+#include <string.h>
+
+#include "base/bytes.h"
+#include "base/bytes_map.h"
+#include "base/json.h"
+#include "base/json_scan.h"
+#include "base/json_writer.h"
+#include "iceberg/update/json_splice.h"
+
+static const LakeBytes absent = {NULL, 0};
+
+static LakeBytes
+cstring_bytes(const char *text)
+{
+	return (LakeBytes) {(const uint8_t *) text, strlen(text)};
+}
+
+static SplicedMember *
+add_member(SplicedObject *object, LakeBytes name, LakeBytes key)
+{
+	SplicedMember *member = lake_alloc(object->arena, sizeof *member);
+
+	member->key = key;
+	bytes_map_add(&object->by_name, name, member);
+	*object->tail = member;
+	object->tail = &member->next;
+	return member;
+}
+
+SplicedObject *
+splice_open(LakeArena *arena, LakeBytes text)
+{
+	SplicedObject *object = lake_alloc(arena, sizeof *object);
+	JsonScan	scan;
+	LakeBytes	name;
+	LakeBytes	value;
+
+	object->arena = arena;
+	object->tail = &object->first;
+	bytes_map_init(&object->by_name, arena);
+	if (text.len == 0)
+		return object;
+	json_scan_begin_object(&scan, text);
+	while (json_scan_next_member(&scan, &name, &value))
+	{
+		LakeBytes	key = {name.data - 1, name.len + 2};
+		SplicedMember *member;
+
+		lake_check_interrupts();
+		if (memchr(name.data, '\\', name.len) != NULL)
+			name = json_string(json_parse(arena, key, "key"), "key");
+		member = bytes_map_find(&object->by_name, name);
+		if (member == NULL)
+			member = add_member(object, name, key);
+		member->value = value;
+	}
+	return object;
+}
+
+LakeBytes
+splice_get(const SplicedObject *object, const char *name)
+{
+	SplicedMember *member = bytes_map_find(&object->by_name, cstring_bytes(name));
+
+	return member == NULL || json_scan_is_null(member->value) ? absent : member->value;
+}
+
+int64_t
+splice_get_int(const SplicedObject *object, const char *name, int64_t if_absent)
+{
+	LakeBytes	text = splice_get(object, name);
+	int64_t		number = if_absent;
+
+	if (text.len > 0 && !json_scan_int64(text, &number))
+		lake_throw(LAKE_ERROR_CORRUPT, "table metadata: \"%s\" is not an integer",
+				   name);
+	return number;
+}
+
+const char *
+splice_get_string(const SplicedObject *object, const char *name)
+{
+	LakeBytes	text = splice_get(object, name);
+
+	if (text.len == 0 || text.data[0] != '"')
+		return NULL;
+	text = json_string(json_parse(object->arena, text, name), name);
+	return lake_strndup(object->arena, (const char *) text.data, text.len);
+}
+
+void
+splice_set_text(SplicedObject *object, const char *name, LakeBytes text)
+{
+	SplicedMember *member = bytes_map_find(&object->by_name, cstring_bytes(name));
+
+	if (member == NULL)
+	{
+		LakeJson   *key = json_new_string(object->arena, name);
+
+		member = add_member(object, json_string(key, "key"),
+							cstring_bytes(json_to_cstring(object->arena, key)));
+	}
+	member->value = text;
+}
+
+void
+splice_set(SplicedObject *object, const char *name, LakeJson *value)
+{
+	splice_set_text(object, name, cstring_bytes(json_to_cstring(object->arena, value)));
+}
+
+void
+splice_set_int(SplicedObject *object, const char *name, int64_t number)
+{
+	splice_set(object, name, json_new_int(object->arena, number));
+}
+
+void
+splice_set_string(SplicedObject *object, const char *name, const char *text)
+{
+	splice_set(object, name, json_new_string(object->arena, text));
+}
+
+void
+splice_remove(SplicedObject *object, const char *name)
+{
+	splice_set_text(object, name, absent);
+}
+
+/* Appends a comma, unless out holds only an opening bracket. */
+static void
+separate(LakeBuffer *out)
+{
+	if (out->len > 1)
+		buffer_append_byte(out, ',');
+}
+
+LakeBytes
+splice_text(LakeArena *arena, const SplicedObject *object)
+{
+	const SplicedMember *member;
+	size_t		size = 2;
+	LakeBuffer	out;
+
+	for (member = object->first; member != NULL; member = member->next)
+		size += member->key.len + member->value.len + 2;
+	buffer_init(&out, arena);
+	buffer_reserve(&out, size);
+	buffer_append_byte(&out, '{');
+	for (member = object->first; member != NULL; member = member->next)
+	{
+		if (member->value.len == 0)
+			continue;
+		separate(&out);
+		buffer_append(&out, member->key.data, member->key.len);
+		buffer_append_byte(&out, ':');
+		buffer_append(&out, member->value.data, member->value.len);
+	}
+	buffer_append_byte(&out, '}');
+	return (LakeBytes) {out.data, out.len};
+}
+
+/* ---- members that are arrays ---- */
+
+LakeBytes *
+splice_get_elements(const SplicedObject *object, const char *name, size_t *count)
+{
+	LakeBytes	text = splice_get(object, name);
+	LakeBuffer	elements;
+	JsonScan	scan;
+	LakeBytes	element;
+
+	buffer_init(&elements, object->arena);
+	if (text.len > 0)
+	{
+		json_scan_begin(&scan, text);
+		while (json_scan_next(&scan, &element))
+		{
+			lake_check_interrupts();
+			buffer_append(&elements, &element, sizeof element);
+		}
+	}
+	*count = elements.len / sizeof element;
+	return (void *) elements.data;
+}
+
+void
+splice_set_elements(SplicedObject *object, const char *name,
+					const LakeBytes *elements, size_t count)
+{
+	size_t		size = 2;
+	LakeBuffer	out;
+
+	for (size_t i = 0; i < count; i++)
+		size += elements[i].len + 1;
+	buffer_init(&out, object->arena);
+	buffer_reserve(&out, size);
+	buffer_append_byte(&out, '[');
+	for (size_t i = 0; i < count; i++)
+	{
+		separate(&out);
+		buffer_append(&out, elements[i].data, elements[i].len);
+	}
+	buffer_append_byte(&out, ']');
+	splice_set_text(object, name, (LakeBytes) {out.data, out.len});
+}
+
+void
+splice_append(SplicedObject *object, const char *name, LakeJson *const *values,
+			  size_t count)
+{
+	LakeBytes	old = splice_get(object, name);
+	LakeBytes  *parts = lake_alloc_array(object->arena, count + 1, sizeof *parts);
+	size_t		used = 0;
+
+	/* Copy all existing elements as one piece, without scanning them again. */
+	if (old.len > 0)
+	{
+		JsonScan	scan;
+		LakeBytes	first;
+
+		json_scan_begin(&scan, old);
+		if (json_scan_next(&scan, &first))
+			parts[used++] = (LakeBytes) {old.data + 1, old.len - 2};
+	}
+	for (size_t i = 0; i < count; i++)
+		parts[used++] = cstring_bytes(json_to_cstring(object->arena, values[i]));
+	splice_set_elements(object, name, parts, used);
+}

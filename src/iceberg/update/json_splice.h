@@ -1,0 +1,75 @@
+/*
+ * Editing the text of a JSON object or array without parsing all of it.
+ *
+ * Table metadata can hold tens of thousands of snapshots, and a commit changes
+ * very little of it.  Copying the rest as text is many times faster than a round
+ * trip through json-c, and preserves members that we do not understand.  Only
+ * brackets and separators are generated here; json-c serializes all new values.
+ *
+ * Text is borrowed, not copied, and must outlive the editor.  Text of length 0
+ * stands for an absent value.  Malformed text throws CORRUPT.
+ */
+#ifndef LAKE_JSON_SPLICE_H
+#define LAKE_JSON_SPLICE_H
+
+#include "base/bytes_map.h"
+#include "base/json.h"
+
+typedef struct SplicedMember
+{
+	struct SplicedMember *next;
+	LakeBytes	key;			/* JSON text, including the quotes */
+	LakeBytes	value;			/* JSON text; length 0 if removed */
+} SplicedMember;
+
+/* An object whose members are kept as text, in their original order. */
+typedef struct SplicedObject
+{
+	LakeArena  *arena;
+	BytesMap	by_name;
+	SplicedMember *first;
+	SplicedMember **tail;
+} SplicedObject;
+
+/*
+ * Splits an object, which is empty if text is absent, into members.  The last of
+ * duplicate keys wins.  The result and all text made from it are in arena.
+ */
+extern SplicedObject *splice_open(LakeArena *arena, LakeBytes text);
+
+/* Returns the text of a member, with length 0 if it is absent or null. */
+extern LakeBytes splice_get(const SplicedObject *object, const char *name);
+
+/* Returns an integer member.  Throws CORRUPT if it has another type. */
+extern int64_t splice_get_int(const SplicedObject *object, const char *name,
+							  int64_t if_absent);
+
+/* Returns a string member, or NULL if it is absent or has another type. */
+extern const char *splice_get_string(const SplicedObject *object, const char *name);
+
+/* Replace a member in place, or add it at the end. */
+extern void splice_set_text(SplicedObject *object, const char *name, LakeBytes text);
+extern void splice_set(SplicedObject *object, const char *name, LakeJson *value);
+extern void splice_set_int(SplicedObject *object, const char *name, int64_t number);
+extern void splice_set_string(SplicedObject *object, const char *name,
+							  const char *text);
+
+/* Removes a member if it exists. */
+extern void splice_remove(SplicedObject *object, const char *name);
+
+/* Returns the text of the edited object, allocated in arena. */
+extern LakeBytes splice_text(LakeArena *arena, const SplicedObject *object);
+
+/* Returns the text of each element of an array member; none if it is absent. */
+extern LakeBytes *splice_get_elements(const SplicedObject *object,
+									  const char *name, size_t *count);
+
+/* Sets a member to the array of the given elements. */
+extern void splice_set_elements(SplicedObject *object, const char *name,
+								const LakeBytes *elements, size_t count);
+
+/* Appends values to an array member, creating it if necessary. */
+extern void splice_append(SplicedObject *object, const char *name,
+						  LakeJson *const *values, size_t count);
+
+#endif							/* LAKE_JSON_SPLICE_H */

@@ -1,0 +1,397 @@
+/*
+ * Collecting the requirements and updates of a transaction's commits.
+ *
+ * Iceberg REST catalog specification, TableRequirement and TableUpdate.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/bytes.h"
+#include "base/bytes_map.h"
+#include "base/json.h"
+#include "base/json_writer.h"
+#include "iceberg/metadata/table_history.h"
+#include "iceberg/update/table_update.h"
+#include "table/changes.h"
+#include "table/format.h"
+
+static void
+require(TableUpdates *updates, RequirementKind kind, const char *name, int64_t id)
+{
+	TableRequirement requirement = {kind, lake_strdup(updates->arena, name), id};
+
+	buffer_append(&updates->requirements, &requirement, sizeof requirement);
+}
+
+TableUpdates *
+updates_create(LakeArena *arena, const LakeTable *head,
+			   const TableUpdates *previous, int64_t timestamp_ms)
+{
+	TableUpdates *updates = lake_alloc(arena, sizeof *updates);
+
+	updates->arena = arena;
+	updates->previous = previous;
+	updates->timestamp_ms = timestamp_ms;
+	buffer_init(&updates->requirements, arena);
+	buffer_init(&updates->updates, arena);
+	if (head == NULL)
+		require(updates, ASSERT_CREATE, "", 0);
+	else if (head->uuid != NULL)
+		require(updates, ASSERT_TABLE_UUID, head->uuid, 0);
+	return updates;
+}
+
+void
+updates_require_ref(TableUpdates *updates, const char *name, int64_t snapshot_id)
+{
+	require(updates, ASSERT_REF_SNAPSHOT_ID, name, snapshot_id);
+}
+
+void
+updates_add(TableUpdates *updates, TableUpdate update)
+{
+	buffer_append(&updates->updates, &update, sizeof update);
+}
+
+/* ---- snapshots ---- */
+
+static LakeJson *
+snapshot_to_json(LakeArena *arena, const NewSnapshot *snapshot, int format_version)
+{
+	LakeJson   *json = json_new_object(arena);
+	LakeJson   *summary;
+
+	if (format_version >= 2)
+		json_add_int(json, "sequence-number", snapshot->sequence_number);
+	json_add_int(json, "snapshot-id", snapshot->id);
+	if (snapshot->parent_id != -1)
+		json_add_int(json, "parent-snapshot-id", snapshot->parent_id);
+	json_add_int(json, "timestamp-ms", snapshot->timestamp_ms);
+	summary = json_add_object(json, "summary");
+	json_add_string(summary, "operation", snapshot->operation);
+	json_add_strings(summary, snapshot->summary, snapshot->summary_count);
+	json_add_string(json, "manifest-list", snapshot->manifest_list);
+	json_add_int(json, "schema-id", snapshot->schema_id);
+	if (format_version >= 3)
+	{
+		json_add_int(json, "first-row-id", snapshot->first_row_id);
+		json_add_int(json, "added-rows", snapshot->added_rows);
+	}
+	return json;
+}
+
+void
+updates_add_snapshot(TableUpdates *updates, const LakeTable *head,
+					 const NewSnapshot *snapshot)
+{
+	TableUpdate update = {
+		.action = UPDATE_ADD_SNAPSHOT,
+		.json = snapshot_to_json(updates->arena, snapshot, head->format_version)
+	};
+
+	/* The new rows have been validated against this schema only. */
+	require(updates, ASSERT_CURRENT_SCHEMA_ID, "", snapshot->schema_id);
+	updates_add(updates, update);
+	updates->timestamp_ms = snapshot->timestamp_ms;
+}
+
+void
+updates_remove_snapshots(TableUpdates *updates, const LakeTable *head,
+						 const int64_t *ids, int count)
+{
+	int64_t    *copy = lake_alloc_array(updates->arena, (size_t) count, sizeof *ids);
+	TableUpdate update = {.action = UPDATE_REMOVE_SNAPSHOTS, .count = count, .ids = copy};
+	size_t		ref_count;
+	const IcebergRef *refs = iceberg_refs(updates->arena, head, &ref_count);
+
+	/* The catalog would silently drop a ref that has moved to one of them. */
+	for (size_t i = 0; i < ref_count; i++)
+		updates_require_ref(updates, refs[i].name, refs[i].snapshot_id);
+	if (head->current_snapshot == NULL)
+		updates_require_ref(updates, "main", -1);
+	memcpy(copy, ids, (size_t) count * sizeof *ids);
+	updates_add(updates, update);
+}
+
+/* ---- refs ---- */
+
+void
+snapshot_ref_to_json(LakeJson *object, const IcebergRef *ref)
+{
+	json_add_int(object, "snapshot-id", ref->snapshot_id);
+	json_add_string(object, "type", ref->is_tag ? "tag" : "branch");
+	if (ref->max_ref_age_ms != -1)
+		json_add_int(object, "max-ref-age-ms", ref->max_ref_age_ms);
+	if (ref->max_snapshot_age_ms != -1)
+		json_add_int(object, "max-snapshot-age-ms", ref->max_snapshot_age_ms);
+	if (ref->min_snapshots_to_keep != -1)
+		json_add_int(object, "min-snapshots-to-keep", ref->min_snapshots_to_keep);
+}
+
+void
+updates_set_ref(TableUpdates *updates, const LakeTable *head, const IcebergRef *ref)
+{
+	LakeArena  *scratch = lake_arena_create(updates->arena, "table refs");
+	const IcebergRef *old = iceberg_find_ref(scratch, head, ref->name);
+	IcebergRef *copy = lake_alloc(updates->arena, sizeof *copy);
+	TableUpdate update = {.action = UPDATE_SET_SNAPSHOT_REF, .ref = copy};
+
+	*copy = *ref;
+	copy->name = lake_strdup(updates->arena, ref->name);
+
+	/* The update replaces the whole ref, so it must repeat what stays. */
+	if (old != NULL && ref->max_ref_age_ms == -1)
+		copy->max_ref_age_ms = old->max_ref_age_ms;
+	if (old != NULL && ref->max_snapshot_age_ms == -1)
+		copy->max_snapshot_age_ms = old->max_snapshot_age_ms;
+	if (old != NULL && ref->min_snapshots_to_keep == -1)
+		copy->min_snapshots_to_keep = old->min_snapshots_to_keep;
+	updates_require_ref(updates, ref->name, old == NULL ? -1 : old->snapshot_id);
+	updates_add(updates, update);
+	lake_arena_destroy(scratch);
+}
+
+void
+updates_move_branch(TableUpdates *updates, const LakeTable *head,
+					const char *name, int64_t snapshot_id)
+{
+	IcebergRef	ref = {
+		.name = name,
+		.snapshot_id = snapshot_id,
+		.max_ref_age_ms = -1,
+		.max_snapshot_age_ms = -1,
+		.min_snapshots_to_keep = -1
+	};
+
+	updates_set_ref(updates, head, &ref);
+}
+
+void
+updates_remove_ref(TableUpdates *updates, const IcebergRef *ref)
+{
+	TableUpdate update = {
+		.action = UPDATE_REMOVE_SNAPSHOT_REF,
+		.text = lake_strdup(updates->arena, ref->name)
+	};
+
+	updates_require_ref(updates, ref->name, ref->snapshot_id);
+	updates_add(updates, update);
+}
+
+/* ---- properties ---- */
+
+static void
+check_property_key(const char *key)
+{
+	static const char *const reserved[] = {
+		"format-version", "uuid", "snapshot-count", "current-snapshot-summary",
+		"current-snapshot-id", "current-snapshot-timestamp-ms",
+		"current-schema", "default-partition-spec", "default-sort-order"
+	};
+
+	for (size_t i = 0; i < sizeof reserved / sizeof *reserved; i++)
+	{
+		if (strcmp(key, reserved[i]) == 0)
+			lake_throw(LAKE_ERROR_INVALID,
+					   "table property \"%s\" is reserved", key);
+	}
+	if (key[0] == '\0')
+		lake_throw(LAKE_ERROR_INVALID,
+				   "the name of a table property must not be empty");
+}
+
+void
+updates_change_properties(TableUpdates *updates, const char *const *pairs, int count)
+{
+	LakeArena  *arena = updates->arena;
+	const char **keys = lake_alloc_array(arena, (size_t) count, sizeof *keys);
+	const char **kept = lake_alloc_array(arena, (size_t) count, 2 * sizeof *kept);
+	TableUpdate removal = {.action = UPDATE_REMOVE_PROPERTIES, .strings = keys};
+	TableUpdate setting = {.action = UPDATE_SET_PROPERTIES, .strings = kept};
+
+	for (int i = 0; i < count; i++)
+	{
+		const char *key = lake_strdup(arena, pairs[2 * i]);
+
+		check_property_key(key);
+		if (pairs[2 * i + 1] == NULL)
+			keys[removal.count++] = key;
+		else
+		{
+			kept[2 * setting.count] = key;
+			kept[2 * setting.count + 1] = lake_strdup(arena, pairs[2 * i + 1]);
+			setting.count++;
+		}
+	}
+	if (removal.count > 0)
+		updates_add(updates, removal);
+	if (setting.count > 0)
+		updates_add(updates, setting);
+}
+
+/* ---- the whole chain ---- */
+
+bool
+updates_are_empty(const TableUpdates *updates)
+{
+	while (updates != NULL && updates->updates.len == 0)
+		updates = updates->previous;
+	return updates == NULL;
+}
+
+/* Returns the commits of a chain, oldest first, followed by NULL. */
+static const TableUpdates **
+list_commits(LakeArena *arena, const TableUpdates *last)
+{
+	const TableUpdates **commits;
+	size_t		count = 0;
+
+	for (const TableUpdates *step = last; step != NULL; step = step->previous)
+		count++;
+	commits = lake_alloc_array(arena, count + 1, sizeof *commits);
+	for (const TableUpdates *step = last; step != NULL; step = step->previous)
+		commits[--count] = step;
+	return commits;
+}
+
+const TableUpdate *
+updates_list(LakeArena *arena, const TableUpdates *updates, size_t *count)
+{
+	LakeBuffer	list;
+
+	buffer_init(&list, arena);
+	for (const TableUpdates **step = list_commits(arena, updates); *step; step++)
+	{
+		const TableUpdate *own = (const void *) (*step)->updates.data;
+
+		for (size_t i = 0; i < (*step)->updates.len / sizeof *own; i++)
+		{
+			TableUpdate update = own[i];
+
+			update.timestamp_ms = (*step)->timestamp_ms;
+			buffer_append(&list, &update, sizeof update);
+		}
+	}
+	*count = list.len / sizeof(TableUpdate);
+	return (const void *) list.data;
+}
+
+/*
+ * A commit states a requirement on everything that it changes.  Therefore the
+ * first requirement on each subject describes the base, and later ones only
+ * repeat it or describe the chain's own work.
+ */
+const TableRequirement *
+updates_requirements(LakeArena *arena, const TableUpdates *updates, size_t *count)
+{
+	LakeBuffer	list;
+	BytesMap	subjects;
+
+	buffer_init(&list, arena);
+	bytes_map_init(&subjects, arena);
+	for (const TableUpdates **step = list_commits(arena, updates); *step; step++)
+	{
+		const TableRequirement *own = (const void *) (*step)->requirements.data;
+
+		for (size_t i = 0; i < (*step)->requirements.len / sizeof *own; i++)
+		{
+			char	   *subject = lake_printf(arena, "%d %s", (int) own[i].kind,
+											  own[i].name);
+			LakeBytes	key = {(const uint8_t *) subject, strlen(subject)};
+
+			/* Nothing else can be required of a table that does not exist. */
+			if (own[i].kind == ASSERT_CREATE)
+			{
+				*count = 1;
+				return &own[i];
+			}
+			if (bytes_map_find(&subjects, key) != NULL)
+				continue;
+			bytes_map_add(&subjects, key, subject);
+			buffer_append(&list, &own[i], sizeof *own);
+		}
+	}
+	*count = list.len / sizeof(TableRequirement);
+	return (const void *) list.data;
+}
+
+/* ---- checking requirements ---- */
+
+/* A table whose refs are parsed at most once, when they are first needed. */
+typedef struct CheckedTable
+{
+	LakeArena  *arena;
+	const LakeTable *table;
+	const IcebergRef *refs;		/* sorted by name */
+	size_t		ref_count;
+} CheckedTable;
+
+static int
+compare_ref_name(const void *name, const void *ref)
+{
+	return strcmp(name, ((const IcebergRef *) ref)->name);
+}
+
+static int64_t
+ref_snapshot_id(CheckedTable *checked, const char *name)
+{
+	const IcebergRef *ref = NULL;
+
+	if (checked->refs == NULL)
+		checked->refs = iceberg_refs(checked->arena, checked->table,
+									 &checked->ref_count);
+	if (checked->ref_count > 0)
+		ref = bsearch(name, checked->refs, checked->ref_count, sizeof *ref,
+					  compare_ref_name);
+	return ref == NULL ? -1 : ref->snapshot_id;
+}
+
+static bool
+is_met(CheckedTable *checked, const TableRequirement *requirement)
+{
+	const LakeTable *table = checked->table;
+
+	if (table == NULL)
+		return requirement->kind == ASSERT_CREATE;
+	switch (requirement->kind)
+	{
+		case ASSERT_CREATE:
+			break;
+		case ASSERT_TABLE_UUID:
+			return table->uuid != NULL && strcmp(table->uuid, requirement->name) == 0;
+		case ASSERT_REF_SNAPSHOT_ID:
+			return ref_snapshot_id(checked, requirement->name) == requirement->id;
+		case ASSERT_CURRENT_SCHEMA_ID:
+			return table->schema->id == requirement->id;
+	}
+	return false;
+}
+
+const TableRequirement *
+updates_find_unmet(LakeArena *arena, const TableUpdates *updates,
+				   const LakeTable *table)
+{
+	CheckedTable checked = {.arena = arena, .table = table};
+	size_t		count;
+	const TableRequirement *list = updates_requirements(arena, updates, &count);
+
+	for (size_t i = 0; i < count; i++)
+	{
+		if (!is_met(&checked, &list[i]))
+			return &list[i];
+	}
+	return NULL;
+}
+
+const char *
+requirement_type(RequirementKind kind)
+{
+	static const char *const types[] = {
+		[ASSERT_CREATE] = "assert-create",
+		[ASSERT_TABLE_UUID] = "assert-table-uuid",
+		[ASSERT_REF_SNAPSHOT_ID] = "assert-ref-snapshot-id",
+		[ASSERT_CURRENT_SCHEMA_ID] = "assert-current-schema-id"
+	};
+
+	return types[kind];
+}
