@@ -165,7 +165,8 @@ replace_log(PendingTable *old, PendingTable *new)
 	dlist_delete(&old->node);
 }
 
-static PendingTable *
+/* If this is inlined into a PG_TRY block, gcc 14 warns of a clobbered variable. */
+static pg_noinline PendingTable *
 begin_next(const Chain *chain, const LakeRelation *relation, size_t mark)
 {
 	PendingTable *table = chain->table;
