@@ -333,6 +333,41 @@ build_leaf(const Scope *scope, const ParquetNode *node, LakeVector *vector)
 		vector->values = dense;
 }
 
+/* Advance from level i to the next one that no list inside the scope repeats. */
+static uint32_t
+next_in_scope(const Scope *scope, const LeafReader *leaf, uint32_t i)
+{
+	while (i < leaf->level_count && leaf->reps[i] > scope->repeated)
+		i++;
+	return i;
+}
+
+/*
+ * Do two leaves describe the same enclosing lists?  Offsets are computed from
+ * one leaf only, so a sibling that disagreed would have its values assigned to
+ * the wrong rows.
+ */
+static bool
+leaves_are_aligned(const Scope *scope, const LeafReader *a, const LeafReader *b)
+{
+	size_t		size = a->level_count * sizeof *a->reps;
+
+	if (size > 0 && a->level_count == b->level_count &&
+		memcmp(a->reps, b->reps, size) == 0 &&
+		memcmp(a->defs, b->defs, size) == 0)
+		return true;
+	for (uint32_t i = 0, j = 0;; i++, j++)
+	{
+		i = next_in_scope(scope, a, i);
+		j = next_in_scope(scope, b, j);
+		if (i == a->level_count || j == b->level_count)
+			return i == a->level_count && j == b->level_count;
+		if (a->reps[i] != b->reps[j] ||
+			(a->defs[i] < scope->element) != (b->defs[j] < scope->element))
+			return false;
+	}
+}
+
 static void
 build_children(const Scope *scope, const ParquetNode *node,
 			   LakeVector *vector)
@@ -342,8 +377,15 @@ build_children(const Scope *scope, const ParquetNode *node,
 										(size_t) node->field.child_count,
 										sizeof *vector->children);
 	for (int i = 0; i < node->field.child_count; i++)
-		vector->children[i] = build(scope,
-									parquet_node(node->field.children[i]));
+	{
+		const ParquetNode *child = parquet_node(node->field.children[i]);
+
+		if (i > 0 && scope->repeated > 0 && child->leaf_count > 0 &&
+			!leaves_are_aligned(scope, guide_of(scope, node),
+								guide_of(scope, child)))
+			throw_inconsistent(node);
+		vector->children[i] = build(scope, child);
+	}
 }
 
 /* Compute the index of each list's first element, plus a final end offset. */
@@ -370,7 +412,8 @@ build_offsets(const Scope *scope, const ParquetNode *node, LakeVector *vector)
 				throw_inconsistent(node);
 			offsets[slot++] = elements;
 		}
-		else if (def < node->element || slot == 0)
+		else if (slot == 0 || def < node->element ||
+				 leaf->defs[i - 1] < node->element)
 			throw_inconsistent(node);
 		if (rep <= node->repeated && def >= node->element)
 			elements++;

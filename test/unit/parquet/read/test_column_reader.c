@@ -841,6 +841,57 @@ pages_held_at_a_time_are_limited(LakeArena *arena)
 				 parquet_reader_read(reader, 0, 3));
 }
 
+static void
+leaves_of_one_list_must_agree_on_row_boundaries(LakeArena *arena)
+{
+	static const BuildElement elements[] = {
+		GROUP("c", REPEATED, 2),
+		FIELD("a", PARQUET_INT32, REQUIRED),
+		FIELD("b", PARQUET_INT32, REQUIRED)
+	};
+	Draft		draft;
+	ParquetReader *reader;
+
+	draft_begin(&draft, arena, elements[0], 2);
+	memcpy(draft.elements + 1, elements, sizeof elements);
+	draft.element_count = 4;
+	draft.leaf_count = 2;
+	for (uint32_t i = 0; i < 2; i++)
+	{
+		/* a is [5], [6, 7] but b is [5, 6], [7] */
+		uint32_t	reps[] = {0, i, 1 - i};
+		LakeBuffer	content;
+
+		draft.chunks[i].physical = PARQUET_INT32;
+		draft.chunks[i].values = 3;
+		draft.chunks[i].offset = (int64_t) draft.out.len;
+		buffer_init(&content, arena);
+		build_levels(&content, reps, 3, 1);
+		build_levels(&content, LEVELS(1, 1, 1), 1);
+		put_int32s(&content, INT32S(5, 6, 7));
+		build_page(&draft.out, PAGE_DATA, 3, PARQUET_ENCODING_PLAIN,
+				   content_of(&content));
+		draft.chunks[i].size = (int64_t) draft.out.len -
+			draft.chunks[i].offset;
+	}
+	reader = draft_read(&draft);
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "inconsistent",
+				 parquet_reader_read(reader, 0, 2));
+}
+
+static void
+a_null_list_cannot_have_further_elements(LakeArena *arena)
+{
+	Draft		draft;
+	ParquetReader *reader;
+
+	draft_begin_list(&draft, arena, 1, 2);
+	put_list(&draft, LEVELS(0, 1), LEVELS(0, 3), INT32S(1));
+	reader = draft_read(&draft);
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "inconsistent",
+				 parquet_reader_read(reader, 0, 1));
+}
+
 static const UnitTest tests[] = {
 	UNIT(a_vector_spans_pages),
 	UNIT(coded_pages_give_codes_of_one_dictionary),
@@ -872,7 +923,9 @@ static const UnitTest tests[] = {
 	UNIT(lists_that_go_on_without_an_element_are_refused),
 	UNIT(rows_beyond_the_row_group_are_refused),
 	UNIT(leaves_of_one_list_must_have_the_same_length),
-	UNIT(pages_held_at_a_time_are_limited)
+	UNIT(pages_held_at_a_time_are_limited),
+	UNIT(leaves_of_one_list_must_agree_on_row_boundaries),
+	UNIT(a_null_list_cannot_have_further_elements),
 };
 
 UNIT_MAIN(tests)
