@@ -91,6 +91,7 @@ struct TaskReader
 	LakeBatch	batch;			/* as last returned */
 	uint32_t	identity[BATCH_MAX_ROWS];
 	uint32_t	selection[BATCH_MAX_ROWS];
+	bool		has_mask;		/* is mask valid for this batch? */
 	uint8_t		mask[BATCH_MAX_ROWS];	/* 1 = deleted */
 	uint8_t		no_values[BATCH_MAX_ROWS];	/* NULLs of memory_column() */
 };
@@ -581,15 +582,9 @@ next_rows(TaskReader *reader)
 	return true;
 }
 
-/* ---- batches ---- */
-
-/*
- * Load a column of the current batch on first use. Throws if a selected value
- * does not fit its type.
- */
+/* Load a column of the current batch on first use, without range checks. */
 static const LakeVector *
-load_column(TaskReader *reader, ReaderColumn *column,
-			const uint32_t *selection, uint32_t count)
+load_column(TaskReader *reader, ReaderColumn *column)
 {
 	if (column->vector == NULL)
 	{
@@ -599,9 +594,23 @@ load_column(TaskReader *reader, ReaderColumn *column,
 		reader_column_load(column, reader->parquet, reader->group_first,
 						   reader->batch_start, reader->batch_rows);
 	}
-	if (reader->rows == NULL)
-		vector_converter_check(column->converter, selection, count);
 	return column->vector;
+}
+
+/*
+ * Load a column by which rows are filtered. Throws if a value does not fit its
+ * type, unless the row is already known to be deleted.
+ */
+static const LakeVector *
+load_for_filter(TaskReader *reader, ReaderColumn *column)
+{
+	const LakeVector *vector = load_column(reader, column);
+
+	if (reader->rows == NULL)
+		vector_converter_check_live(column->converter,
+									reader->has_mask ? reader->mask : NULL,
+									reader->batch_rows);
+	return vector;
 }
 
 static const LakeVector *
@@ -609,8 +618,7 @@ load_for_predicate(void *arg, int32_t field_id)
 {
 	TaskReader *reader = arg;
 
-	return load_column(reader, find_column(reader, field_id), NULL,
-					   reader->batch_rows);
+	return load_for_filter(reader, find_column(reader, field_id));
 }
 
 /* Mark the rows that match one set of equality delete keys. */
@@ -621,9 +629,8 @@ mark_keys(TaskReader *reader, ReaderKeys *keys)
 
 	for (int i = 0; i < task_keys->part_count; i++)
 	{
-		const LakeVector *column = load_column(reader,
-											   &reader->columns[keys->columns[i]],
-											   NULL, reader->batch_rows);
+		const LakeVector *column =
+			load_for_filter(reader, &reader->columns[keys->columns[i]]);
 
 		key_part_vector(&task_keys->parts[i], column, keys->nulls[i],
 						&keys->parts[i]);
@@ -695,6 +702,7 @@ select_rows(TaskReader *reader, const uint32_t **selection)
 	 (uint64_t) reader->batch_start < reader->rows_from);
 
 	*selection = reader->identity;
+	reader->has_mask = has_deletes;
 	if (has_deletes)
 	{
 		count = apply_deletes(reader);
@@ -783,7 +791,10 @@ task_reader_column_rows(TaskReader *reader, int column,
 	LakeErrorContext frame;
 
 	lake_context_push(&frame, "reading data file", reader->task->path);
-	vector = load_column(reader, &reader->columns[column], selection, count);
+	vector = load_column(reader, &reader->columns[column]);
+	if (reader->rows == NULL)
+		vector_converter_check(reader->columns[column].converter, selection,
+							   count);
 	lake_context_pop(&frame);
 	return vector;
 }

@@ -391,6 +391,15 @@ vector_converter_check(VectorConverter *converter, const uint32_t *selection,
 		check_row(converter, selection == NULL ? i : selection[i]);
 }
 
+void
+vector_converter_check_live(VectorConverter *converter, const uint8_t *deleted,
+							uint32_t count)
+{
+	for (uint32_t i = 0; converter->has_misfit && i < count; i++)
+		if (deleted == NULL || !deleted[i])
+			check_row(converter, i);
+}
+
 const LakeVector *
 vector_converter_apply(VectorConverter *converter, const LakeVector *vector,
 					   uint32_t count)

@@ -54,6 +54,13 @@ extern void vector_converter_check(VectorConverter *converter,
 								   const uint32_t *selection, uint32_t count);
 
 /*
+ * Like vector_converter_check() for the first count rows, but skip those whose
+ * flag in deleted is set. deleted may be NULL.
+ */
+extern void vector_converter_check_live(VectorConverter *converter,
+										const uint8_t *deleted, uint32_t count);
+
+/*
  * Convert one non-NULL row of a primitive source vector to *value, which
  * borrows any bytes from vector. Returns false if the value does not fit.
  */

@@ -12,6 +12,7 @@
 #include "base/cache.h"
 #include "base/json.h"
 #include "base/roaring/bitmap.h"
+#include "base/roaring/bitmap_build.h"
 #include "compute/predicate.h"
 #include "compute/transform.h"
 #include "data/read/delete_scan.h"
@@ -1016,6 +1017,25 @@ partition_values_need_a_compatible_type(LakeArena *arena)
 	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "of a different type", rows(s));
 }
 
+static void
+predicates_do_not_range_check_deleted_rows(LakeArena *arena)
+{
+	Scan	   *s = scan(arena, "types.parquet",
+						 "{\"id\":4,\"name\":\"u64\",\"required\":false,\"type\":\"long\"}");
+	LakeBitmap *deleted = bitmap_create(arena);
+	LakeBatch	batch;
+
+	/* The second row is out of range. */
+	bitmap_add(deleted, 1);
+	set_predicate(s, PREDICATE_EQ, 4, 1);
+	s->reader = task_reader_create(arena, &s->options);
+	task_reader_begin(s->reader, &s->task);
+	task_reader_delete(s->reader, deleted);
+	CHECK(task_reader_next(s->reader, &batch));
+	CHECK_INT(batch.selected_count, 1);
+	CHECK_THROWS(LAKE_ERROR_OUT_OF_RANGE, "\"u64\"", rows(s));
+}
+
 static const UnitTest tests[] = {
 	UNIT(partition_values_need_a_compatible_type),
 	UNIT(promoted_columns_come_in_the_wanted_type),
@@ -1066,6 +1086,7 @@ static const UnitTest tests[] = {
 	UNIT(a_delete_file_without_its_key_is_corrupt),
 	UNIT(a_kept_footer_is_read_once),
 	UNIT(readers_can_share_loaded_deletes),
+	UNIT(predicates_do_not_range_check_deleted_rows),
 };
 
 UNIT_MAIN(tests)
