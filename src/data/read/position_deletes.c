@@ -142,6 +142,16 @@ has_null(const LakeVector *vector, uint32_t count)
 	return vector->nulls != NULL && memchr(vector->nulls, 1, count) != NULL;
 }
 
+/* Limits the memory for the positions of one data file; bitmap may be NULL. */
+static void
+check_blocks(const LakeBitmap *bitmap)
+{
+	if (bitmap != NULL && bitmap_block_count(bitmap) > DELETES_MAX_BLOCKS)
+		lake_throw(LAKE_ERROR_LIMIT,
+				   "position delete file has positions in more than %zu blocks of 65536 rows",
+				   DELETES_MAX_BLOCKS);
+}
+
 /* Callback for delete_scan_row_group: validates and records a batch. */
 static void
 collect_positions(void *arg, const LakeVector *const *columns, uint32_t count)
@@ -161,6 +171,7 @@ collect_positions(void *arg, const LakeVector *const *columns, uint32_t count)
 	for (uint32_t i = 0; i < count; i++)
 	{
 		int64_t		position = *(const int64_t *) vector_value(positions, i);
+		const LakeBitmap *previous = bitmap;
 
 		if (position < 0)
 			lake_throw(LAKE_ERROR_CORRUPT,
@@ -179,14 +190,12 @@ collect_positions(void *arg, const LakeVector *const *columns, uint32_t count)
 				bitmap = bitmap_of_path(collector, path);
 			last = path;
 		}
+		if (bitmap != previous)
+			check_blocks(previous);
 		if (bitmap != NULL)
 			bitmap_add(bitmap, (uint64_t) position);
 	}
-	if (collector->bitmap != NULL &&
-		bitmap_block_count(collector->bitmap) > DELETES_MAX_BLOCKS)
-		lake_throw(LAKE_ERROR_LIMIT,
-				   "position delete file has positions in more than %zu blocks of 65536 rows",
-				   DELETES_MAX_BLOCKS);
+	check_blocks(bitmap);
 }
 
 /*

@@ -9,8 +9,8 @@
 #include "table/name_mapping.h"
 
 /*
- * Maximum number of 65536-row bitmap blocks that position_file_read_path may
- * build.  A block takes about 80 to 8,300 bytes.
+ * Maximum number of 65536-row bitmap blocks that a delete file may have for
+ * one data file.  A block takes about 80 to 8,300 bytes.
  */
 #define DELETES_MAX_BLOCKS		((size_t) 1 << 20)
 
@@ -23,7 +23,7 @@ extern const NameMapping *position_file_mapping(void);
 /*
  * Reads a whole position delete file, opened by delete_scan_open, into arena.
  * Throws CORRUPT if any row has a NULL, a negative position or a path with a
- * zero byte.
+ * zero byte, and LIMIT beyond DELETES_MAX_BLOCKS.
  *
  * Iceberg spec, "Position Delete Files".
  */

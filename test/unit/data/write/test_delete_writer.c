@@ -11,7 +11,6 @@
 #include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_build.h"
 #include "base/roaring/bitmap_format.h"
-#include "base/roaring/bitmap_int.h"
 #include "compute/transform.h"
 #include "data/read/delete_scan.h"
 #include "data/read/deletes.h"
@@ -517,6 +516,32 @@ blobs_are_those_of_the_reference(LakeArena *arena)
 	}
 }
 
+/* The file is small enough for the delete cache to hold all of it. */
+static void
+reading_limits_the_blocks_of_a_cached_file(LakeArena *arena)
+{
+	Deletes    *all = make_deletes(arena);
+	TaskReaderOptions options = {.store = all->fixture->options.store};
+	LakeBitmap *sparse = bitmap_create(arena);
+	DeleteFile	file = {.kind = DELETE_POSITION};
+	const DeleteFile *files[] = {&file};
+	ScanTask	task = {
+		.path = all->deletes[0].path, .delete_count = 1, .deletes = files
+	};
+	TaskDeletes loaded;
+	int			count;
+
+	for (uint64_t block = 0; block <= DELETES_MAX_BLOCKS; block++)
+		bitmap_add(sparse, block << 16);
+	all->deletes[0].positions = sparse;
+	file.path = position_deletes_write(arena, &all->fixture->options,
+									   all->deletes, 1, &count)[0]->path;
+	CHECK_INT(count, 1);
+	CHECK_THROWS(LAKE_ERROR_LIMIT, "blocks",
+				 delete_cache_load(delete_cache_create(arena, &options), arena,
+								   &task, &loaded));
+}
+
 static const UnitTest tests[] = {
 	UNIT(a_file_each_has_the_positions_of_its_data_file),
 	UNIT(a_partition_has_one_file),
@@ -526,6 +551,7 @@ static const UnitTest tests[] = {
 	UNIT(a_vector_each_has_its_positions),
 	UNIT(the_footer_tells_the_blobs),
 	UNIT(blobs_are_those_of_the_reference),
+	UNIT(reading_limits_the_blocks_of_a_cached_file),
 };
 
 UNIT_MAIN(tests)
