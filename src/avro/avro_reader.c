@@ -424,6 +424,16 @@ avro_reader_record_field_id(AvroReader *reader, const int32_t *path, int depth,
 	return record->children[position]->field_id;
 }
 
+bool
+avro_reader_record_field_is_int(AvroReader *reader, const int32_t *path,
+								int depth, int position)
+{
+	const AvroNode *record = find_record(reader, path, depth);
+
+	return record != NULL && position >= 0 && position < record->child_count &&
+		non_null(record->children[position])->type == AVRO_TYPE_INT;
+}
+
 /* Return the item type of an array of records; throw for other fields. */
 static AvroNode *
 find_item_record(const AvroReader *reader, AvroNode *field)

@@ -101,6 +101,14 @@ extern int32_t avro_reader_record_field_id(AvroReader *reader,
 										   int position);
 
 /*
+ * Is the field at a zero-based position in the record at path declared as a
+ * 32-bit int, possibly optional? Decoded slots do not tell int from long.
+ */
+extern bool avro_reader_record_field_is_int(AvroReader *reader,
+											const int32_t *path, int depth,
+											int position);
+
+/*
  * Project the field at a zero-based position in the record at path and return
  * its slot number; see avro_reader_project for the supported types. This is
  * needed for Iceberg v1 partition tuples without usable field IDs.

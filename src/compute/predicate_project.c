@@ -183,10 +183,24 @@ wraps(const Projection *projection, const LakeValue *value)
 		case LAKE_INT:
 			return value->i < INT32_MIN + width;
 		case LAKE_LONG:
-			return value->i < INT64_MIN + width;
+			return value->i < (projection->field->source_was_promoted ?
+							   INT32_MIN : INT64_MIN) + width;
 		default:
 			return false;
 	}
+}
+
+/* Match the partition values that wrapped while a long column was an int. */
+static Predicate *
+wrapped_as_int(const Projection *projection)
+{
+	Predicate **limits = lake_alloc_array(projection->arena, 2, sizeof *limits);
+	LakeValue	low = {.i = INT32_MAX - projection->field->transform.parameter};
+	LakeValue	high = {.i = INT32_MAX};
+
+	limits[0] = partition_leaf(projection, PREDICATE_GT, &low, 1);
+	limits[1] = partition_leaf(projection, PREDICATE_LE, &high, 1);
+	return predicate_combine(projection->arena, PREDICATE_AND, limits, 2);
 }
 
 /*
@@ -204,10 +218,13 @@ or_wrapped(const Projection *projection, Predicate *predicate)
 		return predicate;
 	wrapped.i = (projection->leaf->type->kind == LAKE_INT ? INT32_MAX :
 				 INT64_MAX) - width;
-	children = lake_alloc_array(projection->arena, 2, sizeof *children);
+	children = lake_alloc_array(projection->arena, 3, sizeof *children);
 	children[0] = predicate;
 	children[1] = partition_leaf(projection, PREDICATE_GT, &wrapped, 1);
-	return predicate_combine(projection->arena, PREDICATE_OR, children, 2);
+	children[2] = projection->field->source_was_promoted ?
+		wrapped_as_int(projection) :
+		predicate_constant(projection->arena, false);
+	return predicate_combine(projection->arena, PREDICATE_OR, children, 3);
 }
 
 static Predicate *
@@ -319,6 +336,14 @@ project_field(const Projection *projection)
 		case TRANSFORM_IDENTITY:
 			return project_identity(projection);
 		case TRANSFORM_BUCKET:
+
+			/*
+			 * A date and the timestamp of its midnight hash differently.  The
+			 * spec forbids that promotion, but it must not hide rows.
+			 */
+			if (field->source_was_promoted &&
+				field->source_type->kind != LAKE_LONG)
+				return project_to_true(projection);
 			return project_bucket(projection);
 		case TRANSFORM_TRUNCATE:
 			return is_bytes ? project_truncated_bytes(projection) :

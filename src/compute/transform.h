@@ -42,6 +42,8 @@ typedef struct PartitionField
 	 */
 	const LakeType *source_type;
 	const LakeType *result_type;
+	/* Older files may have been partitioned by a narrower source type. */
+	bool		source_was_promoted;
 } PartitionField;
 
 typedef struct LakePartitionSpec

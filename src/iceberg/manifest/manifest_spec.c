@@ -135,21 +135,37 @@ tuple_position(const ManifestSpec *spec, AvroReader *avro, int i)
 	return position < written ? position : -1;
 }
 
+/*
+ * Return the length of a day in a type that a date can be promoted to, or 0 for
+ * other types.  Iceberg spec, "Schema Evolution".
+ */
+static int64_t
+units_per_day(const LakeType *type)
+{
+	if (type != NULL && type->kind == LAKE_TIMESTAMP)
+		return INT64_C(86400000000);
+	if (type != NULL && type->kind == LAKE_TIMESTAMP_NS)
+		return INT64_C(86400000000000);
+	return 0;
+}
+
 void
 manifest_spec_project(ManifestSpec *spec, LakeArena *arena, AvroReader *avro)
 {
 	int			count = spec->spec->field_count;
 
-	spec->slots = lake_alloc_array(arena, (size_t) count, sizeof(int));
+	spec->fields = lake_alloc_array(arena, (size_t) count, sizeof(TupleField));
 	for (int i = 0; i < count; i++)
 	{
 		const PartitionField *field = &spec->spec->fields[i];
 		int			position = tuple_position(spec, avro, i);
 
 		lake_check_interrupts();
-		spec->slots[i] = -1;
+		spec->fields[i].slot = -1;
+		if (avro_reader_record_field_is_int(avro, tuple_path, 2, position))
+			spec->fields[i].units_per_day = units_per_day(field->result_type);
 		if (position >= 0)
-			spec->slots[i] = avro_reader_project_position(avro, tuple_path, 2,
+			spec->fields[i].slot = avro_reader_project_position(avro, tuple_path, 2,
 														  position);
 		/* taking it as NULL would prune files that have it */
 		else if (field->result_type != NULL &&
@@ -163,11 +179,20 @@ manifest_spec_project(ManifestSpec *spec, LakeArena *arena, AvroReader *avro)
 const AvroSlot *
 manifest_spec_slot(const ManifestSpec *spec, const AvroSlot *slots, int field)
 {
+	TupleField *stored = &spec->fields[field];
 	const AvroSlot *slot;
 
-	if (spec->slots[field] < 0 ||
+	if (stored->slot < 0 ||
 		spec->spec->fields[field].transform.kind == TRANSFORM_VOID)
 		return NULL;
-	slot = &slots[spec->slots[field]];
-	return slot->kind == AVRO_NULL ? NULL : slot;
+	slot = &slots[stored->slot];
+	if (stored->units_per_day == 0 || slot->kind != AVRO_INT)
+		return slot->kind == AVRO_NULL ? NULL : slot;
+	stored->promoted.kind = AVRO_INT;
+	if (__builtin_mul_overflow(slot->i, stored->units_per_day,
+							   &stored->promoted.i))
+		lake_throw(LAKE_ERROR_DATETIME,
+				   "date of partition field \"%s\" is out of range for timestamp",
+				   spec->spec->fields[field].name);
+	return &stored->promoted;
 }

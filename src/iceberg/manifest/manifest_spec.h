@@ -12,11 +12,19 @@
 #include "iceberg/manifest/manifest_list.h"
 #include "table/format.h"
 
+/* How a manifest stores one field of its partition spec. */
+typedef struct TupleField
+{
+	int			slot;			/* -1 if the manifest lacks the field */
+	int64_t		units_per_day;	/* for a timestamp stored as a date, else 0 */
+	AvroSlot	promoted;		/* the last such date, as a timestamp */
+} TupleField;
+
 typedef struct ManifestSpec
 {
 	const LakePartitionSpec *spec;
 	LakeJson   *header_fields;	/* the header's "partition-spec", or NULL */
-	int		   *slots;			/* of the spec's fields; -1: not in the file */
+	TupleField *fields;			/* one per field of spec */
 } ManifestSpec;
 
 /*
@@ -32,7 +40,11 @@ extern void manifest_spec_find(ManifestSpec *spec, LakeArena *arena,
 extern void manifest_spec_project(ManifestSpec *spec, LakeArena *arena,
 								  AvroReader *avro);
 
-/* a partition value of the record in slots; NULL when it is NULL or void */
+/*
+ * Return a partition value of the record in slots, or NULL if it is NULL or
+ * void.  The result is valid until the next record is read.  Throws DATETIME
+ * for a date that is outside the range of the type it was promoted to.
+ */
 extern const AvroSlot *manifest_spec_slot(const ManifestSpec *spec,
 										  const AvroSlot *slots, int field);
 

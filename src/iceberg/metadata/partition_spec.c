@@ -39,6 +39,22 @@ previous_source_type(const LakeTable *table, int32_t source_id)
 	return NULL;
 }
 
+/* Does any of the table's schemas give the source column another type? */
+static bool
+source_was_promoted(const LakeTable *table, const PartitionField *field)
+{
+	for (int i = 0; field->source_type != NULL && i < table->schema_count; i++)
+	{
+		const LakeType *type = source_type_in(table->schemas[i],
+											  field->source_id);
+
+		if (type != NULL && type->kind != LAKE_UNKNOWN &&
+			type->kind != field->source_type->kind)
+			return true;
+	}
+	return false;
+}
+
 static void
 parse_source(LakeJson *json, PartitionField *field)
 {
@@ -82,6 +98,7 @@ parse_field(LakeArena *arena, LakeJson *json, int position,
 		field->field_id = FIRST_FIELD_ID + position;
 
 	field->source_type = source_type_in(table->schema, field->source_id);
+	field->source_was_promoted = source_was_promoted(table, field);
 	type = field->source_type;
 	if (type == NULL)
 		type = previous_source_type(table, field->source_id);

@@ -8,6 +8,7 @@
 #include "compute/predicate.h"
 #include "compute/transform.h"
 #include "iceberg/iceberg_format.h"
+#include "iceberg/metadata/metadata.h"
 #include "table/format.h"
 #include "table/task.h"
 #include "types/type.h"
@@ -459,6 +460,95 @@ errors_name_the_manifest(LakeArena *arena)
 				 "reading manifest /lake/t/metadata/m0.avro") != NULL);
 }
 
+/*
+ * Plan "p op literal" over one file, whose partition value was written before
+ * the column was promoted from old_type to new_type.
+ */
+static const ScanPlan *
+plan_promoted(LakeArena *arena, const char *old_type, const char *new_type,
+			  const char *transform, int32_t partition, PredicateOp op,
+			  int64_t literal)
+{
+	static const char metadata[] =
+		"{\"format-version\":3,\"location\":\"/lake/t\","
+		"\"table-uuid\":\"9c12d441-03fe-4693-9a96-a0705ddf69c1\","
+		"\"last-sequence-number\":9,\"last-updated-ms\":1,\"last-column-id\":4,"
+		"\"current-schema-id\":1,\"schemas\":[{\"schema-id\":0,\"fields\":["
+		"{\"id\":4,\"name\":\"p\",\"required\":false,\"type\":\"%s\"}]},"
+		"{\"schema-id\":1,\"fields\":["
+		"{\"id\":4,\"name\":\"p\",\"required\":false,\"type\":\"%s\"}]}],"
+		"\"default-spec-id\":1,\"partition-specs\":[{\"spec-id\":1,\"fields\":["
+		"{\"name\":\"p\",\"transform\":\"%s\",\"source-id\":4,\"field-id\":1000}]}],"
+		"\"last-partition-id\":1000,\"default-sort-order-id\":0,\"sort-orders\":[],"
+		"\"current-snapshot-id\":77,\"next-row-id\":0,\"snapshots\":[{"
+		"\"snapshot-id\":77,\"sequence-number\":9,\"timestamp-ms\":1,"
+		"\"manifest-list\":\"/lake/t/metadata/list.avro\"}]}";
+	MemoryStore *memory = memory_store_create(arena);
+	FixtureEntry entry = {FIXTURE_DATA("/lake/a"), .partition = partition};
+	FixtureManifest manifest = {
+		.spec_id = 1, .live_files = 1, .live_rows = 10, .has_summary = true,
+		.lower = fixture_int_bound(arena, partition),
+		.upper = fixture_int_bound(arena, partition),
+		.entry_count = 1, .entries = &entry
+	};
+	LakeValue	value = {.i = literal};
+	const LakeTable *table;
+
+	fixture_put_list(memory, &manifest, 1);
+	memory_store_put_text(memory, FIXTURE_METADATA,
+						  lake_printf(arena, metadata, old_type, new_type,
+									  transform));
+	table = iceberg_metadata_read(arena, &memory->store, FIXTURE_METADATA);
+	return fixture_plan(memory, table,
+						fixture_predicate(arena, table, "p", op, &value));
+}
+
+#define DAY INT64_C(86400000000)
+
+static void
+date_partitions_survive_promotion_to_timestamp(LakeArena *arena)
+{
+	CHECK_INT(plan_promoted(arena, "date", "timestamp", "identity", 3,
+							PREDICATE_EQ, 3 * DAY)->task_count, 1);
+	CHECK_INT(plan_promoted(arena, "date", "timestamp", "identity", 3,
+							PREDICATE_LT, 3 * DAY)->task_count, 0);
+	CHECK_INT(plan_promoted(arena, "date", "timestamp_ns", "identity", -3,
+							PREDICATE_EQ, -3000 * DAY)->task_count, 1);
+	CHECK_INT(plan_promoted(arena, "date", "timestamp", "day", 3,
+							PREDICATE_EQ, 3 * DAY)->task_count, 1);
+	CHECK_THROWS(LAKE_ERROR_DATETIME, "out of range",
+				 plan_promoted(arena, "date", "timestamp_ns", "identity",
+							   200000, PREDICATE_GT, 0));
+}
+
+static void
+buckets_of_promoted_dates_do_not_prune(LakeArena *arena)
+{
+	int			long_tasks = 0;
+
+	for (int bucket = 0; bucket < 2; bucket++)
+	{
+		CHECK_INT(plan_promoted(arena, "date", "timestamp", "bucket[2]", bucket,
+								PREDICATE_EQ, 3 * DAY)->task_count, 1);
+		long_tasks += (int) plan_promoted(arena, "int", "long", "bucket[2]",
+										  bucket, PREDICATE_EQ, 3)->task_count;
+	}
+	CHECK_INT(long_tasks, 1);
+}
+
+static void
+wrapped_int_partitions_survive_promotion_to_long(LakeArena *arena)
+{
+	int32_t		wrapped = INT32_MAX - 1;	/* truncate[10] of INT32_MIN */
+
+	CHECK_INT(plan_promoted(arena, "int", "long", "truncate[10]", wrapped,
+							PREDICATE_EQ, INT32_MIN)->task_count, 1);
+	CHECK_INT(plan_promoted(arena, "int", "long", "truncate[10]", wrapped,
+							PREDICATE_LT, 0)->task_count, 1);
+	CHECK_INT(plan_promoted(arena, "int", "long", "truncate[10]", 10,
+							PREDICATE_LT, 0)->task_count, 0);
+}
+
 static const UnitTest tests[] = {
 	UNIT(no_snapshot_is_an_empty_plan),
 	UNIT(without_predicate_all_live_files_are_planned_in_order),
@@ -479,6 +569,9 @@ static const UnitTest tests[] = {
 	UNIT(delete_manifests_are_read_for_planned_files_only),
 	UNIT(other_formats_are_refused_when_they_are_needed),
 	UNIT(errors_name_the_manifest),
+	UNIT(date_partitions_survive_promotion_to_timestamp),
+	UNIT(buckets_of_promoted_dates_do_not_prune),
+	UNIT(wrapped_int_partitions_survive_promotion_to_long),
 };
 
 int
