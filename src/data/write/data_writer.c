@@ -19,6 +19,7 @@
 #include "base/bytes.h"
 #include "base/key_set.h"
 #include "base/roaring/bitmap.h"
+#include "compute/partition_key.h"
 #include "compute/transform.h"
 #include "data/write/data_writer.h"
 #include "data/write/file_metrics.h"

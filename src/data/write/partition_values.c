@@ -1,8 +1,5 @@
 /*
- * Computation, encoding and copying of partition tuples for writers.
- *
- * A tuple is encoded with its spec id as a byte string that can serve as a
- * hash key.  NULL equals NULL, NaN equals NaN, and -0.0 differs from 0.0.
+ * Computation of the partition tuples of rows, for writers.
  *
  * Transforms are applied one column at a time.  Input is often ordered by the
  * source column, so we reuse the previous result when a value repeats.
@@ -14,6 +11,7 @@
 #include "base/bytes.h"
 #include "base/decimal.h"
 #include "base/key_set.h"
+#include "compute/partition_key.h"
 #include "compute/transform.h"
 #include "data/write/partition_values.h"
 #include "types/batch.h"
@@ -21,104 +19,6 @@
 #include "types/type.h"
 #include "types/value.h"
 #include "types/vector.h"
-
-/* ---- encoding and copying tuples ---- */
-
-/* Maximum encoded size of a value, excluding the data of a byte string. */
-#define MAX_VALUE_KEY	(1 + sizeof(LakeInt128))
-
-/* Encodes a value into space reserved by the caller; returns the new end. */
-static inline uint8_t *
-put_value(uint8_t *end, ValueForm form, const LakeValue *value)
-{
-	uint64_t	len;
-	double		number;
-
-	*end++ = value->is_null;
-	if (value->is_null)
-		return end;
-	switch (form)
-	{
-		case VALUE_INTEGER:
-			memcpy(end, &value->i, sizeof value->i);
-			return end + sizeof value->i;
-		case VALUE_FLOAT:
-			number = value->d != value->d ? __builtin_nan("") : value->d;
-			memcpy(end, &number, sizeof number);
-			return end + sizeof number;
-		case VALUE_DECIMAL:
-			memcpy(end, &value->decimal, sizeof value->decimal);
-			return end + sizeof value->decimal;
-		case VALUE_BYTES:
-			len = value->bytes.len;
-			memcpy(end, &len, sizeof len);
-			end += sizeof len;
-			if (len > 0)
-				memcpy(end, value->bytes.data, len);
-			return end + len;
-		case VALUE_NONE:
-			break;
-	}
-	return end;
-}
-
-/* Returns the form of a field's values, or VALUE_NONE for an unknown type. */
-static ValueForm
-result_form(const PartitionField *field)
-{
-	return field->result_type == NULL ? VALUE_NONE :
-		value_form(field->result_type);
-}
-
-static size_t
-byte_string_size(ValueForm form, const LakeValue *value)
-{
-	return form == VALUE_BYTES && !value->is_null ? value->bytes.len : 0;
-}
-
-void
-partition_values_key(const LakePartitionSpec *spec, const LakeValue *values,
-					 LakeBuffer *key)
-{
-	buffer_append(key, &spec->id, sizeof spec->id);
-	for (int i = 0; i < spec->field_count; i++)
-	{
-		ValueForm	form = result_form(&spec->fields[i]);
-		uint8_t    *end;
-
-		if (form == VALUE_NONE)
-			continue;
-		buffer_reserve(key, MAX_VALUE_KEY + byte_string_size(form,
-															 &values[i]));
-		end = put_value(key->data + key->len, form, &values[i]);
-		key->len = (size_t) (end - key->data);
-	}
-}
-
-const LakeValue *
-partition_values_copy(LakeArena *arena, const LakePartitionSpec *spec,
-					  const LakeValue *values)
-{
-	LakeValue  *copy = lake_alloc_array(arena, (size_t) spec->field_count + 1,
-										sizeof *copy);
-
-	for (int i = 0; i < spec->field_count; i++)
-	{
-		ValueForm	form = result_form(&spec->fields[i]);
-
-		copy[i] = values[i];
-		if (values[i].is_null)
-			continue;
-		if (form == VALUE_FLOAT && values[i].d != values[i].d)
-			copy[i].d = __builtin_nan("");
-		else if (form == VALUE_BYTES)
-			copy[i].bytes.data = (const uint8_t *)
-				lake_strndup(arena, values[i].bytes.len == 0 ? "" :
-							 (const char *) values[i].bytes.data,
-							 values[i].bytes.len);
-	}
-	return copy;
-}
 
 /* ---- computing the tuples of a batch ---- */
 
@@ -196,7 +96,7 @@ partition_rows_create(LakeArena *arena, const LakeSchema *schema,
 	{
 		RowField   *field = &rows->fields[i];
 
-		field->form = result_form(&spec->fields[i]);
+		field->form = partition_form(&spec->fields[i]);
 		field->results = lake_alloc_array(arena, BATCH_MAX_ROWS,
 										  sizeof *field->results);
 		for (int row = 0; row < BATCH_MAX_ROWS; row++)
@@ -292,7 +192,7 @@ partition_rows_keys(PartitionRows *rows, const LakeVector *const *columns,
 {
 	const LakePartitionSpec *spec = rows->spec;
 	size_t		size = sizeof spec->id +
-		(size_t) spec->field_count * MAX_VALUE_KEY;
+		(size_t) spec->field_count * PARTITION_KEY_FIXED;
 	uint8_t    *end;
 
 	lake_arena_reset(rows->scratch);
@@ -306,7 +206,7 @@ partition_rows_keys(PartitionRows *rows, const LakeVector *const *columns,
 		transform_rows(rows, field, columns, selection, first, count);
 		for (uint32_t row = 0; field->form == VALUE_BYTES && row < count;
 			 row++)
-			size += byte_string_size(field->form, &field->results[row]);
+			size += partition_key_extra(field->form, &field->results[row]);
 	}
 	if (size > KEY_SET_MAX_BYTES)
 		lake_throw(LAKE_ERROR_LIMIT,
@@ -325,7 +225,7 @@ partition_rows_keys(PartitionRows *rows, const LakeVector *const *columns,
 			const RowField *field = &rows->fields[i];
 
 			if (field->form != VALUE_NONE)
-				end = put_value(end, field->form, &field->results[row]);
+				end = partition_key_put(end, field->form, &field->results[row]);
 		}
 	}
 	rows->starts[count] = (uint32_t) (end - rows->bytes.data);
@@ -387,7 +287,7 @@ partition_check_last_row(const LakePartitionSpec *spec, RowBuffer *store)
 		uint64_t	last;
 
 		if (field->transform.kind != TRANSFORM_TRUNCATE ||
-			result_form(field) != VALUE_DECIMAL)
+			partition_form(field) != VALUE_DECIMAL)
 			continue;
 		schema = row_buffer_schema(store);
 		last = row_buffer_count(store) - 1;

@@ -1,10 +1,9 @@
 /*
- * Computation, encoding and copying of partition tuples for writers.
+ * Computation of the partition tuples of rows, for writers.
  */
 #ifndef LAKE_PARTITION_VALUES_H
 #define LAKE_PARTITION_VALUES_H
 
-#include "base/bytes.h"
 #include "base/key_set.h"
 #include "compute/transform.h"
 #include "types/row_buffer.h"
@@ -19,20 +18,6 @@
  */
 extern void partition_check_last_row(const LakePartitionSpec *spec,
 									 RowBuffer *store);
-
-/*
- * Append to key a byte string that identifies a partition: keys are equal
- * when both the spec and the tuple are equal.
- */
-extern void partition_values_key(const LakePartitionSpec *spec,
-								 const LakeValue *values, LakeBuffer *key);
-
-/*
- * Return a deep copy of a partition tuple in arena, with NaNs canonicalized.
- */
-extern const LakeValue *partition_values_copy(LakeArena *arena,
-											  const LakePartitionSpec *spec,
-											  const LakeValue *values);
 
 /* Computes the partition tuples of batches of rows. */
 typedef struct PartitionRows PartitionRows;

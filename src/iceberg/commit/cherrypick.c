@@ -138,19 +138,6 @@ check_ancestors(const LakeCommit *commit, const IcebergSnapshotIndex *index,
 	return conflict;
 }
 
-/* ---- what it has done ---- */
-
-static bool
-is_whole_table(const LakePartitionSpec *spec)
-{
-	for (int i = 0; i < spec->field_count; i++)
-	{
-		if (spec->fields[i].transform.kind != TRANSFORM_VOID)
-			return false;
-	}
-	return true;
-}
-
 /* as manifest_reader_partition_key has it */
 static void
 note_partition(Pick *pick, const EntryIterator *walk,
@@ -162,7 +149,7 @@ note_partition(Pick *pick, const EntryIterator *walk,
 	buffer_append(key, &spec->id, sizeof spec->id);
 	entry_iterator_partition_key(walk, key);
 	(void) add_to_set(&pick->partitions, (LakeBytes) {key->data, key->len});
-	pick->is_of_all |= is_whole_table(spec);
+	pick->is_of_all |= partition_spec_is_unpartitioned(spec);
 }
 
 static void
@@ -386,7 +373,7 @@ check_deletes(const LakeCommit *commit, const ManifestContents *contents,
 		if (file->entry.sequence_number > base_number &&
 			(is_replaced(pick, file->tuple) ||
 			 (file->entry.content == CONTENT_EQUALITY_DELETES &&
-			  is_whole_table(&contents->spec))))
+			  partition_spec_is_unpartitioned(&contents->spec))))
 			return conflict_make(commit->arena, CONFLICT_HISTORY,
 								 "Rows of a partition that snapshot %lld "
 								 "replaces have been deleted since then, by "

@@ -5,7 +5,6 @@
  * A tuple keeps the type that its column had when the manifest was written:
  * what was promoted since must still be the same value, and the same key.
  */
-#include <math.h>
 #include <string.h>
 
 #include "avro/avro.h"
@@ -13,71 +12,66 @@
 #include "base/bytes.h"
 #include "base/decimal.h"
 #include "base/text.h"
+#include "compute/partition_key.h"
 #include "compute/transform.h"
 #include "iceberg/manifest/manifest_schema.h"
 #include "iceberg/manifest/partition_tuple.h"
 #include "types/type.h"
 #include "types/value.h"
 
-/* all NaNs are one value, but -0.0 is another than 0.0, as in Java's order */
-static uint64_t
-double_key(double value)
+/*
+ * Decimals and UUIDs have several encodings, so their keys are made from the
+ * decoded value.
+ */
+static void
+append_bytes_key(const LakeType *type, LakeBytes bytes, LakeBuffer *key)
 {
-	uint64_t	bits;
+	LakeTypeKind kind = type == NULL ? LAKE_UNKNOWN : type->kind;
+	LakeValue	value = {0};
+	uint8_t		uuid[16];
 
-	if (isnan(value))
-		return UINT64_C(0x7ff8000000000000);
-	memcpy(&bits, &value, sizeof bits);
-	return bits;
+	if (kind == LAKE_DECIMAL &&
+		decimal_from_bytes(bytes.data, bytes.len, &value.decimal))
+	{
+		partition_key_append(key, VALUE_DECIMAL, &value);
+		return;
+	}
+	value.bytes = bytes;
+	if (kind == LAKE_UUID &&
+		text_parse_uuid((const char *) bytes.data, bytes.len, uuid))
+		value.bytes = (LakeBytes) {uuid, sizeof uuid};
+	partition_key_append(key, VALUE_BYTES, &value);
 }
 
-/* a wider decimal has more bytes for the same value */
-static bool
-decimal_key(const LakeType *type, LakeBytes bytes, LakeBuffer *key)
-{
-	LakeInt128	decimal;
-
-	if (type == NULL || type->kind != LAKE_DECIMAL ||
-		!decimal_from_bytes(bytes.data, bytes.len, &decimal))
-		return false;
-	buffer_append_byte(key, 'd');
-	buffer_append(key, &decimal, sizeof decimal);
-	return true;
-}
-
+/*
+ * The form comes from the slot rather than the field, because a field of
+ * unknown type must still distinguish partitions.
+ */
 void
 partition_value_key(const PartitionField *field, const AvroSlot *slot,
 					LakeBuffer *key)
 {
-	uint64_t	number;
+	LakeValue	value = {0};
 
-	if (slot == NULL)
+	switch (slot == NULL ? AVRO_NULL : slot->kind)
 	{
-		buffer_append_byte(key, 'n');
-		return;
-	}
-	switch (slot->kind)
-	{
-		case AVRO_BYTES:
-			if (decimal_key(field->result_type, slot->bytes, key))
-				break;
-			number = slot->bytes.len;
-			buffer_append_byte(key, 'b');
-			buffer_append(key, &number, sizeof number);
-			buffer_append(key, slot->bytes.data, slot->bytes.len);
-			break;
-		case AVRO_FLOAT:
-		case AVRO_DOUBLE:
-			number = double_key(slot->d);
-			buffer_append_byte(key, 'f');
-			buffer_append(key, &number, sizeof number);
+		case AVRO_NULL:
+			value.is_null = true;
+			partition_key_append(key, VALUE_NONE, &value);
 			break;
 		case AVRO_BOOL:
 		case AVRO_INT:
-			buffer_append_byte(key, 'i');
-			buffer_append(key, &slot->i, sizeof slot->i);
+			value.i = slot->i;
+			partition_key_append(key, VALUE_INTEGER, &value);
 			break;
-		case AVRO_NULL:
+		case AVRO_FLOAT:
+		case AVRO_DOUBLE:
+			value.d = slot->d;
+			partition_key_append(key, VALUE_FLOAT, &value);
+			break;
+		case AVRO_BYTES:
+			append_bytes_key(field->result_type, slot->bytes, key);
+			break;
 		case AVRO_LIST:
 			lake_throw(LAKE_ERROR_CORRUPT,
 					   "value of partition field \"%s\" is a list",

@@ -12,6 +12,7 @@
 
 #include "base/bytes.h"
 #include "base/bytes_map.h"
+#include "compute/partition_key.h"
 #include "compute/predicate.h"
 #include "compute/predicate_bounds.h"
 #include "compute/predicate_project.h"
@@ -28,7 +29,6 @@
 #include "table/format.h"
 #include "table/task.h"
 #include "types/type.h"
-#include "types/value.h"
 
 /* a spec and the predicate's projection on it */
 typedef struct Projection
@@ -173,27 +173,14 @@ manifest_may_match(Planner *planner, const ManifestFile *manifest)
 static const ManifestTuple *
 copy_tuple(Planner *planner, const ManifestTuple *tuple)
 {
-	const LakePartitionSpec *spec = planner->spec;
 	ManifestTuple *copy = lake_alloc(planner->scratch, sizeof *copy);
-	LakeValue  *values = lake_alloc_array(planner->arena,
-										  (size_t) spec->field_count,
-										  sizeof *values);
 
 	copy->key.len = tuple->key.len;
 	copy->key.data = (const uint8_t *)
 		lake_strndup(planner->scratch, (const char *) tuple->key.data,
 					 tuple->key.len);
-	for (int i = 0; i < spec->field_count; i++)
-	{
-		values[i] = tuple->values[i];
-		if (!values[i].is_null &&
-			lake_type_has_bytes(spec->fields[i].result_type))
-			values[i].bytes.data = (const uint8_t *)
-				lake_strndup(planner->arena,
-							 (const char *) values[i].bytes.data,
-							 values[i].bytes.len);
-	}
-	copy->values = values;
+	copy->values = partition_values_copy(planner->arena, planner->spec,
+										 tuple->values);
 	return copy;
 }
 

@@ -8,7 +8,7 @@
 #include "miscadmin.h"
 
 #include "base/roaring/bitmap.h"
-#include "base/roaring/bitmap_int.h"
+#include "compute/partition_key.h"
 #include "compute/transform.h"
 #include "data/read/task_reader.h"
 #include "pg/pending/conflict_error.h"
@@ -22,7 +22,6 @@
 #include "table/task.h"
 #include "types/batch.h"
 #include "types/type.h"
-#include "types/value.h"
 
 /* numbers that a file takes whose manifest does not say how many rows it has */
 #define UNKNOWN_ROWS	(UINT64CONST(1) << 36)
@@ -62,33 +61,6 @@ copy_delete(LakeArena *arena, const DeleteFile *from)
 		memcpy(ids, from->equality_ids,
 			   from->equality_count * sizeof *ids);
 		copy->equality_ids = ids;
-	}
-	return copy;
-}
-
-/* values of a tuple own nothing; their bytes are copied */
-static const LakeValue *
-copy_tuple(LakeArena *arena, const LakePartitionSpec *spec,
-		   const LakeValue *values)
-{
-	LakeValue  *copy = lake_alloc_array(arena, spec->field_count + 1,
-										sizeof *copy);
-
-	for (int i = 0; i < spec->field_count; i++)
-	{
-		const LakeType *type = spec->fields[i].result_type;
-
-		copy[i] = values[i];
-		if (!values[i].is_null && (type == NULL ||
-								   type->kind == LAKE_STRING ||
-								   type->kind == LAKE_UUID ||
-								   type->kind == LAKE_FIXED ||
-								   type->kind == LAKE_BINARY))
-		{
-			copy[i].bytes.data = (const uint8_t *)
-				lake_strndup(arena, (const char *) values[i].bytes.data,
-							 values[i].bytes.len);
-		}
 	}
 	return copy;
 }
@@ -145,7 +117,7 @@ copy_task(PendingTable *table, const ScanTask *from)
 
 	task.path = lake_strdup(arena, from->path);
 	task.spec = keep_spec(table, from->spec);
-	task.partition = copy_tuple(arena, from->spec, from->partition);
+	task.partition = partition_values_copy(arena, from->spec, from->partition);
 	for (int i = 0; i < from->delete_count; i++)
 		deletes[i] = copy_delete(arena, from->deletes[i]);
 	task.deletes = deletes;

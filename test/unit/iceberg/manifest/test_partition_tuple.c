@@ -210,6 +210,15 @@ lists_are_no_partition_values(LakeArena *arena)
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "no int", read_as(arena, &type, list));
 }
 
+static void
+a_uuid_has_one_key_as_bytes_and_as_text(LakeArena *arena)
+{
+	static const LakeType type = {.kind = LAKE_UUID};
+
+	CHECK(same_key(arena, &type, bytes_slot("0123456789abcdef", 16),
+				   bytes_slot("30313233-3435-3637-3839-616263646566", 36)));
+}
+
 static const UnitTest tests[] = {
 	UNIT(integers_have_to_fit),
 	UNIT(decimals_are_big_endian_bytes),
@@ -221,6 +230,7 @@ static const UnitTest tests[] = {
 	UNIT(keys_follow_the_equality_of_tuples),
 	UNIT(text_is_taken_as_it_stands),
 	UNIT(lists_are_no_partition_values),
+	UNIT(a_uuid_has_one_key_as_bytes_and_as_text),
 };
 
 UNIT_MAIN(tests)

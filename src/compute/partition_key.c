@@ -1,0 +1,56 @@
+/*
+ * Encoding of partition tuples as hash keys, and copying of tuples.
+ */
+#include "base/bytes.h"
+#include "compute/partition_key.h"
+#include "compute/transform.h"
+#include "types/value.h"
+
+void
+partition_key_append(LakeBuffer *key, ValueForm form, const LakeValue *value)
+{
+	uint8_t    *end;
+
+	buffer_reserve(key, PARTITION_KEY_FIXED + partition_key_extra(form, value));
+	end = partition_key_put(key->data + key->len, form, value);
+	key->len = (size_t) (end - key->data);
+}
+
+void
+partition_values_key(const LakePartitionSpec *spec, const LakeValue *values,
+					 LakeBuffer *key)
+{
+	buffer_append(key, &spec->id, sizeof spec->id);
+	for (int i = 0; i < spec->field_count; i++)
+	{
+		ValueForm	form = partition_form(&spec->fields[i]);
+
+		if (form != VALUE_NONE)
+			partition_key_append(key, form, &values[i]);
+	}
+}
+
+const LakeValue *
+partition_values_copy(LakeArena *arena, const LakePartitionSpec *spec,
+					  const LakeValue *values)
+{
+	LakeValue  *copy = lake_alloc_array(arena, (size_t) spec->field_count + 1,
+										sizeof *copy);
+
+	for (int i = 0; i < spec->field_count; i++)
+	{
+		ValueForm	form = partition_form(&spec->fields[i]);
+
+		copy[i] = values[i];
+		if (values[i].is_null)
+			continue;
+		if (form == VALUE_FLOAT && values[i].d != values[i].d)
+			copy[i].d = __builtin_nan("");
+		else if (form == VALUE_BYTES)
+			copy[i].bytes.data = (const uint8_t *)
+				lake_strndup(arena, values[i].bytes.len == 0 ? "" :
+							 (const char *) values[i].bytes.data,
+							 values[i].bytes.len);
+	}
+	return copy;
+}
