@@ -53,7 +53,8 @@ buffer_append(LakeBuffer *buffer, const void *data, size_t size)
 {
 	if (size == 0)
 		return;
-	buffer_reserve(buffer, size);
+	if (size > buffer->capacity - buffer->len)
+		buffer_reserve(buffer, size);
 	memcpy(buffer->data + buffer->len, data, size);
 	buffer->len += size;
 }

@@ -190,7 +190,7 @@ entry_bounds(void *arg, int32_t field_id, const LakeType *type,
 	bool		applies = file->entry->content != CONTENT_EQUALITY_DELETES;
 
 	for (int i = 0; !applies && i < file->entry->equality_count; i++)
-		applies = file->entry->equality_ids[i].i == field_id;
+		applies = file->entry->equality_ids[i] == field_id;
 	return applies &&
 		manifest_reader_bounds(file->reader, field_id, type, bounds);
 }

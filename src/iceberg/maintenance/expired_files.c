@@ -262,20 +262,15 @@ need_snapshots(ExpiredFiles *garbage, const LakeTable *table,
 static bool
 read_manifest(ExpiredFiles *garbage, const char *path, bool adds)
 {
-	static const int32_t status_id = 0;
-	static const int32_t content_ids[] = {2, 134};
-	static const int32_t path_ids[] = {2, 100};
 	static const ExpiredFileKind kinds[] = {
 		[CONTENT_DATA] = EXPIRED_DATA,
 		[CONTENT_POSITION_DELETES] = EXPIRED_POSITION_DELETES,
 		[CONTENT_EQUALITY_DELETES] = EXPIRED_EQUALITY_DELETES
 	};
-	const AvroSlot *slots;
 	AvroReader *avro;
 	LakeErrorContext frame;
-	int			status;
-	int			content;
-	int			file_path;
+	EntryIterator *entries;
+	const IcebergEntry *entry;
 
 	lake_arena_reset(garbage->scratch);
 	lake_context_push(&frame, "reading manifest", path);
@@ -287,28 +282,15 @@ read_manifest(ExpiredFiles *garbage, const char *path, bool adds)
 		lake_context_pop(&frame);
 		return false;
 	}
-	status = avro_reader_project(avro, &status_id, 1);
-	content = avro_reader_project(avro, content_ids, 2);
-	file_path = avro_reader_project(avro, path_ids, 2);
-	while ((slots = avro_reader_next(avro)) != NULL)
+	entries = entry_iterator_create(garbage->scratch, avro, NULL, 0);
+	while ((entry = entry_iterator_next(entries)) != NULL)
 	{
-		int64_t		kind = avro_field_int64(&slots[content], "content",
-											CONTENT_DATA);
-		const char *location;
+		const char *location = borrow_path(garbage, entry->path);
 
-		if (avro_field_int64(&slots[status], "status", STATUS_EXISTING) ==
-			STATUS_DELETED)
-			continue;
-		location = borrow_path(garbage, avro_field_location(&slots[file_path],
-															"file_path"));
-		if (!adds)
-			keep_file(garbage, location);
-		else if (kind < CONTENT_DATA || kind > CONTENT_EQUALITY_DELETES)
-			lake_throw(LAKE_ERROR_CORRUPT,
-					   "\"content\" of \"%s\" is neither data nor deletes",
-					   location);
+		if (adds)
+			add_file(garbage, kinds[entry->content], location);
 		else
-			add_file(garbage, kinds[kind], location);
+			keep_file(garbage, location);
 	}
 	lake_context_pop(&frame);
 	return true;

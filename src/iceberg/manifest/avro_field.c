@@ -124,29 +124,6 @@ avro_field_find(LakeArena *arena, ObjectStore *store, const char *path,
 	return file == NULL ? NULL : open_file(arena, file, kind);
 }
 
-int64_t
-avro_field_int64(const AvroSlot *slot, const char *name, int64_t if_null)
-{
-	if (slot->kind == AVRO_NULL)
-		return if_null;
-	if (slot->kind != AVRO_INT && slot->kind != AVRO_BOOL)
-		lake_throw(LAKE_ERROR_CORRUPT, "\"%s\" is not an integer", name);
-	return slot->i;
-}
-
-LakeBytes
-avro_field_bytes(const AvroSlot *slot, const char *name)
-{
-	static const LakeBytes none = {NULL, 0};
-
-	if (slot->kind == AVRO_NULL)
-		return none;
-	if (slot->kind != AVRO_BYTES)
-		lake_throw(LAKE_ERROR_CORRUPT, "\"%s\" is neither text nor bytes",
-				   name);
-	return slot->bytes;
-}
-
 bool
 avro_field_is_word(LakeBytes bytes, const char *word)
 {

@@ -25,12 +25,30 @@ extern AvroReader *avro_field_open(LakeArena *arena, ObjectStore *store,
 extern AvroReader *avro_field_find(LakeArena *arena, ObjectStore *store,
 								   const char *path, AvroFileKind kind);
 
-/* name: the spec's word for the field; CORRUPT when it is no integer */
-extern int64_t avro_field_int64(const AvroSlot *slot, const char *name,
-								int64_t if_null);
+/* Return an integer field; throws CORRUPT, citing name, for other types. */
+static inline int64_t
+avro_field_int64(const AvroSlot *slot, const char *name, int64_t if_null)
+{
+	if (slot->kind == AVRO_NULL)
+		return if_null;
+	if (slot->kind != AVRO_INT && slot->kind != AVRO_BOOL)
+		lake_throw(LAKE_ERROR_CORRUPT, "\"%s\" is not an integer", name);
+	return slot->i;
+}
 
-/* data is NULL when the field is; CORRUPT when it has other than bytes */
-extern LakeBytes avro_field_bytes(const AvroSlot *slot, const char *name);
+/* Borrow a string or bytes field, with NULL data if the field is NULL. */
+static inline LakeBytes
+avro_field_bytes(const AvroSlot *slot, const char *name)
+{
+	static const LakeBytes none = {NULL, 0};
+
+	if (slot->kind == AVRO_NULL)
+		return none;
+	if (slot->kind != AVRO_BYTES)
+		lake_throw(LAKE_ERROR_CORRUPT, "\"%s\" is neither text nor bytes",
+				   name);
+	return slot->bytes;
+}
 
 /* is it that word (given in lower case) in any case? */
 extern bool avro_field_is_word(LakeBytes bytes, const char *word);

@@ -1,10 +1,9 @@
 /*
- * Manifests for who wants to see all of them: every field of every entry,
- * deleted ones too.
+ * The decoder of manifest entries.  It reads the fields that the caller asks
+ * for, and fills in the values that entries inherit from the manifest list.
  *
- * Planning reads manifests through manifest.c, which decodes what a predicate
- * asks for and refuses what would make rows wrong; here what a writer wrote is
- * shown as long as it can be told.
+ * Validation is lenient, so that damaged tables can still be inspected.
+ * manifest_reader.c adds the checks that scans depend on.
  *
  * Iceberg spec, "Manifests", "Sequence Number Inheritance", "First Row ID
  * Inheritance".
@@ -27,57 +26,66 @@
 
 #define DATA_FILE_ID 2
 
-typedef enum WalkField
+typedef enum EntryField
 {
-	WALK_STATUS,
-	WALK_SNAPSHOT_ID,
-	WALK_SEQUENCE_NUMBER,
-	WALK_FILE_SEQUENCE_NUMBER,
-	WALK_CONTENT,
-	WALK_PATH,
-	WALK_FORMAT,
-	WALK_RECORD_COUNT,
-	WALK_SIZE,
-	WALK_FIRST_ROW_ID,
-	/* what is left out without metrics */
-	WALK_KEY_METADATA,
-	WALK_SPLIT_OFFSETS,
-	WALK_EQUALITY_IDS,
-	WALK_SORT_ORDER_ID,
-	WALK_REFERENCED_FILE,
-	WALK_CONTENT_OFFSET,
-	WALK_CONTENT_SIZE,
-	WALK_FIELD_COUNT
-} WalkField;
-
-#define FIRST_OPTIONAL_FIELD WALK_KEY_METADATA
+	FIELD_STATUS,
+	FIELD_SNAPSHOT_ID,
+	FIELD_SEQUENCE_NUMBER,
+	FIELD_FILE_SEQUENCE_NUMBER,
+	FIELD_CONTENT,
+	FIELD_PATH,
+	FIELD_FORMAT,
+	FIELD_RECORD_COUNT,
+	FIELD_SIZE,
+	FIELD_FIRST_ROW_ID,
+	FIELD_KEY_METADATA,
+	FIELD_SPLIT_OFFSETS,
+	FIELD_EQUALITY_IDS,
+	FIELD_SORT_ORDER_ID,
+	FIELD_REFERENCED_FILE,
+	FIELD_CONTENT_OFFSET,
+	FIELD_CONTENT_SIZE,
+	FIELD_COUNT
+} EntryField;
 
 typedef struct FieldPlace
 {
 	int			depth;
 	int32_t		path[2];
 	const char *name;
+	int			flag;			/* flag that selects it; 0 if always read */
 } FieldPlace;
 
-static const FieldPlace places[WALK_FIELD_COUNT] =
+static const FieldPlace places[FIELD_COUNT] =
 {
-	[WALK_STATUS] = {1, {0}, "status"},
-	[WALK_SNAPSHOT_ID] = {1, {1}, "snapshot_id"},
-	[WALK_SEQUENCE_NUMBER] = {1, {3}, "sequence_number"},
-	[WALK_FILE_SEQUENCE_NUMBER] = {1, {4}, "file_sequence_number"},
-	[WALK_CONTENT] = {2, {DATA_FILE_ID, 134}, "content"},
-	[WALK_PATH] = {2, {DATA_FILE_ID, 100}, "file_path"},
-	[WALK_FORMAT] = {2, {DATA_FILE_ID, 101}, "file_format"},
-	[WALK_RECORD_COUNT] = {2, {DATA_FILE_ID, 103}, "record_count"},
-	[WALK_SIZE] = {2, {DATA_FILE_ID, 104}, "file_size_in_bytes"},
-	[WALK_FIRST_ROW_ID] = {2, {DATA_FILE_ID, 142}, "first_row_id"},
-	[WALK_KEY_METADATA] = {2, {DATA_FILE_ID, 131}, "key_metadata"},
-	[WALK_SPLIT_OFFSETS] = {2, {DATA_FILE_ID, 132}, "split_offsets"},
-	[WALK_EQUALITY_IDS] = {2, {DATA_FILE_ID, 135}, "equality_ids"},
-	[WALK_SORT_ORDER_ID] = {2, {DATA_FILE_ID, 140}, "sort_order_id"},
-	[WALK_REFERENCED_FILE] = {2, {DATA_FILE_ID, 143}, "referenced_data_file"},
-	[WALK_CONTENT_OFFSET] = {2, {DATA_FILE_ID, 144}, "content_offset"},
-	[WALK_CONTENT_SIZE] = {2, {DATA_FILE_ID, 145}, "content_size_in_bytes"},
+	[FIELD_STATUS] = {1, {0}, "status", 0},
+	[FIELD_SNAPSHOT_ID] = {1, {1}, "snapshot_id", ENTRIES_FILE},
+	[FIELD_SEQUENCE_NUMBER] = {1, {3}, "sequence_number", ENTRIES_FILE},
+	[FIELD_FILE_SEQUENCE_NUMBER] =
+	{1, {4}, "file_sequence_number", ENTRIES_FILE},
+	[FIELD_CONTENT] = {2, {DATA_FILE_ID, 134}, "content", 0},
+	[FIELD_PATH] = {2, {DATA_FILE_ID, 100}, "file_path", 0},
+	[FIELD_FORMAT] = {2, {DATA_FILE_ID, 101}, "file_format", ENTRIES_FILE},
+	[FIELD_RECORD_COUNT] =
+	{2, {DATA_FILE_ID, 103}, "record_count", ENTRIES_FILE},
+	[FIELD_SIZE] =
+	{2, {DATA_FILE_ID, 104}, "file_size_in_bytes", ENTRIES_FILE},
+	[FIELD_FIRST_ROW_ID] =
+	{2, {DATA_FILE_ID, 142}, "first_row_id", ENTRIES_FILE},
+	[FIELD_KEY_METADATA] =
+	{2, {DATA_FILE_ID, 131}, "key_metadata", ENTRIES_METRICS},
+	[FIELD_SPLIT_OFFSETS] =
+	{2, {DATA_FILE_ID, 132}, "split_offsets", ENTRIES_METRICS},
+	[FIELD_EQUALITY_IDS] =
+	{2, {DATA_FILE_ID, 135}, "equality_ids", ENTRIES_DELETE_SCOPE},
+	[FIELD_SORT_ORDER_ID] =
+	{2, {DATA_FILE_ID, 140}, "sort_order_id", ENTRIES_METRICS},
+	[FIELD_REFERENCED_FILE] =
+	{2, {DATA_FILE_ID, 143}, "referenced_data_file", ENTRIES_DELETE_SCOPE},
+	[FIELD_CONTENT_OFFSET] =
+	{2, {DATA_FILE_ID, 144}, "content_offset", ENTRIES_DELETE_SCOPE},
+	[FIELD_CONTENT_SIZE] =
+	{2, {DATA_FILE_ID, 145}, "content_size_in_bytes", ENTRIES_DELETE_SCOPE},
 };
 
 static const struct
@@ -100,14 +108,15 @@ struct EntryIterator
 {
 	const ManifestFile *manifest;
 	const LakePartitionSpec *type;
-	/* for each field of the type its place in the manifest's spec, or -1 */
+	/* position in spec of each field of type, or -1; NULL if type is spec */
 	int		   *type_fields;
 	ManifestSpec spec;
 	AvroReader *avro;
 	const AvroSlot *slots;		/* of the current entry */
 	int64_t		next_row_id;	/* -1: the manifest has none */
-	bool		has_metrics;
-	int			fields[WALK_FIELD_COUNT];
+	int			flags;
+	bool		adds_context;	/* report the manifest in an error context? */
+	int			fields[FIELD_COUNT];
 	int			maps[METRIC_COUNT];
 	IcebergEntry entry;
 	/* what the entry's maps and lists are in */
@@ -119,23 +128,68 @@ struct EntryIterator
 /* ---- opening ---- */
 
 static void
-bind_type(EntryIterator *walk, LakeArena *arena)
+bind_type(EntryIterator *iter, LakeArena *arena)
 {
-	const LakePartitionSpec *spec = walk->spec.spec;
+	const LakePartitionSpec *spec = iter->spec.spec;
 
-	walk->type_fields = lake_alloc_array(arena,
-										 (size_t) walk->type->field_count,
+	iter->type_fields = lake_alloc_array(arena,
+										 (size_t) iter->type->field_count,
 										 sizeof(int));
-	for (int i = 0; i < walk->type->field_count; i++)
+	for (int i = 0; i < iter->type->field_count; i++)
 	{
 		lake_check_interrupts();
-		walk->type_fields[i] = -1;
+		iter->type_fields[i] = -1;
 		for (int j = 0; j < spec->field_count; j++)
 		{
-			if (spec->fields[j].field_id == walk->type->fields[i].field_id)
-				walk->type_fields[i] = j;
+			if (spec->fields[j].field_id == iter->type->fields[i].field_id)
+				iter->type_fields[i] = j;
 		}
 	}
+}
+
+EntryIterator *
+entry_iterator_create(LakeArena *arena, AvroReader *avro,
+					  const ManifestFile *manifest, int flags)
+{
+	EntryIterator *iter = lake_alloc(arena, sizeof *iter);
+
+	iter->manifest = manifest;
+	iter->avro = avro;
+	iter->flags = flags;
+	iter->next_row_id = manifest == NULL ? -1 : manifest->first_row_id;
+	for (int i = 0; i < FIELD_COUNT; i++)
+	{
+		if ((flags & places[i].flag) == places[i].flag)
+			iter->fields[i] = avro_reader_project(avro, places[i].path,
+												  places[i].depth);
+	}
+	for (int i = 0; (flags & ENTRIES_METRICS) && i < METRIC_COUNT; i++)
+	{
+		iter->maps[i] = avro_reader_project_map(avro, maps[i].path, 2);
+		buffer_init(&iter->map_items[i], arena);
+	}
+	buffer_init(&iter->split_offsets, arena);
+	buffer_init(&iter->equality_ids, arena);
+	return iter;
+}
+
+const LakePartitionSpec *
+entry_iterator_project_partition(EntryIterator *iter, LakeArena *arena,
+								 LakeArena *spec_arena, const LakeTable *table)
+{
+	manifest_spec_find(&iter->spec, arena, spec_arena, table, iter->manifest,
+					   iter->avro);
+	manifest_spec_project(&iter->spec, arena, iter->avro);
+	iter->type = iter->spec.spec;
+	return iter->type;
+}
+
+int
+entry_iterator_project_metric(EntryIterator *iter, MetricKind kind,
+							  int32_t field_id)
+{
+	return avro_reader_project_map_entry(iter->avro, maps[kind].path, 2,
+										 field_id);
 }
 
 EntryIterator *
@@ -143,97 +197,91 @@ entry_iterator_open(LakeArena *arena, const LakeTable *table, ObjectStore *store
 					const ManifestFile *manifest, const LakePartitionSpec *type,
 					bool metrics)
 {
-	EntryIterator *walk = lake_alloc(arena, sizeof *walk);
-	int			count = metrics ? WALK_FIELD_COUNT : FIRST_OPTIONAL_FIELD;
+	AvroReader *avro = avro_field_open(arena, store, manifest->path,
+									   AVRO_MANIFEST);
+	int			flags = ENTRIES_DELETED | ENTRIES_FILE |
+		(metrics ? ENTRIES_DELETE_SCOPE | ENTRIES_METRICS : 0);
+	EntryIterator *iter = entry_iterator_create(arena, avro, manifest, flags);
 
-	walk->manifest = manifest;
-	walk->type = type;
-	walk->has_metrics = metrics;
-	walk->next_row_id = manifest->first_row_id;
-	walk->avro = avro_field_open(arena, store, manifest->path, AVRO_MANIFEST);
-	manifest_spec_find(&walk->spec, arena, arena, table, manifest, walk->avro);
-	manifest_spec_project(&walk->spec, arena, walk->avro);
-	bind_type(walk, arena);
-	for (int i = 0; i < count; i++)
-		walk->fields[i] = avro_reader_project(walk->avro, places[i].path,
-											  places[i].depth);
-	for (int i = 0; metrics && i < METRIC_COUNT; i++)
-	{
-		walk->maps[i] = avro_reader_project_map(walk->avro, maps[i].path, 2);
-		buffer_init(&walk->map_items[i], arena);
-	}
-	buffer_init(&walk->split_offsets, arena);
-	buffer_init(&walk->equality_ids, arena);
-	return walk;
+	(void) entry_iterator_project_partition(iter, arena, arena, table);
+	iter->type = type;
+	bind_type(iter, arena);
+	iter->adds_context = true;
+	return iter;
 }
 
 int32_t
-entry_iterator_spec_id(const EntryIterator *walk)
+entry_iterator_spec_id(const EntryIterator *iter)
 {
-	return walk->spec.spec->id;
+	return iter->spec.spec->id;
 }
 
 /* ---- entries ---- */
 
-static int64_t
-int_field(const EntryIterator *walk, WalkField field, int64_t if_null)
+static inline int64_t
+int_field(const EntryIterator *iter, EntryField field, int64_t if_null)
 {
-	return avro_field_int64(&walk->slots[walk->fields[field]],
+	return avro_field_int64(&iter->slots[iter->fields[field]],
 							places[field].name, if_null);
 }
 
-static LakeBytes
-bytes_field(const EntryIterator *walk, WalkField field)
+static inline LakeBytes
+bytes_field(const EntryIterator *iter, EntryField field)
 {
-	return avro_field_bytes(&walk->slots[walk->fields[field]],
+	return avro_field_bytes(&iter->slots[iter->fields[field]],
 							places[field].name);
 }
 
-static _Noreturn void
-throw_entry(const IcebergEntry *entry, const char *name, const char *problem)
+void
+entry_throw(const IcebergEntry *entry, const char *name, const char *problem)
 {
 	lake_throw(LAKE_ERROR_CORRUPT, "\"%s\" of \"%.*s\" %s", name,
 			   (int) entry->path.len, (const char *) entry->path.data,
 			   problem);
 }
 
-static int64_t
-inherit_sequence_number(const EntryIterator *walk, WalkField field)
+/*
+ * Only added entries inherit, except in format version 1, where all sequence
+ * numbers are 0.  A negative number is treated as unassigned.
+ */
+static inline int64_t
+inherit_sequence_number(const EntryIterator *iter, EntryField field)
 {
-	int64_t		number = int_field(walk, field, ICEBERG_NONE);
+	int64_t		number = int_field(iter, field, ICEBERG_NONE);
 
-	if (number == ICEBERG_NONE &&
-		(walk->entry.status == STATUS_ADDED ||
-		 walk->manifest->sequence_number == 0))
-		return walk->manifest->sequence_number;
-	return number;
+	if (number >= 0)
+		return number;
+	if (iter->entry.status == STATUS_ADDED ||
+		iter->manifest->sequence_number == 0)
+		return iter->manifest->sequence_number;
+	return ICEBERG_NONE;
 }
 
 /* row ids count through the live entries of a data manifest without one */
 static int64_t
-inherit_first_row_id(EntryIterator *walk)
+inherit_first_row_id(EntryIterator *iter)
 {
 	int64_t		row_id;
 
-	if (walk->next_row_id < 0)
+	if (iter->next_row_id < 0)
 		return ICEBERG_NONE;
-	row_id = int_field(walk, WALK_FIRST_ROW_ID, ICEBERG_NONE);
-	if (row_id != ICEBERG_NONE || walk->entry.status == STATUS_DELETED ||
-		walk->entry.content != CONTENT_DATA)
+	row_id = int_field(iter, FIELD_FIRST_ROW_ID, ICEBERG_NONE);
+	if (row_id >= 0 || iter->entry.status == STATUS_DELETED ||
+		iter->entry.content != CONTENT_DATA)
 		return row_id;
-	row_id = walk->next_row_id;
-	if (walk->entry.record_count < 0 ||
-		__builtin_add_overflow(row_id, walk->entry.record_count,
-							   &walk->next_row_id))
-		throw_entry(&walk->entry, places[WALK_RECORD_COUNT].name,
+	row_id = iter->next_row_id;
+	if (iter->entry.record_count < 0 ||
+		__builtin_add_overflow(row_id, iter->entry.record_count,
+							   &iter->next_row_id))
+		entry_throw(&iter->entry, places[FIELD_RECORD_COUNT].name,
 					"leaves the files after it without row ids");
 	return row_id;
 }
 
 static IntegerList
-read_list(const EntryIterator *walk, WalkField field, LakeBuffer *buffer)
+read_list(const EntryIterator *iter, EntryField field, LakeBuffer *buffer)
 {
-	const AvroSlot *slot = &walk->slots[walk->fields[field]];
+	const AvroSlot *slot = &iter->slots[iter->fields[field]];
 	IntegerList list = {0, NULL};
 
 	if (slot->kind != AVRO_LIST)
@@ -247,7 +295,7 @@ read_list(const EntryIterator *walk, WalkField field, LakeBuffer *buffer)
 											 ICEBERG_NONE);
 
 		if (value == ICEBERG_NONE)
-			throw_entry(&walk->entry, places[field].name, "has a NULL");
+			entry_throw(&iter->entry, places[field].name, "has a NULL");
 		buffer_append(buffer, &value, sizeof value);
 	}
 	list.count = slot->list.count;
@@ -288,11 +336,11 @@ sort_fields(FieldMetric *fields, size_t count)
 }
 
 static void
-read_metrics(EntryIterator *walk, MetricKind kind)
+read_metrics(EntryIterator *iter, MetricKind kind)
 {
-	const AvroSlot *slot = &walk->slots[walk->maps[kind]];
-	FieldMetrics *metrics = &walk->entry.metrics[kind];
-	LakeBuffer *buffer = &walk->map_items[kind];
+	const AvroSlot *slot = &iter->slots[iter->maps[kind]];
+	FieldMetrics *metrics = &iter->entry.metrics[kind];
+	LakeBuffer *buffer = &iter->map_items[kind];
 	FieldMetric *fields;
 
 	metrics->count = 0;
@@ -310,7 +358,7 @@ read_metrics(EntryIterator *walk, MetricKind kind)
 		if (item[0].kind == AVRO_NULL || item[1].kind == AVRO_NULL)
 			continue;
 		if (item[0].i < INT32_MIN || item[0].i > INT32_MAX)
-			throw_entry(&walk->entry, maps[kind].name,
+			entry_throw(&iter->entry, maps[kind].name,
 						"has what is no field id");
 		field.field_id = (int32_t) item[0].i;
 		if (maps[kind].is_bound)
@@ -325,110 +373,152 @@ read_metrics(EntryIterator *walk, MetricKind kind)
 }
 
 static void
-read_optional_fields(EntryIterator *walk)
+read_metric_fields(EntryIterator *iter)
 {
-	IcebergEntry *entry = &walk->entry;
+	IcebergEntry *entry = &iter->entry;
 
 	for (int i = 0; i < METRIC_COUNT; i++)
-		read_metrics(walk, (MetricKind) i);
-	entry->key_metadata = bytes_field(walk, WALK_KEY_METADATA);
-	entry->split_offsets = read_list(walk, WALK_SPLIT_OFFSETS,
-									 &walk->split_offsets);
-	entry->equality_ids = read_list(walk, WALK_EQUALITY_IDS,
-									&walk->equality_ids);
+		read_metrics(iter, (MetricKind) i);
+	entry->key_metadata = bytes_field(iter, FIELD_KEY_METADATA);
+	entry->split_offsets = read_list(iter, FIELD_SPLIT_OFFSETS,
+									 &iter->split_offsets);
+	entry->sort_order_id = int_field(iter, FIELD_SORT_ORDER_ID, ICEBERG_NONE);
+	if (entry->sort_order_id != ICEBERG_NONE &&
+		(entry->sort_order_id < INT32_MIN || entry->sort_order_id > INT32_MAX))
+		entry_throw(entry, places[FIELD_SORT_ORDER_ID].name, "is out of range");
+}
+
+static void
+read_delete_scope(EntryIterator *iter)
+{
+	IcebergEntry *entry = &iter->entry;
+
+	entry->equality_ids = read_list(iter, FIELD_EQUALITY_IDS,
+									&iter->equality_ids);
 	for (size_t i = 0; i < entry->equality_ids.count; i++)
 	{
 		int64_t		id = entry->equality_ids.values[i];
 
 		if (id < INT32_MIN || id > INT32_MAX)
-			throw_entry(entry, places[WALK_EQUALITY_IDS].name,
+			entry_throw(entry, places[FIELD_EQUALITY_IDS].name,
 						"has what is no field id");
 	}
-	entry->sort_order_id = int_field(walk, WALK_SORT_ORDER_ID, ICEBERG_NONE);
-	if (entry->sort_order_id != ICEBERG_NONE &&
-		(entry->sort_order_id < INT32_MIN || entry->sort_order_id > INT32_MAX))
-		throw_entry(entry, places[WALK_SORT_ORDER_ID].name, "is out of range");
-	entry->referenced_file = bytes_field(walk, WALK_REFERENCED_FILE);
-	entry->content_offset = int_field(walk, WALK_CONTENT_OFFSET, ICEBERG_NONE);
-	entry->content_size = int_field(walk, WALK_CONTENT_SIZE, ICEBERG_NONE);
+	entry->referenced_file = bytes_field(iter, FIELD_REFERENCED_FILE);
+	entry->content_offset = int_field(iter, FIELD_CONTENT_OFFSET, ICEBERG_NONE);
+	entry->content_size = int_field(iter, FIELD_CONTENT_SIZE, ICEBERG_NONE);
 }
 
 static void
-read_entry(EntryIterator *walk)
+read_file_fields(EntryIterator *iter)
 {
-	IcebergEntry *entry = &walk->entry;
-	int64_t		status = int_field(walk, WALK_STATUS, ICEBERG_NONE);
-	int64_t		content = int_field(walk, WALK_CONTENT, CONTENT_DATA);
+	IcebergEntry *entry = &iter->entry;
 
-	entry->path = avro_field_location(&walk->slots[walk->fields[WALK_PATH]],
-									  places[WALK_PATH].name);
-	if (status < STATUS_EXISTING || status > STATUS_DELETED)
-		throw_entry(entry, places[WALK_STATUS].name,
-					"is none of existing, added, deleted");
-	if (content < CONTENT_DATA || content > CONTENT_EQUALITY_DELETES)
-		throw_entry(entry, places[WALK_CONTENT].name,
-					"is neither data nor deletes");
-	entry->status = (EntryStatus) status;
-	entry->content = (FileContent) content;
-	entry->format = bytes_field(walk, WALK_FORMAT);
-	entry->record_count = int_field(walk, WALK_RECORD_COUNT, ICEBERG_NONE);
-	entry->size = int_field(walk, WALK_SIZE, ICEBERG_NONE);
-	entry->snapshot_id = int_field(walk, WALK_SNAPSHOT_ID,
-								   walk->manifest->snapshot_id);
+	entry->format = bytes_field(iter, FIELD_FORMAT);
+	entry->record_count = int_field(iter, FIELD_RECORD_COUNT, ICEBERG_NONE);
+	entry->size = int_field(iter, FIELD_SIZE, ICEBERG_NONE);
+	entry->snapshot_id = int_field(iter, FIELD_SNAPSHOT_ID,
+								   iter->manifest->snapshot_id);
 	/* a list that lacks it gives none to inherit */
 	if (entry->snapshot_id == -1)
 		entry->snapshot_id = ICEBERG_NONE;
-	entry->sequence_number = inherit_sequence_number(walk,
-													 WALK_SEQUENCE_NUMBER);
+	entry->sequence_number = inherit_sequence_number(iter,
+													 FIELD_SEQUENCE_NUMBER);
 	entry->file_sequence_number =
-		inherit_sequence_number(walk, WALK_FILE_SEQUENCE_NUMBER);
-	entry->first_row_id = inherit_first_row_id(walk);
-	if (walk->has_metrics)
-		read_optional_fields(walk);
+		inherit_sequence_number(iter, FIELD_FILE_SEQUENCE_NUMBER);
+	entry->first_row_id = inherit_first_row_id(iter);
+}
+
+/* Decode the current record.  Returns false if the caller does not want it. */
+static bool
+read_entry(EntryIterator *iter)
+{
+	IcebergEntry *entry = &iter->entry;
+	int64_t		status = int_field(iter, FIELD_STATUS, ICEBERG_NONE);
+	int64_t		content = int_field(iter, FIELD_CONTENT, CONTENT_DATA);
+
+	if (status == STATUS_DELETED && !(iter->flags & ENTRIES_DELETED))
+		return false;
+	entry->path = avro_field_location(&iter->slots[iter->fields[FIELD_PATH]],
+									  places[FIELD_PATH].name);
+	if (status < STATUS_EXISTING || status > STATUS_DELETED)
+		entry_throw(entry, places[FIELD_STATUS].name,
+					"is none of existing, added, deleted");
+	if (content < CONTENT_DATA || content > CONTENT_EQUALITY_DELETES)
+		entry_throw(entry, places[FIELD_CONTENT].name,
+					"is neither data nor deletes");
+	entry->status = (EntryStatus) status;
+	entry->content = (FileContent) content;
+	if (iter->flags & ENTRIES_FILE)
+		read_file_fields(iter);
+	if (iter->flags & ENTRIES_DELETE_SCOPE)
+		read_delete_scope(iter);
+	if (iter->flags & ENTRIES_METRICS)
+		read_metric_fields(iter);
+	return true;
 }
 
 const IcebergEntry *
-entry_iterator_next(EntryIterator *walk)
+entry_iterator_next(EntryIterator *iter)
 {
-	LakeErrorContext frame;
+	while ((iter->slots = avro_reader_next(iter->avro)) != NULL)
+	{
+		LakeErrorContext frame;
+		bool		wanted;
 
-	walk->slots = avro_reader_next(walk->avro);
-	if (walk->slots == NULL)
-		return NULL;
-	lake_context_push(&frame, "reading manifest", walk->manifest->path);
-	read_entry(walk);
-	lake_context_pop(&frame);
-	return &walk->entry;
+		if (iter->adds_context)
+			lake_context_push(&frame, "reading manifest", iter->manifest->path);
+		wanted = read_entry(iter);
+		if (iter->adds_context)
+			lake_context_pop(&frame);
+		if (wanted)
+			return &iter->entry;
+	}
+	return NULL;
+}
+
+int64_t
+entry_iterator_count(const EntryIterator *iter, MetricKind kind, int slot)
+{
+	int64_t		count = avro_field_int64(&iter->slots[slot], maps[kind].name, -1);
+
+	return count < 0 ? -1 : count;
+}
+
+LakeBytes
+entry_iterator_bound(const EntryIterator *iter, MetricKind kind, int slot)
+{
+	return avro_field_bytes(&iter->slots[slot], maps[kind].name);
 }
 
 /* ---- partition tuples ---- */
 
 /* the slot of a value of the type; NULL when it is NULL */
 static const AvroSlot *
-type_slot(const EntryIterator *walk, int field)
+type_slot(const EntryIterator *iter, int field)
 {
-	if (walk->type_fields[field] < 0)
+	if (iter->type_fields != NULL)
+		field = iter->type_fields[field];
+	if (field < 0)
 		return NULL;
-	return manifest_spec_slot(&walk->spec, walk->slots,
-							  walk->type_fields[field]);
+	return manifest_spec_slot(&iter->spec, iter->slots, field);
 }
 
 LakeValue *
-entry_iterator_partition(const EntryIterator *walk, LakeArena *arena)
+entry_iterator_partition(const EntryIterator *iter, LakeArena *arena)
 {
-	const LakePartitionSpec *type = walk->type;
+	const LakePartitionSpec *type = iter->type;
 	LakeValue  *values = lake_alloc_array(arena, (size_t) type->field_count,
 										  sizeof *values);
 
 	for (int i = 0; i < type->field_count; i++)
-		partition_value_read(arena, &type->fields[i], type_slot(walk, i),
+		partition_value_read(arena, &type->fields[i], type_slot(iter, i),
 							 &values[i]);
 	return values;
 }
 
 void
-entry_iterator_partition_key(const EntryIterator *walk, LakeBuffer *key)
+entry_iterator_partition_key(const EntryIterator *iter, LakeBuffer *key)
 {
-	for (int i = 0; i < walk->type->field_count; i++)
-		partition_value_key(&walk->type->fields[i], type_slot(walk, i), key);
+	for (int i = 0; i < iter->type->field_count; i++)
+		partition_value_key(&iter->type->fields[i], type_slot(iter, i), key);
 }

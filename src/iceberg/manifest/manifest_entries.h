@@ -1,10 +1,11 @@
 /*
- * Manifests for who wants to see all of them: every field of every entry,
- * deleted ones too.
+ * The decoder of manifest entries.  It reads the fields that the caller asks
+ * for, and fills in the values that entries inherit from the manifest list.
  */
 #ifndef LAKE_MANIFEST_ENTRIES_H
 #define LAKE_MANIFEST_ENTRIES_H
 
+#include "avro/avro_reader.h"
 #include "base/bytes.h"
 #include "compute/transform.h"
 #include "iceberg/manifest/manifest_list.h"
@@ -91,9 +92,45 @@ typedef struct IcebergEntry
 typedef struct EntryIterator EntryIterator;
 
 /*
- * The entries of a manifest in order.  type: what entry_iterator_partition gives,
- * see iceberg_partition_type.  Without metrics, maps and lists are left out.
- * All in arena.
+ * Flags that select what an iterator reads.  With none, it returns the status,
+ * content and path of live entries.  Fields that are not read are zero.
+ */
+#define ENTRIES_DELETED			0x01	/* also return deleted entries */
+#define ENTRIES_FILE			0x02	/* format, sizes, inherited fields */
+#define ENTRIES_DELETE_SCOPE	0x04	/* equality IDs, referenced file, blob */
+#define ENTRIES_METRICS			0x08	/* all other fields, including maps */
+
+/*
+ * Create an iterator in arena over a manifest from avro_field_open().
+ * manifest is its borrowed manifest list entry; it may be NULL unless
+ * ENTRIES_FILE or partitions are read.  The caller supplies the error context.
+ */
+extern EntryIterator *entry_iterator_create(LakeArena *arena, AvroReader *avro,
+											const ManifestFile *manifest,
+											int flags);
+
+/*
+ * Also read partition tuples, and return their spec.  A spec that the table
+ * lacks is parsed from the manifest's header into spec_arena.  Call this before
+ * reading entries.  Throws CORRUPT if the spec or one of its fields is missing.
+ */
+extern const LakePartitionSpec *entry_iterator_project_partition(EntryIterator *iter,
+																 LakeArena *arena,
+																 LakeArena *spec_arena,
+																 const LakeTable *table);
+
+/*
+ * Also read one metric of one column, and return its slot number.  Call this
+ * before reading entries, and not together with ENTRIES_METRICS.
+ */
+extern int	entry_iterator_project_metric(EntryIterator *iter, MetricKind kind,
+										  int32_t field_id);
+
+/*
+ * Open a manifest in arena to read all entries, including deleted ones, with
+ * ENTRIES_FILE, or with every field if metrics is true.  Partition tuples are
+ * mapped to the fields of type (see iceberg_partition_type).  The iterator
+ * supplies its own error context.
  */
 extern EntryIterator *entry_iterator_open(LakeArena *arena, const LakeTable *table,
 										  ObjectStore *store,
@@ -102,19 +139,31 @@ extern EntryIterator *entry_iterator_open(LakeArena *arena, const LakeTable *tab
 										  bool metrics);
 
 /* of the manifest: the list may not know it */
-extern int32_t entry_iterator_spec_id(const EntryIterator *walk);
+extern int32_t entry_iterator_spec_id(const EntryIterator *iter);
 
 /* NULL at the end */
-extern const IcebergEntry *entry_iterator_next(EntryIterator *walk);
+extern const IcebergEntry *entry_iterator_next(EntryIterator *iter);
 
 /*
  * The current entry's values of the type's fields, in arena: NULL where the
  * manifest's spec lacks the field.
  */
-extern LakeValue *entry_iterator_partition(const EntryIterator *walk,
+extern LakeValue *entry_iterator_partition(const EntryIterator *iter,
 										   LakeArena *arena);
 
 /* appends bytes that are equal exactly for equal values of the type's fields */
-extern void entry_iterator_partition_key(const EntryIterator *walk, LakeBuffer *key);
+extern void entry_iterator_partition_key(const EntryIterator *iter, LakeBuffer *key);
+
+/* Return a projected count of the current entry, or -1 if it is unknown. */
+extern int64_t entry_iterator_count(const EntryIterator *iter, MetricKind kind,
+									int slot);
+
+/* Borrow a projected bound of the current entry; data is NULL if it has none. */
+extern LakeBytes entry_iterator_bound(const EntryIterator *iter,
+									  MetricKind kind, int slot);
+
+/* Throw CORRUPT for the named field; problem is a phrase such as "is missing". */
+extern _Noreturn void entry_throw(const IcebergEntry *entry, const char *name,
+								  const char *problem);
 
 #endif							/* LAKE_MANIFEST_ENTRIES_H */

@@ -10,7 +10,6 @@
  */
 #include <string.h>
 
-#include "avro/avro.h"
 #include "avro/avro_reader.h"
 #include "avro/avro_writer.h"
 #include "base/bytes.h"
@@ -21,6 +20,7 @@
 #include "iceberg/manifest/manifest_list_writer.h"
 #include "iceberg/manifest/manifest_schema.h"
 #include "iceberg/manifest/manifest_spec.h"
+#include "iceberg/metadata/iceberg_table.h"
 #include "io/file.h"
 #include "io/store.h"
 #include "io/uncommitted_files.h"
@@ -124,23 +124,18 @@ count_of(const ManifestFile *row, int column)
 
 /* rows of the live files of a manifest whose list does not say it */
 static int64_t
-read_live_rows(AvroReader *avro)
+read_live_rows(LakeArena *arena, AvroReader *avro, const ManifestFile *row)
 {
-	static const int32_t status_path[] = {0};
-	static const int32_t rows_path[] = {2, 103};
-	int			status = avro_reader_project(avro, status_path, 1);
-	int			record_count = avro_reader_project(avro, rows_path, 2);
+	EntryIterator *entries = entry_iterator_create(arena, avro, row,
+												   ENTRIES_FILE);
+	const IcebergEntry *entry;
 	int64_t		total = 0;
-	const AvroSlot *slots;
 
-	while ((slots = avro_reader_next(avro)) != NULL)
+	while ((entry = entry_iterator_next(entries)) != NULL)
 	{
-		int64_t		rows = avro_field_int64(&slots[record_count],
-											"record_count", 0);
+		int64_t		rows = entry->record_count == ICEBERG_NONE ? 0 :
+			entry->record_count;
 
-		if (avro_field_int64(&slots[status], "status", STATUS_DELETED) ==
-			STATUS_DELETED)
-			continue;
 		if (rows < 0 || __builtin_add_overflow(total, rows, &total))
 			lake_throw(LAKE_ERROR_CORRUPT,
 					   "\"record_count\" of a live file is %lld",
@@ -176,7 +171,7 @@ complete_row(const ListWriter *list, ManifestFile *row)
 	if (row->spec_id == -1)
 		row->spec_id = manifest_spec_header_id(avro);
 	if (count_rows)
-		row->live_rows = read_live_rows(avro);
+		row->live_rows = read_live_rows(scratch, avro, row);
 	lake_context_pop(&frame);
 	lake_arena_destroy(scratch);
 }

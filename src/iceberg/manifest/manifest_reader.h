@@ -1,11 +1,10 @@
 /*
- * Manifests: live entries one after the other, with what they inherit from the
- * manifest list.
+ * A manifest as scan planning and conflict detection see it: validated live
+ * entries in a compact form, with typed bounds for selected columns.
  */
 #ifndef LAKE_MANIFEST_READER_H
 #define LAKE_MANIFEST_READER_H
 
-#include "avro/avro.h"
 #include "base/bytes.h"
 #include "compute/predicate_bounds.h"
 #include "compute/transform.h"
@@ -37,7 +36,7 @@ typedef struct ManifestEntry
 	LakeBytes	lower_path;		/* bounds of file_path, data NULL: unknown */
 	LakeBytes	upper_path;
 	int			equality_count;
-	const AvroSlot *equality_ids;	/* integers, checked */
+	const int64_t *equality_ids;	/* each fits in 32 bits */
 } ManifestEntry;
 
 /* a column whose bounds a predicate asks for */

@@ -296,7 +296,7 @@ add_equality(DeleteIndex *index, const ManifestEntry *manifest_entry,
 									   sizeof *ids);
 
 	for (int i = 0; i < count; i++)
-		ids[i] = (int32_t) manifest_entry->equality_ids[i].i;
+		ids[i] = (int32_t) manifest_entry->equality_ids[i];
 	entry->file.kind = DELETE_EQUALITY;
 	entry->file.equality_count = count;
 	entry->file.equality_ids = ids;

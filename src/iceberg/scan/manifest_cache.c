@@ -13,7 +13,6 @@
  */
 #include <string.h>
 
-#include "avro/avro.h"
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "base/bytes_pool.h"
@@ -227,8 +226,8 @@ add_delete_file(Loader *loader, const ManifestEntry *entry,
 		&file.entry.path, &file.entry.format, &file.entry.referenced_file,
 		&file.entry.lower_path, &file.entry.upper_path
 	};
-	size_t		size = (size_t) entry->equality_count * sizeof(AvroSlot);
-	AvroSlot   *ids;
+	size_t		size = (size_t) entry->equality_count * sizeof(int64_t);
+	int64_t    *ids;
 
 	for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
 	{

@@ -2,7 +2,6 @@
  * Which deletes reach which data files: the scopes of the specification, and
  * paths that are spelled differently in manifests and delete files.
  */
-#include "avro/avro.h"
 #include "compute/transform.h"
 #include "iceberg/manifest/manifest_entries.h"
 #include "iceberg/manifest/manifest_reader.h"
@@ -63,7 +62,7 @@ text(const char *string)
 static ManifestEntry
 delete_entry(FileContent content, const char *path, int64_t sequence_number)
 {
-	static const AvroSlot equality_ids[] = {{.kind = AVRO_INT, .i = 1}};
+	static const int64_t equality_ids[] = {1};
 	ManifestEntry entry = {.content = content, .path = text(path),
 		.format = text("parquet"), .sequence_number = sequence_number,
 		.record_count = 3, .size = 100, .content_offset = -1, .content_size = -1,

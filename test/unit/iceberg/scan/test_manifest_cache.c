@@ -679,7 +679,7 @@ a_broken_manifest_is_refused_each_time(LakeArena *arena)
 
 	check_broken(arena, &no_path, "\"file_path\" is missing");
 	check_broken(arena, &no_size, "is missing or negative");
-	check_broken(arena, &status, "\"status\" of an entry is 3");
+	check_broken(arena, &status, "\"status\" of \"/lake/p\"");
 }
 
 /* contents that are shared stay what they were when a column cannot be read */
