@@ -18,4 +18,10 @@ extern void bitmap_add(LakeBitmap *bitmap, uint64_t position);
  */
 extern void bitmap_union(LakeBitmap *bitmap, const LakeBitmap *other);
 
+/*
+ * Append an empty array container for the caller to fill.  key must exceed all
+ * existing keys.  Invalidates pointers to the other containers.
+ */
+extern struct BitmapContainer *bitmap_append(LakeBitmap *bitmap, uint64_t key);
+
 #endif							/* LAKE_BITMAP_BUILD_H */

@@ -82,10 +82,4 @@ extern uint32_t container_lower_value(const BitmapContainer *container,
 extern uint32_t container_lower_run(const BitmapContainer *container,
 									uint32_t value);
 
-/*
- * Append an empty array container for the caller to fill.  key must exceed all
- * existing keys.  Invalidates pointers to the other containers.
- */
-extern BitmapContainer *bitmap_append(LakeBitmap *bitmap, uint64_t key);
-
 #endif							/* LAKE_BITMAP_INT_H */

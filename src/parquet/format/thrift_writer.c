@@ -3,7 +3,6 @@
  * Maps, sets and doubles are omitted because no structure we write uses them.
  */
 #include "base/bytes.h"
-#include "parquet/encoding/hybrid_writer.h"
 #include "parquet/format/thrift.h"
 #include "parquet/format/thrift_writer.h"
 
