@@ -7,7 +7,7 @@
 #include "funcapi.h"
 #include "miscadmin.h"
 
-#include "iceberg/inspect/history_tree.h"
+#include "table/history_tree.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/table_history.h"
 #include "pg/functions/arguments.h"

@@ -12,8 +12,8 @@
 #include "utils/builtins.h"
 #include "utils/datetime.h"
 
-#include "iceberg/inspect/history_lanes.h"
-#include "iceberg/inspect/history_tree.h"
+#include "table/history_lanes.h"
+#include "table/history_tree.h"
 #include "pg/functions/arguments.h"
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"

@@ -10,8 +10,8 @@
 
 #include "base/bytes.h"
 #include "base/text.h"
-#include "iceberg/inspect/history_label.h"
-#include "iceberg/inspect/history_tree.h"
+#include "table/history_label.h"
+#include "table/history_tree.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/table_history.h"
 

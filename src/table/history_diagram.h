@@ -4,7 +4,7 @@
 #ifndef LAKE_HISTORY_DIAGRAM_H
 #define LAKE_HISTORY_DIAGRAM_H
 
-#include "iceberg/inspect/history_tree.h"
+#include "table/history_tree.h"
 
 extern void history_draw_diagram(LakeArena *arena, const HistoryTree *tree,
 								 const HistoryPicture *picture);

@@ -5,7 +5,7 @@
 #ifndef LAKE_HISTORY_LANES_H
 #define LAKE_HISTORY_LANES_H
 
-#include "iceberg/inspect/history_tree.h"
+#include "table/history_tree.h"
 #include "table/format.h"
 
 /*

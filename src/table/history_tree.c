@@ -13,7 +13,7 @@
  */
 #include <string.h>
 
-#include "iceberg/inspect/history_tree.h"
+#include "table/history_tree.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"

@@ -11,10 +11,10 @@
 
 #include "base/bytes.h"
 #include "base/text.h"
-#include "iceberg/inspect/history_diagram.h"
-#include "iceberg/inspect/history_label.h"
-#include "iceberg/inspect/history_lanes.h"
-#include "iceberg/inspect/history_tree.h"
+#include "table/history_diagram.h"
+#include "table/history_label.h"
+#include "table/history_lanes.h"
+#include "table/history_tree.h"
 #include "table/format.h"
 
 /* snapshots for which none is left are shown beside them, without a line */

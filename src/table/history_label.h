@@ -4,7 +4,7 @@
 #ifndef LAKE_HISTORY_LABEL_H
 #define LAKE_HISTORY_LABEL_H
 
-#include "iceberg/inspect/history_tree.h"
+#include "table/history_tree.h"
 #include "iceberg/metadata/table_history.h"
 
 extern const char *history_ref_text(LakeArena *arena, const IcebergRef *ref,

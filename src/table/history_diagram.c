@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "base/bytes.h"
-#include "iceberg/inspect/history_diagram.h"
-#include "iceberg/inspect/history_label.h"
-#include "iceberg/inspect/history_tree.h"
+#include "table/history_diagram.h"
+#include "table/history_label.h"
+#include "table/history_tree.h"
 
 /* what stands before and after something */
 typedef struct Brackets
