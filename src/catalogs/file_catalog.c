@@ -11,10 +11,10 @@
 #include "catalogs/file_catalog.h"
 #include "catalogs/file_identity.h"
 #include "iceberg/metadata/metadata.h"
-#include "iceberg/metadata/table_directories.h"
 #include "io/file.h"
 #include "io/location.h"
 #include "io/store.h"
+#include "table/table_root.h"
 
 /* a hint is a number or a file name */
 #define MAX_HINT_BYTES 1024

@@ -2,17 +2,32 @@
  * The TableFormat implementation for Apache Iceberg.
  */
 #include "iceberg/commit/commit.h"
+#include "iceberg/commit/manifest_filter.h"
+#include "iceberg/commit/snapshot_check.h"
 #include "iceberg/commit/write_options.h"
 #include "iceberg/iceberg_format.h"
+#include "iceberg/maintenance/expire.h"
+#include "iceberg/maintenance/reachable_files.h"
+#include "iceberg/maintenance/table_traces.h"
+#include "iceberg/manifest/manifest_list.h"
 #include "iceberg/metadata/metadata.h"
+#include "iceberg/metadata/properties.h"
 #include "iceberg/metadata/resolve.h"
+#include "iceberg/metadata/snapshot.h"
+#include "iceberg/metadata/table_directories.h"
+#include "iceberg/metadata/table_history.h"
+#include "iceberg/scan/changelog.h"
 #include "iceberg/scan/column_bounds.h"
 #include "iceberg/scan/scan_plan.h"
+#include "iceberg/update/creation_match.h"
 #include "iceberg/update/metadata_writer.h"
+#include "iceberg/update/property_rules.h"
 #include "iceberg/update/table_creation.h"
 #include "io/store.h"
 #include "table/changes.h"
+#include "table/cleanup.h"
 #include "table/format.h"
+#include "table/history.h"
 
 static LakeTable *
 iceberg_open(LakeArena *arena, ObjectStore *store,
@@ -36,12 +51,95 @@ iceberg_apply(LakeArena *arena, const LakeTable *base,
 	return table;
 }
 
+static void
+snapshot_totals(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+				const LakeSnapshot *snapshot, int64_t *files, int64_t *rows)
+{
+	IcebergTotals totals;
+
+	(void) table;
+	iceberg_totals(arena, store, snapshot, &totals);
+	*files = totals.data_files;
+	*rows = totals.data_rows;
+}
+
+/* The metadata file holds the whole history, so these need no store. */
+static const LakeSnapshot *
+find_snapshot(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+			  int64_t id)
+{
+	(void) store;
+	return iceberg_find_snapshot(arena, table, id);
+}
+
+static const SnapshotLogEntry *
+snapshot_log(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+			 size_t *count)
+{
+	(void) store;
+	return iceberg_snapshot_log(arena, table, count);
+}
+
+static const HistoryOps history_ops = {
+	.find_snapshot = find_snapshot,
+	.snapshots = iceberg_snapshots,
+	.snapshot_log = snapshot_log,
+	.refs = iceberg_refs,
+	.plan_changes = iceberg_plan_changes,
+	.check_snapshot = iceberg_check_snapshot
+};
+
+/* A malformed value must not prevent the commit that repairs it. */
+static bool
+deletes_old_metadata(const LakeTable *table)
+{
+	return iceberg_property_is_true(table,
+									"write.metadata.delete-after-commit.enabled");
+}
+
+static const CleanupOps cleanup_ops = {
+	.metadata_subdirectory = "metadata",
+	.directories = iceberg_directories,
+	.allows_deletion = iceberg_allows_deletion,
+	.visit_files = iceberg_visit_files,
+	.list_metadata = iceberg_list_metadata_files,
+	.mark_history = iceberg_mark_history,
+	.metadata_log = iceberg_metadata_log,
+	.deletes_old_metadata = deletes_old_metadata
+};
+
+static const char *const *
+list_properties(LakeArena *arena, const LakeTable *table, int *count)
+{
+	const char **pairs;
+
+	*count = iceberg_property_count(table);
+	pairs = lake_alloc_array(arena, (size_t) *count, 2 * sizeof *pairs);
+	for (int i = 0; i < *count; i++)
+		iceberg_property_at(table, i, &pairs[2 * i], &pairs[2 * i + 1]);
+	return pairs;
+}
+
+static const PropertyOps property_ops = {
+	.list = list_properties,
+	.is_path = iceberg_is_path_property,
+	.check_value = iceberg_check_property,
+	.check_changes = iceberg_check_property_changes
+};
+
 const TableFormat iceberg_format = {
 	.name = "iceberg",
+	.history = &history_ops,
+	.cleanup = &cleanup_ops,
+	.properties = &property_ops,
 	.open = iceberg_open,
 	.resolve = iceberg_resolve,
 	.plan = iceberg_plan,
 	.estimate = iceberg_estimate,
+	.totals = snapshot_totals,
+	.default_version = 2,
+	.creation_mismatch = iceberg_creation_mismatch,
+	.check_truncate = iceberg_check_truncate,
 	.write_options = iceberg_write_options,
 	.retry_policy = iceberg_retry_policy,
 	.commit_create = iceberg_commit_create,

@@ -13,6 +13,7 @@
 #include "compute/predicate.h"
 #include "compute/transform.h"
 #include "io/store.h"
+#include "table/task.h"
 #include "types/type.h"
 #include "types/value.h"
 
@@ -137,7 +138,14 @@ typedef struct ColumnWriteOptions
 
 struct WriteOptions
 {
-	int			format_version;
+	int			format_version; /* see write_options_conflict() */
+
+	/*
+	 * How merge-on-read records deleted rows.  DELETE_POSITION files add to a
+	 * data file's earlier deletes; a DELETE_VECTOR replaces them.
+	 */
+	DeleteKind	delete_kind;
+	bool		row_lineage;	/* must rewritten rows keep their row ids? */
 	const LakeSchema *schema;	/* current schema */
 	const LakePartitionSpec *spec;	/* default partition spec */
 	int32_t		sort_order_id;	/* id for sorted files; 0 is unsorted */
@@ -172,7 +180,7 @@ struct WriteOptions
 	int			column_count;
 	const ColumnWriteOptions *columns;	/* ascending by field id */
 	/* write.{delete,update}.{mode,isolation-level} */
-	bool		delete_merges;	/* merge-on-read */
+	bool		delete_merges;	/* merge-on-read is chosen and possible */
 	bool		update_merges;
 	ChangeIsolation delete_isolation;
 	ChangeIsolation update_isolation;

@@ -2,12 +2,22 @@
  * The interface that a table format implements.
  *
  * TableFormat covers loading metadata, choosing a snapshot, planning scans and
- * building commits.  Iceberg is currently the only implementation.
+ * building commits.  Its history and cleanup operations are declared in
+ * history.h and cleanup.h.  Iceberg is currently the only implementation.
+ *
+ * An operation that is described as optional may be NULL, and a command that
+ * needs it then fails with UNSUPPORTED.  Results are allocated in the arena that
+ * is passed in, or point into the table.  A LakeTable is cached and shared by
+ * users with different privileges, so it must not keep a store: an operation
+ * that may have to read files is given one.
+ *
+ * Every implementation must pass test/fixtures/format_conformance.h.
  */
 #ifndef LAKE_FORMAT_H
 #define LAKE_FORMAT_H
 
 #include "compute/predicate.h"
+#include "compute/transform.h"
 #include "io/store.h"
 #include "table/changes.h"
 #include "table/column_summary.h"
@@ -89,9 +99,44 @@ typedef struct EncodedMetadata
 	const char *suffix;			/* the required end of the file name */
 } EncodedMetadata;
 
+/*
+ * Operations on table properties.  A list of count properties is an array of
+ * alternating keys and values.  A read-only format needs only "list".
+ */
+typedef struct PropertyOps
+{
+	/* Returns all properties.  Throws CORRUPT if one is malformed. */
+	const char *const *(*list) (LakeArena *arena, const LakeTable *table,
+								int *count);
+
+	/* Does the property name a directory that the table writes to? */
+	bool		(*is_path) (const char *key);
+
+	/*
+	 * Validates a property that a user sets, without regard to a table.
+	 * Throws INVALID or CORRUPT for a bad value, and UNSUPPORTED for a key
+	 * that the format defines but we do not implement.
+	 */
+	void		(*check_value) (LakeArena *arena, const char *key,
+								const char *value);
+
+	/*
+	 * Throws unless the changes, which have passed check_value, can take
+	 * effect on this table.  A NULL value removes the key.
+	 */
+	void		(*check_changes) (LakeArena *arena, ObjectStore *store,
+								  const LakeTable *table, int count,
+								  const char *const *changes);
+} PropertyOps;
+
 typedef struct TableFormat
 {
 	const char *name;			/* "iceberg" */
+
+	/* Groups of related operations; never NULL. */
+	const struct HistoryOps *history;
+	const struct CleanupOps *cleanup;
+	const PropertyOps *properties;
 
 	/*
 	 * Reads a metadata file into arena.  Throws MISSING, CORRUPT or
@@ -127,7 +172,35 @@ typedef struct TableFormat
 							 const LakeField *const *fields, int count,
 							 ColumnEstimate *estimates);
 
-	/* ---- writing ---- */
+	/*
+	 * Estimates the data files and rows, before deletes, of a snapshot whose
+	 * own totals are absent.  Sets a count to -1 if it is not cheap to find.
+	 */
+	void		(*totals) (LakeArena *arena, const LakeTable *table,
+						   ObjectStore *store, const LakeSnapshot *snapshot,
+						   int64_t *files, int64_t *rows);
+
+	/* ---- writing: a read-only format leaves everything below NULL ---- */
+
+	/* The format version of a new table, unless the user chooses one. */
+	int			default_version;
+
+	/*
+	 * Returns the name of the first member of creation that an existing table
+	 * does not satisfy, or NULL.  Ignores the schema and members that are NULL
+	 * or 0.  Throws INVALID for a malformed partition_by or sort_by.
+	 */
+	const char *(*creation_mismatch) (LakeArena *arena, ObjectStore *store,
+									  const LakeTable *table,
+									  const TableCreation *creation);
+
+	/*
+	 * Throws UNSUPPORTED if a commit could not remove all files of the
+	 * snapshot, which is NULL for an empty table.
+	 */
+	void		(*check_truncate) (LakeArena *arena, ObjectStore *store,
+								   const LakeTable *table,
+								   const LakeSnapshot *snapshot);
 
 	/*
 	 * Returns the settings for writing files to the table, in arena.  Throws
@@ -216,8 +289,30 @@ struct LakeTable
 	const LakeSchema *schema;	/* current schema */
 	int			schema_count;
 	const LakeSchema *const *schemas;
+	int			spec_count;
+	const LakePartitionSpec *specs; /* current and earlier partition specs */
 	const LakeSnapshot *current_snapshot;	/* NULL: empty table */
 	const NameMapping *name_mapping;	/* NULL: none */
 };
+
+/*
+ * Throws UNSUPPORTED unless is_supported.  feature completes the message 'table
+ * format "name" does not support ...'.
+ */
+extern void format_require(const TableFormat *format, bool is_supported,
+						   const char *feature);
+
+/* Throws UNSUPPORTED if the format is read-only. */
+extern void format_require_writable(const TableFormat *format);
+
+/*
+ * Checks whether rows that were prepared with the given options are valid in the
+ * table's present format version.  Finished files (as_files) remain valid after
+ * an upgrade; buffered rows do not, because their layout depends on the version.
+ * Returns NULL if they are valid, or else a sentence for a DETAIL, in arena.
+ */
+extern const char *write_options_conflict(LakeArena *arena,
+										  const WriteOptions *options,
+										  const LakeTable *table, bool as_files);
 
 #endif							/* LAKE_FORMAT_H */

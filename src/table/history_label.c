@@ -10,10 +10,9 @@
 
 #include "base/bytes.h"
 #include "base/text.h"
+#include "table/history.h"
 #include "table/history_label.h"
 #include "table/history_tree.h"
-#include "iceberg/metadata/iceberg_table.h"
-#include "iceberg/metadata/table_history.h"
 
 /* characters of a name that are shown */
 #define NAME_MAX_SHOWN	40
@@ -149,14 +148,14 @@ quote_name(LakeArena *arena, const char *name, bool is_ascii)
 /* ---- parts of a snapshot's text ---- */
 
 const char *
-history_ref_text(LakeArena *arena, const IcebergRef *ref, bool is_ascii)
+history_ref_text(LakeArena *arena, const SnapshotRef *ref, bool is_ascii)
 {
 	return lake_printf(arena, "%s%s", ref->is_tag ? "tag: " : "",
 					   quote_name(arena, ref->name, is_ascii));
 }
 
 const char *
-history_refs_text(LakeArena *arena, const IcebergRef *const *refs,
+history_refs_text(LakeArena *arena, const SnapshotRef *const *refs,
 				  size_t count, bool is_ascii)
 {
 	LakeBuffer	out;
@@ -306,7 +305,7 @@ history_operation_text(const HistoryDetails *details)
 const char *
 history_count_text(LakeArena *arena, char sign, int64_t count)
 {
-	if (count == ICEBERG_NONE)
+	if (count == COUNT_UNKNOWN)
 		return lake_printf(arena, "%c?", sign);
 	return count == 0 ? "" : lake_printf(arena, "%c%lld", sign,
 										 (long long) count);
@@ -318,7 +317,7 @@ history_rest_text(LakeArena *arena, const HistoryTree *tree,
 {
 	size_t		rest = tree->count - tree->shown;
 	size_t		count = 0;
-	const IcebergRef **refs;
+	const SnapshotRef **refs;
 
 	for (size_t i = tree->shown; i < tree->count; i++)
 		count += tree->nodes[i].ref_count;

@@ -4,15 +4,15 @@
 #ifndef LAKE_HISTORY_LABEL_H
 #define LAKE_HISTORY_LABEL_H
 
+#include "table/history.h"
 #include "table/history_tree.h"
-#include "iceberg/metadata/table_history.h"
 
-extern const char *history_ref_text(LakeArena *arena, const IcebergRef *ref,
+extern const char *history_ref_text(LakeArena *arena, const SnapshotRef *ref,
 									bool is_ascii);
 
 /* the first of a list, and how many there are more */
 extern const char *history_refs_text(LakeArena *arena,
-									 const IcebergRef *const *refs,
+									 const SnapshotRef *const *refs,
 									 size_t count, bool is_ascii);
 
 /* by whom it was made, "" if nobody says */

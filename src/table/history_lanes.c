@@ -11,11 +11,12 @@
 
 #include "base/bytes.h"
 #include "base/text.h"
+#include "io/store.h"
+#include "table/format.h"
 #include "table/history_diagram.h"
 #include "table/history_label.h"
 #include "table/history_lanes.h"
 #include "table/history_tree.h"
-#include "table/format.h"
 
 /* snapshots for which none is left are shown beside them, without a line */
 #define MAX_LANES	12
@@ -328,10 +329,10 @@ draw_text(LakeArena *arena, const HistoryTree *tree,
 }
 
 void
-iceberg_draw_history(LakeArena *arena, const LakeTable *table,
-					 const HistoryPicture *picture)
+history_draw(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+			 const HistoryPicture *picture)
 {
-	const HistoryTree *tree = history_tree_create(arena, table,
+	const HistoryTree *tree = history_tree_create(arena, table, store,
 												  picture->limit);
 
 	if (picture->format == HISTORY_TEXT)

@@ -5,14 +5,15 @@
 #ifndef LAKE_HISTORY_LANES_H
 #define LAKE_HISTORY_LANES_H
 
-#include "table/history_tree.h"
+#include "io/store.h"
 #include "table/format.h"
+#include "table/history_tree.h"
 
 /*
  * What metadata calls its refs and writers is escaped: whatever it is, it
  * neither ends a line nor a label, nor moves a terminal's cursor.
  */
-extern void iceberg_draw_history(LakeArena *arena, const LakeTable *table,
-								 const HistoryPicture *picture);
+extern void history_draw(LakeArena *arena, const LakeTable *table,
+						 ObjectStore *store, const HistoryPicture *picture);
 
 #endif							/* LAKE_HISTORY_LANES_H */

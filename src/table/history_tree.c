@@ -13,11 +13,10 @@
  */
 #include <string.h>
 
-#include "table/history_tree.h"
-#include "iceberg/metadata/iceberg_table.h"
-#include "iceberg/metadata/snapshot.h"
-#include "iceberg/metadata/table_history.h"
+#include "io/store.h"
 #include "table/format.h"
+#include "table/history.h"
+#include "table/history_tree.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -25,7 +24,7 @@
 /* a snapshot of the index, while the order is made */
 typedef struct Lineage
 {
-	const IcebergSnapshotInfo *info;
+	const SnapshotInfo *info;
 	size_t		parent;			/* place in the index, or HISTORY_NONE */
 	size_t		root;			/* the oldest that is left of what it follows */
 	size_t		depth;			/* from there; 0: unknown */
@@ -94,7 +93,7 @@ compare_lineages(const void *a, const void *b)
 
 /* places of the index's snapshots among the nodes, which are made */
 static size_t *
-make_nodes(LakeArena *arena, const IcebergSnapshotIndex *index,
+make_nodes(LakeArena *arena, const SnapshotIndex *index,
 		   HistoryTree *tree)
 {
 	size_t		count = index->count;
@@ -104,9 +103,9 @@ make_nodes(LakeArena *arena, const IcebergSnapshotIndex *index,
 
 	for (size_t i = 0; i < count; i++)
 	{
-		const IcebergSnapshotInfo *info = &index->snapshots[i];
-		const IcebergSnapshotInfo *parent = !info->has_parent ? NULL :
-			iceberg_index_find(index, info->parent_id);
+		const SnapshotInfo *info = &index->snapshots[i];
+		const SnapshotInfo *parent = !info->has_parent ? NULL :
+			snapshot_index_find(index, info->parent_id);
 
 		lineages[i].info = info;
 		lineages[i].parent = parent == NULL ? HISTORY_NONE :
@@ -140,14 +139,14 @@ make_nodes(LakeArena *arena, const IcebergSnapshotIndex *index,
 
 typedef struct Places
 {
-	const IcebergSnapshotIndex *index;
+	const SnapshotIndex *index;
 	const size_t *places;
 } Places;
 
 static size_t
 find_place(const Places *places, int64_t id)
 {
-	const IcebergSnapshotInfo *info = iceberg_index_find(places->index, id);
+	const SnapshotInfo *info = snapshot_index_find(places->index, id);
 
 	return info == NULL ? HISTORY_NONE :
 		places->places[info - places->index->snapshots];
@@ -169,11 +168,11 @@ mark_lineage(HistoryNode *nodes, size_t at, unsigned mark)
  * of the entry which took its place.
  */
 static void
-mark_past(LakeArena *arena, const LakeTable *table, const Places *places,
-		  HistoryTree *tree)
+mark_past(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+		  const Places *places, HistoryTree *tree)
 {
 	size_t		count;
-	const IcebergLogEntry *log = iceberg_timeline(arena, table, &count);
+	const SnapshotLogEntry *log = table_timeline(arena, table, store, &count);
 
 	for (size_t i = 0; i < count; i++)
 	{
@@ -198,12 +197,12 @@ mark_past(LakeArena *arena, const LakeTable *table, const Places *places,
 
 typedef struct PlacedRef
 {
-	const IcebergRef *ref;
+	const SnapshotRef *ref;
 	size_t		place;
 } PlacedRef;
 
 static bool
-is_main(const IcebergRef *ref)
+is_main(const SnapshotRef *ref)
 {
 	return strcmp(ref->name, "main") == 0;
 }
@@ -229,9 +228,9 @@ place_refs(LakeArena *arena, const LakeTable *table, const Places *places,
 		   HistoryTree *tree)
 {
 	size_t		count;
-	const IcebergRef *refs = iceberg_refs(arena, table, &count);
+	const SnapshotRef *refs = table->format->history->refs(arena, table, &count);
 	PlacedRef  *placed = lake_alloc_array(arena, count, sizeof *placed);
-	const IcebergRef **sorted = lake_alloc_array(arena, count, sizeof *sorted);
+	const SnapshotRef **sorted = lake_alloc_array(arena, count, sizeof *sorted);
 
 	for (size_t i = 0; i < count; i++)
 	{
@@ -260,7 +259,7 @@ place_refs(LakeArena *arena, const LakeTable *table, const Places *places,
 
 /* ---- summaries ---- */
 
-/* a count, of which there are no negative ones; ICEBERG_NONE: it is none */
+/* a count, of which there are no negative ones; COUNT_UNKNOWN: it is none */
 static int64_t
 read_count(const char *text)
 {
@@ -268,10 +267,10 @@ read_count(const char *text)
 	long long	count;
 
 	if (text == NULL || text[0] < '0' || text[0] > '9')
-		return ICEBERG_NONE;
+		return COUNT_UNKNOWN;
 	errno = 0;
 	count = strtoll(text, &end, 10);
-	return errno == 0 && *end == '\0' ? count : ICEBERG_NONE;
+	return errno == 0 && *end == '\0' ? count : COUNT_UNKNOWN;
 }
 
 /* what summaries count, and how it adds up */
@@ -316,17 +315,17 @@ find_counter(const char *key)
 static void
 add_count(int64_t *total, int64_t count, int factor)
 {
-	if (factor == 0 || *total == ICEBERG_NONE)
+	if (factor == 0 || *total == COUNT_UNKNOWN)
 		return;
-	if (count == ICEBERG_NONE ||
+	if (count == COUNT_UNKNOWN ||
 		(factor > 0 ? __builtin_add_overflow(*total, count, total) :
 		 __builtin_sub_overflow(*total, count, total)))
-		*total = ICEBERG_NONE;
+		*total = COUNT_UNKNOWN;
 }
 
 void
-iceberg_count_changes(const IcebergSnapshotInfo *info,
-					  IcebergChangeCounts *counts)
+snapshot_count_changes(const SnapshotInfo *info,
+					  ChangeCounts *counts)
 {
 	bool		has_counts = false;
 	bool		has_equality_deletes = false;
@@ -351,22 +350,22 @@ iceberg_count_changes(const IcebergSnapshotInfo *info,
 		add_count(&counts->rows_removed, count, counter->rows_removed);
 	}
 	if (!has_counts)
-		*counts = (IcebergChangeCounts) {ICEBERG_NONE, ICEBERG_NONE,
-										 ICEBERG_NONE, ICEBERG_NONE};
+		*counts = (ChangeCounts) {COUNT_UNKNOWN, COUNT_UNKNOWN,
+										 COUNT_UNKNOWN, COUNT_UNKNOWN};
 	/* files alone, by its definition */
 	if (is_replace)
 		counts->rows_added = counts->rows_removed = 0;
 	else if (has_equality_deletes)
-		counts->rows_removed = ICEBERG_NONE;
-	else if (counts->rows_removed != ICEBERG_NONE && counts->rows_removed < 0)
+		counts->rows_removed = COUNT_UNKNOWN;
+	else if (counts->rows_removed != COUNT_UNKNOWN && counts->rows_removed < 0)
 		counts->rows_removed = 0;
 }
 
 /* NULL: the summary does not say it */
 static const char *
-find_summary(const IcebergSnapshotInfo *info, const char *key)
+find_summary(const SnapshotInfo *info, const char *key)
 {
-	const char *value = iceberg_summary_value(info, key);
+	const char *value = snapshot_summary_value(info, key);
 
 	return value == NULL || value[0] == '\0' ? NULL : value;
 }
@@ -396,7 +395,7 @@ copy_start(LakeArena *arena, const char *text)
 }
 
 static const char *
-find_user(const IcebergSnapshotInfo *info)
+find_user(const SnapshotInfo *info)
 {
 	const char *user = NULL;
 
@@ -407,7 +406,7 @@ find_user(const IcebergSnapshotInfo *info)
 }
 
 static const char *
-find_job(LakeArena *arena, const IcebergSnapshotInfo *info)
+find_job(LakeArena *arena, const SnapshotInfo *info)
 {
 	for (size_t i = 0; i < sizeof job_keys / sizeof job_keys[0]; i++)
 	{
@@ -422,7 +421,7 @@ find_job(LakeArena *arena, const IcebergSnapshotInfo *info)
 }
 
 static const HistoryDetails *
-read_details(LakeArena *arena, const IcebergSnapshotInfo *info,
+read_details(LakeArena *arena, const SnapshotInfo *info,
 			 const Places *places, HistoryTree *tree)
 {
 	HistoryDetails *details = lake_alloc(arena, sizeof *details);
@@ -431,7 +430,7 @@ read_details(LakeArena *arena, const IcebergSnapshotInfo *info,
 	source == NULL ? 0 : strlen(source)};
 
 	details->operation = copy_start(arena, info->operation);
-	iceberg_count_changes(info, &details->counts);
+	snapshot_count_changes(info, &details->counts);
 	details->user = copy_start(arena, find_user(info));
 	details->job = copy_start(arena, find_job(arena, info));
 	details->wap_id = copy_start(arena, find_summary(info, "wap.id"));
@@ -449,16 +448,15 @@ read_details(LakeArena *arena, const IcebergSnapshotInfo *info,
 }
 
 static void
-read_shown(LakeArena *arena, const LakeTable *table, const Places *places,
+read_shown(LakeArena *arena, SnapshotIterator *walk, const Places *places,
 		   HistoryTree *tree)
 {
-	IcebergSnapshotWalk *walk = iceberg_walk_snapshots(arena, table);
 	LakeArena  *each = lake_arena_create(arena, "snapshot");
 	size_t		left = tree->shown;
 
 	while (left > 0)
 	{
-		const IcebergSnapshotInfo *info = iceberg_next_snapshot(walk, each);
+		const SnapshotInfo *info = snapshot_iterator_next(walk, each);
 		size_t		place;
 
 		if (info == NULL)
@@ -476,16 +474,17 @@ read_shown(LakeArena *arena, const LakeTable *table, const Places *places,
 }
 
 const HistoryTree *
-history_tree_create(LakeArena *arena, const LakeTable *table, size_t limit)
+history_tree_create(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+					size_t limit)
 {
 	HistoryTree *tree = lake_alloc(arena, sizeof *tree);
-	Places		places = {.index = iceberg_index_snapshots(arena, table)};
+	Places		places = {.index = table_snapshot_index(arena, table, store)};
 
 	places.places = make_nodes(arena, places.index, tree);
 	tree->shown = limit < tree->count ? limit : tree->count;
 	tree->main_head = HISTORY_NONE;
 	place_refs(arena, table, &places, tree);
-	mark_past(arena, table, &places, tree);
-	read_shown(arena, table, &places, tree);
+	mark_past(arena, table, store, &places, tree);
+	read_shown(arena, table_snapshots(arena, table, store), &places, tree);
 	return tree;
 }

@@ -5,24 +5,27 @@
 #ifndef LAKE_HISTORY_TREE_H
 #define LAKE_HISTORY_TREE_H
 
-#include "iceberg/metadata/table_history.h"
+#include "io/store.h"
 #include "table/format.h"
+#include "table/history.h"
+
+#define COUNT_UNKNOWN INT64_MIN
 
 /*
- * What a snapshot has changed, by its summary; ICEBERG_NONE: it does not say.
+ * What a snapshot has changed, by its summary; COUNT_UNKNOWN: it does not say.
  * Rows of files that were written anew count on both sides; a compaction
  * changes none.  Equality deletes do not tell how many rows they remove.
  */
-typedef struct IcebergChangeCounts
+typedef struct ChangeCounts
 {
 	int64_t		files_added;	/* delete files too */
 	int64_t		files_removed;
 	int64_t		rows_added;
 	int64_t		rows_removed;
-} IcebergChangeCounts;
+} ChangeCounts;
 
-extern void iceberg_count_changes(const IcebergSnapshotInfo *info,
-								  IcebergChangeCounts *counts);
+extern void snapshot_count_changes(const SnapshotInfo *info,
+								  ChangeCounts *counts);
 
 typedef enum HistoryFormat
 {
@@ -62,7 +65,7 @@ typedef struct HistoryPicture
 typedef struct HistoryDetails
 {
 	const char *operation;
-	IcebergChangeCounts counts;
+	ChangeCounts counts;
 	const char *user;
 	const char *job;			/* application, engine or its job */
 	const char *wap_id;
@@ -73,7 +76,7 @@ typedef struct HistoryDetails
 
 typedef struct HistoryNode
 {
-	const IcebergSnapshotInfo *info;	/* without its summary */
+	const SnapshotInfo *info;	/* without its summary */
 	size_t		parent;			/* place, always a later one, or HISTORY_NONE */
 	size_t		root;			/* where following the parents ends */
 	unsigned	marks;
@@ -84,7 +87,7 @@ typedef struct HistoryNode
 	 */
 	int64_t		left_main_ms;
 	size_t		ref_count;
-	const IcebergRef *const *refs;	/* main, branches, tags */
+	const SnapshotRef *const *refs;	/* main, branches, tags */
 	const HistoryDetails *details;	/* of those that are shown */
 } HistoryNode;
 
@@ -99,6 +102,6 @@ typedef struct HistoryTree
 /* limit: how many will be shown at most; in arena */
 extern const HistoryTree *history_tree_create(LakeArena *arena,
 											  const LakeTable *table,
-											  size_t limit);
+											  ObjectStore *store, size_t limit);
 
 #endif							/* LAKE_HISTORY_TREE_H */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/json.h"
 #include "types/type.h"
 #include "types/vector.h"
 
@@ -204,4 +205,56 @@ lake_type_layout(const LakeType *type)
 	}
 	lake_throw(LAKE_ERROR_INTERNAL, "type kind %d has no layout",
 			   (int) type->kind);
+}
+
+static bool
+texts_equal(const char *a, const char *b)
+{
+	return a == b || (a != NULL && b != NULL && strcmp(a, b) == 0);
+}
+
+static bool
+defaults_equal(LakeJson *a, LakeJson *b)
+{
+	return a == b ||
+		(a != NULL && b != NULL && strcmp(json_text(a), json_text(b)) == 0);
+}
+
+static bool
+fields_equal(const LakeField *a, const LakeField *b, int count)
+{
+	for (; count > 0; count--, a++, b++)
+	{
+		const LakeType *left = a->type;
+		const LakeType *right = b->type;
+
+		if (a->id != b->id || a->required != b->required ||
+			!texts_equal(a->name, b->name) || !texts_equal(a->doc, b->doc) ||
+			!defaults_equal(a->initial_default, b->initial_default) ||
+			!defaults_equal(a->write_default, b->write_default))
+			return false;
+		if (left->kind != right->kind || left->precision != right->precision ||
+			left->scale != right->scale || left->length != right->length ||
+			!texts_equal(left->geo_parameters, right->geo_parameters) ||
+			left->field_count != right->field_count ||
+			!fields_equal(left->fields, right->fields, left->field_count))
+			return false;
+	}
+	return true;
+}
+
+bool
+lake_schema_equal(const LakeSchema *a, const LakeSchema *b)
+{
+	if (a == b)
+		return true;
+	if (a->id != b->id || a->field_count != b->field_count ||
+		a->identifier_count != b->identifier_count)
+		return false;
+	for (int i = 0; i < a->identifier_count; i++)
+	{
+		if (a->identifier_ids[i] != b->identifier_ids[i])
+			return false;
+	}
+	return fields_equal(a->fields, b->fields, a->field_count);
 }

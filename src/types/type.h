@@ -117,4 +117,7 @@ extern const char *lake_schema_path(LakeArena *arena, const LakeSchema *schema,
 /* Return the vector layout that batch.h defines for a type. */
 extern VectorLayout lake_type_layout(const LakeType *type);
 
+/* Are the schemas identical, including ids, comments and default values? */
+extern bool lake_schema_equal(const LakeSchema *a, const LakeSchema *b);
+
 #endif							/* LAKE_TYPE_H */

@@ -13,8 +13,6 @@
 #include "base/json_scan.h"
 #include "compute/transform.h"
 #include "iceberg/iceberg_format.h"
-#include "table/history_lanes.h"
-#include "table/history_tree.h"
 #include "iceberg/maintenance/expire.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/metadata.h"
@@ -24,6 +22,9 @@
 #include "iceberg/metadata/table_history.h"
 #include "iceberg/update/metadata_writer.h"
 #include "table/format.h"
+#include "table/history.h"
+#include "table/history_lanes.h"
+#include "table/history_tree.h"
 #include "memory_store.h"
 
 #define LOCATION "/lake/t/metadata/v1.metadata.json"
@@ -70,9 +71,9 @@ check(const LakeTable *table)
 
 	require(table->format_version >= 1 && table->format_version <= 3);
 	require(table->schema != NULL && table->location != NULL);
-	for (int i = 0; i < iceberg->spec_count; i++)
+	for (int i = 0; i < table->spec_count; i++)
 	{
-		const LakePartitionSpec *spec = &iceberg->specs[i];
+		const LakePartitionSpec *spec = &table->specs[i];
 
 		require(iceberg_find_spec(table, spec->id) != NULL);
 		for (int j = 0; j < spec->field_count; j++)
@@ -235,7 +236,7 @@ draw_history(LakeArena *arena, const LakeTable *table)
 	for (int format = HISTORY_TEXT; format <= HISTORY_DOT; format++)
 	{
 		picture.format = (HistoryFormat) format;
-		iceberg_draw_history(arena, table, &picture);
+		history_draw(arena, table, NULL, &picture);
 	}
 }
 
@@ -298,7 +299,7 @@ let_expire(LakeArena *arena, const LakeTable *table)
 	for (size_t i = 0; i < count && i < 50; i++)
 		require(!is_expired(expiry, statistics[i].snapshot_id));
 	(void) iceberg_refs(arena, next, &count);
-	(void) iceberg_timeline(arena, next, &count);
+	(void) table_timeline(arena, next, NULL, &count);
 }
 
 /* each may find its part of the file corrupt, whatever the others found */

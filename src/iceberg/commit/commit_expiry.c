@@ -21,6 +21,7 @@
 #include "iceberg/update/table_update.h"
 #include "table/changes.h"
 #include "table/format.h"
+#include "table/history.h"
 
 /* what there was when the caller looked */
 struct SeenHistory

@@ -27,6 +27,7 @@
 #include "io/location.h"
 #include "table/changes.h"
 #include "table/format.h"
+#include "table/task.h"
 #include "types/type.h"
 #include "types/value.h"
 
@@ -418,9 +419,13 @@ set_parquet(const LakeTable *table, WriteOptions *options)
 static void
 set_changes(const LakeTable *table, WriteOptions *options)
 {
-	options->delete_merges =
+	/* Version 2 added delete files; version 3, vectors and row lineage. */
+	options->delete_kind =
+		table->format_version >= 3 ? DELETE_VECTOR : DELETE_POSITION;
+	options->row_lineage = table->format_version >= 3;
+	options->delete_merges = table->format_version >= 2 &&
 		property_is(table, "write.delete.mode", "merge-on-read");
-	options->update_merges =
+	options->update_merges = table->format_version >= 2 &&
 		property_is(table, "write.update.mode", "merge-on-read");
 	options->delete_isolation =
 		property_is(table, "write.delete.isolation-level", "snapshot") ?

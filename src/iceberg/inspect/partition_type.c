@@ -7,7 +7,6 @@
 #include "base/bytes_map.h"
 #include "compute/transform.h"
 #include "iceberg/inspect/partition_type.h"
-#include "iceberg/metadata/iceberg_table.h"
 #include "table/format.h"
 
 #include <stdlib.h>
@@ -126,15 +125,14 @@ make_names_unique(LakeArena *arena, LakePartitionSpec *type)
 const LakePartitionSpec *
 iceberg_partition_type(LakeArena *arena, const LakeTable *table)
 {
-	const IcebergTable *iceberg = iceberg_table(table);
-	size_t		count = (size_t) iceberg->spec_count;
+	size_t		count = (size_t) table->spec_count;
 	const LakePartitionSpec **specs = lake_alloc_array(arena, count,
 													   sizeof *specs);
 	LakePartitionSpec *type = lake_alloc(arena, sizeof *type);
 	LakeBuffer	fields;
 
 	for (size_t i = 0; i < count; i++)
-		specs[i] = &iceberg->specs[i];
+		specs[i] = &table->specs[i];
 	if (count > 1)
 		qsort(specs, count, sizeof *specs, compare_specs);
 	buffer_init(&fields, arena);

@@ -29,6 +29,7 @@
 #include "iceberg/metadata/table_history.h"
 #include "io/location.h"
 #include "io/store.h"
+#include "table/cleanup.h"
 #include "table/format.h"
 
 #include <stdlib.h>
@@ -41,6 +42,7 @@ typedef struct Candidate
 
 struct ExpiredFiles
 {
+	UnreachableFiles unreachable;	/* must be first */
 	LakeArena  *arena;
 	LakeArena  *scratch;		/* of the file that is read */
 	ObjectStore *store;
@@ -111,7 +113,7 @@ add_candidate(ExpiredFiles *garbage, ExpiredFileKind kind, const char *path)
 		return NULL;
 	candidate = lake_alloc(garbage->arena, sizeof *candidate);
 	candidate->file.kind =
-		iceberg_directories_have(garbage->directories,
+		directories_contain(garbage->directories,
 								 (const char *) key.data) ? kind :
 		EXPIRED_FOREIGN;
 	candidate->file.path = keep_path(garbage, path, &key);
@@ -468,4 +470,55 @@ expired_files_next(const ExpiredFiles *garbage, size_t *position)
 			return &candidate->file;
 	}
 	return NULL;
+}
+
+/* ---- the UnreachableFiles interface ---- */
+
+static const TableFileKind expired_files_kinds[] = {
+	[EXPIRED_DATA] = TABLE_FILE_DATA,
+	[EXPIRED_POSITION_DELETES] = TABLE_FILE_DELETES,
+	[EXPIRED_EQUALITY_DELETES] = TABLE_FILE_DELETES,
+	[EXPIRED_MANIFEST] = TABLE_FILE_MANIFEST,
+	[EXPIRED_MANIFEST_LIST] = TABLE_FILE_MANIFEST_LIST,
+	[EXPIRED_STATISTICS] = TABLE_FILE_STATISTICS
+};
+
+static size_t
+count_expired_files(const ExpiredFiles *garbage)
+{
+	size_t		count = 0;
+
+	for (int kind = 0; kind < EXPIRED_FOREIGN; kind++)
+		count += expired_files_count(garbage, kind);
+	return count;
+}
+
+static void
+visit_unreachable(const UnreachableFiles *unreachable, FileVisitor visitor,
+				  void *arg)
+{
+	const ExpiredFiles *files = (const ExpiredFiles *) unreachable;
+	size_t		position = 0;
+	const ExpiredFile *file;
+
+	while ((file = expired_files_next(files, &position)) != NULL)
+		visitor(arg, expired_files_kinds[file->kind], file->path);
+}
+
+static bool
+recheck_unreachable(UnreachableFiles *unreachable, const LakeTable *newer)
+{
+	ExpiredFiles *files = (ExpiredFiles *) unreachable;
+	size_t		before = count_expired_files(files);
+
+	expired_files_recheck(files, newer);
+	return count_expired_files(files) < before;
+}
+
+UnreachableFiles *
+expired_files_unreachable(ExpiredFiles *files)
+{
+	files->unreachable.visit = visit_unreachable;
+	files->unreachable.recheck = recheck_unreachable;
+	return &files->unreachable;
 }

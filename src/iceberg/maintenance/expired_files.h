@@ -5,6 +5,7 @@
 #define LAKE_EXPIRED_FILES_H
 
 #include "io/store.h"
+#include "table/cleanup.h"
 #include "table/format.h"
 
 typedef enum ExpiredFileKind
@@ -57,5 +58,8 @@ extern size_t expired_files_count(const ExpiredFiles *garbage, ExpiredFileKind k
 /* all but foreign files, from position 0 on; NULL at the end */
 extern const ExpiredFile *expired_files_next(const ExpiredFiles *garbage,
 											 size_t *position);
+
+/* Returns the format-independent view of the set, with the same lifetime. */
+extern UnreachableFiles *expired_files_unreachable(ExpiredFiles *files);
 
 #endif							/* LAKE_EXPIRED_FILES_H */

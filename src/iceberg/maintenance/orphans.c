@@ -15,11 +15,12 @@
 #include "iceberg/maintenance/orphans.h"
 #include "iceberg/maintenance/reachable_files.h"
 #include "iceberg/metadata/iceberg_table.h"
-#include "iceberg/metadata/table_directories.h"
 #include "io/file.h"
 #include "io/location.h"
 #include "io/store.h"
+#include "table/cleanup.h"
 #include "table/format.h"
+#include "table/table_root.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -55,11 +56,9 @@ ends_with(const char *name, const char *suffix)
 static bool
 is_partition(const LakeTable *table, const char *name)
 {
-	const IcebergTable *iceberg = iceberg_table(table);
-
-	for (int i = 0; i < iceberg->spec_count; i++)
+	for (int i = 0; i < table->spec_count; i++)
 	{
-		const LakePartitionSpec *spec = &iceberg->specs[i];
+		const LakePartitionSpec *spec = &table->specs[i];
 
 		for (int j = 0; j < spec->field_count; j++)
 		{
@@ -306,7 +305,7 @@ follow(OrphanSearch *search, const char *path)
 }
 
 static void
-need_location(void *arg, IcebergFileKind kind, const char *location)
+need_location(void *arg, TableFileKind kind, const char *location)
 {
 	OrphanSearch *search = arg;
 	const char *path;
@@ -322,7 +321,7 @@ void
 orphans_match(OrphanSearch *search, const LakeTable *table)
 {
 	size_t		missing = iceberg_visit_files(search->arena, search->store, table,
-											  true, need_location, search);
+											  VISIT_ALL, need_location, search);
 
 	if (missing > 0)
 		lake_throw(LAKE_ERROR_MISSING,

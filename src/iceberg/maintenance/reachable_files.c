@@ -17,6 +17,7 @@
 #include "iceberg/metadata/table_history.h"
 #include "io/file.h"
 #include "io/store.h"
+#include "table/cleanup.h"
 #include "table/format.h"
 
 /*
@@ -45,7 +46,7 @@ typedef struct FileWalk
 	const LakeTable *table;
 	bool		with_contents;
 	bool		only_live;		/* skip entries with status DELETED */
-	IcebergFileVisitor visit;
+	FileVisitor visit;
 	void	   *arg;
 	SeenFiles	seen;
 	size_t		missing;
@@ -87,7 +88,7 @@ grow(SeenFiles *seen, LakeArena *arena)
 
 /* false: it has been visited before */
 static bool
-visit(FileWalk *walk, IcebergFileKind kind, const char *location)
+visit(FileWalk *walk, TableFileKind kind, const char *location)
 {
 	size_t		len = strlen(location);
 	LocationHash hash = {
@@ -130,7 +131,7 @@ visit_contents(FileWalk *walk, LakeArena *scratch, const ManifestFile *manifest)
 		if (walk->only_live && entry->status == STATUS_DELETED)
 			continue;
 		(void) visit(walk, entry->content == CONTENT_DATA ?
-					 ICEBERG_DATA_FILE : ICEBERG_DELETE_FILE,
+					 TABLE_FILE_DATA : TABLE_FILE_DELETES,
 					 lake_strndup(name, (const char *) entry->path.data,
 								  entry->path.len));
 		lake_arena_reset(name);
@@ -149,7 +150,7 @@ visit_manifests(FileWalk *walk, LakeArena *scratch,
 	{
 		LakeArena  *arena;
 
-		if (!visit(walk, ICEBERG_MANIFEST, manifests[i].path) ||
+		if (!visit(walk, TABLE_FILE_MANIFEST, manifests[i].path) ||
 			!walk->with_contents)
 			continue;
 		arena = lake_arena_create(scratch, "lake table manifest");
@@ -171,7 +172,7 @@ visit_snapshot(FileWalk *walk, LakeArena *scratch,
 	if (info->manifest_list == NULL)
 		visit_manifests(walk, scratch,
 						iceberg_find_snapshot(scratch, walk->table, info->id));
-	else if (visit(walk, ICEBERG_MANIFEST_LIST, info->manifest_list) &&
+	else if (visit(walk, TABLE_FILE_MANIFEST_LIST, info->manifest_list) &&
 			 is_there(walk, scratch, info->manifest_list))
 		visit_manifests(walk, scratch, &snapshot.snapshot);
 }
@@ -184,7 +185,7 @@ visit_statistics(FileWalk *walk, LakeArena *scratch)
 		iceberg_statistics_files(scratch, walk->table, &count);
 
 	for (size_t i = 0; i < count; i++)
-		(void) visit(walk, ICEBERG_STATISTICS_FILE, files[i].path);
+		(void) visit(walk, TABLE_FILE_STATISTICS, files[i].path);
 }
 
 static void
@@ -196,21 +197,20 @@ visit_metadata(FileWalk *walk, LakeArena *scratch)
 															  &count);
 
 	for (size_t i = 0; i < count; i++)
-		(void) visit(walk, ICEBERG_METADATA_FILE, log[i].file);
-	(void) visit(walk, ICEBERG_METADATA_FILE, walk->table->metadata_location);
+		(void) visit(walk, TABLE_FILE_METADATA, log[i].file);
+	(void) visit(walk, TABLE_FILE_METADATA, walk->table->metadata_location);
 }
 
-static size_t
-visit_table(LakeArena *arena, ObjectStore *store, const LakeTable *table,
-			bool with_contents, bool only_live, IcebergFileVisitor visitor,
-			void *arg)
+size_t
+iceberg_visit_files(LakeArena *arena, ObjectStore *store, const LakeTable *table,
+					VisitScope scope, FileVisitor visitor, void *arg)
 {
 	FileWalk	walk = {
 		.arena = lake_arena_create(arena, "lake table files"),
 		.store = store,
 		.table = table,
-		.with_contents = with_contents,
-		.only_live = only_live,
+		.with_contents = scope != VISIT_METADATA,
+		.only_live = scope == VISIT_LIVE,
 		.visit = visitor,
 		.arg = arg
 	};
@@ -227,19 +227,4 @@ visit_table(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 	visit_metadata(&walk, scratch);
 	lake_arena_destroy(walk.arena);
 	return walk.missing;
-}
-
-size_t
-iceberg_visit_files(LakeArena *arena, ObjectStore *store, const LakeTable *table,
-					bool with_contents, IcebergFileVisitor visitor, void *arg)
-{
-	return visit_table(arena, store, table, with_contents, false, visitor, arg);
-}
-
-size_t
-iceberg_visit_live_files(LakeArena *arena, ObjectStore *store,
-						 const LakeTable *table, bool with_contents,
-						 IcebergFileVisitor visitor, void *arg)
-{
-	return visit_table(arena, store, table, with_contents, true, visitor, arg);
 }

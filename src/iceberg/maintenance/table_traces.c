@@ -1,5 +1,5 @@
 /*
- * Finding metadata files and table roots by listing and reading a store.
+ * Finding metadata files by listing and reading a store.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,30 +8,18 @@
 #include "base/bytes_map.h"
 #include "iceberg/maintenance/table_traces.h"
 #include "iceberg/metadata/metadata.h"
-#include "iceberg/metadata/table_directories.h"
 #include "iceberg/metadata/table_history.h"
 #include "io/file.h"
 #include "io/location.h"
 #include "io/store.h"
+#include "table/cleanup.h"
 #include "table/format.h"
+#include "table/table_root.h"
 
 /* all known writers put the UUID and the time near the start of the file */
 #define HEAD_BYTES		4096
 
-/* enough for a table in a nested namespace of a warehouse */
-#define MAX_DEPTH		4
-
 /* ---- metadata files ---- */
-
-static bool
-is_metadata_file(const LakeListEntry *entry)
-{
-	const char *suffix = strstr(entry->name, ".metadata.json");
-
-	return !entry->is_directory && entry->name[0] != '.' && suffix != NULL &&
-		(strcmp(suffix, ".metadata.json") == 0 ||
-		 strcmp(suffix, ".metadata.json.gz") == 0);
-}
 
 /*
  * Extracts the UUID and the time; returns whether both were found.  This is not
@@ -220,121 +208,4 @@ iceberg_mark_history(LakeArena *arena, ObjectStore *store, const LakeTable *head
 	for (size_t i = 0; i < count && files[i].updated_ms <= oldest_ms; i++)
 		files[i].is_ancestor = true;
 	lake_arena_destroy(index);
-}
-
-/* ---- table roots ---- */
-
-typedef struct RootSearch
-{
-	LakeArena  *arena;
-	ObjectStore *store;
-	const char *own_root;
-	const char *own_metadata;
-} RootSearch;
-
-static bool
-is_same_path(const char *path, const char *other)
-{
-	return other != NULL && strcmp(path, other) == 0;
-}
-
-/* Returns the format of the table whose root is directory, or NULL. */
-static const char *
-find_format(const RootSearch *search, LakeArena *scratch, const char *directory)
-{
-	ObjectStore *store = search->store;
-	const char *metadata = location_join(scratch, directory, "metadata");
-	LakeListEntry *entries;
-	size_t		count;
-
-	for (int i = 0; i < OTHER_FORMATS; i++)
-	{
-		if (store->ops->list(store, scratch,
-							 location_join(scratch, directory,
-										   other_formats[i].mark),
-							 NULL, &entries, &count))
-			return other_formats[i].name;
-	}
-	if (is_same_path(directory, search->own_root) ||
-		is_same_path(metadata, search->own_metadata) ||
-		!store->ops->list(store, scratch, metadata, NULL, &entries, &count))
-		return NULL;
-	for (size_t i = 0; i < count; i++)
-	{
-		if (is_metadata_file(&entries[i]))
-			return "Iceberg";
-	}
-	return NULL;
-}
-
-static const TableRoot *
-root_at(const RootSearch *search, const char *directory)
-{
-	LakeArena  *scratch = lake_arena_create(search->arena, "lake table root");
-	const char *format = find_format(search, scratch, directory);
-	TableRoot  *root;
-
-	lake_arena_destroy(scratch);
-	if (format == NULL)
-		return NULL;
-	root = lake_alloc(search->arena, sizeof *root);
-	root->path = lake_strdup(search->arena, directory);
-	root->format = format;
-	return root;
-}
-
-const TableRoot *
-table_root_above(LakeArena *arena, ObjectStore *store, const char *directory,
-				 const char *own_root, const char *own_metadata)
-{
-	const RootSearch search = {arena, store, own_root, own_metadata};
-	const TableRoot *root = NULL;
-
-	while (root == NULL && directory[0] != '\0' &&
-		   lake_store_allows(store, arena, directory))
-	{
-		root = root_at(&search, directory);
-		directory = location_parent(arena, directory);
-	}
-	return root;
-}
-
-static const TableRoot *
-search_below(const RootSearch *search, const char *directory, int depth)
-{
-	LakeArena  *scratch = lake_arena_create(search->arena, "lake table roots");
-	const TableRoot *root = NULL;
-	LakeListEntry *entries;
-	size_t		count;
-
-	if (!search->store->ops->list(search->store, scratch, directory, NULL, &entries,
-								  &count))
-		count = 0;
-	for (size_t i = 0; i < count && root == NULL; i++)
-	{
-		const char *name = entries[i].name;
-		const char *child;
-
-		/* skip partitions, and the internals of other formats */
-		if (!entries[i].is_directory || entries[i].is_link ||
-			strchr(name, '=') != NULL || name[0] == '.')
-			continue;
-		lake_check_interrupts();
-		child = location_join(scratch, directory, name);
-		root = root_at(search, child);
-		if (root == NULL && depth < MAX_DEPTH)
-			root = search_below(search, child, depth + 1);
-	}
-	lake_arena_destroy(scratch);
-	return root;
-}
-
-const TableRoot *
-table_root_below(LakeArena *arena, ObjectStore *store, const char *directory,
-				 const char *own_root, const char *own_metadata)
-{
-	const RootSearch search = {arena, store, own_root, own_metadata};
-
-	return lake_store_allows(store, arena, directory) ?
-		search_below(&search, directory, 1) : NULL;
 }

@@ -4,7 +4,6 @@
 #ifndef LAKE_ICEBERG_TABLE_H
 #define LAKE_ICEBERG_TABLE_H
 
-#include "compute/transform.h"
 #include "table/format.h"
 
 typedef struct IcebergTable IcebergTable;
@@ -42,8 +41,6 @@ struct IcebergTable
 	int64_t		next_row_id;	/* v3; 0 when the file has none */
 	int32_t		default_spec_id;
 	int32_t		default_sort_order_id;	/* 0: unsorted */
-	int			spec_count;
-	LakePartitionSpec *specs;
 	int			property_count;
 	IcebergProperty *properties;
 };

@@ -24,6 +24,7 @@
 #include "io/file.h"
 #include "io/store.h"
 #include "table/format.h"
+#include "table/history.h"
 #include "table/name_mapping.h"
 #include "types/type.h"
 
@@ -361,20 +362,22 @@ parse_specs(LakeArena *arena, LakeArena *scratch, const MetadataText *text,
 	{
 		if (!has(text, KEY_PARTITION_SPEC))
 			throw_missing(KEY_PARTITION_SPEC);
-		table->specs = lake_alloc_array(arena, 1, sizeof(LakePartitionSpec));
-		table->spec_count = 1;
+		LakePartitionSpec *spec = lake_alloc(arena, sizeof *spec);
+
+		table->table.specs = spec;
+		table->table.spec_count = 1;
 		partition_spec_parse(arena, parse(scratch, text, KEY_PARTITION_SPEC),
-							 0, &table->table, table->specs);
+							 0, &table->table, spec);
 		return;
 	}
-	table->specs = partition_specs_parse(arena,
+	table->table.specs = partition_specs_parse(arena,
 										 parse(scratch, text,
 											   KEY_PARTITION_SPECS),
-										 &table->table, &table->spec_count);
+										 &table->table, &table->table.spec_count);
 	buffer_init(&ids, scratch);
-	for (int i = 0; i < table->spec_count; i++)
+	for (int i = 0; i < table->table.spec_count; i++)
 	{
-		int64_t		id = table->specs[i].id;
+		int64_t		id = table->table.specs[i].id;
 
 		buffer_append(&ids, &id, sizeof id);
 	}
@@ -406,18 +409,18 @@ parse_properties(LakeArena *arena, const MetadataText *text,
 }
 
 /* something that points at a snapshot, which must exist */
-typedef struct SnapshotRef
+typedef struct RefTarget
 {
 	int64_t		id;
 	LakeBytes	name;			/* data NULL: current-snapshot-id */
 	bool		found;
-} SnapshotRef;
+} RefTarget;
 
 static void
 scan_refs(const MetadataText *text, LakeBuffer *refs)
 {
 	JsonScan	scan;
-	SnapshotRef ref;
+	RefTarget ref;
 	LakeBytes	value;
 	LakeBytes	id;
 
@@ -439,15 +442,15 @@ scan_refs(const MetadataText *text, LakeBuffer *refs)
 static int
 compare_refs(const void *a, const void *b)
 {
-	int64_t		left = ((const SnapshotRef *) a)->id;
-	int64_t		right = ((const SnapshotRef *) b)->id;
+	int64_t		left = ((const RefTarget *) a)->id;
+	int64_t		right = ((const RefTarget *) b)->id;
 
 	return (left > right) - (left < right);
 }
 
 /* marks the refs of a snapshot; refs are sorted by id */
 static void
-mark_refs(SnapshotRef *refs, size_t count, int64_t id)
+mark_refs(RefTarget *refs, size_t count, int64_t id)
 {
 	size_t		low = 0;
 	size_t		high = count;
@@ -466,7 +469,7 @@ mark_refs(SnapshotRef *refs, size_t count, int64_t id)
 }
 
 static void
-check_main(const SnapshotRef *refs, size_t count, int64_t current_id)
+check_main(const RefTarget *refs, size_t count, int64_t current_id)
 {
 	for (size_t i = 0; i < count; i++)
 	{
@@ -487,7 +490,7 @@ check_main(const SnapshotRef *refs, size_t count, int64_t current_id)
  */
 static LakeBytes
 scan_snapshots(LakeArena *scratch, const MetadataText *text,
-			   const IcebergTable *table, SnapshotRef *refs, size_t count,
+			   const IcebergTable *table, RefTarget *refs, size_t count,
 			   int64_t current_id)
 {
 	LakeBytes	current = {NULL, 0};
@@ -530,16 +533,16 @@ static LakeBytes
 check_snapshots(LakeArena *scratch, const MetadataText *text,
 				const IcebergTable *table, int64_t current_id)
 {
-	SnapshotRef current = {current_id, {NULL, 0}, current_id == -1};
+	RefTarget current = {current_id, {NULL, 0}, current_id == -1};
 	LakeBuffer	buffer;
-	SnapshotRef *refs;
+	RefTarget *refs;
 	size_t		count;
 	LakeBytes	found;
 
 	buffer_init(&buffer, scratch);
 	buffer_append(&buffer, &current, sizeof current);
 	scan_refs(text, &buffer);
-	refs = (SnapshotRef *) (void *) buffer.data;
+	refs = (RefTarget *) (void *) buffer.data;
 	count = buffer.len / sizeof *refs;
 	check_main(refs, count, current_id);
 	qsort(refs, count, sizeof *refs, compare_refs);

@@ -7,7 +7,6 @@
 #include "base/json.h"
 #include "base/json_writer.h"
 #include "compute/transform.h"
-#include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/partition_spec.h"
 #include "table/format.h"
 #include "types/type.h"
@@ -151,21 +150,12 @@ partition_specs_parse(LakeArena *arena, LakeJson *specs,
 }
 
 const LakePartitionSpec *
-iceberg_specs(const LakeTable *table, int *count)
-{
-	*count = iceberg_table(table)->spec_count;
-	return iceberg_table(table)->specs;
-}
-
-const LakePartitionSpec *
 iceberg_find_spec(const LakeTable *table, int32_t spec_id)
 {
-	const IcebergTable *iceberg = iceberg_table(table);
-
-	for (int i = 0; i < iceberg->spec_count; i++)
+	for (int i = 0; i < table->spec_count; i++)
 	{
-		if (iceberg->specs[i].id == spec_id)
-			return &iceberg->specs[i];
+		if (table->specs[i].id == spec_id)
+			return &table->specs[i];
 	}
 	return NULL;
 }

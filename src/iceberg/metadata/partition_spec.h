@@ -8,10 +8,6 @@
 #include "compute/transform.h"
 #include "table/format.h"
 
-/* Returns all *count partition specs; the array belongs to the table. */
-extern const LakePartitionSpec *iceberg_specs(const LakeTable *table,
-											  int *count);
-
 extern const LakePartitionSpec *iceberg_find_spec(const LakeTable *table,
 												  int32_t spec_id);
 

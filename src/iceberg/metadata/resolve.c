@@ -15,6 +15,7 @@
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
 #include "table/format.h"
+#include "table/history.h"
 #include "types/type.h"
 #include "types/value.h"
 
@@ -202,7 +203,8 @@ resolve_time(LakeArena *arena, const LakeTable *table, int64_t time_us)
 	/* truncated, also before 1970 */
 	int64_t		time_ms = time_us / 1000 - (time_us % 1000 < 0);
 	size_t		count;
-	const IcebergLogEntry *timeline = iceberg_timeline(arena, table, &count);
+	const IcebergLogEntry *log = iceberg_snapshot_log(arena, table, &count);
+	const SnapshotLogEntry *timeline = timeline_from_log(arena, log, &count);
 	const IcebergLogEntry *found = iceberg_log_at(timeline, count, time_ms);
 	const LakeSnapshot *snapshot;
 

@@ -15,6 +15,7 @@
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/snapshot.h"
 #include "table/format.h"
+#include "table/history.h"
 
 static bool
 key_is(LakeBytes key, const char *name)
@@ -22,28 +23,6 @@ key_is(LakeBytes key, const char *name)
 	size_t		len = strlen(name);
 
 	return key.len == len && memcmp(key.data, name, len) == 0;
-}
-
-bool
-snapshot_parse_id(LakeBytes value, int64_t *id)
-{
-	uint64_t	wrapped = 0;
-
-	if (json_scan_int64(value, id))
-		return true;
-	if (value.len == 0)
-		return false;
-	for (size_t i = 0; i < value.len; i++)
-	{
-		uint8_t		c = value.data[i];
-
-		if (c < '0' || c > '9' ||
-			__builtin_mul_overflow(wrapped, 10, &wrapped) ||
-			__builtin_add_overflow(wrapped, (uint64_t) (c - '0'), &wrapped))
-			return false;
-	}
-	memcpy(id, &wrapped, sizeof *id);
-	return true;
 }
 
 static int

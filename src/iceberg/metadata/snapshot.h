@@ -17,12 +17,6 @@ extern const LakeSnapshot *iceberg_find_snapshot(LakeArena *arena,
 extern LakeBytes snapshot_find_text(const LakeTable *table,
 									int64_t snapshot_id);
 
-/*
- * A snapshot id; false when it is none.  There are writers of ids above
- * INT64_MAX (DuckDB's tests have one): they wrap around.
- */
-extern bool snapshot_parse_id(LakeBytes value, int64_t *id);
-
 /* ids of snapshots, of int64_t: has one, once they are sorted */
 extern void snapshot_ids_sort(LakeBuffer *ids);
 extern bool snapshot_ids_have(const LakeBuffer *ids, int64_t id);

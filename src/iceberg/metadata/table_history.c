@@ -15,15 +15,19 @@
 #include "base/json.h"
 #include "base/json_scan.h"
 #include "iceberg/metadata/iceberg_table.h"
-#include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
+#include "io/store.h"
+#include "table/cleanup.h"
 #include "table/format.h"
+#include "table/history.h"
 
-struct IcebergSnapshotWalk
+typedef struct SnapshotScan
 {
+	SnapshotIterator iterator;
 	JsonScan	scan;
 	bool		is_empty;
-};
+	bool		with_summaries;
+} SnapshotScan;
 
 /* ---- members ---- */
 
@@ -104,7 +108,7 @@ read_id(LakeBytes value, const char *what)
 /* ---- snapshots ---- */
 
 static void
-read_summary(LakeArena *arena, LakeBytes value, IcebergSnapshotInfo *info)
+read_summary(LakeArena *arena, LakeBytes value, SnapshotInfo *info)
 {
 	LakeBuffer	pairs;
 	JsonScan	scan;
@@ -137,7 +141,7 @@ read_summary(LakeArena *arena, LakeBytes value, IcebergSnapshotInfo *info)
 
 static void
 read_snapshot(LakeArena *arena, LakeBytes text, bool with_summary,
-			  IcebergSnapshotInfo *info)
+			  SnapshotInfo *info)
 {
 	JsonScan	scan;
 	LakeBytes	key;
@@ -181,145 +185,60 @@ read_snapshot(LakeArena *arena, LakeBytes text, bool with_summary,
 				   has_id ? "timestamp-ms" : "snapshot-id");
 }
 
-const char *
-iceberg_summary_value(const IcebergSnapshotInfo *info, const char *key)
-{
-	for (int i = 0; i < info->summary_count; i++)
-	{
-		if (strcmp(info->summary[2 * i], key) == 0)
-			return info->summary[2 * i + 1];
-	}
-	return NULL;
-}
-
-const IcebergSnapshotInfo *
+const SnapshotInfo *
 snapshot_info_read(LakeArena *arena, LakeBytes text)
 {
-	IcebergSnapshotInfo *info = lake_alloc(arena, sizeof *info);
+	SnapshotInfo *info = lake_alloc(arena, sizeof *info);
 
 	read_snapshot(arena, text, true, info);
 	return info;
 }
 
-IcebergSnapshotWalk *
+static bool
+next_snapshot(SnapshotIterator *iterator, LakeArena *arena, SnapshotInfo *info)
+{
+	SnapshotScan *state = (SnapshotScan *) iterator;
+	LakeBytes	text;
+
+	if (state->is_empty || !json_scan_next(&state->scan, &text))
+		return false;
+	read_snapshot(arena, text, state->with_summaries, info);
+	return true;
+}
+
+SnapshotIterator *
+iceberg_snapshots(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+				  bool with_summaries)
+{
+	LakeBytes	snapshots = iceberg_table(table)->snapshots;
+	SnapshotScan *state = lake_alloc(arena, sizeof *state);
+
+	(void) store;
+	state->iterator.next = next_snapshot;
+	state->with_summaries = with_summaries;
+	state->is_empty = snapshots.len == 0;
+	if (!state->is_empty)
+		json_scan_begin(&state->scan, snapshots);
+	return &state->iterator;
+}
+
+SnapshotIterator *
 iceberg_walk_snapshots(LakeArena *arena, const LakeTable *table)
 {
-	LakeBytes	snapshots = iceberg_table(table)->snapshots;
-	IcebergSnapshotWalk *walk = lake_alloc(arena, sizeof *walk);
-
-	walk->is_empty = snapshots.len == 0;
-	if (!walk->is_empty)
-		json_scan_begin(&walk->scan, snapshots);
-	return walk;
+	return iceberg_snapshots(arena, table, NULL, true);
 }
 
-const IcebergSnapshotInfo *
-iceberg_next_snapshot(IcebergSnapshotWalk *walk, LakeArena *arena)
-{
-	LakeBytes	text;
-
-	lake_check_interrupts();
-	if (walk->is_empty || !json_scan_next(&walk->scan, &text))
-		return NULL;
-	return snapshot_info_read(arena, text);
-}
-
-/* ---- the index ---- */
-
-static int
-compare_snapshots(const void *a, const void *b)
-{
-	int64_t		left = ((const IcebergSnapshotInfo *) a)->id;
-	int64_t		right = ((const IcebergSnapshotInfo *) b)->id;
-
-	return (left > right) - (left < right);
-}
-
-const IcebergSnapshotIndex *
+const SnapshotIndex *
 iceberg_index_snapshots(LakeArena *arena, const LakeTable *table)
 {
-	IcebergSnapshotIndex *index = lake_alloc(arena, sizeof *index);
-	LakeBytes	snapshots = iceberg_table(table)->snapshots;
-	LakeBuffer	infos;
-	JsonScan	scan;
-	LakeBytes	text;
-
-	if (snapshots.len == 0)
-		return index;
-	buffer_init(&infos, arena);
-	json_scan_begin(&scan, snapshots);
-	while (json_scan_next(&scan, &text))
-	{
-		IcebergSnapshotInfo info = {0};
-
-		lake_check_interrupts();
-		read_snapshot(arena, text, false, &info);
-		buffer_append(&infos, &info, sizeof info);
-	}
-	index->count = infos.len / sizeof(IcebergSnapshotInfo);
-	if (index->count > 0)
-		qsort(infos.data, index->count, sizeof(IcebergSnapshotInfo),
-			  compare_snapshots);
-	index->snapshots = (const IcebergSnapshotInfo *) (const void *) infos.data;
-	return index;
-}
-
-const IcebergSnapshotInfo *
-iceberg_index_find(const IcebergSnapshotIndex *index, int64_t id)
-{
-	IcebergSnapshotInfo wanted = {.id = id};
-
-	if (index->count == 0)
-		return NULL;
-	return bsearch(&wanted, index->snapshots, index->count, sizeof wanted,
-				   compare_snapshots);
-}
-
-bool *
-iceberg_index_ancestors(LakeArena *arena, const IcebergSnapshotIndex *index,
-						int64_t head)
-{
-	bool	   *marks = lake_alloc_array(arena, index->count + 1,
-										 sizeof *marks);
-	const IcebergSnapshotInfo *info = head == -1 ? NULL :
-		iceberg_index_find(index, head);
-
-	/* a mark that is there already is a circle of parents */
-	while (info != NULL && !marks[info - index->snapshots])
-	{
-		marks[info - index->snapshots] = true;
-		info = info->has_parent ? iceberg_index_find(index, info->parent_id) :
-			NULL;
-	}
-	return marks;
-}
-
-const IcebergSnapshotInfo *const *
-iceberg_index_lineage(LakeArena *arena, const IcebergSnapshotIndex *index,
-					  int64_t head, size_t *count)
-{
-	bool	   *marks = lake_alloc_array(arena, index->count + 1,
-										 sizeof *marks);
-	const IcebergSnapshotInfo **lineage =
-		lake_alloc_array(arena, index->count + 1, sizeof *lineage);
-	const IcebergSnapshotInfo *info = iceberg_index_find(index, head);
-
-	*count = 0;
-	while (info != NULL && !marks[info - index->snapshots])
-	{
-		marks[info - index->snapshots] = true;
-		lineage[(*count)++] = info;
-		info = info->has_parent ? iceberg_index_find(index, info->parent_id) :
-			NULL;
-	}
-	lake_free(arena, marks);
-	return lineage;
+	return snapshot_index_build(arena,
+								iceberg_snapshots(arena, table, NULL, false));
 }
 
 /* ---- logs ---- */
 
 static void
-read_log_entry(LakeBytes text, IcebergLogEntry *entry)
+read_log_entry(LakeBytes text, SnapshotLogEntry *entry)
 {
 	JsonScan	scan;
 	LakeBytes	key;
@@ -347,7 +266,7 @@ read_log_entry(LakeBytes text, IcebergLogEntry *entry)
 				   has_time ? "snapshot-id" : "timestamp-ms");
 }
 
-const IcebergLogEntry *
+const SnapshotLogEntry *
 iceberg_snapshot_log(LakeArena *arena, const LakeTable *table, size_t *count)
 {
 	LakeBytes	log = iceberg_table(table)->snapshot_log;
@@ -362,85 +281,17 @@ iceberg_snapshot_log(LakeArena *arena, const LakeTable *table, size_t *count)
 	json_scan_begin(&scan, log);
 	while (json_scan_next(&scan, &element))
 	{
-		IcebergLogEntry entry;
+		SnapshotLogEntry entry;
 
 		lake_check_interrupts();
 		read_log_entry(element, &entry);
 		buffer_append(&entries, &entry, sizeof entry);
 	}
-	*count = entries.len / sizeof(IcebergLogEntry);
-	return (const IcebergLogEntry *) (const void *) entries.data;
+	*count = entries.len / sizeof(SnapshotLogEntry);
+	return (const SnapshotLogEntry *) (const void *) entries.data;
 }
 
-/* by time, then by place */
-static int
-compare_log_entries(const void *a, const void *b)
-{
-	const IcebergLogEntry *left = *(const IcebergLogEntry *const *) a;
-	const IcebergLogEntry *right = *(const IcebergLogEntry *const *) b;
-
-	if (left->timestamp_ms != right->timestamp_ms)
-		return left->timestamp_ms > right->timestamp_ms ? 1 : -1;
-	return (left > right) - (left < right);
-}
-
-static bool
-is_timeline(const IcebergLogEntry *log, size_t count)
-{
-	for (size_t i = 1; i < count; i++)
-	{
-		if (log[i].timestamp_ms <= log[i - 1].timestamp_ms)
-			return false;
-	}
-	return true;
-}
-
-const IcebergLogEntry *
-iceberg_timeline(LakeArena *arena, const LakeTable *table, size_t *count)
-{
-	const IcebergLogEntry *log = iceberg_snapshot_log(arena, table, count);
-	const IcebergLogEntry **sorted;
-	IcebergLogEntry *timeline;
-	size_t		kept = 0;
-
-	if (is_timeline(log, *count))
-		return log;
-	sorted = lake_alloc_array(arena, *count, sizeof *sorted);
-	for (size_t i = 0; i < *count; i++)
-		sorted[i] = &log[i];
-	qsort(sorted, *count, sizeof *sorted, compare_log_entries);
-	timeline = lake_alloc_array(arena, *count, sizeof *timeline);
-	for (size_t i = 0; i < *count; i++)
-	{
-		if (kept == 0 ||
-			sorted[i]->timestamp_ms != timeline[kept - 1].timestamp_ms)
-			timeline[kept++] = *sorted[i];
-	}
-	lake_free(arena, sorted);
-	*count = kept;
-	return timeline;
-}
-
-const IcebergLogEntry *
-iceberg_log_at(const IcebergLogEntry *timeline, size_t count,
-			   int64_t timestamp_ms)
-{
-	size_t		low = 0;
-	size_t		high = count;
-
-	while (low < high)
-	{
-		size_t		middle = low + (high - low) / 2;
-
-		if (timeline[middle].timestamp_ms <= timestamp_ms)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low == 0 ? NULL : &timeline[low - 1];
-}
-
-const IcebergMetadataLogEntry *
+const MetadataLogEntry *
 iceberg_metadata_log(LakeArena *arena, const LakeTable *table, size_t *count)
 {
 	LakeBytes	log = iceberg_table(table)->metadata_log;
@@ -455,7 +306,7 @@ iceberg_metadata_log(LakeArena *arena, const LakeTable *table, size_t *count)
 	json_scan_begin(&scan, log);
 	while (json_scan_next(&scan, &element))
 	{
-		IcebergMetadataLogEntry entry;
+		MetadataLogEntry entry;
 		LakeBytes	time;
 		LakeBytes	file;
 
@@ -472,8 +323,8 @@ iceberg_metadata_log(LakeArena *arena, const LakeTable *table, size_t *count)
 					   "an entry of \"metadata-log\" has no \"metadata-file\"");
 		buffer_append(&entries, &entry, sizeof entry);
 	}
-	*count = entries.len / sizeof(IcebergMetadataLogEntry);
-	return (const IcebergMetadataLogEntry *) (const void *) entries.data;
+	*count = entries.len / sizeof(MetadataLogEntry);
+	return (const MetadataLogEntry *) (const void *) entries.data;
 }
 
 /* ---- statistics ---- */
@@ -531,7 +382,7 @@ iceberg_statistics_files(LakeArena *arena, const LakeTable *table,
 /* ---- refs ---- */
 
 static void
-read_ref(LakeArena *arena, LakeBytes key, LakeBytes text, IcebergRef *ref)
+read_ref(LakeArena *arena, LakeBytes key, LakeBytes text, SnapshotRef *ref)
 {
 	JsonScan	scan;
 	LakeBytes	value;
@@ -570,15 +421,15 @@ read_ref(LakeArena *arena, LakeBytes key, LakeBytes text, IcebergRef *ref)
 static int
 compare_refs(const void *a, const void *b)
 {
-	return strcmp(((const IcebergRef *) a)->name,
-				  ((const IcebergRef *) b)->name);
+	return strcmp(((const SnapshotRef *) a)->name,
+				  ((const SnapshotRef *) b)->name);
 }
 
 /* escapes may hide that two names are one, which no writer means */
-static const IcebergRef *
+static const SnapshotRef *
 sort_refs(LakeBuffer *refs, size_t *count)
 {
-	IcebergRef *sorted = (IcebergRef *) (void *) refs->data;
+	SnapshotRef *sorted = (SnapshotRef *) (void *) refs->data;
 
 	*count = refs->len / sizeof *sorted;
 	if (*count > 1)
@@ -592,13 +443,13 @@ sort_refs(LakeBuffer *refs, size_t *count)
 	return sorted;
 }
 
-const IcebergRef *
+const SnapshotRef *
 iceberg_refs(LakeArena *arena, const LakeTable *table, size_t *count)
 {
 	LakeBytes	text = iceberg_table(table)->refs;
 	bool		has_main = false;
 	LakeBuffer	refs;
-	IcebergRef	ref;
+	SnapshotRef	ref;
 
 	buffer_init(&refs, arena);
 	if (text.len > 0)
@@ -630,18 +481,13 @@ iceberg_refs(LakeArena *arena, const LakeTable *table, size_t *count)
 	return sort_refs(&refs, count);
 }
 
-const IcebergRef *
+const SnapshotRef *
 iceberg_find_ref(LakeArena *arena, const LakeTable *table, const char *name)
 {
 	size_t		count;
-	const IcebergRef *refs = iceberg_refs(arena, table, &count);
+	const SnapshotRef *refs = iceberg_refs(arena, table, &count);
 
-	for (size_t i = 0; i < count; i++)
-	{
-		if (strcmp(refs[i].name, name) == 0)
-			return &refs[i];
-	}
-	return NULL;
+	return snapshot_refs_find(refs, count, name);
 }
 
 /* ---- the rest ---- */

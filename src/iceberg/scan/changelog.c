@@ -1,6 +1,5 @@
 /*
- * What happened between two snapshots: which followed which, and in which
- * files they differ.
+ * Finding the files in which two snapshots differ.
  *
  * Manifests never change, so those that both snapshots list say nothing here.
  * The files of the others are compared by their paths; what entries say of the
@@ -16,102 +15,15 @@
 #include "base/bytes_map.h"
 #include "compute/predicate.h"
 #include "iceberg/manifest/manifest_list.h"
-#include "iceberg/metadata/table_history.h"
 #include "iceberg/scan/changelog.h"
 #include "iceberg/scan/scan_plan.h"
 #include "io/location.h"
 #include "io/store.h"
 #include "table/format.h"
+#include "table/history.h"
 #include "table/task.h"
 
 #include <stdlib.h>
-
-/* ---- lineage ---- */
-
-typedef struct Ancestor
-{
-	int64_t		id;
-	int64_t		parent_id;
-	bool		has_parent;
-	bool		is_rewrite;
-} Ancestor;
-
-static int
-compare_ids(const void *a, const void *b)
-{
-	int64_t		left = ((const Ancestor *) a)->id;
-	int64_t		right = ((const Ancestor *) b)->id;
-
-	return (left > right) - (left < right);
-}
-
-/* all snapshots, sorted by id */
-static const Ancestor *
-read_snapshots(LakeArena *arena, const LakeTable *table, size_t *count)
-{
-	IcebergSnapshotWalk *walk = iceberg_walk_snapshots(arena, table);
-	LakeArena  *each = lake_arena_create(arena, "snapshot");
-	const IcebergSnapshotInfo *info;
-	LakeBuffer	snapshots;
-
-	buffer_init(&snapshots, arena);
-	while ((info = iceberg_next_snapshot(walk, each)) != NULL)
-	{
-		Ancestor	snapshot = {
-			.id = info->id,
-			.parent_id = info->parent_id,
-			.has_parent = info->has_parent,
-			.is_rewrite = info->operation != NULL &&
-			strcmp(info->operation, "replace") == 0
-		};
-
-		buffer_append(&snapshots, &snapshot, sizeof snapshot);
-		lake_arena_reset(each);
-	}
-	*count = snapshots.len / sizeof(Ancestor);
-	if (*count > 0)
-		qsort(snapshots.data, *count, sizeof(Ancestor), compare_ids);
-	return (const Ancestor *) (const void *) snapshots.data;
-}
-
-IcebergLineage
-iceberg_lineage(LakeArena *arena, const LakeTable *table, int64_t from,
-				int64_t to)
-{
-	IcebergLineage lineage = {.is_complete = true, .end_id = to};
-	size_t		count;
-	const Ancestor *snapshots = read_snapshots(arena, table, &count);
-	IcebergStep *steps = lake_alloc_array(arena, count + 1, sizeof *steps);
-	size_t		first = count;
-	int64_t		id = to;
-
-	/* more steps than snapshots would be a circle of parents */
-	for (size_t passed = 0; id != from; passed++)
-	{
-		Ancestor	wanted = {.id = id};
-		const Ancestor *found = count == 0 || passed == count ? NULL :
-			bsearch(&wanted, snapshots, count, sizeof wanted, compare_ids);
-
-		lineage.is_complete = found != NULL;
-		if (found == NULL)
-			break;
-		lineage.end_id = id;
-		id = found->has_parent ? found->parent_id : -1;
-		if (!found->is_rewrite)
-			steps[--first] = (IcebergStep)
-		{
-			id, found->id
-		};
-		if (id == -1 && from != -1)
-		{
-			lineage.is_complete = false;
-			break;
-		}
-	}
-	lineage.count = count - first;
-	lineage.steps = steps + first;
-	return lineage;
-}
 
 /* ---- manifests ---- */
 

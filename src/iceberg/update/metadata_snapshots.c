@@ -16,6 +16,7 @@
 #include "iceberg/update/json_splice.h"
 #include "iceberg/update/metadata_snapshots.h"
 #include "iceberg/update/table_update.h"
+#include "table/history.h"
 
 typedef struct SnapshotEditor
 {

@@ -24,7 +24,6 @@
 #include "utils/timestamp.h"
 #include "utils/xid8.h"
 
-#include "iceberg/metadata/table_directories.h"
 #include "io/file.h"
 #include "io/location.h"
 #include "io/store.h"
@@ -32,15 +31,16 @@
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
+#include "table/cleanup.h"
 #include "table/format.h"
 
-static const char *const kinds[DELETION_KINDS] = {
-	[DELETION_DATA] = "data",
-	[DELETION_DELETES] = "deletes",
-	[DELETION_MANIFEST] = "manifest",
-	[DELETION_MANIFEST_LIST] = "manifest list",
-	[DELETION_METADATA] = "metadata",
-	[DELETION_STATISTICS] = "statistics"
+static const char *const kinds[TABLE_FILE_KINDS] = {
+	[TABLE_FILE_DATA] = "data",
+	[TABLE_FILE_DELETES] = "deletes",
+	[TABLE_FILE_MANIFEST] = "manifest",
+	[TABLE_FILE_MANIFEST_LIST] = "manifest list",
+	[TABLE_FILE_METADATA] = "metadata",
+	[TABLE_FILE_STATISTICS] = "statistics"
 };
 
 struct DeletionQueue
@@ -80,7 +80,7 @@ deletion_queue_begin(Oid server_oid, ObjectStore *store, const LakeTable *table)
 	queue->indexes = CatalogOpenIndexes(queue->rel);
 	queue->store = store;
 	queue->directories =
-		iceberg_directories(lake_arena_of(CurrentMemoryContext), table);
+		table_directories(lake_arena_of(CurrentMemoryContext), table);
 	queue->scratch = AllocSetContextCreate(CurrentMemoryContext,
 										   "lake deletion queue",
 										   ALLOCSET_SMALL_SIZES);
@@ -95,21 +95,20 @@ deletion_queue_begin(Oid server_oid, ObjectStore *store, const LakeTable *table)
 	queue->values[QUEUE_QUEUED_AT] =
 		TimestampTzGetDatum(GetCurrentTimestamp());
 	set_directory(queue, QUEUE_TABLE_LOCATION, table->location);
-	set_directory(queue, QUEUE_METADATA_DIRECTORY,
-				  metadata_directory(lake_arena_of(CurrentMemoryContext), table));
+	set_directory(queue, QUEUE_METADATA_DIRECTORY, queue->directories->metadata);
 	return queue;
 }
 
 static bool
 is_own_file(const DeletionQueue *queue, const char *location)
 {
-	return iceberg_directories_have(queue->directories,
+	return directories_contain(queue->directories,
 									location_comparable(lake_arena_of(CurrentMemoryContext),
 														location));
 }
 
 static void
-add_file(DeletionQueue *queue, DeletionKind kind, const char *location)
+add_file(DeletionQueue *queue, TableFileKind kind, const char *location)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	HeapTuple	tuple;
@@ -124,7 +123,7 @@ add_file(DeletionQueue *queue, DeletionKind kind, const char *location)
 }
 
 bool
-deletion_queue_add(DeletionQueue *queue, DeletionKind kind,
+deletion_queue_add(DeletionQueue *queue, TableFileKind kind,
 				   const char *location)
 {
 	MemoryContext caller = MemoryContextSwitchTo(queue->scratch);

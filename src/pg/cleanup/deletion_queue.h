@@ -5,6 +5,7 @@
 #define LAKE_DELETION_QUEUE_H
 
 #include "io/store.h"
+#include "table/cleanup.h"
 #include "table/format.h"
 
 enum
@@ -27,18 +28,6 @@ enum
  */
 extern bool deletion_queue_is_convertible(Datum value);
 
-typedef enum DeletionKind
-{
-	DELETION_DATA,
-	DELETION_DELETES,			/* of rows: position and equality deletes,
-								 * vectors */
-	DELETION_MANIFEST,
-	DELETION_MANIFEST_LIST,
-	DELETION_METADATA,
-	DELETION_STATISTICS,
-	DELETION_KINDS
-} DeletionKind;
-
 typedef struct DeletionQueue DeletionQueue;
 
 /*
@@ -54,7 +43,7 @@ extern DeletionQueue *deletion_queue_begin(Oid server_oid, ObjectStore *store,
  * False, and nothing is queued, for a file outside of the table's own directories
  * (iceberg_directories), since others may have it, too.  Throws as path_rules_resolve does.
  */
-extern bool deletion_queue_add(DeletionQueue *queue, DeletionKind kind,
+extern bool deletion_queue_add(DeletionQueue *queue, TableFileKind kind,
 							   const char *location);
 extern void deletion_queue_end(DeletionQueue *queue);
 

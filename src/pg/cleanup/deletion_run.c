@@ -32,7 +32,6 @@
 
 #include "base/hash.h"
 #include "catalogs/file_catalog.h"
-#include "iceberg/maintenance/reachable_files.h"
 #include "io/file.h"
 #include "io/location.h"
 #include "io/store.h"
@@ -48,7 +47,9 @@
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
+#include "table/cleanup.h"
 #include "table/format.h"
+#include "table/table_root.h"
 
 /* files that are named when they cannot be deleted; the others are counted */
 #define MAX_WARNINGS	10
@@ -270,7 +271,7 @@ read_row(QueueRun *run, HeapTuple tuple, const char *server,
 
 	/* only a file catalog reuses names, when a table is created again */
 	row->written_until = PG_INT64_MAX;
-	row->is_metadata = strstr(location_name(row->path), ".metadata.json") != NULL;
+	row->is_metadata = has_metadata_name(location_name(row->path));
 	if (!row->is_metadata)
 		run->has_contents = true;
 	else if (location_name(row->path)[0] == 'v')
@@ -368,7 +369,7 @@ check_group(void *arg)
 /* ---- references ---- */
 
 static void
-note_reference(void *arg, IcebergFileKind kind, const char *location)
+note_reference(void *arg, TableFileKind kind, const char *location)
 {
 	QueueRun   *run = arg;
 	const KnownTable *table = run->table;
@@ -377,7 +378,7 @@ note_reference(void *arg, IcebergFileKind kind, const char *location)
 	const char *path;
 
 	/* a reader does not need the files in its metadata log */
-	if (kind == ICEBERG_METADATA_FILE && table->kind == KNOWN_READER &&
+	if (kind == TABLE_FILE_METADATA && table->kind == KNOWN_READER &&
 		strcmp(location, table->metadata_location) != 0)
 		return;
 	entry = find_name(run, location, HASH_FIND);
@@ -408,9 +409,9 @@ visit_table(void *arg)
 												 run->table->metadata_location,
 												 CurrentMemoryContext);
 
-	(void) iceberg_visit_live_files(lake_arena_of(CurrentMemoryContext), store,
-									table, run->has_contents,
-									note_reference, run);
+	(void) table_visit_files(lake_arena_of(CurrentMemoryContext), store, table,
+							 run->has_contents ? VISIT_LIVE : VISIT_METADATA,
+							 note_reference, run);
 }
 
 /*

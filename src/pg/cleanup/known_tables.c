@@ -21,9 +21,6 @@
 #include "utils/snapmgr.h"
 
 #include "catalogs/file_catalog.h"
-#include "iceberg/maintenance/expire.h"
-#include "iceberg/maintenance/table_traces.h"
-#include "iceberg/metadata/table_directories.h"
 #include "io/location.h"
 #include "io/store.h"
 #include "pg/catalog/directory_cache.h"
@@ -35,6 +32,7 @@
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
+#include "table/cleanup.h"
 #include "table/format.h"
 
 /* ---- one table ---- */
@@ -78,7 +76,9 @@ known_table_locate(KnownTable *known, const char *location)
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 
 	known->root = canonical(known, location);
-	known->metadata_directory = location_join(arena, location, "metadata");
+	known->metadata_directory =
+		location_join(arena, location,
+					  known->format->cleanup->metadata_subdirectory);
 	add_path(known, known->root);
 	/* these two may be symbolic links */
 	known_table_add_directory(known, known->metadata_directory);
@@ -95,21 +95,23 @@ static void
 copy_metadata(KnownTable *known, const LakeTable *table)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
-	const TableDirectories *directories = iceberg_directories(arena, table);
-	const char *location;
+	const TableDirectories *directories = table_directories(arena, table);
 
+	known->format = table->format;
 	known->metadata_location = pstrdup(table->metadata_location);
 	known->uuid = table->uuid == NULL ? NULL : pstrdup(table->uuid);
 	known_table_locate(known, table->location);
-	known->is_gc_disabled = !iceberg_allows_deletion(table);
-	for (int i = 0; (location = iceberg_directory_at(directories, i)) != NULL; i++)
+	known->is_gc_disabled = !table->format->cleanup->allows_deletion(table);
+	for (int i = 0; i < directories->count; i++)
 	{
+		const char *location = directories->locations[i];
+
 		/* resolving a path is expensive, and these two have been added */
 		if (strcmp(location, table->location) != 0 &&
 			strcmp(location, known->metadata_directory) != 0)
 			known_table_add_directory(known, location);
 	}
-	known->metadata_directory = metadata_directory(arena, table);
+	known->metadata_directory = directories->metadata;
 }
 
 KnownTable *
@@ -122,6 +124,7 @@ known_table_make(ObjectStore *store, const LakeServerOptions *server,
 	known->store = store;
 	known->server = server;
 	known->options = options;
+	known->format = lake_format();
 	known->key = options == NULL ? "" : lake_table_key(server, options);
 	known->description = options == NULL || options->table == NULL ?
 		"a lake table" :
@@ -145,6 +148,7 @@ known_reader_make(ObjectStore *store, const char *location)
 	KnownTable *known = palloc0(sizeof *known);
 
 	known->kind = KNOWN_READER;
+	known->format = lake_format();
 	known->key = known->metadata_location = location;
 	known->description = psprintf("metadata file \"%s\"",
 								  name_from_lake(location));
@@ -464,6 +468,7 @@ add_possible_versions(void *arg)
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	LakeServerOptions *server = palloc(sizeof *server);
 	LakeTableOptions *options = palloc0(sizeof *options);
+	const TableFormat *format = lake_format();
 	ObjectStore *store;
 	const char *root;
 	const MetadataFile *files;
@@ -477,9 +482,10 @@ add_possible_versions(void *arg)
 	store = lake_store_create(server, options);
 	root = file_catalog_place(arena, store, server->warehouse, options->name_space,
 							  options->table);
-	files = iceberg_list_metadata_files(arena, store,
-										location_join(arena, root, "metadata"),
-										&count);
+	files = format_list_metadata(format, arena, store,
+								 location_join(arena, root,
+											   format->cleanup->metadata_subdirectory),
+								 &count);
 	for (size_t i = 0; i < count; i++)
 		inventory->tables = lappend(inventory->tables,
 									known_reader_make(store, files[i].location));

@@ -21,6 +21,7 @@ typedef struct KnownTable
 	KnownKind	kind;
 	const char *key;			/* equal for all mappings of a catalog entry */
 	const char *description;	/* such as: lake table "a.b" */
+	const TableFormat *format;	/* the default until metadata has been read */
 	ObjectStore *store;
 	const LakeServerOptions *server;
 	const LakeTableOptions *options;	/* NULL: not in a catalog */

@@ -1,7 +1,7 @@
 /*
  * Checks that a table is the only owner of its directories.
  *
- * Iceberg has no record of who uses a file, so we look for evidence of another
+ * A lake has no record of who uses a file, so we look for evidence of another
  * owner: in the catalogs of this database, in the directories around the table,
  * and in the metadata files next to its own.  The same evidence prevents placing
  * a table and deleting files.  The store is only listed and read.
@@ -13,18 +13,19 @@
 #include "storage/lmgr.h"
 #include "utils/memutils.h"
 
-#include "iceberg/maintenance/table_traces.h"
-#include "iceberg/metadata/metadata.h"
-#include "iceberg/metadata/table_directories.h"
-#include "iceberg/metadata/table_history.h"
+#include "io/file.h"
 #include "io/location.h"
+#include "io/store.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/hosted_commit.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/cleanup/known_tables.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/util/runtime_pg.h"
+#include "table/cleanup.h"
 #include "table/format.h"
+#include "table/history.h"
+#include "table/table_root.h"
 
 /* how far from a failed commit we look for its retry */
 #define RETRY_WINDOW_MS (10 * 60 * 1000)
@@ -33,6 +34,13 @@ static LakeArena *
 current_arena(void)
 {
 	return lake_arena_of(CurrentMemoryContext);
+}
+
+static MetadataFile *
+list_metadata(const KnownTable *table, size_t *count)
+{
+	return format_list_metadata(table->format, current_arena(), table->store,
+								table->metadata_directory, count);
 }
 
 void
@@ -194,8 +202,8 @@ static bool
 follows_stray(const LakeTable *version, List *strays)
 {
 	size_t		count;
-	const IcebergMetadataLogEntry *log = iceberg_metadata_log(current_arena(),
-															  version, &count);
+	const MetadataLogEntry *log =
+		version->format->cleanup->metadata_log(current_arena(), version, &count);
 	ListCell   *cell;
 
 	foreach(cell, strays)
@@ -211,15 +219,15 @@ follows_stray(const LakeTable *version, List *strays)
 
 /* A retry keeps the random id of its snapshot, but writes a new manifest list. */
 static bool
-is_retry(const LakeTable *version, const IcebergSnapshotIndex *attempt)
+is_retry(ObjectStore *store, const LakeTable *version, const SnapshotIndex *attempt)
 {
-	const IcebergSnapshotIndex *index = iceberg_index_snapshots(current_arena(),
-																version);
+	const SnapshotIndex *index =
+		table_snapshot_index(current_arena(), version, store);
 
 	for (size_t i = 0; i < attempt->count; i++)
 	{
-		const IcebergSnapshotInfo *first = &attempt->snapshots[i];
-		const IcebergSnapshotInfo *second = iceberg_index_find(index, first->id);
+		const SnapshotInfo *first = &attempt->snapshots[i];
+		const SnapshotInfo *second = snapshot_index_find(index, first->id);
 
 		if (second != NULL && first->manifest_list != NULL &&
 			second->manifest_list != NULL &&
@@ -230,6 +238,14 @@ is_retry(const LakeTable *version, const IcebergSnapshotIndex *attempt)
 	return false;
 }
 
+static LakeBytes
+read_file(ObjectStore *store, const char *location)
+{
+	return lake_file_read_all(lake_file_open(store, current_arena(), location,
+											 "metadata file"),
+							  current_arena(), MaxAllocSize);
+}
+
 static bool
 is_copy(ObjectStore *store, const MetadataFile *a, const MetadataFile *b)
 {
@@ -238,8 +254,8 @@ is_copy(ObjectStore *store, const MetadataFile *a, const MetadataFile *b)
 
 	if (a->updated_ms != b->updated_ms || a->size != b->size)
 		return false;
-	left = iceberg_read_metadata_text(current_arena(), store, a->location);
-	right = iceberg_read_metadata_text(current_arena(), store, b->location);
+	left = read_file(store, a->location);
+	right = read_file(store, b->location);
 	return left.len == right.len && memcmp(left.data, right.data, left.len) == 0;
 }
 
@@ -252,8 +268,8 @@ static bool
 is_leftover(ObjectStore *store, const MetadataFile *stray, const LakeTable *version,
 			const MetadataFile *files, size_t count)
 {
-	const IcebergSnapshotIndex *attempt = iceberg_index_snapshots(current_arena(),
-																  version);
+	const SnapshotIndex *attempt =
+		table_snapshot_index(current_arena(), version, store);
 	MemoryContext scratch = AllocSetContextCreate(CurrentMemoryContext,
 												  "lake retried commit",
 												  ALLOCSET_SMALL_SIZES);
@@ -269,7 +285,7 @@ is_leftover(ObjectStore *store, const MetadataFile *stray, const LakeTable *vers
 		if (file->writer_id == 0 && file->version >= stray->version &&
 			llabs(file->updated_ms - stray->updated_ms) <= RETRY_WINDOW_MS)
 			later = metadata_open_if_valid(store, file->location);
-		found = (later != NULL && is_retry(later, attempt)) ||
+		found = (later != NULL && is_retry(store, later, attempt)) ||
 			is_copy(store, file, stray);
 		MemoryContextReset(scratch);
 	}
@@ -311,9 +327,7 @@ static List *
 check_metadata_files(const KnownTable *table)
 {
 	size_t		count;
-	MetadataFile *files = iceberg_list_metadata_files(current_arena(), table->store,
-													  table->metadata_directory,
-													  &count);
+	MetadataFile *files = list_metadata(table, &count);
 
 	/* read after the listing, so that concurrent commits are in its log */
 	const LakeTable *head = open_head(table);
@@ -321,8 +335,9 @@ check_metadata_files(const KnownTable *table)
 	bool		is_hosted = table->kind == KNOWN_HOSTED;
 	List	   *strays = NIL;
 
-	if (head != NULL)
-		iceberg_mark_history(current_arena(), table->store, head, files, count);
+	if (head != NULL && count > 0)
+		table->format->cleanup->mark_history(current_arena(), table->store, head,
+											 files, count);
 	for (MetadataFile *file = files; file < files + count; file++)
 	{
 		refuse_deletion(table, find_other_uuid(table, file),
@@ -463,8 +478,7 @@ placement_check_new(const KnownTable *table, List *known)
 		new_table.uuid = "";
 	check_reserved_names(table);
 	placement_check(&new_table, known);
-	files = iceberg_list_metadata_files(current_arena(), table->store,
-										table->metadata_directory, &count);
+	files = list_metadata(table, &count);
 	for (size_t i = 0; i < count; i++)
 	{
 		/* a file catalog resolves concurrent creation of a table itself */
@@ -481,7 +495,7 @@ placement_add_properties(KnownTable *table, int count,
 
 	for (int i = 0; i < count; i++)
 	{
-		if (!iceberg_is_path_property(properties[2 * i]))
+		if (!table->format->properties->is_path(properties[2 * i]))
 			continue;
 		known_table_add_directory(table, properties[2 * i + 1]);
 		found = true;

@@ -31,9 +31,6 @@
 #include "catalogs/file_catalog.h"
 #include "catalogs/file_commit.h"
 #include "catalogs/metadata_file.h"
-#include "iceberg/maintenance/table_traces.h"
-#include "iceberg/update/creation_match.h"
-#include "iceberg/update/property_rules.h"
 #include "io/file.h"
 #include "io/location.h"
 #include "io/store.h"
@@ -51,6 +48,7 @@
 #include "pg/util/runtime_pg.h"
 #include "table/changes.h"
 #include "table/format.h"
+#include "table/table_root.h"
 #include "types/type.h"
 
 /* what the options ask for; strings are UTF-8, NULL: not said */
@@ -320,8 +318,9 @@ check_new_table(ObjectStore *store, const TableUpdates *updates,
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	const LakeTable *table = lake_format()->apply(arena, NULL, updates, "");
 
-	iceberg_check_property_changes(arena, store, table, order->property_count,
-								   order->properties);
+	table->format->properties->check_changes(arena, store, table,
+											 order->property_count,
+											 order->properties);
 	(void) lake_format()->write_options(arena, table);
 	return table;
 }
@@ -366,7 +365,8 @@ make_lake_table(Relation rel, const CreateOrder *order,
 						   options->name_space, options->table) :
 		trimmed(arena, order->location != NULL ? order->location :
 				default_location(arena, server, options)),
-		.format_version = order->format_version != 0 ? order->format_version : 2,
+		.format_version = order->format_version != 0 ? order->format_version :
+		lake_format()->default_version,
 		.schema = make_schema(arena, rel),
 		.partition_by = order->partition_by,
 		.sort_by = order->sort_by,
@@ -434,9 +434,12 @@ check_existing(Relation rel, const CreateOrder *order,
 		.properties = order->properties
 	};
 	LakeRelation *relation = lake_relation_open(RelationGetRelid(rel), &how);
-	const char *option = iceberg_creation_mismatch(arena, relation->store,
-												   relation->table, &creation);
+	const TableFormat *format = relation->table->format;
+	const char *option;
 
+	format_require_writable(format);
+	option = format->creation_mismatch(arena, relation->store, relation->table,
+									   &creation);
 	if (option != NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_DUPLICATE_TABLE),
@@ -498,7 +501,7 @@ create_lake_table(Oid relid)
 	options_get_server(GetForeignServerIdByRelId(relid), &server);
 	options_get_table(relid, &options);
 	check_catalog(relid, &order, &server, &options);
-	properties_check_values(order.property_count, order.properties);
+	properties_check(lake_format(), order.property_count, order.properties);
 	rel = table_open(relid, NoLock);
 	if (is_there(rel, &server, &options))
 		check_existing(rel, &order, &options);

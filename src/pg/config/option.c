@@ -21,8 +21,6 @@
 #include "utils/jsonb.h"
 #include "utils/varlena.h"
 
-#include "iceberg/metadata/table_directories.h"
-#include "iceberg/update/property_rules.h"
 #include "io/location.h"
 #include "pg/config/option.h"
 #include "pg/config/selector.h"
@@ -159,21 +157,20 @@ check_new_location(const char *name, const char *value)
 }
 
 void
-options_check_property(const char *key)
-{
-	if (iceberg_is_path_property(key))
-		check_write_role("property", key);
-}
-
-void
-properties_check_values(int count, const char *const *pairs)
+properties_check(const TableFormat *format, int count, const char *const *pairs)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 
+	format_require_writable(format);
+	for (int i = 0; i < count; i++)
+	{
+		if (format->properties->is_path(pairs[2 * i]))
+			check_write_role("property", pairs[2 * i]);
+	}
 	PG_TRY();
 	{
 		for (int i = 0; i < count; i++)
-			iceberg_check_property(arena, pairs[2 * i], pairs[2 * i + 1]);
+			format->properties->check_value(arena, pairs[2 * i], pairs[2 * i + 1]);
 	}
 	PG_CATCH();
 	{
@@ -223,17 +220,14 @@ properties_from_json(Datum properties, int *count)
 	return pairs;
 }
 
+/* Checks the syntax only; creating the table calls properties_check(). */
 static void
 check_properties(const char *name, const char *value)
 {
+	Datum		json = DirectFunctionCall1(jsonb_in, CStringGetDatum(value));
 	int			count;
-	const char **pairs =
-		properties_from_json(DirectFunctionCall1(jsonb_in,
-											 CStringGetDatum(value)),
-						 &count);
 
-	for (int i = 0; i < count; i++)
-		options_check_property(pairs[2 * i]);
+	(void) properties_from_json(json, &count);
 }
 
 static const LakeOption lake_options[] = {

@@ -58,16 +58,13 @@ extern void options_get_selector(List *options, LakeSelector *selector);
 extern const char **properties_from_json(Datum properties, int *count);
 
 /*
- * Throws 42501 if the table property says where files go, and the current user may
- * not write files of the server (decisions 1.3).
- */
-extern void options_check_property(const char *key);
-
-/*
  * Validates count table properties (key, value, ...) that a user sets.  Throws
- * 22023 for an invalid value and 0A000 for a property that is not supported.
+ * 22023 for an invalid value, 0A000 for an unsupported property or a read-only
+ * format, and 42501 if a property names a directory and the current user may not
+ * write server files.
  */
-extern void properties_check_values(int count, const char *const *pairs);
+extern void properties_check(const TableFormat *format, int count,
+							 const char *const *pairs);
 
 /* column_name (NULL) and field_id (-1) of an attribute */
 extern void options_get_column(Oid relid, AttrNumber attnum,

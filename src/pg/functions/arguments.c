@@ -16,6 +16,7 @@
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
+#include "iceberg/iceberg_format.h"
 #include "pg/config/selector.h"
 #include "pg/functions/arguments.h"
 #include "pg/relation/privilege.h"
@@ -228,4 +229,11 @@ inspect_file_time(int64 milliseconds, const char *file)
 					   INT64_FORMAT " milliseconds since 1970",
 					   name_from_lake(file), milliseconds));
 	return TimestampTzGetDatum(time);
+}
+
+void
+require_iceberg(FunctionCallInfo fcinfo, const LakeTable *table)
+{
+	format_require(table->format, table->format == &iceberg_format,
+				   psprintf("lake.%s()", get_func_name(fcinfo->flinfo->fn_oid)));
 }

@@ -68,4 +68,11 @@ extern bool inspect_to_time(int64 milliseconds, TimestampTz *time);
 extern Datum inspect_snapshot_time(int64 milliseconds, int64 snapshot_id);
 extern Datum inspect_file_time(int64 milliseconds, const char *file);
 
+/*
+ * Throws 0A000, naming the SQL function being called, unless the table is an
+ * Iceberg table.  A function must call this before it passes the table to
+ * anything in src/iceberg.
+ */
+extern void require_iceberg(FunctionCallInfo fcinfo, const LakeTable *table);
+
 #endif							/* LAKE_ARGUMENTS_H */

@@ -4,8 +4,6 @@
  */
 #include "postgres.h"
 
-#include "iceberg/metadata/snapshot.h"
-#include "iceberg/metadata/table_history.h"
 #include "pg/pending/conflict_error.h"
 #include "pg/pending/pending_table.h"
 #include "pg/relation/commit_stats.h"
@@ -14,6 +12,7 @@
 #include "pg/util/runtime_pg.h"
 #include "table/changes.h"
 #include "table/format.h"
+#include "table/history.h"
 
 #define RETRY "The transaction might succeed if retried."
 
@@ -86,13 +85,13 @@ head_text(const LakeRelation *base, const LakeTable *table)
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	const LakeSnapshot *head = table->current_snapshot;
 	const char *whose = "The table's current snapshot";
-	const IcebergRef *ref = base->branch == NULL ||
+	const SnapshotRef *ref = base->branch == NULL ||
 		strcmp(base->branch, "main") == 0 ? NULL :
-		iceberg_find_ref(arena, table, base->branch);
+		table_find_ref(arena, table, base->branch);
 
 	if (ref != NULL)
 	{
-		head = iceberg_find_snapshot(arena, table, ref->snapshot_id);
+		head = table_find_snapshot(arena, table, base->store, ref->snapshot_id);
 		whose = psprintf("The snapshot of branch \"%s\"",
 						 name_from_lake(base->branch));
 	}

@@ -11,6 +11,7 @@
 #include "miscadmin.h"
 #include "port/pg_bitutils.h"
 
+#include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_build.h"
 #include "base/roaring/bitmap_int.h"
 #include "data/read/task_reader.h"
@@ -217,7 +218,7 @@ add_deletes(ChangeBuilder *builder, const RegisteredFile *file)
 	LakeBitmap *positions = pending_bits_to_bitmap(builder->arena, file->deleted,
 												   file->word_count);
 
-	if (builder->table->write->format_version >= 3)
+	if (builder->table->write->delete_kind == DELETE_VECTOR)
 		take_in_deletes(builder, &file->file.task, positions);
 	deletes->path = file->file.task.path;
 	deletes->spec = file->file.task.spec;
@@ -229,8 +230,6 @@ add_deletes(ChangeBuilder *builder, const RegisteredFile *file)
 static bool
 merges_on_read(const PendingTable *table)
 {
-	if (table->write->format_version == 1)
-		return false;
 	for (int i = 0; i < table->extent.reads; i++)
 	{
 		if (table->reads[i].use == PENDING_UPDATE)
@@ -305,7 +304,7 @@ write_deletes(ChangeBuilder *builder, ChangeSet *changes)
 		deletes[i] = *(const FileDeletes *) list_nth(builder->deletes, i);
 		referenced[i] = deletes[i].path;
 	}
-	if (builder->table->write->format_version >= 3)
+	if (builder->table->write->delete_kind == DELETE_VECTOR)
 		files = deletion_vectors_write(builder->arena, &builder->options,
 									   deletes, count);
 	else

@@ -9,7 +9,6 @@
 #include "postgres.h"
 
 #include "compute/predicate.h"
-#include "iceberg/metadata/schema_json.h"
 #include "pg/pending/conflict_error.h"
 #include "pg/pending/pending_layout.h"
 #include "pg/pending/pending_table.h"
@@ -31,22 +30,7 @@ is_same_table(const LakeTable *a, const LakeTable *b)
 	return strcmp(a->uuid, b->uuid) == 0;
 }
 
-/* Schema ids are reused after a catalog entry is reset, so compare the text. */
-static bool
-is_same_schema(const LakeSchema *a, const LakeSchema *b)
-{
-	LakeArena  *arena;
-	bool		is_same;
-
-	if (a == b)
-		return true;
-	arena = lake_arena_create(lake_arena_of(CurrentMemoryContext), "schemas");
-	is_same = strcmp(lake_schema_to_text(arena, a), lake_schema_to_text(arena, b)) == 0;
-	lake_arena_destroy(arena);
-	return is_same;
-}
-
-/* Iceberg specification, "Schema Evolution"; nested fields are not compared. */
+/* Can the reader widen one type to the other?  Nested fields are not compared. */
 static bool
 can_promote(const LakeType *from, const LakeType *to)
 {
@@ -92,15 +76,15 @@ static void
 check_layout(const PendingTable *log, const LakeTable *lake, bool as_files)
 {
 	const LakeSchema *schema = log->write->schema;
-	int			version = log->write->format_version;
+	const char *conflict =
+		write_options_conflict(lake_arena_of(CurrentMemoryContext), log->write,
+							   lake, as_files);
 
-	if (as_files ? version > lake->format_version :
-		version != lake->format_version)
+	if (conflict != NULL)
 		conflict_throw(log->relation, log, lake->metadata_location,
-					   CONFLICT_TABLE,
-					   psprintf("Rows were written for format version %d, and the table has version %d now.",
-								version, lake->format_version));
-	if (is_same_schema(schema, lake->schema) ||
+					   CONFLICT_TABLE, conflict);
+	/* Schema ids are reused after a catalog entry is reset, so compare all. */
+	if (lake_schema_equal(schema, lake->schema) ||
 		(as_files &&
 		 can_evolve(schema->fields, schema->field_count, lake->schema->fields,
 					lake->schema->field_count)))
@@ -180,8 +164,9 @@ pending_follow_layout(PendingTable *table)
 	const LakeTable *lake = table->relation->table;
 
 	if (table->write != NULL &&
-		(table->write->format_version != lake->format_version ||
-		 !is_same_schema(table->write->schema, lake->schema)))
+		(write_options_conflict(lake_arena_of(CurrentMemoryContext),
+								table->write, lake, false) != NULL ||
+		 !lake_schema_equal(table->write->schema, lake->schema)))
 		pending_reset_layout(table);
 }
 

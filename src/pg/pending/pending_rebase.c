@@ -17,7 +17,6 @@
 #include "utils/memutils.h"
 
 #include "catalogs/metadata_file.h"
-#include "iceberg/metadata/table_history.h"
 #include "io/store.h"
 #include "io/uncommitted_files.h"
 #include "pg/pending/conflict_error.h"
@@ -34,6 +33,7 @@
 #include "pg/util/runtime_pg.h"
 #include "table/changes.h"
 #include "table/format.h"
+#include "table/history.h"
 
 /* The same relation at another version; at main if its branch is gone there. */
 static LakeRelation *
@@ -47,7 +47,7 @@ relation_at(const LakeRelation *from, const char *location)
 	relation->table = lake_table_at(from, location);
 	if (from->selector.kind == LAKE_SELECT_REF)
 	{
-		const IcebergRef *ref = iceberg_find_ref(arena, relation->table,
+		const SnapshotRef *ref = table_find_ref(arena, relation->table,
 												 from->branch);
 
 		if (ref == NULL || ref->is_tag)

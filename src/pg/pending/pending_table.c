@@ -9,8 +9,8 @@
 #include "port/pg_bitutils.h"
 #include "utils/memutils.h"
 
+#include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_build.h"
-#include "base/roaring/bitmap_int.h"
 #include "io/store.h"
 #include "io/uncommitted_files.h"
 #include "pg/pending/pending_table.h"
@@ -106,7 +106,7 @@ make_row_schema(PendingTable *table)
 	int			count = schema->field_count;
 	LakeSchema *rows;
 
-	if (table->write->format_version < 3)
+	if (!table->write->row_lineage)
 		return schema;
 	rows = lake_alloc(arena, sizeof *rows);
 	*rows = *schema;

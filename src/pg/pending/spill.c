@@ -16,7 +16,7 @@
 #include "port.h"
 #include "utils/memutils.h"
 
-#include "base/roaring/bitmap_int.h"
+#include "base/roaring/bitmap.h"
 #include "compute/transform.h"
 #include "data/write/data_writer.h"
 #include "pg/config/guc.h"
@@ -52,7 +52,7 @@ pending_make_prefix(void)
 static bool
 rows_have_ids(const PendingTable *table)
 {
-	return table->write->format_version >= 3 &&
+	return table->write->row_lineage &&
 		(table->extent.deletes > 0 || table->extent.reads > 0);
 }
 

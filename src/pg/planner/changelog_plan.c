@@ -5,12 +5,12 @@
 
 #include "optimizer/optimizer.h"
 
-#include "iceberg/metadata/snapshot.h"
 #include "pg/planner/changelog_plan.h"
 #include "pg/planner/rel_info.h"
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
+#include "table/history.h"
 
 /* false: the value is not known, or NULL */
 static bool
@@ -38,6 +38,7 @@ changelog_open_for_plan(PlannerInfo *root, Oid relid, LakePlan *plan,
 	plan->reads_changes = true;
 	plan->relation = lake_relation_open(relid, &how);
 	if (known_value(root, from, &before))
-		plan->before = iceberg_find_snapshot(lake_arena_of(CurrentMemoryContext),
-											 plan->relation->table, before);
+		plan->before = table_find_snapshot(lake_arena_of(CurrentMemoryContext),
+											 plan->relation->table,
+											 plan->relation->store, before);
 }

@@ -18,9 +18,6 @@
 #include "utils/lsyscache.h"
 
 #include "compute/predicate.h"
-#include "iceberg/manifest/manifest_list.h"
-#include "iceberg/metadata/properties.h"
-#include "iceberg/scan/changelog.h"
 #include "pg/pending/pending_view.h"
 #include "pg/planner/cost.h"
 #include "pg/planner/rel_info.h"
@@ -29,6 +26,7 @@
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
+#include "table/history.h"
 #include "table/task.h"
 
 /*
@@ -111,14 +109,17 @@ estimate_table(LakePlan *plan)
 
 	if (rows < 0 || files < 0)
 	{
-		IcebergTotals totals;
+		const LakeTable *table = plan->relation->table;
+		int64_t		total_files;
+		int64_t		total_rows;
 
-		iceberg_totals(lake_arena_of(CurrentMemoryContext),
-					   plan->relation->store, snapshot, &totals);
+		table->format->totals(lake_arena_of(CurrentMemoryContext), table,
+							  plan->relation->store, snapshot, &total_files,
+							  &total_rows);
 		if (files < 0)
-			files = totals.data_files;
+			files = total_files;
 		if (rows < 0)
-			rows = totals.data_rows;
+			rows = total_rows;
 	}
 	if (rows < 0)
 		rows = bytes > 0 ? bytes / BYTES_PER_UNKNOWN_ROW : 1000;
@@ -176,7 +177,7 @@ estimate_changes(LakePlan *plan, Index varno)
 		estimate_table(plan);
 		return;
 	}
-	changes = iceberg_plan_changes(arena, relation->table, relation->store,
+	changes = table_plan_changes(arena, relation->table, relation->store,
 								   plan->before, relation->snapshot,
 								   cost_known_predicate(&scope, plan->pushed,
 														NULL));

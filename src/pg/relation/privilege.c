@@ -18,9 +18,7 @@
 
 #include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_build.h"
-#include "base/roaring/bitmap_int.h"
 #include "compute/transform.h"
-#include "iceberg/metadata/partition_spec.h"
 #include "pg/config/option.h"
 #include "pg/relation/column_binding.h"
 #include "pg/relation/privilege.h"
@@ -219,8 +217,8 @@ privilege_has_field(const LakeBitmap *readable, int32 field_id)
 bool
 privilege_reads_partitions(const LakeRelation *relation, Oid role)
 {
-	int			count;
-	const LakePartitionSpec *specs = iceberg_specs(relation->table, &count);
+	int			count = relation->table->spec_count;
+	const LakePartitionSpec *specs = relation->table->specs;
 	const LakeBitmap *readable;
 
 	if (count == 1 && specs[0].field_count == 0)

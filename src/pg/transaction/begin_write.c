@@ -12,7 +12,6 @@
 #include "utils/snapmgr.h"
 
 #include "data/write/data_writer.h"
-#include "iceberg/commit/manifest_filter.h"
 #include "io/store.h"
 #include "io/uncommitted_files.h"
 #include "pg/catalog/catalog_identity.h"
@@ -191,13 +190,14 @@ check_files_writable(const PendingTable *table, PendingUse use)
 	lake_store_check_writable(store, arena, write->metadata_directory);
 	if (use == PENDING_TRUNCATE)
 	{
-		iceberg_check_truncate(arena, store, table->relation->table,
-							   table->relation->snapshot);
+		const LakeTable *lake = table->relation->table;
+
+		lake->format->check_truncate(arena, store, lake,
+									 table->relation->snapshot);
 		return;
 	}
 	lake_store_check_writable(store, arena, write->data_directory);
-	if (use != PENDING_DELETE || !write->delete_merges ||
-		write->format_version == 1)
+	if (use != PENDING_DELETE || !write->delete_merges)
 		data_writer_check(arena, write);
 }
 
@@ -206,6 +206,7 @@ pending_begin(const LakeRelation *relation, PendingUse use)
 {
 	PendingTable *table;
 
+	format_require_writable(relation->table->format);
 	check_writable(relation, use);
 	table = pending_find(relation);
 	if (table == NULL)

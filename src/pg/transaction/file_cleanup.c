@@ -15,13 +15,11 @@
 
 #include "lib/ilist.h"
 
-#include "iceberg/maintenance/expired_files.h"
-#include "iceberg/metadata/properties.h"
-#include "iceberg/metadata/table_history.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/relation/relation.h"
 #include "pg/transaction/file_cleanup.h"
 #include "pg/util/runtime_pg.h"
+#include "table/cleanup.h"
 #include "table/format.h"
 
 /* what one call has let expire */
@@ -29,21 +27,12 @@ typedef struct FileCleanup
 {
 	dlist_node	node;
 	const LakeRelation *relation;
-	ExpiredFiles *garbage;
+	UnreachableFiles *files;
 	MemoryContextCallback end;
 } FileCleanup;
 
 /* of this transaction, without those that were rolled back */
 static dlist_head all_leftovers = DLIST_STATIC_INIT(all_leftovers);
-
-static const DeletionKind expired_files_kinds[] = {
-	[EXPIRED_DATA] = DELETION_DATA,
-	[EXPIRED_POSITION_DELETES] = DELETION_DELETES,
-	[EXPIRED_EQUALITY_DELETES] = DELETION_DELETES,
-	[EXPIRED_MANIFEST] = DELETION_MANIFEST,
-	[EXPIRED_MANIFEST_LIST] = DELETION_MANIFEST_LIST,
-	[EXPIRED_STATISTICS] = DELETION_STATISTICS
-};
 
 /* ---- files of expired snapshots ---- */
 
@@ -56,41 +45,27 @@ forget_leftovers(void *arg)
 }
 
 static void
-queue_expired_files(DeletionQueue *queue, const ExpiredFiles *garbage)
+queue_file(void *queue, TableFileKind kind, const char *location)
 {
-	size_t		position = 0;
-	const ExpiredFile *file;
-
-	while ((file = expired_files_next(garbage, &position)) != NULL)
-		(void) deletion_queue_add(queue, expired_files_kinds[file->kind], file->path);
+	(void) deletion_queue_add(queue, kind, location);
 }
 
 void
-file_cleanup_queue(const LakeRelation *relation, ExpiredFiles *garbage)
+file_cleanup_queue(const LakeRelation *relation, UnreachableFiles *files)
 {
 	FileCleanup *leftovers = palloc0(sizeof *leftovers);
 	DeletionQueue *queue = deletion_queue_begin(relation->server_oid,
 												relation->store,
 												relation->table);
 
-	queue_expired_files(queue, garbage);
+	files->visit(files, queue_file, queue);
 	deletion_queue_end(queue);
 	leftovers->relation = relation;
-	leftovers->garbage = garbage;
+	leftovers->files = files;
 	leftovers->end.func = forget_leftovers;
 	leftovers->end.arg = leftovers;
 	dlist_push_tail(&all_leftovers, &leftovers->node);
 	MemoryContextRegisterResetCallback(CurrentMemoryContext, &leftovers->end);
-}
-
-static size_t
-count_expired_files(const ExpiredFiles *garbage)
-{
-	size_t		count = 0;
-
-	for (int kind = 0; kind < EXPIRED_FOREIGN; kind++)
-		count += expired_files_count(garbage, kind);
-	return count;
 }
 
 /* true: the version needs some of the files */
@@ -103,12 +78,10 @@ settle(const char *key, const LakeTable *version)
 	dlist_foreach(iter, &all_leftovers)
 	{
 		const FileCleanup *leftovers = dlist_container(FileCleanup, node, iter.cur);
-		size_t		before = count_expired_files(leftovers->garbage);
 
 		if (strcmp(leftovers->relation->key, key) != 0)
 			continue;
-		expired_files_recheck(leftovers->garbage, version);
-		is_changed |= count_expired_files(leftovers->garbage) < before;
+		is_changed |= leftovers->files->recheck(leftovers->files, version);
 	}
 	return is_changed;
 }
@@ -130,7 +103,7 @@ file_cleanup_recheck(const LakeRelation *relation, const char *metadata_location
 		const FileCleanup *leftovers = dlist_container(FileCleanup, node, iter.cur);
 
 		if (strcmp(leftovers->relation->key, relation->key) == 0)
-			queue_expired_files(queue, leftovers->garbage);
+			leftovers->files->visit(leftovers->files, queue_file, queue);
 	}
 	deletion_queue_end(queue);
 }
@@ -138,7 +111,7 @@ file_cleanup_recheck(const LakeRelation *relation, const char *metadata_location
 /* ---- metadata files ---- */
 
 static bool
-has_file(const IcebergMetadataLogEntry *log, size_t count, const char *file)
+has_file(const MetadataLogEntry *log, size_t count, const char *file)
 {
 	for (size_t i = 0; i < count; i++)
 	{
@@ -154,23 +127,24 @@ file_cleanup_queue_metadata(const LakeRelation *relation, const char *previous,
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	const LakeTable *old = lake_table_at(relation, previous);
-	const IcebergMetadataLogEntry *old_log;
-	const IcebergMetadataLogEntry *log;
+	const CleanupOps *cleanup = old->format->cleanup;
+	const MetadataLogEntry *old_log;
+	const MetadataLogEntry *log;
 	DeletionQueue *queue;
 	size_t		old_count;
 	size_t		count;
 
-	/* This may be the commit that repairs a malformed value. */
-	if (!iceberg_property_is_true(old, "write.metadata.delete-after-commit.enabled"))
+	if (cleanup->deletes_old_metadata == NULL ||
+		!cleanup->deletes_old_metadata(old))
 		return;
-	old_log = iceberg_metadata_log(arena, old, &old_count);
-	log = iceberg_metadata_log(arena, lake_table_at(relation, next), &count);
+	old_log = cleanup->metadata_log(arena, old, &old_count);
+	log = cleanup->metadata_log(arena, lake_table_at(relation, next), &count);
 	queue = deletion_queue_begin(relation->server_oid, relation->store,
 								 relation->table);
 	for (size_t i = 0; i < old_count; i++)
 	{
 		if (!has_file(log, count, old_log[i].file))
-			(void) deletion_queue_add(queue, DELETION_METADATA,
+			(void) deletion_queue_add(queue, TABLE_FILE_METADATA,
 									  old_log[i].file);
 	}
 	deletion_queue_end(queue);

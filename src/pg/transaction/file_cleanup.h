@@ -6,17 +6,16 @@
 #define LAKE_FILE_CLEANUP_H
 
 #include "pg/relation/relation.h"
-
-struct ExpiredFiles;
+#include "table/cleanup.h"
 
 /*
  * Queues the files, which are those of snapshots that history_change_add has let
  * expire, to be removed.  What the table needs again by the time of the commit
- * stays.  Relation and garbage must live in the current memory context, and that
+ * stays.  Relation and files must live in the current memory context, and that
  * as long as the (sub)transaction.
  */
 extern void file_cleanup_queue(const LakeRelation *relation,
-							   struct ExpiredFiles *garbage);
+							   UnreachableFiles *files);
 
 /*
  * Takes back what file_cleanup_queue has queued of the table's files if the version,

@@ -5,9 +5,6 @@
 
 #include "utils/memutils.h"
 
-#include "iceberg/commit/snapshot_check.h"
-#include "iceberg/metadata/snapshot.h"
-#include "iceberg/update/property_rules.h"
 #include "pg/pending/pending_chain.h"
 #include "pg/pending/pending_table.h"
 #include "pg/relation/relation.h"
@@ -19,6 +16,7 @@
 #include "pg/util/try.h"
 #include "table/changes.h"
 #include "table/format.h"
+#include "table/history.h"
 
 LakeRelation *
 history_open(Oid relid, Oid function)
@@ -76,7 +74,7 @@ check_snapshot(void *arg)
 {
 	const RestoreCheck *check = arg;
 
-	iceberg_check_snapshot(check->arena, check->pending->store,
+	table_check_snapshot(check->arena, check->pending->store,
 						   check->pending->table, check->target, check->trusted);
 }
 
@@ -97,8 +95,8 @@ check_restored_files(const LakeRelation *relation, int64 snapshot_id)
 		return;
 	check.arena = lake_arena_create(lake_arena_of(CurrentMemoryContext),
 									"lake snapshot check");
-	check.target = iceberg_find_snapshot(check.arena, check.pending->table,
-										 snapshot_id);
+	check.target = table_find_snapshot(check.arena, check.pending->table,
+									   check.pending->store, snapshot_id);
 	if (lake_try(check_snapshot, &check) != NULL)
 	{
 		check.trusted = NULL;
@@ -140,6 +138,7 @@ void
 property_change_add(const LakeRelation *relation, int count,
 					const char *const *properties)
 {
+	const TableFormat *format = relation->table->format;
 	const char **copy = MemoryContextAlloc(TopTransactionContext,
 										   (2 * count + 1) * sizeof *copy);
 
@@ -148,7 +147,8 @@ property_change_add(const LakeRelation *relation, int count,
 		if (properties[2 * i + 1] != NULL)
 			file_table_check_property(properties[2 * i]);
 	}
-	iceberg_check_property_changes(lake_arena_of(CurrentMemoryContext),
+	format_require_writable(format);
+	format->properties->check_changes(lake_arena_of(CurrentMemoryContext),
 								   relation->store, relation->table, count,
 								   properties);
 	for (int i = 0; i < 2 * count; i++)

@@ -7,11 +7,10 @@
 #include "base/bytes.h"
 #include "base/text.h"
 #include "iceberg/iceberg_format.h"
-#include "table/history_lanes.h"
-#include "table/history_tree.h"
-#include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/table_history.h"
 #include "table/format.h"
+#include "table/history_lanes.h"
+#include "table/history_tree.h"
 #include "encode.h"
 #include "memory_store.h"
 #include "unit.h"
@@ -75,7 +74,7 @@ draw(LakeArena *arena, const LakeTable *table, HistoryFormat format,
 	};
 
 	buffer_init(&out, arena);
-	iceberg_draw_history(arena, table, &picture);
+	history_draw(arena, table, NULL, &picture);
 	buffer_append_byte(&out, '\0');
 	return (const char *) out.data;
 }
@@ -438,9 +437,9 @@ check_counts(LakeArena *arena, const char *summary, int64_t files_added,
 				"\"summary\":{%s}}]", summary);
 	IcebergSnapshotWalk *walk =
 		iceberg_walk_snapshots(arena, open_table(arena, snapshot));
-	IcebergChangeCounts counts;
+	ChangeCounts counts;
 
-	iceberg_count_changes(iceberg_next_snapshot(walk, arena), &counts);
+	snapshot_count_changes(iceberg_next_snapshot(walk, arena), &counts);
 	CHECK_INT(counts.files_added, files_added);
 	CHECK_INT(counts.files_removed, files_removed);
 	CHECK_INT(counts.rows_added, rows_added);
@@ -471,7 +470,7 @@ changes_are_what_summaries_count(LakeArena *arena)
 				 "\"removed-position-deletes\":\"3\"", 0, 1, 0, 0);
 	/* a key deletes any number of rows */
 	check_counts(arena, APPEND(4) ",\"added-delete-files\":\"1\","
-				 "\"added-equality-deletes\":\"4\"", 1, 0, 4, ICEBERG_NONE);
+				 "\"added-equality-deletes\":\"4\"", 1, 0, 4, COUNT_UNKNOWN);
 	/* a compaction */
 	check_counts(arena, "\"operation\":\"replace\",\"added-data-files\":\"1\","
 				 "\"deleted-data-files\":\"8\",\"added-records\":\"90\","
@@ -484,16 +483,16 @@ changes_are_what_summaries_count(LakeArena *arena)
 static void
 counts_that_are_none_are_unknown(LakeArena *arena)
 {
-	check_counts(arena, "\"operation\":\"append\"", ICEBERG_NONE, ICEBERG_NONE,
-				 ICEBERG_NONE, ICEBERG_NONE);
+	check_counts(arena, "\"operation\":\"append\"", COUNT_UNKNOWN, COUNT_UNKNOWN,
+				 COUNT_UNKNOWN, COUNT_UNKNOWN);
 	check_counts(arena, "\"added-records\":\"-5\",\"deleted-records\":"
 				 "\"9223372036854775808\",\"added-data-files\":\"1e5\","
-				 "\"deleted-data-files\":null", ICEBERG_NONE, ICEBERG_NONE,
-				 ICEBERG_NONE, ICEBERG_NONE);
+				 "\"deleted-data-files\":null", COUNT_UNKNOWN, COUNT_UNKNOWN,
+				 COUNT_UNKNOWN, COUNT_UNKNOWN);
 	check_counts(arena, "\"deleted-records\":\"9223372036854775807\","
 				 "\"added-position-deletes\":\"1\","
-				 "\"added-data-files\":\" 1\"", ICEBERG_NONE, 0, 0,
-				 ICEBERG_NONE);
+				 "\"added-data-files\":\" 1\"", COUNT_UNKNOWN, 0, 0,
+				 COUNT_UNKNOWN);
 }
 
 static void

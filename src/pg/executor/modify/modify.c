@@ -299,7 +299,7 @@ check_delete(const LakeModify *modify)
 {
 	const WriteOptions *options = pending_write_options(modify->table);
 
-	if (!options->delete_merges || options->format_version == 1)
+	if (!options->delete_merges)
 		check_carried(modify, "delete rows of");
 }
 

@@ -4,10 +4,10 @@
 #ifndef LAKE_CHANGELOG_MATCH_H
 #define LAKE_CHANGELOG_MATCH_H
 
-#include "base/roaring/bitmap_int.h"
+#include "base/roaring/bitmap.h"
 #include "compute/predicate.h"
-#include "iceberg/scan/changelog.h"
 #include "pg/relation/relation.h"
+#include "table/history.h"
 
 /* of a file, what is left of its changed rows by a comparison */
 typedef struct ChangeSource

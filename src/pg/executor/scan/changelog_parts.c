@@ -10,12 +10,12 @@
 #include "utils/builtins.h"
 #include "utils/snapmgr.h"
 
-#include "iceberg/scan/changelog.h"
 #include "pg/executor/scan/changelog_parts.h"
 #include "pg/pushdown/changelog_part.h"
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
+#include "table/history.h"
 #include "types/type.h"
 
 static const char *const kind_names[CHANGE_KINDS] = {
@@ -49,7 +49,7 @@ open_relation(Oid relid, const int64 *to)
 
 static pg_noinline void
 throw_no_way(const LakeRelation *relation, const int64 *from,
-			 const IcebergLineage *lineage)
+			 const SnapshotLineage *lineage)
 {
 	if (from == NULL)
 		ereport(ERROR,
@@ -66,12 +66,12 @@ throw_no_way(const LakeRelation *relation, const int64 *from,
 					lineage->end_id));
 }
 
-static IcebergLineage
+static SnapshotLineage
 find_way(const LakeRelation *relation, const int64 *from)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	LakeSelector selector = {LAKE_SELECT_SNAPSHOT};
-	IcebergLineage lineage = {.is_complete = true};
+	SnapshotLineage lineage = {.is_complete = true};
 	LakeErrorContext frame;
 
 	if (from != NULL)
@@ -83,7 +83,7 @@ find_way(const LakeRelation *relation, const int64 *from)
 		lake_context_pop(&frame);
 	}
 	if (relation->snapshot != NULL)
-		lineage = iceberg_lineage(arena, relation->table,
+		lineage = table_lineage(arena, relation->table, relation->store,
 								  from != NULL ? *from : -1,
 								  relation->snapshot->id);
 	return lineage;
@@ -161,7 +161,7 @@ schema_identifiers(const LakeRelation *relation)
 /* ---- parts ---- */
 
 static Datum
-make_part(const LakeRelation *relation, const IcebergStep *step,
+make_part(const LakeRelation *relation, const LineageStep *step,
 		  ChangeKind kind, List *identifiers)
 {
 	int			count = list_length(identifiers);
@@ -181,7 +181,7 @@ make_part(const LakeRelation *relation, const IcebergStep *step,
 }
 
 static List *
-add_parts(List *rows, const LakeRelation *relation, const IcebergStep *step,
+add_parts(List *rows, const LakeRelation *relation, const LineageStep *step,
 		  int32 ordinal, List *identifiers)
 {
 	for (int kind = 0; kind < CHANGE_KINDS; kind++)
@@ -205,7 +205,7 @@ List *
 changelog_list_parts(const ChangeRequest *request)
 {
 	const LakeRelation *relation = open_relation(request->relid, request->to);
-	IcebergLineage lineage = find_way(relation, request->from);
+	SnapshotLineage lineage = find_way(relation, request->from);
 	List	   *identifiers = request->identifiers != NULL ?
 		named_identifiers(relation, request->identifiers) :
 		schema_identifiers(relation);
@@ -214,7 +214,7 @@ changelog_list_parts(const ChangeRequest *request)
 	/* what is compared as a whole need not follow from each other */
 	if (request->net && (lineage.count > 0 || !lineage.is_complete))
 	{
-		IcebergStep all = {
+		LineageStep all = {
 			.before_id = request->from != NULL ? *request->from : -1,
 			.after_id = relation->snapshot->id
 		};

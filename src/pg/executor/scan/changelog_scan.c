@@ -11,8 +11,6 @@
 
 #include "compute/predicate.h"
 #include "data/read/task_difference.h"
-#include "iceberg/metadata/snapshot.h"
-#include "iceberg/scan/changelog.h"
 #include "pg/executor/scan/changelog_match.h"
 #include "pg/executor/scan/changelog_scan.h"
 #include "pg/executor/scan/scan_state.h"
@@ -21,6 +19,7 @@
 #include "pg/relation/relation_reader.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
+#include "table/history.h"
 #include "types/type.h"
 
 /* of a scan that reads changes */
@@ -160,8 +159,9 @@ find_snapshot(const LakeRelation *relation, int64 id)
 
 	if (id == -1)
 		return NULL;
-	snapshot = iceberg_find_snapshot(lake_arena_of(CurrentMemoryContext),
-									 relation->table, id);
+	snapshot = table_find_snapshot(lake_arena_of(CurrentMemoryContext),
+									 relation->table,
+									 relation->store, id);
 	if (snapshot == NULL)
 		elog(ERROR, "snapshot " INT64_FORMAT " of a changelog is gone", id);
 	return snapshot;
@@ -184,7 +184,7 @@ begin_step(LakeScan *scan)
 	matching->context = changes->step_context;
 	matching->predicate = comparable_predicate(part, scan->predicate);
 	changes->plan =
-		iceberg_plan_changes(lake_arena_of(CurrentMemoryContext),
+		table_plan_changes(lake_arena_of(CurrentMemoryContext),
 							 relation->table, relation->store,
 							 find_snapshot(relation, part->before_id),
 							 find_snapshot(relation, part->after_id),

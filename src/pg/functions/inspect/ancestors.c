@@ -7,13 +7,12 @@
 #include "funcapi.h"
 #include "miscadmin.h"
 
-#include "table/history_tree.h"
-#include "iceberg/metadata/iceberg_table.h"
-#include "iceberg/metadata/table_history.h"
 #include "pg/functions/arguments.h"
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
+#include "table/history.h"
+#include "table/history_tree.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_ancestors_of);
 PG_FUNCTION_INFO_V1(lakefdw_preview_rollback);
@@ -24,18 +23,18 @@ lakefdw_ancestors_of(PG_FUNCTION_ARGS)
 	ReturnSetInfo *result = (ReturnSetInfo *) fcinfo->resultinfo;
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	LakeRelation *relation;
-	const IcebergSnapshotIndex *index;
-	const IcebergSnapshotInfo *const *lineage;
+	const SnapshotIndex *index;
+	const SnapshotInfo *const *lineage;
 	size_t		count;
 	LakeErrorContext frame;
 
 	relation = inspect_open(fcinfo, INSPECT_ANY_COLUMN);
 	InitMaterializedSRF(fcinfo, 0);
 	lake_context_push(&frame, "reading the history of", relation->name);
-	index = iceberg_index_snapshots(arena, relation->table);
+	index = table_snapshot_index(arena, relation->table, relation->store);
 	if (!PG_ARGISNULL(1))
 		inspect_check_snapshot(relation, PG_GETARG_INT64(1));
-	lineage = iceberg_index_lineage(arena, index, PG_ARGISNULL(1) ?
+	lineage = snapshot_index_lineage(arena, index, PG_ARGISNULL(1) ?
 									inspect_current_id(relation->table) :
 									PG_GETARG_INT64(1), &count);
 	for (size_t i = 0; i < count; i++)
@@ -71,9 +70,9 @@ enum
 /* a snapshot that a rollback would take out of the history */
 typedef struct Undone
 {
-	const IcebergSnapshotInfo *info;
+	const SnapshotInfo *info;
 	const char *operation;
-	IcebergChangeCounts counts;
+	ChangeCounts counts;
 } Undone;
 
 static int
@@ -87,18 +86,19 @@ compare_undone(const void *a, const void *b)
 
 /* what summaries say of them, in one walk over all */
 static void
-read_summaries(const LakeTable *table, Undone *undone, size_t count)
+read_summaries(const LakeRelation *relation, Undone *undone, size_t count)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	LakeArena  *each = lake_arena_create(arena, "snapshot");
-	IcebergSnapshotWalk *walk = iceberg_walk_snapshots(arena, table);
-	const IcebergSnapshotInfo *info;
+	SnapshotIterator *walk = table_snapshots(arena, relation->table,
+											 relation->store);
+	const SnapshotInfo *info;
 	Undone	  **by_id = lake_alloc_array(arena, count + 1, sizeof *by_id);
 
 	for (size_t i = 0; i < count; i++)
 		by_id[i] = &undone[i];
 	qsort(by_id, count, sizeof *by_id, compare_undone);
-	while (count > 0 && (info = iceberg_next_snapshot(walk, each)) != NULL)
+	while (count > 0 && (info = snapshot_iterator_next(walk, each)) != NULL)
 	{
 		Undone		wanted = {.info = info};
 		Undone	   *key = &wanted;
@@ -109,7 +109,7 @@ read_summaries(const LakeTable *table, Undone *undone, size_t count)
 		{
 			(*found)->operation = info->operation == NULL ? NULL :
 				lake_strdup(arena, info->operation);
-			iceberg_count_changes(info, &(*found)->counts);
+			snapshot_count_changes(info, &(*found)->counts);
 		}
 		lake_arena_reset(each);
 	}
@@ -119,14 +119,14 @@ read_summaries(const LakeTable *table, Undone *undone, size_t count)
 static void
 set_count(Datum *value, bool *is_null, int64 count)
 {
-	*is_null = count == ICEBERG_NONE;
+	*is_null = count == COUNT_UNKNOWN;
 	*value = Int64GetDatum(count);
 }
 
 static void
 put_undone(ReturnSetInfo *result, const Undone *undone)
 {
-	const IcebergChangeCounts *counts = &undone->counts;
+	const ChangeCounts *counts = &undone->counts;
 	Datum		values[PREVIEW_COLUMNS] = {0};
 	bool		nulls[PREVIEW_COLUMNS] = {false};
 
@@ -149,7 +149,7 @@ put_undone(ReturnSetInfo *result, const Undone *undone)
 
 /* how many snapshots of main are newer than the target; throws 55000 */
 static size_t
-count_undone(const LakeTable *table, const IcebergSnapshotInfo *const *lineage,
+count_undone(const LakeTable *table, const SnapshotInfo *const *lineage,
 			 size_t count, int64 target)
 {
 	for (size_t i = 0; i < count; i++)
@@ -173,8 +173,8 @@ lakefdw_preview_rollback(PG_FUNCTION_ARGS)
 	ReturnSetInfo *result = (ReturnSetInfo *) fcinfo->resultinfo;
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	LakeRelation *relation;
-	const IcebergSnapshotIndex *index;
-	const IcebergSnapshotInfo *const *lineage;
+	const SnapshotIndex *index;
+	const SnapshotInfo *const *lineage;
 	Undone	   *undone;
 	size_t		count;
 	LakeErrorContext frame;
@@ -187,16 +187,16 @@ lakefdw_preview_rollback(PG_FUNCTION_ARGS)
 				errmsg("argument \"snapshot_id\" must not be NULL"));
 	InitMaterializedSRF(fcinfo, 0);
 	lake_context_push(&frame, "reading the history of", relation->name);
-	index = iceberg_index_snapshots(arena, relation->table);
+	index = table_snapshot_index(arena, relation->table, relation->store);
 	inspect_check_snapshot(relation, PG_GETARG_INT64(1));
-	lineage = iceberg_index_lineage(arena, index,
+	lineage = snapshot_index_lineage(arena, index,
 									inspect_current_id(relation->table),
 									&count);
 	count = count_undone(relation->table, lineage, count, PG_GETARG_INT64(1));
 	undone = lake_alloc_array(arena, count + 1, sizeof *undone);
 	for (size_t i = 0; i < count; i++)
 		undone[i].info = lineage[i];
-	read_summaries(relation->table, undone, count);
+	read_summaries(relation, undone, count);
 	for (size_t i = 0; i < count; i++)
 	{
 		CHECK_FOR_INTERRUPTS();

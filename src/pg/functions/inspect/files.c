@@ -10,6 +10,7 @@
 #include "utils/array.h"
 #include "utils/builtins.h"
 
+#include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_int.h"
 #include "compute/transform.h"
 #include "iceberg/inspect/partition_type.h"
@@ -295,6 +296,7 @@ show_files(FunctionCallInfo fcinfo, const FilesFunction *function)
 
 	InitMaterializedSRF(fcinfo, 0);
 	rel = inspect_open_version(fcinfo, INSPECT_EVERY_COLUMN, 1);
+	require_iceberg(fcinfo, rel->table);
 	Assert(result->setDesc->natts == function->column_count);
 	if (rel->snapshot == NULL)
 		return (Datum) 0;

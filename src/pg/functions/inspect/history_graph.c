@@ -12,11 +12,11 @@
 #include "utils/builtins.h"
 #include "utils/datetime.h"
 
-#include "table/history_lanes.h"
-#include "table/history_tree.h"
 #include "pg/functions/arguments.h"
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
+#include "table/history_lanes.h"
+#include "table/history_tree.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_history_graph);
 
@@ -113,8 +113,8 @@ lakefdw_history_graph(PG_FUNCTION_ARGS)
 	lines.context = AllocSetContextCreate(CurrentMemoryContext, "lake line",
 										  ALLOCSET_DEFAULT_SIZES);
 	lake_context_push(&frame, "reading the history of", relation->name);
-	iceberg_draw_history(lake_arena_of(CurrentMemoryContext), relation->table,
-						 &picture);
+	history_draw(lake_arena_of(CurrentMemoryContext), relation->table,
+				 relation->store, &picture);
 	lake_context_pop(&frame);
 	return (Datum) 0;
 }

@@ -13,13 +13,14 @@
 #include "utils/builtins.h"
 #include "utils/jsonb.h"
 
-#include "iceberg/metadata/properties.h"
 #include "iceberg/metadata/table_history.h"
 #include "pg/functions/arguments.h"
 #include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
+#include "table/cleanup.h"
 #include "table/format.h"
+#include "table/history.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_snapshots);
 PG_FUNCTION_INFO_V1(lakefdw_history);
@@ -194,7 +195,7 @@ sort_pairs(SummaryWriter *writer, int count)
 
 /* the summary as it stands */
 static Datum
-summary_json(SummaryWriter *writer, const IcebergSnapshotInfo *info)
+summary_json(SummaryWriter *writer, const SnapshotInfo *info)
 {
 	int			count = info->summary_count;
 	bool		is_guess;
@@ -220,11 +221,11 @@ summary_json(SummaryWriter *writer, const IcebergSnapshotInfo *info)
 }
 
 /* A copy without the summary keys "partitions.<partition path>". */
-static const IcebergSnapshotInfo *
-without_partitions(const IcebergSnapshotInfo *info)
+static const SnapshotInfo *
+without_partitions(const SnapshotInfo *info)
 {
 	static const char prefix[] = "partitions.";
-	IcebergSnapshotInfo *copy = palloc(sizeof *copy);
+	SnapshotInfo *copy = palloc(sizeof *copy);
 	const char **summary = palloc(sizeof *summary * 2 * info->summary_count);
 	int			count = 0;
 
@@ -249,20 +250,20 @@ lakefdw_snapshots(PG_FUNCTION_ARGS)
 	bool		shows_partitions = privilege_reads_partitions(relation,
 															  GetUserId());
 	SummaryWriter writer = {.context = CurrentMemoryContext};
-	IcebergSnapshotWalk *walk;
+	SnapshotIterator *walk;
 	MemoryContext caller;
 	Row			row;
 	LakeErrorContext frame;
 
 	rows_begin(fcinfo, &row);
 	lake_context_push(&frame, "reading snapshots of", relation->name);
-	walk = iceberg_walk_snapshots(lake_arena_of(CurrentMemoryContext),
-								  relation->table);
+	walk = table_snapshots(lake_arena_of(CurrentMemoryContext),
+								  relation->table, relation->store);
 	caller = MemoryContextSwitchTo(row.context);
 	for (;;)
 	{
-		const IcebergSnapshotInfo *info =
-			iceberg_next_snapshot(walk, lake_arena_of(row.context));
+		const SnapshotInfo *info =
+			snapshot_iterator_next(walk, lake_arena_of(row.context));
 
 		if (info == NULL)
 			break;
@@ -296,8 +297,8 @@ lakefdw_history(PG_FUNCTION_ARGS)
 	LakeRelation *relation = inspect_open(fcinfo, INSPECT_ANY_COLUMN);
 	const LakeTable *table = relation->table;
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
-	const IcebergSnapshotIndex *index;
-	const IcebergLogEntry *log;
+	const SnapshotIndex *index;
+	const SnapshotLogEntry *log;
 	const bool *ancestors;
 	size_t		count;
 	MemoryContext caller;
@@ -306,16 +307,17 @@ lakefdw_history(PG_FUNCTION_ARGS)
 
 	rows_begin(fcinfo, &row);
 	lake_context_push(&frame, "reading the history of", relation->name);
-	log = iceberg_snapshot_log(arena, table, &count);
-	index = iceberg_index_snapshots(arena, table);
-	ancestors = iceberg_index_ancestors(arena, index,
+	log = table->format->history->snapshot_log(arena, table, relation->store,
+											   &count);
+	index = table_snapshot_index(arena, table, relation->store);
+	ancestors = snapshot_index_ancestors(arena, index,
 										table->current_snapshot == NULL ? -1 :
 										table->current_snapshot->id);
 	caller = MemoryContextSwitchTo(row.context);
 	for (size_t i = 0; i < count; i++)
 	{
-		const IcebergSnapshotInfo *info =
-			iceberg_index_find(index, log[i].snapshot_id);
+		const SnapshotInfo *info =
+			snapshot_index_find(index, log[i].snapshot_id);
 
 		put(&row, inspect_snapshot_time(log[i].timestamp_ms,
 										log[i].snapshot_id));
@@ -339,7 +341,7 @@ Datum
 lakefdw_refs(PG_FUNCTION_ARGS)
 {
 	LakeRelation *relation = inspect_open(fcinfo, INSPECT_ANY_COLUMN);
-	const IcebergRef *refs;
+	const SnapshotRef *refs;
 	size_t		count;
 	MemoryContext caller;
 	Row			row;
@@ -347,8 +349,8 @@ lakefdw_refs(PG_FUNCTION_ARGS)
 
 	rows_begin(fcinfo, &row);
 	lake_context_push(&frame, "reading refs of", relation->name);
-	refs = iceberg_refs(lake_arena_of(CurrentMemoryContext), relation->table,
-						&count);
+	refs = relation->table->format->history->refs(lake_arena_of(CurrentMemoryContext),
+												  relation->table, &count);
 	caller = MemoryContextSwitchTo(row.context);
 	for (size_t i = 0; i < count; i++)
 	{
@@ -372,12 +374,12 @@ lakefdw_refs(PG_FUNCTION_ARGS)
 
 /* a metadata file, with the snapshot that was current when it was written */
 static void
-put_metadata_file(Row *row, const IcebergMetadataLogEntry *entry,
-				  const IcebergLogEntry *latest,
-				  const IcebergSnapshotIndex *index)
+put_metadata_file(Row *row, const MetadataLogEntry *entry,
+				  const SnapshotLogEntry *latest,
+				  const SnapshotIndex *index)
 {
-	const IcebergSnapshotInfo *info = latest == NULL ? NULL :
-		iceberg_index_find(index, latest->snapshot_id);
+	const SnapshotInfo *info = latest == NULL ? NULL :
+		snapshot_index_find(index, latest->snapshot_id);
 
 	put(row, inspect_file_time(entry->timestamp_ms, entry->file));
 	put_text(row, entry->file);
@@ -402,31 +404,32 @@ lakefdw_metadata_log_entries(PG_FUNCTION_ARGS)
 	LakeRelation *relation = inspect_open(fcinfo, INSPECT_ANY_COLUMN);
 	const LakeTable *table = relation->table;
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
-	IcebergMetadataLogEntry newest;
-	const IcebergSnapshotIndex *index;
-	const IcebergMetadataLogEntry *files;
-	const IcebergLogEntry *timeline;
+	MetadataLogEntry newest;
+	const SnapshotIndex *index;
+	const MetadataLogEntry *files;
+	const SnapshotLogEntry *timeline;
 	size_t		file_count;
 	size_t		time_count;
 	MemoryContext caller;
 	Row			row;
 	LakeErrorContext frame;
 
+	require_iceberg(fcinfo, table);
 	rows_begin(fcinfo, &row);
 	lake_context_push(&frame, "reading the metadata log of", relation->name);
-	timeline = iceberg_timeline(arena, table, &time_count);
+	timeline = table_timeline(arena, table, relation->store, &time_count);
 	files = iceberg_metadata_log(arena, table, &file_count);
-	index = iceberg_index_snapshots(arena, table);
+	index = table_snapshot_index(arena, table, relation->store);
 	newest.timestamp_ms = iceberg_last_updated_ms(table);
 	newest.file = table->metadata_location;
 	caller = MemoryContextSwitchTo(row.context);
 	for (size_t i = 0; i <= file_count; i++)
 	{
-		const IcebergMetadataLogEntry *entry = i < file_count ? &files[i] :
+		const MetadataLogEntry *entry = i < file_count ? &files[i] :
 			&newest;
 
 		put_metadata_file(&row, entry,
-						  iceberg_log_at(timeline, time_count,
+						  timeline_entry_at(timeline, time_count,
 										 entry->timestamp_ms), index);
 	}
 	MemoryContextSwitchTo(caller);
@@ -440,22 +443,22 @@ Datum
 lakefdw_properties(PG_FUNCTION_ARGS)
 {
 	LakeRelation *relation = inspect_open(fcinfo, INSPECT_ANY_COLUMN);
-	int			count = iceberg_property_count(relation->table);
+	const LakeTable *table = relation->table;
+	const char *const *pairs;
+	int			count;
 	MemoryContext caller;
 	Row			row;
 	LakeErrorContext frame;
 
 	rows_begin(fcinfo, &row);
 	lake_context_push(&frame, "reading properties of", relation->name);
+	pairs = table->format->properties->list(lake_arena_of(CurrentMemoryContext),
+											table, &count);
 	caller = MemoryContextSwitchTo(row.context);
 	for (int i = 0; i < count; i++)
 	{
-		const char *key;
-		const char *value;
-
-		iceberg_property_at(relation->table, i, &key, &value);
-		put_text(&row, key);
-		put_text(&row, value);
+		put_text(&row, pairs[2 * i]);
+		put_text(&row, pairs[2 * i + 1]);
 		row_end(&row);
 	}
 	MemoryContextSwitchTo(caller);

@@ -41,9 +41,7 @@ lakefdw_set_properties(PG_FUNCTION_ARGS)
 	int			count;
 	const char **pairs = properties_from_json(PG_GETARG_DATUM(1), &count);
 
-	for (int i = 0; i < count; i++)
-		options_check_property(pairs[2 * i]);
-	properties_check_values(count, pairs);
+	properties_check(relation->table->format, count, pairs);
 	check_new_directories(relation, count, pairs);
 	property_change_add(relation, count, pairs);
 	PG_RETURN_VOID();

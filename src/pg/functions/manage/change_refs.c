@@ -8,15 +8,13 @@
 #include "utils/builtins.h"
 #include "utils/timestamp.h"
 
-#include "iceberg/metadata/table_history.h"
 #include "pg/functions/arguments.h"
-#include "pg/functions/manage/change_refs.h"
 #include "pg/functions/manage/change_table.h"
 #include "pg/relation/relation.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/runtime_pg.h"
 #include "table/changes.h"
-#include "table/format.h"
+#include "table/history.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_create_branch);
 PG_FUNCTION_INFO_V1(lakefdw_replace_branch);
@@ -45,24 +43,9 @@ get_name(FunctionCallInfo fcinfo, bool is_tag)
 	return name_to_lake(name);
 }
 
-const IcebergRef *
-find_ref(const LakeTable *table, const char *name)
-{
-	size_t		count;
-	const IcebergRef *refs = iceberg_refs(lake_arena_of(CurrentMemoryContext),
-										  table, &count);
-
-	for (size_t i = 0; i < count; i++)
-	{
-		if (strcmp(refs[i].name, name) == 0)
-			return &refs[i];
-	}
-	return NULL;
-}
-
 /* what is there must be of the kind that the function is for */
 static void
-check_kind(const LakeRelation *relation, const IcebergRef *ref, bool is_tag)
+check_kind(const LakeRelation *relation, const SnapshotRef *ref, bool is_tag)
 {
 	if (ref->is_tag != is_tag)
 		ereport(ERROR,
@@ -120,7 +103,8 @@ static Datum
 set_ref(FunctionCallInfo fcinfo, const LakeRelation *relation,
 		HistoryChange *change, bool replaces, bool if_not_exists)
 {
-	const IcebergRef *old = find_ref(relation->table, change->ref);
+	const SnapshotRef *old = table_find_ref(lake_arena_of(CurrentMemoryContext),
+											relation->table, change->ref);
 
 	change->kind = HISTORY_SET_REF;
 	change->seen_id = old == NULL ? -1 : old->snapshot_id;
@@ -228,7 +212,8 @@ drop_ref(FunctionCallInfo fcinfo, const char *function, bool is_tag)
 		.ref = get_name(fcinfo, is_tag),
 		.is_tag = is_tag
 	};
-	const IcebergRef *old = find_ref(relation->table, change.ref);
+	const SnapshotRef *old = table_find_ref(lake_arena_of(CurrentMemoryContext),
+											relation->table, change.ref);
 
 	if (!is_tag && strcmp(change.ref, "main") == 0)
 		ereport(ERROR,

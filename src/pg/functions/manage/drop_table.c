@@ -7,9 +7,6 @@
 #include "miscadmin.h"
 #include "utils/builtins.h"
 
-#include "iceberg/commit/write_options.h"
-#include "iceberg/maintenance/reachable_files.h"
-#include "iceberg/maintenance/table_traces.h"
 #include "io/store.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/hosted_catalog.h"
@@ -23,18 +20,10 @@
 #include "pg/pending/pending_table.h"
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
+#include "table/cleanup.h"
 #include "table/format.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_drop_table);
-
-static const DeletionKind deletion_kinds[] = {
-	[ICEBERG_DATA_FILE] = DELETION_DATA,
-	[ICEBERG_DELETE_FILE] = DELETION_DELETES,
-	[ICEBERG_MANIFEST] = DELETION_MANIFEST,
-	[ICEBERG_MANIFEST_LIST] = DELETION_MANIFEST_LIST,
-	[ICEBERG_METADATA_FILE] = DELETION_METADATA,
-	[ICEBERG_STATISTICS_FILE] = DELETION_STATISTICS
-};
 
 typedef struct Purge
 {
@@ -76,11 +65,11 @@ check_not_changed(const LakeServerOptions *server, const HostedTable *table)
 }
 
 static void
-queue_file(void *arg, IcebergFileKind kind, const char *location)
+queue_file(void *arg, TableFileKind kind, const char *location)
 {
 	Purge	   *purge = arg;
 
-	if (!deletion_queue_add(purge->queue, deletion_kinds[kind], location))
+	if (!deletion_queue_add(purge->queue, kind, location))
 		purge->foreign_files++;
 }
 
@@ -113,14 +102,16 @@ queue_old_versions(Purge *purge, const KnownTable *known, const LakeTable *table
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	size_t		count;
 	MetadataFile *files =
-		iceberg_list_metadata_files(arena, known->store,
+		format_list_metadata(table->format, arena, known->store,
 								known->metadata_directory, &count);
 
-	iceberg_mark_history(arena, known->store, table, files, count);
+	if (count == 0)
+		return;
+	table->format->cleanup->mark_history(arena, known->store, table, files, count);
 	for (size_t i = 0; i < count; i++)
 	{
 		if (files[i].table_uuid != NULL && !files[i].is_logged)
-			queue_file(purge, ICEBERG_METADATA_FILE, files[i].location);
+			queue_file(purge, TABLE_FILE_METADATA, files[i].location);
 	}
 }
 
@@ -134,7 +125,7 @@ purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
 	const LakeTable *table = lake_metadata_open(server->serverid,
 												metadata_location,
 												GetUserId());
-	bool		with_contents = iceberg_property_bool(table, "gc.enabled", true);
+	bool		with_contents = table->format->cleanup->allows_deletion(table);
 	const LakeTableOptions options = {
 		.name_space = entry->name_space,
 		.table = entry->name
@@ -148,8 +139,9 @@ purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
 		ownership_check_stray(known, lfirst(cell));
 	purge.queue = deletion_queue_begin(server->serverid, store, table);
 	queue_old_versions(&purge, known, table);
-	missing = iceberg_visit_files(arena, store, table, with_contents, queue_file,
-								  &purge);
+	missing = table_visit_files(arena, store, table,
+								with_contents ? VISIT_ALL : VISIT_METADATA,
+								queue_file, &purge);
 	deletion_queue_end(purge.queue);
 	report_purge(&purge, with_contents, missing);
 }

@@ -243,7 +243,7 @@ expire(const LakeRelation *relation, const Expiry *expiry, ExpiredFiles *garbage
 
 	(void) history_change_add(relation, &change);
 	if (garbage != NULL)
-		file_cleanup_queue(relation, garbage);
+		file_cleanup_queue(relation, expired_files_unreachable(garbage));
 }
 
 Datum
@@ -263,6 +263,7 @@ lakefdw_expire_snapshots(PG_FUNCTION_ARGS)
 		PG_GETARG_BOOL(ARG_DRY_RUN);
 	Datum		row;
 
+	require_iceberg(fcinfo, relation->table);
 	check_table(relation);
 	expiry = find_expired(relation, &rules);
 	if (expiry->snapshot_count > 0)

@@ -25,7 +25,6 @@
 
 #include "iceberg/maintenance/expire.h"
 #include "iceberg/maintenance/orphans.h"
-#include "iceberg/metadata/table_directories.h"
 #include "io/location.h"
 #include "io/store.h"
 #include "pg/catalog/hosted_commit.h"
@@ -39,7 +38,9 @@
 #include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
+#include "table/cleanup.h"
 #include "table/format.h"
+#include "table/table_root.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_remove_orphan_files);
 
@@ -81,7 +82,7 @@ get_location(FunctionCallInfo fcinfo, const LakeRelation *relation)
 		aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_FOREIGN_SERVER,
 					   GetForeignServer(relation->server_oid)->servername);
 	location = name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(2)));
-	if (!iceberg_directories_have(iceberg_directories(arena, relation->table),
+	if (!directories_contain(table_directories(arena, relation->table),
 								  location_comparable(arena, location)))
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
@@ -219,17 +220,17 @@ keep_queued_file(void *arg, const char *path)
 	orphans_need(arg, path);
 }
 
-static DeletionKind
+static TableFileKind
 kind_of(const char *name)
 {
 	size_t		len = strlen(name);
 
-	if (strstr(name, ".metadata.json") != NULL)
-		return DELETION_METADATA;
+	if (has_metadata_name(name))
+		return TABLE_FILE_METADATA;
 	if (len > 5 && strcmp(name + len - 5, ".avro") == 0)
-		return strncmp(name, "snap-", 5) == 0 ? DELETION_MANIFEST_LIST :
-			DELETION_MANIFEST;
-	return DELETION_DATA;
+		return strncmp(name, "snap-", 5) == 0 ? TABLE_FILE_MANIFEST_LIST :
+			TABLE_FILE_MANIFEST;
+	return TABLE_FILE_DATA;
 }
 
 /* Strays that are too young to be orphans may be commits in progress. */
@@ -244,7 +245,7 @@ check_strays(const LakeRelation *relation, const OrphanSearch *search,
 
 	while ((file = orphans_next(search, &position)) != NULL)
 	{
-		if (kind_of(file->name) != DELETION_METADATA)
+		if (kind_of(file->name) != TABLE_FILE_METADATA)
 			continue;
 		foreach(cell, strays)
 		{
@@ -309,12 +310,14 @@ lakefdw_remove_orphan_files(PG_FUNCTION_ARGS)
 
 	InitMaterializedSRF(fcinfo, MAT_SRF_USE_EXPECTED_DESC);
 	check_may_see_paths(relation);
+	require_iceberg(fcinfo, relation->table);
 	check_table(relation);
 	strays = check_ownership(relation, location);
 	search = orphans_list(lake_arena_of(CurrentMemoryContext), relation->store,
 						  relation->table, location);
 	keep_young_files(search, older_than, !PG_ARGISNULL(1));
 	relation = open_newest(relid, relation);
+	require_iceberg(fcinfo, relation->table);
 	orphans_match(search, relation->table);
 	deletion_queue_visit(keep_queued_file, search);
 	check_strays(relation, search, strays);

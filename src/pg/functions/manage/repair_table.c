@@ -13,7 +13,6 @@
 #include "utils/timestamp.h"
 
 #include "catalogs/metadata_file.h"
-#include "iceberg/commit/snapshot_check.h"
 #include "iceberg/maintenance/table_traces.h"
 #include "iceberg/metadata/table_history.h"
 #include "io/location.h"
@@ -33,7 +32,9 @@
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 #include "table/changes.h"
+#include "table/cleanup.h"
 #include "table/format.h"
+#include "table/history.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_repair_table);
 
@@ -63,7 +64,7 @@ check_entry(void *arg)
 	const LakeTable *table = lake_table_at(&repair->relation, repair->broken);
 
 	if (table->current_snapshot != NULL)
-		iceberg_check_snapshot(repair->arena, repair->relation.store, table,
+		table_check_snapshot(repair->arena, repair->relation.store, table,
 							   table->current_snapshot, NULL);
 }
 
@@ -105,7 +106,7 @@ is_predecessor(const Repair *repair, const MetadataFile *file,
 			   const LakeTable *table)
 {
 	size_t		count;
-	const IcebergMetadataLogEntry *log = iceberg_metadata_log(repair->arena,
+	const MetadataLogEntry *log = iceberg_metadata_log(repair->arena,
 															  table, &count);
 
 	return count > 0 &&
@@ -190,7 +191,7 @@ find_replacement(Repair *repair, const LakeSelector *as_of)
 	if (iceberg_last_updated_ms(table) > as_of_ms)
 		snapshot = table->format->resolve(repair->arena, table, as_of).snapshot;
 	if (snapshot != NULL)
-		iceberg_check_snapshot(repair->arena, relation->store, table, snapshot,
+		table_check_snapshot(repair->arena, relation->store, table, snapshot,
 							   NULL);
 	placement_check(known_table_make(relation->store, relation->server,
 									 relation->options, table),

@@ -11,17 +11,16 @@
 #include "utils/memutils.h"
 #include "utils/timestamp.h"
 
-#include "iceberg/metadata/table_history.h"
 #include "pg/config/guc.h"
 #include "pg/config/selector.h"
 #include "pg/functions/arguments.h"
-#include "pg/functions/manage/change_refs.h"
 #include "pg/functions/manage/change_table.h"
 #include "pg/relation/relation.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/runtime_pg.h"
 #include "table/changes.h"
 #include "table/format.h"
+#include "table/history.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_rollback_to_snapshot);
 PG_FUNCTION_INFO_V1(lakefdw_rollback_to_timestamp);
@@ -50,12 +49,12 @@ get_ref(const LakeRelation *relation, const char *name)
 }
 
 static bool
-is_ancestor(const LakeTable *table, int64 ancestor, int64 head)
+is_ancestor(const LakeRelation *relation, int64 ancestor, int64 head)
 {
-	const IcebergSnapshotIndex *index = iceberg_index_snapshots(current_arena(),
-																table);
-	const bool *marks = iceberg_index_ancestors(current_arena(), index, head);
-	const IcebergSnapshotInfo *info = iceberg_index_find(index, ancestor);
+	const SnapshotIndex *index =
+		table_snapshot_index(current_arena(), relation->table, relation->store);
+	const bool *marks = snapshot_index_ancestors(current_arena(), index, head);
+	const SnapshotInfo *info = snapshot_index_find(index, ancestor);
 
 	return info != NULL && marks[info - index->snapshots];
 }
@@ -94,7 +93,7 @@ lakefdw_rollback_to_snapshot(PG_FUNCTION_ARGS)
 	int64		head = inspect_current_id(relation->table);
 
 	inspect_check_snapshot(relation, snapshot_id);
-	if (!is_ancestor(relation->table, snapshot_id, head))
+	if (!is_ancestor(relation, snapshot_id, head))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("cannot roll back lake table \"%s\" to snapshot " INT64_FORMAT ", which is not an ancestor of the current one",
@@ -106,19 +105,19 @@ lakefdw_rollback_to_snapshot(PG_FUNCTION_ARGS)
 
 /* the newest ancestor from before that time, as snapshots' own times say; or -1 */
 static int64
-find_before(const LakeTable *table, TimestampTz time)
+find_before(const LakeRelation *relation, TimestampTz time)
 {
-	const IcebergSnapshotIndex *index = iceberg_index_snapshots(current_arena(),
-																table);
-	const bool *marks = iceberg_index_ancestors(current_arena(), index,
-												inspect_current_id(table));
-	const IcebergSnapshotInfo *best = NULL;
+	const SnapshotIndex *index =
+		table_snapshot_index(current_arena(), relation->table, relation->store);
+	const bool *marks = snapshot_index_ancestors(current_arena(), index,
+												inspect_current_id(relation->table));
+	const SnapshotInfo *best = NULL;
 	LakeSelector selector;
 
 	selector_set_time(&selector, time);
 	for (size_t i = 0; i < index->count; i++)
 	{
-		const IcebergSnapshotInfo *info = &index->snapshots[i];
+		const SnapshotInfo *info = &index->snapshots[i];
 
 		/* microseconds below a millisecond make the time a later one */
 		if (marks[i] && info->timestamp_ms <
@@ -135,7 +134,7 @@ lakefdw_rollback_to_timestamp(PG_FUNCTION_ARGS)
 	LakeRelation *relation = change_open_ref(fcinfo, "lake.rollback_to_timestamp()",
 											 CHANGE_AS_WRITER);
 	TimestampTz time = PG_GETARG_TIMESTAMPTZ(1);
-	int64		snapshot_id = find_before(relation->table, time);
+	int64		snapshot_id = find_before(relation, time);
 
 	if (snapshot_id == -1)
 		ereport(ERROR,
@@ -199,9 +198,9 @@ lakefdw_cherrypick_snapshot(PG_FUNCTION_ARGS)
 }
 
 static bool
-has_wap_id(const IcebergSnapshotInfo *info, const char *wap_id)
+has_wap_id(const SnapshotInfo *info, const char *wap_id)
 {
-	const char *value = iceberg_summary_value(info, "wap.id");
+	const char *value = snapshot_summary_value(info, "wap.id");
 
 	return value != NULL && strcmp(value, wap_id) == 0;
 }
@@ -213,12 +212,12 @@ lakefdw_publish_changes(PG_FUNCTION_ARGS)
 											 CHANGE_AS_WRITER);
 	const char *wap_id = name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1)));
 	LakeArena  *arena = lake_arena_create(current_arena(), "lake snapshot");
-	IcebergSnapshotWalk *walk = iceberg_walk_snapshots(current_arena(),
-													   relation->table);
-	const IcebergSnapshotInfo *info;
+	SnapshotIterator *walk = table_snapshots(current_arena(),
+													   relation->table, relation->store);
+	const SnapshotInfo *info;
 	int64		snapshot_id = -1;
 
-	while ((info = iceberg_next_snapshot(walk, arena)) != NULL)
+	while ((info = snapshot_iterator_next(walk, arena)) != NULL)
 	{
 		if (has_wap_id(info, wap_id))
 		{
@@ -249,7 +248,7 @@ check_fast_forward(const LakeRelation *relation, const char *branch,
 				   int64 from, const char *to, int64 target)
 {
 	if (from == -1 || from == target ||
-		is_ancestor(relation->table, from, target))
+		is_ancestor(relation, from, target))
 		return;
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -267,7 +266,8 @@ lakefdw_fast_forward(PG_FUNCTION_ARGS)
 											 CHANGE_AS_WRITER);
 	const char *branch = name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1)));
 	const char *to = name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(2)));
-	const IcebergRef *old = find_ref(relation->table, branch);
+	const SnapshotRef *old =
+		table_find_ref(current_arena(), relation->table, branch);
 	HistoryChange change = {
 		.kind = HISTORY_MOVE_BRANCH,
 		.ref = branch,

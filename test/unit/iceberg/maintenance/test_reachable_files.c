@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "iceberg/iceberg_format.h"
 #include "iceberg/maintenance/reachable_files.h"
+#include "table/cleanup.h"
 
 #include "iceberg_fixture.h"
 #include "unit.h"
@@ -18,15 +19,15 @@
 #define LIST "\"manifest-list\":\"/lake/t/metadata/list.avro\""
 
 static void
-note(void *arg, IcebergFileKind kind, const char *location)
+note(void *arg, TableFileKind kind, const char *location)
 {
 	static const char *const kinds[] = {
-		[ICEBERG_DATA_FILE] = "data",
-		[ICEBERG_DELETE_FILE] = "deletes",
-		[ICEBERG_MANIFEST] = "manifest",
-		[ICEBERG_MANIFEST_LIST] = "list",
-		[ICEBERG_METADATA_FILE] = "metadata",
-		[ICEBERG_STATISTICS_FILE] = "statistics"
+		[TABLE_FILE_DATA] = "data",
+		[TABLE_FILE_DELETES] = "deletes",
+		[TABLE_FILE_MANIFEST] = "manifest",
+		[TABLE_FILE_MANIFEST_LIST] = "list",
+		[TABLE_FILE_METADATA] = "metadata",
+		[TABLE_FILE_STATISTICS] = "statistics"
 	};
 
 	buffer_printf(arg, "%s %s\n", kinds[kind], strrchr(location, '/') + 1);
@@ -62,7 +63,8 @@ files_of(LakeArena *arena, const char *members, bool with_contents,
 	*missing = iceberg_visit_files(arena, &memory->store,
 								   iceberg_format.open(arena, &memory->store,
 													   LOCATION),
-								   with_contents, note, &text);
+								   with_contents ? VISIT_ALL : VISIT_METADATA,
+								   note, &text);
 	buffer_append_byte(&text, '\0');
 	return (const char *) text.data;
 }

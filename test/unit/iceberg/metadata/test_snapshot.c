@@ -4,6 +4,7 @@
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/snapshot.h"
 #include "table/format.h"
+#include "table/history.h"
 #include "unit.h"
 
 static LakeBytes

@@ -8,6 +8,7 @@
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/scan/changelog.h"
 #include "table/format.h"
+#include "table/history.h"
 #include "types/value.h"
 
 #include "iceberg_fixture.h"
@@ -64,7 +65,7 @@ make_history(LakeArena *arena, const char *const *snapshots, int count)
 static const char *
 way(LakeArena *arena, const LakeTable *table, int64_t from, int64_t to)
 {
-	IcebergLineage lineage = iceberg_lineage(arena, table, from, to);
+	SnapshotLineage lineage = table_lineage(arena, table, NULL, from, to);
 	const char *text = "";
 
 	if (!lineage.is_complete)

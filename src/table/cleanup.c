@@ -1,0 +1,87 @@
+/*
+ * Sets of table directories, and calls of the optional cleanup operations.
+ */
+#include <string.h>
+
+#include "io/location.h"
+#include "io/store.h"
+#include "table/cleanup.h"
+#include "table/format.h"
+
+void
+directories_add(LakeArena *arena, TableDirectories *directories,
+			  const char *location)
+{
+	const char *comparable;
+	size_t		len;
+
+	if (location == NULL)
+		return;
+	comparable = location_comparable(arena, location);
+	len = strlen(comparable);
+	while (len > 0 && comparable[len - 1] == '/')
+		len--;
+	/* the root directory is no table's own */
+	if (len == 0)
+		return;
+	if (directories->count == TABLE_MAX_DIRECTORIES)
+		lake_throw(LAKE_ERROR_LIMIT, "table has more than %d directories",
+				   TABLE_MAX_DIRECTORIES);
+	directories->locations[directories->count] = location;
+	directories->paths[directories->count++] =
+		lake_strndup(arena, comparable, len);
+}
+
+/* dots could lead out of the directory */
+static bool
+has_dots(const char *path)
+{
+	for (const char *dots = strstr(path, "/.."); dots != NULL;
+		 dots = strstr(dots + 1, "/.."))
+	{
+		if (dots[3] == '/' || dots[3] == '\0')
+			return true;
+	}
+	return false;
+}
+
+bool
+directories_contain(const TableDirectories *directories,
+						 const char *comparable)
+{
+	if (has_dots(comparable))
+		return false;
+	for (int i = 0; i < directories->count; i++)
+	{
+		if (path_is_below(comparable, directories->paths[i]))
+			return true;
+	}
+	return false;
+}
+
+const TableDirectories *
+table_directories(LakeArena *arena, const LakeTable *table)
+{
+	return table->format->cleanup->directories(arena, table);
+}
+
+size_t
+table_visit_files(LakeArena *arena, ObjectStore *store, const LakeTable *table,
+				  VisitScope scope, FileVisitor visitor, void *arg)
+{
+	const CleanupOps *cleanup = table->format->cleanup;
+
+	format_require(table->format, cleanup->visit_files != NULL,
+				   "listing all files of a table");
+	return cleanup->visit_files(arena, store, table, scope, visitor, arg);
+}
+
+MetadataFile *
+format_list_metadata(const TableFormat *format, LakeArena *arena,
+					 ObjectStore *store, const char *directory, size_t *count)
+{
+	if (format->cleanup->list_metadata != NULL)
+		return format->cleanup->list_metadata(arena, store, directory, count);
+	*count = 0;
+	return lake_alloc(arena, sizeof(MetadataFile));
+}

@@ -1,0 +1,170 @@
+/*
+ * Which files and directories belong to a table, independent of its format.
+ *
+ * The PostgreSQL layer uses these operations to keep tables from overlapping, and
+ * to prove that no table needs a file before deleting it.
+ */
+#ifndef LAKE_CLEANUP_H
+#define LAKE_CLEANUP_H
+
+#include "io/store.h"
+#include "table/format.h"
+
+/* The role of a file, as lake.deletion_queue reports it. */
+typedef enum TableFileKind
+{
+	TABLE_FILE_DATA,
+	TABLE_FILE_DELETES,			/* delete files and deletion vectors */
+	TABLE_FILE_MANIFEST,		/* lists data or delete files */
+	TABLE_FILE_MANIFEST_LIST,
+	TABLE_FILE_METADATA,		/* describes one version of the table */
+	TABLE_FILE_STATISTICS,
+	TABLE_FILE_KINDS
+} TableFileKind;
+
+/* Receives a file; location is valid only during the call. */
+typedef void (*FileVisitor) (void *arg, TableFileKind kind, const char *location);
+
+/* Which files to visit.  Each scope includes the previous one. */
+typedef enum VisitScope
+{
+	VISIT_METADATA,				/* everything but data and delete files */
+	VISIT_LIVE,					/* files that a retained snapshot reads */
+	VISIT_ALL					/* files that are only recorded as removed */
+} VisitScope;
+
+#define TABLE_MAX_DIRECTORIES 8
+
+/*
+ * The directories that a table writes to.  Files elsewhere were imported in
+ * place and may belong to other tables, so they are never deleted.
+ */
+typedef struct TableDirectories
+{
+	const char *metadata;		/* location of new metadata files */
+	int			count;
+	const char *locations[TABLE_MAX_DIRECTORIES];	/* as in the metadata */
+	const char *paths[TABLE_MAX_DIRECTORIES];	/* see location_comparable() */
+} TableDirectories;
+
+/* An earlier metadata file that a table still refers to. */
+typedef struct MetadataLogEntry
+{
+	int64_t		timestamp_ms;
+	const char *file;
+} MetadataLogEntry;
+
+/* a table metadata file found by listing a directory */
+typedef struct MetadataFile
+{
+	const char *location;
+	const char *name;			/* last component of location */
+	const char *table_uuid;		/* NULL if the file has none */
+	int64_t		updated_ms;		/* last-updated-ms; -1 if it has none */
+	bool		is_file_catalog;	/* named vN.metadata.json */
+	bool		is_numbered;	/* named NNNNN-*, as other catalogs do */
+	uint64_t	writer_id;		/* see ObjectStore; 0 for other engines */
+	uint64_t	size;			/* in bytes */
+	int64_t		version;		/* NNNNN, if is_numbered */
+	bool		is_logged;		/* these two: see CleanupOps.mark_history */
+	bool		is_ancestor;
+} MetadataFile;
+
+/*
+ * The files that a pending commit makes unreachable.  An implementation embeds
+ * this as the first member of its own state.
+ */
+typedef struct UnreachableFiles
+{
+	/* Calls visitor for each file in the set. */
+	void		(*visit) (const struct UnreachableFiles *files,
+						  FileVisitor visitor, void *arg);
+
+	/*
+	 * Removes the files that a newer version of the table needs from the set,
+	 * and returns whether there were any.  If it throws, none may be deleted.
+	 */
+	bool		(*recheck) (struct UnreachableFiles *files,
+							const LakeTable *newer);
+} UnreachableFiles;
+
+/* The cleanup operations of a TableFormat. */
+typedef struct CleanupOps
+{
+	/* The default directory for metadata, relative to the table's location. */
+	const char *metadata_subdirectory;
+
+	/* Returns the table's location and all other directories it writes to. */
+	const TableDirectories *(*directories) (LakeArena *arena,
+											const LakeTable *table);
+
+	/* May we delete data files that the table no longer needs? */
+	bool		(*allows_deletion) (const LakeTable *table);
+
+	/*
+	 * Optional.  Calls visitor once for each file that this version of the
+	 * table refers to, through any retained snapshot.  Returns the number of
+	 * manifests and similar files that are missing; the files that only those
+	 * listed are not visited.
+	 */
+	size_t		(*visit_files) (LakeArena *arena, ObjectStore *store,
+								const LakeTable *table, VisitScope scope,
+								FileVisitor visitor, void *arg);
+
+	/*
+	 * The remaining operations apply to formats in which a catalog chooses
+	 * the current metadata file, so that one directory can hold several
+	 * competing histories.  A format whose directory is its only commit log
+	 * has no such files, and leaves all four NULL.
+	 */
+
+	/*
+	 * Returns the metadata files in a directory, oldest first.  A missing
+	 * directory is empty.  Throws DENIED, IO and CORRUPT.
+	 */
+	MetadataFile *(*list_metadata) (LakeArena *arena, ObjectStore *store,
+									const char *directory, size_t *count);
+
+	/*
+	 * In the result of list_metadata, sets is_logged for head and the files
+	 * in its metadata log, and is_ancestor for those and all earlier ones.
+	 */
+	void		(*mark_history) (LakeArena *arena, ObjectStore *store,
+								 const LakeTable *head, MetadataFile *files,
+								 size_t count);
+
+	/* Returns the earlier metadata files that are tracked, oldest first. */
+	const MetadataLogEntry *(*metadata_log) (LakeArena *arena,
+											 const LakeTable *table,
+											 size_t *count);
+
+	/* Should files that leave the metadata log be deleted?  Never throws. */
+	bool		(*deletes_old_metadata) (const LakeTable *table);
+} CleanupOps;
+
+/* Calls CleanupOps.directories. */
+extern const TableDirectories *table_directories(LakeArena *arena,
+												 const LakeTable *table);
+
+/* Calls CleanupOps.visit_files, or throws UNSUPPORTED. */
+extern size_t table_visit_files(LakeArena *arena, ObjectStore *store,
+								const LakeTable *table, VisitScope scope,
+								FileVisitor visitor, void *arg);
+
+/* Calls CleanupOps.list_metadata; returns no files if that does not apply. */
+extern MetadataFile *format_list_metadata(const TableFormat *format,
+										  LakeArena *arena, ObjectStore *store,
+										  const char *directory, size_t *count);
+
+/*
+ * Adds a directory, unless location is NULL or the root directory.  Borrows
+ * location and allocates in arena.  Throws LIMIT if the set is full.
+ */
+extern void directories_add(LakeArena *arena, TableDirectories *directories,
+							const char *location);
+
+/* Is the path, a result of location_comparable(), in one of the directories? */
+extern bool directories_contain(const TableDirectories *directories,
+								const char *comparable);
+
+#endif							/* LAKE_CLEANUP_H */

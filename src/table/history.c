@@ -1,0 +1,371 @@
+/*
+ * Ancestry, time lookups and other history queries, built on HistoryOps.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/bytes.h"
+#include "base/json_scan.h"
+#include "compute/predicate.h"
+#include "io/store.h"
+#include "table/format.h"
+#include "table/history.h"
+
+/* ---- snapshots and refs ---- */
+
+const LakeSnapshot *
+table_find_snapshot(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+					int64_t id)
+{
+	return table->format->history->find_snapshot(arena, table, store, id);
+}
+
+void
+table_check_snapshot(LakeArena *arena, ObjectStore *store, const LakeTable *table,
+					 const LakeSnapshot *target, const LakeSnapshot *trusted)
+{
+	const HistoryOps *history = table->format->history;
+
+	format_require(table->format, history->check_snapshot != NULL,
+				   "restoring snapshots");
+	history->check_snapshot(arena, store, table, target, trusted);
+}
+
+SnapshotIterator *
+table_snapshots(LakeArena *arena, const LakeTable *table, ObjectStore *store)
+{
+	return table->format->history->snapshots(arena, table, store, true);
+}
+
+const SnapshotInfo *
+snapshot_iterator_next(SnapshotIterator *iterator, LakeArena *arena)
+{
+	SnapshotInfo *info = lake_alloc(arena, sizeof *info);
+
+	lake_check_interrupts();
+	return iterator->next(iterator, arena, info) ? info : NULL;
+}
+
+const char *
+snapshot_summary_value(const SnapshotInfo *info, const char *key)
+{
+	for (int i = 0; i < info->summary_count; i++)
+	{
+		if (strcmp(info->summary[2 * i], key) == 0)
+			return info->summary[2 * i + 1];
+	}
+	return NULL;
+}
+
+bool
+snapshot_parse_id(LakeBytes value, int64_t *id)
+{
+	uint64_t	wrapped = 0;
+
+	if (json_scan_int64(value, id))
+		return true;
+	if (value.len == 0)
+		return false;
+	for (size_t i = 0; i < value.len; i++)
+	{
+		uint8_t		c = value.data[i];
+
+		if (c < '0' || c > '9' ||
+			__builtin_mul_overflow(wrapped, 10, &wrapped) ||
+			__builtin_add_overflow(wrapped, (uint64_t) (c - '0'), &wrapped))
+			return false;
+	}
+	memcpy(id, &wrapped, sizeof *id);
+	return true;
+}
+
+const SnapshotRef *
+snapshot_refs_find(const SnapshotRef *refs, size_t count, const char *name)
+{
+	for (size_t i = 0; i < count; i++)
+	{
+		if (strcmp(refs[i].name, name) == 0)
+			return &refs[i];
+	}
+	return NULL;
+}
+
+const SnapshotRef *
+table_find_ref(LakeArena *arena, const LakeTable *table, const char *name)
+{
+	size_t		count;
+	const SnapshotRef *refs = table->format->history->refs(arena, table, &count);
+
+	return snapshot_refs_find(refs, count, name);
+}
+
+/* ---- the snapshot index ---- */
+
+static int
+compare_snapshots(const void *a, const void *b)
+{
+	int64_t		left = ((const SnapshotInfo *) a)->id;
+	int64_t		right = ((const SnapshotInfo *) b)->id;
+
+	return (left > right) - (left < right);
+}
+
+const SnapshotIndex *
+snapshot_index_build(LakeArena *arena, SnapshotIterator *iterator)
+{
+	SnapshotIndex *index = lake_alloc(arena, sizeof *index);
+	SnapshotInfo info = {0};
+	LakeBuffer	infos;
+
+	buffer_init(&infos, arena);
+	while (iterator->next(iterator, arena, &info))
+	{
+		lake_check_interrupts();
+		buffer_append(&infos, &info, sizeof info);
+		memset(&info, 0, sizeof info);
+	}
+	index->count = infos.len / sizeof info;
+	if (index->count > 0)
+		qsort(infos.data, index->count, sizeof info, compare_snapshots);
+	index->snapshots = (const SnapshotInfo *) (const void *) infos.data;
+	return index;
+}
+
+const SnapshotIndex *
+table_snapshot_index(LakeArena *arena, const LakeTable *table, ObjectStore *store)
+{
+	const HistoryOps *history = table->format->history;
+
+	return snapshot_index_build(arena,
+								history->snapshots(arena, table, store, false));
+}
+
+const SnapshotInfo *
+snapshot_index_find(const SnapshotIndex *index, int64_t id)
+{
+	SnapshotInfo wanted = {.id = id};
+
+	if (index->count == 0)
+		return NULL;
+	return bsearch(&wanted, index->snapshots, index->count, sizeof wanted,
+				   compare_snapshots);
+}
+
+bool *
+snapshot_index_ancestors(LakeArena *arena, const SnapshotIndex *index,
+						int64_t head)
+{
+	bool	   *marks = lake_alloc_array(arena, index->count + 1,
+										 sizeof *marks);
+	const SnapshotInfo *info = head == -1 ? NULL :
+		snapshot_index_find(index, head);
+
+	/* a mark that is there already is a circle of parents */
+	while (info != NULL && !marks[info - index->snapshots])
+	{
+		marks[info - index->snapshots] = true;
+		info = info->has_parent ? snapshot_index_find(index, info->parent_id) :
+			NULL;
+	}
+	return marks;
+}
+
+const SnapshotInfo *const *
+snapshot_index_lineage(LakeArena *arena, const SnapshotIndex *index,
+					  int64_t head, size_t *count)
+{
+	bool	   *marks = lake_alloc_array(arena, index->count + 1,
+										 sizeof *marks);
+	const SnapshotInfo **lineage =
+		lake_alloc_array(arena, index->count + 1, sizeof *lineage);
+	const SnapshotInfo *info = snapshot_index_find(index, head);
+
+	*count = 0;
+	while (info != NULL && !marks[info - index->snapshots])
+	{
+		marks[info - index->snapshots] = true;
+		lineage[(*count)++] = info;
+		info = info->has_parent ? snapshot_index_find(index, info->parent_id) :
+			NULL;
+	}
+	lake_free(arena, marks);
+	return lineage;
+}
+
+/* ---- the timeline ---- */
+
+/* by time, then by place */
+static int
+compare_log_entries(const void *a, const void *b)
+{
+	const SnapshotLogEntry *left = *(const SnapshotLogEntry *const *) a;
+	const SnapshotLogEntry *right = *(const SnapshotLogEntry *const *) b;
+
+	if (left->timestamp_ms != right->timestamp_ms)
+		return left->timestamp_ms > right->timestamp_ms ? 1 : -1;
+	return (left > right) - (left < right);
+}
+
+static bool
+is_timeline(const SnapshotLogEntry *log, size_t count)
+{
+	for (size_t i = 1; i < count; i++)
+	{
+		if (log[i].timestamp_ms <= log[i - 1].timestamp_ms)
+			return false;
+	}
+	return true;
+}
+
+const SnapshotLogEntry *
+timeline_from_log(LakeArena *arena, const SnapshotLogEntry *log, size_t *count)
+{
+	const SnapshotLogEntry **sorted;
+	SnapshotLogEntry *timeline;
+	size_t		kept = 0;
+
+	if (is_timeline(log, *count))
+		return log;
+	sorted = lake_alloc_array(arena, *count, sizeof *sorted);
+	for (size_t i = 0; i < *count; i++)
+		sorted[i] = &log[i];
+	qsort(sorted, *count, sizeof *sorted, compare_log_entries);
+	timeline = lake_alloc_array(arena, *count, sizeof *timeline);
+	for (size_t i = 0; i < *count; i++)
+	{
+		if (kept == 0 ||
+			sorted[i]->timestamp_ms != timeline[kept - 1].timestamp_ms)
+			timeline[kept++] = *sorted[i];
+	}
+	lake_free(arena, sorted);
+	*count = kept;
+	return timeline;
+}
+
+const SnapshotLogEntry *
+timeline_entry_at(const SnapshotLogEntry *timeline, size_t count,
+			   int64_t timestamp_ms)
+{
+	size_t		low = 0;
+	size_t		high = count;
+
+	while (low < high)
+	{
+		size_t		middle = low + (high - low) / 2;
+
+		if (timeline[middle].timestamp_ms <= timestamp_ms)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low == 0 ? NULL : &timeline[low - 1];
+}
+
+const SnapshotLogEntry *
+table_timeline(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+			   size_t *count)
+{
+	const SnapshotLogEntry *log =
+		table->format->history->snapshot_log(arena, table, store, count);
+
+	return timeline_from_log(arena, log, count);
+}
+
+/* ---- changes between snapshots ---- */
+
+typedef struct Ancestor
+{
+	int64_t		id;
+	int64_t		parent_id;
+	bool		has_parent;
+	bool		is_rewrite;
+} Ancestor;
+
+static int
+compare_ids(const void *a, const void *b)
+{
+	int64_t		left = ((const Ancestor *) a)->id;
+	int64_t		right = ((const Ancestor *) b)->id;
+
+	return (left > right) - (left < right);
+}
+
+/* all snapshots, sorted by id */
+static const Ancestor *
+read_snapshots(LakeArena *arena, SnapshotIterator *walk, size_t *count)
+{
+	LakeArena  *each = lake_arena_create(arena, "snapshot");
+	const SnapshotInfo *info;
+	LakeBuffer	snapshots;
+
+	buffer_init(&snapshots, arena);
+	while ((info = snapshot_iterator_next(walk, each)) != NULL)
+	{
+		Ancestor	snapshot = {
+			.id = info->id,
+			.parent_id = info->parent_id,
+			.has_parent = info->has_parent,
+			.is_rewrite = info->operation != NULL &&
+			strcmp(info->operation, "replace") == 0
+		};
+
+		buffer_append(&snapshots, &snapshot, sizeof snapshot);
+		lake_arena_reset(each);
+	}
+	*count = snapshots.len / sizeof(Ancestor);
+	if (*count > 0)
+		qsort(snapshots.data, *count, sizeof(Ancestor), compare_ids);
+	return (const Ancestor *) (const void *) snapshots.data;
+}
+
+SnapshotLineage
+table_lineage(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+			  int64_t from, int64_t to)
+{
+	SnapshotLineage lineage = {.is_complete = true, .end_id = to};
+	size_t		count;
+	const Ancestor *snapshots =
+		read_snapshots(arena, table_snapshots(arena, table, store), &count);
+	LineageStep *steps = lake_alloc_array(arena, count + 1, sizeof *steps);
+	size_t		first = count;
+	int64_t		id = to;
+
+	/* more steps than snapshots would be a circle of parents */
+	for (size_t passed = 0; id != from; passed++)
+	{
+		Ancestor	wanted = {.id = id};
+		const Ancestor *found = count == 0 || passed == count ? NULL :
+			bsearch(&wanted, snapshots, count, sizeof wanted, compare_ids);
+
+		lineage.is_complete = found != NULL;
+		if (found == NULL)
+			break;
+		lineage.end_id = id;
+		id = found->has_parent ? found->parent_id : -1;
+		if (!found->is_rewrite)
+			steps[--first] = (LineageStep)
+		{
+			id, found->id
+		};
+		if (id == -1 && from != -1)
+		{
+			lineage.is_complete = false;
+			break;
+		}
+	}
+	lineage.count = count - first;
+	lineage.steps = steps + first;
+	return lineage;
+}
+
+const ChangePlan *
+table_plan_changes(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+				   const LakeSnapshot *before, const LakeSnapshot *after,
+				   const Predicate *predicate)
+{
+	const HistoryOps *history = table->format->history;
+
+	format_require(table->format, history->plan_changes != NULL,
+				   "reading changes");
+	return history->plan_changes(arena, table, store, before, after, predicate);
+}

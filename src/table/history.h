@@ -1,0 +1,261 @@
+/*
+ * The history of a table, independent of its format.
+ *
+ * The model is Iceberg's: snapshots form a tree, named refs point into it, and a
+ * log records which snapshot was current when.  A format with a linear history
+ * presents each version as the child of the previous one, with "main" as the only
+ * ref.  Times are in milliseconds since 1970 UTC.
+ */
+#ifndef LAKE_HISTORY_H
+#define LAKE_HISTORY_H
+
+#include "compute/predicate.h"
+#include "io/store.h"
+#include "table/format.h"
+#include "table/task.h"
+
+/* A snapshot as it appears in listings. */
+typedef struct SnapshotInfo
+{
+	int64_t		id;
+	bool		has_parent;
+	int64_t		parent_id;
+	int64_t		sequence_number;
+	int64_t		timestamp_ms;
+	int32_t		schema_id;		/* -1 if unknown */
+	const char *manifest_list;	/* file that describes it; may be NULL */
+
+	/*
+	 * Every format uses the operations and counters of the Iceberg spec,
+	 * "Snapshots" and "Optional Snapshot Summary Fields", and may add keys of
+	 * its own.  The operation "replace" promises that no row changed.
+	 */
+	const char *operation;		/* NULL if there is no summary */
+	int			summary_count;
+	const char *const *summary; /* key, value (may be NULL), key, ... */
+} SnapshotInfo;
+
+/* An implementation embeds this as the first member of its iterator. */
+typedef struct SnapshotIterator
+{
+	/* Fills the zeroed *info, allocating in arena; false at the end. */
+	bool		(*next) (struct SnapshotIterator *iterator, LakeArena *arena,
+						 SnapshotInfo *info);
+} SnapshotIterator;
+
+/* All snapshots of a table, without operations and summaries. */
+typedef struct SnapshotIndex
+{
+	size_t		count;
+	const SnapshotInfo *snapshots;	/* sorted by id */
+} SnapshotIndex;
+
+/* Records when a snapshot became the table's current one. */
+typedef struct SnapshotLogEntry
+{
+	int64_t		timestamp_ms;
+	int64_t		snapshot_id;
+} SnapshotLogEntry;
+
+/* A branch or tag. */
+typedef struct SnapshotRef
+{
+	const char *name;
+	bool		is_tag;
+	int64_t		snapshot_id;
+	/* retention settings; -1 if not set */
+	int64_t		max_ref_age_ms;
+	int64_t		max_snapshot_age_ms;
+	int64_t		min_snapshots_to_keep;
+} SnapshotRef;
+
+/* A snapshot and its parent, which is -1 for the empty table. */
+typedef struct LineageStep
+{
+	int64_t		before_id;
+	int64_t		after_id;
+} LineageStep;
+
+/* The commits that lead from one snapshot to another. */
+typedef struct SnapshotLineage
+{
+	bool		is_complete;	/* is the first an ancestor of the second? */
+	int64_t		end_id;			/* if not, the oldest known ancestor */
+	size_t		count;
+	const LineageStep *steps;	/* oldest first, without "replace" commits */
+} SnapshotLineage;
+
+/* A data file whose live rows differ between two snapshots. */
+typedef struct ChangedFile
+{
+	bool		is_added;		/* were the rows added, or removed? */
+	const ScanTask *task;		/* the file in the snapshot that has the rows */
+
+	/*
+	 * The same file in the other snapshot, or NULL if it is absent there.  If
+	 * set, only the rows that its deletes remove have changed.
+	 */
+	const ScanTask *other;
+} ChangedFile;
+
+typedef struct ChangePlan
+{
+	int			file_count;
+	const ChangedFile *files;	/* removals first */
+	int			added_count;	/* number of files with is_added */
+	double		rows;			/* estimate, before rows are compared */
+	double		bytes;			/* total size of the files */
+} ChangePlan;
+
+/*
+ * The history operations of a TableFormat.  They describe the history up to the
+ * given version of the table, even if later commits exist, and throw CORRUPT for
+ * malformed metadata.
+ */
+typedef struct HistoryOps
+{
+	/* Returns a snapshot, or NULL if it never existed or has expired. */
+	const LakeSnapshot *(*find_snapshot) (LakeArena *arena,
+										  const LakeTable *table,
+										  ObjectStore *store, int64_t id);
+
+	/*
+	 * Iterates over the retained snapshots.  Operations and summaries, which
+	 * can cost one read per snapshot, may be omitted unless with_summaries.
+	 */
+	SnapshotIterator *(*snapshots) (LakeArena *arena, const LakeTable *table,
+									ObjectStore *store, bool with_summaries);
+
+	/* Returns the snapshot log in commit order. */
+	const SnapshotLogEntry *(*snapshot_log) (LakeArena *arena,
+											 const LakeTable *table,
+											 ObjectStore *store, size_t *count);
+
+	/* Returns the refs by name; "main" exists if a current snapshot does. */
+	const SnapshotRef *(*refs) (LakeArena *arena, const LakeTable *table,
+								size_t *count);
+
+	/*
+	 * Optional.  Returns the files in which two snapshots differ and that may
+	 * have rows matching predicate (normalized, or NULL for all rows).  A
+	 * NULL snapshot is the empty table.  Rows that were merely rewritten
+	 * appear in both a removed and an added file.
+	 */
+	const ChangePlan *(*plan_changes) (LakeArena *arena, const LakeTable *table,
+									   ObjectStore *store,
+									   const LakeSnapshot *before,
+									   const LakeSnapshot *after,
+									   const Predicate *predicate);
+
+	/*
+	 * Optional; needed for rollback.  Throws MISSING unless all files of
+	 * target exist.  Files shared with trusted (may be NULL) can be skipped.
+	 */
+	void		(*check_snapshot) (LakeArena *arena, ObjectStore *store,
+								   const LakeTable *table,
+								   const LakeSnapshot *target,
+								   const LakeSnapshot *trusted);
+} HistoryOps;
+
+/* ---- reading a table's history; results are allocated in arena ---- */
+
+/* Calls HistoryOps.find_snapshot. */
+extern const LakeSnapshot *table_find_snapshot(LakeArena *arena,
+											   const LakeTable *table,
+											   ObjectStore *store, int64_t id);
+
+/* Iterates over all snapshots, with their summaries. */
+extern SnapshotIterator *table_snapshots(LakeArena *arena, const LakeTable *table,
+										 ObjectStore *store);
+
+/* Builds an index of all snapshots. */
+extern const SnapshotIndex *table_snapshot_index(LakeArena *arena,
+												 const LakeTable *table,
+												 ObjectStore *store);
+
+/* Returns the snapshot log as a timeline; see timeline_from_log(). */
+extern const SnapshotLogEntry *table_timeline(LakeArena *arena,
+											  const LakeTable *table,
+											  ObjectStore *store, size_t *count);
+
+/* Returns the branch or tag with this name, or NULL. */
+extern const SnapshotRef *table_find_ref(LakeArena *arena, const LakeTable *table,
+										 const char *name);
+
+/* Returns the commits after "from" (-1 for the empty table), up to "to". */
+extern SnapshotLineage table_lineage(LakeArena *arena, const LakeTable *table,
+									 ObjectStore *store, int64_t from, int64_t to);
+
+/* Calls HistoryOps.plan_changes, or throws UNSUPPORTED. */
+extern const ChangePlan *table_plan_changes(LakeArena *arena,
+											const LakeTable *table,
+											ObjectStore *store,
+											const LakeSnapshot *before,
+											const LakeSnapshot *after,
+											const Predicate *predicate);
+
+/* Calls HistoryOps.check_snapshot, or throws UNSUPPORTED. */
+extern void table_check_snapshot(LakeArena *arena, ObjectStore *store,
+								 const LakeTable *table,
+								 const LakeSnapshot *target,
+								 const LakeSnapshot *trusted);
+
+/* ---- working with the results ---- */
+
+/*
+ * Returns the next snapshot, allocated in arena, or NULL after the last.  The
+ * caller may reset arena between calls, unless the iterator lives in it.
+ */
+extern const SnapshotInfo *snapshot_iterator_next(SnapshotIterator *iterator,
+												  LakeArena *arena);
+
+/* Returns a value of the summary, or NULL if it is absent or null. */
+extern const char *snapshot_summary_value(const SnapshotInfo *info,
+										  const char *key);
+
+/*
+ * Parses a decimal snapshot id; returns false if it is malformed.  Some writers
+ * produce ids above INT64_MAX, which wrap around.
+ */
+extern bool snapshot_parse_id(LakeBytes value, int64_t *id);
+
+/* Consumes the iterator and builds an index in arena. */
+extern const SnapshotIndex *snapshot_index_build(LakeArena *arena,
+												 SnapshotIterator *iterator);
+
+/* Returns a pointer into the index, or NULL if no snapshot has this id. */
+extern const SnapshotInfo *snapshot_index_find(const SnapshotIndex *index,
+											   int64_t id);
+
+/*
+ * Returns one flag per entry of the index, in arena, set for head (-1 for none)
+ * and its retained ancestors.
+ */
+extern bool *snapshot_index_ancestors(LakeArena *arena, const SnapshotIndex *index,
+									  int64_t head);
+
+/* Returns head and its retained ancestors, newest first, in arena. */
+extern const SnapshotInfo *const *snapshot_index_lineage(LakeArena *arena,
+														 const SnapshotIndex *index,
+														 int64_t head,
+														 size_t *count);
+
+/* Returns the element of refs that has this name, or NULL. */
+extern const SnapshotRef *snapshot_refs_find(const SnapshotRef *refs, size_t count,
+											 const char *name);
+
+/*
+ * Orders a snapshot log of *count entries by time, since writers' clocks can
+ * disagree.  Of entries with equal times only the first is kept, as in Iceberg's
+ * Java library.  Returns log itself or an array in arena, and updates *count.
+ */
+extern const SnapshotLogEntry *timeline_from_log(LakeArena *arena,
+												 const SnapshotLogEntry *log,
+												 size_t *count);
+
+/* Returns the entry that was current at the given time, or NULL. */
+extern const SnapshotLogEntry *timeline_entry_at(const SnapshotLogEntry *timeline,
+												 size_t count,
+												 int64_t timestamp_ms);
+
+#endif							/* LAKE_HISTORY_H */

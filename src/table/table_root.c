@@ -1,0 +1,146 @@
+/*
+ * Recognizing tables by their directory layout.
+ */
+#include <string.h>
+
+#include "io/location.h"
+#include "io/store.h"
+#include "table/table_root.h"
+
+/* enough for a table in a nested namespace of a warehouse */
+#define MAX_DEPTH		4
+
+const OtherFormat other_formats[OTHER_FORMATS] = {
+	{"_delta_log", "Delta"}, {".hoodie", "Hudi"}
+};
+
+bool
+is_metadata_file(const LakeListEntry *entry)
+{
+	const char *suffix = strstr(entry->name, ".metadata.json");
+
+	return !entry->is_directory && entry->name[0] != '.' && suffix != NULL &&
+		(strcmp(suffix, ".metadata.json") == 0 ||
+		 strcmp(suffix, ".metadata.json.gz") == 0);
+}
+
+bool
+has_metadata_name(const char *name)
+{
+	return strstr(name, ".metadata.json") != NULL;
+}
+
+typedef struct RootSearch
+{
+	LakeArena  *arena;
+	ObjectStore *store;
+	const char *own_root;
+	const char *own_metadata;
+} RootSearch;
+
+static bool
+is_same_path(const char *path, const char *other)
+{
+	return other != NULL && strcmp(path, other) == 0;
+}
+
+/* Returns the format of the table whose root is directory, or NULL. */
+static const char *
+find_format(const RootSearch *search, LakeArena *scratch, const char *directory)
+{
+	ObjectStore *store = search->store;
+	const char *metadata = location_join(scratch, directory, "metadata");
+	LakeListEntry *entries;
+	size_t		count;
+
+	for (int i = 0; i < OTHER_FORMATS; i++)
+	{
+		if (store->ops->list(store, scratch,
+							 location_join(scratch, directory,
+										   other_formats[i].mark),
+							 NULL, &entries, &count))
+			return other_formats[i].name;
+	}
+	if (is_same_path(directory, search->own_root) ||
+		is_same_path(metadata, search->own_metadata) ||
+		!store->ops->list(store, scratch, metadata, NULL, &entries, &count))
+		return NULL;
+	for (size_t i = 0; i < count; i++)
+	{
+		if (is_metadata_file(&entries[i]))
+			return "Iceberg";
+	}
+	return NULL;
+}
+
+static const TableRoot *
+root_at(const RootSearch *search, const char *directory)
+{
+	LakeArena  *scratch = lake_arena_create(search->arena, "lake table root");
+	const char *format = find_format(search, scratch, directory);
+	TableRoot  *root;
+
+	lake_arena_destroy(scratch);
+	if (format == NULL)
+		return NULL;
+	root = lake_alloc(search->arena, sizeof *root);
+	root->path = lake_strdup(search->arena, directory);
+	root->format = format;
+	return root;
+}
+
+const TableRoot *
+table_root_above(LakeArena *arena, ObjectStore *store, const char *directory,
+				 const char *own_root, const char *own_metadata)
+{
+	const RootSearch search = {arena, store, own_root, own_metadata};
+	const TableRoot *root = NULL;
+
+	while (root == NULL && directory[0] != '\0' &&
+		   lake_store_allows(store, arena, directory))
+	{
+		root = root_at(&search, directory);
+		directory = location_parent(arena, directory);
+	}
+	return root;
+}
+
+static const TableRoot *
+search_below(const RootSearch *search, const char *directory, int depth)
+{
+	LakeArena  *scratch = lake_arena_create(search->arena, "lake table roots");
+	const TableRoot *root = NULL;
+	LakeListEntry *entries;
+	size_t		count;
+
+	if (!search->store->ops->list(search->store, scratch, directory, NULL, &entries,
+								  &count))
+		count = 0;
+	for (size_t i = 0; i < count && root == NULL; i++)
+	{
+		const char *name = entries[i].name;
+		const char *child;
+
+		/* skip partitions, and the internals of other formats */
+		if (!entries[i].is_directory || entries[i].is_link ||
+			strchr(name, '=') != NULL || name[0] == '.')
+			continue;
+		lake_check_interrupts();
+		child = location_join(scratch, directory, name);
+		root = root_at(search, child);
+		if (root == NULL && depth < MAX_DEPTH)
+			root = search_below(search, child, depth + 1);
+	}
+	lake_arena_destroy(scratch);
+	return root;
+}
+
+const TableRoot *
+table_root_below(LakeArena *arena, ObjectStore *store, const char *directory,
+				 const char *own_root, const char *own_metadata)
+{
+	const RootSearch search = {arena, store, own_root, own_metadata};
+
+	return lake_store_allows(store, arena, directory) ?
+		search_below(&search, directory, 1) : NULL;
+}

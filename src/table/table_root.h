@@ -1,0 +1,52 @@
+/*
+ * Recognizing tables by their directory layout.
+ *
+ * This does not go through TableFormat, because tables must be protected even if
+ * we cannot read their format.
+ */
+#ifndef LAKE_TABLE_ROOT_H
+#define LAKE_TABLE_ROOT_H
+
+#include "io/store.h"
+
+/* A format that is recognized by a subdirectory of the table's root. */
+typedef struct OtherFormat
+{
+	const char *mark;			/* name of the subdirectory */
+	const char *name;
+} OtherFormat;
+
+#define OTHER_FORMATS 2
+extern const OtherFormat other_formats[OTHER_FORMATS];
+
+/* Is the directory entry a table metadata file that readers can discover? */
+extern bool is_metadata_file(const LakeListEntry *entry);
+
+/* Is this the name of a table metadata file, or of a temporary copy of one? */
+extern bool has_metadata_name(const char *name);
+
+/* the root directory of a table */
+typedef struct TableRoot
+{
+	const char *path;			/* canonical */
+	const char *format;			/* "Iceberg", "Delta" or "Hudi" */
+} TableRoot;
+
+/*
+ * Look for a table rooted at or above a directory, as far up as the store's rules
+ * allow, or a few levels below it.  All paths are canonical (see
+ * lake_store_canonical).  The Iceberg table whose root is own_root or whose
+ * metadata is in own_metadata is ignored; both may be NULL.  Return NULL if there
+ * is none; the result is allocated in arena.  Throw DENIED and IO.
+ */
+extern const TableRoot *table_root_above(LakeArena *arena, ObjectStore *store,
+										 const char *directory,
+										 const char *own_root,
+										 const char *own_metadata);
+
+extern const TableRoot *table_root_below(LakeArena *arena, ObjectStore *store,
+										 const char *directory,
+										 const char *own_root,
+										 const char *own_metadata);
+
+#endif							/* LAKE_TABLE_ROOT_H */
