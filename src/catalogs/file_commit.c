@@ -161,7 +161,7 @@ is_in_log(LakeArena *arena, ObjectStore *store, const char *newest,
 		  const char *name)
 {
 	size_t		count;
-	const IcebergMetadataLogEntry *log =
+	const MetadataLogEntry *log =
 		iceberg_metadata_log(arena, iceberg_format.open(arena, store, newest),
 						 &count);
 

@@ -86,17 +86,17 @@ check(const LakeTable *table)
 static void
 walk_snapshots(LakeArena *arena, const LakeTable *table)
 {
-	const IcebergSnapshotIndex *index = iceberg_index_snapshots(arena, table);
+	const SnapshotIndex *index = iceberg_index_snapshots(arena, table);
 	int64_t		head = table->current_snapshot == NULL ? -1 :
 		table->current_snapshot->id;
-	const bool *ancestors = iceberg_index_ancestors(arena, index, head);
-	IcebergSnapshotWalk *walk = iceberg_walk_snapshots(arena, table);
-	const IcebergSnapshotInfo *info;
+	const bool *ancestors = snapshot_index_ancestors(arena, index, head);
+	SnapshotIterator *walk = iceberg_walk_snapshots(arena, table);
+	const SnapshotInfo *info;
 	size_t		count = 0;
 
-	while ((info = iceberg_next_snapshot(walk, arena)) != NULL)
+	while ((info = snapshot_iterator_next(walk, arena)) != NULL)
 	{
-		const IcebergSnapshotInfo *found = iceberg_index_find(index, info->id);
+		const SnapshotInfo *found = snapshot_index_find(index, info->id);
 
 		require(found != NULL && found->id == info->id);
 		require(info->id != head || ancestors[found - index->snapshots]);
@@ -111,7 +111,7 @@ static void
 walk_metadata_log(LakeArena *arena, const LakeTable *table)
 {
 	size_t		count;
-	const IcebergMetadataLogEntry *log =
+	const MetadataLogEntry *log =
 		iceberg_metadata_log(arena, table, &count);
 
 	for (size_t i = 0; i < count; i++)
@@ -133,10 +133,10 @@ list_properties(LakeArena *arena, const LakeTable *table)
 }
 
 /* the rule as Java has it: strictly greater, while scanning */
-static const IcebergLogEntry *
-scan_log(const IcebergLogEntry *log, size_t count, int64_t timestamp_ms)
+static const SnapshotLogEntry *
+scan_log(const SnapshotLogEntry *log, size_t count, int64_t timestamp_ms)
 {
-	const IcebergLogEntry *found = NULL;
+	const SnapshotLogEntry *found = NULL;
 
 	for (size_t i = 0; i < count; i++)
 	{
@@ -151,7 +151,7 @@ static void
 resolve_times(LakeArena *arena, const LakeTable *table)
 {
 	size_t		count;
-	const IcebergLogEntry *log = iceberg_snapshot_log(arena, table, &count);
+	const SnapshotLogEntry *log = iceberg_snapshot_log(arena, table, &count);
 
 	for (size_t i = 0; i < count && i < 50; i++)
 	{
@@ -173,7 +173,7 @@ static void
 resolve_refs(LakeArena *arena, const LakeTable *table)
 {
 	size_t		count;
-	const IcebergRef *refs = iceberg_refs(arena, table, &count);
+	const SnapshotRef *refs = iceberg_refs(arena, table, &count);
 
 	for (size_t i = 0; i < count && i < 50; i++)
 	{
@@ -269,7 +269,7 @@ static void
 let_expire(LakeArena *arena, const LakeTable *table)
 {
 	ExpiryRules rules = {.now_ms = 2000000000000, .older_than_ms = INT64_MAX};
-	const IcebergSnapshotIndex *index = iceberg_index_snapshots(arena, table);
+	const SnapshotIndex *index = iceberg_index_snapshots(arena, table);
 	const Expiry *expiry = iceberg_find_expired(arena, table, &rules);
 	MetadataUpdate update = {
 		.removed_count = expiry->snapshot_count,

@@ -82,19 +82,19 @@ add_to_set(BytesMap *set, LakeBytes key)
 /* ---- has it been done already? ---- */
 
 static bool
-has_pair(const IcebergSnapshotInfo *info, const char *key, const char *value)
+has_pair(const SnapshotInfo *info, const char *key, const char *value)
 {
-	const char *found = iceberg_summary_value(info, key);
+	const char *found = snapshot_summary_value(info, key);
 
 	return found != NULL && value != NULL && strcmp(found, value) == 0;
 }
 
 /* does an ancestor of main say that it has done the same? */
 static const Conflict *
-check_ancestor(const LakeCommit *commit, const IcebergSnapshotInfo *picked,
-			   const IcebergSnapshotInfo *ancestor)
+check_ancestor(const LakeCommit *commit, const SnapshotInfo *picked,
+			   const SnapshotInfo *ancestor)
 {
-	const char *wap_id = iceberg_summary_value(picked, "wap.id");
+	const char *wap_id = snapshot_summary_value(picked, "wap.id");
 	const char *id = lake_printf(commit->scratch, "%lld",
 								 (long long) picked->id);
 
@@ -116,20 +116,20 @@ check_ancestor(const LakeCommit *commit, const IcebergSnapshotInfo *picked,
 }
 
 static const Conflict *
-check_ancestors(const LakeCommit *commit, const IcebergSnapshotIndex *index,
-				const bool *is_ancestor, const IcebergSnapshotInfo *picked)
+check_ancestors(const LakeCommit *commit, const SnapshotIndex *index,
+				const bool *is_ancestor, const SnapshotInfo *picked)
 {
 	LakeArena  *arena = lake_arena_create(commit->scratch, "ancestor");
-	IcebergSnapshotWalk *walk = iceberg_walk_snapshots(commit->scratch,
+	SnapshotIterator *walk = iceberg_walk_snapshots(commit->scratch,
 													   commit->head);
-	const IcebergSnapshotInfo *info;
+	const SnapshotInfo *info;
 	const Conflict *conflict = NULL;
 
 	while (conflict == NULL &&
-		   (info = iceberg_next_snapshot(walk, arena)) != NULL)
+		   (info = snapshot_iterator_next(walk, arena)) != NULL)
 	{
 		lake_check_interrupts();
-		if (is_ancestor[iceberg_index_find(index, info->id) -
+		if (is_ancestor[snapshot_index_find(index, info->id) -
 						index->snapshots])
 			conflict = check_ancestor(commit, picked, info);
 		lake_arena_reset(arena);
@@ -425,8 +425,8 @@ check_head(LakeCommit *commit, int64_t base_number)
 
 /* appends, and overwrites of whole partitions that main has in its history */
 static const Conflict *
-check_kind(const LakeCommit *commit, const IcebergSnapshotInfo *picked,
-		   const IcebergSnapshotInfo *base, bool is_base_known)
+check_kind(const LakeCommit *commit, const SnapshotInfo *picked,
+		   const SnapshotInfo *base, bool is_base_known)
 {
 	const char *operation = picked->operation == NULL ? "unknown" :
 		picked->operation;
@@ -450,10 +450,10 @@ check_kind(const LakeCommit *commit, const IcebergSnapshotInfo *picked,
 
 /* the caller's pairs for the summary, and whose work it is */
 static void
-set_pairs(LakeCommit *commit, const IcebergSnapshotInfo *picked)
+set_pairs(LakeCommit *commit, const SnapshotInfo *picked)
 {
 	const CommitOptions *options = commit->options;
-	const char *wap_id = iceberg_summary_value(picked, "wap.id");
+	const char *wap_id = snapshot_summary_value(picked, "wap.id");
 	size_t		count = 2 * (size_t) options->summary_count;
 	const char **pairs = lake_alloc_array(commit->scratch, count + 4,
 										  sizeof *pairs);
@@ -473,12 +473,12 @@ set_pairs(LakeCommit *commit, const IcebergSnapshotInfo *picked)
 }
 
 static const Conflict *
-pick_again(LakeCommit *commit, const IcebergSnapshotInfo *picked,
-		   const IcebergSnapshotIndex *index, const bool *is_ancestor)
+pick_again(LakeCommit *commit, const SnapshotInfo *picked,
+		   const SnapshotIndex *index, const bool *is_ancestor)
 {
 	Pick	   *pick = commit->pick;
-	const IcebergSnapshotInfo *base = picked->has_parent ?
-		iceberg_index_find(index, picked->parent_id) : NULL;
+	const SnapshotInfo *base = picked->has_parent ?
+		snapshot_index_find(index, picked->parent_id) : NULL;
 	const Conflict *conflict;
 
 	pick->is_overwrite = has_pair(picked, "replace-partitions", "true") &&
@@ -540,8 +540,8 @@ pick_update(LakeCommit *commit)
 {
 	const HistoryChange *history = commit->options->history;
 	const LakeSnapshot *head = commit->parent;
-	const IcebergSnapshotIndex *index;
-	const IcebergSnapshotInfo *picked;
+	const SnapshotIndex *index;
+	const SnapshotInfo *picked;
 	const bool *is_ancestor;
 	const Conflict *conflict;
 	bool		follows;
@@ -554,7 +554,7 @@ pick_update(LakeCommit *commit)
 								snapshot_find_text(commit->head,
 												   history->snapshot_id));
 	index = iceberg_index_snapshots(commit->scratch, commit->head);
-	is_ancestor = iceberg_index_ancestors(commit->scratch, index,
+	is_ancestor = snapshot_index_ancestors(commit->scratch, index,
 										  head == NULL ? -1 : head->id);
 	conflict = check_ancestors(commit, index, is_ancestor, picked);
 	if (conflict != NULL)

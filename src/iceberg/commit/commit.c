@@ -185,7 +185,7 @@ static const Conflict *
 find_branch(LakeCommit *commit)
 {
 	const char *name = branch_of(commit);
-	const IcebergRef *ref;
+	const SnapshotRef *ref;
 
 	if (strcmp(name, "main") == 0)
 		return NULL;

@@ -37,7 +37,7 @@ struct SeenHistory
 
 /* whether it goes; place: among those that go */
 static bool
-is_dropped(const HistoryChange *history, const IcebergRef *ref, int *place)
+is_dropped(const HistoryChange *history, const SnapshotRef *ref, int *place)
 {
 	for (*place = 0; *place < history->dropped_count; (*place)++)
 	{
@@ -48,7 +48,7 @@ is_dropped(const HistoryChange *history, const IcebergRef *ref, int *place)
 }
 
 static int64_t
-place_of(const LakeCommit *commit, const IcebergRef *ref)
+place_of(const LakeCommit *commit, const SnapshotRef *ref)
 {
 	LakeSnapshot at = {.id = ref->snapshot_id};
 
@@ -57,7 +57,7 @@ place_of(const LakeCommit *commit, const IcebergRef *ref)
 
 /* what others have added to a branch meanwhile makes it a young one */
 static const Conflict *
-check_dropped(const LakeCommit *commit, const IcebergRef *ref, int64_t seen_id)
+check_dropped(const LakeCommit *commit, const SnapshotRef *ref, int64_t seen_id)
 {
 	if (place_of(commit, ref) == seen_id)
 		return NULL;
@@ -77,12 +77,12 @@ remove_refs(const LakeCommit *commit)
 	const HistoryChange *history = commit->options->history;
 	SeenHistory *seen = commit->seen_history;
 	size_t		count;
-	const IcebergRef *refs = iceberg_refs(commit->scratch, commit->head,
+	const SnapshotRef *refs = iceberg_refs(commit->scratch, commit->head,
 										  &count);
 
 	for (size_t i = 0; i < count; i++)
 	{
-		const IcebergRef *ref = &refs[i];
+		const SnapshotRef *ref = &refs[i];
 		const Conflict *conflict;
 		int			place;
 
@@ -108,19 +108,19 @@ remove_refs(const LakeCommit *commit)
 
 /* does it go, or has it come and gone meanwhile, so that nobody knows its files? */
 static bool
-is_lost(const SeenHistory *seen, const IcebergSnapshotIndex *index, int64_t id)
+is_lost(const SeenHistory *seen, const SnapshotIndex *index, int64_t id)
 {
 	return snapshot_ids_have(&seen->expired, id) ||
 		(!snapshot_ids_have(&seen->snapshots, id) &&
-		 iceberg_index_find(index, id) == NULL);
+		 snapshot_index_find(index, id) == NULL);
 }
 
 /* the lost snapshot whose files a new one may have; -1: none */
 static int64_t
-find_source(const SeenHistory *seen, const IcebergSnapshotIndex *index,
-			const IcebergSnapshotInfo *info)
+find_source(const SeenHistory *seen, const SnapshotIndex *index,
+			const SnapshotInfo *info)
 {
-	const char *source = iceberg_summary_value(info, "source-snapshot-id");
+	const char *source = snapshot_summary_value(info, "source-snapshot-id");
 	LakeBytes	digits = {(const uint8_t *) source,
 	source == NULL ? 0 : strlen(source)};
 	int64_t		id;
@@ -135,16 +135,16 @@ static const Conflict *
 check_snapshots(const LakeCommit *commit)
 {
 	const SeenHistory *seen = commit->seen_history;
-	const IcebergSnapshotIndex *index =
+	const SnapshotIndex *index =
 		iceberg_index_snapshots(commit->scratch, commit->head);
 	LakeArena  *arena = lake_arena_create(commit->scratch, "snapshot");
-	IcebergSnapshotWalk *walk = iceberg_walk_snapshots(commit->scratch,
+	SnapshotIterator *walk = iceberg_walk_snapshots(commit->scratch,
 													   commit->head);
-	const IcebergSnapshotInfo *info;
+	const SnapshotInfo *info;
 	const Conflict *conflict = NULL;
 
 	while (conflict == NULL &&
-		   (info = iceberg_next_snapshot(walk, arena)) != NULL)
+		   (info = snapshot_iterator_next(walk, arena)) != NULL)
 	{
 		int64_t		source = snapshot_ids_have(&seen->snapshots, info->id) ? -1 :
 			find_source(seen, index, info);
@@ -167,7 +167,7 @@ static void
 note_seen(LakeCommit *commit)
 {
 	const HistoryChange *history = commit->options->history;
-	const IcebergSnapshotIndex *index =
+	const SnapshotIndex *index =
 		iceberg_index_snapshots(commit->scratch, commit->head);
 	SeenHistory *seen = lake_alloc(commit->arena, sizeof *seen);
 
@@ -196,14 +196,14 @@ static void
 find_expired(const LakeCommit *commit, LakeBuffer *expired)
 {
 	const HistoryChange *history = commit->options->history;
-	const IcebergSnapshotIndex *index =
+	const SnapshotIndex *index =
 		iceberg_index_snapshots(commit->scratch, commit->head);
 
 	for (int i = 0; i < history->expired_count; i++)
 	{
 		int64_t		id = history->expired[i];
 
-		if (iceberg_index_find(index, id) != NULL)
+		if (snapshot_index_find(index, id) != NULL)
 			buffer_append(expired, &id, sizeof id);
 		else if (commit->attempt == 1)
 			resolve_throw_no_snapshot(commit->scratch, commit->head, id);

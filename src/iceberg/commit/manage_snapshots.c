@@ -33,7 +33,7 @@ kind_of(bool is_tag)
 }
 
 static const Conflict *
-check_kind(const LakeCommit *commit, const IcebergRef *ref)
+check_kind(const LakeCommit *commit, const SnapshotRef *ref)
 {
 	bool		is_tag = commit->options->history->is_tag;
 
@@ -50,7 +50,7 @@ check_kind(const LakeCommit *commit, const IcebergRef *ref)
 
 /* the ref is not at the snapshot where it was seen */
 static const Conflict *
-make_moved(const LakeCommit *commit, const IcebergRef *ref)
+make_moved(const LakeCommit *commit, const SnapshotRef *ref)
 {
 	const HistoryChange *history = commit->options->history;
 	const char *kind = kind_of(history->is_tag);
@@ -77,7 +77,7 @@ make_moved(const LakeCommit *commit, const IcebergRef *ref)
  * it: then it is what is below that snapshot which must be as it was seen.
  */
 static const Conflict *
-check_below(LakeCommit *commit, const IcebergRef *ref)
+check_below(LakeCommit *commit, const SnapshotRef *ref)
 {
 	LakeSnapshot at = {.id = ref->snapshot_id};
 	int64_t		base_id = commit_base(commit, &at).snapshot_id;
@@ -95,7 +95,7 @@ check_below(LakeCommit *commit, const IcebergRef *ref)
 }
 
 static const Conflict *
-check_seen(LakeCommit *commit, const IcebergRef *ref)
+check_seen(LakeCommit *commit, const SnapshotRef *ref)
 {
 	const Conflict *conflict = check_kind(commit, ref);
 
@@ -141,9 +141,9 @@ check_setting(const char *name, int64_t value, int64_t limit, int64_t old)
 }
 
 static bool
-changes_retention(const HistoryChange *history, const IcebergRef *ref)
+changes_retention(const HistoryChange *history, const SnapshotRef *ref)
 {
-	IcebergRef	old = {.max_ref_age_ms = -1, .max_snapshot_age_ms = -1,
+	SnapshotRef	old = {.max_ref_age_ms = -1, .max_snapshot_age_ms = -1,
 	.min_snapshots_to_keep = -1};
 	bool		is_changed;
 
@@ -169,7 +169,7 @@ static void
 put_ref(LakeCommit *commit, int64_t snapshot_id)
 {
 	const HistoryChange *history = commit->options->history;
-	IcebergRef	ref = {history->ref, history->is_tag, snapshot_id, -1, -1, -1};
+	SnapshotRef	ref = {history->ref, history->is_tag, snapshot_id, -1, -1, -1};
 
 	if (history->kind == HISTORY_SET_REF)
 	{
@@ -214,7 +214,7 @@ static const Conflict *
 set_ref(LakeCommit *commit)
 {
 	const HistoryChange *history = commit->options->history;
-	const IcebergRef *ref = iceberg_find_ref(commit->scratch, commit->head,
+	const SnapshotRef *ref = iceberg_find_ref(commit->scratch, commit->head,
 											 history->ref);
 	const Conflict *conflict = check_seen(commit, ref);
 	bool		is_changed = false;
@@ -241,7 +241,7 @@ static const Conflict *
 drop_ref(LakeCommit *commit)
 {
 	const HistoryChange *history = commit->options->history;
-	const IcebergRef *ref = iceberg_find_ref(commit->scratch, commit->head,
+	const SnapshotRef *ref = iceberg_find_ref(commit->scratch, commit->head,
 											 history->ref);
 	const Conflict *conflict = check_seen(commit, ref);
 

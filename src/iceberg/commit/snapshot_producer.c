@@ -246,7 +246,7 @@ write_snapshot(LakeCommit *commit, const LakeBuffer *rows)
 {
 	const LakeTable *head = commit->head;
 	NewSnapshot *snapshot = lake_alloc(commit->scratch, sizeof *snapshot);
-	const IcebergSnapshotInfo *parent = commit->parent == NULL ? NULL :
+	const SnapshotInfo *parent = commit->parent == NULL ? NULL :
 		snapshot_info_read(commit->scratch,
 					   snapshot_find_text(head, commit->parent->id));
 	const CommitManifest *manifests = (const void *) rows->data;

@@ -334,7 +334,7 @@ put_partitions(LakeBuffer *pairs, const SnapshotSummary *summary,
 
 /* a total of the parent's; false when it does not say it */
 static bool
-parent_total(const IcebergSnapshotInfo *parent, const char *key,
+parent_total(const SnapshotInfo *parent, const char *key,
 			 int64_t *total)
 {
 	*total = 0;
@@ -356,7 +356,7 @@ parent_total(const IcebergSnapshotInfo *parent, const char *key,
 
 static void
 put_totals(LakeBuffer *pairs, const SnapshotSummary *summary,
-		   const IcebergSnapshotInfo *parent)
+		   const SnapshotInfo *parent)
 {
 	for (int i = 0; i < COUNTER_KINDS; i++)
 	{
@@ -373,7 +373,7 @@ put_totals(LakeBuffer *pairs, const SnapshotSummary *summary,
 }
 
 const char *const *
-summary_pairs(SnapshotSummary *summary, const IcebergSnapshotInfo *parent,
+summary_pairs(SnapshotSummary *summary, const SnapshotInfo *parent,
 			  int64_t partition_limit, const ManifestCounts *manifests,
 			  const char *const *extra, int extra_count, int *pair_count)
 {

@@ -49,7 +49,7 @@ typedef struct ManifestCounts
  * partition_limit: write.summary.partition-limit.
  */
 extern const char *const *summary_pairs(SnapshotSummary *summary,
-										const IcebergSnapshotInfo *parent,
+										const SnapshotInfo *parent,
 										int64_t partition_limit,
 										const ManifestCounts *manifests,
 										const char *const *extra,

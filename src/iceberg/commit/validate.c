@@ -72,7 +72,7 @@ has_operation(const LakeSnapshot *snapshot, const char *operation)
 
 /* parses those snapshots whose place in the index is marked, in a single walk */
 static void
-parse_snapshots(ConflictCheck *check, const IcebergSnapshotIndex *index,
+parse_snapshots(ConflictCheck *check, const SnapshotIndex *index,
 				const int *places)
 {
 	JsonScan	scan;
@@ -81,13 +81,13 @@ parse_snapshots(ConflictCheck *check, const IcebergSnapshotIndex *index,
 	json_scan_begin(&scan, iceberg_table(check->head)->snapshots);
 	while (json_scan_next(&scan, &text))
 	{
-		const IcebergSnapshotInfo *info;
+		const SnapshotInfo *info;
 		int64_t		id;
 		int			place;
 
 		lake_check_interrupts();
 		snapshot_scan(text, &id, NULL);
-		info = iceberg_index_find(index, id);
+		info = snapshot_index_find(index, id);
 		place = places[info - index->snapshots];
 		if (place > 0)
 			check->snapshots[check->snapshot_count - place] =
@@ -103,7 +103,7 @@ parse_snapshots(ConflictCheck *check, const IcebergSnapshotIndex *index,
 static bool
 collect_snapshots(ConflictCheck *check)
 {
-	const IcebergSnapshotIndex *index =
+	const SnapshotIndex *index =
 		iceberg_index_snapshots(check->scratch, check->head);
 	int64_t		id = check->commit->parent->id;
 
@@ -113,8 +113,8 @@ collect_snapshots(ConflictCheck *check)
 
 	while (id != check->base.snapshot_id)
 	{
-		const IcebergSnapshotInfo *info = id == -1 ? NULL :
-			iceberg_index_find(index, id);
+		const SnapshotInfo *info = id == -1 ? NULL :
+			snapshot_index_find(index, id);
 
 		/* a place that is taken is a circle of parents */
 		if (info == NULL || places[info - index->snapshots] != 0)

@@ -22,7 +22,7 @@ typedef struct Totaling
 	const LakeTable *table;
 	ObjectStore *store;
 	const LakePartitionSpec *type;
-	const IcebergSnapshotIndex *snapshots;
+	const SnapshotIndex *snapshots;
 	BytesMap	partitions;		/* from key to PartitionTotals */
 	LakeBuffer	order;			/* of PartitionTotals * */
 	LakeBuffer	key;
@@ -75,8 +75,8 @@ count_entry(Totaling *totaling, const EntryIterator *walk,
 			const IcebergEntry *entry)
 {
 	PartitionTotals *partition = find_partition(totaling, walk);
-	const IcebergSnapshotInfo *added_by =
-		iceberg_index_find(totaling->snapshots, entry->snapshot_id);
+	const SnapshotInfo *added_by =
+		snapshot_index_find(totaling->snapshots, entry->snapshot_id);
 
 	if (added_by != NULL && (!partition->has_update ||
 							 added_by->timestamp_ms > partition->updated_ms))

@@ -29,12 +29,12 @@ typedef struct Retention
 	int64_t		older_than_ms;
 	int64_t		retain_last;
 	int64_t		max_ref_age_ms;
-	const IcebergSnapshotIndex *index;
+	const SnapshotIndex *index;
 	/* by the place in the index */
 	bool	   *is_kept;
 	bool	   *is_led_to;		/* by a ref that stays */
 	size_t		ref_count;
-	const IcebergRef *refs;
+	const SnapshotRef *refs;
 	bool	   *is_gone;		/* of the refs */
 } Retention;
 
@@ -55,15 +55,15 @@ ref_number(int64_t number, int64_t if_unset)
 }
 
 /* NULL when the snapshot is gone, as the parents of the oldest ones are */
-static const IcebergSnapshotInfo *
-find_parent(const Retention *retention, const IcebergSnapshotInfo *info)
+static const SnapshotInfo *
+find_parent(const Retention *retention, const SnapshotInfo *info)
 {
 	return info->has_parent ?
-		iceberg_index_find(retention->index, info->parent_id) : NULL;
+		snapshot_index_find(retention->index, info->parent_id) : NULL;
 }
 
 static size_t
-place_of(const Retention *retention, const IcebergSnapshotInfo *info)
+place_of(const Retention *retention, const SnapshotInfo *info)
 {
 	return (size_t) (info - retention->index->snapshots);
 }
@@ -71,8 +71,8 @@ place_of(const Retention *retention, const IcebergSnapshotInfo *info)
 /* ---- refs ---- */
 
 static bool
-ref_stays(const Retention *retention, const IcebergRef *ref,
-		  const IcebergSnapshotInfo *head)
+ref_stays(const Retention *retention, const SnapshotRef *ref,
+		  const SnapshotInfo *head)
 {
 	int64_t		max_age = ref_number(ref->max_ref_age_ms,
 									 retention->max_ref_age_ms);
@@ -83,8 +83,8 @@ ref_stays(const Retention *retention, const IcebergRef *ref,
 
 /* from the head on, until one is both old and one too many */
 static void
-keep_branch(Retention *retention, const IcebergRef *ref,
-			const IcebergSnapshotInfo *info)
+keep_branch(Retention *retention, const SnapshotRef *ref,
+			const SnapshotInfo *info)
 {
 	int64_t		minimum = ref_number(ref->min_snapshots_to_keep,
 									 retention->retain_last);
@@ -105,7 +105,7 @@ keep_branch(Retention *retention, const IcebergRef *ref,
 
 /* whatever a branch's rules say of them, its ancestors are no strays */
 static void
-mark_ancestors(Retention *retention, const IcebergSnapshotInfo *info)
+mark_ancestors(Retention *retention, const SnapshotInfo *info)
 {
 	while (info != NULL && !retention->is_led_to[place_of(retention, info)])
 	{
@@ -119,9 +119,9 @@ keep_refs(Retention *retention)
 {
 	for (size_t i = 0; i < retention->ref_count; i++)
 	{
-		const IcebergRef *ref = &retention->refs[i];
-		const IcebergSnapshotInfo *head =
-			iceberg_index_find(retention->index, ref->snapshot_id);
+		const SnapshotRef *ref = &retention->refs[i];
+		const SnapshotInfo *head =
+			snapshot_index_find(retention->index, ref->snapshot_id);
 
 		lake_check_interrupts();
 		retention->is_gone[i] = head == NULL ||
@@ -184,8 +184,8 @@ drop_named(Retention *retention, Expiry *expiry)
 			.kind = LAKE_SELECT_SNAPSHOT,
 			.snapshot_id = rules->named[i]
 		};
-		const IcebergSnapshotInfo *info =
-			iceberg_index_find(retention->index, rules->named[i]);
+		const SnapshotInfo *info =
+			snapshot_index_find(retention->index, rules->named[i]);
 
 		/* it says which ones there are */
 		if (info == NULL)
@@ -207,8 +207,8 @@ drop_named(Retention *retention, Expiry *expiry)
 static int
 compare_times(const void *a, const void *b)
 {
-	const IcebergSnapshotInfo *left = *(const IcebergSnapshotInfo *const *) a;
-	const IcebergSnapshotInfo *right = *(const IcebergSnapshotInfo *const *) b;
+	const SnapshotInfo *left = *(const SnapshotInfo *const *) a;
+	const SnapshotInfo *right = *(const SnapshotInfo *const *) b;
 
 	if (left->timestamp_ms != right->timestamp_ms)
 		return left->timestamp_ms > right->timestamp_ms ? 1 : -1;
@@ -218,8 +218,8 @@ compare_times(const void *a, const void *b)
 static void
 list_snapshots(const Retention *retention, Expiry *expiry)
 {
-	const IcebergSnapshotIndex *index = retention->index;
-	const IcebergSnapshotInfo **gone =
+	const SnapshotIndex *index = retention->index;
+	const SnapshotInfo **gone =
 		lake_alloc_array(retention->arena, index->count + 1, sizeof *gone);
 	int64_t    *ids;
 	int			count = 0;

@@ -47,7 +47,7 @@ struct ExpiredFiles
 	LakeArena  *scratch;		/* of the file that is read */
 	ObjectStore *store;
 	const LakeTable *table;		/* before the snapshots go */
-	const IcebergSnapshotIndex *snapshots;
+	const SnapshotIndex *snapshots;
 	bool	   *is_expired;		/* by their place in the index */
 	const TableDirectories *directories;
 
@@ -200,7 +200,7 @@ visit_inline_manifests(ExpiredFiles *garbage, const LakeTable *table, int64_t id
 /* the manifests of a snapshot; false if may_lack, and there is no list any more */
 static bool
 visit_manifests(ExpiredFiles *garbage, const LakeTable *table,
-				const IcebergSnapshotInfo *snapshot, bool may_lack,
+				const SnapshotInfo *snapshot, bool may_lack,
 				ManifestVisit visit)
 {
 	static const int32_t path_id = 500;
@@ -238,11 +238,11 @@ visit_manifests(ExpiredFiles *garbage, const LakeTable *table,
 /* snapshots that stay (is_expired NULL: all), but for those whose lists are known */
 static void
 need_snapshots(ExpiredFiles *garbage, const LakeTable *table,
-			   const IcebergSnapshotIndex *index, const bool *is_expired)
+			   const SnapshotIndex *index, const bool *is_expired)
 {
 	for (size_t i = 0; i < index->count; i++)
 	{
-		const IcebergSnapshotInfo *snapshot = &index->snapshots[i];
+		const SnapshotInfo *snapshot = &index->snapshots[i];
 
 		lake_check_interrupts();
 		if ((is_expired != NULL && is_expired[i]) ||
@@ -306,14 +306,14 @@ add_statistics(ExpiredFiles *garbage)
 	size_t		count;
 	const IcebergStatisticsFile *files =
 		iceberg_statistics_files(garbage->arena, garbage->table, &count);
-	const IcebergSnapshotIndex *index = garbage->snapshots;
+	const SnapshotIndex *index = garbage->snapshots;
 
 	for (int is_expired = 0; is_expired <= 1; is_expired++)
 	{
 		for (size_t i = 0; i < count; i++)
 		{
-			const IcebergSnapshotInfo *snapshot =
-				iceberg_index_find(index, files[i].snapshot_id);
+			const SnapshotInfo *snapshot =
+				snapshot_index_find(index, files[i].snapshot_id);
 
 			if ((snapshot != NULL &&
 				 garbage->is_expired[snapshot - index->snapshots]) !=
@@ -351,8 +351,8 @@ expired_files_create(LakeArena *arena, ObjectStore *store, const LakeTable *tabl
 										   sizeof(bool));
 	for (int i = 0; i < count; i++)
 	{
-		const IcebergSnapshotInfo *snapshot =
-			iceberg_index_find(garbage->snapshots, expired[i]);
+		const SnapshotInfo *snapshot =
+			snapshot_index_find(garbage->snapshots, expired[i]);
 
 		if (snapshot != NULL)
 			garbage->is_expired[snapshot - garbage->snapshots->snapshots] =
@@ -380,7 +380,7 @@ read_next_list(ExpiredFiles *garbage)
 	while (garbage->next_snapshot < garbage->snapshots->count)
 	{
 		size_t		i = garbage->next_snapshot++;
-		const IcebergSnapshotInfo *snapshot = &garbage->snapshots->snapshots[i];
+		const SnapshotInfo *snapshot = &garbage->snapshots->snapshots[i];
 
 		if (!garbage->is_expired[i])
 			continue;

@@ -162,7 +162,7 @@ visit_manifests(FileWalk *walk, LakeArena *scratch,
 
 static void
 visit_snapshot(FileWalk *walk, LakeArena *scratch,
-			   const IcebergSnapshotInfo *info)
+			   const SnapshotInfo *info)
 {
 	const IcebergSnapshot snapshot = {
 		.snapshot = {.id = info->id},
@@ -192,7 +192,7 @@ static void
 visit_metadata(FileWalk *walk, LakeArena *scratch)
 {
 	size_t		count;
-	const IcebergMetadataLogEntry *log = iceberg_metadata_log(scratch,
+	const MetadataLogEntry *log = iceberg_metadata_log(scratch,
 															  walk->table,
 															  &count);
 
@@ -215,10 +215,10 @@ iceberg_visit_files(LakeArena *arena, ObjectStore *store, const LakeTable *table
 		.arg = arg
 	};
 	LakeArena  *scratch = lake_arena_create(walk.arena, "lake snapshot files");
-	IcebergSnapshotWalk *snapshots = iceberg_walk_snapshots(walk.arena, table);
-	const IcebergSnapshotInfo *info;
+	SnapshotIterator *snapshots = iceberg_walk_snapshots(walk.arena, table);
+	const SnapshotInfo *info;
 
-	while ((info = iceberg_next_snapshot(snapshots, scratch)) != NULL)
+	while ((info = snapshot_iterator_next(snapshots, scratch)) != NULL)
 	{
 		visit_snapshot(&walk, scratch, info);
 		lake_arena_reset(scratch);

@@ -190,7 +190,7 @@ iceberg_mark_history(LakeArena *arena, ObjectStore *store, const LakeTable *head
 	for (;;)
 	{
 		size_t		length;
-		const IcebergMetadataLogEntry *log = iceberg_metadata_log(scratch, table,
+		const MetadataLogEntry *log = iceberg_metadata_log(scratch, table,
 																  &length);
 		const MetadataFile *oldest = NULL;
 

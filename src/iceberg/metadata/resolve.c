@@ -86,9 +86,9 @@ snapshot_text(LakeArena *arena, int64_t id, int64_t timestamp_ms)
 _Noreturn void
 resolve_throw_no_snapshot(LakeArena *arena, const LakeTable *table, int64_t id)
 {
-	const IcebergSnapshotIndex *index = iceberg_index_snapshots(arena, table);
-	const IcebergSnapshotInfo *nearest = index->snapshots;
-	const IcebergSnapshotInfo *oldest = index->snapshots;
+	const SnapshotIndex *index = iceberg_index_snapshots(arena, table);
+	const SnapshotInfo *nearest = index->snapshots;
+	const SnapshotInfo *oldest = index->snapshots;
 	const char *hint;
 
 	if (index->count == 0)
@@ -96,7 +96,7 @@ resolve_throw_no_snapshot(LakeArena *arena, const LakeTable *table, int64_t id)
 						"snapshot %lld does not exist", (long long) id);
 	for (size_t i = 1; i < index->count; i++)
 	{
-		const IcebergSnapshotInfo *info = &index->snapshots[i];
+		const SnapshotInfo *info = &index->snapshots[i];
 
 		if (distance(info->id, id) < distance(nearest->id, id))
 			nearest = info;
@@ -134,16 +134,16 @@ resolve_snapshot(LakeArena *arena, const LakeTable *table, int64_t id)
 /* ---- times ---- */
 
 /* of the entries whose snapshots are left; NULL: none is */
-static const IcebergLogEntry *
+static const SnapshotLogEntry *
 nearest_entry(LakeArena *arena, const LakeTable *table,
-			  const IcebergLogEntry *timeline, size_t count, int64_t time_ms)
+			  const SnapshotLogEntry *timeline, size_t count, int64_t time_ms)
 {
-	const IcebergSnapshotIndex *index = iceberg_index_snapshots(arena, table);
-	const IcebergLogEntry *nearest = NULL;
+	const SnapshotIndex *index = iceberg_index_snapshots(arena, table);
+	const SnapshotLogEntry *nearest = NULL;
 
 	for (size_t i = 0; i < count; i++)
 	{
-		if (iceberg_index_find(index, timeline[i].snapshot_id) != NULL &&
+		if (snapshot_index_find(index, timeline[i].snapshot_id) != NULL &&
 			(nearest == NULL ||
 			 distance(timeline[i].timestamp_ms, time_ms) <
 			 distance(nearest->timestamp_ms, time_ms)))
@@ -154,10 +154,10 @@ nearest_entry(LakeArena *arena, const LakeTable *table,
 
 static _Noreturn void
 throw_no_time(LakeArena *arena, const LakeTable *table,
-			  const IcebergLogEntry *timeline, size_t count, int64_t time_ms)
+			  const SnapshotLogEntry *timeline, size_t count, int64_t time_ms)
 {
 	const LakeSnapshot *current = table->current_snapshot;
-	const IcebergLogEntry *first = nearest_entry(arena, table, timeline,
+	const SnapshotLogEntry *first = nearest_entry(arena, table, timeline,
 												 count, time_ms);
 	const char *hint = "The table's history is empty.";
 
@@ -178,10 +178,10 @@ throw_no_time(LakeArena *arena, const LakeTable *table,
 /* the log names a snapshot that is gone, which few writers leave in it */
 static _Noreturn void
 throw_expired(LakeArena *arena, const LakeTable *table,
-			  const IcebergLogEntry *timeline, size_t count,
-			  const IcebergLogEntry *expired, int64_t time_ms)
+			  const SnapshotLogEntry *timeline, size_t count,
+			  const SnapshotLogEntry *expired, int64_t time_ms)
 {
-	const IcebergLogEntry *nearest = nearest_entry(arena, table, timeline,
+	const SnapshotLogEntry *nearest = nearest_entry(arena, table, timeline,
 												   count,
 												   expired->timestamp_ms);
 	const char *hint = "No snapshot of the table's history is left.";
@@ -203,9 +203,9 @@ resolve_time(LakeArena *arena, const LakeTable *table, int64_t time_us)
 	/* truncated, also before 1970 */
 	int64_t		time_ms = time_us / 1000 - (time_us % 1000 < 0);
 	size_t		count;
-	const IcebergLogEntry *log = iceberg_snapshot_log(arena, table, &count);
+	const SnapshotLogEntry *log = iceberg_snapshot_log(arena, table, &count);
 	const SnapshotLogEntry *timeline = timeline_from_log(arena, log, &count);
-	const IcebergLogEntry *found = iceberg_log_at(timeline, count, time_ms);
+	const SnapshotLogEntry *found = timeline_entry_at(timeline, count, time_ms);
 	const LakeSnapshot *snapshot;
 
 	if (found == NULL)
@@ -252,7 +252,7 @@ edit_distance(const char *a, const char *b)
 
 /* NULL: none is similar */
 static const char *
-similar_ref(const IcebergRef *refs, size_t count, const char *name)
+similar_ref(const SnapshotRef *refs, size_t count, const char *name)
 {
 	size_t		best = NAME_MAX_EDITS + 1;
 	const char *found = NULL;
@@ -278,7 +278,7 @@ similar_ref(const IcebergRef *refs, size_t count, const char *name)
 }
 
 static const char *
-list_refs(LakeArena *arena, const IcebergRef *refs, size_t count)
+list_refs(LakeArena *arena, const SnapshotRef *refs, size_t count)
 {
 	LakeBuffer	text;
 
@@ -291,7 +291,7 @@ list_refs(LakeArena *arena, const IcebergRef *refs, size_t count)
 }
 
 static _Noreturn void
-throw_no_ref(LakeArena *arena, const LakeTable *table, const IcebergRef *refs,
+throw_no_ref(LakeArena *arena, const LakeTable *table, const SnapshotRef *refs,
 			 size_t count, const char *name)
 {
 	LakeBytes	digits = {(const uint8_t *) name, strlen(name)};
@@ -321,7 +321,7 @@ resolve_ref(LakeArena *arena, const LakeTable *table, const char *name)
 {
 	LakeVersion version = {NULL, table->schema, true};
 	size_t		count;
-	const IcebergRef *refs = iceberg_refs(arena, table, &count);
+	const SnapshotRef *refs = iceberg_refs(arena, table, &count);
 
 	for (size_t i = 0; i < count; i++)
 	{

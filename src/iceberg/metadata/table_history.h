@@ -10,19 +10,6 @@
 #include "table/format.h"
 #include "table/history.h"
 
-#define IcebergSnapshotInfo SnapshotInfo
-#define IcebergSnapshotWalk SnapshotIterator
-#define IcebergSnapshotIndex SnapshotIndex
-#define IcebergLogEntry SnapshotLogEntry
-#define IcebergMetadataLogEntry MetadataLogEntry
-#define IcebergRef SnapshotRef
-#define iceberg_summary_value snapshot_summary_value
-#define iceberg_next_snapshot snapshot_iterator_next
-#define iceberg_index_find snapshot_index_find
-#define iceberg_index_ancestors snapshot_index_ancestors
-#define iceberg_index_lineage snapshot_index_lineage
-#define iceberg_log_at timeline_entry_at
-
 /* Implements HistoryOps.snapshots, in file order.  store is not used. */
 extern SnapshotIterator *iceberg_snapshots(LakeArena *arena,
 										   const LakeTable *table,

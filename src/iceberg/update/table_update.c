@@ -102,7 +102,7 @@ updates_remove_snapshots(TableUpdates *updates, const LakeTable *head,
 	int64_t    *copy = lake_alloc_array(updates->arena, (size_t) count, sizeof *ids);
 	TableUpdate update = {.action = UPDATE_REMOVE_SNAPSHOTS, .count = count, .ids = copy};
 	size_t		ref_count;
-	const IcebergRef *refs = iceberg_refs(updates->arena, head, &ref_count);
+	const SnapshotRef *refs = iceberg_refs(updates->arena, head, &ref_count);
 
 	/* The catalog would silently drop a ref that has moved to one of them. */
 	for (size_t i = 0; i < ref_count; i++)
@@ -116,7 +116,7 @@ updates_remove_snapshots(TableUpdates *updates, const LakeTable *head,
 /* ---- refs ---- */
 
 void
-snapshot_ref_to_json(LakeJson *object, const IcebergRef *ref)
+snapshot_ref_to_json(LakeJson *object, const SnapshotRef *ref)
 {
 	json_add_int(object, "snapshot-id", ref->snapshot_id);
 	json_add_string(object, "type", ref->is_tag ? "tag" : "branch");
@@ -129,11 +129,11 @@ snapshot_ref_to_json(LakeJson *object, const IcebergRef *ref)
 }
 
 void
-updates_set_ref(TableUpdates *updates, const LakeTable *head, const IcebergRef *ref)
+updates_set_ref(TableUpdates *updates, const LakeTable *head, const SnapshotRef *ref)
 {
 	LakeArena  *scratch = lake_arena_create(updates->arena, "table refs");
-	const IcebergRef *old = iceberg_find_ref(scratch, head, ref->name);
-	IcebergRef *copy = lake_alloc(updates->arena, sizeof *copy);
+	const SnapshotRef *old = iceberg_find_ref(scratch, head, ref->name);
+	SnapshotRef *copy = lake_alloc(updates->arena, sizeof *copy);
 	TableUpdate update = {.action = UPDATE_SET_SNAPSHOT_REF, .ref = copy};
 
 	*copy = *ref;
@@ -155,7 +155,7 @@ void
 updates_move_branch(TableUpdates *updates, const LakeTable *head,
 					const char *name, int64_t snapshot_id)
 {
-	IcebergRef	ref = {
+	SnapshotRef	ref = {
 		.name = name,
 		.snapshot_id = snapshot_id,
 		.max_ref_age_ms = -1,
@@ -167,7 +167,7 @@ updates_move_branch(TableUpdates *updates, const LakeTable *head,
 }
 
 void
-updates_remove_ref(TableUpdates *updates, const IcebergRef *ref)
+updates_remove_ref(TableUpdates *updates, const SnapshotRef *ref)
 {
 	TableUpdate update = {
 		.action = UPDATE_REMOVE_SNAPSHOT_REF,
@@ -322,20 +322,20 @@ typedef struct CheckedTable
 {
 	LakeArena  *arena;
 	const LakeTable *table;
-	const IcebergRef *refs;		/* sorted by name */
+	const SnapshotRef *refs;		/* sorted by name */
 	size_t		ref_count;
 } CheckedTable;
 
 static int
 compare_ref_name(const void *name, const void *ref)
 {
-	return strcmp(name, ((const IcebergRef *) ref)->name);
+	return strcmp(name, ((const SnapshotRef *) ref)->name);
 }
 
 static int64_t
 ref_snapshot_id(CheckedTable *checked, const char *name)
 {
-	const IcebergRef *ref = NULL;
+	const SnapshotRef *ref = NULL;
 
 	if (checked->refs == NULL)
 		checked->refs = iceberg_refs(checked->arena, checked->table,

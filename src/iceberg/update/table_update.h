@@ -61,7 +61,7 @@ typedef struct TableUpdate
 	{
 		const char *text;
 		LakeJson   *json;		/* as it appears in table metadata */
-		const IcebergRef *ref;
+		const SnapshotRef *ref;
 		const int64_t *ids;
 		const char *const *strings;
 	};
@@ -127,14 +127,14 @@ extern void updates_remove_snapshots(TableUpdates *updates, const LakeTable *hea
 
 /* Creates or replaces a ref.  Retention settings of -1 keep head's values. */
 extern void updates_set_ref(TableUpdates *updates, const LakeTable *head,
-							const IcebergRef *ref);
+							const SnapshotRef *ref);
 
 /* Creates or moves a branch, keeping its retention settings. */
 extern void updates_move_branch(TableUpdates *updates, const LakeTable *head,
 								const char *name, int64_t snapshot_id);
 
 /* Removes one of head's refs, which must not be main. */
-extern void updates_remove_ref(TableUpdates *updates, const IcebergRef *ref);
+extern void updates_remove_ref(TableUpdates *updates, const SnapshotRef *ref);
 
 /*
  * Changes table properties, given as count pairs of key and value.  A NULL value
@@ -167,6 +167,6 @@ extern const TableRequirement *updates_find_unmet(LakeArena *arena,
 extern const char *requirement_type(RequirementKind kind);
 
 /* Adds a ref's members to object.  Iceberg spec, "Snapshot References". */
-extern void snapshot_ref_to_json(LakeJson *object, const IcebergRef *ref);
+extern void snapshot_ref_to_json(LakeJson *object, const SnapshotRef *ref);
 
 #endif							/* LAKE_TABLE_UPDATE_H */

@@ -435,11 +435,11 @@ check_counts(LakeArena *arena, const char *summary, int64_t files_added,
 		lake_printf(arena, "\"snapshots\":[{\"snapshot-id\":1,"
 				"\"timestamp-ms\":1,\"manifest-list\":\"l\","
 				"\"summary\":{%s}}]", summary);
-	IcebergSnapshotWalk *walk =
+	SnapshotIterator *walk =
 		iceberg_walk_snapshots(arena, open_table(arena, snapshot));
 	ChangeCounts counts;
 
-	snapshot_count_changes(iceberg_next_snapshot(walk, arena), &counts);
+	snapshot_count_changes(snapshot_iterator_next(walk, arena), &counts);
 	CHECK_INT(counts.files_added, files_added);
 	CHECK_INT(counts.files_removed, files_removed);
 	CHECK_INT(counts.rows_added, rows_added);

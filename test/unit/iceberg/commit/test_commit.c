@@ -22,7 +22,7 @@ the_worked_trace_of_v2(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "");
 	LakeChanges *changes = lake_changes(lake);
-	const IcebergSnapshotInfo *info;
+	const SnapshotInfo *info;
 	int64_t		first;
 	int64_t		second;
 

@@ -285,7 +285,7 @@ an_audited_branch_becomes_main(LakeArena *arena)
 										  -1);
 	int64_t		ids[] = {made.a, made.m, 0};
 	size_t		count;
-	const IcebergLogEntry *log;
+	const SnapshotLogEntry *log;
 
 	ids[2] = step_on(steps, "b", insert(lake, "/c"))->snapshot_id;
 	forward->snapshot_id = ids[2];

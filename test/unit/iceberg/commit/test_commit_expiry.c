@@ -71,11 +71,11 @@ snapshots_of(const History *h)
 {
 	const LakeTable *head = lake_head(h->lake);
 	LakeArena  *arena = h->lake->arena;
-	IcebergSnapshotWalk *walk = iceberg_walk_snapshots(arena, head);
-	const IcebergSnapshotInfo *info;
+	SnapshotIterator *walk = iceberg_walk_snapshots(arena, head);
+	const SnapshotInfo *info;
 	const char *text = "";
 
-	while ((info = iceberg_next_snapshot(walk, arena)) != NULL)
+	while ((info = snapshot_iterator_next(walk, arena)) != NULL)
 	{
 		int			i = 0;
 
@@ -181,7 +181,7 @@ the_last_metadata_file_stays_known(LakeArena *arena)
 {
 	History		h = make_history(arena);
 	const char *before;
-	const IcebergMetadataLogEntry *log;
+	const MetadataLogEntry *log;
 	size_t		count;
 
 	lake_edit(h.lake, "\"properties\":{",

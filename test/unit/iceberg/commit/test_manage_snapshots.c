@@ -348,7 +348,7 @@ a_branch_of_an_empty_table_begins_with_a_snapshot(LakeArena *arena)
 static const char *
 last_logged(const Lake *lake, size_t *count)
 {
-	const IcebergMetadataLogEntry *log =
+	const MetadataLogEntry *log =
 		iceberg_metadata_log(lake->arena, lake_head(lake), count);
 
 	return log[*count - 1].file;

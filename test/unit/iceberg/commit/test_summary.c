@@ -45,7 +45,7 @@ file_of(WrittenKind kind, int64_t rows, int64_t size)
 /* "key=value key=value"; without what is always there */
 static const char *
 pairs_text(LakeArena *arena, SnapshotSummary *summary,
-		   const IcebergSnapshotInfo *parent, int64_t limit)
+		   const SnapshotInfo *parent, int64_t limit)
 {
 	ManifestCounts manifests = {1, 2, 3};
 	int			count;
@@ -131,7 +131,7 @@ totals_go_on_from_the_parents_or_are_left_out(LakeArena *arena)
 	SnapshotSummary *summary = summary_create(arena);
 	const char *const totals[] = {"total-records", "40", "total-data-files",
 	"x4", "total-files-size", "-3", "total-delete-files", "", "other", "1"};
-	IcebergSnapshotInfo parent = {.summary_count = 5, .summary = totals};
+	SnapshotInfo parent = {.summary_count = 5, .summary = totals};
 	WrittenFile a = file_of(WRITTEN_DATA, 2, 1);
 
 	summary_add_file(summary, &a);
@@ -146,7 +146,7 @@ a_total_that_would_be_negative_is_left_out(LakeArena *arena)
 	SnapshotSummary *summary = summary_create(arena);
 	const char *const totals[] = {"total-records", "9", "total-data-files",
 	"9223372036854775807"};
-	IcebergSnapshotInfo parent = {.summary_count = 2, .summary = totals};
+	SnapshotInfo parent = {.summary_count = 2, .summary = totals};
 	IcebergEntry entry = {.content = CONTENT_DATA, .record_count = 10};
 	WrittenFile a = file_of(WRITTEN_DATA, 0, 0);
 

@@ -32,13 +32,13 @@ open_table(LakeArena *arena, const char *members)
 }
 
 /* the only snapshot of a table, none of whose members is checked at opening */
-static const IcebergSnapshotInfo *
+static const SnapshotInfo *
 read_one(LakeArena *arena, const char *snapshot)
 {
 	const LakeTable *table =
 		open_table(arena, lake_printf(arena, "\"snapshots\":[%s]", snapshot));
 
-	return iceberg_next_snapshot(iceberg_walk_snapshots(arena, table), arena);
+	return snapshot_iterator_next(iceberg_walk_snapshots(arena, table), arena);
 }
 
 /* ---- snapshots ---- */
@@ -50,12 +50,12 @@ snapshots_come_in_the_order_of_the_file(LakeArena *arena)
 		open_table(arena, "\"current-snapshot-id\":2,\"snapshots\":["
 			   SNAPSHOT("3", "") "," SNAPSHOT("2", PARENT("1")) ","
 			   SNAPSHOT("9", PARENT("2")) "]");
-	IcebergSnapshotWalk *walk = iceberg_walk_snapshots(arena, table);
+	SnapshotIterator *walk = iceberg_walk_snapshots(arena, table);
 	LakeArena  *each = lake_arena_create(arena, "each");
-	const IcebergSnapshotInfo *info;
+	const SnapshotInfo *info;
 	char		ids[16] = "";
 
-	while ((info = iceberg_next_snapshot(walk, each)) != NULL)
+	while ((info = snapshot_iterator_next(walk, each)) != NULL)
 	{
 		snprintf(ids + strlen(ids), sizeof ids - strlen(ids), "%lld ",
 				 (long long) info->id);
@@ -63,9 +63,9 @@ snapshots_come_in_the_order_of_the_file(LakeArena *arena)
 		lake_arena_reset(each);
 	}
 	CHECK_STRING(ids, "3 2 9 ");
-	CHECK(iceberg_next_snapshot(walk, each) == NULL);
+	CHECK(snapshot_iterator_next(walk, each) == NULL);
 	table = open_table(arena, "\"snapshots\":null");
-	CHECK(iceberg_next_snapshot(iceberg_walk_snapshots(arena, table),
+	CHECK(snapshot_iterator_next(iceberg_walk_snapshots(arena, table),
 								arena) == NULL);
 }
 
@@ -76,8 +76,8 @@ a_snapshot_has_one_id(LakeArena *arena)
 	const LakeTable *table =
 		open_table(arena, "\"snapshots\":[{\"snapshot-id\":1,"
 			   "\"timestamp-ms\":7,\"manifests\":[],\"snapshot-id\":2}]");
-	const IcebergSnapshotInfo *info =
-		iceberg_next_snapshot(iceberg_walk_snapshots(arena, table), arena);
+	const SnapshotInfo *info =
+		snapshot_iterator_next(iceberg_walk_snapshots(arena, table), arena);
 
 	CHECK_INT(info->id, 1);
 	CHECK(iceberg_find_snapshot(arena, table, info->id) != NULL);
@@ -86,7 +86,7 @@ a_snapshot_has_one_id(LakeArena *arena)
 static void
 members_are_read_as_they_stand(LakeArena *arena)
 {
-	const IcebergSnapshotInfo *info =
+	const SnapshotInfo *info =
 		read_one(arena, "{\"summary\":{\"operation\":\"append\","
 			 "\"added-records\":\"2\",\"engine\":\"a\\u00e4\\n\"},"
 			 "\"schema-id\":4,\"parent-snapshot-id\":-5,"
@@ -123,7 +123,7 @@ absent_and_null_members_are_unknown(LakeArena *arena)
 
 	for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
 	{
-		const IcebergSnapshotInfo *info = read_one(arena, texts[i]);
+		const SnapshotInfo *info = read_one(arena, texts[i]);
 
 		CHECK(!info->has_parent);
 		CHECK_INT(info->sequence_number, 0);
@@ -137,7 +137,7 @@ absent_and_null_members_are_unknown(LakeArena *arena)
 static void
 a_summary_without_operation_is_an_overwrite(LakeArena *arena)
 {
-	const IcebergSnapshotInfo *info =
+	const SnapshotInfo *info =
 		read_one(arena, SNAPSHOT("1", ",\"summary\":{\"a\":\"b\"}"));
 
 	CHECK_STRING(info->operation, "overwrite");
@@ -148,7 +148,7 @@ a_summary_without_operation_is_an_overwrite(LakeArena *arena)
 static void
 values_of_summaries_may_be_no_text(LakeArena *arena)
 {
-	const IcebergSnapshotInfo *info =
+	const SnapshotInfo *info =
 		read_one(arena, SNAPSHOT("1", ",\"summary\":{\"a\":12,\"b\":null,"
 							 "\"c\":[1, 2]}"));
 
@@ -192,13 +192,13 @@ check_ancestors(LakeArena *arena, const char *snapshots, int64_t head,
 	const LakeTable *table =
 		open_table(arena, lake_printf(arena, "\"snapshots\":[%s]",
 								  snapshots));
-	const IcebergSnapshotIndex *index = iceberg_index_snapshots(arena, table);
-	const bool *marks = iceberg_index_ancestors(arena, index, head);
+	const SnapshotIndex *index = iceberg_index_snapshots(arena, table);
+	const bool *marks = snapshot_index_ancestors(arena, index, head);
 	char		ids[64] = "";
 
 	for (size_t i = 0; i < index->count; i++)
 	{
-		CHECK(iceberg_index_find(index, index->snapshots[i].id) ==
+		CHECK(snapshot_index_find(index, index->snapshots[i].id) ==
 			  &index->snapshots[i]);
 		if (marks[i])
 			snprintf(ids + strlen(ids), sizeof ids - strlen(ids), "%lld ",
@@ -252,8 +252,8 @@ logs_are_read_in_the_order_of_the_file(LakeArena *arena)
 			   "\"metadata-log\":["
 			   "{\"metadata-file\":\"v1\",\"timestamp-ms\":3}]");
 	size_t		count;
-	const IcebergLogEntry *log = iceberg_snapshot_log(arena, table, &count);
-	const IcebergMetadataLogEntry *files;
+	const SnapshotLogEntry *log = iceberg_snapshot_log(arena, table, &count);
+	const MetadataLogEntry *files;
 
 	CHECK_INT(count, 2);
 	CHECK_INT(log[0].snapshot_id, 8);
@@ -335,7 +335,7 @@ refs_are_sorted_and_keep_their_numbers(LakeArena *arena)
 			   "\"min-snapshots-to-keep\":3,"
 			   "\"max-snapshot-age-ms\":4,\"max-ref-age-ms\":null}}");
 	size_t		count;
-	const IcebergRef *refs = iceberg_refs(arena, table, &count);
+	const SnapshotRef *refs = iceberg_refs(arena, table, &count);
 
 	CHECK_INT(count, 3);
 	CHECK_STRING(refs[0].name, "a");
