@@ -13,7 +13,6 @@
 #include <string.h>
 
 #include "base/roaring/bitmap.h"
-#include "compute/predicate.h"
 #include "compute/predicate_eval.h"
 #include "data/read/column_map.h"
 #include "data/read/delete_keys.h"
@@ -22,6 +21,7 @@
 #include "data/read/read_options.h"
 #include "data/read/reader_column.h"
 #include "data/read/row_group_filter.h"
+#include "data/read/task_columns.h"
 #include "data/read/task_reader.h"
 #include "data/read/vector_convert.h"
 #include "io/location.h"
@@ -31,17 +31,7 @@
 #include "table/task.h"
 #include "types/batch.h"
 #include "types/row_buffer.h"
-#include "types/type.h"
 #include "types/vector.h"
-
-/* A set of equality delete keys and the columns to probe it with. */
-typedef struct ReaderKeys
-{
-	const TaskKeys *keys;
-	int		   *columns;		/* reader column of each key part */
-	LakeVector *parts;
-	uint8_t   **nulls;
-} ReaderKeys;
 
 struct TaskReader
 {
@@ -51,21 +41,16 @@ struct TaskReader
 	DeleteCache *cache;
 	PredicateEvaluator *evaluator;	/* NULL: no predicate */
 	RowGroupFilter *filter;		/* NULL: no predicate */
-	/* The requested columns, then those that only the predicate needs. */
-	int			fixed_count;
-	const LakeField **fixed;
+	TaskColumns columns;
 
 	/* State for the current task. */
 	LakeArena  *task_arena;
 	const ScanTask *task;		/* NULL: none */
 	bool		has_more;		/* more byte ranges of the file may follow */
 	FileSchema *schema;
-	int			column_count;	/* fixed columns, then equality key columns */
-	ReaderColumn *columns;
 	ParquetReader *parquet;		/* NULL: no stored column is needed */
 	uint64_t	pages_before;	/* pages skipped in previous tasks */
 	TaskDeletes deletes;
-	ReaderKeys *keys;			/* deletes.key_count entries */
 	const LakeBitmap *more_deletes; /* from task_reader_delete(), or NULL */
 	const LakeBitmap *wanted;	/* from task_reader_select(), or NULL */
 	/* State for reading a row store; rows is NULL when reading a file. */
@@ -93,181 +78,34 @@ struct TaskReader
 	uint32_t	selection[BATCH_MAX_ROWS];
 	bool		has_mask;		/* is mask valid for this batch? */
 	uint8_t		mask[BATCH_MAX_ROWS];	/* 1 = deleted */
-	uint8_t		no_values[BATCH_MAX_ROWS];	/* NULLs of memory_column() */
 };
 
 static const LakeVector *load_for_predicate(void *arg, int32_t field_id);
-
-/* ---- creation ---- */
-
-static bool
-has_fixed(const TaskReader *reader, int32_t id)
-{
-	for (int i = 0; i < reader->fixed_count; i++)
-		if (reader->fixed[i]->id == id)
-			return true;
-	return false;
-}
-
-/*
- * Return the schema field that a leaf tests. If the schema has none, as for a
- * metadata column, build one from the leaf.
- */
-static const LakeField *
-leaf_field(TaskReader *reader, const Predicate *leaf)
-{
-	const LakeSchema *schema = reader->options.schema;
-	LakeField  *field;
-
-	for (int i = 0; i < schema->field_count; i++)
-		if (schema->fields[i].id == leaf->field_id)
-			return &schema->fields[i];
-	field = lake_alloc(reader->arena, sizeof(LakeField));
-	field->id = leaf->field_id;
-	field->name = lake_printf(reader->arena, "field %d", (int) field->id);
-	field->type = leaf->type;
-	return field;
-}
-
-static void
-add_predicate_columns(TaskReader *reader, const Predicate *predicate)
-{
-	for (int i = 0; i < predicate->child_count; i++)
-		add_predicate_columns(reader, predicate->children[i]);
-	if (predicate->op >= PREDICATE_IS_NULL &&
-		!has_fixed(reader, predicate->field_id))
-		reader->fixed[reader->fixed_count++] = leaf_field(reader, predicate);
-}
 
 TaskReader *
 task_reader_create(LakeArena *arena, const TaskReaderOptions *options)
 {
 	TaskReader *reader = lake_alloc(arena, sizeof(TaskReader));
-	int			leaves = options->predicate == NULL ? 0 :
-		predicate_leaf_count(options->predicate);
 
 	reader->arena = arena;
 	reader->options = *options;
 	reader->task_arena = lake_arena_create(arena, "scan task");
 	reader->cache = options->deletes != NULL ? options->deletes :
 		delete_cache_create(arena, &reader->options);
-	reader->fixed_count = options->column_count;
-	reader->fixed = lake_alloc_array(arena,
-									 (size_t) options->column_count +
-									 (size_t) leaves, sizeof(LakeField *));
-	for (int i = 0; i < options->column_count; i++)
-		reader->fixed[i] = options->columns[i];
+	task_columns_init(&reader->columns, arena, reader->task_arena,
+					  &reader->options);
 	if (options->predicate != NULL)
 	{
-		add_predicate_columns(reader, options->predicate);
 		reader->evaluator = predicate_evaluator_create(arena,
 													   options->predicate,
 													   load_for_predicate,
 													   reader);
 		reader->filter = row_group_filter_create(arena, options->predicate,
-												 reader->fixed);
+												 reader->columns.fixed);
 	}
 	for (uint32_t i = 0; i < BATCH_MAX_ROWS; i++)
 		reader->identity[i] = i;
 	return reader;
-}
-
-/* ---- columns of a task ---- */
-
-static void
-begin_column(TaskReader *reader, ReaderColumn *column)
-{
-	reader_column_begin(column, reader->task_arena, reader->schema,
-						reader->task, reader->options.truncate_nanoseconds);
-}
-
-static bool
-is_same_type(const LakeType *a, const LakeType *b)
-{
-	return a->kind == b->kind && a->precision == b->precision &&
-		a->scale == b->scale && a->length == b->length;
-}
-
-/* Return the index of the column for a key part, adding it if necessary. */
-static int
-key_column(TaskReader *reader, const KeyPart *part)
-{
-	ReaderColumn *column;
-
-	if (part->depth == 0)
-		for (int i = 0; i < reader->column_count; i++)
-			if (reader->columns[i].field->id == part->field_id &&
-				is_same_type(reader->columns[i].field->type,
-							 part->column->type))
-				return i;
-	column = &reader->columns[reader->column_count];
-	column->field = part->column;
-	begin_column(reader, column);
-	return reader->column_count++;
-}
-
-static void
-begin_keys(TaskReader *reader, ReaderKeys *keys, const TaskKeys *task_keys)
-{
-	LakeArena  *arena = reader->task_arena;
-	size_t		count = (size_t) task_keys->part_count;
-
-	keys->keys = task_keys;
-	keys->columns = lake_alloc_array(arena, count, sizeof(int));
-	keys->parts = lake_alloc_array(arena, count, sizeof(LakeVector));
-	keys->nulls = lake_alloc_array(arena, count, sizeof(uint8_t *));
-	for (size_t i = 0; i < count; i++)
-	{
-		keys->columns[i] = key_column(reader, &task_keys->parts[i]);
-		if (task_keys->parts[i].depth > 0)
-			keys->nulls[i] = lake_alloc(arena, BATCH_MAX_ROWS);
-	}
-}
-
-static void
-begin_columns(TaskReader *reader)
-{
-	LakeArena  *arena = reader->task_arena;
-	size_t		capacity = (size_t) reader->fixed_count;
-
-	for (int i = 0; i < reader->deletes.key_count; i++)
-		capacity += (size_t) reader->deletes.keys[i].part_count;
-	reader->columns = lake_alloc_array(arena, capacity, sizeof(ReaderColumn));
-	reader->column_count = reader->fixed_count;
-	for (int i = 0; i < reader->fixed_count; i++)
-	{
-		reader->columns[i].field = reader->fixed[i];
-		begin_column(reader, &reader->columns[i]);
-	}
-	reader->keys = lake_alloc_array(arena, (size_t) reader->deletes.key_count,
-									sizeof(ReaderKeys));
-	for (int i = 0; i < reader->deletes.key_count; i++)
-		begin_keys(reader, &reader->keys[i], &reader->deletes.keys[i]);
-}
-
-/* Create a Parquet reader for the columns stored in the file, if any. */
-static void
-begin_parquet(TaskReader *reader)
-{
-	const ParquetField **fields = lake_alloc_array(reader->task_arena,
-												   (size_t) reader->column_count,
-												   sizeof(ParquetField *));
-	int			count = 0;
-
-	for (int i = 0; i < reader->column_count; i++)
-	{
-		ReaderColumn *column = &reader->columns[i];
-
-		column->parquet_column = -1;
-		if (column->map.source == NULL)
-			continue;
-		fields[count] = column->map.source;
-		column->parquet_column = count++;
-	}
-	if (count > 0)
-		reader->parquet = parquet_reader_create(reader->task_arena,
-												reader->schema->parquet,
-												fields, count);
 }
 
 static void
@@ -289,7 +127,7 @@ end_task(TaskReader *reader)
 	reader->task = NULL;
 	reader->has_more = false;
 	reader->schema = NULL;
-	reader->columns = NULL;
+	reader->columns.items = NULL;
 	reader->more_deletes = NULL;
 	reader->wanted = NULL;
 	reader->rows = NULL;
@@ -351,11 +189,12 @@ task_reader_begin_range(TaskReader *reader, const ScanTask *task,
 	reader->task = task;
 	delete_cache_load(reader->cache, reader->task_arena, task,
 					  &reader->deletes);
-	begin_columns(reader);
-	begin_parquet(reader);
+	task_columns_begin(&reader->columns, task, reader->schema,
+					   &reader->deletes);
+	reader->parquet = task_columns_open_parquet(&reader->columns);
 	if (reader->filter != NULL)
 		row_group_filter_begin(reader->filter, reader->schema,
-							   reader->columns);
+							   reader->columns.items);
 	begin_row_groups(reader, from, to);
 	reader->has_more = to != INT64_MAX;
 	lake_context_pop(&frame);
@@ -411,60 +250,7 @@ task_reader_begin_rows(TaskReader *reader, RowBuffer *rows, uint64_t from,
 	reader->rows_next = from - from % BATCH_MAX_ROWS;
 	reader->rows_to = to;
 	reader->group_first = 0;
-	reader->columns = lake_alloc_array(reader->task_arena,
-									   (size_t) reader->fixed_count,
-									   sizeof(ReaderColumn));
-	reader->column_count = reader->fixed_count;
-	for (int i = 0; i < reader->fixed_count; i++)
-		reader->columns[i].field = reader->fixed[i];
-}
-
-/*
- * Build a column that the row store lacks: row numbers for _pos, else NULLs.
- */
-static const LakeVector *
-memory_column(TaskReader *reader, ReaderColumn *column)
-{
-	uint32_t	count = reader->batch_rows;
-	LakeVector *vector = &column->synthesised;
-	bool		is_position = column->field->id == LAKE_FIELD_POS;
-
-	if (column->numbers == NULL)
-		column->numbers = lake_alloc_array(reader->task_arena,
-										   BATCH_MAX_ROWS * 2,
-										   sizeof(int64_t));
-	memset(vector, 0, sizeof *vector);
-	vector->count = count;
-	vector->layout = lake_type_layout(column->field->type);
-	vector->values = column->numbers;
-	if (!is_position)
-	{
-		memset(reader->no_values, 1, count);
-		vector->nulls = reader->no_values;
-	}
-	for (uint32_t i = 0; is_position && i < count; i++)
-		column->numbers[i] = reader->batch_start + i;
-	return vector;
-}
-
-static void
-load_memory(TaskReader *reader, const LakeVector *const *columns)
-{
-	const LakeSchema *schema = row_buffer_schema(reader->rows);
-
-	for (int i = 0; i < reader->column_count; i++)
-	{
-		ReaderColumn *column = &reader->columns[i];
-
-		column->vector = NULL;
-		for (int j = 0; j < schema->field_count; j++)
-		{
-			if (schema->fields[j].id == column->field->id)
-				column->vector = columns[j];
-		}
-		if (column->vector == NULL)
-			column->vector = memory_column(reader, column);
-	}
+	task_columns_begin_memory(&reader->columns);
 }
 
 /* Load the next batch from the row store. Returns false at the end. */
@@ -485,21 +271,12 @@ next_memory(TaskReader *reader)
 	if (end > reader->rows_to)
 		reader->batch_rows = (uint32_t) (reader->rows_to - reader->rows_next);
 	reader->rows_next = end;
-	load_memory(reader, columns);
+	task_columns_load_memory(&reader->columns, row_buffer_schema(reader->rows),
+							 columns, reader->batch_start, reader->batch_rows);
 	return true;
 }
 
 /* ---- row groups ---- */
-
-static ReaderColumn *
-find_column(TaskReader *reader, int32_t field_id)
-{
-	for (int i = 0; i < reader->fixed_count; i++)
-		if (reader->columns[i].field->id == field_id)
-			return &reader->columns[i];
-	lake_throw(LAKE_ERROR_INTERNAL, "predicate on the unknown field %d",
-			   (int) field_id);
-}
 
 /* Set the row ranges to read. Returns false to skip the whole row group. */
 static bool
@@ -618,7 +395,8 @@ load_for_predicate(void *arg, int32_t field_id)
 {
 	TaskReader *reader = arg;
 
-	return load_for_filter(reader, find_column(reader, field_id));
+	return load_for_filter(reader,
+						   task_columns_find(&reader->columns, field_id));
 }
 
 /* Mark the rows that match one set of equality delete keys. */
@@ -630,7 +408,7 @@ mark_keys(TaskReader *reader, ReaderKeys *keys)
 	for (int i = 0; i < task_keys->part_count; i++)
 	{
 		const LakeVector *column =
-			load_for_filter(reader, &reader->columns[keys->columns[i]]);
+			load_for_filter(reader, &reader->columns.items[keys->columns[i]]);
 
 		key_part_vector(&task_keys->parts[i], column, keys->nulls[i],
 						&keys->parts[i]);
@@ -680,7 +458,7 @@ apply_deletes(TaskReader *reader)
 							 count, reader->mask);
 	if (marked < count)
 		for (int i = 0; i < reader->deletes.key_count; i++)
-			mark_keys(reader, &reader->keys[i]);
+			mark_keys(reader, &reader->columns.keys[i]);
 	for (uint32_t i = 0; i < count; i++)
 	{
 		reader->selection[left] = i;
@@ -732,8 +510,8 @@ begin_batch(TaskReader *reader)
 	reader->batch_rows = left < BATCH_MAX_ROWS ? (uint32_t) left :
 		BATCH_MAX_ROWS;
 	reader->next_row += reader->batch_rows;
-	for (int i = 0; i < reader->column_count; i++)
-		reader->columns[i].vector = NULL;
+	for (int i = 0; i < reader->columns.count; i++)
+		reader->columns.items[i].vector = NULL;
 }
 
 static bool
@@ -791,9 +569,9 @@ task_reader_column_rows(TaskReader *reader, int column,
 	LakeErrorContext frame;
 
 	lake_context_push(&frame, "reading data file", reader->task->path);
-	vector = load_column(reader, &reader->columns[column]);
+	vector = load_column(reader, &reader->columns.items[column]);
 	if (reader->rows == NULL)
-		vector_converter_check(reader->columns[column].converter, selection,
+		vector_converter_check(reader->columns.items[column].converter, selection,
 							   count);
 	lake_context_pop(&frame);
 	return vector;

@@ -3,33 +3,18 @@
  *
  * Each partition has at most one open file.  Incoming rows are grouped by
  * partition, and each group is written in one call.
- *
- * All open files share a memory limit.  When it is exceeded, the files with
- * the most buffered data flush a row group.  If that is not enough, because
- * footers also take memory, the largest files are closed.  Writing to many
- * partitions thus produces more row groups and files rather than using more
- * memory.
- *
- * Even an empty Parquet writer takes about 40 kB.  When that overhead exceeds
- * half the limit, we raise the limit by up to MAX_BEYOND to avoid producing
- * files of only a few rows.
  */
-#include <stdlib.h>
-
 #include "base/bytes.h"
 #include "base/key_set.h"
 #include "base/roaring/bitmap.h"
 #include "compute/partition_key.h"
 #include "compute/transform.h"
 #include "data/write/data_writer.h"
-#include "data/write/file_metrics.h"
+#include "data/write/open_files.h"
 #include "data/write/parquet_fields.h"
 #include "data/write/partition_values.h"
 #include "io/store.h"
-#include "io/uncommitted_files.h"
 #include "parquet/format/parquet.h"
-#include "parquet/write/parquet_writer.h"
-#include "parquet/write/writer_options.h"
 #include "table/changes.h"
 #include "types/batch.h"
 #include "types/row_buffer.h"
@@ -37,41 +22,14 @@
 #include "types/value.h"
 #include "types/vector.h"
 
-/* Maximum extra bytes allowed when very many files are open. */
-#define MAX_BEYOND		((size_t) 64 << 20)
-
-/* Write state of one partition. */
-typedef struct WriterPartition
-{
-	const LakePartitionSpec *spec;
-	const LakeValue *values;
-	/* the open file; file and writer are NULL if there is none */
-	WrittenFile *file;
-	LakeArena  *arena;			/* holds the Parquet writer */
-	OutputFile *output;
-	ParquetWriter *writer;
-	size_t		held;			/* bytes in arena when last measured */
-	size_t		empty;			/* bytes in arena before the first row */
-	/* this partition's slice of the sorted row numbers */
-	uint32_t	row_count;
-	uint32_t	first_row;
-} WriterPartition;
-
 struct DataWriter
 {
 	LakeArena  *arena;
 	DataWriterOptions options;
 	LakeType	row;			/* a struct of the incoming columns */
-	const ParquetField *root;	/* its children are the fields below */
-	int			column_count;
-	const ParquetField *const *fields;
-	ParquetWriterOptions parquet;
-	LakeBuffer	files;			/* WrittenFile pointers, in creation order */
-	/* sums of the partitions' held and empty bytes */
-	size_t		held;
-	size_t		empty;
+	const ParquetField *root;	/* its children are the columns */
+	OpenFiles	files;
 	KeySet	   *keys;			/* maps partition keys to numbers */
-	LakeBuffer	partitions;		/* of WriterPartition *, by number */
 	/* state for the current batch */
 	LakeArena  *scratch;
 	const LakeVector **columns; /* converted to the Parquet layouts */
@@ -82,56 +40,6 @@ struct DataWriter
 	LakeBuffer	touched;		/* uint32_t numbers of partitions with rows */
 	RowBuffer  *gathered;		/* buffer for write_gathered, or NULL */
 };
-
-/* ---- creation ---- */
-
-/* Enables Bloom filters for the columns that are configured to have them. */
-static void
-set_bloom(DataWriter *sink, int leaf_count)
-{
-	const WriteOptions *write = sink->options.write;
-	bool	   *bloom = lake_alloc_array(sink->arena, (size_t) leaf_count + 1,
-										 sizeof *bloom);
-
-	for (int i = 0; i < write->column_count; i++)
-	{
-		const ColumnWriteOptions *column = &write->columns[i];
-		int			leaf = !column->bloom ? -1 :
-			parquet_fields_leaf(sink->fields, sink->column_count,
-							column->field_id);
-
-		if (leaf < 0)
-			continue;
-		bloom[leaf] = true;
-		sink->parquet.bloom = bloom;
-		/* The writer takes one false positive rate, so use the lowest. */
-		if (sink->parquet.bloom_fpp == 0 ||
-			column->bloom_fpp < sink->parquet.bloom_fpp)
-			sink->parquet.bloom_fpp = column->bloom_fpp;
-	}
-}
-
-static void
-set_parquet_options(DataWriter *sink)
-{
-	const WriteOptions *write = sink->options.write;
-	const char **metadata = lake_alloc_array(sink->arena, 2,
-											 sizeof *metadata);
-
-	metadata[0] = "iceberg.schema";
-	metadata[1] = write->schema_json;
-	sink->parquet = (ParquetWriterOptions)
-	{
-		.workspace = parquet_workspace_create(sink->arena),
-			.codec = write->codec, .level = write->level,
-			.row_group_bytes = write->row_group_bytes,
-			.page_bytes = write->page_bytes, .page_rows = write->page_rows,
-			.dictionary_bytes = write->dictionary_bytes,
-			.created_by = write->created_by,
-			.metadata_count = write->schema_json == NULL ? 0 : 1,
-			.metadata = metadata, .bloom_max_bytes = write->bloom_max_bytes
-	};
-}
 
 static const LakeValue *
 all_null(LakeArena *arena, const LakePartitionSpec *spec)
@@ -175,15 +83,11 @@ data_writer_create(LakeArena *arena, const DataWriterOptions *options)
 	sink->row.field_count = count;
 	sink->row.fields = fields;
 	sink->root = parquet_fields_make(arena, &sink->row, &leaf_count);
-	sink->column_count = sink->root->child_count;
-	sink->fields = (const ParquetField *const *) sink->root->children;
-	set_parquet_options(sink);
-	set_bloom(sink, leaf_count);
-	buffer_init(&sink->files, arena);
-	buffer_init(&sink->partitions, arena);
 	buffer_init(&sink->touched, arena);
 	sink->keys = key_set_create(arena);
 	sink->scratch = lake_arena_create(arena, "lake sink batch");
+	open_files_init(&sink->files, arena, sink->scratch, &sink->options,
+					sink->root, leaf_count);
 	sink->numbers = lake_alloc_array(arena, BATCH_MAX_ROWS,
 									 sizeof *sink->numbers);
 	sink->sorted = lake_alloc_array(arena, BATCH_MAX_ROWS,
@@ -211,209 +115,10 @@ data_writer_check(LakeArena *arena, const WriteOptions *write)
 	lake_arena_destroy(scratch);
 }
 
-/* ---- files ---- */
-
-static WrittenFile *const *
-file_array(const DataWriter *sink)
-{
-	return (WrittenFile *const *) (void *) sink->files.data;
-}
-
-static size_t
-count_files(const DataWriter *sink)
-{
-	return sink->files.len / sizeof(WrittenFile *);
-}
-
-/* Updates the memory accounting after a partition's writer has changed. */
-static void
-count_held(DataWriter *sink, WriterPartition *partition)
-{
-	size_t		held = partition->writer == NULL ? 0 :
-		lake_arena_size(partition->arena);
-
-	sink->held += held - partition->held;
-	partition->held = held;
-}
-
-static void
-begin_file(DataWriter *sink, WriterPartition *partition)
-{
-	const DataWriterOptions *options = &sink->options;
-	WrittenFile *file = lake_alloc(sink->arena, sizeof *file);
-	const char *name = lake_printf(sink->scratch, "%s-%05d.parquet",
-								   options->file_prefix,
-								   (*options->file_number)++);
-
-	file->kind = WRITTEN_DATA;
-	file->spec = partition->spec;
-	file->partition = partition->values;
-	/* Rows are written in arrival order; sort order 0 means unsorted. */
-	file->sort_order_id = 0;
-	file->content_offset = -1;
-	file->path = options->write->locate(sink->arena, options->write,
-										partition->spec, partition->values,
-										name);
-	partition->output = lake_output_create(options->store, file->path);
-	/* Record the file now, so data_writer_cancel finds it after an error. */
-	buffer_append(&sink->files, &file, sizeof file);
-	partition->file = file;
-	partition->arena = lake_arena_create(sink->arena, "lake data file");
-	partition->writer = parquet_writer_create(partition->arena,
-											  partition->output, sink->fields,
-											  sink->column_count,
-											  &sink->parquet);
-	count_held(sink, partition);
-	partition->empty = partition->held;
-	sink->empty += partition->empty;
-}
-
-static void
-end_file(DataWriter *sink, WriterPartition *partition)
-{
-	const ParquetTotals *totals = parquet_writer_finish(partition->writer);
-
-	lake_output_finish(partition->output);
-	file_metrics_set(sink->arena, partition->file, sink->options.write,
-					 totals);
-	partition->writer = NULL;
-	partition->file = NULL;
-	sink->empty -= partition->empty;
-	count_held(sink, partition);
-	lake_arena_destroy(partition->arena);
-}
-
 size_t
 data_writer_held_bytes(const DataWriter *sink)
 {
-	return sink->held;
-}
-
-/*
- * Writes rows of the current batch to a partition, opening a file if needed
- * and closing it once it reaches the target size.
- */
-static void
-write_rows(DataWriter *sink, WriterPartition *partition,
-		   const uint32_t *selection, uint32_t count)
-{
-	if (count == 0)
-		return;
-	if (partition->writer == NULL)
-		begin_file(sink, partition);
-	parquet_writer_write(partition->writer, sink->columns, selection, count);
-	count_held(sink, partition);
-	if (parquet_writer_size(partition->writer) >=
-		sink->options.write->target_file_bytes)
-		end_file(sink, partition);
-}
-
-/* ---- memory limit ---- */
-
-/*
- * Returns the effective limit in bytes: twice the overhead of the open
- * writers, clamped between memory_limit and memory_limit + MAX_BEYOND.
- */
-static size_t
-current_limit(const DataWriter *sink)
-{
-	size_t		limit = sink->options.memory_limit;
-	size_t		most = limit < SIZE_MAX - MAX_BEYOND ? limit + MAX_BEYOND : limit;
-	size_t		wanted = 2 * sink->empty;
-
-	return wanted <= limit ? limit : wanted < most ? wanted : most;
-}
-
-typedef struct HeldBytes
-{
-	WriterPartition *partition;
-	size_t		bytes;
-} HeldBytes;
-
-static int
-compare_held(const void *a, const void *b)
-{
-	size_t		left = ((const HeldBytes *) a)->bytes;
-	size_t		right = ((const HeldBytes *) b)->bytes;
-
-	return (left < right) - (left > right);
-}
-
-static WriterPartition *
-partition_at(const DataWriter *sink, size_t number)
-{
-	return ((WriterPartition *const *) (void *) sink->partitions.data)[number];
-}
-
-/*
- * Lists the open files, largest first.  They are measured by buffered row
- * data if "rows" is true, and otherwise by total memory.
- */
-static HeldBytes *
-list_held(DataWriter *sink, bool rows, size_t *count)
-{
-	size_t		partitions = sink->partitions.len / sizeof(WriterPartition *);
-	HeldBytes  *list = lake_alloc_array(sink->scratch, partitions + 1,
-										sizeof *list);
-
-	*count = 0;
-	for (size_t i = 0; i < partitions; i++)
-	{
-		WriterPartition *partition = partition_at(sink, i);
-
-		if (partition->writer == NULL)
-			continue;
-		list[*count].partition = partition;
-		list[(*count)++].bytes = rows ?
-			parquet_writer_held_bytes(partition->writer) : partition->held;
-	}
-	qsort(list, *count, sizeof *list, compare_held);
-	return list;
-}
-
-/*
- * Enforces the memory limit.  Flush row groups until usage falls to 3/4 of
- * the limit, so that the next write does not immediately flush again.  If
- * usage remains above 7/8, close files until it falls to 3/4.
- */
-static void
-make_room(DataWriter *sink)
-{
-	size_t		limit = current_limit(sink);
-	size_t		count;
-	HeldBytes  *list;
-
-	if (sink->held <= limit)
-		return;
-	list = list_held(sink, true, &count);
-	for (size_t i = 0; i < count && sink->held > limit / 4 * 3; i++)
-	{
-		lake_check_interrupts();
-		parquet_writer_flush(list[i].partition->writer);
-		count_held(sink, list[i].partition);
-	}
-	if (sink->held <= limit / 8 * 7)
-		return;
-	list = list_held(sink, false, &count);
-	for (size_t i = 0; i < count && sink->held > limit / 4 * 3; i++)
-	{
-		lake_check_interrupts();
-		end_file(sink, list[i].partition);
-	}
-}
-
-/* ---- routing rows to partitions ---- */
-
-static WriterPartition *
-add_partition(DataWriter *sink, const LakePartitionSpec *spec,
-			  const LakeValue *values)
-{
-	WriterPartition *partition = lake_alloc(sink->arena, sizeof *partition);
-
-	partition->spec = spec;
-	partition->values = partition_values_copy(sink->arena, spec, values);
-	buffer_append(&sink->partitions, &partition, sizeof partition);
-	return partition;
+	return sink->files.held;
 }
 
 /* Returns the state for a partition tuple, creating it if needed. */
@@ -428,8 +133,8 @@ find_partition(DataWriter *sink, const LakePartitionSpec *spec,
 	buffer_init(&key, sink->scratch);
 	partition_values_key(spec, values, &key);
 	number = key_set_add(sink->keys, (LakeBytes) {key.data, key.len});
-	return number < known ? partition_at(sink, number) :
-		add_partition(sink, spec, values);
+	return number < known ? open_files_partition(&sink->files, number) :
+		open_files_add_partition(&sink->files, spec, values);
 }
 
 /*
@@ -453,11 +158,11 @@ number_rows(DataWriter *sink, const LakeVector *const *columns,
 
 		if (numbers[i] == known)
 		{
-			(void) add_partition(sink, spec,
+			(void) open_files_add_partition(&sink->files, spec,
 								 partition_rows_tuple(sink->rows, i));
 			known++;
 		}
-		partition = partition_at(sink, numbers[i]);
+		partition = open_files_partition(&sink->files, numbers[i]);
 		if (partition->row_count++ == 0)
 			buffer_append(&sink->touched, &numbers[i], sizeof numbers[i]);
 	}
@@ -472,7 +177,7 @@ count_touched(const DataWriter *sink)
 static WriterPartition *
 touched_at(const DataWriter *sink, size_t i)
 {
-	return partition_at(sink,
+	return open_files_partition(&sink->files,
 						((const uint32_t *) (void *) sink->touched.data)[i]);
 }
 
@@ -497,7 +202,7 @@ sort_rows(DataWriter *sink, const uint32_t *numbers, const uint32_t *selection,
 	}
 	for (uint32_t i = 0; i < count; i++)
 	{
-		WriterPartition *partition = partition_at(sink, numbers[i]);
+		WriterPartition *partition = open_files_partition(&sink->files, numbers[i]);
 
 		sorted[partition->first_row + partition->row_count++] =
 			selection == NULL ? first + i : selection[i];
@@ -530,9 +235,9 @@ write_piece(DataWriter *sink, const LakeVector *const *columns,
 		WriterPartition *partition = touched_at(sink, i);
 		uint32_t	rows = take_rows(partition);
 
-		write_rows(sink, partition, sink->sorted + partition->first_row,
+		open_files_write(&sink->files, partition, sink->columns,
+						 sink->sorted + partition->first_row,
 				   rows);
-		make_room(sink);
 	}
 }
 
@@ -553,8 +258,8 @@ data_writer_write_to(DataWriter *sink, const LakePartitionSpec *spec,
 					 const uint32_t *selection, uint32_t count)
 {
 	begin_batch(sink, columns);
-	write_rows(sink, find_partition(sink, spec, partition), selection, count);
-	make_room(sink);
+	open_files_write(&sink->files, find_partition(sink, spec, partition),
+					 sink->columns, selection, count);
 }
 
 void
@@ -683,8 +388,8 @@ write_gathered(DataWriter *sink, WriterPartition *partition,
 	}
 	(void) row_buffer_batch(gathered, 0, &columns);
 	begin_batch(sink, columns);
-	write_rows(sink, partition, NULL, count);
-	make_room(sink);
+	open_files_write(&sink->files, partition, sink->columns,
+						 NULL, count);
 }
 
 static void
@@ -773,29 +478,17 @@ data_writer_write_buffer(DataWriter *sink, RowBuffer *store, uint64_t first,
 	lake_arena_destroy(arena);
 }
 
-/* ---- finishing and canceling ---- */
-
 const WrittenFile *const *
 data_writer_finish(DataWriter *sink, int *count)
 {
-	for (size_t i = 0; i < sink->partitions.len / sizeof(WriterPartition *);
-		 i++)
-	{
-		WriterPartition *partition = partition_at(sink, i);
+	const WrittenFile *const *files = open_files_finish(&sink->files, count);
 
-		lake_check_interrupts();
-		if (partition->writer != NULL)
-			end_file(sink, partition);
-	}
 	lake_arena_destroy(sink->scratch);
-	*count = (int) count_files(sink);
-	return (const WrittenFile *const *) file_array(sink);
+	return files;
 }
 
 void
 data_writer_cancel(DataWriter *sink)
 {
-	/* Discard the newest first, since the put set finds those fastest. */
-	for (size_t i = count_files(sink); i-- > 0;)
-		uncommitted_discard(sink->options.store->puts, file_array(sink)[i]->path);
+	open_files_cancel(&sink->files);
 }

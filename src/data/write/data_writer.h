@@ -11,22 +11,11 @@
 
 #include "base/roaring/bitmap.h"
 #include "compute/transform.h"
-#include "io/store.h"
+#include "data/write/open_files.h"
 #include "table/changes.h"
 #include "types/row_buffer.h"
 #include "types/value.h"
 #include "types/vector.h"
-
-typedef struct DataWriterOptions
-{
-	ObjectStore *store;			/* must have a put set */
-	const WriteOptions *write;
-	const char *file_prefix;	/* files are <prefix>-<n>.parquet */
-	int		   *file_number;	/* next <n>; incremented for each file */
-	size_t		memory_limit;	/* soft limit for open files, in bytes */
-	/* Do _row_id and _last_updated_sequence_number follow the columns? */
-	bool		row_ids;		/* preserves row lineage in v3 rewrites */
-} DataWriterOptions;
 
 typedef struct DataWriter DataWriter;
 

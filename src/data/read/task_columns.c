@@ -1,0 +1,246 @@
+/*
+ * The columns that a task reader loads: those requested, those that only the
+ * predicate tests, and the key columns of the equality deletes of each task.
+ */
+#include <string.h>
+
+#include "compute/predicate.h"
+#include "data/read/column_map.h"
+#include "data/read/deletes.h"
+#include "data/read/equality_deletes.h"
+#include "data/read/read_options.h"
+#include "data/read/reader_column.h"
+#include "data/read/task_columns.h"
+#include "parquet/format/parquet.h"
+#include "parquet/read/parquet_reader.h"
+#include "table/task.h"
+#include "types/batch.h"
+#include "types/type.h"
+#include "types/vector.h"
+
+static bool
+has_fixed(const TaskColumns *set, int32_t id)
+{
+	for (int i = 0; i < set->fixed_count; i++)
+		if (set->fixed[i]->id == id)
+			return true;
+	return false;
+}
+
+/*
+ * Return the schema field that a leaf tests. If the schema has none, as for a
+ * metadata column, build one from the leaf.
+ */
+static const LakeField *
+leaf_field(TaskColumns *set, const Predicate *leaf)
+{
+	const LakeSchema *schema = set->options->schema;
+	LakeField  *field;
+
+	for (int i = 0; i < schema->field_count; i++)
+		if (schema->fields[i].id == leaf->field_id)
+			return &schema->fields[i];
+	field = lake_alloc(set->arena, sizeof(LakeField));
+	field->id = leaf->field_id;
+	field->name = lake_printf(set->arena, "field %d", (int) field->id);
+	field->type = leaf->type;
+	return field;
+}
+
+static void
+add_predicate_columns(TaskColumns *set, const Predicate *predicate)
+{
+	for (int i = 0; i < predicate->child_count; i++)
+		add_predicate_columns(set, predicate->children[i]);
+	if (predicate->op >= PREDICATE_IS_NULL &&
+		!has_fixed(set, predicate->field_id))
+		set->fixed[set->fixed_count++] = leaf_field(set, predicate);
+}
+
+void
+task_columns_init(TaskColumns *set, LakeArena *arena, LakeArena *task_arena,
+				  const TaskReaderOptions *options)
+{
+	int			leaves = options->predicate == NULL ? 0 :
+		predicate_leaf_count(options->predicate);
+
+	set->arena = arena;
+	set->task_arena = task_arena;
+	set->options = options;
+	set->fixed_count = options->column_count;
+	set->fixed = lake_alloc_array(arena,
+									 (size_t) options->column_count +
+									 (size_t) leaves, sizeof(LakeField *));
+	for (int i = 0; i < options->column_count; i++)
+		set->fixed[i] = options->columns[i];
+	if (options->predicate != NULL)
+		add_predicate_columns(set, options->predicate);
+}
+
+static void
+begin_column(TaskColumns *set, ReaderColumn *column)
+{
+	reader_column_begin(column, set->task_arena, set->schema,
+						set->task, set->options->truncate_nanoseconds);
+}
+
+static bool
+is_same_type(const LakeType *a, const LakeType *b)
+{
+	return a->kind == b->kind && a->precision == b->precision &&
+		a->scale == b->scale && a->length == b->length;
+}
+
+/* Return the index of the column for a key part, adding it if necessary. */
+static int
+key_column(TaskColumns *set, const KeyPart *part)
+{
+	ReaderColumn *column;
+
+	if (part->depth == 0)
+		for (int i = 0; i < set->count; i++)
+			if (set->items[i].field->id == part->field_id &&
+				is_same_type(set->items[i].field->type,
+							 part->column->type))
+				return i;
+	column = &set->items[set->count];
+	column->field = part->column;
+	begin_column(set, column);
+	return set->count++;
+}
+
+static void
+begin_keys(TaskColumns *set, ReaderKeys *keys, const TaskKeys *task_keys)
+{
+	LakeArena  *arena = set->task_arena;
+	size_t		count = (size_t) task_keys->part_count;
+
+	keys->keys = task_keys;
+	keys->columns = lake_alloc_array(arena, count, sizeof(int));
+	keys->parts = lake_alloc_array(arena, count, sizeof(LakeVector));
+	keys->nulls = lake_alloc_array(arena, count, sizeof(uint8_t *));
+	for (size_t i = 0; i < count; i++)
+	{
+		keys->columns[i] = key_column(set, &task_keys->parts[i]);
+		if (task_keys->parts[i].depth > 0)
+			keys->nulls[i] = lake_alloc(arena, BATCH_MAX_ROWS);
+	}
+}
+
+void
+task_columns_begin(TaskColumns *set, const ScanTask *task,
+				   const FileSchema *schema, const TaskDeletes *deletes)
+{
+	LakeArena  *arena = set->task_arena;
+	size_t		capacity = (size_t) set->fixed_count;
+
+	set->task = task;
+	set->schema = schema;
+	for (int i = 0; i < deletes->key_count; i++)
+		capacity += (size_t) deletes->keys[i].part_count;
+	set->items = lake_alloc_array(arena, capacity, sizeof(ReaderColumn));
+	set->count = set->fixed_count;
+	for (int i = 0; i < set->fixed_count; i++)
+	{
+		set->items[i].field = set->fixed[i];
+		begin_column(set, &set->items[i]);
+	}
+	set->keys = lake_alloc_array(arena, (size_t) deletes->key_count,
+									sizeof(ReaderKeys));
+	for (int i = 0; i < deletes->key_count; i++)
+		begin_keys(set, &set->keys[i], &deletes->keys[i]);
+}
+
+ParquetReader *
+task_columns_open_parquet(TaskColumns *set)
+{
+	const ParquetField **fields = lake_alloc_array(set->task_arena,
+												   (size_t) set->count,
+												   sizeof(ParquetField *));
+	int			count = 0;
+
+	for (int i = 0; i < set->count; i++)
+	{
+		ReaderColumn *column = &set->items[i];
+
+		column->parquet_column = -1;
+		if (column->map.source == NULL)
+			continue;
+		fields[count] = column->map.source;
+		column->parquet_column = count++;
+	}
+	if (count == 0)
+		return NULL;
+	return parquet_reader_create(set->task_arena,
+												set->schema->parquet,
+												fields, count);
+}
+
+void
+task_columns_begin_memory(TaskColumns *set)
+{
+	set->items = lake_alloc_array(set->task_arena,
+									   (size_t) set->fixed_count,
+									   sizeof(ReaderColumn));
+	set->count = set->fixed_count;
+	for (int i = 0; i < set->fixed_count; i++)
+		set->items[i].field = set->fixed[i];
+}
+
+/*
+ * Build a column that the row store lacks: row numbers for _pos, else NULLs.
+ */
+static const LakeVector *
+memory_column(TaskColumns *set, ReaderColumn *column, int64_t first,
+			  uint32_t count)
+{
+	LakeVector *vector = &column->synthesised;
+	bool		is_position = column->field->id == LAKE_FIELD_POS;
+
+	if (column->numbers == NULL)
+		column->numbers = lake_alloc_array(set->task_arena,
+										   BATCH_MAX_ROWS * 2,
+										   sizeof(int64_t));
+	memset(vector, 0, sizeof *vector);
+	vector->count = count;
+	vector->layout = lake_type_layout(column->field->type);
+	vector->values = column->numbers;
+	if (!is_position)
+	{
+		memset(set->no_values, 1, count);
+		vector->nulls = set->no_values;
+	}
+	for (uint32_t i = 0; is_position && i < count; i++)
+		column->numbers[i] = first + i;
+	return vector;
+}
+
+void
+task_columns_load_memory(TaskColumns *set, const LakeSchema *schema,
+						 const LakeVector *const *columns, int64_t first,
+						 uint32_t count)
+{
+	for (int i = 0; i < set->count; i++)
+	{
+		ReaderColumn *column = &set->items[i];
+
+		column->vector = NULL;
+		for (int j = 0; j < schema->field_count; j++)
+		{
+			if (schema->fields[j].id == column->field->id)
+				column->vector = columns[j];
+		}
+		if (column->vector == NULL)
+			column->vector = memory_column(set, column, first, count);
+	}
+}
+
+ReaderColumn *
+task_columns_find(TaskColumns *set, int32_t field_id)
+{
+	for (int i = 0; i < set->fixed_count; i++)
+		if (set->items[i].field->id == field_id)
+			return &set->items[i];
+	lake_throw(LAKE_ERROR_INTERNAL, "predicate on the unknown field %d",
+			   (int) field_id);
+}

@@ -1,0 +1,304 @@
+/*
+ * The Parquet files that a data writer has open, at most one per partition.
+ *
+ * All open files share a memory limit.  When it is exceeded, the files with
+ * the most buffered data flush a row group.  If that is not enough, because
+ * footers also take memory, the largest files are closed.  Writing to many
+ * partitions thus produces more row groups and files rather than using more
+ * memory.
+ *
+ * Even an empty Parquet writer takes about 40 kB.  When that overhead exceeds
+ * half the limit, we raise the limit by up to MAX_BEYOND to avoid producing
+ * files of only a few rows.
+ */
+#include <stdlib.h>
+
+#include "base/bytes.h"
+#include "compute/partition_key.h"
+#include "compute/transform.h"
+#include "data/write/file_metrics.h"
+#include "data/write/open_files.h"
+#include "data/write/parquet_fields.h"
+#include "io/uncommitted_files.h"
+#include "parquet/format/parquet.h"
+#include "parquet/write/parquet_writer.h"
+#include "parquet/write/writer_options.h"
+#include "table/changes.h"
+#include "types/value.h"
+#include "types/vector.h"
+
+/* Maximum extra bytes allowed when very many files are open. */
+#define MAX_BEYOND		((size_t) 64 << 20)
+
+/* Enables Bloom filters for the columns that are configured to have them. */
+static void
+set_bloom(OpenFiles *set, int leaf_count)
+{
+	const WriteOptions *write = set->options.write;
+	bool	   *bloom = lake_alloc_array(set->arena, (size_t) leaf_count + 1,
+										 sizeof *bloom);
+
+	for (int i = 0; i < write->column_count; i++)
+	{
+		const ColumnWriteOptions *column = &write->columns[i];
+		int			leaf = !column->bloom ? -1 :
+			parquet_fields_leaf(set->fields, set->column_count,
+							column->field_id);
+
+		if (leaf < 0)
+			continue;
+		bloom[leaf] = true;
+		set->parquet.bloom = bloom;
+		/* The writer takes one false positive rate, so use the lowest. */
+		if (set->parquet.bloom_fpp == 0 ||
+			column->bloom_fpp < set->parquet.bloom_fpp)
+			set->parquet.bloom_fpp = column->bloom_fpp;
+	}
+}
+
+static void
+set_parquet_options(OpenFiles *set)
+{
+	const WriteOptions *write = set->options.write;
+	const char **metadata = lake_alloc_array(set->arena, 2,
+											 sizeof *metadata);
+
+	metadata[0] = "iceberg.schema";
+	metadata[1] = write->schema_json;
+	set->parquet = (ParquetWriterOptions)
+	{
+		.workspace = parquet_workspace_create(set->arena),
+			.codec = write->codec, .level = write->level,
+			.row_group_bytes = write->row_group_bytes,
+			.page_bytes = write->page_bytes, .page_rows = write->page_rows,
+			.dictionary_bytes = write->dictionary_bytes,
+			.created_by = write->created_by,
+			.metadata_count = write->schema_json == NULL ? 0 : 1,
+			.metadata = metadata, .bloom_max_bytes = write->bloom_max_bytes
+	};
+}
+
+void
+open_files_init(OpenFiles *set, LakeArena *arena, LakeArena *scratch,
+				const DataWriterOptions *options, const ParquetField *root,
+				int leaf_count)
+{
+	set->arena = arena;
+	set->scratch = scratch;
+	set->options = *options;
+	set->column_count = root->child_count;
+	set->fields = (const ParquetField *const *) root->children;
+	set_parquet_options(set);
+	set_bloom(set, leaf_count);
+	buffer_init(&set->files, arena);
+	buffer_init(&set->partitions, arena);
+}
+
+static WrittenFile *const *
+file_array(const OpenFiles *set)
+{
+	return (WrittenFile *const *) (void *) set->files.data;
+}
+
+static size_t
+count_files(const OpenFiles *set)
+{
+	return set->files.len / sizeof(WrittenFile *);
+}
+
+/* Updates the memory accounting after a partition's writer has changed. */
+static void
+count_held(OpenFiles *set, WriterPartition *partition)
+{
+	size_t		held = partition->writer == NULL ? 0 :
+		lake_arena_size(partition->arena);
+
+	set->held += held - partition->held;
+	partition->held = held;
+}
+
+static void
+begin_file(OpenFiles *set, WriterPartition *partition)
+{
+	const DataWriterOptions *options = &set->options;
+	WrittenFile *file = lake_alloc(set->arena, sizeof *file);
+	const char *name = lake_printf(set->scratch, "%s-%05d.parquet",
+								   options->file_prefix,
+								   (*options->file_number)++);
+
+	file->kind = WRITTEN_DATA;
+	file->spec = partition->spec;
+	file->partition = partition->values;
+	/* Rows are written in arrival order; sort order 0 means unsorted. */
+	file->sort_order_id = 0;
+	file->content_offset = -1;
+	file->path = options->write->locate(set->arena, options->write,
+										partition->spec, partition->values,
+										name);
+	partition->output = lake_output_create(options->store, file->path);
+	/* Record the file now, so open_files_cancel finds it after an error. */
+	buffer_append(&set->files, &file, sizeof file);
+	partition->file = file;
+	partition->arena = lake_arena_create(set->arena, "lake data file");
+	partition->writer = parquet_writer_create(partition->arena,
+											  partition->output, set->fields,
+											  set->column_count,
+											  &set->parquet);
+	count_held(set, partition);
+	partition->empty = partition->held;
+	set->empty += partition->empty;
+}
+
+static void
+end_file(OpenFiles *set, WriterPartition *partition)
+{
+	const ParquetTotals *totals = parquet_writer_finish(partition->writer);
+
+	lake_output_finish(partition->output);
+	file_metrics_set(set->arena, partition->file, set->options.write,
+					 totals);
+	partition->writer = NULL;
+	partition->file = NULL;
+	set->empty -= partition->empty;
+	count_held(set, partition);
+	lake_arena_destroy(partition->arena);
+}
+
+/*
+ * Returns the effective limit in bytes: twice the overhead of the open
+ * writers, clamped between memory_limit and memory_limit + MAX_BEYOND.
+ */
+static size_t
+current_limit(const OpenFiles *set)
+{
+	size_t		limit = set->options.memory_limit;
+	size_t		most = limit < SIZE_MAX - MAX_BEYOND ? limit + MAX_BEYOND : limit;
+	size_t		wanted = 2 * set->empty;
+
+	return wanted <= limit ? limit : wanted < most ? wanted : most;
+}
+
+typedef struct HeldBytes
+{
+	WriterPartition *partition;
+	size_t		bytes;
+} HeldBytes;
+
+static int
+compare_held(const void *a, const void *b)
+{
+	size_t		left = ((const HeldBytes *) a)->bytes;
+	size_t		right = ((const HeldBytes *) b)->bytes;
+
+	return (left < right) - (left > right);
+}
+
+/*
+ * Lists the open files, largest first.  They are measured by buffered row
+ * data if "rows" is true, and otherwise by total memory.
+ */
+static HeldBytes *
+list_held(OpenFiles *set, bool rows, size_t *count)
+{
+	size_t		partitions = set->partitions.len / sizeof(WriterPartition *);
+	HeldBytes  *list = lake_alloc_array(set->scratch, partitions + 1,
+										sizeof *list);
+
+	*count = 0;
+	for (size_t i = 0; i < partitions; i++)
+	{
+		WriterPartition *partition = open_files_partition(set, i);
+
+		if (partition->writer == NULL)
+			continue;
+		list[*count].partition = partition;
+		list[(*count)++].bytes = rows ?
+			parquet_writer_held_bytes(partition->writer) : partition->held;
+	}
+	qsort(list, *count, sizeof *list, compare_held);
+	return list;
+}
+
+/*
+ * Enforces the memory limit.  Flush row groups until usage falls to 3/4 of
+ * the limit, so that the next write does not immediately flush again.  If
+ * usage remains above 7/8, close files until it falls to 3/4.
+ */
+static void
+enforce_limit(OpenFiles *set)
+{
+	size_t		limit = current_limit(set);
+	size_t		count;
+	HeldBytes  *list;
+
+	if (set->held <= limit)
+		return;
+	list = list_held(set, true, &count);
+	for (size_t i = 0; i < count && set->held > limit / 4 * 3; i++)
+	{
+		lake_check_interrupts();
+		parquet_writer_flush(list[i].partition->writer);
+		count_held(set, list[i].partition);
+	}
+	if (set->held <= limit / 8 * 7)
+		return;
+	list = list_held(set, false, &count);
+	for (size_t i = 0; i < count && set->held > limit / 4 * 3; i++)
+	{
+		lake_check_interrupts();
+		end_file(set, list[i].partition);
+	}
+}
+
+void
+open_files_write(OpenFiles *set, WriterPartition *partition,
+				 const LakeVector *const *columns,
+		   const uint32_t *selection, uint32_t count)
+{
+	if (count == 0)
+		return;
+	if (partition->writer == NULL)
+		begin_file(set, partition);
+	parquet_writer_write(partition->writer, columns, selection, count);
+	count_held(set, partition);
+	if (parquet_writer_size(partition->writer) >=
+		set->options.write->target_file_bytes)
+		end_file(set, partition);
+	enforce_limit(set);
+}
+
+WriterPartition *
+open_files_add_partition(OpenFiles *set, const LakePartitionSpec *spec,
+			  const LakeValue *values)
+{
+	WriterPartition *partition = lake_alloc(set->arena, sizeof *partition);
+
+	partition->spec = spec;
+	partition->values = partition_values_copy(set->arena, spec, values);
+	buffer_append(&set->partitions, &partition, sizeof partition);
+	return partition;
+}
+
+const WrittenFile *const *
+open_files_finish(OpenFiles *set, int *count)
+{
+	for (size_t i = 0; i < set->partitions.len / sizeof(WriterPartition *);
+		 i++)
+	{
+		WriterPartition *partition = open_files_partition(set, i);
+
+		lake_check_interrupts();
+		if (partition->writer != NULL)
+			end_file(set, partition);
+	}
+	*count = (int) count_files(set);
+	return (const WrittenFile *const *) file_array(set);
+}
+
+void
+open_files_cancel(OpenFiles *set)
+{
+	/* Discard the newest first, since the put set finds those fastest. */
+	for (size_t i = count_files(set); i-- > 0;)
+		uncommitted_discard(set->options.store->puts, file_array(set)[i]->path);
+}

@@ -1,0 +1,95 @@
+/*
+ * The Parquet files that a data writer has open, at most one per partition.
+ */
+#ifndef LAKE_OPEN_FILES_H
+#define LAKE_OPEN_FILES_H
+
+#include "base/bytes.h"
+#include "compute/transform.h"
+#include "io/store.h"
+#include "parquet/format/parquet.h"
+#include "parquet/write/parquet_writer.h"
+#include "parquet/write/writer_options.h"
+#include "table/changes.h"
+#include "types/value.h"
+#include "types/vector.h"
+
+typedef struct DataWriterOptions
+{
+	ObjectStore *store;			/* must have a put set */
+	const WriteOptions *write;
+	const char *file_prefix;	/* files are <prefix>-<n>.parquet */
+	int		   *file_number;	/* next <n>; incremented for each file */
+	size_t		memory_limit;	/* soft limit for open files, in bytes */
+	/* Do _row_id and _last_updated_sequence_number follow the columns? */
+	bool		row_ids;		/* preserves row lineage in v3 rewrites */
+} DataWriterOptions;
+
+/* Write state of one partition. */
+typedef struct WriterPartition
+{
+	const LakePartitionSpec *spec;
+	const LakeValue *values;
+	/* the open file; file and writer are NULL if there is none */
+	WrittenFile *file;
+	LakeArena  *arena;			/* holds the Parquet writer */
+	OutputFile *output;
+	ParquetWriter *writer;
+	size_t		held;			/* bytes in arena when last measured */
+	size_t		empty;			/* bytes in arena before the first row */
+	/* this partition's slice of the sorted row numbers */
+	uint32_t	row_count;
+	uint32_t	first_row;
+} WriterPartition;
+
+typedef struct OpenFiles
+{
+	LakeArena  *arena;
+	LakeArena  *scratch;
+	DataWriterOptions options;
+	int			column_count;
+	const ParquetField *const *fields;
+	ParquetWriterOptions parquet;
+	LakeBuffer	partitions;		/* WriterPartition pointers, by number */
+	LakeBuffer	files;			/* WrittenFile pointers, in creation order */
+	/* sums of the partitions' held and empty bytes */
+	size_t		held;
+	size_t		empty;
+} OpenFiles;
+
+/*
+ * Initializes a zeroed set for files with the schema root, which is borrowed.
+ * The caller may reset scratch between calls.
+ */
+extern void open_files_init(OpenFiles *set, LakeArena *arena, LakeArena *scratch,
+							const DataWriterOptions *options,
+							const ParquetField *root, int leaf_count);
+
+/* Adds a partition under the next number.  values is copied, spec borrowed. */
+extern WriterPartition *open_files_add_partition(OpenFiles *set,
+												 const LakePartitionSpec *spec,
+												 const LakeValue *values);
+
+/* Returns a partition by its number, counting from 0. */
+static inline WriterPartition *
+open_files_partition(const OpenFiles *set, size_t number)
+{
+	return ((WriterPartition *const *) (void *) set->partitions.data)[number];
+}
+
+/*
+ * Writes count selected rows (the first count if selection is NULL) to a
+ * partition, opening a file if needed and closing it at the target size.  May
+ * flush or close other files to stay within the memory limit.
+ */
+extern void open_files_write(OpenFiles *set, WriterPartition *partition,
+							 const LakeVector *const *columns,
+							 const uint32_t *selection, uint32_t count);
+
+/* Closes all files, and returns the *count files written, in the set's arena. */
+extern const WrittenFile *const *open_files_finish(OpenFiles *set, int *count);
+
+/* Discards all files created so far, including the closed ones. */
+extern void open_files_cancel(OpenFiles *set);
+
+#endif							/* LAKE_OPEN_FILES_H */
