@@ -299,16 +299,6 @@ json_get_int32(LakeJson *object, const char *key)
 }
 
 bool
-json_find_bool(LakeJson *object, const char *key, bool *result)
-{
-	LakeJson   *value = json_find(object, key);
-
-	if (value != NULL)
-		*result = json_bool(value, key);
-	return value != NULL;
-}
-
-bool
 json_get_bool(LakeJson *object, const char *key)
 {
 	return json_bool(json_get(object, key), key);

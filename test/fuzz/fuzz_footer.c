@@ -135,22 +135,9 @@ run(LakeArena *arena, const uint8_t *footer, size_t size)
 	}
 	if (rows != parquet_file_rows(file))
 		abort();
-	parquet_file_metadata(file, "ARROW:schema");
-	parquet_file_created_by(file);
 	parquet_file_has_field_ids(file);
 	for (int i = 0; i < count; i++)
-	{
-		LakeTry		try;
-
-		if (lake_try_begin(&try))
-		{
-			for (int g = 0;
-				 g < parquet_file_row_groups(file) && g < MAX_GROUPS; g++)
-				parquet_row_group_field_bytes(file, g, fields[i]);
-			lake_try_end(&try);
-		}
 		walk(arena, file, fields[i], false, &leaf);
-	}
 }
 
 int

@@ -385,16 +385,6 @@ check_ids(TypeParser *parser)
 	lake_free(parser->arena, parser->ids);
 }
 
-LakeType *
-lake_type_parse(LakeArena *arena, LakeJson *json)
-{
-	TypeParser	parser = {.arena = arena};
-	LakeType   *type = parse_type(&parser, json);
-
-	check_ids(&parser);
-	return type;
-}
-
 static void
 parse_identifiers(LakeArena *arena, LakeJson *json, LakeSchema *schema)
 {

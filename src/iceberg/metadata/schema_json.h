@@ -17,16 +17,10 @@ extern LakeJson *lake_schema_to_json(LakeArena *arena, const LakeSchema *schema)
 extern const char *lake_schema_to_text(LakeArena *arena, const LakeSchema *schema);
 
 /*
- * Parse a type into arena; only default values borrow from json. Throws
- * CORRUPT for malformed input or duplicate field IDs or names, UNSUPPORTED
- * for an unrecognized type name, and LIMIT beyond the limits in type.h.
- * Iceberg spec, Appendix C.
- */
-extern LakeType *lake_type_parse(LakeArena *arena, LakeJson *json);
-
-/*
  * Parse a schema, including schema-id (0 if absent) and identifier-field-ids,
- * into arena. See lake_type_parse() for ownership and errors.
+ * into arena; only default values borrow from json. Throws CORRUPT for
+ * malformed input or duplicate field IDs or names, UNSUPPORTED for an
+ * unrecognized type name, and LIMIT beyond the limits in type.h.
  */
 extern LakeSchema *lake_schema_parse(LakeArena *arena, LakeJson *json);
 

@@ -619,23 +619,6 @@ parquet_file_has_field_ids(const ParquetFile *file)
 	return file->has_field_ids;
 }
 
-const char *
-parquet_file_metadata(const ParquetFile *file, const char *key)
-{
-	for (uint32_t i = 0; i < file->property_count; i++)
-	{
-		if (strcmp(file->properties[i].key, key) == 0)
-			return file->properties[i].value;
-	}
-	return NULL;
-}
-
-const char *
-parquet_file_created_by(const ParquetFile *file)
-{
-	return file->created_by;
-}
-
 int64_t
 parquet_row_group_rows(const ParquetFile *file, int row_group)
 {
@@ -652,23 +635,4 @@ int64_t
 parquet_row_group_offset(const ParquetFile *file, int row_group)
 {
 	return file->row_groups[row_group].offset;
-}
-
-int64_t
-parquet_row_group_field_bytes(const ParquetFile *file, int row_group,
-							  const ParquetField *field)
-{
-	const ParquetNode *node = parquet_node(field);
-	int64_t		bytes = 0;
-
-	for (int i = 0; i < node->leaf_count; i++)
-	{
-		int64_t		size =
-			chunk_of(file, row_group, node->first_leaf + i)->size;
-
-		/* Avoid overflow; a bad size is reported when the chunk is read. */
-		if (size > 0 && (uint64_t) size <= file->data_end)
-			bytes += size;
-	}
-	return bytes;
 }

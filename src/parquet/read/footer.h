@@ -41,16 +41,6 @@ extern int	parquet_file_fields(const ParquetFile *file,
 /* Return true if any field, at any depth, has a field ID. */
 extern bool parquet_file_has_field_ids(const ParquetFile *file);
 
-/*
- * Look up key in the footer's key-value metadata.  Returns a string owned by
- * file, or NULL if the key is absent.
- */
-extern const char *parquet_file_metadata(const ParquetFile *file,
-										 const char *key);
-
-/* Return the writer's name and version (owned by file), or NULL if absent. */
-extern const char *parquet_file_created_by(const ParquetFile *file);
-
 /* Return the number of rows in a row group. */
 extern int64_t parquet_row_group_rows(const ParquetFile *file, int row_group);
 
@@ -65,14 +55,6 @@ extern int64_t parquet_row_group_first_row(const ParquetFile *file,
  */
 extern int64_t parquet_row_group_offset(const ParquetFile *file,
 										int row_group);
-
-/*
- * Return the compressed size in bytes of a field's column chunks in a row
- * group.  Chunks with an impossible size count as zero.
- */
-extern int64_t parquet_row_group_field_bytes(const ParquetFile *file,
-											 int row_group,
-											 const ParquetField *field);
 
 /*
  * Return true if created_by names application (such as "parquet-mr") with a

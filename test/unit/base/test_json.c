@@ -149,11 +149,9 @@ members_are_found_with_their_type(LakeArena *arena)
 							   "\"n\":null,\"z\":\"a\\u0000b\",\"i\":2}");
 	int64_t		i = 0;
 	int32_t		i32 = 0;
-	bool		b = false;
 
 	CHECK(json_find_int64(object, "i", &i) && i == 2);
 	CHECK(json_find_int32(object, "i", &i32) && i32 == 2);
-	CHECK(json_find_bool(object, "b", &b) && b);
 	CHECK(json_get_bool(object, "b"));
 	CHECK_STRING(json_get_string(object, "s"), "x");
 	CHECK(json_find_string(object, "n") == NULL);

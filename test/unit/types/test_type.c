@@ -20,7 +20,12 @@ json(LakeArena *arena, const char *text)
 static const char *
 type_text(LakeArena *arena, const char *text)
 {
-	return lake_type_text(arena, lake_type_parse(arena, json(arena, text)));
+	const char *wrapped = lake_printf(arena, "{\"fields\":[{\"id\":9999,"
+									  "\"name\":\"c\",\"required\":true,"
+									  "\"type\":%s}]}", text);
+	const LakeSchema *parsed = lake_schema_parse(arena, json(arena, wrapped));
+
+	return lake_type_text(arena, parsed->fields[0].type);
 }
 
 static void
@@ -185,11 +190,9 @@ nested_lists(LakeArena *arena, int depth)
 static void
 depth_is_limited(LakeArena *arena)
 {
-	CHECK(lake_type_parse(arena, json(arena,
-									  nested_lists(arena, LAKE_MAX_TYPE_DEPTH - 1))) != NULL);
+	CHECK(type_text(arena, nested_lists(arena, LAKE_MAX_TYPE_DEPTH - 2)) != NULL);
 	CHECK_THROWS(LAKE_ERROR_LIMIT, "deep",
-				 lake_type_parse(arena, json(arena,
-											 nested_lists(arena, LAKE_MAX_TYPE_DEPTH))));
+				 type_text(arena, nested_lists(arena, LAKE_MAX_TYPE_DEPTH - 1)));
 }
 
 static void

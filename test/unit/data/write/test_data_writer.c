@@ -27,6 +27,7 @@
 #include "types/type.h"
 #include "types/value.h"
 #include "types/vector.h"
+#include "parquet_properties.h"
 #include "unit.h"
 #include "vector_check.h"
 
@@ -844,7 +845,7 @@ footers_have_the_schema_and_legal_names(LakeArena *arena)
 												   files[0]->path, "file"));
 	CHECK_STRING(parquet_file_metadata(file, "iceberg.schema"),
 				 "{\"type\":\"struct\"}");
-	CHECK_STRING(parquet_file_created_by(file), "lakefdw version 0.0.0");
+	CHECK_STRING(file->created_by, "lakefdw version 0.0.0");
 	CHECK_INT(parquet_file_fields(file, &fields), rows->schema.field_count);
 	CHECK_STRING(fields[0]->name, "_0f_x200");
 	CHECK_INT(fields[0]->field_id, 1);

@@ -26,6 +26,7 @@
 #include "types/type.h"
 #include "types/value.h"
 #include "types/vector.h"
+#include "parquet_properties.h"
 #include "unit.h"
 
 #define DATA_FILES 12

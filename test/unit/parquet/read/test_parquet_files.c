@@ -13,6 +13,7 @@
 #include "parquet/read/parquet_reader.h"
 #include "types/vector.h"
 #include "parquet_build.h"
+#include "parquet_properties.h"
 #include "unit.h"
 
 #define ROWS 600
@@ -282,9 +283,8 @@ schema_is_that_of_the_writers(LakeArena *arena)
 		CHECK_INT(fields[2]->scale, 2);
 		CHECK_INT(fields[3]->shape, PARQUET_LIST);
 		CHECK_INT(fields[4]->shape, PARQUET_STRUCT);
-		CHECK(parquet_row_group_field_bytes(file, 0, fields[4]) > 0);
 		CHECK(parquet_file_metadata(file, "no such key") == NULL);
-		CHECK(parquet_file_created_by(file) != NULL);
+		CHECK(file->created_by != NULL);
 	}
 }
 

@@ -20,6 +20,7 @@
 
 #include "memory_output.h"
 #include "random_table.h"
+#include "parquet_properties.h"
 #include "unit.h"
 #include "vector_check.h"
 
@@ -777,7 +778,7 @@ metadata_is_in_the_footer(LakeArena *arena)
 	file = parquet_file_open(arena, memory_output_open(output, arena));
 	CHECK_STRING(parquet_file_metadata(file, "k"), "v");
 	CHECK_STRING(parquet_file_metadata(file, "empty"), "");
-	CHECK_STRING(parquet_file_created_by(file), "lakefdw version 0.0.0");
+	CHECK_STRING(file->created_by, "lakefdw version 0.0.0");
 }
 
 /* ---- bloom filters ---- */
