@@ -21,7 +21,6 @@
 #define SYNC_SIZE	16
 /* A block ends after the record that reaches this uncompressed size. */
 #define BLOCK_SIZE	((size_t) 64 << 10)
-#define MAX_VARINT	10
 
 struct AvroWriter
 {
@@ -40,15 +39,8 @@ struct AvroWriter
 static void
 put_long(LakeBuffer *out, int64_t value)
 {
-	uint64_t	left = (uint64_t) value << 1 ^ (value < 0 ? UINT64_MAX : 0);
-	uint8_t    *pos;
-
-	buffer_reserve(out, MAX_VARINT);
-	pos = out->data + out->len;
-	for (; left >= 0x80; left >>= 7)
-		*pos++ = (uint8_t) (left | 0x80);
-	*pos++ = (uint8_t) left;
-	out->len = (size_t) (pos - out->data);
+	buffer_append_varint(out,
+						 (uint64_t) value << 1 ^ (value < 0 ? UINT64_MAX : 0));
 }
 
 static void

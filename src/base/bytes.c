@@ -124,11 +124,12 @@ cursor_zigzag(ByteCursor *cursor)
 void
 buffer_append_varint(LakeBuffer *out, uint64_t value)
 {
-	uint8_t		bytes[10];
-	size_t		len = 0;
+	uint8_t    *pos;
 
-	for (; value >= 128; value >>= 7)
-		bytes[len++] = (uint8_t) (value | 128);
-	bytes[len++] = (uint8_t) value;
-	buffer_append(out, bytes, len);
+	buffer_reserve(out, 10);	/* 64 bits, at 7 per byte */
+	pos = out->data + out->len;
+	for (; value >= 0x80; value >>= 7)
+		*pos++ = (uint8_t) (value | 0x80);
+	*pos++ = (uint8_t) value;
+	out->len = (size_t) (pos - out->data);
 }

@@ -58,21 +58,8 @@ struct ColumnSummary
 static bool
 is_stepped(const LakeType *type)
 {
-	switch (type->kind)
-	{
-		case LAKE_INT:
-		case LAKE_LONG:
-		case LAKE_DECIMAL:
-		case LAKE_DATE:
-		case LAKE_TIME:
-		case LAKE_TIMESTAMP:
-		case LAKE_TIMESTAMPTZ:
-		case LAKE_TIMESTAMP_NS:
-		case LAKE_TIMESTAMPTZ_NS:
-			return true;
-		default:
-			return false;
-	}
+	return type->kind == LAKE_DECIMAL ||
+		(value_form(type) == VALUE_INTEGER && type->kind != LAKE_BOOLEAN);
 }
 
 static bool

@@ -85,6 +85,15 @@ lake_type_text(LakeArena *arena, const LakeType *type)
 }
 
 bool
+lake_primitive_equal(const LakeType *a, const LakeType *b)
+{
+	if (a == NULL || b == NULL)
+		return a == b;
+	return a->kind == b->kind && a->precision == b->precision &&
+		a->scale == b->scale && a->length == b->length;
+}
+
+bool
 lake_type_is_nested(const LakeType *type)
 {
 	return type->kind == LAKE_STRUCT || type->kind == LAKE_LIST ||

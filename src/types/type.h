@@ -93,6 +93,12 @@ extern const char *lake_type_kind_name(LakeTypeKind kind);
 /* Format a type for messages, in arena: "decimal(9,2)", "list<long>". */
 extern const char *lake_type_text(LakeArena *arena, const LakeType *type);
 
+/*
+ * Do two primitive types have the same kind, precision, scale and length?
+ * A NULL type equals only another NULL.
+ */
+extern bool lake_primitive_equal(const LakeType *a, const LakeType *b);
+
 /* Is the type a struct, list or map? */
 extern bool lake_type_is_nested(const LakeType *type);
 

@@ -177,26 +177,17 @@ static PhysicalForm
 encode(const ParquetField *source, const LakeType *type,
 	   const LakeValue *value, PhysicalValue *out)
 {
-	switch (type->kind)
+	if (type->kind == LAKE_BOOLEAN)
+		return PHYSICAL_UNKNOWN;
+	switch (value_form(type))
 	{
-		case LAKE_INT:
-		case LAKE_LONG:
-		case LAKE_DATE:
-		case LAKE_TIME:
-		case LAKE_TIMESTAMP:
-		case LAKE_TIMESTAMPTZ:
-		case LAKE_TIMESTAMP_NS:
-		case LAKE_TIMESTAMPTZ_NS:
+		case VALUE_INTEGER:
 			return encode_integer(source, type, value, out);
-		case LAKE_FLOAT:
-		case LAKE_DOUBLE:
+		case VALUE_FLOAT:
 			return encode_float(source, value, out);
-		case LAKE_DECIMAL:
+		case VALUE_DECIMAL:
 			return encode_decimal(source, type, value, out);
-		case LAKE_STRING:
-		case LAKE_UUID:
-		case LAKE_FIXED:
-		case LAKE_BINARY:
+		case VALUE_BYTES:
 			return borrow_bytes(source, value, out);
 		default:
 			return PHYSICAL_UNKNOWN;

@@ -84,13 +84,6 @@ begin_column(TaskColumns *set, ReaderColumn *column)
 						set->task, set->options->truncate_nanoseconds);
 }
 
-static bool
-is_same_type(const LakeType *a, const LakeType *b)
-{
-	return a->kind == b->kind && a->precision == b->precision &&
-		a->scale == b->scale && a->length == b->length;
-}
-
 /* Return the index of the column for a key part, adding it if necessary. */
 static int
 key_column(TaskColumns *set, const KeyPart *part)
@@ -100,7 +93,7 @@ key_column(TaskColumns *set, const KeyPart *part)
 	if (part->depth == 0)
 		for (int i = 0; i < set->count; i++)
 			if (set->items[i].field->id == part->field_id &&
-				is_same_type(set->items[i].field->type,
+				lake_primitive_equal(set->items[i].field->type,
 							 part->column->type))
 				return i;
 	column = &set->items[set->count];

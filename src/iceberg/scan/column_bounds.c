@@ -98,15 +98,6 @@ add_manifests(const BoundsScan *scan, const LakeSnapshot *snapshot)
 	}
 }
 
-/* ---- what is known ---- */
-
-static bool
-is_same_type(const LakeType *a, const LakeType *b)
-{
-	return a->kind == b->kind && a->precision == b->precision &&
-		a->scale == b->scale;
-}
-
 static const KnownEstimate *
 find_estimate(const SnapshotEstimates *known, const LakeField *field)
 {
@@ -114,7 +105,7 @@ find_estimate(const SnapshotEstimates *known, const LakeField *field)
 
 	while (estimate != NULL &&
 		   (estimate->field_id != field->id ||
-			!is_same_type(&estimate->type, field->type)))
+			!lake_primitive_equal(&estimate->type, field->type)))
 		estimate = estimate->next;
 	return estimate;
 }

@@ -59,17 +59,6 @@ typedef struct Loader
 	ManifestTuple *last_tuple;	/* of the entry before */
 } Loader;
 
-/* ---- may contents be used? ---- */
-
-static bool
-is_same_type(const LakeType *a, const LakeType *b)
-{
-	if (a == NULL || b == NULL)
-		return a == b;
-	return a->kind == b->kind && a->precision == b->precision &&
-		a->scale == b->scale && a->length == b->length;
-}
-
 /* do both find the same values in a manifest? */
 static bool
 is_same_spec(const LakePartitionSpec *a, const LakePartitionSpec *b)
@@ -83,7 +72,7 @@ is_same_spec(const LakePartitionSpec *a, const LakePartitionSpec *b)
 
 		if (x->field_id != y->field_id || x->source_id != y->source_id ||
 			strcmp(x->transform.text, y->transform.text) != 0 ||
-			!is_same_type(x->result_type, y->result_type))
+			!lake_primitive_equal(x->result_type, y->result_type))
 			return false;
 	}
 	return true;
