@@ -23,7 +23,7 @@
 #include "catalogs/file_catalog.h"
 #include "io/location.h"
 #include "io/store.h"
-#include "pg/catalog/directory_cache.h"
+#include "pg/cleanup/directory_cache.h"
 #include "pg/catalog/hosted_catalog.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/cleanup/known_tables.h"

@@ -12,7 +12,7 @@
 
 #include "base/hash.h"
 #include "io/location.h"
-#include "pg/catalog/directory_cache.h"
+#include "pg/cleanup/directory_cache.h"
 #include "pg/cleanup/known_tables.h"
 
 /* every version of a table adds an entry; start over at this size */
