@@ -97,6 +97,7 @@ TEST_DATA = $(BUILD)/injection/lakefdw--test.sql $(BUILD)/injection/lakefdw--tes
 INJECTION_SOURCES := $(filter src/pg/testing/%,$(SOURCES)) \
 	$(shell grep -l 'injection_point\.h' $(SERVER_SOURCES))
 TEST_OBJS = $(INJECTION_SOURCES:src/%.c=$(BUILD)/injection/%.o) \
+	$(BUILD)/injection/catalog_suite.o $(BUILD)/injection/catalog_suite_sql.o \
 	$(filter-out $(INJECTION_SOURCES:src/%.c=$(BUILD)/server/%.o),$(OBJS))
 # The functions that fault_injection.c intercepts
 WRAPPED_CALLS = write fsync openat mkdirat linkat palloc palloc0 \
@@ -108,6 +109,10 @@ test-library: $(TEST_LIBRARY) $(TEST_DATA)
 $(BUILD)/injection/%.o: src/%.c $(SERVER_STAMP)
 	@mkdir -p $(@D)
 	$(CC) $(SERVER_CFLAGS) -DLAKE_INJECTION_POINTS -c $< -o $@
+
+$(BUILD)/injection/%.o: test/conformance/%.c $(SERVER_STAMP)
+	@mkdir -p $(@D)
+	$(CC) $(SERVER_CFLAGS) -c $< -o $@
 
 $(TEST_LIBRARY): $(TEST_OBJS) $(CORE_LIBRARY) src/lakefdw.map
 	$(CC) $(CFLAGS) -shared $(TEST_OBJS) $(LDFLAGS) $(WRAPPED_CALLS:%=-Wl,--wrap=%) \

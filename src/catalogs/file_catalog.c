@@ -10,92 +10,18 @@
 #include "base/json_scan.h"
 #include "catalogs/file_catalog.h"
 #include "catalogs/file_identity.h"
+#include "catalogs/file_names.h"
 #include "iceberg/metadata/metadata.h"
 #include "io/file.h"
 #include "io/location.h"
 #include "io/store.h"
+#include "table/catalog.h"
 #include "table/table_root.h"
 
 /* a hint is a number or a file name */
 #define MAX_HINT_BYTES 1024
-/* longer digit strings are no version */
-#define MAX_VERSION_DIGITS 18
 /* versions that one call steps forward from the hint before it lists */
 #define MAX_PROBES 1000
-
-const char *const metadata_suffixes[METADATA_SUFFIX_COUNT] = {
-	".metadata.json", ".gz.metadata.json", ".metadata.json.gz"
-};
-
-/* digits at text, their number in length (0: none, or too many) */
-static int64_t
-parse_digits(const char *text, size_t *length)
-{
-	int64_t		number = 0;
-	size_t		len = strspn(text, "0123456789");
-
-	*length = 0;
-	if (len == 0 || len > MAX_VERSION_DIGITS)
-		return 0;
-	for (size_t i = 0; i < len; i++)
-		number = number * 10 + (text[i] - '0');
-	*length = len;
-	return number;
-}
-
-static bool
-has_suffix(const char *name, const char *suffix)
-{
-	size_t		len = strlen(name);
-	size_t		suffix_len = strlen(suffix);
-
-	return len >= suffix_len && strcmp(name + len - suffix_len, suffix) == 0;
-}
-
-/*
- * Iceberg's HadoopCatalog writes a version under a name of that kind before it
- * names it; some of them begin with eight digits.
- */
-static bool
-is_uuid(const char *name)
-{
-	static const size_t lengths[] = {8, 4, 4, 4, 12};
-
-	for (size_t i = 0; i < sizeof lengths / sizeof *lengths; i++)
-	{
-		if (strspn(name, "0123456789abcdef") != lengths[i])
-			return false;
-		name += lengths[i];
-		if (*name++ != (i == 4 ? '.' : '-'))
-			return false;
-	}
-	return true;
-}
-
-bool
-metadata_name_parse(const char *name, MetadataName *result)
-{
-	size_t		digits;
-	const char *rest;
-
-	if (is_uuid(name))
-		return false;
-	result->is_versioned = name[0] == 'v';
-	name += result->is_versioned ? 1 : 0;
-	result->number = parse_digits(name, &digits);
-	if (digits == 0)
-		return false;
-	rest = name + digits;
-	if (!result->is_versioned)
-		return rest[0] == '-' && (has_suffix(rest, metadata_suffixes[0]) ||
-								  has_suffix(rest, metadata_suffixes[2]));
-	for (size_t i = 0; i < METADATA_SUFFIX_COUNT; i++)
-	{
-		if (strcmp(rest, metadata_suffixes[i]) == 0)
-			return true;
-	}
-	return false;
-}
 
 static bool
 file_exists(ObjectStore *store, LakeArena *arena, const char *location)
@@ -172,7 +98,7 @@ follow_hint(LakeArena *arena, ObjectStore *store, const char *directory,
 			const char *hint)
 {
 	size_t		digits;
-	int64_t		number = parse_digits(hint, &digits);
+	int64_t		number = parse_version_digits(hint, &digits);
 	const char *hinted;
 	const char *found;
 
@@ -473,7 +399,7 @@ typedef struct Listing
 {
 	LakeArena  *arena;
 	ObjectStore *store;
-	CatalogTable *tables;
+	CatalogEntry *tables;
 	size_t		table_count;
 	size_t		table_room;
 	Namespace  *namespaces;
@@ -501,15 +427,14 @@ static void
 add_table(Listing *listing, const char *name_space, const char *name,
 		  const char *other_format)
 {
-	CatalogTable *table;
+	CatalogEntry *table;
 
 	listing->tables = make_room(listing->arena, listing->tables,
 								listing->table_count, &listing->table_room,
 								sizeof *table);
 	table = &listing->tables[listing->table_count++];
-	table->name_space = name_space;
-	table->name = name;
-	table->other_format = other_format;
+	table->ident = (TableIdent) {name_space, name};
+	table->type = other_format == NULL ? "TABLE" : other_format;
 }
 
 /* outer NULL: a namespace of one level */
@@ -521,7 +446,7 @@ add_namespace(Listing *listing, const char *outer, const char *directory,
 	char	   *name = lake_strdup(arena, directory);
 	Namespace  *namespace;
 
-	if (has_suffix(name, ".db"))
+	if (name_has_suffix(name, ".db"))
 		name[strlen(name) - strlen(".db")] = '\0';
 	/* no name means such a directory */
 	if (name[0] == '\0' || strchr(name, '.') != NULL)
@@ -570,7 +495,7 @@ list_namespace(Listing *listing, const char *name, const char *location)
 
 bool
 file_catalog_list(LakeArena *arena, ObjectStore *store, const char *warehouse,
-				  const char *name_space, CatalogTable **tables,
+				  const char *name_space, CatalogEntry **tables,
 				  size_t *count)
 {
 	Listing		listing = {.arena = arena, .store = store};

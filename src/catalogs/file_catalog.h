@@ -1,21 +1,14 @@
 /*
- * Catalogs outside of PostgreSQL: the file catalog now, REST later.
+ * Finding and listing the tables of a file catalog.
  */
 #ifndef LAKE_FILE_CATALOG_H
 #define LAKE_FILE_CATALOG_H
 
 #include "io/store.h"
+#include "table/catalog.h"
 
 /* directories that one listing looks into */
 #define FILE_CATALOG_MAX_DIRECTORIES 100000
-
-/* a namespace is "a.b": levels joined by dots */
-typedef struct CatalogTable
-{
-	const char *name_space;
-	const char *name;			/* directory name */
-	const char *other_format;	/* "Delta", "Hudi"; NULL: Iceberg */
-} CatalogTable;
 
 /*
  * The location of the newest metadata file of warehouse/ns/…/table (Hadoop
@@ -46,7 +39,7 @@ extern const char *file_catalog_find_metadata(LakeArena *arena,
  */
 extern bool file_catalog_list(LakeArena *arena, ObjectStore *store,
 							  const char *warehouse, const char *name_space,
-							  CatalogTable **tables, size_t *count);
+							  CatalogEntry **tables, size_t *count);
 
 /*
  * warehouse/a/b/table of namespace a.b, as Java has it for other catalogs too.
@@ -62,22 +55,6 @@ extern const char *file_catalog_place(LakeArena *arena, ObjectStore *store,
 									  const char *warehouse,
 									  const char *name_space,
 									  const char *table);
-
-/* what can follow v<N>, in the order in which readers look for them */
-#define METADATA_SUFFIX_COUNT 3
-extern const char *const metadata_suffixes[METADATA_SUFFIX_COUNT];
-
-typedef struct MetadataName
-{
-	bool		is_versioned;	/* v<N>, else <N>-<anything> */
-	int64_t		number;
-} MetadataName;
-
-/*
- * v3.metadata.json, 00003-uuid.metadata.json, gzip in both spellings; false: not
- * the name of a version
- */
-extern bool metadata_name_parse(const char *name, MetadataName *result);
 
 /* the location of v<number> in whichever spelling it has, or NULL */
 extern const char *metadata_find_version(LakeArena *arena, ObjectStore *store,

@@ -12,6 +12,7 @@
 #include "base/random.h"
 #include "catalogs/file_catalog.h"
 #include "catalogs/file_commit.h"
+#include "catalogs/file_names.h"
 #include "iceberg/iceberg_format.h"
 #include "iceberg/metadata/properties.h"
 #include "iceberg/metadata/table_history.h"
@@ -19,6 +20,8 @@
 #include "io/location.h"
 #include "io/store.h"
 #include "io/uncommitted_files.h"
+#include "table/catalog.h"
+#include "table/cleanup.h"
 #include "table/format.h"
 
 static const char hint_name[] = "version-hint.text";
@@ -140,7 +143,7 @@ remove_checksum(LakeArena *arena, ObjectStore *store, const char *directory,
 
 /* ---- the next version ---- */
 
-static FileSwap
+static CommitResult
 compare(LakeArena *arena, ObjectStore *store, const char *table_location,
 		const FileVersion *expected, FileVersion *current)
 {
@@ -148,12 +151,12 @@ compare(LakeArena *arena, ObjectStore *store, const char *table_location,
 											 current);
 
 	if (expected->location == NULL)
-		return exists ? FILE_MOVED : FILE_UNCHANGED;
+		return exists ? CATALOG_STALE : CATALOG_OK;
 	if (!exists)
-		return FILE_GONE;
+		return CATALOG_GONE;
 	if (strcmp(expected->location, current->location) != 0)
-		return FILE_MOVED;
-	return expected->file == current->file ? FILE_UNCHANGED : FILE_GONE;
+		return CATALOG_STALE;
+	return expected->file == current->file ? CATALOG_OK : CATALOG_GONE;
 }
 
 static bool
@@ -162,7 +165,7 @@ is_in_log(LakeArena *arena, ObjectStore *store, const char *newest,
 {
 	size_t		count;
 	const MetadataLogEntry *log =
-		iceberg_metadata_log(arena, iceberg_format.open(arena, store, newest),
+		iceberg_metadata_log(arena, format_open_file(&iceberg_format, arena, store, newest),
 						 &count);
 
 	for (size_t i = 0; i < count; i++)
@@ -216,7 +219,7 @@ has_later(LakeArena *arena, ObjectStore *store, const char *table_location,
 	if (later == NULL)
 		return false;
 	if (compare(arena, store, table_location, expected,
-				&current) == FILE_UNCHANGED)
+				&current) == CATALOG_OK)
 		lake_throw(LAKE_ERROR_CORRUPT,
 				   "the table has \"%s\", but no version %lld before it",
 				   later, (long long) number);
@@ -270,24 +273,24 @@ write_hint(LakeArena *arena, ObjectStore *store, const char *version)
 	(void) lake_store_replace(store, hidden, hint_name);
 }
 
-FileSwap
+CommitResult
 file_catalog_swap(LakeArena *arena, ObjectStore *store,
 				  const char *table_location, const FileVersion *expected,
 				  const char *next, FileVersion *current)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "file catalog swap");
-	FileSwap	result = compare(arena, store, table_location, expected,
+	CommitResult	result = compare(arena, store, table_location, expected,
 								 current);
 	const char *location = NULL;
 
-	if (result == FILE_UNCHANGED && next != NULL)
+	if (result == CATALOG_OK && next != NULL)
 	{
 		location = name_version(scratch, store, table_location, expected,
 								next);
 		if (location == NULL)
 		{
 			(void) file_catalog_newest(arena, store, table_location, current);
-			result = FILE_MOVED;
+			result = CATALOG_STALE;
 		}
 		else
 		{

@@ -5,6 +5,7 @@
 #define LAKE_FILE_COMMIT_H
 
 #include "io/store.h"
+#include "table/catalog.h"
 #include "table/format.h"
 
 /* a metadata file: names alone can come again when a table is made anew */
@@ -27,14 +28,6 @@ extern bool file_catalog_newest(LakeArena *arena, ObjectStore *store,
 extern void file_catalog_check_commit(LakeArena *arena, ObjectStore *store,
 									  const LakeTable *table);
 
-typedef enum FileSwap
-{
-	FILE_UNCHANGED,				/* it was as expected; if asked for, it is
-								 * next */
-	FILE_MOVED,					/* somebody else has committed */
-	FILE_GONE					/* there is no table, or it was made anew */
-} FileSwap;
-
 /*
  * Compare a table's newest version with expected, whose location is NULL for a
  * new table.  If they match and next is not NULL, commit the next version.
@@ -46,7 +39,7 @@ typedef enum FileSwap
  * After an error, uncommitted_is_kept() tells whether the commit may have
  * succeeded.
  */
-extern FileSwap file_catalog_swap(LakeArena *arena, ObjectStore *store,
+extern CommitResult file_catalog_swap(LakeArena *arena, ObjectStore *store,
 								  const char *table_location,
 								  const FileVersion *expected,
 								  const char *next,

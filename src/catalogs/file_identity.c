@@ -11,8 +11,8 @@
 
 #include "base/cache.h"
 #include "base/json_scan.h"
-#include "catalogs/file_catalog.h"
 #include "catalogs/file_identity.h"
+#include "catalogs/file_names.h"
 #include "iceberg/metadata/metadata.h"
 #include "io/file.h"
 #include "io/location.h"

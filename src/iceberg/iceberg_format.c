@@ -1,6 +1,8 @@
 /*
  * The TableFormat implementation for Apache Iceberg.
  */
+#include <string.h>
+
 #include "iceberg/commit/commit.h"
 #include "iceberg/commit/manifest_filter.h"
 #include "iceberg/commit/snapshot_check.h"
@@ -27,14 +29,24 @@
 #include "table/changes.h"
 #include "table/cleanup.h"
 #include "table/format.h"
+#include "table/handle.h"
 #include "table/history.h"
 
 static LakeTable *
-iceberg_open(LakeArena *arena, ObjectStore *store,
-			 const char *metadata_location)
+iceberg_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 {
-	LakeTable  *table = iceberg_metadata_read(arena, store, metadata_location);
+	LakeTable  *table;
 
+	if (handle->metadata == NULL)
+		table = iceberg_metadata_read(arena, store, handle->location);
+	else
+	{
+		const char *copy = lake_strdup(arena, handle->metadata);
+		LakeBytes	text = {(const uint8_t *) copy, strlen(copy)};
+
+		table = iceberg_metadata_parse(arena, text, handle->location);
+		table->inline_metadata = copy;
+	}
 	table->format = &iceberg_format;
 	return table;
 }

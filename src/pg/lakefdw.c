@@ -7,12 +7,16 @@
  */
 #include "postgres.h"
 
+#include "access/reloptions.h"
+#include "catalog/pg_foreign_server.h"
 #include "fmgr.h"
 
 #include "pg/catalog/metadata_cache.h"
+#include "pg/catalog/registry.h"
 #include "pg/commands/analyze.h"
 #include "pg/commands/import.h"
 #include "pg/config/guc.h"
+#include "pg/config/option.h"
 #include "pg/executor/modify/direct_modify.h"
 #include "pg/executor/modify/modify.h"
 #include "pg/executor/scan/explain.h"
@@ -38,11 +42,12 @@ PG_MODULE_MAGIC;
 extern PGDLLEXPORT void _PG_init(void);
 
 PG_FUNCTION_INFO_V1(lakefdw_handler);
+PG_FUNCTION_INFO_V1(lakefdw_validator);
 
 void
 _PG_init(void)
 {
-	file_pointer_init();
+	external_commit_init();
 	injection_points_init();
 	metadata_cache_init();
 	guc_define();
@@ -115,4 +120,16 @@ lakefdw_handler(PG_FUNCTION_ARGS)
 	routine->ImportForeignSchema = lakeImportForeignSchema;
 
 	PG_RETURN_POINTER(routine);
+}
+
+Datum
+lakefdw_validator(PG_FUNCTION_ARGS)
+{
+	List	   *options = untransformRelOptions(PG_GETARG_DATUM(0));
+	Oid			catalog = PG_GETARG_OID(1);
+
+	options_validate(options, catalog);
+	if (catalog == ForeignServerRelationId)
+		registry_validate_server(options);
+	PG_RETURN_VOID();
 }

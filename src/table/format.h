@@ -21,6 +21,7 @@
 #include "io/store.h"
 #include "table/changes.h"
 #include "table/column_summary.h"
+#include "table/handle.h"
 #include "table/name_mapping.h"
 #include "table/task.h"
 #include "types/type.h"
@@ -139,11 +140,12 @@ typedef struct TableFormat
 	const PropertyOps *properties;
 
 	/*
-	 * Reads a metadata file into arena.  Throws MISSING, CORRUPT or
+	 * Reads a version into arena, without I/O if the handle has inline
+	 * metadata.  Throws MISSING, CORRUPT or
 	 * UNSUPPORTED if it is absent, invalid or uses an unsupported feature.
 	 */
 	LakeTable  *(*open) (LakeArena *arena, ObjectStore *store,
-						 const char *metadata_location);
+						 const TableHandle *handle);
 
 	/*
 	 * Resolves a selector.  The result points into table or arena.  If there
@@ -283,6 +285,7 @@ struct LakeTable
 	const TableFormat *format;
 	LakeArena  *arena;			/* owns the table and its contents */
 	const char *metadata_location;
+	const char *inline_metadata;	/* copy of TableHandle.metadata */
 	const char *location;
 	const char *uuid;			/* may be NULL in format version 1 */
 	int			format_version;
@@ -314,5 +317,15 @@ extern void format_require_writable(const TableFormat *format);
 extern const char *write_options_conflict(LakeArena *arena,
 										  const WriteOptions *options,
 										  const LakeTable *table, bool as_files);
+
+/* TableFormat.open for a metadata file that no catalog has described. */
+static inline LakeTable *
+format_open_file(const TableFormat *format, LakeArena *arena,
+				 ObjectStore *store, const char *location)
+{
+	const TableHandle handle = {.format = format, .location = location};
+
+	return format->open(arena, store, &handle);
+}
 
 #endif							/* LAKE_FORMAT_H */

@@ -130,7 +130,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		manifest.first_row_id = (data[0] & 16) != 0 ? 1000 : NONE;
 		memory_store_put(memory, "/lake/t/metadata/m0.avro", input);
 		fixture_put_list(memory, &manifest, 1);
-		table = iceberg_format.open(arena, &memory->store, FIXTURE_METADATA);
+		table = format_open_file(&iceberg_format, arena, &memory->store, FIXTURE_METADATA);
 		if ((data[0] & 1) != 0)
 			sum(arena, memory, table);
 		else

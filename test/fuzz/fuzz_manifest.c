@@ -93,7 +93,7 @@ check_same(const ScanPlan *plan, const ScanPlan *other)
 static void
 run(LakeArena *arena, MemoryStore *memory, LakeCache *cache)
 {
-	const LakeTable *table = iceberg_format.open(arena, &memory->store,
+	const LakeTable *table = format_open_file(&iceberg_format, arena, &memory->store,
 												 FIXTURE_METADATA);
 	const ScanPlan *whole;
 	const ScanPlan *part;

@@ -248,7 +248,7 @@ open_next(LakeArena *arena)
 
 	if (lake_try_begin(&try))
 	{
-		table = iceberg_format.open(arena, &memory->store, NEXT_LOCATION);
+		table = format_open_file(&iceberg_format, arena, &memory->store, NEXT_LOCATION);
 		lake_try_end(&try);
 	}
 	return table;
@@ -342,7 +342,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 					 (LakeBytes) {.data = data, .len = size});
 	if (lake_try_begin(&try))
 	{
-		table = iceberg_format.open(arena, &memory->store, LOCATION);
+		table = format_open_file(&iceberg_format, arena, &memory->store, LOCATION);
 		check(table);
 		lake_try_end(&try);
 	}

@@ -203,7 +203,7 @@ iceberg_mark_history(LakeArena *arena, ObjectStore *store, const LakeTable *head
 		if (oldest == NULL || oldest_ms < fork_ms)
 			break;
 		lake_arena_reset(scratch);
-		table = head->format->open(scratch, store, oldest->location);
+		table = format_open_file(head->format, scratch, store, oldest->location);
 	}
 	for (size_t i = 0; i < count && files[i].updated_ms <= oldest_ms; i++)
 		files[i].is_ancestor = true;

@@ -20,6 +20,7 @@
 #include "access/xact.h"
 #include "access/xlog.h"
 #include "common/hashfn.h"
+#include "foreign/foreign.h"
 #include "storage/predicate.h"
 #include "utils/builtins.h"
 #include "utils/rel.h"
@@ -29,7 +30,6 @@
 #include "io/location.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/commit_intent.h"
-#include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
 
 enum
@@ -47,10 +47,10 @@ enum
 static ItemPointerData row;
 
 static void
-add_row(Relation rel, const LakeRelation *relation, const char *ident,
+add_row(Relation rel, Oid server_oid, const char *ident,
 		const char *base_location, int64 snapshot_id)
 {
-	const char *server = GetForeignServer(relation->server_oid)->servername;
+	const char *server = GetForeignServer(server_oid)->servername;
 	Datum		values[COMMIT_COLUMNS];
 	bool		nulls[COMMIT_COLUMNS] = {false};
 	HeapTuple	tuple;
@@ -135,7 +135,7 @@ concurrent_bases(Relation rel, Snapshot snapshot)
 }
 
 bool
-file_commits_watch(const char *location, Snapshot snapshot)
+commit_intent_watch(const char *location, Snapshot snapshot)
 {
 	Relation	rel = own_table_open("file_commits", AccessShareLock);
 	BlockNumber page = table_page(location);
@@ -151,7 +151,7 @@ file_commits_watch(const char *location, Snapshot snapshot)
 }
 
 bool
-file_commits_follow(const char *location, Snapshot snapshot)
+commit_intent_follows(const char *location, Snapshot snapshot)
 {
 	Relation	rel = own_table_open("file_commits", AccessShareLock);
 	bool		found = false;
@@ -165,7 +165,7 @@ file_commits_follow(const char *location, Snapshot snapshot)
 
 /* a lost race has taken back that the row was deleted, but not the row */
 void
-file_commit_note(const LakeRelation *relation, const char *ident,
+commit_intent_record(Oid server_oid, const char *ident,
 				 const char *base_location, int64 snapshot_id)
 {
 	Relation	rel = own_table_open("file_commits", RowExclusiveLock);
@@ -173,7 +173,7 @@ file_commit_note(const LakeRelation *relation, const char *ident,
 	CheckForSerializableConflictIn(rel, NULL, table_page(base_location));
 	PreCommit_CheckForSerializationFailure();
 	if (!ItemPointerIsValid(&row))
-		add_row(rel, relation, ident, base_location, snapshot_id);
+		add_row(rel, server_oid, ident, base_location, snapshot_id);
 	simple_heap_delete(rel, &row);
 	/* Again, for readers that came too early to find the row. */
 	CheckForSerializableConflictIn(rel, NULL, table_page(base_location));
@@ -182,7 +182,7 @@ file_commit_note(const LakeRelation *relation, const char *ident,
 }
 
 void
-file_commit_forget(void)
+commit_intent_forget(void)
 {
 	ItemPointerSetInvalid(&row);
 }

@@ -7,8 +7,6 @@
 
 #include "utils/snapshot.h"
 
-#include "pg/relation/relation.h"
-
 /*
  * Notes durably, in lake.file_commits, that the current transaction is about to
  * give a table of a file catalog a version, after base_location; the note goes
@@ -16,22 +14,22 @@
  * the version leads to, -1: nothing.  First runs PostgreSQL's check for
  * serialization failures, which would come too late afterwards.
  */
-extern void file_commit_note(const LakeRelation *relation, const char *ident,
+extern void commit_intent_record(Oid server_oid, const char *ident,
 							 const char *base_location, int64 snapshot_id);
 
 /* the transaction is over */
-extern void file_commit_forget(void);
+extern void commit_intent_forget(void);
 
 /*
  * Takes a predicate lock on the table that has this metadata file.  Returns false
  * if a transaction concurrent with the snapshot has already begun to commit to it.
  */
-extern bool file_commits_watch(const char *location, Snapshot snapshot);
+extern bool commit_intent_watch(const char *location, Snapshot snapshot);
 
 /*
  * Has a transaction of this database, concurrent with the snapshot, begun to
  * commit the successor of this metadata file?
  */
-extern bool file_commits_follow(const char *location, Snapshot snapshot);
+extern bool commit_intent_follows(const char *location, Snapshot snapshot);
 
 #endif							/* LAKE_COMMIT_INTENT_H */

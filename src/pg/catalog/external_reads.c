@@ -1,5 +1,5 @@
 /*
- * SERIALIZABLE for tables of file catalogs.
+ * SERIALIZABLE for tables of catalogs that are not transactional.
  *
  * PostgreSQL tracks a hosted table through its catalog row.  A table of a file
  * catalog has no row, so three checks take its place:
@@ -17,22 +17,20 @@
 #include "access/xact.h"
 #include "utils/memutils.h"
 
-#include "catalogs/file_catalog.h"
 #include "io/store.h"
 #include "pg/catalog/commit_intent.h"
 #include "pg/catalog/external_reads.h"
-#include "pg/config/option.h"
 #include "pg/util/autocommit.h"
 #include "pg/util/runtime_pg.h"
+#include "table/catalog.h"
+#include "table/handle.h"
 
-typedef struct FileRead
+typedef struct ExternalRead
 {
-	ObjectStore *store;
-	const char *warehouse;
-	const char *name_space;
-	const char *table;
+	Catalog    *catalog;
+	TableIdent	ident;
 	const char *location;		/* metadata file that was read */
-} FileRead;
+} ExternalRead;
 
 /* In TopTransactionContext.  Like predicate locks, reads survive ROLLBACK TO. */
 static List *reads = NIL;
@@ -44,25 +42,25 @@ forget_reads(void *arg)
 }
 
 static pg_noinline void
-throw_changed(const char *name_space, const char *table)
+throw_changed(const Catalog *catalog, TableIdent ident)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 			 errmsg("could not serialize access to lake table \"%s.%s\" due to a concurrent commit",
-					name_from_lake(name_space), name_from_lake(table)),
-			 errdetail("This SERIALIZABLE transaction reads the table, which is in a file catalog and has changed since the transaction began."),
+					name_from_lake(ident.name_space), name_from_lake(ident.name)),
+			 errdetail("This SERIALIZABLE transaction reads the table, which is in a %s catalog and has changed since the transaction began.",
+					   catalog->ops->name),
 			 errhint("The transaction might succeed if retried.")));
 }
 
 void
-file_reads_add(const LakeServerOptions *server, const LakeTableOptions *table,
-			   ObjectStore *store, const char *location, Snapshot snapshot)
+external_reads_add(Catalog *catalog, TableIdent ident, const char *location, Snapshot snapshot)
 {
 	MemoryContext caller;
-	FileRead   *read;
+	ExternalRead   *read;
 
-	if (!file_commits_watch(location, snapshot) && !autocommit_reads_one_table())
-		throw_changed(table->name_space, table->table);
+	if (!commit_intent_watch(location, snapshot) && !autocommit_reads_one_table())
+		throw_changed(catalog, ident);
 	caller = MemoryContextSwitchTo(TopTransactionContext);
 	if (reads == NIL)
 	{
@@ -72,17 +70,16 @@ file_reads_add(const LakeServerOptions *server, const LakeTableOptions *table,
 		MemoryContextRegisterResetCallback(TopTransactionContext, callback);
 	}
 	read = palloc(sizeof *read);
-	read->store = store;
-	read->warehouse = pstrdup(server->warehouse);
-	read->name_space = pstrdup(table->name_space);
-	read->table = pstrdup(table->table);
+	read->catalog = catalog;
+	read->ident.name_space = pstrdup(ident.name_space);
+	read->ident.name = pstrdup(ident.name);
 	read->location = pstrdup(location);
 	reads = lappend(reads, read);
 	MemoryContextSwitchTo(caller);
 }
 
 void
-file_reads_validate(void)
+external_reads_validate(void)
 {
 	ListCell   *cell;
 
@@ -92,18 +89,18 @@ file_reads_validate(void)
 		return;
 	foreach(cell, reads)
 	{
-		const FileRead *read = lfirst(cell);
-		const char *latest =
-			file_catalog_find(lake_arena_of(CurrentMemoryContext), read->store,
-						  read->warehouse, read->name_space, read->table);
+		const ExternalRead *read = lfirst(cell);
+		TableHandle latest;
 
-		if (latest == NULL || strcmp(latest, read->location) != 0)
-			throw_changed(read->name_space, read->table);
+		if (!read->catalog->ops->load_table(read->catalog, lake_current_arena(),
+											read->ident, NULL, &latest) ||
+			strcmp(latest.location, read->location) != 0)
+			throw_changed(read->catalog, read->ident);
 	}
 }
 
 bool
-file_reads_exist(void)
+external_reads_exist(void)
 {
 	return reads != NIL;
 }

@@ -30,6 +30,7 @@
 #include "pg/config/option.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
+#include "table/catalog.h"
 
 #define TABLES "iceberg_tables"
 #define PROPERTIES "iceberg_namespace_properties"
@@ -274,34 +275,34 @@ hosted_heap_text(const HostedHeap *heap, HeapTuple tuple, int column)
 	return name_to_lake(TextDatumGetCString(datum));
 }
 
-static void
-get_row(const HostedHeap *heap, HeapTuple tuple, HostedTable *row)
+void
+hosted_heap_entry(const HostedHeap *heap, HeapTuple tuple, CatalogEntry *row)
 {
-	row->name_space = hosted_heap_text(heap, tuple, HOSTED_TABLE_NAMESPACE);
-	row->name = hosted_heap_text(heap, tuple, HOSTED_TABLE_NAME);
+	row->ident.name_space = hosted_heap_text(heap, tuple, HOSTED_TABLE_NAMESPACE);
+	row->ident.name = hosted_heap_text(heap, tuple, HOSTED_TABLE_NAME);
 	row->type = hosted_heap_text(heap, tuple, HOSTED_ICEBERG_TYPE);
-	row->metadata_location = hosted_heap_text(heap, tuple, HOSTED_METADATA_LOCATION);
+	if (row->type == NULL)
+		row->type = "TABLE";
+	row->location = hosted_heap_text(heap, tuple, HOSTED_METADATA_LOCATION);
 }
 
 bool
-hosted_catalog_find(const LakeServerOptions *options, const char *name_space,
-					const char *table, Snapshot snapshot, HostedTable *row)
+hosted_catalog_find(const LakeServerOptions *options, TableIdent ident,
+					Snapshot snapshot, CatalogEntry *row)
 {
 	const char *values[HOSTED_KEY_COLUMNS];
 	HostedHeap	heap;
 	SysScanDesc scan;
 	HeapTuple	tuple;
 
-	if (snapshot == NULL)
-		snapshot = GetActiveSnapshot();
 	hosted_heap_open(&heap, options);
 	values[HOSTED_CATALOG_NAME] = options->catalog_name;
-	values[HOSTED_TABLE_NAMESPACE] = name_space;
-	values[HOSTED_TABLE_NAME] = table;
+	values[HOSTED_TABLE_NAMESPACE] = ident.name_space;
+	values[HOSTED_TABLE_NAME] = ident.name;
 	scan = hosted_heap_scan(&heap, snapshot, values, HOSTED_KEY_COLUMNS);
 	tuple = systable_getnext(scan);
 	if (tuple != NULL)
-		get_row(&heap, tuple, row);
+		hosted_heap_entry(&heap, tuple, row);
 	systable_endscan(scan);
 	hosted_heap_close(&heap);
 	return tuple != NULL;
@@ -320,11 +321,11 @@ is_within(const char *name_space, const char *outer)
 static int
 compare_rows(const ListCell * a, const ListCell * b)
 {
-	const HostedTable *left = lfirst(a);
-	const HostedTable *right = lfirst(b);
-	int			order = strcmp(left->name_space, right->name_space);
+	const CatalogEntry *left = lfirst(a);
+	const CatalogEntry *right = lfirst(b);
+	int			order = strcmp(left->ident.name_space, right->ident.name_space);
 
-	return order != 0 ? order : strcmp(left->name, right->name);
+	return order != 0 ? order : strcmp(left->ident.name, right->ident.name);
 }
 
 /* is there a namespace of that name, or one below it, by a property? */
@@ -361,13 +362,13 @@ hosted_catalog_list(const LakeServerOptions *options, const char *name_space,
 	scan = hosted_heap_scan(&heap, GetActiveSnapshot(), &options->catalog_name, 1);
 	while ((tuple = systable_getnext(scan)) != NULL)
 	{
-		HostedTable *row = palloc(sizeof *row);
+		CatalogEntry *row = palloc(sizeof *row);
 
 		CHECK_FOR_INTERRUPTS();
-		get_row(&heap, tuple, row);
-		if (name_space != NULL && is_within(row->name_space, name_space))
+		hosted_heap_entry(&heap, tuple, row);
+		if (name_space != NULL && is_within(row->ident.name_space, name_space))
 			*exists = true;
-		if (name_space == NULL || strcmp(row->name_space, name_space) == 0)
+		if (name_space == NULL || strcmp(row->ident.name_space, name_space) == 0)
 			rows = lappend(rows, row);
 	}
 	systable_endscan(scan);
@@ -381,68 +382,28 @@ hosted_catalog_list(const LakeServerOptions *options, const char *name_space,
 /* ---- what a row says ---- */
 
 void
-hosted_throw_no_table(const LakeServerOptions *options,
-					  const char *name_space, const char *table)
+hosted_table_check(const LakeServerOptions *options, const CatalogEntry *row)
 {
-	NearMatch	match;
-	ListCell   *cell;
-	bool		exists;
+	const char *name = psprintf("%s.%s", name_from_lake(row->ident.name_space),
+								name_from_lake(row->ident.name));
 
-	near_match_init(&match, name_from_lake(table));
-	foreach(cell, hosted_catalog_list(options, name_space, &exists))
-		near_match_consider(&match,
-							name_from_lake(((HostedTable *) lfirst(cell))->name));
-	ereport(ERROR,
-			(errcode(ERRCODE_UNDEFINED_TABLE),
-			 errmsg("lake table \"%s.%s\" does not exist in catalog \"%s\" of schema \"%s\"",
-					name_from_lake(name_space), name_from_lake(table),
-					name_from_lake(options->catalog_name),
-					name_from_lake(options->catalog_schema)),
-			 match.best != NULL ?
-			 errhint("Perhaps you meant the lake table \"%s\".", match.best) :
-			 exists ?
-			 errhint("lake.tables lists what the catalog has, lake.register_table adds a table.") :
-			 errhint("The catalog has no namespace \"%s\".",
-					 name_from_lake(name_space))));
-	pg_unreachable();
-}
-
-void
-hosted_table_check(const LakeServerOptions *options, const HostedTable *row)
-{
-	const char *name = psprintf("%s.%s", name_from_lake(row->name_space),
-								name_from_lake(row->name));
-
-	if (row->type != NULL && strcmp(row->type, "VIEW") == 0)
+	if (strcmp(row->type, "VIEW") == 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_WRONG_OBJECT_TYPE),
 				 errmsg("\"%s\" is a view of the lake, not a table", name),
 				 errhint("Views of other engines are listed by lake.tables, but cannot be read.")));
-	if (row->type != NULL && strcmp(row->type, "TABLE") != 0)
+	if (strcmp(row->type, "TABLE") != 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("\"%s\" has iceberg_type \"%s\", which is not supported",
 						name, name_from_lake(row->type))));
-	if (row->metadata_location == NULL || row->metadata_location[0] == '\0')
+	if (row->location == NULL || row->location[0] == '\0')
 		ereport(ERROR,
 				(errcode(ERRCODE_DATA_CORRUPTED),
 				 errmsg("lake table \"%s\" has no metadata_location in catalog \"%s\" of schema \"%s\"",
 						name, name_from_lake(options->catalog_name),
 						name_from_lake(options->catalog_schema)),
 				 errhint("Delete the row from iceberg_tables, then add it again with lake.register_table.")));
-}
-
-const char *
-hosted_catalog_locate(const LakeServerOptions *options,
-					  const char *name_space, const char *table,
-					  Snapshot snapshot)
-{
-	HostedTable row;
-
-	if (!hosted_catalog_find(options, name_space, table, snapshot, &row))
-		hosted_throw_no_table(options, name_space, table);
-	hosted_table_check(options, &row);
-	return row.metadata_location;
 }
 
 /* ---- rows to add ---- */
@@ -535,7 +496,7 @@ insert_namespace(const LakeServerOptions *options, const char *name_space)
 	hosted_heap_close(&heap);
 }
 
-void
+bool
 hosted_catalog_create_namespace(const LakeServerOptions *options,
 								const char *name_space, int count,
 								const char *const *properties)
@@ -551,45 +512,38 @@ hosted_catalog_create_namespace(const LakeServerOptions *options,
 						name_from_lake(options->catalog_schema), PROPERTIES),
 				 errhint("Namespaces of this catalog exist by their tables alone.")));
 	/* of two that are made at once, the second one finds the row */
-	if (exists ||
-		!insert_property(&heap, options, name_space, EXISTS_KEY, "true"))
-		ereport(ERROR,
-				(errcode(ERRCODE_DUPLICATE_SCHEMA),
-				 errmsg("namespace \"%s\" already exists in catalog \"%s\" of schema \"%s\"",
-						name_from_lake(name_space),
-						name_from_lake(options->catalog_name), heap.schema)));
-	for (int i = 0; i < count; i++)
+	exists = exists ||
+		!insert_property(&heap, options, name_space, EXISTS_KEY, "true");
+	for (int i = 0; !exists && i < count; i++)
 	{
 		if (strcmp(properties[2 * i], EXISTS_KEY) != 0)
 			insert_property(&heap, options, name_space, properties[2 * i],
 							properties[2 * i + 1]);
 	}
 	hosted_heap_close(&heap);
+	return !exists;
 }
 
-void
+bool
 hosted_catalog_insert(const LakeServerOptions *options,
-					  const HostedTable *row)
+					  const CatalogEntry *row)
 {
 	HostedHeap	heap;
+	bool		is_new;
 	const InsertColumn columns[] = {
 		{tables_columns[HOSTED_CATALOG_NAME], options->catalog_name},
-		{tables_columns[HOSTED_TABLE_NAMESPACE], row->name_space},
-		{tables_columns[HOSTED_TABLE_NAME], row->name},
-		{tables_columns[HOSTED_METADATA_LOCATION], row->metadata_location},
+		{tables_columns[HOSTED_TABLE_NAMESPACE], row->ident.name_space},
+		{tables_columns[HOSTED_TABLE_NAME], row->ident.name},
+		{tables_columns[HOSTED_METADATA_LOCATION], row->location},
 		{tables_columns[HOSTED_ICEBERG_TYPE], row->type}
 	};
 
 	hosted_heap_open(&heap, options);
 	/* the last column is V1's */
-	if (!insert_row(&heap, options, columns, lengthof(columns) -
-					(heap.columns[HOSTED_ICEBERG_TYPE] == InvalidAttrNumber)))
-		ereport(ERROR,
-				(errcode(ERRCODE_DUPLICATE_TABLE),
-				 errmsg("lake table \"%s.%s\" already exists in catalog \"%s\" of schema \"%s\"",
-						name_from_lake(row->name_space),
-						name_from_lake(row->name),
-						name_from_lake(options->catalog_name), heap.schema)));
+	is_new = insert_row(&heap, options, columns, lengthof(columns) -
+						(heap.columns[HOSTED_ICEBERG_TYPE] == InvalidAttrNumber));
 	hosted_heap_close(&heap);
-	insert_namespace(options, row->name_space);
+	if (is_new)
+		insert_namespace(options, row->ident.name_space);
+	return is_new;
 }

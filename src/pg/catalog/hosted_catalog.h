@@ -8,29 +8,21 @@
 #include "access/genam.h"
 
 #include "pg/config/option.h"
-
-/* a row of iceberg_tables */
-typedef struct HostedTable
-{
-	const char *name_space;		/* UTF-8, as are all of them */
-	const char *name;
-	const char *type;			/* "TABLE", "VIEW"; NULL: a table */
-	const char *metadata_location;	/* NULL: the row has none */
-} HostedTable;
+#include "table/catalog.h"
 
 /*
- * The row of a table as the snapshot sees it, an MVCC read that SSI tracks;
- * snapshot NULL: the active one's.  False when there is none.  The user needs
+ * The row of a table as the snapshot sees it, an MVCC read that SSI tracks.
+ * False when there is none.  The user needs
  * no grants on the catalog's tables, the server's owner does (42501).  Throws
  * 42P01 when catalog_schema has no iceberg_tables; 42809, 42703, 42804, 42P16
  * when it has one of another shape (decisions 2.1).
  */
 extern bool hosted_catalog_find(const LakeServerOptions *options,
-								const char *name_space, const char *table,
-								Snapshot snapshot, HostedTable *row);
+								TableIdent ident,
+								Snapshot snapshot, CatalogEntry *row);
 
 /*
- * HostedTable rows of a namespace (NULL: of all), views among them, by
+ * CatalogEntry rows of a namespace (NULL: of all), views among them, by
  * namespace and name; *exists: is there such a namespace (by a table of its own
  * or a property)?
  */
@@ -39,16 +31,16 @@ extern List *hosted_catalog_list(const LakeServerOptions *options,
 
 /*
  * Adds a row, and its namespace if that has no properties yet, by INSERTs with
- * the rights of the server's owner.  Throws 42P07 when there is one by that name.
+ * the rights of the server's owner.  Returns false when there is one by that name.
  */
-extern void hosted_catalog_insert(const LakeServerOptions *options,
-								  const HostedTable *row);
+extern bool hosted_catalog_insert(const LakeServerOptions *options,
+								  const CatalogEntry *row);
 
 /*
  * Adds a namespace with properties, pairs of names and values, by the same
- * rights.  Throws 42P06 when it exists, be it by a table or a namespace in it.
+ * rights.  Returns false when it exists, be it by a table or a namespace in it.
  */
-extern void hosted_catalog_create_namespace(const LakeServerOptions *options,
+extern bool hosted_catalog_create_namespace(const LakeServerOptions *options,
 											const char *name_space, int count,
 											const char *const *properties);
 
@@ -86,6 +78,10 @@ extern void hosted_heap_close(HostedHeap *heap);
 extern SysScanDesc hosted_heap_scan(const HostedHeap *heap, Snapshot snapshot,
 									const char *const *values, int count);
 
+/* Decode a row of iceberg_tables; a missing iceberg_type means "TABLE". */
+extern void hosted_heap_entry(const HostedHeap *heap, HeapTuple tuple,
+							  CatalogEntry *row);
+
 /* UTF-8; NULL for NULL and for a column that the layout lacks */
 extern const char *hosted_heap_text(const HostedHeap *heap, HeapTuple tuple,
 									int column);
@@ -95,21 +91,6 @@ extern const char *hosted_heap_text(const HostedHeap *heap, HeapTuple tuple,
  * for another type, XX001 when it has no metadata location.
  */
 extern void hosted_table_check(const LakeServerOptions *options,
-							   const HostedTable *row);
-
-/* throws 42P01, naming the nearest table */
-extern _Noreturn void hosted_throw_no_table(const LakeServerOptions *options,
-											const char *name_space,
-											const char *table);
-
-/*
- * The metadata location of a table as the snapshot (NULL: the active one) sees
- * it.  Throws as hosted_catalog_find and hosted_table_check do, 42P01 when there
- * is no such table.
- */
-extern const char *hosted_catalog_locate(const LakeServerOptions *options,
-										 const char *name_space,
-										 const char *table,
-										 Snapshot snapshot);
+							   const CatalogEntry *row);
 
 #endif							/* LAKE_HOSTED_CATALOG_H */

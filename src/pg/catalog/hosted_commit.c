@@ -28,28 +28,19 @@
 #include "pg/catalog/hosted_catalog.h"
 #include "pg/catalog/hosted_commit.h"
 #include "pg/config/option.h"
-#include "pg/relation/commit_stats.h"
-#include "pg/relation/relation.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
+#include "table/catalog.h"
 
 /* a row that is being looked at */
 typedef struct LockedRow
 {
 	HostedHeap	heap;
+	const char *key[HOSTED_KEY_COLUMNS];
 	TupleTableSlot *slot;		/* its newest version, locked */
 	bool		nowait;			/* do not wait for another locker */
 	bool		is_busy;		/* set if nowait prevented the lock */
 } LockedRow;
-
-static void
-begin_keys(const LakeServerOptions *options, const char *name_space,
-		   const char *table, const char **values)
-{
-	values[HOSTED_CATALOG_NAME] = options->catalog_name;
-	values[HOSTED_TABLE_NAMESPACE] = name_space;
-	values[HOSTED_TABLE_NAME] = table;
-}
 
 /* the server's owner stands for those who write, as for those who read */
 static void
@@ -122,13 +113,13 @@ slot_text(const LockedRow *row, int column)
 }
 
 static bool
-has_key(const LockedRow *row, const char *const *values)
+has_key(const LockedRow *row)
 {
 	for (int i = 0; i < HOSTED_KEY_COLUMNS; i++)
 	{
 		const char *text = slot_text(row, i);
 
-		if (text == NULL || strcmp(text, values[i]) != 0)
+		if (text == NULL || strcmp(text, row->key[i]) != 0)
 			return false;
 	}
 	return true;
@@ -140,9 +131,9 @@ has_key(const LockedRow *row, const char *const *values)
  * transaction's snapshot, and report conflicts with commits that we do see.
  */
 static bool
-fetch_row(LockedRow *row, const char *const *values)
+fetch_row(LockedRow *row)
 {
-	SysScanDesc scan = hosted_heap_scan(&row->heap, SnapshotAny, values,
+	SysScanDesc scan = hosted_heap_scan(&row->heap, SnapshotAny, row->key,
 										HOSTED_KEY_COLUMNS);
 	bool		found = false;
 
@@ -161,14 +152,14 @@ fetch_row(LockedRow *row, const char *const *values)
  * gone.  Waits for whoever has it locked.
  */
 static bool
-lock_row(LockedRow *row, const char *const *values, bool shared)
+lock_row(LockedRow *row, bool shared)
 {
 	Snapshot	snapshot = GetActiveSnapshot();
 	ItemPointerData tid;
 	TM_FailureData failure;
 	TM_Result	result;
 
-	if (!fetch_row(row, values))
+	if (!fetch_row(row))
 		return false;
 	tid = row->slot->tts_tid;
 	ExecClearTuple(row->slot);
@@ -234,125 +225,109 @@ point_row(LockedRow *row, const char *expected, const char *replacement)
 		heap_freetuple(old);
 }
 
-/* the same, and waits that end in an error are counted, too */
-static bool
-lock_row_counted(LockedRow *row, const char *const *values, bool shared,
-				 CommitStats *stats)
-{
-	volatile bool found = false;
-	instr_time	since;
-
-	INSTR_TIME_SET_CURRENT(since);
-	PG_TRY();
-	{
-		found = lock_row(row, values, shared);
-	}
-	PG_CATCH();
-	{
-		commit_stats_waited(stats, &since);
-		PG_RE_THROW();
-	}
-	PG_END_TRY();
-	commit_stats_waited(stats, &since);
-	return found;
-}
-
-static HostedLock
-compare_row(const LockedRow *row, const char *const *values,
-			const char *expected, const char **current)
+static CommitResult
+compare_row(const LockedRow *row, const TableCommit *commit, const char **current)
 {
 	const char *type = slot_text(row, HOSTED_ICEBERG_TYPE);
 
-	/* the lock followed the row, also to another name */
-	if (!has_key(row, values))
-		return HOSTED_GONE;
+	/* The lock follows the row even if it was renamed. */
+	if (!has_key(row))
+		return CATALOG_GONE;
 	if (type != NULL && strcmp(type, "TABLE") != 0)
-		return HOSTED_VIEW;
+		ereport(ERROR,
+				(errcode(ERRCODE_WRONG_OBJECT_TYPE),
+				 errmsg("lake table \"%s.%s\" has become a view",
+						name_from_lake(commit->ident.name_space),
+						name_from_lake(commit->ident.name))));
 	*current = slot_text(row, HOSTED_METADATA_LOCATION);
 	if (*current == NULL)
-		return HOSTED_GONE;
-	return strcmp(*current, expected) == 0 ? HOSTED_UNCHANGED : HOSTED_MOVED;
+		return CATALOG_GONE;
+	return strcmp(*current, commit->base.location) == 0 ? CATALOG_OK : CATALOG_STALE;
 }
 
-HostedLock
-hosted_catalog_swap(const LakeRelation *relation, const char *expected,
-					const char *replacement, bool shared, CommitStats *stats,
-					const char **current, instr_time * locked_at)
+/* Open the catalog, and keep the latest snapshot active until end_row(). */
+static void
+begin_row(LockedRow *row, const LakeServerOptions *options, TableIdent ident,
+		  LOCKMODE mode)
 {
-	const LakeServerOptions *options = relation->server;
-	const char *values[HOSTED_KEY_COLUMNS];
+	row->key[HOSTED_CATALOG_NAME] = options->catalog_name;
+	row->key[HOSTED_TABLE_NAMESPACE] = ident.name_space;
+	row->key[HOSTED_TABLE_NAME] = ident.name;
+	PushActiveSnapshot(GetLatestSnapshot());
+	hosted_heap_open(&row->heap, options);
+	LockRelationOid(RelationGetRelid(row->heap.rel), mode);
+	row->slot = table_slot_create(row->heap.rel, NULL);
+}
+
+static void
+end_row(LockedRow *row)
+{
+	ExecDropSingleTupleTableSlot(row->slot);
+	hosted_heap_close(&row->heap);
+	PopActiveSnapshot();
+}
+
+CommitResult
+hosted_catalog_swap(const LakeServerOptions *options, const TableCommit *commit,
+					const char **current)
+{
+	const char *replacement = commit->metadata_file;
 	LockedRow	row = {0};
-	HostedLock	result = HOSTED_GONE;
+	CommitResult result = CATALOG_GONE;
 
 	*current = NULL;
-	begin_keys(options, relation->options->name_space,
-			   relation->options->table, values);
-	PushActiveSnapshot(GetLatestSnapshot());
-	hosted_heap_open(&row.heap, options);
-	LockRelationOid(RelationGetRelid(row.heap.rel), RowExclusiveLock);
+	begin_row(&row, options, commit->ident, RowExclusiveLock);
 	check_owner_may(&row.heap, options, ACL_UPDATE);
 	if (replacement != NULL)
 		check_is_plain(&row.heap);
-	row.slot = table_slot_create(row.heap.rel, NULL);
-	if (lock_row_counted(&row, values, shared, stats))
-		result = compare_row(&row, values, expected, current);
-	INSTR_TIME_SET_CURRENT(*locked_at);
-	if (result == HOSTED_UNCHANGED && replacement != NULL)
-		point_row(&row, expected, replacement);
-	ExecDropSingleTupleTableSlot(row.slot);
-	hosted_heap_close(&row.heap);
-	PopActiveSnapshot();
+	if (lock_row(&row, replacement == NULL && !commit->exclusive))
+		result = compare_row(&row, commit, current);
+	if (result == CATALOG_OK && replacement != NULL)
+	{
+		point_row(&row, commit->base.location, replacement);
+		*current = replacement;
+	}
+	end_row(&row);
 	return result;
 }
 
 bool
-hosted_catalog_lock(const LakeRelation *relation, bool nowait,
-					CommitStats *stats)
+hosted_catalog_lock(const LakeServerOptions *options, TableIdent ident,
+					bool nowait)
 {
-	const char *values[HOSTED_KEY_COLUMNS];
 	LockedRow	row = {.nowait = nowait};
 
-	begin_keys(relation->server, relation->options->name_space,
-			   relation->options->table, values);
-	PushActiveSnapshot(GetLatestSnapshot());
-	hosted_heap_open(&row.heap, relation->server);
-	LockRelationOid(RelationGetRelid(row.heap.rel), RowShareLock);
-	check_owner_may(&row.heap, relation->server, ACL_UPDATE);
-	row.slot = table_slot_create(row.heap.rel, NULL);
-	(void) lock_row_counted(&row, values, false, stats);
-	ExecDropSingleTupleTableSlot(row.slot);
-	hosted_heap_close(&row.heap);
-	PopActiveSnapshot();
+	begin_row(&row, options, ident, RowShareLock);
+	check_owner_may(&row.heap, options, ACL_UPDATE);
+	(void) lock_row(&row, false);
+	end_row(&row);
 	return !row.is_busy;
 }
 
-const char *
-hosted_catalog_delete(const LakeServerOptions *options,
-					  const char *name_space, const char *table)
+bool
+hosted_catalog_delete(const LakeServerOptions *options, TableIdent ident,
+					  const char **location)
 {
-	const char *values[HOSTED_KEY_COLUMNS];
-	const char *location;
 	const char *type;
 	LockedRow	row = {0};
 
-	begin_keys(options, name_space, table, values);
-	PushActiveSnapshot(GetLatestSnapshot());
-	hosted_heap_open(&row.heap, options);
-	LockRelationOid(RelationGetRelid(row.heap.rel), RowExclusiveLock);
+	begin_row(&row, options, ident, RowExclusiveLock);
 	check_owner_may(&row.heap, options, ACL_DELETE);
 	check_is_plain(&row.heap);
-	row.slot = table_slot_create(row.heap.rel, NULL);
-	if (!lock_row(&row, values, false) || !has_key(&row, values))
-		hosted_throw_no_table(options, name_space, table);
+	if (!lock_row(&row, false) || !has_key(&row))
+	{
+		end_row(&row);
+		return false;
+	}
 	type = slot_text(&row, HOSTED_ICEBERG_TYPE);
 	if (type != NULL && strcmp(type, "TABLE") != 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_WRONG_OBJECT_TYPE),
 				 errmsg("\"%s.%s\" is not a table of the lake",
-						name_from_lake(name_space), name_from_lake(table)),
+						name_from_lake(ident.name_space), name_from_lake(ident.name)),
 				 errdetail("Its iceberg_type is \"%s\".",
 						   name_from_lake(type))));
-	location = slot_text(&row, HOSTED_METADATA_LOCATION);
+	*location = slot_text(&row, HOSTED_METADATA_LOCATION);
 	CatalogTupleDelete(row.heap.rel, &row.slot->tts_tid);
 
 	/*
@@ -361,32 +336,22 @@ hosted_catalog_delete(const LakeServerOptions *options,
 	 */
 	CacheInvalidateRelcache(row.heap.rel);
 	CommandCounterIncrement();
-	ExecDropSingleTupleTableSlot(row.slot);
-	hosted_heap_close(&row.heap);
-	PopActiveSnapshot();
-	return location;
+	end_row(&row);
+	return true;
 }
 
-const char *
-hosted_catalog_latest(const LakeServerOptions *options,
-					  const char *name_space, const char *table)
+bool
+hosted_catalog_latest(const LakeServerOptions *options, TableIdent ident,
+					  CatalogEntry *entry)
 {
-	const char *values[HOSTED_KEY_COLUMNS];
-	HostedTable entry = {.name_space = name_space, .name = table};
 	LockedRow	row = {0};
+	bool		found;
 
-	begin_keys(options, name_space, table, values);
-	PushActiveSnapshot(GetLatestSnapshot());
-	hosted_heap_open(&row.heap, options);
-	row.slot = table_slot_create(row.heap.rel, NULL);
-	if (fetch_row(&row, values))
-	{
-		entry.type = slot_text(&row, HOSTED_ICEBERG_TYPE);
-		entry.metadata_location = slot_text(&row, HOSTED_METADATA_LOCATION);
-		hosted_table_check(options, &entry);
-	}
-	ExecDropSingleTupleTableSlot(row.slot);
-	hosted_heap_close(&row.heap);
-	PopActiveSnapshot();
-	return entry.metadata_location;
+	begin_row(&row, options, ident, AccessShareLock);
+	found = fetch_row(&row);
+	if (found)
+		hosted_heap_entry(&row.heap, ExecFetchSlotHeapTuple(row.slot, false, NULL),
+						  entry);
+	end_row(&row);
+	return found;
 }

@@ -16,12 +16,12 @@
 #include "utils/memutils.h"
 
 #include "base/cache.h"
-#include "iceberg/iceberg_format.h"
 #include "io/file.h"
 #include "io/store.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
+#include "table/handle.h"
 
 /* below TopMemoryContext; NULL until the first store */
 static LakeCache *cache = NULL;
@@ -59,22 +59,47 @@ metadata_cache(void)
 	return cache;
 }
 
+/* A hit needs no access check, because the caller already has the text. */
+static const LakeTable *
+open_inline(ObjectStore *store, const TableHandle *handle, LakeArena *holder)
+{
+	static const char kind[] = "inline metadata";
+	LakeTable  *table = cache_find(metadata_cache(), holder, kind,
+								   handle->location, 0);
+	LakeArena  *entry;
+
+	if (table != NULL && strcmp(table->inline_metadata, handle->metadata) == 0)
+		return table;
+	entry = lake_arena_create(holder, "lake table");
+	table = handle->format->open(entry, store, handle);
+	cache_add(metadata_cache(), holder, kind, handle->location, 0, entry, table);
+	return table;
+}
+
+static const LakeTable *
+open_file(ObjectStore *store, const TableHandle *handle, LakeArena *holder)
+{
+	static const char kind[] = "metadata file";
+	LakeFileStatus status;
+	LakeTable  *table = lake_file_cache_lookup(store, holder, handle->location,
+											   kind, &status);
+	LakeArena  *entry;
+
+	/* An entry cached under another location would report that location. */
+	if (table != NULL && table->format == handle->format &&
+		strcmp(table->metadata_location, handle->location) == 0)
+		return table;
+	entry = lake_arena_create(holder, "lake table");
+	table = handle->format->open(entry, store, handle);
+	lake_file_cache_insert(store, holder, kind, &status, entry, table);
+	return table;
+}
+
 const LakeTable *
-metadata_cache_open(ObjectStore *store, const char *location,
+metadata_cache_open(ObjectStore *store, const TableHandle *handle,
 					MemoryContext holder)
 {
-	static const char what[] = "metadata file";
-	LakeArena  *arena = lake_arena_of(holder);
-	LakeArena  *entry;
-	LakeFileStatus status;
-	LakeTable  *table = lake_file_cache_lookup(store, arena, location, what,
-											   &status);
-
-	/* found under another name, it would tell that one to workers and users */
-	if (table != NULL && strcmp(table->metadata_location, location) == 0)
-		return table;
-	entry = lake_arena_create(arena, "lake table");
-	table = iceberg_format.open(entry, store, lake_strdup(entry, location));
-	lake_file_cache_insert(store, arena, what, &status, entry, table);
-	return table;
+	if (handle->metadata != NULL)
+		return open_inline(store, handle, lake_arena_of(holder));
+	return open_file(store, handle, lake_arena_of(holder));
 }

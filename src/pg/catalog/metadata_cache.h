@@ -7,6 +7,7 @@
 
 #include "io/store.h"
 #include "table/format.h"
+#include "table/handle.h"
 
 /* the session's; every store of tables has it */
 extern struct LakeCache *metadata_cache(void);
@@ -15,11 +16,12 @@ extern struct LakeCache *metadata_cache(void);
 extern void metadata_cache_init(void);
 
 /*
- * The table that a metadata file describes, parsed now or before.  Valid until
- * the holder is reset.  Checks the path in any case; throws MISSING.
+ * Return the parsed metadata of a version, valid until holder is reset.  Unless
+ * the handle has inline metadata, this checks that the store may read the file,
+ * even on a cache hit, and throws MISSING if it is gone.
  */
 extern const LakeTable *metadata_cache_open(ObjectStore *store,
-											const char *location,
+											const TableHandle *handle,
 											MemoryContext holder);
 
 #endif							/* LAKE_METADATA_CACHE_H */

@@ -31,12 +31,11 @@
 #include "utils/snapmgr.h"
 
 #include "base/hash.h"
-#include "catalogs/file_catalog.h"
 #include "io/file.h"
 #include "io/location.h"
 #include "io/store.h"
 #include "pg/catalog/catalog_identity.h"
-#include "pg/catalog/metadata_cache.h"
+#include "pg/catalog/registry.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/deletion_run.h"
 #include "pg/cleanup/known_tables.h"
@@ -47,8 +46,10 @@
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
+#include "table/catalog.h"
 #include "table/cleanup.h"
 #include "table/format.h"
+#include "table/handle.h"
 #include "table/table_root.h"
 
 /* files that are named when they cannot be deleted; the others are counted */
@@ -331,6 +332,8 @@ make_unlisted_table(QueueRun *run, const QueueGroup *group,
 					const LakeServerOptions *server)
 {
 	KnownTable *table = known_table_make(group->store, server, NULL, NULL);
+	Catalog    *catalog = registry_catalog(server, NULL, group->store);
+	TableHandle handle;
 
 	table->uuid = group->uuid[0] == '\0' ? NULL : group->uuid;
 	if (group->location[0] == '\0')
@@ -338,12 +341,13 @@ make_unlisted_table(QueueRun *run, const QueueGroup *group,
 	known_table_locate(table, group->location);
 	if (group->metadata_directory[0] != '\0')
 		table->metadata_directory = group->metadata_directory;
-	if (table->kind == KNOWN_FILE)
-		table->metadata_location =
-			file_catalog_find_metadata(lake_arena_of(run->context), group->store,
-									   group->location);
-	if (table->metadata_location != NULL)
+	if (catalog_is_path_based(catalog) &&
+		catalog->ops->load_directory(catalog, lake_arena_of(run->context),
+									 group->location, &handle))
+	{
+		table->metadata_location = handle.location;
 		run->known = lappend(run->known, table);
+	}
 	return table;
 }
 
@@ -405,8 +409,7 @@ visit_table(void *arg)
 {
 	QueueRun   *run = arg;
 	ObjectStore *store = run->table->store;
-	const LakeTable *table = metadata_cache_open(store,
-												 run->table->metadata_location,
+	const LakeTable *table = known_table_open(run->table,
 												 CurrentMemoryContext);
 
 	(void) table_visit_files(lake_arena_of(CurrentMemoryContext), store, table,

@@ -11,7 +11,6 @@
 #include "access/htup_details.h"
 #include "access/reloptions.h"
 #include "access/table.h"
-#include "catalog/pg_authid.h"
 #include "catalog/pg_foreign_server.h"
 #include "catalog/pg_foreign_table.h"
 #include "miscadmin.h"
@@ -20,20 +19,22 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
-#include "catalogs/file_catalog.h"
 #include "io/location.h"
 #include "io/store.h"
-#include "pg/cleanup/directory_cache.h"
-#include "pg/catalog/hosted_catalog.h"
+#include "pg/catalog/local_entries.h"
 #include "pg/catalog/metadata_cache.h"
+#include "pg/catalog/registry.h"
+#include "pg/cleanup/directory_cache.h"
 #include "pg/cleanup/known_tables.h"
 #include "pg/config/option.h"
 #include "pg/relation/relation.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
+#include "table/catalog.h"
 #include "table/cleanup.h"
 #include "table/format.h"
+#include "table/handle.h"
 
 /* ---- one table ---- */
 
@@ -85,7 +86,7 @@ known_table_locate(KnownTable *known, const char *location)
 	known_table_add_directory(known, location_join(arena, location, "data"));
 
 	/* in a file catalog, the directory is the entry */
-	if (known->kind == KNOWN_FILE)
+	if (known->kind == KNOWN_DIRECTORY)
 		known->key = canonical(known, known->metadata_location == NULL ?
 							   known->metadata_directory :
 							   location_parent(arena, known->metadata_location));
@@ -120,7 +121,8 @@ known_table_make(ObjectStore *store, const LakeServerOptions *server,
 {
 	KnownTable *known = palloc0(sizeof *known);
 
-	known->kind = is_hosted(server) ? KNOWN_HOSTED : KNOWN_FILE;
+	known->kind = !catalog_is_path_based(registry_catalog(server, NULL, NULL)) ?
+		KNOWN_ENTRY : KNOWN_DIRECTORY;
 	known->store = store;
 	known->server = server;
 	known->options = options;
@@ -156,10 +158,18 @@ known_reader_make(ObjectStore *store, const char *location)
 	return known;
 }
 
+const LakeTable *
+known_table_open(const KnownTable *known, MemoryContext holder)
+{
+	const TableHandle handle = registry_file_handle(known->metadata_location);
+
+	return metadata_cache_open(known->store, &handle, holder);
+}
+
 typedef struct MetadataRead
 {
 	ObjectStore *store;
-	const char *location;
+	TableHandle handle;
 	const LakeTable *table;
 } MetadataRead;
 
@@ -168,14 +178,14 @@ read_metadata(void *arg)
 {
 	MetadataRead *read = arg;
 
-	read->table = metadata_cache_open(read->store, read->location,
+	read->table = metadata_cache_open(read->store, &read->handle,
 									  CurrentMemoryContext);
 }
 
 const LakeTable *
 metadata_open_if_valid(ObjectStore *store, const char *location)
 {
-	MetadataRead read = {store, location, NULL};
+	MetadataRead read = {store, registry_file_handle(location), NULL};
 	ErrorData  *error = lake_try(read_metadata, &read);
 
 	if (error != NULL && error->sqlerrcode != ERRCODE_DATA_CORRUPTED &&
@@ -192,7 +202,7 @@ typedef struct Inventory
 	List	   *servers;		/* LakeServerOptions, the preferred one first */
 	List	   *stores;			/* one for each of those */
 	List	   *server_oids;
-	List	   *hosted_oids;
+	List	   *transactional_oids;
 	List	   *remapped;		/* hosted KnownTables with their own path_map */
 	List	   *tables;			/* the result */
 	MemoryContext scratch;		/* holds the metadata of one table */
@@ -200,7 +210,6 @@ typedef struct Inventory
 	/* arguments of the functions that lake_try calls */
 	KnownTable *table;
 	Oid			relid;
-	const char *schema;
 } Inventory;
 
 static void
@@ -209,9 +218,7 @@ read_table(void *arg)
 	Inventory  *inventory = arg;
 	KnownTable *known = inventory->table;
 
-	copy_metadata(known, metadata_cache_open(known->store,
-											 known->metadata_location,
-											 inventory->scratch));
+	copy_metadata(known, known_table_open(known, inventory->scratch));
 }
 
 /* Returns false if the table cannot be read through this store. */
@@ -259,7 +266,7 @@ add_through_store(Inventory *inventory, const KnownTable *entry,
 
 /* Servers and foreign tables may map one entry to different directories. */
 static void
-add_hosted_table(Inventory *inventory, KnownTable *entry)
+add_local_table(Inventory *inventory, KnownTable *entry)
 {
 	List	   *paths = NIL;
 	ListCell   *cell;
@@ -287,110 +294,17 @@ add_hosted_table(Inventory *inventory, KnownTable *entry)
 	inventory->tables = lappend(inventory->tables, entry);
 }
 
-/* Returns NULL for a row that is not a table. */
 static KnownTable *
-make_hosted_table(const HostedHeap *heap, const LakeServerOptions *catalog,
-				  HeapTuple tuple)
+make_local_table(const LocalEntry *entry)
 {
-	const char *type = hosted_heap_text(heap, tuple, HOSTED_ICEBERG_TYPE);
-	const char *location = hosted_heap_text(heap, tuple, HOSTED_METADATA_LOCATION);
-	LakeServerOptions *server = palloc(sizeof *server);
-	LakeTableOptions *options = palloc0(sizeof *options);
-	KnownTable *known;
+	KnownTable *known = known_table_make(NULL, &entry->server, &entry->options, NULL);
 
-	if (location == NULL || (type != NULL && strcmp(type, "TABLE") != 0))
-		return NULL;
-	*server = *catalog;
-	server->catalog_name = hosted_heap_text(heap, tuple, HOSTED_CATALOG_NAME);
-	options->name_space = hosted_heap_text(heap, tuple, HOSTED_TABLE_NAMESPACE);
-	options->table = hosted_heap_text(heap, tuple, HOSTED_TABLE_NAME);
-	known = known_table_make(NULL, server, options, NULL);
 	known->description = psprintf("%s of catalog \"%s\"", known->description,
-								  name_from_lake(server->catalog_name));
-	known->metadata_location = location;
-	return known;
-}
-
-static List *
-scan_catalog(const HostedHeap *heap, const LakeServerOptions *catalog,
-			 Snapshot snapshot)
-{
-	SysScanDesc scan = systable_beginscan(heap->rel, InvalidOid, false,
-										  snapshot, 0, NULL);
-	List	   *tables = NIL;
-	HeapTuple	tuple;
-
-	while ((tuple = systable_getnext(scan)) != NULL)
-	{
-		KnownTable *known = make_hosted_table(heap, catalog, tuple);
-
-		if (known != NULL)
-			tables = lappend(tables, known);
-	}
-	systable_endscan(scan);
-	return tables;
-}
-
-static int
-compare_keys(const void *a, const void *b)
-{
-	const KnownTable *left = lfirst((const ListCell *) a);
-	const KnownTable *right = lfirst((const ListCell *) b);
-
-	return strcmp(left->key, right->key);
-}
-
-/*
- * An entry whose deletion may still roll back, or that older snapshots can see,
- * still needs its files.  Those are the rows that VACUUM would keep.
- */
-static List *
-find_invisible_entries(const HostedHeap *heap, const LakeServerOptions *catalog,
-					   List *visible)
-{
-	List	   *readers = NIL;
-	SnapshotData snapshot = {0};
-	ListCell   *cell;
-
-	if (visible != NIL)
-		qsort(list_head(visible), list_length(visible), sizeof(ListCell),
-			  compare_keys);
-	InitNonVacuumableSnapshot(snapshot, GlobalVisTestFor(heap->rel));
-	foreach(cell, scan_catalog(heap, catalog, &snapshot))
-	{
-		KnownTable *known = lfirst(cell);
-
-		if (visible != NIL &&
-			bsearch(cell, list_head(visible), list_length(visible),
-					sizeof(ListCell), compare_keys) != NULL)
-			continue;
+								  name_from_lake(entry->server.catalog_name));
+	known->metadata_location = entry->location;
+	if (!entry->is_visible)
 		known->kind = KNOWN_READER;
-		readers = lappend(readers, known);
-	}
-	return readers;
-}
-
-static void
-add_hosted_tables(void *arg)
-{
-	Inventory  *inventory = arg;
-	const LakeServerOptions catalog = {
-		.owner = BOOTSTRAP_SUPERUSERID,
-		.catalog = "hosted",
-		.catalog_schema = inventory->schema
-	};
-	HostedHeap	heap;
-	List	   *tables;
-	ListCell   *cell;
-
-	hosted_heap_open(&heap, &catalog);
-	PushActiveSnapshot(GetLatestSnapshot());
-	tables = scan_catalog(&heap, &catalog, GetActiveSnapshot());
-	tables = list_concat(tables, find_invisible_entries(&heap, &catalog, tables));
-	PopActiveSnapshot();
-	hosted_heap_close(&heap);
-	foreach(cell, tables)
-		add_hosted_table(inventory, lfirst(cell));
+	return known;
 }
 
 /* Does the foreign table add nothing to the entry of a hosted catalog? */
@@ -403,7 +317,7 @@ is_plain_mapping(const Inventory *inventory, Relation rel, HeapTuple tuple)
 									   RelationGetDescr(rel), &is_null);
 	ListCell   *cell;
 
-	if (is_null || !list_member_oid(inventory->hosted_oids, form->ftserver))
+	if (is_null || !list_member_oid(inventory->transactional_oids, form->ftserver))
 		return false;
 	foreach(cell, untransformRelOptions(options))
 	{
@@ -423,6 +337,8 @@ add_foreign_table(void *arg)
 	LakeServerOptions *server = palloc(sizeof *server);
 	LakeTableOptions *options = palloc0(sizeof *options);
 	KnownTable *known;
+	Catalog    *catalog;
+	TableHandle handle;
 
 	options_get_server(server_oid, server);
 	options_get_table(inventory->relid, options);
@@ -431,26 +347,22 @@ add_foreign_table(void *arg)
 	known->description = psprintf("foreign table \"%s.%s\"",
 								  get_namespace_name(get_rel_namespace(inventory->relid)),
 								  get_rel_name(inventory->relid));
-	known->metadata_location = options->metadata_location;
-	if (known->metadata_location == NULL && is_hosted(server))
+	catalog = registry_catalog(server, options, known->store);
+	if (catalog->ops->transactional)
 	{
 		if (options->path_map != NULL)
 			inventory->remapped = lappend(inventory->remapped, known);
 		return;
 	}
-	if (known->metadata_location == NULL)
-	{
+	if (!catalog->ops->immutable)
 		server_check_catalog(GetForeignServer(server_oid), server);
-		known->metadata_location =
-			file_catalog_find(lake_arena_of(CurrentMemoryContext), known->store,
-							  server->warehouse, options->name_space,
-							  options->table);
-	}
-	if (known->metadata_location == NULL)
+	if (!catalog->ops->load_table(catalog, lake_current_arena(),
+								  options_ident(options), NULL, &handle))
 		return;
-	/* a file catalog can also show, read-only, a table of another catalog */
-	if (options->metadata_location != NULL ||
-		location_name(known->metadata_location)[0] != 'v')
+	known->metadata_location = handle.location;
+	if (catalog->ops->immutable ||
+		(catalog_is_path_based(catalog) &&
+		 !catalog->ops->is_own_metadata(handle.location)))
 		known->kind = KNOWN_READER;
 	if (!try_store(inventory, known, known->store))
 		guess_location(known);
@@ -470,18 +382,18 @@ add_possible_versions(void *arg)
 	LakeTableOptions *options = palloc0(sizeof *options);
 	const TableFormat *format = lake_format();
 	ObjectStore *store;
+	Catalog    *catalog;
 	const char *root;
 	const MetadataFile *files;
 	size_t		count;
 
 	options_get_server(GetForeignTable(inventory->relid)->serverid, server);
 	options_get_table(inventory->relid, options);
-	if (is_hosted(server) || server->warehouse == NULL ||
-		options->metadata_location != NULL)
-		return;
 	store = lake_store_create(server, options);
-	root = file_catalog_place(arena, store, server->warehouse, options->name_space,
-							  options->table);
+	catalog = registry_catalog(server, options, store);
+	if (!catalog_is_path_based(catalog) || server->warehouse == NULL)
+		return;
+	root = catalog->ops->default_location(catalog, arena, options_ident(options));
 	files = format_list_metadata(format, arena, store,
 								 location_join(arena, root,
 											   format->cleanup->metadata_subdirectory),
@@ -530,9 +442,9 @@ find_servers(Inventory *inventory)
 		server = palloc(sizeof *server);
 		options_get_server(form->oid, server);
 		inventory->server_oids = lappend_oid(inventory->server_oids, form->oid);
-		if (!is_hosted(server))
+		if (!registry_catalog(server, NULL, NULL)->ops->transactional)
 			continue;
-		inventory->hosted_oids = lappend_oid(inventory->hosted_oids, form->oid);
+		inventory->transactional_oids = lappend_oid(inventory->transactional_oids, form->oid);
 		inventory->servers = lappend(inventory->servers, server);
 	}
 	systable_endscan(scan);
@@ -543,7 +455,6 @@ static List *
 list_tables(const LakeServerOptions *server, const KnownTable *near)
 {
 	Inventory	inventory = {.near = near, .servers = list_make1((void *) server)};
-	List	   *schemas = list_make1(makeString("lake"));
 	ListCell   *cell;
 
 	inventory.scratch = AllocSetContextCreate(CurrentMemoryContext,
@@ -552,25 +463,10 @@ list_tables(const LakeServerOptions *server, const KnownTable *near)
 	find_servers(&inventory);
 	add_foreign_tables(&inventory);
 	foreach(cell, inventory.servers)
-	{
-		const LakeServerOptions *other = lfirst(cell);
-
 		inventory.stores = lappend(inventory.stores,
-								   lake_store_create(other, NULL));
-		schemas = list_append_unique(schemas,
-									 makeString(pstrdup(other->catalog_schema)));
-	}
-	foreach(cell, schemas)
-	{
-		ErrorData  *error;
-
-		/* class 42 means that the schema holds no catalog */
-		inventory.schema = strVal(lfirst(cell));
-		error = lake_try(add_hosted_tables, &inventory);
-		if (error != NULL && ERRCODE_TO_CATEGORY(error->sqlerrcode) !=
-			ERRCODE_SYNTAX_ERROR_OR_ACCESS_RULE_VIOLATION)
-			ReThrowError(error);
-	}
+								   lake_store_create(lfirst(cell), NULL));
+	foreach(cell, local_entries_list(inventory.servers))
+		add_local_table(&inventory, make_local_table(lfirst(cell)));
 	MemoryContextDelete(inventory.scratch);
 	return inventory.tables;
 }

@@ -11,8 +11,8 @@
 
 typedef enum KnownKind
 {
-	KNOWN_HOSTED,				/* an entry of a hosted catalog */
-	KNOWN_FILE,					/* a table of a file catalog */
+	KNOWN_ENTRY,				/* a catalog entry points to its metadata */
+	KNOWN_DIRECTORY,			/* a table of a path-based catalog */
 	KNOWN_READER				/* needs files, but owns no directory */
 } KnownKind;
 
@@ -49,6 +49,10 @@ extern KnownTable *known_table_of(const LakeRelation *relation);
 
 /* Describes a metadata file that no catalog entry points to. */
 extern KnownTable *known_reader_make(ObjectStore *store, const char *location);
+
+/* Opens the table's metadata_location; valid until holder is reset. */
+extern const LakeTable *known_table_open(const KnownTable *known,
+										 MemoryContext holder);
 
 /* Opens a metadata file; returns NULL if it is incomplete, corrupt or gone. */
 extern const LakeTable *metadata_open_if_valid(ObjectStore *store,

@@ -17,29 +17,26 @@
 #include "io/location.h"
 #include "io/store.h"
 #include "pg/catalog/catalog_identity.h"
-#include "pg/catalog/hosted_commit.h"
 #include "pg/catalog/metadata_cache.h"
+#include "pg/catalog/registry.h"
 #include "pg/cleanup/known_tables.h"
 #include "pg/cleanup/ownership.h"
+#include "pg/config/option.h"
 #include "pg/util/runtime_pg.h"
+#include "table/catalog.h"
 #include "table/cleanup.h"
 #include "table/format.h"
+#include "table/handle.h"
 #include "table/history.h"
 #include "table/table_root.h"
 
 /* how far from a failed commit we look for its retry */
 #define RETRY_WINDOW_MS (10 * 60 * 1000)
 
-static LakeArena *
-current_arena(void)
-{
-	return lake_arena_of(CurrentMemoryContext);
-}
-
 static MetadataFile *
 list_metadata(const KnownTable *table, size_t *count)
 {
-	return format_list_metadata(table->format, current_arena(), table->store,
+	return format_list_metadata(table->format, lake_current_arena(), table->store,
 								table->metadata_directory, count);
 }
 
@@ -94,7 +91,7 @@ static const char *
 canonical_metadata(const KnownTable *table)
 {
 	return table->metadata_directory == NULL ? NULL :
-		lake_store_canonical(table->store, current_arena(),
+		lake_store_canonical(table->store, lake_current_arena(),
 							 table->metadata_directory);
 }
 
@@ -109,7 +106,7 @@ describe_root(const TableRoot *root)
 static const char *
 find_enclosing_table(const KnownTable *table, const char *directory)
 {
-	return describe_root(table_root_above(current_arena(), table->store,
+	return describe_root(table_root_above(lake_current_arena(), table->store,
 										  directory, table->root,
 										  canonical_metadata(table)));
 }
@@ -182,16 +179,18 @@ refuse_other_catalog(const KnownTable *table, const MetadataFile *file)
 static const LakeTable *
 open_head(const KnownTable *table)
 {
-	const char *location = NULL;
+	if (table->kind == KNOWN_ENTRY && table->options != NULL)
+	{
+		Catalog    *catalog = registry_catalog(table->server, table->options,
+											   table->store);
+		TableHandle latest;
 
-	if (table->kind == KNOWN_HOSTED && table->options != NULL)
-		location = hosted_catalog_latest(table->server,
-										 table->options->name_space,
-										 table->options->table);
-	if (location == NULL)
-		location = table->metadata_location;
-	return location == NULL ? NULL :
-		metadata_cache_open(table->store, location, CurrentMemoryContext);
+		if (catalog->ops->load_table(catalog, lake_current_arena(),
+									 options_ident(table->options), NULL, &latest))
+			return metadata_cache_open(table->store, &latest, CurrentMemoryContext);
+	}
+	return table->metadata_location == NULL ? NULL :
+		known_table_open(table, CurrentMemoryContext);
 }
 
 /*
@@ -203,7 +202,7 @@ follows_stray(const LakeTable *version, List *strays)
 {
 	size_t		count;
 	const MetadataLogEntry *log =
-		version->format->cleanup->metadata_log(current_arena(), version, &count);
+		version->format->cleanup->metadata_log(lake_current_arena(), version, &count);
 	ListCell   *cell;
 
 	foreach(cell, strays)
@@ -222,7 +221,7 @@ static bool
 is_retry(ObjectStore *store, const LakeTable *version, const SnapshotIndex *attempt)
 {
 	const SnapshotIndex *index =
-		table_snapshot_index(current_arena(), version, store);
+		table_snapshot_index(lake_current_arena(), version, store);
 
 	for (size_t i = 0; i < attempt->count; i++)
 	{
@@ -241,9 +240,9 @@ is_retry(ObjectStore *store, const LakeTable *version, const SnapshotIndex *atte
 static LakeBytes
 read_file(ObjectStore *store, const char *location)
 {
-	return lake_file_read_all(lake_file_open(store, current_arena(), location,
+	return lake_file_read_all(lake_file_open(store, lake_current_arena(), location,
 											 "metadata file"),
-							  current_arena(), MaxAllocSize);
+							  lake_current_arena(), MaxAllocSize);
 }
 
 static bool
@@ -269,7 +268,7 @@ is_leftover(ObjectStore *store, const MetadataFile *stray, const LakeTable *vers
 			const MetadataFile *files, size_t count)
 {
 	const SnapshotIndex *attempt =
-		table_snapshot_index(current_arena(), version, store);
+		table_snapshot_index(lake_current_arena(), version, store);
 	MemoryContext scratch = AllocSetContextCreate(CurrentMemoryContext,
 												  "lake retried commit",
 												  ALLOCSET_SMALL_SIZES);
@@ -308,7 +307,7 @@ add_stray(const KnownTable *table, List *strays, const MetadataFile *file,
 	bool		may_be_current;
 	KnownTable *stray;
 
-	if (is_valid && ((table->kind != KNOWN_HOSTED && file->is_numbered) ||
+	if (is_valid && ((table->kind != KNOWN_ENTRY && file->is_numbered) ||
 					 (is_after_claim && follows_stray(version, strays))))
 		refuse_other_catalog(table, file);
 	may_be_current = is_valid && file->is_numbered && is_after_claim &&
@@ -332,11 +331,11 @@ check_metadata_files(const KnownTable *table)
 	/* read after the listing, so that concurrent commits are in its log */
 	const LakeTable *head = open_head(table);
 	int64		claimed_ms = catalog_identity_takeover_ms();
-	bool		is_hosted = table->kind == KNOWN_HOSTED;
+	bool		is_entry = table->kind == KNOWN_ENTRY;
 	List	   *strays = NIL;
 
 	if (head != NULL && count > 0)
-		table->format->cleanup->mark_history(current_arena(), table->store, head,
+		table->format->cleanup->mark_history(lake_current_arena(), table->store, head,
 											 files, count);
 	for (MetadataFile *file = files; file < files + count; file++)
 	{
@@ -344,9 +343,9 @@ check_metadata_files(const KnownTable *table)
 						"If that table was dropped, delete its metadata files.");
 		refuse_deletion(table, find_other_database(table, head, file, claimed_ms),
 						"Drop or shut down the other database, then call lake.claim_catalog().");
-		if (is_hosted && file->is_file_catalog)
+		if (is_entry && file->is_file_catalog)
 			refuse_other_catalog(table, file);
-		if (file->is_file_catalog || (is_hosted && file->writer_id != 0))
+		if (file->is_file_catalog || (is_entry && file->writer_id != 0))
 			continue;
 		if (head != NULL && !file->is_ancestor)
 			strays = add_stray(table, strays, file, file->updated_ms > claimed_ms,
@@ -441,10 +440,10 @@ placement_check(const KnownTable *table, List *known)
 		/* an existing table may also be published in another format */
 		if (table->metadata_location != NULL &&
 			strcmp(directory, table->root) == 0)
-			above = location_parent(current_arena(), directory);
+			above = location_parent(lake_current_arena(), directory);
 		refuse_placement(table, find_enclosing_table(table, above));
 		refuse_placement(table,
-						 describe_root(table_root_below(current_arena(),
+						 describe_root(table_root_below(lake_current_arena(),
 														table->store, directory,
 														table->root,
 														canonical_metadata(table))));
@@ -482,7 +481,7 @@ placement_check_new(const KnownTable *table, List *known)
 	for (size_t i = 0; i < count; i++)
 	{
 		/* a file catalog resolves concurrent creation of a table itself */
-		if (table->kind != KNOWN_FILE || !files[i].is_file_catalog)
+		if (table->kind != KNOWN_DIRECTORY || !files[i].is_file_catalog)
 			refuse_placement(table, find_other_uuid(&new_table, &files[i]));
 	}
 }

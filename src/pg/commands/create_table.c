@@ -28,14 +28,11 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
-#include "catalogs/file_catalog.h"
-#include "catalogs/file_commit.h"
-#include "catalogs/metadata_file.h"
-#include "io/file.h"
 #include "io/location.h"
 #include "io/store.h"
 #include "io/uncommitted_files.h"
-#include "pg/catalog/hosted_catalog.h"
+#include "pg/catalog/catalog_error.h"
+#include "pg/catalog/registry.h"
 #include "pg/cleanup/known_tables.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/commands/create_table.h"
@@ -43,11 +40,12 @@
 #include "pg/config/option.h"
 #include "pg/datum/typemap.h"
 #include "pg/relation/relation.h"
-#include "pg/transaction/external_commit.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
+#include "table/catalog.h"
 #include "table/changes.h"
 #include "table/format.h"
+#include "table/handle.h"
 #include "table/table_root.h"
 #include "types/type.h"
 
@@ -77,7 +75,9 @@ typedef struct CreatedFile
 	dlist_node	node;
 	int			nest_level;		/* whose end takes it away */
 	ObjectStore *store;
-	const char *version;		/* path in a file catalog; NULL: in another */
+	Catalog    *catalog;
+	TableCommit commit;
+	bool		is_created;		/* create_table has succeeded */
 } CreatedFile;
 
 /* in TopTransactionContext, newest first */
@@ -86,8 +86,8 @@ static dlist_head created_files = DLIST_STATIC_INIT(created_files);
 static void
 remove_file(const CreatedFile *file)
 {
-	if (file->version != NULL)
-		(void) file->store->ops->remove(file->store, file->version);
+	if (file->is_created && file->catalog->ops->undo_create != NULL)
+		file->catalog->ops->undo_create(file->catalog, &file->commit);
 	(void) uncommitted_remove_synced(file->store->puts, 1);
 }
 
@@ -242,27 +242,18 @@ make_schema(LakeArena *arena, Relation rel)
 	return schema;
 }
 
-/*
- * The directory name ends in a random suffix, so that a table never shares it
- * with a dropped or renamed table, a namespace, or a table of another catalog.
- */
 static const char *
-default_location(LakeArena *arena, const LakeServerOptions *server,
-				 const LakeTableOptions *table)
+default_location(Catalog *catalog, TableIdent ident)
 {
-	uint64		suffix;
+	const char *location = catalog->ops->default_location(catalog,
+														  lake_current_arena(), ident);
 
-	if (server->warehouse == NULL)
+	if (location == NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
 				 errmsg("the server has no warehouse to make lake tables in"),
 				 errhint("Set the server's option warehouse, or the option location.")));
-	if (!pg_strong_random(&suffix, sizeof suffix))
-		elog(ERROR, "could not generate a random number");
-	return lake_printf(arena, "%s-%016llx",
-					   catalog_default_place(arena, server->warehouse,
-											 table->name_space, table->table),
-					   (unsigned long long) suffix);
+	return location;
 }
 
 static const char *
@@ -275,53 +266,53 @@ trimmed(LakeArena *arena, const char *location)
 	return lake_strndup(arena, location, len);
 }
 
+/* Set up what is needed to undo the creation until the transaction ends. */
 static CreatedFile *
-make_store(Relation rel)
+begin_creation(Relation rel, const LakeTableOptions *options)
 {
+	Oid			server_oid = GetForeignServerIdByRelId(RelationGetRelid(rel));
 	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
-	CreatedFile *file =
-		begin_file(lake_writing_store(GetForeignServerIdByRelId(RelationGetRelid(rel)),
-								  rel->rd_rel->relowner));
+	CreatedFile *file = begin_file(lake_writing_store(server_oid,
+													  rel->rd_rel->relowner));
 
+	file->catalog = registry_open_server(server_oid, file->store);
+	file->commit.ident.name_space = pstrdup(options->name_space);
+	file->commit.ident.name = pstrdup(options->table);
 	MemoryContextSwitchTo(caller);
 	return file;
 }
 
-static bool
-is_in_file_catalog(const LakeServerOptions *server)
-{
-	return strcmp(server->catalog, "file") == 0;
-}
-
 /*
- * Gives the table its first version, unless somebody else has just made it.  There
- * is no hint yet, which nobody needs and a ROLLBACK would leave behind.
+ * If another session creates the table first, we map its table instead.  In a
+ * transactional catalog that is an error, because our snapshot cannot see it.
  */
 static void
-name_first_version(CreatedFile *file, const char *location,
-				   const char *metadata)
+add_to_catalog(CreatedFile *file, const TableUpdates *updates)
 {
-	static const FileVersion none;
 	LakeArena  *arena = lake_arena_of(TopTransactionContext);
-	FileVersion version;
+	Catalog    *catalog = file->catalog;
 
-	if (file_catalog_swap(arena, file->store, location, &none, metadata,
-						  &version) == FILE_UNCHANGED)
-		file->version = lake_store_path(file->store, arena, version.location);
+	file->commit.updates = updates;
+	catalog_prepare(catalog, arena, &file->commit);
+	uncommitted_sync(file->store, file->store->puts);
+	file->is_created = catalog->ops->create_table(catalog, arena, &file->commit);
+	file->commit.updates = NULL;	/* they do not outlive the statement */
+	if (!file->is_created && catalog->ops->transactional)
+		catalog_throw_duplicate(catalog, file->commit.ident);
 }
 
 /* Rejects a table that could not be written to, before it becomes visible. */
 static const LakeTable *
-check_new_table(ObjectStore *store, const TableUpdates *updates,
+check_new_table(const Catalog *catalog, const TableUpdates *updates,
 				const CreateOrder *order)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
-	const LakeTable *table = lake_format()->apply(arena, NULL, updates, "");
+	const LakeTable *table = catalog->format->apply(arena, NULL, updates, "");
 
-	table->format->properties->check_changes(arena, store, table,
+	table->format->properties->check_changes(arena, catalog->store, table,
 											 order->property_count,
 											 order->properties);
-	(void) lake_format()->write_options(arena, table);
+	(void) table->format->write_options(arena, table);
 	return table;
 }
 
@@ -341,7 +332,7 @@ check_location(KnownTable *table, const CreateOrder *order, const char *location
 	known_table_locate(table, location);
 	if (placement_add_properties(table, order->property_count, order->properties))
 		ownership_lock(OWNERSHIP_PLACE);
-	else if (order->location == NULL && table->kind == KNOWN_HOSTED)
+	else if (order->location == NULL && table->kind == KNOWN_ENTRY)
 		has_sibling = table_root_below(arena, table->store,
 									   location_parent(arena, table->root),
 									   NULL, NULL) != NULL;
@@ -356,17 +347,13 @@ make_lake_table(Relation rel, const CreateOrder *order,
 				const LakeTableOptions *options)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
-	CreatedFile *file = make_store(rel);
+	CreatedFile *file = begin_creation(rel, options);
 	ObjectStore *store = file->store;
-	bool		in_files = is_in_file_catalog(server);
 	TableCreation creation = {
-		.location = in_files ?
-		file_catalog_place(arena, store, server->warehouse,
-						   options->name_space, options->table) :
-		trimmed(arena, order->location != NULL ? order->location :
-				default_location(arena, server, options)),
+		.location = order->location != NULL ? trimmed(arena, order->location) :
+		default_location(file->catalog, file->commit.ident),
 		.format_version = order->format_version != 0 ? order->format_version :
-		lake_format()->default_version,
+		file->catalog->format->default_version,
 		.schema = make_schema(arena, rel),
 		.partition_by = order->partition_by,
 		.sort_by = order->sort_by,
@@ -374,46 +361,27 @@ make_lake_table(Relation rel, const CreateOrder *order,
 		.properties = order->properties
 	};
 	const TableUpdates *updates;
-	HostedTable row = {
-		.name_space = options->name_space,
-		.name = options->table,
-		.type = "TABLE"
-	};
 	KnownTable *known = known_table_make(store, server, options, NULL);
 
-	for (int i = 0; i < order->property_count && in_files; i++)
-		file_table_check_property(order->properties[2 * i]);
+	catalog_check_properties(file->catalog, order->property_count,
+							 order->properties);
 	check_location(known, order, creation.location);
-	updates = lake_format()->create(arena, &creation);
-	known->uuid = check_new_table(store, updates, order)->uuid;
-	row.metadata_location = in_files ?
-		metadata_file_write_hidden(arena, store, lake_format(), NULL, updates) :
-		metadata_file_write(arena, store, lake_format(), NULL, updates);
-	uncommitted_sync(store, store->puts);
-	if (in_files)
-		name_first_version(file, creation.location, row.metadata_location);
-	else
-		hosted_catalog_insert(server, &row);
+	updates = file->catalog->format->create(arena, &creation);
+	known->uuid = check_new_table(file->catalog, updates, order)->uuid;
+	add_to_catalog(file, updates);
 
 	/* of two concurrent creations, at least one now sees the other's file */
 	placement_check_new(known, NIL);
 }
 
-/* does the catalog have the table by now? */
 static bool
-is_there(Relation rel, const LakeServerOptions *server,
-		 const LakeTableOptions *options)
+table_exists(Catalog *catalog, const LakeTableOptions *options)
 {
-	HostedTable row;
+	TableHandle handle;
 
-	if (is_in_file_catalog(server))
-		return file_catalog_find(lake_arena_of(CurrentMemoryContext),
-								 lake_server_store(GetForeignServerIdByRelId(RelationGetRelid(rel)),
-												   rel->rd_rel->relowner),
-								 server->warehouse, options->name_space,
-								 options->table) != NULL;
-	return hosted_catalog_find(server, options->name_space, options->table,
-							   NULL, &row);
+	return catalog->ops->load_table(catalog, lake_current_arena(),
+									options_ident(options), GetActiveSnapshot(),
+									&handle);
 }
 
 /* An existing table is mapped only if it has the settings that were asked for. */
@@ -475,7 +443,8 @@ check_catalog(Oid relid, const CreateOrder *order,
 				 errhint("Leave out the options snapshot_id, as_of_timestamp and ref.")));
 	server_check_catalog(GetForeignServer(GetForeignServerIdByRelId(relid)),
 						 server);
-	if (order->location != NULL && is_in_file_catalog(server))
+	if (order->location != NULL &&
+		catalog_is_path_based(registry_catalog(server, NULL, NULL)))
 		ereport(ERROR,
 				(errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
 				 errmsg("option \"location\" cannot be given for a table of a file catalog"),
@@ -489,6 +458,7 @@ create_lake_table(Oid relid)
 	LakeTableOptions options;
 	CreateOrder order;
 	Relation	rel;
+	Catalog    *catalog;
 	bool		has_columns = get_attname(relid, 1, true) != NULL;
 	List	   *stored = without_creation_options(GetForeignTable(relid)->options);
 
@@ -503,7 +473,10 @@ create_lake_table(Oid relid)
 	check_catalog(relid, &order, &server, &options);
 	properties_check(lake_format(), order.property_count, order.properties);
 	rel = table_open(relid, NoLock);
-	if (is_there(rel, &server, &options))
+	catalog = registry_catalog(&server, NULL,
+							   lake_server_store(GetForeignServerIdByRelId(relid),
+												 rel->rd_rel->relowner));
+	if (table_exists(catalog, &options))
 		check_existing(rel, &order, &options);
 	else
 	{
@@ -514,8 +487,8 @@ create_lake_table(Oid relid)
 							name_from_lake(options.name_space),
 							name_from_lake(options.table))));
 		make_lake_table(rel, &order, &server, &options);
-		/* In a file catalog, another session may have created it first. */
-		if (order.has_orders && is_in_file_catalog(&server))
+		/* Another session may have created it first. */
+		if (order.has_orders && !catalog->ops->transactional)
 			check_existing(rel, &order, &options);
 		if (order.sort_by != NULL)
 			ereport(NOTICE,

@@ -24,9 +24,8 @@
 #include "utils/memutils.h"
 
 #include "base/text.h"
-#include "catalogs/file_catalog.h"
 #include "io/store.h"
-#include "pg/catalog/hosted_catalog.h"
+#include "pg/catalog/registry.h"
 #include "pg/commands/import.h"
 #include "pg/commands/import_default.h"
 #include "pg/config/option.h"
@@ -34,6 +33,7 @@
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
+#include "table/catalog.h"
 #include "table/format.h"
 #include "types/type.h"
 
@@ -378,60 +378,20 @@ limit_to_local_names(ImportForeignSchemaStmt *stmt, List *local_names)
 
 /* ---- the tables ---- */
 
-static bool
-list_hosted_tables(const LakeServerOptions *options, const char *name_space,
-				   CatalogTable **tables, size_t *count)
-{
-	bool		exists;
-	List	   *rows = hosted_catalog_list(options, name_space, &exists);
-	ListCell   *cell;
-
-	*tables = palloc_extended(sizeof(CatalogTable) * (list_length(rows) + 1),
-							  MCXT_ALLOC_HUGE);
-	*count = 0;
-	foreach(cell, rows)
-	{
-		const HostedTable *row = lfirst(cell);
-
-		/* a view is no table that could not be read: no word about it */
-		if (row->type != NULL && strcmp(row->type, "VIEW") == 0)
-			continue;
-		(*tables)[*count].name_space = row->name_space;
-		(*tables)[*count].name = row->name;
-		(*count)++;
-	}
-	return exists;
-}
-
-static CatalogTable *
+static CatalogEntry *
 list_tables(ImportForeignSchemaStmt *stmt, Oid server_oid, size_t *count)
 {
-	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
-	ForeignServer *server = GetForeignServer(server_oid);
-	ObjectStore *store = lake_server_store(server_oid, GetUserId());
-	const char *name_space = name_to_lake(stmt->remote_schema);
-	LakeServerOptions options;
-	CatalogTable *tables;
+	Catalog    *catalog =
+		registry_open_server(server_oid, lake_server_store(server_oid, GetUserId()));
+	CatalogEntry *tables;
 
-	options_get_server(server_oid, &options);
-	server_check_catalog(server, &options);
-	if (is_hosted(&options))
-	{
-		if (!list_hosted_tables(&options, name_space, &tables, count))
-			ereport(ERROR,
-					(errcode(ERRCODE_UNDEFINED_SCHEMA),
-					 errmsg("namespace \"%s\" does not exist in catalog \"%s\" of schema \"%s\"",
-							stmt->remote_schema,
-							name_from_lake(options.catalog_name),
-							name_from_lake(options.catalog_schema))));
-	}
-	else if (!file_catalog_list(arena, store, options.warehouse, name_space,
-								&tables, count))
+	if (!catalog->ops->list_tables(catalog, lake_current_arena(),
+								   name_to_lake(stmt->remote_schema), false,
+								   &tables, count))
 		ereport(ERROR,
 				(errcode(ERRCODE_UNDEFINED_SCHEMA),
-				 errmsg("namespace \"%s\" does not exist in warehouse \"%s\"",
-						stmt->remote_schema,
-						name_from_lake(options.warehouse))));
+				 errmsg("namespace \"%s\" does not exist in %s",
+						stmt->remote_schema, name_from_lake(catalog->description))));
 	return tables;
 }
 
@@ -440,7 +400,7 @@ list_tables(ImportForeignSchemaStmt *stmt, Oid server_oid, size_t *count)
  * which would stand in the way of all other tables.
  */
 static bool
-has_valid_name(const CatalogTable *table)
+has_valid_name(const TableIdent *table)
 {
 	LakeBytes	name = {(const uint8 *) table->name, strlen(table->name)};
 
@@ -473,7 +433,7 @@ lakeImportForeignSchema(ImportForeignSchemaStmt *stmt, Oid server_oid)
 	List	   *local_names = NIL;
 	List	   *version;
 	const char *suffix = read_options(stmt, &version);
-	CatalogTable *tables;
+	CatalogEntry *tables;
 	size_t		count;
 
 	tables = list_tables(stmt, server_oid, &count);
@@ -488,9 +448,10 @@ lakeImportForeignSchema(ImportForeignSchemaStmt *stmt, Oid server_oid)
 		char	   *sql;
 
 		CHECK_FOR_INTERRUPTS();
-		if (!has_valid_name(&tables[i]))
+		if (strcmp(tables[i].type, "VIEW") == 0 ||
+			!has_valid_name(&tables[i].ident))
 			continue;
-		target.name = name_from_lake(tables[i].name);
+		target.name = name_from_lake(tables[i].ident.name);
 		target.local_name = make_local_name(target.name, suffix);
 		if (!is_wanted(&target, stmt))
 			continue;

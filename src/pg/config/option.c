@@ -29,8 +29,6 @@
 #include "table/format.h"
 #include "types/type.h"
 
-PG_FUNCTION_INFO_V1(lakefdw_validator);
-
 typedef void (*OptionCheck) (const char *name, const char *value);
 
 typedef struct LakeOption
@@ -231,7 +229,7 @@ check_properties(const char *name, const char *value)
 }
 
 static const LakeOption lake_options[] = {
-	{"catalog", ForeignServerRelationId, NULL, "hosted|file|rest"},
+	{"catalog", ForeignServerRelationId, NULL, NULL},
 	{"warehouse", ForeignServerRelationId, check_location, NULL},
 	{"allowed_locations", ForeignServerRelationId, check_location_list, NULL},
 	{"path_map", ForeignServerRelationId, check_path_map, NULL},
@@ -362,6 +360,16 @@ quote_words(const char *words)
 	return text.data;
 }
 
+void
+options_check_word(const char *name, const char *value, const char *words)
+{
+	if (!is_word(words, value))
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("invalid value for option \"%s\": \"%s\"", name, value),
+				 errhint("Valid values are %s.", quote_words(words))));
+}
+
 static void
 check_option(const DefElem *def, Oid catalog)
 {
@@ -372,12 +380,8 @@ check_option(const DefElem *def, Oid catalog)
 	if (option == NULL)
 		throw_unknown_option(def->defname, catalog);
 	value = defGetString((DefElem *) def);
-	if (option->words != NULL && !is_word(option->words, value))
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("invalid value for option \"%s\": \"%s\"",
-						option->name, value),
-				 errhint("Valid values are %s.", quote_words(option->words))));
+	if (option->words != NULL)
+		options_check_word(option->name, value, option->words);
 	if (option->check == NULL)
 		return;
 	lake_context_push(&frame, "checking option", option->name);
@@ -385,8 +389,8 @@ check_option(const DefElem *def, Oid catalog)
 	lake_context_pop(&frame);
 }
 
-static const char *
-find_value(List *options, const char *name)
+const char *
+options_find(List *options, const char *name)
 {
 	ListCell   *cell;
 
@@ -410,7 +414,7 @@ options_get_selector(List *options, LakeSelector *selector)
 	memset(selector, 0, sizeof *selector);
 	for (int i = 0; i < lengthof(names); i++)
 	{
-		values[i] = find_value(options, names[i]);
+		values[i] = options_find(options, names[i]);
 		if (values[i] == NULL)
 			continue;
 		if (first >= 0)
@@ -431,27 +435,8 @@ options_get_selector(List *options, LakeSelector *selector)
 	}
 }
 
-/* options that say which hosted catalog it is */
-static void
-check_hosted_options(List *options)
-{
-	static const char *const names[] = {"catalog_schema", "catalog_name"};
-	const char *catalog = find_value(options, "catalog");
-
-	if (catalog == NULL || strcmp(catalog, "hosted") == 0)
-		return;
-	for (size_t i = 0; i < lengthof(names); i++)
-	{
-		if (find_value(options, names[i]) != NULL)
-			ereport(ERROR,
-					(errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
-					 errmsg("option \"%s\" is for servers with catalog 'hosted', not '%s'",
-							names[i], catalog)));
-	}
-}
-
-static void
-check_options(List *options, Oid catalog)
+void
+options_validate(List *options, Oid catalog)
 {
 	LakeSelector selector;
 	ListCell   *cell;
@@ -459,31 +444,21 @@ check_options(List *options, Oid catalog)
 	foreach(cell, options)
 		check_option(lfirst_node(DefElem, cell), catalog);
 	options_get_selector(options, &selector);
-	if (catalog == ForeignServerRelationId)
-		check_hosted_options(options);
 
 	/* Not an error, because dumps of version 0.4.0 can have this combination. */
-	if (find_value(options, "metadata_location") != NULL &&
-		(find_value(options, "namespace") != NULL ||
-		 find_value(options, "table") != NULL))
+	if (options_find(options, "metadata_location") != NULL &&
+		(options_find(options, "namespace") != NULL ||
+		 options_find(options, "table") != NULL))
 		ereport(WARNING,
 				(errmsg("options \"namespace\" and \"table\" have no effect while \"metadata_location\" is set")));
 
 	if (catalog == ForeignTableRelationId &&
-		find_value(options, "metadata_location") == NULL &&
-		(find_value(options, "namespace") == NULL ||
-		 find_value(options, "table") == NULL))
+		options_find(options, "metadata_location") == NULL &&
+		(options_find(options, "namespace") == NULL ||
+		 options_find(options, "table") == NULL))
 		ereport(ERROR,
 				(errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
 				 errmsg("either \"namespace\" and \"table\" or \"metadata_location\" is required for lakefdw foreign tables")));
-}
-
-Datum
-lakefdw_validator(PG_FUNCTION_ARGS)
-{
-	check_options(untransformRelOptions(PG_GETARG_DATUM(0)),
-				  PG_GETARG_OID(1));
-	PG_RETURN_VOID();
 }
 
 void
@@ -508,19 +483,20 @@ options_get_server(Oid server_oid, LakeServerOptions *options)
 {
 	ForeignServer *server = GetForeignServer(server_oid);
 	List	   *list = server->options;
-	const char *mapping = find_value(list, "mapping");
+	const char *mapping = options_find(list, "mapping");
 
+	options->all = list;
 	options->owner = server->owner;
-	options->catalog = find_value(list, "catalog");
+	options->catalog = options_find(list, "catalog");
 	if (options->catalog == NULL)
-		options->catalog = "hosted";
-	options->warehouse = find_value(list, "warehouse");
-	options->allowed_locations = find_value(list, "allowed_locations");
-	options->path_map = find_value(list, "path_map");
-	options->catalog_schema = find_value(list, "catalog_schema");
+		options->catalog = DEFAULT_CATALOG;
+	options->warehouse = options_find(list, "warehouse");
+	options->allowed_locations = options_find(list, "allowed_locations");
+	options->path_map = options_find(list, "path_map");
+	options->catalog_schema = options_find(list, "catalog_schema");
 	if (options->catalog_schema == NULL)
 		options->catalog_schema = "lake";
-	options->catalog_name = find_value(list, "catalog_name");
+	options->catalog_name = options_find(list, "catalog_name");
 	if (options->catalog_name == NULL)
 		options->catalog_name = "lake";
 	options->mapping_by_usage = mapping != NULL &&
@@ -536,15 +512,15 @@ options_get_table(Oid relid, LakeTableOptions *options)
 void
 options_parse_table(List *list, LakeTableOptions *options)
 {
-	const char *mode = find_value(list, "schema_changes");
+	const char *mode = options_find(list, "schema_changes");
 
 	options->shares_schema = mode != NULL && strcmp(mode, "lake") == 0;
-	options->table_uuid = find_value(list, "table_uuid");
+	options->table_uuid = options_find(list, "table_uuid");
 	options_get_selector(list, &options->selector);
-	options->name_space = find_value(list, "namespace");
-	options->table = find_value(list, "table");
-	options->metadata_location = find_value(list, "metadata_location");
-	options->path_map = find_value(list, "path_map");
+	options->name_space = options_find(list, "namespace");
+	options->table = options_find(list, "table");
+	options->metadata_location = options_find(list, "metadata_location");
+	options->path_map = options_find(list, "path_map");
 }
 
 void
@@ -558,8 +534,8 @@ options_get_column(Oid relid, AttrNumber attnum, const char **column_name,
 void
 options_parse_column(List *list, const char **column_name, int32 *field_id)
 {
-	const char *id = find_value(list, "field_id");
+	const char *id = options_find(list, "field_id");
 
-	*column_name = find_value(list, "column_name");
+	*column_name = options_find(list, "column_name");
 	*field_id = id == NULL ? -1 : (int32) strtol(id, NULL, 10);
 }

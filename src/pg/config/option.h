@@ -9,10 +9,14 @@
 #include "nodes/pg_list.h"
 
 #include "io/location.h"
+#include "table/catalog.h"
 #include "table/format.h"
+
+#define DEFAULT_CATALOG "hosted"
 
 typedef struct LakeServerOptions
 {
+	List	   *all;			/* DefElems, for catalogs and stores */
 	Oid			owner;			/* of the server */
 	const char *catalog;		/* "hosted", "file" */
 	const char *warehouse;		/* NULL: none */
@@ -22,13 +26,6 @@ typedef struct LakeServerOptions
 	const char *catalog_schema; /* of a hosted catalog; "lake" */
 	const char *catalog_name;	/* its key in the tables; "lake" */
 } LakeServerOptions;
-
-/* Is the server's catalog stored in tables of this database? */
-static inline bool
-is_hosted(const LakeServerOptions *server)
-{
-	return strcmp(server->catalog, "hosted") == 0;
-}
 
 typedef struct LakeTableOptions
 {
@@ -40,6 +37,26 @@ typedef struct LakeTableOptions
 	const char *table_uuid;		/* that the field ids belong to, or NULL */
 	bool		shares_schema;	/* schema_changes 'lake' */
 } LakeTableOptions;
+
+/* The table's name in its catalog; borrows from options. */
+static inline TableIdent
+options_ident(const LakeTableOptions *options)
+{
+	return (TableIdent) {options->name_space, options->table};
+}
+
+/* Return an option's value in UTF-8, or NULL if no DefElem has that name. */
+extern const char *options_find(List *options, const char *name);
+
+/* Raise 22023 unless value is one of words, which have the form "a|b|c". */
+extern void options_check_word(const char *name, const char *value,
+							   const char *words);
+
+/*
+ * Validate the options of an object of the given system catalog, apart from the
+ * checks that registry_validate_server() makes.
+ */
+extern void options_validate(List *options, Oid catalog);
 
 /* strings are UTF-8, in the current memory context */
 extern void options_get_server(Oid server_oid, LakeServerOptions *options);

@@ -19,6 +19,7 @@
 #include "catalogs/metadata_file.h"
 #include "io/store.h"
 #include "io/uncommitted_files.h"
+#include "pg/config/option.h"
 #include "pg/pending/conflict_error.h"
 #include "pg/pending/pending_changes.h"
 #include "pg/pending/pending_files.h"
@@ -29,22 +30,23 @@
 #include "pg/relation/commit_stats.h"
 #include "pg/relation/pin.h"
 #include "pg/relation/relation.h"
-#include "pg/transaction/external_commit.h"
 #include "pg/util/runtime_pg.h"
+#include "table/catalog.h"
 #include "table/changes.h"
 #include "table/format.h"
+#include "table/handle.h"
 #include "table/history.h"
 
 /* The same relation at another version; at main if its branch is gone there. */
 static LakeRelation *
-relation_at(const LakeRelation *from, const char *location)
+relation_at(const LakeRelation *from, TableHandle handle)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	LakeRelation *relation = palloc(sizeof *relation);
 	LakeVersion version;
 
 	*relation = *from;
-	relation->table = lake_table_at(from, location);
+	lake_relation_move(relation, &handle);
 	if (from->selector.kind == LAKE_SELECT_REF)
 	{
 		const SnapshotRef *ref = table_find_ref(arena, relation->table,
@@ -61,6 +63,16 @@ relation_at(const LakeRelation *from, const char *location)
 	relation->snapshot = version.snapshot;
 	relation->schema = version.schema;
 	return relation;
+}
+
+/* relation_at() for a version that has been opened already. */
+static LakeRelation *
+relation_with(const LakeRelation *from, const LakeTable *table)
+{
+	LakeRelation version = *from;
+
+	version.table = table;
+	return relation_at(from, lake_relation_handle(&version));
 }
 
 static bool
@@ -142,10 +154,10 @@ pending_validate_read(PendingTable *table, const LakeRelation *relation)
 	PendingBase from = {.relation = relation};
 
 	if (!table->has_stale_deleter ||
-		is_based_on(&onto, relation->pointer.location))
+		is_based_on(&onto, relation->pointer.handle.location))
 		return;
 	if (table->commits != NIL)
-		from = find_base(table, relation->pointer.location);
+		from = find_base(table, relation->pointer.handle.location);
 	validate_reads(table, table->extent.reads - 1, &from, &onto);
 }
 
@@ -159,7 +171,8 @@ pending_validate_truncated(const PendingTable *table, int step,
 			log->extent.deletes > 0 &&
 			strcmp(location, log->relation->table->metadata_location) != 0)
 			(void) pending_validate_deletes(log,
-											relation_at(log->relation, location));
+											relation_with(log->relation,
+														  lake_table_at(log->relation, location)));
 	}
 }
 
@@ -168,11 +181,18 @@ pending_validate_truncated(const PendingTable *table, int step,
 const char *
 pending_write_version(const LakeRelation *base, const TableUpdates *updates)
 {
-	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+	LakeArena  *arena = lake_current_arena();
+	TableCommit commit = {
+		.ident = options_ident(base->options),
+		.base = lake_relation_handle(base),
+		.base_table = base->table,
+		.updates = updates
+	};
 
-	if (is_in_files(base))
-		return metadata_file_write_hidden(arena, base->store, base->table->format,
-										  base->table, updates);
+	/* Prefer the catalog's choice of directory and file name, if it has one. */
+	catalog_prepare(base->catalog, arena, &commit);
+	if (commit.metadata_file != NULL)
+		return commit.metadata_file;
 	return metadata_file_write(arena, base->store, base->table->format,
 							   base->table, updates);
 }
@@ -209,16 +229,16 @@ rebuild_chain(PendingTable *table, PendingBase *onto)
 		versions = lappend(versions, (void *) location);
 		head = lake_table_at(table->relation, location);
 	}
-	onto->relation = relation_at(table->relation, head->metadata_location);
+	onto->relation = relation_with(table->relation, head);
 	return versions;
 }
 
 /* Allocates the new base in the current memory context. */
 static void
-move_log(PendingTable *table, const char *location)
+move_log(PendingTable *table, TableHandle handle)
 {
 	PendingBase *from = palloc(sizeof *from);
-	PendingBase onto = {.committed = relation_at(pending_base(table), location)};
+	PendingBase onto = {.committed = relation_at(pending_base(table), handle)};
 	List	   *versions;
 	List	   *tasks;
 
@@ -266,7 +286,7 @@ rebase(PendingTable *table, const LakePointer *pointer)
 
 	PG_TRY();
 	{
-		move_log(table, pointer->location);
+		move_log(table, pointer->handle);
 	}
 	PG_CATCH();
 	{
@@ -294,7 +314,7 @@ rebase(PendingTable *table, const LakePointer *pointer)
 /* ---- the version that a statement reads ---- */
 
 /* The PinResolver; it is called only for tables whose log is pinned. */
-static const char *
+static TableHandle
 resolve_pin(const char *key, const LakePointer *pointer, CommandId curcid,
 			UncommittedFiles **puts)
 {
@@ -303,7 +323,7 @@ resolve_pin(const char *key, const LakePointer *pointer, CommandId curcid,
 	if (pointer != NULL && !pin_time_precedes(&pointer->time, &table->base_time))
 	{
 		if (strcmp(pending_base(table)->table->metadata_location,
-				   pointer->location) != 0)
+				   pointer->handle.location) != 0)
 			rebase(table, pointer);
 		else
 			pending_validate_stale_deletes(table);
@@ -313,10 +333,10 @@ resolve_pin(const char *key, const LakePointer *pointer, CommandId curcid,
 	if (table->commits != NIL)
 		*puts = pending_store(table)->puts;
 	if (pointer == NULL || curcid == InvalidCommandId)
-		return table->relation->table->metadata_location;
+		return lake_relation_handle(table->relation);
 	if (table->commits == NIL)
-		return pointer->location;
-	return find_base(table, pointer->location).relation->table->metadata_location;
+		return pointer->handle;
+	return lake_relation_handle(find_base(table, pointer->handle.location).relation);
 }
 
 void

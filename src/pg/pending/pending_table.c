@@ -18,6 +18,7 @@
 #include "pg/util/runtime_pg.h"
 #include "table/changes.h"
 #include "table/format.h"
+#include "table/handle.h"
 #include "types/row_buffer.h"
 #include "types/type.h"
 
@@ -208,9 +209,10 @@ pending_set_relation(PendingTable *table, const LakeRelation *relation,
 	UncommittedFiles *puts = table->relation != NULL ? table->relation->store->puts :
 		table->previous != NULL ? table->previous->relation->store->puts :
 		uncommitted_create(lake_arena_of(table->context));
+	TableHandle handle = lake_relation_handle(relation);
 	LakeOpen	how = {
 		.selector = selector,
-		.metadata_location = relation->table->metadata_location,
+		.handle = &handle,
 		.puts = puts,
 		.without_columns = true
 	};

@@ -52,7 +52,7 @@ void
 plan_set_parallel_safety(ForeignPath *path, const LakePlan *plan)
 {
 	path->path.parallel_safe = path->path.parent->consider_parallel &&
-		relation_pins_by_snapshot(plan->relation->relid);
+		relation_pins_by_snapshot(plan->relation);
 }
 
 bool

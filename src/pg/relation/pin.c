@@ -22,9 +22,10 @@
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
-#include "pg/config/option.h"
 #include "pg/relation/pin.h"
 #include "pg/relation/relation.h"
+#include "table/catalog.h"
+#include "table/handle.h"
 
 /*
  * Pins that no portal holds are kept as long as there are no more than these: a
@@ -39,7 +40,8 @@ typedef struct Pin
 {
 	dlist_node	node;
 	char	   *key;			/* of the lake table */
-	char	   *metadata_location;
+	TableHandle handle;
+	char	   *packed;			/* owns the strings of handle */
 	/* marks of snapshots that it is for; 0: the transaction's */
 	uint32		first_mark;
 	uint32		last_mark;
@@ -170,9 +172,9 @@ snapshot_time(Snapshot snapshot)
 }
 
 PinTime
-pin_time_now(const LakeRelation *relation)
+pin_time_now(const Catalog *catalog)
 {
-	if (is_hosted(relation->server))
+	if (catalog->ops->transactional)
 		return snapshot_time(GetLatestSnapshot());
 	return (PinTime) {.step = ++lookups};
 }
@@ -349,7 +351,7 @@ find_pin(const char *key, Snapshot snapshot)
 	return NULL;
 }
 
-const char *
+const TableHandle *
 pin_find(const char *key, Snapshot snapshot)
 {
 	Pin		   *pin = find_pin(key, snapshot);
@@ -357,7 +359,7 @@ pin_find(const char *key, Snapshot snapshot)
 	if (pin == NULL)
 		return NULL;
 	hold_pin(pin);
-	return pin->metadata_location;
+	return &pin->handle;
 }
 
 PinTime
@@ -383,7 +385,7 @@ drop_loose_pins(void)
 			continue;
 		dlist_delete(&pin->node);
 		pfree(pin->key);
-		pfree(pin->metadata_location);
+		pfree(pin->packed);
 		pfree(pin);
 	}
 }
@@ -395,7 +397,7 @@ drop_loose_pins(void)
  * pin.
  */
 static bool
-widen_pin(const char *key, uint32 mark, const char *metadata_location)
+widen_pin(const char *key, uint32 mark, const TableHandle *handle)
 {
 	Pin		   *highest = NULL;
 	dlist_iter	iter;
@@ -409,7 +411,7 @@ widen_pin(const char *key, uint32 mark, const char *metadata_location)
 			highest = pin;
 	}
 	if (highest == NULL || highest->last_mark >= mark ||
-		strcmp(highest->metadata_location, metadata_location) != 0)
+		strcmp(highest->handle.location, handle->location) != 0)
 		return false;
 	highest->last_mark = mark;
 	highest->time.step = ++lookups;
@@ -419,7 +421,7 @@ widen_pin(const char *key, uint32 mark, const char *metadata_location)
 
 /* The new pin hides an older one with the same mark. */
 static void
-create_pin(const char *key, uint32 mark, const char *metadata_location,
+create_pin(const char *key, uint32 mark, const TableHandle *handle,
 		   PinTime time)
 {
 	MemoryContext caller;
@@ -429,7 +431,9 @@ create_pin(const char *key, uint32 mark, const char *metadata_location,
 	caller = MemoryContextSwitchTo(TopTransactionContext);
 	pin = palloc0(sizeof *pin);
 	pin->key = pstrdup(key);
-	pin->metadata_location = pstrdup(metadata_location);
+	pin->packed = palloc(handle_packed_size(handle));
+	handle_pack(handle, pin->packed);
+	pin->handle = handle_unpack(handle->format, pin->packed);
 	pin->first_mark = pin->last_mark = mark;
 	pin->time = time;
 	dlist_init(&pin->holds);
@@ -439,19 +443,19 @@ create_pin(const char *key, uint32 mark, const char *metadata_location,
 }
 
 void
-pin_add(const char *key, Snapshot snapshot, const char *metadata_location)
+pin_add(const char *key, Snapshot snapshot, const TableHandle *handle)
 {
 	uint32		mark = mark_snapshot(snapshot);
 
-	if (!widen_pin(key, mark, metadata_location))
-		create_pin(key, mark, metadata_location, (PinTime) {.step = ++lookups});
+	if (!widen_pin(key, mark, handle))
+		create_pin(key, mark, handle, (PinTime) {.step = ++lookups});
 }
 
 void
-pin_advance(const LakeRelation *relation, Snapshot snapshot, const char *latest)
+pin_advance(const Catalog *catalog, const char *key, Snapshot snapshot,
+			const TableHandle *latest)
 {
-	create_pin(relation->key, mark_snapshot(snapshot), latest,
-			   pin_time_now(relation));
+	create_pin(key, mark_snapshot(snapshot), latest, pin_time_now(catalog));
 }
 
 /* ---- what lake.pins() shows ---- */

@@ -9,8 +9,8 @@
 #include "utils/snapshot.h"
 
 #include "io/store.h"
-
-struct LakeRelation;
+#include "table/catalog.h"
+#include "table/handle.h"
 
 /* When a catalog entry was read.  Only times of one table can be compared. */
 typedef struct PinTime
@@ -23,7 +23,7 @@ typedef struct PinTime
 /* The committed version that a catalog entry named at some time. */
 typedef struct LakePointer
 {
-	const char *location;		/* NULL: not looked up under a snapshot */
+	TableHandle handle;			/* zero: not looked up under a snapshot */
 	PinTime		time;
 } LakePointer;
 
@@ -48,8 +48,8 @@ typedef struct LakePin
  */
 extern List *pin_list(void);
 
-/* The time of a lookup in the relation's catalog that has just been made. */
-extern PinTime pin_time_now(const struct LakeRelation *relation);
+/* The time of a lookup in the catalog that has just been made. */
+extern PinTime pin_time_now(const Catalog *catalog);
 
 /* Was lookup a made strictly before lookup b? */
 extern bool pin_time_precedes(const PinTime *a, const PinTime *b);
@@ -58,17 +58,17 @@ extern bool pin_time_precedes(const PinTime *a, const PinTime *b);
  * Makes everything under the snapshot read the table at its latest version, which
  * the caller has just looked up after waiting for a lock.  READ COMMITTED only.
  */
-extern void pin_advance(const struct LakeRelation *relation, Snapshot snapshot,
-						const char *latest);
+extern void pin_advance(const Catalog *catalog, const char *key,
+						Snapshot snapshot, const TableHandle *latest);
 
 /*
- * Returns the metadata location that command curcid reads of a table with a kept
+ * Returns the version that command curcid reads of a table with a kept
  * pin, and sets *puts if that version is not committed.  pointer is what the
  * statement has found in the catalog; NULL means the base of the pending changes.
  * InvalidCommandId selects the newest private version.
  * Throws 40001 if the changes cannot be rebased.
  */
-typedef const char *(*PinResolver) (const char *key, const LakePointer *pointer,
+typedef TableHandle (*PinResolver) (const char *key, const LakePointer *pointer,
 									CommandId curcid, UncommittedFiles **puts);
 
 extern PinResolver pin_resolver;
@@ -89,13 +89,13 @@ extern void pin_move(const LakePin *pin);
 extern void pin_release(const char *key);
 
 /*
- * The metadata location that pin_add or pin_advance has pinned a lake table to
+ * The version that pin_add or pin_advance has pinned a lake table to
  * under the snapshot, valid until the next pin is added; NULL when there is none.
  * key is the lake table's identity.
  */
-extern const char *pin_find(const char *key, Snapshot snapshot);
+extern const TableHandle *pin_find(const char *key, Snapshot snapshot);
 extern void pin_add(const char *key, Snapshot snapshot,
-					const char *metadata_location);
+					const TableHandle *handle);
 
 /* When the table was pinned under the snapshot; else the snapshot's own time. */
 extern PinTime pin_time(const char *key, Snapshot snapshot);

@@ -23,15 +23,12 @@
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
-#include "catalogs/file_catalog.h"
-#include "iceberg/iceberg_format.h"
-#include "io/local/local_read.h"
-#include "io/location.h"
 #include "io/store.h"
+#include "pg/catalog/catalog_error.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/external_reads.h"
-#include "pg/catalog/hosted_catalog.h"
 #include "pg/catalog/metadata_cache.h"
+#include "pg/catalog/registry.h"
 #include "pg/config/option.h"
 #include "pg/config/selector.h"
 #include "pg/relation/column_binding.h"
@@ -40,7 +37,9 @@
 #include "pg/relation/relation.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
+#include "table/catalog.h"
 #include "table/format.h"
+#include "table/handle.h"
 #include "types/type.h"
 
 /* ---- who may, and which paths ---- */
@@ -86,50 +85,6 @@ check_server_owner(const ForeignServer *server)
 				 errhint("Grant it the role \"%s\".", "pg_read_server_files")));
 }
 
-/*
- * The table's directory: what is above metadata/, or the file's own directory
- * when a copy was laid out otherwise.
- */
-static char *
-table_directory(LakeArena *arena, const char *metadata_location)
-{
-	char	   *directory = lake_strdup(arena, metadata_location);
-	char	   *slash = strrchr(directory, '/');
-
-	if (slash == NULL)
-		return directory;
-	*slash = '\0';
-	slash = strrchr(directory, '/');
-	if (slash != NULL && strcmp(slash, "/metadata") == 0)
-		*slash = '\0';
-	return directory;
-}
-
-/* a table's maps come before its server's (decisions 1.4) */
-ObjectStore *
-lake_store_create(const LakeServerOptions *server, const LakeTableOptions *table)
-{
-	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
-	LakePathRules *rules = lake_alloc(arena, sizeof *rules);
-	ObjectStore *store;
-
-	if (table != NULL && table->path_map != NULL)
-		path_rules_add_map(arena, rules, table->path_map);
-	if (server->path_map != NULL)
-		path_rules_add_map(arena, rules, server->path_map);
-	if (server->warehouse != NULL)
-		path_rules_allow(arena, rules, server->warehouse);
-	if (server->allowed_locations != NULL)
-		options_allow_list(arena, rules, server->allowed_locations);
-	if (table != NULL && table->metadata_location != NULL)
-		path_rules_allow(arena, rules,
-						 table_directory(arena, table->metadata_location));
-	store = local_store_create(arena, rules);
-	store->cache = metadata_cache();
-	store->writer_id = catalog_identity_writer_id();
-	return store;
-}
-
 ObjectStore *
 lake_server_store(Oid server_oid, Oid role)
 {
@@ -161,73 +116,7 @@ lake_writing_store(Oid server_oid, Oid role)
 	return store;
 }
 
-const TableFormat *
-lake_format(void)
-{
-	return &iceberg_format;
-}
-
 /* ---- which metadata file ---- */
-
-void
-server_check_catalog(const ForeignServer *server,
-					 const LakeServerOptions *options)
-{
-	if (is_hosted(options))
-	{
-		if (options->warehouse == NULL && options->allowed_locations == NULL &&
-			options->path_map == NULL)
-			ereport(ERROR,
-					(errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
-					 errmsg("server \"%s\" may not read any location",
-							server->servername),
-					 errhint("Set its option warehouse or allowed_locations.")));
-		return;
-	}
-	if (strcmp(options->catalog, "file") != 0)
-		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("catalog '%s' of server \"%s\" is not supported",
-						options->catalog, server->servername),
-				 errhint("Use a server with catalog 'hosted' or 'file', or the foreign table's option metadata_location.")));
-	if (options->warehouse == NULL)
-		ereport(ERROR,
-				(errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
-				 errmsg("server \"%s\" has catalog 'file' but no warehouse",
-						server->servername)));
-}
-
-static const char *
-find_in_files(const LakeServerOptions *options, const LakeTableOptions *table,
-			  ObjectStore *store)
-{
-	const char *location;
-
-	location = file_catalog_find(lake_arena_of(CurrentMemoryContext), store,
-								 options->warehouse, table->name_space,
-								 table->table);
-	if (location == NULL)
-		ereport(ERROR,
-				(errcode(ERRCODE_UNDEFINED_TABLE),
-				 errmsg("lake table \"%s.%s\" does not exist in warehouse \"%s\"",
-						name_from_lake(table->name_space),
-						name_from_lake(table->table),
-						name_from_lake(options->warehouse))));
-	return location;
-}
-
-char *
-lake_table_key(const LakeServerOptions *server, const LakeTableOptions *table)
-{
-	if (table->metadata_location != NULL)
-		return psprintf("\n%s", table->metadata_location);
-	if (is_hosted(server))
-		return psprintf("%s\n%s\n%s\n%s\n%s", server->catalog,
-						server->catalog_schema, server->catalog_name,
-						table->name_space, table->table);
-	return psprintf("%s\n%s\n%s\n%s", server->catalog, server->warehouse,
-					table->name_space, table->table);
-}
 
 const char *
 lake_relation_key(Oid relid)
@@ -250,103 +139,113 @@ lake_relation_key(Oid relid)
 	return lake_table_key(&server, &table);
 }
 
-static bool
-is_pinned_by_snapshot(const LakeServerOptions *server,
-					  const LakeTableOptions *table)
-{
-	return table->metadata_location != NULL || is_hosted(server);
-}
-
 bool
-relation_pins_by_snapshot(Oid relid)
+relation_pins_by_snapshot(const LakeRelation *relation)
 {
-	LakeServerOptions server;
-	LakeTableOptions table;
-
-	options_get_server(GetForeignServerIdByRelId(relid), &server);
-	options_get_table(relid, &table);
-	return is_pinned_by_snapshot(&server, &table);
+	return relation->catalog->ops->transactional ||
+		relation->catalog->ops->immutable;
 }
 
-/* the version that everything under the snapshot reads */
-static const char *
-find_pinned_files(const ForeignServer *foreign, const LakeServerOptions *server,
-				  const LakeTableOptions *table, ObjectStore *store,
-				  Snapshot snapshot)
+/* Ask the catalog, under the active snapshot by default, or raise 42P01. */
+static TableHandle
+load_handle(const LakeRelation *relation, Snapshot snapshot)
 {
-	char	   *key = lake_table_key(server, table);
-	const char *location = pin_find(key, snapshot);
+	Catalog    *catalog = relation->catalog;
+	TableIdent	ident = options_ident(relation->options);
+	TableHandle handle;
 
-	if (location != NULL)
-		return location;
-	/* the leader's pins are not here, and one of our own could be another */
+	if (snapshot == NULL && ActiveSnapshotSet())
+		snapshot = GetActiveSnapshot();
+	if (!catalog->ops->load_table(catalog, lake_current_arena(), ident, snapshot,
+								  &handle))
+		catalog_throw_missing(catalog, ident);
+	return handle;
+}
+
+/* Ask an external catalog, and pin its answer for the snapshot. */
+static TableHandle
+load_and_pin(const LakeRelation *relation, Snapshot snapshot)
+{
+	TableIdent	ident = options_ident(relation->options);
+	TableHandle handle;
+
+	/* A worker cannot see the leader's pins, and might pin another version. */
 	if (IsParallelWorker())
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_TRANSACTION_STATE),
-				 errmsg("cannot read lake table \"%s.%s\" of a file catalog in a parallel worker",
-						name_from_lake(table->name_space),
-						name_from_lake(table->table)),
+				 errmsg("cannot read lake table \"%s.%s\" of a %s catalog in a parallel worker",
+						name_from_lake(ident.name_space),
+						name_from_lake(ident.name), relation->catalog->ops->name),
 				 errhint("Mark functions that read it PARALLEL RESTRICTED.")));
-	location = find_in_files(server, table, store);
+	handle = load_handle(relation, NULL);
 	if (IsolationIsSerializable())
 	{
 		MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
-		ObjectStore *lasting = lake_server_store(foreign->serverid, foreign->owner);
+		Catalog    *lasting =
+			registry_open_server(relation->server_oid,
+								 lake_server_store(relation->server_oid,
+												   relation->server->owner));
 
 		MemoryContextSwitchTo(caller);
-		file_reads_add(server, table, lasting, location, snapshot);
+		external_reads_add(lasting, ident, handle.location, snapshot);
 	}
-	pin_add(key, snapshot, location);
-	return location;
+	pin_add(relation->key, snapshot, &handle);
+	return handle;
 }
 
 /* The committed version under the snapshot; without one, the newest. */
 static LakePointer
-find_pointer(const ForeignServer *server, const LakeServerOptions *options,
-			 const LakeTableOptions *table, ObjectStore *store, const char *key,
-			 Snapshot snapshot)
+find_pointer(const LakeRelation *relation, Snapshot snapshot)
 {
-	const char *location = snapshot == NULL ? NULL : pin_find(key, snapshot);
+	const TableHandle *pinned = snapshot == NULL ? NULL :
+		pin_find(relation->key, snapshot);
 	LakePointer pointer = {0};
 
-	server_check_catalog(server, options);
-	if (!is_hosted(options))
-		location = snapshot == NULL ? find_in_files(options, table, store) :
-			find_pinned_files(server, options, table, store, snapshot);
-	else if (location == NULL)
-		location = hosted_catalog_locate(options, table->name_space,
-										 table->table, snapshot);
-	pointer.location = pstrdup(location);
+	if (pinned != NULL)
+		pointer.handle = handle_copy(lake_current_arena(), pinned);
+	else if (snapshot == NULL || relation->catalog->ops->transactional)
+		pointer.handle = load_handle(relation, snapshot);
+	else
+		pointer.handle = load_and_pin(relation, snapshot);
 	if (snapshot != NULL)
-		pointer.time = pin_time(key, snapshot);
+		pointer.time = pin_time(relation->key, snapshot);
 	return pointer;
 }
 
-/* Sets *pointer only if the catalog is read under how->snapshot. */
-static const char *
-find_metadata(const ForeignServer *server, const LakeServerOptions *options,
-			  const LakeTableOptions *table, ObjectStore *store,
-			  const LakeOpen *how, LakePointer *pointer)
+/*
+ * Choose the version to open.  Sets relation->pointer only if the catalog is read
+ * under how->snapshot.
+ */
+static TableHandle
+find_metadata(LakeRelation *relation, const ForeignServer *server,
+			  const LakeOpen *how)
 {
 	CommandId	curcid = how->snapshot == NULL ? InvalidCommandId :
 		how->snapshot->curcid;
-	const char *key;
+	Catalog    *catalog = relation->catalog;
+	ObjectStore *store = relation->store;
+	const char *key = relation->key;
 	LakePointer found;
 
-	if (how->metadata_location != NULL)
-		return how->metadata_location;
-	if (table->metadata_location != NULL)
-		return table->metadata_location;
-	key = lake_table_key(options, table);
+	if (how->handle != NULL)
+		return *how->handle;
+	if (catalog->ops->immutable)
+		return load_handle(relation, NULL);
+	server_check_catalog(server, relation->server);
+	if (how->latest && catalog->ops->transactional &&
+		catalog->ops->load_table(catalog, lake_current_arena(),
+								 options_ident(relation->options), NULL,
+								 &found.handle))
+		return found.handle;
 	if (pin_is_kept(key) &&
 		(IsolationUsesXactSnapshot() ||
 		 (how->snapshot == NULL && !ActiveSnapshotSet())))
 		return pin_resolver(key, NULL, curcid, &store->puts);
-	found = find_pointer(server, options, table, store, key, how->snapshot);
+	found = find_pointer(relation, how->snapshot);
 	if (how->snapshot != NULL)
-		*pointer = found;
+		relation->pointer = found;
 	if (!pin_is_kept(key))
-		return found.location;
+		return found.handle;
 	if (how->snapshot != NULL)
 		return pin_resolver(key, &found, curcid, &store->puts);
 
@@ -356,58 +255,84 @@ find_metadata(const ForeignServer *server, const LakeServerOptions *options,
 	 */
 	(void) pin_resolver(key, NULL, curcid, &store->puts);
 	if (store->puts == NULL)
-		return found.location;
-	found = find_pointer(server, options, table, store, key, GetActiveSnapshot());
+		return found.handle;
+	found = find_pointer(relation, GetActiveSnapshot());
 	return pin_resolver(key, &found, curcid, &store->puts);
 }
 
+/* Given server_oid and options, open the relation's store, catalog and table. */
 static const LakeTable *
-open_table(Oid server_oid, const LakeServerOptions *server_options,
-		   const LakeTableOptions *options, Oid role, const LakeOpen *how,
-		   ObjectStore **store, LakePointer *pointer)
+open_table(LakeRelation *relation, Oid role, const LakeOpen *how)
 {
-	ForeignServer *server = GetForeignServer(server_oid);
+	ForeignServer *foreign = GetForeignServer(relation->server_oid);
+	LakeServerOptions *server = palloc(sizeof *server);
+	TableHandle handle;
 
-	check_mapping(server, server_options, role);
-	check_server_owner(server);
-	*store = lake_store_create(server_options, options);
-	(*store)->puts = how->puts;
-	return metadata_cache_open(*store,
-							   find_metadata(server, server_options, options,
-											 *store, how, pointer),
-							   CurrentMemoryContext);
+	options_get_server(relation->server_oid, server);
+	check_mapping(foreign, server, role);
+	check_server_owner(foreign);
+	relation->server = server;
+	relation->key = lake_table_key(server, relation->options);
+	relation->store = lake_store_create(server, relation->options);
+	relation->store->puts = how->puts;
+	relation->catalog = registry_catalog(server, relation->options, relation->store);
+	handle = find_metadata(relation, foreign, how);
+	lake_relation_move(relation, &handle);
+	return relation->table;
+}
+
+void
+lake_relation_move(LakeRelation *relation, const TableHandle *handle)
+{
+	relation->storage_config = handle->storage_config == NULL ? NULL :
+		pstrdup(handle->storage_config);
+	relation->table = metadata_cache_open(relation->store, handle,
+										  CurrentMemoryContext);
+}
+
+TableHandle
+lake_relation_handle(const LakeRelation *relation)
+{
+	TableHandle handle = {
+		.format = relation->table->format,
+		.location = relation->table->metadata_location,
+		.metadata = relation->table->inline_metadata,
+		.storage_config = relation->storage_config
+	};
+
+	return handle;
 }
 
 const LakeTable *
 lake_table_at(const LakeRelation *relation, const char *metadata_location)
 {
-	return metadata_cache_open(relation->store, metadata_location,
-							   CurrentMemoryContext);
+	const LakeTable *own = relation->table;
+	TableHandle handle = {
+		.format = own == NULL ? relation->catalog->format : own->format,
+		.location = metadata_location
+	};
+
+	if (own != NULL && strcmp(own->metadata_location, metadata_location) == 0)
+		handle.metadata = own->inline_metadata;
+	return metadata_cache_open(relation->store, &handle, CurrentMemoryContext);
 }
 
 const LakeTable *
 lake_table_open(Oid server_oid, const LakeTableOptions *options, Oid role)
 {
 	static const LakeOpen newest;
-	LakeServerOptions server_options;
-	ObjectStore *store;
+	LakeRelation relation = {.server_oid = server_oid, .options = options};
 
-	options_get_server(server_oid, &server_options);
-	return open_table(server_oid, &server_options, options, role, &newest,
-					  &store, NULL);
+	return open_table(&relation, role, &newest);
 }
 
 const LakeTable *
 lake_metadata_open(Oid server_oid, const char *metadata_location, Oid role)
 {
-	const LakeTableOptions options = {0};
-	const LakeOpen how = {.metadata_location = metadata_location};
-	LakeServerOptions server_options;
-	ObjectStore *store;
+	const TableHandle handle = registry_file_handle(metadata_location);
 
-	options_get_server(server_oid, &server_options);
-	return open_table(server_oid, &server_options, &options, role, &how,
-					  &store, NULL);
+	return metadata_cache_open(lake_server_store(server_oid, role), &handle,
+							   CurrentMemoryContext);
 }
 
 /* ---- which version ---- */
@@ -448,7 +373,7 @@ LakePin
 lake_relation_pin(const LakeRelation *relation)
 {
 	const LakeTableOptions *options = relation->options;
-	bool		in_catalog = options->metadata_location == NULL;
+	bool		in_catalog = !relation->catalog->ops->immutable;
 	LakePin		pin = {
 		.relid = relation->relid,
 		.key = relation->key,
@@ -473,7 +398,6 @@ lake_relation_open(Oid relid, const LakeOpen *how)
 	LakeRelation *relation = palloc0(sizeof *relation);
 	Relation	rel = table_open(relid, NoLock);
 	Oid			server_oid = GetForeignServerIdByRelId(relid);
-	LakeServerOptions *server = palloc(sizeof *server);
 	LakeTableOptions *options = palloc(sizeof *options);
 	ColumnScope scope;
 	LakeVersion version;
@@ -484,16 +408,11 @@ lake_relation_open(Oid relid, const LakeOpen *how)
 							  get_namespace_name(RelationGetNamespace(rel)),
 							  RelationGetRelationName(rel));
 	lake_context_push(&frame, "opening foreign table", relation->name);
-	options_get_server(server_oid, server);
 	options_get_table(relid, options);
 	relation->server_oid = server_oid;
-	relation->server = server;
 	relation->options = options;
-	relation->key = lake_table_key(server, options);
 	choose_selector(&relation->selector, relid, how, options);
-	relation->table = open_table(server_oid, server, options,
-								 rel->rd_rel->relowner, how,
-								 &relation->store, &relation->pointer);
+	(void) open_table(relation, rel->rd_rel->relowner, how);
 	version = resolve(relation->table, &relation->selector);
 	relation->snapshot = version.snapshot;
 	relation->schema = version.schema;

@@ -11,7 +11,9 @@
 #include "io/store.h"
 #include "pg/config/option.h"
 #include "pg/relation/pin.h"
+#include "table/catalog.h"
 #include "table/format.h"
+#include "table/handle.h"
 #include "types/type.h"
 
 typedef struct LakeRelation LakeRelation;
@@ -31,6 +33,8 @@ struct LakeRelation
 	Oid			relid;
 	const char *name;			/* schema-qualified, for messages */
 	ObjectStore *store;			/* with this table's path rules */
+	Catalog    *catalog;		/* uses store */
+	const char *storage_config; /* see TableHandle */
 	const LakeTable *table;
 	LakePointer pointer;		/* the committed version that table builds on */
 	LakeSelector selector;		/* that decided on the version */
@@ -70,9 +74,12 @@ typedef struct LakeOpen
 	 * A parallel leader's, together with its selector: the version that it
 	 * reads, whatever the catalog says by now.  NULL otherwise.
 	 */
-	const char *metadata_location;
+	const TableHandle *handle;
 
-	/* what has the files of a metadata_location that is not committed */
+	/* Read a transactional catalog as of now, ignoring snapshots and pins. */
+	bool		latest;
+
+	/* what has the files of a handle that is not committed */
 	UncommittedFiles *puts;
 } LakeOpen;
 
@@ -92,18 +99,19 @@ typedef struct LakeOpen
 extern LakeRelation *lake_relation_open(Oid relid, const LakeOpen *how);
 
 /*
- * LakeRelation.key: two foreign tables of one lake table share pins and changes
- * (decisions 1.5).  Of the table options it needs namespace and table, or
- * metadata_location.
- */
-extern char *lake_table_key(const LakeServerOptions *server,
-							const LakeTableOptions *table);
-
-/*
  * LakeRelation.key of the lake table that a foreign table maps; NULL if its owner
  * may not map tables of the server, so that it maps none, or if it is gone.
  */
 extern const char *lake_relation_key(Oid relid);
+
+/* Return a handle that reopens the relation's version; it borrows from it. */
+extern TableHandle lake_relation_handle(const LakeRelation *relation);
+
+/*
+ * Set the relation's table and storage_config to those of a version, in the
+ * current memory context.  The caller must resolve the snapshot again.
+ */
+extern void lake_relation_move(LakeRelation *relation, const TableHandle *handle);
 
 /* what lake.pins() shows of the relation's version; borrows from it */
 extern LakePin lake_relation_pin(const LakeRelation *relation);
@@ -118,9 +126,9 @@ extern const LakeTable *lake_table_at(const LakeRelation *relation,
 /*
  * Does a snapshot say by itself which version of the table is read, so that a
  * parallel worker finds the one that its leader reads?  Not for tables of a file
- * catalog, which a worker can open only by LakeOpen.metadata_location.
+ * catalog, which a worker can open only by LakeOpen.handle.
  */
-extern bool relation_pins_by_snapshot(Oid relid);
+extern bool relation_pins_by_snapshot(const LakeRelation *relation);
 
 /*
  * The newest metadata of a table that has no foreign table yet, for IMPORT and
@@ -155,19 +163,5 @@ extern ObjectStore *lake_server_store(Oid server_oid, Oid role);
  * may write files.
  */
 extern ObjectStore *lake_writing_store(Oid server_oid, Oid role);
-
-/* the format of tables that are made */
-extern const TableFormat *lake_format(void);
-
-/* throws unless the server's catalog can be read: 0A000 names it */
-extern void server_check_catalog(const ForeignServer *server,
-								 const LakeServerOptions *options);
-
-/*
- * A store with the path rules of a server and, unless NULL, of a foreign table;
- * in the current memory context.  No privileges are checked.
- */
-extern ObjectStore *lake_store_create(const LakeServerOptions *server,
-									  const LakeTableOptions *table);
 
 #endif							/* LAKE_RELATION_H */

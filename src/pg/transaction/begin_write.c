@@ -27,6 +27,7 @@
 #include "pg/transaction/external_commit.h"
 #include "pg/transaction/xact.h"
 #include "pg/util/runtime_pg.h"
+#include "table/catalog.h"
 #include "table/changes.h"
 #include "table/format.h"
 
@@ -35,7 +36,7 @@ check_writable(const LakeRelation *relation, PendingUse use)
 {
 	const char *what = use == PENDING_LOCK ? "lock rows of" : "write to";
 
-	if (relation->options->metadata_location != NULL)
+	if (relation->catalog->ops->commit == NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot %s foreign table \"%s\": it names a metadata file, not a table of a catalog",
@@ -120,8 +121,8 @@ pin_table(PendingTable *table, const LakeRelation *relation)
 	if (table->extent.is_pinned)
 		return;
 	pending_note(table);
-	table->base_time = relation->pointer.location != NULL ?
-		relation->pointer.time : pin_time_now(relation);
+	table->base_time = relation->pointer.handle.location != NULL ?
+		relation->pointer.time : pin_time_now(relation->catalog);
 	pin = lake_relation_pin(relation);
 	pin_keep(&pin, GetActiveSnapshot());
 	table->extent.is_pinned = true;
@@ -201,6 +202,28 @@ check_files_writable(const PendingTable *table, PendingUse use)
 		data_writer_check(arena, write);
 }
 
+/* Report now, rather than at commit, that the catalog cannot take the change. */
+static void
+check_catalog(PendingTable *table)
+{
+	Catalog    *catalog = table->relation->catalog;
+	dlist_iter	iter;
+
+	dlist_foreach(iter, &pending_tables)
+	{
+		const PendingTable *other = dlist_container(PendingTable, node, iter.cur);
+
+		if (other != table && pending_has_changes(other))
+			external_commit_check_pair(other->relation, table->relation);
+	}
+	if (catalog->ops->check_writable == NULL || table->is_checked ||
+		table->previous != NULL)
+		return;
+	catalog->ops->check_writable(catalog, lake_current_arena(),
+								 table->relation->table);
+	table->is_checked = true;
+}
+
 PendingTable *
 pending_begin(const LakeRelation *relation, PendingUse use)
 {
@@ -220,7 +243,7 @@ pending_begin(const LakeRelation *relation, PendingUse use)
 	else
 		pending_check_version(table, relation, use);
 	if (use != PENDING_LOCK)
-		file_table_check(table);
+		check_catalog(table);
 	if (use != PENDING_LOCK && use != PENDING_HISTORY)
 		table = log_of_branch(table, relation);
 	xact_run_first();

@@ -1,27 +1,30 @@
 /*
- * The pointers of lake tables: which metadata file is a table's current one.
+ * Committing the catalog entries of all tables of a transaction, or of none.
  *
- * A commit finds the pointers of its tables, writes what shall follow, and moves
- * them if they are still there: all of them, in the order of the tables' keys,
- * or none.  What is moved stays locked until the transaction is durable.
+ * Transactional catalogs go first, because their changes can be rolled back.
+ * External catalogs have no locks, so an advisory lock keeps the sessions of this
+ * database from racing each other.  All locks are held until the transaction is
+ * durable.
  */
 #include "postgres.h"
 
 #include "access/xact.h"
 #include "utils/resowner.h"
 
-#include "pg/catalog/hosted_commit.h"
 #include "pg/config/option.h"
 #include "pg/relation/relation.h"
 #include "pg/transaction/catalog_commit.h"
 #include "pg/transaction/external_commit.h"
 #include "pg/transaction/file_cleanup.h"
+#include "pg/transaction/lock_wait.h"
 #include "pg/util/runtime_pg.h"
+#include "table/catalog.h"
+#include "table/handle.h"
 
-void
-pointer_throw_gone(const TablePointer *pointer)
+static pg_noinline void
+throw_gone(const EntryCommit *entry)
 {
-	const LakeTableOptions *options = pointer->table->relation->options;
+	const LakeTableOptions *options = entry->table->relation->options;
 
 	ereport(ERROR,
 			(errcode(ERRCODE_UNDEFINED_TABLE),
@@ -31,123 +34,127 @@ pointer_throw_gone(const TablePointer *pointer)
 			 errdetail("Nothing of this transaction has been committed.")));
 }
 
-int
-pointer_compare(const LakeRelation *a, const LakeRelation *b)
+static bool
+is_transactional(const EntryCommit *entry)
 {
-	bool		a_is_last = is_in_files(a);
+	return entry->table->relation->catalog->ops->transactional;
+}
 
-	if (a_is_last != is_in_files(b))
-		return a_is_last ? 1 : -1;
+int
+entry_compare(const LakeRelation *a, const LakeRelation *b)
+{
+	bool		a_is_first = a->catalog->ops->transactional;
+
+	if (a_is_first != b->catalog->ops->transactional)
+		return a_is_first ? -1 : 1;
 	return strcmp(a->key, b->key);
 }
 
-const char *
-pointer_latest(const LakeRelation *relation)
+bool
+entry_latest(const LakeRelation *relation, TableHandle *latest)
 {
-	if (is_in_files(relation))
-		return file_pointer_latest(relation);
-	return hosted_catalog_latest(relation->server,
-								 relation->options->name_space,
-								 relation->options->table);
+	*latest = lake_relation_handle(relation);
+	return catalog_refresh(relation->catalog, lake_current_arena(),
+						   options_ident(relation->options), latest);
 }
 
 void
-pointer_find(TablePointer *pointer)
+entry_refresh(EntryCommit *entry)
 {
-	const LakeRelation *relation = pointer->table->relation;
-
-	if (is_in_files(relation))
-	{
-		if (!file_pointer_find(pointer))
-			pointer_throw_gone(pointer);
-		return;
-	}
-	pointer->location = pointer_latest(relation);
-	if (pointer->location == NULL)
-		pointer_throw_gone(pointer);
+	if (!entry_latest(entry->table->relation, &entry->commit.base))
+		throw_gone(entry);
 }
 
-/* next NULL: locks it; false: it is somewhere else, which location tells now */
+/* Return whether a commit succeeded.  If not, adopt the winner as the base. */
 static bool
-swap(TablePointer *pointer, const char *next, bool shared)
+accept_result(EntryCommit *entry, const TableCommit *commit, CommitResult result)
 {
-	const LakeRelation *relation = pointer->table->relation;
-	const char *current;
-	instr_time	locked_at;
-	HostedLock	result;
-
-	result = hosted_catalog_swap(relation, pointer->location, next, shared,
-								 pointer->table->stats, &current, &locked_at);
-	if (INSTR_TIME_IS_ZERO(pointer->locked_at))
-		pointer->locked_at = locked_at;
-	switch (result)
-	{
-		case HOSTED_UNCHANGED:
-			return true;
-		case HOSTED_MOVED:
-			pointer->location = current;
-			return false;
-		case HOSTED_VIEW:
-			ereport(ERROR,
-					(errcode(ERRCODE_WRONG_OBJECT_TYPE),
-					 errmsg("lake table \"%s.%s\" has become a view",
-							name_from_lake(relation->options->name_space),
-							name_from_lake(relation->options->table))));
-		case HOSTED_GONE:
-			break;
-	}
-	pointer_throw_gone(pointer);
-	return false;
+	if (result == CATALOG_GONE)
+		throw_gone(entry);
+	if (result == CATALOG_STALE)
+		entry->commit.base = commit->current;
+	return result == CATALOG_OK;
 }
 
-/*
- * Hosted pointers first: what has happened to them can be taken back.  Those of
- * file catalogs are compared under their locks, and the one that moves is the
- * last of all.
- */
-static TablePointer *
-swap_all(TablePointer *pointers, int count)
+static bool
+commit_transactional(EntryCommit *entry, TableCommit *commit)
 {
-	TablePointer *last = NULL;
-	int			hosted = 0;
+	CommitResult result = lock_wait_commit(entry->table->relation->catalog, commit,
+										   entry->table->stats);
 
-	while (hosted < count && !is_in_files(pointers[hosted].table->relation))
-		hosted++;
+	if (INSTR_TIME_IS_ZERO(entry->locked_at))
+		INSTR_TIME_SET_CURRENT(entry->locked_at);
+	return accept_result(entry, commit, result);
+}
+
+static void
+lock_external(EntryCommit *entry)
+{
+	(void) lock_wait_advisory(entry->table->relation, LAKE_LOCK_COMMIT,
+							  entry->may_move, false, entry->table->stats);
+	INSTR_TIME_SET_CURRENT(entry->locked_at);
+}
+
+/* Verifying the base first avoids recording the intent of a doomed commit. */
+static bool
+commit_external(EntryCommit *entry)
+{
+	const LakeRelation *relation = entry->table->relation;
+	Catalog    *catalog = relation->catalog;
+	TableCommit verify = {.ident = entry->commit.ident, .base = entry->commit.base};
+
+	if (!accept_result(entry, &verify,
+					   catalog->ops->commit(catalog, lake_current_arena(), &verify)))
+		return false;
+	return entry->commit.updates == NULL ||
+		accept_result(entry, &entry->commit,
+					  external_commit(relation, &entry->commit, entry->snapshot_id));
+}
+
+/* Return the first stale entry, or NULL.  An external change comes last. */
+static EntryCommit *
+commit_all(EntryCommit *entries, int count)
+{
+	EntryCommit *last = NULL;
+	int			external = 0;
+
 	for (int i = 0; i < count; i++)
 	{
-		if (pointers[i].next != NULL)
-			file_cleanup_queue_metadata(pointers[i].table->relation,
-										pointers[i].location, pointers[i].next);
+		const TableCommit *commit = &entries[i].commit;
+
+		/* A catalog that writes metadata files itself also deletes them. */
+		if (commit->metadata_file != NULL)
+			file_cleanup_queue_metadata(entries[i].table->relation,
+										commit->base.location, commit->metadata_file);
 	}
-	for (int i = 0; i < hosted; i++)
+	for (; external < count && is_transactional(&entries[external]); external++)
 	{
-		/* who only reads may do so beside others who only read */
-		if (!swap(&pointers[i], pointers[i].next, pointers[i].next == NULL))
-			return &pointers[i];
+		if (!commit_transactional(&entries[external], &entries[external].commit))
+			return &entries[external];
 	}
-	for (int i = hosted; i < count; i++)
-		file_pointer_lock(&pointers[i]);
-	for (int i = hosted; i < count; i++)
+	for (int i = external; i < count; i++)
+		lock_external(&entries[i]);
+	for (int i = external; i < count; i++)
 	{
-		if (pointers[i].next != NULL)
-			last = &pointers[i];
-		else if (!file_pointer_swap(&pointers[i]))
-			return &pointers[i];
+		if (entries[i].commit.updates != NULL)
+			last = &entries[i];
+		else if (!commit_external(&entries[i]))
+			return &entries[i];
 	}
-	return last == NULL || file_pointer_swap(last) ? NULL : last;
+	return last == NULL || commit_external(last) ? NULL : last;
 }
 
 /*
- * Within a subtransaction, whose end gives the locks back where one pointer has
+ * Within a subtransaction, whose end gives the locks back where one entry has
  * moved.  An error must not find it open: the session would be left within a
  * transaction.
  */
-const TablePointer *
-pointers_swap(TablePointer *pointers, int count)
+const EntryCommit *
+entries_commit(EntryCommit *entries, int count)
 {
 	MemoryContext context = CurrentMemoryContext;
 	ResourceOwner owner = CurrentResourceOwner;
-	TablePointer *volatile loser = NULL;
+	EntryCommit *volatile loser = NULL;
 	ErrorData  *volatile error = NULL;
 
 	/*
@@ -159,7 +166,7 @@ pointers_swap(TablePointer *pointers, int count)
 	MemoryContextSwitchTo(context);
 	PG_TRY();
 	{
-		loser = swap_all(pointers, count);
+		loser = commit_all(entries, count);
 	}
 	PG_CATCH();
 	{
@@ -178,21 +185,27 @@ pointers_swap(TablePointer *pointers, int count)
 	if (error != NULL)
 		ReThrowError(error);
 	for (int i = 0; loser != NULL && i < count; i++)
-		INSTR_TIME_SET_ZERO(pointers[i].locked_at);
+		INSTR_TIME_SET_ZERO(entries[i].locked_at);
 	return loser;
 }
 
 void
-pointers_lock(TablePointer *pointers, int count)
+entries_lock(EntryCommit *entries, int count)
 {
-	for (int i = 0; i < count; i++)
+	for (EntryCommit *entry = entries; entry < entries + count; entry++)
 	{
-		if (!is_in_files(pointers[i].table->relation))
-			(void) swap(&pointers[i], NULL, !pointers[i].may_move);
+		TableCommit verify = {
+			.ident = entry->commit.ident,
+			.base = entry->commit.base,
+			.exclusive = entry->may_move
+		};
+
+		if (is_transactional(entry))
+			(void) commit_transactional(entry, &verify);
 		else
 		{
-			file_pointer_lock(&pointers[i]);
-			pointer_find(&pointers[i]);
+			lock_external(entry);
+			entry_refresh(entry);
 		}
 	}
 }

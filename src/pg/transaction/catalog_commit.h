@@ -1,51 +1,49 @@
 /*
- * The pointers of lake tables: which metadata file is a table's current one.
+ * Committing the catalog entries of all tables of a transaction.
+ *
+ * Handles are allocated in the current memory context.
  */
 #ifndef LAKE_CATALOG_COMMIT_H
 #define LAKE_CATALOG_COMMIT_H
 
 #include "pg/pending/pending_table.h"
 #include "pg/relation/relation.h"
+#include "table/catalog.h"
+#include "table/handle.h"
 
-typedef struct TablePointer
+/* A catalog entry that the transaction changes, or needs to be unchanged. */
+typedef struct EntryCommit
 {
 	PendingTable *table;
-	const char *location;		/* where it is, as far as known */
-	const char *next;			/* where it shall be; NULL: it must stay */
-	bool		may_move;		/* next can still be something */
-	instr_time	locked_at;		/* since when; zero: it is not */
-	int64		snapshot_id;	/* that next leads to; -1: none */
-	/* of a file catalog: see metastore.h */
-	uint64		file;
-} TablePointer;
+	TableCommit commit;			/* its base is the latest known version */
+	bool		may_move;		/* an attempt may have updates */
+	int64		snapshot_id;	/* that the updates lead to; -1 if none */
+	instr_time	locked_at;		/* zero if the entry is not locked */
+} EntryCommit;
 
-/* where a table's is now, whatever snapshots say; NULL: there is no such table */
-extern const char *pointer_latest(const LakeRelation *relation);
+/* Find the table's latest committed version.  Returns false if it is gone. */
+extern bool entry_latest(const LakeRelation *relation, TableHandle *latest);
 
-/* the same; throws 42P01 if it is gone */
-extern void pointer_find(TablePointer *pointer);
+/* Make the latest version the entry's base.  Raises 42P01 if it is gone. */
+extern void entry_refresh(EntryCommit *entry);
 
 /*
- * The order in which pointers must be given: by key, those of file catalogs
- * after all others.
+ * Compare two tables in locking order: transactional catalogs first, then by
+ * key.  The arrays passed below must be sorted this way.
  */
-extern int	pointer_compare(const LakeRelation *a, const LakeRelation *b);
+extern int	entry_compare(const LakeRelation *a, const LakeRelation *b);
 
 /*
- * Moves each pointer to next, in this order, if it is still at location, and
- * locks it for the rest of the transaction.  Otherwise none of them, and
- * returns the one that was somewhere else, which its location tells then.
- * Throws 42P01 and 42809 if one is gone or has become a view's.
+ * Commit all entries, which stay locked until the transaction ends, and return
+ * NULL.  If one is stale, commit none, and return that one with an updated base.
+ * Raises 42P01 if a table is gone, or 42809 if it has become a view.
  */
-extern const TablePointer *pointers_swap(TablePointer *pointers, int count);
+extern const EntryCommit *entries_commit(EntryCommit *entries, int count);
 
 /*
- * Locks them where they are now, so that nobody else can move them; those of file
- * catalogs against sessions of this database only.
+ * Lock the entries and update their bases.  In an external catalog, this blocks
+ * only the sessions of this database.
  */
-extern void pointers_lock(TablePointer *pointers, int count);
-
-/* 42P01: another table has its name by now, or none */
-extern _Noreturn void pointer_throw_gone(const TablePointer *pointer);
+extern void entries_lock(EntryCommit *entries, int count);
 
 #endif							/* LAKE_CATALOG_COMMIT_H */

@@ -1,37 +1,31 @@
 /*
- * Tables of file catalogs, whose versions are committed by giving them names.
+ * Commits to catalogs that do not take part in PostgreSQL's transaction.
  */
 #ifndef LAKE_EXTERNAL_COMMIT_H
 #define LAKE_EXTERNAL_COMMIT_H
 
-#include "pg/pending/pending_table.h"
 #include "pg/relation/relation.h"
-#include "pg/transaction/catalog_commit.h"
+#include "table/catalog.h"
 
-extern bool is_in_files(const LakeRelation *relation);
+/* Call this before any other transaction callback is registered. */
+extern void external_commit_init(void);
 
-/*
- * Throws 0A000 if the table cannot be written to: it is in a file catalog that
- * has other rules, or such a table has been changed before.
- */
-extern void file_table_check(PendingTable *table);
-extern void file_table_check_property(const char *key);
-extern _Noreturn void file_table_throw_second(const LakeRelation *first,
-											  const LakeRelation *second);
-
-extern const char *file_pointer_latest(const LakeRelation *relation);
-extern bool file_pointer_find(TablePointer *pointer);
-extern void file_pointer_lock(TablePointer *pointer);
+/* Raise 0A000 if changes to the two tables cannot be committed atomically. */
+extern void external_commit_check_pair(const LakeRelation *first,
+									   const LakeRelation *second);
 
 /*
- * False: it has moved.  A name that was given cannot be taken back, so this must
- * be the transaction's last step; interrupts are held from then on, until
- * file_pointer_rest, when all of the commit that is ours has been done.
+ * Record the intent in lake.file_commits, then apply a prepared commit that leads
+ * to snapshot_id (-1 if none).  This cannot be undone, so it must be our last
+ * step.  After CATALOG_OK, interrupts are held until external_commit_finish().
  */
-extern bool file_pointer_swap(TablePointer *pointer);
-extern void file_pointer_rest(void);
+extern CommitResult external_commit(const LakeRelation *relation,
+									TableCommit *commit, int64 snapshot_id);
 
-/* before any other callback of transactions is registered */
-extern void file_pointer_init(void);
+/*
+ * Call this when all lake tables are committed, whatever their catalogs.  Raises
+ * 40001 if a SERIALIZABLE read of an external table is no longer valid.
+ */
+extern void external_commit_finish(void);
 
 #endif							/* LAKE_EXTERNAL_COMMIT_H */

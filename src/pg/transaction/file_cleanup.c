@@ -15,10 +15,12 @@
 
 #include "lib/ilist.h"
 
+#include "pg/catalog/metadata_cache.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/relation/relation.h"
 #include "pg/transaction/file_cleanup.h"
 #include "pg/util/runtime_pg.h"
+#include "table/catalog.h"
 #include "table/cleanup.h"
 #include "table/format.h"
 
@@ -86,14 +88,27 @@ settle(const char *key, const LakeTable *version)
 	return is_changed;
 }
 
+/* Return the version that is current once the prepared commit has succeeded. */
+static const LakeTable *
+resulting_version(const LakeRelation *relation, const TableCommit *commit)
+{
+	if (commit->updates == NULL)
+		return metadata_cache_open(relation->store, &commit->base,
+								   CurrentMemoryContext);
+	if (commit->metadata_file != NULL)
+		return lake_table_at(relation, commit->metadata_file);
+	return commit->base.format->apply(lake_current_arena(), commit->base_table,
+									  commit->updates, "");
+}
+
 void
-file_cleanup_recheck(const LakeRelation *relation, const char *metadata_location)
+file_cleanup_recheck(const LakeRelation *relation, const TableCommit *commit)
 {
 	DeletionQueue *queue;
 	dlist_iter	iter;
 
 	if (dlist_is_empty(&all_leftovers) ||
-		!settle(relation->key, lake_table_at(relation, metadata_location)))
+		!settle(relation->key, resulting_version(relation, commit)))
 		return;
 	queue = deletion_queue_begin(relation->server_oid, relation->store,
 								 relation->table);

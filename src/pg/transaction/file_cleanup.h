@@ -6,6 +6,7 @@
 #define LAKE_FILE_CLEANUP_H
 
 #include "pg/relation/relation.h"
+#include "table/catalog.h"
 #include "table/cleanup.h"
 
 /*
@@ -22,7 +23,7 @@ extern void file_cleanup_queue(const LakeRelation *relation,
  * which has been published and will be committed, needs them.
  */
 extern void file_cleanup_recheck(const LakeRelation *relation,
-								 const char *metadata_location);
+								 const TableCommit *commit);
 
 /*
  * Queues the metadata files that the table's log has in the former version and

@@ -17,7 +17,6 @@
 
 #include "access/xact.h"
 #include "catalog/pg_class.h"
-#include "common/hashfn.h"
 #include "executor/executor.h"
 #include "foreign/fdwapi.h"
 #include "miscadmin.h"
@@ -27,9 +26,7 @@
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 
-#include "pg/catalog/hosted_commit.h"
 #include "pg/config/guc.h"
-#include "pg/config/option.h"
 #include "pg/pending/conflict_error.h"
 #include "pg/pending/pending_table.h"
 #include "pg/relation/commit_stats.h"
@@ -37,18 +34,13 @@
 #include "pg/relation/relation.h"
 #include "pg/transaction/begin_write.h"
 #include "pg/transaction/catalog_commit.h"
-#include "pg/transaction/external_commit.h"
 #include "pg/transaction/lock.h"
+#include "pg/transaction/lock_wait.h"
 #include "pg/util/autocommit.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
-
-/* beside 1 and 2, which pg_advisory_lock() has */
-#define LOCK_CLASS	3
-
-/* who commits to a file catalog */
-#define COMMIT_CLASS	4
+#include "table/handle.h"
 
 static ExecutorStart_hook_type previous_executor_start = NULL;
 
@@ -66,65 +58,28 @@ throw_unavailable(const LakeRelation *relation)
 
 /* a transaction with one snapshot cannot go on from what came after it */
 static void
-check_unmoved(const LakeRelation *relation, const char *latest)
+check_unmoved(const LakeRelation *relation, const TableHandle *latest)
 {
 	const PendingTable *table = pending_find(relation);
 	const LakeTable *seen = table == NULL || table->previous == NULL ?
 		relation->table : pending_base(table)->table;
 
 	if (!IsolationUsesXactSnapshot() ||
-		strcmp(latest, seen->metadata_location) == 0)
+		strcmp(latest->location, seen->metadata_location) == 0)
 		return;
-	conflict_throw(relation, NULL, latest, SERVER_CONFLICT_TABLE_LOCK,
+	conflict_throw(relation, NULL, latest->location, SERVER_CONFLICT_TABLE_LOCK,
 				   "The table has changed between the transaction's snapshot and its lock on the table.");
-}
-
-/* false: nowait, and somebody has it; waits that end in an error count, too */
-static bool
-wait_for_lock(const LakeRelation *relation, int lock_class, LOCKMODE mode,
-			  bool nowait, CommitStats *stats)
-{
-	volatile bool has_lock = false;
-	uint64		key =
-		DatumGetUInt64(hash_any_extended((const unsigned char *) relation->key,
-									 strlen(relation->key), 0));
-	LOCKTAG		tag;
-	instr_time	since;
-
-	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, (uint32) (key >> 32),
-						 (uint32) key, lock_class);
-	INSTR_TIME_SET_CURRENT(since);
-	PG_TRY();
-	{
-		has_lock = LockAcquire(&tag, mode, false, nowait) !=
-			LOCKACQUIRE_NOT_AVAIL;
-	}
-	PG_CATCH();
-	{
-		commit_stats_waited(stats, &since);
-		PG_RE_THROW();
-	}
-	PG_END_TRY();
-	commit_stats_waited(stats, &since);
-	return has_lock;
-}
-
-void
-lock_commits(const LakeRelation *relation, bool shared, CommitStats *stats)
-{
-	(void) wait_for_lock(relation, COMMIT_CLASS,
-						 shared ? ShareLock : ExclusiveLock, false, stats);
 }
 
 static void
 take_table_lock(const LakeRelation *relation, bool nowait)
 {
-	if (relation->options->metadata_location != NULL)
+	if (relation->catalog->ops->immutable)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot lock foreign table \"%s\": it names a metadata file, not a table of a catalog",
 						relation->name)));
-	if (!wait_for_lock(relation, LOCK_CLASS, ExclusiveLock, nowait,
+	if (!lock_wait_advisory(relation, LAKE_LOCK_TABLE, true, nowait,
 					   commit_stats_of(relation)))
 		throw_unavailable(relation);
 }
@@ -133,22 +88,17 @@ take_table_lock(const LakeRelation *relation, bool nowait)
 static void
 block_commits(const LakeRelation *relation, bool nowait)
 {
-	CommitStats *stats;
-
 	take_table_lock(relation, nowait);
-	stats = commit_stats_of(relation);
-	if (is_in_files(relation) ?
-		!wait_for_lock(relation, COMMIT_CLASS, ExclusiveLock, nowait, stats) :
-		!hosted_catalog_lock(relation, nowait, stats))
+	if (!lock_wait_entry(relation, nowait, commit_stats_of(relation)))
 		throw_unavailable(relation);
 }
 
-static const char *
-latest_location(const LakeRelation *relation)
+static const TableHandle *
+latest_version(const LakeRelation *relation)
 {
-	const char *latest = pointer_latest(relation);
+	TableHandle *latest = palloc(sizeof *latest);
 
-	if (latest == NULL)
+	if (!entry_latest(relation, latest))
 		ereport(ERROR,
 				(errcode(ERRCODE_UNDEFINED_TABLE),
 				 errmsg("lake table \"%s.%s\" does not exist any more",
@@ -157,14 +107,14 @@ latest_location(const LakeRelation *relation)
 	return latest;
 }
 
-/* Takes the table lock, and returns the latest metadata location. */
-static const char *
+/* Takes the table lock, and returns the latest version. */
+static const TableHandle *
 acquire(const LakeRelation *relation, bool nowait)
 {
-	const char *latest;
+	const TableHandle *latest;
 
 	take_table_lock(relation, nowait);
-	latest = latest_location(relation);
+	latest = latest_version(relation);
 	check_unmoved(relation, latest);
 	return latest;
 }
@@ -174,21 +124,20 @@ acquire(const LakeRelation *relation, bool nowait)
  * is newer than its snapshot.  Returns true if the table must be opened again.
  */
 static bool
-advance_to(const LakeRelation *relation, Snapshot snapshot, const char *latest)
+advance_to(const LakeRelation *relation, Snapshot snapshot, const TableHandle *latest)
 {
 	if (IsolationUsesXactSnapshot() ||
-		strcmp(latest, relation->pointer.location) == 0)
+		strcmp(latest->location, relation->pointer.handle.location) == 0)
 		return false;
-	pin_advance(relation, snapshot, latest);
+	pin_advance(relation->catalog, relation->key, snapshot, latest);
 	return true;
 }
 
 static LakeRelation *
-open_at(Oid relid, Snapshot snapshot, const char *metadata_location)
+open_at(Oid relid, Snapshot snapshot)
 {
 	LakeOpen	how = {
 		.snapshot = snapshot,
-		.metadata_location = metadata_location,
 		.without_columns = true
 	};
 
@@ -202,9 +151,9 @@ lock_check_snapshot(Oid relid)
 
 	if (!IsolationUsesXactSnapshot())
 		return;
-	relation = open_at(relid, GetTransactionSnapshot(), NULL);
-	if (relation->options->metadata_location == NULL)
-		check_unmoved(relation, latest_location(relation));
+	relation = open_at(relid, GetTransactionSnapshot());
+	if (!relation->catalog->ops->immutable)
+		check_unmoved(relation, latest_version(relation));
 }
 
 static LakeRelation *
@@ -217,7 +166,7 @@ open_head(Oid relid)
 		.without_columns = true
 	};
 	LakeRelation *relation = lake_relation_open(relid, &how);
-	const char *latest;
+	const TableHandle *latest;
 
 	if (!lake_write_lock)
 		return relation;
@@ -232,15 +181,8 @@ static LakeRelation *
 open_latest(Oid relid)
 {
 	static const LakeSelector current;
-	LakeOpen	how = {.selector = &current, .without_columns = true};
-	LakeServerOptions server;
-	LakeTableOptions table;
+	LakeOpen	how = {.selector = &current, .without_columns = true, .latest = true};
 
-	options_get_server(GetForeignServerIdByRelId(relid), &server);
-	options_get_table(relid, &table);
-	if (table.metadata_location == NULL && is_hosted(&server))
-		how.metadata_location = hosted_catalog_latest(&server, table.name_space,
-													  table.table);
 	return lake_relation_open(relid, &how);
 }
 
@@ -252,12 +194,13 @@ lock_open_head(Oid relid, Oid function)
 	if (!OidIsValid(function) || IsTransactionBlock())
 		return open_head(relid);
 	relation = open_latest(relid);
-	if (relation->options->metadata_location != NULL)
+	if (relation->catalog->ops->immutable)
 		return relation;
 	block_commits(relation, false);
 	/* Pending changes are rebased onto the version that the lock guards. */
 	if (pending_is_pinned(relation) && !IsolationUsesXactSnapshot())
-		pin_advance(relation, GetActiveSnapshot(), latest_location(relation));
+		pin_advance(relation->catalog, relation->key, GetActiveSnapshot(),
+					latest_version(relation));
 
 	/*
 	 * The snapshot predates the lock.  Above READ COMMITTED, it can only be
@@ -274,19 +217,19 @@ static void
 lock_exclusively(const LakeRelation *relation, bool nowait)
 {
 	block_commits(relation, nowait);
-	check_unmoved(relation, latest_location(relation));
+	check_unmoved(relation, latest_version(relation));
 }
 
 void
 lock_lake_table(Oid relid, bool nowait)
 {
-	lock_exclusively(open_at(relid, GetActiveSnapshot(), NULL), nowait);
+	lock_exclusively(open_at(relid, GetActiveSnapshot()), nowait);
 }
 
 static int
 compare_keys(const ListCell *a, const ListCell *b)
 {
-	return pointer_compare(lfirst(a), lfirst(b));
+	return entry_compare(lfirst(a), lfirst(b));
 }
 
 void
@@ -297,7 +240,7 @@ lock_lake_tables(List *relids)
 
 	foreach(cell, relids)
 		relations = lappend(relations, open_at(lfirst_oid(cell),
-											   GetActiveSnapshot(), NULL));
+											   GetActiveSnapshot()));
 	/* Use the order in which commits lock, to avoid deadlocks with them. */
 	list_sort(relations, compare_keys);
 	foreach(cell, relations)
@@ -314,12 +257,12 @@ static void
 lock_version(Snapshot snapshot, LakeRelation *relation, bool nowait,
 			 PendingUse use)
 {
-	const char *latest = acquire(relation, nowait);
+	const TableHandle *latest = acquire(relation, nowait);
 
 	if (use == PENDING_INSERT)
 		return;
 	if (advance_to(relation, snapshot, latest))
-		relation = open_at(relation->relid, snapshot, NULL);
+		relation = open_at(relation->relid, snapshot);
 	(void) pending_begin(relation, use);
 }
 
@@ -363,7 +306,7 @@ lock_targets(const QueryDesc *query)
 		const RangeTblEntry *rte = rt_fetch(lfirst_int(cell), plan->rtable);
 
 		if (is_lake_entry(rte))
-			lock_version(query->snapshot, open_at(rte->relid, query->snapshot, NULL),
+			lock_version(query->snapshot, open_at(rte->relid, query->snapshot),
 						 false, use_of_command(plan->commandType));
 	}
 }
@@ -390,7 +333,7 @@ mark_rows(const QueryDesc *query)
 					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					 errmsg("SKIP LOCKED is not supported on lake tables"),
 					 errdetail("Rows of lake tables are not locked one by one.")));
-		relation = open_at(rte->relid, query->snapshot, NULL);
+		relation = open_at(rte->relid, query->snapshot);
 		if (lake_write_lock)
 			lock_version(query->snapshot, relation,
 						 mark->waitPolicy == LockWaitError, PENDING_LOCK);

@@ -5,7 +5,6 @@
 #ifndef LAKE_LOCK_H
 #define LAKE_LOCK_H
 
-#include "pg/relation/commit_stats.h"
 #include "pg/relation/relation.h"
 
 /* FOR UPDATE and lakefdw.write_lock, at the start of statements */
@@ -29,14 +28,6 @@ extern LakeRelation *lock_open_head(Oid relid, Oid function);
  * rows are routed to.
  */
 extern void lock_to_write(const LakeRelation *relation);
-
-/*
- * Stops other sessions of this database from committing to a table whose catalog
- * has no locks, to the end of the (sub)transaction; shared: beside others who want
- * it unchanged.
- */
-extern void lock_commits(const LakeRelation *relation, bool shared,
-						 CommitStats *stats);
 
 /*
  * Locks the table and its catalog entry until the end of the (sub)transaction.

@@ -9,13 +9,14 @@
 #include "pg/pending/pending_table.h"
 #include "pg/relation/relation.h"
 #include "pg/transaction/begin_write.h"
-#include "pg/transaction/external_commit.h"
 #include "pg/transaction/lock.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
+#include "table/catalog.h"
 #include "table/changes.h"
 #include "table/format.h"
+#include "table/handle.h"
 #include "table/history.h"
 
 LakeRelation *
@@ -23,7 +24,9 @@ history_open(Oid relid, Oid function)
 {
 	LakeRelation *relation = lock_open_head(relid, function);
 	PendingTable *table = pending_find(relation);
+	TableHandle handle;
 	LakeOpen	how = {
+		.handle = &handle,
 		.selector = &relation->selector,
 		.without_columns = true
 	};
@@ -35,7 +38,7 @@ history_open(Oid relid, Oid function)
 								relation, NULL, NULL);
 	if (!table->extent.is_pinned)
 		return relation;
-	how.metadata_location = table->relation->table->metadata_location;
+	handle = lake_relation_handle(table->relation);
 	how.puts = table->relation->store->puts;
 	return lake_relation_open(relid, &how);
 }
@@ -142,11 +145,7 @@ property_change_add(const LakeRelation *relation, int count,
 	const char **copy = MemoryContextAlloc(TopTransactionContext,
 										   (2 * count + 1) * sizeof *copy);
 
-	for (int i = 0; i < count && is_in_files(relation); i++)
-	{
-		if (properties[2 * i + 1] != NULL)
-			file_table_check_property(properties[2 * i]);
-	}
+	catalog_check_properties(relation->catalog, count, properties);
 	format_require_writable(format);
 	format->properties->check_changes(lake_arena_of(CurrentMemoryContext),
 								   relation->store, relation->table, count,

@@ -25,6 +25,8 @@
 #include "io/uncommitted_files.h"
 #include "pg/catalog/commit_intent.h"
 #include "pg/catalog/external_reads.h"
+#include "pg/catalog/metadata_cache.h"
+#include "pg/config/option.h"
 #include "pg/pending/conflict_error.h"
 #include "pg/pending/pending_chain.h"
 #include "pg/pending/pending_changes.h"
@@ -42,16 +44,17 @@
 #include "pg/transaction/xact.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
+#include "table/catalog.h"
 #include "table/changes.h"
 #include "table/format.h"
 
 /* files that an aborted transaction removes at once, of all tables together */
 #define MAX_UNLINKS		64
 
-typedef struct TableCommit
+typedef struct TableBuild
 {
 	PendingTable *table;
-	TablePointer *pointer;
+	EntryCommit *entry;
 	const LakeRelation *base;	/* what others see of it, as it was read */
 	List	   *steps;			/* LakeCommit, each on the former; NIL: rows
 								 * were locked, nothing has changed */
@@ -62,14 +65,14 @@ typedef struct TableCommit
 	CommitAttempt attempt;		/* of the last step */
 	bool		is_locked;		/* the base must be the newest */
 	int			tries;
-} TableCommit;
+} TableBuild;
 
 typedef struct Commits
 {
 	int			count;
-	TableCommit *tables;		/* by key */
-	TablePointer *pointers;		/* in the same order */
-	const TablePointer *loser;	/* of the last try: it had moved */
+	TableBuild *tables;		/* by key */
+	EntryCommit *entries;		/* in the same order */
+	const EntryCommit *loser;	/* of the last try: it had moved */
 	MemoryContext context;
 } Commits;
 
@@ -83,16 +86,16 @@ static ProcessUtility_hook_type previous_utility = NULL;
 /* ---- errors ---- */
 
 static pg_noinline void
-throw_conflict(const TablePointer *pointer, int kind, const char *reason)
+throw_conflict(const EntryCommit *entry, int kind, const char *reason)
 {
-	conflict_throw(pending_base(pointer->table), pointer->table,
-				   pointer->location, kind, reason);
+	conflict_throw(pending_base(entry->table), entry->table,
+				   entry->commit.base.location, kind, reason);
 }
 
 /* ---- building ---- */
 
 static void
-begin_commit(TableCommit *commit)
+begin_commit(TableBuild *commit)
 {
 	PendingTable *table = commit->table;
 	const TableFormat *format = table->relation->table->format;
@@ -120,27 +123,24 @@ begin_commit(TableCommit *commit)
 	}
 }
 
-/* what others get is the last version alone */
+/* Intermediate versions are private; the catalog writes the final one. */
 static void
-keep_version(TableCommit *commit, const char *location)
+discard_versions(TableBuild *commit)
 {
 	ListCell   *cell;
 
 	foreach(cell, commit->versions)
-	{
-		if (strcmp(lfirst(cell), location) != 0)
-			uncommitted_discard(commit->table->relation->store->puts,
-								lfirst(cell));
-	}
-	commit->versions = list_make1((void *) location);
+		uncommitted_discard(commit->table->relation->store->puts, lfirst(cell));
+	commit->versions = NIL;
 }
 
 /*
  * Builds the commits from index first on.  head is the result of applying the
- * earlier ones to committed.  Returns the location of the final version.
+ * earlier ones to committed.  Returns the updates of all steps, or NULL if they
+ * change nothing.
  */
-static const char *
-build_steps(TableCommit *commit, int first, const LakeTable *committed,
+static const TableUpdates *
+build_steps(TableBuild *commit, int first, const LakeTable *committed,
 			const LakeTable *head)
 {
 	const LakeRelation *relation = commit->table->relation;
@@ -157,51 +157,50 @@ build_steps(TableCommit *commit, int first, const LakeTable *committed,
 		pending_validate_truncated(commit->table, i, location);
 		commit->attempt = head->format->commit_build(step, head);
 		if (commit->attempt.conflict != NULL)
-			throw_conflict(commit->pointer, commit->attempt.conflict_kind,
+			throw_conflict(commit->entry, commit->attempt.conflict_kind,
 						   commit->attempt.conflict);
-		if (!commit->attempt.changed)
+		if (!commit->attempt.changed || i + 1 == list_length(commit->steps))
 			continue;
 		location = pending_write_version(&base, commit->attempt.updates);
 		commit->versions = lappend(commit->versions, (void *) location);
-		if (i + 1 < list_length(commit->steps))
-			head = lake_table_at(relation, location);
+		head = lake_table_at(relation, location);
 	}
-	keep_version(commit, location);
-	return location;
+	discard_versions(commit);
+	return head->format->commit_updates(llast(commit->steps));
 }
 
 /* writes what the head asks for, and counts what it has to do with others */
 static void
-build_on(TableCommit *commit, const LakeTable *head)
+build_on(TableBuild *commit, const LakeTable *head)
 {
 	const LakeRelation *relation = commit->table->relation;
 	CommitStats *stats = commit->table->stats;
 	uint64		before = relation->store->bytes_written;
 	const char *location = head->metadata_location;
-	const char *next;
+	TableCommit *change = &commit->entry->commit;
 	bool		is_moved = strcmp(location,
 								  commit->base->table->metadata_location) != 0;
 
 	/* where nobody else was, what has been made already is the beginning */
 	if (!is_moved && commit->tries == 0 && commit->made_count > 0)
-		next = build_steps(commit, commit->made_count, head, relation->table);
+		change->updates = build_steps(commit, commit->made_count, head, relation->table);
 	else
-		next = build_steps(commit, 0, head, head);
+		change->updates = build_steps(commit, 0, head, head);
+	change->base_table = head;
+	catalog_prepare(relation->catalog, lake_current_arena(), change);
 	if (commit->tries++ > 0)
 		commit_stats_add(stats, COMMIT_BYTES_REWRITTEN,
 						 relation->store->bytes_written - before);
 	if (is_moved)
 		commit_stats_add(stats, COMMIT_REBASES, 1);
-	/* changes can come to nothing on a new head */
-	commit->pointer->next = strcmp(next, location) == 0 ? NULL : next;
-	commit->pointer->snapshot_id = commit->attempt.snapshot_id;
+	commit->entry->snapshot_id = commit->attempt.snapshot_id;
 }
 
 static void
-build(TableCommit *commit)
+build(TableBuild *commit)
 {
 	const LakeTable *base = commit->base->table;
-	const char *location = commit->pointer->location;
+	const char *location = commit->entry->commit.base.location;
 	const LakeTable *head;
 
 	if (commit->built_on != NULL && strcmp(commit->built_on, location) == 0)
@@ -209,16 +208,17 @@ build(TableCommit *commit)
 	if (strcmp(location, base->metadata_location) != 0)
 	{
 		if (commit->is_locked)
-			throw_conflict(commit->pointer, SERVER_CONFLICT_LOCKED_ROWS,
+			throw_conflict(commit->entry, SERVER_CONFLICT_LOCKED_ROWS,
 						   "The table has changed since its rows were locked by SELECT FOR UPDATE or SHARE.");
 		if (IsolationIsSerializable())
-			throw_conflict(commit->pointer, SERVER_CONFLICT_SERIALIZABLE,
+			throw_conflict(commit->entry, SERVER_CONFLICT_SERIALIZABLE,
 						   "The table has changed since this SERIALIZABLE transaction began.");
 	}
 	commit->built_on = location;
 	if (commit->steps == NIL)
 		return;
-	head = lake_table_at(commit->base, location);
+	head = metadata_cache_open(commit->base->store, &commit->entry->commit.base,
+							   CurrentMemoryContext);
 	pending_check_table(commit->table, head, true);
 	build_on(commit, head);
 }
@@ -227,19 +227,16 @@ static void
 find_heads(Commits *commits)
 {
 	for (int i = 0; i < commits->count; i++)
-		pointer_find(&commits->pointers[i]);
+		entry_refresh(&commits->entries[i]);
 }
 
 /* what was found superfluous on one head can be needed on another */
 static void
-settle_leftovers(TableCommit *commit)
+settle_leftovers(TableBuild *commit)
 {
-	const TablePointer *pointer = commit->pointer;
-
 	if (strcmp(commit->settled_on, commit->built_on) == 0)
 		return;
-	file_cleanup_recheck(commit->base, pointer->next == NULL ? pointer->location :
-						 pointer->next);
+	file_cleanup_recheck(commit->base, &commit->entry->commit);
 	commit->settled_on = commit->built_on;
 }
 
@@ -273,7 +270,7 @@ end_retry(void)
 
 /* a swap that somebody else was faster with */
 static void
-lose_swap(Commits *commits, const TablePointer *loser)
+lose_swap(Commits *commits, const EntryCommit *loser)
 {
 	end_retry();
 	commits->loser = loser;
@@ -285,17 +282,17 @@ lose_swap(Commits *commits, const TablePointer *loser)
 static bool
 try_swaps(Commits *commits)
 {
-	const TablePointer *loser;
+	const EntryCommit *loser;
 
 	injection_point("before-swap");
-	loser = pointers_swap(commits->pointers, commits->count);
+	loser = entries_commit(commits->entries, commits->count);
 	if (loser != NULL)
 		lose_swap(commits, loser);
 	return loser == NULL;
 }
 
 static RetryPolicy
-retry_policy(const TableCommit *commit)
+retry_policy(const TableBuild *commit)
 {
 	const LakeTable *table = commit->table->relation->table;
 
@@ -328,12 +325,13 @@ begin_retries(const Commits *commits, CommitRetry *retry)
 static void
 prepare_retry(Commits *commits, CommitRetry *retry, Snapshot since)
 {
-	const TableCommit *lost = &commits->tables[commits->loser - commits->pointers];
+	const TableBuild *lost = &commits->tables[commits->loser - commits->entries];
 	const char *reason = commit_retry_lost(retry);
 
 	if (reason != NULL)
 		throw_conflict(commits->loser, SERVER_CONFLICT_RETRIES, reason);
-	if (is_in_files(lost->base) && !file_commits_follow(lost->built_on, since))
+	if (!lost->base->catalog->ops->transactional &&
+		!commit_intent_follows(lost->built_on, since))
 	{
 		RetryPolicy policy = retry_policy(lost);
 
@@ -341,7 +339,7 @@ prepare_retry(Commits *commits, CommitRetry *retry, Snapshot since)
 		find_heads(commits);
 	}
 	else
-		pointers_lock(commits->pointers, commits->count);
+		entries_lock(commits->entries, commits->count);
 }
 
 /* how long others have waited for us so far, who now wait for the disk */
@@ -350,7 +348,7 @@ report(const Commits *commits)
 {
 	for (int i = 0; i < commits->count; i++)
 	{
-		const TableCommit *commit = &commits->tables[i];
+		const TableBuild *commit = &commits->tables[i];
 		const LakeRelation *relation = commit->table->relation;
 
 		ereport(DEBUG1,
@@ -359,7 +357,7 @@ report(const Commits *commits)
 								 name_from_lake(relation->options->table),
 								 (long long) commit->attempt.snapshot_id,
 								 commit->tries,
-								 commit_stats_microseconds(&commit->pointer->locked_at) / 1000.0)));
+								 commit_stats_microseconds(&commit->entry->locked_at) / 1000.0)));
 	}
 }
 
@@ -381,7 +379,7 @@ commit_tables(Commits *commits)
 	end_retry();
 	for (int i = 0; i < commits->count; i++)
 		commits->tables[i].table->is_swapped =
-			commits->pointers[i].next != NULL;
+			commits->entries[i].commit.updates != NULL;
 	injection_point("after-swap");
 	report(commits);
 }
@@ -391,25 +389,25 @@ commit_tables(Commits *commits)
 static int
 compare_tables(const void *a, const void *b)
 {
-	return pointer_compare(((const TableCommit *) a)->table->relation,
-						   ((const TableCommit *) b)->table->relation);
+	return entry_compare(((const TableBuild *) a)->table->relation,
+						   ((const TableBuild *) b)->table->relation);
 }
 
-/* they have no commit in common */
+/* External tables sort last, so it is enough to check adjacent changes. */
 static void
-check_files(const Commits *commits)
+check_atomic(const Commits *commits)
 {
-	const LakeRelation *first = NULL;
+	const LakeRelation *previous = NULL;
 
 	for (int i = 0; i < commits->count; i++)
 	{
 		const LakeRelation *relation = commits->tables[i].table->relation;
 
-		if (!is_in_files(relation) || commits->tables[i].steps == NIL)
+		if (commits->tables[i].steps == NIL)
 			continue;
-		if (first != NULL)
-			file_table_throw_second(first, relation);
-		first = relation;
+		if (previous != NULL)
+			external_commit_check_pair(previous, relation);
+		previous = relation;
 	}
 }
 
@@ -421,10 +419,10 @@ begin_commits(Commits *commits)
 
 	dlist_foreach(iter, &pending_tables)
 		count++;
-	commits->tables = palloc0_array(TableCommit, count);
+	commits->tables = palloc0_array(TableBuild, count);
 	dlist_foreach(iter, &pending_tables)
 	{
-		TableCommit *commit = &commits->tables[commits->count];
+		TableBuild *commit = &commits->tables[commits->count];
 
 		memset(commit, 0, sizeof *commit);
 		commit->table = dlist_container(PendingTable, node, iter.cur);
@@ -437,13 +435,15 @@ begin_commits(Commits *commits)
 	}
 	qsort(commits->tables, commits->count, sizeof *commits->tables,
 		  compare_tables);
-	check_files(commits);
-	commits->pointers = palloc0_array(TablePointer, count);
+	check_atomic(commits);
+	commits->entries = palloc0_array(EntryCommit, count);
 	for (int i = 0; i < commits->count; i++)
 	{
-		commits->tables[i].pointer = &commits->pointers[i];
-		commits->pointers[i].table = commits->tables[i].table;
-		commits->pointers[i].may_move = commits->tables[i].steps != NIL;
+		commits->tables[i].entry = &commits->entries[i];
+		commits->entries[i].table = commits->tables[i].table;
+		commits->entries[i].commit.ident =
+			options_ident(commits->tables[i].base->options);
+		commits->entries[i].may_move = commits->tables[i].steps != NIL;
 	}
 }
 
@@ -465,7 +465,7 @@ pre_commit(void)
 
 	if (dlist_is_empty(&pending_tables))
 	{
-		file_reads_validate();
+		external_reads_validate();
 		return;
 	}
 	error_context_stack = &context;
@@ -490,7 +490,7 @@ pre_commit(void)
 	}
 	PG_END_TRY();
 	commit_timer_stop();
-	file_pointer_rest();
+	external_commit_finish();
 	MemoryContextSwitchTo(caller);
 	error_context_stack = context.previous;
 }
@@ -541,7 +541,7 @@ end_transaction(XactEvent event, void *arg)
 				ereport(ERROR,
 						(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						 errmsg("cannot PREPARE a transaction that has written to lake tables")));
-			file_reads_validate();
+			external_reads_validate();
 			break;
 		case XACT_EVENT_ABORT:
 			commit_timer_stop();
@@ -586,7 +586,7 @@ executor_end(QueryDesc *query)
 		previous_executor_end(query);
 	else
 		standard_ExecutorEnd(query);
-	if (!dlist_is_empty(&pending_tables) || file_reads_exist())
+	if (!dlist_is_empty(&pending_tables) || external_reads_exist())
 		xact_run_first();
 }
 
@@ -603,7 +603,7 @@ utility(PlannedStmt *statement, const char *query, bool is_read_only_tree,
 	else
 		standard_ProcessUtility(statement, query, is_read_only_tree, context,
 								params, environment, receiver, completion);
-	if (!dlist_is_empty(&pending_tables) || file_reads_exist())
+	if (!dlist_is_empty(&pending_tables) || external_reads_exist())
 		xact_run_first();
 }
 

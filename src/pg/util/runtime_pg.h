@@ -14,6 +14,13 @@ lake_arena_of(MemoryContext context)
 	return (LakeArena *) context;
 }
 
+/* The current memory context as an arena. */
+static inline LakeArena *
+lake_current_arena(void)
+{
+	return lake_arena_of(CurrentMemoryContext);
+}
+
 /* SQLSTATE of an error kind (the one table of them) */
 extern int	lake_error_sqlstate(LakeErrorCode code);
 

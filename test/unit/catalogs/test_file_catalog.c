@@ -3,6 +3,7 @@
  * and name.
  */
 #include "catalogs/file_catalog.h"
+#include "table/catalog.h"
 
 #include "memory_store.h"
 #include "unit.h"
@@ -232,18 +233,18 @@ listing_finds_tables_only(LakeArena *arena)
 								"ns/empty/metadata/x", "ns/file",
 								"ns/delta/_delta_log/0.json",
 								"ns/hudi/.hoodie/hoodie.properties");
-	CatalogTable *tables;
+	CatalogEntry *tables;
 	size_t		count;
 
 	CHECK(file_catalog_list(arena, &memory->store, "/lake", "ns", &tables,
 							&count));
 	CHECK_INT(count, 4);
-	CHECK_STRING(tables[0].name, "a");
-	CHECK_STRING(tables[1].name, "b");
-	CHECK_STRING(tables[1].name_space, "ns");
+	CHECK_STRING(tables[0].ident.name, "a");
+	CHECK_STRING(tables[1].ident.name, "b");
+	CHECK_STRING(tables[1].ident.name_space, "ns");
 	/* not ours, but to be refused by name, not overlooked */
-	CHECK_STRING(tables[2].name, "delta");
-	CHECK_STRING(tables[3].name, "hudi");
+	CHECK_STRING(tables[2].ident.name, "delta");
+	CHECK_STRING(tables[3].ident.name, "hudi");
 	CHECK(!file_catalog_list(arena, &memory->store, "/lake", "nowhere",
 							 &tables, &count));
 	CHECK(file_catalog_list(arena, &memory->store, "/lake", "ns.inner",
@@ -262,17 +263,17 @@ listing_all_finds_nested_and_hive_namespaces(LakeArena *arena)
 								"no.name/t/metadata/v1.metadata.json",
 								"t/metadata/v1.metadata.json");
 	static const char *const expected[] = {"a.t", "b.t", "hive.t", "a.inner.c"};
-	CatalogTable *tables;
+	CatalogEntry *tables;
 	size_t		count;
 
 	CHECK(file_catalog_list(arena, &memory->store, "/lake", NULL, &tables,
 							&count));
 	CHECK_INT(count, 4);
 	for (size_t i = 0; i < 4; i++)
-		CHECK_STRING(lake_printf(arena, "%s.%s", tables[i].name_space,
-								 tables[i].name), expected[i]);
-	CHECK_STRING(tables[2].other_format, "Delta");
-	CHECK(tables[3].other_format == NULL);
+		CHECK_STRING(lake_printf(arena, "%s.%s", tables[i].ident.name_space,
+								 tables[i].ident.name), expected[i]);
+	CHECK_STRING(tables[2].type, "Delta");
+	CHECK_STRING(tables[3].type, "TABLE");
 }
 
 static void

@@ -17,6 +17,7 @@
 #include "io/location.h"
 #include "io/store.h"
 #include "io/uncommitted_files.h"
+#include "table/catalog.h"
 #include "table/changes.h"
 #include "table/format.h"
 #include "types/type.h"
@@ -118,7 +119,7 @@ count(const Warehouse *w, const char *pattern)
 
 /* ---- a table ---- */
 
-static FileSwap
+static CommitResult
 create_table(const Warehouse *w, const char *const *properties, int count)
 {
 	static const LakeType type = {.kind = LAKE_INT};
@@ -149,7 +150,7 @@ newest(const Warehouse *w)
 static const LakeTable *
 head(const Warehouse *w)
 {
-	return iceberg_format.open(w->arena, w->store, newest(w).location);
+	return format_open_file(&iceberg_format, w->arena, w->store, newest(w).location);
 }
 
 /* a file that a commit will add; only its name is looked at */
@@ -183,7 +184,7 @@ static void
 prepare(const Warehouse *w, LakeCommit *commit, const FileVersion *base,
 		const char **result)
 {
-	const LakeTable *table = iceberg_format.open(w->arena, w->store,
+	const LakeTable *table = format_open_file(&iceberg_format, w->arena, w->store,
 												 base->location);
 
 	*result =
@@ -201,7 +202,7 @@ append(const Warehouse *w, const char *name)
 
 	prepare(w, begin(w, name), &base, &commit);
 	CHECK_INT(file_catalog_swap(w->arena, w->store, w->table, &base, commit,
-								&current), FILE_UNCHANGED);
+								&current), CATALOG_OK);
 	return current.location;
 }
 
@@ -212,7 +213,7 @@ versions_follow_each_other_and_the_hint_them(LakeArena *arena)
 {
 	Warehouse  *w = warehouse(arena);
 
-	CHECK_INT(create_table(w, NULL, 0), FILE_UNCHANGED);
+	CHECK_INT(create_table(w, NULL, 0), CATALOG_OK);
 	CHECK_STRING(newest(w).location, in_metadata(w, "v1.metadata.json"));
 	CHECK_STRING(hint(w), "none");
 	CHECK_STRING(append(w, "a"), in_metadata(w, "v2.metadata.json"));
@@ -246,7 +247,7 @@ a_name_that_is_taken_in_any_spelling_is_a_lost_race(LakeArena *arena)
 		prepare(w, begin(w, "a"), &base, &commit);
 		write_file(w, names[i], "{}");
 		CHECK_INT(file_catalog_swap(arena, w->store, w->table, &base, commit,
-									&current), FILE_MOVED);
+									&current), CATALOG_STALE);
 		CHECK_STRING(current.location, in_metadata(w, names[i]));
 		CHECK_STRING(hint(w), "none");
 		CHECK(!uncommitted_is_kept(w->store->puts));
@@ -272,12 +273,12 @@ the_loser_of_a_race_goes_on_from_the_winner(LakeArena *arena)
 	prepare(w, commit, &base, &next);
 	append(other, "fast");
 	CHECK_INT(file_catalog_swap(arena, w->store, w->table, &base, next,
-								&current), FILE_MOVED);
+								&current), CATALOG_STALE);
 	CHECK_STRING(current.location, in_metadata(w, "v2.metadata.json"));
 	base = current;
 	prepare(w, commit, &base, &next);
 	CHECK_INT(file_catalog_swap(arena, w->store, w->table, &base, next,
-								&current), FILE_UNCHANGED);
+								&current), CATALOG_OK);
 	CHECK_STRING(current.location, in_metadata(w, "v3.metadata.json"));
 	CHECK_INT(head(w)->current_snapshot->total_data_files, 2);
 	CHECK_STRING(hint(w), "3");
@@ -306,7 +307,7 @@ link_and_more(ObjectStore *store, const char *path, const char *name,
 }
 
 /* a commit to a table of one version, beside what before and after do */
-static FileSwap
+static CommitResult
 swap_beside(const Warehouse *w, void (*before) (void), void (*after) (void),
 			FileVersion *current)
 {
@@ -342,7 +343,7 @@ two_suffixes_are_not_two_winners(LakeArena *arena)
 	FileVersion current;
 
 	CHECK_INT(swap_beside(w, name_with_another_suffix, NULL, &current),
-			  FILE_MOVED);
+			  CATALOG_STALE);
 	CHECK_STRING(current.location, in_metadata(w, "v2.gz.metadata.json"));
 	CHECK_INT(count(w, "v2.metadata.json"), 0);
 }
@@ -376,7 +377,7 @@ go_on_and_forget(void)
 		uncommitted_sync(options.store, options.store->puts);
 		CHECK_INT(file_catalog_swap(linking->arena, options.store,
 									linking->table, &base, next, &current),
-				  FILE_UNCHANGED);
+				  CATALOG_OK);
 	}
 	for (int i = 0; i < 3; i++)
 	{
@@ -391,7 +392,7 @@ a_name_that_is_free_again_is_no_commit(LakeArena *arena)
 	Warehouse  *w = warehouse(arena);
 	FileVersion current;
 
-	CHECK_INT(swap_beside(w, go_on_and_forget, NULL, &current), FILE_MOVED);
+	CHECK_INT(swap_beside(w, go_on_and_forget, NULL, &current), CATALOG_STALE);
 	CHECK_STRING(current.location, in_metadata(w, "v5.metadata.json"));
 	CHECK_INT(count(w, "v2.metadata.json"), 0);
 }
@@ -408,7 +409,7 @@ a_commit_on_top_of_it_does_not_hide_a_commit(LakeArena *arena)
 	Warehouse  *w = warehouse(arena);
 	FileVersion current;
 
-	CHECK_INT(swap_beside(w, NULL, commit_more, &current), FILE_UNCHANGED);
+	CHECK_INT(swap_beside(w, NULL, commit_more, &current), CATALOG_OK);
 	CHECK_STRING(current.location, in_metadata(w, "v2.metadata.json"));
 	CHECK_STRING(newest(w).location, in_metadata(w, "v3.metadata.json"));
 	CHECK_INT(head(w)->current_snapshot->total_data_files, 2);
@@ -444,7 +445,7 @@ processes_that_race_lose_nothing(LakeArena *arena)
 				base = newest(own);
 				prepare(own, commit, &base, &next);
 			} while (file_catalog_swap(arena, own->store, w->table, &base,
-									   next, &current) == FILE_MOVED);
+									   next, &current) == CATALOG_STALE);
 		}
 		_exit(unit_failed);
 	}
@@ -480,13 +481,13 @@ a_table_made_anew_is_another_one(LakeArena *arena)
 	if (rename(in_metadata(w, "v1.metadata.json"),
 			   in_metadata(w, "old")) != 0)
 		abort();
-	CHECK_INT(create_table(other, NULL, 0), FILE_UNCHANGED);
+	CHECK_INT(create_table(other, NULL, 0), CATALOG_OK);
 	CHECK_INT(file_catalog_swap(arena, w->store, w->table, &base, next,
-								&current), FILE_GONE);
+								&current), CATALOG_GONE);
 	if (unlink(in_metadata(w, "v1.metadata.json")) != 0)
 		abort();
 	CHECK_INT(file_catalog_swap(arena, w->store, w->table, &base, next,
-								&current), FILE_GONE);
+								&current), CATALOG_GONE);
 	CHECK(!uncommitted_is_kept(w->store->puts));
 }
 
@@ -496,8 +497,8 @@ one_of_two_makes_a_table(LakeArena *arena)
 	Warehouse  *w = warehouse(arena);
 	Warehouse  *other = another(w);
 
-	CHECK_INT(create_table(w, NULL, 0), FILE_UNCHANGED);
-	CHECK_INT(create_table(other, NULL, 0), FILE_MOVED);
+	CHECK_INT(create_table(w, NULL, 0), CATALOG_OK);
+	CHECK_INT(create_table(other, NULL, 0), CATALOG_STALE);
 	CHECK_INT(uncommitted_remove_synced(other->store->puts, 100), 0);
 	CHECK_INT(count(w, "*.*"), 1);
 }

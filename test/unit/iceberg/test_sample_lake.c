@@ -80,7 +80,7 @@ each_table(LakeArena *arena, void (*fn) (Lake *lake, const LakeTable *table))
 
 	for (size_t i = 0; i < sizeof namespaces / sizeof namespaces[0]; i++)
 	{
-		CatalogTable *tables;
+		CatalogEntry *tables;
 		size_t		count;
 
 		if (!file_catalog_list(arena, lake->store, lake->directory,
@@ -98,7 +98,7 @@ each_table(LakeArena *arena, void (*fn) (Lake *lake, const LakeTable *table))
 				lake_throw(LAKE_ERROR_MISSING, "no table %s.%s",
 						   namespaces[i], tables[j].name);
 			if (!is_refused(tables[j].name))
-				fn(lake, iceberg_format.open(inner, lake->store, location));
+				fn(lake, format_open_file(&iceberg_format, inner, lake->store, location));
 			lake_arena_destroy(inner);
 		}
 	}
@@ -283,7 +283,7 @@ other_data_files_are_refused_by_name(LakeArena *arena)
 		const char *location = file_catalog_find(arena, lake->store,
 												 lake->directory, "cases",
 												 refused[i]);
-		const LakeTable *table = iceberg_format.open(arena, lake->store,
+		const LakeTable *table = format_open_file(&iceberg_format, arena, lake->store,
 													 location);
 
 		CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, formats[i],

@@ -41,7 +41,7 @@ open_table(LakeArena *arena, const char *members)
 
 	memory_store_put(memory, LOCATION,
 					 (LakeBytes) {(const uint8_t *) text, strlen(text)});
-	return iceberg_format.open(arena, &memory->store, LOCATION);
+	return format_open_file(&iceberg_format, arena, &memory->store, LOCATION);
 }
 
 /* before the space is the date, which is not said twice */

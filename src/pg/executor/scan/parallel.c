@@ -18,12 +18,15 @@
 
 #include "base/hash.h"
 #include "data/read/task_reader.h"
+#include "pg/catalog/registry.h"
 #include "pg/executor/scan/parallel.h"
 #include "pg/executor/scan/scan_bind.h"
 #include "pg/executor/scan/scan_state.h"
 #include "pg/pushdown/split_size.h"
+#include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
+#include "table/handle.h"
 #include "table/task.h"
 /* a lake.at below a rescan may name another ref than it did first */
 #define REF_ROOM			((Size) 256)
@@ -34,6 +37,7 @@ struct ParallelScan
 	pg_atomic_uint64 next_split;
 
 	/* what a leader sets before its workers start */
+	char		format[NAMEDATALEN];	/* name of the table format */
 	int			process_count;
 	int64		unit_bytes_min;
 	LakeSelector selector;		/* its ref is in texts */
@@ -46,7 +50,7 @@ struct ParallelScan
 	TaskReaderCounters counters;	/* of workers that are done */
 	uint64		bytes_read;		/* of their data files */
 
-	char		texts[FLEXIBLE_ARRAY_MEMBER];	/* metadata location, ref */
+	char		texts[FLEXIBLE_ARRAY_MEMBER];	/* packed table handle, ref */
 };
 
 static void
@@ -191,9 +195,20 @@ put_selector(ParallelScan *parallel, const LakeSelector *selector)
 }
 
 static Size
-location_size(const LakeScan *scan)
+handle_size(const LakeScan *scan)
 {
-	return strlen(scan->relation->table->metadata_location) + 1;
+	TableHandle handle = lake_relation_handle(scan->relation);
+
+	return handle_packed_size(&handle);
+}
+
+static void
+put_handle(ParallelScan *parallel, const LakeScan *scan)
+{
+	TableHandle handle = lake_relation_handle(scan->relation);
+
+	strlcpy(parallel->format, handle.format->name, sizeof parallel->format);
+	handle_pack(&handle, parallel->texts);
 }
 
 static Size
@@ -215,7 +230,7 @@ lakeEstimateDSMForeignScan(ForeignScanState *node, ParallelContext *context)
 	scan_selector(scan, &selector);
 	/* a volatile selector may have a longer value when it is asked again */
 	scan->ref_room = ref_size(&selector);
-	return offsetof(ParallelScan, texts) + location_size(scan) +
+	return offsetof(ParallelScan, texts) + handle_size(scan) +
 		scan->ref_room;
 }
 
@@ -235,9 +250,9 @@ lakeInitializeDSMForeignScan(ForeignScanState *node, ParallelContext *context,
 	SpinLockInit(&parallel->mutex);
 	parallel->process_count = context->nworkers + 1;
 	parallel->unit_bytes_min = split_min_bytes();
-	strcpy(parallel->texts, scan->relation->table->metadata_location);
+	put_handle(parallel, scan);
 	scan_selector(scan, &selector);
-	parallel->ref_offset = location_size(scan);
+	parallel->ref_offset = handle_size(scan);
 	parallel->ref_room = scan->ref_room;
 	put_selector(parallel, &selector);
 	watch_segment(scan, context->seg);
@@ -275,11 +290,13 @@ lakeInitializeWorkerForeignScan(ForeignScanState *node, shm_toc *toc,
 	LakeScan   *scan = node->fdw_state;
 	ParallelScan *parallel = coordinate;
 	LakeSelector selector = parallel->selector;
+	TableHandle handle = handle_unpack(registry_format(parallel->format),
+									   parallel->texts);
 
 	if (selector.kind == LAKE_SELECT_REF)
 		selector.ref = parallel->texts + parallel->ref_offset;
 	scan->parallel = parallel;
-	scan_open_version(scan, &selector, parallel->texts);
+	scan_open_version(scan, &selector, &handle);
 }
 
 void

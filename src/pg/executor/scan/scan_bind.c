@@ -33,6 +33,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
+#include "table/handle.h"
 
 /* ---- values of expressions in pushed quals ---- */
 
@@ -324,12 +325,12 @@ is_same_selector(const LakeSelector *a, const LakeSelector *b)
 
 void
 scan_open_version(LakeScan *scan, const LakeSelector *selector,
-				  const char *metadata_location)
+				  const TableHandle *handle)
 {
 	LakeOpen	how = {
 		.snapshot = scan->node->ss.ps.state->es_snapshot,
 		.selector = selector,
-		.metadata_location = metadata_location
+		.handle = handle
 	};
 	MemoryContext old_context = MemoryContextSwitchTo(scan->open_context);
 	LakeRelation *relation;

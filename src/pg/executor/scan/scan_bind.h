@@ -7,6 +7,7 @@
 
 #include "pg/executor/scan/scan_state.h"
 #include "table/format.h"
+#include "table/handle.h"
 
 /*
  * Takes the selector from the plan, and opens what can be opened by now.  A
@@ -22,7 +23,7 @@ extern void scan_open(LakeScan *scan);
 
 /* the same for a given version; metadata_location NULL: the pin's */
 extern void scan_open_version(LakeScan *scan, const LakeSelector *selector,
-							  const char *metadata_location);
+							  const TableHandle *handle);
 
 /* the selector under the current values; the relation has been opened before */
 extern void scan_selector(LakeScan *scan, LakeSelector *selector);

@@ -10,9 +10,9 @@
 #include "utils/acl.h"
 #include "utils/builtins.h"
 
-#include "catalogs/file_catalog.h"
 #include "io/store.h"
-#include "pg/catalog/hosted_catalog.h"
+#include "pg/catalog/catalog_error.h"
+#include "pg/catalog/registry.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/known_tables.h"
 #include "pg/cleanup/ownership.h"
@@ -23,6 +23,7 @@
 #include "pg/relation/relation.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
+#include "table/catalog.h"
 #include "table/format.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_tables);
@@ -65,16 +66,16 @@ enum
 };
 
 static void
-put_table(ReturnSetInfo *result, const HostedTable *table)
+put_table(ReturnSetInfo *result, const CatalogEntry *table)
 {
 	const char *texts[TABLES_COLUMNS];
 	Datum		values[TABLES_COLUMNS];
 	bool		nulls[TABLES_COLUMNS];
 
-	texts[TABLES_NAMESPACE] = table->name_space;
-	texts[TABLES_NAME] = table->name;
-	texts[TABLES_TYPE] = table->type == NULL ? "TABLE" : table->type;
-	texts[TABLES_METADATA_LOCATION] = table->metadata_location;
+	texts[TABLES_NAMESPACE] = table->ident.name_space;
+	texts[TABLES_NAME] = table->ident.name;
+	texts[TABLES_TYPE] = table->type;
+	texts[TABLES_METADATA_LOCATION] = table->location;
 	for (int i = 0; i < TABLES_COLUMNS; i++)
 	{
 		nulls[i] = texts[i] == NULL;
@@ -84,74 +85,32 @@ put_table(ReturnSetInfo *result, const HostedTable *table)
 	tuplestore_putvalues(result->setResult, result->setDesc, values, nulls);
 }
 
-/* false when there is no such namespace */
-static bool
-put_hosted_tables(ReturnSetInfo *result, const LakeServerOptions *options,
-				  const char *name_space)
-{
-	bool		exists;
-	ListCell   *cell;
-
-	foreach(cell, hosted_catalog_list(options, name_space, &exists))
-		put_table(result, lfirst(cell));
-	return exists;
-}
-
-/* tables of other formats by that name, and without a metadata file */
-static bool
-put_file_tables(ReturnSetInfo *result, const LakeServerOptions *options,
-				ObjectStore *store, const char *name_space)
-{
-	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
-	CatalogTable *tables;
-	size_t		count;
-
-	if (!file_catalog_list(arena, store, options->warehouse, name_space,
-						   &tables, &count))
-		return false;
-	for (size_t i = 0; i < count; i++)
-	{
-		HostedTable table = {
-			.name_space = tables[i].name_space,
-			.name = tables[i].name,
-			.type = tables[i].other_format
-		};
-
-		CHECK_FOR_INTERRUPTS();
-		if (table.type == NULL)
-			table.metadata_location =
-				file_catalog_find(arena, store, options->warehouse,
-								  table.name_space, table.name);
-		put_table(result, &table);
-	}
-	return true;
-}
-
 Datum
 lakefdw_tables(PG_FUNCTION_ARGS)
 {
 	ReturnSetInfo *result = (ReturnSetInfo *) fcinfo->resultinfo;
 	const char *name_space = PG_ARGISNULL(1) ? NULL :
 		name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1)));
-	LakeServerOptions options;
 	ForeignServer *server;
-	ObjectStore *store;
+	Catalog    *catalog;
+	CatalogEntry *entries;
+	size_t		count;
 
 	InitMaterializedSRF(fcinfo, 0);
 	if (PG_ARGISNULL(0))
 		return (Datum) 0;
 	server = get_lake_server(NameStr(*PG_GETARG_NAME(0)));
-	store = lake_server_store(server->serverid, GetUserId());
-	options_get_server(server->serverid, &options);
-	server_check_catalog(server, &options);
-	if (is_hosted(&options) ?
-		!put_hosted_tables(result, &options, name_space) :
-		!put_file_tables(result, &options, store, name_space))
+	catalog = registry_open_server(server->serverid,
+								   lake_server_store(server->serverid, GetUserId()));
+	if (!catalog->ops->list_tables(catalog, lake_current_arena(), name_space, true,
+								   &entries, &count))
 		ereport(ERROR,
 				(errcode(ERRCODE_UNDEFINED_SCHEMA),
 				 errmsg("namespace \"%s\" does not exist in the catalog of server \"%s\"",
 						name_space == NULL ? "" : name_from_lake(name_space),
 						server->servername)));
+	for (size_t i = 0; i < count; i++)
+		put_table(result, &entries[i]);
 	return (Datum) 0;
 }
 
@@ -178,7 +137,7 @@ check_may_name_files(void)
 }
 
 void
-split_lake_ident(const char *ident, HostedTable *table)
+split_lake_ident(const char *ident, TableIdent *table)
 {
 	char	   *name_space = pstrdup(ident);
 	char	   *dot = strrchr(name_space, '.');
@@ -210,32 +169,34 @@ is_same_directory(const char *a, const char *b)
  * metadata files are tells without opening every table of the catalog.
  */
 static void
-warn_of_other_names(const LakeServerOptions *options,
-					const HostedTable *table)
+warn_of_other_names(Catalog *catalog, const CatalogEntry *table)
 {
-	bool		exists;
-	ListCell   *cell;
+	CatalogEntry *entries;
+	size_t		count;
 
-	foreach(cell, hosted_catalog_list(options, NULL, &exists))
+	if (!catalog->ops->list_tables(catalog, lake_current_arena(), NULL, false,
+								   &entries, &count))
+		return;
+	for (size_t i = 0; i < count; i++)
 	{
-		const HostedTable *other = lfirst(cell);
+		const CatalogEntry *other = &entries[i];
 
-		if (other->metadata_location != NULL &&
-			is_same_directory(other->metadata_location,
-							  table->metadata_location) &&
-			(strcmp(other->name_space, table->name_space) != 0 ||
-			 strcmp(other->name, table->name) != 0))
+		if (other->location != NULL &&
+			is_same_directory(other->location,
+							  table->location) &&
+			(strcmp(other->ident.name_space, table->ident.name_space) != 0 ||
+			 strcmp(other->ident.name, table->ident.name) != 0))
 			ereport(WARNING,
 					(errmsg("lake table \"%s.%s\" has its metadata in the same directory",
-							name_from_lake(other->name_space),
-							name_from_lake(other->name)),
+							name_from_lake(other->ident.name_space),
+							name_from_lake(other->ident.name)),
 					 errdetail("If it is the same table, commits by one name are not seen by the other, and no files can be deleted until one name is dropped.")));
 	}
 }
 
 static void
 check_location(const ForeignServer *server, const LakeServerOptions *catalog,
-			   const HostedTable *entry, const LakeTable *table)
+			   const TableIdent *entry, const LakeTable *table)
 {
 	const LakeTableOptions options = {
 		.name_space = entry->name_space,
@@ -289,7 +250,8 @@ set_count(Datum *value, bool *is_null, int64 count)
 Datum
 lakefdw_register_table(PG_FUNCTION_ARGS)
 {
-	HostedTable table = {.type = "TABLE"};
+	CatalogEntry table = {.type = "TABLE"};
+	Catalog    *catalog;
 	LakeServerOptions options;
 	ForeignServer *server;
 	const LakeTable *metadata;
@@ -302,24 +264,26 @@ lakefdw_register_table(PG_FUNCTION_ARGS)
 	server = get_own_server(NameStr(*PG_GETARG_NAME(0)));
 	check_may_name_files();
 	options_get_server(server->serverid, &options);
-	server_check_catalog(server, &options);
-	if (!is_hosted(&options))
+	catalog = registry_open_server(server->serverid, NULL);
+	if (catalog->ops->register_table == NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("tables cannot be registered in catalog '%s' of server \"%s\"",
-						options.catalog, server->servername)));
+						catalog->ops->name, server->servername)));
 	split_lake_ident(name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1))),
-					 &table);
-	table.metadata_location =
+					 &table.ident);
+	table.location =
 		name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(2)));
 	ownership_lock(OWNERSHIP_ADOPT);
-	metadata = lake_metadata_open(server->serverid, table.metadata_location,
+	metadata = lake_metadata_open(server->serverid, table.location,
 								  GetUserId());
 	snapshot = metadata->current_snapshot;
-	check_location(server, &options, &table, metadata);
-	check_not_purged(server, table.metadata_location);
-	hosted_catalog_insert(&options, &table);
-	warn_of_other_names(&options, &table);
+	check_location(server, &options, &table.ident, metadata);
+	check_not_purged(server, table.location);
+	if (!catalog->ops->register_table(catalog, lake_current_arena(), table.ident,
+									  table.location))
+		catalog_throw_duplicate(catalog, table.ident);
+	warn_of_other_names(catalog, &table);
 	if (snapshot != NULL)
 	{
 		set_count(&values[REGISTER_SNAPSHOT_ID],
@@ -352,7 +316,7 @@ check_namespace(const char *name_space)
 Datum
 lakefdw_create_namespace(PG_FUNCTION_ARGS)
 {
-	LakeServerOptions options;
+	Catalog    *catalog;
 	ForeignServer *server;
 	const char *name_space;
 	const char **properties;
@@ -360,17 +324,23 @@ lakefdw_create_namespace(PG_FUNCTION_ARGS)
 
 	change_check_command("lake.create_namespace()");
 	server = get_own_server(NameStr(*PG_GETARG_NAME(0)));
-	options_get_server(server->serverid, &options);
-	server_check_catalog(server, &options);
-	if (!is_hosted(&options))
+	catalog = registry_open_server(server->serverid, NULL);
+	if (catalog->ops->create_namespace == NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("namespaces cannot be created in catalog '%s' of server \"%s\"",
-						options.catalog, server->servername),
+						catalog->ops->name, server->servername),
+				 !catalog_is_path_based(catalog) ? 0 :
 				 errhint("A namespace of a file catalog is a directory, which comes with its first table.")));
 	name_space = name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1)));
 	check_namespace(name_space);
 	properties = properties_from_json(PG_GETARG_DATUM(2), &count);
-	hosted_catalog_create_namespace(&options, name_space, count, properties);
+	if (!catalog->ops->create_namespace(catalog, lake_current_arena(), name_space,
+										count, properties))
+		ereport(ERROR,
+				(errcode(ERRCODE_DUPLICATE_SCHEMA),
+				 errmsg("namespace \"%s\" already exists in %s",
+						name_from_lake(name_space),
+						name_from_lake(catalog->description))));
 	PG_RETURN_VOID();
 }

@@ -7,7 +7,7 @@
 
 #include "foreign/foreign.h"
 
-#include "pg/catalog/hosted_catalog.h"
+#include "table/catalog.h"
 
 /* a server by its name, which must be one of ours (42809) */
 extern ForeignServer *get_lake_server(const char *name);
@@ -19,6 +19,6 @@ extern ForeignServer *get_own_server(const char *name);
  * "ns.table", "a.b.table" in UTF-8: split at the last dot; throws 42602 when a
  * level is empty
  */
-extern void split_lake_ident(const char *ident, HostedTable *table);
+extern void split_lake_ident(const char *ident, TableIdent *table);
 
 #endif							/* LAKE_CATALOG_FUNCTIONS_H */

@@ -6,11 +6,13 @@
 
 #include "miscadmin.h"
 #include "utils/builtins.h"
+#include "utils/snapmgr.h"
 
 #include "io/store.h"
+#include "pg/catalog/catalog_error.h"
 #include "pg/catalog/catalog_identity.h"
-#include "pg/catalog/hosted_catalog.h"
-#include "pg/catalog/hosted_commit.h"
+#include "pg/catalog/metadata_cache.h"
+#include "pg/catalog/registry.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/known_tables.h"
 #include "pg/cleanup/ownership.h"
@@ -20,8 +22,10 @@
 #include "pg/pending/pending_table.h"
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
+#include "table/catalog.h"
 #include "table/cleanup.h"
 #include "table/format.h"
+#include "table/handle.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_drop_table);
 
@@ -47,7 +51,7 @@ check_arguments(FunctionCallInfo fcinfo)
 
 /* what has been staged would be committed to a table that is not there */
 static void
-check_not_changed(const LakeServerOptions *server, const HostedTable *table)
+check_not_changed(const LakeServerOptions *server, const TableIdent *table)
 {
 	const LakeTableOptions options = {
 		.name_space = table->name_space,
@@ -118,13 +122,11 @@ queue_old_versions(Purge *purge, const KnownTable *known, const LakeTable *table
 /* queues all that any version of the table has (reference: "Drop table") */
 static void
 purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
-			const HostedTable *entry, const char *metadata_location)
+			const TableIdent *entry, const TableHandle *last)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	ObjectStore *store = lake_writing_store(server->serverid, GetUserId());
-	const LakeTable *table = lake_metadata_open(server->serverid,
-												metadata_location,
-												GetUserId());
+	const LakeTable *table = metadata_cache_open(store, last, CurrentMemoryContext);
 	bool		with_contents = table->format->cleanup->allows_deletion(table);
 	const LakeTableOptions options = {
 		.name_space = entry->name_space,
@@ -151,8 +153,9 @@ lakefdw_drop_table(PG_FUNCTION_ARGS)
 {
 	LakeServerOptions options;
 	ForeignServer *server;
-	HostedTable table;
-	const char *location;
+	TableIdent table;
+	Catalog    *catalog;
+	TableHandle last;
 	bool		purge;
 
 	change_check_command("lake.drop_table()");
@@ -160,20 +163,26 @@ lakefdw_drop_table(PG_FUNCTION_ARGS)
 	purge = PG_GETARG_BOOL(2);
 	server = get_own_server(NameStr(*PG_GETARG_NAME(0)));
 	options_get_server(server->serverid, &options);
-	server_check_catalog(server, &options);
-	if (!is_hosted(&options))
+	catalog = registry_open_server(server->serverid, NULL);
+	if (catalog->ops->drop_table == NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("tables cannot be dropped from catalog '%s' of server \"%s\"",
 						options.catalog, server->servername),
+				 !catalog_is_path_based(catalog) ? 0 :
 				 errhint("A table of a file catalog is a directory: remove that.")));
 	split_lake_ident(name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1))),
 					 &table);
 	check_not_changed(&options, &table);
 	if (purge)
 		catalog_identity_check();
-	location = hosted_catalog_delete(&options, table.name_space, table.name);
-	if (purge && location != NULL)
-		purge_files(server, &options, &table, location);
+	if (!catalog->ops->drop_table(catalog, lake_current_arena(), table, &last))
+	{
+		/* The hint must not suggest a table that was dropped concurrently. */
+		PushActiveSnapshot(GetLatestSnapshot());
+		catalog_throw_missing(catalog, table);
+	}
+	if (purge && last.location != NULL)
+		purge_files(server, &options, &table, &last);
 	PG_RETURN_VOID();
 }

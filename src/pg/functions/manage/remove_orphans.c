@@ -27,11 +27,10 @@
 #include "iceberg/maintenance/orphans.h"
 #include "io/location.h"
 #include "io/store.h"
-#include "pg/catalog/hosted_commit.h"
+#include "pg/catalog/registry.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/known_tables.h"
 #include "pg/cleanup/ownership.h"
-#include "pg/config/option.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/manage/change_table.h"
 #include "pg/pending/pending_table.h"
@@ -101,19 +100,14 @@ open_newest(Oid relid, const LakeRelation *relation)
 	LakeOpen	how = {.selector = &current, .without_columns = true};
 
 	/* the statement's snapshot would miss commits whose files are listed */
-	if (relation != NULL && relation->options->metadata_location == NULL &&
-		is_hosted(relation->server))
-		how.metadata_location =
-			hosted_catalog_latest(relation->server,
-								  relation->options->name_space,
-								  relation->options->table);
+	how.latest = relation != NULL;
 	return lake_relation_open(relid, &how);
 }
 
 static void
 check_table(const LakeRelation *relation)
 {
-	if (relation->options->metadata_location != NULL)
+	if (relation->catalog->ops->immutable)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot tell which files of foreign table \"%s\" are orphans, since its metadata_location is fixed",
@@ -153,7 +147,7 @@ check_ownership(const LakeRelation *relation, const char *location)
 	{
 		const KnownTable *other = lfirst(cell);
 
-		if (other->kind == KNOWN_HOSTED && other->error != NULL &&
+		if (other->kind == KNOWN_ENTRY && other->error != NULL &&
 			strcmp(lake_table_key(relation->server, other->options),
 				   other->key) == 0 &&
 			lake_store_allows(store, arena,

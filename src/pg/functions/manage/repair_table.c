@@ -18,8 +18,7 @@
 #include "io/location.h"
 #include "io/store.h"
 #include "io/uncommitted_files.h"
-#include "pg/catalog/hosted_catalog.h"
-#include "pg/catalog/hosted_commit.h"
+#include "pg/catalog/registry.h"
 #include "pg/cleanup/known_tables.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/config/option.h"
@@ -29,11 +28,14 @@
 #include "pg/functions/manage/change_table.h"
 #include "pg/relation/commit_stats.h"
 #include "pg/relation/relation.h"
+#include "pg/transaction/lock_wait.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
+#include "table/catalog.h"
 #include "table/changes.h"
 #include "table/cleanup.h"
 #include "table/format.h"
+#include "table/handle.h"
 #include "table/history.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_repair_table);
@@ -41,8 +43,8 @@ PG_FUNCTION_INFO_V1(lakefdw_repair_table);
 typedef struct Repair
 {
 	LakeArena  *arena;
-	LakeRelation relation;		/* only the store and the options are set */
-	const char *broken;			/* where the entry points */
+	LakeRelation relation;		/* has no table, snapshot or columns */
+	TableHandle broken;			/* where the entry points */
 } Repair;
 
 static pg_noinline void
@@ -61,7 +63,7 @@ static void
 check_entry(void *arg)
 {
 	const Repair *repair = arg;
-	const LakeTable *table = lake_table_at(&repair->relation, repair->broken);
+	const LakeTable *table = lake_table_at(&repair->relation, repair->broken.location);
 
 	if (table->current_snapshot != NULL)
 		table_check_snapshot(repair->arena, repair->relation.store, table,
@@ -72,7 +74,7 @@ check_entry(void *arg)
 static MetadataFile *
 list_versions(const Repair *repair, size_t *count)
 {
-	const char *directory = location_parent(repair->arena, repair->broken);
+	const char *directory = location_parent(repair->arena, repair->broken.location);
 	MetadataFile *files =
 		iceberg_list_metadata_files(repair->arena, repair->relation.store,
 								directory, count);
@@ -197,7 +199,7 @@ find_replacement(Repair *repair, const LakeSelector *as_of)
 									 relation->options, table),
 					known_tables_list(relation->server));
 	if (strtoll(location_name(table->metadata_location), NULL, 10) <
-		strtoll(location_name(repair->broken), NULL, 10))
+		strtoll(location_name(repair->broken.location), NULL, 10))
 		ereport(WARNING,
 				(errmsg("lake table \"%s\" is restored to an earlier version than the catalog had",
 						change_table_name(relation))));
@@ -211,18 +213,20 @@ repair_entry(Repair *repair, const LakeSelector *as_of)
 {
 	const LakeRelation *relation = &repair->relation;
 	const LakeTable *table;
-	const char *current;
-	instr_time	locked_at;
+	TableCommit commit = {
+		.ident = options_ident(relation->options),
+		.base = repair->broken
+	};
 	ErrorData  *error = lake_try(check_entry, repair);
 
 	if (error == NULL)
-		return lake_table_at(relation, repair->broken);
+		return lake_table_at(relation, repair->broken.location);
 	if (error->sqlerrcode != ERRCODE_UNDEFINED_FILE)
 		ReThrowError(error);
 	table = find_replacement(repair, as_of);
-	if (hosted_catalog_swap(relation, repair->broken, table->metadata_location,
-							false, commit_stats_of(relation), &current,
-							&locked_at) != HOSTED_UNCHANGED)
+	commit.metadata_file = table->metadata_location;
+	if (lock_wait_commit(relation->catalog, &commit,
+						 commit_stats_of(relation)) != CATALOG_OK)
 		ereport(ERROR,
 				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 				 errmsg("lake table \"%s\" was changed concurrently",
@@ -235,11 +239,15 @@ open_entry(Repair *repair, const ForeignServer *server, const char *ident)
 {
 	LakeServerOptions *catalog = palloc(sizeof *catalog);
 	LakeTableOptions *options = palloc0(sizeof *options);
-	HostedTable entry;
+	TableIdent	entry;
+	const CatalogOps *ops;
 
 	options_get_server(server->serverid, catalog);
 	server_check_catalog(server, catalog);
-	if (!is_hosted(catalog))
+	ops = registry_catalog(catalog, NULL, NULL)->ops;
+
+	/* Only a catalog that is restored with the database can fall behind. */
+	if (!ops->transactional)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("tables cannot be repaired in catalog '%s' of server \"%s\"",
@@ -252,9 +260,10 @@ open_entry(Repair *repair, const ForeignServer *server, const char *ident)
 	repair->relation.options = options;
 	repair->relation.key = lake_table_key(catalog, options);
 	repair->relation.store = lake_writing_store(server->serverid, GetUserId());
+	repair->relation.catalog = registry_catalog(catalog, NULL, repair->relation.store);
 	ownership_lock(OWNERSHIP_ADOPT);
-	repair->broken = hosted_catalog_latest(catalog, entry.name_space, entry.name);
-	if (repair->broken == NULL)
+	if (!ops->load_table(repair->relation.catalog, repair->arena, entry, NULL,
+						 &repair->broken))
 		ereport(ERROR,
 				(errcode(ERRCODE_UNDEFINED_TABLE),
 				 errmsg("lake table \"%s\" does not exist", name_from_lake(ident))));
@@ -280,7 +289,7 @@ lakefdw_repair_table(PG_FUNCTION_ARGS)
 	open_entry(&repair, get_own_server(NameStr(*PG_GETARG_NAME(0))),
 			   name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1))));
 	table = repair_entry(&repair, &as_of);
-	values[0] = BoolGetDatum(strcmp(table->metadata_location, repair.broken) != 0);
+	values[0] = BoolGetDatum(strcmp(table->metadata_location, repair.broken.location) != 0);
 	values[1] = inspect_text(table->metadata_location);
 	values[2] = Int64GetDatum(inspect_current_id(table));
 	nulls[2] = table->current_snapshot == NULL;

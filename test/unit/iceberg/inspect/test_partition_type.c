@@ -30,7 +30,7 @@ type_of(LakeArena *arena, const char *specs)
 	memory_store_put_text(memory, FIXTURE_METADATA,
 						  lake_printf(arena, metadata, specs));
 	return iceberg_partition_type(arena,
-								  iceberg_format.open(arena, &memory->store,
+								  format_open_file(&iceberg_format, arena, &memory->store,
 													  FIXTURE_METADATA));
 }
 

@@ -65,7 +65,7 @@ open_table(LakeArena *arena, const TestNode *nodes, const char *refs,
 					   "\"properties\":{%s}}", current, snapshots, refs,
 					   properties);
 	memory_store_put_text(memory, LOCATION, text);
-	return iceberg_format.open(arena, &memory->store, LOCATION);
+	return format_open_file(&iceberg_format, arena, &memory->store, LOCATION);
 }
 
 /* "1 2 | audit": snapshots and refs that go, or "5: "main"" for what cannot */

@@ -61,7 +61,7 @@ files_of(LakeArena *arena, const char *members, bool with_contents,
 	fixture_put_list(memory, manifests, 2);
 	buffer_init(&text, arena);
 	*missing = iceberg_visit_files(arena, &memory->store,
-								   iceberg_format.open(arena, &memory->store,
+								   format_open_file(&iceberg_format, arena, &memory->store,
 													   LOCATION),
 								   with_contents ? VISIT_ALL : VISIT_METADATA,
 								   note, &text);

@@ -181,14 +181,14 @@ what_real_engines_wrote_is_carried_unchanged(LakeArena *arena)
 
 	for (size_t i = 0; i < sizeof namespaces / sizeof namespaces[0]; i++)
 	{
-		CatalogTable *tables;
+		CatalogEntry *tables;
 		size_t		count;
 
 		CHECK(file_catalog_list(arena, sample.lake->store, sample.directory,
 								namespaces[i], &tables, &count));
 		for (size_t j = 0; j < count; j++)
 			check_table(&sample,
-						iceberg_format.open(arena, sample.lake->store,
+						format_open_file(&iceberg_format, arena, sample.lake->store,
 											file_catalog_find(arena,
 															  sample.lake->store,
 															  sample.directory,

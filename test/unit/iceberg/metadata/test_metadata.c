@@ -47,7 +47,7 @@ open_text(LakeArena *arena, LakeBytes text)
 	MemoryStore *memory = memory_store_create(arena);
 
 	memory_store_put(memory, LOCATION, text);
-	return iceberg_format.open(arena, &memory->store, LOCATION);
+	return format_open_file(&iceberg_format, arena, &memory->store, LOCATION);
 }
 
 static const LakeTable *
@@ -427,7 +427,7 @@ a_missing_file_is_missing(LakeArena *arena)
 	MemoryStore *memory = memory_store_create(arena);
 
 	CHECK_THROWS(LAKE_ERROR_MISSING, LOCATION,
-				 iceberg_format.open(arena, &memory->store, LOCATION));
+				 format_open_file(&iceberg_format, arena, &memory->store, LOCATION));
 }
 
 static const UnitTest tests[] = {

@@ -28,7 +28,7 @@ open_table(LakeArena *arena, const char *members)
 
 	memory_store_put(memory, LOCATION,
 					 (LakeBytes) {(const uint8_t *) text, strlen(text)});
-	return iceberg_format.open(arena, &memory->store, LOCATION);
+	return format_open_file(&iceberg_format, arena, &memory->store, LOCATION);
 }
 
 /* the only snapshot of a table, none of whose members is checked at opening */

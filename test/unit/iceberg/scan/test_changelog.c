@@ -53,7 +53,7 @@ make_history(LakeArena *arena, const char *const *snapshots, int count)
 	buffer_append_text(&text, "]}");
 	buffer_append_byte(&text, '\0');
 	memory_store_put_text(memory, FIXTURE_METADATA, (const char *) text.data);
-	return iceberg_format.open(arena, &memory->store, FIXTURE_METADATA);
+	return format_open_file(&iceberg_format, arena, &memory->store, FIXTURE_METADATA);
 }
 
 #define HISTORY(...) \

@@ -37,7 +37,7 @@ open_measures(LakeArena *arena)
 					   lake_printf(arena, "file:///srv/lake=%s", lake));
 	fixture->store = local_store_create(arena, &fixture->rules);
 	fixture->table =
-		iceberg_format.open(arena, fixture->store,
+		format_open_file(&iceberg_format, arena, fixture->store,
 							file_catalog_find(arena, fixture->store, lake,
 											  "py", "measures"));
 	return fixture;

@@ -605,7 +605,7 @@ a_promoted_column_has_bounds_of_its_new_type(LakeArena *arena)
 	text = lake_printf(arena, "%.*s\"long\"%s", (int) (type - text), text,
 					   type + 5);
 	memory_store_put_text(t.memory, "/lake/t/metadata/v2.metadata.json", text);
-	t.table = iceberg_format.open(arena, &t.memory->store,
+	t.table = format_open_file(&iceberg_format, arena, &t.memory->store,
 								  "/lake/t/metadata/v2.metadata.json");
 	CHECK(lake_schema_find_name(t.table->schema, "a")->type->kind ==
 		  LAKE_LONG);

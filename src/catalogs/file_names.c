@@ -1,0 +1,82 @@
+/*
+ * The names of metadata files in a file catalog.
+ */
+#include <string.h>
+
+#include "catalogs/file_names.h"
+
+/* longer digit strings are no version */
+#define MAX_VERSION_DIGITS 18
+
+const char *const metadata_suffixes[METADATA_SUFFIX_COUNT] = {
+	".metadata.json", ".gz.metadata.json", ".metadata.json.gz"
+};
+
+int64_t
+parse_version_digits(const char *text, size_t *length)
+{
+	int64_t		number = 0;
+	size_t		len = strspn(text, "0123456789");
+
+	*length = 0;
+	if (len == 0 || len > MAX_VERSION_DIGITS)
+		return 0;
+	for (size_t i = 0; i < len; i++)
+		number = number * 10 + (text[i] - '0');
+	*length = len;
+	return number;
+}
+
+bool
+name_has_suffix(const char *name, const char *suffix)
+{
+	size_t		len = strlen(name);
+	size_t		suffix_len = strlen(suffix);
+
+	return len >= suffix_len && strcmp(name + len - suffix_len, suffix) == 0;
+}
+
+/*
+ * Iceberg's HadoopCatalog writes a version under a name of that kind before it
+ * names it; some of them begin with eight digits.
+ */
+static bool
+is_uuid(const char *name)
+{
+	static const size_t lengths[] = {8, 4, 4, 4, 12};
+
+	for (size_t i = 0; i < sizeof lengths / sizeof *lengths; i++)
+	{
+		if (strspn(name, "0123456789abcdef") != lengths[i])
+			return false;
+		name += lengths[i];
+		if (*name++ != (i == 4 ? '.' : '-'))
+			return false;
+	}
+	return true;
+}
+
+bool
+metadata_name_parse(const char *name, MetadataName *result)
+{
+	size_t		digits;
+	const char *rest;
+
+	if (is_uuid(name))
+		return false;
+	result->is_versioned = name[0] == 'v';
+	name += result->is_versioned ? 1 : 0;
+	result->number = parse_version_digits(name, &digits);
+	if (digits == 0)
+		return false;
+	rest = name + digits;
+	if (!result->is_versioned)
+		return rest[0] == '-' && (name_has_suffix(rest, metadata_suffixes[0]) ||
+								  name_has_suffix(rest, metadata_suffixes[2]));
+	for (size_t i = 0; i < METADATA_SUFFIX_COUNT; i++)
+	{
+		if (strcmp(rest, metadata_suffixes[i]) == 0)
+			return true;
+	}
+	return false;
+}

@@ -1,0 +1,35 @@
+/*
+ * The names of metadata files in a file catalog.
+ */
+#ifndef LAKE_FILE_NAMES_H
+#define LAKE_FILE_NAMES_H
+
+#include "runtime/runtime.h"
+
+/* what can follow v<N>, in the order in which readers look for them */
+#define METADATA_SUFFIX_COUNT 3
+
+extern const char *const metadata_suffixes[METADATA_SUFFIX_COUNT];
+
+typedef struct MetadataName
+{
+	bool		is_versioned;	/* v<N>, else <N>-<anything> */
+	int64_t		number;
+} MetadataName;
+
+/*
+ * v3.metadata.json, 00003-uuid.metadata.json, gzip in both spellings; false: not
+ * the name of a version
+ */
+extern bool metadata_name_parse(const char *name, MetadataName *result);
+
+/*
+ * Parse the version number at the start of text.  *length receives its number of
+ * digits, or 0 if there are none or too many.
+ */
+extern int64_t parse_version_digits(const char *text, size_t *length);
+
+/* Does the file name end in suffix? */
+extern bool name_has_suffix(const char *name, const char *suffix);
+
+#endif							/* LAKE_FILE_NAMES_H */

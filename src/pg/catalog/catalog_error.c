@@ -1,0 +1,34 @@
+/*
+ * Errors for the outcomes that catalog operations report as return values.
+ */
+#include "postgres.h"
+
+#include "pg/catalog/catalog_error.h"
+#include "pg/util/runtime_pg.h"
+#include "table/catalog.h"
+
+void
+catalog_throw_missing(Catalog *catalog, TableIdent ident)
+{
+	const char *hint = catalog->ops->missing_hint == NULL ? NULL :
+		catalog->ops->missing_hint(catalog, lake_current_arena(), ident);
+
+	ereport(ERROR,
+			(errcode(ERRCODE_UNDEFINED_TABLE),
+			 errmsg("lake table \"%s.%s\" does not exist in %s",
+					name_from_lake(ident.name_space), name_from_lake(ident.name),
+					name_from_lake(catalog->description)),
+			 hint == NULL ? 0 : errhint("%s", name_from_lake(hint))));
+	pg_unreachable();
+}
+
+void
+catalog_throw_duplicate(const Catalog *catalog, TableIdent ident)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_DUPLICATE_TABLE),
+			 errmsg("lake table \"%s.%s\" already exists in %s",
+					name_from_lake(ident.name_space), name_from_lake(ident.name),
+					name_from_lake(catalog->description))));
+	pg_unreachable();
+}

@@ -1,0 +1,16 @@
+/*
+ * Errors for the outcomes that catalog operations report as return values.
+ */
+#ifndef LAKE_CATALOG_ERROR_H
+#define LAKE_CATALOG_ERROR_H
+
+#include "table/catalog.h"
+
+/* Raise 42P01, with the catalog's hint.  Requires an active snapshot. */
+extern _Noreturn void catalog_throw_missing(Catalog *catalog, TableIdent ident);
+
+/* Raise 42P07 because the name is taken. */
+extern _Noreturn void catalog_throw_duplicate(const Catalog *catalog,
+											  TableIdent ident);
+
+#endif							/* LAKE_CATALOG_ERROR_H */

@@ -1,0 +1,218 @@
+/*
+ * The Catalog implementation for tables stored in this database.
+ *
+ * hosted_catalog.c reads and inserts rows; hosted_commit.c locks, updates and
+ * deletes them.  Both allocate in the current memory context, so results are
+ * copied to the caller's arena here.
+ */
+#include "postgres.h"
+
+#include "catalogs/file_catalog.h"
+#include "catalogs/metadata_file.h"
+#include "iceberg/iceberg_format.h"
+#include "io/store.h"
+#include "pg/catalog/hosted_catalog.h"
+#include "pg/catalog/hosted_commit.h"
+#include "pg/catalog/hosted_ops.h"
+#include "pg/config/option.h"
+#include "pg/util/runtime_pg.h"
+#include "table/catalog.h"
+#include "table/handle.h"
+
+typedef struct HostedCatalog
+{
+	Catalog		base;
+	const LakeServerOptions *server;
+} HostedCatalog;
+
+static const LakeServerOptions *
+server_of(const Catalog *catalog)
+{
+	return ((const HostedCatalog *) catalog)->server;
+}
+
+static TableHandle
+make_handle(LakeArena *arena, const char *location)
+{
+	TableHandle handle = {.format = &iceberg_format};
+
+	if (location != NULL)
+		handle.location = lake_strdup(arena, location);
+	return handle;
+}
+
+/* ---- reading ---- */
+
+static bool
+hosted_load_table(Catalog *catalog, LakeArena *arena, TableIdent ident,
+				  void *snapshot, TableHandle *handle)
+{
+	const LakeServerOptions *server = server_of(catalog);
+	CatalogEntry entry;
+
+	if (snapshot == NULL ? !hosted_catalog_latest(server, ident, &entry) :
+		!hosted_catalog_find(server, ident, snapshot, &entry))
+		return false;
+	hosted_table_check(server, &entry);
+	*handle = make_handle(arena, entry.location);
+	return true;
+}
+
+static bool
+hosted_list_tables(Catalog *catalog, LakeArena *arena, const char *name_space,
+				   bool with_locations, CatalogEntry **entries, size_t *count)
+{
+	bool		exists;
+	List	   *rows = hosted_catalog_list(server_of(catalog), name_space, &exists);
+
+	*count = list_length(rows);
+	*entries = lake_alloc_array(arena, *count, sizeof **entries);
+	for (int i = 0; i < list_length(rows); i++)
+	{
+		const CatalogEntry *row = list_nth(rows, i);
+		CatalogEntry *entry = &(*entries)[i];
+
+		entry->ident.name_space = lake_strdup(arena, row->ident.name_space);
+		entry->ident.name = lake_strdup(arena, row->ident.name);
+		entry->type = lake_strdup(arena, row->type);
+		if (row->location != NULL)
+			entry->location = lake_strdup(arena, row->location);
+	}
+	return exists;
+}
+
+static const char *
+hosted_missing_hint(Catalog *catalog, LakeArena *arena, TableIdent ident)
+{
+	NearMatch	match;
+	ListCell   *cell;
+	bool		exists;
+
+	near_match_init(&match, name_from_lake(ident.name));
+	foreach(cell, hosted_catalog_list(server_of(catalog), ident.name_space, &exists))
+		near_match_consider(&match,
+							name_from_lake(((CatalogEntry *) lfirst(cell))->ident.name));
+	if (match.best != NULL)
+		return lake_printf(arena, "Perhaps you meant the lake table \"%s\".",
+						   name_to_lake(match.best));
+	if (exists)
+		return "lake.tables lists what the catalog has, lake.register_table adds a table.";
+	return lake_printf(arena, "The catalog has no namespace \"%s\".",
+					   ident.name_space);
+}
+
+/* ---- committing ---- */
+
+static void
+hosted_prepare(Catalog *catalog, LakeArena *arena, TableCommit *commit)
+{
+	commit->metadata_file =
+		metadata_file_write(arena, catalog->store, catalog->format,
+							commit->base_table, commit->updates);
+}
+
+static CommitResult
+hosted_commit(Catalog *catalog, LakeArena *arena, TableCommit *commit)
+{
+	const char *current;
+	CommitResult result = hosted_catalog_swap(server_of(catalog), commit, &current);
+
+	commit->current = make_handle(arena, current);
+	return result;
+}
+
+static bool
+hosted_lock(Catalog *catalog, TableIdent ident, bool nowait)
+{
+	return hosted_catalog_lock(server_of(catalog), ident, nowait);
+}
+
+/* ---- creating and dropping ---- */
+
+/*
+ * The directory name ends in a random suffix, so that a table never shares it
+ * with a dropped or renamed table, a namespace, or a table of another catalog.
+ */
+static const char *
+hosted_default_location(Catalog *catalog, LakeArena *arena, TableIdent ident)
+{
+	const char *warehouse = server_of(catalog)->warehouse;
+	uint64		suffix;
+
+	if (warehouse == NULL)
+		return NULL;
+	if (!pg_strong_random(&suffix, sizeof suffix))
+		elog(ERROR, "could not generate a random number");
+	return lake_printf(arena, "%s-%016llx",
+					   catalog_default_place(arena, warehouse, ident.name_space,
+											 ident.name),
+					   (unsigned long long) suffix);
+}
+
+static bool
+hosted_register_table(Catalog *catalog, LakeArena *arena, TableIdent ident,
+					  const char *location)
+{
+	const CatalogEntry entry = {ident, "TABLE", location};
+
+	return hosted_catalog_insert(server_of(catalog), &entry);
+}
+
+static bool
+hosted_create_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
+{
+	return hosted_register_table(catalog, arena, commit->ident,
+								 commit->metadata_file);
+}
+
+static bool
+hosted_drop_table(Catalog *catalog, LakeArena *arena, TableIdent ident,
+				  TableHandle *last)
+{
+	const char *location;
+
+	if (!hosted_catalog_delete(server_of(catalog), ident, &location))
+		return false;
+	*last = make_handle(arena, location);
+	return true;
+}
+
+static bool
+hosted_create_namespace(Catalog *catalog, LakeArena *arena,
+						const char *name_space, int count,
+						const char *const *properties)
+{
+	return hosted_catalog_create_namespace(server_of(catalog), name_space, count,
+										   properties);
+}
+
+static const CatalogOps hosted_ops = {
+	.name = "hosted",
+	.transactional = true,
+	.load_table = hosted_load_table,
+	.list_tables = hosted_list_tables,
+	.missing_hint = hosted_missing_hint,
+	.prepare = hosted_prepare,
+	.commit = hosted_commit,
+	.lock = hosted_lock,
+	.default_location = hosted_default_location,
+	.create_table = hosted_create_table,
+	.register_table = hosted_register_table,
+	.drop_table = hosted_drop_table,
+	.create_namespace = hosted_create_namespace
+};
+
+Catalog *
+hosted_catalog_create(const LakeServerOptions *server, ObjectStore *store)
+{
+	HostedCatalog *catalog = palloc(sizeof *catalog);
+
+	catalog->base.ops = &hosted_ops;
+	catalog->base.store = store;
+	catalog->base.format = &iceberg_format;
+	catalog->base.description = psprintf("catalog \"%s\" of schema \"%s\"",
+										 server->catalog_name,
+										 server->catalog_schema);
+	catalog->server = server;
+	return &catalog->base;
+}

@@ -1,0 +1,262 @@
+/*
+ * The registry of catalogs, table formats and object stores.
+ *
+ * This is the only module that chooses among implementations.  To add a catalog,
+ * implement CatalogOps, add it to catalog_types[], and declare its options in
+ * pg/config/option.c.
+ */
+#include "postgres.h"
+
+#include "catalogs/file_catalog_ops.h"
+#include "catalogs/static_catalog.h"
+#include "iceberg/iceberg_format.h"
+#include "io/local/local_read.h"
+#include "io/location.h"
+#include "io/store.h"
+#include "pg/catalog/catalog_identity.h"
+#include "pg/catalog/hosted_ops.h"
+#include "pg/catalog/metadata_cache.h"
+#include "pg/catalog/registry.h"
+#include "pg/config/option.h"
+#include "pg/util/runtime_pg.h"
+#include "table/catalog.h"
+#include "table/format.h"
+#include "table/handle.h"
+
+/* ---- table formats ---- */
+
+/* The first one is the default. */
+static const TableFormat *const formats[] = {&iceberg_format};
+
+const TableFormat *
+lake_format(void)
+{
+	return formats[0];
+}
+
+const TableFormat *
+registry_format(const char *name)
+{
+	for (int i = 0; i < lengthof(formats); i++)
+	{
+		if (strcmp(formats[i]->name, name) == 0)
+			return formats[i];
+	}
+	elog(ERROR, "unrecognized table format \"%s\"", name);
+	pg_unreachable();
+}
+
+TableHandle
+registry_file_handle(const char *location)
+{
+	return (TableHandle) {.format = lake_format(), .location = location};
+}
+
+/* ---- object stores ---- */
+
+/*
+ * The table's directory: what is above metadata/, or the file's own directory
+ * when a copy was laid out otherwise.
+ */
+static char *
+table_directory(LakeArena *arena, const char *metadata_location)
+{
+	char	   *directory = lake_strdup(arena, metadata_location);
+	char	   *slash = strrchr(directory, '/');
+
+	if (slash == NULL)
+		return directory;
+	*slash = '\0';
+	slash = strrchr(directory, '/');
+	if (slash != NULL && strcmp(slash, "/metadata") == 0)
+		*slash = '\0';
+	return directory;
+}
+
+/* a table's maps come before its server's (decisions 1.4) */
+ObjectStore *
+lake_store_create(const LakeServerOptions *server, const LakeTableOptions *table)
+{
+	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+	LakePathRules *rules = lake_alloc(arena, sizeof *rules);
+	ObjectStore *store;
+
+	if (table != NULL && table->path_map != NULL)
+		path_rules_add_map(arena, rules, table->path_map);
+	if (server->path_map != NULL)
+		path_rules_add_map(arena, rules, server->path_map);
+	if (server->warehouse != NULL)
+		path_rules_allow(arena, rules, server->warehouse);
+	if (server->allowed_locations != NULL)
+		options_allow_list(arena, rules, server->allowed_locations);
+	if (table != NULL && table->metadata_location != NULL)
+		path_rules_allow(arena, rules,
+						 table_directory(arena, table->metadata_location));
+	store = local_store_create(arena, rules);
+	store->cache = metadata_cache();
+	store->writer_id = catalog_identity_writer_id();
+	return store;
+}
+
+/* ---- catalogs ---- */
+
+typedef struct CatalogType
+{
+	const char *name;
+
+	/* server options that no other catalog accepts; NULL-terminated */
+	const char *const *own_options;
+
+	/* Raise an error if the server's options do not suffice. */
+	void		(*check) (const char *server_name, const LakeServerOptions *server);
+
+	/* Return a string that is equal for all servers of one catalog. */
+	const char *(*identify) (const LakeServerOptions *server);
+
+	/* Like identify, this must succeed even for a server that check rejects. */
+	Catalog    *(*create) (const LakeServerOptions *server, ObjectStore *store);
+} CatalogType;
+
+static void
+check_hosted(const char *server_name, const LakeServerOptions *server)
+{
+	if (server->warehouse == NULL && server->allowed_locations == NULL &&
+		server->path_map == NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
+				 errmsg("server \"%s\" may not read any location", server_name),
+				 errhint("Set its option warehouse or allowed_locations.")));
+}
+
+static const char *
+identify_hosted(const LakeServerOptions *server)
+{
+	return psprintf("%s\n%s", server->catalog_schema, server->catalog_name);
+}
+
+static void
+check_file(const char *server_name, const LakeServerOptions *server)
+{
+	if (server->warehouse == NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
+				 errmsg("server \"%s\" has catalog 'file' but no warehouse",
+						server_name)));
+}
+
+static const char *
+warehouse_of(const LakeServerOptions *server)
+{
+	return server->warehouse == NULL ? "" : server->warehouse;
+}
+
+static Catalog *
+create_file(const LakeServerOptions *server, ObjectStore *store)
+{
+	return file_catalog_create(lake_current_arena(), store, warehouse_of(server));
+}
+
+/* CREATE SERVER accepts a reserved catalog name, but the catalog is unusable. */
+static void
+check_reserved(const char *server_name, const LakeServerOptions *server)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("catalog '%s' of server \"%s\" is not supported",
+					server->catalog, server_name),
+			 errhint("Use a server with catalog 'hosted' or 'file', or the foreign table's option metadata_location.")));
+}
+
+static Catalog *
+create_reserved(const LakeServerOptions *server, ObjectStore *store)
+{
+	static const CatalogOps no_operations = {.name = "reserved"};
+	Catalog    *catalog = palloc(sizeof *catalog);
+
+	*catalog = (Catalog) {&no_operations, store, lake_format(), server->catalog};
+	return catalog;
+}
+
+static const char *const no_options[] = {NULL};
+static const char *const hosted_options[] = {"catalog_schema", "catalog_name", NULL};
+
+static const CatalogType catalog_types[] = {
+	{"hosted", hosted_options, check_hosted, identify_hosted, hosted_catalog_create},
+	{"file", no_options, check_file, warehouse_of, create_file},
+	{"rest", no_options, check_reserved, warehouse_of, create_reserved}
+};
+
+/* Raises 22023, listing the valid names, if there is no such catalog. */
+static const CatalogType *
+find_type(const char *name)
+{
+	const char *words = catalog_types[0].name;
+
+	for (int i = 0; i < lengthof(catalog_types); i++)
+	{
+		if (strcmp(catalog_types[i].name, name) == 0)
+			return &catalog_types[i];
+	}
+	for (int i = 1; i < lengthof(catalog_types); i++)
+		words = psprintf("%s|%s", words, catalog_types[i].name);
+	options_check_word("catalog", name_from_lake(name), words);
+	pg_unreachable();
+}
+
+void
+registry_validate_server(List *options)
+{
+	const char *name = options_find(options, "catalog");
+	const CatalogType *chosen = find_type(name == NULL ? DEFAULT_CATALOG : name);
+
+	for (int i = 0; i < lengthof(catalog_types); i++)
+	{
+		const CatalogType *type = &catalog_types[i];
+
+		for (const char *const *option = type->own_options; *option != NULL; option++)
+		{
+			if (type != chosen && options_find(options, *option) != NULL)
+				ereport(ERROR,
+						(errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
+						 errmsg("option \"%s\" is for servers with catalog '%s', not '%s'",
+								*option, type->name, chosen->name)));
+		}
+	}
+}
+
+void
+server_check_catalog(const ForeignServer *server, const LakeServerOptions *options)
+{
+	find_type(options->catalog)->check(server->servername, options);
+}
+
+Catalog *
+registry_catalog(const LakeServerOptions *server, const LakeTableOptions *table,
+				 ObjectStore *store)
+{
+	if (table != NULL && table->metadata_location != NULL)
+		return static_catalog_create(lake_current_arena(), store, lake_format(),
+									 table->metadata_location);
+	return find_type(server->catalog)->create(server, store);
+}
+
+Catalog *
+registry_open_server(Oid server_oid, ObjectStore *store)
+{
+	LakeServerOptions *server = palloc(sizeof *server);
+
+	options_get_server(server_oid, server);
+	server_check_catalog(GetForeignServer(server_oid), server);
+	return registry_catalog(server, NULL,
+							store != NULL ? store : lake_store_create(server, NULL));
+}
+
+char *
+lake_table_key(const LakeServerOptions *server, const LakeTableOptions *table)
+{
+	if (table->metadata_location != NULL)
+		return psprintf("\n%s", table->metadata_location);
+	return psprintf("%s\n%s\n%s\n%s", server->catalog,
+					find_type(server->catalog)->identify(server),
+					table->name_space, table->table);
+}

@@ -1,0 +1,72 @@
+/*
+ * The waits of writers, for advisory locks and for catalog entries.
+ */
+#include "postgres.h"
+
+#include "common/hashfn.h"
+#include "miscadmin.h"
+#include "storage/lock.h"
+
+#include "pg/config/option.h"
+#include "pg/relation/commit_stats.h"
+#include "pg/relation/relation.h"
+#include "pg/transaction/lock_wait.h"
+#include "pg/util/runtime_pg.h"
+#include "table/catalog.h"
+
+/* Run statement and count its duration as a wait, also if it fails. */
+#define COUNT_WAIT(stats, statement) \
+	do { \
+		instr_time	since; \
+		INSTR_TIME_SET_CURRENT(since); \
+		PG_TRY(); \
+		{ \
+			statement; \
+		} \
+		PG_FINALLY(); \
+		{ \
+			commit_stats_waited(stats, &since); \
+		} \
+		PG_END_TRY(); \
+	} while (0)
+
+bool
+lock_wait_advisory(const LakeRelation *relation, LakeLockClass lock_class,
+				   bool exclusive, bool nowait, CommitStats *stats)
+{
+	volatile LockAcquireResult result = LOCKACQUIRE_NOT_AVAIL;
+	uint64		key = hash_bytes_extended((const unsigned char *) relation->key,
+										  strlen(relation->key), 0);
+	LOCKTAG		tag;
+
+	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, (uint32) (key >> 32),
+						 (uint32) key, lock_class);
+	COUNT_WAIT(stats,
+			   result = LockAcquire(&tag, exclusive ? ExclusiveLock : ShareLock,
+									false, nowait));
+	return result != LOCKACQUIRE_NOT_AVAIL;
+}
+
+bool
+lock_wait_entry(const LakeRelation *relation, bool nowait, CommitStats *stats)
+{
+	Catalog    *catalog = relation->catalog;
+	volatile bool locked = false;
+
+	if (!catalog->ops->transactional)
+		return lock_wait_advisory(relation, LAKE_LOCK_COMMIT, true, nowait, stats);
+	COUNT_WAIT(stats,
+			   locked = catalog->ops->lock(catalog,
+										   options_ident(relation->options), nowait));
+	return locked;
+}
+
+CommitResult
+lock_wait_commit(Catalog *catalog, TableCommit *commit, CommitStats *stats)
+{
+	volatile CommitResult result = CATALOG_GONE;
+
+	COUNT_WAIT(stats,
+			   result = catalog->ops->commit(catalog, lake_current_arena(), commit));
+	return result;
+}

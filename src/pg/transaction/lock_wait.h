@@ -1,0 +1,42 @@
+/*
+ * The waits of writers, which are counted in lake.stat_commits even if they end
+ * in an error.  Locks are held until the (sub)transaction ends.
+ */
+#ifndef LAKE_LOCK_WAIT_H
+#define LAKE_LOCK_WAIT_H
+
+#include "pg/relation/commit_stats.h"
+#include "pg/relation/relation.h"
+#include "table/catalog.h"
+
+/* Advisory lock classes; pg_advisory_lock() uses 1 and 2. */
+typedef enum LakeLockClass
+{
+	LAKE_LOCK_TABLE = 3,		/* lake.lock_table() and lakefdw.write_lock */
+	LAKE_LOCK_COMMIT = 4		/* stands for an external catalog's entry */
+} LakeLockClass;
+
+/*
+ * Take an advisory lock on the relation's lake table.  Return false if nowait is
+ * set and another session holds a conflicting lock.
+ */
+extern bool lock_wait_advisory(const LakeRelation *relation,
+							   LakeLockClass lock_class, bool exclusive,
+							   bool nowait, CommitStats *stats);
+
+/*
+ * Block other commits to the table: those of every engine in a transactional
+ * catalog, otherwise those of this database.  Return false if nowait is set and
+ * the lock is not available.
+ */
+extern bool lock_wait_entry(const LakeRelation *relation, bool nowait,
+							CommitStats *stats);
+
+/*
+ * Commit to a transactional catalog, which waits for the entry's lock.
+ * commit->current is allocated in the current memory context.
+ */
+extern CommitResult lock_wait_commit(Catalog *catalog, TableCommit *commit,
+									 CommitStats *stats);
+
+#endif							/* LAKE_LOCK_WAIT_H */

@@ -1,0 +1,38 @@
+/*
+ * Wrappers for the optional operations of a catalog.
+ */
+#include "io/uncommitted_files.h"
+#include "table/catalog.h"
+#include "table/handle.h"
+
+bool
+catalog_refresh(Catalog *catalog, LakeArena *arena, TableIdent ident,
+				TableHandle *handle)
+{
+	if (catalog->ops->refresh != NULL)
+		return catalog->ops->refresh(catalog, arena, handle);
+	return catalog->ops->load_table(catalog, arena, ident, NULL, handle);
+}
+
+void
+catalog_prepare(Catalog *catalog, LakeArena *arena, TableCommit *commit)
+{
+	if (commit->metadata_file != NULL)
+		uncommitted_discard(catalog->store->puts, commit->metadata_file);
+	commit->metadata_file = NULL;
+	if (commit->updates != NULL && catalog->ops->prepare != NULL)
+		catalog->ops->prepare(catalog, arena, commit);
+}
+
+void
+catalog_check_properties(const Catalog *catalog, int count,
+						 const char *const *properties)
+{
+	if (catalog->ops->check_property == NULL)
+		return;
+	for (int i = 0; i < count; i++)
+	{
+		if (properties[2 * i + 1] != NULL)
+			catalog->ops->check_property(properties[2 * i]);
+	}
+}

@@ -1,0 +1,235 @@
+/*
+ * The interface that a catalog implements.
+ *
+ * A catalog maps a table's name to its current version, and replaces that
+ * version atomically.  A writer calls catalog_refresh(), builds its updates on
+ * that version, calls catalog_prepare(), syncs the store's uncommitted files,
+ * and calls commit().  After CATALOG_STALE it builds and prepares again.
+ *
+ * All strings are UTF-8, and results are allocated in the arena passed in.
+ * Absence and lost races are return values; other failures throw.  Only
+ * load_table is mandatory.  Any other NULL operation is not supported, unless
+ * it is marked as optional.
+ *
+ * Every writable catalog must pass test/conformance/catalog_suite.c.
+ */
+#ifndef LAKE_CATALOG_H
+#define LAKE_CATALOG_H
+
+#include "io/store.h"
+#include "table/changes.h"
+#include "table/format.h"
+#include "table/handle.h"
+
+typedef struct Catalog Catalog;
+
+typedef struct TableIdent
+{
+	const char *name_space;		/* levels joined by dots */
+	const char *name;
+} TableIdent;
+
+typedef struct CatalogEntry
+{
+	TableIdent	ident;
+	const char *type;			/* "TABLE", "VIEW" or an unsupported kind */
+	const char *location;		/* current metadata file, or NULL */
+} CatalogEntry;
+
+typedef enum CommitResult
+{
+	CATALOG_OK,					/* the base was still the current version */
+	CATALOG_STALE,				/* another writer committed first */
+	CATALOG_GONE				/* the table was dropped, renamed or replaced */
+} CommitResult;
+
+/* A change to one catalog entry.  Zero it once, and reuse it for retries. */
+typedef struct TableCommit
+{
+	TableIdent	ident;
+
+	/*
+	 * The expected version, from catalog_refresh() or from "current" after a
+	 * lost attempt, and its parsed metadata.  Both are zero for a new table.
+	 */
+	TableHandle base;
+	const LakeTable *base_table;
+
+	/* Without updates and metadata_file, commit() only verifies the base. */
+	const TableUpdates *updates;
+	bool		exclusive;		/* lock as a writer even if only verifying */
+
+	/* set by the catalog */
+	const char *metadata_file;	/* written by prepare(), or NULL */
+	void	   *state;			/* private */
+	TableHandle current;		/* the entry after CATALOG_OK or CATALOG_STALE */
+} TableCommit;
+
+typedef struct CatalogOps
+{
+	const char *name;			/* value of the server option "catalog" */
+
+	/*
+	 * Reads follow the host's MVCC snapshot, changes roll back with its
+	 * (sub)transaction, and commit() locks the entry until that ends.
+	 * Otherwise the host pins the versions that it reads, and commits last.
+	 */
+	bool		transactional;
+
+	/* An entry never changes, so it needs neither a snapshot nor a pin. */
+	bool		immutable;
+
+	/* ---- reading ---- */
+
+	/*
+	 * Find a table's current version; return false if there is no such table.
+	 * A transactional catalog reads under snapshot, or reads the latest
+	 * committed entry if that is NULL.  Other catalogs ignore snapshot.
+	 */
+	bool		(*load_table) (Catalog *catalog, LakeArena *arena,
+							   TableIdent ident, void *snapshot,
+							   TableHandle *handle);
+
+	/* Optional: catalog_refresh(), if it should differ from load_table. */
+	bool		(*refresh) (Catalog *catalog, LakeArena *arena,
+							TableHandle *handle);
+
+	/*
+	 * List the entries of a namespace, sorted by name, or those of all
+	 * namespaces if it is NULL.  Return false if it does not exist.  Locations
+	 * may be omitted unless with_locations is set.
+	 */
+	bool		(*list_tables) (Catalog *catalog, LakeArena *arena,
+								const char *name_space, bool with_locations,
+								CatalogEntry **entries, size_t *count);
+
+	/* Optional: return a HINT for the error that a table does not exist. */
+	const char *(*missing_hint) (Catalog *catalog, LakeArena *arena,
+								 TableIdent ident);
+
+	/*
+	 * These two exist exactly if catalog_is_path_based().  load_directory is
+	 * load_table for a table's directory.  is_own_metadata returns false for a
+	 * version found there that another kind of catalog has committed.
+	 */
+	bool		(*load_directory) (Catalog *catalog, LakeArena *arena,
+								   const char *directory, TableHandle *handle);
+	bool		(*is_own_metadata) (const char *location);
+
+	/* ---- committing ---- */
+
+	/* Optional: throw UNSUPPORTED if commits to the table would be unsafe. */
+	void		(*check_writable) (Catalog *catalog, LakeArena *arena,
+								   const LakeTable *table);
+
+	/* Optional: throw UNSUPPORTED if tables cannot have this property. */
+	void		(*check_property) (const char *key);
+
+	/*
+	 * Optional: write the new metadata to the store's uncommitted files and
+	 * set commit->metadata_file.  Readers must not notice, even after a sync.
+	 */
+	void		(*prepare) (Catalog *catalog, LakeArena *arena,
+							TableCommit *commit);
+
+	/*
+	 * Apply the prepared change if the entry is still at commit->base.
+	 *
+	 * A catalog that is not transactional must mark the store's uncommitted
+	 * files as kept (see uncommitted_is_kept) before the change can take
+	 * effect, and release them once it certainly has not.  An error while they
+	 * are kept means that the outcome is unknown, and no file is deleted.
+	 */
+	CommitResult (*commit) (Catalog *catalog, LakeArena *arena,
+							TableCommit *commit);
+
+	/*
+	 * Exists exactly if the catalog is transactional.  Block other writers
+	 * until the (sub)transaction ends.  Return false if nowait is set and
+	 * another transaction holds the lock.  A missing table is not an error.
+	 */
+	bool		(*lock) (Catalog *catalog, TableIdent ident, bool nowait);
+
+	/* ---- creating and dropping ---- */
+
+	/* Return the directory for a new table, or NULL if there is no default. */
+	const char *(*default_location) (Catalog *catalog, LakeArena *arena,
+									 TableIdent ident);
+
+	/*
+	 * Create a table, and its namespace if needed, from a prepared and synced
+	 * commit without a base.  Return false if the name is taken.
+	 */
+	bool		(*create_table) (Catalog *catalog, LakeArena *arena,
+								 TableCommit *commit);
+
+	/*
+	 * Undo a successful create_table, as far as possible, while the host
+	 * aborts.  Never throws.  Transactional catalogs do not need it.
+	 */
+	void		(*undo_create) (Catalog *catalog, const TableCommit *commit);
+
+	/* Add an entry for an existing metadata file; false if the name is taken. */
+	bool		(*register_table) (Catalog *catalog, LakeArena *arena,
+								   TableIdent ident, const char *location);
+
+	/*
+	 * Remove an entry but not its files; return false if there is none.  *last
+	 * receives its final version, whose location is NULL for a damaged entry.
+	 */
+	bool		(*drop_table) (Catalog *catalog, LakeArena *arena,
+							   TableIdent ident, TableHandle *last);
+
+	/*
+	 * Create a namespace with count properties, given as alternating keys and
+	 * values.  Return false if it exists.
+	 */
+	bool		(*create_namespace) (Catalog *catalog, LakeArena *arena,
+									 const char *name_space, int count,
+									 const char *const *properties);
+} CatalogOps;
+
+/*
+ * Implementations embed this as their first member.  One is created whenever a
+ * table is opened, so constructors must be cheap and do no I/O.
+ */
+struct Catalog
+{
+	const CatalogOps *ops;
+	ObjectStore *store;			/* for metadata files */
+	const TableFormat *format;	/* of new tables */
+	const char *description;	/* for messages, such as: warehouse "/lake" */
+};
+
+/*
+ * Is a table's directory also its catalog entry?  Then the table's name
+ * determines its location.
+ */
+static inline bool
+catalog_is_path_based(const Catalog *catalog)
+{
+	return catalog->ops->load_directory != NULL;
+}
+
+/*
+ * Replace *handle, which is any version of the table, with the latest committed
+ * one, fit to be the base of a commit.  Return false if the table is gone.
+ */
+extern bool catalog_refresh(Catalog *catalog, LakeArena *arena,
+							TableIdent ident, TableHandle *handle);
+
+/*
+ * Discard the metadata file of the commit's previous attempt, and write the
+ * files that its updates need, if any.  arena must outlive the commit.
+ */
+extern void catalog_prepare(Catalog *catalog, LakeArena *arena,
+							TableCommit *commit);
+
+/*
+ * Throw UNSUPPORTED if the catalog forbids one of count table properties, given
+ * as alternating keys and values.  Keys with a NULL value are not checked.
+ */
+extern void catalog_check_properties(const Catalog *catalog, int count,
+									 const char *const *properties);
+
+#endif							/* LAKE_CATALOG_H */

@@ -1,0 +1,22 @@
+/*
+ * The conformance suite for implementations of CatalogOps.
+ */
+#ifndef LAKE_CATALOG_SUITE_H
+#define LAKE_CATALOG_SUITE_H
+
+#include "table/catalog.h"
+
+/*
+ * Return a new client of the catalog under test, with a writable store of its
+ * own.  It must live as long as arena.
+ */
+typedef Catalog *(*CatalogFactory) (LakeArena *arena, void *arg);
+
+/*
+ * Test an empty catalog that has a default location for tables.  Returns the
+ * number of tests run; those of unsupported operations are skipped.  The first
+ * failure throws INTERNAL with the line and the condition.
+ */
+extern int	catalog_suite_run(LakeArena *arena, CatalogFactory factory, void *arg);
+
+#endif							/* LAKE_CATALOG_SUITE_H */
