@@ -22,7 +22,7 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
-#include "io/local/local_publish.h"
+#include "io/local/local_sync.h"
 #include "io/local/local_read.h"
 #include "io/local/local_write.h"
 #include "io/location.h"

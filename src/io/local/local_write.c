@@ -23,7 +23,7 @@
 #include <unistd.h>
 
 #include "base/bytes.h"
-#include "io/local/local_publish.h"
+#include "io/local/local_sync.h"
 #include "io/local/local_read.h"
 #include "io/local/local_write.h"
 #include "io/location.h"

@@ -5,7 +5,7 @@
  * nothing, and waits for the directories: after a crash, what has a final name is
  * complete.
  */
-#include "io/local/local_publish.h"
+#include "io/local/local_sync.h"
 #include "io/local/local_read.h"
 #include "io/local/local_write.h"
 #include "io/location.h"
