@@ -180,7 +180,7 @@ file_create_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 static void
 file_undo_create(Catalog *catalog, const TableCommit *commit)
 {
-	(void) catalog->store->ops->remove(catalog->store, commit->state);
+	(void) lake_store_try_remove(catalog->store, commit->state);
 }
 
 static const CatalogOps file_ops = {

@@ -1,15 +1,14 @@
 /*
  * Commits to the file catalog.
  *
- * A version is committed by whoever gives it its name: v<N+1> is linked to a
- * file that is complete and on disk, which replaces nothing, so that one of
- * several writers succeeds.  The hint follows, and may be behind.
+ * A writer commits by creating v<N+1>.metadata.json with a conditional put, so
+ * only one of several succeeds.  The version hint is written afterwards and can
+ * lag behind.
  *
- * Reference, 11.2.
+ * Iceberg spec, "File System Tables".
  */
 #include <string.h>
 
-#include "base/random.h"
 #include "catalogs/file_catalog.h"
 #include "catalogs/file_commit.h"
 #include "catalogs/file_names.h"
@@ -119,17 +118,6 @@ file_catalog_check_commit(LakeArena *arena, ObjectStore *store,
 
 /* ---- the hint ---- */
 
-/* whatever has that name, if that is possible */
-static void
-remove_file(LakeArena *arena, ObjectStore *store, const char *directory,
-			const char *name)
-{
-	const char *location = location_join(arena, directory, name);
-
-	(void) store->ops->remove(store,
-							  path_rules_resolve(arena, store->rules, location));
-}
-
 /*
  * Hadoop's local file system keeps a checksum beside each file that it writes,
  * and believes it whoever writes the file next.
@@ -138,7 +126,11 @@ static void
 remove_checksum(LakeArena *arena, ObjectStore *store, const char *directory,
 				const char *name)
 {
-	remove_file(arena, store, directory, lake_printf(arena, ".%s.crc", name));
+	const char *location = lake_printf(arena, "%s/.%s.crc", directory, name);
+
+	if (location_has_scheme(path_rules_map(arena, store->rules, location), "file"))
+		(void) lake_store_try_remove(store,
+									 lake_store_new_path(store, arena, location));
 }
 
 /* ---- the next version ---- */
@@ -226,9 +218,16 @@ has_later(LakeArena *arena, ObjectStore *store, const char *table_location,
 	return true;
 }
 
-/* the new location, or NULL: somebody else has it */
+static LakeBytes
+read_file(LakeArena *arena, ObjectStore *store, const char *location)
+{
+	return lake_file_read_all(lake_file_open(store, arena, location, "metadata file"),
+							  arena, SIZE_MAX);
+}
+
+/* Create the next version and return its location, or NULL after a lost race. */
 static const char *
-name_version(LakeArena *arena, ObjectStore *store, const char *table_location,
+create_version(LakeArena *arena, ObjectStore *store, const char *table_location,
 			 const FileVersion *expected, const char *next)
 {
 	int64_t		number = expected->location == NULL ? 1 :
@@ -243,13 +242,14 @@ name_version(LakeArena *arena, ObjectStore *store, const char *table_location,
 	remove_checksum(arena, store, directory, name);
 	if (has_later(arena, store, table_location, expected, number,
 				  directory) ||
-		!lake_store_link(store, next, name))
+		!uncommitted_commit(store, arena, location, read_file(arena, store, next)))
 		return NULL;
 	if (is_committed(arena, store, directory, name,
 					 file_catalog_find_metadata(arena, store,
 												table_location)))
 		return location;
-	remove_file(arena, store, directory, name);
+	/* If this fails, the version remains, so its files must be kept too. */
+	lake_store_remove(store, arena, lake_store_new_path(store, arena, location));
 	uncommitted_release(store->puts);
 	return NULL;
 }
@@ -262,15 +262,10 @@ write_hint(LakeArena *arena, ObjectStore *store, const char *version)
 	char	   *text = lake_printf(arena, "%lld",
 								   (long long) version_number(version));
 	LakeBytes	bytes = {(const uint8_t *) text, strlen(text)};
-	char		uuid[37];
-	char	   *hidden;
 
 	remove_checksum(arena, store, directory, hint_name);
-	random_uuid(uuid);
-	hidden = lake_printf(arena, "%s/.%s.%s", directory, hint_name, uuid);
-	lake_store_put(store, hidden, bytes);
-	uncommitted_sync(store, store->puts);
-	(void) lake_store_replace(store, hidden, hint_name);
+	(void) lake_store_try_overwrite(store, arena,
+									location_join(arena, directory, hint_name), bytes);
 }
 
 CommitResult
@@ -285,7 +280,7 @@ file_catalog_swap(LakeArena *arena, ObjectStore *store,
 
 	if (result == CATALOG_OK && next != NULL)
 	{
-		location = name_version(scratch, store, table_location, expected,
+		location = create_version(scratch, store, table_location, expected,
 								next);
 		if (location == NULL)
 		{

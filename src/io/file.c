@@ -1,46 +1,87 @@
 /*
- * Files of any store, and files over memory.
+ * Reading files, and caching what was parsed from them.
  */
-#include <errno.h>
 #include <string.h>
 
 #include "base/cache.h"
 #include "io/file.h"
-#include "io/local/local_read.h"
-#include "io/location.h"
-#include "io/store.h"
 #include "io/uncommitted_files.h"
+
+typedef struct ResolvedFile
+{
+	StoreBackend *backend;
+	PathCandidates candidates;
+	bool		is_uncommitted;
+} ResolvedFile;
+
+typedef struct BatchRead
+{
+	ReadRange	range;
+	void	   *started;		/* the backend's batch, or NULL */
+	int			index;			/* within that batch */
+	bool		is_done;
+} BatchRead;
+
+struct ReadBatch
+{
+	int			count;
+	BatchRead  *reads;
+};
 
 typedef struct MemoryFile
 {
 	InputFile	file;
-	ObjectStore store;			/* of its own: there is no other file in it */
+	StoreBackend backend;
+	ObjectStore store;			/* only its counters are used */
 	const uint8_t *data;
 } MemoryFile;
 
-InputFile *
-lake_file_find(ObjectStore *store, LakeArena *arena, const char *location)
-{
-	PathCandidates candidates;
-	const char *temporary = store->puts == NULL ? NULL :
-		uncommitted_path(store->puts, location);
+/* ---- opening ---- */
 
-	path_rules_candidates(arena, store->rules, location, &candidates);
-	if (temporary != NULL)
+static ResolvedFile
+resolve_file(ObjectStore *store, LakeArena *arena, const char *location)
+{
+	const char *own_path = store->puts == NULL ? NULL :
+		uncommitted_path(store->puts, location);
+	ResolvedFile file = {.is_uncommitted = own_path != NULL};
+
+	file.backend = lake_store_resolve(store, arena, location, &file.candidates);
+	if (own_path != NULL && path_is_below(own_path, file.backend->root))
 	{
-		candidates.count = 1;
-		candidates.paths[0] = lake_strdup(arena, temporary);
+		file.candidates.count = 1;
+		file.candidates.paths[0] = lake_strdup(arena, own_path);
 	}
-	for (int i = 0; i < candidates.count; i++)
+	return file;
+}
+
+static InputFile *
+find_file(ObjectStore *store, LakeArena *arena, const char *location,
+		  int64_t size)
+{
+	ResolvedFile resolved = resolve_file(store, arena, location);
+	StoreBackend *backend = resolved.backend;
+
+	/* Only a request can tell which of two candidates exists. */
+	if (size <= 0 || resolved.candidates.count > 1)
+		size = LAKE_SIZE_UNKNOWN;
+	for (int i = 0; i < resolved.candidates.count; i++)
 	{
-		InputFile  *file = store->ops->open(store, arena, candidates.paths[i]);
+		InputFile  *file = backend->ops->open(backend, arena,
+											  resolved.candidates.paths[i], size);
 
 		if (file == NULL)
 			continue;
+		file->backend = backend;
 		file->location = lake_strdup(arena, location);
 		return file;
 	}
 	return NULL;
+}
+
+InputFile *
+lake_file_find(ObjectStore *store, LakeArena *arena, const char *location)
+{
+	return find_file(store, arena, location, LAKE_SIZE_UNKNOWN);
 }
 
 static _Noreturn void
@@ -50,180 +91,143 @@ throw_missing(const char *location, const char *what)
 }
 
 InputFile *
-lake_file_open(ObjectStore *store, LakeArena *arena, const char *location,
-			   const char *what)
+lake_file_open_sized(ObjectStore *store, LakeArena *arena, const char *location,
+					 int64_t size, const char *what)
 {
-	InputFile  *file = lake_file_find(store, arena, location);
+	InputFile  *file = find_file(store, arena, location, size);
 
 	if (file == NULL)
 		throw_missing(location, what);
 	return file;
 }
 
-static bool
-inspect_by_opening(ObjectStore *store, LakeArena *arena, const char *path,
-				   LakeFileStatus *status)
+InputFile *
+lake_file_open(ObjectStore *store, LakeArena *arena, const char *location,
+			   const char *what)
 {
-	LakeArena  *scratch = lake_arena_create(arena, "inspected file");
-	const InputFile *file = store->ops->open(store, scratch, path);
-	bool		is_there = file != NULL;
+	return lake_file_open_sized(store, arena, location, LAKE_SIZE_UNKNOWN, what);
+}
 
-	if (is_there)
+static bool
+stat_file(const ResolvedFile *file, LakeArena *arena, LakeFileStatus *status)
+{
+	for (int i = 0; i < file->candidates.count; i++)
 	{
-		status->path = path;
-		status->version = status->identity = file->version;
+		if (file->backend->ops->stat(file->backend, arena,
+									 file->candidates.paths[i], status))
+			return true;
 	}
-	lake_arena_destroy(scratch);
-	return is_there;
+	return false;
 }
 
 void
 lake_file_stat(ObjectStore *store, LakeArena *arena, const char *location,
 			   const char *what, LakeFileStatus *status)
 {
-	PathCandidates candidates;
-	const char *temporary = store->puts == NULL ? NULL :
-		uncommitted_path(store->puts, location);
+	ResolvedFile file = resolve_file(store, arena, location);
 
-	path_rules_candidates(arena, store->rules, location, &candidates);
-	if (temporary != NULL)
-	{
-		candidates.count = 1;
-		candidates.paths[0] = lake_strdup(arena, temporary);
-	}
-	for (int i = 0; i < candidates.count; i++)
-	{
-		const char *path = candidates.paths[i];
-
-		if (store->ops->inspect != NULL ?
-			store->ops->inspect(store, arena, path, status) :
-			inspect_by_opening(store, arena, path, status))
-			return;
-	}
-	throw_missing(location, what);
+	if (!stat_file(&file, arena, status))
+		throw_missing(location, what);
 }
 
-/* is there a file by that path? */
-static bool
-is_there(ObjectStore *store, LakeArena *arena, const char *path)
-{
-	LakeArena  *scratch = lake_arena_create(arena, "lake path");
-	LakeFileStatus status;
-	bool		result = store->ops->inspect != NULL ?
-		store->ops->inspect(store, scratch, path, &status) :
-		inspect_by_opening(store, scratch, path, &status);
-
-	lake_arena_destroy(scratch);
-	return result;
-}
-
-const char *
-lake_store_path(ObjectStore *store, LakeArena *arena, const char *location)
-{
-	PathCandidates candidates;
-
-	path_rules_candidates(arena, store->rules, location, &candidates);
-	if (candidates.count > 1 &&
-		!is_there(store, arena, candidates.paths[0]) &&
-		is_there(store, arena, candidates.paths[1]))
-		return candidates.paths[1];
-	return candidates.paths[0];
-}
+/* ---- caching ---- */
 
 static bool
-is_written_later(ObjectStore *store, LakeArena *arena, const char *path,
-				 int64_t time)
+contains_uuid(const char *name)
 {
-	LakeFileStatus status;
+	static const char pattern[] = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
 
-	return time != INT64_MAX && store->ops->inspect != NULL &&
-		store->ops->inspect(store, arena, path, &status) &&
-		status.modified_ms > time;
+	for (; *name != '\0'; name++)
+	{
+		for (int i = 0; name[i] != '\0'; i++)
+		{
+			if (pattern[i] == '-' ? name[i] != '-' :
+				strchr("0123456789abcdef", name[i]) == NULL)
+				break;
+			if (pattern[i + 1] == '\0')
+				return true;
+		}
+	}
+	return false;
 }
 
-bool
-lake_store_has_old(ObjectStore *store, LakeArena *arena, const char *path,
-				   int64_t written_until)
+/*
+ * A name such as v1.metadata.json is reused when a table is recreated, and a
+ * transaction can rewrite its own files, so those are always verified.
+ */
+static bool
+needs_stat(const ResolvedFile *file)
 {
-	return is_there(store, arena, path) &&
-		!is_written_later(store, arena, path, written_until);
+	return file->backend->ops->cache_needs_stat ||
+		file->backend->cache_scope == NULL || file->is_uncommitted ||
+		!contains_uuid(location_name(file->candidates.paths[0]));
 }
 
 void
-lake_store_remove_old(ObjectStore *store, LakeArena *arena, const char *path,
-					  int64_t written_until)
+lake_file_cache_key(ObjectStore *store, LakeArena *arena, const char *location,
+					const char *what, LakeFileStatus *key)
 {
-	LakeArena  *scratch = lake_arena_create(arena, "lake remove");
-	LakePathRules rules = *store->rules;
-	const char *resolved;
+	ResolvedFile file = resolve_file(store, arena, location);
+	const char *scope = file.backend->cache_scope;
 
-	if (store->ops->remove == NULL)
-		lake_throw(LAKE_ERROR_UNSUPPORTED,
-				   "file \"%s\" cannot be removed: its store is read-only",
-				   path);
-	rules.map_count = 0;
-	resolved = path_rules_resolve(scratch, &rules, path);
-	if (!is_written_later(store, scratch, resolved, written_until) &&
-		!store->ops->remove(store, resolved))
-		local_throw_errno(errno, "remove", path);
-	lake_arena_destroy(scratch);
-}
-
-void
-lake_store_remove(ObjectStore *store, LakeArena *arena, const char *path)
-{
-	lake_store_remove_old(store, arena, path, INT64_MAX);
+	memset(key, 0, sizeof *key);
+	key->path = file.candidates.paths[0];
+	if (needs_stat(&file) && !stat_file(&file, arena, key))
+		throw_missing(location, what);
+	if (scope != NULL)
+		key->path = lake_printf(arena, "%zu:%s%s", strlen(scope), scope, key->path);
 }
 
 void *
 lake_file_cache_lookup(ObjectStore *store, LakeArena *holder, const char *location,
-					   const char *what, LakeFileStatus *status)
+					   const char *what, LakeFileStatus *key)
 {
 	void	   *value;
 
 	if (store->cache == NULL)
 		return NULL;
-	lake_file_stat(store, holder, location, what, status);
-	value = cache_find(store->cache, holder, what, status->path,
-					   status->version);
+	lake_file_cache_key(store, holder, location, what, key);
+	value = cache_find(store->cache, holder, what, key->path,
+					   key->version);
 	store->cache_hits += value != NULL;
 	return value;
 }
 
 void
 lake_file_cache_insert(ObjectStore *store, LakeArena *holder, const char *what,
-					   const LakeFileStatus *status, LakeArena *entry, void *value)
+					   const LakeFileStatus *key, LakeArena *entry, void *value)
 {
 	if (store->cache == NULL)
 		lake_arena_adopt(holder, entry);
 	else
-		cache_add(store->cache, holder, what, status->path, status->version,
+		cache_add(store->cache, holder, what, key->path, key->version,
 				  entry, value);
 }
 
-void
-lake_file_read_ranges(InputFile *file, const ReadRange *ranges, size_t count)
+/* ---- reading ---- */
+
+static void
+check_range(const ReadRange *range)
 {
-	for (size_t i = 0; i < count; i++)
-	{
-		if (ranges[i].offset > file->size ||
-			ranges[i].len > file->size - ranges[i].offset)
-			lake_throw(LAKE_ERROR_CORRUPT,
-					   "file \"%s\" of %llu bytes ends before byte %llu, where %zu bytes are to be read",
-					   file->location, (unsigned long long) file->size,
-					   (unsigned long long) ranges[i].offset, ranges[i].len);
-	}
-	if (count == 0)
-		return;
-	file->store->ops->read_ranges(file, ranges, count);
+	const InputFile *file = range->file;
+
+	if (range->offset > file->size || range->len > file->size - range->offset)
+		lake_throw(LAKE_ERROR_CORRUPT,
+				   "file \"%s\" of %llu bytes ends before byte %llu, where %zu bytes are to be read",
+				   file->location, (unsigned long long) file->size,
+				   (unsigned long long) range->offset, range->len);
 }
 
 void
 lake_file_read(InputFile *file, uint64_t offset, size_t len, void *dst)
 {
-	ReadRange	range = {offset, len, dst};
+	ReadRange	range = {file, offset, len, dst};
 
-	lake_file_read_ranges(file, &range, 1);
+	check_range(&range);
+	if (len == 0)
+		return;
+	file->backend->ops->read(&range);
+	file->backend->store->bytes_read += len;
 }
 
 LakeBytes
@@ -244,65 +248,101 @@ lake_file_read_all(InputFile *file, LakeArena *arena, size_t limit)
 }
 
 bool
-lake_store_list(ObjectStore *store, LakeArena *arena, const char *location,
-				LakeListEntry **entries, size_t *count)
+lake_file_can_prefetch(const InputFile *file)
 {
-	return lake_store_list_matching(store, arena, location, NULL, entries, count);
+	return file->backend->ops->read_start != NULL;
 }
 
-uint64_t
-lake_store_directory_version(ObjectStore *store, const char *path)
+static bool
+is_pending_in(const BatchRead *read, const StoreBackend *backend)
 {
-	return store->ops->directory_version == NULL ? 0 :
-		store->ops->directory_version(path);
+	return !read->is_done && read->range.file->backend == backend;
 }
 
-bool
-lake_store_list_matching(ObjectStore *store, LakeArena *arena,
-						 const char *location, LakeNameFilter filter,
-						 LakeListEntry **entries, size_t *count)
+/* Pass one backend all of its ranges together, so that it can coalesce them. */
+static void
+start_reads(LakeArena *arena, ReadBatch *batch, StoreBackend *backend)
 {
-	PathCandidates candidates;
+	ReadRange  *ranges = lake_alloc_array(arena, (size_t) batch->count,
+										  sizeof *ranges);
+	int			count = 0;
+	void	   *started;
 
-	*entries = NULL;
-	*count = 0;
-	path_rules_candidates(arena, store->rules, location, &candidates);
-	for (int i = 0; i < candidates.count; i++)
+	for (int i = 0; i < batch->count; i++)
 	{
-		if (store->ops->list(store, arena, candidates.paths[i], filter,
-							 entries, count))
-			return true;
+		BatchRead  *read = &batch->reads[i];
+
+		if (!is_pending_in(read, backend))
+			continue;
+		read->index = count;
+		ranges[count++] = read->range;
+		backend->store->bytes_read += read->range.len;
 	}
-	return false;
+	started = backend->ops->read_start(backend, arena, ranges, count);
+	for (int i = 0; i < batch->count; i++)
+	{
+		if (is_pending_in(&batch->reads[i], backend))
+			batch->reads[i].started = started;
+	}
 }
+
+ReadBatch *
+lake_read_start(LakeArena *arena, const ReadRange *ranges, int count)
+{
+	ReadBatch  *batch = lake_alloc(arena, sizeof *batch);
+
+	batch->count = count;
+	batch->reads = lake_alloc_array(arena, (size_t) count, sizeof *batch->reads);
+	for (int i = 0; i < count; i++)
+	{
+		check_range(&ranges[i]);
+		batch->reads[i].range = ranges[i];
+		batch->reads[i].is_done = ranges[i].len == 0;
+	}
+	for (int i = 0; i < count; i++)
+	{
+		if (!batch->reads[i].is_done && batch->reads[i].started == NULL &&
+			lake_file_can_prefetch(ranges[i].file))
+			start_reads(arena, batch, ranges[i].file->backend);
+	}
+	return batch;
+}
+
+void
+lake_read_wait(ReadBatch *batch, int index)
+{
+	BatchRead  *read = &batch->reads[index];
+	const ReadRange *range = &read->range;
+
+	if (read->is_done)
+		return;
+	if (read->started != NULL)
+		range->file->backend->ops->read_wait(read->started, read->index);
+	else
+		lake_file_read(range->file, range->offset, range->len, range->dst);
+	read->is_done = true;
+}
+
+/* ---- files in memory ---- */
 
 static void
-memory_read_ranges(InputFile *file, const ReadRange *ranges, size_t count)
+memory_read(const ReadRange *range)
 {
-	const MemoryFile *memory = (const MemoryFile *) file;
+	const MemoryFile *memory = (const MemoryFile *) range->file;
 
-	for (size_t i = 0; i < count; i++)
-	{
-		if (ranges[i].len > 0)
-			memcpy(ranges[i].dst, memory->data + ranges[i].offset,
-				   ranges[i].len);
-		file->store->bytes_read += ranges[i].len;
-	}
-	file->store->requests += count;
+	memcpy(range->dst, memory->data + range->offset, range->len);
 }
 
-static const ObjectStoreOps memory_ops = {
-	.name = "memory",
-	.read_ranges = memory_read_ranges
-};
+static const ObjectStoreOps memory_ops = {.read = memory_read};
 
 InputFile *
 lake_file_from_memory(LakeArena *arena, const char *name, LakeBytes bytes)
 {
 	MemoryFile *memory = lake_alloc(arena, sizeof *memory);
 
-	memory->store.ops = &memory_ops;
-	memory->file.store = &memory->store;
+	memory->backend.ops = &memory_ops;
+	memory->backend.store = &memory->store;
+	memory->file.backend = &memory->backend;
 	memory->file.location = name;
 	memory->file.size = bytes.len;
 	memory->data = bytes.data;

@@ -1,93 +1,94 @@
 /*
- * Files of any store, and files over memory.
+ * Reading files, and caching what was parsed from them.
+ *
+ * Functions that take a location also find the transaction's uncommitted files,
+ * and throw the errors of lake_store_resolve() and of the backend.  "what"
+ * describes the file in messages, for example "data file".
  */
 #ifndef LAKE_FILE_H
 #define LAKE_FILE_H
 
 #include "io/store.h"
 
-/* NULL when absent; DENIED, IO as the rules say.  Closed with arena. */
+/* Open a file until arena is reset.  Returns NULL if it does not exist. */
 extern InputFile *lake_file_find(ObjectStore *store, LakeArena *arena,
 								 const char *location);
 
-/* throws MISSING, naming location, when absent; what: "data file" */
+/* Open a file until arena is reset.  Throws MISSING if it does not exist. */
 extern InputFile *lake_file_open(ObjectStore *store, LakeArena *arena,
 								 const char *location, const char *what);
 
-/* as lake_file_open, for who may not have to read the file */
+/*
+ * Open a file whose size in bytes is recorded in metadata; 0 or less means
+ * unknown.  This saves a request, so only a read may notice a missing file.
+ */
+extern InputFile *lake_file_open_sized(ObjectStore *store, LakeArena *arena,
+									   const char *location, int64_t size,
+									   const char *what);
+
+/* Wrap bytes as a file in arena.  name and bytes are borrowed. */
+extern InputFile *lake_file_from_memory(LakeArena *arena, const char *name,
+										LakeBytes bytes);
+
+/* Get a file's status, in arena.  Throws MISSING if it does not exist. */
 extern void lake_file_stat(ObjectStore *store, LakeArena *arena,
 						   const char *location, const char *what,
 						   LakeFileStatus *status);
 
+/* Read len bytes into dst.  Throws CORRUPT if the file is too short. */
+extern void lake_file_read(InputFile *file, uint64_t offset, size_t len,
+						   void *dst);
+
+/* Read a whole file into arena.  Throws LIMIT if it exceeds limit bytes. */
+extern LakeBytes lake_file_read_all(InputFile *file, LakeArena *arena,
+									size_t limit);
+
+typedef struct ReadBatch ReadBatch;
+
 /*
- * What was parsed from a file before, held for holder.  what names file and
- * value, as in lake_file_open.  Finding it is no way around the path rules: the
- * location is resolved and the file inspected in any case.
- *
- * NULL: parse the file, after this call, and hand the result to lake_file_cache_insert
- * with the same status; what was read meanwhile from a file that took its place
- * is then never found again.  status is in holder.
+ * Start reading ranges of any files, in any stores.  The array is copied, but
+ * the files and buffers must stay valid until arena is reset, which cancels
+ * unfinished reads.  Throws CORRUPT for a range outside of its file.
+ */
+extern ReadBatch *lake_read_start(LakeArena *arena, const ReadRange *ranges,
+								  int count);
+
+/*
+ * Wait until one range is filled, or throw its error.  Ranges can be awaited
+ * in any order, repeatedly, or not at all.
+ */
+extern void lake_read_wait(ReadBatch *batch, int index);
+
+/*
+ * Does a batch read this file in the background?  If not, each range is read
+ * when it is awaited, and starting early gains nothing.
+ */
+extern bool lake_file_can_prefetch(const InputFile *file);
+
+/*
+ * Check access to a file, and set key->path (in arena) and key->version to its
+ * cache key.  This makes a request only if cache hits need a stat.
+ */
+extern void lake_file_cache_key(ObjectStore *store, LakeArena *arena,
+								const char *location, const char *what,
+								LakeFileStatus *key);
+
+/*
+ * Return the value of kind "what" that was parsed from a file, pinned for
+ * holder, or NULL.  After a miss, parse the file and pass the same key to
+ * lake_file_cache_insert(); if the file was replaced in between, that entry
+ * will never match.
  */
 extern void *lake_file_cache_lookup(ObjectStore *store, LakeArena *holder,
 									const char *location, const char *what,
-									LakeFileStatus *status);
+									LakeFileStatus *key);
 
 /*
- * Hands the arena of a complete value to the store's cache, and holds it for
- * holder; to holder alone if the store has no cache.
+ * Transfer entry, the arena of a complete value, to the store's cache and pin
+ * it for holder.  If the store has no cache, holder becomes its owner.
  */
 extern void lake_file_cache_insert(ObjectStore *store, LakeArena *holder,
-								   const char *what, const LakeFileStatus *status,
+								   const char *what, const LakeFileStatus *key,
 								   LakeArena *entry, void *value);
-extern void lake_file_read(InputFile *file, uint64_t offset, size_t len,
-						   void *dst);
-extern void lake_file_read_ranges(InputFile *file, const ReadRange *ranges,
-								  size_t count);
-
-/* the whole file, at most limit bytes (LIMIT) */
-extern LakeBytes lake_file_read_all(InputFile *file, LakeArena *arena,
-									size_t limit);
-extern bool lake_store_list(ObjectStore *store, LakeArena *arena,
-							const char *location, LakeListEntry **entries,
-							size_t *count);
-
-/* The same for the names that filter accepts; NULL accepts all. */
-extern bool lake_store_list_matching(ObjectStore *store, LakeArena *arena,
-									 const char *location,
-									 LakeNameFilter filter,
-									 LakeListEntry **entries, size_t *count);
-
-/*
- * Returns a number that changes when an entry is added to or removed from the
- * directory with this canonical path, or 0 if that cannot be guaranteed.
- */
-extern uint64_t lake_store_directory_version(ObjectStore *store, const char *path);
-
-/*
- * The path that a location has now, to be kept: of its names the one that is
- * there.  In arena; throws as path_rules_resolve.
- */
-extern const char *lake_store_path(ObjectStore *store, LakeArena *arena,
-								   const char *location);
-
-/*
- * Removes a file by such a path, if it is there still; no map applies to it
- * again.  Throws DENIED outside of the allowed prefixes, DENIED and IO when it
- * cannot be removed.  What that takes is on arena until it is done.
- */
-extern void lake_store_remove(ObjectStore *store, LakeArena *arena,
-							  const char *path);
-
-/* the same, unless the file has been written after that time (ms since 1970) */
-extern void lake_store_remove_old(ObjectStore *store, LakeArena *arena,
-								  const char *path, int64_t written_until);
-
-/* Is there a file that lake_store_remove_old would remove? */
-extern bool lake_store_has_old(ObjectStore *store, LakeArena *arena,
-							   const char *path, int64_t written_until);
-
-/* a file over memory: for unit tests and fuzzers */
-extern InputFile *lake_file_from_memory(LakeArena *arena, const char *name,
-										LakeBytes bytes);
 
 #endif							/* LAKE_FILE_H */

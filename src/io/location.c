@@ -6,12 +6,11 @@
  * allowed prefixes is refused before anything is opened.
  */
 #include <limits.h>
+#include <stdio.h>
 #include <string.h>
 
-#include "base/bytes.h"
 #include "base/text.h"
 #include "io/location.h"
-#include "io/store.h"
 
 #define MAX_LOCATION	PATH_MAX
 
@@ -186,7 +185,59 @@ is_text(const char *text, size_t len, const char *expected)
 	return true;
 }
 
-/* the absolute path of a location; throws UNSUPPORTED, DENIED */
+static bool
+has_scheme(const LocationParts *parts, const char *scheme)
+{
+	if (parts->scheme == NULL)
+		return strcmp(scheme, "file") == 0;
+	/* Hadoop's connectors have their own names for the same buckets. */
+	if (is_text(parts->scheme, parts->scheme_len, "s3a") ||
+		is_text(parts->scheme, parts->scheme_len, "s3n"))
+		return strcmp(scheme, "s3") == 0;
+	return is_text(parts->scheme, parts->scheme_len, scheme);
+}
+
+bool
+location_has_scheme(const char *location, const char *scheme)
+{
+	LocationParts parts;
+
+	split_location(location, &parts);
+	return has_scheme(&parts, scheme);
+}
+
+const char *
+location_root(LakeArena *arena, const char *location)
+{
+	LocationParts parts;
+	char	   *root;
+
+	split_location(location, &parts);
+	if (has_scheme(&parts, "file"))
+		return "";
+	if (has_scheme(&parts, "s3"))
+		parts.scheme_len = strlen("s3");
+	root = lake_printf(arena, "%.*s://%.*s", (int) parts.scheme_len, parts.scheme,
+					   (int) parts.authority_len,
+					   parts.authority == NULL ? "" : parts.authority);
+	for (size_t i = 0; i < parts.scheme_len; i++)
+		root[i] |= 0x20;		/* lower case, whatever the locale */
+	return root;
+}
+
+char *
+location_normalize(LakeArena *arena, const char *location)
+{
+	LocationParts parts;
+
+	split_location(location, &parts);
+	if (parts.scheme == NULL && parts.path[0] != '/')
+		return lake_strdup(arena, location);
+	return lake_printf(arena, "%s%s", location_root(arena, location),
+					   normalize_path(arena, parts.path));
+}
+
+/* Return the absolute path of a local location.  Throws UNSUPPORTED, DENIED. */
 static const char *
 local_path(const char *location, const LocationParts *parts)
 {
@@ -194,13 +245,6 @@ local_path(const char *location, const LocationParts *parts)
 		lake_throw_hint(LAKE_ERROR_DENIED,
 						"Use path_map to say which directory its first part stands for.",
 						"location \"%s\" is relative", location);
-	if (parts->scheme == NULL)
-		return parts->path;
-	if (!is_text(parts->scheme, parts->scheme_len, "file"))
-		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
-						"If the files are also in a local directory, use path_map to name it.",
-						"scheme \"%.*s\" of location \"%s\" is not supported",
-						(int) parts->scheme_len, parts->scheme, location);
 	if (parts->authority_len != 0 &&
 		!is_text(parts->authority, parts->authority_len, "localhost"))
 		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
@@ -230,18 +274,20 @@ is_allowed(const LakePathRules *rules, const char *path)
 }
 
 const char *
-path_rules_describe(LakeArena *arena, const LakePathRules *rules)
+path_rules_describe(const LakePathRules *rules, char *text, size_t size)
 {
-	LakeBuffer	text;
+	size_t		len = 0;
 
-	if (rules->allowed_count == 0)
-		return "none";
-	buffer_init(&text, arena);
-	for (int i = 0; i < rules->allowed_count; i++)
-		buffer_printf(&text, "%s%s", i == 0 ? "" : ", ",
-					  rules->allowed[i][0] == '\0' ? "/" : rules->allowed[i]);
-	buffer_append_byte(&text, '\0');
-	return (const char *) text.data;
+	snprintf(text, size, "none");
+	for (int i = 0; i < rules->allowed_count && len < size; i++)
+	{
+		const char *prefix = rules->allowed[i];
+
+		len += (size_t) snprintf(text + len, size - len, "%s%s",
+								 i == 0 ? "" : ", ",
+								 prefix[0] == '\0' ? "/" : prefix);
+	}
+	return text;
 }
 
 void
@@ -256,11 +302,10 @@ path_rules_allow(LakeArena *arena, LakePathRules *rules, const char *location)
 	if (parts.scheme == NULL && parts.path[0] != '/')
 		lake_throw(LAKE_ERROR_INVALID,
 				   "\"%s\" is not an absolute path or URI", location);
-	if (parts.scheme == NULL ||
-		is_text(parts.scheme, parts.scheme_len, "file"))
+	if (has_scheme(&parts, "file"))
 		prefix = normalize_path(arena, local_path(location, &parts));
 	else
-		prefix = trim_slashes(arena, location);
+		prefix = location_normalize(arena, location);
 	/* a warehouse is often the target of a path map too */
 	for (int i = 0; i < rules->allowed_count; i++)
 	{
@@ -329,24 +374,20 @@ path_rules_add_map(LakeArena *arena, LakePathRules *rules, const char *text)
 
 /*
  * Where "to" is below "from", as it is when "from" stands for a whole bucket, a
- * local location below "to" has been mapped already.
+ * location below "to" has been mapped already.
  */
 static bool
 is_mapped_already(LakeArena *arena, const LakePathMap *map,
 				  const char *location, const char *comparable)
 {
 	const char *to = location_comparable(arena, map->to);
-	LocationParts parts;
 
-	split_location(location, &parts);
-	return (parts.scheme == NULL ||
-			is_text(parts.scheme, parts.scheme_len, "file")) &&
-		path_is_below(to, map->from) && path_is_below(comparable, to);
+	return path_is_below(to, map->from) && path_is_below(comparable, to) &&
+		strcmp(location_root(arena, location), location_root(arena, map->to)) == 0;
 }
 
-/* NULL when the location stays as it is */
-static const char *
-apply_maps(LakeArena *arena, const LakePathRules *rules, const char *location)
+const char *
+path_rules_map(LakeArena *arena, const LakePathRules *rules, const char *location)
 {
 	const char *comparable = location_comparable(arena, location);
 	const LakePathMap *best = NULL;
@@ -364,57 +405,75 @@ apply_maps(LakeArena *arena, const LakePathRules *rules, const char *location)
 		best_len = len;
 	}
 	if (best == NULL || is_mapped_already(arena, best, location, comparable))
-		return NULL;
+		return location;
 	return lake_printf(arena, "%s%s", best->to, comparable + best_len);
 }
 
-void
-path_rules_candidates(LakeArena *arena, const LakePathRules *rules,
-					  const char *location, PathCandidates *candidates)
+static void
+add_candidate(const LakePathRules *rules, PathCandidates *candidates, char *path)
 {
-	const char *mapped = NULL;
-	bool		is_uri;
+	if (is_allowed(rules, path) &&
+		(candidates->count == 0 || strcmp(candidates->paths[0], path) != 0))
+		candidates->paths[candidates->count++] = path;
+}
+
+static void
+add_local_candidates(LakeArena *arena, const LakePathRules *rules,
+					 const char *path, bool is_uri, PathCandidates *candidates)
+{
+	char	   *plain = normalize_path(arena, path);
+	char	   *decoded = plain;
+
+	if (strchr(path, '%') != NULL)
+		decoded = normalize_path(arena, text_percent_decode(arena, path));
+	if (!is_allowed(rules, decoded))
+		return;
+	add_candidate(rules, candidates, plain);
+	if (is_uri)
+		add_candidate(rules, candidates, decoded);
+}
+
+static void
+add_object_candidates(LakeArena *arena, const LakePathRules *rules,
+					  const char *location, const char *key,
+					  PathCandidates *candidates)
+{
+	char	   *literal = lake_printf(arena, "%s%s/",
+									  location_root(arena, location), key);
+
+	/* A server or proxy could resolve dots to a key outside of the prefix. */
+	if (strstr(literal, "/../") == NULL && strstr(literal, "/./") == NULL)
+		add_candidate(rules, candidates, trim_slashes(arena, literal));
+	add_candidate(rules, candidates, location_normalize(arena, location));
+}
+
+void
+path_rules_check(LakeArena *arena, const LakePathRules *rules,
+				 const char *location, const char *mapped,
+				 PathCandidates *candidates)
+{
+	char		allowed[PATH_MAX];
+	LocationParts original;
 	LocationParts parts;
-	char	   *plain;
-	char	   *decoded;
 
 	if (strlen(location) >= MAX_LOCATION)
 		lake_throw(LAKE_ERROR_LIMIT,
 				   "location of %zu bytes is too long: \"%.100s...\"",
 				   strlen(location), location);
-	split_location(location, &parts);
-	is_uri = parts.scheme != NULL;
-	if (rules->map_count > 0)
-		mapped = apply_maps(arena, rules, location);
-	if (mapped != NULL)
-		split_location(mapped, &parts);
-	else
-		mapped = location;
-	plain = normalize_path(arena, local_path(mapped, &parts));
-	decoded = plain;
-	if (strchr(parts.path, '%') != NULL)
-		decoded = normalize_path(arena,
-								 text_percent_decode(arena, parts.path));
-	if (!is_allowed(rules, decoded) || (!is_uri && !is_allowed(rules, plain)))
+	split_location(location, &original);
+	split_location(mapped, &parts);
+	candidates->count = 0;
+	if (has_scheme(&parts, "file"))
+		add_local_candidates(arena, rules, local_path(mapped, &parts),
+							 original.scheme != NULL, candidates);
+	else if (parts.authority_len > 0)
+		add_object_candidates(arena, rules, mapped, parts.path, candidates);
+	if (candidates->count == 0)
 		lake_throw_hint(LAKE_ERROR_DENIED,
 						"Locations are allowed by the server's warehouse, allowed_locations and path_map.",
 						"location \"%s\" is outside the allowed directories: %s",
-						location, path_rules_describe(arena, rules));
-	candidates->count = 0;
-	if (is_allowed(rules, plain))
-		candidates->paths[candidates->count++] = plain;
-	if (is_uri && strcmp(plain, decoded) != 0)
-		candidates->paths[candidates->count++] = decoded;
-}
-
-char *
-path_rules_resolve(LakeArena *arena, const LakePathRules *rules,
-				   const char *location)
-{
-	PathCandidates candidates;
-
-	path_rules_candidates(arena, rules, location, &candidates);
-	return candidates.paths[0];
+						location,
+						path_rules_describe(rules, allowed, sizeof allowed));
 }
 
 const char *
@@ -432,69 +491,4 @@ location_parent(LakeArena *arena, const char *location)
 
 	return lake_strndup(arena, location,
 						slash == NULL ? 0 : (size_t) (slash - location));
-}
-
-/* ---- canonical paths ---- */
-
-static char *
-find_real_path(ObjectStore *store, LakeArena *arena, const char *path)
-{
-	return store->ops->real_path == NULL ? NULL :
-		store->ops->real_path(store, arena, path);
-}
-
-char *
-lake_store_real_path(ObjectStore *store, LakeArena *arena, const char *path)
-{
-	char	   *existing = lake_strdup(arena, path);
-
-	while (existing[0] == '/' && strlen(existing) < MAX_LOCATION)
-	{
-		const char *real = find_real_path(store, arena, existing);
-
-		if (real != NULL)
-			return lake_printf(arena, "%s%s", real, path + strlen(existing));
-		*strrchr(existing, '/') = '\0';
-	}
-	return lake_strdup(arena, path);
-}
-
-char *
-lake_store_canonical(ObjectStore *store, LakeArena *arena, const char *location)
-{
-	const char *mapped = apply_maps(arena, store->rules, location);
-	LocationParts parts;
-	char	   *path;
-
-	if (mapped == NULL)
-		mapped = location;
-	split_location(mapped, &parts);
-	if (parts.path[0] != '/')
-		return lake_strdup(arena, mapped);
-	path = normalize_path(arena, parts.path);
-	if (parts.scheme != NULL && !is_text(parts.scheme, parts.scheme_len, "file"))
-		return lake_printf(arena, "%.*s%s", (int) (parts.path - mapped), mapped,
-						   path);
-	/* as when opening, the decoded name is the second choice */
-	if (strchr(path, '%') != NULL && find_real_path(store, arena, path) == NULL)
-	{
-		char	   *real = find_real_path(store, arena,
-										  text_percent_decode(arena, path));
-
-		if (real != NULL)
-			return real;
-	}
-	return lake_store_real_path(store, arena, path);
-}
-
-bool
-lake_store_allows(ObjectStore *store, LakeArena *arena, const char *path)
-{
-	for (int i = 0; i < store->rules->allowed_count; i++)
-	{
-		if (path_is_below(path, lake_store_real_path(store, arena,
-													 store->rules->allowed[i])))
-			return true;
-	}
-	return false;
 }

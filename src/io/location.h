@@ -4,8 +4,6 @@
 #ifndef LAKE_LOCATION_H
 #define LAKE_LOCATION_H
 
-struct ObjectStore;
-
 #include "runtime/runtime.h"
 
 /*
@@ -16,6 +14,24 @@ struct ObjectStore;
  * "..": those belong to opening.
  */
 extern const char *location_comparable(LakeArena *arena, const char *location);
+
+/*
+ * Does a location have this scheme, ignoring case?  A plain path counts as
+ * "file", and "s3a" and "s3n" count as "s3".
+ */
+extern bool location_has_scheme(const char *location, const char *scheme);
+
+/*
+ * Return the standard spelling of a location's scheme and authority, such as
+ * "s3://bucket", in arena.  The root of local files is "".
+ */
+extern const char *location_root(LakeArena *arena, const char *location);
+
+/*
+ * Return the root followed by the path without ".", "..", and repeated or
+ * trailing slashes, in arena.  A relative location is copied unchanged.
+ */
+extern char *location_normalize(LakeArena *arena, const char *location);
 
 /* dir + "/" + name, with one slash between */
 extern char *location_join(LakeArena *arena, const char *dir, const char *name);
@@ -44,7 +60,7 @@ typedef struct LakePathRules
 	int			map_count;
 	LakePathMap *maps;			/* a table's before its server's */
 	int			allowed_count;
-	/* directories: normalised plain paths ("" is the root), or other URIs */
+	/* results of location_normalize() */
 	const char **allowed;
 } LakePathRules;
 
@@ -61,27 +77,20 @@ extern void path_rules_allow(LakeArena *arena, LakePathRules *rules,
 							 const char *location);
 
 /*
- * The path that a location means: longest matching map (at a path separator,
- * compared in comparable form; of equal ones the first), else the location
- * itself; a file: URI's path, ".." resolved.  A local path below the map's
- * target stays as it is where the target is below "from".  Throws DENIED,
- * naming location and prefixes, when it is not below an allowed one, neither as
- * it stands nor with percent-encoding decoded; UNSUPPORTED, naming the scheme,
- * when no store serves it.  A relative location is DENIED unless a map matches.
- *
- * The result is the name as it stands: Hadoop and pyarrow do not encode the
- * names in their URIs.  Opening a URI tries the decoded name next.
+ * Apply the longest matching map, or the first of equally long ones.  Maps
+ * match whole components in comparable form.  Returns a string in arena, or
+ * location itself if no map applies.
  */
-extern char *path_rules_resolve(LakeArena *arena, const LakePathRules *rules,
-								const char *location);
+extern const char *path_rules_map(LakeArena *arena, const LakePathRules *rules,
+								  const char *location);
 
 /*
- * A location's possible names: as it stands, and percent-decoded.
+ * The allowed paths that a location can mean, in the order to try them.
  *
- * Writers disagree.  Hadoop's Path and pyarrow take a file: URI's path as it
- * stands (Iceberg's partition directories are URL-encoded names, such as
- * "day=a%2Fb"), others encode it as RFC 3986 says.  So the name as it stands
- * is looked for first.  Both are NULL or below an allowed prefix.
+ * Writers disagree, so the literal name comes first and an alternative second.
+ * For a local URI that is the percent-decoded name: Hadoop and pyarrow do not
+ * encode paths, while others follow RFC 3986.  For an object it is the key
+ * without repeated slashes, which Hadoop removes and other clients preserve.
  */
 typedef struct PathCandidates
 {
@@ -89,29 +98,17 @@ typedef struct PathCandidates
 	char	   *paths[2];
 } PathCandidates;
 
-/* throws as path_rules_resolve */
-extern void path_rules_candidates(LakeArena *arena, const LakePathRules *rules,
-								  const char *location,
-								  PathCandidates *candidates);
-
-/* "/a, /b" for messages */
-extern const char *path_rules_describe(LakeArena *arena,
-									   const LakePathRules *rules);
-
 /*
- * The canonical path of a location: after path_map, with symbolic links resolved
- * as far as the path exists, and without a trailing slash.  It serves to compare
- * locations, so it is also returned for those that the rules deny.  In arena.
+ * Compute the candidates, in arena, for a location that maps to "mapped".
+ * Throws DENIED if that is relative or outside the allowed prefixes, whose
+ * scheme and bucket must match too, and UNSUPPORTED for a file on another host.
  */
-extern char *lake_store_canonical(struct ObjectStore *store, LakeArena *arena,
-								  const char *location);
+extern void path_rules_check(LakeArena *arena, const LakePathRules *rules,
+							 const char *location, const char *mapped,
+							 PathCandidates *candidates);
 
-/* the same for a path to which path_map has already been applied */
-extern char *lake_store_real_path(struct ObjectStore *store, LakeArena *arena,
-								  const char *path);
-
-/* Is a canonical path within the allowed directories? */
-extern bool lake_store_allows(struct ObjectStore *store, LakeArena *arena,
-							  const char *path);
+/* List the allowed prefixes in text, truncated to size bytes, and return it. */
+extern const char *path_rules_describe(const LakePathRules *rules, char *text,
+									   size_t size);
 
 #endif							/* LAKE_LOCATION_H */

@@ -1,167 +1,145 @@
 /*
- * Where files are: stores, locations and the rules that confine them.
+ * Access to storage, confined by path rules.
  *
- * A location is what metadata says (URI, absolute or relative path).  It
- * becomes a path of a store only through LakePathRules: path_map first, then
- * the allowed prefixes, checked again on what was really opened.  No caller
- * opens a file in any other way.
+ * A location is a URI or file name as written in metadata.  The path rules
+ * turn it into a path: they apply path_map and check the allowed prefixes.  The
+ * path's scheme and bucket then select a backend, so one ObjectStore can reach
+ * files in several storage systems.
+ *
+ * Unless noted otherwise, results are allocated in the arena passed in, and
+ * functions throw the errors of lake_store_resolve() and of the backend.
  */
 #ifndef LAKE_STORE_H
 #define LAKE_STORE_H
 
+#include "io/backend.h"
 #include "io/location.h"
 
-typedef struct ObjectStore ObjectStore;
-typedef struct InputFile InputFile;
-typedef struct OutputFile OutputFile;
 typedef struct UncommittedFiles UncommittedFiles;
 
-typedef struct ReadRange
+/* An entry in the registry of storage systems. */
+typedef struct StoreScheme
 {
-	uint64_t	offset;
-	size_t		len;
-	void	   *dst;			/* caller's, len bytes */
-} ReadRange;
-
-typedef struct LakeListEntry
-{
-	const char *name;			/* last component, without slash */
-	bool		is_directory;
-	bool		is_link;		/* symbolic; the rest is of its target */
-	uint64_t	size;			/* bytes, files only */
-	int64_t		modified_ms;	/* since 1970 */
-} LakeListEntry;
-
-/* Should a listing include the entry with this name? */
-typedef bool (*LakeNameFilter) (const char *name);
-
-/* which file a location leads to, without what it takes to read it */
-typedef struct LakeFileStatus
-{
-	const char *path;			/* where it was really found; in arena */
-	uint64_t	version;		/* see InputFile */
-	uint64_t	identity;		/* likewise, but unaffected by link and chmod */
-	int64_t		modified_ms;	/* since 1970 */
-} LakeFileStatus;
-
-/*
- * What a store must offer.  Local files implement it now, object stores later.
- * path is a result of path_rules_resolve.
- */
-typedef struct ObjectStoreOps
-{
-	const char *name;
-	/* NULL when absent; the file is closed with arena */
-	InputFile  *(*open) (ObjectStore *store, LakeArena *arena, const char *path);
-	/* fills every range or throws; short files are CORRUPT */
-	void		(*read_ranges) (InputFile *file, const ReadRange *ranges,
-								size_t count);
-	/* entries of one directory, sorted by name; false when absent */
-	bool		(*list) (ObjectStore *store, LakeArena *arena, const char *path,
-						 LakeNameFilter filter, LakeListEntry **entries,
-						 size_t *count);
-	/* see lake_store_directory_version; NULL if the store cannot tell */
-	uint64_t	(*directory_version) (const char *path);
-
-	/*
-	 * As open, rules included, but false when absent; NULL: the store has
-	 * nothing that is cheaper than to open the file.
-	 */
-	bool		(*inspect) (ObjectStore *store, LakeArena *arena,
-							const char *path, LakeFileStatus *status);
-
-	/*
-	 * The path with symbolic links resolved, in arena; NULL if it does not
-	 * exist.  The rules are not checked.  NULL: the store has no links.
-	 */
-	char	   *(*real_path) (ObjectStore *store, LakeArena *arena,
-							  const char *path);
-
-	/* ---- writing; NULL: the store cannot ---- */
-
-	/*
-	 * A new file, of which nobody sees anything before publish.  Its
-	 * directories are made.  Unfinished output vanishes with arena.
-	 */
-	OutputFile *(*create) (ObjectStore *store, LakeArena *arena,
-						   const char *path);
-	/* see lake_store_check_writable; NULL if the store cannot tell */
-	void		(*check_writable) (ObjectStore *store, LakeArena *arena,
-								   const char *path);
-	void		(*write) (OutputFile *output, const void *data, size_t size);
-	/* no more writes: the bytes have left the process */
-	void		(*finish) (OutputFile *output);
-
-	/*
-	 * Makes finished files durable, then visible under their names, without
-	 * replacing a file.  All of them in one pass; throws IO when one exists.
-	 */
-	void		(*publish) (ObjectStore *store, OutputFile *const *outputs,
-							size_t count);
-	/* an output that is not published goes; never throws */
-	void		(*discard) (OutputFile *output);
-	/* a file, if it is there; false: it could not be removed, by errno */
-	bool		(*remove) (ObjectStore *store, const char *path);
-
-	/*
-	 * Gives a published file another name in its directory, which replaces
-	 * nothing, and waits for the disk; false: another file has that name.
-	 * *is_named is true from when the file may have it until it surely has
-	 * not, also when it throws.
-	 */
-	bool		(*link) (ObjectStore *store, const char *path,
-						 const char *name, bool *is_named);
-
-	/*
-	 * Renames a file within its directory, in place of whatever has the name.
-	 * Never throws; false: it could not.
-	 */
-	bool		(*replace) (ObjectStore *store, const char *path,
-							const char *name);
-} ObjectStoreOps;
-
-struct ObjectStore
-{
+	const char *scheme;			/* lower case; NULL ends the array */
 	const ObjectStoreOps *ops;
-	const LakePathRules *rules;
-	/* what was parsed from immutable files before; NULL: nothing is kept */
-	struct LakeCache *cache;
+	void	   *options;		/* passed to connect, such as credentials */
+} StoreScheme;
 
-	/*
-	 * Files that the current transaction wrote and has not published: they
-	 * can be opened by their locations already.  NULL: there are none.
-	 */
-	UncommittedFiles *puts;
+typedef struct ObjectStore
+{
+	LakeArena  *arena;			/* owns the backends */
+	const LakePathRules *rules;
+	const StoreScheme *schemes;
+	StoreBackend *backends;		/* list of those used so far */
+	struct LakeCache *cache;	/* of parsed files, or NULL */
+	UncommittedFiles *puts;		/* the transaction's files; NULL if read-only */
 
 	/*
 	 * 48 bits that identify the writing database in the names of metadata
 	 * files; 0: anonymous.
 	 */
 	uint64_t	writer_id;
-	bool		durable;		/* publish waits for the disk (fsync) */
-	uint64_t	bytes_read;		/* by all files of this store object */
+	bool		durable;		/* must writes survive a system crash? */
+	uint64_t	bytes_read;
 	uint64_t	bytes_written;
-	uint64_t	requests;
-	uint64_t	cache_hits;		/* files that the cache made unnecessary */
-};
+	uint64_t	requests;		/* counted by the backends */
+	uint64_t	cache_hits;		/* files that did not have to be read */
+} ObjectStore;
 
-/* a store's own outputs begin with this */
-struct OutputFile
-{
-	ObjectStore *store;
-	const char *location;		/* as metadata will say it */
-	const char *temporary;		/* path to read it by before it is published */
-	uint64_t	size;			/* bytes written */
-	bool		is_finished;
-};
+/* Create a store.  rules and schemes must outlive it. */
+extern ObjectStore *object_store_create(LakeArena *arena,
+										const LakePathRules *rules,
+										const StoreScheme *schemes);
 
-struct InputFile
-{
-	ObjectStore *store;
-	const char *location;		/* as metadata says it: for messages */
-	uint64_t	size;			/* bytes */
-	/* another one after the file was replaced, as far as the store can tell */
-	uint64_t	version;
-};
+/*
+ * Apply the path rules to a location, and return the backend that serves its
+ * candidate paths.  Throws UNSUPPORTED for an unregistered scheme, and the
+ * errors of path_rules_check().
+ */
+extern StoreBackend *lake_store_resolve(ObjectStore *store, LakeArena *arena,
+										const char *location,
+										PathCandidates *candidates);
+
+/* Return the path that a new file at this location would get. */
+extern const char *lake_store_new_path(ObjectStore *store, LakeArena *arena,
+									   const char *location);
+
+/* Return the candidate path at which a file exists, or else the first one. */
+extern const char *lake_store_path(ObjectStore *store, LakeArena *arena,
+								   const char *location);
+
+/*
+ * Return the canonical path of a location: mapped, normalized, and with
+ * symbolic links resolved as far as it exists.  It serves to compare locations,
+ * so it is also returned for those that are denied or not supported.
+ */
+extern char *lake_store_canonical(ObjectStore *store, LakeArena *arena,
+								  const char *location);
+
+/* Return the canonical form of a path, without applying path_map again. */
+extern char *lake_store_real_path(ObjectStore *store, LakeArena *arena,
+								  const char *path);
+
+/* Is a canonical path within the allowed prefixes? */
+extern bool lake_store_allows(ObjectStore *store, LakeArena *arena,
+							  const char *path);
+
+/*
+ * List the files and subdirectories of a directory, sorted by name.  Returns
+ * false if it does not exist, which in an object store means that it is empty.
+ */
+extern bool lake_store_list(ObjectStore *store, LakeArena *arena,
+							const char *location, LakeListEntry **entries,
+							size_t *count);
+
+/* Like lake_store_list(), but only for names that filter accepts. */
+extern bool lake_store_list_matching(ObjectStore *store, LakeArena *arena,
+									 const char *location,
+									 LakeNameFilter filter,
+									 LakeListEntry **entries, size_t *count);
+
+/* Like lake_store_list(), but for a canonical path. */
+extern bool lake_store_list_path(ObjectStore *store, LakeArena *arena,
+								 const char *path, LakeListEntry **entries,
+								 size_t *count);
+
+/*
+ * Return a number that changes when an entry is added to or removed from the
+ * directory with this canonical path, or 0 if that cannot be guaranteed.
+ */
+extern uint64_t lake_store_directory_version(ObjectStore *store,
+											 const char *path);
+
+/*
+ * Throw the error that creating a file in the directory would throw, as far as
+ * that is known without writing.  The directory need not exist yet.
+ */
+extern void lake_store_check_writable(ObjectStore *store, LakeArena *arena,
+									  const char *directory);
+
+/*
+ * Create or replace a file atomically, outside of any transaction.  Returns
+ * false if the backend reports a failure.
+ */
+extern bool lake_store_try_overwrite(ObjectStore *store, LakeArena *arena,
+									 const char *location, LakeBytes bytes);
+
+/* Delete a file if it exists.  path_map is not applied to path again. */
+extern void lake_store_remove(ObjectStore *store, LakeArena *arena,
+							  const char *path);
+
+/*
+ * Delete a file by a path that this store has resolved.  Returns false on
+ * failure instead of throwing, so it can be used during an abort.
+ */
+extern bool lake_store_try_remove(ObjectStore *store, const char *path);
+
+/* Like lake_store_remove(), but keep a file modified later (Unix time, ms). */
+extern void lake_store_remove_old(ObjectStore *store, LakeArena *arena,
+								  const char *path, int64_t written_until);
+
+/* Is there a file that lake_store_remove_old() would delete? */
+extern bool lake_store_has_old(ObjectStore *store, LakeArena *arena,
+							   const char *path, int64_t written_until);
 
 #endif							/* LAKE_STORE_H */

@@ -1,146 +1,129 @@
 /*
- * Put sets: files that a transaction has written and nobody may see yet.
+ * Writing files, and tracking them until their transaction ends.
  *
- * A set is a list of outputs, which are found by location: every file that a
- * transaction opens could be one of them.  They leave it by being published or
- * discarded; what is still there when the set's arena ends is taken away.
+ * Files are kept in creation order for rollback to a mark, and in a hash table
+ * because any file that the transaction opens could be one of them.
  */
 #include <string.h>
 
 #include "base/bytes.h"
-#include "base/hash.h"
-#include "io/location.h"
-#include "io/store.h"
+#include "base/bytes_map.h"
 #include "io/uncommitted_files.h"
 
-/* temporary files that the end of an arena removes: it must not take long */
+/* Arena cleanup cannot be interrupted, so it deletes only this many files. */
 #define MAX_REMOVED_AT_END 64
 
-#define FIRST_SLOTS 64
+/* Paths per call of a backend's remove operation. */
+#define REMOVE_BATCH 1000
 
-typedef struct Put
+typedef struct TrackedFile
 {
-	OutputFile *output;			/* NULL: dropped */
-	ObjectStore *store;
-	LakeArena  *arena;			/* the output's */
-	uint64_t	hash;			/* of the location */
-	const char *location;
+	UncommittedFiles *set;
+	LakeArena  *arena;			/* owns output and path */
+	OutputFile *output;			/* NULL if deleted or never created */
 	const char *path;
-	bool		is_published;
-} Put;
+	const ObjectStoreOps *ops;	/* the backend may be freed before the set */
+	bool		is_synced;
+} TrackedFile;
+
+/* A location can be written again after its file has been discarded. */
+typedef struct TrackedLocation
+{
+	const char *location;
+	TrackedFile *newest;
+} TrackedLocation;
 
 struct UncommittedFiles
 {
 	LakeArena  *arena;
-	LakeBuffer	puts;			/* of Put */
-
-	/*
-	 * Open addressing, half full at most: places in puts + 1, 0: free.  Puts
-	 * that were dropped stay.
-	 */
-	size_t	   *slots;
-	size_t		slot_count;		/* a power of two */
-	LakeArena  *failed;			/* of an output that was not created */
-	int			removals_left;	/* when the arena ends */
-	bool		is_kept;		/* published files may be referenced */
+	LakeBuffer	files;			/* of TrackedFile pointers */
+	BytesMap	locations;		/* of TrackedLocation */
+	LakeArena  *failed;			/* of an output that could not be created */
+	int			removals_left;	/* during arena cleanup */
+	bool		is_kept;		/* a commit may reference the synced files */
 };
 
-/* arenas end with what is below them first: each output sees to itself */
-typedef struct PutEnd
+static TrackedFile *
+file_at(const UncommittedFiles *set, size_t i)
 {
-	UncommittedFiles *set;
-	size_t		index;
-	/* Copied from the store, which may be freed before the set is. */
-	void		(*discard) (OutputFile *output);
-} PutEnd;
-
-static Put *
-put_at(const UncommittedFiles *set, size_t i)
-{
-	return (Put *) (void *) set->puts.data + i;
+	return ((TrackedFile **) (void *) set->files.data)[i];
 }
 
 static size_t
-put_count(const UncommittedFiles *set)
+file_count(const UncommittedFiles *set)
 {
-	return set->puts.len / sizeof(Put);
+	return set->files.len / sizeof(TrackedFile *);
 }
 
-static uint64_t
-hash_location(const char *location)
+static LakeBytes
+location_key(const char *location)
 {
-	return hash_xxh64(location, strlen(location), 0);
+	LakeBytes	key = {(const uint8_t *) location, strlen(location)};
+
+	return key;
 }
 
-static Put *
-find_put(const UncommittedFiles *set, const char *location)
+static TrackedFile *
+find_file(const UncommittedFiles *set, const char *location)
 {
-	uint64_t	hash = hash_location(location);
-	size_t		mask = set->slot_count - 1;
+	TrackedLocation *entry = bytes_map_find(&set->locations,
+											location_key(location));
 
-	for (size_t i = hash & mask; set->slots[i] != 0; i = (i + 1) & mask)
-	{
-		Put		   *put = put_at(set, set->slots[i] - 1);
-
-		if (put->hash == hash && put->output != NULL &&
-			strcmp(put->location, location) == 0)
-			return put;
-	}
-	return NULL;
+	return entry != NULL && entry->newest->output != NULL ? entry->newest : NULL;
 }
 
+/* Cleanup callback of an output's arena, which runs before the set is freed. */
 static void
-add_slot(UncommittedFiles *set, size_t index)
+abort_unsynced(void *arg)
 {
-	size_t		mask = set->slot_count - 1;
-	size_t		i = put_at(set, index)->hash & mask;
+	TrackedFile *file = arg;
 
-	while (set->slots[i] != 0)
-		i = (i + 1) & mask;
-	set->slots[i] = index + 1;
-}
-
-/* room for one more put */
-static void
-reserve_slot(UncommittedFiles *set)
-{
-	size_t	   *old = set->slots;
-
-	if (2 * (put_count(set) + 1) <= set->slot_count)
+	if (file->output == NULL || file->is_synced || file->set->removals_left == 0)
 		return;
-	set->slots = lake_alloc_array(set->arena, 2 * set->slot_count,
-								  sizeof *set->slots);
-	set->slot_count *= 2;
-	for (size_t i = 0; i < put_count(set); i++)
-		add_slot(set, i);
-	lake_free(set->arena, old);
-}
-
-/* an output's arena ends, and it is still in the set */
-static void
-end_put(void *arg)
-{
-	const PutEnd *end = arg;
-	Put		   *put = put_at(end->set, end->index);
-
-	if (put->output == NULL || put->is_published || end->set->removals_left == 0)
-		return;
-	end->set->removals_left--;
-	end->discard(put->output);
+	file->set->removals_left--;
+	file->ops->abort(file->output);
 }
 
 UncommittedFiles *
 uncommitted_create(LakeArena *arena)
 {
-	LakeArena  *own = lake_arena_create(arena, "lake put set");
+	LakeArena  *own = lake_arena_create(arena, "lake uncommitted files");
 	UncommittedFiles *set = lake_alloc(own, sizeof *set);
 
 	set->arena = own;
 	set->removals_left = MAX_REMOVED_AT_END;
-	buffer_init(&set->puts, own);
-	set->slot_count = FIRST_SLOTS;
-	set->slots = lake_alloc_array(own, FIRST_SLOTS, sizeof *set->slots);
+	buffer_init(&set->files, own);
+	bytes_map_init(&set->locations, own);
 	return set;
+}
+
+/* ---- writing ---- */
+
+/* Register a file before creating it, so that no error can leak it. */
+static TrackedLocation *
+track_file(UncommittedFiles *set, const char *location)
+{
+	TrackedFile *file = lake_alloc(set->arena, sizeof *file);
+	TrackedLocation *entry = bytes_map_find(&set->locations,
+											location_key(location));
+
+	/* With savepoints, creation can fail many times in one transaction. */
+	if (set->failed != NULL)
+		lake_arena_reset(set->failed);
+	else
+		set->failed = lake_arena_create(set->arena, "lake output");
+	file->set = set;
+	file->arena = set->failed;
+	lake_defer(file->arena, abort_unsynced, file);
+	buffer_append(&set->files, &file, sizeof file);
+	if (entry == NULL)
+	{
+		entry = lake_alloc(set->arena, sizeof *entry);
+		entry->location = lake_strdup(set->arena, location);
+		bytes_map_add(&set->locations, location_key(entry->location), entry);
+	}
+	entry->newest = file;
+	return entry;
 }
 
 OutputFile *
@@ -148,41 +131,30 @@ lake_output_create(ObjectStore *store, const char *location)
 {
 	UncommittedFiles *set = store->puts;
 	LakeErrorContext frame;
-	PutEnd	   *end;
-	Put			put = {0};
+	PathCandidates candidates;
+	StoreBackend *backend;
+	TrackedLocation *entry;
+	TrackedFile *file;
 
-	if (set == NULL || store->ops->create == NULL)
+	if (set == NULL)
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
 				   "file \"%s\" cannot be written: its store is read-only",
 				   location);
-	if (find_put(set, location) != NULL)
+	if (find_file(set, location) != NULL)
 		lake_throw(LAKE_ERROR_INVALID, "file \"%s\" is written twice",
 				   location);
-	/* a transaction can fail here often, and go on */
-	if (set->failed != NULL)
-		lake_arena_destroy(set->failed);
-	put.store = store;
-	put.arena = set->failed = lake_arena_create(set->arena, "lake output");
-	put.location = lake_strdup(put.arena, location);
-	put.hash = hash_location(location);
-	lake_context_push(&frame, "writing file", put.location);
-	put.path = path_rules_resolve(put.arena, store->rules, put.location);
-	/* the place first: what is created must be known to the set */
-	buffer_reserve(&set->puts, sizeof put);
-	reserve_slot(set);
-	end = lake_alloc(put.arena, sizeof *end);
-	end->set = set;
-	end->index = put_count(set);
-	end->discard = store->ops->discard;
-	put.output = store->ops->create(store, put.arena, put.path);
-	put.output->store = store;
-	put.output->location = put.location;
-	lake_defer(put.arena, end_put, end);
-	buffer_append(&set->puts, &put, sizeof put);
-	add_slot(set, end->index);
+	entry = track_file(set, location);
+	file = entry->newest;
+	lake_context_push(&frame, "writing file", location);
+	backend = lake_store_resolve(store, file->arena, location, &candidates);
+	file->path = candidates.paths[0];
+	file->ops = backend->ops;
+	file->output = backend->ops->create(backend, file->arena, file->path);
+	file->output->backend = backend;
+	file->output->location = entry->location;
 	set->failed = NULL;
 	lake_context_pop(&frame);
-	return put.output;
+	return file->output;
 }
 
 void
@@ -196,9 +168,9 @@ lake_output_write(OutputFile *output, const void *data, size_t size)
 		lake_throw(LAKE_ERROR_INTERNAL, "file \"%s\" is written after its end",
 				   output->location);
 	lake_context_push(&frame, "writing file", output->location);
-	output->store->ops->write(output, data, size);
+	output->backend->ops->write(output, data, size);
 	output->size += size;
-	output->store->bytes_written += size;
+	output->backend->store->bytes_written += size;
 	lake_context_pop(&frame);
 }
 
@@ -216,7 +188,7 @@ lake_output_finish(OutputFile *output)
 	if (output->is_finished)
 		return;
 	lake_context_push(&frame, "writing file", output->location);
-	output->store->ops->finish(output);
+	output->backend->ops->finish(output);
 	output->is_finished = true;
 	lake_context_pop(&frame);
 }
@@ -230,128 +202,96 @@ lake_store_put(ObjectStore *store, const char *location, LakeBytes bytes)
 	lake_output_finish(output);
 }
 
+const char *
+uncommitted_path(const UncommittedFiles *set, const char *location)
+{
+	const TrackedFile *file = find_file(set, location);
+
+	if (file == NULL || !file->output->is_finished)
+		return NULL;
+	return file->is_synced ? file->path : file->output->read_path;
+}
+
+/* ---- committing ---- */
+
+static bool
+needs_sync(const TrackedFile *file, const StoreBackend *backend)
+{
+	return file->output != NULL && !file->is_synced &&
+		file->output->backend == backend;
+}
+
+/* Sync one backend's files in a single call, so that their waits overlap. */
+static void
+sync_backend(UncommittedFiles *set, LakeArena *scratch, StoreBackend *backend)
+{
+	OutputFile **outputs = lake_alloc_array(scratch, file_count(set),
+											sizeof *outputs);
+	size_t		count = 0;
+
+	for (size_t i = 0; i < file_count(set); i++)
+	{
+		const TrackedFile *file = file_at(set, i);
+
+		if (!needs_sync(file, backend))
+			continue;
+		if (!file->output->is_finished)
+			lake_throw(LAKE_ERROR_INTERNAL, "cannot sync unfinished file \"%s\"",
+					   file->output->location);
+		outputs[count++] = file->output;
+	}
+	if (backend->ops->sync != NULL)
+		backend->ops->sync(backend, outputs, count);
+	for (size_t i = 0; i < file_count(set); i++)
+	{
+		if (needs_sync(file_at(set, i), backend))
+			file_at(set, i)->is_synced = true;
+	}
+}
+
 void
 uncommitted_sync(ObjectStore *store, UncommittedFiles *set)
 {
-	size_t		count = 0;
-	LakeArena  *scratch = lake_arena_create(set->arena, "lake publish");
-	OutputFile **outputs = lake_alloc_array(scratch, put_count(set) + 1,
-											sizeof *outputs);
+	LakeArena  *scratch = lake_arena_create(set->arena, "lake sync");
 
-	for (size_t i = 0; i < put_count(set); i++)
+	for (size_t i = 0; i < file_count(set); i++)
 	{
-		Put		   *put = put_at(set, i);
+		const TrackedFile *file = file_at(set, i);
 
-		if (put->output == NULL || put->is_published)
+		if (file->output == NULL || file->is_synced)
 			continue;
-		if (!put->output->is_finished)
-			lake_throw(LAKE_ERROR_INTERNAL,
-					   "file \"%s\" is published before its end",
-					   put->location);
-		outputs[count++] = put->output;
+
+		/* Several stores can share a set; the committing one decides. */
+		file->output->backend->store->durable = store->durable;
+		sync_backend(set, scratch, file->output->backend);
 	}
-	if (count > 0)
-		store->ops->publish(store, outputs, count);
-	for (size_t i = 0; i < put_count(set); i++)
-		put_at(set, i)->is_published = put_at(set, i)->output != NULL;
 	lake_arena_destroy(scratch);
 }
 
-static void
-drop(Put *put)
+bool
+uncommitted_commit(ObjectStore *store, LakeArena *arena, const char *location,
+				   LakeBytes bytes)
 {
-	if (put->is_published)
-		(void) put->store->ops->remove(put->store, put->path);
-	else
-		put->store->ops->discard(put->output);
-	put->output = NULL;
-	lake_arena_destroy(put->arena);
+	PathCandidates candidates;
+	StoreBackend *backend = lake_store_resolve(store, arena, location, &candidates);
+	StoreError	error;
+	PutResult	result;
+
+	/* If the put is interrupted, its outcome is unknown. */
+	uncommitted_keep(store->puts);
+	result = backend->ops->put(backend, candidates.paths[0], bytes, true, &error);
+	store->bytes_written += bytes.len;
+	if (result == PUT_EXISTS || result == PUT_FAILED)
+		uncommitted_release(store->puts);
+	if (result == PUT_FAILED || result == PUT_UNKNOWN)
+		store_error_throw(&error);
+	return result == PUT_OK;
 }
 
 void
-uncommitted_discard(UncommittedFiles *set, const char *location)
+uncommitted_keep(UncommittedFiles *set)
 {
-	Put		   *put = find_put(set, location);
-
-	if (put != NULL)
-		drop(put);
-}
-
-size_t
-uncommitted_mark(const UncommittedFiles *set)
-{
-	return put_count(set);
-}
-
-void
-uncommitted_discard_since(UncommittedFiles *set, size_t mark)
-{
-	for (size_t i = mark; i < put_count(set); i++)
-	{
-		Put		   *put = put_at(set, i);
-
-		if (put->output != NULL)
-			drop(put);
-	}
-}
-
-size_t
-uncommitted_remove_synced(UncommittedFiles *set, size_t limit)
-{
-	size_t		left = 0;
-
-	if (set->is_kept)
-		return 0;
-	for (size_t i = put_count(set); i-- > 0;)
-	{
-		Put		   *put = put_at(set, i);
-
-		if (put->output == NULL || !put->is_published)
-			continue;
-		if (limit == 0)
-		{
-			left++;
-			continue;
-		}
-		limit--;
-		if (put->store->ops->remove(put->store, put->path))
-			put->output = NULL;
-		else
-			left++;
-	}
-	return left;
-}
-
-/* ---- names that are given later ---- */
-
-static Put *
-find_published(const UncommittedFiles *set, const char *location)
-{
-	Put		   *put = find_put(set, location);
-
-	return put != NULL && put->is_published ? put : NULL;
-}
-
-bool
-lake_store_link(ObjectStore *store, const char *location, const char *name)
-{
-	const Put  *put = find_published(store->puts, location);
-	LakeErrorContext frame;
-	bool		done;
-
-	if (put == NULL || store->ops->link == NULL)
-		lake_throw(LAKE_ERROR_INTERNAL, "file \"%s\" cannot be named \"%s\"",
-				   location, name);
-	lake_context_push(&frame, "naming file", location);
-	done = store->ops->link(store, put->path, name, &store->puts->is_kept);
-	lake_context_pop(&frame);
-	return done;
-}
-
-bool
-uncommitted_is_kept(const UncommittedFiles *set)
-{
-	return set->is_kept;
+	set->is_kept = true;
 }
 
 void
@@ -361,34 +301,80 @@ uncommitted_release(UncommittedFiles *set)
 }
 
 bool
-lake_store_replace(ObjectStore *store, const char *location, const char *name)
+uncommitted_is_kept(const UncommittedFiles *set)
 {
-	Put		   *put = find_published(store->puts, location);
-
-	if (put == NULL || !store->ops->replace(store, put->path, name))
-		return false;
-	put->output = NULL;
-	return true;
+	return set->is_kept;
 }
 
-const char *
-uncommitted_path(const UncommittedFiles *set, const char *location)
-{
-	const Put  *put = find_put(set, location);
+/* ---- deleting ---- */
 
-	if (put == NULL || put->is_published || !put->output->is_finished)
-		return NULL;
-	return put->output->temporary;
+static void
+discard_file(TrackedFile *file)
+{
+	StoreError	error;
+
+	if (file == NULL || file->output == NULL)
+		return;
+	if (file->is_synced)
+		(void) file->ops->remove(file->output->backend, &file->path, 1, &error);
+	else
+		file->ops->abort(file->output);
+	file->output = NULL;
+	lake_arena_destroy(file->arena);
 }
 
 void
-lake_store_check_writable(ObjectStore *store, LakeArena *arena,
-						  const char *directory)
+uncommitted_discard(UncommittedFiles *set, const char *location)
 {
-	LakeArena  *scratch = lake_arena_create(arena, "lake directory check");
-	const char *path = path_rules_resolve(scratch, store->rules, directory);
+	discard_file(find_file(set, location));
+}
 
-	if (store->ops->check_writable != NULL)
-		store->ops->check_writable(store, scratch, path);
-	lake_arena_destroy(scratch);
+size_t
+uncommitted_mark(const UncommittedFiles *set)
+{
+	return file_count(set);
+}
+
+void
+uncommitted_discard_since(UncommittedFiles *set, size_t mark)
+{
+	for (size_t i = mark; i < file_count(set); i++)
+		discard_file(file_at(set, i));
+}
+
+size_t
+uncommitted_remove_synced(UncommittedFiles *set, size_t limit)
+{
+	const char *paths[REMOVE_BATCH];
+	StoreBackend *backend = NULL;
+	StoreError	error;
+	size_t		count = 0;
+	size_t		left = 0;
+
+	if (set->is_kept)
+		return 0;
+	for (size_t i = file_count(set); i-- > 0;)
+	{
+		TrackedFile *file = file_at(set, i);
+
+		if (file->output == NULL || !file->is_synced)
+			continue;
+		if (limit == 0)
+		{
+			left++;
+			continue;
+		}
+		limit--;
+		if (count == REMOVE_BATCH || (count > 0 && file->output->backend != backend))
+		{
+			left += backend->ops->remove(backend, paths, count, &error);
+			count = 0;
+		}
+		backend = file->output->backend;
+		paths[count++] = file->path;
+		file->output = NULL;
+	}
+	if (count > 0)
+		left += backend->ops->remove(backend, paths, count, &error);
+	return left;
 }

@@ -1,5 +1,9 @@
 /*
- * Put sets: files that a transaction has written and nobody may see yet.
+ * Writing files, and tracking them until their transaction ends.
+ *
+ * A finished file can be read through any store that shares the set.  Syncing
+ * makes it durable and visible to others, but it stays in the set so that it
+ * can be deleted if the commit fails.
  */
 #ifndef LAKE_UNCOMMITTED_FILES_H
 #define LAKE_UNCOMMITTED_FILES_H
@@ -7,93 +11,73 @@
 #include "io/store.h"
 
 /*
- * Of one transaction.  The set owns its outputs on arena: what has not been
- * published when arena ends is removed then, as far as that goes quickly.
+ * Create an empty set.  Resetting arena deletes a limited number of the files
+ * that were not synced, and leaves the rest to orphan removal.
  */
 extern UncommittedFiles *uncommitted_create(LakeArena *arena);
 
 /*
- * Begins a new file in the store's set (store->puts must be set).  Throws
- * DENIED as path_rules_resolve does, INVALID when the set has the location
- * already.
+ * Start a file, owned by store->puts.  Throws the errors of
+ * lake_store_resolve(), and INVALID if the set already has the location.
  */
 extern OutputFile *lake_output_create(ObjectStore *store, const char *location);
+
+/* Append size bytes.  The caller can reuse data afterwards. */
 extern void lake_output_write(OutputFile *output, const void *data,
 							  size_t size);
+
+/* Return the number of bytes written so far. */
 extern uint64_t lake_output_size(const OutputFile *output);
 
-/*
- * Ends the file.  From now on lake_file_open finds it by its location, through
- * stores with this set alone.
- */
+/* Complete the file, so that it can be read and synced. */
 extern void lake_output_finish(OutputFile *output);
 
-/* create, write and finish in one */
+/* Create, write and finish an uncommitted file. */
 extern void lake_store_put(ObjectStore *store, const char *location,
 						   LakeBytes bytes);
 
 /*
- * Publishes all finished files of the set (in one pass, so that the disk sees
- * them together).  Afterwards the set is empty but for those published, which
- * uncommitted_remove_synced can still remove.  Throws IO, DENIED; then none of
- * them is published: names that were given by then are taken back when the
- * store's arena ends, at the latest.
+ * Make all files of the set durable under their final names.  They must be
+ * finished.  After an error, they can only be discarded.
  */
 extern void uncommitted_sync(ObjectStore *store, UncommittedFiles *set);
 
-/*
- * Drops one location, whether it is finished or published or not; nothing if it
- * is absent.
- */
+/* Delete a file in any state, if it is in the set.  Failures are ignored. */
 extern void uncommitted_discard(UncommittedFiles *set, const char *location);
 
-/*
- * How many files the set has had; and drops all that came after that, published
- * or not.
- */
+/* Return the current position, for uncommitted_discard_since(). */
 extern size_t uncommitted_mark(const UncommittedFiles *set);
+
+/* Delete all files created after a mark.  Failures are ignored. */
 extern void uncommitted_discard_since(UncommittedFiles *set, size_t mark);
 
 /*
- * Removes files that were published but turned out not to be needed (a lost
- * race, an abort): at most limit of them, never throws; returns how many are
- * left behind.  The last ones go first: metadata files, whose names do not tell
- * whoever looks for orphans which transaction they are of.
+ * After an abort, delete at most limit synced files, unless the set is kept.
+ * Never throws, and returns how many unneeded files remain.  The newest are
+ * deleted first: they are metadata files, whose names do not tell orphan
+ * removal which transaction wrote them.
  */
 extern size_t uncommitted_remove_synced(UncommittedFiles *set, size_t limit);
 
 /*
- * Throws the error that creating a file in the directory would throw, as far as
- * that is known without writing.  The directory need not exist yet.  arena is
- * only used for temporary memory.
+ * Commit the synced files of store->puts by creating the file that references
+ * them, with a conditional put.  Returns false if location already exists.  The
+ * set is kept unless the file was certainly not created, even if this throws.
  */
-extern void lake_store_check_writable(ObjectStore *store, LakeArena *arena,
-									  const char *directory);
+extern bool uncommitted_commit(ObjectStore *store, LakeArena *arena,
+							   const char *location, LakeBytes bytes);
 
-/*
- * Gives a published file of the store's set another name in its directory, which
- * replaces nothing, beside its own; false: another file has that name.
- *
- * What the name is worth is the caller's to know: from when the file may have it,
- * also after a throw, other files of the set may be referenced, and
- * uncommitted_remove_synced removes none of them until uncommitted_release.  Throws
- * UNKNOWN_OUTCOME when it cannot be told whether it has the name.
- */
-extern bool lake_store_link(ObjectStore *store, const char *location,
-							const char *name);
-extern bool uncommitted_is_kept(const UncommittedFiles *set);
+/* Keep the synced files after an abort, because a commit may reference them. */
+extern void uncommitted_keep(UncommittedFiles *set);
 
-/* the name was taken back before anybody could rely on it */
+/* Undo uncommitted_keep() once the commit is known to have failed. */
 extern void uncommitted_release(UncommittedFiles *set);
 
-/*
- * Renames a published file of the store's set within its directory, in place of
- * whatever has the name; it leaves the set.  Never throws; false: it could not.
- */
-extern bool lake_store_replace(ObjectStore *store, const char *location,
-							   const char *name);
+/* May a commit reference the set's files? */
+extern bool uncommitted_is_kept(const UncommittedFiles *set);
 
-/* the temporary path of a finished file that is not published; else NULL */
-extern const char *uncommitted_path(const UncommittedFiles *set, const char *location);
+/* Return the path that opens a finished file of the set, or NULL. */
+extern const char *uncommitted_path(const UncommittedFiles *set,
+									const char *location);
 
 #endif							/* LAKE_UNCOMMITTED_FILES_H */

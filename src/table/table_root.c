@@ -55,15 +55,15 @@ find_format(const RootSearch *search, LakeArena *scratch, const char *directory)
 
 	for (int i = 0; i < OTHER_FORMATS; i++)
 	{
-		if (store->ops->list(store, scratch,
+		if (lake_store_list_path(store, scratch,
 							 location_join(scratch, directory,
 										   other_formats[i].mark),
-							 NULL, &entries, &count))
+							 &entries, &count))
 			return other_formats[i].name;
 	}
 	if (is_same_path(directory, search->own_root) ||
 		is_same_path(metadata, search->own_metadata) ||
-		!store->ops->list(store, scratch, metadata, NULL, &entries, &count))
+		!lake_store_list_path(store, scratch, metadata, &entries, &count))
 		return NULL;
 	for (size_t i = 0; i < count; i++)
 	{
@@ -113,7 +113,7 @@ search_below(const RootSearch *search, const char *directory, int depth)
 	LakeListEntry *entries;
 	size_t		count;
 
-	if (!search->store->ops->list(search->store, scratch, directory, NULL, &entries,
+	if (!lake_store_list_path(search->store, scratch, directory, &entries,
 								  &count))
 		count = 0;
 	for (size_t i = 0; i < count && root == NULL; i++)

@@ -17,7 +17,7 @@
 #include "data/read/task_reader.h"
 #include "io/file.h"
 #include "io/location.h"
-#include "io/store.h"
+#include "memory_store.h"
 #include "parquet/format/parquet.h"
 #include "parquet/read/footer.h"
 #include "table/task.h"
@@ -39,13 +39,6 @@ static const uint8_t odd_digits[] = {
 	0x20, 0xbe
 };
 
-/* "/f/vector" is the vector, every other path the input */
-typedef struct FuzzStore
-{
-	ObjectStore store;
-	LakeBytes	input;
-} FuzzStore;
-
 /* what a scan gave, by position */
 typedef struct FuzzRows
 {
@@ -54,18 +47,6 @@ typedef struct FuzzRows
 	int64_t		positions[MAX_ROWS];
 	size_t		starts[MAX_ROWS + 1];
 } FuzzRows;
-
-static InputFile *
-open_file(ObjectStore *store, LakeArena *arena, const char *path)
-{
-	LakeBytes	bytes = {odd_digits, sizeof odd_digits};
-
-	if (strcmp(path, "/f/vector") != 0)
-		bytes = ((FuzzStore *) store)->input;
-	return lake_file_from_memory(arena, path, bytes);
-}
-
-static const ObjectStoreOps fuzz_ops = {.name = "fuzz", .open = open_file};
 
 static LakeTypeKind
 primitive_kind(const ParquetField *field)
@@ -176,7 +157,7 @@ make_schema(LakeArena *arena, LakeBytes input)
 }
 
 static TaskReader *
-make_reader(LakeArena *arena, FuzzStore *store, const LakeSchema *schema,
+make_reader(LakeArena *arena, MemoryStore *store, const LakeSchema *schema,
 			const Predicate *predicate)
 {
 	const LakeField **columns = lake_alloc_array(arena, MAX_COLUMNS,
@@ -197,7 +178,7 @@ read_rows(LakeArena *arena, TaskReader *reader, int column_count,
 		  const DeleteFile *deletes, FuzzRows *rows)
 {
 	ScanTask	task = {
-		.path = "/f/data", .record_count = -1, .first_row_id = -1,
+		.path = "/lake/data", .record_count = -1, .first_row_id = -1,
 		.delete_count = deletes != NULL, .deletes = &deletes
 	};
 	LakeBatch	batch;
@@ -268,7 +249,7 @@ key_ids(const LakeSchema *schema, int32_t *ids)
  * evaluator would have let through, are noticed.
  */
 static void
-read_by_value(LakeArena *arena, FuzzStore *store, const LakeSchema *schema)
+read_by_value(LakeArena *arena, MemoryStore *store, const LakeSchema *schema)
 {
 	static const int64_t wanted[] = {0, 1, 17, 150, 3010};
 	FuzzRows   *rows = lake_alloc(arena, sizeof(FuzzRows));
@@ -311,26 +292,25 @@ read_by_value(LakeArena *arena, FuzzStore *store, const LakeSchema *schema)
 static void
 run(LakeArena *arena, LakeBytes input)
 {
-	LakePathRules *rules = lake_alloc(arena, sizeof(LakePathRules));
-	FuzzStore  *store = lake_alloc(arena, sizeof(FuzzStore));
+	MemoryStore *store = memory_store_create(arena);
 	LakeSchema *schema = make_schema(arena, input);
 	FuzzRows   *all = lake_alloc(arena, sizeof(FuzzRows));
 	FuzzRows   *some = lake_alloc(arena, sizeof(FuzzRows));
 	int32_t		ids[MAX_COLUMNS];
 	DeleteFile	vector = {
-		.kind = DELETE_VECTOR, .path = "/f/vector", .record_count = 5,
+		.kind = DELETE_VECTOR, .path = "/lake/vector", .record_count = 5,
 		.content_size = sizeof odd_digits
 	};
-	DeleteFile	positions = {.kind = DELETE_POSITION, .path = "/f/delete"};
+	DeleteFile	positions = {.kind = DELETE_POSITION, .path = "/lake/delete"};
 	DeleteFile	keys = {
-		.kind = DELETE_EQUALITY, .path = "/f/delete", .equality_ids = ids
+		.kind = DELETE_EQUALITY, .path = "/lake/delete", .equality_ids = ids
 	};
 	TaskReader *reader;
 
-	path_rules_allow(arena, rules, "/f");
-	store->store.ops = &fuzz_ops;
-	store->store.rules = rules;
-	store->input = input;
+	memory_store_put(store, "/lake/data", input);
+	memory_store_put(store, "/lake/delete", input);
+	memory_store_put(store, "/lake/vector",
+					 (LakeBytes) {odd_digits, sizeof odd_digits});
 	reader = make_reader(arena, store, schema, NULL);
 	read_rows(arena, reader, schema->field_count, NULL, all);
 	read_rows(arena, reader, schema->field_count, &vector, some);

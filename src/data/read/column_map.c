@@ -120,14 +120,16 @@ recall_parquet(LakeArena *arena, ObjectStore *store, InputFile *file,
 	LakeArena  *entry;
 	ParquetFile *parsed;
 
-	lake_file_stat(store, arena, path, what, &status);
-	parsed = cache_find(store->cache, arena, kind, status.path, file->version);
+	lake_file_cache_key(store, arena, path, what, &status);
+	if (file->version != 0)
+		status.version = file->version;
+	parsed = cache_find(store->cache, arena, kind, status.path, status.version);
 	if (parsed == NULL)
 	{
 		refuse_other_formats(file, what);
 		entry = lake_arena_create(arena, kind);
 		parsed = parquet_file_open(entry, file);
-		cache_add(store->cache, arena, kind, status.path, file->version, entry,
+		cache_add(store->cache, arena, kind, status.path, status.version, entry,
 				  parsed);
 	}
 	return parquet_file_attach(arena, parsed, file);

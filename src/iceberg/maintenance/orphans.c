@@ -72,12 +72,12 @@ is_partition(const LakeTable *table, const char *name)
 	return false;
 }
 
-/* as our stores name what is not published: ".NAME.<random>.tmp" */
+/* Is it an incomplete write, or metadata that a file catalog has yet to commit? */
 static bool
 is_temporary(const LakeListEntry *entry)
 {
-	return entry->name[0] == '.' && !entry->is_directory &&
-		(ends_with(entry->name, ".tmp") ||
+	return entry->is_temporary ||
+		(entry->name[0] == '.' && !entry->is_directory &&
 		 ends_with(entry->name, METADATA_SUFFIX));
 }
 
@@ -202,7 +202,7 @@ orphans_list(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 	buffer_init(&search->directories, arena);
 	buffer_init(&search->files, arena);
 	bytes_map_init(&search->by_path, arena);
-	search->root = path_rules_resolve(arena, store->rules, location);
+	search->root = lake_store_new_path(store, arena, location);
 	if (!list_directory(search, search->root))
 		lake_throw(LAKE_ERROR_MISSING, "directory \"%s\" does not exist",
 				   search->root);
@@ -312,7 +312,7 @@ need_location(void *arg, TableFileKind kind, const char *location)
 
 	(void) kind;
 	lake_arena_reset(search->scratch);
-	path = path_rules_resolve(search->scratch, search->store->rules, location);
+	path = lake_store_new_path(search->store, search->scratch, location);
 	if (!need_path(search, path))
 		follow(search, location);
 }

@@ -399,7 +399,7 @@ add_columns(Loader *loader, ObjectStore *store, const ManifestFile *manifest,
 		left--;
 		add_column_bounds(loader);
 	}
-	lake_file_stat(store, loader->scratch, manifest->path, what, &now);
+	lake_file_cache_key(store, loader->scratch, manifest->path, what, &now);
 	if (left > 0 || now.version != status->version ||
 		strcmp(now.path, status->path) != 0)
 		return false;

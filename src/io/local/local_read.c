@@ -1,5 +1,5 @@
 /*
- * Local files.
+ * Reading and listing local files.
  *
  * A path is followed with O_PATH, which opens nothing: the kernel then tells
  * what was reached and under which real path, symbolic links resolved.  Only a
@@ -22,17 +22,11 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
-#include "io/local/local_sync.h"
+#include "io/local/local_path.h"
 #include "io/local/local_read.h"
-#include "io/local/local_write.h"
-#include "io/location.h"
-#include "io/store.h"
 
 /* bytes between two looks at interrupts */
 #define READ_PIECE		((size_t) 8 << 20)
-/* entries of a directory; more is LIMIT */
-#define MAX_ENTRIES		1000000
-#define PROC_PATH_SIZE	64
 
 typedef struct LocalFile
 {
@@ -48,6 +42,15 @@ typedef struct Handle
 	DIR		   *dir;			/* owns its descriptor */
 	bool		acquired;		/* lake_fd_acquire has counted it */
 } Handle;
+
+typedef struct LocalListing
+{
+	LocalStore *local;
+	LakeArena  *arena;
+	const ListRequest *request;
+	LakeBuffer	entries;		/* of LakeListEntry */
+	LakeBuffer	pending;		/* names of subdirectories still to be read */
+} LocalListing;
 
 static void
 close_handle(void *arg)
@@ -79,98 +82,16 @@ create_handle(LakeArena *arena)
 	return handle;
 }
 
-_Noreturn void
-local_throw_errno(int error, const char *what, const char *path)
-{
-	LakeErrorCode code = LAKE_ERROR_IO;
-
-	if (error == EACCES || error == EPERM)
-		code = LAKE_ERROR_DENIED;
-	else if (error == EMFILE || error == ENFILE)
-		code = LAKE_ERROR_LIMIT;
-	lake_throw(code, "could not %s \"%s\": %s", what, path, strerror(error));
-}
-
-/* the allowed prefixes may be, or lead through, symbolic links themselves */
-static void
-find_roots(LocalStore *local)
-{
-	const LakePathRules *rules = local->store.rules;
-	char	  **roots = lake_alloc_array(local->arena,
-										 (size_t) rules->allowed_count + 1,
-										 sizeof(char *));
-
-	for (int i = 0; i < rules->allowed_count; i++)
-	{
-		char		real[PATH_MAX];
-		const char *path = rules->allowed[i];
-
-		if (path[0] == '\0')
-			roots[i] = lake_strdup(local->arena, "");
-		else if (path[0] == '/' && realpath(path, real) != NULL)
-			roots[i] = lake_strdup(local->arena,
-								   strcmp(real, "/") == 0 ? "" : real);
-	}
-	local->roots = roots;
-	local->root_count = rules->allowed_count;
-}
-
-static bool
-is_below_root(const LocalStore *local, const char *real)
-{
-	for (int i = 0; i < local->root_count; i++)
-	{
-		if (local->roots[i] != NULL && path_is_below(real, local->roots[i]))
-			return true;
-	}
-	return false;
-}
-
-static void
-format_proc_path(char out[PROC_PATH_SIZE], int fd)
-{
-	snprintf(out, PROC_PATH_SIZE, "/proc/self/fd/%d", fd);
-}
-
-bool
-local_is_allowed(LocalStore *local, const char *real)
-{
-	if (local->roots != NULL && is_below_root(local, real))
-		return true;
-	/* a prefix may have appeared, or its link changed, since the last look */
-	find_roots(local);
-	return is_below_root(local, real);
-}
-
-void
-local_check_place(LocalStore *local, LakeArena *arena, int path_fd,
-				  const char *path, char real[PATH_MAX])
-{
-	char		proc_path[PROC_PATH_SIZE];
-	ssize_t		len;
-
-	format_proc_path(proc_path, path_fd);
-	len = readlink(proc_path, real, PATH_MAX);
-	if (len < 0)
-		local_throw_errno(errno, "find the real path of", path);
-	if (len >= PATH_MAX)
-		lake_throw(LAKE_ERROR_DENIED,
-				   "the real path of \"%s\" is too long", path);
-	real[len] = '\0';
-	if (!local_is_allowed(local, real))
-		lake_throw(LAKE_ERROR_DENIED,
-				   "\"%s\" leads to \"%s\", outside the allowed directories: %s",
-				   path, real, path_rules_describe(arena, local->store.rules));
-}
-
 /*
  * Follows path and checks where it leads.  False when there is nothing;
  * otherwise handle has path_fd, real the path of that, and status what it is.
  */
 static bool
-follow_path(LocalStore *local, LakeArena *arena, Handle *handle,
+follow_path(LocalStore *local, Handle *handle,
 			const char *path, char real[PATH_MAX], struct stat *status)
 {
+	StoreError	error;
+
 	/* the root directory is "" */
 	handle->path_fd = open(path[0] == '\0' ? "/" : path, O_PATH | O_CLOEXEC);
 	if (handle->path_fd < 0)
@@ -179,7 +100,8 @@ follow_path(LocalStore *local, LakeArena *arena, Handle *handle,
 			return false;
 		local_throw_errno(errno, "open", path);
 	}
-	local_check_place(local, arena, handle->path_fd, path, real);
+	if (!local_check_fd(local, handle->path_fd, path, real, &error))
+		store_error_throw(&error);
 	if (fstat(handle->path_fd, status) < 0)
 		local_throw_errno(errno, "inspect", path);
 	return true;
@@ -191,7 +113,7 @@ open_followed(Handle *handle, int flags, const char *path)
 {
 	char		proc_path[PROC_PATH_SIZE];
 
-	format_proc_path(proc_path, handle->path_fd);
+	local_proc_path(proc_path, handle->path_fd);
 	handle->fd = open(proc_path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC |
 					  flags);
 	if (handle->fd < 0)
@@ -229,11 +151,11 @@ modified_ms(const struct stat *status)
 
 /* as follow_path, and throws unless it is a file that can be read */
 static bool
-follow_to_file(LocalStore *local, LakeArena *arena, Handle *handle,
+follow_to_file(LocalStore *local, Handle *handle,
 			   const char *path, char real[PATH_MAX], struct stat *status)
 {
-	local->store.requests++;
-	if (!follow_path(local, arena, handle, path, real, status))
+	local->backend.store->requests++;
+	if (!follow_path(local, handle, path, real, status))
 	{
 		close_handle(handle);
 		return false;
@@ -243,20 +165,20 @@ follow_to_file(LocalStore *local, LakeArena *arena, Handle *handle,
 	return true;
 }
 
-static InputFile *
-local_open(ObjectStore *store, LakeArena *arena, const char *path)
+InputFile *
+local_open(StoreBackend *backend, LakeArena *arena, const char *path,
+		   int64_t size)
 {
-	LocalStore *local = (LocalStore *) store;
+	LocalStore *local = (LocalStore *) backend;
 	LocalFile  *file = lake_alloc(arena, sizeof *file);
 	Handle	   *handle = create_handle(arena);
 	char		real[PATH_MAX];
 	struct stat status;
 
-	if (!follow_to_file(local, arena, handle, path, real, &status))
+	if (!follow_to_file(local, handle, path, real, &status))
 		return NULL;
 	open_followed(handle, 0, path);
-	file->file.store = store;
-	file->file.location = path;
+	(void) size;				/* the actual size is known at no cost */
 	file->file.size = (uint64_t) status.st_size;
 	file->file.version = file_version(&status);
 	file->fd = handle->fd;
@@ -272,10 +194,11 @@ inspect_link(LocalStore *local, LakeArena *arena, const char *path,
 	char		real[PATH_MAX];
 	struct stat found;
 
-	if (!follow_to_file(local, arena, handle, path, real, &found))
+	if (!follow_to_file(local, handle, path, real, &found))
 		return false;
 	close_handle(handle);
 	status->path = lake_strdup(arena, real);
+	status->size = (uint64_t) found.st_size;
 	status->version = file_version(&found);
 	status->identity = file_identity(&found);
 	status->modified_ms = modified_ms(&found);
@@ -312,11 +235,11 @@ inspect_directory(LocalStore *local, const char *path, size_t len)
  * directory be exchanged meanwhile, the path that is told is still one that may
  * be read.
  */
-static bool
-local_inspect(ObjectStore *store, LakeArena *arena, const char *path,
-			  LakeFileStatus *status)
+bool
+local_stat(StoreBackend *backend, LakeArena *arena, const char *path,
+		   LakeFileStatus *status)
 {
-	LocalStore *local = (LocalStore *) store;
+	LocalStore *local = (LocalStore *) backend;
 	const char *slash = strrchr(path, '/');
 	const char *directory;
 	struct stat found;
@@ -327,19 +250,22 @@ local_inspect(ObjectStore *store, LakeArena *arena, const char *path,
 	if (directory == NULL || lstat(path, &found) < 0 ||
 		!S_ISREG(found.st_mode))
 		return inspect_link(local, arena, path, status);
-	store->requests++;
+	backend->store->requests++;
 	status->path = lake_printf(arena, "%s%s", directory, slash);
+	status->size = (uint64_t) found.st_size;
 	status->version = file_version(&found);
 	status->identity = file_identity(&found);
 	status->modified_ms = modified_ms(&found);
 	return true;
 }
 
-static void
-read_range(const LocalFile *file, const ReadRange *range)
+void
+local_read(const ReadRange *range)
 {
+	const LocalFile *file = (const LocalFile *) range->file;
 	size_t		done = 0;
 
+	range->file->backend->store->requests++;
 	while (done < range->len)
 	{
 		size_t		left = range->len - done;
@@ -362,33 +288,6 @@ read_range(const LocalFile *file, const ReadRange *range)
 }
 
 /*
- * Lets the kernel fetch all ranges at once: from a cold disk in half the time
- * of one after another, from the page cache at no cost that could be measured.
- */
-static void
-announce(const LocalFile *file, const ReadRange *ranges, size_t count)
-{
-	for (size_t i = 0; i < count; i++)
-		(void) posix_fadvise(file->fd, (off_t) ranges[i].offset,
-							 (off_t) ranges[i].len, POSIX_FADV_WILLNEED);
-}
-
-static void
-local_read_ranges(InputFile *file, const ReadRange *ranges, size_t count)
-{
-	const LocalFile *local = (const LocalFile *) file;
-
-	if (count > 1)
-		announce(local, ranges, count);
-	for (size_t i = 0; i < count; i++)
-	{
-		read_range(local, &ranges[i]);
-		file->store->bytes_read += ranges[i].len;
-		file->store->requests++;
-	}
-}
-
-/*
  * What a directory's entry is, links followed (opening it checks where they
  * lead).  False for what is neither file nor directory.
  */
@@ -406,60 +305,44 @@ inspect_entry(int dir_fd, const char *name, LakeListEntry *entry)
 	entry->is_directory = S_ISDIR(status.st_mode);
 	if (!entry->is_directory && !S_ISREG(status.st_mode))
 		return false;
+	entry->is_temporary = !entry->is_directory && local_is_temporary(name);
 	entry->size = entry->is_directory ? 0 : (uint64_t) status.st_size;
 	return true;
 }
 
-static int
-compare_entries(const void *a, const void *b)
-{
-	return strcmp(((const LakeListEntry *) a)->name,
-				  ((const LakeListEntry *) b)->name);
-}
-
+/* Add an entry of the listed directory, or of a subdirectory if not NULL. */
 static void
-read_entries(DIR *dir, LakeArena *arena, const char *path,
-			 LakeNameFilter filter, LakeBuffer *entries)
+add_entry(LocalListing *listing, DIR *dir, const char *subdirectory,
+		  const char *name)
 {
-	for (size_t seen = 0;; seen++)
-	{
-		struct dirent *next;
-		LakeListEntry entry;
+	const ListRequest *request = listing->request;
+	const char *start = subdirectory == NULL ? location_name(request->prefix) : "";
+	LakeListEntry entry;
 
-		errno = 0;
-		next = readdir(dir);
-		if (next == NULL && errno != 0)
-			local_throw_errno(errno, "list", path);
-		if (next == NULL)
-			break;
-		if (entries->len / sizeof entry >= MAX_ENTRIES)
-			lake_throw(LAKE_ERROR_LIMIT,
-					   "directory \"%s\" has more than %d entries", path,
-					   MAX_ENTRIES);
-		if (seen % 256 == 0)
-			lake_check_interrupts();
-		if (strcmp(next->d_name, ".") == 0 ||
-			strcmp(next->d_name, "..") == 0 ||
-			(filter != NULL && !filter(next->d_name)) ||
-			!inspect_entry(dirfd(dir), next->d_name, &entry))
-			continue;
-		entry.name = lake_strdup(arena, next->d_name);
-		buffer_append(entries, &entry, sizeof entry);
-	}
+	if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0 ||
+		strncmp(name, start, strlen(start)) != 0 ||
+		(request->is_delimited && request->filter != NULL &&
+		 !request->filter(name)) ||
+		!inspect_entry(dirfd(dir), name, &entry))
+		return;
+	entry.name = subdirectory == NULL ? lake_strdup(listing->arena, name) :
+		location_join(listing->arena, subdirectory, name);
+	if (request->is_delimited || !entry.is_directory)
+		buffer_append(&listing->entries, &entry, sizeof entry);
+	else if (!entry.is_link)
+		buffer_append(&listing->pending, &entry.name, sizeof entry.name);
 }
 
+/* Returns false if there is no directory at path. */
 static bool
-local_list(ObjectStore *store, LakeArena *arena, const char *path,
-		   LakeNameFilter filter, LakeListEntry **entries, size_t *count)
+read_directory(LocalListing *listing, const char *path, const char *subdirectory)
 {
-	LocalStore *local = (LocalStore *) store;
-	Handle	   *handle = create_handle(arena);
-	LakeBuffer	buffer;
+	Handle	   *handle = create_handle(listing->arena);
 	char		real[PATH_MAX];
 	struct stat status;
+	struct dirent *next;
 
-	store->requests++;
-	if (!follow_path(local, arena, handle, path, real, &status) ||
+	if (!follow_path(listing->local, handle, path, real, &status) ||
 		!S_ISDIR(status.st_mode))
 	{
 		close_handle(handle);
@@ -470,21 +353,50 @@ local_list(ObjectStore *store, LakeArena *arena, const char *path,
 	if (handle->dir == NULL)
 		local_throw_errno(errno, "list", path);
 	handle->fd = -1;
-	buffer_init(&buffer, arena);
-	read_entries(handle->dir, arena, path, filter, &buffer);
+	for (errno = 0; (next = readdir(handle->dir)) != NULL; errno = 0)
+	{
+		lake_check_interrupts();
+		if (listing->entries.len / sizeof(LakeListEntry) >= LAKE_MAX_LIST_ENTRIES)
+			lake_throw(LAKE_ERROR_LIMIT,
+					   "directory \"%s\" has more than %d entries", path,
+					   LAKE_MAX_LIST_ENTRIES);
+		add_entry(listing, handle->dir, subdirectory, next->d_name);
+	}
+	if (errno != 0)
+		local_throw_errno(errno, "list", path);
 	close_handle(handle);
-	*entries = (LakeListEntry *) (void *) buffer.data;
-	*count = buffer.len / sizeof(LakeListEntry);
-	if (*count > 1)
-		qsort(*entries, *count, sizeof(LakeListEntry), compare_entries);
 	return true;
+}
+
+/* A closed directory cannot be resumed reliably, so there is only one page. */
+ListPage
+local_list(StoreBackend *backend, LakeArena *arena, const ListRequest *request)
+{
+	LocalListing listing = {(LocalStore *) backend, arena, request, {0}, {0}};
+	const char *path = location_parent(arena, request->prefix);
+	ListPage	page = {0};
+
+	backend->store->requests++;
+	buffer_init(&listing.entries, arena);
+	buffer_init(&listing.pending, arena);
+	page.directory_exists = read_directory(&listing, path, NULL);
+	for (size_t at = 0; at < listing.pending.len; at += sizeof(char *))
+	{
+		const char *name;
+
+		memcpy(&name, listing.pending.data + at, sizeof name);
+		(void) read_directory(&listing, location_join(arena, path, name), name);
+	}
+	page.entries = (LakeListEntry *) (void *) listing.entries.data;
+	page.count = listing.entries.len / sizeof *page.entries;
+	return page;
 }
 
 /*
  * A second change within one tick of the file system's clock leaves the timestamps
  * as they are, so a directory that has just changed has no version.
  */
-static uint64_t
+uint64_t
 local_directory_version(const char *path)
 {
 	struct timespec now;
@@ -500,43 +412,12 @@ local_directory_version(const char *path)
 	return llabs(age_ms) <= tick_ms ? 0 : file_version(&status);
 }
 
-static char *
-local_real_path(ObjectStore *store, LakeArena *arena, const char *path)
+char *
+local_real_path(LakeArena *arena, const char *path)
 {
 	char		real[PATH_MAX];
 
-	(void) store;
 	if (path[0] != '/' || realpath(path, real) == NULL)
 		return NULL;
 	return lake_strdup(arena, strcmp(real, "/") == 0 ? "" : real);
-}
-
-static const ObjectStoreOps local_ops = {
-	.name = "local",
-	.open = local_open,
-	.read_ranges = local_read_ranges,
-	.list = local_list,
-	.directory_version = local_directory_version,
-	.inspect = local_inspect,
-	.real_path = local_real_path,
-	.create = local_create,
-	.check_writable = local_check_writable,
-	.write = local_write,
-	.finish = local_finish,
-	.publish = local_publish,
-	.discard = local_discard,
-	.remove = local_remove,
-	.link = local_link,
-	.replace = local_replace
-};
-
-ObjectStore *
-local_store_create(LakeArena *arena, const LakePathRules *rules)
-{
-	LocalStore *local = lake_alloc(arena, sizeof *local);
-
-	local->store.ops = &local_ops;
-	local->store.rules = rules;
-	local->arena = arena;
-	return &local->store;
 }

@@ -1,31 +1,27 @@
 /*
- * Local files that get their names.
+ * Giving local files their final names, atomically and durably.
  *
- * Publishing waits for the disk, then links the final name, which replaces
- * nothing, and waits for the directories: after a crash, what has a final name is
- * complete.
+ * We fsync the temporary file, link it to its final name, and fsync the
+ * directories.  After a crash, any file with a final name is thus complete.
+ * Unlike rename(), link() fails instead of replacing another writer's file.
  */
-#include "io/local/local_sync.h"
-#include "io/local/local_read.h"
-#include "io/local/local_write.h"
-#include "io/location.h"
-#include "io/store.h"
-
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
+
+#include "io/local/local_path.h"
+#include "io/local/local_sync.h"
+#include "io/local/local_write.h"
 
 static void
 sync_files(OutputFile *const *outputs, size_t count)
 {
 	for (size_t i = 0; i < count; i++)
 	{
-		int			fd = open(outputs[i]->temporary,
+		int			fd = open(outputs[i]->read_path,
 							  O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
 		int			error = 0;
 
@@ -41,168 +37,153 @@ sync_files(OutputFile *const *outputs, size_t count)
 	}
 }
 
-void
-local_sync_directory(const char *directory, bool must_open)
-{
-	int			fd = open(directory[0] == '\0' ? "/" : directory,
-						  O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	int			error = 0;
-
-	if (fd < 0 && errno == EACCES && !must_open)
-		return;
-	if (fd < 0)
-		local_throw_write(errno, "open directory", directory);
-	/* file systems that cannot do it say EINVAL, as PostgreSQL knows too */
-	if (fsync(fd) < 0 && errno != EINVAL && errno != EBADF)
-		error = errno;
-	close(fd);
-	if (error != 0)
-		local_throw_write(error, "flush directory to disk", directory);
-}
-
 /*
- * A file's directory and all above it, up to the allowed prefix.  That they
- * were there before does not say that they are on disk: another session may
- * have made them a moment ago and not be that far, or have failed.  What is
- * there costs next to nothing.  done: a directory whose turn was before, NULL:
- * none.
+ * Flush a directory and its ancestors up to the allowed prefix, skipping the
+ * ancestors of "done" if that is not NULL.  Even existing directories need
+ * this, since another session may have just created them.
  */
-static void
-sync_directories(LakeArena *arena, const LakePathRules *rules,
-				 const char *directory, const char *done)
+static bool
+sync_directories(const LakePathRules *rules, const char *directory,
+				 const char *done, StoreError *error)
 {
-	char	   *path = lake_strdup(arena, directory);
+	char		path[PATH_MAX];
 
-	for (;;)
+	snprintf(path, sizeof path, "%s", directory);
+	while (local_sync_directory(path, strcmp(path, directory) == 0, error))
 	{
-		local_sync_directory(path, strcmp(path, directory) == 0);
 		for (int i = 0; i < rules->allowed_count; i++)
 		{
 			if (strcmp(path, rules->allowed[i]) == 0)
-				return;
+				return true;
 		}
 		if (path[0] == '\0')
-			return;
+			return true;
 		*strrchr(path, '/') = '\0';
 		if (done != NULL && path_is_below(done, path))
-			return;
+			return true;
 	}
+	return false;
+}
+
+static const char *
+directory_of(const OutputFile *output)
+{
+	return ((const LocalOutput *) output)->directory;
 }
 
 static int
 compare_directories(const void *a, const void *b)
 {
-	const LocalOutput *left = *(LocalOutput *const *) a;
-	const LocalOutput *right = *(LocalOutput *const *) b;
-
-	return strcmp(left->directory, right->directory);
+	return strcmp(directory_of(*(OutputFile *const *) a),
+				  directory_of(*(OutputFile *const *) b));
 }
 
-/* links in a directory that has been checked again */
-static void
-link_file(const Directory *directory, const LocalOutput *output)
-{
-	if (linkat(directory->fd, output->temporary, directory->fd, output->name,
-			   0) < 0)
-	{
-		if (errno == EEXIST)
-			lake_throw(LAKE_ERROR_IO, "file \"%s\" exists already",
-					   output->output.location);
-		local_throw_write(errno, "name", output->output.location);
-	}
-	(void) unlinkat(directory->fd, output->temporary, 0);
-}
-
-/*
- * What has been linked when a later file fails.  Names are its own: the outputs
- * may be gone before it.
- */
-typedef struct Links
-{
-	char	  **paths;
-	size_t		count;
-	bool		is_complete;
-} Links;
-
-static void
-undo_links(void *arg)
-{
-	const Links *links = arg;
-
-	for (size_t i = 0; !links->is_complete && i < links->count; i++)
-		(void) unlink(links->paths[i]);
-}
-
-/* is it the first of its directory? */
 static bool
-is_first(LocalOutput *const *outputs, size_t i)
+starts_directory(OutputFile *const *outputs, size_t i)
 {
-	return i == 0 ||
-		strcmp(outputs[i - 1]->directory, outputs[i]->directory) != 0;
+	return i == 0 || compare_directories(&outputs[i - 1], &outputs[i]) != 0;
 }
 
-/* outputs are sorted by directory */
-static void
-link_files(ObjectStore *store, LakeArena *arena, LocalOutput *const *outputs,
-		   size_t count, Links *links)
+static bool
+link_file(int directory_fd, const OutputFile *output, StoreError *error)
 {
-	Directory  *directory = NULL;
+	const char *temporary = location_name(output->read_path);
+	const char *name = location_name(((const LocalOutput *) output)->path);
 
-	for (size_t i = 0; i < count; i++)
+	if (linkat(directory_fd, temporary, directory_fd, name, 0) == 0)
 	{
-		if (is_first(outputs, i))
-		{
-			if (directory != NULL)
-				local_close_directory(directory);
-			directory = lake_alloc(arena, sizeof *directory);
-			local_open_directory(store, arena, directory, outputs[i]->directory,
-								 false);
-		}
-		links->paths[i] = lake_printf(arena, "%s/%s", outputs[i]->directory,
-									  outputs[i]->name);
-		link_file(directory, outputs[i]);
-		links->count = i + 1;
+		(void) unlinkat(directory_fd, temporary, 0);
+		return true;
 	}
+	if (errno != EEXIST)
+		return local_fail_write(error, errno, "name", output->location);
+	store_error_set(error, LAKE_ERROR_IO, "file \"%s\" exists already",
+					output->location);
+	return false;
+}
+
+/* Link outputs, sorted by directory, until one fails.  Returns how many did not. */
+static size_t
+link_files(LocalStore *local, OutputFile *const *outputs, size_t count,
+		   StoreError *error)
+{
+	int			fd = -1;
+	size_t		i;
+
+	for (i = 0; i < count; i++)
+	{
+		if (starts_directory(outputs, i))
+		{
+			if (fd >= 0)
+				close(fd);
+			fd = local_open_directory(local, directory_of(outputs[i]), false, error);
+		}
+		if (fd < 0 || !link_file(fd, outputs[i], error))
+			break;
+	}
+	if (fd >= 0)
+		close(fd);
+	return i;
 }
 
 void
-local_publish(ObjectStore *store, OutputFile *const *outputs, size_t count)
+local_sync(StoreBackend *backend, OutputFile **outputs, size_t count)
 {
-	LakeArena  *scratch = lake_arena_create(((LocalStore *) store)->arena,
-											"lake publish");
-	LocalOutput **sorted = lake_alloc_array(scratch, count, sizeof *sorted);
-	Links	   *links = lake_alloc(scratch, sizeof *links);
+	const ObjectStore *store = backend->store;
+	StoreError	error;
+	size_t		linked;
+	bool		ok;
 
 	if (store->durable)
 		sync_files(outputs, count);
-	for (size_t i = 0; i < count; i++)
-		sorted[i] = (LocalOutput *) outputs[i];
-	qsort(sorted, count, sizeof *sorted, compare_directories);
-	links->paths = lake_alloc_array(scratch, count, sizeof *links->paths);
-	lake_defer(scratch, undo_links, links);
-	link_files(store, scratch, sorted, count, links);
-	for (size_t i = 0; store->durable && i < count; i++)
+	qsort(outputs, count, sizeof *outputs, compare_directories);
+	linked = link_files((LocalStore *) backend, outputs, count, &error);
+	ok = linked == count;
+	for (size_t i = 0; ok && store->durable && i < count; i++)
 	{
-		if (is_first(sorted, i))
-			sync_directories(scratch, store->rules, sorted[i]->directory,
-							 i == 0 ? NULL : sorted[i - 1]->directory);
+		if (starts_directory(outputs, i))
+			ok = sync_directories(store->rules, directory_of(outputs[i]),
+								  i == 0 ? NULL : directory_of(outputs[i - 1]),
+								  &error);
 	}
-	links->is_complete = true;
-	lake_arena_destroy(scratch);
+	if (ok)
+		return;
+
+	/* Aborting the outputs will delete only their temporary names. */
+	for (size_t i = 0; i < linked; i++)
+		(void) unlink(((LocalOutput *) outputs[i])->path);
+	store_error_throw(&error);
 }
 
-/* ---- names that are given later ---- */
+/* ---- atomic put ---- */
+
+typedef struct LocalPut
+{
+	const char *path;
+	int			directory_fd;
+	char		temporary[NAME_MAX + 1];
+	struct stat status;			/* of the temporary file */
+} LocalPut;
 
 static bool
-is_file(const Directory *directory, const char *name, const struct stat *file)
+write_temporary(LocalPut *put, LakeBytes bytes, bool durable, StoreError *error)
 {
-	struct stat status;
+	int			fd = local_create_file(put->directory_fd, put->temporary,
+									   put->path, &put->status, error);
+	bool		ok = true;
 
-	return fstatat(directory->fd, name, &status, AT_SYMLINK_NOFOLLOW) == 0 &&
-		status.st_dev == file->st_dev && status.st_ino == file->st_ino;
+	if (fd < 0)
+		return false;
+	if (!local_write_all(fd, bytes.data, bytes.len))
+		ok = local_fail_write(error, errno, "write", put->path);
+	else if (durable && fsync(fd) < 0)
+		ok = local_fail_write(error, errno, "flush to disk", put->path);
+	if (close(fd) < 0 && ok)
+		ok = local_fail_write(error, errno, "write", put->path);
+	return ok;
 }
 
-/* after the others the file system may still do what it was asked for */
+/* Does this errno guarantee that the operation had no effect? */
 static bool
 is_final(int error)
 {
@@ -219,54 +200,60 @@ is_final(int error)
 	return false;
 }
 
-/*
- * A network file system may say that a name is taken when it has given it
- * itself, and its answer was lost: the file tells.
- */
-bool
-local_link(ObjectStore *store, const char *path, const char *name,
-		   bool *is_named)
+static PutResult
+install_temporary(const LocalPut *put, bool if_absent, StoreError *error)
 {
-	LakeArena  *scratch = lake_arena_create(((LocalStore *) store)->arena,
-											"lake link");
-	const char *slash = strrchr(path, '/');
-	char	   *place = lake_strndup(scratch, path, (size_t) (slash - path));
-	Directory	directory;
-	struct stat file;
-	int			error = 0;
+	const char *name = location_name(put->path);
+	int			fd = put->directory_fd;
+	struct stat found;
+	int			number;
 
-	local_open_directory(store, scratch, &directory, place, false);
-	if (fstatat(directory.fd, slash + 1, &file, AT_SYMLINK_NOFOLLOW) < 0)
-		local_throw_write(errno, "inspect", path);
-	*is_named = true;
-	if (linkat(directory.fd, slash + 1, directory.fd, name, 0) < 0)
-		error = errno;
-	if (error != 0 && is_file(&directory, name, &file))
-		error = 0;
-	*is_named = error == 0 || !is_final(error);
-	if (error != 0 && error != EEXIST)
+	if ((if_absent ? linkat(fd, put->temporary, fd, name, 0) :
+		 renameat(fd, put->temporary, fd, name)) == 0)
+		return PUT_OK;
+	number = errno;
+
+	/* NFS can report an error, even EEXIST, after losing a successful reply. */
+	if (fstatat(fd, name, &found, AT_SYMLINK_NOFOLLOW) == 0 &&
+		found.st_dev == put->status.st_dev && found.st_ino == put->status.st_ino)
+		return PUT_OK;
+	if (number == EEXIST && if_absent)
+		return PUT_EXISTS;
+	if (is_final(number))
 	{
-		if (*is_named)
-			lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME,
-					   "it is not known whether \"%s\" has become \"%s\": %s",
-					   path, name, strerror(error));
-		local_throw_write(error, "name", path);
+		local_fail_write(error, number, "create", put->path);
+		return PUT_FAILED;
 	}
-	if (error == 0 && store->durable)
-		local_sync_directory(place, true);
-	lake_arena_destroy(scratch);
-	return error == 0;
+	store_error_set(error, LAKE_ERROR_UNKNOWN_OUTCOME,
+					"could not determine whether \"%s\" was created: %s",
+					put->path, strerror(number));
+	return PUT_UNKNOWN;
 }
 
-bool
-local_replace(ObjectStore *store, const char *path, const char *name)
+PutResult
+local_put(StoreBackend *backend, const char *path, LakeBytes bytes,
+		  bool if_absent, StoreError *error)
 {
-	int			fd = local_find_directory(store, path);
-	bool		done;
+	const ObjectStore *store = backend->store;
+	LocalPut	put = {.path = path};
+	char		directory[PATH_MAX];
+	PutResult	result = PUT_FAILED;
 
-	if (fd < 0)
-		return false;
-	done = renameat(fd, strrchr(path, '/') + 1, fd, name) == 0;
-	close(fd);
-	return done;
+	if (!local_parent(path, directory, error) ||
+		!local_temporary_name(path, put.temporary, error))
+		return PUT_FAILED;
+	put.directory_fd = local_open_directory((LocalStore *) backend, directory,
+											true, error);
+	if (put.directory_fd < 0)
+		return PUT_FAILED;
+	if (write_temporary(&put, bytes, store->durable, error))
+		result = install_temporary(&put, if_absent, error);
+	(void) unlinkat(put.directory_fd, put.temporary, 0);
+	close(put.directory_fd);
+
+	/* The file is visible now, but might not survive a crash. */
+	if (result == PUT_OK && store->durable &&
+		!sync_directories(store->rules, directory, NULL, error))
+		return PUT_UNKNOWN;
+	return result;
 }

@@ -1,19 +1,14 @@
 /*
- * Local files that get their names.
+ * Giving local files their final names, atomically and durably.
  */
-#ifndef LAKE_LOCAL_PUBLISH_H
-#define LAKE_LOCAL_PUBLISH_H
+#ifndef LAKE_LOCAL_SYNC_H
+#define LAKE_LOCAL_SYNC_H
 
-#include "io/store.h"
+#include "io/backend.h"
 
-extern void local_publish(ObjectStore *store, OutputFile *const *outputs,
-						  size_t count);
-extern bool local_link(ObjectStore *store, const char *path, const char *name,
-					   bool *is_named);
-extern bool local_replace(ObjectStore *store, const char *path,
-						  const char *name);
+/* These implement the ObjectStoreOps members of the same names. */
+extern void local_sync(StoreBackend *backend, OutputFile **outputs, size_t count);
+extern PutResult local_put(StoreBackend *backend, const char *path,
+						   LakeBytes bytes, bool if_absent, StoreError *error);
 
-/* Flushes a directory to disk.  An unreadable one is an error if must_open. */
-extern void local_sync_directory(const char *directory, bool must_open);
-
-#endif							/* LAKE_LOCAL_PUBLISH_H */
+#endif							/* LAKE_LOCAL_SYNC_H */

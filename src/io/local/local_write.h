@@ -1,60 +1,47 @@
 /*
- * Local files that are written.
+ * Writing and deleting local files.
  */
 #ifndef LAKE_LOCAL_WRITE_H
 #define LAKE_LOCAL_WRITE_H
 
+#include <sys/stat.h>
+
 #include "base/bytes.h"
-#include "io/store.h"
+#include "io/backend.h"
 
 typedef struct LocalOutput
 {
-	OutputFile	output;			/* first: the two are cast to each other */
+	OutputFile	output;			/* read_path is the temporary file */
 	LakeArena  *arena;
-	char	   *directory;		/* of both names, without a slash at the end */
-	char	   *name;			/* the final one */
-	char	   *temporary;		/* in the directory */
-	dev_t		device;			/* which file it is, under whatever name */
+	const char *path;			/* the final path */
+	const char *directory;		/* parent of both paths */
+	dev_t		device;			/* identity of the temporary file */
 	ino_t		inode;
-	int			fd;				/* -1 while nothing is written */
-	bool		acquired;
+	int			fd;				/* -1 between writes */
+	bool		acquired;		/* counted by lake_fd_acquire() */
 	LakeBuffer	buffer;			/* not written yet */
 } LocalOutput;
 
-/* a directory's descriptor, closed by its arena at the latest */
-typedef struct Directory
-{
-	int			fd;
-	bool		acquired;
-} Directory;
-
-/* as local_throw_errno, with the cure where users can do something about it */
-extern _Noreturn void local_throw_write(int error, const char *what,
-										const char *path);
-
 /*
- * Opens a directory below the store's prefixes; with make, what is missing is
- * made.
+ * Create a file with the permissions of its directory, and fill status.  path
+ * is for messages.  Returns a descriptor for writing, or -1 after setting error.
  */
-extern void local_open_directory(ObjectStore *store, LakeArena *arena,
-								 Directory *directory, const char *path,
-								 bool make);
-extern void local_close_directory(void *directory);
+extern int	local_create_file(int directory_fd, const char *name,
+							  const char *path, struct stat *status,
+							  StoreError *error);
 
-/*
- * The same of a path's directory, as a plain descriptor, -1: it is not there or
- * not allowed.  Never throws.
- */
-extern int	local_find_directory(ObjectStore *store, const char *path);
+/* Write all bytes to fd.  Returns false and sets errno on failure. */
+extern bool local_write_all(int fd, const uint8_t *data, size_t size);
 
-/* the ObjectStoreOps of the same names */
-extern void local_check_writable(ObjectStore *store, LakeArena *arena,
+/* These implement the ObjectStoreOps members of the same names. */
+extern void local_check_writable(StoreBackend *backend, LakeArena *arena,
 								 const char *path);
-extern OutputFile *local_create(ObjectStore *store, LakeArena *arena,
+extern OutputFile *local_create(StoreBackend *backend, LakeArena *arena,
 								const char *path);
 extern void local_write(OutputFile *output, const void *data, size_t size);
 extern void local_finish(OutputFile *output);
-extern void local_discard(OutputFile *output);
-extern bool local_remove(ObjectStore *store, const char *path);
+extern void local_abort(OutputFile *output);
+extern size_t local_remove(StoreBackend *backend, const char *const *paths,
+						   size_t count, StoreError *error);
 
 #endif							/* LAKE_LOCAL_WRITE_H */

@@ -10,7 +10,7 @@
 #include "catalogs/file_catalog_ops.h"
 #include "catalogs/static_catalog.h"
 #include "iceberg/iceberg_format.h"
-#include "io/local/local_read.h"
+#include "io/local/local_store.h"
 #include "io/location.h"
 #include "io/store.h"
 #include "pg/catalog/catalog_identity.h"
@@ -73,6 +73,12 @@ table_directory(LakeArena *arena, const char *metadata_location)
 	return directory;
 }
 
+/* The supported storage systems, by URI scheme. */
+static const StoreScheme store_schemes[] = {
+	{"file", &local_store_ops},
+	{NULL}
+};
+
 /* a table's maps come before its server's (decisions 1.4) */
 ObjectStore *
 lake_store_create(const LakeServerOptions *server, const LakeTableOptions *table)
@@ -92,7 +98,7 @@ lake_store_create(const LakeServerOptions *server, const LakeTableOptions *table
 	if (table != NULL && table->metadata_location != NULL)
 		path_rules_allow(arena, rules,
 						 table_directory(arena, table->metadata_location));
-	store = local_store_create(arena, rules);
+	store = object_store_create(arena, rules, store_schemes);
 	store->cache = metadata_cache();
 	store->writer_id = catalog_identity_writer_id();
 	return store;

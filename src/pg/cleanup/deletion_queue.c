@@ -66,7 +66,7 @@ set_directory(DeletionQueue *queue, int column, const char *location)
 						   lake_store_canonical(store, arena, location));
 	if (!queue->nulls[column])
 		queue->values[column] =
-			CStringGetTextDatum(name_from_lake(path_rules_resolve(arena, store->rules,
+			CStringGetTextDatum(name_from_lake(lake_store_new_path(store, arena,
 																  location)));
 }
 

@@ -41,7 +41,7 @@ extern DeletionQueue *deletion_queue_begin(Oid server_oid, ObjectStore *store,
 
 /*
  * False, and nothing is queued, for a file outside of the table's own directories
- * (iceberg_directories), since others may have it, too.  Throws as path_rules_resolve does.
+ * (iceberg_directories), since others may have it, too.  Throws as lake_store_resolve does.
  */
 extern bool deletion_queue_add(DeletionQueue *queue, TableFileKind kind,
 							   const char *location);

@@ -6,7 +6,7 @@
 #include "catalogs/file_catalog_ops.h"
 #include "catalogs/static_catalog.h"
 #include "iceberg/iceberg_format.h"
-#include "io/local/local_read.h"
+#include "io/local/local_store.h"
 #include "unit.h"
 
 #include "../../conformance/catalog_suite.c"

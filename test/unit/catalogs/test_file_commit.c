@@ -13,11 +13,12 @@
 #include "catalogs/file_commit.h"
 #include "iceberg/iceberg_format.h"
 #include "iceberg/metadata/partition_spec.h"
-#include "io/local/local_read.h"
+#include "io/local/local_store.h"
 #include "io/location.h"
 #include "io/store.h"
 #include "io/uncommitted_files.h"
 #include "table/catalog.h"
+#include "memory_store.h"
 #include "table/changes.h"
 #include "table/format.h"
 #include "types/type.h"
@@ -287,23 +288,22 @@ the_loser_of_a_race_goes_on_from_the_winner(LakeArena *arena)
 
 /* ---- what happens while a version gets its name ---- */
 
-static const ObjectStoreOps *local_ops;
-static void (*before_link) (void);
-static void (*after_link) (void);
+static void (*before_put) (void);
+static void (*after_put) (void);
 static const Warehouse *linking;
 
-static bool
-link_and_more(ObjectStore *store, const char *path, const char *name,
-			  bool *is_named)
+static PutResult
+put_with_hooks(StoreBackend *backend, const char *path, LakeBytes bytes,
+			   bool if_absent, StoreError *error)
 {
-	bool		done;
+	PutResult	result;
 
-	if (before_link != NULL)
-		before_link();
-	done = local_ops->link(store, path, name, is_named);
-	if (after_link != NULL)
-		after_link();
-	return done;
+	if (if_absent && before_put != NULL)
+		before_put();
+	result = local_store_ops.put(backend, path, bytes, if_absent, error);
+	if (if_absent && after_put != NULL)
+		after_put();
+	return result;
 }
 
 /* a commit to a table of one version, beside what before and after do */
@@ -320,12 +320,11 @@ swap_beside(const Warehouse *w, void (*before) (void), void (*after) (void),
 	w = another(w);
 	base = newest(w);
 	prepare(w, begin(w, "ours"), &base, &commit);
-	local_ops = w->store->ops;
-	before_link = before;
-	after_link = after;
-	*ops = *local_ops;
-	ops->link = link_and_more;
-	w->store->ops = ops;
+	before_put = before;
+	after_put = after;
+	*ops = local_store_ops;
+	ops->put = put_with_hooks;
+	w->store->backends->ops = ops;
 	return file_catalog_swap(w->arena, w->store, w->table, &base, commit,
 							 current);
 }
@@ -620,7 +619,25 @@ a_stale_hint_does_not_hide_a_successor(LakeArena *arena)
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "different table UUIDs", lookup_requests(w));
 }
 
+static void
+commits_work_on_an_object_store(LakeArena *arena)
+{
+	MemoryStore *memory = memory_store_create(arena);
+	Warehouse	w = {.arena = arena, .table = "mem://b/ns/t", .store = &memory->store};
+
+	path_rules_allow(arena, &memory->rules, "mem://b");
+	w.store->puts = uncommitted_create(arena);
+	CHECK_INT(create_table(&w, NULL, 0), FILE_UNCHANGED);
+	append(&w, "a");
+	append(&w, "b");
+	CHECK_STRING(file_catalog_find(arena, w.store, "mem://b", "ns", "t"),
+				 "mem://b/ns/t/metadata/v3.metadata.json");
+	CHECK_INT(head(&w)->current_snapshot->total_data_files, 2);
+	CHECK_INT(create_table(&w, NULL, 0), FILE_MOVED);
+}
+
 static const UnitTest tests[] = {
+	UNIT(commits_work_on_an_object_store),
 	UNIT(a_stale_hint_does_not_hide_a_successor),
 	UNIT(versions_follow_each_other_and_the_hint_them),
 	UNIT(a_name_that_is_taken_in_any_spelling_is_a_lost_race),

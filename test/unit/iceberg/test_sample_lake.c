@@ -16,7 +16,7 @@
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/properties.h"
 #include "iceberg/metadata/snapshot.h"
-#include "io/local/local_read.h"
+#include "io/local/local_store.h"
 #include "io/location.h"
 #include "io/store.h"
 #include "table/format.h"

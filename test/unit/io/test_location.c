@@ -68,6 +68,16 @@ join_puts_one_slash_between(LakeArena *arena)
 	CHECK_STRING(location_join(arena, "/", "b"), "/b");
 }
 
+static const char *
+first_candidate(LakeArena *arena, const LakePathRules *rules, const char *location)
+{
+	PathCandidates candidates;
+
+	path_rules_check(arena, rules, location, path_rules_map(arena, rules, location),
+					 &candidates);
+	return candidates.paths[0];
+}
+
 /* what location means when dirs (comma-separated) are allowed */
 static const char *
 resolve(LakeArena *arena, const char *allowed, const char *map,
@@ -79,7 +89,7 @@ resolve(LakeArena *arena, const char *allowed, const char *map,
 		path_rules_add_map(arena, &rules, map);
 	if (allowed != NULL)
 		path_rules_allow(arena, &rules, allowed);
-	return path_rules_resolve(arena, &rules, location);
+	return first_candidate(arena, &rules, location);
 }
 
 static void
@@ -180,12 +190,14 @@ an_encoded_name_is_first_taken_as_it_stands(LakeArena *arena)
 }
 
 static void
-other_schemes_are_refused_by_name(LakeArena *arena)
+scheme_and_bucket_must_match(LakeArena *arena)
 {
-	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "\"s3a\"",
-				 resolve(arena, "/srv", NULL, "s3a://bucket/srv/a"));
-	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "\"hdfs\"",
-				 resolve(arena, "/srv", NULL, "hdfs://h:1/srv/a"));
+	CHECK_STRING(resolve(arena, "s3n://b/x/", NULL, "S3A://b/x/a"), "s3://b/x/a");
+	CHECK_STRING(resolve(arena, "s3://b", NULL, "s3://b/../c/a"), "s3://b/c/a");
+	CHECK_THROWS(LAKE_ERROR_DENIED, "", resolve(arena, "/", NULL, "s3://b/a"));
+	CHECK_THROWS(LAKE_ERROR_DENIED, "", resolve(arena, "s3://b", NULL, "/a"));
+	CHECK_THROWS(LAKE_ERROR_DENIED, "", resolve(arena, "s3://b", NULL, "gs://b/a"));
+	CHECK_THROWS(LAKE_ERROR_DENIED, "", resolve(arena, "s3://", NULL, "s3://b/a"));
 	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "another host",
 				 resolve(arena, "/srv", NULL, "file://h/srv/a"));
 }
@@ -284,7 +296,7 @@ a_directory_is_allowed_once(LakeArena *arena)
 	path_rules_allow(arena, &rules, "file:///srv/./c");
 	CHECK_INT(rules.allowed_count, 2);
 	CHECK_THROWS(LAKE_ERROR_DENIED, "directories: /srv/lake, /srv/c",
-				 path_rules_resolve(arena, &rules, "/etc/passwd"));
+				 first_candidate(arena, &rules, "/etc/passwd"));
 }
 
 static void
@@ -310,7 +322,7 @@ static const UnitTest tests[] = {
 	UNIT(a_longer_name_is_not_below_the_prefix),
 	UNIT(dots_that_leave_the_prefix_are_denied),
 	UNIT(an_encoded_name_is_first_taken_as_it_stands),
-	UNIT(other_schemes_are_refused_by_name),
+	UNIT(scheme_and_bucket_must_match),
 	UNIT(a_relative_location_is_denied),
 	UNIT(a_map_replaces_its_prefix),
 	UNIT(a_map_matches_at_a_separator_only),

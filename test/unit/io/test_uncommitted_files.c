@@ -4,7 +4,7 @@
  * Each test has a directory of its own, LAKE below it being the allowed one.
  */
 #include "io/file.h"
-#include "io/local/local_read.h"
+#include "io/local/local_store.h"
 #include "io/location.h"
 #include "io/store.h"
 #include "io/uncommitted_files.h"
@@ -287,42 +287,15 @@ permissions_follow_the_directory(LakeArena *arena)
 }
 
 static void
-a_name_that_is_given_later_replaces_nothing(LakeArena *arena)
+only_a_successful_commit_keeps_files(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 
-	lake_store_put(s->store, at(arena, s, ".first"), bytes("first"));
-	lake_store_put(s->store, at(arena, s, ".second"), bytes("second"));
-	uncommitted_sync(s->store, s->store->puts);
-	CHECK(lake_store_link(s->store, at(arena, s, ".first"), "v1"));
-	uncommitted_release(s->store->puts);
-	CHECK(!lake_store_link(s->store, at(arena, s, ".second"), "v1"));
+	CHECK(uncommitted_commit(s->store, arena, at(arena, s, "v1"), bytes("1")));
+	CHECK(uncommitted_is_kept(s->store->puts));
+	s->store->puts = uncommitted_create(arena);
+	CHECK(!uncommitted_commit(s->store, arena, at(arena, s, "v1"), bytes("2")));
 	CHECK(!uncommitted_is_kept(s->store->puts));
-	CHECK(reads_as(arena, s->store, at(arena, s, "v1"), "first"));
-	/* it has both names until its own is given up */
-	uncommitted_discard(s->store->puts, at(arena, s, ".first"));
-	CHECK(!exists(at(arena, s, ".first")));
-	CHECK(reads_as(arena, s->store, at(arena, s, "v1"), "first"));
-}
-
-static void
-a_name_can_change_hands_at_once(LakeArena *arena)
-{
-	Scratch    *s = scratch(arena);
-
-	for (int i = 0; i < 2; i++)
-	{
-		lake_store_put(s->store, at(arena, s, ".hint"),
-					   bytes(i == 0 ? "1" : "2"));
-		CHECK(!lake_store_replace(s->store, at(arena, s, ".hint"), "hint"));
-		uncommitted_sync(s->store, s->store->puts);
-		CHECK(lake_store_replace(s->store, at(arena, s, ".hint"), "hint"));
-	}
-	CHECK(reads_as(arena, s->store, at(arena, s, "hint"), "2"));
-	CHECK_INT(count_entries(s->lake), 1);
-	/* it is nobody's to remove any more */
-	CHECK_INT(uncommitted_remove_synced(s->store->puts, 10), 0);
-	CHECK(exists(at(arena, s, "hint")));
 }
 
 static void
@@ -368,8 +341,7 @@ static const UnitTest tests[] = {
 	UNIT(nothing_is_written_outside),
 	UNIT(links_out_of_the_lake_are_not_followed),
 	UNIT(permissions_follow_the_directory),
-	UNIT(a_name_that_is_given_later_replaces_nothing),
-	UNIT(a_name_can_change_hands_at_once),
+	UNIT(only_a_successful_commit_keeps_files),
 	UNIT(many_files_are_found_by_their_locations),
 	UNIT(a_store_without_a_set_is_read_only),
 };

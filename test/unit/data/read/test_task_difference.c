@@ -10,7 +10,7 @@
 #include "data/read/read_options.h"
 #include "data/read/task_difference.h"
 #include "data/read/task_reader.h"
-#include "io/local/local_read.h"
+#include "io/local/local_store.h"
 #include "io/location.h"
 #include "io/store.h"
 #include "table/task.h"

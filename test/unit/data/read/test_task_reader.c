@@ -21,7 +21,7 @@
 #include "data/read/read_options.h"
 #include "data/read/task_reader.h"
 #include "iceberg/metadata/schema_json.h"
-#include "io/local/local_read.h"
+#include "io/local/local_store.h"
 #include "io/location.h"
 #include "io/store.h"
 #include "table/name_mapping.h"

@@ -8,7 +8,7 @@
 #include "base/cache.h"
 #include "catalogs/file_catalog.h"
 #include "iceberg/iceberg_format.h"
-#include "io/local/local_read.h"
+#include "io/local/local_store.h"
 #include "io/location.h"
 #include "io/store.h"
 #include "table/column_summary.h"

@@ -9,7 +9,7 @@
 #include "base/json_scan.h"
 #include "iceberg/metadata/metadata.h"
 #include "iceberg/update/table_creation.h"
-#include "io/local/local_read.h"
+#include "io/local/local_store.h"
 #include "io/location.h"
 #include "io/store.h"
 #include "io/uncommitted_files.h"

@@ -6,7 +6,7 @@
  * write down what they are asked for, and fail when a test wants it.
  */
 #include "io/file.h"
-#include "io/local/local_read.h"
+#include "io/local/local_store.h"
 #include "io/location.h"
 #include "io/store.h"
 #include "io/uncommitted_files.h"
@@ -415,7 +415,29 @@ names_are_taken_back_without_the_set(LakeArena *arena)
 	CHECK_INT(count_files(s->lake), 0);
 }
 
-/* ---- names that are given later ---- */
+/* ---- conditional put ---- */
+
+static bool
+commit(const Scratch *s)
+{
+	return uncommitted_commit(s->store, s->arena, at(s, "v1"),
+							  (LakeBytes) {(const uint8_t *) "1", 1});
+}
+
+static void
+put_that_fails_before_linking_leaves_nothing(LakeArena *arena)
+{
+	for (Call call = CALL_WRITE; call <= CALL_FSYNC; call++)
+	{
+		Scratch    *s = scratch(arena);
+
+		fail(call, 1, EIO);
+		CHECK_THROWS(LAKE_ERROR_IO, "v1", commit(s));
+		CHECK(strstr(done, "link ") == NULL);
+		CHECK(!uncommitted_is_kept(s->store->puts));
+		CHECK_INT(count_files(s->lake), 0);
+	}
+}
 
 static void
 a_name_whose_answer_was_lost_is_found_given(LakeArena *arena)
@@ -430,7 +452,7 @@ a_name_whose_answer_was_lost_is_found_given(LakeArena *arena)
 		uncommitted_sync(s->store, s->store->puts);
 		fails_afterwards = true;
 		fail(CALL_LINK, 1, errors[i]);
-		CHECK(lake_store_link(s->store, at(s, ".next"), "v1"));
+		CHECK(commit(s));
 		CHECK(access(at(s, "v1"), F_OK) == 0);
 		CHECK(uncommitted_is_kept(s->store->puts));
 	}
@@ -446,7 +468,7 @@ what_may_have_been_named_is_not_removed(LakeArena *arena)
 	uncommitted_sync(s->store, s->store->puts);
 	fail(CALL_LINK, 1, EIO);
 	CHECK_THROWS(LAKE_ERROR_UNKNOWN_OUTCOME, "v1",
-				 lake_store_link(s->store, at(s, ".next"), "v1"));
+				 commit(s));
 	CHECK(uncommitted_is_kept(s->store->puts));
 	CHECK_INT(uncommitted_remove_synced(s->store->puts, 10), 0);
 	end_transaction(s);
@@ -460,9 +482,9 @@ a_name_that_is_not_durable_is_given_all_the_same(LakeArena *arena)
 
 	put(s, ".next", "1");
 	uncommitted_sync(s->store, s->store->puts);
-	fail(CALL_FSYNC, 1, EIO);
+	fail(CALL_FSYNC, 2, EIO);
 	CHECK_THROWS(LAKE_ERROR_IO, "flush directory",
-				 lake_store_link(s->store, at(s, ".next"), "v1"));
+				 commit(s));
 	CHECK(uncommitted_is_kept(s->store->puts));
 	CHECK(access(at(s, "v1"), F_OK) == 0);
 }
@@ -475,8 +497,8 @@ a_name_that_was_surely_not_given_keeps_nothing(LakeArena *arena)
 	put(s, ".next", "1");
 	uncommitted_sync(s->store, s->store->puts);
 	fail(CALL_LINK, 1, ENOSPC);
-	CHECK_THROWS_HINT(LAKE_ERROR_IO, ".next", "Free space",
-					  lake_store_link(s->store, at(s, ".next"), "v1"));
+	CHECK_THROWS_HINT(LAKE_ERROR_IO, "v1", "Free space",
+					  commit(s));
 	CHECK(!uncommitted_is_kept(s->store->puts));
 	CHECK_INT(uncommitted_remove_synced(s->store->puts, 10), 0);
 	CHECK_INT(count_files(s->lake), 0);
@@ -525,7 +547,7 @@ a_file_that_is_exchanged_meanwhile_is_refused(LakeArena *arena)
 	OutputFile *output = lake_output_create(s->store, at(s, "a"));
 	int			fd = open(other, O_CREAT | O_WRONLY, 0644);
 
-	if (fd < 0 || close(fd) != 0 || rename(other, output->temporary) != 0)
+	if (fd < 0 || close(fd) != 0 || rename(other, output->read_path) != 0)
 		abort();
 	CHECK_THROWS(LAKE_ERROR_IO, "was replaced", lake_output_finish(output));
 }
@@ -551,6 +573,7 @@ static const UnitTest tests[] = {
 	UNIT(a_file_that_does_not_reach_the_disk_is_not_named),
 	UNIT(a_directory_that_does_not_reach_the_disk_takes_names_back),
 	UNIT(names_are_all_given_or_none),
+	UNIT(put_that_fails_before_linking_leaves_nothing),
 	UNIT(names_are_taken_back_without_the_set),
 	UNIT(a_name_whose_answer_was_lost_is_found_given),
 	UNIT(what_may_have_been_named_is_not_removed),

@@ -12,7 +12,7 @@
 
 #include "base/cache.h"
 #include "io/file.h"
-#include "io/local/local_read.h"
+#include "io/local/local_store.h"
 #include "io/location.h"
 #include "io/store.h"
 #include "unit.h"
@@ -149,22 +149,6 @@ an_absent_file_is_a_value_or_missing(LakeArena *arena)
 				 lake_file_open(s->store, arena, path, "data file"));
 	CHECK_THROWS(LAKE_ERROR_MISSING, path,
 				 lake_file_open(s->store, arena, path, "data file"));
-}
-
-static void
-ranges_are_filled_each_in_its_place(LakeArena *arena)
-{
-	Scratch    *s = scratch(arena);
-	char	   *path = write_file(arena, s, "lake/a", "0123456789");
-	InputFile  *file = lake_file_open(s->store, arena, path, "file");
-	char		one[4] = {0};
-	char		two[3] = {0};
-	ReadRange	ranges[] = {{7, 3, one}, {0, 2, two}, {10, 0, NULL}};
-
-	lake_file_read_ranges(file, ranges, 3);
-	CHECK_STRING(one, "789");
-	CHECK_STRING(two, "01");
-	CHECK_INT(s->store->bytes_read, 5);
 }
 
 static void
@@ -764,7 +748,6 @@ static const UnitTest tests[] = {
 	UNIT(reads_a_file_by_path_and_uri),
 	UNIT(a_file_keeps_its_location_for_messages),
 	UNIT(an_absent_file_is_a_value_or_missing),
-	UNIT(ranges_are_filled_each_in_its_place),
 	UNIT(reading_past_the_end_is_corrupt),
 	UNIT(a_file_that_shrinks_while_open_is_corrupt),
 	UNIT(reading_all_is_limited),

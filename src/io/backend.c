@@ -1,0 +1,27 @@
+/*
+ * Errors that storage backends return instead of throwing.
+ */
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "io/backend.h"
+
+void
+store_error_set(StoreError *error, LakeErrorCode code, const char *fmt,...)
+{
+	va_list		args;
+
+	error->code = code;
+	error->hint = NULL;
+	va_start(args, fmt);
+	vsnprintf(error->message, sizeof error->message, fmt, args);
+	va_end(args);
+}
+
+_Noreturn void
+store_error_throw(const StoreError *error)
+{
+	if (error->hint != NULL)
+		lake_throw_hint(error->code, error->hint, "%s", error->message);
+	lake_throw(error->code, "%s", error->message);
+}

@@ -1,0 +1,225 @@
+/*
+ * The interface that a storage system implements.
+ *
+ * A backend serves one root: a bucket, or the local file system.  Its paths
+ * have passed the path rules and begin with that root, as in "s3://bucket/key"
+ * or "/srv/lake/file".  They are not percent-encoded.  Code outside of io/ uses
+ * store.h, file.h and uncommitted_files.h instead of calling a backend.
+ *
+ * To add a storage system, implement ObjectStoreOps, list it in the host's
+ * StoreScheme array, and run test/fixtures/store_conformance.h against it.
+ */
+#ifndef LAKE_BACKEND_H
+#define LAKE_BACKEND_H
+
+#include "runtime/runtime.h"
+
+#define LAKE_SIZE_UNKNOWN (-1)
+
+/* Implementations embed this and the two file structs as their first member. */
+typedef struct StoreBackend
+{
+	const struct ObjectStoreOps *ops;
+	struct ObjectStore *store;	/* for its settings and request counter */
+	const char *root;			/* see location_root() */
+	struct StoreBackend *next;
+
+	/*
+	 * Identifies the endpoint and the credentials, without revealing secrets.
+	 * Cache entries are shared only within a scope.  If it is NULL, cache
+	 * hits always need a stat, which then serves as the access check.
+	 */
+	const char *cache_scope;
+} StoreBackend;
+
+typedef struct InputFile
+{
+	StoreBackend *backend;
+	const char *location;		/* as written in metadata, for messages */
+	uint64_t	size;			/* bytes */
+	uint64_t	version;		/* see LakeFileStatus; 0 if unknown */
+} InputFile;
+
+typedef struct OutputFile
+{
+	StoreBackend *backend;
+	const char *location;		/* as written in metadata, for messages */
+	const char *read_path;		/* opens the file between finish and sync */
+	uint64_t	size;			/* bytes written */
+	bool		is_finished;
+} OutputFile;
+
+typedef struct ReadRange
+{
+	InputFile  *file;
+	uint64_t	offset;
+	size_t		len;
+	void	   *dst;			/* len bytes, owned by the caller */
+} ReadRange;
+
+typedef struct LakeFileStatus
+{
+	const char *path;			/* with symbolic links resolved */
+	uint64_t	size;			/* bytes */
+	uint64_t	version;		/* changes when the file is replaced */
+	uint64_t	identity;		/* likewise, but unaffected by link and chmod */
+	int64_t		modified_ms;	/* Unix time */
+} LakeFileStatus;
+
+/* Should a listing include the entry with this name? */
+typedef bool (*LakeNameFilter) (const char *name);
+
+typedef struct ListRequest
+{
+	const char *prefix;			/* includes the root and the slash after it */
+	bool		is_delimited;	/* group names at the next slash */
+	const char *page_token;		/* NULL for the first page */
+	LakeNameFilter filter;		/* or NULL; a backend may ignore it */
+} ListRequest;
+
+typedef struct LakeListEntry
+{
+	const char *name;			/* path after the prefix's last slash */
+	bool		is_directory;	/* common prefix; name lacks the final slash */
+	bool		is_link;		/* the other fields describe its target */
+	bool		is_temporary;	/* belongs to a write that is not complete */
+	uint64_t	size;			/* bytes; files only */
+	int64_t		modified_ms;	/* Unix time; files only */
+} LakeListEntry;
+
+/* More entries than this in one listing are a LIMIT error. */
+#define LAKE_MAX_LIST_ENTRIES 1000000
+
+typedef struct ListPage
+{
+	LakeListEntry *entries;		/* in any order */
+	size_t		count;			/* can be 0 before the last page */
+	const char *next_token;		/* NULL on the last page */
+	bool		directory_exists;	/* set only by real file systems */
+} ListPage;
+
+/* An error that is returned, because some callers must not throw. */
+typedef struct StoreError
+{
+	LakeErrorCode code;
+	const char *hint;			/* a string literal, or NULL */
+	char		message[8192];
+} StoreError;
+
+typedef enum PutResult
+{
+	PUT_OK,						/* stored and durable */
+	PUT_EXISTS,					/* another writer's object has the name */
+	PUT_FAILED,					/* certainly not stored */
+	PUT_UNKNOWN					/* may have been stored, or may yet be */
+} PutResult;
+
+/*
+ * Results are allocated in the arena passed in.  Absence and lost races are
+ * return values.  Other failures throw, unless the operation takes a
+ * StoreError; those run after a commit or during an abort.
+ */
+typedef struct ObjectStoreOps
+{
+	/*
+	 * Must every cache hit be verified with stat?  If not, files with unique
+	 * names are assumed to be immutable.
+	 */
+	bool		cache_needs_stat;
+
+	/*
+	 * Allocate a backend and set its cache_scope, without making a request.
+	 * options comes from the StoreScheme.
+	 */
+	StoreBackend *(*connect) (LakeArena *arena, const char *root, void *options);
+
+	/*
+	 * Open a file until arena is reset, and set its size and version.  Returns
+	 * NULL if it is absent.  Unless size is LAKE_SIZE_UNKNOWN, the backend may
+	 * skip the request.  Reads must then throw MISSING if the file is absent,
+	 * and CORRUPT if it has another size.
+	 */
+	InputFile  *(*open) (StoreBackend *backend, LakeArena *arena,
+						 const char *path, int64_t size);
+
+	/* Fill one range.  Ranges are never empty and lie within their file. */
+	void		(*read) (const ReadRange *range);
+
+	/*
+	 * Optional: fetch ranges of any of this backend's files in the background,
+	 * and return a handle for read_wait.  ranges lives as long as arena, and
+	 * resetting arena cancels the batch.  read_wait returns when one range is
+	 * filled, or throws that range's error; it is interruptible.
+	 */
+	void	   *(*read_start) (StoreBackend *backend, LakeArena *arena,
+							   const ReadRange *ranges, int count);
+	void		(*read_wait) (void *batch, int index);
+
+	/* Fill status, or return false if the file is absent. */
+	bool		(*stat) (StoreBackend *backend, LakeArena *arena,
+						 const char *path, LakeFileStatus *status);
+
+	/* Return one page, of any size, of the paths that start with a prefix. */
+	ListPage	(*list) (StoreBackend *backend, LakeArena *arena,
+						 const ListRequest *request);
+
+	/*
+	 * Start a file with a unique name and set its read_path; path lives as
+	 * long as arena.  Other readers see nothing before finish, and the whole
+	 * file after sync at the latest.
+	 */
+	OutputFile *(*create) (StoreBackend *backend, LakeArena *arena,
+						   const char *path);
+	void		(*write) (OutputFile *output, const void *data, size_t size);
+	void		(*finish) (OutputFile *output);
+
+	/*
+	 * Delete an output, finished or not, that has not been synced.  This also
+	 * runs as a cleanup callback of the output's arena, so it must not throw
+	 * or use the backend, which may have been freed.
+	 */
+	void		(*abort) (OutputFile *output);
+
+	/*
+	 * Make finished outputs durable under their final names; NULL if finish
+	 * does that.  May reorder the array.  After an error they are aborted.
+	 */
+	void		(*sync) (StoreBackend *backend, OutputFile **outputs,
+						 size_t count);
+
+	/*
+	 * Store a whole object atomically.  Sets error for PUT_FAILED and
+	 * PUT_UNKNOWN.  A backend that retries must not return PUT_EXISTS for an
+	 * object that its own earlier attempt may have created.
+	 */
+	PutResult	(*put) (StoreBackend *backend, const char *path, LakeBytes bytes,
+						bool if_absent, StoreError *error);
+
+	/*
+	 * Delete files, ignoring absent ones.  Tries all of them, and returns the
+	 * number of failures, one of which is described in error.
+	 */
+	size_t		(*remove) (StoreBackend *backend, const char *const *paths,
+						   size_t count, StoreError *error);
+
+	/*
+	 * The rest is optional and meant for file systems.  real_path resolves
+	 * symbolic links without an access check, or returns NULL if the path is
+	 * absent.  A backend that has links must itself confine all operations
+	 * above to the allowed prefixes.  For the other two, see store.h.
+	 */
+	char	   *(*real_path) (LakeArena *arena, const char *path);
+	uint64_t	(*directory_version) (const char *path);
+	void		(*check_writable) (StoreBackend *backend, LakeArena *arena,
+								   const char *path);
+} ObjectStoreOps;
+
+/* Fill error with a printf-formatted message and no hint.  Never throws. */
+extern void store_error_set(StoreError *error, LakeErrorCode code,
+							const char *fmt,...)
+			__attribute__((format(printf, 3, 4)));
+
+/* Throw an error that an operation returned. */
+extern _Noreturn void store_error_throw(const StoreError *error);
+
+#endif							/* LAKE_BACKEND_H */

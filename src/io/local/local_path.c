@@ -1,0 +1,289 @@
+/*
+ * Confinement of local paths, directories and temporary names.
+ *
+ * The path rules check only text, so we ask the kernel where each descriptor
+ * really leads.  Missing directories are created relative to a checked
+ * ancestor, without following links.  They inherit their parent's permissions,
+ * so the owner of the warehouse decides which other users can read it.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "io/local/local_path.h"
+
+/* ---- errors ---- */
+
+bool
+local_fail(StoreError *error, int number, const char *what, const char *path)
+{
+	LakeErrorCode code = LAKE_ERROR_IO;
+
+	if (number == EACCES || number == EPERM)
+		code = LAKE_ERROR_DENIED;
+	else if (number == EMFILE || number == ENFILE)
+		code = LAKE_ERROR_LIMIT;
+	store_error_set(error, code, "could not %s \"%s\": %s", what, path,
+					strerror(number));
+	return false;
+}
+
+bool
+local_fail_write(StoreError *error, int number, const char *what,
+				 const char *path)
+{
+	local_fail(error, number, what, path);
+	if (number == ENOSPC || number == EDQUOT)
+		error->hint = "Free space on the file system, then run the transaction again.";
+	else if (number == EACCES || number == EPERM || number == EROFS)
+	{
+		error->code = LAKE_ERROR_DENIED;
+		error->hint = "The operating system's user that runs the server needs to write there.";
+	}
+	return false;
+}
+
+_Noreturn void
+local_throw_errno(int number, const char *what, const char *path)
+{
+	StoreError	error;
+
+	local_fail(&error, number, what, path);
+	store_error_throw(&error);
+}
+
+_Noreturn void
+local_throw_write(int number, const char *what, const char *path)
+{
+	StoreError	error;
+
+	local_fail_write(&error, number, what, path);
+	store_error_throw(&error);
+}
+
+/* ---- confinement ---- */
+
+void
+local_proc_path(char out[PROC_PATH_SIZE], int fd)
+{
+	snprintf(out, PROC_PATH_SIZE, "/proc/self/fd/%d", fd);
+}
+
+/*
+ * The allowed prefixes may themselves lead through symbolic links, which can
+ * appear or change at any time.  This allocates nothing, so it cannot throw.
+ */
+bool
+local_is_allowed(LocalStore *local, const char *real)
+{
+	const LakePathRules *rules = local->backend.store->rules;
+	char		root[PATH_MAX];
+
+	/* A prefix of a real path has no links, so it need not be resolved. */
+	for (int i = 0; i < rules->allowed_count; i++)
+	{
+		if (path_is_below(real, rules->allowed[i]))
+			return true;
+	}
+	for (int i = 0; i < rules->allowed_count; i++)
+	{
+		if (rules->allowed[i][0] == '/' &&
+			realpath(rules->allowed[i], root) != NULL &&
+			path_is_below(real, strcmp(root, "/") == 0 ? "" : root))
+			return true;
+	}
+	return false;
+}
+
+bool
+local_check_fd(LocalStore *local, int fd, const char *path, char real[PATH_MAX],
+			   StoreError *error)
+{
+	char		proc_path[PROC_PATH_SIZE];
+	char		allowed[PATH_MAX];
+	ssize_t		len;
+
+	local_proc_path(proc_path, fd);
+	len = readlink(proc_path, real, PATH_MAX);
+	if (len < 0)
+		return local_fail(error, errno, "find the real path of", path);
+	if (len >= PATH_MAX)
+	{
+		store_error_set(error, LAKE_ERROR_DENIED,
+						"the real path of \"%s\" is too long", path);
+		return false;
+	}
+	real[len] = '\0';
+	if (local_is_allowed(local, real))
+		return true;
+	path_rules_describe(local->backend.store->rules, allowed, sizeof allowed);
+	store_error_set(error, LAKE_ERROR_DENIED,
+					"\"%s\" leads to \"%s\", outside the allowed directories: %s",
+					path, real, allowed);
+	return false;
+}
+
+/* ---- directories ---- */
+
+bool
+local_parent(const char *path, char parent[PATH_MAX], StoreError *error)
+{
+	if (path[0] != '/' || strlen(path) >= PATH_MAX)
+		return local_fail(error, path[0] == '/' ? ENAMETOOLONG : EISDIR, "open",
+						  path);
+	strcpy(parent, path);
+	*strrchr(parent, '/') = '\0';
+	return true;
+}
+
+int
+local_open_path(const char *directory)
+{
+	return open(directory[0] == '\0' ? "/" : directory,
+				O_PATH | O_DIRECTORY | O_CLOEXEC);
+}
+
+bool
+local_sync_directory(const char *directory, bool must_open, StoreError *error)
+{
+	int			fd = open(directory[0] == '\0' ? "/" : directory,
+						  O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	bool		ok = true;
+
+	if (fd < 0 && errno == EACCES && !must_open)
+		return true;
+	if (fd < 0)
+		return local_fail_write(error, errno, "open directory", directory);
+	/* Like PostgreSQL, tolerate file systems that cannot sync directories. */
+	if (fsync(fd) < 0 && errno != EINVAL && errno != EBADF)
+		ok = local_fail_write(error, errno, "flush directory to disk", directory);
+	close(fd);
+	return ok;
+}
+
+/*
+ * Create a subdirectory of *fd, which another session may be doing too, and
+ * replace *fd with it.  mask limits the permissions that it inherits.
+ */
+static bool
+descend(int *fd, const char *path, const char *name, mode_t mask,
+		StoreError *error)
+{
+	struct stat parent;
+	mode_t		saved_umask;
+	int			result;
+
+	if (fstat(*fd, &parent) < 0)
+		return local_fail(error, errno, "inspect the directory of", path);
+	/* A later chmod would race with sessions that inherit the permissions. */
+	saved_umask = umask(0);
+	result = mkdirat(*fd, name, parent.st_mode & mask);
+	(void) umask(saved_umask);
+	if (result < 0 && errno != EEXIST)
+		return local_fail_write(error, errno, "make the directory of", path);
+	result = openat(*fd, name, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	if (result < 0)
+		return local_fail_write(error, errno, "open the directory of", path);
+	close(*fd);
+	*fd = result;
+	return true;
+}
+
+/*
+ * Does path lie in an allowed directory that does not exist yet?  Only the first
+ * existing_len bytes of path name something that exists.
+ */
+static bool
+is_in_missing_root(const LakePathRules *rules, const char *path,
+				   size_t existing_len)
+{
+	for (int i = 0; i < rules->allowed_count; i++)
+	{
+		if (strlen(rules->allowed[i]) > existing_len &&
+			path_is_below(path, rules->allowed[i]))
+			return true;
+	}
+	return false;
+}
+
+/* Extend "existing", an ancestor of path that is open as *fd, to all of path. */
+static bool
+create_directories(const ObjectStore *store, int *fd, const char *path,
+				   char *existing, StoreError *error)
+{
+	for (size_t at = strlen(existing); path[at] != '\0'; at = strlen(existing))
+	{
+		size_t		len = strcspn(path + at + 1, "/");
+		bool		is_root = is_in_missing_root(store->rules, path, at);
+		char	   *name = existing + at + 1;
+
+		memcpy(name, path + at + 1, len);
+		name[len] = '\0';
+		/* A warehouse created in /tmp must not be world-writable. */
+		if (!descend(fd, path, name, is_root ? 0775 : 01777, error))
+			return false;
+		/* Syncing a file flushes directories only up to the allowed one. */
+		if (is_root && store->durable &&
+			!local_sync_directory(existing, false, error))
+			return false;
+		existing[at] = '/';
+	}
+	return true;
+}
+
+int
+local_open_directory(LocalStore *local, const char *path, bool create,
+					 StoreError *error)
+{
+	const ObjectStore *store = local->backend.store;
+	char		existing[PATH_MAX];
+	char		real[PATH_MAX];
+	int			fd;
+
+	if (snprintf(existing, sizeof existing, "%s", path) >= PATH_MAX)
+	{
+		local_fail(error, ENAMETOOLONG, "open the directory", path);
+		return -1;
+	}
+	while ((fd = local_open_path(existing)) < 0)
+	{
+		if (errno != ENOENT || !create || existing[0] == '\0')
+		{
+			local_fail_write(error, errno, "open the directory", path);
+			return -1;
+		}
+		*strrchr(existing, '/') = '\0';
+	}
+	if ((is_in_missing_root(store->rules, path, strlen(existing)) ||
+		 local_check_fd(local, fd, path, real, error)) &&
+		create_directories(store, &fd, path, existing, error))
+		return fd;
+	close(fd);
+	return -1;
+}
+
+/* ---- temporary names ---- */
+
+bool
+local_temporary_name(const char *path, char name[NAME_MAX + 1],
+					 StoreError *error)
+{
+	unsigned long long random;
+
+	if (getrandom(&random, sizeof random, 0) != (ssize_t) sizeof random)
+		return local_fail(error, errno, "choose a temporary name for", path);
+	snprintf(name, NAME_MAX + 1, ".%.200s.%016llx.tmp", location_name(path),
+			 random);
+	return true;
+}
+
+bool
+local_is_temporary(const char *name)
+{
+	return name[0] == '.' && strcmp(strrchr(name, '.'), ".tmp") == 0;
+}

@@ -1,0 +1,81 @@
+/*
+ * Confinement of local paths, directories and temporary names.
+ *
+ * Functions that take a StoreError return false or -1 after setting it.  The
+ * root directory is written as "".
+ */
+#ifndef LAKE_LOCAL_PATH_H
+#define LAKE_LOCAL_PATH_H
+
+#include <limits.h>
+
+#include "io/store.h"
+
+#define PROC_PATH_SIZE	64
+
+/* A directory and its path with symbolic links resolved. */
+typedef struct KnownDirectory
+{
+	char		path[PATH_MAX];
+	char		real[PATH_MAX];
+} KnownDirectory;
+
+typedef struct LocalStore
+{
+	StoreBackend backend;
+	LakeArena  *arena;
+	KnownDirectory *inspected;	/* of the last stat, or NULL */
+} LocalStore;
+
+/* Set error to "could not <what> <path>" for an errno, and return false. */
+extern bool local_fail(StoreError *error, int number, const char *what,
+					   const char *path);
+
+/* Like local_fail(), with hints about free space and write permission. */
+extern bool local_fail_write(StoreError *error, int number, const char *what,
+							 const char *path);
+
+/* Throw the error of local_fail(). */
+extern _Noreturn void local_throw_errno(int number, const char *what,
+										const char *path);
+
+/* Throw the error of local_fail_write(). */
+extern _Noreturn void local_throw_write(int number, const char *what,
+										const char *path);
+
+/* Format the path in /proc that refers to a file descriptor. */
+extern void local_proc_path(char out[PROC_PATH_SIZE], int fd);
+
+/* Is a real path below the real path of an allowed prefix? */
+extern bool local_is_allowed(LocalStore *local, const char *real);
+
+/* Get the real path of fd, opened as path, and check that it is allowed. */
+extern bool local_check_fd(LocalStore *local, int fd, const char *path,
+						   char real[PATH_MAX], StoreError *error);
+
+/* Copy the parent of an absolute path, failing if the path is too long. */
+extern bool local_parent(const char *path, char parent[PATH_MAX],
+						 StoreError *error);
+
+/* Open a directory with O_PATH and no check.  Returns -1 and sets errno. */
+extern int	local_open_path(const char *directory);
+
+/*
+ * Open an allowed directory with O_PATH, optionally creating it and its
+ * ancestors.  The caller must close the descriptor before anything can throw.
+ */
+extern int	local_open_directory(LocalStore *local, const char *path,
+								 bool create, StoreError *error);
+
+/* Flush a directory to disk.  An unreadable one is an error if must_open. */
+extern bool local_sync_directory(const char *directory, bool must_open,
+								 StoreError *error);
+
+/* Choose a random name, which engines ignore, for writing the file at path. */
+extern bool local_temporary_name(const char *path, char name[NAME_MAX + 1],
+								 StoreError *error);
+
+/* Does a file name look like a result of local_temporary_name()? */
+extern bool local_is_temporary(const char *name);
+
+#endif							/* LAKE_LOCAL_PATH_H */

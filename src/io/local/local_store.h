@@ -1,0 +1,15 @@
+/*
+ * The storage backend for the local file system.
+ */
+#ifndef LAKE_LOCAL_STORE_H
+#define LAKE_LOCAL_STORE_H
+
+#include "io/store.h"
+
+extern const ObjectStoreOps local_store_ops;
+
+/* Create a store in arena that serves only local files.  rules is borrowed. */
+extern ObjectStore *local_store_create(LakeArena *arena,
+									   const LakePathRules *rules);
+
+#endif							/* LAKE_LOCAL_STORE_H */

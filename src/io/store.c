@@ -1,0 +1,369 @@
+/*
+ * Routing of locations to storage backends, and operations on names: canonical
+ * paths, listing and deletion.
+ */
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/bytes.h"
+#include "base/text.h"
+#include "io/store.h"
+
+/* Ends a listing whose server keeps returning page tokens. */
+#define MAX_LIST_PAGES 10000
+
+ObjectStore *
+object_store_create(LakeArena *arena, const LakePathRules *rules,
+					const StoreScheme *schemes)
+{
+	ObjectStore *store = lake_alloc(arena, sizeof *store);
+
+	store->arena = arena;
+	store->rules = rules;
+	store->schemes = schemes;
+	return store;
+}
+
+/* ---- routing ---- */
+
+static const StoreScheme *
+find_scheme(const ObjectStore *store, const char *location)
+{
+	for (const StoreScheme *entry = store->schemes; entry->scheme != NULL; entry++)
+	{
+		if (location_has_scheme(location, entry->scheme))
+			return entry;
+	}
+	return NULL;
+}
+
+static const StoreScheme *
+require_scheme(const ObjectStore *store, const char *location)
+{
+	const StoreScheme *scheme = find_scheme(store, location);
+
+	if (scheme == NULL)
+		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
+						"If the files are also in a local directory, use path_map to name it.",
+						"scheme \"%.*s\" of location \"%s\" is not supported",
+						(int) strcspn(location, ":"), location, location);
+	return scheme;
+}
+
+/* Return the backend for a path, creating it on first use. */
+static StoreBackend *
+get_backend(ObjectStore *store, const char *path)
+{
+	const StoreScheme *scheme;
+	StoreBackend *backend;
+	const char *root;
+
+	for (backend = store->backends; backend != NULL; backend = backend->next)
+	{
+		if (path_is_below(path, backend->root))
+			return backend;
+	}
+	scheme = require_scheme(store, path);
+	root = location_root(store->arena, path);
+	backend = scheme->ops->connect(store->arena, root, scheme->options);
+	backend->ops = scheme->ops;
+	backend->store = store;
+	backend->root = root;
+	backend->next = store->backends;
+	store->backends = backend;
+	return backend;
+}
+
+static StoreBackend *
+resolve_mapped(ObjectStore *store, LakeArena *arena, const char *location,
+			   const char *mapped, PathCandidates *candidates)
+{
+	/* Report this first, since allowing the location would not help. */
+	(void) require_scheme(store, mapped);
+	path_rules_check(arena, store->rules, location, mapped, candidates);
+	return get_backend(store, candidates->paths[0]);
+}
+
+/*
+ * Return the backend for a path that may be canonical.  Where there are links,
+ * it need not begin with an allowed prefix, and the backend checks it instead.
+ */
+static StoreBackend *
+resolve_real_path(ObjectStore *store, LakeArena *arena, const char **path)
+{
+	if (require_scheme(store, *path)->ops->real_path == NULL)
+	{
+		PathCandidates candidates;
+
+		path_rules_check(arena, store->rules, *path, *path, &candidates);
+		*path = candidates.paths[0];
+	}
+	return get_backend(store, *path);
+}
+
+StoreBackend *
+lake_store_resolve(ObjectStore *store, LakeArena *arena, const char *location,
+				   PathCandidates *candidates)
+{
+	return resolve_mapped(store, arena, location,
+						  path_rules_map(arena, store->rules, location),
+						  candidates);
+}
+
+const char *
+lake_store_new_path(ObjectStore *store, LakeArena *arena, const char *location)
+{
+	PathCandidates candidates;
+
+	(void) lake_store_resolve(store, arena, location, &candidates);
+	return candidates.paths[0];
+}
+
+const char *
+lake_store_path(ObjectStore *store, LakeArena *arena, const char *location)
+{
+	PathCandidates candidates;
+	StoreBackend *backend = lake_store_resolve(store, arena, location, &candidates);
+	LakeFileStatus status;
+
+	if (candidates.count > 1 &&
+		!backend->ops->stat(backend, arena, candidates.paths[0], &status) &&
+		backend->ops->stat(backend, arena, candidates.paths[1], &status))
+		return candidates.paths[1];
+	return candidates.paths[0];
+}
+
+/* ---- canonical paths ---- */
+
+static char *
+find_real_path(ObjectStore *store, LakeArena *arena, const char *path)
+{
+	const StoreScheme *scheme = find_scheme(store, path);
+
+	if (scheme == NULL || scheme->ops->real_path == NULL)
+		return NULL;
+	return scheme->ops->real_path(arena, path);
+}
+
+char *
+lake_store_real_path(ObjectStore *store, LakeArena *arena, const char *path)
+{
+	char	   *existing = lake_strdup(arena, path);
+
+	if (path[0] != '/')
+		return location_normalize(arena, path);
+	while (existing[0] == '/' && strlen(existing) < PATH_MAX)
+	{
+		const char *real = find_real_path(store, arena, existing);
+
+		if (real != NULL)
+			return lake_printf(arena, "%s%s", real, path + strlen(existing));
+		*strrchr(existing, '/') = '\0';
+	}
+	return lake_strdup(arena, path);
+}
+
+char *
+lake_store_canonical(ObjectStore *store, LakeArena *arena, const char *location)
+{
+	const char *mapped = path_rules_map(arena, store->rules, location);
+	const char *path = location_normalize(arena, mapped);
+
+	/* As when opening a file, the decoded name is the second choice. */
+	if (strchr(path, '%') != NULL && find_real_path(store, arena, path) == NULL)
+	{
+		char	   *real = find_real_path(store, arena,
+										  text_percent_decode(arena, path));
+
+		if (real != NULL)
+			return real;
+	}
+	return lake_store_real_path(store, arena, path);
+}
+
+bool
+lake_store_allows(ObjectStore *store, LakeArena *arena, const char *path)
+{
+	for (int i = 0; i < store->rules->allowed_count; i++)
+	{
+		if (path_is_below(path, lake_store_real_path(store, arena,
+													 store->rules->allowed[i])))
+			return true;
+	}
+	return false;
+}
+
+/* ---- directories ---- */
+
+static int
+compare_entries(const void *a, const void *b)
+{
+	return strcmp(((const LakeListEntry *) a)->name,
+				  ((const LakeListEntry *) b)->name);
+}
+
+/*
+ * Object keys can have these components, for example in directory markers.
+ * Joining one to its directory would name something else.
+ */
+static bool
+is_special_name(const char *name)
+{
+	return name[0] == '\0' || strcmp(name, ".") == 0 || strcmp(name, "..") == 0;
+}
+
+static bool
+list_directory(StoreBackend *backend, LakeArena *arena, const char *path,
+			   LakeNameFilter filter, LakeListEntry **entries, size_t *count)
+{
+	ListRequest request = {lake_printf(arena, "%s/", path), true, NULL, filter};
+	bool		exists = false;
+	size_t		total = 0;
+	int			pages = 0;
+	LakeBuffer	all;
+
+	buffer_init(&all, arena);
+	do
+	{
+		ListPage	page = backend->ops->list(backend, arena, &request);
+
+		lake_check_interrupts();
+		total += page.count;
+		if (total > LAKE_MAX_LIST_ENTRIES || ++pages > MAX_LIST_PAGES)
+			lake_throw(LAKE_ERROR_LIMIT,
+					   "listing of \"%s\" has more than %d entries or %d pages",
+					   path, LAKE_MAX_LIST_ENTRIES, MAX_LIST_PAGES);
+		exists |= page.directory_exists || page.count > 0;
+		for (size_t i = 0; i < page.count; i++)
+		{
+			const LakeListEntry *entry = &page.entries[i];
+
+			if (!is_special_name(entry->name) &&
+				(filter == NULL || filter(entry->name)))
+				buffer_append(&all, entry, sizeof *entry);
+		}
+		request.page_token = page.next_token;
+	} while (request.page_token != NULL);
+
+	*entries = (LakeListEntry *) (void *) all.data;
+	*count = all.len / sizeof **entries;
+	if (*count > 1)
+		qsort(*entries, *count, sizeof **entries, compare_entries);
+	return exists;
+}
+
+bool
+lake_store_list(ObjectStore *store, LakeArena *arena, const char *location,
+				LakeListEntry **entries, size_t *count)
+{
+	return lake_store_list_matching(store, arena, location, NULL, entries, count);
+}
+
+bool
+lake_store_list_matching(ObjectStore *store, LakeArena *arena,
+						 const char *location, LakeNameFilter filter,
+						 LakeListEntry **entries, size_t *count)
+{
+	PathCandidates candidates;
+	StoreBackend *backend = lake_store_resolve(store, arena, location, &candidates);
+
+	for (int i = 0; i < candidates.count; i++)
+	{
+		if (list_directory(backend, arena, candidates.paths[i], filter,
+						   entries, count))
+			return true;
+	}
+	return false;
+}
+
+bool
+lake_store_list_path(ObjectStore *store, LakeArena *arena, const char *path,
+					 LakeListEntry **entries, size_t *count)
+{
+	StoreBackend *backend = resolve_real_path(store, arena, &path);
+
+	return list_directory(backend, arena, path, NULL, entries, count);
+}
+
+uint64_t
+lake_store_directory_version(ObjectStore *store, const char *path)
+{
+	const ObjectStoreOps *ops = require_scheme(store, path)->ops;
+
+	return ops->directory_version == NULL ? 0 : ops->directory_version(path);
+}
+
+void
+lake_store_check_writable(ObjectStore *store, LakeArena *arena,
+						  const char *directory)
+{
+	LakeArena  *scratch = lake_arena_create(arena, "lake directory check");
+	PathCandidates candidates;
+	StoreBackend *backend = lake_store_resolve(store, scratch, directory,
+											   &candidates);
+
+	if (backend->ops->check_writable != NULL)
+		backend->ops->check_writable(backend, scratch, candidates.paths[0]);
+	lake_arena_destroy(scratch);
+}
+
+/* ---- replacing and deleting files ---- */
+
+bool
+lake_store_try_overwrite(ObjectStore *store, LakeArena *arena,
+						 const char *location, LakeBytes bytes)
+{
+	PathCandidates candidates;
+	StoreBackend *backend = lake_store_resolve(store, arena, location, &candidates);
+	StoreError	error;
+
+	store->bytes_written += bytes.len;
+	return backend->ops->put(backend, candidates.paths[0], bytes, false,
+							 &error) == PUT_OK;
+}
+
+bool
+lake_store_has_old(ObjectStore *store, LakeArena *arena, const char *path,
+				   int64_t written_until)
+{
+	StoreBackend *backend = resolve_real_path(store, arena, &path);
+	LakeFileStatus status;
+
+	return backend->ops->stat(backend, arena, path, &status) &&
+		status.modified_ms <= written_until;
+}
+
+void
+lake_store_remove_old(ObjectStore *store, LakeArena *arena, const char *path,
+					  int64_t written_until)
+{
+	LakeArena  *scratch = lake_arena_create(arena, "lake remove");
+	PathCandidates candidates;
+	StoreBackend *backend = resolve_mapped(store, scratch, path, path, &candidates);
+	const char *resolved = candidates.paths[0];
+	LakeFileStatus status;
+	StoreError	error;
+	bool		is_newer = written_until != INT64_MAX &&
+		backend->ops->stat(backend, scratch, resolved, &status) &&
+		status.modified_ms > written_until;
+
+	if (!is_newer && backend->ops->remove(backend, &resolved, 1, &error) > 0)
+		store_error_throw(&error);
+	lake_arena_destroy(scratch);
+}
+
+void
+lake_store_remove(ObjectStore *store, LakeArena *arena, const char *path)
+{
+	lake_store_remove_old(store, arena, path, INT64_MAX);
+}
+
+bool
+lake_store_try_remove(ObjectStore *store, const char *path)
+{
+	StoreBackend *backend = get_backend(store, path);
+	StoreError	error;
+
+	return backend->ops->remove(backend, &path, 1, &error) == 0;
+}
