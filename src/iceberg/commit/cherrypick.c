@@ -19,16 +19,14 @@
 #include "base/bytes_map.h"
 #include "compute/transform.h"
 #include "iceberg/commit/cherrypick.h"
-#include "iceberg/commit/commit.h"
 #include "iceberg/commit/commit_state.h"
 #include "iceberg/commit/manifest_filter.h"
 #include "iceberg/commit/new_manifests.h"
+#include "iceberg/commit/picked_manifests.h"
 #include "iceberg/commit/snapshot_producer.h"
 #include "iceberg/commit/summary.h"
-#include "iceberg/commit/validate.h"
 #include "iceberg/manifest/manifest_entries.h"
 #include "iceberg/manifest/manifest_list.h"
-#include "iceberg/manifest/manifest_writer.h"
 #include "iceberg/metadata/resolve.h"
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
@@ -38,26 +36,6 @@
 #include "io/store.h"
 #include "table/changes.h"
 #include "table/format.h"
-
-struct Pick
-{
-	int64_t		snapshot_id;	/* that is picked */
-	bool		is_forward;		/* main moves to it */
-
-	/* ---- what it has done; read when it has to be done again ---- */
-
-	bool		is_read;
-	ChangeSet	changes;		/* what it has removed */
-	SnapshotSummary *summary;	/* of the files that it has added */
-	LakeBuffer	manifests;		/* of OwnManifest *: of those files */
-	BytesMap	added;			/* their paths */
-	BytesMap	removed;
-	/* an overwrite of whole partitions: their spec ids and tuples */
-	bool		is_overwrite;
-	bool		is_of_all;		/* the table is one partition */
-	BytesMap	partitions;
-	LakeBuffer	key;
-};
 
 static LakeBytes
 text_bytes(const char *text)
@@ -263,64 +241,6 @@ read_changes(LakeCommit *commit)
 	commit->changes = &pick->changes;
 	commit->removal = removal_create(commit->arena, commit->changes);
 	return conflict;
-}
-
-void
-pick_copy(LakeCommit *commit, const ManifestFile *source,
-		  ManifestWriter *writer)
-{
-	LakeArena  *arena = lake_arena_create(commit->scratch, "manifest copy");
-	LakeArena  *values = lake_arena_create(arena, "partition");
-	EntryIterator *walk = entry_iterator_open(arena, commit->head,
-											  commit->options->store, source,
-											  commit_source_spec(commit, source),
-											  true);
-	const IcebergEntry *entry;
-
-	while ((entry = entry_iterator_next(walk)) != NULL)
-	{
-		lake_check_interrupts();
-		if (entry->status != STATUS_ADDED || entry->content != CONTENT_DATA ||
-			entry->snapshot_id != commit->pick->snapshot_id)
-			continue;
-		manifest_writer_add_existing(writer, entry,
-									 entry_iterator_partition(walk, values),
-									 STATUS_ADDED);
-		lake_arena_reset(values);
-	}
-	lake_arena_destroy(arena);
-}
-
-void
-pick_add_manifests(LakeCommit *commit, LakeBuffer *rows)
-{
-	Pick	   *pick = commit->pick;
-	OwnManifest *const *manifests;
-
-	if (pick == NULL)
-		return;
-	manifests = (const void *) pick->manifests.data;
-	for (size_t i = 0; i < pick->manifests.len / sizeof *manifests; i++)
-	{
-		OwnManifest *own = manifests[i];
-		CommitManifest row = {.own = own};
-
-		if (own->manifest == NULL)
-		{
-			ManifestWriter *writer;
-
-			if (own->arena == NULL)
-				own->arena = lake_arena_create(commit->arena, "new manifest");
-			writer = own_manifest_begin(commit, own,
-										commit_source_spec(commit,
-														   own->picked),
-										false);
-			pick_copy(commit, own->picked, writer);
-			own_manifest_finish(own, writer);
-		}
-		buffer_append(rows, &row, sizeof row);
-	}
-	summary_merge(commit->summary, pick->summary);
 }
 
 /* ---- what main has by now ---- */

@@ -30,7 +30,6 @@
 #include "iceberg/commit/snapshot_producer.h"
 #include "iceberg/commit/summary.h"
 #include "iceberg/commit/validate.h"
-#include "iceberg/commit/write_options.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/properties.h"
 #include "iceberg/metadata/snapshot.h"
@@ -40,6 +39,7 @@
 #include "io/uncommitted_files.h"
 #include "table/changes.h"
 #include "table/format.h"
+#include "table/history.h"
 
 /* ---- the commit ---- */
 
@@ -79,77 +79,6 @@ iceberg_commit_create(LakeArena *arena, const CommitOptions *options)
 	if (commit->changes != NULL)
 		commit->removal = removal_create(arena, commit->changes);
 	return commit;
-}
-
-/* ---- the transaction's own work, and others' ---- */
-
-static size_t
-base_count(const LakeCommit *commit)
-{
-	return commit->bases.len / sizeof(CommitBase);
-}
-
-static const CommitBase *
-bases_of(const LakeCommit *commit)
-{
-	return (const void *) commit->bases.data;
-}
-
-/* NULL: the snapshot is of no earlier commit of the transaction */
-static const LakeCommit *
-find_maker(const LakeCommit *commit, int64_t snapshot_id)
-{
-	const LakeCommit *previous = commit->options->previous;
-
-	while (previous != NULL && (previous->snapshot_id != snapshot_id ||
-								base_count(previous) == 0))
-		previous = previous->options->previous;
-	return previous;
-}
-
-bool
-commit_is_own(const LakeCommit *commit, int64_t snapshot_id)
-{
-	return find_maker(commit, snapshot_id) != NULL;
-}
-
-CommitBase
-commit_base(const LakeCommit *commit, const LakeSnapshot *snapshot)
-{
-	CommitBase	base = {.snapshot_id = -1};
-	const LakeCommit *maker;
-
-	if (snapshot == NULL)
-		return base;
-	maker = find_maker(commit, snapshot->id);
-	if (maker != NULL)
-		return bases_of(maker)[base_count(maker) - 1];
-	base.snapshot_id = snapshot->id;
-	base.sequence_number = snapshot->sequence_number;
-	return base;
-}
-
-/*
- * A statement that has read the transaction's own snapshot has seen what was
- * below it then, which its sequence number tells.  Where that leaves a choice, as
- * in v1, it is the oldest: who has seen less finds more conflicts.
- */
-CommitBase
-commit_seen_base(const LakeCommit *commit)
-{
-	const ChangeSet *changes = commit->changes;
-	const LakeCommit *maker = find_maker(commit, changes->base_snapshot_id);
-	CommitBase	base = {.snapshot_id = changes->base_snapshot_id,
-	.sequence_number = changes->base_sequence_number};
-
-	if (maker == NULL)
-		return base;
-	for (size_t i = 0; i < base_count(maker); i++)
-	{
-		if (bases_of(maker)[i].own_number == changes->base_sequence_number)
-			return bases_of(maker)[i];
-	}
-	return bases_of(maker)[0];
 }
 
 /* ---- what a head must be like ---- */

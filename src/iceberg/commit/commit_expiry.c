@@ -11,10 +11,8 @@
 #include <string.h>
 
 #include "base/bytes.h"
-#include "iceberg/commit/commit.h"
 #include "iceberg/commit/commit_expiry.h"
 #include "iceberg/commit/commit_state.h"
-#include "iceberg/commit/validate.h"
 #include "iceberg/metadata/resolve.h"
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"

@@ -109,4 +109,21 @@ commit_manifest_file(const CommitManifest *manifest)
 		manifest->source;
 }
 
+/* is the snapshot of an earlier commit of the same transaction? */
+extern bool commit_is_own(const LakeCommit *commit, int64_t snapshot_id);
+
+/*
+ * Where the transaction began to build the head's snapshot: that one, unless it
+ * is its own.
+ */
+extern CommitBase commit_base(const LakeCommit *commit,
+							  const LakeSnapshot *snapshot);
+
+/* of others' work, what the statements behind the changes have seen */
+extern CommitBase commit_seen_base(const LakeCommit *commit);
+
+extern const Conflict *conflict_make(LakeArena *arena, ConflictKind kind,
+									 const char *format,...)
+			__attribute__((format(printf, 3, 4)));
+
 #endif							/* LAKE_COMMIT_STATE_H */

@@ -11,13 +11,13 @@
 #include <string.h>
 
 #include "base/bytes_map.h"
+#include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_build.h"
 #include "base/roaring/bitmap_int.h"
 #include "compute/transform.h"
 #include "data/read/deletes.h"
 #include "data/write/data_writer.h"
 #include "data/write/delete_writer.h"
-#include "iceberg/commit/commit.h"
 #include "iceberg/commit/commit_state.h"
 #include "iceberg/commit/dv_merge.h"
 #include "iceberg/commit/write_options.h"

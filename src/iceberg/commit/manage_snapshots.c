@@ -11,12 +11,10 @@
 #include <string.h>
 
 #include "iceberg/commit/cherrypick.h"
-#include "iceberg/commit/commit.h"
 #include "iceberg/commit/commit_expiry.h"
 #include "iceberg/commit/commit_state.h"
 #include "iceberg/commit/manage_snapshots.h"
 #include "iceberg/commit/snapshot_producer.h"
-#include "iceberg/commit/validate.h"
 #include "iceberg/metadata/resolve.h"
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"

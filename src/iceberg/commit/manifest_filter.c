@@ -20,7 +20,6 @@
 #include "iceberg/commit/manifest_filter.h"
 #include "iceberg/commit/new_manifests.h"
 #include "iceberg/commit/summary.h"
-#include "iceberg/commit/validate.h"
 #include "iceberg/manifest/avro_field.h"
 #include "iceberg/manifest/manifest_entries.h"
 #include "iceberg/manifest/manifest_list.h"

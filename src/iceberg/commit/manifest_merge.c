@@ -11,14 +11,14 @@
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "compute/transform.h"
-#include "iceberg/commit/cherrypick.h"
 #include "iceberg/commit/commit_state.h"
 #include "iceberg/commit/manifest_filter.h"
 #include "iceberg/commit/manifest_merge.h"
 #include "iceberg/commit/new_manifests.h"
-#include "iceberg/commit/write_options.h"
+#include "iceberg/commit/picked_manifests.h"
 #include "iceberg/manifest/manifest_list.h"
 #include "iceberg/manifest/manifest_writer.h"
+#include "iceberg/metadata/properties.h"
 #include "table/changes.h"
 
 struct ManifestMerge

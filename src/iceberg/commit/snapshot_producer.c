@@ -6,21 +6,20 @@
  */
 #include "base/bytes.h"
 #include "compute/transform.h"
-#include "iceberg/commit/cherrypick.h"
-#include "iceberg/commit/commit.h"
 #include "iceberg/commit/commit_state.h"
 #include "iceberg/commit/dv_merge.h"
 #include "iceberg/commit/manifest_filter.h"
 #include "iceberg/commit/manifest_merge.h"
 #include "iceberg/commit/new_manifests.h"
+#include "iceberg/commit/picked_manifests.h"
 #include "iceberg/commit/snapshot_producer.h"
 #include "iceberg/commit/summary.h"
 #include "iceberg/commit/validate.h"
-#include "iceberg/commit/write_options.h"
 #include "iceberg/manifest/manifest_list.h"
 #include "iceberg/manifest/manifest_list_writer.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/partition_spec.h"
+#include "iceberg/metadata/properties.h"
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_directories.h"
 #include "iceberg/metadata/table_history.h"
@@ -28,19 +27,7 @@
 #include "io/location.h"
 #include "table/changes.h"
 #include "table/format.h"
-
-#include <time.h>
-
-/* ---- numbers ---- */
-
-int64_t
-iceberg_now_ms(void)
-{
-	struct timespec now;
-
-	timespec_get(&now, TIME_UTC);
-	return (int64_t) now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
+#include "table/history.h"
 
 int64_t
 commit_time(const LakeCommit *commit)

@@ -8,9 +8,6 @@
 #include "iceberg/commit/commit_state.h"
 #include "table/changes.h"
 
-/* milliseconds since 1970 */
-extern int64_t iceberg_now_ms(void);
-
 /* the time of the commit: after all that the table has seen, as logs go by it */
 extern int64_t commit_time(const LakeCommit *commit);
 

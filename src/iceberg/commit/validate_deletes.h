@@ -6,7 +6,7 @@
 #define LAKE_VALIDATE_DELETES_H
 
 #include "iceberg/commit/commit_state.h"
-#include "iceberg/commit/validate.h"
+#include "iceberg/commit/conflict_filter.h"
 
 /* new deletes, of rows that the changes concern; as conflict_find */
 extern const Conflict *conflict_find_deletes(const ConflictCheck *check);

@@ -38,47 +38,6 @@
 #define MAX_DIRECTORY_NAME		255
 #define MAX_PARTITION_PATH		512
 
-/* ---- properties by type ---- */
-
-static _Noreturn void
-throw_property(const char *key, const char *value, const char *expected)
-{
-	lake_throw_hint(LAKE_ERROR_INVALID,
-					"Set the property to another value, or unset it.",
-					"table property \"%s\" is \"%s\", not %s", key, value,
-					expected);
-}
-
-int64_t
-iceberg_property_int64(const LakeTable *table, const char *key,
-					   int64_t minimum, int64_t if_unset)
-{
-	const char *text = iceberg_property(table, key);
-	char	   *end;
-	long long	value;
-
-	if (text == NULL)
-		return if_unset;
-	errno = 0;
-	value = strtoll(text, &end, 10);
-	if (errno != 0 || end == text || *end != '\0' || isspace((unsigned char) *text))
-		throw_property(key, text, "an integer");
-	if (value < minimum)
-		throw_property(key, text, minimum == 1 ? "a positive integer" :
-					   "an integer in the range that it may have");
-	return value;
-}
-
-bool
-iceberg_property_bool(const LakeTable *table, const char *key, bool if_unset)
-{
-	const char *text = iceberg_property(table, key);
-
-	if (text == NULL)
-		return if_unset;
-	return strcasecmp(text, "true") == 0;
-}
-
 /* The value has been validated by iceberg_check_write_properties. */
 static bool
 property_is(const LakeTable *table, const char *key, const char *word)
@@ -86,21 +45,6 @@ property_is(const LakeTable *table, const char *key, const char *word)
 	const char *text = iceberg_property(table, key);
 
 	return text != NULL && strcasecmp(text, word) == 0;
-}
-
-static double
-property_double(const LakeTable *table, const char *key, double if_unset)
-{
-	const char *text = iceberg_property(table, key);
-	char	   *end;
-	double		value;
-
-	if (text == NULL)
-		return if_unset;
-	value = strtod(text, &end);
-	if (end == text || *end != '\0' || !(value > 0 && value < 1))
-		throw_property(key, text, "a number between 0 and 1");
-	return value;
 }
 
 /* ---- what is refused ---- */
@@ -297,7 +241,7 @@ add_column(ColumnList *list, const LakeField *field)
 	column.bloom = bloom != NULL && strcasecmp(bloom, "true") == 0;
 	if (column.bloom)
 		column.bloom_fpp =
-			property_double(list->table,
+			iceberg_property_fraction(list->table,
 							lake_printf(list->arena,
 										"write.parquet.bloom-filter-fpp.column.%.*s",
 										(int) list->path.len,

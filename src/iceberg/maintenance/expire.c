@@ -10,12 +10,13 @@
 #include <string.h>
 
 #include "base/bytes.h"
-#include "iceberg/commit/write_options.h"
 #include "iceberg/maintenance/expire.h"
 #include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/properties.h"
 #include "iceberg/metadata/resolve.h"
 #include "iceberg/metadata/table_history.h"
 #include "table/format.h"
+#include "table/history.h"
 
 #include <stdlib.h>
 

@@ -7,8 +7,11 @@
  * json-c would cut a key at its NUL and so make another property of it; so the
  * scanner walks over the members.
  */
-#include <strings.h>
+#include <ctype.h>
+#include <errno.h>
+#include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/bytes_map.h"
 #include "base/json.h"
@@ -195,4 +198,60 @@ iceberg_property_at(const LakeTable *table, int index, const char **key,
 				   (const char *) property->raw_key.data);
 	*key = property->key;
 	*value = get_value(property);
+}
+
+/* ---- properties by type ---- */
+
+static _Noreturn void
+throw_property(const char *key, const char *value, const char *expected)
+{
+	lake_throw_hint(LAKE_ERROR_INVALID,
+					"Set the property to another value, or unset it.",
+					"table property \"%s\" is \"%s\", not %s", key, value,
+					expected);
+}
+
+int64_t
+iceberg_property_int64(const LakeTable *table, const char *key,
+					   int64_t minimum, int64_t if_unset)
+{
+	const char *text = iceberg_property(table, key);
+	char	   *end;
+	long long	value;
+
+	if (text == NULL)
+		return if_unset;
+	errno = 0;
+	value = strtoll(text, &end, 10);
+	if (errno != 0 || end == text || *end != '\0' || isspace((unsigned char) *text))
+		throw_property(key, text, "an integer");
+	if (value < minimum)
+		throw_property(key, text, minimum == 1 ? "a positive integer" :
+					   "an integer in the range that it may have");
+	return value;
+}
+
+bool
+iceberg_property_bool(const LakeTable *table, const char *key, bool if_unset)
+{
+	const char *text = iceberg_property(table, key);
+
+	if (text == NULL)
+		return if_unset;
+	return strcasecmp(text, "true") == 0;
+}
+
+double
+iceberg_property_fraction(const LakeTable *table, const char *key, double if_unset)
+{
+	const char *text = iceberg_property(table, key);
+	char	   *end;
+	double		value;
+
+	if (text == NULL)
+		return if_unset;
+	value = strtod(text, &end);
+	if (end == text || *end != '\0' || !(value > 0 && value < 1))
+		throw_property(key, text, "a number between 0 and 1");
+	return value;
 }

@@ -48,4 +48,16 @@ extern const char *properties_get_if_valid(const LakeTable *table, const char *k
 extern bool properties_have_value(const LakeTable *table, const char *key,
 								  const char *value);
 
+/* as Java reads it: everything but "true", in any case, is false */
+extern bool iceberg_property_bool(const LakeTable *table, const char *key,
+								  bool if_unset);
+
+/* a property as a number; throws INVALID, naming it */
+extern int64_t iceberg_property_int64(const LakeTable *table, const char *key,
+									  int64_t minimum, int64_t if_unset);
+
+/* Returns a number strictly between 0 and 1.  Throws INVALID for other values. */
+extern double iceberg_property_fraction(const LakeTable *table, const char *key,
+										double if_unset);
+
 #endif							/* LAKE_PROPERTIES_H */

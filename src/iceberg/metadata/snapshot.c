@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "base/bytes.h"
 #include "base/json.h"
@@ -225,4 +226,13 @@ iceberg_find_snapshot(LakeArena *arena, const LakeTable *table,
 	text = snapshot_find_text(table, snapshot_id);
 	return text.len == 0 ? NULL :
 		&snapshot_parse(arena, text, snapshot_id)->snapshot;
+}
+
+int64_t
+iceberg_now_ms(void)
+{
+	struct timespec now;
+
+	timespec_get(&now, TIME_UTC);
+	return (int64_t) now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }

@@ -33,4 +33,7 @@ extern void snapshot_scan(LakeBytes text, int64_t *id,
 extern IcebergSnapshot *snapshot_parse(LakeArena *arena, LakeBytes text,
 									   int64_t id);
 
+/* milliseconds since 1970 */
+extern int64_t iceberg_now_ms(void);
+
 #endif							/* LAKE_SNAPSHOT_H */

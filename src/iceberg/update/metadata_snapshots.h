@@ -4,7 +4,7 @@
 #ifndef LAKE_METADATA_SNAPSHOTS_H
 #define LAKE_METADATA_SNAPSHOTS_H
 
-#include "iceberg/update/json_splice.h"
+#include "base/json_splice.h"
 #include "iceberg/update/table_update.h"
 
 /*

@@ -12,11 +12,11 @@
 
 #include "base/bytes.h"
 #include "base/json.h"
+#include "base/json_splice.h"
 #include "base/json_writer.h"
 #include "codec/codec.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/table_directories.h"
-#include "iceberg/update/json_splice.h"
 #include "iceberg/update/metadata_snapshots.h"
 #include "iceberg/update/metadata_writer.h"
 #include "iceberg/update/table_update.h"

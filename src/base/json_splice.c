@@ -7,8 +7,8 @@
 #include "base/bytes_map.h"
 #include "base/json.h"
 #include "base/json_scan.h"
+#include "base/json_splice.h"
 #include "base/json_writer.h"
-#include "iceberg/update/json_splice.h"
 
 static const LakeBytes absent = {NULL, 0};
 
@@ -75,7 +75,7 @@ splice_get_int(const SplicedObject *object, const char *name, int64_t if_absent)
 	int64_t		number = if_absent;
 
 	if (text.len > 0 && !json_scan_int64(text, &number))
-		lake_throw(LAKE_ERROR_CORRUPT, "table metadata: \"%s\" is not an integer",
+		lake_throw(LAKE_ERROR_CORRUPT, "JSON member \"%s\" is not an integer",
 				   name);
 	return number;
 }
