@@ -15,12 +15,14 @@
 #include "iceberg/iceberg_format.h"
 #include "iceberg/maintenance/expire.h"
 #include "iceberg/metadata/iceberg_table.h"
-#include "iceberg/metadata/metadata.h"
 #include "iceberg/metadata/partition_spec.h"
 #include "iceberg/metadata/properties.h"
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
 #include "iceberg/update/metadata_writer.h"
+#include "iceberg/update/table_update.h"
+#include "table/changes.h"
+#include "table/cleanup.h"
 #include "table/format.h"
 #include "table/history.h"
 #include "table/history_lanes.h"
@@ -67,7 +69,6 @@ check_snapshots(const LakeTable *table)
 static void
 check(const LakeTable *table)
 {
-	const IcebergTable *iceberg = (const IcebergTable *) table;
 
 	require(table->format_version >= 1 && table->format_version <= 3);
 	require(table->schema != NULL && table->location != NULL);
@@ -271,13 +272,7 @@ let_expire(LakeArena *arena, const LakeTable *table)
 	ExpiryRules rules = {.now_ms = 2000000000000, .older_than_ms = INT64_MAX};
 	const SnapshotIndex *index = iceberg_index_snapshots(arena, table);
 	const Expiry *expiry = iceberg_find_expired(arena, table, &rules);
-	MetadataUpdate update = {
-		.removed_count = expiry->snapshot_count,
-		.removed = expiry->snapshots,
-		.dropped_count = expiry->ref_count,
-		.dropped = expiry->refs
-	};
-	LakeBytes	text = iceberg_read_metadata_text(arena, &memory->store, LOCATION);
+	TableUpdates *updates = updates_create(arena, table, NULL, 0);
 	const LakeTable *next;
 	const IcebergStatisticsFile *statistics;
 	size_t		count;
@@ -285,8 +280,12 @@ let_expire(LakeArena *arena, const LakeTable *table)
 	/* they may be corrupt before, but not afterwards alone */
 	(void) iceberg_statistics_files(arena, table, &count);
 	(void) iceberg_snapshot_log(arena, table, &count);
-	memory_store_put(memory, NEXT_LOCATION,
-					 metadata_apply(arena, text, LOCATION, &update));
+	for (int i = 0; i < expiry->ref_count; i++)
+		updates_remove_ref(updates, iceberg_find_ref(arena, table, expiry->refs[i]));
+	if (expiry->snapshot_count > 0)
+		updates_remove_snapshots(updates, table, expiry->snapshots,
+								 expiry->snapshot_count);
+	memory_store_put(memory, NEXT_LOCATION, metadata_apply(arena, table, updates));
 	next = open_next(arena);
 	require(next != NULL);
 	require((next->current_snapshot == NULL) ==

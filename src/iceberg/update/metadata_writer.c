@@ -225,6 +225,8 @@ edit_metadata(LakeArena *arena, const LakeTable *base, const TableUpdates *updat
 	editor.properties = splice_open(arena, splice_get(editor.metadata, "properties"));
 	for (size_t i = 0; i < count; i++)
 		apply_update(&editor, &list[i]);
+	if (splice_get(editor.metadata, "location").len == 0)
+		lake_throw(LAKE_ERROR_INTERNAL, "new table has no location");
 	metadata_update_snapshots(editor.metadata, list, count);
 	if (base != NULL)
 		log_base(&editor, base);

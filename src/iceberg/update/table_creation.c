@@ -298,15 +298,20 @@ make_updates(LakeArena *arena, const Creator *creator)
 	TableUpdates *updates = updates_create(arena, NULL, NULL, iceberg_now_ms());
 	LakeJson   *spec = json_new_object(arena);
 	char	   *uuid = lake_alloc(arena, 37);
-	const TableUpdate first[] = {
-		{.action = UPDATE_FORMAT_VERSION, .number = creation->format_version},
-		{.action = UPDATE_ASSIGN_UUID, .text = uuid},
-		{.action = UPDATE_SET_LOCATION, .text = lake_strdup(arena, creation->location)}
-	};
+	TableUpdate version = {.action = UPDATE_FORMAT_VERSION, .number = creation->format_version};
+	TableUpdate identity = {.action = UPDATE_ASSIGN_UUID, .text = uuid};
+	TableUpdate location = {.action = UPDATE_SET_LOCATION};
 
 	random_uuid(uuid);
-	for (size_t i = 0; i < sizeof first / sizeof *first; i++)
-		updates_add(updates, first[i]);
+	updates_add(updates, version);
+	updates_add(updates, identity);
+
+	/* A REST catalog can choose the location itself. */
+	if (creation->location != NULL)
+	{
+		location.text = lake_strdup(arena, creation->location);
+		updates_add(updates, location);
+	}
 	add_and_select(updates, UPDATE_ADD_SCHEMA, UPDATE_SET_CURRENT_SCHEMA,
 				   lake_schema_to_json(arena, creation->schema),
 				   creator->last_column_id);

@@ -11,6 +11,7 @@
 #include "base/cache.h"
 #include "catalogs/file_catalog.h"
 #include "catalogs/file_commit.h"
+#include "catalogs/metadata_file.h"
 #include "iceberg/iceberg_format.h"
 #include "iceberg/metadata/partition_spec.h"
 #include "io/local/local_store.h"
@@ -128,12 +129,12 @@ create_table(const Warehouse *w, const char *const *properties, int count)
 	LakeField	field = {.name = "id", .type = &type};
 	LakeSchema	schema = {.field_count = 1, .fields = &field};
 	TableCreation creation = {.location = w->table, .format_version = 2,
-		.schema = &schema, .property_count = count, .properties = properties,
-	.hidden_name = true};
+		.schema = &schema, .property_count = count, .properties = properties};
 	const char *commit;
 	FileVersion current;
 
-	commit = iceberg_format.create(w->arena, w->store, &creation);
+	commit = metadata_file_write_hidden(w->arena, w->store, &iceberg_format, NULL,
+										iceberg_format.create(w->arena, &creation));
 	uncommitted_sync(w->store, w->store->puts);
 	return file_catalog_swap(w->arena, w->store, w->table, &none, commit,
 							 &current);
@@ -176,7 +177,6 @@ begin(const Warehouse *w, const char *name)
 	options->store = w->store;
 	options->changes = changes;
 	options->file_prefix = name;
-	options->hidden_name = true;
 	return iceberg_format.commit_create(w->arena, options);
 }
 
@@ -189,7 +189,8 @@ prepare(const Warehouse *w, LakeCommit *commit, const FileVersion *base,
 												 base->location);
 
 	*result =
-		iceberg_format.commit_build(commit, table).metadata_location;
+		metadata_file_write_hidden(w->arena, w->store, &iceberg_format, table,
+								   iceberg_format.commit_build(commit, table).updates);
 	uncommitted_sync(w->store, w->store->puts);
 }
 
@@ -354,9 +355,10 @@ go_on_and_forget(void)
 	const char *const forgotten[] = {
 		"v1.metadata.json", "v2.metadata.json", "v3.metadata.json"
 	};
-	CommitOptions options = {.store = another(linking)->store,
+	const Warehouse *other = another(linking);
+	CommitOptions options = {.store = other->store,
 		.property_count = 1,
-	.file_prefix = "log", .hidden_name = true};
+	.file_prefix = "log"};
 
 	for (int i = 0; i < 4; i++)
 	{
@@ -369,11 +371,8 @@ go_on_and_forget(void)
 		{
 			"write.metadata.previous-versions-max", i % 2 == 0 ? "1" : "01"
 		};
-		next =
-			iceberg_format.commit_build(iceberg_format.commit_create(linking->arena,
-																	 &options),
-										head(linking)).metadata_location;
-		uncommitted_sync(options.store, options.store->puts);
+		prepare(other, iceberg_format.commit_create(other->arena, &options), &base,
+				&next);
 		CHECK_INT(file_catalog_swap(linking->arena, options.store,
 									linking->table, &base, next, &current),
 				  CATALOG_OK);

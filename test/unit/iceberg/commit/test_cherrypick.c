@@ -418,7 +418,7 @@ a_pick_that_was_done_after_all_is_known(LakeArena *arena)
 		lake_commit(lake, insert(lake, "/c", 1));
 		files = lake_metadata_files(lake);
 		CHECK_STRING(lake_steps_again(steps), "");
-		CHECK_STRING(steps->attempts[0].metadata_location, lake->pointer);
+		CHECK(lake_is_noop(steps->attempts[0]));
 		CHECK_INT(steps->attempts[0].snapshot_id, picked);
 		CHECK_INT(lake_metadata_files(lake), files);
 		CHECK_STRING(lake_files(lake), follows ? "/a /c /w" : "/a /b /c /w");

@@ -8,10 +8,10 @@
 #include "iceberg/manifest/manifest_list.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/properties.h"
-#include "iceberg/metadata/table_history.h"
 #include "io/uncommitted_files.h"
 #include "table/changes.h"
 #include "table/format.h"
+#include "table/history.h"
 
 #include "commit_fixture.h"
 
@@ -197,7 +197,7 @@ a_swap_that_was_done_after_all_is_not_done_again(LakeArena *arena)
 	lake_swap(lake, &attempt);
 	lake_append(lake, lake_data(lake, "/B", 7, -1, 1, 5));
 	attempt = iceberg_commit_build(commit, lake_head(lake));
-	CHECK_STRING(attempt.metadata_location, lake->pointer);
+	CHECK(lake_is_noop(attempt));
 	CHECK_STRING(lake_files(lake), "/A /B");
 }
 
@@ -216,7 +216,7 @@ a_removed_file_that_is_gone_is_a_conflict(LakeArena *arena)
 	lake_commit(lake, lake_drop(lake_changes(lake), "/A"));
 	attempt = iceberg_commit_build(lake_begin(lake, &same->set, NULL, 0),
 								   lake_head(lake));
-	CHECK(attempt.metadata_location == NULL);
+	CHECK(attempt.updates == NULL);
 	CHECK_STRING(attempt.conflict,
 				 "Data file \"/A\", which this transaction replaces or "
 				 "removes, has been removed by a concurrent commit.");
@@ -283,12 +283,12 @@ nothing_to_change_makes_no_snapshot(LakeArena *arena)
 	changes->set.removes_all = true;
 	attempt = iceberg_commit_build(lake_begin(lake, &changes->set, NULL, 0),
 								   lake_head(lake));
-	CHECK_STRING(attempt.metadata_location, lake->pointer);
+	CHECK(lake_is_noop(attempt));
 	CHECK_INT(attempt.snapshot_id, -1);
 	changes->set.removes_all = false;
 	attempt = iceberg_commit_build(lake_begin(lake, &changes->set, same, 2),
 								   lake_head(lake));
-	CHECK_STRING(attempt.metadata_location, lake->pointer);
+	CHECK(lake_is_noop(attempt));
 	uncommitted_sync(lake->store, lake->store->puts);
 	CHECK_INT(lake_metadata_files(lake), 1);
 }

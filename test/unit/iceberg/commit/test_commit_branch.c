@@ -8,6 +8,7 @@
 #include "iceberg/metadata/table_history.h"
 #include "table/changes.h"
 #include "table/format.h"
+#include "table/history.h"
 
 #include "commit_fixture.h"
 
@@ -334,7 +335,7 @@ staged_snapshots_are_nobodys_head(LakeArena *arena)
 		CHECK_INT(lake_snapshot(lake)->parent_id, made.m);
 		CHECK_STRING(lake_files(lake), "/a /m /n");
 		CHECK_STRING(lake_steps_again(steps), "");
-		CHECK_STRING(steps->attempts[0].metadata_location, lake->pointer);
+		CHECK(lake_is_noop(steps->attempts[0]));
 		CHECK_INT(steps->attempts[0].snapshot_id, id);
 	}
 }

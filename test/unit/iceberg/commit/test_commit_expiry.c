@@ -5,7 +5,9 @@
 #include "iceberg/metadata/metadata.h"
 #include "iceberg/metadata/table_history.h"
 #include "table/changes.h"
+#include "table/cleanup.h"
 #include "table/format.h"
+#include "table/history.h"
 
 #include "commit_fixture.h"
 
@@ -128,8 +130,7 @@ refs_go_alone(LakeArena *arena)
 	lake_change_history(h.lake, expiry(&h, "", "b"));
 	CHECK_STRING(snapshots_of(&h), "ABSCD");
 	CHECK(strstr(lake_member(h.lake, "refs"), "\"b\"") == NULL);
-	CHECK_STRING(attempt(&h, expiry(&h, "", "b")).metadata_location,
-				 h.lake->pointer);
+	CHECK(lake_is_noop(attempt(&h, expiry(&h, "", "b"))));
 }
 
 static void
@@ -217,7 +218,7 @@ others_may_go_on(LakeArena *arena)
 	lake_step_history(steps, expiry(&h, "C", NULL));
 	lake_change_history(h.lake, expiry(&h, "C", NULL));
 	CHECK_STRING(lake_steps_again(steps), "");
-	CHECK_STRING(steps->attempts[0].metadata_location, h.lake->pointer);
+	CHECK(lake_is_noop(steps->attempts[0]));
 }
 
 static void

@@ -7,6 +7,7 @@
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
 #include "table/changes.h"
+#include "table/cleanup.h"
 #include "table/format.h"
 
 #include "commit_fixture.h"
@@ -76,7 +77,7 @@ moving_to_where_it_is_changes_nothing(LakeArena *arena)
 		attempt(&h, lake_history(h.lake, HISTORY_MOVE_BRANCH, "main",
 							 h.ids[2]));
 
-	CHECK_STRING(same.metadata_location, h.lake->pointer);
+	CHECK(lake_is_noop(same));
 	CHECK_INT(same.snapshot_id, h.ids[2]);
 }
 
@@ -95,7 +96,7 @@ a_rollback_never_discards_what_it_has_not_seen(LakeArena *arena)
 							 "seen it.", (long long) h.ids[3],
 							 (long long) h.ids[2]));
 	CHECK_INT(steps->attempts[0].conflict_kind, CONFLICT_HISTORY);
-	CHECK(steps->attempts[0].metadata_location == NULL);
+	CHECK(steps->attempts[0].updates == NULL);
 }
 
 /* the insert moves on to others' commits, but what is below it was discarded */
@@ -220,15 +221,13 @@ what_is_so_already_is_no_change(LakeArena *arena)
 	change->max_ref_age_ms = 5;
 	lake_change_history(h.lake, change);
 	change->seen_id = h.ids[0];
-	CHECK_STRING(attempt(&h, change).metadata_location, h.lake->pointer);
+	CHECK(lake_is_noop(attempt(&h, change)));
 	change->max_ref_age_ms = -1;
-	CHECK_STRING(attempt(&h, change).metadata_location, h.lake->pointer);
+	CHECK(lake_is_noop(attempt(&h, change)));
 	change->max_ref_age_ms = 6;
-	CHECK(strcmp(attempt(&h, change).metadata_location,
-				 h.lake->pointer) != 0);
-	CHECK_STRING(attempt(&h, lake_history(h.lake, HISTORY_DROP_REF, "x",
-										  -1)).metadata_location,
-				 h.lake->pointer);
+	CHECK(attempt(&h, change).changed);
+	CHECK(lake_is_noop(attempt(&h, lake_history(h.lake, HISTORY_DROP_REF, "x",
+										  -1))));
 }
 
 static void
@@ -444,13 +443,12 @@ a_step_that_comes_to_nothing_is_passed_over(LakeArena *arena)
 
 	lake_step_history(steps, lake_history(h.lake, HISTORY_MOVE_BRANCH, "main",
 										  h.ids[2]));
-	CHECK_STRING(steps->attempts[0].metadata_location, before);
+	CHECK(lake_is_noop(steps->attempts[0]));
 	lake_step_history(steps, lake_history(h.lake, HISTORY_SET_REF, "t",
 										  h.ids[0]));
 	lake_step_history(steps, lake_history(h.lake, HISTORY_DROP_REF, "none",
 										  -1));
-	CHECK_STRING(steps->attempts[2].metadata_location,
-				 steps->attempts[1].metadata_location);
+	CHECK(!steps->attempts[2].changed && steps->attempts[2].updates != NULL);
 	lake_step_history(steps, lake_history(h.lake, HISTORY_SET_REF, "u",
 										  h.ids[0]));
 	lake_steps_swap(steps);
@@ -468,11 +466,13 @@ a_swap_of_several_that_was_done_after_all_is_known(LakeArena *arena)
 
 	lake_step_history(steps, lake_history(h.lake, HISTORY_MOVE_BRANCH, "main",
 										  h.ids[0]));
+	/* The branch's new snapshot proves that the rollback was committed too. */
+	change->snapshot_id = -1;
 	lake_step_history(steps, change);
 	lake_steps_swap(steps);
 	h.ids[3] = lake_append(h.lake, lake_data(h.lake, "/d", 10, 1, 1, 10));
 	CHECK_STRING(lake_steps_again(steps), "");
-	CHECK_STRING(steps->attempts[1].metadata_location, h.lake->pointer);
+	CHECK(lake_is_noop(steps->attempts[1]));
 	CHECK_INT(steps->attempts[0].snapshot_id, h.ids[0]);
 	CHECK_STRING(lake_files(h.lake), "/a /d");
 }

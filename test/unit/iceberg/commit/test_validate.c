@@ -13,11 +13,9 @@
 #include "iceberg/manifest/manifest_list_writer.h"
 #include "iceberg/manifest/manifest_writer.h"
 #include "iceberg/metadata/iceberg_table.h"
-#include "iceberg/metadata/metadata.h"
 #include "iceberg/metadata/partition_spec.h"
 #include "iceberg/metadata/table_history.h"
-#include "iceberg/update/metadata_writer.h"
-#include "io/uncommitted_files.h"
+#include "iceberg/update/table_update.h"
 #include "table/changes.h"
 #include "table/format.h"
 #include "types/type.h"
@@ -126,8 +124,7 @@ commit_equality_deletes(Lake *lake, bool adds_data)
 		.sequence_number = 9, .operation = adds_data ? "overwrite" : "delete",
 		.manifest_list = lake_printf(lake->arena, "%s/metadata/list",
 									 lake->directory)};
-	MetadataUpdate update = {.snapshot_count = 1, .snapshots = &snapshot,
-	.ref = "main", .ref_snapshot_id = 77};
+	TableUpdates *updates = updates_create(lake->arena, head, NULL, 0);
 	ManifestListHeader header = {.format_version = head->format_version,
 		.snapshot_id = 77, .parent_id = snapshot.parent_id,
 	.sequence_number = 9};
@@ -137,12 +134,11 @@ commit_equality_deletes(Lake *lake, bool adds_data)
 												 head->current_snapshot,
 												 &count);
 	ManifestWriter *writer;
-	LakeBytes	text;
 
 	header.first_row_id = iceberg_table(head)->next_row_id;
 	snapshot.first_row_id = header.first_row_id;
 	snapshot.timestamp_ms = iceberg_last_updated_ms(head) + 1;
-	update.last_updated_ms = snapshot.timestamp_ms;
+	snapshot.timestamp_ms;
 	for (size_t i = 0; i < count; i++)
 		rows[i].old = &old[i];
 	for (int i = 0; i < 1 + adds_data; i++)
@@ -163,11 +159,9 @@ commit_equality_deletes(Lake *lake, bool adds_data)
 		manifest_list_write(lake->arena, lake->store, snapshot.manifest_list,
 							&header, rows, count, CODEC_NONE, 0) -
 		snapshot.first_row_id;
-	text = iceberg_read_metadata_text(lake->arena, lake->store, lake->pointer);
-	text = metadata_apply(lake->arena, text, lake->pointer, &update);
-	lake->pointer = metadata_put(lake->arena, lake->store, head->location,
-								 lake->pointer, false, text);
-	uncommitted_sync(lake->store, lake->store->puts);
+	updates_add_snapshot(updates, head, &snapshot);
+	updates_move_branch(updates, head, "main", 77);
+	lake_apply(lake, updates);
 }
 
 static void

@@ -3,8 +3,17 @@
  */
 #include "base/json.h"
 #include "base/json_scan.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/metadata.h"
+#include "iceberg/metadata/table_history.h"
 #include "iceberg/update/metadata_writer.h"
+#include "iceberg/update/table_update.h"
+#include "table/changes.h"
+#include "table/format.h"
 #include "unit.h"
+
+/* The members that a snapshot needs in order to be current. */
+#define REQUIRED ",\"timestamp-ms\":1,\"manifest-list\":\"l\""
 
 static LakeBytes
 bytes(const char *text)
@@ -23,6 +32,51 @@ member(LakeArena *arena, LakeBytes text, const char *key)
 	if (!json_scan_member(text, key, &value))
 		return "(none)";
 	return lake_strndup(arena, (const char *) value.data, value.len);
+}
+
+/* Parses a table with the given members, adding the other required ones. */
+static const LakeTable *
+table(LakeArena *arena, const char *members, const char *location)
+{
+	const char *text =
+		lake_printf(arena, "{\"table-uuid\":\"u\",\"location\":\"/t\","
+					"\"last-column-id\":0,\"current-schema-id\":3,\"schemas\":"
+					"[{\"type\":\"struct\",\"schema-id\":3,\"fields\":[]}],"
+					"\"default-spec-id\":0,\"last-partition-id\":999,"
+					"\"partition-specs\":[{\"spec-id\":0,\"fields\":[]}],"
+					"\"default-sort-order-id\":0,\"sort-orders\":[],%s", members + 1);
+
+	return iceberg_metadata_parse(arena, bytes(text), location);
+}
+
+static LakeBytes
+append(LakeArena *arena, const LakeTable *base, const NewSnapshot *added,
+	   const char *branch)
+{
+	TableUpdates *updates = updates_create(arena, base, NULL, 0);
+
+	updates_add_snapshot(updates, base, added);
+	updates_move_branch(updates, base, branch, added->id);
+	return metadata_apply(arena, base, updates);
+}
+
+static LakeBytes
+expire(LakeArena *arena, const LakeTable *base, const int64_t *ids, int count)
+{
+	TableUpdates *updates = updates_create(arena, base, NULL, 5000);
+
+	updates_remove_snapshots(updates, base, ids, count);
+	return metadata_apply(arena, base, updates);
+}
+
+static LakeBytes
+set_properties(LakeArena *arena, const LakeTable *base, const char *const *pairs,
+			   int count)
+{
+	TableUpdates *updates = updates_create(arena, base, NULL, 1);
+
+	updates_change_properties(updates, pairs, count);
+	return metadata_apply(arena, base, updates);
 }
 
 static const char *const summary[] = {"added-records", "1", "k\"", "v\n"};
@@ -56,15 +110,7 @@ static void
 a_first_snapshot_is_added(LakeArena *arena)
 {
 	NewSnapshot added = snapshot(42, 8);
-	MetadataUpdate update = {
-		.last_updated_ms = 5008,
-		.snapshot_count = 1,
-		.snapshots = &added,
-		.ref = "main",
-		.ref_snapshot_id = 42
-	};
-	LakeBytes	text = metadata_apply(arena, bytes(base_v2), "/t/m/0.json",
-									  &update);
+	LakeBytes	text = append(arena, table(arena, base_v2, "/t/m/0.json"), &added, "main");
 
 	json_parse(arena, text, "metadata");
 	CHECK_STRING(member(arena, text, "x-other"), "{\"a\" : [1,  2]}");
@@ -78,7 +124,7 @@ a_first_snapshot_is_added(LakeArena *arena)
 	CHECK_STRING(member(arena, text, "snapshots"),
 				 "[{\"sequence-number\":8,\"snapshot-id\":42,"
 				 "\"timestamp-ms\":5008,\"summary\":{\"operation\":\"append\","
-				 "\"added-records\":\"1\",\"k\\\"\":\"v\\u000a\"},"
+				 "\"added-records\":\"1\",\"k\\\"\":\"v\\n\"},"
 				 "\"manifest-list\":\"/t/metadata/snap.avro\","
 				 "\"schema-id\":3}]");
 	CHECK_STRING(member(arena, text, "snapshot-log"),
@@ -97,31 +143,24 @@ former_snapshots_refs_and_logs_keep_their_bytes(LakeArena *arena)
 	"\"current-snapshot-id\":1,"
 	"\"refs\":{\"main\":{\"type\":\"branch\", \"snapshot-id\":1, "
 	"\"max-ref-age-ms\":9},\"t\":{\"snapshot-id\" : 1,\"type\":\"tag\"}},"
-	"\"snapshots\":[{\"snapshot-id\" : 1 }],"
+	"\"snapshots\":[{\"snapshot-id\" : 1 " REQUIRED "}],"
 	"\"snapshot-log\":[{\"timestamp-ms\" : 1,\"snapshot-id\":1}],"
 	"\"metadata-log\":[{\"timestamp-ms\":1,\"metadata-file\":\"a\"}],"
 	"\"properties\":{\"write.metadata.previous-versions-max\":\"1\"}}";
 	NewSnapshot added = snapshot(42, 8);
-	MetadataUpdate update = {
-		.last_updated_ms = 5008,
-		.snapshot_count = 1,
-		.snapshots = &added,
-		.ref = "main",
-		.ref_snapshot_id = 42
-	};
 	LakeBytes	text;
 
 	added.parent_id = 1;
 	added.first_row_id = 100;
 	added.added_rows = 11;
-	text = metadata_apply(arena, bytes(base), "b", &update);
+	text = append(arena, table(arena, base, "b"), &added, "main");
 	json_parse(arena, text, "metadata");
 	CHECK_STRING(member(arena, text, "refs"),
 				 "{\"main\":{\"snapshot-id\":42,\"type\":\"branch\","
 				 "\"max-ref-age-ms\":9},"
 				 "\"t\":{\"snapshot-id\" : 1,\"type\":\"tag\"}}");
 	CHECK(strstr(member(arena, text, "snapshots"),
-				 "[{\"snapshot-id\" : 1 },{") != NULL);
+				 "[{\"snapshot-id\" : 1 " REQUIRED "},{") != NULL);
 	CHECK(strstr(member(arena, text, "snapshots"),
 				 "\"first-row-id\":100,\"added-rows\":11}]") != NULL);
 	CHECK_STRING(member(arena, text, "snapshot-log"),
@@ -139,42 +178,22 @@ a_branch_leaves_main_alone(LakeArena *arena)
 	static const char base[] =
 		"{\"format-version\":2,\"last-updated-ms\":4000,"
 	"\"last-sequence-number\":7,\"current-snapshot-id\":1,"
-	"\"snapshots\":[{\"snapshot-id\":1}]}";
+	"\"snapshots\":[{\"snapshot-id\":1" REQUIRED "}]}";
 	NewSnapshot added = snapshot(42, 8);
-	MetadataUpdate update = {
-		.last_updated_ms = 5008,
-		.snapshot_count = 1,
-		.snapshots = &added,
-		.ref = "a\"b",
-		.ref_snapshot_id = 42
-	};
-	LakeBytes	text = metadata_apply(arena, bytes(base), NULL, &update);
+	LakeBytes	text = append(arena, table(arena, base, "x"), &added, "a\"b");
 
 	CHECK_STRING(member(arena, text, "refs"),
 				 "{\"main\":{\"snapshot-id\":1,\"type\":\"branch\"},"
 				 "\"a\\\"b\":{\"snapshot-id\":42,\"type\":\"branch\"}}");
 	CHECK_STRING(member(arena, text, "current-snapshot-id"), "1");
 	CHECK_STRING(member(arena, text, "snapshot-log"), "(none)");
-	CHECK_STRING(member(arena, text, "metadata-log"), "(none)");
-	/* and once more: it is known now */
-	update.snapshot_count = 0;
-	update.ref_snapshot_id = 1;
-	text = metadata_apply(arena, text, NULL, &update);
-	CHECK_STRING(member(arena, text, "refs"),
-				 "{\"main\":{\"snapshot-id\":1,\"type\":\"branch\"},"
-				 "\"a\\\"b\":{\"snapshot-id\":1,\"type\":\"branch\"}}");
 }
 
 static void
 properties_are_set_and_unset(LakeArena *arena)
 {
 	const char *const changes[] = {"b", "3\\", "c", "4", "a", NULL};
-	MetadataUpdate update = {
-		.last_updated_ms = 1,
-		.property_count = 3,
-		.properties = changes
-	};
-	LakeBytes	text = metadata_apply(arena, bytes(base_v2), "x", &update);
+	LakeBytes	text = set_properties(arena, table(arena, base_v2, "x"), changes, 3);
 
 	CHECK_STRING(member(arena, text, "properties"),
 				 "{\"b\":\"3\\\\\",\"c\":\"4\"}");
@@ -186,34 +205,41 @@ static void
 reserved_properties_are_refused(LakeArena *arena)
 {
 	const char *const changes[] = {"current-schema", "x"};
-	MetadataUpdate update = {.property_count = 1, .properties = changes};
 
 	CHECK_THROWS(LAKE_ERROR_INVALID, "reserved",
-				 metadata_apply(arena, bytes(base_v2), "x", &update));
+				 set_properties(arena, table(arena, base_v2, "x"), changes, 1));
 }
 
 static void
-of_repeated_members_one_is_left(LakeArena *arena)
+unmet_requirements_are_rejected(LakeArena *arena)
 {
-	static const char base[] =
-		"{\"last-updated-ms\":1,\"format-version\":2,\"last-updated-ms\":9}";
-	MetadataUpdate update = {.last_updated_ms = 5};
-	LakeBytes	text = metadata_apply(arena, bytes(base), NULL, &update);
+	const LakeTable *base = table(arena, base_v2, "x");
+	TableUpdates *updates = updates_create(arena, base, NULL, 0);
+	NewSnapshot added = snapshot(42, 8);
+	IcebergTable other = *iceberg_table(base);
 
-	CHECK_STRING(lake_strndup(arena, (const char *) text.data, text.len),
-				 "{\"last-updated-ms\":9,\"format-version\":2}");
+	other.table.uuid = "v";
+	CHECK_THROWS(LAKE_ERROR_INTERNAL, "assert-table-uuid",
+				 metadata_apply(arena, &other.table, updates));
+	CHECK_THROWS(LAKE_ERROR_INTERNAL, "assert-table-uuid",
+				 metadata_apply(arena, NULL, updates));
+	CHECK_THROWS(LAKE_ERROR_INTERNAL, "assert-create",
+				 metadata_apply(arena, base, updates_create(arena, NULL, NULL, 0)));
+	updates_require_ref(updates, "main", 1);
+	CHECK_THROWS(LAKE_ERROR_INTERNAL, "assert-ref-snapshot-id(main)",
+				 metadata_apply(arena, base, updates));
+	added.schema_id = 4;
+	CHECK_THROWS(LAKE_ERROR_INTERNAL, "assert-current-schema-id",
+				 append(arena, base, &added, "main"));
 }
 
 static void
 a_sequence_number_must_grow(LakeArena *arena)
 {
 	NewSnapshot added = snapshot(42, 7);
-	MetadataUpdate update = {
-		.snapshot_count = 1, .snapshots = &added
-	};
 
 	CHECK_THROWS(LAKE_ERROR_INTERNAL, "sequence number",
-				 metadata_apply(arena, bytes(base_v2), "x", &update));
+				 append(arena, table(arena, base_v2, "x"), &added, "main"));
 }
 
 static const char base_log[] =
@@ -222,8 +248,9 @@ static const char base_log[] =
 "\"refs\":{\"main\":{\"snapshot-id\":4,\"type\":\"branch\"},"
 "\"old\":{\"snapshot-id\":1,\"type\":\"tag\"}, "
 "\"s\\u0065en\": {\"type\":\"tag\",\"snapshot-id\":3}},"
-"\"snapshots\":[{\"snapshot-id\":1}, {\"snapshot-id\" :2},{\"snapshot-id\":3 },"
-"{\"snapshot-id\":4}],"
+"\"snapshots\":[{\"snapshot-id\":1}, {\"snapshot-id\" :2" REQUIRED "},"
+"{\"snapshot-id\":3 " REQUIRED "},"
+"{\"snapshot-id\":4" REQUIRED "}],"
 "\"statistics\":[{\"snapshot-id\":2,\"statistics-path\":\"a\"},"
 "{\"snapshot-id\":3, \"statistics-path\":\"b\"},7],"
 "\"partition-statistics\":[ {\"snapshot-id\":3}],"
@@ -235,15 +262,10 @@ static void
 snapshots_go_with_all_that_is_of_them(LakeArena *arena)
 {
 	const int64_t removed[] = {2, 1};
-	MetadataUpdate update = {
-		.last_updated_ms = 5000,
-		.removed_count = 2,
-		.removed = removed
-	};
-	LakeBytes	text = metadata_apply(arena, bytes(base_log), "x", &update);
+	LakeBytes	text = expire(arena, table(arena, base_log, "x"), removed, 2);
 
 	CHECK_STRING(member(arena, text, "snapshots"),
-				 "[{\"snapshot-id\":3 },{\"snapshot-id\":4}]");
+				 "[{\"snapshot-id\":3 " REQUIRED "},{\"snapshot-id\":4" REQUIRED "}]");
 	CHECK_STRING(member(arena, text, "refs"),
 				 "{\"main\":{\"snapshot-id\":4,\"type\":\"branch\"},"
 				 "\"s\\u0065en\":{\"type\":\"tag\",\"snapshot-id\":3}}");
@@ -262,8 +284,7 @@ static void
 the_log_is_cut_at_what_has_gone(LakeArena *arena)
 {
 	const int64_t removed[] = {2};
-	MetadataUpdate update = {.removed_count = 1, .removed = removed};
-	LakeBytes	text = metadata_apply(arena, bytes(base_log), "x", &update);
+	LakeBytes	text = expire(arena, table(arena, base_log, "x"), removed, 1);
 
 	CHECK_STRING(member(arena, text, "snapshot-log"),
 				 "[{\"timestamp-ms\":30,\"snapshot-id\":1},"
@@ -273,16 +294,14 @@ the_log_is_cut_at_what_has_gone(LakeArena *arena)
 static void
 names_are_the_same_however_they_are_escaped(LakeArena *arena)
 {
-	const char *const dropped[] = {"old"};
-	MetadataUpdate update = {
-		.ref = "seen",
-		.ref_snapshot_id = 4,
-		.max_ref_age_ms = 9,
-		.dropped_count = 1,
-		.dropped = dropped
-	};
-	LakeBytes	text = metadata_apply(arena, bytes(base_log), "x", &update);
+	const LakeTable *base = table(arena, base_log, "x");
+	TableUpdates *updates = updates_create(arena, base, NULL, 0);
+	SnapshotRef	tag = {"seen", true, 4, 9, -1, -1};
+	LakeBytes	text;
 
+	updates_set_ref(updates, base, &tag);
+	updates_remove_ref(updates, iceberg_find_ref(arena, base, "old"));
+	text = metadata_apply(arena, base, updates);
 	CHECK_STRING(member(arena, text, "refs"),
 				 "{\"main\":{\"snapshot-id\":4,\"type\":\"branch\"},"
 				 "\"s\\u0065en\":{\"snapshot-id\":4,\"type\":\"tag\","
@@ -291,31 +310,29 @@ names_are_the_same_however_they_are_escaped(LakeArena *arena)
 }
 
 static void
-a_base_that_nobody_has_seen_is_not_logged(LakeArena *arena)
+intermediate_versions_are_not_logged(LakeArena *arena)
 {
-	MetadataUpdate update = {
-		.last_updated_ms = 5000,
-		.ref = "main",
-		.ref_snapshot_id = 3,
-		.main_since_ms = 4500,
-		.is_main_logged = true,
-		.seen_main_id = 1
-	};
-	LakeBytes	text = metadata_apply(arena, bytes(base_log), NULL, &update);
+	const LakeTable *base = table(arena, base_log, "x");
+	const LakeTable *head = base;
+	TableUpdates *updates = NULL;
 
-	CHECK_STRING(member(arena, text, "snapshot-log"),
-				 "[{\"timestamp-ms\":10,\"snapshot-id\":1},"
-				 "{\"timestamp-ms\":20,\"snapshot-id\":2},"
-				 "{\"timestamp-ms\":30,\"snapshot-id\":1},"
-				 "{\"timestamp-ms\":4500,\"snapshot-id\":3}]");
-	CHECK_STRING(member(arena, text, "metadata-log"), "(none)");
-	/* back to where it was seen */
-	update.ref_snapshot_id = 1;
-	text = metadata_apply(arena, bytes(base_log), NULL, &update);
-	CHECK_STRING(member(arena, text, "snapshot-log"),
-				 "[{\"timestamp-ms\":10,\"snapshot-id\":1},"
-				 "{\"timestamp-ms\":20,\"snapshot-id\":2},"
-				 "{\"timestamp-ms\":30,\"snapshot-id\":1}]");
+	/* main goes from 4 through 2 and 3 back to 4. */
+	for (int id = 2; id <= 4; id++)
+	{
+		const char *end = id == 4 ? ":40}]" :
+			lake_printf(arena, ":40},{\"timestamp-ms\":%d,\"snapshot-id\":%d}]",
+						5000 + id, id);
+		LakeBytes	text;
+
+		updates = updates_create(arena, head, updates, 5000 + id);
+		updates_move_branch(updates, head, "main", id);
+		text = metadata_apply(arena, base, updates);
+		CHECK(strstr(member(arena, text, "snapshot-log"), end) != NULL);
+		CHECK_STRING(member(arena, text, "metadata-log"),
+					 "[{\"timestamp-ms\":4000,\"metadata-file\":\"x\"}]");
+		head = iceberg_metadata_parse(arena, text, "pending");
+		CHECK_INT(head->current_snapshot->id, id);
+	}
 }
 
 static const UnitTest tests[] = {
@@ -324,12 +341,12 @@ static const UnitTest tests[] = {
 	UNIT(a_branch_leaves_main_alone),
 	UNIT(properties_are_set_and_unset),
 	UNIT(reserved_properties_are_refused),
-	UNIT(of_repeated_members_one_is_left),
+	UNIT(unmet_requirements_are_rejected),
 	UNIT(a_sequence_number_must_grow),
 	UNIT(snapshots_go_with_all_that_is_of_them),
 	UNIT(the_log_is_cut_at_what_has_gone),
 	UNIT(names_are_the_same_however_they_are_escaped),
-	UNIT(a_base_that_nobody_has_seen_is_not_logged),
+	UNIT(intermediate_versions_are_not_logged),
 };
 
 UNIT_MAIN(tests)

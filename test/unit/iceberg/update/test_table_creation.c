@@ -7,6 +7,8 @@
 
 #include "base/json.h"
 #include "base/json_scan.h"
+#include "catalogs/metadata_file.h"
+#include "iceberg/iceberg_format.h"
 #include "iceberg/metadata/metadata.h"
 #include "iceberg/update/table_creation.h"
 #include "io/local/local_store.h"
@@ -117,7 +119,8 @@ create(LakeArena *arena, TableCreation creation, LakeBytes *text)
 	const char *location;
 
 	creation.location = directory;
-	location = iceberg_create(arena, store, &creation);
+	location = metadata_file_write(arena, store, &iceberg_format, NULL,
+								   iceberg_create(arena, &creation));
 	uncommitted_sync(store, store->puts);
 	CHECK(strncmp(location, directory, strlen(directory)) == 0);
 	CHECK(strncmp(location + strlen(directory), "/metadata/00000-", 16) == 0);
@@ -271,7 +274,8 @@ properties_say_where_metadata_goes_and_how(LakeArena *arena)
 		.property_count = 2,
 		.properties = pairs
 	};
-	const char *location = iceberg_create(arena, store, &creation);
+	const char *location = metadata_file_write(arena, store, &iceberg_format, NULL,
+								   iceberg_create(arena, &creation));
 
 	CHECK(strncmp(location, lake_printf(arena, "%s/other/00000-", directory),
 				  strlen(directory) + 13) == 0);

@@ -1,0 +1,184 @@
+/*
+ * Serializing requirements and updates as requests to an Iceberg REST catalog.
+ *
+ * Iceberg REST catalog specification, CommitTableRequest and CreateTableRequest.
+ */
+#include "base/json.h"
+#include "base/json_writer.h"
+#include "iceberg/update/rest_request.h"
+#include "iceberg/update/table_update.h"
+#include "table/changes.h"
+
+/* Selects what the request has added last, whose id the server may reassign. */
+#define LAST_ADDED	(-1)
+
+typedef struct ActionNames
+{
+	const char *action;
+	const char *argument;		/* the member that holds its main argument */
+} ActionNames;
+
+static const ActionNames action_names[] = {
+	[UPDATE_ASSIGN_UUID] = {"assign-uuid", "uuid"},
+	[UPDATE_FORMAT_VERSION] = {"upgrade-format-version", "format-version"},
+	[UPDATE_ADD_SCHEMA] = {"add-schema", "schema"},
+	[UPDATE_SET_CURRENT_SCHEMA] = {"set-current-schema", "schema-id"},
+	[UPDATE_ADD_SPEC] = {"add-spec", "spec"},
+	[UPDATE_SET_DEFAULT_SPEC] = {"set-default-spec", "spec-id"},
+	[UPDATE_ADD_SORT_ORDER] = {"add-sort-order", "sort-order"},
+	[UPDATE_SET_DEFAULT_SORT_ORDER] = {"set-default-sort-order", "sort-order-id"},
+	[UPDATE_SET_LOCATION] = {"set-location", "location"},
+	[UPDATE_ADD_SNAPSHOT] = {"add-snapshot", "snapshot"},
+	[UPDATE_REMOVE_SNAPSHOTS] = {"remove-snapshots", "snapshot-ids"},
+	[UPDATE_SET_SNAPSHOT_REF] = {"set-snapshot-ref", "ref-name"},
+	[UPDATE_REMOVE_SNAPSHOT_REF] = {"remove-snapshot-ref", "ref-name"},
+	[UPDATE_SET_PROPERTIES] = {"set-properties", "updates"},
+	[UPDATE_REMOVE_PROPERTIES] = {"remove-properties", "removals"},
+};
+
+static void
+add_string_array(LakeJson *object, const char *key, const char *const *strings,
+				 int count)
+{
+	LakeJson   *array = json_add_array(object, key);
+
+	for (int i = 0; i < count; i++)
+		json_push_string(array, strings[i]);
+}
+
+static void
+push_requirement(LakeJson *array, const TableRequirement *requirement)
+{
+	LakeJson   *json = json_push_object(array);
+
+	json_add_string(json, "type", requirement_type(requirement->kind));
+	switch (requirement->kind)
+	{
+		case ASSERT_CREATE:
+			break;
+		case ASSERT_TABLE_UUID:
+			json_add_string(json, "uuid", requirement->name);
+			break;
+		case ASSERT_REF_SNAPSHOT_ID:
+			json_add_string(json, "ref", requirement->name);
+			if (requirement->id == -1)
+				json_add(json, "snapshot-id", NULL);
+			else
+				json_add_int(json, "snapshot-id", requirement->id);
+			break;
+		case ASSERT_CURRENT_SCHEMA_ID:
+			json_add_int(json, "current-schema-id", requirement->id);
+			break;
+	}
+}
+
+static void
+push_update(LakeJson *array, const TableUpdate *update)
+{
+	LakeJson   *json = json_push_object(array);
+	const char *key = action_names[update->action].argument;
+
+	json_add_string(json, "action", action_names[update->action].action);
+	switch (update->action)
+	{
+		case UPDATE_ASSIGN_UUID:
+		case UPDATE_SET_LOCATION:
+		case UPDATE_REMOVE_SNAPSHOT_REF:
+			json_add_string(json, key, update->text);
+			break;
+		case UPDATE_FORMAT_VERSION:
+			json_add_int(json, key, update->number);
+			break;
+		case UPDATE_ADD_SCHEMA:
+			json_add(json, key, update->json);
+			/* Deprecated, but older servers expect it. */
+			json_add_int(json, "last-column-id", update->number);
+			break;
+		case UPDATE_ADD_SPEC:
+		case UPDATE_ADD_SORT_ORDER:
+		case UPDATE_ADD_SNAPSHOT:
+			json_add(json, key, update->json);
+			break;
+		case UPDATE_SET_CURRENT_SCHEMA:
+		case UPDATE_SET_DEFAULT_SPEC:
+		case UPDATE_SET_DEFAULT_SORT_ORDER:
+			json_add_int(json, key, LAST_ADDED);
+			break;
+		case UPDATE_REMOVE_SNAPSHOTS:
+			json = json_add_array(json, key);
+			for (int i = 0; i < update->count; i++)
+				json_push_int(json, update->ids[i]);
+			break;
+		case UPDATE_SET_SNAPSHOT_REF:
+			json_add_string(json, key, update->ref->name);
+			snapshot_ref_to_json(json, update->ref);
+			break;
+		case UPDATE_SET_PROPERTIES:
+			json_add_strings(json_add_object(json, key), update->strings, update->count);
+			break;
+		case UPDATE_REMOVE_PROPERTIES:
+			add_string_array(json, key, update->strings, update->count);
+			break;
+	}
+}
+
+LakeJson *
+rest_commit_request(LakeArena *arena, const char *const *levels, int depth,
+					const char *name, const TableUpdates *updates)
+{
+	LakeJson   *request = json_new_object(arena);
+	LakeJson   *identifier = json_add_object(request, "identifier");
+	LakeJson   *array;
+	const TableRequirement *requirements;
+	const TableUpdate *list;
+	size_t		count;
+
+	add_string_array(identifier, "namespace", levels, depth);
+	json_add_string(identifier, "name", name);
+
+	array = json_add_array(request, "requirements");
+	requirements = updates_requirements(arena, updates, &count);
+	for (size_t i = 0; i < count; i++)
+		push_requirement(array, &requirements[i]);
+
+	array = json_add_array(request, "updates");
+	list = updates_list(arena, updates, &count);
+	for (size_t i = 0; i < count; i++)
+		push_update(array, &list[i]);
+	return request;
+}
+
+LakeJson *
+rest_create_request(LakeArena *arena, const char *name, const TableUpdates *updates,
+					bool stage_create)
+{
+	LakeJson   *request = json_new_object(arena);
+	LakeJson   *properties = json_new_object(arena);
+	size_t		count;
+	const TableUpdate *list = updates_list(arena, updates, &count);
+
+	if (updates->previous != NULL || updates_find_unmet(arena, updates, NULL) != NULL)
+		lake_throw(LAKE_ERROR_INTERNAL, "updates are not those of a table creation");
+	json_add_string(request, "name", name);
+	for (size_t i = 0; i < count; i++)
+	{
+		const TableUpdate *update = &list[i];
+
+		if (update->action == UPDATE_SET_LOCATION)
+			json_add_string(request, "location", update->text);
+		else if (update->action == UPDATE_ADD_SCHEMA)
+			json_add(request, "schema", update->json);
+		else if (update->action == UPDATE_ADD_SPEC)
+			json_add(request, "partition-spec", update->json);
+		else if (update->action == UPDATE_ADD_SORT_ORDER)
+			json_add(request, "write-order", update->json);
+		else if (update->action == UPDATE_SET_PROPERTIES)
+			json_add_strings(properties, update->strings, update->count);
+		else if (update->action == UPDATE_FORMAT_VERSION)
+			json_add_string(properties, "format-version",
+							lake_printf(arena, "%d", (int) update->number));
+	}
+	json_add_bool(request, "stage-create", stage_create);
+	json_add(request, "properties", properties);
+	return request;
+}

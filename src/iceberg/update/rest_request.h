@@ -1,0 +1,30 @@
+/*
+ * Serializing requirements and updates as requests to an Iceberg REST catalog.
+ *
+ * The results are in arena and remain valid after the updates are gone.
+ */
+#ifndef LAKE_REST_REQUEST_H
+#define LAKE_REST_REQUEST_H
+
+#include "base/json.h"
+#include "table/changes.h"
+
+/*
+ * Returns one CommitTableRequest for all commits in updates.  The table is
+ * identified by depth namespace levels and its name, so the result can also be an
+ * element of a CommitTransactionRequest.  Updates that create a table give the
+ * request that completes a staged creation.
+ */
+extern LakeJson *rest_commit_request(LakeArena *arena, const char *const *levels,
+									 int depth, const char *name,
+									 const TableUpdates *updates);
+
+/*
+ * Returns the CreateTableRequest for the result of TableFormat.create; other
+ * updates throw INTERNAL.  The server assigns its own UUID, and also the location
+ * if TableCreation.location was NULL, so continue from the metadata it returns.
+ */
+extern LakeJson *rest_create_request(LakeArena *arena, const char *name,
+									 const TableUpdates *updates, bool stage_create);
+
+#endif							/* LAKE_REST_REQUEST_H */
