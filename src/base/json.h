@@ -1,5 +1,5 @@
 /*
- * JSON scanning, parsing and string escaping.
+ * JSON scanning and parsing.
  *
  * The parser wraps json-c with limits on depth, size and memory.  The scanner
  * locates object members and array elements in unparsed text, so that callers
@@ -10,7 +10,7 @@
 #ifndef LAKE_JSON_H
 #define LAKE_JSON_H
 
-#include "base/bytes.h"
+#include "runtime/runtime.h"
 
 #define JSON_MAX_SIZE	(64 * 1024 * 1024)
 #define JSON_MAX_MEMORY	((size_t) 512 << 20)
@@ -121,9 +121,6 @@ extern LakeBytes json_string(LakeJson *value, const char *what);
  * value is serialized again.
  */
 extern const char *json_text(LakeJson *value);
-
-/* Append text, which must be valid UTF-8, as a quoted and escaped string. */
-extern void json_append_string(LakeBuffer *out, const char *text);
 
 /*
  * This alias is available only in the core, because PostgreSQL has its own

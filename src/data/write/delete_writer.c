@@ -13,6 +13,8 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "base/json.h"
+#include "base/json_splice.h"
+#include "base/json_writer.h"
 #include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_format.h"
 #include "compute/partition_key.h"
@@ -336,18 +338,28 @@ format_vector(const LakeBitmap *positions, LakeBuffer *blob)
 	buffer_append(blob, checksum, sizeof checksum);
 }
 
-static void
-append_blob_json(LakeBuffer *footer, const WrittenFile *file)
+/* Returns the footer entry of a vector, in arena.  Puffin spec, "BlobMetadata". */
+static LakeBytes
+format_blob_metadata(LakeArena *arena, const WrittenFile *file)
 {
-	buffer_printf(footer, "{\"type\":\"deletion-vector-v1\",\"fields\":[%d],"
-				  "\"snapshot-id\":-1,\"sequence-number\":-1,"
-				  "\"offset\":%lld,\"length\":%lld,\"properties\":"
-				  "{\"referenced-data-file\":", LAKE_FIELD_POS,
-				  (long long) file->content_offset,
-				  (long long) file->content_size);
-	json_append_string(footer, file->referenced_file);
-	buffer_printf(footer, ",\"cardinality\":\"%lld\"}}",
-				  (long long) file->record_count);
+	LakeArena  *scratch = lake_arena_create(arena, "Puffin blob metadata");
+	LakeJson   *blob = json_new_object(scratch);
+	LakeJson   *properties;
+	const char *text;
+
+	json_add_string(blob, "type", "deletion-vector-v1");
+	json_push_int(json_add_array(blob, "fields"), LAKE_FIELD_POS);
+	json_add_int(blob, "snapshot-id", -1);
+	json_add_int(blob, "sequence-number", -1);
+	json_add_int(blob, "offset", file->content_offset);
+	json_add_int(blob, "length", file->content_size);
+	properties = json_add_object(blob, "properties");
+	json_add_string(properties, "referenced-data-file", file->referenced_file);
+	json_add_string(properties, "cardinality",
+					lake_printf(scratch, "%lld", (long long) file->record_count));
+	text = json_to_cstring(arena, blob);
+	lake_arena_destroy(scratch);
+	return (LakeBytes) {(const uint8_t *) text, strlen(text)};
 }
 
 /* Builds the Puffin footer: magic, JSON payload, its length, flags, magic. */
@@ -356,18 +368,23 @@ format_footer(const WriteOptions *write, WrittenFile *const *files, int count,
 			  LakeBuffer *footer)
 {
 	uint32_t	words[2] = {0, 0};
+	LakeArena  *arena = footer->arena;
+	LakeBytes	text = {NULL, 0};
+	SplicedObject *payload = splice_open(arena, text);
+	LakeBytes  *blobs = lake_alloc_array(arena, (size_t) count, sizeof *blobs);
+	LakeJson   *properties = json_new_object(arena);
+
+	/* Serialize the entries one by one: json-c needs kilobytes for each. */
+	for (int i = 0; i < count; i++)
+		blobs[i] = format_blob_metadata(arena, files[i]);
+	splice_set_elements(payload, "blobs", blobs, (size_t) count);
+	json_add_string(properties, "created-by", write->created_by);
+	splice_set(payload, "properties", properties);
+	text = splice_text(arena, payload);
 
 	footer->len = 0;
-	buffer_append_text(footer, PUFFIN_MAGIC "{\"blobs\":[");
-	for (int i = 0; i < count; i++)
-	{
-		if (i > 0)
-			buffer_append_byte(footer, ',');
-		append_blob_json(footer, files[i]);
-	}
-	buffer_append_text(footer, "],\"properties\":{\"created-by\":");
-	json_append_string(footer, write->created_by);
-	buffer_append_text(footer, "}}");
+	buffer_append_text(footer, PUFFIN_MAGIC);
+	buffer_append(footer, text.data, text.len);
 	if (footer->len > INT32_MAX)
 		lake_throw(LAKE_ERROR_LIMIT, "the Puffin footer has %zu bytes",
 				   footer->len);

@@ -12,7 +12,8 @@
 
 #include "avro/avro_reader.h"
 #include "avro/avro_writer.h"
-#include "base/bytes.h"
+#include "base/json.h"
+#include "base/json_writer.h"
 #include "codec/codec.h"
 #include "iceberg/manifest/avro_field.h"
 #include "iceberg/manifest/manifest_entries.h"
@@ -50,44 +51,35 @@ typedef enum ListColumn
 #define FIRST_COUNT	COLUMN_ADDED_FILES
 #define LAST_COUNT	COLUMN_DELETED_ROWS
 
-#define SUMMARY_TYPE \
-	"{\"type\":\"array\",\"items\":{\"type\":\"record\",\"name\":\"r508\"," \
-	"\"fields\":[{\"name\":\"contains_null\",\"type\":\"boolean\"," \
-	"\"field-id\":509},{\"name\":\"contains_nan\",\"type\":[\"null\"," \
-	"\"boolean\"],\"default\":null,\"field-id\":518},{\"name\":" \
-	"\"lower_bound\",\"type\":[\"null\",\"bytes\"],\"default\":null," \
-	"\"field-id\":510},{\"name\":\"upper_bound\",\"type\":[\"null\"," \
-	"\"bytes\"],\"default\":null,\"field-id\":511}]},\"element-id\":508}"
-
 static const struct
 {
 	int32_t		id;
 	const char *name;
-	const char *type;			/* JSON */
+	const char *type;			/* Avro primitive; NULL: summaries_type() */
 	int			first_version;
 	bool		is_optional;	/* counts: only where one is unknown */
 }			columns[COLUMN_COUNT] =
 
 {
-	[COLUMN_PATH] = {500, "manifest_path", "\"string\"", 1, false},
-	[COLUMN_LENGTH] = {501, "manifest_length", "\"long\"", 1, false},
-	[COLUMN_SPEC_ID] = {502, "partition_spec_id", "\"int\"", 1, false},
-	[COLUMN_CONTENT] = {517, "content", "\"int\"", 2, false},
-	[COLUMN_SEQUENCE_NUMBER] = {515, "sequence_number", "\"long\"", 2, false},
-	[COLUMN_MIN_SEQUENCE_NUMBER] = {516, "min_sequence_number", "\"long\"", 2,
+	[COLUMN_PATH] = {500, "manifest_path", "string", 1, false},
+	[COLUMN_LENGTH] = {501, "manifest_length", "long", 1, false},
+	[COLUMN_SPEC_ID] = {502, "partition_spec_id", "int", 1, false},
+	[COLUMN_CONTENT] = {517, "content", "int", 2, false},
+	[COLUMN_SEQUENCE_NUMBER] = {515, "sequence_number", "long", 2, false},
+	[COLUMN_MIN_SEQUENCE_NUMBER] = {516, "min_sequence_number", "long", 2,
 	false},
-	[COLUMN_SNAPSHOT_ID] = {503, "added_snapshot_id", "\"long\"", 1, false},
-	[COLUMN_ADDED_FILES] = {504, "added_files_count", "\"int\"", 1, false},
-	[COLUMN_EXISTING_FILES] = {505, "existing_files_count", "\"int\"", 1,
+	[COLUMN_SNAPSHOT_ID] = {503, "added_snapshot_id", "long", 1, false},
+	[COLUMN_ADDED_FILES] = {504, "added_files_count", "int", 1, false},
+	[COLUMN_EXISTING_FILES] = {505, "existing_files_count", "int", 1,
 	false},
-	[COLUMN_DELETED_FILES] = {506, "deleted_files_count", "\"int\"", 1, false},
-	[COLUMN_ADDED_ROWS] = {512, "added_rows_count", "\"long\"", 1, false},
-	[COLUMN_EXISTING_ROWS] = {513, "existing_rows_count", "\"long\"", 1,
+	[COLUMN_DELETED_FILES] = {506, "deleted_files_count", "int", 1, false},
+	[COLUMN_ADDED_ROWS] = {512, "added_rows_count", "long", 1, false},
+	[COLUMN_EXISTING_ROWS] = {513, "existing_rows_count", "long", 1,
 	false},
-	[COLUMN_DELETED_ROWS] = {514, "deleted_rows_count", "\"long\"", 1, false},
-	[COLUMN_SUMMARIES] = {507, "partitions", SUMMARY_TYPE, 1, true},
-	[COLUMN_KEY_METADATA] = {519, "key_metadata", "\"bytes\"", 1, true},
-	[COLUMN_FIRST_ROW_ID] = {520, "first_row_id", "\"long\"", 3, true},
+	[COLUMN_DELETED_ROWS] = {514, "deleted_rows_count", "long", 1, false},
+	[COLUMN_SUMMARIES] = {507, "partitions", NULL, 1, true},
+	[COLUMN_KEY_METADATA] = {519, "key_metadata", "bytes", 1, true},
+	[COLUMN_FIRST_ROW_ID] = {520, "first_row_id", "long", 3, true},
 };
 
 /* of ManifestFile, from FIRST_COUNT on */
@@ -222,22 +214,35 @@ is_optional(const ListWriter *list, int column)
 	return columns[column].is_optional || list->has_unknown[column];
 }
 
+static LakeJson *
+summaries_type(LakeArena *arena)
+{
+	LakeJson   *summary = avro_schema_record(arena, "r508");
+	LakeJson   *boolean = json_new_string(arena, "boolean");
+	LakeJson   *bytes = json_new_string(arena, "bytes");
+
+	avro_schema_field(summary, "contains_null", 509, boolean, false);
+	avro_schema_field(summary, "contains_nan", 518, boolean, true);
+	avro_schema_field(summary, "lower_bound", 510, bytes, true);
+	avro_schema_field(summary, "upper_bound", 511, bytes, true);
+	return avro_schema_list(arena, 508, summary);
+}
+
 static const char *
 list_schema(const ListWriter *list)
 {
-	LakeBuffer	schema;
+	LakeArena  *arena = list->arena;
+	LakeJson   *record = avro_schema_record(arena, "manifest_file");
 
-	buffer_init(&schema, list->arena);
-	buffer_append_text(&schema, "{\"type\":\"record\","
-					   "\"name\":\"manifest_file\",\"fields\":[");
 	for (int i = 0; i < COLUMN_COUNT; i++)
 	{
 		if (columns[i].first_version <= list->header->format_version)
-			avro_schema_field(&schema, columns[i].name, columns[i].id,
-							  columns[i].type, is_optional(list, i));
+			avro_schema_field(record, columns[i].name, columns[i].id,
+							  columns[i].type == NULL ? summaries_type(arena) :
+							  json_new_string(arena, columns[i].type),
+							  is_optional(list, i));
 	}
-	buffer_append(&schema, "]}", sizeof "]}");
-	return (const char *) schema.data;
+	return json_to_cstring(arena, record);
 }
 
 static const char *

@@ -11,39 +11,77 @@
  */
 #include <string.h>
 
-#include "base/bytes.h"
 #include "base/decimal.h"
 #include "base/json.h"
+#include "base/json_writer.h"
 #include "compute/transform.h"
 #include "iceberg/manifest/manifest_schema.h"
 #include "types/field_names.h"
 #include "types/type.h"
 
-static void
-append_field(LakeBuffer *schema, const char *name, const char *safe_name,
-			 int32_t id, const char *type, bool is_optional)
+static LakeJson *
+complex_type(LakeArena *arena, const char *type)
 {
-	if (schema->len > 0 && schema->data[schema->len - 1] == '}')
-		buffer_append_byte(schema, ',');
-	buffer_printf(schema, "{\"name\":\"%s\",\"type\":", safe_name);
-	if (is_optional)
-		buffer_printf(schema, "[\"null\",%s],\"default\":null", type);
-	else
-		buffer_append_text(schema, type);
-	buffer_printf(schema, ",\"field-id\":%d", id);
-	if (strcmp(safe_name, name) != 0)
-	{
-		buffer_append_text(schema, ",\"iceberg-field-name\":");
-		json_append_string(schema, name);
-	}
-	buffer_append_byte(schema, '}');
+	LakeJson   *json = json_new_object(arena);
+
+	json_add_string(json, "type", type);
+	return json;
 }
 
-void
-avro_schema_field(LakeBuffer *schema, const char *name, int32_t id,
-				  const char *type, bool is_optional)
+LakeJson *
+avro_schema_record(LakeArena *arena, const char *name)
 {
-	append_field(schema, name, name, id, type, is_optional);
+	LakeJson   *record = complex_type(arena, "record");
+
+	json_add_string(record, "name", name);
+	json_add_array(record, "fields");
+	return record;
+}
+
+LakeJson *
+avro_schema_field(LakeJson *record, const char *name, int32_t id, LakeJson *type,
+				  bool is_optional)
+{
+	LakeJson   *field = json_push_object(json_get(record, "fields"));
+
+	json_add_string(field, "name", name);
+	if (is_optional)
+	{
+		LakeJson   *branches = json_add_array(field, "type");
+
+		json_push_string(branches, "null");
+		json_push(branches, type);
+		json_add(field, "default", NULL);
+	}
+	else
+		json_add(field, "type", type);
+	json_add_int(field, "field-id", id);
+	return field;
+}
+
+LakeJson *
+avro_schema_list(LakeArena *arena, int32_t element_id, LakeJson *element)
+{
+	LakeJson   *list = complex_type(arena, "array");
+
+	json_add(list, "items", element);
+	json_add_int(list, "element-id", element_id);
+	return list;
+}
+
+LakeJson *
+avro_schema_int_map(LakeArena *arena, int32_t key_id, int32_t value_id,
+					LakeJson *value)
+{
+	LakeJson   *map = complex_type(arena, "array");
+	LakeJson   *pair = avro_schema_record(arena,
+										  lake_printf(arena, "k%d_v%d", key_id, value_id));
+
+	avro_schema_field(pair, "key", key_id, json_new_string(arena, "int"), false);
+	avro_schema_field(pair, "value", value_id, value, false);
+	json_add(map, "items", pair);
+	json_add_string(map, "logicalType", "map");
+	return map;
 }
 
 /* ---- partition values ---- */
@@ -75,55 +113,83 @@ type_name(LakeArena *arena, const LakeType *type)
 	}
 }
 
-#define TIMESTAMP(unit, utc) \
-	"{\"type\":\"long\",\"logicalType\":\"timestamp-" unit "\"," \
-	"\"adjust-to-utc\":" utc "}"
+static LakeJson *
+logical_type(LakeArena *arena, const char *type, const char *logical)
+{
+	LakeJson   *json = complex_type(arena, type);
+
+	json_add_string(json, "logicalType", logical);
+	return json;
+}
+
+static LakeJson *
+timestamp_type(LakeArena *arena, const char *logical, bool is_utc)
+{
+	LakeJson   *json = logical_type(arena, "long", logical);
+
+	json_add_bool(json, "adjust-to-utc", is_utc);
+	return json;
+}
+
+static LakeJson *
+fixed_type(LakeArena *arena, const LakeType *type, const char *name)
+{
+	LakeJson   *json = complex_type(arena, "fixed");
+
+	if (type->kind == LAKE_DECIMAL)
+	{
+		json_add_int(json, "size", (int64_t) avro_decimal_size(type->precision));
+		json_add_string(json, "logicalType", "decimal");
+		json_add_int(json, "precision", type->precision);
+		json_add_int(json, "scale", type->scale);
+	}
+	else if (type->kind == LAKE_UUID)
+	{
+		json_add_int(json, "size", 16);
+		json_add_string(json, "logicalType", "uuid");
+	}
+	else
+		json_add_int(json, "size", type->length);
+	json_add_string(json, "name", name);
+	return json;
+}
 
 /* NULL: no value of the type can be written.  name: see type_name */
-static const char *
+static LakeJson *
 type_json(LakeArena *arena, const LakeType *type, const char *name)
 {
 	switch (type->kind)
 	{
 		case LAKE_BOOLEAN:
-			return "\"boolean\"";
+			return json_new_string(arena, "boolean");
 		case LAKE_INT:
-			return "\"int\"";
+			return json_new_string(arena, "int");
 		case LAKE_LONG:
-			return "\"long\"";
+			return json_new_string(arena, "long");
 		case LAKE_FLOAT:
-			return "\"float\"";
+			return json_new_string(arena, "float");
 		case LAKE_DOUBLE:
-			return "\"double\"";
+			return json_new_string(arena, "double");
 		case LAKE_DATE:
-			return "{\"type\":\"int\",\"logicalType\":\"date\"}";
+			return logical_type(arena, "int", "date");
 		case LAKE_TIME:
-			return "{\"type\":\"long\",\"logicalType\":\"time-micros\"}";
+			return logical_type(arena, "long", "time-micros");
 		case LAKE_TIMESTAMP:
-			return TIMESTAMP("micros", "false");
+			return timestamp_type(arena, "timestamp-micros", false);
 		case LAKE_TIMESTAMPTZ:
-			return TIMESTAMP("micros", "true");
+			return timestamp_type(arena, "timestamp-micros", true);
 		case LAKE_TIMESTAMP_NS:
-			return TIMESTAMP("nanos", "false");
+			return timestamp_type(arena, "timestamp-nanos", false);
 		case LAKE_TIMESTAMPTZ_NS:
-			return TIMESTAMP("nanos", "true");
+			return timestamp_type(arena, "timestamp-nanos", true);
 		case LAKE_STRING:
-			return "\"string\"";
+			return json_new_string(arena, "string");
 		case LAKE_BINARY:
-			return "\"bytes\"";
+			return json_new_string(arena, "bytes");
 		case LAKE_DECIMAL:
-			return lake_printf(arena, "{\"type\":\"fixed\",\"size\":%zu,"
-							   "\"logicalType\":\"decimal\",\"precision\":%d,"
-							   "\"scale\":%d,\"name\":\"%s\"}",
-							   avro_decimal_size(type->precision),
-							   type->precision, type->scale, name);
 		case LAKE_UUID:
-			return lake_printf(arena, "{\"type\":\"fixed\",\"size\":16,"
-							   "\"logicalType\":\"uuid\",\"name\":\"%s\"}",
-							   name);
 		case LAKE_FIXED:
-			return lake_printf(arena, "{\"type\":\"fixed\",\"size\":%d,"
-							   "\"name\":\"%s\"}", type->length, name);
+			return fixed_type(arena, type, name);
 		default:
 			return NULL;
 	}
@@ -145,25 +211,25 @@ is_defined(LakeArena *arena, const LakePartitionSpec *spec, int field,
 	return false;
 }
 
-static const char *
+static LakeJson *
 partition_type_json(LakeArena *arena, const LakePartitionSpec *spec, int i)
 {
 	const PartitionField *field = &spec->fields[i];
 	const LakeType *type = field->result_type;
 	const char *name = type == NULL ? NULL : type_name(arena, type);
-	const char *json;
+	LakeJson   *json;
 
 	if (name != NULL && is_defined(arena, spec, i, name))
 		name = lake_printf(arena, "%s_r%d", name, field->field_id);
 	json = type == NULL ? NULL : type_json(arena, type, name);
 	/* only void can lack a type; it is always NULL, so any type will do */
-	return json == NULL ? "\"int\"" : json;
+	return json == NULL ? json_new_string(arena, "int") : json;
 }
 
-const char *
+LakeJson *
 avro_schema_partition(LakeArena *arena, const LakePartitionSpec *spec)
 {
-	LakeBuffer	schema;
+	LakeJson   *record = avro_schema_record(arena, "r102");
 	const char **names = lake_alloc_array(arena, (size_t) spec->field_count + 1,
 										  sizeof *names);
 	const char **safe_names;
@@ -172,15 +238,15 @@ avro_schema_partition(LakeArena *arena, const LakePartitionSpec *spec)
 	for (int i = 0; i < spec->field_count; i++)
 		names[i] = spec->fields[i].name;
 	safe_names = field_names_escape(arena, names, spec->field_count);
-	buffer_init(&schema, arena);
-	buffer_append_text(&schema, "{\"type\":\"record\",\"name\":\"r102\","
-					   "\"fields\":[");
 	for (int i = 0; i < spec->field_count; i++)
 	{
+		LakeJson   *field;
+
 		lake_check_interrupts();
-		append_field(&schema, names[i], safe_names[i], spec->fields[i].field_id,
-					 partition_type_json(arena, spec, i), true);
+		field = avro_schema_field(record, safe_names[i], spec->fields[i].field_id,
+								  partition_type_json(arena, spec, i), true);
+		if (strcmp(safe_names[i], names[i]) != 0)
+			json_add_string(field, "iceberg-field-name", names[i]);
 	}
-	buffer_append(&schema, "]}", sizeof "]}");
-	return (const char *) schema.data;
+	return record;
 }

@@ -11,6 +11,7 @@
 
 #include "avro/avro_writer.h"
 #include "base/bytes.h"
+#include "base/json.h"
 #include "base/json_writer.h"
 #include "codec/codec.h"
 #include "compute/transform.h"
@@ -46,11 +47,22 @@ typedef enum ColumnForm
 	FORM_BOUNDS
 } ColumnForm;
 
+typedef struct ColumnType
+{
+	const char *primitive;		/* of the values; NULL for the partition */
+	int32_t		key_id;			/* of a map, otherwise 0 */
+	int32_t		value_id;		/* of a map or list, otherwise 0 */
+} ColumnType;
+
+#define TYPE(name)							{name, 0, 0}
+#define LIST_TYPE(name, element_id)			{name, 0, element_id}
+#define MAP_TYPE(key_id, value_id, name)	{name, key_id, value_id}
+
 typedef struct Column
 {
 	int32_t		id;
 	const char *name;
-	const char *type;			/* JSON; NULL: the record of tuples */
+	ColumnType	type;
 	bool		is_optional;
 	/* the format versions that have it */
 	int8_t		first_version;
@@ -65,63 +77,55 @@ typedef struct Column
 #define METRIC(form, kind) \
 	form, offsetof(IcebergEntry, metrics) + (kind) * sizeof(FieldMetrics)
 
-#define LIST_TYPE(type, element_id) \
-	"{\"type\":\"array\",\"items\":\"" type "\",\"element-id\":" element_id "}"
-#define MAP_TYPE(key, value, type) \
-	"{\"type\":\"array\",\"items\":{\"type\":\"record\",\"name\":\"k" key "_v" \
-	value "\",\"fields\":[{\"name\":\"key\",\"type\":\"int\",\"field-id\":" \
-	key "},{\"name\":\"value\",\"type\":\"" type "\",\"field-id\":" value \
-	"}]},\"logicalType\":\"map\"}"
-
 static const Column entry_columns[] = {
-	{0, "status", "\"int\"", false, SINCE(1), FORM_STATUS, 0},
-	{1, "snapshot_id", "\"long\"", true, SINCE(1),
+	{0, "status", TYPE("int"), false, SINCE(1), FORM_STATUS, 0},
+	{1, "snapshot_id", TYPE("long"), true, SINCE(1),
 	PLACE(FORM_INTEGER, snapshot_id)},
-	{3, "sequence_number", "\"long\"", true, SINCE(2),
+	{3, "sequence_number", TYPE("long"), true, SINCE(2),
 	PLACE(FORM_INTEGER, sequence_number)},
-	{4, "file_sequence_number", "\"long\"", true, SINCE(2),
+	{4, "file_sequence_number", TYPE("long"), true, SINCE(2),
 	PLACE(FORM_INTEGER, file_sequence_number)},
 };
 
 /* of the record data_file, which comes last */
 static const Column file_columns[] = {
-	{134, "content", "\"int\"", false, SINCE(2), FORM_CONTENT, 0},
-	{100, "file_path", "\"string\"", false, SINCE(1), PLACE(FORM_BYTES, path)},
-	{101, "file_format", "\"string\"", false, SINCE(1),
+	{134, "content", TYPE("int"), false, SINCE(2), FORM_CONTENT, 0},
+	{100, "file_path", TYPE("string"), false, SINCE(1), PLACE(FORM_BYTES, path)},
+	{101, "file_format", TYPE("string"), false, SINCE(1),
 	PLACE(FORM_BYTES, format)},
-	{102, "partition", NULL, false, SINCE(1), FORM_PARTITION, 0},
-	{103, "record_count", "\"long\"", false, SINCE(1),
+	{102, "partition", TYPE(NULL), false, SINCE(1), FORM_PARTITION, 0},
+	{103, "record_count", TYPE("long"), false, SINCE(1),
 	PLACE(FORM_INTEGER, record_count)},
-	{104, "file_size_in_bytes", "\"long\"", false, SINCE(1),
+	{104, "file_size_in_bytes", TYPE("long"), false, SINCE(1),
 	PLACE(FORM_INTEGER, size)},
-	{105, "block_size_in_bytes", "\"long\"", false, V(1, 1), FORM_BLOCK_SIZE, 0},
-	{108, "column_sizes", MAP_TYPE("117", "118", "long"), true, SINCE(1),
+	{105, "block_size_in_bytes", TYPE("long"), false, V(1, 1), FORM_BLOCK_SIZE, 0},
+	{108, "column_sizes", MAP_TYPE(117, 118, "long"), true, SINCE(1),
 	METRIC(FORM_COUNTS, METRIC_COLUMN_SIZE)},
-	{109, "value_counts", MAP_TYPE("119", "120", "long"), true, SINCE(1),
+	{109, "value_counts", MAP_TYPE(119, 120, "long"), true, SINCE(1),
 	METRIC(FORM_COUNTS, METRIC_VALUE_COUNT)},
-	{110, "null_value_counts", MAP_TYPE("121", "122", "long"), true, SINCE(1),
+	{110, "null_value_counts", MAP_TYPE(121, 122, "long"), true, SINCE(1),
 	METRIC(FORM_COUNTS, METRIC_NULL_COUNT)},
-	{137, "nan_value_counts", MAP_TYPE("138", "139", "long"), true, SINCE(1),
+	{137, "nan_value_counts", MAP_TYPE(138, 139, "long"), true, SINCE(1),
 	METRIC(FORM_COUNTS, METRIC_NAN_COUNT)},
-	{125, "lower_bounds", MAP_TYPE("126", "127", "bytes"), true, SINCE(1),
+	{125, "lower_bounds", MAP_TYPE(126, 127, "bytes"), true, SINCE(1),
 	METRIC(FORM_BOUNDS, METRIC_LOWER_BOUND)},
-	{128, "upper_bounds", MAP_TYPE("129", "130", "bytes"), true, SINCE(1),
+	{128, "upper_bounds", MAP_TYPE(129, 130, "bytes"), true, SINCE(1),
 	METRIC(FORM_BOUNDS, METRIC_UPPER_BOUND)},
-	{131, "key_metadata", "\"bytes\"", true, SINCE(1),
+	{131, "key_metadata", TYPE("bytes"), true, SINCE(1),
 	PLACE(FORM_BYTES, key_metadata)},
-	{132, "split_offsets", LIST_TYPE("long", "133"), true, SINCE(1),
+	{132, "split_offsets", LIST_TYPE("long", 133), true, SINCE(1),
 	PLACE(FORM_INTEGERS, split_offsets)},
-	{135, "equality_ids", LIST_TYPE("int", "136"), true, SINCE(2),
+	{135, "equality_ids", LIST_TYPE("int", 136), true, SINCE(2),
 	PLACE(FORM_INTEGERS, equality_ids)},
-	{140, "sort_order_id", "\"int\"", true, SINCE(1),
+	{140, "sort_order_id", TYPE("int"), true, SINCE(1),
 	PLACE(FORM_INTEGER, sort_order_id)},
-	{142, "first_row_id", "\"long\"", true, SINCE(3),
+	{142, "first_row_id", TYPE("long"), true, SINCE(3),
 	PLACE(FORM_INTEGER, first_row_id)},
-	{143, "referenced_data_file", "\"string\"", true, SINCE(2),
+	{143, "referenced_data_file", TYPE("string"), true, SINCE(2),
 	PLACE(FORM_BYTES, referenced_file)},
-	{144, "content_offset", "\"long\"", true, SINCE(3),
+	{144, "content_offset", TYPE("long"), true, SINCE(3),
 	PLACE(FORM_INTEGER, content_offset)},
-	{145, "content_size_in_bytes", "\"long\"", true, SINCE(3),
+	{145, "content_size_in_bytes", TYPE("long"), true, SINCE(3),
 	PLACE(FORM_INTEGER, content_size)},
 };
 
@@ -148,41 +152,51 @@ has_column(const ManifestWriter *writer, const Column *column)
 		writer->format_version <= column->last_version;
 }
 
-static void
-append_columns(const ManifestWriter *writer, const Column *columns,
-			   size_t count, LakeBuffer *schema)
+static LakeJson *
+column_type(LakeArena *arena, const ManifestWriter *writer, const ColumnType *type)
 {
+	LakeJson   *value;
+
+	if (type->primitive == NULL)
+		return avro_schema_partition(arena, writer->spec);
+	value = json_new_string(arena, type->primitive);
+	if (type->key_id != 0)
+		return avro_schema_int_map(arena, type->key_id, type->value_id, value);
+	return type->value_id != 0 ? avro_schema_list(arena, type->value_id, value) : value;
+}
+
+static LakeJson *
+record_type(LakeArena *arena, const ManifestWriter *writer, const char *name,
+			const Column *columns, size_t count)
+{
+	LakeJson   *record = avro_schema_record(arena, name);
+
 	for (size_t i = 0; i < count; i++)
 	{
 		const Column *column = &columns[i];
 
 		if (has_column(writer, column))
-			avro_schema_field(schema, column->name, column->id,
-							  column->type != NULL ? column->type :
-							  avro_schema_partition(writer->arena,
-													writer->spec),
+			avro_schema_field(record, column->name, column->id,
+							  column_type(arena, writer, &column->type),
 							  column->is_optional);
 	}
+	return record;
 }
 
 static const char *
 entry_schema(const ManifestWriter *writer)
 {
-	LakeBuffer	file;
-	LakeBuffer	entry;
+	LakeArena  *scratch = lake_arena_create(writer->arena, "manifest schema");
+	LakeJson   *file = record_type(scratch, writer, "r2", file_columns,
+								   LENGTH(file_columns));
+	LakeJson   *entry = record_type(scratch, writer, "manifest_entry", entry_columns,
+									LENGTH(entry_columns));
+	const char *text;
 
-	buffer_init(&file, writer->arena);
-	buffer_append_text(&file, "{\"type\":\"record\",\"name\":\"r2\","
-					   "\"fields\":[");
-	append_columns(writer, file_columns, LENGTH(file_columns), &file);
-	buffer_append(&file, "]}", sizeof "]}");
-	buffer_init(&entry, writer->arena);
-	buffer_append_text(&entry, "{\"type\":\"record\","
-					   "\"name\":\"manifest_entry\",\"fields\":[");
-	append_columns(writer, entry_columns, LENGTH(entry_columns), &entry);
-	avro_schema_field(&entry, "data_file", 2, (const char *) file.data, false);
-	buffer_append(&entry, "]}", sizeof "]}");
-	return (const char *) entry.data;
+	avro_schema_field(entry, "data_file", 2, file, false);
+	text = json_to_cstring(writer->arena, entry);
+	lake_arena_destroy(scratch);
+	return text;
 }
 
 static void
