@@ -64,7 +64,7 @@ read_contents(LakeArena *arena, LakeArena *scratch, ObjectStore *store,
 	return true;
 }
 
-/* the reverse of what metadata_put does to the UUID in the name */
+/* the reverse of what metadata_file_write does to the UUID in the name */
 static uint64_t
 parse_writer_id(const char *name)
 {

@@ -278,6 +278,7 @@ the_loser_of_a_race_goes_on_from_the_winner(LakeArena *arena)
 								&current), CATALOG_STALE);
 	CHECK_STRING(current.location, in_metadata(w, "v2.metadata.json"));
 	base = current;
+	uncommitted_discard(w->store->puts, next);
 	prepare(w, commit, &base, &next);
 	CHECK_INT(file_catalog_swap(arena, w->store, w->table, &base, next,
 								&current), CATALOG_OK);
@@ -434,12 +435,14 @@ processes_that_race_lose_nothing(LakeArena *arena)
 		{
 			Warehouse  *own = another(w);
 			LakeCommit *commit = begin(own, lake_printf(arena, "p%d-%d", p, i));
-			const char *next;
+			const char *next = NULL;
 			FileVersion base;
 			FileVersion current;
 
 			do
 			{
+				if (next != NULL)
+					uncommitted_discard(own->store->puts, next);
 				base = newest(own);
 				prepare(own, commit, &base, &next);
 			} while (file_catalog_swap(arena, own->store, w->table, &base,

@@ -399,7 +399,7 @@ others_may_have_picked_or_removed_it(LakeArena *arena)
 
 /* an unknown outcome, tried again: nothing is there twice, and nothing goes */
 static void
-a_pick_that_was_done_after_all_is_known(LakeArena *arena)
+a_committed_pick_is_not_repeated(LakeArena *arena)
 {
 	for (int follows = 0; follows < 2; follows++)
 	{
@@ -417,9 +417,17 @@ a_pick_that_was_done_after_all_is_known(LakeArena *arena)
 		lake_steps_swap(steps);
 		lake_commit(lake, insert(lake, "/c", 1));
 		files = lake_metadata_files(lake);
-		CHECK_STRING(lake_steps_again(steps), "");
-		CHECK(lake_is_noop(steps->attempts[0]));
-		CHECK_INT(steps->attempts[0].snapshot_id, picked);
+		if (follows)
+		{
+			/* A fast-forward adds no snapshot that would identify the commit. */
+			CHECK(strstr(lake_steps_again(steps), "one of its ancestors") != NULL);
+		}
+		else
+		{
+			CHECK_STRING(lake_steps_again(steps), "");
+			CHECK(lake_is_noop(steps->attempts[0]));
+			CHECK_INT(steps->attempts[0].snapshot_id, picked);
+		}
 		CHECK_INT(lake_metadata_files(lake), files);
 		CHECK_STRING(lake_files(lake), follows ? "/a /c /w" : "/a /b /c /w");
 	}
@@ -478,7 +486,7 @@ static const UnitTest tests[] = {
 	UNIT(files_must_be_there),
 	UNIT(the_returned_id_stays),
 	UNIT(others_may_have_picked_or_removed_it),
-	UNIT(a_pick_that_was_done_after_all_is_known),
+	UNIT(a_committed_pick_is_not_repeated),
 	UNIT(history_without_parents_is_not_picked_again),
 	UNIT(own_snapshots_are_picked),
 };

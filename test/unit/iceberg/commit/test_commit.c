@@ -180,8 +180,8 @@ an_append_follows_another_one(LakeArena *arena)
 	CHECK(strstr(((const IcebergSnapshot *)
 				  lake_head(lake)->current_snapshot)->manifest_list,
 				 "-2-c1.avro") != NULL);
-	/* the manifest was used again; list and metadata took others' places */
-	CHECK_INT(lake_metadata_files(lake), files);
+	/* The manifest is reused and the list replaced; the metadata file is new. */
+	CHECK_INT(lake_metadata_files(lake), files + 1);
 	CHECK_INT(iceberg_table(lake_head(lake))->next_row_id, 12);
 }
 
@@ -625,7 +625,7 @@ a_retry_merges_again_only_what_is_new(LakeArena *arena)
 	CHECK_STRING(last_manifest(lake), merged);
 	CHECK_STRING(lake_summary(lake, "manifests-created"), "3");
 	CHECK_STRING(lake_files(lake), "/0 /1 /2 /3 /new /other");
-	CHECK_INT(lake_metadata_files(lake), files);
+	CHECK_INT(lake_metadata_files(lake), files + 1);
 }
 
 static void

@@ -204,8 +204,8 @@ refs_are_made_moved_and_dropped(LakeArena *arena)
 							 "\"type\":\"branch\"},"
 							 "\"au\\\"dit\":{\"snapshot-id\":%lld,"
 							 "\"type\":\"branch\","
-							 "\"min-snapshots-to-keep\":3,"
-							 "\"max-snapshot-age-ms\":7}}",
+							 "\"max-snapshot-age-ms\":7,"
+							 "\"min-snapshots-to-keep\":3}}",
 							 (long long) h.ids[2], (long long) h.ids[1]));
 	CHECK_STRING(lake_member(h.lake, "snapshot-log"), log);
 	CHECK_STRING(lake_files(h.lake), "/a /b /c");
@@ -410,8 +410,8 @@ a_transaction_moves_on_as_a_whole(LakeArena *arena)
 	CHECK(strstr(lake_member(h.lake, "refs"),
 				 lake_printf(arena, "\"t\":{\"snapshot-id\":%lld",
 							 (long long) h.ids[3])) != NULL);
-	/* the first attempts were published: of theirs, two metadata files went */
-	CHECK_INT(lake_metadata_files(h.lake), files - 2);
+	/* The three commits share one metadata file. */
+	CHECK_INT(lake_metadata_files(h.lake), files + 1);
 }
 
 static void

@@ -138,7 +138,6 @@ commit_equality_deletes(Lake *lake, bool adds_data)
 	header.first_row_id = iceberg_table(head)->next_row_id;
 	snapshot.first_row_id = header.first_row_id;
 	snapshot.timestamp_ms = iceberg_last_updated_ms(head) + 1;
-	snapshot.timestamp_ms;
 	for (size_t i = 0; i < count; i++)
 		rows[i].old = &old[i];
 	for (int i = 0; i < 1 + adds_data; i++)
