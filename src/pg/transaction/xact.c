@@ -2,7 +2,7 @@
  * From staged tables to commits, in PRE_COMMIT.
  *
  * Files are written and made durable with no lock held.  Then the tables'
- * pointers are swapped (pointer.c): when one of them has moved, the commit is
+ * pointers are swapped (catalog_commit.c): when one of them has moved, the commit is
  * built anew on the new head, and tried again (see prepare_retry).  After
  * the swap nothing is done but to return, since the pointers stay locked until
  * the transaction is durable.
@@ -25,12 +25,7 @@
 #include "io/uncommitted_files.h"
 #include "pg/catalog/commit_intent.h"
 #include "pg/catalog/external_reads.h"
-#include "pg/catalog/metadata_cache.h"
 #include "pg/config/option.h"
-#include "pg/pending/conflict_error.h"
-#include "pg/pending/pending_chain.h"
-#include "pg/pending/pending_changes.h"
-#include "pg/pending/pending_layout.h"
 #include "pg/pending/pending_rebase.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/savepoint.h"
@@ -40,7 +35,7 @@
 #include "pg/transaction/catalog_commit.h"
 #include "pg/transaction/commit_retry.h"
 #include "pg/transaction/external_commit.h"
-#include "pg/transaction/file_cleanup.h"
+#include "pg/transaction/table_build.h"
 #include "pg/transaction/xact.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
@@ -50,22 +45,6 @@
 
 /* files that an aborted transaction removes at once, of all tables together */
 #define MAX_UNLINKS		64
-
-typedef struct TableBuild
-{
-	PendingTable *table;
-	EntryCommit *entry;
-	const LakeRelation *base;	/* what others see of it, as it was read */
-	List	   *steps;			/* LakeCommit, each on the former; NIL: rows
-								 * were locked, nothing has changed */
-	int			made_count;		/* steps that have been built on the base */
-	List	   *versions;		/* metadata files that they have made */
-	const char *built_on;		/* metadata location; NULL: not built yet */
-	const char *settled_on;		/* the same, of what leftovers agree with */
-	CommitAttempt attempt;		/* of the last step */
-	bool		is_locked;		/* the base must be the newest */
-	int			tries;
-} TableBuild;
 
 typedef struct Commits
 {
@@ -83,146 +62,6 @@ static instr_time retried_since;
 static ExecutorEnd_hook_type previous_executor_end = NULL;
 static ProcessUtility_hook_type previous_utility = NULL;
 
-/* ---- errors ---- */
-
-static pg_noinline void
-throw_conflict(const EntryCommit *entry, int kind, const char *reason)
-{
-	conflict_throw(pending_base(entry->table), entry->table,
-				   entry->commit.base.location, kind, reason);
-}
-
-/* ---- building ---- */
-
-static void
-begin_commit(TableBuild *commit)
-{
-	PendingTable *table = commit->table;
-	const TableFormat *format = table->relation->table->format;
-	const ChangeSet *changes = pending_changes(table);
-
-	commit->base = pending_base(table);
-	commit->settled_on = pending_first(table)->relation->table->metadata_location;
-	for (int i = 0; i < list_length(table->commits); i++)
-		format->commit_discard_originals(list_nth(table->commits, i));
-	commit->steps = list_copy(table->commits);
-	commit->made_count = list_length(commit->steps);
-	commit->versions = list_copy(table->versions);
-	if (changes != NULL)
-		commit->steps =
-			lappend(commit->steps,
-					format->commit_create(lake_arena_of(table->context),
-										  pending_commit_options(table, changes)));
-	for (const PendingTable *log = table; log != NULL; log = log->previous)
-	{
-		ListCell   *cell;
-
-		commit->is_locked |= log->extent.is_locked;
-		foreach(cell, log->superseded)
-			uncommitted_discard(table->relation->store->puts, lfirst(cell));
-	}
-}
-
-/* Intermediate versions are private; the catalog writes the final one. */
-static void
-discard_versions(TableBuild *commit)
-{
-	ListCell   *cell;
-
-	foreach(cell, commit->versions)
-		uncommitted_discard(commit->table->relation->store->puts, lfirst(cell));
-	commit->versions = NIL;
-}
-
-/*
- * Builds the commits from index first on.  head is the result of applying the
- * earlier ones to committed.  Returns the updates of all steps, or NULL if they
- * change nothing.
- */
-static const TableUpdates *
-build_steps(TableBuild *commit, int first, const LakeTable *committed,
-			const LakeTable *head)
-{
-	const LakeRelation *relation = commit->table->relation;
-	const char *location = head->metadata_location;
-	LakeRelation base = *relation;
-
-	base.table = committed;
-	commit->attempt.snapshot_id = head->current_snapshot == NULL ? -1 :
-		head->current_snapshot->id;
-	for (int i = first; i < list_length(commit->steps); i++)
-	{
-		LakeCommit *step = list_nth(commit->steps, i);
-
-		pending_validate_truncated(commit->table, i, location);
-		commit->attempt = head->format->commit_build(step, head);
-		if (commit->attempt.conflict != NULL)
-			throw_conflict(commit->entry, commit->attempt.conflict_kind,
-						   commit->attempt.conflict);
-		if (!commit->attempt.changed || i + 1 == list_length(commit->steps))
-			continue;
-		location = pending_write_version(&base, commit->attempt.updates);
-		commit->versions = lappend(commit->versions, (void *) location);
-		head = lake_table_at(relation, location);
-	}
-	discard_versions(commit);
-	return head->format->commit_updates(llast(commit->steps));
-}
-
-/* writes what the head asks for, and counts what it has to do with others */
-static void
-build_on(TableBuild *commit, const LakeTable *head)
-{
-	const LakeRelation *relation = commit->table->relation;
-	CommitStats *stats = commit->table->stats;
-	uint64		before = relation->store->bytes_written;
-	const char *location = head->metadata_location;
-	TableCommit *change = &commit->entry->commit;
-	bool		is_moved = strcmp(location,
-								  commit->base->table->metadata_location) != 0;
-
-	/* where nobody else was, what has been made already is the beginning */
-	if (!is_moved && commit->tries == 0 && commit->made_count > 0)
-		change->updates = build_steps(commit, commit->made_count, head, relation->table);
-	else
-		change->updates = build_steps(commit, 0, head, head);
-	change->base_table = head;
-	catalog_prepare(relation->catalog, lake_current_arena(), change);
-	if (commit->tries++ > 0)
-		commit_stats_add(stats, COMMIT_BYTES_REWRITTEN,
-						 relation->store->bytes_written - before);
-	if (is_moved)
-		commit_stats_add(stats, COMMIT_REBASES, 1);
-	commit->entry->snapshot_id = commit->attempt.snapshot_id;
-}
-
-static void
-build(TableBuild *commit)
-{
-	const LakeTable *base = commit->base->table;
-	const char *location = commit->entry->commit.base.location;
-	const LakeTable *head;
-
-	if (commit->built_on != NULL && strcmp(commit->built_on, location) == 0)
-		return;
-	if (strcmp(location, base->metadata_location) != 0)
-	{
-		if (commit->is_locked)
-			throw_conflict(commit->entry, SERVER_CONFLICT_LOCKED_ROWS,
-						   "The table has changed since its rows were locked by SELECT FOR UPDATE or SHARE.");
-		if (IsolationIsSerializable())
-			throw_conflict(commit->entry, SERVER_CONFLICT_SERIALIZABLE,
-						   "The table has changed since this SERIALIZABLE transaction began.");
-	}
-	commit->built_on = location;
-	if (commit->steps == NIL)
-		return;
-	head = metadata_cache_open(commit->base->store, &commit->entry->commit.base,
-							   CurrentMemoryContext);
-	pending_check_table(commit->table, head, true);
-	build_on(commit, head);
-}
-
 static void
 find_heads(Commits *commits)
 {
@@ -230,22 +69,12 @@ find_heads(Commits *commits)
 		entry_refresh(&commits->entries[i]);
 }
 
-/* what was found superfluous on one head can be needed on another */
-static void
-settle_leftovers(TableBuild *commit)
-{
-	if (strcmp(commit->settled_on, commit->built_on) == 0)
-		return;
-	file_cleanup_recheck(commit->base, &commit->entry->commit);
-	commit->settled_on = commit->built_on;
-}
-
 /* writes what the heads ask for, until the disk has it */
 static void
 build_all(Commits *commits)
 {
 	for (int i = 0; i < commits->count; i++)
-		build(&commits->tables[i]);
+		table_build_attempt(&commits->tables[i]);
 	for (int i = 0; i < commits->count; i++)
 	{
 		ObjectStore *store = commits->tables[i].table->relation->store;
@@ -253,7 +82,7 @@ build_all(Commits *commits)
 		uncommitted_sync(store, store->puts);
 	}
 	for (int i = 0; i < commits->count; i++)
-		settle_leftovers(&commits->tables[i]);
+		table_build_recheck_files(&commits->tables[i]);
 	injection_point("after-put");
 }
 
@@ -329,7 +158,7 @@ prepare_retry(Commits *commits, CommitRetry *retry, Snapshot since)
 	const char *reason = commit_retry_lost(retry);
 
 	if (reason != NULL)
-		throw_conflict(commits->loser, SERVER_CONFLICT_RETRIES, reason);
+		table_build_throw_conflict(commits->loser, SERVER_CONFLICT_RETRIES, reason);
 	if (!lost->base->catalog->ops->transactional &&
 		!commit_intent_follows(lost->built_on, since))
 	{
@@ -426,7 +255,7 @@ begin_commits(Commits *commits)
 
 		memset(commit, 0, sizeof *commit);
 		commit->table = dlist_container(PendingTable, node, iter.cur);
-		begin_commit(commit);
+		table_build_begin(commit);
 		if (commit->steps != NIL || commit->is_locked)
 		{
 			commit->table->stats = commit_stats_of(commit->table->relation);

@@ -1,0 +1,174 @@
+/*
+ * Building one table's updates on the latest version in its catalog.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+
+#include "io/uncommitted_files.h"
+#include "pg/catalog/metadata_cache.h"
+#include "pg/pending/conflict_error.h"
+#include "pg/pending/pending_chain.h"
+#include "pg/pending/pending_changes.h"
+#include "pg/pending/pending_layout.h"
+#include "pg/pending/pending_rebase.h"
+#include "pg/pending/pending_table.h"
+#include "pg/relation/commit_stats.h"
+#include "pg/relation/relation.h"
+#include "pg/transaction/catalog_commit.h"
+#include "pg/transaction/file_cleanup.h"
+#include "pg/transaction/table_build.h"
+#include "pg/util/runtime_pg.h"
+#include "table/catalog.h"
+#include "table/changes.h"
+#include "table/format.h"
+
+/* ---- errors ---- */
+
+void
+table_build_throw_conflict(const EntryCommit *entry, int kind, const char *reason)
+{
+	conflict_throw(pending_base(entry->table), entry->table,
+				   entry->commit.base.location, kind, reason);
+}
+
+/* ---- building ---- */
+
+void
+table_build_begin(TableBuild *commit)
+{
+	PendingTable *table = commit->table;
+	const TableFormat *format = table->relation->table->format;
+	const ChangeSet *changes = pending_changes(table);
+
+	commit->base = pending_base(table);
+	commit->settled_on = pending_first(table)->relation->table->metadata_location;
+	for (int i = 0; i < list_length(table->commits); i++)
+		format->commit_discard_originals(list_nth(table->commits, i));
+	commit->steps = list_copy(table->commits);
+	commit->made_count = list_length(commit->steps);
+	commit->versions = list_copy(table->versions);
+	if (changes != NULL)
+		commit->steps =
+			lappend(commit->steps,
+					format->commit_create(lake_arena_of(table->context),
+										  pending_commit_options(table, changes)));
+	for (const PendingTable *log = table; log != NULL; log = log->previous)
+	{
+		ListCell   *cell;
+
+		commit->is_locked |= log->extent.is_locked;
+		foreach(cell, log->superseded)
+			uncommitted_discard(table->relation->store->puts, lfirst(cell));
+	}
+}
+
+/* Intermediate versions are private; the catalog writes the final one. */
+static void
+discard_versions(TableBuild *commit)
+{
+	ListCell   *cell;
+
+	foreach(cell, commit->versions)
+		uncommitted_discard(commit->table->relation->store->puts, lfirst(cell));
+	commit->versions = NIL;
+}
+
+/*
+ * Builds the commits from index first on.  head is the result of applying the
+ * earlier ones to committed.  Returns the updates of all steps, or NULL if they
+ * change nothing.
+ */
+static const TableUpdates *
+build_steps(TableBuild *commit, int first, const LakeTable *committed,
+			const LakeTable *head)
+{
+	const LakeRelation *relation = commit->table->relation;
+	const char *location = head->metadata_location;
+	LakeRelation base = *relation;
+
+	base.table = committed;
+	commit->attempt.snapshot_id = head->current_snapshot == NULL ? -1 :
+		head->current_snapshot->id;
+	for (int i = first; i < list_length(commit->steps); i++)
+	{
+		LakeCommit *step = list_nth(commit->steps, i);
+
+		pending_validate_truncated(commit->table, i, location);
+		commit->attempt = head->format->commit_build(step, head);
+		if (commit->attempt.conflict != NULL)
+			table_build_throw_conflict(commit->entry, commit->attempt.conflict_kind,
+						   commit->attempt.conflict);
+		if (!commit->attempt.changed || i + 1 == list_length(commit->steps))
+			continue;
+		location = pending_write_version(&base, commit->attempt.updates);
+		commit->versions = lappend(commit->versions, (void *) location);
+		head = lake_table_at(relation, location);
+	}
+	discard_versions(commit);
+	return head->format->commit_updates(llast(commit->steps));
+}
+
+/* writes what the head asks for, and counts what it has to do with others */
+static void
+build_on(TableBuild *commit, const LakeTable *head)
+{
+	const LakeRelation *relation = commit->table->relation;
+	CommitStats *stats = commit->table->stats;
+	uint64		before = relation->store->bytes_written;
+	const char *location = head->metadata_location;
+	TableCommit *change = &commit->entry->commit;
+	bool		is_moved = strcmp(location,
+								  commit->base->table->metadata_location) != 0;
+
+	/* where nobody else was, what has been made already is the beginning */
+	if (!is_moved && commit->tries == 0 && commit->made_count > 0)
+		change->updates = build_steps(commit, commit->made_count, head, relation->table);
+	else
+		change->updates = build_steps(commit, 0, head, head);
+	change->base_table = head;
+	catalog_prepare(relation->catalog, lake_current_arena(), change);
+	if (commit->tries++ > 0)
+		commit_stats_add(stats, COMMIT_BYTES_REWRITTEN,
+						 relation->store->bytes_written - before);
+	if (is_moved)
+		commit_stats_add(stats, COMMIT_REBASES, 1);
+	commit->entry->snapshot_id = commit->attempt.snapshot_id;
+}
+
+void
+table_build_attempt(TableBuild *commit)
+{
+	const LakeTable *base = commit->base->table;
+	const char *location = commit->entry->commit.base.location;
+	const LakeTable *head;
+
+	if (commit->built_on != NULL && strcmp(commit->built_on, location) == 0)
+		return;
+	if (strcmp(location, base->metadata_location) != 0)
+	{
+		if (commit->is_locked)
+			table_build_throw_conflict(commit->entry, SERVER_CONFLICT_LOCKED_ROWS,
+						   "The table has changed since its rows were locked by SELECT FOR UPDATE or SHARE.");
+		if (IsolationIsSerializable())
+			table_build_throw_conflict(commit->entry, SERVER_CONFLICT_SERIALIZABLE,
+						   "The table has changed since this SERIALIZABLE transaction began.");
+	}
+	commit->built_on = location;
+	if (commit->steps == NIL)
+		return;
+	head = metadata_cache_open(commit->base->store, &commit->entry->commit.base,
+							   CurrentMemoryContext);
+	pending_check_table(commit->table, head, true);
+	build_on(commit, head);
+}
+
+/* what was found superfluous on one head can be needed on another */
+void
+table_build_recheck_files(TableBuild *commit)
+{
+	if (strcmp(commit->settled_on, commit->built_on) == 0)
+		return;
+	file_cleanup_recheck(commit->base, &commit->entry->commit);
+	commit->settled_on = commit->built_on;
+}
