@@ -76,6 +76,14 @@ snapshot_totals(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 }
 
 /* The metadata file holds the whole history, so these need no store. */
+static LakeVersion
+resolve(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+		const LakeSelector *selector)
+{
+	(void) store;
+	return iceberg_resolve(arena, table, selector);
+}
+
 static const LakeSnapshot *
 find_snapshot(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 			  int64_t id)
@@ -145,7 +153,7 @@ const TableFormat iceberg_format = {
 	.cleanup = &cleanup_ops,
 	.properties = &property_ops,
 	.open = iceberg_open,
-	.resolve = iceberg_resolve,
+	.resolve = resolve,
 	.plan = iceberg_plan,
 	.estimate = iceberg_estimate,
 	.totals = snapshot_totals,

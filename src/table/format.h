@@ -11,7 +11,7 @@
  * users with different privileges, so it must not keep a store: an operation
  * that may have to read files is given one.
  *
- * Every implementation must pass test/fixtures/format_conformance.h.
+ * A format that can write must pass test/fixtures/format_conformance.h.
  */
 #ifndef LAKE_FORMAT_H
 #define LAKE_FORMAT_H
@@ -153,7 +153,7 @@ typedef struct TableFormat
 	 * or ref.
 	 */
 	LakeVersion (*resolve) (LakeArena *arena, const LakeTable *table,
-							const LakeSelector *selector);
+							ObjectStore *store, const LakeSelector *selector);
 
 	/*
 	 * Returns, in arena, the snapshot's data files that may contain matching

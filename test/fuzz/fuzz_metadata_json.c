@@ -162,7 +162,7 @@ resolve_times(LakeArena *arena, const LakeTable *table)
 		if (__builtin_mul_overflow(log[i].timestamp_ms, 1000,
 								   &selector.time_us))
 			continue;
-		version = iceberg_format.resolve(arena, table, &selector);
+		version = iceberg_format.resolve(arena, table, NULL, &selector);
 		require(version.snapshot != NULL && version.schema != NULL);
 		require(!version.is_branch);
 		require(version.snapshot->id ==
@@ -179,7 +179,7 @@ resolve_refs(LakeArena *arena, const LakeTable *table)
 	for (size_t i = 0; i < count && i < 50; i++)
 	{
 		LakeSelector selector = {LAKE_SELECT_REF, .ref = refs[i].name};
-		LakeVersion version = iceberg_format.resolve(arena, table, &selector);
+		LakeVersion version = iceberg_format.resolve(arena, table, NULL, &selector);
 
 		require(i == 0 || strcmp(refs[i - 1].name, refs[i].name) <= 0);
 		require(version.snapshot != NULL && version.schema != NULL);
@@ -192,7 +192,7 @@ resolve_unknown_id(LakeArena *arena, const LakeTable *table)
 {
 	LakeSelector selector = {LAKE_SELECT_SNAPSHOT, .snapshot_id = 123456789};
 
-	iceberg_format.resolve(arena, table, &selector);
+	iceberg_format.resolve(arena, table, NULL, &selector);
 }
 
 static void
@@ -200,7 +200,7 @@ resolve_unknown_time(LakeArena *arena, const LakeTable *table)
 {
 	LakeSelector selector = {LAKE_SELECT_TIME, .time_us = INT64_MIN};
 
-	iceberg_format.resolve(arena, table, &selector);
+	iceberg_format.resolve(arena, table, NULL, &selector);
 }
 
 static void
@@ -208,7 +208,7 @@ resolve_unknown_ref(LakeArena *arena, const LakeTable *table)
 {
 	LakeSelector selector = {LAKE_SELECT_REF, .ref = "audti"};
 
-	iceberg_format.resolve(arena, table, &selector);
+	iceberg_format.resolve(arena, table, NULL, &selector);
 }
 
 static const char *

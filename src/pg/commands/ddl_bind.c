@@ -39,11 +39,9 @@ open_scope(void *arg)
 	PushCopiedSnapshot(GetActiveSnapshot());
 	UpdateActiveSnapshotCommandId();
 	table = lake_table_open(GetForeignServerIdByRelId(change->relid),
-							&definition->parsed, rel->rd_rel->relowner);
+							&definition->parsed, rel->rd_rel->relowner, &version);
 	PopActiveSnapshot();
 	table_close(rel, NoLock);
-	version = table->format->resolve(lake_arena_of(CurrentMemoryContext), table,
-									 &definition->parsed.selector);
 	definition->scope = (ColumnScope)
 	{
 		.table = table,

@@ -256,12 +256,13 @@ import_table(void *arg)
 	const ImportTarget *target = attempt->target;
 	LakeTableOptions options = {0};
 	const LakeTable *table;
+	LakeVersion version;
 
 	options.name_space = name_to_lake(target->name_space);
 	options.table = name_to_lake(target->name);
 	options_get_selector(target->version, &options.selector);
-	table = lake_table_open(target->server_oid, &options, GetUserId());
-	attempt->sql = create_statement(lake_table_schema(table, &options),
+	table = lake_table_open(target->server_oid, &options, GetUserId(), &version);
+	attempt->sql = create_statement(version.schema,
 									table->uuid, target);
 }
 
@@ -480,6 +481,7 @@ add_columns_statement(Oid relid)
 {
 	LakeTableOptions options;
 	const LakeTable *table;
+	LakeVersion version;
 	StringInfoData sql;
 	ImportColumn *columns;
 	char	   *name = get_rel_name(relid);
@@ -487,8 +489,8 @@ add_columns_statement(Oid relid)
 
 	options_get_table(relid, &options);
 	table = lake_table_open(GetForeignServerIdByRelId(relid), &options,
-							GetUserId());
-	columns = list_columns(lake_table_schema(table, &options), name, &count);
+						   GetUserId(), &version);
+	columns = list_columns(version.schema, name, &count);
 	if (count == 0)
 		return NULL;
 	initStringInfo(&sql);

@@ -188,8 +188,7 @@ inspect_check_snapshot(const LakeRelation *relation, int64 snapshot_id)
 		.snapshot_id = snapshot_id
 	};
 
-	(void) relation->table->format->resolve(lake_arena_of(CurrentMemoryContext),
-											relation->table, &selector);
+	(void) relation_resolve(relation, &selector);
 }
 
 bool
@@ -232,8 +231,8 @@ inspect_file_time(int64 milliseconds, const char *file)
 }
 
 void
-require_iceberg(FunctionCallInfo fcinfo, const LakeTable *table)
+require_iceberg(FunctionCallInfo fcinfo, const TableFormat *format)
 {
-	format_require(table->format, table->format == &iceberg_format,
+	format_require(format, format == &iceberg_format,
 				   psprintf("lake.%s()", get_func_name(fcinfo->flinfo->fn_oid)));
 }

@@ -69,10 +69,10 @@ extern Datum inspect_snapshot_time(int64 milliseconds, int64 snapshot_id);
 extern Datum inspect_file_time(int64 milliseconds, const char *file);
 
 /*
- * Throws 0A000, naming the SQL function being called, unless the table is an
- * Iceberg table.  A function must call this before it passes the table to
+ * Throws 0A000, naming the SQL function being called, unless the format is
+ * Iceberg.  A function must call this before it passes a table to
  * anything in src/iceberg.
  */
-extern void require_iceberg(FunctionCallInfo fcinfo, const LakeTable *table);
+extern void require_iceberg(FunctionCallInfo fcinfo, const TableFormat *format);
 
 #endif							/* LAKE_ARGUMENTS_H */

@@ -58,8 +58,7 @@ relation_at(const LakeRelation *from, TableHandle handle)
 			relation->branch = "main";
 		}
 	}
-	version = relation->table->format->resolve(arena, relation->table,
-											   &relation->selector);
+	version = relation_resolve(relation, &relation->selector);
 	relation->snapshot = version.snapshot;
 	relation->schema = version.schema;
 	return relation;

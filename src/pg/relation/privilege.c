@@ -165,7 +165,7 @@ widest_scope(const LakeRelation *relation)
 		.relation_name = relation->name,
 		.ids = binding_id_state(table, relation->options->table_uuid),
 		.declared = table->format->resolve(lake_arena_of(CurrentMemoryContext),
-										   table,
+										   table, relation->store,
 										   &relation->options->selector).schema,
 		.read = relation->schema,
 		.in_history = true,

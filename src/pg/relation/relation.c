@@ -317,13 +317,25 @@ lake_table_at(const LakeRelation *relation, const char *metadata_location)
 	return metadata_cache_open(relation->store, &handle, CurrentMemoryContext);
 }
 
+LakeVersion
+relation_resolve(const LakeRelation *relation, const LakeSelector *selector)
+{
+	const LakeTable *table = relation->table;
+
+	return table->format->resolve(lake_arena_of(CurrentMemoryContext), table,
+								  relation->store, selector);
+}
+
 const LakeTable *
-lake_table_open(Oid server_oid, const LakeTableOptions *options, Oid role)
+lake_table_open(Oid server_oid, const LakeTableOptions *options, Oid role,
+				LakeVersion *version)
 {
 	static const LakeOpen newest;
 	LakeRelation relation = {.server_oid = server_oid, .options = options};
 
-	return open_table(&relation, role, &newest);
+	(void) open_table(&relation, role, &newest);
+	*version = relation_resolve(&relation, &options->selector);
+	return relation.table;
 }
 
 const LakeTable *
@@ -352,21 +364,6 @@ choose_selector(LakeSelector *selector, Oid relid, const LakeOpen *how,
 		*selector = options->selector;
 	else if (!selector_of_settings(relid, selector))
 		selector->kind = LAKE_SELECT_CURRENT;
-}
-
-static LakeVersion
-resolve(const LakeTable *table, const LakeSelector *selector)
-{
-	return table->format->resolve(lake_arena_of(CurrentMemoryContext), table,
-								  selector);
-}
-
-const LakeSchema *
-lake_table_schema(const LakeTable *table, const LakeTableOptions *options)
-{
-	if (options->selector.kind == LAKE_SELECT_CURRENT)
-		return table->schema;
-	return resolve(table, &options->selector).schema;
 }
 
 LakePin
@@ -413,7 +410,7 @@ lake_relation_open(Oid relid, const LakeOpen *how)
 	relation->options = options;
 	choose_selector(&relation->selector, relid, how, options);
 	(void) open_table(relation, rel->rd_rel->relowner, how);
-	version = resolve(relation->table, &relation->selector);
+	version = relation_resolve(relation, &relation->selector);
 	relation->snapshot = version.snapshot;
 	relation->schema = version.schema;
 	relation->branch = relation->selector.kind == LAKE_SELECT_CURRENT ? "main" :
@@ -424,7 +421,7 @@ lake_relation_open(Oid relid, const LakeOpen *how)
 		scope.table = relation->table;
 		scope.relation_name = relation->name;
 		scope.ids = binding_id_state(relation->table, options->table_uuid);
-		scope.declared = lake_table_schema(relation->table, options);
+		scope.declared = relation_resolve(relation, &options->selector).schema;
 		scope.read = version.schema;
 		scope.in_history = how->any_version || !version.is_branch;
 		binding_bind_columns(relation, &scope, RelationGetDescr(rel));

@@ -130,14 +130,19 @@ extern const LakeTable *lake_table_at(const LakeRelation *relation,
  */
 extern bool relation_pins_by_snapshot(const LakeRelation *relation);
 
+/* Calls TableFormat.resolve on the relation's table, in the current context. */
+extern LakeVersion relation_resolve(const LakeRelation *relation,
+									const LakeSelector *selector);
+
 /*
  * The newest metadata of a table that has no foreign table yet, for IMPORT and
  * for CREATE FOREIGN TABLE without columns.  role is the foreign table's owner
  * to be; the checks are those of lake_relation_open.
+ * Sets *version to the snapshot and schema that the options select.
  */
 extern const LakeTable *lake_table_open(Oid server_oid,
 										const LakeTableOptions *options,
-										Oid role);
+										Oid role, LakeVersion *version);
 
 /*
  * The table that a metadata file describes, which must be within the server's
@@ -146,10 +151,6 @@ extern const LakeTable *lake_table_open(Oid server_oid,
 extern const LakeTable *lake_metadata_open(Oid server_oid,
 										   const char *metadata_location,
 										   Oid role);
-
-/* the schema of the version that the options name, else the current one */
-extern const LakeSchema *lake_table_schema(const LakeTable *table,
-										   const LakeTableOptions *options);
 
 /*
  * A store with the server's path rules (decisions 1.2), for its catalog.

@@ -79,7 +79,7 @@ find_way(const LakeRelation *relation, const int64 *from)
 		/* one that does not exist is an error that names others */
 		selector.snapshot_id = *from;
 		lake_context_push(&frame, "reading the history of", relation->name);
-		relation->table->format->resolve(arena, relation->table, &selector);
+		relation_resolve(relation, &selector);
 		lake_context_pop(&frame);
 	}
 	if (relation->snapshot != NULL)

@@ -296,7 +296,7 @@ show_files(FunctionCallInfo fcinfo, const FilesFunction *function)
 
 	InitMaterializedSRF(fcinfo, 0);
 	rel = inspect_open_version(fcinfo, INSPECT_EVERY_COLUMN, 1);
-	require_iceberg(fcinfo, rel->table);
+	require_iceberg(fcinfo, rel->table->format);
 	Assert(result->setDesc->natts == function->column_count);
 	if (rel->snapshot == NULL)
 		return (Datum) 0;

@@ -197,7 +197,7 @@ lakefdw_manifests(PG_FUNCTION_ARGS)
 
 	InitMaterializedSRF(fcinfo, 0);
 	rel = inspect_open_version(fcinfo, INSPECT_EVERY_COLUMN, 1);
-	require_iceberg(fcinfo, rel->table);
+	require_iceberg(fcinfo, rel->table->format);
 	if (rel->snapshot == NULL)
 		return (Datum) 0;
 	json_object_init(&summary, summary_names, summary_numbers, SUMMARY_COUNT);

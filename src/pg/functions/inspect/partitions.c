@@ -79,7 +79,7 @@ lakefdw_partitions(PG_FUNCTION_ARGS)
 
 	InitMaterializedSRF(fcinfo, 0);
 	rel = inspect_open_version(fcinfo, INSPECT_EVERY_COLUMN, 1);
-	require_iceberg(fcinfo, rel->table);
+	require_iceberg(fcinfo, rel->table->format);
 	if (rel->snapshot == NULL)
 		return (Datum) 0;
 	type = iceberg_partition_type(arena, rel->table);

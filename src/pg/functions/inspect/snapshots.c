@@ -414,7 +414,7 @@ lakefdw_metadata_log_entries(PG_FUNCTION_ARGS)
 	Row			row;
 	LakeErrorContext frame;
 
-	require_iceberg(fcinfo, table);
+	require_iceberg(fcinfo, table->format);
 	rows_begin(fcinfo, &row);
 	lake_context_push(&frame, "reading the metadata log of", relation->name);
 	timeline = table_timeline(arena, table, relation->store, &time_count);

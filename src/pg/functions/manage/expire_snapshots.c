@@ -263,7 +263,7 @@ lakefdw_expire_snapshots(PG_FUNCTION_ARGS)
 		PG_GETARG_BOOL(ARG_DRY_RUN);
 	Datum		row;
 
-	require_iceberg(fcinfo, relation->table);
+	require_iceberg(fcinfo, relation->table->format);
 	check_table(relation);
 	expiry = find_expired(relation, &rules);
 	if (expiry->snapshot_count > 0)

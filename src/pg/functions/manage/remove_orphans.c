@@ -304,14 +304,14 @@ lakefdw_remove_orphan_files(PG_FUNCTION_ARGS)
 
 	InitMaterializedSRF(fcinfo, MAT_SRF_USE_EXPECTED_DESC);
 	check_may_see_paths(relation);
-	require_iceberg(fcinfo, relation->table);
+	require_iceberg(fcinfo, relation->table->format);
 	check_table(relation);
 	strays = check_ownership(relation, location);
 	search = orphans_list(lake_arena_of(CurrentMemoryContext), relation->store,
 						  relation->table, location);
 	keep_young_files(search, older_than, !PG_ARGISNULL(1));
 	relation = open_newest(relid, relation);
-	require_iceberg(fcinfo, relation->table);
+	require_iceberg(fcinfo, relation->table->format);
 	orphans_match(search, relation->table);
 	deletion_queue_visit(keep_queued_file, search);
 	check_strays(relation, search, strays);

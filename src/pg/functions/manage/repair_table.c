@@ -191,7 +191,8 @@ find_replacement(Repair *repair, const LakeSelector *as_of)
 	const LakeSnapshot *snapshot = table->current_snapshot;
 
 	if (iceberg_last_updated_ms(table) > as_of_ms)
-		snapshot = table->format->resolve(repair->arena, table, as_of).snapshot;
+		snapshot = table->format->resolve(repair->arena, table, relation->store,
+										  as_of).snapshot;
 	if (snapshot != NULL)
 		table_check_snapshot(repair->arena, relation->store, table, snapshot,
 							   NULL);
@@ -288,6 +289,7 @@ lakefdw_repair_table(PG_FUNCTION_ARGS)
 		selector_set_time(&as_of, PG_GETARG_TIMESTAMPTZ(2));
 	open_entry(&repair, get_own_server(NameStr(*PG_GETARG_NAME(0))),
 			   name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1))));
+	require_iceberg(fcinfo, repair.relation.catalog->format);
 	table = repair_entry(&repair, &as_of);
 	values[0] = BoolGetDatum(strcmp(table->metadata_location, repair.broken.location) != 0);
 	values[1] = inspect_text(table->metadata_location);

@@ -42,8 +42,7 @@ get_ref(const LakeRelation *relation, const char *name)
 {
 	LakeSelector selector = {.kind = LAKE_SELECT_REF, .ref = name};
 	const LakeSnapshot *snapshot =
-		relation->table->format->resolve(current_arena(), relation->table,
-									 &selector).snapshot;
+		relation_resolve(relation, &selector).snapshot;
 
 	return snapshot == NULL ? -1 : snapshot->id;
 }

@@ -68,7 +68,7 @@ resolve_id(LakeArena *arena, const LakeTable *table, int64_t id)
 {
 	LakeSelector selector = {.kind = LAKE_SELECT_SNAPSHOT, .snapshot_id = id};
 
-	return iceberg_format.resolve(arena, table, &selector);
+	return iceberg_format.resolve(arena, table, NULL, &selector);
 }
 
 static LakeVersion
@@ -76,7 +76,7 @@ resolve_time(LakeArena *arena, const LakeTable *table, int64_t time_us)
 {
 	LakeSelector selector = {.kind = LAKE_SELECT_TIME, .time_us = time_us};
 
-	return iceberg_format.resolve(arena, table, &selector);
+	return iceberg_format.resolve(arena, table, NULL, &selector);
 }
 
 static LakeVersion
@@ -84,7 +84,7 @@ resolve_ref(LakeArena *arena, const LakeTable *table, const char *ref)
 {
 	LakeSelector selector = {.kind = LAKE_SELECT_REF, .ref = ref};
 
-	return iceberg_format.resolve(arena, table, &selector);
+	return iceberg_format.resolve(arena, table, NULL, &selector);
 }
 
 /* ---- snapshot ids ---- */
@@ -431,7 +431,7 @@ no_selector_is_the_current_version(LakeArena *arena)
 {
 	const LakeTable *table = open_table(arena, HISTORY);
 	LakeSelector selector = {.kind = LAKE_SELECT_CURRENT};
-	LakeVersion version = iceberg_format.resolve(arena, table, &selector);
+	LakeVersion version = iceberg_format.resolve(arena, table, NULL, &selector);
 
 	CHECK(version.snapshot == table->current_snapshot);
 	CHECK(version.schema == table->schema);
