@@ -207,7 +207,36 @@ missing_members_are_named(LakeArena *arena)
 				 lake_schema_parse(arena, json(arena, "{\"type\":\"list\"}")));
 }
 
+static void
+schemas_are_compared_in_full(LakeArena *arena)
+{
+	static const char *const edits[][2] = {
+		{"\"schema-id\":7", "\"schema-id\":6"},
+		{"[1]", "[2]"},
+		{"\"doc\":\"key\"", "\"doc\":null"},
+		{"\"id\":8", "\"id\":80"},
+		{"\"n\"", "\"renamed\""},
+		{"\"n\",\"required\":false", "\"n\",\"required\":true"},
+		{"\"int\",\"initial", "\"long\",\"initial"},
+		{"\"initial-default\":0", "\"initial-default\":1"}
+	};
+	const LakeSchema *schema = lake_schema_parse(arena, json(arena, nested_schema));
+
+	CHECK(lake_schema_equal(schema,
+							lake_schema_parse(arena, json(arena, nested_schema))));
+	for (size_t i = 0; i < sizeof edits / sizeof *edits; i++)
+	{
+		const char *at = strstr(nested_schema, edits[i][0]);
+		const char *text = lake_printf(arena, "%.*s%s%s", (int) (at - nested_schema),
+									   nested_schema, edits[i][1],
+									   at + strlen(edits[i][0]));
+
+		CHECK(!lake_schema_equal(schema, lake_schema_parse(arena, json(arena, text))));
+	}
+}
+
 static const UnitTest tests[] = {
+	UNIT(schemas_are_compared_in_full),
 	UNIT(primitive_types_are_read_and_written_alike),
 	UNIT(spelling_of_types_is_tolerated),
 	UNIT(malformed_types_are_refused),
