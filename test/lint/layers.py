@@ -45,6 +45,15 @@ LAYERS = """
 
 MAX_MODULES = 20
 
+# The rest of pg/ reaches table formats only through TableFormat.
+FORMAT_AWARE = ("pg/catalog/", "pg/functions/")
+FORMATS = ("iceberg/", "delta/", "hudi/")
+
+# "delta" alone is too common a variable name to forbid, and iceberg_tables is
+# the hosted catalog's SQL table.
+FORMAT_NAME = re.compile(r'\b(?:iceberg|hudi)(?!/|_tables\b)\w*|\bdelta_format\b|"delta"', re.I)
+VERSION_TEST = re.compile(r"\bformat_version\s*(?:[<>]=?|[=!]=)\s*[1-9]")
+
 # The host program implements the runtime interface, so the functions of that
 # header count as part of the lowest layer although pg/ defines them.
 IMPLEMENTS = {"pg/util/runtime_pg": "runtime/runtime"}
@@ -123,6 +132,23 @@ def check_order(edges):
             yield f"{reason}: upward dependency on {dirname(used)}"
 
 
+def is_format_neutral(module):
+    return module.startswith("pg/") and not module.startswith(FORMAT_AWARE)
+
+
+def check_formats(sources, edges):
+    for user, used, reason in edges:
+        if is_format_neutral(user) and used.startswith(FORMATS):
+            yield f"{reason}: use TableFormat instead"
+    for path in sources:
+        if is_format_neutral(module_of(path)):
+            code = code_of(path)
+            for name in sorted(set(FORMAT_NAME.findall(code))):
+                yield f"{path}: {name} names a table format"
+            if VERSION_TEST.search(code):
+                yield f"{path}: tests the format version; use WriteOptions instead"
+
+
 def check_cycles(edges):
     """A cycle through several folders has an edge that check_order reports."""
     graph = collections.defaultdict(dict)
@@ -182,7 +208,9 @@ def check(object_directories):
     defined, used = read_symbols(objects)
     calls = list(symbol_edges(defined, used))
     yield from check_folders(sources)
-    yield from check_order([*calls, *include_edges(sources)])
+    edges = [*calls, *include_edges(sources)]
+    yield from check_order(edges)
+    yield from check_formats(sources, edges)
     yield from check_cycles(calls)
     yield from check_cycles(include_edges(p for p in sources if p.suffix == ".h"))
     yield from check_headers(defined)
