@@ -10,12 +10,13 @@
 #include "base/json_scan.h"
 #include "catalogs/file_catalog.h"
 #include "catalogs/file_identity.h"
-#include "catalogs/file_names.h"
 #include "iceberg/metadata/metadata.h"
+#include "io/backend.h"
 #include "io/file.h"
 #include "io/location.h"
 #include "io/store.h"
 #include "table/catalog.h"
+#include "table/metadata_name.h"
 #include "table/table_root.h"
 
 /* a hint is a number or a file name */

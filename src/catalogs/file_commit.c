@@ -11,10 +11,10 @@
 
 #include "catalogs/file_catalog.h"
 #include "catalogs/file_commit.h"
-#include "catalogs/file_names.h"
 #include "iceberg/iceberg_format.h"
 #include "iceberg/metadata/properties.h"
 #include "iceberg/metadata/table_history.h"
+#include "io/backend.h"
 #include "io/file.h"
 #include "io/location.h"
 #include "io/store.h"
@@ -22,6 +22,7 @@
 #include "table/catalog.h"
 #include "table/cleanup.h"
 #include "table/format.h"
+#include "table/metadata_name.h"
 
 static const char hint_name[] = "version-hint.text";
 

@@ -12,11 +12,12 @@
 #include "base/cache.h"
 #include "base/json_scan.h"
 #include "catalogs/file_identity.h"
-#include "catalogs/file_names.h"
 #include "iceberg/metadata/metadata.h"
+#include "io/backend.h"
 #include "io/file.h"
 #include "io/location.h"
 #include "io/store.h"
+#include "table/metadata_name.h"
 
 /* How many breaks in the numbering are examined, starting at the highest. */
 #define MAX_BREAKS 4

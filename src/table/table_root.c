@@ -3,8 +3,10 @@
  */
 #include <string.h>
 
+#include "io/backend.h"
 #include "io/location.h"
 #include "io/store.h"
+#include "table/metadata_name.h"
 #include "table/table_root.h"
 
 /* enough for a table in a nested namespace of a warehouse */
@@ -13,22 +15,6 @@
 const OtherFormat other_formats[OTHER_FORMATS] = {
 	{"_delta_log", "Delta"}, {".hoodie", "Hudi"}
 };
-
-bool
-is_metadata_file(const LakeListEntry *entry)
-{
-	const char *suffix = strstr(entry->name, ".metadata.json");
-
-	return !entry->is_directory && entry->name[0] != '.' && suffix != NULL &&
-		(strcmp(suffix, ".metadata.json") == 0 ||
-		 strcmp(suffix, ".metadata.json.gz") == 0);
-}
-
-bool
-has_metadata_name(const char *name)
-{
-	return strstr(name, ".metadata.json") != NULL;
-}
 
 typedef struct RootSearch
 {

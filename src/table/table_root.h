@@ -19,12 +19,6 @@ typedef struct OtherFormat
 #define OTHER_FORMATS 2
 extern const OtherFormat other_formats[OTHER_FORMATS];
 
-/* Is the directory entry a table metadata file that readers can discover? */
-extern bool is_metadata_file(const LakeListEntry *entry);
-
-/* Is this the name of a table metadata file, or of a temporary copy of one? */
-extern bool has_metadata_name(const char *name);
-
 /* the root directory of a table */
 typedef struct TableRoot
 {

@@ -9,12 +9,13 @@
 #include "iceberg/maintenance/table_traces.h"
 #include "iceberg/metadata/metadata.h"
 #include "iceberg/metadata/table_history.h"
+#include "io/backend.h"
 #include "io/file.h"
 #include "io/location.h"
 #include "io/store.h"
 #include "table/cleanup.h"
 #include "table/format.h"
-#include "table/table_root.h"
+#include "table/metadata_name.h"
 
 /* all known writers put the UUID and the time near the start of the file */
 #define HEAD_BYTES		4096

@@ -31,7 +31,6 @@
 #include "utils/snapmgr.h"
 
 #include "base/hash.h"
-#include "io/file.h"
 #include "io/location.h"
 #include "io/store.h"
 #include "pg/catalog/catalog_identity.h"
@@ -50,7 +49,7 @@
 #include "table/cleanup.h"
 #include "table/format.h"
 #include "table/handle.h"
-#include "table/table_root.h"
+#include "table/metadata_name.h"
 
 /* files that are named when they cannot be deleted; the others are counted */
 #define MAX_WARNINGS	10

@@ -39,7 +39,7 @@
 #include "pg/util/runtime_pg.h"
 #include "table/cleanup.h"
 #include "table/format.h"
-#include "table/table_root.h"
+#include "table/metadata_name.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_remove_orphan_files);
 

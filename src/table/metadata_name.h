@@ -1,10 +1,10 @@
 /*
  * The names of metadata files in a file catalog.
  */
-#ifndef LAKE_FILE_NAMES_H
-#define LAKE_FILE_NAMES_H
+#ifndef LAKE_METADATA_NAME_H
+#define LAKE_METADATA_NAME_H
 
-#include "runtime/runtime.h"
+#include "io/backend.h"
 
 /* what can follow v<N>, in the order in which readers look for them */
 #define METADATA_SUFFIX_COUNT 3
@@ -32,4 +32,10 @@ extern int64_t parse_version_digits(const char *text, size_t *length);
 /* Does the file name end in suffix? */
 extern bool name_has_suffix(const char *name, const char *suffix);
 
-#endif							/* LAKE_FILE_NAMES_H */
+/* Is the directory entry a table metadata file that readers can discover? */
+extern bool is_metadata_file(const LakeListEntry *entry);
+
+/* Is this the name of a table metadata file, or of a temporary copy of one? */
+extern bool has_metadata_name(const char *name);
+
+#endif							/* LAKE_METADATA_NAME_H */

@@ -3,7 +3,8 @@
  */
 #include <string.h>
 
-#include "catalogs/file_names.h"
+#include "io/backend.h"
+#include "table/metadata_name.h"
 
 /* longer digit strings are no version */
 #define MAX_VERSION_DIGITS 18
@@ -79,4 +80,20 @@ metadata_name_parse(const char *name, MetadataName *result)
 			return true;
 	}
 	return false;
+}
+
+bool
+is_metadata_file(const LakeListEntry *entry)
+{
+	const char *suffix = strstr(entry->name, ".metadata.json");
+
+	return !entry->is_directory && entry->name[0] != '.' && suffix != NULL &&
+		(strcmp(suffix, ".metadata.json") == 0 ||
+		 strcmp(suffix, ".metadata.json.gz") == 0);
+}
+
+bool
+has_metadata_name(const char *name)
+{
+	return strstr(name, ".metadata.json") != NULL;
 }
