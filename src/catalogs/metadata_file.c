@@ -1,8 +1,6 @@
 /*
  * Naming and writing metadata files, for catalogs that do not do it themselves.
  */
-#include <ctype.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/random.h"
@@ -12,22 +10,20 @@
 #include "io/uncommitted_files.h"
 #include "table/changes.h"
 #include "table/format.h"
+#include "table/metadata_name.h"
 
 /* the number that a metadata file's name begins with; -1: none, or no file */
 static int64_t
 version_of(const char *location)
 {
-	const char *slash = location == NULL ? NULL : strrchr(location, '/');
-	const char *name = slash == NULL ? location : slash + 1;
-	char	   *end;
-	long long	version;
+	MetadataName name;
+	const char *rest = location == NULL ? NULL :
+		metadata_name_prefix(location_name(location), &name);
 
-	if (name == NULL || !isdigit((unsigned char) name[0]))
+	if (rest == NULL || name.is_versioned || name.number >= INT32_MAX ||
+		(*rest != '-' && *rest != '.'))
 		return -1;
-	version = strtoll(name, &end, 10);
-	if (version < 0 || version >= INT32_MAX || (*end != '-' && *end != '.'))
-		return -1;
-	return version;
+	return name.number;
 }
 
 /* Writes the file as <prefix><uuid><suffix> and returns its location. */

@@ -1,5 +1,5 @@
 /*
- * The names of metadata files in a file catalog.
+ * Recognition and parsing of the names of table metadata files.
  */
 #include <string.h>
 
@@ -57,20 +57,26 @@ is_uuid(const char *name)
 	return true;
 }
 
-bool
-metadata_name_parse(const char *name, MetadataName *result)
+const char *
+metadata_name_prefix(const char *name, MetadataName *result)
 {
 	size_t		digits;
-	const char *rest;
 
 	if (is_uuid(name))
-		return false;
+		return NULL;
 	result->is_versioned = name[0] == 'v';
 	name += result->is_versioned ? 1 : 0;
 	result->number = parse_version_digits(name, &digits);
-	if (digits == 0)
+	return digits == 0 ? NULL : name + digits;
+}
+
+bool
+metadata_name_parse(const char *name, MetadataName *result)
+{
+	const char *rest = metadata_name_prefix(name, result);
+
+	if (rest == NULL)
 		return false;
-	rest = name + digits;
 	if (!result->is_versioned)
 		return rest[0] == '-' && (name_has_suffix(rest, metadata_suffixes[0]) ||
 								  name_has_suffix(rest, metadata_suffixes[2]));

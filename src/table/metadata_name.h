@@ -1,5 +1,5 @@
 /*
- * The names of metadata files in a file catalog.
+ * Recognition and parsing of the names of table metadata files.
  */
 #ifndef LAKE_METADATA_NAME_H
 #define LAKE_METADATA_NAME_H
@@ -22,6 +22,13 @@ typedef struct MetadataName
  * the name of a version
  */
 extern bool metadata_name_parse(const char *name, MetadataName *result);
+
+/*
+ * Parse only the leading "vN" or "N" of a name, for callers that must also
+ * recognize nonstandard names.  Returns the rest of name, or NULL if it does
+ * not start with a version.
+ */
+extern const char *metadata_name_prefix(const char *name, MetadataName *result);
 
 /*
  * Parse the version number at the start of text.  *length receives its number of

@@ -15,17 +15,17 @@
 #include "iceberg/maintenance/orphans.h"
 #include "iceberg/maintenance/reachable_files.h"
 #include "iceberg/metadata/iceberg_table.h"
+#include "io/backend.h"
 #include "io/file.h"
 #include "io/location.h"
 #include "io/store.h"
 #include "table/cleanup.h"
 #include "table/format.h"
+#include "table/metadata_name.h"
 #include "table/table_root.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-#define METADATA_SUFFIX ".metadata.json"
 
 struct OrphanSearch
 {
@@ -40,17 +40,6 @@ struct OrphanSearch
 	LakeBuffer	files;			/* of OrphanFile * */
 	BytesMap	by_path;
 };
-
-/* ---- which files there are ---- */
-
-static bool
-ends_with(const char *name, const char *suffix)
-{
-	size_t		len = strlen(name);
-	size_t		suffix_len = strlen(suffix);
-
-	return len >= suffix_len && strcmp(name + len - suffix_len, suffix) == 0;
-}
 
 /* "_part=7": of a partition field by such a name, not hidden */
 static bool
@@ -78,7 +67,7 @@ is_temporary(const LakeListEntry *entry)
 {
 	return entry->is_temporary ||
 		(entry->name[0] == '.' && !entry->is_directory &&
-		 ends_with(entry->name, METADATA_SUFFIX));
+		 name_has_suffix(entry->name, ".metadata.json"));
 }
 
 static bool
@@ -123,7 +112,7 @@ has_metadata(const OrphanSearch *search, const char *directory,
 			continue;
 		for (size_t j = 0; j < inner_count; j++)
 		{
-			if (strstr(inner[j].name, METADATA_SUFFIX) != NULL)
+			if (has_metadata_name(inner[j].name))
 				return true;
 		}
 	}

@@ -100,17 +100,17 @@ iceberg_list_metadata_files(LakeArena *arena, ObjectStore *store,
 	for (size_t i = 0; i < entry_count; i++)
 	{
 		const char *name = entries[i].name;
-		size_t		digits = strspn(name, "0123456789");
+		MetadataName parsed;
+		const char *rest = metadata_name_prefix(name, &parsed);
 		MetadataFile file = {.name = name, .updated_ms = -1};
 
 		if (!is_metadata_file(&entries[i]))
 			continue;
 		lake_check_interrupts();
 		file.location = location_join(arena, directory, name);
-		file.is_file_catalog = name[0] == 'v' && name[1] >= '0' && name[1] <= '9';
-		/* eight digits are the start of a UUID, a temporary name */
-		file.is_numbered = digits > 0 && digits < 8 && name[digits] == '-';
-		file.version = file.is_numbered ? strtoll(name, NULL, 10) : -1;
+		file.is_file_catalog = rest != NULL && parsed.is_versioned;
+		file.is_numbered = rest != NULL && !parsed.is_versioned && *rest == '-';
+		file.version = file.is_numbered ? parsed.number : -1;
 		file.size = entries[i].size;
 		file.writer_id = parse_writer_id(name);
 		if (read_contents(arena, scratch, store, &file))
