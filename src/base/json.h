@@ -57,7 +57,6 @@ extern bool json_find_int32(LakeJson *object, const char *key,
 /* Return a 32-bit integer member.  Throws CORRUPT if it is absent or null. */
 extern int32_t json_get_int32(LakeJson *object, const char *key);
 
-
 /* Return a boolean member.  Throws CORRUPT if it is absent or null. */
 extern bool json_get_bool(LakeJson *object, const char *key);
 

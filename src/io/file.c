@@ -28,14 +28,6 @@ struct ReadBatch
 	BatchRead  *reads;
 };
 
-typedef struct MemoryFile
-{
-	InputFile	file;
-	StoreBackend backend;
-	ObjectStore store;			/* only its counters are used */
-	const uint8_t *data;
-} MemoryFile;
-
 /* ---- opening ---- */
 
 static ResolvedFile
@@ -321,30 +313,4 @@ lake_read_wait(ReadBatch *batch, int index)
 	else
 		lake_file_read(range->file, range->offset, range->len, range->dst);
 	read->is_done = true;
-}
-
-/* ---- files in memory ---- */
-
-static void
-memory_read(const ReadRange *range)
-{
-	const MemoryFile *memory = (const MemoryFile *) range->file;
-
-	memcpy(range->dst, memory->data + range->offset, range->len);
-}
-
-static const ObjectStoreOps memory_ops = {.read = memory_read};
-
-InputFile *
-lake_file_from_memory(LakeArena *arena, const char *name, LakeBytes bytes)
-{
-	MemoryFile *memory = lake_alloc(arena, sizeof *memory);
-
-	memory->backend.ops = &memory_ops;
-	memory->backend.store = &memory->store;
-	memory->file.backend = &memory->backend;
-	memory->file.location = name;
-	memory->file.size = bytes.len;
-	memory->data = bytes.data;
-	return &memory->file;
 }

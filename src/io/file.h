@@ -26,10 +26,6 @@ extern InputFile *lake_file_open_sized(ObjectStore *store, LakeArena *arena,
 									   const char *location, int64_t size,
 									   const char *what);
 
-/* Wrap bytes as a file in arena.  name and bytes are borrowed. */
-extern InputFile *lake_file_from_memory(LakeArena *arena, const char *name,
-										LakeBytes bytes);
-
 /* Get a file's status, in arena.  Throws MISSING if it does not exist. */
 extern void lake_file_stat(ObjectStore *store, LakeArena *arena,
 						   const char *location, const char *what,

@@ -10,6 +10,7 @@
 #include "avro/avro_reader.h"
 #include "io/file.h"
 #include "io/store.h"
+#include "memory_file.h"
 
 int			LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -17,6 +17,7 @@
 #include "parquet/format/parquet_stats.h"
 #include "parquet/read/footer.h"
 #include "types/vector.h"
+#include "memory_file.h"
 #include "runtime_std.h"
 #include "vector_check.h"
 

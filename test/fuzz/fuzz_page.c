@@ -13,6 +13,7 @@
 #include "parquet/format/file_metadata.h"
 #include "parquet/format/parquet.h"
 #include "types/vector.h"
+#include "memory_file.h"
 #include "parquet_check.h"
 #include "runtime_std.h"
 

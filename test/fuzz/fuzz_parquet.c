@@ -12,6 +12,7 @@
 #include "parquet/encoding/encoding.h"
 #include "parquet/format/parquet.h"
 #include "parquet/read/footer.h"
+#include "memory_file.h"
 
 #include "parquet_check.h"
 #include "runtime_std.h"

@@ -24,6 +24,7 @@
 #include "types/batch.h"
 #include "types/type.h"
 #include "types/value.h"
+#include "memory_file.h"
 #include "vector_check.h"
 
 #define ALLOC_CEILING	((size_t) 64 << 20)

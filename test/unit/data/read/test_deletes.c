@@ -11,6 +11,7 @@
 #include "io/file.h"
 #include "io/store.h"
 #include "table/task.h"
+#include "memory_file.h"
 
 /* {1,3,5,7,9} */
 static const char odd_digits[] =

@@ -20,6 +20,7 @@
 #include "types/batch.h"
 #include "types/type.h"
 #include "types/vector.h"
+#include "memory_file.h"
 
 #define PATH			"/lake/data.parquet"
 #define GROUPS			40

@@ -15,6 +15,7 @@
 #include "io/local/local_store.h"
 #include "io/location.h"
 #include "io/store.h"
+#include "memory_file.h"
 #include "unit.h"
 
 typedef struct Scratch

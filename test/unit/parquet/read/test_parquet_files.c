@@ -12,6 +12,7 @@
 #include "parquet/read/footer.h"
 #include "parquet/read/parquet_reader.h"
 #include "types/vector.h"
+#include "memory_file.h"
 #include "parquet_build.h"
 #include "parquet_properties.h"
 #include "unit.h"
