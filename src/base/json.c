@@ -64,16 +64,21 @@ estimate_memory(LakeBytes text)
 }
 
 /*
- * Return the length of the input chunk at offset start, extended if necessary
- * to avoid splitting a UTF-8 sequence.
+ * Return the length of the input chunk at offset start.  Either all its bytes
+ * are ASCII or none is, and it does not end inside a UTF-8 sequence.
  */
 static size_t
 piece_size(LakeBytes text, size_t start)
 {
-	size_t		end = start + PIECE_SIZE;
+	size_t		limit = text.len - start > PIECE_SIZE ? start + PIECE_SIZE : text.len;
+	size_t		end = start;
 
-	if (text.len - start <= PIECE_SIZE)
-		return text.len - start;
+	while (end < limit && text.data[end] < 0x80)
+		end++;
+	if (end > start)
+		return end - start;
+	while (end < limit && text.data[end] >= 0x80)
+		end++;
 	while (end < text.len && (text.data[end] & 0xc0) == 0x80)
 		end++;
 	return end - start;
@@ -93,6 +98,14 @@ tokenize(json_tokener *tokener, LakeBytes text, const char *what)
 	do
 	{
 		lake_check_interrupts();
+
+		/*
+		 * In strict mode, json-c 0.18 rejects every non-ASCII byte in a
+		 * string.  Such bytes are invalid outside strings in any mode, so
+		 * they do not need strict mode.
+		 */
+		json_tokener_set_flags(tokener, text.data[end] < 0x80 ?
+							   JSON_TOKENER_STRICT : JSON_TOKENER_VALIDATE_UTF8);
 		result = json_tokener_parse_ex(tokener, (const char *) text.data + end,
 									   (int) piece_size(text, end));
 		error = json_tokener_get_error(tokener);
@@ -144,8 +157,6 @@ json_parse(LakeArena *arena, LakeBytes text, const char *what)
 		lake_throw(LAKE_ERROR_NO_MEMORY, "out of memory: cannot parse %s",
 				   what);
 	lake_defer(scratch, free_tokener, tokener);
-	json_tokener_set_flags(tokener, JSON_TOKENER_STRICT |
-						   JSON_TOKENER_VALIDATE_UTF8);
 
 	/* lake_defer() can throw, so call it before there is a result to leak. */
 	lake_defer(arena, put_object, result);

@@ -45,7 +45,8 @@ malformed_texts_are_refused(LakeArena *arena)
 	static const char *const bad[] = {
 		"", " ", "{", "[1", "[1,]", "{\"a\":1,}", "{\"a\"}", "{a:1}", "'a'",
 		"1 2", "[1]]", "tru", "\"\\x\"", "\"\xff\"", "/* c */ 1", "\"a",
-		"{\"a\":1 \"b\":2}", "nul", "+1"
+		"{\"a\":1 \"b\":2}", "nul", "+1", "\"\xc3\"", "1\xc3\xa9",
+		"[\xc3\xa9]", "[1\xc3\xa9]", "{}\xc3\xa9", "[\"\xc3\xa9\",]"
 	};
 
 	for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
