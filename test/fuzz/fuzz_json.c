@@ -78,7 +78,8 @@ check_object(LakeArena *arena, LakeJson *object, LakeBytes text)
 	}
 }
 
-static void
+/* Not inlined, because the caller uses sigsetjmp(). */
+static __attribute__((noinline)) void
 check(LakeArena *arena, LakeBytes text)
 {
 	LakeJson   *json = json_parse(arena, text, "input");

@@ -12,6 +12,8 @@ cd "$TOP" || exit 1
 . test/support/cluster.sh
 
 SANITIZE="-O1 -fsanitize=address,undefined -fno-sanitize-recover=undefined"
+# This is the default only since gcc 13.
+export ASAN_OPTIONS=detect_stack_use_after_return=1:${ASAN_OPTIONS:-}
 LOG=$TOP/build/log
 JOBS=$(nproc)
 mkdir -p "$LOG"
@@ -115,7 +117,7 @@ suite_fuzz()
 
 suite_lint()
 {
-	make -s lint && echo "1 passed, 0 failed"
+	make -s -j"$JOBS" lint && echo "1 passed, 0 failed"
 }
 
 pgxs_dir()
