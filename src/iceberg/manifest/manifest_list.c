@@ -16,6 +16,7 @@
 #include "iceberg/manifest/manifest_list.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/properties.h"
+#include "io/backend.h"
 #include "io/file.h"
 #include "io/store.h"
 #include "table/format.h"

@@ -9,8 +9,6 @@
 #include "io/store.h"
 #include "table/format.h"
 
-#define ICEBERG_MAX_MANIFEST_LIST_ENTRIES 1000000
-
 extern void iceberg_totals(LakeArena *arena, ObjectStore *store,
 						   const LakeSnapshot *snapshot, IcebergTotals *totals);
 

@@ -22,6 +22,7 @@
 #include "iceberg/manifest/manifest_schema.h"
 #include "iceberg/manifest/manifest_spec.h"
 #include "iceberg/metadata/iceberg_table.h"
+#include "io/backend.h"
 #include "io/file.h"
 #include "io/store.h"
 #include "io/uncommitted_files.h"

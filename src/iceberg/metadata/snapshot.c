@@ -12,7 +12,6 @@
 #include "base/bytes.h"
 #include "base/json.h"
 #include "base/json_scan.h"
-#include "iceberg/manifest/manifest_list.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/snapshot.h"
 #include "table/format.h"

@@ -9,12 +9,10 @@
 #include "base/json_scan.h"
 #include "compute/transform.h"
 #include "iceberg/metadata/iceberg_table.h"
-#include "iceberg/metadata/metadata.h"
 #include "iceberg/metadata/partition_spec.h"
 #include "iceberg/metadata/properties.h"
 #include "iceberg/update/creation_match.h"
 #include "iceberg/update/field_term.h"
-#include "io/file.h"
 #include "io/store.h"
 #include "table/format.h"
 
@@ -46,15 +44,13 @@ has_partitioning(LakeArena *arena, const LakeTable *table, const char *text)
 
 /* Returns the JSON array of the default sort order's fields, or NULL. */
 static LakeJson *
-read_sort_fields(LakeArena *arena, ObjectStore *store, const LakeTable *table)
+read_sort_fields(LakeArena *arena, const LakeTable *table)
 {
 	static const char key[] = "sort-orders";
 	LakeBytes	text;
 	LakeJson   *orders;
 
-	if (!json_scan_member(iceberg_read_metadata_text(arena, store,
-													 table->metadata_location),
-						  key, &text))
+	if (!json_scan_member(iceberg_table(table)->text, key, &text))
 		return NULL;
 	orders = json_parse(arena, text, key);
 	for (size_t i = 0; i < json_array_count(orders, key); i++)
@@ -69,10 +65,10 @@ read_sort_fields(LakeArena *arena, ObjectStore *store, const LakeTable *table)
 }
 
 static bool
-has_sort_order(LakeArena *arena, ObjectStore *store, const LakeTable *table,
+has_sort_order(LakeArena *arena, const LakeTable *table,
 			   const char *text)
 {
-	LakeJson   *fields = read_sort_fields(arena, store, table);
+	LakeJson   *fields = read_sort_fields(arena, table);
 	int			count;
 	const LakeTerm *terms = lake_terms_parse(arena, table->schema, "sort_by",
 											 text, true, &count);
@@ -110,7 +106,7 @@ iceberg_creation_mismatch(LakeArena *arena, ObjectStore *store,
 		!has_partitioning(arena, table, creation->partition_by))
 		return "partition_by";
 	if (creation->sort_by != NULL &&
-		!has_sort_order(arena, store, table, creation->sort_by))
+		!has_sort_order(arena, table, creation->sort_by))
 		return "sort_by";
 	for (int i = 0; i < creation->property_count; i++)
 	{

@@ -629,13 +629,13 @@ commits_work_on_an_object_store(LakeArena *arena)
 
 	path_rules_allow(arena, &memory->rules, "mem://b");
 	w.store->puts = uncommitted_create(arena);
-	CHECK_INT(create_table(&w, NULL, 0), FILE_UNCHANGED);
+	CHECK_INT(create_table(&w, NULL, 0), CATALOG_OK);
 	append(&w, "a");
 	append(&w, "b");
 	CHECK_STRING(file_catalog_find(arena, w.store, "mem://b", "ns", "t"),
 				 "mem://b/ns/t/metadata/v3.metadata.json");
 	CHECK_INT(head(&w)->current_snapshot->total_data_files, 2);
-	CHECK_INT(create_table(&w, NULL, 0), FILE_MOVED);
+	CHECK_INT(create_table(&w, NULL, 0), CATALOG_STALE);
 }
 
 static const UnitTest tests[] = {
