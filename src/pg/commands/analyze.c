@@ -31,6 +31,7 @@
 #include "pg/datum/to_datum.h"
 #include "pg/executor/scan/scan_column.h"
 #include "pg/executor/scan/scan_state.h"
+#include "pg/pending/open_relation.h"
 #include "pg/relation/relation.h"
 #include "pg/relation/relation_reader.h"
 #include "pg/util/runtime_pg.h"

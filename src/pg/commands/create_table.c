@@ -39,6 +39,7 @@
 #include "pg/commands/ddl_definition.h"
 #include "pg/config/option.h"
 #include "pg/datum/typemap.h"
+#include "pg/pending/open_relation.h"
 #include "pg/relation/relation.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"

@@ -12,6 +12,7 @@
 #include "pg/commands/ddl_bind.h"
 #include "pg/commands/ddl_definition.h"
 #include "pg/config/option.h"
+#include "pg/pending/open_relation.h"
 #include "pg/relation/column_binding.h"
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"

@@ -30,6 +30,7 @@
 #include "pg/commands/import_default.h"
 #include "pg/config/option.h"
 #include "pg/datum/typemap.h"
+#include "pg/pending/open_relation.h"
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"

@@ -19,6 +19,7 @@
 #include "iceberg/iceberg_format.h"
 #include "pg/config/selector.h"
 #include "pg/functions/arguments.h"
+#include "pg/pending/open_relation.h"
 #include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
 #include "pg/util/lake_objects.h"

@@ -312,9 +312,8 @@ rebase(PendingTable *table, const LakePointer *pointer)
 
 /* ---- the version that a statement reads ---- */
 
-/* The PinResolver; it is called only for tables whose log is pinned. */
-static TableHandle
-resolve_pin(const char *key, const LakePointer *pointer, CommandId curcid,
+TableHandle
+pending_resolve_version(const char *key, const LakePointer *pointer, CommandId curcid,
 			UncommittedFiles **puts)
 {
 	PendingTable *table = pending_find_key(key);
@@ -336,10 +335,4 @@ resolve_pin(const char *key, const LakePointer *pointer, CommandId curcid,
 	if (table->commits == NIL)
 		return pointer->handle;
 	return lake_relation_handle(find_base(table, pointer->handle.location).relation);
-}
-
-void
-pending_rebase_init(void)
-{
-	pin_resolver = resolve_pin;
 }

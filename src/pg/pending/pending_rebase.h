@@ -4,12 +4,12 @@
 #ifndef LAKE_PENDING_REBASE_H
 #define LAKE_PENDING_REBASE_H
 
+#include "io/store.h"
 #include "pg/pending/pending_table.h"
+#include "pg/relation/pin.h"
 #include "pg/relation/relation.h"
 #include "table/changes.h"
-
-/* Installs the pin_resolver, which rebases a log when its table is opened. */
-extern void pending_rebase_init(void);
+#include "table/handle.h"
 
 /*
  * Validates the filter that was added last, if its statement reads an older
@@ -33,5 +33,16 @@ extern void pending_validate_truncated(const PendingTable *table, int step,
  */
 extern const char *pending_write_version(const LakeRelation *base,
 										 const TableUpdates *updates);
+
+/*
+ * Returns the version that command curcid reads of a table whose log is pinned,
+ * and sets *puts if that version is not committed.  InvalidCommandId selects the
+ * newest private version.
+ *
+ * pointer is what the statement found in the catalog, or NULL for the log's base.
+ * If it is newer than that base, the log is rebased; a conflict raises 40001.
+ */
+extern TableHandle pending_resolve_version(const char *key, const LakePointer *pointer, CommandId curcid,
+			UncommittedFiles **puts);
 
 #endif							/* LAKE_PENDING_REBASE_H */

@@ -212,12 +212,12 @@ pending_set_relation(PendingTable *table, const LakeRelation *relation,
 	TableHandle handle = lake_relation_handle(relation);
 	LakeOpen	how = {
 		.selector = selector,
-		.handle = &handle,
 		.puts = puts,
 		.without_columns = true
 	};
-	LakeRelation *kept = lake_relation_open(relation->relid, &how);
+	LakeRelation *kept = lake_relation_create(relation->relid, &how);
 
+	lake_relation_bind(kept, &handle, &how);
 	kept->store->durable = enableFsync;
 	table->relation = kept;
 	table->branch = kept->branch;

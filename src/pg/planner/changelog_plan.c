@@ -5,6 +5,7 @@
 
 #include "optimizer/optimizer.h"
 
+#include "pg/pending/open_relation.h"
 #include "pg/planner/changelog_plan.h"
 #include "pg/planner/rel_info.h"
 #include "pg/relation/relation.h"

@@ -21,6 +21,7 @@
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
+#include "pg/pending/open_relation.h"
 #include "pg/planner/changelog_join.h"
 #include "pg/planner/changelog_plan.h"
 #include "pg/planner/changelog_query.h"

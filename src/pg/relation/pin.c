@@ -67,8 +67,6 @@ static uint32 last_mark = 0;
 /* counts lookups in file catalogs */
 static uint64 lookups = 0;
 
-PinResolver pin_resolver = NULL;
-
 /* counts transactions: a portal can outlive the one of its pins */
 static uint64 epoch = 0;
 

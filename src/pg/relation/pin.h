@@ -8,7 +8,6 @@
 #include "nodes/pg_list.h"
 #include "utils/snapshot.h"
 
-#include "io/store.h"
 #include "table/catalog.h"
 #include "table/handle.h"
 
@@ -60,18 +59,6 @@ extern bool pin_time_precedes(const PinTime *a, const PinTime *b);
  */
 extern void pin_advance(const Catalog *catalog, const char *key,
 						Snapshot snapshot, const TableHandle *latest);
-
-/*
- * Returns the version that command curcid reads of a table with a kept
- * pin, and sets *puts if that version is not committed.  pointer is what the
- * statement has found in the catalog; NULL means the base of the pending changes.
- * InvalidCommandId selects the newest private version.
- * Throws 40001 if the changes cannot be rebased.
- */
-typedef TableHandle (*PinResolver) (const char *key, const LakePointer *pointer,
-									CommandId curcid, UncommittedFiles **puts);
-
-extern PinResolver pin_resolver;
 
 /*
  * Records that pending changes depend on this version, until pin_release or the

@@ -24,9 +24,7 @@
 #include "utils/syscache.h"
 
 #include "io/store.h"
-#include "pg/catalog/catalog_error.h"
 #include "pg/catalog/catalog_identity.h"
-#include "pg/catalog/external_reads.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
 #include "pg/config/option.h"
@@ -146,127 +144,11 @@ relation_pins_by_snapshot(const LakeRelation *relation)
 		relation->catalog->ops->immutable;
 }
 
-/* Ask the catalog, under the active snapshot by default, or raise 42P01. */
-static TableHandle
-load_handle(const LakeRelation *relation, Snapshot snapshot)
-{
-	Catalog    *catalog = relation->catalog;
-	TableIdent	ident = options_ident(relation->options);
-	TableHandle handle;
-
-	if (snapshot == NULL && ActiveSnapshotSet())
-		snapshot = GetActiveSnapshot();
-	if (!catalog->ops->load_table(catalog, lake_current_arena(), ident, snapshot,
-								  &handle))
-		catalog_throw_missing(catalog, ident);
-	return handle;
-}
-
-/* Ask an external catalog, and pin its answer for the snapshot. */
-static TableHandle
-load_and_pin(const LakeRelation *relation, Snapshot snapshot)
-{
-	TableIdent	ident = options_ident(relation->options);
-	TableHandle handle;
-
-	/* A worker cannot see the leader's pins, and might pin another version. */
-	if (IsParallelWorker())
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_TRANSACTION_STATE),
-				 errmsg("cannot read lake table \"%s.%s\" of a %s catalog in a parallel worker",
-						name_from_lake(ident.name_space),
-						name_from_lake(ident.name), relation->catalog->ops->name),
-				 errhint("Mark functions that read it PARALLEL RESTRICTED.")));
-	handle = load_handle(relation, NULL);
-	if (IsolationIsSerializable())
-	{
-		MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
-		Catalog    *lasting =
-			registry_open_server(relation->server_oid,
-								 lake_server_store(relation->server_oid,
-												   relation->server->owner));
-
-		MemoryContextSwitchTo(caller);
-		external_reads_add(lasting, ident, handle.location, snapshot);
-	}
-	pin_add(relation->key, snapshot, &handle);
-	return handle;
-}
-
-/* The committed version under the snapshot; without one, the newest. */
-static LakePointer
-find_pointer(const LakeRelation *relation, Snapshot snapshot)
-{
-	const TableHandle *pinned = snapshot == NULL ? NULL :
-		pin_find(relation->key, snapshot);
-	LakePointer pointer = {0};
-
-	if (pinned != NULL)
-		pointer.handle = handle_copy(lake_current_arena(), pinned);
-	else if (snapshot == NULL || relation->catalog->ops->transactional)
-		pointer.handle = load_handle(relation, snapshot);
-	else
-		pointer.handle = load_and_pin(relation, snapshot);
-	if (snapshot != NULL)
-		pointer.time = pin_time(relation->key, snapshot);
-	return pointer;
-}
-
-/*
- * Choose the version to open.  Sets relation->pointer only if the catalog is read
- * under how->snapshot.
- */
-static TableHandle
-find_metadata(LakeRelation *relation, const ForeignServer *server,
-			  const LakeOpen *how)
-{
-	CommandId	curcid = how->snapshot == NULL ? InvalidCommandId :
-		how->snapshot->curcid;
-	Catalog    *catalog = relation->catalog;
-	ObjectStore *store = relation->store;
-	const char *key = relation->key;
-	LakePointer found;
-
-	if (how->handle != NULL)
-		return *how->handle;
-	if (catalog->ops->immutable)
-		return load_handle(relation, NULL);
-	server_check_catalog(server, relation->server);
-	if (how->latest && catalog->ops->transactional &&
-		catalog->ops->load_table(catalog, lake_current_arena(),
-								 options_ident(relation->options), NULL,
-								 &found.handle))
-		return found.handle;
-	if (pin_is_kept(key) &&
-		(IsolationUsesXactSnapshot() ||
-		 (how->snapshot == NULL && !ActiveSnapshotSet())))
-		return pin_resolver(key, NULL, curcid, &store->puts);
-	found = find_pointer(relation, how->snapshot);
-	if (how->snapshot != NULL)
-		relation->pointer = found;
-	if (!pin_is_kept(key))
-		return found.handle;
-	if (how->snapshot != NULL)
-		return pin_resolver(key, &found, curcid, &store->puts);
-
-	/*
-	 * The planner needs a private version if there is one, but must not
-	 * rebase it past the snapshot that the executor may go on to use.
-	 */
-	(void) pin_resolver(key, NULL, curcid, &store->puts);
-	if (store->puts == NULL)
-		return found.handle;
-	found = find_pointer(relation, GetActiveSnapshot());
-	return pin_resolver(key, &found, curcid, &store->puts);
-}
-
-/* Given server_oid and options, open the relation's store, catalog and table. */
-static const LakeTable *
-open_table(LakeRelation *relation, Oid role, const LakeOpen *how)
+void
+lake_relation_connect(LakeRelation *relation, Oid role)
 {
 	ForeignServer *foreign = GetForeignServer(relation->server_oid);
 	LakeServerOptions *server = palloc(sizeof *server);
-	TableHandle handle;
 
 	options_get_server(relation->server_oid, server);
 	check_mapping(foreign, server, role);
@@ -274,11 +156,7 @@ open_table(LakeRelation *relation, Oid role, const LakeOpen *how)
 	relation->server = server;
 	relation->key = lake_table_key(server, relation->options);
 	relation->store = lake_store_create(server, relation->options);
-	relation->store->puts = how->puts;
 	relation->catalog = registry_catalog(server, relation->options, relation->store);
-	handle = find_metadata(relation, foreign, how);
-	lake_relation_move(relation, &handle);
-	return relation->table;
 }
 
 void
@@ -324,18 +202,6 @@ relation_resolve(const LakeRelation *relation, const LakeSelector *selector)
 
 	return table->format->resolve(lake_arena_of(CurrentMemoryContext), table,
 								  relation->store, selector);
-}
-
-const LakeTable *
-lake_table_open(Oid server_oid, const LakeTableOptions *options, Oid role,
-				LakeVersion *version)
-{
-	static const LakeOpen newest;
-	LakeRelation relation = {.server_oid = server_oid, .options = options};
-
-	(void) open_table(&relation, role, &newest);
-	*version = relation_resolve(&relation, &options->selector);
-	return relation.table;
 }
 
 const LakeTable *
@@ -390,26 +256,42 @@ lake_relation_pin(const LakeRelation *relation)
 }
 
 LakeRelation *
-lake_relation_open(Oid relid, const LakeOpen *how)
+lake_relation_create(Oid relid, const LakeOpen *how)
 {
 	LakeRelation *relation = palloc0(sizeof *relation);
 	Relation	rel = table_open(relid, NoLock);
 	Oid			server_oid = GetForeignServerIdByRelId(relid);
 	LakeTableOptions *options = palloc(sizeof *options);
-	ColumnScope scope;
-	LakeVersion version;
 	LakeErrorContext frame;
 
 	relation->relid = relid;
 	relation->name = psprintf("%s.%s",
 							  get_namespace_name(RelationGetNamespace(rel)),
 							  RelationGetRelationName(rel));
-	lake_context_push(&frame, "opening foreign table", relation->name);
+	lake_context_push(&frame, OPENING_RELATION, relation->name);
 	options_get_table(relid, options);
 	relation->server_oid = server_oid;
 	relation->options = options;
 	choose_selector(&relation->selector, relid, how, options);
-	(void) open_table(relation, rel->rd_rel->relowner, how);
+	lake_relation_connect(relation, rel->rd_rel->relowner);
+	relation->store->puts = how->puts;
+	lake_context_pop(&frame);
+	table_close(rel, NoLock);
+	return relation;
+}
+
+void
+lake_relation_bind(LakeRelation *relation, const TableHandle *handle,
+				   const LakeOpen *how)
+{
+	Relation	rel = table_open(relation->relid, NoLock);
+	const LakeTableOptions *options = relation->options;
+	ColumnScope scope;
+	LakeVersion version;
+	LakeErrorContext frame;
+
+	lake_context_push(&frame, OPENING_RELATION, relation->name);
+	lake_relation_move(relation, handle);
 	version = relation_resolve(relation, &relation->selector);
 	relation->snapshot = version.snapshot;
 	relation->schema = version.schema;
@@ -434,5 +316,4 @@ lake_relation_open(Oid relid, const LakeOpen *how)
 	}
 	lake_context_pop(&frame);
 	table_close(rel, NoLock);
-	return relation;
 }

@@ -83,20 +83,28 @@ typedef struct LakeOpen
 	UncommittedFiles *puts;
 } LakeOpen;
 
+/* The error context of all steps of lake_relation_open(). */
+#define OPENING_RELATION "opening foreign table"
+
 /*
- * Resolves a foreign table to a version of a lake table, checks who may map it
- * and which paths it may read (decisions 1.1-1.4), and binds its columns to
- * fields.  In the current memory context; the parsed metadata is shared through
- * a cache keyed by its immutable location.  Without a selector of the caller's,
- * the foreign table's options decide on the version, then lakefdw.as_of.
- *
- * A column is looked for in the schema that the foreign table was declared by
- * (the current one, or that of the version which its own options name), then in
- * the other of the two: a column that the lake dropped since shows the values
- * of an old version again, and is an error (42703) under the newest.  Versions
- * that are no branch's head look in all of the table's schemas after that.
+ * The first step of opening a locked foreign table: reads its options, chooses
+ * the selector, and calls lake_relation_connect() for its owner.  The result is
+ * in the current memory context and has no version yet.
  */
-extern LakeRelation *lake_relation_open(Oid relid, const LakeOpen *how);
+extern LakeRelation *lake_relation_create(Oid relid, const LakeOpen *how);
+
+/*
+ * Given server_oid and options, sets the relation's server, key, store and
+ * catalog.  Raises 42501 under the same conditions as lake_server_store().
+ */
+extern void lake_relation_connect(LakeRelation *relation, Oid role);
+
+/*
+ * The last step of opening: loads the metadata that handle identifies, resolves
+ * the selector to a snapshot, and binds the columns.
+ */
+extern void lake_relation_bind(LakeRelation *relation, const TableHandle *handle,
+							   const LakeOpen *how);
 
 /*
  * LakeRelation.key of the lake table that a foreign table maps; NULL if its owner
@@ -133,16 +141,6 @@ extern bool relation_pins_by_snapshot(const LakeRelation *relation);
 /* Calls TableFormat.resolve on the relation's table, in the current context. */
 extern LakeVersion relation_resolve(const LakeRelation *relation,
 									const LakeSelector *selector);
-
-/*
- * The newest metadata of a table that has no foreign table yet, for IMPORT and
- * for CREATE FOREIGN TABLE without columns.  role is the foreign table's owner
- * to be; the checks are those of lake_relation_open.
- * Sets *version to the snapshot and schema that the options select.
- */
-extern const LakeTable *lake_table_open(Oid server_oid,
-										const LakeTableOptions *options,
-										Oid role, LakeVersion *version);
 
 /*
  * The table that a metadata file describes, which must be within the server's

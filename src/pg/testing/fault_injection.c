@@ -20,7 +20,7 @@
 #include "utils/memutils.h"
 #include "utils/rel.h"
 
-#include "pg/testing/injection_point.h"
+#include "pg/testing/fault_injection.h"
 
 static bool is_traced = false;
 static char *fault_text = "";

@@ -16,10 +16,11 @@
 #include "utils/builtins.h"
 #include "utils/guc.h"
 
-#include "pg/pending/pending_table.h"
+#include "pg/testing/fault_injection.h"
 #include "pg/testing/injection_point.h"
 
 static char *wanted = "";
+static const char *deferred = NULL;
 
 void
 injection_point(const char *name)
@@ -37,12 +38,21 @@ injection_point(const char *name)
 	LockRelease(&tag, ExclusiveLock, false);
 }
 
+void
+injection_point_defer(const char *name)
+{
+	deferred = name;
+}
+
 /* the last callback that can stop a commit, being the first registered */
 static void
 before_commit_record(XactEvent event, void *arg)
 {
-	if (event == XACT_EVENT_PRE_COMMIT && !dlist_is_empty(&pending_tables))
-		injection_point("before-commit-record");
+	const char *name = deferred;
+
+	deferred = NULL;
+	if (event == XACT_EVENT_PRE_COMMIT && name != NULL)
+		injection_point(name);
 }
 
 /* before other callbacks are registered, and before "lakefdw" is reserved */

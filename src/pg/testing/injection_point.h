@@ -11,9 +11,12 @@
  */
 #ifdef LAKE_INJECTION_POINTS
 extern void injection_points_init(void);
-extern void fault_injection_init(void);
 extern void injection_point(const char *name);
+
+/* Runs the injection point after all other pre-commit callbacks. */
+extern void injection_point_defer(const char *name);
 #else
+#define injection_point_defer(name) ((void) 0)
 #define injection_points_init() ((void) 0)
 #define injection_point(name) ((void) 0)
 #endif

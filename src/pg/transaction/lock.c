@@ -28,6 +28,7 @@
 
 #include "pg/config/guc.h"
 #include "pg/pending/conflict_error.h"
+#include "pg/pending/open_relation.h"
 #include "pg/pending/pending_table.h"
 #include "pg/relation/commit_stats.h"
 #include "pg/relation/pin.h"

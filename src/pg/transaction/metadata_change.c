@@ -5,6 +5,7 @@
 
 #include "utils/memutils.h"
 
+#include "pg/pending/open_relation.h"
 #include "pg/pending/pending_chain.h"
 #include "pg/pending/pending_table.h"
 #include "pg/relation/relation.h"

@@ -307,6 +307,7 @@ pre_commit(void)
 	commit_timer_start();
 	PG_TRY();
 	{
+		injection_point_defer("before-commit-record");
 		injection_point("before-put");
 		begin_commits(&commits);
 		if (commits.count > 0)
@@ -439,7 +440,6 @@ utility(PlannedStmt *statement, const char *query, bool is_read_only_tree,
 void
 xact_init(void)
 {
-	pending_rebase_init();
 	RegisterXactCallback(end_transaction, NULL);
 	RegisterSubXactCallback(end_subtransaction, NULL);
 	previous_executor_end = ExecutorEnd_hook;

@@ -35,6 +35,7 @@
 #include "pg/executor/modify/row_check.h"
 #include "pg/executor/modify/row_writer.h"
 #include "pg/executor/modify/update_rows.h"
+#include "pg/pending/open_relation.h"
 #include "pg/pending/pending_files.h"
 #include "pg/pending/pending_layout.h"
 #include "pg/pending/pending_log.h"

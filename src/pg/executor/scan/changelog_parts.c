@@ -11,6 +11,7 @@
 #include "utils/snapmgr.h"
 
 #include "pg/executor/scan/changelog_parts.h"
+#include "pg/pending/open_relation.h"
 #include "pg/pushdown/changelog_part.h"
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"

@@ -26,6 +26,7 @@
 #include "pg/executor/scan/scan_filter.h"
 #include "pg/executor/scan/scan_pending.h"
 #include "pg/executor/scan/scan_state.h"
+#include "pg/pending/open_relation.h"
 #include "pg/pushdown/plan_private.h"
 #include "pg/pushdown/quals.h"
 #include "pg/pushdown/version_args.h"

@@ -33,6 +33,7 @@
 #include "pg/cleanup/ownership.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/manage/change_table.h"
+#include "pg/pending/open_relation.h"
 #include "pg/pending/pending_table.h"
 #include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"

@@ -1,0 +1,97 @@
+/*
+ * Opening a table at the version that a statement must see: the committed one,
+ * or a private one that includes this transaction's changes of history.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "utils/snapmgr.h"
+
+#include "io/store.h"
+#include "pg/catalog/registry.h"
+#include "pg/config/option.h"
+#include "pg/pending/open_relation.h"
+#include "pg/pending/pending_rebase.h"
+#include "pg/relation/committed_version.h"
+#include "pg/relation/pin.h"
+#include "pg/relation/relation.h"
+#include "pg/util/runtime_pg.h"
+#include "table/catalog.h"
+#include "table/format.h"
+#include "table/handle.h"
+
+/*
+ * Choose the version to open.  Sets relation->pointer only if the catalog is read
+ * under how->snapshot.
+ */
+static TableHandle
+find_metadata(LakeRelation *relation, const LakeOpen *how)
+{
+	CommandId	curcid = how->snapshot == NULL ? InvalidCommandId :
+		how->snapshot->curcid;
+	Catalog    *catalog = relation->catalog;
+	ObjectStore *store = relation->store;
+	const char *key = relation->key;
+	LakePointer found;
+
+	if (how->handle != NULL)
+		return *how->handle;
+	if (catalog->ops->immutable)
+		return committed_version_load(relation, NULL);
+	server_check_catalog(GetForeignServer(relation->server_oid), relation->server);
+	if (how->latest && catalog->ops->transactional &&
+		catalog->ops->load_table(catalog, lake_current_arena(),
+								 options_ident(relation->options), NULL,
+								 &found.handle))
+		return found.handle;
+	if (pin_is_kept(key) &&
+		(IsolationUsesXactSnapshot() ||
+		 (how->snapshot == NULL && !ActiveSnapshotSet())))
+		return pending_resolve_version(key, NULL, curcid, &store->puts);
+	found = committed_version_find(relation, how->snapshot);
+	if (how->snapshot != NULL)
+		relation->pointer = found;
+	if (!pin_is_kept(key))
+		return found.handle;
+	if (how->snapshot != NULL)
+		return pending_resolve_version(key, &found, curcid, &store->puts);
+
+	/*
+	 * The planner needs a private version if there is one, but must not
+	 * rebase it past the snapshot that the executor may go on to use.
+	 */
+	(void) pending_resolve_version(key, NULL, curcid, &store->puts);
+	if (store->puts == NULL)
+		return found.handle;
+	found = committed_version_find(relation, GetActiveSnapshot());
+	return pending_resolve_version(key, &found, curcid, &store->puts);
+}
+
+const LakeTable *
+lake_table_open(Oid server_oid, const LakeTableOptions *options, Oid role,
+				LakeVersion *version)
+{
+	static const LakeOpen newest;
+	LakeRelation relation = {.server_oid = server_oid, .options = options};
+	TableHandle handle;
+
+	lake_relation_connect(&relation, role);
+	handle = find_metadata(&relation, &newest);
+	lake_relation_move(&relation, &handle);
+	*version = relation_resolve(&relation, &options->selector);
+	return relation.table;
+}
+
+LakeRelation *
+lake_relation_open(Oid relid, const LakeOpen *how)
+{
+	LakeRelation *relation = lake_relation_create(relid, how);
+	LakeErrorContext frame;
+	TableHandle handle;
+
+	lake_context_push(&frame, OPENING_RELATION, relation->name);
+	handle = find_metadata(relation, how);
+	lake_context_pop(&frame);
+	lake_relation_bind(relation, &handle, how);
+	return relation;
+}

@@ -1,0 +1,84 @@
+/*
+ * Looking up the committed version of a table that a snapshot sees.
+ */
+#include "postgres.h"
+
+#include "access/parallel.h"
+#include "access/xact.h"
+#include "utils/memutils.h"
+#include "utils/snapmgr.h"
+
+#include "pg/catalog/catalog_error.h"
+#include "pg/catalog/external_reads.h"
+#include "pg/catalog/registry.h"
+#include "pg/config/option.h"
+#include "pg/relation/committed_version.h"
+#include "pg/relation/pin.h"
+#include "pg/relation/relation.h"
+#include "pg/util/runtime_pg.h"
+#include "table/catalog.h"
+#include "table/handle.h"
+
+TableHandle
+committed_version_load(const LakeRelation *relation, Snapshot snapshot)
+{
+	Catalog    *catalog = relation->catalog;
+	TableIdent	ident = options_ident(relation->options);
+	TableHandle handle;
+
+	if (snapshot == NULL && ActiveSnapshotSet())
+		snapshot = GetActiveSnapshot();
+	if (!catalog->ops->load_table(catalog, lake_current_arena(), ident, snapshot,
+								  &handle))
+		catalog_throw_missing(catalog, ident);
+	return handle;
+}
+
+/* Ask an external catalog, and pin its answer for the snapshot. */
+static TableHandle
+load_and_pin(const LakeRelation *relation, Snapshot snapshot)
+{
+	TableIdent	ident = options_ident(relation->options);
+	TableHandle handle;
+
+	/* A worker cannot see the leader's pins, and might pin another version. */
+	if (IsParallelWorker())
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_TRANSACTION_STATE),
+				 errmsg("cannot read lake table \"%s.%s\" of a %s catalog in a parallel worker",
+						name_from_lake(ident.name_space),
+						name_from_lake(ident.name), relation->catalog->ops->name),
+				 errhint("Mark functions that read it PARALLEL RESTRICTED.")));
+	handle = committed_version_load(relation, NULL);
+	if (IsolationIsSerializable())
+	{
+		MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
+		Catalog    *lasting =
+			registry_open_server(relation->server_oid,
+								 lake_server_store(relation->server_oid,
+												   relation->server->owner));
+
+		MemoryContextSwitchTo(caller);
+		external_reads_add(lasting, ident, handle.location, snapshot);
+	}
+	pin_add(relation->key, snapshot, &handle);
+	return handle;
+}
+
+LakePointer
+committed_version_find(const LakeRelation *relation, Snapshot snapshot)
+{
+	const TableHandle *pinned = snapshot == NULL ? NULL :
+		pin_find(relation->key, snapshot);
+	LakePointer pointer = {0};
+
+	if (pinned != NULL)
+		pointer.handle = handle_copy(lake_current_arena(), pinned);
+	else if (snapshot == NULL || relation->catalog->ops->transactional)
+		pointer.handle = committed_version_load(relation, snapshot);
+	else
+		pointer.handle = load_and_pin(relation, snapshot);
+	if (snapshot != NULL)
+		pointer.time = pin_time(relation->key, snapshot);
+	return pointer;
+}
