@@ -14,6 +14,7 @@
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
+#include "utils/syscache.h"
 #include "utils/timestamp.h"
 
 #include "iceberg/iceberg_format.h"
@@ -62,10 +63,7 @@ checked_relation(FunctionCallInfo fcinfo, InspectRight right)
 {
 	Oid			relid;
 
-	if (PG_ARGISNULL(0))
-		ereport(ERROR,
-				errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
-				errmsg("argument \"rel\" must not be NULL"));
+	arguments_require(fcinfo, 1);
 	relid = PG_GETARG_OID(0);
 	inspect_check_lake_table(relid);
 	if (!inspect_may_select(relid, right))
@@ -236,4 +234,32 @@ require_iceberg(FunctionCallInfo fcinfo, const TableFormat *format)
 {
 	format_require(format, format == &iceberg_format,
 				   psprintf("lake.%s()", get_func_name(fcinfo->flinfo->fn_oid)));
+}
+
+static const char *
+argument_name(Oid function, int index)
+{
+	HeapTuple	tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(function));
+	Oid		   *types;
+	char	  **names;
+	char	   *modes;
+
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "cache lookup failed for function %u", function);
+	get_func_arg_info(tuple, &types, &names, &modes);
+	ReleaseSysCache(tuple);
+	return names != NULL ? names[index] : psprintf("$%d", index + 1);
+}
+
+void
+arguments_require(FunctionCallInfo fcinfo, int count)
+{
+	for (int i = 0; i < count; i++)
+	{
+		if (PG_ARGISNULL(i))
+			ereport(ERROR,
+					errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
+					errmsg("argument \"%s\" must not be NULL",
+						   argument_name(fcinfo->flinfo->fn_oid, i)));
+	}
 }

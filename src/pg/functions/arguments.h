@@ -75,4 +75,10 @@ extern Datum inspect_file_time(int64 milliseconds, const char *file);
  */
 extern void require_iceberg(FunctionCallInfo fcinfo, const TableFormat *format);
 
+/*
+ * Raises 22004 if any of the first count arguments is NULL.  This is for functions
+ * that are not STRICT because a NULL or empty result would look like success.
+ */
+extern void arguments_require(FunctionCallInfo fcinfo, int count);
+
 #endif							/* LAKE_ARGUMENTS_H */

@@ -23,7 +23,6 @@
 
 #include "pg/pending/open_relation.h"
 #include "pg/planner/changelog_join.h"
-#include "pg/planner/changelog_plan.h"
 #include "pg/planner/changelog_query.h"
 #include "pg/planner/cost.h"
 #include "pg/planner/not_null.h"
@@ -38,7 +37,9 @@
 #include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
 #include "pg/util/compat.h"
+#include "pg/util/runtime_pg.h"
 #include "table/format.h"
+#include "table/history.h"
 
 /* sorts the quals into those that the scan decides and the rest */
 static void
@@ -114,6 +115,38 @@ open_relation(PlannerInfo *root, Oid relid, Expr *expr)
 	}
 	how.selector = &selector;
 	return lake_relation_open(relid, &how);
+}
+
+/* false: the value is not known, or NULL */
+static bool
+known_value(PlannerInfo *root, Expr *expr, int64 *value)
+{
+	const Const *estimate = (const Const *)
+	estimate_expression_value(root, (Node *) expr);
+
+	if (!IsA(estimate, Const) || estimate->constisnull)
+		return false;
+	*value = DatumGetInt64(estimate->constvalue);
+	return true;
+}
+
+/* Opens the table of lake.changes, at its bounds if they are known already. */
+static void
+open_changelog(PlannerInfo *root, Oid relid, LakePlan *plan,
+						Expr *from, Expr *to)
+{
+	LakeSelector selector = {LAKE_SELECT_SNAPSHOT};
+	LakeOpen	how = {.any_version = true};
+	int64		before;
+
+	if (known_value(root, to, &selector.snapshot_id))
+		how.selector = &selector;
+	plan->reads_changes = true;
+	plan->relation = lake_relation_open(relid, &how);
+	if (known_value(root, from, &before))
+		plan->before = table_find_snapshot(lake_arena_of(CurrentMemoryContext),
+											 plan->relation->table,
+											 plan->relation->store, before);
 }
 
 /*
@@ -204,7 +237,7 @@ lakeGetForeignRelSize(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 	plan->selector = time_travel_selector(rte);
 	plan->selector_function = time_travel_function(rte);
 	if (changelog_bounds(rte, &from, &to))
-		changelog_open_for_plan(root, relid, plan, from, to);
+		open_changelog(root, relid, plan, from, to);
 	else
 		plan->relation = open_relation(root, relid, plan->selector);
 	baserel->fdw_private = plan;

@@ -88,12 +88,20 @@ find_folded(const LakeSchema *schema, const char *name,
 static const LakeField *
 find_by_id(const LakeSchema *schema, int32 id)
 {
+	int			index = binding_field_index(schema, id);
+
+	return index < 0 ? NULL : &schema->fields[index];
+}
+
+int
+binding_field_index(const LakeSchema *schema, int32 id)
+{
 	for (int i = 0; i < schema->field_count; i++)
 	{
 		if (schema->fields[i].id == id)
-			return &schema->fields[i];
+			return i;
 	}
-	return NULL;
+	return -1;
 }
 
 static const LakeField *

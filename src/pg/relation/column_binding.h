@@ -70,4 +70,7 @@ extern _Noreturn void binding_report_duplicate(const char *relation_name,
 											   const char *second,
 											   const LakeField *field);
 
+/* Returns the index of the top-level field with this ID, or -1. */
+extern int	binding_field_index(const LakeSchema *schema, int32 id);
+
 #endif							/* LAKE_COLUMN_BINDING_H */

@@ -65,17 +65,6 @@ is_reserved(const LakeField *field)
 	return field->id > LAKE_MAX_USER_FIELD_ID;
 }
 
-static int
-field_index(const LakeSchema *schema, int32 id)
-{
-	for (int i = 0; i < schema->field_count; i++)
-	{
-		if (schema->fields[i].id == id)
-			return i;
-	}
-	return -1;
-}
-
 /* the table has got the column since the schema was read */
 static pg_noinline void
 throw_no_field(const LakeRelation *relation, const LakeColumn *column)
@@ -106,7 +95,7 @@ static void
 give_field(RowWriter *writer, const LakeRelation *relation,
 		   const LakeSchema *schema, const LakeColumn *column)
 {
-	int			index = field_index(schema, column->field->id);
+	int			index = binding_field_index(schema, column->field->id);
 	RowField   *field;
 
 	if (index < 0)

@@ -19,6 +19,7 @@
 #include "utils/memutils.h"
 #include "utils/rel.h"
 
+#include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_build.h"
 #include "base/roaring/bitmap_int.h"
 #include "data/read/task_reader.h"
@@ -31,6 +32,7 @@
 #include "pg/pending/pending_files.h"
 #include "pg/pending/pending_log.h"
 #include "pg/pending/pending_table.h"
+#include "pg/relation/column_binding.h"
 #include "pg/relation/relation.h"
 #include "pg/relation/relation_reader.h"
 #include "pg/util/runtime_pg.h"
@@ -471,23 +473,12 @@ row_updater_add(RowUpdater *carry, RowNumber number, TupleTableSlot *slot,
 
 /* ---- creation ---- */
 
-static int
-field_index(const LakeSchema *schema, int32 id)
-{
-	for (int i = 0; i < schema->field_count; i++)
-	{
-		if (schema->fields[i].id == id)
-			return i;
-	}
-	return -1;
-}
-
 /* may a trigger change the column? */
 static bool
 can_change(const RowUpdater *carry, const LakeColumn *column)
 {
 	return column->field->id <= LAKE_MAX_USER_FIELD_ID &&
-		field_index(carry->schema, column->field->id) >= 0 &&
+		binding_field_index(carry->schema, column->field->id) >= 0 &&
 		typemap_is_writable(column->field->type, column->type_oid,
 							column->typmod) &&
 		row_writer_declared_type(column->field->type, column->type_oid) != NULL;
@@ -525,7 +516,7 @@ choose_columns(const RowUpdater *carry, const LakeRelation *relation,
 		if (column->field == NULL ||
 			!bms_is_member(column->attnum, attnums))
 			continue;
-		field = field_index(carry->schema, column->field->id);
+		field = binding_field_index(carry->schema, column->field->id);
 		/* the row writer says what is wrong with others */
 		if (field < 0 || columns->sources[field] >= 0)
 			continue;
@@ -552,7 +543,7 @@ watch_columns(RowUpdater *carry, const LakeRelation *relation,
 		watched->attribute = i;
 		watched->name = column->name;
 		watched->field = can_change(carry, column) ?
-			carry->columns->sources[field_index(carry->schema,
+			carry->columns->sources[binding_field_index(carry->schema,
 												column->field->id)] : -1;
 		get_typlenbyval(column->type_oid, &watched->length,
 						&watched->by_value);

@@ -181,10 +181,7 @@ lakefdw_preview_rollback(PG_FUNCTION_ARGS)
 
 	relation = inspect_open(fcinfo, INSPECT_ANY_COLUMN);
 	/* no row would look like nothing to lose */
-	if (PG_ARGISNULL(1))
-		ereport(ERROR,
-				errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
-				errmsg("argument \"snapshot_id\" must not be NULL"));
+	arguments_require(fcinfo, 2);
 	InitMaterializedSRF(fcinfo, 0);
 	lake_context_push(&frame, "reading the history of", relation->name);
 	index = table_snapshot_index(arena, relation->table, relation->store);

@@ -159,10 +159,7 @@ lakefdw_create_changelog_view(PG_FUNCTION_ARGS)
 	const RangeVar *view;
 	const char *name;
 
-	if (PG_ARGISNULL(0))
-		ereport(ERROR,
-				errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
-				errmsg("argument \"rel\" must not be NULL"));
+	arguments_require(fcinfo, 1);
 	relid = PG_GETARG_OID(0);
 	inspect_check_lake_table(relid);
 	view = view_name(fcinfo, relid);

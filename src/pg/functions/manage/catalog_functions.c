@@ -222,23 +222,6 @@ check_not_purged(const ForeignServer *server, const char *metadata_location)
 			 errhint("To keep the table, a superuser can delete its rows from lake.deletion_queue.")));
 }
 
-/* not STRICT: a row of NULLs would look like an empty table that was added */
-static void
-check_no_null(FunctionCallInfo fcinfo)
-{
-	static const char *const names[] = {
-		"server", "ident", "metadata_location"
-	};
-
-	for (int i = 0; i < lengthof(names); i++)
-	{
-		if (PG_ARGISNULL(i))
-			ereport(ERROR,
-					(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
-					 errmsg("argument \"%s\" must not be NULL", names[i])));
-	}
-}
-
 /* a count that a snapshot's summary may lack */
 static void
 set_count(Datum *value, bool *is_null, int64 count)
@@ -259,7 +242,7 @@ lakefdw_register_table(PG_FUNCTION_ARGS)
 	Datum		values[REGISTER_COLUMNS] = {0};
 	bool		nulls[REGISTER_COLUMNS] = {true, true, true};
 
-	check_no_null(fcinfo);
+	arguments_require(fcinfo, 3);
 	change_check_command("lake.register_table()");
 	server = get_own_server(NameStr(*PG_GETARG_NAME(0)));
 	check_may_name_files();

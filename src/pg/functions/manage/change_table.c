@@ -86,21 +86,11 @@ check_arguments(FunctionCallInfo fcinfo)
 	Oid			function = fcinfo->flinfo->fn_oid;
 	HeapTuple	tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(function));
 	Form_pg_proc proc;
-	Oid		   *types;
-	char	  **names;
-	char	   *modes;
 
 	if (!HeapTupleIsValid(tuple))
 		elog(ERROR, "cache lookup failed for function %u", function);
 	proc = (Form_pg_proc) GETSTRUCT(tuple);
-	get_func_arg_info(tuple, &types, &names, &modes);
-	for (int i = 0; i < proc->pronargs - proc->pronargdefaults; i++)
-	{
-		if (PG_ARGISNULL(i))
-			ereport(ERROR,
-					(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
-					 errmsg("argument \"%s\" must not be NULL", names[i])));
-	}
+	arguments_require(fcinfo, proc->pronargs - proc->pronargdefaults);
 	ReleaseSysCache(tuple);
 }
 

@@ -17,6 +17,7 @@
 #include "pg/cleanup/known_tables.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/config/option.h"
+#include "pg/functions/arguments.h"
 #include "pg/functions/manage/catalog_functions.h"
 #include "pg/functions/manage/change_table.h"
 #include "pg/pending/pending_table.h"
@@ -34,20 +35,6 @@ typedef struct Purge
 	DeletionQueue *queue;
 	int64		foreign_files;	/* outside of the table's directories */
 } Purge;
-
-static void
-check_arguments(FunctionCallInfo fcinfo)
-{
-	static const char *const names[] = {"server", "ident", "purge"};
-
-	for (int i = 0; i < lengthof(names); i++)
-	{
-		if (PG_ARGISNULL(i))
-			ereport(ERROR,
-					(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
-					 errmsg("argument \"%s\" must not be NULL", names[i])));
-	}
-}
 
 /* what has been staged would be committed to a table that is not there */
 static void
@@ -159,7 +146,7 @@ lakefdw_drop_table(PG_FUNCTION_ARGS)
 	bool		purge;
 
 	change_check_command("lake.drop_table()");
-	check_arguments(fcinfo);
+	arguments_require(fcinfo, PG_NARGS());
 	purge = PG_GETARG_BOOL(2);
 	server = get_own_server(NameStr(*PG_GETARG_NAME(0)));
 	options_get_server(server->serverid, &options);

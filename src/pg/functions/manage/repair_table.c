@@ -280,11 +280,7 @@ lakefdw_repair_table(PG_FUNCTION_ARGS)
 	bool		nulls[3] = {false};
 
 	change_check_command("lake.repair_table()");
-	if (PG_ARGISNULL(0) || PG_ARGISNULL(1))
-		ereport(ERROR,
-				(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
-				 errmsg("argument \"%s\" must not be NULL",
-						PG_ARGISNULL(0) ? "server" : "ident")));
+	arguments_require(fcinfo, 2);
 	if (!PG_ARGISNULL(2))
 		selector_set_time(&as_of, PG_GETARG_TIMESTAMPTZ(2));
 	open_entry(&repair, get_own_server(NameStr(*PG_GETARG_NAME(0))),
