@@ -198,14 +198,15 @@ pending_write_version(const LakeRelation *base, const TableUpdates *updates)
 
 /*
  * Builds copies of the chain's commits on the new version; cursors may still be
- * reading the files of the originals.  Returns the metadata files written.
+ * reading the files of the originals.  Returns the metadata files of both, all
+ * of which must be discarded at commit.
  */
 static List *
 rebuild_chain(PendingTable *table, PendingBase *onto)
 {
 	const LakeTable *head = onto->committed->table;
 	LakeCommit *commit = NULL;
-	List	   *versions = NIL;
+	List	   *versions = list_copy(table->versions);
 	ListCell   *cell;
 
 	foreach(cell, table->commits)
