@@ -137,12 +137,12 @@ recall_parquet(LakeArena *arena, ObjectStore *store, InputFile *file,
 
 FileSchema *
 file_schema_open(LakeArena *arena, ObjectStore *store, const char *path,
-				 const char *what, const NameMapping *mapping, bool keep)
+				 int64_t size, const char *what, const NameMapping *mapping, bool keep)
 {
 	FileSchema *schema = lake_alloc(arena, sizeof(FileSchema));
 
 	schema->what = what;
-	schema->file = lake_file_open(store, arena, path, what);
+	schema->file = lake_file_open_sized(store, arena, path, size, what);
 	if (keep && store->cache != NULL)
 		schema->parquet = recall_parquet(arena, store, schema->file, path,
 										 what);

@@ -44,13 +44,13 @@ typedef struct FileSchema
  * Open a Parquet file and read its footer. The result lives in arena. what
  * describes the file in messages. mapping, which may be NULL, is used only if
  * the file has no field IDs; both are borrowed. If keep is true, the footer
- * is cached in the store.
+ * is cached in the store. For size, see lake_file_open_sized().
  *
  * Throws MISSING if the file does not exist, and UNSUPPORTED if it is an ORC
  * or Avro file.
  */
 extern FileSchema *file_schema_open(LakeArena *arena, ObjectStore *store,
-									const char *path, const char *what,
+									const char *path, int64_t size, const char *what,
 									const NameMapping *mapping, bool keep);
 
 /*

@@ -21,13 +21,13 @@
 
 void
 delete_scan_open(DeleteScan *scan, LakeArena *arena,
-				 const TaskReaderOptions *options, const char *path,
+				 const TaskReaderOptions *options, const DeleteFile *file,
 				 const NameMapping *mapping)
 {
 	memset(scan, 0, sizeof *scan);
 	scan->arena = arena;
 	scan->truncate = options->truncate_nanoseconds;
-	scan->schema = file_schema_open(arena, options->store, path,
+	scan->schema = file_schema_open(arena, options->store, file->path, file->size,
 									"delete file", mapping, false);
 }
 

@@ -9,6 +9,7 @@
 #include "data/read/vector_convert.h"
 #include "parquet/read/parquet_reader.h"
 #include "table/name_mapping.h"
+#include "table/task.h"
 #include "types/type.h"
 #include "types/vector.h"
 
@@ -37,7 +38,7 @@ typedef void (*RowsFunction) (void *arg, const LakeVector *const *columns,
  */
 extern void delete_scan_open(DeleteScan *scan, LakeArena *arena,
 							 const TaskReaderOptions *options,
-							 const char *path, const NameMapping *mapping);
+							 const DeleteFile *file, const NameMapping *mapping);
 
 /* Select the count fields to read. Throws CORRUPT if the file lacks one. */
 extern void delete_scan_begin(DeleteScan *scan,

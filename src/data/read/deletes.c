@@ -164,14 +164,14 @@ remember_position_file(DeleteCache *cache, const char *path,
  * file is too large to cache, in which case it is allocated in arena.
  */
 static LakeBitmap *
-load_positions(DeleteCache *cache, LakeArena *arena, const char *path,
+load_positions(DeleteCache *cache, LakeArena *arena, const DeleteFile *deletes,
 			   const char *data_path)
 {
 	LakeArena  *temporary = lake_arena_create(arena, "position delete file");
 	LakeBitmap *bitmap;
 	DeleteScan	scan;
 
-	delete_scan_open(&scan, temporary, &cache->options, path,
+	delete_scan_open(&scan, temporary, &cache->options, deletes,
 					 position_file_mapping());
 	if (parquet_file_rows(scan.schema->parquet) > DELETES_CACHED_ROWS)
 		bitmap = position_file_read_path(arena, &scan, data_path);
@@ -179,7 +179,7 @@ load_positions(DeleteCache *cache, LakeArena *arena, const char *path,
 	{
 		PositionFile *file = position_file_read(cache->arena, &scan);
 
-		remember_position_file(cache, path, file);
+		remember_position_file(cache, deletes->path, file);
 		bitmap = position_file_find(file, data_path);
 	}
 	lake_arena_destroy(temporary);
@@ -188,14 +188,14 @@ load_positions(DeleteCache *cache, LakeArena *arena, const char *path,
 
 /* Gets a data file's positions from the cache, reading the file on a miss. */
 static LakeBitmap *
-find_positions(DeleteCache *cache, LakeArena *arena, const char *path,
+find_positions(DeleteCache *cache, LakeArena *arena, const DeleteFile *deletes,
 			   const char *data_path)
 {
-	LakeBytes	key = {(const uint8_t *) path, strlen(path)};
+	LakeBytes	key = {(const uint8_t *) deletes->path, strlen(deletes->path)};
 	uint32_t	number = key_set_find(cache->files, key);
 
 	if (number == KEY_SET_NONE)
-		return load_positions(cache, arena, path, data_path);
+		return load_positions(cache, arena, deletes, data_path);
 	return position_file_find(cache->position_files[number], data_path);
 }
 
@@ -226,8 +226,8 @@ load_vector(DeleteCache *cache, LakeArena *arena, const DeleteFile *deletes)
 	LakeBitmap *bitmap;
 
 	lake_context_push(&frame, "reading deletion vector", deletes->path);
-	file = lake_file_open(cache->options.store, arena, deletes->path,
-						  "deletion vector file");
+	file = lake_file_open_sized(cache->options.store, arena, deletes->path,
+						  deletes->size, "deletion vector file");
 	bitmap = deletes_read_vector(arena, file, deletes);
 	lake_context_pop(&frame);
 	return bitmap;
@@ -249,8 +249,7 @@ load_all_positions(DeleteCache *cache, LakeArena *arena, const ScanTask *task)
 		if (task->deletes[i]->kind != DELETE_POSITION)
 			continue;
 		lake_context_push(&frame, "reading delete file", task->deletes[i]->path);
-		bitmap = find_positions(cache, arena, task->deletes[i]->path,
-								data_path);
+		bitmap = find_positions(cache, arena, task->deletes[i], data_path);
 		lake_context_pop(&frame);
 		if (bitmap == NULL)
 			continue;
@@ -305,7 +304,7 @@ find_or_load_keys(DeleteCache *cache, LakeArena *arena, KeyGroup *group,
 	if (number != KEY_SET_NONE)
 		return number;
 	lake_context_push(&frame, "reading delete file", deletes->path);
-	number = key_group_load(group, arena, &cache->options, deletes->path);
+	number = key_group_load(group, arena, &cache->options, deletes);
 	lake_context_pop(&frame);
 	return number;
 }

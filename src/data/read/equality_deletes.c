@@ -198,10 +198,10 @@ collect_keys(void *arg, const LakeVector *const *columns, uint32_t count)
 
 uint32_t
 key_group_load(KeyGroup *group, LakeArena *arena,
-			   const TaskReaderOptions *options, const char *path)
+			   const TaskReaderOptions *options, const DeleteFile *file)
 {
 	LakeArena  *temporary = lake_arena_create(arena, "equality delete file");
-	LakeBytes	key = {(const uint8_t *) path, strlen(path)};
+	LakeBytes	key = {(const uint8_t *) file->path, strlen(file->path)};
 	size_t		count = (size_t) group->part_count;
 	DeleteScan	scan;
 	KeyCollector collector;
@@ -218,7 +218,7 @@ key_group_load(KeyGroup *group, LakeArena *arena,
 		if (group->parts[i].depth > 0)
 			collector.nulls[i] = lake_alloc(temporary, BATCH_MAX_ROWS);
 	}
-	delete_scan_open(&scan, temporary, options, path, options->name_mapping);
+	delete_scan_open(&scan, temporary, options, file, options->name_mapping);
 	delete_scan_begin(&scan, fields, group->part_count);
 	for (int i = 0; i < parquet_file_row_groups(scan.schema->parquet); i++)
 		delete_scan_row_group(&scan, i, collect_keys, &collector);

@@ -65,7 +65,7 @@ extern bool key_group_has_ids(const KeyGroup *group, const int32_t *ids,
  */
 extern uint32_t key_group_load(KeyGroup *group, LakeArena *arena,
 							   const TaskReaderOptions *options,
-							   const char *path);
+							   const DeleteFile *file);
 
 /*
  * Extracts the key's vector from the vector of part->column.  The key is NULL

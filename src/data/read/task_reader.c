@@ -183,7 +183,7 @@ task_reader_begin_range(TaskReader *reader, const ScanTask *task,
 	lake_context_push(&frame, "reading data file", task->path);
 	reader->schema = file_schema_open(reader->task_arena,
 									  reader->options.store, task->path,
-									  "data file",
+									  task->size, "data file",
 									  reader->options.name_mapping,
 									  reader->options.keep_footers);
 	reader->task = task;

@@ -216,9 +216,9 @@ visit_deletes(VectorRebase *rebase, const LakeSnapshot *snapshot,
 static LakeBitmap *
 read_vector(const VectorRebase *rebase, const DeleteFile *deletes)
 {
-	InputFile  *file = lake_file_open(rebase->commit->options->store,
+	InputFile  *file = lake_file_open_sized(rebase->commit->options->store,
 									  rebase->scratch, deletes->path,
-									  "delete file");
+									  deletes->size, "delete file");
 
 	return deletes_read_vector(rebase->scratch, file, deletes);
 }

@@ -221,7 +221,7 @@ visit_manifests(ExpiredFiles *garbage, const LakeTable *table,
 		avro_field_find(garbage->scratch, garbage->store, list,
 						AVRO_MANIFEST_LIST) :
 		avro_field_open(garbage->scratch, garbage->store, list,
-						AVRO_MANIFEST_LIST);
+						LAKE_SIZE_UNKNOWN, AVRO_MANIFEST_LIST);
 	if (avro != NULL)
 	{
 		slot = avro_reader_project(avro, &path_id, 1);
@@ -278,7 +278,8 @@ read_manifest(ExpiredFiles *garbage, const char *path, bool adds)
 	lake_context_push(&frame, "reading manifest", path);
 	avro = adds ?
 		avro_field_find(garbage->scratch, garbage->store, path, AVRO_MANIFEST) :
-		avro_field_open(garbage->scratch, garbage->store, path, AVRO_MANIFEST);
+		avro_field_open(garbage->scratch, garbage->store, path,
+						LAKE_SIZE_UNKNOWN, AVRO_MANIFEST);
 	if (avro == NULL)
 	{
 		lake_context_pop(&frame);

@@ -109,9 +109,9 @@ open_file(LakeArena *arena, InputFile *file, AvroFileKind kind)
 
 AvroReader *
 avro_field_open(LakeArena *arena, ObjectStore *store, const char *path,
-				AvroFileKind kind)
+				int64_t size, AvroFileKind kind)
 {
-	return open_file(arena, lake_file_open(store, arena, path,
+	return open_file(arena, lake_file_open_sized(store, arena, path, size,
 										   file_kinds[kind].what), kind);
 }
 

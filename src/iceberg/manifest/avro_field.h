@@ -16,10 +16,11 @@ typedef enum AvroFileKind
 
 /*
  * Opens a manifest list or manifest.  The file is closed with arena.
- * Throws MISSING, UNSUPPORTED when the file is encrypted.
+ * Throws MISSING, UNSUPPORTED when the file is encrypted.  For size, see
+ * lake_file_open_sized().
  */
 extern AvroReader *avro_field_open(LakeArena *arena, ObjectStore *store,
-								   const char *path, AvroFileKind kind);
+								   const char *path, int64_t size, AvroFileKind kind);
 
 /* the same, but NULL when there is no such file */
 extern AvroReader *avro_field_find(LakeArena *arena, ObjectStore *store,

@@ -267,7 +267,8 @@ parse_list(LakeArena *arena, LakeArena *scratch, ObjectStore *store,
 	lake_context_push(&frame, "reading manifest list", path);
 	buffer_init(&manifests, arena);
 	list.arena = arena;
-	list.reader = avro_field_open(scratch, store, path, AVRO_MANIFEST_LIST);
+	list.reader = avro_field_open(scratch, store, path,
+						LAKE_SIZE_UNKNOWN, AVRO_MANIFEST_LIST);
 	project(&list);
 	for (; (slots = avro_reader_next(list.reader)) != NULL; result->count++)
 	{

@@ -160,7 +160,8 @@ complete_row(const ListWriter *list, ManifestFile *row)
 		row->length = (int64_t) lake_file_open(list->store, scratch, row->path,
 											   "manifest")->size;
 	lake_context_push(&frame, "reading manifest", row->path);
-	avro = avro_field_open(scratch, list->store, row->path, AVRO_MANIFEST);
+	avro = avro_field_open(scratch, list->store, row->path,
+						row->length, AVRO_MANIFEST);
 	if (row->spec_id == -1)
 		row->spec_id = manifest_spec_header_id(avro);
 	if (count_rows)

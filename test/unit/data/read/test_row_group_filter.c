@@ -192,7 +192,7 @@ open_columns(LakeArena *arena, const Stored *stored, size_t count)
 
 	question->arena = arena;
 	memory_store_put(store, PATH, build_file(arena, stored, count));
-	question->schema = file_schema_open(arena, &store->store, PATH, "file",
+	question->schema = file_schema_open(arena, &store->store, PATH, 0, "file",
 										NULL, false);
 	for (size_t i = 0; i < count; i++)
 	{

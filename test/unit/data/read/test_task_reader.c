@@ -754,7 +754,7 @@ positions_of(LakeArena *arena, const char *file, const char *data_path)
 	DeleteScan	opened;
 
 	delete_scan_open(&opened, arena, &options,
-					 lake_printf(arena, "/srv/lake/%s", file),
+					 &(DeleteFile) {.path = lake_printf(arena, "/srv/lake/%s", file)},
 					 position_file_mapping());
 	return position_file_read_path(arena, &opened, data_path);
 }

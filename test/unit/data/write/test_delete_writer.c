@@ -143,7 +143,7 @@ open_scan(LakeArena *arena, const Deletes *all, const WrittenFile *file)
 	DeleteScan	scan;
 
 	memset(&scan, 0, sizeof scan);
-	delete_scan_open(&scan, arena, &options, file->path, NULL);
+	delete_scan_open(&scan, arena, &options, &(DeleteFile) {.path = file->path}, NULL);
 	return scan;
 }
 
