@@ -45,18 +45,26 @@ has_dots(const char *path)
 	return false;
 }
 
-bool
-directories_contain(const TableDirectories *directories,
-						 const char *comparable)
+static const char *
+mapped_root(LakeArena *arena, const ObjectStore *store, const char *location)
 {
-	if (has_dots(comparable))
-		return false;
-	for (int i = 0; i < directories->count; i++)
-	{
-		if (path_is_below(comparable, directories->paths[i]))
-			return true;
-	}
-	return false;
+	return location_root(arena, path_rules_map(arena, store->rules, location));
+}
+
+bool
+directories_contain(LakeArena *arena, const ObjectStore *store,
+					const TableDirectories *directories, const char *location)
+{
+	LakeArena  *scratch = lake_arena_create(arena, "lake table directories");
+	const char *path = location_comparable(scratch, location);
+	bool		found = false;
+
+	for (int i = 0; i < directories->count && !found; i++)
+		found = path_is_below(path, directories->paths[i]) && !has_dots(path) &&
+			strcmp(mapped_root(scratch, store, location),
+				   mapped_root(scratch, store, directories->locations[i])) == 0;
+	lake_arena_destroy(scratch);
+	return found;
 }
 
 const TableDirectories *

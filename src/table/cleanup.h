@@ -163,8 +163,12 @@ extern MetadataFile *format_list_metadata(const TableFormat *format,
 extern void directories_add(LakeArena *arena, TableDirectories *directories,
 							const char *location);
 
-/* Is the path, a result of location_comparable(), in one of the directories? */
-extern bool directories_contain(const TableDirectories *directories,
-								const char *comparable);
+/*
+ * Is a location in one of the directories?  After path_map, the scheme and
+ * bucket must match too.  arena is used only for temporary memory.
+ */
+extern bool directories_contain(LakeArena *arena, const ObjectStore *store,
+								const TableDirectories *directories,
+								const char *location);
 
 #endif							/* LAKE_CLEANUP_H */

@@ -113,8 +113,8 @@ add_candidate(ExpiredFiles *garbage, ExpiredFileKind kind, const char *path)
 		return NULL;
 	candidate = lake_alloc(garbage->arena, sizeof *candidate);
 	candidate->file.kind =
-		directories_contain(garbage->directories,
-								 (const char *) key.data) ? kind :
+		directories_contain(garbage->scratch, garbage->store,
+							garbage->directories, path) ? kind :
 		EXPIRED_FOREIGN;
 	candidate->file.path = keep_path(garbage, path, &key);
 	candidate->is_needed = true;

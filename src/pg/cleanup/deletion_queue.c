@@ -102,9 +102,8 @@ deletion_queue_begin(Oid server_oid, ObjectStore *store, const LakeTable *table)
 static bool
 is_own_file(const DeletionQueue *queue, const char *location)
 {
-	return directories_contain(queue->directories,
-									location_comparable(lake_arena_of(CurrentMemoryContext),
-														location));
+	return directories_contain(lake_current_arena(), queue->store,
+							   queue->directories, location);
 }
 
 static void

@@ -82,8 +82,8 @@ get_location(FunctionCallInfo fcinfo, const LakeRelation *relation)
 		aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_FOREIGN_SERVER,
 					   GetForeignServer(relation->server_oid)->servername);
 	location = name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(2)));
-	if (!directories_contain(table_directories(arena, relation->table),
-								  location_comparable(arena, location)))
+	if (!directories_contain(arena, relation->store,
+							 table_directories(arena, relation->table), location))
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("\"%s\" is not within a directory of lake table \"%s\"",
