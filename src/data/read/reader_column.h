@@ -20,6 +20,7 @@ typedef struct ReaderColumn
 	ColumnMap	map;
 	VectorConverter *converter;
 	int			parquet_column; /* index in the Parquet reader, or -1 */
+	bool		is_delete_key;	/* tested by an equality delete */
 
 	/*
 	 * If is_numbered is set, a row's value is first_number + position * step,

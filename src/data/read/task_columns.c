@@ -115,6 +115,7 @@ begin_keys(TaskColumns *set, ReaderKeys *keys, const TaskKeys *task_keys)
 	for (size_t i = 0; i < count; i++)
 	{
 		keys->columns[i] = key_column(set, &task_keys->parts[i]);
+		set->items[keys->columns[i]].is_delete_key = true;
 		if (task_keys->parts[i].depth > 0)
 			keys->nulls[i] = lake_alloc(arena, BATCH_MAX_ROWS);
 	}
@@ -144,12 +145,24 @@ task_columns_begin(TaskColumns *set, const ScanTask *task,
 		begin_keys(set, &set->keys[i], &deletes->keys[i]);
 }
 
+static bool
+tests_field(const Predicate *predicate, int32_t field_id)
+{
+	if (predicate == NULL)
+		return false;
+	for (int i = 0; i < predicate->child_count; i++)
+		if (tests_field(predicate->children[i], field_id))
+			return true;
+	return predicate->op >= PREDICATE_IS_NULL && predicate->field_id == field_id;
+}
+
 ParquetReader *
 task_columns_open_parquet(TaskColumns *set)
 {
 	const ParquetField **fields = lake_alloc_array(set->task_arena,
 												   (size_t) set->count,
 												   sizeof(ParquetField *));
+	ParquetReader *reader;
 	int			count = 0;
 
 	for (int i = 0; i < set->count; i++)
@@ -164,9 +177,18 @@ task_columns_open_parquet(TaskColumns *set)
 	}
 	if (count == 0)
 		return NULL;
-	return parquet_reader_create(set->task_arena,
-												set->schema->parquet,
-												fields, count);
+	reader = parquet_reader_create(set->task_arena, set->schema->parquet,
+								   fields, count);
+	for (int i = 0; i < set->count; i++)
+	{
+		const ReaderColumn *column = &set->items[i];
+
+		if (column->parquet_column >= 0 &&
+			(column->is_delete_key ||
+			 tests_field(set->options->predicate, column->field->id)))
+			parquet_reader_mark_filter(reader, column->parquet_column);
+	}
+	return reader;
 }
 
 void

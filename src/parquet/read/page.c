@@ -54,6 +54,8 @@ page_stream_begin(PageStream *stream, InputFile *file, int32_t codec,
 	stream->index = NULL;
 	stream->wanted.count = 0;
 	stream->window_len = 0;
+	stream->read_ahead = WINDOW_BYTES;
+	stream->batch = NULL;
 }
 
 /* Does the page overlap any of the wanted row ranges? */
@@ -103,7 +105,7 @@ page_at(const OffsetIndex *index, uint64_t offset)
 
 /*
  * Choose how many bytes to fetch at offset when len are required.  Read ahead
- * up to WINDOW_BYTES in total, stopping early if the offset index shows that
+ * up to read_ahead bytes in total, stopping early if the offset index shows that
  * the following pages are not wanted.
  */
 static size_t
@@ -113,8 +115,8 @@ fetch_size(const PageStream *stream, uint64_t offset, size_t len)
 	uint64_t	limit = stream->end - offset;
 	uint64_t	end = offset + len;
 
-	if (limit > WINDOW_BYTES && limit > len)
-		limit = len > WINDOW_BYTES ? len : WINDOW_BYTES;
+	if (limit > stream->read_ahead && limit > len)
+		limit = len > stream->read_ahead ? len : stream->read_ahead;
 	limit += offset;
 	if (index == NULL || stream->wanted.count == 0)
 		return (size_t) (limit - offset);
@@ -129,6 +131,42 @@ fetch_size(const PageStream *stream, uint64_t offset, size_t len)
 			end = index->pages[i].end;
 	}
 	return (size_t) ((end < limit ? end : limit) - offset);
+}
+
+static void
+reserve_window(PageStream *stream, size_t size)
+{
+	if (size <= stream->window_capacity)
+		return;
+	stream->window = lake_realloc(stream->arena, stream->window,
+								  stream->window_capacity, size);
+	stream->window_capacity = size;
+}
+
+bool
+page_stream_plan_read(PageStream *stream, size_t max_bytes, bool is_sparse,
+					  ReadRange *range)
+{
+	if (stream->pos >= stream->end ||
+		(is_sparse && stream->end - stream->pos > WINDOW_BYTES))
+		return false;
+	if (max_bytes > stream->read_ahead)
+		stream->read_ahead = max_bytes;
+	range->file = stream->file;
+	range->offset = stream->pos;
+	range->len = fetch_size(stream, stream->pos, 0);
+	reserve_window(stream, range->len);
+	range->dst = stream->window;
+	return true;
+}
+
+void
+page_stream_attach_read(PageStream *stream, ReadBatch *batch, int index)
+{
+	stream->batch = batch;
+	stream->batch_index = index;
+	stream->window_offset = stream->pos;
+	stream->window_len = fetch_size(stream, stream->pos, 0);
 }
 
 bool
@@ -151,6 +189,11 @@ window_at(PageStream *stream, uint64_t offset, size_t len)
 	size_t		keep = 0;
 	size_t		want;
 
+	if (stream->batch != NULL)
+	{
+		lake_read_wait(stream->batch, stream->batch_index);
+		stream->batch = NULL;
+	}
 	if (offset >= stream->window_offset && ahead < stream->window_len)
 		keep = stream->window_len - (size_t) ahead;
 	if (keep > 0 && len <= keep)
@@ -161,12 +204,7 @@ window_at(PageStream *stream, uint64_t offset, size_t len)
 		memmove(stream->window, stream->window + ahead, keep);
 	stream->window_offset = offset;
 	stream->window_len = keep;
-	if (want > stream->window_capacity)
-	{
-		stream->window = lake_realloc(stream->arena, stream->window,
-									  stream->window_capacity, want);
-		stream->window_capacity = want;
-	}
+	reserve_window(stream, want);
 	lake_file_read(stream->file, offset + keep, want - keep,
 				   stream->window + keep);
 	stream->window_len = want;

@@ -6,7 +6,7 @@
 #define LAKE_PAGE_H
 
 #include "codec/codec.h"
-#include "io/store.h"
+#include "io/file.h"
 #include "parquet/format/file_metadata.h"
 #include "parquet/format/parquet.h"
 
@@ -68,6 +68,9 @@ typedef struct PageStream
 	size_t		window_capacity;
 	uint64_t	window_offset;	/* in the file */
 	size_t		window_len;
+	size_t		read_ahead;		/* preferred size of a read, in bytes */
+	ReadBatch  *batch;			/* is still filling the window, or NULL */
+	int			batch_index;
 	Page	   *spare;			/* pages not in use */
 } PageStream;
 
@@ -86,6 +89,18 @@ extern void page_stream_init(PageStream *stream, LakeArena *arena,
  */
 extern void page_stream_begin(PageStream *stream, InputFile *file,
 							  int32_t codec, uint64_t start, uint64_t end);
+
+/*
+ * Size the window for the first read of a chunk, and return that read in
+ * *range.  Read-ahead is raised to max_bytes.  If pages are likely to be
+ * skipped (is_sparse), returns false instead, unless the chunk is small.
+ */
+extern bool page_stream_plan_read(PageStream *stream, size_t max_bytes,
+								  bool is_sparse, ReadRange *range);
+
+/* Record that the planned read has been started as range index of batch. */
+extern void page_stream_attach_read(PageStream *stream, ReadBatch *batch,
+									int index);
 
 /* Return true if the start of the next page is already in the window. */
 extern bool page_stream_is_ahead(const PageStream *stream);

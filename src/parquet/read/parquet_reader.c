@@ -15,12 +15,17 @@
 
 #include <string.h>
 
+/* Read-ahead for a store that can prefetch, divided among a reader's leaves. */
+#define PREFETCH_BYTES ((size_t) 32 << 20)
+
 typedef struct Column
 {
 	const ParquetNode *node;
 	LeafReader *leaves;			/* array of node->leaf_count readers */
 	LakeArena  *batch;			/* vectors of a nested column's last read */
 	uint64_t	position;		/* rows read or skipped in this row group */
+	bool		is_filter;
+	bool		needs_prefetch; /* not yet fetched in this row group */
 } Column;
 
 struct ParquetReader
@@ -30,6 +35,8 @@ struct ParquetReader
 	int			row_group;		/* -1 if no row group is active */
 	int			column_count;
 	Column	   *columns;
+	size_t		leaf_count;		/* of all columns */
+	LakeArena  *prefetch;		/* the row group's read batches, or NULL */
 	ParquetReaderCounters counters;
 };
 
@@ -51,6 +58,7 @@ parquet_reader_create(LakeArena *arena, const ParquetFile *file,
 		Column	   *column = &reader->columns[i];
 
 		column->node = parquet_node(columns[i]);
+		reader->leaf_count += (size_t) column->node->leaf_count;
 		column->batch = lake_arena_create(arena, "Parquet batch");
 		column->leaves = lake_alloc_array(arena,
 										  (size_t) column->node->leaf_count,
@@ -60,7 +68,15 @@ parquet_reader_create(LakeArena *arena, const ParquetFile *file,
 					  file->leaves[column->node->first_leaf + k], context,
 					  &reader->counters);
 	}
+	if (lake_file_can_prefetch(file->file))
+		reader->prefetch = lake_arena_create(arena, "Parquet prefetch");
 	return reader;
+}
+
+void
+parquet_reader_mark_filter(ParquetReader *reader, int column)
+{
+	reader->columns[column].is_filter = true;
 }
 
 void
@@ -72,6 +88,10 @@ parquet_reader_end(ParquetReader *reader)
 			leaf_end(&reader->columns[i].leaves[k]);
 	}
 	reader->row_group = -1;
+
+	/* Cancel unfinished reads before their buffers are reused. */
+	if (reader->prefetch != NULL)
+		lake_arena_reset(reader->prefetch);
 }
 
 void
@@ -100,6 +120,7 @@ parquet_reader_begin_rows(ParquetReader *reader, int row_group,
 		for (int k = 0; k < column->node->leaf_count; k++)
 			leaf_begin(&column->leaves[k], row_group, &wanted);
 		column->position = 0;
+		column->needs_prefetch = reader->prefetch != NULL;
 	}
 	reader->row_group = row_group;
 	lake_context_pop(&frame);
@@ -131,6 +152,39 @@ advance(ParquetReader *reader, int index, uint64_t count)
 	return column;
 }
 
+/* Start one batch of reads for all filter columns, or for all the others. */
+static void
+prefetch_columns(ParquetReader *reader, bool is_filter, bool has_skipped)
+{
+	LakeArena  *arena = reader->prefetch;
+	size_t		leaves = reader->leaf_count;
+	ReadRange  *ranges = lake_alloc_array(arena, leaves, sizeof *ranges);
+	PageStream **streams = lake_alloc_array(arena, leaves, sizeof *streams);
+	ReadBatch  *batch;
+	int			count = 0;
+
+	for (int i = 0; i < reader->column_count; i++)
+	{
+		Column	   *column = &reader->columns[i];
+
+		if (column->is_filter != is_filter)
+			continue;
+		column->needs_prefetch = false;
+		for (int k = 0; k < column->node->leaf_count; k++)
+		{
+			PageStream *stream = &column->leaves[k].stream;
+
+			if (page_stream_plan_read(stream, PREFETCH_BYTES / leaves,
+									  has_skipped || stream->wanted.count > 0,
+									  &ranges[count]))
+				streams[count++] = stream;
+		}
+	}
+	batch = lake_read_start(arena, ranges, count);
+	for (int i = 0; i < count; i++)
+		page_stream_attach_read(streams[i], batch, i);
+}
+
 const LakeVector *
 parquet_reader_read(ParquetReader *reader, int index, uint32_t count)
 {
@@ -142,6 +196,8 @@ parquet_reader_read(ParquetReader *reader, int index, uint32_t count)
 
 	lake_context_push(&file_frame, "reading Parquet file",
 					  reader->file->file->location);
+	if (column->needs_prefetch)
+		prefetch_columns(reader, column->is_filter, column->position > count);
 	lake_context_push(&column_frame, "reading column",
 					  column->node->field.name);
 	if (column->node->field.shape == PARQUET_PRIMITIVE)

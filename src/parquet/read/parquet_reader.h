@@ -27,6 +27,15 @@ extern ParquetReader *parquet_reader_create(LakeArena *arena,
 											int column_count);
 
 /*
+ * Declare, before the first read, that a column is used to filter rows.
+ *
+ * If the store can prefetch, the first read in a row group fetches columns in
+ * one batch.  Filter columns form a batch of their own, so the others are not
+ * fetched for a row group in which no row qualifies.
+ */
+extern void parquet_reader_mark_filter(ParquetReader *reader, int column);
+
+/*
  * Position all columns at the start of a row group, invalidating earlier
  * vectors.  Throws CORRUPT for invalid column chunk metadata, and UNSUPPORTED
  * for a chunk that needs an unsupported feature such as encryption.
