@@ -81,11 +81,18 @@ my %sweeps = (
 	'link EDQUOT' => [ '58030', 1 ],
 	'alloc ENOMEM' => [ '53200', 41 ]);
 
+# Lists the session's open descriptors, other than those of the database's files.
+sub descriptors
+{
+	return join ' ', grep { !m{/pgdata/} } map { readlink } glob "/proc/$session->{pid}/fd/*";
+}
+
 sub sweep
 {
 	my ($fault, $name, $transaction) = @_;
 	my ($code, $step) = @{ $sweeps{$fault} };
 	my $before = state_of_lake();
+	my $descriptors = descriptors();
 	my ($from, $failures, $half, @odd) = (1, 0, 0);
 
 	for (;; $from += $step)
@@ -108,6 +115,7 @@ sub sweep
 	do_sql($session, "SET lakefdw.injection_fault = '';");
 	is(join("\n", @odd), '', "$fault, $name: none of $failures transactions leaves anything");
 	cmp_ok($failures, '>', 0, '... and there were some');
+	is(descriptors(), $descriptors, '... which neither leaked nor closed a descriptor');
 	return $half;
 }
 
