@@ -193,7 +193,7 @@ what_real_engines_wrote_is_carried_unchanged(LakeArena *arena)
 															  sample.lake->store,
 															  sample.directory,
 															  namespaces[i],
-															  tables[j].name)));
+															  tables[j].ident.name)));
 	}
 	CHECK(sample.lists > 20);
 	CHECK(sample.manifests > 30);
