@@ -23,11 +23,13 @@
 		{ \
 			statement; \
 		} \
-		PG_FINALLY(); \
+		PG_CATCH(); \
 		{ \
 			commit_stats_waited(stats, &since); \
+			PG_RE_THROW(); \
 		} \
 		PG_END_TRY(); \
+		commit_stats_waited(stats, &since); \
 	} while (0)
 
 bool
