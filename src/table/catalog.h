@@ -136,7 +136,7 @@ typedef struct CatalogOps
 	 * Apply the prepared change if the entry is still at commit->base.
 	 *
 	 * A catalog that is not transactional must mark the store's uncommitted
-	 * files as kept (see uncommitted_is_kept) before the change can take
+	 * files as kept (see uncommitted_keep) before the change can take
 	 * effect, and release them once it certainly has not.  An error while they
 	 * are kept means that the outcome is unknown, and no file is deleted.
 	 */
