@@ -65,8 +65,16 @@ check_object(LakeArena *arena, LakeJson *object, LakeBytes text)
 	while (json_scan_next_member(&scan, &raw_key, &value))
 	{
 		LakeBytes	quoted = {raw_key.data - 1, raw_key.len + 2};
-		LakeBytes	key = json_string(json_parse(arena, quoted, "key"), "key");
+		LakeBytes	key;
+		bool		has_control = false;
 		bool		is_ascii = true;
+
+		/* json-c 0.18 accepts control characters in keys but not in strings. */
+		for (size_t i = 0; i < raw_key.len; i++)
+			has_control = has_control || raw_key.data[i] < 0x20;
+		if (has_control)
+			continue;
+		key = json_string(json_parse(arena, quoted, "key"), "key");
 
 		/* the keys that are looked for are ASCII */
 		for (size_t i = 0; i < key.len; i++)
