@@ -91,13 +91,13 @@ each_table(LakeArena *arena, void (*fn) (Lake *lake, const LakeTable *table))
 			LakeArena  *inner = lake_arena_create(arena, "table");
 			const char *location =
 				file_catalog_find(inner, lake->store, lake->directory,
-							  namespaces[i], tables[j].name);
+							  namespaces[i], tables[j].ident.name);
 
 			seen++;
 			if (location == NULL)
 				lake_throw(LAKE_ERROR_MISSING, "no table %s.%s",
-						   namespaces[i], tables[j].name);
-			if (!is_refused(tables[j].name))
+						   namespaces[i], tables[j].ident.name);
+			if (!is_refused(tables[j].ident.name))
 				fn(lake, format_open_file(&iceberg_format, inner, lake->store, location));
 			lake_arena_destroy(inner);
 		}
