@@ -1,5 +1,8 @@
 /*
  * Reading files, and caching what was parsed from them.
+ *
+ * This layer resolves locations, checks that reads lie within the file, and
+ * builds cache keys.  The storage backends perform the actual I/O.
  */
 #include <string.h>
 
@@ -30,6 +33,7 @@ struct ReadBatch
 
 /* ---- opening ---- */
 
+/* Find a location's backend and paths, preferring an uncommitted file. */
 static ResolvedFile
 resolve_file(ObjectStore *store, LakeArena *arena, const char *location)
 {
@@ -205,7 +209,7 @@ check_range(const ReadRange *range)
 
 	if (range->offset > file->size || range->len > file->size - range->offset)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "file \"%s\" of %llu bytes ends before byte %llu, where %zu bytes are to be read",
+				   "file \"%s\" of %llu bytes is too short for a read at offset %llu of %zu bytes",
 				   file->location, (unsigned long long) file->size,
 				   (unsigned long long) range->offset, range->len);
 }

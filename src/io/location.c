@@ -1,9 +1,10 @@
 /*
- * Locations: how they are compared, and what they mean as paths.
+ * Manipulation of locations (URIs and file names), and the path rules that
+ * map them to storage paths and restrict access.
  *
- * Everything here is about text.  What a path really leads to (symbolic links)
- * is checked by the store when it has it open; but text that leads out of the
- * allowed prefixes is refused before anything is opened.
+ * All checks here are textual, and reject locations outside the allowed
+ * prefixes before anything is opened.  Symbolic links are checked later, by
+ * the storage backend.
  */
 #include <limits.h>
 #include <stdio.h>
@@ -16,11 +17,11 @@
 
 typedef struct LocationParts
 {
-	const char *scheme;			/* not NUL-terminated; NULL: no scheme */
+	const char *scheme;			/* not NUL-terminated; NULL if absent */
 	size_t		scheme_len;
 	const char *authority;		/* not NUL-terminated */
 	size_t		authority_len;
-	const char *path;			/* the rest */
+	const char *path;			/* remainder of the location */
 } LocationParts;
 
 static bool
@@ -31,8 +32,8 @@ is_scheme_char(char c)
 }
 
 /*
- * RFC 3986, except that a colon makes a scheme only before a slash: relative
- * paths may have colons.
+ * Split a location according to RFC 3986, except that a colon ends a scheme
+ * only if a slash follows, because relative paths can contain colons.
  */
 static void
 split_location(const char *location, LocationParts *parts)
@@ -62,7 +63,10 @@ is_dot(const char *component)
 		(component[1] == '/' || component[1] == '\0');
 }
 
-/* called for each row of a position delete file: strchr takes long strides */
+/*
+ * Is path free of "." components and repeated slashes?  This runs for each
+ * row of a position delete file, so it uses strchr() rather than a byte loop.
+ */
 static bool
 is_clean(const char *path)
 {
@@ -128,7 +132,7 @@ location_join(LakeArena *arena, const char *dir, const char *name)
 	return lake_printf(arena, "%.*s/%s", (int) len, dir, name);
 }
 
-/* a copy without trailing slashes: "/" becomes "" */
+/* Copy text without trailing slashes, so that "/" becomes "". */
 static char *
 trim_slashes(LakeArena *arena, const char *text)
 {
@@ -140,8 +144,8 @@ trim_slashes(LakeArena *arena, const char *text)
 }
 
 /*
- * Resolves ".", ".." and doubled slashes of an absolute path; ".." of the root
- * is the root.  No trailing slash.
+ * Resolve ".", "..", and repeated or trailing slashes in an absolute path.
+ * The parent of the root is the root.
  */
 static char *
 normalize_path(LakeArena *arena, const char *path)
@@ -173,7 +177,7 @@ normalize_path(LakeArena *arena, const char *path)
 }
 
 static bool
-is_text(const char *text, size_t len, const char *expected)
+equals_ignore_case(const char *text, size_t len, const char *expected)
 {
 	if (len != strlen(expected))
 		return false;
@@ -191,10 +195,10 @@ has_scheme(const LocationParts *parts, const char *scheme)
 	if (parts->scheme == NULL)
 		return strcmp(scheme, "file") == 0;
 	/* Hadoop's connectors have their own names for the same buckets. */
-	if (is_text(parts->scheme, parts->scheme_len, "s3a") ||
-		is_text(parts->scheme, parts->scheme_len, "s3n"))
+	if (equals_ignore_case(parts->scheme, parts->scheme_len, "s3a") ||
+		equals_ignore_case(parts->scheme, parts->scheme_len, "s3n"))
 		return strcmp(scheme, "s3") == 0;
-	return is_text(parts->scheme, parts->scheme_len, scheme);
+	return equals_ignore_case(parts->scheme, parts->scheme_len, scheme);
 }
 
 bool
@@ -243,12 +247,12 @@ local_path(const char *location, const LocationParts *parts)
 {
 	if (parts->scheme == NULL && parts->path[0] != '/')
 		lake_throw_hint(LAKE_ERROR_DENIED,
-						"Use path_map to say which directory its first part stands for.",
+						"Use path_map to map its prefix to an absolute path.",
 						"location \"%s\" is relative", location);
 	if (parts->authority_len != 0 &&
-		!is_text(parts->authority, parts->authority_len, "localhost"))
+		!equals_ignore_case(parts->authority, parts->authority_len, "localhost"))
 		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
-						"If the files are also in a local directory, use path_map to name it.",
+						"If the files are also in a local directory, use path_map to map the location to it.",
 						"location \"%s\" is on another host", location);
 	return parts->path;
 }
@@ -306,7 +310,9 @@ path_rules_allow(LakeArena *arena, LakePathRules *rules, const char *location)
 		prefix = normalize_path(arena, local_path(location, &parts));
 	else
 		prefix = location_normalize(arena, location);
-	/* a warehouse is often the target of a path map too */
+	/*
+	 * Skip duplicates; the warehouse is often also the target of a path map.
+	 */
 	for (int i = 0; i < rules->allowed_count; i++)
 	{
 		if (strcmp(rules->allowed[i], prefix) == 0)
@@ -320,7 +326,7 @@ path_rules_allow(LakeArena *arena, LakePathRules *rules, const char *location)
 	rules->allowed_count++;
 }
 
-/* one from=to */
+/* Parse and append a single from=to pair. */
 static void
 add_map(LakeArena *arena, LakePathRules *rules, const char *text, size_t len)
 {
@@ -343,7 +349,7 @@ add_map(LakeArena *arena, LakePathRules *rules, const char *text, size_t len)
 	equals = memchr(text, '=', len);
 	if (equals == NULL || equals == text || equals + 1 == end)
 		lake_throw_hint(LAKE_ERROR_INVALID,
-						"A path map is written from=to[,from=to].",
+						"The syntax of a path map is from=to[,from=to].",
 						"invalid path map \"%.*s\"", (int) len, text);
 	maps = lake_alloc(arena, size + sizeof(LakePathMap));
 	if (size > 0)
@@ -417,6 +423,10 @@ add_candidate(const LakePathRules *rules, PathCandidates *candidates, char *path
 		candidates->paths[candidates->count++] = path;
 }
 
+/*
+ * Add the literal path and, for a URI, the percent-decoded one.  Neither is
+ * accepted unless the decoded path is allowed.
+ */
 static void
 add_local_candidates(LakeArena *arena, const LakePathRules *rules,
 					 const char *path, bool is_uri, PathCandidates *candidates)

@@ -1,5 +1,6 @@
 /*
- * Locations: how they are compared, and what they mean as paths.
+ * Manipulation of locations (URIs and file names), and the path rules that
+ * map them to storage paths and restrict access.
  */
 #ifndef LAKE_LOCATION_H
 #define LAKE_LOCATION_H
@@ -7,11 +8,10 @@
 #include "runtime/runtime.h"
 
 /*
- * A location without scheme and authority, "./" and doubled slashes: the form
- * in which locations are compared with each other (decisions: a delete file
- * says hdfs://host:port/x where the manifest says /x).  Returns location itself
- * if there is nothing to remove, else text in arena.  No percent-decoding, no
- * "..": those belong to opening.
+ * Return the "comparable form" of a location: without scheme, authority, "."
+ * components and repeated slashes.  For example, a delete file may refer to
+ * hdfs://host:port/x where the manifest has /x.  Percent escapes and ".." are
+ * left alone.  The result points into location or is allocated in arena.
  */
 extern const char *location_comparable(LakeArena *arena, const char *location);
 
@@ -33,18 +33,20 @@ extern const char *location_root(LakeArena *arena, const char *location);
  */
 extern char *location_normalize(LakeArena *arena, const char *location);
 
-/* dir + "/" + name, with one slash between */
+/*
+ * Join dir and name with exactly one slash, allocating the result in arena.
+ */
 extern char *location_join(LakeArena *arena, const char *dir, const char *name);
 
-/* the last component of a location; points into it */
+/* Return a pointer to the last component of location. */
 extern const char *location_name(const char *location);
 
-/* the location without its last component, in arena; "" if it has only one */
+/* Return the text before the last slash, or "" if there is none, in arena. */
 extern char *location_parent(LakeArena *arena, const char *location);
 
 /*
- * Is path a prefix itself, or below it?  Both without trailing slash; "" is
- * the root directory.
+ * Is path equal to prefix or below it?  Neither may have a trailing slash, so
+ * the root directory is "".
  */
 extern bool path_is_below(const char *path, const char *prefix);
 
@@ -54,25 +56,29 @@ typedef struct LakePathMap
 	const char *to;				/* plain path or URI, no trailing slash */
 } LakePathMap;
 
-/* zeroed, it allows nothing; the functions below fill it */
+/* Path maps and allowed prefixes.  A zeroed struct allows nothing. */
 typedef struct LakePathRules
 {
 	int			map_count;
-	LakePathMap *maps;			/* a table's before its server's */
+	LakePathMap *maps;			/* table maps precede server maps */
 	int			allowed_count;
 	/* results of location_normalize() */
 	const char **allowed;
 } LakePathRules;
 
 /*
- * Parses 'from=to[,from=to]' and appends to rules; the targets become allowed
- * prefixes too.  from may be relative, to may not.  Neither can contain a
- * comma, and from no equals sign.  Throws INVALID.
+ * Parse 'from=to[,from=to]' and append the maps to rules, allocating in
+ * arena.  The targets also become allowed prefixes.  "from" may be relative,
+ * but "to" may not.  Neither can contain a comma, and "from" cannot contain
+ * an equals sign.  Throws INVALID.
  */
 extern void path_rules_add_map(LakeArena *arena, LakePathRules *rules,
 							   const char *text);
 
-/* one directory; throws INVALID when it is not absolute */
+/*
+ * Add an allowed prefix, allocating in arena.  Throws INVALID if it is
+ * relative, and UNSUPPORTED for a file URI on another host.
+ */
 extern void path_rules_allow(LakeArena *arena, LakePathRules *rules,
 							 const char *location);
 

@@ -45,7 +45,7 @@ require_scheme(const ObjectStore *store, const char *location)
 
 	if (scheme == NULL)
 		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
-						"If the files are also in a local directory, use path_map to name it.",
+						"If the files are also in a local directory, use path_map to map the location to it.",
 						"scheme \"%.*s\" of location \"%s\" is not supported",
 						(int) strcspn(location, ":"), location, location);
 	return scheme;

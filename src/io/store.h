@@ -36,7 +36,7 @@ typedef struct ObjectStore
 
 	/*
 	 * 48 bits that identify the writing database in the names of metadata
-	 * files; 0: anonymous.
+	 * files, or 0 for an anonymous writer.
 	 */
 	uint64_t	writer_id;
 	bool		durable;		/* must writes survive a system crash? */
@@ -134,7 +134,10 @@ extern void lake_store_remove(ObjectStore *store, LakeArena *arena,
  */
 extern bool lake_store_try_remove(ObjectStore *store, const char *path);
 
-/* Like lake_store_remove(), but keep a file modified later (Unix time, ms). */
+/*
+ * Like lake_store_remove(), but keep the file if it was modified after
+ * written_until (Unix time in milliseconds).
+ */
 extern void lake_store_remove_old(ObjectStore *store, LakeArena *arena,
 								  const char *path, int64_t written_until);
 

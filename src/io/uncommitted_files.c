@@ -38,7 +38,7 @@ struct UncommittedFiles
 	LakeArena  *arena;
 	LakeBuffer	files;			/* of TrackedFile pointers */
 	BytesMap	locations;		/* of TrackedLocation */
-	LakeArena  *failed;			/* of an output that could not be created */
+	LakeArena  *failed;			/* arena to reuse after a failed creation */
 	int			removals_left;	/* during arena cleanup */
 	bool		is_kept;		/* a commit may reference the synced files */
 };
@@ -87,13 +87,13 @@ abort_unsynced(void *arg)
 UncommittedFiles *
 uncommitted_create(LakeArena *arena)
 {
-	LakeArena  *own = lake_arena_create(arena, "lake uncommitted files");
-	UncommittedFiles *set = lake_alloc(own, sizeof *set);
+	LakeArena  *set_arena = lake_arena_create(arena, "lake uncommitted files");
+	UncommittedFiles *set = lake_alloc(set_arena, sizeof *set);
 
-	set->arena = own;
+	set->arena = set_arena;
 	set->removals_left = MAX_REMOVED_AT_END;
-	buffer_init(&set->files, own);
-	bytes_map_init(&set->locations, own);
+	buffer_init(&set->files, set_arena);
+	bytes_map_init(&set->locations, set_arena);
 	return set;
 }
 
@@ -130,7 +130,7 @@ OutputFile *
 lake_output_create(ObjectStore *store, const char *location)
 {
 	UncommittedFiles *set = store->puts;
-	LakeErrorContext frame;
+	LakeErrorContext context;
 	PathCandidates candidates;
 	StoreBackend *backend;
 	TrackedLocation *entry;
@@ -138,14 +138,14 @@ lake_output_create(ObjectStore *store, const char *location)
 
 	if (set == NULL)
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
-				   "file \"%s\" cannot be written: its store is read-only",
+				   "cannot write file \"%s\": store is read-only",
 				   location);
 	if (find_file(set, location) != NULL)
-		lake_throw(LAKE_ERROR_INVALID, "file \"%s\" is written twice",
+		lake_throw(LAKE_ERROR_INVALID, "cannot create file \"%s\" twice",
 				   location);
 	entry = track_file(set, location);
 	file = entry->newest;
-	lake_context_push(&frame, "writing file", location);
+	lake_context_push(&context, "writing file", location);
 	backend = lake_store_resolve(store, file->arena, location, &candidates);
 	file->path = candidates.paths[0];
 	file->ops = backend->ops;
@@ -153,25 +153,25 @@ lake_output_create(ObjectStore *store, const char *location)
 	file->output->backend = backend;
 	file->output->location = entry->location;
 	set->failed = NULL;
-	lake_context_pop(&frame);
+	lake_context_pop(&context);
 	return file->output;
 }
 
 void
 lake_output_write(OutputFile *output, const void *data, size_t size)
 {
-	LakeErrorContext frame;
+	LakeErrorContext context;
 
 	if (size == 0)
 		return;
 	if (output->is_finished)
-		lake_throw(LAKE_ERROR_INTERNAL, "file \"%s\" is written after its end",
+		lake_throw(LAKE_ERROR_INTERNAL, "cannot write to finished file \"%s\"",
 				   output->location);
-	lake_context_push(&frame, "writing file", output->location);
+	lake_context_push(&context, "writing file", output->location);
 	output->backend->ops->write(output, data, size);
 	output->size += size;
 	output->backend->store->bytes_written += size;
-	lake_context_pop(&frame);
+	lake_context_pop(&context);
 }
 
 uint64_t
@@ -183,14 +183,14 @@ lake_output_size(const OutputFile *output)
 void
 lake_output_finish(OutputFile *output)
 {
-	LakeErrorContext frame;
+	LakeErrorContext context;
 
 	if (output->is_finished)
 		return;
-	lake_context_push(&frame, "writing file", output->location);
+	lake_context_push(&context, "writing file", output->location);
 	output->backend->ops->finish(output);
 	output->is_finished = true;
-	lake_context_pop(&frame);
+	lake_context_pop(&context);
 }
 
 void

@@ -1,5 +1,6 @@
 /*
- * Fields of manifest lists and manifests as checked C values.
+ * Helpers for opening manifests and manifest lists, and for reading their
+ * Avro fields with type checks.
  */
 #include <string.h>
 
@@ -93,7 +94,7 @@ open_file(LakeArena *arena, InputFile *file, AvroFileKind kind)
 	char		magic[4];
 	AvroReader *reader;
 
-	/* the stream format of encrypted tables' metadata */
+	/* Encrypted files begin with the magic number of an AES GCM stream. */
 	if (file->size >= sizeof magic)
 	{
 		lake_file_read(file, 0, sizeof magic, magic);

@@ -1,5 +1,6 @@
 /*
- * Fields of manifest lists and manifests as checked C values.
+ * Helpers for opening manifests and manifest lists, and for reading their
+ * Avro fields with type checks.
  */
 #ifndef LAKE_AVRO_FIELD_H
 #define LAKE_AVRO_FIELD_H
@@ -15,14 +16,14 @@ typedef enum AvroFileKind
 } AvroFileKind;
 
 /*
- * Opens a manifest list or manifest.  The file is closed with arena.
- * Throws MISSING, UNSUPPORTED when the file is encrypted.  For size, see
- * lake_file_open_sized().
+ * Open a manifest or manifest list until arena is reset.  For size, see
+ * lake_file_open_sized().  Throws MISSING, CORRUPT, or UNSUPPORTED if the
+ * file is encrypted.
  */
 extern AvroReader *avro_field_open(LakeArena *arena, ObjectStore *store,
 								   const char *path, int64_t size, AvroFileKind kind);
 
-/* the same, but NULL when there is no such file */
+/* Like avro_field_open(), but return NULL if the file does not exist. */
 extern AvroReader *avro_field_find(LakeArena *arena, ObjectStore *store,
 								   const char *path, AvroFileKind kind);
 
@@ -51,10 +52,13 @@ avro_field_bytes(const AvroSlot *slot, const char *name)
 	return slot->bytes;
 }
 
-/* is it that word (given in lower case) in any case? */
+/* Does bytes equal word, ignoring ASCII case?  word must be in lower case. */
 extern bool avro_field_is_word(LakeBytes bytes, const char *word);
 
-/* a required location: CORRUPT when it is NULL, empty or has a NUL */
+/*
+ * Borrow a required location field.  Throws CORRUPT, citing name, if it is
+ * NULL, is empty or contains a NUL character.
+ */
 extern LakeBytes avro_field_location(const AvroSlot *slot, const char *name);
 
 #endif							/* LAKE_AVRO_FIELD_H */

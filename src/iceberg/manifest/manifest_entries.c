@@ -48,15 +48,15 @@ typedef enum EntryField
 	FIELD_COUNT
 } EntryField;
 
-typedef struct FieldPlace
+typedef struct FieldInfo
 {
 	int			depth;
 	int32_t		path[2];
 	const char *name;
 	int			flag;			/* flag that selects it; 0 if always read */
-} FieldPlace;
+} FieldInfo;
 
-static const FieldPlace places[FIELD_COUNT] =
+static const FieldInfo field_info[FIELD_COUNT] =
 {
 	[FIELD_STATUS] = {1, {0}, "status", 0},
 	[FIELD_SNAPSHOT_ID] = {1, {1}, "snapshot_id", ENTRIES_FILE},
@@ -112,14 +112,14 @@ struct EntryIterator
 	int		   *type_fields;
 	ManifestSpec spec;
 	AvroReader *avro;
-	const AvroSlot *slots;		/* of the current entry */
-	int64_t		next_row_id;	/* -1: the manifest has none */
+	const AvroSlot *slots;		/* values of the current entry */
+	int64_t		next_row_id;	/* -1 if the manifest has no row IDs */
 	int			flags;
 	bool		adds_context;	/* report the manifest in an error context? */
 	int			fields[FIELD_COUNT];
 	int			maps[METRIC_COUNT];
 	IcebergEntry entry;
-	/* what the entry's maps and lists are in */
+	/* Storage for the current entry's maps and lists. */
 	LakeBuffer	map_items[METRIC_COUNT];
 	LakeBuffer	split_offsets;
 	LakeBuffer	equality_ids;
@@ -127,6 +127,7 @@ struct EntryIterator
 
 /* ---- opening ---- */
 
+/* Match the fields of iter->type to those of the manifest's spec by ID. */
 static void
 bind_type(EntryIterator *iter, LakeArena *arena)
 {
@@ -159,9 +160,9 @@ entry_iterator_create(LakeArena *arena, AvroReader *avro,
 	iter->next_row_id = manifest == NULL ? -1 : manifest->first_row_id;
 	for (int i = 0; i < FIELD_COUNT; i++)
 	{
-		if ((flags & places[i].flag) == places[i].flag)
-			iter->fields[i] = avro_reader_project(avro, places[i].path,
-												  places[i].depth);
+		if ((flags & field_info[i].flag) == field_info[i].flag)
+			iter->fields[i] = avro_reader_project(avro, field_info[i].path,
+												  field_info[i].depth);
 	}
 	for (int i = 0; (flags & ENTRIES_METRICS) && i < METRIC_COUNT; i++)
 	{
@@ -222,14 +223,14 @@ static inline int64_t
 int_field(const EntryIterator *iter, EntryField field, int64_t if_null)
 {
 	return avro_field_int64(&iter->slots[iter->fields[field]],
-							places[field].name, if_null);
+							field_info[field].name, if_null);
 }
 
 static inline LakeBytes
 bytes_field(const EntryIterator *iter, EntryField field)
 {
 	return avro_field_bytes(&iter->slots[iter->fields[field]],
-							places[field].name);
+							field_info[field].name);
 }
 
 void
@@ -257,7 +258,10 @@ inherit_sequence_number(const EntryIterator *iter, EntryField field)
 	return ICEBERG_NONE;
 }
 
-/* row ids count through the live entries of a data manifest without one */
+/*
+ * Live data files without an explicit first row ID receive consecutive ranges
+ * of IDs, starting at the manifest's first row ID.
+ */
 static int64_t
 inherit_first_row_id(EntryIterator *iter)
 {
@@ -273,8 +277,8 @@ inherit_first_row_id(EntryIterator *iter)
 	if (iter->entry.record_count < 0 ||
 		__builtin_add_overflow(row_id, iter->entry.record_count,
 							   &iter->next_row_id))
-		entry_throw(&iter->entry, places[FIELD_RECORD_COUNT].name,
-					"leaves the files after it without row ids");
+		entry_throw(&iter->entry, field_info[FIELD_RECORD_COUNT].name,
+					"is invalid for assigning row ids");
 	return row_id;
 }
 
@@ -291,11 +295,11 @@ read_list(const EntryIterator *iter, EntryField field, LakeBuffer *buffer)
 	for (size_t i = 0; i < slot->list.count; i++)
 	{
 		int64_t		value = avro_field_int64(&slot->list.items[i],
-											 places[field].name,
+											 field_info[field].name,
 											 ICEBERG_NONE);
 
 		if (value == ICEBERG_NONE)
-			entry_throw(&iter->entry, places[field].name, "has a NULL");
+			entry_throw(&iter->entry, field_info[field].name, "has a NULL");
 		buffer_append(buffer, &value, sizeof value);
 	}
 	list.count = slot->list.count;
@@ -314,7 +318,10 @@ compare_fields(const void *a, const void *b)
 	return (x->position > y->position) - (x->position < y->position);
 }
 
-/* most writers sort; of equal field ids the last is left.  Returns how many. */
+/*
+ * Sort by field ID, keep the last of any duplicates, and return the new
+ * count.  Most writers have already sorted their maps.
+ */
 static size_t
 sort_fields(FieldMetric *fields, size_t count)
 {
@@ -354,12 +361,12 @@ read_metrics(EntryIterator *iter, MetricKind kind)
 		const AvroSlot *item = &slot->list.items[i];
 		FieldMetric field = {.position = (uint32_t) i, .count = ICEBERG_NONE};
 
-		/* writers that declare keys and values optional never leave them out */
+		/* Some writers declare keys and values as optional. */
 		if (item[0].kind == AVRO_NULL || item[1].kind == AVRO_NULL)
 			continue;
 		if (item[0].i < INT32_MIN || item[0].i > INT32_MAX)
 			entry_throw(&iter->entry, maps[kind].name,
-						"has what is no field id");
+						"contains an invalid field id");
 		field.field_id = (int32_t) item[0].i;
 		if (maps[kind].is_bound)
 			field.bound = avro_field_bytes(&item[1], maps[kind].name);
@@ -385,9 +392,10 @@ read_metric_fields(EntryIterator *iter)
 	entry->sort_order_id = int_field(iter, FIELD_SORT_ORDER_ID, ICEBERG_NONE);
 	if (entry->sort_order_id != ICEBERG_NONE &&
 		(entry->sort_order_id < INT32_MIN || entry->sort_order_id > INT32_MAX))
-		entry_throw(entry, places[FIELD_SORT_ORDER_ID].name, "is out of range");
+		entry_throw(entry, field_info[FIELD_SORT_ORDER_ID].name, "is out of range");
 }
 
+/* Read the fields selected by ENTRIES_DELETE_SCOPE. */
 static void
 read_delete_scope(EntryIterator *iter)
 {
@@ -400,8 +408,8 @@ read_delete_scope(EntryIterator *iter)
 		int64_t		id = entry->equality_ids.values[i];
 
 		if (id < INT32_MIN || id > INT32_MAX)
-			entry_throw(entry, places[FIELD_EQUALITY_IDS].name,
-						"has what is no field id");
+			entry_throw(entry, field_info[FIELD_EQUALITY_IDS].name,
+						"contains an invalid field id");
 	}
 	entry->referenced_file = bytes_field(iter, FIELD_REFERENCED_FILE);
 	entry->content_offset = int_field(iter, FIELD_CONTENT_OFFSET, ICEBERG_NONE);
@@ -418,7 +426,7 @@ read_file_fields(EntryIterator *iter)
 	entry->size = int_field(iter, FIELD_SIZE, ICEBERG_NONE);
 	entry->snapshot_id = int_field(iter, FIELD_SNAPSHOT_ID,
 								   iter->manifest->snapshot_id);
-	/* a list that lacks it gives none to inherit */
+	/* The manifest list may have no snapshot ID to inherit. */
 	if (entry->snapshot_id == -1)
 		entry->snapshot_id = ICEBERG_NONE;
 	entry->sequence_number = inherit_sequence_number(iter,
@@ -439,12 +447,12 @@ read_entry(EntryIterator *iter)
 	if (status == STATUS_DELETED && !(iter->flags & ENTRIES_DELETED))
 		return false;
 	entry->path = avro_field_location(&iter->slots[iter->fields[FIELD_PATH]],
-									  places[FIELD_PATH].name);
+									  field_info[FIELD_PATH].name);
 	if (status < STATUS_EXISTING || status > STATUS_DELETED)
-		entry_throw(entry, places[FIELD_STATUS].name,
-					"is none of existing, added, deleted");
+		entry_throw(entry, field_info[FIELD_STATUS].name,
+					"is not existing, added or deleted");
 	if (content < CONTENT_DATA || content > CONTENT_EQUALITY_DELETES)
-		entry_throw(entry, places[FIELD_CONTENT].name,
+		entry_throw(entry, field_info[FIELD_CONTENT].name,
 					"is neither data nor deletes");
 	entry->status = (EntryStatus) status;
 	entry->content = (FileContent) content;
@@ -462,14 +470,14 @@ entry_iterator_next(EntryIterator *iter)
 {
 	while ((iter->slots = avro_reader_next(iter->avro)) != NULL)
 	{
-		LakeErrorContext frame;
+		LakeErrorContext context;
 		bool		wanted;
 
 		if (iter->adds_context)
-			lake_context_push(&frame, "reading manifest", iter->manifest->path);
+			lake_context_push(&context, "reading manifest", iter->manifest->path);
 		wanted = read_entry(iter);
 		if (iter->adds_context)
-			lake_context_pop(&frame);
+			lake_context_pop(&context);
 		if (wanted)
 			return &iter->entry;
 	}
@@ -492,7 +500,7 @@ entry_iterator_bound(const EntryIterator *iter, MetricKind kind, int slot)
 
 /* ---- partition tuples ---- */
 
-/* the slot of a value of the type; NULL when it is NULL */
+/* Return the slot for a field of iter->type, or NULL if its value is NULL. */
 static const AvroSlot *
 type_slot(const EntryIterator *iter, int field)
 {

@@ -1,6 +1,5 @@
 /*
- * The decoder of manifest entries.  It reads the fields that the caller asks
- * for, and fills in the values that entries inherit from the manifest list.
+ * An iterator over the entries of a manifest (Iceberg spec, "Manifests").
  */
 #ifndef LAKE_MANIFEST_ENTRIES_H
 #define LAKE_MANIFEST_ENTRIES_H
@@ -23,24 +22,26 @@ typedef enum EntryStatus
 typedef enum FileContent
 {
 	CONTENT_DATA,
-	CONTENT_POSITION_DELETES,	/* deletion vectors too */
+	CONTENT_POSITION_DELETES,	/* includes deletion vectors */
 	CONTENT_EQUALITY_DELETES
 } FileContent;
 
-/* a column's part of a map of counts or bounds */
+/* One column's entry in a map of counts or bounds. */
 typedef struct FieldMetric
 {
 	int32_t		field_id;
-	uint32_t	position;		/* in the map as it was written */
+	uint32_t	position;		/* original order, for a stable sort */
 	int64_t		count;
 	LakeBytes	bound;
 } FieldMetric;
 
-/* one of those maps: ascending by field id; of equal ones the last counts */
+/*
+ * A metrics map, sorted by field ID.  If an ID repeats, the last entry wins.
+ */
 typedef struct FieldMetrics
 {
 	size_t		count;
-	const FieldMetric *fields;	/* NULL: the file has no such map */
+	const FieldMetric *fields;	/* NULL if the map is absent */
 } FieldMetrics;
 
 typedef enum MetricKind
@@ -54,35 +55,34 @@ typedef enum MetricKind
 	METRIC_COUNT
 } MetricKind;
 
-/* a list of integers */
+/* An optional list of integers. */
 typedef struct IntegerList
 {
 	size_t		count;
-	const int64_t *values;		/* NULL: the file has no such list */
+	const int64_t *values;		/* NULL if the list is absent */
 } IntegerList;
 
 /*
- * An entry of a manifest, deleted ones too, with what it inherits from the
- * manifest list.  Integers may be ICEBERG_NONE and the data of bytes NULL,
- * except for status, content and path.  All of it is the walk's until its next
- * call.
+ * A manifest entry, including the values it inherits from the manifest list.
+ * Only status, content and path are always present.  Absent integers are
+ * ICEBERG_NONE, and absent byte strings have NULL data.
  */
 typedef struct IcebergEntry
 {
 	EntryStatus status;
-	int64_t		snapshot_id;	/* that added, or deleted, the file */
+	int64_t		snapshot_id;	/* snapshot that added or deleted the file */
 	int64_t		sequence_number;
 	int64_t		file_sequence_number;
 	FileContent content;
 	LakeBytes	path;
-	LakeBytes	format;			/* in any case */
+	LakeBytes	format;			/* case-insensitive */
 	int64_t		record_count;
 	int64_t		size;			/* bytes */
 	FieldMetrics metrics[METRIC_COUNT];
 	LakeBytes	key_metadata;
 	IntegerList split_offsets;
-	IntegerList equality_ids;	/* each fits 32 bits */
-	int64_t		sort_order_id;	/* fits 32 bits */
+	IntegerList equality_ids;	/* each fits in 32 bits */
+	int64_t		sort_order_id;	/* fits in 32 bits */
 	int64_t		first_row_id;
 	LakeBytes	referenced_file;
 	int64_t		content_offset;
@@ -138,20 +138,30 @@ extern EntryIterator *entry_iterator_open(LakeArena *arena, const LakeTable *tab
 										  const LakePartitionSpec *type,
 										  bool metrics);
 
-/* of the manifest: the list may not know it */
+/*
+ * Return the manifest's partition spec ID, even if the manifest list omits
+ * it.  The iterator must be reading partition tuples.
+ */
 extern int32_t entry_iterator_spec_id(const EntryIterator *iter);
 
-/* NULL at the end */
+/*
+ * Return the next entry, or NULL at the end.  The iterator owns the entry,
+ * which is valid until the next call.  Throws CORRUPT.
+ */
 extern const IcebergEntry *entry_iterator_next(EntryIterator *iter);
 
 /*
- * The current entry's values of the type's fields, in arena: NULL where the
- * manifest's spec lacks the field.
+ * Return the current entry's partition tuple in arena, with one value for
+ * each field of the iterator's partition type.  Fields that the manifest's
+ * spec lacks are NULL.  Throws CORRUPT for a value of the wrong type.
  */
 extern LakeValue *entry_iterator_partition(const EntryIterator *iter,
 										   LakeArena *arena);
 
-/* appends bytes that are equal exactly for equal values of the type's fields */
+/*
+ * Append a key for the current entry's partition tuple.  Within one partition
+ * type, keys are equal if and only if the tuples are.
+ */
 extern void entry_iterator_partition_key(const EntryIterator *iter, LakeBuffer *key);
 
 /* Return a projected count of the current entry, or -1 if it is unknown. */

@@ -1,11 +1,10 @@
 /*
- * Manifest lists: the manifests of a snapshot with what planning needs to pass
- * over them unread.
+ * Reading of manifest lists (Iceberg spec, "Manifest Lists").
  *
- * All fields are found by id: older writers gave them other names, and v1
- * lacks the ones whose absence has a meaning here.
- *
- * Iceberg spec, "Manifest Lists".
+ * A manifest list names the manifests of a snapshot, with counts and
+ * partition summaries that let a scan skip some of them.  Fields are looked
+ * up by ID, because older writers used different names.  Fields that v1 lacks
+ * take their default values.  Parsed lists are kept in the store's cache.
  */
 #include <string.h>
 
@@ -75,7 +74,7 @@ static const int32_t summary_ids[] = {509, 518, 510, 511};
 
 typedef struct ListReader
 {
-	LakeArena  *arena;			/* of the result */
+	LakeArena  *arena;			/* owns the result */
 	AvroReader *reader;
 	int			slots[LIST_FIELD_COUNT];
 	int			summaries_slot;
@@ -100,7 +99,7 @@ int_field(const ListReader *list, const AvroSlot *slots, ListField field,
 							list_fields[field].name, if_null);
 }
 
-/* as int_field, for values that are never negative */
+/* Like int_field(), but reject negative values other than if_null. */
 static int64_t
 count_field(const ListReader *list, const AvroSlot *slots, ListField field,
 			int64_t if_null)
@@ -114,8 +113,8 @@ count_field(const ListReader *list, const AvroSlot *slots, ListField field,
 }
 
 /*
- * as int_field, for values that reading does not need: what is negative counts
- * as absent
+ * Like int_field(), but treat a negative value as absent.  This is for fields
+ * that scans do not depend on.
  */
 static int64_t
 lenient_field(const ListReader *list, const AvroSlot *slots, ListField field,
@@ -126,7 +125,7 @@ lenient_field(const ListReader *list, const AvroSlot *slots, ListField field,
 	return value < 0 ? if_null : value;
 }
 
-/* -1 when one is unknown or both are too large to add */
+/* Add two counts.  Returns -1 if either is unknown or the sum overflows. */
 static int64_t
 sum_counts(int64_t a, int64_t b)
 {
@@ -166,7 +165,7 @@ read_summaries(const ListReader *list, const AvroSlot *slot,
 	{
 		const AvroSlot *items = &slot->list.items[i * SUMMARY_FIELDS];
 
-		/* absent: it may have some */
+		/* If a flag is absent, assume that such values may exist. */
 		summaries[i].has_null = avro_field_int64(&items[0], "contains_null",
 												 1) != 0;
 		summaries[i].has_nan = avro_field_int64(&items[1], "contains_nan",
@@ -247,7 +246,7 @@ read_entry(const ListReader *list, const AvroSlot *slots,
 
 static const char what[] = "manifest list";
 
-/* what the cache has of a list */
+/* A parsed manifest list, as stored in the cache. */
 typedef struct ManifestList
 {
 	size_t		count;
@@ -262,9 +261,9 @@ parse_list(LakeArena *arena, LakeArena *scratch, ObjectStore *store,
 	ListReader	list;
 	LakeBuffer	manifests;
 	const AvroSlot *slots;
-	LakeErrorContext frame;
+	LakeErrorContext context;
 
-	lake_context_push(&frame, "reading manifest list", path);
+	lake_context_push(&context, "reading manifest list", path);
 	buffer_init(&manifests, arena);
 	list.arena = arena;
 	list.reader = avro_field_open(scratch, store, path,
@@ -282,7 +281,7 @@ parse_list(LakeArena *arena, LakeArena *scratch, ObjectStore *store,
 		read_entry(&list, slots, &manifest);
 		buffer_append(&manifests, &manifest, sizeof manifest);
 	}
-	lake_context_pop(&frame);
+	lake_context_pop(&context);
 	buffer_trim(&manifests);
 	result->manifests = (const void *) manifests.data;
 	return result;
@@ -308,7 +307,11 @@ read_list(LakeArena *arena, ObjectStore *store, const char *path,
 	return list->manifests;
 }
 
-/* v1 without a list: the manifests' headers say the rest */
+/*
+ * Build entries for a v1 snapshot that names its manifests inline.  Only
+ * their locations are known; the spec IDs come from the manifests' headers
+ * later.
+ */
 static const ManifestFile *
 inline_list(LakeArena *arena, const IcebergSnapshot *snapshot, size_t *count)
 {
@@ -342,19 +345,19 @@ manifest_list_read(LakeArena *arena, ObjectStore *store,
 	const IcebergSnapshot *iceberg = (const IcebergSnapshot *) snapshot;
 	const ManifestFile *manifests;
 	char		id[24];
-	LakeErrorContext frame;
+	LakeErrorContext context;
 
 	if (iceberg->manifest_list == NULL)
 		return inline_list(arena, iceberg, count);
-	/* an old version's list may be gone: say whose it was */
+	/* An old snapshot's list may have been deleted, so report its ID. */
 	snprintf(id, sizeof id, "%lld", (long long) snapshot->id);
-	lake_context_push(&frame, "reading snapshot", id);
+	lake_context_push(&context, "reading snapshot", id);
 	manifests = read_list(arena, store, iceberg->manifest_list, count);
-	lake_context_pop(&frame);
+	lake_context_pop(&context);
 	return manifests;
 }
 
-/* adds to a total that one unknown part makes unknown */
+/* Add to a total, which becomes unknown (-1) if any part is unknown. */
 static void
 add_total(int64_t *total, int64_t part)
 {

@@ -1,6 +1,5 @@
 /*
- * Manifest lists: the manifests of a snapshot with what planning needs to pass
- * over them unread.
+ * Reading of manifest lists (Iceberg spec, "Manifest Lists").
  */
 #ifndef LAKE_MANIFEST_LIST_H
 #define LAKE_MANIFEST_LIST_H
@@ -9,44 +8,56 @@
 #include "io/store.h"
 #include "table/format.h"
 
+/*
+ * Compute a snapshot's totals for planner estimates, without opening any
+ * manifest.  Throws the errors of manifest_list_read().
+ *
+ * arena is for temporary use.  Do not pass a cached table's arena, where an
+ * error would leak memory and an open file.
+ */
 extern void iceberg_totals(LakeArena *arena, ObjectStore *store,
 						   const LakeSnapshot *snapshot, IcebergTotals *totals);
 
-/* of the values of one partition field in a manifest */
+/* Summary of the values of one partition field in a manifest. */
 typedef struct FieldSummary
 {
-	bool		has_null;		/* false: surely none is NULL */
-	bool		has_nan;		/* false: surely none is NaN */
-	bool		nan_is_known;	/* the list says has_nan */
-	LakeBytes	lower;			/* data NULL: unknown */
+	bool		has_null;		/* may any value be NULL? */
+	bool		has_nan;		/* may any value be NaN? */
+	bool		nan_is_known;	/* is contains_nan present in the list? */
+	LakeBytes	lower;			/* serialized; data is NULL if unknown */
 	LakeBytes	upper;
 } FieldSummary;
 
+/* An entry of a manifest list. */
 typedef struct ManifestFile
 {
 	const char *path;
-	int64_t		length;			/* bytes; -1 unknown */
-	int32_t		spec_id;		/* -1: only the manifest says it */
-	bool		has_deletes;	/* content is 1 */
+	int64_t		length;			/* bytes; -1 if unknown */
+	int32_t		spec_id;		/* -1 if absent from the list */
+	bool		has_deletes;	/* is it a delete manifest? */
 	int64_t		sequence_number;
-	int64_t		min_sequence_number;	/* of live files' data */
-	int64_t		snapshot_id;	/* that added the manifest; -1 unknown */
-	int64_t		first_row_id;	/* -1 none */
-	int64_t		added_files;	/* -1 unknown, as are the next */
+	int64_t		min_sequence_number;	/* minimum over live files */
+	int64_t		snapshot_id;	/* snapshot that added it; -1 if unknown */
+	int64_t		first_row_id;	/* -1 if unassigned */
+	int64_t		added_files;	/* each count is -1 if unknown */
 	int64_t		existing_files;
 	int64_t		deleted_files;
 	int64_t		added_rows;
 	int64_t		existing_rows;
 	int64_t		deleted_rows;
-	int64_t		live_files;		/* added and existing */
+	int64_t		live_files;		/* added plus existing */
 	int64_t		live_rows;
-	LakeBytes	key_metadata;	/* data NULL: none */
-	bool		has_summaries;	/* false: the list has none, not even 0 */
-	int			summary_count;	/* 0: nothing is known */
-	const FieldSummary *summaries;	/* in order of the spec's fields */
+	LakeBytes	key_metadata;	/* data is NULL if absent */
+	bool		has_summaries;	/* is "partitions" present, even if empty? */
+	int			summary_count;	/* 0 if absent */
+	const FieldSummary *summaries;	/* one per partition field */
 } ManifestFile;
 
-/* the manifests of a snapshot, in arena */
+/*
+ * Return the *count manifests of a snapshot.  The array may be shared with
+ * the store's cache, and is valid as long as both arena and snapshot are.
+ * Throws MISSING, CORRUPT, UNSUPPORTED or LIMIT.
+ */
 extern const ManifestFile *manifest_list_read(LakeArena *arena,
 											  ObjectStore *store,
 											  const LakeSnapshot *snapshot,

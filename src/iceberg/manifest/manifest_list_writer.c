@@ -1,12 +1,15 @@
 /*
- * Manifest lists, written: rows of older lists as they were, and new manifests
- * with what a commit gives them, sequence numbers and row ids.
+ * Writing of manifest lists.
  *
- * Lists of older versions left out what newer ones require.  Sizes and specs
- * are looked up in the manifests then; counts stay unknown, since every reader
- * knows that they may be.
+ * Entries of earlier lists are copied, and new manifests receive the commit's
+ * sequence number.  In v3, data manifests without row IDs are assigned a
+ * range.
  *
- * Iceberg spec, "Manifest Lists", "First Row ID Assignment".
+ * Old entries can lack fields that are now required.  We get a missing length
+ * or spec ID from the manifest itself.  Missing counts are written as null,
+ * which readers already accept for v1.
+ *
+ * See Iceberg spec, "Manifest Lists" and "First Row ID Assignment".
  */
 #include <string.h>
 
@@ -36,7 +39,7 @@ typedef enum ListColumn
 	COLUMN_SEQUENCE_NUMBER,
 	COLUMN_MIN_SEQUENCE_NUMBER,
 	COLUMN_SNAPSHOT_ID,
-	/* counts, in the order of count_places */
+	/* The counts must be in the same order as count_offsets. */
 	COLUMN_ADDED_FILES,
 	COLUMN_EXISTING_FILES,
 	COLUMN_DELETED_FILES,
@@ -56,9 +59,9 @@ static const struct
 {
 	int32_t		id;
 	const char *name;
-	const char *type;			/* Avro primitive; NULL: summaries_type() */
+	const char *type;			/* Avro primitive; NULL for the summaries */
 	int			first_version;
-	bool		is_optional;	/* counts: only where one is unknown */
+	bool		is_optional;	/* for counts, see has_unknown */
 }			columns[COLUMN_COUNT] =
 
 {
@@ -83,8 +86,8 @@ static const struct
 	[COLUMN_FIRST_ROW_ID] = {520, "first_row_id", "long", 3, true},
 };
 
-/* of ManifestFile, from FIRST_COUNT on */
-static const size_t count_places[] = {
+/* Offsets of the counts in ManifestFile, starting with FIRST_COUNT. */
+static const size_t count_offsets[] = {
 	offsetof(ManifestFile, added_files),
 	offsetof(ManifestFile, existing_files),
 	offsetof(ManifestFile, deleted_files),
@@ -95,13 +98,13 @@ static const size_t count_places[] = {
 
 typedef struct ListWriter
 {
-	LakeArena  *arena;			/* ends with the list */
+	LakeArena  *arena;			/* destroyed once the list is written */
 	ObjectStore *store;
 	const ManifestListHeader *header;
 	ManifestFile *rows;
 	size_t		count;
 	int64_t		next_row_id;
-	bool		has_unknown[COLUMN_COUNT];	/* counts */
+	bool		has_unknown[COLUMN_COUNT];	/* does any row lack this count? */
 	AvroWriter *avro;
 } ListWriter;
 
@@ -110,12 +113,12 @@ typedef struct ListWriter
 static int64_t
 count_of(const ManifestFile *row, int column)
 {
-	size_t		place = count_places[column - FIRST_COUNT];
+	size_t		offset = count_offsets[column - FIRST_COUNT];
 
-	return *(const int64_t *) (const void *) ((const char *) row + place);
+	return *(const int64_t *) (const void *) ((const char *) row + offset);
 }
 
-/* rows of the live files of a manifest whose list does not say it */
+/* Sum the record counts of a manifest's live files. */
 static int64_t
 read_live_rows(LakeArena *arena, AvroReader *avro, const ManifestFile *row)
 {
@@ -144,14 +147,14 @@ needs_row_ids(const ListWriter *list, const ManifestFile *row)
 		row->first_row_id == -1;
 }
 
-/* looks up in a manifest what its row lacks */
+/* Fill in a row's missing required values by reading its manifest. */
 static void
 complete_row(const ListWriter *list, ManifestFile *row)
 {
 	bool		count_rows = needs_row_ids(list, row) && row->live_rows < 0;
 	LakeArena  *scratch;
 	AvroReader *avro;
-	LakeErrorContext frame;
+	LakeErrorContext context;
 
 	if (row->length >= 0 && row->spec_id != -1 && !count_rows)
 		return;
@@ -159,14 +162,14 @@ complete_row(const ListWriter *list, ManifestFile *row)
 	if (row->length < 0)
 		row->length = (int64_t) lake_file_open(list->store, scratch, row->path,
 											   "manifest")->size;
-	lake_context_push(&frame, "reading manifest", row->path);
+	lake_context_push(&context, "reading manifest", row->path);
 	avro = avro_field_open(scratch, list->store, row->path,
 						row->length, AVRO_MANIFEST);
 	if (row->spec_id == -1)
 		row->spec_id = manifest_spec_header_id(avro);
 	if (count_rows)
 		row->live_rows = read_live_rows(scratch, avro, row);
-	lake_context_pop(&frame);
+	lake_context_pop(&context);
 	lake_arena_destroy(scratch);
 }
 
@@ -176,18 +179,22 @@ assign_row_ids(ListWriter *list, ManifestFile *row)
 	row->first_row_id = list->next_row_id;
 	if (__builtin_add_overflow(list->next_row_id, row->live_rows,
 							   &list->next_row_id))
-		lake_throw(LAKE_ERROR_LIMIT, "the table has no more row ids");
+		lake_throw(LAKE_ERROR_LIMIT, "table has run out of row ids");
 }
 
-/* a new manifest gets what the commit gives */
+/* Assign the commit's sequence number to a new manifest. */
 static void
-assign(const ManifestListHeader *header, ManifestFile *row)
+assign_sequence_number(const ManifestListHeader *header, ManifestFile *row)
 {
 	row->sequence_number = header->sequence_number;
 	if (row->min_sequence_number == -1)
 		row->min_sequence_number = header->sequence_number;
 }
 
+/*
+ * Prepare all rows before writing any, because the Avro schema depends on
+ * which counts are unknown.
+ */
 static void
 collect_rows(ListWriter *list, const ListedManifest *manifests)
 {
@@ -199,7 +206,7 @@ collect_rows(ListWriter *list, const ListedManifest *manifests)
 		*row = manifests[i].old != NULL ? *manifests[i].old :
 			manifests[i].added->file;
 		if (manifests[i].old == NULL)
-			assign(list->header, row);
+			assign_sequence_number(list->header, row);
 		complete_row(list, row);
 		if (needs_row_ids(list, row))
 			assign_row_ids(list, row);
@@ -208,7 +215,7 @@ collect_rows(ListWriter *list, const ListedManifest *manifests)
 	}
 }
 
-/* ---- the file ---- */
+/* ---- Avro output ---- */
 
 static bool
 is_optional(const ListWriter *list, int column)
@@ -386,12 +393,12 @@ manifest_list_write(LakeArena *arena, ObjectStore *store, const char *location,
 		.count = count, .next_row_id = header->first_row_id
 	};
 	OutputFile *output;
-	LakeErrorContext frame;
+	LakeErrorContext context;
 
-	lake_context_push(&frame, "writing manifest list", location);
+	lake_context_push(&context, "writing manifest list", location);
 	if (count > ICEBERG_MAX_MANIFEST_LIST_ENTRIES)
 		lake_throw_hint(LAKE_ERROR_LIMIT,
-						"Rewriting the table's manifests makes them fewer.",
+						"Rewrite the table's manifests to reduce their number.",
 						"manifest list would have more than %d entries",
 						ICEBERG_MAX_MANIFEST_LIST_ENTRIES);
 	list.rows = lake_alloc_array(scratch, count, sizeof *list.rows);
@@ -400,7 +407,7 @@ manifest_list_write(LakeArena *arena, ObjectStore *store, const char *location,
 	begin_list(&list, output, codec, level);
 	write_rows(&list);
 	lake_output_finish(output);
-	lake_context_pop(&frame);
+	lake_context_pop(&context);
 	lake_arena_destroy(scratch);
 	return list.next_row_id;
 }

@@ -1,6 +1,5 @@
 /*
- * Manifest lists, written: rows of older lists as they were, and new manifests
- * with what a commit gives them, sequence numbers and row ids.
+ * Writing of manifest lists (Iceberg spec, "Manifest Lists").
  */
 #ifndef LAKE_MANIFEST_LIST_WRITER_H
 #define LAKE_MANIFEST_LIST_WRITER_H
@@ -10,10 +9,12 @@
 #include "iceberg/manifest/manifest_writer.h"
 #include "io/store.h"
 
-/* one row: an old manifest, carried over as its list had it, or a new one */
+/*
+ * A manifest to list: either an entry of an earlier list or a new manifest.
+ */
 typedef struct ListedManifest
 {
-	const ManifestFile *old;	/* NULL: it is a new one */
+	const ManifestFile *old;	/* if NULL, "added" is used */
 	const NewManifest *added;
 } ListedManifest;
 
@@ -21,15 +22,18 @@ typedef struct ManifestListHeader
 {
 	int			format_version;
 	int64_t		snapshot_id;
-	int64_t		parent_id;		/* -1 none */
+	int64_t		parent_id;		/* -1 if none */
 	int64_t		sequence_number;
 	int64_t		first_row_id;	/* v3: the table's next-row-id */
 } ManifestListHeader;
 
 /*
- * Writes a list into the store's put set and returns the next row id after all
- * of its manifests (v3; else first_row_id).  What newer versions require of old
- * rows is looked up in their manifests, which may throw as reading them does.
+ * Write a list of count manifests as an uncommitted file of the store, using
+ * arena for temporary memory.  Returns the table's new next-row-id, which is
+ * header->first_row_id before v3.
+ *
+ * If an old entry lacks a required value, its manifest is read, which can
+ * throw MISSING or CORRUPT.  Throws LIMIT for too many manifests or row IDs.
  */
 extern int64_t manifest_list_write(LakeArena *arena, ObjectStore *store,
 								   const char *location,

@@ -118,7 +118,7 @@ check_entry(const ManifestReader *reader, const IcebergEntry *entry)
 {
 	/* The opposite, a delete file in a data manifest, is accepted. */
 	if (entry->content == CONTENT_DATA && reader->has_deletes)
-		entry_throw(entry, "content", "says data in a delete manifest");
+		entry_throw(entry, "content", "is data in a delete manifest");
 	if (entry->format.data == NULL)
 		entry_throw(entry, "file_format", "is missing");
 	if (entry->size < 0)
@@ -208,7 +208,7 @@ bounds_set(LakeBounds *bounds, const LakeType *type, LakeBytes lower,
 {
 	bounds->has_lower = read_bound(type, lower, &bounds->lower);
 	bounds->has_upper = read_bound(type, upper, &bounds->upper);
-	/* NaN, and bounds the wrong way round, mean that the writer was broken */
+	/* NaN or reversed bounds indicate a faulty writer, so trust neither. */
 	if ((bounds->has_lower && is_nan(type, &bounds->lower)) ||
 		(bounds->has_upper && is_nan(type, &bounds->upper)) ||
 		(bounds->has_lower && bounds->has_upper &&

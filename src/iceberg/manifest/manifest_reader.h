@@ -17,29 +17,29 @@
 
 typedef struct ManifestReader ManifestReader;
 
-/* a live entry; bytes are borrowed until the reader's next call */
+/* A live entry.  Its pointers are valid until the next entry is read. */
 typedef struct ManifestEntry
 {
 	FileContent content;
 	LakeBytes	path;
-	LakeBytes	format;			/* "PARQUET", in any case */
-	int64_t		snapshot_id;	/* that added the file */
-	/* data sequence number; -1: missing, though it must not be */
+	LakeBytes	format;			/* such as "PARQUET"; case-insensitive */
+	int64_t		snapshot_id;	/* snapshot that added the file, or -1 */
+	/* Data sequence number; -1 if the writer wrongly omitted it. */
 	int64_t		sequence_number;
-	int64_t		first_row_id;	/* -1 none */
-	int64_t		record_count;	/* -1 unknown */
+	int64_t		first_row_id;	/* -1 if unassigned */
+	int64_t		record_count;	/* -1 if unknown */
 	int64_t		size;			/* bytes */
-	/* of delete files */
-	LakeBytes	referenced_file;	/* data NULL: none */
-	int64_t		content_offset; /* -1 none */
+	/* The remaining fields apply to delete files. */
+	LakeBytes	referenced_file;	/* data is NULL if absent */
+	int64_t		content_offset; /* of a deletion vector; -1 if absent */
 	int64_t		content_size;
-	LakeBytes	lower_path;		/* bounds of file_path, data NULL: unknown */
+	LakeBytes	lower_path;		/* file_path bounds; data is NULL if unknown */
 	LakeBytes	upper_path;
 	int			equality_count;
 	const int64_t *equality_ids;	/* each fits in 32 bits */
 } ManifestEntry;
 
-/* a column whose bounds a predicate asks for */
+/* A column whose bounds and counts are to be read. */
 typedef struct BoundsColumn
 {
 	int32_t		field_id;
@@ -47,8 +47,10 @@ typedef struct BoundsColumn
 } BoundsColumn;
 
 /*
- * Opens a manifest for reading in arena.  A spec that the table metadata lacks
- * is taken from the manifest's header and lives in spec_arena.
+ * Open a manifest until arena is reset, to read its entries with the metrics
+ * of the given columns.  manifest must outlive the reader.  A spec that the
+ * table lacks is parsed from the manifest's header into spec_arena.  Throws
+ * MISSING, CORRUPT or UNSUPPORTED.
  */
 extern ManifestReader *manifest_reader_open(LakeArena *arena,
 											LakeArena *spec_arena,
@@ -57,30 +59,42 @@ extern ManifestReader *manifest_reader_open(LakeArena *arena,
 											const ManifestFile *manifest,
 											const BoundsColumn *columns,
 											int column_count);
+
+/* Return the manifest's partition spec, owned by the table or spec_arena. */
 extern const LakePartitionSpec *manifest_reader_spec(
 													 const ManifestReader *reader);
 
-/* the next entry that is not DELETED; false at the end */
+/* Read the next live entry, or return false at the end.  Throws CORRUPT. */
 extern bool manifest_reader_next(ManifestReader *reader,
 								 ManifestEntry *entry);
 
-/* appends bytes that are equal exactly for equal (spec id, partition tuple) */
+/*
+ * Append a key for the current entry's partition.  Keys are equal if and only
+ * if both the spec IDs and the partition tuples are.
+ */
 extern void manifest_reader_partition_key(const ManifestReader *reader,
 										  LakeBuffer *key);
 
-/* the current entry's partition tuple, one value a field, in arena */
+/* Return the current entry's partition values, one per field, in arena. */
 extern LakeValue *manifest_reader_partition(const ManifestReader *reader,
 											LakeArena *arena);
 
-/* a BoundsLookup for the current entry; arg is the reader */
+/*
+ * A BoundsLookup for the current entry; arg is the reader.  Returns false for
+ * a column that was not passed to manifest_reader_open().
+ */
 extern bool manifest_reader_bounds(void *arg, int32_t field_id,
 								   const LakeType *type, LakeBounds *bounds);
 
-/* sets the bounds of a column from their bytes, if they can be believed */
+/*
+ * Decode serialized lower and upper bounds (Iceberg spec, Appendix D) into
+ * *bounds, which may point into them.  Bounds that are absent, invalid, NaN
+ * or reversed are marked unknown.  The counts are not changed.
+ */
 extern void bounds_set(LakeBounds *bounds, const LakeType *type,
 					   LakeBytes lower, LakeBytes upper);
 
-/* bounds of a column that has that value only */
+/* Set *bounds to describe a single value, whose bytes are borrowed. */
 extern void bounds_set_value(LakeBounds *bounds, const LakeType *type,
 							 const LakeValue *value);
 

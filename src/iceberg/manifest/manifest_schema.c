@@ -1,13 +1,12 @@
 /*
- * Avro schemas as Iceberg has them written: field ids everywhere, optional
- * values as unions with null first, and the types of partition values.
+ * Construction of Avro schemas for manifests and manifest lists (Iceberg
+ * spec, Appendix A).
  *
- * Readers go by ids.  Names matter to Avro alone, which has rules for them that
- * partition fields do not follow, and wants each to be defined once.  Avro would
- * have the second use of a type refer to the first by its name; PyIceberg does
- * not know references, but nobody minds another name.
- *
- * Iceberg spec, appendix A, "Avro".
+ * Iceberg readers identify fields by ID, so names need only satisfy Avro's
+ * rules.  Partition field names are escaped where necessary.  Avro also
+ * allows a named type to be defined only once, and expects later uses to
+ * refer to it by name.  PyIceberg does not support such references, so we
+ * define the type again under a different name.
  */
 #include <string.h>
 
@@ -91,11 +90,11 @@ avro_decimal_size(int precision)
 {
 	uint8_t		bytes[16];
 
-	/* of the largest value; its negative needs no more */
+	/* Measure the largest value; its negation needs no more bytes. */
 	return decimal_to_bytes(decimal_power10(precision) - 1, bytes);
 }
 
-/* the name of a type that Avro has to have named; NULL: it has not */
+/* Return a name for a type that Avro requires to be named, or else NULL. */
 static const char *
 type_name(LakeArena *arena, const LakeType *type)
 {
@@ -154,7 +153,10 @@ fixed_type(LakeArena *arena, const LakeType *type, const char *name)
 	return json;
 }
 
-/* NULL: no value of the type can be written.  name: see type_name */
+/*
+ * Return the Avro type for a partition value, or NULL if there is none.  name
+ * is used for fixed types.
+ */
 static LakeJson *
 type_json(LakeArena *arena, const LakeType *type, const char *name)
 {
@@ -195,7 +197,7 @@ type_json(LakeArena *arena, const LakeType *type, const char *name)
 	}
 }
 
-/* is there such a name before the field? */
+/* Does an earlier partition field already define a type with this name? */
 static bool
 is_defined(LakeArena *arena, const LakePartitionSpec *spec, int field,
 		   const char *name)
@@ -222,7 +224,9 @@ partition_type_json(LakeArena *arena, const LakePartitionSpec *spec, int i)
 	if (name != NULL && is_defined(arena, spec, i, name))
 		name = lake_printf(arena, "%s_r%d", name, field->field_id);
 	json = type == NULL ? NULL : type_json(arena, type, name);
-	/* only void can lack a type; it is always NULL, so any type will do */
+	/*
+	 * Only a void field can lack a type.  It is always NULL, so int will do.
+	 */
 	return json == NULL ? json_new_string(arena, "int") : json;
 }
 

@@ -1,11 +1,10 @@
 /*
- * The partition spec of a manifest, and where its tuples have the spec's
- * fields.
+ * Finding a manifest's partition spec, and mapping the spec's fields to the
+ * stored partition tuples.
  *
- * The id comes from the manifest list and the fields from the table metadata;
- * the header steps in where those are silent, as old writers left them.
- *
- * Iceberg spec, "Manifests", "Partition Specs".
+ * Normally the spec ID comes from the manifest list and its definition from
+ * the table metadata.  Old writers can omit either, in which case we use the
+ * manifest's header.  See Iceberg spec, "Manifests" and "Partition Specs".
  */
 #include <string.h>
 
@@ -24,7 +23,7 @@
 
 static const int32_t tuple_path[] = {DATA_FILE_ID, PARTITION_ID};
 
-/* the header's "partition-spec", a JSON array of fields; NULL if absent */
+/* Parse the header's array of partition fields, or return NULL if absent. */
 static LakeJson *
 header_spec_fields(LakeArena *arena, const AvroReader *avro)
 {
@@ -41,12 +40,12 @@ manifest_spec_header_id(const AvroReader *avro)
 	LakeBytes	text;
 	int64_t		id;
 
-	/* writers of v1 left it out when there was one spec only */
+	/* v1 writers omitted the ID if the table had only one spec. */
 	if (!avro_reader_header(avro, "partition-spec-id", &text))
 		return 0;
 	if (!json_scan_int64(text, &id) || id < INT32_MIN || id > INT32_MAX)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "\"partition-spec-id\" in the header is no integer");
+				   "\"partition-spec-id\" in the header is not an integer");
 	return (int32_t) id;
 }
 
@@ -85,8 +84,8 @@ manifest_spec_find(ManifestSpec *spec, LakeArena *arena,
 }
 
 /*
- * Where the tuple has a field that cannot be found by id, as in v1: its
- * position in the spec that the manifest was written with.
+ * Locate a field in tuples that have no field IDs, by matching its source and
+ * transform against the spec in the header.  Returns position if that fails.
  */
 static int
 header_position(LakeJson *header_fields, const PartitionField *field,
@@ -111,7 +110,7 @@ header_position(LakeJson *header_fields, const PartitionField *field,
 	return position;
 }
 
-/* where the tuple has a field; -1 if nowhere */
+/* Return the position of the spec's field i in the stored tuples, or -1. */
 static int
 tuple_position(const ManifestSpec *spec, AvroReader *avro, int i)
 {
@@ -167,7 +166,7 @@ manifest_spec_project(ManifestSpec *spec, LakeArena *arena, AvroReader *avro)
 		if (position >= 0)
 			spec->fields[i].slot = avro_reader_project_position(avro, tuple_path, 2,
 														  position);
-		/* taking it as NULL would prune files that have it */
+		/* Treating a missing field as NULL could prune matching files. */
 		else if (field->result_type != NULL &&
 				 field->transform.kind != TRANSFORM_VOID)
 			lake_throw(LAKE_ERROR_CORRUPT,

@@ -1,6 +1,6 @@
 /*
- * The partition spec of a manifest, and where its tuples have the spec's
- * fields.
+ * Finding a manifest's partition spec, and mapping the spec's fields to the
+ * stored partition tuples.
  */
 #ifndef LAKE_MANIFEST_SPEC_H
 #define LAKE_MANIFEST_SPEC_H
@@ -28,15 +28,20 @@ typedef struct ManifestSpec
 } ManifestSpec;
 
 /*
- * The spec by the list's or the header's id.  One that the table metadata lacks
- * is taken from the header and lives in spec_arena; CORRUPT when that has none.
+ * Find the spec by the ID in the manifest list or, failing that, in the
+ * manifest's header.  A spec that the table lacks is parsed from the header
+ * into spec_arena; other allocations are in arena.  Throws CORRUPT if neither
+ * defines the spec.
  */
 extern void manifest_spec_find(ManifestSpec *spec, LakeArena *arena,
 							   LakeArena *spec_arena, const LakeTable *table,
 							   const ManifestFile *manifest,
 							   const AvroReader *avro);
 
-/* asks for the values of all fields; CORRUPT when the tuples lack one */
+/*
+ * Add the partition fields to avro's projection, allocating spec->fields in
+ * arena.  Throws CORRUPT if the tuples lack a non-void field of known type.
+ */
 extern void manifest_spec_project(ManifestSpec *spec, LakeArena *arena,
 								  AvroReader *avro);
 
@@ -48,10 +53,10 @@ extern void manifest_spec_project(ManifestSpec *spec, LakeArena *arena,
 extern const AvroSlot *manifest_spec_slot(const ManifestSpec *spec,
 										  const AvroSlot *slots, int field);
 
-/* the spec's id by the header; 0 if it is silent */
+/* Return the header's spec ID, or 0 if absent.  Throws CORRUPT if invalid. */
 extern int32_t manifest_spec_header_id(const AvroReader *avro);
 
-/* does the header say "content": "deletes"? */
+/* Does the header identify the file as a delete manifest? */
 extern bool manifest_spec_says_deletes(const AvroReader *avro);
 
 #endif							/* LAKE_MANIFEST_SPEC_H */

@@ -1,11 +1,13 @@
 /*
- * Manifests, written: the files that a commit adds, and entries of older
- * manifests that it keeps or removes.
+ * Writing of manifests.
  *
- * What a manifest list gives is left out of new entries, so that a commit that
- * has to be tried again writes its list anew and nothing else.
+ * A manifest holds entries for the files that a commit adds, and copies of
+ * older entries that it keeps or deletes.  New entries inherit their sequence
+ * numbers and row IDs from the manifest list, so they need not be rewritten
+ * when a commit is retried.  The Column arrays below drive both the Avro
+ * schema and the encoding of entries.
  *
- * Iceberg spec, "Manifests", "Sequence Number Inheritance".
+ * See Iceberg spec, "Manifests" and "Sequence Number Inheritance".
  */
 #include <string.h>
 
@@ -30,7 +32,7 @@
 #include "types/type.h"
 #include "types/value.h"
 
-/* Avro's deprecated block size, which v1 requires */
+/* Value of the deprecated block_size_in_bytes field, which v1 requires. */
 #define BLOCK_SIZE_IN_BYTES (64 * 1024 * 1024)
 
 typedef enum ColumnForm
@@ -39,7 +41,7 @@ typedef enum ColumnForm
 	FORM_CONTENT,
 	FORM_BLOCK_SIZE,
 	FORM_PARTITION,
-	/* what is in an IcebergEntry at an offset */
+	/* The remaining forms are read from an IcebergEntry at Column.offset. */
 	FORM_INTEGER,
 	FORM_BYTES,
 	FORM_INTEGERS,
@@ -49,7 +51,7 @@ typedef enum ColumnForm
 
 typedef struct ColumnType
 {
-	const char *primitive;		/* of the values; NULL for the partition */
+	const char *primitive;		/* value type; NULL for the partition */
 	int32_t		key_id;			/* of a map, otherwise 0 */
 	int32_t		value_id;		/* of a map or list, otherwise 0 */
 } ColumnType;
@@ -64,7 +66,7 @@ typedef struct Column
 	const char *name;
 	ColumnType	type;
 	bool		is_optional;
-	/* the format versions that have it */
+	/* Range of format versions that have this column. */
 	int8_t		first_version;
 	int8_t		last_version;
 	ColumnForm	form;
@@ -73,31 +75,31 @@ typedef struct Column
 
 #define V(first, last)	first, last
 #define SINCE(first)	first, INT8_MAX
-#define PLACE(form, member) form, offsetof(IcebergEntry, member)
+#define MEMBER(form, member) form, offsetof(IcebergEntry, member)
 #define METRIC(form, kind) \
 	form, offsetof(IcebergEntry, metrics) + (kind) * sizeof(FieldMetrics)
 
 static const Column entry_columns[] = {
 	{0, "status", TYPE("int"), false, SINCE(1), FORM_STATUS, 0},
 	{1, "snapshot_id", TYPE("long"), true, SINCE(1),
-	PLACE(FORM_INTEGER, snapshot_id)},
+	MEMBER(FORM_INTEGER, snapshot_id)},
 	{3, "sequence_number", TYPE("long"), true, SINCE(2),
-	PLACE(FORM_INTEGER, sequence_number)},
+	MEMBER(FORM_INTEGER, sequence_number)},
 	{4, "file_sequence_number", TYPE("long"), true, SINCE(2),
-	PLACE(FORM_INTEGER, file_sequence_number)},
+	MEMBER(FORM_INTEGER, file_sequence_number)},
 };
 
-/* of the record data_file, which comes last */
+/* Fields of the data_file record, which is the last field of an entry. */
 static const Column file_columns[] = {
 	{134, "content", TYPE("int"), false, SINCE(2), FORM_CONTENT, 0},
-	{100, "file_path", TYPE("string"), false, SINCE(1), PLACE(FORM_BYTES, path)},
+	{100, "file_path", TYPE("string"), false, SINCE(1), MEMBER(FORM_BYTES, path)},
 	{101, "file_format", TYPE("string"), false, SINCE(1),
-	PLACE(FORM_BYTES, format)},
+	MEMBER(FORM_BYTES, format)},
 	{102, "partition", TYPE(NULL), false, SINCE(1), FORM_PARTITION, 0},
 	{103, "record_count", TYPE("long"), false, SINCE(1),
-	PLACE(FORM_INTEGER, record_count)},
+	MEMBER(FORM_INTEGER, record_count)},
 	{104, "file_size_in_bytes", TYPE("long"), false, SINCE(1),
-	PLACE(FORM_INTEGER, size)},
+	MEMBER(FORM_INTEGER, size)},
 	{105, "block_size_in_bytes", TYPE("long"), false, V(1, 1), FORM_BLOCK_SIZE, 0},
 	{108, "column_sizes", MAP_TYPE(117, 118, "long"), true, SINCE(1),
 	METRIC(FORM_COUNTS, METRIC_COLUMN_SIZE)},
@@ -112,21 +114,21 @@ static const Column file_columns[] = {
 	{128, "upper_bounds", MAP_TYPE(129, 130, "bytes"), true, SINCE(1),
 	METRIC(FORM_BOUNDS, METRIC_UPPER_BOUND)},
 	{131, "key_metadata", TYPE("bytes"), true, SINCE(1),
-	PLACE(FORM_BYTES, key_metadata)},
+	MEMBER(FORM_BYTES, key_metadata)},
 	{132, "split_offsets", LIST_TYPE("long", 133), true, SINCE(1),
-	PLACE(FORM_INTEGERS, split_offsets)},
+	MEMBER(FORM_INTEGERS, split_offsets)},
 	{135, "equality_ids", LIST_TYPE("int", 136), true, SINCE(2),
-	PLACE(FORM_INTEGERS, equality_ids)},
+	MEMBER(FORM_INTEGERS, equality_ids)},
 	{140, "sort_order_id", TYPE("int"), true, SINCE(1),
-	PLACE(FORM_INTEGER, sort_order_id)},
+	MEMBER(FORM_INTEGER, sort_order_id)},
 	{142, "first_row_id", TYPE("long"), true, SINCE(3),
-	PLACE(FORM_INTEGER, first_row_id)},
+	MEMBER(FORM_INTEGER, first_row_id)},
 	{143, "referenced_data_file", TYPE("string"), true, SINCE(2),
-	PLACE(FORM_BYTES, referenced_file)},
+	MEMBER(FORM_BYTES, referenced_file)},
 	{144, "content_offset", TYPE("long"), true, SINCE(3),
-	PLACE(FORM_INTEGER, content_offset)},
+	MEMBER(FORM_INTEGER, content_offset)},
 	{145, "content_size_in_bytes", TYPE("long"), true, SINCE(3),
-	PLACE(FORM_INTEGER, content_size)},
+	MEMBER(FORM_INTEGER, content_size)},
 };
 
 #define LENGTH(array)	(sizeof(array) / sizeof((array)[0]))
@@ -138,9 +140,9 @@ struct ManifestWriter
 	const LakePartitionSpec *spec;
 	OutputFile *output;
 	AvroWriter *avro;
-	ManifestFile file;			/* what is known so far */
+	ManifestFile file;			/* list entry being accumulated */
 	PartitionSummary *summary;
-	LakeBuffer	metrics[METRIC_COUNT];	/* of the file being added */
+	LakeBuffer	metrics[METRIC_COUNT];	/* maps of the file being added */
 };
 
 /* ---- schema and header ---- */
@@ -211,7 +213,7 @@ begin_file(ManifestWriter *writer, const LakeSchema *schema, LakeCodec codec,
 		json_to_cstring(arena, partition_spec_to_json(arena, writer->spec)),
 		"partition-spec-id", lake_printf(arena, "%d", writer->spec->id),
 		"format-version", lake_printf(arena, "%d", writer->format_version),
-		/* last: v1 does not have it */
+		/* This must be last, because it is omitted in v1. */
 		"content", writer->file.has_deletes ? "deletes" : "data",
 	};
 	int			count = (int) LENGTH(header) / 2;
@@ -233,7 +235,7 @@ manifest_writer_create(LakeArena *arena, ObjectStore *store,
 	ManifestFile *file = &writer->file;
 
 	if (has_deletes && format_version == 1)
-		lake_throw(LAKE_ERROR_INTERNAL, "format version 1 has no deletes");
+		lake_throw(LAKE_ERROR_INTERNAL, "format version 1 does not support delete files");
 	writer->arena = arena;
 	writer->format_version = format_version;
 	writer->spec = spec;
@@ -252,12 +254,12 @@ manifest_writer_create(LakeArena *arena, ObjectStore *store,
 	return writer;
 }
 
-/* ---- what the list says of the entries ---- */
+/* ---- totals for the manifest list ---- */
 
 static void
 add_rows(int64_t *rows, const IcebergEntry *entry)
 {
-	/* imported files may have an unknown count, which is -1 */
+	/* Imported files can have a count of -1, meaning unknown. */
 	if (entry->record_count > 0 &&
 		__builtin_add_overflow(*rows, entry->record_count, rows))
 		lake_throw(LAKE_ERROR_CORRUPT,
@@ -265,16 +267,16 @@ add_rows(int64_t *rows, const IcebergEntry *entry)
 				   (long long) INT64_MAX);
 }
 
-/* of a live entry */
+/* Update the manifest's minimum sequence number for a live entry. */
 static void
-note_sequence_number(ManifestFile *file, const IcebergEntry *entry)
+update_min_sequence_number(ManifestFile *file, const IcebergEntry *entry)
 {
 	int64_t		number = entry->sequence_number;
 
-	/* the commit's, which is above all others */
+	/* The entry will inherit the commit's number, which is the highest. */
 	if (number == ICEBERG_NONE && entry->status == STATUS_ADDED)
 		return;
-	/* nobody knows: it may be any */
+	/* If the number is unknown, assume the lowest possible. */
 	if (number < 0)
 		number = 0;
 	if (file->min_sequence_number == -1 || number < file->min_sequence_number)
@@ -301,7 +303,7 @@ count_entry(ManifestWriter *writer, const IcebergEntry *entry)
 			add_rows(&file->deleted_rows, entry);
 			return;
 	}
-	note_sequence_number(file, entry);
+	update_min_sequence_number(file, entry);
 }
 
 /* ---- entries ---- */
@@ -338,28 +340,28 @@ write_metrics(AvroWriter *avro, const FieldMetrics *metrics, bool bounds)
 	avro_write_array_end(avro);
 }
 
-/* is what the entry has there a value? */
+/* Does this member of an IcebergEntry hold a non-null value? */
 static bool
-is_present(ColumnForm form, const void *place)
+is_present(ColumnForm form, const void *member)
 {
 	switch (form)
 	{
 		case FORM_INTEGER:
-			return *(const int64_t *) place != ICEBERG_NONE;
+			return *(const int64_t *) member != ICEBERG_NONE;
 		case FORM_BYTES:
-			return ((const LakeBytes *) place)->data != NULL;
+			return ((const LakeBytes *) member)->data != NULL;
 		case FORM_INTEGERS:
-			return ((const IntegerList *) place)->values != NULL;
+			return ((const IntegerList *) member)->values != NULL;
 		case FORM_COUNTS:
 		case FORM_BOUNDS:
-			return ((const FieldMetrics *) place)->fields != NULL;
+			return ((const FieldMetrics *) member)->fields != NULL;
 		default:
 			return true;
 	}
 }
 
 static void
-write_value(ManifestWriter *writer, ColumnForm form, const void *place,
+write_value(ManifestWriter *writer, ColumnForm form, const void *member,
 			const IcebergEntry *entry, const LakeValue *partition)
 {
 	AvroWriter *avro = writer->avro;
@@ -381,17 +383,17 @@ write_value(ManifestWriter *writer, ColumnForm form, const void *place,
 									  &partition[i]);
 			break;
 		case FORM_INTEGER:
-			avro_write_long(avro, *(const int64_t *) place);
+			avro_write_long(avro, *(const int64_t *) member);
 			break;
 		case FORM_BYTES:
-			avro_write_bytes(avro, *(const LakeBytes *) place);
+			avro_write_bytes(avro, *(const LakeBytes *) member);
 			break;
 		case FORM_INTEGERS:
-			write_integers(avro, place);
+			write_integers(avro, member);
 			break;
 		case FORM_COUNTS:
 		case FORM_BOUNDS:
-			write_metrics(avro, place, form == FORM_BOUNDS);
+			write_metrics(avro, member, form == FORM_BOUNDS);
 			break;
 	}
 }
@@ -403,8 +405,8 @@ write_columns(ManifestWriter *writer, const Column *columns, size_t count,
 	for (size_t i = 0; i < count; i++)
 	{
 		const Column *column = &columns[i];
-		const void *place = (const char *) entry + column->offset;
-		bool		present = is_present(column->form, place);
+		const void *member = (const char *) entry + column->offset;
+		bool		present = is_present(column->form, member);
 
 		if (!has_column(writer, column))
 			continue;
@@ -413,7 +415,7 @@ write_columns(ManifestWriter *writer, const Column *columns, size_t count,
 		else if (!present)
 			throw_entry(entry, column->name, "is missing");
 		if (present)
-			write_value(writer, column->form, place, entry, partition);
+			write_value(writer, column->form, member, entry, partition);
 	}
 }
 
@@ -421,11 +423,11 @@ static void
 write_entry(ManifestWriter *writer, const IcebergEntry *entry,
 			const LakeValue *partition)
 {
-	LakeErrorContext frame;
+	LakeErrorContext context;
 
-	lake_context_push(&frame, "writing manifest", writer->file.path);
+	lake_context_push(&context, "writing manifest", writer->file.path);
 	if (writer->file.has_deletes && entry->content == CONTENT_DATA)
-		throw_entry(entry, "content", "is data in a manifest of deletes");
+		throw_entry(entry, "content", "is data in a delete manifest");
 	write_columns(writer, entry_columns, LENGTH(entry_columns), entry,
 				  partition);
 	write_columns(writer, file_columns, LENGTH(file_columns), entry,
@@ -433,7 +435,7 @@ write_entry(ManifestWriter *writer, const IcebergEntry *entry,
 	avro_writer_end_record(writer->avro);
 	count_entry(writer, entry);
 	partition_summary_add(writer->summary, partition);
-	lake_context_pop(&frame);
+	lake_context_pop(&context);
 }
 
 static LakeBytes
@@ -454,7 +456,7 @@ append_metric(ManifestWriter *writer, MetricKind kind, int32_t field_id,
 		buffer_append(&writer->metrics[kind], &metric, sizeof metric);
 }
 
-/* a column's metrics become a place in each of the maps that has it */
+/* Convert a file's per-column metrics into the entry's per-metric maps. */
 static void
 collect_metrics(ManifestWriter *writer, const WrittenFile *file,
 				IcebergEntry *entry)
@@ -486,7 +488,9 @@ collect_metrics(ManifestWriter *writer, const WrittenFile *file,
 	}
 }
 
-/* the contract has -1 where entries have ICEBERG_NONE */
+/*
+ * WrittenFile marks an absent value with -1, IcebergEntry with ICEBERG_NONE.
+ */
 static int64_t
 integer_or_none(int64_t value)
 {
@@ -517,17 +521,17 @@ manifest_writer_add(ManifestWriter *writer, const WrittenFile *file)
 	};
 
 	if (entry.content != CONTENT_DATA && !writer->file.has_deletes)
-		lake_throw(LAKE_ERROR_INTERNAL, "\"%s\" is added to a manifest of data",
+		lake_throw(LAKE_ERROR_INTERNAL, "cannot add delete file \"%s\" to a data manifest",
 				   file->path);
 	if (file->spec->id != writer->spec->id)
 		lake_throw(LAKE_ERROR_INTERNAL,
-				   "\"%s\" is of partition spec %d, its manifest of %d",
+				   "file \"%s\" has partition spec %d, but its manifest has spec %d",
 				   file->path, file->spec->id, writer->spec->id);
 	if (file->kind == WRITTEN_DELETION_VECTOR)
 	{
 		if (writer->format_version < 3)
 			lake_throw(LAKE_ERROR_INTERNAL,
-					   "format version %d has no deletion vectors",
+					   "format version %d does not support deletion vectors",
 					   writer->format_version);
 		entry.content_offset = file->content_offset;
 		entry.content_size = file->content_size;
@@ -540,33 +544,36 @@ void
 manifest_writer_add_existing(ManifestWriter *writer, const IcebergEntry *entry,
 							 const LakeValue *partition, EntryStatus status)
 {
-	IcebergEntry carried = *entry;
+	IcebergEntry copy = *entry;
 
-	carried.status = status;
+	copy.status = status;
 	if (status != STATUS_EXISTING)
-		carried.snapshot_id = writer->file.snapshot_id;
+		copy.snapshot_id = writer->file.snapshot_id;
 	if (status == STATUS_ADDED)
 	{
-		carried.sequence_number = ICEBERG_NONE;
-		carried.file_sequence_number = ICEBERG_NONE;
-		carried.first_row_id = ICEBERG_NONE;
+		copy.sequence_number = ICEBERG_NONE;
+		copy.file_sequence_number = ICEBERG_NONE;
+		copy.first_row_id = ICEBERG_NONE;
 	}
-	/* the new manifest's is none of its own */
-	if (carried.snapshot_id == ICEBERG_NONE)
+	/* An existing entry must not inherit the new manifest's snapshot ID. */
+	if (copy.snapshot_id == ICEBERG_NONE)
 		throw_entry(entry, "snapshot_id", "is missing");
-	/* as in reading: of data it may never matter, deletes would be too new */
-	if (carried.sequence_number == ICEBERG_NONE &&
-		carried.content != CONTENT_DATA && status != STATUS_DELETED)
+	/*
+	 * As when reading, tolerate a data file without a sequence number.  A
+	 * delete file without one could be applied to newer data.
+	 */
+	if (copy.sequence_number == ICEBERG_NONE &&
+		copy.content != CONTENT_DATA && status != STATUS_DELETED)
 		throw_entry(entry, "sequence_number", "is missing");
-	/* as readers take it */
-	if (carried.format.data == NULL)
-		carried.format = text_bytes("PARQUET");
-	if (carried.content != CONTENT_DATA)
-		carried.first_row_id = ICEBERG_NONE;
-	write_entry(writer, &carried, partition);
+	/* The format is a required field; assume Parquet if it is missing. */
+	if (copy.format.data == NULL)
+		copy.format = text_bytes("PARQUET");
+	if (copy.content != CONTENT_DATA)
+		copy.first_row_id = ICEBERG_NONE;
+	write_entry(writer, &copy, partition);
 }
 
-/* ---- the end ---- */
+/* ---- finishing ---- */
 
 uint64_t
 manifest_writer_size(const ManifestWriter *writer)
@@ -579,12 +586,12 @@ manifest_writer_finish(ManifestWriter *writer)
 {
 	NewManifest *manifest = lake_alloc(writer->arena, sizeof *manifest);
 	ManifestFile *file = &writer->file;
-	LakeErrorContext frame;
+	LakeErrorContext context;
 
-	lake_context_push(&frame, "writing manifest", file->path);
+	lake_context_push(&context, "writing manifest", file->path);
 	avro_writer_finish(writer->avro);
 	lake_output_finish(writer->output);
-	lake_context_pop(&frame);
+	lake_context_pop(&context);
 	file->length = (int64_t) lake_output_size(writer->output);
 	file->live_files = file->added_files + file->existing_files;
 	if (__builtin_add_overflow(file->added_rows, file->existing_rows,

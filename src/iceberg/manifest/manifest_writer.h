@@ -1,6 +1,5 @@
 /*
- * Manifests, written: the files that a commit adds, and entries of older
- * manifests that it keeps or removes.
+ * Writing of manifests (Iceberg spec, "Manifests").
  */
 #ifndef LAKE_MANIFEST_WRITER_H
 #define LAKE_MANIFEST_WRITER_H
@@ -15,9 +14,10 @@
 #include "types/value.h"
 
 /*
- * What a manifest list says of a manifest, as the writer knows it: all of it
- * but what the list gives (sequence_number and first_row_id are -1).
- * min_sequence_number is of the live entries that were carried, -1: of none.
+ * The manifest list entry for a newly written manifest.  sequence_number and
+ * first_row_id are -1, since the list writer assigns them.
+ * min_sequence_number covers only existing entries, and is -1 if there are
+ * none.
  */
 typedef struct NewManifest
 {
@@ -27,10 +27,10 @@ typedef struct NewManifest
 typedef struct ManifestWriter ManifestWriter;
 
 /*
- * Begins a manifest of one spec and content in the store's put set.
- * schema: the table's current one.  codec as write.manifest.compression-codec
- * says.  Throws UNSUPPORTED, naming the field, when values of the spec cannot
- * be written.
+ * Start a data or delete manifest as an uncommitted file of the store.  The
+ * writer is allocated in arena and borrows spec.  schema is the table's
+ * current schema, and snapshot_id identifies the snapshot being created.
+ * Throws UNSUPPORTED if a field of spec cannot be written.
  */
 extern ManifestWriter *manifest_writer_create(LakeArena *arena,
 											  ObjectStore *store,
@@ -42,23 +42,32 @@ extern ManifestWriter *manifest_writer_create(LakeArena *arena,
 											  int64_t snapshot_id,
 											  LakeCodec codec, int32_t level);
 
-/* ADDED by this commit: numbers that are inherited are left out */
+/*
+ * Write an ADDED entry for a new file, which must match the manifest's spec
+ * and content.  Its sequence numbers and first row ID are left to be
+ * inherited.
+ */
 extern void manifest_writer_add(ManifestWriter *writer,
 								const WrittenFile *file);
 
 /*
- * An entry of another manifest, with all that it inherited made explicit:
- * STATUS_EXISTING, or STATUS_DELETED by this commit's snapshot.  CORRUPT when it
- * lacks what must be explicit.  Or STATUS_ADDED: this commit adds the file anew,
- * and the numbers of then are left out.  partition: of the spec's fields.
+ * Copy an entry from another manifest.  partition has one value for each
+ * field of the spec.
+ *
+ * With STATUS_EXISTING or STATUS_DELETED, inherited values are written
+ * explicitly.  With STATUS_ADDED, the old sequence numbers and first row ID
+ * are cleared.  Added and deleted entries get the new snapshot's ID.  Throws
+ * CORRUPT if a required value is missing.
  */
 extern void manifest_writer_add_existing(ManifestWriter *writer,
 										 const IcebergEntry *entry,
 										 const LakeValue *partition,
 										 EntryStatus status);
 
-/* bytes so far, without those of the block that is not full yet */
+/* Return the bytes written so far, excluding the buffered Avro block. */
 extern uint64_t manifest_writer_size(const ManifestWriter *writer);
+
+/* Complete the file and return its list entry, in the writer's arena. */
 extern const NewManifest *manifest_writer_finish(ManifestWriter *writer);
 
 #endif							/* LAKE_MANIFEST_WRITER_H */

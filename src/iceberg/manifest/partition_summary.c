@@ -1,8 +1,9 @@
 /*
- * What a manifest list says of the partition values of a manifest: the range of
- * each field's, by which manifests are passed over unread.
+ * Computation of the partition field summaries stored in manifest lists.
  *
- * Iceberg spec, "Manifest Lists", field_summary.
+ * A summary records the range of each field's values in a manifest, so that
+ * scans can skip the manifest without reading it.  See field_summary in
+ * Iceberg spec, "Manifest Lists".
  */
 #include "base/bytes.h"
 #include "compute/transform.h"
@@ -13,19 +14,19 @@
 
 #include <math.h>
 
-/* one end of a field's values */
+/* The minimum or maximum value of a field. */
 typedef struct Extreme
 {
 	LakeValue	value;
-	LakeBuffer	bytes;			/* what value borrows */
+	LakeBuffer	bytes;			/* storage for value.bytes */
 } Extreme;
 
-/* of a field's values so far */
+/* The values seen so far for one field. */
 typedef struct ValueRange
 {
 	bool		has_null;
 	bool		has_nan;
-	bool		has_value;		/* that is neither */
+	bool		has_value;		/* any value other than NULL and NaN? */
 	Extreme		lower;
 	Extreme		upper;
 } ValueRange;
@@ -34,7 +35,7 @@ struct PartitionSummary
 {
 	LakeArena  *arena;
 	const LakePartitionSpec *spec;
-	ValueRange *ranges;			/* of its fields */
+	ValueRange *ranges;			/* one per field of spec */
 };
 
 PartitionSummary *
@@ -69,7 +70,7 @@ set_extreme(Extreme *extreme, const LakeType *type, const LakeValue *value)
 	if (!lake_type_has_bytes(type))
 		return;
 	copy->len = 0;
-	/* not NULL, even of an empty value */
+	/* Reserve an extra byte so that an empty value has a non-NULL pointer. */
 	buffer_reserve(copy, value->bytes.len + 1);
 	buffer_append(copy, value->bytes.data, value->bytes.len);
 	extreme->value.bytes.data = copy->data;
@@ -104,7 +105,10 @@ partition_summary_add(PartitionSummary *summary, const LakeValue *partition)
 			  &partition[i]);
 }
 
-/* both zeros are one value to us, but -0.0 is the lesser one to others */
+/*
+ * Serialize a bound.  We compare -0.0 and 0.0 as equal, but other engines
+ * sort -0.0 first, so the caller passes the zero that is safe for this bound.
+ */
 static LakeBytes
 extreme_bound(LakeArena *arena, const LakeType *type, const Extreme *extreme,
 			  double zero)

@@ -1,6 +1,5 @@
 /*
- * What a manifest list says of the partition values of a manifest: the range of
- * each field's, by which manifests are passed over unread.
+ * Computation of the partition field summaries stored in manifest lists.
  */
 #ifndef LAKE_PARTITION_SUMMARY_H
 #define LAKE_PARTITION_SUMMARY_H
@@ -11,12 +10,15 @@
 
 typedef struct PartitionSummary PartitionSummary;
 
+/* Create an empty summary in arena.  spec must outlive it. */
 extern PartitionSummary *partition_summary_create(LakeArena *arena,
 												  const LakePartitionSpec *spec);
+
+/* Add a tuple, with one value per field.  Values are copied as needed. */
 extern void partition_summary_add(PartitionSummary *summary,
 								  const LakeValue *partition);
 
-/* one of each field, in the summary's arena */
+/* Return one FieldSummary per partition field, in the summary's arena. */
 extern const FieldSummary *partition_summary_finish(PartitionSummary *summary);
 
 #endif							/* LAKE_PARTITION_SUMMARY_H */

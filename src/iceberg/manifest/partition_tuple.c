@@ -1,9 +1,9 @@
 /*
- * Values of partition tuples: as they come out of Avro and go into it, as typed
- * scalars, and as bytes that tell partitions apart.
+ * Conversion of partition values to and from Avro, and to comparison keys.
  *
- * A tuple keeps the type that its column had when the manifest was written:
- * what was promoted since must still be the same value, and the same key.
+ * A manifest stores values with the types in effect when it was written.
+ * Values written before and after a type promotion must still compare as
+ * equal and produce the same key.
  */
 #include <string.h>
 
@@ -94,7 +94,7 @@ set_bytes(LakeArena *arena, const LakeType *type, LakeBytes bytes,
 		case LAKE_UUID:
 			if (bytes.len == 16)
 				break;
-			/* some writers have it as text */
+			/* Some writers store UUIDs as text. */
 			copy = lake_alloc(arena, 16);
 			value->bytes.data = copy;
 			value->bytes.len = 16;
@@ -132,7 +132,7 @@ set_integer(const LakeType *type, int64_t number, LakeValue *value)
 	}
 }
 
-/* false when the slot cannot be a value of type */
+/* Convert slot to type, or return false if it is not a valid value. */
 static bool
 set_value(LakeArena *arena, const LakeType *type, const AvroSlot *slot,
 		  LakeValue *value)
@@ -164,15 +164,15 @@ partition_value_read(LakeArena *arena, const PartitionField *field,
 	value->is_null = slot == NULL || type == NULL;
 	if (!value->is_null && !set_value(arena, type, slot, value))
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "value of partition field \"%s\" is no %s", field->name,
+				   "value of partition field \"%s\" is not a valid %s", field->name,
 				   lake_type_text(arena, type));
 }
 
 /* ---- writing ---- */
 
 /*
- * Sign-extended to the size of the type.  truncate rounds down, and so can make
- * more digits than the column has.
+ * Write a decimal, sign-extended to the size of its type.  The truncate
+ * transform rounds down, so a negative result can exceed the precision.
  */
 static void
 write_decimal(AvroWriter *avro, const PartitionField *field,
@@ -184,8 +184,8 @@ write_decimal(AvroWriter *avro, const PartitionField *field,
 
 	if (!decimal_fits(decimal, precision))
 		lake_throw(LAKE_ERROR_OUT_OF_RANGE,
-				   "a row has no value of partition field \"%s\": "
-				   "%s gives it more than %d digits", field->name,
+				   "value out of range for partition field \"%s\": "
+				   "%s produces more than %d digits", field->name,
 				   field->transform.text, precision);
 	for (size_t i = size; i-- > 0; decimal >>= 8)
 		bytes[i] = (uint8_t) decimal;
@@ -247,7 +247,7 @@ partition_value_write(AvroWriter *avro, const PartitionField *field,
 			return;
 		default:
 			lake_throw(LAKE_ERROR_INTERNAL,
-					   "partition field \"%s\" has a value of no type",
+					   "partition field \"%s\" has a value of an unsupported type",
 					   field->name);
 	}
 }

@@ -1,9 +1,10 @@
 /*
- * Partition values as Java shows them to people: in file paths and in the
- * metadata table "manifests".
+ * Human-readable text for partition values, as used in file paths and in the
+ * "manifests" metadata table.
  *
- * Numbers follow Java's own toString, whose forms nobody else has: "1.0E10" of
- * a double, "1E-8" of a decimal, no seconds in a time that has none.
+ * To match other engines, we reproduce the output of Java's toString()
+ * methods: "1.0E10" for a double, "1E-8" for a decimal, and no seconds in a
+ * time if they are zero.
  */
 #include <inttypes.h>
 #include <math.h>
@@ -19,25 +20,28 @@
 #include "types/type.h"
 #include "types/value.h"
 
-#define MICROS_A_SECOND	INT64_C(1000000)
-#define SECONDS_A_DAY	86400
+#define USECS_PER_SEC	INT64_C(1000000)
+#define SECS_PER_DAY	86400
 
-/* the shortest digits, two at least, that read back as the same number */
+/*
+ * Print value in exponential notation with the fewest digits, but at least
+ * two, that convert back to the same number.
+ */
 static void
 shortest_digits(double value, bool is_single, char *text, size_t size)
 {
 	for (int digits = 1; digits < 17; digits++)
 	{
-		double		back;
+		double		parsed;
 
 		snprintf(text, size, "%.*e", digits, value);
-		back = strtod(text, NULL);
-		if (back == value || (is_single && (float) back == (float) value))
+		parsed = strtod(text, NULL);
+		if (parsed == value || (is_single && (float) parsed == (float) value))
 			return;
 	}
 }
 
-/* Double.toString and Float.toString; value is not negative */
+/* Format a nonnegative value like Double.toString() or Float.toString(). */
 static const char *
 positive_float_text(LakeArena *arena, double value, bool is_single)
 {
@@ -80,7 +84,7 @@ float_text(LakeArena *arena, double value, bool is_single)
 					   positive_float_text(arena, fabs(value), is_single));
 }
 
-/* BigDecimal.toString */
+/* Format an unscaled decimal value like BigDecimal.toString(). */
 static const char *
 decimal_text(LakeArena *arena, LakeInt128 value, int scale)
 {
@@ -130,7 +134,7 @@ base64_text(LakeArena *arena, LakeBytes bytes)
 	return text;
 }
 
-/* "%04d-%02d-%02d", whose sign counts as one of the four */
+/* Format a date.  A minus sign counts toward the year's four characters. */
 static const char *
 day_text(LakeArena *arena, int64_t days)
 {
@@ -142,12 +146,15 @@ day_text(LakeArena *arena, int64_t days)
 	return lake_printf(arena, "%04" PRId64 "-%02d-%02d", year, month, day);
 }
 
-/* LocalTime.toString: seconds and groups of three digits if they are needed */
+/*
+ * Format a time like LocalTime.toString(), which omits zero seconds and
+ * prints the fraction in groups of three digits.
+ */
 static const char *
 time_text(LakeArena *arena, int64_t micros)
 {
-	int64_t		seconds = bits_floor_div(micros, MICROS_A_SECOND);
-	int			fraction = (int) (micros - seconds * MICROS_A_SECOND);
+	int64_t		seconds = bits_floor_div(micros, USECS_PER_SEC);
+	int			fraction = (int) (micros - seconds * USECS_PER_SEC);
 	const char *minutes = lake_printf(arena, "%02" PRId64 ":%02" PRId64,
 									  seconds / 3600, seconds / 60 % 60);
 	int			second = (int) (seconds % 60);
@@ -162,16 +169,20 @@ time_text(LakeArena *arena, int64_t micros)
 	return minutes;
 }
 
-/* ISO_LOCAL_DATE_TIME: years of more than four digits have a sign */
+/*
+ * Format a timestamp like Java's ISO_LOCAL_DATE_TIME, where years after 9999
+ * have a plus sign.  digits is 6 if ticks is in microseconds, or 9 if it is
+ * in nanoseconds.
+ */
 static const char *
 timestamp_text(LakeArena *arena, int64_t ticks, int digits, bool zone)
 {
-	int64_t		unit = digits == 9 ? 1000 * MICROS_A_SECOND : MICROS_A_SECOND;
+	int64_t		unit = digits == 9 ? 1000 * USECS_PER_SEC : USECS_PER_SEC;
 	int64_t		seconds = bits_floor_div(ticks, unit);
-	int64_t		days = bits_floor_div(seconds, SECONDS_A_DAY);
-	int			second = (int) (seconds - days * SECONDS_A_DAY);
+	int64_t		days = bits_floor_div(seconds, SECS_PER_DAY);
+	int			second = (int) (seconds - days * SECS_PER_DAY);
 
-	/* seconds * unit may lie outside of the range, but not the difference */
+	/* Use unsigned arithmetic, because seconds * unit can overflow. */
 	int64_t		fraction = (int64_t) ((uint64_t) ticks -
 									  (uint64_t) seconds * (uint64_t) unit);
 	char		end[16] = "";
@@ -195,6 +206,7 @@ timestamp_text(LakeArena *arena, int64_t ticks, int digits, bool zone)
 					   zone ? "+00:00" : "");
 }
 
+/* Format a value according to its type alone. */
 static const char *
 plain_text(LakeArena *arena, const LakeType *type, const LakeValue *value)
 {

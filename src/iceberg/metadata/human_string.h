@@ -1,6 +1,6 @@
 /*
- * Partition values as Java shows them to people: in file paths and in the
- * metadata table "manifests".
+ * Human-readable text for partition values, as used in file paths and in the
+ * "manifests" metadata table.
  */
 #ifndef LAKE_HUMAN_STRING_H
 #define LAKE_HUMAN_STRING_H
@@ -9,8 +9,9 @@
 #include "types/value.h"
 
 /*
- * A partition value as Java's Transform.toHumanString has it: "2026-03" of a
- * month, base64 of bytes, "null".
+ * Format a value of a partition field like Transform.toHumanString() in
+ * Iceberg's Java library: "2026-03" for a month, base64 for binary data,
+ * "null" for NULL.  The result is a constant or is allocated in arena.
  */
 extern const char *iceberg_human_string(LakeArena *arena,
 										const PartitionField *field,

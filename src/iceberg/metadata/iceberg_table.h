@@ -1,5 +1,6 @@
 /*
- * Types shared by the modules of this folder.
+ * In-memory representation of Iceberg table metadata and snapshots.  These
+ * structs extend the format-independent LakeTable and LakeSnapshot.
  */
 #ifndef LAKE_ICEBERG_TABLE_H
 #define LAKE_ICEBERG_TABLE_H
@@ -8,53 +9,54 @@
 
 typedef struct IcebergTable IcebergTable;
 
-/* limits, all LAKE_ERROR_LIMIT */
+/* Exceeding any of these limits throws LIMIT. */
 #define ICEBERG_MAX_METADATA_BYTES	((size_t) 1 << 30)
 #define ICEBERG_MAX_MANIFEST_LIST_ENTRIES 1000000
 
-/* data files that a scan reads, and delete files that it considers */
+/* Applies separately to the data files and the delete files of a scan. */
 #define ICEBERG_MAX_PLANNED_FILES	10000000
 
-/* an integer that is not there */
+/* Represents an absent integer value. */
 #define ICEBERG_NONE INT64_MIN
 
 typedef struct IcebergProperty
 {
-	LakeBytes	raw_key;		/* as it is written, for messages */
-	const char *key;			/* NULL: it has a NUL character */
-	const char *value;			/* NULL: null */
-	const char *fault;			/* NULL, or why the value cannot be used */
+	LakeBytes	raw_key;		/* key as written in JSON, for messages */
+	const char *key;			/* NULL if it contains a NUL character */
+	const char *value;			/* NULL unless it is a JSON string */
+	const char *problem;			/* why the value is invalid, or NULL */
 } IcebergProperty;
 
 struct IcebergTable
 {
-	LakeTable	table;			/* first: a LakeTable of ours is cast to this */
+	LakeTable	table;			/* must be first */
 	LakeBytes	text;			/* the whole metadata file, uncompressed */
-	/* JSON, borrowed from the metadata text; empty if absent */
+	/* Unparsed JSON values that point into text; empty if absent. */
 	LakeBytes	snapshots;
-	LakeBytes	current_snapshot;	/* the one among them */
+	LakeBytes	current_snapshot;	/* an element of snapshots */
 	LakeBytes	snapshot_log;
 	LakeBytes	metadata_log;
-	LakeBytes	statistics[2];	/* of columns, of partitions */
+	LakeBytes	statistics[2];	/* table and partition statistics */
 	LakeBytes	refs;
 	int64_t		last_updated_ms;
 	int64_t		last_sequence_number;	/* 0 in v1 */
-	int64_t		next_row_id;	/* v3; 0 when the file has none */
+	int64_t		next_row_id;	/* v3 only; 0 if absent */
 	int32_t		default_spec_id;
-	int32_t		default_sort_order_id;	/* 0: unsorted */
+	int32_t		default_sort_order_id;	/* 0 means unsorted */
 	int			property_count;
 	IcebergProperty *properties;
 };
 
-/* every LakeSnapshot of ours is one of these */
+/* Any LakeSnapshot of an Iceberg table can be cast to this type. */
 typedef struct IcebergSnapshot
 {
-	LakeSnapshot snapshot;		/* first: the two are cast to each other */
-	const char *manifest_list;	/* NULL: manifests say it */
+	LakeSnapshot snapshot;		/* must be first */
+	const char *manifest_list;	/* location; NULL if manifests are inline */
 	int			manifest_count;
-	const char **manifests;		/* locations, inline in v1 */
+	const char **manifests;		/* inline manifest locations (v1 only) */
 } IcebergSnapshot;
 
+/* Downcast a table that is known to be an Iceberg table. */
 static inline const IcebergTable *
 iceberg_table(const LakeTable *table)
 {

@@ -1,11 +1,11 @@
 /*
- * metadata.json: one walk over the top-level members, then only what a query
- * needs is parsed.
+ * Reading and parsing of table metadata files (Iceberg spec, "Table
+ * Metadata").
  *
- * Snapshots make up nearly all of a long-lived table's file.  They stay text:
- * opening parses the current one and checks the ids of the others.
- *
- * Iceberg spec, "Table Metadata".
+ * We locate the top-level JSON members in one pass, and then parse only those
+ * that a query needs.  Snapshots account for nearly all of a long-lived
+ * table's file, so only the current one is parsed here.  The others are kept
+ * as text, after a check of their IDs and sequence numbers.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -61,9 +61,9 @@ typedef enum MetadataKey
 } MetadataKey;
 
 /*
- * required_from: the first format version that demands it, 0 = none.  v3's
- * next-row-id is not among them: readers need it for nothing, and DuckDB has
- * written tables without.
+ * required_from is the first format version that requires the member, or 0 if
+ * it is optional.  Although v3 requires next-row-id, we do not: readers have
+ * no use for it, and DuckDB has written tables without it.
  */
 static const struct
 {
@@ -99,7 +99,7 @@ static const struct
 	[KEY_NEXT_ROW_ID] = {"next-row-id", 0},
 };
 
-/* the text of each member; len 0: absent or null */
+/* The JSON text of each top-level member; empty if it is absent or null. */
 typedef struct MetadataText
 {
 	LakeBytes	members[KEY_COUNT];
@@ -119,7 +119,7 @@ throw_missing(MetadataKey key)
 }
 
 static _Noreturn void
-throw_no_integer(MetadataKey key)
+throw_not_integer(MetadataKey key)
 {
 	lake_throw(LAKE_ERROR_CORRUPT,
 			   "table metadata: \"%s\" is not an integer",
@@ -157,7 +157,7 @@ find_int64(const MetadataText *text, MetadataKey key, int64_t *result)
 	if (!has(text, key))
 		return false;
 	if (!json_scan_int64(text->members[key], result))
-		throw_no_integer(key);
+		throw_not_integer(key);
 	return true;
 }
 
@@ -181,6 +181,10 @@ parse_string(LakeArena *arena, LakeArena *scratch, const MetadataText *text,
 	return lake_strndup(arena, (const char *) value.data, value.len);
 }
 
+/*
+ * Return the format version, after checking that it is supported and that the
+ * members it requires are present.
+ */
 static int
 check_version(const MetadataText *text)
 {
@@ -188,11 +192,11 @@ check_version(const MetadataText *text)
 
 	if (has(text, KEY_VIEW_UUID) && !has(text, KEY_TABLE_UUID))
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
-				   "this is an Iceberg view, which is not supported");
+				   "Iceberg views are not supported");
 	if (!find_int64(text, KEY_FORMAT_VERSION, &version))
 		throw_missing(KEY_FORMAT_VERSION);
 	if (version < 1)
-		lake_throw(LAKE_ERROR_CORRUPT, "format-version %lld does not exist",
+		lake_throw(LAKE_ERROR_CORRUPT, "invalid format-version %lld",
 				   (long long) version);
 	if (version > NEWEST_FORMAT_VERSION)
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
@@ -219,9 +223,8 @@ compare_ids(const void *a, const void *b)
 }
 
 /*
- * Whatever is found by an id must be one thing: of two snapshots, schemas or
- * specs either could be meant, and Java refuses such tables too.  Sorts the ids,
- * which are int64_t.
+ * Sort a buffer of int64_t IDs, and throw CORRUPT if it has duplicates.  They
+ * would make lookups ambiguous, and Iceberg's Java library rejects them too.
  */
 static void
 check_unique(LakeBuffer *ids, const char *what)
@@ -246,7 +249,7 @@ begin_array(JsonScan *scan, const MetadataText *text, MetadataKey key)
 	LakeBytes	member = text->members[key];
 
 	if (member.data[0] != '[')
-		lake_throw(LAKE_ERROR_CORRUPT, "table metadata: \"%s\" is no array",
+		lake_throw(LAKE_ERROR_CORRUPT, "table metadata: \"%s\" is not an array",
 				   metadata_keys[key].name);
 	json_scan_begin(scan, member);
 }
@@ -265,8 +268,9 @@ has_default(const LakeField *fields, int count)
 }
 
 /*
- * json-c's tree of a schema, some 1,800 bytes a field that nobody counts, is
- * kept only if a default points into it.
+ * Parse a schema.  The json-c tree takes about 1,800 bytes per field, which
+ * arena accounting does not see, so keep it only if a default value points
+ * into it.
  */
 static const LakeSchema *
 parse_schema(LakeArena *arena, LakeBytes text)
@@ -333,7 +337,7 @@ parse_schemas(LakeArena *arena, LakeArena *scratch, const MetadataText *text,
 
 	if (!find_int64(text, KEY_CURRENT_SCHEMA_ID, &current_id))
 	{
-		/* a v1 file with "schemas" and no current id still has "schema" */
+		/* In v1, "schema" is the current schema. */
 		if (has(text, KEY_SCHEMA))
 			table->schema = parse_schema(arena, text->members[KEY_SCHEMA]);
 		else
@@ -408,14 +412,15 @@ parse_properties(LakeArena *arena, const MetadataText *text,
 	}
 }
 
-/* something that points at a snapshot, which must exist */
+/* A reference to a snapshot whose existence must be verified. */
 typedef struct RefTarget
 {
 	int64_t		id;
-	LakeBytes	name;			/* data NULL: current-snapshot-id */
+	LakeBytes	name;			/* data is NULL for current-snapshot-id */
 	bool		found;
 } RefTarget;
 
+/* Append a RefTarget to refs for each branch and tag. */
 static void
 scan_refs(const MetadataText *text, LakeBuffer *refs)
 {
@@ -448,7 +453,7 @@ compare_refs(const void *a, const void *b)
 	return (left > right) - (left < right);
 }
 
-/* marks the refs of a snapshot; refs are sorted by id */
+/* Mark the refs that point to a snapshot as found.  refs is sorted by ID. */
 static void
 mark_refs(RefTarget *refs, size_t count, int64_t id)
 {
@@ -468,6 +473,7 @@ mark_refs(RefTarget *refs, size_t count, int64_t id)
 		refs[low].found = true;
 }
 
+/* Verify that the main branch agrees with current-snapshot-id. */
 static void
 check_main(const RefTarget *refs, size_t count, int64_t current_id)
 {
@@ -484,9 +490,8 @@ check_main(const RefTarget *refs, size_t count, int64_t current_id)
 }
 
 /*
- * One walk over all snapshots: marks their refs, looks for ids that are not
- * unique and sequence numbers that are too high, and returns the text of the
- * current one.
+ * Scan all snapshots to mark their refs and to reject duplicate IDs and
+ * sequence numbers above the table's.  Returns the current snapshot's JSON.
  */
 static LakeBytes
 scan_snapshots(LakeArena *scratch, const MetadataText *text,
@@ -528,7 +533,10 @@ scan_snapshots(LakeArena *scratch, const MetadataText *text,
 	return current;
 }
 
-/* current_id: -1 none; returns the text of that snapshot */
+/*
+ * Validate the snapshots and refs, and return the current snapshot's JSON.
+ * current_id is -1 if there is no current snapshot.
+ */
 static LakeBytes
 check_snapshots(LakeArena *scratch, const MetadataText *text,
 				const IcebergTable *table, int64_t current_id)
@@ -556,8 +564,7 @@ check_snapshots(LakeArena *scratch, const MetadataText *text,
 					   "table metadata has no snapshot with "
 					   "current-snapshot-id %lld", (long long) current_id);
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "ref \"%.*s\" is at snapshot %lld, which the table "
-				   "metadata does not have", (int) refs[i].name.len,
+				   "ref \"%.*s\" is at snapshot %lld, which does not exist", (int) refs[i].name.len,
 				   (const char *) refs[i].name.data, (long long) refs[i].id);
 	}
 	return found;
@@ -578,12 +585,12 @@ parse_snapshots(LakeArena *arena, LakeArena *scratch,
 	table->refs = text->members[KEY_REFS];
 	find_int64(text, KEY_LAST_UPDATED_MS, &table->last_updated_ms);
 
-	/* absent, null and -1 all mean that there is none */
+	/* Absent, null and -1 all mean that there is no current snapshot. */
 	if (!has(text, KEY_CURRENT_SNAPSHOT_ID))
 		current_id = -1;
 	else if (!snapshot_parse_id(text->members[KEY_CURRENT_SNAPSHOT_ID],
 								&current_id))
-		throw_no_integer(KEY_CURRENT_SNAPSHOT_ID);
+		throw_not_integer(KEY_CURRENT_SNAPSHOT_ID);
 	current = check_snapshots(scratch, text, table, current_id);
 	if (current_id != -1)
 	{
@@ -593,19 +600,20 @@ parse_snapshots(LakeArena *arena, LakeArena *scratch,
 	}
 }
 
-/* what a writer goes on from; a number too large for 32 bits is not there */
+/* Return a 32-bit integer member, or 0 if it is absent. */
 static int32_t
-find_small(const MetadataText *text, MetadataKey key)
+get_int32(const MetadataText *text, MetadataKey key)
 {
 	int64_t		value;
 
 	if (!find_int64(text, key, &value))
 		return 0;
 	if (value < INT32_MIN || value > INT32_MAX)
-		throw_no_integer(key);
+		throw_not_integer(key);
 	return (int32_t) value;
 }
 
+/* Parse the counters and default IDs that writers need. */
 static void
 parse_counters(const MetadataText *text, IcebergTable *table)
 {
@@ -614,8 +622,8 @@ parse_counters(const MetadataText *text, IcebergTable *table)
 		(void) find_int64(text, KEY_LAST_SEQUENCE_NUMBER,
 						  &table->last_sequence_number);
 	(void) find_int64(text, KEY_NEXT_ROW_ID, &table->next_row_id);
-	table->default_spec_id = find_small(text, KEY_DEFAULT_SPEC_ID);
-	table->default_sort_order_id = find_small(text, KEY_DEFAULT_SORT_ORDER_ID);
+	table->default_spec_id = get_int32(text, KEY_DEFAULT_SPEC_ID);
+	table->default_sort_order_id = get_int32(text, KEY_DEFAULT_SORT_ORDER_ID);
 }
 
 LakeBytes
@@ -623,14 +631,14 @@ iceberg_read_metadata_text(LakeArena *arena, ObjectStore *store,
 						   const char *location)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "metadata file");
-	LakeErrorContext frame;
+	LakeErrorContext context;
 	InputFile  *file;
 	LakeBytes	bytes;
 
-	lake_context_push(&frame, "reading table metadata", location);
+	lake_context_push(&context, "reading table metadata", location);
 	file = lake_file_open(store, scratch, location, "metadata file");
 	bytes = lake_file_read_all(file, arena, ICEBERG_MAX_METADATA_BYTES);
-	/* gzip is told by its first bytes, whatever the name says */
+	/* Detect gzip by its magic number, regardless of the file name. */
 	if (bytes.len >= 2 && bytes.data[0] == 0x1f && bytes.data[1] == 0x8b)
 	{
 		LakeBuffer	text;
@@ -644,7 +652,7 @@ iceberg_read_metadata_text(LakeArena *arena, ObjectStore *store,
 	}
 	if (bytes.len == 0)
 		lake_throw(LAKE_ERROR_CORRUPT, "the file is empty");
-	lake_context_pop(&frame);
+	lake_context_pop(&context);
 	lake_arena_destroy(scratch);
 	return bytes;
 }
@@ -657,9 +665,9 @@ iceberg_metadata_parse(LakeArena *arena, LakeBytes json,
 	IcebergTable *iceberg = lake_alloc(arena, sizeof *iceberg);
 	LakeTable  *table = &iceberg->table;
 	MetadataText text;
-	LakeErrorContext frame;
+	LakeErrorContext context;
 
-	lake_context_push(&frame, "reading table metadata", metadata_location);
+	lake_context_push(&context, "reading table metadata", metadata_location);
 	iceberg->text = json;
 	table->arena = arena;
 	table->metadata_location = lake_strdup(arena, metadata_location);
@@ -673,7 +681,7 @@ iceberg_metadata_parse(LakeArena *arena, LakeBytes json,
 	parse_properties(arena, &text, iceberg);
 	parse_snapshots(arena, scratch, &text, iceberg);
 	parse_counters(&text, iceberg);
-	lake_context_pop(&frame);
+	lake_context_pop(&context);
 	lake_arena_destroy(scratch);
 	return table;
 }

@@ -1,6 +1,6 @@
 /*
- * metadata.json: one walk over the top-level members, then only what a query
- * needs is parsed.
+ * Reading and parsing of table metadata files (Iceberg spec, "Table
+ * Metadata").
  */
 #ifndef LAKE_METADATA_H
 #define LAKE_METADATA_H
@@ -9,19 +9,22 @@
 #include "table/format.h"
 
 /*
- * The text of a metadata file, decompressed if it is gzip; in arena.  Throws
- * MISSING, CORRUPT, LIMIT.
+ * Read the text of a metadata file into arena, decompressing it if it is
+ * gzipped.  Throws MISSING, CORRUPT or LIMIT.
  */
 extern LakeBytes iceberg_read_metadata_text(LakeArena *arena,
 											ObjectStore *store,
 											const char *location);
 
-/* Reads a metadata file into arena.  The caller sets LakeTable.format. */
+/*
+ * Read and parse a metadata file into arena.  The caller must set the
+ * result's format.  Throws MISSING, CORRUPT, UNSUPPORTED or LIMIT.
+ */
 extern LakeTable *iceberg_metadata_read(LakeArena *arena, ObjectStore *store,
 										const char *metadata_location);
 
 /*
- * Parses uncompressed table metadata into arena.  The result points into json,
+ * Parse uncompressed table metadata into arena.  The result points into json,
  * and its format is not set.  Throws CORRUPT, UNSUPPORTED or LIMIT.
  */
 extern LakeTable *iceberg_metadata_parse(LakeArena *arena, LakeBytes json,

@@ -1,8 +1,8 @@
 /*
- * Partitions as paths: "day=2026-03-01/name=a+b", in file names and in
- * summaries.
+ * Formatting of partition tuples for file paths and snapshot summaries.
  *
- * A convention of layout alone: nothing is ever read from such a path.
+ * Paths such as "day=2026-03-01/name=a+b" are only a naming convention.
+ * Readers take partition values from manifests, never from paths.
  */
 #include <string.h>
 
@@ -12,7 +12,7 @@
 #include "iceberg/metadata/partition_path.h"
 #include "types/value.h"
 
-/* as Java's URLEncoder: what forms are submitted in */
+/* Append text in HTML form encoding, like Java's URLEncoder. */
 static void
 append_encoded(LakeBuffer *path, const char *text)
 {

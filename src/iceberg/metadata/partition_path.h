@@ -1,6 +1,5 @@
 /*
- * Partitions as paths: "day=2026-03-01/name=a+b", in file names and in
- * summaries.
+ * Formatting of partition tuples for file paths and snapshot summaries.
  */
 #ifndef LAKE_PARTITION_PATH_H
 #define LAKE_PARTITION_PATH_H
@@ -8,7 +7,10 @@
 #include "compute/transform.h"
 #include "types/value.h"
 
-/* "a=1/b=x+y", by the names and values of a spec's fields; in arena */
+/*
+ * Return a URL-encoded path such as "a=1/b=x+y", allocated in arena.
+ * partition holds one value for each field of spec.
+ */
 extern const char *iceberg_partition_path(LakeArena *arena,
 										  const LakePartitionSpec *spec,
 										  const LakeValue *partition);

@@ -1,8 +1,10 @@
 /*
- * Partition specs from their JSON, bound to the table's schemas, and back.
+ * Conversion of partition specs to and from JSON (Iceberg spec, Appendix C).
  *
- * Binding is lenient: a spec outlives the columns it was made of, and a
- * transform that we do not know still partitions (it only cannot prune).
+ * Parsing also binds each field to its source column.  A missing column is
+ * not an error, since old specs can refer to dropped columns.  Neither is an
+ * unknown transform: it still distinguishes partitions, although it cannot be
+ * used for pruning.
  */
 #include "base/json.h"
 #include "base/json_writer.h"
@@ -11,7 +13,7 @@
 #include "table/format.h"
 #include "types/type.h"
 
-/* v1 wrote specs without ids, which count from here by position */
+/* Fields without an ID (v1 only) are numbered from here, by position. */
 #define FIRST_FIELD_ID 1000
 
 static const LakeType *
@@ -24,7 +26,9 @@ source_type_in(const LakeSchema *schema, int32_t source_id)
 	return field->type;
 }
 
-/* of a dropped column: schemas are listed oldest first */
+/*
+ * Find the last type of a dropped column.  Schemas are listed oldest first.
+ */
 static const LakeType *
 previous_source_type(const LakeTable *table, int32_t source_id)
 {
@@ -38,7 +42,7 @@ previous_source_type(const LakeTable *table, int32_t source_id)
 	return NULL;
 }
 
-/* Does any of the table's schemas give the source column another type? */
+/* Does the source column have a different type in any of the schemas? */
 static bool
 source_was_promoted(const LakeTable *table, const PartitionField *field)
 {
@@ -62,7 +66,7 @@ parse_source(LakeJson *json, PartitionField *field)
 
 	if (json_find_int32(json, "source-id", &field->source_id))
 		return;
-	/* v3's multi-argument form */
+	/* Format version 3 allows transforms with several source columns. */
 	ids = json_get(json, "source-ids");
 	count = json_array_length(ids, "source-ids");
 	if (count == 0)
@@ -73,12 +77,12 @@ parse_source(LakeJson *json, PartitionField *field)
 
 		if (id < INT32_MIN || id > INT32_MAX)
 			lake_throw(LAKE_ERROR_CORRUPT,
-					   "\"source-ids\" has %lld, which is no field id",
+					   "\"source-ids\" has %lld, which is not a valid field id",
 					   (long long) id);
 		if (i == 0)
 			field->source_id = (int32_t) id;
 	}
-	/* no transform of several arguments is known */
+	/* We do not implement any multi-argument transform. */
 	if (count > 1)
 		field->transform.kind = TRANSFORM_UNKNOWN;
 }

@@ -1,11 +1,11 @@
 /*
- * Table properties.
+ * Parsing and typed lookup of table properties.
  *
- * They are strings, which most tables keep to.  What does not is no reason to
- * refuse the table: it is found out here and told when somebody asks for it.
- *
- * json-c would cut a key at its NUL and so make another property of it; so the
- * scanner walks over the members.
+ * Property values must be strings.  A malformed one should not make the whole
+ * table unreadable, so we record the problem and report it only when the
+ * property is used.  We iterate with the JSON scanner because json-c
+ * truncates a key at an embedded NUL, which could turn it into another
+ * property's key.
  */
 #include <ctype.h>
 #include <errno.h>
@@ -20,7 +20,7 @@
 #include "iceberg/metadata/properties.h"
 #include "table/format.h"
 
-/* the bytes of a string, in arena; raw: what stands between its quotes */
+/* Unescape a JSON string into arena.  raw is the text between its quotes. */
 static LakeBytes
 copy_string(LakeArena *arena, LakeBytes raw)
 {
@@ -53,18 +53,18 @@ read_value(LakeArena *arena, LakeBytes value, IcebergProperty *property)
 	LakeBytes	text = {value.data + 1, value.len - 2};
 
 	property->value = NULL;
-	property->fault = NULL;
+	property->problem = NULL;
 	if (json_scan_is_null(value))
 		return;
 	if (value.data[0] != '"')
 	{
-		property->fault = "is not a string";
+		property->problem = "is not a string";
 		return;
 	}
 	text = copy_string(arena, text);
 	property->value = (const char *) text.data;
 	if (has_nul(text))
-		property->fault = "has a NUL character";
+		property->problem = "has a NUL character";
 }
 
 static size_t
@@ -88,28 +88,28 @@ void
 properties_parse(LakeArena *arena, LakeBytes text, IcebergTable *table)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "keys of properties");
-	BytesMap	known;			/* from key to IcebergProperty */
+	BytesMap	by_key;			/* from key to IcebergProperty */
 	JsonScan	scan;
 	LakeBytes	raw_key;
 	LakeBytes	value;
 
 	table->properties = lake_alloc_array(arena, count_members(text),
 										 sizeof(IcebergProperty));
-	bytes_map_init(&known, scratch);
+	bytes_map_init(&by_key, scratch);
 	json_scan_begin_object(&scan, text);
 	while (json_scan_next_member(&scan, &raw_key, &value))
 	{
 		LakeBytes	key = copy_string(arena, raw_key);
-		IcebergProperty *property = bytes_map_find(&known, key);
+		IcebergProperty *property = bytes_map_find(&by_key, key);
 
 		lake_check_interrupts();
-		/* of a repeated key the last value counts */
+		/* If a key is repeated, the last value wins. */
 		if (property == NULL)
 		{
 			property = &table->properties[table->property_count++];
 			property->raw_key = raw_key;
 			property->key = has_nul(key) ? NULL : (const char *) key.data;
-			bytes_map_add(&known, key, property);
+			bytes_map_add(&by_key, key, property);
 		}
 		read_value(arena, value, property);
 	}
@@ -119,10 +119,10 @@ properties_parse(LakeArena *arena, LakeBytes text, IcebergTable *table)
 static const char *
 get_value(const IcebergProperty *property)
 {
-	if (property->fault != NULL)
+	if (property->problem != NULL)
 		lake_throw(LAKE_ERROR_CORRUPT, "value of table property \"%.*s\" %s",
 				   (int) property->raw_key.len,
-				   (const char *) property->raw_key.data, property->fault);
+				   (const char *) property->raw_key.data, property->problem);
 	return property->value;
 }
 
@@ -154,7 +154,7 @@ properties_get_if_valid(const LakeTable *table, const char *key)
 {
 	const IcebergProperty *property = find_property(table, key);
 
-	return property == NULL || property->fault != NULL ? NULL : property->value;
+	return property == NULL || property->problem != NULL ? NULL : property->value;
 }
 
 bool
@@ -163,7 +163,7 @@ properties_have_value(const LakeTable *table, const char *key,
 {
 	const IcebergProperty *property = find_property(table, key);
 
-	if (property != NULL && property->fault != NULL)
+	if (property != NULL && property->problem != NULL)
 		return false;
 	if (property == NULL || property->value == NULL)
 		return value == NULL;
@@ -175,7 +175,7 @@ iceberg_property_is_true(const LakeTable *table, const char *key)
 {
 	const IcebergProperty *property = find_property(table, key);
 
-	return property != NULL && property->fault == NULL &&
+	return property != NULL && property->problem == NULL &&
 		property->value != NULL && strcasecmp(property->value, "true") == 0;
 }
 
@@ -200,7 +200,7 @@ iceberg_property_at(const LakeTable *table, int index, const char **key,
 	*value = get_value(property);
 }
 
-/* ---- properties by type ---- */
+/* ---- typed accessors ---- */
 
 static _Noreturn void
 throw_property(const char *key, const char *value, const char *expected)
@@ -227,7 +227,7 @@ iceberg_property_int64(const LakeTable *table, const char *key,
 		throw_property(key, text, "an integer");
 	if (value < minimum)
 		throw_property(key, text, minimum == 1 ? "a positive integer" :
-					   "an integer in the range that it may have");
+					   "an integer in the allowed range");
 	return value;
 }
 

@@ -1,5 +1,6 @@
 /*
- * Table properties.
+ * Parsing and typed lookup of table properties.  Returned strings are owned
+ * by the table.
  */
 #ifndef LAKE_PROPERTIES_H
 #define LAKE_PROPERTIES_H
@@ -8,37 +9,44 @@
 #include "table/format.h"
 
 /*
- * A table property; NULL when it is not set, or null.  Throws CORRUPT when it is
- * not a string, or has a NUL character.
+ * Return the value of a property, or NULL if it is unset or null.  Throws
+ * CORRUPT if the value is malformed: not a string, or containing a NUL.
  */
 extern const char *iceberg_property(const LakeTable *table, const char *key);
 
-/* Is the value the string "true", in any case?  A malformed value is no error. */
+/* Is the value "true", ignoring case?  Returns false if it is malformed. */
 extern bool iceberg_property_is_true(const LakeTable *table, const char *key);
 
-/* all of them, which must be well-formed keys and strings or null (CORRUPT) */
+/* Return the number of properties, including null and malformed ones. */
 extern int	iceberg_property_count(const LakeTable *table);
+
+/*
+ * Get the property at a zero-based index; *value is NULL for a JSON null.
+ * Throws CORRUPT if the key or the value is malformed.
+ */
 extern void iceberg_property_at(const LakeTable *table, int index,
 								const char **key, const char **value);
 
 /*
- * Totals from a snapshot's manifest list alone (no manifest is opened): live
- * data files and rows, -1 where a writer left counts out.  For estimates.
- * arena is for what is needed meanwhile: the table's own may be a cache's, where
- * a throw would leave it, with the open file.
+ * The result of iceberg_totals(): numbers of live data files and their rows,
+ * or -1 if the manifest list omits the counts.
  */
 typedef struct IcebergTotals
 {
 	int64_t		data_files;
 	int64_t		data_rows;
-	int64_t		delete_manifests;	/* with live entries */
+	int64_t		delete_manifests;	/* those that may have live entries */
 } IcebergTotals;
 
-/* text: a JSON object, which must live as long as the table */
+/*
+ * Parse the JSON object text into table's properties, allocating in arena.
+ * text must live as long as the table.  Throws CORRUPT for invalid JSON, but
+ * malformed values are reported only when they are used.
+ */
 extern void properties_parse(LakeArena *arena, LakeBytes text,
 							 IcebergTable *table);
 
-/* Like iceberg_property, but returns NULL for a value that is not a string. */
+/* Like iceberg_property(), but return NULL for a malformed value. */
 extern const char *properties_get_if_valid(const LakeTable *table, const char *key);
 
 /*
@@ -48,15 +56,24 @@ extern const char *properties_get_if_valid(const LakeTable *table, const char *k
 extern bool properties_have_value(const LakeTable *table, const char *key,
 								  const char *value);
 
-/* as Java reads it: everything but "true", in any case, is false */
+/*
+ * Return a Boolean property, or if_unset.  As in Java, any string other than
+ * "true", ignoring case, is false.  Throws CORRUPT for a malformed value.
+ */
 extern bool iceberg_property_bool(const LakeTable *table, const char *key,
 								  bool if_unset);
 
-/* a property as a number; throws INVALID, naming it */
+/*
+ * Return an integer property, or if_unset.  Throws INVALID if the value is
+ * not an integer or is less than minimum.
+ */
 extern int64_t iceberg_property_int64(const LakeTable *table, const char *key,
 									  int64_t minimum, int64_t if_unset);
 
-/* Returns a number strictly between 0 and 1.  Throws INVALID for other values. */
+/*
+ * Return a numeric property, or if_unset.  Throws INVALID unless the value is
+ * strictly between 0 and 1.
+ */
 extern double iceberg_property_fraction(const LakeTable *table, const char *key,
 										double if_unset);
 

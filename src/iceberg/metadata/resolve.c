@@ -1,12 +1,13 @@
 /*
- * Selectors to versions: snapshot ids, times, branches and tags.
+ * Resolution of snapshot IDs, timestamps, branches and tags to table
+ * versions.
  *
- * A time means what was current on main then, by the snapshot log: also a state
- * that was rolled back since, never a staged or branch-only snapshot.  Entries
- * of the log need not be in order, since clocks are not.
+ * A timestamp selects the snapshot that was current on the main branch at
+ * that time, according to the snapshot log.  That can be a snapshot that was
+ * later rolled back, but never one that was only staged or on another branch.
+ * Clock skew between writers can leave the log's timestamps out of order.
  *
- * Iceberg spec, "Snapshot References" and "Point in Time Reads"; reference,
- * "Time travel and ref resolution".
+ * See Iceberg spec, "Snapshot References" and "Point in Time Reads".
  */
 #include <string.h>
 
@@ -19,16 +20,20 @@
 #include "types/type.h"
 #include "types/value.h"
 
-/* an unknown ref's hint has all names if they are that few, else a similar one */
+/*
+ * The hint for an unknown ref lists all refs if there are at most this many.
+ */
 #define REFS_SHOWN	5
 
-/* bytes of names that are compared for similarity, and what is similar */
+/* Maximum length and edit distance for suggesting a similar ref name. */
 #define NAME_MAX_BYTES	64
 #define NAME_MAX_EDITS	3
 
 static const LakeType time_type = {.kind = LAKE_TIMESTAMPTZ};
 
-/* saturates: a writer's odd clock is no reason to fail */
+/*
+ * Format a Unix time for a message, as a plain number if it would overflow.
+ */
 static const char *
 time_text(LakeArena *arena, int64_t milliseconds)
 {
@@ -50,7 +55,9 @@ find_schema(const LakeTable *table, int32_t id)
 	return NULL;
 }
 
-/* a snapshot with the schema that it was written with */
+/*
+ * Pair a snapshot with the schema it was written with, if that is recorded.
+ */
 static LakeVersion
 fixed_version(const LakeTable *table, const LakeSnapshot *snapshot)
 {
@@ -61,8 +68,7 @@ fixed_version(const LakeTable *table, const LakeSnapshot *snapshot)
 	version.schema = find_schema(table, snapshot->schema_id);
 	if (version.schema == NULL)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "snapshot %lld has schema id %d, which the table metadata "
-				   "does not have", (long long) snapshot->id,
+				   "snapshot %lld has schema id %d, which does not exist", (long long) snapshot->id,
 				   snapshot->schema_id);
 	return version;
 }
@@ -78,11 +84,14 @@ distance(int64_t a, int64_t b)
 static const char *
 snapshot_text(LakeArena *arena, int64_t id, int64_t timestamp_ms)
 {
-	return lake_printf(arena, "%lld of %s", (long long) id,
+	return lake_printf(arena, "%lld (%s)", (long long) id,
 					   time_text(arena, timestamp_ms));
 }
 
-/* the nearest by number: a digit may be wrong; the oldest: it may have expired */
+/*
+ * The hint shows the numerically nearest ID, in case of a typo, and the
+ * oldest snapshot, in case the requested one has expired.
+ */
 _Noreturn void
 resolve_throw_no_snapshot(LakeArena *arena, const LakeTable *table, int64_t id)
 {
@@ -131,9 +140,11 @@ resolve_snapshot(LakeArena *arena, const LakeTable *table, int64_t id)
 	return fixed_version(table, snapshot);
 }
 
-/* ---- times ---- */
+/* ---- timestamps ---- */
 
-/* of the entries whose snapshots are left; NULL: none is */
+/*
+ * Return the entry nearest to time_ms whose snapshot still exists, or NULL.
+ */
 static const SnapshotLogEntry *
 nearest_entry(LakeArena *arena, const LakeTable *table,
 			  const SnapshotLogEntry *timeline, size_t count, int64_t time_ms)
@@ -152,6 +163,7 @@ nearest_entry(LakeArena *arena, const LakeTable *table,
 	return nearest;
 }
 
+/* Report a time that precedes the table's recorded history. */
 static _Noreturn void
 throw_no_time(LakeArena *arena, const LakeTable *table,
 			  const SnapshotLogEntry *timeline, size_t count, int64_t time_ms)
@@ -162,12 +174,10 @@ throw_no_time(LakeArena *arena, const LakeTable *table,
 	const char *hint = "The table's history is empty.";
 
 	if (first != NULL)
-		hint = lake_printf(arena, "The first snapshot that is known is %lld "
-						   "of %s.", (long long) first->snapshot_id,
+		hint = lake_printf(arena, "The earliest known snapshot is %lld (%s).", (long long) first->snapshot_id,
 						   time_text(arena, first->timestamp_ms));
 	else if (current != NULL)
-		hint = lake_printf(arena, "The table's history is not known, only "
-						   "its current snapshot, %lld of %s.",
+		hint = lake_printf(arena, "The table has no recorded history. Its current snapshot is %lld (%s).",
 						   (long long) current->id,
 						   time_text(arena, current->timestamp_ms));
 	lake_throw_hint(LAKE_ERROR_UNDEFINED, hint,
@@ -175,7 +185,9 @@ throw_no_time(LakeArena *arena, const LakeTable *table,
 					time_text(arena, time_ms));
 }
 
-/* the log names a snapshot that is gone, which few writers leave in it */
+/*
+ * Report a log entry whose snapshot has expired.  Most writers remove these.
+ */
 static _Noreturn void
 throw_expired(LakeArena *arena, const LakeTable *table,
 			  const SnapshotLogEntry *timeline, size_t count,
@@ -184,10 +196,10 @@ throw_expired(LakeArena *arena, const LakeTable *table,
 	const SnapshotLogEntry *nearest = nearest_entry(arena, table, timeline,
 												   count,
 												   expired->timestamp_ms);
-	const char *hint = "No snapshot of the table's history is left.";
+	const char *hint = "All snapshots in the table's history have expired.";
 
 	if (nearest != NULL)
-		hint = lake_printf(arena, "The nearest that is left is %lld of %s; "
+		hint = lake_printf(arena, "The nearest remaining snapshot is %lld (%s); "
 						   "lake.history lists them.",
 						   (long long) nearest->snapshot_id,
 						   time_text(arena, nearest->timestamp_ms));
@@ -200,7 +212,7 @@ throw_expired(LakeArena *arena, const LakeTable *table,
 static LakeVersion
 resolve_time(LakeArena *arena, const LakeTable *table, int64_t time_us)
 {
-	/* truncated, also before 1970 */
+	/* Round down, including for times before 1970. */
 	int64_t		time_ms = time_us / 1000 - (time_us % 1000 < 0);
 	size_t		count;
 	const SnapshotLogEntry *log = iceberg_snapshot_log(arena, table, &count);
@@ -224,7 +236,10 @@ fold(char c)
 	return c >= 'A' && c <= 'Z' ? (char) (c - 'A' + 'a') : c;
 }
 
-/* bytes to insert, delete or replace, but for case */
+/*
+ * Return the bytewise Levenshtein distance, ignoring ASCII case.  b must not
+ * be longer than NAME_MAX_BYTES.
+ */
 static size_t
 edit_distance(const char *a, const char *b)
 {
@@ -250,7 +265,7 @@ edit_distance(const char *a, const char *b)
 	return row[len];
 }
 
-/* NULL: none is similar */
+/* Return the ref name most similar to name, or NULL if none is close. */
 static const char *
 similar_ref(const SnapshotRef *refs, size_t count, const char *name)
 {
@@ -267,7 +282,7 @@ similar_ref(const SnapshotRef *refs, size_t count, const char *name)
 		if (strlen(refs[i].name) > NAME_MAX_BYTES)
 			continue;
 		edits = edit_distance(name, refs[i].name);
-		/* not if nearly all of it is another */
+		/* Require that no more than half of the name differs. */
 		if (edits < best && edits * 2 <= strlen(name))
 		{
 			best = edits;
@@ -300,17 +315,17 @@ throw_no_ref(LakeArena *arena, const LakeTable *table, const SnapshotRef *refs,
 	int64_t		id;
 
 	if (count == 0)
-		hint = "The table has none.";
+		hint = "The table has no branches or tags.";
 	else if (snapshot_parse_id(digits, &id) &&
 			 iceberg_find_snapshot(arena, table, id) != NULL)
-		hint = "It is the id of a snapshot, which is not a ref.";
+		hint = "This is a snapshot ID, not the name of a branch or tag.";
 	else if (count <= REFS_SHOWN)
 		hint = list_refs(arena, refs, count);
 	else if (similar != NULL)
 		hint = lake_printf(arena, "Perhaps you meant \"%s\"; lake.refs lists "
 						   "all %zu.", similar, count);
 	else
-		hint = lake_printf(arena, "The table has %zu, which lake.refs lists.",
+		hint = lake_printf(arena, "Use lake.refs to list the table's %zu branches and tags.",
 						   count);
 	lake_throw_hint(LAKE_ERROR_UNDEFINED, hint,
 					"branch or tag \"%s\" does not exist", name);
@@ -329,14 +344,14 @@ resolve_ref(LakeArena *arena, const LakeTable *table, const char *name)
 			continue;
 		if (refs[i].is_tag)
 			return resolve_snapshot(arena, table, refs[i].snapshot_id);
-		/* read by the current schema, whatever the head was written with */
+		/* A branch is always read with the table's current schema. */
 		version.snapshot = iceberg_find_snapshot(arena, table,
 												 refs[i].snapshot_id);
 		if (version.snapshot == NULL)
 			resolve_throw_no_snapshot(arena, table, refs[i].snapshot_id);
 		return version;
 	}
-	/* the main branch of a table without snapshots */
+	/* The main branch exists implicitly in a table without snapshots. */
 	if (strcmp(name, "main") != 0)
 		throw_no_ref(arena, table, refs, count, name);
 	return version;

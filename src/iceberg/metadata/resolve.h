@@ -1,16 +1,24 @@
 /*
- * Selectors to versions: snapshot ids, times, branches and tags.
+ * Resolution of snapshot IDs, timestamps, branches and tags to table
+ * versions.
  */
 #ifndef LAKE_RESOLVE_H
 #define LAKE_RESOLVE_H
 
 #include "table/format.h"
 
-/* TableFormat.resolve */
+/*
+ * Implements TableFormat.resolve.  Branches use the current schema; snapshot
+ * IDs, timestamps and tags use the snapshot's schema.  The result points into
+ * table or arena.  Throws UNDEFINED if there is no such version.
+ */
 extern LakeVersion iceberg_resolve(LakeArena *arena, const LakeTable *table,
 								   const LakeSelector *selector);
 
-/* UNDEFINED, naming the nearest one that there is */
+/*
+ * Throw UNDEFINED for an unknown snapshot ID, with a hint that suggests
+ * existing snapshots.  The hint is built in arena.
+ */
 extern _Noreturn void resolve_throw_no_snapshot(LakeArena *arena,
 												const LakeTable *table,
 												int64_t id);

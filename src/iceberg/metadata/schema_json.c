@@ -419,7 +419,7 @@ lake_schema_parse(LakeArena *arena, LakeJson *json)
 	const char *kind = json_find_string(json, "type");
 
 	if (kind != NULL && strcmp(kind, "struct") != 0)
-		lake_throw(LAKE_ERROR_CORRUPT, "a schema is of type \"%s\"", kind);
+		lake_throw(LAKE_ERROR_CORRUPT, "schema has invalid type \"%s\"", kind);
 	/* The schema ID is optional in format version 1. */
 	if (!json_find_int32(json, "schema-id", &schema->id))
 		schema->id = 0;

@@ -1,8 +1,8 @@
 /*
- * Snapshots, parsed one at a time out of the metadata text.
+ * Lookup and on-demand parsing of snapshots (Iceberg spec, "Snapshots").
  *
- * A table keeps thousands of them and a query needs one: the others are only
- * walked over.
+ * A table can have thousands of snapshots, and a query usually needs one.  We
+ * therefore search the metadata text by ID and parse only the match.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -75,7 +75,9 @@ snapshot_scan(LakeBytes text, int64_t *id, int64_t *sequence_number)
 				   "snapshot has no integer \"snapshot-id\"");
 }
 
-/* a count in a summary, where all values are strings; -1 when it is none */
+/*
+ * Return a count that a summary stores as a string; -1 if absent or invalid.
+ */
 static int64_t
 summary_count(LakeJson *summary, const char *key)
 {
@@ -113,7 +115,7 @@ parse_summary(LakeArena *arena, LakeJson *summary, LakeSnapshot *snapshot)
 	if (summary == NULL)
 		return;
 	if (json_kind(summary) != JSON_OBJECT)
-		lake_throw(LAKE_ERROR_CORRUPT, "snapshot's \"summary\" is no object");
+		lake_throw(LAKE_ERROR_CORRUPT, "snapshot's \"summary\" is not an object");
 	snapshot->total_records = summary_count(summary, "total-records");
 	snapshot->total_data_files = summary_count(summary, "total-data-files");
 	snapshot->total_size = summary_count(summary, "total-files-size");
@@ -122,7 +124,9 @@ parse_summary(LakeArena *arena, LakeJson *summary, LakeSnapshot *snapshot)
 	snapshot->total_equality_deletes =
 		summary_count(summary, "total-equality-deletes");
 	operation = json_find_string(summary, "operation");
-	/* Java reads a summary without operation as an overwrite */
+	/*
+	 * Like Iceberg's Java library, treat a missing operation as an overwrite.
+	 */
 	snapshot->operation =
 		operation == NULL ? "overwrite" : lake_strdup(arena, operation);
 }
@@ -173,7 +177,7 @@ snapshot_parse(LakeArena *arena, LakeBytes text, int64_t id)
 		snapshot->schema_id = -1;
 	parse_summary(arena, json_find(json, "summary"), snapshot);
 
-	/* a v1 snapshot keeps its inline list when the table is upgraded */
+	/* A v1 snapshot keeps its inline manifests when the table is upgraded. */
 	manifest_list = json_find_string(json, "manifest-list");
 	manifests = json_find(json, "manifests");
 	if (manifest_list != NULL)

@@ -1,5 +1,5 @@
 /*
- * Snapshots, parsed one at a time out of the metadata text.
+ * Lookup and on-demand parsing of snapshots (Iceberg spec, "Snapshots").
  */
 #ifndef LAKE_SNAPSHOT_H
 #define LAKE_SNAPSHOT_H
@@ -8,32 +8,43 @@
 #include "iceberg/metadata/iceberg_table.h"
 #include "table/format.h"
 
-/* the current snapshot, or another one in arena; NULL: the table has none such */
+/*
+ * Return the snapshot with this ID, or NULL if none.  The current snapshot is
+ * owned by the table; any other is parsed into arena, which can throw
+ * CORRUPT.
+ */
 extern const LakeSnapshot *iceberg_find_snapshot(LakeArena *arena,
 												 const LakeTable *table,
 												 int64_t snapshot_id);
 
-/* the JSON of a snapshot; len 0: the table has none such */
+/*
+ * Return a snapshot's JSON, owned by the table, or empty text if not found.
+ */
 extern LakeBytes snapshot_find_text(const LakeTable *table,
 									int64_t snapshot_id);
 
-/* ids of snapshots, of int64_t: has one, once they are sorted */
+/* Sort a buffer of int64_t snapshot IDs in place. */
 extern void snapshot_ids_sort(LakeBuffer *ids);
+
+/* Does a buffer sorted by snapshot_ids_sort() contain id? */
 extern bool snapshot_ids_have(const LakeBuffer *ids, int64_t id);
 
 /*
- * The two members of a snapshot's JSON that checks over all snapshots need;
- * stops when both are found.  sequence_number may be NULL, for who does not
- * need it, and is 0 when it is absent.
+ * Extract the ID and sequence number (0 if absent) from a snapshot's JSON
+ * without parsing the rest.  sequence_number may be NULL if it is not needed.
+ * Throws CORRUPT if there is no valid ID.
  */
 extern void snapshot_scan(LakeBytes text, int64_t *id,
 						  int64_t *sequence_number);
 
-/* a whole snapshot, whose id has been found to be that */
+/*
+ * Parse a snapshot's JSON into arena.  id is the ID that snapshot_scan()
+ * found in it.  Throws CORRUPT or LIMIT.
+ */
 extern IcebergSnapshot *snapshot_parse(LakeArena *arena, LakeBytes text,
 									   int64_t id);
 
-/* milliseconds since 1970 */
+/* Return the current time in milliseconds since the Unix epoch. */
 extern int64_t iceberg_now_ms(void);
 
 #endif							/* LAKE_SNAPSHOT_H */

@@ -1,8 +1,9 @@
 /*
- * The directories whose files belong to a table alone.
+ * The directories in which a table writes its files.
  *
- * Files elsewhere were added to the table where they were, and others may have
- * them, too: nobody removes them for this table's sake.
+ * Files outside these directories may have been imported in place and may be
+ * shared with other tables, so maintenance of this table must not delete
+ * them.
  */
 #include <string.h>
 
@@ -12,7 +13,7 @@
 #include "table/cleanup.h"
 #include "table/format.h"
 
-/* they say where a table's files go; old names count as well */
+/* Properties that set a write path, including the deprecated ones. */
 static const char *const path_properties[] = {
 	"write.metadata.path",
 	"write.data.path",

@@ -1,5 +1,5 @@
 /*
- * The directories whose files belong to a table alone.
+ * The directories in which a table writes its files.
  */
 #ifndef LAKE_TABLE_DIRECTORIES_H
 #define LAKE_TABLE_DIRECTORIES_H
@@ -7,7 +7,7 @@
 #include "table/cleanup.h"
 #include "table/format.h"
 
-/* Returns the directory for new metadata files and manifests, in arena. */
+/* Return the directory for new metadata files and manifests, in arena. */
 extern const char *metadata_directory(LakeArena *arena, const LakeTable *table);
 
 /*
@@ -17,11 +17,15 @@ extern const char *metadata_directory(LakeArena *arena, const LakeTable *table);
 extern const char *metadata_directory_for(LakeArena *arena, const char *location,
 										  const char *path);
 
-/* the table's location, and where its properties say that it writes; in arena */
+/*
+ * Return the table's location and the write paths set by its properties,
+ * allocated in arena.  Throws CORRUPT if one of those properties is
+ * malformed.
+ */
 extern const TableDirectories *iceberg_directories(LakeArena *arena,
 												   const LakeTable *table);
 
-/* is it one of the properties that say where a table writes? */
+/* Is key a property that sets a write path, such as write.data.path? */
 extern bool iceberg_is_path_property(const char *key);
 
 #endif							/* LAKE_TABLE_DIRECTORIES_H */

@@ -1,12 +1,12 @@
 /*
- * What a metadata file says of its table's history, for whoever asks: all
- * snapshots, the two logs, refs.
+ * Access to the history in table metadata: snapshots, logs, refs and
+ * statistics files.
  *
- * A scan needs one snapshot of thousands, so the others stayed text when the
- * table was opened.  They are read here by the scanner, member by member, which
- * is eight times as fast as json-c; strings with escapes are left to json-c.
+ * Opening a table leaves these as text, since scans rarely need them.  We
+ * read them with the JSON scanner, which is about eight times as fast as
+ * json-c, and use json-c only for strings that contain escapes.
  *
- * Iceberg spec, "Table Metadata Fields" and "Snapshots".
+ * See Iceberg spec, "Table Metadata Fields" and "Snapshots".
  */
 #include <stdlib.h>
 #include <string.h>
@@ -29,7 +29,7 @@ typedef struct SnapshotScan
 	bool		with_summaries;
 } SnapshotScan;
 
-/* ---- members ---- */
+/* ---- JSON values ---- */
 
 static bool
 key_is(LakeBytes key, const char *name)
@@ -39,7 +39,7 @@ key_is(LakeBytes key, const char *name)
 	return key.len == len && memcmp(key.data, name, len) == 0;
 }
 
-/* raw: what stands between the quotes */
+/* Unescape a JSON string into arena.  raw is the text between its quotes. */
 static const char *
 copy_string(LakeArena *arena, LakeBytes raw, const char *what)
 {
@@ -53,7 +53,7 @@ copy_string(LakeArena *arena, LakeBytes raw, const char *what)
 	return lake_strndup(arena, (const char *) text.data, text.len);
 }
 
-/* NULL for null */
+/* Return a JSON string value in arena, or NULL for a JSON null. */
 static const char *
 read_string(LakeArena *arena, LakeBytes value, const char *what)
 {
@@ -66,7 +66,10 @@ read_string(LakeArena *arena, LakeBytes value, const char *what)
 	return copy_string(arena, raw, what);
 }
 
-/* a value of a summary: text; what is no string, as some write numbers, as it is */
+/*
+ * Return a summary value as text.  Some writers store numbers instead of
+ * strings, so other JSON values are copied verbatim.
+ */
 static const char *
 read_text(LakeArena *arena, LakeBytes value, const char *what)
 {
@@ -91,7 +94,7 @@ read_int32(LakeBytes value, const char *what)
 	int64_t		result = read_int64(value, what);
 
 	if (result < INT32_MIN || result > INT32_MAX)
-		lake_throw(LAKE_ERROR_CORRUPT, "\"%s\" does not fit 32 bits", what);
+		lake_throw(LAKE_ERROR_CORRUPT, "\"%s\" does not fit in 32 bits", what);
 	return (int32_t) result;
 }
 
@@ -122,7 +125,7 @@ read_summary(LakeArena *arena, LakeBytes value, SnapshotInfo *info)
 	{
 		const char *pair[2];
 
-		/* Java's word for a summary that has none, unless it is empty */
+		/* As in Java, a nonempty summary defaults to an overwrite. */
 		if (info->operation == NULL)
 			info->operation = "overwrite";
 		pair[1] = read_text(arena, value, "summary");
@@ -155,7 +158,9 @@ read_snapshot(LakeArena *arena, LakeBytes text, bool with_summary,
 	{
 		if (json_scan_is_null(value))
 			continue;
-		/* a repeated one must not make it two: snapshot_scan stops here */
+		/*
+		 * If the ID is repeated, use the first one, as snapshot_scan() does.
+		 */
 		if (!has_id && key_is(key, "snapshot-id"))
 		{
 			info->id = read_id(value, "snapshot-id");
@@ -364,7 +369,7 @@ iceberg_statistics_files(LakeArena *arena, const LakeTable *table,
 			continue;
 		if (text.data[0] != '[')
 			lake_throw(LAKE_ERROR_CORRUPT,
-					   "the table's statistics are no array");
+					   "table statistics are not an array");
 		json_scan_begin(&scan, text);
 		while (json_scan_next(&scan, &element))
 		{
@@ -425,7 +430,9 @@ compare_refs(const void *a, const void *b)
 				  ((const SnapshotRef *) b)->name);
 }
 
-/* escapes may hide that two names are one, which no writer means */
+/*
+ * Sort refs by name and reject duplicates, which JSON escapes can disguise.
+ */
 static const SnapshotRef *
 sort_refs(LakeBuffer *refs, size_t *count)
 {
@@ -467,7 +474,9 @@ iceberg_refs(LakeArena *arena, const LakeTable *table, size_t *count)
 			buffer_append(&refs, &ref, sizeof ref);
 		}
 	}
-	/* v1 tables need not say it (spec, "Snapshot References") */
+	/*
+	 * The main branch can be implicit (Iceberg spec, "Snapshot References").
+	 */
 	if (!has_main && table->current_snapshot != NULL)
 	{
 		memset(&ref, 0, sizeof ref);
@@ -490,7 +499,6 @@ iceberg_find_ref(LakeArena *arena, const LakeTable *table, const char *name)
 	return snapshot_refs_find(refs, count, name);
 }
 
-/* ---- the rest ---- */
 
 int64_t
 iceberg_last_updated_ms(const LakeTable *table)

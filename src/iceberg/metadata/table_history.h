@@ -1,6 +1,9 @@
 /*
- * What a metadata file says of its table's history, for whoever asks: all
- * snapshots, the two logs, refs.
+ * Access to the history in table metadata: snapshots, logs, refs and
+ * statistics files.
+ *
+ * These are parsed on demand.  Results are allocated in the arena passed in,
+ * and malformed metadata throws CORRUPT.
  */
 #ifndef LAKE_TABLE_HISTORY_H
 #define LAKE_TABLE_HISTORY_H
@@ -16,47 +19,52 @@ extern SnapshotIterator *iceberg_snapshots(LakeArena *arena,
 										   ObjectStore *store,
 										   bool with_summaries);
 
-/* Iterates over all snapshots, with their summaries. */
+/* Create an iterator over all snapshots, including their summaries. */
 extern SnapshotIterator *iceberg_walk_snapshots(LakeArena *arena,
 												   const LakeTable *table);
 
-/* Builds an index of all snapshots in arena. */
+/* Build an index of all snapshots, without their summaries. */
 extern const SnapshotIndex *iceberg_index_snapshots(LakeArena *arena,
 														   const LakeTable *table);
 
-/* arrays on arena; those of the file's snapshot-log, metadata-log and refs */
+/* Return the *count entries of "snapshot-log", in file order. */
 extern const SnapshotLogEntry *iceberg_snapshot_log(LakeArena *arena,
 												   const LakeTable *table,
 												   size_t *count);
+
+/* Return the *count entries of "metadata-log", in file order. */
 extern const MetadataLogEntry *iceberg_metadata_log(LakeArena *arena,
 														   const LakeTable *table,
 														   size_t *count);
 
-/* Puffin or Parquet, which the metadata alone refers to */
+/* A statistics file.  Table metadata references it directly. */
 typedef struct IcebergStatisticsFile
 {
 	int64_t		snapshot_id;
 	const char *path;
 } IcebergStatisticsFile;
 
-/* of columns and of partitions */
+/* Return the *count table statistics and partition statistics files. */
 extern const IcebergStatisticsFile *iceberg_statistics_files(LakeArena *arena,
 															 const LakeTable *table,
 															 size_t *count);
 
-/* sorted by name; main is there when there is a current snapshot */
+/*
+ * Return the *count branches and tags, sorted by name.  They include "main"
+ * whenever the table has a current snapshot.
+ */
 extern const SnapshotRef *iceberg_refs(LakeArena *arena, const LakeTable *table,
 									  size_t *count);
 
-/* by its name; NULL: there is none.  In arena. */
+/* Return the branch or tag with this name, or NULL if none. */
 extern const SnapshotRef *iceberg_find_ref(LakeArena *arena,
 										  const LakeTable *table,
 										  const char *name);
 
-/* last-updated-ms */
+/* Return the time of the table's last update, in Unix milliseconds. */
 extern int64_t iceberg_last_updated_ms(const LakeTable *table);
 
-/* a snapshot with its summary out of its JSON, in arena */
+/* Parse the JSON of one snapshot, including its summary. */
 extern const SnapshotInfo *snapshot_info_read(LakeArena *arena,
 													 LakeBytes text);
 

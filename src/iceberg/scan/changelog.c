@@ -1,13 +1,13 @@
 /*
  * Finding the files in which two snapshots differ.
  *
- * Manifests never change, so those that both snapshots list say nothing here.
- * The files of the others are compared by their paths; what entries say of the
- * snapshot that added or deleted a file is not asked, since it is lost when
- * manifests are merged, and does not help over several snapshots.
+ * Manifests are immutable, so data manifests that both snapshots list can
+ * usually be skipped.  We plan a scan of the remaining ones on each side and
+ * compare the files by path.  We do not rely on entry statuses, which
+ * describe only one commit and are lost when manifests are merged.
  *
- * A file that stays may lose rows to new delete files, which can be any file of
- * their partition: only then are all manifests planned.
+ * If the delete manifests differ, rows may have changed in data files that
+ * both snapshots share.  In that case we must plan all manifests.
  */
 #include <string.h>
 
@@ -27,15 +27,15 @@
 
 /* ---- manifests ---- */
 
-/* those of one snapshot */
+/* One of the two snapshots being compared. */
 typedef struct Side
 {
-	const LakeSnapshot *snapshot;	/* NULL: an empty table */
+	const LakeSnapshot *snapshot;	/* NULL for an empty table */
 	size_t		count;
 	const ManifestFile *manifests;
-	/* without data manifests that the other side has too */
-	size_t		own_count;
-	ManifestFile *own;
+	/* The manifests, excluding data manifests shared with the other side. */
+	size_t		selected_count;
+	ManifestFile *selected;
 	const ScanPlan *plan;
 } Side;
 
@@ -57,15 +57,16 @@ read_side(Side *side, LakeArena *arena, ObjectStore *store,
 	if (snapshot != NULL)
 		side->manifests = manifest_list_read(arena, store, snapshot,
 											 &side->count);
-	side->own = lake_alloc_array(arena, side->count, sizeof *side->own);
+	side->selected = lake_alloc_array(arena, side->count, sizeof *side->selected);
 }
 
 /*
- * A list that takes a manifest of deletes for one of data (there are writers of
- * such) has none for the deletes that its snapshot counts.
+ * Some writers list delete manifests as data manifests.  Detect that from a
+ * snapshot summary that counts deletes when no live delete manifest is
+ * listed.
  */
 static bool
-hides_deletes(const Side *side)
+has_mislabeled_deletes(const Side *side)
 {
 	const LakeSnapshot *snapshot = side->snapshot;
 
@@ -82,11 +83,12 @@ hides_deletes(const Side *side)
 }
 
 /*
- * Sets own.  Returns true if all manifests must be compared: the side has live
- * delete files that the other may not have, or the other lists a manifest twice.
+ * Fill side->selected.  Returns true if all manifests must be compared: the
+ * side has live delete files that the other may not have, or the other lists
+ * a manifest twice.
  */
 static bool
-find_own(Side *side, const Side *other, LakeArena *arena)
+select_manifests(Side *side, const Side *other, LakeArena *arena)
 {
 	BytesMap	known;
 	bool		needs_all = false;
@@ -114,7 +116,7 @@ find_own(Side *side, const Side *other, LakeArena *arena)
 			needs_all = needs_all ||
 				(!is_common && manifest->live_files != 0);
 		if (manifest->has_deletes || !is_common)
-			side->own[side->own_count++] = *manifest;
+			side->selected[side->selected_count++] = *manifest;
 	}
 	return needs_all;
 }
@@ -127,25 +129,25 @@ plan_side(Side *side, LakeArena *arena, const LakeTable *table,
 		side->plan = plan_manifest_files(arena, table, store, side->manifests,
 										 side->count, predicate);
 	else
-		side->plan = plan_manifest_files(arena, table, store, side->own,
-										 side->own_count, predicate);
+		side->plan = plan_manifest_files(arena, table, store, side->selected,
+										 side->selected_count, predicate);
 }
 
 /* ---- files ---- */
 
-/* a file of the older snapshot; one path may be there several times */
-typedef struct KnownFile
+/* A data file of the older snapshot.  A path can occur more than once. */
+typedef struct OldFile
 {
-	const ScanTask *task;		/* NULL: the newer one has it, too */
-	struct KnownFile *next;		/* of the same path */
-} KnownFile;
+	const ScanTask *task;		/* NULL once matched in the newer snapshot */
+	struct OldFile *next;		/* next file with the same path */
+} OldFile;
 
 typedef struct Comparison
 {
 	LakeArena  *arena;
 	LakeArena  *scratch;
-	BytesMap	by_path;		/* comparable path -> KnownFile */
-	LakeBuffer	gone;			/* of ChangedFile */
+	BytesMap	by_path;		/* comparable path -> OldFile */
+	LakeBuffer	removed;			/* of ChangedFile */
 	LakeBuffer	added;
 	double		rows;
 	double		bytes;
@@ -157,18 +159,20 @@ path_key(const Comparison *comparison, const ScanTask *task)
 	return text_key(location_comparable(comparison->scratch, task->path));
 }
 
-/* sorted out one by one: the order of equal paths does not matter */
-static KnownFile *
-know_files(Comparison *comparison, const ScanPlan *plan)
+/*
+ * Index the older snapshot's files by path, chaining duplicates in any order.
+ */
+static OldFile *
+index_old_files(Comparison *comparison, const ScanPlan *plan)
 {
-	KnownFile  *files = lake_alloc_array(comparison->scratch,
+	OldFile  *files = lake_alloc_array(comparison->scratch,
 										 (size_t) plan->task_count,
 										 sizeof *files);
 
 	for (int i = 0; i < plan->task_count; i++)
 	{
 		LakeBytes	key = path_key(comparison, &plan->tasks[i]);
-		KnownFile  *first = bytes_map_find(&comparison->by_path, key);
+		OldFile  *first = bytes_map_find(&comparison->by_path, key);
 
 		lake_check_interrupts();
 		files[i].task = &plan->tasks[i];
@@ -183,13 +187,17 @@ know_files(Comparison *comparison, const ScanPlan *plan)
 	return files;
 }
 
-/* those that are taken leave the list of their path, but for the first */
+/*
+ * Find an unmatched old file with the task's path, mark it as matched and
+ * return its task, or NULL.  Matched files are unlinked from their chain,
+ * except for the head, which the hash table points to.
+ */
 static const ScanTask *
-take_known(Comparison *comparison, const ScanTask *task)
+match_old_file(Comparison *comparison, const ScanTask *task)
 {
-	KnownFile  *first = bytes_map_find(&comparison->by_path,
+	OldFile  *first = bytes_map_find(&comparison->by_path,
 									   path_key(comparison, task));
-	KnownFile  *known = first == NULL || first->task != NULL ? first :
+	OldFile  *known = first == NULL || first->task != NULL ? first :
 		first->next;
 	const ScanTask *found;
 
@@ -210,9 +218,9 @@ is_same_delete(const DeleteFile *a, const DeleteFile *b)
 }
 
 /*
- * Does a task have all deletes of the other?  Both have them by kind and
- * sequence number; for equal numbers in another order the answer may be no,
- * which costs a look into the file.
+ * Does task have every delete file that other has?  Both arrays are ordered
+ * by kind and sequence number.  Ties in a different order can cause a false
+ * negative, which only costs an unnecessary read of the data file.
  */
 static bool
 has_deletes_of(const ScanTask *task, const ScanTask *other)
@@ -230,23 +238,24 @@ add_file(Comparison *comparison, bool is_added, const ScanTask *task,
 {
 	ChangedFile file = {is_added, task, other};
 
-	buffer_append(is_added ? &comparison->added : &comparison->gone, &file,
+	buffer_append(is_added ? &comparison->added : &comparison->removed, &file,
 				  sizeof file);
 	comparison->bytes += (double) task->size;
 	if (other == NULL && task->record_count > 0)
 		comparison->rows += (double) task->record_count;
 }
 
+/* Collect the files that were added or removed, or whose deletes changed. */
 static void
 compare_files(Comparison *comparison, const ScanPlan *before,
 			  const ScanPlan *after)
 {
-	const KnownFile *known = know_files(comparison, before);
+	const OldFile *known = index_old_files(comparison, before);
 
 	for (int i = 0; i < after->task_count; i++)
 	{
 		const ScanTask *task = &after->tasks[i];
-		const ScanTask *old = take_known(comparison, task);
+		const ScanTask *old = match_old_file(comparison, task);
 
 		lake_check_interrupts();
 		if (old == NULL || !has_deletes_of(old, task))
@@ -264,22 +273,23 @@ compare_files(Comparison *comparison, const ScanPlan *before,
 		if (known[i].task != NULL)
 			add_file(comparison, false, known[i].task, NULL);
 	}
-	/* what deletes are new takes rows from files that stay */
+	/* Add an estimate of the rows removed by new delete files. */
 	if (after->rows_deleted > before->rows_deleted)
 		comparison->rows += (double) (after->rows_deleted -
 									  before->rows_deleted);
 }
 
+/* Build the result, listing removals before additions. */
 static const ChangePlan *
 make_plan(Comparison *comparison)
 {
 	ChangePlan *plan = lake_alloc(comparison->arena, sizeof *plan);
 
 	plan->added_count = (int) (comparison->added.len / sizeof(ChangedFile));
-	buffer_append(&comparison->gone, comparison->added.data,
+	buffer_append(&comparison->removed, comparison->added.data,
 				  comparison->added.len);
-	plan->files = (const ChangedFile *) (const void *) comparison->gone.data;
-	plan->file_count = (int) (comparison->gone.len / sizeof(ChangedFile));
+	plan->files = (const ChangedFile *) (const void *) comparison->removed.data;
+	plan->file_count = (int) (comparison->removed.len / sizeof(ChangedFile));
 	plan->rows = comparison->rows;
 	plan->bytes = comparison->bytes;
 	return plan;
@@ -298,13 +308,13 @@ iceberg_plan_changes(LakeArena *arena, const LakeTable *table,
 
 	comparison.scratch = lake_arena_create(arena, "comparison of snapshots");
 	bytes_map_init(&comparison.by_path, comparison.scratch);
-	buffer_init(&comparison.gone, arena);
+	buffer_init(&comparison.removed, arena);
 	buffer_init(&comparison.added, comparison.scratch);
 	read_side(&old, comparison.scratch, store, before);
 	read_side(&new, comparison.scratch, store, after);
-	all = find_own(&old, &new, comparison.scratch);
-	all = find_own(&new, &old, comparison.scratch) || all ||
-		hides_deletes(&old) || hides_deletes(&new);
+	all = select_manifests(&old, &new, comparison.scratch);
+	all = select_manifests(&new, &old, comparison.scratch) || all ||
+		has_mislabeled_deletes(&old) || has_mislabeled_deletes(&new);
 	plan_side(&old, arena, table, store, predicate, all);
 	plan_side(&new, arena, table, store, predicate, all);
 	compare_files(&comparison, old.plan, new.plan);

@@ -9,7 +9,11 @@
 #include "table/format.h"
 #include "table/history.h"
 
-/* Implements HistoryOps.plan_changes. */
+/*
+ * Implements HistoryOps.plan_changes.  A NULL snapshot stands for an empty
+ * table.  The plan is allocated in arena.  Throws the errors of
+ * iceberg_plan().
+ */
 extern const ChangePlan *iceberg_plan_changes(LakeArena *arena,
 											  const LakeTable *table,
 											  ObjectStore *store,

@@ -1,8 +1,9 @@
 /*
- * Estimates of columns from the bounds of all data files of a snapshot.
+ * Planner statistics derived from the column metrics in manifests.
  *
- * Manifests are read as for planning, but none is passed over.  What is found
- * is kept beside the manifest list, which is what it depends on.
+ * An estimate combines the bounds and counts of every live data file in a
+ * snapshot.  The manifest list determines those files, so estimates are
+ * cached under its location.
  */
 #include "base/cache.h"
 #include "compute/predicate_bounds.h"
@@ -19,31 +20,31 @@
 #include "table/format.h"
 #include "types/type.h"
 
-/* one column's estimate; they are never changed */
-typedef struct KnownEstimate KnownEstimate;
-struct KnownEstimate
+/* The cached estimate for one column; immutable once computed. */
+typedef struct CachedEstimate CachedEstimate;
+struct CachedEstimate
 {
-	KnownEstimate *next;
+	CachedEstimate *next;
 	int32_t		field_id;
-	LakeType	type;			/* a scalar one */
+	LakeType	type;			/* always a primitive type */
 	ColumnEstimate estimate;
 };
 
-/* what is known of a snapshot's columns so far */
+/* The estimates computed so far for one snapshot. */
 typedef struct SnapshotEstimates
 {
-	LakeArena  *arena;			/* owns all of it */
-	KnownEstimate *first;
+	LakeArena  *arena;			/* owns this struct and the estimates */
+	CachedEstimate *first;
 } SnapshotEstimates;
 
 typedef struct BoundsScan
 {
-	LakeArena  *arena;			/* ends with the scan */
+	LakeArena  *arena;			/* destroyed after the scan */
 	const LakeTable *table;
 	ObjectStore *store;
 	int			count;
 	BoundsColumn *columns;
-	ColumnSummary **summaries;	/* of each column */
+	ColumnSummary **summaries;	/* one per column */
 } BoundsScan;
 
 /* ---- reading bounds ---- */
@@ -68,9 +69,9 @@ add_manifest(const BoundsScan *scan, const ManifestFile *manifest)
 	LakeArena  *arena = lake_arena_create(scan->arena, "manifest");
 	const ManifestContents *contents;
 	const LakePartitionSpec *spec;
-	LakeErrorContext frame;
+	LakeErrorContext context;
 
-	lake_context_push(&frame, "reading manifest", manifest->path);
+	lake_context_push(&context, "reading manifest", manifest->path);
 	contents = manifest_contents_get(arena, arena, scan->table, scan->store,
 									 manifest, scan->columns, scan->count,
 									 &spec);
@@ -79,7 +80,7 @@ add_manifest(const BoundsScan *scan, const ManifestFile *manifest)
 		lake_check_interrupts();
 		add_column(contents, &scan->columns[i], scan->summaries[i]);
 	}
-	lake_context_pop(&frame);
+	lake_context_pop(&context);
 	lake_arena_destroy(arena);
 }
 
@@ -98,10 +99,10 @@ add_manifests(const BoundsScan *scan, const LakeSnapshot *snapshot)
 	}
 }
 
-static const KnownEstimate *
-find_estimate(const SnapshotEstimates *known, const LakeField *field)
+static const CachedEstimate *
+find_estimate(const SnapshotEstimates *cached, const LakeField *field)
 {
-	const KnownEstimate *estimate = known->first;
+	const CachedEstimate *estimate = cached->first;
 
 	while (estimate != NULL &&
 		   (estimate->field_id != field->id ||
@@ -110,9 +111,9 @@ find_estimate(const SnapshotEstimates *known, const LakeField *field)
 	return estimate;
 }
 
-/* the bounds of those fields that nothing is known of */
+/* Compute and cache estimates for the fields that do not have one yet. */
 static void
-learn(SnapshotEstimates *known, BoundsScan *scan,
+compute_estimates(SnapshotEstimates *cached, BoundsScan *scan,
 	  const LakeSnapshot *snapshot, const LakeField *const *fields, int count)
 {
 	scan->columns = lake_alloc_array(scan->arena, (size_t) count,
@@ -121,7 +122,7 @@ learn(SnapshotEstimates *known, BoundsScan *scan,
 									   sizeof *scan->summaries);
 	for (int i = 0; i < count; i++)
 	{
-		if (find_estimate(known, fields[i]) != NULL)
+		if (find_estimate(cached, fields[i]) != NULL)
 			continue;
 		scan->columns[scan->count].field_id = fields[i]->id;
 		scan->columns[scan->count].type = fields[i]->type;
@@ -133,41 +134,41 @@ learn(SnapshotEstimates *known, BoundsScan *scan,
 	add_manifests(scan, snapshot);
 	for (int i = 0; i < scan->count; i++)
 	{
-		KnownEstimate *estimate = lake_alloc(known->arena, sizeof *estimate);
+		CachedEstimate *estimate = lake_alloc(cached->arena, sizeof *estimate);
 
 		estimate->field_id = scan->columns[i].field_id;
 		estimate->type = *scan->columns[i].type;
-		column_summary_finish(scan->summaries[i], known->arena,
+		column_summary_finish(scan->summaries[i], cached->arena,
 							  &estimate->estimate);
-		estimate->next = known->first;
-		known->first = estimate;
+		estimate->next = cached->first;
+		cached->first = estimate;
 	}
 }
 
 /*
- * What the cache has of the snapshot, else something empty that it will have;
- * that of a snapshot without manifest list is the caller's alone.
+ * Find or create the snapshot's cache entry.  A snapshot without a manifest
+ * list has no cache key, so it gets a private entry owned by arena.
  */
 static SnapshotEstimates *
-recall(LakeArena *arena, ObjectStore *store, const LakeSnapshot *snapshot)
+get_cache_entry(LakeArena *arena, ObjectStore *store, const LakeSnapshot *snapshot)
 {
 	static const char what[] = "manifest list of estimates";
 	const char *location =
 		((const IcebergSnapshot *) snapshot)->manifest_list;
 	LakeFileStatus status;
-	SnapshotEstimates *known = NULL;
+	SnapshotEstimates *cached = NULL;
 	LakeArena  *entry;
 
 	if (location != NULL)
-		known = lake_file_cache_lookup(store, arena, location, what, &status);
-	if (known != NULL)
-		return known;
+		cached = lake_file_cache_lookup(store, arena, location, what, &status);
+	if (cached != NULL)
+		return cached;
 	entry = lake_arena_create(arena, "column estimates");
-	known = lake_alloc(entry, sizeof *known);
-	known->arena = entry;
+	cached = lake_alloc(entry, sizeof *cached);
+	cached->arena = entry;
 	if (location != NULL)
-		lake_file_cache_insert(store, arena, what, &status, entry, known);
-	return known;
+		lake_file_cache_insert(store, arena, what, &status, entry, cached);
+	return cached;
 }
 
 void
@@ -176,13 +177,13 @@ iceberg_estimate(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 				 int count, ColumnEstimate *estimates)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "column bounds");
-	SnapshotEstimates *known = recall(arena, store, snapshot);
+	SnapshotEstimates *cached = get_cache_entry(arena, store, snapshot);
 	BoundsScan	scan = {.arena = scratch, .table = table, .store = store};
 
-	learn(known, &scan, snapshot, fields, count);
+	compute_estimates(cached, &scan, snapshot, fields, count);
 	if (scan.count > 0 && store->cache != NULL)
-		cache_measure(store->cache, known);
+		cache_measure(store->cache, cached);
 	for (int i = 0; i < count; i++)
-		estimates[i] = find_estimate(known, fields[i])->estimate;
+		estimates[i] = find_estimate(cached, fields[i])->estimate;
 	lake_arena_destroy(scratch);
 }

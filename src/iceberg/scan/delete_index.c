@@ -1,16 +1,16 @@
 /*
- * Which delete files apply to which data files.
+ * An index that matches delete files to the data files they apply to.
  *
- * Scope (Iceberg spec, "Scan Planning"): a deletion vector names its data
- * file; position deletes reach files of their partition up to their own
- * sequence number; equality deletes reach older files of their partition, or
- * of the whole table when their spec is unpartitioned.  A vector supersedes
- * position deletes.
+ * The rules are in Iceberg spec, "Scan Planning".  A deletion vector applies
+ * to the data file it references, and supersedes position delete files.
+ * Position deletes apply to files in their partition with an equal or lower
+ * sequence number.  Equality deletes apply to strictly older files in their
+ * partition, or in the whole table if their spec is unpartitioned.
  *
- * Paths are compared without scheme and authority: engines spell the same file
- * differently in manifests and in delete files, and a missed match would bring
- * deleted rows back.  For the same reason whatever contradicts itself is an
- * error here, not a delete less.
+ * Paths are compared without scheme and authority, because engines spell the
+ * same location differently and a missed match would resurrect deleted rows.
+ * For the same reason, an inconsistent entry raises an error instead of being
+ * ignored.
  */
 #include <string.h>
 
@@ -32,36 +32,39 @@ struct DeleteEntry
 	DeleteFile	file;
 	int64_t		sequence_number;
 	const Partition *partition;
-	const char *format;			/* NULL: one that can be read */
-	const char *lower_path;		/* comparable bounds, NULL: unknown */
+	const char *format;			/* unsupported file format, or NULL */
+	const char *lower_path;		/* in comparable form; NULL if unknown */
 	const char *upper_path;
-	bool		is_counted;		/* in the plan's numbers */
+	bool		is_counted;		/* included in the plan's totals? */
 };
 
-/* deletes that name one data file */
+/* The deletes that reference one particular data file. */
 typedef struct PathDeletes
 {
-	DeleteEntry *vector;
-	bool		has_two_vectors;
+	DeleteEntry *dv;
+	bool		has_multiple_dvs;
 	DeleteList	positions;
 } PathDeletes;
 
 struct DeleteIndex
 {
-	LakeArena  *arena;			/* the plan's */
+	LakeArena  *arena;			/* owns the scan plan */
 	LakeArena  *scratch;
-	size_t		count;			/* of deletes */
+	size_t		count;			/* number of delete files */
 	BytesMap	by_path;		/* comparable path -> PathDeletes */
 	DeleteList global;			/* equality deletes of unpartitioned specs */
 
 	/*
-	 * What applies to the task at hand: a run of a list, as long as that is
-	 * all, else copies of the pointers.
+	 * The current task's delete files.  If they are a contiguous run of one
+	 * list, we just point to it.  Otherwise they are collected in "mixed".
 	 */
 	const DeleteFile *const *run;
 	size_t		run_count;
 	LakeBuffer	mixed;			/* of const DeleteFile * */
-	/* the newest copied array, which the next task often shares */
+	/*
+	 * The last array copied into the plan, which the next task can often
+	 * share.
+	 */
 	const DeleteFile *const *last;
 	size_t		last_size;		/* bytes */
 };
@@ -134,7 +137,7 @@ list_sort(DeleteList *list, LakeArena *arena)
 	list->is_sorted = true;
 }
 
-/* index of the first entry whose sequence number is at least that */
+/* Return the index of the first entry with at least this sequence number. */
 static size_t
 list_from(DeleteList *list, LakeArena *arena, int64_t sequence_number)
 {
@@ -174,9 +177,9 @@ throw_entry(const ManifestEntry *entry, const char *problem)
 }
 
 /*
- * Bounds of the paths in a position delete file hold for comparable paths too
- * when both begin with the same scheme and authority: so do then all paths in
- * between.
+ * Convert the path bounds of a position delete file to comparable form.  This
+ * is valid only if both have the same scheme and authority, since every path
+ * between them then has that prefix too.
  */
 static void
 set_path_bounds(LakeArena *scratch, const ManifestEntry *manifest_entry,
@@ -198,7 +201,7 @@ set_path_bounds(LakeArena *scratch, const ManifestEntry *manifest_entry,
 							 bounds[i].len);
 		texts[i] = location_comparable(scratch, bound);
 		removed[i] = bounds[i].len - strlen(texts[i]);
-		/* more than a prefix was removed: the order may be another */
+		/* Removing anything but a prefix could change the sort order. */
 		if (strcmp(bound + removed[i], texts[i]) != 0)
 			return;
 	}
@@ -211,9 +214,10 @@ set_path_bounds(LakeArena *scratch, const ManifestEntry *manifest_entry,
 }
 
 /*
- * The one data file that a position delete file is about, in comparable form;
- * NULL: it may be about several.  Equal bounds tell it as well, unless they
- * look cut: a cut one would match no data file and the deletes would be lost.
+ * If a position delete file references a single data file, return its
+ * comparable path, or else NULL.  Equal bounds identify the file too, unless
+ * they look truncated: a truncated path would match no data file, and the
+ * deletes would be lost.
  */
 static const char *
 single_path(LakeArena *scratch, const ManifestEntry *manifest_entry,
@@ -246,14 +250,13 @@ path_deletes(DeleteIndex *index, const char *path)
 }
 
 static void
-add_vector(DeleteIndex *index, const ManifestEntry *manifest_entry,
+add_dv(DeleteIndex *index, const ManifestEntry *manifest_entry,
 		   DeleteEntry *entry)
 {
 	PathDeletes *deletes;
 
 	if (manifest_entry->content != CONTENT_POSITION_DELETES)
-		throw_entry(manifest_entry, "is a Puffin file, which has no equality "
-					"deletes");
+		throw_entry(manifest_entry, "is a Puffin file, which cannot contain equality deletes");
 	if (manifest_entry->referenced_file.data == NULL)
 		throw_entry(manifest_entry, "has no \"referenced_data_file\"");
 	if (manifest_entry->content_offset < 0 ||
@@ -268,10 +271,10 @@ add_vector(DeleteIndex *index, const ManifestEntry *manifest_entry,
 	deletes = path_deletes(index,
 						   comparable(index->scratch,
 									  manifest_entry->referenced_file));
-	if (deletes->vector == NULL)
-		deletes->vector = entry;
+	if (deletes->dv == NULL)
+		deletes->dv = entry;
 	else
-		deletes->has_two_vectors = true;
+		deletes->has_multiple_dvs = true;
 }
 
 static void
@@ -311,7 +314,7 @@ delete_index_add(DeleteIndex *index, const ManifestEntry *manifest_entry,
 	DeleteEntry *entry;
 	LakeBytes	format = manifest_entry->format;
 
-	/* taking it as 0 would lose the deletes, any other number is a guess */
+	/* There is no safe default; assuming 0 would lose the deletes. */
 	if (manifest_entry->sequence_number < 0)
 		throw_entry(manifest_entry, "has no sequence number");
 	if (index->count == ICEBERG_MAX_PLANNED_FILES)
@@ -329,10 +332,12 @@ delete_index_add(DeleteIndex *index, const ManifestEntry *manifest_entry,
 	index->count++;
 	if (avro_field_is_word(format, "puffin"))
 	{
-		add_vector(index, manifest_entry, entry);
+		add_dv(index, manifest_entry, entry);
 		return;
 	}
-	/* refused when a data file needs it */
+	/*
+	 * Report an unsupported format only if the file turns out to be needed.
+	 */
 	if (!avro_field_is_word(format, "parquet"))
 		entry->format = lake_strndup(index->scratch,
 									 (const char *) format.data, format.len);
@@ -350,7 +355,7 @@ delete_index_is_empty(const DeleteIndex *index)
 
 /* ---- attaching ---- */
 
-/* counts a delete file that applies, once; refuses one that cannot be read */
+/* Count a delete file on its first use, and check that we can read it. */
 static void
 count_in_plan(DeleteEntry *entry, ScanPlan *plan)
 {
@@ -372,9 +377,11 @@ count_in_plan(DeleteEntry *entry, ScanPlan *plan)
 		plan->rows_deleted = INT64_MAX;
 }
 
-/* moves the run, if there is one, to where more can be added */
+/*
+ * Copy the current run, if any, to index->mixed so that files can be added.
+ */
 static void
-mix(DeleteIndex *index)
+flush_run(DeleteIndex *index)
 {
 	buffer_append(&index->mixed, index->run,
 				  index->run_count * sizeof *index->run);
@@ -387,14 +394,14 @@ apply(DeleteIndex *index, DeleteEntry *entry, ScanPlan *plan)
 	const DeleteFile *file = &entry->file;
 
 	count_in_plan(entry, plan);
-	mix(index);
+	flush_run(index);
 	buffer_append(&index->mixed, &file, sizeof file);
 }
 
 /*
- * All of a list from that entry on.  A table that is upserted in a stream has
- * as many equality deletes as data files: each task borrows its part of the
- * one array.
+ * Apply all entries of a list starting at index "from".  A table that
+ * receives streaming upserts has as many equality delete files as data files,
+ * so tasks share the list's array to avoid quadratic memory use.
  */
 static void
 apply_run(DeleteIndex *index, DeleteList *list, size_t from, ScanPlan *plan)
@@ -410,7 +417,7 @@ apply_run(DeleteIndex *index, DeleteList *list, size_t from, ScanPlan *plan)
 		return;
 	if (index->run_count > 0 || index->mixed.len > 0)
 	{
-		mix(index);
+		flush_run(index);
 		buffer_append(&index->mixed, list->files + from,
 					  (count - from) * sizeof *list->files);
 		return;
@@ -419,34 +426,33 @@ apply_run(DeleteIndex *index, DeleteList *list, size_t from, ScanPlan *plan)
 	index->run_count = count - from;
 }
 
-/* a delete that names a data file is of the file's partition, or wrong */
+/* A delete file must be in the same partition as the file it references. */
 static void
 check_partition(const DeleteEntry *entry, const ScanTask *task,
 				const Partition *partition)
 {
 	if (entry->partition != partition)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "delete file \"%s\" names data file \"%s\" of another "
-				   "partition", entry->file.path, task->path);
+				   "delete file \"%s\" references data file \"%s\" in another partition", entry->file.path, task->path);
 }
 
 static void
-apply_vector(DeleteIndex *index, const PathDeletes *deletes,
+apply_dv(DeleteIndex *index, const PathDeletes *deletes,
 			 const ScanTask *task, const Partition *partition, ScanPlan *plan)
 {
-	if (deletes->has_two_vectors)
+	if (deletes->has_multiple_dvs)
 		lake_throw(LAKE_ERROR_CORRUPT,
 				   "data file \"%s\" has several deletion vectors",
 				   task->path);
-	check_partition(deletes->vector, task, partition);
-	if (deletes->vector->sequence_number < task->sequence_number)
+	check_partition(deletes->dv, task, partition);
+	if (deletes->dv->sequence_number < task->sequence_number)
 		lake_throw(LAKE_ERROR_CORRUPT,
 				   "deletion vector in \"%s\" is older than its data file "
-				   "\"%s\"", deletes->vector->file.path, task->path);
-	apply(index, deletes->vector, plan);
+				   "\"%s\"", deletes->dv->file.path, task->path);
+	apply(index, deletes->dv, plan);
 }
 
-/* older files only: their own commit's equality deletes do not reach them */
+/* Apply the equality deletes that are strictly newer than the data file. */
 static void
 apply_equality(DeleteIndex *index, DeleteList *list, const ScanTask *task,
 			   ScanPlan *plan)
@@ -455,14 +461,14 @@ apply_equality(DeleteIndex *index, DeleteList *list, const ScanTask *task,
 		return;
 	if (task->sequence_number < 0)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "data file \"%s\" has no sequence number, which tells "
-				   "whether equality deletes apply to it", task->path);
+				   "data file \"%s\" has no sequence number, which is required to apply equality deletes", task->path);
 	if (task->sequence_number < INT64_MAX)
 		apply_run(index, list,
 				  list_from(list, index->arena, task->sequence_number + 1),
 				  plan);
 }
 
+/* Apply partition-scoped position deletes whose bounds may include path. */
 static void
 apply_partition(DeleteIndex *index, DeleteList *list, const char *path,
 				const ScanTask *task, ScanPlan *plan)
@@ -481,6 +487,7 @@ apply_partition(DeleteIndex *index, DeleteList *list, const char *path,
 	}
 }
 
+/* Apply the position delete files that reference only this data file. */
 static void
 apply_by_path(DeleteIndex *index, DeleteList *list, const ScanTask *task,
 			  const Partition *partition, ScanPlan *plan)
@@ -497,6 +504,7 @@ apply_by_path(DeleteIndex *index, DeleteList *list, const ScanTask *task,
 	}
 }
 
+/* Store the collected delete files in task, sharing an array if possible. */
 static void
 set_deletes(DeleteIndex *index, ScanTask *task)
 {
@@ -537,8 +545,8 @@ delete_index_attach(DeleteIndex *index, ScanTask *task, Partition *partition,
 	deletes = bytes_map_find(&index->by_path, key);
 	index->run_count = 0;
 	index->mixed.len = 0;
-	if (deletes != NULL && deletes->vector != NULL)
-		apply_vector(index, deletes, task, partition, plan);
+	if (deletes != NULL && deletes->dv != NULL)
+		apply_dv(index, deletes, task, partition, plan);
 	else
 	{
 		apply_partition(index, &partition->position_deletes, path, task, plan);

@@ -1,5 +1,6 @@
 /*
- * Which delete files apply to which data files.
+ * An index that matches delete files to the data files they apply to (Iceberg
+ * spec, "Scan Planning").
  */
 #ifndef LAKE_DELETE_INDEX_H
 #define LAKE_DELETE_INDEX_H
@@ -11,40 +12,55 @@
 
 typedef struct DeleteEntry DeleteEntry;
 
-/* delete files in order of their sequence numbers, once sorted */
+/* A list of delete files, sorted by sequence number on first lookup. */
 typedef struct DeleteList
 {
 	LakeBuffer	entries;		/* of DeleteEntry * */
 	bool		is_sorted;
-	const DeleteFile **files;	/* of the sorted entries; the plan's */
-	size_t		counted_from;	/* entries from here on are in its numbers */
+	const DeleteFile **files;	/* sorted array, in the plan's arena */
+	size_t		counted_from;	/* entries from here on are already counted */
 } DeleteList;
 
-/* a partition that has deletes, or is asked for them */
+/* A partition and the delete files that are scoped to it. */
 typedef struct Partition
 {
 	const LakePartitionSpec *spec;
 	LakeBytes	key;			/* see manifest_reader_partition_key */
-	bool		may_match;		/* the predicate's projection */
+	bool		may_match;		/* may it satisfy the scan's predicate? */
 	DeleteList	position_deletes;
-	DeleteList	equality_deletes;	/* unless they are global */
+	DeleteList	equality_deletes;	/* excludes global deletes */
 } Partition;
 
 typedef struct DeleteIndex DeleteIndex;
 
 /*
- * DeleteFile objects are made in arena, everything else in scratch, which ends
- * with planning.
+ * Create an empty index in scratch, which can be destroyed after planning.
+ * The DeleteFile objects and arrays that tasks point to are allocated in
+ * arena.
  */
 extern DeleteIndex *delete_index_create(LakeArena *arena, LakeArena *scratch);
+
+/* Initialize an empty list that allocates in scratch. */
 extern void delete_list_init(DeleteList *list, LakeArena *scratch);
+
+/*
+ * Add a delete file, copying what is needed from entry.  Partitions are
+ * compared by address, so each must have a single Partition struct.  Throws
+ * CORRUPT for an incomplete entry, and LIMIT for too many files.
+ */
 extern void delete_index_add(DeleteIndex *index, const ManifestEntry *entry,
 							 Partition *partition);
+
+/* Return true if no delete file has been added. */
 extern bool delete_index_is_empty(const DeleteIndex *index);
 
 /*
- * When all deletes are in: sets task's, and counts them in plan.  A task's
- * sequence number may be -1, unknown: position deletes apply then.
+ * Set the delete files of task, and count them in plan.  Call this only after
+ * all delete files have been added.
+ *
+ * If the task's sequence number is unknown (-1), position deletes of any age
+ * apply, but equality deletes throw CORRUPT, as does inconsistent metadata.
+ * Throws UNSUPPORTED if an applicable delete file has an unsupported format.
  */
 extern void delete_index_attach(DeleteIndex *index, ScanTask *task,
 								Partition *partition, ScanPlan *plan);

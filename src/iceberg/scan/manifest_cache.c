@@ -1,15 +1,13 @@
 /*
- * The live entries of a manifest as planning wants them: parsed once, kept in
- * the store's cache, shared by all plans that are made from it.
+ * Cache of parsed manifests, shared between scan plans.
  *
- * What an entry means depends on more than the manifest: numbers that it
- * inherits from the manifest list, and the types of the table's spec and
- * columns.  Lists and tables do not agree for ever (the upgrade to v3 gives row
- * ids to manifests that are there already, columns are promoted), so all of it
- * is compared before contents are taken from the cache.
+ * Parsed entries depend not only on the file, but also on values inherited
+ * from the manifest list and on the table's partition and column types.
+ * Those can change: an upgrade to v3 assigns row IDs to existing manifests,
+ * and columns can be promoted.  We therefore compare them on every cache hit.
  *
- * Bounds of a column are read when a predicate asks for the column first, and
- * added to the contents.
+ * A column's bounds are loaded when they are first requested, by reading the
+ * manifest again, and are then added to the cached contents.
  */
 #include <string.h>
 
@@ -34,7 +32,7 @@
 
 static const char what[] = "manifest";
 
-/* bounds of one column, in an arena of their own below the contents' */
+/* The bounds of one column, in the contents' arena or a child of it. */
 typedef struct ManifestColumn
 {
 	struct ManifestColumn *next;
@@ -43,23 +41,23 @@ typedef struct ManifestColumn
 
 typedef struct Loader
 {
-	LakeArena  *arena;			/* the contents' */
-	LakeArena  *scratch;		/* ends with loading */
+	LakeArena  *arena;			/* owns the loaded data */
+	LakeArena  *scratch;		/* destroyed after loading */
 	ManifestReader *reader;
 	const BoundsColumn *columns;
 	int			column_count;
 	PackedBounds **column_bounds;
 	ManifestContents *contents;
-	PackedBounds **tuple_bounds;	/* one a field of the spec, or NULL */
+	PackedBounds **tuple_bounds;	/* per partition field; NULL if untyped */
 	BytesPool	pool;			/* paths, formats, keys */
 	LakeBuffer	files;			/* of ManifestDataFile, in arena */
 	LakeBuffer	deletes;		/* of ManifestDeleteFile, in arena */
 	BytesMap	tuples;			/* key -> ManifestTuple */
 	LakeBuffer	key;
-	ManifestTuple *last_tuple;	/* of the entry before */
+	ManifestTuple *last_tuple;	/* tuple of the previous entry */
 } Loader;
 
-/* do both find the same values in a manifest? */
+/* Would both specs decode a manifest's partition tuples identically? */
 static bool
 is_same_spec(const LakePartitionSpec *a, const LakePartitionSpec *b)
 {
@@ -78,6 +76,7 @@ is_same_spec(const LakePartitionSpec *a, const LakePartitionSpec *b)
 	return true;
 }
 
+/* Were the contents parsed with the same inherited values and spec? */
 static bool
 is_usable(const ManifestContents *contents, const ManifestFile *manifest,
 		  const LakePartitionSpec *spec)
@@ -91,6 +90,7 @@ is_usable(const ManifestContents *contents, const ManifestFile *manifest,
 		is_same_spec(&contents->spec, spec);
 }
 
+/* Copy the parts of a spec that is_same_spec() compares. */
 static void
 copy_spec(LakeArena *arena, const LakePartitionSpec *spec,
 		  LakePartitionSpec *copy)
@@ -119,6 +119,7 @@ copy_spec(LakeArena *arena, const LakePartitionSpec *spec,
 
 /* ---- loading ---- */
 
+/* Return the current entry's partition tuple, storing each one only once. */
 static ManifestTuple *
 read_tuple(Loader *loader)
 {
@@ -130,7 +131,7 @@ read_tuple(Loader *loader)
 	manifest_reader_partition_key(loader->reader, buffer);
 	key.data = buffer->data;
 	key.len = buffer->len;
-	/* manifests are mostly written in order of partitions */
+	/* Consecutive entries usually belong to the same partition. */
 	if (tuple != NULL && tuple->key.len == key.len &&
 		memcmp(tuple->key.data, key.data, key.len) == 0)
 		return tuple;
@@ -245,7 +246,7 @@ create_column_bounds(Loader *loader, LakeArena *arena)
 	return bounds;
 }
 
-/* completes the columns and makes them the contents'; they are in arena */
+/* Finish the column bounds, and transfer them and arena to the contents. */
 static void
 link_columns(Loader *loader, LakeArena *arena)
 {
@@ -261,7 +262,7 @@ link_columns(Loader *loader, LakeArena *arena)
 		columns[i].next = i + 1 < loader->column_count ? &columns[i + 1] :
 			contents->columns;
 	}
-	/* nothing throws from here on */
+	/* The contents may be shared, so nothing below is allowed to throw. */
 	if (arena != contents->arena)
 		lake_arena_adopt(contents->arena, arena);
 	if (loader->column_count > 0)
@@ -334,7 +335,7 @@ finish(Loader *loader)
 	link_columns(loader, loader->arena);
 }
 
-/* all of the manifest, in loader->arena */
+/* Load all live entries of the manifest into loader->arena. */
 static ManifestContents *
 load(Loader *loader, const ManifestFile *manifest,
 	 const LakePartitionSpec *spec)
@@ -361,7 +362,7 @@ load(Loader *loader, const ManifestFile *manifest,
 	return contents;
 }
 
-/* ---- columns that are asked for later ---- */
+/* ---- adding columns to cached contents ---- */
 
 static const ManifestColumn *
 find_column(const ManifestContents *contents, const BoundsColumn *column)
@@ -376,8 +377,8 @@ find_column(const ManifestContents *contents, const BoundsColumn *column)
 }
 
 /*
- * Adds what is missing to contents that are shared.  False when the file is not
- * the one any more that they were read from.
+ * Add the missing column bounds to cached contents.  Returns false if the
+ * file has been replaced since the contents were loaded.
  */
 static bool
 add_columns(Loader *loader, ObjectStore *store, const ManifestFile *manifest,
@@ -408,9 +409,9 @@ add_columns(Loader *loader, ObjectStore *store, const ManifestFile *manifest,
 	return true;
 }
 
-/* ---- what planning asks for ---- */
+/* ---- cache lookup ---- */
 
-/* what a request is about, in the order of manifest_contents_get */
+/* The input arguments of manifest_contents_get(), in the same order. */
 typedef struct Request
 {
 	LakeArena  *holder;
@@ -422,9 +423,12 @@ typedef struct Request
 	int			column_count;
 } Request;
 
-/* what is read goes to arena; of columns that contents, if given, lack */
+/*
+ * Open the manifest and prepare to load it into arena.  If contents is not
+ * NULL, load only the requested columns that it lacks.
+ */
 static void
-begin(Loader *loader, const Request *request, LakeArena *scratch,
+init_loader(Loader *loader, const Request *request, LakeArena *scratch,
 	  LakeArena *arena, ManifestContents *contents)
 {
 	BoundsColumn *columns = lake_alloc_array(scratch,
@@ -459,6 +463,7 @@ has_columns(const ManifestContents *contents, const Request *request)
 	return true;
 }
 
+/* Reread the manifest to add columns; see add_columns() for the result. */
 static bool
 extend(const Request *request, ManifestContents *contents,
 	   const LakeFileStatus *status)
@@ -468,7 +473,7 @@ extend(const Request *request, ManifestContents *contents,
 	Loader		loader;
 	bool		is_done;
 
-	begin(&loader, request, scratch,
+	init_loader(&loader, request, scratch,
 		  lake_arena_create(scratch, "manifest bounds"), contents);
 	is_done = add_columns(&loader, request->store, request->manifest, status);
 	lake_arena_destroy(scratch);
@@ -476,7 +481,7 @@ extend(const Request *request, ManifestContents *contents,
 }
 
 static const ManifestContents *
-load_and_keep(const Request *request, const LakeFileStatus *status,
+load_and_cache(const Request *request, const LakeFileStatus *status,
 			  const LakePartitionSpec **spec)
 {
 	LakeArena  *scratch = lake_arena_create(request->holder,
@@ -485,7 +490,7 @@ load_and_keep(const Request *request, const LakeFileStatus *status,
 	ManifestContents *contents;
 	Loader		loader;
 
-	begin(&loader, request, scratch, entry, NULL);
+	init_loader(&loader, request, scratch, entry, NULL);
 	*spec = manifest_reader_spec(loader.reader);
 	contents = load(&loader, request->manifest, *spec);
 	lake_arena_destroy(scratch);
@@ -516,12 +521,12 @@ manifest_contents_get(LakeArena *holder, LakeArena *spec_arena,
 		is_current = is_usable(contents, manifest, *spec);
 		if (is_current && has_columns(contents, &request))
 			return contents;
-		/* the file has to be read after all */
+		/* We must read the file after all, so do not count a cache hit. */
 		store->cache_hits--;
 		if (is_current && extend(&request, contents, &status))
 			return contents;
 	}
-	return load_and_keep(&request, &status, spec);
+	return load_and_cache(&request, &status, spec);
 }
 
 const PackedBounds *

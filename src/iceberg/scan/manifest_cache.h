@@ -1,6 +1,5 @@
 /*
- * The live entries of a manifest as planning wants them: parsed once, kept in
- * the store's cache, shared by all plans that are made from it.
+ * Cache of parsed manifests, shared between scan plans.
  */
 #ifndef LAKE_MANIFEST_CACHE_H
 #define LAKE_MANIFEST_CACHE_H
@@ -13,10 +12,10 @@
 #include "table/format.h"
 #include "types/value.h"
 
-/* a partition tuple that occurs in a manifest */
+/* A distinct partition tuple of a manifest. */
 typedef struct ManifestTuple
 {
-	uint32_t	index;			/* among the manifest's tuples */
+	uint32_t	index;			/* zero-based number within the manifest */
 	LakeBytes	key;			/* see manifest_reader_partition_key */
 	const LakeValue *values;
 } ManifestTuple;
@@ -24,8 +23,8 @@ typedef struct ManifestTuple
 typedef struct ManifestDataFile
 {
 	const char *path;
-	const char *format;			/* NULL: Parquet */
-	/* as in ManifestEntry */
+	const char *format;			/* NULL for Parquet */
+	/* See ManifestEntry for the next four fields. */
 	int64_t		record_count;
 	int64_t		size;
 	int64_t		sequence_number;
@@ -39,26 +38,31 @@ typedef struct ManifestDeleteFile
 	const ManifestTuple *tuple;
 } ManifestDeleteFile;
 
-/* live entries; shared, and unchanged but for bounds that are added */
+/*
+ * The live entries of a manifest.  They are shared and immutable, except that
+ * bounds for more columns can be added.
+ */
 typedef struct ManifestContents
 {
-	LakeArena  *arena;			/* owns all of it */
-	ManifestFile listed;		/* what the entries inherited */
-	LakePartitionSpec spec;		/* a copy, for comparison */
+	LakeArena  *arena;			/* owns this struct and all it points to */
+	ManifestFile listed;		/* list entry that supplied inherited values */
+	LakePartitionSpec spec;		/* copy, for validating cache hits */
 	size_t		file_count;
 	const ManifestDataFile *files;
-	size_t		delete_count;	/* entries that are deletes */
+	size_t		delete_count;	/* number of delete files */
 	const ManifestDeleteFile *deletes;
 	size_t		tuple_count;
-	/* the data files' values of the spec's fields of known types */
+	/* Partition values of the data files, for each field of known type. */
 	int			tuple_bounds_count;
 	const PackedBounds **tuple_bounds;
-	struct ManifestColumn *columns; /* bounds of columns, so far */
+	struct ManifestColumn *columns; /* column bounds loaded so far */
 } ManifestContents;
 
 /*
- * The manifest's contents, parsed now or before, held for holder; its spec as
- * manifest_reader_open finds it.  They have the bounds of the columns given.
+ * Return a manifest's contents, including bounds for the given columns, from
+ * the cache if possible.  They are valid until holder is reset.  *spec is set
+ * to the manifest's partition spec.  See manifest_reader_open() for
+ * spec_arena and errors; this also throws LIMIT for too many files.
  */
 extern const ManifestContents *manifest_contents_get(LakeArena *holder,
 													 LakeArena *spec_arena,
@@ -69,7 +73,9 @@ extern const ManifestContents *manifest_contents_get(LakeArena *holder,
 													 int column_count,
 													 const LakePartitionSpec **spec);
 
-/* of a column that the contents were asked for with */
+/*
+ * Borrow the bounds of a column that was passed to manifest_contents_get().
+ */
 extern const PackedBounds *manifest_contents_bounds(
 													const ManifestContents *contents,
 													const BoundsColumn *column);

@@ -1,14 +1,15 @@
 /*
- * Bounds of one column in many files, packed, and merged by blocks of files.
+ * Compact storage of one column's bounds across many files, for fast pruning.
  *
- * A block's bounds hold for each file in it: where they exclude a predicate, no
- * file of the block is looked at, which makes short work of a table that is
- * clustered by the column.  Merging must never know more than the files do:
- * packed_bounds_match() gives what predicate_may_match() gives file by file.
+ * We also store merged bounds for each block of files.  If those rule out a
+ * predicate, the whole block is skipped, which is very effective when the
+ * table is clustered by the column.  Merging must be conservative, so that
+ * packed_bounds_match() agrees with calling predicate_may_match() on each
+ * file.
  *
- * Of counts, predicates on bounds ask four questions only.  Their answers are
- * kept instead of the counts; that also makes them safe to merge, where sums
- * could overflow, or hide that one file's counts contradict each other.
+ * Pruning depends on only four facts about the value, null and NaN counts, so
+ * it uses flags instead.  Flags are also safe to merge, whereas sums could
+ * overflow or conceal a file with inconsistent counts.
  */
 #include <string.h>
 
@@ -27,7 +28,7 @@ typedef enum BoundsFact
 	FACT_ALL_NULL = 1,			/* value and null counts are known, and equal */
 	FACT_NO_NULL = 2,			/* the null count is 0 */
 	FACT_NO_NAN = 4,
-	FACT_ALL_NAN = 8,			/* what is not NULL is NaN, and there is one */
+	FACT_ALL_NAN = 8,			/* has NaNs and no other non-null values */
 	FACT_LOWER = 16,			/* the bound is known */
 	FACT_UPPER = 32
 } BoundsFact;
@@ -36,17 +37,17 @@ struct PackedBounds
 {
 	int32_t		field_id;
 	LakeType	type;
-	size_t		value_size;		/* bytes of a bound; 0: none are kept */
-	size_t		count;			/* of files */
-	BytesPool	pool;			/* what bounds of text and bytes point to */
-	/* of the files, once finished of the blocks behind them */
-	LakeBuffer	facts;			/* uint8_t, BoundsFact */
-	LakeBuffer	lower;			/* the members of LakeValue that type has */
+	size_t		value_size;		/* bytes per bound; 0 if not stored */
+	size_t		count;			/* number of files */
+	BytesPool	pool;			/* storage for string and binary bounds */
+	/* These three hold one element per file, followed by one per block. */
+	LakeBuffer	facts;			/* uint8_t masks of BoundsFact */
+	LakeBuffer	lower;			/* value_size bytes of a LakeValue each */
 	LakeBuffer	upper;
-	LakeBuffer	counts;			/* of the files: PackedCounts */
+	LakeBuffer	counts;			/* one PackedCounts per file */
 };
 
-/* what estimates ask for, in half of the memory; -1 unknown */
+/* Counts for estimates, stored as floats to save memory; -1 if unknown. */
 typedef struct PackedCounts
 {
 	float		values;
@@ -79,7 +80,7 @@ value_size(const LakeType *type)
 		case LAKE_BINARY:
 			return sizeof(LakeBytes);
 		default:
-			/* those of uuids are not believed by predicates */
+			/* This includes UUIDs, whose bounds pruning does not trust. */
 			return 0;
 	}
 }
@@ -110,7 +111,7 @@ facts_of(const LakeBounds *bounds)
 	return (uint8_t) facts;
 }
 
-/* counts of which the same facts hold */
+/* Synthesize counts that imply the given facts. */
 static void
 set_counts(LakeBounds *bounds, uint8_t facts)
 {
@@ -129,8 +130,8 @@ set_counts(LakeBounds *bounds, uint8_t facts)
 }
 
 /*
- * Where a value's bits are, whichever member has them: decimals and bytes are
- * larger than the one named here.
+ * Return the address of a LakeValue's union.  We avoid &value->i because
+ * callers also copy the larger decimal and bytes members through it.
  */
 static void *
 value_bits(LakeValue *value)
@@ -143,7 +144,7 @@ get_value(const PackedBounds *packed, const LakeBuffer *values, size_t i,
 		  LakeValue *value)
 {
 	value->is_null = false;
-	/* sizes that the compiler knows: this is what a plan's time goes into */
+	/* This is a hot path; constant sizes let the compiler inline memcpy(). */
 	if (packed->value_size == sizeof(int64_t))
 		memcpy(value_bits(value), values->data + i * sizeof(int64_t),
 			   sizeof(int64_t));
@@ -166,7 +167,7 @@ get_bounds(const PackedBounds *packed, size_t i, LakeBounds *bounds)
 		get_value(packed, &packed->upper, i, &bounds->upper);
 }
 
-/* ---- making ---- */
+/* ---- building ---- */
 
 PackedBounds *
 packed_bounds_create(LakeArena *arena, int32_t field_id, const LakeType *type)
@@ -184,7 +185,7 @@ packed_bounds_create(LakeArena *arena, int32_t field_id, const LakeType *type)
 	return packed;
 }
 
-/* values are read where facts say that they are known */
+/* Append an element.  Each bound is read only if facts marks it as known. */
 static void
 append(PackedBounds *packed, int facts, LakeValue *lower, LakeValue *upper)
 {
@@ -226,7 +227,7 @@ packed_bounds_add(PackedBounds *packed, const LakeBounds *bounds)
 	buffer_append(&packed->counts, &counts, sizeof counts);
 }
 
-/* sign: 1 for the greatest value, -1 for the least */
+/* Update a running maximum (sign is 1) or minimum (sign is -1). */
 static void
 widen(const PackedBounds *packed, LakeValue *extreme, const LakeValue *value,
 	  int sign, bool is_first)
@@ -237,14 +238,15 @@ widen(const PackedBounds *packed, LakeValue *extreme, const LakeValue *value,
 }
 
 /*
- * Appends what holds for each of the files first to end.  A file of NULLs only
- * has no bounds, and needs none: nothing but IS NULL looks further.
+ * Append the merged bounds of files first to end - 1.  A file that contains
+ * only NULLs has no bounds, but does not invalidate the block's, because no
+ * comparison can match its rows.
  */
 static void
 append_block(PackedBounds *packed, size_t first, size_t end)
 {
 	int			facts = FACT_NO_NULL | FACT_NO_NAN | FACT_LOWER | FACT_UPPER;
-	size_t		with_values = 0;	/* files */
+	size_t		with_values = 0;	/* files that are not all NULL */
 	size_t		with_nans_only = 0;
 	LakeBounds	merged;
 
@@ -261,7 +263,7 @@ append_block(PackedBounds *packed, size_t first, size_t end)
 		}
 		facts &= known;
 		get_bounds(packed, i, &bounds);
-		/* what one file lacks is not in facts any more */
+		/* A bound is unknown for the block once any file lacks it. */
 		if ((facts & FACT_LOWER) != 0)
 			widen(packed, &merged.lower, &bounds.lower, -1, with_values == 0);
 		if ((facts & FACT_UPPER) != 0)
@@ -292,7 +294,7 @@ packed_bounds_finish(PackedBounds *packed)
 	buffer_trim(&packed->counts);
 }
 
-/* a large float is no integer above the largest one, which it rounds to */
+/* Clamp the count, since rounding to float can push it past INT64_MAX. */
 static int64_t
 unpack_count(float count)
 {
@@ -327,44 +329,44 @@ packed_bounds_is_of(const PackedBounds *packed, int32_t field_id,
 
 /* ---- pruning ---- */
 
-/* where a BoundsLookup looks: one index of all columns */
-typedef struct PackedPlace
+/* The block or file whose bounds lookup_bounds() returns. */
+typedef struct PackedCursor
 {
 	const PackedBounds *const *columns;
 	int			column_count;
-	size_t		block;			/* shown if whole, else one file */
-	bool		is_whole;
+	size_t		block;			/* used if is_block; otherwise file is used */
+	bool		is_block;
 	size_t		file;
-} PackedPlace;
+} PackedCursor;
 
 static const PackedBounds *
-find_column(const PackedPlace *place, int32_t field_id, const LakeType *type)
+find_column(const PackedCursor *cursor, int32_t field_id, const LakeType *type)
 {
-	for (int i = 0; i < place->column_count; i++)
+	for (int i = 0; i < cursor->column_count; i++)
 	{
-		if (place->columns[i]->field_id == field_id &&
-			place->columns[i]->type.kind == type->kind)
-			return place->columns[i];
+		if (cursor->columns[i]->field_id == field_id &&
+			cursor->columns[i]->type.kind == type->kind)
+			return cursor->columns[i];
 	}
 	return NULL;
 }
 
 static bool
-look_up(void *arg, int32_t field_id, const LakeType *type, LakeBounds *bounds)
+lookup_bounds(void *arg, int32_t field_id, const LakeType *type, LakeBounds *bounds)
 {
-	const PackedPlace *place = arg;
-	const PackedBounds *packed = find_column(place, field_id, type);
+	const PackedCursor *cursor = arg;
+	const PackedBounds *packed = find_column(cursor, field_id, type);
 
 	if (packed == NULL)
 		return false;
-	get_bounds(packed, place->is_whole ? packed->count + place->block :
-			   place->file, bounds);
+	get_bounds(packed, cursor->is_block ? packed->count + cursor->block :
+			   cursor->file, bounds);
 	return true;
 }
 
 /*
- * Most leaves compare integers of some kind.  Those keep what has a value from
- * low to high.
+ * Convert a comparison on an integer-valued type to the inclusive range *low
+ * to *high, for the fast path.  Returns false if that is not possible.
  */
 static bool
 find_range(const Predicate *leaf, int64_t *low, int64_t *high)
@@ -399,6 +401,7 @@ find_range(const Predicate *leaf, int64_t *low, int64_t *high)
 	}
 }
 
+/* Return the subset of files that may have a value between low and high. */
 static uint64_t
 match_range(const PackedBounds *packed, int64_t low, int64_t high,
 			size_t block, uint64_t files)
@@ -424,9 +427,9 @@ match_range(const PackedBounds *packed, int64_t low, int64_t high,
 }
 
 static uint64_t
-match_leaf(const Predicate *leaf, PackedPlace *place, uint64_t files)
+match_leaf(const Predicate *leaf, PackedCursor *cursor, uint64_t files)
 {
-	const PackedBounds *packed = find_column(place, leaf->field_id,
+	const PackedBounds *packed = find_column(cursor, leaf->field_id,
 											 leaf->type);
 	uint64_t	matches = 0;
 	int64_t		low;
@@ -435,20 +438,20 @@ match_leaf(const Predicate *leaf, PackedPlace *place, uint64_t files)
 	if (packed == NULL)
 		return files;
 	if (find_range(leaf, &low, &high))
-		return match_range(packed, low, high, place->block, files);
-	place->is_whole = false;
+		return match_range(packed, low, high, cursor->block, files);
+	cursor->is_block = false;
 	for (uint64_t left = files; left != 0; left &= left - 1)
 	{
 		int			i = __builtin_ctzll(left);
 
-		place->file = place->block * PACKED_BLOCK + (size_t) i;
-		matches |= (uint64_t) predicate_may_match(leaf, look_up, place) << i;
+		cursor->file = cursor->block * PACKED_BLOCK + (size_t) i;
+		matches |= (uint64_t) predicate_may_match(leaf, lookup_bounds, cursor) << i;
 	}
 	return matches;
 }
 
 static uint64_t
-match_files(const Predicate *predicate, PackedPlace *place, uint64_t files)
+match_files(const Predicate *predicate, PackedCursor *cursor, uint64_t files)
 {
 	uint64_t	matches = 0;
 
@@ -461,15 +464,15 @@ match_files(const Predicate *predicate, PackedPlace *place, uint64_t files)
 			return 0;
 		case PREDICATE_AND:
 			for (int i = 0; i < predicate->child_count && files != 0; i++)
-				files = match_files(predicate->children[i], place, files);
+				files = match_files(predicate->children[i], cursor, files);
 			return files;
 		case PREDICATE_OR:
 			for (int i = 0; i < predicate->child_count; i++)
-				matches |= match_files(predicate->children[i], place,
+				matches |= match_files(predicate->children[i], cursor,
 									   files & ~matches);
 			return matches;
 		default:
-			return match_leaf(predicate, place, files);
+			return match_leaf(predicate, cursor, files);
 	}
 }
 
@@ -478,14 +481,14 @@ packed_bounds_match(const Predicate *predicate,
 					const PackedBounds *const *columns, int column_count,
 					size_t block, uint64_t files)
 {
-	PackedPlace place = {
+	PackedCursor cursor = {
 		.columns = columns,
 		.column_count = column_count,
 		.block = block,
-		.is_whole = true
+		.is_block = true
 	};
 
-	if (!predicate_may_match(predicate, look_up, &place))
+	if (!predicate_may_match(predicate, lookup_bounds, &cursor))
 		return 0;
-	return match_files(predicate, &place, files);
+	return match_files(predicate, &cursor, files);
 }

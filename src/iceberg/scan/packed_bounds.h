@@ -1,5 +1,5 @@
 /*
- * Bounds of one column in many files, packed, and merged by blocks of files.
+ * Compact storage of one column's bounds across many files, for fast pruning.
  */
 #ifndef LAKE_PACKED_BOUNDS_H
 #define LAKE_PACKED_BOUNDS_H
@@ -10,29 +10,36 @@
 
 typedef struct PackedBounds PackedBounds;
 
-/* files of a block, one bit each */
+/* Files per block.  A set of a block's files is a uint64_t bitmask. */
 #define PACKED_BLOCK 64
 
-/* of a scalar type, which is copied */
+/*
+ * Create an empty set of bounds in arena.  type is primitive, and is copied.
+ */
 extern PackedBounds *packed_bounds_create(LakeArena *arena, int32_t field_id,
 										  const LakeType *type);
 
-/* the next file's, of the type; bytes are copied */
+/* Append the bounds of the next file, copying any bytes they point to. */
 extern void packed_bounds_add(PackedBounds *packed, const LakeBounds *bounds);
 
-/* after the last file: merges them by blocks */
+/* Compute the per-block bounds.  Call this once, after adding all files. */
 extern void packed_bounds_finish(PackedBounds *packed);
 
-/* a file's, for estimates: counts are rounded */
+/*
+ * Get the bounds of file i, which may point into packed.  The counts are
+ * approximate, so use them only for estimates.
+ */
 extern void packed_bounds_get(const PackedBounds *packed, size_t i,
 							  LakeBounds *bounds);
+
+/* Were these bounds created for this field ID and type? */
 extern bool packed_bounds_is_of(const PackedBounds *packed, int32_t field_id,
 								const LakeType *type);
 
 /*
- * Which of a block's files may match the (normalised) predicate, as
- * predicate_may_match() would say of each.  files: those to look at; nothing is
- * known of columns that are not among the given ones.
+ * Return the subset of "files", a bitmask within the given block, for which
+ * predicate_may_match() would return true.  The predicate must be normalized.
+ * Columns that are not in the array are treated as having unknown bounds.
  */
 extern uint64_t packed_bounds_match(const Predicate *predicate,
 									const PackedBounds *const *columns,

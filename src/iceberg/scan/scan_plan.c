@@ -1,12 +1,12 @@
 /*
- * From a snapshot to scan tasks: manifests that can be passed over by their
- * summaries, entries by their partition tuple and their bounds, then the
- * deletes of what is left.
+ * Scan planning: finding the data files and delete files that a scan must
+ * read (Iceberg spec, "Scan Planning").
  *
- * Entries of one partition share its tuple, the predicate's verdict on it and
- * its deletes: those are found once a partition, not once a file.
- *
- * Iceberg spec, "Scan Planning".
+ * We prune manifests by their partition summaries, and then data files by
+ * their partition tuples and column bounds.  Each remaining file becomes a
+ * scan task.  If there are any, we index the delete manifests and attach the
+ * applicable delete files to each task.  Delete files are pruned by
+ * evaluating the predicate once per partition.
  */
 #include <string.h>
 
@@ -30,7 +30,7 @@
 #include "table/task.h"
 #include "types/type.h"
 
-/* a spec and the predicate's projection on it */
+/* The scan's predicate, projected onto the fields of one partition spec. */
 typedef struct Projection
 {
 	const LakePartitionSpec *spec;
@@ -39,22 +39,22 @@ typedef struct Projection
 
 typedef struct Planner
 {
-	LakeArena  *arena;			/* the plan's */
-	LakeArena  *scratch;		/* ends with planning */
+	LakeArena  *arena;			/* owns the plan */
+	LakeArena  *scratch;		/* destroyed after planning */
 	const LakeTable *table;
 	ObjectStore *store;
-	const Predicate *predicate; /* NULL = all rows */
-	LakeBuffer	columns;		/* of BoundsColumn, the predicate's */
+	const Predicate *predicate; /* NULL selects all rows */
+	LakeBuffer	columns;		/* BoundsColumn for each predicate column */
 	LakeBuffer	projections;	/* of Projection */
 	BytesMap	partitions;		/* key -> Partition */
-	/* of the manifest at hand */
-	LakeArena  *manifest_arena; /* holds its contents; NULL: the plan took it */
+	/* State for the current manifest. */
+	LakeArena  *manifest_arena; /* pins it; NULL if moved to the plan */
 	const LakePartitionSpec *spec;
-	LakeBuffer	copies;			/* of const ManifestTuple *, by index; NULL:
-								 * not copied yet */
+	LakeBuffer	copies;			/* const ManifestTuple * by tuple index; NULL
+								 * if not copied yet */
 	DeleteIndex *deletes;
 	LakeBuffer	tasks;			/* of ScanTask, in arena */
-	LakeBuffer	task_tuples;	/* of const ManifestTuple *, one a task */
+	LakeBuffer	task_tuples;	/* const ManifestTuple * for each task */
 	ScanPlan   *plan;
 } Planner;
 
@@ -79,7 +79,10 @@ plan_collect_columns(LakeBuffer *columns, const Predicate *predicate)
 	buffer_append(columns, &column, sizeof column);
 }
 
-/* NULL: no predicate */
+/*
+ * Project the predicate onto spec, caching the result.  NULL if there is
+ * none.
+ */
 static const Predicate *
 project(Planner *planner, const LakePartitionSpec *spec)
 {
@@ -100,7 +103,7 @@ project(Planner *planner, const LakePartitionSpec *spec)
 	return projection.predicate;
 }
 
-/* the index of a partition field whose values are of that type; -1 if none */
+/* Return the index of the partition field with this ID and type, or -1. */
 static int
 find_field(const LakePartitionSpec *spec, int32_t field_id,
 		   const LakeType *type)
@@ -130,6 +133,7 @@ typedef struct SummaryLookup
 	const ManifestFile *manifest;
 } SummaryLookup;
 
+/* A BoundsLookup for a manifest's partition summaries. */
 static bool
 summary_bounds(void *arg, int32_t field_id, const LakeType *type,
 			   LakeBounds *bounds)
@@ -158,7 +162,7 @@ manifest_may_match(Planner *planner, const ManifestFile *manifest)
 
 	lookup.manifest = manifest;
 	lookup.spec = iceberg_find_spec(planner->table, manifest->spec_id);
-	/* summaries that do not fit the spec are of another one */
+	/* Summaries are usable only if they correspond to the spec's fields. */
 	if (lookup.spec == NULL ||
 		manifest->summary_count != lookup.spec->field_count)
 		return true;
@@ -169,7 +173,10 @@ manifest_may_match(Planner *planner, const ManifestFile *manifest)
 
 /* ---- partitions ---- */
 
-/* a tuple of contents that the plan does not hold; values in the plan's arena */
+/*
+ * Copy a tuple out of a manifest that the plan will not keep pinned.  Only
+ * the values must outlive planning.
+ */
 static const ManifestTuple *
 copy_tuple(Planner *planner, const ManifestTuple *tuple)
 {
@@ -184,7 +191,9 @@ copy_tuple(Planner *planner, const ManifestTuple *tuple)
 	return copy;
 }
 
-/* copies each tuple of the manifest at hand once */
+/*
+ * Return the copy of a tuple of the current manifest, creating it if needed.
+ */
 static const ManifestTuple *
 planned_tuple(Planner *planner, const ManifestTuple *tuple)
 {
@@ -209,7 +218,9 @@ plan_tuple_bounds(void *arg, int32_t field_id, const LakeType *type,
 	return true;
 }
 
-/* partitions are a matter of deletes: data files alone do not need them */
+/*
+ * Find or create a Partition.  These are needed only to match delete files.
+ */
 static Partition *
 find_partition(Planner *planner, const LakePartitionSpec *spec,
 			   const ManifestTuple *tuple)
@@ -237,7 +248,7 @@ find_partition(Planner *planner, const LakePartitionSpec *spec,
 
 /* ---- data files ---- */
 
-/* files of a manifest that may match, one bit each */
+/* Bitmap of the files in a manifest that may match the predicate. */
 typedef struct Survivors
 {
 	size_t		count;
@@ -259,6 +270,10 @@ files_without_rows(const ManifestDataFile *files, uint64_t among)
 	return empty;
 }
 
+/*
+ * Prune data files by partition and then by bounds, counting both in the
+ * plan.
+ */
 static void
 prune_files(Planner *planner, const ManifestContents *contents,
 			Survivors *survivors)
@@ -305,6 +320,7 @@ prune_files(Planner *planner, const ManifestContents *contents,
 	}
 }
 
+/* Add a task, borrowing the file's path and tuple if is_shared. */
 static void
 add_task(Planner *planner, const ManifestDataFile *file, bool is_shared)
 {
@@ -334,11 +350,11 @@ add_task(Planner *planner, const ManifestDataFile *file, bool is_shared)
 }
 
 /*
- * Paths and tuples stay where they are, if the plan takes a good part of a
- * large manifest; it holds the manifest's contents then.  A few are copied.
+ * If the plan uses much of a large manifest, it pins the cached contents and
+ * points into them.  Otherwise it is cheaper to copy the paths and tuples.
  */
 static bool
-is_worth_holding(const ManifestContents *contents, size_t count)
+is_worth_pinning(const ManifestContents *contents, size_t count)
 {
 	return count >= 1000 && count >= contents->file_count / 4;
 }
@@ -354,7 +370,7 @@ plan_data_files(Planner *planner, const ManifestContents *contents)
 	survivors.blocks = lake_alloc_array(planner->manifest_arena, block_count,
 										sizeof *survivors.blocks);
 	prune_files(planner, contents, &survivors);
-	is_shared = is_worth_holding(contents, survivors.count);
+	is_shared = is_worth_pinning(contents, survivors.count);
 	buffer_reserve(&planner->tasks, survivors.count * sizeof(ScanTask));
 	if (survivors.count > 0 && !is_shared)
 	{
@@ -390,7 +406,7 @@ plan_deletes(Planner *planner, const ManifestContents *contents)
 											   file->tuple);
 
 		lake_check_interrupts();
-		/* no data file of a partition that cannot match is read */
+		/* Deletes in a pruned partition cannot affect any task. */
 		if (partition->may_match)
 			delete_index_add(planner->deletes, &file->entry, partition);
 	}
@@ -403,9 +419,9 @@ plan_manifest(Planner *planner, const ManifestFile *manifest)
 	int			column_count =
 		(int) (planner->columns.len / sizeof *columns);
 	const ManifestContents *contents;
-	LakeErrorContext frame;
+	LakeErrorContext context;
 
-	lake_context_push(&frame, "reading manifest", manifest->path);
+	lake_context_push(&context, "reading manifest", manifest->path);
 	if (planner->manifest_arena == NULL)
 		planner->manifest_arena = lake_arena_create(planner->scratch,
 													"manifest planning");
@@ -417,11 +433,12 @@ plan_manifest(Planner *planner, const ManifestFile *manifest)
 	plan_deletes(planner, contents);
 	if (contents->file_count > 0)
 		plan_data_files(planner, contents);
-	lake_context_pop(&frame);
+	lake_context_pop(&context);
 	if (planner->manifest_arena != NULL)
 		lake_arena_reset(planner->manifest_arena);
 }
 
+/* Process either the data manifests or the delete manifests of a list. */
 static void
 plan_manifests(Planner *planner, const ManifestFile *manifests, size_t count,
 			   bool has_deletes)
@@ -445,6 +462,7 @@ plan_manifests(Planner *planner, const ManifestFile *manifests, size_t count,
 
 /* ---- the plan ---- */
 
+/* Attach delete files to the tasks and compute the plan's totals. */
 static void
 finish_tasks(Planner *planner)
 {
@@ -465,7 +483,9 @@ finish_tasks(Planner *planner)
 			delete_index_attach(planner->deletes, task,
 								find_partition(planner, task->spec, tuples[i]),
 								plan);
-		/* known only now: where it matters, attaching has refused it */
+		/*
+		 * delete_index_attach() has already thrown if the number was needed.
+		 */
 		if (task->sequence_number < 0)
 			task->sequence_number = 0;
 		if (__builtin_add_overflow(plan->bytes_planned, task->size,

@@ -1,7 +1,6 @@
 /*
- * From a snapshot to scan tasks: manifests that can be passed over by their
- * summaries, entries by their partition tuple and their bounds, then the
- * deletes of what is left.
+ * Scan planning: finding the data files and delete files that a scan must
+ * read (Iceberg spec, "Scan Planning").
  */
 #ifndef LAKE_SCAN_PLAN_H
 #define LAKE_SCAN_PLAN_H
@@ -17,13 +16,21 @@
 #include "types/type.h"
 #include "types/value.h"
 
-/* Implements TableFormat.plan. */
+/*
+ * Implements TableFormat.plan.  snapshot is NULL for an empty table, and
+ * predicate is NULL to select all rows.  The plan is allocated in arena and
+ * points to the table's specs.  Throws MISSING, CORRUPT, UNSUPPORTED or
+ * LIMIT.
+ */
 extern const ScanPlan *iceberg_plan(LakeArena *arena, const LakeTable *table,
 									ObjectStore *store,
 									const LakeSnapshot *snapshot,
 									const Predicate *predicate);
 
-/* TableFormat.plan of those manifests, which end with planning */
+/*
+ * Like iceberg_plan(), but for an array of count manifests, which need not
+ * outlive the call.
+ */
 extern const ScanPlan *plan_manifest_files(LakeArena *arena,
 										   const LakeTable *table,
 										   ObjectStore *store,
@@ -31,18 +38,21 @@ extern const ScanPlan *plan_manifest_files(LakeArena *arena,
 										   size_t count,
 										   const Predicate *predicate);
 
-/* appends the columns of the predicate's leaves, of BoundsColumn, each once */
+/* Append a BoundsColumn for each column in predicate, omitting duplicates. */
 extern void plan_collect_columns(LakeBuffer *columns,
 								 const Predicate *predicate);
 
-/* what a tuple's bounds are told from */
+/* A partition tuple, as the argument of plan_tuple_bounds(). */
 typedef struct TupleLookup
 {
 	const LakePartitionSpec *spec;
 	const LakeValue *values;
 } TupleLookup;
 
-/* a BoundsLookup for a projected predicate; arg is a TupleLookup */
+/*
+ * A BoundsLookup that tests a projected predicate against one partition
+ * tuple.  arg is a TupleLookup.
+ */
 extern bool plan_tuple_bounds(void *arg, int32_t field_id,
 							  const LakeType *type, LakeBounds *bounds);
 

@@ -20,49 +20,49 @@
 /* ---- errors ---- */
 
 bool
-local_fail(StoreError *error, int number, const char *what, const char *path)
+local_fail(StoreError *error, int errnum, const char *what, const char *path)
 {
 	LakeErrorCode code = LAKE_ERROR_IO;
 
-	if (number == EACCES || number == EPERM)
+	if (errnum == EACCES || errnum == EPERM)
 		code = LAKE_ERROR_DENIED;
-	else if (number == EMFILE || number == ENFILE)
+	else if (errnum == EMFILE || errnum == ENFILE)
 		code = LAKE_ERROR_LIMIT;
 	store_error_set(error, code, "could not %s \"%s\": %s", what, path,
-					strerror(number));
+					strerror(errnum));
 	return false;
 }
 
 bool
-local_fail_write(StoreError *error, int number, const char *what,
+local_fail_write(StoreError *error, int errnum, const char *what,
 				 const char *path)
 {
-	local_fail(error, number, what, path);
-	if (number == ENOSPC || number == EDQUOT)
+	local_fail(error, errnum, what, path);
+	if (errnum == ENOSPC || errnum == EDQUOT)
 		error->hint = "Free space on the file system, then run the transaction again.";
-	else if (number == EACCES || number == EPERM || number == EROFS)
+	else if (errnum == EACCES || errnum == EPERM || errnum == EROFS)
 	{
 		error->code = LAKE_ERROR_DENIED;
-		error->hint = "The operating system's user that runs the server needs to write there.";
+		error->hint = "The operating system user that runs the server needs write permission on the directory.";
 	}
 	return false;
 }
 
 _Noreturn void
-local_throw_errno(int number, const char *what, const char *path)
+local_throw_errno(int errnum, const char *what, const char *path)
 {
 	StoreError	error;
 
-	local_fail(&error, number, what, path);
+	local_fail(&error, errnum, what, path);
 	store_error_throw(&error);
 }
 
 _Noreturn void
-local_throw_write(int number, const char *what, const char *path)
+local_throw_write(int errnum, const char *what, const char *path)
 {
 	StoreError	error;
 
-	local_fail_write(&error, number, what, path);
+	local_fail_write(&error, errnum, what, path);
 	store_error_throw(&error);
 }
 
@@ -123,7 +123,7 @@ local_check_fd(LocalStore *local, int fd, const char *path, char real[PATH_MAX],
 		return true;
 	path_rules_describe(local->backend.store->rules, allowed, sizeof allowed);
 	store_error_set(error, LAKE_ERROR_DENIED,
-					"\"%s\" leads to \"%s\", outside the allowed directories: %s",
+					"\"%s\" resolves to \"%s\", outside the allowed directories: %s",
 					path, real, allowed);
 	return false;
 }
@@ -161,7 +161,7 @@ local_sync_directory(const char *directory, bool must_open, StoreError *error)
 		return local_fail_write(error, errno, "open directory", directory);
 	/* Like PostgreSQL, tolerate file systems that cannot sync directories. */
 	if (fsync(fd) < 0 && errno != EINVAL && errno != EBADF)
-		ok = local_fail_write(error, errno, "flush directory to disk", directory);
+		ok = local_fail_write(error, errno, "fsync directory", directory);
 	close(fd);
 	return ok;
 }
@@ -179,13 +179,13 @@ descend(int *fd, const char *path, const char *name, mode_t mask,
 	int			result;
 
 	if (fstat(*fd, &parent) < 0)
-		return local_fail(error, errno, "inspect the directory of", path);
+		return local_fail(error, errno, "stat the directory of", path);
 	/* A later chmod would race with sessions that inherit the permissions. */
 	saved_umask = umask(0);
 	result = mkdirat(*fd, name, parent.st_mode & mask);
 	(void) umask(saved_umask);
 	if (result < 0 && errno != EEXIST)
-		return local_fail_write(error, errno, "make the directory of", path);
+		return local_fail_write(error, errno, "create the directory of", path);
 	result = openat(*fd, name, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 	if (result < 0)
 		return local_fail_write(error, errno, "open the directory of", path);

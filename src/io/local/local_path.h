@@ -14,33 +14,33 @@
 #define PROC_PATH_SIZE	64
 
 /* A directory and its path with symbolic links resolved. */
-typedef struct KnownDirectory
+typedef struct ResolvedDirectory
 {
 	char		path[PATH_MAX];
 	char		real[PATH_MAX];
-} KnownDirectory;
+} ResolvedDirectory;
 
 typedef struct LocalStore
 {
 	StoreBackend backend;
 	LakeArena  *arena;
-	KnownDirectory *inspected;	/* of the last stat, or NULL */
+	ResolvedDirectory *last_directory;	/* directory of the last stat, or NULL */
 } LocalStore;
 
 /* Set error to "could not <what> <path>" for an errno, and return false. */
-extern bool local_fail(StoreError *error, int number, const char *what,
+extern bool local_fail(StoreError *error, int errnum, const char *what,
 					   const char *path);
 
 /* Like local_fail(), with hints about free space and write permission. */
-extern bool local_fail_write(StoreError *error, int number, const char *what,
+extern bool local_fail_write(StoreError *error, int errnum, const char *what,
 							 const char *path);
 
 /* Throw the error of local_fail(). */
-extern _Noreturn void local_throw_errno(int number, const char *what,
+extern _Noreturn void local_throw_errno(int errnum, const char *what,
 										const char *path);
 
 /* Throw the error of local_fail_write(). */
-extern _Noreturn void local_throw_write(int number, const char *what,
+extern _Noreturn void local_throw_write(int errnum, const char *what,
 										const char *path);
 
 /* Format the path in /proc that refers to a file descriptor. */
@@ -57,7 +57,10 @@ extern bool local_check_fd(LocalStore *local, int fd, const char *path,
 extern bool local_parent(const char *path, char parent[PATH_MAX],
 						 StoreError *error);
 
-/* Open a directory with O_PATH and no check.  Returns -1 and sets errno. */
+/*
+ * Open a directory with O_PATH, without checking that it is allowed.  On
+ * failure, returns -1 and sets errno.
+ */
 extern int	local_open_path(const char *directory);
 
 /*

@@ -1,13 +1,11 @@
 /*
  * Reading and listing local files.
  *
- * A path is followed with O_PATH, which opens nothing: the kernel then tells
- * what was reached and under which real path, symbolic links resolved.  Only a
- * regular file (or a directory to list) below the real path of an allowed
- * prefix is opened, through that same descriptor, so that nobody can exchange
- * it in between, and no pipe or device is ever touched.
- *
- * The kernel's path of a descriptor comes from /proc/self/fd.
+ * We first resolve a path with O_PATH, which does not open the file itself,
+ * and get its real path from /proc/self/fd.  Only a regular file or directory
+ * within the allowed prefixes is then opened, through that same descriptor.
+ * This prevents the file from being swapped after the check, and ensures that
+ * we never open a pipe or a device.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -25,8 +23,8 @@
 #include "io/local/local_path.h"
 #include "io/local/local_read.h"
 
-/* bytes between two looks at interrupts */
-#define READ_PIECE		((size_t) 8 << 20)
+/* Maximum bytes to read between checks for interrupts. */
+#define READ_CHUNK		((size_t) 8 << 20)
 
 typedef struct LocalFile
 {
@@ -34,13 +32,13 @@ typedef struct LocalFile
 	int			fd;
 } LocalFile;
 
-/* descriptors that an arena closes; -1 and NULL when there is none */
+/* Descriptors to close when an arena is reset; -1 or NULL if not open. */
 typedef struct Handle
 {
 	int			path_fd;		/* O_PATH */
 	int			fd;
 	DIR		   *dir;			/* owns its descriptor */
-	bool		acquired;		/* lake_fd_acquire has counted it */
+	bool		acquired;		/* counted by lake_fd_acquire() */
 } Handle;
 
 typedef struct LocalListing
@@ -83,16 +81,16 @@ create_handle(LakeArena *arena)
 }
 
 /*
- * Follows path and checks where it leads.  False when there is nothing;
- * otherwise handle has path_fd, real the path of that, and status what it is.
+ * Resolve path and check that its target is allowed.  Sets handle->path_fd,
+ * real and *status, or returns false if the path does not exist.
  */
 static bool
-follow_path(LocalStore *local, Handle *handle,
+resolve_path(LocalStore *local, Handle *handle,
 			const char *path, char real[PATH_MAX], struct stat *status)
 {
 	StoreError	error;
 
-	/* the root directory is "" */
+	/* The root directory is represented as "". */
 	handle->path_fd = open(path[0] == '\0' ? "/" : path, O_PATH | O_CLOEXEC);
 	if (handle->path_fd < 0)
 	{
@@ -103,13 +101,13 @@ follow_path(LocalStore *local, Handle *handle,
 	if (!local_check_fd(local, handle->path_fd, path, real, &error))
 		store_error_throw(&error);
 	if (fstat(handle->path_fd, status) < 0)
-		local_throw_errno(errno, "inspect", path);
+		local_throw_errno(errno, "stat", path);
 	return true;
 }
 
-/* turns path_fd into a descriptor that can be read */
+/* Replace handle->path_fd with a readable descriptor for the same file. */
 static void
-open_followed(Handle *handle, int flags, const char *path)
+open_resolved(Handle *handle, int flags, const char *path)
 {
 	char		proc_path[PROC_PATH_SIZE];
 
@@ -125,21 +123,21 @@ open_followed(Handle *handle, int flags, const char *path)
 static uint64_t
 file_identity(const struct stat *status)
 {
-	const int64_t marks[] = {
+	const int64_t fields[] = {
 		(int64_t) status->st_dev, (int64_t) status->st_ino, status->st_size,
 		status->st_mtim.tv_sec, status->st_mtim.tv_nsec
 	};
 
-	return hash_xxh64(marks, sizeof marks, 0);
+	return hash_xxh64(fields, sizeof fields, 0);
 }
 
 /* Copying tools restore the modification time, but cannot set the change time. */
 static uint64_t
 file_version(const struct stat *status)
 {
-	const int64_t marks[] = {status->st_ctim.tv_sec, status->st_ctim.tv_nsec};
+	const int64_t fields[] = {status->st_ctim.tv_sec, status->st_ctim.tv_nsec};
 
-	return hash_xxh64(marks, sizeof marks, file_identity(status));
+	return hash_xxh64(fields, sizeof fields, file_identity(status));
 }
 
 static int64_t
@@ -149,13 +147,13 @@ modified_ms(const struct stat *status)
 		status->st_mtim.tv_nsec / 1000000;
 }
 
-/* as follow_path, and throws unless it is a file that can be read */
+/* Like resolve_path(), but throw unless the target is a regular file. */
 static bool
-follow_to_file(LocalStore *local, Handle *handle,
+resolve_file(LocalStore *local, Handle *handle,
 			   const char *path, char real[PATH_MAX], struct stat *status)
 {
 	local->backend.store->requests++;
-	if (!follow_path(local, handle, path, real, status))
+	if (!resolve_path(local, handle, path, real, status))
 	{
 		close_handle(handle);
 		return false;
@@ -175,9 +173,9 @@ local_open(StoreBackend *backend, LakeArena *arena, const char *path,
 	char		real[PATH_MAX];
 	struct stat status;
 
-	if (!follow_to_file(local, handle, path, real, &status))
+	if (!resolve_file(local, handle, path, real, &status))
 		return NULL;
-	open_followed(handle, 0, path);
+	open_resolved(handle, 0, path);
 	(void) size;				/* the actual size is known at no cost */
 	file->file.size = (uint64_t) status.st_size;
 	file->file.version = file_version(&status);
@@ -185,16 +183,18 @@ local_open(StoreBackend *backend, LakeArena *arena, const char *path,
 	return &file->file;
 }
 
-/* follows a file's path as opening it would, but does not open it */
+/*
+ * Slow path of local_stat(): resolve and check the path as local_open() does.
+ */
 static bool
-inspect_link(LocalStore *local, LakeArena *arena, const char *path,
+stat_resolved(LocalStore *local, LakeArena *arena, const char *path,
 			 LakeFileStatus *status)
 {
 	Handle	   *handle = create_handle(arena);
 	char		real[PATH_MAX];
 	struct stat found;
 
-	if (!follow_to_file(local, handle, path, real, &found))
+	if (!resolve_file(local, handle, path, real, &found))
 		return false;
 	close_handle(handle);
 	status->path = lake_strdup(arena, real);
@@ -206,34 +206,33 @@ inspect_link(LocalStore *local, LakeArena *arena, const char *path,
 }
 
 /*
- * Where the directory really is that the first len bytes of path name; NULL
- * when it is not there, or not where files may be read.
+ * Return the real path of the directory named by the first len bytes of path,
+ * or NULL if it is absent or not allowed.  The last result is cached.
  */
 static const char *
-inspect_directory(LocalStore *local, const char *path, size_t len)
+resolve_directory(LocalStore *local, const char *path, size_t len)
 {
-	KnownDirectory *known = local->inspected;
+	ResolvedDirectory *cached = local->last_directory;
 
-	if (known == NULL)
-		known = lake_alloc(local->arena, sizeof *known);
-	else if (strncmp(known->path, path, len) == 0 && known->path[len] == '\0')
-		return known->real;
-	local->inspected = known;
-	memcpy(known->path, path, len);
-	known->path[len] = '\0';
-	if (realpath(known->path, known->real) != NULL &&
-		local_is_allowed(local, known->real))
-		return known->real;
-	known->path[0] = '\0';
+	if (cached == NULL)
+		cached = lake_alloc(local->arena, sizeof *cached);
+	else if (strncmp(cached->path, path, len) == 0 && cached->path[len] == '\0')
+		return cached->real;
+	local->last_directory = cached;
+	memcpy(cached->path, path, len);
+	cached->path[len] = '\0';
+	if (realpath(cached->path, cached->real) != NULL &&
+		local_is_allowed(local, cached->real))
+		return cached->real;
+	cached->path[0] = '\0';
 	return NULL;
 }
 
 /*
- * Manifests are inspected by the hundred, and most are plain files of one
- * directory.  Where that really is needs one check; then one call tells which
- * file is there, and that it is no link to somewhere else.  Should the
- * directory be exchanged meanwhile, the path that is told is still one that may
- * be read.
+ * A query can stat hundreds of manifests, mostly regular files in a single
+ * directory.  We check that directory once, after which one lstat() per file
+ * both identifies it and shows that it is not a link.  Even if the directory
+ * is replaced concurrently, the path we return is an allowed one.
  */
 bool
 local_stat(StoreBackend *backend, LakeArena *arena, const char *path,
@@ -244,12 +243,12 @@ local_stat(StoreBackend *backend, LakeArena *arena, const char *path,
 	const char *directory;
 	struct stat found;
 
-	/* a map may have made it too long, which opening will say */
+	/* path_map can produce an overlong path; the slow path reports that. */
 	directory = slash == NULL || slash == path || strlen(path) >= PATH_MAX ?
-		NULL : inspect_directory(local, path, (size_t) (slash - path));
+		NULL : resolve_directory(local, path, (size_t) (slash - path));
 	if (directory == NULL || lstat(path, &found) < 0 ||
 		!S_ISREG(found.st_mode))
-		return inspect_link(local, arena, path, status);
+		return stat_resolved(local, arena, path, status);
 	backend->store->requests++;
 	status->path = lake_printf(arena, "%s%s", directory, slash);
 	status->size = (uint64_t) found.st_size;
@@ -269,35 +268,36 @@ local_read(const ReadRange *range)
 	while (done < range->len)
 	{
 		size_t		left = range->len - done;
-		ssize_t		got = pread(file->fd, (char *) range->dst + done,
-								left < READ_PIECE ? left : READ_PIECE,
+		ssize_t		nread = pread(file->fd, (char *) range->dst + done,
+								left < READ_CHUNK ? left : READ_CHUNK,
 								(off_t) (range->offset + done));
 
-		if (got < 0 && errno != EINTR)
+		if (nread < 0 && errno != EINTR)
 			local_throw_errno(errno, "read", file->file.location);
-		if (got == 0)
+		if (nread == 0)
 			lake_throw(LAKE_ERROR_CORRUPT,
-					   "file \"%s\" ends at byte %llu, short of its %llu bytes",
+					   "file \"%s\" ends at byte %llu, expected %llu bytes",
 					   file->file.location,
 					   (unsigned long long) (range->offset + done),
 					   (unsigned long long) file->file.size);
-		if (got > 0)
-			done += (size_t) got;
+		if (nread > 0)
+			done += (size_t) nread;
 		lake_check_interrupts();
 	}
 }
 
 /*
- * What a directory's entry is, links followed (opening it checks where they
- * lead).  False for what is neither file nor directory.
+ * Stat a directory entry.  Links are followed, since their targets are
+ * checked when they are opened.  Returns false unless it is a file or a
+ * directory.
  */
 static bool
-inspect_entry(int dir_fd, const char *name, LakeListEntry *entry)
+stat_entry(int dir_fd, const char *name, LakeListEntry *entry)
 {
 	struct stat status;
 
 	if (fstatat(dir_fd, name, &status, AT_SYMLINK_NOFOLLOW) < 0)
-		return false;			/* gone meanwhile */
+		return false;			/* deleted concurrently */
 	entry->is_link = S_ISLNK(status.st_mode);
 	if (entry->is_link && fstatat(dir_fd, name, &status, 0) < 0)
 		return false;			/* a dangling link */
@@ -323,7 +323,7 @@ add_entry(LocalListing *listing, DIR *dir, const char *subdirectory,
 		strncmp(name, start, strlen(start)) != 0 ||
 		(request->is_delimited && request->filter != NULL &&
 		 !request->filter(name)) ||
-		!inspect_entry(dirfd(dir), name, &entry))
+		!stat_entry(dirfd(dir), name, &entry))
 		return;
 	entry.name = subdirectory == NULL ? lake_strdup(listing->arena, name) :
 		location_join(listing->arena, subdirectory, name);
@@ -333,7 +333,7 @@ add_entry(LocalListing *listing, DIR *dir, const char *subdirectory,
 		buffer_append(&listing->pending, &entry.name, sizeof entry.name);
 }
 
-/* Returns false if there is no directory at path. */
+/* Add a directory's entries.  Returns false if path is not a directory. */
 static bool
 read_directory(LocalListing *listing, const char *path, const char *subdirectory)
 {
@@ -342,13 +342,13 @@ read_directory(LocalListing *listing, const char *path, const char *subdirectory
 	struct stat status;
 	struct dirent *next;
 
-	if (!follow_path(listing->local, handle, path, real, &status) ||
+	if (!resolve_path(listing->local, handle, path, real, &status) ||
 		!S_ISDIR(status.st_mode))
 	{
 		close_handle(handle);
 		return false;
 	}
-	open_followed(handle, O_DIRECTORY, path);
+	open_resolved(handle, O_DIRECTORY, path);
 	handle->dir = fdopendir(handle->fd);
 	if (handle->dir == NULL)
 		local_throw_errno(errno, "list", path);

@@ -6,6 +6,7 @@
 
 #include "io/store.h"
 
+/* Operations for plain paths and the "file" scheme. */
 extern const ObjectStoreOps local_store_ops;
 
 /* Create a store in arena that serves only local files.  rules is borrowed. */

@@ -1,5 +1,5 @@
 /*
- * Giving local files their final names, atomically and durably.
+ * Installing local files under their final names, atomically and durably.
  *
  * We fsync the temporary file, link it to its final name, and fsync the
  * directories.  After a crash, any file with a final name is thus complete.
@@ -27,12 +27,14 @@ sync_files(OutputFile *const *outputs, size_t count)
 
 		if (fd < 0)
 			local_throw_write(errno, "open", outputs[i]->location);
-		/* a failure is final: nobody will ever look at these pages again */
+		/*
+		 * Never retry fsync(): the kernel may have dropped the dirty pages.
+		 */
 		if (fsync(fd) < 0)
 			error = errno;
 		close(fd);
 		if (error != 0)
-			local_throw_write(error, "flush to disk", outputs[i]->location);
+			local_throw_write(error, "fsync", outputs[i]->location);
 		lake_check_interrupts();
 	}
 }
@@ -96,13 +98,16 @@ link_file(int directory_fd, const OutputFile *output, StoreError *error)
 		return true;
 	}
 	if (errno != EEXIST)
-		return local_fail_write(error, errno, "name", output->location);
-	store_error_set(error, LAKE_ERROR_IO, "file \"%s\" exists already",
+		return local_fail_write(error, errno, "link", output->location);
+	store_error_set(error, LAKE_ERROR_IO, "file \"%s\" already exists",
 					output->location);
 	return false;
 }
 
-/* Link outputs, sorted by directory, until one fails.  Returns how many did not. */
+/*
+ * Link outputs, which are sorted by directory, to their final names.  Stops
+ * at the first failure, and returns the number linked.
+ */
 static size_t
 link_files(LocalStore *local, OutputFile *const *outputs, size_t count,
 		   StoreError *error)
@@ -177,7 +182,7 @@ write_temporary(LocalPut *put, LakeBytes bytes, bool durable, StoreError *error)
 	if (!local_write_all(fd, bytes.data, bytes.len))
 		ok = local_fail_write(error, errno, "write", put->path);
 	else if (durable && fsync(fd) < 0)
-		ok = local_fail_write(error, errno, "flush to disk", put->path);
+		ok = local_fail_write(error, errno, "fsync", put->path);
 	if (close(fd) < 0 && ok)
 		ok = local_fail_write(error, errno, "write", put->path);
 	return ok;
@@ -185,7 +190,7 @@ write_temporary(LocalPut *put, LakeBytes bytes, bool durable, StoreError *error)
 
 /* Does this errno guarantee that the operation had no effect? */
 static bool
-is_final(int error)
+is_definite_failure(int error)
 {
 	static const int errors[] = {
 		EEXIST, EACCES, EPERM, EROFS, ENOSPC, EDQUOT, ENOENT, ENOTDIR, EMLINK,
@@ -200,33 +205,34 @@ is_final(int error)
 	return false;
 }
 
+/* Link the temporary file to its final name, or rename it if !if_absent. */
 static PutResult
 install_temporary(const LocalPut *put, bool if_absent, StoreError *error)
 {
 	const char *name = location_name(put->path);
 	int			fd = put->directory_fd;
 	struct stat found;
-	int			number;
+	int			errnum;
 
 	if ((if_absent ? linkat(fd, put->temporary, fd, name, 0) :
 		 renameat(fd, put->temporary, fd, name)) == 0)
 		return PUT_OK;
-	number = errno;
+	errnum = errno;
 
 	/* NFS can report an error, even EEXIST, after losing a successful reply. */
 	if (fstatat(fd, name, &found, AT_SYMLINK_NOFOLLOW) == 0 &&
 		found.st_dev == put->status.st_dev && found.st_ino == put->status.st_ino)
 		return PUT_OK;
-	if (number == EEXIST && if_absent)
+	if (errnum == EEXIST && if_absent)
 		return PUT_EXISTS;
-	if (is_final(number))
+	if (is_definite_failure(errnum))
 	{
-		local_fail_write(error, number, "create", put->path);
+		local_fail_write(error, errnum, "create", put->path);
 		return PUT_FAILED;
 	}
 	store_error_set(error, LAKE_ERROR_UNKNOWN_OUTCOME,
 					"could not determine whether \"%s\" was created: %s",
-					put->path, strerror(number));
+					put->path, strerror(errnum));
 	return PUT_UNKNOWN;
 }
 

@@ -13,9 +13,9 @@
 #include "io/local/local_path.h"
 #include "io/local/local_write.h"
 
-/* small writes are put together up to this size, a file */
+/* Small writes are buffered, up to this many bytes per file. */
 #define WRITE_BUFFER	((size_t) 32 << 10)
-#define WRITE_PIECE		((size_t) 8 << 20)
+#define WRITE_CHUNK		((size_t) 8 << 20)
 
 static void
 close_output(void *arg)
@@ -61,7 +61,7 @@ local_check_writable(StoreBackend *backend, LakeArena *arena, const char *path)
 		close(open_directory(backend, path, false));
 }
 
-/* ---- a file ---- */
+/* ---- files ---- */
 
 int
 local_create_file(int directory_fd, const char *name, const char *path,
@@ -72,7 +72,7 @@ local_create_file(int directory_fd, const char *name, const char *path,
 
 	if (fstat(directory_fd, status) < 0)
 	{
-		local_fail(error, errno, "inspect the directory of", path);
+		local_fail(error, errno, "stat the directory of", path);
 		return -1;
 	}
 	saved_umask = umask(0);
@@ -84,7 +84,7 @@ local_create_file(int directory_fd, const char *name, const char *path,
 		local_fail_write(error, errno, "create", path);
 	else if (fstat(fd, status) < 0)
 	{
-		local_fail(error, errno, "inspect", path);
+		local_fail(error, errno, "stat", path);
 		close(fd);
 		(void) unlinkat(directory_fd, name, 0);
 		return -1;
@@ -104,7 +104,7 @@ local_create(StoreBackend *backend, LakeArena *arena, const char *path)
 	int			fd;
 
 	if (name[0] == '\0' || strlen(name) > NAME_MAX)
-		lake_throw(LAKE_ERROR_INVALID, "\"%s\" cannot be a file's name", path);
+		lake_throw(LAKE_ERROR_INVALID, "invalid file name \"%s\"", path);
 	if (!local_temporary_name(path, temporary, &error))
 		store_error_throw(&error);
 	output->arena = arena;
@@ -126,7 +126,7 @@ local_create(StoreBackend *backend, LakeArena *arena, const char *path)
 	return &output->output;
 }
 
-/* the file that was created, or none */
+/* Reopen the temporary file, and verify that it is the one we created. */
 static void
 open_output(LocalOutput *output)
 {
@@ -139,7 +139,7 @@ open_output(LocalOutput *output)
 	if (output->fd < 0 || fstat(output->fd, &status) < 0)
 		local_throw_write(errno, "open", output->output.location);
 	if (status.st_dev != output->device || status.st_ino != output->inode)
-		lake_throw(LAKE_ERROR_IO, "file \"%s\" was replaced while it was written",
+		lake_throw(LAKE_ERROR_IO, "file \"%s\" was replaced while it was being written",
 				   output->output.location);
 }
 
@@ -162,9 +162,9 @@ local_write_all(int fd, const uint8_t *data, size_t size)
 static void
 write_out(LocalOutput *output, const uint8_t *data, size_t size)
 {
-	for (size_t done = 0; done < size; done += WRITE_PIECE)
+	for (size_t done = 0; done < size; done += WRITE_CHUNK)
 	{
-		size_t		len = size - done < WRITE_PIECE ? size - done : WRITE_PIECE;
+		size_t		len = size - done < WRITE_CHUNK ? size - done : WRITE_CHUNK;
 
 		if (!local_write_all(output->fd, data + done, len))
 			local_throw_write(errno, "write", output->output.location);
@@ -172,7 +172,7 @@ write_out(LocalOutput *output, const uint8_t *data, size_t size)
 	}
 }
 
-/* what is buffered, and more */
+/* Open the file and write the buffer followed by data, leaving it open. */
 static void
 flush(LocalOutput *output, const void *data, size_t size)
 {
@@ -182,7 +182,7 @@ flush(LocalOutput *output, const void *data, size_t size)
 	write_out(output, data, size);
 }
 
-/* some file systems say no earlier that there is no room */
+/* Check the result of close(), where some file systems report a full disk. */
 static void
 close_written(LocalOutput *output)
 {

@@ -1,5 +1,9 @@
 /*
  * Writing and deleting local files.
+ *
+ * Except for the first two helpers, each function implements the
+ * ObjectStoreOps member of the same name.  Failed system calls are reported
+ * as IO, DENIED or LIMIT.
  */
 #ifndef LAKE_LOCAL_WRITE_H
 #define LAKE_LOCAL_WRITE_H
@@ -33,14 +37,37 @@ extern int	local_create_file(int directory_fd, const char *name,
 /* Write all bytes to fd.  Returns false and sets errno on failure. */
 extern bool local_write_all(int fd, const uint8_t *data, size_t size);
 
-/* These implement the ObjectStoreOps members of the same names. */
+/*
+ * Throw unless the directory, or its nearest existing ancestor, is writable.
+ */
 extern void local_check_writable(StoreBackend *backend, LakeArena *arena,
 								 const char *path);
+
+/*
+ * Create a temporary file, and any missing directories, for writing path.
+ * The result is allocated in arena.  Throws INVALID for an empty or overlong
+ * name.
+ */
 extern OutputFile *local_create(StoreBackend *backend, LakeArena *arena,
 								const char *path);
+
+/*
+ * Append size bytes.  Small writes are buffered, so errors can be deferred.
+ */
 extern void local_write(OutputFile *output, const void *data, size_t size);
+
+/*
+ * Write any buffered data.  The file keeps its temporary name until synced.
+ */
 extern void local_finish(OutputFile *output);
+
+/* Close and delete the temporary file.  Never throws. */
 extern void local_abort(OutputFile *output);
+
+/*
+ * Delete files, ignoring absent ones.  Returns the number of failures, the
+ * last of which is described in error.  Never throws.
+ */
 extern size_t local_remove(StoreBackend *backend, const char *const *paths,
 						   size_t count, StoreError *error);
 

@@ -164,7 +164,7 @@ nothing_is_replaced(LakeArena *arena)
 	lake_store_put(other->store, second, bytes("x"));
 	lake_store_put(other->store, path, bytes("second"));
 	uncommitted_sync(s->store, s->store->puts);
-	CHECK_THROWS(LAKE_ERROR_IO, "exists already",
+	CHECK_THROWS(LAKE_ERROR_IO, "already exists",
 				 uncommitted_sync(other->store, other->store->puts));
 	CHECK(reads_as(arena, s->store, path, "first"));
 }

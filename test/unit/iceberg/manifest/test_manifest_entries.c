@@ -221,7 +221,7 @@ row_ids_that_cannot_be_told_are_corrupt(LakeArena *arena)
 	FixtureEntry entries[] = {{FIXTURE_DATA("/lake/a")}};
 	EntryIterator *walk = OPEN(entries, &file);
 
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "without row ids", entry_iterator_next(walk));
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "assigning row ids", entry_iterator_next(walk));
 }
 
 static void
@@ -332,7 +332,7 @@ impossible_values_are_corrupt(LakeArena *arena)
 	static const int64_t pairs[] = {INT64_C(1) << 40, 1};
 	EntryIterator *walk = open_counts(arena, 1, 0, "/lake/a", pairs, 1);
 
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "no field id", entry_iterator_next(walk));
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "invalid field id", entry_iterator_next(walk));
 	walk = open_counts(arena, 3, 0, "/lake/a", NULL, 0);
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "\"status\" of \"/lake/a\"",
 				 entry_iterator_next(walk));

@@ -187,7 +187,7 @@ row_ids_are_assigned_in_order(LakeArena *arena)
 	CHECK_INT(lake_write_list(lake, "list2.avro", header, listed, 5), 1000);
 	header.format_version = 3;
 	header.first_row_id = INT64_MAX - 374;
-	CHECK_THROWS(LAKE_ERROR_LIMIT, "no more row ids",
+	CHECK_THROWS(LAKE_ERROR_LIMIT, "run out of row ids",
 				 lake_write_list(lake, "list3.avro", header, listed, 5));
 }
 

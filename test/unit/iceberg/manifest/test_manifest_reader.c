@@ -175,10 +175,10 @@ row_ids_need_record_counts(LakeArena *arena)
 	FixtureEntry entries[] = {{FIXTURE_DATA("/lake/a")}};
 	Opened	   *opened = OPEN(entries, &last);
 
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "without row ids", next(opened));
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "assigning row ids", next(opened));
 	entries[0].record_count = -1;
 	opened = OPEN(entries, &file);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "without row ids", next(opened));
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "assigning row ids", next(opened));
 }
 
 static void

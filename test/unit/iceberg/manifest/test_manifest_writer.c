@@ -540,16 +540,16 @@ contents_are_not_mixed(LakeArena *arena)
 	ManifestWriter *data = lake_manifest(lake, "a.avro", spec, false, 88);
 	ManifestWriter *deletes = lake_manifest(lake, "b.avro", spec, true, 88);
 
-	CHECK_THROWS(LAKE_ERROR_INTERNAL, "added to a manifest of data",
+	CHECK_THROWS(LAKE_ERROR_INTERNAL, "to a data manifest",
 				 manifest_writer_add(data, lake_random_file(lake,
 															WRITTEN_POSITION_DELETES, spec)));
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "is data in a manifest of deletes",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "is data in a delete manifest",
 				 manifest_writer_add(deletes, lake_random_file(lake,
 															   WRITTEN_DATA, spec)));
-	CHECK_THROWS(LAKE_ERROR_INTERNAL, "no deletion vectors",
+	CHECK_THROWS(LAKE_ERROR_INTERNAL, "not support deletion vectors",
 				 manifest_writer_add(deletes, lake_random_file(lake,
 															   WRITTEN_DELETION_VECTOR, spec)));
-	CHECK_THROWS(LAKE_ERROR_INTERNAL, "no deletes",
+	CHECK_THROWS(LAKE_ERROR_INTERNAL, "not support delete files",
 				 lake_manifest(lake_create(arena, 1), "c.avro", spec, true,
 							   88));
 }

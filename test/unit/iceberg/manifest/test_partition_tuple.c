@@ -79,7 +79,7 @@ integers_have_to_fit(LakeArena *arena)
 	CHECK_INT(read_as(arena, &date, int_slot(-1)).i, -1);
 	CHECK_INT(read_as(arena, &stamp, int_slot(INT64_MIN)).i, INT64_MIN);
 	CHECK_INT(read_as(arena, &boolean, int_slot(1)).i, 1);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "field \"p\" is no int",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "field \"p\" is not a valid int",
 				 read_as(arena, &int_type, int_slot(INT64_C(1) << 31)));
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "no date",
 				 read_as(arena, &date, int_slot(-(INT64_C(1) << 32))));
@@ -207,7 +207,7 @@ lists_are_no_partition_values(LakeArena *arena)
 
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "\"p\" is a list",
 				 key_of(arena, NULL, &list));
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "no int", read_as(arena, &type, list));
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "not a valid int", read_as(arena, &type, list));
 }
 
 static void

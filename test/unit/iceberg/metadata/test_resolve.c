@@ -140,16 +140,16 @@ unknown_ids_name_the_nearest(LakeArena *arena)
 	/* ids that went through a double come out as their neighbours */
 	CHECK_THROWS_HINT(LAKE_ERROR_UNDEFINED,
 					  "snapshot 42 does not exist",
-					  "nearest of its 5 snapshots is 40 of 1970-01-01 00:00:02.5"
-					  "+00, the oldest is 10 of 1970-01-01 00:00:01+00;",
+					  "nearest of its 5 snapshots is 40 (1970-01-01 00:00:02.5"
+					  "+00), the oldest is 10 (1970-01-01 00:00:01+00);",
 					  resolve_id(arena, table, 42));
 	CHECK_THROWS_HINT(LAKE_ERROR_UNDEFINED,
 					  "snapshot -9223372036854775808",
-					  "nearest of its 5 snapshots, and the oldest, is 10 of",
+					  "nearest of its 5 snapshots, and the oldest, is 10 (",
 					  resolve_id(arena, table, INT64_MIN));
 	CHECK_THROWS_HINT(LAKE_ERROR_UNDEFINED,
 					  "snapshot 1 does not exist",
-					  "only snapshot is 10 of 1970-01-01 00:00:01+00.",
+					  "only snapshot is 10 (1970-01-01 00:00:01+00).",
 					  resolve_id(arena, open_table(arena, TABLE
 												   ",\"snapshots\":["
 												   SNAPSHOT("10", "1000", "")
@@ -200,7 +200,7 @@ times_before_the_first_entry_name_it(LakeArena *arena)
 
 	CHECK_THROWS_HINT(LAKE_ERROR_UNDEFINED,
 					  "no snapshot at 1970-01-01 00:00:00.999",
-					  "first snapshot that is known is 10 of 1970-01-01 00:00:01",
+					  "earliest known snapshot is 10 (1970-01-01 00:00:01",
 					  resolve_time(arena, table, 999999));
 	CHECK_THROWS(LAKE_ERROR_UNDEFINED, "no snapshot at",
 				 resolve_time(arena, table, INT64_MIN));
@@ -251,7 +251,7 @@ the_log_need_not_be_in_order(LakeArena *arena)
 	CHECK_INT(resolve_time(arena, table, 4102444800000000).snapshot->id, 3);
 	CHECK_THROWS_HINT(LAKE_ERROR_UNDEFINED,
 					  "no snapshot at",
-					  "is 2 of",
+					  "is 2 (",
 					  resolve_time(arena, table, 19999));
 }
 
@@ -264,7 +264,7 @@ times_without_a_log_name_the_current_snapshot(LakeArena *arena)
 
 	CHECK_THROWS_HINT(LAKE_ERROR_UNDEFINED,
 					  "no snapshot at",
-					  "current snapshot, 1 of 1970-01-01 00:00:05",
+					  "current snapshot is 1 (1970-01-01 00:00:05",
 					  resolve_time(arena, trimmed, INT64_MAX));
 	CHECK_THROWS_HINT(LAKE_ERROR_UNDEFINED,
 					  "no snapshot at",
@@ -285,15 +285,15 @@ times_of_expired_snapshots_name_the_nearest_that_is_left(LakeArena *arena)
 
 	CHECK_THROWS_HINT(LAKE_ERROR_UNDEFINED,
 					  "snapshot 1, which was current at",
-					  "nearest that is left is 3 of 1970-01-01 00:00:09",
+					  "nearest remaining snapshot is 3 (1970-01-01 00:00:09",
 					  resolve_time(arena, table, 1500000));
 	CHECK_THROWS_HINT(LAKE_ERROR_UNDEFINED,
 					  "no snapshot at",
-					  "first snapshot that is known is 3 of",
+					  "earliest known snapshot is 3 (",
 					  resolve_time(arena, table, 0));
 	CHECK_THROWS_HINT(LAKE_ERROR_UNDEFINED,
 					  "has expired",
-					  "No snapshot",
+					  "All snapshots",
 					  resolve_time(arena, none, 1500000));
 }
 
@@ -308,10 +308,10 @@ times_beyond_the_calendar_are_named(LakeArena *arena)
 
 	CHECK_THROWS_HINT(LAKE_ERROR_UNDEFINED,
 					  "no snapshot at",
-					  "1 of 9223372036854775807 ms",
+					  "1 (9223372036854775807 ms",
 					  resolve_time(arena, table, INT64_MAX));
 	CHECK_THROWS_HINT(LAKE_ERROR_UNDEFINED, "2 does not exist",
-					  "1 of 9223372036854775807 ms",
+					  "1 (9223372036854775807 ms",
 					  resolve_id(arena, table, 2));
 }
 
@@ -351,7 +351,7 @@ numeric_names_are_names(LakeArena *arena)
 	CHECK_INT(resolve_id(arena, table, 20).snapshot->id, 20);
 	CHECK_THROWS_HINT(LAKE_ERROR_UNDEFINED,
 					  "\"30\" does not exist",
-					  "is the id of a snapshot",
+					  "is a snapshot ID",
 					  resolve_ref(arena, table, "30"));
 }
 
@@ -379,7 +379,7 @@ main_of_an_empty_table_has_no_snapshot(LakeArena *arena)
 	CHECK(version.is_branch);
 	CHECK_THROWS_HINT(LAKE_ERROR_UNDEFINED,
 					  "\"v1\" does not exist",
-					  "has none",
+					  "has no branches or tags",
 					  resolve_ref(arena, table, "v1"));
 }
 
@@ -402,7 +402,7 @@ unknown_refs_name_those_that_are_there(LakeArena *arena)
 					  resolve_ref(arena, many, "Audti"));
 	CHECK_THROWS_HINT(LAKE_ERROR_UNDEFINED,
 					  "\"xyz\" does not exist",
-					  "has 6, which lake.refs lists",
+					  "6 branches and tags",
 					  resolve_ref(arena, many, "xyz"));
 	CHECK_THROWS(LAKE_ERROR_UNDEFINED, "\"\" does not exist",
 				 resolve_ref(arena, many, ""));

@@ -361,7 +361,7 @@ a_file_that_does_not_reach_the_disk_is_not_named(LakeArena *arena)
 	put(s, "a", "1");
 	put(s, "b", "2");
 	fail(CALL_FSYNC, 2, EIO);
-	CHECK_THROWS(LAKE_ERROR_IO, "flush to disk",
+	CHECK_THROWS(LAKE_ERROR_IO, "could not fsync \"",
 				 uncommitted_sync(s->store, s->store->puts));
 	CHECK(strstr(done, "link") == NULL);
 	end_transaction(s);
@@ -376,7 +376,7 @@ a_directory_that_does_not_reach_the_disk_takes_names_back(LakeArena *arena)
 	put(s, "p/a", "1");
 	put(s, "q/b", "2");
 	fail(CALL_FSYNC, 4, EIO);
-	CHECK_THROWS(LAKE_ERROR_IO, "flush directory",
+	CHECK_THROWS(LAKE_ERROR_IO, "fsync directory",
 				 uncommitted_sync(s->store, s->store->puts));
 	CHECK(strstr(done, "link b") != NULL);
 	end_transaction(s);
@@ -483,7 +483,7 @@ a_name_that_is_not_durable_is_given_all_the_same(LakeArena *arena)
 	put(s, ".next", "1");
 	uncommitted_sync(s->store, s->store->puts);
 	fail(CALL_FSYNC, 2, EIO);
-	CHECK_THROWS(LAKE_ERROR_IO, "flush directory",
+	CHECK_THROWS(LAKE_ERROR_IO, "fsync directory",
 				 commit(s));
 	CHECK(uncommitted_is_kept(s->store->puts));
 	CHECK(access(at(s, "v1"), F_OK) == 0);

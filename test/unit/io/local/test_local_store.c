@@ -161,7 +161,7 @@ reading_past_the_end_is_corrupt(LakeArena *arena)
 	char		out[16];
 
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, path, lake_file_read(file, 8, 3, out));
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "byte 8",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "offset 8",
 				 lake_file_read(file, 8, 3, out));
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "", lake_file_read(file, 11, 0, out));
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "",
