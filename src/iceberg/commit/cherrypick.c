@@ -1,17 +1,15 @@
 /*
- * Cherry-picks: main takes over what another snapshot has done, which was staged
- * for an audit, is on a branch, or was rolled back.
+ * Cherry-picking: applying the changes of a snapshot to the main branch.
  *
- * Where that snapshot follows main's head, main moves to it.  Else its files are
- * added once more by a snapshot of the commit's own, which is sound for appends
- * and for overwrites of whole partitions alone: what else has been done was
- * done to files that main need not have.  Its manifests say which files; they
- * are copied entry by entry, since there may be very many.
+ * The snapshot may have been staged for an audit, written to another branch,
+ * or rolled back. If it is a child of main's head, main can be fast-forwarded
+ * to it. Otherwise we replay it, by creating a new snapshot that adds the
+ * same data files. That is safe only for appends and for overwrites of whole
+ * partitions; other operations depend on files that main may not contain.
  *
- * Whether main moves is settled by the first attempt: its result has been
- * returned to the user.
- *
- * Reference, 7.2; decisions, 6.10.
+ * The first attempt chooses between fast-forward and replay. Retries cannot
+ * change that choice, because the user has already seen the resulting
+ * snapshot id.
  */
 #include <string.h>
 
@@ -43,7 +41,7 @@ text_bytes(const char *text)
 	return (LakeBytes) {(const uint8_t *) text, strlen(text)};
 }
 
-/* puts a copy of the key into a set, once; returns it, or NULL */
+/* Adds a copy of key to set and returns it, or NULL for a duplicate. */
 static const char *
 add_to_set(BytesMap *set, LakeBytes key)
 {
@@ -57,17 +55,20 @@ add_to_set(BytesMap *set, LakeBytes key)
 	return copy;
 }
 
-/* ---- has it been done already? ---- */
+/* ---- detecting repeated cherry-picks ---- */
 
 static bool
-has_pair(const SnapshotInfo *info, const char *key, const char *value)
+summary_contains(const SnapshotInfo *info, const char *key, const char *value)
 {
 	const char *found = snapshot_summary_value(info, key);
 
 	return found != NULL && value != NULL && strcmp(found, value) == 0;
 }
 
-/* does an ancestor of main say that it has done the same? */
+/*
+ * Returns a conflict if this ancestor of main is the picked snapshot, is a
+ * cherry-pick of it, or has published the same wap.id.
+ */
 static const Conflict *
 check_ancestor(const LakeCommit *commit, const SnapshotInfo *picked,
 			   const SnapshotInfo *ancestor)
@@ -80,15 +81,13 @@ check_ancestor(const LakeCommit *commit, const SnapshotInfo *picked,
 		return conflict_make(commit->arena, CONFLICT_HISTORY,
 							 "Snapshot %s is the current snapshot or one of "
 							 "its ancestors.", id);
-	if (has_pair(ancestor, "source-snapshot-id", id))
+	if (summary_contains(ancestor, "source-snapshot-id", id))
 		return conflict_make(commit->arena, CONFLICT_HISTORY,
-							 "Snapshot %s has been picked already, by "
-							 "snapshot %lld.", id, (long long) ancestor->id);
-	if (has_pair(ancestor, "wap.id", wap_id) ||
-		has_pair(ancestor, "published-wap-id", wap_id))
+							 "Snapshot %s has already been cherry-picked as snapshot %lld.", id, (long long) ancestor->id);
+	if (summary_contains(ancestor, "wap.id", wap_id) ||
+		summary_contains(ancestor, "published-wap-id", wap_id))
 		return conflict_make(commit->arena, CONFLICT_HISTORY,
-							 "Changes with wap.id \"%s\" have been published "
-							 "already, by snapshot %lld.", wap_id,
+							 "Changes with wap.id \"%s\" have already been published by snapshot %lld.", wap_id,
 							 (long long) ancestor->id);
 	return NULL;
 }
@@ -98,13 +97,13 @@ check_ancestors(const LakeCommit *commit, const SnapshotIndex *index,
 				const bool *is_ancestor, const SnapshotInfo *picked)
 {
 	LakeArena  *arena = lake_arena_create(commit->scratch, "ancestor");
-	SnapshotIterator *walk = iceberg_walk_snapshots(commit->scratch,
+	SnapshotIterator *iter = iceberg_walk_snapshots(commit->scratch,
 													   commit->head);
 	const SnapshotInfo *info;
 	const Conflict *conflict = NULL;
 
 	while (conflict == NULL &&
-		   (info = snapshot_iterator_next(walk, arena)) != NULL)
+		   (info = snapshot_iterator_next(iter, arena)) != NULL)
 	{
 		lake_check_interrupts();
 		if (is_ancestor[snapshot_index_find(index, info->id) -
@@ -116,56 +115,63 @@ check_ancestors(const LakeCommit *commit, const SnapshotIndex *index,
 	return conflict;
 }
 
-/* as manifest_reader_partition_key has it */
+/*
+ * Records the current entry's partition as replaced. The key must have the
+ * format that manifest_reader_partition_key() produces.
+ */
 static void
-note_partition(Pick *pick, const EntryIterator *walk,
+record_partition(CherryPick *pick, const EntryIterator *iter,
 			   const LakePartitionSpec *spec)
 {
 	LakeBuffer *key = &pick->key;
 
 	key->len = 0;
 	buffer_append(key, &spec->id, sizeof spec->id);
-	entry_iterator_partition_key(walk, key);
+	entry_iterator_partition_key(iter, key);
 	(void) add_to_set(&pick->partitions, (LakeBytes) {key->data, key->len});
-	pick->is_of_all |= partition_spec_is_unpartitioned(spec);
+	pick->replaces_all |= partition_spec_is_unpartitioned(spec);
 }
 
+/* Records a data file that the picked snapshot added. */
 static void
-note_added(LakeCommit *commit, const IcebergEntry *entry,
-		   const EntryIterator *walk, const LakePartitionSpec *spec,
+record_added_file(LakeCommit *commit, const IcebergEntry *entry,
+		   const EntryIterator *iter, const LakePartitionSpec *spec,
 		   LakeArena *arena)
 {
-	Pick	   *pick = commit->pick;
+	CherryPick	   *pick = commit->pick;
 	const char *path = add_to_set(&pick->added, entry->path);
 	LakeFileStatus status;
 
-	/* the snapshot would be of no use without */
+	/* Fail now rather than commit a reference to a missing file. */
 	if (path != NULL)
 		lake_file_stat(commit->options->store, arena, path, "data file",
 					   &status);
 	summary_add_entry(pick->summary, entry, spec,
-					  entry_iterator_partition(walk, arena));
+					  entry_iterator_partition(iter, arena));
 	if (pick->is_overwrite)
-		note_partition(pick, walk, spec);
+		record_partition(pick, iter, spec);
 }
 
-/* what the picked snapshot has done to the files of one of its manifests */
+/*
+ * Records the data files that the picked snapshot added or removed in one
+ * manifest. Returns a conflict for changes that cannot be replayed.
+ */
 static const Conflict *
 read_manifest(LakeCommit *commit, const ManifestFile *manifest,
 			  LakeBuffer *removed)
 {
-	Pick	   *pick = commit->pick;
+	CherryPick	   *pick = commit->pick;
 	LakeArena  *arena = lake_arena_create(commit->scratch, "picked manifest");
 	LakeArena  *values = lake_arena_create(arena, "picked file");
 	const LakePartitionSpec *spec = commit_source_spec(commit, manifest);
-	EntryIterator *walk = entry_iterator_open(arena, commit->head,
+	EntryIterator *iter = entry_iterator_open(arena, commit->head,
 											  commit->options->store, manifest, spec,
 											  false);
 	const Conflict *conflict = NULL;
 	const IcebergEntry *entry;
 	bool		has_added = false;
 
-	while (conflict == NULL && (entry = entry_iterator_next(walk)) != NULL)
+	while (conflict == NULL && (entry = entry_iterator_next(iter)) != NULL)
 	{
 		RemovedFile file = {.content_offset = -1};
 
@@ -175,19 +181,17 @@ read_manifest(LakeCommit *commit, const ManifestFile *manifest,
 			continue;
 		if (entry->status == STATUS_ADDED && entry->content == CONTENT_DATA)
 		{
-			note_added(commit, entry, walk, spec, values);
+			record_added_file(commit, entry, iter, spec, values);
 			has_added = true;
 		}
 		else if (entry->status == STATUS_ADDED ||
 				 (entry->content == CONTENT_DATA && !pick->is_overwrite))
 			conflict = conflict_make(commit->arena, CONFLICT_HISTORY,
-									 "Snapshot %lld has deleted rows, too, as "
-									 "\"%.*s\" shows: it can be picked only "
-									 "where it follows the current snapshot.",
+									 "Snapshot %lld also deletes rows (file \"%.*s\"), so it can be cherry-picked only if it is a child of the current snapshot.",
 									 (long long) pick->snapshot_id,
 									 (int) entry->path.len,
 									 (const char *) entry->path.data);
-		/* deletes go with the data, or reached nothing any more */
+		/* Ignore removed delete files; they are cleaned up with the data. */
 		else if (entry->content == CONTENT_DATA)
 		{
 			file.path = add_to_set(&pick->removed, entry->path);
@@ -207,10 +211,11 @@ read_manifest(LakeCommit *commit, const ManifestFile *manifest,
 	return conflict;
 }
 
+/* Loads the picked snapshot's changes and makes them the commit's. */
 static const Conflict *
 read_changes(LakeCommit *commit)
 {
-	Pick	   *pick = commit->pick;
+	CherryPick	   *pick = commit->pick;
 	const LakeSnapshot *picked = iceberg_find_snapshot(commit->arena,
 													   commit->head,
 													   pick->snapshot_id);
@@ -243,20 +248,23 @@ read_changes(LakeCommit *commit)
 	return conflict;
 }
 
-/* ---- what main has by now ---- */
+/* ---- validation against the current contents of main ---- */
 
 static bool
-is_replaced(const Pick *pick, const ManifestTuple *tuple)
+is_replaced(const CherryPick *pick, const ManifestTuple *tuple)
 {
-	return pick->is_of_all ||
+	return pick->replaces_all ||
 		bytes_map_find(&pick->partitions, tuple->key) != NULL;
 }
 
-/* a data file that must not be there */
+/*
+ * Returns a conflict if a manifest of main already contains one of the files
+ * to be added, or has a new file in a partition to be replaced.
+ */
 static const Conflict *
 check_data(const LakeCommit *commit, const ManifestContents *contents)
 {
-	const Pick *pick = commit->pick;
+	const CherryPick *pick = commit->pick;
 
 	for (size_t i = 0; i < contents->file_count; i++)
 	{
@@ -265,26 +273,26 @@ check_data(const LakeCommit *commit, const ManifestContents *contents)
 
 		if (bytes_map_find(&pick->added, path) != NULL)
 			return conflict_make(commit->arena, CONFLICT_HISTORY,
-								 "Data file \"%s\", which snapshot %lld has "
-								 "added, is in the table already.", file->path,
+								 "Data file \"%s\", added by snapshot %lld, is already in the table.", file->path,
 								 (long long) pick->snapshot_id);
 		if (pick->is_overwrite && is_replaced(pick, file->tuple) &&
 			bytes_map_find(&pick->removed, path) == NULL)
 			return conflict_make(commit->arena, CONFLICT_HISTORY,
-								 "Data file \"%s\" is in a partition that "
-								 "snapshot %lld replaces, and was not there "
-								 "then.", file->path,
+								 "Data file \"%s\" has since been added to a partition that snapshot %lld replaces.", file->path,
 								 (long long) pick->snapshot_id);
 	}
 	return NULL;
 }
 
-/* rows of the partitions that have been deleted since would come back */
+/*
+ * Returns a conflict if rows have been deleted from a replaced partition
+ * since base_number. The overwrite would bring them back.
+ */
 static const Conflict *
 check_deletes(const LakeCommit *commit, const ManifestContents *contents,
 			  int64_t base_number)
 {
-	const Pick *pick = commit->pick;
+	const CherryPick *pick = commit->pick;
 
 	for (size_t i = 0; i < contents->delete_count; i++)
 	{
@@ -296,7 +304,7 @@ check_deletes(const LakeCommit *commit, const ManifestContents *contents,
 			  partition_spec_is_unpartitioned(&contents->spec))))
 			return conflict_make(commit->arena, CONFLICT_HISTORY,
 								 "Rows of a partition that snapshot %lld "
-								 "replaces have been deleted since then, by "
+								 "replaces have since been deleted by "
 								 "\"%.*s\".", (long long) pick->snapshot_id,
 								 (int) file->entry.path.len,
 								 (const char *) file->entry.path.data);
@@ -304,7 +312,10 @@ check_deletes(const LakeCommit *commit, const ManifestContents *contents,
 	return NULL;
 }
 
-/* base_number: the sequence number of what the picked snapshot followed */
+/*
+ * Checks all manifests of main. base_number is the sequence number of the
+ * picked snapshot's parent.
+ */
 static const Conflict *
 check_head(LakeCommit *commit, int64_t base_number)
 {
@@ -321,13 +332,13 @@ check_head(LakeCommit *commit, int64_t base_number)
 		LakeArena  *arena;
 		const LakePartitionSpec *spec;
 		const ManifestContents *contents;
-		LakeErrorContext frame;
+		LakeErrorContext errctx;
 
 		lake_check_interrupts();
 		if (manifests[i].live_files == 0 ||
 			(manifests[i].has_deletes && !commit->pick->is_overwrite))
 			continue;
-		lake_context_push(&frame, "reading manifest", manifests[i].path);
+		lake_context_push(&errctx, "reading manifest", manifests[i].path);
 		arena = lake_arena_create(commit->scratch, "manifest");
 		contents = manifest_contents_get(arena, arena, commit->head,
 										 commit->options->store, &manifests[i],
@@ -336,16 +347,19 @@ check_head(LakeCommit *commit, int64_t base_number)
 		if (conflict == NULL && commit->pick->is_overwrite)
 			conflict = check_deletes(commit, contents, base_number);
 		lake_arena_destroy(arena);
-		lake_context_pop(&frame);
+		lake_context_pop(&errctx);
 	}
 	return conflict;
 }
 
-/* ---- doing it again ---- */
+/* ---- replaying a snapshot ---- */
 
-/* appends, and overwrites of whole partitions that main has in its history */
+/*
+ * Returns a conflict unless the snapshot is an append, or a partition
+ * overwrite whose parent, if any, is an ancestor of main.
+ */
 static const Conflict *
-check_kind(const LakeCommit *commit, const SnapshotInfo *picked,
+check_replayable(const LakeCommit *commit, const SnapshotInfo *picked,
 		   const SnapshotInfo *base, bool is_base_known)
 {
 	const char *operation = picked->operation == NULL ? "unknown" :
@@ -355,22 +369,19 @@ check_kind(const LakeCommit *commit, const SnapshotInfo *picked,
 		return NULL;
 	if (!commit->pick->is_overwrite)
 		return conflict_make(commit->arena, CONFLICT_HISTORY,
-							 "Snapshot %lld does not follow the current "
-							 "snapshot, and its operation is %s: only appends "
-							 "and overwrites of whole partitions can be picked "
-							 "then.", (long long) picked->id, operation);
+							 "Snapshot %lld is not a child of the current snapshot, and its operation is %s. In that case, only appends and overwrites of whole partitions can be cherry-picked.", (long long) picked->id, operation);
 	if (picked->has_parent && (base == NULL || !is_base_known))
 		return conflict_make(commit->arena, CONFLICT_HISTORY,
 							 "Snapshot %lld replaces partitions of snapshot "
-							 "%lld, which is not known as an ancestor of the "
+							 "%lld, which is not a known ancestor of the "
 							 "current one.", (long long) picked->id,
 							 (long long) picked->parent_id);
 	return NULL;
 }
 
-/* the caller's pairs for the summary, and whose work it is */
+/* Extends the caller's summary entries with the origin of the changes. */
 static void
-set_pairs(LakeCommit *commit, const SnapshotInfo *picked)
+set_summary_pairs(LakeCommit *commit, const SnapshotInfo *picked)
 {
 	const CommitOptions *options = commit->options;
 	const char *wap_id = snapshot_summary_value(picked, "wap.id");
@@ -392,21 +403,22 @@ set_pairs(LakeCommit *commit, const SnapshotInfo *picked)
 	commit->pair_count = (int) (count / 2);
 }
 
+/* Creates a snapshot on main that repeats the picked one's changes. */
 static const Conflict *
-pick_again(LakeCommit *commit, const SnapshotInfo *picked,
+replay_snapshot(LakeCommit *commit, const SnapshotInfo *picked,
 		   const SnapshotIndex *index, const bool *is_ancestor)
 {
-	Pick	   *pick = commit->pick;
+	CherryPick	   *pick = commit->pick;
 	const SnapshotInfo *base = picked->has_parent ?
 		snapshot_index_find(index, picked->parent_id) : NULL;
 	const Conflict *conflict;
 
-	pick->is_overwrite = has_pair(picked, "replace-partitions", "true") &&
+	pick->is_overwrite = summary_contains(picked, "replace-partitions", "true") &&
 		picked->operation != NULL &&
 		strcmp(picked->operation, "overwrite") == 0;
-	conflict = check_kind(commit, picked, base, base != NULL &&
+	conflict = check_replayable(commit, picked, base, base != NULL &&
 						  is_ancestor[base - index->snapshots]);
-	/* the transaction's own is made anew with each attempt */
+	/* A snapshot of this transaction is rebuilt by every attempt. */
 	if (conflict == NULL &&
 		(!pick->is_read || commit_is_own(commit, picked->id)))
 		conflict = read_changes(commit);
@@ -415,7 +427,7 @@ pick_again(LakeCommit *commit, const SnapshotInfo *picked,
 							  base->sequence_number);
 	if (conflict != NULL)
 		return conflict;
-	set_pairs(commit, picked);
+	set_summary_pairs(commit, picked);
 	conflict = commit_snapshot_build(commit);
 	if (conflict != NULL || commit->manifest_list == NULL)
 		return conflict;
@@ -424,39 +436,39 @@ pick_again(LakeCommit *commit, const SnapshotInfo *picked,
 	return NULL;
 }
 
-/* ---- the pick ---- */
+/* ---- choosing between fast-forward and replay ---- */
 
+/* Throws on the first attempt, and returns a conflict on a retry. */
 static const Conflict *
-make_missing(const LakeCommit *commit)
+report_missing_snapshot(const LakeCommit *commit)
 {
 	int64_t		id = commit->options->history->snapshot_id;
 
 	if (commit->attempt == 1)
 		resolve_throw_no_snapshot(commit->scratch, commit->head, id);
 	return conflict_make(commit->arena, CONFLICT_HISTORY,
-						 "Snapshot %lld, which this transaction has picked, "
+						 "Snapshot %lld, which this transaction has cherry-picked, "
 						 "has been removed by a concurrent commit.",
 						 (long long) id);
 }
 
-/* main moves to the picked snapshot, if that is what it did at first */
+/* Moves main to the picked snapshot, which must still be a child of it. */
 static const Conflict *
-go_forward(LakeCommit *commit, bool follows)
+fast_forward(LakeCommit *commit, bool is_child)
 {
 	int64_t		id = commit->pick->snapshot_id;
 
-	if (!follows)
+	if (!is_child)
 		return conflict_make(commit->arena, CONFLICT_HISTORY,
 							 "Snapshot %lld, to which this transaction has "
-							 "moved the branch \"main\", does not follow the "
-							 "current snapshot any more.", (long long) id);
+							 "moved the branch \"main\", is no longer a child of the current snapshot.", (long long) id);
 	updates_move_branch(commit->updates, commit->head, "main", id);
 	commit->result_id = id;
 	return NULL;
 }
 
 const Conflict *
-pick_update(LakeCommit *commit)
+cherrypick_update(LakeCommit *commit)
 {
 	const HistoryChange *history = commit->options->history;
 	const LakeSnapshot *head = commit->parent;
@@ -464,12 +476,12 @@ pick_update(LakeCommit *commit)
 	const SnapshotInfo *picked;
 	const bool *is_ancestor;
 	const Conflict *conflict;
-	bool		follows;
+	bool		is_child;
 
-	/* it is read here, so that main never leads to one that cannot be */
+	/* Parse the snapshot, so that main never points to an invalid one. */
 	if (iceberg_find_snapshot(commit->scratch, commit->head,
 							  history->snapshot_id) == NULL)
-		return make_missing(commit);
+		return report_missing_snapshot(commit);
 	picked = snapshot_info_read(commit->scratch,
 								snapshot_find_text(commit->head,
 												   history->snapshot_id));
@@ -479,25 +491,25 @@ pick_update(LakeCommit *commit)
 	conflict = check_ancestors(commit, index, is_ancestor, picked);
 	if (conflict != NULL)
 		return conflict;
-	follows = head == NULL ? !picked->has_parent :
+	is_child = head == NULL ? !picked->has_parent :
 		picked->has_parent && picked->parent_id == head->id;
 	if (commit->pick == NULL)
 	{
 		commit->pick = lake_alloc(commit->arena, sizeof *commit->pick);
 		commit->pick->snapshot_id = history->snapshot_id;
-		commit->pick->is_forward = follows && history->may_fast_forward;
+		commit->pick->is_fast_forward = is_child && history->may_fast_forward;
 	}
-	if (commit->pick->is_forward)
-		return go_forward(commit, follows);
-	return pick_again(commit, picked, index, is_ancestor);
+	if (commit->pick->is_fast_forward)
+		return fast_forward(commit, is_child);
+	return replay_snapshot(commit, picked, index, is_ancestor);
 }
 
-Pick *
-pick_restart(LakeArena *arena, const Pick *original)
+CherryPick *
+cherrypick_restart(LakeArena *arena, const CherryPick *original)
 {
-	Pick	   *pick = lake_alloc(arena, sizeof *pick);
+	CherryPick	   *pick = lake_alloc(arena, sizeof *pick);
 
 	pick->snapshot_id = original->snapshot_id;
-	pick->is_forward = original->is_forward;
+	pick->is_fast_forward = original->is_fast_forward;
 	return pick;
 }

@@ -1,6 +1,5 @@
 /*
- * Cherry-picks: main takes over what another snapshot has done, which was staged
- * for an audit, is on a branch, or was rolled back.
+ * Cherry-picking: applying the changes of a snapshot to the main branch.
  */
 #ifndef LAKE_CHERRYPICK_H
 #define LAKE_CHERRYPICK_H
@@ -8,10 +7,17 @@
 #include "iceberg/commit/commit_state.h"
 #include "table/changes.h"
 
-/* Copies the decisions of the first attempt, but none of its files. */
-extern Pick *pick_restart(LakeArena *arena, const Pick *original);
+/*
+ * Returns fresh state, in arena, for a copy of a commit. It keeps the
+ * original's choice between fast-forward and replay, but none of its files.
+ */
+extern CherryPick *cherrypick_restart(LakeArena *arena, const CherryPick *original);
 
-/* history_update() for HISTORY_CHERRYPICK */
-extern const Conflict *pick_update(LakeCommit *commit);
+/*
+ * Adds the updates for HISTORY_CHERRYPICK to the current attempt. See
+ * history_update() for the result. Throws MISSING if a data file to be
+ * replayed no longer exists.
+ */
+extern const Conflict *cherrypick_update(LakeCommit *commit);
 
 #endif							/* LAKE_CHERRYPICK_H */

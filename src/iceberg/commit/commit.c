@@ -1,17 +1,18 @@
 /*
- * Commits: from changes and the head of a table to the files of its next version,
- * as often as somebody else was faster.
+ * Building a commit, and rebuilding it when another writer commits first.
  *
- * What does not depend on the head is written once: manifests of new files know
- * neither sequence number nor parent, which the manifest list tells.  Manifests
- * that were filtered or merged are used again as long as their inputs are in
- * the head's list.  Whatever an attempt does not list is discarded, so that at
- * the end the put set has what the snapshot needs and no more.
+ * Each attempt applies the changes to one version of the table (the head). It
+ * writes manifests and a manifest list, and returns updates for the catalog.
  *
- * A transaction may have several commits, each on top of the last one's result.
- * Their updates accumulate, and the catalog applies them as one change.
+ * Retries reuse as much as possible. Manifests of new files do not depend on
+ * the head, because their entries inherit the sequence number. Filtered and
+ * merged manifests are reused while the head still contains their inputs.
+ * Files that an attempt no longer needs are discarded.
  *
- * Reference, section 5.
+ * A transaction may have a chain of commits, each built on the result of the
+ * previous one. The catalog applies their updates as one change.
+ *
+ * Iceberg spec, "Commit Conflict Resolution and Retry".
  */
 #include <string.h>
 
@@ -41,9 +42,9 @@
 #include "table/format.h"
 #include "table/history.h"
 
-/* ---- the commit ---- */
+/* ---- creating a commit ---- */
 
-/* positive, as all snapshot ids are */
+/* Returns a random positive snapshot id. */
 static int64_t
 random_id(void)
 {
@@ -81,9 +82,9 @@ iceberg_commit_create(LakeArena *arena, const CommitOptions *options)
 	return commit;
 }
 
-/* ---- what a head must be like ---- */
+/* ---- checking the head ---- */
 
-/* NULL, or why nothing can be committed to the head */
+/* Returns a conflict if the table's UUID has changed. */
 static const Conflict *
 check_head(LakeCommit *commit)
 {
@@ -94,26 +95,28 @@ check_head(LakeCommit *commit)
 			lake_strdup(commit->arena, uuid);
 	else if (uuid != NULL && strcmp(uuid, commit->table_uuid) != 0)
 		return conflict_make(commit->arena, CONFLICT_TABLE,
-							 "The table has been dropped and created anew: "
-							 "its uuid is %s, no longer %s.",
+							 "The table has been dropped and recreated: its UUID is now %s instead of %s.",
 							 uuid,
 							 commit->table_uuid);
 	return NULL;
 }
 
 static const char *
-branch_of(const LakeCommit *commit)
+target_branch(const LakeCommit *commit)
 {
 	const char *branch = commit->options->branch;
 
 	return branch == NULL ? "main" : branch;
 }
 
-/* finds the parent; NULL, or why there is no such branch */
+/*
+ * Sets commit->parent to the head of the target branch. Returns a conflict if
+ * there is no such branch.
+ */
 static const Conflict *
 find_branch(LakeCommit *commit)
 {
-	const char *name = branch_of(commit);
+	const char *name = target_branch(commit);
 	const SnapshotRef *ref;
 
 	if (strcmp(name, "main") == 0)
@@ -122,7 +125,7 @@ find_branch(LakeCommit *commit)
 	if (ref == NULL || ref->is_tag)
 		return conflict_make(commit->arena, CONFLICT_HISTORY, ref == NULL ?
 							 "The table has no branch \"%s\"." :
-							 "\"%s\" is a tag, which no rows can be written to.",
+							 "\"%s\" is a tag, and tags cannot be written to.",
 							 name);
 	commit->parent = iceberg_find_snapshot(commit->scratch, commit->head,
 										   ref->snapshot_id);
@@ -130,7 +133,7 @@ find_branch(LakeCommit *commit)
 	return NULL;
 }
 
-/* ---- metadata ---- */
+/* ---- properties ---- */
 
 static bool
 changes_properties(const LakeCommit *commit)
@@ -182,6 +185,7 @@ begin_attempt(LakeCommit *commit, const LakeTable *head)
 									 commit_time(commit));
 }
 
+/* Does the head contain a snapshot that this chain has built? */
 static bool
 has_own_snapshot(const LakeCommit *commit)
 {
@@ -210,7 +214,7 @@ has_own_snapshot(const LakeCommit *commit)
  * head can tell, not one that previous commits of the chain have produced.
  */
 static bool
-is_done(const LakeCommit *commit)
+is_already_committed(const LakeCommit *commit)
 {
 	return commit->chain_ids->len > 0 && updates_are_empty(commit->updates) &&
 		has_own_snapshot(commit);
@@ -226,13 +230,13 @@ discard_manifest_list(LakeCommit *commit)
 	commit->manifest_list = NULL;
 }
 
-/* what the last attempt alone needed */
+/* Discards the files of the previous attempt that cannot be reused. */
 static void
 discard_attempt(LakeCommit *commit)
 {
-	/* an upgraded table's manifests have other fields */
+	/* The manifest schema depends on the format version. */
 	if (commit->format_version != commit->head->format_version)
-		own_manifests_give_up(commit, -1);
+		own_manifests_discard(commit, -1);
 	commit->format_version = commit->head->format_version;
 	discard_manifest_list(commit);
 }
@@ -255,20 +259,21 @@ build_changes(LakeCommit *commit)
 		return conflict;
 
 	/* Validation depends on the branch even if the commit does not move it. */
-	updates_require_ref(commit->updates, branch_of(commit),
+	updates_require_ref(commit->updates, target_branch(commit),
 						commit->parent == NULL ? -1 : commit->parent->id);
 	conflict = commit_snapshot_build(commit);
 	if (conflict != NULL || commit->manifest_list == NULL)
 		return conflict;
 	if (!commit->options->is_staged_only)
-		updates_move_branch(commit->updates, commit->head, branch_of(commit),
+		updates_move_branch(commit->updates, commit->head, target_branch(commit),
 							commit->snapshot_id);
 	commit->result_id = commit->snapshot_id;
 	return NULL;
 }
 
+/* Runs one attempt. Returns a conflict or NULL. */
 static const Conflict *
-build(LakeCommit *commit)
+build_updates(LakeCommit *commit)
 {
 	const Conflict *conflict;
 
@@ -282,7 +287,7 @@ build(LakeCommit *commit)
 	if (changes_properties(commit))
 		updates_change_properties(commit->updates, commit->options->properties,
 								  commit->options->property_count);
-	own_manifests_give_up(commit, commit->attempt);
+	own_manifests_discard(commit, commit->attempt);
 	return NULL;
 }
 
@@ -294,10 +299,10 @@ iceberg_commit_build(LakeCommit *commit, const LakeTable *head)
 	const Conflict *conflict = NULL;
 
 	begin_attempt(commit, head);
-	if (is_done(commit))
+	if (is_already_committed(commit))
 		commit->result_id = previous_id;
 	else
-		conflict = build(commit);
+		conflict = build_updates(commit);
 	result.snapshot_id = commit->result_id;
 	if (conflict != NULL)
 	{
@@ -358,7 +363,7 @@ iceberg_commit_copy(LakeArena *arena, LakeCommit *original,
 		ChangeSet  *changes = lake_alloc(arena, sizeof *changes);
 		CommitBase	seen = commit_seen_base(original);
 
-		/* Only the original chain knows what was below its own snapshots. */
+		/* Only the original chain knows what its snapshots were built on. */
 		*changes = *original->changes;
 		changes->base_snapshot_id = seen.snapshot_id;
 		changes->base_sequence_number = seen.sequence_number;
@@ -371,7 +376,7 @@ iceberg_commit_copy(LakeArena *arena, LakeCommit *original,
 	commit->seen_base_id = original->seen_base_id;
 	commit->seen_history = original->seen_history;
 	if (original->pick != NULL)
-		commit->pick = pick_restart(arena, original->pick);
+		commit->pick = cherrypick_restart(arena, original->pick);
 	return commit;
 }
 
@@ -380,10 +385,10 @@ iceberg_commit_discard_originals(LakeCommit *commit)
 {
 	for (LakeCommit *old = commit->original; old != NULL; old = old->original)
 	{
-		own_manifests_give_up(old, -1);
+		own_manifests_discard(old, -1);
 		discard_manifest_list(old);
 		if (old->options->changes != NULL)
-			vectors_discard_unused(old->options->store->puts, old->changes,
+			dv_discard_unused(old->options->store->puts, old->changes,
 								   commit->changes);
 	}
 	commit->original = NULL;

@@ -1,12 +1,10 @@
 /*
- * The commit that lets snapshots and refs go.
+ * Committing the expiration of snapshots and refs.
  *
- * Whoever asks for it has found out which files nobody else needs, and deletes
- * them once it is done.  So on a newer head it is not enough that no ref is at
- * one of the snapshots: others may have built on one, or taken over its files,
- * since.  That is a conflict.
- *
- * Reference, 10.1.
+ * The caller has determined which files only the expired snapshots reference,
+ * and deletes them after the commit. On a retry it is therefore not enough
+ * that no ref points to an expired snapshot. If another writer has built on
+ * or cherry-picked one, its files are needed again, and we report a conflict.
  */
 #include <string.h>
 
@@ -21,49 +19,48 @@
 #include "table/format.h"
 #include "table/history.h"
 
-/* what there was when the caller looked */
+/* The table's history as of the first attempt. */
 struct SeenHistory
 {
-	/* ids, ascending */
+	/* sorted arrays of snapshot ids */
 	LakeBuffer	snapshots;
-	LakeBuffer	expired;		/* those that shall go */
-	/* where the refs that go were, as commit_base() has it; -1: nowhere */
+	LakeBuffer	expired;		/* snapshots to be removed */
+	/* ref_base_id() of each ref to be dropped; -1 if it did not exist */
 	int64_t    *dropped;
 };
 
 /* ---- refs ---- */
 
-/* whether it goes; place: among those that go */
+/* Is the ref to be dropped? If so, returns its index in *position. */
 static bool
-is_dropped(const HistoryChange *history, const SnapshotRef *ref, int *place)
+is_dropped(const HistoryChange *history, const SnapshotRef *ref, int *position)
 {
-	for (*place = 0; *place < history->dropped_count; (*place)++)
+	for (*position = 0; *position < history->dropped_count; (*position)++)
 	{
-		if (strcmp(history->dropped[*place], ref->name) == 0)
+		if (strcmp(history->dropped[*position], ref->name) == 0)
 			return true;
 	}
 	return false;
 }
 
+/* Returns the ref's snapshot id, ignoring this transaction's commits. */
 static int64_t
-place_of(const LakeCommit *commit, const SnapshotRef *ref)
+ref_base_id(const LakeCommit *commit, const SnapshotRef *ref)
 {
-	LakeSnapshot at = {.id = ref->snapshot_id};
+	LakeSnapshot snapshot = {.id = ref->snapshot_id};
 
-	return commit_base(commit, &at).snapshot_id;
+	return commit_base(commit, &snapshot).snapshot_id;
 }
 
-/* what others have added to a branch meanwhile makes it a young one */
+/* A ref that has moved since the first attempt may no longer be expired. */
 static const Conflict *
 check_dropped(const LakeCommit *commit, const SnapshotRef *ref, int64_t seen_id)
 {
-	if (place_of(commit, ref) == seen_id)
+	if (ref_base_id(commit, ref) == seen_id)
 		return NULL;
 	return conflict_make(commit->arena, CONFLICT_HISTORY, seen_id == -1 ?
-						 "The %s \"%s\", which was not there when this "
-						 "transaction has let it expire, is at snapshot %lld." :
-						 "The %s \"%s\", which this transaction has let "
-						 "expire, has moved to snapshot %lld.",
+						 "The %s \"%s\", which did not exist when this transaction expired it, is now at snapshot %lld." :
+						 "The %s \"%s\", which this transaction has expired, has moved to snapshot %lld.",
 						 ref->is_tag ? "tag" : "branch", ref->name,
 						 (long long) ref->snapshot_id);
 }
@@ -82,21 +79,20 @@ remove_refs(const LakeCommit *commit)
 	{
 		const SnapshotRef *ref = &refs[i];
 		const Conflict *conflict;
-		int			place;
+		int			position;
 
-		if (is_dropped(history, ref, &place))
+		if (is_dropped(history, ref, &position))
 		{
 			if (commit->attempt == 1)
-				seen->dropped[place] = place_of(commit, ref);
-			conflict = check_dropped(commit, ref, seen->dropped[place]);
+				seen->dropped[position] = ref_base_id(commit, ref);
+			conflict = check_dropped(commit, ref, seen->dropped[position]);
 			if (conflict != NULL)
 				return conflict;
 			updates_remove_ref(commit->updates, ref);
 		}
 		else if (snapshot_ids_have(&seen->expired, ref->snapshot_id))
 			return conflict_make(commit->arena, CONFLICT_HISTORY,
-								 "Snapshot %lld cannot expire: the %s \"%s\" is "
-								 "there.", (long long) ref->snapshot_id,
+								 "Snapshot %lld cannot expire: the %s \"%s\" points to it.", (long long) ref->snapshot_id,
 								 ref->is_tag ? "tag" : "branch", ref->name);
 	}
 	return NULL;
@@ -104,7 +100,10 @@ remove_refs(const LakeCommit *commit)
 
 /* ---- snapshots ---- */
 
-/* does it go, or has it come and gone meanwhile, so that nobody knows its files? */
+/*
+ * Is the snapshot being expired, or was it both created and removed since the
+ * first attempt? In the latter case, we cannot tell which files it used.
+ */
 static bool
 is_lost(const SeenHistory *seen, const SnapshotIndex *index, int64_t id)
 {
@@ -113,7 +112,10 @@ is_lost(const SeenHistory *seen, const SnapshotIndex *index, int64_t id)
 		 snapshot_index_find(index, id) == NULL);
 }
 
-/* the lost snapshot whose files a new one may have; -1: none */
+/*
+ * Returns the id of the snapshot's parent or cherry-pick source if that one
+ * is_lost(), otherwise -1.
+ */
 static int64_t
 find_source(const SeenHistory *seen, const SnapshotIndex *index,
 			const SnapshotInfo *info)
@@ -128,7 +130,7 @@ find_source(const SeenHistory *seen, const SnapshotIndex *index,
 	return snapshot_parse_id(digits, &id) && is_lost(seen, index, id) ? id : -1;
 }
 
-/* new snapshots must not need the files of those that go */
+/* Returns a conflict if a new snapshot may need the expired files. */
 static const Conflict *
 check_snapshots(const LakeCommit *commit)
 {
@@ -136,13 +138,13 @@ check_snapshots(const LakeCommit *commit)
 	const SnapshotIndex *index =
 		iceberg_index_snapshots(commit->scratch, commit->head);
 	LakeArena  *arena = lake_arena_create(commit->scratch, "snapshot");
-	SnapshotIterator *walk = iceberg_walk_snapshots(commit->scratch,
+	SnapshotIterator *iter = iceberg_walk_snapshots(commit->scratch,
 													   commit->head);
 	const SnapshotInfo *info;
 	const Conflict *conflict = NULL;
 
 	while (conflict == NULL &&
-		   (info = snapshot_iterator_next(walk, arena)) != NULL)
+		   (info = snapshot_iterator_next(iter, arena)) != NULL)
 	{
 		int64_t		source = snapshot_ids_have(&seen->snapshots, info->id) ? -1 :
 			find_source(seen, index, info);
@@ -151,8 +153,7 @@ check_snapshots(const LakeCommit *commit)
 		if (source != -1)
 			conflict = conflict_make(commit->arena, CONFLICT_HISTORY,
 									 "Snapshot %lld cannot expire: snapshot "
-									 "%lld has been built on it since this "
-									 "transaction has looked at the table.",
+									 "%lld has been built on it since this transaction read the table.",
 									 (long long) source,
 									 (long long) info->id);
 		lake_arena_reset(arena);
@@ -161,8 +162,9 @@ check_snapshots(const LakeCommit *commit)
 	return conflict;
 }
 
+/* Initializes commit->seen_history on the first attempt. */
 static void
-note_seen(LakeCommit *commit)
+record_history(LakeCommit *commit)
 {
 	const HistoryChange *history = commit->options->history;
 	const SnapshotIndex *index =
@@ -189,7 +191,10 @@ note_seen(LakeCommit *commit)
 	}
 }
 
-/* those of them that are there; others may have let some go already */
+/*
+ * Collects the ids to be expired that still exist. On a retry, another writer
+ * may have expired some of them already.
+ */
 static void
 find_expired(const LakeCommit *commit, LakeBuffer *expired)
 {
@@ -216,7 +221,7 @@ expiry_update(LakeCommit *commit)
 
 	buffer_init(&expired, commit->scratch);
 	if (commit->attempt == 1)
-		note_seen(commit);
+		record_history(commit);
 	find_expired(commit, &expired);
 	conflict = remove_refs(commit);
 	if (conflict == NULL && commit->attempt > 1)

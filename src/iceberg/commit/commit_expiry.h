@@ -1,5 +1,5 @@
 /*
- * The commit that lets snapshots and refs go.
+ * Committing the expiration of snapshots and refs.
  */
 #ifndef LAKE_COMMIT_EXPIRY_H
 #define LAKE_COMMIT_EXPIRY_H
@@ -7,7 +7,10 @@
 #include "iceberg/commit/commit_state.h"
 #include "table/changes.h"
 
-/* history_update() for HISTORY_EXPIRE */
+/*
+ * Adds the updates for HISTORY_EXPIRE to the current attempt. Deletes no
+ * files. See history_update() for the result and errors.
+ */
 extern const Conflict *expiry_update(LakeCommit *commit);
 
 #endif							/* LAKE_COMMIT_EXPIRY_H */

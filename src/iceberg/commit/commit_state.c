@@ -9,7 +9,7 @@
 #include "table/changes.h"
 #include "table/format.h"
 
-/* ---- the transaction's own work, and others' ---- */
+/* ---- distinguishing our snapshots from those of other writers ---- */
 
 static size_t
 base_count(const LakeCommit *commit)
@@ -23,9 +23,9 @@ bases_of(const LakeCommit *commit)
 	return (const void *) commit->bases.data;
 }
 
-/* NULL: the snapshot is of no earlier commit of the transaction */
+/* Returns the earlier commit of the chain that built a snapshot, or NULL. */
 static const LakeCommit *
-find_maker(const LakeCommit *commit, int64_t snapshot_id)
+find_creator(const LakeCommit *commit, int64_t snapshot_id)
 {
 	const LakeCommit *previous = commit->options->previous;
 
@@ -38,46 +38,47 @@ find_maker(const LakeCommit *commit, int64_t snapshot_id)
 bool
 commit_is_own(const LakeCommit *commit, int64_t snapshot_id)
 {
-	return find_maker(commit, snapshot_id) != NULL;
+	return find_creator(commit, snapshot_id) != NULL;
 }
 
 CommitBase
 commit_base(const LakeCommit *commit, const LakeSnapshot *snapshot)
 {
 	CommitBase	base = {.snapshot_id = -1};
-	const LakeCommit *maker;
+	const LakeCommit *creator;
 
 	if (snapshot == NULL)
 		return base;
-	maker = find_maker(commit, snapshot->id);
-	if (maker != NULL)
-		return bases_of(maker)[base_count(maker) - 1];
+	creator = find_creator(commit, snapshot->id);
+	if (creator != NULL)
+		return bases_of(creator)[base_count(creator) - 1];
 	base.snapshot_id = snapshot->id;
 	base.sequence_number = snapshot->sequence_number;
 	return base;
 }
 
 /*
- * A statement that has read the transaction's own snapshot has seen what was
- * below it then, which its sequence number tells.  Where that leaves a choice, as
- * in v1, it is the oldest: who has seen less finds more conflicts.
+ * If the statements read a snapshot of this transaction, they saw the base
+ * that it had at the time. The sequence number identifies that attempt. If it
+ * is ambiguous, as in format version 1, choose the oldest base, which can
+ * only cause additional conflicts.
  */
 CommitBase
 commit_seen_base(const LakeCommit *commit)
 {
 	const ChangeSet *changes = commit->changes;
-	const LakeCommit *maker = find_maker(commit, changes->base_snapshot_id);
+	const LakeCommit *creator = find_creator(commit, changes->base_snapshot_id);
 	CommitBase	base = {.snapshot_id = changes->base_snapshot_id,
 	.sequence_number = changes->base_sequence_number};
 
-	if (maker == NULL)
+	if (creator == NULL)
 		return base;
-	for (size_t i = 0; i < base_count(maker); i++)
+	for (size_t i = 0; i < base_count(creator); i++)
 	{
-		if (bases_of(maker)[i].own_number == changes->base_sequence_number)
-			return bases_of(maker)[i];
+		if (bases_of(creator)[i].own_number == changes->base_sequence_number)
+			return bases_of(creator)[i];
 	}
-	return bases_of(maker)[0];
+	return bases_of(creator)[0];
 }
 
 const Conflict *

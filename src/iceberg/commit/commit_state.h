@@ -1,5 +1,8 @@
 /*
- * Types shared by the modules of this folder.
+ * The state of a commit, shared by the modules that build it.
+ *
+ * The "head" is the version of the table that an attempt builds on. The
+ * "chain" is the sequence of commits that one transaction makes to the table.
  */
 #ifndef LAKE_COMMIT_STATE_H
 #define LAKE_COMMIT_STATE_H
@@ -11,50 +14,50 @@
 #include "table/changes.h"
 #include "table/format.h"
 
-/* a manifest of a commit's own */
+/* A manifest written by this commit, which later attempts may reuse. */
 typedef struct OwnManifest OwnManifest;
 struct OwnManifest
 {
-	OwnManifest *next;			/* of all that the commit made */
-	LakeArena  *arena;			/* of the manifest */
-	const NewManifest *manifest;	/* NULL: not written, or given up */
-	int			attempt;		/* that listed it last */
-	int			file_count;		/* new files in it */
+	OwnManifest *next;			/* link in LakeCommit.manifests */
+	LakeArena  *arena;			/* holds *manifest */
+	const NewManifest *manifest;	/* NULL if unwritten or discarded */
+	int			attempt;		/* last attempt that listed it */
+	int			file_count;		/* number of new files it contains */
 	const WrittenFile *const *files;
-	/* instead: has the new files of a picked snapshot; NULL: none */
+	/* manifest to copy from instead, for a cherry-pick; otherwise NULL */
 	const ManifestFile *picked;
 };
 
-/* a manifest of the snapshot that an attempt makes */
+/* One row of the manifest list that an attempt is building. */
 typedef struct CommitManifest
 {
-	const ManifestFile *source; /* of the head's list; NULL: new files alone */
-	OwnManifest *own;			/* NULL: source is carried over as it is */
-	int			replaced;		/* manifests of the head that own replaces */
+	const ManifestFile *source; /* parent's manifest; NULL if new or merged */
+	OwnManifest *own;			/* NULL if source is reused unchanged */
+	int			replaced;		/* number of the parent's manifests replaced */
 } CommitManifest;
 
 typedef struct SnapshotSummary SnapshotSummary;
 typedef struct Removal Removal;
-typedef struct Pick Pick;
+typedef struct CherryPick CherryPick;
 typedef struct SeenHistory SeenHistory;
 
-/* what stands in the way of a commit */
+/* The reason why a commit cannot be applied to the head. */
 typedef struct Conflict
 {
 	ConflictKind kind;
-	const char *text;			/* a sentence */
+	const char *text;			/* a sentence for the error's DETAIL */
 } Conflict;
 typedef struct ManifestMerge ManifestMerge;
 
 /*
- * Where a commit began: the newest snapshot of its branch that is not of the same
- * transaction, whose earlier commits it may follow.
+ * The snapshot that a commit is based on: the newest one on its branch that
+ * does not belong to the same transaction.
  */
 typedef struct CommitBase
 {
-	int64_t		snapshot_id;	/* -1: none */
+	int64_t		snapshot_id;	/* -1 if none */
 	int64_t		sequence_number;
-	int64_t		own_number;		/* the commit's own sequence number then */
+	int64_t		own_number;		/* our sequence number in that attempt */
 } CommitBase;
 
 struct LakeCommit
@@ -63,45 +66,42 @@ struct LakeCommit
 	const CommitOptions *options;
 	LakeBuffer *chain_ids;		/* sorted ids of all snapshots that the
 								 * commits of the chain have built */
-	LakeCommit *original;		/* of a copy; its files are still in use */
-	const ChangeSet *changes;	/* those of the options, or put on a newer
-								 * head */
-	const char *table_uuid;		/* NULL: not known */
+	LakeCommit *original;		/* source of a copy; its files are in use */
+	const ChangeSet *changes;	/* options->changes, unless rebased or cherry-
+								 * picked */
+	const char *table_uuid;		/* NULL if unknown */
 	int64_t		snapshot_id;
-	LakeBuffer	bases;			/* of CommitBase: of attempts with a snapshot */
-	int			manifest_count; /* names that were given */
+	LakeBuffer	bases;			/* a CommitBase for each snapshot built */
+	int			manifest_count; /* counter for manifest file names */
 	OwnManifest *manifests;
-	OwnManifest **added[2];		/* of new data files, of new deletes */
+	OwnManifest **added[2];		/* manifests of new data [0] and deletes [1] */
 	int			added_count[2];
-	Removal    *removal;		/* NULL: without changes */
+	Removal    *removal;		/* NULL if changes is NULL */
 	ManifestMerge *merge;
-	int64_t		seen_base_id;	/* see history_update */
-	Pick	   *pick;			/* of HISTORY_CHERRYPICK; else NULL */
-	SeenHistory *seen_history;	/* of HISTORY_EXPIRE; else NULL */
+	int64_t		seen_base_id;	/* changed ref's base in the first attempt */
+	CherryPick	   *pick;			/* for HISTORY_CHERRYPICK, else NULL */
+	SeenHistory *seen_history;	/* for HISTORY_EXPIRE, else NULL */
 
-	/* ---- of the attempt ---- */
-	int			attempt;		/* 1.. */
+	/* ---- state of the current attempt ---- */
+	int			attempt;		/* counts from 1 */
 	LakeArena  *scratch;
 	const LakeTable *head;
 	int			format_version;
-	LakeCodec	codec;			/* of manifests and their list */
+	LakeCodec	codec;			/* for manifests and the manifest list */
 	int32_t		level;
 
-	/*
-	 * The head snapshot of the branch that gets the changes, which the new
-	 * one follows; NULL: none.
-	 */
+	/* head snapshot of the target branch, or NULL if it has none */
 	const LakeSnapshot *parent;
 	SnapshotSummary *summary;
-	/* for the summary: the options', and those that a pick adds */
+	/* extra summary entries, as alternating keys and values */
 	int			pair_count;
 	const char *const *pairs;
-	const char *manifest_list;	/* NULL: not written */
+	const char *manifest_list;	/* location, or NULL if not written */
 	TableUpdates *updates;		/* NULL after a conflict */
-	int64_t		result_id;		/* as in CommitAttempt */
+	int64_t		result_id;		/* becomes CommitAttempt.snapshot_id */
 };
 
-/* of the manifest as it will be listed */
+/* Returns the manifest that the new manifest list will reference. */
 static inline const ManifestFile *
 commit_manifest_file(const CommitManifest *manifest)
 {
@@ -109,19 +109,23 @@ commit_manifest_file(const CommitManifest *manifest)
 		manifest->source;
 }
 
-/* is the snapshot of an earlier commit of the same transaction? */
+/* Did an earlier commit of the same transaction create this snapshot? */
 extern bool commit_is_own(const LakeCommit *commit, int64_t snapshot_id);
 
 /*
- * Where the transaction began to build the head's snapshot: that one, unless it
- * is its own.
+ * Returns snapshot itself or, if this transaction created it, the base that
+ * it was last built on. For a NULL snapshot, the id is -1.
  */
 extern CommitBase commit_base(const LakeCommit *commit,
 							  const LakeSnapshot *snapshot);
 
-/* of others' work, what the statements behind the changes have seen */
+/*
+ * Returns the newest committed snapshot that was visible to the statements
+ * that produced commit->changes.
+ */
 extern CommitBase commit_seen_base(const LakeCommit *commit);
 
+/* Returns a conflict with a printf-style message, allocated in arena. */
 extern const Conflict *conflict_make(LakeArena *arena, ConflictKind kind,
 									 const char *format,...)
 			__attribute__((format(printf, 3, 4)));

@@ -29,10 +29,8 @@ conflict_filter_text(const ConflictCheck *check, const ChangeRead *read)
 						   "have seen", command);
 	text = predicate_text(check->scratch, read->filter, check->head->schema);
 	return lake_printf(check->arena, text[0] == '(' ?
-					   "that match %s, which this transaction's %s has looked "
-					   "for" :
-					   "that match (%s), which this transaction's %s has "
-					   "looked for", text, command);
+					   "that match %s, the filter of this transaction's %s" :
+					   "that match (%s), the filter of this transaction's %s", text, command);
 }
 
 typedef struct EntryLookup
@@ -55,6 +53,7 @@ entry_bounds(void *arg, int32_t field_id, const LakeType *type,
 		manifest_reader_bounds(file->reader, field_id, type, bounds);
 }
 
+/* Tests a filter against the entry's partition and column bounds. */
 static bool
 may_match(const Predicate *filter, LakeArena *arena, ManifestReader *reader,
 		  const ManifestEntry *entry)

@@ -11,36 +11,40 @@
 #include "table/changes.h"
 #include "table/format.h"
 
-/* what the checks for conflicts share */
+/* State shared by the conflict checks of one attempt. */
 typedef struct ConflictCheck
 {
 	const LakeCommit *commit;
-	LakeArena  *arena;			/* of the sentence */
+	LakeArena  *arena;			/* holds the resulting Conflict */
 	LakeArena  *scratch;
 	ObjectStore *store;
 	const LakeTable *head;
 	const ChangeSet *changes;
 	CommitBase	base;
-	/* others', added between base and head, from old to new */
+	/* other writers' snapshots between base and head, oldest first */
 	int			snapshot_count;
 	const LakeSnapshot **snapshots;
-	/* of the reads' filters */
+	/* columns used by the statements' filters */
 	LakeBuffer	columns;		/* of BoundsColumn */
 } ConflictCheck;
 
-/* does a check concern this statement? */
+/* Returns true if a check applies to the statement. */
 typedef bool (*ReadTest) (const ChangeRead *read);
 
 /*
- * The first of those reads whose filter the reader's current entry may match;
- * NULL if there is none.
+ * Returns the first statement that passes test and whose filter may match
+ * entry, or NULL. entry must be the reader's current one. Leaves working
+ * memory in arena.
  */
 extern const ChangeRead *conflict_match(const ConflictCheck *check,
 										ReadTest test, LakeArena *arena,
 										ManifestReader *reader,
 										const ManifestEntry *entry);
 
-/* "that match (a = 3), as this transaction's DELETE looked for" */
+/*
+ * Returns a clause to follow "rows" in a conflict message, in check->arena:
+ * "that match (a = 3), the filter of this transaction's DELETE".
+ */
 extern const char *conflict_filter_text(const ConflictCheck *check,
 										const ChangeRead *read);
 

@@ -1,12 +1,13 @@
 /*
- * Deletion vectors on a moved head: a data file has one only, so who comes
- * second writes one of both's positions, which replaces the other's.
+ * Merging our deletion vectors with those of concurrent commits.
  *
- * That the two do not stand in each other's way has been found out before
- * (conflict_deletes.c).  What comes out is a change set whose base is the head:
- * the next attempt has nothing older to look at.
+ * A data file can have only one deletion vector. If another writer has added
+ * one, we write the union of theirs and ours, and remove theirs.
+ * validate_deletes.c has already checked that the two do not conflict. The
+ * resulting change set is based on the head, so that a later attempt checks
+ * only newer commits.
  *
- * Decisions, 6.1 (ii).
+ * Iceberg spec, "Deletion Vectors".
  */
 #include <string.h>
 
@@ -34,37 +35,37 @@
 #include "table/format.h"
 #include "table/task.h"
 
-/* a vector of the changes, by the data file that it is of */
-typedef struct Rebased
+/* One of the deletion vectors that we add. */
+typedef struct AddedDv
 {
-	int			added;			/* its place among the added files */
-	bool		has_other;		/* the head's newer one, to be replaced */
+	int			added;			/* index in ChangeSet.added */
+	bool		has_other;		/* is there a concurrent one to merge? */
 	DeleteFile	other;
-} Rebased;
+} AddedDv;
 
-/* a delete file that the changes remove */
+/* A delete file that the changes remove. */
 typedef struct RemovedDelete
 {
-	bool		is_live;		/* in the head */
-	bool		is_superseded;	/* its data file has a newer vector */
+	bool		is_live;		/* still present in the head? */
+	bool		is_superseded;	/* does its data file have a newer vector? */
 } RemovedDelete;
 
-typedef struct VectorRebase
+typedef struct DvRebase
 {
 	LakeCommit *commit;
-	LakeArena  *arena;			/* of the result */
+	LakeArena  *arena;			/* holds the resulting ChangeSet */
 	LakeArena  *scratch;
 	const ChangeSet *changes;
 	CommitBase	base;
-	BytesMap	vectors;		/* comparable path -> Rebased */
+	BytesMap	dvs;		/* comparable data file path -> AddedDv */
 	BytesMap	removed;		/* path and offset -> RemovedDelete */
 	int			other_count;
-} VectorRebase;
+} DvRebase;
 
-typedef void (*DeleteVisitor) (VectorRebase *rebase,
+typedef void (*DeleteVisitor) (DvRebase *rebase,
 							   const ManifestEntry *entry);
 
-/* ---- what there is ---- */
+/* ---- finding concurrent deletion vectors ---- */
 
 static LakeBytes
 text_bytes(const char *text)
@@ -79,24 +80,25 @@ removed_key(LakeArena *arena, LakeBytes path, int64_t offset)
 								  (int) path.len, (const char *) path.data));
 }
 
+/* Indexes the deletion vectors we add and the delete files we remove. */
 static void
-collect(VectorRebase *rebase)
+index_changes(DvRebase *rebase)
 {
 	const ChangeSet *changes = rebase->changes;
 
 	for (int i = 0; i < changes->added_count; i++)
 	{
 		const WrittenFile *file = changes->added[i];
-		Rebased    *vector;
+		AddedDv    *dv;
 
 		if (file->kind != WRITTEN_DELETION_VECTOR)
 			continue;
-		vector = lake_alloc(rebase->scratch, sizeof *vector);
-		vector->added = i;
-		bytes_map_add(&rebase->vectors,
+		dv = lake_alloc(rebase->scratch, sizeof *dv);
+		dv->added = i;
+		bytes_map_add(&rebase->dvs,
 					  text_bytes(location_comparable(rebase->scratch,
 													 file->referenced_file)),
-					  vector);
+					  dv);
 	}
 	for (int i = 0; i < changes->removed_count; i++)
 	{
@@ -111,13 +113,14 @@ collect(VectorRebase *rebase)
 }
 
 static bool
-is_vector(const ManifestEntry *entry)
+is_dv(const ManifestEntry *entry)
 {
 	return avro_field_is_word(entry->format, "puffin");
 }
 
-static Rebased *
-find_vector(VectorRebase *rebase, const ManifestEntry *entry)
+/* Returns our vector for the data file that entry references, or NULL. */
+static AddedDv *
+find_dv(DvRebase *rebase, const ManifestEntry *entry)
 {
 	const char *path;
 
@@ -127,61 +130,70 @@ find_vector(VectorRebase *rebase, const ManifestEntry *entry)
 						(const char *) entry->referenced_file.data,
 						entry->referenced_file.len);
 	path = location_comparable(rebase->scratch, path);
-	return bytes_map_find(&rebase->vectors, text_bytes(path));
+	return bytes_map_find(&rebase->dvs, text_bytes(path));
 }
 
 static RemovedDelete *
-find_removed(VectorRebase *rebase, const ManifestEntry *entry)
+find_removed(DvRebase *rebase, const ManifestEntry *entry)
 {
 	return bytes_map_find(&rebase->removed,
 						  removed_key(rebase->scratch, entry->path,
-									  is_vector(entry) ?
+									  is_dv(entry) ?
 									  entry->content_offset : -1));
 }
 
+/*
+ * Examines a delete file of the head, recording whether we remove it and
+ * whether it is a concurrent vector that we must merge with.
+ */
 static void
-visit_head(VectorRebase *rebase, const ManifestEntry *entry)
+visit_head(DvRebase *rebase, const ManifestEntry *entry)
 {
 	RemovedDelete *removed = find_removed(rebase, entry);
-	Rebased    *vector;
+	AddedDv    *dv;
 
 	if (removed != NULL)
 		removed->is_live = true;
-	if (!is_vector(entry) ||
+	if (!is_dv(entry) ||
 		entry->sequence_number <= rebase->base.sequence_number ||
 		commit_is_own(rebase->commit, entry->snapshot_id))
 		return;
-	vector = find_vector(rebase, entry);
-	if (vector == NULL)
+	dv = find_dv(rebase, entry);
+	if (dv == NULL)
 		return;
-	vector->has_other = true;
-	vector->other.kind = DELETE_VECTOR;
-	vector->other.path = lake_strndup(rebase->arena,
+	dv->has_other = true;
+	dv->other.kind = DELETE_VECTOR;
+	dv->other.path = lake_strndup(rebase->arena,
 									  (const char *) entry->path.data,
 									  entry->path.len);
-	vector->other.record_count = entry->record_count;
-	vector->other.size = entry->size;
-	vector->other.content_offset = entry->content_offset;
-	vector->other.content_size = entry->content_size;
+	dv->other.record_count = entry->record_count;
+	dv->other.size = entry->size;
+	dv->other.content_offset = entry->content_offset;
+	dv->other.content_size = entry->content_size;
 	rebase->other_count++;
 }
 
-/* who wrote the newer vector has removed what it had replaced */
+/*
+ * Examines a delete file of the base. If its data file has a concurrent
+ * vector, the other writer may have removed it already, which is not a
+ * conflict.
+ */
 static void
-visit_base(VectorRebase *rebase, const ManifestEntry *entry)
+visit_base(DvRebase *rebase, const ManifestEntry *entry)
 {
 	RemovedDelete *removed = find_removed(rebase, entry);
-	Rebased    *vector;
+	AddedDv    *dv;
 
 	if (removed == NULL)
 		return;
-	vector = find_vector(rebase, entry);
-	if (vector != NULL && vector->has_other)
+	dv = find_dv(rebase, entry);
+	if (dv != NULL && dv->has_other)
 		removed->is_superseded = true;
 }
 
+/* Calls visit for each live delete file of the snapshot. */
 static void
-visit_deletes(VectorRebase *rebase, const LakeSnapshot *snapshot,
+visit_deletes(DvRebase *rebase, const LakeSnapshot *snapshot,
 			  DeleteVisitor visit)
 {
 	LakeCommit *commit = rebase->commit;
@@ -195,26 +207,26 @@ visit_deletes(VectorRebase *rebase, const LakeSnapshot *snapshot,
 		LakeArena  *arena;
 		const LakePartitionSpec *spec;
 		const ManifestContents *contents;
-		LakeErrorContext frame;
+		LakeErrorContext errctx;
 
 		lake_check_interrupts();
 		if (!manifests[i].has_deletes || manifests[i].live_files == 0)
 			continue;
-		lake_context_push(&frame, "reading manifest", manifests[i].path);
+		lake_context_push(&errctx, "reading manifest", manifests[i].path);
 		arena = lake_arena_create(rebase->scratch, "delete manifest");
 		contents = manifest_contents_get(arena, arena, commit->head, store,
 										 &manifests[i], NULL, 0, &spec);
 		for (size_t j = 0; j < contents->delete_count; j++)
 			visit(rebase, &contents->deletes[j].entry);
 		lake_arena_destroy(arena);
-		lake_context_pop(&frame);
+		lake_context_pop(&errctx);
 	}
 }
 
-/* ---- writing ---- */
+/* ---- writing the merged vectors ---- */
 
 static LakeBitmap *
-read_vector(const VectorRebase *rebase, const DeleteFile *deletes)
+read_dv(const DvRebase *rebase, const DeleteFile *deletes)
 {
 	InputFile  *file = lake_file_open_sized(rebase->commit->options->store,
 									  rebase->scratch, deletes->path,
@@ -224,22 +236,22 @@ read_vector(const VectorRebase *rebase, const DeleteFile *deletes)
 }
 
 static LakeBitmap *
-merge_positions(const VectorRebase *rebase, const Rebased *vector)
+merge_positions(const DvRebase *rebase, const AddedDv *dv)
 {
-	const WrittenFile *file = rebase->changes->added[vector->added];
+	const WrittenFile *file = rebase->changes->added[dv->added];
 	DeleteFile	own = {.kind = DELETE_VECTOR, .path = file->path,
 		.record_count = file->record_count, .size = file->size,
 		.content_offset = file->content_offset,
 	.content_size = file->content_size};
-	LakeBitmap *positions = read_vector(rebase, &own);
+	LakeBitmap *positions = read_dv(rebase, &own);
 
-	bitmap_union(positions, read_vector(rebase, &vector->other));
+	bitmap_union(positions, read_dv(rebase, &dv->other));
 	return positions;
 }
 
-/* replaces the added vectors by those of both's positions */
+/* Writes the merged vectors and substitutes them for ours in added[]. */
 static void
-write_vectors(const VectorRebase *rebase, const WrittenFile **added)
+write_merged_dvs(const DvRebase *rebase, const WrittenFile **added)
 {
 	LakeCommit *commit = rebase->commit;
 	int			number = 0;
@@ -254,35 +266,38 @@ write_vectors(const VectorRebase *rebase, const WrittenFile **added)
 	FileDeletes *deletes = lake_alloc_array(rebase->scratch,
 											(size_t) rebase->other_count,
 											sizeof *deletes);
-	int		   *places = lake_alloc_array(rebase->scratch,
+	int		   *indexes = lake_alloc_array(rebase->scratch,
 										  (size_t) rebase->other_count,
-										  sizeof *places);
+										  sizeof *indexes);
 	const WrittenFile *const *written;
 	int			count = 0;
 
-	for (size_t i = 0; i < rebase->vectors.capacity; i++)
+	for (size_t i = 0; i < rebase->dvs.capacity; i++)
 	{
-		const Rebased *vector = rebase->vectors.entries[i].value;
+		const AddedDv *dv = rebase->dvs.entries[i].value;
 		const WrittenFile *file;
 
 		lake_check_interrupts();
-		if (vector == NULL || !vector->has_other)
+		if (dv == NULL || !dv->has_other)
 			continue;
-		file = rebase->changes->added[vector->added];
-		places[count] = vector->added;
+		file = rebase->changes->added[dv->added];
+		indexes[count] = dv->added;
 		deletes[count].path = file->referenced_file;
 		deletes[count].spec = file->spec;
 		deletes[count].partition = file->partition;
-		deletes[count++].positions = merge_positions(rebase, vector);
+		deletes[count++].positions = merge_positions(rebase, dv);
 	}
 	written = deletion_vectors_write(rebase->arena, &options, deletes, count);
 	for (int i = 0; i < count; i++)
-		added[places[i]] = written[i];
+		added[indexes[i]] = written[i];
 }
 
-/* what is removed: not what is gone with a newer vector, but those */
+/*
+ * Builds the list of removed files: adds the concurrent vectors, and omits
+ * the delete files that they have already replaced.
+ */
 static void
-set_removed(const VectorRebase *rebase, ChangeSet *result)
+set_removed(const DvRebase *rebase, ChangeSet *result)
 {
 	const ChangeSet *changes = rebase->changes;
 	RemovedFile *removed =
@@ -304,22 +319,22 @@ set_removed(const VectorRebase *rebase, ChangeSet *result)
 		if (state == NULL || state->is_live || !state->is_superseded)
 			removed[count++] = *file;
 	}
-	for (size_t i = 0; i < rebase->vectors.capacity; i++)
+	for (size_t i = 0; i < rebase->dvs.capacity; i++)
 	{
-		const Rebased *vector = rebase->vectors.entries[i].value;
+		const AddedDv *dv = rebase->dvs.entries[i].value;
 
-		if (vector == NULL || !vector->has_other)
+		if (dv == NULL || !dv->has_other)
 			continue;
-		removed[count].path = vector->other.path;
+		removed[count].path = dv->other.path;
 		removed[count].is_deletes = true;
-		removed[count++].content_offset = vector->other.content_offset;
+		removed[count++].content_offset = dv->other.content_offset;
 	}
 	result->removed = removed;
 	result->removed_count = count;
 }
 
 void
-vectors_discard_unused(UncommittedFiles *puts, const ChangeSet *changes,
+dv_discard_unused(UncommittedFiles *puts, const ChangeSet *changes,
 					   const ChangeSet *result)
 {
 	for (int i = 0; i < changes->added_count; i++)
@@ -336,8 +351,9 @@ vectors_discard_unused(UncommittedFiles *puts, const ChangeSet *changes,
 	}
 }
 
+/* Writes the merged vectors and returns the change set that uses them. */
 static const ChangeSet *
-write_changes(VectorRebase *rebase)
+write_changes(DvRebase *rebase)
 {
 	const ChangeSet *changes = rebase->changes;
 	const LakeSnapshot *head = rebase->commit->parent;
@@ -349,22 +365,22 @@ write_changes(VectorRebase *rebase)
 	*result = *changes;
 	memcpy(added, changes->added,
 		   (size_t) changes->added_count * sizeof *added);
-	write_vectors(rebase, added);
+	write_merged_dvs(rebase, added);
 	result->added = added;
 	set_removed(rebase, result);
 	result->base_snapshot_id = head->id;
 	result->base_sequence_number = head->sequence_number;
 	if (rebase->commit->original == NULL)
-		vectors_discard_unused(rebase->commit->options->store->puts, changes,
+		dv_discard_unused(rebase->commit->options->store->puts, changes,
 							   result);
 	return result;
 }
 
 const ChangeSet *
-vectors_rebase(LakeCommit *commit)
+dv_rebase(LakeCommit *commit)
 {
 	const LakeSnapshot *head = commit->parent;
-	VectorRebase rebase = {.commit = commit, .arena = commit->arena,
+	DvRebase rebase = {.commit = commit, .arena = commit->arena,
 	.scratch = commit->scratch, .changes = commit->changes};
 	const LakeSnapshot *base;
 
@@ -372,10 +388,10 @@ vectors_rebase(LakeCommit *commit)
 	if (head == NULL ||
 		commit_base(commit, head).snapshot_id == rebase.base.snapshot_id)
 		return commit->changes;
-	bytes_map_init(&rebase.vectors, rebase.scratch);
+	bytes_map_init(&rebase.dvs, rebase.scratch);
 	bytes_map_init(&rebase.removed, rebase.scratch);
-	collect(&rebase);
-	if (rebase.vectors.count == 0)
+	index_changes(&rebase);
+	if (rebase.dvs.count == 0)
 		return commit->changes;
 	visit_deletes(&rebase, head, visit_head);
 	if (rebase.other_count == 0)

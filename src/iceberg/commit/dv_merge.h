@@ -1,6 +1,5 @@
 /*
- * Deletion vectors on a moved head: a data file has one only, so who comes
- * second writes one of both's positions, which replaces the other's.
+ * Merging our deletion vectors with those of concurrent commits.
  */
 #ifndef LAKE_DV_MERGE_H
 #define LAKE_DV_MERGE_H
@@ -9,14 +8,18 @@
 #include "table/changes.h"
 
 /*
- * The commit's changes on its head: where others have given data files new
- * vectors, which conflict_find has no objections to, with vectors of both's
- * positions that replace them.  The commit's own changes if there are none.
+ * Returns the commit's changes with concurrent deletion vectors merged in,
+ * allocated in the commit's arena, or commit->changes itself if there is
+ * nothing to merge. Writes the merged vectors as uncommitted files.
+ * conflict_find() must have found no conflict.
  */
-extern const ChangeSet *vectors_rebase(LakeCommit *commit);
+extern const ChangeSet *dv_rebase(LakeCommit *commit);
 
-/* Discards the files of changes that its rebased form does not use. */
-extern void vectors_discard_unused(UncommittedFiles *puts, const ChangeSet *changes,
+/*
+ * Discards the added files of changes that result, its rebased form, no
+ * longer uses.
+ */
+extern void dv_discard_unused(UncommittedFiles *puts, const ChangeSet *changes,
 								   const ChangeSet *result);
 
 #endif							/* LAKE_DV_MERGE_H */

@@ -1,12 +1,10 @@
 /*
- * Changes of a table's history: branches and tags that are moved, made and
- * dropped.  No file of rows is written or removed.
+ * Creating, moving and dropping branches and tags.
  *
- * Whoever asks for them has looked at the table, so what they have seen of a ref
- * must still be so: a rollback that went on from a newer head would discard a
- * commit that nobody has looked at.
+ * The ref must still be where the caller saw it. Otherwise a rollback, for
+ * example, would discard a concurrent commit that the user has never seen.
  *
- * Reference, 7; decisions, 6.10.
+ * Iceberg spec, "Snapshot References".
  */
 #include <string.h>
 
@@ -22,14 +20,15 @@
 #include "table/changes.h"
 #include "table/format.h"
 
-/* ---- refs as they are ---- */
+/* ---- checking the current state of the ref ---- */
 
 static const char *
-kind_of(bool is_tag)
+ref_kind_name(bool is_tag)
 {
 	return is_tag ? "tag" : "branch";
 }
 
+/* Rejects a tag where a branch is expected, and vice versa. */
 static const Conflict *
 check_kind(const LakeCommit *commit, const SnapshotRef *ref)
 {
@@ -39,61 +38,58 @@ check_kind(const LakeCommit *commit, const SnapshotRef *ref)
 		return NULL;
 	if (commit->attempt == 1)
 		lake_throw(LAKE_ERROR_INVALID, "\"%s\" is a %s, not a %s", ref->name,
-				   kind_of(ref->is_tag), kind_of(is_tag));
+				   ref_kind_name(ref->is_tag), ref_kind_name(is_tag));
 	return conflict_make(commit->arena, CONFLICT_HISTORY,
 						 "A concurrent commit has replaced the %s \"%s\" by a "
-						 "%s.", kind_of(is_tag), ref->name,
-						 kind_of(ref->is_tag));
+						 "%s.", ref_kind_name(is_tag), ref->name,
+						 ref_kind_name(ref->is_tag));
 }
 
-/* the ref is not at the snapshot where it was seen */
+/* Describes a ref that was concurrently dropped, created or moved. */
 static const Conflict *
-make_moved(const LakeCommit *commit, const SnapshotRef *ref)
+moved_conflict(const LakeCommit *commit, const SnapshotRef *ref)
 {
 	const HistoryChange *history = commit->options->history;
-	const char *kind = kind_of(history->is_tag);
+	const char *kind = ref_kind_name(history->is_tag);
 
 	if (ref == NULL)
 		return conflict_make(commit->arena, CONFLICT_HISTORY,
-							 "The %s \"%s\", which this transaction has seen "
-							 "at snapshot %lld, is not there any more.", kind,
+							 "The %s \"%s\", which this transaction saw at snapshot %lld, no longer exists.", kind,
 							 history->ref, (long long) history->seen_id);
 	if (history->seen_id == -1)
 		return conflict_make(commit->arena, CONFLICT_HISTORY,
-							 "The %s \"%s\" is there by now, at snapshot %lld.",
+							 "The %s \"%s\" has been created concurrently at snapshot %lld.",
 							 kind, history->ref,
 							 (long long) ref->snapshot_id);
 	return conflict_make(commit->arena, CONFLICT_HISTORY,
-						 "The %s \"%s\" is at snapshot %lld, no longer at "
-						 "%lld, where this transaction has seen it.", kind,
+						 "The %s \"%s\" is at snapshot %lld, but this transaction saw it at %lld.", kind,
 						 history->ref, (long long) ref->snapshot_id,
 						 (long long) history->seen_id);
 }
 
 /*
- * A ref at a snapshot of the transaction's own stays there whatever others do to
- * it: then it is what is below that snapshot which must be as it was seen.
+ * A snapshot of this transaction keeps its id when it is rebuilt on a newer
+ * head, so the ref appears not to have moved. Check its base as well.
  */
 static const Conflict *
-check_below(LakeCommit *commit, const SnapshotRef *ref)
+check_ref_base(LakeCommit *commit, const SnapshotRef *ref)
 {
-	LakeSnapshot at = {.id = ref->snapshot_id};
-	int64_t		base_id = commit_base(commit, &at).snapshot_id;
+	LakeSnapshot snapshot = {.id = ref->snapshot_id};
+	int64_t		base_id = commit_base(commit, &snapshot).snapshot_id;
 
 	if (commit->attempt == 1)
 		commit->seen_base_id = base_id;
 	if (commit->seen_base_id == base_id)
 		return NULL;
 	return conflict_make(commit->arena, CONFLICT_HISTORY,
-						 "The %s \"%s\" is at snapshot %lld, no longer at "
-						 "%lld, where this transaction has begun to change "
-						 "it.", kind_of(ref->is_tag), ref->name,
+						 "The %s \"%s\" is at snapshot %lld, but was at %lld when this transaction began to change it.", ref_kind_name(ref->is_tag), ref->name,
 						 (long long) base_id,
 						 (long long) commit->seen_base_id);
 }
 
+/* Returns a conflict unless the ref (NULL if absent) is as expected. */
 static const Conflict *
-check_seen(LakeCommit *commit, const SnapshotRef *ref)
+check_unchanged(LakeCommit *commit, const SnapshotRef *ref)
 {
 	const Conflict *conflict = check_kind(commit, ref);
 
@@ -101,13 +97,13 @@ check_seen(LakeCommit *commit, const SnapshotRef *ref)
 		return conflict;
 	if ((ref == NULL ? -1 : ref->snapshot_id) !=
 		commit->options->history->seen_id)
-		return make_moved(commit, ref);
-	return ref == NULL ? NULL : check_below(commit, ref);
+		return moved_conflict(commit, ref);
+	return ref == NULL ? NULL : check_ref_base(commit, ref);
 }
 
-/* ---- where they shall be ---- */
+/* ---- setting the new state ---- */
 
-/* it is read here, so that no ref ever leads to one that cannot be */
+/* Parses the target snapshot, so that no ref points to an invalid one. */
 static const Conflict *
 check_target(const LakeCommit *commit)
 {
@@ -120,13 +116,13 @@ check_target(const LakeCommit *commit)
 		resolve_throw_no_snapshot(commit->scratch, commit->head,
 								  history->snapshot_id);
 	return conflict_make(commit->arena, CONFLICT_HISTORY,
-						 "Snapshot %lld, at which the %s \"%s\" shall be, has "
+						 "Snapshot %lld, the target of %s \"%s\", has "
 						 "been removed by a concurrent commit.",
 						 (long long) history->snapshot_id,
-						 kind_of(history->is_tag), history->ref);
+						 ref_kind_name(history->is_tag), history->ref);
 }
 
-/* one member of a ref's retention; true: it changes */
+/* Validates one retention setting, and returns true if it changes. */
 static bool
 check_setting(const char *name, int64_t value, int64_t limit, int64_t old)
 {
@@ -150,8 +146,7 @@ changes_retention(const HistoryChange *history, const SnapshotRef *ref)
 	if (history->is_tag && (history->max_snapshot_age_ms != -1 ||
 							history->min_snapshots_to_keep != -1))
 		lake_throw(LAKE_ERROR_INVALID,
-				   "tag \"%s\" keeps one snapshot: only a branch can say how "
-				   "many, and of what age", history->ref);
+				   "cannot set snapshot retention for tag \"%s\"", history->ref);
 	is_changed = check_setting("max-ref-age-ms", history->max_ref_age_ms,
 							   INT64_MAX, old.max_ref_age_ms);
 	is_changed |= check_setting("max-snapshot-age-ms",
@@ -179,16 +174,16 @@ put_ref(LakeCommit *commit, int64_t snapshot_id)
 	commit->result_id = snapshot_id;
 }
 
-/* a branch must be somewhere, and the table may have no snapshot to offer */
+/* Starts a branch at a new empty snapshot, since every ref needs one. */
 static void
-make_empty_branch(LakeCommit *commit)
+create_empty_branch(LakeCommit *commit)
 {
 	commit->parent = NULL;
 	commit_snapshot_build_empty(commit);
 	put_ref(commit, commit->snapshot_id);
 }
 
-/* ---- the changes ---- */
+/* ---- operations ---- */
 
 static void
 check_arguments(const HistoryChange *history)
@@ -197,7 +192,7 @@ check_arguments(const HistoryChange *history)
 
 	if (history->ref[0] == '\0')
 		lake_throw(LAKE_ERROR_INVALID, "the name of a %s must not be empty",
-				   kind_of(history->is_tag));
+				   ref_kind_name(history->is_tag));
 	if (is_main && history->is_tag)
 		lake_throw(LAKE_ERROR_INVALID, "\"main\" is a branch, not a tag");
 	if (is_main && history->kind == HISTORY_DROP_REF)
@@ -205,7 +200,7 @@ check_arguments(const HistoryChange *history)
 	if (history->snapshot_id == -1 && history->kind != HISTORY_DROP_REF &&
 		(is_main || history->is_tag || history->kind != HISTORY_SET_REF))
 		lake_throw(LAKE_ERROR_INVALID, "%s \"%s\" needs a snapshot",
-				   kind_of(history->is_tag), history->ref);
+				   ref_kind_name(history->is_tag), history->ref);
 }
 
 static const Conflict *
@@ -214,7 +209,7 @@ set_ref(LakeCommit *commit)
 	const HistoryChange *history = commit->options->history;
 	const SnapshotRef *ref = iceberg_find_ref(commit->scratch, commit->head,
 											 history->ref);
-	const Conflict *conflict = check_seen(commit, ref);
+	const Conflict *conflict = check_unchanged(commit, ref);
 	bool		is_changed = false;
 
 	if (conflict != NULL)
@@ -223,7 +218,7 @@ set_ref(LakeCommit *commit)
 		is_changed = changes_retention(history, ref);
 	if (history->snapshot_id == -1)
 	{
-		make_empty_branch(commit);
+		create_empty_branch(commit);
 		return NULL;
 	}
 	conflict = check_target(commit);
@@ -241,7 +236,7 @@ drop_ref(LakeCommit *commit)
 	const HistoryChange *history = commit->options->history;
 	const SnapshotRef *ref = iceberg_find_ref(commit->scratch, commit->head,
 											 history->ref);
-	const Conflict *conflict = check_seen(commit, ref);
+	const Conflict *conflict = check_unchanged(commit, ref);
 
 	if (conflict != NULL || ref == NULL)
 		return conflict;
@@ -264,10 +259,10 @@ history_update(LakeCommit *commit)
 			check_arguments(history);
 			return drop_ref(commit);
 		case HISTORY_CHERRYPICK:
-			return pick_update(commit);
+			return cherrypick_update(commit);
 		case HISTORY_EXPIRE:
 			return expiry_update(commit);
 	}
-	lake_throw(LAKE_ERROR_INTERNAL, "change of history of kind %d",
+	lake_throw(LAKE_ERROR_INTERNAL, "unrecognized history change kind: %d",
 			   (int) history->kind);
 }

@@ -1,6 +1,5 @@
 /*
- * Changes of a table's history: branches and tags that are moved, made and
- * dropped.  No file of rows is written or removed.
+ * Committing changes to a table's refs and snapshots.
  */
 #ifndef LAKE_MANAGE_SNAPSHOTS_H
 #define LAKE_MANAGE_SNAPSHOTS_H
@@ -9,9 +8,10 @@
 #include "table/changes.h"
 
 /*
- * What a change of the table's history does to the head; the update is left as
- * it is if there is nothing to do.  NULL, or a conflict.  The first attempt throws
- * INVALID and UNDEFINED for what the caller has got wrong.
+ * Adds the updates for commit->options->history, if any are needed, to the
+ * current attempt. Returns NULL, or a conflict in the commit's arena. The
+ * first attempt throws INVALID for an invalid request and UNDEFINED for a
+ * snapshot that does not exist.
  */
 extern const Conflict *history_update(LakeCommit *commit);
 

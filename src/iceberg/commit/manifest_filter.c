@@ -1,15 +1,15 @@
 /*
- * Removing files: manifests of the head that have them are written anew, with
- * their entries marked as deleted and the others as existing.
+ * Removing files from a table by rewriting the manifests that list them.
  *
- * All manifests are looked through, even when each file was found already: a
- * file that two entries name would come back otherwise.  Planning has parsed
- * most of them before, and the cache has them.
+ * Entries of removed files get status DELETED, and the others EXISTING. The
+ * search continues after every file has been found, because a file with two
+ * entries would otherwise stay in the table. Most manifests are still cached
+ * from scan planning.
  *
- * Deletes go with the data: vectors of removed files, and delete files that are
- * older than any data file that is left.
+ * Removing data files also removes their deletion vectors, and any delete
+ * files that are older than all remaining data files.
  *
- * Iceberg spec, "Manifest Entry Fields", "Deletion Vectors".
+ * Iceberg spec, "Manifest Entry Fields" and "Deletion Vectors".
  */
 #include <string.h>
 
@@ -35,63 +35,66 @@
 #include "table/format.h"
 #include "types/value.h"
 
-/* a file of ChangeSet.removed */
+/* Tracks one element of ChangeSet.removed. */
 typedef struct RemovedState
 {
 	const RemovedFile *file;
-	int			attempt;		/* that found it last */
+	int			attempt;		/* last attempt that found the file */
 } RemovedState;
 
-/* a manifest of some head without what goes, written for that or another one */
-typedef struct Filtered
+/* A rewritten manifest, kept for reuse by later attempts. */
+typedef struct FilteredManifest
 {
 	OwnManifest *own;
-	int64_t		oldest_data;	/* see Removal */
+	int64_t		oldest_data;	/* Removal.oldest_data when it was written */
 	SnapshotSummary *summary;
-} Filtered;
+} FilteredManifest;
 
 struct Removal
 {
 	LakeArena  *arena;
 	const ChangeSet *changes;
-	bool		has_data;		/* some data file goes */
+	bool		has_data;		/* are any data files removed? */
 	bool		has_deletes;
 	int			state_count;
 	RemovedState *states;
-	BytesMap	by_key;			/* see file_key -> RemovedState */
-	/* by comparable path of a data file -> RemovedFile, WrittenFile */
+	BytesMap	by_key;			/* file_key() -> RemovedState */
+	/*
+	 * The next three maps are keyed by the comparable path of a data file.
+	 * data_paths contains the removed ones.
+	 */
 	BytesMap	data_paths;
-	BytesMap	vectors;		/* new ones by the file that they are of */
+	BytesMap	dvs;		/* files that get a new deletion vector */
 	BytesMap	changed;		/* files with deleted rows -> int, the last
 								 * attempt that found an entry */
-	BytesMap	filtered;		/* see commit_source_key -> Filtered */
+	BytesMap	filtered;		/* commit_source_key() -> FilteredManifest */
 	LakeBuffer	key;
 
-	/* ---- of the attempt ---- */
+	/* ---- state of the current attempt ---- */
 
 	/*
-	 * The lowest sequence number of the data files that stay: delete files
-	 * below it reach nothing.  0: unknown.
+	 * The lowest sequence number of the remaining data files, or 0 if
+	 * unknown. Delete files with a lower number no longer apply to anything.
 	 */
 	int64_t		oldest_data;
 	const Conflict *conflict;
 };
 
-/* what both kinds of readers say of a live entry */
+/* A live entry, from either the manifest cache or an entry iterator. */
 typedef struct LiveFile
 {
 	FileContent content;
-	bool		is_among_deletes;	/* its manifest is one of deletes */
+	bool		in_delete_manifest;	/* listed in a delete manifest? */
 	LakeBytes	path;
-	bool		is_vector;
+	bool		is_dv;
 	LakeBytes	referenced_file;
 	int64_t		content_offset;
 	int64_t		sequence_number;
 } LiveFile;
 
-/* ---- what goes ---- */
+/* ---- deciding which files to remove ---- */
 
-/* a delete file may be a vector, which shares its path with others */
+/* The key includes the offset because deletion vectors can share a file. */
 static LakeBytes
 file_key(LakeBuffer *key, bool is_deletes, LakeBytes path, int64_t offset)
 {
@@ -140,28 +143,28 @@ add_removed(Removal *removal, const RemovedFile *file, RemovedState *state)
 	}
 }
 
-/* the format has one vector a data file, ever */
+/* Records a new deletion vector. A data file can have at most one. */
 static void
-add_vector(Removal *removal, const WrittenFile *file)
+add_dv(Removal *removal, const WrittenFile *file)
 {
 	LakeBytes	path;
 
 	if (file->referenced_file == NULL)
 		lake_throw(LAKE_ERROR_INTERNAL,
-				   "a deletion vector in \"%s\" is of no data file",
+				   "a deletion vector in \"%s\" has no referenced data file",
 				   file->path);
 	path = text_bytes(location_comparable(removal->arena,
 										  file->referenced_file));
-	if (bytes_map_find(&removal->vectors, path) != NULL)
+	if (bytes_map_find(&removal->dvs, path) != NULL)
 		lake_throw(LAKE_ERROR_INTERNAL,
-				   "data file \"%s\" gets two deletion vectors",
+				   "data file \"%s\" would have two deletion vectors",
 				   file->referenced_file);
 	if (bytes_map_find(&removal->data_paths, path) != NULL)
 		lake_throw(LAKE_ERROR_INTERNAL,
-				   "data file \"%s\" is removed and gets a deletion vector",
+				   "cannot add a deletion vector to removed data file \"%s\"",
 				   file->referenced_file);
-	/* the map is of pointers that may be changed; this one never is */
-	bytes_map_add(&removal->vectors, path, removal);
+	/* The map is used as a set, so any non-NULL value will do. */
+	bytes_map_add(&removal->dvs, path, removal);
 }
 
 /* Notes a data file whose rows an UPDATE or DELETE has changed. */
@@ -187,7 +190,7 @@ removal_create(LakeArena *arena, const ChangeSet *changes)
 	removal->has_deletes = changes->removes_all;
 	bytes_map_init(&removal->by_key, arena);
 	bytes_map_init(&removal->data_paths, arena);
-	bytes_map_init(&removal->vectors, arena);
+	bytes_map_init(&removal->dvs, arena);
 	bytes_map_init(&removal->changed, arena);
 	bytes_map_init(&removal->filtered, arena);
 	buffer_init(&removal->key, arena);
@@ -205,12 +208,12 @@ removal_create(LakeArena *arena, const ChangeSet *changes)
 	for (int i = 0; i < changes->added_count; i++)
 	{
 		if (changes->added[i]->kind == WRITTEN_DELETION_VECTOR)
-			add_vector(removal, changes->added[i]);
+			add_dv(removal, changes->added[i]);
 	}
 	return removal;
 }
 
-/* is there an entry for the data file that a vector is of? */
+/* Does the map contain the comparable form of path? */
 static bool
 has_path(Removal *removal, const BytesMap *map, LakeBytes path)
 {
@@ -228,14 +231,16 @@ has_path(Removal *removal, const BytesMap *map, LakeBytes path)
 	return result;
 }
 
+/* Is this delete file older than all remaining data files? */
 static bool
-is_expired_files(const Removal *removal, const LiveFile *file)
+is_obsolete_delete(const Removal *removal, const LiveFile *file)
 {
-	return removal->has_data && file->is_among_deletes &&
+	return removal->has_data && file->in_delete_manifest &&
 		file->sequence_number > 0 &&
 		file->sequence_number < removal->oldest_data;
 }
 
+/* Does the commit remove this file? Marks requested files as found. */
 static bool
 is_removed(LakeCommit *commit, const LiveFile *file)
 {
@@ -249,7 +254,7 @@ is_removed(LakeCommit *commit, const LiveFile *file)
 		return false;
 	state = bytes_map_find(&removal->by_key,
 						   file_key(&removal->key, is_deletes, file->path,
-									file->is_vector ? file->content_offset :
+									file->is_dv ? file->content_offset :
 									-1));
 	if (state != NULL)
 	{
@@ -257,12 +262,12 @@ is_removed(LakeCommit *commit, const LiveFile *file)
 		return true;
 	}
 	return is_deletes &&
-		((file->is_vector &&
+		((file->is_dv &&
 		  has_path(removal, &removal->data_paths, file->referenced_file)) ||
-		 is_expired_files(removal, file));
+		 is_obsolete_delete(removal, file));
 }
 
-/* ---- looking through manifests ---- */
+/* ---- scanning manifests ---- */
 
 /*
  * Rows are identified by file and position, so changing a file that has a second
@@ -288,12 +293,15 @@ check_first_entry(LakeCommit *commit, const char *path)
 	*seen_in = commit->attempt;
 }
 
-/* does some data file of the manifest go?  Notes the age of the others. */
+/*
+ * Returns true if any data file of the manifest is removed. Updates
+ * oldest_data for the remaining ones.
+ */
 static bool
-look_at_data(LakeCommit *commit, const ManifestContents *contents)
+scan_data_files(LakeCommit *commit, const ManifestContents *contents)
 {
 	Removal    *removal = commit->removal;
-	bool		is_concerned = false;
+	bool		has_removed = false;
 
 	for (size_t i = 0; i < contents->file_count; i++)
 	{
@@ -304,67 +312,71 @@ look_at_data(LakeCommit *commit, const ManifestContents *contents)
 
 		check_first_entry(commit, data->path);
 		if (is_removed(commit, &file))
-			is_concerned = true;
+			has_removed = true;
 		else if (file.sequence_number < removal->oldest_data)
 			removal->oldest_data = file.sequence_number < 0 ? 0 :
 				file.sequence_number;
 	}
-	return is_concerned;
+	return has_removed;
 }
 
+/*
+ * Returns true if any delete file of the manifest is removed. Records a
+ * conflict if a data file would end up with two deletion vectors.
+ */
 static bool
-look_at_deletes(LakeCommit *commit, const ManifestContents *contents,
+scan_delete_files(LakeCommit *commit, const ManifestContents *contents,
 				bool has_deletes)
 {
 	Removal    *removal = commit->removal;
-	bool		is_concerned = false;
+	bool		has_removed = false;
 
 	for (size_t i = 0; i < contents->delete_count; i++)
 	{
 		const ManifestEntry *entry = &contents->deletes[i].entry;
 		LiveFile	file = {.content = entry->content,
-			.is_among_deletes = has_deletes, .path = entry->path,
-			.is_vector = avro_field_is_word(entry->format, "puffin"),
+			.in_delete_manifest = has_deletes, .path = entry->path,
+			.is_dv = avro_field_is_word(entry->format, "puffin"),
 			.referenced_file = entry->referenced_file,
 			.content_offset = entry->content_offset,
 		.sequence_number = entry->sequence_number};
 
 		if (is_removed(commit, &file))
-			is_concerned = true;
-		else if (file.is_vector && removal->conflict == NULL &&
-				 has_path(removal, &removal->vectors, file.referenced_file))
+			has_removed = true;
+		else if (file.is_dv && removal->conflict == NULL &&
+				 has_path(removal, &removal->dvs, file.referenced_file))
 			removal->conflict =
 				conflict_make(commit->arena, CONFLICT_DELETED_ROWS,
 							  "A concurrent commit has deleted rows of data "
-							  "file \"%.*s\", of which this transaction "
-							  "deletes or updates rows, too.",
+							  "file \"%.*s\", in which this transaction also deletes or updates rows.",
 							  (int) file.referenced_file.len,
 							  (const char *) file.referenced_file.data);
 	}
-	return is_concerned;
+	return has_removed;
 }
 
+/* Returns true if the manifest lists a file that is removed. */
 static bool
-look_at(LakeCommit *commit, const ManifestFile *manifest)
+scan_manifest(LakeCommit *commit, const ManifestFile *manifest)
 {
 	LakeArena  *arena = lake_arena_create(commit->scratch, "manifest");
 	const LakePartitionSpec *spec;
 	const ManifestContents *contents;
-	bool		is_concerned;
-	LakeErrorContext frame;
+	bool		has_removed;
+	LakeErrorContext errctx;
 
-	lake_context_push(&frame, "reading manifest", manifest->path);
+	lake_context_push(&errctx, "reading manifest", manifest->path);
 	contents = manifest_contents_get(arena, arena, commit->head,
 									 commit->options->store, manifest, NULL,
 									 0, &spec);
-	is_concerned = look_at_data(commit, contents);
-	is_concerned |= look_at_deletes(commit, contents, manifest->has_deletes);
-	lake_context_pop(&frame);
+	has_removed = scan_data_files(commit, contents);
+	has_removed |= scan_delete_files(commit, contents, manifest->has_deletes);
+	lake_context_pop(&errctx);
 	lake_arena_destroy(arena);
-	return is_concerned;
+	return has_removed;
 }
 
-/* ---- writing manifests anew ---- */
+/* ---- rewriting manifests ---- */
 
 const LakePartitionSpec *
 commit_source_spec(LakeCommit *commit, const ManifestFile *source)
@@ -372,7 +384,7 @@ commit_source_spec(LakeCommit *commit, const ManifestFile *source)
 	const LakePartitionSpec *spec = iceberg_find_spec(commit->head,
 													  source->spec_id);
 
-	/* the header says which one, and what it is if the table has lost it */
+	/* Fall back on the spec id or definition in the manifest's header. */
 	if (spec == NULL)
 		manifest_contents_get(commit->scratch, commit->scratch, commit->head,
 							  commit->options->store, source, NULL, 0, &spec);
@@ -397,16 +409,16 @@ removal_copy(LakeCommit *commit, const ManifestFile *source,
 	LakeArena  *arena = lake_arena_create(commit->scratch, "manifest copy");
 	LakeArena  *values = lake_arena_create(arena, "partition");
 	const LakePartitionSpec *spec = commit_source_spec(commit, source);
-	EntryIterator *walk = entry_iterator_open(arena, commit->head,
+	EntryIterator *iter = entry_iterator_open(arena, commit->head,
 											  commit->options->store, source, spec,
 											  true);
 	const IcebergEntry *entry;
 
-	while ((entry = entry_iterator_next(walk)) != NULL)
+	while ((entry = entry_iterator_next(iter)) != NULL)
 	{
 		LiveFile	file = {.content = entry->content,
-			.is_among_deletes = source->has_deletes, .path = entry->path,
-			.is_vector = avro_field_is_word(entry->format, "puffin"),
+			.in_delete_manifest = source->has_deletes, .path = entry->path,
+			.is_dv = avro_field_is_word(entry->format, "puffin"),
 			.referenced_file = entry->referenced_file,
 			.content_offset = entry->content_offset,
 		.sequence_number = entry->sequence_number};
@@ -415,7 +427,7 @@ removal_copy(LakeCommit *commit, const ManifestFile *source,
 		lake_check_interrupts();
 		if (entry->status == STATUS_DELETED)
 			continue;
-		partition = entry_iterator_partition(walk, values);
+		partition = entry_iterator_partition(iter, values);
 		if (!is_removed(commit, &file))
 			manifest_writer_add_existing(writer, entry, partition, STATUS_EXISTING);
 		else
@@ -429,11 +441,12 @@ removal_copy(LakeCommit *commit, const ManifestFile *source,
 	lake_arena_destroy(arena);
 }
 
-static Filtered *
+/* Finds or creates the cache entry for a source manifest. */
+static FilteredManifest *
 find_filtered(Removal *removal, const ManifestFile *source)
 {
 	LakeBytes	key;
-	Filtered   *filtered;
+	FilteredManifest   *filtered;
 
 	removal->key.len = 0;
 	commit_source_key(source, &removal->key);
@@ -449,12 +462,15 @@ find_filtered(Removal *removal, const ManifestFile *source)
 	return filtered;
 }
 
-/* the manifest without what goes, from an earlier attempt if that fits */
+/*
+ * Appends the rewritten form of source to rows, reusing that of an earlier
+ * attempt if possible.
+ */
 static void
-filter(LakeCommit *commit, const ManifestFile *source, LakeBuffer *rows)
+filter_manifest(LakeCommit *commit, const ManifestFile *source, LakeBuffer *rows)
 {
 	Removal    *removal = commit->removal;
-	Filtered   *filtered = find_filtered(removal, source);
+	FilteredManifest   *filtered = find_filtered(removal, source);
 	CommitManifest row = {.source = source, .replaced = 1};
 
 	if (filtered->own == NULL || filtered->own->manifest == NULL ||
@@ -463,16 +479,16 @@ filter(LakeCommit *commit, const ManifestFile *source, LakeBuffer *rows)
 	{
 		OwnManifest *own = own_manifest_create(commit);
 		ManifestWriter *writer;
-		LakeErrorContext frame;
+		LakeErrorContext errctx;
 
-		lake_context_push(&frame, "rewriting manifest", source->path);
+		lake_context_push(&errctx, "rewriting manifest", source->path);
 		writer = own_manifest_begin(commit, own,
 									commit_source_spec(commit, source),
 									source->has_deletes);
 		filtered->summary = summary_create(own->arena);
 		removal_copy(commit, source, writer, filtered->summary);
 		own_manifest_finish(own, writer);
-		lake_context_pop(&frame);
+		lake_context_pop(&errctx);
 		filtered->own = own;
 		filtered->oldest_data = removal->oldest_data;
 	}
@@ -481,7 +497,10 @@ filter(LakeCommit *commit, const ManifestFile *source, LakeBuffer *rows)
 	buffer_append(rows, &row, sizeof row);
 }
 
-/* without a list, as in old v1 snapshots, only the manifest knows its spec */
+/*
+ * Did a manifest list describe this manifest? Old version 1 snapshots record
+ * only paths, so their manifests are rewritten to obtain the other fields.
+ */
 static bool
 is_listed(const ManifestFile *manifest)
 {
@@ -493,11 +512,11 @@ removal_apply(LakeCommit *commit, const ManifestFile *manifests, size_t count,
 			  bool has_deletes, LakeBuffer *rows)
 {
 	Removal    *removal = commit->removal;
-	bool		looks = removal->has_data ||
-		(has_deletes ? removal->has_deletes || removal->vectors.count > 0 :
+	bool		must_scan = removal->has_data ||
+		(has_deletes ? removal->has_deletes || removal->dvs.count > 0 :
 	 removal->changed.count > 0);
 
-	/* data comes first: what is new has the number of this commit */
+	/* Data manifests come first, so reset the attempt's state here. */
 	if (!has_deletes)
 	{
 		removal->conflict = NULL;
@@ -512,8 +531,8 @@ removal_apply(LakeCommit *commit, const ManifestFile *manifests, size_t count,
 		lake_check_interrupts();
 		if (manifest->has_deletes != has_deletes || manifest->live_files == 0)
 			continue;
-		if ((looks && look_at(commit, manifest)) || !is_listed(manifest))
-			filter(commit, manifest, rows);
+		if ((must_scan && scan_manifest(commit, manifest)) || !is_listed(manifest))
+			filter_manifest(commit, manifest, rows);
 		else
 			buffer_append(rows, &row, sizeof row);
 	}

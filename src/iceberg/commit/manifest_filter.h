@@ -1,6 +1,5 @@
 /*
- * Removing files: manifests of the head that have them are written anew, with
- * their entries marked as deleted and the others as existing.
+ * Removing files from a table by rewriting the manifests that list them.
  */
 #ifndef LAKE_MANIFEST_FILTER_H
 #define LAKE_MANIFEST_FILTER_H
@@ -23,31 +22,43 @@ extern void iceberg_check_truncate(LakeArena *arena, ObjectStore *store,
 								   const LakeTable *table,
 								   const LakeSnapshot *snapshot);
 
+/*
+ * Indexes the files that changes removes, in arena. changes must outlive the
+ * result. Throws INTERNAL if the changes are inconsistent.
+ */
 extern Removal *removal_create(LakeArena *arena, const ChangeSet *changes);
 
 /*
- * Appends the head's manifests of one content to rows, of CommitManifest:
- * rewritten where a live file goes, left out where no file is live.  Data comes
- * before deletes.
+ * Appends the parent's data manifests, or its delete manifests if has_deletes
+ * is true, to rows (of CommitManifest). Those that list removed files are
+ * rewritten, and those without live files are omitted. Each attempt must
+ * process the data manifests first.
  */
 extern void removal_apply(LakeCommit *commit, const ManifestFile *manifests,
 						  size_t count, bool has_deletes, LakeBuffer *rows);
 
-/* a file that should have been removed and was not live, or another conflict */
+/*
+ * To be called after removal_apply(). Returns a conflict, in the commit's
+ * arena, if a file to be removed was not live or a data file would have two
+ * deletion vectors. Otherwise returns NULL.
+ */
 extern const Conflict *removal_conflict(LakeCommit *commit);
 
 /*
- * Writes the live entries of a manifest of the head: existing ones, and those
- * that go as deleted, which summary (may be NULL) counts.
+ * Copies the live entries of source to writer, with status DELETED or
+ * EXISTING. Counts the removed files in summary, unless that is NULL.
  */
 extern void removal_copy(LakeCommit *commit, const ManifestFile *source,
 						 ManifestWriter *writer, SnapshotSummary *summary);
 
-/* the spec of a manifest of the head */
+/* Returns a manifest's partition spec, valid until the attempt ends. */
 extern const LakePartitionSpec *commit_source_spec(LakeCommit *commit,
 												   const ManifestFile *source);
 
-/* appends what tells a manifest, and what its entries inherit, from others */
+/*
+ * Appends a key that identifies the manifest and the values that its entries
+ * inherit from the manifest list.
+ */
 extern void commit_source_key(const ManifestFile *source, LakeBuffer *key);
 
 #endif							/* LAKE_MANIFEST_FILTER_H */

@@ -1,12 +1,11 @@
 /*
- * Merging: every commit adds a manifest, and planning reads all of them; so
- * small ones are put together now and then.
+ * Merging small manifests.
  *
- * The packing is Java's: bins are filled from the end of the list, so that the
- * one that is not full is the first, which has the newest manifests and waits
- * until there are enough of them.
- *
- * Iceberg spec, "Manifests"; reference, 2.9.
+ * Every write adds a manifest, which would slow down scan planning over time.
+ * We pack manifests into bins as Iceberg's Java library does, starting at the
+ * end of the list. The partly filled bin is therefore the first one. It holds
+ * the newest manifests, and is merged only once it has
+ * commit.manifest.min-count-to-merge of them.
  */
 #include "base/bytes.h"
 #include "base/bytes_map.h"
@@ -24,11 +23,11 @@
 struct ManifestMerge
 {
 	LakeArena  *arena;
-	BytesMap	merged;			/* what went into it -> OwnManifest ** */
+	BytesMap	merged;			/* bin_key() -> OwnManifest ** */
 	LakeBuffer	key;
 };
 
-/* a run of manifests of one spec */
+/* Consecutive manifests with the same partition spec. */
 typedef struct Bin
 {
 	CommitManifest *manifests;
@@ -46,9 +45,9 @@ manifest_merge_create(LakeArena *arena)
 	return merge;
 }
 
-/* ---- one bin ---- */
+/* ---- merging one bin ---- */
 
-/* what went into a merged manifest; a retry may find the same again */
+/* Identifies a bin's contents, so that a retry can reuse the result. */
 static LakeBytes
 bin_key(ManifestMerge *merge, const Bin *bin)
 {
@@ -83,7 +82,10 @@ find_merged(ManifestMerge *merge, const Bin *bin)
 	return merged;
 }
 
-/* from what the manifests were made of, not from those just written */
+/*
+ * Writes the merged manifest. For manifests that this commit wrote, it uses
+ * their inputs instead of reading them back.
+ */
 static OwnManifest *
 write_merged(LakeCommit *commit, const Bin *bin)
 {
@@ -101,7 +103,7 @@ write_merged(LakeCommit *commit, const Bin *bin)
 		if (manifest->source != NULL)
 			removal_copy(commit, manifest->source, writer, NULL);
 		else if (manifest->own->picked != NULL)
-			pick_copy(commit, manifest->own->picked, writer);
+			cherrypick_copy(commit, manifest->own->picked, writer);
 		else
 		{
 			for (int j = 0; j < manifest->own->file_count; j++)
@@ -126,7 +128,7 @@ merge_bin(LakeCommit *commit, const Bin *bin, LakeBuffer *rows)
 	buffer_append(rows, &row, sizeof row);
 }
 
-/* ---- bins ---- */
+/* ---- bin packing ---- */
 
 /* Merging is optional, so an unknown transform must not fail the commit. */
 static bool
@@ -139,8 +141,9 @@ is_mergeable(LakeCommit *commit, const Bin *bin)
 }
 
 /*
- * Appends the bins of a group in order.  has_newest: the group's first manifest
- * is the list's.
+ * Packs the manifests of one spec into bins and appends the results to rows,
+ * in order. has_newest is true if the group includes the list's first
+ * manifest.
  */
 static void
 pack_group(LakeCommit *commit, const Bin *group, bool has_newest,
@@ -158,7 +161,7 @@ pack_group(LakeCommit *commit, const Bin *group, bool has_newest,
 	size_t		bin_count = 0;
 	uint64_t	size = 0;
 
-	/* from the end: starts[0] is where the last bin begins */
+	/* Pack backwards: starts[0] is where the last bin begins. */
 	for (size_t i = group->count; i-- > 0;)
 	{
 		uint64_t	length = (uint64_t)
@@ -188,7 +191,7 @@ pack_group(LakeCommit *commit, const Bin *group, bool has_newest,
 	}
 }
 
-/* the next spec id below that one among the rows; false if there is none */
+/* Finds the highest spec id less than "below"; returns false if none. */
 static bool
 next_spec(const CommitManifest *rows, size_t count, int64_t below,
 		  int64_t *spec_id)

@@ -1,9 +1,9 @@
 /*
- * Manifests that a commit has written itself: of its new files, and those that
- * take the place of older ones.
+ * Writing and tracking the manifests that a commit creates.
  *
- * They are kept from attempt to attempt and given up when one does not list
- * them: then their file goes, and who wants them again has to write them.
+ * These list new files or replace older manifests. They are kept across
+ * attempts. If an attempt does not use one, its file is discarded, and a
+ * later attempt that needs it must write it again.
  */
 #include "base/bytes.h"
 #include "compute/transform.h"
@@ -56,7 +56,7 @@ own_manifest_finish(OwnManifest *own, ManifestWriter *writer)
 }
 
 static void
-give_up(LakeCommit *commit, OwnManifest *own)
+discard_manifest(LakeCommit *commit, OwnManifest *own)
 {
 	uncommitted_discard(commit->options->store->puts, own->manifest->file.path);
 	own->manifest = NULL;
@@ -65,16 +65,16 @@ give_up(LakeCommit *commit, OwnManifest *own)
 }
 
 void
-own_manifests_give_up(LakeCommit *commit, int attempt)
+own_manifests_discard(LakeCommit *commit, int attempt)
 {
 	for (OwnManifest *own = commit->manifests; own != NULL; own = own->next)
 	{
 		if (own->manifest != NULL && own->attempt != attempt)
-			give_up(commit, own);
+			discard_manifest(commit, own);
 	}
 }
 
-/* ---- new files ---- */
+/* ---- manifests of new files ---- */
 
 static bool
 is_deletes(const WrittenFile *file)
@@ -82,7 +82,7 @@ is_deletes(const WrittenFile *file)
 	return file->kind != WRITTEN_DATA;
 }
 
-/* deletes after data, then by spec; the rest as they were given */
+/* Sorts data files before delete files, then by spec, then by input order. */
 static int
 compare_files(const void *a, const void *b)
 {
@@ -97,8 +97,8 @@ compare_files(const void *a, const void *b)
 }
 
 /*
- * Begins a manifest with the first of the files and ends it where it has grown
- * beyond a size, or where another spec begins; returns how many files it has.
+ * Writes files to one manifest until it reaches target bytes, or the spec or
+ * content type changes. Returns the number of files written.
  */
 static int
 write_files(LakeCommit *commit, OwnManifest *own,
@@ -120,6 +120,7 @@ write_files(LakeCommit *commit, OwnManifest *own,
 	return written;
 }
 
+/* Writes manifests for all new files and fills in commit->added. */
 static void
 group_files(LakeCommit *commit)
 {

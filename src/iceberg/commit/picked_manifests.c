@@ -15,25 +15,25 @@
 #include "table/changes.h"
 
 void
-pick_copy(LakeCommit *commit, const ManifestFile *source,
+cherrypick_copy(LakeCommit *commit, const ManifestFile *source,
 		  ManifestWriter *writer)
 {
 	LakeArena  *arena = lake_arena_create(commit->scratch, "manifest copy");
 	LakeArena  *values = lake_arena_create(arena, "partition");
-	EntryIterator *walk = entry_iterator_open(arena, commit->head,
+	EntryIterator *iter = entry_iterator_open(arena, commit->head,
 											  commit->options->store, source,
 											  commit_source_spec(commit, source),
 											  true);
 	const IcebergEntry *entry;
 
-	while ((entry = entry_iterator_next(walk)) != NULL)
+	while ((entry = entry_iterator_next(iter)) != NULL)
 	{
 		lake_check_interrupts();
 		if (entry->status != STATUS_ADDED || entry->content != CONTENT_DATA ||
 			entry->snapshot_id != commit->pick->snapshot_id)
 			continue;
 		manifest_writer_add_existing(writer, entry,
-									 entry_iterator_partition(walk, values),
+									 entry_iterator_partition(iter, values),
 									 STATUS_ADDED);
 		lake_arena_reset(values);
 	}
@@ -41,9 +41,9 @@ pick_copy(LakeCommit *commit, const ManifestFile *source,
 }
 
 void
-pick_add_manifests(LakeCommit *commit, LakeBuffer *rows)
+cherrypick_add_manifests(LakeCommit *commit, LakeBuffer *rows)
 {
-	Pick	   *pick = commit->pick;
+	CherryPick	   *pick = commit->pick;
 	OwnManifest *const *manifests;
 
 	if (pick == NULL)
@@ -64,7 +64,7 @@ pick_add_manifests(LakeCommit *commit, LakeBuffer *rows)
 										commit_source_spec(commit,
 														   own->picked),
 										false);
-			pick_copy(commit, own->picked, writer);
+			cherrypick_copy(commit, own->picked, writer);
 			own_manifest_finish(own, writer);
 		}
 		buffer_append(rows, &row, sizeof row);

@@ -12,34 +12,36 @@
 #include "table/changes.h"
 
 /* The state of a cherry-pick, kept across attempts. */
-struct Pick
+struct CherryPick
 {
-	int64_t		snapshot_id;	/* that is picked */
-	bool		is_forward;		/* main moves to it */
+	int64_t		snapshot_id;	/* the snapshot being cherry-picked */
+	bool		is_fast_forward;		/* move main instead of replaying? */
 
-	/* ---- what it has done; read when it has to be done again ---- */
+	/* ---- The snapshot's changes, which are loaded only for a replay. ---- */
 
 	bool		is_read;
-	ChangeSet	changes;		/* what it has removed */
-	SnapshotSummary *summary;	/* of the files that it has added */
-	LakeBuffer	manifests;		/* of OwnManifest *: of those files */
-	BytesMap	added;			/* their paths */
+	ChangeSet	changes;		/* the files it removed */
+	SnapshotSummary *summary;	/* counts of the files it added */
+	LakeBuffer	manifests;		/* of OwnManifest *, for the added files */
+	BytesMap	added;			/* paths of the added files */
 	BytesMap	removed;
-	/* an overwrite of whole partitions: their spec ids and tuples */
+	/* For a partition overwrite, the keys of the replaced partitions. */
 	bool		is_overwrite;
-	bool		is_of_all;		/* the table is one partition */
+	bool		replaces_all;		/* was an unpartitioned spec used? */
 	BytesMap	partitions;
 	LakeBuffer	key;
 };
 
 /*
- * Appends manifests of the files that are picked to rows, of CommitManifest, and
- * counts them in the summary; nothing if the commit is no pick.
+ * Appends manifests for the cherry-picked files to rows (of CommitManifest),
+ * and counts the files in the summary. Does nothing for other commits.
  */
-extern void pick_add_manifests(LakeCommit *commit, LakeBuffer *rows);
+extern void cherrypick_add_manifests(LakeCommit *commit, LakeBuffer *rows);
 
-/* the files that the picked snapshot has added in one of its manifests */
-extern void pick_copy(LakeCommit *commit, const ManifestFile *source,
+/*
+ * Copies to writer the data files that the picked snapshot added in source.
+ */
+extern void cherrypick_copy(LakeCommit *commit, const ManifestFile *source,
 					  ManifestWriter *writer);
 
 #endif							/* LAKE_PICKED_MANIFESTS_H */

@@ -25,12 +25,12 @@ check_live_files(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 				 const ManifestFile *manifest)
 {
 	static const LakePartitionSpec no_fields = {.id = -1};
-	EntryIterator *walk = entry_iterator_open(arena, table, store, manifest,
+	EntryIterator *iter = entry_iterator_open(arena, table, store, manifest,
 											  &no_fields, false);
 	LakeArena  *scratch = lake_arena_create(arena, "checked file");
 	const IcebergEntry *entry;
 
-	while ((entry = entry_iterator_next(walk)) != NULL)
+	while ((entry = entry_iterator_next(iter)) != NULL)
 	{
 		lake_check_interrupts();
 		if (entry->status == STATUS_DELETED)

@@ -1,8 +1,11 @@
 /*
- * The snapshot of a commit: its manifests, their list, what the list and the
- * summary say.
+ * Producing the snapshot of a commit.
  *
- * Reference, 5.1, 5.4 and 5.8.
+ * After checking for conflicts, we combine the manifests of the new files
+ * with the parent's manifests, filter out removed files, merge small
+ * manifests, and write the manifest list.
+ *
+ * Iceberg spec, "Snapshots" and "Manifest Lists".
  */
 #include "base/bytes.h"
 #include "compute/transform.h"
@@ -56,7 +59,7 @@ next_sequence_number(const LakeTable *head)
 	return last + 1;
 }
 
-/* ---- what the head must have for the new files ---- */
+/* ---- checking the new files against the head ---- */
 
 static bool
 is_same_spec(const LakePartitionSpec *a, const LakePartitionSpec *b)
@@ -76,6 +79,7 @@ is_same_spec(const LakePartitionSpec *a, const LakePartitionSpec *b)
 	return true;
 }
 
+/* Checks that the head's format version and specs allow this file. */
 static const Conflict *
 check_file(const LakeCommit *commit, const WrittenFile *file)
 {
@@ -84,23 +88,20 @@ check_file(const LakeCommit *commit, const WrittenFile *file)
 
 	if (commit->format_version == 1 && file->kind != WRITTEN_DATA)
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
-				   "tables of Iceberg format version 1 cannot have deletes of "
-				   "single rows, as in \"%s\"", file->path);
+				   "Iceberg format version 1 does not support delete files such as \"%s\"", file->path);
 	if (commit->format_version == 2 && file->kind == WRITTEN_DELETION_VECTOR)
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
-				   "tables of Iceberg format version 2 cannot have deletion "
-				   "vectors, as in \"%s\"", file->path);
+				   "Iceberg format version 2 does not support deletion vectors such as \"%s\"", file->path);
 	if (commit->format_version > 2 && file->kind == WRITTEN_POSITION_DELETES)
 		return conflict_make(commit->arena, CONFLICT_TABLE,
 							 "The table has been upgraded to format version "
-							 "%d, which has no position delete files such "
+							 "%d, which does not allow new position delete files such "
 							 "as \"%s\".",
 							 commit->format_version,
 							 file->path);
 	if (spec == NULL || !is_same_spec(spec, file->spec))
 		return conflict_make(commit->arena, CONFLICT_TABLE,
-							 "Partition spec %d, by which file \"%s\" was "
-							 "written, is no longer one of the table's.",
+							 "Partition spec %d, which was used to write file \"%s\", no longer exists in the table.",
 							 file->spec->id,
 							 file->path);
 	return NULL;
@@ -119,6 +120,9 @@ check_files(const LakeCommit *commit)
 
 /* ---- the manifest list ---- */
 
+/*
+ * Counts manifests for the summary, and marks ours as used by this attempt.
+ */
 static ManifestCounts
 count_manifests(LakeCommit *commit, const CommitManifest *manifests,
 				size_t count)
@@ -139,7 +143,10 @@ count_manifests(LakeCommit *commit, const CommitManifest *manifests,
 	return counts;
 }
 
-/* NULL: a conflict, or nothing has changed */
+/*
+ * Fills rows with the snapshot's manifests, data before deletes. Returns a
+ * conflict or NULL.
+ */
 static const Conflict *
 collect_manifests(LakeCommit *commit, LakeBuffer *rows)
 {
@@ -157,7 +164,7 @@ collect_manifests(LakeCommit *commit, LakeBuffer *rows)
 		buffer_init(&contents[i], commit->scratch);
 		own_manifests_add_files(commit, i == 1, &contents[i]);
 		if (i == 0)
-			pick_add_manifests(commit, &contents[i]);
+			cherrypick_add_manifests(commit, &contents[i]);
 		removal_apply(commit, manifests, count, i == 1, &contents[i]);
 	}
 	conflict = removal_conflict(commit);
@@ -171,7 +178,7 @@ collect_manifests(LakeCommit *commit, LakeBuffer *rows)
 	return NULL;
 }
 
-/* returns the next row id after the list's manifests */
+/* Writes the manifest list, and returns the next unassigned row id. */
 static int64_t
 write_list(LakeCommit *commit, const NewSnapshot *snapshot,
 		   const CommitManifest *manifests, size_t count)
@@ -270,17 +277,20 @@ commit_snapshot_build_empty(LakeCommit *commit)
 	write_snapshot(commit, &rows);
 }
 
-/* ---- changes ---- */
+/* ---- building a snapshot from changes ---- */
 
-/* changes that had to be made anew are in none of the manifests so far */
+/*
+ * Merges concurrent deletion vectors. If that alters the change set, the
+ * manifests written so far cannot be reused.
+ */
 static void
 rebase_changes(LakeCommit *commit)
 {
-	const ChangeSet *changes = vectors_rebase(commit);
+	const ChangeSet *changes = dv_rebase(commit);
 
 	if (changes == commit->changes)
 		return;
-	own_manifests_give_up(commit, -1);
+	own_manifests_discard(commit, -1);
 	commit->changes = changes;
 	commit->removal = removal_create(commit->arena, changes);
 	commit->added[0] = NULL;

@@ -1,6 +1,5 @@
 /*
- * The snapshot of a commit: its manifests, their list, what the list and the
- * summary say.
+ * Producing the snapshot of a commit.
  */
 #ifndef LAKE_SNAPSHOT_PRODUCER_H
 #define LAKE_SNAPSHOT_PRODUCER_H
@@ -8,17 +7,24 @@
 #include "iceberg/commit/commit_state.h"
 #include "table/changes.h"
 
-/* the time of the commit: after all that the table has seen, as logs go by it */
+/*
+ * Returns the commit's timestamp in Unix milliseconds. To keep the logs in
+ * order, it is later than the head's last update and the parent snapshot even
+ * if clocks disagree.
+ */
 extern int64_t commit_time(const LakeCommit *commit);
 
 /*
- * The snapshot that the changes make on the head, with its list and all that it
- * lists; it is not made if nothing changes (manifest_list stays NULL).  NULL, or
- * a conflict.
+ * Writes the manifests and manifest list for commit->changes, and adds the
+ * snapshot to the attempt's updates without moving any ref. If no file
+ * changes, there is no snapshot and commit->manifest_list stays NULL.
+ *
+ * Returns NULL, or a conflict in the commit's arena. Throws UNSUPPORTED for
+ * delete files that need a newer format version.
  */
 extern const Conflict *commit_snapshot_build(LakeCommit *commit);
 
-/* one without files, the first of its branch */
+/* Adds a snapshot without files, as the starting point of a new branch. */
 extern void commit_snapshot_build_empty(LakeCommit *commit);
 
 #endif							/* LAKE_SNAPSHOT_PRODUCER_H */

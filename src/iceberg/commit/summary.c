@@ -1,9 +1,10 @@
 /*
- * What a snapshot's summary says: counts of what it added and removed, in all
- * and by partition, and totals that go on from its parent's.
+ * Building snapshot summaries.
  *
- * Summaries are told, not believed: a total that the parent does not say, or
- * says wrongly, is left out from then on, as in Java.
+ * A summary counts what the snapshot added and removed, overall and per
+ * partition, and has totals that are derived from the parent's. Totals are
+ * advisory. Like Iceberg's Java library, we omit a total if the parent's is
+ * missing or invalid.
  *
  * Iceberg spec, "Optional Snapshot Summary Fields".
  */
@@ -38,7 +39,7 @@ typedef enum CounterKind
 	COUNTER_KINDS
 } CounterKind;
 
-/* columns of the next table and of Counters */
+/* Index into counters[].names and Counters.counts[kind]. */
 typedef enum Direction
 {
 	ADDED,
@@ -48,7 +49,7 @@ typedef enum Direction
 static const struct
 {
 	const char *names[2];
-	const char *total;			/* NULL: there is none */
+	const char *total;			/* NULL if no total is kept */
 }			counters[COUNTER_KINDS] =
 
 {
@@ -77,7 +78,7 @@ typedef struct Counters
 
 typedef struct PartitionChange
 {
-	LakeBytes	path;			/* NUL-terminated, for all that */
+	LakeBytes	path;			/* also NUL-terminated */
 	Counters	counters;
 } PartitionChange;
 
@@ -107,7 +108,7 @@ count(Counters *to, CounterKind kind, Direction direction, int64_t number)
 {
 	int64_t    *counter = &to->counts[kind][direction];
 
-	/* what a manifest does not say, or says wrongly, is not counted */
+	/* Ignore unknown or negative values, and saturate on overflow. */
 	if (number > 0 && __builtin_add_overflow(*counter, number, counter))
 		*counter = INT64_MAX;
 }
@@ -131,7 +132,7 @@ count_deletes(Counters *to, Direction direction, CounterKind files,
 	count(to, rows, direction, record_count);
 }
 
-/* path: NUL-terminated, of an arena that may end before the summary */
+/* Finds or creates the counters of a partition. path is copied. */
 static PartitionChange *
 find_partition(SnapshotSummary *summary, const char *path)
 {
@@ -148,7 +149,7 @@ find_partition(SnapshotSummary *summary, const char *path)
 	return change;
 }
 
-/* counts one file, in all and in its partition */
+/* Adds one file's counts to the overall and per-partition counters. */
 static void
 add_file(SnapshotSummary *summary, const LakePartitionSpec *spec,
 		 const LakeValue *partition, const Counters *file)
@@ -180,7 +181,7 @@ summary_add_file(SnapshotSummary *summary, const WrittenFile *file)
 		case WRITTEN_DELETION_VECTOR:
 			count_deletes(&counts, ADDED, COUNT_VECTORS,
 						  COUNT_POSITION_DELETES, file->record_count);
-			/* its file has others too */
+			/* The Puffin file may hold other vectors as well. */
 			size = file->content_size;
 			break;
 	}
@@ -266,7 +267,7 @@ summary_operation(const SnapshotSummary *summary)
 	return adds_data ? "overwrite" : "delete";
 }
 
-/* ---- pairs ---- */
+/* ---- producing key/value pairs ---- */
 
 static void
 put(LakeBuffer *pairs, const char *key, const char *value)
@@ -294,7 +295,7 @@ put_counters(LakeBuffer *pairs, const Counters *from)
 	}
 }
 
-/* "k=v,k=v" */
+/* Formats the nonzero counters as "key=value,key=value". */
 static const char *
 partition_text(LakeArena *arena, const Counters *from)
 {
@@ -332,7 +333,10 @@ put_partitions(LakeBuffer *pairs, const SnapshotSummary *summary,
 			partition_text(pairs->arena, &changes[i]->counters));
 }
 
-/* a total of the parent's; false when it does not say it */
+/*
+ * Reads one of the parent's totals, which is 0 if there is no parent. Returns
+ * false if it is missing or invalid.
+ */
 static bool
 parent_total(const SnapshotInfo *parent, const char *key,
 			 int64_t *total)

@@ -1,6 +1,7 @@
 /*
- * What a snapshot's summary says: counts of what it added and removed, in all
- * and by partition, and totals that go on from its parent's.
+ * Building snapshot summaries.
+ *
+ * Below, "partition" is an array with one value for each field of "spec".
  */
 #ifndef LAKE_SUMMARY_H
 #define LAKE_SUMMARY_H
@@ -12,41 +13,45 @@
 #include "table/changes.h"
 #include "types/value.h"
 
+/* Creates an empty summary in arena. */
 extern SnapshotSummary *summary_create(LakeArena *arena);
+
+/* Counts a new data or delete file as added. */
 extern void summary_add_file(SnapshotSummary *summary,
 							 const WrittenFile *file);
 
-/* an entry of a manifest that the commit removes; partition: of spec */
+/* Counts the file of a manifest entry as removed. */
 extern void summary_remove_entry(SnapshotSummary *summary,
 								 const IcebergEntry *entry,
 								 const LakePartitionSpec *spec,
 								 const LakeValue *partition);
 
-/* a data file of another snapshot, which the commit adds anew */
+/* Counts a data file of a cherry-picked snapshot as added. */
 extern void summary_add_entry(SnapshotSummary *summary,
 							  const IcebergEntry *entry,
 							  const LakePartitionSpec *spec,
 							  const LakeValue *partition);
 
-/* adds what another one has counted */
+/* Adds the counts of other to summary, keeping no reference to other. */
 extern void summary_merge(SnapshotSummary *summary,
 						  const SnapshotSummary *other);
 
-/* nothing is added or removed */
+/* Returns true if no file has been added or removed. */
 extern bool summary_is_empty(const SnapshotSummary *summary);
 
-/* of the snapshot's list */
+/* How a snapshot's manifest list differs from its parent's. */
 typedef struct ManifestCounts
 {
 	int64_t		created;
-	int64_t		kept;			/* of the parent's */
-	int64_t		replaced;		/* of the parent's, by created ones */
+	int64_t		kept;			/* parent's manifests that are reused */
+	int64_t		replaced;		/* parent's manifests that were rewritten */
 } ManifestCounts;
 
 /*
- * The pairs of the reference's 5.8, with totals that follow from the parent's
- * summary (NULL: none), and the caller's own pairs last; count is of pairs.
- * partition_limit: write.summary.partition-limit.
+ * Returns *pair_count entries as alternating keys and values, in the
+ * summary's arena. parent is NULL for a first snapshot. Per-partition counts
+ * are included if at most partition_limit partitions changed. The extra_count
+ * pairs in extra come last; their strings are not copied.
  */
 extern const char *const *summary_pairs(SnapshotSummary *summary,
 										const SnapshotInfo *parent,
@@ -55,7 +60,10 @@ extern const char *const *summary_pairs(SnapshotSummary *summary,
 										const char *const *extra,
 										int extra_count, int *pair_count);
 
-/* "append", "delete", "overwrite" (reference, 5.7) */
+/*
+ * Returns the snapshot's operation: "append", "delete" or "overwrite". Other
+ * writers rely on it to detect conflicts.
+ */
 extern const char *summary_operation(const SnapshotSummary *summary);
 
 #endif							/* LAKE_SUMMARY_H */

@@ -1,17 +1,15 @@
 /*
- * Conflicts: what others have committed since the changes' base that the
- * statements behind them should have seen.
+ * Detecting conflicts with snapshots committed since our statements read the
+ * table.
  *
- * Two kinds of evidence.  Data files that came or went are looked for in the
- * manifests of each snapshot in between, since a compaction may have replaced
- * them by now; its own files are no news and are passed over.  Deletes
- * (conflict_deletes.c) are looked for among those of the head, whose sequence
- * numbers say that they are new.
+ * Added and removed data files are found in the manifests of each intervening
+ * snapshot. Checking only the head would not work, because a compaction may
+ * have replaced those files, and its output contains no new rows. New deletes
+ * are handled by validate_deletes.c.
  *
- * Rows are not read to find out whether a file has some that matter: a false
- * conflict costs a retry, a missed one an update.
- *
- * Reference, 6.2-6.4 and 6.8; decisions, 6.1.
+ * The checks use partition values and column bounds without reading rows, so
+ * they can report false conflicts. A false conflict only costs a retry,
+ * whereas a missed one would lose an update.
  */
 #include <string.h>
 
@@ -36,7 +34,7 @@
 
 #include <stdlib.h>
 
-/* ---- the snapshots in between ---- */
+/* ---- finding the intervening snapshots ---- */
 
 static bool
 has_operation(const LakeSnapshot *snapshot, const char *operation)
@@ -45,10 +43,10 @@ has_operation(const LakeSnapshot *snapshot, const char *operation)
 		strcmp(snapshot->operation, operation) == 0;
 }
 
-/* parses those snapshots whose place in the index is marked, in a single walk */
+/* Fills check->snapshots with those of positive depth, in one pass. */
 static void
 parse_snapshots(ConflictCheck *check, const SnapshotIndex *index,
-				const int *places)
+				const int *depths)
 {
 	JsonScan	scan;
 	LakeBytes	text;
@@ -58,22 +56,22 @@ parse_snapshots(ConflictCheck *check, const SnapshotIndex *index,
 	{
 		const SnapshotInfo *info;
 		int64_t		id;
-		int			place;
+		int			depth;
 
 		lake_check_interrupts();
 		snapshot_scan(text, &id, NULL);
 		info = snapshot_index_find(index, id);
-		place = places[info - index->snapshots];
-		if (place > 0)
-			check->snapshots[check->snapshot_count - place] =
+		depth = depths[info - index->snapshots];
+		if (depth > 0)
+			check->snapshots[check->snapshot_count - depth] =
 				&snapshot_parse(check->scratch, text, id)->snapshot;
 	}
 }
 
 /*
- * Collects the branch's head and its ancestors as far as the base, but for the
- * transaction's own.  False: the history between the two is not known, or there
- * is none.
+ * Collects the snapshots between the base and the head of the branch, except
+ * those of this transaction. Returns false if the base is not a known
+ * ancestor of the head.
  */
 static bool
 collect_snapshots(ConflictCheck *check)
@@ -82,48 +80,46 @@ collect_snapshots(ConflictCheck *check)
 		iceberg_index_snapshots(check->scratch, check->head);
 	int64_t		id = check->commit->parent->id;
 
-	/* counted from the head, which is 1; own ones are -1 */
-	int		   *places = lake_alloc_array(check->scratch, index->count,
-										  sizeof *places);
+	/* 1 for the newest snapshot, and so on; -1 for ours; 0 if unvisited */
+	int		   *depths = lake_alloc_array(check->scratch, index->count,
+										  sizeof *depths);
 
 	while (id != check->base.snapshot_id)
 	{
 		const SnapshotInfo *info = id == -1 ? NULL :
 			snapshot_index_find(index, id);
 
-		/* a place that is taken is a circle of parents */
-		if (info == NULL || places[info - index->snapshots] != 0)
+		/* Reaching a snapshot twice means that the parents form a cycle. */
+		if (info == NULL || depths[info - index->snapshots] != 0)
 			return false;
-		places[info - index->snapshots] =
+		depths[info - index->snapshots] =
 			commit_is_own(check->commit, id) ? -1 : ++check->snapshot_count;
 		id = info->has_parent ? info->parent_id : -1;
 	}
 	check->snapshots = lake_alloc_array(check->scratch,
 										(size_t) check->snapshot_count,
 										sizeof *check->snapshots);
-	parse_snapshots(check, index, places);
+	parse_snapshots(check, index, depths);
 	return true;
 }
 
+/* Describes a base that is not a known ancestor of the head. */
 static const Conflict *
-check_history(const ConflictCheck *check)
+ancestry_conflict(const ConflictCheck *check)
 {
 	long long	base = (long long) check->base.snapshot_id;
 	const char *branch = check->commit->options->branch;
 
 	if (check->commit->parent == NULL)
 		return conflict_make(check->arena, CONFLICT_HISTORY,
-							 "The table has no snapshot any more; this "
-							 "transaction has read snapshot %lld.",
+							 "The table no longer has a snapshot, but this transaction read snapshot %lld.",
 							 base);
 	if (base == -1)
 		return conflict_make(check->arena, CONFLICT_HISTORY,
-							 "This transaction has read the table when it "
-							 "was empty, and the snapshots since then are "
-							 "not all known.");
+							 "This transaction read the table when it was empty, and the history since then is incomplete.");
 	return conflict_make(check->arena, CONFLICT_HISTORY,
 						 "Snapshot %lld, which this transaction has "
-						 "read, is not known as an ancestor of %s %lld.",
+						 "read, is not a known ancestor of %s %lld.",
 						 base, branch == NULL ? "the table's current snapshot" :
 						 lake_printf(check->scratch, "branch \"%s\", which is "
 									 "at snapshot", branch),
@@ -136,8 +132,12 @@ is_serializable(const ChangeRead *read)
 	return read->isolation == CHANGE_SERIALIZABLE;
 }
 
-/* ---- data files that came ---- */
+/* ---- concurrently added data files ---- */
 
+/*
+ * Looks for a file added by the snapshot that may match the filter of a
+ * serializable statement, or that our deletes reference.
+ */
 static const Conflict *
 find_added_in(const ConflictCheck *check, const ManifestFile *manifest,
 			  const LakeSnapshot *snapshot, const BytesMap *referenced)
@@ -156,7 +156,7 @@ find_added_in(const ConflictCheck *check, const ManifestFile *manifest,
 		const ChangeRead *read;
 
 		lake_check_interrupts();
-		/* others were there before and are carried over; -1: who knows */
+		/* Skip older entries. An unknown snapshot id (-1) may be new. */
 		if (entry.content != CONTENT_DATA ||
 			(entry.snapshot_id != snapshot->id && entry.snapshot_id != -1))
 			continue;
@@ -165,8 +165,7 @@ find_added_in(const ConflictCheck *check, const ManifestFile *manifest,
 			bytes_map_find(referenced, entry.path) != NULL)
 		{
 			conflict = conflict_make(check->arena, CONFLICT_ADDED_ROWS,
-									 "A concurrent commit has added a data file "
-									 "again whose rows this transaction changes.");
+									 "A concurrent commit has re-added a data file whose rows this transaction changes.");
 			break;
 		}
 		read = conflict_match(check, is_serializable, arena, reader, &entry);
@@ -182,28 +181,28 @@ find_added_in(const ConflictCheck *check, const ManifestFile *manifest,
 	return conflict;
 }
 
-/* ---- data files that went ---- */
+/* ---- concurrently removed data files ---- */
 
+/* Looks for a removed data file that our deletes reference. */
 static const Conflict *
 find_removed_in(const ConflictCheck *check, const ManifestFile *manifest,
 				const BytesMap *referenced)
 {
 	static const LakePartitionSpec no_fields = {.id = -1};
 	LakeArena  *arena = lake_arena_create(check->scratch, "removed data files");
-	EntryIterator *walk = entry_iterator_open(arena, check->head, check->store,
+	EntryIterator *iter = entry_iterator_open(arena, check->head, check->store,
 											  manifest, &no_fields, false);
 	const Conflict *conflict = NULL;
 	const IcebergEntry *entry;
 
-	while (conflict == NULL && (entry = entry_iterator_next(walk)) != NULL)
+	while (conflict == NULL && (entry = entry_iterator_next(iter)) != NULL)
 	{
 		lake_check_interrupts();
 		if (entry->status == STATUS_DELETED &&
 			entry->content == CONTENT_DATA &&
 			bytes_map_find(referenced, entry->path) != NULL)
 			conflict = conflict_make(check->arena, CONFLICT_REMOVED_FILE,
-									 "Data file \"%.*s\", of which this transaction "
-									 "deletes or updates rows, has been removed by "
+									 "Data file \"%.*s\", in which this transaction deletes or updates rows, has been removed by "
 									 "a concurrent commit.",
 									 (int) entry->path.len,
 									 (const char *) entry->path.data);
@@ -212,7 +211,7 @@ find_removed_in(const ConflictCheck *check, const ManifestFile *manifest,
 	return conflict;
 }
 
-/* ---- one snapshot after the other ---- */
+/* ---- checking each snapshot ---- */
 
 static void
 map_referenced(const ConflictCheck *check, BytesMap *referenced)
@@ -231,24 +230,25 @@ map_referenced(const ConflictCheck *check, BytesMap *referenced)
 }
 
 /*
- * An append removes nothing, a replacement adds no rows, a deletion none
- * either; what has another word for itself may do anything.
+ * Checks the data manifests that one snapshot wrote. An "append" removes no
+ * files, and "replace" and "delete" add no rows. Other operations may do
+ * both.
  */
 static const Conflict *
 check_snapshot(const ConflictCheck *check, const LakeSnapshot *snapshot,
 			   bool is_any_serializable, const BytesMap *referenced)
 {
-	bool		looks_for_added =
+	bool		check_added =
 		(is_any_serializable || referenced->count > 0) &&
 		!has_operation(snapshot, "replace") &&
 		!has_operation(snapshot, "delete");
-	bool		looks_for_removed = referenced->count > 0 &&
+	bool		check_removed = referenced->count > 0 &&
 		!has_operation(snapshot, "append");
 	const ManifestFile *manifests;
 	const Conflict *conflict = NULL;
 	size_t		count;
 
-	if (!looks_for_added && !looks_for_removed)
+	if (!check_added && !check_removed)
 		return NULL;
 	manifests = manifest_list_read(check->scratch, check->store, snapshot,
 								   &count);
@@ -261,9 +261,9 @@ check_snapshot(const ConflictCheck *check, const LakeSnapshot *snapshot,
 			(manifest->snapshot_id != snapshot->id &&
 			 manifest->snapshot_id != -1))
 			continue;
-		if (looks_for_added && manifest->added_files != 0)
+		if (check_added && manifest->added_files != 0)
 			conflict = find_added_in(check, manifest, snapshot, referenced);
-		if (conflict == NULL && looks_for_removed &&
+		if (conflict == NULL && check_removed &&
 			manifest->deleted_files != 0)
 			conflict = find_removed_in(check, manifest, referenced);
 	}
@@ -296,7 +296,7 @@ conflict_find(const LakeCommit *commit)
 	.changes = changes};
 	const Conflict *conflict;
 
-	/* who has read nothing depends on nothing */
+	/* Changes that did not read the table, such as inserts, always pass. */
 	if (changes->read_count == 0 && changes->referenced_count == 0)
 		return NULL;
 	check.base = commit_seen_base(commit);
@@ -310,7 +310,7 @@ conflict_find(const LakeCommit *commit)
 			plan_collect_columns(&check.columns, changes->reads[i].filter);
 	}
 	if (commit->parent == NULL || !collect_snapshots(&check))
-		conflict = check_history(&check);
+		conflict = ancestry_conflict(&check);
 	else
 	{
 		conflict = check_snapshots(&check);

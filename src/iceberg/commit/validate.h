@@ -1,6 +1,5 @@
 /*
- * Conflicts: what others have committed since the changes' base that the
- * statements behind them should have seen.
+ * Detecting conflicts with concurrent commits.
  */
 #ifndef LAKE_VALIDATE_H
 #define LAKE_VALIDATE_H
@@ -9,10 +8,10 @@
 #include "table/changes.h"
 
 /*
- * Checks the changes against what others have committed between their base and
- * the branch's head, by reference 6.2-6.4 and decisions 6.1.  NULL, or what
- * stands in the way, in the commit's arena.  That removed files are live is not
- * looked at here, but where they are removed.
+ * Checks the changes against the snapshots that other writers have committed
+ * to the branch since the base. Returns NULL, or the first conflict, in the
+ * commit's arena. Whether the files to be removed are still live is checked
+ * separately, by removal_conflict().
  */
 extern const Conflict *conflict_find(const LakeCommit *commit);
 

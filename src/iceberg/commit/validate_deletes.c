@@ -1,12 +1,13 @@
 /*
- * Conflicts with deletes that others have added: delete files of the head whose
- * sequence number is above the base's.
+ * Detecting conflicts with concurrently added deletes, that is, delete files
+ * in the head whose sequence number is higher than the base's.
  *
  * Copy-on-write conflicts with any new delete for a file that it rewrites,
- * because that delete would not apply to the new file.  Merge-on-read conflicts
- * if both commits delete the same row.  With serializable isolation, an UPDATE
- * also conflicts with new deletes that may match its filter, and deletion vectors
- * are never merged.
+ * because that delete would not apply to the new file. Merge-on-read
+ * conflicts if both commits delete the same row, or if new equality deletes
+ * may match its filter. With serializable isolation, an UPDATE also conflicts
+ * with other new deletes that may match its filter, and deletion vectors are
+ * never merged.
  */
 #include <string.h>
 
@@ -32,24 +33,25 @@
 #include "table/format.h"
 #include "table/task.h"
 
-/* a data file that the changes concern */
-typedef struct ConcernedFile
+/* A data file that we remove or delete rows from. */
+typedef struct AffectedFile
 {
-	const char *path;			/* as the changes say it */
-	bool		is_removed;		/* else rows of it are deleted */
+	const char *path;			/* as spelled in the ChangeSet */
+	bool		is_removed;		/* false if we only delete rows */
 	bool		is_found;
 	ScanTask	task;
 	Partition  *partition;
-} ConcernedFile;
+} AffectedFile;
 
 typedef struct DeleteCheck
 {
 	const ConflictCheck *check;
 	LakeArena  *scratch;
-	bool		merges;			/* positions decide */
-	BytesMap	files;			/* path -> ConcernedFile */
-	LakeBuffer	order;			/* of ConcernedFile * */
-	BytesMap	vectors;		/* comparable paths that get a vector */
+	bool		may_merge;			/* may deletion vectors be merged? */
+	BytesMap	files;			/* path -> AffectedFile */
+	LakeBuffer	order;			/* of AffectedFile * */
+	BytesMap	dvs;		/* comparable paths of data files that get a
+								 * deletion vector */
 	BytesMap	partitions;		/* key -> Partition */
 	DeleteCache *positions;
 } DeleteCheck;
@@ -60,13 +62,13 @@ text_bytes(const char *text)
 	return (LakeBytes) {(const uint8_t *) text, strlen(text)};
 }
 
-/* ---- what the changes concern ---- */
+/* ---- collecting the affected data files ---- */
 
 static void
 add_file(DeleteCheck *deletes, const char *path, bool is_removed)
 {
 	LakeBytes	key = text_bytes(path);
-	ConcernedFile *file = bytes_map_find(&deletes->files, key);
+	AffectedFile *file = bytes_map_find(&deletes->files, key);
 
 	if (file != NULL)
 		return;
@@ -87,7 +89,7 @@ collect_files(DeleteCheck *deletes)
 		if (!changes->removed[i].is_deletes)
 			add_file(deletes, changes->removed[i].path, true);
 	}
-	/* rows that a statement has found, not delete files that are merged */
+	/* Without any reads, the new delete files only replace older ones. */
 	for (int i = 0; i < changes->referenced_count && changes->read_count > 0;
 		 i++)
 		add_file(deletes, changes->referenced[i], false);
@@ -101,28 +103,31 @@ collect_files(DeleteCheck *deletes)
 			continue;
 		path = text_bytes(location_comparable(deletes->scratch,
 											  file->referenced_file));
-		if (bytes_map_find(&deletes->vectors, path) == NULL)
-			bytes_map_add(&deletes->vectors, path, deletes);
+		if (bytes_map_find(&deletes->dvs, path) == NULL)
+			bytes_map_add(&deletes->dvs, path, deletes);
 	}
 }
 
-/* the reads' isolation: the strictest of those that add deletes counts */
+/*
+ * Vectors can be merged only if every merge-on-read statement uses snapshot
+ * isolation.
+ */
 static void
 collect_reads(DeleteCheck *deletes)
 {
 	const ChangeSet *changes = deletes->check->changes;
 
-	deletes->merges = changes->read_count > 0;
+	deletes->may_merge = changes->read_count > 0;
 	for (int i = 0; i < changes->read_count; i++)
 	{
 		const ChangeRead *read = &changes->reads[i];
 
 		if (!read->is_rewrite)
-			deletes->merges &= read->isolation == CHANGE_SNAPSHOT;
+			deletes->may_merge &= read->isolation == CHANGE_SNAPSHOT;
 	}
 }
 
-/* ---- where the files are ---- */
+/* ---- locating the affected files in the head ---- */
 
 static Partition *
 find_partition(DeleteCheck *deletes, const LakePartitionSpec *spec,
@@ -157,7 +162,7 @@ locate_files_in(DeleteCheck *deletes, const ManifestFile *manifest)
 	for (size_t i = 0; i < contents->file_count; i++)
 	{
 		const ManifestDataFile *data = &contents->files[i];
-		ConcernedFile *file = bytes_map_find(&deletes->files,
+		AffectedFile *file = bytes_map_find(&deletes->files,
 											 text_bytes(data->path));
 
 		if (file == NULL)
@@ -174,21 +179,24 @@ locate_files_in(DeleteCheck *deletes, const ManifestFile *manifest)
 	lake_arena_destroy(arena);
 }
 
-/* what is not found is missed elsewhere */
+/*
+ * Looks up the partition and sequence number of each affected file. Missing
+ * files are reported by validate.c or removal_conflict().
+ */
 static void
 locate_files(DeleteCheck *deletes, const ManifestFile *manifests,
 			 size_t count)
 {
 	for (size_t i = 0; i < count && deletes->files.count > 0; i++)
 	{
-		LakeErrorContext frame;
+		LakeErrorContext errctx;
 
 		lake_check_interrupts();
 		if (manifests[i].has_deletes || manifests[i].live_files == 0)
 			continue;
-		lake_context_push(&frame, "reading manifest", manifests[i].path);
+		lake_context_push(&errctx, "reading manifest", manifests[i].path);
 		locate_files_in(deletes, &manifests[i]);
-		lake_context_pop(&frame);
+		lake_context_pop(&errctx);
 	}
 }
 
@@ -207,7 +215,10 @@ is_merge_on_read(const ChangeRead *read)
 	return !read->is_rewrite && !read->is_truncate;
 }
 
-/* C4: positions cannot tell whether equality deletes hit the same rows */
+/*
+ * Compares a new delete file with the statements' filters. Equality deletes
+ * have no positions to compare, so they are checked at both isolation levels.
+ */
 static const Conflict *
 match_filters(const DeleteCheck *deletes, LakeArena *arena,
 			  ManifestReader *reader, const ManifestEntry *entry)
@@ -228,37 +239,39 @@ match_filters(const DeleteCheck *deletes, LakeArena *arena,
 						 conflict_filter_text(deletes->check, read));
 }
 
-/* C6: the table has one vector a data file */
+/*
+ * Returns a conflict if entry is a deletion vector for the same data file as
+ * one of ours, and the two may not be merged.
+ */
 static const Conflict *
-match_vector(const DeleteCheck *deletes, LakeArena *arena,
+match_dv(const DeleteCheck *deletes, LakeArena *arena,
 			 const ManifestEntry *entry)
 {
 	const char *path;
 
-	if (deletes->merges || deletes->vectors.count == 0 ||
+	if (deletes->may_merge || deletes->dvs.count == 0 ||
 		entry->referenced_file.data == NULL ||
 		!avro_field_is_word(entry->format, "puffin"))
 		return NULL;
 	path = lake_strndup(arena, (const char *) entry->referenced_file.data,
 						entry->referenced_file.len);
-	if (bytes_map_find(&deletes->vectors,
+	if (bytes_map_find(&deletes->dvs,
 					   text_bytes(location_comparable(arena, path))) == NULL)
 		return NULL;
 	return conflict_make(deletes->check->arena, CONFLICT_DELETED_ROWS,
 						 "A concurrent commit has deleted rows of data "
-						 "file \"%s\", of which this transaction "
-						 "deletes or updates rows, too.",
+						 "file \"%s\", in which this transaction also deletes or updates rows.",
 						 path);
 }
 
 /*
- * Adds delete files of a manifest to the index; those at most as old as after,
- * and the transaction's own, are left out.  Conflicts by filter end it, if checks
- * is true.
+ * Adds a manifest's delete files with a sequence number above "after" to
+ * index, except those of this transaction. If validate is true, also checks
+ * them against our filters and vectors, and stops at the first conflict.
  */
 static const Conflict *
 index_manifest(DeleteCheck *deletes, const ManifestFile *manifest,
-			   int64_t after, bool checks, DeleteIndex *index)
+			   int64_t after, bool validate, DeleteIndex *index)
 {
 	const ConflictCheck *check = deletes->check;
 	LakeArena  *arena = lake_arena_create(deletes->scratch, "delete files");
@@ -279,9 +292,9 @@ index_manifest(DeleteCheck *deletes, const ManifestFile *manifest,
 		if (entry.content == CONTENT_DATA || entry.sequence_number <= after ||
 			commit_is_own(check->commit, entry.snapshot_id))
 			continue;
-		if (checks)
-			conflict = match_vector(deletes, values, &entry);
-		if (checks && conflict == NULL)
+		if (validate)
+			conflict = match_dv(deletes, values, &entry);
+		if (validate && conflict == NULL)
 			conflict = match_filters(deletes, values, reader, &entry);
 		if (conflict == NULL)
 		{
@@ -300,31 +313,31 @@ index_manifest(DeleteCheck *deletes, const ManifestFile *manifest,
 
 static const Conflict *
 index_deletes(DeleteCheck *deletes, const ManifestFile *manifests,
-			  size_t count, int64_t after, bool checks, DeleteIndex *index)
+			  size_t count, int64_t after, bool validate, DeleteIndex *index)
 {
 	const Conflict *conflict = NULL;
 
 	for (size_t i = 0; i < count && conflict == NULL; i++)
 	{
-		LakeErrorContext frame;
+		LakeErrorContext errctx;
 
 		lake_check_interrupts();
 		if (!manifests[i].has_deletes || manifests[i].live_files == 0 ||
 			manifests[i].sequence_number <= after)
 			continue;
-		lake_context_push(&frame, "reading manifest", manifests[i].path);
-		conflict = index_manifest(deletes, &manifests[i], after, checks,
+		lake_context_push(&errctx, "reading manifest", manifests[i].path);
+		conflict = index_manifest(deletes, &manifests[i], after, validate,
 								  index);
-		lake_context_pop(&frame);
+		lake_context_pop(&errctx);
 	}
 	return conflict;
 }
 
-/* ---- the same rows ---- */
+/* ---- comparing deleted row positions ---- */
 
-/* positions that those delete files have of a data file; NULL: none */
+/* Returns the positions that files[] delete from a data file, or NULL. */
 static const LakeBitmap *
-load_positions(DeleteCheck *deletes, const ConcernedFile *file,
+load_positions(DeleteCheck *deletes, const AffectedFile *file,
 			   const DeleteFile *const *files, int count)
 {
 	TaskReaderOptions options = {.store = deletes->check->store,
@@ -344,15 +357,15 @@ load_positions(DeleteCheck *deletes, const ConcernedFile *file,
 	delete_cache_load(deletes->positions, deletes->scratch, &task, &loaded);
 	if (loaded.positions == NULL)
 		return NULL;
-	/* the cache may forget it when the next ones are loaded */
+	/* Copy the bitmap, because the next load may evict it from the cache. */
 	copy = bitmap_create(deletes->scratch);
 	bitmap_union(copy, loaded.positions);
 	return copy;
 }
 
-/* those of the changes' own delete files */
+/* Returns the positions that our delete files delete, or NULL. */
 static const LakeBitmap *
-own_positions(DeleteCheck *deletes, const ConcernedFile *file)
+own_positions(DeleteCheck *deletes, const AffectedFile *file)
 {
 	const ChangeSet *changes = deletes->check->changes;
 	const DeleteFile **files = lake_alloc_array(deletes->scratch,
@@ -382,9 +395,9 @@ own_positions(DeleteCheck *deletes, const ConcernedFile *file)
 	return load_positions(deletes, file, files, count);
 }
 
-/* what was deleted before the base, of one of the concerned files */
+/* Returns the positions that were already deleted in the base, or NULL. */
 static const LakeBitmap *
-base_positions(DeleteCheck *deletes, const ConcernedFile *file)
+base_positions(DeleteCheck *deletes, const AffectedFile *file)
 {
 	const ConflictCheck *check = deletes->check;
 	const LakeSnapshot *base =
@@ -400,7 +413,9 @@ base_positions(DeleteCheck *deletes, const ConcernedFile *file)
 
 	if (base == NULL)
 		return NULL;
-	/* partitions have the lists of deletes */
+	/*
+	 * Partitions hold the delete lists, so this index needs a separate set.
+	 */
 	bytes_map_init(&previous.partitions, deletes->scratch);
 	manifests = manifest_list_read(deletes->scratch, check->store, base,
 								   &count);
@@ -411,8 +426,9 @@ base_positions(DeleteCheck *deletes, const ConcernedFile *file)
 	return load_positions(deletes, file, task.deletes, task.delete_count);
 }
 
+/* Returns a conflict if both writers newly deleted the same row. */
 static const Conflict *
-match_positions(DeleteCheck *deletes, const ConcernedFile *file,
+match_positions(DeleteCheck *deletes, const AffectedFile *file,
 				const LakeBitmap *theirs)
 {
 	const LakeBitmap *own = own_positions(deletes, file);
@@ -432,14 +448,13 @@ match_positions(DeleteCheck *deletes, const ConcernedFile *file,
 			if (!is_before_known)
 				before = base_positions(deletes, file);
 			is_before_known = true;
-			/* vectors repeat what was deleted long ago */
+			/* Deletion vectors also include previously deleted rows. */
 			if (before != NULL && bitmap_contains(before, positions[i]))
 				continue;
 			return conflict_make(deletes->check->arena, CONFLICT_DELETED_ROWS,
 								 "A concurrent commit has deleted or updated "
 								 "the row at position %llu of data file \"%s\", "
-								 "which this transaction deletes or updates, "
-								 "too.",
+								 "which this transaction also deletes or updates.",
 								 (unsigned long long) positions[i],
 								 file->path);
 		}
@@ -450,7 +465,7 @@ match_positions(DeleteCheck *deletes, const ConcernedFile *file,
 
 /* Equality deletes have been compared with the filters already. */
 static const Conflict *
-check_positions(DeleteCheck *deletes, const ConcernedFile *file,
+check_positions(DeleteCheck *deletes, const AffectedFile *file,
 				const ScanTask *task)
 {
 	const DeleteFile **files = lake_alloc_array(deletes->scratch,
@@ -468,10 +483,10 @@ check_positions(DeleteCheck *deletes, const ConcernedFile *file,
 	return theirs == NULL ? NULL : match_positions(deletes, file, theirs);
 }
 
-/* ---- all of it ---- */
+/* ---- checking each affected file ---- */
 
 static const Conflict *
-check_file(DeleteCheck *deletes, ConcernedFile *file, DeleteIndex *index)
+check_file(DeleteCheck *deletes, AffectedFile *file, DeleteIndex *index)
 {
 	ScanTask	task = file->task;
 	ScanPlan	plan = {0};
@@ -486,7 +501,7 @@ check_file(DeleteCheck *deletes, ConcernedFile *file, DeleteIndex *index)
 	return conflict_make(deletes->check->arena, CONFLICT_DELETED_ROWS,
 						 "A concurrent commit has deleted rows of data "
 						 "file \"%s\", which this transaction replaces "
-						 "or removes, by delete file \"%s\".",
+						 "or removes, using delete file \"%s\".",
 						 file->path,
 						 task.deletes[0]->path);
 }
@@ -508,7 +523,7 @@ conflict_find_deletes(const ConflictCheck *check)
 {
 	DeleteCheck deletes = {.check = check, .scratch = check->scratch};
 	int64_t		after = check->base.sequence_number;
-	ConcernedFile *const *files;
+	AffectedFile *const *files;
 	DeleteIndex *index;
 	const Conflict *conflict;
 	size_t		count;
@@ -519,7 +534,7 @@ conflict_find_deletes(const ConflictCheck *check)
 	if (!has_new_deletes(manifests, count, after))
 		return NULL;
 	bytes_map_init(&deletes.files, check->scratch);
-	bytes_map_init(&deletes.vectors, check->scratch);
+	bytes_map_init(&deletes.dvs, check->scratch);
 	bytes_map_init(&deletes.partitions, check->scratch);
 	buffer_init(&deletes.order, check->scratch);
 	collect_reads(&deletes);

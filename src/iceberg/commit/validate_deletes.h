@@ -1,6 +1,5 @@
 /*
- * Conflicts with deletes that others have added: delete files of the head whose
- * sequence number is above the base's.
+ * Detecting conflicts with concurrently added deletes.
  */
 #ifndef LAKE_VALIDATE_DELETES_H
 #define LAKE_VALIDATE_DELETES_H
@@ -8,7 +7,11 @@
 #include "iceberg/commit/commit_state.h"
 #include "iceberg/commit/conflict_filter.h"
 
-/* new deletes, of rows that the changes concern; as conflict_find */
+/*
+ * Checks the changes against the delete files added since check->base.
+ * Returns NULL, or the first conflict, in check->arena. May read position
+ * delete files and deletion vectors.
+ */
 extern const Conflict *conflict_find_deletes(const ConflictCheck *check);
 
 #endif							/* LAKE_VALIDATE_DELETES_H */

@@ -1,10 +1,8 @@
 /*
- * What a table's properties ask of files that are written to it.
+ * Deriving the settings for new files from a table's properties.
  *
- * Properties that cannot be honoured refuse the write: files that other engines
- * would not expect are worse than none.
- *
- * Reference, sections 2.7, 3.7 and 12.
+ * If the table requires a feature that we lack, such as encryption, the write
+ * fails rather than produce files that other engines would not expect.
  */
 #include <ctype.h>
 #include <errno.h>
@@ -34,7 +32,7 @@
 #define MAX_INFERRED_COLUMNS	100
 #define DEFAULT_WIDTH			16
 
-/* bytes: the limit of common file systems, and half of an object store key */
+/* In bytes: a common file system limit, and half of an object store key. */
 #define MAX_DIRECTORY_NAME		255
 #define MAX_PARTITION_PATH		512
 
@@ -47,7 +45,7 @@ property_is(const LakeTable *table, const char *key, const char *word)
 	return text != NULL && strcasecmp(text, word) == 0;
 }
 
-/* ---- what is refused ---- */
+/* ---- unsupported tables ---- */
 
 static void
 check_supported(const LakeTable *table, const LakePartitionSpec *spec)
@@ -56,9 +54,9 @@ check_supported(const LakeTable *table, const LakePartitionSpec *spec)
 	{
 		const char *key;
 		const char *reason;
-	}			refused[] = {
+	}			unsupported[] = {
 		{"write.location-provider.impl",
-		"it names a Java class that says where files go"},
+		"it names a Java class that chooses file locations"},
 		{"encryption.key-id", "encrypted files cannot be written"},
 		{"write.folder-storage.path",
 		"it has been replaced by \"write.data.path\""},
@@ -67,12 +65,12 @@ check_supported(const LakeTable *table, const LakePartitionSpec *spec)
 	};
 	const char *format = iceberg_property(table, "write.format.default");
 
-	for (size_t i = 0; i < sizeof refused / sizeof *refused; i++)
+	for (size_t i = 0; i < sizeof unsupported / sizeof *unsupported; i++)
 	{
-		if (iceberg_property(table, refused[i].key) != NULL)
+		if (iceberg_property(table, unsupported[i].key) != NULL)
 			lake_throw(LAKE_ERROR_UNSUPPORTED,
 					   "cannot write to a table with property \"%s\": %s",
-					   refused[i].key, refused[i].reason);
+					   unsupported[i].key, unsupported[i].reason);
 	}
 	if (format != NULL && strcasecmp(format, "parquet") != 0)
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
@@ -84,18 +82,18 @@ check_supported(const LakeTable *table, const LakePartitionSpec *spec)
 
 		if (field->transform.kind == TRANSFORM_UNKNOWN)
 			lake_throw(LAKE_ERROR_UNSUPPORTED,
-					   "cannot write to a table that is partitioned by \"%s\", which is not known",
+					   "cannot write to a table that is partitioned by unknown transform \"%s\"",
 					   field->transform.text);
 		if (field->transform.kind != TRANSFORM_VOID &&
 			(field->source_type == NULL || field->result_type == NULL ||
 			 lake_schema_find_id(table->schema, field->source_id) == NULL))
 			lake_throw(LAKE_ERROR_UNSUPPORTED,
-					   "cannot write to a table whose partition field \"%s\" has lost its column",
+					   "cannot write to a table whose partition field \"%s\" has no source column",
 					   field->name);
 	}
 }
 
-/* ---- where files go ---- */
+/* ---- file locations ---- */
 
 /*
  * Appends "a=1/b_day=2026-01-01/".  The directories are only a convention, so
@@ -121,7 +119,7 @@ append_partition(LakeBuffer *out, LakeArena *arena,
 	}
 }
 
-/* the low 20 bits as 0000/0000/0000/00000000 */
+/* Appends the low 20 bits of the path's hash as 0000/0000/0000/00000000. */
 static void
 append_hash(LakeBuffer *out, const LakeBuffer *path)
 {
@@ -135,7 +133,7 @@ append_hash(LakeBuffer *out, const LakeBuffer *path)
 	}
 }
 
-/* does a location lie in a directory? */
+/* Is location the given directory, or inside it? */
 static bool
 is_below(const char *location, const char *directory)
 {
@@ -145,9 +143,12 @@ is_below(const char *location, const char *directory)
 		(location[len] == '/' || location[len] == '\0');
 }
 
-/* "db/table", of a data directory that other tables may share */
+/*
+ * Returns the last two components of a table location ("db/table"), which
+ * distinguish tables that share a data directory.
+ */
 static const char *
-context(const char *location)
+table_suffix(const char *location)
 {
 	const char *last = strrchr(location, '/');
 	const char *before = last;
@@ -157,6 +158,7 @@ context(const char *location)
 	return before == NULL ? location : before;
 }
 
+/* Implements WriteOptions.locate. */
 static const char *
 locate(LakeArena *arena, const WriteOptions *options,
 	   const LakePartitionSpec *spec, const LakeValue *partition,
@@ -178,7 +180,7 @@ locate(LakeArena *arena, const WriteOptions *options,
 	{
 		append_hash(&location, &path);
 		if (is_shared)
-			buffer_printf(&location, "/%s", context(options->table_location));
+			buffer_printf(&location, "/%s", table_suffix(options->table_location));
 		buffer_append_byte(&location, is_shared || options->object_partitions ?
 						   '/' : '-');
 	}
@@ -187,9 +189,9 @@ locate(LakeArena *arena, const WriteOptions *options,
 	return (const char *) location.data;
 }
 
-/* without slashes at its end */
+/* Returns a copy of location without trailing slashes. */
 static const char *
-trimmed(LakeArena *arena, const char *location)
+trim_slashes(LakeArena *arena, const char *location)
 {
 	size_t		len = strlen(location);
 
@@ -198,16 +200,17 @@ trimmed(LakeArena *arena, const char *location)
 	return lake_strndup(arena, location, len);
 }
 
-/* ---- columns ---- */
+/* ---- per-column options ---- */
 
 typedef struct ColumnList
 {
 	LakeArena  *arena;
 	const LakeTable *table;
 	LakeBuffer	columns;		/* of ColumnWriteOptions */
-	LakeBuffer	path;			/* of the current field */
+	LakeBuffer	path;			/* dotted name of the current field */
 	ColumnWriteOptions if_unset;
-	int			inferred_left;	/* that still get if_unset; -1: all do */
+	int			inferred_left;	/* columns that may still get the default
+								 * metrics; -1 if unlimited */
 } ColumnList;
 
 static const char *
@@ -235,7 +238,7 @@ add_column(ColumnList *list, const LakeField *field)
 		list->inferred_left--;
 	if (mode != NULL && !metrics_mode_parse(mode, &column))
 		lake_log(LAKE_LOG_WARNING,
-				 "table property \"%s%.*s\" is \"%s\", which is no metrics mode",
+				 "table property \"%s%.*s\" is \"%s\", which is not a valid metrics mode",
 				 metrics_key, (int) list->path.len,
 				 (const char *) list->path.data, mode);
 	column.bloom = bloom != NULL && strcasecmp(bloom, "true") == 0;
@@ -255,7 +258,7 @@ add_fields(ColumnList *list, const LakeField *fields, int count)
 {
 	size_t		len = list->path.len;
 
-	/* siblings before what is nested in them: the order in which ids go */
+	/* Visit siblings before their children, as field ids are assigned. */
 	for (int nested = 0; nested < 2; nested++)
 	{
 		for (int i = 0; i < count; i++)
@@ -300,7 +303,7 @@ set_columns(LakeArena *arena, const LakeTable *table, WriteOptions *options)
 							   0, MAX_INFERRED_COLUMNS);
 	if (mode != NULL && !metrics_mode_parse(mode, &list.if_unset))
 		lake_log(LAKE_LOG_WARNING,
-				 "table property \"%s\" is \"%s\", which is no metrics mode",
+				 "table property \"%s\" is \"%s\", which is not a valid metrics mode",
 				 key, mode);
 	buffer_init(&list.columns, arena);
 	buffer_init(&list.path, arena);
@@ -314,7 +317,7 @@ set_columns(LakeArena *arena, const LakeTable *table, WriteOptions *options)
 		list.columns.data;
 }
 
-/* ---- the rest ---- */
+/* ---- table-wide options ---- */
 
 static void
 set_parquet(const LakeTable *table, WriteOptions *options)
@@ -377,7 +380,7 @@ set_changes(const LakeTable *table, WriteOptions *options)
 	options->update_isolation =
 		property_is(table, "write.update.isolation-level", "snapshot") ?
 		CHANGE_SNAPSHOT : CHANGE_SERIALIZABLE;
-	/* one delete file a data file is what Spark does when nothing is said */
+	/* Like Spark, default to one delete file per data file. */
 	options->deletes_by_file =
 		!property_is(table, "write.delete.granularity", "partition");
 	options->stages_for_audit =
@@ -426,12 +429,12 @@ iceberg_write_options(LakeArena *arena, const LakeTable *table)
 									  iceberg_table(table)->default_spec_id);
 	if (options->spec == NULL)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "table metadata has no partition spec %d, the default one",
+				   "default partition spec %d does not exist in table metadata",
 				   (int) iceberg_table(table)->default_spec_id);
 	check_supported(table, options->spec);
 	iceberg_check_write_properties(table);
-	options->table_location = trimmed(arena, table->location);
-	options->data_directory = data_path != NULL ? trimmed(arena, data_path) :
+	options->table_location = trim_slashes(arena, table->location);
+	options->data_directory = data_path != NULL ? trim_slashes(arena, data_path) :
 		location_join(arena, options->table_location, "data");
 	options->metadata_directory = metadata_directory(arena, table);
 	options->locate = locate;

@@ -1,9 +1,8 @@
 /*
- * What a snapshot has in each partition: counts of its live files, and the
- * snapshot that changed it last.
+ * Computing per-partition totals of a snapshot's live files.
  *
- * Memory grows with the partitions, not with the files: manifests are read one
- * after the other, without statistics.
+ * Manifests are read one at a time and without column metrics, so memory use
+ * depends on the number of partitions rather than files.
  */
 #include "base/bytes.h"
 #include "base/bytes_map.h"
@@ -16,45 +15,46 @@
 #include "io/store.h"
 #include "table/format.h"
 
-typedef struct Totaling
+typedef struct TotalsState
 {
-	LakeArena  *arena;			/* of the result */
+	LakeArena  *arena;			/* holds the result */
 	const LakeTable *table;
 	ObjectStore *store;
 	const LakePartitionSpec *type;
 	const SnapshotIndex *snapshots;
-	BytesMap	partitions;		/* from key to PartitionTotals */
+	BytesMap	partitions;		/* partition key -> PartitionTotals */
 	LakeBuffer	order;			/* of PartitionTotals * */
 	LakeBuffer	key;
-} Totaling;
+} TotalsState;
 
+/* Finds or creates the totals for the current entry's partition. */
 static PartitionTotals *
-find_partition(Totaling *totaling, const EntryIterator *walk)
+find_partition(TotalsState *state, const EntryIterator *iter)
 {
 	PartitionTotals *partition;
 	LakeBytes	key;
 
-	totaling->key.len = 0;
-	entry_iterator_partition_key(walk, &totaling->key);
-	key.data = totaling->key.data;
-	key.len = totaling->key.len;
-	partition = bytes_map_find(&totaling->partitions, key);
+	state->key.len = 0;
+	entry_iterator_partition_key(iter, &state->key);
+	key.data = state->key.data;
+	key.len = state->key.len;
+	partition = bytes_map_find(&state->partitions, key);
 	if (partition != NULL)
 		return partition;
-	partition = lake_alloc(totaling->arena, sizeof *partition);
-	partition->values = entry_iterator_partition(walk, totaling->arena);
-	partition->spec_id = entry_iterator_spec_id(walk);
+	partition = lake_alloc(state->arena, sizeof *partition);
+	partition->values = entry_iterator_partition(iter, state->arena);
+	partition->spec_id = entry_iterator_spec_id(iter);
 	if (key.len > 0)
 		key.data = (const uint8_t *)
-			lake_strndup(totaling->partitions.arena,
+			lake_strndup(state->partitions.arena,
 						 (const char *) key.data, key.len);
-	bytes_map_add(&totaling->partitions, key, partition);
-	buffer_append(&totaling->order, &partition, sizeof partition);
+	bytes_map_add(&state->partitions, key, partition);
+	buffer_append(&state->order, &partition, sizeof partition);
 	return partition;
 }
 
 static void
-add(int64_t *total, int64_t part, const char *name)
+add_checked(int64_t *total, int64_t part, const char *name)
 {
 	if (part != ICEBERG_NONE && __builtin_add_overflow(*total, part, total))
 		lake_throw(LAKE_ERROR_OUT_OF_RANGE,
@@ -71,35 +71,35 @@ count_file(int32_t *files)
 }
 
 static void
-count_entry(Totaling *totaling, const EntryIterator *walk,
+count_entry(TotalsState *state, const EntryIterator *iter,
 			const IcebergEntry *entry)
 {
-	PartitionTotals *partition = find_partition(totaling, walk);
+	PartitionTotals *partition = find_partition(state, iter);
 	const SnapshotInfo *added_by =
-		snapshot_index_find(totaling->snapshots, entry->snapshot_id);
+		snapshot_index_find(state->snapshots, entry->snapshot_id);
 
 	if (added_by != NULL && (!partition->has_update ||
 							 added_by->timestamp_ms > partition->updated_ms))
 	{
 		partition->has_update = true;
-		partition->spec_id = entry_iterator_spec_id(walk);
+		partition->spec_id = entry_iterator_spec_id(iter);
 		partition->updated_ms = added_by->timestamp_ms;
 		partition->updated_snapshot_id = added_by->id;
 	}
 	switch (entry->content)
 	{
 		case CONTENT_DATA:
-			add(&partition->records, entry->record_count, "record_count");
-			add(&partition->size, entry->size, "file_size_in_bytes");
+			add_checked(&partition->records, entry->record_count, "record_count");
+			add_checked(&partition->size, entry->size, "file_size_in_bytes");
 			count_file(&partition->files);
 			break;
 		case CONTENT_POSITION_DELETES:
-			add(&partition->position_delete_records, entry->record_count,
+			add_checked(&partition->position_delete_records, entry->record_count,
 				"record_count");
 			count_file(&partition->position_delete_files);
 			break;
 		case CONTENT_EQUALITY_DELETES:
-			add(&partition->equality_delete_records, entry->record_count,
+			add_checked(&partition->equality_delete_records, entry->record_count,
 				"record_count");
 			count_file(&partition->equality_delete_files);
 			break;
@@ -107,18 +107,18 @@ count_entry(Totaling *totaling, const EntryIterator *walk,
 }
 
 static void
-count_manifest(Totaling *totaling, LakeArena *arena,
+count_manifest(TotalsState *state, LakeArena *arena,
 			   const ManifestFile *manifest)
 {
-	EntryIterator *walk = entry_iterator_open(arena, totaling->table,
-											  totaling->store, manifest,
-											  totaling->type, false);
+	EntryIterator *iter = entry_iterator_open(arena, state->table,
+											  state->store, manifest,
+											  state->type, false);
 	const IcebergEntry *entry;
 
-	while ((entry = entry_iterator_next(walk)) != NULL)
+	while ((entry = entry_iterator_next(iter)) != NULL)
 	{
 		if (entry->status != STATUS_DELETED)
-			count_entry(totaling, walk, entry);
+			count_entry(state, iter, entry);
 	}
 }
 
@@ -129,7 +129,7 @@ iceberg_partition_totals(LakeArena *arena, const LakeTable *table,
 {
 	LakeArena  *scratch = lake_arena_create(arena, "partition totals");
 	LakeArena  *work = lake_arena_create(scratch, "manifest");
-	Totaling	totaling = {.arena = arena, .table = table, .store = store,
+	TotalsState	state = {.arena = arena, .table = table, .store = store,
 	.type = type};
 	size_t		manifest_count;
 	const ManifestFile *manifests = manifest_list_read(scratch, store,
@@ -137,19 +137,19 @@ iceberg_partition_totals(LakeArena *arena, const LakeTable *table,
 													   &manifest_count);
 	PartitionTotals *totals;
 
-	totaling.snapshots = iceberg_index_snapshots(scratch, table);
-	bytes_map_init(&totaling.partitions, scratch);
-	buffer_init(&totaling.order, scratch);
-	buffer_init(&totaling.key, scratch);
+	state.snapshots = iceberg_index_snapshots(scratch, table);
+	bytes_map_init(&state.partitions, scratch);
+	buffer_init(&state.order, scratch);
+	buffer_init(&state.key, scratch);
 	for (size_t i = 0; i < manifest_count; i++)
 	{
-		count_manifest(&totaling, work, &manifests[i]);
+		count_manifest(&state, work, &manifests[i]);
 		lake_arena_reset(work);
 	}
-	*count = totaling.partitions.count;
+	*count = state.partitions.count;
 	totals = lake_alloc_array(arena, *count, sizeof *totals);
 	for (size_t i = 0; i < *count; i++)
-		totals[i] = *((PartitionTotals **) (void *) totaling.order.data)[i];
+		totals[i] = *((PartitionTotals **) (void *) state.order.data)[i];
 	lake_arena_destroy(scratch);
 	return totals;
 }

@@ -1,6 +1,5 @@
 /*
- * What a snapshot has in each partition: counts of its live files, and the
- * snapshot that changed it last.
+ * Computing per-partition totals of a snapshot's live files.
  */
 #ifndef LAKE_PARTITION_TOTALS_H
 #define LAKE_PARTITION_TOTALS_H
@@ -10,31 +9,29 @@
 #include "table/format.h"
 #include "types/value.h"
 
-/* the live files of a partition */
+/* Totals of the live files in one partition. */
 typedef struct PartitionTotals
 {
-	const LakeValue *values;	/* of the partition type's fields */
-	int32_t		spec_id;		/* of the newest file */
-	int64_t		records;		/* of data files, deleted ones included */
+	const LakeValue *values;	/* one per field of the partition type */
+	int32_t		spec_id;		/* spec of the newest file */
+	int64_t		records;		/* rows in data files, before deletes */
 	int32_t		files;
-	int64_t		size;			/* bytes */
+	int64_t		size;			/* bytes in data files */
 	int64_t		position_delete_records;
 	int32_t		position_delete_files;
 	int64_t		equality_delete_records;
 	int32_t		equality_delete_files;
 
-	/*
-	 * The newest of the snapshots that added the files and are still in the
-	 * metadata, if there is any.
-	 */
+	/* The newest unexpired snapshot that added one of the files, if any. */
 	bool		has_update;
 	int64_t		updated_ms;
 	int64_t		updated_snapshot_id;
 } PartitionTotals;
 
 /*
- * By the partition type, in the order in which the manifests have them; in
- * arena.  Throws OUT_OF_RANGE when a total does.
+ * Returns the totals of *count partitions, in arena, in order of first
+ * appearance in the manifests. type comes from iceberg_partition_type().
+ * Throws OUT_OF_RANGE if a total overflows.
  */
 extern const PartitionTotals *iceberg_partition_totals(LakeArena *arena,
 													   const LakeTable *table,

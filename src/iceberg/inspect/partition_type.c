@@ -1,5 +1,8 @@
 /*
- * The one partition type that files of all a table's specs can be shown by.
+ * Building the unified partition type of a table.
+ *
+ * The metadata functions show files of all partition specs in one result, so
+ * they need a type that has the fields of every spec.
  */
 #include <string.h>
 
@@ -23,7 +26,7 @@ is_same_transform(const LakeTransform *a, const LakeTransform *b)
 	return a->kind == b->kind && a->parameter == b->parameter;
 }
 
-/* by descending id: the newest names come first */
+/* Sorts by descending spec id, so that the newest field names win. */
 static int
 compare_specs(const void *a, const void *b)
 {
@@ -56,7 +59,7 @@ find_field(LakeBuffer *fields, int32_t id)
 	return NULL;
 }
 
-/* a field of an older spec beside what newer ones said of its id */
+/* Reconciles a field of an older spec with the newer one of the same id. */
 static void
 merge_field(PartitionField *known, const PartitionField *field,
 			int32_t spec_id)
@@ -70,7 +73,7 @@ merge_field(PartitionField *known, const PartitionField *field,
 				   "together", field->field_id, field->name,
 				   field->transform.text, spec_id, known->name,
 				   known->transform.text);
-	/* dropped in v1: its values are of the type that it had */
+	/* Version 1 drops a field by making it void. Use its original type. */
 	if (is_void(known) && !is_void(field))
 	{
 		known->transform = field->transform;
@@ -101,7 +104,7 @@ add_spec(LakeBuffer *fields, const LakePartitionSpec *spec)
 	}
 }
 
-/* fields of different ids may have had the same name at different times */
+/* Different fields may have had the same name at different times. */
 static void
 make_names_unique(LakeArena *arena, LakePartitionSpec *type)
 {

@@ -1,5 +1,5 @@
 /*
- * The one partition type that files of all a table's specs can be shown by.
+ * Building the unified partition type of a table.
  */
 #ifndef LAKE_PARTITION_TYPE_H
 #define LAKE_PARTITION_TYPE_H
@@ -8,11 +8,13 @@
 #include "table/format.h"
 
 /*
- * One partition type for the files of all specs, as a spec of id -1: the fields
- * whose source is in the current schema, ascending by field id, by their newest
- * names (Iceberg spec, "Partition Evolution").  Names are made unique by the
- * field id.  Throws UNSUPPORTED for unknown transforms and where specs give one
- * id to different fields, as v1 tables may.
+ * Returns the union of the table's partition specs as a spec with id -1,
+ * which is in arena and points into table. It has the fields whose source
+ * column is in the current schema, ordered by field id, under their newest
+ * names. Duplicate names get the field id as a suffix.
+ *
+ * Throws UNSUPPORTED for an unknown transform, or if specs use one id for
+ * different fields, as version 1 allows. Iceberg spec, "Partition Evolution".
  */
 extern const LakePartitionSpec *iceberg_partition_type(LakeArena *arena,
 													   const LakeTable *table);

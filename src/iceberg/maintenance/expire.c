@@ -1,11 +1,12 @@
 /*
- * Which snapshots and refs of a table are too old to be kept.
+ * Selecting the snapshots and refs to expire.
  *
- * Refs first: one that stays keeps its snapshot, a branch as many of the
- * ancestors as its age and number say.  What no ref leads to (staged for an
- * audit, rolled back) is kept by age alone.
+ * Expired refs are identified first. Each remaining ref retains its snapshot,
+ * and a branch also retains ancestors according to its age and count
+ * settings. Snapshots that no ref reaches, such as staged or rolled-back
+ * ones, are retained by age alone.
  *
- * Iceberg spec, "Snapshot Retention Policy"; reference, 10.1.
+ * Iceberg spec, "Snapshot Retention Policy".
  */
 #include <string.h>
 
@@ -31,31 +32,31 @@ typedef struct Retention
 	int64_t		retain_last;
 	int64_t		max_ref_age_ms;
 	const SnapshotIndex *index;
-	/* by the place in the index */
+	/* arrays parallel to index->snapshots */
 	bool	   *is_kept;
-	bool	   *is_led_to;		/* by a ref that stays */
+	bool	   *is_reachable;		/* reachable from a retained ref? */
 	size_t		ref_count;
 	const SnapshotRef *refs;
-	bool	   *is_gone;		/* of the refs */
+	bool	   *is_ref_expired;		/* parallel to refs */
 } Retention;
 
-/* how long ago or until when; what is longer than time itself is for ever */
+/* Returns now_ms - age_ms, or the earliest possible time on overflow. */
 static int64_t
-before(int64_t now_ms, int64_t age_ms)
+cutoff_time(int64_t now_ms, int64_t age_ms)
 {
 	int64_t		time;
 
 	return __builtin_sub_overflow(now_ms, age_ms, &time) ? INT64_MIN : time;
 }
 
-/* Java refuses numbers of refs that are not positive; here they say nothing */
+/* Treats a non-positive setting, which Java would reject, as unset. */
 static int64_t
-ref_number(int64_t number, int64_t if_unset)
+ref_setting(int64_t number, int64_t if_unset)
 {
 	return number > 0 ? number : if_unset;
 }
 
-/* NULL when the snapshot is gone, as the parents of the oldest ones are */
+/* Returns NULL if the snapshot has no parent or the parent has expired. */
 static const SnapshotInfo *
 find_parent(const Retention *retention, const SnapshotInfo *info)
 {
@@ -64,7 +65,7 @@ find_parent(const Retention *retention, const SnapshotInfo *info)
 }
 
 static size_t
-place_of(const Retention *retention, const SnapshotInfo *info)
+index_of(const Retention *retention, const SnapshotInfo *info)
 {
 	return (size_t) (info - retention->index->snapshots);
 }
@@ -72,45 +73,48 @@ place_of(const Retention *retention, const SnapshotInfo *info)
 /* ---- refs ---- */
 
 static bool
-ref_stays(const Retention *retention, const SnapshotRef *ref,
+is_ref_retained(const Retention *retention, const SnapshotRef *ref,
 		  const SnapshotInfo *head)
 {
-	int64_t		max_age = ref_number(ref->max_ref_age_ms,
+	int64_t		max_age = ref_setting(ref->max_ref_age_ms,
 									 retention->max_ref_age_ms);
 
 	return strcmp(ref->name, "main") == 0 ||
-		head->timestamp_ms >= before(retention->rules->now_ms, max_age);
+		head->timestamp_ms >= cutoff_time(retention->rules->now_ms, max_age);
 }
 
-/* from the head on, until one is both old and one too many */
+/*
+ * Retains a branch's snapshots, newest first, until one is both too old and
+ * beyond the minimum count.
+ */
 static void
 keep_branch(Retention *retention, const SnapshotRef *ref,
 			const SnapshotInfo *info)
 {
-	int64_t		minimum = ref_number(ref->min_snapshots_to_keep,
+	int64_t		minimum = ref_setting(ref->min_snapshots_to_keep,
 									 retention->retain_last);
 	int64_t		older_than = ref->max_snapshot_age_ms <= 0 ?
 		retention->older_than_ms :
-		before(retention->rules->now_ms, ref->max_snapshot_age_ms);
+		cutoff_time(retention->rules->now_ms, ref->max_snapshot_age_ms);
 
-	/* parents that lead in a circle are no more than there are snapshots */
+	/* The limit on count guards against a cycle of parents. */
 	for (size_t count = 0; info != NULL && count < retention->index->count;
 		 count++)
 	{
 		if ((int64_t) count >= minimum && info->timestamp_ms < older_than)
 			break;
-		retention->is_kept[place_of(retention, info)] = true;
+		retention->is_kept[index_of(retention, info)] = true;
 		info = find_parent(retention, info);
 	}
 }
 
-/* whatever a branch's rules say of them, its ancestors are no strays */
+/* Marks a branch's ancestors, so that only branch rules can retain them. */
 static void
 mark_ancestors(Retention *retention, const SnapshotInfo *info)
 {
-	while (info != NULL && !retention->is_led_to[place_of(retention, info)])
+	while (info != NULL && !retention->is_reachable[index_of(retention, info)])
 	{
-		retention->is_led_to[place_of(retention, info)] = true;
+		retention->is_reachable[index_of(retention, info)] = true;
 		info = find_parent(retention, info);
 	}
 }
@@ -125,13 +129,13 @@ keep_refs(Retention *retention)
 			snapshot_index_find(retention->index, ref->snapshot_id);
 
 		lake_check_interrupts();
-		retention->is_gone[i] = head == NULL ||
-			!ref_stays(retention, ref, head);
-		if (retention->is_gone[i])
+		retention->is_ref_expired[i] = head == NULL ||
+			!is_ref_retained(retention, ref, head);
+		if (retention->is_ref_expired[i])
 			continue;
-		retention->is_kept[place_of(retention, head)] = true;
+		retention->is_kept[index_of(retention, head)] = true;
 		if (ref->is_tag)
-			retention->is_led_to[place_of(retention, head)] = true;
+			retention->is_reachable[index_of(retention, head)] = true;
 		else
 		{
 			keep_branch(retention, ref, head);
@@ -141,29 +145,32 @@ keep_refs(Retention *retention)
 }
 
 static void
-keep_young_strays(Retention *retention)
+keep_recent_unreachable(Retention *retention)
 {
 	for (size_t i = 0; i < retention->index->count; i++)
 	{
-		if (!retention->is_led_to[i] &&
+		if (!retention->is_reachable[i] &&
 			retention->index->snapshots[i].timestamp_ms >=
 			retention->older_than_ms)
 			retention->is_kept[i] = true;
 	}
 }
 
-/* ---- snapshots that the caller names ---- */
+/* ---- explicitly named snapshots ---- */
 
-/* "audit", "main": the refs that stay and are at the snapshot; NULL: none */
+/*
+ * Returns a quoted, comma-separated list of the retained refs that point to
+ * the snapshot, or NULL if there are none.
+ */
 static const char *
-find_users(const Retention *retention, int64_t id)
+referencing_refs(const Retention *retention, int64_t id)
 {
 	LakeBuffer	names;
 
 	buffer_init(&names, retention->arena);
 	for (size_t i = 0; i < retention->ref_count; i++)
 	{
-		if (!retention->is_gone[i] && retention->refs[i].snapshot_id == id)
+		if (!retention->is_ref_expired[i] && retention->refs[i].snapshot_id == id)
 			buffer_printf(&names, "%s\"%s\"", names.len == 0 ? "" : ", ",
 						  retention->refs[i].name);
 	}
@@ -173,9 +180,9 @@ find_users(const Retention *retention, int64_t id)
 	return (const char *) names.data;
 }
 
-/* false: a ref that stays is at one of them */
+/* Expires the named snapshots. Returns false if a ref retains one. */
 static bool
-drop_named(Retention *retention, Expiry *expiry)
+expire_named(Retention *retention, Expiry *expiry)
 {
 	const ExpiryRules *rules = retention->rules;
 
@@ -188,17 +195,17 @@ drop_named(Retention *retention, Expiry *expiry)
 		const SnapshotInfo *info =
 			snapshot_index_find(retention->index, rules->named[i]);
 
-		/* it says which ones there are */
+		/* This throws the usual error for an unknown snapshot. */
 		if (info == NULL)
 			(void) iceberg_resolve(retention->arena, retention->table,
 								   &selector);
-		expiry->needed_by = find_users(retention, rules->named[i]);
+		expiry->needed_by = referencing_refs(retention, rules->named[i]);
 		if (expiry->needed_by != NULL)
 		{
 			expiry->needed_id = rules->named[i];
 			return false;
 		}
-		retention->is_kept[place_of(retention, info)] = false;
+		retention->is_kept[index_of(retention, info)] = false;
 	}
 	return true;
 }
@@ -220,25 +227,25 @@ static void
 list_snapshots(const Retention *retention, Expiry *expiry)
 {
 	const SnapshotIndex *index = retention->index;
-	const SnapshotInfo **gone =
-		lake_alloc_array(retention->arena, index->count + 1, sizeof *gone);
+	const SnapshotInfo **expired =
+		lake_alloc_array(retention->arena, index->count + 1, sizeof *expired);
 	int64_t    *ids;
 	int			count = 0;
 
 	for (size_t i = 0; i < index->count; i++)
 	{
 		if (!retention->is_kept[i])
-			gone[count++] = &index->snapshots[i];
+			expired[count++] = &index->snapshots[i];
 	}
 	if (count == 0)
 		return;
-	qsort(gone, (size_t) count, sizeof *gone, compare_times);
+	qsort(expired, (size_t) count, sizeof *expired, compare_times);
 	ids = lake_alloc_array(retention->arena, (size_t) count, sizeof *ids);
 	for (int i = 0; i < count; i++)
-		ids[i] = gone[i]->id;
+		ids[i] = expired[i]->id;
 	expiry->snapshot_count = count;
 	expiry->snapshots = ids;
-	expiry->newest_ms = gone[count - 1]->timestamp_ms;
+	expiry->newest_ms = expired[count - 1]->timestamp_ms;
 }
 
 static void
@@ -250,7 +257,7 @@ list_refs(const Retention *retention, Expiry *expiry)
 
 	for (size_t i = 0; i < retention->ref_count; i++)
 	{
-		if (retention->is_gone[i])
+		if (retention->is_ref_expired[i])
 			names[expiry->ref_count++] = retention->refs[i].name;
 	}
 	expiry->refs = names;
@@ -270,7 +277,7 @@ iceberg_find_expired(LakeArena *arena, const LakeTable *table,
 						   0, 1);
 
 	retention.older_than_ms = rules->older_than_ms != ICEBERG_NONE ?
-		rules->older_than_ms : before(rules->now_ms, max_age);
+		rules->older_than_ms : cutoff_time(rules->now_ms, max_age);
 	retention.retain_last = rules->retain_last > 0 ? rules->retain_last :
 		minimum;
 	retention.max_ref_age_ms =
@@ -280,13 +287,13 @@ iceberg_find_expired(LakeArena *arena, const LakeTable *table,
 	retention.refs = iceberg_refs(arena, table, &retention.ref_count);
 	retention.is_kept = lake_alloc_array(arena, retention.index->count + 1,
 										 sizeof(bool));
-	retention.is_led_to = lake_alloc_array(arena, retention.index->count + 1,
+	retention.is_reachable = lake_alloc_array(arena, retention.index->count + 1,
 										   sizeof(bool));
-	retention.is_gone = lake_alloc_array(arena, retention.ref_count + 1,
+	retention.is_ref_expired = lake_alloc_array(arena, retention.ref_count + 1,
 										 sizeof(bool));
 	keep_refs(&retention);
-	keep_young_strays(&retention);
-	if (!drop_named(&retention, expiry))
+	keep_recent_unreachable(&retention);
+	if (!expire_named(&retention, expiry))
 		return expiry;
 	list_snapshots(&retention, expiry);
 	list_refs(&retention, expiry);

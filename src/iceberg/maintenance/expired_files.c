@@ -1,17 +1,16 @@
 /*
- * Files that only expired snapshots need.
+ * Finding the files that only expired snapshots reference.
  *
- * What goes is found by what stays, never by what a snapshot says that it has
- * deleted: files may be shared in ways that no history tells.  First the lists
- * of the snapshots that stay name their manifests; then the other manifests of
- * those that go name their files; then the former are read, and whatever is
- * live there stays.  Memory grows with the files that may go, and with the
- * manifests, not with the table.
+ * A file can be deleted only if no retained snapshot references it. DELETED
+ * entries do not prove that, because branches, rollbacks and cherry-picks
+ * share files. We first collect the manifests of the retained snapshots. The
+ * other manifests of the expired snapshots supply the candidate files.
+ * Finally, we read the retained manifests and keep every candidate that is
+ * live there. Memory use is proportional to the number of manifests and
+ * candidates.
  *
- * Files are told apart by their paths: a Puffin file stays as long as one of
- * its vectors is in use.
- *
- * Reference, 10.1.
+ * Files are identified by path, so a Puffin file is kept as long as any of
+ * its deletion vectors is in use.
  */
 #include <string.h>
 
@@ -36,41 +35,42 @@
 
 typedef struct Candidate
 {
-	ExpiredFile file;			/* first: the two are cast to each other */
-	bool		is_needed;		/* or not known to be garbage yet */
+	ExpiredFile file;			/* what expired_files_next() returns */
+	bool		is_needed;		/* referenced, or not yet examined */
 } Candidate;
 
 struct ExpiredFiles
 {
 	UnreachableFiles unreachable;	/* must be first */
 	LakeArena  *arena;
-	LakeArena  *scratch;		/* of the file that is read */
+	LakeArena  *scratch;		/* reset for each file that is read */
 	ObjectStore *store;
-	const LakeTable *table;		/* before the snapshots go */
+	const LakeTable *table;		/* the version before expiration */
 	const SnapshotIndex *snapshots;
-	bool	   *is_expired;		/* by their place in the index */
+	bool	   *is_expired;		/* parallel to the snapshot index */
 	const TableDirectories *directories;
 
-	/* where expired_files_read() is */
+	/* progress of expired_files_read() */
 	size_t		next_snapshot;
 	size_t		next_manifest;
-	LakeBuffer	manifests;		/* new ones of the last snapshot: Candidate * */
+	LakeBuffer	manifests;		/* of Candidate *, from the last list read */
 
-	/* lists and manifests that stay; keys are comparable paths */
+	/* comparable paths of retained lists, manifests and statistics files */
 	BytesMap	needed;
-	LakeBuffer	unread;			/* manifests among them: const char * */
+	LakeBuffer	unread;			/* of const char *: retained manifests to
+								 * read */
 
-	/* what may go; keys are comparable paths, values Candidate */
+	/* candidates for deletion: comparable path -> Candidate */
 	BytesMap	files;
 	LakeBuffer	order;			/* of Candidate * */
 	size_t		counts[EXPIRED_KINDS];
-	BytesPool	pool;			/* of paths */
-	LakeBuffer	text;			/* the path that is looked at */
+	BytesPool	pool;			/* storage for paths */
+	LakeBuffer	text;			/* buffer for borrow_path() */
 };
 
-/* what tells a path from others; it is made in arena, or part of path */
+/* Returns the comparable form of path, in arena or pointing into path. */
 static LakeBytes
-make_key(LakeArena *arena, const char *path)
+path_key(LakeArena *arena, const char *path)
 {
 	const char *comparable = location_comparable(arena, path);
 	LakeBytes	key = {(const uint8_t *) comparable, strlen(comparable)};
@@ -78,166 +78,179 @@ make_key(LakeArena *arena, const char *path)
 	return key;
 }
 
-/* a copy for good, and its key */
+/* Returns a long-lived copy of path, and sets *key to its map key. */
 static const char *
-keep_path(ExpiredFiles *garbage, const char *path, LakeBytes *key)
+copy_path(ExpiredFiles *search, const char *path, LakeBytes *key)
 {
 	LakeBytes	bytes = {(const uint8_t *) path, strlen(path)};
 
-	path = (const char *) bytes_pool_copy(&garbage->pool, bytes).data;
-	*key = make_key(garbage->arena, path);
+	path = (const char *) bytes_pool_copy(&search->pool, bytes).data;
+	*key = path_key(search->arena, path);
 	return path;
 }
 
-/* with an end behind it, until the next call */
+/* Returns a NUL-terminated copy of path, valid until the next call. */
 static const char *
-borrow_path(ExpiredFiles *garbage, LakeBytes path)
+borrow_path(ExpiredFiles *search, LakeBytes path)
 {
-	garbage->text.len = 0;
-	buffer_append(&garbage->text, path.data, path.len);
-	buffer_append_byte(&garbage->text, '\0');
-	return (const char *) garbage->text.data;
+	search->text.len = 0;
+	buffer_append(&search->text, path.data, path.len);
+	buffer_append_byte(&search->text, '\0');
+	return (const char *) search->text.data;
 }
 
-/* ---- what may go ---- */
+/* ---- candidates for deletion ---- */
 
-/* NULL if it is known already; else it stays until count_file() */
+/*
+ * Adds a candidate, or returns NULL if the file is already known. It counts
+ * as needed until mark_deletable() is called.
+ */
 static Candidate *
-add_candidate(ExpiredFiles *garbage, ExpiredFileKind kind, const char *path)
+add_candidate(ExpiredFiles *search, ExpiredFileKind kind, const char *path)
 {
-	LakeBytes	key = make_key(garbage->scratch, path);
+	LakeBytes	key = path_key(search->scratch, path);
 	Candidate  *candidate;
 
-	if (bytes_map_find(&garbage->files, key) != NULL ||
-		bytes_map_find(&garbage->needed, key) != NULL)
+	if (bytes_map_find(&search->files, key) != NULL ||
+		bytes_map_find(&search->needed, key) != NULL)
 		return NULL;
-	candidate = lake_alloc(garbage->arena, sizeof *candidate);
+	candidate = lake_alloc(search->arena, sizeof *candidate);
 	candidate->file.kind =
-		directories_contain(garbage->scratch, garbage->store,
-							garbage->directories, path) ? kind :
+		directories_contain(search->scratch, search->store,
+							search->directories, path) ? kind :
 		EXPIRED_FOREIGN;
-	candidate->file.path = keep_path(garbage, path, &key);
+	candidate->file.path = copy_path(search, path, &key);
 	candidate->is_needed = true;
-	bytes_map_add(&garbage->files, key, candidate);
-	buffer_append(&garbage->order, &candidate, sizeof candidate);
+	bytes_map_add(&search->files, key, candidate);
+	buffer_append(&search->order, &candidate, sizeof candidate);
 	return candidate;
 }
 
 static void
-count_file(ExpiredFiles *garbage, Candidate *candidate)
+mark_deletable(ExpiredFiles *search, Candidate *candidate)
 {
 	candidate->is_needed = false;
-	garbage->counts[candidate->file.kind]++;
+	search->counts[candidate->file.kind]++;
 }
 
 static void
-add_file(ExpiredFiles *garbage, ExpiredFileKind kind, const char *path)
+add_file(ExpiredFiles *search, ExpiredFileKind kind, const char *path)
 {
-	Candidate  *candidate = add_candidate(garbage, kind, path);
+	Candidate  *candidate = add_candidate(search, kind, path);
 
 	if (candidate != NULL)
-		count_file(garbage, candidate);
+		mark_deletable(search, candidate);
 }
 
-/* ---- what stays ---- */
+/* ---- retained files ---- */
 
+/* If the file is a candidate, excludes it from deletion. */
 static void
-keep_file(ExpiredFiles *garbage, const char *path)
+keep_file(ExpiredFiles *search, const char *path)
 {
 	Candidate  *candidate =
-		bytes_map_find(&garbage->files, make_key(garbage->scratch, path));
+		bytes_map_find(&search->files, path_key(search->scratch, path));
 
 	if (candidate == NULL || candidate->is_needed)
 		return;
 	candidate->is_needed = true;
-	garbage->counts[candidate->file.kind]--;
+	search->counts[candidate->file.kind]--;
 }
 
 static bool
-is_known(ExpiredFiles *garbage, const char *path)
+is_retained(ExpiredFiles *search, const char *path)
 {
-	return bytes_map_find(&garbage->needed,
-						  make_key(garbage->scratch, path)) != NULL;
+	return bytes_map_find(&search->needed,
+						  path_key(search->scratch, path)) != NULL;
 }
 
-/* what the metadata or a list names; returns the path for good */
+/*
+ * Records a retained list, manifest or statistics file. Returns a long-lived
+ * copy of path.
+ */
 static const char *
-need(ExpiredFiles *garbage, const char *path)
+retain(ExpiredFiles *search, const char *path)
 {
 	LakeBytes	key;
 
-	keep_file(garbage, path);
-	path = keep_path(garbage, path, &key);
-	bytes_map_add(&garbage->needed, key, (void *) path);
+	keep_file(search, path);
+	path = copy_path(search, path, &key);
+	bytes_map_add(&search->needed, key, (void *) path);
 	return path;
 }
 
 static void
-need_manifest(ExpiredFiles *garbage, const char *path)
+retain_manifest(ExpiredFiles *search, const char *path)
 {
-	if (is_known(garbage, path))
+	if (is_retained(search, path))
 		return;
-	path = need(garbage, path);
-	buffer_append(&garbage->unread, &path, sizeof path);
+	path = retain(search, path);
+	buffer_append(&search->unread, &path, sizeof path);
 }
 
-/* ---- lists ---- */
+/* ---- manifest lists ---- */
 
-typedef void (*ManifestVisit) (ExpiredFiles *garbage, const char *path);
+typedef void (*ManifestVisit) (ExpiredFiles *search, const char *path);
 
-/* v1 snapshots without a list have their manifests in the metadata */
+/* A version 1 snapshot may list its manifests in the table metadata. */
 static void
-visit_inline_manifests(ExpiredFiles *garbage, const LakeTable *table, int64_t id,
+visit_inline_manifests(ExpiredFiles *search, const LakeTable *table, int64_t id,
 					   ManifestVisit visit)
 {
 	const IcebergSnapshot *snapshot = (const IcebergSnapshot *)
-	iceberg_find_snapshot(garbage->scratch, table, id);
+	iceberg_find_snapshot(search->scratch, table, id);
 
 	for (int i = 0; i < snapshot->manifest_count; i++)
-		visit(garbage, snapshot->manifests[i]);
+		visit(search, snapshot->manifests[i]);
 }
 
-/* the manifests of a snapshot; false if may_lack, and there is no list any more */
+/*
+ * Calls visit for each manifest of a snapshot. Returns true if a manifest
+ * list was read. A missing list is an error unless missing_ok is true.
+ */
 static bool
-visit_manifests(ExpiredFiles *garbage, const LakeTable *table,
-				const SnapshotInfo *snapshot, bool may_lack,
+visit_manifests(ExpiredFiles *search, const LakeTable *table,
+				const SnapshotInfo *snapshot, bool missing_ok,
 				ManifestVisit visit)
 {
 	static const int32_t path_id = 500;
 	const char *list = snapshot->manifest_list;
 	const AvroSlot *slots;
 	AvroReader *avro;
-	LakeErrorContext frame;
+	LakeErrorContext errctx;
 	int			slot;
 
-	lake_arena_reset(garbage->scratch);
+	lake_arena_reset(search->scratch);
 	if (list == NULL)
 	{
-		visit_inline_manifests(garbage, table, snapshot->id, visit);
+		visit_inline_manifests(search, table, snapshot->id, visit);
 		return false;
 	}
-	lake_context_push(&frame, "reading manifest list", list);
-	avro = may_lack ?
-		avro_field_find(garbage->scratch, garbage->store, list,
+	lake_context_push(&errctx, "reading manifest list", list);
+	avro = missing_ok ?
+		avro_field_find(search->scratch, search->store, list,
 						AVRO_MANIFEST_LIST) :
-		avro_field_open(garbage->scratch, garbage->store, list,
+		avro_field_open(search->scratch, search->store, list,
 						LAKE_SIZE_UNKNOWN, AVRO_MANIFEST_LIST);
 	if (avro != NULL)
 	{
 		slot = avro_reader_project(avro, &path_id, 1);
 		while ((slots = avro_reader_next(avro)) != NULL)
-			visit(garbage,
-				  borrow_path(garbage,
+			visit(search,
+				  borrow_path(search,
 							  avro_field_location(&slots[slot],
 												  "manifest_path")));
 	}
-	lake_context_pop(&frame);
+	lake_context_pop(&errctx);
 	return avro != NULL;
 }
 
-/* snapshots that stay (is_expired NULL: all), but for those whose lists are known */
+/*
+ * Records the manifests of the retained snapshots, skipping lists that have
+ * been read before. If is_expired is NULL, all snapshots are retained.
+ */
 static void
-need_snapshots(ExpiredFiles *garbage, const LakeTable *table,
+retain_snapshots(ExpiredFiles *search, const LakeTable *table,
 			   const SnapshotIndex *index, const bool *is_expired)
 {
 	for (size_t i = 0; i < index->count; i++)
@@ -247,22 +260,23 @@ need_snapshots(ExpiredFiles *garbage, const LakeTable *table,
 		lake_check_interrupts();
 		if ((is_expired != NULL && is_expired[i]) ||
 			(snapshot->manifest_list != NULL &&
-			 is_known(garbage, snapshot->manifest_list)))
+			 is_retained(search, snapshot->manifest_list)))
 			continue;
-		/* a list is known when all of it is */
-		if (visit_manifests(garbage, table, snapshot, false, need_manifest))
-			(void) need(garbage, snapshot->manifest_list);
+		/* Record the list only after it has been read completely. */
+		if (visit_manifests(search, table, snapshot, false, retain_manifest))
+			(void) retain(search, snapshot->manifest_list);
 	}
 }
 
 /* ---- manifests ---- */
 
 /*
- * The paths of live files, to add them or to keep them; false if they should be
- * added and the manifest is gone.
+ * Reads a manifest's live files. Those of an expired manifest become
+ * candidates; those of a retained one are kept. Returns false if an expired
+ * manifest is missing.
  */
 static bool
-read_manifest(ExpiredFiles *garbage, const char *path, bool adds)
+read_manifest(ExpiredFiles *search, const char *path, bool is_expired)
 {
 	static const ExpiredFileKind kinds[] = {
 		[CONTENT_DATA] = EXPIRED_DATA,
@@ -270,44 +284,45 @@ read_manifest(ExpiredFiles *garbage, const char *path, bool adds)
 		[CONTENT_EQUALITY_DELETES] = EXPIRED_EQUALITY_DELETES
 	};
 	AvroReader *avro;
-	LakeErrorContext frame;
+	LakeErrorContext errctx;
 	EntryIterator *entries;
 	const IcebergEntry *entry;
 
-	lake_arena_reset(garbage->scratch);
-	lake_context_push(&frame, "reading manifest", path);
-	avro = adds ?
-		avro_field_find(garbage->scratch, garbage->store, path, AVRO_MANIFEST) :
-		avro_field_open(garbage->scratch, garbage->store, path,
+	lake_arena_reset(search->scratch);
+	lake_context_push(&errctx, "reading manifest", path);
+	avro = is_expired ?
+		avro_field_find(search->scratch, search->store, path, AVRO_MANIFEST) :
+		avro_field_open(search->scratch, search->store, path,
 						LAKE_SIZE_UNKNOWN, AVRO_MANIFEST);
 	if (avro == NULL)
 	{
-		lake_context_pop(&frame);
+		lake_context_pop(&errctx);
 		return false;
 	}
-	entries = entry_iterator_create(garbage->scratch, avro, NULL, 0);
+	entries = entry_iterator_create(search->scratch, avro, NULL, 0);
 	while ((entry = entry_iterator_next(entries)) != NULL)
 	{
-		const char *location = borrow_path(garbage, entry->path);
+		const char *location = borrow_path(search, entry->path);
 
-		if (adds)
-			add_file(garbage, kinds[entry->content], location);
+		if (is_expired)
+			add_file(search, kinds[entry->content], location);
 		else
-			keep_file(garbage, location);
+			keep_file(search, location);
 	}
-	lake_context_pop(&frame);
+	lake_context_pop(&errctx);
 	return true;
 }
 
-/* ---- the whole ---- */
+/* ---- running the search ---- */
 
+/* Classifies statistics files, retained ones first as they may be shared. */
 static void
-add_statistics(ExpiredFiles *garbage)
+add_statistics(ExpiredFiles *search)
 {
 	size_t		count;
 	const IcebergStatisticsFile *files =
-		iceberg_statistics_files(garbage->arena, garbage->table, &count);
-	const SnapshotIndex *index = garbage->snapshots;
+		iceberg_statistics_files(search->arena, search->table, &count);
+	const SnapshotIndex *index = search->snapshots;
 
 	for (int is_expired = 0; is_expired <= 1; is_expired++)
 	{
@@ -317,13 +332,13 @@ add_statistics(ExpiredFiles *garbage)
 				snapshot_index_find(index, files[i].snapshot_id);
 
 			if ((snapshot != NULL &&
-				 garbage->is_expired[snapshot - index->snapshots]) !=
+				 search->is_expired[snapshot - index->snapshots]) !=
 				is_expired)
 				continue;
 			if (is_expired)
-				add_file(garbage, EXPIRED_STATISTICS, files[i].path);
+				add_file(search, EXPIRED_STATISTICS, files[i].path);
 			else
-				(void) need(garbage, files[i].path);
+				(void) retain(search, files[i].path);
 		}
 	}
 }
@@ -332,137 +347,137 @@ ExpiredFiles *
 expired_files_create(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 					 const int64_t *expired, int count)
 {
-	ExpiredFiles *garbage = lake_alloc(arena, sizeof *garbage);
+	ExpiredFiles *search = lake_alloc(arena, sizeof *search);
 
-	garbage->arena = arena;
-	garbage->scratch = lake_arena_create(arena, "garbage of a file");
-	garbage->store = store;
-	garbage->table = table;
-	bytes_map_init(&garbage->needed, arena);
-	bytes_map_init(&garbage->files, arena);
-	bytes_pool_init(&garbage->pool, arena);
-	buffer_init(&garbage->manifests, arena);
-	buffer_init(&garbage->unread, arena);
-	buffer_init(&garbage->order, arena);
-	buffer_init(&garbage->text, arena);
-	garbage->directories = iceberg_directories(arena, table);
-	garbage->snapshots = iceberg_index_snapshots(arena, table);
-	garbage->is_expired = lake_alloc_array(arena,
-										   garbage->snapshots->count + 1,
+	search->arena = arena;
+	search->scratch = lake_arena_create(arena, "expired files scratch");
+	search->store = store;
+	search->table = table;
+	bytes_map_init(&search->needed, arena);
+	bytes_map_init(&search->files, arena);
+	bytes_pool_init(&search->pool, arena);
+	buffer_init(&search->manifests, arena);
+	buffer_init(&search->unread, arena);
+	buffer_init(&search->order, arena);
+	buffer_init(&search->text, arena);
+	search->directories = iceberg_directories(arena, table);
+	search->snapshots = iceberg_index_snapshots(arena, table);
+	search->is_expired = lake_alloc_array(arena,
+										   search->snapshots->count + 1,
 										   sizeof(bool));
 	for (int i = 0; i < count; i++)
 	{
 		const SnapshotInfo *snapshot =
-			snapshot_index_find(garbage->snapshots, expired[i]);
+			snapshot_index_find(search->snapshots, expired[i]);
 
 		if (snapshot != NULL)
-			garbage->is_expired[snapshot - garbage->snapshots->snapshots] =
+			search->is_expired[snapshot - search->snapshots->snapshots] =
 				true;
 	}
-	need_snapshots(garbage, table, garbage->snapshots, garbage->is_expired);
-	add_statistics(garbage);
-	return garbage;
+	retain_snapshots(search, table, search->snapshots, search->is_expired);
+	add_statistics(search);
+	return search;
 }
 
-/* of a snapshot that goes: each has one turn to be read */
+/* Queues a manifest of an expired snapshot, unless it is already known. */
 static void
-note_manifest(ExpiredFiles *garbage, const char *path)
+queue_manifest(ExpiredFiles *search, const char *path)
 {
-	Candidate  *manifest = add_candidate(garbage, EXPIRED_MANIFEST, path);
+	Candidate  *manifest = add_candidate(search, EXPIRED_MANIFEST, path);
 
 	if (manifest != NULL)
-		buffer_append(&garbage->manifests, &manifest, sizeof manifest);
+		buffer_append(&search->manifests, &manifest, sizeof manifest);
 }
 
-/* false after the last of those that go */
+/* Reads the next expired snapshot's list. Returns false at the end. */
 static bool
-read_next_list(ExpiredFiles *garbage)
+read_next_list(ExpiredFiles *search)
 {
-	while (garbage->next_snapshot < garbage->snapshots->count)
+	while (search->next_snapshot < search->snapshots->count)
 	{
-		size_t		i = garbage->next_snapshot++;
-		const SnapshotInfo *snapshot = &garbage->snapshots->snapshots[i];
+		size_t		i = search->next_snapshot++;
+		const SnapshotInfo *snapshot = &search->snapshots->snapshots[i];
 
-		if (!garbage->is_expired[i])
+		if (!search->is_expired[i])
 			continue;
-		garbage->next_manifest = 0;
-		garbage->manifests.len = 0;
-		if (visit_manifests(garbage, garbage->table, snapshot, true,
-							note_manifest))
-			add_file(garbage, EXPIRED_MANIFEST_LIST, snapshot->manifest_list);
+		search->next_manifest = 0;
+		search->manifests.len = 0;
+		if (visit_manifests(search, search->table, snapshot, true,
+							queue_manifest))
+			add_file(search, EXPIRED_MANIFEST_LIST, snapshot->manifest_list);
 		return true;
 	}
 	return false;
 }
 
 bool
-expired_files_read(ExpiredFiles *garbage)
+expired_files_read(ExpiredFiles *search)
 {
 	Candidate  *const *manifests =
-	(Candidate *const *) (const void *) garbage->manifests.data;
+	(Candidate *const *) (const void *) search->manifests.data;
 	Candidate  *manifest;
 
 	lake_check_interrupts();
-	if (garbage->next_manifest == garbage->manifests.len / sizeof *manifests)
-		return read_next_list(garbage);
-	manifest = manifests[garbage->next_manifest++];
-	if (read_manifest(garbage, manifest->file.path, true))
-		count_file(garbage, manifest);
+	if (search->next_manifest == search->manifests.len / sizeof *manifests)
+		return read_next_list(search);
+	manifest = manifests[search->next_manifest++];
+	if (read_manifest(search, manifest->file.path, true))
+		mark_deletable(search, manifest);
 	return true;
 }
 
 static bool
-has_content_files(const ExpiredFiles *garbage)
+has_content_files(const ExpiredFiles *search)
 {
-	return garbage->counts[EXPIRED_DATA] > 0 ||
-		garbage->counts[EXPIRED_POSITION_DELETES] > 0 ||
-		garbage->counts[EXPIRED_EQUALITY_DELETES] > 0 ||
-		garbage->counts[EXPIRED_FOREIGN] > 0;
+	return search->counts[EXPIRED_DATA] > 0 ||
+		search->counts[EXPIRED_POSITION_DELETES] > 0 ||
+		search->counts[EXPIRED_EQUALITY_DELETES] > 0 ||
+		search->counts[EXPIRED_FOREIGN] > 0;
 }
 
 static void
-need_newer(ExpiredFiles *garbage, const LakeTable *newer)
+retain_newer(ExpiredFiles *search, const LakeTable *newer)
 {
 	size_t		count;
 	const IcebergStatisticsFile *files =
-		iceberg_statistics_files(garbage->arena, newer, &count);
+		iceberg_statistics_files(search->arena, newer, &count);
 
-	need_snapshots(garbage, newer,
-				   iceberg_index_snapshots(garbage->arena, newer), NULL);
+	retain_snapshots(search, newer,
+				   iceberg_index_snapshots(search->arena, newer), NULL);
 	for (size_t i = 0; i < count; i++)
-		keep_file(garbage, files[i].path);
+		keep_file(search, files[i].path);
 }
 
 void
-expired_files_recheck(ExpiredFiles *garbage, const LakeTable *newer)
+expired_files_recheck(ExpiredFiles *search, const LakeTable *newer)
 {
 	if (newer != NULL)
-		need_newer(garbage, newer);
-	while (garbage->unread.len > 0 && has_content_files(garbage))
+		retain_newer(search, newer);
+	while (search->unread.len > 0 && has_content_files(search))
 	{
-		size_t		last = garbage->unread.len - sizeof(char *);
+		size_t		last = search->unread.len - sizeof(char *);
 		const char *manifest;
 
 		lake_check_interrupts();
-		memcpy(&manifest, garbage->unread.data + last, sizeof manifest);
-		(void) read_manifest(garbage, manifest, false);
-		garbage->unread.len = last;
+		memcpy(&manifest, search->unread.data + last, sizeof manifest);
+		(void) read_manifest(search, manifest, false);
+		search->unread.len = last;
 	}
 }
 
 size_t
-expired_files_count(const ExpiredFiles *garbage, ExpiredFileKind kind)
+expired_files_count(const ExpiredFiles *search, ExpiredFileKind kind)
 {
-	return garbage->counts[kind];
+	return search->counts[kind];
 }
 
 const ExpiredFile *
-expired_files_next(const ExpiredFiles *garbage, size_t *position)
+expired_files_next(const ExpiredFiles *search, size_t *position)
 {
 	Candidate  *const *candidates =
-	(Candidate *const *) (const void *) garbage->order.data;
+	(Candidate *const *) (const void *) search->order.data;
 
-	while (*position < garbage->order.len / sizeof *candidates)
+	while (*position < search->order.len / sizeof *candidates)
 	{
 		const Candidate *candidate = candidates[(*position)++];
 
@@ -485,12 +500,12 @@ static const TableFileKind expired_files_kinds[] = {
 };
 
 static size_t
-count_expired_files(const ExpiredFiles *garbage)
+count_expired_files(const ExpiredFiles *search)
 {
 	size_t		count = 0;
 
 	for (int kind = 0; kind < EXPIRED_FOREIGN; kind++)
-		count += expired_files_count(garbage, kind);
+		count += expired_files_count(search, kind);
 	return count;
 }
 

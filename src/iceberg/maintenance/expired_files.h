@@ -1,5 +1,5 @@
 /*
- * Files that only expired snapshots need.
+ * Finding the files that only expired snapshots reference.
  */
 #ifndef LAKE_EXPIRED_FILES_H
 #define LAKE_EXPIRED_FILES_H
@@ -11,12 +11,12 @@
 typedef enum ExpiredFileKind
 {
 	EXPIRED_DATA,
-	EXPIRED_POSITION_DELETES,	/* files of deletion vectors too */
+	EXPIRED_POSITION_DELETES,	/* includes deletion vector files */
 	EXPIRED_EQUALITY_DELETES,
 	EXPIRED_MANIFEST,
 	EXPIRED_MANIFEST_LIST,
 	EXPIRED_STATISTICS,
-	/* outside of the table's directories: may be somebody else's, and stays */
+	/* outside the table's directories, so possibly shared; never deleted */
 	EXPIRED_FOREIGN,
 	EXPIRED_KINDS
 } ExpiredFileKind;
@@ -24,39 +24,46 @@ typedef enum ExpiredFileKind
 typedef struct ExpiredFile
 {
 	ExpiredFileKind kind;
-	const char *path;			/* as the metadata has it */
+	const char *path;			/* as recorded in the metadata */
 } ExpiredFile;
 
 typedef struct ExpiredFiles ExpiredFiles;
 
 /*
- * Begins with the table as it is with the snapshots that shall go; all in arena.
- * Reads the manifest lists of the others, and throws where one cannot be read.
- * Then expired_files_read() until it is false, then expired_files_recheck(): nothing may be
- * deleted before.
+ * Starts a search, in arena, for the files of count expired snapshots. table
+ * must still contain those snapshots. Reads the manifest lists of the
+ * retained snapshots, and throws if one is unreadable.
+ *
+ * Before deleting anything, the caller must call expired_files_read() until
+ * it returns false, and then expired_files_recheck().
  */
 extern ExpiredFiles *expired_files_create(LakeArena *arena, ObjectStore *store,
 										  const LakeTable *table, const int64_t *expired,
 										  int count);
 
 /*
- * Reads one of the lists and manifests that go.  What is absent is passed over.
- * A throw concerns that one alone: who catches it can call again, and the files
- * that it names stay.
+ * Reads the next manifest list or manifest of the expired snapshots, ignoring
+ * a missing one. Returns false at the end. The caller may catch an error and
+ * continue; files listed only in the unread part are then kept.
  */
-extern bool expired_files_read(ExpiredFiles *garbage);
+extern bool expired_files_read(ExpiredFiles *search);
 
 /*
- * Finds the files that snapshots still need among those that may go.  With newer,
- * those of another version of the table too; what both have is not read again.
- * Throws where a manifest that stays cannot be read: then nothing may be deleted.
+ * Excludes the candidates that retained snapshots reference. If newer is not
+ * NULL, all snapshots of that version of the table count as retained too. No
+ * manifest is read twice. Throws if a retained list or manifest is
+ * unreadable, in which case nothing may be deleted.
  */
-extern void expired_files_recheck(ExpiredFiles *garbage, const LakeTable *newer);
+extern void expired_files_recheck(ExpiredFiles *search, const LakeTable *newer);
 
-extern size_t expired_files_count(const ExpiredFiles *garbage, ExpiredFileKind kind);
+/* Returns the number of unreferenced files of one kind. */
+extern size_t expired_files_count(const ExpiredFiles *search, ExpiredFileKind kind);
 
-/* all but foreign files, from position 0 on; NULL at the end */
-extern const ExpiredFile *expired_files_next(const ExpiredFiles *garbage,
+/*
+ * Returns the next file to delete, or NULL at the end. Start with *position
+ * set to 0. Skips EXPIRED_FOREIGN files. The search owns the result.
+ */
+extern const ExpiredFile *expired_files_next(const ExpiredFiles *search,
 											 size_t *position);
 
 /* Returns the format-independent view of the set, with the same lifetime. */

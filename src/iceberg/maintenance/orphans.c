@@ -1,13 +1,13 @@
 /*
- * Files below a directory that no version of a table has: of transactions that
- * were killed, of engines that failed, of logs that forget.
+ * Finding orphan files: files below a directory that the table does not
+ * reference.
  *
- * Files are told apart by where they are, not by what the metadata calls them:
- * s3a://, file: and plain paths may be one file, and so may a path through a
- * link.  A reference that is no listed file by its name is followed; only what no
- * reference leads to is an orphan.
+ * Orphans are left by crashed transactions and failed jobs, and when metadata
+ * files drop out of the metadata log.
  *
- * Reference, 10.2.
+ * Files are compared by their actual location, because different URI schemes,
+ * path mappings and symbolic links can all name the same file. A reference
+ * that does not match a listed path is resolved and compared again.
  */
 #include "base/bytes.h"
 #include "base/bytes_map.h"
@@ -30,18 +30,18 @@
 struct OrphanSearch
 {
 	LakeArena  *arena;
-	LakeArena  *scratch;		/* of one directory, or one reference */
+	LakeArena  *scratch;		/* reset for each directory or reference */
 	ObjectStore *store;
 	const LakeTable *table;
-	const char *location;		/* that was asked for */
-	const char *root;			/* as the store has it, no slash at the end */
-	const char *real_root;		/* links resolved; NULL: not known yet */
+	const char *location;		/* the directory as the caller named it */
+	const char *root;			/* its store path, no trailing slash */
+	const char *real_root;		/* with links resolved; NULL until needed */
 	LakeBuffer	directories;	/* of const char *, to be listed */
 	LakeBuffer	files;			/* of OrphanFile * */
 	BytesMap	by_path;
 };
 
-/* "_part=7": of a partition field by such a name, not hidden */
+/* Is name a partition directory? "_part=7" must not count as hidden. */
 static bool
 is_partition(const LakeTable *table, const char *name)
 {
@@ -78,7 +78,7 @@ is_hidden(const OrphanSearch *search, const LakeListEntry *entry)
 		!(entry->is_directory && is_partition(search->table, entry->name));
 }
 
-/* NULL, or another format that has a table in the directory of these entries */
+/* Returns the non-Iceberg format whose marker is in entries, or NULL. */
 static const OtherFormat *
 find_format(const LakeListEntry *entries, size_t count)
 {
@@ -94,7 +94,7 @@ find_format(const LakeListEntry *entries, size_t count)
 	return NULL;
 }
 
-/* the same of a table of ours; old versions have ".gz" behind the suffix */
+/* Is there a "metadata" subdirectory with Iceberg metadata files? */
 static bool
 has_metadata(const OrphanSearch *search, const char *directory,
 			 const LakeListEntry *entries, size_t count)
@@ -119,7 +119,7 @@ has_metadata(const OrphanSearch *search, const char *directory,
 	return false;
 }
 
-/* does the directory, of which these are the entries, belong to another table? */
+/* Does the directory with these entries hold another table? */
 static bool
 is_other_table(const OrphanSearch *search, const char *directory,
 			   const LakeListEntry *entries, size_t count)
@@ -159,7 +159,7 @@ add_entry(OrphanSearch *search, const char *directory,
 	bytes_map_add(&search->by_path, key, file);
 }
 
-/* false: there is no such directory */
+/* Records a directory's entries. Returns false if it does not exist. */
 static bool
 list_directory(OrphanSearch *search, const char *directory)
 {
@@ -203,7 +203,7 @@ orphans_list(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 		search->directories.len -= sizeof directory;
 		memcpy(&directory, search->directories.data + search->directories.len,
 			   sizeof directory);
-		/* it may have gone meanwhile */
+		/* It may have been removed concurrently. */
 		(void) list_directory(search, directory);
 	}
 	return search;
@@ -225,10 +225,11 @@ orphans_next(const OrphanSearch *search, size_t *position)
 	return NULL;
 }
 
-/* ---- which of them are needed ---- */
+/* ---- marking referenced files ---- */
 
+/* Marks a listed file as needed. Returns false if it was not listed. */
 static bool
-need_path(const OrphanSearch *search, const char *path)
+mark_path(const OrphanSearch *search, const char *path)
 {
 	LakeBytes	key = {(const uint8_t *) path, strlen(path)};
 	OrphanFile *file = bytes_map_find(&search->by_path, key);
@@ -241,10 +242,10 @@ need_path(const OrphanSearch *search, const char *path)
 void
 orphans_need(const OrphanSearch *search, const char *path)
 {
-	(void) need_path(search, path);
+	(void) mark_path(search, path);
 }
 
-/* where a file that exists really is */
+/* Returns a file's path with links resolved, or NULL if it is missing. */
 static const char *
 real_path(const OrphanSearch *search, const char *path)
 {
@@ -257,8 +258,8 @@ real_path(const OrphanSearch *search, const char *path)
 }
 
 /*
- * Where the listed files really are: no link was followed below the root, so that
- * one of them tells it for all.
+ * Sets search->real_root. The listing followed no links below the root, so it
+ * can be derived from the resolved path of any listed file.
  */
 static void
 find_real_root(OrphanSearch *search)
@@ -278,9 +279,9 @@ find_real_root(OrphanSearch *search)
 	}
 }
 
-/* a reference that names none of the files as they were listed */
+/* Resolves links in a reference, and marks the file that it points to. */
 static void
-follow(OrphanSearch *search, const char *path)
+mark_resolved(OrphanSearch *search, const char *path)
 {
 	const char *real = real_path(search, path);
 
@@ -288,13 +289,13 @@ follow(OrphanSearch *search, const char *path)
 		return;
 	find_real_root(search);
 	if (search->real_root != NULL && path_is_below(real, search->real_root))
-		(void) need_path(search,
+		(void) mark_path(search,
 						 lake_printf(search->scratch, "%s%s", search->root,
 									 real + strlen(search->real_root)));
 }
 
 static void
-need_location(void *arg, TableFileKind kind, const char *location)
+mark_location(void *arg, TableFileKind kind, const char *location)
 {
 	OrphanSearch *search = arg;
 	const char *path;
@@ -302,18 +303,17 @@ need_location(void *arg, TableFileKind kind, const char *location)
 	(void) kind;
 	lake_arena_reset(search->scratch);
 	path = lake_store_new_path(search->store, search->scratch, location);
-	if (!need_path(search, path))
-		follow(search, location);
+	if (!mark_path(search, path))
+		mark_resolved(search, location);
 }
 
 void
 orphans_match(OrphanSearch *search, const LakeTable *table)
 {
 	size_t		missing = iceberg_visit_files(search->arena, search->store, table,
-											  VISIT_ALL, need_location, search);
+											  VISIT_ALL, mark_location, search);
 
 	if (missing > 0)
 		lake_throw(LAKE_ERROR_MISSING,
-				   "%zu manifests or manifest lists of the table are gone, so "
-				   "that nobody can tell which files it needs", missing);
+				   "cannot identify orphan files because %zu manifests or manifest lists of the table are missing", missing);
 }

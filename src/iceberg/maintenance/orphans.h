@@ -1,6 +1,5 @@
 /*
- * Files below a directory that no version of a table has: of transactions that
- * were killed, of engines that failed, of logs that forget.
+ * Finding files below a directory that the table does not reference.
  */
 #ifndef LAKE_ORPHANS_H
 #define LAKE_ORPHANS_H
@@ -10,36 +9,39 @@
 
 typedef struct OrphanFile
 {
-	const char *path;			/* as the store has it, after path_map */
-	const char *location;		/* as metadata would say it */
-	const char *name;			/* its last component */
-	bool		is_temporary;	/* its writer has not published it */
-	int64_t		modified_ms;	/* since 1970 */
-	bool		is_needed;		/* the caller may set it, too */
+	const char *path;			/* store path, after path_map */
+	const char *location;		/* as metadata would record it */
+	const char *name;			/* last path component */
+	bool		is_temporary;	/* incomplete or uncommitted write? */
+	int64_t		modified_ms;	/* since 1970 UTC */
+	bool		is_needed;		/* not an orphan; the caller may set this */
 } OrphanFile;
 
 typedef struct OrphanSearch OrphanSearch;
 
 /*
- * Lists the files below a directory, without hidden ones, links, and directories
- * that hold the metadata of another table in any format.  In arena.  Throws
- * MISSING if there is no such directory.  The caller must have checked that the
- * table is the only owner of the directory.
+ * Lists a directory recursively, in arena. Skips links, version-hint.text,
+ * hidden files other than temporary ones, and directories of other tables in
+ * any format. Throws MISSING if the directory does not exist. The caller must
+ * have checked that the table is its only owner.
  */
 extern OrphanSearch *orphans_list(LakeArena *arena, ObjectStore *store,
 								  const LakeTable *table, const char *location);
 
-/* the file of that path, if it is listed, is needed for another reason */
+/* Marks the file with this store path as needed, if it was listed. */
 extern void orphans_need(const OrphanSearch *search, const char *path);
 
-/* from position 0 on; NULL at the end */
+/*
+ * Returns the next file that is not marked as needed, or NULL at the end.
+ * Start with *position set to 0. The search owns the result.
+ */
 extern OrphanFile *orphans_next(const OrphanSearch *search, size_t *position);
 
 /*
- * Finds out which of the files a version of the table has.  The table must have
- * been read after the files were listed, and after whoever wrote them was known to
- * be done.  Throws MISSING where lists or manifests are gone: what they named
- * cannot be told then.
+ * Marks every file that table references as needed. The table must have been
+ * loaded after the listing, and after the writers of the listed files were
+ * known to have finished. Throws MISSING if a manifest or manifest list is
+ * missing, because the set of referenced files is then unknown.
  */
 extern void orphans_match(OrphanSearch *search, const LakeTable *table);
 

@@ -1,9 +1,8 @@
 /*
- * Every file that a table's metadata leads to, for whoever removes the table.
+ * Visiting every file that is reachable from a table's metadata.
  *
- * Lists and manifests that are gone are passed over, with all that they would
- * have told: a table that has lost files must not stay for that.  Others that
- * cannot be read are errors.
+ * Missing manifest lists and manifests are counted and skipped, so that a
+ * damaged table can still be dropped. Any other read failure is an error.
  */
 #include <string.h>
 
@@ -21,14 +20,13 @@
 #include "table/format.h"
 
 /*
- * What tells a location from others: a million files are named by many manifests
- * each, and their names would take much more.  Should two have the same hashes,
- * one would not be visited, which can cost a file that is needed: so it is 128
- * bits.
+ * Visited locations are remembered by hash to save memory. A collision would
+ * skip a file, which could then be deleted as an orphan, so we use two 64-bit
+ * hashes.
  */
 typedef struct LocationHash
 {
-	uint64_t	first;			/* 0: a free place */
+	uint64_t	first;			/* 0 marks an empty slot */
 	uint64_t	second;
 } LocationHash;
 
@@ -39,7 +37,7 @@ typedef struct SeenFiles
 	size_t		capacity;		/* a power of two */
 } SeenFiles;
 
-typedef struct FileWalk
+typedef struct VisitState
 {
 	LakeArena  *arena;
 	ObjectStore *store;
@@ -50,8 +48,9 @@ typedef struct FileWalk
 	void	   *arg;
 	SeenFiles	seen;
 	size_t		missing;
-} FileWalk;
+} VisitState;
 
+/* Inserts a hash. Returns false if it was already present. */
 static bool
 put_hash(SeenFiles *seen, LocationHash hash)
 {
@@ -86,9 +85,9 @@ grow(SeenFiles *seen, LakeArena *arena)
 	*seen = larger;
 }
 
-/* false: it has been visited before */
+/* Calls the visitor and returns true, unless the file was seen before. */
 static bool
-visit(FileWalk *walk, TableFileKind kind, const char *location)
+visit(VisitState *state, TableFileKind kind, const char *location)
 {
 	size_t		len = strlen(location);
 	LocationHash hash = {
@@ -96,31 +95,32 @@ visit(FileWalk *walk, TableFileKind kind, const char *location)
 		.second = hash_xxh64(location, len, 1)
 	};
 
-	if (2 * walk->seen.count >= walk->seen.capacity)
-		grow(&walk->seen, walk->arena);
-	if (!put_hash(&walk->seen, hash))
+	if (2 * state->seen.count >= state->seen.capacity)
+		grow(&state->seen, state->arena);
+	if (!put_hash(&state->seen, hash))
 		return false;
-	walk->seen.count++;
-	walk->visit(walk->arg, kind, location);
+	state->seen.count++;
+	state->visit(state->arg, kind, location);
 	return true;
 }
 
+/* Returns true if the file exists; otherwise counts it as missing. */
 static bool
-is_there(FileWalk *walk, LakeArena *scratch, const char *location)
+check_exists(VisitState *state, LakeArena *scratch, const char *location)
 {
 	LakeArena  *file = lake_arena_create(scratch, "lake table file");
-	bool		found = lake_file_find(walk->store, file, location) != NULL;
+	bool		found = lake_file_find(state->store, file, location) != NULL;
 
 	lake_arena_destroy(file);
-	walk->missing += !found;
+	state->missing += !found;
 	return found;
 }
 
 static void
-visit_contents(FileWalk *walk, LakeArena *scratch, const ManifestFile *manifest)
+visit_contents(VisitState *state, LakeArena *scratch, const ManifestFile *manifest)
 {
 	static const LakePartitionSpec no_fields = {.id = -1};
-	EntryIterator *entries = entry_iterator_open(scratch, walk->table, walk->store,
+	EntryIterator *entries = entry_iterator_open(scratch, state->table, state->store,
 												 manifest, &no_fields, false);
 	LakeArena  *name = lake_arena_create(scratch, "lake table file");
 	const IcebergEntry *entry;
@@ -128,9 +128,9 @@ visit_contents(FileWalk *walk, LakeArena *scratch, const ManifestFile *manifest)
 	while ((entry = entry_iterator_next(entries)) != NULL)
 	{
 		lake_check_interrupts();
-		if (walk->only_live && entry->status == STATUS_DELETED)
+		if (state->only_live && entry->status == STATUS_DELETED)
 			continue;
-		(void) visit(walk, entry->content == CONTENT_DATA ?
+		(void) visit(state, entry->content == CONTENT_DATA ?
 					 TABLE_FILE_DATA : TABLE_FILE_DELETES,
 					 lake_strndup(name, (const char *) entry->path.data,
 								  entry->path.len));
@@ -139,29 +139,29 @@ visit_contents(FileWalk *walk, LakeArena *scratch, const ManifestFile *manifest)
 }
 
 static void
-visit_manifests(FileWalk *walk, LakeArena *scratch,
+visit_manifests(VisitState *state, LakeArena *scratch,
 				const LakeSnapshot *snapshot)
 {
 	size_t		count;
-	const ManifestFile *manifests = manifest_list_read(scratch, walk->store,
+	const ManifestFile *manifests = manifest_list_read(scratch, state->store,
 													   snapshot, &count);
 
 	for (size_t i = 0; i < count; i++)
 	{
 		LakeArena  *arena;
 
-		if (!visit(walk, TABLE_FILE_MANIFEST, manifests[i].path) ||
-			!walk->with_contents)
+		if (!visit(state, TABLE_FILE_MANIFEST, manifests[i].path) ||
+			!state->with_contents)
 			continue;
 		arena = lake_arena_create(scratch, "lake table manifest");
-		if (is_there(walk, arena, manifests[i].path))
-			visit_contents(walk, arena, &manifests[i]);
+		if (check_exists(state, arena, manifests[i].path))
+			visit_contents(state, arena, &manifests[i]);
 		lake_arena_destroy(arena);
 	}
 }
 
 static void
-visit_snapshot(FileWalk *walk, LakeArena *scratch,
+visit_snapshot(VisitState *state, LakeArena *scratch,
 			   const SnapshotInfo *info)
 {
 	const IcebergSnapshot snapshot = {
@@ -170,42 +170,42 @@ visit_snapshot(FileWalk *walk, LakeArena *scratch,
 	};
 
 	if (info->manifest_list == NULL)
-		visit_manifests(walk, scratch,
-						iceberg_find_snapshot(scratch, walk->table, info->id));
-	else if (visit(walk, TABLE_FILE_MANIFEST_LIST, info->manifest_list) &&
-			 is_there(walk, scratch, info->manifest_list))
-		visit_manifests(walk, scratch, &snapshot.snapshot);
+		visit_manifests(state, scratch,
+						iceberg_find_snapshot(scratch, state->table, info->id));
+	else if (visit(state, TABLE_FILE_MANIFEST_LIST, info->manifest_list) &&
+			 check_exists(state, scratch, info->manifest_list))
+		visit_manifests(state, scratch, &snapshot.snapshot);
 }
 
 static void
-visit_statistics(FileWalk *walk, LakeArena *scratch)
+visit_statistics(VisitState *state, LakeArena *scratch)
 {
 	size_t		count;
 	const IcebergStatisticsFile *files =
-		iceberg_statistics_files(scratch, walk->table, &count);
+		iceberg_statistics_files(scratch, state->table, &count);
 
 	for (size_t i = 0; i < count; i++)
-		(void) visit(walk, TABLE_FILE_STATISTICS, files[i].path);
+		(void) visit(state, TABLE_FILE_STATISTICS, files[i].path);
 }
 
 static void
-visit_metadata(FileWalk *walk, LakeArena *scratch)
+visit_metadata(VisitState *state, LakeArena *scratch)
 {
 	size_t		count;
 	const MetadataLogEntry *log = iceberg_metadata_log(scratch,
-															  walk->table,
+															  state->table,
 															  &count);
 
 	for (size_t i = 0; i < count; i++)
-		(void) visit(walk, TABLE_FILE_METADATA, log[i].file);
-	(void) visit(walk, TABLE_FILE_METADATA, walk->table->metadata_location);
+		(void) visit(state, TABLE_FILE_METADATA, log[i].file);
+	(void) visit(state, TABLE_FILE_METADATA, state->table->metadata_location);
 }
 
 size_t
 iceberg_visit_files(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 					VisitScope scope, FileVisitor visitor, void *arg)
 {
-	FileWalk	walk = {
+	VisitState	state = {
 		.arena = lake_arena_create(arena, "lake table files"),
 		.store = store,
 		.table = table,
@@ -214,17 +214,17 @@ iceberg_visit_files(LakeArena *arena, ObjectStore *store, const LakeTable *table
 		.visit = visitor,
 		.arg = arg
 	};
-	LakeArena  *scratch = lake_arena_create(walk.arena, "lake snapshot files");
-	SnapshotIterator *snapshots = iceberg_walk_snapshots(walk.arena, table);
+	LakeArena  *scratch = lake_arena_create(state.arena, "lake snapshot files");
+	SnapshotIterator *snapshots = iceberg_walk_snapshots(state.arena, table);
 	const SnapshotInfo *info;
 
 	while ((info = snapshot_iterator_next(snapshots, scratch)) != NULL)
 	{
-		visit_snapshot(&walk, scratch, info);
+		visit_snapshot(&state, scratch, info);
 		lake_arena_reset(scratch);
 	}
-	visit_statistics(&walk, scratch);
-	visit_metadata(&walk, scratch);
-	lake_arena_destroy(walk.arena);
-	return walk.missing;
+	visit_statistics(&state, scratch);
+	visit_metadata(&state, scratch);
+	lake_arena_destroy(state.arena);
+	return state.missing;
 }

@@ -1,5 +1,5 @@
 /*
- * Every file that a table's metadata leads to, for whoever removes the table.
+ * Visiting every file that is reachable from a table's metadata.
  */
 #ifndef LAKE_REACHABLE_FILES_H
 #define LAKE_REACHABLE_FILES_H
@@ -8,7 +8,11 @@
 #include "table/cleanup.h"
 #include "table/format.h"
 
-/* Implements CleanupOps.visit_files. */
+/*
+ * Implements CleanupOps.visit_files. Calls visitor once for each location in
+ * scope; the string is valid only during the call. Returns the number of
+ * manifest lists and manifests that were found to be missing.
+ */
 extern size_t iceberg_visit_files(LakeArena *arena, ObjectStore *store,
 								  const LakeTable *table, VisitScope scope,
 								  FileVisitor visitor, void *arg);

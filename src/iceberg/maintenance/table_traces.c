@@ -17,7 +17,7 @@
 #include "table/format.h"
 #include "table/metadata_name.h"
 
-/* all known writers put the UUID and the time near the start of the file */
+/* All known writers put the UUID and the time near the start of the file. */
 #define HEAD_BYTES		4096
 
 /* ---- metadata files ---- */
@@ -65,7 +65,10 @@ read_contents(LakeArena *arena, LakeArena *scratch, ObjectStore *store,
 	return true;
 }
 
-/* the reverse of what metadata_file_write does to the UUID in the name */
+/*
+ * Extracts the writer id that metadata_file_write() embeds in a file name.
+ * Returns 0 if there is none.
+ */
 static uint64_t
 parse_writer_id(const char *name)
 {
@@ -163,7 +166,7 @@ mark_ancestor(LakeArena *arena, ObjectStore *store, const BytesMap *names,
 
 	if (file == NULL || file->is_ancestor)
 		return NULL;
-	/* the name alone is not enough: a copied directory has the same names */
+	/* The name alone is not enough: a copied directory has the same names. */
 	if (strcmp(location, file->location) != 0 &&
 		strcmp(lake_store_canonical(store, arena, location),
 			   lake_store_canonical(store, arena, file->location)) != 0)

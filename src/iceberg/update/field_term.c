@@ -1,11 +1,11 @@
 /*
- * Partition and sort fields as DDL says them: 'day(a), bucket(16, b), c' and
- * 'a DESC NULLS LAST, b'.
+ * Parser for the partition_by and sort_by options, such as 'day(a),
+ * bucket(16, b), c' and 'a DESC NULLS LAST, b'.
  *
- * Names are those of lake columns, nested ones with dots.  An unquoted name
- * that no column has stands for the only one that is it but for case, so that
- * names can be written as in the DDL around them; a quoted one is taken as it
- * is, "" for a quote.
+ * Names refer to Iceberg columns, with dots for nested fields. An unquoted
+ * name without an exact match is matched case-insensitively, if that is
+ * unambiguous. A quoted name must match exactly; as in SQL, "" stands for a
+ * double quote.
  */
 #include "base/bytes.h"
 #include "compute/transform.h"
@@ -18,23 +18,23 @@
 typedef enum TokenKind
 {
 	TOKEN_END,
-	TOKEN_WORD,					/* a name or a key word, unquoted */
+	TOKEN_WORD,					/* unquoted name or keyword */
 	TOKEN_QUOTED,				/* a name in double quotes */
 	TOKEN_NUMBER,
-	TOKEN_SIGN					/* ( ) , . */
+	TOKEN_PUNCT					/* ( ) , . */
 } TokenKind;
 
 typedef struct TermParser
 {
 	LakeArena  *arena;
 	const LakeSchema *schema;
-	const char *what;			/* the option that has the text */
-	const char *next;			/* behind the token */
-	/* the token */
+	const char *option;			/* option name, for error messages */
+	const char *next;			/* input after the current token */
+	/* the current token */
 	TokenKind	kind;
 	const char *start;
-	const char *text;			/* of words and names, NUL-terminated */
-	char		sign;
+	const char *text;			/* NUL-terminated, without quotes */
+	char		punct;
 } TermParser;
 
 /* ---- tokens ---- */
@@ -44,9 +44,9 @@ throw_syntax(const TermParser *parser)
 {
 	if (parser->kind == TOKEN_END)
 		lake_throw(LAKE_ERROR_INVALID, "syntax error at the end of %s",
-				   parser->what);
+				   parser->option);
 	lake_throw(LAKE_ERROR_INVALID, "syntax error in %s at \"%s\"",
-			   parser->what, parser->start);
+			   parser->option, parser->start);
 }
 
 static bool
@@ -55,7 +55,7 @@ is_digit(char c)
 	return c >= '0' && c <= '9';
 }
 
-/* as in SQL, whatever is no ASCII is a letter */
+/* As in SQL, any non-ASCII byte counts as a letter. */
 static bool
 is_letter(char c)
 {
@@ -64,7 +64,7 @@ is_letter(char c)
 }
 
 static void
-take_quoted(TermParser *parser)
+scan_quoted(TermParser *parser)
 {
 	char	   *name = lake_alloc(parser->arena, strlen(parser->next));
 	size_t		len = 0;
@@ -74,7 +74,7 @@ take_quoted(TermParser *parser)
 	{
 		if (*c == '\0')
 			lake_throw(LAKE_ERROR_INVALID, "unterminated quoted name in %s",
-					   parser->what);
+					   parser->option);
 		if (*c == '"' && *++c != '"')
 			break;
 		name[len++] = *c;
@@ -92,18 +92,18 @@ next_token(TermParser *parser)
 	const char *c = parser->next + strspn(parser->next, " \t\r\n");
 
 	parser->next = parser->start = c;
-	parser->sign = '\0';
+	parser->punct = '\0';
 	if (*c == '"')
 	{
-		take_quoted(parser);
+		scan_quoted(parser);
 		return;
 	}
 	if (*c == '\0')
 		parser->kind = TOKEN_END;
 	else if (strchr("(),.", *c) != NULL)
 	{
-		parser->kind = TOKEN_SIGN;
-		parser->sign = *c++;
+		parser->kind = TOKEN_PUNCT;
+		parser->punct = *c++;
 	}
 	else if (is_digit(*c))
 	{
@@ -119,7 +119,7 @@ next_token(TermParser *parser)
 	}
 	else
 	{
-		parser->kind = TOKEN_SIGN;
+		parser->kind = TOKEN_PUNCT;
 		throw_syntax(parser);
 	}
 	parser->text = lake_strndup(parser->arena, parser->start,
@@ -128,16 +128,16 @@ next_token(TermParser *parser)
 }
 
 static void
-expect_sign(TermParser *parser, char sign)
+expect_punct(TermParser *parser, char punct)
 {
-	if (parser->sign != sign)
+	if (parser->punct != punct)
 		throw_syntax(parser);
 	next_token(parser);
 }
 
-/* passes a key word, if it is there */
+/* Consumes the keyword and returns true if it is the current token. */
 static bool
-take_word(TermParser *parser, const char *word)
+accept_keyword(TermParser *parser, const char *word)
 {
 	if (parser->kind != TOKEN_WORD || strcasecmp(parser->text, word) != 0)
 		return false;
@@ -148,7 +148,7 @@ take_word(TermParser *parser, const char *word)
 /* ---- columns ---- */
 
 static bool
-equal_but_for_case(const char *a, const char *b)
+equal_ignoring_case(const char *a, const char *b)
 {
 	for (; *a != '\0' && *b != '\0'; a++, b++)
 	{
@@ -161,9 +161,9 @@ equal_but_for_case(const char *a, const char *b)
 	return *a == *b;
 }
 
-/* NULL: there is none */
+/* Returns the field that the current token names, or NULL. */
 static const LakeField *
-find_sibling(const TermParser *parser, const LakeField *fields, int count)
+find_field(const TermParser *parser, const LakeField *fields, int count)
 {
 	const LakeField *found = NULL;
 
@@ -174,21 +174,24 @@ find_sibling(const TermParser *parser, const LakeField *fields, int count)
 	}
 	for (int i = 0; parser->kind == TOKEN_WORD && i < count; i++)
 	{
-		if (!equal_but_for_case(fields[i].name, parser->text))
+		if (!equal_ignoring_case(fields[i].name, parser->text))
 			continue;
 		if (found != NULL)
 			lake_throw(LAKE_ERROR_INVALID,
 					   "\"%s\" in %s could be column \"%s\" or \"%s\"",
-					   parser->text, parser->what, found->name,
+					   parser->text, parser->option, found->name,
 					   fields[i].name);
 		found = &fields[i];
 	}
 	return found;
 }
 
-/* a.b.c, through structs; what is in lists and maps has no one value a row */
+/*
+ * Parses a dotted column name. Only structs can be traversed, because lists
+ * and maps do not have a single value per row.
+ */
 static void
-take_column(TermParser *parser, LakeTerm *term)
+parse_column(TermParser *parser, LakeTerm *term)
 {
 	const LakeField *fields = parser->schema->fields;
 	int			count = parser->schema->field_count;
@@ -200,21 +203,21 @@ take_column(TermParser *parser, LakeTerm *term)
 
 		if (parser->kind != TOKEN_WORD && parser->kind != TOKEN_QUOTED)
 			throw_syntax(parser);
-		field = find_sibling(parser, fields, count);
+		field = find_field(parser, fields, count);
 		path = path == NULL ? parser->text :
 			lake_printf(parser->arena, "%s.%s", path, parser->text);
 		if (field == NULL)
 			lake_throw(LAKE_ERROR_INVALID,
 					   "%s names column \"%s\", which the table does not have",
-					   parser->what, path);
+					   parser->option, path);
 		term->source = field;
 		next_token(parser);
-		if (parser->sign != '.')
+		if (parser->punct != '.')
 			break;
 		if (field->type->kind != LAKE_STRUCT)
 			lake_throw(LAKE_ERROR_INVALID,
-					   "%s names a part of column \"%s\", which is no struct",
-					   parser->what, path);
+					   "%s names a field of column \"%s\", which is not a struct",
+					   parser->option, path);
 		next_token(parser);
 		fields = field->type->fields;
 		count = field->type->field_count;
@@ -225,7 +228,7 @@ take_column(TermParser *parser, LakeTerm *term)
 
 /* ---- transforms ---- */
 
-/* Spark's and Trino's spellings of what metadata knows by one name */
+/* Maps Spark's and Trino's spellings to Iceberg transform names. */
 static const struct
 {
 	const char *word;
@@ -248,7 +251,7 @@ static const struct
 };
 
 static const char *
-take_number(TermParser *parser)
+parse_number(TermParser *parser)
 {
 	const char *number = parser->text;
 
@@ -258,38 +261,38 @@ take_number(TermParser *parser)
 	return number;
 }
 
-/* the arguments of a transform; a number may stand first or last */
+/* Parses a transform's arguments. The number may come first or last. */
 static void
-take_arguments(TermParser *parser, size_t word, LakeTerm *term)
+parse_arguments(TermParser *parser, size_t word, LakeTerm *term)
 {
 	const char *name = transform_words[word].name;
 	const char *number = NULL;
 
-	expect_sign(parser, '(');
+	expect_punct(parser, '(');
 	if (!transform_words[word].has_parameter)
-		take_column(parser, term);
+		parse_column(parser, term);
 	else if (parser->kind == TOKEN_NUMBER)
 	{
-		number = take_number(parser);
-		expect_sign(parser, ',');
-		take_column(parser, term);
+		number = parse_number(parser);
+		expect_punct(parser, ',');
+		parse_column(parser, term);
 	}
 	else
 	{
-		take_column(parser, term);
-		expect_sign(parser, ',');
-		number = take_number(parser);
+		parse_column(parser, term);
+		expect_punct(parser, ',');
+		number = parse_number(parser);
 	}
-	expect_sign(parser, ')');
+	expect_punct(parser, ')');
 	if (number != NULL)
 		name = lake_printf(parser->arena, "%s[%s]", name, number);
 	term->transform = transform_parse(parser->arena, name);
 	if (term->transform.kind == TRANSFORM_UNKNOWN)
 		lake_throw(LAKE_ERROR_INVALID,
-				   "%s has %s(%s), which is not a number from 1 to %d",
-				   parser->what, transform_words[word].name, number,
+				   "%s has invalid transform %s(%s): the parameter must be between 1 and %d",
+				   parser->option, transform_words[word].name, number,
 				   INT32_MAX);
-	/* as metadata spells the number, without leading zeros */
+	/* Normalize the number by removing leading zeros. */
 	if (number != NULL)
 		term->transform.text = lake_printf(parser->arena, "%s[%d]",
 										   transform_words[word].name,
@@ -297,70 +300,70 @@ take_arguments(TermParser *parser, size_t word, LakeTerm *term)
 }
 
 static void
-take_transform(TermParser *parser, const char *word, LakeTerm *term)
+parse_transform(TermParser *parser, const char *word, LakeTerm *term)
 {
 	for (size_t i = 0; i < sizeof transform_words / sizeof *transform_words; i++)
 	{
 		if (strcasecmp(word, transform_words[i].word) != 0)
 			continue;
-		take_arguments(parser, i, term);
+		parse_arguments(parser, i, term);
 		return;
 	}
 	lake_throw_hint(LAKE_ERROR_INVALID,
 					"Transforms are bucket(n, column), truncate(n, column), "
 					"year(column), month(column), day(column), hour(column).",
-					"%s has \"%s\", which is no transform", parser->what,
+					"%s has unrecognized transform \"%s\"", parser->option,
 					word);
 }
 
 static void
-take_term(TermParser *parser, LakeTerm *term)
+parse_term(TermParser *parser, LakeTerm *term)
 {
-	const char *behind = parser->next + strspn(parser->next, " \t\r\n");
+	const char *lookahead = parser->next + strspn(parser->next, " \t\r\n");
 
-	if (parser->kind == TOKEN_WORD && *behind == '(')
+	if (parser->kind == TOKEN_WORD && *lookahead == '(')
 	{
 		const char *word = parser->text;
 
 		next_token(parser);
-		take_transform(parser, word, term);
+		parse_transform(parser, word, term);
 	}
 	else
 	{
-		take_column(parser, term);
+		parse_column(parser, term);
 		term->transform = transform_parse(parser->arena, "identity");
 	}
 	if (transform_result_type(parser->arena, &term->transform,
 							  term->source->type) == NULL)
 		lake_throw(LAKE_ERROR_INVALID,
-				   "%s asks for \"%s\" of column \"%s\", which is not possible for type %s",
-				   parser->what, term->transform.text, term->path,
+				   "%s cannot apply transform \"%s\" to column \"%s\" of type %s",
+				   parser->option, term->transform.text, term->path,
 				   lake_type_text(parser->arena, term->source->type));
 }
 
-/* PostgreSQL's defaults: NULL is larger than all else */
+/* Parses ASC/DESC and NULLS FIRST/LAST, with PostgreSQL's defaults. */
 static void
-take_order(TermParser *parser, LakeTerm *term)
+parse_order(TermParser *parser, LakeTerm *term)
 {
-	term->descending = take_word(parser, "desc");
+	term->descending = accept_keyword(parser, "desc");
 	if (!term->descending)
-		(void) take_word(parser, "asc");
+		(void) accept_keyword(parser, "asc");
 	term->nulls_first = term->descending;
-	if (!take_word(parser, "nulls"))
+	if (!accept_keyword(parser, "nulls"))
 		return;
-	term->nulls_first = take_word(parser, "first");
-	if (!term->nulls_first && !take_word(parser, "last"))
+	term->nulls_first = accept_keyword(parser, "first");
+	if (!term->nulls_first && !accept_keyword(parser, "last"))
 		throw_syntax(parser);
 }
 
 const LakeTerm *
 lake_terms_parse(LakeArena *arena, const LakeSchema *schema,
-				 const char *what, const char *text, bool ordered, int *count)
+				 const char *option, const char *text, bool ordered, int *count)
 {
 	TermParser	parser = {
 		.arena = arena,
 		.schema = schema,
-		.what = what,
+		.option = option,
 		.next = text
 	};
 	LakeBuffer	terms;			/* of LakeTerm */
@@ -372,13 +375,13 @@ lake_terms_parse(LakeArena *arena, const LakeSchema *schema,
 		LakeTerm	term = {0};
 
 		lake_check_interrupts();
-		take_term(&parser, &term);
+		parse_term(&parser, &term);
 		if (ordered)
-			take_order(&parser, &term);
+			parse_order(&parser, &term);
 		buffer_append(&terms, &term, sizeof term);
 		if (parser.kind == TOKEN_END)
 			break;
-		expect_sign(&parser, ',');
+		expect_punct(&parser, ',');
 	}
 	*count = (int) (terms.len / sizeof(LakeTerm));
 	return (const LakeTerm *) (const void *) terms.data;

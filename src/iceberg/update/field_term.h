@@ -1,6 +1,5 @@
 /*
- * Partition and sort fields as DDL says them: 'day(a), bucket(16, b), c' and
- * 'a DESC NULLS LAST, b'.
+ * Parser for the partition_by and sort_by options.
  */
 #ifndef LAKE_FIELD_TERM_H
 #define LAKE_FIELD_TERM_H
@@ -8,23 +7,25 @@
 #include "compute/transform.h"
 #include "types/type.h"
 
+/* One partition field or sort field. */
 typedef struct LakeTerm
 {
 	const LakeField *source;
-	const char *path;			/* its full name, "a.b" */
-	LakeTransform transform;	/* one that the source can take */
+	const char *path;			/* full name of the source, such as "a.b" */
+	LakeTransform transform;	/* valid for the source's type */
 	bool		descending;
 	bool		nulls_first;
 } LakeTerm;
 
 /*
- * The terms of 'day(a), bucket(16, b), c', with order 'a DESC NULLS LAST, b'; in
- * arena.  Ids of the schema's fields are set.  what: the option, for messages.
- * Throws INVALID.
+ * Parses a list such as 'day(a), bucket(16, b), c'. If ordered is true, ASC,
+ * DESC and NULLS FIRST/LAST are accepted too. Returns *count terms in arena.
+ * They point into schema, whose field ids must be assigned. Throws INVALID,
+ * naming the option, for bad syntax, columns or transforms.
  */
 extern const LakeTerm *lake_terms_parse(LakeArena *arena,
 										const LakeSchema *schema,
-										const char *what, const char *text,
+										const char *option, const char *text,
 										bool ordered, int *count);
 
 #endif							/* LAKE_FIELD_TERM_H */

@@ -152,7 +152,7 @@ static const struct
 	NULL, true}
 };
 
-/* a table and pending changes of its properties */
+/* A table and the pending changes to its properties. */
 typedef struct PropertyChanges
 {
 	const LakeTable *table;
@@ -288,6 +288,7 @@ check_value(const PropertyRule *rule, const char *key, const char *value)
 	}
 }
 
+/* Rejects an unrecognized key in one of Iceberg's namespaces. */
 static void
 check_user_defined(const char *key)
 {
@@ -320,7 +321,7 @@ iceberg_check_property(LakeArena *arena, const char *key, const char *value)
 
 /* ---- values in the context of a table ---- */
 
-/* the key and its new value, or NULL if the key is NULL or does not change */
+/* Returns the key/value pair that changes key (may be NULL), or NULL. */
 static const char *const *
 find_change(const PropertyChanges *changes, const char *key)
 {
@@ -340,6 +341,7 @@ new_value(const PropertyChanges *changes, const char *key)
 	return change != NULL ? change[1] : iceberg_property(changes->table, key);
 }
 
+/* Checks that the level of compressions[i] is valid for its codec. */
 static void
 check_compression(const PropertyChanges *changes, size_t i)
 {
@@ -348,7 +350,7 @@ check_compression(const PropertyChanges *changes, size_t i)
 	const char *key = compressions[i].codec;
 	const char *name;
 	LakeCodec	codec;
-	LakeErrorContext frame;
+	LakeErrorContext errctx;
 
 	if (level == NULL)
 		return;
@@ -357,12 +359,12 @@ check_compression(const PropertyChanges *changes, size_t i)
 	name = new_value(changes, key);
 	codec = codec_from_property(key, name == NULL ? "gzip" : name,
 								compressions[i].is_avro);
-	lake_context_push(&frame, "checking table property", level_key);
+	lake_context_push(&errctx, "checking table property", level_key);
 	if (!codec_check_level(codec, (int32_t) strtol(level, NULL, 10)) &&
 		find_change(changes, level_key) != NULL)
 		lake_throw(LAKE_ERROR_INVALID, "codec %s has no compression levels",
 				   name);
-	lake_context_pop(&frame);
+	lake_context_pop(&errctx);
 }
 
 /* Is path the dotted name of a primitive field?  Names may contain dots. */
@@ -385,6 +387,7 @@ has_leaf(const LakeField *fields, int count, const char *path)
 	return false;
 }
 
+/* Checks a value against the table's columns, version and locations. */
 static void
 check_applies(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 			  const char *key, const char *value)

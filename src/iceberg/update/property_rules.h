@@ -34,7 +34,10 @@ extern void iceberg_check_property_changes(LakeArena *arena, ObjectStore *store,
  */
 extern void iceberg_check_write_properties(const LakeTable *table);
 
-/* parses none, counts, truncate(n) or full into column; false for other text */
+/*
+ * Parses none, counts, truncate(n) or full into column. Returns false,
+ * leaving column unchanged, for any other text.
+ */
 extern bool metrics_mode_parse(const char *text, ColumnWriteOptions *column);
 
 #endif							/* LAKE_PROPERTY_RULES_H */

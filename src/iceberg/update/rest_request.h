@@ -12,7 +12,7 @@
 /*
  * Returns one CommitTableRequest for all commits in updates.  The table is
  * identified by depth namespace levels and its name, so the result can also be an
- * element of a CommitTransactionRequest.  Updates that create a table give the
+ * element of a CommitTransactionRequest.  Updates that create a table yield the
  * request that completes a staged creation.
  */
 extern LakeJson *rest_commit_request(LakeArena *arena, const char *const *levels,

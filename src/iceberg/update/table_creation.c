@@ -1,10 +1,10 @@
 /*
  * Validating a table definition and turning it into updates.
  *
- * Ids, names and the order of members are what the reference writer makes of
- * the same table; what it refuses is refused here, before a file is written.
+ * Field ids, partition field names and validation rules follow Iceberg's Java
+ * library.
  *
- * Iceberg spec, "Table Metadata Fields"; reference, 1.4, 3.1 and 4.2.
+ * Iceberg spec, "Table Metadata Fields", "Partitioning" and "Sorting".
  */
 #include <string.h>
 
@@ -26,7 +26,7 @@
 
 #define FIRST_PARTITION_ID	1000
 
-/* the version that types and defaults came with, which older readers lack */
+/* The format version that added column defaults and several types. */
 #define NEW_TYPES_VERSION	3
 
 typedef struct Creator
@@ -34,7 +34,7 @@ typedef struct Creator
 	LakeArena  *arena;
 	const TableCreation *creation;
 	int32_t		last_column_id;
-	BytesMap	names;			/* full names of fields; values: LakeField */
+	BytesMap	names;			/* full field name -> LakeField */
 	LakePartitionSpec spec;
 	int			sort_count;
 	const LakeTerm *sort;
@@ -42,6 +42,7 @@ typedef struct Creator
 
 /* ---- columns ---- */
 
+/* Numbers the given fields first, then the children of each. */
 static void
 assign_ids(Creator *creator, LakeField *fields, int count, int depth)
 {
@@ -89,7 +90,7 @@ check_version(const Creator *creator, const LakeField *field,
 				   path, NEW_TYPES_VERSION, version);
 }
 
-/* columns that every table has: no other could be read by these names */
+/* Rejects the names of Iceberg's metadata columns. */
 static void
 check_reserved(const LakeField *field)
 {
@@ -107,7 +108,10 @@ check_reserved(const LakeField *field)
 	}
 }
 
-/* full names are how other engines find columns: each must mean one */
+/*
+ * Validates fields recursively. Full dotted names must be unique, because
+ * other engines look up columns by them.
+ */
 static void
 check_fields(Creator *creator, const LakeField *fields, int count,
 			 const char *parent)
@@ -125,7 +129,7 @@ check_fields(Creator *creator, const LakeField *fields, int count,
 					   "the name of a lake column must not be empty");
 		if (bytes_map_find(&creator->names, key) != NULL)
 			lake_throw(LAKE_ERROR_INVALID,
-					   "the table has two columns of the name \"%s\"", path);
+					   "column \"%s\" specified more than once", path);
 		bytes_map_add(&creator->names, key, (void *) (uintptr_t) field);
 		check_version(creator, field, path);
 		check_fields(creator, field->type->fields, field->type->field_count,
@@ -140,7 +144,7 @@ prepare_schema(Creator *creator)
 
 	if (schema->field_count == 0)
 		lake_throw(LAKE_ERROR_INVALID,
-				   "a lake table must have a column at least");
+				   "a lake table must have at least one column");
 	for (int i = 0; i < schema->field_count; i++)
 		check_reserved(&schema->fields[i]);
 	schema->id = 0;
@@ -175,7 +179,7 @@ is_time(TransformKind kind)
 		kind == TRANSFORM_DAY || kind == TRANSFORM_HOUR;
 }
 
-/* would one of the two say nothing that the other does not? */
+/* Do both apply the same transform, or two time transforms, to one column? */
 static bool
 is_redundant(const PartitionField *a, const PartitionField *b)
 {
@@ -185,6 +189,7 @@ is_redundant(const PartitionField *a, const PartitionField *b)
 		(is_time(a->transform.kind) && is_time(b->transform.kind));
 }
 
+/* Checks a field against the count preceding ones and the column names. */
 static void
 check_partition_field(const Creator *creator, int count,
 					  const PartitionField *field, const LakeTerm *term)
@@ -292,7 +297,7 @@ add_properties(TableUpdates *updates, const TableCreation *creation)
 }
 
 static TableUpdates *
-make_updates(LakeArena *arena, const Creator *creator)
+build_updates(LakeArena *arena, const Creator *creator)
 {
 	const TableCreation *creation = creator->creation;
 	TableUpdates *updates = updates_create(arena, NULL, NULL, iceberg_now_ms());
@@ -334,7 +339,7 @@ iceberg_create(LakeArena *arena, const TableCreation *creation)
 
 	if (creation->format_version < 1 || creation->format_version > 3)
 		lake_throw(LAKE_ERROR_INVALID,
-				   "format version %d does not exist, 1 to 3 do",
+				   "format version %d is not between 1 and 3",
 				   creation->format_version);
 	prepare_schema(&creator);
 	prepare_spec(&creator);
@@ -342,7 +347,7 @@ iceberg_create(LakeArena *arena, const TableCreation *creation)
 		creator.sort = lake_terms_parse(scratch, creation->schema, "sort_by",
 										creation->sort_by, true,
 										&creator.sort_count);
-	updates = make_updates(arena, &creator);
+	updates = build_updates(arena, &creator);
 	lake_arena_destroy(scratch);
 	return updates;
 }

@@ -7,7 +7,11 @@
 #include "table/changes.h"
 #include "table/format.h"
 
-/* TableFormat.create */
+/*
+ * Returns the updates that create a table, in arena, and assigns the field
+ * ids of creation->schema in place. Throws INVALID for an invalid definition,
+ * and LIMIT if the schema is too large or too deeply nested.
+ */
 extern const TableUpdates *iceberg_create(LakeArena *arena,
 										  const TableCreation *creation);
 

@@ -139,7 +139,7 @@ updates_set_ref(TableUpdates *updates, const LakeTable *head, const SnapshotRef 
 	*copy = *ref;
 	copy->name = lake_strdup(updates->arena, ref->name);
 
-	/* The update replaces the whole ref, so it must repeat what stays. */
+	/* The update replaces the whole ref, so repeat unchanged settings. */
 	if (old != NULL && ref->max_ref_age_ms == -1)
 		copy->max_ref_age_ms = old->max_ref_age_ms;
 	if (old != NULL && ref->max_snapshot_age_ms == -1)

@@ -65,7 +65,7 @@ typedef struct TableUpdate
 		const int64_t *ids;
 		const char *const *strings;
 	};
-	int64_t		timestamp_ms;	/* of its commit; set by updates_list() */
+	int64_t		timestamp_ms;	/* commit time; set by updates_list() */
 } TableUpdate;
 
 /* What one commit adds to those before it in the same transaction. */
