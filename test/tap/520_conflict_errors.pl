@@ -67,7 +67,7 @@ my $wait = qr/ With lakefdw\.write_lock on, sessions that write to the table wai
 next_table(properties => \%cow);
 refused('rows that may match',
 	'BEGIN; UPDATE TABLE SET v = 1 WHERE id < 4;', 'INSERT INTO TABLE VALUES (2, 2);',
-	reason => qr/Data file $file, added by a concurrent commit, may have rows that match \(id < 4\), which this transaction's UPDATE has looked for\./,
+	reason => qr/Data file $file, added by a concurrent commit, may have rows that match \(id < 4\), the filter of this transaction's UPDATE\./,
 	operation => "'s UPDATE", theirs => 'append',
 	hint => qr/ Rows that others add are no conflict if .*isolation-level is snapshot\./);
 
@@ -81,19 +81,19 @@ refused('a file that is written anew',
 next_table(properties => { %mor, %snapshot });
 refused('the same row',
 	'BEGIN; UPDATE TABLE SET v = 1 WHERE id = 3;', 'DELETE FROM TABLE WHERE id = 3;',
-	reason => qr/A concurrent commit has deleted or updated the row at position 2 of data file $file, which this transaction deletes or updates, too\./,
+	reason => qr/A concurrent commit has deleted or updated the row at position 2 of data file $file, which this transaction also deletes or updates\./,
 	operation => "'s UPDATE", theirs => 'delete', hint => $wait);
 
 next_table(properties => \%mor, version => 3);
 refused('a vector of the same file',
 	'BEGIN; DELETE FROM TABLE WHERE id = 3;', 'DELETE FROM TABLE WHERE id = 4;',
-	reason => qr/A concurrent commit has deleted rows of data file $file, of which this transaction deletes or updates rows, too\./,
+	reason => qr/A concurrent commit has deleted rows of data file $file, in which this transaction also deletes or updates rows\./,
 	operation => "'s DELETE", theirs => 'delete', hint => $wait);
 
 next_table(properties => \%mor);
 refused('a file that is rewritten',
 	'BEGIN; DELETE FROM TABLE WHERE id = 3;', 'DELETE FROM TABLE WHERE id <= 10;',
-	reason => qr/Data file $file, of which this transaction deletes or updates rows, has been removed by a concurrent commit\./,
+	reason => qr/Data file $file, in which this transaction deletes or updates rows, has been removed by a concurrent commit\./,
 	operation => "'s DELETE", theirs => 'delete', hint => $wait);
 
 next_table();
@@ -157,7 +157,7 @@ $node->safe_psql('postgres', "UPDATE lake.iceberg_tables
 	SET metadata_location = regexp_replace(metadata_location, '[^/]*\$', '00000-first.metadata.json')
 	WHERE table_name = '$table'");
 like(do_sql($session, 'COMMIT;'),
-	qr/^DETAIL:  The table has no snapshot any more; this transaction has read snapshot $before\. The transaction's DELETE is based on snapshot $before of table "db\.$table"\. The table has no snapshot now\.$/m,
+	qr/^DETAIL:  The table no longer has a snapshot, but this transaction read snapshot $before\. The transaction's DELETE is based on snapshot $before of table "db\.$table"\. The table has no snapshot now\.$/m,
 	'a table that is rolled back to nothing');
 
 next_table();

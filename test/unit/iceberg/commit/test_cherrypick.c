@@ -205,12 +205,10 @@ nothing_is_picked_twice(LakeArena *arena)
 	CHECK(strstr(refusal(lake, b), "is the current snapshot") != NULL);
 	picked = pick(lake, first);
 	CHECK_STRING(refusal(lake, first),
-				 lake_printf(arena, "Snapshot %lld has been picked already, by "
-							 "snapshot %lld.", (long long) first,
+				 lake_printf(arena, "Snapshot %lld has already been cherry-picked as snapshot %lld.", (long long) first,
 							 (long long) picked));
 	CHECK_STRING(refusal(lake, second),
-				 lake_printf(arena, "Changes with wap.id \"w1\" have been "
-							 "published already, by snapshot %lld.",
+				 lake_printf(arena, "Changes with wap.id \"w1\" have already been published by snapshot %lld.",
 							 (long long) picked));
 	/* what has been rolled back can be picked again */
 	lake_roll_back(lake, b);
@@ -236,8 +234,7 @@ files_that_are_there_are_not_added(LakeArena *arena)
 								(long long) picked),
 			  "\"parent-snapshot-id\":4711");
 	CHECK_STRING(refusal(lake, pending),
-				 lake_printf(arena, "Data file \"/w\", which snapshot %lld has "
-							 "added, is in the table already.",
+				 lake_printf(arena, "Data file \"/w\", added by snapshot %lld, is already in the table.",
 							 (long long) pending));
 }
 
@@ -253,16 +250,11 @@ other_changes_are_picked_in_their_place_only(LakeArena *arena)
 	pending = stage(lake, changes, "w1", false);
 	lake_commit(lake, insert(lake, "/b", 1));
 	CHECK_STRING(refusal(lake, pending),
-				 lake_printf(arena, "Snapshot %lld does not follow the current "
-							 "snapshot, and its operation is overwrite: only "
-							 "appends and overwrites of whole partitions can "
-							 "be picked then.", (long long) pending));
+				 lake_printf(arena, "Snapshot %lld is not a child of the current snapshot, and its operation is overwrite. In that case, only appends and overwrites of whole partitions can be cherry-picked.", (long long) pending));
 	/* it says that it is an append, but it is none */
 	lake_edit(lake, "\"operation\":\"overwrite\"", "\"operation\":\"append\"");
 	CHECK_STRING(refusal(lake, pending),
-				 lake_printf(arena, "Snapshot %lld has deleted rows, too, as "
-							 "\"/a\" shows: it can be picked only where it "
-							 "follows the current snapshot.",
+				 lake_printf(arena, "Snapshot %lld also deletes rows (file \"/a\"), so it can be cherry-picked only if it is a child of the current snapshot.",
 							 (long long) pending));
 	CHECK_THROWS(LAKE_ERROR_UNDEFINED, "snapshot 4711 does not exist",
 				 refusal(lake, 4711));
@@ -286,20 +278,18 @@ replaced_partitions_must_be_as_they_were(LakeArena *arena)
 		{
 			case 0:
 				lake_commit(lake, insert(lake, "/c", 1));
-				reason = "Data file \"/c\" is in a partition that snapshot "
-					"%lld replaces, and was not there then.";
+				reason = "Data file \"/c\" has since been added to a partition that snapshot %lld replaces.";
 				break;
 			case 1:
 				lake_commit(lake, lake_add(lake_changes(lake),
 										   lake_delete_rows(lake, "/a", 1,
 															true, rows, 1)));
-				reason = "Rows of a partition that snapshot %lld replaces have "
-					"been deleted since then, by ";
+				reason = "Rows of a partition that snapshot %lld replaces have since been deleted by ";
 				break;
 			case 2:
 				lake_roll_back(lake, a);
 				reason = "Snapshot %lld replaces partitions of snapshot %lld, "
-					"which is not known as an ancestor of the current one.";
+					"which is not a known ancestor of the current one.";
 				break;
 			case 3:
 				lake_commit(lake, lake_drop(lake_changes(lake), "/a"));
@@ -355,8 +345,7 @@ the_returned_id_stays(LakeArena *arena)
 	lake_commit(lake, insert(lake, "/b", 1));
 	CHECK_STRING(lake_steps_again(forward),
 				 lake_printf(arena, "Snapshot %lld, to which this transaction "
-							 "has moved the branch \"main\", does not follow "
-							 "the current snapshot any more.",
+							 "has moved the branch \"main\", is no longer a child of the current snapshot.",
 							 (long long) pending));
 	CHECK_INT(forward->attempts[0].conflict_kind, CONFLICT_HISTORY);
 	/* one was made: it stays, also where main could move by now */
@@ -387,13 +376,12 @@ others_may_have_picked_or_removed_it(LakeArena *arena)
 	lake_step_history(steps, pick_of(lake, pending));
 	pointer = lake->pointer;
 	pick(lake, pending);
-	CHECK(strstr(lake_steps_again(steps), "has been picked already") != NULL);
+	CHECK(strstr(lake_steps_again(steps), "has already been cherry-picked") != NULL);
 	lake->pointer = pointer;
 	lake_edit(lake, lake_printf(arena, "\"snapshot-id\":%lld",
 								(long long) pending), "\"snapshot-id\":4711");
 	CHECK_STRING(lake_steps_again(steps),
-				 lake_printf(arena, "Snapshot %lld, which this transaction has "
-							 "picked, has been removed by a concurrent commit.",
+				 lake_printf(arena, "Snapshot %lld, which this transaction has cherry-picked, has been removed by a concurrent commit.",
 							 (long long) pending));
 }
 
@@ -443,7 +431,7 @@ history_without_parents_is_not_picked_again(LakeArena *arena)
 	lake_commit(lake, insert(lake, "/b", 1));
 	lake_edit(lake, lake_printf(arena, "\"parent-snapshot-id\":%lld,",
 								(long long) a), "");
-	CHECK(strstr(refusal(lake, a), "is in the table already") != NULL);
+	CHECK(strstr(refusal(lake, a), "is already in the table") != NULL);
 }
 
 /* what the transaction has staged itself is made anew before it is picked */

@@ -336,7 +336,7 @@ another_table_by_the_same_name_is_a_conflict(LakeArena *arena)
 	lake_edit(lake, "9c12d441", "00000000");
 	attempt = iceberg_commit_build(commit, lake_head(lake));
 	CHECK(attempt.conflict != NULL &&
-		  strstr(attempt.conflict, "uuid") != NULL);
+		  strstr(attempt.conflict, "UUID") != NULL);
 }
 
 static void

@@ -193,7 +193,7 @@ what_was_read_must_be_below_the_branch(LakeArena *arena)
 										   made.m));
 	CHECK_STRING(lake_steps_again(steps),
 				 lake_printf(arena, "Snapshot %lld, which this transaction has "
-							 "read, is not known as an ancestor of branch "
+							 "read, is not a known ancestor of branch "
 							 "\"b\", which is at snapshot %lld.",
 							 (long long) made.b, (long long) made.m));
 }
@@ -240,7 +240,7 @@ a_branch_must_be_there(LakeArena *arena)
 	lake_change_history(made.lake, tag);
 	CHECK_STRING(step_on(lake_steps(made.lake), "t",
 						 insert(made.lake, "/x"))->conflict,
-				 "\"t\" is a tag, which no rows can be written to.");
+				 "\"t\" is a tag, and tags cannot be written to.");
 	CHECK(step_on(steps, "b", insert(made.lake, "/x"))->conflict == NULL);
 	lake_change_history(made.lake, lake_history(made.lake, HISTORY_DROP_REF,
 												"b", -1));

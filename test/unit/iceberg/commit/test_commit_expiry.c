@@ -139,11 +139,9 @@ what_refs_need_stays(LakeArena *arena)
 	History		h = make_history(arena);
 
 	CHECK_STRING(attempt(&h, expiry(&h, "AS", NULL)).conflict,
-				 lake_printf(arena, "Snapshot %lld cannot expire: the branch "
-							 "\"b\" is there.", (long long) h.ids[4]));
+				 lake_printf(arena, "Snapshot %lld cannot expire: the branch \"b\" points to it.", (long long) h.ids[4]));
 	CHECK_STRING(attempt(&h, expiry(&h, "D", "b")).conflict,
-				 lake_printf(arena, "Snapshot %lld cannot expire: the branch "
-							 "\"main\" is there.", (long long) h.ids[3]));
+				 lake_printf(arena, "Snapshot %lld cannot expire: the branch \"main\" points to it.", (long long) h.ids[3]));
 	CHECK_THROWS(LAKE_ERROR_INVALID, "cannot be dropped",
 				 attempt(&h, expiry(&h, "A", "main")));
 	h.ids[0] = 4711;
@@ -238,16 +236,14 @@ what_others_need_stays(LakeArena *arena)
 	lake_change_history(h.lake, lake_history(h.lake, HISTORY_SET_REF, "t",
 											 h.ids[0]));
 	CHECK_STRING(lake_steps_again(steps),
-				 lake_printf(arena, "Snapshot %lld cannot expire: the branch "
-							 "\"t\" is there.", (long long) h.ids[0]));
+				 lake_printf(arena, "Snapshot %lld cannot expire: the branch \"t\" points to it.", (long long) h.ids[0]));
 	/* main was there, and has gone on: its files are needed */
 	h.lake->pointer = pointer;
 	lake_roll_back(h.lake, h.ids[0]);
 	id = append(h.lake, "/e");
 	CHECK_STRING(lake_steps_again(steps),
 				 lake_printf(arena, "Snapshot %lld cannot expire: snapshot "
-							 "%lld has been built on it since this transaction "
-							 "has looked at the table.", (long long) h.ids[0],
+							 "%lld has been built on it since this transaction read the table.", (long long) h.ids[0],
 							 (long long) id));
 	/* also if that snapshot is gone itself by now */
 	lake_change_history(h.lake, expiry(&h, "A", NULL));
@@ -261,8 +257,7 @@ what_others_need_stays(LakeArena *arena)
 	id = lake_step(steps, &options)->snapshot_id;
 	lake_steps_swap(steps);
 	CHECK_STRING(lake_steps_again(branch),
-				 lake_printf(arena, "The branch \"b\", which this transaction "
-							 "has let expire, has moved to snapshot %lld.",
+				 lake_printf(arena, "The branch \"b\", which this transaction has expired, has moved to snapshot %lld.",
 							 (long long) id));
 	CHECK_INT(branch->attempts[0].conflict_kind, CONFLICT_HISTORY);
 }

@@ -92,8 +92,7 @@ a_rollback_never_discards_what_it_has_not_seen(LakeArena *arena)
 	h.ids[3] = lake_append(h.lake, lake_data(h.lake, "/d", 10, 1, 1, 10));
 	CHECK_STRING(lake_steps_again(steps),
 				 lake_printf(arena, "The branch \"main\" is at snapshot %lld, "
-							 "no longer at %lld, where this transaction has "
-							 "seen it.", (long long) h.ids[3],
+							 "but this transaction saw it at %lld.", (long long) h.ids[3],
 							 (long long) h.ids[2]));
 	CHECK_INT(steps->attempts[0].conflict_kind, CONFLICT_HISTORY);
 	CHECK(steps->attempts[0].updates == NULL);
@@ -113,8 +112,7 @@ a_rollback_of_own_rows_never_discards_others(LakeArena *arena)
 	h.ids[3] = lake_append(h.lake, lake_data(h.lake, "/d", 10, 1, 1, 10));
 	CHECK_STRING(lake_steps_again(steps),
 				 lake_printf(arena, "The branch \"main\" is at snapshot %lld, "
-							 "no longer at %lld, where this transaction has "
-							 "begun to change it.", (long long) h.ids[3],
+							 "but was at %lld when this transaction began to change it.", (long long) h.ids[3],
 							 (long long) h.ids[2]));
 }
 
@@ -132,8 +130,7 @@ an_unknown_snapshot_is_the_callers_mistake_first(LakeArena *arena)
 	lake_edit(h.lake, lake_printf(arena, "\"snapshot-id\":%lld",
 								  (long long) h.ids[0]), "\"snapshot-id\":4711");
 	CHECK_STRING(lake_steps_again(steps),
-				 lake_printf(arena, "Snapshot %lld, at which the branch \"t\" "
-							 "shall be, has been removed by a concurrent "
+				 lake_printf(arena, "Snapshot %lld, the target of branch \"t\", has been removed by a concurrent "
 							 "commit.", (long long) h.ids[0]));
 }
 
@@ -247,7 +244,7 @@ refs_are_refused_that_cannot_be(LakeArena *arena)
 	change->ref = "t";
 	change->seen_id = -1;
 	change->min_snapshots_to_keep = 2;
-	CHECK_THROWS(LAKE_ERROR_INVALID, "only a branch", attempt(&h, change));
+	CHECK_THROWS(LAKE_ERROR_INVALID, "cannot set snapshot retention", attempt(&h, change));
 	change->min_snapshots_to_keep = -1;
 	change->max_ref_age_ms = 0;
 	CHECK_THROWS(LAKE_ERROR_INVALID, "max-ref-age-ms", attempt(&h, change));
@@ -289,12 +286,10 @@ refs_rebase_over_what_left_them_alone(LakeArena *arena)
 	CHECK_STRING(lake_files(h.lake), "/a /b /c /d");
 	CHECK(strstr(lake_member(h.lake, "refs"), "\"old\"") == NULL);
 	CHECK_STRING(lake_steps_again(same),
-				 lake_printf(arena, "The branch \"new\" is there by now, at "
-							 "snapshot %lld.", (long long) h.ids[0]));
+				 lake_printf(arena, "The branch \"new\" has been created concurrently at snapshot %lld.", (long long) h.ids[0]));
 	CHECK_STRING(lake_steps_again(moved),
 				 lake_printf(arena, "The branch \"old\", which this "
-							 "transaction has seen at snapshot %lld, is not "
-							 "there any more.", (long long) h.ids[0]));
+							 "transaction saw at snapshot %lld, no longer exists.", (long long) h.ids[0]));
 }
 
 static void
@@ -498,8 +493,7 @@ later_statements_mind_what_others_have_done(LakeArena *arena)
 	CHECK_STRING(lake_steps_again(steps), "");
 	lake_commit(h.lake, lake_drop(lake_changes(h.lake), "/a"));
 	CHECK_STRING(lake_steps_again(steps),
-				 "Data file \"/a\", of which this transaction deletes or "
-				 "updates rows, has been removed by a concurrent commit.");
+				 "Data file \"/a\", in which this transaction deletes or updates rows, has been removed by a concurrent commit.");
 	CHECK_INT(steps->attempts[1].conflict_kind, CONFLICT_REMOVED_FILE);
 }
 

@@ -316,18 +316,17 @@ static const struct
 
 {
 	{'1', "added by a concurrent commit, may have rows that match (id = 5), "
-	"which this transaction's"},
-	{'3', "of which this transaction deletes or updates rows, has been "
+	"the filter of this transaction's"},
+	{'3', "in which this transaction deletes or updates rows, has been "
 	"removed by a concurrent commit."},
 	{'4', "added by a concurrent commit, may delete rows that match (id = 5)"},
 	{'5', "A concurrent commit has deleted rows of data file \"/f\", which "
 	"this transaction replaces or removes"},
-	{'6', "A concurrent commit has deleted rows of data file \"/f\", of which "
-	"this transaction deletes or updates rows, too."},
+	{'6', "A concurrent commit has deleted rows of data file \"/f\", in which this transaction also deletes or updates rows."},
 	{'7', "\"/f\", which this transaction replaces or removes, has been "
 	"removed by a concurrent commit."},
 	{'p', "has deleted or updated the row at position 3 of data file \"/f\""},
-	{'h', "is not known as an ancestor"},
+	{'h', "is not a known ancestor"},
 };
 
 /* the letter of what happened; '.': committed, '?': an unknown sentence */

@@ -359,20 +359,20 @@ bad_partition_fields_are_named(LakeArena *arena)
 		{"bucket(a)", "syntax error"},
 		{"bucket(16)", "syntax error"},
 		{"bucket(16, 16)", "syntax error"},
-		{"bucket(0, a)", "bucket(0), which is not a number from 1"},
+		{"bucket(0, a)", "bucket(0): the parameter must be between 1"},
 		{"bucket(2147483648, a)", "bucket(2147483648)"},
-		{"truncate(99999999999999999999999, a)", "not a number from 1"},
+		{"truncate(99999999999999999999999, a)", "must be between 1"},
 		{"day()", "syntax error"},
 		{"day(4, ts)", "syntax error"},
-		{"week(ts)", "\"week\", which is no transform"},
+		{"week(ts)", "unrecognized transform \"week\""},
 		{"\"day\"(ts)", "column \"day\""},
 		{"nothing", "column \"nothing\", which the table does not have"},
 		{"\"TS\"", "column \"TS\""},
 		{"s.y", "column \"s.y\""},
-		{"a.y", "column \"a\", which is no struct"},
-		{"s.l.element.p", "column \"s.l\", which is no struct"},
-		{"s", "\"identity\" of column \"s\", which is not possible for type struct<"},
-		{"day(a)", "\"day\" of column \"a\", which is not possible for type int"},
+		{"a.y", "column \"a\", which is not a struct"},
+		{"s.l.element.p", "column \"s.l\", which is not a struct"},
+		{"s", "\"identity\" to column \"s\" of type struct<"},
+		{"day(a)", "\"day\" to column \"a\" of type int"},
 		{"a, a", "\"identity\" and \"identity\" of column \"a\" are redundant"},
 		{"day(ts), hours(ts)", "\"day\" and \"hour\" of column \"Ts\" are redundant"},
 		{"bucket(3, a), bucket(4, a)", "two partition fields have the name \"a_bucket\""},
@@ -418,7 +418,7 @@ columns_that_cannot_be_are_named(LakeArena *arena)
 				 fails_with(arena, 2, schema, NULL));
 	fails_with(arena, 3, schema, "hour(a)");
 	schema->fields[0].type = &double_type;
-	CHECK_THROWS(LAKE_ERROR_INVALID, "which is not possible for type double",
+	CHECK_THROWS(LAKE_ERROR_INVALID, "of type double",
 				 fails_with(arena, 2, schema, "bucket(2, a)"));
 	schema->fields[0].write_default =
 		json_parse(arena, (LakeBytes)
@@ -436,10 +436,10 @@ columns_that_cannot_be_are_named(LakeArena *arena)
 				 fails_with(arena, 2, one_column(arena, "", &long_type),
 							NULL));
 	schema->field_count = 0;
-	CHECK_THROWS(LAKE_ERROR_INVALID, "must have a column",
+	CHECK_THROWS(LAKE_ERROR_INVALID, "must have at least one column",
 				 fails_with(arena, 2, schema, NULL));
 	clash->fields[2].name = "s.x";
-	CHECK_THROWS(LAKE_ERROR_INVALID, "two columns of the name \"s.x\"",
+	CHECK_THROWS(LAKE_ERROR_INVALID, "\"s.x\" specified more than once",
 				 fails_with(arena, 2, clash, NULL));
 	clash->fields[2].name = "Ts_day";
 	CHECK_THROWS(LAKE_ERROR_INVALID,
