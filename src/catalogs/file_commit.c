@@ -251,7 +251,7 @@ create_version(LakeArena *arena, ObjectStore *store, const char *table_location,
 		return location;
 	/* If this fails, the version remains, so its files must be kept too. */
 	lake_store_remove(store, arena, lake_store_new_path(store, arena, location));
-	uncommitted_release(store->puts);
+	uncommitted_release(store->uncommitted);
 	return NULL;
 }
 
@@ -291,7 +291,7 @@ file_catalog_swap(LakeArena *arena, ObjectStore *store,
 		else
 		{
 			current->location = lake_strdup(arena, location);
-			uncommitted_discard(store->puts, next);
+			uncommitted_discard(store->uncommitted, next);
 			/* Rolling back a table's creation would leave its hint behind. */
 			if (expected->location != NULL)
 				write_hint(scratch, store, location);

@@ -37,8 +37,8 @@ struct ReadBatch
 static ResolvedFile
 resolve_file(ObjectStore *store, LakeArena *arena, const char *location)
 {
-	const char *own_path = store->puts == NULL ? NULL :
-		uncommitted_path(store->puts, location);
+	const char *own_path = store->uncommitted == NULL ? NULL :
+		uncommitted_path(store->uncommitted, location);
 	ResolvedFile file = {.is_uncommitted = own_path != NULL};
 
 	file.backend = lake_store_resolve(store, arena, location, &file.candidates);

@@ -32,7 +32,7 @@ typedef struct ObjectStore
 	const StoreScheme *schemes;
 	StoreBackend *backends;		/* list of those used so far */
 	struct LakeCache *cache;	/* of parsed files, or NULL */
-	UncommittedFiles *puts;		/* the transaction's files; NULL if read-only */
+	UncommittedFiles *uncommitted;	/* NULL if read-only */
 
 	/*
 	 * 48 bits that identify the writing database in the names of metadata

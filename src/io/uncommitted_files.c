@@ -129,7 +129,7 @@ track_file(UncommittedFiles *set, const char *location)
 OutputFile *
 lake_output_create(ObjectStore *store, const char *location)
 {
-	UncommittedFiles *set = store->puts;
+	UncommittedFiles *set = store->uncommitted;
 	LakeErrorContext context;
 	PathCandidates candidates;
 	StoreBackend *backend;
@@ -278,11 +278,11 @@ uncommitted_commit(ObjectStore *store, LakeArena *arena, const char *location,
 	PutResult	result;
 
 	/* If the put is interrupted, its outcome is unknown. */
-	uncommitted_keep(store->puts);
+	uncommitted_keep(store->uncommitted);
 	result = backend->ops->put(backend, candidates.paths[0], bytes, true, &error);
 	store->bytes_written += bytes.len;
 	if (result == PUT_EXISTS || result == PUT_FAILED)
-		uncommitted_release(store->puts);
+		uncommitted_release(store->uncommitted);
 	if (result == PUT_FAILED || result == PUT_UNKNOWN)
 		store_error_throw(&error);
 	return result == PUT_OK;

@@ -17,7 +17,7 @@
 extern UncommittedFiles *uncommitted_create(LakeArena *arena);
 
 /*
- * Start a file, owned by store->puts.  Throws the errors of
+ * Start a file, owned by store->uncommitted.  Throws the errors of
  * lake_store_resolve(), and INVALID if the set already has the location.
  */
 extern OutputFile *lake_output_create(ObjectStore *store, const char *location);
@@ -60,7 +60,7 @@ extern void uncommitted_discard_since(UncommittedFiles *set, size_t mark);
 extern size_t uncommitted_remove_synced(UncommittedFiles *set, size_t limit);
 
 /*
- * Commit the synced files of store->puts by creating the file that references
+ * Commit the synced files of store->uncommitted by creating the file that references
  * them, with a conditional put.  Returns false if location already exists.  The
  * set is kept unless the file was certainly not created, even if this throws.
  */

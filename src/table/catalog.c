@@ -18,7 +18,7 @@ void
 catalog_prepare(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 {
 	if (commit->metadata_file != NULL)
-		uncommitted_discard(catalog->store->puts, commit->metadata_file);
+		uncommitted_discard(catalog->store->uncommitted, commit->metadata_file);
 	commit->metadata_file = NULL;
 	if (commit->updates != NULL && catalog->ops->prepare != NULL)
 		catalog->ops->prepare(catalog, arena, commit);

@@ -41,7 +41,7 @@ new_writer(const Suite *s, TableIdent ident)
 {
 	Writer		w = {.catalog = s->factory(s->arena, s->arg), .commit.ident = ident};
 
-	w.catalog->store->puts = uncommitted_create(s->arena);
+	w.catalog->store->uncommitted = uncommitted_create(s->arena);
 	return w;
 }
 
@@ -49,7 +49,7 @@ static void
 prepare_and_sync(const Suite *s, Writer *w)
 {
 	catalog_prepare(w->catalog, s->arena, &w->commit);
-	uncommitted_sync(w->catalog->store, w->catalog->store->puts);
+	uncommitted_sync(w->catalog->store, w->catalog->store->uncommitted);
 }
 
 /* Prepare a new table that has the property key. */
@@ -211,7 +211,7 @@ change_is_visible_only_after_commit(const Suite *s)
 	EXPECT(is_current(s, w.commit.base.location));
 	EXPECT(commit(s, &w) == CATALOG_OK);
 	EXPECT(has_property(s, "a") && is_current(s, w.commit.current.location));
-	EXPECT(uncommitted_is_kept(w.catalog->store->puts) != s->ops->transactional);
+	EXPECT(uncommitted_is_kept(w.catalog->store->uncommitted) != s->ops->transactional);
 
 	/* An old handle still opens the old version, and leads to the new one. */
 	EXPECT(open_version(s, w.commit.base)->current_snapshot == NULL);
@@ -232,7 +232,7 @@ loser_retries_on_the_winner(const Suite *s)
 	append(s, "winner");
 	EXPECT(commit(s, &w) == CATALOG_STALE);
 	EXPECT(!has_property(s, "lost") && is_current(s, w.commit.current.location));
-	EXPECT(!uncommitted_is_kept(w.catalog->store->puts));
+	EXPECT(!uncommitted_is_kept(w.catalog->store->uncommitted));
 	w.commit.base = w.commit.current;
 	prepare_append(s, &w, "retry");
 	EXPECT(commit(s, &w) == CATALOG_OK);

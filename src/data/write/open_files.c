@@ -300,5 +300,5 @@ open_files_cancel(OpenFiles *set)
 {
 	/* Discard the newest first, since the put set finds those fastest. */
 	for (size_t i = count_files(set); i-- > 0;)
-		uncommitted_discard(set->options.store->puts, file_array(set)[i]->path);
+		uncommitted_discard(set->options.store->uncommitted, file_array(set)[i]->path);
 }

@@ -223,7 +223,7 @@ is_already_committed(const LakeCommit *commit)
 static void
 discard_manifest_list(LakeCommit *commit)
 {
-	UncommittedFiles *puts = commit->options->store->puts;
+	UncommittedFiles *puts = commit->options->store->uncommitted;
 
 	if (commit->manifest_list != NULL)
 		uncommitted_discard(puts, commit->manifest_list);
@@ -388,7 +388,7 @@ iceberg_commit_discard_originals(LakeCommit *commit)
 		own_manifests_discard(old, -1);
 		discard_manifest_list(old);
 		if (old->options->changes != NULL)
-			dv_discard_unused(old->options->store->puts, old->changes,
+			dv_discard_unused(old->options->store->uncommitted, old->changes,
 								   commit->changes);
 	}
 	commit->original = NULL;

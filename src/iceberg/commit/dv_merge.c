@@ -371,7 +371,7 @@ write_changes(DvRebase *rebase)
 	result->base_snapshot_id = head->id;
 	result->base_sequence_number = head->sequence_number;
 	if (rebase->commit->original == NULL)
-		dv_discard_unused(rebase->commit->options->store->puts, changes,
+		dv_discard_unused(rebase->commit->options->store->uncommitted, changes,
 							   result);
 	return result;
 }

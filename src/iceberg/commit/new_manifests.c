@@ -58,7 +58,7 @@ own_manifest_finish(OwnManifest *own, ManifestWriter *writer)
 static void
 discard_manifest(LakeCommit *commit, OwnManifest *own)
 {
-	uncommitted_discard(commit->options->store->puts, own->manifest->file.path);
+	uncommitted_discard(commit->options->store->uncommitted, own->manifest->file.path);
 	own->manifest = NULL;
 	lake_arena_destroy(own->arena);
 	own->arena = NULL;

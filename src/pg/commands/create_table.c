@@ -89,7 +89,7 @@ remove_file(const CreatedFile *file)
 {
 	if (file->is_created && file->catalog->ops->undo_create != NULL)
 		file->catalog->ops->undo_create(file->catalog, &file->commit);
-	(void) uncommitted_remove_synced(file->store->puts, 1);
+	(void) uncommitted_remove_synced(file->store->uncommitted, 1);
 }
 
 static void
@@ -150,7 +150,7 @@ begin_file(ObjectStore *store)
 	file = MemoryContextAllocZero(TopTransactionContext, sizeof *file);
 	file->nest_level = GetCurrentTransactionNestLevel();
 	file->store = store;
-	store->puts = uncommitted_create(lake_arena_of(TopTransactionContext));
+	store->uncommitted = uncommitted_create(lake_arena_of(TopTransactionContext));
 	dlist_push_head(&created_files, &file->node);
 	return file;
 }
@@ -295,7 +295,7 @@ add_to_catalog(CreatedFile *file, const TableUpdates *updates)
 
 	file->commit.updates = updates;
 	catalog_prepare(catalog, arena, &file->commit);
-	uncommitted_sync(file->store, file->store->puts);
+	uncommitted_sync(file->store, file->store->uncommitted);
 	file->is_created = catalog->ops->create_table(catalog, arena, &file->commit);
 	file->commit.updates = NULL;	/* they do not outlive the statement */
 	if (!file->is_created && catalog->ops->transactional)

@@ -47,24 +47,24 @@ find_metadata(LakeRelation *relation, const LakeOpen *how)
 	if (pin_is_kept(key) &&
 		(IsolationUsesXactSnapshot() ||
 		 (how->snapshot == NULL && !ActiveSnapshotSet())))
-		return pending_resolve_version(key, NULL, curcid, &store->puts);
+		return pending_resolve_version(key, NULL, curcid, &store->uncommitted);
 	found = committed_version_find(relation, how->snapshot);
 	if (how->snapshot != NULL)
 		relation->pointer = found;
 	if (!pin_is_kept(key))
 		return found.handle;
 	if (how->snapshot != NULL)
-		return pending_resolve_version(key, &found, curcid, &store->puts);
+		return pending_resolve_version(key, &found, curcid, &store->uncommitted);
 
 	/*
 	 * The planner needs a private version if there is one, but must not
 	 * rebase it past the snapshot that the executor may go on to use.
 	 */
-	(void) pending_resolve_version(key, NULL, curcid, &store->puts);
-	if (store->puts == NULL)
+	(void) pending_resolve_version(key, NULL, curcid, &store->uncommitted);
+	if (store->uncommitted == NULL)
 		return found.handle;
 	found = committed_version_find(relation, GetActiveSnapshot());
-	return pending_resolve_version(key, &found, curcid, &store->puts);
+	return pending_resolve_version(key, &found, curcid, &store->uncommitted);
 }
 
 const LakeTable *

@@ -194,7 +194,7 @@ PendingTable *
 pending_end_log(PendingTable *table, const LakeRelation *relation,
 				CommitOptions *options, CommitAttempt *attempt)
 {
-	UncommittedFiles *puts = table->relation->store->puts;
+	UncommittedFiles *puts = table->relation->store->uncommitted;
 	MemoryContext caller = MemoryContextSwitchTo(table->context);
 	PendingTable *volatile next = table;
 	Chain		chain = {.table = table, .head = table->relation->table};
@@ -235,7 +235,7 @@ pending_resume_log(PendingTable *table)
 	PendingTable *previous = table->previous;
 
 	pending_cancel_writer(table);
-	uncommitted_discard_since(table->relation->store->puts, table->first_put);
+	uncommitted_discard_since(table->relation->store->uncommitted, table->first_put);
 	pin_release(table->key);
 	previous->is_sealed = false;
 	previous->superseded = NIL;

@@ -280,7 +280,7 @@ rebase(PendingTable *table, const LakePointer *pointer)
 	MemoryContext context = AllocSetContextCreate(table->context, "lake rebase",
 												  ALLOCSET_SMALL_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
-	UncommittedFiles *puts = pending_store(table)->puts;
+	UncommittedFiles *puts = pending_store(table)->uncommitted;
 	size_t		mark = uncommitted_mark(puts);
 	LakePin		pin;
 
@@ -330,7 +330,7 @@ pending_resolve_version(const char *key, const LakePointer *pointer, CommandId c
 	while (table->previous != NULL && table->begun_cid >= curcid)
 		table = table->previous;
 	if (table->commits != NIL)
-		*puts = pending_store(table)->puts;
+		*puts = pending_store(table)->uncommitted;
 	if (pointer == NULL || curcid == InvalidCommandId)
 		return lake_relation_handle(table->relation);
 	if (table->commits == NIL)

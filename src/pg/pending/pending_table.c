@@ -206,13 +206,13 @@ pending_set_relation(PendingTable *table, const LakeRelation *relation,
 			  const LakeSelector *selector)
 {
 	MemoryContext caller = MemoryContextSwitchTo(table->context);
-	UncommittedFiles *puts = table->relation != NULL ? table->relation->store->puts :
-		table->previous != NULL ? table->previous->relation->store->puts :
+	UncommittedFiles *puts = table->relation != NULL ? table->relation->store->uncommitted :
+		table->previous != NULL ? table->previous->relation->store->uncommitted :
 		uncommitted_create(lake_arena_of(table->context));
 	TableHandle handle = lake_relation_handle(relation);
 	LakeOpen	how = {
 		.selector = selector,
-		.puts = puts,
+		.uncommitted = puts,
 		.without_columns = true
 	};
 	LakeRelation *kept = lake_relation_create(relation->relid, &how);

@@ -21,7 +21,7 @@ roll_back(PendingTable *table, const PendingLevel *level)
 	while (table->extent.deletes > level->before.deletes)
 		pending_undelete(table, table->deletes[--table->extent.deletes]);
 	for (int i = level->before.files; i < table->extent.files; i++)
-		uncommitted_discard(table->relation->store->puts,
+		uncommitted_discard(table->relation->store->uncommitted,
 							table->files[i]->file.task.path);
 	if (table->rows != NULL)
 		row_buffer_truncate(table->rows, level->before.rows);

@@ -274,7 +274,7 @@ lake_relation_create(Oid relid, const LakeOpen *how)
 	relation->options = options;
 	choose_selector(&relation->selector, relid, how, options);
 	lake_relation_connect(relation, rel->rd_rel->relowner);
-	relation->store->puts = how->puts;
+	relation->store->uncommitted = how->uncommitted;
 	lake_context_pop(&frame);
 	table_close(rel, NoLock);
 	return relation;

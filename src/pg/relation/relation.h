@@ -80,7 +80,7 @@ typedef struct LakeOpen
 	bool		latest;
 
 	/* what has the files of a handle that is not committed */
-	UncommittedFiles *puts;
+	UncommittedFiles *uncommitted;
 } LakeOpen;
 
 /* The error context of all steps of lake_relation_open(). */

@@ -64,7 +64,7 @@ commit_and_track(Catalog *catalog, TableCommit *commit, const char *ident)
 	}
 	PG_CATCH();
 	{
-		is_uncertain = uncommitted_is_kept(catalog->store->puts);
+		is_uncertain = uncommitted_is_kept(catalog->store->uncommitted);
 		if (is_uncertain)
 			committed_table = ident;
 		PG_RE_THROW();

@@ -40,7 +40,7 @@ history_open(Oid relid, Oid function)
 	if (!table->extent.is_pinned)
 		return relation;
 	handle = lake_relation_handle(table->relation);
-	how.puts = table->relation->store->puts;
+	how.uncommitted = table->relation->store->uncommitted;
 	return lake_relation_open(relid, &how);
 }
 

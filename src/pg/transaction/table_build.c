@@ -59,7 +59,7 @@ table_build_begin(TableBuild *commit)
 
 		commit->is_locked |= log->extent.is_locked;
 		foreach(cell, log->superseded)
-			uncommitted_discard(table->relation->store->puts, lfirst(cell));
+			uncommitted_discard(table->relation->store->uncommitted, lfirst(cell));
 	}
 }
 
@@ -70,7 +70,7 @@ discard_versions(TableBuild *commit)
 	ListCell   *cell;
 
 	foreach(cell, commit->versions)
-		uncommitted_discard(commit->table->relation->store->puts, lfirst(cell));
+		uncommitted_discard(commit->table->relation->store->uncommitted, lfirst(cell));
 	commit->versions = NIL;
 }
 

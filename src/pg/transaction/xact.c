@@ -79,7 +79,7 @@ build_all(Commits *commits)
 	{
 		ObjectStore *store = commits->tables[i].table->relation->store;
 
-		uncommitted_sync(store, store->puts);
+		uncommitted_sync(store, store->uncommitted);
 	}
 	for (int i = 0; i < commits->count; i++)
 		table_build_recheck_files(&commits->tables[i]);
@@ -338,7 +338,7 @@ remove_files(void)
 	{
 		PendingTable *table = dlist_container(PendingTable, node, iter.cur);
 
-		(void) uncommitted_remove_synced(table->relation->store->puts,
+		(void) uncommitted_remove_synced(table->relation->store->uncommitted,
 										 Max(MAX_UNLINKS / count, 1));
 	}
 }

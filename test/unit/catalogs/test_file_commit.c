@@ -57,7 +57,7 @@ warehouse(LakeArena *arena)
 	w->table = lake_printf(arena, "%s/ns/t", w->directory);
 	path_rules_allow(arena, &w->rules, w->directory);
 	w->store = local_store_create(arena, &w->rules);
-	w->store->puts = uncommitted_create(arena);
+	w->store->uncommitted = uncommitted_create(arena);
 	return w;
 }
 
@@ -69,7 +69,7 @@ another(const Warehouse *w)
 
 	*copy = *w;
 	copy->store = local_store_create(w->arena, &w->rules);
-	copy->store->puts = uncommitted_create(w->arena);
+	copy->store->uncommitted = uncommitted_create(w->arena);
 	return copy;
 }
 
@@ -135,7 +135,7 @@ create_table(const Warehouse *w, const char *const *properties, int count)
 
 	commit = metadata_file_write_hidden(w->arena, w->store, &iceberg_format, NULL,
 										iceberg_format.create(w->arena, &creation));
-	uncommitted_sync(w->store, w->store->puts);
+	uncommitted_sync(w->store, w->store->uncommitted);
 	return file_catalog_swap(w->arena, w->store, w->table, &none, commit,
 							 &current);
 }
@@ -191,7 +191,7 @@ prepare(const Warehouse *w, LakeCommit *commit, const FileVersion *base,
 	*result =
 		metadata_file_write_hidden(w->arena, w->store, &iceberg_format, table,
 								   iceberg_format.commit_build(commit, table).updates);
-	uncommitted_sync(w->store, w->store->puts);
+	uncommitted_sync(w->store, w->store->uncommitted);
 }
 
 /* on the newest version; returns the location that it has then */
@@ -224,8 +224,8 @@ versions_follow_each_other_and_the_hint_them(LakeArena *arena)
 	CHECK_INT(head(w)->current_snapshot->total_data_files, 2);
 	/* nothing else is left, and what is there is nobody's to remove */
 	CHECK_INT(count(w, ".*"), 0);
-	CHECK(uncommitted_is_kept(w->store->puts));
-	CHECK_INT(uncommitted_remove_synced(w->store->puts, 100), 0);
+	CHECK(uncommitted_is_kept(w->store->uncommitted));
+	CHECK_INT(uncommitted_remove_synced(w->store->uncommitted, 100), 0);
 	CHECK_INT(count(w, "*.json"), 3);
 }
 
@@ -252,8 +252,8 @@ a_name_that_is_taken_in_any_spelling_is_a_lost_race(LakeArena *arena)
 									&current), CATALOG_STALE);
 		CHECK_STRING(current.location, in_metadata(w, names[i]));
 		CHECK_STRING(hint(w), "none");
-		CHECK(!uncommitted_is_kept(w->store->puts));
-		CHECK_INT(uncommitted_remove_synced(w->store->puts, 100), 0);
+		CHECK(!uncommitted_is_kept(w->store->uncommitted));
+		CHECK_INT(uncommitted_remove_synced(w->store->uncommitted, 100), 0);
 		CHECK_INT(count(w, "*.*"), 2);
 	}
 }
@@ -278,7 +278,7 @@ the_loser_of_a_race_goes_on_from_the_winner(LakeArena *arena)
 								&current), CATALOG_STALE);
 	CHECK_STRING(current.location, in_metadata(w, "v2.metadata.json"));
 	base = current;
-	uncommitted_discard(w->store->puts, next);
+	uncommitted_discard(w->store->uncommitted, next);
 	prepare(w, commit, &base, &next);
 	CHECK_INT(file_catalog_swap(arena, w->store, w->table, &base, next,
 								&current), CATALOG_OK);
@@ -442,7 +442,7 @@ processes_that_race_lose_nothing(LakeArena *arena)
 			do
 			{
 				if (next != NULL)
-					uncommitted_discard(own->store->puts, next);
+					uncommitted_discard(own->store->uncommitted, next);
 				base = newest(own);
 				prepare(own, commit, &base, &next);
 			} while (file_catalog_swap(arena, own->store, w->table, &base,
@@ -489,7 +489,7 @@ a_table_made_anew_is_another_one(LakeArena *arena)
 		abort();
 	CHECK_INT(file_catalog_swap(arena, w->store, w->table, &base, next,
 								&current), CATALOG_GONE);
-	CHECK(!uncommitted_is_kept(w->store->puts));
+	CHECK(!uncommitted_is_kept(w->store->uncommitted));
 }
 
 static void
@@ -500,7 +500,7 @@ one_of_two_makes_a_table(LakeArena *arena)
 
 	CHECK_INT(create_table(w, NULL, 0), CATALOG_OK);
 	CHECK_INT(create_table(other, NULL, 0), CATALOG_STALE);
-	CHECK_INT(uncommitted_remove_synced(other->store->puts, 100), 0);
+	CHECK_INT(uncommitted_remove_synced(other->store->uncommitted, 100), 0);
 	CHECK_INT(count(w, "*.*"), 1);
 }
 
@@ -521,7 +521,7 @@ a_gap_in_the_versions_is_refused(LakeArena *arena)
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "v3.metadata.json",
 				 file_catalog_swap(arena, w->store, w->table, &base, next,
 								   &current));
-	CHECK(!uncommitted_is_kept(w->store->puts));
+	CHECK(!uncommitted_is_kept(w->store->uncommitted));
 	CHECK_INT(count(w, "v2.*"), 0);
 }
 
@@ -628,7 +628,7 @@ commits_work_on_an_object_store(LakeArena *arena)
 	Warehouse	w = {.arena = arena, .table = "mem://b/ns/t", .store = &memory->store};
 
 	path_rules_allow(arena, &memory->rules, "mem://b");
-	w.store->puts = uncommitted_create(arena);
+	w.store->uncommitted = uncommitted_create(arena);
 	CHECK_INT(create_table(&w, NULL, 0), CATALOG_OK);
 	append(&w, "a");
 	append(&w, "b");

@@ -23,7 +23,7 @@ commit_metadata(LakeArena *arena, ObjectStore *store, const LakeTable *base,
 		.location = metadata_file_write(arena, store, &iceberg_format, base, updates)
 	};
 
-	uncommitted_sync(store, store->puts);
+	uncommitted_sync(store, store->uncommitted);
 	return iceberg_format.open(arena, store, &handle);
 }
 

@@ -21,7 +21,7 @@ two_buckets(LakeArena *arena)
 
 	path_rules_allow(arena, &memory->rules, "mem://a/lake");
 	path_rules_allow(arena, &memory->rules, "mem://b");
-	memory->store.puts = uncommitted_create(arena);
+	memory->store.uncommitted = uncommitted_create(arena);
 	memory->store.cache = cache_create(lake_arena_create(arena, "cache"));
 	return memory;
 }
@@ -48,8 +48,8 @@ one_transaction_spans_backends(LakeArena *arena)
 		lake_read_wait(batch, i);
 		CHECK_STRING(ranges[i].dst, paths[i]);
 	}
-	uncommitted_sync(store, store->puts);
-	CHECK_INT(uncommitted_remove_synced(store->puts, 4), 0);
+	uncommitted_sync(store, store->uncommitted);
+	CHECK_INT(uncommitted_remove_synced(store->uncommitted, 4), 0);
 	for (int i = 0; i < 4; i++)
 		CHECK_STRING(contents(store, paths[i]), "(absent)");
 }
@@ -132,7 +132,7 @@ cache_notices_a_rewritten_uncommitted_file(LakeArena *arena)
 	{
 		lake_store_put(store, "mem://b/" UNIQUE_NAME, as_bytes(i == 0 ? "a" : "b"));
 		CHECK(!is_cached(store, "mem://b/" UNIQUE_NAME));
-		uncommitted_discard_since(store->puts, 0);
+		uncommitted_discard_since(store->uncommitted, 0);
 	}
 }
 

@@ -52,7 +52,7 @@ scratch(LakeArena *arena)
 	path_rules_allow(arena, &s->rules, s->lake);
 	s->store = local_store_create(arena, &s->rules);
 	s->store->durable = true;
-	s->store->puts = uncommitted_create(arena);
+	s->store->uncommitted = uncommitted_create(arena);
 	return s;
 }
 
@@ -109,7 +109,7 @@ a_file_is_seen_once_it_is_published(LakeArena *arena)
 	lake_store_put(s->store, path, bytes("hello"));
 	CHECK(!exists(path));
 	CHECK(reads_as(arena, s->store, path, "hello"));
-	uncommitted_sync(s->store, s->store->puts);
+	uncommitted_sync(s->store, s->store->uncommitted);
 	CHECK(exists(path));
 	CHECK_INT(count_entries(at(arena, s, "a/b")), 1);
 	CHECK(reads_as(arena, s->store, path, "hello"));
@@ -135,7 +135,7 @@ pieces_of_any_size_make_one_file(LakeArena *arena)
 		CHECK_INT(lake_output_size(output), size);
 	}
 	lake_output_finish(output);
-	uncommitted_sync(s->store, s->store->puts);
+	uncommitted_sync(s->store, s->store->uncommitted);
 	all = lake_file_read_all(lake_file_open(s->store, arena, path, "file"),
 							 arena, 1 << 24);
 	CHECK_INT(all.len, size);
@@ -159,13 +159,13 @@ nothing_is_replaced(LakeArena *arena)
 
 	*other = *s;
 	other->store = local_store_create(arena, &s->rules);
-	other->store->puts = uncommitted_create(arena);
+	other->store->uncommitted = uncommitted_create(arena);
 	lake_store_put(s->store, path, bytes("first"));
 	lake_store_put(other->store, second, bytes("x"));
 	lake_store_put(other->store, path, bytes("second"));
-	uncommitted_sync(s->store, s->store->puts);
+	uncommitted_sync(s->store, s->store->uncommitted);
 	CHECK_THROWS(LAKE_ERROR_IO, "already exists",
-				 uncommitted_sync(other->store, other->store->puts));
+				 uncommitted_sync(other->store, other->store->uncommitted));
 	CHECK(reads_as(arena, s->store, path, "first"));
 }
 
@@ -176,15 +176,15 @@ an_arena_that_ends_takes_what_is_unpublished(LakeArena *arena)
 	LakeArena  *transaction = lake_arena_create(arena, "transaction");
 	OutputFile *open_output;
 
-	s->store->puts = uncommitted_create(transaction);
+	s->store->uncommitted = uncommitted_create(transaction);
 	lake_store_put(s->store, at(arena, s, "kept"), bytes("1"));
-	uncommitted_sync(s->store, s->store->puts);
+	uncommitted_sync(s->store, s->store->uncommitted);
 	lake_store_put(s->store, at(arena, s, "finished"), bytes("2"));
 	open_output = lake_output_create(s->store, at(arena, s, "open"));
 	lake_output_write(open_output, "3", 1);
 	CHECK_INT(count_entries(s->lake), 3);
 	lake_arena_destroy(transaction);
-	s->store->puts = NULL;
+	s->store->uncommitted = NULL;
 	CHECK_INT(count_entries(s->lake), 1);
 	CHECK(exists(at(arena, s, "kept")));
 }
@@ -197,11 +197,11 @@ what_was_published_can_be_removed_again(LakeArena *arena)
 	lake_store_put(s->store, at(arena, s, "a"), bytes("1"));
 	lake_store_put(s->store, at(arena, s, "b"), bytes("1"));
 	lake_store_put(s->store, at(arena, s, "c"), bytes("1"));
-	uncommitted_sync(s->store, s->store->puts);
-	CHECK_INT(uncommitted_remove_synced(s->store->puts, 2), 1);
+	uncommitted_sync(s->store, s->store->uncommitted);
+	CHECK_INT(uncommitted_remove_synced(s->store->uncommitted, 2), 1);
 	CHECK_INT(count_entries(s->lake), 1);
 	CHECK(exists(at(arena, s, "a")));
-	CHECK_INT(uncommitted_remove_synced(s->store->puts, 2), 0);
+	CHECK_INT(uncommitted_remove_synced(s->store->uncommitted, 2), 0);
 	CHECK_INT(count_entries(s->lake), 0);
 }
 
@@ -212,13 +212,13 @@ discarding_works_before_and_after_publishing(LakeArena *arena)
 	char	   *path = at(arena, s, "a");
 
 	lake_store_put(s->store, path, bytes("1"));
-	uncommitted_discard(s->store->puts, path);
+	uncommitted_discard(s->store->uncommitted, path);
 	CHECK_INT(count_entries(s->lake), 0);
 	lake_store_put(s->store, path, bytes("2"));
-	uncommitted_sync(s->store, s->store->puts);
-	uncommitted_discard(s->store->puts, path);
+	uncommitted_sync(s->store, s->store->uncommitted);
+	uncommitted_discard(s->store->uncommitted, path);
 	CHECK_INT(count_entries(s->lake), 0);
-	uncommitted_discard(s->store->puts, path);
+	uncommitted_discard(s->store->uncommitted, path);
 }
 
 static void
@@ -273,7 +273,7 @@ permissions_follow_the_directory(LakeArena *arena)
 	if (chmod(s->lake, 0755) != 0)
 		abort();
 	lake_store_put(s->store, at(arena, s, "new/a"), bytes("1"));
-	uncommitted_sync(s->store, s->store->puts);
+	uncommitted_sync(s->store, s->store->uncommitted);
 	CHECK(stat(at(arena, s, "new/a"), &status) == 0);
 	CHECK_INT(status.st_mode & 0777, 0644);
 	CHECK(stat(at(arena, s, "new"), &status) == 0);
@@ -281,7 +281,7 @@ permissions_follow_the_directory(LakeArena *arena)
 	if (chmod(s->lake, 0700) != 0)
 		abort();
 	lake_store_put(s->store, at(arena, s, "b"), bytes("1"));
-	uncommitted_sync(s->store, s->store->puts);
+	uncommitted_sync(s->store, s->store->uncommitted);
 	CHECK(stat(at(arena, s, "b"), &status) == 0);
 	CHECK_INT(status.st_mode & 0777, 0600);
 }
@@ -292,10 +292,10 @@ only_a_successful_commit_keeps_files(LakeArena *arena)
 	Scratch    *s = scratch(arena);
 
 	CHECK(uncommitted_commit(s->store, arena, at(arena, s, "v1"), bytes("1")));
-	CHECK(uncommitted_is_kept(s->store->puts));
-	s->store->puts = uncommitted_create(arena);
+	CHECK(uncommitted_is_kept(s->store->uncommitted));
+	s->store->uncommitted = uncommitted_create(arena);
 	CHECK(!uncommitted_commit(s->store, arena, at(arena, s, "v1"), bytes("2")));
-	CHECK(!uncommitted_is_kept(s->store->puts));
+	CHECK(!uncommitted_is_kept(s->store->uncommitted));
 }
 
 static void
@@ -308,7 +308,7 @@ many_files_are_found_by_their_locations(LakeArena *arena)
 		const char *location = at(arena, s, lake_printf(arena, "%d", i % 100));
 
 		/* dropped ones leave their locations free */
-		uncommitted_discard(s->store->puts, location);
+		uncommitted_discard(s->store->uncommitted, location);
 		lake_store_put(s->store, location,
 					   bytes(lake_printf(arena, "%d", i)));
 	}
@@ -317,7 +317,7 @@ many_files_are_found_by_their_locations(LakeArena *arena)
 		CHECK(reads_as(arena, s->store,
 					   at(arena, s, lake_printf(arena, "%d", i)),
 					   lake_printf(arena, "%d", i + 200)));
-	CHECK(uncommitted_path(s->store->puts, at(arena, s, "100")) == NULL);
+	CHECK(uncommitted_path(s->store->uncommitted, at(arena, s, "100")) == NULL);
 }
 
 static void
@@ -325,7 +325,7 @@ a_store_without_a_set_is_read_only(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 
-	s->store->puts = NULL;
+	s->store->uncommitted = NULL;
 	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "read-only",
 				 lake_store_put(s->store, at(arena, s, "a"), bytes("1")));
 }

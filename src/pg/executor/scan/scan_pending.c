@@ -118,7 +118,7 @@ pending_scan_bind(LakeScan *scan)
 	{
 		pending_check_table(table, relation->table, false);
 		/* files that nobody else can open yet */
-		relation->store->puts = pending_store(table)->puts;
+		relation->store->uncommitted = pending_store(table)->uncommitted;
 		if (view->hides_base)
 			scan->plan = NULL;
 	}

@@ -169,14 +169,14 @@ write_version(const Repair *repair, const LakeTable *base,
 	CommitAttempt attempt;
 	const char *location;
 
-	store->puts = uncommitted_create(repair->arena);
+	store->uncommitted = uncommitted_create(repair->arena);
 	commit = base->format->commit_create(repair->arena, &options);
 	attempt = base->format->commit_build(commit, base);
 	if (attempt.conflict != NULL)
 		throw_unrepairable(repair, name_from_lake(attempt.conflict));
 	location = metadata_file_write(repair->arena, store, base->format, base,
 								   attempt.updates);
-	uncommitted_sync(store, store->puts);
+	uncommitted_sync(store, store->uncommitted);
 	return lake_table_at(&repair->relation, location);
 }
 

@@ -805,7 +805,7 @@ a_cancelled_sink_leaves_no_file(LakeArena *arena)
 	data_writer_cancel(sink);
 	CHECK_INT(count_in_directory(data), 0);
 	/* the set has forgotten them: there is nothing to publish */
-	uncommitted_sync(fixture->store, fixture->store->puts);
+	uncommitted_sync(fixture->store, fixture->store->uncommitted);
 	CHECK_INT(count_in_directory(data), 0);
 }
 

@@ -28,7 +28,7 @@ data(Lake *lake, const char *name, int part)
 	static const LakeBytes text = {(const uint8_t *) "PAR1", 4};
 
 	lake_store_put(lake->store, name, text);
-	uncommitted_sync(lake->store, lake->store->puts);
+	uncommitted_sync(lake->store, lake->store->uncommitted);
 	return lake_data(lake, name, 10, part, 1, 10);
 }
 

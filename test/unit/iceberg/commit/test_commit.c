@@ -166,7 +166,7 @@ an_append_follows_another_one(LakeArena *arena)
 	int			files;
 
 	/* published, then another one is faster */
-	uncommitted_sync(lake->store, lake->store->puts);
+	uncommitted_sync(lake->store, lake->store->uncommitted);
 	lake_append(lake, lake_data(lake, "/B", 7, -1, 1, 5));
 	files = lake_metadata_files(lake);
 	attempt = iceberg_commit_build(commit, lake_head(lake));
@@ -289,7 +289,7 @@ nothing_to_change_makes_no_snapshot(LakeArena *arena)
 	attempt = iceberg_commit_build(lake_begin(lake, &changes->set, same, 2),
 								   lake_head(lake));
 	CHECK(lake_is_noop(attempt));
-	uncommitted_sync(lake->store, lake->store->puts);
+	uncommitted_sync(lake->store, lake->store->uncommitted);
 	CHECK_INT(lake_metadata_files(lake), 1);
 }
 
@@ -613,7 +613,7 @@ a_retry_merges_again_only_what_is_new(LakeArena *arena)
 						  (long long) manifests[0].length * 5 / 2));
 	attempt = iceberg_commit_build(commit, lake_head(lake));
 	CHECK(attempt.conflict == NULL);
-	uncommitted_sync(lake->store, lake->store->puts);
+	uncommitted_sync(lake->store, lake->store->uncommitted);
 	merged = commit->manifests->manifest->file.path;
 	/* somebody appends without merging */
 	lake_edit(lake, on, off);

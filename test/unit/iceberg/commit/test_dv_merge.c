@@ -143,11 +143,11 @@ a_lost_race_after_that_starts_from_the_new_vector(LakeArena *arena)
 	CommitAttempt attempt = iceberg_commit_build(commit, lake_head(lake));
 
 	/* each attempt has been published when it turns out to be too late */
-	uncommitted_sync(lake->store, lake->store->puts);
+	uncommitted_sync(lake->store, lake->store->uncommitted);
 	lake_commit(lake, delete_from_f(lake, theirs, 1));
 	attempt = iceberg_commit_build(commit, lake_head(lake));
 	CHECK(attempt.conflict == NULL);
-	uncommitted_sync(lake->store, lake->store->puts);
+	uncommitted_sync(lake->store, lake->store->uncommitted);
 	lake_commit(lake, delete_from_f(lake, theirs_later, 2));
 	attempt = iceberg_commit_build(commit, lake_head(lake));
 	lake_swap(lake, &attempt);

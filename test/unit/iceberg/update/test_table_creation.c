@@ -106,7 +106,7 @@ make_store(LakeArena *arena, char **directory)
 	lake_defer(arena, remove_directory, *directory);
 	path_rules_allow(arena, rules, *directory);
 	store = local_store_create(arena, rules);
-	store->puts = uncommitted_create(arena);
+	store->uncommitted = uncommitted_create(arena);
 	return store;
 }
 
@@ -121,7 +121,7 @@ create(LakeArena *arena, TableCreation creation, LakeBytes *text)
 	creation.location = directory;
 	location = metadata_file_write(arena, store, &iceberg_format, NULL,
 								   iceberg_create(arena, &creation));
-	uncommitted_sync(store, store->puts);
+	uncommitted_sync(store, store->uncommitted);
 	CHECK(strncmp(location, directory, strlen(directory)) == 0);
 	CHECK(strncmp(location + strlen(directory), "/metadata/00000-", 16) == 0);
 	*text = iceberg_read_metadata_text(arena, store, location);

@@ -144,7 +144,7 @@ scratch(LakeArena *arena)
 	s->store = local_store_create(lake_arena_create(s->transaction, "store"),
 								  &s->rules);
 	s->store->durable = true;
-	s->store->puts = uncommitted_create(s->transaction);
+	s->store->uncommitted = uncommitted_create(s->transaction);
 	memset(fail_at, 0, sizeof fail_at);
 	fails_afterwards = false;
 	done[0] = '\0';
@@ -288,7 +288,7 @@ nothing_has_its_name_before_all_is_on_disk(LakeArena *arena)
 	put(s, "t/data/p=2/y", "2");
 	put(s, "t/metadata/z", "3");
 	CHECK_STRING(done, "");
-	uncommitted_sync(s->store, s->store->puts);
+	uncommitted_sync(s->store, s->store->uncommitted);
 	first_link = (size_t) (strstr(done, "link ") - done);
 	/* the files' fsyncs name temporary files */
 	for (const char *line = done; *line != '\0';
@@ -332,7 +332,7 @@ every_directory_up_to_the_prefix_is_flushed_once(LakeArena *arena)
 	put(s, "t/data/p=1/y", "2");
 	put(s, "t/data/p=2/x", "2");
 	put(s, "t/metadata/z", "3");
-	uncommitted_sync(s->store, s->store->puts);
+	uncommitted_sync(s->store, s->store->uncommitted);
 	CHECK_INT(times(s, "fsync", at(s, "t/data/p=1")), 1);
 	CHECK_INT(times(s, "fsync", at(s, "t/data/p=2")), 1);
 	CHECK_INT(times(s, "fsync", at(s, "t/data")), 1);
@@ -349,7 +349,7 @@ a_store_that_need_not_be_durable_waits_for_nothing(LakeArena *arena)
 
 	s->store->durable = false;
 	put(s, "t/x", "1");
-	uncommitted_sync(s->store, s->store->puts);
+	uncommitted_sync(s->store, s->store->uncommitted);
 	CHECK_STRING(done, "link x\n");
 }
 
@@ -362,7 +362,7 @@ a_file_that_does_not_reach_the_disk_is_not_named(LakeArena *arena)
 	put(s, "b", "2");
 	fail(CALL_FSYNC, 2, EIO);
 	CHECK_THROWS(LAKE_ERROR_IO, "could not fsync \"",
-				 uncommitted_sync(s->store, s->store->puts));
+				 uncommitted_sync(s->store, s->store->uncommitted));
 	CHECK(strstr(done, "link") == NULL);
 	end_transaction(s);
 	CHECK_INT(count_files(s->lake), 0);
@@ -377,7 +377,7 @@ a_directory_that_does_not_reach_the_disk_takes_names_back(LakeArena *arena)
 	put(s, "q/b", "2");
 	fail(CALL_FSYNC, 4, EIO);
 	CHECK_THROWS(LAKE_ERROR_IO, "fsync directory",
-				 uncommitted_sync(s->store, s->store->puts));
+				 uncommitted_sync(s->store, s->store->uncommitted));
 	CHECK(strstr(done, "link b") != NULL);
 	end_transaction(s);
 	CHECK_INT(count_files(s->lake), 0);
@@ -392,7 +392,7 @@ names_are_all_given_or_none(LakeArena *arena)
 		put(s, lake_printf(arena, "p%d/f", i), "1");
 	fail(CALL_LINK, 4, ENOSPC);
 	CHECK_THROWS_HINT(LAKE_ERROR_IO, "p3/f", "Free space",
-					  uncommitted_sync(s->store, s->store->puts));
+					  uncommitted_sync(s->store, s->store->uncommitted));
 	end_transaction(s);
 	CHECK_INT(count_files(s->lake), 0);
 }
@@ -404,12 +404,12 @@ names_are_taken_back_without_the_set(LakeArena *arena)
 	Scratch    *s = scratch(arena);
 	LakeArena  *set_arena = lake_arena_create(s->transaction, "set");
 
-	s->store->puts = uncommitted_create(set_arena);
+	s->store->uncommitted = uncommitted_create(set_arena);
 	put(s, "a", "1");
 	put(s, "b", "2");
 	fail(CALL_LINK, 2, EIO);
 	CHECK_THROWS(LAKE_ERROR_IO, "lake/b",
-				 uncommitted_sync(s->store, s->store->puts));
+				 uncommitted_sync(s->store, s->store->uncommitted));
 	lake_arena_destroy(set_arena);
 	end_transaction(s);
 	CHECK_INT(count_files(s->lake), 0);
@@ -434,7 +434,7 @@ put_that_fails_before_linking_leaves_nothing(LakeArena *arena)
 		fail(call, 1, EIO);
 		CHECK_THROWS(LAKE_ERROR_IO, "v1", commit(s));
 		CHECK(strstr(done, "link ") == NULL);
-		CHECK(!uncommitted_is_kept(s->store->puts));
+		CHECK(!uncommitted_is_kept(s->store->uncommitted));
 		CHECK_INT(count_files(s->lake), 0);
 	}
 }
@@ -449,12 +449,12 @@ a_name_whose_answer_was_lost_is_found_given(LakeArena *arena)
 		Scratch    *s = scratch(arena);
 
 		put(s, ".next", "1");
-		uncommitted_sync(s->store, s->store->puts);
+		uncommitted_sync(s->store, s->store->uncommitted);
 		fails_afterwards = true;
 		fail(CALL_LINK, 1, errors[i]);
 		CHECK(commit(s));
 		CHECK(access(at(s, "v1"), F_OK) == 0);
-		CHECK(uncommitted_is_kept(s->store->puts));
+		CHECK(uncommitted_is_kept(s->store->uncommitted));
 	}
 }
 
@@ -465,12 +465,12 @@ what_may_have_been_named_is_not_removed(LakeArena *arena)
 
 	put(s, "data", "1");
 	put(s, ".next", "1");
-	uncommitted_sync(s->store, s->store->puts);
+	uncommitted_sync(s->store, s->store->uncommitted);
 	fail(CALL_LINK, 1, EIO);
 	CHECK_THROWS(LAKE_ERROR_UNKNOWN_OUTCOME, "v1",
 				 commit(s));
-	CHECK(uncommitted_is_kept(s->store->puts));
-	CHECK_INT(uncommitted_remove_synced(s->store->puts, 10), 0);
+	CHECK(uncommitted_is_kept(s->store->uncommitted));
+	CHECK_INT(uncommitted_remove_synced(s->store->uncommitted, 10), 0);
 	end_transaction(s);
 	CHECK_INT(count_files(s->lake), 2);
 }
@@ -481,11 +481,11 @@ a_name_that_is_not_durable_is_given_all_the_same(LakeArena *arena)
 	Scratch    *s = scratch(arena);
 
 	put(s, ".next", "1");
-	uncommitted_sync(s->store, s->store->puts);
+	uncommitted_sync(s->store, s->store->uncommitted);
 	fail(CALL_FSYNC, 2, EIO);
 	CHECK_THROWS(LAKE_ERROR_IO, "fsync directory",
 				 commit(s));
-	CHECK(uncommitted_is_kept(s->store->puts));
+	CHECK(uncommitted_is_kept(s->store->uncommitted));
 	CHECK(access(at(s, "v1"), F_OK) == 0);
 }
 
@@ -495,12 +495,12 @@ a_name_that_was_surely_not_given_keeps_nothing(LakeArena *arena)
 	Scratch    *s = scratch(arena);
 
 	put(s, ".next", "1");
-	uncommitted_sync(s->store, s->store->puts);
+	uncommitted_sync(s->store, s->store->uncommitted);
 	fail(CALL_LINK, 1, ENOSPC);
 	CHECK_THROWS_HINT(LAKE_ERROR_IO, "v1", "Free space",
 					  commit(s));
-	CHECK(!uncommitted_is_kept(s->store->puts));
-	CHECK_INT(uncommitted_remove_synced(s->store->puts, 10), 0);
+	CHECK(!uncommitted_is_kept(s->store->uncommitted));
+	CHECK_INT(uncommitted_remove_synced(s->store->uncommitted, 10), 0);
 	CHECK_INT(count_files(s->lake), 0);
 }
 
@@ -531,7 +531,7 @@ a_thousand_files_are_open_with_few_descriptors(LakeArena *arena)
 	for (int i = 0; i < 1000; i++)
 		lake_output_finish(outputs[i]);
 	s->store->durable = false;
-	uncommitted_sync(s->store, s->store->puts);
+	uncommitted_sync(s->store, s->store->uncommitted);
 	if (setrlimit(RLIMIT_NOFILE, &old) != 0)
 		abort();
 	CHECK_INT(count_files(s->lake), 1000);
