@@ -1,5 +1,5 @@
 /*
- * Settings: one table of them.
+ * Definitions of the lakefdw.* configuration parameters.
  */
 #include "postgres.h"
 
@@ -20,6 +20,7 @@ char	   *lake_as_of = "";
 char	   *lake_branch = "";
 char	   *lake_wap_id = "";
 
+/* A parameter definition.  The variable's initial value is the default. */
 typedef struct LakeSetting
 {
 	const char *name;
@@ -31,30 +32,31 @@ typedef struct LakeSetting
 	int			min;
 	int			max;
 	int			flags;
-	bool		is_superusers;
+	bool		superuser_only;
 } LakeSetting;
 
 static const LakeSetting settings[] = {
 	{
 		/*
-		 * Any text is accepted: a check hook's refusal of what was set before
-		 * the library was loaded would leave the default, today's data.
+		 * There is deliberately no check hook.  If a hook rejected a value
+		 * that was set before the library was loaded, the parameter would
+		 * revert to its default and queries would read current data.
 		 */
 		.name = "lakefdw.as_of",
-		.summary = "Sets the time whose versions of lake tables are read.",
-		.detail = "A timestamptz literal or milliseconds since 1970; empty: the newest. lake.at() and options of a table go before it.",
+		.summary = "Sets the point in time as of which lake tables are read.",
+		.detail = "The value is a timestamptz literal or milliseconds since 1970. An empty string means the current snapshot. lake.at() and table options take precedence.",
 		.string_value = &lake_as_of
 	},
 	{
 		.name = "lakefdw.branch",
-		.summary = "Sets the branch of lake tables that is read and written.",
-		.detail = "Empty: main. lake.at() and options of a table go before it. The branch must exist.",
+		.summary = "Sets the branch used to read and write lake tables.",
+		.detail = "The branch must exist. An empty string means main. lake.at() and table options take precedence.",
 		.string_value = &lake_branch
 	},
 	{
 		.name = "lakefdw.commit_timeout",
-		.summary = "Sets how long a commit may take to write metadata and to wait for others.",
-		.detail = "statement_timeout does not cover commits. 0: as long as the table's properties allow.",
+		.summary = "Sets the maximum time that a commit can spend writing metadata and waiting for other writers.",
+		.detail = "statement_timeout does not cover commits. 0 means that only the limits in the table properties apply.",
 		.int_value = &lake_commit_timeout_ms,
 		.max = INT_MAX,
 		.flags = GUC_UNIT_MS
@@ -66,39 +68,39 @@ static const LakeSetting settings[] = {
 		.int_value = &lake_deletion_delay_s,
 		.max = INT_MAX,
 		.flags = GUC_UNIT_S,
-		.is_superusers = true
+		.superuser_only = true
 	},
 	{
 		.name = "lakefdw.min_expire_age",
-		.summary = "Sets the age from which snapshots are everybody's to expire who owns the table.",
-		.detail = "Younger ones may be in use by other engines, and take the privileges of the server's owner.",
+		.summary = "Sets the minimum age at which a table's owner can expire its snapshots.",
+		.detail = "Newer snapshots might be in use by other engines, so expiring them requires the privileges of the foreign server's owner.",
 		.int_value = &lake_min_expire_age_s,
 		.max = INT_MAX,
 		.flags = GUC_UNIT_S,
-		.is_superusers = true
+		.superuser_only = true
 	},
 	{
 		.name = "lakefdw.truncate_nanoseconds",
-		.summary = "Reads nanosecond timestamps as microseconds, dropping the rest.",
+		.summary = "Truncates nanosecond timestamps to microseconds when reading them.",
 		.detail = "When off, a value with a fraction of a microsecond is an error.",
 		.bool_value = &lake_truncate_nanoseconds
 	},
 	{
 		.name = "lakefdw.wap_id",
-		.summary = "Stages what is written to lake tables for an audit, under this id.",
-		.detail = "For tables whose property write.wap.enabled is true: nobody reads the rows before lake.publish_changes().",
+		.summary = "Sets the write-audit-publish ID under which writes to lake tables are staged.",
+		.detail = "This applies to tables whose property write.wap.enabled is true. Staged changes become visible when lake.publish_changes() is called.",
 		.string_value = &lake_wap_id
 	},
 	{
 		.name = "lakefdw.write_lock",
 		.summary = "Locks a lake table at the first statement of a transaction that writes to it.",
-		.detail = "For tables whose writers collide often. Sessions of this database wait for each other; other engines do not.",
+		.detail = "This is useful for tables with frequent write conflicts. Sessions of this database wait for each other; other engines do not.",
 		.bool_value = &lake_write_lock
 	},
 	{
 		.name = "lakefdw.write_memory",
-		.summary = "Sets the memory for rows of lake tables that are not in files yet.",
-		.detail = "Statements that add more rows write files before the commit.",
+		.summary = "Sets the maximum memory used to buffer rows written to lake tables.",
+		.detail = "Beyond this limit, rows are written to files before the commit.",
 		.int_value = &lake_write_memory_kb,
 		.min = 1024,
 		.max = MAX_KILOBYTES,
@@ -112,7 +114,7 @@ guc_define(void)
 	for (size_t i = 0; i < lengthof(settings); i++)
 	{
 		const LakeSetting *s = &settings[i];
-		GucContext	context = s->is_superusers ? PGC_SUSET : PGC_USERSET;
+		GucContext	context = s->superuser_only ? PGC_SUSET : PGC_USERSET;
 
 		if (s->bool_value != NULL)
 			DefineCustomBoolVariable(s->name, s->summary, s->detail,

@@ -1,5 +1,5 @@
 /*
- * Settings: one table of them.
+ * Variables of the lakefdw.* configuration parameters, described in guc.c.
  */
 #ifndef LAKE_GUC_H
 #define LAKE_GUC_H
@@ -7,12 +7,14 @@
 extern bool lake_truncate_nanoseconds;
 extern bool lake_write_lock;
 extern int	lake_write_memory_kb;
-extern int	lake_commit_timeout_ms; /* 0: none */
+extern int	lake_commit_timeout_ms; /* 0 disables the timeout */
 extern int	lake_deletion_delay_s;
 extern int	lake_min_expire_age_s;
-extern char *lake_as_of;		/* text, parsed when it is used; "": unset */
-extern char *lake_branch;		/* "": main */
-extern char *lake_wap_id;		/* "": writes are not staged for an audit */
+extern char *lake_as_of;		/* parsed on use; empty if not set */
+extern char *lake_branch;		/* empty means main */
+extern char *lake_wap_id;		/* empty if writes are not staged */
+
+/* Register the parameters and reserve their prefix, at library load. */
 extern void guc_define(void);
 
 #endif							/* LAKE_GUC_H */

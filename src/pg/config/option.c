@@ -1,9 +1,8 @@
 /*
- * Options of servers, foreign tables and columns: one table of them, the
- * validator, and readers.
+ * Validation and parsing of server, foreign table and column options.
  *
- * Strings are kept in the catalogs in the database's encoding and handed out in
- * UTF-8, which is what the core speaks.
+ * The system catalogs store option values in the database encoding.  They are
+ * returned in UTF-8, which all code outside src/pg uses.
  */
 #include "postgres.h"
 
@@ -34,14 +33,14 @@ typedef void (*OptionCheck) (const char *name, const char *value);
 typedef struct LakeOption
 {
 	const char *name;
-	Oid			catalog;		/* of the object that may have it */
-	OptionCheck check;			/* throws when the value is no good */
-	const char *words;			/* the only values, "a|b|c"; NULL: any */
+	Oid			catalog;		/* system catalog of the owning object */
+	OptionCheck check;			/* validates the value, or NULL */
+	const char *words;			/* valid values as "a|b|c", or NULL for any */
 } LakeOption;
 
 /*
- * Whoever makes the server read a path of its own file system must be allowed
- * to (decisions 1.3).
+ * As in file_fdw, setting an option that causes the server to read from its
+ * file system requires pg_read_server_files.
  */
 static void
 check_file_role(const char *name)
@@ -50,7 +49,7 @@ check_file_role(const char *name)
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("permission denied to set option \"%s\"", name),
-				 errdetail("Only roles with privileges of the \"%s\" role may name files of the server.",
+				 errdetail("Only roles with privileges of the \"%s\" role may specify files on the server.",
 						   "pg_read_server_files")));
 }
 
@@ -63,7 +62,10 @@ check_not_empty(const char *name, const char *value)
 				 errmsg("option \"%s\" must not be empty", name)));
 }
 
-/* no store but the local files is there yet, so every location is a file */
+/*
+ * Validate a location to read from.  Only local storage is supported, so
+ * every location requires the privilege to read server files.
+ */
 static void
 check_location(const char *name, const char *value)
 {
@@ -75,6 +77,7 @@ check_location(const char *name, const char *value)
 	check_file_role(name);
 }
 
+/* Validate a comma-separated list of locations to read from. */
 static void
 check_location_list(const char *name, const char *value)
 {
@@ -86,6 +89,7 @@ check_location_list(const char *name, const char *value)
 	check_file_role(name);
 }
 
+/* Validate a mapping of path prefixes, which can also redirect reads. */
 static void
 check_path_map(const char *name, const char *value)
 {
@@ -131,7 +135,10 @@ check_time(const char *name, const char *value)
 	selector_parse_time(&selector, value);
 }
 
-/* where a table's files go, those of other tables could be, too */
+/*
+ * Choosing a table's directory requires pg_write_server_files, because the
+ * directory might hold other tables' files.  kind is "option" or "property".
+ */
 static void
 check_write_role(const char *kind, const char *name)
 {
@@ -139,10 +146,11 @@ check_write_role(const char *kind, const char *name)
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("permission denied to set %s \"%s\"", kind, name),
-				 errdetail("Only roles with privileges of the \"%s\" role may say where files of the server go.",
+				 errdetail("Only roles with privileges of the \"%s\" role may specify where files are written on the server.",
 						   "pg_write_server_files")));
 }
 
+/* Validate the location of a table that is to be created. */
 static void
 check_new_location(const char *name, const char *value)
 {
@@ -180,6 +188,7 @@ properties_check(const TableFormat *format, int count, const char *const *pairs)
 	PG_END_TRY();
 }
 
+/* Return a jsonb string as a palloc'd UTF-8 string. */
 static const char *
 string_of(const JsonbValue *value)
 {
@@ -255,6 +264,7 @@ static const LakeOption lake_options[] = {
 	{"field_id", AttributeRelationId, check_field_id, NULL},
 };
 
+/* Look up an option of one kind of object; return NULL if it is unknown. */
 static const LakeOption *
 find_option(const char *name, Oid catalog)
 {
@@ -275,7 +285,7 @@ near_match_init(NearMatch *match, const char *wanted)
 	match->distance = -1;
 }
 
-/* the server's own rule: at most 4 edits and fewer than half of the length */
+/* Like PostgreSQL, allow at most 4 edits and at most half the length. */
 void
 near_match_consider(NearMatch *match, const char *candidate)
 {
@@ -286,7 +296,7 @@ near_match_consider(NearMatch *match, const char *candidate)
 
 	if (limit < 0 || wanted_len > NAMEDATALEN || candidate_len > NAMEDATALEN)
 		return;
-	/* names from a lake can be invalid here, which would confuse the measure */
+	/* Names from metadata might not be valid in the database encoding. */
 	if (!pg_verifymbstr(match->wanted, wanted_len, true) ||
 		!pg_verifymbstr(candidate, candidate_len, true))
 		return;
@@ -300,18 +310,21 @@ near_match_consider(NearMatch *match, const char *candidate)
 	}
 }
 
+/* Report an unknown option; suggest a similar name or list the valid ones. */
 static pg_noinline void
 throw_unknown_option(const char *name, Oid catalog)
 {
 	NearMatch	match;
-	bool		has_options = false;
+	StringInfoData valid;
 
+	initStringInfo(&valid);
 	near_match_init(&match, name);
 	for (size_t i = 0; i < lengthof(lake_options); i++)
 	{
 		if (lake_options[i].catalog != catalog)
 			continue;
-		has_options = true;
+		appendStringInfo(&valid, "%s%s", valid.len > 0 ? ", " : "",
+						 lake_options[i].name);
 		near_match_consider(&match, lake_options[i].name);
 	}
 	ereport(ERROR,
@@ -319,11 +332,12 @@ throw_unknown_option(const char *name, Oid catalog)
 			 errmsg("invalid option \"%s\"", name),
 			 match.best != NULL ?
 			 errhint("Perhaps you meant the option \"%s\".", match.best) :
-			 has_options ? 0 :
+			 valid.len > 0 ?
+			 errhint("Valid options in this context are: %s.", valid.data) :
 			 errhint("There are no valid options in this context.")));
 }
 
-/* is value one of the words "a|b|c"? */
+/* Is value one of the alternatives in words, of the form "a|b|c"? */
 static bool
 is_word(const char *words, const char *value)
 {
@@ -341,7 +355,7 @@ is_word(const char *words, const char *value)
 	return false;
 }
 
-/* "a|b|c" as "a", "b", "c" for a hint */
+/* Format "a|b|c" as "a", "b", "c" for use in a hint. */
 static char *
 quote_words(const char *words)
 {
@@ -370,12 +384,13 @@ options_check_word(const char *name, const char *value, const char *words)
 				 errhint("Valid values are %s.", quote_words(words))));
 }
 
+/* Validate the name and value of a single option. */
 static void
 check_option(const DefElem *def, Oid catalog)
 {
 	const LakeOption *option = find_option(def->defname, catalog);
 	const char *value;
-	LakeErrorContext frame;
+	LakeErrorContext error_context;
 
 	if (option == NULL)
 		throw_unknown_option(def->defname, catalog);
@@ -384,9 +399,9 @@ check_option(const DefElem *def, Oid catalog)
 		options_check_word(option->name, value, option->words);
 	if (option->check == NULL)
 		return;
-	lake_context_push(&frame, "checking option", option->name);
+	lake_context_push(&error_context, "checking option", option->name);
 	option->check(option->name, value);
-	lake_context_pop(&frame);
+	lake_context_pop(&error_context);
 }
 
 const char *
@@ -420,7 +435,7 @@ options_get_selector(List *options, LakeSelector *selector)
 		if (first >= 0)
 			ereport(ERROR,
 					(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-					 errmsg("options \"%s\" and \"%s\" exclude each other",
+					 errmsg("options \"%s\" and \"%s\" are mutually exclusive",
 							names[first], names[i])));
 		first = i;
 	}

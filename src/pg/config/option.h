@@ -1,6 +1,9 @@
 /*
- * Options of servers, foreign tables and columns: one table of them, the
- * validator, and readers.
+ * Validation and parsing of server, foreign table and column options.
+ *
+ * Returned strings are in UTF-8.  They are allocated in the current memory
+ * context or borrowed from the option list.  Options that are not set and
+ * have no default are NULL.
  */
 #ifndef LAKE_OPTION_H
 #define LAKE_OPTION_H
@@ -17,14 +20,14 @@
 typedef struct LakeServerOptions
 {
 	List	   *all;			/* DefElems, for catalogs and stores */
-	Oid			owner;			/* of the server */
-	const char *catalog;		/* "hosted", "file" */
-	const char *warehouse;		/* NULL: none */
-	const char *allowed_locations;	/* comma list, NULL: none */
+	Oid			owner;			/* owner of the foreign server */
+	const char *catalog;		/* catalog kind, e.g.  "hosted" or "file" */
+	const char *warehouse;		/* root location of the tables */
+	const char *allowed_locations;	/* comma-separated list */
 	const char *path_map;
-	bool		mapping_by_usage;	/* mapping 'usage' */
-	const char *catalog_schema; /* of a hosted catalog; "lake" */
-	const char *catalog_name;	/* its key in the tables; "lake" */
+	bool		mapping_by_usage;	/* is option "mapping" set to "usage"? */
+	const char *catalog_schema; /* schema of a hosted catalog's tables */
+	const char *catalog_name;	/* the catalog's key in those tables */
 } LakeServerOptions;
 
 typedef struct LakeTableOptions
@@ -33,9 +36,9 @@ typedef struct LakeTableOptions
 	const char *table;
 	const char *metadata_location;
 	const char *path_map;
-	LakeSelector selector;		/* of snapshot_id, as_of_timestamp, ref */
-	const char *table_uuid;		/* that the field ids belong to, or NULL */
-	bool		shares_schema;	/* schema_changes 'lake' */
+	LakeSelector selector;		/* from snapshot_id, as_of_timestamp or ref */
+	const char *table_uuid;		/* table that the field IDs refer to */
+	bool		shares_schema;	/* is "schema_changes" set to "lake"? */
 } LakeTableOptions;
 
 /* The table's name in its catalog; borrows from options. */
@@ -58,19 +61,22 @@ extern void options_check_word(const char *name, const char *value,
  */
 extern void options_validate(List *options, Oid catalog);
 
-/* strings are UTF-8, in the current memory context */
+/* Fetch the options of a foreign server, filling in defaults. */
 extern void options_get_server(Oid server_oid, LakeServerOptions *options);
+
+/* Fetch the options of a foreign table. */
 extern void options_get_table(Oid relid, LakeTableOptions *options);
 
 /*
- * The version that DefElems named snapshot_id, as_of_timestamp or ref ask for;
- * throws 22023 for two of them, and as selector.c does for their values.
+ * Build a selector from the option snapshot_id, as_of_timestamp or ref.
+ * Raises an error if more than one is set or if the value is invalid.
  */
 extern void options_get_selector(List *options, LakeSelector *selector);
 
 /*
- * Properties in a jsonb object: count names and values, in turn, in UTF-8.  Throws
- * 22023 for other values than strings.
+ * Convert a jsonb object to a palloc'd array of alternating keys and values,
+ * and set *count to the number of pairs.  Raises an error unless the argument
+ * is an object whose values are all strings.
  */
 extern const char **properties_from_json(Datum properties, int *count);
 
@@ -83,27 +89,35 @@ extern const char **properties_from_json(Datum properties, int *count);
 extern void properties_check(const TableFormat *format, int count,
 							 const char *const *pairs);
 
-/* column_name (NULL) and field_id (-1) of an attribute */
+/* Fetch a column's options.  *field_id is -1 if that option is not set. */
 extern void options_get_column(Oid relid, AttrNumber attnum,
 							   const char **column_name, int32 *field_id);
 
-/* Like options_get_table and options_get_column, for lists of DefElems. */
+/* Extract foreign table options from a list of DefElems. */
 extern void options_parse_table(List *list, LakeTableOptions *options);
+
+/* Extract column options from a list; *field_id is -1 if it is not set. */
 extern void options_parse_column(List *list, const char **column_name,
 								 int32 *field_id);
 
-/* finds the candidate that wanted was probably meant to be */
+/* State for finding the closest match to a misspelled name */
 typedef struct NearMatch
 {
 	const char *wanted;
-	const char *best;			/* borrowed candidate; NULL: none is near */
-	int			distance;		/* of best, in edits */
+	const char *best;			/* closest candidate, or NULL if none */
+	int			distance;		/* its edit distance */
 } NearMatch;
 
+/* Start a search for names similar to wanted, which is not copied. */
 extern void near_match_init(NearMatch *match, const char *wanted);
+
+/* Remember candidate, without copying it, if it is the best match so far. */
 extern void near_match_consider(NearMatch *match, const char *candidate);
 
-/* allows each location of a comma-separated list; throws INVALID */
+/*
+ * Add each location of a comma-separated list to the allowed locations in
+ * rules, allocating in arena.  Throws INVALID for a malformed location.
+ */
 extern void options_allow_list(LakeArena *arena, LakePathRules *rules,
 							   const char *list);
 

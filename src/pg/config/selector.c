@@ -1,8 +1,8 @@
 /*
- * Which version of a table is asked for: texts and Datums to selectors.
+ * Building selectors, which identify the version of a table to read.
  *
- * Whoever asks most precisely decides: a query's lake.at, then the foreign
- * table's options, then lakefdw.branch, then lakefdw.as_of (decisions 4.3).
+ * The precedence, highest first, is lake.at(), the foreign table's options,
+ * lakefdw.branch and lakefdw.as_of.
  */
 #include "postgres.h"
 
@@ -21,7 +21,7 @@
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
 
-/* of YYYYMMDDhhmmss; milliseconds have them from the year 2286 on */
+/* Length of YYYYMMDDhhmmss.  Unix milliseconds reach it only in 2286. */
 #define DATE_AND_TIME_DIGITS 14
 
 #define EPOCH_DIFFERENCE \
@@ -34,9 +34,9 @@ selector_set_time(LakeSelector *selector, TimestampTz time)
 	if (TIMESTAMP_NOT_FINITE(time))
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				errmsg("a lake table has no version at \"%s\"",
+				errmsg("cannot read a lake table as of \"%s\"",
 					   TIMESTAMP_IS_NOBEGIN(time) ? "-infinity" : "infinity"));
-	/* the last 30 years that timestamptz has do not fit */
+	/* The last 30 years of the timestamptz range overflow; clamp them. */
 	if (pg_add_s64_overflow(time, EPOCH_DIFFERENCE, &selector->time_us))
 		selector->time_us = PG_INT64_MAX;
 }
@@ -50,7 +50,7 @@ selector_parse_time(LakeSelector *selector, const char *text)
 	{
 		int64		milliseconds;
 
-		/* a time in the far future would mean what is current */
+		/* Read as milliseconds, a date would select the current snapshot. */
 		if (strlen(text) == DATE_AND_TIME_DIGITS)
 			ereport(ERROR,
 					errcode(ERRCODE_INVALID_DATETIME_FORMAT),
@@ -133,7 +133,7 @@ selector_has_settings(void)
 bool
 selector_of_settings(Oid relid, LakeSelector *selector)
 {
-	LakeErrorContext frame;
+	LakeErrorContext error_context;
 
 	selector_check_settings(relid);
 	if (lake_branch != NULL && lake_branch[0] != '\0')
@@ -144,8 +144,8 @@ selector_of_settings(Oid relid, LakeSelector *selector)
 	}
 	if (lake_as_of == NULL || lake_as_of[0] == '\0')
 		return false;
-	lake_context_push(&frame, "reading setting", "lakefdw.as_of");
+	lake_context_push(&error_context, "reading setting", "lakefdw.as_of");
 	selector_parse_time(selector, lake_as_of);
-	lake_context_pop(&frame);
+	lake_context_pop(&error_context);
 	return true;
 }

@@ -1,5 +1,5 @@
 /*
- * Which version of a table is asked for: texts and Datums to selectors.
+ * Building selectors, which identify the version of a table to read.
  */
 #ifndef LAKE_SELECTOR_H
 #define LAKE_SELECTOR_H
@@ -8,16 +8,17 @@
 
 #include "table/format.h"
 
-/* the version at a time; throws 22023 for infinity */
+/* Select the version as of a time.  Raises an error if it is infinite. */
 extern void selector_set_time(LakeSelector *selector, TimestampTz time);
 
 /*
- * The same for a timestamptz literal in the session's time zone, or digits:
- * milliseconds since 1970.  Throws 22007, 22008, 22023.
+ * Select the version as of a time given as text: a timestamptz literal,
+ * interpreted in the session's time zone, or milliseconds since 1970.  Raises
+ * an error if the time is invalid, ambiguous or out of range.
  */
 extern void selector_parse_time(LakeSelector *selector, const char *text);
 
-/* an integer in digits; throws 22P02, 22003 */
+/* Select a snapshot by ID.  Raises an error if text is not a valid bigint. */
 extern void selector_parse_snapshot(LakeSelector *selector, const char *text);
 
 /*
@@ -27,18 +28,22 @@ extern void selector_parse_snapshot(LakeSelector *selector, const char *text);
 extern void selector_check_setting(Oid relid, const char *name,
 								   const char *value);
 
-/* The same for all three settings that redirect a table. */
+/* Apply that check to lakefdw.branch, lakefdw.as_of and lakefdw.wap_id. */
 extern void selector_check_settings(Oid relid);
 
-/* If they select a version, reports in a notice that the command ignores it. */
+/*
+ * If lakefdw.branch or lakefdw.as_of is set, issue a notice that the named
+ * command ignores it.
+ */
 extern void selector_report_unused(const char *command);
 
 /* Is any of lakefdw.as_of, lakefdw.branch and lakefdw.wap_id set? */
 extern bool selector_has_settings(void);
 
 /*
- * Checks those settings for the foreign table, and returns the version that
- * they select; false if they select none.
+ * Call selector_check_settings(), then fill *selector from lakefdw.branch or
+ * lakefdw.as_of.  Returns false if neither is set.  A branch name is
+ * palloc'd.
  */
 extern bool selector_of_settings(Oid relid, LakeSelector *selector);
 

@@ -1,8 +1,8 @@
 /*
- * Modifiers and domains of columns: checked narrowings (decisions 3.5).
+ * Enforcement of type modifiers and domain constraints on values being read.
  *
- * A value that does not fit is an error, never rounded or cut: PostgreSQL's own
- * casts would round numerics and times silently.
+ * A value that does not fit its column's type modifier raises an error,
+ * whereas PostgreSQL's casts would silently round numerics and times.
  */
 #include "postgres.h"
 
@@ -24,16 +24,17 @@ struct Coercion
 {
 	CoerceValue coerce;
 	int32		typmod;
-	int64		unit;			/* microseconds of a time's last place */
+	int64		unit;			/* resolution of a time type, in microseconds */
 };
 
 struct DomainCheck
 {
 	Oid			domain;
 	MemoryContext context;
-	void	   *cache;			/* domain_check's */
+	void	   *cache;			/* cache for domain_check() */
 };
 
+/* Apply a numeric's precision and scale, provided that no digit is lost. */
 static Datum
 coerce_numeric(const Coercion *coercion, Datum value)
 {
@@ -43,7 +44,7 @@ coerce_numeric(const Coercion *coercion, Datum value)
 	if (!DatumGetBool(DirectFunctionCall2(numeric_eq, value, coerced)))
 		ereport(ERROR,
 				(errcode(ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE),
-				 errmsg("value %s has more fraction digits than %s",
+				 errmsg("value %s has too many fractional digits for type %s",
 						DatumGetCString(DirectFunctionCall1(numeric_out,
 															value)),
 						format_type_with_typemod(NUMERICOID,
@@ -51,18 +52,19 @@ coerce_numeric(const Coercion *coercion, Datum value)
 	return coerced;
 }
 
-/* times and timestamps are int64 Datums of microseconds */
+/* Check the precision of a time or timestamp; both count microseconds. */
 static Datum
 coerce_time(const Coercion *coercion, Datum value)
 {
 	if (DatumGetInt64(value) % coercion->unit != 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_DATETIME_FIELD_OVERFLOW),
-				 errmsg("value has more than %d digits of a second's fraction",
+				 errmsg("value has more than %d fractional digits in the seconds field",
 						coercion->typmod)));
 	return value;
 }
 
+/* Check the length.  Unlike a cast, this does not drop trailing spaces. */
 static Datum
 coerce_varchar(const Coercion *coercion, Datum value)
 {
@@ -78,7 +80,7 @@ coerce_varchar(const Coercion *coercion, Datum value)
 	return value;
 }
 
-/* pads; beyond the length there may be spaces only, which mean nothing */
+/* Pad to the declared length; only trailing spaces can be truncated. */
 static Datum
 coerce_bpchar(const Coercion *coercion, Datum value)
 {
@@ -87,16 +89,17 @@ coerce_bpchar(const Coercion *coercion, Datum value)
 							   BoolGetDatum(false));
 }
 
+/* Return the function that enforces typmod, or NULL if none is needed. */
 static CoerceValue
 find_coercion(const LakeType *type, Oid base, int32 typmod)
 {
-	int32		own_typmod;
+	int32		default_typmod;
 
 	switch (base)
 	{
 		case NUMERICOID:
-			(void) typemap_scalar(type, &own_typmod);
-			return typmod == own_typmod ? NULL : coerce_numeric;
+			(void) typemap_scalar(type, &default_typmod);
+			return typmod == default_typmod ? NULL : coerce_numeric;
 		case TIMEOID:
 		case TIMESTAMPOID:
 		case TIMESTAMPTZOID:

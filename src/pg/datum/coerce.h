@@ -1,28 +1,35 @@
 /*
- * Modifiers and domains of columns: checked narrowings (decisions 3.5).
+ * Enforcement of type modifiers and domain constraints on values being read.
  */
 #ifndef LAKE_COERCE_H
 #define LAKE_COERCE_H
 
 #include "types/type.h"
 
-/* what a column's declared modifier asks of values that are there already */
+/* State for applying a column's type modifier */
 typedef struct Coercion Coercion;
 
-/* NULL when every value of the lake type satisfies the modifier */
+/*
+ * Create, in context, the coercion for reading a lake type as the given base
+ * type and modifier.  Returns NULL if no coercion is needed.
+ */
 extern Coercion *coercion_create(MemoryContext context, const LakeType *type,
 								 Oid base, int32 typmod);
 
-/* replaces values by coerced ones, in context; throws 22001, 22003, 22008 */
+/*
+ * Coerce count values in place, allocating new Datums in context.  Raises an
+ * error if a value would have to be rounded or truncated.
+ */
 extern void coercion_apply(const Coercion *coercion, Datum *values,
 						   const bool *nulls, uint32 count,
 						   MemoryContext context);
 
 typedef struct DomainCheck DomainCheck;
 
+/* Create, in context, the state for checking a domain's constraints. */
 extern DomainCheck *domain_check_create(MemoryContext context, Oid domain);
 
-/* throws 23502 and 23514 as the domain says */
+/* Raise an error if any of count values violates a domain constraint. */
 extern void domain_check_apply(DomainCheck *check, const Datum *values,
 							   const bool *nulls, uint32 count);
 

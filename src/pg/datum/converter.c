@@ -1,5 +1,8 @@
 /*
- * Running a column converter: NULLs, dictionaries, type modifiers and domains.
+ * Conversion of column vectors to Datums.
+ *
+ * This file has the steps common to all types: NULLs, dictionaries, type
+ * modifiers and domains.  to_datum.c chooses the type-specific functions.
  */
 #include "postgres.h"
 
@@ -11,8 +14,8 @@
 #include "types/vector.h"
 
 /*
- * Forgets the entries of the former dictionary.  dict_id is set last, so that a
- * throw leaves no entries of one dictionary under the id of another.
+ * Discard the Datums cached for the previous dictionary.  dict_id is set
+ * last, so that an error cannot leave it referring to the wrong entries.
  */
 static void
 change_dictionary(ColumnConverter *converter, const LakeDictionary *dict)
@@ -26,7 +29,10 @@ change_dictionary(ColumnConverter *converter, const LakeDictionary *dict)
 	converter->dict_id = dict->id;
 }
 
-/* the rows of a dictionary vector, where there is a maker of Datums */
+/*
+ * Convert a dictionary-encoded vector to a pass-by-reference type.  Each
+ * dictionary entry is converted on first use and then cached.
+ */
 static void
 converter_dictionary_rows(ColumnConverter *converter,
 						  const LakeVector *vector, const uint32 *selection,
@@ -59,6 +65,7 @@ converter_dictionary_rows(ColumnConverter *converter,
 	MemoryContextSwitchTo(caller);
 }
 
+/* Set nulls[] for the selected rows. */
 static void
 copy_nulls(const LakeVector *vector, const uint32 *selection, uint32 count,
 		   bool *nulls)
@@ -74,14 +81,14 @@ copy_nulls(const LakeVector *vector, const uint32 *selection, uint32 count,
 
 uint32
 converter_convert(ColumnConverter *converter, const LakeVector *vector,
-				  const uint32 *selection, uint32 count, Size room,
+				  const uint32 *selection, uint32 count, Size budget,
 				  MemoryContext context, Datum *values, bool *nulls)
 {
 	if (vector->layout != converter->layout)
 		elog(ERROR, "vector of column \"%s\" has layout %d, not %d",
 			 converter->column_name, vector->layout, converter->layout);
 	copy_nulls(vector, selection, count, nulls);
-	converter->room = room;
+	converter->budget = budget;
 	converter->done = count;
 	if (vector->dict != NULL && converter->make != NULL)
 		converter_dictionary_rows(converter, vector, selection, count, values,
@@ -99,20 +106,20 @@ converter_convert(ColumnConverter *converter, const LakeVector *vector,
 
 uint32_t
 column_converter_convert(ColumnConverter *converter, const LakeVector *vector,
-						 const uint32_t *selection, uint32_t count, Size room,
+						 const uint32_t *selection, uint32_t count, Size budget,
 						 MemoryContext context, Datum *values, bool *nulls)
 {
 	ErrorContextCallback redaction = {
 		.previous = error_context_stack,
 		.callback = redact_value_error
 	};
-	LakeErrorContext frame;
+	LakeErrorContext error_context;
 
 	error_context_stack = &redaction;
-	lake_context_push(&frame, "converting column", converter->column_name);
-	count = converter_convert(converter, vector, selection, count, room,
+	lake_context_push(&error_context, "converting column", converter->column_name);
+	count = converter_convert(converter, vector, selection, count, budget,
 							  context, values, nulls);
-	lake_context_pop(&frame);
+	lake_context_pop(&error_context);
 	error_context_stack = redaction.previous;
 	return count;
 }

@@ -1,5 +1,5 @@
 /*
- * Running a column converter: NULLs, dictionaries, type modifiers and domains.
+ * Conversion of column vectors to Datums.
  */
 #ifndef LAKE_CONVERTER_H
 #define LAKE_CONVERTER_H
@@ -11,22 +11,26 @@
 #include "types/type.h"
 #include "types/vector.h"
 
-/* how one column's vectors become Datums; made once a scan */
+/* Conversion state of one column, created once per scan */
 typedef struct ColumnConverter ColumnConverter;
 
-/* shows a nested type or a variant as jsonb; made once a column */
+/* Additional state for jsonb, array and composite columns */
 typedef struct JsonConverter JsonConverter;
 
 typedef struct ArrayConverter ArrayConverter;
 typedef struct RowConverter RowConverter;
 
+/*
+ * Convert count selected rows, allocating in context.  nulls[] is already set.
+ * A function that stops early must set converter->done.
+ */
 typedef void (*ConvertRows) (ColumnConverter *converter,
 							 const LakeVector *vector,
 							 const uint32 *selection, uint32 count,
 							 MemoryContext context, Datum *values,
 							 const bool *nulls);
 
-/* one by-reference Datum, in the current memory context */
+/* Build one pass-by-reference Datum in the current memory context. */
 typedef Datum (*MakeDatum) (const ColumnConverter *converter,
 							const void *value);
 
@@ -37,55 +41,61 @@ struct ColumnConverter
 	VectorLayout layout;
 	ConvertRows convert;
 	MakeDatum	make;
-	Coercion   *coercion;		/* NULL: the Datums are right as they are */
-	DomainCheck *domain;		/* NULL: no domain */
-	List	   *domain_parts;	/* converters with a domain, here and below */
+	Coercion   *coercion;		/* NULL if there is no typmod to enforce */
+	DomainCheck *domain;		/* NULL if there are no domain constraints */
+	List	   *domain_parts;	/* converters that check a domain, at any
+								 * depth */
 	int64		decimal_limit;	/* 10^precision, up to precision 18 */
-	/* of the current call: bytes that may be used, rows that were converted */
-	Size		room;
+	/* Remaining bytes, and number of rows converted, in the current call */
+	Size		budget;
 	uint32		done;
-	/* Datums of the current dictionary's entries, 0 = not made yet */
-	uint64		dict_id;		/* 0 none */
+	/* Cached Datums of the current dictionary; 0 if not converted yet */
+	uint64		dict_id;		/* 0 if nothing is cached */
 	Datum	   *entries;
 	MemoryContext dict_context;
-	/* arrays, composites, jsonb; NULL for other types */
+	/* At most one of these is set, depending on the column's type. */
 	ArrayConverter *array;
 	RowConverter *row;
 	JsonConverter *json;
 };
 
-/* counts a row's Datum; false if it is the last that there is room for */
+/*
+ * Mark a row as converted and charge its varlena Datum (0 for NULL) to the
+ * memory budget.  Returns false if the caller should stop after this row.
+ */
 static inline bool
-converter_has_room(ColumnConverter *converter, Datum value, uint32 row)
+converter_charge_row(ColumnConverter *converter, Datum value, uint32 row)
 {
 	Size		size = value == 0 ? 0 : VARSIZE(DatumGetPointer(value));
 
 	converter->done = row + 1;
-	if (size >= converter->room)
+	if (size >= converter->budget)
 		return false;
-	converter->room -= size;
+	converter->budget -= size;
 	return true;
 }
 
 /*
- * Datums of the selected rows, in selection order.  By-reference Datums are in
- * context (reset by the caller a batch) or, for dictionary entries, owned by
- * the converter until it meets another dictionary.  Returns the number of rows
- * converted: fewer than count, but one at least, once Datums in context have
- * taken room bytes.  Throws 22003, 22001, 22008, 22021 as decisions 3.5 says.
+ * Convert count selected rows to values[] and nulls[], in selection order.
+ *
+ * Pass-by-reference Datums are allocated in context, except for dictionary
+ * entries, which the converter owns until it sees another dictionary.
+ * Returns the number of rows converted.  Conversion can stop early, after at
+ * least one row, once budget bytes have been used.  Raises an error if a
+ * value is not valid for the column's type.
  */
 extern uint32_t column_converter_convert(ColumnConverter *converter,
 										 const LakeVector *vector,
 										 const uint32_t *selection,
-										 uint32_t count, Size room,
+										 uint32_t count, Size budget,
 										 MemoryContext context,
 										 Datum *values, bool *nulls);
 
-/* column_converter_convert without a frame of its own */
+/* Like column_converter_convert(), but sets up no error context. */
 extern uint32 converter_convert(ColumnConverter *converter,
 								const LakeVector *vector,
 								const uint32 *selection, uint32 count,
-								Size room, MemoryContext context,
+								Size budget, MemoryContext context,
 								Datum *values, bool *nulls);
 
 #endif							/* LAKE_CONVERTER_H */

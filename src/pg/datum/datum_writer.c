@@ -1,5 +1,5 @@
 /*
- * The per-column state for converting Datums to vectors.
+ * Error reporting shared by the writers that append Datums to vectors.
  */
 #include "postgres.h"
 
@@ -10,6 +10,6 @@ writer_throw_null(const char *name)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_NOT_NULL_VIOLATION),
-			 errmsg("null value in column \"%s\", which the lake table requires",
+			 errmsg("null value in required column \"%s\" of lake table",
 					name)));
 }

@@ -20,22 +20,27 @@ typedef struct ArrayWriter ArrayWriter;
 typedef struct CompositeWriter CompositeWriter;
 typedef struct JsonWriter JsonWriter;
 
-/* how one column's, or one part's, Datums become values; made once a statement */
+/* Writer of one column or nested field, created once per statement */
 struct DatumWriter
 {
 	WriteDatum	write;
-	const char *name;			/* of the column, with the path in it */
+	const char *name;			/* column name and field path, for messages */
 	const LakeType *type;
 	bool		required;
-	int64		limit;			/* 10^precision of short decimals */
-	/* arrays, composites, jsonb; NULL for other types */
+	int64		limit;			/* 10^precision, for 64-bit decimals */
+	/* At most one of these is set, depending on the column's type. */
 	ArrayWriter *array;
 	CompositeWriter *composite;
 	JsonWriter *json;
 };
 
+/* Report a not-null violation for the named column or field. */
 extern _Noreturn void writer_throw_null(const char *name);
 
+/*
+ * Append a Datum or NULL to out.  Raises an error if the value does not fit
+ * the lake type, or is NULL in a required field.
+ */
 static inline void
 datum_writer_put(const DatumWriter *writer, Datum datum, bool is_null,
 				 VectorBuilder *out)

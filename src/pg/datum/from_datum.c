@@ -1,8 +1,9 @@
 /*
- * Building the writer of a column, recursively for arrays and composite types.
+ * Building the writer of a column, recursively for arrays and composite
+ * types.
  *
- * An array becomes lists as deep as the lake type has them, so it must have that
- * many dimensions; fields of a struct that the composite type does not show get
+ * An array must have one dimension for each level of list nesting in the lake
+ * type.  Struct fields that the composite type does not declare are set to
  * their write-default, or NULL.
  */
 #include "postgres.h"
@@ -29,7 +30,7 @@
 
 struct ArrayWriter
 {
-	DatumWriter *element;		/* NULL: a map, whose entries are composites */
+	DatumWriter *element;		/* NULL for a map, which uses entry instead */
 	CompositeWriter *entry;
 	int			dimensions;
 	Oid			element_oid;
@@ -38,25 +39,26 @@ struct ArrayWriter
 	char		element_align;
 };
 
-/* a field that an attribute gives, or none */
+/* Source of the values of one struct field */
 typedef struct CompositeField
 {
-	int			attribute;		/* index in the tuple; -1: NULL */
-	DatumWriter *writer;		/* with attribute; else for its name alone */
-	const LakeVector *absent;	/* without attribute: the default, or NULL */
+	int			attribute;		/* index in the tuple, or -1 if undeclared */
+	DatumWriter *writer;		/* if undeclared, accepts only NULL */
+	const LakeVector *write_default;	/* if undeclared, the default, if any */
 } CompositeField;
 
 struct CompositeWriter
 {
 	TupleDesc	desc;
 	int			field_count;
-	CompositeField *fields;		/* by the struct's fields */
-	Datum	   *values;			/* one row's */
+	CompositeField *fields;		/* one per struct field */
+	Datum	   *values;			/* workspace for one row */
 	bool	   *nulls;
 };
 
 /* ---- composites ---- */
 
+/* Extract a composite Datum's attributes into the workspace. */
 static void
 deform(const CompositeWriter *composite, Datum datum)
 {
@@ -71,7 +73,7 @@ deform(const CompositeWriter *composite, Datum datum)
 					  composite->nulls);
 }
 
-/* a field of the row that was deformed last */
+/* Append one field of the most recently deformed row. */
 static void
 put_field(const CompositeWriter *composite, int field, VectorBuilder *out)
 {
@@ -79,9 +81,9 @@ put_field(const CompositeWriter *composite, int field, VectorBuilder *out)
 	bool		is_null = source->attribute < 0 ||
 		composite->nulls[source->attribute];
 
-	if (source->absent != NULL)
+	if (source->write_default != NULL)
 	{
-		vector_append_copy(out, source->absent, 0);
+		vector_append_copy(out, source->write_default, 0);
 		return;
 	}
 	datum_writer_put(source->writer,
@@ -89,6 +91,7 @@ put_field(const CompositeWriter *composite, int field, VectorBuilder *out)
 					 is_null, out);
 }
 
+/* Append a composite value as a struct. */
 static void
 write_composite(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 {
@@ -100,6 +103,7 @@ write_composite(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 		put_field(composite, i, vector_child(out, i));
 }
 
+/* Create the writer of a struct field; attribute is -1 if undeclared. */
 static DatumWriter *
 field_writer(const CompositeWriter *composite, int attribute,
 			 const LakeField *field, const char *name)
@@ -120,6 +124,10 @@ field_writer(const CompositeWriter *composite, int attribute,
 	return writer;
 }
 
+/*
+ * Match a composite type's attributes to a struct's fields by name.  Every
+ * attribute must match a different field.
+ */
 static CompositeWriter *
 create_composite(const LakeType *type, Oid row_oid, const char *name)
 {
@@ -148,7 +156,7 @@ create_composite(const LakeType *type, Oid row_oid, const char *name)
 		if (attributes[field] >= 0)
 			ereport(ERROR,
 					(errcode(ERRCODE_AMBIGUOUS_COLUMN),
-					 errmsg("two attributes of type %s are field \"%s\" of column \"%s\"",
+					 errmsg("more than one attribute of type %s matches field \"%s\" of column \"%s\"",
 							format_type_be(row_oid),
 							name_from_lake(type->fields[field].name), name)));
 		attributes[field] = i;
@@ -159,7 +167,7 @@ create_composite(const LakeType *type, Oid row_oid, const char *name)
 		composite->fields[i].writer = field_writer(composite, attributes[i],
 												   &type->fields[i], name);
 		if (attributes[i] < 0)
-			composite->fields[i].absent =
+			composite->fields[i].write_default =
 				write_default_vector(lake_arena_of(CurrentMemoryContext),
 									 &type->fields[i]);
 	}
@@ -185,6 +193,7 @@ typedef struct ArrayElements
 	int			next;
 } ArrayElements;
 
+/* Detoast an array and extract its elements. */
 static void
 open_array(const ArrayWriter *writer, Datum datum, ArrayElements *elements)
 {
@@ -196,7 +205,7 @@ open_array(const ArrayWriter *writer, Datum datum, ArrayElements *elements)
 					  &elements->nulls, &elements->count);
 }
 
-/* what a list cannot say would be lost */
+/* Reject dimensions and lower bounds that the list cannot represent. */
 static void
 check_shape(const DatumWriter *writer, ArrayType *array)
 {
@@ -207,18 +216,21 @@ check_shape(const DatumWriter *writer, ArrayType *array)
 	if (dimensions != writer->array->dimensions)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("array of column \"%s\" has %d dimensions, its lake type %d",
-						writer->name, dimensions, writer->array->dimensions)));
+				 errmsg("cannot store a %d-dimensional array in column \"%s\"",
+						dimensions, writer->name),
+				 errdetail("The column's Iceberg type requires a %d-dimensional array.",
+						   writer->array->dimensions)));
 	for (int i = 0; i < dimensions; i++)
 	{
 		if (ARR_LBOUND(array)[i] != 1)
 			ereport(ERROR,
 					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					 errmsg("array of column \"%s\" begins with subscript %d, which a list does not keep",
+					 errmsg("lower bound of array in column \"%s\" must be 1, not %d",
 							writer->name, ARR_LBOUND(array)[i])));
 	}
 }
 
+/* Append the next slice of the given dimension as a list, recursively. */
 static void
 put_list(const ArrayWriter *writer, ArrayElements *elements, int dimension,
 		 VectorBuilder *out)
@@ -242,6 +254,7 @@ put_list(const ArrayWriter *writer, ArrayElements *elements, int dimension,
 	}
 }
 
+/* Append an array as a list. */
 static void
 write_array(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 {
@@ -255,6 +268,7 @@ write_array(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 		put_list(writer->array, &elements, 0, out);
 }
 
+/* Append an array of (key, value) composites as a map. */
 static void
 write_map(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 {
@@ -274,6 +288,7 @@ write_map(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 	}
 }
 
+/* Are the elements at the given depth of nested lists required? */
 static bool
 is_element_required(const LakeType *list, int dimensions)
 {
@@ -282,6 +297,7 @@ is_element_required(const LakeType *list, int dimensions)
 	return list->fields[0].required;
 }
 
+/* Set up a writer from an array type to a list or map. */
 static void
 datum_writer_init_array(DatumWriter *writer, Oid array_oid, int32 typmod)
 {
@@ -302,7 +318,7 @@ datum_writer_init_array(DatumWriter *writer, Oid array_oid, int32 typmod)
 			.fields = fields
 		};
 
-		/* whatever the schema says: a map has no NULL keys */
+		/* Map keys cannot be NULL, regardless of the schema. */
 		fields[0].required = true;
 		array->entry = create_composite(&entry,
 										getBaseType(array->element_oid),
@@ -392,7 +408,7 @@ throw_not_writable(const LakeType *type, Oid type_oid, int32 typmod,
 
 	ereport(ERROR,
 			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-			 errmsg("cannot write column \"%s\" of type %s to lake type %s",
+			 errmsg("cannot write column \"%s\" of type %s as Iceberg type %s",
 					name, format_type_with_typemod(type_oid, typmod),
 					name_from_lake(lake_type_text(arena, type)))));
 }

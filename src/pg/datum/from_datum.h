@@ -16,7 +16,11 @@
 extern const LakeType *row_writer_declared_type(const LakeType *type,
 												Oid type_oid);
 
-/* for a pair of types that is writable; allocates in the current context */
+/*
+ * Create a writer from a PostgreSQL type to a lake type, in the current
+ * memory context.  type must outlive the writer; name is copied for use in
+ * messages.  Raises an error if the conversion is not supported.
+ */
 extern DatumWriter *datum_writer_create(const LakeType *type, bool required,
 										Oid type_oid, int32 typmod,
 										const char *name);

@@ -1,10 +1,10 @@
 /*
- * Scalar Datums to values of lake types: the reverse of convert_scalar.c.
+ * Appending scalar Datums to vectors; the inverse of to_datum_scalar.c.
  *
- * Exact or refused: what the lake type cannot hold is an error, though the
- * server's own casts would round or cut it.  One function a pair of types, which
- * a row calls for each of its columns, so the usual ones do little else than to
- * append.
+ * A value that the lake type cannot represent exactly raises an error, even
+ * where a PostgreSQL cast would round or truncate it.  This code runs for
+ * every value written, so each pair of types has a specialized WriteDatum
+ * function, listed in writer_kinds[].
  */
 #include "postgres.h"
 
@@ -34,6 +34,7 @@
 
 /* ---- errors ---- */
 
+/* Format a lake type for a message. */
 static const char *
 type_text(const LakeType *type)
 {
@@ -47,7 +48,7 @@ writer_throw_range(const char *name, const LakeType *type, const char *value)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE),
-			 errmsg("value %s of column \"%s\" does not fit lake type %s",
+			 errmsg("value %s in column \"%s\" cannot be represented in Iceberg type %s",
 					value, name, type_text(type))));
 }
 
@@ -56,7 +57,7 @@ throw_datetime(const DatumWriter *writer, const char *value)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_DATETIME_FIELD_OVERFLOW),
-			 errmsg("value %s of column \"%s\" does not fit lake type %s",
+			 errmsg("value %s in column \"%s\" cannot be represented in Iceberg type %s",
 					value, writer->name, type_text(writer->type))));
 }
 
@@ -129,7 +130,7 @@ write_int_from_int8(const DatumWriter *writer, Datum datum,
 	writer_put_integer(writer->name, writer->type, DatumGetInt64(datum), out);
 }
 
-/* integers that float8 holds are exact, others are none */
+/* Accept only whole numbers in the range of int32. */
 static void
 write_int_from_float8(const DatumWriter *writer, Datum datum,
 					  VectorBuilder *out)
@@ -144,7 +145,7 @@ write_int_from_float8(const DatumWriter *writer, Datum datum,
 	vector_append_i32(out, (int32) value);
 }
 
-/* NaN fits every float, a payload of it is kept by nobody */
+/* NaN is valid in both types; its payload need not be preserved. */
 void
 writer_put_float(const char *name, const LakeType *type, double value,
 				 VectorBuilder *out)
@@ -219,7 +220,7 @@ write_numeric(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 					   out);
 }
 
-/* up to 18 digits, usually in one or two groups of four */
+/* Fast path for decimals with a precision of at most 18. */
 static void
 write_short_decimal(const DatumWriter *writer, Datum datum,
 					VectorBuilder *out)
@@ -247,6 +248,7 @@ write_date(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 	vector_append_i32(out, date + DAYS_1970_TO_2000);
 }
 
+/* Accept only timestamps that fall on midnight. */
 static void
 write_date_from_timestamp(const DatumWriter *writer, Datum datum,
 						  VectorBuilder *out)
@@ -260,7 +262,7 @@ write_date_from_timestamp(const DatumWriter *writer, Datum datum,
 	vector_append_i32(out, (int32) (days + DAYS_1970_TO_2000));
 }
 
-/* a day of the lake has no 24:00:00 */
+/* PostgreSQL allows 24:00:00, but Iceberg does not. */
 static void
 write_time(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 {
@@ -271,6 +273,7 @@ write_time(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 	vector_append_i64(out, time);
 }
 
+/* Convert to microseconds since 1970, rejecting infinity and overflow. */
 static inline int64
 unix_usecs(const DatumWriter *writer, Timestamp timestamp)
 {
@@ -322,6 +325,7 @@ write_text(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 	writer_put_text(VARDATA_ANY(value), VARSIZE_ANY_EXHDR(value), out);
 }
 
+/* Fast path for text that needs no encoding conversion. */
 static void
 write_utf8(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 {
@@ -353,7 +357,7 @@ write_string_from_bytea(const DatumWriter *writer, Datum datum,
 	write_utf8(writer, PointerGetDatum(value), out);
 }
 
-/* the blanks that pad it mean nothing, as when it is cast to text */
+/* Strip trailing spaces, as the cast from char(n) to text does. */
 static void
 write_bpchar(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 {
@@ -380,7 +384,7 @@ writer_put_bytes(const char *name, const LakeType *type, LakeBytes bytes,
 				(errcode(bytes.len > (size_t) type->length ?
 						 ERRCODE_STRING_DATA_RIGHT_TRUNCATION :
 						 ERRCODE_STRING_DATA_LENGTH_MISMATCH),
-				 errmsg("value of %zu bytes of column \"%s\" does not fit lake type %s",
+				 errmsg("value of %zu bytes in column \"%s\" has the wrong length for Iceberg type %s",
 						bytes.len, name, type_text(type))));
 	vector_append_bytes(out, bytes);
 }
@@ -397,7 +401,7 @@ write_bytes(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 	writer_put_bytes(writer->name, writer->type, bytes, out);
 }
 
-/* ---- which writer ---- */
+/* ---- choosing a writer ---- */
 
 static const struct
 {
@@ -447,7 +451,7 @@ datum_writer_init_scalar(DatumWriter *writer, Oid base)
 			writer->write = writer_kinds[i].write;
 	}
 	if (writer->write == NULL)
-		elog(ERROR, "no writer of type %u to lake type %d", base, type->kind);
+		elog(ERROR, "no writer from type %u to lake type %d", base, type->kind);
 	if (writer->write == write_text && GetDatabaseEncoding() == PG_UTF8)
 		writer->write = write_utf8;
 	if (type->kind == LAKE_DECIMAL && type->precision <= 18)

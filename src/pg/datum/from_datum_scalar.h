@@ -1,5 +1,8 @@
 /*
- * Scalar Datums to values of lake types: the reverse of convert_scalar.c.
+ * Appending scalar Datums to vectors; the inverse of to_datum_scalar.c.
+ *
+ * The writer_put functions copy a value into out, and raise an error if the
+ * lake type cannot represent it exactly.  name is the column name to report.
  */
 #ifndef LAKE_FROM_DATUM_SCALAR_H
 #define LAKE_FROM_DATUM_SCALAR_H
@@ -10,24 +13,32 @@
 #include "types/row_buffer.h"
 #include "types/type.h"
 
+/*
+ * Set up a writer from the PostgreSQL base type to writer->type.  The pair
+ * must satisfy typemap_is_writable().
+ */
 extern void datum_writer_init_scalar(DatumWriter *writer, Oid base);
 
-/* "value 12 of column "a" does not fit lake type int": 22003 */
+/* Report that a number, given as text, does not fit the lake type. */
 extern _Noreturn void writer_throw_range(const char *name, const LakeType *type,
 										 const char *value);
 
-/* a decimal whose scaled value is exact, checked against the precision */
+/* Append a numeric as a decimal, int or long. */
 extern void writer_put_numeric(const char *name, const LakeType *type,
 							   Numeric numeric, VectorBuilder *out);
+
+/* Append an integer as an int or long. */
 extern void writer_put_integer(const char *name, const LakeType *type,
 							   int64 value, VectorBuilder *out);
+
+/* Append a floating-point number as a float or double. */
 extern void writer_put_float(const char *name, const LakeType *type,
 							 double value, VectorBuilder *out);
 
-/* text of the database's encoding */
+/* Append len bytes of text, converted from the database encoding to UTF-8. */
 extern void writer_put_text(const char *data, int len, VectorBuilder *out);
 
-/* checks the length of fixed: 22001 */
+/* Append a binary or fixed value, checking the length of the latter. */
 extern void writer_put_bytes(const char *name, const LakeType *type,
 							 LakeBytes bytes, VectorBuilder *out);
 

@@ -1,10 +1,11 @@
 /*
- * jsonb to nested values: the reverse of convert_json.c, and as it shows them.
+ * Writing jsonb values to nested lake types; the inverse of to_jsonb.c.
  *
- * A struct is an object, a list an array, a map an object if its keys are
- * strings, else an array of {"key", "value"} objects.  An object's key that is
- * no field of the struct is an error, since it would be lost; an absent one
- * gets its write-default, or NULL.  Scalars are what json_scalar.c makes of them.
+ * A struct requires an object and a list requires an array.  A map requires
+ * an object if its keys are strings, otherwise an array of {"key", "value"}
+ * objects.  A key that matches no struct field is an error, since its value
+ * would be lost.  A missing field is set to its write-default, or NULL.
+ * Scalars use the representations described in json_scalar.c.
  */
 #include "postgres.h"
 
@@ -27,14 +28,15 @@
 struct JsonWriter
 {
 	const LakeType *type;
-	const char *name;			/* of the column, with the path in it */
+	const char *name;			/* column name and field path, for messages */
 	bool		required;
-	const LakeVector *absent;	/* the write-default, or NULL */
-	bool		has_string_keys;	/* maps */
-	JsonWriter *children;		/* by the type's fields */
-	JsonbValue *keys;			/* their names */
+	const LakeVector *write_default;	/* NULL if there is none */
+	bool		has_string_keys;	/* is this a map with string keys? */
+	JsonWriter *children;		/* one per field of the type */
+	JsonbValue *keys;			/* field names, as jsonb strings */
 };
 
+/* Report a JSON value of the wrong kind for the lake type. */
 static pg_noinline void
 throw_kind(const JsonWriter *writer, const JsonbValue *json)
 {
@@ -42,11 +44,12 @@ throw_kind(const JsonWriter *writer, const JsonbValue *json)
 
 	ereport(ERROR,
 			(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-			 errmsg("jsonb %s of column \"%s\" is no value of lake type %s",
+			 errmsg("cannot convert jsonb %s in column \"%s\" to Iceberg type %s",
 					JsonbTypeName((JsonbValue *) json), writer->name,
 					name_from_lake(lake_type_text(arena, writer->type)))));
 }
 
+/* Report a JSON string that could not be parsed as the lake type. */
 static pg_noinline void
 throw_text(const JsonWriter *writer, const JsonbValue *json)
 {
@@ -54,7 +57,7 @@ throw_text(const JsonWriter *writer, const JsonbValue *json)
 
 	ereport(ERROR,
 			(errcode(ERRCODE_INVALID_TEXT_REPRESENTATION),
-			 errmsg("invalid value \"%s\" of column \"%s\" for lake type %s",
+			 errmsg("invalid value \"%s\" in column \"%s\" for Iceberg type %s",
 					pnstrdup(json->val.string.val, json->val.string.len),
 					writer->name,
 					name_from_lake(lake_type_text(arena, writer->type)))));
@@ -63,8 +66,8 @@ throw_text(const JsonWriter *writer, const JsonbValue *json)
 /* ---- scalars ---- */
 
 /*
- * Floats are rounded to the nearest, since what is shown is the shortest number
- * that reads back as the same.
+ * Append a JSON number.  Floats are rounded to the nearest value, because
+ * reading produces the shortest decimal that round-trips, not the exact one.
  */
 static void
 put_number(const JsonWriter *writer, const JsonbValue *json,
@@ -95,6 +98,7 @@ put_number(const JsonWriter *writer, const JsonbValue *json,
 	}
 }
 
+/* Does the JSON string equal text? */
 static bool
 is_text(const JsonbValue *json, const char *text)
 {
@@ -102,7 +106,7 @@ is_text(const JsonbValue *json, const char *text)
 		memcmp(json->val.string.val, text, json->val.string.len) == 0;
 }
 
-/* what numbers cannot say in JSON */
+/* Append NaN or an infinity, which JSON can represent only as a string. */
 static void
 put_special_float(const JsonWriter *writer, const JsonbValue *json,
 				  VectorBuilder *out)
@@ -142,6 +146,7 @@ put_time(const JsonWriter *writer, const JsonbValue *json,
 	vector_append_i64(out, usecs);
 }
 
+/* Append an ISO 8601 timestamp, in units of 10^-digits seconds. */
 static void
 put_timestamp(const JsonWriter *writer, const JsonbValue *json, int digits,
 			  bool zone, VectorBuilder *out)
@@ -166,6 +171,7 @@ put_uuid(const JsonWriter *writer, const JsonbValue *json,
 	vector_append_bytes(out, bytes);
 }
 
+/* Append a binary value given in bytea's hex format. */
 static void
 put_hex(const JsonWriter *writer, const JsonbValue *json, VectorBuilder *out)
 {
@@ -180,6 +186,7 @@ put_hex(const JsonWriter *writer, const JsonbValue *json, VectorBuilder *out)
 	writer_put_bytes(writer->name, writer->type, bytes, out);
 }
 
+/* Parse a JSON string according to the lake type, and append the value. */
 static void
 put_string(const JsonWriter *writer, const JsonbValue *json,
 		   VectorBuilder *out)
@@ -226,15 +233,16 @@ put_string(const JsonWriter *writer, const JsonbValue *json,
 static void put_value(const JsonWriter *writer, const JsonbValue *json,
 					  VectorBuilder *out);
 
+/* Append NULL, or raise an error if the field is required. */
 static void
-put_absent(const JsonWriter *writer, VectorBuilder *out)
+put_null(const JsonWriter *writer, VectorBuilder *out)
 {
 	if (writer->required)
 		writer_throw_null(writer->name);
 	vector_append_null(out);
 }
 
-/* a key of the object that is none of the writer's */
+/* Find and report a key of the object that matches no field. */
 static pg_noinline void
 throw_unknown_key(const JsonWriter *writer, JsonbContainer *object)
 {
@@ -253,15 +261,15 @@ throw_unknown_key(const JsonWriter *writer, JsonbContainer *object)
 		if (!is_known)
 			ereport(ERROR,
 					(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-					 errmsg("jsonb object of column \"%s\" has the key \"%s\", which is no field of it",
+					 errmsg("column \"%s\" has no field that matches jsonb key \"%s\"",
 							writer->name,
 							pnstrdup(json.val.string.val,
 									 json.val.string.len))));
 	}
-	elog(ERROR, "jsonb object of column \"%s\" repeats a key", writer->name);
+	elog(ERROR, "duplicate key in jsonb object of column \"%s\"", writer->name);
 }
 
-/* one value each to builders of the type's fields */
+/* Append the members of a struct or map entry to the children of out. */
 static void
 put_members(const JsonWriter *writer, JsonbContainer *object,
 			VectorBuilder *out)
@@ -277,11 +285,11 @@ put_members(const JsonWriter *writer, JsonbContainer *object,
 														key->val.string.len,
 														&buffer);
 
-		if (json == NULL && writer->children[i].absent != NULL)
-			vector_append_copy(vector_child(out, i), writer->children[i].absent,
+		if (json == NULL && writer->children[i].write_default != NULL)
+			vector_append_copy(vector_child(out, i), writer->children[i].write_default,
 							   0);
 		else if (json == NULL)
-			put_absent(&writer->children[i], vector_child(out, i));
+			put_null(&writer->children[i], vector_child(out, i));
 		else
 		{
 			found++;
@@ -292,6 +300,7 @@ put_members(const JsonWriter *writer, JsonbContainer *object,
 		throw_unknown_key(writer, object);
 }
 
+/* Append a JSON array as a list. */
 static void
 put_list(const JsonWriter *writer, JsonbContainer *array, VectorBuilder *out)
 {
@@ -309,6 +318,7 @@ put_list(const JsonWriter *writer, JsonbContainer *array, VectorBuilder *out)
 	}
 }
 
+/* Append a JSON object as a map with string keys. */
 static void
 put_object_map(const JsonWriter *writer, JsonbContainer *object,
 			   VectorBuilder *out)
@@ -327,6 +337,7 @@ put_object_map(const JsonWriter *writer, JsonbContainer *object,
 	}
 }
 
+/* Append an array of {"key", "value"} objects as a map. */
 static void
 put_entry_map(const JsonWriter *writer, JsonbContainer *array,
 			  VectorBuilder *out)
@@ -347,6 +358,7 @@ put_entry_map(const JsonWriter *writer, JsonbContainer *array,
 	}
 }
 
+/* Append an object or array, checking that it suits the lake type. */
 static void
 put_container(const JsonWriter *writer, const JsonbValue *json,
 			  VectorBuilder *out)
@@ -380,6 +392,7 @@ put_container(const JsonWriter *writer, const JsonbValue *json,
 	}
 }
 
+/* Append a JSON value of any kind. */
 static void
 put_value(const JsonWriter *writer, const JsonbValue *json,
 		  VectorBuilder *out)
@@ -389,7 +402,7 @@ put_value(const JsonWriter *writer, const JsonbValue *json,
 	switch (json->type)
 	{
 		case jbvNull:
-			put_absent(writer, out);
+			put_null(writer, out);
 			break;
 		case jbvBool:
 			if (writer->type->kind != LAKE_BOOLEAN)
@@ -406,11 +419,14 @@ put_value(const JsonWriter *writer, const JsonbValue *json,
 			put_container(writer, json, out);
 			break;
 		default:
-			elog(ERROR, "jsonb value of type %d", json->type);
+			elog(ERROR, "unexpected jsonb value type: %d", json->type);
 	}
 }
 
-/* a scalar is an array of one element in jsonb; none of them is nested */
+/*
+ * WriteDatum function for jsonb.  A top-level scalar is stored as a
+ * one-element array, so reject it before it can be mistaken for a list.
+ */
 static void
 write_json(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 {
@@ -426,6 +442,7 @@ write_json(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 	put_container(writer->json, &json, out);
 }
 
+/* Initialize the writer of a type and, recursively, those of its fields. */
 static void
 init_writer(JsonWriter *writer, const LakeType *type, bool required,
 			const char *name)
@@ -446,10 +463,10 @@ init_writer(JsonWriter *writer, const LakeType *type, bool required,
 			psprintf("%s.%s", name, name_from_lake(field->name));
 
 		json_set_string(&writer->keys[i], key);
-		/* whatever the schema says: a map has no NULL keys */
+		/* Map keys cannot be NULL, regardless of the schema. */
 		init_writer(&writer->children[i], field->type, field->required ||
 					(type->kind == LAKE_MAP && i == 0), child);
-		writer->children[i].absent =
+		writer->children[i].write_default =
 			write_default_vector(lake_arena_of(CurrentMemoryContext), field);
 	}
 	writer->has_string_keys = type->kind == LAKE_MAP &&

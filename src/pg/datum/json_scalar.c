@@ -1,11 +1,10 @@
 /*
- * Scalars as jsonb values: numbers exactly, everything that JSON has no notion
- * of as text.
+ * Representation of scalar lake values in jsonb.
  *
- * NaN and the infinities are the strings "NaN", "Infinity", "-Infinity"; dates
- * and times are ISO 8601 (a fraction without trailing zeros, +00:00 behind a
- * timestamp with time zone); bytes are hex as bytea shows them.  Values are
- * allocated in the current memory context.
+ * Numbers lose no precision, and types that JSON lacks become strings.
+ * Non-finite floats are "NaN", "Infinity" and "-Infinity".  Dates and times
+ * use ISO 8601, without trailing zeros in the fraction and with the suffix
+ * +00:00 for timestamptz.  Binary values use bytea's hex format.
  */
 #include "postgres.h"
 
@@ -24,6 +23,7 @@
 #include "types/type.h"
 #include "types/value.h"
 
+/* Store a copy of an ASCII string. */
 static void
 set_text(JsonbValue *json, const char *text)
 {
@@ -55,7 +55,7 @@ json_set_decimal(JsonbValue *json, LakeInt128 value, int scale)
 	numeric_build128(json->val.numeric, value, scale);
 }
 
-/* text is the shortest that reads back as the same float */
+/* Store a float; text is its shortest representation that round-trips. */
 static void
 set_float(JsonbValue *json, const char *text, double value)
 {
@@ -92,7 +92,6 @@ json_set_double(JsonbValue *json, double value)
 	set_float(json, text, value);
 }
 
-/* borrows the bytes where the database's encoding allows it */
 void
 json_set_string(JsonbValue *json, LakeBytes text)
 {
@@ -144,6 +143,7 @@ json_set_uuid(JsonbValue *json, const uint8 uuid[16])
 	set_text(json, text);
 }
 
+/* Format days since 1970 as YYYY-MM-DD, and return the length. */
 static int
 format_date(char *out, size_t size, int64 days)
 {
@@ -156,7 +156,7 @@ format_date(char *out, size_t size, int64 days)
 					(long long) (year < 0 ? -year : year), month, day);
 }
 
-/* ticks since midnight, 10^digits a second */
+/* Format a time of day, given in units of 10^-digits seconds. */
 static void
 format_time(char *out, size_t size, int64 ticks, int digits)
 {
@@ -215,6 +215,7 @@ json_set_timestamp(JsonbValue *json, int64 ticks, int digits, bool zone)
 	set_text(json, zone ? psprintf("%s+00:00", text) : text);
 }
 
+/* Store a value of one of the types that LakeValue holds as an integer. */
 static void
 set_integer_value(JsonbValue *json, LakeTypeKind kind, int64 value)
 {

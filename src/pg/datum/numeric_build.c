@@ -1,12 +1,14 @@
 /*
- * Scaled integers to numeric Datums and back, without numeric.c's arithmetic.
+ * Fast conversion between scaled integers and numeric Datums.
  *
- * numeric.c keeps its layout to itself, but the layout is on disk and so cannot
- * change: a varlena header, two bytes of sign, display scale and weight, then
- * base-10000 digits without leading or trailing zero digits.  Lake decimals
- * always fit this short form (NUMERIC_SHORT).  Building it takes 7-11 ns;
- * int64_div_fast_to_numeric takes 39-55 ns and numeric_in more than 200.
- * Assert-enabled builds compare every value with numeric_in's.
+ * The layout of numeric is private to PostgreSQL's numeric.c, but it is an
+ * on-disk format and therefore stable.  Lake decimals always fit the short
+ * form (NUMERIC_SHORT): a varlena header, two bytes of sign, display scale
+ * and weight, then base-10000 digits without leading or trailing zeros.
+ *
+ * Building that directly takes 7-11 ns, compared with 39-55 ns for
+ * int64_div_fast_to_numeric() and over 200 ns for numeric_in().
+ * Assert-enabled builds check every result against numeric_in().
  */
 #include "postgres.h"
 
@@ -18,7 +20,7 @@
 #include "pg/datum/value_from_datum.h"
 #include "pg/util/compat.h"
 
-/* header bits of numeric.c */
+/* Header bits, as defined in numeric.c */
 #define SIGN_MASK			0xC000
 #define SIGN_NEGATIVE		0x4000
 #define SIGN_SHORT			0x8000
@@ -30,7 +32,7 @@
 #define SHORT_WEIGHT_SIGN	0x0040
 #define SHORT_WEIGHT_MASK	0x003F
 
-/* 39 decimal digits, split anywhere into groups of four */
+/* Enough base-10000 digits for 39 decimal digits at any alignment */
 #define MAX_GROUPS			12
 
 #define POWER_1E16			UINT64CONST(10000000000000000)
@@ -45,6 +47,7 @@ typedef struct Groups
 
 static const int power10[] = {1, 10, 100, 1000, 10000};
 
+/* Append the base-10000 digits of value to groups. */
 static inline void
 split64(Groups *groups, uint64 value)
 {
@@ -55,11 +58,15 @@ split64(Groups *groups, uint64 value)
 	}
 }
 
-/* the digits that share a group with the decimal point's right neighbours */
+/*
+ * Groups are aligned at the decimal point, so the lowest one is partial
+ * unless the scale is a multiple of 4.  Move the last "odd" decimal digits of
+ * value into that group, padded with zeros, and return the remaining digits.
+ */
 static inline uint64
 split_odd64(Groups *groups, uint64 value, int odd)
 {
-	/* division by constants: several times as fast as by a variable */
+	/* Dividing by a constant is several times faster than by a variable. */
 	switch (odd)
 	{
 		case 1:
@@ -76,6 +83,7 @@ split_odd64(Groups *groups, uint64 value, int odd)
 	}
 }
 
+/* Write groups to dst as a short-form numeric, and return its size. */
 static inline size_t
 write_numeric(void *dst, const Groups *groups, bool negative, int scale)
 {
@@ -102,6 +110,7 @@ write_numeric(void *dst, const Groups *groups, bool negative, int scale)
 	return size;
 }
 
+/* Assert that numeric_in() produces the same bytes. */
 static void
 assert_equals_server(const void *numeric, LakeInt128 value, int scale)
 {
@@ -153,7 +162,7 @@ numeric_build128(void *dst, LakeInt128 value, int scale)
 					  (unsigned) power10[4 - odd]);
 		magnitude /= (unsigned) power10[odd];
 	}
-	/* four groups a division: the 128-bit one is the expensive part */
+	/* 128-bit division is slow, so extract four groups at a time. */
 	while (magnitude > PG_UINT64_MAX)
 	{
 		uint64		low = (uint64) (magnitude % POWER_1E16);
@@ -176,12 +185,12 @@ numeric_build128(void *dst, LakeInt128 value, int scale)
 typedef struct NumericParts
 {
 	bool		negative;
-	int			weight;			/* of the first digit, in base 10000 */
+	int			weight;			/* base-10000 exponent of the first digit */
 	int			count;
 	const int16 *digits;
 } NumericParts;
 
-/* false for NaN and the infinities */
+/* Decode a numeric's header.  Returns false for NaN and the infinities. */
 static inline bool
 numeric_parts(const void *numeric, uint16 *header, NumericParts *parts)
 {
@@ -213,7 +222,7 @@ numeric_parts(const void *numeric, uint16 *header, NumericParts *parts)
 	return true;
 }
 
-/* appends a digit of the base; false when the result would pass 10^38 */
+/* Append a digit in the given base; false if value * base exceeds 10^38. */
 static bool
 push_digit(LakeInt128 *value, int base, int digit)
 {
@@ -224,14 +233,15 @@ push_digit(LakeInt128 *value, int base, int digit)
 }
 
 /*
- * |numeric| * 10^scale, rounded toward zero; false when it is out of reach.
+ * Compute abs(numeric) * 10^scale, rounded toward zero, and set
+ * *has_remainder if that is inexact.  Returns false on overflow.
  */
 static bool
 scale_magnitude(const NumericParts *parts, int scale, LakeInt128 *value,
-				bool *has_rest)
+				bool *has_remainder)
 {
 	*value = 0;
-	*has_rest = false;
+	*has_remainder = false;
 	if (parts->count == 0)
 		return true;
 	for (int i = 0;; i++)
@@ -250,21 +260,21 @@ scale_magnitude(const NumericParts *parts, int scale, LakeInt128 *value,
 				return false;
 			if (exponent < 4 && i + 1 >= parts->count)
 			{
-				/* the places between this digit and the scaled unit */
+				/* Pad with zeros down to the units place. */
 				return push_digit(value, power10[exponent], 0);
 			}
 		}
 		else if (exponent > -4)
 		{
-			/* the digit straddles the scaled unit */
+			/* The scaled decimal point falls within this digit. */
 			int			cut = power10[-exponent];
 
 			if (!push_digit(value, 10000 / cut, digit / cut))
 				return false;
-			*has_rest |= digit % cut != 0;
+			*has_remainder |= digit % cut != 0;
 		}
 		else
-			*has_rest |= digit != 0;
+			*has_remainder |= digit != 0;
 	}
 }
 
@@ -273,20 +283,20 @@ numeric_to_scaled(Numeric numeric, int scale, LakeInt128 *value)
 {
 	NumericParts parts;
 	uint16		header;
-	bool		has_rest;
+	bool		has_remainder;
 
 	/* PostgreSQL sorts NaN above everything, like infinity */
 	if (!numeric_parts(numeric, &header, &parts))
 		return (header & SPECIAL_MASK) == SPECIAL_NEG_INF ?
 			VALUE_BELOW : VALUE_ABOVE;
-	if (!scale_magnitude(&parts, scale, value, &has_rest))
+	if (!scale_magnitude(&parts, scale, value, &has_remainder))
 		return parts.negative ? VALUE_BELOW : VALUE_ABOVE;
 	if (parts.negative)
-		*value = -*value - has_rest;
-	return has_rest ? VALUE_BETWEEN : VALUE_EXACT;
+		*value = -*value - has_remainder;
+	return has_remainder ? VALUE_BETWEEN : VALUE_EXACT;
 }
 
-/* what is left of a digit below the scaled unit must be nothing */
+/* Append the leading part of a digit, digit / cut; false if inexact. */
 static inline bool
 push_last_digit64(uint64 *value, int digit, int cut)
 {
@@ -300,7 +310,7 @@ numeric_to_scaled64(const struct varlena *numeric, int scale, int64 *value)
 	NumericParts parts;
 	uint16		header;
 	uint64		magnitude = 0;
-	int			exponent;		/* of the current digit's last place */
+	int			exponent;		/* decimal exponent of the digit's last place */
 
 	if (unlikely(!numeric_parts(numeric, &header, &parts)))
 		return false;
@@ -317,7 +327,7 @@ numeric_to_scaled64(const struct varlena *numeric, int scale, int64 *value)
 		else if (!push_last_digit64(&magnitude, digit, power10[-exponent]))
 			return false;
 	}
-	/* places between the last digit and the scaled unit */
+	/* Pad with zeros down to the units place. */
 	if (parts.count > 0)
 		for (exponent += 4; exponent > 0; exponent -= Min(exponent, 4))
 		{

@@ -1,5 +1,5 @@
 /*
- * Scaled integers to numeric Datums and back, without numeric.c's arithmetic.
+ * Fast conversion between scaled integers and numeric Datums.
  */
 #ifndef LAKE_NUMERIC_BUILD_H
 #define LAKE_NUMERIC_BUILD_H
@@ -8,27 +8,31 @@
 
 #include "pg/datum/value_from_datum.h"
 
-/* room for any numeric that is built from 64 or 128 bits, 8-byte aligned */
+/* Buffer sizes for the functions below, rounded up to a multiple of 8 */
 #define NUMERIC_BUILD64_SIZE	24
 #define NUMERIC_BUILD128_SIZE	32
 
 /*
- * Writes value / 10^scale, 0 <= scale <= 38, as a numeric with a four-byte
- * header to dst; returns its size.
+ * Write value / 10^scale, where 0 <= scale <= 38, to dst as a numeric with a
+ * four-byte varlena header.  Returns its size in bytes.
  */
 extern size_t numeric_build64(void *dst, int64 value, int scale);
+
+/* Like numeric_build64(), for a 128-bit unscaled value. */
 extern size_t numeric_build128(void *dst, LakeInt128 value, int scale);
 
 /*
- * floor(numeric * 10^scale), and whether that is exact.  BELOW and ABOVE are
- * beyond 10^38; NaN and infinity are ABOVE.
+ * Set *value to floor(numeric * 10^scale) and return VALUE_EXACT or
+ * VALUE_BETWEEN.  On overflow (beyond about 10^38) and for infinities, return
+ * VALUE_BELOW or VALUE_ABOVE instead.  NaN counts as VALUE_ABOVE.
  */
 extern ValueFit numeric_to_scaled(Numeric numeric, int scale,
 								  LakeInt128 *value);
 
 /*
- * The same for a numeric with any header that is exact and has at most 18
- * digits then; false for every other one, and maybe for some of those.
+ * Fast path of numeric_to_scaled() for exact results of at most 18 digits.
+ * The numeric can have a short varlena header.  A false result does not prove
+ * that the value does not fit; fall back to numeric_to_scaled().
  */
 extern bool numeric_to_scaled64(const struct varlena *numeric, int scale,
 								int64 *value);

@@ -20,6 +20,7 @@
 #include "types/type.h"
 #include "types/vector.h"
 
+/* ConvertRows function for jsonb columns. */
 static void
 json_rows(ColumnConverter *converter, const LakeVector *vector,
 		  const uint32 *selection, uint32 count, MemoryContext context,
@@ -31,11 +32,12 @@ json_rows(ColumnConverter *converter, const LakeVector *vector,
 		if (!nulls[i])
 			values[i] = json_converter_make(converter->json, vector,
 											selection[i], context);
-		if (!converter_has_room(converter, values[i], i))
+		if (!converter_charge_row(converter, values[i], i))
 			break;
 	}
 }
 
+/* Raise an error unless the lake type can be read as the column's type. */
 static void
 check_readable(const LakeType *type, Oid type_oid, int32 typmod,
 			   const char *column_name)
@@ -51,16 +53,17 @@ check_readable(const LakeType *type, Oid type_oid, int32 typmod,
 	if (declaration == NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("column \"%s\" has lake type %s, which is not supported",
+				 errmsg("column \"%s\" has Iceberg type %s, which is not supported",
 						column_name, lake_name)));
 	ereport(ERROR,
 			(errcode(ERRCODE_DATATYPE_MISMATCH),
-			 errmsg("column \"%s\" of type %s cannot show lake type %s",
-					column_name, format_type_with_typemod(type_oid, typmod),
-					lake_name),
+			 errmsg("cannot read Iceberg type %s as %s in column \"%s\"",
+					lake_name, format_type_with_typemod(type_oid, typmod),
+					column_name),
 			 errhint("Declare the column as %s.", declaration)));
 }
 
+/* Return the vector layout of a nested type or variant. */
 static VectorLayout
 nested_layout(const LakeType *type)
 {
@@ -70,11 +73,12 @@ nested_layout(const LakeType *type)
 			return VECTOR_LIST;
 		case LAKE_MAP:
 			return VECTOR_MAP;
-		default:				/* variants are structs too */
+		default:				/* A variant is also stored as a struct. */
 			return VECTOR_STRUCT;
 	}
 }
 
+/* Set up the conversion of a list or map to an array type. */
 static void
 converter_init_array(ColumnConverter *converter, MemoryContext context,
 					 Oid array_oid, int32 typmod)
@@ -104,6 +108,7 @@ converter_init_array(ColumnConverter *converter, MemoryContext context,
 	converter->domain_parts = list_copy(array->element->domain_parts);
 }
 
+/* Match an attribute to a struct field by name, and create its converter. */
 static void
 init_attribute(ColumnConverter *converter, MemoryContext context,
 			   Form_pg_attribute attribute, Oid row_oid)
@@ -127,6 +132,7 @@ init_attribute(ColumnConverter *converter, MemoryContext context,
 										  slot->converter->domain_parts);
 }
 
+/* Set up the conversion of a struct to a composite type. */
 static void
 converter_init_row(ColumnConverter *converter, MemoryContext context,
 				   Oid row_oid)

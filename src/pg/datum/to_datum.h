@@ -8,8 +8,9 @@
 #include "types/type.h"
 
 /*
- * Throws 0A000 or 42804, naming column and types, when the pair is not
- * readable.
+ * Create, in context, a converter from a lake type to a PostgreSQL type.
+ * type must outlive the converter; column_name is copied for use in messages.
+ * Raises an error if the conversion is not supported.
  */
 extern ColumnConverter *column_converter_create(MemoryContext context,
 												const LakeType *type,
@@ -19,7 +20,7 @@ extern ColumnConverter *column_converter_create(MemoryContext context,
 /* Returns whether conversion evaluates domain constraints, at any depth. */
 extern bool column_converter_checks_domains(const ColumnConverter *converter);
 
-/* Turns those checks off, for values that no query result depends on. */
+/* Disables domain checks, for values that no query result depends on. */
 extern void column_converter_ignore_domains(ColumnConverter *converter);
 
 #endif							/* LAKE_TO_DATUM_H */

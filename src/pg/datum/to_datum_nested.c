@@ -1,10 +1,10 @@
 /*
- * Lists and maps as arrays, structs as composites.
+ * Conversion of lists and maps to arrays, and of structs to composite types.
  *
- * A batch goes down column by column: the elements of all its lists, or an
- * attribute of all its structs, are converted by one call, and the arrays and
- * rows are put together last.  Attributes are found by name when the converter
- * is made, once a scan; a map is a list of structs of key and value.
+ * A batch is processed one child vector at a time: the elements of all its
+ * lists, or one field of all its structs, are converted together, and the
+ * arrays or tuples are assembled afterwards.  A map is treated as a list of
+ * (key, value) structs.
  */
 #include "postgres.h"
 
@@ -22,11 +22,11 @@
 #include "types/type.h"
 #include "types/vector.h"
 
-/* the extent of one row's array */
+/* Dimensions and element range of one row's array */
 typedef struct ArrayShape
 {
 	int			lengths[MAXDIM];
-	/* the elements, [first, end) of the innermost vector */
+	/* The elements are rows [first, end) of the innermost vector. */
 	uint32		first;
 	uint32		end;
 } ArrayShape;
@@ -38,13 +38,16 @@ throw_shape(const ColumnConverter *converter, const char *detail)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_ARRAY_SUBSCRIPT_ERROR),
-			 errmsg("column \"%s\" has a list of lists that is no rectangular array",
+			 errmsg("cannot convert nested list in column \"%s\" to a multidimensional array",
 					converter->column_name),
 			 errdetail("%s", detail),
 			 errhint("Declare the column as jsonb.")));
 }
 
-/* the length that all lists of [first, end) have */
+/*
+ * Return the length of the inner lists [first, end).  To form an array
+ * dimension, they must be non-null, nonempty and equally long.
+ */
 static uint32
 common_length(const ColumnConverter *converter, const LakeVector *lists,
 			  uint32 first, uint32 end)
@@ -66,6 +69,7 @@ common_length(const ColumnConverter *converter, const LakeVector *lists,
 	return length;
 }
 
+/* Compute the array shape of one non-null row. */
 static void
 find_shape(const ColumnConverter *converter, const LakeVector *vector,
 		   uint32 row, ArrayShape *shape)
@@ -85,7 +89,10 @@ find_shape(const ColumnConverter *converter, const LakeVector *vector,
 	}
 }
 
-/* the vector that elements are in; entries: room for that of a map's */
+/*
+ * Return the vector that holds the array elements.  For a map, this is a
+ * struct vector of keys and values, which is built in *entries.
+ */
 static const LakeVector *
 element_vector(const ColumnConverter *converter, const LakeVector *vector,
 			   LakeVector *entries)
@@ -112,8 +119,8 @@ element_vector(const ColumnConverter *converter, const LakeVector *vector,
 }
 
 /*
- * Shapes of the first rows, as many as have room for the Datums of their
- * elements; returns how many.
+ * Compute the shapes of the selected rows, until their elements' Datums
+ * exhaust the memory budget.  Returns the number of rows processed.
  */
 static uint32
 find_shapes(const ColumnConverter *converter, const LakeVector *vector,
@@ -123,7 +130,7 @@ find_shapes(const ColumnConverter *converter, const LakeVector *vector,
 	*element_count = 0;
 	for (uint32 i = 0; i < count; i++)
 	{
-		if (*element_count * sizeof(Datum) >= converter->room && i > 0)
+		if (*element_count * sizeof(Datum) >= converter->budget && i > 0)
 			return i;
 		CHECK_FOR_INTERRUPTS();
 		shapes[i].first = shapes[i].end = 0;
@@ -134,6 +141,7 @@ find_shapes(const ColumnConverter *converter, const LakeVector *vector,
 	return count;
 }
 
+/* Build an array from converted elements. */
 static Datum
 make_array(const ArrayConverter *array, ArrayShape *shape, Datum *values,
 		   bool *nulls)
@@ -196,7 +204,7 @@ convert_array_rows(ColumnConverter *converter, const LakeVector *vector,
 								   element_nulls);
 		element_values += shapes[i].end - shapes[i].first;
 		element_nulls += shapes[i].end - shapes[i].first;
-		if (!converter_has_room(converter, values[i], i))
+		if (!converter_charge_row(converter, values[i], i))
 			break;
 	}
 	MemoryContextSwitchTo(caller);
@@ -205,8 +213,8 @@ convert_array_rows(ColumnConverter *converter, const LakeVector *vector,
 /* ---- composites ---- */
 
 /*
- * Converts the attributes of the present rows, the first of them that there is
- * room for; returns how many.
+ * Convert the attributes of the non-null rows listed in present, dividing the
+ * memory budget among them.  Returns the number of complete rows.
  */
 static uint32
 convert_attributes(ColumnConverter *converter, const LakeVector *vector,
@@ -224,13 +232,14 @@ convert_attributes(ColumnConverter *converter, const LakeVector *vector,
 		count = column_converter_convert(attribute->converter,
 										 vector->children[attribute->field],
 										 present, count,
-										 converter->room / row->attribute_count,
+										 converter->budget / row->attribute_count,
 										 context, attribute->values,
 										 attribute->nulls);
 	}
 	return count;
 }
 
+/* Build a composite Datum from the converted attributes at index. */
 static Datum
 make_row(const RowConverter *row, uint32 index)
 {
@@ -274,7 +283,7 @@ convert_composite_rows(ColumnConverter *converter, const LakeVector *vector,
 				break;
 			values[i] = make_row(converter->row, next++);
 		}
-		if (!converter_has_room(converter, values[i], i))
+		if (!converter_charge_row(converter, values[i], i))
 			break;
 	}
 	MemoryContextSwitchTo(caller);

@@ -1,5 +1,5 @@
 /*
- * Lists and maps as arrays, structs as composites.
+ * Conversion of lists and maps to arrays, and of structs to composite types.
  */
 #ifndef LAKE_TO_DATUM_NESTED_H
 #define LAKE_TO_DATUM_NESTED_H
@@ -13,7 +13,7 @@
 struct ArrayConverter
 {
 	ColumnConverter *element;
-	LakeType	entry;			/* of a map: the struct of key and value */
+	LakeType	entry;			/* for a map, the (key, value) struct */
 	int			dimensions;
 	Oid			element_oid;
 	int16		element_len;
@@ -26,7 +26,7 @@ typedef struct RowAttribute
 	int			attribute;		/* index in the tuple */
 	int			field;			/* index in the struct */
 	ColumnConverter *converter;
-	/* of the current call */
+	/* Converted values of the current batch */
 	Datum	   *values;
 	bool	   *nulls;
 } RowAttribute;
@@ -36,7 +36,7 @@ struct RowConverter
 	TupleDesc	desc;
 	int			attribute_count;
 	RowAttribute *attributes;
-	/* one row's, NULL where no attribute is shown */
+	/* Workspace for one row; dropped attributes stay NULL */
 	Datum	   *values;
 	bool	   *nulls;
 };

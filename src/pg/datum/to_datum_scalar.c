@@ -1,10 +1,10 @@
 /*
- * Scalars of column vectors to Datums.
+ * Conversion of scalar column vectors to Datums.
  *
- * One loop a type: by-value Datums are computed in place, by-reference ones of
- * a batch share one allocation.  What a dictionary vector repeats is made once
- * an entry, when a row first needs it, and kept until the column meets another
- * dictionary.
+ * Each pair of types has a specialized loop, listed in converter_kinds[].
+ * The pass-by-reference Datums of a batch share one allocation.  Those types
+ * also have a function that builds a single Datum, which converter.c uses to
+ * convert each dictionary entry only once.
  */
 #include "postgres.h"
 
@@ -37,7 +37,7 @@ typedef struct ConverterKind
 	LakeTypeKind kind;
 	Oid			oid;
 	VectorLayout layout;
-	/* by-value types: every row; by-reference ones: rows without dictionary */
+	/* For by-reference types, this is not called on dictionary vectors. */
 	ConvertRows convert;
 	MakeDatum	make;			/* by-reference types only */
 } ConverterKind;
@@ -64,6 +64,7 @@ int4_datum(int64 value)
 	return Int32GetDatum((int32) value);
 }
 
+/* Convert days since 1970 to a date, checking the range. */
 static inline Datum
 date_datum(int64 days)
 {
@@ -94,6 +95,7 @@ throw_timestamp_range(int64 value, const char *unit)
 			   (long long) value, unit);
 }
 
+/* Convert microseconds since 1970 to a timestamp, checking the range. */
 static inline Datum
 timestamp_datum(int64 usecs)
 {
@@ -105,6 +107,7 @@ timestamp_datum(int64 usecs)
 	return TimestampGetDatum(timestamp);
 }
 
+/* Convert nanoseconds since 1970, subject to lakefdw.truncate_nanoseconds. */
 static inline Datum
 timestamp_ns_datum(int64 nanos)
 {
@@ -129,7 +132,9 @@ date_as_timestamp_datum(int64 days)
 }
 
 /*
- * Defines the loop of a by-value type around one expression of "value".
+ * Define the ConvertRows function of a pass-by-value type.  source is the C
+ * type of the vector's values, and datum is an expression that converts
+ * "value".
  */
 #define BY_VALUE_ROWS(name, source, datum) \
 static void \
@@ -217,8 +222,8 @@ build_uuid(const ColumnConverter *converter, void *dst, LakeBytes value)
 }
 
 /*
- * Defines, for a type whose Datums have a bounded size, the loop over rows
- * without dictionary, which share one allocation, and the maker of one Datum.
+ * Define the ConvertRows and MakeDatum functions of a pass-by-reference type.
+ * build writes one value of at most size bytes.
  */
 #define FIXED_SIZE_ROWS(name, source, size, build) \
 static void \
@@ -255,12 +260,13 @@ FIXED_SIZE_ROWS(decimal64, int64, NUMERIC_BUILD64_SIZE, build_decimal64)
 FIXED_SIZE_ROWS(decimal128, LakeInt128, NUMERIC_BUILD128_SIZE, build_decimal128)
 FIXED_SIZE_ROWS(uuid, LakeBytes, UUID_LEN, build_uuid)
 
+/* Return a value's size including the varlena header, checking the limit. */
 static inline Size
 varlena_size(LakeBytes value)
 {
 	if (unlikely(value.len > MaxAllocSize - VARHDRSZ))
 		lake_throw(LAKE_ERROR_LIMIT,
-				   "value of %zu bytes is larger than a field may be",
+				   "value of %zu bytes exceeds the maximum field size",
 				   value.len);
 	return value.len + VARHDRSZ;
 }
@@ -273,6 +279,7 @@ build_varlena(void *dst, LakeBytes value)
 		memcpy(VARDATA(dst), value.data, value.len);
 }
 
+/* Copy byte strings to varlenas until the memory budget is exhausted. */
 static void
 bytes_rows(ColumnConverter *converter, const LakeVector *vector,
 		   const uint32 *selection, uint32 count, MemoryContext context,
@@ -284,7 +291,7 @@ bytes_rows(ColumnConverter *converter, const LakeVector *vector,
 
 	converter->done = 0;
 	while (converter->done < count &&
-		   (total < converter->room || converter->done == 0))
+		   (total < converter->budget || converter->done == 0))
 	{
 		uint32		i = converter->done++;
 
@@ -319,8 +326,8 @@ bytes_make(const ColumnConverter *converter, const void *value)
 }
 
 /*
- * A word of eight bytes at a time finds most text to be plain ASCII without
- * NUL; the test may take a harmless word for a harmful one, never the reverse.
+ * Is the text ASCII without NUL?  This tests eight bytes at a time, and lets
+ * most strings skip full UTF-8 validation.
  */
 static inline bool
 text_is_plain(LakeBytes text)
@@ -352,6 +359,7 @@ text_check(LakeBytes text)
 				   "text value is not valid UTF-8 or contains a NUL");
 }
 
+/* ConvertRows function for strings in a UTF-8 database. */
 static void
 text_rows(ColumnConverter *converter, const LakeVector *vector,
 		  const uint32 *selection, uint32 count, MemoryContext context,
@@ -367,6 +375,7 @@ text_rows(ColumnConverter *converter, const LakeVector *vector,
 	bytes_rows(converter, vector, selection, count, context, values, nulls);
 }
 
+/* Validate one string and convert it to the database encoding. */
 static Datum
 text_make(const ColumnConverter *converter, const void *value)
 {
@@ -384,9 +393,9 @@ text_make(const ColumnConverter *converter, const void *value)
 	return PointerGetDatum(cstring_to_text(converted));
 }
 
-/* one Datum after the other, for types whose rows have no loop of their own */
+/* Convert rows one at a time; used if the database encoding is not UTF-8. */
 static void
-made_rows(ColumnConverter *converter, const LakeVector *vector,
+generic_rows(ColumnConverter *converter, const LakeVector *vector,
 		  const uint32 *selection, uint32 count, MemoryContext context,
 		  Datum *values, const bool *nulls)
 {
@@ -396,13 +405,13 @@ made_rows(ColumnConverter *converter, const LakeVector *vector,
 	{
 		values[i] = nulls[i] ? 0 :
 			converter->make(converter, vector_value(vector, selection[i]));
-		if (!converter_has_room(converter, values[i], i))
+		if (!converter_charge_row(converter, values[i], i))
 			break;
 	}
 	MemoryContextSwitchTo(caller);
 }
 
-/* ---- which converter ---- */
+/* ---- choosing a converter ---- */
 
 static const ConverterKind converter_kinds[] = {
 	{LAKE_BOOLEAN, BOOLOID, VECTOR_BOOL, bool_rows, NULL},
@@ -420,7 +429,7 @@ static const ConverterKind converter_kinds[] = {
 	{LAKE_FLOAT, FLOAT4OID, VECTOR_F32, float_rows, NULL},
 	{LAKE_FLOAT, FLOAT8OID, VECTOR_F32, float_as_float8_rows, NULL},
 	{LAKE_DOUBLE, FLOAT8OID, VECTOR_F64, double_rows, NULL},
-	/* the first of the two is taken up to precision 18 */
+	/* Decimals use 64 bits up to precision 18, otherwise 128 bits. */
 	{LAKE_DECIMAL, NUMERICOID, VECTOR_I64, decimal64_rows, decimal64_make},
 	{LAKE_DECIMAL, NUMERICOID, VECTOR_I128, decimal128_rows, decimal128_make},
 	{LAKE_DATE, DATEOID, VECTOR_I32, date_rows, NULL},
@@ -439,6 +448,7 @@ static const ConverterKind converter_kinds[] = {
 	{LAKE_BINARY, BYTEAOID, VECTOR_BYTES, bytes_rows, bytes_make},
 };
 
+/* Look up the converter for a pair of types, which must exist. */
 static const ConverterKind *
 find_kind(const LakeType *type, Oid oid)
 {
@@ -453,7 +463,7 @@ find_kind(const LakeType *type, Oid oid)
 			continue;
 		return kind;
 	}
-	elog(ERROR, "no converter of lake type %d to type %u", type->kind, oid);
+	elog(ERROR, "no converter from lake type %d to type %u", type->kind, oid);
 }
 
 void
@@ -466,7 +476,7 @@ converter_init_scalar(ColumnConverter *converter, MemoryContext context, Oid bas
 	converter->convert = kind->convert;
 	converter->make = kind->make;
 	if (type->kind == LAKE_STRING && GetDatabaseEncoding() != PG_UTF8)
-		converter->convert = made_rows;
+		converter->convert = generic_rows;
 	if (kind->layout == VECTOR_I64 && type->kind == LAKE_DECIMAL)
 		converter->decimal_limit = (int64) decimal_power10(type->precision);
 	if (kind->make != NULL)

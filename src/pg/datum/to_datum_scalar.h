@@ -1,15 +1,19 @@
 /*
- * Scalars of column vectors to Datums.
+ * Conversion of scalar column vectors to Datums.
  */
 #ifndef LAKE_TO_DATUM_SCALAR_H
 #define LAKE_TO_DATUM_SCALAR_H
 
 #include "pg/datum/converter.h"
 
-/* throws 22021 unless text is valid UTF-8 without NUL */
+/* Throw ENCODING unless text is valid UTF-8 and contains no NUL. */
 extern void text_check(LakeBytes text);
 
-/* for a scalar type shown as the base type, which is readable */
+/*
+ * Set up the conversion of converter->type to the PostgreSQL base type.  The
+ * pair must satisfy typemap_is_readable().  context owns the dictionary
+ * cache.
+ */
 extern void converter_init_scalar(ColumnConverter *converter,
 								  MemoryContext context, Oid base);
 

@@ -1,9 +1,10 @@
 /*
- * Nested values as jsonb.
+ * Conversion of nested types and variants to jsonb.
  *
- * A struct is an object; a list an array; a map an object if its keys are
- * strings, else an array of {"key", "value"} objects.  As in every jsonb object
- * the last of equal keys wins.  Scalars are json_scalar.c's.
+ * A struct becomes an object and a list becomes an array.  A map becomes an
+ * object if its keys are strings, otherwise an array of {"key", "value"}
+ * objects.  As usual in jsonb, an object keeps only the last of duplicate
+ * keys.  See json_scalar.c for the representation of scalars.
  */
 #include "postgres.h"
 
@@ -20,14 +21,15 @@
 struct JsonConverter
 {
 	const LakeType *type;
-	bool		has_string_keys;	/* maps */
-	/* by the type's fields */
+	bool		has_string_keys;	/* is this a map with string keys? */
+	/* One entry per field of the type */
 	JsonConverter *children;
 	JsonbValue *names;
-	/* the root only: reset a row */
+	/* Reset for each row; set only in the top-level converter */
 	MemoryContext work;
 };
 
+/* Initialize the converter of a type and, recursively, of its fields. */
 static void
 init_converter(JsonConverter *converter, const LakeType *type)
 {
@@ -62,7 +64,7 @@ json_converter_create(MemoryContext context, const LakeType *type)
 	return converter;
 }
 
-/* layouts are the batch's contract; decimals come in two */
+/* Convert one scalar.  The type implies the layout, except for decimals. */
 static void
 set_scalar(const LakeType *type, VectorLayout layout, const void *value,
 		   JsonbValue *json)
@@ -118,7 +120,7 @@ set_scalar(const LakeType *type, VectorLayout layout, const void *value,
 			json_set_bytes(json, *(const LakeBytes *) value);
 			break;
 		default:
-			elog(ERROR, "lake type %d is no scalar", type->kind);
+			elog(ERROR, "lake type %d is not a scalar type", type->kind);
 	}
 }
 
@@ -127,6 +129,7 @@ static JsonbValue *push_value(const JsonConverter *converter,
 							  JsonbParseState **state,
 							  JsonbIteratorToken token);
 
+/* Add a struct as an object. */
 static JsonbValue *
 push_struct(const JsonConverter *converter, const LakeVector *vector,
 			uint32 row, JsonbParseState **state)
@@ -141,6 +144,7 @@ push_struct(const JsonConverter *converter, const LakeVector *vector,
 	return pushJsonbValue(state, WJB_END_OBJECT, NULL);
 }
 
+/* Add a list as an array. */
 static JsonbValue *
 push_list(const JsonConverter *converter, const LakeVector *vector,
 		  uint32 row, JsonbParseState **state)
@@ -152,6 +156,7 @@ push_list(const JsonConverter *converter, const LakeVector *vector,
 	return pushJsonbValue(state, WJB_END_ARRAY, NULL);
 }
 
+/* Add a map with string keys as an object. */
 static JsonbValue *
 push_object_map(const JsonConverter *converter, const LakeVector *vector,
 				uint32 row, JsonbParseState **state)
@@ -173,6 +178,7 @@ push_object_map(const JsonConverter *converter, const LakeVector *vector,
 	return pushJsonbValue(state, WJB_END_OBJECT, NULL);
 }
 
+/* Add a map as an array of {"key", "value"} objects. */
 static JsonbValue *
 push_entry_map(const JsonConverter *converter, const LakeVector *vector,
 			   uint32 row, JsonbParseState **state)
@@ -193,8 +199,8 @@ push_entry_map(const JsonConverter *converter, const LakeVector *vector,
 }
 
 /*
- * What writers shredded into typed_value has no type here, so such rows are
- * refused.
+ * Add a variant.  Shredded values are not supported, because the type of
+ * typed_value is not known here.
  */
 static JsonbValue *
 push_variant(const LakeVector *vector, uint32 row, JsonbParseState **state,
@@ -207,7 +213,7 @@ push_variant(const LakeVector *vector, uint32 row, JsonbParseState **state,
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
 				   "shredded variant values are not supported");
 	if (vector_is_null(metadata, row))
-		lake_throw(LAKE_ERROR_CORRUPT, "variant without metadata");
+		lake_throw(LAKE_ERROR_CORRUPT, "variant value has no metadata");
 	if (vector_is_null(value, row))
 	{
 		JsonbValue *null = palloc0(sizeof *null);
@@ -220,6 +226,10 @@ push_variant(const LakeVector *vector, uint32 row, JsonbParseState **state,
 						*(const LakeBytes *) vector_value(value, row));
 }
 
+/*
+ * Add one row of a vector to the jsonb under construction.  token is
+ * WJB_VALUE within an object, otherwise WJB_ELEM.
+ */
 static JsonbValue *
 push_value(const JsonConverter *converter, const LakeVector *vector,
 		   uint32 row, JsonbParseState **state, JsonbIteratorToken token)

@@ -1,5 +1,5 @@
 /*
- * Nested values as jsonb.
+ * Conversion of nested types and variants to jsonb.
  */
 #ifndef LAKE_TO_JSONB_H
 #define LAKE_TO_JSONB_H
@@ -8,11 +8,17 @@
 #include "types/type.h"
 #include "types/vector.h"
 
-/* throws 0A000 when some part of the type cannot be shown */
+/*
+ * Create a converter in context.  type must be readable as jsonb, according
+ * to typemap_is_readable(), and must outlive the converter.
+ */
 extern JsonConverter *json_converter_create(MemoryContext context,
 											const LakeType *type);
 
-/* the jsonb of a row that is not NULL, in context */
+/*
+ * Convert a non-null row to a jsonb Datum allocated in context.  Raises an
+ * error for invalid values and for shredded variants.
+ */
 extern Datum json_converter_make(JsonConverter *converter,
 								 const LakeVector *vector, uint32 row,
 								 MemoryContext context);

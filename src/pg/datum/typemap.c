@@ -1,9 +1,10 @@
 /*
- * Lake types and the PostgreSQL types that may show them (decisions 3.5).
+ * Mapping between lake types and PostgreSQL types.
  *
- * Two tables: each scalar's own type, which IMPORT declares, and the other
- * types that a column may be declared with.  Widenings of the second are exact;
- * narrowings are checked value by value when they are converted.
+ * scalar_types[] holds the default PostgreSQL type of each lake type, which
+ * IMPORT FOREIGN SCHEMA uses.  conversions[] lists the other types that a
+ * column can be declared with; narrowing conversions are checked for each
+ * value.  lake_kinds[] is the reverse mapping, used to create lake tables.
  */
 #include "postgres.h"
 
@@ -22,9 +23,9 @@
 
 typedef struct ScalarType
 {
-	Oid			oid;			/* InvalidOid: cannot be shown as a scalar */
-	const char *name;			/* in a column definition */
-	bool		in_json;		/* may be part of a jsonb value */
+	Oid			oid;			/* InvalidOid if there is no scalar mapping */
+	const char *name;			/* type name in a column definition */
+	bool		in_json;		/* can it be part of a jsonb value? */
 } ScalarType;
 
 static const ScalarType scalar_types[] = {
@@ -53,29 +54,29 @@ static const ScalarType scalar_types[] = {
 	[LAKE_MAP] = {InvalidOid, NULL, true},
 };
 
-/* what else may show a scalar, besides its own type with any modifier */
+/* Types that a scalar can be read as, in addition to its default type */
 static const struct
 {
 	LakeTypeKind kind;
 	Oid			oid;
 }			conversions[] = {
-	{LAKE_INT, INT2OID},		/* 22003 */
+	{LAKE_INT, INT2OID},		/* range is checked */
 	{LAKE_INT, INT8OID},
 	{LAKE_INT, FLOAT8OID},
-	{LAKE_INT, NUMERICOID},		/* 22003 if a modifier is too narrow */
-	{LAKE_LONG, INT2OID},		/* 22003 */
-	{LAKE_LONG, INT4OID},		/* 22003 */
+	{LAKE_INT, NUMERICOID},		/* typmod is checked */
+	{LAKE_LONG, INT2OID},		/* range is checked */
+	{LAKE_LONG, INT4OID},		/* range is checked */
 	{LAKE_LONG, NUMERICOID},
 	{LAKE_FLOAT, FLOAT8OID},
-	{LAKE_DATE, TIMESTAMPOID},	/* 22008 beyond the year 294276 */
-	{LAKE_STRING, VARCHAROID},	/* 22001 */
-	{LAKE_STRING, BPCHAROID},	/* 22001 */
+	{LAKE_DATE, TIMESTAMPOID},	/* fails after the year 294276 */
+	{LAKE_STRING, VARCHAROID},	/* length is checked */
+	{LAKE_STRING, BPCHAROID},	/* length is checked */
 	{LAKE_STRING, BYTEAOID},
 };
 
 /*
- * The server's numeric could hold more, but the scaled integers behind a lake
- * decimal have 38 digits.
+ * Return a scalar's default type, or InvalidOid.  Decimals are limited to the
+ * 38 digits of a 128-bit integer, although numeric could hold more.
  */
 static Oid
 scalar_oid(const LakeType *type)
@@ -87,7 +88,7 @@ scalar_oid(const LakeType *type)
 	return scalar_types[type->kind].oid;
 }
 
-/* the modifier of numeric(precision, scale) */
+/* Encode the type modifier of numeric(precision, scale). */
 static int32
 numeric_typmod(int precision, int scale)
 {
@@ -103,7 +104,7 @@ typemap_scalar(const LakeType *type, int32 *typmod)
 	return scalar_oid(type);
 }
 
-/* can the type be shown as jsonb, all of it? */
+/* Can the type, including all nested fields, be read as jsonb? */
 static bool
 is_json(const LakeType *type)
 {
@@ -118,7 +119,7 @@ is_json(const LakeType *type)
 	return true;
 }
 
-/* the element of a list that is shown as an array, else NULL */
+/* Return the element type of a list that defaults to an array, or NULL. */
 static const LakeType *
 array_element(const LakeType *type)
 {
@@ -133,6 +134,7 @@ array_element(const LakeType *type)
 	return element;
 }
 
+/* Format a scalar's default type, followed by suffix. */
 static const char *
 scalar_declaration(LakeArena *arena, const LakeType *type, const char *suffix)
 {
@@ -158,14 +160,15 @@ typemap_declaration(LakeArena *arena, const LakeType *type)
 	return NULL;
 }
 
+/* Can the scalar be read as the given base type? */
 static bool
 scalar_is_readable(const LakeType *type, Oid type_oid)
 {
-	Oid			own = scalar_oid(type);
+	Oid			default_oid = scalar_oid(type);
 
-	if (own == InvalidOid)
+	if (default_oid == InvalidOid)
 		return false;
-	if (own == type_oid)
+	if (default_oid == type_oid)
 		return true;
 	for (size_t i = 0; i < lengthof(conversions); i++)
 	{
@@ -181,13 +184,12 @@ typemap_element_oid(Oid array_oid)
 {
 	Oid			element = get_element_type(array_oid);
 
-	/* int2vector and its like are arrays of another kind */
+	/* Exclude types such as int2vector, which are not true arrays. */
 	if (element == InvalidOid || get_array_type(element) != array_oid)
 		return InvalidOid;
 	return element;
 }
 
-/* lists in a list are dimensions, unless the elements can show them */
 const LakeType *
 typemap_array_element(const LakeType *list, Oid element_oid, int *dimensions)
 {
@@ -205,6 +207,7 @@ typemap_array_element(const LakeType *list, Oid element_oid, int *dimensions)
 	return element;
 }
 
+/* Can the list or map be read as an array of element_oid? */
 static bool
 array_is_readable(const LakeType *type, Oid element_oid, int32 typmod)
 {
@@ -240,7 +243,7 @@ typemap_is_readable(const LakeType *type, Oid type_oid, int32 typmod)
 
 /* ---- writing ---- */
 
-/* has it a part that no file is written with? */
+/* Is there a type that we cannot write at any depth of this one? */
 static bool
 is_unwritable(const LakeType *type)
 {
@@ -273,7 +276,7 @@ typemap_is_writable(const LakeType *type, Oid type_oid, int32 typmod)
 		!is_unwritable(type);
 }
 
-/* for CREATE: what a type of the server is in a lake table */
+/* The lake type used for each PostgreSQL type when creating a table */
 static const struct
 {
 	Oid			oid;
@@ -297,14 +300,14 @@ static const struct
 	{BYTEAOID, LAKE_BINARY},
 };
 
-/* what to declare instead */
+/* Suggested replacements for unsupported types */
 static const struct
 {
 	Oid			oid;
-	const char *cure;
-}			cures[] = {
-	{INTERVALOID, "Store its seconds as double precision or numeric(p,s), or its text."},
-	{TIMETZOID, "Use time, with the zone in a column of its own."},
+	const char *hint;
+}			type_hints[] = {
+	{INTERVALOID, "Store the number of seconds as double precision or numeric(p,s), or use text."},
+	{TIMETZOID, "Use time, and store the time zone in a separate column."},
 	{MONEYOID, "Use numeric(19,2)."},
 	{JSONOID, "Use text, or a composite type."},
 	{JSONBOID, "Use text, or a composite type."},
@@ -316,27 +319,28 @@ static const struct
 };
 
 static const char *
-find_cure(Oid type_oid)
+find_type_hint(Oid type_oid)
 {
-	for (size_t i = 0; i < lengthof(cures); i++)
+	for (size_t i = 0; i < lengthof(type_hints); i++)
 	{
-		if (cures[i].oid == type_oid)
-			return cures[i].cure;
+		if (type_hints[i].oid == type_oid)
+			return type_hints[i].hint;
 	}
-	return "Use text, or a type that the lake knows.";
+	return "Use text or another supported type.";
 }
 
 static pg_noinline void
 throw_no_lake_type(Oid type_oid, int32 typmod, const char *column_name,
-				   const char *cure)
+				   const char *hint)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-			 errmsg("column \"%s\" has type %s, which no lake type equals",
-					column_name, format_type_with_typemod(type_oid, typmod)),
-			 errhint("%s", cure)));
+			 errmsg("type %s of column \"%s\" is not supported in Iceberg tables",
+					format_type_with_typemod(type_oid, typmod), column_name),
+			 errhint("%s", hint)));
 }
 
+/* Set a decimal's precision and scale from a numeric type modifier. */
 static void
 set_decimal(LakeType *type, int32 typmod, const char *column_name)
 {
@@ -348,7 +352,7 @@ set_decimal(LakeType *type, int32 typmod, const char *column_name)
 						   "Declare precision and scale: numeric(p,s), with p up to 38.");
 	if (precision > DECIMAL_MAX_PRECISION || scale < 0 || scale > precision)
 		throw_no_lake_type(NUMERICOID, typmod, column_name,
-						   "Precisions are up to 38, scales from 0 to the precision.");
+						   "Use a precision of at most 38 and a scale between 0 and the precision.");
 	type->precision = precision;
 	type->scale = scale;
 }
@@ -356,6 +360,7 @@ set_decimal(LakeType *type, int32 typmod, const char *column_name)
 static LakeType *make_lake_type(LakeArena *arena, Oid type_oid, int32 typmod,
 								const char *column_name);
 
+/* Build a struct's fields from the attributes of a composite type. */
 static void
 set_struct(LakeArena *arena, LakeType *type, Oid row_oid,
 		   const char *column_name)
@@ -379,9 +384,10 @@ set_struct(LakeArena *arena, LakeType *type, Oid row_oid,
 	}
 	if (type->field_count == 0)
 		throw_no_lake_type(row_oid, -1, column_name,
-						   "Give it at least one attribute.");
+						   "Add at least one attribute to the type.");
 }
 
+/* Recursive workhorse of typemap_lake_type(). */
 static LakeType *
 make_lake_type(LakeArena *arena, Oid type_oid, int32 typmod,
 			   const char *column_name)
@@ -416,7 +422,7 @@ make_lake_type(LakeArena *arena, Oid type_oid, int32 typmod,
 			set_decimal(type, typmod, column_name);
 		return type;
 	}
-	throw_no_lake_type(type_oid, typmod, column_name, find_cure(base));
+	throw_no_lake_type(type_oid, typmod, column_name, find_type_hint(base));
 	return NULL;
 }
 
@@ -427,11 +433,6 @@ typemap_lake_type(LakeArena *arena, Oid type_oid, int32 typmod,
 	return make_lake_type(arena, type_oid, typmod, column_name);
 }
 
-/*
- * The field that an attribute shows: of its name, or, as for columns, of its
- * name in other letters if there is just one such and the attribute's has no
- * upper case.  -1: none.
- */
 int
 struct_field_index(const LakeType *type, const char *attribute)
 {
@@ -469,6 +470,6 @@ struct_throw_no_field(const LakeType *type, const char *column_name,
 			(errcode(ERRCODE_UNDEFINED_COLUMN),
 			 errmsg("column \"%s\" has no field \"%s\", which type %s declares",
 					column_name, attribute, format_type_be(row_oid)),
-			 errdetail("Its lake type is %s.",
+			 errdetail("The column's Iceberg type is %s.",
 					   name_from_lake(lake_type_text(arena, type)))));
 }

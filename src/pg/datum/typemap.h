@@ -1,5 +1,7 @@
 /*
- * Lake types and the PostgreSQL types that may show them (decisions 3.5).
+ * Mapping between lake types and PostgreSQL types.
+ *
+ * Lake types follow "Schemas and Data Types" in the Iceberg specification.
  */
 #ifndef LAKE_TYPEMAP_H
 #define LAKE_TYPEMAP_H
@@ -7,56 +9,68 @@
 #include "types/type.h"
 
 /*
- * The type that IMPORT gives a field: its name with modifiers for a column
- * definition ("numeric(9,2)", "bigint[]", "jsonb"), NULL when the lake type is
- * not supported (geometry, geography, unknown, and what has one of them inside).
+ * Return the default PostgreSQL type as written in a column definition, such
+ * as "numeric(9,2)", "bigint[]" or "jsonb".  The string is constant or
+ * allocated in arena.  Returns NULL for unknown, and for geometry and
+ * geography at any depth.
  */
 extern const char *typemap_declaration(LakeArena *arena,
 									   const LakeType *type);
 
 /*
- * May a column of this PostgreSQL type show the field?  The map's own type or
- * one of the listed exact widenings and checked narrowings (decisions 3.5); a
- * list as an array, a struct as a composite type, a map as an array of those,
- * whose attributes are looked at when a converter is made.
+ * Can the lake type be read as this PostgreSQL type?
+ *
+ * A scalar can be read as its default type, or through an exact widening or
+ * checked narrowing conversion.  A list can be read as an array, a struct as
+ * a composite type, a map as an array of composites, and all three as jsonb.
+ * The attributes of composite types are checked later, when the converter is
+ * created.
  */
 extern bool typemap_is_readable(const LakeType *type, Oid type_oid,
 								int32 typmod);
 
 /*
- * May a column of this PostgreSQL type be written to the field?  The map's own
- * type, exact widenings and narrowings that row_writer_append checks; nested
- * ones as arrays, composites and jsonb.
+ * Can this PostgreSQL type be written to the lake type?  This holds for every
+ * readable pair that does not involve a variant, geometry or geography.
  */
 extern bool typemap_is_writable(const LakeType *type, Oid type_oid,
 								int32 typmod);
 
-/* the first field that cannot be written at all, whatever shows it, or NULL */
+/* Return the first column whose lake type can never be written, or NULL. */
 extern const LakeField *typemap_find_unwritable(const LakeSchema *schema);
 
 /*
- * The lake type for a column of a table that is created; in arena.  Throws
- * 0A000, naming column and cure, for types without an exact counterpart
- * (numeric without precision, interval, ...).
+ * Return the lake type for a column of a new table, allocated in arena.
+ * Raises an error that suggests a replacement if the type has no exact
+ * counterpart, such as interval or numeric without a precision.
  */
 extern const LakeType *typemap_lake_type(LakeArena *arena, Oid type_oid,
 										 int32 typmod,
 										 const char *column_name);
 
-/* a scalar type's own PostgreSQL type and modifier; InvalidOid: none */
+/* Return a scalar's default type, or InvalidOid, and set *typmod. */
 extern Oid	typemap_scalar(const LakeType *type, int32 *typmod);
 
-/* of a true array type; InvalidOid: it is none */
+/* Return the element type of a true array type, otherwise InvalidOid. */
 extern Oid	typemap_element_oid(Oid array_oid);
 
-/* what a list has in the elements of an array with so many dimensions */
+/*
+ * For a list read as an array of element_oid, return the lake type of the
+ * elements and set *dimensions.  Nested lists become further dimensions,
+ * unless element_oid is jsonb or a domain over an array.
+ */
 extern const LakeType *typemap_array_element(const LakeType *list,
 											 Oid element_oid,
 											 int *dimensions);
 
-/* the field of a struct that an attribute of that name shows; -1: none */
+/*
+ * Return the index of the struct field that matches an attribute name, or -1.
+ * If there is no exact match, a name without uppercase letters matches
+ * case-insensitively, provided that the match is unique.
+ */
 extern int	struct_field_index(const LakeType *type, const char *attribute);
 
+/* Report that an attribute of type row_oid matches no field of the struct. */
 extern _Noreturn void struct_throw_no_field(const LakeType *type,
 											const char *column_name, Oid row_oid,
 											const char *attribute);

@@ -1,10 +1,10 @@
 /*
- * Literals of pushed comparisons as values of a field's lake type.
+ * Conversion of the operands of pushed-down comparisons to lake values.
  *
- * A literal may be of a wider type than the column (int8 beside an int4 column,
- * numeric beside bigint, float8 beside float4), so that it need not be a value
- * of the column's type; then where it lies among those values is told.  The
- * order is PostgreSQL's: NaN and infinity above all numbers.
+ * An operand can have a wider type than the column, as when an int4 column is
+ * compared with an int8, so it might not be representable in the lake type.
+ * In that case we report where it falls relative to the representable values.
+ * As in PostgreSQL, infinity and NaN sort above all finite numbers.
  */
 #include "postgres.h"
 
@@ -44,7 +44,10 @@ from_bool(LakeArena *arena, const LakeType *type, Datum datum,
 
 /* ---- integers ---- */
 
-/* an integer, or the floor of a number, as int or long */
+/*
+ * Range-check number as an int or long.  fit is VALUE_EXACT, or VALUE_BETWEEN
+ * if number is the floor of the operand.
+ */
 static ValueFit
 fit_integer(const LakeType *type, LakeInt128 number, ValueFit fit,
 			LakeValue *value)
@@ -95,8 +98,8 @@ integer_from_numeric(LakeArena *arena, const LakeType *type, Datum datum,
 }
 
 /*
- * An int column beside a float8: the server compares as float8, which holds
- * every int exactly.  (It does not hold every bigint: those are not compared.)
+ * PostgreSQL compares an integer with a float8 as float8.  That is exact for
+ * int, but not for long, so only int is supported.
  */
 static ValueFit
 integer_from_float8(LakeArena *arena, const LakeType *type, Datum datum,
@@ -131,7 +134,7 @@ double_from_float8(LakeArena *arena, const LakeType *type, Datum datum,
 	return VALUE_EXACT;
 }
 
-/* a float column beside a float8: the server compares as float8 */
+/* PostgreSQL compares as float8, so find the float at or below the value. */
 static ValueFit
 float_from_float8(LakeArena *arena, const LakeType *type, Datum datum,
 				  LakeValue *value)
@@ -161,6 +164,7 @@ float_from_float8(LakeArena *arena, const LakeType *type, Datum datum,
 
 /* ---- decimals ---- */
 
+/* Like fit_integer(), for an integer multiplied to the decimal's scale. */
 static ValueFit
 fit_decimal(const LakeType *type, LakeInt128 scaled, ValueFit fit,
 			LakeValue *value)
@@ -175,6 +179,7 @@ fit_decimal(const LakeType *type, LakeInt128 scaled, ValueFit fit,
 	return fit;
 }
 
+/* Convert an integer to the decimal's scale, avoiding overflow. */
 static ValueFit
 decimal_from_integer(const LakeType *type, int64 number, LakeValue *value)
 {
@@ -238,7 +243,7 @@ date_from_date(LakeArena *arena, const LakeType *type, Datum datum,
 	return VALUE_EXACT;
 }
 
-/* the server compares a date as midnight of its day */
+/* PostgreSQL compares a date with a timestamp as midnight of that date. */
 static ValueFit
 date_from_timestamp(LakeArena *arena, const LakeType *type, Datum datum,
 					LakeValue *value)
@@ -263,7 +268,7 @@ time_from_time(LakeArena *arena, const LakeType *type, Datum datum,
 	return VALUE_EXACT;
 }
 
-/* timestamp and timestamptz alike: microseconds of one epoch or the other */
+/* For both timestamp and timestamptz, only the epoch has to be changed. */
 static ValueFit
 timestamp_from_timestamp(LakeArena *arena, const LakeType *type, Datum datum,
 						 LakeValue *value)
@@ -334,10 +339,10 @@ bytes_from_bytea(LakeArena *arena, const LakeType *type, Datum datum,
 }
 
 /*
- * The pairs that always have an answer.  Not among them: bigint beside float8
- * and decimal beside float8 (compared as float8, which rounds), date beside
- * timestamptz and timestamp beside timestamptz (depend on TimeZone), nanosecond
- * timestamps (the server sees them rounded), char(n) (trailing spaces).
+ * The supported pairs of types.  These are deliberately omitted: long or
+ * decimal with float8 (the comparison rounds), date or timestamp with
+ * timestamptz (it depends on TimeZone), nanosecond timestamps (PostgreSQL
+ * sees truncated values), and char(n) (trailing spaces are ignored).
  */
 static const struct
 {
@@ -375,6 +380,7 @@ static const struct
 	{LAKE_BINARY, BYTEAOID, bytes_from_bytea},
 };
 
+/* Return the conversion function for a pair of types, or NULL. */
 static FromDatum
 find_pair(const LakeType *type, Oid type_oid)
 {

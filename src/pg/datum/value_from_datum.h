@@ -1,5 +1,5 @@
 /*
- * Literals of pushed comparisons as values of a field's lake type.
+ * Conversion of the operands of pushed-down comparisons to lake values.
  */
 #ifndef LAKE_VALUE_FROM_DATUM_H
 #define LAKE_VALUE_FROM_DATUM_H
@@ -9,31 +9,32 @@
 #include "types/type.h"
 #include "types/value.h"
 
+/* Position of a Datum relative to the values of a lake type */
 typedef enum ValueFit
 {
-	VALUE_EXACT,				/* *value is the Datum */
+	VALUE_EXACT,				/* *value equals the Datum */
 	VALUE_BELOW,				/* less than every value of the lake type */
-	VALUE_ABOVE,				/* greater than every value; nothing is, of
-								 * floats, since NaN is the greatest */
+	VALUE_ABOVE,				/* greater than every value; not used for
+								 * floats, whose greatest value is NaN */
 	VALUE_BETWEEN,				/* between two adjacent values; *value is the
 								 * lower of the two */
-	VALUE_UNKNOWN				/* cannot be told: do not push */
+	VALUE_UNKNOWN				/* unsupported types; do not push down */
 } ValueFit;
 
 /*
- * Can a value of the PostgreSQL type always be told (never VALUE_UNKNOWN)?
- * For the planner, which knows no values.
+ * Does value_from_datum() support this pair of types?  The planner uses this
+ * before the values are known.
  */
 extern bool value_is_comparable(const LakeType *type, Oid type_oid);
 
 /*
- * A literal of a pushed comparison as a value of the field's lake type.
- * Bytes are copied into arena.
+ * Convert a non-null Datum of type type_oid to the lake type.  *value is
+ * valid only for VALUE_EXACT and VALUE_BETWEEN.  Bytes are copied into arena.
  */
 extern ValueFit value_from_datum(LakeArena *arena, const LakeType *type,
 								 Oid type_oid, Datum datum, LakeValue *value);
 
-/* milliseconds since 1970, as Iceberg and the stores count time */
+/* Convert to milliseconds since 1970, as used by Iceberg and the stores. */
 static inline int64
 timestamp_to_unix_ms(TimestampTz time)
 {

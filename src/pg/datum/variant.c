@@ -1,11 +1,11 @@
 /*
- * The variant binary encoding as jsonb.
+ * Decoding of variant values to jsonb (VariantEncoding.md in the Parquet
+ * specification).
  *
- * Parquet format, VariantEncoding.md.  Values of objects and arrays are found
- * by offsets, which a hostile writer can make overlap so that a few hundred
- * bytes stand for terabytes.  An honest encoding spends bytes of its own on
- * each value: so every value visited is charged its size, and the sum may not
- * exceed the size of the whole.
+ * Members of objects and arrays are located by offsets.  A malicious file can
+ * overlap them so that a few hundred bytes expand to terabytes.  To prevent
+ * that, we add up the sizes of the values visited, and raise an error if the
+ * sum exceeds the size of the input.
  */
 #include "postgres.h"
 
@@ -60,11 +60,11 @@ typedef struct Variant
 	uint32		key_offset_size;
 	uint32		key_count;
 	LakeBytes	key_bytes;
-	size_t		budget;			/* bytes that values may still be charged */
+	size_t		budget;			/* input bytes not yet accounted for */
 	int			depth;
 } Variant;
 
-/* a little-endian integer of 1 to 4 bytes */
+/* Load a little-endian unsigned integer of 1 to 4 bytes. */
 static uint32
 load_uint(const uint8 *data, uint32 size)
 {
@@ -75,7 +75,7 @@ load_uint(const uint8 *data, uint32 size)
 	return value;
 }
 
-/* a little-endian two's complement integer of 1 to 16 bytes */
+/* Read a little-endian two's complement integer of 1 to 16 bytes. */
 static LakeInt128
 take_int(ByteCursor *cursor, uint32 size)
 {
@@ -89,6 +89,7 @@ take_int(ByteCursor *cursor, uint32 size)
 	return value;
 }
 
+/* Parse the metadata header and locate the key dictionary. */
 static void
 read_metadata(Variant *variant, LakeBytes metadata)
 {
@@ -111,6 +112,7 @@ read_metadata(Variant *variant, LakeBytes metadata)
 	variant->key_bytes.len = cursor_left(&cursor);
 }
 
+/* Look up an object key by field ID; the result points into the metadata. */
 static LakeBytes
 find_key(const Variant *variant, uint32 id)
 {
@@ -131,13 +133,14 @@ find_key(const Variant *variant, uint32 id)
 	return key;
 }
 
+/* Decode a scale byte followed by an unscaled value of size bytes. */
 static void
 set_decimal(JsonbValue *json, ByteCursor *cursor, uint32 size)
 {
 	uint8		scale = cursor_u8(cursor);
 
 	if (scale > DECIMAL_MAX_PRECISION)
-		lake_throw(LAKE_ERROR_CORRUPT, "variant decimal has scale %u", scale);
+		lake_throw(LAKE_ERROR_CORRUPT, "variant decimal has invalid scale %u", scale);
 	json_set_decimal(json, take_int(cursor, size), scale);
 }
 
@@ -151,6 +154,7 @@ take_bytes(ByteCursor *cursor, uint32 len)
 	return bytes;
 }
 
+/* Decode the data that follows the header byte of a primitive. */
 static void
 set_primitive(JsonbValue *json, ByteCursor *cursor, PrimitiveType type)
 {
@@ -221,6 +225,7 @@ set_primitive(JsonbValue *json, ByteCursor *cursor, PrimitiveType type)
 	}
 }
 
+/* Account for size bytes of input, to detect overlapping values. */
 static void
 charge(Variant *variant, size_t size)
 {
@@ -232,15 +237,16 @@ charge(Variant *variant, size_t size)
 static JsonbValue *push_at(Variant *variant, LakeBytes values, uint32 offset,
 						   JsonbIteratorToken token);
 
-/* the offsets and values of an object or array; count was read before */
+/* The members of an object or array */
 typedef struct Children
 {
 	uint32		count;
 	uint32		offset_size;
-	const uint8 *offsets;		/* count + 1 */
+	const uint8 *offsets;		/* count + 1 entries */
 	LakeBytes	values;
 } Children;
 
+/* Locate the offsets and values; children->count must already be set. */
 static void
 read_children(Children *children, ByteCursor *cursor, uint32 offset_size)
 {
@@ -251,6 +257,7 @@ read_children(Children *children, ByteCursor *cursor, uint32 offset_size)
 	children->values.len = cursor_left(cursor);
 }
 
+/* Decode one member of an object or array. */
 static void
 push_child(Variant *variant, const Children *children, uint32 index,
 		   JsonbIteratorToken token)
@@ -261,6 +268,7 @@ push_child(Variant *variant, const Children *children, uint32 index,
 			load_uint(children->offsets + (size_t) index * size, size), token);
 }
 
+/* Decode an object; header is the upper six bits of its first byte. */
 static JsonbValue *
 push_object(Variant *variant, ByteCursor *cursor, uint8 header)
 {
@@ -289,6 +297,7 @@ push_object(Variant *variant, ByteCursor *cursor, uint8 header)
 	return pushJsonbValue(variant->state, WJB_END_OBJECT, NULL);
 }
 
+/* Decode an array; header is the upper six bits of its first byte. */
 static JsonbValue *
 push_array(Variant *variant, ByteCursor *cursor, uint8 header)
 {
@@ -306,6 +315,7 @@ push_array(Variant *variant, ByteCursor *cursor, uint8 header)
 	return pushJsonbValue(variant->state, WJB_END_ARRAY, NULL);
 }
 
+/* Decode a primitive or a short string. */
 static JsonbValue *
 push_scalar(Variant *variant, ByteCursor *cursor, BasicType basic,
 			uint8 header, JsonbIteratorToken token)
@@ -322,6 +332,7 @@ push_scalar(Variant *variant, ByteCursor *cursor, BasicType basic,
 		pushJsonbValue(variant->state, token, json);
 }
 
+/* Decode the value at a byte offset in values, and add it to the jsonb. */
 static JsonbValue *
 push_at(Variant *variant, LakeBytes values, uint32 offset,
 		JsonbIteratorToken token)

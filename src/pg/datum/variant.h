@@ -1,5 +1,5 @@
 /*
- * The variant binary encoding as jsonb.
+ * Decoding of variant values to jsonb.
  */
 #ifndef LAKE_VARIANT_H
 #define LAKE_VARIANT_H
@@ -9,11 +9,13 @@
 #include "runtime/runtime.h"
 
 /*
- * Adds a value of the Parquet variant encoding to a jsonb under construction,
- * in the current memory context; token (WJB_VALUE, WJB_ELEM) says as what.
- * Where nothing is under construction (*state NULL) the whole value is
- * returned.  Borrows from the bytes.  Throws CORRUPT for bytes that break the
- * encoding.
+ * Decode a variant (Parquet's VariantEncoding.md) and add it to the jsonb
+ * under construction as token, which is WJB_VALUE or WJB_ELEM.  If *state is
+ * NULL, the complete value is returned instead.
+ *
+ * The result is allocated in the current memory context and can point into
+ * the input.  Throws CORRUPT for malformed input, UNSUPPORTED for an unknown
+ * version or type, and LIMIT for excessive nesting.
  */
 extern JsonbValue *variant_push(JsonbParseState **state,
 								JsonbIteratorToken token, LakeBytes metadata,

@@ -1,5 +1,5 @@
 /*
- * Recognizing a statement that is a transaction of its own.
+ * Detection of single-statement transactions.
  *
  * Such a statement cannot depend on what earlier statements have read, so some
  * operations can be ordered after a concurrent commit instead of failing.

@@ -1,5 +1,5 @@
 /*
- * Recognizing a statement that is a transaction of its own.
+ * Detection of single-statement transactions.
  */
 #ifndef LAKE_AUTOCOMMIT_H
 #define LAKE_AUTOCOMMIT_H

@@ -1,9 +1,8 @@
 /*
- * Differences between the PostgreSQL versions 15 to 18.
+ * Compatibility wrappers for PostgreSQL 15 through 18.
  *
- * The only place that looks at PG_VERSION_NUM.  Everything else is written for
- * the newest version's interface, under a name of ours where the old one cannot
- * offer it.
+ * Tests of PG_VERSION_NUM belong in this file.  Other code is written against
+ * the newest API, and calls a compat_ wrapper where older versions differ.
  */
 #ifndef LAKE_COMPAT_H
 #define LAKE_COMPAT_H
@@ -31,7 +30,7 @@
 #error "lakefdw needs PostgreSQL 15, 16, 17 or 18"
 #endif
 
-/* new in 16 */
+/* These macros were added in PostgreSQL 16. */
 #ifndef palloc_array
 #define palloc_array(type, count) ((type *) palloc(sizeof(type) * (count)))
 #define palloc0_array(type, count) ((type *) palloc0(sizeof(type) * (count)))
@@ -46,8 +45,8 @@
 #endif
 
 /*
- * The extra arguments came in 17 (fdw_restrictinfo) and 18 (disabled_nodes); we
- * use neither.
+ * create_foreignscan_path() without fdw_restrictinfo (added in PostgreSQL 17)
+ * and disabled_nodes (added in 18), which we do not use.
  */
 static inline ForeignPath *
 compat_foreignscan_path(PlannerInfo *root, RelOptInfo *rel,
@@ -71,6 +70,7 @@ compat_foreignscan_path(PlannerInfo *root, RelOptInfo *rel,
 #endif
 }
 
+/* Create an unsorted, unparameterized foreign join path. */
 static inline ForeignPath *
 compat_foreign_join_path(PlannerInfo *root, RelOptInfo *rel, double rows,
 						 Cost startup_cost, Cost total_cost,
@@ -91,6 +91,7 @@ compat_foreign_join_path(PlannerInfo *root, RelOptInfo *rel, double rows,
 #endif
 }
 
+/* create_foreign_upper_path() with the arguments of PostgreSQL 15. */
 static inline ForeignPath *
 compat_foreign_upper_path(PlannerInfo *root, RelOptInfo *rel,
 						  PathTarget *target, double rows, Cost startup_cost,
@@ -112,7 +113,10 @@ compat_foreign_upper_path(PlannerInfo *root, RelOptInfo *rel,
 #endif
 }
 
-/* the base relations below a foreign scan (16 has outer joins in fs_relids) */
+/*
+ * Return the base relations of a foreign scan.  Since PostgreSQL 16,
+ * fs_relids also includes outer joins.
+ */
 static inline Bitmapset *
 compat_scan_relids(const ForeignScan *scan)
 {
@@ -123,7 +127,7 @@ compat_scan_relids(const ForeignScan *scan)
 #endif
 }
 
-/* is the column computed when it is read (18)? */
+/* Is this a virtual generated column (PostgreSQL 18 and later)? */
 static inline bool
 compat_is_virtual_generated(Form_pg_attribute attribute)
 {
@@ -134,7 +138,10 @@ compat_is_virtual_generated(Form_pg_attribute attribute)
 #endif
 }
 
-/* Keeps the planner from simplifying null tests on the relation's columns (17). */
+/*
+ * Keep the planner from simplifying null tests on the relation's NOT NULL
+ * columns, as it does in PostgreSQL 17 and later.
+ */
 static inline void
 compat_forget_not_null(RelOptInfo *rel)
 {
@@ -143,7 +150,7 @@ compat_forget_not_null(RelOptInfo *rel)
 #endif
 }
 
-/* is the collation's order that of bytes? */
+/* Does the collation sort in byte order? */
 static inline bool
 compat_collation_is_c(Oid collation)
 {
@@ -154,7 +161,7 @@ compat_collation_is_c(Oid collation)
 #endif
 }
 
-/* copy_minimal_tuple of a slot leaves room in front of the tuple (18) */
+/* PostgreSQL 18 added a parameter to a slot's copy_minimal_tuple method. */
 #if PG_VERSION_NUM >= 180000
 #define COMPAT_EXTRA_PARAMETER , Size extra
 #define COMPAT_EXTRA_ARGUMENT , extra
@@ -163,7 +170,7 @@ compat_collation_is_c(Oid collation)
 #define COMPAT_EXTRA_ARGUMENT
 #endif
 
-/* may the role call the function? */
+/* Check the role's EXECUTE privilege on a function. */
 static inline AclResult
 compat_function_aclcheck(Oid function, Oid role)
 {
@@ -175,9 +182,10 @@ compat_function_aclcheck(Oid function, Oid role)
 }
 
 /*
- * Asks for SELECT on columns of a relation that was not in the query before.
- * view_owner is whom it is read as, if not the user; before 16 the rewriter has
- * left that in the entry, whatever it stood for.
+ * Require SELECT privilege on columns of a relation that we added to the
+ * query.  view_owner is the role to check, or InvalidOid for the current
+ * user.  In PostgreSQL 15, the rewriter has already stored that role in the
+ * range table entry, whatever its kind.
  */
 static inline void
 compat_require_select(Query *query, RangeTblEntry *rte, Bitmapset *columns,
@@ -196,8 +204,8 @@ compat_require_select(Query *query, RangeTblEntry *rte, Bitmapset *columns,
 }
 
 /*
- * An entry that comes from another one is read as whom that was; from 16 on that
- * is said beside the entries.
+ * Copy checkAsUser to a range table entry derived from another one.  Since
+ * PostgreSQL 16, that field is in RTEPermissionInfo instead.
  */
 static inline void
 compat_copy_reader(RangeTblEntry *rte, const RangeTblEntry *from)
@@ -207,7 +215,7 @@ compat_copy_reader(RangeTblEntry *rte, const RangeTblEntry *from)
 #endif
 }
 
-/* the executor's check of a relation of the query, which throws 42501 */
+/* Run the executor's permission check for one relation; error on failure. */
 static inline void
 compat_check_permissions(const Query *query, RangeTblEntry *rte)
 {
@@ -236,7 +244,7 @@ compat_check_as_user(const Query *query, RangeTblEntry *rte)
 #endif
 }
 
-/* Replaces columns of joins by those of their inputs. */
+/* Replace join alias Vars with references to the join's inputs. */
 static inline Node *
 compat_flatten_join_alias_vars(PlannerInfo *root, Node *node)
 {
@@ -247,7 +255,7 @@ compat_flatten_join_alias_vars(PlannerInfo *root, Node *node)
 #endif
 }
 
-/* may the role use the foreign server? */
+/* Check the role's USAGE privilege on a foreign server. */
 static inline AclResult
 compat_server_usage_aclcheck(Oid server_oid, Oid role)
 {
@@ -259,7 +267,7 @@ compat_server_usage_aclcheck(Oid server_oid, Oid role)
 #endif
 }
 
-/* may the role look up what is in the schema? */
+/* Check the role's USAGE privilege on a schema. */
 static inline AclResult
 compat_namespace_usage_aclcheck(Oid namespace_oid, Oid role)
 {
@@ -271,7 +279,7 @@ compat_namespace_usage_aclcheck(Oid namespace_oid, Oid role)
 #endif
 }
 
-/* does the role own the table, or may it do what changes no rows of it? */
+/* Does the role own the table or, since PostgreSQL 17, hold MAINTAIN? */
 static inline bool
 compat_may_maintain(Oid relid, Oid role)
 {

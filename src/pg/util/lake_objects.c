@@ -1,5 +1,5 @@
 /*
- * Telling lakefdw's servers and foreign tables from other objects.
+ * Identifying the servers and foreign tables that belong to lakefdw.
  *
  * Our hooks and event triggers run this code for statements that have nothing to
  * do with the lake, so it has to be cheap and must not raise errors.
@@ -39,7 +39,10 @@ referenced_oid(int cache, AttrNumber column, Oid key)
 	return GetSysCacheOid1(cache, column, ObjectIdGetDatum(key));
 }
 
-/* Calling the handler instead would load the libraries of other wrappers. */
+/*
+ * Compare the handler's symbol name.  Calling the handler instead would load
+ * the libraries of other wrappers.
+ */
 bool
 is_lake_server(Oid server_oid)
 {
@@ -85,6 +88,7 @@ may_have_children(Oid relid)
 	return result;
 }
 
+/* Append the OIDs of a relation's direct children to relids. */
 static List *
 add_children(List *relids, Oid parent)
 {
@@ -124,6 +128,7 @@ with_descendants(const List *relids)
 	return all;
 }
 
+/* Relcache invalidation callback. */
 static void
 invalidate_plain_parents(Datum arg, Oid relid)
 {

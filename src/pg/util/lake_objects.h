@@ -1,5 +1,5 @@
 /*
- * Telling lakefdw's servers and foreign tables from other objects.
+ * Identifying the servers and foreign tables that belong to lakefdw.
  *
  * These functions read only the system catalogs.  They take no locks on the
  * objects, and they tolerate objects that are dropped concurrently.
@@ -12,10 +12,10 @@
 /* Does the server's foreign-data wrapper, whatever its name, use our handler? */
 extern bool is_lake_server(Oid server_oid);
 
-/* Is the relation a foreign table of such a server? */
+/* Is the relation a foreign table of a lakefdw server? */
 extern bool is_lake_foreign_table(Oid relid);
 
-/* Is there such a table among the partitions, at any depth? */
+/* Is any partition, at any depth, a lakefdw foreign table? */
 extern bool has_lake_partition(Oid relid);
 
 /*

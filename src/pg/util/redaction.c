@@ -16,6 +16,7 @@
 
 static bool is_active = false;
 
+/* Reset callback of TopTransactionContext. */
 static void
 stop_redaction(void *arg)
 {
@@ -86,7 +87,7 @@ redact_paths(char *text)
 		return text;
 	for (char *c = strchr(text, '/'); c != NULL; c = strchr(c + 1, '/'))
 	{
-		/* the message of EIO */
+		/* The slash in strerror(EIO) is not part of a path. */
 		if (strcmp(c, "/output error") == 0)
 			break;
 		if (start == NULL)

@@ -6,13 +6,15 @@
 
 /* Keeps column values out of messages until the end of the transaction. */
 extern void redaction_start(void);
+
+/* Has redaction_start() been called in the current transaction? */
 extern bool redaction_is_active(void);
 
 /*
- * If redaction is active, removes the paths from the text, in place.  Only
- * a generated file name is kept: "?/00001-<uuid>.parquet".  Returns text; cannot
- * fail.  lake_throw() and frames do this already; ereport() of a data file's
- * path must call it.
+ * If redaction is active, removes the paths from the text, in place.  Only a
+ * generated file name is kept: "?/00001-<uuid>.parquet".  Returns text;
+ * cannot fail.  lake_throw() and lake_context_push() redact automatically,
+ * but code that passes a data file's path to ereport() must call this.
  */
 extern char *redact_paths(char *text);
 

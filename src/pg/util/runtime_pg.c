@@ -1,10 +1,11 @@
 /*
- * The seam on PostgreSQL: arenas are memory contexts, throws are error reports,
- * frames are error contexts.
+ * PostgreSQL implementation of runtime/runtime.h.
  *
- * Text that leaves the core in a message can come from a hostile file.  It is
- * shown only after bytes that the database encoding does not allow, and control
- * characters, have been replaced.
+ * Arenas are memory contexts, lake_throw() calls ereport(), and error
+ * contexts are entries on error_context_stack.
+ *
+ * Messages can quote text from untrusted files, so control characters and
+ * bytes that are invalid in the database encoding are replaced.
  */
 #include "postgres.h"
 
@@ -16,12 +17,12 @@
 #include "pg/util/redaction.h"
 #include "pg/util/runtime_pg.h"
 
-/* longer messages are cut; they come from long names in files */
+/* Messages can quote arbitrarily long names; truncate them to this size. */
 #define MESSAGE_MAX 2048
 
 StaticAssertDecl(sizeof(ErrorContextCallback) ==
 				 sizeof(((LakeErrorContext *) NULL)->host),
-				 "a frame must have room for an error context callback");
+				 "LakeErrorContext.host must match ErrorContextCallback in size");
 
 static const int sqlstates[] = {
 	[LAKE_ERROR_CORRUPT] = ERRCODE_DATA_CORRUPTED,
@@ -59,10 +60,10 @@ context_of(LakeArena *arena)
 LakeArena *
 lake_arena_create(LakeArena *parent, const char *name)
 {
-	MemoryContext above = parent == NULL ?
+	MemoryContext parent_context = parent == NULL ?
 		CurrentMemoryContext : context_of(parent);
 
-	return lake_arena_of(AllocSetContextCreateInternal(above, name,
+	return lake_arena_of(AllocSetContextCreateInternal(parent_context, name,
 													   ALLOCSET_DEFAULT_SIZES));
 }
 
@@ -90,13 +91,16 @@ lake_arena_size(const LakeArena *arena)
 	return MemoryContextMemAllocated((MemoryContext) arena, true);
 }
 
-/* palloc calls an absurd size a bug; here it comes from a file */
+/*
+ * palloc reports an invalid size as an internal error, but our sizes can come
+ * from a file.
+ */
 static void
 check_size(size_t size)
 {
 	if (!AllocHugeSizeIsValid(size))
 		lake_throw(LAKE_ERROR_NO_MEMORY,
-				   "out of memory: cannot allocate %zu bytes", size);
+				   "out of memory: could not allocate %zu bytes", size);
 }
 
 void *
@@ -130,7 +134,7 @@ lake_alloc_array(LakeArena *arena, size_t count, size_t size)
 
 	if (__builtin_mul_overflow(count, size, &total))
 		lake_throw(LAKE_ERROR_NO_MEMORY,
-				   "out of memory: cannot allocate %zu times %zu bytes",
+				   "out of memory: could not allocate %zu elements of %zu bytes",
 				   count, size);
 	return lake_alloc(arena, total);
 }
@@ -179,7 +183,7 @@ lake_printf(LakeArena *arena, const char *fmt,...)
 	len = vsnprintf(NULL, 0, fmt, args);
 	va_end(args);
 	if (len < 0)
-		lake_throw(LAKE_ERROR_INTERNAL, "cannot format \"%s\"", fmt);
+		lake_throw(LAKE_ERROR_INTERNAL, "could not format \"%s\"", fmt);
 	text = lake_alloc_raw(arena, (size_t) len + 1);
 	va_start(args, fmt);
 	vsnprintf(text, (size_t) len + 1, fmt, args);
@@ -201,12 +205,12 @@ lake_defer(LakeArena *arena, void (*fn) (void *), void *arg)
 /* ---- messages ---- */
 
 /*
- * Replaces what the database's encoding does not allow, and control characters,
- * by '?'.  Cannot fail, since it runs while errors are reported: so UTF-8 from
- * a file is not converted, but shown as what it is in the other encoding.
+ * Redact paths, and replace control characters and invalidly encoded bytes
+ * with '?', in place.  This runs during error reporting and must not fail, so
+ * UTF-8 text is not converted to the database encoding.
  */
 static void
-make_presentable(char *text)
+sanitize_message(char *text)
 {
 	int			encoding = GetDatabaseEncoding();
 	int			left;
@@ -232,7 +236,7 @@ make_presentable(char *text)
 	}
 }
 
-/* a declaration of its own is where the attribute may be */
+/* The format attribute requires a separate declaration. */
 static void format_message(char message[MESSAGE_MAX], const char *fmt,
 						   va_list args) pg_attribute_printf(2, 0);
 
@@ -240,7 +244,7 @@ static pg_noinline void
 format_message(char message[MESSAGE_MAX], const char *fmt, va_list args)
 {
 	vsnprintf(message, MESSAGE_MAX, fmt, args);
-	make_presentable(message);
+	sanitize_message(message);
 }
 
 void
@@ -262,55 +266,56 @@ void
 lake_throw_hint(LakeErrorCode code, const char *hint, const char *fmt,...)
 {
 	char		message[MESSAGE_MAX];
-	char		presentable[MESSAGE_MAX];
+	char		sanitized[MESSAGE_MAX];
 	va_list		args;
 
 	va_start(args, fmt);
 	format_message(message, fmt, args);
 	va_end(args);
-	/* it may have names from a file, too */
-	snprintf(presentable, sizeof presentable, "%s", hint);
-	make_presentable(presentable);
+	/* The hint can also quote names from a file. */
+	snprintf(sanitized, sizeof sanitized, "%s", hint);
+	sanitize_message(sanitized);
 	ereport(ERROR,
 			(errcode(sqlstates[code]),
 			 errmsg_internal("%s", message),
-			 errhint("%s", presentable)));
+			 errhint("%s", sanitized)));
 	pg_unreachable();
 }
 
+/* Error context callback; arg is a LakeErrorContext. */
 static void
-show_frame(void *arg)
+error_context_callback(void *arg)
 {
-	const LakeErrorContext *frame = arg;
+	const LakeErrorContext *context = arg;
 	char		name[MESSAGE_MAX];
 
-	if (frame->name == NULL)
+	if (context->name == NULL)
 	{
-		errcontext("%s", frame->what);
+		errcontext("%s", context->what);
 		return;
 	}
-	snprintf(name, sizeof name, "%s", frame->name);
-	make_presentable(name);
-	errcontext("%s %s", frame->what, name);
+	snprintf(name, sizeof name, "%s", context->name);
+	sanitize_message(name);
+	errcontext("%s %s", context->what, name);
 }
 
 void
-lake_context_push(LakeErrorContext *frame, const char *what, const char *name)
+lake_context_push(LakeErrorContext *context, const char *what, const char *name)
 {
-	ErrorContextCallback *callback = (ErrorContextCallback *) frame->host;
+	ErrorContextCallback *callback = (ErrorContextCallback *) context->host;
 
-	frame->what = what;
-	frame->name = name;
-	callback->callback = show_frame;
-	callback->arg = frame;
+	context->what = what;
+	context->name = name;
+	callback->callback = error_context_callback;
+	callback->arg = context;
 	callback->previous = error_context_stack;
 	error_context_stack = callback;
 }
 
 void
-lake_context_pop(LakeErrorContext *frame)
+lake_context_pop(LakeErrorContext *context)
 {
-	error_context_stack = ((ErrorContextCallback *) frame->host)->previous;
+	error_context_stack = ((ErrorContextCallback *) context->host)->previous;
 }
 
 void
@@ -353,7 +358,7 @@ lake_fd_release(void)
 	ReleaseExternalFD();
 }
 
-/* ---- names: the core speaks UTF-8, the catalogs the database's encoding ---- */
+/* ---- encoding conversion of names ---- */
 
 const char *
 name_to_lake(const char *name)

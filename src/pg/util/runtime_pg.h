@@ -1,13 +1,13 @@
 /*
- * The seam on PostgreSQL: arenas are memory contexts, throws are error reports,
- * frames are error contexts.
+ * Conversions between PostgreSQL's memory contexts, error codes and encoding
+ * and their counterparts in runtime/runtime.h.
  */
 #ifndef LAKE_RUNTIME_PG_H
 #define LAKE_RUNTIME_PG_H
 
 #include "runtime/runtime.h"
 
-/* a memory context as an arena and back: they are the same object */
+/* Cast a memory context to an arena; they are the same object. */
 static inline LakeArena *
 lake_arena_of(MemoryContext context)
 {
@@ -21,15 +21,20 @@ lake_current_arena(void)
 	return lake_arena_of(CurrentMemoryContext);
 }
 
-/* SQLSTATE of an error kind (the one table of them) */
+/* Return the SQLSTATE under which an error code is reported. */
 extern int	lake_error_sqlstate(LakeErrorCode code);
 
 /*
- * Names from the database's encoding to UTF-8 and back.  The argument itself if
- * there is nothing to convert, else palloc'd.  name_from_lake throws 22021 for
- * invalid UTF-8 and 22P05 for what the encoding cannot express.
+ * Convert a name from the database encoding to UTF-8.  Returns the argument
+ * if no conversion is needed, otherwise a palloc'd string.
  */
 extern const char *name_to_lake(const char *name);
+
+/*
+ * Convert a name from UTF-8 to the database encoding.  Returns the argument
+ * or a palloc'd string.  Raises an error for invalid UTF-8 and for characters
+ * that the encoding cannot represent.
+ */
 extern const char *name_from_lake(const char *name);
 
 #endif							/* LAKE_RUNTIME_PG_H */

@@ -10,6 +10,7 @@
 
 #include "pg/util/try.h"
 
+/* Does the SQLSTATE concern the session rather than the object accessed? */
 static bool
 is_session_error(int code)
 {
