@@ -1,6 +1,6 @@
 /*
- * What the functions that show metadata share: who may call them, on what, and
- * how text and times come out.
+ * Helpers shared by the SQL functions: argument and privilege checks, opening
+ * the target table, and converting text and times to result values.
  */
 #include "postgres.h"
 
@@ -28,9 +28,9 @@
 #include "table/format.h"
 
 bool
-inspect_may_select(Oid relid, InspectRight right)
+inspect_may_select(Oid relid, InspectPrivilege privilege)
 {
-	AclMaskHow	how = right == INSPECT_ANY_COLUMN ? ACLMASK_ANY : ACLMASK_ALL;
+	AclMaskHow	how = privilege == INSPECT_ANY_COLUMN ? ACLMASK_ANY : ACLMASK_ALL;
 
 	return pg_class_aclcheck(relid, GetUserId(), ACL_SELECT) ==
 		ACLCHECK_OK ||
@@ -53,27 +53,27 @@ inspect_check_lake_table(Oid relid)
 				errmsg("\"%s\" is not a lake table",
 					   RelationGetRelationName(rel)),
 				rel->rd_rel->relkind == RELKIND_PARTITIONED_TABLE ?
-				errhint("Name one of its partitions.") : 0);
+				errhint("Specify one of its partitions instead.") : 0);
 	relation_close(rel, NoLock);
 }
 
-/* the argument, a lake table that is locked and that the user may read */
+/* Lock the table in the first argument, check privileges, return its OID. */
 static Oid
-checked_relation(FunctionCallInfo fcinfo, InspectRight right)
+checked_relation(FunctionCallInfo fcinfo, InspectPrivilege privilege)
 {
 	Oid			relid;
 
 	arguments_require(fcinfo, 1);
 	relid = PG_GETARG_OID(0);
 	inspect_check_lake_table(relid);
-	if (!inspect_may_select(relid, right))
+	if (!inspect_may_select(relid, privilege))
 		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FOREIGN_TABLE,
 					   get_rel_name(relid));
 	return relid;
 }
 
 LakeRelation *
-inspect_open(FunctionCallInfo fcinfo, InspectRight right)
+inspect_open(FunctionCallInfo fcinfo, InspectPrivilege privilege)
 {
 	static const LakeSelector current;
 	LakeOpen	how = {
@@ -81,13 +81,13 @@ inspect_open(FunctionCallInfo fcinfo, InspectRight right)
 		.selector = &current,
 		.without_columns = true,
 	};
-	Oid			relid = checked_relation(fcinfo, right);
+	Oid			relid = checked_relation(fcinfo, privilege);
 
 	selector_check_settings(relid);
 	return lake_relation_open(relid, &how);
 }
 
-/* false: all arguments are NULL */
+/* Read the snapshot, as_of and ref arguments; false if all are NULL. */
 static bool
 get_selector(FunctionCallInfo fcinfo, int first, LakeSelector *selector)
 {
@@ -120,7 +120,7 @@ get_selector(FunctionCallInfo fcinfo, int first, LakeSelector *selector)
 }
 
 LakeRelation *
-inspect_open_version(FunctionCallInfo fcinfo, InspectRight right, int first)
+inspect_open_version(FunctionCallInfo fcinfo, InspectPrivilege privilege, int first)
 {
 	LakeSelector selector;
 	LakeOpen	how = {
@@ -131,9 +131,9 @@ inspect_open_version(FunctionCallInfo fcinfo, InspectRight right, int first)
 
 	if (get_selector(fcinfo, first, &selector))
 		how.selector = &selector;
-	relation = lake_relation_open(checked_relation(fcinfo, right), &how);
+	relation = lake_relation_open(checked_relation(fcinfo, privilege), &how);
 	/* Paths, and even the grouping of rows into files, reveal partitions. */
-	if (right == INSPECT_EVERY_COLUMN &&
+	if (privilege == INSPECT_EVERY_COLUMN &&
 		!privilege_reads_partitions(relation, GetUserId()))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
@@ -158,7 +158,7 @@ inspect_text_bytes(LakeBytes text)
 	if (strlen(copy) != text.len)
 		ereport(ERROR,
 				errcode(ERRCODE_CHARACTER_NOT_IN_REPERTOIRE),
-				errmsg("text in the lake has a NUL character"));
+				errmsg("text in lake table metadata contains a NUL character"));
 	return inspect_text(copy);
 }
 

@@ -1,6 +1,8 @@
 /*
- * What the functions that show metadata share: who may call them, on what, and
- * how text and times come out.
+ * Helpers shared by the SQL functions: argument and privilege checks, opening
+ * the target table, and converting text and times to result values.
+ *
+ * Results are allocated in the current memory context.
  */
 #ifndef LAKE_ARGUMENTS_H
 #define LAKE_ARGUMENTS_H
@@ -10,62 +12,68 @@
 #include "pg/relation/relation.h"
 #include "table/format.h"
 
-/* what a caller must be allowed to SELECT (decisions 1.7) */
-typedef enum InspectRight
+/* The columns on which a function's caller needs SELECT privilege */
+typedef enum InspectPrivilege
 {
-	INSPECT_ANY_COLUMN,			/* shows no values of columns */
-	INSPECT_EVERY_COLUMN		/* shows bounds of columns */
-} InspectRight;
+	INSPECT_ANY_COLUMN,			/* the result reveals no column values */
+	INSPECT_EVERY_COLUMN		/* the result includes column bounds */
+} InspectPrivilege;
 
-/* has the current user the right? */
-extern bool inspect_may_select(Oid relid, InspectRight right);
+/* Does the current user have the required SELECT privilege? */
+extern bool inspect_may_select(Oid relid, InspectPrivilege privilege);
 
-/* locks it for reading; throws 42809 unless it is one of our foreign tables */
+/*
+ * Take AccessShareLock on the relation, and raise an error unless it is a
+ * lakefdw foreign table.
+ */
 extern void inspect_check_lake_table(Oid relid);
 
 /*
- * Opens the lake table of a function's first argument, a regclass, under the
- * active snapshot's pin, in the current memory context; columns are not bound,
- * and the version is the newest whatever options and settings ask for.  Throws
- * 42809 unless it is one of our foreign tables, 42501 without the right, 22004
- * for NULL.
+ * Open the lake table named by the function's first argument, a regclass,
+ * using the metadata pinned for the active snapshot.  Columns are not bound,
+ * and the current version is selected regardless of options and parameters.
+ *
+ * Raises an error if the argument is NULL or not a lakefdw foreign table, or
+ * if the user lacks the privilege.
  */
 extern LakeRelation *inspect_open(FunctionCallInfo fcinfo,
-								  InspectRight right);
+								  InspectPrivilege privilege);
 
 /*
- * The same under the selector in the arguments first .. first + 2 (snapshot
- * bigint, as_of timestamptz, ref text), of which one at most is not NULL
- * (22023); under the table's own version if all are.
+ * Like inspect_open(), but select a version with the three arguments starting
+ * at index first: snapshot bigint, as_of timestamptz and ref text.  At most
+ * one can be non-null.  If all are NULL, table options and parameters apply.
+ * INSPECT_EVERY_COLUMN also requires access to all partition columns.
  */
 extern LakeRelation *inspect_open_version(FunctionCallInfo fcinfo,
-										  InspectRight right, int first);
+										  InspectPrivilege privilege, int first);
 
-/*
- * Text in UTF-8 as a text Datum in the database's encoding; throws as
- * name_from_lake does.
- */
+/* Convert a UTF-8 string to a text Datum; see name_from_lake() for errors. */
 extern Datum inspect_text(const char *text);
+
+/* Convert UTF-8 bytes to a text Datum.  Raises an error for a NUL byte. */
 extern Datum inspect_text_bytes(LakeBytes text);
 
-/* a row of the function's result type */
+/* Build a composite Datum of the function's result type. */
 extern Datum inspect_row(FunctionCallInfo fcinfo, Datum *values, bool *nulls);
 
-/* main's snapshot; -1: none */
+/* Return the ID of the current snapshot of main, or -1 if there is none. */
 extern int64 inspect_current_id(const LakeTable *table);
 
-/* throws 42704, which names the nearest one, if the table has no such snapshot */
+/* Raise an error if the table has no snapshot with this ID. */
 extern void inspect_check_snapshot(const LakeRelation *relation,
 								   int64 snapshot_id);
 
-/* milliseconds since 1970; false: timestamptz cannot show that time */
+/* Convert milliseconds since 1970.  Returns false if out of range. */
 extern bool inspect_to_time(int64 milliseconds, TimestampTz *time);
 
 /*
- * The time of a snapshot or a file, in milliseconds since 1970, as timestamptz;
- * throws 22008, naming what has it.
+ * Convert milliseconds since 1970 to a timestamptz Datum.  If the time is out
+ * of range, raises an error that names the snapshot.
  */
 extern Datum inspect_snapshot_time(int64 milliseconds, int64 snapshot_id);
+
+/* Like inspect_snapshot_time(), but the error names a metadata file. */
 extern Datum inspect_file_time(int64 milliseconds, const char *file);
 
 /*

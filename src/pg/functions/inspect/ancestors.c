@@ -1,6 +1,6 @@
 /*
- * lake.ancestors_of() and lake.preview_rollback(): a snapshot and what it
- * follows, and what a rollback would take out of that.
+ * lake.ancestors_of() and lake.preview_rollback(), which both follow a
+ * snapshot's chain of parents.
  */
 #include "postgres.h"
 
@@ -17,6 +17,7 @@
 PG_FUNCTION_INFO_V1(lakefdw_ancestors_of);
 PG_FUNCTION_INFO_V1(lakefdw_preview_rollback);
 
+/* List a snapshot, by default the current one, and its ancestors. */
 Datum
 lakefdw_ancestors_of(PG_FUNCTION_ARGS)
 {
@@ -26,11 +27,11 @@ lakefdw_ancestors_of(PG_FUNCTION_ARGS)
 	const SnapshotIndex *index;
 	const SnapshotInfo *const *lineage;
 	size_t		count;
-	LakeErrorContext frame;
+	LakeErrorContext error_context;
 
 	relation = inspect_open(fcinfo, INSPECT_ANY_COLUMN);
 	InitMaterializedSRF(fcinfo, 0);
-	lake_context_push(&frame, "reading the history of", relation->name);
+	lake_context_push(&error_context, "reading the history of", relation->name);
 	index = table_snapshot_index(arena, relation->table, relation->store);
 	if (!PG_ARGISNULL(1))
 		inspect_check_snapshot(relation, PG_GETARG_INT64(1));
@@ -49,7 +50,7 @@ lakefdw_ancestors_of(PG_FUNCTION_ARGS)
 		tuplestore_putvalues(result->setResult, result->setDesc, values,
 							 nulls);
 	}
-	lake_context_pop(&frame);
+	lake_context_pop(&error_context);
 	return (Datum) 0;
 }
 
@@ -67,7 +68,7 @@ enum
 	PREVIEW_COLUMNS
 };
 
-/* a snapshot that a rollback would take out of the history */
+/* A snapshot that a rollback would undo */
 typedef struct Undone
 {
 	const SnapshotInfo *info;
@@ -84,13 +85,13 @@ compare_undone(const void *a, const void *b)
 	return (left > right) - (left < right);
 }
 
-/* what summaries say of them, in one walk over all */
+/* Fill in the operations and counts, in one pass over all snapshots. */
 static void
 read_summaries(const LakeRelation *relation, Undone *undone, size_t count)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
-	LakeArena  *each = lake_arena_create(arena, "snapshot");
-	SnapshotIterator *walk = table_snapshots(arena, relation->table,
+	LakeArena  *snapshot_arena = lake_arena_create(arena, "snapshot");
+	SnapshotIterator *iterator = table_snapshots(arena, relation->table,
 											 relation->store);
 	const SnapshotInfo *info;
 	Undone	  **by_id = lake_alloc_array(arena, count + 1, sizeof *by_id);
@@ -98,7 +99,7 @@ read_summaries(const LakeRelation *relation, Undone *undone, size_t count)
 	for (size_t i = 0; i < count; i++)
 		by_id[i] = &undone[i];
 	qsort(by_id, count, sizeof *by_id, compare_undone);
-	while (count > 0 && (info = snapshot_iterator_next(walk, each)) != NULL)
+	while (count > 0 && (info = snapshot_iterator_next(iterator, snapshot_arena)) != NULL)
 	{
 		Undone		wanted = {.info = info};
 		Undone	   *key = &wanted;
@@ -111,9 +112,9 @@ read_summaries(const LakeRelation *relation, Undone *undone, size_t count)
 				lake_strdup(arena, info->operation);
 			snapshot_count_changes(info, &(*found)->counts);
 		}
-		lake_arena_reset(each);
+		lake_arena_reset(snapshot_arena);
 	}
-	lake_arena_destroy(each);
+	lake_arena_destroy(snapshot_arena);
 }
 
 static void
@@ -123,6 +124,7 @@ set_count(Datum *value, bool *is_null, int64 count)
 	*value = Int64GetDatum(count);
 }
 
+/* Add a result row of lake.preview_rollback(). */
 static void
 put_undone(ReturnSetInfo *result, const Undone *undone)
 {
@@ -147,7 +149,7 @@ put_undone(ReturnSetInfo *result, const Undone *undone)
 	tuplestore_putvalues(result->setResult, result->setDesc, values, nulls);
 }
 
-/* how many snapshots of main are newer than the target; throws 55000 */
+/* Count the snapshots newer than target, which must be in the lineage. */
 static size_t
 count_undone(const LakeTable *table, const SnapshotInfo *const *lineage,
 			 size_t count, int64 target)
@@ -164,9 +166,10 @@ count_undone(const LakeTable *table, const SnapshotInfo *const *lineage,
 			table->current_snapshot == NULL ? 0 :
 			errdetail("The current snapshot is " INT64_FORMAT ".",
 					  table->current_snapshot->id),
-			errhint("lake.set_current_snapshot() takes any snapshot."));
+			errhint("Use lake.set_current_snapshot() to switch to an arbitrary snapshot."));
 }
 
+/* List the snapshots that a rollback would undo, newest first. */
 Datum
 lakefdw_preview_rollback(PG_FUNCTION_ARGS)
 {
@@ -177,13 +180,13 @@ lakefdw_preview_rollback(PG_FUNCTION_ARGS)
 	const SnapshotInfo *const *lineage;
 	Undone	   *undone;
 	size_t		count;
-	LakeErrorContext frame;
+	LakeErrorContext error_context;
 
 	relation = inspect_open(fcinfo, INSPECT_ANY_COLUMN);
-	/* no row would look like nothing to lose */
+	/* An empty result for NULL would suggest that nothing would be undone. */
 	arguments_require(fcinfo, 2);
 	InitMaterializedSRF(fcinfo, 0);
-	lake_context_push(&frame, "reading the history of", relation->name);
+	lake_context_push(&error_context, "reading the history of", relation->name);
 	index = table_snapshot_index(arena, relation->table, relation->store);
 	inspect_check_snapshot(relation, PG_GETARG_INT64(1));
 	lineage = snapshot_index_lineage(arena, index,
@@ -199,6 +202,6 @@ lakefdw_preview_rollback(PG_FUNCTION_ARGS)
 		CHECK_FOR_INTERRUPTS();
 		put_undone(result, &undone[i]);
 	}
-	lake_context_pop(&frame);
+	lake_context_pop(&error_context);
 	return (Datum) 0;
 }

@@ -1,8 +1,9 @@
 /*
- * lake.at() when it is called.
+ * Function body of lake.at().
  *
- * That happens only in a target list; in FROM, the planner turns the call into
- * a scan.  The function therefore runs a query that has the same call in FROM.
+ * In FROM, the planner replaces the call with a scan, so the function is
+ * executed only in a target list.  It then runs a query that has the same
+ * call in FROM.
  */
 #include "postgres.h"
 
@@ -21,7 +22,7 @@
 PG_FUNCTION_INFO_V1(lakefdw_at);
 PG_FUNCTION_INFO_V1(lakefdw_at_pin);
 
-/* by argument, from the second on */
+/* The selector arguments, in order, starting with the second argument */
 static const struct
 {
 	LakeSelectorKind kind;
@@ -32,7 +33,7 @@ static const struct
 	{LAKE_SELECT_REF, TEXTOID},
 };
 
-/* the argument that has a value; throws unless there is one */
+/* Return the index of the non-null selector; exactly one is required. */
 static int
 selector_argument(FunctionCallInfo fcinfo)
 {
@@ -50,7 +51,7 @@ selector_argument(FunctionCallInfo fcinfo)
 	return found;
 }
 
-/* the call as a query with the columns of the row type, dropped ones as NULL */
+/* Build the query, with NULL placeholders for dropped columns. */
 static char *
 make_query(FunctionCallInfo fcinfo, Oid relid, TupleDesc desc,
 		   const char *selector)
@@ -58,7 +59,7 @@ make_query(FunctionCallInfo fcinfo, Oid relid, TupleDesc desc,
 	const char *table_schema = get_namespace_name(get_rel_namespace(relid));
 	const char *table = quote_qualified_identifier(table_schema,
 												   get_rel_name(relid));
-	Oid			own_schema = get_func_namespace(fcinfo->flinfo->fn_oid);
+	Oid			function_schema = get_func_namespace(fcinfo->flinfo->fn_oid);
 	StringInfoData sql;
 
 	initStringInfo(&sql);
@@ -73,11 +74,12 @@ make_query(FunctionCallInfo fcinfo, Oid relid, TupleDesc desc,
 								  quote_identifier(NameStr(attribute->attname))));
 	}
 	appendStringInfo(&sql, " FROM %s.at(NULL::%s, %s => $1) AS t",
-					 quote_identifier(get_namespace_name(own_schema)), table,
+					 quote_identifier(get_namespace_name(function_schema)), table,
 					 selector);
 	return sql.data;
 }
 
+/* Return the rows of the selected version of a table. */
 Datum
 lakefdw_at(PG_FUNCTION_ARGS)
 {
@@ -104,8 +106,8 @@ lakefdw_at(PG_FUNCTION_ARGS)
 }
 
 /*
- * Stands for lake.at where a plan keeps its selector, with a label of its own
- * about parallel workers.  Nobody calls it.
+ * Placeholder that holds the selector of lake.at() in a plan.  It exists to
+ * have a separate parallel safety marking, and is never executed.
  */
 Datum
 lakefdw_at_pin(PG_FUNCTION_ARGS)

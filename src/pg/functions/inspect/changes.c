@@ -1,6 +1,6 @@
 /*
- * lake.changes() when it is called (see at.c), the list of parts that its scans
- * read, and views of it.
+ * SQL functions for reading a table's changelog: lake.changes(), its internal
+ * helper lake.change_parts(), and lake.create_changelog_view().
  */
 #include "postgres.h"
 
@@ -25,8 +25,9 @@ PG_FUNCTION_INFO_V1(lakefdw_changes);
 PG_FUNCTION_INFO_V1(lakefdw_change_parts);
 PG_FUNCTION_INFO_V1(lakefdw_create_changelog_view);
 
+/* Return the quoted name of the schema of the function being called. */
 static const char *
-own_schema(FunctionCallInfo fcinfo)
+function_schema(FunctionCallInfo fcinfo)
 {
 	return quote_identifier(get_namespace_name(get_func_namespace(fcinfo->flinfo->fn_oid)));
 }
@@ -38,6 +39,7 @@ qualified_name(Oid relid)
 									  get_rel_name(relid));
 }
 
+/* Execute lake.changes() in a target list; see planned_call.c. */
 Datum
 lakefdw_changes(PG_FUNCTION_ARGS)
 {
@@ -57,14 +59,17 @@ lakefdw_changes(PG_FUNCTION_ARGS)
 	for (int i = 0; i < lengthof(types); i++)
 		planned_call_set(params, fcinfo, i + 1, types[i], i);
 	planned_call_run(psprintf("SELECT * FROM %s.changes(NULL::%s, $1, $2, $3, $4)",
-							  own_schema(fcinfo), qualified_name(relid)),
+							  function_schema(fcinfo), qualified_name(relid)),
 					 params, result);
 	return (Datum) 0;
 }
 
 /* ---- parts ---- */
 
-/* who may read the table is the affair of the query around */
+/*
+ * Did our planner hook generate this call?  No other call is allowed, because
+ * the function relies on the enclosing query to check privileges.
+ */
 static bool
 is_called_by_hook(FunctionCallInfo fcinfo)
 {
@@ -74,6 +79,7 @@ is_called_by_hook(FunctionCallInfo fcinfo)
 		call->funcformat == CHANGE_PARTS_FORMAT;
 }
 
+/* Return one row for each part of the changelog that has to be scanned. */
 Datum
 lakefdw_change_parts(PG_FUNCTION_ARGS)
 {
@@ -113,6 +119,7 @@ lakefdw_change_parts(PG_FUNCTION_ARGS)
 
 /* ---- views ---- */
 
+/* Format a snapshot ID argument as an SQL literal. */
 static const char *
 snapshot_literal(FunctionCallInfo fcinfo, int argument)
 {
@@ -122,7 +129,7 @@ snapshot_literal(FunctionCallInfo fcinfo, int argument)
 					PG_GETARG_INT64(argument));
 }
 
-/* by default as Spark calls it */
+/* Return the view name.  As in Spark, the default is "<table>_changes". */
 static RangeVar *
 view_name(FunctionCallInfo fcinfo, Oid relid)
 {
@@ -138,10 +145,10 @@ run_command(const char *sql)
 	int			status = SPI_execute(sql, false, 0);
 
 	if (status != SPI_OK_UTILITY)
-		elog(ERROR, "cannot run %s: %s", sql, SPI_result_code_string(status));
+		elog(ERROR, "could not execute \"%s\": %s", sql, SPI_result_code_string(status));
 }
 
-/* a view of other columns cannot be replaced */
+/* CREATE OR REPLACE VIEW would fail if the columns have changed. */
 static void
 drop_temporary_view(const char *name)
 {
@@ -151,7 +158,10 @@ drop_temporary_view(const char *name)
 		run_command(psprintf("DROP VIEW pg_temp.%s", quote_identifier(name)));
 }
 
-/* a name without a schema is that of a temporary view, as in Spark */
+/*
+ * Create a view over lake.changes() and return its name.  As in Spark, an
+ * unqualified name creates or replaces a temporary view.
+ */
 Datum
 lakefdw_create_changelog_view(PG_FUNCTION_ARGS)
 {
@@ -172,7 +182,7 @@ lakefdw_create_changelog_view(PG_FUNCTION_ARGS)
 						 "c._commit_snapshot_id "
 						 "FROM %s.changes(NULL::%s, %s, %s) AS c",
 						 view->schemaname == NULL ? "TEMPORARY " : "", name,
-						 own_schema(fcinfo), qualified_name(relid),
+						 function_schema(fcinfo), qualified_name(relid),
 						 snapshot_literal(fcinfo, 2),
 						 snapshot_literal(fcinfo, 3)));
 	SPI_finish();

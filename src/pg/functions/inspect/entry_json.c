@@ -1,9 +1,10 @@
 /*
- * What a manifest says of a file, as jsonb: its partition, its maps by field
- * id, and its metrics by column.
+ * The jsonb columns of the metadata tables: a manifest entry's partition, its
+ * metrics by field ID, data_file and readable_metrics.
  *
- * The metadata tables have a hundred thousand rows for a large table, and most
- * of each is this: nothing is sorted and no name is made twice.
+ * These values make up most of each row, and a large table has hundreds of
+ * thousands of rows.  Object keys are therefore built and sorted only once
+ * wherever they are the same for all rows.
  */
 #include "postgres.h"
 
@@ -40,7 +41,7 @@ typedef enum FileMember
 	MEMBER_PARTITION,
 	MEMBER_RECORD_COUNT,
 	MEMBER_FILE_SIZE,
-	MEMBER_COLUMN_SIZES,		/* METRIC_COUNT of them, in that order */
+	MEMBER_COLUMN_SIZES,		/* first of METRIC_COUNT, in MetricKind order */
 	MEMBER_KEY_METADATA = MEMBER_COLUMN_SIZES + METRIC_COUNT,
 	MEMBER_SPLIT_OFFSETS,
 	MEMBER_EQUALITY_IDS,
@@ -63,7 +64,7 @@ static const char *const member_names[MEMBER_COUNT] = {
 
 static const int32 member_numbers[MEMBER_COUNT];
 
-/* a primitive column */
+/* A primitive column and its member of readable_metrics */
 typedef struct Leaf
 {
 	int32		field_id;
@@ -78,19 +79,20 @@ struct EntryJson
 	JsonObject	file;
 	JsonObject	readable;
 	int			leaf_count;
-	Leaf	   *leaves;			/* by field id */
+	Leaf	   *leaves;			/* sorted by field ID */
 };
 
-/* ---- what a table's columns are ---- */
+/* ---- setup ---- */
 
 typedef struct Leaves
 {
 	int			count;
 	int			capacity;
 	const LakeField **fields;
-	const char **names;			/* "a.b.element" */
+	const char **names;			/* dotted paths, such as "a.b.element" */
 } Leaves;
 
+/* Collect the primitive fields at every depth, with their paths. */
 static void
 collect_leaves(Leaves *leaves, const LakeField *fields, int count,
 			   const char *prefix)
@@ -108,7 +110,7 @@ collect_leaves(Leaves *leaves, const LakeField *fields, int count,
 						   psprintf("%s.", name));
 			continue;
 		}
-		/* it has parts, though they are not columns: no primitive type */
+		/* A variant has no nested fields, but is not primitive either. */
 		if (type->kind == LAKE_VARIANT)
 			continue;
 		if (leaves->count == leaves->capacity)
@@ -134,6 +136,7 @@ compare_leaves(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
+/* Build the readable_metrics object for a schema. */
 static void
 make_readable(EntryJson *json, const LakeSchema *schema)
 {
@@ -184,6 +187,7 @@ entry_json_create(const LakeTable *table, const LakePartitionSpec *type)
 
 /* ---- partitions ---- */
 
+/* Fill in the partition object.  Fields of unknown type are null. */
 static void
 set_partition(EntryJson *json, const LakeValue *values)
 {
@@ -208,7 +212,10 @@ entry_json_partition(EntryJson *json, const LakeValue *values)
 
 /* ---- maps by field id ---- */
 
-/* an object's members come by length, which for ids means: negative ones mix */
+/*
+ * Compare keys in jsonb order: by length, then bytewise.  That matches the
+ * numeric order of field IDs unless some are negative.
+ */
 static int
 compare_pairs(const void *a, const void *b)
 {
@@ -220,6 +227,7 @@ compare_pairs(const void *a, const void *b)
 	return memcmp(x->val.string.val, y->val.string.val, x->val.string.len);
 }
 
+/* Build an object keyed by field ID, or null if the metric is absent. */
 static void
 set_metrics(JsonbValue *object, const FieldMetrics *metrics, bool is_bound)
 {
@@ -357,6 +365,7 @@ entry_json_data_file(EntryJson *json, const IcebergEntry *entry,
 
 /* ---- metrics by column ---- */
 
+/* Decode a column bound, or store null if it cannot be decoded. */
 static void
 set_bound(JsonbValue *json, const LakeType *type, LakeBytes bytes)
 {
@@ -365,14 +374,14 @@ set_bound(JsonbValue *json, const LakeType *type, LakeBytes bytes)
 	json->type = jbvNull;
 	if (!lake_value_from_bound(type, bytes, &value))
 		return;
-	/* jsonb refuses what is no time of a day */
+	/* json_set_time() would raise an error for an out-of-range time. */
 	if (type->kind == LAKE_TIME &&
 		(value.i < 0 || value.i > USECS_PER_DAY))
 		return;
 	json_set_value(json, type, &value);
 }
 
-/* both are sorted by field id */
+/* Fill in one metric of all leaves, merging the two lists by field ID. */
 static void
 set_readable(EntryJson *json, const FieldMetrics *metrics, MetricKind kind)
 {

@@ -1,6 +1,7 @@
 /*
- * What a manifest says of a file, as jsonb: its partition, its maps by field
- * id, and its metrics by column.
+ * The jsonb columns of the metadata tables that describe manifest entries.
+ *
+ * Results are allocated in the current memory context.
  */
 #ifndef LAKE_ENTRY_JSON_H
 #define LAKE_ENTRY_JSON_H
@@ -12,29 +13,35 @@
 
 typedef struct EntryJson EntryJson;
 
-/* for the table's entries, in the current memory context */
+/*
+ * Create the state for one table.  type is its unified partition type, from
+ * iceberg_partition_type(), and must outlive the result.
+ */
 extern EntryJson *entry_json_create(const LakeTable *table,
 									const LakePartitionSpec *type);
 
-/* values of the partition type */
+/* Return a partition, given one value per field of the partition type. */
 extern Datum entry_json_partition(EntryJson *json, const LakeValue *values);
 
-/* a map from field ids to counts, or to bounds in hex; it is not absent */
+/*
+ * Return an object that maps field IDs to counts, or to bounds in hex.  The
+ * entry must have this kind of metric.
+ */
 extern Datum entry_json_metrics(EntryJson *json, const IcebergEntry *entry,
 								MetricKind kind);
 
-/* the struct data_file of the metadata table "entries" */
+/* Return the data_file column of lake.entries(). */
 extern Datum entry_json_data_file(EntryJson *json, const IcebergEntry *entry,
 								  int32 spec_id, const LakeValue *partition);
 
 /*
- * For each primitive column of the current schema its counts and bounds.  A
- * bound that is no value of the column's type is null.
+ * Return the counts and bounds of each primitive column of the current
+ * schema.  A bound that cannot be decoded as the column's type is null.
  */
 extern Datum entry_json_readable_metrics(EntryJson *json,
 										 const IcebergEntry *entry);
 
-/* a file format's name as Java spells it, in capitals */
+/* Return the file format's name in upper case, as Iceberg Java does. */
 extern LakeBytes entry_json_format(const IcebergEntry *entry);
 
 #endif							/* LAKE_ENTRY_JSON_H */

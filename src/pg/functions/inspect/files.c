@@ -1,6 +1,8 @@
 /*
- * lake.files, data_files, delete_files and entries: the files of a snapshot,
- * as its manifests have them.
+ * lake.files(), lake.data_files(), lake.delete_files() and lake.entries().
+ *
+ * These correspond to Iceberg's metadata tables of the same names, and return
+ * one row per manifest entry of a snapshot.
  */
 #include "postgres.h"
 
@@ -29,7 +31,7 @@ PG_FUNCTION_INFO_V1(lakefdw_data_files);
 PG_FUNCTION_INFO_V1(lakefdw_delete_files);
 PG_FUNCTION_INFO_V1(lakefdw_entries);
 
-/* the result's columns */
+/* Result columns of all functions except lake.entries() */
 typedef enum FilesColumn
 {
 	FILES_CONTENT,
@@ -39,7 +41,7 @@ typedef enum FilesColumn
 	FILES_PARTITION,
 	FILES_RECORD_COUNT,
 	FILES_FILE_SIZE,
-	FILES_COLUMN_SIZES,			/* METRIC_COUNT of them, in that order */
+	FILES_COLUMN_SIZES,			/* first of METRIC_COUNT, in MetricKind order */
 	FILES_KEY_METADATA = FILES_COLUMN_SIZES + METRIC_COUNT,
 	FILES_SPLIT_OFFSETS,
 	FILES_EQUALITY_IDS,
@@ -70,60 +72,61 @@ typedef enum WantedManifests
 	DELETE_MANIFESTS
 } WantedManifests;
 
-/* an entry, and what is needed to show it */
-typedef struct Showing
+/* A manifest entry and the result row being built from it */
+typedef struct EntryRow
 {
 	EntryJson  *json;
-	const EntryIterator *walk;
+	const EntryIterator *iterator;
 	const IcebergEntry *entry;
 	Datum	   *values;
 	bool	   *nulls;
-} Showing;
+} EntryRow;
 
-/* sets the columns of a row, all NULL so far, in the current memory context */
-typedef void (*ShowEntry) (Showing *showing);
+/* Fill in an all-NULL row, allocating in the current memory context. */
+typedef void (*FillRow) (EntryRow *row);
 
-/* what one of the functions shows */
+/* The differences between the four SQL functions */
 typedef struct FilesFunction
 {
-	ShowEntry	show;
+	FillRow	fill;
 	int			column_count;
 	WantedManifests manifests;
-	bool		deleted;		/* deleted entries too */
+	bool		deleted;		/* include entries with status DELETED? */
 } FilesFunction;
 
 static void
-set(Showing *showing, int column, Datum value)
+set_column(EntryRow *row, int column, Datum value)
 {
-	showing->values[column] = value;
-	showing->nulls[column] = false;
+	row->values[column] = value;
+	row->nulls[column] = false;
 }
 
 static void
-set_optional_int64(Showing *showing, int column, int64 value)
+set_optional_int64(EntryRow *row, int column, int64 value)
 {
 	if (value != ICEBERG_NONE)
-		set(showing, column, Int64GetDatum(value));
+		set_column(row, column, Int64GetDatum(value));
 }
 
 static void
-set_optional_text(Showing *showing, int column, LakeBytes text)
+set_optional_text(EntryRow *row, int column, LakeBytes text)
 {
 	if (text.data != NULL)
-		set(showing, column, inspect_text_bytes(text));
+		set_column(row, column, inspect_text_bytes(text));
 }
 
 static void
-set_bytes(Showing *showing, int column, LakeBytes bytes)
+set_bytes(EntryRow *row, int column, LakeBytes bytes)
 {
 	if (bytes.data != NULL)
-		set(showing, column,
+		set_column(row, column,
 			PointerGetDatum(cstring_to_text_with_len((const char *) bytes.data,
 													 (int) bytes.len)));
 }
 
+/* Set an array column; the element type is INT4OID or INT8OID. */
 static void
-set_list(Showing *showing, int column, const IntegerList *list, Oid type)
+set_list(EntryRow *row, int column, const IntegerList *list, Oid type)
 {
 	bool		is_int8 = type == INT8OID;
 	Datum	   *elements;
@@ -134,7 +137,7 @@ set_list(Showing *showing, int column, const IntegerList *list, Oid type)
 	for (size_t i = 0; i < list->count; i++)
 		elements[i] = is_int8 ? Int64GetDatum(list->values[i]) :
 			Int32GetDatum((int32) list->values[i]);
-	set(showing, column,
+	set_column(row, column,
 		PointerGetDatum(construct_array(elements, (int) list->count, type,
 										is_int8 ? 8 : 4,
 										is_int8 ? FLOAT8PASSBYVAL : true,
@@ -143,63 +146,65 @@ set_list(Showing *showing, int column, const IntegerList *list, Oid type)
 }
 
 static LakeValue *
-partition_of(const Showing *showing)
+partition_of(const EntryRow *row)
 {
-	return entry_iterator_partition(showing->walk,
+	return entry_iterator_partition(row->iterator,
 									lake_arena_of(CurrentMemoryContext));
 }
 
+/* Fill in a row of lake.files(), lake.data_files() or lake.delete_files(). */
 static void
-show_file(Showing *showing)
+fill_file_row(EntryRow *row)
 {
-	const IcebergEntry *entry = showing->entry;
+	const IcebergEntry *entry = row->entry;
 
-	set(showing, FILES_CONTENT, Int32GetDatum(entry->content));
-	set_optional_text(showing, FILES_FILE_PATH, entry->path);
-	set_optional_text(showing, FILES_FILE_FORMAT, entry_json_format(entry));
-	set(showing, FILES_SPEC_ID,
-		Int32GetDatum(entry_iterator_spec_id(showing->walk)));
-	set(showing, FILES_PARTITION,
-		entry_json_partition(showing->json, partition_of(showing)));
-	set_optional_int64(showing, FILES_RECORD_COUNT, entry->record_count);
-	set_optional_int64(showing, FILES_FILE_SIZE, entry->size);
+	set_column(row, FILES_CONTENT, Int32GetDatum(entry->content));
+	set_optional_text(row, FILES_FILE_PATH, entry->path);
+	set_optional_text(row, FILES_FILE_FORMAT, entry_json_format(entry));
+	set_column(row, FILES_SPEC_ID,
+		Int32GetDatum(entry_iterator_spec_id(row->iterator)));
+	set_column(row, FILES_PARTITION,
+		entry_json_partition(row->json, partition_of(row)));
+	set_optional_int64(row, FILES_RECORD_COUNT, entry->record_count);
+	set_optional_int64(row, FILES_FILE_SIZE, entry->size);
 	for (int i = 0; i < METRIC_COUNT; i++)
 	{
 		if (entry->metrics[i].fields != NULL)
-			set(showing, FILES_COLUMN_SIZES + i,
-				entry_json_metrics(showing->json, entry, (MetricKind) i));
+			set_column(row, FILES_COLUMN_SIZES + i,
+				entry_json_metrics(row->json, entry, (MetricKind) i));
 	}
-	set_bytes(showing, FILES_KEY_METADATA, entry->key_metadata);
-	set_list(showing, FILES_SPLIT_OFFSETS, &entry->split_offsets, INT8OID);
-	set_list(showing, FILES_EQUALITY_IDS, &entry->equality_ids, INT4OID);
+	set_bytes(row, FILES_KEY_METADATA, entry->key_metadata);
+	set_list(row, FILES_SPLIT_OFFSETS, &entry->split_offsets, INT8OID);
+	set_list(row, FILES_EQUALITY_IDS, &entry->equality_ids, INT4OID);
 	if (entry->sort_order_id != ICEBERG_NONE)
-		set(showing, FILES_SORT_ORDER_ID,
+		set_column(row, FILES_SORT_ORDER_ID,
 			Int32GetDatum((int32) entry->sort_order_id));
-	set_optional_int64(showing, FILES_FIRST_ROW_ID, entry->first_row_id);
-	set_optional_text(showing, FILES_REFERENCED_FILE, entry->referenced_file);
-	set_optional_int64(showing, FILES_CONTENT_OFFSET, entry->content_offset);
-	set_optional_int64(showing, FILES_CONTENT_SIZE, entry->content_size);
-	set(showing, FILES_READABLE_METRICS,
-		entry_json_readable_metrics(showing->json, entry));
+	set_optional_int64(row, FILES_FIRST_ROW_ID, entry->first_row_id);
+	set_optional_text(row, FILES_REFERENCED_FILE, entry->referenced_file);
+	set_optional_int64(row, FILES_CONTENT_OFFSET, entry->content_offset);
+	set_optional_int64(row, FILES_CONTENT_SIZE, entry->content_size);
+	set_column(row, FILES_READABLE_METRICS,
+		entry_json_readable_metrics(row->json, entry));
 }
 
+/* Fill in a row of lake.entries(). */
 static void
-show_entry(Showing *showing)
+fill_entry_row(EntryRow *row)
 {
-	const IcebergEntry *entry = showing->entry;
+	const IcebergEntry *entry = row->entry;
 
-	set(showing, ENTRIES_STATUS, Int32GetDatum(entry->status));
-	set_optional_int64(showing, ENTRIES_SNAPSHOT_ID, entry->snapshot_id);
-	set_optional_int64(showing, ENTRIES_SEQUENCE_NUMBER,
+	set_column(row, ENTRIES_STATUS, Int32GetDatum(entry->status));
+	set_optional_int64(row, ENTRIES_SNAPSHOT_ID, entry->snapshot_id);
+	set_optional_int64(row, ENTRIES_SEQUENCE_NUMBER,
 					   entry->sequence_number);
-	set_optional_int64(showing, ENTRIES_FILE_SEQUENCE_NUMBER,
+	set_optional_int64(row, ENTRIES_FILE_SEQUENCE_NUMBER,
 					   entry->file_sequence_number);
-	set(showing, ENTRIES_DATA_FILE,
-		entry_json_data_file(showing->json, entry,
-							 entry_iterator_spec_id(showing->walk),
-							 partition_of(showing)));
-	set(showing, ENTRIES_READABLE_METRICS,
-		entry_json_readable_metrics(showing->json, entry));
+	set_column(row, ENTRIES_DATA_FILE,
+		entry_json_data_file(row->json, entry,
+							 entry_iterator_spec_id(row->iterator),
+							 partition_of(row)));
+	set_column(row, ENTRIES_READABLE_METRICS,
+		entry_json_readable_metrics(row->json, entry));
 }
 
 static bool
@@ -245,9 +250,9 @@ filter_metrics(const IcebergEntry *entry, const LakeBitmap *readable)
 	return copy;
 }
 
-/* adds a row for each entry; all that is kept of a manifest is those */
+/* Add the rows of one manifest to the result, then free the manifest. */
 static void
-show_manifest(const FilesFunction *function, const LakeRelation *rel,
+put_manifest_rows(const FilesFunction *function, const LakeRelation *rel,
 			  const LakePartitionSpec *type, const ManifestFile *manifest,
 			  const LakeBitmap *readable, EntryJson *json,
 			  ReturnSetInfo *result)
@@ -255,35 +260,36 @@ show_manifest(const FilesFunction *function, const LakeRelation *rel,
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext,
 												  "lake manifest",
 												  ALLOCSET_DEFAULT_SIZES);
-	MemoryContext row = AllocSetContextCreate(context, "lake manifest row",
+	MemoryContext row_context = AllocSetContextCreate(context, "lake manifest row",
 											  ALLOCSET_DEFAULT_SIZES);
-	MemoryContext caller = MemoryContextSwitchTo(row);
-	EntryIterator *walk = entry_iterator_open(lake_arena_of(context), rel->table,
+	MemoryContext caller = MemoryContextSwitchTo(row_context);
+	EntryIterator *iterator = entry_iterator_open(lake_arena_of(context), rel->table,
 											  rel->store, manifest, type, true);
 	Datum		values[FILES_COLUMN_COUNT];
 	bool		nulls[FILES_COLUMN_COUNT];
-	Showing		showing = {.json = json, .walk = walk, .values = values,
+	EntryRow		row = {.json = json, .iterator = iterator, .values = values,
 	.nulls = nulls};
 
-	while ((showing.entry = entry_iterator_next(walk)) != NULL)
+	while ((row.entry = entry_iterator_next(iterator)) != NULL)
 	{
 		CHECK_FOR_INTERRUPTS();
-		if (showing.entry->status == STATUS_DELETED && !function->deleted)
+		if (row.entry->status == STATUS_DELETED && !function->deleted)
 			continue;
 		if (readable != NULL)
-			showing.entry = filter_metrics(showing.entry, readable);
+			row.entry = filter_metrics(row.entry, readable);
 		memset(nulls, true, sizeof nulls);
-		function->show(&showing);
+		function->fill(&row);
 		tuplestore_putvalues(result->setResult, result->setDesc, values,
 							 nulls);
-		MemoryContextReset(row);
+		MemoryContextReset(row_context);
 	}
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(context);
 }
 
+/* Common implementation of the four SQL functions. */
 static Datum
-show_files(FunctionCallInfo fcinfo, const FilesFunction *function)
+list_entries(FunctionCallInfo fcinfo, const FilesFunction *function)
 {
 	ReturnSetInfo *result = (ReturnSetInfo *) fcinfo->resultinfo;
 	const ManifestFile *manifests;
@@ -307,7 +313,7 @@ show_files(FunctionCallInfo fcinfo, const FilesFunction *function)
 	for (size_t i = 0; i < count; i++)
 	{
 		if (is_wanted(&manifests[i], function->manifests))
-			show_manifest(function, rel, type, &manifests[i], readable, json,
+			put_manifest_rows(function, rel, type, &manifests[i], readable, json,
 						  result);
 	}
 	return (Datum) 0;
@@ -316,35 +322,35 @@ show_files(FunctionCallInfo fcinfo, const FilesFunction *function)
 Datum
 lakefdw_files(PG_FUNCTION_ARGS)
 {
-	static const FilesFunction files = {show_file, FILES_COLUMN_COUNT,
+	static const FilesFunction files = {fill_file_row, FILES_COLUMN_COUNT,
 	ALL_MANIFESTS, false};
 
-	return show_files(fcinfo, &files);
+	return list_entries(fcinfo, &files);
 }
 
 Datum
 lakefdw_data_files(PG_FUNCTION_ARGS)
 {
-	static const FilesFunction data_files = {show_file, FILES_COLUMN_COUNT,
+	static const FilesFunction data_files = {fill_file_row, FILES_COLUMN_COUNT,
 	DATA_MANIFESTS, false};
 
-	return show_files(fcinfo, &data_files);
+	return list_entries(fcinfo, &data_files);
 }
 
 Datum
 lakefdw_delete_files(PG_FUNCTION_ARGS)
 {
-	static const FilesFunction delete_files = {show_file, FILES_COLUMN_COUNT,
+	static const FilesFunction delete_files = {fill_file_row, FILES_COLUMN_COUNT,
 	DELETE_MANIFESTS, false};
 
-	return show_files(fcinfo, &delete_files);
+	return list_entries(fcinfo, &delete_files);
 }
 
 Datum
 lakefdw_entries(PG_FUNCTION_ARGS)
 {
-	static const FilesFunction entries = {show_entry, ENTRIES_COLUMN_COUNT,
+	static const FilesFunction entries = {fill_entry_row, ENTRIES_COLUMN_COUNT,
 	ALL_MANIFESTS, true};
 
-	return show_files(fcinfo, &entries);
+	return list_entries(fcinfo, &entries);
 }

@@ -1,8 +1,8 @@
 /*
- * lake.history_graph(): a lake table's snapshots as a picture.
+ * lake.history_graph(), which draws the snapshot history of a lake table.
  *
- * The core draws it; what a session adds is its time zone, its encoding and the
- * rows of the result.
+ * history_draw() does the drawing.  This file supplies the session's time
+ * zone and encoding, and returns each line as a row.
  */
 #include "postgres.h"
 
@@ -20,7 +20,10 @@
 
 PG_FUNCTION_INFO_V1(lakefdw_history_graph);
 
-/* to the second, in the session's time zone; others as numbers */
+/*
+ * Format a time in the session's time zone, to the second.  An out-of-range
+ * time is printed as a number of milliseconds.
+ */
 static const char *
 time_text(LakeArena *arena, int64_t milliseconds)
 {
@@ -37,13 +40,14 @@ time_text(LakeArena *arena, int64_t milliseconds)
 	return lake_strdup(arena, text);
 }
 
-/* where lines go */
+/* State of put_line() */
 typedef struct Lines
 {
 	ReturnSetInfo *result;
-	MemoryContext context;		/* reset with each line */
+	MemoryContext context;		/* reset after each line */
 } Lines;
 
+/* Callback that adds a line of the graph to the result. */
 static void
 put_line(void *arg, const char *line)
 {
@@ -58,6 +62,7 @@ put_line(void *arg, const char *line)
 	MemoryContextReset(lines->context);
 }
 
+/* Parse the format argument; NULL means text. */
 static HistoryFormat
 get_format(FunctionCallInfo fcinfo)
 {
@@ -76,11 +81,11 @@ get_format(FunctionCallInfo fcinfo)
 	}
 	ereport(ERROR,
 			errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-			errmsg("unknown format \"%s\"", format),
-			errhint("Formats are text, mermaid and dot."));
+			errmsg("unrecognized format \"%s\"", format),
+			errhint("Valid formats are \"text\", \"mermaid\", and \"dot\"."));
 }
 
-/* NULL shows all, as LIMIT does */
+/* Return the max_rows argument.  As with LIMIT, NULL means no limit. */
 static size_t
 get_limit(FunctionCallInfo fcinfo)
 {
@@ -103,7 +108,7 @@ lakefdw_history_graph(PG_FUNCTION_ARGS)
 		.arg = &lines,
 	};
 	LakeRelation *relation;
-	LakeErrorContext frame;
+	LakeErrorContext error_context;
 
 	relation = inspect_open(fcinfo, INSPECT_ANY_COLUMN);
 	picture.format = get_format(fcinfo);
@@ -112,9 +117,9 @@ lakefdw_history_graph(PG_FUNCTION_ARGS)
 	InitMaterializedSRF(fcinfo, MAT_SRF_USE_EXPECTED_DESC);
 	lines.context = AllocSetContextCreate(CurrentMemoryContext, "lake line",
 										  ALLOCSET_DEFAULT_SIZES);
-	lake_context_push(&frame, "reading the history of", relation->name);
+	lake_context_push(&error_context, "reading the history of", relation->name);
 	history_draw(lake_arena_of(CurrentMemoryContext), relation->table,
 				 relation->store, &picture);
-	lake_context_pop(&frame);
+	lake_context_pop(&error_context);
 	return (Datum) 0;
 }

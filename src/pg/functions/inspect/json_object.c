@@ -1,8 +1,8 @@
 /*
- * Objects of the same members row after row.
+ * Reusable jsonb objects with a fixed set of keys.
  *
- * jsonb wants the members of an object sorted by the length of their names,
- * then by their bytes.  Done once, that leaves setting values for each row.
+ * jsonb requires an object's keys to be sorted by length, then bytewise.  We
+ * sort them once, so that only the values have to be set for each row.
  */
 #include "postgres.h"
 
@@ -12,7 +12,7 @@
 typedef struct Member
 {
 	JsonbValue	name;
-	int			position;		/* among the names */
+	int			position;		/* index in the caller's array of names */
 } Member;
 
 static int
@@ -35,8 +35,8 @@ set_name(JsonbValue *json, const char *name)
 }
 
 /*
- * Sorts, and tells equal names apart: all but one get their number and, in a
- * schema that repeats even those, their position.
+ * Sort the members and make their names unique.  A duplicate gets its number
+ * as a suffix, or its position if that still collides.
  */
 static void
 sort_members(Member *members, const char *const *names, const int32 *numbers,

@@ -1,5 +1,5 @@
 /*
- * Objects of the same members row after row.
+ * Reusable jsonb objects with a fixed set of keys.
  */
 #ifndef LAKE_JSON_OBJECT_H
 #define LAKE_JSON_OBJECT_H
@@ -7,8 +7,8 @@
 #include "utils/jsonb.h"
 
 /*
- * An object whose members' names are known and whose values are filled in for
- * each row: JsonbValueToJsonb takes it as it is, since its pairs are sorted.
+ * The caller fills in the values through members[] for each row.  The pairs
+ * are already sorted, as JsonbValueToJsonb() requires.
  */
 typedef struct JsonObject
 {
@@ -16,11 +16,15 @@ typedef struct JsonObject
 	JsonbValue **members;		/* values in the order of the names */
 } JsonObject;
 
-/* names are UTF-8; equal ones are told apart by the numbers; values are null */
+/*
+ * Initialize an object with count null members, in the current memory
+ * context.  The names are in UTF-8 and must outlive the object.  If names[i]
+ * is a duplicate, numbers[i] is appended to it.
+ */
 extern void json_object_init(JsonObject *object, const char *const *names,
 							 const int32 *numbers, int count);
 
-/* json of the object in the current memory context */
+/* Return the object's current contents as a palloc'd jsonb Datum. */
 extern Datum json_object_datum(JsonObject *object);
 
 #endif							/* LAKE_JSON_OBJECT_H */

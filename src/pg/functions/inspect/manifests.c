@@ -1,5 +1,5 @@
 /*
- * lake.manifests: a snapshot's manifests, as its manifest list has them.
+ * lake.manifests(), which returns the entries of a snapshot's manifest list.
  */
 #include "postgres.h"
 
@@ -57,8 +57,9 @@ static const char *const summary_names[SUMMARY_COUNT] = {
 static const int32 summary_numbers[SUMMARY_COUNT];
 
 /*
- * Java's string of a bound, "null" where there is none.  The results of a
- * transform that nobody knows are taken for text, as in Java.
+ * Format a partition bound as Iceberg Java does: a missing bound is the
+ * string "null", and the result of an unknown transform is treated as text.
+ * A bound that cannot be decoded is a JSON null.
  */
 static void
 set_bound(JsonbValue *json, const PartitionField *field, LakeBytes bytes)
@@ -86,7 +87,7 @@ set_bound(JsonbValue *json, const PartitionField *field, LakeBytes bytes)
 	json_set_string(json, result);
 }
 
-/* one jsonb object for each field of the manifest's spec */
+/* Build a jsonb[] with the summary of each partition field. */
 static Datum
 summaries_datum(const LakePartitionSpec *spec, const ManifestFile *manifest,
 				JsonObject *object)
@@ -117,35 +118,39 @@ summaries_datum(const LakePartitionSpec *spec, const ManifestFile *manifest,
 										   false, TYPALIGN_INT));
 }
 
+/* Set an integer column; a negative count is unknown and becomes NULL. */
 static void
 set_count(Datum *values, bool *nulls, int column, int64 count)
 {
 	if (count > PG_INT32_MAX)
 		ereport(ERROR,
 				(errcode(ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE),
-				 errmsg("count of files " INT64_FORMAT " is out of range",
+				 errmsg("file count " INT64_FORMAT " is out of range",
 						count)));
 	nulls[column] = count < 0;
 	values[column] = Int32GetDatum((int32) count);
 }
 
-/* of the other kind of content a manifest has none */
+/* Set the file counts.  A manifest has data or delete files, never both. */
 static void
 set_counts(Datum *values, bool *nulls, const ManifestFile *manifest)
 {
-	int			own = manifest->has_deletes ? MANIFESTS_ADDED_DELETE_FILES :
+	int			first = manifest->has_deletes ? MANIFESTS_ADDED_DELETE_FILES :
 		MANIFESTS_ADDED_DATA_FILES;
 	int			other = manifest->has_deletes ? MANIFESTS_ADDED_DATA_FILES :
 		MANIFESTS_ADDED_DELETE_FILES;
 
-	set_count(values, nulls, own, manifest->added_files);
-	set_count(values, nulls, own + 1, manifest->existing_files);
-	set_count(values, nulls, own + 2, manifest->deleted_files);
+	set_count(values, nulls, first, manifest->added_files);
+	set_count(values, nulls, first + 1, manifest->existing_files);
+	set_count(values, nulls, first + 2, manifest->deleted_files);
 	for (int i = 0; i < 3; i++)
 		set_count(values, nulls, other + i, 0);
 }
 
-/* what a v1 snapshot does not say of the manifests that it lists inline */
+/*
+ * Get the length and partition spec ID from the manifest file itself, for a
+ * version 1 snapshot that has only manifest paths instead of a manifest list.
+ */
 static void
 complete_manifest(const LakeRelation *rel, ManifestFile *manifest)
 {
@@ -162,8 +167,9 @@ complete_manifest(const LakeRelation *rel, ManifestFile *manifest)
 													   manifest, &no_type, false));
 }
 
+/* Add the result row for one manifest. */
 static void
-show_manifest(const LakeRelation *rel, ManifestFile manifest,
+put_manifest(const LakeRelation *rel, ManifestFile manifest,
 			  JsonObject *summary, ReturnSetInfo *result)
 {
 	Datum		values[MANIFESTS_COLUMN_COUNT];
@@ -210,7 +216,7 @@ lakefdw_manifests(PG_FUNCTION_ARGS)
 		MemoryContext caller = MemoryContextSwitchTo(row);
 
 		CHECK_FOR_INTERRUPTS();
-		show_manifest(rel, manifests[i], &summary, result);
+		put_manifest(rel, manifests[i], &summary, result);
 		MemoryContextSwitchTo(caller);
 		MemoryContextReset(row);
 	}

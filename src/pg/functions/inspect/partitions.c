@@ -1,5 +1,6 @@
 /*
- * lake.partitions: what a snapshot has in each partition.
+ * lake.partitions(), which returns a snapshot's file and row counts for each
+ * partition.
  */
 #include "postgres.h"
 
@@ -32,8 +33,9 @@ typedef enum PartitionsColumn
 	PARTITIONS_COLUMN_COUNT
 } PartitionsColumn;
 
+/* Add the result row for one partition. */
 static void
-show_partition(EntryJson *json, const PartitionTotals *totals,
+put_partition(EntryJson *json, const PartitionTotals *totals,
 			   ReturnSetInfo *result)
 {
 	Datum		values[PARTITIONS_COLUMN_COUNT];
@@ -93,7 +95,7 @@ lakefdw_partitions(PG_FUNCTION_ARGS)
 		MemoryContext caller = MemoryContextSwitchTo(row);
 
 		CHECK_FOR_INTERRUPTS();
-		show_partition(json, &totals[i], result);
+		put_partition(json, &totals[i], result);
 		MemoryContextSwitchTo(caller);
 		MemoryContextReset(row);
 	}

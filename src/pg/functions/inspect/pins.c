@@ -1,9 +1,9 @@
 /*
- * lake.pins(): which version of each lake table this session reads, now or to
- * the end of its transaction.
+ * lake.pins(), which lists the table versions that this session has pinned
+ * for the current statement or transaction.
  *
- * A pin shows the version of a table that a view's owner may read and the user
- * may not; such rows are left out.
+ * A query on a view can pin a table that only the view's owner can read.
+ * Such pins are omitted.
  */
 #include "postgres.h"
 
@@ -33,7 +33,7 @@ enum
 	PINS_COLUMNS
 };
 
-/* false also for a table that was dropped meanwhile */
+/* Can the user read the table?  Returns false if it has been dropped. */
 static bool
 may_select(Oid relid)
 {

@@ -22,6 +22,7 @@ planned_call_set(ParamListInfo params, FunctionCallInfo fcinfo, int argument,
 	param->ptype = type;
 }
 
+/* Run a query through SPI, sending its rows to the result tuplestore. */
 static void
 run_query(const char *sql, ParamListInfo params, ReturnSetInfo *result)
 {
@@ -38,18 +39,18 @@ run_query(const char *sql, ParamListInfo params, ReturnSetInfo *result)
 	SPI_connect();
 	status = SPI_execute_extended(sql, &options);
 	if (status != SPI_OK_SELECT)
-		elog(ERROR, "cannot run %s: %s", sql, SPI_result_code_string(status));
+		elog(ERROR, "could not execute \"%s\": %s", sql, SPI_result_code_string(status));
 	SPI_finish();
 }
 
-/* without our hook the query would call the function again, for ever */
+/* Guard against infinite recursion in case our planner hook is bypassed. */
 void
 planned_call_run(const char *sql, ParamListInfo params, ReturnSetInfo *result)
 {
 	static bool is_running = false;
 
 	if (is_running)
-		elog(ERROR, "the planner hook of lakefdw is not called");
+		elog(ERROR, "lakefdw planner hook was not called");
 	is_running = true;
 	PG_TRY();
 	{

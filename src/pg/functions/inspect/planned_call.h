@@ -7,18 +7,13 @@
 
 #include "nodes/execnodes.h"
 
-/*
- * ---- planned_call.c: functions that the planner turns into scans, called
- * where it did not see them ----
- */
-
-/* parameter number index + 1 from an argument */
+/* Set parameter $(index + 1) to a function argument, without copying it. */
 extern void planned_call_set(ParamListInfo params, FunctionCallInfo fcinfo,
 							 int argument, Oid type, int index);
 
 /*
- * The same call in a query of its own, under the caller's snapshot; its rows are
- * the function's result.
+ * Run the query under the active snapshot and store its rows in result, which
+ * must have been set up by InitMaterializedSRF().  Not reentrant.
  */
 extern void planned_call_run(const char *sql, ParamListInfo params,
 							 ReturnSetInfo *result);

@@ -1,6 +1,6 @@
 /*
- * lake.schemas(): every schema that the table ever had, a row for each field,
- * nested ones included.
+ * lake.schemas(), which returns a row for each field, at any depth, of every
+ * schema in a table's metadata.
  */
 #include "postgres.h"
 
@@ -35,11 +35,11 @@ enum
 	SCHEMAS_COLUMNS
 };
 
-/* one schema on its way to rows */
+/* State for producing the rows of one schema */
 typedef struct SchemaRows
 {
 	ReturnSetInfo *result;
-	MemoryContext context;		/* reset with each row */
+	MemoryContext context;		/* reset after each row */
 	const LakeSchema *schema;
 	bool		is_current;
 	const LakeBitmap *readable; /* fields whose defaults are shown */
@@ -74,6 +74,7 @@ is_fully_readable(const LakeBitmap *readable, const LakeField *field)
 	return privilege_has_field(readable, field->id);
 }
 
+/* Add the result row for one field; parent_id is -1 at the top level. */
 static void
 put_field(const SchemaRows *rows, const LakeField *field, int32 parent_id,
 		  const char *path)
@@ -104,7 +105,7 @@ put_field(const SchemaRows *rows, const LakeField *field, int32 parent_id,
 	MemoryContextReset(rows->context);
 }
 
-/* types are nested no deeper than LAKE_MAX_TYPE_DEPTH */
+/* Add rows depth-first.  LAKE_MAX_TYPE_DEPTH bounds the recursion. */
 static void
 put_fields(const SchemaRows *rows, const LakeField *fields, int count,
 		   int32 parent_id, const char *prefix)

@@ -1,9 +1,9 @@
 /*
- * Metadata tables that a metadata file alone answers: snapshots, history, refs,
- * metadata_log_entries, properties.
+ * Metadata tables that need only the table metadata file: lake.snapshots(),
+ * history(), refs(), metadata_log_entries() and properties().
  *
- * Names, order and meaning of the columns are those of Iceberg's metadata
- * tables (reference: "Metadata tables").
+ * The names, order and meaning of the columns follow Iceberg's metadata
+ * tables.
  */
 #include "postgres.h"
 
@@ -30,19 +30,20 @@ PG_FUNCTION_INFO_V1(lakefdw_properties);
 
 #define MAX_COLUMNS 8
 
-/* members of a summary: what one allocation can hold */
+/* Maximum number of summary entries that fit in one allocation */
 #define MAX_SUMMARY ((int) (MaxAllocSize / sizeof(JsonbPair)))
 
-/* the row that is being made; columns that nothing sets are NULL */
+/* A result row, filled in from left to right */
 typedef struct Row
 {
 	ReturnSetInfo *result;
-	MemoryContext context;		/* reset with each row */
+	MemoryContext context;		/* reset after each row */
 	int			column;
 	Datum		values[MAX_COLUMNS];
 	bool		nulls[MAX_COLUMNS];
 } Row;
 
+/* Set up the function's result set and the first row. */
 static void
 rows_begin(FunctionCallInfo fcinfo, Row *row)
 {
@@ -76,7 +77,7 @@ put_text(Row *row, const char *text)
 		put(row, inspect_text(text));
 }
 
-/* negative ones mean that it is not set */
+/* Add a bigint column, which is NULL if the value is negative. */
 static void
 put_optional(Row *row, int64 value)
 {
@@ -86,6 +87,7 @@ put_optional(Row *row, int64 value)
 		put(row, Int64GetDatum(value));
 }
 
+/* Store the completed row and free its values. */
 static void
 row_end(Row *row)
 {
@@ -100,19 +102,22 @@ row_end(Row *row)
 /* ---- snapshots ---- */
 
 /*
- * Summaries as jsonb, which wants pairs in an order of its own.  One writer's
- * snapshots all have the same keys in the same order, so where each went the
- * last time is the first guess: sorting takes a fifth of the whole otherwise.
+ * State for converting summaries to jsonb, which requires sorted keys.
+ *
+ * Snapshots from the same writer tend to have the same keys in the same
+ * order, so we try the previous summary's permutation first.  Sorting every
+ * summary would take a fifth of the total time.
  */
 typedef struct SummaryWriter
 {
-	MemoryContext context;		/* of the arrays */
+	MemoryContext context;		/* holds the arrays */
 	int			capacity;
-	int			count;			/* whose places are known */
-	int		   *places;
+	int			count;			/* number of valid entries in positions[] */
+	int		   *positions;
 	JsonbPair  *pairs;
 } SummaryWriter;
 
+/* Enlarge the arrays to hold count entries, if necessary. */
 static void
 reserve_pairs(SummaryWriter *writer, int count)
 {
@@ -121,11 +126,11 @@ reserve_pairs(SummaryWriter *writer, int count)
 	if (count > MAX_SUMMARY)
 		ereport(ERROR,
 				errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
-				errmsg("summary of a snapshot has %d members, more than %d",
+				errmsg("number of snapshot summary entries (%d) exceeds the maximum allowed (%d)",
 					   count, MAX_SUMMARY));
 	writer->count = 0;
 	writer->capacity = 0;
-	writer->places = MemoryContextAlloc(writer->context, sizeof(int) * count);
+	writer->positions = MemoryContextAlloc(writer->context, sizeof(int) * count);
 	writer->pairs = MemoryContextAlloc(writer->context,
 									   sizeof(JsonbPair) * count);
 	writer->capacity = count;
@@ -143,7 +148,7 @@ set_string(JsonbValue *value, const char *text)
 	value->val.string.len = (int) strlen(converted);
 }
 
-/* jsonb's order of keys */
+/* Compare keys in jsonb order: by length, then bytewise. */
 static int
 compare_keys(const JsonbPair *a, const JsonbPair *b)
 {
@@ -153,6 +158,7 @@ compare_keys(const JsonbPair *a, const JsonbPair *b)
 				  a->key.val.string.len);
 }
 
+/* qsort comparator that keeps duplicate keys in their original order. */
 static int
 compare_pairs(const void *a, const void *b)
 {
@@ -174,7 +180,10 @@ is_sorted(const JsonbPair *pairs, int count)
 	return true;
 }
 
-/* returns how many pairs are left: of a repeated key the last one counts */
+/*
+ * Sort the pairs, remember the permutation, and keep only the last of any
+ * duplicate keys.  Returns the number of remaining pairs.
+ */
 static int
 sort_pairs(SummaryWriter *writer, int count)
 {
@@ -183,7 +192,7 @@ sort_pairs(SummaryWriter *writer, int count)
 
 	qsort(pairs, count, sizeof(JsonbPair), compare_pairs);
 	for (int i = 0; i < count; i++)
-		writer->places[pairs[i].order] = i;
+		writer->positions[pairs[i].order] = i;
 	for (int i = 0; i < count; i++)
 	{
 		if (i + 1 < count && compare_keys(&pairs[i], &pairs[i + 1]) == 0)
@@ -193,26 +202,26 @@ sort_pairs(SummaryWriter *writer, int count)
 	return kept;
 }
 
-/* the summary as it stands */
+/* Return a snapshot's summary as a jsonb object. */
 static Datum
 summary_json(SummaryWriter *writer, const SnapshotInfo *info)
 {
 	int			count = info->summary_count;
-	bool		is_guess;
+	bool		reuse_order;
 	JsonbValue	object;
 
 	reserve_pairs(writer, count);
-	is_guess = count == writer->count;
+	reuse_order = count == writer->count;
 	for (int i = 0; i < count; i++)
 	{
-		JsonbPair  *pair = &writer->pairs[is_guess ? writer->places[i] : i];
+		JsonbPair  *pair = &writer->pairs[reuse_order ? writer->positions[i] : i];
 
 		set_string(&pair->key, info->summary[2 * i]);
 		set_string(&pair->value, info->summary[2 * i + 1]);
 		pair->order = i;
 	}
 	writer->count = count;
-	if (!is_guess || !is_sorted(writer->pairs, count))
+	if (!reuse_order || !is_sorted(writer->pairs, count))
 		count = sort_pairs(writer, count);
 	object.type = jbvObject;
 	object.val.object.nPairs = count;
@@ -243,6 +252,7 @@ without_partitions(const SnapshotInfo *info)
 	return copy;
 }
 
+/* Return one row per snapshot. */
 Datum
 lakefdw_snapshots(PG_FUNCTION_ARGS)
 {
@@ -250,20 +260,20 @@ lakefdw_snapshots(PG_FUNCTION_ARGS)
 	bool		shows_partitions = privilege_reads_partitions(relation,
 															  GetUserId());
 	SummaryWriter writer = {.context = CurrentMemoryContext};
-	SnapshotIterator *walk;
+	SnapshotIterator *iterator;
 	MemoryContext caller;
 	Row			row;
-	LakeErrorContext frame;
+	LakeErrorContext error_context;
 
 	rows_begin(fcinfo, &row);
-	lake_context_push(&frame, "reading snapshots of", relation->name);
-	walk = table_snapshots(lake_arena_of(CurrentMemoryContext),
+	lake_context_push(&error_context, "reading snapshots of", relation->name);
+	iterator = table_snapshots(lake_arena_of(CurrentMemoryContext),
 								  relation->table, relation->store);
 	caller = MemoryContextSwitchTo(row.context);
 	for (;;)
 	{
 		const SnapshotInfo *info =
-			snapshot_iterator_next(walk, lake_arena_of(row.context));
+			snapshot_iterator_next(iterator, lake_arena_of(row.context));
 
 		if (info == NULL)
 			break;
@@ -277,7 +287,7 @@ lakefdw_snapshots(PG_FUNCTION_ARGS)
 			put_null(&row);
 		put_text(&row, info->operation);
 		put_text(&row, info->manifest_list);
-		/* one that says nothing is none, as in Java */
+		/* As in Iceberg Java, a summary without an operation is NULL. */
 		if (info->operation == NULL)
 			put_null(&row);
 		else
@@ -285,12 +295,13 @@ lakefdw_snapshots(PG_FUNCTION_ARGS)
 		row_end(&row);
 	}
 	MemoryContextSwitchTo(caller);
-	lake_context_pop(&frame);
+	lake_context_pop(&error_context);
 	return (Datum) 0;
 }
 
 /* ---- history ---- */
 
+/* Return one row per entry of the snapshot log. */
 Datum
 lakefdw_history(PG_FUNCTION_ARGS)
 {
@@ -303,10 +314,10 @@ lakefdw_history(PG_FUNCTION_ARGS)
 	size_t		count;
 	MemoryContext caller;
 	Row			row;
-	LakeErrorContext frame;
+	LakeErrorContext error_context;
 
 	rows_begin(fcinfo, &row);
-	lake_context_push(&frame, "reading the history of", relation->name);
+	lake_context_push(&error_context, "reading the history of", relation->name);
 	log = table->format->history->snapshot_log(arena, table, relation->store,
 											   &count);
 	index = table_snapshot_index(arena, table, relation->store);
@@ -331,12 +342,13 @@ lakefdw_history(PG_FUNCTION_ARGS)
 		row_end(&row);
 	}
 	MemoryContextSwitchTo(caller);
-	lake_context_pop(&frame);
+	lake_context_pop(&error_context);
 	return (Datum) 0;
 }
 
 /* ---- refs ---- */
 
+/* Return one row per branch or tag. */
 Datum
 lakefdw_refs(PG_FUNCTION_ARGS)
 {
@@ -345,10 +357,10 @@ lakefdw_refs(PG_FUNCTION_ARGS)
 	size_t		count;
 	MemoryContext caller;
 	Row			row;
-	LakeErrorContext frame;
+	LakeErrorContext error_context;
 
 	rows_begin(fcinfo, &row);
-	lake_context_push(&frame, "reading refs of", relation->name);
+	lake_context_push(&error_context, "reading refs of", relation->name);
 	refs = relation->table->format->history->refs(lake_arena_of(CurrentMemoryContext),
 												  relation->table, &count);
 	caller = MemoryContextSwitchTo(row.context);
@@ -366,13 +378,13 @@ lakefdw_refs(PG_FUNCTION_ARGS)
 		row_end(&row);
 	}
 	MemoryContextSwitchTo(caller);
-	lake_context_pop(&frame);
+	lake_context_pop(&error_context);
 	return (Datum) 0;
 }
 
 /* ---- metadata_log_entries ---- */
 
-/* a metadata file, with the snapshot that was current when it was written */
+/* Add the row of a metadata file; latest is its current snapshot, if any. */
 static void
 put_metadata_file(Row *row, const MetadataLogEntry *entry,
 				  const SnapshotLogEntry *latest,
@@ -398,6 +410,7 @@ put_metadata_file(Row *row, const MetadataLogEntry *entry,
 	row_end(row);
 }
 
+/* Return the metadata log, followed by the current metadata file. */
 Datum
 lakefdw_metadata_log_entries(PG_FUNCTION_ARGS)
 {
@@ -412,11 +425,11 @@ lakefdw_metadata_log_entries(PG_FUNCTION_ARGS)
 	size_t		time_count;
 	MemoryContext caller;
 	Row			row;
-	LakeErrorContext frame;
+	LakeErrorContext error_context;
 
 	require_iceberg(fcinfo, table->format);
 	rows_begin(fcinfo, &row);
-	lake_context_push(&frame, "reading the metadata log of", relation->name);
+	lake_context_push(&error_context, "reading the metadata log of", relation->name);
 	timeline = table_timeline(arena, table, relation->store, &time_count);
 	files = iceberg_metadata_log(arena, table, &file_count);
 	index = table_snapshot_index(arena, table, relation->store);
@@ -433,12 +446,13 @@ lakefdw_metadata_log_entries(PG_FUNCTION_ARGS)
 										 entry->timestamp_ms), index);
 	}
 	MemoryContextSwitchTo(caller);
-	lake_context_pop(&frame);
+	lake_context_pop(&error_context);
 	return (Datum) 0;
 }
 
 /* ---- properties ---- */
 
+/* Return one row per table property. */
 Datum
 lakefdw_properties(PG_FUNCTION_ARGS)
 {
@@ -448,10 +462,10 @@ lakefdw_properties(PG_FUNCTION_ARGS)
 	int			count;
 	MemoryContext caller;
 	Row			row;
-	LakeErrorContext frame;
+	LakeErrorContext error_context;
 
 	rows_begin(fcinfo, &row);
-	lake_context_push(&frame, "reading properties of", relation->name);
+	lake_context_push(&error_context, "reading properties of", relation->name);
 	pairs = table->format->properties->list(lake_arena_of(CurrentMemoryContext),
 											table, &count);
 	caller = MemoryContextSwitchTo(row.context);
@@ -462,6 +476,6 @@ lakefdw_properties(PG_FUNCTION_ARGS)
 		row_end(&row);
 	}
 	MemoryContextSwitchTo(caller);
-	lake_context_pop(&frame);
+	lake_context_pop(&error_context);
 	return (Datum) 0;
 }

@@ -1,8 +1,9 @@
 /*
- * What view lake.stat_commits shows: the counters of commits, by lake table.
+ * The function behind the lake.stat_commits view of commit statistics.
  *
- * They tell how busy a table is, so a role sees those of tables that it has some
- * right on by a foreign table; pg_read_all_stats sees all.
+ * The counters reveal activity, so a role sees a lake table only if it can
+ * read or write a foreign table that refers to it.  Roles with the privileges
+ * of pg_read_all_stats see all tables.
  */
 #include "postgres.h"
 
@@ -40,8 +41,9 @@ enum
 	STAT_COLUMNS
 };
 
+/* Can the user read or write the table, or any of its columns? */
 static bool
-has_any_right(Oid relid)
+has_any_privilege(Oid relid)
 {
 	return pg_class_aclmask(relid, GetUserId(),
 							ACL_SELECT | ACL_INSERT | ACL_UPDATE | ACL_DELETE |
@@ -51,15 +53,15 @@ has_any_right(Oid relid)
 								  ACLMASK_ANY) == ACLCHECK_OK;
 }
 
-/* hashes of the lake tables that the user has a right on */
+/* Return the key hashes of the lake tables that the user can see. */
 static uint64 *
 visible_tables(int *count)
 {
 	Relation	catalog = table_open(ForeignTableRelationId, AccessShareLock);
 	SysScanDesc scan = systable_beginscan(catalog, InvalidOid, false, NULL, 0,
 										  NULL);
-	int			room = 16;
-	uint64	   *tables = palloc(room * sizeof *tables);
+	int			capacity = 16;
+	uint64	   *tables = palloc(capacity * sizeof *tables);
 	HeapTuple	tuple;
 
 	*count = 0;
@@ -68,13 +70,13 @@ visible_tables(int *count)
 		Form_pg_foreign_table form = (Form_pg_foreign_table) GETSTRUCT(tuple);
 		const char *key;
 
-		if (!is_lake_server(form->ftserver) || !has_any_right(form->ftrelid))
+		if (!is_lake_server(form->ftserver) || !has_any_privilege(form->ftrelid))
 			continue;
 		key = lake_relation_key(form->ftrelid);
 		if (key == NULL)
 			continue;
-		if (*count == room)
-			tables = repalloc(tables, (room *= 2) * sizeof *tables);
+		if (*count == capacity)
+			tables = repalloc(tables, (capacity *= 2) * sizeof *tables);
 		tables[(*count)++] = commit_stats_table(key);
 	}
 	systable_endscan(scan);
@@ -93,7 +95,7 @@ contains(const uint64 *tables, int count, uint64 table)
 	return false;
 }
 
-/* an object of the kinds that there have been */
+/* Return the nonzero conflict counts as a jsonb object, keyed by kind. */
 static Datum
 conflicts_datum(const CommitStatsRow *row)
 {
@@ -111,6 +113,7 @@ conflicts_datum(const CommitStatsRow *row)
 							   CStringGetDatum(psprintf("{%s}", json.data)));
 }
 
+/* Convert a counter of microseconds to float8 milliseconds. */
 static Datum
 milliseconds(const CommitStatsRow *row, CommitCounter counter)
 {

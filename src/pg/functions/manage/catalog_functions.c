@@ -1,6 +1,6 @@
 /*
- * lake.tables(), lake.register_table() and lake.create_namespace(): what is in a
- * server's catalog.
+ * SQL functions that operate on a foreign server's catalog: lake.tables(),
+ * lake.register_table() and lake.create_namespace().
  */
 #include "postgres.h"
 
@@ -38,7 +38,7 @@ get_lake_server(const char *name)
 	if (!is_lake_server(server->serverid))
 		ereport(ERROR,
 				(errcode(ERRCODE_WRONG_OBJECT_TYPE),
-				 errmsg("server \"%s\" is not a server of foreign-data wrapper lakefdw",
+				 errmsg("server \"%s\" does not use foreign-data wrapper lakefdw",
 						name)));
 	return server;
 }
@@ -85,6 +85,7 @@ put_table(ReturnSetInfo *result, const CatalogEntry *table)
 	tuplestore_putvalues(result->setResult, result->setDesc, values, nulls);
 }
 
+/* List the catalog's tables, optionally only those of one namespace. */
 Datum
 lakefdw_tables(PG_FUNCTION_ARGS)
 {
@@ -125,14 +126,14 @@ enum
 };
 
 static void
-check_may_name_files(void)
+check_file_privilege(void)
 {
-	/* as for an option that names a file (decisions 1.3) */
+	/* Require the same role as for the metadata_location option. */
 	if (!has_privs_of_role(GetUserId(), ROLE_PG_READ_SERVER_FILES))
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("permission denied to register a table"),
-				 errdetail("Only roles with privileges of the \"%s\" role may name files of the server.",
+				 errdetail("Only roles with privileges of the \"%s\" role may specify files on the server.",
 						   "pg_read_server_files")));
 }
 
@@ -148,7 +149,7 @@ split_lake_ident(const char *ident, TableIdent *table)
 				(errcode(ERRCODE_INVALID_NAME),
 				 errmsg("invalid lake table name \"%s\"",
 						name_from_lake(ident)),
-				 errhint("A name is namespace.table; levels of a nested namespace are joined with dots.")));
+				 errhint("Use the form namespace.table, with dots between the levels of a nested namespace.")));
 	*dot = '\0';
 	table->name_space = name_space;
 	table->name = dot + 1;
@@ -165,8 +166,9 @@ is_same_directory(const char *a, const char *b)
 }
 
 /*
- * Two names of one table part with the first commit by either.  Where the
- * metadata files are tells without opening every table of the catalog.
+ * Warn if the table seems to be registered under another name, since the two
+ * entries would diverge at the first commit.  Comparing metadata directories
+ * avoids opening every table in the catalog.
  */
 static void
 warn_of_other_names(Catalog *catalog, const CatalogEntry *table)
@@ -190,10 +192,11 @@ warn_of_other_names(Catalog *catalog, const CatalogEntry *table)
 					(errmsg("lake table \"%s.%s\" has its metadata in the same directory",
 							name_from_lake(other->ident.name_space),
 							name_from_lake(other->ident.name)),
-					 errdetail("If it is the same table, commits by one name are not seen by the other, and no files can be deleted until one name is dropped.")));
+					 errdetail("If it is the same table, commits made under one name are not visible under the other, and no files can be deleted until one name is dropped.")));
 	}
 }
 
+/* Check that the table's directories do not conflict with another table's. */
 static void
 check_location(const ForeignServer *server, const LakeServerOptions *catalog,
 			   const TableIdent *entry, const LakeTable *table)
@@ -217,12 +220,12 @@ check_not_purged(const ForeignServer *server, const char *metadata_location)
 		return;
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			 errmsg("metadata file \"%s\" waits to be removed",
+			 errmsg("metadata file \"%s\" is queued for deletion",
 					name_from_lake(metadata_location)),
 			 errhint("To keep the table, a superuser can delete its rows from lake.deletion_queue.")));
 }
 
-/* a count that a snapshot's summary may lack */
+/* Set a bigint column; a negative value is unknown and becomes NULL. */
 static void
 set_count(Datum *value, bool *is_null, int64 count)
 {
@@ -230,6 +233,10 @@ set_count(Datum *value, bool *is_null, int64 count)
 	*value = Int64GetDatum(count);
 }
 
+/*
+ * Add an existing table to the catalog, given its metadata file.  Returns the
+ * ID and totals of its current snapshot.
+ */
 Datum
 lakefdw_register_table(PG_FUNCTION_ARGS)
 {
@@ -245,13 +252,13 @@ lakefdw_register_table(PG_FUNCTION_ARGS)
 	arguments_require(fcinfo, 3);
 	change_check_command("lake.register_table()");
 	server = get_own_server(NameStr(*PG_GETARG_NAME(0)));
-	check_may_name_files();
+	check_file_privilege();
 	options_get_server(server->serverid, &options);
 	catalog = registry_open_server(server->serverid, NULL);
 	if (catalog->ops->register_table == NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("tables cannot be registered in catalog '%s' of server \"%s\"",
+				 errmsg("cannot register tables in catalog \"%s\" of server \"%s\"",
 						catalog->ops->name, server->servername)));
 	split_lake_ident(name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1))),
 					 &table.ident);
@@ -281,7 +288,7 @@ lakefdw_register_table(PG_FUNCTION_ARGS)
 
 /* ---- lake.create_namespace() ---- */
 
-/* levels that are not empty, joined with dots */
+/* A namespace must consist of nonempty levels separated by dots. */
 static void
 check_namespace(const char *name_space)
 {
@@ -296,6 +303,7 @@ check_namespace(const char *name_space)
 			 errhint("Levels of a nested namespace are joined with dots.")));
 }
 
+/* Create a namespace with the given properties. */
 Datum
 lakefdw_create_namespace(PG_FUNCTION_ARGS)
 {
@@ -311,10 +319,10 @@ lakefdw_create_namespace(PG_FUNCTION_ARGS)
 	if (catalog->ops->create_namespace == NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("namespaces cannot be created in catalog '%s' of server \"%s\"",
+				 errmsg("cannot create namespaces in catalog \"%s\" of server \"%s\"",
 						catalog->ops->name, server->servername),
 				 !catalog_is_path_based(catalog) ? 0 :
-				 errhint("A namespace of a file catalog is a directory, which comes with its first table.")));
+				 errhint("In a file catalog, a namespace is a directory that is created along with its first table.")));
 	name_space = name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1)));
 	check_namespace(name_space);
 	properties = properties_from_json(PG_GETARG_DATUM(2), &count);

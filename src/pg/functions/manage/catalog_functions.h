@@ -1,6 +1,5 @@
 /*
- * lake.tables(), lake.register_table() and lake.create_namespace(): what is in a
- * server's catalog.
+ * Argument handling for SQL functions that take a server and a table name.
  */
 #ifndef LAKE_CATALOG_FUNCTIONS_H
 #define LAKE_CATALOG_FUNCTIONS_H
@@ -9,15 +8,18 @@
 
 #include "table/catalog.h"
 
-/* a server by its name, which must be one of ours (42809) */
+/*
+ * Look up a foreign server, and raise an error unless it uses lakefdw.  The
+ * result is palloc'd.
+ */
 extern ForeignServer *get_lake_server(const char *name);
 
-/* the same, for who has the privileges of its owner (42501) */
+/* Like get_lake_server(), but also require the privileges of its owner. */
 extern ForeignServer *get_own_server(const char *name);
 
 /*
- * "ns.table", "a.b.table" in UTF-8: split at the last dot; throws 42602 when a
- * level is empty
+ * Split a UTF-8 name such as "a.b.table" at its last dot.  *table points into
+ * a palloc'd copy.  Raises an error if there is no dot or a part is empty.
  */
 extern void split_lake_ident(const char *ident, TableIdent *table);
 

@@ -1,5 +1,6 @@
 /*
- * lake.set_properties() and lake.unset_properties().
+ * lake.set_properties() and lake.unset_properties(), which change table
+ * properties as part of the current transaction.
  */
 #include "postgres.h"
 
@@ -19,13 +20,14 @@
 PG_FUNCTION_INFO_V1(lakefdw_set_properties);
 PG_FUNCTION_INFO_V1(lakefdw_unset_properties);
 
+/* Check directories named by the new properties against other tables. */
 static void
 check_new_directories(const LakeRelation *relation, int count,
 					  const char *const *pairs)
 {
 	KnownTable *table = known_table_of(relation);
 
-	/* ignore the present ones, so that a table can move out of a shared one */
+	/* Ignore the current directories, so a table can leave a shared one. */
 	table->directories = NIL;
 	if (!placement_add_properties(table, count, pairs))
 		return;
@@ -33,6 +35,7 @@ check_new_directories(const LakeRelation *relation, int count,
 	placement_check(table, known_tables_near(table));
 }
 
+/* Set the properties given as a jsonb object of strings. */
 Datum
 lakefdw_set_properties(PG_FUNCTION_ARGS)
 {
@@ -47,6 +50,7 @@ lakefdw_set_properties(PG_FUNCTION_ARGS)
 	PG_RETURN_VOID();
 }
 
+/* Remove the properties named in a text array. */
 Datum
 lakefdw_unset_properties(PG_FUNCTION_ARGS)
 {

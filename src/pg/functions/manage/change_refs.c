@@ -1,7 +1,8 @@
 /*
- * Functions that make, replace and drop branches and tags.
+ * SQL functions that create, replace and drop branches and tags.
  *
- * Reference, "Branches and tags".
+ * The changes are committed with the current transaction.  See "Snapshot
+ * References" in the Iceberg specification.
  */
 #include "postgres.h"
 
@@ -29,7 +30,7 @@ kind_name(bool is_tag)
 	return is_tag ? "tag" : "branch";
 }
 
-/* the argument that names the ref */
+/* Return the branch or tag name argument in UTF-8. */
 static const char *
 get_name(FunctionCallInfo fcinfo, bool is_tag)
 {
@@ -43,7 +44,7 @@ get_name(FunctionCallInfo fcinfo, bool is_tag)
 	return name_to_lake(name);
 }
 
-/* what is there must be of the kind that the function is for */
+/* Reject a tag where a branch is expected, and vice versa. */
 static void
 check_kind(const LakeRelation *relation, const SnapshotRef *ref, bool is_tag)
 {
@@ -63,12 +64,15 @@ throw_no_ref(const LakeRelation *relation, const char *name, bool is_tag)
 			 errmsg("%s \"%s\" of lake table \"%s\" does not exist",
 					kind_name(is_tag), name_from_lake(name),
 					change_table_name(relation)),
-			 errhint("lake.refs() lists branches and tags.")));
+			 errhint("Use lake.refs() to list branches and tags.")));
 }
 
 /* ---- creating and replacing ---- */
 
-/* -1: NULL; months count as 30 days, as everywhere in intervals */
+/*
+ * Return an interval argument in milliseconds, or -1 if it is NULL.  As in
+ * interval comparisons, a month counts as 30 days.
+ */
 static int64
 get_age_ms(FunctionCallInfo fcinfo, int argument, const char *name)
 {
@@ -87,6 +91,7 @@ get_age_ms(FunctionCallInfo fcinfo, int argument, const char *name)
 	return (int64) ms;
 }
 
+/* Build the result row; a snapshot_id of -1 becomes NULL. */
 static Datum
 ref_result(FunctionCallInfo fcinfo, const char *name, int64 snapshot_id)
 {
@@ -98,7 +103,11 @@ ref_result(FunctionCallInfo fcinfo, const char *name, int64 snapshot_id)
 	return inspect_row(fcinfo, values, nulls);
 }
 
-/* retention has been read into the change already */
+/*
+ * Point a ref at the requested snapshot, by default the current one.  The
+ * caller has filled in the ref's name, type and retention settings in
+ * *change.
+ */
 static Datum
 set_ref(FunctionCallInfo fcinfo, const LakeRelation *relation,
 		HistoryChange *change, bool replaces, bool if_not_exists)
@@ -121,7 +130,7 @@ set_ref(FunctionCallInfo fcinfo, const LakeRelation *relation,
 							kind_name(old->is_tag),
 							name_from_lake(change->ref),
 							change_table_name(relation)),
-					 errhint("lake.replace_%s() moves it.",
+					 errhint("Use lake.replace_%s() to move it.",
 							 kind_name(old->is_tag))));
 	}
 	else if (replaces)
@@ -136,12 +145,13 @@ set_ref(FunctionCallInfo fcinfo, const LakeRelation *relation,
 	if (change->snapshot_id == -1 && change->is_tag)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("lake table \"%s\" has no snapshot that a tag could name",
+				 errmsg("lake table \"%s\" has no snapshot to tag",
 						change_table_name(relation))));
 	(void) history_change_add(relation, change);
 	return ref_result(fcinfo, change->ref, change->snapshot_id);
 }
 
+/* Common code of lake.create_branch() and lake.replace_branch(). */
 static Datum
 set_branch(FunctionCallInfo fcinfo, const char *function, bool replaces)
 {
@@ -161,6 +171,7 @@ set_branch(FunctionCallInfo fcinfo, const char *function, bool replaces)
 				   !replaces && !PG_ARGISNULL(6) && PG_GETARG_BOOL(6));
 }
 
+/* Common code of lake.create_tag() and lake.replace_tag(). */
 static Datum
 set_tag(FunctionCallInfo fcinfo, const char *function, bool replaces)
 {
@@ -203,6 +214,7 @@ lakefdw_replace_tag(PG_FUNCTION_ARGS)
 
 /* ---- dropping ---- */
 
+/* Drop a branch or tag; return false if it is missing and if_exists is set. */
 static bool
 drop_ref(FunctionCallInfo fcinfo, const char *function, bool is_tag)
 {

@@ -1,6 +1,6 @@
 /*
- * What the functions that change a table's history, refs or properties share:
- * when they may run, who may call them, and the table as they find it.
+ * Common checks and helpers for the SQL functions that change a table's
+ * history, refs or properties.
  */
 #include "postgres.h"
 
@@ -24,8 +24,8 @@
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
 
-/* they can do no more than statements with all of these rights can */
-#define MOVE_RIGHTS (ACL_INSERT | ACL_UPDATE | ACL_DELETE | ACL_TRUNCATE)
+/* Moving a branch can have the same effect as any of these commands. */
+#define WRITER_PRIVILEGES (ACL_INSERT | ACL_UPDATE | ACL_DELETE | ACL_TRUNCATE)
 
 void
 change_check_command(const char *function)
@@ -36,9 +36,9 @@ change_check_command(const char *function)
 }
 
 /*
- * Whoever may write to a foreign table of one branch, or of an old version, can do
- * nothing to main by statements, whatever the settings say.  Its owner can: by
- * changing the options.
+ * Write privileges on a foreign table whose options select another branch or
+ * an old version must not allow changes to main.  The owner, who could change
+ * the options anyway, and roles with MAINTAIN are exempt.
  */
 static void
 check_is_main(Oid relid)
@@ -55,30 +55,31 @@ check_is_main(Oid relid)
 			(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 			 errmsg("permission denied for foreign table %s",
 					get_rel_name(relid)),
-			 errdetail("By its options it shows another version than branch \"main\", whose history only its owner may move.")));
+			 errdetail("The foreign table's options select a version other than branch \"main\", so only its owner can change the history.")));
 }
 
+/* Raise an error unless the current user has the required privileges. */
 static void
-check_right(Oid relid, ChangeRight right)
+check_privilege(Oid relid, ChangePrivilege privilege)
 {
-	if (right == CHANGE_AS_OWNER && !compat_may_maintain(relid, GetUserId()))
+	if (privilege == CHANGE_AS_OWNER && !compat_may_maintain(relid, GetUserId()))
 		aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_FOREIGN_TABLE,
 					   get_rel_name(relid));
-	if (right == CHANGE_AS_WRITER &&
-		pg_class_aclmask(relid, GetUserId(), MOVE_RIGHTS,
-						 ACLMASK_ALL) != MOVE_RIGHTS)
+	if (privilege == CHANGE_AS_WRITER &&
+		pg_class_aclmask(relid, GetUserId(), WRITER_PRIVILEGES,
+						 ACLMASK_ALL) != WRITER_PRIVILEGES)
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("permission denied for foreign table %s",
 						get_rel_name(relid)),
-				 errhint("Moving a table's history needs INSERT, UPDATE, DELETE and TRUNCATE on it.")));
-	if (right == CHANGE_AS_WRITER)
+				 errhint("Changing a table's history requires the INSERT, UPDATE, DELETE, and TRUNCATE privileges.")));
+	if (privilege == CHANGE_AS_WRITER)
 		check_is_main(relid);
 }
 
 /*
- * What has no default must be given.  The functions are not STRICT: a row of NULLs
- * would look like a change that has been made.
+ * Reject NULL for arguments without a default.  The functions are not STRICT,
+ * because a NULL result could be mistaken for success.
  */
 static void
 check_arguments(FunctionCallInfo fcinfo)
@@ -95,7 +96,7 @@ check_arguments(FunctionCallInfo fcinfo)
 }
 
 Oid
-change_check(FunctionCallInfo fcinfo, const char *function, ChangeRight right)
+change_check(FunctionCallInfo fcinfo, const char *function, ChangePrivilege privilege)
 {
 	Oid			relid;
 
@@ -103,25 +104,26 @@ change_check(FunctionCallInfo fcinfo, const char *function, ChangeRight right)
 	check_arguments(fcinfo);
 	relid = PG_GETARG_OID(0);
 	inspect_check_lake_table(relid);
-	check_right(relid, right);
+	check_privilege(relid, privilege);
 	selector_check_settings(relid);
 	selector_report_unused(function);
 	return relid;
 }
 
 LakeRelation *
-change_open(FunctionCallInfo fcinfo, const char *function, ChangeRight right)
+change_open(FunctionCallInfo fcinfo, const char *function, ChangePrivilege privilege)
 {
-	return history_open(change_check(fcinfo, function, right), InvalidOid);
+	return history_open(change_check(fcinfo, function, privilege), InvalidOid);
 }
 
 LakeRelation *
-change_open_ref(FunctionCallInfo fcinfo, const char *function, ChangeRight right)
+change_open_ref(FunctionCallInfo fcinfo, const char *function, ChangePrivilege privilege)
 {
-	return history_open(change_check(fcinfo, function, right),
+	return history_open(change_check(fcinfo, function, privilege),
 						fcinfo->flinfo->fn_oid);
 }
 
+/* Convert to milliseconds since 1970, rounding up. */
 static int64
 to_milliseconds(TimestampTz time)
 {

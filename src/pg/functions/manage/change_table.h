@@ -1,6 +1,6 @@
 /*
- * What the functions that change a table's history, refs or properties share:
- * when they may run, who may call them, and the table as they find it.
+ * Common checks and helpers for the SQL functions that change a table's
+ * history, refs or properties.
  */
 #ifndef LAKE_CHANGE_TABLE_H
 #define LAKE_CHANGE_TABLE_H
@@ -9,29 +9,33 @@
 
 #include "pg/relation/relation.h"
 
-/* what a caller must be allowed to do to the table (decisions 1.6) */
-typedef enum ChangeRight
+/* The privileges that a function requires on the foreign table */
+typedef enum ChangePrivilege
 {
 	CHANGE_AS_WRITER,			/* INSERT, UPDATE, DELETE and TRUNCATE */
-	CHANGE_AS_OWNER				/* or, from 17 on, who may MAINTAIN it */
-} ChangeRight;
+	CHANGE_AS_OWNER				/* ownership, or MAINTAIN since PostgreSQL 17 */
+} ChangePrivilege;
 
-/* throws 25006 where nothing can be written; function: "lake.drop_tag()" */
+/*
+ * Raise an error in a read-only transaction, in parallel mode or during
+ * recovery.  function is the name to report, such as "lake.drop_tag()".
+ */
 extern void change_check_command(const char *function);
 
 /*
- * The foreign table of a function's first argument, when all of that is checked,
- * and that each argument without a default is there (22004).
+ * Lock the foreign table named by the first argument and return its OID.
+ * Raises an error if change_check_command() fails, a required argument is
+ * NULL, the relation is not a lake table, or the user lacks the privilege.
  */
 extern Oid	change_check(FunctionCallInfo fcinfo, const char *function,
-						 ChangeRight right);
+						 ChangePrivilege privilege);
 
 /*
- * The same, and opens it at main's head as history_open finds it, for
- * history_change_add and property_change_add.
+ * Call change_check(), then open the table at the head of main with
+ * history_open(), ready for history_change_add() or property_change_add().
  */
 extern LakeRelation *change_open(FunctionCallInfo fcinfo, const char *function,
-								 ChangeRight right);
+								 ChangePrivilege privilege);
 
 /*
  * Like change_open, for a function that changes a branch or tag.  Outside a
@@ -39,22 +43,24 @@ extern LakeRelation *change_open(FunctionCallInfo fcinfo, const char *function,
  * be rebased.
  */
 extern LakeRelation *change_open_ref(FunctionCallInfo fcinfo,
-									 const char *function, ChangeRight right);
+									 const char *function, ChangePrivilege privilege);
 
 /*
- * A timestamptz argument that is not NULL as milliseconds since 1970: the first
- * that is not before it.  Throws 22023 for infinity.
+ * Return a non-null timestamptz argument in milliseconds since 1970, rounded
+ * up.  Raises an error that mentions name if the value is infinite.
  */
 extern int64 change_get_time(FunctionCallInfo fcinfo, int argument,
 							 const char *name);
+
+/* Return the current time in milliseconds since 1970, rounded up. */
 extern int64 change_now(void);
 
-/* "ns.table", for messages */
+/* Return "namespace.table" as a palloc'd string for use in messages. */
 extern const char *change_table_name(const LakeRelation *relation);
 
-/* a row of that many snapshot ids; -1 is NULL */
 #define CHANGE_MAX_IDS	4
 
+/* Build a result row of count <= CHANGE_MAX_IDS snapshot IDs; -1 is NULL. */
 extern Datum change_result(FunctionCallInfo fcinfo, const int64 *ids,
 						   int count);
 

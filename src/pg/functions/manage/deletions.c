@@ -1,6 +1,6 @@
 /*
- * lake.process_deletions() and lake.claim_catalog(): removing files that nobody
- * needs, and who may.
+ * lake.process_deletions(), which deletes queued files, and
+ * lake.claim_catalog(), which allows a copied or restored database to do so.
  */
 #include "postgres.h"
 
@@ -15,7 +15,7 @@
 PG_FUNCTION_INFO_V1(lakefdw_process_deletions);
 PG_FUNCTION_INFO_V1(lakefdw_claim_catalog);
 
-/* NULL: all of the caller's */
+/* Return the server argument; NULL means all servers that the user owns. */
 static const char *
 get_server_name(FunctionCallInfo fcinfo)
 {
@@ -23,6 +23,7 @@ get_server_name(FunctionCallInfo fcinfo)
 		get_own_server(NameStr(*PG_GETARG_NAME(0)))->servername;
 }
 
+/* Process the deletion queue; return the numbers of files deleted and kept. */
 Datum
 lakefdw_process_deletions(PG_FUNCTION_ARGS)
 {
@@ -44,6 +45,7 @@ lakefdw_process_deletions(PG_FUNCTION_ARGS)
 	return inspect_row(fcinfo, values, nulls);
 }
 
+/* Declare that no other database depends on this catalog's files. */
 Datum
 lakefdw_claim_catalog(PG_FUNCTION_ARGS)
 {
@@ -52,7 +54,7 @@ lakefdw_claim_catalog(PG_FUNCTION_ARGS)
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("permission denied to claim the catalog"),
-				 errdetail("Only superusers can say that no other database needs the lake's files.")));
+				 errdetail("Only superusers can claim the catalog.")));
 	catalog_identity_claim();
 	PG_RETURN_VOID();
 }

@@ -1,6 +1,8 @@
 /*
- * lake.drop_table(): a table leaves the hosted catalog, and with purge its files
- * go, too, when nobody can read them any more.
+ * lake.drop_table(), which removes a table from its catalog.
+ *
+ * With purge, the table's files are added to the deletion queue.  They cannot
+ * be deleted immediately, because other sessions might still be reading them.
  */
 #include "postgres.h"
 
@@ -33,10 +35,10 @@ PG_FUNCTION_INFO_V1(lakefdw_drop_table);
 typedef struct Purge
 {
 	DeletionQueue *queue;
-	int64		foreign_files;	/* outside of the table's directories */
+	int64		foreign_files;	/* files outside the table's directories */
 } Purge;
 
-/* what has been staged would be committed to a table that is not there */
+/* Reject a table with pending changes, which could not be committed. */
 static void
 check_not_changed(const LakeServerOptions *server, const TableIdent *table)
 {
@@ -49,12 +51,13 @@ check_not_changed(const LakeServerOptions *server, const TableIdent *table)
 		return;
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_IN_USE),
-			 errmsg("cannot drop lake table \"%s.%s\", since this transaction has changed or locked it",
+			 errmsg("cannot drop lake table \"%s.%s\" because this transaction has changed or locked it",
 					name_from_lake(table->name_space),
 					name_from_lake(table->name)),
-			 errhint("Drop it in a transaction of its own.")));
+			 errhint("Drop the table in a separate transaction.")));
 }
 
+/* Callback that queues a file, or counts it if it has to be kept. */
 static void
 queue_file(void *arg, TableFileKind kind, const char *location)
 {
@@ -64,29 +67,33 @@ queue_file(void *arg, TableFileKind kind, const char *location)
 		purge->foreign_files++;
 }
 
+/* Tell the user about files that will not be deleted. */
 static void
 report_purge(const Purge *purge, bool with_contents, size_t missing)
 {
 	if (!with_contents)
 		ereport(NOTICE,
-				(errmsg("data files stay, since the table's property gc.enabled is false"),
-				 errdetail("They may belong to other tables.")));
+				(errmsg("data files will not be deleted because table property gc.enabled is false"),
+				 errdetail("The files might belong to other tables.")));
 	if (purge->foreign_files > 0)
 		ereport(NOTICE,
-				(errmsg_plural("%lld file stays, since it is outside of the table's directories",
-							   "%lld files stay, since they are outside of the table's directories",
+				(errmsg_plural("%lld file will not be deleted because it is outside the table's directories",
+							   "%lld files will not be deleted because they are outside the table's directories",
 							   purge->foreign_files,
 							   (long long) purge->foreign_files),
-				 errdetail("They may belong to other tables.")));
+				 errdetail("The files might belong to other tables.")));
 	if (missing > 0)
 		ereport(WARNING,
-				(errmsg_plural("%lld manifest or manifest list of the table is gone",
-							   "%lld manifests or manifest lists of the table are gone",
+				(errmsg_plural("%lld manifest or manifest list of the table is missing",
+							   "%lld manifests or manifest lists of the table are missing",
 							   missing, (long long) missing),
-				 errdetail("Files that only they named stay.")));
+				 errdetail("Files that were referenced only by missing files will not be deleted.")));
 }
 
-/* Versions that are not in the metadata log would keep the directory occupied. */
+/*
+ * Queue metadata files that are no longer in the metadata log.  They would
+ * make the directory appear to be still in use.
+ */
 static void
 queue_old_versions(Purge *purge, const KnownTable *known, const LakeTable *table)
 {
@@ -106,7 +113,7 @@ queue_old_versions(Purge *purge, const KnownTable *known, const LakeTable *table
 	}
 }
 
-/* queues all that any version of the table has (reference: "Drop table") */
+/* Queue the files of every version of the dropped table for deletion. */
 static void
 purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
 			const TableIdent *entry, const TableHandle *last)
@@ -154,10 +161,10 @@ lakefdw_drop_table(PG_FUNCTION_ARGS)
 	if (catalog->ops->drop_table == NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("tables cannot be dropped from catalog '%s' of server \"%s\"",
+				 errmsg("cannot drop tables from catalog \"%s\" of server \"%s\"",
 						options.catalog, server->servername),
 				 !catalog_is_path_based(catalog) ? 0 :
-				 errhint("A table of a file catalog is a directory: remove that.")));
+				 errhint("To drop a table from a file catalog, remove its directory.")));
 	split_lake_ident(name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1))),
 					 &table);
 	check_not_changed(&options, &table);

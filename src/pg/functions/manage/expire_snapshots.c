@@ -1,11 +1,10 @@
 /*
- * lake.expire_snapshots(): old versions of a table go, and the files that nothing
- * else needs.
+ * lake.expire_snapshots(), which removes old snapshots and the files that no
+ * retained snapshot references.
  *
- * The files are queued, not removed: a statement that began before may read them
- * still, and the transaction can roll back.
- *
- * Reference, 10.1; decisions, 6.6 and 6.7.
+ * The files are queued instead of being deleted immediately, because running
+ * statements might still read them and the transaction can roll back.  See
+ * "Snapshot Retention Policy" in the Iceberg specification.
  */
 #include "postgres.h"
 
@@ -43,11 +42,12 @@ enum
 	ARG_DRY_RUN
 };
 
-/* columns of the result: a count for each kind of file that is removed */
+/* The result has a count for each kind of file, then the snapshot IDs. */
 #define EXPIRE_COLUMNS	(EXPIRED_FOREIGN + 1)
 
-/* ---- what is asked for ---- */
+/* ---- arguments ---- */
 
+/* Copy the snapshot_ids argument, if any, into the rules. */
 static void
 get_snapshot_ids(FunctionCallInfo fcinfo, ExpiryRules *rules)
 {
@@ -66,12 +66,13 @@ get_snapshot_ids(FunctionCallInfo fcinfo, ExpiryRules *rules)
 		if (nulls[i])
 			ereport(ERROR,
 					(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
-					 errmsg("ids of snapshots must not be NULL")));
+					 errmsg("snapshot IDs must not be NULL")));
 		ids[i] = DatumGetInt64(values[i]);
 	}
 	rules->named = ids;
 }
 
+/* Build the expiration rules from the function's arguments. */
 static ExpiryRules
 get_rules(FunctionCallInfo fcinfo)
 {
@@ -95,8 +96,9 @@ get_rules(FunctionCallInfo fcinfo)
 	return rules;
 }
 
-/* ---- what forbids it ---- */
+/* ---- safety checks ---- */
 
+/* Raise an error if the table might share its files with another table. */
 static void
 check_table(const LakeRelation *relation)
 {
@@ -105,16 +107,16 @@ check_table(const LakeRelation *relation)
 	if (!iceberg_allows_deletion(relation->table))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("cannot expire snapshots of lake table \"%s\", since its property gc.enabled is false",
+				 errmsg("cannot expire snapshots of lake table \"%s\" because its property gc.enabled is false",
 						change_table_name(relation)),
-				 errdetail("Its files may belong to other tables.")));
+				 errdetail("The files might belong to other tables.")));
 	(void) ownership_check(table, known_tables_near(table));
 }
 
 /*
- * What the database cannot know of reads old versions too: other engines, and
- * standbys without feedback.  So those that are hardly old are a matter of who
- * runs the server (decisions 6.7).
+ * Other engines and standbys without hot_standby_feedback can read snapshots
+ * without our knowledge.  Only the foreign server's owner can therefore
+ * expire snapshots newer than lakefdw.min_expire_age.
  */
 static void
 check_age(const LakeRelation *relation, const ExpiryRules *rules,
@@ -132,9 +134,10 @@ check_age(const LakeRelation *relation, const ExpiryRules *rules,
 			(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 			 errmsg("permission denied to expire snapshots of lake table \"%s\" that are younger than lakefdw.min_expire_age",
 					change_table_name(relation)),
-			 errdetail("Other engines may read them. Only the owner of the server may do this.")));
+			 errdetail("Only the owner of the foreign server can expire recent snapshots, because other engines might be reading them.")));
 }
 
+/* Choose the snapshots and refs to expire, and check that this is allowed. */
 static const Expiry *
 find_expired(const LakeRelation *relation, const ExpiryRules *rules)
 {
@@ -148,7 +151,7 @@ find_expired(const LakeRelation *relation, const ExpiryRules *rules)
 				 errmsg("cannot expire snapshot " INT64_FORMAT " of lake table \"%s\"",
 						(int64) expiry->needed_id,
 						change_table_name(relation)),
-				 errdetail("Branches or tags are at it: %s.",
+				 errdetail("The snapshot is referenced by these branches or tags: %s.",
 						   name_from_lake(expiry->needed_by))));
 	check_age(relation, rules, expiry);
 	return expiry;
@@ -156,9 +159,9 @@ find_expired(const LakeRelation *relation, const ExpiryRules *rules)
 
 /* ---- files ---- */
 
-/* what a file that cannot be read is like; others are about the session */
+/* Does the SQLSTATE indicate an unreadable file? */
 static bool
-is_about_file(int code)
+is_file_error(int code)
 {
 	return code == ERRCODE_DATA_CORRUPTED || code == ERRCODE_IO_ERROR ||
 		code == ERRCODE_UNDEFINED_FILE ||
@@ -166,16 +169,20 @@ is_about_file(int code)
 		code == ERRCODE_FEATURE_NOT_SUPPORTED;
 }
 
-/* true: there is more.  Old versions with damaged files must be able to go. */
+/*
+ * Call expired_files_read() and return true if there is more to read.  An
+ * unreadable file causes only a warning, so that damaged snapshots can be
+ * expired.
+ */
 static bool
-read_some(ExpiredFiles *garbage)
+read_expired_files(ExpiredFiles *files)
 {
 	MemoryContext caller = CurrentMemoryContext;
-	volatile bool is_more = true;
+	volatile bool has_more = true;
 
 	PG_TRY();
 	{
-		is_more = expired_files_read(garbage);
+		has_more = expired_files_read(files);
 	}
 	PG_CATCH();
 	{
@@ -183,44 +190,46 @@ read_some(ExpiredFiles *garbage)
 
 		MemoryContextSwitchTo(caller);
 		error = CopyErrorData();
-		if (!is_about_file(error->sqlerrcode))
+		if (!is_file_error(error->sqlerrcode))
 			PG_RE_THROW();
 		FlushErrorState();
 		ereport(WARNING,
-				(errmsg("files that only an expired snapshot names may be left behind"),
+				(errmsg("files referenced only by an expired snapshot might be left behind"),
 				 errdetail_internal("%s", error->message),
-				 errhint("lake.remove_orphan_files() finds them.")));
+				 errhint("Use lake.remove_orphan_files() to remove them.")));
 	}
 	PG_END_TRY();
-	return is_more;
+	return has_more;
 }
 
+/* Find the files that only the expired snapshots reference. */
 static ExpiredFiles *
 find_expired_files(const LakeRelation *relation, const Expiry *expiry)
 {
-	ExpiredFiles *garbage = expired_files_create(lake_arena_of(CurrentMemoryContext),
+	ExpiredFiles *files = expired_files_create(lake_arena_of(CurrentMemoryContext),
 												 relation->store, relation->table,
 												 expiry->snapshots,
 												 expiry->snapshot_count);
 
-	while (read_some(garbage))
+	while (read_expired_files(files))
 		;
-	expired_files_recheck(garbage, NULL);
-	return garbage;
+	expired_files_recheck(files, NULL);
+	return files;
 }
 
 /* ---- the result ---- */
 
+/* Build the result row; files is NULL if no snapshot expires. */
 static Datum
-make_row(FunctionCallInfo fcinfo, const Expiry *expiry, const ExpiredFiles *garbage)
+make_row(FunctionCallInfo fcinfo, const Expiry *expiry, const ExpiredFiles *files)
 {
 	Datum		values[EXPIRE_COLUMNS];
 	bool		nulls[EXPIRE_COLUMNS] = {false};
 	Datum	   *ids = palloc_array(Datum, expiry->snapshot_count + 1);
 
 	for (int i = 0; i < EXPIRED_FOREIGN; i++)
-		values[i] = Int64GetDatum(garbage == NULL ? 0 :
-								  (int64) expired_files_count(garbage, i));
+		values[i] = Int64GetDatum(files == NULL ? 0 :
+								  (int64) expired_files_count(files, i));
 	for (int i = 0; i < expiry->snapshot_count; i++)
 		ids[i] = Int64GetDatum(expiry->snapshots[i]);
 	values[EXPIRED_FOREIGN] =
@@ -230,8 +239,9 @@ make_row(FunctionCallInfo fcinfo, const Expiry *expiry, const ExpiredFiles *garb
 	return inspect_row(fcinfo, values, nulls);
 }
 
+/* Add the expiration and its file cleanup to the current transaction. */
 static void
-expire(const LakeRelation *relation, const Expiry *expiry, ExpiredFiles *garbage)
+expire(const LakeRelation *relation, const Expiry *expiry, ExpiredFiles *files)
 {
 	HistoryChange change = {
 		.kind = HISTORY_EXPIRE,
@@ -242,14 +252,14 @@ expire(const LakeRelation *relation, const Expiry *expiry, ExpiredFiles *garbage
 	};
 
 	(void) history_change_add(relation, &change);
-	if (garbage != NULL)
-		file_cleanup_queue(relation, expired_files_unreachable(garbage));
+	if (files != NULL)
+		file_cleanup_queue(relation, expired_files_unreachable(files));
 }
 
 Datum
 lakefdw_expire_snapshots(PG_FUNCTION_ARGS)
 {
-	/* the files are looked at again if others commit first */
+	/* Keep the file list until commit; concurrent commits force a recheck. */
 	MemoryContext context = AllocSetContextCreate(CurTransactionContext,
 												  "lake expiry",
 												  ALLOCSET_DEFAULT_SIZES);
@@ -258,8 +268,8 @@ lakefdw_expire_snapshots(PG_FUNCTION_ARGS)
 										 CHANGE_AS_OWNER);
 	ExpiryRules rules = get_rules(fcinfo);
 	const Expiry *expiry;
-	ExpiredFiles *garbage = NULL;
-	bool		is_dry = !PG_ARGISNULL(ARG_DRY_RUN) &&
+	ExpiredFiles *files = NULL;
+	bool		dry_run = !PG_ARGISNULL(ARG_DRY_RUN) &&
 		PG_GETARG_BOOL(ARG_DRY_RUN);
 	Datum		row;
 
@@ -267,12 +277,12 @@ lakefdw_expire_snapshots(PG_FUNCTION_ARGS)
 	check_table(relation);
 	expiry = find_expired(relation, &rules);
 	if (expiry->snapshot_count > 0)
-		garbage = find_expired_files(relation, expiry);
-	if (!is_dry && (expiry->snapshot_count > 0 || expiry->ref_count > 0))
-		expire(relation, expiry, garbage);
+		files = find_expired_files(relation, expiry);
+	if (!dry_run && (expiry->snapshot_count > 0 || expiry->ref_count > 0))
+		expire(relation, expiry, files);
 	MemoryContextSwitchTo(caller);
-	row = make_row(fcinfo, expiry, garbage);
-	if (is_dry || garbage == NULL)
+	row = make_row(fcinfo, expiry, files);
+	if (dry_run || files == NULL)
 		MemoryContextDelete(context);
 	return row;
 }

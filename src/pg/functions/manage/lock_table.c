@@ -1,5 +1,6 @@
 /*
- * lake.lock_table() and lake.lock_tables().
+ * lake.lock_table() and lake.lock_tables(), which block other writers in this
+ * database until the end of the transaction.  See transaction/lock.c.
  */
 #include "postgres.h"
 
@@ -19,6 +20,7 @@
 PG_FUNCTION_INFO_V1(lakefdw_lock_table);
 PG_FUNCTION_INFO_V1(lakefdw_lock_tables);
 
+/* Locking is allowed only where writing is. */
 static void
 check_may_run(const char *function)
 {
@@ -27,7 +29,7 @@ check_may_run(const char *function)
 	PreventCommandDuringRecovery(function);
 }
 
-/* The lock blocks all writers, so require what LOCK TABLE does for that. */
+/* Require the privileges that LOCK TABLE needs to block all writers. */
 static void
 check_may_lock(Oid relid)
 {

@@ -1,16 +1,16 @@
 /*
- * lake.remove_orphan_files(): files in a table's directory that no version of it
- * has, left behind by killed transactions and other engines' failures.
+ * lake.remove_orphan_files(), which finds files in a table's directory that
+ * its metadata does not reference, such as those of crashed writers.
  *
- * A file that is not in the table may be about to come into it.  Of files of this
- * cluster's own transactions, which have the transaction's number in their names,
- * it is known whether that has ended; others must be old.  The order matters:
- * list the files, see which transactions have ended, and only then read which
- * files the table has, since those transactions may have committed them.
+ * An unreferenced file might belong to a commit in progress.  Files written
+ * by this cluster have a transaction ID in their names, so we can check
+ * whether the writer has finished; other files must have a minimum age.  The
+ * order of steps matters: list the files, check which transactions have
+ * ended, and only then read the table's metadata, since those transactions
+ * might have committed.
  *
- * What is found is queued: old versions, which have expired, may have readers.
- *
- * Reference, 10.2; decisions, 2.4.
+ * Orphans are added to the deletion queue instead of being deleted
+ * immediately, because expired snapshots might still have readers.
  */
 #include "postgres.h"
 
@@ -47,12 +47,12 @@ PG_FUNCTION_INFO_V1(lakefdw_remove_orphan_files);
 #define DAY_MS			INT64CONST(86400000)
 #define DEFAULT_AGE_MS	(3 * DAY_MS)
 
-/* transactions older than that have ended for sure: the server would not run */
+/* Wraparound protection guarantees that older transactions have ended. */
 #define MAX_RUNNING_AGE	(UINT64CONST(1) << 31)
 
 /* ---- arguments ---- */
 
-/* files that were modified before may go, in milliseconds since 1970 */
+/* Return the cutoff for modification times, in milliseconds since 1970. */
 static int64
 get_older_than(FunctionCallInfo fcinfo)
 {
@@ -65,11 +65,15 @@ get_older_than(FunctionCallInfo fcinfo)
 	if (older_than > now - DAY_MS)
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("argument \"older_than\" must be a day ago at least"),
-				 errdetail("Younger files may belong to commits of other engines that are under way.")));
+				 errmsg("argument \"older_than\" must be at least one day in the past"),
+				 errdetail("Newer files might belong to commits that other engines have in progress.")));
 	return older_than;
 }
 
+/*
+ * Return the directory to search.  Only the foreign server's owner can
+ * specify one, and it must be within the table's directories.
+ */
 static const char *
 get_location(FunctionCallInfo fcinfo, const LakeRelation *relation)
 {
@@ -88,43 +92,45 @@ get_location(FunctionCallInfo fcinfo, const LakeRelation *relation)
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("\"%s\" is not within a directory of lake table \"%s\"",
 						name_from_lake(location), change_table_name(relation)),
-				 errdetail("Its files may belong to others.")));
+				 errdetail("Files in that location might belong to other tables.")));
 	return location;
 }
 
 /* ---- the table ---- */
 
+/* Open the current version; relation is the earlier result when reopening. */
 static LakeRelation *
 open_newest(Oid relid, const LakeRelation *relation)
 {
 	static const LakeSelector current;
 	LakeOpen	how = {.selector = &current, .without_columns = true};
 
-	/* the statement's snapshot would miss commits whose files are listed */
+	/* The statement's snapshot could miss commits of files that we listed. */
 	how.latest = relation != NULL;
 	return lake_relation_open(relid, &how);
 }
 
+/* Raise an error if the table's orphans cannot be identified safely. */
 static void
 check_table(const LakeRelation *relation)
 {
 	if (relation->catalog->ops->immutable)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot tell which files of foreign table \"%s\" are orphans, since its metadata_location is fixed",
+				 errmsg("cannot identify orphan files of foreign table \"%s\" because its metadata_location is fixed",
 						relation->name)));
 	if (!iceberg_allows_deletion(relation->table))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("cannot remove files of lake table \"%s\", since its property gc.enabled is false",
+				 errmsg("cannot remove files of lake table \"%s\" because its property gc.enabled is false",
 						change_table_name(relation)),
-				 errdetail("They may belong to other tables.")));
+				 errdetail("The files might belong to other tables.")));
 	if (pending_operation_count(relation->key) > 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_IN_USE),
-				 errmsg("cannot look for orphans of lake table \"%s\", since this transaction has changed or locked it",
+				 errmsg("cannot identify orphan files of lake table \"%s\" because this transaction has changed or locked it",
 						change_table_name(relation)),
-				 errhint("Do it in a transaction of its own.")));
+				 errhint("Call the function in a separate transaction.")));
 }
 
 /*
@@ -166,12 +172,15 @@ check_ownership(const LakeRelation *relation, const char *location)
 
 typedef enum WriterState
 {
-	WRITER_UNKNOWN,				/* another engine, another cluster */
+	WRITER_UNKNOWN,				/* another engine or cluster */
 	WRITER_RUNNING,
 	WRITER_DONE
 } WriterState;
 
-/* "...lakefdw-<cluster>-<transaction>-<random>..." (pending_make_prefix) */
+/*
+ * Return the state of the transaction that wrote a file.  Our file names
+ * contain "lakefdw-<system identifier>-<xid>-"; see pending_make_prefix().
+ */
 static WriterState
 find_writer(const char *name)
 {
@@ -190,10 +199,14 @@ find_writer(const char *name)
 	return WRITER_DONE;
 }
 
-/* before the table is read */
+/*
+ * Keep the files of running transactions and the recent files of unknown
+ * writers.  With always_check_age, keep all recent files.  This must be done
+ * before the table is reopened.
+ */
 static void
-keep_young_files(const OrphanSearch *search, int64 older_than,
-				 bool is_for_all)
+keep_recent_files(const OrphanSearch *search, int64 older_than,
+				 bool always_check_age)
 {
 	size_t		position = 0;
 	OrphanFile *file;
@@ -204,17 +217,19 @@ keep_young_files(const OrphanSearch *search, int64 older_than,
 
 		CHECK_FOR_INTERRUPTS();
 		file->is_needed = state == WRITER_RUNNING ||
-			((state == WRITER_UNKNOWN || is_for_all) &&
+			((state == WRITER_UNKNOWN || always_check_age) &&
 			 file->modified_ms >= older_than);
 	}
 }
 
+/* Callback that excludes a file that is already in the deletion queue. */
 static void
 keep_queued_file(void *arg, const char *path)
 {
 	orphans_need(arg, path);
 }
 
+/* Guess the kind of a file from its name. */
 static TableFileKind
 kind_of(const char *name)
 {
@@ -228,7 +243,11 @@ kind_of(const char *name)
 	return TABLE_FILE_DATA;
 }
 
-/* Strays that are too young to be orphans may be commits in progress. */
+/*
+ * Check the stray metadata files from ownership_check() that would be
+ * deleted.  Those that are too recent to be orphans might be commits in
+ * progress.
+ */
 static void
 check_strays(const LakeRelation *relation, const OrphanSearch *search,
 			 List *strays)
@@ -252,11 +271,12 @@ check_strays(const LakeRelation *relation, const OrphanSearch *search,
 	}
 }
 
+/* Add the orphans to the result and, except in a dry run, to the queue. */
 static void
-report(ReturnSetInfo *result, const LakeRelation *relation,
-	   const OrphanSearch *search, bool is_dry)
+process_orphans(ReturnSetInfo *result, const LakeRelation *relation,
+	   const OrphanSearch *search, bool dry_run)
 {
-	DeletionQueue *queue = is_dry ? NULL :
+	DeletionQueue *queue = dry_run ? NULL :
 		deletion_queue_begin(relation->server_oid, relation->store,
 						 relation->table);
 	size_t		position = 0;
@@ -267,7 +287,7 @@ report(ReturnSetInfo *result, const LakeRelation *relation,
 		Datum		value;
 		bool		is_null = false;
 
-		if (!is_dry && !deletion_queue_add(queue, kind_of(file->name),
+		if (!dry_run && !deletion_queue_add(queue, kind_of(file->name),
 										   file->location))
 			continue;
 		value = inspect_text(file->location);
@@ -275,7 +295,7 @@ report(ReturnSetInfo *result, const LakeRelation *relation,
 							 &is_null);
 		pfree(DatumGetPointer(value));
 	}
-	if (!is_dry)
+	if (!dry_run)
 		deletion_queue_end(queue);
 }
 
@@ -310,12 +330,12 @@ lakefdw_remove_orphan_files(PG_FUNCTION_ARGS)
 	strays = check_ownership(relation, location);
 	search = orphans_list(lake_arena_of(CurrentMemoryContext), relation->store,
 						  relation->table, location);
-	keep_young_files(search, older_than, !PG_ARGISNULL(1));
+	keep_recent_files(search, older_than, !PG_ARGISNULL(1));
 	relation = open_newest(relid, relation);
 	require_iceberg(fcinfo, relation->table->format);
 	orphans_match(search, relation->table);
 	deletion_queue_visit(keep_queued_file, search);
 	check_strays(relation, search, strays);
-	report(result, relation, search, PG_ARGISNULL(3) || PG_GETARG_BOOL(3));
+	process_orphans(result, relation, search, PG_ARGISNULL(3) || PG_GETARG_BOOL(3));
 	return (Datum) 0;
 }

@@ -80,7 +80,7 @@ list_versions(const Repair *repair, size_t *count)
 								directory, count);
 	const char *uuid = NULL;
 
-	/* a crash can leave the newest file incomplete */
+	/* A crash can leave the newest file incomplete. */
 	while (*count > 0 &&
 		   metadata_open_if_valid(repair->relation.store,
 								  files[*count - 1].location) == NULL)
@@ -103,6 +103,7 @@ list_versions(const Repair *repair, size_t *count)
 	return files;
 }
 
+/* Is file the last entry in the table's metadata log? */
 static bool
 is_predecessor(const Repair *repair, const MetadataFile *file,
 			   const LakeTable *table)
@@ -209,6 +210,7 @@ find_replacement(Repair *repair, const LakeSelector *as_of)
 	return table;
 }
 
+/* Update the entry if files are missing; return the resulting version. */
 static const LakeTable *
 repair_entry(Repair *repair, const LakeSelector *as_of)
 {
@@ -235,6 +237,7 @@ repair_entry(Repair *repair, const LakeSelector *as_of)
 	return table;
 }
 
+/* Look up the catalog entry without reading its metadata file. */
 static void
 open_entry(Repair *repair, const ForeignServer *server, const char *ident)
 {
@@ -251,7 +254,7 @@ open_entry(Repair *repair, const ForeignServer *server, const char *ident)
 	if (!ops->transactional)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("tables cannot be repaired in catalog '%s' of server \"%s\"",
+				 errmsg("cannot repair tables in catalog \"%s\" of server \"%s\"",
 						catalog->catalog, server->servername)));
 	split_lake_ident(ident, &entry);
 	options->name_space = entry.name_space;

@@ -1,9 +1,9 @@
 /*
- * Functions that move a branch to another snapshot, or let main take over what
- * a snapshot has done.
+ * SQL functions that roll back, cherry-pick, publish and fast-forward.
  *
- * Names, arguments and results are those of Spark's procedures; what they ask of
- * the table is in the reference, "Snapshot management".
+ * Their names, arguments and results follow Iceberg's Spark procedures for
+ * snapshot management.  The changes are committed with the current
+ * transaction.
  */
 #include "postgres.h"
 
@@ -29,7 +29,7 @@ PG_FUNCTION_INFO_V1(lakefdw_cherrypick_snapshot);
 PG_FUNCTION_INFO_V1(lakefdw_publish_changes);
 PG_FUNCTION_INFO_V1(lakefdw_fast_forward);
 
-/* ---- what the table has ---- */
+/* ---- snapshot lookup ---- */
 
 static LakeArena *
 current_arena(void)
@@ -37,6 +37,7 @@ current_arena(void)
 	return lake_arena_of(CurrentMemoryContext);
 }
 
+/* Return the snapshot ID of a branch or tag, or -1 if it has no snapshot. */
 static int64
 get_ref(const LakeRelation *relation, const char *name)
 {
@@ -47,6 +48,7 @@ get_ref(const LakeRelation *relation, const char *name)
 	return snapshot == NULL ? -1 : snapshot->id;
 }
 
+/* Is the snapshot either head itself or one of its ancestors? */
 static bool
 is_ancestor(const LakeRelation *relation, int64 ancestor, int64 head)
 {
@@ -58,8 +60,9 @@ is_ancestor(const LakeRelation *relation, int64 ancestor, int64 head)
 	return info != NULL && marks[info - index->snapshots];
 }
 
-/* ---- moves of main ---- */
+/* ---- rollback ---- */
 
+/* Point main at a snapshot; return a row of the previous and new IDs. */
 static Datum
 move_main(FunctionCallInfo fcinfo, const LakeRelation *relation,
 		  int64 snapshot_id)
@@ -83,6 +86,7 @@ move_main(FunctionCallInfo fcinfo, const LakeRelation *relation,
 	return change_result(fcinfo, ids, 2);
 }
 
+/* Roll main back to one of its ancestors. */
 Datum
 lakefdw_rollback_to_snapshot(PG_FUNCTION_ARGS)
 {
@@ -98,11 +102,14 @@ lakefdw_rollback_to_snapshot(PG_FUNCTION_ARGS)
 				 errmsg("cannot roll back lake table \"%s\" to snapshot " INT64_FORMAT ", which is not an ancestor of the current one",
 						change_table_name(relation), snapshot_id),
 				 errdetail("The current snapshot is " INT64_FORMAT ".", head),
-				 errhint("lake.set_current_snapshot() takes any snapshot.")));
+				 errhint("Use lake.set_current_snapshot() to switch to an arbitrary snapshot.")));
 	return move_main(fcinfo, relation, snapshot_id);
 }
 
-/* the newest ancestor from before that time, as snapshots' own times say; or -1 */
+/*
+ * Return the newest ancestor of main that is older than time, or -1.  This
+ * uses the snapshots' timestamps, not the snapshot log.
+ */
 static int64
 find_before(const LakeRelation *relation, TimestampTz time)
 {
@@ -118,7 +125,7 @@ find_before(const LakeRelation *relation, TimestampTz time)
 	{
 		const SnapshotInfo *info = &index->snapshots[i];
 
-		/* microseconds below a millisecond make the time a later one */
+		/* Round up, so that a fraction of a millisecond counts as later. */
 		if (marks[i] && info->timestamp_ms <
 			selector.time_us / 1000 + (selector.time_us % 1000 > 0) &&
 			(best == NULL || info->timestamp_ms > best->timestamp_ms))
@@ -127,6 +134,7 @@ find_before(const LakeRelation *relation, TimestampTz time)
 	return best == NULL ? -1 : best->id;
 }
 
+/* Roll main back to its last ancestor before a given time. */
 Datum
 lakefdw_rollback_to_timestamp(PG_FUNCTION_ARGS)
 {
@@ -140,10 +148,11 @@ lakefdw_rollback_to_timestamp(PG_FUNCTION_ARGS)
 				(errcode(ERRCODE_UNDEFINED_OBJECT),
 				 errmsg("cannot roll back lake table \"%s\": none of the current snapshot's ancestors is older than %s",
 						change_table_name(relation), timestamptz_to_str(time)),
-				 errhint("lake.ancestors_of() lists them.")));
+				 errhint("Use lake.ancestors_of() to list the ancestors.")));
 	return move_main(fcinfo, relation, snapshot_id);
 }
 
+/* Point main at any snapshot, given by ID or by ref. */
 Datum
 lakefdw_set_current_snapshot(PG_FUNCTION_ARGS)
 {
@@ -166,10 +175,11 @@ lakefdw_set_current_snapshot(PG_FUNCTION_ARGS)
 	return move_main(fcinfo, relation, snapshot_id);
 }
 
-/* ---- snapshots that main takes over ---- */
+/* ---- cherry-pick ---- */
 
+/* Apply a snapshot to main; return a row of the source and new IDs. */
 static Datum
-pick(FunctionCallInfo fcinfo, const LakeRelation *relation, int64 snapshot_id)
+cherrypick(FunctionCallInfo fcinfo, const LakeRelation *relation, int64 snapshot_id)
 {
 	HistoryChange change = {
 		.kind = HISTORY_CHERRYPICK,
@@ -193,7 +203,7 @@ lakefdw_cherrypick_snapshot(PG_FUNCTION_ARGS)
 	int64		snapshot_id = PG_GETARG_INT64(1);
 
 	inspect_check_snapshot(relation, snapshot_id);
-	return pick(fcinfo, relation, snapshot_id);
+	return cherrypick(fcinfo, relation, snapshot_id);
 }
 
 static bool
@@ -204,6 +214,7 @@ has_wap_id(const SnapshotInfo *info, const char *wap_id)
 	return value != NULL && strcmp(value, wap_id) == 0;
 }
 
+/* Cherry-pick the one snapshot staged under a write-audit-publish ID. */
 Datum
 lakefdw_publish_changes(PG_FUNCTION_ARGS)
 {
@@ -211,12 +222,12 @@ lakefdw_publish_changes(PG_FUNCTION_ARGS)
 											 CHANGE_AS_WRITER);
 	const char *wap_id = name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1)));
 	LakeArena  *arena = lake_arena_create(current_arena(), "lake snapshot");
-	SnapshotIterator *walk = table_snapshots(current_arena(),
+	SnapshotIterator *iterator = table_snapshots(current_arena(),
 													   relation->table, relation->store);
 	const SnapshotInfo *info;
 	int64		snapshot_id = -1;
 
-	while ((info = snapshot_iterator_next(walk, arena)) != NULL)
+	while ((info = snapshot_iterator_next(iterator, arena)) != NULL)
 	{
 		if (has_wap_id(info, wap_id))
 		{
@@ -237,11 +248,12 @@ lakefdw_publish_changes(PG_FUNCTION_ARGS)
 				(errcode(ERRCODE_UNDEFINED_OBJECT),
 				 errmsg("lake table \"%s\" has no snapshot with wap.id \"%s\"",
 						change_table_name(relation), name_from_lake(wap_id))));
-	return pick(fcinfo, relation, snapshot_id);
+	return cherrypick(fcinfo, relation, snapshot_id);
 }
 
-/* ---- other branches ---- */
+/* ---- fast-forward ---- */
 
+/* Check that the branch's head, if it has one, is an ancestor of target. */
 static void
 check_fast_forward(const LakeRelation *relation, const char *branch,
 				   int64 from, const char *to, int64 target)
@@ -254,10 +266,11 @@ check_fast_forward(const LakeRelation *relation, const char *branch,
 			 errmsg("cannot fast-forward branch \"%s\" of lake table \"%s\" to \"%s\": its head is not an ancestor",
 					name_from_lake(branch), change_table_name(relation),
 					name_from_lake(to)),
-			 errdetail("The branch is at snapshot " INT64_FORMAT ", \"%s\" at " INT64_FORMAT ".",
+			 errdetail("The branch is at snapshot " INT64_FORMAT ", and \"%s\" is at " INT64_FORMAT ".",
 					   from, name_from_lake(to), target)));
 }
 
+/* Advance a branch to the snapshot of another ref. */
 Datum
 lakefdw_fast_forward(PG_FUNCTION_ARGS)
 {
