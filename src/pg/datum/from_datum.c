@@ -218,7 +218,7 @@ check_shape(const DatumWriter *writer, ArrayType *array)
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot store a %d-dimensional array in column \"%s\"",
 						dimensions, writer->name),
-				 errdetail("The column's Iceberg type requires a %d-dimensional array.",
+				 errdetail("The column's lake type requires a %d-dimensional array.",
 						   writer->array->dimensions)));
 	for (int i = 0; i < dimensions; i++)
 	{
@@ -408,7 +408,7 @@ throw_not_writable(const LakeType *type, Oid type_oid, int32 typmod,
 
 	ereport(ERROR,
 			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-			 errmsg("cannot write column \"%s\" of type %s as Iceberg type %s",
+			 errmsg("cannot write column \"%s\" of type %s as lake type %s",
 					name, format_type_with_typemod(type_oid, typmod),
 					name_from_lake(lake_type_text(arena, type)))));
 }

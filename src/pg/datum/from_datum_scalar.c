@@ -48,7 +48,7 @@ writer_throw_range(const char *name, const LakeType *type, const char *value)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE),
-			 errmsg("value %s in column \"%s\" cannot be represented in Iceberg type %s",
+			 errmsg("value %s in column \"%s\" cannot be represented in lake type %s",
 					value, name, type_text(type))));
 }
 
@@ -57,7 +57,7 @@ throw_datetime(const DatumWriter *writer, const char *value)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_DATETIME_FIELD_OVERFLOW),
-			 errmsg("value %s in column \"%s\" cannot be represented in Iceberg type %s",
+			 errmsg("value %s in column \"%s\" cannot be represented in lake type %s",
 					value, writer->name, type_text(writer->type))));
 }
 
@@ -384,7 +384,7 @@ writer_put_bytes(const char *name, const LakeType *type, LakeBytes bytes,
 				(errcode(bytes.len > (size_t) type->length ?
 						 ERRCODE_STRING_DATA_RIGHT_TRUNCATION :
 						 ERRCODE_STRING_DATA_LENGTH_MISMATCH),
-				 errmsg("value of %zu bytes in column \"%s\" has the wrong length for Iceberg type %s",
+				 errmsg("value of %zu bytes in column \"%s\" has the wrong length for lake type %s",
 						bytes.len, name, type_text(type))));
 	vector_append_bytes(out, bytes);
 }

@@ -44,7 +44,7 @@ throw_kind(const JsonWriter *writer, const JsonbValue *json)
 
 	ereport(ERROR,
 			(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-			 errmsg("cannot convert jsonb %s in column \"%s\" to Iceberg type %s",
+			 errmsg("cannot convert jsonb %s in column \"%s\" to lake type %s",
 					JsonbTypeName((JsonbValue *) json), writer->name,
 					name_from_lake(lake_type_text(arena, writer->type)))));
 }
@@ -57,7 +57,7 @@ throw_text(const JsonWriter *writer, const JsonbValue *json)
 
 	ereport(ERROR,
 			(errcode(ERRCODE_INVALID_TEXT_REPRESENTATION),
-			 errmsg("invalid value \"%s\" in column \"%s\" for Iceberg type %s",
+			 errmsg("invalid value \"%s\" in column \"%s\" for lake type %s",
 					pnstrdup(json->val.string.val, json->val.string.len),
 					writer->name,
 					name_from_lake(lake_type_text(arena, writer->type)))));

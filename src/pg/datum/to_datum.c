@@ -53,11 +53,11 @@ check_readable(const LakeType *type, Oid type_oid, int32 typmod,
 	if (declaration == NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("column \"%s\" has Iceberg type %s, which is not supported",
+				 errmsg("column \"%s\" has lake type %s, which is not supported",
 						column_name, lake_name)));
 	ereport(ERROR,
 			(errcode(ERRCODE_DATATYPE_MISMATCH),
-			 errmsg("cannot read Iceberg type %s as %s in column \"%s\"",
+			 errmsg("cannot read lake type %s as %s in column \"%s\"",
 					lake_name, format_type_with_typemod(type_oid, typmod),
 					column_name),
 			 errhint("Declare the column as %s.", declaration)));

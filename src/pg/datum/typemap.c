@@ -335,7 +335,7 @@ throw_no_lake_type(Oid type_oid, int32 typmod, const char *column_name,
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-			 errmsg("type %s of column \"%s\" is not supported in Iceberg tables",
+			 errmsg("type %s of column \"%s\" is not supported in lake tables",
 					format_type_with_typemod(type_oid, typmod), column_name),
 			 errhint("%s", hint)));
 }
@@ -470,6 +470,6 @@ struct_throw_no_field(const LakeType *type, const char *column_name,
 			(errcode(ERRCODE_UNDEFINED_COLUMN),
 			 errmsg("column \"%s\" has no field \"%s\", which type %s declares",
 					column_name, attribute, format_type_be(row_oid)),
-			 errdetail("The column's Iceberg type is %s.",
+			 errdetail("The column's lake type is %s.",
 					   name_from_lake(lake_type_text(arena, type)))));
 }
