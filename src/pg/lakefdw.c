@@ -1,9 +1,6 @@
 /*
- * The extension's entry points: library load, and the callbacks that make a
- * foreign table readable and writable.
- *
- * Inserts come row by row: core copies each row of a batch, and rows are
- * gathered by column here anyway.
+ * Entry points of the extension: library initialization, and the handler and
+ * validator of the foreign-data wrapper.
  */
 #include "postgres.h"
 
@@ -39,6 +36,7 @@
 
 PG_MODULE_MAGIC;
 
+/* Defines the configuration parameters and installs hooks and callbacks. */
 extern PGDLLEXPORT void _PG_init(void);
 
 PG_FUNCTION_INFO_V1(lakefdw_handler);
@@ -65,8 +63,9 @@ _PG_init(void)
 }
 
 /*
- * Whole rows travel with the plan, whether a joined local table is locked or the
- * lake table itself, see lock.c.
+ * GetForeignRowMarkType callback.  Rows are never refetched, so the plan
+ * keeps a copy of the whole row for EvalPlanQual.  See transaction/lock.c for
+ * the treatment of locking clauses on a lake table.
  */
 static RowMarkType
 lakeGetForeignRowMarkType(RangeTblEntry *rte, LockClauseStrength strength)
@@ -74,6 +73,12 @@ lakeGetForeignRowMarkType(RangeTblEntry *rte, LockClauseStrength strength)
 	return ROW_MARK_COPY;
 }
 
+/*
+ * Returns the FDW callbacks.
+ *
+ * Batch insertion is deliberately omitted.  The executor would copy every row
+ * of a batch, and we buffer inserted rows by column anyway.
+ */
 Datum
 lakefdw_handler(PG_FUNCTION_ARGS)
 {
@@ -122,6 +127,7 @@ lakefdw_handler(PG_FUNCTION_ARGS)
 	PG_RETURN_POINTER(routine);
 }
 
+/* Validates the options of an object that uses this foreign-data wrapper. */
 Datum
 lakefdw_validator(PG_FUNCTION_ARGS)
 {

@@ -1,23 +1,24 @@
 /*
- * Whose privileges apply to lake.at and lake.changes in a view, rule or policy.
+ * Whose privileges apply to lake.at and lake.changes in a view, rule or
+ * policy.
  *
  * Tables in a view or rule are accessed with the privileges of its owner.
  * Since PostgreSQL 16, the rewriter records that role only for relations, not
  * for functions in FROM.  Once it has merged a rule or an updatable view into
- * the user's query, nothing tells the owner's calls from the user's.
+ * the user's query, the two roles' calls are indistinguishable.
  *
- * So each call is marked with the OID of its rule when the rule is stored.  The
- * mark is kept in FuncExpr.funccollid.  Both functions return rows, which have
- * no collation: the parser always leaves the field zero, so that SQL cannot
- * forge a mark, and neither deparsing nor dependency tracking reads it.  A call
- * without a mark gains no privileges.
+ * So each call is marked with the OID of its rule when the rule is stored.
+ * The mark is kept in FuncExpr.funccollid.  Both functions return rows, which
+ * have no collation: the parser always leaves the field zero, so that SQL
+ * cannot forge a mark, and neither deparsing nor dependency tracking reads
+ * it.  A call without a mark gains no privileges.
  *
- * A row-level security policy uses the role that its table is accessed as.  Its
- * calls are marked with POLICY_MARK, and have the table's OID in inputcollid,
- * which neither function uses.
+ * A row-level security policy uses the role that its table is accessed as.
+ * Its calls are marked with POLICY_MARK, and have the table's OID in
+ * inputcollid, which neither function uses.
  *
  * Dumps contain no marks; they are set again when the rule is restored.  That
- * needs the library to be loaded, which an event trigger ensures.  pg_upgrade
+ * needs the library to be loaded, which an event trigger ensures. pg_upgrade
  * restores event triggers last, but its session has loaded the library to
  * validate the extension's functions.
  */
@@ -57,7 +58,11 @@ static object_access_hook_type previous_object_access;
 
 /* ---- reading marks ---- */
 
-/* security_invoker applies to the query of a view, not to its other rules. */
+/*
+ * Returns the role that a rule of the relation runs as, or InvalidOid for the
+ * current user. security_invoker applies to the query of a view, not to its
+ * other rules.
+ */
 static Oid
 rule_owner(Oid relid, bool is_select)
 {
@@ -159,11 +164,12 @@ static const MarkedCatalog policies = {
 
 typedef struct Marks
 {
-	Oid			mark;			/* a rule, or POLICY_MARK */
-	Oid			table;			/* that has the rule or policy */
+	Oid			mark;			/* OID of a rule, or POLICY_MARK */
+	Oid			table;			/* table that has the rule or policy */
 	int			count;			/* calls marked so far */
 } Marks;
 
+/* Tree walker that marks the calls of lake.at and lake.changes in FROM. */
 static bool
 mark_calls(Node *node, void *arg)
 {
@@ -244,7 +250,7 @@ mark_object(const MarkedCatalog *kind, Oid object_id)
 	table_close(catalog, RowExclusiveLock);
 }
 
-/* PostgreSQL reports a replaced rule as created, too. */
+/* Object access hook. PostgreSQL also reports a replaced rule as created. */
 static void
 object_accessed(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id,
 				void *arg)
@@ -258,6 +264,7 @@ object_accessed(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id
 		mark_object(&policies, object_id);
 }
 
+/* Marks all user-defined objects in pg_rewrite or pg_policy. */
 static void
 mark_catalog(const MarkedCatalog *kind)
 {
@@ -284,7 +291,9 @@ mark_catalog(const MarkedCatalog *kind)
 	table_close(catalog, RowExclusiveLock);
 }
 
-/* Marks the rules and policies of the database; called by the update script. */
+/*
+ * Marks the rules and policies of the database; called by the update script.
+ */
 Datum
 lakefdw_mark_rules(PG_FUNCTION_ARGS)
 {
@@ -293,7 +302,7 @@ lakefdw_mark_rules(PG_FUNCTION_ARGS)
 	PG_RETURN_VOID();
 }
 
-/* The event trigger has done its work by loading the library. */
+/* Event trigger function whose only purpose is to load the library. */
 Datum
 lakefdw_rule_start(PG_FUNCTION_ARGS)
 {

@@ -1,11 +1,12 @@
 /*
- * The join of lake.changes as one scan.
+ * Join pushdown for lake.changes.
  *
- * Parts and table could be joined by a nested loop, and are where rows are
- * locked or updated, or wanted as a whole.  But that loop has one row on one
- * side and millions on the other, and to copy each of those costs a third of
- * reading them.  So the scan itself takes the rows of the list, and shows their
- * columns beside the table's.
+ * changelog_query.c expands the call into a join between a list of parts and
+ * the table.  A nested loop would project every changed row once more, which
+ * adds about a third to the cost of reading it.  So we offer a single foreign
+ * scan that has the list as its outer plan and returns the columns of both
+ * sides.  The nested loop is still used if the query locks or updates rows,
+ * or needs a whole-row reference.
  */
 #include "postgres.h"
 
@@ -29,7 +30,10 @@
 
 static set_join_pathlist_hook_type previous_hook;
 
-/* columns of the table that the scan's rows can have: no whole row, no tableoid */
+/*
+ * Are the expressions free of placeholders, aggregates and window functions,
+ * and of whole-row and system column references to the table?
+ */
 static bool
 has_plain_columns(const List *exprs, Index varno)
 {
@@ -48,11 +52,11 @@ has_plain_columns(const List *exprs, Index varno)
 }
 
 /*
- * EvalPlanQual would need the rows of both sides one by one, and clauses between
- * them need the loop.
+ * Can the join be executed as a single scan?  EvalPlanQual needs the rows of
+ * the two sides separately, and join clauses need a real join node.
  */
 static bool
-is_possible(const PlannerInfo *root, const RelOptInfo *joinrel,
+join_is_safe(const PlannerInfo *root, const RelOptInfo *joinrel,
 			const RelOptInfo *parts, const RelOptInfo *table,
 			JoinType jointype, const JoinPathExtraData *extra)
 {
@@ -71,6 +75,7 @@ is_possible(const PlannerInfo *root, const RelOptInfo *joinrel,
 						  table->relid);
 }
 
+/* Is this the table side of an expanded call of lake.changes? */
 static bool
 is_changelog(const RelOptInfo *rel)
 {
@@ -79,6 +84,7 @@ is_changelog(const RelOptInfo *rel)
 		((const LakePlan *) rel->fdw_private)->reads_changes;
 }
 
+/* set_join_pathlist_hook: adds the single-scan path where possible. */
 static void
 add_join_path(PlannerInfo *root, RelOptInfo *joinrel, RelOptInfo *outer,
 			  RelOptInfo *inner, JoinType jointype, JoinPathExtraData *extra)
@@ -90,12 +96,12 @@ add_join_path(PlannerInfo *root, RelOptInfo *joinrel, RelOptInfo *outer,
 	if (previous_hook != NULL)
 		previous_hook(root, joinrel, outer, inner, jointype, extra);
 	if (!is_changelog(inner) ||
-		!is_possible(root, joinrel, outer, inner, jointype, extra))
+		!join_is_safe(root, joinrel, outer, inner, jointype, extra))
 		return;
 	cost_scan(root, inner, inner->fdw_private, &startup, &total);
 	startup += parts->startup_cost;
 	total = parts->total_cost + parts->rows * total;
-	/* core asks the join's wrapper for the plan, as it does for its own joins */
+	/* The planner calls GetForeignPlan through the join's fdwroutine. */
 	joinrel->fdwroutine = inner->fdwroutine;
 	joinrel->serverid = inner->serverid;
 	joinrel->userid = inner->userid;
@@ -113,17 +119,20 @@ changelog_join_init(void)
 	set_join_pathlist_hook = add_join_path;
 }
 
+/* Returns the column number of expr in the plan's target list. */
 static int
 find_column(const Plan *plan, const Expr *expr)
 {
 	const TargetEntry *entry = tlist_member((Expr *) expr, plan->targetlist);
 
 	if (entry == NULL)
-		elog(ERROR, "the parts of a changelog lack a column");
+		elog(ERROR, "could not find column in outer plan of changelog scan");
 	return entry->resno;
 }
 
-/* the table's attributes among the scan's columns; 0: a column of parts */
+/*
+ * Builds LAKE_PRIVATE_ATTNUMS, with zero for each column of the outer plan.
+ */
 static List *
 table_attnums(const List *scan_tlist, Index table)
 {
@@ -140,7 +149,7 @@ table_attnums(const List *scan_tlist, Index table)
 	return attnums;
 }
 
-/* LAKE_PRIVATE_FEED */
+/* Builds LAKE_PRIVATE_FEED, the list of columns taken from the outer plan. */
 static List *
 parts_columns(const List *scan_tlist, const Plan *parts, Index table,
 			  const Expr *selector)
@@ -169,7 +178,10 @@ changelog_join_plan(PlannerInfo *root, const ForeignPath *path, List *tlist,
 	List	   *columns = pull_var_clause((Node *) tlist, 0);
 	List	   *scan_tlist;
 
-	/* in the order of the target list, which the node above may yet replace */
+	/*
+	 * Start with the order of tlist, but include all of the relation's
+	 * columns, because the parent node may still replace the target list.
+	 */
 	columns = list_concat(columns,
 						  pull_var_clause((Node *) path->path.parent->reltarget->exprs,
 										  0));

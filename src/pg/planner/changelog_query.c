@@ -1,10 +1,10 @@
 /*
- * lake.changes() in FROM: what stands in its place.
+ * Expansion of lake.changes() in FROM into this subquery:
  *
  *	SELECT s.type, s.ordinal, s.snapshot_id, t
  *	FROM lake.change_parts(...) s, <scan of t for s.part>
  *
- * The planner pulls that up.  Then (c."row").id is a column of t, conditions on
+ * The planner pulls it up.  Then (c."row").id is a column of t, conditions on
  * it reach the scan, and conditions on the other columns keep parts from being
  * read at all.
  */
@@ -28,14 +28,14 @@
 #include "pg/pushdown/changelog_part.h"
 #include "pg/util/compat.h"
 
-/* lake.changes's arguments after the table */
+/* Positions in the argument list of lake.changes; the table is at 0 */
 enum
 {
 	ARGUMENT_FROM = 1,
 	ARGUMENT_TO
 };
 
-/* columns of lake.change_parts, and types of the first three of lake.changes */
+/* Columns of lake.change_parts; lake.changes returns the first three */
 static const struct
 {
 	const char *name;
@@ -49,13 +49,14 @@ static const struct
 
 #define PART_COLUMN lengthof(part_columns)
 
-/* in the new query */
+/* Range table indexes in the generated subquery */
 enum
 {
 	PARTS_VARNO = 1,
 	TABLE_VARNO
 };
 
+/* Builds a Var for a column of lake.change_parts, counting from 1. */
 static Var *
 part_var(int column)
 {
@@ -64,7 +65,11 @@ part_var(int column)
 	return makeVar(PARTS_VARNO, column, type, -1, get_typcollation(type), 0);
 }
 
-/* the call's arguments, defaults included, one level further down */
+/*
+ * Builds the range table entry for lake.change_parts.  That function checks
+ * no privileges, relying on the table's entry in the subquery, and so accepts
+ * only calls that are marked with CHANGE_PARTS_FORMAT.
+ */
 static List *
 call_arguments(const FuncExpr *call)
 {
@@ -82,8 +87,9 @@ call_arguments(const FuncExpr *call)
 }
 
 /*
- * The list of parts.  The function does not ask who may read the table, since
- * the query does; so the call has a form that SQL does not offer for it.
+ * Builds the range table entry for lake.change_parts.  CHANGE_PARTS_FORMAT
+ * tells that function to skip its privilege check, because the table's entry
+ * in the subquery is checked instead.
  */
 static RangeTblEntry *
 make_parts(const FuncExpr *call, Oid relid, List *args, const char *alias)
@@ -117,6 +123,7 @@ make_parts(const FuncExpr *call, Oid relid, List *args, const char *alias)
 	return rte;
 }
 
+/* Returns the table's column names, with "" for dropped columns. */
 static List *
 column_names(Oid relid)
 {
@@ -146,11 +153,12 @@ depends_on_rows(Node *node, void *arg)
 }
 
 /*
- * What the estimates need of an argument: nothing if it depends on other
- * tables, on which the table would depend then.
+ * Returns a copy of an argument for use in estimates.  One that depends on
+ * other relations is replaced by a null constant, so that it does not add a
+ * lateral reference to the table.
  */
 static Expr *
-estimable(List *args, int argument)
+argument_for_estimate(List *args, int argument)
 {
 	Node	   *arg = list_nth(args, argument);
 
@@ -159,26 +167,31 @@ estimable(List *args, int argument)
 	return copyObject((Expr *) arg);
 }
 
+/*
+ * Builds the range table entry for the table.  As in time_travel.c, its
+ * TABLESAMPLE clause holds the selector, here a part, and the function's OID.
+ * These are followed by the two snapshot IDs for changelog_bounds().
+ */
 static RangeTblEntry *
 make_table(const FuncExpr *call, Oid relid, List *args)
 {
 	static const Oid types[] = {INTERNALOID};
 	RangeTblEntry *rte = makeNode(RangeTblEntry);
-	TableSampleClause *carrier = makeNode(TableSampleClause);
+	TableSampleClause *sample = makeNode(TableSampleClause);
 
-	carrier->tsmhandler = time_travel_companion(call->funcid, "at_pin", types,
+	sample->tsmhandler = time_travel_companion(call->funcid, "at_pin", types,
 												lengthof(types));
-	carrier->args = list_make4(part_var(PART_COLUMN),
+	sample->args = list_make4(part_var(PART_COLUMN),
 							   makeConst(OIDOID, -1, InvalidOid, sizeof(Oid),
 										 ObjectIdGetDatum(call->funcid), false,
 										 true),
-							   estimable(args, ARGUMENT_FROM),
-							   estimable(args, ARGUMENT_TO));
+							   argument_for_estimate(args, ARGUMENT_FROM),
+							   argument_for_estimate(args, ARGUMENT_TO));
 	rte->rtekind = RTE_RELATION;
 	rte->relid = relid;
 	rte->relkind = RELKIND_FOREIGN_TABLE;
 	rte->rellockmode = AccessShareLock;
-	rte->tablesample = carrier;
+	rte->tablesample = sample;
 	rte->eref = makeAlias(get_rel_name(relid), column_names(relid));
 	rte->lateral = true;
 	rte->inFromCl = true;
@@ -195,6 +208,7 @@ changelog_bounds(const RangeTblEntry *rte, Expr **from, Expr **to)
 	return true;
 }
 
+/* Builds the target list: the three change columns and the whole row. */
 static List *
 make_target_list(Oid row_type)
 {
@@ -223,8 +237,8 @@ make_reference(int varno)
 }
 
 /*
- * Rows are compared by all columns, whichever the query names: so it needs the
- * right to read them all.
+ * Rows are compared on all columns, whichever ones the query references, so
+ * SELECT privilege is required on all of them.
  */
 void
 changelog_convert_call(RangeTblEntry *rte, const FuncExpr *call,
@@ -236,7 +250,7 @@ changelog_convert_call(RangeTblEntry *rte, const FuncExpr *call,
 	Oid			relid;
 	RangeTblEntry *table;
 
-	time_travel_refuse_shape(rte, "lake.changes");
+	time_travel_check_syntax(rte, "lake.changes");
 	relid = time_travel_relation(row_type, "lake.changes");
 	time_travel_depend(relid, call->funcid);
 	table = make_table(call, relid, args);

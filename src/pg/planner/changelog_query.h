@@ -1,18 +1,24 @@
 /*
- * lake.changes() in FROM: what stands in its place.
+ * Expansion of lake.changes() in FROM into a subquery.
  */
 #ifndef LAKE_CHANGELOG_QUERY_H
 #define LAKE_CHANGELOG_QUERY_H
 
 #include "nodes/parsenodes.h"
 
-/* puts a query over list and table in the place of a call of lake.changes */
+/*
+ * Changes rte in place from a call of lake.changes into a subquery.
+ * Privileges are checked against view_owner, or against the current user if
+ * that is InvalidOid.  Raises an error if the call does not name a lake
+ * table.
+ */
 extern void changelog_convert_call(RangeTblEntry *rte, const FuncExpr *call,
 								   Oid view_owner);
 
 /*
- * The snapshots that a table's entry is to be compared between, as the call gave
- * them, for estimates; false if the entry is none of a changelog's.
+ * Returns false unless rte is the table in such a subquery.  Otherwise sets
+ * *from and *to to the call's snapshot arguments, or to null constants.  They
+ * are suitable only for estimates.
  */
 extern bool changelog_bounds(const RangeTblEntry *rte, Expr **from, Expr **to);
 

@@ -1,9 +1,10 @@
 /*
- * Estimates: rows and bytes from manifests, costs from both.
+ * Size and cost estimation for scans of lake tables.
  *
- * Without ANALYZE the server guesses selectivities; pruning by constants gives
- * a hard upper limit beside the guess, and the smaller of the two counts.
- * Multiplying them would count one condition twice.
+ * Row and byte counts come from table metadata.  The rows of the files that
+ * survive pruning are an upper bound on the result, and we use the smaller of
+ * that bound and the planner's selectivity-based estimate.  Applying the
+ * selectivity to the bound would count the same quals twice.
  */
 #include "postgres.h"
 
@@ -30,38 +31,38 @@
 #include "table/task.h"
 
 /*
- * Tables with more files are estimated from the manifest list alone: reading
- * their manifests twice, here and when the scan starts, would cost more than a
- * better estimate gains.
+ * Tables with more files than this are estimated from snapshot totals.  A
+ * better estimate is not worth reading their manifests both here and in the
+ * executor.
  */
 #define MAX_FILES_TO_PLAN 5000
 
 /*
- * Costs in the planner's unit, about 3 microseconds on a machine where a heap
- * scan of 6 million lineitem rows takes half a second.  Decompressing and
- * decoding go at about 0.9 GB/s of file, a file needs a footer, a scan its
- * metadata.
+ * One cost unit is about 3 microseconds on a machine where a heap scan of 6
+ * million TPC-H lineitem rows takes half a second.  Each scan loads table
+ * metadata, each file requires reading a footer, and compressed data is
+ * decoded at about 0.9 GB/s.
  */
 #define SCAN_START_COST 50.0
 #define FILE_COST 30.0
-#define BLOCK_READ_COST 3.0		/* BLCKSZ bytes of the columns read */
-#define ROW_FILTER_COST 0.0005	/* a pushed qual on one row of a vector */
+#define BLOCK_READ_COST 3.0		/* per BLCKSZ bytes of column data */
+#define ROW_FILTER_COST 0.0005	/* per row and pushed-down qual */
 
-/* of a scan with other parameters: what binds them, and plans cached files */
-#define LOOKUP_START_COST 5.0
+/* Rescan costs: binding new parameters, and pruning each cached file entry */
+#define RESCAN_START_COST 5.0
 #define FILE_PRUNE_COST 0.02
-/* a row group is read for one row */
-#define LOOKUP_BYTES (4.0 * 1024 * 1024)
+/* Assumed size of a row group, the least that a parameterized scan reads */
+#define ROW_GROUP_BYTES (4.0 * 1024 * 1024)
 
 /*
- * Starting workers takes some 30 milliseconds for the first and 20 for each
- * other, ten times as long as the default of parallel_setup_cost says.  In
- * multiples of that, which Gather adds once.
+ * Starting the first worker takes about 30 ms, and each additional one 20 ms,
+ * ten times what the default parallel_setup_cost implies.  These factors are
+ * multiples of that setting, which Gather charges once more.
  */
 #define WORKERS_START_FACTOR 2.0
 #define WORKER_START_FACTOR 7.0
 
-/* the rest of the estimates assume it when a writer left counts out */
+/* Row width to assume if the metadata lacks a row count or a size */
 #define BYTES_PER_UNKNOWN_ROW 100.0
 
 const Predicate *
@@ -98,7 +99,10 @@ cost_plan_files(const LakeRelation *relation, const Predicate *predicate)
 										 relation->snapshot, predicate);
 }
 
-/* from the snapshot's summary and, where that is silent, its manifest list */
+/*
+ * Estimates the whole table from the snapshot summary, falling back on the
+ * table format's totals for missing counts.
+ */
 static void
 estimate_table(LakePlan *plan)
 {
@@ -134,7 +138,7 @@ estimate_table(LakePlan *plan)
 		snapshot->total_equality_deletes == 0;
 }
 
-/* from the manifests, by pruning as the scan will */
+/* Refines the estimates by pruning files with the constant quals. */
 static void
 estimate_files(LakePlan *plan, Index varno)
 {
@@ -158,7 +162,10 @@ estimate_files(LakePlan *plan, Index varno)
 	plan->knows_files = true;
 }
 
-/* changes of all snapshots are taken for those between the first and the last */
+/*
+ * Estimates lake.changes.  The changes of all snapshots in the range are
+ * approximated by the difference between the first and the last.
+ */
 static void
 estimate_changes(LakePlan *plan, Index varno)
 {
@@ -186,7 +193,7 @@ estimate_changes(LakePlan *plan, Index varno)
 	plan->planned_bytes = changes->bytes;
 }
 
-/* what the transaction itself has added and deleted since */
+/* Adjusts the estimates for the current transaction's pending changes. */
 static void
 estimate_pending(LakePlan *plan)
 {
@@ -206,7 +213,7 @@ estimate_pending(LakePlan *plan)
 	plan->planned_bytes += pending.bytes;
 }
 
-/* the columns of pushed quals are read whether they are returned or not */
+/* Returns the attributes that are returned or used in pushed-down quals. */
 static Bitmapset *
 read_attnums(const RelOptInfo *baserel, const LakePlan *plan)
 {
@@ -222,9 +229,9 @@ read_attnums(const RelOptInfo *baserel, const LakePlan *plan)
 	return attnums;
 }
 
-/* how much of a file's bytes belong to the columns that the scan reads */
+/* Estimates the fraction of a file's bytes in the columns that are read. */
 static double
-column_share(const RelOptInfo *baserel, const LakePlan *plan)
+column_fraction(const RelOptInfo *baserel, const LakePlan *plan)
 {
 	Bitmapset  *attnums = read_attnums(baserel, plan);
 	bool		whole_row =
@@ -282,7 +289,7 @@ cost_estimate_size(PlannerInfo *root, RelOptInfo *baserel, LakePlan *plan)
 	limit = plan->planned_rows * selectivity(root, baserel, plan->local);
 	baserel->rows = clamp_row_est(Min(baserel->rows, limit));
 
-	plan->read_bytes = plan->planned_bytes * column_share(baserel, plan);
+	plan->read_bytes = plan->planned_bytes * column_fraction(baserel, plan);
 	plan->read_cost = plan->planned_files * FILE_COST +
 		plan->read_bytes / BLCKSZ * BLOCK_READ_COST +
 		plan->planned_rows * list_length(plan->pushed) * ROW_FILTER_COST;
@@ -311,17 +318,17 @@ int
 cost_parallel_workers(RelOptInfo *baserel, const LakePlan *plan)
 {
 	int			workers;
-	double		units;
+	double		splits;
 
 	workers = compute_parallel_worker(baserel,
 									  ceil(plan->read_bytes / BLCKSZ), -1,
 									  max_parallel_workers_per_gather);
-	units = parallel_splits(plan->planned_files, plan->planned_bytes,
+	splits = parallel_splits(plan->planned_files, plan->planned_bytes,
 							workers + 1);
-	return Min(workers, Max(units - 1, 0));
+	return Min(workers, Max(splits - 1, 0));
 }
 
-/* how many processes' work the processes do: core's rule for the leader's */
+/* Returns the effective number of processes, like get_parallel_divisor(). */
 static double
 parallel_divisor(int workers)
 {
@@ -332,15 +339,15 @@ parallel_divisor(int workers)
 }
 
 /*
- * Tables of a partition tree or UNION ALL share the workers of one Gather: each
- * bears its part of the price.
+ * Returns the cost of starting workers.  The members of an append relation
+ * share the workers of one Gather, so the cost is divided among them.
  */
 static Cost
 workers_start_cost(PlannerInfo *root, const RelOptInfo *baserel, int workers)
 {
 	Cost		cost = parallel_setup_cost *
 		(WORKERS_START_FACTOR + WORKER_START_FACTOR * workers);
-	int			sharers = 0;
+	int			siblings = 0;
 	ListCell   *cell;
 	Index		parent;
 
@@ -348,8 +355,8 @@ workers_start_cost(PlannerInfo *root, const RelOptInfo *baserel, int workers)
 		return cost;
 	parent = root->append_rel_array[baserel->relid]->parent_relid;
 	foreach(cell, root->append_rel_list)
-		sharers += lfirst_node(AppendRelInfo, cell)->parent_relid == parent;
-	return cost / Max(sharers, 1);
+		siblings += lfirst_node(AppendRelInfo, cell)->parent_relid == parent;
+	return cost / Max(siblings, 1);
 }
 
 void
@@ -368,23 +375,23 @@ cost_parallel_scan(PlannerInfo *root, const RelOptInfo *baserel,
 }
 
 void
-cost_lookup(PlannerInfo *root, const RelOptInfo *baserel, double rows,
-			const Lookup *lookup, Cost *startup, Cost *total)
+cost_param_scan(PlannerInfo *root, const RelOptInfo *baserel, double rows,
+			const ParamScan *scan, Cost *startup, Cost *total)
 {
 	const LakePlan *plan = baserel->fdw_private;
-	List	   *quals = list_concat_copy(plan->local, lookup->local);
-	double		bytes = Max(plan->read_bytes * lookup->bytes_share,
-							Min(LOOKUP_BYTES, plan->planned_bytes) *
+	List	   *quals = list_concat_copy(plan->local, scan->local);
+	double		bytes = Max(plan->read_bytes * scan->bytes_fraction,
+							Min(ROW_GROUP_BYTES, plan->planned_bytes) *
 							plan->read_bytes / Max(plan->planned_bytes, 1));
 	QualCost	local;
 
 	cost_qual_eval(&local, extract_actual_clauses(quals, false), root);
-	*startup = LOOKUP_START_COST + plan->planned_files * FILE_PRUNE_COST +
+	*startup = RESCAN_START_COST + plan->planned_files * FILE_PRUNE_COST +
 		local.startup + baserel->reltarget->cost.startup;
-	*total = *startup + lookup->files * FILE_COST +
+	*total = *startup + scan->files * FILE_COST +
 		bytes / BLCKSZ * BLOCK_READ_COST +
 		plan->planned_rows * bytes / Max(plan->read_bytes, 1) *
-		(list_length(plan->pushed) + list_length(lookup->pushed)) *
+		(list_length(plan->pushed) + list_length(scan->pushed)) *
 		ROW_FILTER_COST +
 		rows / Max(selectivity(root, baserel, quals), 1.0e-10) *
 		(cpu_tuple_cost + local.per_tuple) +

@@ -1,5 +1,5 @@
 /*
- * Estimates: rows and bytes from manifests, costs from both.
+ * Size and cost estimation for scans of lake tables.
  */
 #ifndef LAKE_COST_H
 #define LAKE_COST_H
@@ -12,52 +12,58 @@
 #include "pg/relation/relation.h"
 #include "table/task.h"
 
-/* sets the estimates of plan, and baserel's tuples, rows, pages and width */
+/*
+ * Sets the estimates in plan, and baserel's tuples, rows, pages and width.
+ * The quals must have been classified.  Raises an error if the table's
+ * metadata cannot be read.
+ */
 extern void cost_estimate_size(PlannerInfo *root, RelOptInfo *baserel,
 							   LakePlan *plan);
 
-/* startup and total cost of returning baserel's rows */
+/* Computes the cost of a plain scan, after cost_estimate_size(). */
 extern void cost_scan(PlannerInfo *root, const RelOptInfo *baserel,
 					  LakePlan *plan, Cost *startup, Cost *total);
 
-/*
- * How many workers a scan should have, 0 if none, and the rows that each
- * process returns at which cost.
- */
+/* Returns the number of workers for a parallel scan, or 0 for none. */
 extern int	cost_parallel_workers(RelOptInfo *baserel, const LakePlan *plan);
+
+/* Computes the cost of a parallel scan, and its rows per process. */
 extern void cost_parallel_scan(PlannerInfo *root, const RelOptInfo *baserel,
 							   LakePlan *plan, int workers, double *rows,
 							   Cost *startup, Cost *total);
 
-/* what a parameterised scan does for each row of the other relation */
-typedef struct Lookup
+/* The work that a parameterized scan does for each outer row */
+typedef struct ParamScan
 {
-	List	   *pushed;			/* RestrictInfos of join clauses */
-	List	   *local;			/* those that the scan does not decide */
-	double		files;			/* that it opens */
-	double		bytes_share;	/* of the planned files that it reads */
-} Lookup;
+	List	   *pushed;			/* pushed-down join RestrictInfos */
+	List	   *local;			/* remaining join RestrictInfos */
+	double		files;			/* number of files opened */
+	double		bytes_fraction;	/* fraction of planned bytes read */
+} ParamScan;
 
-/* of one of them, which returns so many rows */
-extern void cost_lookup(PlannerInfo *root, const RelOptInfo *baserel,
-						double rows, const Lookup *lookup, Cost *startup,
+/* Computes the cost of one parameterized scan that returns "rows" rows. */
+extern void cost_param_scan(PlannerInfo *root, const RelOptInfo *baserel,
+						double rows, const ParamScan *scan, Cost *startup,
 						Cost *total);
 
 /*
- * The predicate of those quals (RestrictInfos) whose values the scope knows,
- * NULL if there is none.  prepare (NULL: nothing) is called with value_arg
- * before each qual.
+ * Returns the conjunction of the quals (RestrictInfos) whose values scope can
+ * supply, allocated in its arena, or NULL if there are none.  If prepare is
+ * not NULL, it is called with scope->value_arg before each qual.
  */
 extern const Predicate *cost_known_predicate(PushScope *scope,
 											 const List *quals,
 											 void (*prepare) (void *arg,
 															  const RestrictInfo *qual));
 
-/* the files of the relation's version */
+/*
+ * Returns the files of the relation's snapshot that may match predicate, or
+ * all files if it is NULL.  The result is in the current memory context.
+ */
 extern const ScanPlan *cost_plan_files(const LakeRelation *relation,
 									   const Predicate *predicate);
 
-/* the same for one row that counts them */
+/* Computes the cost of a pushed-down count(*). */
 extern void cost_count(const LakePlan *plan, Cost *startup, Cost *total);
 
 #endif							/* LAKE_COST_H */

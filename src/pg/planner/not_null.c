@@ -1,16 +1,17 @@
 /*
  * Keeping the planner from relying on NOT NULL constraints of lake tables.
  *
- * Another engine can make a column optional at any time, and a required column is
- * null in versions from before it was added.  Nothing invalidates a cached plan
- * in either case, so no plan may depend on the constraint.  The planner uses it
- * in two ways:
+ * Another engine can make a column optional at any time, and a required
+ * column is null in versions from before it was added.  Nothing invalidates a
+ * cached plan in either case, so no plan may depend on the constraint.  The
+ * planner uses it in two ways:
  *
  * - From PostgreSQL 17 on, it simplifies null tests on the columns in
- *   RelOptInfo.notnullattnums.  We clear that set.
- * - Constraint exclusion removes a scan whose clauses say "column IS NULL".  It
- *   has no hook, so we present that test as "COALESCE(column) IS NULL", about
- *   which it can prove nothing, until the scan is planned.
+ * RelOptInfo.notnullattnums.  We clear that set.
+ *
+ * - Constraint exclusion removes a scan whose clauses say "column IS NULL".
+ * It has no hook, so we present that test as "COALESCE(column) IS NULL",
+ * about which it can prove nothing, until the scan is planned.
  *
  * commands/parent_loader.c ensures that the hook is installed in time for a
  * partitioned table.
@@ -31,7 +32,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 
-/* The parse location that identifies the COALESCE nodes made here. */
+/* The parse location that identifies the COALESCE nodes created here. */
 #define MASK_LOCATION (-2)
 
 static get_relation_info_hook_type previous_hook = NULL;
@@ -65,6 +66,7 @@ collect_null_tests(Node *node, void *arg)
 	return expression_tree_walker(node, collect_null_tests, arg);
 }
 
+/* Returns the AppendRelInfo of a child relation, or NULL for any other. */
 static AppendRelInfo *
 append_info(const PlannerInfo *root, const RelOptInfo *rel)
 {
@@ -94,7 +96,9 @@ source_tests(PlannerInfo *root, const RelOptInfo *rel)
 	return tests;
 }
 
-/* Returns the NOT NULL column of the relation that a test is about, or NULL. */
+/*
+ * Returns the NOT NULL column of the relation that a test is about, or NULL.
+ */
 static Var *
 tested_column(PlannerInfo *root, const RelOptInfo *rel, const NullTest *test)
 {
@@ -133,6 +137,7 @@ may_test_column(PlannerInfo *root, const RelOptInfo *rel, const NullTest *test)
 	return tested_column(root, rel, test) != NULL;
 }
 
+/* Wraps the argument of a null test in COALESCE. */
 static void
 mask_test(NullTest *test)
 {
@@ -145,6 +150,7 @@ mask_test(NullTest *test)
 	test->arg = (Expr *) mask;
 }
 
+/* Reverses mask_test(), if it has been applied. */
 static void
 unmask_test(NullTest *test)
 {
@@ -168,9 +174,11 @@ is_excludable(const RelOptInfo *rel)
 }
 
 /*
- * A child relation copies its parent's clauses right after this hook has run for
- * it.  So the masks are set anew for each child, and other tables see them only
- * if their parent needs them for itself.
+ * get_relation_info_hook: masks the null tests of a lake table.
+ *
+ * A child relation copies its parent's clauses right after this hook has run
+ * for it.  So the masks are reset for each child, and other tables see them
+ * only if the parent itself needs them.
  */
 static void
 relation_info(PlannerInfo *root, Oid relid, bool is_parent, RelOptInfo *rel)

@@ -10,8 +10,8 @@
 extern void not_null_init(void);
 
 /*
- * Finishes the restriction clauses of a lake relation.  GetForeignRelSize must
- * call this before it looks at them.
+ * Restores the null tests that the hook has masked in a lake relation's
+ * restriction clauses.  GetForeignRelSize must call this before using them.
  */
 extern void not_null_prepare_quals(RelOptInfo *rel);
 

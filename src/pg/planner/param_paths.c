@@ -1,10 +1,10 @@
 /*
- * Parameterised paths: a scan for each row of another relation, whose values
- * are parameters in pushed quals.
+ * Parameterized paths, which rescan a lake table for each outer row of a
+ * nested loop and use the join clauses for pruning.
  *
- * A join clause is pushed like any qual whose value is not known yet.  Core
- * puts parameters in the place of the other relation's columns when it makes
- * the plan.
+ * A join clause is pushed down like any qual whose value is not known yet.
+ * The planner replaces the outer relation's columns with parameters when it
+ * creates the plan.
  */
 #include "postgres.h"
 
@@ -30,13 +30,14 @@
 #include "pg/util/runtime_pg.h"
 #include "table/task.h"
 
-/* a column that members of equivalence classes are compared with */
+/* The column to search for in equivalence classes */
 typedef struct ColumnMatch
 {
 	Index		varno;
 	AttrNumber	attnum;
 } ColumnMatch;
 
+/* Callback for generate_implied_equalities_for_column(). */
 static bool
 is_column(PlannerInfo *root, RelOptInfo *baserel, EquivalenceClass *class,
 		  EquivalenceMember *member, void *arg)
@@ -44,7 +45,9 @@ is_column(PlannerInfo *root, RelOptInfo *baserel, EquivalenceClass *class,
 	const ColumnMatch *match = arg;
 	const Node *node = (Node *) member->em_expr;
 
-	/* below casts; which of them are exact is seen later */
+	/*
+	 * Look through a cast; plan_is_pushable() checks later that it is exact.
+	 */
 	if (IsA(node, RelabelType))
 		node = (Node *) ((RelabelType *) node)->arg;
 	else if (IsA(node, FuncExpr) &&
@@ -54,7 +57,10 @@ is_column(PlannerInfo *root, RelOptInfo *baserel, EquivalenceClass *class,
 		((Var *) node)->varattno == match->attnum;
 }
 
-/* adds what other relations a pushable clause needs, unless it is listed */
+/*
+ * If a join clause can be pushed down, adds the set of outer relations that
+ * it requires to the list, avoiding duplicates.
+ */
 static List *
 add_outer(List *outers, RelOptInfo *baserel, RestrictInfo *info)
 {
@@ -76,7 +82,7 @@ add_outer(List *outers, RelOptInfo *baserel, RestrictInfo *info)
 	return lappend(outers, outer);
 }
 
-/* the sets of relations whose rows could give the scan its parameters */
+/* Returns the useful parameterizations, as a list of Relids. */
 static List *
 find_outers(PlannerInfo *root, RelOptInfo *baserel)
 {
@@ -106,16 +112,17 @@ find_outers(PlannerInfo *root, RelOptInfo *baserel)
 	return outers;
 }
 
-/* ---- what a lookup reads ---- */
+/* ---- estimates ---- */
 
-/* the column of ours in a join clause, for its statistics */
+/* The lake table's column in a join clause */
 typedef struct ClauseColumn
 {
 	PlannerInfo *root;
 	RelOptInfo *baserel;
-	AttrNumber	attnum;			/* 0: none, or several */
+	AttrNumber	attnum;			/* 0 unless there is exactly one */
 } ClauseColumn;
 
+/* Sets the ClauseColumn in arg to the column that the clause references. */
 static void
 find_clause_column(void *arg, const RestrictInfo *clause)
 {
@@ -129,9 +136,12 @@ find_clause_column(void *arg, const RestrictInfo *clause)
 		column->attnum = member + FirstLowInvalidHeapAttributeNumber;
 }
 
-/* a slot of the column's statistics; false: there is none */
+/*
+ * Fetches a statistics slot of the column, or returns false if there is none.
+ * The caller must release it with free_attstatsslot().
+ */
 static bool
-find_statistics(const ClauseColumn *column, int kind, int what,
+find_statistics(const ClauseColumn *column, int kind, int flags,
 				AttStatsSlot *slot)
 {
 	const LakePlan *plan = column->baserel->fdw_private;
@@ -149,12 +159,15 @@ find_statistics(const ClauseColumn *column, int kind, int what,
 					 column->baserel->relid, &data);
 	if (HeapTupleIsValid(data.statsTuple))
 		found = get_attstatsslot(slot, data.statsTuple, kind, InvalidOid,
-								 what);
+								 flags);
 	ReleaseVariableStats(data);
 	return found;
 }
 
-/* a PushValue: what is no constant is like the middle of our column's values */
+/*
+ * PushValue callback that substitutes a typical value of the column for a
+ * parameter: the middle entry of its histogram or most-common-values list.
+ */
 static bool
 typical_value(void *arg, Expr *expr, Datum *value, bool *is_null)
 {
@@ -181,9 +194,9 @@ typical_value(void *arg, Expr *expr, Datum *value, bool *is_null)
 	return false;
 }
 
-/* files are those that planning finds for typical values */
+/* Estimates the files read per rescan by pruning with typical values. */
 static void
-estimate_files(ClauseColumn *column, Lookup *lookup)
+estimate_files(ClauseColumn *column, ParamScan *scan)
 {
 	const LakePlan *plan = column->baserel->fdw_private;
 	PushScope	scope = {
@@ -193,32 +206,33 @@ estimate_files(ClauseColumn *column, Lookup *lookup)
 		.value = typical_value,
 		.value_arg = column,
 	};
-	List	   *quals = list_concat_copy(plan->pushed, lookup->pushed);
+	List	   *quals = list_concat_copy(plan->pushed, scan->pushed);
 	const ScanPlan *found;
 
-	lookup->files = plan->planned_files;
-	lookup->bytes_share = 1.0;
+	scan->files = plan->planned_files;
+	scan->bytes_fraction = 1.0;
 	if (!plan->knows_files || plan->planned_files <= 1)
 		return;
 	found = cost_plan_files(plan->relation,
 							cost_known_predicate(&scope, quals,
 												 find_clause_column));
-	lookup->files = found->task_count;
-	lookup->bytes_share = Max(found->bytes_planned, 0) /
+	scan->files = found->task_count;
+	scan->bytes_fraction = Max(found->bytes_planned, 0) /
 		Max(plan->planned_bytes, 1);
 }
 
 /*
- * Within files, row groups can be left out as far as values and positions go
- * together; core estimates index scans by the same square.
+ * Estimates row group pruning, which depends on how well values correlate
+ * with physical order.  Like cost_index(), we interpolate by the square of
+ * the correlation.
  */
 static void
-estimate_row_groups(ClauseColumn *column, Lookup *lookup)
+estimate_row_groups(ClauseColumn *column, ParamScan *scan)
 {
-	double		share = 1.0;
+	double		fraction = 1.0;
 	ListCell   *cell;
 
-	foreach(cell, lookup->pushed)
+	foreach(cell, scan->pushed)
 	{
 		RestrictInfo *clause = lfirst(cell);
 		AttStatsSlot slot;
@@ -233,19 +247,20 @@ estimate_row_groups(ClauseColumn *column, Lookup *lookup)
 		free_attstatsslot(&slot);
 		found = clause_selectivity(column->root, (Node *) clause,
 								   column->baserel->relid, JOIN_INNER, NULL);
-		share = Min(share, 1 - correlation * correlation * (1 - found));
+		fraction = Min(fraction, 1 - correlation * correlation * (1 - found));
 	}
-	lookup->bytes_share = Min(lookup->bytes_share, share);
+	scan->bytes_fraction = Min(scan->bytes_fraction, fraction);
 }
 
 /* ---- paths ---- */
 
+/* Adds a path that is parameterized by the given outer relations. */
 static void
-add_lookup_path(PlannerInfo *root, RelOptInfo *baserel, Relids outer)
+add_param_path(PlannerInfo *root, RelOptInfo *baserel, Relids outer)
 {
 	ParamPathInfo *info = get_baserel_parampathinfo(root, baserel, outer);
 	ClauseColumn column = {.root = root, .baserel = baserel};
-	Lookup		lookup = {0};
+	ParamScan		scan = {0};
 	Cost		startup;
 	Cost		total;
 	ForeignPath *path;
@@ -256,13 +271,13 @@ add_lookup_path(PlannerInfo *root, RelOptInfo *baserel, Relids outer)
 		RestrictInfo *clause = lfirst(cell);
 
 		if (plan_is_pushable(baserel, clause))
-			lookup.pushed = lappend(lookup.pushed, clause);
+			scan.pushed = lappend(scan.pushed, clause);
 		else
-			lookup.local = lappend(lookup.local, clause);
+			scan.local = lappend(scan.local, clause);
 	}
-	estimate_files(&column, &lookup);
-	estimate_row_groups(&column, &lookup);
-	cost_lookup(root, baserel, info->ppi_rows, &lookup, &startup, &total);
+	estimate_files(&column, &scan);
+	estimate_row_groups(&column, &scan);
+	cost_param_scan(root, baserel, info->ppi_rows, &scan, &startup, &total);
 	path = compat_foreignscan_path(root, baserel, NULL, info->ppi_rows,
 								   startup, total, NIL, outer, NULL, NIL);
 	plan_set_parallel_safety(path, baserel->fdw_private);
@@ -270,14 +285,17 @@ add_lookup_path(PlannerInfo *root, RelOptInfo *baserel, Relids outer)
 }
 
 void
-lookup_add_paths(PlannerInfo *root, RelOptInfo *baserel)
+param_paths_add(PlannerInfo *root, RelOptInfo *baserel)
 {
 	const LakePlan *plan = baserel->fdw_private;
 	ListCell   *cell;
 
-	/* an empty table is not worth it, and changes might be compared each time */
+	/*
+	 * An empty table gains nothing, and a changelog scan might have to repeat
+	 * its row comparison on every rescan.
+	 */
 	if (plan->relation->snapshot == NULL || plan->reads_changes)
 		return;
 	foreach(cell, find_outers(root, baserel))
-		add_lookup_path(root, baserel, lfirst(cell));
+		add_param_path(root, baserel, lfirst(cell));
 }

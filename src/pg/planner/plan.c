@@ -1,7 +1,10 @@
 /*
- * Planner callbacks: which quals and columns go into the scan, and the paths.
+ * FDW planner callbacks.
  *
- * More aggregates are further calls beside the ones here.
+ * These decide which quals are pushed down and which columns are fetched, and
+ * create the plain, parallel and count(*) paths.  A plan contains no resolved
+ * snapshot, file list or field ID.  The executor determines those, so a
+ * cached plan remains correct when the lake table changes.
  */
 #include "postgres.h"
 
@@ -41,7 +44,7 @@
 #include "table/format.h"
 #include "table/history.h"
 
-/* sorts the quals into those that the scan decides and the rest */
+/* Divides the restriction clauses into pushed-down and local ones. */
 static void
 classify_quals(RelOptInfo *baserel, LakePlan *plan)
 {
@@ -51,7 +54,7 @@ classify_quals(RelOptInfo *baserel, LakePlan *plan)
 	{
 		RestrictInfo *info = lfirst(cell);
 
-		/* a gating node above the scan evaluates these */
+		/* A gating Result node above the scan evaluates these. */
 		if (info->pseudoconstant)
 			continue;
 		if (plan_is_pushable(baserel, info))
@@ -62,8 +65,9 @@ classify_quals(RelOptInfo *baserel, LakePlan *plan)
 }
 
 /*
- * The attributes that the nodes above and the local quals need.  The target
- * list that GetForeignPlan is given may be a physical one, which names all.
+ * Returns the attributes that upper nodes and local quals need.  The target
+ * list passed to GetForeignPlan is unsuitable, because it may be a physical
+ * one that lists every column.
  */
 static Bitmapset *
 wanted_attnums(const RelOptInfo *baserel, List *local)
@@ -82,7 +86,7 @@ wanted_attnums(const RelOptInfo *baserel, List *local)
 	return attnums;
 }
 
-/* are the relation's rows updated or deleted? */
+/* Is the relation the target of an UPDATE or DELETE? */
 static bool
 is_target(const PlannerInfo *root, const RelOptInfo *rel)
 {
@@ -90,18 +94,18 @@ is_target(const PlannerInfo *root, const RelOptInfo *rel)
 }
 
 /*
- * The version to plan with: lake.at's if its value can be told by now, else the
- * current one.
+ * Opens the table for planning. expr is the selector of lake.at, or NULL.  If
+ * its value cannot be estimated, the current version is used.
  */
 static LakeRelation *
 open_relation(PlannerInfo *root, Oid relid, Expr *expr)
 {
 	LakeSelector selector = {LAKE_SELECT_CURRENT};
-	LakeOpen	how = {0};
+	LakeOpen	options = {0};
 
 	if (expr == NULL)
-		return lake_relation_open(relid, &how);
-	/* a guess may be NULL, a constant may not */
+		return lake_relation_open(relid, &options);
+	/* An invalid constant is an error, but an invalid estimate is not. */
 	if (IsA(expr, Const))
 		time_travel_value(expr, ((Const *) expr)->constvalue,
 						  ((Const *) expr)->constisnull, &selector);
@@ -111,13 +115,13 @@ open_relation(PlannerInfo *root, Oid relid, Expr *expr)
 								&selector))
 	{
 		memset(&selector, 0, sizeof selector);
-		how.any_version = true;
+		options.any_version = true;
 	}
-	how.selector = &selector;
-	return lake_relation_open(relid, &how);
+	options.selector = &selector;
+	return lake_relation_open(relid, &options);
 }
 
-/* false: the value is not known, or NULL */
+/* Estimates a bigint expression. Returns false if it is unknown or null. */
 static bool
 known_value(PlannerInfo *root, Expr *expr, int64 *value)
 {
@@ -130,19 +134,19 @@ known_value(PlannerInfo *root, Expr *expr, int64 *value)
 	return true;
 }
 
-/* Opens the table of lake.changes, at its bounds if they are known already. */
+/* Opens the table for lake.changes, using the snapshot IDs if known. */
 static void
 open_changelog(PlannerInfo *root, Oid relid, LakePlan *plan,
 						Expr *from, Expr *to)
 {
 	LakeSelector selector = {LAKE_SELECT_SNAPSHOT};
-	LakeOpen	how = {.any_version = true};
+	LakeOpen	options = {.any_version = true};
 	int64		before;
 
 	if (known_value(root, to, &selector.snapshot_id))
-		how.selector = &selector;
+		options.selector = &selector;
 	plan->reads_changes = true;
-	plan->relation = lake_relation_open(relid, &how);
+	plan->relation = lake_relation_open(relid, &options);
 	if (known_value(root, from, &before))
 		plan->before = table_find_snapshot(lake_arena_of(CurrentMemoryContext),
 											 plan->relation->table,
@@ -150,8 +154,10 @@ open_changelog(PlannerInfo *root, Oid relid, LakePlan *plan,
 }
 
 /*
- * The executor would refuse as well, but after errors that name snapshots and
- * files.  Rights on a partition are those on what the query names, above it.
+ * Checks privileges before the table is opened.  The executor checks them
+ * too, but planning errors could reveal snapshot IDs and file names before
+ * then.  A partition is covered by the privileges on the ancestor named in
+ * the query.
  */
 static void
 check_permissions(PlannerInfo *root, Index varno)
@@ -170,8 +176,8 @@ check_permissions(PlannerInfo *root, Index varno)
 /*
  * The parser rejects TABLESAMPLE on a foreign table, but partitions and
  * inheritance children inherit the clause from their parent, and the planner
- * would then silently return all of their rows.  The clause that carries the
- * selector of lake.at is told apart by its handler, which is not a sampling
+ * would then silently return all of their rows.  The clause that holds the
+ * selector of lake.at is recognized by its handler, which is not a sampling
  * method.
  */
 static void
@@ -188,8 +194,8 @@ reject_tablesample(const RangeTblEntry *rte)
 
 /*
  * May row-level security or a security barrier view filter the rows of this
- * query level?  A subquery cannot tell which entry of its parent it belongs to,
- * so any barrier above it counts.
+ * query level?  A subquery cannot tell which entry of its parent it belongs
+ * to, so any barrier above it counts.
  */
 static bool
 is_behind_barrier(const PlannerInfo *root)
@@ -229,7 +235,7 @@ lakeGetForeignRelSize(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 	LakePlan   *plan = palloc0(sizeof *plan);
 	Expr	   *from;
 	Expr	   *to;
-	LakeErrorContext frame;
+	LakeErrorContext errctx;
 
 	check_permissions(root, baserel->relid);
 	reject_tablesample(rte);
@@ -241,7 +247,7 @@ lakeGetForeignRelSize(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 	else
 		plan->relation = open_relation(root, relid, plan->selector);
 	baserel->fdw_private = plan;
-	lake_context_push(&frame, "planning a scan of", plan->relation->name);
+	lake_context_push(&errctx, "planning a scan of", plan->relation->name);
 	not_null_prepare_quals(baserel);
 	whole_row_set_type(root, baserel, relid);
 	classify_quals(baserel, plan);
@@ -249,9 +255,10 @@ lakeGetForeignRelSize(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 											  wanted_attnums(baserel, plan->local),
 											  is_target(root, baserel));
 	cost_estimate_size(root, baserel, plan);
-	lake_context_pop(&frame);
+	lake_context_pop(&errctx);
 }
 
+/* Adds a partial path if the scan is large enough to use workers. */
 static void
 add_parallel_path(PlannerInfo *root, RelOptInfo *baserel)
 {
@@ -289,10 +296,10 @@ lakeGetForeignPaths(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 	plan_set_parallel_safety(path, baserel->fdw_private);
 	add_path(baserel, &path->path);
 	add_parallel_path(root, baserel);
-	lookup_add_paths(root, baserel);
+	param_paths_add(root, baserel);
 }
 
-/* count(*) without DISTINCT, ORDER BY, FILTER */
+/* Is this a plain count(*), with no FILTER or partial aggregation? */
 static bool
 is_plain_count(const Aggref *aggregate)
 {
@@ -302,8 +309,8 @@ is_plain_count(const Aggref *aggregate)
 }
 
 /*
- * The scan's target list if all that the grouped relation wants from its input
- * is count(*); NIL otherwise.
+ * Returns the scan's target list if the grouped relation needs nothing but
+ * count(*), and NIL otherwise.
  */
 static List *
 count_tlist(const PathTarget *target)
@@ -327,8 +334,9 @@ count_tlist(const PathTarget *target)
 }
 
 /*
- * count(*) of a whole table as one row of the scan.  Whether metadata can
- * answer it is seen when the scan runs; the same node counts otherwise.
+ * Adds a path that computes count(*) of a whole table in the scan.  The
+ * executor decides for each file whether its row count can be taken from
+ * metadata.
  */
 static void
 add_count_path(PlannerInfo *root, RelOptInfo *input_rel,
@@ -369,8 +377,8 @@ lakeGetForeignUpperPaths(PlannerInfo *root, UpperRelationKind stage,
 }
 
 /*
- * Attributes as a list of integers, a target's ctid first; a whole row is all
- * that exist.
+ * Returns the attributes to fetch as an integer list, starting with ctid if
+ * it is needed.  A whole-row reference expands to all columns.
  */
 static List *
 attnum_list(const LakePlan *plan)
@@ -396,10 +404,11 @@ attnum_list(const LakePlan *plan)
 }
 
 /*
- * The attributes in the order of the target list, if the scan's rows can have
- * that shape so that nothing is left to project: plain columns, all that the
- * scan returns, none twice.  EvalPlanQual would put whole rows in their place,
- * so no row may be locked or updated at this level of the query.
+ * Returns the attributes in target list order if the scan can return that row
+ * type directly, avoiding a projection; otherwise returns NIL.  The target
+ * list must consist of each fetched column exactly once.  EvalPlanQual
+ * substitutes whole rows for scan tuples, so this query level must not lock
+ * or update rows.
  */
 static List *
 exact_attnums(const PlannerInfo *root, const LakePlan *plan,
@@ -430,22 +439,22 @@ exact_attnums(const PlannerInfo *root, const LakePlan *plan,
 }
 
 /*
- * The scan node; of, the base relation's plan, gives it the selector.  Pushed
- * quals are in the plan twice: as expressions that the scan makes its predicate
- * of, and as quals that EvalPlanQual repeats.
+ * Builds the ForeignScan node.  Pushed-down quals appear twice: in fdw_exprs,
+ * after any selector, for building the predicate, and in fdw_recheck_quals
+ * for EvalPlanQual.
  */
 static ForeignScan *
-make_scan(const LakePlan *of, List *tlist, List *local, Index relid,
+make_scan(const LakePlan *plan, List *tlist, List *local, Index relid,
 		  List *pushed, List *attnums, List *scan_tlist, List *target,
 		  Plan *outer_plan)
 {
 	List	   *exprs = pushed;
 	List	   *function = NIL;
 
-	if (of->selector != NULL)
+	if (plan->selector != NULL)
 	{
-		exprs = lcons(copyObject(of->selector), list_copy(pushed));
-		function = list_make1_oid(of->selector_function);
+		exprs = lcons(copyObject(plan->selector), list_copy(pushed));
+		function = list_make1_oid(plan->selector_function);
 	}
 	return make_foreignscan(tlist, local, relid, exprs,
 							plan_private(attnums, function, target, NIL),
@@ -454,23 +463,22 @@ make_scan(const LakePlan *of, List *tlist, List *local, Index relid,
 }
 
 /*
- * What LAKE_PRIVATE_TARGET says.  A join, a qual that PostgreSQL evaluates or
- * one that gates the scan decides on rows in ways that the pushed quals do not
- * tell.
+ * Builds LAKE_PRIVATE_TARGET.  With a join, a local qual or a gating qual,
+ * the pushed-down quals do not fully describe which rows are modified.
  */
 static List *
-target_list(const PlannerInfo *root, const RelOptInfo *rel, const List *local)
+modify_target_info(const PlannerInfo *root, const RelOptInfo *rel, const List *local)
 {
-	bool		decides = local == NIL &&
+	bool		fully_pushed = local == NIL &&
 		bms_membership(root->all_baserels) == BMS_SINGLETON &&
 		!root->hasPseudoConstantQuals;
 
 	if (!is_target(root, rel))
 		return NIL;
-	return list_make2_int(root->parse->commandType, decides);
+	return list_make2_int(root->parse->commandType, fully_pushed);
 }
 
-/* the only table below count(*) */
+/* Returns the planner state of the table under a pushed-down count(*). */
 static const LakePlan *
 counted_plan(const PlannerInfo *root)
 {
@@ -503,7 +511,7 @@ lakeGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid,
 
 		if (info->pseudoconstant)
 			continue;
-		/* in neither list: a join clause of a parameterised path */
+		/* A join clause of a parameterized path is in neither list. */
 		if (list_member_ptr(plan->pushed, info) ||
 			(!list_member_ptr(plan->local, info) &&
 			 plan_is_pushable(rel, info)))
@@ -518,7 +526,7 @@ lakeGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid,
 	scan = make_scan(plan, tlist, local, rel->relid, pushed,
 					 attnums != NIL ? attnums : attnum_list(plan),
 					 attnums != NIL ? copyObject(tlist) : NIL,
-					 target_list(root, rel, local), outer_plan);
+					 modify_target_info(root, rel, local), outer_plan);
 	lfirst(list_nth_cell(scan->fdw_private, LAKE_PRIVATE_LEVELS)) = levels;
 	lfirst(list_nth_cell(scan->fdw_private, LAKE_PRIVATE_UNUSED)) =
 		whole_row_unused_columns(root, rel, pushed);

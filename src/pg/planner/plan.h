@@ -1,19 +1,31 @@
 /*
- * Planner callbacks: which quals and columns go into the scan, and the paths.
+ * FDW planner callbacks.  See "Foreign Data Wrapper Callback Routines" in the
+ * PostgreSQL documentation for their arguments.
  */
 #ifndef LAKE_PLAN_H
 #define LAKE_PLAN_H
 
 #include "nodes/pathnodes.h"
 #include "nodes/plannodes.h"
+
+/*
+ * Checks privileges, opens the lake table, classifies the quals and estimates
+ * the size of the scan.  Stores a LakePlan in baserel->fdw_private.
+ */
 extern void lakeGetForeignRelSize(PlannerInfo *root, RelOptInfo *baserel,
 								  Oid relid);
+
+/* Adds the plain, parallel and parameterized scan paths. */
 extern void lakeGetForeignPaths(PlannerInfo *root, RelOptInfo *baserel,
 								Oid relid);
+
+/* Adds a path for count(*) of a whole table; no other aggregate is pushed. */
 extern void lakeGetForeignUpperPaths(PlannerInfo *root,
 									 UpperRelationKind stage,
 									 RelOptInfo *input_rel,
 									 RelOptInfo *output_rel, void *extra);
+
+/* Creates the plan node for a table scan, count(*) or a changelog join. */
 extern ForeignScan *lakeGetForeignPlan(PlannerInfo *root, RelOptInfo *rel,
 									   Oid relid, ForeignPath *best_path,
 									   List *tlist, List *scan_clauses,

@@ -2,10 +2,10 @@
  * Finds the calls of lake.at and lake.changes in FROM and has them converted.
  *
  * The planner hook sees the complete query, so it checks privileges even in
- * parts that the planner goes on to discard.  But it cannot see the query that
- * loads the library, nor the bodies of SQL functions that the planner inlines.
- * The support function of the two functions converts those calls, and the calls
- * in row-level security policies.
+ * parts that the planner goes on to discard.  But it cannot see the query
+ * that loads the library, nor the bodies of SQL functions that the planner
+ * inlines.  The support function of the two functions converts those calls,
+ * and the calls in row-level security policies.
  */
 #include "postgres.h"
 
@@ -24,7 +24,7 @@ PG_FUNCTION_INFO_V1(lakefdw_call_support);
 
 static planner_hook_type previous_planner;
 
-/* Returns NULL unless the entry calls one of our functions. */
+/* Returns the entry's call of lake.at or lake.changes, or NULL if none. */
 static const FuncExpr *
 find_call(const RangeTblEntry *rte)
 {
@@ -44,6 +44,7 @@ find_call(const RangeTblEntry *rte)
 	return NULL;
 }
 
+/* Converts a range table entry in which find_call() has found a call. */
 static void
 convert_entry(Query *query, RangeTblEntry *rte, Index varno, Oid view_owner)
 {
@@ -91,6 +92,7 @@ convert_calls(Node *node, void *arg)
 							 QTW_IGNORE_JOINALIASES);
 }
 
+/* planner_hook: converts the calls before planning begins. */
 static PlannedStmt *
 plan_query(Query *query, const char *text, int options, ParamListInfo params)
 {

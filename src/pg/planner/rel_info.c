@@ -14,8 +14,8 @@
 #include "pg/util/runtime_pg.h"
 
 /*
- * Below a security barrier a qual runs early only if it is leakproof or no qual
- * of a lower level stays behind: core's rule for index quals.
+ * Security barriers are handled as for index quals: a qual may be evaluated
+ * early only if it is leakproof or no qual has a lower security level.
  */
 bool
 plan_is_pushable(RelOptInfo *baserel, RestrictInfo *info)
@@ -34,8 +34,9 @@ plan_is_pushable(RelOptInfo *baserel, RestrictInfo *info)
 }
 
 /*
- * Every process of a query can read a version that the leader has chosen for
- * it.  What a serial scan must not do is said of its paths.
+ * Workers can read any committed version that the leader chooses, but cannot
+ * see pending changes. plan_set_parallel_safety() further restricts paths
+ * that are not parallel-aware.
  */
 bool
 lakeIsForeignScanParallelSafe(PlannerInfo *root, RelOptInfo *rel,
@@ -45,8 +46,9 @@ lakeIsForeignScanParallelSafe(PlannerInfo *root, RelOptInfo *rel,
 }
 
 /*
- * A serial scan within a worker takes a pin of its own, which is the leader's
- * only if the snapshot alone decides.
+ * A scan that is not parallel-aware resolves the table version separately in
+ * each worker.  That matches the leader's version only if it is determined by
+ * the MVCC snapshot alone.
  */
 void
 plan_set_parallel_safety(ForeignPath *path, const LakePlan *plan)

@@ -13,40 +13,39 @@
 /* RelOptInfo.fdw_private of a lake table */
 typedef struct LakePlan
 {
-	LakeRelation *relation;		/* under the newest pin, or lake.at's if that
-								 * can be told while planning */
-	Expr	   *selector;		/* lake.at's; NULL: none */
-	Oid			selector_function;	/* lake.at */
-	bool		reads_changes;	/* the selector is a part of lake.changes */
-	const LakeSnapshot *before; /* from which on changes are read; NULL:
-								 * unknown, or an empty table */
-	List	   *pushed;			/* RestrictInfos, security order */
-	List	   *local;			/* RestrictInfos, the rest */
-	Bitmapset  *attnums;		/* that the scan must return, offset by
-								 * FirstLowInvalidHeapAttributeNumber */
+	LakeRelation *relation;		/* table version used for planning */
+	Expr	   *selector;		/* version or changelog part, or NULL */
+	Oid			selector_function;	/* lake.at or lake.changes */
+	bool		reads_changes;	/* is this a scan for lake.changes? */
+	const LakeSnapshot *before; /* start of the changes, or NULL if unknown */
+	List	   *pushed;			/* pushed-down RestrictInfos */
+	List	   *local;			/* remaining RestrictInfos */
+	Bitmapset  *attnums;		/* output columns, as by pull_varattnos() */
 	bool		hides_values;	/* estimates must not use bounds or partition
 								 * values: the user may not see all rows */
-	/* cost.c's */
-	double		table_rows;		/* of the snapshot */
-	double		planned_rows;	/* of files that constants do not prune */
+	/* Estimates, set by cost.c */
+	double		table_rows;		/* rows in the table */
+	double		planned_rows;	/* rows in the files left after pruning */
 	double		planned_files;
 	double		planned_bytes;	/* size of those files */
-	bool		knows_files;	/* the planned ones come from the manifests */
-	bool		counts_rows;	/* every planned file's rows are known, and no
-								 * delete applies */
-	double		read_bytes;		/* of the columns that the scan reads */
-	Cost		read_cost;		/* files to vectors, without tuples */
-	/* statistics.c's */
-	Bitmapset  *summarised;		/* attributes that were asked for */
-	HeapTuple  *statistics;		/* by attnum - 1, NULL: none; or all NULL */
+	bool		knows_files;	/* have the files been pruned? */
+	bool		counts_rows;	/* can count(*) be answered from metadata? */
+	double		read_bytes;		/* size of the columns that are read */
+	Cost		read_cost;		/* cost of decoding and vector filtering */
+	/* Column statistics, set by statistics.c */
+	Bitmapset  *summarized;		/* attributes already considered */
+	HeapTuple  *statistics;		/* by attnum - 1; array or entry may be NULL */
 } LakePlan;
 
-/* does the scan decide the qual, or will it under its parameters' values? */
+/* Can the qual be pushed down, assuming that its parameters are known? */
 extern bool plan_is_pushable(RelOptInfo *baserel, RestrictInfo *info);
 
-/* for a path whose node may be executed by any process, as a whole */
+/* Sets parallel_safe for a path that is not parallel-aware. */
 extern void plan_set_parallel_safety(ForeignPath *path, const LakePlan *plan);
 
+/*
+ * FDW callback.  Returns false once the transaction has changed a lake table.
+ */
 extern bool lakeIsForeignScanParallelSafe(PlannerInfo *root, RelOptInfo *rel,
 										  RangeTblEntry *rte);
 

@@ -1,11 +1,10 @@
 /*
- * Statistics of columns before the first ANALYZE, out of the bounds that
- * manifests have of each file.
+ * Column statistics for tables that have not been analyzed, derived from the
+ * per-file bounds in table metadata.
  *
- * They are given to core as a row of pg_statistic would be (its
- * get_relation_stats_hook), so that ranges, equality, LIKE, OR, joins and
- * GROUP BY are estimated by the one code that knows how, and no condition counts
- * twice.  A column that was analyzed has its row, which wins.
+ * get_relation_stats_hook supplies them as a synthetic pg_statistic row, so
+ * that the standard estimators handle ranges, equality, LIKE, joins and GROUP
+ * BY.  A real pg_statistic row takes precedence.
  */
 #include "postgres.h"
 
@@ -44,17 +43,19 @@
 #include "types/vector.h"
 
 /*
- * Tables with more files have no statistics: to read the bounds of so many takes
- * 0.2 s, once a snapshot and column, if the metadata cache has room for them.
+ * No statistics are derived for tables with more files than this.  Reading
+ * that many bounds takes about 0.2 s, once per snapshot and column if the
+ * result fits in the metadata cache.
  */
-#define MAX_FILES_TO_SUMMARISE 100000
+#define MAX_FILES_TO_SUMMARIZE 100000
 
 #define DAYS_1970_TO_2000	(POSTGRES_EPOCH_JDATE - UNIX_EPOCH_JDATE)
 #define USECS_1970_TO_2000	(DAYS_1970_TO_2000 * USECS_PER_DAY)
 
 /*
- * Which declared types show a field's values in their own order, and the
- * values, as the lake has them, that such a type can show.  Zeros: all.
+ * Declared types that preserve the sort order of a lake type. min and max are
+ * the range that the declared type can represent, in the lake type's units.
+ * Both are zero if there is no limit.
  */
 static const struct
 {
@@ -62,7 +63,7 @@ static const struct
 	Oid			type_oid;
 	int64		min;
 	int64		max;
-}			shown_types[] = {
+}			ordered_types[] = {
 	{LAKE_BOOLEAN, BOOLOID},
 	{LAKE_INT, INT2OID, PG_INT16_MIN, PG_INT16_MAX},
 	{LAKE_INT, INT4OID},
@@ -98,29 +99,29 @@ static const struct
 
 static get_relation_stats_hook_type previous_hook = NULL;
 
-/* the declared type's place in shown_types; -1: none */
+/* Returns the column's index in ordered_types, or -1 if it is not listed. */
 static int
-find_shown_type(const LakeColumn *column)
+find_ordered_type(const LakeColumn *column)
 {
 	Oid			base = getBaseType(column->type_oid);
 
-	for (int i = 0; i < lengthof(shown_types); i++)
+	for (int i = 0; i < lengthof(ordered_types); i++)
 	{
-		if (shown_types[i].kind == column->field->type->kind &&
-			shown_types[i].type_oid == base)
+		if (ordered_types[i].kind == column->field->type->kind &&
+			ordered_types[i].type_oid == base)
 			return i;
 	}
 	return -1;
 }
 
-/* ---- a row of pg_statistic ---- */
+/* ---- building a pg_statistic row ---- */
 
 /*
- * A copy in which values of the lake that the declared type has no image of are
- * near ones that it has.
+ * Replaces the quantiles with a copy that the declared type can represent, by
+ * truncating nanoseconds and clamping to the range from min to max.
  */
 static void
-fit_quantiles(const LakeType *type, LakeVector *quantiles, int64 min,
+clamp_quantiles(const LakeType *type, LakeVector *quantiles, int64 min,
 			  int64 max)
 {
 	Size		size = quantiles->count *
@@ -144,7 +145,7 @@ fit_quantiles(const LakeType *type, LakeVector *quantiles, int64 min,
 	}
 }
 
-/* the quantiles as an array of the declared type */
+/* Converts the quantiles to an array of the column's base type. */
 static ArrayType *
 quantile_array(const LakeColumn *column, Oid base, LakeVector *quantiles,
 			   const TypeCacheEntry *type)
@@ -167,15 +168,16 @@ quantile_array(const LakeColumn *column, Oid base, LakeVector *quantiles,
 }
 
 /*
- * Fills the first slot: a histogram, or the one value that the column has.
- * Text is in the order of bytes.
+ * Fills the first statistics slot with a histogram, or with a most common
+ * value if the column has only one.  String bounds are in byte order, so
+ * their histogram is usable only under a collation that behaves like "C".
  */
 static void
 set_slot(const LakeColumn *column, ColumnEstimate *estimate, Datum *values,
 		 bool *nulls)
 {
-	int			shown = find_shown_type(column);
-	Oid			base = shown_types[shown].type_oid;
+	int			entry = find_ordered_type(column);
+	Oid			base = ordered_types[entry].type_oid;
 	TypeCacheEntry *type = lookup_type_cache(base, TYPECACHE_LT_OPR |
 											 TYPECACHE_EQ_OPR);
 	bool		is_single = estimate->quantiles.count == 1;
@@ -187,8 +189,8 @@ set_slot(const LakeColumn *column, ColumnEstimate *estimate, Datum *values,
 		(GetDatabaseEncoding() != PG_UTF8 ||
 		 !(is_single || compat_collation_is_c(column->collation))))
 		return;
-	fit_quantiles(column->field->type, &estimate->quantiles,
-				  shown_types[shown].min, shown_types[shown].max);
+	clamp_quantiles(column->field->type, &estimate->quantiles,
+				  ordered_types[entry].min, ordered_types[entry].max);
 	values[Anum_pg_statistic_stakind1 - 1] =
 		Int16GetDatum(is_single ? STATISTIC_KIND_MCV :
 					  STATISTIC_KIND_HISTOGRAM);
@@ -212,7 +214,7 @@ set_slot(const LakeColumn *column, ColumnEstimate *estimate, Datum *values,
 	nulls[Anum_pg_statistic_stavalues1 - 1] = false;
 }
 
-/* is the column alone what identifies a row? */
+/* Is this the schema's only identifier field, and so presumably unique? */
 static bool
 is_identifier(const LakeRelation *relation, const LakeField *field)
 {
@@ -220,6 +222,7 @@ is_identifier(const LakeRelation *relation, const LakeField *field)
 		relation->schema->identifier_ids[0] == field->id;
 }
 
+/* Forms a pg_statistic tuple in the current memory context. */
 static HeapTuple
 make_statistic(const LakeRelation *relation, const LakeColumn *column,
 			   ColumnEstimate *estimate)
@@ -251,11 +254,11 @@ make_statistic(const LakeRelation *relation, const LakeColumn *column,
 	return tuple;
 }
 
-/* ---- which columns ---- */
+/* ---- choosing columns ---- */
 
 /*
- * Columns that an estimate is likely to be made of: those of conditions and
- * joins.  Grouping is asked for later.
+ * Returns the columns in restriction clauses, join clauses and equivalence
+ * classes, whose statistics the planner is likely to request.
  */
 static Bitmapset *
 likely_attnums(PlannerInfo *root, const RelOptInfo *rel)
@@ -282,28 +285,31 @@ likely_attnums(PlannerInfo *root, const RelOptInfo *rel)
 	return attnums;
 }
 
-/* a column that is neither analyzed nor looked at before */
+/* Is this a supported column that is neither analyzed nor summarized yet? */
 static bool
 is_wanted(const LakePlan *plan, const LakeColumn *column)
 {
 	return column->field != NULL &&
 		column->field->id <= LAKE_MAX_USER_FIELD_ID &&
-		!bms_is_member(column->attnum, plan->summarised) &&
-		find_shown_type(column) >= 0 &&
+		!bms_is_member(column->attnum, plan->summarized) &&
+		find_ordered_type(column) >= 0 &&
 		!SearchSysCacheExists3(STATRELATTINH,
 							   ObjectIdGetDatum(plan->relation->relid),
 							   Int16GetDatum(column->attnum),
 							   BoolGetDatum(false));
 }
 
-/* makes the statistics of attnum, and of the likely columns with it */
+/*
+ * Builds statistics for attnum.  The first call includes the other columns
+ * that are likely to be needed, to save passes over the metadata.
+ */
 static void
-summarise(PlannerInfo *root, const RelOptInfo *rel, LakePlan *plan,
+summarize(PlannerInfo *root, const RelOptInfo *rel, LakePlan *plan,
 		  AttrNumber attnum)
 {
 	const LakeRelation *relation = plan->relation;
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
-	Bitmapset  *likely = plan->summarised == NULL ?
+	Bitmapset  *likely = plan->summarized == NULL ?
 		likely_attnums(root, rel) : NULL;
 	const LakeField **fields;
 	ColumnEstimate *estimates;
@@ -324,7 +330,7 @@ summarise(PlannerInfo *root, const RelOptInfo *rel, LakePlan *plan,
 		attributes[count] = i;
 		fields[count++] = column->field;
 	}
-	plan->summarised = bms_add_member(plan->summarised, attnum);
+	plan->summarized = bms_add_member(plan->summarized, attnum);
 	if (count == 0)
 		return;
 	if (plan->statistics == NULL)
@@ -340,13 +346,13 @@ summarise(PlannerInfo *root, const RelOptInfo *rel, LakePlan *plan,
 
 		plan->statistics[attributes[i]] =
 			make_statistic(relation, column, &estimates[i]);
-		plan->summarised = bms_add_member(plan->summarised, column->attnum);
+		plan->summarized = bms_add_member(plan->summarized, column->attnum);
 	}
 }
 
 /* ---- the hook ---- */
 
-/* the planned relation behind a range table entry, if it is a lake table */
+/* Returns the RelOptInfo of a range table entry for a lake table, or NULL. */
 static RelOptInfo *
 find_lake_relation(PlannerInfo *root, const RangeTblEntry *rte)
 {
@@ -364,12 +370,13 @@ find_lake_relation(PlannerInfo *root, const RangeTblEntry *rte)
 	return NULL;
 }
 
-/* the statistics live as long as the plan */
+/* A freefunc that does nothing, since the LakePlan owns the tuple. */
 static void
 keep_statistic(HeapTuple tuple)
 {
 }
 
+/* get_relation_stats_hook: returns true if it has supplied statistics. */
 static bool
 lake_relation_stats(PlannerInfo *root, RangeTblEntry *rte, AttrNumber attnum,
 					VariableStatData *vardata)
@@ -377,7 +384,7 @@ lake_relation_stats(PlannerInfo *root, RangeTblEntry *rte, AttrNumber attnum,
 	RelOptInfo *rel;
 	LakePlan   *plan;
 	MemoryContext old_context;
-	LakeErrorContext frame;
+	LakeErrorContext errctx;
 
 	if (previous_hook != NULL && previous_hook(root, rte, attnum, vardata))
 		return true;
@@ -386,15 +393,15 @@ lake_relation_stats(PlannerInfo *root, RangeTblEntry *rte, AttrNumber attnum,
 		return false;
 	plan = rel->fdw_private;
 	if (plan->relation->snapshot == NULL || plan->hides_values ||
-		plan->planned_files > MAX_FILES_TO_SUMMARISE)
+		plan->planned_files > MAX_FILES_TO_SUMMARIZE)
 		return false;
-	if (!bms_is_member(attnum, plan->summarised))
+	if (!bms_is_member(attnum, plan->summarized))
 	{
-		/* the genetic optimizer's own context would end too soon */
+		/* Under GEQO, the current context is too short-lived. */
 		old_context = MemoryContextSwitchTo(GetMemoryChunkContext(plan));
-		lake_context_push(&frame, "estimating columns of", plan->relation->name);
-		summarise(root, rel, plan, attnum);
-		lake_context_pop(&frame);
+		lake_context_push(&errctx, "estimating column statistics of", plan->relation->name);
+		summarize(root, rel, plan, attnum);
+		lake_context_pop(&errctx);
 		MemoryContextSwitchTo(old_context);
 	}
 	if (plan->statistics == NULL || plan->statistics[attnum - 1] == NULL)

@@ -1,11 +1,10 @@
 /*
- * Statistics of columns before the first ANALYZE, out of the bounds that
- * manifests have of each file.
+ * Column statistics for lake tables that have not been analyzed.
  */
 #ifndef LAKE_STATISTICS_H
 #define LAKE_STATISTICS_H
 
-/* chains a get_relation_stats_hook */
+/* Installs the get_relation_stats_hook that supplies the statistics. */
 extern void statistics_init(void);
 
 #endif							/* LAKE_STATISTICS_H */

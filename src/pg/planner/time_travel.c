@@ -1,11 +1,12 @@
 /*
- * lake.at() as a scan: turns the function in FROM into the foreign table
- * itself.  call_planner.c finds the calls.
+ * Conversion of lake.at() in FROM into a scan of the foreign table.
+ * planner_hook.c finds the calls.
  *
- * The selector rides in the range table entry's tablesample, because that is
- * the one place which every pass over the tree keeps up to date (sub-query
- * pull-up, LATERAL, constant folding, sub-selects), and which core never looks
- * at for a foreign table, but for the parallel label of its handler.
+ * The expression that selects the version is stored in the range table
+ * entry's TABLESAMPLE clause.  The planner maintains that clause through
+ * subquery pull-up, LATERAL processing, constant folding and sublink
+ * planning.  For a foreign table it otherwise ignores the clause, except to
+ * check the parallel safety of its handler.
  */
 #include "postgres.h"
 
@@ -36,10 +37,10 @@
 #include "pg/util/lake_objects.h"
 #include "table/format.h"
 
-/* lake.at's arguments after the table */
+/* Position of the first argument of lake.at after the table */
 #define FIRST_SELECTOR 1
 
-/* ---- the function ---- */
+/* ---- catalog lookups ---- */
 
 static const struct
 {
@@ -51,8 +52,8 @@ static const struct
 };
 
 /*
- * Known by its symbol, which only superusers can give to a function, so that it
- * does not matter what else is called "at".
+ * Functions are identified by their C symbol, which only a superuser can
+ * assign, so that another function named "at" is not mistaken for ours.
  */
 KnownFunction
 time_travel_identify(Oid function)
@@ -102,7 +103,10 @@ time_travel_companion(Oid function, const char *name, const Oid *types,
 	return found;
 }
 
-/* the marker beside lake.at, which is parallel safe as that itself is not */
+/*
+ * Returns the OID of lake.at_pin, the marker function that serves as the
+ * TABLESAMPLE handler.  Unlike lake.at, it is parallel safe.
+ */
 static Oid
 find_pin_function(Oid at)
 {
@@ -120,14 +124,14 @@ time_travel_relation(Oid type, const char *function)
 	if (!SearchSysCacheExists1(TYPEOID, ObjectIdGetDatum(type)))
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_TABLE),
-				errmsg("the table of %s has been dropped", function));
+				errmsg("table referenced by %s has been dropped", function));
 	if (!OidIsValid(relid))
 		ereport(ERROR,
 				errcode(ERRCODE_WRONG_OBJECT_TYPE),
 				errmsg("type %s is not the row type of a lake table",
 					   format_type_be(type)),
 				errhint("Write %s(NULL::table_name, ...).", function));
-	/* the planner's lock; stays */
+	/* The parser has not locked the table. Keep the lock for the planner. */
 	rel = relation_open(relid, AccessShareLock);
 	if (!is_lake_foreign_table(relid))
 		ereport(ERROR,
@@ -142,20 +146,21 @@ time_travel_relation(Oid type, const char *function)
 /* ---- cached plans ---- */
 
 /*
- * A plan depends on its tables, but a prepared statement's parsed query is kept
- * for as long as nothing changes that it names itself: of lake.at that is the
- * function, and a row type, which core does not track.  So when a table that
- * was read by lake.at changes, the queries with that function are made to be
- * parsed anew, as if the function had changed.
+ * A table that has been planned through lake.at or lake.changes.
+ *
+ * The parse tree of a prepared statement depends on the function, but not on
+ * the table, because the plan cache does not track row types.  When the table
+ * changes, we force parse analysis to be repeated by simulating an
+ * invalidation of the function.
  */
 typedef struct ReadTable
 {
-	Oid			relid;			/* the key */
-	/* hash values in PROCOID, the newest first; 0: none */
+	Oid			relid;			/* hash key */
+	/* PROCOID hash values of the functions, newest first; 0 if unused */
 	uint32		functions[lengthof(known_functions)];
 } ReadTable;
 
-/* those of the session; NULL until the first */
+/* The session's ReadTable entries; created on first use */
 static HTAB * read_tables = NULL;
 
 void
@@ -190,8 +195,9 @@ time_travel_depend(Oid relid, Oid function)
 	}
 }
 
+/* Invalidates the cached queries that call the entry's functions. */
 static void
-forget_queries_of(const ReadTable *entry)
+invalidate_functions(const ReadTable *entry)
 {
 	for (int i = 0; i < lengthof(entry->functions); i++)
 	{
@@ -200,9 +206,9 @@ forget_queries_of(const ReadTable *entry)
 	}
 }
 
-/* a callback for invalidated relations; relid InvalidOid: any of them */
+/* Relcache invalidation callback. InvalidOid means all relations. */
 static void
-forget_queries(Datum arg, Oid relid)
+invalidate_queries(Datum arg, Oid relid)
 {
 	HASH_SEQ_STATUS all;
 	const ReadTable *entry;
@@ -213,12 +219,12 @@ forget_queries(Datum arg, Oid relid)
 	{
 		entry = hash_search(read_tables, &relid, HASH_FIND, NULL);
 		if (entry != NULL)
-			forget_queries_of(entry);
+			invalidate_functions(entry);
 		return;
 	}
 	hash_seq_init(&all, read_tables);
 	while ((entry = hash_seq_search(&all)) != NULL)
-		forget_queries_of(entry);
+		invalidate_functions(entry);
 }
 
 /* ---- selectors ---- */
@@ -238,8 +244,9 @@ time_travel_function(const RangeTblEntry *rte)
 }
 
 /*
- * The argument that is not written as NULL.  Several of them, of which one has
- * a value when the query runs, become a row.
+ * Returns the selector expression: the argument that is not a null constant.
+ * If there are several, returns a row of them, and the executor checks that
+ * exactly one is non-null.
  */
 static Expr *
 selector_argument(const FuncExpr *call)
@@ -280,15 +287,15 @@ selector_argument(const FuncExpr *call)
 	return (Expr *) row;
 }
 
-/* ---- permissions ---- */
+/* ---- privileges ---- */
 
-/* the columns of a range table entry that a query names */
+/* Context for finding the referenced columns of a range table entry */
 typedef struct ColumnUse
 {
-	const Query *query;			/* that has the entry */
+	const Query *query;			/* query that contains the entry */
 	Index		varno;
-	int			depth;			/* of the walk, below query */
-	TupleDesc	desc;			/* of the table */
+	int			depth;			/* current subquery depth below query */
+	TupleDesc	desc;			/* the table's descriptor */
 	Bitmapset  *attnums;		/* offset by
 								 * FirstLowInvalidHeapAttributeNumber */
 } ColumnUse;
@@ -296,8 +303,8 @@ typedef struct ColumnUse
 static bool collect_columns(Node *node, void *arg);
 
 /*
- * A join's column is some column of its inputs, the whole row of a join all of
- * theirs.
+ * Collects the input columns that a join alias Var stands for.  A whole-row
+ * reference stands for all of them.
  */
 static void
 collect_join_columns(const Var *var, const RangeTblEntry *join, ColumnUse *use)
@@ -313,9 +320,9 @@ collect_join_columns(const Var *var, const RangeTblEntry *join, ColumnUse *use)
 }
 
 /*
- * The table may have changed since the query was parsed: before forget_queries
- * knew of it, or while it was waited for here.  Errors as the executor has them
- * for functions.
+ * Checks that a Var still matches the table.  The table may have changed
+ * since parse analysis, either before time_travel_depend() was called or
+ * while we waited for the lock.  The errors are worded like the executor's.
  */
 static void
 check_column(const Var *var, const ColumnUse *use)
@@ -352,6 +359,7 @@ is_row_presence_test(const Node *node)
 		((const Var *) test->arg)->varattno == InvalidAttrNumber;
 }
 
+/* Tree walker that checks and collects the columns for a ColumnUse. */
 static bool
 collect_columns(Node *node, void *arg)
 {
@@ -390,8 +398,8 @@ collect_columns(Node *node, void *arg)
 }
 
 /*
- * As any use of the table: SELECT on what is named, by the user or the owner of
- * the view around.
+ * Requires SELECT privilege on the referenced columns, as the parser would
+ * for an ordinary reference to the table.
  */
 static void
 require_select(Query *query, RangeTblEntry *rte, Index varno, Oid view_owner)
@@ -408,7 +416,7 @@ require_select(Query *query, RangeTblEntry *rte, Index varno, Oid view_owner)
 /* ---- conversion ---- */
 
 void
-time_travel_refuse_shape(const RangeTblEntry *rte, const char *function)
+time_travel_check_syntax(const RangeTblEntry *rte, const char *function)
 {
 	const RangeTblFunction *first = linitial(rte->functions);
 	const char *shape = rte->funcordinality ? "WITH ORDINALITY" :
@@ -422,10 +430,11 @@ time_travel_refuse_shape(const RangeTblEntry *rte, const char *function)
 }
 
 /*
- * The planner does not expand columns of joins in a TABLESAMPLE clause, and we
- * cannot do that until it has pulled up subqueries.  So the selector is wrapped
- * in a call of the marker, whose support function unwraps it at the right time.
- * The marker has no support function before the update to version 0.5.0.
+ * The planner does not expand columns of joins in a TABLESAMPLE clause, and
+ * we cannot do that until it has pulled up subqueries.  So the selector is
+ * wrapped in a call of the marker, whose support function unwraps it at the
+ * right time.  The marker has no support function before the update to
+ * version 0.5.0.
  */
 static Expr *
 wrap_selector(Expr *selector, Oid marker)
@@ -450,22 +459,22 @@ time_travel_unwrap_selector(PlannerInfo *root, const FuncExpr *wrapper)
 }
 
 /*
- * Vars keep their numbers: columns of a function that returns a table's row
- * type are numbered as the table's attributes, dropped ones included.
+ * Vars need no renumbering.  The columns of a function that returns a table's
+ * row type have the table's attribute numbers, even with dropped columns.
  */
 void
 time_travel_convert_call(Query *query, RangeTblEntry *rte, Index varno,
 						 const FuncExpr *call, Oid view_owner)
 {
-	TableSampleClause *carrier = makeNode(TableSampleClause);
+	TableSampleClause *sample = makeNode(TableSampleClause);
 	Expr	   *selector;
 
-	time_travel_refuse_shape(rte, "lake.at");
+	time_travel_check_syntax(rte, "lake.at");
 	rte->relid = time_travel_relation(call->funcresulttype, "lake.at");
 	time_travel_depend(rte->relid, call->funcid);
 	selector = selector_argument(call);
-	carrier->tsmhandler = find_pin_function(call->funcid);
-	carrier->args = list_make2(wrap_selector(selector, carrier->tsmhandler),
+	sample->tsmhandler = find_pin_function(call->funcid);
+	sample->args = list_make2(wrap_selector(selector, sample->tsmhandler),
 							   makeConst(OIDOID, -1, InvalidOid, sizeof(Oid),
 										 ObjectIdGetDatum(call->funcid),
 										 false, true));
@@ -473,7 +482,7 @@ time_travel_convert_call(Query *query, RangeTblEntry *rte, Index varno,
 	rte->relkind = RELKIND_FOREIGN_TABLE;
 	rte->rellockmode = AccessShareLock;
 	rte->inh = false;
-	rte->tablesample = carrier;
+	rte->tablesample = sample;
 	rte->functions = NIL;
 	rte->lateral = contain_vars_of_level((Node *) selector, 0);
 	require_select(query, rte, varno, view_owner);
@@ -482,5 +491,5 @@ time_travel_convert_call(Query *query, RangeTblEntry *rte, Index varno,
 void
 time_travel_init(void)
 {
-	CacheRegisterRelcacheCallback(forget_queries, (Datum) 0);
+	CacheRegisterRelcacheCallback(invalidate_queries, (Datum) 0);
 }

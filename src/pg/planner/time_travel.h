@@ -1,6 +1,6 @@
 /*
- * lake.at() as a scan: turns the function in FROM into the foreign table
- * itself.  call_planner.c finds the calls.
+ * Conversion of lake.at() in FROM into a scan of the foreign table, and
+ * support routines that are shared with lake.changes().
  */
 #ifndef LAKE_TIME_TRAVEL_H
 #define LAKE_TIME_TRAVEL_H
@@ -14,7 +14,7 @@ typedef enum KnownFunction
 	FUNCTION_CHANGES
 } KnownFunction;
 
-/* Tells whether a function is lake.at, lake.changes or neither. */
+/* Determines whether a function is lake.at, lake.changes or neither. */
 extern KnownFunction time_travel_identify(Oid function);
 
 /*
@@ -26,7 +26,10 @@ extern void time_travel_convert_call(Query *query, RangeTblEntry *rte,
 									 Index varno, const FuncExpr *call,
 									 Oid view_owner);
 
-/* Simplifies the call of lake.at_pin that the conversion puts around a selector. */
+/*
+ * Simplifies the call of lake.at_pin that the conversion puts around a
+ * selector.
+ */
 extern Node *time_travel_unwrap_selector(PlannerInfo *root,
 										 const FuncExpr *wrapper);
 
@@ -36,32 +39,40 @@ extern Node *time_travel_unwrap_selector(PlannerInfo *root,
 extern void time_travel_init(void);
 
 /*
- * The lake table of a row type, locked for the planner; throws 42809.
- * function: "lake.at", for the messages.
+ * Returns the OID of the lake table with the given row type, and takes
+ * AccessShareLock on it.  Raises an error if there is no such table. function
+ * is the SQL function to name in messages.
  */
 extern Oid	time_travel_relation(Oid type, const char *function);
 
 /*
- * Has queries with the function parsed anew when the table changes, whose row
- * type alone they name.
+ * Arranges for cached queries that call function to be analyzed again
+ * whenever the table changes, for the rest of the session.
  */
 extern void time_travel_depend(Oid relid, Oid function);
 
-/* throws 0A000 for a call in FROM that is more than a call */
-extern void time_travel_refuse_shape(const RangeTblEntry *rte,
+/*
+ * Raises an error if the call uses WITH ORDINALITY, ROWS FROM with several
+ * functions, or a column definition list. function is used in the message.
+ */
+extern void time_travel_check_syntax(const RangeTblEntry *rte,
 									 const char *function);
 
-/* what beside a function that the hook knows is called by that name */
+/*
+ * Looks up a function by its name and count argument types, in the schema
+ * that contains "function".  Raises an error if it does not exist.
+ */
 extern Oid	time_travel_companion(Oid function, const char *name,
 								  const Oid *types, int count);
 
 /*
- * The selector that a range table entry carries, NULL for an ordinary one: a
- * bigint, timestamptz or text, or a row of them.
+ * Returns the selector expression of a converted entry, or NULL for an
+ * ordinary one.  For lake.at it is a bigint, timestamptz or text, or a row of
+ * them; for lake.changes it is a ChangePart as bytea.
  */
 extern Expr *time_travel_selector(const RangeTblEntry *rte);
 
-/* lake.at's OID, if the entry came from it */
+/* Returns the function that the entry was converted from, or InvalidOid. */
 extern Oid	time_travel_function(const RangeTblEntry *rte);
 
 #endif							/* LAKE_TIME_TRAVEL_H */

@@ -54,7 +54,7 @@ mentions_whole_row(PlannerInfo *root, RelOptInfo *top, RelOptInfo *rel)
 	return bms_is_member(WHOLE_ROW, attnums);
 }
 
-/* the columns of a new row that constraints and generated columns read */
+/* Returns the columns that constraints and generated columns read. */
 static Bitmapset *
 checked_columns(Oid relid)
 {
@@ -89,7 +89,7 @@ translate(const Bitmapset *attnums, Oid parent, Oid child)
 	return result;
 }
 
-/* the columns that are read after the plan has produced a row */
+/* Returns the columns that are read after the plan has produced a row. */
 static Bitmapset *
 columns_read_later(PlannerInfo *root, Index top, Oid relid)
 {

@@ -1,6 +1,5 @@
 /*
- * The whole-row references that the planner adds to a query.
- * Private to this folder.
+ * Handling of the whole-row references that the planner adds to a query.
  */
 #ifndef LAKE_WHOLE_ROW_H
 #define LAKE_WHOLE_ROW_H
@@ -16,9 +15,10 @@ extern List *whole_row_unused_columns(PlannerInfo *root, RelOptInfo *rel,
 									  List *pushed);
 
 /*
- * Gives the whole-row reference of an UPDATE or DELETE target the table's row
- * type.  The planner adds it with type record, and then also uses it for the
- * query's own references above a join, which fail the executor's type check.
+ * Sets the type of the whole-row reference to an UPDATE or DELETE target to
+ * the table's row type.  The planner adds it with type record, and then also
+ * uses it for the query's own references above a join, which would fail the
+ * executor's type check.
  */
 extern void whole_row_set_type(PlannerInfo *root, RelOptInfo *rel, Oid relid);
 

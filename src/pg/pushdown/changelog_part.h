@@ -1,12 +1,13 @@
 /*
- * The description of one part of a changelog, which a scan takes as a parameter.
+ * The description of one part of a changelog, which a scan takes as a
+ * parameter.
  */
 #ifndef LAKE_CHANGELOG_PART_H
 #define LAKE_CHANGELOG_PART_H
 
 #include "nodes/primnodes.h"
 
-/* rows of one kind, in the order in which those of a snapshot come */
+/* Types of change, in the order in which they are returned for a snapshot */
 typedef enum ChangeKind
 {
 	CHANGE_DELETE,
@@ -16,22 +17,25 @@ typedef enum ChangeKind
 	CHANGE_KINDS
 } ChangeKind;
 
-/* what a scan reads in one go; a bytea to PostgreSQL */
+/*
+ * A part is the set of changes of one type between two snapshots.  It is
+ * passed through the plan as a bytea.
+ */
 typedef struct ChangePart
 {
 	int32		vl_len_;
 	int32		kind;
-	int64		version_id;		/* the snapshot that says what columns are */
-	int64		before_id;		/* the rows of these two are compared; -1: an
-								 * empty table */
+	int64		version_id;		/* snapshot whose schema is used */
+	int64		before_id;		/* old snapshot, or -1 for an empty table */
 	int64		after_id;
-	int32		identifier_count;	/* 0: updates are not told */
-	int32		identifiers[FLEXIBLE_ARRAY_MEMBER]; /* field ids */
+	int32		identifier_count;	/* 0 if updates are not detected */
+	int32		identifiers[FLEXIBLE_ARRAY_MEMBER]; /* field IDs */
 } ChangePart;
 
 /*
- * How calls of lake.change_parts are known that the planner hook has made: the
- * grammar has this form for some functions of the server only.
+ * The FuncExpr.funcformat of calls of lake.change_parts that the planner has
+ * generated.  A user cannot forge it, because the grammar produces this
+ * format only for certain built-in functions.
  */
 #define CHANGE_PARTS_FORMAT COERCE_SQL_SYNTAX
 

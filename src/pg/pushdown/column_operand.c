@@ -1,5 +1,8 @@
 /*
- * Recognizing the columns whose values PostgreSQL and the scan compare alike.
+ * Recognizing the columns that can be operands of a pushed-down qual.
+ *
+ * A column qualifies if comparing its stored values has the same result as
+ * converting them to the declared type and comparing those.
  */
 #include "postgres.h"
 
@@ -13,9 +16,8 @@
 #include "types/type.h"
 
 /*
- * PostgreSQL types that show every value of a lake type as itself, so that a
- * comparison of theirs is a comparison of the lake's values.  Casts between
- * two rows of one kind lose nothing.
+ * PostgreSQL types that represent every value of a lake type exactly.  A
+ * value of the lake type survives any cast between the types listed for it.
  */
 static const struct
 {
@@ -44,6 +46,7 @@ static const struct
 	{LAKE_BINARY, BYTEAOID},
 };
 
+/* Is this pair of types listed in exact_types? */
 static bool
 is_exact_type(LakeTypeKind kind, Oid type_oid)
 {
@@ -56,9 +59,8 @@ is_exact_type(LakeTypeKind kind, Oid type_oid)
 }
 
 /*
- * Does the type modifier leave every value of the field as it is?  A narrower
- * one makes PostgreSQL raise an error for some rows, which a pushed qual would
- * hide.
+ * Does the type modifier allow every value of the lake type?  A narrower one
+ * raises an error for some rows, which a pushed-down qual would hide.
  */
 static bool
 is_exact_typmod(const LakeType *type, Oid type_oid, int32 typmod)
@@ -74,7 +76,11 @@ is_exact_typmod(const LakeType *type, Oid type_oid, int32 typmod)
 			if (type->kind != LAKE_DECIMAL)
 				return false;
 			precision = ((typmod - VARHDRSZ) >> 16) & 0xffff;
-			/* an 11-bit signed number (numeric.c) */
+
+			/*
+			 * The scale is an 11-bit signed number; see PostgreSQL's
+			 * numeric.c.
+			 */
 			scale = (((typmod - VARHDRSZ) & 0x7ff) ^ 1024) - 1024;
 			return scale >= type->scale &&
 				precision - scale >= type->precision - type->scale;
@@ -88,8 +94,8 @@ is_exact_typmod(const LakeType *type, Oid type_oid, int32 typmod)
 }
 
 /*
- * Text is compared as UTF-8 bytes, which says nothing about another encoding's
- * order, nor about values that it cannot express.
+ * Strings are compared as UTF-8 bytes.  Another server encoding may sort them
+ * differently, or be unable to represent them.
  */
 static bool
 is_exact_encoding(LakeTypeKind kind)
@@ -97,6 +103,7 @@ is_exact_encoding(LakeTypeKind kind)
 	return kind != LAKE_STRING || GetDatabaseEncoding() == PG_UTF8;
 }
 
+/* Implements column_operand_match() for a Var without a cast. */
 static bool
 match_var(const LakeRelation *relation, Index varno,
 		  const Var *var, Operand *operand)
@@ -119,8 +126,8 @@ match_var(const LakeRelation *relation, Index varno,
 }
 
 /*
- * A column, or one under casts that keep every value.  Only the casts
- * themselves count, not any function of the same shape: pg_cast is asked.
+ * A function call counts as a cast only if pg_cast lists it; having the right
+ * argument and result types is not enough.
  */
 bool
 column_operand_match(const LakeRelation *relation, Index varno,
@@ -139,7 +146,7 @@ column_operand_match(const LakeRelation *relation, Index varno,
 		arg = linitial(((FuncExpr *) node)->args);
 	else
 		return false;
-	/* at most two deep: varchar to text, or one numeric widening */
+	/* Accept a single cast: varchar to text, or a numeric widening. */
 	if (!IsA(arg, Var) || !match_var(relation, varno, (Var *) arg, operand) ||
 		!is_exact_type(operand->field->type->kind, result_type))
 		return false;

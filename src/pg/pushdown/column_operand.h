@@ -1,5 +1,5 @@
 /*
- * Recognizing the columns whose values PostgreSQL and the scan compare alike.
+ * Recognizing the columns that can be operands of a pushed-down qual.
  */
 #ifndef LAKE_COLUMN_OPERAND_H
 #define LAKE_COLUMN_OPERAND_H
@@ -7,7 +7,7 @@
 #include "pg/relation/relation.h"
 #include "types/type.h"
 
-/* a column of the relation as an operand */
+/* A column reference in a qual */
 typedef struct Operand
 {
 	const LakeField *field;
@@ -16,7 +16,8 @@ typedef struct Operand
 
 /*
  * Returns true and fills *operand if node is a column of the relation, whose
- * Vars have the given varno, and its type and casts preserve every stored value.
+ * Vars have the given varno, and its type and casts preserve every stored
+ * value.
  */
 extern bool column_operand_match(const LakeRelation *relation, Index varno,
 		  Node *node, Operand *operand);

@@ -6,9 +6,9 @@
 #include "pg/pushdown/plan_private.h"
 
 List *
-plan_private(List *attnums, List *selector, List *target, List *feed)
+plan_private(List *attnums, List *selector, List *target, List *outer_columns)
 {
-	List	   *items = list_make4(attnums, selector, target, feed);
+	List	   *items = list_make4(attnums, selector, target, outer_columns);
 
 	while (list_length(items) < LAKE_PRIVATE_LENGTH)
 		items = lappend(items, NIL);

@@ -6,44 +6,52 @@
 
 #include "nodes/pg_list.h"
 
-/* ForeignScan.fdw_private; 64-bit values never go in as Integer */
+/*
+ * Indexes of the items in ForeignScan.fdw_private.  An Integer node has only
+ * 32 bits, so it must not be used for a value such as a snapshot ID.
+ */
 typedef enum LakePrivate
 {
 	/*
-	 * IntList: attributes to return, in the order of fdw_scan_tlist if there
-	 * is one
+	 * Integer list of the attributes to return, in the order of
+	 * fdw_scan_tlist if there is one.
 	 */
 	LAKE_PRIVATE_ATTNUMS,
 
 	/*
-	 * OidList: lake.at, if the first of fdw_exprs is its selector; with
-	 * LAKE_PRIVATE_FEED lake.changes and the table; NIL otherwise
+	 * OID list.  If the first element of fdw_exprs is a selector, this has
+	 * the function that the scan replaces.  For a changelog join, it has
+	 * lake.changes and the foreign table.  Otherwise it is NIL.
 	 */
 	LAKE_PRIVATE_SELECTOR,
 
 	/*
-	 * IntList: of a scan whose rows are updated or deleted the command, and
-	 * whether the pushed quals are all that decides on them; NIL otherwise
+	 * Integer list, for the target of an UPDATE or DELETE: the CmdType, and
+	 * whether the pushed-down quals alone select the rows.  A direct DELETE
+	 * appends canSetTag.  NIL for other scans.
 	 */
 	LAKE_PRIVATE_TARGET,
 
 	/*
-	 * IntList: of a scan that takes parts of lake.changes from the rows of
-	 * its outer plan the number of their column, then those of the columns
-	 * that stand where LAKE_PRIVATE_ATTNUMS has a 0; NIL otherwise
+	 * Integer list of column numbers in the outer plan of a changelog join:
+	 * first the column with the ChangePart, then one for each zero in
+	 * LAKE_PRIVATE_ATTNUMS.  NIL for other scans.
 	 */
 	LAKE_PRIVATE_FEED,
 
-	/* IntList: the security level of each of the plan's quals; NIL: all 0 */
+	/*
+	 * Integer list of the security level of each plan qual, or NIL for all
+	 * zeros.
+	 */
 	LAKE_PRIVATE_LEVELS,
 
-	/* IntList: attributes that are fetched, but whose values nothing reads */
+	/* Integer list of the attributes that are fetched but never read. */
 	LAKE_PRIVATE_UNUSED,
 	LAKE_PRIVATE_LENGTH
 } LakePrivate;
 
 /* Builds fdw_private from its first four members; the others are NIL. */
 extern List *plan_private(List *attnums, List *selector, List *target,
-						  List *feed);
+						  List *outer_columns);
 
 #endif							/* LAKE_PLAN_PRIVATE_H */

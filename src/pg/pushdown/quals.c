@@ -1,10 +1,14 @@
 /*
- * Quals to predicates: what the scan may decide instead of PostgreSQL.
+ * Translation of quals into predicates that the scan evaluates on vectors.
  *
- * A qual is pushed whole or not at all, and only where the predicate gives the
- * same answer for every value that the column can hold.  NOT goes down to the
- * leaves while building, so that a NULL value in any leaf means "this row is
- * not kept" under either sign, and the result has no NOT in it.
+ * PostgreSQL does not recheck a pushed-down qual.  A qual is therefore
+ * translated either completely or not at all, and only if the predicate
+ * agrees with it for every value that the column can hold.
+ *
+ * Predicates use two-valued logic, in which a comparison with NULL is false.
+ * That is equivalent to SQL's logic under AND and OR, but not under NOT.  So
+ * negation is passed down to the leaves in the "negate" argument, and the
+ * result contains no NOT.
  */
 #include "postgres.h"
 
@@ -33,13 +37,14 @@
 #include "types/type.h"
 #include "types/value.h"
 
-/* how a literal stands to the values of the field's type, by ValueFit */
+/* Number of ValueFit values, not counting VALUE_UNKNOWN */
 #define FIT_COUNT 4
 
 /*
- * A comparison with a literal that is no value of the field's type (too small,
- * too large, between two neighbours) still has one answer for all values, or
- * the answer of a comparison with the lower neighbour.
+ * The operator to use for each comparison and ValueFit.  If a literal is not
+ * representable in the field's type, the comparison either has the same
+ * result for all non-null values, or is equivalent to a comparison with the
+ * next lower representable value.
  */
 static const PredicateOp fit_ops[][FIT_COUNT] = {
 	/* VALUE_EXACT, VALUE_BELOW, VALUE_ABOVE, VALUE_BETWEEN */
@@ -52,9 +57,9 @@ static const PredicateOp fit_ops[][FIT_COUNT] = {
 };
 
 StaticAssertDecl(PREDICATE_GE - PREDICATE_EQ + 1 == lengthof(fit_ops),
-				 "fit_ops has one row a comparison");
+				 "fit_ops must have one row per comparison");
 StaticAssertDecl(VALUE_BETWEEN + 1 == FIT_COUNT,
-				 "fit_ops has one column a fit");
+				 "fit_ops must have one column per ValueFit");
 
 static bool
 match_operand(const PushScope *scope, Node *node, Operand *operand)
@@ -62,7 +67,7 @@ match_operand(const PushScope *scope, Node *node, Operand *operand)
 	return column_operand_match(scope->relation, scope->varno, node, operand);
 }
 
-/* does the expression depend on the row? */
+/* Does the expression reference the scanned relation? */
 static bool
 contains_column(Node *node, void *arg)
 {
@@ -80,8 +85,8 @@ contains_column(Node *node, void *arg)
 }
 
 /*
- * Can the expression be evaluated once, before the first row?  Columns of other
- * relations are parameters by then (see lookup.c).
+ * Can the expression be evaluated once, before the first row?  Columns of
+ * other relations have become parameters by then; see planner/param_paths.c.
  */
 static bool
 is_literal(const PushScope *scope, Node *node)
@@ -100,6 +105,7 @@ pushdown_constant(void *arg, Expr *expr, Datum *value, bool *is_null)
 	return true;
 }
 
+/* Evaluates a literal. Returns false if its value is not known yet. */
 static bool
 literal_value(const PushScope *scope, Expr *expr, Datum *value, bool *is_null)
 {
@@ -107,6 +113,7 @@ literal_value(const PushScope *scope, Expr *expr, Datum *value, bool *is_null)
 		scope->value(scope->value_arg, expr, value, is_null);
 }
 
+/* Builds a leaf or a constant predicate. Always returns PUSH_DONE. */
 static PushResult
 push_leaf(const PushScope *scope, PredicateOp op, const LakeField *field,
 		  const LakeValue *values, int count, Predicate **result)
@@ -118,7 +125,7 @@ push_leaf(const PushScope *scope, PredicateOp op, const LakeField *field,
 	return PUSH_DONE;
 }
 
-/* the family of the type's default B-tree operator class */
+/* Returns the operator family of the type's default B-tree operator class. */
 static Oid
 btree_family(Oid type_oid)
 {
@@ -126,8 +133,8 @@ btree_family(Oid type_oid)
 }
 
 /*
- * The comparison that an operator of the left type's default B-tree family
- * makes, PREDICATE_FALSE if it makes none.
+ * Returns the comparison that an operator implements according to the type's
+ * default B-tree family, or PREDICATE_FALSE if it is not a supported one.
  */
 static PredicateOp
 comparison_op(Oid opno, Oid type_oid)
@@ -142,7 +149,7 @@ comparison_op(Oid opno, Oid type_oid)
 	Oid			family = btree_family(type_oid);
 	int			strategy;
 
-	/* user-defined members of a family promise nothing about values */
+	/* The semantics of a user-defined member of the family are unknown. */
 	if (!OidIsValid(family) || opno >= FirstNormalObjectId ||
 		op_volatile(opno) != PROVOLATILE_IMMUTABLE)
 		return PREDICATE_FALSE;
@@ -156,7 +163,7 @@ comparison_op(Oid opno, Oid type_oid)
 	return PREDICATE_FALSE;
 }
 
-/* "5 < a" is "a > 5" */
+/* Returns the commutator of an operator: "5 < a" becomes "a > 5". */
 static PredicateOp
 commuted_op(PredicateOp op)
 {
@@ -175,7 +182,10 @@ commuted_op(PredicateOp op)
 	}
 }
 
-/* of a leaf; which is false for NULL under both signs */
+/*
+ * Returns the negator of a leaf operator.  A comparison and its negator are
+ * both false for NULL.
+ */
 static PredicateOp
 negated_op(PredicateOp op)
 {
@@ -199,8 +209,9 @@ negated_op(PredicateOp op)
 }
 
 /*
- * Equality of text is equality of bytes under deterministic collations; order,
- * and by decision LIKE, is that of bytes under C-like ones only.
+ * Can the comparison be done bytewise under this collation?  Equality
+ * requires a deterministic collation, and ordering requires one that behaves
+ * like "C".  We conservatively apply the stricter rule to LIKE.
  */
 static bool
 is_exact_collation(const LakeType *type, PredicateOp op, Oid collation)
@@ -214,7 +225,11 @@ is_exact_collation(const LakeType *type, PredicateOp op, Oid collation)
 	return compat_collation_is_c(collation);
 }
 
-/* PostgreSQL raises an error for "abc\", but only where it gets that far */
+/*
+ * Returns false if a LIKE pattern ends with an unpaired escape character.
+ * PostgreSQL raises an error for that only if matching reaches the end of the
+ * pattern, so such a qual must be left to it.
+ */
 static bool
 is_complete_pattern(LakeBytes pattern)
 {
@@ -226,7 +241,7 @@ is_complete_pattern(LakeBytes pattern)
 	return escapes % 2 == 0;
 }
 
-/* column op literal, op being the one wanted (NOT is already in it) */
+/* Translates "column op literal". The caller has applied any negation. */
 static PushResult
 push_comparison(const PushScope *scope, PredicateOp op, const LakeField *field,
 				Expr *literal, Predicate **result)
@@ -258,6 +273,7 @@ push_comparison(const PushScope *scope, PredicateOp op, const LakeField *field,
 					 result);
 }
 
+/* Translates a binary operator between a column and a literal. */
 static PushResult
 push_operator(const PushScope *scope, OpExpr *expr, bool negate,
 			  Predicate **result)
@@ -293,10 +309,12 @@ push_operator(const PushScope *scope, OpExpr *expr, bool negate,
 }
 
 /*
- * The elements of an array as values of the field's type.  Elements that no
- * value of the column can equal are left out.  False if one cannot be told.
- * type_oid is the expression's element type: varchar[] relabelled as text[]
- * still says varchar inside.
+ * Converts the elements of an array to values of the field's type, omitting
+ * those that no value of the column can equal.  Returns false if an element
+ * cannot be converted.
+ *
+ * type_oid must come from the expression, because a varchar[] that is
+ * relabeled as text[] still has varchar in its header.
  */
 static bool
 array_values(const PushScope *scope, const LakeField *field, Oid type_oid,
@@ -337,8 +355,9 @@ array_values(const PushScope *scope, const LakeField *field, Oid type_oid,
 }
 
 /*
- * column = ANY (array), column <> ALL (array).  With an empty array both have
- * their answer even for a NULL column.
+ * Translates "column = ANY (array)" or "column <> ALL (array)".  With an
+ * empty array, they are false and true respectively even if the column is
+ * NULL.
  */
 static PushResult
 push_array(const PushScope *scope, ScalarArrayOpExpr *expr, bool negate,
@@ -384,6 +403,7 @@ push_array(const PushScope *scope, ScalarArrayOpExpr *expr, bool negate,
 	return push_leaf(scope, op, operand.field, values, count, result);
 }
 
+/* Translates "column IS [NOT] NULL". */
 static PushResult
 push_null_test(const PushScope *scope, NullTest *test, bool negate,
 			   Predicate **result)
@@ -397,7 +417,7 @@ push_null_test(const PushScope *scope, NullTest *test, bool negate,
 					 PREDICATE_NOT_NULL, operand.field, NULL, 0, result);
 }
 
-/* column = value, or also where it is NULL */
+/* Builds "column = wanted", with "OR column IS NULL" if or_null is set. */
 static PushResult
 push_boolean(const PushScope *scope, const LakeField *field, bool wanted,
 			 bool or_null, Predicate **result)
@@ -416,7 +436,13 @@ push_boolean(const PushScope *scope, const LakeField *field, bool wanted,
 	return PUSH_DONE;
 }
 
-/* column IS [NOT] TRUE, FALSE, UNKNOWN */
+/*
+ * Translates "column IS [NOT] {TRUE
+ *
+ * FALSE
+ *
+ * UNKNOWN}".
+ */
 static PushResult
 push_boolean_test(const PushScope *scope, BooleanTest *test, bool negate,
 				  Predicate **result)
@@ -445,7 +471,7 @@ push_boolean_test(const PushScope *scope, BooleanTest *test, bool negate,
 	return PUSH_NO;
 }
 
-/* a condition without columns, such as "$1 IS NULL" below an OR */
+/* Evaluates a condition without columns, such as "$1 IS NULL" under an OR. */
 static PushResult
 push_literal(const PushScope *scope, Expr *expr, bool negate,
 			 Predicate **result)
@@ -463,6 +489,7 @@ push_literal(const PushScope *scope, Expr *expr, bool negate,
 static PushResult push_condition(const PushScope *scope, Expr *expr,
 								 bool negate, Predicate **result);
 
+/* Translates AND, OR or NOT, applying De Morgan's laws for negation. */
 static PushResult
 push_bool_expr(const PushScope *scope, BoolExpr *expr, bool negate,
 			   Predicate **result)
@@ -493,7 +520,7 @@ push_bool_expr(const PushScope *scope, BoolExpr *expr, bool negate,
 	return worst;
 }
 
-/* the rows for which expr (negate: NOT expr) is true */
+/* Translates any Boolean expression, or its negation if negate is set. */
 static PushResult
 push_condition(const PushScope *scope, Expr *expr, bool negate,
 			   Predicate **result)

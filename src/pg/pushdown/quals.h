@@ -1,5 +1,5 @@
 /*
- * Quals to predicates: what the scan may decide instead of PostgreSQL.
+ * Translation of quals into predicates that the scan evaluates on vectors.
  */
 #ifndef LAKE_QUALS_H
 #define LAKE_QUALS_H
@@ -11,35 +11,38 @@ typedef enum PushResult
 {
 	PUSH_NO,					/* PostgreSQL must evaluate the qual */
 	PUSH_LATER,					/* pushable, but a value is not known yet */
-	PUSH_DONE					/* *predicate is the qual, exactly */
+	PUSH_DONE					/* *predicate is equivalent to the qual */
 } PushResult;
 
 /*
- * The value of an expression that has no column in it.  False when it cannot
- * be known yet (a parameter while planning); the value may be in any context
- * that lives as long as the call of pushdown_qual.
+ * Callback that evaluates an expression that does not reference the scanned
+ * relation.  Returns false if the value is not known yet, as for a parameter
+ * during planning.  The value must remain valid until pushdown_qual()
+ * returns.
  */
 typedef bool (*PushValue) (void *arg, Expr *expr, Datum *value, bool *is_null);
 
 typedef struct PushScope
 {
-	LakeArena  *arena;			/* gets predicates and their values */
+	LakeArena  *arena;			/* holds predicates and their values */
 	const LakeRelation *relation;
-	Index		varno;			/* of the relation's Vars */
+	Index		varno;			/* varno of the relation's Vars */
 	PushValue	value;
 	void	   *value_arg;
 } PushScope;
 
 /*
- * One qual as a predicate that keeps exactly the rows for which the qual is
- * true (fdw/README.md has the rules).  The result is the same for a qual of
- * the plan and for the query tree it came from, as long as table and declared
- * types stay the same.
+ * Translates a qual into a predicate that accepts exactly the rows for which
+ * the qual is true. *predicate is set only for PUSH_DONE, and is allocated in
+ * scope->arena. src/pg/README.md lists the rules.
+ *
+ * The planner and the executor both call this.  Their results can differ if
+ * the table has changed or a parameter's value cannot be converted.
  */
 extern PushResult pushdown_qual(const PushScope *scope, Expr *qual,
 								Predicate **predicate);
 
-/* a PushValue that knows constants only */
+/* A PushValue callback that evaluates only Const nodes. */
 extern bool pushdown_constant(void *arg, Expr *expr, Datum *value,
 							  bool *is_null);
 

@@ -8,15 +8,15 @@
 #include "pg/pushdown/split_size.h"
 
 /*
- * Splits are small enough that processes end at about the same time, and large
- * enough that opening a file for each costs nothing beside: half of what is
- * worth a worker at least (min_parallel_table_scan_size).
+ * Splits should be small enough that all processes finish at about the same
+ * time, but large enough that the cost of opening a file for each is
+ * negligible.  The minimum is half of min_parallel_table_scan_size.
  */
 #define SPLITS_PER_PROCESS	16
 
 #define SPLIT_BYTES_MAX		((int64) 64 << 20)
 
-/* whatever a manifest says of a file's size */
+/* Guards against an implausible file size in a manifest. */
 #define SPLITS_PER_FILE_MAX	4096
 
 int64
@@ -26,14 +26,14 @@ split_min_bytes(void)
 }
 
 int64
-split_bytes(int64 bytes, int process_count, int64 least)
+split_bytes(int64 bytes, int process_count, int64 min_bytes)
 {
 	int64		wanted = bytes / ((int64) process_count * SPLITS_PER_PROCESS);
 
-	return Min(Max(wanted, least), SPLIT_BYTES_MAX);
+	return Min(Max(wanted, min_bytes), SPLIT_BYTES_MAX);
 }
 
-/* a file is cut in two when both parts have three quarters of a unit */
+/* Rounds to nearest, so a file is divided once it exceeds 1.5 splits. */
 int64
 split_count(int64 size, int64 bytes)
 {

@@ -4,16 +4,18 @@
 #ifndef LAKE_SPLIT_SIZE_H
 #define LAKE_SPLIT_SIZE_H
 
-/* about how many units files of so many bytes are cut into */
+/* Estimates the number of splits for files with a total size of bytes. */
 extern double parallel_splits(double files, double bytes, int process_count);
 
 /* Returns the smallest worthwhile split size under the current settings. */
 extern int64 split_min_bytes(void);
 
-/* Returns the split size for scanning bytes in total; least is its minimum. */
-extern int64 split_bytes(int64 bytes, int process_count, int64 least);
+/* Returns the target split size for a scan of the given total size. */
+extern int64 split_bytes(int64 bytes, int process_count, int64 min_bytes);
 
-/* Returns how many splits of the given bytes a file of this size yields. */
+/*
+ * Returns the number of splits of about "bytes" each in a file of this size.
+ */
 extern int64 split_count(int64 size, int64 bytes);
 
 #endif							/* LAKE_SPLIT_SIZE_H */

@@ -1,6 +1,6 @@
 /*
- * Rejects the system columns of lake tables, other than tableoid.  The executor
- * would supply meaningless values for them.
+ * Rejects the system columns of lake tables, other than tableoid.  The
+ * executor would supply meaningless values for them.
  */
 #include "postgres.h"
 
@@ -22,7 +22,10 @@ qualified_name(Oid relid)
 					get_rel_name(relid));
 }
 
-/* attnums are offset as by pull_varattnos; name is that of the table. */
+/*
+ * Raises an error if attnums, which is offset as by pull_varattnos(),
+ * contains an unsupported system column. name is the name of the table.
+ */
 static void
 reject_system_columns(const char *name, const Bitmapset *attnums,
 					  bool allow_tid)
@@ -51,10 +54,11 @@ reject_system_columns(const char *name, const Bitmapset *attnums,
 typedef struct CtidCount
 {
 	int			varno;
-	int			level;			/* of the subquery being walked */
+	int			level;			/* current subquery nesting depth */
 	int			references;
 } CtidCount;
 
+/* Tree walker that counts the references to one relation's ctid. */
 static bool
 count_ctid_references(Node *node, CtidCount *count)
 {

@@ -1,6 +1,6 @@
 /*
- * Checks that raise 0A000 if a statement uses a system column, other than
- * tableoid, of a lake table.  Private to this folder.
+ * Checks that raise a feature_not_supported error if a statement uses a
+ * system column, other than tableoid, of a lake table.
  */
 #ifndef LAKE_SYSTEM_COLUMNS_H
 #define LAKE_SYSTEM_COLUMNS_H
@@ -9,9 +9,10 @@
 #include "nodes/pathnodes.h"
 
 /*
- * Checks the attributes that a scan of the named table must return, offset as by
- * pull_varattnos().  Returns attnums after deleting a ctid that only a row mark
- * needs.  The target of an UPDATE or DELETE keeps its ctid to identify the row.
+ * Checks the attributes that a scan of the named table must return, offset as
+ * by pull_varattnos().  Returns attnums after deleting a ctid that only a row
+ * mark needs.  The target of an UPDATE or DELETE keeps its ctid to identify
+ * the row.
  */
 extern Bitmapset *system_columns_check_scan(PlannerInfo *root, RelOptInfo *baserel,
 											const char *name, Bitmapset *attnums,
@@ -20,7 +21,9 @@ extern Bitmapset *system_columns_check_scan(PlannerInfo *root, RelOptInfo *baser
 /* Checks an UPDATE or DELETE, before the row identity has been added to it. */
 extern void system_columns_check_target(PlannerInfo *root, Relation relation);
 
-/* Checks RETURNING and check options.  relid names the table in the message. */
+/*
+ * Checks RETURNING and check options. relid names the table in the message.
+ */
 extern void system_columns_check_plan(const ModifyTable *plan, Oid relid);
 
 /* Checks the WHEN conditions of triggers.  event is a TRIGGER_TYPE bit. */

@@ -57,12 +57,13 @@ time_travel_check_count(int count)
 	if (count == 0)
 		ereport(ERROR,
 				errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
-				errmsg("lake.at needs one of snapshot, as_of and ref that is not NULL"));
+				errmsg("lake.at requires a non-null value for snapshot, as_of, or ref"));
 	ereport(ERROR,
 			errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-			errmsg("lake.at takes only one of snapshot, as_of and ref"));
+			errmsg("arguments snapshot, as_of, and ref of lake.at are mutually exclusive"));
 }
 
+/* Fills *selector from one non-null argument. */
 static void
 set_selector(LakeSelector *selector, LakeSelectorKind kind, Datum value)
 {
@@ -76,7 +77,10 @@ set_selector(LakeSelector *selector, LakeSelectorKind kind, Datum value)
 		selector->ref = name_to_lake(TextDatumGetCString(value));
 }
 
-/* how many fields of the row have a value; of the last one as a selector */
+/*
+ * Returns the number of non-null fields in a row of arguments, and sets
+ * *selector from the last of them.
+ */
 static int
 read_row(HeapTupleHeader row, LakeSelector *selector)
 {
@@ -100,6 +104,10 @@ read_row(HeapTupleHeader row, LakeSelector *selector)
 	return count;
 }
 
+/*
+ * Decodes the value of a selector expression into *selector.  Returns the
+ * number of non-null arguments in it.
+ */
 static int
 read_value(const Expr *expr, Datum value, bool is_null,
 		   LakeSelector *selector)

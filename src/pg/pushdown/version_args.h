@@ -1,5 +1,9 @@
 /*
  * Interpreting the arguments of lake.at() that select a table version.
+ *
+ * A selector expression is the snapshot, as_of or ref argument.  If it is not
+ * known at plan time which of them is non-null, it is a row of the
+ * candidates.
  */
 #ifndef LAKE_VERSION_ARGS_H
 #define LAKE_VERSION_ARGS_H
@@ -8,26 +12,30 @@
 
 #include "table/format.h"
 
-/* the expressions of lake.at's arguments that a selector is made of */
+/* Returns the arguments in a selector expression, without copying them. */
 extern List *time_travel_arguments(const Expr *selector);
 
-/* what a selector of that type, not a row, is */
+/* Returns the kind of selector that an argument of this type represents. */
 extern LakeSelectorKind time_travel_kind(Oid type);
 
-/* the argument of lake.at that gives this kind */
+/* Returns the name of the lake.at argument for a kind, as a static string. */
 extern const char *time_travel_name(LakeSelectorKind kind);
 
-/* unless lake.at has got one value, throws 22004 for none, 22023 for more */
+/* Raises an error unless count, the number of non-null arguments, is one. */
 extern void time_travel_check_count(int count);
 
 /*
- * What the value of that selector means, in the current memory context; throws
- * as time_travel_check_count.
+ * Decodes the value of the selector expression expr.  A ref name is allocated
+ * in the current memory context.  Raises an error unless exactly one argument
+ * is non-null.
  */
 extern void time_travel_value(const Expr *expr, Datum value, bool is_null,
 							  LakeSelector *selector);
 
-/* the same of what the planner takes for its value; false if it has none */
+/*
+ * Decodes the planner's estimate of a selector expression.  Returns false
+ * unless it is a constant with exactly one non-null argument.
+ */
 extern bool time_travel_guess(const Expr *guess, LakeSelector *selector);
 
 #endif							/* LAKE_VERSION_ARGS_H */

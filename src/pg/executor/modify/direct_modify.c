@@ -1,9 +1,9 @@
 /*
- * DELETE without the executor: where nothing but pushed quals decides on rows.
+ * Direct execution of a DELETE whose quals are all pushed down.
  *
- * Files whose rows all satisfy the quals, as their partition and bounds prove,
- * are dropped without being opened.  What is left is scanned for positions
- * alone, no column is turned into Datums.
+ * If partition values and column bounds prove that every row of a file
+ * matches, the file is removed without being opened.  The remaining files are
+ * scanned for row positions only.
  */
 #include "postgres.h"
 
@@ -27,6 +27,10 @@
 #include "pg/util/runtime_pg.h"
 #include "table/task.h"
 
+/*
+ * Returns the ForeignScan of the result relation if it is directly below the
+ * ModifyTable or its Append, and NULL otherwise.
+ */
 static ForeignScan *
 find_scan(ModifyTable *plan, Index result_relation, int subplan_index)
 {
@@ -47,8 +51,8 @@ find_scan(ModifyTable *plan, Index result_relation, int subplan_index)
 }
 
 /*
- * Core has looked at row triggers and check options.  RETURNING wants rows, and
- * what PostgreSQL evaluates wants slots.
+ * The planner has already ruled out row triggers and check options.
+ * RETURNING and local quals also need the ordinary row-by-row path.
  */
 bool
 lakePlanDirectModify(PlannerInfo *root, ModifyTable *plan,
@@ -86,9 +90,11 @@ compare_paths(const void *a, const void *b)
 	return strcmp(*(const char *const *) a, *(const char *const *) b);
 }
 
-/* the files that may have a row which does not satisfy the predicate */
+/*
+ * Returns the sorted paths of the files that may contain a nonmatching row.
+ */
 static const char **
-doubtful_paths(const LakeScan *scan, int *count)
+partial_match_paths(const LakeScan *scan, int *count)
 {
 	const LakeRelation *relation = scan->relation;
 	LakeArena  *arena = lake_arena_of(scan->bind_context);
@@ -110,37 +116,44 @@ doubtful_paths(const LakeScan *scan, int *count)
 	return paths;
 }
 
-/* drops whole files, and leaves the others to be scanned */
+/*
+ * Deletes the files that match completely, and removes them from the scan's
+ * plan.  Returns the number of rows deleted.
+ */
 static uint64
 delete_files(LakeScan *scan, StatementTarget *target)
 {
 	int			count;
-	const char **doubtful = doubtful_paths(scan, &count);
-	ScanPlan   *left = MemoryContextAlloc(scan->bind_context, sizeof *left);
+	const char **partial = partial_match_paths(scan, &count);
+	ScanPlan   *remaining = MemoryContextAlloc(scan->bind_context, sizeof *remaining);
 	ScanTask   *tasks = MemoryContextAlloc(scan->bind_context,
 										   sizeof(ScanTask) *
 										   (scan->plan->task_count + 1));
 	uint64		rows = 0;
 
-	*left = *scan->plan;
-	left->tasks = tasks;
-	left->task_count = 0;
+	*remaining = *scan->plan;
+	remaining->tasks = tasks;
+	remaining->task_count = 0;
 	for (int i = 0; i < scan->plan->task_count; i++)
 	{
 		const ScanTask *task = &scan->plan->tasks[i];
 
 		CHECK_FOR_INTERRUPTS();
-		/* rows that are deleted already must not be counted again */
+
+		/*
+		 * Scan a file with deletes, so that those rows are not counted again.
+		 */
 		if (task->delete_count > 0 || task->record_count < 0 ||
-			(count > 0 && bsearch(&task->path, doubtful, count,
-								  sizeof *doubtful, compare_paths) != NULL) ||
+			(count > 0 && bsearch(&task->path, partial, count,
+								  sizeof *partial, compare_paths) != NULL) ||
 			!statement_delete_file(target, task, &rows))
-			tasks[left->task_count++] = *task;
+			tasks[remaining->task_count++] = *task;
 	}
-	scan->plan = left;
+	scan->plan = remaining;
 	return rows;
 }
 
+/* Deletes every row that the scan returns, and returns their number. */
 static uint64
 delete_rows(ForeignScanState *node, StatementTarget *target)
 {

@@ -1,10 +1,12 @@
 /*
- * Executor callbacks that change rows: slots to what the transaction has staged.
+ * FDW callbacks for INSERT, COPY, UPDATE, DELETE and TRUNCATE.
  *
- * Nothing is written here but to memory (staged.c).  Core leaves more to us than
- * for its own tables: CHECK, NOT NULL and partition constraints, the row that
- * DELETE ... RETURNING shows, and that a row which a command reaches twice is
- * changed once.
+ * These record pending changes (see src/pg/pending), which are committed to
+ * the lake table when the transaction commits.
+ *
+ * The executor leaves several tasks to an FDW that it performs itself for
+ * heap tables: checking constraints, fetching the row for DELETE ...
+ * RETURNING, and ensuring that a command modifies a row only once.
  */
 #include "postgres.h"
 
@@ -52,25 +54,25 @@
 #include "types/row_buffer.h"
 #include "types/type.h"
 
-/* names of row identity columns; the second is core's too */
+/* Names of the row identity columns; the executor also uses "wholerow" */
 #define TID_NAME	"ctid"
 #define ROW_NAME	"wholerow"
 
 /*
- * What it takes to insert into a foreign table, from one statement of the
- * transaction to the next: to open it costs ten times as much as a row.  An
- * INSERT does not depend on the table's version, so there is nothing to look up
- * again unless the catalogs have changed.
+ * State for inserting into a foreign table.  It is cached across the
+ * statements of a transaction, because opening the table costs ten times as
+ * much as inserting a row.  An INSERT does not depend on the table's
+ * snapshot, so the entry remains valid until the system catalogs change.
  */
 typedef struct Inserter Inserter;
 struct Inserter
 {
-	Inserter   *next;			/* of the staged table, by other mappings */
-	bool		is_for_settings;	/* which can change: not to be used again */
+	Inserter   *next;			/* next inserter of the same PendingTable */
+	bool		is_for_settings;	/* depends on settings, so not reusable */
 	Oid			relid;
-	uint64		generation;		/* of the catalogs */
-	int			users;			/* statements; may be too many after errors */
-	MemoryContext context;		/* of all that follows */
+	uint64		generation;		/* invalidation counter at creation */
+	int			refcount;			/* may be too high after errors */
+	MemoryContext context;		/* holds this struct, relation and writer */
 	LakeRelation *relation;
 	PendingTable *table;
 	RowWriter  *writer;
@@ -81,12 +83,12 @@ typedef struct LakeModify
 {
 	LakeRelation *relation;
 	PendingTable *table;
-	Inserter   *inserter;		/* NULL: rows are not inserted */
-	const ModifyTableState *insert_state;	/* the node that inserts them */
-	RowUpdater *carry;			/* NULL: rows are not updated */
-	AttrNumber	tid_attribute;	/* in the subplan's rows */
-	AttrNumber	row_attribute;	/* the whole row; invalid if there is none */
-	StatementTarget *target;	/* NULL: rows are only inserted */
+	Inserter   *inserter;		/* NULL unless inserting */
+	const ModifyTableState *insert_state;	/* the inserting node */
+	RowUpdater *updater;			/* NULL unless updating */
+	AttrNumber	tid_attribute;	/* ctid column in the subplan's output */
+	AttrNumber	row_attribute;	/* whole-row column, if any */
+	StatementTarget *target;	/* NULL if only inserting */
 } LakeModify;
 
 /* ---- planning ---- */
@@ -98,7 +100,7 @@ lakeAddForeignUpdateTargets(PlannerInfo *root, Index rtindex,
 {
 	Var		   *var;
 
-	/* before it has one of our own: the ctid that a user asks for is no ctid */
+	/* Reject the user's references to ctid before adding ours. */
 	system_columns_check_target(root, target_relation);
 	var = makeVar(rtindex, SelfItemPointerAttributeNumber, TIDOID, -1,
 				  InvalidOid, 0);
@@ -141,17 +143,17 @@ lakePlanForeignModify(PlannerInfo *root, ModifyTable *plan,
 
 /* ---- inserters ---- */
 
-/* changes with whatever an inserter depends on */
+/* Incremented by every invalidation that might affect an inserter */
 static uint64 generation = 0;
 
 static void
-forget_relation(Datum arg, Oid relid)
+relcache_callback(Datum arg, Oid relid)
 {
 	generation++;
 }
 
 static void
-forget_object(Datum arg, int cache, uint32 hash)
+syscache_callback(Datum arg, int cache, uint32 hash)
 {
 	generation++;
 }
@@ -159,13 +161,13 @@ forget_object(Datum arg, int cache, uint32 hash)
 void
 modify_init(void)
 {
-	CacheRegisterRelcacheCallback(forget_relation, 0);
-	CacheRegisterSyscacheCallback(FOREIGNSERVEROID, forget_object, 0);
-	CacheRegisterSyscacheCallback(AUTHOID, forget_object, 0);
-	CacheRegisterSyscacheCallback(AUTHMEMMEMROLE, forget_object, 0);
+	CacheRegisterRelcacheCallback(relcache_callback, 0);
+	CacheRegisterSyscacheCallback(FOREIGNSERVEROID, syscache_callback, 0);
+	CacheRegisterSyscacheCallback(AUTHOID, syscache_callback, 0);
+	CacheRegisterSyscacheCallback(AUTHMEMMEMROLE, syscache_callback, 0);
 }
 
-/* of a statement before, with the table's outdated ones removed */
+/* Returns a cached inserter, or NULL. Discards stale entries on the way. */
 static Inserter *
 find_inserter(Oid relid)
 {
@@ -190,13 +192,17 @@ find_inserter(Oid relid)
 				continue;
 			}
 			*link = inserter->next;
-			if (inserter->users == 0)
+			if (inserter->refcount == 0)
 				MemoryContextDelete(inserter->context);
 		}
 	}
 	return NULL;
 }
 
+/*
+ * Creates and caches an inserter.  Its memory context is reparented only on
+ * success, so that an error does not leak it.
+ */
 static Inserter *
 create_inserter(Oid relid, Snapshot snapshot)
 {
@@ -205,13 +211,13 @@ create_inserter(Oid relid, Snapshot snapshot)
 												  ALLOCSET_SMALL_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
 	Inserter   *inserter = palloc0(sizeof *inserter);
-	LakeOpen	how = {.snapshot = snapshot};
+	LakeOpen	open_options = {.snapshot = snapshot};
 
 	inserter->relid = relid;
 	inserter->context = context;
-	/* what changes while it is made must not go unnoticed */
+	/* Read the counter first, to notice invalidations during the setup. */
 	inserter->generation = generation;
-	inserter->relation = lake_relation_open(relid, &how);
+	inserter->relation = lake_relation_open(relid, &open_options);
 	inserter->is_for_settings = selector_has_settings();
 	lock_to_write(inserter->relation);
 	inserter->table = pending_begin(inserter->relation, PENDING_INSERT);
@@ -227,8 +233,9 @@ create_inserter(Oid relid, Snapshot snapshot)
 }
 
 /*
- * A log without rows is not tied to a layout, so the table may have been altered
- * or replaced since its inserters were created.  pending_begin() then drops them.
+ * Finds or creates an inserter.  Without pending rows, the table may have
+ * been altered or replaced since its inserters were created; pending_begin()
+ * detects that and drops them.
  */
 static Inserter *
 get_inserter(Oid relid, Snapshot snapshot)
@@ -237,23 +244,24 @@ get_inserter(Oid relid, Snapshot snapshot)
 
 	if (inserter != NULL && !pending_has_rows(inserter->table))
 	{
-		LakeOpen	how = {.snapshot = snapshot, .without_columns = true};
+		LakeOpen	open_options = {.snapshot = snapshot, .without_columns = true};
 
-		(void) pending_begin(lake_relation_open(relid, &how), PENDING_INSERT);
+		(void) pending_begin(lake_relation_open(relid, &open_options), PENDING_INSERT);
 		inserter = find_inserter(relid);
 	}
 	return inserter != NULL ? inserter : create_inserter(relid, snapshot);
 }
 
-/* ---- beginning ---- */
+/* ---- executor startup ---- */
 
+/* Opens a table for UPDATE, DELETE or TRUNCATE. */
 static LakeModify *
 create_modify(Relation rel, Snapshot snapshot, PendingUse use)
 {
 	LakeModify *modify = palloc0(sizeof *modify);
-	LakeOpen	how = {.snapshot = snapshot};
+	LakeOpen	open_options = {.snapshot = snapshot};
 
-	modify->relation = lake_relation_open(RelationGetRelid(rel), &how);
+	modify->relation = lake_relation_open(RelationGetRelid(rel), &open_options);
 	if (use == PENDING_TRUNCATE)
 		lock_to_write(modify->relation);
 	modify->table = pending_begin(modify->relation, use);
@@ -262,9 +270,12 @@ create_modify(Relation rel, Snapshot snapshot, PendingUse use)
 	return modify;
 }
 
-/* rows whose other columns cannot be written again cannot be moved */
+/*
+ * Raises an error if existing rows cannot be rewritten because a column has
+ * an unsupported type. action is the verb phrase for the message.
+ */
 static void
-check_carried(const LakeModify *modify, const char *what)
+check_rewritable(const LakeModify *modify, const char *action)
 {
 	const LakeSchema *schema = pending_write_options(modify->table)->schema;
 	const LakeField *field = typemap_find_unwritable(schema);
@@ -273,12 +284,13 @@ check_carried(const LakeModify *modify, const char *what)
 	if (field != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot %s foreign table \"%s\": its lake column \"%s\" has type %s, which cannot be written",
-						what, modify->relation->name,
+				 errmsg("cannot %s foreign table \"%s\": lake column \"%s\" has type %s, which cannot be written",
+						action, modify->relation->name,
 						name_from_lake(field->name),
 						name_from_lake(lake_type_text(arena, field->type)))));
 }
 
+/* Creates the row updater. updated lists the assigned attribute numbers. */
 static void
 begin_update(LakeModify *modify, ResultRelInfo *result, const List *updated)
 {
@@ -288,20 +300,21 @@ begin_update(LakeModify *modify, ResultRelInfo *result, const List *updated)
 	Bitmapset  *attnums = NULL;
 	ListCell   *cell;
 
-	check_carried(modify, "update");
+	check_rewritable(modify, "update");
 	foreach(cell, updated)
 		attnums = bms_add_member(attnums, lfirst_int(cell));
-	modify->carry = row_updater_create(modify->table, modify->relation, attnums,
+	modify->updater = row_updater_create(modify->table, modify->relation, attnums,
 									   has_trigger);
 }
 
+/* A copy-on-write DELETE must be able to rewrite the surviving rows. */
 static void
 check_delete(const LakeModify *modify)
 {
 	const WriteOptions *options = pending_write_options(modify->table);
 
 	if (!options->delete_merges)
-		check_carried(modify, "delete rows of");
+		check_rewritable(modify, "delete from");
 }
 
 void
@@ -313,6 +326,7 @@ modify_begin_direct_delete(Relation rel, EState *estate)
 	(void) statement_target(estate, modify->table);
 }
 
+/* Finds a junk column of the subplan, or returns InvalidAttrNumber. */
 static AttrNumber
 junk_attribute(const ModifyTableState *state, const char *name)
 {
@@ -321,6 +335,7 @@ junk_attribute(const ModifyTableState *state, const char *name)
 	return ExecFindJunkAttributeInTlist(subplan->targetlist, name);
 }
 
+/* Extracts the row number from the ctid column of a subplan row. */
 static RowNumber
 row_number(const LakeModify *modify, TupleTableSlot *plan_slot)
 {
@@ -334,9 +349,10 @@ row_number(const LakeModify *modify, TupleTableSlot *plan_slot)
 }
 
 /*
- * Is this a lake row that the statement has already changed?  A join can return
- * a row several times.  The executor fires BEFORE ROW triggers only once for a
- * heap row, but every time for a foreign one, so it must not see the repeats.
+ * Is this a lake row that the statement has already changed?  A join can
+ * return a row several times.  The executor fires BEFORE ROW triggers only
+ * once for a heap row, but every time for a foreign one, so it must not see
+ * the repeats.
  */
 static bool
 is_repeated_row(TupleTableSlot *plan_slot, void *arg)
@@ -404,9 +420,8 @@ lakeBeginForeignModify(ModifyTableState *state, ResultRelInfo *result,
 }
 
 /*
- * Of INSERT and COPY, and of partitions that rows are routed to.  Such a
- * partition may be the target of an UPDATE at the same time.  COPY has no
- * snapshot in its executor state.
+ * A partition that rows are routed to may also be an UPDATE target, and then
+ * already has an ri_FdwState.  COPY has no snapshot in its executor state.
  */
 void
 lakeBeginForeignInsert(ModifyTableState *state, ResultRelInfo *result)
@@ -424,7 +439,7 @@ lakeBeginForeignInsert(ModifyTableState *state, ResultRelInfo *result)
 	if (result->ri_RootResultRelInfo != NULL && state->ps.plan != NULL)
 		system_columns_check_plan((ModifyTable *) state->ps.plan, relid);
 	system_columns_check_triggers(result, TRIGGER_TYPE_INSERT);
-	inserter->users++;
+	inserter->refcount++;
 	statement_register(estate);
 	if (modify == NULL)
 		modify = palloc0(sizeof *modify);
@@ -436,7 +451,7 @@ lakeBeginForeignInsert(ModifyTableState *state, ResultRelInfo *result)
 	MemoryContextSwitchTo(caller);
 }
 
-/* ---- rows ---- */
+/* ---- per-row callbacks ---- */
 
 TupleTableSlot *
 lakeExecForeignInsert(EState *estate, ResultRelInfo *result,
@@ -462,13 +477,13 @@ lakeExecForeignUpdate(EState *estate, ResultRelInfo *result,
 	row_check_update(estate, result, slot);
 	if (!statement_delete_row(modify->target, number, CMD_UPDATE))
 		return NULL;
-	row_updater_add(modify->carry, number, slot, result->ri_oldTupleSlot);
+	row_updater_add(modify->updater, number, slot, result->ri_oldTupleSlot);
 	return slot;
 }
 
-/* the deleted row, for RETURNING */
+/* Stores a copy of the deleted row in slot, for RETURNING. */
 static void
-show_row(const LakeModify *modify, TupleTableSlot *plan_slot,
+store_deleted_row(const LakeModify *modify, TupleTableSlot *plan_slot,
 		 TupleTableSlot *slot)
 {
 	HeapTupleData tuple;
@@ -495,17 +510,17 @@ lakeExecForeignDelete(EState *estate, ResultRelInfo *result,
 							  CMD_DELETE))
 		return NULL;
 	if (AttributeNumberIsValid(modify->row_attribute))
-		show_row(modify, plan_slot, slot);
+		store_deleted_row(modify, plan_slot, slot);
 	return slot;
 }
 
-/* ---- ends ---- */
+/* ---- executor shutdown ---- */
 
 static void
 release_inserter(LakeModify *modify)
 {
 	if (modify->inserter != NULL)
-		modify->inserter->users--;
+		modify->inserter->refcount--;
 	modify->inserter = NULL;
 }
 
@@ -521,13 +536,13 @@ lakeEndForeignModify(EState *estate, ResultRelInfo *result)
 	if (modify == NULL)
 		return;
 	pending_validate_stale_deletes(modify->table);
-	if (modify->carry != NULL)
+	if (modify->updater != NULL)
 		pending_flush_rows(modify->table);
 	release_inserter(modify);
 	result->ri_FdwState = NULL;
 }
 
-/* a partition that is updated as well has its other end to come */
+/* Keep ri_FdwState, in case the partition is also an UPDATE target. */
 void
 lakeEndForeignInsert(EState *estate, ResultRelInfo *result)
 {
@@ -538,8 +553,8 @@ lakeEndForeignInsert(EState *estate, ResultRelInfo *result)
 }
 
 /*
- * Sequences are core's, and nothing references a foreign table: the other
- * arguments ask for nothing here.
+ * The options can be ignored: PostgreSQL restarts sequences itself, and no
+ * foreign key can reference a foreign table.
  */
 void
 lakeExecForeignTruncate(List *relations, DropBehavior behavior,

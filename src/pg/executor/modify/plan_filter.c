@@ -16,15 +16,16 @@ typedef struct PlanFilter
 {
 	dlist_node	link;
 	const PlanState *node;
-	ExecProcNodeMtd next_row;	/* the node's own function */
+	ExecProcNodeMtd next_row;	/* the node's original function */
 	PlanFilterFunction skip;
 	void	   *arg;
 	MemoryContextCallback callback;
 } PlanFilter;
 
-/* newest first */
+/* All installed filters, newest first */
 static dlist_head filters = DLIST_STATIC_INIT(filters);
 
+/* Returns the node's filter, or NULL if it has none. */
 static PlanFilter *
 find_filter(const PlanState *node)
 {
@@ -40,6 +41,7 @@ find_filter(const PlanState *node)
 	return NULL;
 }
 
+/* Replacement for the node's ExecProcNode function. */
 static TupleTableSlot *
 next_filtered_row(PlanState *node)
 {
@@ -54,6 +56,7 @@ next_filtered_row(PlanState *node)
 	}
 }
 
+/* Memory context callback that unlinks a filter when its query ends. */
 static void
 remove_filter(void *arg)
 {

@@ -1,6 +1,5 @@
 /*
- * Discarding rows between an executor node and its parent.  Private to this
- * folder.
+ * Discarding rows between an executor node and its parent.
  */
 #ifndef LAKE_PLAN_FILTER_H
 #define LAKE_PLAN_FILTER_H

@@ -1,5 +1,5 @@
 /*
- * Checks of a row before it is written.  Private to this folder.
+ * Constraint and row-level security checks for new rows.
  */
 #ifndef LAKE_ROW_CHECK_H
 #define LAKE_ROW_CHECK_H
@@ -7,11 +7,16 @@
 #include "nodes/execnodes.h"
 
 /*
- * These raise the same error as a heap table if the new row in slot violates a
- * row-level security policy or a NOT NULL, CHECK or partition constraint.
+ * Raises the error that a heap table would if the row to be inserted violates
+ * a row-level security policy or a NOT NULL, CHECK or partition constraint.
  */
 extern void row_check_insert(const ModifyTableState *state,
 							 ResultRelInfo *result, TupleTableSlot *slot);
+
+/*
+ * Raises an error if the new version of an updated row violates a policy or a
+ * constraint.  The row cannot move to another partition.
+ */
 extern void row_check_update(EState *estate, ResultRelInfo *result,
 							 TupleTableSlot *slot);
 

@@ -1,9 +1,10 @@
 /*
- * Slots to rows in memory: where each field of a table gets its value from, and
- * what it may be.
+ * Appending tuples to a columnar row buffer.
  *
- * A field that no column gives has its write default or is NULL.  What a row
- * needs is settled when the writer is made, so that a row is one call a column.
+ * Each field of the lake schema takes its value from a column of the foreign
+ * table or, if there is none, from its write default or NULL.  The mapping is
+ * resolved when the writer is created, so that appending a row takes only one
+ * call per field.
  */
 #include "postgres.h"
 
@@ -27,12 +28,12 @@
 
 typedef struct RowField
 {
-	int			attribute;		/* index in the slot; -1: none gives it */
-	DatumWriter *datum;			/* with attribute */
-	const LakeVector *absent;	/* without attribute: the default, or NULL */
+	int			attribute;		/* index in the slot, or -1 if none */
+	DatumWriter *datum;			/* converter, if there is an attribute */
+	const LakeVector *default_value;	/* write default, or NULL */
 } RowField;
 
-/* an attribute that shows what the lake says of rows */
+/* A metadata column, such as _file, which must be NULL in a new row */
 typedef struct ReservedAttribute
 {
 	int			attribute;
@@ -41,19 +42,20 @@ typedef struct ReservedAttribute
 
 struct RowWriter
 {
-	MemoryContext work;			/* of one row's values */
+	MemoryContext row_context;			/* reset for each row */
 	int			field_count;
-	RowField   *fields;			/* by the schema's fields */
+	RowField   *fields;			/* one per field of the schema */
 	int			reserved_count;
 	ReservedAttribute *reserved;
 };
 
+/* Reports an attempt to write to a metadata column. */
 static pg_noinline void
 throw_reserved(const char *name)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-			 errmsg("cannot write to column \"%s\": it shows what the lake says of a row",
+			 errmsg("cannot write to metadata column \"%s\"",
 					name)));
 }
 
@@ -65,18 +67,20 @@ is_reserved(const LakeField *field)
 	return field->id > LAKE_MAX_USER_FIELD_ID;
 }
 
-/* the table has got the column since the schema was read */
+/* Reports a column that was added after the write schema was chosen. */
 static pg_noinline void
 throw_no_field(const LakeRelation *relation, const LakeColumn *column)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-			 errmsg("column \"%s\" of foreign table \"%s\" is not in the version of the lake table that the transaction began to write to",
+			 errmsg("column \"%s\" of foreign table \"%s\" did not exist when the transaction first wrote to the lake table",
 					column->name, relation->name),
 			 errhint("The transaction might succeed if retried.")));
 }
 
-/* Writing a column must not change another one, even one that is not written. */
+/*
+ * Writing a column must not change another one, even one that is not written.
+ */
 static void
 check_unshared(const LakeRelation *relation, const LakeColumn *column)
 {
@@ -91,8 +95,9 @@ check_unshared(const LakeRelation *relation, const LakeColumn *column)
 	}
 }
 
+/* Sets a column as the source of its field's values. */
 static void
-give_field(RowWriter *writer, const LakeRelation *relation,
+bind_field(RowWriter *writer, const LakeRelation *relation,
 		   const LakeSchema *schema, const LakeColumn *column)
 {
 	int			index = binding_field_index(schema, column->field->id);
@@ -109,36 +114,41 @@ give_field(RowWriter *writer, const LakeRelation *relation,
 									   column->name);
 }
 
+/*
+ * Adds a column to the writer.  A metadata column is an error if it is
+ * explicitly assigned, and is otherwise checked for each row.
+ */
 static void
 add_column(RowWriter *writer, const LakeRelation *relation,
 		   const LakeSchema *schema, const LakeColumn *column,
-		   bool is_chosen)
+		   bool is_assigned)
 {
 	ReservedAttribute *reserved;
 
 	if (!is_reserved(column->field))
 	{
-		give_field(writer, relation, schema, column);
+		bind_field(writer, relation, schema, column);
 		return;
 	}
-	if (is_chosen)
+	if (is_assigned)
 		throw_reserved(column->name);
 	reserved = &writer->reserved[writer->reserved_count++];
 	reserved->attribute = column->attnum - 1;
 	reserved->name = pstrdup(column->name);
 }
 
+/* Sets up the default for a field that has no column. */
 static void
-set_absent(RowField *field, const LakeField *source)
+set_default(RowField *field, const LakeField *source)
 {
-	field->absent = write_default_vector(lake_arena_of(CurrentMemoryContext),
+	field->default_value = write_default_vector(lake_arena_of(CurrentMemoryContext),
 										 source);
-	if (field->absent == NULL && source->required)
+	if (field->default_value == NULL && source->required)
 		ereport(ERROR,
 				(errcode(ERRCODE_NOT_NULL_VIOLATION),
-				 errmsg("lake column \"%s\" is required, has no write default and is not given",
+				 errmsg("required lake column \"%s\" has no value and no write default",
 						name_from_lake(source->name)),
-				 errhint("Declare a column for it.")));
+				 errhint("Add the column to the foreign table.")));
 }
 
 RowWriter *
@@ -148,7 +158,7 @@ row_writer_create(MemoryContext context, const LakeRelation *relation,
 	MemoryContext caller = MemoryContextSwitchTo(context);
 	RowWriter  *writer = palloc0(sizeof *writer);
 
-	writer->work = AllocSetContextCreate(context, "lake row writer",
+	writer->row_context = AllocSetContextCreate(context, "lake row writer",
 										 ALLOCSET_SMALL_SIZES);
 	writer->field_count = schema->field_count;
 	writer->fields = palloc0(sizeof *writer->fields *
@@ -168,7 +178,7 @@ row_writer_create(MemoryContext context, const LakeRelation *relation,
 	for (int i = 0; i < schema->field_count; i++)
 	{
 		if (writer->fields[i].attribute < 0)
-			set_absent(&writer->fields[i], &schema->fields[i]);
+			set_default(&writer->fields[i], &schema->fields[i]);
 	}
 	MemoryContextSwitchTo(caller);
 	return writer;
@@ -177,14 +187,15 @@ row_writer_create(MemoryContext context, const LakeRelation *relation,
 /* ---- rows ---- */
 
 static void
-put_absent(const RowField *field, VectorBuilder *out)
+append_default(const RowField *field, VectorBuilder *out)
 {
-	if (field->absent == NULL)
+	if (field->default_value == NULL)
 		vector_append_null(out);
 	else
-		vector_append_copy(out, field->absent, 0);
+		vector_append_copy(out, field->default_value, 0);
 }
 
+/* Raises an error unless all metadata columns of the row are NULL. */
 static void
 check_reserved(const RowWriter *writer, const TupleTableSlot *slot)
 {
@@ -195,7 +206,7 @@ check_reserved(const RowWriter *writer, const TupleTableSlot *slot)
 	}
 }
 
-/* an error leaves an incomplete row behind, which goes when the next one comes */
+/* An error leaves an incomplete row, which the next call discards. */
 void
 row_writer_append(RowWriter *writer, RowBuffer *rows, TupleTableSlot *slot)
 {
@@ -206,8 +217,8 @@ row_writer_append(RowWriter *writer, RowBuffer *rows, TupleTableSlot *slot)
 	slot_getallattrs(slot);
 	values = slot->tts_values;
 	nulls = slot->tts_isnull;
-	MemoryContextReset(writer->work);
-	caller = MemoryContextSwitchTo(writer->work);
+	MemoryContextReset(writer->row_context);
+	caller = MemoryContextSwitchTo(writer->row_context);
 	if (unlikely(writer->reserved_count > 0))
 		check_reserved(writer, slot);
 	row_buffer_cancel_row(rows);
@@ -220,7 +231,7 @@ row_writer_append(RowWriter *writer, RowBuffer *rows, TupleTableSlot *slot)
 			datum_writer_put(field->datum, values[field->attribute],
 							 nulls[field->attribute], out);
 		else
-			put_absent(field, out);
+			append_default(field, out);
 	}
 	row_buffer_end_row(rows);
 	MemoryContextSwitchTo(caller);

@@ -1,6 +1,5 @@
 /*
- * Slots to rows in memory: where each field of a table gets its value from, and
- * what it may be.
+ * Appending tuples to a columnar row buffer.
  */
 #ifndef LAKE_ROW_WRITER_H
 #define LAKE_ROW_WRITER_H
@@ -14,11 +13,13 @@
 typedef struct RowWriter RowWriter;
 
 /*
- * For rows of the schema of which the relation's columns are given by slots and
- * the others get their write default or NULL.  columns: attribute numbers to
- * take from slots, NULL: all, of which those with reserved fields must be NULL.
- * Throws 0A000, naming the column, when one cannot
- * be written; 23502 when a required field is in no column and has no default.
+ * Creates a writer, allocated in context, for rows of the given schema.
+ * columns is the set of attribute numbers to take from each slot; other
+ * fields get their write default or NULL.  If columns is NULL, all attributes
+ * are used, and metadata columns must be null.
+ *
+ * Raises an error if a column cannot be written, or if a required field has
+ * neither a column nor a default.
  */
 extern RowWriter *row_writer_create(MemoryContext context,
 									const LakeRelation *relation,
@@ -26,8 +27,9 @@ extern RowWriter *row_writer_create(MemoryContext context,
 									const Bitmapset *columns);
 
 /*
- * Appends the slot's row, complete; an error leaves rows as they were.  Throws
- * 23502, 22003, 22008, 22021 and so on, naming the column.
+ * Copies the slot's row into the buffer.  Raises an error that names the
+ * column if a value cannot be stored in its field; no row is added in that
+ * case.
  */
 extern void row_writer_append(RowWriter *writer, RowBuffer *rows,
 							  TupleTableSlot *slot);

@@ -1,15 +1,15 @@
 /*
- * Updated rows keep what was not assigned, to the bit.
+ * Building the new row versions for UPDATE.
  *
- * An UPDATE hands over the numbers of rows and the values of assigned columns
- * alone.  Whole rows are put together later, by source file and position: all
- * other columns, those that no foreign table declares among them, are copied as
- * vectors and never become Datums.  The same goes for struct fields that an
- * assigned column's composite type does not declare.
+ * The executor supplies only a row number and the values of the assigned
+ * columns.  Complete rows are assembled later, in file and position order.
+ * The other columns are copied from the source without conversion to Datums,
+ * which preserves them exactly even if the foreign table does not declare
+ * them.  So are struct fields that an assigned column's composite type omits.
  *
- * Rows that wait are a batch.  It is completed when the statement ends, when a
- * nested command uses the table, or when it has grown large.  In each case its
- * rows count as added by the command that updated them.
+ * Queued updates form a batch, which is flushed when the statement ends, when
+ * a nested command uses the table, or when it grows too large.  In each case
+ * its rows count as inserted by the command that updated them.
  */
 #include "postgres.h"
 
@@ -42,49 +42,48 @@
 #include "types/type.h"
 #include "types/vector.h"
 
-/* rows and bytes of values that wait at most */
+/* A batch is flushed when it reaches this many rows or bytes. */
 #define BATCH_ROWS		(1 << 20)
 #define BATCH_BYTES		((Size) 32 << 20)
 
-/* a row that waits, and which of the values are its */
-typedef struct CarriedRow
+/* A queued update */
+typedef struct QueuedRow
 {
 	RowNumber	number;
-	uint64		value;			/* row of the values */
-} CarriedRow;
+	uint64		value;			/* row index in the batch's values */
+} QueuedRow;
 
-/* which columns of a table an UPDATE gives */
-typedef struct CarryColumns
+/* The columns that an UPDATE assigns */
+typedef struct AssignedColumns
 {
-	LakeSchema	schema;			/* of the assigned fields */
-	int		   *sources;		/* by field of the whole rows: the assigned
-								 * one's number, -1: kept */
-} CarryColumns;
+	LakeSchema	schema;			/* only the assigned fields */
+	int		   *sources;		/* per table field: index in schema, or -1 */
+} AssignedColumns;
 
 /*
- * A batch is completed before its statement ends.  If a nested subtransaction
- * completes it and then rolls back, it is done again.
+ * A batch of queued updates.  If a nested subtransaction flushes it and then
+ * rolls back, it is flushed again.
  */
-typedef struct CarryBatch
+typedef struct UpdateBatch
 {
 	PendingTable *table;
-	MemoryContext context;		/* of all that follows */
-	SubTransactionId subtransaction;	/* that updated the rows */
-	bool		is_closed;		/* no row is added any more */
-	bool		is_done;		/* for good: context is gone */
-	CarryColumns *columns;
+	MemoryContext context;		/* holds values, rows and changed */
+	SubTransactionId subtransaction;	/* where the rows were updated */
+	bool		is_closed;		/* no more rows can be added */
+	bool		is_done;		/* flushed permanently; context is deleted */
+	AssignedColumns *columns;
 	RowBuffer  *values;
 	uint64		count;
-	uint64		room;
-	CarriedRow *rows;
-	bool	   *changed;		/* of each row, by assigned field; NULL: all */
-} CarryBatch;
+	uint64		capacity;
+	QueuedRow *rows;
+	bool	   *changed;		/* by row and assigned field; NULL means all */
+} UpdateBatch;
 
-/* a column that only a trigger may have changed */
+/* An unassigned column that a BEFORE trigger might change */
 typedef struct WatchedColumn
 {
 	int			attribute;		/* index in slots */
-	int			field;			/* assigned one; -1: it cannot be written */
+	int			field;			/* assigned field index, or -1 if read-only */
 	bool		by_value;
 	int16		length;
 	const char *name;
@@ -93,52 +92,54 @@ typedef struct WatchedColumn
 struct RowUpdater
 {
 	PendingTable *table;
-	const LakeSchema *schema;	/* of whole rows */
-	CarryColumns *columns;
+	const LakeSchema *schema;	/* schema of complete rows */
+	AssignedColumns *columns;
 	RowWriter  *writer;
-	int			watched_count;	/* 0: no trigger */
+	int			watched_count;	/* 0 if there is no trigger */
 	WatchedColumn *watched;
-	CarryBatch *batch;			/* NULL: none yet */
+	UpdateBatch *batch;			/* current batch, or NULL */
 };
 
-/* ---- doing a batch ---- */
+/* ---- flushing a batch ---- */
 
-/* what is read and written while a batch is done */
-typedef struct CarryRun
+/* Working state for flushing a batch */
+typedef struct FlushState
 {
-	CarryBatch *batch;
+	UpdateBatch *batch;
 	const LakeSchema *schema;
 	LakeArena  *arena;
 	TaskReader *reader;
-	const LakeVector **kept;	/* by field, of the reader's batch */
-	/* values [first_value, end_value) */
+	const LakeVector **old_values;	/* the reader's vectors, by field */
+	/* Vectors for the rows [first_value, end_value) of batch->values */
 	uint64		first_value;
 	uint64		end_value;
-	const LakeVector *const *given;
-	RowBuffer  *whole;			/* rows that come from memory pass here */
-} CarryRun;
+	const LakeVector *const *new_values;
+	RowBuffer  *scratch;			/* new versions of buffered rows */
+} FlushState;
 
 static int
 compare_rows(const void *a, const void *b)
 {
-	const CarriedRow *left = a;
-	const CarriedRow *right = b;
+	const QueuedRow *left = a;
+	const QueuedRow *right = b;
 
 	return left->number < right->number ? -1 : left->number > right->number;
 }
 
+/* Ensures that run->new_values covers the given row of batch->values. */
 static void
-load_values(CarryRun *run, uint64 value)
+load_values(FlushState *run, uint64 value)
 {
 	if (value >= run->first_value && value < run->end_value)
 		return;
 	run->first_value = value;
 	run->end_value = value + row_buffer_batch(run->batch->values, value,
-											  &run->given);
+											  &run->new_values);
 }
 
+/* Does the row have a new value for the assigned field numbered source? */
 static bool
-is_given(const CarryBatch *batch, const CarriedRow *row, int source)
+has_new_value(const UpdateBatch *batch, const QueuedRow *row, int source)
 {
 	return source >= 0 &&
 		(batch->changed == NULL ||
@@ -148,29 +149,30 @@ is_given(const CarryBatch *batch, const CarriedRow *row, int source)
 
 /* Does any row of the batch keep some of its old value of this field? */
 static bool
-needs_old_value(const CarryRun *run, int field)
+needs_old_value(const FlushState *run, int field)
 {
-	const CarryColumns *columns = run->batch->columns;
+	const AssignedColumns *columns = run->batch->columns;
 	int			source = columns->sources[field];
 
 	return source < 0 || run->batch->changed != NULL ||
 		columns->schema.fields[source].type != run->schema->fields[field].type;
 }
 
+/* Appends a new value, merged with the old value's undeclared fields. */
 static void
-put_given(const CarryRun *run, VectorBuilder *builder, int field,
-		  const CarriedRow *row, uint32 position)
+append_new_value(const FlushState *run, VectorBuilder *builder, int field,
+		  const QueuedRow *row, uint32 position)
 {
-	const CarryColumns *columns = run->batch->columns;
+	const AssignedColumns *columns = run->batch->columns;
 	const LakeField *column = &run->schema->fields[field];
 	int			source = columns->sources[field];
-	VectorCell	old = {column->type, run->kept[field], position};
-	VectorCell	given = {
-		columns->schema.fields[source].type, run->given[source],
+	VectorCell	old = {column->type, run->old_values[field], position};
+	VectorCell	assigned = {
+		columns->schema.fields[source].type, run->new_values[source],
 		(uint32) (row->value - run->first_value)
 	};
 	const LakeField *hidden;
-	MergeResult result = vector_append_merged(builder, old, given, &hidden);
+	MergeResult result = vector_append_merged(builder, old, assigned, &hidden);
 
 	if (result == MERGE_AMBIGUOUS)
 		ereport(ERROR,
@@ -189,10 +191,15 @@ put_given(const CarryRun *run, VectorBuilder *builder, int field,
 				 errhint("Add the field to the composite type.")));
 }
 
+/*
+ * Appends a complete new row. position is the old row's index in the reader's
+ * batch.  The row lineage sequence number is set to NULL, so that it is
+ * inherited from the commit.
+ */
 static void
-put_row(CarryRun *run, RowBuffer *out, const CarriedRow *row, uint32 position)
+append_row(FlushState *run, RowBuffer *out, const QueuedRow *row, uint32 position)
 {
-	CarryBatch *batch = run->batch;
+	UpdateBatch *batch = run->batch;
 
 	load_values(run, row->value);
 	for (int i = 0; i < run->schema->field_count; i++)
@@ -200,26 +207,30 @@ put_row(CarryRun *run, RowBuffer *out, const CarriedRow *row, uint32 position)
 		VectorBuilder *builder = row_buffer_column(out, i);
 		int			source = batch->columns->sources[i];
 
-		if (is_given(batch, row, source))
-			put_given(run, builder, i, row, position);
+		if (has_new_value(batch, row, source))
+			append_new_value(run, builder, i, row, position);
 		else if (run->schema->fields[i].id == LAKE_FIELD_SEQUENCE)
 			vector_append_null(builder);
 		else
-			vector_append_copy(builder, run->kept[i], position);
+			vector_append_copy(builder, run->old_values[i], position);
 	}
 	row_buffer_end_row(out);
 }
 
-/* whole rows join the others; source and goal may be one store otherwise */
+/*
+ * Moves rows from the scratch buffer to the table's pending rows.  They
+ * cannot be written there directly while that buffer is also the source,
+ * because growing it would move the vectors being read.
+ */
 static void
-move_rows(CarryRun *run)
+move_rows(FlushState *run)
 {
 	PendingTable *table = run->batch->table;
 	uint64		row = 0;
 	const LakeVector *const *columns;
 	uint32		count;
 
-	while ((count = row_buffer_batch(run->whole, row, &columns)) > 0)
+	while ((count = row_buffer_batch(run->scratch, row, &columns)) > 0)
 	{
 		for (uint32 i = 0; i < count; i++)
 		{
@@ -233,12 +244,15 @@ move_rows(CarryRun *run)
 		}
 		row += count;
 	}
-	row_buffer_truncate(run->whole, 0);
+	row_buffer_truncate(run->scratch, 0);
 }
 
-/* the rows that a task has been begun for, whose first row has this number */
+/*
+ * Writes the new versions of count rows from the source on which the reader
+ * has been started. first is the row number of the source's position 0.
+ */
 static void
-carry_task(CarryRun *run, const CarriedRow *rows, uint64 count,
+rewrite_rows(FlushState *run, const QueuedRow *rows, uint64 count,
 		   RowNumber first, bool in_memory)
 {
 	PendingTable *table = run->batch->table;
@@ -252,18 +266,18 @@ carry_task(CarryRun *run, const CarriedRow *rows, uint64 count,
 	while (task_reader_next(run->reader, &batch))
 	{
 		for (int i = 0; i < run->schema->field_count; i++)
-			run->kept[i] = needs_old_value(run, i) ?
+			run->old_values[i] = needs_old_value(run, i) ?
 				task_reader_column(run->reader, i) : NULL;
 		for (uint32 i = 0; i < batch.selected_count; i++)
 		{
 			uint32		position = batch.selection[i];
-			RowBuffer  *out = in_memory ? run->whole : pending_rows(table);
+			RowBuffer  *out = in_memory ? run->scratch : pending_rows(table);
 
 			if (done >= count || rows[done].number !=
 				first + (uint64) batch.first_position + position)
-				elog(ERROR, "a row to be updated is not where it was");
+				elog(ERROR, "unexpected position of row to be updated");
 			row_buffer_cancel_row(out);
-			put_row(run, out, &rows[done++], position);
+			append_row(run, out, &rows[done++], position);
 			if (!in_memory)
 				pending_row_added(table);
 		}
@@ -271,13 +285,16 @@ carry_task(CarryRun *run, const CarriedRow *rows, uint64 count,
 			move_rows(run);
 	}
 	if (done < count)
-		elog(ERROR, "%llu rows to be updated are not where they were",
+		elog(ERROR, "could not find %llu rows to be updated",
 			 (unsigned long long) (count - done));
 }
 
-/* how many of the rows are of the same file, or in memory */
+/*
+ * Counts the consecutive updates, from index "first", that belong to file, or
+ * to the buffered rows if file is NULL.
+ */
 static uint64
-count_neighbours(const CarryBatch *batch, uint64 first,
+count_same_source(const UpdateBatch *batch, uint64 first,
 				 const PendingFile *file)
 {
 	uint64		end = first + 1;
@@ -289,8 +306,9 @@ count_neighbours(const CarryBatch *batch, uint64 first,
 	return end - first;
 }
 
+/* Initializes the working state in a new arena, which the caller destroys. */
 static void
-begin_run(CarryRun *run, CarryBatch *batch)
+begin_flush(FlushState *run, UpdateBatch *batch)
 {
 	PendingTable *table = batch->table;
 	const LakeField **fields;
@@ -299,32 +317,33 @@ begin_run(CarryRun *run, CarryBatch *batch)
 	memset(run, 0, sizeof *run);
 	run->batch = batch;
 	run->arena = lake_arena_create(lake_arena_of(batch->context),
-								   "lake carry");
+								   "lake update flush");
 	run->schema = row_buffer_schema(pending_rows(table));
 	count = run->schema->field_count;
 	fields = lake_alloc_array(run->arena, count + 1, sizeof *fields);
 	for (int i = 0; i < count; i++)
 		fields[i] = &run->schema->fields[i];
-	run->kept = lake_alloc_array(run->arena, count + 1, sizeof *run->kept);
+	run->old_values = lake_alloc_array(run->arena, count + 1, sizeof *run->old_values);
 	run->reader = scan_rewriter_create(run->arena, table->relation, fields,
 									   count);
-	run->whole = row_buffer_create(run->arena, run->schema);
+	run->scratch = row_buffer_create(run->arena, run->schema);
 }
 
+/* Writes the new versions of all rows of a batch, one source at a time. */
 static void
-do_batch(CarryBatch *batch)
+rewrite_batch(UpdateBatch *batch)
 {
-	CarryRun	run;
+	FlushState	run;
 	ScanTask	task;
 	uint64		row = 0;
 
-	begin_run(&run, batch);
+	begin_flush(&run, batch);
 	qsort(batch->rows, batch->count, sizeof *batch->rows, compare_rows);
 	while (row < batch->count)
 	{
 		const PendingFile *file = pending_file_of(batch->table,
 												  batch->rows[row].number);
-		uint64		count = count_neighbours(batch, row, file);
+		uint64		count = count_same_source(batch, row, file);
 
 		if (file == NULL)
 			task_reader_begin_rows(run.reader, pending_rows(batch->table),
@@ -338,7 +357,7 @@ do_batch(CarryBatch *batch)
 			task.delete_count = 0;
 			task_reader_begin(run.reader, &task);
 		}
-		carry_task(&run, batch->rows + row, count,
+		rewrite_rows(&run, batch->rows + row, count,
 				   file == NULL ? PENDING_FIRST_ROW : file->first,
 				   file == NULL);
 		row += count;
@@ -346,21 +365,21 @@ do_batch(CarryBatch *batch)
 	lake_arena_destroy(run.arena);
 }
 
-/* pending_defer's */
+/* Flushes a batch. This is also the callback for pending_defer(). */
 static void
-run_batch(void *arg)
+flush_batch(void *arg)
 {
-	CarryBatch *batch = arg;
-	LakeErrorContext frame;
+	UpdateBatch *batch = arg;
+	LakeErrorContext errctx;
 
 	if (batch->is_done)
 		return;
 	batch->is_closed = true;
-	lake_context_push(&frame, "carrying over updated rows of",
+	lake_context_push(&errctx, "writing updated rows of",
 					  batch->table->relation->name);
-	do_batch(batch);
-	lake_context_pop(&frame);
-	/* another subtransaction could still take it back alone */
+	rewrite_batch(batch);
+	lake_context_pop(&errctx);
+	/* Keep the batch if the flush could be rolled back without the UPDATE. */
 	if (GetCurrentSubTransactionId() != batch->subtransaction &&
 		GetCurrentTransactionNestLevel() > 1)
 		return;
@@ -368,51 +387,53 @@ run_batch(void *arg)
 	MemoryContextDelete(batch->context);
 }
 
-/* ---- filling it ---- */
+/* ---- queuing updates ---- */
 
-static CarryBatch *
-begin_batch(RowUpdater *carry)
+/* Creates a batch and registers it to be flushed with the pending rows. */
+static UpdateBatch *
+begin_batch(RowUpdater *updater)
 {
 	MemoryContext caller = MemoryContextSwitchTo(CurTransactionContext);
-	CarryBatch *batch = palloc0(sizeof *batch);
+	UpdateBatch *batch = palloc0(sizeof *batch);
 
-	batch->table = carry->table;
+	batch->table = updater->table;
 	batch->subtransaction = GetCurrentSubTransactionId();
 	batch->context = AllocSetContextCreate(CurTransactionContext,
 										   "lake updates",
 										   ALLOCSET_DEFAULT_SIZES);
 	MemoryContextSwitchTo(batch->context);
-	batch->columns = carry->columns;
+	batch->columns = updater->columns;
 	batch->values = row_buffer_create(lake_arena_of(batch->context),
 									  &batch->columns->schema);
 	MemoryContextSwitchTo(caller);
-	pending_defer(carry->table, run_batch, batch);
+	pending_defer(updater->table, flush_batch, batch);
 	return batch;
 }
 
+/* Enlarges the per-row arrays of a batch. */
 static void
-grow(CarryBatch *batch, bool has_flags)
+grow(UpdateBatch *batch, bool has_flags)
 {
-	uint64		room = Max(batch->room * 2, 64);
-	Size		flags = room * batch->columns->schema.field_count;
+	uint64		capacity = Max(batch->capacity * 2, 64);
+	Size		flags = capacity * batch->columns->schema.field_count;
 
-	if (batch->room == 0)
+	if (batch->capacity == 0)
 	{
 		batch->rows = MemoryContextAllocHuge(batch->context,
-											 room * sizeof *batch->rows);
+											 capacity * sizeof *batch->rows);
 		if (has_flags)
 			batch->changed = MemoryContextAllocHuge(batch->context, flags);
 	}
 	else
 	{
-		batch->rows = repalloc_huge(batch->rows, room * sizeof *batch->rows);
+		batch->rows = repalloc_huge(batch->rows, capacity * sizeof *batch->rows);
 		if (has_flags)
 			batch->changed = repalloc_huge(batch->changed, flags);
 	}
-	batch->room = room;
+	batch->capacity = capacity;
 }
 
-/* does a column of the new row differ from the old one's? */
+/* Does the column differ between the old and the new row? */
 static bool
 has_changed(const WatchedColumn *column, const TupleTableSlot *slot,
 			const TupleTableSlot *old_slot)
@@ -425,16 +446,20 @@ has_changed(const WatchedColumn *column, const TupleTableSlot *slot,
 						   column->by_value, column->length);
 }
 
+/*
+ * Sets changed[] for the fields that the statement assigns or a trigger has
+ * modified.  Raises an error if a trigger has modified a read-only column.
+ */
 static void
-mark_changes(const RowUpdater *carry, TupleTableSlot *slot,
+mark_changes(const RowUpdater *updater, TupleTableSlot *slot,
 			 TupleTableSlot *old_slot, bool *changed)
 {
 	slot_getallattrs(slot);
 	slot_getallattrs(old_slot);
-	memset(changed, true, carry->columns->schema.field_count);
-	for (int i = 0; i < carry->watched_count; i++)
+	memset(changed, true, updater->columns->schema.field_count);
+	for (int i = 0; i < updater->watched_count; i++)
 	{
-		const WatchedColumn *column = &carry->watched[i];
+		const WatchedColumn *column = &updater->watched[i];
 		bool		differs = has_changed(column, slot, old_slot);
 
 		if (column->field >= 0)
@@ -448,43 +473,43 @@ mark_changes(const RowUpdater *carry, TupleTableSlot *slot,
 }
 
 void
-row_updater_add(RowUpdater *carry, RowNumber number, TupleTableSlot *slot,
+row_updater_add(RowUpdater *updater, RowNumber number, TupleTableSlot *slot,
 				TupleTableSlot *old_slot)
 {
-	CarryBatch *batch = carry->batch;
+	UpdateBatch *batch = updater->batch;
 
 	if (batch == NULL || batch->is_closed)
-		batch = carry->batch = begin_batch(carry);
-	if (batch->count == batch->room)
-		grow(batch, carry->watched_count > 0);
-	if (carry->watched_count > 0)
-		mark_changes(carry, slot, old_slot, batch->changed +
-					 batch->count * carry->columns->schema.field_count);
-	row_writer_append(carry->writer, batch->values, slot);
-	partition_check_last_row(pending_write_options(carry->table)->spec,
+		batch = updater->batch = begin_batch(updater);
+	if (batch->count == batch->capacity)
+		grow(batch, updater->watched_count > 0);
+	if (updater->watched_count > 0)
+		mark_changes(updater, slot, old_slot, batch->changed +
+					 batch->count * updater->columns->schema.field_count);
+	row_writer_append(updater->writer, batch->values, slot);
+	partition_check_last_row(pending_write_options(updater->table)->spec,
 							 batch->values);
 	batch->rows[batch->count].number = number;
 	batch->rows[batch->count].value = batch->count;
 	batch->count++;
 	if (batch->count >= BATCH_ROWS ||
 		row_buffer_size(batch->values) >= BATCH_BYTES)
-		run_batch(batch);
+		flush_batch(batch);
 }
 
 /* ---- creation ---- */
 
-/* may a trigger change the column? */
+/* Could a trigger's change to this column be written? */
 static bool
-can_change(const RowUpdater *carry, const LakeColumn *column)
+can_change(const RowUpdater *updater, const LakeColumn *column)
 {
 	return column->field->id <= LAKE_MAX_USER_FIELD_ID &&
-		binding_field_index(carry->schema, column->field->id) >= 0 &&
+		binding_field_index(updater->schema, column->field->id) >= 0 &&
 		typemap_is_writable(column->field->type, column->type_oid,
 							column->typmod) &&
 		row_writer_declared_type(column->field->type, column->type_oid) != NULL;
 }
 
-/* the part of a field that an assignment to the column replaces */
+/* Returns the part of a field that an assignment to the column replaces. */
 static LakeField
 assigned_field(LakeField field, const LakeColumn *column)
 {
@@ -497,12 +522,13 @@ assigned_field(LakeField field, const LakeColumn *column)
 	return field;
 }
 
-static CarryColumns *
-choose_columns(const RowUpdater *carry, const LakeRelation *relation,
+/* Builds the schema of the assigned fields and its mapping to the table. */
+static AssignedColumns *
+choose_columns(const RowUpdater *updater, const LakeRelation *relation,
 			   const Bitmapset *attnums)
 {
-	CarryColumns *columns = palloc0(sizeof *columns);
-	int			count = carry->schema->field_count;
+	AssignedColumns *columns = palloc0(sizeof *columns);
+	int			count = updater->schema->field_count;
 
 	columns->sources = palloc(sizeof(int) * (count + 1));
 	columns->schema.fields = palloc0(sizeof(LakeField) * (count + 1));
@@ -516,38 +542,39 @@ choose_columns(const RowUpdater *carry, const LakeRelation *relation,
 		if (column->field == NULL ||
 			!bms_is_member(column->attnum, attnums))
 			continue;
-		field = binding_field_index(carry->schema, column->field->id);
-		/* the row writer says what is wrong with others */
+		field = binding_field_index(updater->schema, column->field->id);
+		/* row_writer_create() reports missing and duplicate fields. */
 		if (field < 0 || columns->sources[field] >= 0)
 			continue;
 		columns->sources[field] = columns->schema.field_count;
 		columns->schema.fields[columns->schema.field_count++] =
-			assigned_field(carry->schema->fields[field], column);
+			assigned_field(updater->schema->fields[field], column);
 	}
 	return columns;
 }
 
+/* Lists the unassigned columns, to be compared after triggers have run. */
 static void
-watch_columns(RowUpdater *carry, const LakeRelation *relation,
+watch_columns(RowUpdater *updater, const LakeRelation *relation,
 			  const Bitmapset *assigned)
 {
-	carry->watched = palloc0(sizeof *carry->watched *
+	updater->watched = palloc0(sizeof *updater->watched *
 							 (relation->column_count + 1));
 	for (int i = 0; i < relation->column_count; i++)
 	{
 		const LakeColumn *column = &relation->columns[i];
-		WatchedColumn *watched = &carry->watched[carry->watched_count];
+		WatchedColumn *watched = &updater->watched[updater->watched_count];
 
 		if (column->field == NULL || bms_is_member(column->attnum, assigned))
 			continue;
 		watched->attribute = i;
 		watched->name = column->name;
-		watched->field = can_change(carry, column) ?
-			carry->columns->sources[binding_field_index(carry->schema,
+		watched->field = can_change(updater, column) ?
+			updater->columns->sources[binding_field_index(updater->schema,
 												column->field->id)] : -1;
 		get_typlenbyval(column->type_oid, &watched->length,
 						&watched->by_value);
-		carry->watched_count++;
+		updater->watched_count++;
 	}
 }
 
@@ -555,22 +582,22 @@ RowUpdater *
 row_updater_create(PendingTable *table, const LakeRelation *relation,
 				   const Bitmapset *assigned, bool has_trigger)
 {
-	RowUpdater *carry = palloc0(sizeof *carry);
+	RowUpdater *updater = palloc0(sizeof *updater);
 	Bitmapset  *attnums = bms_copy(assigned);
 
-	carry->table = table;
-	carry->schema = row_buffer_schema(pending_rows(table));
+	updater->table = table;
+	updater->schema = row_buffer_schema(pending_rows(table));
 	for (int i = 0; has_trigger && i < relation->column_count; i++)
 	{
 		const LakeColumn *column = &relation->columns[i];
 
-		if (column->field != NULL && can_change(carry, column))
+		if (column->field != NULL && can_change(updater, column))
 			attnums = bms_add_member(attnums, column->attnum);
 	}
-	carry->columns = choose_columns(carry, relation, attnums);
-	carry->writer = row_writer_create(CurrentMemoryContext, relation,
-									  &carry->columns->schema, attnums);
+	updater->columns = choose_columns(updater, relation, attnums);
+	updater->writer = row_writer_create(CurrentMemoryContext, relation,
+									  &updater->columns->schema, attnums);
 	if (has_trigger)
-		watch_columns(carry, relation, assigned);
-	return carry;
+		watch_columns(updater, relation, assigned);
+	return updater;
 }

@@ -1,5 +1,5 @@
 /*
- * Updated rows keep what was not assigned, to the bit.
+ * Building the new row versions for UPDATE, preserving unassigned columns.
  */
 #ifndef LAKE_UPDATE_ROWS_H
 #define LAKE_UPDATE_ROWS_H
@@ -9,22 +9,24 @@
 #include "pg/pending/pending_table.h"
 #include "pg/relation/relation.h"
 
-/* an UPDATE of a table; lives as long as the statement */
+/* State of one UPDATE statement for one table */
 typedef struct RowUpdater RowUpdater;
 
 /*
- * assigned: attribute numbers of the columns that the statement gives values;
- * has_trigger: a trigger may give some to others.  In the current memory
- * context.  Throws as row_writer_create does.
+ * Creates an updater in the current memory context, which must last until the
+ * statement ends. assigned is the set of attribute numbers that the statement
+ * assigns. has_trigger indicates that a BEFORE ROW trigger might change
+ * others.  Raises an error if an assigned column cannot be written.
  */
 extern RowUpdater *row_updater_create(PendingTable *table, const LakeRelation *relation,
 									  const Bitmapset *assigned, bool has_trigger);
 
 /*
- * Adds a row that takes the place of one that has just been deleted by its
- * number.  old_slot has that one's columns, for triggers.
+ * Queues slot as the new version of the row with the given number, which the
+ * caller has already deleted.  The values are copied. old_slot holds the old
+ * version, and is used only to detect changes by triggers.
  */
-extern void row_updater_add(RowUpdater *carry, RowNumber number, TupleTableSlot *slot,
+extern void row_updater_add(RowUpdater *updater, RowNumber number, TupleTableSlot *slot,
 							TupleTableSlot *old_slot);
 
 #endif							/* LAKE_UPDATE_ROWS_H */

@@ -1,5 +1,5 @@
 /*
- * The outer rows of a scan that executes the join of lake.changes.
+ * Reading the outer plan of a changelog join; see planner/changelog_join.c.
  */
 #include "postgres.h"
 
@@ -79,7 +79,6 @@ scan_feed_fill(const ScanFeed *feed, TupleTableSlot *slot, int natts)
 	}
 }
 
-/* the table with its columns in the order of the scan's rows, for quals */
 const LakeRelation *
 scan_feed_relation(const LakeScan *scan)
 {

@@ -1,5 +1,5 @@
 /*
- * The outer rows of a scan that executes the join of lake.changes.
+ * Reading the outer plan of a changelog join.
  */
 #ifndef LAKE_CHANGELOG_INPUT_H
 #define LAKE_CHANGELOG_INPUT_H
@@ -8,36 +8,50 @@
 #include "pg/relation/relation.h"
 
 /*
- * The rows of the node below, each with a part for the scan to read, and columns
- * to be shown beside those of the table.
+ * Each outer row supplies a ChangePart for the scan to read, and the values
+ * of columns such as _change_type to return with every row of that part.
  */
 typedef struct ScanFeed
 {
 	PlanState  *outer;
-	TupleTableSlot *row;		/* NULL: none yet, or no more */
+	TupleTableSlot *row;		/* current outer row, or NULL */
 	Oid			relid;			/* the foreign table */
-	int			part;			/* the part's column */
+	int			part;			/* outer column number of the ChangePart */
 	int			count;
-	int		   *attributes;		/* of the scan's rows, by index, ascending */
-	int		   *columns;		/* of the outer rows, that they show */
+	int		   *attributes;		/* ascending indexes in the scan slot */
+	int		   *columns;		/* corresponding indexes in the outer row */
 } ScanFeed;
 
-/* columns: LAKE_PRIVATE_FEED; attnums: LAKE_PRIVATE_ATTNUMS */
+/*
+ * Sets up scan->feed in the current memory context. columns and attnums are
+ * the plan's LAKE_PRIVATE_FEED and LAKE_PRIVATE_ATTNUMS.
+ */
 extern void scan_feed_begin(LakeScan *scan, Oid relid, const List *columns,
 							const List *attnums);
 
-/* the next row, whose part scan_open takes then; false after the last */
+/*
+ * Fetches the next outer row, whose part takes effect at the next
+ * scan_open().  Returns false at the end.
+ */
 extern bool scan_feed_next(LakeScan *scan);
 
+/* Discards the current outer row. The executor rescans the outer plan. */
 extern void scan_feed_rewind(ScanFeed *feed);
 
+/* Returns the ChangePart in the current outer row, without copying it. */
 extern Datum scan_feed_part(const ScanFeed *feed, bool *is_null);
 
-/* sets those of a slot's first natts attributes that are not valid yet */
+/*
+ * Copies the outer columns into those of the slot's first natts attributes
+ * that are not yet valid.  The values still belong to the outer row.
+ */
 extern void scan_feed_fill(const ScanFeed *feed, TupleTableSlot *slot,
 						   int natts);
 
-/* the relation as the quals of the plan see it, whose varno is INDEX_VAR */
+/*
+ * Returns a palloc'd shallow copy of the relation with its columns in scan
+ * tuple order, to match the INDEX_VAR references in the plan's quals.
+ */
 extern const LakeRelation *scan_feed_relation(const LakeScan *scan);
 
 #endif							/* LAKE_CHANGELOG_INPUT_H */

@@ -1,13 +1,15 @@
 /*
- * Comparing the rows that a snapshot has removed with those that it has added.
+ * Matching the rows that a snapshot removed with the rows that it added.
  *
- * What is written anew has the same rows again, mostly in the same order.  Both
- * sides are therefore read at the same pace, and rows wait for their equals in
- * a table of digests, which stays small.  Where it does not, its rows go to a
- * sort, which may go to disk.
+ * A rewritten file contains mostly the same rows in the same order, and these
+ * must not be reported as changes.  We read both sides at the same rate and
+ * keep the digests of unmatched rows in a hash table, which normally stays
+ * small.  If it fills up, its entries are spilled to a tuplesort.  A second
+ * pass matches the remaining rows on their identifier columns to detect
+ * updates.
  *
- * What is left are positions, so that the scan reads those rows alone, and of
- * them the columns that the query wants.
+ * The result is a bitmap of positions for each file, so that the scan reads
+ * only the changed rows and the columns that the query needs.
  */
 #include "postgres.h"
 
@@ -34,7 +36,7 @@
 #include "types/type.h"
 #include "types/vector.h"
 
-/* rows that wait in the sort */
+/* Columns of the tuplesort: a row's digest and its location */
 enum
 {
 	SORT_LOW = 1,
@@ -44,23 +46,23 @@ enum
 	SORT_COLUMNS = SORT_POSITION
 };
 
-/* the files of one side, gone or added ones */
+/* Read state of one side: 0 for removed rows, 1 for added rows */
 typedef struct MatchSide
 {
 	TaskReader *reader;
 	TaskDifference *difference;
 	int			next_source;
-	int			source;			/* that is being read; -1: none */
+	int			source;			/* source being read, or -1 */
 	LakeBatch	batch;
-	uint64		rows;			/* that were read */
+	uint64		rows;			/* rows read so far */
 	bool		is_done;
 } MatchSide;
 
-/* one look at the rows, by some of their columns */
+/* One pass over both sides, comparing either all or the identifier columns */
 typedef struct MatchPass
 {
 	ChangeMatching *matching;
-	bool		by_identifier;	/* of the rows that the first pass left */
+	bool		by_identifier;	/* is this the second pass? */
 	int			field_count;
 	const LakeField **fields;
 	const LakeVector **vectors;
@@ -68,14 +70,15 @@ typedef struct MatchPass
 	RowDigest	digests[BATCH_MAX_ROWS];
 	RowMatch   *waiting;
 	MatchSide	sides[2];
-	Tuplesortstate *sort;		/* NULL while there is room */
+	Tuplesortstate *sort;		/* NULL until the hash table overflows */
 	TupleTableSlot *slot;
-	LakeBitmap **found;			/* rows with an equal, of each source */
-	LakeBitmap **left;			/* without one */
+	LakeBitmap **matched;			/* matched rows, by source */
+	LakeBitmap **unmatched;			/* unmatched rows, by source */
 } MatchPass;
 
 /* ---- results ---- */
 
+/* Adds a position to a result bitmap, creating it if necessary. */
 static void
 add_position(const MatchPass *pass, LakeBitmap **bitmap, uint64 position)
 {
@@ -84,18 +87,19 @@ add_position(const MatchPass *pass, LakeBitmap **bitmap, uint64 position)
 	bitmap_add(*bitmap, position);
 }
 
-/* rows that were found equal as a whole are no change */
+/* Records a row's outcome. Rows that match on all columns are dropped. */
 static void
-settle_row(MatchPass *pass, const RowPlace *place, bool has_equal)
+record_row(MatchPass *pass, const RowPlace *place, bool is_matched)
 {
-	if (!has_equal)
-		add_position(pass, &pass->left[place->file], place->position);
+	if (!is_matched)
+		add_position(pass, &pass->unmatched[place->file], place->position);
 	else if (pass->by_identifier)
-		add_position(pass, &pass->found[place->file], place->position);
+		add_position(pass, &pass->matched[place->file], place->position);
 }
 
-/* ---- the sort ---- */
+/* ---- spilling ---- */
 
+/* Creates the tuplesort for spilled rows. */
 static void
 begin_sort(MatchPass *pass)
 {
@@ -116,9 +120,9 @@ begin_sort(MatchPass *pass)
 									  TUPLESORT_RANDOMACCESS);
 }
 
-/* moves all rows that wait */
+/* Moves all entries of the hash table to the tuplesort. */
 static void
-empty_table(MatchPass *pass)
+spill_table(MatchPass *pass)
 {
 	TupleTableSlot *slot;
 	RowDigest	digest;
@@ -145,7 +149,7 @@ empty_table(MatchPass *pass)
 	ExecDropSingleTupleTableSlot(slot);
 }
 
-/* the sort's next row; false after the last */
+/* Fetches the next row from the tuplesort. Returns false at the end. */
 static bool
 next_sorted(MatchPass *pass, RowDigest *digest, RowPlace *place)
 {
@@ -161,15 +165,16 @@ next_sorted(MatchPass *pass, RowDigest *digest, RowPlace *place)
 	return true;
 }
 
+/* Returns the side that a row belongs to. */
 static int
-set_of(const MatchPass *pass, const RowPlace *place)
+side_of(const MatchPass *pass, const RowPlace *place)
 {
 	return pass->matching->sources[place->file].file->is_added;
 }
 
 /*
- * Counts the equal rows of both sides from the sort's place on, and goes back
- * there.  False at the end.
+ * Counts the rows of each side in the next group of equal digests, then
+ * restores the read position.  Returns false at the end.
  */
 static bool
 count_equals(MatchPass *pass, uint64 counts[2])
@@ -186,16 +191,19 @@ count_equals(MatchPass *pass, uint64 counts[2])
 	do
 	{
 		CHECK_FOR_INTERRUPTS();
-		counts[set_of(pass, &place)]++;
+		counts[side_of(pass, &place)]++;
 	} while (next_sorted(pass, &digest, &place) &&
 			 digest.low == first.low && digest.high == first.high);
 	tuplesort_restorepos(pass->sort);
 	return true;
 }
 
-/* of equal rows as many have an equal as there are on the smaller side */
+/*
+ * Matches the spilled rows.  In each group of equal digests, the surplus rows
+ * of the larger side remain unmatched.
+ */
 static void
-settle_sorted(MatchPass *pass)
+match_sorted(MatchPass *pass)
 {
 	uint64		counts[2];
 	RowDigest	digest;
@@ -212,9 +220,9 @@ settle_sorted(MatchPass *pass)
 			uint64	   *rest;
 
 			if (!next_sorted(pass, &digest, &place))
-				elog(ERROR, "sorted rows of a changelog are gone");
-			rest = &paired[set_of(pass, &place)];
-			settle_row(pass, &place, *rest > 0);
+				elog(ERROR, "unexpected end of sorted changelog rows");
+			rest = &paired[side_of(pass, &place)];
+			record_row(pass, &place, *rest > 0);
 			*rest -= *rest > 0;
 		}
 	}
@@ -224,7 +232,7 @@ settle_sorted(MatchPass *pass)
 
 /* ---- reading ---- */
 
-/* begins the side's next file that has rows to be looked at; false: none */
+/* Starts reading the side's next file. Returns false if there is none. */
 static bool
 begin_source(MatchPass *pass, int set)
 {
@@ -250,6 +258,7 @@ begin_source(MatchPass *pass, int set)
 	return false;
 }
 
+/* Matches each row of the current batch, or adds it to the hash table. */
 static void
 add_batch(MatchPass *pass, int set)
 {
@@ -271,19 +280,19 @@ add_batch(MatchPass *pass, int set)
 							   &partner);
 		if (result == MATCH_FULL)
 		{
-			empty_table(pass);
+			spill_table(pass);
 			result = row_match_add(pass->waiting, set, &pass->digests[i],
 								   &place, &partner);
 		}
 		if (result != MATCH_FOUND)
 			continue;
-		settle_row(pass, &place, true);
-		settle_row(pass, &partner, true);
+		record_row(pass, &place, true);
+		record_row(pass, &partner, true);
 	}
 	side->rows += batch->selected_count;
 }
 
-/* takes the side's next batch; false at its end */
+/* Reads and matches the side's next batch. Returns false at the end. */
 static bool
 read_side(MatchPass *pass, int set)
 {
@@ -304,6 +313,7 @@ read_side(MatchPass *pass, int set)
 
 /* ---- passes ---- */
 
+/* Creates the readers for one side. */
 static void
 create_side(MatchPass *pass, int set)
 {
@@ -319,7 +329,10 @@ create_side(MatchPass *pass, int set)
 	side->difference = scan_difference_create(arena, matching->relation);
 }
 
-/* the declared columns, but for those that say where a row is */
+/*
+ * Chooses the fields to compare: the identifier columns in the second pass,
+ * and otherwise all declared columns except metadata columns.
+ */
 static void
 choose_fields(MatchPass *pass)
 {
@@ -347,8 +360,8 @@ choose_fields(MatchPass *pass)
 }
 
 /*
- * Looks for rows that are equal in the pass's columns: one at least of each two
- * is on each side.
+ * Pairs removed rows with added rows that are equal in the pass's columns,
+ * always reading from the side that is behind.
  */
 static void
 run_pass(MatchPass *pass)
@@ -373,15 +386,18 @@ run_pass(MatchPass *pass)
 	}
 	if (pass->sort != NULL)
 	{
-		empty_table(pass);
-		settle_sorted(pass);
+		spill_table(pass);
+		match_sorted(pass);
 		return;
 	}
 	while (row_match_take(pass->waiting, &set, &digest, &place))
-		settle_row(pass, &place, false);
+		record_row(pass, &place, false);
 }
 
-/* results are in the current memory context, all else goes with the pass */
+/*
+ * Runs a pass in a temporary memory context.  Only the row counts and the
+ * result bitmaps of the returned struct remain valid.
+ */
 static MatchPass *
 make_pass(ChangeMatching *matching, bool by_identifier)
 {
@@ -393,8 +409,8 @@ make_pass(ChangeMatching *matching, bool by_identifier)
 
 	pass->matching = matching;
 	pass->by_identifier = by_identifier;
-	pass->found = palloc0(sizeof *pass->found * matching->source_count);
-	pass->left = palloc0(sizeof *pass->left * matching->source_count);
+	pass->matched = palloc0(sizeof *pass->matched * matching->source_count);
+	pass->unmatched = palloc0(sizeof *pass->unmatched * matching->source_count);
 	old_context = MemoryContextSwitchTo(context);
 	run_pass(pass);
 	MemoryContextSwitchTo(old_context);
@@ -409,13 +425,13 @@ changelog_match(ChangeMatching *matching)
 
 	matching->rows += pass->sides[0].rows + pass->sides[1].rows;
 	for (int i = 0; i < matching->source_count; i++)
-		matching->sources[i].single = pass->left[i];
+		matching->sources[i].single = pass->unmatched[i];
 	if (matching->identifier_count == 0)
 		return;
 	pass = make_pass(matching, true);
 	for (int i = 0; i < matching->source_count; i++)
 	{
-		matching->sources[i].single = pass->left[i];
-		matching->sources[i].updated = pass->found[i];
+		matching->sources[i].single = pass->unmatched[i];
+		matching->sources[i].updated = pass->matched[i];
 	}
 }

@@ -1,5 +1,5 @@
 /*
- * Comparing the rows that a snapshot has removed with those that it has added.
+ * Matching the rows that a snapshot removed with the rows that it added.
  */
 #ifndef LAKE_CHANGELOG_MATCH_H
 #define LAKE_CHANGELOG_MATCH_H
@@ -9,28 +9,31 @@
 #include "pg/relation/relation.h"
 #include "table/history.h"
 
-/* of a file, what is left of its changed rows by a comparison */
+/* The result of matching for one file. A NULL bitmap is empty. */
 typedef struct ChangeSource
 {
 	const ChangedFile *file;
-	LakeBitmap *single;			/* rows of no equal on the other side; NULL:
-								 * none */
-	LakeBitmap *updated;		/* the same, but its identifier is there */
+	LakeBitmap *single;			/* rows with no match on the other side */
+	LakeBitmap *updated;		/* rows that match only by identifier */
 } ChangeSource;
 
 typedef struct ChangeMatching
 {
 	const LakeRelation *relation;
-	MemoryContext context;		/* gets the bitmaps */
-	const Predicate *predicate; /* of rows to be compared; NULL: all */
+	MemoryContext context;		/* holds the result bitmaps */
+	const Predicate *predicate; /* rows to compare, or NULL for all */
 	int			identifier_count;
 	const int32 *identifiers;
 	int			source_count;
 	ChangeSource *sources;
-	uint64		rows;			/* that were compared, for EXPLAIN */
+	uint64		rows;			/* number of rows compared, for EXPLAIN */
 } ChangeMatching;
 
-/* sets single and updated of the sources */
+/*
+ * Reads the sources and sets their bitmaps.  Updates are detected only if
+ * identifier field IDs are supplied.  Spills to a tuplesort if the unmatched
+ * rows exceed the hash memory limit.
+ */
 extern void changelog_match(ChangeMatching *matching);
 
 #endif							/* LAKE_CHANGELOG_MATCH_H */

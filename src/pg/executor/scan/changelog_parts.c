@@ -1,6 +1,9 @@
 /*
- * What lake.changes() is asked for, as a list of parts: for each snapshot on
- * the way the rows that went, that were updated and that came.
+ * Dividing a call of lake.changes() into parts.
+ *
+ * There is one part for each snapshot in the requested range and each type of
+ * change.  Listing them requires only table metadata; changelog_scan.c finds
+ * their rows.
  */
 #include "postgres.h"
 
@@ -26,16 +29,21 @@ static const char *const kind_names[CHANGE_KINDS] = {
 	[CHANGE_INSERT] = "insert",
 };
 
-/* ---- which snapshots ---- */
+/* ---- snapshot range ---- */
 
-/* the version up to which changes are told: that of the table if none is given */
+/*
+ * Opens the table at snapshot *to, or at its default version if to is NULL.
+ */
 static LakeRelation *
 open_relation(Oid relid, const int64 *to)
 {
 	LakeSelector selector = {LAKE_SELECT_SNAPSHOT};
 
-	/* whatever the version is, the scan reads it as one of the past */
-	LakeOpen	how = {
+	/*
+	 * The scan always selects the version by snapshot ID, as time travel
+	 * does.
+	 */
+	LakeOpen	options = {
 		.snapshot = GetActiveSnapshot(),
 		.any_version = true
 	};
@@ -43,45 +51,50 @@ open_relation(Oid relid, const int64 *to)
 	if (to != NULL)
 	{
 		selector.snapshot_id = *to;
-		how.selector = &selector;
+		options.selector = &selector;
 	}
-	return lake_relation_open(relid, &how);
+	return lake_relation_open(relid, &options);
 }
 
+/* Reports that the ancestry does not reach back to the requested start. */
 static pg_noinline void
-throw_no_way(const LakeRelation *relation, const int64 *from,
+report_missing_ancestor(const LakeRelation *relation, const int64 *from,
 			 const SnapshotLineage *lineage)
 {
 	if (from == NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("the first snapshots of %s have expired",
+				errmsg("the earliest snapshots of %s have expired",
 					   relation->name),
-				errhint("Changes are known from snapshot " INT64_FORMAT " on.",
+				errhint("Changes are available starting from snapshot " INT64_FORMAT ".",
 						lineage->end_id));
 	ereport(ERROR,
 			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			errmsg("snapshot " INT64_FORMAT " of %s is no ancestor of snapshot " INT64_FORMAT,
+			errmsg("snapshot " INT64_FORMAT " of %s is not an ancestor of snapshot " INT64_FORMAT,
 				   *from, relation->name, relation->snapshot->id),
-			errhint("The oldest ancestor that is known is " INT64_FORMAT "; with net => true any two snapshots can be compared.",
+			errhint("The oldest known ancestor is " INT64_FORMAT ". Use net => true to compare any two snapshots.",
 					lineage->end_id));
 }
 
+/*
+ * Returns the steps from snapshot *from, or from the empty table if from is
+ * NULL, to the relation's snapshot.  The result may be incomplete.
+ */
 static SnapshotLineage
-find_way(const LakeRelation *relation, const int64 *from)
+find_lineage(const LakeRelation *relation, const int64 *from)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	LakeSelector selector = {LAKE_SELECT_SNAPSHOT};
 	SnapshotLineage lineage = {.is_complete = true};
-	LakeErrorContext frame;
+	LakeErrorContext errctx;
 
 	if (from != NULL)
 	{
-		/* one that does not exist is an error that names others */
+		/* If the snapshot does not exist, raise the usual error and hint. */
 		selector.snapshot_id = *from;
-		lake_context_push(&frame, "reading the history of", relation->name);
+		lake_context_push(&errctx, "reading the history of", relation->name);
 		relation_resolve(relation, &selector);
-		lake_context_pop(&frame);
+		lake_context_pop(&errctx);
 	}
 	if (relation->snapshot != NULL)
 		lineage = table_lineage(arena, relation->table, relation->store,
@@ -90,8 +103,9 @@ find_way(const LakeRelation *relation, const int64 *from)
 	return lineage;
 }
 
-/* ---- which columns identify a row ---- */
+/* ---- identifier columns ---- */
 
+/* Looks up a column by name, raising an error if it does not exist. */
 static const LakeColumn *
 find_column(const LakeRelation *relation, const char *name)
 {
@@ -108,6 +122,7 @@ find_column(const LakeRelation *relation, const char *name)
 				   relation->name));
 }
 
+/* Converts the identifier_columns argument to a list of field IDs. */
 static List *
 named_identifiers(const LakeRelation *relation, ArrayType *names)
 {
@@ -130,14 +145,17 @@ named_identifiers(const LakeRelation *relation, ArrayType *names)
 		if (column->field->id > LAKE_MAX_USER_FIELD_ID)
 			ereport(ERROR,
 					errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-					errmsg("column \"%s\" of %s says where a row is, not which one",
+					errmsg("metadata column \"%s\" of %s cannot be an identifier column",
 						   column->name, relation->name));
 		fields = list_append_unique_int(fields, column->field->id);
 	}
 	return fields;
 }
 
-/* those of the schema, if all of them are declared here */
+/*
+ * Returns the schema's identifier field IDs, or NIL unless the foreign table
+ * declares all of those fields.
+ */
 static List *
 schema_identifiers(const LakeRelation *relation)
 {
@@ -161,6 +179,7 @@ schema_identifiers(const LakeRelation *relation)
 
 /* ---- parts ---- */
 
+/* Builds a ChangePart as a bytea Datum. */
 static Datum
 make_part(const LakeRelation *relation, const LineageStep *step,
 		  ChangeKind kind, List *identifiers)
@@ -181,6 +200,7 @@ make_part(const LakeRelation *relation, const LineageStep *step,
 	return PointerGetDatum(part);
 }
 
+/* Appends a ChangeRow to rows for each type of change in one step. */
 static List *
 add_parts(List *rows, const LakeRelation *relation, const LineageStep *step,
 		  int32 ordinal, List *identifiers)
@@ -206,13 +226,15 @@ List *
 changelog_list_parts(const ChangeRequest *request)
 {
 	const LakeRelation *relation = open_relation(request->relid, request->to);
-	SnapshotLineage lineage = find_way(relation, request->from);
+	SnapshotLineage lineage = find_lineage(relation, request->from);
 	List	   *identifiers = request->identifiers != NULL ?
 		named_identifiers(relation, request->identifiers) :
 		schema_identifiers(relation);
 	List	   *rows = NIL;
 
-	/* what is compared as a whole need not follow from each other */
+	/*
+	 * Net changes do not require one snapshot to be an ancestor of the other.
+	 */
 	if (request->net && (lineage.count > 0 || !lineage.is_complete))
 	{
 		LineageStep all = {
@@ -223,7 +245,7 @@ changelog_list_parts(const ChangeRequest *request)
 		return add_parts(NIL, relation, &all, 0, identifiers);
 	}
 	if (!lineage.is_complete)
-		throw_no_way(relation, request->from, &lineage);
+		report_missing_ancestor(relation, request->from, &lineage);
 	for (size_t i = 0; i < lineage.count; i++)
 	{
 		CHECK_FOR_INTERRUPTS();

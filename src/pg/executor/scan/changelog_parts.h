@@ -1,6 +1,6 @@
 /*
- * What lake.changes() is asked for, as a list of parts: for each snapshot on
- * the way the rows that went, that were updated and that came.
+ * Dividing a call of lake.changes() into parts, one for each snapshot and
+ * type of change.
  */
 #ifndef LAKE_CHANGELOG_PARTS_H
 #define LAKE_CHANGELOG_PARTS_H
@@ -10,25 +10,25 @@
 typedef struct ChangeRequest
 {
 	Oid			relid;
-	const int64 *from;			/* NULL: the beginning */
-	const int64 *to;			/* NULL: the table's own version */
-	struct ArrayType *identifiers;	/* names of columns; NULL: the schema's */
-	bool		net;			/* as if it was one snapshot */
+	const int64 *from;			/* start snapshot; NULL for an empty table */
+	const int64 *to;			/* end snapshot, or NULL for the default */
+	struct ArrayType *identifiers;	/* column names, or NULL for default */
+	bool		net;			/* compare only the two end points? */
 } ChangeRequest;
 
-/* some of the changed rows: what they have in common, and how to read them */
+/* One result row of lake.change_parts */
 typedef struct ChangeRow
 {
 	const char *type;			/* _change_type */
 	int32		ordinal;		/* _change_ordinal */
 	int64		snapshot_id;	/* _commit_snapshot_id */
-	Datum		part;			/* bytea, for a scan of the table */
+	Datum		part;			/* ChangePart to pass to the scan */
 } ChangeRow;
 
 /*
- * ChangeRow in the order in which they happened, in the current memory context.
- * Throws 42704 for snapshots that the table does not have, 55000 where one does
- * not lead to the other, 42703 for columns.
+ * Returns a list of ChangeRow in commit order, allocated in the current
+ * memory context.  Raises an error if a snapshot or identifier column does
+ * not exist, or, unless net is set, if "from" is not an ancestor of "to".
  */
 extern List *changelog_list_parts(const ChangeRequest *request);
 

@@ -1,8 +1,9 @@
 /*
- * Parts of a changelog as units of a scan.
+ * Producing the splits of a scan for lake.changes.
  *
- * The parts of one snapshot come one after the other: its files are planned for
- * the first, and compared for the first that needs it, and kept for the others.
+ * A step is a pair of snapshots to compare, and its parts arrive
+ * consecutively.  The changed files are planned and their rows matched for
+ * the first part, and the result is reused for the others.
  */
 #include "postgres.h"
 
@@ -22,13 +23,13 @@
 #include "table/history.h"
 #include "types/type.h"
 
-/* of a scan that reads changes */
+/* Additional state of a scan for lake.changes */
 struct ChangelogScan
 {
-	ChangePart *part;			/* NULL: none yet */
+	ChangePart *part;			/* current part, or NULL */
 	MemoryContext part_context;
 
-	/* of the snapshots that the last part was of */
+	/* State of the current step, in step_context */
 	MemoryContext step_context;
 	bool		has_step;
 	int64		before_id;
@@ -36,7 +37,7 @@ struct ChangelogScan
 	const ChangePlan *plan;
 	ChangeMatching matching;
 	bool		is_matched;
-	TaskDifference *difference; /* NULL until a file needs it */
+	TaskDifference *difference; /* created on first use */
 	int			next_source;
 
 	ChangelogCounters counters;
@@ -67,7 +68,7 @@ changelog_scan_set_part(ChangelogScan *changes, Datum value, bool is_null,
 	MemoryContext old_context;
 
 	if (is_null)
-		elog(ERROR, "a part of lake.changes is NULL");
+		elog(ERROR, "unexpected null changelog part");
 	MemoryContextReset(changes->part_context);
 	old_context = MemoryContextSwitchTo(changes->part_context);
 	changes->part = (ChangePart *) DatumGetByteaPCopy(value);
@@ -93,11 +94,11 @@ changelog_scan_rewind(ChangelogScan *changes)
 	changes->next_source = 0;
 }
 
-/* ---- the predicate of rows that are compared ---- */
+/* ---- filtering before rows are matched ---- */
 
-/* may rows be left out by the column's value before they are compared? */
+/* Do two rows that match always have the same value in this field? */
 static bool
-decides_alike(const ChangePart *part, int32 field_id)
+is_match_field(const ChangePart *part, int32 field_id)
 {
 	if (part->identifier_count == 0)
 		return field_id <= LAKE_MAX_USER_FIELD_ID;
@@ -109,6 +110,7 @@ decides_alike(const ChangePart *part, int32 field_id)
 	return false;
 }
 
+/* Does the predicate reference only fields on which rows are matched? */
 static bool
 is_comparable(const ChangePart *part, const Predicate *predicate)
 {
@@ -118,13 +120,13 @@ is_comparable(const ChangePart *part, const Predicate *predicate)
 			return false;
 	}
 	return predicate->op < PREDICATE_IS_NULL ||
-		decides_alike(part, predicate->field_id);
+		is_match_field(part, predicate->field_id);
 }
 
 /*
- * What of the scan's predicate says the same of rows that are to find each
- * other: equal ones, or those of one identifier.  Where a row is in its file
- * says nothing of its equal.
+ * Returns the conjuncts of the predicate that can be applied before matching,
+ * or NULL if there are none.  They must accept either both rows of a matching
+ * pair or neither; otherwise the remaining row would look like a change.
  */
 static const Predicate *
 comparable_predicate(const ChangePart *part, const Predicate *predicate)
@@ -151,7 +153,7 @@ comparable_predicate(const ChangePart *part, const Predicate *predicate)
 
 /* ---- snapshots ---- */
 
-/* NULL: the empty table */
+/* Looks up a snapshot. Returns NULL for -1, which means an empty table. */
 static const LakeSnapshot *
 find_snapshot(const LakeRelation *relation, int64 id)
 {
@@ -163,10 +165,11 @@ find_snapshot(const LakeRelation *relation, int64 id)
 									 relation->table,
 									 relation->store, id);
 	if (snapshot == NULL)
-		elog(ERROR, "snapshot " INT64_FORMAT " of a changelog is gone", id);
+		elog(ERROR, "could not find changelog snapshot " INT64_FORMAT, id);
 	return snapshot;
 }
 
+/* Plans the files that differ between the current part's snapshots. */
 static void
 begin_step(LakeScan *scan)
 {
@@ -203,13 +206,14 @@ begin_step(LakeScan *scan)
 	changes->has_step = true;
 }
 
-/* only rows that went and came at the same time can be equal */
+/* Matching is needed only if the step both removes and adds rows. */
 static bool
 must_match(const ChangePlan *plan)
 {
 	return plan->added_count > 0 && plan->added_count < plan->file_count;
 }
 
+/* Matches the removed and added rows of the current step. */
 static void
 match_rows(ChangelogScan *changes)
 {
@@ -224,7 +228,7 @@ match_rows(ChangelogScan *changes)
 	MemoryContextSwitchTo(old_context);
 }
 
-/* ---- units ---- */
+/* ---- splits ---- */
 
 static bool
 is_added_kind(int32 kind)
@@ -233,7 +237,7 @@ is_added_kind(int32 kind)
 }
 
 bool
-changelog_scan_next_split(LakeScan *scan, ScanSplit *unit)
+changelog_scan_next_split(LakeScan *scan, ScanSplit *split)
 {
 	ChangelogScan *changes = scan->changes;
 	const ChangePart *part = changes->part;
@@ -245,25 +249,25 @@ changelog_scan_next_split(LakeScan *scan, ScanSplit *unit)
 		begin_step(scan);
 	if (must_match(changes->plan) && !changes->is_matched)
 		match_rows(changes);
-	unit->from = 0;
-	unit->to = PG_INT64_MAX;
+	split->from = 0;
+	split->to = PG_INT64_MAX;
 	while (changes->next_source < changes->plan->file_count)
 	{
 		const ChangeSource *source =
 			&changes->matching.sources[changes->next_source++];
 
-		unit->task = source->file->task;
-		unit->other = changes->is_matched ? NULL : source->file->other;
-		unit->selected = is_update ? source->updated : source->single;
+		split->task = source->file->task;
+		split->other = changes->is_matched ? NULL : source->file->other;
+		split->selected = is_update ? source->updated : source->single;
 		if (source->file->is_added == is_added_kind(part->kind) &&
-			(changes->is_matched ? unit->selected != NULL : !is_update))
+			(changes->is_matched ? split->selected != NULL : !is_update))
 			return true;
 	}
 	return false;
 }
 
 void
-changelog_scan_restrict(LakeScan *scan, const ScanSplit *unit)
+changelog_scan_restrict(LakeScan *scan, const ScanSplit *split)
 {
 	ChangelogScan *changes = scan->changes;
 
@@ -271,6 +275,6 @@ changelog_scan_restrict(LakeScan *scan, const ScanSplit *unit)
 		changes->difference =
 			scan_difference_create(lake_arena_of(changes->step_context),
 								   scan->relation);
-	task_difference_apply(changes->difference, scan->reader, unit->task,
-						  unit->other);
+	task_difference_apply(changes->difference, scan->reader, split->task,
+						  split->other);
 }

@@ -1,5 +1,5 @@
 /*
- * Parts of a changelog as units of a scan.
+ * Producing the splits of a scan for lake.changes.
  */
 #ifndef LAKE_CHANGELOG_SCAN_H
 #define LAKE_CHANGELOG_SCAN_H
@@ -7,31 +7,41 @@
 #include "pg/executor/scan/scan_state.h"
 #include "table/format.h"
 
-/* for EXPLAIN, over all parts */
+/* Totals over all parts, for EXPLAIN ANALYZE */
 typedef struct ChangelogCounters
 {
-	uint64		files;			/* in which snapshots differ */
-	uint64		rows_compared;	/* of files that may have equal ones */
+	uint64		files;			/* files that differ between snapshots */
+	uint64		rows_compared;	/* rows read for matching */
 } ChangelogCounters;
 
-/* of a scan that reads changes; lives as long as context */
+/* Creates the state of a changelog scan, which is freed with context. */
 extern ChangelogScan *changelog_scan_create(MemoryContext context);
+
+/* Returns the counters, which belong to the scan. */
 extern const ChangelogCounters *changelog_scan_counters(const ChangelogScan *changes);
 
-/* takes a part, and says which version is to be open for it */
+/*
+ * Copies a ChangePart, which must not be null, as the current part.  Sets
+ * *selector to the table version that must be open to read it.
+ */
 extern void changelog_scan_set_part(ChangelogScan *changes, Datum value,
 									bool is_null, LakeSelector *selector);
 
-/* the part from its start again */
+/* Restarts the current part. */
 extern void changelog_scan_rewind(ChangelogScan *changes);
 
-/* version or predicate are about to change */
+/*
+ * Discards cached results.  Call this when the version or predicate changes.
+ */
 extern void changelog_scan_forget(ChangelogScan *changes);
 
-/* the part's next file; false after the last */
-extern bool changelog_scan_next_split(LakeScan *scan, ScanSplit *unit);
+/* Sets *split to the current part's next file. Returns false at the end. */
+extern bool changelog_scan_next_split(LakeScan *scan, ScanSplit *split);
 
-/* restricts the reader, which has begun the unit, to what its other task lacks */
-extern void changelog_scan_restrict(LakeScan *scan, const ScanSplit *unit);
+/*
+ * Restricts scan->reader, which must have begun the split, to the rows that
+ * are deleted in split->other.
+ */
+extern void changelog_scan_restrict(LakeScan *scan, const ScanSplit *split);
 
 #endif							/* LAKE_CHANGELOG_SCAN_H */

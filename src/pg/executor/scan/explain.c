@@ -1,7 +1,8 @@
 /*
- * What EXPLAIN says of a lake scan: snapshot, pushed quals, files and bytes.
+ * EXPLAIN output for lake scans: the snapshot, pushed-down quals, and file
+ * and byte counts.
  *
- * Without ANALYZE it comes from pointer, metadata and manifests; no data file
+ * Without ANALYZE, only the catalog and table metadata are read; no data file
  * is opened.
  */
 #include "postgres.h"
@@ -31,8 +32,8 @@
 #include "types/type.h"
 
 /*
- * The table's name in its catalog, or where its metadata is, in the database's
- * encoding.
+ * Returns the table's name in its catalog, or its metadata location, in the
+ * server encoding.
  */
 static const char *
 lake_name(Oid relid)
@@ -46,6 +47,7 @@ lake_name(Oid relid)
 								   options.table));
 }
 
+/* Formats a Unix time in a static buffer. Returns NULL if out of range. */
 static const char *
 snapshot_time(int64 milliseconds)
 {
@@ -60,8 +62,9 @@ snapshot_time(int64 milliseconds)
 }
 
 /*
- * Quals as SQL: pushed ones whose values are not known or change, or those
- * that could not be pushed after all.
+ * Deparses the quals that the planner pushed down: those that fell back to
+ * row-by-row evaluation if is_local is set, else the others.  Returns NULL if
+ * there are none.
  */
 static const char *
 deparsed_quals(const LakeScan *scan, bool is_local, ExplainState *es)
@@ -82,7 +85,7 @@ deparsed_quals(const LakeScan *scan, bool is_local, ExplainState *es)
 							  false);
 }
 
-/* the fields under the names of the attributes that show them */
+/* Returns a schema in which fields have the foreign table's column names. */
 static const LakeSchema *
 declared_schema(const LakeRelation *relation)
 {
@@ -103,6 +106,10 @@ declared_schema(const LakeRelation *relation)
 	return schema;
 }
 
+/*
+ * Returns the text of the predicate, or NULL if there is none.  If its values
+ * are unknown or vary between rescans, returns the original quals instead.
+ */
 static const char *
 pushed_filter(const LakeScan *scan, ExplainState *es)
 {
@@ -115,6 +122,7 @@ pushed_filter(const LakeScan *scan, ExplainState *es)
 						  declared_schema(scan->relation));
 }
 
+/* Shows the results of file pruning. */
 static void
 explain_files(const LakeScan *scan, ExplainState *es)
 {
@@ -130,7 +138,7 @@ explain_files(const LakeScan *scan, ExplainState *es)
 	ExplainPropertyInteger("Bytes Planned", NULL, plan->bytes_planned, es);
 }
 
-/* what is there to read is known part by part, when the query runs */
+/* Shows the changelog counters, which are known only after execution. */
 static void
 explain_changes(const LakeScan *scan, ExplainState *es)
 {
@@ -143,6 +151,7 @@ explain_changes(const LakeScan *scan, ExplainState *es)
 	ExplainPropertyInteger("Rows Compared", NULL, counters->rows_compared, es);
 }
 
+/* Shows the reader's counters, for EXPLAIN ANALYZE. */
 static void
 explain_execution(const LakeScan *scan, ExplainState *es)
 {
@@ -163,8 +172,8 @@ explain_execution(const LakeScan *scan, ExplainState *es)
 }
 
 /*
- * For a node that was never executed.  auto_explain asks when the query has
- * ended and nobody's snapshot is active, but functions in quals may need one.
+ * Binds a scan that was never executed. auto_explain runs after the query has
+ * ended, with no active snapshot, but functions in quals may need one.
  */
 static void
 bind_late(LakeScan *scan)
@@ -175,7 +184,7 @@ bind_late(LakeScan *scan)
 	PopActiveSnapshot();
 }
 
-/* a selector that is no constant, as it is written */
+/* Shows the selector expression of lake.at, unless it is a constant. */
 static void
 explain_selector(const LakeScan *scan, ExplainState *es)
 {
@@ -199,6 +208,7 @@ explain_selector(const LakeScan *scan, ExplainState *es)
 											   es->verbose, false), es);
 }
 
+/* Shows the snapshot that the scan reads. */
 static void
 explain_version(const LakeScan *scan, ExplainState *es)
 {
@@ -215,7 +225,7 @@ explain_version(const LakeScan *scan, ExplainState *es)
 		if (time != NULL)
 			ExplainPropertyText("Snapshot Time", time, es);
 	}
-	/* else it has been shown as an expression */
+	/* explain_selector() has already shown a ref that is not a constant. */
 	if (relation->selector.kind == LAKE_SELECT_REF &&
 		(scan->selector == NULL || IsA(scan->selector, Const)))
 		ExplainPropertyText("Ref", name_from_lake(relation->selector.ref), es);
@@ -225,7 +235,7 @@ void
 lakeExplainForeignScan(ForeignScanState *node, ExplainState *es)
 {
 	LakeScan   *scan = node->fdw_state;
-	const char *shown;
+	const char *filter;
 
 	if (!scan->is_bound)
 		bind_late(scan);
@@ -234,12 +244,12 @@ lakeExplainForeignScan(ForeignScanState *node, ExplainState *es)
 	explain_version(scan, es);
 	if (scan->counts)
 		ExplainPropertyText("Pushed Aggregate", "count(*)", es);
-	shown = pushed_filter(scan, es);
-	if (shown != NULL)
-		ExplainPropertyText("Pushed Filter", shown, es);
-	shown = deparsed_quals(scan, true, es);
-	if (shown != NULL)
-		ExplainPropertyText("Local Filter", shown, es);
+	filter = pushed_filter(scan, es);
+	if (filter != NULL)
+		ExplainPropertyText("Pushed Filter", filter, es);
+	filter = deparsed_quals(scan, true, es);
+	if (filter != NULL)
+		ExplainPropertyText("Local Filter", filter, es);
 	if (scan->relation == NULL || !scan_filter_may_show_counts(scan))
 		return;
 	if (scan->changes != NULL)

@@ -1,5 +1,5 @@
 /*
- * What EXPLAIN says of a lake scan: snapshot, pushed quals, files and bytes.
+ * EXPLAIN output for lake scans.
  */
 #ifndef LAKE_EXPLAIN_H
 #define LAKE_EXPLAIN_H
@@ -9,6 +9,10 @@
 
 #include "pg/util/compat.h"
 
+/*
+ * FDW callback for both scans and direct modifications.  Counts are omitted
+ * if they could reveal data that the user has no privilege to read.
+ */
 extern void lakeExplainForeignScan(ForeignScanState *node,
 								   ExplainState *es);
 

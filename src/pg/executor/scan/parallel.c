@@ -1,11 +1,12 @@
 /*
- * A scan by several processes: what leader and workers share.
+ * Coordination of parallel scans.
  *
- * The leader tells the workers which version it reads, by metadata file and
- * selector, since a catalog may say something else by now.  Files are cut into
- * units by byte ranges, which every process works out by itself, and takes by
- * the next number.  Numbers mean the same only if all have planned the same
- * files: the first one leaves a check value, which the others compare.
+ * The leader passes its table handle and selector to the workers, because the
+ * catalog may point to a newer version by the time they start.  Each process
+ * plans the files and divides them into splits independently, then claims
+ * splits by number from a shared counter.  This requires identical file
+ * lists, so the first process stores a checksum of its list and the others
+ * verify it.
  */
 #include "postgres.h"
 
@@ -28,89 +29,91 @@
 #include "table/format.h"
 #include "table/handle.h"
 #include "table/task.h"
-/* a lake.at below a rescan may name another ref than it did first */
-#define REF_ROOM			((Size) 256)
+/* Minimum space for a ref name, since a rescan may select a longer one */
+#define MIN_REF_CAPACITY			((Size) 256)
 
-/* in shared memory */
+/* Shared state of a parallel scan, in dynamic shared memory */
 struct ParallelScan
 {
 	pg_atomic_uint64 next_split;
 
-	/* what a leader sets before its workers start */
+	/* Set by the leader before workers start */
 	char		format[NAMEDATALEN];	/* name of the table format */
 	int			process_count;
-	int64		unit_bytes_min;
-	LakeSelector selector;		/* its ref is in texts */
-	Size		ref_offset;		/* in texts */
-	Size		ref_room;		/* with the terminator */
+	int64		min_split_size;
+	LakeSelector selector;		/* the ref name is stored in texts */
+	Size		ref_offset;		/* offset of the ref name in texts */
+	Size		ref_capacity;		/* bytes reserved, including the terminator */
 
-	slock_t		mutex;			/* of all that follows but texts */
-	bool		is_checked;
-	uint64		check;			/* of the first process that had planned */
-	TaskReaderCounters counters;	/* of workers that are done */
-	uint64		bytes_read;		/* of their data files */
+	slock_t		mutex;			/* protects the following, except texts */
+	bool		has_checksum;
+	uint64		checksum;			/* checksum from the first process */
+	TaskReaderCounters counters;	/* totals of finished workers */
+	uint64		bytes_read;		/* data bytes read by finished workers */
 
-	char		texts[FLEXIBLE_ARRAY_MEMBER];	/* packed table handle, ref */
+	char		texts[FLEXIBLE_ARRAY_MEMBER];	/* packed handle, ref name */
 };
 
 static void
-mix(uint64 *check, const void *data, Size size)
+mix(uint64 *checksum, const void *data, Size size)
 {
-	*check = hash_xxh64(data, size, *check);
+	*checksum = hash_xxh64(data, size, *checksum);
 }
 
-/* of all that gives units their numbers, and what is taken of them */
+/* Hashes the state that determines how splits are numbered and read. */
 static uint64
-check_value(const LakeScan *scan)
+plan_checksum(const LakeScan *scan)
 {
 	const LakeSnapshot *snapshot = scan->relation->snapshot;
-	uint64		check = scan->column_count * 2 + (scan->predicate != NULL);
+	uint64		checksum = scan->column_count * 2 + (scan->predicate != NULL);
 
-	mix(&check, &scan->unit_bytes, sizeof scan->unit_bytes);
+	mix(&checksum, &scan->split_size, sizeof scan->split_size);
 	if (snapshot != NULL)
-		mix(&check, &snapshot->id, sizeof snapshot->id);
+		mix(&checksum, &snapshot->id, sizeof snapshot->id);
 	for (int i = 0; scan->plan != NULL && i < scan->plan->task_count; i++)
 	{
 		const ScanTask *task = &scan->plan->tasks[i];
 
-		mix(&check, task->path, strlen(task->path));
-		mix(&check, &task->size, sizeof task->size);
+		mix(&checksum, task->path, strlen(task->path));
+		mix(&checksum, &task->size, sizeof task->size);
 	}
-	return check;
+	return checksum;
 }
 
-/* agrees with the other processes on what the numbers of units mean */
+/*
+ * Computes the split size and checks that all processes have the same plan.
+ */
 static void
 join_scan(LakeScan *scan)
 {
 	ParallelScan *parallel = scan->parallel;
-	uint64		check;
+	uint64		checksum;
 	bool		is_equal;
 
-	scan->unit_bytes = split_bytes(scan->plan == NULL ? 0 :
+	scan->split_size = split_bytes(scan->plan == NULL ? 0 :
 								  scan->plan->bytes_planned,
 								  parallel->process_count,
-								  parallel->unit_bytes_min);
-	check = check_value(scan);
+								  parallel->min_split_size);
+	checksum = plan_checksum(scan);
 	SpinLockAcquire(&parallel->mutex);
-	if (!parallel->is_checked)
-		parallel->check = check;
-	parallel->is_checked = true;
-	is_equal = parallel->check == check;
+	if (!parallel->has_checksum)
+		parallel->checksum = checksum;
+	parallel->has_checksum = true;
+	is_equal = parallel->checksum == checksum;
 	SpinLockRelease(&parallel->mutex);
 	if (!is_equal)
 		ereport(ERROR,
 				errcode(ERRCODE_INTERNAL_ERROR),
 				errmsg("processes of a parallel scan of %s have planned different files",
 					   scan->title),
-				errhint("A condition may have another value in each process, or the table's files were changed in place."));
+				errhint("A condition might evaluate differently in each process, or the table's files might have been modified in place."));
 	scan->next_task = 0;
-	scan->task_unit = 0;
+	scan->task_split = 0;
 	scan->has_joined = true;
 }
 
 bool
-parallel_next_split(LakeScan *scan, ScanSplit *unit)
+parallel_next_split(LakeScan *scan, ScanSplit *split)
 {
 	uint64		number;
 
@@ -122,19 +125,19 @@ parallel_next_split(LakeScan *scan, ScanSplit *unit)
 	for (; scan->next_task < scan->plan->task_count; scan->next_task++)
 	{
 		const ScanTask *task = &scan->plan->tasks[scan->next_task];
-		int64		count = split_count(task->size, scan->unit_bytes);
+		int64		count = split_count(task->size, scan->split_size);
 		int64		step = Max(task->size, 0) / count;
 		int64		part;
 
-		part = number - scan->task_unit;
+		part = number - scan->task_split;
 		if (part < count)
 		{
-			unit->task = task;
-			unit->from = step * part;
-			unit->to = part + 1 == count ? PG_INT64_MAX : step * (part + 1);
+			split->task = task;
+			split->from = step * part;
+			split->to = part + 1 == count ? PG_INT64_MAX : step * (part + 1);
 			return true;
 		}
-		scan->task_unit += count;
+		scan->task_split += count;
 	}
 	return false;
 }
@@ -142,11 +145,12 @@ parallel_next_split(LakeScan *scan, ScanSplit *unit)
 /* ---- the leader ---- */
 
 /*
- * Before its shared memory goes, workers that are done have left what they
- * counted; a LIMIT above may have stopped them after our own end.
+ * DSM detach callback that collects the workers' counters.  Our shutdown
+ * callback would be too early, because under a LIMIT the workers may finish
+ * after it.
  */
 static void
-leave_scan(dsm_segment *segment, Datum arg)
+collect_counters(dsm_segment *segment, Datum arg)
 {
 	LakeScan   *scan = (LakeScan *) DatumGetPointer(arg);
 
@@ -156,16 +160,20 @@ leave_scan(dsm_segment *segment, Datum arg)
 	scan->segment = NULL;
 }
 
-/* the scan's memory goes first, after an error or at the end of a cursor */
+/*
+ * Cancels the detach callback if the scan's memory is freed first, as happens
+ * after an error or when a cursor is closed.
+ */
 static void
 forget_segment(void *arg)
 {
 	LakeScan   *scan = arg;
 
 	if (scan->segment != NULL)
-		cancel_on_dsm_detach(scan->segment, leave_scan, PointerGetDatum(scan));
+		cancel_on_dsm_detach(scan->segment, collect_counters, PointerGetDatum(scan));
 }
 
+/* Arranges to collect the workers' counters when the segment is detached. */
 static void
 watch_segment(LakeScan *scan, dsm_segment *segment)
 {
@@ -175,10 +183,11 @@ watch_segment(LakeScan *scan, dsm_segment *segment)
 	callback->func = forget_segment;
 	callback->arg = scan;
 	MemoryContextRegisterResetCallback(scan->context, callback);
-	on_dsm_detach(segment, leave_scan, PointerGetDatum(scan));
+	on_dsm_detach(segment, collect_counters, PointerGetDatum(scan));
 	scan->segment = segment;
 }
 
+/* Copies a selector into shared memory. */
 static void
 put_selector(ParallelScan *parallel, const LakeSelector *selector)
 {
@@ -186,14 +195,15 @@ put_selector(ParallelScan *parallel, const LakeSelector *selector)
 	parallel->selector.ref = NULL;
 	if (selector->kind != LAKE_SELECT_REF)
 		return;
-	if (strlen(selector->ref) >= parallel->ref_room)
+	if (strlen(selector->ref) >= parallel->ref_capacity)
 		ereport(ERROR,
 				errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
-				errmsg("ref \"%s\" is too long for a parallel scan that began with another",
+				errmsg("ref \"%s\" is too long for a rescan of a parallel scan",
 					   name_from_lake(selector->ref)));
 	strcpy(parallel->texts + parallel->ref_offset, selector->ref);
 }
 
+/* Returns the size of the packed table handle. */
 static Size
 handle_size(const LakeScan *scan)
 {
@@ -202,6 +212,7 @@ handle_size(const LakeScan *scan)
 	return handle_packed_size(&handle);
 }
 
+/* Copies the table handle into shared memory. */
 static void
 put_handle(ParallelScan *parallel, const LakeScan *scan)
 {
@@ -211,13 +222,14 @@ put_handle(ParallelScan *parallel, const LakeScan *scan)
 	handle_pack(&handle, parallel->texts);
 }
 
+/* Returns the number of bytes to reserve for a ref name. */
 static Size
 ref_size(const LakeSelector *selector)
 {
 	Size		needed = selector->kind == LAKE_SELECT_REF ?
 		strlen(selector->ref) + 1 : 0;
 
-	return Max(needed, REF_ROOM);
+	return Max(needed, MIN_REF_CAPACITY);
 }
 
 Size
@@ -228,10 +240,10 @@ lakeEstimateDSMForeignScan(ForeignScanState *node, ParallelContext *context)
 
 	scan_open(scan);
 	scan_selector(scan, &selector);
-	/* a volatile selector may have a longer value when it is asked again */
-	scan->ref_room = ref_size(&selector);
+	/* Remember the size, since a volatile selector may change its length. */
+	scan->ref_capacity = ref_size(&selector);
 	return offsetof(ParallelScan, texts) + handle_size(scan) +
-		scan->ref_room;
+		scan->ref_capacity;
 }
 
 void
@@ -242,18 +254,18 @@ lakeInitializeDSMForeignScan(ForeignScanState *node, ParallelContext *context,
 	ParallelScan *parallel = coordinate;
 	LakeSelector selector;
 
-	/* without a segment there is no worker either, and nothing to share */
+	/* Without a segment there are no workers, so scan serially. */
 	if (context->seg == NULL)
 		return;
 	memset(parallel, 0, offsetof(ParallelScan, texts));
 	pg_atomic_init_u64(&parallel->next_split, 0);
 	SpinLockInit(&parallel->mutex);
 	parallel->process_count = context->nworkers + 1;
-	parallel->unit_bytes_min = split_min_bytes();
+	parallel->min_split_size = split_min_bytes();
 	put_handle(parallel, scan);
 	scan_selector(scan, &selector);
 	parallel->ref_offset = handle_size(scan);
-	parallel->ref_room = scan->ref_room;
+	parallel->ref_capacity = scan->ref_capacity;
 	put_selector(parallel, &selector);
 	watch_segment(scan, context->seg);
 	scan->parallel = parallel;
@@ -261,8 +273,8 @@ lakeInitializeDSMForeignScan(ForeignScanState *node, ParallelContext *context,
 }
 
 /*
- * The workers of the last round are gone, the scan's own ReScan comes before or
- * after.
+ * The previous workers have exited.  The ReScan callback may run either
+ * before or after this one.
  */
 void
 lakeReInitializeDSMForeignScan(ForeignScanState *node,
@@ -276,7 +288,7 @@ lakeReInitializeDSMForeignScan(ForeignScanState *node,
 		return;
 	scan_selector(scan, &selector);
 	put_selector(parallel, &selector);
-	parallel->is_checked = false;
+	parallel->has_checksum = false;
 	pg_atomic_write_u64(&parallel->next_split, 0);
 	scan->has_joined = false;
 }
@@ -306,12 +318,12 @@ lakeShutdownForeignScan(ForeignScanState *node)
 	ParallelScan *parallel = scan->parallel;
 	TaskReaderCounters counters;
 
-	if (!IsParallelWorker() || parallel == NULL || scan->has_left)
+	if (!IsParallelWorker() || parallel == NULL || scan->has_reported)
 		return;
 	counters = scan_counters(scan);
 	SpinLockAcquire(&parallel->mutex);
 	scan_add_counters(&parallel->counters, &counters);
 	parallel->bytes_read += scan_bytes_read(scan);
 	SpinLockRelease(&parallel->mutex);
-	scan->has_left = true;
+	scan->has_reported = true;
 }

@@ -1,11 +1,12 @@
 /*
- * Executor callbacks: tasks to batches to Datums to slots.
+ * FDW callbacks that execute a scan.
  *
- * Rows move in three strides.  A task is a file, a batch some thousand rows of
- * it, and a run some selected rows of a batch: Datums of a column are made for
- * the whole run when its rows ask (slot.c), each row then copies one Datum a
- * column.  Runs start short, so that LIMIT 1 does not pay for rows that
- * nobody fetches.
+ * Rows are processed at three levels.  A split is a file or part of one, a
+ * batch is a few thousand rows of a split, and a run is a range of the
+ * selected rows of a batch.  Columns are converted to Datums on demand, a run
+ * at a time; see slot.c and scan_column.c.  Runs start short and grow, so
+ * that a query with a small LIMIT does not convert rows that it never
+ * fetches.
  */
 #include "postgres.h"
 
@@ -38,14 +39,14 @@
 #define RUN_ROWS_FIRST 32
 
 /*
- * Scans of more files do not keep their footers: they would drive each other and
- * better things out of the session's cache.
+ * Scans of more files than this do not cache their footers, which would evict
+ * each other and more useful entries from the session's cache.
  */
-#define FOOTERS_KEPT 100
+#define MAX_CACHED_FOOTERS 100
 
 /*
- * A rescan with other values gets a reader of its own, but what deletes say
- * stays, and footers of files that it may come back to.
+ * Creates the reader.  A rescan with new parameter values needs a new reader,
+ * but reuses the loaded deletes and cached footers.
  */
 static void
 create_reader(LakeScan *scan)
@@ -64,29 +65,31 @@ create_reader(LakeScan *scan)
 											&options);
 	options.deletes = scan->deletes;
 	options.keep_footers = scan->plan != NULL &&
-		scan->plan->task_count <= FOOTERS_KEPT;
+		scan->plan->task_count <= MAX_CACHED_FOOTERS;
 	scan->reader = task_reader_create(arena, &options);
 }
 
-/* a whole file, or what a process of a parallel scan takes next */
+/*
+ * Gets the next split of the planned files; a serial scan reads whole files.
+ */
 static bool
-next_planned_unit(LakeScan *scan, ScanSplit *unit)
+next_planned_split(LakeScan *scan, ScanSplit *split)
 {
 	if (scan->parallel != NULL)
-		return parallel_next_split(scan, unit);
+		return parallel_next_split(scan, split);
 	if (scan->plan == NULL || scan->next_task >= scan->plan->task_count)
 		return false;
-	unit->task = &scan->plan->tasks[scan->next_task++];
-	unit->from = 0;
-	unit->to = PG_INT64_MAX;
+	split->task = &scan->plan->tasks[scan->next_task++];
+	split->from = 0;
+	split->to = PG_INT64_MAX;
 	return true;
 }
 
-/* of the parts that the outer rows bring, or of the selector's */
+/* Gets the next split of a changelog, advancing the outer plan if needed. */
 static bool
-next_changed_unit(LakeScan *scan, ScanSplit *unit)
+next_changelog_split(LakeScan *scan, ScanSplit *split)
 {
-	while (!changelog_scan_next_split(scan, unit))
+	while (!changelog_scan_next_split(scan, split))
 	{
 		if (scan->feed == NULL || !scan_feed_next(scan))
 			return false;
@@ -95,56 +98,58 @@ next_changed_unit(LakeScan *scan, ScanSplit *unit)
 	return true;
 }
 
+/* Gets the next split from any source. Returns false at the end. */
 static bool
-next_split(LakeScan *scan, ScanSplit *unit)
+next_split(LakeScan *scan, ScanSplit *split)
 {
-	memset(unit, 0, sizeof *unit);
+	memset(split, 0, sizeof *split);
 	if (scan->changes != NULL)
-		return next_changed_unit(scan, unit);
-	if (!next_planned_unit(scan, unit) &&
-		(scan->pending == NULL || !pending_scan_next_split(scan, unit)))
+		return next_changelog_split(scan, split);
+	if (!next_planned_split(scan, split) &&
+		(scan->pending == NULL || !pending_scan_next_split(scan, split)))
 		return false;
 	if (scan->pending != NULL)
-		pending_scan_begin_split(scan, unit);
+		pending_scan_begin_split(scan, split);
 	return true;
 }
 
 /*
- * How many rows a unit has, if nothing else matters of them and they need not be
- * read for that; -1 otherwise.
+ * Returns the number of rows in a split if the scan needs nothing else from
+ * it and metadata provides the count; otherwise returns -1.  All rows of a
+ * file are attributed to its first split.
  */
 static int64
-unread_rows(const LakeScan *scan, const ScanSplit *unit)
+metadata_row_count(const LakeScan *scan, const ScanSplit *split)
 {
-	const ScanTask *task = unit->task;
+	const ScanTask *task = split->task;
 	int64		deleted = 0;
 
 	if (scan->column_count > 0 || scan->predicate != NULL || task == NULL ||
 		task->delete_count > 0 || task->record_count < 0 ||
-		unit->selected != NULL || unit->other != NULL)
+		split->selected != NULL || split->other != NULL)
 		return -1;
-	if (unit->from > 0)
+	if (split->from > 0)
 		return 0;
-	if (unit->deleted != NULL)
+	if (split->deleted != NULL)
 	{
-		/* which ones they are matters to who deletes more of them */
+		/* UPDATE and DELETE need to know which rows remain. */
 		if (scan->wants_tid)
 			return -1;
-		deleted = bitmap_count_range(unit->deleted, 0, task->record_count);
+		deleted = bitmap_count_range(split->deleted, 0, task->record_count);
 	}
 	return task->record_count - deleted;
 }
 
-/* begins the next unit; false after the last */
+/* Starts reading the next split. Returns false if there is none. */
 static bool
-begin_task(LakeScan *scan)
+begin_split(LakeScan *scan)
 {
-	ScanSplit	unit;
+	ScanSplit	split;
 	int64		rows;
 
-	if (!next_split(scan, &unit))
+	if (!next_split(scan, &split))
 		return false;
-	rows = unread_rows(scan, &unit);
+	rows = metadata_row_count(scan, &split);
 	if (rows >= 0)
 	{
 		scan->row = 0;
@@ -153,24 +158,26 @@ begin_task(LakeScan *scan)
 	}
 	if (scan->reader == NULL)
 		create_reader(scan);
-	if (unit.task == NULL)
-		pending_scan_begin_rows(scan, &unit);
+	if (split.task == NULL)
+		pending_scan_begin_rows(scan, &split);
 	else
-		task_reader_begin_range(scan->reader, unit.task, unit.from, unit.to);
-	/* Row numbers come from the manifest; extra rows would alias other files. */
-	if (unit.task != NULL && scan->wants_tid)
+		task_reader_begin_range(scan->reader, split.task, split.from, split.to);
+	/*
+	 * Row numbers come from the manifest; extra rows would alias other files.
+	 */
+	if (split.task != NULL && scan->wants_tid)
 		task_reader_check_count(scan->reader);
-	if (unit.deleted != NULL)
-		task_reader_delete(scan->reader, unit.deleted);
-	if (unit.selected != NULL)
-		task_reader_select(scan->reader, unit.selected);
-	if (unit.other != NULL)
-		changelog_scan_restrict(scan, &unit);
+	if (split.deleted != NULL)
+		task_reader_delete(scan->reader, split.deleted);
+	if (split.selected != NULL)
+		task_reader_select(scan->reader, split.selected);
+	if (split.other != NULL)
+		changelog_scan_restrict(scan, &split);
 	scan->in_task = true;
 	return true;
 }
 
-/* where the current row is in its file */
+/* Returns the position of the current row in its file. */
 static uint64
 row_position(const LakeScan *scan)
 {
@@ -182,7 +189,10 @@ row_position(const LakeScan *scan)
 		scan->batch.selection[scan->run_first + row];
 }
 
-/* the next selected rows of the batch; false when there are none */
+/*
+ * Starts a run at index "first" of the batch's selection.  Returns false if
+ * the batch is exhausted.
+ */
 static bool
 next_run(LakeScan *scan, uint32 first)
 {
@@ -198,17 +208,20 @@ next_run(LakeScan *scan, uint32 first)
 	return left > 0;
 }
 
-/* makes rows row .. row_count - 1 available; false at the end */
+/*
+ * Advances to the next run, moving on to another batch or split as needed.
+ * Returns false at the end of the scan.
+ */
 static bool
 next_rows(LakeScan *scan)
 {
-	LakeErrorContext frame;
+	LakeErrorContext errctx;
 
 	if (scan->feed != NULL && scan->feed->row == NULL && !scan_feed_next(scan))
 		return false;
 	if (!scan->is_bound || scan->selector_is_stale)
 		scan_bind(scan);
-	lake_context_push(&frame, "scanning", scan->title);
+	lake_context_push(&errctx, "scanning", scan->title);
 	MemoryContextReset(scan->row_context);
 	if (!scan->in_task || !next_run(scan, scan->run_first + scan->row_count))
 	{
@@ -218,7 +231,7 @@ next_rows(LakeScan *scan)
 			CHECK_FOR_INTERRUPTS();
 			if (!scan->in_task)
 			{
-				if (!begin_task(scan))
+				if (!begin_split(scan))
 					break;
 			}
 			else if (task_reader_next(scan->reader, &scan->batch))
@@ -227,10 +240,11 @@ next_rows(LakeScan *scan)
 				scan->in_task = false;
 		}
 	}
-	lake_context_pop(&frame);
+	lake_context_pop(&errctx);
 	return scan->row < scan->row_count;
 }
 
+/* Returns the single row of a pushed-down count(*), then an empty slot. */
 static TupleTableSlot *
 return_count(LakeScan *scan, TupleTableSlot *slot)
 {
@@ -339,7 +353,7 @@ lakeIterateForeignScan(ForeignScanState *node)
 		if (unlikely(scan->row == scan->row_count) && !next_rows(scan))
 			return slot;
 		scan->row++;
-		/* not empty, but with no attribute filled yet */
+		/* Mark the slot as nonempty; its attributes are filled on demand. */
 		slot->tts_flags &= ~TTS_FLAG_EMPTY;
 		if (unlikely(scan->wants_tid))
 			pending_scan_set_tid(scan, row_position(scan), slot);
@@ -351,9 +365,9 @@ lakeIterateForeignScan(ForeignScanState *node)
 }
 
 /*
- * EvalPlanQual asks this of rows that it has kept from the first attempt.  Of a
- * count there is none, but servers before 15.15, 16.11, 17.7 and 18.1 ask all
- * the same where a sub-select has to count again.  So it does.
+ * EvalPlanQual calls this with a saved row.  A pushed-down count(*) has no
+ * saved row, but servers before 15.15, 16.11, 17.7 and 18.1 call it anyway
+ * when a subquery is reevaluated, so compute the count in that case.
  */
 bool
 lakeRecheckForeignScan(ForeignScanState *node, TupleTableSlot *slot)
@@ -362,7 +376,7 @@ lakeRecheckForeignScan(ForeignScanState *node, TupleTableSlot *slot)
 
 	if (scan->counts)
 		(void) lakeIterateForeignScan(node);
-	/* a count has been put into the same slot */
+	/* The count, if any, has been stored in this same slot. */
 	return !TupIsNull(slot);
 }
 
@@ -371,13 +385,13 @@ lakeReScanForeignScan(ForeignScanState *node)
 {
 	LakeScan   *scan = node->fdw_state;
 
-	/* its row is of a run that is about to go */
+	/* The slot points into a run that is about to be discarded. */
 	ExecClearTuple(scan->slot);
 	if (scan->is_bound &&
 		bms_overlap(node->ss.ps.chgParam, scan->value_params))
 		scan_unbind(scan);
-	/* a sub-plan's parameters are its own affair */
-	if (scan->selector_is_open && node->ss.ps.chgParam != NULL)
+	/* selector_params omits those of subplans, so any change may matter. */
+	if (scan->selector_is_deferred && node->ss.ps.chgParam != NULL)
 		scan->selector_is_stale = true;
 	scan->next_task = 0;
 	if (scan->pending != NULL)

@@ -1,6 +1,9 @@
 /*
- * What a scan reads under the current values: the version that its selector
- * names, and of that the predicate, columns and files.
+ * Preparing a scan for the current parameter values.
+ *
+ * Opening evaluates the selector and loads that version of the table.
+ * Binding then builds the predicate, sets up the columns and plans the files.
+ * A rescan repeats each step only if its inputs have changed.
  */
 #include "postgres.h"
 
@@ -36,8 +39,9 @@
 #include "table/format.h"
 #include "table/handle.h"
 
-/* ---- values of expressions in pushed quals ---- */
+/* ---- evaluating expressions in pushed-down quals ---- */
 
+/* Returns the ExprState for an expression, initializing it on first use. */
 static ExprState *
 value_state(LakeScan *scan, Expr *expr)
 {
@@ -61,11 +65,11 @@ value_state(LakeScan *scan, Expr *expr)
 }
 
 /*
- * Is there a parameter whose value is not known without executing something?
- * EXPLAIN (GENERIC_PLAN) comes without any.
+ * Does the expression contain a parameter that has no value under plain
+ * EXPLAIN?  With GENERIC_PLAN, that includes external parameters.
  */
 static bool
-has_open_parameter(Node *node, void *arg)
+has_unknown_param(Node *node, void *arg)
 {
 	const LakeScan *scan = arg;
 
@@ -74,16 +78,16 @@ has_open_parameter(Node *node, void *arg)
 	if (IsA(node, Param))
 		return ((Param *) node)->paramkind == PARAM_EXEC ||
 			scan->node->ss.ps.state->es_param_list_info == NULL;
-	return expression_tree_walker(node, has_open_parameter, arg);
+	return expression_tree_walker(node, has_unknown_param, arg);
 }
 
-/* the PushValue of the executor */
+/* PushValue callback that evaluates an expression in the executor. */
 static bool
 scan_value(void *arg, Expr *expr, Datum *value, bool *is_null)
 {
 	LakeScan   *scan = arg;
 
-	if (scan->explain_only && has_open_parameter((Node *) expr, scan))
+	if (scan->explain_only && has_unknown_param((Node *) expr, scan))
 		return false;
 	*value = ExecEvalExprSwitchContext(value_state(scan, expr),
 									   scan->node->ss.ps.ps_ExprContext,
@@ -103,12 +107,12 @@ scan_collect_parameters(Node *node, void *arg)
 	return expression_tree_walker(node, scan_collect_parameters, arg);
 }
 
-/* ---- binding: quals to predicate, columns, files ---- */
+/* ---- binding ---- */
 
 /*
- * The predicate under the current values.  A qual that cannot be pushed after
- * all (its value has no exact image, a column's type changed since planning)
- * is evaluated here, row by row.
+ * Builds the predicate for the current parameter values.  A qual falls back
+ * to row-by-row evaluation if a value cannot be converted exactly, or if a
+ * column's type has changed since planning.
  */
 static void
 bind_quals(LakeScan *scan)
@@ -160,7 +164,7 @@ bind_quals(LakeScan *scan)
 	scan->predicate = predicate->op == PREDICATE_TRUE ? NULL : predicate;
 }
 
-/* what the plan wants, and what quals evaluated here need */
+/* Returns the attributes needed by the plan and by any fallback quals. */
 static List *
 returned_attnums(const LakeScan *scan)
 {
@@ -170,7 +174,7 @@ returned_attnums(const LakeScan *scan)
 	int			member = -1;
 	ListCell   *cell;
 
-	/* a feed's rows have the columns of quals in any case */
+	/* A changelog join always fetches the columns of its quals. */
 	if (!scan->has_local || scan->feed != NULL)
 		return scan->attnums;
 	foreach(cell, scan->attnums)
@@ -187,18 +191,20 @@ returned_attnums(const LakeScan *scan)
 	return result;
 }
 
+/* Returns the converter for a column, creating it on first use. */
 static ColumnConverter *
 converter(LakeScan *scan, const LakeColumn *column)
 {
-	ColumnConverter **place = &scan->converters[column->attnum - 1];
+	ColumnConverter **entry = &scan->converters[column->attnum - 1];
 
-	if (*place == NULL)
-		*place = column_converter_create(scan->open_context, column->field->type,
+	if (*entry == NULL)
+		*entry = column_converter_create(scan->open_context, column->field->type,
 										 column->type_oid, column->typmod,
 										 column->name);
-	return *place;
+	return *entry;
 }
 
+/* Sets up scan->columns. */
 static void
 bind_columns(LakeScan *scan)
 {
@@ -216,10 +222,10 @@ bind_columns(LakeScan *scan)
 		ScanColumn *column = &scan->columns[scan->column_count];
 		const LakeColumn *source;
 
-		/* the slot has it by itself */
+		/* ctid is stored in the slot's tts_tid. */
 		if (attnum == SelfItemPointerAttributeNumber)
 			continue;
-		/* a column of the feed's */
+		/* This column comes from the outer plan. */
 		if (attnum == 0)
 		{
 			position++;
@@ -227,7 +233,7 @@ bind_columns(LakeScan *scan)
 		}
 		source = &scan->relation->columns[attnum - 1];
 		column->attribute = scan->is_exact ? position++ : attnum - 1;
-		/* a column that was dropped since planning reads as NULL */
+		/* A column that has been dropped since planning reads as NULL. */
 		if (source->field == NULL)
 			continue;
 		column->source = source;
@@ -241,6 +247,7 @@ bind_columns(LakeScan *scan)
 	}
 }
 
+/* Plans the files to read, and finds the visible pending changes. */
 static void
 bind_files(LakeScan *scan)
 {
@@ -249,7 +256,7 @@ bind_files(LakeScan *scan)
 	LakeArena  *arena = lake_arena_of(scan->bind_context);
 
 	scan->plan = NULL;
-	/* those of a changelog are found part by part */
+	/* A changelog scan plans its files as each part arrives. */
 	if (scan->changes != NULL)
 		return;
 	if (relation->snapshot != NULL)
@@ -276,7 +283,7 @@ scan_unbind(LakeScan *scan)
 	MemoryContextReset(scan->bind_context);
 }
 
-/* ---- opening: selector to version ---- */
+/* ---- opening ---- */
 
 Oid
 scan_relid(const LakeScan *scan)
@@ -293,7 +300,7 @@ scan_relid(const LakeScan *scan)
 	return exec_rt_fetch(rtindex, node->ss.ps.state)->relid;
 }
 
-/* what it points to lives until the next row */
+/* Evaluates the selector. A ref name is allocated in per-tuple memory. */
 static void
 evaluate_selector(LakeScan *scan, LakeSelector *selector)
 {
@@ -328,7 +335,7 @@ void
 scan_open_version(LakeScan *scan, const LakeSelector *selector,
 				  const TableHandle *handle)
 {
-	LakeOpen	how = {
+	LakeOpen	options = {
 		.snapshot = scan->node->ss.ps.state->es_snapshot,
 		.selector = selector,
 		.handle = handle
@@ -336,7 +343,7 @@ scan_open_version(LakeScan *scan, const LakeSelector *selector,
 	MemoryContext old_context = MemoryContextSwitchTo(scan->open_context);
 	LakeRelation *relation;
 
-	relation = lake_relation_open(scan_relid(scan), &how);
+	relation = lake_relation_open(scan_relid(scan), &options);
 	scan->converters = palloc0(sizeof *scan->converters *
 							   Max(relation->column_count, 1));
 	scan->title = relation->snapshot == NULL ? relation->name :
@@ -347,6 +354,7 @@ scan_open_version(LakeScan *scan, const LakeSelector *selector,
 	MemoryContextSwitchTo(old_context);
 }
 
+/* Closes the current table version, preserving its counters. */
 static void
 close_relation(LakeScan *scan)
 {
@@ -360,15 +368,17 @@ close_relation(LakeScan *scan)
 	MemoryContextReset(scan->open_context);
 }
 
-/* opens the relation under the selector's value, unless it is open so */
+/*
+ * Opens the version that the selector specifies, unless it is already open.
+ */
 static void
 apply_selector(LakeScan *scan)
 {
 	LakeSelector selector;
 
 	if (scan->explain_only &&
-		(scan->selector_is_open ||
-		 has_open_parameter((Node *) scan->selector, scan)))
+		(scan->selector_is_deferred ||
+		 has_unknown_param((Node *) scan->selector, scan)))
 		return;
 	evaluate_selector(scan, &selector);
 	if (scan->relation == NULL)
@@ -391,7 +401,7 @@ scan_open(LakeScan *scan)
 void
 scan_selector(LakeScan *scan, LakeSelector *selector)
 {
-	if (scan->selector_is_open)
+	if (scan->selector_is_deferred)
 		evaluate_selector(scan, selector);
 	else
 		*selector = scan->relation->selector;
@@ -400,7 +410,7 @@ scan_selector(LakeScan *scan, LakeSelector *selector)
 void
 scan_begin_relation(LakeScan *scan)
 {
-	bool		is_open = IsParallelWorker() &&
+	bool		is_worker = IsParallelWorker() &&
 		scan->node->ss.ps.plan->parallel_aware;
 	const ForeignScan *plan = (ForeignScan *) scan->node->ss.ps.plan;
 	List	   *function = list_nth(plan->fdw_private, LAKE_PRIVATE_SELECTOR);
@@ -409,11 +419,11 @@ scan_begin_relation(LakeScan *scan)
 
 	if (function == NIL)
 	{
-		if (!is_open)
+		if (!is_worker)
 			scan_open_version(scan, NULL, NULL);
 		return;
 	}
-	/* as the executor does for functions that are called */
+	/* Check EXECUTE privilege on the function that the scan replaces. */
 	result = compat_function_aclcheck(linitial_oid(function), GetUserId());
 	if (result != ACLCHECK_OK)
 		aclcheck_error(result, OBJECT_FUNCTION,
@@ -425,7 +435,7 @@ scan_begin_relation(LakeScan *scan)
 		scan_feed_begin(scan, lsecond_oid(function), feed,
 						list_nth(plan->fdw_private, LAKE_PRIVATE_ATTNUMS));
 		scan->changes = changelog_scan_create(scan->context);
-		scan->selector_is_open = true;
+		scan->selector_is_deferred = true;
 		return;
 	}
 	scan->selector = linitial(plan->fdw_exprs);
@@ -436,33 +446,32 @@ scan_begin_relation(LakeScan *scan)
 	scan->selector_state = ExecInitExpr(scan->selector, &scan->node->ss.ps);
 	MemoryContextSwitchTo(scan->context);
 	scan_collect_parameters((Node *) scan->selector, &scan->selector_params);
-	scan->selector_is_open = is_open || scan->selector_params != NULL ||
+	scan->selector_is_deferred = is_worker || scan->selector_params != NULL ||
 		contain_subplans((Node *) scan->selector);
-	if (!scan->selector_is_open)
+	if (!scan->selector_is_deferred)
 		apply_selector(scan);
 }
 
-/* selector, predicate, columns and files under the current values */
 void
 scan_bind(LakeScan *scan)
 {
 	TupleTableSlot *slot = scan->slot;
 	MemoryContext old_context;
-	LakeErrorContext frame;
+	LakeErrorContext errctx;
 
 	scan_open(scan);
 	if (scan->relation == NULL || scan->is_bound)
 		return;
-	lake_context_push(&frame, "planning the scan of", scan->title);
+	lake_context_push(&errctx, "planning the scan of", scan->title);
 	old_context = MemoryContextSwitchTo(scan->bind_context);
 	bind_quals(scan);
 	bind_columns(scan);
 	scan_filter_bind(scan);
 	bind_files(scan);
 	MemoryContextSwitchTo(old_context);
-	lake_context_pop(&frame);
+	lake_context_pop(&errctx);
 
-	/* attributes that the scan does not return stay NULL from here on */
+	/* Attributes that the scan does not return remain NULL from now on. */
 	ExecClearTuple(slot);
 	memset(slot->tts_isnull, true, slot->tts_tupleDescriptor->natts);
 	scan->is_bound = true;

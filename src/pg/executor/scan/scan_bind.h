@@ -1,6 +1,6 @@
 /*
- * What a scan reads under the current values: the version that its selector
- * names, and of that the predicate, columns and files.
+ * Preparing a scan for the current parameter values: opening a table version,
+ * and binding the predicate, columns and files.
  */
 #ifndef LAKE_SCAN_BIND_H
 #define LAKE_SCAN_BIND_H
@@ -10,35 +10,46 @@
 #include "table/handle.h"
 
 /*
- * Takes the selector from the plan, and opens what can be opened by now.  A
- * worker's version comes later, from its leader.
+ * Initializes the selector, and opens the table unless the version depends on
+ * executor parameters or comes from a parallel leader.  Checks EXECUTE
+ * privilege on lake.at or lake.changes.  Must be called in scan->context.
  */
 extern void scan_begin_relation(LakeScan *scan);
 
-/* the foreign table */
+/* Returns the OID of the foreign table. */
 extern Oid	scan_relid(const LakeScan *scan);
 
-/* opens the relation under the selector's current value */
+/* Ensures that the table is open at the selector's current value. */
 extern void scan_open(LakeScan *scan);
 
-/* the same for a given version; metadata_location NULL: the pin's */
+/*
+ * Opens the table in scan->open_context.  A NULL selector means the table's
+ * default version; a NULL handle means the metadata that is pinned for the
+ * executor's snapshot.
+ */
 extern void scan_open_version(LakeScan *scan, const LakeSelector *selector,
 							  const TableHandle *handle);
 
-/* the selector under the current values; the relation has been opened before */
+/*
+ * Gets the selector's current value.  The table must be open.  A ref name may
+ * be in per-tuple memory.
+ */
 extern void scan_selector(LakeScan *scan, LakeSelector *selector);
 
 /*
- * Evaluates selector and quals' values and plans the files; for EXPLAIN of a
- * node that was never executed, which leaves the relation NULL if its version
- * cannot be told.
+ * Opens the table, builds the predicate and plans the files, unless already
+ * done.  Under EXPLAIN, scan->relation remains NULL if the version cannot be
+ * determined without executing the plan.
  */
 extern void scan_bind(LakeScan *scan);
 
-/* forgets what scan_bind() has made; counters stay */
+/* Frees the predicate, columns, file list and reader, but keeps counters. */
 extern void scan_unbind(LakeScan *scan);
 
-/* adds the parameters that an expression takes from other nodes (Bitmapset **) */
+/*
+ * Tree walker that adds the IDs of PARAM_EXEC parameters to a set. arg is a
+ * Bitmapset **.  Always returns false.
+ */
 extern bool scan_collect_parameters(Node *node, void *arg);
 
 #endif							/* LAKE_SCAN_BIND_H */

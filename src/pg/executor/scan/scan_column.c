@@ -24,28 +24,33 @@
 #include "types/vector.h"
 
 /*
- * A run ends early when its Datums take this much memory.  Even a small file can
- * repeat a large dictionary entry in every row.
+ * A run ends early when its Datums take this much memory.  Even a small file
+ * can repeat a large dictionary entry in every row.
  */
 #define RUN_BYTES ((Size) 16 << 20)
 
-/* where the values of a column come from */
+/* The source of the values to convert */
 typedef struct ColumnInput
 {
 	TaskReader *reader;
-	int			index;			/* of the reader's column */
+	int			index;			/* column index in the reader */
 	const uint32 *selection;	/* batch row for each of column->values */
 	MemoryContext context;		/* for Datums */
 } ColumnInput;
 
+/* Returns how many bytes of RUN_BYTES are still available. */
 static Size
-room_left(MemoryContext context)
+bytes_left(MemoryContext context)
 {
 	Size		used = MemoryContextMemAllocated(context, true);
 
 	return used < RUN_BYTES ? RUN_BYTES - used : 0;
 }
 
+/*
+ * Converts up to count values, starting at index "first".  Returns the number
+ * converted, which is smaller if the memory limit is reached.
+ */
 static uint32
 convert(ScanColumn *column, const ColumnInput *input, uint32 first,
 		uint32 count)
@@ -56,7 +61,7 @@ convert(ScanColumn *column, const ColumnInput *input, uint32 first,
 		task_reader_column_rows(input->reader, input->index, selection, count);
 
 	count = column_converter_convert(column->converter, vector, selection,
-									 count, room_left(input->context),
+									 count, bytes_left(input->context),
 									 input->context, column->values + first,
 									 column->nulls + first);
 	MemoryContextSwitchTo(caller);
@@ -67,9 +72,10 @@ convert(ScanColumn *column, const ColumnInput *input, uint32 first,
  * Returns 0 if some value cannot be converted.
  *
  * Catching the error needs no subtransaction, because a conversion holds no
- * resource other than memory when it raises a data exception.  That is not true
- * of reading the file, which is therefore done first, nor of domain constraints,
- * which can call any function and must not see rows that the query filters out.
+ * resource other than memory when it raises a data exception.  That is not
+ * true of reading the file, which is therefore done first, nor of domain
+ * constraints, which can call any function and must not see rows that the
+ * query filters out.
  */
 static uint32
 try_convert(ScanColumn *column, const ColumnInput *input, uint32 first,
@@ -128,8 +134,8 @@ placeholder_value(Oid type)
 }
 
 /*
- * Stands in for an unconvertible value of an unused column.  It is never stored,
- * but UPDATE checks the row against the NOT NULL constraints.
+ * Stands in for an unconvertible value of an unused column.  It is never
+ * stored, but UPDATE checks the row against the NOT NULL constraints.
  */
 static void
 set_placeholder(LakeScan *scan, ScanColumn *column, uint32 row)
@@ -145,9 +151,9 @@ set_placeholder(LakeScan *scan, ScanColumn *column, uint32 row)
 }
 
 /*
- * The first value requested from a run is converted alone, since its row may be
- * the only one that passes a join.  The second request converts the rest of the
- * run.  Large values end the run early and shorten the following runs.
+ * The first value requested from a run is converted alone, since its row may
+ * be the only one that passes a join.  The second request converts the rest
+ * of the run.  Large values end the run early and shorten the following runs.
  */
 static bool
 convert_current(LakeScan *scan, ScanColumn *column, bool missing_ok)
@@ -161,9 +167,9 @@ convert_current(LakeScan *scan, ScanColumn *column, bool missing_ok)
 	uint32		row = scan->row - 1;
 	uint32		done = 0;
 	bool		ends_run;
-	LakeErrorContext frame;
+	LakeErrorContext errctx;
 
-	lake_context_push(&frame, "scanning", scan->title);
+	lake_context_push(&errctx, "scanning", scan->title);
 	if (column->converted == 0)
 		column->is_row_by_row = false;
 	else if (!column->is_row_by_row)
@@ -171,11 +177,11 @@ convert_current(LakeScan *scan, ScanColumn *column, bool missing_ok)
 		done = try_convert(column, &input, row, scan->row_count - row);
 		column->is_row_by_row = done == 0;
 	}
-	ends_run = done > 0 || room_left(scan->row_context) == 0;
+	ends_run = done > 0 || bytes_left(scan->row_context) == 0;
 	if (done == 0)
 		done = missing_ok ? try_convert(column, &input, row, 1) :
 			convert(column, &input, row, 1);
-	lake_context_pop(&frame);
+	lake_context_pop(&errctx);
 	if (done == 0)
 		return false;
 	column->converted = row + done;
@@ -210,6 +216,6 @@ scan_column_sample(ScanColumn *column, TaskReader *reader, int index,
 	{
 		if (try_convert(column, &input, done, 1) == 0)
 			column->nulls[done] = true;
-	} while (++done < count && room_left(context) > 0);
+	} while (++done < count && bytes_left(context) > 0);
 	return done;
 }

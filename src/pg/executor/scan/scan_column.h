@@ -1,6 +1,5 @@
 /*
- * Conversion of a scan's columns to Datums, and evaluation of the quals that
- * need them.  Private to this folder.
+ * Conversion of a scan's columns to Datums.
  */
 #ifndef LAKE_SCAN_COLUMN_H
 #define LAKE_SCAN_COLUMN_H
@@ -10,14 +9,15 @@
 
 /*
  * Converts the current row's value of a column, and possibly the later values
- * of its run.  Raises an error if the current value cannot be converted, unless
- * the column is unused.  Later values raise no such error.
+ * of its run.  Raises an error if the current value cannot be converted,
+ * unless the column is unused.  Later values raise no such error.
  */
 extern void scan_column_convert(LakeScan *scan, ScanColumn *column);
 
 /*
- * The same, but returns false if the current value cannot be converted, or
- * would have to be checked against the constraints of a domain.
+ * Tries to convert the current row's value of a column.  Returns false if it
+ * cannot be converted, or would have to be checked against the constraints of
+ * a domain.
  */
 extern bool scan_column_try(LakeScan *scan, ScanColumn *column);
 

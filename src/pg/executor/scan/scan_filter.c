@@ -25,7 +25,7 @@
 typedef struct ScanFilter
 {
 	ExprState  *state;
-	List	   *columns;		/* ScanColumn */
+	List	   *columns;		/* ScanColumns that the qual reads */
 	int			security_level;
 	bool		is_counted;		/* in EXPLAIN's "Rows Removed by Filter" */
 	bool		is_postponed;	/* for the current row */
@@ -56,6 +56,7 @@ scan_filter_begin(LakeScan *scan)
 			RelationGetRelid(scan->node->ss.ss_currentRelation);
 }
 
+/* Creates the filter for a qual, and marks its columns as used. */
 static ScanFilter *
 make_filter(LakeScan *scan, Expr *clause, ExprState *state)
 {
@@ -82,8 +83,8 @@ make_filter(LakeScan *scan, Expr *clause, ExprState *state)
 }
 
 /*
- * What a filter skips reveals the bounds of its columns, also in rows that a
- * view or a policy hides from the user.
+ * The amount of data that a filter skips reveals the bounds of its columns,
+ * including in rows that a view or a policy hides from the user.
  */
 bool
 scan_filter_may_show_counts(const LakeScan *scan)
@@ -160,6 +161,10 @@ fetch_converted(LakeScan *scan, const ScanFilter *filter)
 	return true;
 }
 
+/*
+ * Converts the filter's columns and stores them in the slot.  An
+ * unconvertible value raises an error, or returns false if missing_ok is set.
+ */
 static inline bool
 fetch_columns(LakeScan *scan, const ScanFilter *filter, bool missing_ok)
 {
@@ -180,6 +185,7 @@ fetch_columns(LakeScan *scan, const ScanFilter *filter, bool missing_ok)
 	return fetch_converted(scan, filter);
 }
 
+/* Evaluates a filter whose columns have been fetched. */
 static inline bool
 evaluate(LakeScan *scan, const ScanFilter *filter)
 {
@@ -194,6 +200,9 @@ evaluate(LakeScan *scan, const ScanFilter *filter)
 	return false;
 }
 
+/*
+ * Evaluates the filters one by one, postponing those that cannot be fetched.
+ */
 static pg_noinline bool
 evaluate_each(LakeScan *scan)
 {

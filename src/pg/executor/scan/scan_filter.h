@@ -13,8 +13,8 @@
 extern void scan_filter_begin(LakeScan *scan);
 
 /*
- * Sets scan->filters, in the current memory context, after the pushed quals and
- * the columns have been bound.
+ * Sets scan->filters, in the current memory context, after the pushed quals
+ * and the columns have been bound.
  */
 extern void scan_filter_bind(LakeScan *scan);
 

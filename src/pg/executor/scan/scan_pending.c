@@ -1,13 +1,13 @@
 /*
- * Scans of tables that their own transaction has changed.
+ * Including the current transaction's pending changes in a scan.
  *
- * After the planned files come those that the transaction has written, then its
- * rows in memory; rows that it has deleted are left out everywhere.  What earlier
- * commands did is seen, what the scan's own command does is not, however often
- * the scan begins anew.
+ * The scan reads the planned files, then the files that the transaction has
+ * written, then its buffered rows, and skips rows that it has deleted in any
+ * of them.  Changes of earlier commands are visible, but those of the scan's
+ * own command are not, even after a rescan.
  *
- * A scan for UPDATE or DELETE numbers its rows, files that were not changed
- * before among them, and says for conflicts what it looked for.
+ * A scan for UPDATE or DELETE also assigns each row a number, which serves as
+ * its ctid, and records its predicate for conflict detection.
  */
 #include "postgres.h"
 
@@ -31,13 +31,13 @@
 struct PendingScan
 {
 	PendingTable *table;
-	const PendingView *view;	/* NULL: nothing to be seen */
-	int			next_file;		/* of the view */
+	const PendingView *view;	/* NULL if no changes are visible */
+	int			next_file;		/* index in view->files */
 	bool		has_read_rows;
-	RowNumber	first;			/* of the current unit's position 0 */
+	RowNumber	first;			/* row number of position 0 in this split */
 };
 
-/* may a trigger change what the statement does with a row? */
+/* Does the table have a BEFORE ROW trigger for this UPDATE or DELETE? */
 static bool
 has_before_trigger(const LakeScan *scan, CmdType command)
 {
@@ -50,22 +50,25 @@ has_before_trigger(const LakeScan *scan, CmdType command)
 		triggers->trig_delete_before_row;
 }
 
-/* the filter is the predicate if that is all that decides on rows */
+/*
+ * Records the scan's filter for conflict detection.  The predicate is used
+ * only if it alone selects the rows; otherwise any row may conflict.
+ */
 static void
-note_read(LakeScan *scan, PendingTable *table)
+record_read(LakeScan *scan, PendingTable *table)
 {
 	const ForeignScan *plan = (ForeignScan *) scan->node->ss.ps.plan;
 	List	   *target = list_nth(plan->fdw_private, LAKE_PRIVATE_TARGET);
 	CmdType		command = linitial_int(target);
-	bool		decides = lsecond_int(target) && !scan->has_local &&
+	bool		fully_pushed = lsecond_int(target) && !scan->has_local &&
 		scan->value_params == NULL && !has_before_trigger(scan, command);
 
-	if (scan->has_noted_read)
+	if (scan->read_recorded)
 		return;
 	pending_add_read(table, command == CMD_UPDATE ? PENDING_UPDATE :
-					 PENDING_DELETE, decides ? scan->predicate : NULL);
+					 PENDING_DELETE, fully_pushed ? scan->predicate : NULL);
 	pending_validate_read(table, scan->relation);
-	scan->has_noted_read = true;
+	scan->read_recorded = true;
 }
 
 void
@@ -99,7 +102,7 @@ pending_scan_bind(LakeScan *scan)
 	CommandId	curcid;
 
 	scan->pending = NULL;
-	/* old versions do not show what is done to the branch */
+	/* Pending changes are visible only at the head of a branch. */
 	if (scan->explain_only || relation->branch == NULL)
 		return;
 	curcid = scan->node->ss.ps.state->es_snapshot->curcid;
@@ -117,13 +120,13 @@ pending_scan_bind(LakeScan *scan)
 	if (view != NULL)
 	{
 		pending_check_table(table, relation->table, false);
-		/* files that nobody else can open yet */
+		/* Allow the store to open the transaction's uncommitted files. */
 		relation->store->uncommitted = pending_store(table)->uncommitted;
 		if (view->hides_base)
 			scan->plan = NULL;
 	}
 	if (scan->wants_tid)
-		note_read(scan, table);
+		record_read(scan, table);
 	if (scan->wants_tid && scan->plan != NULL)
 		pending_note_duplicates(table, scan->plan);
 	if (view == NULL && !scan->wants_tid)
@@ -141,7 +144,7 @@ pending_scan_rewind(PendingScan *pending)
 }
 
 bool
-pending_scan_next_split(LakeScan *scan, ScanSplit *unit)
+pending_scan_next_split(LakeScan *scan, ScanSplit *split)
 {
 	PendingScan *pending = scan->pending;
 	const PendingView *view = pending->view;
@@ -150,42 +153,42 @@ pending_scan_next_split(LakeScan *scan, ScanSplit *unit)
 		return false;
 	if (pending->next_file < view->file_count)
 	{
-		unit->task = &view->files[pending->next_file++]->task;
-		unit->from = 0;
-		unit->to = PG_INT64_MAX;
+		split->task = &view->files[pending->next_file++]->task;
+		split->from = 0;
+		split->to = PG_INT64_MAX;
 		return true;
 	}
 	if (pending->has_read_rows || view->first_row >= view->row_end)
 		return false;
 	pending->has_read_rows = true;
-	unit->task = NULL;
-	unit->from = view->first_row;
-	unit->to = view->row_end;
+	split->task = NULL;
+	split->from = view->first_row;
+	split->to = view->row_end;
 	return true;
 }
 
 void
-pending_scan_begin_split(LakeScan *scan, ScanSplit *unit)
+pending_scan_begin_split(LakeScan *scan, ScanSplit *split)
 {
 	PendingScan *pending = scan->pending;
 
-	if (unit->task == NULL)
+	if (split->task == NULL)
 	{
-		unit->deleted = pending->view->deleted_rows;
+		split->deleted = pending->view->deleted_rows;
 		pending->first = PENDING_FIRST_ROW;
 		return;
 	}
 	if (pending->view != NULL)
-		unit->deleted = pending_view_deletes(pending->view, unit->task->path);
+		split->deleted = pending_view_deletes(pending->view, split->task->path);
 	if (scan->wants_tid)
-		pending->first = pending_register_task(pending->table, unit->task);
+		pending->first = pending_register_task(pending->table, split->task);
 }
 
 void
-pending_scan_begin_rows(LakeScan *scan, const ScanSplit *unit)
+pending_scan_begin_rows(LakeScan *scan, const ScanSplit *split)
 {
 	task_reader_begin_rows(scan->reader, pending_rows(scan->pending->table),
-						   unit->from, unit->to);
+						   split->from, split->to);
 }
 
 void
@@ -195,14 +198,15 @@ pending_scan_set_tid(const LakeScan *scan, uint64 position,
 	row_number_to_tid(scan->pending->first + position, &slot->tts_tid);
 }
 
-/* ---- no parallel workers ---- */
+/* ---- disabling parallel workers ---- */
 
 static ExecutorStart_hook_type previous_executor_start = NULL;
 
 /*
- * A plan may be older than the changes, and a function that a worker calls may
- * read any table: so no statement is parallel once there are some.  Gather runs
- * its plan by itself then.
+ * ExecutorStart_hook: disables workers once there are pending changes.  The
+ * planner's check is not enough, because a cached plan may predate the
+ * changes and a function called in a worker may read any table.  Gather then
+ * runs its subplan in the leader.
  */
 static void
 executor_start(QueryDesc *query, int eflags)
@@ -211,7 +215,7 @@ executor_start(QueryDesc *query, int eflags)
 	{
 		PlannedStmt *serial = palloc(sizeof *serial);
 
-		/* the plan may be a cached one */
+		/* Modify a copy, since the plan may be cached. */
 		*serial = *query->plannedstmt;
 		serial->parallelModeNeeded = false;
 		query->plannedstmt = serial;

@@ -1,5 +1,5 @@
 /*
- * Scans of tables that their own transaction has changed.
+ * Including the current transaction's pending changes in a scan.
  */
 #ifndef LAKE_SCAN_PENDING_H
 #define LAKE_SCAN_PENDING_H
@@ -10,43 +10,47 @@
 typedef struct PendingScan PendingScan;
 
 /*
- * Finds what the scan sees of its own transaction's changes, when its files have
- * been planned, in the current memory context.
+ * Sets scan->pending, allocated in the current memory context, after the
+ * files have been planned.  It is NULL if the scan sees no pending changes
+ * and is not for an UPDATE or DELETE.  May raise a serialization failure.
  */
 extern void pending_scan_bind(LakeScan *scan);
 
 /*
- * Completes the rows of a running UPDATE when a scan nested in it starts.  This
- * cannot wait for the first row, which a cursor may fetch in a subtransaction
- * that is then rolled back.
+ * Completes the rows of a running UPDATE when a scan nested in it starts.
+ * This cannot wait for the first row, which a cursor may fetch in a
+ * subtransaction that is then rolled back.
  */
 extern void pending_scan_prepare(const LakeRelation *relation);
 
 /*
- * Raises 24000 if changes that the scan sees have been rolled back.  Only the
- * suspended query of a volatile set-returning function can outlive them.
+ * Raises an error if changes that the scan sees have been rolled back.  Only
+ * the suspended query of a volatile set-returning function can outlive them.
  */
 extern void pending_scan_check(const LakeScan *scan);
 
-/* from the start again */
+/* Restarts the iteration over pending files and rows. */
 extern void pending_scan_rewind(PendingScan *pending);
 
-/* the next unit of added rows, after those of the plan; false at the end */
-extern bool pending_scan_next_split(LakeScan *scan, ScanSplit *unit);
+/* Gets the next split of pending inserts. Returns false at the end. */
+extern bool pending_scan_next_split(LakeScan *scan, ScanSplit *split);
 
-/* before any unit is begun: what else of it is deleted, and its rows' numbers */
-extern void pending_scan_begin_split(LakeScan *scan, ScanSplit *unit);
+/*
+ * Attaches the pending deletes to a split, and assigns row numbers if they
+ * are needed.  Must be called for planned as well as pending splits.
+ */
+extern void pending_scan_begin_split(LakeScan *scan, ScanSplit *split);
 
-/* begins to read a unit of rows in memory */
-extern void pending_scan_begin_rows(LakeScan *scan, const ScanSplit *unit);
+/* Starts scan->reader on a split of buffered rows. */
+extern void pending_scan_begin_rows(LakeScan *scan, const ScanSplit *split);
 
-/* sets the ctid of the row at a position of the current unit */
+/* Sets the slot's ctid for the row at a position in the current split. */
 extern void pending_scan_set_tid(const LakeScan *scan, uint64 position,
 								 TupleTableSlot *slot);
 
 /*
- * Lets no statement start parallel workers in a transaction that has changed
- * lake tables, since they know nothing of that.
+ * Installs the hook that disables parallel workers in a transaction that has
+ * changed a lake table, since workers cannot see pending changes.
  */
 extern void pending_scan_init(void);
 

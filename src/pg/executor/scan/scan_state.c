@@ -1,5 +1,5 @@
 /*
- * The state of a running scan, and its counters for EXPLAIN ANALYZE.
+ * Counters of a scan, for EXPLAIN ANALYZE.
  */
 #include "postgres.h"
 

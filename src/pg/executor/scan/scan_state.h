@@ -15,147 +15,144 @@
 #include "table/task.h"
 #include "types/batch.h"
 
-/* rows of a run at most: 16 columns of Datums stay in the L2 cache */
+/* Maximum rows per run, chosen so that 16 columns fit in the L2 cache */
 #define SCAN_RUN_ROWS 1024
 
-/* one qual that the plan pushed */
+/* A qual that the planner pushed down */
 typedef struct ScanQual
 {
 	Expr	   *clause;
-	ExprState  *local;			/* evaluates it when it cannot be pushed after
-								 * all; NULL until then */
-	bool		is_local;		/* under the current values */
+	ExprState  *local;			/* row-by-row fallback; created on first use */
+	bool		is_local;		/* is the fallback currently in use? */
 } ScanQual;
 
-/* the value of an expression in a pushed qual */
+/* An expression that supplies a value to a pushed-down qual */
 typedef struct ScanValue
 {
 	Expr	   *expr;
 	ExprState  *state;
 } ScanValue;
 
-/* one attribute that the scan returns */
+/* An attribute that the scan returns */
 typedef struct ScanColumn
 {
 	const LakeColumn *source;
 	int			attribute;		/* index in the slot */
 	ColumnConverter *converter;
-	uint64		converted;		/* rows of the run before this are done */
-	Datum	   *values;			/* of the run, in row_context */
+	uint64		converted;		/* end of the converted rows in the run */
+	Datum	   *values;			/* the run's Datums; data is in row_context */
 	bool	   *nulls;
 	bool		is_row_by_row;	/* the run cannot be converted as a batch */
 	bool		is_unused;		/* see LAKE_PRIVATE_UNUSED */
 } ScanColumn;
 
-/* changelog_scan.c's */
+/* Private to changelog_scan.c */
 typedef struct ChangelogScan ChangelogScan;
 
 /* ForeignScanState.fdw_state */
 typedef struct LakeScan
 {
 	ForeignScanState *node;
-	MemoryContext context;		/* the scan's, below es_query_cxt */
+	MemoryContext context;		/* child of es_query_cxt */
 
-	/* lake.at's selector, NULL if there is none, and what it depends on */
+	/* Expression that selects the version or changelog part, or NULL */
 	Expr	   *selector;
 	ExprState  *selector_state;
 	Bitmapset  *selector_params;
-	bool		selector_is_open;	/* known when the scan runs, not before */
+	bool		selector_is_deferred;	/* not known at executor startup */
 	bool		selector_is_stale;	/* a rescan may have changed it */
-	ChangelogScan *changes;		/* the selector is a part of lake.changes;
-								 * NULL: it is lake.at's */
-	struct ScanFeed *feed;		/* changelog_input.c's: where parts come from;
-								 * NULL: from the selector */
+	ChangelogScan *changes;		/* NULL unless the scan is for lake.changes */
+	struct ScanFeed *feed;		/* outer plan of a changelog join, or NULL */
 
-	/* made by open_relation(), in open_context */
+	/* Set by scan_open_version(), in open_context */
 	MemoryContext open_context;
-	LakeRelation *relation;		/* under the statement's pin; NULL: not yet */
+	LakeRelation *relation;		/* NULL until the table is opened */
 	const char *title;			/* for error contexts */
 	ColumnConverter **converters;	/* by attribute index */
-	DeleteCache *deletes;		/* NULL until a reader needs it */
-	bool		counts;			/* returns one row: how many there are */
+	DeleteCache *deletes;		/* created on first use */
+	bool		counts;			/* is this a pushed-down count(*)? */
 	bool		explain_only;
-	List	   *attnums;		/* that the plan wants */
-	bool		is_exact;		/* the slot has these attributes only */
-	bool		wants_tid;		/* rows are updated or deleted */
-	bool		has_noted_read; /* conflicts know what it looks for */
+	List	   *attnums;		/* attributes that the plan needs */
+	bool		is_exact;		/* does the slot have only those attributes? */
+	bool		wants_tid;		/* is this an UPDATE or DELETE target? */
+	bool		read_recorded; /* filter recorded for conflict detection? */
 	int			qual_count;
 	ScanQual   *quals;
 	List	   *plan_quals;		/* ExprState of each qual that is not pushed */
-	ExprState  *all_quals;		/* the same as one expression, or NULL */
-	List	   *values;			/* ScanValue, made when first asked for */
+	ExprState  *all_quals;		/* plan_quals as one expression, or NULL */
+	List	   *values;			/* ScanValues, created on first use */
 	Bitmapset  *value_params;	/* executor parameters in quals */
 
-	/* made by scan_bind(), in bind_context */
+	/* Set by scan_bind(), in bind_context */
 	MemoryContext bind_context;
 	bool		is_bound;
-	bool		has_unknown;	/* a qual waits for its value: EXPLAIN only */
-	bool		has_local;		/* some qual is evaluated here, row by row */
-	const Predicate *predicate; /* normalised; NULL: all rows */
-	const ScanPlan *plan;		/* NULL: no snapshot */
-	struct PendingScan *pending;	/* scan_staged.c's; NULL: this transaction
-									 * has changed nothing */
-	TaskReader *reader;			/* NULL until a task needs it */
+	bool		has_unknown;	/* a qual's value is unknown (EXPLAIN only) */
+	bool		has_local;		/* some ScanQual has is_local set */
+	const Predicate *predicate; /* normalized; NULL accepts all rows */
+	const ScanPlan *plan;		/* committed files to read, or NULL */
+	struct PendingScan *pending;	/* see pending_scan_bind() */
+	TaskReader *reader;			/* created on first use */
 	int			column_count;
 	ScanColumn *columns;
 	List	   *filters;		/* quals to evaluate; see scan_filter.c */
-	struct ScanFilter *combined;	/* the same as one filter, or NULL */
+	struct ScanFilter *combined;	/* all filters as one, or NULL */
 
-	/* parallel.c's */
-	struct ParallelScan *parallel;	/* NULL: nobody else takes part */
-	dsm_segment *segment;		/* of the leader, that parallel is in */
-	Size		ref_room;		/* what parallel was made with */
-	bool		has_joined;		/* in this round of the scan */
-	bool		has_left;		/* a worker that has handed in its counters */
-	int64		unit_bytes;		/* of files that are cut */
-	uint64		task_unit;		/* number of next_task's first unit */
+	/* Parallel scan state; see parallel.c */
+	struct ParallelScan *parallel;	/* NULL for a serial scan */
+	dsm_segment *segment;		/* segment holding it (leader only) */
+	Size		ref_capacity;		/* shared bytes reserved for a ref name */
+	bool		has_joined;		/* checksum verified since the last rescan? */
+	bool		has_reported;		/* has this worker reported its counters? */
+	int64		split_size;		/* target size of a split, in bytes */
+	uint64		task_split;		/* number of next_task's first split */
 
-	/* where the scan stands */
+	/* Current position */
 	int			next_task;
 	bool		in_task;
 	LakeBatch	batch;
 	uint32		run_first;		/* the run's first row in the selection */
-	uint32		run_rows;		/* how long the next run may be */
+	uint32		run_rows;		/* maximum length of the next run */
 	MemoryContext row_context;	/* Datums of the current run */
-	uint64		row;			/* next of the run */
-	uint64		row_count;		/* of the run */
-	TupleTableSlot *slot;		/* shows row - 1 */
+	uint64		row;			/* index of the next row in the run */
+	uint64		row_count;		/* number of rows in the run */
+	TupleTableSlot *slot;		/* holds the row at index row - 1 */
 	bool		is_done;		/* the count has been returned */
 
-	/* for EXPLAIN ANALYZE, over all rescans */
-	TaskReaderCounters counters;	/* of readers that are gone */
-	uint64		bytes_before;	/* read under versions that are closed */
-	uint64		hits_before;	/* of the cache, under those */
-	uint64		plan_bytes;		/* of metadata and manifests */
+	/* Totals over all rescans, for EXPLAIN ANALYZE */
+	TaskReaderCounters counters;	/* totals of previous readers */
+	uint64		bytes_before;	/* bytes read by workers and closed versions */
+	uint64		hits_before;	/* cache hits of closed versions */
+	uint64		plan_bytes;		/* bytes read from metadata and manifests */
 } LakeScan;
 
 /*
- * What is read in one go: of a file the row groups that begin in a byte range,
- * or rows that have not become a file.
+ * A piece of work for the reader: either the row groups of a file that start
+ * in the byte range [from, to), or that range of buffered rows.
  */
 typedef struct ScanSplit
 {
-	const ScanTask *task;		/* NULL: rows in memory */
+	const ScanTask *task;		/* NULL for buffered rows */
 	int64		from;
-	int64		to;				/* PG_INT64_MAX: the end */
-	/* positions that are not read, besides the task's deletes; NULL: none */
+	int64		to;				/* PG_INT64_MAX means the end of the file */
+	/* Positions to skip in addition to the task's deletes, or NULL */
 	const LakeBitmap *deleted;
-	/* changes: positions that are read, NULL: all */
+	/* For a changelog: the positions to read, or NULL for all */
 	const LakeBitmap *selected;
-	/* changes: only rows that the deletes of this one remove; NULL: all */
+	/* For a changelog: if set, read only the rows deleted in this task */
 	const ScanTask *other;
 } ScanSplit;
 
-/* what the readers counted so far */
+/* Returns the totals of the current and all previous readers. */
 extern TaskReaderCounters scan_counters(const LakeScan *scan);
 
+/* Adds each counter in *add to *sum. */
 extern void scan_add_counters(TaskReaderCounters *sum,
 							  const TaskReaderCounters *add);
 
-/* of data files and what belongs to them */
+/* Returns the number of bytes read from data and delete files. */
 extern uint64 scan_bytes_read(const LakeScan *scan);
 
-/* metadata files, manifest lists and manifests that the cache made unnecessary */
+/* Returns the number of metadata reads that were served from the cache. */
 extern uint64 scan_cache_hits(const LakeScan *scan);
 
 #endif							/* LAKE_SCAN_STATE_H */

@@ -1,11 +1,11 @@
 /*
- * A tuple slot that fills its attributes when somebody asks for them.
+ * A tuple table slot that fills its attributes on demand.
  *
- * Rows that OFFSET skips, that a join does not match or that a qual
- * rejects leave the other columns of their run unconverted, and,
- * if no row of a batch needs them, undecoded.  A filled slot is a virtual one,
- * whose functions it borrows.  A foreign scan may return slots of any kind
- * (its scanopsfixed is false), so expressions ask before they read.
+ * Rows that are discarded by OFFSET, a join or a qual do not need their
+ * remaining columns converted, and a column that no row of a batch needs is
+ * not even decoded.  Once filled, the slot behaves like a virtual slot.  A
+ * foreign scan may return any type of slot, because its scanopsfixed is
+ * false, so expressions always call getsomeattrs before reading an attribute.
  */
 #include "postgres.h"
 
@@ -21,9 +21,10 @@
 typedef struct LakeSlot
 {
 	VirtualTupleTableSlot base;
-	LakeScan   *scan;			/* at the slot's row */
+	LakeScan   *scan;			/* positioned on the slot's row */
 } LakeSlot;
 
+/* getsomeattrs callback: converts and stores the first natts attributes. */
 static void
 fill_attributes(TupleTableSlot *slot, int natts)
 {
@@ -68,7 +69,7 @@ copy_minimal_tuple(TupleTableSlot *slot COMPAT_EXTRA_PARAMETER)
 	return TTSOpsVirtual.copy_minimal_tuple(slot COMPAT_EXTRA_ARGUMENT);
 }
 
-/* virtual slots' functions, but for those that read attributes */
+/* Returns TTSOpsVirtual, with the callbacks that read attributes replaced. */
 static const TupleTableSlotOps *
 slot_ops(void)
 {
@@ -94,7 +95,7 @@ scan_slot_create(LakeScan *scan)
 	MemoryContext old_context;
 	TupleTableSlot *slot;
 
-	/* the executor clears it when the scan's own context is gone */
+	/* The executor clears the slot after the scan's context is deleted. */
 	old_context = MemoryContextSwitchTo(estate->es_query_cxt);
 	slot = ExecAllocTableSlot(&estate->es_tupleTable,
 							  pattern->tts_tupleDescriptor, slot_ops());

@@ -1,5 +1,5 @@
 /*
- * A tuple slot that fills its attributes when somebody asks for them.
+ * A tuple table slot that fills its attributes on demand.
  */
 #ifndef LAKE_SLOT_H
 #define LAKE_SLOT_H
@@ -7,8 +7,9 @@
 #include "pg/executor/scan/scan_state.h"
 
 /*
- * The slot that shows the scan's current row; lives as long as the executor
- * state.  Attributes that the scan does not return must be set to NULL once.
+ * Creates the slot for the scan's current row, which is freed with the
+ * executor state.  The caller must initialize the attributes that the scan
+ * does not return to NULL.
  */
 extern TupleTableSlot *scan_slot_create(LakeScan *scan);
 
