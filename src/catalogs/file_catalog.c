@@ -2,8 +2,8 @@
  * The file catalog: a warehouse directory in which namespaces and tables are
  * directories, and a table's newest metadata file is found by its name.
  *
- * version-hint.text is a hint, written after the commit and by hand: it can be
- * empty, behind, or name a file that is gone.  README.md has the rules.
+ * version-hint.text is written after the commit, and sometimes by hand, so it
+ * can be empty, be out of date, or name a deleted file.  See README.md.
  */
 #include <string.h>
 
@@ -19,9 +19,9 @@
 #include "table/metadata_name.h"
 #include "table/table_root.h"
 
-/* a hint is a number or a file name */
+/* A version hint is only a number or a file name. */
 #define MAX_HINT_BYTES 1024
-/* versions that one call steps forward from the hint before it lists */
+/* Number of versions to probe after the hinted one before listing instead */
 #define MAX_PROBES 1000
 
 static bool
@@ -63,7 +63,9 @@ metadata_find_version(LakeArena *arena, ObjectStore *store,
 	return NULL;
 }
 
-/* the hint's text without white space around it; NULL if there is no hint */
+/*
+ * Return the version hint without surrounding white space, or NULL if none.
+ */
 static const char *
 read_hint(LakeArena *arena, ObjectStore *store, const char *directory)
 {
@@ -91,8 +93,9 @@ read_hint(LakeArena *arena, ObjectStore *store, const char *directory)
 }
 
 /*
- * From a numeric hint: its version, then as far forward as versions follow
- * without a gap.  NULL when the hinted version is not there.
+ * Return the last of the consecutive versions that start at the hinted one.
+ * Returns NULL if the hint is not a number, names a missing version, or is
+ * too far behind.
  */
 static const char *
 follow_hint(LakeArena *arena, ObjectStore *store, const char *directory,
@@ -111,7 +114,7 @@ follow_hint(LakeArena *arena, ObjectStore *store, const char *directory,
 		const char *next;
 
 		lake_check_interrupts();
-		/* that far behind, one listing is cheaper */
+		/* If the hint is this far behind, listing is cheaper. */
 		if (probes == MAX_PROBES)
 			return NULL;
 		next = metadata_find_version(arena, store, directory, ++number);
@@ -127,7 +130,7 @@ follow_hint(LakeArena *arena, ObjectStore *store, const char *directory,
 	return found;
 }
 
-/* last-updated-ms of a metadata file; INT64_MIN when it does not say */
+/* Return a metadata file's last-updated-ms, or INT64_MIN if it has none. */
 static int64_t
 read_last_updated(LakeArena *arena, ObjectStore *store, const char *location)
 {
@@ -144,12 +147,12 @@ read_last_updated(LakeArena *arena, ObjectStore *store, const char *location)
 
 typedef struct Candidate
 {
-	const char *name;			/* NULL: none */
+	const char *name;			/* file name, or NULL if none yet */
 	MetadataName parsed;
-	int64_t		last_updated;	/* 0: not read yet */
+	int64_t		last_updated;	/* 0 if not read yet */
 } Candidate;
 
-/* does b replace a, when their names cannot tell? */
+/* Is b newer than a?  Used when their names do not determine the order. */
 static bool
 is_newer(LakeArena *arena, ObjectStore *store, const char *directory,
 		 Candidate *a, Candidate *b)
@@ -172,9 +175,9 @@ is_newer(LakeArena *arena, ObjectStore *store, const char *directory,
 }
 
 /*
- * The newest metadata file by its name: of each naming scheme the highest
- * number; where names cannot decide (equal numbers, both schemes), the newest
- * last-updated-ms.
+ * List a metadata directory and return its newest file, or NULL.  The highest
+ * number wins within a naming scheme; last-updated-ms decides between equal
+ * numbers and between the two schemes.
  */
 static const char *
 find_newest(LakeArena *arena, ObjectStore *store, const char *directory)
@@ -214,7 +217,7 @@ find_newest(LakeArena *arena, ObjectStore *store, const char *directory)
 	return location_join(arena, directory, best->name);
 }
 
-/* the other table format whose mark is in a directory, or NULL */
+/* Return the name of the non-Iceberg table format in a directory, or NULL. */
 static const char *
 find_other_format(LakeArena *arena, ObjectStore *store, const char *directory)
 {
@@ -228,6 +231,10 @@ find_other_format(LakeArena *arena, ObjectStore *store, const char *directory)
 	return NULL;
 }
 
+/*
+ * Return a table's newest metadata file, or NULL.  If verify_hint is set,
+ * also check that the version hint was not left behind by a dropped table.
+ */
 static const char *
 find_metadata(LakeArena *arena, ObjectStore *store, const char *table_location,
 			  bool verify_hint)
@@ -263,13 +270,12 @@ file_catalog_find_metadata(LakeArena *arena, ObjectStore *store,
 }
 
 static _Noreturn void
-throw_bad_name(const char *what, const char *name)
+throw_invalid_name(const char *what, const char *name)
 {
-	lake_throw(LAKE_ERROR_INVALID, "\"%s\" cannot be the directory of a %s",
-			   name, what);
+	lake_throw(LAKE_ERROR_INVALID, "invalid %s name \"%s\"", what, name);
 }
 
-/* one directory name, which no name may leave */
+/* Is the name a single path component that stays within its parent? */
 static bool
 is_valid_level(const char *name, size_t len)
 {
@@ -278,7 +284,7 @@ is_valid_level(const char *name, size_t len)
 		!(len == 2 && name[0] == '.' && name[1] == '.');
 }
 
-/* warehouse/a/b for "a.b"; throws INVALID */
+/* Return warehouse/a/b for "a.b".  Throws INVALID for an invalid name. */
 static char *
 namespace_location(LakeArena *arena, const char *warehouse,
 				   const char *name_space)
@@ -291,7 +297,7 @@ namespace_location(LakeArena *arena, const char *warehouse,
 		size_t		len = strcspn(level, ".");
 
 		if (!is_valid_level(level, len))
-			throw_bad_name("namespace", name_space);
+			throw_invalid_name("namespace", name_space);
 		location = location_join(arena, location,
 								 lake_strndup(arena, level, len));
 		if (level[len] == '\0')
@@ -305,15 +311,15 @@ catalog_default_place(LakeArena *arena, const char *warehouse,
 					  const char *name_space, const char *table)
 {
 	if (!is_valid_level(table, strlen(table)))
-		throw_bad_name("table", table);
+		throw_invalid_name("table", table);
 	return location_join(arena,
 						 namespace_location(arena, warehouse, name_space),
 						 table);
 }
 
 /*
- * The directory of an existing namespace, or NULL.  Hive's warehouses, which
- * Spark writes to as well, call the directory of a database "name.db".
+ * Return the directory of an existing namespace, or NULL.  Hive warehouses,
+ * which Spark also writes to, name the directory of a database "name.db".
  */
 static const char *
 find_namespace(LakeArena *arena, ObjectStore *store, const char *warehouse,
@@ -332,10 +338,10 @@ file_catalog_place(LakeArena *arena, ObjectStore *store, const char *warehouse,
 				   const char *name_space, const char *table)
 {
 	const char *location = find_namespace(arena, store, warehouse, name_space);
-	const char *place = catalog_default_place(arena, warehouse, name_space,
+	const char *default_location = catalog_default_place(arena, warehouse, name_space,
 											  table);
 
-	return location == NULL ? place : location_join(arena, location, table);
+	return location == NULL ? default_location : location_join(arena, location, table);
 }
 
 const char *
@@ -347,8 +353,8 @@ file_catalog_find(LakeArena *arena, ObjectStore *store, const char *warehouse,
 	const char *found;
 
 	if (!is_valid_level(table, strlen(table)))
-		throw_bad_name("table", table);
-	/* without listing the namespace, which may have thousands of tables */
+		throw_invalid_name("table", table);
+	/* Avoid listing the namespace, which may have thousands of tables. */
 	found = find_metadata(arena, store, location_join(arena, plain, table), true);
 	if (found != NULL)
 		return found;
@@ -360,8 +366,8 @@ file_catalog_find(LakeArena *arena, ObjectStore *store, const char *warehouse,
 }
 
 /*
- * Is there a metadata file in directory/metadata?  Tables of other formats are
- * tables too: whoever lists them must learn that they are refused.
+ * Does the directory hold a table?  Other formats count too, and set
+ * *other_format, so that the caller can report them as unsupported.
  */
 static bool
 is_table(LakeArena *arena, ObjectStore *store, const char *directory,
@@ -388,37 +394,37 @@ is_table(LakeArena *arena, ObjectStore *store, const char *directory,
 	return found || *other_format != NULL;
 }
 
-/* a namespace that is to be looked into */
+/* A namespace found during a listing */
 typedef struct Namespace
 {
-	const char *name;			/* NULL: the warehouse itself */
+	const char *name;			/* levels joined by dots */
 	const char *location;
 } Namespace;
 
-/* what a listing found so far */
+/* The results of a listing so far */
 typedef struct Listing
 {
 	LakeArena  *arena;
 	ObjectStore *store;
 	CatalogEntry *tables;
 	size_t		table_count;
-	size_t		table_room;
+	size_t		table_capacity;
 	Namespace  *namespaces;
 	size_t		namespace_count;
-	size_t		namespace_room;
+	size_t		namespace_capacity;
 } Listing;
 
-/* array with room for one more element */
+/* Return the array, enlarged if necessary to hold one more element. */
 static void *
-make_room(LakeArena *arena, void *array, size_t count, size_t *room,
+grow_array(LakeArena *arena, void *array, size_t count, size_t *capacity,
 		  size_t width)
 {
 	void	   *larger;
 
-	if (count < *room)
+	if (count < *capacity)
 		return array;
-	*room = count == 0 ? 16 : 2 * count;
-	larger = lake_alloc_array(arena, *room, width);
+	*capacity = count == 0 ? 16 : 2 * count;
+	larger = lake_alloc_array(arena, *capacity, width);
 	if (count > 0)
 		memcpy(larger, array, count * width);
 	return larger;
@@ -430,17 +436,17 @@ add_table(Listing *listing, const char *name_space, const char *name,
 {
 	CatalogEntry *table;
 
-	listing->tables = make_room(listing->arena, listing->tables,
-								listing->table_count, &listing->table_room,
+	listing->tables = grow_array(listing->arena, listing->tables,
+								listing->table_count, &listing->table_capacity,
 								sizeof *table);
 	table = &listing->tables[listing->table_count++];
 	table->ident = (TableIdent) {name_space, name};
 	table->type = other_format == NULL ? "TABLE" : other_format;
 }
 
-/* outer NULL: a namespace of one level */
+/* Record a namespace directory.  parent is NULL at the top level. */
 static void
-add_namespace(Listing *listing, const char *outer, const char *directory,
+add_namespace(Listing *listing, const char *parent, const char *directory,
 			  const char *location)
 {
 	LakeArena  *arena = listing->arena;
@@ -449,24 +455,27 @@ add_namespace(Listing *listing, const char *outer, const char *directory,
 
 	if (name_has_suffix(name, ".db"))
 		name[strlen(name) - strlen(".db")] = '\0';
-	/* no name means such a directory */
+	/* No namespace name maps to such a directory. */
 	if (name[0] == '\0' || strchr(name, '.') != NULL)
 		return;
 	if (listing->namespace_count == FILE_CATALOG_MAX_DIRECTORIES)
 		lake_throw(LAKE_ERROR_LIMIT,
 				   "the warehouse has more than %d directories",
 				   FILE_CATALOG_MAX_DIRECTORIES);
-	listing->namespaces = make_room(arena, listing->namespaces,
+	listing->namespaces = grow_array(arena, listing->namespaces,
 									listing->namespace_count,
-									&listing->namespace_room,
+									&listing->namespace_capacity,
 									sizeof *namespace);
 	namespace = &listing->namespaces[listing->namespace_count++];
-	namespace->name = outer == NULL ? name :
-		lake_printf(arena, "%s.%s", outer, name);
+	namespace->name = parent == NULL ? name :
+		lake_printf(arena, "%s.%s", parent, name);
 	namespace->location = location;
 }
 
-/* false when the directory does not exist */
+/*
+ * Add the tables and child namespaces of a namespace, or of the warehouse if
+ * name is NULL.  Returns false if the directory does not exist.
+ */
 static bool
 list_namespace(Listing *listing, const char *name, const char *location)
 {

@@ -1,5 +1,7 @@
 /*
  * Finding and listing the tables of a file catalog.
+ *
+ * Results are allocated in the arena passed in.
  */
 #ifndef LAKE_FILE_CATALOG_H
 #define LAKE_FILE_CATALOG_H
@@ -7,16 +9,14 @@
 #include "io/store.h"
 #include "table/catalog.h"
 
-/* directories that one listing looks into */
+/* Maximum number of namespace directories in one listing */
 #define FILE_CATALOG_MAX_DIRECTORIES 100000
 
 /*
- * The location of the newest metadata file of warehouse/ns/…/table (Hadoop
- * layout and its relatives): version-hint.text as far as it can be believed,
- * then the highest vN.metadata.json (all three gzip spellings) or
- * NNNNN-uuid.metadata.json.  NULL when there is no such table.  Throws
- * UNSUPPORTED when the directory is a Delta or Hudi table, and CORRUPT when it
- * holds the metadata of several tables.
+ * Return the location of a table's newest metadata file, or NULL if there is
+ * no such table.  README.md describes how the file is chosen.  Throws INVALID
+ * for an invalid name, UNSUPPORTED if the directory is a Delta Lake or Hudi
+ * table, and CORRUPT if it holds the metadata of several tables.
  */
 extern const char *file_catalog_find(LakeArena *arena, ObjectStore *store,
 									 const char *warehouse,
@@ -24,39 +24,48 @@ extern const char *file_catalog_find(LakeArena *arena, ObjectStore *store,
 									 const char *table);
 
 /*
- * The same for the directory of a table that was identified earlier, as in a
- * commit.  With a usable hint, this never lists the directory.
+ * Return the newest metadata file of the table in directory table_location,
+ * or NULL.  This is meant for a table that file_catalog_find() has identified
+ * earlier: with a usable version hint, it does not list the directory.
  */
 extern const char *file_catalog_find_metadata(LakeArena *arena,
 											  ObjectStore *store,
 											  const char *table_location);
 
 /*
- * Tables of one namespace, sorted by name, Delta and Hudi tables among them;
- * false when the namespace does not exist.  name_space NULL: of all namespaces,
- * each after the ones that contain it.  Throws LIMIT when those are more
- * directories than FILE_CATALOG_MAX_DIRECTORIES.
+ * List the tables of a namespace, sorted by name, including Delta Lake and
+ * Hudi tables.  Returns false if the namespace does not exist.  If name_space
+ * is NULL, list all namespaces, parents first.  Throws LIMIT if there are
+ * more than FILE_CATALOG_MAX_DIRECTORIES of them.
  */
 extern bool file_catalog_list(LakeArena *arena, ObjectStore *store,
 							  const char *warehouse, const char *name_space,
 							  CatalogEntry **tables, size_t *count);
 
 /*
- * warehouse/a/b/table of namespace a.b, as Java has it for other catalogs too.
- * Throws INVALID for names that would lead elsewhere.
+ * Return the conventional directory of a table: warehouse/a/b/table for the
+ * namespace "a.b".  Throws INVALID if a level of the name is empty, is "." or
+ * "..", or contains a slash.
  */
 extern const char *catalog_default_place(LakeArena *arena,
 										 const char *warehouse,
 										 const char *name_space,
 										 const char *table);
 
-/* the directory that a table has, or would have if it were made now */
+/*
+ * Return the directory of a table, which need not exist.  An existing
+ * "<namespace>.db" directory is used if there is none without the suffix.
+ * Throws INVALID for an invalid name.
+ */
 extern const char *file_catalog_place(LakeArena *arena, ObjectStore *store,
 									  const char *warehouse,
 									  const char *name_space,
 									  const char *table);
 
-/* the location of v<number> in whichever spelling it has, or NULL */
+/*
+ * Return the location of v<number> in a metadata directory, trying each
+ * metadata file suffix, or NULL if there is none.
+ */
 extern const char *metadata_find_version(LakeArena *arena, ObjectStore *store,
 										 const char *directory,
 										 int64_t number);

@@ -121,7 +121,7 @@ file_check_property(const char *key)
 	if (strcmp(key, "write.metadata.path") == 0)
 		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
 						"Use a hosted catalog to keep metadata outside the table's directory.",
-						"a table of a file catalog cannot have property \"%s\"",
+						"table property \"%s\" is not supported in a file catalog",
 						key);
 }
 

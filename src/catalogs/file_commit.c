@@ -1,9 +1,9 @@
 /*
  * Commits to the file catalog.
  *
- * A writer commits by creating v<N+1>.metadata.json with a conditional put, so
- * only one of several succeeds.  The version hint is written afterwards and can
- * lag behind.
+ * A writer commits by creating v<N+1>.metadata.json with a conditional put,
+ * so only one of several succeeds.  The version hint is written afterwards
+ * and can lag behind.
  *
  * Iceberg spec, "File System Tables".
  */
@@ -41,7 +41,7 @@ directory_of(LakeArena *arena, const char *location)
 						(size_t) (base_name(location) - location - 1));
 }
 
-/* N of v<N>; throws for other names */
+/* Return the N of a file named v<N>.  Throws UNSUPPORTED for other names. */
 static int64_t
 version_number(const char *location)
 {
@@ -50,13 +50,13 @@ version_number(const char *location)
 	if (!metadata_name_parse(base_name(location), &name) ||
 		!name.is_versioned)
 		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
-						"Register the metadata file in a hosted catalog with lake.register_table, and map that table.",
-						"cannot commit to a file catalog after \"%s\": its name is not v1, v2 and so on, so that writers would not notice each other",
+						"Register the metadata file in a hosted catalog with lake.register_table, and create a foreign table for it.",
+						"cannot commit to a file catalog after \"%s\": concurrent commits can be detected only with file names v1, v2 and so on",
 						location);
 	return name.number;
 }
 
-/* ---- what can be committed to ---- */
+/* ---- checks before a commit ---- */
 
 bool
 file_catalog_newest(LakeArena *arena, ObjectStore *store,
@@ -75,29 +75,30 @@ file_catalog_newest(LakeArena *arena, ObjectStore *store,
 }
 
 /*
- * Data and manifests go where the metadata says that the table is.  In a copy
- * that would be the original, whose owner would take them for nobody's.
+ * Data files and manifests are written under the location recorded in the
+ * metadata.  For a copied table that is the original's directory, where they
+ * would be deleted as orphans.
  */
 static void
-check_place(LakeArena *arena, ObjectStore *store, const LakeTable *table)
+check_location(LakeArena *arena, ObjectStore *store, const LakeTable *table)
 {
 	const char *directory = location_join(arena, table->location, "metadata");
-	const char *same = location_join(arena, directory,
+	const char *recorded = location_join(arena, directory,
 									 base_name(table->metadata_location));
 	LakeFileStatus status;
-	LakeFileStatus status_there;
+	LakeFileStatus recorded_status;
 
 	lake_file_stat(store, arena, table->metadata_location, "metadata file",
 				   &status);
-	if (lake_file_find(store, arena, same) != NULL)
+	if (lake_file_find(store, arena, recorded) != NULL)
 	{
-		lake_file_stat(store, arena, same, "metadata file", &status_there);
-		if (strcmp(status.path, status_there.path) == 0)
+		lake_file_stat(store, arena, recorded, "metadata file", &recorded_status);
+		if (strcmp(status.path, recorded_status.path) == 0)
 			return;
 	}
 	lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
-					"If it was copied, say with path_map where its files are now.",
-					"cannot commit to \"%s\": it says that the table is in \"%s\"",
+					"If the table was copied, use the option path_map to map its old location to the new one.",
+					"cannot commit to \"%s\": the table's recorded location is \"%s\"",
 					table->metadata_location, table->location);
 }
 
@@ -111,17 +112,17 @@ file_catalog_check_commit(LakeArena *arena, ObjectStore *store,
 	(void) version_number(table->metadata_location);
 	if (iceberg_property(table, key) != NULL)
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
-				   "table property \"%s\" is set, which tables of a file catalog cannot have",
+				   "table property \"%s\" is not supported in a file catalog",
 				   key);
-	check_place(scratch, store, table);
+	check_location(scratch, store, table);
 	lake_arena_destroy(scratch);
 }
 
-/* ---- the hint ---- */
+/* ---- checksum files ---- */
 
 /*
- * Hadoop's local file system keeps a checksum beside each file that it writes,
- * and believes it whoever writes the file next.
+ * Hadoop's local file system keeps a checksum file next to each file that it
+ * writes, and would verify our new contents against a stale checksum.
  */
 static void
 remove_checksum(LakeArena *arena, ObjectStore *store, const char *directory,
@@ -134,10 +135,11 @@ remove_checksum(LakeArena *arena, ObjectStore *store, const char *directory,
 									 lake_store_new_path(store, arena, location));
 }
 
-/* ---- the next version ---- */
+/* ---- creating the next version ---- */
 
+/* Find the newest version, in *current, and compare it with expected. */
 static CommitResult
-compare(LakeArena *arena, ObjectStore *store, const char *table_location,
+compare_version(LakeArena *arena, ObjectStore *store, const char *table_location,
 		const FileVersion *expected, FileVersion *current)
 {
 	bool		exists = file_catalog_newest(arena, store, table_location,
@@ -152,6 +154,7 @@ compare(LakeArena *arena, ObjectStore *store, const char *table_location,
 	return expected->file == current->file ? CATALOG_OK : CATALOG_GONE;
 }
 
+/* Does the metadata log of the file "newest" contain a file of this name? */
 static bool
 is_in_log(LakeArena *arena, ObjectStore *store, const char *newest,
 		  const char *name)
@@ -170,10 +173,10 @@ is_in_log(LakeArena *arena, ObjectStore *store, const char *newest,
 }
 
 /*
- * Is the version that has just been named the newest, or one that somebody has
- * committed after already?  Not where another writer has given the same number
- * to a name with another suffix, nor where the table was further on and had
- * given that name up (write.metadata.delete-after-commit.enabled).
+ * Is the version that we have just created the newest one, or an ancestor of
+ * it?  It is not if another writer used the same number with another suffix,
+ * or if the name was free only because the table had long passed that version
+ * and deleted its file (write.metadata.delete-after-commit.enabled).
  */
 static bool
 is_committed(LakeArena *arena, ObjectStore *store, const char *directory,
@@ -198,11 +201,12 @@ is_committed(LakeArena *arena, ObjectStore *store, const char *directory,
 }
 
 /*
- * A reader would go on from the next version to one that is there already.  What
- * has come since the versions were compared is no gap, but a lost race.
+ * Does version number + 1 already exist?  That normally means a lost race.
+ * But if the table is still at the expected version, the numbering has a gap.
+ * Throw CORRUPT then, since readers would skip past our version.
  */
 static bool
-has_later(LakeArena *arena, ObjectStore *store, const char *table_location,
+has_later_version(LakeArena *arena, ObjectStore *store, const char *table_location,
 		  const FileVersion *expected, int64_t number, const char *directory)
 {
 	const char *later = metadata_find_version(arena, store, directory,
@@ -211,7 +215,7 @@ has_later(LakeArena *arena, ObjectStore *store, const char *table_location,
 
 	if (later == NULL)
 		return false;
-	if (compare(arena, store, table_location, expected,
+	if (compare_version(arena, store, table_location, expected,
 				&current) == CATALOG_OK)
 		lake_throw(LAKE_ERROR_CORRUPT,
 				   "the table has \"%s\", but no version %lld before it",
@@ -226,7 +230,9 @@ read_file(LakeArena *arena, ObjectStore *store, const char *location)
 							  arena, SIZE_MAX);
 }
 
-/* Create the next version and return its location, or NULL after a lost race. */
+/*
+ * Create the next version and return its location, or NULL after a lost race.
+ */
 static const char *
 create_version(LakeArena *arena, ObjectStore *store, const char *table_location,
 			 const FileVersion *expected, const char *next)
@@ -241,7 +247,7 @@ create_version(LakeArena *arena, ObjectStore *store, const char *table_location,
 	const char *location = location_join(arena, directory, name);
 
 	remove_checksum(arena, store, directory, name);
-	if (has_later(arena, store, table_location, expected, number,
+	if (has_later_version(arena, store, table_location, expected, number,
 				  directory) ||
 		!uncommitted_commit(store, arena, location, read_file(arena, store, next)))
 		return NULL;
@@ -274,8 +280,8 @@ file_catalog_swap(LakeArena *arena, ObjectStore *store,
 				  const char *table_location, const FileVersion *expected,
 				  const char *next, FileVersion *current)
 {
-	LakeArena  *scratch = lake_arena_create(arena, "file catalog swap");
-	CommitResult	result = compare(arena, store, table_location, expected,
+	LakeArena  *scratch = lake_arena_create(arena, "file catalog commit");
+	CommitResult	result = compare_version(arena, store, table_location, expected,
 								 current);
 	const char *location = NULL;
 

@@ -8,22 +8,28 @@
 #include "table/catalog.h"
 #include "table/format.h"
 
-/* a metadata file: names alone can come again when a table is made anew */
+/*
+ * Identifies a metadata file.  The location alone is not enough, because a
+ * recreated table reuses file names.
+ */
 typedef struct FileVersion
 {
-	const char *location;		/* NULL: none */
+	const char *location;		/* NULL if there is no version */
 	uint64_t	file;			/* see LakeFileStatus.identity */
 } FileVersion;
 
-/* the newest one of a table's own directory; false: there is no table */
+/*
+ * Find the newest version of the table in directory table_location.  Its
+ * location is allocated in arena.  Returns false if there is no table.
+ */
 extern bool file_catalog_newest(LakeArena *arena, ObjectStore *store,
 								const char *table_location,
 								FileVersion *newest);
 
 /*
- * Throws UNSUPPORTED, with the cure, for a table that cannot be committed to
- * safely: its newest metadata is not named by versions, or is not where its
- * metadata says that the table is.
+ * Throw UNSUPPORTED if committing to the table would be unsafe: its metadata
+ * file is not named v<N>, is not under the table's recorded location, or sets
+ * write.metadata.path.
  */
 extern void file_catalog_check_commit(LakeArena *arena, ObjectStore *store,
 									  const LakeTable *table);

@@ -1,10 +1,11 @@
 /*
  * Detecting a metadata directory that holds the files of several tables.
  *
- * A catalog that drops a table without purging it leaves the files behind, and a
- * new table of the same name numbers its own from zero again.  The highest number
- * may then belong to the dropped table.  Reading every file for every query would
- * be too slow, so only those are read that do not fit into a single history.
+ * A catalog that drops a table without purging it leaves the files behind,
+ * and a new table of the same name restarts the numbering.  The highest
+ * number may then belong to the dropped table.  Reading every file for every
+ * query would be too slow, so we read only those that do not fit into a
+ * single history.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -37,7 +38,9 @@ typedef struct IdentityCheck
 	const char *uuid;			/* of that file; NULL until it is read */
 } IdentityCheck;
 
-/* Returns the table UUID in a file, or "" if it has none or has been deleted. */
+/*
+ * Returns the table UUID in a file, or "" if it has none or has been deleted.
+ */
 static const char *
 read_uuid(const IdentityCheck *check, const char *name)
 {
@@ -56,6 +59,7 @@ read_uuid(const IdentityCheck *check, const char *name)
 	return uuid;
 }
 
+/* Throws CORRUPT if the file's table UUID differs from the newest file's. */
 static void
 check_file(IdentityCheck *check, const char *name)
 {

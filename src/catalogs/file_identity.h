@@ -15,15 +15,17 @@ extern void metadata_check_one_table(LakeArena *arena, ObjectStore *store,
 									 const LakeListEntry *entries,
 									 size_t entry_count, const char *newest);
 
-/* Throws CORRUPT if the two named files of a directory have different UUIDs. */
+/*
+ * Throws CORRUPT if the two named files of a directory have different UUIDs.
+ */
 extern void metadata_check_same_table(LakeArena *arena, ObjectStore *store,
 									  const char *directory, const char *older,
 									  const char *newest);
 
 /*
- * Throws CORRUPT if files named <N>-<anything>, to which no version hint leads,
- * belong to another table than the file named "newest".  The store's cache saves
- * the listing until the directory changes.
+ * Throws CORRUPT if files named <N>-<anything>, to which no version hint
+ * leads, belong to another table than the file named "newest".  The store's
+ * cache saves the listing until the directory changes.
  */
 extern void metadata_check_no_successor(LakeArena *arena, ObjectStore *store,
 										const char *directory,

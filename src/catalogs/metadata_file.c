@@ -1,5 +1,6 @@
 /*
- * Naming and writing metadata files, for catalogs that do not do it themselves.
+ * Naming and writing metadata files, for catalogs that do not do it
+ * themselves.
  */
 #include <string.h>
 
@@ -12,7 +13,10 @@
 #include "table/format.h"
 #include "table/metadata_name.h"
 
-/* the number that a metadata file's name begins with; -1: none, or no file */
+/*
+ * Returns the number that a metadata file's name begins with, or -1 if there
+ * is none or location is NULL.
+ */
 static int64_t
 version_of(const char *location)
 {

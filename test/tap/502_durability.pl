@@ -54,7 +54,7 @@ sub disorder
 		{
 			$named{$1} = [ $from, $place ];
 		}
-		elsif (/moved a pointer/)
+		elsif (/updated a catalog entry/)
 		{
 			$moved //= $place;
 		}
@@ -153,7 +153,7 @@ $node->reload;
 wait_until($node, "current_setting('fsync') = 'off'");
 my $fast = open_session($node, 'SET lakefdw.injection_trace = on;');
 my $said = do_sql($fast, 'INSERT INTO cow VALUES (9, 9);');
-like($said, qr/named .*moved a pointer/s, 'fsync = off: a commit');
+like($said, qr/named .*updated a catalog entry/s, 'fsync = off: a commit');
 unlike($said, qr/synced/, '... that waits for no disk');
 is(damage_of($node, 'cow', 'mor', 'vectors', 'parted', 'spilled'), '', 'all tables are complete');
 $node->stop;

@@ -84,7 +84,7 @@ foreach my $place ('before-put', 'after-put', 'before-swap', 'before-name',
 			FROM lake.file_commits c WHERE pg_xact_status(xid) = 'aborted'"),
 			$is_late ? '0|0' : $named{$place} ? '1|1' : $place eq 'before-name' ? '1|0' : '0|0',
 			'... and what is noted');
-		like($said, qr/WARNING:  08007: changes of lake table "db.named" have been committed/,
+		like($said, qr/WARNING:  08007: changes to lake table "db.named" have been committed/,
 			'... and said') if $end eq 'cancel' && $named{$place} && !$is_late;
 		$node->safe_psql('postgres', 'DELETE FROM lake.file_commits');
 		$number++;

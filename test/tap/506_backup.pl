@@ -15,8 +15,8 @@ my $rows = q{SELECT string_agg(id::text, ',' ORDER BY id) FROM orders;};
 my $claim = 'SELECT FROM lake.claim_catalog();';
 my $expire = q{SELECT FROM lake.expire_snapshots('orders', now());};
 my $process_now = 'SET lakefdw.deletion_delay = 0; SELECT deleted > 0, kept > 0 FROM lake.process_deletions();';
-my $no_write = qr/55000: this database may be a copy, which must not write/;
-my $no_delete = qr/55000: this database may be a copy, which must not remove/;
+my $no_write = qr/55000: cannot write to lake tables because this database might be a copy/;
+my $no_delete = qr/55000: cannot delete lake files because this database might be a copy/;
 
 # Returns the output of a script, followed by its messages.
 sub sql
@@ -96,7 +96,7 @@ is(sql($primary, "DROP DATABASE restored; $claim $expire"), '', '... until the c
 
 # ---- restoring a dump with data ----
 
-$primary->command_fails_like([ 'pg_restore', '-d', 'whole', "$temp/full" ], qr/must not write/,
+$primary->command_fails_like([ 'pg_restore', '-d', 'whole', "$temp/full" ], qr/cannot write to lake tables/,
 	'restoring both the catalog and the rows fails');
 is(sql($primary, $rows, 'whole'), '1', '... instead of doubling the rows');
 $primary->safe_psql('rebuilt', "CREATE EXTENSION lakefdw;

@@ -62,14 +62,14 @@ sub refused
 }
 
 my $file = qr/"[^"]*\.parquet"/;
-my $wait = qr/ With lakefdw\.write_lock on, sessions that write to the table wait for each other instead\./;
+my $wait = qr/ Set lakefdw\.write_lock to make writers wait\./;
 
 next_table(properties => \%cow);
 refused('rows that may match',
 	'BEGIN; UPDATE TABLE SET v = 1 WHERE id < 4;', 'INSERT INTO TABLE VALUES (2, 2);',
 	reason => qr/Data file $file, added by a concurrent commit, may have rows that match \(id < 4\), the filter of this transaction's UPDATE\./,
 	operation => "'s UPDATE", theirs => 'append',
-	hint => qr/ Rows that others add are no conflict if .*isolation-level is snapshot\./);
+	hint => $wait);
 
 next_table(properties => { %cow, %snapshot });
 refused('a file that is written anew',
@@ -102,7 +102,7 @@ refused('SERIALIZABLE',
 	'INSERT INTO TABLE VALUES (31, 0);',
 	reason => qr/The table has changed since this SERIALIZABLE transaction began\./,
 	operation => "'s INSERT", theirs => 'append',
-	hint => qr/ In REPEATABLE READ, changes that do not concern each other are both committed\./);
+	hint => qr/ In REPEATABLE READ, concurrent changes can commit if they do not overlap\./);
 
 next_table();
 refused('FOR UPDATE',
@@ -118,7 +118,7 @@ refused('a lock that comes too late',
 	last => "SELECT lake.lock_table('$table');",
 	reason => qr/The table has changed between the transaction's snapshot and its lock on the table\./,
 	operation => '', theirs => 'append',
-	hint => qr/ In READ COMMITTED it would go on with what the table has now\./);
+	hint => qr/ In READ COMMITTED, it would continue with the table's current version\./);
 
 # ---- a race that is lost, and no second try ----
 
@@ -137,7 +137,7 @@ like($said, qr/ERROR:  40001: could not serialize access to lake table "db\.$tab
 	'... SQLSTATE and table');
 like($said, qr/^DETAIL:  Another transaction committed first, and the table's commit\.retry\.num-retries allows no more retries\. The transaction's INSERT is based on snapshot $before of table "db\.$table"\. The table's current snapshot is $after, operation append\.$/m,
 	'... reason, snapshots and operations');
-like($said, qr/^HINT:.* The table's property commit\.retry\.num-retries allows more tries/m, '... the cure');
+like($said, qr/^HINT:.* Increase the table property commit\.retry\.num-retries/m, '... the cure');
 
 # ---- no snapshot before, or after ----
 

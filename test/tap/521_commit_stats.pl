@@ -190,7 +190,7 @@ is(add_up('-c lakefdw.write_lock=on'), '0', 'with the lock there are none');
 
 like(do_sql($session, "SET client_min_messages = debug1; INSERT INTO t VALUES (40, 0);
 	RESET client_min_messages;"),
-	qr/DEBUG:  00000: lake table "db\.t": commit of snapshot \d+ is ready after 1 tries; its pointer has been locked for \d+\.\d\d\d ms/,
+	qr/DEBUG:  00000: lake table "db\.t": commit of snapshot \d+ is ready after attempt 1; its catalog entry has been locked for \d+\.\d\d\d ms/,
 	'DEBUG1 says how long the pointer has been locked');
 
 # ---- databases ----

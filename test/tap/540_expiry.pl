@@ -141,9 +141,9 @@ foreach my $copy ([ $clone, 'postgres', 'a clone' ], [ $node, 'restored', 'a res
 	{
 		my ($status, $out, $err) = $server->psql($database, "\\set VERBOSITY verbose\nSELECT lake.$call");
 
-		like($err, qr/ERROR:  55000: this database may be a copy/, "$name must not call $call");
+		like($err, qr/ERROR:  55000: cannot .* because this database might be a copy/, "$name must not call $call");
 	}
-	like(($server->psql($database, 'INSERT INTO u VALUES (4, 4)'))[2], qr/may be a copy/, '... nor write');
+	like(($server->psql($database, 'INSERT INTO u VALUES (4, 4)'))[2], qr/might be a copy/, '... nor write');
 }
 is(join(' ', grep { index("$before ", "$_ ") >= 0 } all_files($node, 'u')), $before, 'all files are there');
 $clone->safe_psql('postgres', 'SELECT lake.claim_catalog()');

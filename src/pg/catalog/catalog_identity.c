@@ -1,18 +1,20 @@
 /*
  * Detects that a database is a copy of the one that the catalog belongs to.
  *
- * A copy refers to the files of the original, and each would take the other's
- * files for garbage.  lake.catalog_identity records the cluster, database and
- * timeline that claimed the catalog.  It is copied along with the catalog, and
- * then no longer matches.  A copy can neither write nor delete.  A promoted
- * standby or an upgraded cluster can write, but cannot delete, because only the
- * administrator knows whether the old server has been retired.
+ * A copy refers to the files of the original, and each would delete files
+ * that the other needs.  lake.catalog_identity records the cluster, database
+ * and timeline that claimed the catalog.  It is copied along with the
+ * catalog, and then no longer matches.  A copy can neither write nor delete.
+ * A promoted standby or an upgraded cluster can write, but cannot delete,
+ * because only the administrator knows whether the old server has been
+ * retired.
  *
- * A base backup that is started without recovery.signal goes on with the cluster's
- * identifier on the same timeline.  What it cannot have is the same file
- * global/pg_control, which the server never replaces.  A disk snapshot has even
- * that, and differs only in its host or mount point.  So does a server that was
- * moved or has failed over on shared storage, so it is treated as promoted.
+ * A base backup that is started without recovery.signal keeps the system
+ * identifier and the timeline.  We recognize it by the inode of
+ * global/pg_control, a file that the server never replaces.  A disk snapshot
+ * preserves even that, and differs only in its host or mount point.  So does
+ * a server that was moved or has failed over on shared storage, so it is
+ * treated as promoted.
  */
 #include "postgres.h"
 
@@ -56,7 +58,7 @@ enum
 	IDENTITY_DATABASE_OID,
 	IDENTITY_TIMELINE,
 	IDENTITY_CLAIMED_AT,
-	IDENTITY_CONTROL_FILE,		/* NULL: claimed before there was the column */
+	IDENTITY_CONTROL_FILE,		/* NULL if the claim predates this column */
 	IDENTITY_CLAIMED_BY,		/* the rest were added in version 0.5.0 */
 	IDENTITY_IS_TAKEOVER,
 	IDENTITY_HOST_ID,
@@ -64,14 +66,14 @@ enum
 	IDENTITY_COLUMNS
 };
 
-/* which file pg_control is, as the file system knows it */
+/* Hashes the inode number and creation time of pg_control. */
 static int64
 identify_control_file(void)
 {
 	static int64 id = 0;
 	char		path[MAXPGPATH];
 	struct statx status;
-	int64		marks[3] = {0};
+	int64		fields[3] = {0};
 
 	if (id != 0)
 		return id;
@@ -79,18 +81,20 @@ identify_control_file(void)
 	if (statx(AT_FDCWD, path, 0, STATX_INO | STATX_BTIME, &status) != 0)
 		ereport(ERROR,
 				(errcode_for_file_access(),
-				 errmsg("could not inspect file \"%s\": %m", path)));
-	marks[0] = (int64) status.stx_ino;
+				 errmsg("could not stat file \"%s\": %m", path)));
+	fields[0] = (int64) status.stx_ino;
 	if (status.stx_mask & STATX_BTIME)
 	{
-		marks[1] = status.stx_btime.tv_sec;
-		marks[2] = status.stx_btime.tv_nsec;
+		fields[1] = status.stx_btime.tv_sec;
+		fields[2] = status.stx_btime.tv_nsec;
 	}
-	id = (int64) hash_xxh64(marks, sizeof marks, 0);
+	id = (int64) hash_xxh64(fields, sizeof fields, 0);
 	return id;
 }
 
-/* Hashes the host name and the data directory's path, without symbolic links. */
+/*
+ * Hashes the host name and the data directory's path, without symbolic links.
+ */
 static int64
 identify_host(void)
 {
@@ -126,21 +130,22 @@ own_table_open(const char *name, LOCKMODE mode)
 		ereport(ERROR,
 				(errcode(ERRCODE_UNDEFINED_TABLE),
 				 errmsg("table \"lake.%s\" does not exist", name),
-				 errhint("It comes with ALTER EXTENSION lakefdw UPDATE.")));
+				 errhint("Run ALTER EXTENSION lakefdw UPDATE to create it.")));
 	return table_open(relid, mode);
 }
 
 /* ---- writer ids ---- */
 
+/* Returns a nonzero 48-bit id for a database of this server. */
 static uint64
 make_writer_id(Oid database)
 {
-	const uint64 marks[] = {
+	const uint64 fields[] = {
 		GetSystemIdentifier(), GetWALInsertionTimeLine(),
 		(uint64) identify_control_file(), (uint64) identify_host(), database
 	};
 
-	return hash_xxh64(marks, sizeof marks, 0) >> 16 | 1;
+	return hash_xxh64(fields, sizeof fields, 0) >> 16 | 1;
 }
 
 uint64
@@ -169,9 +174,11 @@ catalog_identity_find_database(uint64 writer_id)
 	return name;
 }
 
-/* ---- how this cluster came to be ---- */
+/* ---- origin of this cluster ---- */
 
-/* Was this data directory started from a base backup of the current timeline? */
+/*
+ * Was this data directory started from a base backup of the current timeline?
+ */
 static bool
 is_clone(void)
 {
@@ -188,9 +195,10 @@ is_clone(void)
 }
 
 /*
- * Was every timeline switch after the given timeline the promotion of a standby?
- * The history file gives the reason for each.  Recovery to the end of the archive
- * records the same reason, and can be recognized only until the next restart.
+ * Was every timeline switch after the given timeline the promotion of a
+ * standby?  The history file gives the reason for each.  Recovery to the end
+ * of the archive records the same reason, and can be recognized only until
+ * the next restart.
  */
 static bool
 is_promoted_since(TimeLineID since)
@@ -230,6 +238,7 @@ typedef struct Claim
 	List	   *originals;		/* Form_pg_database; see add_originals */
 } Claim;
 
+/* Returns a DETAIL if the row does not describe this database, else NULL. */
 static const char *
 find_mismatch(const Datum *row, const bool *nulls)
 {
@@ -251,9 +260,9 @@ find_mismatch(const Datum *row, const bool *nulls)
 }
 
 /*
- * Did a row that does not match get here by promotion, pg_upgrade or a move?  All
- * preserve the database's OID and the row's xmin, which a dump does not.  An
- * upgraded cluster has a new system identifier and starts on timeline 1.
+ * Did a row that does not match get here by promotion, pg_upgrade or a move?
+ * All preserve the database's OID and the row's xmin, which a dump does not.
+ * An upgraded cluster has a new system identifier and starts on timeline 1.
  */
 static bool
 is_inherited(HeapTuple tuple, const Datum *row, const bool *nulls)
@@ -275,7 +284,10 @@ is_inherited(HeapTuple tuple, const Datum *row, const bool *nulls)
 	return timeline < GetWALInsertionTimeLine() && is_promoted_since(timeline);
 }
 
-/* A template is not in use, and would block all of its copies forever. */
+/*
+ * Adds a database to claim->originals if it still exists.  A template is
+ * skipped, because it is not in use and would block its copies forever.
+ */
 static void
 add_original(Claim *claim, Datum oid)
 {
@@ -290,9 +302,10 @@ add_original(Claim *claim, Datum oid)
 }
 
 /*
- * Adds the existing databases from which a row of this cluster was copied, directly
- * or not.  They need their files even if they never write.  That an original in
- * another cluster is gone cannot be checked; the claim asserts it.
+ * Adds the existing databases from which a row of this cluster was copied,
+ * directly or not.  They need their files even if they never write.  That an
+ * original in another cluster is gone cannot be checked; the claim asserts
+ * it.
  */
 static void
 add_originals(Claim *claim, const Datum *row, const bool *nulls)
@@ -309,7 +322,10 @@ add_originals(Claim *claim, const Datum *row, const bool *nulls)
 		add_original(claim, oids[i]);
 }
 
-/* A restored dump has the original's row beside that of CREATE EXTENSION. */
+/*
+ * Reads lake.catalog_identity and compares it with this database.  A restored
+ * dump has two rows: the original's and the one from CREATE EXTENSION.
+ */
 static Claim
 read_claim(void)
 {
@@ -350,10 +366,10 @@ throw_copy(const char *action, const char *detail)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			 errmsg("this database may be a copy, which must not %s of the original",
+			 errmsg("cannot %s because this database might be a copy",
 					action),
 			 errdetail_internal("%s", detail),
-			 errhint("If the original is not used any more, a superuser can let this database take its place: SELECT lake.claim_catalog().")));
+			 errhint("If the original database is no longer in use, call lake.claim_catalog() as a superuser.")));
 }
 
 void
@@ -362,7 +378,7 @@ catalog_identity_check(void)
 	Claim		claim = read_claim();
 
 	if (claim.mismatch != NULL)
-		throw_copy("remove files", claim.mismatch);
+		throw_copy("delete lake files", claim.mismatch);
 	if (claim.originals != NIL)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -384,8 +400,9 @@ catalog_identity_check_write(void)
 }
 
 /*
- * A dump can load a table's rows before those of lake.catalog_identity, while the
- * database still looks like a new one.  Every dump turns off these two settings.
+ * A dump can load a table's rows before those of lake.catalog_identity, while
+ * the database still looks like a new one.  Every dump turns off these two
+ * settings.
  */
 void
 catalog_identity_check_restore(void)
@@ -409,7 +426,7 @@ catalog_identity_claim(void)
 									 ShareRowExclusiveLock);
 	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0,
 										  NULL);
-	Datum		own[IDENTITY_COLUMNS];
+	Datum		values[IDENTITY_COLUMNS];
 	bool		nulls[IDENTITY_COLUMNS] = {false};
 	ArrayBuildState *originals = initArrayResult(OIDOID, CurrentMemoryContext, false);
 	HeapTuple	tuple;
@@ -422,16 +439,16 @@ catalog_identity_claim(void)
 	while ((tuple = systable_getnext(scan)) != NULL)
 		CatalogTupleDelete(rel, &tuple->t_self);
 	systable_endscan(scan);
-	own[IDENTITY_SYSTEM_IDENTIFIER] = UInt64GetDatum(GetSystemIdentifier());
-	own[IDENTITY_DATABASE_OID] = ObjectIdGetDatum(MyDatabaseId);
-	own[IDENTITY_TIMELINE] = UInt32GetDatum(GetWALInsertionTimeLine());
-	own[IDENTITY_CLAIMED_AT] = TimestampTzGetDatum(GetCurrentTimestamp());
-	own[IDENTITY_CONTROL_FILE] = Int64GetDatum(identify_control_file());
-	own[IDENTITY_CLAIMED_BY] = TransactionIdGetDatum(GetCurrentTransactionId());
-	own[IDENTITY_IS_TAKEOVER] = BoolGetDatum(true);
-	own[IDENTITY_HOST_ID] = Int64GetDatum(identify_host());
-	own[IDENTITY_COPIED_FROM] = makeArrayResult(originals, CurrentMemoryContext);
-	tuple = heap_form_tuple(RelationGetDescr(rel), own, nulls);
+	values[IDENTITY_SYSTEM_IDENTIFIER] = UInt64GetDatum(GetSystemIdentifier());
+	values[IDENTITY_DATABASE_OID] = ObjectIdGetDatum(MyDatabaseId);
+	values[IDENTITY_TIMELINE] = UInt32GetDatum(GetWALInsertionTimeLine());
+	values[IDENTITY_CLAIMED_AT] = TimestampTzGetDatum(GetCurrentTimestamp());
+	values[IDENTITY_CONTROL_FILE] = Int64GetDatum(identify_control_file());
+	values[IDENTITY_CLAIMED_BY] = TransactionIdGetDatum(GetCurrentTransactionId());
+	values[IDENTITY_IS_TAKEOVER] = BoolGetDatum(true);
+	values[IDENTITY_HOST_ID] = Int64GetDatum(identify_host());
+	values[IDENTITY_COPIED_FROM] = makeArrayResult(originals, CurrentMemoryContext);
+	tuple = heap_form_tuple(RelationGetDescr(rel), values, nulls);
 	CatalogTupleInsert(rel, tuple);
 	heap_freetuple(tuple);
 	table_close(rel, NoLock);

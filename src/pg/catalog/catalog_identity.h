@@ -8,15 +8,17 @@
 #include "utils/relcache.h"
 
 /*
- * Throws 55000 unless this database has claimed the catalog: the first thing
- * that whoever removes files of a lake, or lets them be removed, must call.  Not
- * during recovery.  Also throws while the original of a copy exists in this cluster.
+ * Throws 55000 unless this database has claimed the catalog, and also while
+ * the original of a copy exists in this cluster.  Call this before deleting
+ * lake files or queuing them for deletion.  Must not be called during
+ * recovery.
  */
 extern void catalog_identity_check(void);
 
 /*
- * Throws 55000 in a restored or cloned database that has not claimed the catalog.
- * Unlike the above, it accepts a promoted standby and an upgraded cluster.
+ * Throws 55000 in a restored or cloned database that has not claimed the
+ * catalog.  Unlike catalog_identity_check(), this accepts a promoted standby
+ * and an upgraded cluster.  Throws 25006 during recovery.
  */
 extern void catalog_identity_check_write(void);
 
@@ -26,19 +28,31 @@ extern void catalog_identity_check_write(void);
  */
 extern void catalog_identity_check_restore(void);
 
-/* ObjectStore.writer_id of this database; 0 during recovery */
+/* Returns this database's ObjectStore.writer_id, or 0 during recovery. */
 extern uint64 catalog_identity_writer_id(void);
 
-/* the name (palloc'd) of the database of this cluster with that id, or NULL */
+/*
+ * Returns the palloc'd name of the database in this cluster that has the
+ * given writer id, or NULL.
+ */
 extern const char *catalog_identity_find_database(uint64 writer_id);
 
-/* when lake.claim_catalog() was last called, in ms since 1970; 0: never */
+/*
+ * Returns when lake.claim_catalog() was last called, in milliseconds since
+ * the Unix epoch, or 0 if it never was.
+ */
 extern int64 catalog_identity_takeover_ms(void);
 
-/* records the running server and this database as whose it is */
+/*
+ * Records this database and server as the owner of the catalog.  The caller
+ * must have checked privileges.
+ */
 extern void catalog_identity_claim(void);
 
-/* a table of the extension; throws 42P01 if an older version has none */
+/*
+ * Opens and locks a table in the extension's schema.  Throws 42P01 if the
+ * installed version of the extension does not have it.
+ */
 extern Relation own_table_open(const char *name, LOCKMODE mode);
 
 #endif							/* LAKE_CATALOG_IDENTITY_H */

@@ -1,14 +1,13 @@
 /*
- * lake.file_commits: which versions file catalogs may have of transactions that
- * did not commit.
+ * Recording commits to external catalogs in lake.file_commits, so that they
+ * can be found if the PostgreSQL transaction then fails.
  *
- * The row must be there whenever the transaction fails, and gone when it commits.
- * So it is added as one that everybody sees at once, whatever becomes of who has
- * added it, and deleted by the transaction as any row is: its end decides on
- * that alone.
+ * The row must remain if the transaction fails, and disappear if it commits.
+ * So we insert it frozen, which makes it visible regardless of the outcome,
+ * and then delete it in the ordinary, transactional way.
  *
- * As a consequence, a snapshot sees a row for every commit that is concurrent with
- * it, which SERIALIZABLE transactions rely on (file_reads.c).
+ * As a consequence, a snapshot sees a row for every commit that is concurrent
+ * with it.  SERIALIZABLE transactions rely on that (see external_reads.c).
  */
 #include "postgres.h"
 
@@ -43,9 +42,10 @@ enum
 	COMMIT_COLUMNS
 };
 
-/* of this transaction; invalid: none */
-static ItemPointerData row;
+/* This transaction's row, or invalid if it has none */
+static ItemPointerData intent_tid;
 
+/* Inserts the frozen row and sets intent_tid. */
 static void
 add_row(Relation rel, Oid server_oid, const char *ident,
 		const char *base_location, int64 snapshot_id)
@@ -67,12 +67,13 @@ add_row(Relation rel, Oid server_oid, const char *ident,
 	tuple = heap_form_tuple(RelationGetDescr(rel), values, nulls);
 	heap_insert(rel, tuple, GetCurrentCommandId(true), HEAP_INSERT_FROZEN,
 				NULL);
-	row = tuple->t_self;
+	intent_tid = tuple->t_self;
 }
 
 /*
- * The page of lake.file_commits, far beyond its end, whose predicate lock stands
- * for the table with this metadata file.  A collision causes a needless retry.
+ * The page of lake.file_commits, far beyond its end, whose predicate lock
+ * stands for the table with this metadata file.  A collision causes a
+ * needless retry.
  */
 static BlockNumber
 table_page(const char *location)
@@ -86,7 +87,7 @@ table_page(const char *location)
 	return Min(hash | 0x80000000, MaxBlockNumber);
 }
 
-/* Was the row's transaction another one that the snapshot does not see? */
+/* Does the row belong to another transaction that the snapshot cannot see? */
 static bool
 is_concurrent(TupleTableSlot *slot, FullTransactionId next, Snapshot snapshot)
 {
@@ -105,8 +106,9 @@ is_concurrent(TupleTableSlot *slot, FullTransactionId next, Snapshot snapshot)
 }
 
 /*
- * The metadata files on which commits concurrent with the snapshot were based.
- * An MVCC scan would take a predicate lock on all of the relation.
+ * Returns the metadata files on which commits concurrent with the snapshot
+ * were based.  An MVCC scan would take a predicate lock on the whole
+ * relation.
  */
 static List *
 concurrent_bases(Relation rel, Snapshot snapshot)
@@ -163,7 +165,9 @@ commit_intent_follows(const char *location, Snapshot snapshot)
 	return found;
 }
 
-/* a lost race has taken back that the row was deleted, but not the row */
+/*
+ * A retry reuses the row: the failed attempt rolled back only its deletion.
+ */
 void
 commit_intent_record(Oid server_oid, const char *ident,
 				 const char *base_location, int64 snapshot_id)
@@ -172,10 +176,10 @@ commit_intent_record(Oid server_oid, const char *ident,
 
 	CheckForSerializableConflictIn(rel, NULL, table_page(base_location));
 	PreCommit_CheckForSerializationFailure();
-	if (!ItemPointerIsValid(&row))
+	if (!ItemPointerIsValid(&intent_tid))
 		add_row(rel, server_oid, ident, base_location, snapshot_id);
-	simple_heap_delete(rel, &row);
-	/* Again, for readers that came too early to find the row. */
+	simple_heap_delete(rel, &intent_tid);
+	/* Check again, for readers that came too early to find the row. */
 	CheckForSerializableConflictIn(rel, NULL, table_page(base_location));
 	table_close(rel, NoLock);
 	XLogFlush(XactLastRecEnd);
@@ -184,5 +188,5 @@ commit_intent_record(Oid server_oid, const char *ident,
 void
 commit_intent_forget(void)
 {
-	ItemPointerSetInvalid(&row);
+	ItemPointerSetInvalid(&intent_tid);
 }

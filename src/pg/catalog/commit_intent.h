@@ -1,6 +1,6 @@
 /*
- * lake.file_commits: which versions file catalogs may have of transactions that
- * did not commit.
+ * Recording commits to external catalogs in lake.file_commits, so that they
+ * can be found if the PostgreSQL transaction then fails.
  */
 #ifndef LAKE_COMMIT_INTENT_H
 #define LAKE_COMMIT_INTENT_H
@@ -8,21 +8,24 @@
 #include "utils/snapshot.h"
 
 /*
- * Notes durably, in lake.file_commits, that the current transaction is about to
- * give a table of a file catalog a version, after base_location; the note goes
- * when the transaction commits.  ident: the table's, for people.  snapshot_id: what
- * the version leads to, -1: nothing.  First runs PostgreSQL's check for
- * serialization failures, which would come too late afterwards.
+ * Durably records that this transaction is about to commit the successor of
+ * the metadata file base_location.  The row disappears if the transaction
+ * commits.  ident is the table's display name, in the database encoding;
+ * snapshot_id is the resulting snapshot, or -1.
+ *
+ * Throws 40001 on a serialization failure, which PostgreSQL would otherwise
+ * detect only after the external commit.
  */
 extern void commit_intent_record(Oid server_oid, const char *ident,
 							 const char *base_location, int64 snapshot_id);
 
-/* the transaction is over */
+/* Resets the module's state at the end of a transaction. */
 extern void commit_intent_forget(void);
 
 /*
- * Takes a predicate lock on the table that has this metadata file.  Returns false
- * if a transaction concurrent with the snapshot has already begun to commit to it.
+ * Takes a predicate lock on the table that has this metadata file.  Returns
+ * false if a transaction concurrent with the snapshot has already begun to
+ * commit to it.
  */
 extern bool commit_intent_watch(const char *location, Snapshot snapshot);
 

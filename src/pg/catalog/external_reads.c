@@ -1,16 +1,18 @@
 /*
  * SERIALIZABLE for tables of catalogs that are not transactional.
  *
- * PostgreSQL tracks a hosted table through its catalog row.  A table of a file
- * catalog has no row, so three checks take its place:
+ * PostgreSQL tracks a hosted table through its catalog row.  A table of a
+ * file catalog has no row, so three checks take its place:
  *
- * - A reader takes a predicate lock that stands for the table, and a writer
- *   reports a conflict on it (file_commits.c).  This lets SSI find cycles that
- *   involve heap and hosted tables, or commits that run at the same time.
- * - The version is pinned later than the snapshot is taken.  If this database
- *   has committed to the table in between, the two disagree and the read fails.
- * - At commit, the tables that were read must be unchanged.  This covers other
- *   engines, which SSI does not know about.
+ * A reader takes a predicate lock that stands for the table, and a writer
+ * reports a conflict on it (commit_intent.c).  This lets SSI find cycles that
+ * involve heap and hosted tables, or commits that run at the same time.
+ *
+ * The version is pinned later than the snapshot is taken.  If this database
+ * has committed to the table in between, the two disagree and the read fails.
+ *
+ * At commit, the tables that were read must be unchanged.  This covers other
+ * engines, which SSI does not know about.
  */
 #include "postgres.h"
 
@@ -32,7 +34,9 @@ typedef struct ExternalRead
 	const char *location;		/* metadata file that was read */
 } ExternalRead;
 
-/* In TopTransactionContext.  Like predicate locks, reads survive ROLLBACK TO. */
+/*
+ * In TopTransactionContext.  Like predicate locks, reads survive ROLLBACK TO.
+ */
 static List *reads = NIL;
 
 static void
@@ -41,6 +45,7 @@ forget_reads(void *arg)
 	reads = NIL;
 }
 
+/* Reports that a table that the transaction reads has changed. */
 static pg_noinline void
 throw_changed(const Catalog *catalog, TableIdent ident)
 {

@@ -9,9 +9,9 @@
 #include "table/catalog.h"
 
 /*
- * Records the first read of a table, at the metadata file location.  catalog must
- * live as long as the transaction; the other arguments are copied.  Throws 40001
- * if that version may disagree with the snapshot.
+ * Records the first read of a table, at the metadata file location.  catalog
+ * must live as long as the transaction; the other arguments are copied.
+ * Throws 40001 if that version may disagree with the snapshot.
  */
 extern void external_reads_add(Catalog *catalog, TableIdent ident,
 						   const char *location, Snapshot snapshot);

@@ -1,11 +1,12 @@
 /*
- * The hosted catalog: tables of this database in the layout of Iceberg's JDBC
- * catalog, which other engines share (reference: "JDBC catalog").
+ * Reading and inserting rows of the hosted catalog, which consists of tables
+ * in this database.  They have the layout of Iceberg's JDBC catalog, so other
+ * engines can share them.
  *
- * A row is read by the key's index under an explicit MVCC snapshot, so lake and
- * local tables are seen as of one moment and SSI knows of the read.  The
- * querying user's grants do not count here, as they do not for the files: it is
- * the server's owner who must be allowed to read the catalog, all of its rows.
+ * Rows are read under an explicit MVCC snapshot, so that lake and local
+ * tables are seen as of the same moment and SSI tracks the read.  As with
+ * files, the privileges that count are those of the server's owner, who must
+ * be able to read every row.
  */
 #include "postgres.h"
 
@@ -35,7 +36,7 @@
 #define TABLES "iceberg_tables"
 #define PROPERTIES "iceberg_namespace_properties"
 
-/* the property that each namespace has */
+/* The property that marks a namespace as existing */
 #define EXISTS_KEY "exists"
 
 static const char *const tables_columns[HOSTED_COLUMNS] = {
@@ -57,12 +58,12 @@ static const char *const properties_columns[PROPERTIES_COLUMNS] = {
 	"catalog_name", "namespace", "property_key", "property_value"
 };
 
-/* ---- the table, found and checked ---- */
+/* ---- opening and checking a catalog table ---- */
 
 /*
- * Opened by name under a lock that is kept to the end of the transaction, as
- * that of any table a statement reads.  Not by RangeVarGetRelid, which asks for
- * the user's rights on the schema.
+ * Open and lock a table by name, or return NULL if it does not exist.  We
+ * avoid RangeVarGetRelid(), which checks the current user's privileges on the
+ * schema.
  */
 static Relation
 open_heap(const char *schema, const char *table)
@@ -87,7 +88,7 @@ open_heap(const char *schema, const char *table)
 }
 
 static pg_noinline void
-throw_shape(const HostedHeap *heap, int sqlstate, const char *detail)
+throw_bad_layout(const HostedHeap *heap, int sqlstate, const char *detail)
 {
 	ereport(ERROR,
 			(errcode(sqlstate),
@@ -96,17 +97,19 @@ throw_shape(const HostedHeap *heap, int sqlstate, const char *detail)
 			 errdetail_internal("%s", detail)));
 }
 
+/* Require an ordinary, permanent table. */
 static void
 check_kind(const HostedHeap *heap)
 {
 	if (heap->rel->rd_rel->relkind != RELKIND_RELATION)
-		throw_shape(heap, ERRCODE_WRONG_OBJECT_TYPE,
+		throw_bad_layout(heap, ERRCODE_WRONG_OBJECT_TYPE,
 					"It is not a plain table.");
 	if (heap->rel->rd_rel->relpersistence != RELPERSISTENCE_PERMANENT)
-		throw_shape(heap, ERRCODE_WRONG_OBJECT_TYPE,
+		throw_bad_layout(heap, ERRCODE_WRONG_OBJECT_TYPE,
 					"It is temporary or unlogged.");
 }
 
+/* Look up the named columns and check that they have a string type. */
 static void
 find_columns(HostedHeap *heap, const char *const *names, int count)
 {
@@ -120,22 +123,22 @@ find_columns(HostedHeap *heap, const char *const *names, int count)
 		{
 			if (names == tables_columns && i == HOSTED_ICEBERG_TYPE)
 				continue;
-			throw_shape(heap, ERRCODE_UNDEFINED_COLUMN,
+			throw_bad_layout(heap, ERRCODE_UNDEFINED_COLUMN,
 						psprintf("It has no column \"%s\".", names[i]));
 		}
 		type = TupleDescAttr(RelationGetDescr(heap->rel),
 							 attnum - 1)->atttypid;
 		if (type != VARCHAROID && type != TEXTOID)
-			throw_shape(heap, ERRCODE_DATATYPE_MISMATCH,
+			throw_bad_layout(heap, ERRCODE_DATATYPE_MISMATCH,
 						psprintf("Column \"%s\" has type %s, not character varying or text.",
 								 names[i], format_type_be(type)));
 	}
 }
 
 /*
- * The key must be the layout's: it is what makes rows unique for every engine.
- * An index that was built after the snapshot may lack rows that only old
- * snapshots see (indcheckxmin), as the planner knows too.
+ * Check the primary key, on which all engines rely for uniqueness.  Like the
+ * planner, do not use an index that may lack rows visible to our snapshots
+ * (indcheckxmin).
  */
 static void
 find_key(HostedHeap *heap, const char *const *names)
@@ -158,51 +161,51 @@ find_key(HostedHeap *heap, const char *const *names)
 		index_close(index, NoLock);
 	}
 	if (!is_key)
-		throw_shape(heap, ERRCODE_INVALID_TABLE_DEFINITION,
+		throw_bad_layout(heap, ERRCODE_INVALID_TABLE_DEFINITION,
 					psprintf("Its primary key is not (%s, %s, %s).",
 							 names[0], names[1], names[2]));
 }
 
 /*
- * The server's owner stands for those who query, as for the files: what core
- * would refuse it, or show it in part, is no catalog for anybody.
+ * Check that the server's owner could read the whole table with SQL.  Our
+ * scans bypass both privileges and row-level security.
  */
 static void
 check_owner(const HostedHeap *heap, const LakeServerOptions *options)
 {
 	Oid			relid = RelationGetRelid(heap->rel);
-	const char *refusal = NULL;
-	const char *cure = NULL;
+	const char *detail = NULL;
+	const char *hint = NULL;
 
 	if (compat_namespace_usage_aclcheck(RelationGetNamespace(heap->rel),
 										options->owner) != ACLCHECK_OK)
 	{
-		refusal = "It has no USAGE on the schema.";
-		cure = "Grant it USAGE on the schema.";
+		detail = "The owner lacks the USAGE privilege on the schema.";
+		hint = "Grant USAGE on the schema to the owner.";
 	}
 	else if (pg_class_aclcheck(relid, options->owner,
 							   ACL_SELECT) != ACLCHECK_OK)
 	{
-		refusal = "It has no SELECT on the table.";
-		cure = "Grant it SELECT on the table.";
+		detail = "The owner lacks the SELECT privilege on the table.";
+		hint = "Grant SELECT on the table to the owner.";
 	}
 	else if (check_enable_rls(relid, options->owner, true) == RLS_ENABLED)
 	{
-		refusal = "Row-level security of the table applies to it.";
-		cure = "Give it BYPASSRLS, or disable row-level security of the table.";
+		detail = "The owner is subject to row-level security on the table.";
+		hint = "Give the owner the BYPASSRLS attribute, or disable row-level security on the table.";
 	}
-	if (refusal == NULL)
+	if (detail == NULL)
 		return;
 	ereport(ERROR,
 			(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 			 errmsg("owner \"%s\" of the foreign server may not read table \"%s.%s\"",
 					GetUserNameFromId(options->owner, false),
 					heap->schema, heap->table),
-			 errdetail_internal("%s", refusal),
-			 errhint("%s", cure)));
+			 errdetail_internal("%s", detail),
+			 errhint("%s", hint)));
 }
 
-/* false if there is no such table */
+/* Open and verify a catalog table.  Returns false if it does not exist. */
 static bool
 heap_open_checked(HostedHeap *heap, const LakeServerOptions *options,
 				  const char *table)
@@ -229,7 +232,7 @@ hosted_heap_open(HostedHeap *heap, const LakeServerOptions *options)
 	if (!heap_open_checked(heap, options, TABLES))
 		ereport(ERROR,
 				(errcode(ERRCODE_UNDEFINED_TABLE),
-				 errmsg("schema \"%s\" has no table \"%s\", so it is no catalog",
+				 errmsg("catalog table \"%s.%s\" does not exist",
 						heap->schema, TABLES),
 				 errhint("Set the server's option catalog_schema to the schema of an Iceberg JDBC catalog.")));
 }
@@ -240,7 +243,7 @@ hosted_heap_close(HostedHeap *heap)
 	relation_close(heap->rel, NoLock);
 }
 
-/* ---- rows ---- */
+/* ---- reading rows ---- */
 
 SysScanDesc
 hosted_heap_scan(const HostedHeap *heap, Snapshot snapshot,
@@ -308,13 +311,13 @@ hosted_catalog_find(const LakeServerOptions *options, TableIdent ident,
 	return tuple != NULL;
 }
 
-/* is the namespace that one, or below it ("a.b" is below "a")? */
+/* Is name_space equal to ancestor, or nested in it as "a.b" is in "a"? */
 static bool
-is_within(const char *name_space, const char *outer)
+is_within(const char *name_space, const char *ancestor)
 {
-	size_t		len = strlen(outer);
+	size_t		len = strlen(ancestor);
 
-	return strncmp(name_space, outer, len) == 0 &&
+	return strncmp(name_space, ancestor, len) == 0 &&
 		(name_space[len] == '\0' || name_space[len] == '.');
 }
 
@@ -328,7 +331,7 @@ compare_rows(const ListCell * a, const ListCell * b)
 	return order != 0 ? order : strcmp(left->ident.name, right->ident.name);
 }
 
-/* is there a namespace of that name, or one below it, by a property? */
+/* Does the namespace or one of its descendants have a property? */
 static bool
 has_property(const LakeServerOptions *options, const char *name_space)
 {
@@ -379,7 +382,7 @@ hosted_catalog_list(const LakeServerOptions *options, const char *name_space,
 	return rows;
 }
 
-/* ---- what a row says ---- */
+/* ---- checking rows ---- */
 
 void
 hosted_table_check(const LakeServerOptions *options, const CatalogEntry *row)
@@ -390,7 +393,7 @@ hosted_table_check(const LakeServerOptions *options, const CatalogEntry *row)
 	if (strcmp(row->type, "VIEW") == 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_WRONG_OBJECT_TYPE),
-				 errmsg("\"%s\" is a view of the lake, not a table", name),
+				 errmsg("\"%s\" is an Iceberg view, not a table", name),
 				 errhint("Views of other engines are listed by lake.tables, but cannot be read.")));
 	if (strcmp(row->type, "TABLE") != 0)
 		ereport(ERROR,
@@ -406,7 +409,7 @@ hosted_table_check(const LakeServerOptions *options, const CatalogEntry *row)
 				 errhint("Delete the row from iceberg_tables, then add it again with lake.register_table.")));
 }
 
-/* ---- rows to add ---- */
+/* ---- inserting rows ---- */
 
 typedef struct InsertColumn
 {
@@ -414,10 +417,7 @@ typedef struct InsertColumn
 	const char *value;			/* UTF-8 */
 } InsertColumn;
 
-/*
- * False when there is a row by that key.  With the rights of the server's owner,
- * who stands for those who may make or register tables.
- */
+/* Insert a row as the server's owner.  Returns false if its key exists. */
 static bool
 insert_row(const HostedHeap *heap, const LakeServerOptions *options,
 		   const InsertColumn *columns, int count)
@@ -453,7 +453,7 @@ insert_row(const HostedHeap *heap, const LakeServerOptions *options,
 	appendStringInfoString(&sql, ") ON CONFLICT DO NOTHING");
 	if (SPI_execute_with_args(sql.data, count, types, values, NULL, false,
 							  0) != SPI_OK_INSERT)
-		elog(ERROR, "cannot add a row to the catalog");
+		elog(ERROR, "could not insert a row into the catalog");
 	is_new = SPI_processed > 0;
 	SPI_finish();
 	AtEOXact_GUC(false, guc_level);
@@ -461,6 +461,7 @@ insert_row(const HostedHeap *heap, const LakeServerOptions *options,
 	return is_new;
 }
 
+/* Insert a namespace property.  Returns false if it is already set. */
 static bool
 insert_property(const HostedHeap *heap, const LakeServerOptions *options,
 				const char *name_space, const char *key, const char *value)
@@ -475,7 +476,10 @@ insert_property(const HostedHeap *heap, const LakeServerOptions *options,
 					  }, PROPERTIES_COLUMNS);
 }
 
-/* as Java does, whose namespaces exist by a property of that name */
+/*
+ * Mark a namespace as existing, as Iceberg's JdbcCatalog does, unless it
+ * already has a property.
+ */
 static void
 insert_namespace(const LakeServerOptions *options, const char *name_space)
 {
@@ -508,10 +512,10 @@ hosted_catalog_create_namespace(const LakeServerOptions *options,
 	if (!heap_open_checked(&heap, options, PROPERTIES))
 		ereport(ERROR,
 				(errcode(ERRCODE_UNDEFINED_TABLE),
-				 errmsg("schema \"%s\" has no table \"%s\" for namespaces",
+				 errmsg("catalog table \"%s.%s\" does not exist",
 						name_from_lake(options->catalog_schema), PROPERTIES),
-				 errhint("Namespaces of this catalog exist by their tables alone.")));
-	/* of two that are made at once, the second one finds the row */
+				 errhint("In this catalog, a namespace is created implicitly with its first table.")));
+	/* The primary key detects concurrent creation of the namespace. */
 	exists = exists ||
 		!insert_property(&heap, options, name_space, EXISTS_KEY, "true");
 	for (int i = 0; !exists && i < count; i++)
@@ -539,7 +543,7 @@ hosted_catalog_insert(const LakeServerOptions *options,
 	};
 
 	hosted_heap_open(&heap, options);
-	/* the last column is V1's */
+	/* Only layout V1 has the last column. */
 	is_new = insert_row(&heap, options, columns, lengthof(columns) -
 						(heap.columns[HOSTED_ICEBERG_TYPE] == InvalidAttrNumber));
 	hosted_heap_close(&heap);

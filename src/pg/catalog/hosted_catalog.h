@@ -1,6 +1,9 @@
 /*
- * The hosted catalog: tables of this database in the layout of Iceberg's JDBC
- * catalog, which other engines share (reference: "JDBC catalog").
+ * Reading and inserting rows of the hosted catalog, which consists of tables
+ * in this database with the layout of Iceberg's JDBC catalog.
+ *
+ * Strings are UTF-8 unless noted otherwise.  Results are allocated in the
+ * current memory context.
  */
 #ifndef LAKE_HOSTED_CATALOG_H
 #define LAKE_HOSTED_CATALOG_H
@@ -11,40 +14,39 @@
 #include "table/catalog.h"
 
 /*
- * The row of a table as the snapshot sees it, an MVCC read that SSI tracks.
- * False when there is none.  The user needs
- * no grants on the catalog's tables, the server's owner does (42501).  Throws
- * 42P01 when catalog_schema has no iceberg_tables; 42809, 42703, 42804, 42P16
- * when it has one of another shape (decisions 2.1).
+ * Read a table's row under an MVCC snapshot, so that SSI tracks the read.
+ * Returns false if there is none.  See hosted_heap_open() for errors.
  */
 extern bool hosted_catalog_find(const LakeServerOptions *options,
 								TableIdent ident,
 								Snapshot snapshot, CatalogEntry *row);
 
 /*
- * CatalogEntry rows of a namespace (NULL: of all), views among them, by
- * namespace and name; *exists: is there such a namespace (by a table of its own
- * or a property)?
+ * Return a CatalogEntry for each table and view of a namespace, or of all
+ * namespaces if it is NULL, sorted by namespace and name.  Uses the active
+ * snapshot.  *exists is set if the namespace or one of its descendants has an
+ * entry or a property.
  */
 extern List *hosted_catalog_list(const LakeServerOptions *options,
 								 const char *name_space, bool *exists);
 
 /*
- * Adds a row, and its namespace if that has no properties yet, by INSERTs with
- * the rights of the server's owner.  Returns false when there is one by that name.
+ * Insert a row as the server's owner, and create its namespace if that has no
+ * properties yet.  Returns false if the name is taken.
  */
 extern bool hosted_catalog_insert(const LakeServerOptions *options,
 								  const CatalogEntry *row);
 
 /*
- * Adds a namespace with properties, pairs of names and values, by the same
- * rights.  Returns false when it exists, be it by a table or a namespace in it.
+ * Create a namespace as the server's owner, with count properties given as
+ * alternating keys and values.  Returns false if it exists, even implicitly.
+ * Raises 42P01 if the catalog has no iceberg_namespace_properties.
  */
 extern bool hosted_catalog_create_namespace(const LakeServerOptions *options,
 											const char *name_space, int count,
 											const char *const *properties);
 
-/* columns of iceberg_tables; the key's come first, in its order */
+/* Columns of iceberg_tables, starting with the primary key in key order */
 enum
 {
 	HOSTED_CATALOG_NAME,
@@ -58,23 +60,33 @@ enum
 
 #define HOSTED_KEY_COLUMNS 3
 
-/* one of the two tables, open and of the shape that is expected */
+/* An open catalog table whose layout has been verified */
 typedef struct HostedHeap
 {
-	const char *schema;			/* in the database's encoding, as is table */
+	const char *schema;			/* both names are in the database encoding */
 	const char *table;
 	Relation	rel;
 	Oid			key_index;
-	bool		index_ok;		/* may the snapshot use it? */
-	AttrNumber	columns[HOSTED_COLUMNS];	/* 0: there is none */
+	bool		index_ok;		/* is the index valid for our snapshots? */
+	AttrNumber	columns[HOSTED_COLUMNS];	/* 0 for a missing column */
 } HostedHeap;
 
-/* iceberg_tables; throws as hosted_catalog_find does */
+/*
+ * Open iceberg_tables in the server's catalog_schema.  Raises 42P01 if it
+ * does not exist, 42501 if the server's owner cannot read all of it, and
+ * 42809, 42703, 42804 or 42P16 if it has the wrong layout.  The current user
+ * needs no privileges on it.
+ */
 extern void hosted_heap_open(HostedHeap *heap,
 							 const LakeServerOptions *options);
+
+/* Close the table, keeping its lock until the end of the transaction. */
 extern void hosted_heap_close(HostedHeap *heap);
 
-/* rows whose first key columns (UTF-8) are those */
+/*
+ * Begin a scan of the rows whose first count key columns equal values.  The
+ * caller must end it with systable_endscan().
+ */
 extern SysScanDesc hosted_heap_scan(const HostedHeap *heap, Snapshot snapshot,
 									const char *const *values, int count);
 
@@ -82,13 +94,13 @@ extern SysScanDesc hosted_heap_scan(const HostedHeap *heap, Snapshot snapshot,
 extern void hosted_heap_entry(const HostedHeap *heap, HeapTuple tuple,
 							  CatalogEntry *row);
 
-/* UTF-8; NULL for NULL and for a column that the layout lacks */
+/* Return a column's value, or NULL if it is null or the column is missing. */
 extern const char *hosted_heap_text(const HostedHeap *heap, HeapTuple tuple,
 									int column);
 
 /*
- * Throws unless the row is of a table that can be read: 42809 for a view, 0A000
- * for another type, XX001 when it has no metadata location.
+ * Check that the row describes a readable table.  Raises 42809 for a view,
+ * 0A000 for another type, and XX001 if it has no metadata location.
  */
 extern void hosted_table_check(const LakeServerOptions *options,
 							   const CatalogEntry *row);

@@ -1,12 +1,12 @@
 /*
- * The commit's last step: a row of iceberg_tables is locked, compared and
- * pointed to a new metadata file, as part of the transaction.
+ * Locking, updating and deleting rows of the hosted catalog.  The last step
+ * of a commit is a compare-and-swap of the metadata location in
+ * iceberg_tables.
  *
- * Not by SQL.  At commit there is no snapshot that a statement could run under,
- * and in REPEATABLE READ one would fail where the format allows a rebase.  A
- * tuple lock follows the row to its newest version in any isolation level, and
- * whether what it finds there is a conflict is decided by the caller
- * (design: "Pre-commit compare-and-swap").
+ * We do not use SQL for this.  There is no active snapshot at commit, and in
+ * REPEATABLE READ an UPDATE would fail even where the changes can be rebased.
+ * A tuple lock follows the row to its newest version at any isolation level,
+ * and the caller decides whether that version is a conflict.
  */
 #include "postgres.h"
 
@@ -32,45 +32,45 @@
 #include "pg/util/runtime_pg.h"
 #include "table/catalog.h"
 
-/* a row that is being looked at */
+/* State for accessing one row of iceberg_tables */
 typedef struct LockedRow
 {
 	HostedHeap	heap;
 	const char *key[HOSTED_KEY_COLUMNS];
-	TupleTableSlot *slot;		/* its newest version, locked */
+	TupleTableSlot *slot;		/* newest version of the row */
 	bool		nowait;			/* do not wait for another locker */
 	bool		is_busy;		/* set if nowait prevented the lock */
 } LockedRow;
 
-/* the server's owner stands for those who write, as for those who read */
+/* Check that the server's owner has ACL_UPDATE or ACL_DELETE on the table. */
 static void
-check_owner_may(const HostedHeap *heap, const LakeServerOptions *options,
-				AclMode right)
+check_owner_privilege(const HostedHeap *heap, const LakeServerOptions *options,
+				AclMode privilege)
 {
 	if (pg_class_aclcheck(RelationGetRelid(heap->rel), options->owner,
-						  right) == ACLCHECK_OK)
+						  privilege) == ACLCHECK_OK)
 		return;
 	ereport(ERROR,
 			(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-			 right == ACL_UPDATE ?
+			 privilege == ACL_UPDATE ?
 			 errmsg("owner \"%s\" of the foreign server may not update table \"%s.%s\"",
 					GetUserNameFromId(options->owner, false),
 					heap->schema, heap->table) :
 			 errmsg("owner \"%s\" of the foreign server may not delete from table \"%s.%s\"",
 					GetUserNameFromId(options->owner, false),
 					heap->schema, heap->table),
-			 errhint("Grant it %s on the table.",
-					 right == ACL_UPDATE ? "UPDATE" : "DELETE")));
+			 errhint("Grant %s on the table to the owner.",
+					 privilege == ACL_UPDATE ? "UPDATE" : "DELETE")));
 }
 
 /*
- * A change below SQL keeps plain indexes only, and fires nothing.  A copy of
- * the catalog's tables that expects more is refused, before a row is touched.
+ * CatalogTupleUpdate() maintains only simple indexes, and neither fires
+ * triggers nor checks constraints.  Reject a table that needs more.
  */
 static void
 check_is_plain(const HostedHeap *heap)
 {
-	const char *what = NULL;
+	const char *reason = NULL;
 	List	   *indexes = RelationGetIndexList(heap->rel);
 	ListCell   *cell;
 
@@ -81,25 +81,25 @@ check_is_plain(const HostedHeap *heap)
 		if (RelationGetIndexExpressions(index) != NIL ||
 			RelationGetIndexPredicate(index) != NIL ||
 			index->rd_index->indisexclusion || !index->rd_index->indimmediate)
-			what = psprintf("its index \"%s\" is not a plain one",
+			reason = psprintf("its index \"%s\" is a partial, expression, exclusion or deferrable index",
 							RelationGetRelationName(index));
 		index_close(index, AccessShareLock);
 	}
 	list_free(indexes);
 	if (heap->rel->trigdesc != NULL)
-		what = "it has triggers, which a commit would not fire";
+		reason = "it has triggers, which a commit would not fire";
 	else if (RelationGetDescr(heap->rel)->constr != NULL &&
 			 (RelationGetDescr(heap->rel)->constr->num_check > 0 ||
 			  RelationGetDescr(heap->rel)->constr->has_generated_stored))
-		what = "it has check constraints or generated columns";
-	if (what != NULL)
+		reason = "it has check constraints or generated columns";
+	if (reason != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("table \"%s.%s\" cannot take commits of lake tables: %s",
-						heap->schema, heap->table, what)));
+				 errmsg("cannot modify catalog table \"%s.%s\": %s",
+						heap->schema, heap->table, reason)));
 }
 
-/* the row's newest version as text; data lives in the slot */
+/* Return a column of the fetched row in UTF-8, or NULL if null or missing. */
 static const char *
 slot_text(const LockedRow *row, int column)
 {
@@ -112,6 +112,7 @@ slot_text(const LockedRow *row, int column)
 	return is_null ? NULL : name_to_lake(TextDatumGetCString(datum));
 }
 
+/* Does the fetched row still have the key that we searched for? */
 static bool
 has_key(const LockedRow *row)
 {
@@ -126,8 +127,8 @@ has_key(const LockedRow *row)
 }
 
 /*
- * Fetches the row that the active snapshot sees into the slot.  Visibility is
- * tested here because SSI would take an MVCC scan for a read under the
+ * Fetch the row that the active snapshot sees into the slot.  Visibility is
+ * tested here because SSI would treat an MVCC scan as a read under the
  * transaction's snapshot, and report conflicts with commits that we do see.
  */
 static bool
@@ -148,8 +149,9 @@ fetch_row(LockedRow *row)
 }
 
 /*
- * Locks the newest version of the row that there is now; false when the row is
- * gone.  Waits for whoever has it locked.
+ * Lock the newest version of the row and fetch it into the slot.  Returns
+ * false if the row is gone, or if nowait is set and the lock is not
+ * available.
  */
 static bool
 lock_row(LockedRow *row, bool shared)
@@ -172,14 +174,16 @@ lock_row(LockedRow *row, bool shared)
 	row->is_busy = result == TM_WouldBlock;
 	if (row->is_busy || result == TM_Deleted || result == TM_Invisible)
 		return false;
-	/* our own transaction may have made the row, or changed it, before */
+	/*
+	 * Our own earlier changes are visible, so TM_SelfModified cannot occur.
+	 */
 	if (result != TM_Ok)
-		elog(ERROR, "unexpected result %d of locking a row of \"%s.%s\"",
+		elog(ERROR, "unexpected result %d while locking a row of \"%s.%s\"",
 			 (int) result, row->heap.schema, row->heap.table);
 	return true;
 }
 
-/* the column's declared length is ours to check, below SQL */
+/* Convert a location to a Datum, enforcing the column's declared length. */
 static Datum
 location_datum(const HostedHeap *heap, int column, const char *location)
 {
@@ -191,7 +195,7 @@ location_datum(const HostedHeap *heap, int column, const char *location)
 		pg_mbstrlen(text) > typmod - (int32) VARHDRSZ)
 		ereport(ERROR,
 				(errcode(ERRCODE_STRING_DATA_RIGHT_TRUNCATION),
-				 errmsg("metadata location is longer than column \"%s.%s\" of the catalog can hold",
+				 errmsg("metadata location is too long for catalog column \"%s.%s\"",
 						heap->table,
 						NameStr(TupleDescAttr(RelationGetDescr(heap->rel),
 											  heap->columns[column] - 1)->attname)),
@@ -199,8 +203,9 @@ location_datum(const HostedHeap *heap, int column, const char *location)
 	return CStringGetTextDatum(text);
 }
 
+/* Set the locked row's current and previous metadata locations. */
 static void
-point_row(LockedRow *row, const char *expected, const char *replacement)
+update_location(LockedRow *row, const char *expected, const char *replacement)
 {
 	TupleDesc	desc = RelationGetDescr(row->heap.rel);
 	Datum	   *values = palloc0_array(Datum, desc->natts);
@@ -219,12 +224,13 @@ point_row(LockedRow *row, const char *expected, const char *replacement)
 									  expected);
 	tuple = heap_modify_tuple(old, desc, values, nulls, replaces);
 	CatalogTupleUpdate(row->heap.rel, &row->slot->tts_tid, tuple);
-	/* whoever looks next in this transaction sees it */
+	/* Make the change visible to the rest of the transaction. */
 	CommandCounterIncrement();
 	if (should_free)
 		heap_freetuple(old);
 }
 
+/* Compare the locked row with the commit's base, and set *current. */
 static CommitResult
 compare_row(const LockedRow *row, const TableCommit *commit, const char **current)
 {
@@ -277,14 +283,14 @@ hosted_catalog_swap(const LakeServerOptions *options, const TableCommit *commit,
 
 	*current = NULL;
 	begin_row(&row, options, commit->ident, RowExclusiveLock);
-	check_owner_may(&row.heap, options, ACL_UPDATE);
+	check_owner_privilege(&row.heap, options, ACL_UPDATE);
 	if (replacement != NULL)
 		check_is_plain(&row.heap);
 	if (lock_row(&row, replacement == NULL && !commit->exclusive))
 		result = compare_row(&row, commit, current);
 	if (result == CATALOG_OK && replacement != NULL)
 	{
-		point_row(&row, commit->base.location, replacement);
+		update_location(&row, commit->base.location, replacement);
 		*current = replacement;
 	}
 	end_row(&row);
@@ -298,7 +304,7 @@ hosted_catalog_lock(const LakeServerOptions *options, TableIdent ident,
 	LockedRow	row = {.nowait = nowait};
 
 	begin_row(&row, options, ident, RowShareLock);
-	check_owner_may(&row.heap, options, ACL_UPDATE);
+	check_owner_privilege(&row.heap, options, ACL_UPDATE);
 	(void) lock_row(&row, false);
 	end_row(&row);
 	return !row.is_busy;
@@ -312,7 +318,7 @@ hosted_catalog_delete(const LakeServerOptions *options, TableIdent ident,
 	LockedRow	row = {0};
 
 	begin_row(&row, options, ident, RowExclusiveLock);
-	check_owner_may(&row.heap, options, ACL_DELETE);
+	check_owner_privilege(&row.heap, options, ACL_DELETE);
 	check_is_plain(&row.heap);
 	if (!lock_row(&row, false) || !has_key(&row))
 	{
@@ -323,17 +329,14 @@ hosted_catalog_delete(const LakeServerOptions *options, TableIdent ident,
 	if (type != NULL && strcmp(type, "TABLE") != 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_WRONG_OBJECT_TYPE),
-				 errmsg("\"%s.%s\" is not a table of the lake",
+				 errmsg("\"%s.%s\" is not a lake table",
 						name_from_lake(ident.name_space), name_from_lake(ident.name)),
 				 errdetail("Its iceberg_type is \"%s\".",
 						   name_from_lake(type))));
 	*location = slot_text(&row, HOSTED_METADATA_LOCATION);
 	CatalogTupleDelete(row.heap.rel, &row.slot->tts_tid);
 
-	/*
-	 * whoever looks next misses it, also who has looked before in this
-	 * session
-	 */
+	/* Invalidate cached lookups, and make the deletion visible. */
 	CacheInvalidateRelcache(row.heap.rel);
 	CommandCounterIncrement();
 	end_row(&row);

@@ -1,6 +1,5 @@
 /*
- * The commit's last step: a row of iceberg_tables is locked, compared and
- * pointed to a new metadata file, as part of the transaction.
+ * Locking, updating and deleting rows of the hosted catalog.
  */
 #ifndef LAKE_HOSTED_COMMIT_H
 #define LAKE_HOSTED_COMMIT_H
@@ -9,10 +8,10 @@
 #include "table/catalog.h"
 
 /*
- * These functions act on the newest version of a row, whatever the transaction's
- * snapshot shows.  They fire no triggers, and check the privileges of the
- * server's owner.  Locks last until the (sub)transaction ends.  Results are
- * allocated in the current memory context.
+ * These functions act on the newest version of a row, whatever the
+ * transaction's snapshot shows.  They fire no triggers, and check the
+ * privileges of the server's owner.  Locks last until the (sub)transaction
+ * ends.  Results are allocated in the current memory context.
  */
 
 /* Read a table's row without locking it.  Returns false if there is none. */
@@ -21,8 +20,9 @@ extern bool hosted_catalog_latest(const LakeServerOptions *options,
 
 /*
  * Lock a table's row and, if it is at commit->base, set it to
- * commit->metadata_file, if any.  *current receives the row's resulting location,
- * or NULL if it is gone.  Raises 42809 if the table has become a view.
+ * commit->metadata_file, if any.  *current receives the row's resulting
+ * location, or NULL if it is gone.  Raises 42809 if the table has become a
+ * view.
  */
 extern CommitResult hosted_catalog_swap(const LakeServerOptions *options,
 										const TableCommit *commit,
@@ -33,8 +33,8 @@ extern bool hosted_catalog_lock(const LakeServerOptions *options,
 								TableIdent ident, bool nowait);
 
 /*
- * Delete a table's row, and set *location to its metadata location, which may be
- * NULL.  Returns false if there is no row, and raises 42809 for a view.
+ * Delete a table's row, and set *location to its metadata location, which may
+ * be NULL.  Returns false if there is no row, and raises 42809 for a view.
  */
 extern bool hosted_catalog_delete(const LakeServerOptions *options,
 								  TableIdent ident, const char **location);

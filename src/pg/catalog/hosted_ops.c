@@ -81,6 +81,7 @@ hosted_list_tables(Catalog *catalog, LakeArena *arena, const char *name_space,
 	return exists;
 }
 
+/* Suggest a table with a similar name, or else a way to add the table. */
 static const char *
 hosted_missing_hint(Catalog *catalog, LakeArena *arena, TableIdent ident)
 {
@@ -96,8 +97,8 @@ hosted_missing_hint(Catalog *catalog, LakeArena *arena, TableIdent ident)
 		return lake_printf(arena, "Perhaps you meant the lake table \"%s\".",
 						   name_to_lake(match.best));
 	if (exists)
-		return "lake.tables lists what the catalog has, lake.register_table adds a table.";
-	return lake_printf(arena, "The catalog has no namespace \"%s\".",
+		return "Use the option create_if_missing to create it, or lake.register_table() to add an existing table.";
+	return lake_printf(arena, "The catalog has no namespace \"%s\". Use the option create_if_missing to create the table and its namespace.",
 					   ident.name_space);
 }
 

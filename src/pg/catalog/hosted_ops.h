@@ -9,8 +9,9 @@
 #include "table/catalog.h"
 
 /*
- * Create a server's hosted catalog in the current memory context.  The arguments
- * are borrowed.  Operations use the privileges of the server's owner.
+ * Create a server's hosted catalog in the current memory context.  The
+ * arguments are borrowed.  Operations use the privileges of the server's
+ * owner.
  */
 extern Catalog *hosted_catalog_create(const LakeServerOptions *server,
 									  ObjectStore *store);

@@ -21,7 +21,9 @@ typedef struct SchemaScan
 	List	   *entries;		/* the result */
 } SchemaScan;
 
-/* Return the tables that the snapshot sees, skipping views and damaged rows. */
+/*
+ * Return the tables that the snapshot sees, skipping views and damaged rows.
+ */
 static List *
 read_entries(const SchemaScan *schema, Snapshot snapshot)
 {
@@ -66,8 +68,8 @@ compare_entries(const void *a, const void *b)
 }
 
 /*
- * An entry whose deletion may still roll back, or that older snapshots can see,
- * still needs its files.  Those are the rows that VACUUM would keep.
+ * An entry whose deletion may still roll back, or that older snapshots can
+ * see, still needs its files.  Those are the rows that VACUUM would keep.
  */
 static List *
 read_invisible_entries(const SchemaScan *schema, List *visible)
@@ -90,6 +92,7 @@ read_invisible_entries(const SchemaScan *schema, List *visible)
 	return entries;
 }
 
+/* lake_try() callback: collect the entries of one schema. */
 static void
 scan_schema(void *arg)
 {

@@ -8,17 +8,17 @@
 
 typedef struct LocalEntry
 {
-	LakeServerOptions server;	/* reaches the entry, as a superuser */
+	LakeServerOptions server;	/* options to access it as a superuser */
 	LakeTableOptions options;	/* its namespace and name */
 	const char *location;		/* its metadata file */
-	bool		is_visible;		/* false if only other transactions can see it */
+	bool		is_visible;		/* is it visible to this transaction? */
 } LocalEntry;
 
 /*
  * Return a LocalEntry, in the current memory context, for every table of the
- * transactional catalogs in the extension's schema and in the schemas of servers
- * (a list of LakeServerOptions).  This includes catalogs that no server refers
- * to, and ignores privileges and the transaction's snapshot.
+ * transactional catalogs in the extension's schema and in the schemas of
+ * servers (a list of LakeServerOptions).  This includes catalogs that no
+ * server refers to, and ignores privileges and the transaction's snapshot.
  */
 extern List *local_entries_list(List *servers);
 

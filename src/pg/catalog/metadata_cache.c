@@ -1,12 +1,10 @@
 /*
- * The session's cache of what was parsed from metadata files, manifest lists
- * and manifests, and the setting that limits it.
+ * The session's cache of parsed metadata files, manifest lists and manifests.
  *
- * These files are immutable, so that whatever was parsed is shared by everything
- * that reads the same path.  A name may come back all the same: the first
- * versions of a table that was dropped and made again are called what they were.
- * So a file is looked at each time (see lake_file_cache_lookup), which is also the
- * check of its path for this user.
+ * These files are immutable, so all readers of a path can share one entry.
+ * However, a table that is dropped and recreated may reuse file names, so
+ * each lookup checks the file's status (see lake_file_cache_lookup).  That
+ * also verifies that the caller may access the path.
  */
 #include "postgres.h"
 
@@ -23,7 +21,7 @@
 #include "table/format.h"
 #include "table/handle.h"
 
-/* below TopMemoryContext; NULL until the first store */
+/* Created on first use, in a child of TopMemoryContext */
 static LakeCache *cache = NULL;
 static int	limit_kb = 65536;
 
@@ -38,8 +36,8 @@ void
 metadata_cache_init(void)
 {
 	DefineCustomIntVariable("lakefdw.metadata_cache",
-							"Sets the memory that parsed metadata and manifests may keep in this session.",
-							"What a query uses is kept whatever its size.",
+							"Sets the maximum memory used to cache parsed metadata and manifests in this session.",
+							"Entries that a query is using are kept even if they exceed the limit.",
 							&limit_kb, limit_kb, 0, MAX_KILOBYTES,
 							PGC_USERSET, GUC_UNIT_KB, NULL, assign_limit, NULL);
 }
@@ -59,7 +57,10 @@ metadata_cache(void)
 	return cache;
 }
 
-/* A hit needs no access check, because the caller already has the text. */
+/*
+ * Open metadata that the catalog sent inline.  A hit needs no access check,
+ * because the caller already has the text.
+ */
 static const LakeTable *
 open_inline(ObjectStore *store, const TableHandle *handle, LakeArena *holder)
 {
@@ -76,6 +77,7 @@ open_inline(ObjectStore *store, const TableHandle *handle, LakeArena *holder)
 	return table;
 }
 
+/* Open a metadata file through the cache. */
 static const LakeTable *
 open_file(ObjectStore *store, const TableHandle *handle, LakeArena *holder)
 {

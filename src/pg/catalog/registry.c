@@ -1,9 +1,9 @@
 /*
  * The registry of catalogs, table formats and object stores.
  *
- * This is the only module that chooses among implementations.  To add a catalog,
- * implement CatalogOps, add it to catalog_types[], and declare its options in
- * pg/config/option.c.
+ * This is the only module that chooses among implementations.  To add a
+ * catalog, implement CatalogOps, add it to catalog_types[], and declare its
+ * options in pg/config/option.c.
  */
 #include "postgres.h"
 
@@ -55,8 +55,8 @@ registry_file_handle(const char *location)
 /* ---- object stores ---- */
 
 /*
- * The table's directory: what is above metadata/, or the file's own directory
- * when a copy was laid out otherwise.
+ * Return the table directory for a metadata file: the parent of metadata/, or
+ * the file's directory if that has another name.
  */
 static char *
 table_directory(LakeArena *arena, const char *metadata_location)
@@ -79,7 +79,7 @@ static const StoreScheme store_schemes[] = {
 	{NULL}
 };
 
-/* a table's maps come before its server's (decisions 1.4) */
+/* A table's path mappings take precedence over its server's. */
 ObjectStore *
 lake_store_create(const LakeServerOptions *server, const LakeTableOptions *table)
 {
@@ -119,10 +119,13 @@ typedef struct CatalogType
 	/* Return a string that is equal for all servers of one catalog. */
 	const char *(*identify) (const LakeServerOptions *server);
 
-	/* Like identify, this must succeed even for a server that check rejects. */
+	/*
+	 * Like identify, this must succeed even for a server that check rejects.
+	 */
 	Catalog    *(*create) (const LakeServerOptions *server, ObjectStore *store);
 } CatalogType;
 
+/* A hosted catalog is useless unless the server allows some location. */
 static void
 check_hosted(const char *server_name, const LakeServerOptions *server)
 {
@@ -130,7 +133,7 @@ check_hosted(const char *server_name, const LakeServerOptions *server)
 		server->path_map == NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
-				 errmsg("server \"%s\" may not read any location", server_name),
+				 errmsg("server \"%s\" has no allowed locations", server_name),
 				 errhint("Set its option warehouse or allowed_locations.")));
 }
 
@@ -162,7 +165,9 @@ create_file(const LakeServerOptions *server, ObjectStore *store)
 	return file_catalog_create(lake_current_arena(), store, warehouse_of(server));
 }
 
-/* CREATE SERVER accepts a reserved catalog name, but the catalog is unusable. */
+/*
+ * CREATE SERVER accepts a reserved catalog name, but the catalog is unusable.
+ */
 static void
 check_reserved(const char *server_name, const LakeServerOptions *server)
 {

@@ -1,8 +1,8 @@
 /*
  * The registry of catalogs, table formats and object stores.
  *
- * Results are allocated in the current memory context and borrow the arguments.
- * Nothing here checks privileges.
+ * Results are allocated in the current memory context and borrow the
+ * arguments.  Nothing here checks privileges.
  */
 #ifndef LAKE_REGISTRY_H
 #define LAKE_REGISTRY_H
@@ -15,7 +15,9 @@
 #include "table/format.h"
 #include "table/handle.h"
 
-/* Reject an unknown catalog, and server options that are for another catalog. */
+/*
+ * Reject an unknown catalog, and server options that are for another catalog.
+ */
 extern void registry_validate_server(List *options);
 
 /* Raise an error if the server's catalog is unsupported or lacks an option. */
@@ -23,9 +25,10 @@ extern void server_check_catalog(const ForeignServer *server,
 								 const LakeServerOptions *options);
 
 /*
- * Return the catalog of a foreign table, or of the server if table is NULL.  Its
- * capabilities are always valid, and store may be NULL if only those are needed.
- * Call server_check_catalog() before using the operations of a server's catalog.
+ * Return the catalog of a foreign table, or of the server if table is NULL.
+ * Its capabilities are always valid, and store may be NULL if only those are
+ * needed.  Call server_check_catalog() before using the operations of a
+ * server's catalog.
  */
 extern Catalog *registry_catalog(const LakeServerOptions *server,
 								 const LakeTableOptions *table,
@@ -35,8 +38,9 @@ extern Catalog *registry_catalog(const LakeServerOptions *server,
 extern Catalog *registry_open_server(Oid server_oid, ObjectStore *store);
 
 /*
- * Return a string that identifies a catalog entry, whichever server and foreign
- * table lead to it.  Pins, locks and pending changes are kept by this key.
+ * Return a string that identifies a catalog entry, whichever server and
+ * foreign table lead to it.  Pins, locks and pending changes are kept by this
+ * key.
  */
 extern char *lake_table_key(const LakeServerOptions *server,
 							const LakeTableOptions *table);
@@ -50,7 +54,10 @@ extern const TableFormat *registry_format(const char *name);
 /* Return a handle for a metadata file that no catalog has described. */
 extern TableHandle registry_file_handle(const char *location);
 
-/* Create a store with the path rules of a server and, unless NULL, of a table. */
+/*
+ * Create a store with the path rules of a server and, unless NULL, of a
+ * table.
+ */
 extern ObjectStore *lake_store_create(const LakeServerOptions *server,
 									  const LakeTableOptions *table);
 

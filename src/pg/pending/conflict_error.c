@@ -1,6 +1,8 @@
 /*
- * Conflicts as errors: 40001, with what the transaction has read, what the table
- * has now, what stands in the way, and what to do about it.
+ * Reporting conflicts with concurrent commits as serialization failures.
+ *
+ * The DETAIL states the reason, the snapshot that the transaction read and
+ * the current one.  The HINT suggests how to avoid that kind of conflict.
  */
 #include "postgres.h"
 
@@ -18,18 +20,18 @@
 
 #define RETRY_LOCKED RETRY " To make other commits wait, call lake.lock_table() first, in a READ COMMITTED transaction."
 
-/* by kind; NULL: no more than that */
+/* Hints by conflict kind; RETRY is the default. */
 static const char *const hints[SERVER_CONFLICT_KINDS] = {
-	[CONFLICT_ADDED_ROWS] = RETRY " Rows that others add are no conflict if the table's property write.update.isolation-level or write.delete.isolation-level is snapshot.",
-	[CONFLICT_REMOVED_FILE] = RETRY " With lakefdw.write_lock on, sessions that write to the table wait for each other instead.",
-	[CONFLICT_DELETED_ROWS] = RETRY " With lakefdw.write_lock on, sessions that write to the table wait for each other instead.",
-	[SERVER_CONFLICT_SERIALIZABLE] = RETRY " In REPEATABLE READ, changes that do not concern each other are both committed.",
+	[CONFLICT_ADDED_ROWS] = RETRY " Set lakefdw.write_lock to make writers wait.",
+	[CONFLICT_REMOVED_FILE] = RETRY " Set lakefdw.write_lock to make writers wait.",
+	[CONFLICT_DELETED_ROWS] = RETRY " Set lakefdw.write_lock to make writers wait.",
+	[SERVER_CONFLICT_SERIALIZABLE] = RETRY " In REPEATABLE READ, concurrent changes can commit if they do not overlap.",
 	[SERVER_CONFLICT_LOCKED_ROWS] = RETRY " lake.lock_table() makes other commits wait instead.",
-	[SERVER_CONFLICT_TABLE_LOCK] = RETRY " In READ COMMITTED it would go on with what the table has now.",
-	[SERVER_CONFLICT_RETRIES] = RETRY " The table's property commit.retry.num-retries allows more tries; with lakefdw.write_lock on, sessions that write to the table wait for each other.",
+	[SERVER_CONFLICT_TABLE_LOCK] = RETRY " In READ COMMITTED, it would continue with the table's current version.",
+	[SERVER_CONFLICT_RETRIES] = RETRY " Increase the table property commit.retry.num-retries, or set lakefdw.write_lock to make writers wait.",
 };
 
-/* the operations of the transaction, as SQL calls them */
+/* Describes the transaction's operations, as in "'s INSERT, DELETE". */
 static const char *
 operations_text(const PendingTable *table)
 {
@@ -53,7 +55,9 @@ operations_text(const PendingTable *table)
 		has_truncate |= table->extent.is_truncated;
 		is_locked |= table->extent.is_locked;
 	}
-	/* rows of updates are added, too */
+	/*
+	 * UPDATE also adds rows, so they do not prove that there was an INSERT.
+	 */
 	if (!has_update && has_rows)
 		appendStringInfoString(&text, ", INSERT");
 	if (has_update)
@@ -63,12 +67,13 @@ operations_text(const PendingTable *table)
 	if (has_truncate)
 		appendStringInfoString(&text, ", TRUNCATE");
 	if (has_history)
-		appendStringInfoString(&text, ", change of history");
+		appendStringInfoString(&text, ", history change");
 	if (is_locked)
 		appendStringInfoString(&text, ", SELECT FOR UPDATE or SHARE");
 	return text.len == 0 ? "" : psprintf("'s %s", text.data + 2);
 }
 
+/* Describes the snapshot that the transaction read. */
 static const char *
 base_text(const LakeRelation *base, const char *name)
 {
@@ -78,13 +83,13 @@ base_text(const LakeRelation *base, const char *name)
 					(long long) base->snapshot->id, name);
 }
 
-/* what is at the head of the branch now that the transaction has worked on */
+/* Describes the current head of the branch that the transaction used. */
 static const char *
 head_text(const LakeRelation *base, const LakeTable *table)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	const LakeSnapshot *head = table->current_snapshot;
-	const char *whose = "The table's current snapshot";
+	const char *subject = "The table's current snapshot";
 	const SnapshotRef *ref = base->branch == NULL ||
 		strcmp(base->branch, "main") == 0 ? NULL :
 		table_find_ref(arena, table, base->branch);
@@ -92,14 +97,14 @@ head_text(const LakeRelation *base, const LakeTable *table)
 	if (ref != NULL)
 	{
 		head = table_find_snapshot(arena, table, base->store, ref->snapshot_id);
-		whose = psprintf("The snapshot of branch \"%s\"",
+		subject = psprintf("The snapshot of branch \"%s\"",
 						 name_from_lake(base->branch));
 	}
 	if (head == NULL)
 		return "The table has no snapshot now.";
 	if (base->snapshot != NULL && base->snapshot->id == head->id)
-		return psprintf("%s is the same, in other metadata.", whose);
-	return psprintf("%s is %lld, operation %s.", whose, (long long) head->id,
+		return psprintf("%s is unchanged, but other metadata has changed.", subject);
+	return psprintf("%s is %lld, operation %s.", subject, (long long) head->id,
 					head->operation == NULL ? "unknown" :
 					name_from_lake(head->operation));
 }
@@ -116,8 +121,9 @@ hint_text(const PendingTable *table, int kind)
 }
 
 /*
- * The reason for a conflict between rows quotes a file path and the filter,
- * whose values may come from a view or a SECURITY DEFINER function.
+ * Redacts the reason if necessary.  For a conflict between rows, it quotes a
+ * file path and the filter, whose values may come from a view or a SECURITY
+ * DEFINER function.
  */
 static const char *
 reason_text(int kind, const char *reason)

@@ -1,6 +1,5 @@
 /*
- * Conflicts as errors: 40001, with what the transaction has read, what the table
- * has now, what stands in the way, and what to do about it.
+ * Reporting conflicts with concurrent commits as serialization failures.
  */
 #ifndef LAKE_CONFLICT_ERROR_H
 #define LAKE_CONFLICT_ERROR_H
@@ -9,9 +8,10 @@
 #include "pg/relation/relation.h"
 
 /*
- * Throws 40001.  base is the table as the transaction has read it, location the
- * metadata that it has now; table what was to be committed, or NULL; reason a
- * sentence that names what stands in the way.
+ * Counts a conflict and throws 40001.  base is the version that the
+ * transaction read, table its pending changes (or NULL), and location the
+ * current metadata file.  kind is a ConflictKind or ServerConflict, and
+ * reason a full sentence in UTF-8 for the DETAIL.
  */
 extern _Noreturn void conflict_throw(const LakeRelation *base,
 									 const PendingTable *table,

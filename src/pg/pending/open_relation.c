@@ -1,6 +1,6 @@
 /*
- * Opening a table at the version that a statement must see: the committed one,
- * or a private one that includes this transaction's changes of history.
+ * Opening a table at the version that a statement must see: the committed
+ * one, or a private one that includes this transaction's history changes.
  */
 #include "postgres.h"
 
@@ -21,8 +21,8 @@
 #include "table/handle.h"
 
 /*
- * Choose the version to open.  Sets relation->pointer only if the catalog is read
- * under how->snapshot.
+ * Choose the version to open.  Sets relation->pointer only if the catalog is
+ * read under how->snapshot.
  */
 static TableHandle
 find_metadata(LakeRelation *relation, const LakeOpen *how)
@@ -86,12 +86,12 @@ LakeRelation *
 lake_relation_open(Oid relid, const LakeOpen *how)
 {
 	LakeRelation *relation = lake_relation_create(relid, how);
-	LakeErrorContext frame;
+	LakeErrorContext error_context;
 	TableHandle handle;
 
-	lake_context_push(&frame, OPENING_RELATION, relation->name);
+	lake_context_push(&error_context, OPENING_RELATION, relation->name);
 	handle = find_metadata(relation, how);
-	lake_context_pop(&frame);
+	lake_context_pop(&error_context);
 	lake_relation_bind(relation, &handle, how);
 	return relation;
 }

@@ -1,6 +1,6 @@
 /*
- * Opening a table at the version that a statement must see: the committed one,
- * or a private one that includes this transaction's changes of history.
+ * Opening a table at the version that a statement must see: the committed
+ * one, or a private one that includes this transaction's history changes.
  */
 #ifndef LAKE_OPEN_RELATION_H
 #define LAKE_OPEN_RELATION_H
@@ -10,25 +10,27 @@
 #include "table/format.h"
 
 /*
- * Resolves a foreign table to a version of a lake table, checks who may map it
- * and which paths it may read (decisions 1.1-1.4), and binds its columns to
- * fields.  In the current memory context; the parsed metadata is shared through
- * a cache keyed by its immutable location.  Without a selector of the caller's,
- * the foreign table's options decide on the version, then lakefdw.as_of.
+ * Resolves a foreign table to a version of a lake table, checks the owner's
+ * privileges and the allowed locations, and binds columns to fields.  The
+ * result is allocated in the current memory context; its parsed metadata is
+ * shared through the metadata cache.  Unless the caller passes a selector,
+ * the foreign table's options choose the version, and then the session's
+ * settings.
  *
- * A column is looked for in the schema that the foreign table was declared by
- * (the current one, or that of the version which its own options name), then in
- * the other of the two: a column that the lake dropped since shows the values
- * of an old version again, and is an error (42703) under the newest.  Versions
- * that are no branch's head look in all of the table's schemas after that.
+ * A column is looked up first in the schema for which the foreign table was
+ * declared (the current one, or that of the version named in its options),
+ * and then in the other of the current and the selected schema.  So a dropped
+ * column is readable in an old version, but raises 42703 in the newest.  For
+ * a version that is not a branch head, all other schemas are searched last.
  */
 extern LakeRelation *lake_relation_open(Oid relid, const LakeOpen *how);
 
 /*
- * The newest metadata of a table that has no foreign table yet, for IMPORT and
- * for CREATE FOREIGN TABLE without columns.  role is the foreign table's owner
- * to be; the checks are those of lake_relation_open.
- * Sets *version to the snapshot and schema that the options select.
+ * Returns the newest metadata of a table that has no foreign table yet, for
+ * IMPORT FOREIGN SCHEMA and CREATE FOREIGN TABLE without columns.  It is
+ * valid until the current memory context is reset.  role is the future owner
+ * of the foreign table, and is checked as in lake_relation_open().  Sets
+ * *version to the snapshot and schema that the options select.
  */
 extern const LakeTable *lake_table_open(Oid server_oid,
 										const LakeTableOptions *options,

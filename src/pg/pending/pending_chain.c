@@ -1,14 +1,15 @@
 /*
- * Several commits to one lake table in a transaction: changes of its history,
- * with rows before and after them, and rows of several branches.
+ * Chains of commits to one table, for transactions that change its history or
+ * properties, or write to several of its branches.
  *
- * Such a change is made at once, on top of what the transaction has done so far:
- * the log of rows ends, its files and a metadata file are written, and so is the
- * next metadata file, which later commands read.  Nobody else can, since none of
- * the files is published.  If the table has changed meanwhile, all commits of
- * the chain are made again, by the rules of each (staged_rebase.c, xact.c).
+ * Such a change is applied immediately, on top of the transaction's earlier
+ * changes.  The current log ends and is written out as a commit, the change
+ * becomes another, and later commands read the resulting metadata file.
+ * Other transactions cannot see it, because the catalog is not updated yet.
+ * After a concurrent commit, the whole chain is validated and rebuilt (see
+ * pending_rebase.c and pg/transaction/table_build.c).
  *
- * What a subtransaction has done here goes with the files that it has written.
+ * Rolling back a subtransaction discards its commits and their files.
  */
 #include "postgres.h"
 
@@ -36,8 +37,9 @@
 #include "table/changes.h"
 #include "table/format.h"
 
-/* ---- what commits are made with ---- */
+/* ---- commit options ---- */
 
+/* Returns our snapshot summary entries, as *count pairs of key and value. */
 static const char *const *
 make_summary(const char *wap_id, int *count)
 {
@@ -86,18 +88,22 @@ pending_commit_options(PendingTable *table, const ChangeSet *changes)
 	return options;
 }
 
-/* ---- the next log ---- */
+/* ---- ending a log ---- */
 
+/* A chain that is being extended */
 typedef struct Chain
 {
-	PendingTable *table;		/* whose log ends */
-	const LakeTable *head;		/* what its commits have come to */
+	PendingTable *table;		/* the log that ends */
+	const LakeTable *head;		/* result of the commits so far */
 	List	   *commits;
 	List	   *versions;
-	CommitAttempt attempt;		/* the last one */
+	CommitAttempt attempt;		/* outcome of the last commit */
 } Chain;
 
-/* false: there was nothing to change, or it cannot be (attempt says so) */
+/*
+ * Builds a commit on the chain's head and appends it.  Returns false if it
+ * has no effect or is rejected, in which case chain->attempt.conflict is set.
+ */
 static bool
 add_commit(Chain *chain, CommitOptions *options)
 {
@@ -120,9 +126,12 @@ add_commit(Chain *chain, CommitOptions *options)
 	return true;
 }
 
-/* nobody else is concerned yet: the table's own state forbids it */
+/*
+ * Reports a change that the table's state forbids.  No concurrent commit is
+ * involved, so this is not a serialization failure.
+ */
 static pg_noinline void
-throw_refused(const LakeRelation *relation, const char *reason)
+throw_invalid_change(const LakeRelation *relation, const char *reason)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -132,7 +141,10 @@ throw_refused(const LakeRelation *relation, const char *reason)
 			 errdetail("%s", redact_paths(pstrdup(name_from_lake(reason))))));
 }
 
-/* the commits that end the log; false: history does not change by them */
+/*
+ * Appends commits for the log's rows and for options, if any.  Returns false
+ * if the change in options has no effect.
+ */
 static bool
 build_commits(Chain *chain, CommitOptions *options)
 {
@@ -153,11 +165,11 @@ build_commits(Chain *chain, CommitOptions *options)
 	if (add_commit(chain, options))
 		return true;
 	if (chain->attempt.conflict != NULL)
-		throw_refused(table->relation, chain->attempt.conflict);
+		throw_invalid_change(table->relation, chain->attempt.conflict);
 	return false;
 }
 
-/* puts a log into the place of another */
+/* Replaces a log in pending_tables. */
 static void
 replace_log(PendingTable *old, PendingTable *new)
 {
@@ -165,9 +177,12 @@ replace_log(PendingTable *old, PendingTable *new)
 	dlist_delete(&old->node);
 }
 
-/* If this is inlined into a PG_TRY block, gcc 14 warns of a clobbered variable. */
+/*
+ * Seals the log and creates its successor on the chain's head.  If this is
+ * inlined into a PG_TRY block, gcc 14 warns of a clobbered variable.
+ */
 static pg_noinline PendingTable *
-begin_next(const Chain *chain, const LakeRelation *relation, size_t mark)
+begin_next_log(const Chain *chain, const LakeRelation *relation, size_t mark)
 {
 	PendingTable *table = chain->table;
 	LakeRelation version = *relation;
@@ -180,7 +195,7 @@ begin_next(const Chain *chain, const LakeRelation *relation, size_t mark)
 	next->versions = chain->versions;
 	next->chain_base = pending_base(table);
 	next->base_time = table->base_time;
-	next->first_put = mark;
+	next->file_mark = mark;
 	next->begun_cid = GetCurrentCommandId(true);
 	next->begun_level = GetCurrentTransactionNestLevel();
 	pin = lake_relation_pin(next->relation);
@@ -194,30 +209,33 @@ PendingTable *
 pending_end_log(PendingTable *table, const LakeRelation *relation,
 				CommitOptions *options, CommitAttempt *attempt)
 {
-	UncommittedFiles *puts = table->relation->store->uncommitted;
+	UncommittedFiles *uncommitted = table->relation->store->uncommitted;
 	MemoryContext caller = MemoryContextSwitchTo(table->context);
 	PendingTable *volatile next = table;
 	Chain		chain = {.table = table, .head = table->relation->table};
 	size_t		mark;
 
-	/* what outer levels have in memory becomes files of theirs first */
+	/*
+	 * Finish earlier writes before the mark, so their files are not
+	 * discarded.
+	 */
 	pending_note(table);
 	pending_flush_rows(table);
 	pending_end_writer(table);
-	mark = uncommitted_mark(puts);
+	mark = uncommitted_mark(uncommitted);
 	chain.commits = list_copy(table->commits);
 	chain.versions = list_copy(table->versions);
 	PG_TRY();
 	{
 		if (build_commits(&chain, options))
-			next = begin_next(&chain, relation, mark);
+			next = begin_next_log(&chain, relation, mark);
 		else
-			uncommitted_discard_since(puts, mark);
+			uncommitted_discard_since(uncommitted, mark);
 	}
 	PG_CATCH();
 	{
 		table->superseded = NIL;
-		uncommitted_discard_since(puts, mark);
+		uncommitted_discard_since(uncommitted, mark);
 		PG_RE_THROW();
 	}
 	PG_END_TRY();
@@ -235,7 +253,7 @@ pending_resume_log(PendingTable *table)
 	PendingTable *previous = table->previous;
 
 	pending_cancel_writer(table);
-	uncommitted_discard_since(table->relation->store->uncommitted, table->first_put);
+	uncommitted_discard_since(table->relation->store->uncommitted, table->file_mark);
 	pin_release(table->key);
 	previous->is_sealed = false;
 	previous->superseded = NIL;

@@ -1,10 +1,10 @@
 /*
- * What is left of a table's log at commit: the net effect, as files.
+ * Writing the net effect of a table's log to data and delete files.
  *
- * Rows that were added and deleted again are never written.  Deleted rows of
- * committed files become position deletes, or their files are written anew
- * without them, as the table's properties ask; a file without a row left goes
- * as a whole.
+ * Rows that the transaction both inserted and deleted are omitted.  Depending
+ * on the table's properties, deleted rows of committed files become position
+ * deletes or deletion vectors (merge-on-read), or the files are rewritten
+ * without them (copy-on-write).  A file with no remaining rows is removed.
  */
 #include "postgres.h"
 
@@ -35,10 +35,10 @@
 typedef struct ChangeBuilder
 {
 	PendingTable *table;
-	LakeArena  *arena;			/* the staged table's */
+	LakeArena  *arena;			/* the log's memory context */
 	DataWriterOptions options;
-	DataWriter *sink;			/* NULL until a row needs it */
-	TaskReader *reader;			/* of whole rows, NULL until a file needs it */
+	DataWriter *writer;			/* created on first use */
+	TaskReader *reader;			/* reads all columns; created on first use */
 	const LakeField **fields;
 	const LakeVector **columns;
 	List	   *added;			/* WrittenFile */
@@ -57,15 +57,16 @@ count_bits(const uint64 *words, uint64 word_count)
 }
 
 static DataWriter *
-data_sink(ChangeBuilder *builder)
+get_writer(ChangeBuilder *builder)
 {
-	if (builder->sink == NULL)
-		builder->sink = data_writer_create(builder->arena, &builder->options);
-	return builder->sink;
+	if (builder->writer == NULL)
+		builder->writer = data_writer_create(builder->arena, &builder->options);
+	return builder->writer;
 }
 
 /* ---- rows in memory ---- */
 
+/* Writes the buffered rows that have not been deleted or truncated. */
 static void
 write_rows(ChangeBuilder *builder)
 {
@@ -75,13 +76,13 @@ write_rows(ChangeBuilder *builder)
 
 	if (table->rows == NULL || first >= table->extent.rows)
 		return;
-	data_writer_write_buffer(data_sink(builder), table->rows, first,
+	data_writer_write_buffer(get_writer(builder), table->rows, first,
 							 table->extent.rows,
 							 pending_bits_to_bitmap(builder->arena, table->deleted_rows,
 													table->deleted_words));
 }
 
-/* ---- files, without some of their rows ---- */
+/* ---- files with deleted rows ---- */
 
 static void
 create_reader(ChangeBuilder *builder)
@@ -99,7 +100,7 @@ create_reader(ChangeBuilder *builder)
 										 schema->field_count, NULL);
 }
 
-/* rows that are left go to the data sink, by the default spec */
+/* Copies a file's remaining rows to new files, under the default spec. */
 static void
 rewrite_file(ChangeBuilder *builder, const RegisteredFile *file)
 {
@@ -117,13 +118,16 @@ rewrite_file(ChangeBuilder *builder, const RegisteredFile *file)
 	{
 		for (int i = 0; i < count; i++)
 			builder->columns[i] = task_reader_column(builder->reader, i);
-		data_writer_write(data_sink(builder), builder->columns,
+		data_writer_write(get_writer(builder), builder->columns,
 						  batch.selection, batch.selected_count);
 	}
 	lake_arena_destroy(scratch);
 }
 
-/* not at once: a savepoint may bring its rows back, and cursors may read them */
+/*
+ * Marks a spilled file to be discarded at commit.  Until then, a cursor may
+ * read it or a rollback to a savepoint may restore its rows.
+ */
 static void
 supersede(ChangeBuilder *builder, const RegisteredFile *file)
 {
@@ -131,8 +135,9 @@ supersede(ChangeBuilder *builder, const RegisteredFile *file)
 										 (void *) file->file.task.path);
 }
 
+/* Adds a spilled file to the commit, rewriting it if it has deleted rows. */
 static void
-add_own_file(ChangeBuilder *builder, const RegisteredFile *file)
+add_spilled_file(ChangeBuilder *builder, const RegisteredFile *file)
 {
 	uint64		deleted = count_bits(file->deleted, file->word_count);
 
@@ -146,16 +151,18 @@ add_own_file(ChangeBuilder *builder, const RegisteredFile *file)
 	supersede(builder, file);
 }
 
-/* is no row of a committed file left? */
+/* Is it certain that our deletes leave no row in this committed file? */
 static bool
-is_empty(const RegisteredFile *file, uint64 deleted)
+is_fully_deleted(const RegisteredFile *file, uint64 deleted)
 {
 	const ScanTask *task = &file->file.task;
 	int64		hidden = 0;
 
 	if (task->record_count < 0)
 		return false;
-	/* position deletes may be listed twice; a vector says how many it has */
+	/*
+	 * Only a deletion vector has an exact count of the file's deleted rows.
+	 */
 	for (int i = 0; i < task->delete_count; i++)
 	{
 		if (task->deletes[i]->kind != DELETE_VECTOR)
@@ -178,7 +185,7 @@ remove_file(ChangeBuilder *builder, const char *path, bool is_deletes,
 }
 
 static void
-remove_vectors(ChangeBuilder *builder, const ScanTask *task)
+remove_dvs(ChangeBuilder *builder, const ScanTask *task)
 {
 	for (int i = 0; i < task->delete_count; i++)
 	{
@@ -191,11 +198,12 @@ remove_vectors(ChangeBuilder *builder, const ScanTask *task)
 }
 
 /*
- * A file has one deletion vector: the new one takes in what the old one, and
- * position delete files from before the table's upgrade, have.
+ * A data file can have only one deletion vector, so the new one must include
+ * the old one and any position deletes from before the upgrade to version 3.
+ * Iceberg specification, "Deletion Vectors".
  */
 static void
-take_in_deletes(ChangeBuilder *builder, const ScanTask *task,
+merge_existing_deletes(ChangeBuilder *builder, const ScanTask *task,
 				LakeBitmap *positions)
 {
 	const LakeBitmap *previous;
@@ -208,9 +216,10 @@ take_in_deletes(ChangeBuilder *builder, const ScanTask *task,
 	previous = task_reader_positions(builder->reader);
 	if (previous != NULL)
 		bitmap_union(positions, previous);
-	remove_vectors(builder, task);
+	remove_dvs(builder, task);
 }
 
+/* Records a file's deleted positions for write_deletes(). */
 static void
 add_deletes(ChangeBuilder *builder, const RegisteredFile *file)
 {
@@ -219,7 +228,7 @@ add_deletes(ChangeBuilder *builder, const RegisteredFile *file)
 												   file->word_count);
 
 	if (builder->table->write->delete_kind == DELETE_VECTOR)
-		take_in_deletes(builder, &file->file.task, positions);
+		merge_existing_deletes(builder, &file->file.task, positions);
 	deletes->path = file->file.task.path;
 	deletes->spec = file->file.task.spec;
 	deletes->partition = file->file.task.partition;
@@ -227,6 +236,7 @@ add_deletes(ChangeBuilder *builder, const RegisteredFile *file)
 	builder->deletes = lappend(builder->deletes, deletes);
 }
 
+/* Use merge-on-read?  The update mode applies if there was any UPDATE. */
 static bool
 merges_on_read(const PendingTable *table)
 {
@@ -238,6 +248,7 @@ merges_on_read(const PendingTable *table)
 	return table->write->delete_merges;
 }
 
+/* Applies the log's deletes to spilled and committed files. */
 static void
 change_files(ChangeBuilder *builder)
 {
@@ -251,7 +262,7 @@ change_files(ChangeBuilder *builder)
 		if (i < first)
 			supersede(builder, table->files[i]);
 		else
-			add_own_file(builder, table->files[i]);
+			add_spilled_file(builder, table->files[i]);
 	}
 	if (table->extent.is_truncated)
 		return;
@@ -266,26 +277,28 @@ change_files(ChangeBuilder *builder)
 		deleted = count_bits(file->deleted, file->word_count);
 		if (deleted == 0)
 			continue;
-		if (merges && !is_empty(file, deleted))
+		if (merges && !is_fully_deleted(file, deleted))
 			add_deletes(builder, file);
 		else
 		{
-			if (!is_empty(file, deleted))
+			if (!is_fully_deleted(file, deleted))
 				rewrite_file(builder, file);
 			remove_file(builder, file->file.task.path, false, -1);
 
 			/*
 			 * An earlier commit of the chain may merge concurrent deletes
-			 * into its own vector.  Naming the vector makes that a conflict.
+			 * into its deletion vector.  Removing the vector explicitly makes
+			 * that a conflict.
 			 */
 			if (table->previous != NULL)
-				remove_vectors(builder, &file->file.task);
+				remove_dvs(builder, &file->file.task);
 		}
 	}
 }
 
-/* ---- the result ---- */
+/* ---- building the ChangeSet ---- */
 
+/* Writes the recorded positions as deletion vectors or position deletes. */
 static void
 write_deletes(ChangeBuilder *builder, ChangeSet *changes)
 {
@@ -369,7 +382,7 @@ pending_changes(PendingTable *table)
 	pending_validate_stale_deletes(table);
 	pending_flush_rows(table);
 	pending_end_writer(table);
-	/* a statement that found no row; nor does it need a transaction's number */
+	/* If no row was changed, return before a transaction ID is assigned. */
 	if (table->extent.rows == 0 && table->extent.deletes == 0 &&
 		table->extent.files == 0 && !table->extent.is_truncated)
 		return NULL;
@@ -381,10 +394,10 @@ pending_changes(PendingTable *table)
 	changes->removes_all = table->extent.is_truncated;
 	change_files(&builder);
 	write_rows(&builder);
-	if (builder.sink != NULL)
+	if (builder.writer != NULL)
 	{
 		int			count;
-		const WrittenFile *const *files = data_writer_finish(builder.sink,
+		const WrittenFile *const *files = data_writer_finish(builder.writer,
 															 &count);
 
 		for (int i = 0; i < count; i++)

@@ -1,5 +1,5 @@
 /*
- * What is left of a table's log at commit: the net effect, as files.
+ * Writing the net effect of a table's log to data and delete files.
  */
 #ifndef LAKE_PENDING_CHANGES_H
 #define LAKE_PENDING_CHANGES_H
@@ -11,7 +11,11 @@
 extern void pending_describe_reads(const PendingTable *table, LakeArena *arena,
 								   ChangeSet *changes);
 
-/* writes the files and returns what they change; NULL: nothing at all */
+/*
+ * Writes the log's files, without syncing them, and returns the ChangeSet in
+ * the log's memory context, or NULL if the log has no net effect.  Throws
+ * 40001 if a deleted row turns out to have been changed concurrently.
+ */
 extern const ChangeSet *pending_changes(PendingTable *table);
 
 #endif							/* LAKE_PENDING_CHANGES_H */

@@ -1,6 +1,8 @@
 /*
- * Deletes of rows by their numbers: a bit for each row of a file, or of those in
- * memory, and the log of them in order.
+ * Recording deleted rows in a table's log.
+ *
+ * A delete is recorded twice: in a bit array of its file or of the row
+ * buffer, for fast lookup, and in an ordered list, for views and savepoints.
  */
 #include "postgres.h"
 
@@ -14,7 +16,9 @@
 #include "table/duplicate_files.h"
 #include "table/task.h"
 
-/* sets a bit in an array that grows; false if it was set */
+/*
+ * Sets a bit, enlarging the array if needed.  Returns false if already set.
+ */
 static bool
 set_bit(PendingTable *table, uint64 **words, uint64 *word_count, uint64 bit)
 {
@@ -23,14 +27,14 @@ set_bit(PendingTable *table, uint64 **words, uint64 *word_count, uint64 bit)
 
 	if (word >= *word_count)
 	{
-		uint64		room = Max(Max(*word_count * 2, 16), word + 1);
+		uint64		capacity = Max(Max(*word_count * 2, 16), word + 1);
 
 		if (*words == NULL)
-			*words = MemoryContextAllocHuge(table->context, room * 8);
+			*words = MemoryContextAllocHuge(table->context, capacity * 8);
 		else
-			*words = repalloc_huge(*words, room * 8);
-		memset(*words + *word_count, 0, (room - *word_count) * 8);
-		*word_count = room;
+			*words = repalloc_huge(*words, capacity * 8);
+		memset(*words + *word_count, 0, (capacity - *word_count) * 8);
+		*word_count = capacity;
 	}
 	if (((*words)[word] & mask) != 0)
 		return false;
@@ -48,6 +52,7 @@ check_deletable(const RegisteredFile *file)
 		partition_spec_check_writable(file->file.task.spec);
 }
 
+/* Sets a row's bit.  Returns false if it was already set. */
 static bool
 mark_deleted(PendingTable *table, RowNumber number)
 {
@@ -62,16 +67,16 @@ mark_deleted(PendingTable *table, RowNumber number)
 				   number - file->file.first);
 }
 
-/* how many bits were set; the last word has some more, which stay clear */
+/* Sets the bits of all rows of a file.  Returns how many were already set. */
 static uint64
-mark_whole(PendingTable *table, RegisteredFile *file)
+mark_file_deleted(PendingTable *table, RegisteredFile *file)
 {
 	uint64		count = file->file.row_count;
 	uint64		before = 0;
 
 	if (count == 0)
 		return 0;
-	/* the array grows to the last bit */
+	/* Setting the last bit enlarges the array to its full size. */
 	if (!set_bit(table, &file->deleted, &file->word_count, count - 1))
 		before++;
 	for (uint64 i = 0; i <= (count - 1) / 64; i++)
@@ -96,7 +101,7 @@ pending_undelete(PendingTable *table, RowNumber number)
 	{
 		file = pending_registered_file(table, number & ~PENDING_WHOLE_FILE);
 		memset(file->deleted, 0, file->word_count * sizeof(uint64));
-		/* what was deleted before stays so */
+		/* Restore the earlier deletes of individual rows. */
 		for (uint64 i = 0; i < table->extent.deletes; i++)
 		{
 			RowNumber	other = table->deletes[i];
@@ -116,20 +121,21 @@ pending_undelete(PendingTable *table, RowNumber number)
 	words[bit / 64] &= ~(UINT64CONST(1) << (bit % 64));
 }
 
+/* Appends a row number to the log's list of deletes. */
 static void
 add_delete(PendingTable *table, RowNumber number)
 {
-	if (table->extent.deletes >= table->delete_room)
+	if (table->extent.deletes >= table->delete_capacity)
 	{
-		uint64		room = Max(table->delete_room * 2, 64);
+		uint64		capacity = Max(table->delete_capacity * 2, 64);
 
 		if (table->deletes == NULL)
 			table->deletes = MemoryContextAllocHuge(table->context,
-													room * sizeof(RowNumber));
+													capacity * sizeof(RowNumber));
 		else
 			table->deletes = repalloc_huge(table->deletes,
-										   room * sizeof(RowNumber));
-		table->delete_room = room;
+										   capacity * sizeof(RowNumber));
+		table->delete_capacity = capacity;
 	}
 	table->deletes[table->extent.deletes++] = number;
 }
@@ -153,7 +159,7 @@ pending_delete_file(PendingTable *table, const ScanTask *task)
 	pending_note(table);
 	file = pending_registered_file(table, pending_register_task(table, task));
 	check_deletable(file);
-	before = mark_whole(table, file);
+	before = mark_file_deleted(table, file);
 	if (before < file->file.row_count)
 		add_delete(table, file->file.first | PENDING_WHOLE_FILE);
 	return file->file.row_count - before;

@@ -1,6 +1,5 @@
 /*
- * Deletes of rows by their numbers: a bit for each row of a file, or of those in
- * memory, and the log of them in order.
+ * Recording deleted rows in a table's log.
  */
 #ifndef LAKE_PENDING_DELETES_H
 #define LAKE_PENDING_DELETES_H
@@ -9,18 +8,20 @@
 #include "table/task.h"
 
 /*
- * Deletes a row.  False: this transaction has deleted it before (the same
- * command reached it twice, say), and nothing is done.
+ * Deletes a row.  Returns false, and does nothing, if this transaction has
+ * already deleted it.
  */
 extern bool pending_delete_row(PendingTable *table, RowNumber number);
 
 /*
- * Deletes all rows of a file whose number of rows is known; returns how many
- * were there still.
+ * Deletes all rows of a file whose row count is known.  Returns the number
+ * that this transaction had not already deleted.
  */
 extern uint64 pending_delete_file(PendingTable *table, const ScanTask *task);
 
-/* takes back the log's last delete, which is not in it any more */
+/*
+ * Undoes a delete that the caller has just removed from the end of the log.
+ */
 extern void pending_undelete(PendingTable *table, RowNumber number);
 
 #endif							/* LAKE_PENDING_DELETES_H */

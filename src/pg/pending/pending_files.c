@@ -1,6 +1,9 @@
 /*
- * Files whose rows have numbers in this transaction: committed ones that some
- * command has changed, and our own.
+ * Assigning row numbers to data files, and validating deleted rows against
+ * other versions of the table.
+ *
+ * A file receives a range of row numbers when an UPDATE or DELETE scans it,
+ * or when the transaction spills it.
  */
 #include "postgres.h"
 
@@ -23,12 +26,12 @@
 #include "types/batch.h"
 #include "types/type.h"
 
-/* numbers that a file takes whose manifest does not say how many rows it has */
+/* Row numbers to reserve for a file whose row count is unknown */
 #define UNKNOWN_ROWS	(UINT64CONST(1) << 36)
 
 /* ---- row numbers ---- */
 
-/* 32 bits are the block's; an offset of 0 is no valid ctid */
+/* The low 15 bits go in the offset, plus one because offset 0 is invalid. */
 void
 row_number_to_tid(RowNumber number, ItemPointer tid)
 {
@@ -65,16 +68,19 @@ copy_delete(LakeArena *arena, const DeleteFile *from)
 	return copy;
 }
 
-/* The types of partition fields are primitive. */
+/* A shallow copy suffices, since partition fields have primitive types. */
 static const LakeType *
 copy_type(const LakeType *type)
 {
 	return type == NULL ? NULL : memcpy(palloc(sizeof *type), type, sizeof *type);
 }
 
-/* Tasks outlive the metadata that they were planned from. */
+/*
+ * Returns the log's copy of a partition spec.  Registered tasks outlive the
+ * metadata that they were planned from.
+ */
 static const LakePartitionSpec *
-keep_spec(PendingTable *table, const LakePartitionSpec *from)
+intern_spec(PendingTable *table, const LakePartitionSpec *from)
 {
 	MemoryContext caller;
 	LakePartitionSpec *spec;
@@ -106,6 +112,7 @@ keep_spec(PendingTable *table, const LakePartitionSpec *from)
 	return spec;
 }
 
+/* Makes a deep copy of a task in the log's memory context. */
 static ScanTask
 copy_task(PendingTable *table, const ScanTask *from)
 {
@@ -116,7 +123,7 @@ copy_task(PendingTable *table, const ScanTask *from)
 	ScanTask	task = *from;
 
 	task.path = lake_strdup(arena, from->path);
-	task.spec = keep_spec(table, from->spec);
+	task.spec = intern_spec(table, from->spec);
 	task.partition = partition_values_copy(arena, from->spec, from->partition);
 	for (int i = 0; i < from->delete_count; i++)
 		deletes[i] = copy_delete(arena, from->deletes[i]);
@@ -162,6 +169,7 @@ match_path(const void *a, const void *b, Size size)
 	return strcmp(*(const char *const *) a, *(const char *const *) b);
 }
 
+/* Finds or creates the entry for a task's file, and updates its task. */
 static RegisteredFile *
 register_file(PendingTable *table, const ScanTask *task)
 {
@@ -188,7 +196,9 @@ register_file(PendingTable *table, const ScanTask *task)
 	entry = hash_search(table->by_path, &task->path, HASH_FIND, NULL);
 	if (entry != NULL)
 	{
-		/* A rewrite or a new deletion vector must honor the current deletes. */
+		/*
+		 * A rewrite or a new deletion vector must honor the current deletes.
+		 */
 		if (!is_same_task(&entry->file->file.task, task))
 			entry->file->file.task = copy_task(table, task);
 		return entry->file;
@@ -199,7 +209,7 @@ register_file(PendingTable *table, const ScanTask *task)
 				 errmsg("foreign table \"%s\" has more rows than a transaction can change",
 						table->relation->name)));
 	PENDING_GROW(table, table->registered, table->registered_count,
-				 table->registered_room);
+				 table->registered_capacity);
 	file = MemoryContextAllocZero(table->context, sizeof *file);
 	file->file.task = copy_task(table, task);
 	file->file.first = table->next_first;
@@ -245,14 +255,15 @@ pending_add_file(PendingTable *table, const WrittenFile *written)
 	};
 	RegisteredFile *file;
 
-	PENDING_GROW(table, table->files, table->extent.files, table->file_room);
+	PENDING_GROW(table, table->files, table->extent.files, table->file_capacity);
 	file = register_file(table, &task);
 	file->file.written = written;
 	table->files[table->extent.files++] = file;
 }
 
-/* ---- the same files in another version ---- */
+/* ---- validating deletes against another version ---- */
 
+/* Is this a committed file from which the log deletes rows? */
 static bool
 has_deleted_rows(const RegisteredFile *file)
 {
@@ -287,7 +298,7 @@ compare_tasks(const void *a, const void *b)
 	return strcmp(((const ScanTask *) a)->path, ((const ScanTask *) b)->path);
 }
 
-/* All tasks of a version, sorted by path. */
+/* Returns all tasks of a version, sorted by path. */
 static const ScanTask *
 list_tasks(const LakeRelation *relation, int *count)
 {
@@ -330,18 +341,18 @@ pending_validate_deletes(const PendingTable *table, const LakeRelation *relation
 		task = bsearch(old, tasks, count, sizeof *tasks, compare_tasks);
 		if (task == NULL)
 			conflict_throw(table->relation, table, location, CONFLICT_REMOVED_FILE,
-						   psprintf("Data file \"%s\", of which this transaction deletes or updates rows, has been removed by a concurrent commit.",
+						   psprintf("Data file \"%s\", in which this transaction deletes or updates rows, has been removed by a concurrent commit.",
 									old->path));
 		/* The deleted positions would also hide rows of the second entry. */
 		if ((task > tasks && compare_tasks(task - 1, old) == 0) ||
 			(task + 1 < tasks + count && compare_tasks(task + 1, old) == 0))
 			conflict_throw(table->relation, table, location, CONFLICT_ADDED_ROWS,
-						   "A concurrent commit has added a data file again whose rows this transaction changes.");
+						   "A concurrent commit has re-added a data file whose rows this transaction changes.");
 		if (task->delete_count > 0 &&
 			(table->has_stale_deleter || !is_same_task(old, task)) &&
 			!rows_exist(reader, arena, file, task))
 			conflict_throw(table->relation, table, location, CONFLICT_DELETED_ROWS,
-						   psprintf("A concurrent commit has deleted or updated a row of data file \"%s\", which this transaction deletes or updates, too.",
+						   psprintf("A concurrent commit has deleted or updated a row of data file \"%s\", which this transaction also deletes or updates.",
 									old->path));
 		result = lappend(result, task);
 	}
@@ -364,7 +375,7 @@ pending_validate_stale_deletes(PendingTable *table)
 	if (!table->has_stale_deleter)
 		return;
 	pending_refresh_tasks(table, pending_validate_deletes(table, table->relation));
-	table->has_stale_deleter = table->deleters > 0;
+	table->has_stale_deleter = table->active_deletes > 0;
 }
 
 RegisteredFile *
@@ -384,7 +395,7 @@ pending_registered_file(const PendingTable *table, RowNumber number)
 	}
 	if (low == 0 || number - table->registered[low - 1]->file.first >=
 		table->registered[low - 1]->file.row_count)
-		elog(ERROR, "row number " UINT64_FORMAT " is of no file", number);
+		elog(ERROR, "row number " UINT64_FORMAT " does not belong to any file", number);
 	return table->registered[low - 1];
 }
 

@@ -1,6 +1,6 @@
 /*
- * Files whose rows have numbers in this transaction: committed ones that some
- * command has changed, and our own.
+ * Assigning row numbers to data files, and validating deleted rows against
+ * other versions of the table.
  */
 #ifndef LAKE_PENDING_FILES_H
 #define LAKE_PENDING_FILES_H
@@ -12,23 +12,30 @@
 #include "table/changes.h"
 #include "table/task.h"
 
+/* Encodes a row number as a valid ctid. */
 extern void row_number_to_tid(RowNumber number, ItemPointer tid);
+
+/* Decodes a ctid produced by row_number_to_tid(). */
 extern RowNumber row_number_from_tid(const ItemPointerData *tid);
 
-/* the number of a committed file's first row; the same file, the same number */
+/*
+ * Registers a committed file, copying the task, and returns the number of its
+ * first row.  A file keeps its number if it is registered again.  Throws
+ * 54000 if the row numbers are exhausted.
+ */
 extern RowNumber pending_register_task(PendingTable *table,
 									   const ScanTask *task);
 
 /*
- * Notes the files that occur more than once in the plan of an UPDATE or DELETE,
- * so that deleting one of their rows raises an error.
+ * Notes the files that occur more than once in the plan of an UPDATE or
+ * DELETE, so that deleting one of their rows raises an error.
  */
 extern void pending_note_duplicates(PendingTable *table, const ScanPlan *plan);
 
 /*
  * Throws 40001 unless every committed row that the log deletes exists in the
- * relation's version.  Returns that version's ScanTasks of the files concerned,
- * in the current memory context.
+ * relation's version.  Returns that version's ScanTasks of the files
+ * concerned, in the current memory context.
  */
 extern List *pending_validate_deletes(const PendingTable *table,
 									  const LakeRelation *relation);
@@ -42,14 +49,21 @@ extern void pending_refresh_tasks(PendingTable *table, List *tasks);
  */
 extern void pending_validate_stale_deletes(PendingTable *table);
 
-/* a file of our own */
+/*
+ * Registers a spilled file and appends it to the log.  written is borrowed.
+ */
 extern void pending_add_file(PendingTable *table, const WrittenFile *written);
 
-/* whose row it is; NULL: a row of pending_rows(), number - PENDING_FIRST_ROW */
+/*
+ * Returns the file that contains a row, or NULL if the row is in
+ * pending_rows(), at index number - PENDING_FIRST_ROW.
+ */
 extern const PendingFile *pending_file_of(const PendingTable *table,
 										  RowNumber number);
 
-/* Returns the file that contains the row; number is below PENDING_FIRST_ROW. */
+/*
+ * Returns the file that contains the row; number is below PENDING_FIRST_ROW.
+ */
 extern RegisteredFile *pending_registered_file(const PendingTable *table, RowNumber number);
 
 #endif							/* LAKE_PENDING_FILES_H */

@@ -2,8 +2,8 @@
  * The layout of pending rows, and the check that ties them to one table.
  *
  * A log is found by the table's name in the catalog, but its rows are encoded
- * for one table UUID, format version and schema.  Any of these can change while
- * the transaction runs, so every scan, write and commit calls
+ * for one table UUID, format version and schema.  Any of these can change
+ * while the transaction runs, so every scan, write and commit calls
  * pending_check_table() with the metadata that it is about to use.
  */
 #include "postgres.h"
@@ -30,7 +30,10 @@ is_same_table(const LakeTable *a, const LakeTable *b)
 	return strcmp(a->uuid, b->uuid) == 0;
 }
 
-/* Can the reader widen one type to the other?  Nested fields are not compared. */
+/*
+ * Can the reader widen one type to the other?  Nested fields are not
+ * compared.
+ */
 static bool
 can_promote(const LakeType *from, const LakeType *to)
 {
@@ -72,6 +75,7 @@ can_evolve(const LakeField *old, int old_count, const LakeField *new,
 	return true;
 }
 
+/* Throws 40001 unless one log's rows fit the format version and schema. */
 static void
 check_layout(const PendingTable *log, const LakeTable *lake, bool as_files)
 {
@@ -91,7 +95,7 @@ check_layout(const PendingTable *log, const LakeTable *lake, bool as_files)
 		return;
 	conflict_throw(log->relation, log, lake->metadata_location,
 				   SERVER_CONFLICT_COLUMNS,
-				   psprintf("Rows were written by the table's schema %d, and it has schema %d now.",
+				   psprintf("Rows were written with schema %d, but the table's current schema is %d.",
 							schema->id, lake->schema->id));
 }
 
@@ -107,7 +111,7 @@ pending_check_table(const PendingTable *table, const LakeTable *lake,
 					   "The table has been replaced by another table of the same name.");
 	for (const PendingTable *log = table; log != NULL; log = log->previous)
 	{
-		if (pending_has_rows(log) || log->writers > 0 ||
+		if (pending_has_rows(log) || log->active_writes > 0 ||
 			(log->extent.is_truncated && log == table && !as_files))
 			check_layout(log, lake, as_files || log != table);
 	}
@@ -145,7 +149,7 @@ pending_reset_layout(PendingTable *table)
 {
 	static const Predicate no_rows = {.op = PREDICATE_FALSE};
 
-	Assert(!pending_has_rows(table) && table->writers == 0);
+	Assert(!pending_has_rows(table) && table->active_writes == 0);
 	table->write = NULL;
 	table->row_schema = NULL;
 	table->rows = NULL;
@@ -153,7 +157,9 @@ pending_reset_layout(PendingTable *table)
 	table->registered_count = 0;
 	table->by_path = NULL;
 	table->specs = NIL;
-	/* These statements changed nothing, and their filters have the old types. */
+	/*
+	 * These statements changed nothing, and their filters have the old types.
+	 */
 	for (int i = 0; i < table->extent.reads; i++)
 		table->reads[i].filter = &no_rows;
 }
@@ -175,7 +181,7 @@ pending_follow_layout(PendingTable *table)
 typedef struct WriterHold
 {
 	PendingTable *table;
-	uint64		transaction;	/* in which table is valid */
+	uint64		transaction;	/* pending_transaction when table was set */
 	bool		deletes;
 	MemoryContextCallback callback;
 } WriterHold;
@@ -187,8 +193,8 @@ release_writer(void *arg)
 
 	if (hold->transaction != pending_transaction)
 		return;
-	hold->table->writers--;
-	hold->table->deleters -= hold->deletes;
+	hold->table->active_writes--;
+	hold->table->active_deletes -= hold->deletes;
 }
 
 void
@@ -202,6 +208,6 @@ pending_hold_writer(PendingTable *table, PendingUse use)
 	hold->callback.func = release_writer;
 	hold->callback.arg = hold;
 	MemoryContextRegisterResetCallback(CurrentMemoryContext, &hold->callback);
-	table->writers++;
-	table->deleters += hold->deletes;
+	table->active_writes++;
+	table->active_deletes += hold->deletes;
 }

@@ -9,15 +9,18 @@
 #include "table/format.h"
 
 /*
- * Throws 40001 unless the pending changes fit this version of the table.  Scans
- * and writes need the same UUID, format version and schema.  A commit passes
- * as_files, because data files also survive an upgrade and compatible schema
- * evolution.
+ * Throws 40001 unless the pending changes fit this version of the table.
+ * Scans and writes need the same UUID, format version and schema.  A commit
+ * passes as_files, because data files also survive an upgrade and compatible
+ * schema evolution.
  */
 extern void pending_check_table(const PendingTable *table, const LakeTable *lake,
 								bool as_files);
 
-/* Throws 40001 if a statement would begin to change rows of an outdated version. */
+/*
+ * Throws 40001 if a statement would begin to change rows of an outdated
+ * version.
+ */
 extern void pending_check_version(PendingTable *table,
 								  const LakeRelation *relation, PendingUse use);
 
@@ -27,7 +30,9 @@ extern void pending_check_unsealed(const PendingTable *table);
 /* Forgets everything that a log without rows has derived from the schema. */
 extern void pending_reset_layout(PendingTable *table);
 
-/* Resets the layout if the log has moved to another schema or format version. */
+/*
+ * Resets the layout if the log has moved to another schema or format version.
+ */
 extern void pending_follow_layout(PendingTable *table);
 
 /* Counts a running writer for as long as the current memory context lives. */

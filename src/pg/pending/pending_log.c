@@ -17,13 +17,14 @@
 #include "pg/util/runtime_pg.h"
 #include "types/row_buffer.h"
 
+/* Saves the state to restore if the subtransaction at nest_level aborts. */
 static void
 begin_level(PendingTable *table, int nest_level)
 {
 	PendingLevel *level;
 
 	pending_end_writer(table);
-	PENDING_GROW(table, table->levels, table->level_count, table->level_room);
+	PENDING_GROW(table, table->levels, table->level_count, table->level_capacity);
 	level = &table->levels[table->level_count++];
 	level->nest_level = nest_level;
 	level->before = table->extent;
@@ -32,10 +33,11 @@ begin_level(PendingTable *table, int nest_level)
 		level->last_mark = table->marks[table->mark_count - 1];
 }
 
+/* Ends the previous command's part of the log, and begins that of cid. */
 static void
 begin_mark(PendingTable *table, CommandId cid)
 {
-	PENDING_GROW(table, table->marks, table->mark_count, table->mark_room);
+	PENDING_GROW(table, table->marks, table->mark_count, table->mark_capacity);
 	if (table->mark_count > 0)
 		table->marks[table->mark_count - 1].end = table->extent;
 	table->marks[table->mark_count].cid = cid;
@@ -43,9 +45,9 @@ begin_mark(PendingTable *table, CommandId cid)
 }
 
 /*
- * What the former command has left to do is done first, and counts as its own.
- * Commands can be interleaved (a function that a command calls has some), but
- * the current command id never goes back.
+ * The previous command's deferred work runs first, and is attributed to that
+ * command.  Commands can be nested, but the current command ID never
+ * decreases.
  */
 void
 pending_note(PendingTable *table)
@@ -55,10 +57,10 @@ pending_note(PendingTable *table)
 	bool		is_deeper;
 	bool		is_new;
 
-	if (table->is_settling)
+	if (table->is_flushing)
 		return;
 	pending_check_unsealed(table);
-	/* a command that touches no heap must count as one all the same */
+	/* Mark the command ID as used, even if the command changes no heap. */
 	cid = GetCurrentCommandId(true);
 	nest_level = GetCurrentTransactionNestLevel();
 	is_deeper = nest_level > pending_level(table);
@@ -67,7 +69,9 @@ pending_note(PendingTable *table)
 	if (!is_deeper && !is_new)
 		return;
 	pending_flush_rows(table);
-	/* by the level that they are of: an exception block has its own */
+	/*
+	 * Spill before beginning a level, since the rows belong to the outer one.
+	 */
 	if (is_new)
 		pending_spill_previous(table);
 	if (nest_level > pending_level(table))
@@ -79,7 +83,9 @@ pending_note(PendingTable *table)
 	}
 }
 
-/* former rows may leave memory now, not when there is another one behind them */
+/*
+ * Earlier commands' rows can be spilled only before a new row follows them.
+ */
 RowBuffer *
 pending_next_row(PendingTable *table)
 {
@@ -110,7 +116,7 @@ pending_add_read(PendingTable *table, PendingUse use, const Predicate *filter)
 	PendingRead *read;
 
 	pending_note(table);
-	PENDING_GROW(table, table->reads, table->extent.reads, table->read_room);
+	PENDING_GROW(table, table->reads, table->extent.reads, table->read_capacity);
 	read = &table->reads[table->extent.reads];
 	read->use = use;
 	read->filter = filter == NULL ? NULL :
@@ -123,41 +129,41 @@ pending_defer(PendingTable *table, void (*fn) (void *arg), void *arg)
 {
 	pending_note(table);
 	PENDING_GROW(table, table->deferred, table->extent.deferred,
-				 table->deferred_room);
+				 table->deferred_capacity);
 	table->deferred[table->extent.deferred].fn = fn;
 	table->deferred[table->extent.deferred].arg = arg;
 	table->extent.deferred++;
 }
 
 /*
- * A subtransaction that settles what is from before it takes that back when it
- * rolls back, and it is done again later.
+ * If a subtransaction runs work deferred by an outer level and then rolls
+ * back, the work is undone and runs again later.
  */
 void
 pending_flush_rows(PendingTable *table)
 {
 	int			nest_level = GetCurrentTransactionNestLevel();
 
-	if (table->is_settling || table->extent.settled == table->extent.deferred)
+	if (table->is_flushing || table->extent.flushed == table->extent.deferred)
 		return;
 	if (nest_level > pending_level(table))
 		begin_level(table, nest_level);
-	table->is_settling = true;
-	while (table->extent.settled < table->extent.deferred)
+	table->is_flushing = true;
+	while (table->extent.flushed < table->extent.deferred)
 	{
-		const PendingDeferred *next = &table->deferred[table->extent.settled];
+		const PendingDeferred *next = &table->deferred[table->extent.flushed];
 
 		next->fn(next->arg);
-		table->extent.settled++;
+		table->extent.flushed++;
 	}
-	table->is_settling = false;
+	table->is_flushing = false;
 }
 
 const PendingView *
 pending_view(PendingTable *table, CommandId curcid)
 {
 	pending_flush_rows(table);
-	if (table->sink != NULL && table->sink_cid < curcid)
+	if (table->writer != NULL && table->writer_cid < curcid)
 		pending_end_writer(table);
 	return pending_view_acquire(table, curcid);
 }

@@ -9,43 +9,51 @@
 #include "types/row_buffer.h"
 
 /*
- * Returns pending_rows(), to append the current command's next row to; call pending_row_added
- * once for each row_buffer_end_row.  It may spill to files when it ends a row.
+ * Returns the buffer to which the current command must append its next row.
+ * Earlier commands' rows may be spilled to files first.
  */
 extern RowBuffer *pending_next_row(PendingTable *table);
 
+/*
+ * Adds the buffer's new row to the log, and spills rows if necessary.  Call
+ * this after each row_buffer_end_row().
+ */
 extern void pending_row_added(PendingTable *table);
 
-/* deletes every row of the table, whoever adds it before the commit */
+/* Records a TRUNCATE, which hides all committed and earlier pending rows. */
 extern void pending_truncate(PendingTable *table);
 
 /*
- * What statements have looked for, for conflicts: the (normalised) filter of a
- * DELETE, UPDATE or TRUNCATE, copied; NULL: any row.
+ * Records the normalized filter of a DELETE, UPDATE or TRUNCATE for conflict
+ * detection.  The filter is copied; NULL matches every row.
  */
 extern void pending_add_read(PendingTable *table, PendingUse use,
 							 const Predicate *filter);
 
 /*
- * Something that must be done before later commands look at the table, such as
- * updated rows that wait for the columns which they keep.  fn is called with
- * arg before the next view and before the commit; never if the subtransaction
- * rolls back.  It is called again when a subtransaction that called it has
- * rolled back: what arg leads to must stay valid until pending_flush_rows has run
- * in the caller's own subtransaction.
+ * Defers work, such as completing updated rows, until the next
+ * pending_flush_rows(), which precedes any later command's use of the log.
+ * fn(arg) is not called if the current subtransaction rolls back first.  It
+ * is called again if it ran in a nested subtransaction that rolled back, so
+ * arg must stay valid until it has run in the caller's own subtransaction.
  */
 extern void pending_defer(PendingTable *table, void (*fn) (void *arg),
 						  void *arg);
 
-/* adds to the log as an operation of the current command */
+/*
+ * Prepares the log for an operation of the current command and
+ * subtransaction.  Call this before changing the log.  Throws 55006 if the
+ * log is sealed.
+ */
 extern void pending_note(PendingTable *table);
 
-/* runs what has been deferred */
+/* Runs the outstanding callbacks registered with pending_defer(). */
 extern void pending_flush_rows(PendingTable *table);
 
 /*
- * Completes the writes of commands before curcid and returns their changes, or
- * NULL if there are none.  The view lives as long as the current memory context.
+ * Completes the writes of commands before curcid and returns their changes,
+ * or NULL if there are none.  The view lives as long as the current memory
+ * context.
  */
 extern const PendingView *pending_view(PendingTable *table, CommandId curcid);
 

@@ -5,11 +5,12 @@
  * that is newer than the base of the transaction's log, the log is validated
  * against the commits in between and moves to it.  Deleted rows are kept as
  * positions in data files, so the log itself needs no rewriting, and it still
- * applies to the older versions that cursors and outer statements are reading.
- * Only the commits of a chain (staged_chain.c) have to be built again.
+ * applies to the older versions that cursors and outer statements are
+ * reading.  Only the commits of a chain (pending_chain.c) have to be built
+ * again.
  *
- * A rebase either completes or changes nothing.  ROLLBACK TO SAVEPOINT does not
- * undo it, because any prefix of a valid log is valid too.
+ * A rebase either completes or changes nothing.  ROLLBACK TO SAVEPOINT does
+ * not undo it, because any prefix of a valid log is valid too.
  */
 #include "postgres.h"
 
@@ -37,7 +38,7 @@
 #include "table/handle.h"
 #include "table/history.h"
 
-/* The same relation at another version; at main if its branch is gone there. */
+/* Copies a relation to another version, using main if its branch is gone. */
 static LakeRelation *
 relation_at(const LakeRelation *from, TableHandle handle)
 {
@@ -109,7 +110,7 @@ find_base(const PendingTable *table, const char *location)
 			return *(const PendingBase *) lfirst(cell);
 	}
 	throw_conflict(table, &current, CONFLICT_HISTORY,
-				   "The statement reads an older version than the one that this transaction's changes of history are based on.");
+				   "The statement reads an older version than the one that this transaction's history changes are based on.");
 }
 
 /* ---- validation ---- */
@@ -188,7 +189,9 @@ pending_write_version(const LakeRelation *base, const TableUpdates *updates)
 		.updates = updates
 	};
 
-	/* Prefer the catalog's choice of directory and file name, if it has one. */
+	/*
+	 * Prefer the catalog's choice of directory and file name, if it has one.
+	 */
 	catalog_prepare(base->catalog, arena, &commit);
 	if (commit.metadata_file != NULL)
 		return commit.metadata_file;
@@ -197,9 +200,9 @@ pending_write_version(const LakeRelation *base, const TableUpdates *updates)
 }
 
 /*
- * Builds copies of the chain's commits on the new version; cursors may still be
- * reading the files of the originals.  Returns the metadata files of both, all
- * of which must be discarded at commit.
+ * Builds copies of the chain's commits on the new version; cursors may still
+ * be reading the files of the originals.  Returns the metadata files of both,
+ * all of which must be discarded at commit.
  */
 static List *
 rebuild_chain(PendingTable *table, PendingBase *onto)
@@ -233,7 +236,10 @@ rebuild_chain(PendingTable *table, PendingBase *onto)
 	return versions;
 }
 
-/* Allocates the new base in the current memory context. */
+/*
+ * Validates the log against a version and makes that its base, which is
+ * allocated in the current memory context.
+ */
 static void
 move_log(PendingTable *table, TableHandle handle)
 {
@@ -252,12 +258,12 @@ move_log(PendingTable *table, TableHandle handle)
 	}
 	versions = rebuild_chain(table, &onto);
 	if (strcmp(onto.relation->branch, table->branch) != 0 &&
-		(table->rows != NULL || table->extent.operations > 0 || table->writers > 0))
+		(table->rows != NULL || table->extent.operations > 0 || table->active_writes > 0))
 		throw_conflict(table, &onto, CONFLICT_HISTORY,
 					   psprintf("The table has no branch \"%s\".", table->branch));
 	/* As at COMMIT, statements that changed nothing conflict with nothing. */
 	if (pending_has_rows(table) || table->extent.is_truncated ||
-		table->deleters > 0)
+		table->active_deletes > 0)
 		validate_reads(table, 0, from, &onto);
 	tasks = pending_validate_deletes(table, onto.relation);
 
@@ -266,7 +272,7 @@ move_log(PendingTable *table, TableHandle handle)
 	pending_refresh_tasks(table, tasks);
 	if (table->commits != NIL)
 		table->old_bases = lappend(table->old_bases, from);
-	table->has_stale_deleter = table->deleters > 0;
+	table->has_stale_deleter = table->active_deletes > 0;
 	table->chain_base = onto.committed;
 	table->relation = unconstify(LakeRelation *, onto.relation);
 	table->branch = onto.relation->branch;
@@ -274,14 +280,17 @@ move_log(PendingTable *table, TableHandle handle)
 	table->versions = versions;
 }
 
+/*
+ * Moves the log and its pin to a newer version, cleaning up after an error.
+ */
 static void
 rebase(PendingTable *table, const LakePointer *pointer)
 {
 	MemoryContext context = AllocSetContextCreate(table->context, "lake rebase",
 												  ALLOCSET_SMALL_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
-	UncommittedFiles *puts = pending_store(table)->uncommitted;
-	size_t		mark = uncommitted_mark(puts);
+	UncommittedFiles *uncommitted = pending_store(table)->uncommitted;
+	size_t		mark = uncommitted_mark(uncommitted);
 	LakePin		pin;
 
 	PG_TRY();
@@ -291,7 +300,7 @@ rebase(PendingTable *table, const LakePointer *pointer)
 	PG_CATCH();
 	{
 		MemoryContextSwitchTo(caller);
-		uncommitted_discard_since(puts, mark);
+		uncommitted_discard_since(uncommitted, mark);
 		MemoryContextDelete(context);
 		PG_RE_THROW();
 	}
@@ -315,7 +324,7 @@ rebase(PendingTable *table, const LakePointer *pointer)
 
 TableHandle
 pending_resolve_version(const char *key, const LakePointer *pointer, CommandId curcid,
-			UncommittedFiles **puts)
+			UncommittedFiles **uncommitted)
 {
 	PendingTable *table = pending_find_key(key);
 
@@ -330,7 +339,7 @@ pending_resolve_version(const char *key, const LakePointer *pointer, CommandId c
 	while (table->previous != NULL && table->begun_cid >= curcid)
 		table = table->previous;
 	if (table->commits != NIL)
-		*puts = pending_store(table)->uncommitted;
+		*uncommitted = pending_store(table)->uncommitted;
 	if (pointer == NULL || curcid == InvalidCommandId)
 		return lake_relation_handle(table->relation);
 	if (table->commits == NIL)

@@ -35,14 +35,15 @@ extern const char *pending_write_version(const LakeRelation *base,
 										 const TableUpdates *updates);
 
 /*
- * Returns the version that command curcid reads of a table whose log is pinned,
- * and sets *puts if that version is not committed.  InvalidCommandId selects the
- * newest private version.
+ * Returns the version that command curcid reads of a table whose log is
+ * pinned, and sets *uncommitted if that version is not committed.
+ * InvalidCommandId selects the newest private version.
  *
- * pointer is what the statement found in the catalog, or NULL for the log's base.
- * If it is newer than that base, the log is rebased; a conflict raises 40001.
+ * pointer is what the statement found in the catalog, or NULL for the log's
+ * base.  If it is newer than that base, the log is rebased; a conflict raises
+ * 40001.
  */
 extern TableHandle pending_resolve_version(const char *key, const LakePointer *pointer, CommandId curcid,
-			UncommittedFiles **puts);
+			UncommittedFiles **uncommitted);
 
 #endif							/* LAKE_PENDING_REBASE_H */

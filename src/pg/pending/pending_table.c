@@ -26,15 +26,15 @@ dlist_head	pending_tables = DLIST_STATIC_INIT(pending_tables);
 uint64		pending_transaction = 0;
 
 void *
-pending_grow(MemoryContext context, void *array, int count, int *room,
+pending_grow(MemoryContext context, void *array, int count, int *capacity,
 			 Size size)
 {
-	if (count < *room)
+	if (count < *capacity)
 		return array;
-	*room = count < 8 ? 8 : count * 2;
+	*capacity = count < 8 ? 8 : count * 2;
 	if (array == NULL)
-		return MemoryContextAllocHuge(context, size * *room);
-	return repalloc_huge(array, size * *room);
+		return MemoryContextAllocHuge(context, size * *capacity);
+	return repalloc_huge(array, size * *capacity);
 }
 
 PendingTable *
@@ -95,8 +95,8 @@ pending_level(const PendingTable *table)
 }
 
 /*
- * Rows have the table's columns, and in v3 what they bring along when they have
- * been updated: their row id (reference, 9.6).
+ * Appends the row lineage columns, if needed, so that updated rows keep their
+ * row ids.  Iceberg specification, "Row Lineage".
  */
 static const LakeSchema *
 make_row_schema(PendingTable *table)
@@ -161,14 +161,14 @@ bool
 pending_has_rows(const PendingTable *table)
 {
 	return table->extent.rows > 0 || table->extent.deletes > 0 ||
-		table->extent.files > 0 || table->sink != NULL;
+		table->extent.files > 0 || table->writer != NULL;
 }
 
 bool
 pending_is_blank(const PendingTable *table)
 {
 	return table->previous == NULL && table->extent.operations == 0 &&
-		table->writers == 0;
+		table->active_writes == 0;
 }
 
 bool
@@ -206,13 +206,13 @@ pending_set_relation(PendingTable *table, const LakeRelation *relation,
 			  const LakeSelector *selector)
 {
 	MemoryContext caller = MemoryContextSwitchTo(table->context);
-	UncommittedFiles *puts = table->relation != NULL ? table->relation->store->uncommitted :
+	UncommittedFiles *uncommitted = table->relation != NULL ? table->relation->store->uncommitted :
 		table->previous != NULL ? table->previous->relation->store->uncommitted :
 		uncommitted_create(lake_arena_of(table->context));
 	TableHandle handle = lake_relation_handle(relation);
 	LakeOpen	how = {
 		.selector = selector,
-		.uncommitted = puts,
+		.uncommitted = uncommitted,
 		.without_columns = true
 	};
 	LakeRelation *kept = lake_relation_create(relation->relid, &how);
@@ -228,7 +228,7 @@ PendingTable *
 pending_create(const LakeRelation *relation, PendingTable *previous)
 {
 	MemoryContext context = AllocSetContextCreate(TopTransactionContext,
-												  "lake staged table",
+												  "lake pending table",
 												  ALLOCSET_DEFAULT_SIZES);
 	PendingTable *table = MemoryContextAllocZero(context, sizeof *table);
 

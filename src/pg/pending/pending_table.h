@@ -1,11 +1,10 @@
 /*
- * What the current transaction has changed in lake tables and not committed.
- * Private to this folder.
+ * The current transaction's uncommitted changes to lake tables.
  *
- * A table's changes are one log: rows added, rows deleted, in the order of
- * commands.  Command ids ascend in it, so what a scan may see is a prefix; a
- * subtransaction that rolls back takes the log's tail with it.  State is kept
- * by lake table, whatever foreign tables map it (decisions 1.5).
+ * A table's changes form a log of inserted and deleted rows, in command
+ * order.  A scan therefore sees a prefix of the log, and rolling back a
+ * subtransaction truncates it.  All foreign tables that refer to one lake
+ * table share its log.  Logs are freed at the end of the transaction.
  */
 #ifndef LAKE_PENDING_TABLE_H
 #define LAKE_PENDING_TABLE_H
@@ -27,104 +26,104 @@
 #include "types/type.h"
 
 /*
- * A row's number in this transaction, which travels as a ctid: rows of files
- * are numbered from where their file was registered, rows in memory from
- * PENDING_FIRST_ROW on.
+ * Identifies a row within this transaction, and is passed through the
+ * executor as a ctid.  Each registered file has a range of numbers below
+ * PENDING_FIRST_ROW; buffered rows are numbered from there on.
  */
 typedef uint64 RowNumber;
 
 #define PENDING_FIRST_ROW	(UINT64CONST(1) << 46)
 #define PENDING_MAX_ROW		((UINT64CONST(1) << 47) - 1)
 
-/* a data file that rows have numbers of: a committed one, or one of ours */
+/* A committed or spilled data file that has been assigned row numbers */
 typedef struct PendingFile
 {
 	RowNumber	first;
-	uint64		row_count;		/* numbers that it takes */
-	ScanTask	task;			/* a copy; deletes as planned */
-	const WrittenFile *written; /* NULL: a committed file */
+	uint64		row_count;		/* size of its range of row numbers */
+	ScanTask	task;			/* a copy, with the committed delete files */
+	const WrittenFile *written; /* NULL for a committed file */
 } PendingFile;
 
-/* how a statement depends on the version that it reads */
+/* How a statement depends on the version that it reads */
 typedef enum PendingUse
 {
 	PENDING_INSERT,				/* does not depend on the base */
 	PENDING_DELETE,
 	PENDING_UPDATE,
 	PENDING_TRUNCATE,
-	PENDING_LOCK,				/* FOR UPDATE, FOR SHARE: must not change */
-	PENDING_HISTORY				/* not of rows: history.c's */
+	PENDING_LOCK,				/* FOR UPDATE or SHARE; base must not change */
+	PENDING_HISTORY				/* history or property change */
 } PendingUse;
 
 typedef struct PendingTable PendingTable;
 
 /*
- * The newest log of the table's changes, of whichever branch; NULL when there is
- * none, which is the usual case and cheap.
+ * Returns the table's newest log, whatever its branch, or NULL if there is
+ * none.  The latter is the usual case, and is cheap.
  */
 extern PendingTable *pending_find(const LakeRelation *relation);
 
 /*
- * The log that a command before curcid has left of the branch that the relation
- * shows; NULL: its version has all there is to see.
+ * Returns the log that command curcid must apply on top of the relation's
+ * version, or NULL if there is none for the relation's branch.
  */
 extern PendingTable *pending_find_visible(const LakeRelation *relation,
 										  CommandId curcid);
 
 /*
- * The rows that have been added, of the table's columns and, in v3, the reserved
- * ones of row lineage (row_buffer_schema() has them).
+ * Returns the log's buffer of inserted rows, creating it on first use.  Its
+ * columns are those of pending_row_schema().
  */
 extern RowBuffer *pending_rows(PendingTable *table);
 
-/* what a scan sees of the log; immutable */
+/* The part of a log that a scan sees; later operations do not change it */
 typedef struct PendingView
 {
 	bool		hides_base;		/* TRUNCATE: no committed file is read */
-	uint64		first_row;		/* of pending_rows() */
+	uint64		first_row;		/* visible range of pending_rows() */
 	uint64		row_end;
-	const LakeBitmap *deleted_rows; /* by row of pending_rows(); NULL: none */
-	int			file_count;		/* of our own, to be read after the others */
+	const LakeBitmap *deleted_rows; /* indexes in pending_rows(), or NULL */
+	int			file_count;		/* spilled files, read after committed ones */
 	const PendingFile *const *files;
 	bool		is_rolled_back; /* set when its rows or files are discarded */
 } PendingView;
 
-/* commands that have changed the lake table of that key, for lake.pins() */
+/* Returns how many commands have used the table's logs, for lake.pins(). */
 extern int	pending_operation_count(const char *key);
 
 /*
- * Among the deletes of a log: all rows of the file whose first row it is.  No row
- * has such a number.
+ * In a log's list of deletes, this flag on the number of a file's first row
+ * stands for all rows of the file.
  */
 #define PENDING_WHOLE_FILE	(UINT64CONST(1) << 63)
 
-/* how much of a table's log there is */
+/* A position in a log: the lengths of its arrays, and its flags */
 typedef struct PendingExtent
 {
-	uint64		rows;			/* in pending_rows() */
-	uint64		deletes;		/* row numbers */
-	int			files;			/* of our own */
+	uint64		rows;			/* rows in pending_rows() */
+	uint64		deletes;		/* entries in the list of deletes */
+	int			files;			/* spilled files */
 	int			reads;
 	int			deferred;
-	int			settled;		/* of the deferred ones */
+	int			flushed;		/* deferred callbacks that have run */
 	int			operations;
-	/* after a TRUNCATE: what comes before these is gone */
+	/* TRUNCATE hides the rows and files before these positions. */
 	bool		is_truncated;
 	uint64		truncated_rows;
 	int			truncated_files;
 	bool		is_pinned;
-	bool		is_locked;		/* the base must be the newest at commit */
+	bool		is_locked;		/* must the base still be current at commit? */
 } PendingExtent;
 
-/* what a command has staged; commands in order */
+/* One command's part of the log */
 typedef struct PendingMark
 {
 	CommandId	cid;
-	bool		is_merged;		/* its rows are in files with later ones */
-	PendingExtent end;			/* of all but the last, which goes on */
+	bool		is_merged;		/* were its rows spilled with later ones? */
+	PendingExtent end;			/* not valid for the log's last mark */
 } PendingMark;
 
-/* a subtransaction that has staged something */
+/* The state to restore if a subtransaction rolls back */
 typedef struct PendingLevel
 {
 	int			nest_level;
@@ -133,23 +132,25 @@ typedef struct PendingLevel
 	PendingMark last_mark;
 } PendingLevel;
 
+/* A statement's filter; see pending_add_read() */
 typedef struct PendingRead
 {
 	PendingUse	use;
 	const Predicate *filter;
 } PendingRead;
 
+/* A callback; see pending_defer() */
 typedef struct PendingDeferred
 {
 	void		(*fn) (void *arg);
 	void	   *arg;
 } PendingDeferred;
 
-/* a file that rows have numbers of, and which of them are deleted */
+/* A PendingFile and the rows that the transaction has deleted from it */
 typedef struct RegisteredFile
 {
-	PendingFile file;			/* first: the two are cast to each other */
-	uint64	   *deleted;		/* one bit a row, NULL: none yet */
+	PendingFile file;			/* must be first */
+	uint64	   *deleted;		/* one bit per row, or NULL if none yet */
 	uint64		word_count;
 	bool		is_duplicate;	/* the snapshot lists it more than once */
 } RegisteredFile;
@@ -163,123 +164,136 @@ typedef struct PendingBase
 } PendingBase;
 
 /*
- * A lake table's changes are a chain of logs: a change of history, or writing to
- * another branch, ends one and begins the next (decisions 5.6).  What the former
- * ones have come to is a version that this transaction alone can read; the last
- * one is in pending_tables.
+ * One log.  A history or property change, or a write to another branch, ends
+ * a log and begins the next, forming a chain.  The earlier logs have become a
+ * private version that only this transaction can read.  Only the last log is
+ * in pending_tables.
  */
 struct PendingTable
 {
 	dlist_node	node;
 	char	   *key;
-	MemoryContext context;		/* of all that follows */
+	MemoryContext context;		/* holds the log and its data */
 	LakeRelation *relation;		/* the version that the log applies to */
-	const char *branch;			/* that rows are added to */
-	const char *wap_id;			/* they are staged for an audit; NULL: not */
+	const char *branch;			/* branch that the log changes */
+	const char *wap_id;			/* write-audit-publish id, or NULL */
 
 	/* ---- the chain ---- */
-	PendingTable *previous;		/* NULL: the relation's version is committed */
-	bool		is_sealed;		/* it is a former one */
-	bool		is_checked;		/* a file catalog can commit it */
-	CommandId	begun_cid;		/* that ended the former one */
-	int			begun_level;	/* nest level that takes it back */
-	size_t		first_put;		/* files from here on go with it */
-	List	   *commits;		/* LakeCommit: from the committed version here */
-	List	   *versions;		/* metadata files that they have made */
-	List	   *superseded;		/* own files that are not needed at commit */
+	PendingTable *previous;		/* NULL if relation is a committed version */
+	bool		is_sealed;		/* has a later log replaced this one? */
+	bool		is_checked;		/* has the catalog's check_writable passed? */
+	CommandId	begun_cid;		/* command that began this log */
+	int			begun_level;	/* nesting level whose rollback discards it */
+	size_t		file_mark;		/* uncommitted_mark() to roll back to */
+	List	   *commits;		/* LakeCommits from the base to relation */
+	List	   *versions;		/* their private metadata files */
+	List	   *superseded;		/* spilled files to discard at commit */
 
 	/* ---- rebasing ---- */
 	const LakeRelation *chain_base; /* see pending_base() */
 	PinTime		base_time;		/* when the base was looked up, if pinned */
-	MemoryContext base_context; /* of the last rebase; NULL: none */
-	List	   *old_bases;		/* PendingBase, of a log with commits */
-	int			deleters;		/* the writers that are UPDATEs or DELETEs */
+	MemoryContext base_context; /* memory of the last rebase, or NULL */
+	List	   *old_bases;		/* earlier PendingBases, if there are
+								 * commits */
+	int			active_deletes;		/* running UPDATEs and DELETEs */
 	bool		has_stale_deleter;	/* one was running during a rebase */
 
 	const WriteOptions *write;
-	const LakeSchema *row_schema;	/* of rows; NULL: not made yet */
+	const LakeSchema *row_schema;	/* see pending_row_schema() */
 	RowBuffer  *rows;
-	char	   *file_prefix;	/* NULL until a file is named */
-	int			file_number;	/* of the next file */
+	char	   *file_prefix;	/* NULL until first needed */
+	int			file_number;	/* number for the next file name */
 
 	/* the log */
 	PendingExtent extent;
 	int			mark_count;
-	int			mark_room;
+	int			mark_capacity;
 	PendingMark *marks;
 	int			level_count;
-	int			level_room;
+	int			level_capacity;
 	PendingLevel *levels;
-	uint64		delete_room;
+	uint64		delete_capacity;
 	RowNumber  *deletes;
-	int			file_room;
-	RegisteredFile **files;		/* our own */
-	int			read_room;
+	int			file_capacity;
+	RegisteredFile **files;		/* spilled files */
+	int			read_capacity;
 	PendingRead *reads;
-	int			deferred_room;
+	int			deferred_capacity;
 	PendingDeferred *deferred;
 
-	/* numbers of rows of files */
+	/* files that have row numbers */
 	int			registered_count;
-	int			registered_room;
-	RegisteredFile **registered;	/* by first number */
+	int			registered_capacity;
+	RegisteredFile **registered;	/* sorted by first row number */
 	HTAB	   *by_path;
 	List	   *specs;			/* LakePartitionSpec of their tasks */
 	RowNumber	next_first;
 
-	/* rows of the store that are deleted, one bit each */
+	/* one bit for each deleted row of the buffer */
 	uint64	   *deleted_rows;
 	uint64		deleted_words;
 
-	/* rows that have become too many for memory */
-	DataWriter *sink;
-	MemoryContext sink_context;
-	int			sink_level;		/* nest level that takes them with it */
-	CommandId	sink_cid;		/* of their last command */
-	bool		sink_has_ids;	/* of rows (v3) */
-	bool		sink_failed;	/* its level must roll back */
+	/* the open data writer, if any; see spill.c */
+	DataWriter *writer;
+	MemoryContext writer_context;
+	int			writer_level;		/* nesting level that owns it */
+	CommandId	writer_cid;		/* last command whose rows it received */
+	bool		writer_has_ids;	/* does it write row lineage columns? */
+	bool		writer_failed;	/* if set, its level must roll back */
 
-	/* xact.c's */
+	/* used by pg/transaction */
 	CommitStats *stats;			/* NULL until the commit */
-	bool		is_swapped;		/* the pointer was moved */
+	bool		is_committed;		/* has the catalog entry been updated? */
 
-	struct Inserter *inserters; /* modify.c's */
-	int			writers;		/* running statements that write to the log */
-	bool		is_settling;
+	struct Inserter *inserters; /* cached by executor/modify/modify.c */
+	int			active_writes;		/* running statements that write */
+	bool		is_flushing;
 	dlist_head	view_holds;		/* one for each scan that uses a view */
 	struct BuiltView *newest_view;
 };
 
-/* PendingTable of this transaction, in the order of their first operations */
+/* The newest log of each table, in order of first use */
 extern dlist_head pending_tables;
 
-/* counts transactions of the session, to tell what is from an earlier one */
+/* Incremented at the end of each transaction, to detect stale references */
 extern uint64 pending_transaction;
 
-/* pending_find() by the lake table's key */
+/* Returns the newest log for a lake_table_key(), or NULL. */
 extern PendingTable *pending_find_key(const char *key);
 
-/* The committed version that the log and its chain are based on now. */
+/*
+ * Returns the committed version that the log's chain is currently based on.
+ */
 extern const LakeRelation *pending_base(const PendingTable *table);
 
-/* the first log of the chain */
+/* Returns the first log of the chain. */
 extern const PendingTable *pending_first(const PendingTable *table);
 
-/* grows an array in the table's context to hold count + 1 elements */
-#define PENDING_GROW(table, array, count, room) \
-	((array) = pending_grow((table)->context, (array), (count), &(room), \
+/*
+ * Enlarges an array in the log's memory context to hold count + 1 elements.
+ */
+#define PENDING_GROW(table, array, count, capacity) \
+	((array) = pending_grow((table)->context, (array), (count), &(capacity), \
 						   sizeof *(array)))
 
+/* Implements PENDING_GROW.  size is the element size in bytes. */
 extern void *pending_grow(MemoryContext context, void *array, int count,
-						  int *room, Size size);
+						  int *capacity, Size size);
 
-/* columns of rows and of files that are written anew */
+/*
+ * Returns the schema of buffered and rewritten rows: the table's columns,
+ * followed by the row lineage columns if the table has row lineage.
+ */
 extern const LakeSchema *pending_row_schema(PendingTable *table);
 
-/* nest level of the (sub)transaction that the log's end belongs to */
+/*
+ * Returns the nesting level of the (sub)transaction that owns the log's end.
+ */
 extern int	pending_level(const PendingTable *table);
 
-/* the transaction is over: whatever there was is gone with its memory */
+/*
+ * Forgets all logs at the end of the transaction, which frees their memory.
+ */
 extern void pending_forget(void);
 
 /* Does this log (not its chain) hold added or deleted rows? */
@@ -288,26 +302,26 @@ extern bool pending_has_rows(const PendingTable *table);
 /* Is the log independent of any table, for example after a rollback? */
 extern bool pending_is_blank(const PendingTable *table);
 
-/* has anything been done to rows or history that is there still? */
+/* Does the log or its chain hold any change to commit? */
 extern bool pending_has_changes(const PendingTable *table);
 
-/* the bits that are set, of an array that may be NULL */
+/* Converts a bit array, which may be empty, to a bitmap in arena. */
 extern LakeBitmap *pending_bits_to_bitmap(LakeArena *arena,
 										  const uint64 *words,
 										  uint64 word_count);
 
-/* what files are written by; the base's */
+/* Returns the log's write options, or NULL if they have not been loaded. */
 extern const WriteOptions *pending_write_options(const PendingTable *table);
 
-/* for files, and to read those that are not published */
+/* Returns the store that writes the log's files and can read them back. */
 extern ObjectStore *pending_store(PendingTable *table);
 
 /* Do pending changes depend on the version that they were made on? */
 extern bool pending_is_pinned(const LakeRelation *relation);
 
 /*
- * A log for the table, pinned to the relation's version; former NULL: its first
- * one.  The caller puts it into its place.
+ * Creates a log on the relation's version.  previous is its predecessor in
+ * the chain, or NULL.  The caller must link it into pending_tables.
  */
 extern PendingTable *pending_create(const LakeRelation *relation,
 									PendingTable *previous);

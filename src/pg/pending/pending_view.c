@@ -1,9 +1,10 @@
 /*
- * What a scan sees of a table's log: the prefix that earlier commands left.
+ * Views of a table's log: the changes that are visible to a scan.
  *
- * A view is immutable and may outlive later operations (a cursor's does), so it
- * has bitmaps of its own.  The newest one is kept, since a loop of statements
- * that only reads asks for the same prefix again and again.
+ * A view covers the prefix of the log written by earlier commands.  Later
+ * operations must not affect it, for example while a cursor is open, so it
+ * has private bitmaps.  The newest view is cached, because consecutive
+ * read-only statements need the same prefix.
  */
 #include "postgres.h"
 
@@ -25,20 +26,20 @@ typedef struct ViewDeletes
 
 typedef struct BuiltView
 {
-	PendingView view;			/* first: the two are cast to each other */
+	PendingView view;			/* must be first */
 	MemoryContext context;
 	PendingExtent extent;
 	int			delete_count;
-	int			delete_room;
+	int			delete_capacity;
 	ViewDeletes *deletes;		/* sorted by path when complete */
 } BuiltView;
 
-/* counts a user of rows in memory, for as long as a context lives */
+/* A reference to a view, which lasts until a memory context is reset */
 typedef struct ViewHold
 {
 	dlist_node	node;
 	BuiltView  *built;
-	uint64		transaction;	/* that the table is of */
+	uint64		transaction;	/* pending_transaction when it was taken */
 	MemoryContextCallback callback;
 } ViewHold;
 
@@ -47,7 +48,7 @@ release_view(void *arg)
 {
 	ViewHold   *hold = arg;
 
-	/* whatever outlives the transaction finds no table */
+	/* After the end of the transaction, the list no longer exists. */
 	if (hold->transaction == pending_transaction)
 		dlist_delete(&hold->node);
 }
@@ -81,7 +82,7 @@ pending_invalidate_views(PendingTable *table)
 			seen->operations > table->extent.operations)
 			hold->built->view.is_rolled_back = true;
 	}
-	/* other operations may lead to an extent that looks the same */
+	/* Different operations could later produce an identical extent. */
 	table->newest_view = NULL;
 }
 
@@ -103,7 +104,10 @@ pending_marks_before(const PendingTable *table, CommandId curcid)
 	return low;
 }
 
-/* the log's extent before a command; false: there was nothing */
+/*
+ * Finds the extent of the log before command curcid.  Returns false if it is
+ * empty, and throws 54000 if a spill has erased that boundary.
+ */
 static bool
 extent_before(const PendingTable *table, CommandId curcid,
 			  PendingExtent *extent)
@@ -117,13 +121,14 @@ extent_before(const PendingTable *table, CommandId curcid,
 				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
 				 errmsg("statement began too early to read foreign table \"%s\"",
 						table->relation->name),
-				 errdetail("Rows that later commands of this transaction added have been written to files together with earlier ones, which cannot be told apart."),
+				 errdetail("Rows visible to the statement have been written to the same files as rows inserted by later commands."),
 				 errhint("Increase lakefdw.write_memory, or declare the function that reads the table as VOLATILE.")));
 	*extent = low == table->mark_count ? table->extent :
 		table->marks[low - 1].end;
 	return true;
 }
 
+/* Returns the view's bitmap for a file, creating it if necessary. */
 static LakeBitmap *
 deletes_of(BuiltView *built, const RegisteredFile *file)
 {
@@ -134,17 +139,17 @@ deletes_of(BuiltView *built, const RegisteredFile *file)
 		if (built->deletes[i].file == file)
 			return built->deletes[i].positions;
 	}
-	if (built->delete_count >= built->delete_room)
+	if (built->delete_count >= built->delete_capacity)
 	{
-		int			room = Max(built->delete_room * 2, 16);
+		int			capacity = Max(built->delete_capacity * 2, 16);
 		ViewDeletes *grown = MemoryContextAlloc(built->context,
-												room * sizeof *grown);
+												capacity * sizeof *grown);
 
 		if (built->delete_count > 0)
 			memcpy(grown, built->deletes,
 				   built->delete_count * sizeof *grown);
 		built->deletes = grown;
-		built->delete_room = room;
+		built->delete_capacity = capacity;
 	}
 	built->deletes[built->delete_count].file = file;
 	built->deletes[built->delete_count].positions = bitmap_create(arena);
@@ -170,7 +175,7 @@ compare_numbers(const void *a, const void *b)
 }
 
 static void
-add_whole(BuiltView *built, const PendingTable *table, RowNumber first)
+add_whole_file(BuiltView *built, const PendingTable *table, RowNumber first)
 {
 	const PendingFile *file = pending_file_of(table, first);
 	LakeBitmap *positions = deletes_of(built, (const RegisteredFile *) file);
@@ -179,7 +184,7 @@ add_whole(BuiltView *built, const PendingTable *table, RowNumber first)
 		bitmap_add(positions, i);
 }
 
-/* sorted, so that the deletes of a file follow each other */
+/* Builds the view's bitmaps.  Sorting the row numbers groups them by file. */
 static void
 add_deletes(BuiltView *built, const PendingTable *table)
 {
@@ -200,7 +205,7 @@ add_deletes(BuiltView *built, const PendingTable *table)
 
 		if ((number & PENDING_WHOLE_FILE) != 0)
 		{
-			add_whole(built, table, number & ~PENDING_WHOLE_FILE);
+			add_whole_file(built, table, number & ~PENDING_WHOLE_FILE);
 			continue;
 		}
 		if (number >= PENDING_FIRST_ROW)
@@ -224,11 +229,12 @@ add_deletes(BuiltView *built, const PendingTable *table)
 		  compare_paths);
 }
 
+/* Builds the view of an extent, in a new child of the log's context. */
 static BuiltView *
 build_view(PendingTable *table, const PendingExtent *extent)
 {
 	MemoryContext context = AllocSetContextCreate(table->context,
-												  "lake staged view",
+												  "lake pending view",
 												  ALLOCSET_SMALL_SIZES);
 	BuiltView  *built = MemoryContextAllocZero(context, sizeof *built);
 	const PendingFile **files;
@@ -272,7 +278,7 @@ pending_view_acquire(PendingTable *table, CommandId curcid)
 	if (newest == NULL ||
 		memcmp(&newest->extent, &extent, sizeof extent) != 0)
 	{
-		/* its users may be somewhere still: memory goes when they have */
+		/* If the old view may be in use, it is freed with the log instead. */
 		if (newest != NULL && dlist_is_empty(&table->view_holds))
 			MemoryContextDelete(newest->context);
 		table->newest_view = NULL;

@@ -1,5 +1,5 @@
 /*
- * What a scan sees of a table's log: the prefix that earlier commands left.
+ * Views of a table's log: the changes that are visible to a scan.
  */
 #ifndef LAKE_PENDING_VIEW_H
 #define LAKE_PENDING_VIEW_H
@@ -15,7 +15,10 @@
  */
 extern const PendingView *pending_view_acquire(PendingTable *table, CommandId curcid);
 
-/* positions of a file, committed or our own, that a view does not show, or NULL */
+/*
+ * Returns the positions that the view deletes from a committed or spilled
+ * file, or NULL if there are none.  The bitmap belongs to the view.
+ */
 extern const LakeBitmap *pending_view_deletes(const PendingView *view,
 											  const char *path);
 
@@ -25,24 +28,24 @@ extern int	pending_marks_before(const PendingTable *table, CommandId curcid);
 /* After a rollback, flags the views that reach beyond the end of the log. */
 extern void pending_invalidate_views(PendingTable *table);
 
-/* the newest view, which nobody uses */
+/* Frees the cached view.  No scan may be holding a view of the log. */
 extern void pending_drop_view(PendingTable *table);
 
 /* The size of a table's pending changes, for the planner. */
 typedef struct PendingEstimate
 {
-	bool		hides_base;		/* TRUNCATE */
-	double		added;			/* rows, deleted ones too */
-	double		deleted;		/* rows, added ones too */
+	bool		hides_base;		/* has the table been truncated? */
+	double		added;			/* inserted rows, even if deleted later */
+	double		deleted;		/* deletes of committed or inserted rows */
 	double		files;
-	double		bytes;			/* of the files */
+	double		bytes;			/* total size of the spilled files */
 } PendingEstimate;
 
-/* false if there are none */
+/* Fills *estimate.  Returns false if the relation's branch has no log. */
 extern bool pending_scan_estimate(const LakeRelation *relation,
 								  PendingEstimate *estimate);
 
-/* does the transaction have changes that workers would not see? */
+/* Does the transaction have a log, which parallel workers could not see? */
 extern bool pending_scan_is_serial(void);
 
 #endif							/* LAKE_PENDING_VIEW_H */

@@ -13,10 +13,11 @@
 #include "pg/relation/pin.h"
 #include "types/row_buffer.h"
 
+/* Restores the log to its state when the level began. */
 static void
 roll_back(PendingTable *table, const PendingLevel *level)
 {
-	if (table->sink != NULL && table->sink_level >= level->nest_level)
+	if (table->writer != NULL && table->writer_level >= level->nest_level)
 		pending_cancel_writer(table);
 	while (table->extent.deletes > level->before.deletes)
 		pending_undelete(table, table->deletes[--table->extent.deletes]);
@@ -28,20 +29,21 @@ roll_back(PendingTable *table, const PendingLevel *level)
 	if (table->extent.is_pinned && !level->before.is_pinned)
 		pin_release(table->key);
 	table->extent = level->before;
-	table->is_settling = false;
+	table->is_flushing = false;
 	pending_invalidate_views(table);
 	table->mark_count = level->mark_count;
 	if (table->mark_count > 0)
 		table->marks[table->mark_count - 1] = level->last_mark;
 }
 
+/* Rolls back one log's levels from nest_level on, or merges them upward. */
 static void
 end_level(PendingTable *table, bool is_commit, int nest_level)
 {
 	if (is_commit && table->begun_level >= nest_level)
 		table->begun_level = nest_level - 1;
-	if (is_commit && table->sink != NULL && table->sink_level >= nest_level)
-		table->sink_level = nest_level - 1;
+	if (is_commit && table->writer != NULL && table->writer_level >= nest_level)
+		table->writer_level = nest_level - 1;
 	while (table->level_count > 0 &&
 		   table->levels[table->level_count - 1].nest_level >= nest_level)
 	{

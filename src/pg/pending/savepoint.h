@@ -4,7 +4,10 @@
 #ifndef LAKE_SAVEPOINT_H
 #define LAKE_SAVEPOINT_H
 
-/* a subtransaction at that nest level is over */
+/*
+ * Passes the changes of the subtransaction at nest_level to its parent, or
+ * discards them and their files if it aborted.
+ */
 extern void pending_end_subtransaction(bool is_commit, int nest_level);
 
 #endif							/* LAKE_SAVEPOINT_H */

@@ -1,11 +1,15 @@
 /*
- * Rows that leave memory before the commit: a command that adds more of them
- * than lakefdw.write_memory allows goes on in a file sink, and so do the rows of
- * many small ones.  The sink's files join the log when somebody wants to see the
- * rows, so that commands which only add share a file.
+ * Spilling inserted rows to data files before commit, to stay within
+ * lakefdw.write_memory.
  *
- * Only rows leave that no scan and no ctid knows: the running command's, which
- * nobody has seen, or all of them between two commands.
+ * When the row buffer is full, its rows move to a data writer.  The writer
+ * stays open as long as possible, so that consecutive small INSERTs share
+ * files.  Its files are added to the log when it is finished, at the latest
+ * when a scan needs the rows.
+ *
+ * Spilling changes row numbers, so it is limited to rows that no scan or ctid
+ * refers to: those of the running command, which are not visible yet, or
+ * those of earlier commands if no scan is open.
  */
 #include "postgres.h"
 
@@ -31,8 +35,9 @@
 #include "types/row_buffer.h"
 
 /*
- * Unique, also among clones of this cluster; the transaction's number tells
- * whoever removes orphans whether it was aborted.
+ * The random part makes the prefix unique even among clones of this cluster.
+ * The transaction ID lets orphan file removal check whether the writer
+ * aborted.
  */
 char *
 pending_make_prefix(void)
@@ -48,7 +53,7 @@ pending_make_prefix(void)
 					(unsigned long long) random);
 }
 
-/* rows that were there before keep their ids */
+/* Might the buffer hold updated rows, which must keep their row ids? */
 static bool
 rows_have_ids(const PendingTable *table)
 {
@@ -75,9 +80,9 @@ pending_writer_options(PendingTable *table, DataWriterOptions *options)
 	options->memory_limit = (Size) lake_write_memory_kb * 1024 / 8 * 3;
 }
 
-/* rows in memory, of the memory that a transaction may take for a table */
+/* Returns the row buffer's share of lakefdw.write_memory, in bytes. */
 static Size
-store_limit(void)
+buffer_limit(void)
 {
 	return (Size) lake_write_memory_kb * 1024 / 4;
 }
@@ -89,7 +94,9 @@ current_cid(const PendingTable *table)
 		table->marks[table->mark_count - 1].cid;
 }
 
-/* the first row that no outer level has added */
+/*
+ * Returns the first buffered row that belongs to the log's innermost level.
+ */
 static uint64
 first_level_row(const PendingTable *table)
 {
@@ -97,9 +104,9 @@ first_level_row(const PendingTable *table)
 		table->levels[table->level_count - 1].before.rows;
 }
 
-/* the first row that no earlier command, and no outer level, has added */
+/* Returns the first buffered row of the current command within that level. */
 static uint64
-first_own_row(const PendingTable *table)
+first_command_row(const PendingTable *table)
 {
 	uint64		first = table->mark_count < 2 ? 0 :
 		table->marks[table->mark_count - 2].end.rows;
@@ -107,64 +114,67 @@ first_own_row(const PendingTable *table)
 	return Max(first, first_level_row(table));
 }
 
-static void end_sink(PendingTable *table);
+static void finish_writer(PendingTable *table);
 
+/* Opens the data writer, unless it is open already. */
 static void
-begin_sink(PendingTable *table)
+begin_writer(PendingTable *table)
 {
 	DataWriterOptions options;
 
-	if (table->sink != NULL)
+	if (table->writer != NULL)
 		return;
-	table->sink_context = AllocSetContextCreate(table->context,
-												"lake file sink",
+	table->writer_context = AllocSetContextCreate(table->context,
+												"lake spill writer",
 												ALLOCSET_DEFAULT_SIZES);
 	pending_writer_options(table, &options);
-	table->sink_level = pending_level(table);
-	table->sink_failed = false;
-	table->sink_has_ids = options.row_ids;
-	table->sink = data_writer_create(lake_arena_of(table->sink_context),
+	table->writer_level = pending_level(table);
+	table->writer_failed = false;
+	table->writer_has_ids = options.row_ids;
+	table->writer = data_writer_create(lake_arena_of(table->writer_context),
 									 &options);
 }
 
-/* rows from first on are the sink's */
+/* Moves buffered rows from first on to the writer, skipping deleted ones. */
 static void
-move_rows(PendingTable *table, uint64 first, const LakeBitmap *without)
+move_rows(PendingTable *table, uint64 first, const LakeBitmap *deleted)
 {
-	data_writer_write_buffer(table->sink, table->rows, first,
-							 table->extent.rows, without);
+	data_writer_write_buffer(table->writer, table->rows, first,
+							 table->extent.rows, deleted);
 	row_buffer_truncate(table->rows, first);
 	table->extent.rows = first;
-	table->sink_cid = current_cid(table);
+	table->writer_cid = current_cid(table);
 }
 
 /*
- * When the sink has the command's rows already and a file takes all of them,
- * they follow while the processor's caches have them still.
+ * Once a command is spilling to an unpartitioned table, each full batch is
+ * written immediately, while it is still in the CPU cache.
  */
 void
 pending_spill(PendingTable *table)
 {
-	bool		follows = table->sink != NULL &&
-		table->sink_cid == current_cid(table) &&
+	bool		is_streaming = table->writer != NULL &&
+		table->writer_cid == current_cid(table) &&
 		partition_spec_is_unpartitioned(table->write->spec);
 	uint64		first;
 
-	if (!(follows && table->extent.rows % BATCH_MAX_ROWS == 0) &&
-		row_buffer_size(table->rows) <= store_limit())
+	if (!(is_streaming && table->extent.rows % BATCH_MAX_ROWS == 0) &&
+		row_buffer_size(table->rows) <= buffer_limit())
 		return;
-	first = first_own_row(table);
-	/* many small commands: their rows go together, before the next one */
+	first = first_command_row(table);
+	/* If most rows are older, leave them all to pending_spill_previous(). */
 	if ((table->extent.rows - first) * 2 < table->extent.rows)
 		return;
-	/* nobody could tell the rows of two commands in one file apart */
-	if (table->sink != NULL && table->sink_cid != current_cid(table))
+	/*
+	 * This command can see earlier rows but not its own, so use a new file.
+	 */
+	if (table->writer != NULL && table->writer_cid != current_cid(table))
 		pending_end_writer(table);
-	begin_sink(table);
+	begin_writer(table);
 	move_rows(table, first, NULL);
 }
 
-/* takes deletes of rows in memory out of the level's part of the log */
+/* Removes the deletes of buffered rows from first on, after a spill. */
 static void
 forget_deletes(PendingTable *table, uint64 first)
 {
@@ -185,8 +195,9 @@ forget_deletes(PendingTable *table, uint64 first)
 }
 
 /*
- * A file is visible as a whole, so it must not mix rows that an open statement
- * can see with rows that it cannot.  The older rows stay in memory.
+ * Spills the rows of earlier commands.  A file is visible as a whole, so it
+ * must not mix rows that an open statement can see with rows that it cannot.
+ * The older rows stay in memory.
  */
 static void
 spill_previous(PendingTable *table)
@@ -199,18 +210,18 @@ spill_previous(PendingTable *table)
 
 	if (visible > 0)
 		first = Max(first, table->marks[visible - 1].end.rows);
-	/* what a TRUNCATE has hidden stays where it is */
+	/* Rows hidden by TRUNCATE must not be written. */
 	if (table->extent.is_truncated)
 		first = Max(first, table->extent.truncated_rows);
 	if (table->extent.rows <= first ||
 		(table->extent.rows - first) * 2 < table->extent.rows)
 		return;
-	if (table->sink != NULL &&
-		(table->sink_cid < boundary ||
-		 (!table->sink_has_ids && rows_have_ids(table))))
-		end_sink(table);
-	extended_cid = table->sink != NULL ? table->sink_cid : InvalidCommandId;
-	begin_sink(table);
+	if (table->writer != NULL &&
+		(table->writer_cid < boundary ||
+		 (!table->writer_has_ids && rows_have_ids(table))))
+		finish_writer(table);
+	extended_cid = table->writer != NULL ? table->writer_cid : InvalidCommandId;
+	begin_writer(table);
 	scratch = lake_arena_create(lake_arena_of(table->context), "lake deletes");
 	move_rows(table, first,
 			  pending_bits_to_bitmap(scratch, table->deleted_rows,
@@ -218,7 +229,7 @@ spill_previous(PendingTable *table)
 	lake_arena_destroy(scratch);
 	forget_deletes(table, first);
 	pending_drop_view(table);
-	/* the last mark's end comes with the next one */
+	/* The last mark's end is set when the next mark begins. */
 	for (int i = visible; i < table->mark_count - 1; i++)
 	{
 		if (table->marks[i].end.rows > first ||
@@ -230,46 +241,50 @@ spill_previous(PendingTable *table)
 	}
 }
 
+/* Closes the writer's files and adds them to the log. */
 static void
-end_sink(PendingTable *table)
+finish_writer(PendingTable *table)
 {
 	const WrittenFile *const *files;
 	int			count;
 
-	/* the running command's last rows are worth no file of their own */
-	if (table->rows != NULL && table->sink_cid == current_cid(table) &&
-		table->sink_level == pending_level(table))
-		move_rows(table, first_own_row(table), NULL);
-	files = data_writer_finish(table->sink, &count);
-	/* the context stays: it has the files' descriptions */
-	table->sink = NULL;
+	/* Include the command's remaining rows, to avoid another small file. */
+	if (table->rows != NULL && table->writer_cid == current_cid(table) &&
+		table->writer_level == pending_level(table))
+		move_rows(table, first_command_row(table), NULL);
+	files = data_writer_finish(table->writer, &count);
+	/* Keep the memory context, which holds the WrittenFiles. */
+	table->writer = NULL;
 	for (int i = 0; i < count; i++)
 		pending_add_file(table, files[i]);
 	for (int i = table->mark_count - 2;
-		 i >= 0 && table->marks[i].cid >= table->sink_cid; i--)
+		 i >= 0 && table->marks[i].cid >= table->writer_cid; i--)
 		table->marks[i].end.files += count;
 }
 
 void
 pending_check_writer(const PendingTable *table)
 {
-	if (table->sink != NULL && table->sink_failed)
+	if (table->writer != NULL && table->writer_failed)
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_TRANSACTION_STATE),
-				 errmsg("rows added to foreign table \"%s\" could not be written",
+				 errmsg("could not write rows inserted into foreign table \"%s\"",
 						table->relation->name),
 				 errhint("Roll back the transaction, or to a savepoint that is older than these rows.")));
 }
 
 /*
- * What an outer level has is whole or of no use, and an error here ends an inner
- * one only.  So interrupts wait until it is done; and if something else fails,
- * that level must roll back, too, unless its rows are all in memory still.
+ * Runs fn, which uses the writer, on behalf of the log's innermost level.
+ *
+ * If we are in a deeper subtransaction, an error would abort only that one
+ * and leave the outer level's files incomplete.  So hold interrupts, and
+ * after any other error force the outer level to roll back too, unless all of
+ * its rows are still in memory.
  */
 static void
 run_for_level(PendingTable *table, void (*fn) (PendingTable *table))
 {
-	const DataWriter *before = table->sink;
+	const DataWriter *before = table->writer;
 
 	pending_check_writer(table);
 	if (GetCurrentTransactionNestLevel() <= pending_level(table))
@@ -287,7 +302,7 @@ run_for_level(PendingTable *table, void (*fn) (PendingTable *table))
 		if (before == NULL)
 			pending_cancel_writer(table);
 		else
-			table->sink_failed = true;
+			table->writer_failed = true;
 		PG_RE_THROW();
 	}
 	PG_END_TRY();
@@ -295,31 +310,30 @@ run_for_level(PendingTable *table, void (*fn) (PendingTable *table))
 }
 
 /*
- * What former commands of this level have added becomes rows of files together.
- * The numbers of those rows end, which running scans would have; and nobody can
- * look at some of those commands only from then on (see pending_view).
+ * Open scans would still use the old row numbers, so no view may be held.
+ * Afterward, no view can end between the spilled commands (see is_merged).
  */
 void
 pending_spill_previous(PendingTable *table)
 {
 	if (table->rows != NULL && dlist_is_empty(&table->view_holds) &&
-		row_buffer_size(table->rows) > store_limit())
+		row_buffer_size(table->rows) > buffer_limit())
 		run_for_level(table, spill_previous);
 }
 
 void
 pending_end_writer(PendingTable *table)
 {
-	if (table->sink != NULL)
-		run_for_level(table, end_sink);
+	if (table->writer != NULL)
+		run_for_level(table, finish_writer);
 }
 
 void
 pending_cancel_writer(PendingTable *table)
 {
-	if (table->sink == NULL)
+	if (table->writer == NULL)
 		return;
-	data_writer_cancel(table->sink);
-	table->sink = NULL;
-	MemoryContextDelete(table->sink_context);
+	data_writer_cancel(table->writer);
+	table->writer = NULL;
+	MemoryContextDelete(table->writer_context);
 }

@@ -1,8 +1,6 @@
 /*
- * Rows that leave memory before the commit: a command that adds more of them
- * than lakefdw.write_memory allows goes on in a file sink, and so do the rows of
- * many small ones.  The sink's files join the log when somebody wants to see the
- * rows, so that commands which only add share a file.
+ * Spilling inserted rows to data files before commit, to stay within
+ * lakefdw.write_memory.
  */
 #ifndef LAKE_SPILL_H
 #define LAKE_SPILL_H
@@ -10,23 +8,36 @@
 #include "data/write/data_writer.h"
 #include "pg/pending/pending_table.h"
 
-/* the running command's rows go to a sink when they take too much memory */
+/* Spills the current command's rows if the buffer has grown too large. */
 extern void pending_spill(PendingTable *table);
 
-/* so do those of former commands, before another one begins */
+/* Spills earlier commands' rows, if needed, before a new command begins. */
 extern void pending_spill_previous(PendingTable *table);
 
-/* ends the sink: its files join the log, as of the command that added the rows */
+/*
+ * Finishes the open data writer, if any, and adds its files to the log as
+ * part of the last command whose rows it received.
+ */
 extern void pending_end_writer(PendingTable *table);
 
-/* throws when the sink is not whole: an outer level's in which something failed */
+/*
+ * Throws 25000 if an error in a subtransaction has left an outer level's data
+ * writer unusable.
+ */
 extern void pending_check_writer(const PendingTable *table);
 
-/* the sink's files vanish */
+/* Discards the open data writer, if any, and its files. */
 extern void pending_cancel_writer(PendingTable *table);
+
+/*
+ * Fills in the options for writing the log's files; they point into the log.
+ */
 extern void pending_writer_options(PendingTable *table, DataWriterOptions *options);
 
-/* for names of files that belong together; in the current memory context */
+/*
+ * Returns a unique, palloc'd prefix for the names of a group of files.
+ * Assigns a transaction ID if there is none yet.
+ */
 extern char *pending_make_prefix(void);
 
 #endif							/* LAKE_SPILL_H */

@@ -1,6 +1,6 @@
 /*
  * The statements and cursors that are open in a transaction that has pending
- * lake changes.  Private to this folder.
+ * lake changes.
  */
 #ifndef LAKE_STATEMENT_H
 #define LAKE_STATEMENT_H
@@ -11,7 +11,7 @@ typedef struct OpenStatement
 {
 	dlist_node	node;
 	const EState *estate;
-	CommandId	curcid;			/* of its snapshot */
+	CommandId	curcid;			/* command ID of its snapshot */
 	List	   *targets;		/* StatementTarget */
 	MemoryContextCallback callback;
 } OpenStatement;

@@ -1,5 +1,8 @@
 /*
  * The rows of a lake table that a running statement has updated or deleted.
+ *
+ * As with a heap table, a row that the statement itself has already changed
+ * is skipped, but a row changed by a nested command causes an error.
  */
 #include "postgres.h"
 

@@ -14,8 +14,8 @@
 typedef struct StatementTarget StatementTarget;
 
 /*
- * Returns the target that all plan nodes of the statement share for this table.
- * It is freed with the executor state.
+ * Returns the target that all plan nodes of the statement share for this
+ * table.  It is freed with the executor state.
  */
 extern StatementTarget *statement_target(EState *estate, PendingTable *table);
 
@@ -40,9 +40,10 @@ extern bool statement_delete_file(StatementTarget *target,
 								  const ScanTask *task, uint64 *rows);
 
 /*
- * Returns the log in which an UPDATE or DELETE numbers the relation's rows.  Throws
- * 55006 if a change of history or a write to another branch has ended the log
- * that the statement began with, because the next one describes other rows.
+ * Returns the log in which an UPDATE or DELETE numbers the relation's rows.
+ * Throws 55006 if a change of history or a write to another branch has ended
+ * the log that the statement began with, because the next one describes other
+ * rows.
  */
 extern PendingTable *statement_target_log(EState *estate,
 										  const LakeRelation *relation);

@@ -1,10 +1,11 @@
 /*
- * Calls that tests watch, and let fail.  Compiled by make test-library only.
+ * Tracing system calls and making calls fail, in the test library only.
  *
- * The linker has our calls go to the functions here (--wrap), and what they hand
- * on to the system or the server (__real_).  With lakefdw.injection_trace on, a
- * session tells the client what it does in which order; lakefdw.injection_fault says
- * which call fails, how, and from which of its calls on: 'write ENOSPC 3'.
+ * The linker's --wrap option redirects the extension's calls to the __wrap_
+ * functions, which call the __real_ ones.  With lakefdw.injection_trace on,
+ * syncs, links and catalog updates are reported as notices.
+ * lakefdw.injection_fault selects a failure: 'write ENOSPC 3' makes the third
+ * and all later writes fail with ENOSPC.
  */
 #include "postgres.h"
 
@@ -25,12 +26,12 @@
 static bool is_traced = false;
 static char *fault_text = "";
 
-/* of fault_text */
+/* The parsed value of lakefdw.injection_fault */
 static struct
 {
 	char		call[16];
-	int			error;			/* 0: none */
-	int			left;			/* calls until the first that fails */
+	int			error;			/* errno value, or 0 for no fault */
+	int			left;			/* countdown to the first failing call */
 }			fault;
 
 static const struct
@@ -63,8 +64,9 @@ assign_fault(const char *text, void *extra)
 	}
 }
 
+/* Counts a call.  If it is to fail, sets errno and returns true. */
 static bool
-fails(const char *call)
+should_fail(const char *call)
 {
 	if (fault.error == 0 || strcmp(fault.call, call) != 0)
 		return false;
@@ -77,9 +79,12 @@ fails(const char *call)
 	return true;
 }
 
-/* a cancel must not leave from here: callers have descriptors open */
+/*
+ * Sends a notice if tracing is on.  Interrupts are held, because a cancel
+ * would leak the caller's file descriptors.
+ */
 static void
-tell(const char *what, const char *name)
+trace(const char *what, const char *name)
 {
 	int			error = errno;
 
@@ -91,7 +96,7 @@ tell(const char *what, const char *name)
 	errno = error;
 }
 
-/* ---- the system ---- */
+/* ---- system calls ---- */
 
 extern ssize_t __real_write(int fd, const void *data, size_t size);
 extern ssize_t __wrap_write(int fd, const void *data, size_t size);
@@ -109,23 +114,23 @@ extern int	__wrap_linkat(int from_fd, const char *from, int to_fd,
 ssize_t
 __wrap_write(int fd, const void *data, size_t size)
 {
-	return fails("write") ? -1 : __real_write(fd, data, size);
+	return should_fail("write") ? -1 : __real_write(fd, data, size);
 }
 
 int
 __wrap_openat(int fd, const char *name, int flags, mode_t mode)
 {
-	return fails("open") ? -1 : __real_openat(fd, name, flags, mode);
+	return should_fail("open") ? -1 : __real_openat(fd, name, flags, mode);
 }
 
 int
 __wrap_mkdirat(int fd, const char *name, mode_t mode)
 {
-	return fails("mkdir") ? -1 : __real_mkdirat(fd, name, mode);
+	return should_fail("mkdir") ? -1 : __real_mkdirat(fd, name, mode);
 }
 
 static void
-tell_descriptor(const char *what, int fd)
+trace_descriptor(const char *what, int fd)
 {
 	char		link[64];
 	char		path[MAXPGPATH];
@@ -134,15 +139,15 @@ tell_descriptor(const char *what, int fd)
 	snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
 	len = readlink(link, path, sizeof path - 1);
 	path[Max(len, 0)] = '\0';
-	tell(what, path);
+	trace(what, path);
 }
 
 int
 __wrap_fsync(int fd)
 {
-	int			result = fails("fsync") ? -1 : __real_fsync(fd);
+	int			result = should_fail("fsync") ? -1 : __real_fsync(fd);
 
-	tell_descriptor(result == 0 ? "synced" : "could not sync", fd);
+	trace_descriptor(result == 0 ? "synced" : "could not sync", fd);
 	return result;
 }
 
@@ -150,18 +155,18 @@ int
 __wrap_linkat(int from_fd, const char *from, int to_fd, const char *to,
 			  int flags)
 {
-	int			result = fails("link") ? -1 :
+	int			result = should_fail("link") ? -1 :
 		__real_linkat(from_fd, from, to_fd, to, flags);
 
 	if (result == 0)
 	{
-		tell("named", from);
-		tell("as", to);
+		trace("named", from);
+		trace("as", to);
 	}
 	return result;
 }
 
-/* ---- the server ---- */
+/* ---- server functions ---- */
 
 extern void *__real_palloc(Size size);
 extern void *__wrap_palloc(Size size);
@@ -179,9 +184,9 @@ extern void __wrap_CatalogTupleUpdate(Relation rel, ItemPointer tid,
 									  HeapTuple tuple);
 
 static void
-need_memory(Size size)
+maybe_fail_alloc(Size size)
 {
-	if (fails("alloc"))
+	if (should_fail("alloc"))
 		ereport(ERROR,
 				(errcode(ERRCODE_OUT_OF_MEMORY),
 				 errmsg("out of memory"),
@@ -191,14 +196,14 @@ need_memory(Size size)
 void *
 __wrap_palloc(Size size)
 {
-	need_memory(size);
+	maybe_fail_alloc(size);
 	return __real_palloc(size);
 }
 
 void *
 __wrap_palloc0(Size size)
 {
-	need_memory(size);
+	maybe_fail_alloc(size);
 	return __real_palloc0(size);
 }
 
@@ -206,8 +211,8 @@ void *
 __wrap_MemoryContextAllocExtended(MemoryContext context, Size size, int flags)
 {
 	if ((flags & MCXT_ALLOC_NO_OOM) == 0)
-		need_memory(size);
-	else if (fails("alloc"))
+		maybe_fail_alloc(size);
+	else if (should_fail("alloc"))
 		return NULL;
 	return __real_MemoryContextAllocExtended(context, size, flags);
 }
@@ -215,28 +220,28 @@ __wrap_MemoryContextAllocExtended(MemoryContext context, Size size, int flags)
 void *
 __wrap_MemoryContextAllocHuge(MemoryContext context, Size size)
 {
-	need_memory(size);
+	maybe_fail_alloc(size);
 	return __real_MemoryContextAllocHuge(context, size);
 }
 
-/* the one that moves pointers */
+/* Traces commits to a hosted catalog. */
 void
 __wrap_CatalogTupleUpdate(Relation rel, ItemPointer tid, HeapTuple tuple)
 {
 	__real_CatalogTupleUpdate(rel, tid, tuple);
 	if (strcmp(RelationGetRelationName(rel), "iceberg_tables") == 0)
-		tell("moved a pointer in", RelationGetRelationName(rel));
+		trace("updated a catalog entry in", RelationGetRelationName(rel));
 }
 
 void
 fault_injection_init(void)
 {
 	DefineCustomBoolVariable("lakefdw.injection_trace",
-							 "Tells the client which files are made durable, and when pointers move.",
+							 "Reports file syncs, links and catalog updates to the client.",
 							 NULL, &is_traced, false, PGC_SUSET, 0,
 							 NULL, NULL, NULL);
 	DefineCustomStringVariable("lakefdw.injection_fault",
-							   "Names a call that fails, its error, and from which one on.",
+							   "Sets the call that fails, its error code, and its first failing occurrence.",
 							   NULL, &fault_text, "", PGC_SUSET, 0,
 							   NULL, assign_fault, NULL);
 }

@@ -1,11 +1,10 @@
 /*
- * Injection points: named places where a test holds a transaction, so that a race is
- * made certain.  Compiled by make test-library only.
+ * Injection points: named places where a test can suspend a session to
+ * reproduce a race deterministically.  Only the test library contains them.
  *
- * A session waits at the place that lakefdw.injection_point names for the advisory
- * lock hashtext(name), which whoever drives the test holds, and goes on as soon
- * as it is free.  The wait is an ordinary one: it shows in pg_locks, and can be
- * canceled or killed.
+ * At the point selected by lakefdw.injection_point, a session waits until the
+ * test releases the advisory lock hashtext(name).  This is an ordinary lock
+ * wait, which appears in pg_locks and can be canceled.
  */
 #include "postgres.h"
 
@@ -19,7 +18,7 @@
 #include "pg/testing/fault_injection.h"
 #include "pg/testing/injection_point.h"
 
-static char *wanted = "";
+static char *active_point = "";
 static const char *deferred = NULL;
 
 void
@@ -28,7 +27,7 @@ injection_point(const char *name)
 	LOCKTAG		tag;
 	int64		key;
 
-	if (strcmp(wanted, name) != 0)
+	if (strcmp(active_point, name) != 0)
 		return;
 	key = DatumGetInt32(DirectFunctionCall1Coll(hashtext, C_COLLATION_OID,
 												CStringGetTextDatum(name)));
@@ -44,7 +43,9 @@ injection_point_defer(const char *name)
 	deferred = name;
 }
 
-/* the last callback that can stop a commit, being the first registered */
+/*
+ * Runs the deferred point.  This callback is registered first, so runs last.
+ */
 static void
 before_commit_record(XactEvent event, void *arg)
 {
@@ -55,13 +56,12 @@ before_commit_record(XactEvent event, void *arg)
 		injection_point(name);
 }
 
-/* before other callbacks are registered, and before "lakefdw" is reserved */
 void
 injection_points_init(void)
 {
 	DefineCustomStringVariable("lakefdw.injection_point",
-							   "Names the place where this session waits for a test.",
-							   NULL, &wanted, "", PGC_SUSET, 0,
+							   "Sets the injection point at which this session waits.",
+							   NULL, &active_point, "", PGC_SUSET, 0,
 							   NULL, NULL, NULL);
 	RegisterXactCallback(before_commit_record, NULL);
 	fault_injection_init();

@@ -1,16 +1,20 @@
 /*
- * Injection points: named places where a test holds a transaction, so that a race is
- * made certain.  Compiled by make test-library only.
+ * Injection points: named places where a test can suspend a session to
+ * reproduce a race deterministically.
  */
 #ifndef LAKE_INJECTION_POINT_H
 #define LAKE_INJECTION_POINT_H
 
-/*
- * Places where tests hold a transaction (make test-library); nothing in the
- * library that is installed.
- */
+/* They exist only in the library built by "make test-library". */
 #ifdef LAKE_INJECTION_POINTS
+
+/*
+ * Defines the test settings.  Call this before registering other transaction
+ * callbacks and before reserving the "lakefdw" prefix.
+ */
 extern void injection_points_init(void);
+
+/* Waits for the test's advisory lock if lakefdw.injection_point is name. */
 extern void injection_point(const char *name);
 
 /* Runs the injection point after all other pre-commit callbacks. */

@@ -31,23 +31,24 @@
 #include "table/changes.h"
 #include "table/format.h"
 
+/* Checks that the catalog, version, server and database allow this use. */
 static void
 check_writable(const LakeRelation *relation, PendingUse use)
 {
-	const char *what = use == PENDING_LOCK ? "lock rows of" : "write to";
+	const char *action = use == PENDING_LOCK ? "lock rows of" : "write to";
 
 	if (relation->catalog->ops->commit == NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot %s foreign table \"%s\": it names a metadata file, not a table of a catalog",
-						what, relation->name),
-				 errhint("Register the metadata file with lake.register_table, and map that table.")));
+				 errmsg("cannot %s foreign table \"%s\": it refers to a metadata file instead of a table in a catalog",
+						action, relation->name),
+				 errhint("Register the metadata file with lake.register_table, and create a foreign table for it.")));
 	if (relation->branch == NULL)
 		ereport(ERROR,
 				(errcode(use == PENDING_LOCK ? ERRCODE_FEATURE_NOT_SUPPORTED :
 						 ERRCODE_READ_ONLY_SQL_TRANSACTION),
 				 errmsg("cannot %s an old version of foreign table \"%s\"",
-						what, relation->name),
+						action, relation->name),
 				 errhint("Reset lakefdw.as_of, lakefdw.branch and the table's options snapshot_id, as_of_timestamp and ref.")));
 	if (use != PENDING_LOCK &&
 		!has_privs_of_role(relation->server->owner,
@@ -56,7 +57,7 @@ check_writable(const LakeRelation *relation, PendingUse use)
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("owner \"%s\" of the foreign server may not write files",
 						GetUserNameFromId(relation->server->owner, false)),
-				 errhint("Grant it the role \"%s\".", "pg_write_server_files")));
+				 errhint("Grant the role \"%s\" to the server's owner.", "pg_write_server_files")));
 	if (use != PENDING_LOCK)
 		catalog_identity_check_write();
 	if (use == PENDING_INSERT && relation->table->current_snapshot != NULL)
@@ -76,9 +77,12 @@ load_write_options(PendingTable *table)
 	MemoryContextSwitchTo(caller);
 }
 
-/* not for changes of history, which write no rows: properties may forbid them */
+/*
+ * Loads the write options on first use.  History changes skip this, so that
+ * they work even if the table's properties prevent us from writing rows.
+ */
 static void
-begin_writing(PendingTable *table)
+ensure_write_options(PendingTable *table)
 {
 	if (table->write == NULL)
 		load_write_options(table);
@@ -106,13 +110,15 @@ adopt_version(PendingTable *table, const LakeRelation *relation, PendingUse use)
 	{
 		pending_set_relation(table, relation, &table->relation->selector);
 		pending_follow_layout(table);
-		/* Files that have been written stay valid under a new partition spec. */
+		/*
+		 * Files that have been written stay valid under a new partition spec.
+		 */
 		if (table->write != NULL)
 			load_write_options(table);
 	}
 }
 
-/* From now on the log can move to another version only by a rebase. */
+/* Pins the log, so that only a rebase can move it to another version. */
 static void
 pin_table(PendingTable *table, const LakeRelation *relation)
 {
@@ -128,24 +134,25 @@ pin_table(PendingTable *table, const LakeRelation *relation)
 	table->extent.is_pinned = true;
 }
 
-/* has nothing been done to rows yet? */
+/* Has no statement used this log yet? */
 static bool
 is_unused(const PendingTable *table)
 {
-	return table->rows == NULL && table->sink == NULL && table->writers == 0 &&
+	return table->rows == NULL && table->writer == NULL && table->active_writes == 0 &&
 		table->registered_count == 0 && table->extent.operations == 0;
 }
 
 /*
- * The log for rows of the relation's branch.  Rows for an audit and others cannot
- * be told apart by who reads the branch, so a transaction has one kind.
+ * Returns the log for the relation's branch, ending the current log if it is
+ * for another branch.  Staged (write-audit-publish) rows cannot share a log
+ * with other rows, so lakefdw.wap_id must not change once the log is in use.
  */
 static PendingTable *
 log_of_branch(PendingTable *table, const LakeRelation *relation)
 {
 	const char *wap_id;
 
-	begin_writing(table);
+	ensure_write_options(table);
 	/* This setting applies even if a table option has chosen the branch. */
 	selector_check_setting(relation->relid, "lakefdw.wap_id", lake_wap_id);
 	wap_id = lake_wap_id[0] != '\0' ? lake_wap_id : NULL;
@@ -202,7 +209,7 @@ check_files_writable(const PendingTable *table, PendingUse use)
 		data_writer_check(arena, write);
 }
 
-/* Report now, rather than at commit, that the catalog cannot take the change. */
+/* Reports now, rather than at commit, that the catalog rejects the change. */
 static void
 check_catalog(PendingTable *table)
 {
@@ -250,7 +257,7 @@ pending_begin(const LakeRelation *relation, PendingUse use)
 	if (use != PENDING_INSERT)
 		pin_table(table, relation);
 	if (use != PENDING_HISTORY)
-		begin_writing(table);
+		ensure_write_options(table);
 	if (use != PENDING_LOCK && use != PENDING_HISTORY)
 		check_files_writable(table, use);
 	if (use == PENDING_LOCK)

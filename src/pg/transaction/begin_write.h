@@ -9,10 +9,14 @@
 #include "pg/relation/relation.h"
 
 /*
- * Begins to change a table: checks that the transaction and the version may be
- * written to (25006), that the table's properties can be honoured (0A000), and
- * pins the log for all uses but PENDING_INSERT, so that later statements rebase it.
- * relation has been opened under the statement's snapshot.
+ * Returns the table's log for a statement, creating it if necessary.  The log
+ * belongs to the transaction.  relation must have been opened under the
+ * statement's snapshot.  Every use but PENDING_INSERT pins the log, so that
+ * later statements rebase it.
+ *
+ * Raises an error if the table cannot be written: for example, 25006 for an
+ * old version, 0A000 for unsupported table properties, or 40001 for a
+ * conflict.
  */
 extern PendingTable *pending_begin(const LakeRelation *relation, PendingUse use);
 

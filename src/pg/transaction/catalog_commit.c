@@ -2,9 +2,9 @@
  * Committing the catalog entries of all tables of a transaction, or of none.
  *
  * Transactional catalogs go first, because their changes can be rolled back.
- * External catalogs have no locks, so an advisory lock keeps the sessions of this
- * database from racing each other.  All locks are held until the transaction is
- * durable.
+ * External catalogs have no locks, so an advisory lock keeps the sessions of
+ * this database from racing each other.  All locks are held until the
+ * transaction is durable.
  */
 #include "postgres.h"
 
@@ -31,7 +31,7 @@ throw_gone(const EntryCommit *entry)
 			 errmsg("lake table \"%s.%s\" was dropped, renamed or replaced by a concurrent commit",
 					name_from_lake(options->name_space),
 					name_from_lake(options->table)),
-			 errdetail("Nothing of this transaction has been committed.")));
+			 errdetail("None of the transaction's changes have been committed.")));
 }
 
 static bool
@@ -76,6 +76,9 @@ accept_result(EntryCommit *entry, const TableCommit *commit, CommitResult result
 	return result == CATALOG_OK;
 }
 
+/*
+ * Lock and commit an entry of a transactional catalog; false if it is stale.
+ */
 static bool
 commit_transactional(EntryCommit *entry, TableCommit *commit)
 {
@@ -87,15 +90,19 @@ commit_transactional(EntryCommit *entry, TableCommit *commit)
 	return accept_result(entry, commit, result);
 }
 
+/* Take the advisory lock that stands for an external catalog's entry. */
 static void
 lock_external(EntryCommit *entry)
 {
 	(void) lock_wait_advisory(entry->table->relation, LAKE_LOCK_COMMIT,
-							  entry->may_move, false, entry->table->stats);
+							  entry->may_update, false, entry->table->stats);
 	INSTR_TIME_SET_CURRENT(entry->locked_at);
 }
 
-/* Verifying the base first avoids recording the intent of a doomed commit. */
+/*
+ * Commit an entry of an external catalog, or return false if it is stale.
+ * Verifying the base first avoids recording the intent of a doomed commit.
+ */
 static bool
 commit_external(EntryCommit *entry)
 {
@@ -145,8 +152,9 @@ commit_all(EntryCommit *entries, int count)
 }
 
 /*
- * Within a subtransaction, whose end gives the locks back where one entry has
- * moved.  An error must not find it open: the session would be left within a
+ * The work is done in a subtransaction, so that a rollback can undo the
+ * updates and release the locks if an entry is stale.  We must close it
+ * before rethrowing an error, or the session would be left inside a
  * transaction.
  */
 const EntryCommit *
@@ -154,7 +162,7 @@ entries_commit(EntryCommit *entries, int count)
 {
 	MemoryContext context = CurrentMemoryContext;
 	ResourceOwner owner = CurrentResourceOwner;
-	EntryCommit *volatile loser = NULL;
+	EntryCommit *volatile stale = NULL;
 	ErrorData  *volatile error = NULL;
 
 	/*
@@ -166,7 +174,7 @@ entries_commit(EntryCommit *entries, int count)
 	MemoryContextSwitchTo(context);
 	PG_TRY();
 	{
-		loser = commit_all(entries, count);
+		stale = commit_all(entries, count);
 	}
 	PG_CATCH();
 	{
@@ -175,7 +183,7 @@ entries_commit(EntryCommit *entries, int count)
 		FlushErrorState();
 	}
 	PG_END_TRY();
-	if (loser == NULL && error == NULL)
+	if (stale == NULL && error == NULL)
 		ReleaseCurrentSubTransaction();
 	else
 		RollbackAndReleaseCurrentSubTransaction();
@@ -184,9 +192,9 @@ entries_commit(EntryCommit *entries, int count)
 	CurrentResourceOwner = owner;
 	if (error != NULL)
 		ReThrowError(error);
-	for (int i = 0; loser != NULL && i < count; i++)
+	for (int i = 0; stale != NULL && i < count; i++)
 		INSTR_TIME_SET_ZERO(entries[i].locked_at);
-	return loser;
+	return stale;
 }
 
 void
@@ -197,7 +205,7 @@ entries_lock(EntryCommit *entries, int count)
 		TableCommit verify = {
 			.ident = entry->commit.ident,
 			.base = entry->commit.base,
-			.exclusive = entry->may_move
+			.exclusive = entry->may_update
 		};
 
 		if (is_transactional(entry))

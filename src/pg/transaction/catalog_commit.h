@@ -16,8 +16,8 @@ typedef struct EntryCommit
 {
 	PendingTable *table;
 	TableCommit commit;			/* its base is the latest known version */
-	bool		may_move;		/* an attempt may have updates */
-	int64		snapshot_id;	/* that the updates lead to; -1 if none */
+	bool		may_update;		/* false if the entry is only verified */
+	int64		snapshot_id;	/* resulting snapshot, or -1 if none */
 	instr_time	locked_at;		/* zero if the entry is not locked */
 } EntryCommit;
 
@@ -34,15 +34,16 @@ extern void entry_refresh(EntryCommit *entry);
 extern int	entry_compare(const LakeRelation *a, const LakeRelation *b);
 
 /*
- * Commit all entries, which stay locked until the transaction ends, and return
- * NULL.  If one is stale, commit none, and return that one with an updated base.
- * Raises 42P01 if a table is gone, or 42809 if it has become a view.
+ * Commit all entries, which stay locked until the transaction ends, and
+ * return NULL.  If one is stale, commit none, and return that one with an
+ * updated base.  Raises 42P01 if a table is gone, or 42809 if it has become a
+ * view.
  */
 extern const EntryCommit *entries_commit(EntryCommit *entries, int count);
 
 /*
- * Lock the entries and update their bases.  In an external catalog, this blocks
- * only the sessions of this database.
+ * Lock the entries and update their bases.  In an external catalog, this
+ * blocks only the sessions of this database.
  */
 extern void entries_lock(EntryCommit *entries, int count);
 

@@ -1,8 +1,9 @@
 /*
  * Timeouts and exponential backoff for commits.
  *
- * PostgreSQL disarms statement_timeout before it commits, so commits have a timer
- * of their own.  The backoff follows Iceberg's commit.retry.* table properties.
+ * PostgreSQL disarms statement_timeout before it commits, so commits have a
+ * timer of their own.  The backoff follows Iceberg's commit.retry.* table
+ * properties.
  */
 #include "postgres.h"
 
@@ -27,7 +28,7 @@ static TimeoutId timer = MAX_TIMEOUTS;	/* not registered yet */
 static volatile sig_atomic_t is_table_timeout = false;
 static volatile sig_atomic_t is_expired = false;
 
-/* Runs in a signal handler.  The next check for interrupts cancels. */
+/* Timeout handler: requests a query cancel.  Runs in a signal handler. */
 static void
 on_timeout(void)
 {

@@ -15,7 +15,7 @@ typedef struct CommitRetry
 	TimestampTz deadline;
 } CommitRetry;
 
-/* Starts lakefdw.commit_timeout, which cancels the commit whatever it does. */
+/* Starts lakefdw.commit_timeout, which can cancel the commit in any phase. */
 extern void commit_timer_start(void);
 
 /* Stops both timeouts.  Must be called however the commit ends. */
@@ -41,9 +41,10 @@ extern void commit_retry_begin(CommitRetry *retry, int64 retries, int64 total_ms
 extern const char *commit_retry_lost(CommitRetry *retry);
 
 /*
- * Sleeps before the next attempt, for use when competitors cannot be locked out.
- * The delay starts at the policy's minimum and doubles up to its maximum, plus up
- * to 10% of jitter, but ends at the deadline.  The sleep can be canceled.
+ * Sleeps before the next attempt, for use when competitors cannot be locked
+ * out.  The delay starts at the policy's minimum and doubles up to its
+ * maximum, plus up to 10% of jitter, but ends at the deadline.  The sleep can
+ * be canceled.
  */
 extern void commit_retry_back_off(const CommitRetry *retry,
 								  const RetryPolicy *policy);

@@ -22,13 +22,13 @@
 #include "pg/util/runtime_pg.h"
 #include "table/catalog.h"
 
-/* the table that has got a version by this transaction; NULL: none has */
+/* Name of the external table that this transaction has committed, or NULL */
 static const char *committed_table = NULL;
 
-/* ... or may have got it: an error came before all was seen */
+/* True if an error has left the outcome of that commit unknown */
 static bool is_uncertain = false;
 
-/* name of that table's kind of catalog */
+/* The kind of that table's catalog, for messages */
 static const char *catalog_name = NULL;
 
 void
@@ -48,10 +48,12 @@ external_commit_check_pair(const LakeRelation *first, const LakeRelation *second
 					name_from_lake(second->options->table)),
 			 errdetail("Both are in %s catalogs, which cannot commit two tables at once.",
 					   a == b ? a->name : "external"),
-			 errhint("Commit in between, or register the tables in a hosted catalog with lake.register_table.")));
+			 errhint("Use separate transactions, or register the tables in a hosted catalog with lake.register_table.")));
 }
 
-/* Commit, and remember for the abort callback whether it may have succeeded. */
+/*
+ * Commit, and remember for the abort callback whether it may have succeeded.
+ */
 static CommitResult
 commit_and_track(Catalog *catalog, TableCommit *commit, const char *ident)
 {
@@ -100,7 +102,7 @@ external_commit(const LakeRelation *relation, TableCommit *commit,
 
 /* ---- the rest of the transaction ---- */
 
-/* other wrappers commit now, which may take time and can be canceled */
+/* Other wrappers commit next.  That can take long, so allow cancels again. */
 void
 external_commit_finish(void)
 {
@@ -110,7 +112,11 @@ external_commit_finish(void)
 		external_reads_validate();	/* external_commit has not done it */
 }
 
-/* the last callback before the server itself commits, and the last after it */
+/*
+ * Transaction callback.  It is registered first, so it runs last.  After an
+ * external commit, hold interrupts while PostgreSQL commits, and warn if it
+ * aborts instead.
+ */
 static void
 end_transaction(XactEvent event, void *arg)
 {
@@ -129,13 +135,13 @@ end_transaction(XactEvent event, void *arg)
 				ereport(WARNING,
 						(errcode(ERRCODE_TRANSACTION_RESOLUTION_UNKNOWN),
 						 is_uncertain ?
-						 errmsg("changes of lake table \"%s\" may have been committed, but nothing else of the transaction",
+						 errmsg("changes to lake table \"%s\" might have been committed, but the rest of the transaction was rolled back",
 								committed_table) :
-						 errmsg("changes of lake table \"%s\" have been committed, but nothing else of the transaction",
+						 errmsg("changes to lake table \"%s\" have been committed, but the rest of the transaction was rolled back",
 								committed_table),
-						 errdetail("The table is in a %s catalog, which cannot take a version back.",
+						 errdetail("The table is in a %s catalog, which cannot roll back a commit.",
 								   catalog_name),
-						 errhint("Table lake.file_commits has the version: lake.rollback_to_snapshot() leads back to the one before it.")));
+						 errhint("Find the commit in lake.file_commits, and use lake.rollback_to_snapshot() to undo it.")));
 			break;
 		default:
 			return;

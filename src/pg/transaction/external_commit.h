@@ -15,16 +15,18 @@ extern void external_commit_check_pair(const LakeRelation *first,
 									   const LakeRelation *second);
 
 /*
- * Record the intent in lake.file_commits, then apply a prepared commit that leads
- * to snapshot_id (-1 if none).  This cannot be undone, so it must be our last
- * step.  After CATALOG_OK, interrupts are held until external_commit_finish().
+ * Record the intent in lake.file_commits, then apply a prepared commit that
+ * leads to snapshot_id (-1 if none).  This cannot be undone, so it must be
+ * our last step.  After CATALOG_OK, interrupts are held until
+ * external_commit_finish().
  */
 extern CommitResult external_commit(const LakeRelation *relation,
 									TableCommit *commit, int64 snapshot_id);
 
 /*
- * Call this when all lake tables are committed, whatever their catalogs.  Raises
- * 40001 if a SERIALIZABLE read of an external table is no longer valid.
+ * Call this when all lake tables are committed, whatever their catalogs.
+ * Raises 40001 if a SERIALIZABLE read of an external table is no longer
+ * valid.
  */
 extern void external_commit_finish(void);
 

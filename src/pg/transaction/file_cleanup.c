@@ -1,15 +1,15 @@
 /*
- * Files that a transaction makes superfluous, which go into lake.deletion_queue
- * with it (decisions 6.6).
+ * Adding the files that a transaction makes obsolete to lake.deletion_queue.
  *
- * What only expired snapshots need is queued by the command that lets them
- * expire, so that a savepoint takes the rows back.  If somebody else commits
- * first, their version may need some of the files again: a cherry-pick, say, of a
- * snapshot that expires.  Before the pointer moves, the queue is made to agree
- * with the version that it will point to.
+ * The files of expired snapshots are queued by the command that expires them,
+ * so that rolling back to a savepoint removes the rows.  A concurrent commit
+ * may need some of those files again, for example by cherry-picking an
+ * expired snapshot.  So the queue is rechecked against the final version
+ * before we commit it.
  *
- * Metadata files that leave the table's log are queued together with the swap,
- * which a lost race takes back (write.metadata.delete-after-commit.enabled).
+ * Metadata files that drop out of the metadata log are queued in the same
+ * subtransaction as the catalog update, which a failed attempt rolls back
+ * (see the table property write.metadata.delete-after-commit.enabled).
  */
 #include "postgres.h"
 
@@ -24,26 +24,26 @@
 #include "table/cleanup.h"
 #include "table/format.h"
 
-/* what one call has let expire */
+/* The files from one call of file_cleanup_queue() */
 typedef struct FileCleanup
 {
 	dlist_node	node;
 	const LakeRelation *relation;
 	UnreachableFiles *files;
-	MemoryContextCallback end;
+	MemoryContextCallback callback;
 } FileCleanup;
 
-/* of this transaction, without those that were rolled back */
-static dlist_head all_leftovers = DLIST_STATIC_INIT(all_leftovers);
+/* This transaction's FileCleanups, except those that were rolled back */
+static dlist_head cleanups = DLIST_STATIC_INIT(cleanups);
 
 /* ---- files of expired snapshots ---- */
 
 static void
-forget_leftovers(void *arg)
+forget_cleanup(void *arg)
 {
-	FileCleanup *leftovers = arg;
+	FileCleanup *cleanup = arg;
 
-	dlist_delete(&leftovers->node);
+	dlist_delete(&cleanup->node);
 }
 
 static void
@@ -55,40 +55,42 @@ queue_file(void *queue, TableFileKind kind, const char *location)
 void
 file_cleanup_queue(const LakeRelation *relation, UnreachableFiles *files)
 {
-	FileCleanup *leftovers = palloc0(sizeof *leftovers);
+	FileCleanup *cleanup = palloc0(sizeof *cleanup);
 	DeletionQueue *queue = deletion_queue_begin(relation->server_oid,
 												relation->store,
 												relation->table);
 
 	files->visit(files, queue_file, queue);
 	deletion_queue_end(queue);
-	leftovers->relation = relation;
-	leftovers->files = files;
-	leftovers->end.func = forget_leftovers;
-	leftovers->end.arg = leftovers;
-	dlist_push_tail(&all_leftovers, &leftovers->node);
-	MemoryContextRegisterResetCallback(CurrentMemoryContext, &leftovers->end);
+	cleanup->relation = relation;
+	cleanup->files = files;
+	cleanup->callback.func = forget_cleanup;
+	cleanup->callback.arg = cleanup;
+	dlist_push_tail(&cleanups, &cleanup->node);
+	MemoryContextRegisterResetCallback(CurrentMemoryContext, &cleanup->callback);
 }
 
-/* true: the version needs some of the files */
+/* Exclude the files that version needs.  Returns true if there were any. */
 static bool
-settle(const char *key, const LakeTable *version)
+recheck_cleanups(const char *key, const LakeTable *version)
 {
 	bool		is_changed = false;
 	dlist_iter	iter;
 
-	dlist_foreach(iter, &all_leftovers)
+	dlist_foreach(iter, &cleanups)
 	{
-		const FileCleanup *leftovers = dlist_container(FileCleanup, node, iter.cur);
+		const FileCleanup *cleanup = dlist_container(FileCleanup, node, iter.cur);
 
-		if (strcmp(leftovers->relation->key, key) != 0)
+		if (strcmp(cleanup->relation->key, key) != 0)
 			continue;
-		is_changed |= leftovers->files->recheck(leftovers->files, version);
+		is_changed |= cleanup->files->recheck(cleanup->files, version);
 	}
 	return is_changed;
 }
 
-/* Return the version that is current once the prepared commit has succeeded. */
+/*
+ * Return the version that is current once the prepared commit has succeeded.
+ */
 static const LakeTable *
 resulting_version(const LakeRelation *relation, const TableCommit *commit)
 {
@@ -107,18 +109,18 @@ file_cleanup_recheck(const LakeRelation *relation, const TableCommit *commit)
 	DeletionQueue *queue;
 	dlist_iter	iter;
 
-	if (dlist_is_empty(&all_leftovers) ||
-		!settle(relation->key, resulting_version(relation, commit)))
+	if (dlist_is_empty(&cleanups) ||
+		!recheck_cleanups(relation->key, resulting_version(relation, commit)))
 		return;
 	queue = deletion_queue_begin(relation->server_oid, relation->store,
 								 relation->table);
 	deletion_queue_take_back(queue);
-	dlist_foreach(iter, &all_leftovers)
+	dlist_foreach(iter, &cleanups)
 	{
-		const FileCleanup *leftovers = dlist_container(FileCleanup, node, iter.cur);
+		const FileCleanup *cleanup = dlist_container(FileCleanup, node, iter.cur);
 
-		if (strcmp(leftovers->relation->key, relation->key) == 0)
-			leftovers->files->visit(leftovers->files, queue_file, queue);
+		if (strcmp(cleanup->relation->key, relation->key) == 0)
+			cleanup->files->visit(cleanup->files, queue_file, queue);
 	}
 	deletion_queue_end(queue);
 }

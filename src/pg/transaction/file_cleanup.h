@@ -1,6 +1,5 @@
 /*
- * Files that a transaction makes superfluous, which go into lake.deletion_queue
- * with it (decisions 6.6).
+ * Adding the files that a transaction makes obsolete to lake.deletion_queue.
  */
 #ifndef LAKE_FILE_CLEANUP_H
 #define LAKE_FILE_CLEANUP_H
@@ -10,24 +9,25 @@
 #include "table/cleanup.h"
 
 /*
- * Queues the files, which are those of snapshots that history_change_add has let
- * expire, to be removed.  What the table needs again by the time of the commit
- * stays.  Relation and files must live in the current memory context, and that
- * as long as the (sub)transaction.
+ * Queues the files of snapshots that history_change_add() has expired, and
+ * remembers them for file_cleanup_recheck().  relation and files must be in
+ * the current memory context, which must last until the transaction ends or
+ * the subtransaction rolls back.
  */
 extern void file_cleanup_queue(const LakeRelation *relation,
 							   UnreachableFiles *files);
 
 /*
- * Takes back what file_cleanup_queue has queued of the table's files if the version,
- * which has been published and will be committed, needs them.
+ * Removes from the queue those files passed to file_cleanup_queue() that the
+ * commit's resulting version needs.  The commit must be prepared and synced.
  */
 extern void file_cleanup_recheck(const LakeRelation *relation,
 								 const TableCommit *commit);
 
 /*
- * Queues the metadata files that the table's log has in the former version and
- * not in the next one, where its properties say so.
+ * Queues the files that are in the metadata log of the metadata file
+ * "previous" but not in that of "next", if the table's properties ask for
+ * their deletion.
  */
 extern void file_cleanup_queue_metadata(const LakeRelation *relation,
 										const char *previous, const char *next);

@@ -1,17 +1,17 @@
 /*
- * Locks of whole lake tables: pessimism for those whose writers collide often,
- * and SELECT ... FOR UPDATE or SHARE.
+ * Table-level locks on lake tables, and SELECT FOR UPDATE or SHARE.
  *
- * A table lock is one of the server's own, of the advisory class, so that it
- * shows in pg_locks and takes part in the detection of deadlocks.  It stops
- * sessions of this database that ask for it; other engines know nothing of it,
- * and the swap's comparison still guards against them.
+ * The table lock lets writers that often conflict wait for each other
+ * instead.  It is an advisory lock, so it appears in pg_locks and takes part
+ * in deadlock detection.  It blocks only sessions of this database that also
+ * request it; other writers are still detected at commit.
  *
- * lake.lock_table() also locks the catalog entry, which makes commits wait: those
- * of every engine in a hosted catalog, those of this database in a file catalog.
+ * lake.lock_table() also locks the catalog entry, which makes commits wait:
+ * those of every engine in a hosted catalog, those of this database in a file
+ * catalog.
  *
- * FOR UPDATE takes no lock.  It makes the transaction depend on the table: the
- * pointer must be, at commit, where it was (decisions 6.2, 6.3).
+ * FOR UPDATE takes no lock unless lakefdw.write_lock is on.  Instead, the
+ * transaction fails if the table changes before it commits.
  */
 #include "postgres.h"
 
@@ -45,7 +45,7 @@
 
 static ExecutorStart_hook_type previous_executor_start = NULL;
 
-/* ---- the lock ---- */
+/* ---- table locks ---- */
 
 static pg_noinline void
 throw_unavailable(const LakeRelation *relation)
@@ -57,9 +57,12 @@ throw_unavailable(const LakeRelation *relation)
 					name_from_lake(relation->options->table))));
 }
 
-/* a transaction with one snapshot cannot go on from what came after it */
+/*
+ * Above READ COMMITTED, raises 40001 unless the transaction reads the latest
+ * version, since it cannot move to a newer one.
+ */
 static void
-check_unmoved(const LakeRelation *relation, const TableHandle *latest)
+check_unchanged(const LakeRelation *relation, const TableHandle *latest)
 {
 	const PendingTable *table = pending_find(relation);
 	const LakeTable *seen = table == NULL || table->previous == NULL ?
@@ -72,13 +75,14 @@ check_unmoved(const LakeRelation *relation, const TableHandle *latest)
 				   "The table has changed between the transaction's snapshot and its lock on the table.");
 }
 
+/* Takes the table lock; with nowait, raises 55P03 instead of waiting. */
 static void
 take_table_lock(const LakeRelation *relation, bool nowait)
 {
 	if (relation->catalog->ops->immutable)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot lock foreign table \"%s\": it names a metadata file, not a table of a catalog",
+				 errmsg("cannot lock foreign table \"%s\": it refers to a metadata file instead of a table in a catalog",
 						relation->name)));
 	if (!lock_wait_advisory(relation, LAKE_LOCK_TABLE, true, nowait,
 					   commit_stats_of(relation)))
@@ -94,6 +98,9 @@ block_commits(const LakeRelation *relation, bool nowait)
 		throw_unavailable(relation);
 }
 
+/*
+ * Returns the latest committed version.  Raises 42P01 if the table is gone.
+ */
 static const TableHandle *
 latest_version(const LakeRelation *relation)
 {
@@ -102,7 +109,7 @@ latest_version(const LakeRelation *relation)
 	if (!entry_latest(relation, latest))
 		ereport(ERROR,
 				(errcode(ERRCODE_UNDEFINED_TABLE),
-				 errmsg("lake table \"%s.%s\" does not exist any more",
+				 errmsg("lake table \"%s.%s\" no longer exists",
 						name_from_lake(relation->options->name_space),
 						name_from_lake(relation->options->table))));
 	return latest;
@@ -110,19 +117,20 @@ latest_version(const LakeRelation *relation)
 
 /* Takes the table lock, and returns the latest version. */
 static const TableHandle *
-acquire(const LakeRelation *relation, bool nowait)
+lock_and_refresh(const LakeRelation *relation, bool nowait)
 {
 	const TableHandle *latest;
 
 	take_table_lock(relation, nowait);
 	latest = latest_version(relation);
-	check_unmoved(relation, latest);
+	check_unchanged(relation, latest);
 	return latest;
 }
 
 /*
- * Lets a READ COMMITTED statement read the version that a lock now guards, if that
- * is newer than its snapshot.  Returns true if the table must be opened again.
+ * Lets a READ COMMITTED statement read the version that a lock now guards, if
+ * that is newer than its snapshot.  Returns true if the table must be opened
+ * again.
  */
 static bool
 advance_to(const LakeRelation *relation, Snapshot snapshot, const TableHandle *latest)
@@ -154,9 +162,10 @@ lock_check_snapshot(Oid relid)
 		return;
 	relation = open_at(relid, GetTransactionSnapshot());
 	if (!relation->catalog->ops->immutable)
-		check_unmoved(relation, latest_version(relation));
+		check_unchanged(relation, latest_version(relation));
 }
 
+/* Opens the head of main, locking it first if lakefdw.write_lock is on. */
 static LakeRelation *
 open_head(Oid relid)
 {
@@ -171,7 +180,7 @@ open_head(Oid relid)
 
 	if (!lake_write_lock)
 		return relation;
-	latest = acquire(relation, false);
+	latest = lock_and_refresh(relation, false);
 	if (!advance_to(relation, how.snapshot, latest))
 		return relation;
 	return lake_relation_open(relid, &how);
@@ -218,7 +227,7 @@ static void
 lock_exclusively(const LakeRelation *relation, bool nowait)
 {
 	block_commits(relation, nowait);
-	check_unmoved(relation, latest_version(relation));
+	check_unchanged(relation, latest_version(relation));
 }
 
 void
@@ -251,14 +260,15 @@ lock_lake_tables(List *relids)
 /* ---- statements ---- */
 
 /*
- * Rows are locked and changed in the version that the lock guards: where that is
- * newer than the statement's snapshot, the table alone is read at the newer one.
+ * Takes the table lock for a statement.  Rows must be locked or changed in
+ * the version that the lock guards, so this table is read at that version
+ * even if it is newer than the statement's snapshot.
  */
 static void
 lock_version(Snapshot snapshot, LakeRelation *relation, bool nowait,
 			 PendingUse use)
 {
-	const TableHandle *latest = acquire(relation, nowait);
+	const TableHandle *latest = lock_and_refresh(relation, nowait);
 
 	if (use == PENDING_INSERT)
 		return;
@@ -271,7 +281,7 @@ void
 lock_to_write(const LakeRelation *relation)
 {
 	if (lake_write_lock)
-		(void) acquire(relation, false);
+		(void) lock_and_refresh(relation, false);
 }
 
 static PendingUse
@@ -296,6 +306,7 @@ is_lake_entry(const RangeTblEntry *rte)
 		is_lake_foreign_table(rte->relid);
 }
 
+/* Locks the lake tables among the plan's result relations. */
 static void
 lock_targets(const QueryDesc *query)
 {
@@ -312,8 +323,9 @@ lock_targets(const QueryDesc *query)
 	}
 }
 
+/* Applies the plan's FOR UPDATE and FOR SHARE clauses to lake tables. */
 static void
-mark_rows(const QueryDesc *query)
+process_row_marks(const QueryDesc *query)
 {
 	const PlannedStmt *plan = query->plannedstmt;
 	ListCell   *cell;
@@ -333,7 +345,7 @@ mark_rows(const QueryDesc *query)
 			ereport(ERROR,
 					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					 errmsg("SKIP LOCKED is not supported on lake tables"),
-					 errdetail("Rows of lake tables are not locked one by one.")));
+					 errdetail("Rows of lake tables are not locked individually.")));
 		relation = open_at(rte->relid, query->snapshot);
 		if (lake_write_lock)
 			lock_version(query->snapshot, relation,
@@ -343,6 +355,7 @@ mark_rows(const QueryDesc *query)
 	}
 }
 
+/* ExecutorStart hook: takes locks before the scans choose their versions. */
 static void
 executor_start(QueryDesc *query, int eflags)
 {
@@ -355,7 +368,7 @@ executor_start(QueryDesc *query, int eflags)
 													  ALLOCSET_SMALL_SIZES);
 		MemoryContext caller = MemoryContextSwitchTo(context);
 
-		mark_rows(query);
+		process_row_marks(query);
 		if (lake_write_lock)
 			lock_targets(query);
 		MemoryContextSwitchTo(caller);

@@ -1,5 +1,5 @@
 /*
- * The waits of writers, for advisory locks and for catalog entries.
+ * Waiting for advisory locks and catalog entries, and timing the waits.
  */
 #include "postgres.h"
 
@@ -14,7 +14,7 @@
 #include "pg/util/runtime_pg.h"
 #include "table/catalog.h"
 
-/* Run statement and count its duration as a wait, also if it fails. */
+/* Run statement and count its duration as a wait, even if it fails. */
 #define COUNT_WAIT(stats, statement) \
 	do { \
 		instr_time	since; \

@@ -1,6 +1,7 @@
 /*
- * The waits of writers, which are counted in lake.stat_commits even if they end
- * in an error.  Locks are held until the (sub)transaction ends.
+ * Waiting for advisory locks and catalog entries.  Wait times are counted in
+ * lake.stat_commits even if they end in an error.  Locks are held until the
+ * (sub)transaction ends.
  */
 #ifndef LAKE_LOCK_WAIT_H
 #define LAKE_LOCK_WAIT_H
@@ -17,8 +18,8 @@ typedef enum LakeLockClass
 } LakeLockClass;
 
 /*
- * Take an advisory lock on the relation's lake table.  Return false if nowait is
- * set and another session holds a conflicting lock.
+ * Take an advisory lock on the relation's lake table.  Return false if nowait
+ * is set and another session holds a conflicting lock.
  */
 extern bool lock_wait_advisory(const LakeRelation *relation,
 							   LakeLockClass lock_class, bool exclusive,
@@ -26,8 +27,8 @@ extern bool lock_wait_advisory(const LakeRelation *relation,
 
 /*
  * Block other commits to the table: those of every engine in a transactional
- * catalog, otherwise those of this database.  Return false if nowait is set and
- * the lock is not available.
+ * catalog, otherwise those of this database.  Return false if nowait is set
+ * and the lock is not available.
  */
 extern bool lock_wait_entry(const LakeRelation *relation, bool nowait,
 							CommitStats *stats);

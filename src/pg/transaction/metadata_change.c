@@ -1,5 +1,7 @@
 /*
- * Adding changes of a table's history or properties to the transaction.
+ * Adding history changes and table property changes to the transaction.
+ *
+ * Each change ends the table's current log; see pg/pending/pending_chain.c.
  */
 #include "postgres.h"
 
@@ -44,8 +46,9 @@ history_open(Oid relid, Oid function)
 	return lake_relation_open(relid, &how);
 }
 
+/* Appends a history or property change to the table's chain of commits. */
 static CommitAttempt
-stage(const LakeRelation *relation, const HistoryChange *history,
+add_change(const LakeRelation *relation, const HistoryChange *history,
 	  int property_count, const char *const *properties)
 {
 	PendingTable *table = pending_begin(relation, PENDING_HISTORY);
@@ -84,8 +87,8 @@ check_snapshot(void *arg)
 
 /*
  * Checks the files of the snapshot that a ref has been moved to, except those
- * that main had before the move.  Damage to main must not prevent a rollback, so
- * after an error the target is checked again without reading main.
+ * that main had before the move.  Damage to main must not prevent a rollback,
+ * so after an error the target is checked again without reading main.
  */
 static void
 check_restored_files(const LakeRelation *relation, int64 snapshot_id)
@@ -118,7 +121,9 @@ history_change_add(const LakeRelation *relation, const HistoryChange *change)
 	const char **dropped;
 	int64		result;
 
-	/* commits look at it until the transaction's end */
+	/*
+	 * The commit may be rebuilt from the change until the transaction ends.
+	 */
 	*copy = *change;
 	copy->ref = copy_text(context, change->ref);
 	expired = MemoryContextAlloc(context, (change->expired_count + 1) *
@@ -131,7 +136,7 @@ history_change_add(const LakeRelation *relation, const HistoryChange *change)
 		dropped[i] = copy_text(context, change->dropped[i]);
 	copy->expired = expired;
 	copy->dropped = dropped;
-	result = stage(relation, copy, 0, NULL).snapshot_id;
+	result = add_change(relation, copy, 0, NULL).snapshot_id;
 	if (change->kind != HISTORY_DROP_REF && change->kind != HISTORY_EXPIRE &&
 		result != change->seen_id)
 		check_restored_files(relation, result);
@@ -153,5 +158,5 @@ property_change_add(const LakeRelation *relation, int count,
 								   properties);
 	for (int i = 0; i < 2 * count; i++)
 		copy[i] = copy_text(TopTransactionContext, properties[i]);
-	(void) stage(relation, NULL, count, copy);
+	(void) add_change(relation, NULL, count, copy);
 }

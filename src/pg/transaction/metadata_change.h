@@ -1,5 +1,5 @@
 /*
- * Adding changes of a table's history or properties to the transaction.
+ * Adding history changes and table property changes to the transaction.
  */
 #ifndef LAKE_METADATA_CHANGE_H
 #define LAKE_METADATA_CHANGE_H
@@ -8,28 +8,36 @@
 #include "table/changes.h"
 
 /*
- * A foreign table at main's head, to change its history: with all that the
- * transaction has done so far, by the same command too.  Rows that it has added
- * are in a snapshot from then on, which a tag can name.  In the current memory
- * context, without columns.
+ * Opens a foreign table at the head of main in order to change its history.
+ * The version includes all changes of the transaction, even those of the
+ * current command.  Pending rows are first turned into a snapshot, so that a
+ * tag can refer to them.  The result has no columns and is allocated in the
+ * current memory context.
  *
  * function is the calling SQL function if it changes a branch or tag, else
- * InvalidOid.  Outside a transaction block, such a function locks the table as
- * lake.lock_table() does and continues from the version found under the lock.
+ * InvalidOid.  Outside a transaction block, such a function locks the table
+ * as lake.lock_table() does and continues from the version found under the
+ * lock.
  */
 extern LakeRelation *history_open(Oid relid, Oid function);
 
 /*
- * Changes the history of a table that has been opened at main's head under the
- * active snapshot.  Later commands see it, savepoints take it back, and it is
- * committed with everything else.  Returns the snapshot that main has then; -1:
- * none.  Throws 55000 with the format's reason, 40001 and others as writing does.
- * Whoever calls has checked rights.
+ * Applies a history change, which is copied, to a table opened with
+ * history_open().  Later commands see the change, and it commits or rolls
+ * back with the (sub)transaction.  Returns the resulting snapshot id (see
+ * CommitAttempt), or -1 if there is none.
+ *
+ * Throws 55000 if the table format rejects the change, and the errors of
+ * pending_begin().  The caller must have checked privileges.
  */
 extern int64 history_change_add(const LakeRelation *relation,
 								const HistoryChange *change);
 
-/* the same for table properties: key, value (NULL: unset), ... in UTF-8 */
+/*
+ * Validates and applies count table properties as part of the transaction.
+ * They are given as alternating keys and values in UTF-8, and are copied.  A
+ * NULL value removes a property.  The caller must have checked privileges.
+ */
 extern void property_change_add(const LakeRelation *relation, int count,
 								const char *const *properties);
 

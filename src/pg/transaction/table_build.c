@@ -1,5 +1,9 @@
 /*
  * Building one table's updates on the latest version in its catalog.
+ *
+ * A transaction's changes to a table are a series of steps: the commits of
+ * its chain, followed by the rows of its last log.  Each step is built on the
+ * result of the previous one, and the catalog receives them as one commit.
  */
 #include "postgres.h"
 
@@ -42,11 +46,11 @@ table_build_begin(TableBuild *commit)
 	const ChangeSet *changes = pending_changes(table);
 
 	commit->base = pending_base(table);
-	commit->settled_on = pending_first(table)->relation->table->metadata_location;
+	commit->rechecked_on = pending_first(table)->relation->table->metadata_location;
 	for (int i = 0; i < list_length(table->commits); i++)
 		format->commit_discard_originals(list_nth(table->commits, i));
 	commit->steps = list_copy(table->commits);
-	commit->made_count = list_length(commit->steps);
+	commit->built_count = list_length(commit->steps);
 	commit->versions = list_copy(table->versions);
 	if (changes != NULL)
 		commit->steps =
@@ -76,8 +80,8 @@ discard_versions(TableBuild *commit)
 
 /*
  * Builds the commits from index first on.  head is the result of applying the
- * earlier ones to committed.  Returns the updates of all steps, or NULL if they
- * change nothing.
+ * earlier ones to committed.  Returns the updates of all steps, or NULL if
+ * they change nothing.
  */
 static const TableUpdates *
 build_steps(TableBuild *commit, int first, const LakeTable *committed,
@@ -109,7 +113,7 @@ build_steps(TableBuild *commit, int first, const LakeTable *committed,
 	return head->format->commit_updates(llast(commit->steps));
 }
 
-/* writes what the head asks for, and counts what it has to do with others */
+/* Builds and prepares the commit on head, and updates the statistics. */
 static void
 build_on(TableBuild *commit, const LakeTable *head)
 {
@@ -121,14 +125,16 @@ build_on(TableBuild *commit, const LakeTable *head)
 	bool		is_moved = strcmp(location,
 								  commit->base->table->metadata_location) != 0;
 
-	/* where nobody else was, what has been made already is the beginning */
-	if (!is_moved && commit->tries == 0 && commit->made_count > 0)
-		change->updates = build_steps(commit, commit->made_count, head, relation->table);
+	/*
+	 * If the table has not changed, reuse the steps that are already built.
+	 */
+	if (!is_moved && commit->attempts == 0 && commit->built_count > 0)
+		change->updates = build_steps(commit, commit->built_count, head, relation->table);
 	else
 		change->updates = build_steps(commit, 0, head, head);
 	change->base_table = head;
 	catalog_prepare(relation->catalog, lake_current_arena(), change);
-	if (commit->tries++ > 0)
+	if (commit->attempts++ > 0)
 		commit_stats_add(stats, COMMIT_BYTES_REWRITTEN,
 						 relation->store->bytes_written - before);
 	if (is_moved)
@@ -163,12 +169,12 @@ table_build_attempt(TableBuild *commit)
 	build_on(commit, head);
 }
 
-/* what was found superfluous on one head can be needed on another */
+/* A file that was unreachable in one version may be needed in another. */
 void
 table_build_recheck_files(TableBuild *commit)
 {
-	if (strcmp(commit->settled_on, commit->built_on) == 0)
+	if (strcmp(commit->rechecked_on, commit->built_on) == 0)
 		return;
 	file_cleanup_recheck(commit->base, &commit->entry->commit);
-	commit->settled_on = commit->built_on;
+	commit->rechecked_on = commit->built_on;
 }

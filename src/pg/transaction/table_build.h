@@ -12,19 +12,24 @@ typedef struct TableBuild
 {
 	PendingTable *table;
 	EntryCommit *entry;
-	const LakeRelation *base;	/* what others see of it, as it was read */
-	List	   *steps;			/* LakeCommit, each on the former; NIL: rows
-								 * were locked, nothing has changed */
-	int			made_count;		/* steps that have been built on the base */
-	List	   *versions;		/* metadata files that they have made */
-	const char *built_on;		/* metadata location; NULL: not built yet */
-	const char *settled_on;		/* the same, of what leftovers agree with */
-	CommitAttempt attempt;		/* of the last step */
-	bool		is_locked;		/* the base must be the newest */
-	int			tries;
+	const LakeRelation *base;	/* committed version that was read */
+	List	   *steps;			/* LakeCommits in order; NIL if rows were only
+								 * locked */
+	int			built_count;		/* number of steps already built on base */
+	List	   *versions;		/* their intermediate metadata files */
+	const char *built_on;		/* base location of the last attempt, or
+								 * NULL */
+	const char *rechecked_on;	/* base location for which the deletion queue
+								 * is valid */
+	CommitAttempt attempt;		/* result of the last step */
+	bool		is_locked;		/* must base still be current at commit? */
+	int			attempts;
 } TableBuild;
 
-/* Write the table's remaining rows, and fill a TableBuild that has only a table. */
+/*
+ * Write the remaining rows of commit->table, and initialize the other fields
+ * except entry.  The caller must have zeroed them.
+ */
 extern void table_build_begin(TableBuild *commit);
 
 /*
@@ -36,7 +41,10 @@ extern void table_build_attempt(TableBuild *commit);
 /* Take files that the prepared version needs off the deletion queue. */
 extern void table_build_recheck_files(TableBuild *commit);
 
-/* Raise 40001 for a ConflictKind or ServerConflict, with reason as its DETAIL. */
+/*
+ * Raise 40001 for a ConflictKind or ServerConflict, with reason as its
+ * DETAIL.
+ */
 extern _Noreturn void table_build_throw_conflict(const EntryCommit *entry, int kind,
 												 const char *reason);
 

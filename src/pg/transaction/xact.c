@@ -1,14 +1,14 @@
 /*
- * From staged tables to commits, in PRE_COMMIT.
+ * Committing and aborting lake changes with the PostgreSQL transaction.
  *
- * Files are written and made durable with no lock held.  Then the tables'
- * pointers are swapped (catalog_commit.c): when one of them has moved, the commit is
- * built anew on the new head, and tried again (see prepare_retry).  After
- * the swap nothing is done but to return, since the pointers stay locked until
+ * At pre-commit, we write and sync all files without holding a catalog lock,
+ * and then update the catalog entries (catalog_commit.c).  If an entry has
+ * changed, the commit is rebuilt on the new version and retried.  As little
+ * as possible happens after the update, because the entries stay locked until
  * the transaction is durable.
  *
- * Whether a moved pointer is a conflict is the format's to say, except in
- * SERIALIZABLE, where it always is (decisions 6.1).
+ * The table format decides whether a concurrent commit is a conflict, except
+ * in SERIALIZABLE or after SELECT FOR UPDATE, where it always is.
  */
 #include "postgres.h"
 
@@ -43,19 +43,20 @@
 #include "table/changes.h"
 #include "table/format.h"
 
-/* files that an aborted transaction removes at once, of all tables together */
+/* Number of synced files to delete at abort, divided among the tables */
 #define MAX_UNLINKS		64
 
+/* The tables that a transaction commits */
 typedef struct Commits
 {
 	int			count;
-	TableBuild *tables;		/* by key */
+	TableBuild *tables;		/* sorted by entry_compare() */
 	EntryCommit *entries;		/* in the same order */
-	const EntryCommit *loser;	/* of the last try: it had moved */
+	const EntryCommit *stale;	/* entry that failed the last attempt */
 	MemoryContext context;
 } Commits;
 
-/* whose lost swap is being made up for, and since when; NULL: nobody's */
+/* Statistics of the table that caused the current retry, or NULL */
 static CommitStats *retried = NULL;
 static instr_time retried_since;
 
@@ -63,13 +64,13 @@ static ExecutorEnd_hook_type previous_executor_end = NULL;
 static ProcessUtility_hook_type previous_utility = NULL;
 
 static void
-find_heads(Commits *commits)
+refresh_entries(Commits *commits)
 {
 	for (int i = 0; i < commits->count; i++)
 		entry_refresh(&commits->entries[i]);
 }
 
-/* writes what the heads ask for, until the disk has it */
+/* Builds each table's commit on its entry's base, and syncs the files. */
 static void
 build_all(Commits *commits)
 {
@@ -86,8 +87,9 @@ build_all(Commits *commits)
 	injection_point("after-put");
 }
 
-/* ---- tries ---- */
+/* ---- attempts and retries ---- */
 
+/* Adds the duration of the current retry, if any, to the statistics. */
 static void
 end_retry(void)
 {
@@ -97,27 +99,28 @@ end_retry(void)
 	retried = NULL;
 }
 
-/* a swap that somebody else was faster with */
+/* Counts an attempt lost to another writer, and starts timing the retry. */
 static void
-lose_swap(Commits *commits, const EntryCommit *loser)
+record_failed_attempt(Commits *commits, const EntryCommit *stale)
 {
 	end_retry();
-	commits->loser = loser;
-	retried = loser->table->stats;
+	commits->stale = stale;
+	retried = stale->table->stats;
 	INSTR_TIME_SET_CURRENT(retried_since);
 	commit_stats_add(retried, COMMIT_CAS_LOSSES, 1);
 }
 
+/* Tries to commit all entries.  Returns false if one was stale. */
 static bool
-try_swaps(Commits *commits)
+try_commit(Commits *commits)
 {
-	const EntryCommit *loser;
+	const EntryCommit *stale;
 
 	injection_point("before-swap");
-	loser = entries_commit(commits->entries, commits->count);
-	if (loser != NULL)
-		lose_swap(commits, loser);
-	return loser == NULL;
+	stale = entries_commit(commits->entries, commits->count);
+	if (stale != NULL)
+		record_failed_attempt(commits, stale);
+	return stale == NULL;
 }
 
 static RetryPolicy
@@ -146,34 +149,36 @@ begin_retries(const Commits *commits, CommitRetry *retry)
 }
 
 /*
- * After a failed attempt, lock the catalog entries before rebuilding: eight
- * appending sessions commit a third more than with a second unlocked attempt.
- * Back off instead if the winner is an engine that our locks do not stop.
- * since is a snapshot from before the first attempt.
+ * After a failed attempt, lock the catalog entries before rebuilding.  With
+ * eight appending sessions, throughput is a third higher than with a second
+ * unlocked attempt.  Back off instead if the winner is an engine that our
+ * locks do not block.  since is a snapshot from before the first attempt.
  */
 static void
 prepare_retry(Commits *commits, CommitRetry *retry, Snapshot since)
 {
-	const TableBuild *lost = &commits->tables[commits->loser - commits->entries];
+	const TableBuild *lost = &commits->tables[commits->stale - commits->entries];
 	const char *reason = commit_retry_lost(retry);
 
 	if (reason != NULL)
-		table_build_throw_conflict(commits->loser, SERVER_CONFLICT_RETRIES, reason);
+		table_build_throw_conflict(commits->stale, SERVER_CONFLICT_RETRIES, reason);
 	if (!lost->base->catalog->ops->transactional &&
 		!commit_intent_follows(lost->built_on, since))
 	{
 		RetryPolicy policy = retry_policy(lost);
 
 		commit_retry_back_off(retry, &policy);
-		find_heads(commits);
+		refresh_entries(commits);
 	}
 	else
 		entries_lock(commits->entries, commits->count);
 }
 
-/* how long others have waited for us so far, who now wait for the disk */
+/*
+ * Logs each table's attempts and how long its entry has been locked so far.
+ */
 static void
-report(const Commits *commits)
+log_commits(const Commits *commits)
 {
 	for (int i = 0; i < commits->count; i++)
 	{
@@ -181,25 +186,26 @@ report(const Commits *commits)
 		const LakeRelation *relation = commit->table->relation;
 
 		ereport(DEBUG1,
-				(errmsg_internal("lake table \"%s.%s\": commit of snapshot %lld is ready after %d tries; its pointer has been locked for %.3f ms",
+				(errmsg_internal("lake table \"%s.%s\": commit of snapshot %lld is ready after attempt %d; its catalog entry has been locked for %.3f ms",
 								 name_from_lake(relation->options->name_space),
 								 name_from_lake(relation->options->table),
 								 (long long) commit->attempt.snapshot_id,
-								 commit->tries,
+								 commit->attempts,
 								 commit_stats_microseconds(&commit->entry->locked_at) / 1000.0)));
 	}
 }
 
+/* Commits all tables, retrying until success, a conflict or a retry limit. */
 static void
 commit_tables(Commits *commits)
 {
 	Snapshot	since = RegisterSnapshot(GetLatestSnapshot());
 	CommitRetry retry;
 
-	find_heads(commits);
+	refresh_entries(commits);
 	build_all(commits);
 	begin_retries(commits, &retry);
-	while (!try_swaps(commits))
+	while (!try_commit(commits))
 	{
 		prepare_retry(commits, &retry, since);
 		build_all(commits);
@@ -207,13 +213,13 @@ commit_tables(Commits *commits)
 	UnregisterSnapshot(since);
 	end_retry();
 	for (int i = 0; i < commits->count; i++)
-		commits->tables[i].table->is_swapped =
+		commits->tables[i].table->is_committed =
 			commits->entries[i].commit.updates != NULL;
 	injection_point("after-swap");
-	report(commits);
+	log_commits(commits);
 }
 
-/* ---- the callbacks ---- */
+/* ---- callbacks and hooks ---- */
 
 static int
 compare_tables(const void *a, const void *b)
@@ -222,7 +228,10 @@ compare_tables(const void *a, const void *b)
 						   ((const TableBuild *) b)->table->relation);
 }
 
-/* External tables sort last, so it is enough to check adjacent changes. */
+/*
+ * Rejects changes to two external tables, which cannot be committed
+ * atomically.  External tables sort last, so it is enough to check neighbors.
+ */
 static void
 check_atomic(const Commits *commits)
 {
@@ -240,6 +249,7 @@ check_atomic(const Commits *commits)
 	}
 }
 
+/* Writes the remaining rows, and collects the changed or locked tables. */
 static void
 begin_commits(Commits *commits)
 {
@@ -272,16 +282,17 @@ begin_commits(Commits *commits)
 		commits->entries[i].table = commits->tables[i].table;
 		commits->entries[i].commit.ident =
 			options_ident(commits->tables[i].base->options);
-		commits->entries[i].may_move = commits->tables[i].steps != NIL;
+		commits->entries[i].may_update = commits->tables[i].steps != NIL;
 	}
 }
 
 static void
-add_context(void *arg)
+commit_error_context(void *arg)
 {
 	errcontext("committing lake tables");
 }
 
+/* Commits the pending changes.  An error here aborts the transaction. */
 static void
 pre_commit(void)
 {
@@ -289,7 +300,7 @@ pre_commit(void)
 	MemoryContext caller;
 	ErrorContextCallback context = {
 		.previous = error_context_stack,
-		.callback = add_context
+		.callback = commit_error_context
 	};
 
 	if (dlist_is_empty(&pending_tables))
@@ -298,7 +309,7 @@ pre_commit(void)
 		return;
 	}
 	error_context_stack = &context;
-	/* rows of the catalog that the last command added count as well */
+	/* Make catalog rows inserted by the last command visible. */
 	CommandCounterIncrement();
 	commits.context = AllocSetContextCreate(TopTransactionContext,
 											"lake commit",
@@ -325,7 +336,10 @@ pre_commit(void)
 	error_context_stack = context.previous;
 }
 
-/* what an aborted transaction published is nobody's */
+/*
+ * On abort, deletes the files that we synced, up to a limit; no snapshot
+ * references them.  The rest become orphan files.
+ */
 static void
 remove_files(void)
 {
@@ -343,7 +357,7 @@ remove_files(void)
 	}
 }
 
-/* now that nothing can undo them */
+/* Counts the commits, now that they can no longer be rolled back. */
 static void
 count_commits(void)
 {
@@ -353,7 +367,7 @@ count_commits(void)
 	{
 		PendingTable *table = dlist_container(PendingTable, node, iter.cur);
 
-		if (table->is_swapped)
+		if (table->is_committed)
 			commit_stats_add(table->stats, COMMIT_COMMITS, 1);
 	}
 }
@@ -398,6 +412,7 @@ end_subtransaction(SubXactEvent event, SubTransactionId id,
 		pending_end_subtransaction(true, GetCurrentTransactionNestLevel());
 }
 
+/* Callbacks run in reverse order of registration. */
 void
 xact_run_first(void)
 {
@@ -406,8 +421,8 @@ xact_run_first(void)
 }
 
 /*
- * Another wrapper registers its callback when it is used first, which can be
- * after our last statement: so it is looked to after each statement.
+ * ExecutorEnd hook.  Another wrapper registers its callback on first use,
+ * which can be after our last write, so reorder after every statement.
  */
 static void
 executor_end(QueryDesc *query)
@@ -420,9 +435,12 @@ executor_end(QueryDesc *query)
 		xact_run_first();
 }
 
-/* COPY and TRUNCATE use other wrappers, too, and have no executor to end */
+/*
+ * ProcessUtility hook.  COPY and TRUNCATE can use other wrappers without
+ * calling ExecutorEnd.
+ */
 static void
-utility(PlannedStmt *statement, const char *query, bool is_read_only_tree,
+process_utility(PlannedStmt *statement, const char *query, bool is_read_only_tree,
 		ProcessUtilityContext context, ParamListInfo params,
 		QueryEnvironment *environment, DestReceiver *receiver,
 		QueryCompletion *completion)
@@ -445,5 +463,5 @@ xact_init(void)
 	previous_executor_end = ExecutorEnd_hook;
 	ExecutorEnd_hook = executor_end;
 	previous_utility = ProcessUtility_hook;
-	ProcessUtility_hook = utility;
+	ProcessUtility_hook = process_utility;
 }

@@ -1,15 +1,15 @@
 /*
- * From staged tables to commits, in PRE_COMMIT.
+ * Committing and aborting lake changes with the PostgreSQL transaction.
  */
 #ifndef LAKE_XACT_H
 #define LAKE_XACT_H
 
-/* registers the callbacks of transactions */
+/* Registers the transaction callbacks and hooks.  Call once, at load time. */
 extern void xact_init(void);
 
 /*
- * Lets our callback be the first to run at commit, before other wrappers commit
- * what cannot be taken back (decisions 6.5).
+ * Makes our callback the first to run at commit, so that a conflict is raised
+ * before other wrappers commit their remote transactions.
  */
 extern void xact_run_first(void);
 

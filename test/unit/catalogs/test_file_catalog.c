@@ -214,10 +214,10 @@ names_do_not_leave_the_warehouse(LakeArena *arena)
 									   namespaces[i], "t"));
 	for (size_t i = 0; i < sizeof tables / sizeof tables[0]; i++)
 	{
-		CHECK_THROWS(LAKE_ERROR_INVALID, "directory of a table",
+		CHECK_THROWS(LAKE_ERROR_INVALID, "invalid table name",
 					 file_catalog_find(arena, &memory->store, "/lake", "ns",
 									   tables[i]));
-		CHECK_THROWS(LAKE_ERROR_INVALID, "directory of a table",
+		CHECK_THROWS(LAKE_ERROR_INVALID, "invalid table name",
 					 catalog_default_place(arena, "/lake", "ns", tables[i]));
 	}
 	CHECK_STRING(catalog_default_place(arena, "/lake", "a.b", "t"),
