@@ -6,6 +6,8 @@
  */
 #include "postgres.h"
 
+#include "miscadmin.h"
+
 #include "pg/datum/json_scalar.h"
 #include "pg/functions/inspect/json_object.h"
 
@@ -36,28 +38,30 @@ set_name(JsonbValue *json, const char *name)
 
 /*
  * Sort the members and make their names unique.  A duplicate gets its number
- * as a suffix, or its position if that still collides.
+ * as a suffix, and then its position for as long as it still collides.
  */
 static void
-sort_members(Member *members, const char *const *names, const int32 *numbers,
-			 int count)
+sort_members(Member *members, const int32 *numbers, int count)
 {
 	bool		is_unique = false;
 
 	for (int pass = 0; !is_unique; pass++)
 	{
+		CHECK_FOR_INTERRUPTS();
 		qsort(members, count, sizeof(Member), compare_members);
 		is_unique = true;
 		for (int i = count - 1; i > 0; i--)
 		{
 			int			position = members[i].position;
+			JsonbValue *name = &members[i].name;
 
 			if (compare_members(&members[i - 1], &members[i]) != 0)
 				continue;
 			is_unique = false;
-			set_name(&members[i].name,
-					 psprintf("%s_%d", names[position],
-							  pass == 0 ? numbers[position] : position));
+			name->val.string.val =
+				psprintf("%.*s_%d", name->val.string.len, name->val.string.val,
+						 pass == 0 ? numbers[position] : position);
+			name->val.string.len = strlen(name->val.string.val);
 		}
 	}
 }
@@ -74,7 +78,7 @@ json_object_init(JsonObject *object, const char *const *names,
 		set_name(&members[i].name, names[i]);
 		members[i].position = i;
 	}
-	sort_members(members, names, numbers, count);
+	sort_members(members, numbers, count);
 	object->members = palloc(sizeof(JsonbValue *) * count);
 	for (int i = 0; i < count; i++)
 	{
