@@ -121,9 +121,12 @@ pending_undelete(PendingTable *table, RowNumber number)
 	words[bit / 64] &= ~(UINT64CONST(1) << (bit % 64));
 }
 
-/* Appends a row number to the log's list of deletes. */
+/*
+ * Makes space for one more entry in the log's list of deletes.  This must come
+ * before setting any bit: rolling back clears only the bits of listed rows.
+ */
 static void
-add_delete(PendingTable *table, RowNumber number)
+reserve_delete(PendingTable *table)
 {
 	if (table->extent.deletes >= table->delete_capacity)
 	{
@@ -137,16 +140,16 @@ add_delete(PendingTable *table, RowNumber number)
 										   capacity * sizeof(RowNumber));
 		table->delete_capacity = capacity;
 	}
-	table->deletes[table->extent.deletes++] = number;
 }
 
 bool
 pending_delete_row(PendingTable *table, RowNumber number)
 {
 	pending_note(table);
+	reserve_delete(table);
 	if (!mark_deleted(table, number))
 		return false;
-	add_delete(table, number);
+	table->deletes[table->extent.deletes++] = number;
 	return true;
 }
 
@@ -159,8 +162,10 @@ pending_delete_file(PendingTable *table, const ScanTask *task)
 	pending_note(table);
 	file = pending_registered_file(table, pending_register_task(table, task));
 	check_deletable(file);
+	reserve_delete(table);
 	before = mark_file_deleted(table, file);
 	if (before < file->file.row_count)
-		add_delete(table, file->file.first | PENDING_WHOLE_FILE);
+		table->deletes[table->extent.deletes++] =
+			file->file.first | PENDING_WHOLE_FILE;
 	return file->file.row_count - before;
 }

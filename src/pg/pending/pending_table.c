@@ -29,12 +29,17 @@ void *
 pending_grow(MemoryContext context, void *array, int count, int *capacity,
 			 Size size)
 {
+	int			larger = count < 8 ? 8 : count * 2;
+
 	if (count < *capacity)
 		return array;
-	*capacity = count < 8 ? 8 : count * 2;
 	if (array == NULL)
-		return MemoryContextAllocHuge(context, size * *capacity);
-	return repalloc_huge(array, size * *capacity);
+		array = MemoryContextAllocHuge(context, size * larger);
+	else
+		array = repalloc_huge(array, size * larger);
+	/* Only now, because the log outlives an error in a subtransaction. */
+	*capacity = larger;
+	return array;
 }
 
 PendingTable *
