@@ -2,9 +2,10 @@
  * Runtime services for the core: memory, errors, interrupts and logging.
  *
  * The core is the code that does not include PostgreSQL headers.  It reaches
- * its host program only through these functions.  server/seam.c implements
- * them with memory contexts and ereport(); test/support/seam_std.c uses malloc
- * and siglongjmp, for unit tests, fuzzers and command-line tools.
+ * its host program only through these functions.  pg/util/runtime_pg.c
+ * implements them with memory contexts and ereport();
+ * test/fixtures/runtime_std.c uses malloc and siglongjmp, for unit tests,
+ * fuzzers and command-line tools.
  *
  * To "throw" is to raise an error with lake_throw(), which does not return.
  * Comments name error codes without their LAKE_ERROR_ prefix, and usually do
@@ -21,14 +22,14 @@
  * 3. It updates long-lived state with a single assignment, after every step
  * that can throw.
  */
-#ifndef LAKE_BASE_H
-#define LAKE_BASE_H
+#ifndef LAKE_RUNTIME_H
+#define LAKE_RUNTIME_H
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-/* Error categories.  server/seam.c maps each to the SQLSTATE shown. */
+/* Error categories.  The server runtime maps each to the SQLSTATE shown. */
 typedef enum LakeErrorCode
 {
 	LAKE_ERROR_CORRUPT,			/* XX001 data violates its file format */
@@ -147,8 +148,8 @@ extern _Noreturn void lake_throw_hint(LakeErrorCode code, const char *hint,
 
 /*
  * An entry in the error context stack, normally a local variable.  An error
- * thrown while the frame is pushed reports the frame's activity and object
- * name as its CONTEXT.
+ * thrown while the entry is on the stack reports its activity and object name
+ * as CONTEXT.
  */
 typedef struct LakeErrorContext
 {
@@ -158,14 +159,14 @@ typedef struct LakeErrorContext
 } LakeErrorContext;
 
 /*
- * Push an error context.  frame, what and name must remain valid until the
- * frame is popped.  Unwinding after an error pops it automatically.
+ * Push an error context.  context, what and name must remain valid until it is
+ * popped.  Unwinding after an error pops it automatically.
  */
-extern void lake_context_push(LakeErrorContext *frame, const char *what,
+extern void lake_context_push(LakeErrorContext *context, const char *what,
 							  const char *name);
 
-/* Pop frame, which must be the innermost error context. */
-extern void lake_context_pop(LakeErrorContext *frame);
+/* Pop context, which must be the innermost error context. */
+extern void lake_context_pop(LakeErrorContext *context);
 
 /*
  * Throw if a query cancel is pending.  This is cheap enough to call for every
@@ -206,4 +207,4 @@ typedef struct LakeBytes
  */
 typedef __int128 LakeInt128 __attribute__((aligned(8)));
 
-#endif							/* LAKE_BASE_H */
+#endif							/* LAKE_RUNTIME_H */

@@ -50,7 +50,8 @@ typedef struct TableCommit
 
 	/*
 	 * The expected version, from catalog_refresh() or from "current" after a
-	 * lost attempt, and its parsed metadata.  Both are zero for a new table.
+	 * failed attempt, and its parsed metadata.  Both are zero for a new
+	 * table.
 	 */
 	TableHandle base;
 	const LakeTable *base_table;
@@ -61,7 +62,7 @@ typedef struct TableCommit
 
 	/* set by the catalog */
 	const char *metadata_file;	/* written by prepare(), or NULL */
-	void	   *state;			/* private */
+	void	   *state;			/* private to the catalog */
 	TableHandle current;		/* the entry after CATALOG_OK or CATALOG_STALE */
 } TableCommit;
 
@@ -108,12 +109,13 @@ typedef struct CatalogOps
 								 TableIdent ident);
 
 	/*
-	 * These two exist exactly if catalog_is_path_based().  load_directory is
-	 * load_table for a table's directory.  is_own_metadata returns false for a
-	 * version found there that another kind of catalog has committed.
+	 * Like load_table, but identify the table by its directory.  Only
+	 * path-based catalogs provide this operation and the next.
 	 */
 	bool		(*load_directory) (Catalog *catalog, LakeArena *arena,
 								   const char *directory, TableHandle *handle);
+
+	/* Return false if another kind of catalog committed this version. */
 	bool		(*is_own_metadata) (const char *location);
 
 	/* ---- committing ---- */
@@ -144,9 +146,9 @@ typedef struct CatalogOps
 							TableCommit *commit);
 
 	/*
-	 * Exists exactly if the catalog is transactional.  Block other writers
-	 * until the (sub)transaction ends.  Return false if nowait is set and
-	 * another transaction holds the lock.  A missing table is not an error.
+	 * Block other writers until the (sub)transaction ends.  Return false if
+	 * nowait is set and another transaction holds the lock.  A missing table
+	 * is not an error.  Provided if and only if the catalog is transactional.
 	 */
 	bool		(*lock) (Catalog *catalog, TableIdent ident, bool nowait);
 
@@ -169,7 +171,9 @@ typedef struct CatalogOps
 	 */
 	void		(*undo_create) (Catalog *catalog, const TableCommit *commit);
 
-	/* Add an entry for an existing metadata file; false if the name is taken. */
+	/*
+	 * Add an entry for an existing metadata file; false if the name is taken.
+	 */
 	bool		(*register_table) (Catalog *catalog, LakeArena *arena,
 								   TableIdent ident, const char *location);
 
@@ -197,7 +201,7 @@ struct Catalog
 {
 	const CatalogOps *ops;
 	ObjectStore *store;			/* for metadata files */
-	const TableFormat *format;	/* of new tables */
+	const TableFormat *format;	/* format of new tables */
 	const char *description;	/* for messages, such as: warehouse "/lake" */
 };
 
@@ -212,8 +216,9 @@ catalog_is_path_based(const Catalog *catalog)
 }
 
 /*
- * Replace *handle, which is any version of the table, with the latest committed
- * one, fit to be the base of a commit.  Return false if the table is gone.
+ * Replace *handle, which is any version of the table, with the latest
+ * committed one, for use as the base of a commit.  Return false if the table
+ * no longer exists.
  */
 extern bool catalog_refresh(Catalog *catalog, LakeArena *arena,
 							TableIdent ident, TableHandle *handle);
@@ -226,8 +231,9 @@ extern void catalog_prepare(Catalog *catalog, LakeArena *arena,
 							TableCommit *commit);
 
 /*
- * Throw UNSUPPORTED if the catalog forbids one of count table properties, given
- * as alternating keys and values.  Keys with a NULL value are not checked.
+ * Throw UNSUPPORTED if the catalog forbids one of count table properties,
+ * given as alternating keys and values.  Keys with a NULL value are not
+ * checked.
  */
 extern void catalog_check_properties(const Catalog *catalog, int count,
 									 const char *const *properties);

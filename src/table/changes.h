@@ -190,7 +190,7 @@ struct WriteOptions
 /* How often and for how long a commit is retried (commit.retry.*). */
 typedef struct RetryPolicy
 {
-	int64_t		retries;		/* after the first attempt */
+	int64_t		retries;		/* attempts after the first one */
 	int64_t		min_wait_ms;
 	int64_t		max_wait_ms;
 	int64_t		total_ms;
@@ -271,7 +271,7 @@ typedef struct TableUpdates TableUpdates;
 
 typedef struct CommitOptions
 {
-	ObjectStore *store;			/* must have a put set */
+	ObjectStore *store;			/* must track uncommitted files */
 	const ChangeSet *changes;	/* NULL if no files change */
 	const HistoryChange *history;	/* alternative to changes, or NULL */
 

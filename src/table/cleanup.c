@@ -1,5 +1,5 @@
 /*
- * Sets of table directories, and calls of the optional cleanup operations.
+ * Sets of table directories, and wrappers for the cleanup operations.
  */
 #include <string.h>
 
@@ -21,7 +21,7 @@ directories_add(LakeArena *arena, TableDirectories *directories,
 	len = strlen(comparable);
 	while (len > 0 && comparable[len - 1] == '/')
 		len--;
-	/* the root directory is no table's own */
+	/* No table can own the root directory. */
 	if (len == 0)
 		return;
 	if (directories->count == TABLE_MAX_DIRECTORIES)
@@ -32,9 +32,9 @@ directories_add(LakeArena *arena, TableDirectories *directories,
 		lake_strndup(arena, comparable, len);
 }
 
-/* dots could lead out of the directory */
+/* Does the path have a ".." component, which could escape a directory? */
 static bool
-has_dots(const char *path)
+has_parent_reference(const char *path)
 {
 	for (const char *dots = strstr(path, "/.."); dots != NULL;
 		 dots = strstr(dots + 1, "/.."))
@@ -45,6 +45,7 @@ has_dots(const char *path)
 	return false;
 }
 
+/* Returns the scheme and bucket of a location after applying path_map. */
 static const char *
 mapped_root(LakeArena *arena, const ObjectStore *store, const char *location)
 {
@@ -60,7 +61,7 @@ directories_contain(LakeArena *arena, const ObjectStore *store,
 	bool		found = false;
 
 	for (int i = 0; i < directories->count && !found; i++)
-		found = path_is_below(path, directories->paths[i]) && !has_dots(path) &&
+		found = path_is_below(path, directories->paths[i]) && !has_parent_reference(path) &&
 			strcmp(mapped_root(scratch, store, location),
 				   mapped_root(scratch, store, directories->locations[i])) == 0;
 	lake_arena_destroy(scratch);

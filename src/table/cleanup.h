@@ -1,8 +1,8 @@
 /*
  * Which files and directories belong to a table, independent of its format.
  *
- * The PostgreSQL layer uses these operations to keep tables from overlapping, and
- * to prove that no table needs a file before deleting it.
+ * The PostgreSQL layer uses these operations to keep tables from overlapping,
+ * and to prove that no table needs a file before deleting it.
  */
 #ifndef LAKE_CLEANUP_H
 #define LAKE_CLEANUP_H
@@ -54,7 +54,7 @@ typedef struct MetadataLogEntry
 	const char *file;
 } MetadataLogEntry;
 
-/* a table metadata file found by listing a directory */
+/* A table metadata file found by listing a directory. */
 typedef struct MetadataFile
 {
 	const char *location;
@@ -66,8 +66,8 @@ typedef struct MetadataFile
 	uint64_t	writer_id;		/* see ObjectStore; 0 for other engines */
 	uint64_t	size;			/* in bytes */
 	int64_t		version;		/* NNNNN, if is_numbered */
-	bool		is_logged;		/* these two: see CleanupOps.mark_history */
-	bool		is_ancestor;
+	bool		is_logged;		/* set by CleanupOps.mark_history */
+	bool		is_ancestor;	/* set by CleanupOps.mark_history */
 } MetadataFile;
 
 /*
@@ -142,16 +142,22 @@ typedef struct CleanupOps
 	bool		(*deletes_old_metadata) (const LakeTable *table);
 } CleanupOps;
 
-/* Calls CleanupOps.directories. */
+/* Returns all directories that the table writes to, allocated in arena. */
 extern const TableDirectories *table_directories(LakeArena *arena,
 												 const LakeTable *table);
 
-/* Calls CleanupOps.visit_files, or throws UNSUPPORTED. */
+/*
+ * Visits the table's files as described for CleanupOps.visit_files.  Throws
+ * UNSUPPORTED if the format lacks that operation.
+ */
 extern size_t table_visit_files(LakeArena *arena, ObjectStore *store,
 								const LakeTable *table, VisitScope scope,
 								FileVisitor visitor, void *arg);
 
-/* Calls CleanupOps.list_metadata; returns no files if that does not apply. */
+/*
+ * Returns the *count metadata files in a directory, oldest first, in arena.
+ * The result is empty if the format lacks CleanupOps.list_metadata.
+ */
 extern MetadataFile *format_list_metadata(const TableFormat *format,
 										  LakeArena *arena, ObjectStore *store,
 										  const char *directory, size_t *count);

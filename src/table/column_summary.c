@@ -56,7 +56,7 @@ struct ColumnSummary
  * Is the type stored as an integer, so that bounds limit the distinct count?
  */
 static bool
-is_stepped(const LakeType *type)
+is_discrete(const LakeType *type)
 {
 	return type->kind == LAKE_DECIMAL ||
 		(value_form(type) == VALUE_INTEGER && type->kind != LAKE_BOOLEAN);
@@ -83,12 +83,12 @@ is_integer(const LakeType *type)
 static bool
 is_number(const LakeType *type)
 {
-	return is_stepped(type) || is_float(type);
+	return is_discrete(type) || is_float(type);
 }
 
 /* Converts a value to a double for interpolation; decimals stay unscaled. */
 static double
-number(const LakeType *type, const LakeValue *value)
+value_to_double(const LakeType *type, const LakeValue *value)
 {
 	double		limit;
 
@@ -116,15 +116,15 @@ column_summary_create(LakeArena *arena, const LakeType *type)
 
 /* Copies a value, duplicating string data into arena. */
 static LakeValue
-keep_value(LakeArena *arena, const LakeType *type, const LakeValue *value)
+copy_value(LakeArena *arena, const LakeType *type, const LakeValue *value)
 {
-	LakeValue	kept = *value;
+	LakeValue	copy = *value;
 
 	if (type->kind == LAKE_STRING)
-		kept.bytes.data = (const uint8_t *)
+		copy.bytes.data = (const uint8_t *)
 			lake_strndup(arena, (const char *) value->bytes.data,
 						 value->bytes.len);
-	return kept;
+	return copy;
 }
 
 /* We need both bounds, and they must be strings or in-range numbers. */
@@ -147,16 +147,16 @@ add_range(ColumnSummary *summary, const LakeBounds *bounds, double rows)
 
 	if (!summary->has_bounds ||
 		lake_value_compare(type, &bounds->lower, &summary->min) < 0)
-		summary->min = keep_value(summary->arena, type, &bounds->lower);
+		summary->min = copy_value(summary->arena, type, &bounds->lower);
 	if (!summary->has_bounds ||
 		lake_value_compare(type, &bounds->upper, &summary->max) > 0)
-		summary->max = keep_value(summary->arena, type, &bounds->upper);
+		summary->max = copy_value(summary->arena, type, &bounds->upper);
 	summary->has_bounds = true;
 	summary->known_rows += rows;
 	if (!is_number(type))
 		return;
-	range.lower = number(type, &bounds->lower);
-	range.upper = number(type, &bounds->upper);
+	range.lower = value_to_double(type, &bounds->lower);
+	range.upper = value_to_double(type, &bounds->upper);
 	range.rows = rows;
 	buffer_append(&summary->ranges, &range, sizeof range);
 }
@@ -212,12 +212,12 @@ estimate_distinct(ColumnSummary *summary)
 	const LakeType *type = summary->type;
 	SummaryRange *ranges = (SummaryRange *) (void *) summary->ranges.data;
 	size_t		count = summary->ranges.len / sizeof *ranges;
-	double		room = 0;
+	double		total_width = 0;
 	double		distinct = 0;
 
 	if (type->kind == LAKE_BOOLEAN)
 		return 2;
-	if (!is_stepped(type) || count == 0)
+	if (!is_discrete(type) || count == 0)
 		return 0;
 	qsort(ranges, count, sizeof *ranges, compare_ranges);
 	for (size_t i = 0; i < count;)
@@ -231,12 +231,12 @@ estimate_distinct(ColumnSummary *summary)
 			upper = fmax(upper, ranges[i].upper);
 			rows += ranges[i].rows;
 		}
-		room += upper - lower + 1;
+		total_width += upper - lower + 1;
 		distinct += fmin(upper - lower + 1, rows);
 	}
 	if (!is_integer(type))
 		return distinct <= FEW_DISTINCT ? distinct : 0;
-	if (room <= summary->known_rows * 4)
+	if (total_width <= summary->known_rows * 4)
 		return distinct;
 	return fmax(summary->known_rows / 10, 1);
 }
@@ -318,14 +318,14 @@ find_quantiles(ColumnSummary *summary, double *quantiles, int count)
 
 /* Converts a quantile to the column's type, clamped to its overall bounds. */
 static LakeValue
-value_of_number(const ColumnSummary *summary, double quantile)
+value_from_double(const ColumnSummary *summary, double quantile)
 {
 	const LakeType *type = summary->type;
 	LakeValue	value = {0};
 
-	if (quantile <= number(type, &summary->min))
+	if (quantile <= value_to_double(type, &summary->min))
 		return summary->min;
-	if (quantile >= number(type, &summary->max))
+	if (quantile >= value_to_double(type, &summary->max))
 		return summary->max;
 	if (type->kind == LAKE_DECIMAL)
 		value.decimal = (LakeInt128) quantile;
@@ -384,8 +384,8 @@ make_quantiles(ColumnSummary *summary, LakeArena *arena, LakeVector *vector)
 		LakeValue	value = i == 0 ? summary->min : summary->max;
 
 		if (i > 0 && i < count - 1)
-			value = value_of_number(summary, numbers[i]);
-		value = keep_value(arena, type, &value);
+			value = value_from_double(summary, numbers[i]);
+		value = copy_value(arena, type, &value);
 		store_value(values, vector->layout, i, type, &value);
 	}
 	vector->count = (uint32_t) count;

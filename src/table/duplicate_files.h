@@ -1,10 +1,10 @@
 /*
- * Data files that have more than one live manifest entry, as a writer leaves
- * them when it repeats an append.
+ * Detection of data files that have more than one live manifest entry, which
+ * happens when a writer repeats an append.
  *
- * Scans return such a file's rows once per entry, as other engines do.  The rows
- * cannot be updated or deleted, because a row is identified by its file and
- * position, which do not tell the copies apart.
+ * Scans return such a file's rows once per entry, as other engines do.  The
+ * rows cannot be updated or deleted, because a row is identified by its file
+ * and position, which do not distinguish the copies.
  */
 #ifndef LAKE_DUPLICATE_FILES_H
 #define LAKE_DUPLICATE_FILES_H

@@ -27,6 +27,6 @@ write_options_conflict(LakeArena *arena, const WriteOptions *options,
 		(as_files && options->format_version < table->format_version))
 		return NULL;
 	return lake_printf(arena,
-					   "Rows were written for format version %d, and the table has version %d now.",
+					   "Rows were written for format version %d, but the table now has version %d.",
 					   options->format_version, table->format_version);
 }

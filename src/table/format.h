@@ -6,10 +6,10 @@
  * history.h and cleanup.h.  Iceberg is currently the only implementation.
  *
  * An operation that is described as optional may be NULL, and a command that
- * needs it then fails with UNSUPPORTED.  Results are allocated in the arena that
- * is passed in, or point into the table.  A LakeTable is cached and shared by
- * users with different privileges, so it must not keep a store: an operation
- * that may have to read files is given one.
+ * needs it then fails with UNSUPPORTED.  Results are allocated in the arena
+ * that is passed in, or point into the table.  A LakeTable is cached and
+ * shared by users with different privileges, so it must not keep a store: an
+ * operation that may have to read files is given one.
  *
  * A format that can write must pass test/fixtures/format_conformance.h.
  */
@@ -86,8 +86,8 @@ typedef struct TableCreation
 	 * from 1: top-level fields first, then the nested fields of each.
 	 */
 	LakeSchema *schema;
-	const char *partition_by;	/* 'day(a), bucket(16, b)'; NULL: none */
-	const char *sort_by;		/* 'a DESC NULLS LAST, b'; NULL: none */
+	const char *partition_by;	/* 'day(a), bucket(16, b)', or NULL */
+	const char *sort_by;		/* 'a DESC NULLS LAST, b', or NULL */
 	int			property_count;
 	const char *const *properties;	/* key, value, key, value, ... */
 } TableCreation;
@@ -158,7 +158,7 @@ typedef struct TableFormat
 	/*
 	 * Returns, in arena, the snapshot's data files that may contain matching
 	 * rows, with their deletes.  predicate is normalized, or NULL for all
-	 * rows.  A NULL snapshot gives an empty plan.
+	 * rows.  A NULL snapshot yields an empty plan.
 	 */
 	const ScanPlan *(*plan) (LakeArena *arena, const LakeTable *table,
 							 ObjectStore *store, const LakeSnapshot *snapshot,
@@ -245,8 +245,8 @@ typedef struct TableFormat
 
 	/*
 	 * Returns a commit, in arena, with the same changes and snapshot id, that
-	 * follows former (NULL: none).  Building it leaves the files of the
-	 * original readable.  The original must outlive the copy.
+	 * builds on previous (which may be NULL).  Building it leaves the files
+	 * of the original readable.  The original must outlive the copy.
 	 */
 	LakeCommit *(*commit_copy) (LakeArena *arena, LakeCommit *original,
 								const LakeCommit *previous,
@@ -294,13 +294,13 @@ struct LakeTable
 	const LakeSchema *const *schemas;
 	int			spec_count;
 	const LakePartitionSpec *specs; /* current and earlier partition specs */
-	const LakeSnapshot *current_snapshot;	/* NULL: empty table */
-	const NameMapping *name_mapping;	/* NULL: none */
+	const LakeSnapshot *current_snapshot;	/* NULL for an empty table */
+	const NameMapping *name_mapping;	/* NULL if the table has none */
 };
 
 /*
- * Throws UNSUPPORTED unless is_supported.  feature completes the message 'table
- * format "name" does not support ...'.
+ * Throws UNSUPPORTED unless is_supported.  feature completes the message
+ * 'table format "name" does not support ...'.
  */
 extern void format_require(const TableFormat *format, bool is_supported,
 						   const char *feature);
@@ -309,10 +309,11 @@ extern void format_require(const TableFormat *format, bool is_supported,
 extern void format_require_writable(const TableFormat *format);
 
 /*
- * Checks whether rows that were prepared with the given options are valid in the
- * table's present format version.  Finished files (as_files) remain valid after
- * an upgrade; buffered rows do not, because their layout depends on the version.
- * Returns NULL if they are valid, or else a sentence for a DETAIL, in arena.
+ * Checks whether rows that were prepared with the given options are valid in
+ * the table's present format version.  Finished files (as_files) remain valid
+ * after an upgrade; buffered rows do not, because their layout depends on the
+ * version.  Returns NULL if they are valid, or else a sentence for a DETAIL,
+ * in arena.
  */
 extern const char *write_options_conflict(LakeArena *arena,
 										  const WriteOptions *options,

@@ -155,46 +155,46 @@ bool *
 snapshot_index_ancestors(LakeArena *arena, const SnapshotIndex *index,
 						int64_t head)
 {
-	bool	   *marks = lake_alloc_array(arena, index->count + 1,
-										 sizeof *marks);
+	bool	   *visited = lake_alloc_array(arena, index->count + 1,
+										 sizeof *visited);
 	const SnapshotInfo *info = head == -1 ? NULL :
 		snapshot_index_find(index, head);
 
-	/* a mark that is there already is a circle of parents */
-	while (info != NULL && !marks[info - index->snapshots])
+	/* Stop at a visited snapshot, in case the parent links form a cycle. */
+	while (info != NULL && !visited[info - index->snapshots])
 	{
-		marks[info - index->snapshots] = true;
+		visited[info - index->snapshots] = true;
 		info = info->has_parent ? snapshot_index_find(index, info->parent_id) :
 			NULL;
 	}
-	return marks;
+	return visited;
 }
 
 const SnapshotInfo *const *
 snapshot_index_lineage(LakeArena *arena, const SnapshotIndex *index,
 					  int64_t head, size_t *count)
 {
-	bool	   *marks = lake_alloc_array(arena, index->count + 1,
-										 sizeof *marks);
+	bool	   *visited = lake_alloc_array(arena, index->count + 1,
+										 sizeof *visited);
 	const SnapshotInfo **lineage =
 		lake_alloc_array(arena, index->count + 1, sizeof *lineage);
 	const SnapshotInfo *info = snapshot_index_find(index, head);
 
 	*count = 0;
-	while (info != NULL && !marks[info - index->snapshots])
+	while (info != NULL && !visited[info - index->snapshots])
 	{
-		marks[info - index->snapshots] = true;
+		visited[info - index->snapshots] = true;
 		lineage[(*count)++] = info;
 		info = info->has_parent ? snapshot_index_find(index, info->parent_id) :
 			NULL;
 	}
-	lake_free(arena, marks);
+	lake_free(arena, visited);
 	return lineage;
 }
 
 /* ---- the timeline ---- */
 
-/* by time, then by place */
+/* Orders log entries by time, then by their position in the log. */
 static int
 compare_log_entries(const void *a, const void *b)
 {
@@ -206,6 +206,7 @@ compare_log_entries(const void *a, const void *b)
 	return (left > right) - (left < right);
 }
 
+/* Are the timestamps already strictly ascending? */
 static bool
 is_timeline(const SnapshotLogEntry *log, size_t count)
 {
@@ -290,16 +291,16 @@ compare_ids(const void *a, const void *b)
 	return (left > right) - (left < right);
 }
 
-/* all snapshots, sorted by id */
+/* Returns the parent links of all snapshots, sorted by id. */
 static const Ancestor *
-read_snapshots(LakeArena *arena, SnapshotIterator *walk, size_t *count)
+read_snapshots(LakeArena *arena, SnapshotIterator *iterator, size_t *count)
 {
-	LakeArena  *each = lake_arena_create(arena, "snapshot");
+	LakeArena  *scratch = lake_arena_create(arena, "snapshot");
 	const SnapshotInfo *info;
 	LakeBuffer	snapshots;
 
 	buffer_init(&snapshots, arena);
-	while ((info = snapshot_iterator_next(walk, each)) != NULL)
+	while ((info = snapshot_iterator_next(iterator, scratch)) != NULL)
 	{
 		Ancestor	snapshot = {
 			.id = info->id,
@@ -310,7 +311,7 @@ read_snapshots(LakeArena *arena, SnapshotIterator *walk, size_t *count)
 		};
 
 		buffer_append(&snapshots, &snapshot, sizeof snapshot);
-		lake_arena_reset(each);
+		lake_arena_reset(scratch);
 	}
 	*count = snapshots.len / sizeof(Ancestor);
 	if (*count > 0)
@@ -330,7 +331,7 @@ table_lineage(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 	size_t		first = count;
 	int64_t		id = to;
 
-	/* more steps than snapshots would be a circle of parents */
+	/* Taking more steps than there are snapshots indicates a cycle. */
 	for (size_t passed = 0; id != from; passed++)
 	{
 		Ancestor	wanted = {.id = id};

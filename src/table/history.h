@@ -1,10 +1,10 @@
 /*
  * The history of a table, independent of its format.
  *
- * The model is Iceberg's: snapshots form a tree, named refs point into it, and a
- * log records which snapshot was current when.  A format with a linear history
- * presents each version as the child of the previous one, with "main" as the only
- * ref.  Times are in milliseconds since 1970 UTC.
+ * The model is Iceberg's: snapshots form a tree, named refs point into it, and
+ * a log records which snapshot was current when.  A format with a linear
+ * history presents each version as the child of the previous one, with "main"
+ * as the only ref.  Times are in milliseconds since 1970 UTC.
  */
 #ifndef LAKE_HISTORY_H
 #define LAKE_HISTORY_H
@@ -27,8 +27,8 @@ typedef struct SnapshotInfo
 
 	/*
 	 * Every format uses the operations and counters of the Iceberg spec,
-	 * "Snapshots" and "Optional Snapshot Summary Fields", and may add keys of
-	 * its own.  The operation "replace" promises that no row changed.
+	 * "Snapshots" and "Optional Snapshot Summary Fields", and may add other
+	 * keys.  The operation "replace" guarantees that no row changed.
 	 */
 	const char *operation;		/* NULL if there is no summary */
 	int			summary_count;
@@ -108,9 +108,9 @@ typedef struct ChangePlan
 } ChangePlan;
 
 /*
- * The history operations of a TableFormat.  They describe the history up to the
- * given version of the table, even if later commits exist, and throw CORRUPT for
- * malformed metadata.
+ * The history operations of a TableFormat.  They describe the history up to
+ * the given version of the table, even if later commits exist, and throw
+ * CORRUPT for malformed metadata.
  */
 typedef struct HistoryOps
 {
@@ -159,7 +159,7 @@ typedef struct HistoryOps
 
 /* ---- reading a table's history; results are allocated in arena ---- */
 
-/* Calls HistoryOps.find_snapshot. */
+/* Returns a snapshot, or NULL if it never existed or has expired. */
 extern const LakeSnapshot *table_find_snapshot(LakeArena *arena,
 											   const LakeTable *table,
 											   ObjectStore *store, int64_t id);
@@ -186,7 +186,10 @@ extern const SnapshotRef *table_find_ref(LakeArena *arena, const LakeTable *tabl
 extern SnapshotLineage table_lineage(LakeArena *arena, const LakeTable *table,
 									 ObjectStore *store, int64_t from, int64_t to);
 
-/* Calls HistoryOps.plan_changes, or throws UNSUPPORTED. */
+/*
+ * Returns the files in which two snapshots differ, as described for
+ * HistoryOps.plan_changes.  Throws UNSUPPORTED if the format lacks it.
+ */
 extern const ChangePlan *table_plan_changes(LakeArena *arena,
 											const LakeTable *table,
 											ObjectStore *store,
@@ -194,7 +197,10 @@ extern const ChangePlan *table_plan_changes(LakeArena *arena,
 											const LakeSnapshot *after,
 											const Predicate *predicate);
 
-/* Calls HistoryOps.check_snapshot, or throws UNSUPPORTED. */
+/*
+ * Throws MISSING unless all files of target exist, as described for
+ * HistoryOps.check_snapshot.  Throws UNSUPPORTED if the format lacks it.
+ */
 extern void table_check_snapshot(LakeArena *arena, ObjectStore *store,
 								 const LakeTable *table,
 								 const LakeSnapshot *target,
@@ -214,8 +220,8 @@ extern const char *snapshot_summary_value(const SnapshotInfo *info,
 										  const char *key);
 
 /*
- * Parses a decimal snapshot id; returns false if it is malformed.  Some writers
- * produce ids above INT64_MAX, which wrap around.
+ * Parses a decimal snapshot id; returns false if it is malformed.  Some
+ * writers produce ids above INT64_MAX, which wrap around.
  */
 extern bool snapshot_parse_id(LakeBytes value, int64_t *id);
 
@@ -228,8 +234,8 @@ extern const SnapshotInfo *snapshot_index_find(const SnapshotIndex *index,
 											   int64_t id);
 
 /*
- * Returns one flag per entry of the index, in arena, set for head (-1 for none)
- * and its retained ancestors.
+ * Returns one flag per entry of the index, in arena, set for head (-1 for
+ * none) and its retained ancestors.
  */
 extern bool *snapshot_index_ancestors(LakeArena *arena, const SnapshotIndex *index,
 									  int64_t head);
@@ -246,8 +252,9 @@ extern const SnapshotRef *snapshot_refs_find(const SnapshotRef *refs, size_t cou
 
 /*
  * Orders a snapshot log of *count entries by time, since writers' clocks can
- * disagree.  Of entries with equal times only the first is kept, as in Iceberg's
- * Java library.  Returns log itself or an array in arena, and updates *count.
+ * disagree.  Of entries with equal times only the first is kept, as in
+ * Iceberg's Java library.  Returns log itself or an array in arena, and
+ * updates *count.
  */
 extern const SnapshotLogEntry *timeline_from_log(LakeArena *arena,
 												 const SnapshotLogEntry *log,

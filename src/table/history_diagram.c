@@ -1,8 +1,9 @@
 /*
- * A table's history for documents: Mermaid flowcharts and Graphviz.
+ * Rendering of a table's history as a Mermaid or Graphviz diagram.
  *
- * Both are boxes and arrows from a snapshot to what followed it, upwards; refs
- * are round.  They differ in spelling alone, of which there is a table.
+ * In both formats a snapshot is a box with upward arrows to its children, and
+ * refs are rounded nodes.  The formats differ only in syntax, which a Syntax
+ * struct describes.
  */
 #include <string.h>
 
@@ -11,7 +12,7 @@
 #include "table/history_label.h"
 #include "table/history_tree.h"
 
-/* what stands before and after something */
+/* Text that encloses a label or a node name. */
 typedef struct Brackets
 {
 	const char *before;
@@ -20,21 +21,21 @@ typedef struct Brackets
 
 typedef struct Syntax
 {
-	const char *const *head;	/* lines, up to NULL */
-	Brackets	main;			/* around labels of main's snapshots */
-	Brackets	branch;			/* others, and what is not shown */
-	Brackets	gone;			/* those that no ref leads to */
+	const char *const *head;	/* NULL-terminated array of header lines */
+	Brackets	main;			/* label of a snapshot on main */
+	Brackets	branch;			/* other referenced or omitted snapshots */
+	Brackets	unreferenced;			/* snapshot that no ref reaches */
 	Brackets	ref;
-	Brackets	next;			/* around the box that an arrow points to */
-	Brackets	named;			/* the same from a snapshot to its ref */
-	const char *line_end;		/* in labels */
-	const char *end;			/* the last line, NULL: none */
+	Brackets	child_edge;			/* target of an edge from parent to child */
+	Brackets	ref_edge;			/* target of an edge from snapshot to ref */
+	const char *line_end;		/* line separator within labels */
+	const char *end;			/* closing line, or NULL */
 	void		(*append) (LakeBuffer *out, char c);
 } Syntax;
 
-/* ---- spelling ---- */
+/* ---- syntax of each format ---- */
 
-/* by number whatever might have a meaning, in labels or in Markdown */
+/* Appends c, as a numeric entity if Mermaid or Markdown might interpret it. */
 static void
 append_mermaid(LakeBuffer *out, char c)
 {
@@ -46,7 +47,7 @@ append_mermaid(LakeBuffer *out, char c)
 		buffer_printf(out, "#%d;", c);
 }
 
-/* labels know HTML's names of characters */
+/* Appends c, escaped for Graphviz, whose labels also expand HTML entities. */
 static void
 append_dot(LakeBuffer *out, char c)
 {
@@ -75,10 +76,10 @@ static const Syntax mermaid = {
 	.head = mermaid_head,
 	.main = {"[\"", "\"]"},
 	.branch = {"[\"", "\"]"},
-	.gone = {"[\"", "\"]:::gone"},
+	.unreferenced = {"[\"", "\"]:::gone"},
 	.ref = {"([\"", "\"])"},
-	.next = {" --> ", ""},
-	.named = {" -.- ", ""},
+	.child_edge = {" --> ", ""},
+	.ref_edge = {" -.- ", ""},
 	.line_end = "<br/>",
 	.append = append_mermaid
 };
@@ -87,10 +88,10 @@ static const Syntax dot = {
 	.head = dot_head,
 	.main = {" [group=main, label=\"", "\"];"},
 	.branch = {" [label=\"", "\"];"},
-	.gone = {" [style=dashed, label=\"", "\"];"},
+	.unreferenced = {" [style=dashed, label=\"", "\"];"},
 	.ref = {" [shape=ellipse, label=\"", "\"];"},
-	.next = {" -> ", ";"},
-	.named = {" -> ", " [style=dotted, dir=none];"},
+	.child_edge = {" -> ", ";"},
+	.ref_edge = {" -> ", " [style=dotted, dir=none];"},
 	.line_end = "\\n",
 	.end = "}",
 	.append = append_dot
@@ -98,14 +99,15 @@ static const Syntax dot = {
 
 /* ---- boxes and arrows ---- */
 
-/* in an arena that is reset with each snapshot */
+/* Rendering state.  The arena is reset after each snapshot. */
 typedef struct Diagram
 {
 	LakeArena  *arena;
 	const Syntax *syntax;
-	const HistoryPicture *picture;
+	const HistoryPicture *options;
 } Diagram;
 
+/* Adds an escaped line to a label, unless text is empty. */
 static void
 append_line(LakeBuffer *label, const Syntax *syntax, const char *text)
 {
@@ -121,7 +123,7 @@ static void
 put_box(const Diagram *diagram, const char *name, const Brackets *brackets,
 		LakeBuffer *label)
 {
-	diagram->picture->put_line(diagram->picture->arg,
+	diagram->options->put_line(diagram->options->arg,
 							   lake_printf(diagram->arena, "  %s%s%.*s%s",
 										   name, brackets->before,
 										   (int) label->len,
@@ -133,27 +135,29 @@ static void
 put_arrow(const Diagram *diagram, const char *from, const char *to,
 		  const Brackets *brackets)
 {
-	diagram->picture->put_line(diagram->picture->arg,
+	diagram->options->put_line(diagram->options->arg,
 							   lake_printf(diagram->arena, "  %s%s%s%s", from,
 										   brackets->before, to,
 										   brackets->after));
 }
 
+/* Returns a node's identifier.  All omitted snapshots share one box. */
 static const char *
-box_name(const Diagram *diagram, const HistoryTree *tree, size_t place)
+box_name(const Diagram *diagram, const HistoryTree *tree, size_t index)
 {
-	return place >= tree->shown ? "older" :
-		lake_printf(diagram->arena, "s%zu", place);
+	return index >= tree->shown ? "older" :
+		lake_printf(diagram->arena, "s%zu", index);
 }
 
+/* Emits a snapshot's box, the arrow from its parent, and its refs. */
 static void
-put_snapshot(const Diagram *diagram, const HistoryTree *tree, size_t place)
+put_snapshot(const Diagram *diagram, const HistoryTree *tree, size_t index)
 {
 	LakeArena  *arena = diagram->arena;
-	const HistoryPicture *picture = diagram->picture;
-	const HistoryNode *node = &tree->nodes[place];
+	const HistoryPicture *options = diagram->options;
+	const HistoryNode *node = &tree->nodes[index];
 	const HistoryDetails *details = node->details;
-	const char *name = box_name(diagram, tree, place);
+	const char *name = box_name(diagram, tree, index);
 	const char *added = history_count_text(arena, '+',
 										   details->counts.rows_added);
 	const char *removed = history_count_text(arena, '-',
@@ -161,12 +165,12 @@ put_snapshot(const Diagram *diagram, const HistoryTree *tree, size_t place)
 	const Brackets *brackets =
 		(node->marks & HISTORY_IS_MAIN) != 0 ? &diagram->syntax->main :
 		(node->marks & HISTORY_IS_REFERENCED) != 0 ? &diagram->syntax->branch :
-		&diagram->syntax->gone;
+		&diagram->syntax->unreferenced;
 	LakeBuffer	label;
 
 	buffer_init(&label, arena);
 	append_line(&label, diagram->syntax,
-				picture->time_text(arena, node->info->timestamp_ms));
+				options->time_text(arena, node->info->timestamp_ms));
 	append_line(&label, diagram->syntax,
 				lake_printf(arena, "%lld", (long long) node->info->id));
 	append_line(&label, diagram->syntax,
@@ -175,13 +179,13 @@ put_snapshot(const Diagram *diagram, const HistoryTree *tree, size_t place)
 							added[0] == '\0' ? "" : " ", added,
 							removed[0] == '\0' ? "" : " ", removed));
 	append_line(&label, diagram->syntax,
-				history_notes_text(arena, tree, node, picture));
+				history_notes_text(arena, tree, node, options));
 	append_line(&label, diagram->syntax,
-				history_author_text(arena, details, picture->is_ascii));
+				history_author_text(arena, details, options->is_ascii));
 	put_box(diagram, name, brackets, &label);
 	if (node->parent != HISTORY_NONE)
 		put_arrow(diagram, box_name(diagram, tree, node->parent), name,
-				  &diagram->syntax->next);
+				  &diagram->syntax->child_edge);
 	if (node->ref_count > 0)
 	{
 		const char *refs = lake_printf(arena, "%s_refs", name);
@@ -189,24 +193,24 @@ put_snapshot(const Diagram *diagram, const HistoryTree *tree, size_t place)
 		label.len = 0;
 		append_line(&label, diagram->syntax,
 					history_refs_text(arena, node->refs, node->ref_count,
-									  picture->is_ascii));
+									  options->is_ascii));
 		put_box(diagram, refs, &diagram->syntax->ref, &label);
-		put_arrow(diagram, name, refs, &diagram->syntax->named);
+		put_arrow(diagram, name, refs, &diagram->syntax->ref_edge);
 	}
 }
 
 void
 history_draw_diagram(LakeArena *arena, const HistoryTree *tree,
-					 const HistoryPicture *picture)
+					 const HistoryPicture *options)
 {
 	Diagram		diagram = {
 		.arena = lake_arena_create(arena, "snapshot"),
-		.syntax = picture->format == HISTORY_MERMAID ? &mermaid : &dot,
-		.picture = picture
+		.syntax = options->format == HISTORY_MERMAID ? &mermaid : &dot,
+		.options = options
 	};
 
 	for (const char *const *line = diagram.syntax->head; *line != NULL; line++)
-		picture->put_line(picture->arg, *line);
+		options->put_line(options->arg, *line);
 	for (size_t i = 0; i < tree->shown; i++)
 	{
 		lake_check_interrupts();
@@ -219,10 +223,10 @@ history_draw_diagram(LakeArena *arena, const HistoryTree *tree,
 
 		buffer_init(&label, diagram.arena);
 		append_line(&label, diagram.syntax,
-					history_rest_text(diagram.arena, tree, picture));
+					history_rest_text(diagram.arena, tree, options));
 		put_box(&diagram, "older", &diagram.syntax->branch, &label);
 	}
 	if (diagram.syntax->end != NULL)
-		picture->put_line(picture->arg, diagram.syntax->end);
+		options->put_line(options->arg, diagram.syntax->end);
 	lake_arena_destroy(diagram.arena);
 }

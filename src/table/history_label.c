@@ -1,9 +1,9 @@
 /*
- * What pictures of a table's history say of a snapshot, in words.
+ * Text labels for the snapshots in a history graph.
  *
- * Names of refs, users and jobs are what anybody may have written.  Characters
- * that would end a line, move a cursor or turn the direction of writing are
- * shown by their numbers; long names are cut.
+ * Names of refs, users and jobs are untrusted.  Characters that could end a
+ * line, move the cursor or change the text direction are escaped, and long
+ * names are truncated.
  */
 #include <stdio.h>
 #include <string.h>
@@ -14,15 +14,15 @@
 #include "table/history_label.h"
 #include "table/history_tree.h"
 
-/* characters of a name that are shown */
+/* Maximum number of characters displayed for a name. */
 #define NAME_MAX_SHOWN	40
 
-/* bytes of a list of refs after which no further one begins */
+/* No more refs are added to a list once it exceeds this many bytes. */
 #define REFS_MAX_SHOWN	24
 
 /* ---- names ---- */
 
-/* ranges that print nothing, or change how their neighbours are shown */
+/* Code points that are invisible or affect the display of adjacent text. */
 static const struct
 {
 	uint32_t	first;
@@ -45,7 +45,7 @@ is_hidden(uint32_t code)
 	return false;
 }
 
-/* length of the character at pos; 0: it is none */
+/* Returns the byte length of the UTF-8 character at pos, or 0 if invalid. */
 static size_t
 character_length(const char *pos)
 {
@@ -59,7 +59,7 @@ character_length(const char *pos)
 	return 0;
 }
 
-/* appends one character of text and returns its length */
+/* Appends one character, escaped if needed.  Returns the bytes consumed. */
 static size_t
 append_character(LakeBuffer *out, const char *text, bool is_ascii)
 {
@@ -102,7 +102,7 @@ finish(LakeBuffer *out)
 	return (const char *) out->data;
 }
 
-/* one that cannot be taken for anything else stands without quotes */
+/* Could the name be confused with the punctuation around it? */
 static bool
 needs_quotes(const char *name)
 {
@@ -120,7 +120,7 @@ needs_quotes(const char *name)
 	return false;
 }
 
-/* quotes inside are doubled, as in SQL */
+/* Escapes a name and quotes it if needed, doubling quotes as in SQL. */
 static const char *
 quote_name(LakeArena *arena, const char *name, bool is_ascii)
 {
@@ -145,7 +145,7 @@ quote_name(LakeArena *arena, const char *name, bool is_ascii)
 	return finish(&quoted);
 }
 
-/* ---- parts of a snapshot's text ---- */
+/* ---- parts of a label ---- */
 
 const char *
 history_ref_text(LakeArena *arena, const SnapshotRef *ref, bool is_ascii)
@@ -176,7 +176,7 @@ history_refs_text(LakeArena *arena, const SnapshotRef *const *refs,
 	return finish(&out);
 }
 
-/* in quotes if it would look like what stands before it */
+/* Escapes an author, quoting it if it could pass for a ref list or a note. */
 static const char *
 author_name(LakeArena *arena, const char *name, bool is_ascii)
 {
@@ -203,7 +203,10 @@ history_author_text(LakeArena *arena, const HistoryDetails *details,
 	return lake_printf(arena, "%s via %s", user, job);
 }
 
-/* did another table's life begin with main's first snapshot? */
+/*
+ * Do the node and main descend from different initial snapshots?  That happens
+ * when a table is replaced.
+ */
 static bool
 is_replaced(const HistoryTree *tree, const HistoryNode *node)
 {
@@ -214,43 +217,49 @@ is_replaced(const HistoryTree *tree, const HistoryNode *node)
 		!tree->nodes[node->root].info->has_parent;
 }
 
-/* a time, or its part after the date if it is on the same day */
+/*
+ * Formats the time at which a snapshot left main.  The date is omitted if the
+ * snapshot was created on the same day.
+ */
 static const char *
-later_time_text(LakeArena *arena, const HistoryNode *node,
-				const HistoryPicture *picture)
+left_main_text(LakeArena *arena, const HistoryNode *node,
+				const HistoryPicture *options)
 {
-	const char *made = picture->time_text(arena, node->info->timestamp_ms);
-	const char *left = picture->time_text(arena, node->left_main_ms);
+	const char *created = options->time_text(arena, node->info->timestamp_ms);
+	const char *left = options->time_text(arena, node->left_main_ms);
 	const char *space = strchr(left, ' ');
 
-	return space != NULL && strncmp(made, left, (size_t) (space - left)) == 0 ?
+	return space != NULL && strncmp(created, left, (size_t) (space - left)) == 0 ?
 		space + 1 : left;
 }
 
-/* of one that main does not have; NULL: a branch or tag does */
+/*
+ * Explains why a snapshot is not on main.  Returns NULL if it never was and
+ * another ref reaches it.
+ */
 static const char *
-fate_text(LakeArena *arena, const HistoryTree *tree, const HistoryNode *node,
-		  const HistoryPicture *picture)
+status_text(LakeArena *arena, const HistoryTree *tree, const HistoryNode *node,
+		  const HistoryPicture *options)
 {
 	const HistoryDetails *details = node->details;
 	bool		was_main = (node->marks & HISTORY_WAS_MAIN) != 0;
-	const char *fate;
+	const char *status;
 
 	if (!was_main && (node->marks & HISTORY_IS_REFERENCED) != 0)
 		return NULL;
 	if (!was_main && details->wap_id != NULL)
 		return lake_printf(arena, "staged as %s%s",
 						   quote_name(arena, details->wap_id,
-									  picture->is_ascii),
+									  options->is_ascii),
 						   (node->marks & HISTORY_IS_PICKED) != 0 ?
 						   ", picked" : "");
-	fate = is_replaced(tree, node) ? "replaced" :
+	status = is_replaced(tree, node) ? "replaced" :
 		was_main ? "rolled back" : "no ref";
 	if (node->left_main_ms != HISTORY_NEVER)
-		fate = lake_printf(arena, "%s %s", fate,
-						   later_time_text(arena, node, picture));
-	return (node->marks & HISTORY_IS_PICKED) == 0 ? fate :
-		lake_printf(arena, "%s, picked", fate);
+		status = lake_printf(arena, "%s %s", status,
+						   left_main_text(arena, node, options));
+	return (node->marks & HISTORY_IS_PICKED) == 0 ? status :
+		lake_printf(arena, "%s, picked", status);
 }
 
 static void
@@ -261,21 +270,21 @@ append_note(LakeBuffer *notes, const char *note)
 
 const char *
 history_notes_text(LakeArena *arena, const HistoryTree *tree,
-				   const HistoryNode *node, const HistoryPicture *picture)
+				   const HistoryNode *node, const HistoryPicture *options)
 {
 	const HistoryDetails *details = node->details;
-	const char *fate = (node->marks & HISTORY_IS_MAIN) != 0 ? NULL :
-		fate_text(arena, tree, node, picture);
+	const char *status = (node->marks & HISTORY_IS_MAIN) != 0 ? NULL :
+		status_text(arena, tree, node, options);
 	LakeBuffer	notes;
 
 	buffer_init(&notes, arena);
-	if (fate != NULL)
-		append_note(&notes, fate);
+	if (status != NULL)
+		append_note(&notes, status);
 	if (details->published_wap_id != NULL)
 		append_note(&notes,
 					lake_printf(arena, "published %s",
 								quote_name(arena, details->published_wap_id,
-										   picture->is_ascii)));
+										   options->is_ascii)));
 	else if (details->has_source)
 		append_note(&notes, lake_printf(arena, "pick of %lld",
 										(long long) details->source_id));
@@ -313,17 +322,17 @@ history_count_text(LakeArena *arena, char sign, int64_t count)
 
 const char *
 history_rest_text(LakeArena *arena, const HistoryTree *tree,
-				  const HistoryPicture *picture)
+				  const HistoryPicture *options)
 {
-	size_t		rest = tree->count - tree->shown;
+	size_t		omitted = tree->count - tree->shown;
 	size_t		count = 0;
 	const SnapshotRef **refs;
 
 	for (size_t i = tree->shown; i < tree->count; i++)
 		count += tree->nodes[i].ref_count;
 	if (count == 0)
-		return lake_printf(arena, "%zu older snapshot%s", rest,
-						   rest == 1 ? "" : "s");
+		return lake_printf(arena, "%zu older snapshot%s", omitted,
+						   omitted == 1 ? "" : "s");
 	refs = lake_alloc_array(arena, count, sizeof *refs);
 	count = 0;
 	for (size_t i = tree->shown; i < tree->count; i++)
@@ -331,8 +340,8 @@ history_rest_text(LakeArena *arena, const HistoryTree *tree,
 		for (size_t j = 0; j < tree->nodes[i].ref_count; j++)
 			refs[count++] = tree->nodes[i].refs[j];
 	}
-	return lake_printf(arena, "%zu older snapshot%s (%s)", rest,
-					   rest == 1 ? "" : "s",
+	return lake_printf(arena, "%zu older snapshot%s (%s)", omitted,
+					   omitted == 1 ? "" : "s",
 					   history_refs_text(arena, refs, count,
-										 picture->is_ascii));
+										 options->is_ascii));
 }

@@ -1,5 +1,9 @@
 /*
- * What pictures of a table's history say of a snapshot, in words.
+ * Text labels for the snapshots in a history graph.
+ *
+ * Results are UTF-8 strings that are constant or allocated in arena.  Names
+ * taken from metadata are truncated and escaped.  With is_ascii, all non-ASCII
+ * characters are escaped as well.
  */
 #ifndef LAKE_HISTORY_LABEL_H
 #define LAKE_HISTORY_LABEL_H
@@ -7,35 +11,39 @@
 #include "table/history.h"
 #include "table/history_tree.h"
 
+/* Returns a ref's name, quoted if needed and with "tag: " before a tag. */
 extern const char *history_ref_text(LakeArena *arena, const SnapshotRef *ref,
 									bool is_ascii);
 
-/* the first of a list, and how many there are more */
+/* Returns a comma-separated list of refs; a long one ends in "N more". */
 extern const char *history_refs_text(LakeArena *arena,
 									 const SnapshotRef *const *refs,
 									 size_t count, bool is_ascii);
 
-/* by whom it was made, "" if nobody says */
+/* Returns "user via job", or whichever of the two is known, or "". */
 extern const char *history_author_text(LakeArena *arena,
 									   const HistoryDetails *details,
 									   bool is_ascii);
 
-/* what has become of it, and what it repeats; "" for what goes without saying */
+/*
+ * Returns notes on the status and origin of a displayed snapshot, such as
+ * "rolled back" or "parent expired", or "" if none apply.
+ */
 extern const char *history_notes_text(LakeArena *arena,
 									  const HistoryTree *tree,
 									  const HistoryNode *node,
-									  const HistoryPicture *picture);
+									  const HistoryPicture *options);
 
-/* the operation's word, "?" for others than the format's */
+/* Returns the snapshot's operation, or "?" if it is absent or nonstandard. */
 extern const char *history_operation_text(const HistoryDetails *details);
 
-/* "+12", "-?" where it is not known, "" for 0 */
+/* Formats a count as "+12", as "+?" for COUNT_UNKNOWN, or as "" for zero. */
 extern const char *history_count_text(LakeArena *arena, char sign,
 									  int64_t count);
 
-/* of those that are not shown: how many, and their refs */
+/* Returns the number and refs of the snapshots that the limit omits. */
 extern const char *history_rest_text(LakeArena *arena,
 									 const HistoryTree *tree,
-									 const HistoryPicture *picture);
+									 const HistoryPicture *options);
 
 #endif							/* LAKE_HISTORY_LABEL_H */

@@ -1,11 +1,12 @@
 /*
- * A table's history as logs of version control print it: a line a snapshot, the
- * newest first, beside lanes that lead down to what each one follows.
+ * Rendering of a table's history as text, in the style of git log --graph.
  *
- * A snapshot follows one other at most, so lanes only ever join, to the left:
- * as soon as two of them lead to the same snapshot.  The leftmost is main's.  A
- * lane keeps its column as long as it lives, which makes each line's cost that
- * of the lanes that are open; there is a limit to those.
+ * Each snapshot takes one line, newest first.  Vertical lines, called lanes,
+ * connect snapshots to their parents; the leftmost lane is reserved for main.
+ * A snapshot has at most one parent, so lanes never split.  As soon as two
+ * lanes lead to the same snapshot, the right one joins the left.  A lane
+ * otherwise stays in its column, and limiting the number of lanes bounds the
+ * cost of each line.
  */
 #include <string.h>
 
@@ -18,35 +19,37 @@
 #include "table/history_lanes.h"
 #include "table/history_tree.h"
 
-/* snapshots for which none is left are shown beside them, without a line */
+/* If all lanes are in use, a snapshot is drawn unconnected to their right. */
 #define MAX_LANES	12
 
 /*
- * What fits into a terminal of 120 columns, with psql's margins.  Authors get
- * what is left, but no less than so many characters.
+ * Lines should fit a 120-column terminal, allowing for psql's margins.  The
+ * author gets the remaining width, but at least MIN_AUTHOR characters.
  */
 #define LINE_WIDTH	118
 #define MIN_AUTHOR	12
 
-/* the nodes are places in the tree; HISTORY_NONE: the lane is free */
+/* Lane state.  leads_to holds a node index, or HISTORY_NONE if free. */
 typedef struct Lanes
 {
 	size_t		leads_to[MAX_LANES];
-	int8_t	   *lane_of;		/* by place: which lane leads there; -1 none */
-	int			ended;			/* in the line before, -1: none; what stands
-								 * below it would look like its parent */
+	int8_t	   *lane_of;		/* for each node, its lane or -1 */
+	int			ended;			/* lane that ended on the previous line, or -1;
+								 * reusing it at once would suggest a parent
+								 * link */
 } Lanes;
 
-/* a line of the picture */
+/* One line of output. */
 typedef struct GraphLine
 {
-	size_t		place;			/* HISTORY_NONE: lanes alone; behind what is
-								 * shown: the last line, of the rest */
-	bool		is_apart;		/* no lane was left for the snapshot */
+	size_t		index;			/* node index; HISTORY_NONE for a join line;
+								 * tree->shown for the "older snapshots"
+								 * line */
+	bool		is_detached;		/* no lane was free for the snapshot */
 	char		lanes[2 * MAX_LANES + 2];
 } GraphLine;
 
-/* what the columns of the shown snapshots have in them */
+/* Widths of the output columns. */
 typedef struct Columns
 {
 	int			lanes;
@@ -58,7 +61,7 @@ typedef struct Columns
 
 /* ---- lanes ---- */
 
-/* the lanes as they run, cut behind the last one */
+/* Draws the open lanes into line, without trailing spaces. */
 static void
 draw_lanes(const Lanes *lanes, char *line)
 {
@@ -76,7 +79,7 @@ draw_lanes(const Lanes *lanes, char *line)
 	line[used] = '\0';
 }
 
-/* puts a mark into a line that may end before it */
+/* Sets one character of a line, padding the line if it is too short. */
 static void
 put_mark(char *line, int column, char mark)
 {
@@ -90,7 +93,7 @@ put_mark(char *line, int column, char mark)
 	line[column] = mark;
 }
 
-/* '*' what some ref leads to, 'o' staged, 'x' the rest */
+/* Returns '*' if a ref reaches the snapshot, 'o' if it is staged, else 'x'. */
 static char
 node_mark(const HistoryNode *node)
 {
@@ -102,23 +105,23 @@ node_mark(const HistoryNode *node)
 	return 'x';
 }
 
-/* the lane that a snapshot is on; MAX_LANES: there is none left */
+/* Returns the lane for a snapshot, or MAX_LANES if none is free. */
 static int
-find_lane(const Lanes *lanes, const HistoryTree *tree, size_t place)
+find_lane(const Lanes *lanes, const HistoryTree *tree, size_t index)
 {
 	int			lane = tree->main_head == HISTORY_NONE ? 0 : 1;
 
-	if ((tree->nodes[place].marks & HISTORY_IS_MAIN) != 0)
+	if ((tree->nodes[index].marks & HISTORY_IS_MAIN) != 0)
 		return 0;
-	if (lanes->lane_of[place] >= 0)
-		return lanes->lane_of[place];
+	if (lanes->lane_of[index] >= 0)
+		return lanes->lane_of[index];
 	while (lane < MAX_LANES &&
 		   (lanes->leads_to[lane] != HISTORY_NONE || lane == lanes->ended))
 		lane++;
 	return lane;
 }
 
-/* draws how the lane from goes over into another one to its left */
+/* Draws the line on which lane "from" joins lane "to" on its left. */
 static void
 draw_join(const Lanes *lanes, int from, int to, char *line)
 {
@@ -135,11 +138,11 @@ draw_join(const Lanes *lanes, int from, int to, char *line)
 }
 
 /*
- * Leads the lane of a snapshot on to its parent.  True: that took a line, since
- * another lane leads there, or will: main's head is on the first.
+ * Extends a snapshot's lane to its parent.  If the parent already has a lane
+ * (main's head always has lane 0), draws the join into line and returns true.
  */
 static bool
-lead_on(Lanes *lanes, const HistoryTree *tree, int lane, size_t parent,
+extend_lane(Lanes *lanes, const HistoryTree *tree, int lane, size_t parent,
 		char *line)
 {
 	int			other = parent == tree->main_head ? 0 : lanes->lane_of[parent];
@@ -156,7 +159,10 @@ lead_on(Lanes *lanes, const HistoryTree *tree, int lane, size_t parent,
 	return other >= 0;
 }
 
-/* draws all lines: two at most for each snapshot, and one for the rest */
+/*
+ * Fills lines[] and returns the number used: at most two for each displayed
+ * snapshot, and one for the omitted snapshots.
+ */
 static size_t
 draw_graph(LakeArena *arena, const HistoryTree *tree, GraphLine *lines)
 {
@@ -174,23 +180,23 @@ draw_graph(LakeArena *arena, const HistoryTree *tree, GraphLine *lines)
 		int			lane = find_lane(&lanes, tree, i);
 		GraphLine  *line = &lines[count++];
 
-		line->place = i;
+		line->index = i;
 		draw_lanes(&lanes, line->lanes);
 		put_mark(line->lanes, 2 * lane, node_mark(node));
 		lanes.ended = -1;
-		line->is_apart = lane == MAX_LANES;
-		if (line->is_apart)
+		line->is_detached = lane == MAX_LANES;
+		if (line->is_detached)
 			continue;
 		lanes.leads_to[lane] = HISTORY_NONE;
 		if (node->parent == HISTORY_NONE)
 			lanes.ended = lane;
-		else if (lead_on(&lanes, tree, lane, node->parent,
+		else if (extend_lane(&lanes, tree, lane, node->parent,
 						 lines[count].lanes))
-			lines[count++].place = HISTORY_NONE;
+			lines[count++].index = HISTORY_NONE;
 	}
 	if (tree->count > tree->shown)
 	{
-		lines[count].place = tree->shown;
+		lines[count].index = tree->shown;
 		draw_lanes(&lanes, lines[count].lanes);
 		for (char *c = lines[count++].lanes; *c != '\0'; c++)
 			*c = *c == '|' ? ':' : *c;
@@ -211,10 +217,10 @@ widen(int *width, const char *text)
 }
 
 static void
-measure(LakeArena *arena, const HistoryTree *tree, const GraphLine *lines,
-		size_t count, const HistoryPicture *picture, Columns *columns)
+measure_columns(LakeArena *arena, const HistoryTree *tree, const GraphLine *lines,
+		size_t count, const HistoryPicture *options, Columns *columns)
 {
-	LakeArena  *each = lake_arena_create(arena, "snapshot");
+	LakeArena  *scratch = lake_arena_create(arena, "snapshot");
 
 	memset(columns, 0, sizeof *columns);
 	for (size_t i = 0; i < count; i++)
@@ -223,28 +229,28 @@ measure(LakeArena *arena, const HistoryTree *tree, const GraphLine *lines,
 		const HistoryDetails *details;
 
 		widen(&columns->lanes, lines[i].lanes);
-		if (lines[i].place >= tree->shown)
+		if (lines[i].index >= tree->shown)
 			continue;
-		node = &tree->nodes[lines[i].place];
+		node = &tree->nodes[lines[i].index];
 		details = node->details;
 		widen(&columns->time,
-			  picture->time_text(each, node->info->timestamp_ms));
+			  options->time_text(scratch, node->info->timestamp_ms));
 		widen(&columns->operation, history_operation_text(details));
 		widen(&columns->added,
-			  history_count_text(each, '+', details->counts.rows_added));
+			  history_count_text(scratch, '+', details->counts.rows_added));
 		widen(&columns->removed,
-			  history_count_text(each, '-', details->counts.rows_removed));
-		lake_arena_reset(each);
+			  history_count_text(scratch, '-', details->counts.rows_removed));
+		lake_arena_reset(scratch);
 	}
-	lake_arena_destroy(each);
+	lake_arena_destroy(scratch);
 }
 
 /*
- * The text, or its start and its end where it has more characters than there is
- * room for: ids of jobs differ in their last digits.
+ * Shortens text to max_chars characters by cutting out the middle, because job
+ * ids tend to differ in their last digits.
  */
 static const char *
-shorten(LakeArena *arena, const char *text, size_t room)
+shorten(LakeArena *arena, const char *text, size_t max_chars)
 {
 	LakeBytes	bytes = {(const uint8_t *) text, strlen(text)};
 	size_t		count = 0;
@@ -253,28 +259,29 @@ shorten(LakeArena *arena, const char *text, size_t room)
 
 	for (const char *c = text; *c != '\0'; c++)
 		count += (*c & 0xc0) != 0x80;
-	if (count <= room)
+	if (count <= max_chars)
 		return text;
-	start = text_prefix(bytes, (room - 3) / 2);
-	end = text_prefix(bytes, count - (room - 3 - (room - 3) / 2));
+	start = text_prefix(bytes, (max_chars - 3) / 2);
+	end = text_prefix(bytes, count - (max_chars - 3 - (max_chars - 3) / 2));
 	return lake_printf(arena, "%.*s...%s", (int) start, text, text + end);
 }
 
+/* Emits the line for one snapshot. */
 static void
 put_snapshot(LakeArena *arena, const HistoryTree *tree, const GraphLine *line,
-			 const Columns *columns, const HistoryPicture *picture)
+			 const Columns *columns, const HistoryPicture *options)
 {
-	const HistoryNode *node = &tree->nodes[line->place];
+	const HistoryNode *node = &tree->nodes[line->index];
 	const HistoryDetails *details = node->details;
-	const char *notes = history_notes_text(arena, tree, node, picture);
+	const char *notes = history_notes_text(arena, tree, node, options);
 	const char *author = history_author_text(arena, details,
-											 picture->is_ascii);
+											 options->is_ascii);
 	LakeBuffer	out;
 
 	buffer_init(&out, arena);
 	buffer_printf(&out, "%-*s  %-*s  %-19lld  %-*s  %*s %*s  ",
 				  columns->lanes, line->lanes, columns->time,
-				  picture->time_text(arena, node->info->timestamp_ms),
+				  options->time_text(arena, node->info->timestamp_ms),
 				  (long long) node->info->id, columns->operation,
 				  history_operation_text(details), columns->added,
 				  history_count_text(arena, '+', details->counts.rows_added),
@@ -284,8 +291,8 @@ put_snapshot(LakeArena *arena, const HistoryTree *tree, const GraphLine *line,
 	if (node->ref_count > 0)
 		buffer_printf(&out, "(%s) ",
 					  history_refs_text(arena, node->refs, node->ref_count,
-										picture->is_ascii));
-	if (line->is_apart && node->parent != HISTORY_NONE)
+										options->is_ascii));
+	if (line->is_detached && node->parent != HISTORY_NONE)
 		buffer_printf(&out, "[follows %lld] ",
 					  (long long) node->info->parent_id);
 	if (notes[0] != '\0')
@@ -296,47 +303,47 @@ put_snapshot(LakeArena *arena, const HistoryTree *tree, const GraphLine *line,
 	while (out.data[out.len - 1] == ' ')
 		out.len--;
 	buffer_append_byte(&out, '\0');
-	picture->put_line(picture->arg, (const char *) out.data);
+	options->put_line(options->arg, (const char *) out.data);
 }
 
 static void
 draw_text(LakeArena *arena, const HistoryTree *tree,
-		  const HistoryPicture *picture)
+		  const HistoryPicture *options)
 {
 	GraphLine  *lines = lake_alloc_array(arena, tree->shown * 2 + 1,
 										 sizeof *lines);
 	size_t		count = draw_graph(arena, tree, lines);
-	LakeArena  *each = lake_arena_create(arena, "line");
+	LakeArena  *scratch = lake_arena_create(arena, "line");
 	Columns		columns;
 
-	measure(arena, tree, lines, count, picture, &columns);
+	measure_columns(arena, tree, lines, count, options, &columns);
 	for (size_t i = 0; i < count; i++)
 	{
 		lake_check_interrupts();
-		if (lines[i].place == tree->shown)
-			picture->put_line(picture->arg,
-							  lake_printf(each, "%-*s  %s", columns.lanes,
+		if (lines[i].index == tree->shown)
+			options->put_line(options->arg,
+							  lake_printf(scratch, "%-*s  %s", columns.lanes,
 										  lines[i].lanes,
-										  history_rest_text(each, tree,
-															picture)));
-		else if (lines[i].place == HISTORY_NONE)
-			picture->put_line(picture->arg, lines[i].lanes);
+										  history_rest_text(scratch, tree,
+															options)));
+		else if (lines[i].index == HISTORY_NONE)
+			options->put_line(options->arg, lines[i].lanes);
 		else
-			put_snapshot(each, tree, &lines[i], &columns, picture);
-		lake_arena_reset(each);
+			put_snapshot(scratch, tree, &lines[i], &columns, options);
+		lake_arena_reset(scratch);
 	}
-	lake_arena_destroy(each);
+	lake_arena_destroy(scratch);
 }
 
 void
 history_draw(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-			 const HistoryPicture *picture)
+			 const HistoryPicture *options)
 {
 	const HistoryTree *tree = history_tree_create(arena, table, store,
-												  picture->limit);
+												  options->limit);
 
-	if (picture->format == HISTORY_TEXT)
-		draw_text(arena, tree, picture);
+	if (options->format == HISTORY_TEXT)
+		draw_text(arena, tree, options);
 	else
-		history_draw_diagram(arena, tree, picture);
+		history_draw_diagram(arena, tree, options);
 }

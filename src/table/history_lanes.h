@@ -1,6 +1,5 @@
 /*
- * A table's history as logs of version control print it: a line a snapshot, the
- * newest first, beside lanes that lead down to what each one follows.
+ * Entry point for rendering a table's history graph.
  */
 #ifndef LAKE_HISTORY_LANES_H
 #define LAKE_HISTORY_LANES_H
@@ -10,10 +9,14 @@
 #include "table/history_tree.h"
 
 /*
- * What metadata calls its refs and writers is escaped: whatever it is, it
- * neither ends a line nor a label, nor moves a terminal's cursor.
+ * Renders the table's history in options->format and passes each line to
+ * options->put_line.  Allocates in arena, and throws CORRUPT for malformed
+ * metadata.
+ *
+ * Names of refs and writers are escaped, so that they cannot terminate a line
+ * or a label, or send control sequences to a terminal.
  */
 extern void history_draw(LakeArena *arena, const LakeTable *table,
-						 ObjectStore *store, const HistoryPicture *picture);
+						 ObjectStore *store, const HistoryPicture *options);
 
 #endif							/* LAKE_HISTORY_LANES_H */

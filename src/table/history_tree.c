@@ -1,15 +1,14 @@
 /*
- * A table's snapshots as a tree, the newest first: which follows which, where
- * refs lead, and what has become of those that no ref leads to.
+ * The tree of a table's snapshots, annotated for display in a history graph.
  *
- * Metadata is what anybody may have written: clocks go back, parents have
- * expired or go in a circle.  A snapshot counts as no older than its parent, so
- * that the order by time never has a parent before its child.  Every step is
- * linear but for sorting; what takes long to read, the summaries, is read of the
- * snapshots that are shown.
+ * Metadata is untrusted: timestamps can decrease, parents can have expired,
+ * and parent links can form a cycle.  We treat a snapshot as no older than its
+ * parent, so that sorting newest first never puts a parent before its child.
+ * The work is O(n log n), and summary details are kept only for the snapshots
+ * that will be displayed.
  *
- * Iceberg spec, "Snapshots" and "Snapshot References"; reference, "Snapshot
- * summary".
+ * Iceberg spec, "Snapshots", "Snapshot References" and "Optional Snapshot
+ * Summary Fields".
  */
 #include <string.h>
 
@@ -21,23 +20,26 @@
 #include <errno.h>
 #include <stdlib.h>
 
-/* a snapshot of the index, while the order is made */
+/* Per-snapshot working state for sorting. */
 typedef struct Lineage
 {
 	const SnapshotInfo *info;
-	size_t		parent;			/* place in the index, or HISTORY_NONE */
-	size_t		root;			/* the oldest that is left of what it follows */
-	size_t		depth;			/* from there; 0: unknown */
+	size_t		parent;			/* position in the index, or HISTORY_NONE */
+	size_t		root;			/* position of the oldest retained ancestor */
+	size_t		depth;			/* 1 for a root; 0 if not computed yet */
 	bool		is_circular;
-	int64_t		time_ms;		/* its own, or that of what it follows */
+	int64_t		time_ms;		/* latest timestamp of it and its ancestors */
 } Lineage;
 
-/* of a snapshot that is being looked at: to meet it again is a circle */
+/* Depth of a snapshot on the current path; reaching one indicates a cycle. */
 #define DEPTH_PENDING	SIZE_MAX
 
-/* ---- the order ---- */
+/* ---- sorting ---- */
 
-/* path: room for all places; the oldest of a chain is known first */
+/*
+ * Computes root, depth and time_ms for start and its unvisited ancestors, and
+ * breaks any cycle.  path is workspace with one element per snapshot.
+ */
 static void
 trace_lineage(Lineage *lineages, size_t start, size_t *path)
 {
@@ -74,6 +76,7 @@ trace_lineage(Lineage *lineages, size_t start, size_t *path)
 	}
 }
 
+/* Orders snapshots newest first, and children before their parents. */
 static int
 compare_lineages(const void *a, const void *b)
 {
@@ -91,14 +94,14 @@ compare_lineages(const void *a, const void *b)
 		(left->info->id > right->info->id);
 }
 
-/* places of the index's snapshots among the nodes, which are made */
+/* Creates the sorted nodes.  Returns the node index for each index entry. */
 static size_t *
 make_nodes(LakeArena *arena, const SnapshotIndex *index,
 		   HistoryTree *tree)
 {
 	size_t		count = index->count;
 	Lineage    *lineages = lake_alloc_array(arena, count, sizeof *lineages);
-	size_t	   *places = lake_alloc_array(arena, count, sizeof *places);
+	size_t	   *map = lake_alloc_array(arena, count, sizeof *map);
 	HistoryNode *nodes = lake_alloc_array(arena, count, sizeof *nodes);
 
 	for (size_t i = 0; i < count; i++)
@@ -114,45 +117,46 @@ make_nodes(LakeArena *arena, const SnapshotIndex *index,
 	for (size_t i = 0; i < count; i++)
 	{
 		lake_check_interrupts();
-		trace_lineage(lineages, i, places);
+		trace_lineage(lineages, i, map);
 	}
 	if (count > 0)
 		qsort(lineages, count, sizeof *lineages, compare_lineages);
 	for (size_t i = 0; i < count; i++)
-		places[lineages[i].info - index->snapshots] = i;
+		map[lineages[i].info - index->snapshots] = i;
 	for (size_t i = 0; i < count; i++)
 	{
 		nodes[i].info = lineages[i].info;
 		nodes[i].parent = lineages[i].parent == HISTORY_NONE ? HISTORY_NONE :
-			places[lineages[i].parent];
-		nodes[i].root = places[lineages[i].root];
+			map[lineages[i].parent];
+		nodes[i].root = map[lineages[i].root];
 		nodes[i].marks = lineages[i].is_circular ? HISTORY_IS_CIRCULAR : 0;
 		nodes[i].left_main_ms = HISTORY_NEVER;
 	}
 	lake_free(arena, lineages);
 	tree->count = count;
 	tree->nodes = nodes;
-	return places;
+	return map;
 }
 
-/* ---- what has become of them ---- */
+/* ---- reachability and refs ---- */
 
-typedef struct Places
+/* Maps snapshot ids to positions in HistoryTree.nodes. */
+typedef struct NodeMap
 {
 	const SnapshotIndex *index;
-	const size_t *places;
-} Places;
+	const size_t *positions;
+} NodeMap;
 
 static size_t
-find_place(const Places *places, int64_t id)
+find_node(const NodeMap *map, int64_t id)
 {
-	const SnapshotInfo *info = snapshot_index_find(places->index, id);
+	const SnapshotInfo *info = snapshot_index_find(map->index, id);
 
 	return info == NULL ? HISTORY_NONE :
-		places->places[info - places->index->snapshots];
+		map->positions[info - map->index->snapshots];
 }
 
-/* a snapshot and all that it follows; those behind a marked one are marked */
+/* Marks a snapshot and its ancestors, stopping at one already marked. */
 static void
 mark_lineage(HistoryNode *nodes, size_t at, unsigned mark)
 {
@@ -164,19 +168,20 @@ mark_lineage(HistoryNode *nodes, size_t at, unsigned mark)
 }
 
 /*
- * What main had once, by the log: some of it is rolled back.  The time is that
- * of the entry which took its place.
+ * Marks the snapshots that have been on main according to the snapshot log,
+ * including any rolled back since.  left_main_ms is taken from the next log
+ * entry.
  */
 static void
-mark_past(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-		  const Places *places, HistoryTree *tree)
+mark_main_history(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+		  const NodeMap *map, HistoryTree *tree)
 {
 	size_t		count;
 	const SnapshotLogEntry *log = table_timeline(arena, table, store, &count);
 
 	for (size_t i = 0; i < count; i++)
 	{
-		size_t		at = find_place(places, log[i].snapshot_id);
+		size_t		at = find_node(map, log[i].snapshot_id);
 
 		if (at == HISTORY_NONE)
 			continue;
@@ -184,7 +189,7 @@ mark_past(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 		if (i + 1 < count)
 			tree->nodes[at].left_main_ms = log[i + 1].timestamp_ms;
 	}
-	/* only the last one of a chain was left; others were followed */
+	/* A snapshot that was succeeded by its child did not leave main then. */
 	for (size_t i = 0; i < tree->count; i++)
 	{
 		const HistoryNode *node = &tree->nodes[i];
@@ -195,11 +200,11 @@ mark_past(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 	}
 }
 
-typedef struct PlacedRef
+typedef struct NodeRef
 {
 	const SnapshotRef *ref;
-	size_t		place;
-} PlacedRef;
+	size_t		position;
+} NodeRef;
 
 static bool
 is_main(const SnapshotRef *ref)
@@ -207,15 +212,15 @@ is_main(const SnapshotRef *ref)
 	return strcmp(ref->name, "main") == 0;
 }
 
-/* by snapshot; main, then branches, then tags, by name */
+/* Orders refs by node, then as main, branches and tags, then by name. */
 static int
 compare_refs(const void *a, const void *b)
 {
-	const PlacedRef *left = a;
-	const PlacedRef *right = b;
+	const NodeRef *left = a;
+	const NodeRef *right = b;
 
-	if (left->place != right->place)
-		return left->place > right->place ? 1 : -1;
+	if (left->position != right->position)
+		return left->position > right->position ? 1 : -1;
 	if (is_main(left->ref) != is_main(right->ref))
 		return is_main(left->ref) ? -1 : 1;
 	if (left->ref->is_tag != right->ref->is_tag)
@@ -223,43 +228,44 @@ compare_refs(const void *a, const void *b)
 	return strcmp(left->ref->name, right->ref->name);
 }
 
+/* Attaches each ref to its node and marks the snapshots it reaches. */
 static void
-place_refs(LakeArena *arena, const LakeTable *table, const Places *places,
+attach_refs(LakeArena *arena, const LakeTable *table, const NodeMap *map,
 		   HistoryTree *tree)
 {
 	size_t		count;
 	const SnapshotRef *refs = table->format->history->refs(arena, table, &count);
-	PlacedRef  *placed = lake_alloc_array(arena, count, sizeof *placed);
+	NodeRef  *node_refs = lake_alloc_array(arena, count, sizeof *node_refs);
 	const SnapshotRef **sorted = lake_alloc_array(arena, count, sizeof *sorted);
 
 	for (size_t i = 0; i < count; i++)
 	{
-		placed[i].ref = &refs[i];
-		placed[i].place = find_place(places, refs[i].snapshot_id);
+		node_refs[i].ref = &refs[i];
+		node_refs[i].position = find_node(map, refs[i].snapshot_id);
 		if (is_main(&refs[i]))
-			tree->main_head = placed[i].place;
-		mark_lineage(tree->nodes, placed[i].place,
+			tree->main_head = node_refs[i].position;
+		mark_lineage(tree->nodes, node_refs[i].position,
 					 is_main(&refs[i]) ? HISTORY_IS_MAIN : HISTORY_IS_REFERENCED);
 	}
 	if (count > 0)
-		qsort(placed, count, sizeof *placed, compare_refs);
+		qsort(node_refs, count, sizeof *node_refs, compare_refs);
 	for (size_t i = 0; i < count; i++)
 	{
 		HistoryNode *node;
 
-		sorted[i] = placed[i].ref;
-		if (placed[i].place == HISTORY_NONE)
+		sorted[i] = node_refs[i].ref;
+		if (node_refs[i].position == HISTORY_NONE)
 			continue;
-		node = &tree->nodes[placed[i].place];
+		node = &tree->nodes[node_refs[i].position];
 		if (node->ref_count++ == 0)
 			node->refs = &sorted[i];
 	}
-	lake_free(arena, placed);
+	lake_free(arena, node_refs);
 }
 
 /* ---- summaries ---- */
 
-/* a count, of which there are no negative ones; COUNT_UNKNOWN: it is none */
+/* Parses a non-negative count; returns COUNT_UNKNOWN if it is invalid. */
 static int64_t
 read_count(const char *text)
 {
@@ -273,7 +279,7 @@ read_count(const char *text)
 	return errno == 0 && *end == '\0' ? count : COUNT_UNKNOWN;
 }
 
-/* what summaries count, and how it adds up */
+/* A summary key, and the sign with which it contributes to each total. */
 typedef struct Counter
 {
 	const char *key;
@@ -290,12 +296,12 @@ static const Counter counters[] = {
 	{"removed-delete-files", 0, 1, 0, 0},
 	{"added-records", 0, 0, 1, 0},
 	{"deleted-records", 0, 0, 0, 1},
-	/* a vector replaces the older one of its file, and goes with that */
+	/* A deletion vector includes the one it replaces, so use the net count. */
 	{"added-position-deletes", 0, 0, 0, 1},
 	{"removed-position-deletes", 0, 0, 0, -1},
-	/* each key may have deleted any number of rows */
+	/* Each equality delete can remove any number of rows. */
 	{"added-equality-deletes", 0, 0, 0, 0},
-	/* no change, but there whatever has changed: who counts at all writes it */
+	/* These only show that the writer records counts, so absent means zero. */
 	{"changed-partition-count", 0, 0, 0, 0},
 	{"total-records", 0, 0, 0, 0}
 };
@@ -311,7 +317,7 @@ find_counter(const char *key)
 	return NULL;
 }
 
-/* a number that is not known makes the total so */
+/* Adds or subtracts count.  An unknown input or overflow yields unknown. */
 static void
 add_count(int64_t *total, int64_t count, int factor)
 {
@@ -352,7 +358,7 @@ snapshot_count_changes(const SnapshotInfo *info,
 	if (!has_counts)
 		*counts = (ChangeCounts) {COUNT_UNKNOWN, COUNT_UNKNOWN,
 										 COUNT_UNKNOWN, COUNT_UNKNOWN};
-	/* files alone, by its definition */
+	/* By definition, a "replace" operation changes files but not rows. */
 	if (is_replace)
 		counts->rows_added = counts->rows_removed = 0;
 	else if (has_equality_deletes)
@@ -361,7 +367,7 @@ snapshot_count_changes(const SnapshotInfo *info,
 		counts->rows_removed = 0;
 }
 
-/* NULL: the summary does not say it */
+/* Returns a summary value, or NULL if it is absent or empty. */
 static const char *
 find_summary(const SnapshotInfo *info, const char *key)
 {
@@ -370,12 +376,12 @@ find_summary(const SnapshotInfo *info, const char *key)
 	return value == NULL || value[0] == '\0' ? NULL : value;
 }
 
-/* who made it, by the keys that engines write; the first that is there */
+/* Summary keys that identify the writer, in order of preference. */
 static const char *const user_keys[] = {"lakefdw.user", "trino_user"};
 
 static const struct
 {
-	const char *engine;			/* NULL: the value says enough */
+	const char *engine;			/* prefix for the value, or NULL */
 	const char *key;
 }			job_keys[] = {
 	{NULL, "lakefdw.application-name"},
@@ -386,9 +392,9 @@ static const struct
 	{NULL, "app-id"}
 };
 
-/* more than a label shows, since a summary may have any size */
+/* Copies at most HISTORY_MAX_TEXT bytes of text, which may be NULL. */
 static const char *
-copy_start(LakeArena *arena, const char *text)
+copy_truncated(LakeArena *arena, const char *text)
 {
 	return text == NULL ? NULL :
 		lake_strndup(arena, text, strnlen(text, HISTORY_MAX_TEXT));
@@ -413,64 +419,66 @@ find_job(LakeArena *arena, const SnapshotInfo *info)
 		const char *job = find_summary(info, job_keys[i].key);
 
 		if (job != NULL)
-			return job_keys[i].engine == NULL ? copy_start(arena, job) :
+			return job_keys[i].engine == NULL ? copy_truncated(arena, job) :
 				lake_printf(arena, "%s %.*s", job_keys[i].engine,
 							HISTORY_MAX_TEXT, job);
 	}
 	return NULL;
 }
 
+/* Extracts a summary's details, and marks the source of a cherry-pick. */
 static const HistoryDetails *
 read_details(LakeArena *arena, const SnapshotInfo *info,
-			 const Places *places, HistoryTree *tree)
+			 const NodeMap *map, HistoryTree *tree)
 {
 	HistoryDetails *details = lake_alloc(arena, sizeof *details);
 	const char *source = find_summary(info, "source-snapshot-id");
 	LakeBytes	digits = {(const uint8_t *) source,
 	source == NULL ? 0 : strlen(source)};
 
-	details->operation = copy_start(arena, info->operation);
+	details->operation = copy_truncated(arena, info->operation);
 	snapshot_count_changes(info, &details->counts);
-	details->user = copy_start(arena, find_user(info));
-	details->job = copy_start(arena, find_job(arena, info));
-	details->wap_id = copy_start(arena, find_summary(info, "wap.id"));
+	details->user = copy_truncated(arena, find_user(info));
+	details->job = copy_truncated(arena, find_job(arena, info));
+	details->wap_id = copy_truncated(arena, find_summary(info, "wap.id"));
 	details->published_wap_id =
-		copy_start(arena, find_summary(info, "published-wap-id"));
+		copy_truncated(arena, find_summary(info, "published-wap-id"));
 	details->has_source = snapshot_parse_id(digits, &details->source_id);
 	if (details->has_source)
 	{
-		size_t		place = find_place(places, details->source_id);
+		size_t		position = find_node(map, details->source_id);
 
-		if (place != HISTORY_NONE)
-			tree->nodes[place].marks |= HISTORY_IS_PICKED;
+		if (position != HISTORY_NONE)
+			tree->nodes[position].marks |= HISTORY_IS_PICKED;
 	}
 	return details;
 }
 
+/* Sets the details of the nodes that will be displayed. */
 static void
-read_shown(LakeArena *arena, SnapshotIterator *walk, const Places *places,
+read_shown(LakeArena *arena, SnapshotIterator *iterator, const NodeMap *map,
 		   HistoryTree *tree)
 {
-	LakeArena  *each = lake_arena_create(arena, "snapshot");
+	LakeArena  *scratch = lake_arena_create(arena, "snapshot");
 	size_t		left = tree->shown;
 
 	while (left > 0)
 	{
-		const SnapshotInfo *info = snapshot_iterator_next(walk, each);
-		size_t		place;
+		const SnapshotInfo *info = snapshot_iterator_next(iterator, scratch);
+		size_t		position;
 
 		if (info == NULL)
 			break;
-		place = find_place(places, info->id);
-		if (place < tree->shown)
+		position = find_node(map, info->id);
+		if (position < tree->shown)
 		{
-			tree->nodes[place].details = read_details(arena, info, places,
+			tree->nodes[position].details = read_details(arena, info, map,
 													  tree);
 			left--;
 		}
-		lake_arena_reset(each);
+		lake_arena_reset(scratch);
 	}
-	lake_arena_destroy(each);
+	lake_arena_destroy(scratch);
 }
 
 const HistoryTree *
@@ -478,13 +486,13 @@ history_tree_create(LakeArena *arena, const LakeTable *table, ObjectStore *store
 					size_t limit)
 {
 	HistoryTree *tree = lake_alloc(arena, sizeof *tree);
-	Places		places = {.index = table_snapshot_index(arena, table, store)};
+	NodeMap		map = {.index = table_snapshot_index(arena, table, store)};
 
-	places.places = make_nodes(arena, places.index, tree);
+	map.positions = make_nodes(arena, map.index, tree);
 	tree->shown = limit < tree->count ? limit : tree->count;
 	tree->main_head = HISTORY_NONE;
-	place_refs(arena, table, &places, tree);
-	mark_past(arena, table, store, &places, tree);
-	read_shown(arena, table_snapshots(arena, table, store), &places, tree);
+	attach_refs(arena, table, &map, tree);
+	mark_main_history(arena, table, store, &map, tree);
+	read_shown(arena, table_snapshots(arena, table, store), &map, tree);
 	return tree;
 }

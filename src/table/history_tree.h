@@ -1,6 +1,5 @@
 /*
- * A table's snapshots as a tree, the newest first: which follows which, where
- * refs lead, and what has become of those that no ref leads to.
+ * The tree of a table's snapshots, annotated for display in a history graph.
  */
 #ifndef LAKE_HISTORY_TREE_H
 #define LAKE_HISTORY_TREE_H
@@ -12,94 +11,106 @@
 #define COUNT_UNKNOWN INT64_MIN
 
 /*
- * What a snapshot has changed, by its summary; COUNT_UNKNOWN: it does not say.
- * Rows of files that were written anew count on both sides; a compaction
- * changes none.  Equality deletes do not tell how many rows they remove.
+ * The changes that a snapshot's summary reports; COUNT_UNKNOWN where it has no
+ * figure.  Rows of rewritten files count as both added and removed, except in
+ * a compaction, which changes no rows.  With equality deletes, the number of
+ * removed rows is unknown.
  */
 typedef struct ChangeCounts
 {
-	int64_t		files_added;	/* delete files too */
+	int64_t		files_added;	/* includes delete files */
 	int64_t		files_removed;
 	int64_t		rows_added;
 	int64_t		rows_removed;
 } ChangeCounts;
 
+/*
+ * Fills *counts from the snapshot's summary.  Never throws; a malformed value
+ * yields COUNT_UNKNOWN.  Iceberg spec, "Optional Snapshot Summary Fields".
+ */
 extern void snapshot_count_changes(const SnapshotInfo *info,
 								  ChangeCounts *counts);
 
 typedef enum HistoryFormat
 {
-	HISTORY_TEXT,				/* as logs of version control have it */
+	HISTORY_TEXT,				/* in the style of git log --graph */
 	HISTORY_MERMAID,
 	HISTORY_DOT					/* Graphviz */
 } HistoryFormat;
 
+/* How to render a history graph, and where to send the output. */
 typedef struct HistoryPicture
 {
 	HistoryFormat format;
-	size_t		limit;			/* snapshots that are shown, the newest ones */
-	bool		is_ascii;		/* other characters are escaped */
+	size_t		limit;			/* show only this many of the newest
+								 * snapshots */
+	bool		is_ascii;		/* escape non-ASCII characters? */
 
-	/* a time in arena, as the user reads it; any number must do */
+	/* Formats a Unix time for display, in arena.  Must accept any value. */
 	const char *(*time_text) (LakeArena *arena, int64_t milliseconds);
 
-	/* gets the lines in order, in UTF-8 and without their ends */
+	/* Receives each line in order, in UTF-8 and without a newline. */
 	void		(*put_line) (void *arg, const char *line);
 	void	   *arg;
 } HistoryPicture;
 
+/* Values for an absent node index and an absent time. */
 #define HISTORY_NONE	SIZE_MAX
 #define HISTORY_NEVER	INT64_MIN
 
-/* bytes that are kept of each text of a summary: more than anybody is shown */
+/* Bytes retained of each summary value; more than any label displays. */
 #define HISTORY_MAX_TEXT	400
 
-/* marks of a snapshot */
-#define HISTORY_IS_MAIN			0x01	/* main's head, or what that follows */
-#define HISTORY_IS_REFERENCED	0x02	/* the same of another branch or a tag */
-#define HISTORY_WAS_MAIN		0x04	/* it has been so, by the log */
-#define HISTORY_IS_PICKED		0x08	/* one that is shown repeats it */
-#define HISTORY_IS_CIRCULAR		0x10	/* it follows one that follows it */
+/* Bits in HistoryNode.marks. */
+#define HISTORY_IS_MAIN			0x01	/* main's head or one of its
+										 * ancestors */
+#define HISTORY_IS_REFERENCED	0x02	/* reachable from another ref */
+#define HISTORY_WAS_MAIN		0x04	/* on main at some time, per the log */
+#define HISTORY_IS_PICKED		0x08	/* source of a displayed cherry-pick */
+#define HISTORY_IS_CIRCULAR		0x10	/* parent link cut to break a cycle */
 
-/* what the summary says; texts may be NULL */
+/* Values extracted from a snapshot's summary.  Any string may be NULL. */
 typedef struct HistoryDetails
 {
 	const char *operation;
 	ChangeCounts counts;
 	const char *user;
-	const char *job;			/* application, engine or its job */
+	const char *job;			/* application name, engine or job id */
 	const char *wap_id;
 	const char *published_wap_id;
-	bool		has_source;		/* it repeats another one (cherry-pick) */
+	bool		has_source;		/* is it a cherry-pick of source_id? */
 	int64_t		source_id;
 } HistoryDetails;
 
 typedef struct HistoryNode
 {
 	const SnapshotInfo *info;	/* without its summary */
-	size_t		parent;			/* place, always a later one, or HISTORY_NONE */
-	size_t		root;			/* where following the parents ends */
+	size_t		parent;			/* index of a later node, or HISTORY_NONE */
+	size_t		root;			/* index of the oldest retained ancestor */
 	unsigned	marks;
 
 	/*
-	 * When main went on without it, of the last one that it had of a line;
-	 * else HISTORY_NEVER.
+	 * For a former head of main, the time at which main moved to a snapshot
+	 * that does not descend from it.  Otherwise HISTORY_NEVER.
 	 */
 	int64_t		left_main_ms;
 	size_t		ref_count;
-	const SnapshotRef *const *refs;	/* main, branches, tags */
-	const HistoryDetails *details;	/* of those that are shown */
+	const SnapshotRef *const *refs;	/* main, then branches, then tags */
+	const HistoryDetails *details;	/* NULL unless displayed */
 } HistoryNode;
 
 typedef struct HistoryTree
 {
 	size_t		count;
-	size_t		shown;			/* how many of them, from the first */
-	size_t		main_head;		/* HISTORY_NONE: main has no snapshot */
-	HistoryNode *nodes;			/* the newest first, none after its parent */
+	size_t		shown;			/* number of leading nodes to display */
+	size_t		main_head;		/* node index, or HISTORY_NONE */
+	HistoryNode *nodes;			/* newest first; children precede parents */
 } HistoryTree;
 
-/* limit: how many will be shown at most; in arena */
+/*
+ * Builds the tree of all retained snapshots in arena, with details for at most
+ * limit of the newest ones.  Throws CORRUPT for malformed metadata.
+ */
 extern const HistoryTree *history_tree_create(LakeArena *arena,
 											  const LakeTable *table,
 											  ObjectStore *store, size_t limit);

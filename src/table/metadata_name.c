@@ -6,7 +6,7 @@
 #include "io/backend.h"
 #include "table/metadata_name.h"
 
-/* longer digit strings are no version */
+/* A longer version number could overflow int64_t. */
 #define MAX_VERSION_DIGITS 18
 
 const char *const metadata_suffixes[METADATA_SUFFIX_COUNT] = {
@@ -38,8 +38,9 @@ name_has_suffix(const char *name, const char *suffix)
 }
 
 /*
- * Iceberg's HadoopCatalog writes a version under a name of that kind before it
- * names it; some of them begin with eight digits.
+ * Does the name start with a UUID?  Iceberg's HadoopCatalog uses such names
+ * for temporary metadata files, and one that begins with eight decimal digits
+ * would otherwise look like a numbered version.
  */
 static bool
 is_uuid(const char *name)

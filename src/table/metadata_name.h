@@ -6,20 +6,21 @@
 
 #include "io/backend.h"
 
-/* what can follow v<N>, in the order in which readers look for them */
+/* Suffixes that can follow v<N>, in the order in which readers try them. */
 #define METADATA_SUFFIX_COUNT 3
 
 extern const char *const metadata_suffixes[METADATA_SUFFIX_COUNT];
 
 typedef struct MetadataName
 {
-	bool		is_versioned;	/* v<N>, else <N>-<anything> */
+	bool		is_versioned;	/* true for v<N>, false for <N>-<anything> */
 	int64_t		number;
 } MetadataName;
 
 /*
- * v3.metadata.json, 00003-uuid.metadata.json, gzip in both spellings; false: not
- * the name of a version
+ * Parse a name such as v3.metadata.json or 00003-<uuid>.metadata.json, or
+ * either gzip variant.  Returns false if it is not the name of a version.
+ * Iceberg spec, "File System Tables" and "Metastore Tables".
  */
 extern bool metadata_name_parse(const char *name, MetadataName *result);
 
@@ -31,8 +32,8 @@ extern bool metadata_name_parse(const char *name, MetadataName *result);
 extern const char *metadata_name_prefix(const char *name, MetadataName *result);
 
 /*
- * Parse the version number at the start of text.  *length receives its number of
- * digits, or 0 if there are none or too many.
+ * Parse the version number at the start of text.  *length receives its number
+ * of digits, or 0 if there are none or too many.
  */
 extern int64_t parse_version_digits(const char *text, size_t *length);
 

@@ -50,12 +50,12 @@ check_unique(const NameMapping *mapping)
 	for (int i = 1; i < mapping->count; i++)
 		if (strcmp(mapping->names[i - 1].name, mapping->names[i].name) == 0)
 			lake_throw(LAKE_ERROR_CORRUPT,
-					   "name mapping has the name \"%s\" twice",
+					   "name mapping contains name \"%s\" twice",
 					   mapping->names[i].name);
 }
 
 /*
- * Parses one level and its children; a NULL array gives an empty level.
+ * Parses one level and its children; a NULL array yields an empty level.
  * JSON_MAX_DEPTH bounds the recursion.
  */
 static NameMapping *

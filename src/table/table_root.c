@@ -9,7 +9,7 @@
 #include "table/metadata_name.h"
 #include "table/table_root.h"
 
-/* enough for a table in a nested namespace of a warehouse */
+/* Deep enough to find a table in a nested namespace of a warehouse. */
 #define MAX_DEPTH		4
 
 const OtherFormat other_formats[OTHER_FORMATS] = {
@@ -107,7 +107,7 @@ search_below(const RootSearch *search, const char *directory, int depth)
 		const char *name = entries[i].name;
 		const char *child;
 
-		/* skip partitions, and the internals of other formats */
+		/* Skip partitions and the hidden directories of other formats. */
 		if (!entries[i].is_directory || entries[i].is_link ||
 			strchr(name, '=') != NULL || name[0] == '.')
 			continue;

@@ -1,8 +1,8 @@
 /*
  * Recognizing tables by their directory layout.
  *
- * This does not go through TableFormat, because tables must be protected even if
- * we cannot read their format.
+ * This does not go through TableFormat, because tables must be protected even
+ * if we cannot read their format.
  */
 #ifndef LAKE_TABLE_ROOT_H
 #define LAKE_TABLE_ROOT_H
@@ -19,25 +19,30 @@ typedef struct OtherFormat
 #define OTHER_FORMATS 2
 extern const OtherFormat other_formats[OTHER_FORMATS];
 
-/* the root directory of a table */
+/* The root directory of a table. */
 typedef struct TableRoot
 {
-	const char *path;			/* canonical */
+	const char *path;			/* canonical path */
 	const char *format;			/* "Iceberg", "Delta" or "Hudi" */
 } TableRoot;
 
 /*
- * Look for a table rooted at or above a directory, as far up as the store's rules
- * allow, or a few levels below it.  All paths are canonical (see
- * lake_store_canonical).  The Iceberg table whose root is own_root or whose
- * metadata is in own_metadata is ignored; both may be NULL.  Return NULL if there
- * is none; the result is allocated in arena.  Throw DENIED and IO.
+ * Look for a table rooted at or above a directory, as far up as the store's
+ * rules allow.  All paths are canonical (see lake_store_canonical).  The
+ * Iceberg table whose root is own_root or whose metadata is in own_metadata is
+ * ignored; both may be NULL.  Returns the root in arena, or NULL if there is
+ * none.  Throws DENIED and IO.
  */
 extern const TableRoot *table_root_above(LakeArena *arena, ObjectStore *store,
 										 const char *directory,
 										 const char *own_root,
 										 const char *own_metadata);
 
+/*
+ * Look for a table rooted up to four levels below a directory, skipping
+ * symbolic links and hidden or partition directories.  See table_root_above()
+ * for the arguments, result and errors.
+ */
 extern const TableRoot *table_root_below(LakeArena *arena, ObjectStore *store,
 										 const char *directory,
 										 const char *own_root,

@@ -33,12 +33,12 @@ typedef struct DeleteFile
 typedef struct ScanTask
 {
 	const char *path;			/* as recorded in the manifest */
-	int64_t		record_count;	/* -1 unknown */
+	int64_t		record_count;	/* -1 if unknown */
 	int64_t		size;			/* file size in bytes */
 	const LakePartitionSpec *spec;
 	const LakeValue *partition; /* spec->field_count values */
 	int64_t		sequence_number;	/* data sequence number */
-	int64_t		first_row_id;	/* -1: none (no row lineage) */
+	int64_t		first_row_id;	/* -1 without row lineage */
 	int			delete_count;
 	const DeleteFile *const *deletes;
 } ScanTask;

@@ -8,9 +8,9 @@
 #include "types/vector.h"
 
 /*
- * Returns the field's write-default as a vector of one row, allocated in arena,
- * or NULL if the field has none.  Throws CORRUPT if the default is not a value
- * of the field's type.
+ * Returns the field's write-default as a vector of one row, allocated in
+ * arena, or NULL if the field has none.  Throws CORRUPT if the default is not
+ * a value of the field's type.
  *
  * Iceberg spec, "Default values" and "JSON single-value serialization".
  */
