@@ -78,7 +78,7 @@ foreach my $encoding ('SQL_ASCII', 'WIN1252')
 		DROP FOREIGN TABLE t;
 		SELECT lake.drop_table('hosted', 'n.t', purge => true);});
 	like(answer($name, 'SET lakefdw.deletion_delay = 0; SELECT lake.process_deletions()'),
-		qr/WARNING:  row with ctid \(0,1\) stays.*WARNING:  row with ctid \(0,2\) stays/s,
+		qr/WARNING:  row with ctid \(0,1\) remains.*WARNING:  row with ctid \(0,2\) remains/s,
 		"$encoding: unconvertible queue rows are reported");
 	is(answer($name, 'SELECT count(*) FROM lake.deletion_queue'), '2',
 		"$encoding: the other rows are processed");

@@ -1,8 +1,8 @@
 /*
- * Files that no version of a table needs any more, until they may go.
+ * Access to lake.deletion_queue, which lists files awaiting deletion.
  *
- * Whatever makes files superfluous queues them in its own transaction: if that
- * rolls back, nothing has happened.  deletion_run.c deletes the files later.
+ * The transaction that removes the last reference to a file also queues it, so
+ * a rollback undoes both.  deletion_run.c deletes the files later.
  */
 #include "postgres.h"
 
@@ -49,12 +49,12 @@ struct DeletionQueue
 	CatalogIndexState indexes;
 	ObjectStore *store;
 	const TableDirectories *directories;
-	MemoryContext scratch;		/* of one file */
+	MemoryContext scratch;		/* reset after each file */
 	Datum		values[QUEUE_COLUMNS];
 	bool		nulls[QUEUE_COLUMNS];
 };
 
-/* Records a directory, unless it is one that the server cannot reach. */
+/* Sets a directory column, to NULL if it is outside the allowed paths. */
 static void
 set_directory(DeletionQueue *queue, int column, const char *location)
 {
@@ -99,6 +99,7 @@ deletion_queue_begin(Oid server_oid, ObjectStore *store, const LakeTable *table)
 	return queue;
 }
 
+/* Is the file in one of the table's directories? */
 static bool
 is_own_file(const DeletionQueue *queue, const char *location)
 {
@@ -106,6 +107,7 @@ is_own_file(const DeletionQueue *queue, const char *location)
 							   queue->directories, location);
 }
 
+/* Inserts the queue row for one file. */
 static void
 add_file(DeletionQueue *queue, TableFileKind kind, const char *location)
 {
@@ -136,6 +138,7 @@ deletion_queue_add(DeletionQueue *queue, TableFileKind kind,
 	return is_own;
 }
 
+/* Did the current transaction queue this row for this table? */
 static bool
 is_own_row(const DeletionQueue *queue, HeapTuple tuple)
 {
@@ -183,6 +186,7 @@ deletion_queue_end(DeletionQueue *queue)
 	MemoryContextDelete(queue->scratch);
 }
 
+/* lake_try callback: fails if the string cannot be converted to UTF-8. */
 static void
 convert_text(void *arg)
 {

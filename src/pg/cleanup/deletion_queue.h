@@ -1,5 +1,5 @@
 /*
- * Files that no version of a table needs any more, until they may go.
+ * Access to lake.deletion_queue, which lists files awaiting deletion.
  */
 #ifndef LAKE_DELETION_QUEUE_H
 #define LAKE_DELETION_QUEUE_H
@@ -8,6 +8,7 @@
 #include "table/cleanup.h"
 #include "table/format.h"
 
+/* Zero-based column numbers of lake.deletion_queue. */
 enum
 {
 	QUEUE_SERVER,
@@ -23,41 +24,49 @@ enum
 };
 
 /*
- * Can a text value of the queue be converted to UTF-8?  That may not hold for a
- * row that was inserted by hand or restored with the wrong encoding.
+ * Can a text value of the queue be converted to UTF-8?  That may not hold for
+ * a row that was inserted by hand or restored with the wrong encoding.
  */
 extern bool deletion_queue_is_convertible(Datum value);
 
 typedef struct DeletionQueue DeletionQueue;
 
 /*
- * Begins to queue files of a table that no version needs once the current
- * (sub)transaction has committed; store is one that may write to the table.  In
- * the current memory context.  No rights are asked for: that is the caller's to
- * do.  Ownership is checked when the queue is processed.  Works in PRE_COMMIT too.
+ * Prepares to queue files that the table will not need once the current
+ * (sub)transaction commits.  store must allow writing to the table.  The
+ * result is in the current memory context.  Can be called during pre-commit.
+ *
+ * The caller must check privileges.  File ownership is checked when the queue
+ * is processed.
  */
 extern DeletionQueue *deletion_queue_begin(Oid server_oid, ObjectStore *store,
 										   const LakeTable *table);
 
 /*
- * False, and nothing is queued, for a file outside of the table's own directories
- * (iceberg_directories), since others may have it, too.  Throws as lake_store_resolve does.
+ * Queues a file.  Returns false without doing so if it is outside the table's
+ * directories (see table_directories), since other tables may share it.
+ * Raises the errors of lake_store_resolve().
  */
 extern bool deletion_queue_add(DeletionQueue *queue, TableFileKind kind,
 							   const char *location);
+
+/* Closes the queue.  Its lock is held until the end of the transaction. */
 extern void deletion_queue_end(DeletionQueue *queue);
 
-/* what this transaction has queued of the table is needed after all */
+/* Removes the rows that the current transaction has queued for the table. */
 extern void deletion_queue_take_back(DeletionQueue *queue);
 
-/* calls visit with the path of each queued file */
+/*
+ * Calls visit with the UTF-8 path of each queued file, skipping paths that
+ * cannot be converted.  The path is valid only during the call.
+ */
 extern void deletion_queue_visit(void (*visit) (void *arg, const char *path),
 								 void *arg);
 
-/* is the file queued, by whatever table of whatever server? */
+/* Is the file queued for any table of any server? */
 extern bool deletion_queue_has(ObjectStore *store, const char *location);
 
-/* Makes the rows of a foreign server follow ALTER SERVER ... RENAME. */
+/* Updates the rows of a foreign server after ALTER SERVER ... RENAME. */
 extern void deletion_queue_rename_server(const char *from, const char *to);
 
 #endif							/* LAKE_DELETION_QUEUE_H */

@@ -1,10 +1,11 @@
 /*
- * Processing the deletion queue.
+ * Processing of the deletion queue.
  *
- * A row is due when lakefdw.deletion_delay has passed and no snapshot can predate
- * it, by the horizon that VACUUM uses.  Much can have changed by then, so the
- * ownership check is repeated for each table, and every known table is searched
- * for references to the files.  A problem keeps only the rows that it concerns.
+ * A row is due when lakefdw.deletion_delay has passed and no snapshot can
+ * predate it, according to the horizon that VACUUM uses.  Much may have
+ * changed by then, so we repeat the ownership check for each table and search
+ * every known table for references to the files.  After a failure, only the
+ * affected rows remain in the queue.
  *
  * A row is deleted after its file.  A crash in between leaves a row without a
  * file, which the next run deletes.
@@ -51,10 +52,10 @@
 #include "table/handle.h"
 #include "table/metadata_name.h"
 
-/* files that are named when they cannot be deleted; the others are counted */
+/* Failures beyond this number are reported only as a total. */
 #define MAX_WARNINGS	10
 
-/* what the due rows of one table have in common */
+/* State shared by the due rows of one table. */
 typedef struct QueueGroup
 {
 	const char *server;
@@ -66,17 +67,18 @@ typedef struct QueueGroup
 	KnownTable *table;
 	List	   *strays;			/* readers that ownership_check returned */
 	const char *problem;		/* why no file may be deleted, or NULL */
-	char	   *checked_directory;	/* the last one that passed the check */
+	char	   *checked_directory;	/* last directory that passed the check */
 } QueueGroup;
 
 typedef struct QueueRow
 {
 	ItemPointerData tid;
-	QueueGroup *group;			/* NULL: not due */
+	QueueGroup *group;			/* NULL if the row is not due */
 	const char *path;
 	bool		is_metadata;
-	int64		written_until;	/* ms since 1970; a later file is another one */
-	const KnownTable *needed_by;	/* NULL: nothing refers to the file */
+	int64		written_until;	/* Unix ms; a newer file is not the queued
+								 * one */
+	const KnownTable *needed_by;	/* table that uses the file, or NULL */
 	struct QueueRow *same_name;
 } QueueRow;
 
@@ -91,13 +93,13 @@ typedef struct QueueRun
 {
 	Relation	rel;
 	MemoryContext context;		/* lives as long as the run */
-	MemoryContext scratch;		/* for one row, or one reference */
+	MemoryContext scratch;		/* reset after each row or reference */
 	List	   *groups;
-	List	   *rows;			/* those that are due */
-	HTAB	   *names;			/* of all rows */
+	List	   *rows;			/* QueueRows that are due */
+	HTAB	   *names;			/* NameEntries for all rows, due or not */
 	bool		has_contents;	/* is anything but metadata files due? */
 	List	   *known;			/* KnownTables */
-	List	   *strays;			/* of all groups */
+	List	   *strays;			/* stray metadata files of all groups */
 	int64		failed;
 	DeletionCounts counts;
 
@@ -109,7 +111,7 @@ typedef struct QueueRun
 
 /* Calls function and returns its error as text, or NULL. */
 static const char *
-attempt(void (*function) (void *arg), QueueRun *run)
+try_step(void (*function) (void *arg), QueueRun *run)
 {
 	const ErrorData *error = lake_try(function, run);
 
@@ -120,11 +122,12 @@ attempt(void (*function) (void *arg), QueueRun *run)
 }
 
 static const char *
-canonical(ObjectStore *store, const char *path)
+canonical_path(ObjectStore *store, const char *path)
 {
 	return lake_store_real_path(store, lake_arena_of(CurrentMemoryContext), path);
 }
 
+/* Finds or creates the hash entry for the last component of path. */
 static NameEntry *
 find_name(const QueueRun *run, const char *path, HASHACTION action)
 {
@@ -140,13 +143,14 @@ find_name(const QueueRun *run, const char *path, HASHACTION action)
 
 /* ---- reading the queue ---- */
 
+/* Returns a text column in UTF-8, or "" if it is NULL. */
 static const char *
 get_text(const Datum *values, const bool *nulls, int column)
 {
 	return nulls[column] ? "" : name_to_lake(TextDatumGetCString(values[column]));
 }
 
-/* for rows of version 0.4.0, which did not record the table's location */
+/* Infers a table's location for rows of version 0.4.0, which lack it. */
 static const char *
 guess_location(const char *path)
 {
@@ -161,6 +165,7 @@ guess_location(const char *path)
 	return path;
 }
 
+/* Finds or creates the group for a row's server and table. */
 static QueueGroup *
 find_group(QueueRun *run, const Datum *values, const bool *nulls,
 		   const char *path)
@@ -193,6 +198,10 @@ find_group(QueueRun *run, const Datum *values, const bool *nulls,
 	return group;
 }
 
+/*
+ * Should this run process rows of the named server?  If none was requested, it
+ * covers all servers whose owner's privileges the user has.
+ */
 static bool
 is_requested(const char *requested, const char *name)
 {
@@ -206,6 +215,7 @@ is_requested(const char *requested, const char *name)
 	return server != NULL && has_privs_of_role(GetUserId(), server->owner);
 }
 
+/* Can all text columns of the row be converted to UTF-8? */
 static bool
 is_convertible(TupleDesc desc, const Datum *values, const bool *nulls)
 {
@@ -218,22 +228,27 @@ is_convertible(TupleDesc desc, const Datum *values, const bool *nulls)
 	return true;
 }
 
-/* The warning omits the path, which could not be sent to a UTF-8 client. */
+/*
+ * Warns about a row without showing its path, which could not be sent to a
+ * UTF-8 client.
+ */
 static void
 keep_unconvertible(QueueRun *run, ItemPointer tid)
 {
 	run->counts.kept++;
 	if (run->failed++ < MAX_WARNINGS)
 		ereport(WARNING,
-				(errmsg("row with ctid (%u,%u) stays in lake.deletion_queue",
+				(errmsg("row with ctid (%u,%u) remains in lake.deletion_queue",
 						ItemPointerGetBlockNumber(tid),
 						ItemPointerGetOffsetNumber(tid)),
 				 errdetail("Its text cannot be converted to UTF-8.")));
 }
 
 /*
- * The row's xmin is compared with the horizon rather than queued_by, which after
- * a restore from a dump is a transaction ID of another cluster.
+ * Indexes a row by file name, and adds it to run->rows if it is due.
+ *
+ * We compare the horizon with xmin rather than queued_by, which after a
+ * restore from a dump is a transaction ID of another cluster.
  */
 static void
 read_row(QueueRun *run, HeapTuple tuple, const char *server,
@@ -269,7 +284,7 @@ read_row(QueueRun *run, HeapTuple tuple, const char *server,
 		return;
 	}
 
-	/* only a file catalog reuses names, when a table is created again */
+	/* Only a file catalog reuses file names, when a table is recreated. */
 	row->written_until = PG_INT64_MAX;
 	row->is_metadata = has_metadata_name(location_name(row->path));
 	if (!row->is_metadata)
@@ -281,6 +296,7 @@ read_row(QueueRun *run, HeapTuple tuple, const char *server,
 	run->rows = lappend(run->rows, row);
 }
 
+/* Loads the queue into memory and determines which rows are due. */
 static void
 read_queue(QueueRun *run, const char *server)
 {
@@ -304,12 +320,15 @@ read_queue(QueueRun *run, const char *server)
 
 /* ---- the ownership check ---- */
 
-/* The table may have been renamed, or dropped and registered again. */
+/*
+ * Finds the group's table among the known tables, or returns NULL.  Matches by
+ * UUID and location, since it may have been renamed or registered again.
+ */
 static KnownTable *
 find_live_table(const QueueRun *run, const QueueGroup *group)
 {
-	const char *root = canonical(group->store, group->location);
-	const char *path = canonical(group->store, group->first_path);
+	const char *root = canonical_path(group->store, group->location);
+	const char *path = canonical_path(group->store, group->first_path);
 	ListCell   *cell;
 
 	foreach(cell, run->known)
@@ -325,7 +344,7 @@ find_live_table(const QueueRun *run, const QueueGroup *group)
 	return NULL;
 }
 
-/* a dropped table, or one in a file catalog that no foreign table maps */
+/* Describes a dropped table, or an unmapped table of a file catalog. */
 static KnownTable *
 make_unlisted_table(QueueRun *run, const QueueGroup *group,
 					const LakeServerOptions *server)
@@ -350,6 +369,7 @@ make_unlisted_table(QueueRun *run, const QueueGroup *group,
 	return table;
 }
 
+/* lake_try callback: checks privileges and ownership for run->group. */
 static void
 check_group(void *arg)
 {
@@ -371,6 +391,7 @@ check_group(void *arg)
 
 /* ---- references ---- */
 
+/* FileVisitor: marks the due rows for a file as needed by run->table. */
 static void
 note_reference(void *arg, TableFileKind kind, const char *location)
 {
@@ -380,7 +401,7 @@ note_reference(void *arg, TableFileKind kind, const char *location)
 	const NameEntry *entry;
 	const char *path;
 
-	/* a reader does not need the files in its metadata log */
+	/* A reader does not need the files in its metadata log. */
 	if (kind == TABLE_FILE_METADATA && table->kind == KNOWN_READER &&
 		strcmp(location, table->metadata_location) != 0)
 		return;
@@ -396,13 +417,14 @@ note_reference(void *arg, TableFileKind kind, const char *location)
 	{
 		if (row->group != NULL &&
 			(row->needed_by == NULL || row->group->table == table) &&
-			strcmp(canonical(table->store, row->path), path) == 0)
+			strcmp(canonical_path(table->store, row->path), path) == 0)
 			row->needed_by = table;
 	}
 	MemoryContextSwitchTo(caller);
 	MemoryContextReset(run->scratch);
 }
 
+/* lake_try callback: visits the files that run->table refers to. */
 static void
 visit_table(void *arg)
 {
@@ -430,7 +452,7 @@ find_references(QueueRun *run, const KnownTable *table)
 
 	MemoryContextSwitchTo(context);
 	run->table = table;
-	problem = attempt(visit_table, run);
+	problem = try_step(visit_table, run);
 	MemoryContextSwitchTo(run->context);
 	foreach(cell, run->groups)
 	{
@@ -439,7 +461,7 @@ find_references(QueueRun *run, const KnownTable *table)
 		if (problem != NULL && group->problem == NULL &&
 			(group->table == table ||
 			 (table->error == NULL &&
-			  known_table_contains(table, canonical(group->store,
+			  known_table_contains(table, canonical_path(group->store,
 													group->first_path)))))
 			group->problem = psprintf("Could not read %s: %s.",
 									  table->description, problem);
@@ -447,7 +469,7 @@ find_references(QueueRun *run, const KnownTable *table)
 	MemoryContextDelete(context);
 }
 
-/* Is there a row for path that is due, or one that is not? */
+/* Is there a row for path whose due status equals is_due? */
 static bool
 is_queued(const QueueRun *run, const char *path, bool is_due)
 {
@@ -461,6 +483,7 @@ is_queued(const QueueRun *run, const char *path, bool is_due)
 	return false;
 }
 
+/* Checks ownership for each group, and marks the files still in use. */
 static void
 check_rows(QueueRun *run)
 {
@@ -470,7 +493,7 @@ check_rows(QueueRun *run)
 	foreach(cell, run->groups)
 	{
 		run->group = lfirst(cell);
-		run->group->problem = attempt(check_group, run);
+		run->group->problem = try_step(check_group, run);
 	}
 	foreach(cell, run->known)
 		find_references(run, lfirst(cell));
@@ -502,6 +525,10 @@ flush_visible_commits(void)
 	XLogFlush(XLogInsert(RM_XLOG_ID, XLOG_NOOP));
 }
 
+/*
+ * Raises an error if the directory belongs to another table, or resolves to a
+ * path outside this one.  Remembers the last directory that passed.
+ */
 static void
 check_directory(const QueueRun *run, QueueGroup *group, const char *directory)
 {
@@ -510,20 +537,23 @@ check_directory(const QueueRun *run, QueueGroup *group, const char *directory)
 	if (group->checked_directory != NULL &&
 		strcmp(group->checked_directory, directory) == 0)
 		return;
-	real = canonical(group->store, directory);
+	real = canonical_path(group->store, directory);
 	ownership_check_directory(group->table, run->known, real);
 	if (group->location[0] != '\0' && path_is_below(directory, group->location) &&
 		!known_table_contains(group->table, real))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("directory \"%s\" leads out of the table's location",
+				 errmsg("directory \"%s\" resolves to a path outside the table's location",
 						name_from_lake(directory))));
 	if (group->checked_directory != NULL)
 		pfree(group->checked_directory);
 	group->checked_directory = MemoryContextStrdup(run->context, directory);
 }
 
-/* Throws unless the file is gone afterwards. */
+/*
+ * lake_try callback: deletes the file of run->row, or raises an error that
+ * explains why it must be kept.  A missing file is not an error.
+ */
 static void
 delete_file(void *arg)
 {
@@ -534,16 +564,16 @@ delete_file(void *arg)
 	const char *problem = group->problem;
 	const char *name = location_name(row->path);
 
-	/* references are found by name, which "file/" or "file/." would evade */
+	/* References are found by name, which "file/" or "file/." would evade. */
 	if (problem == NULL && name[strspn(name, ".")] == '\0')
 		problem = "The path does not end in a file name.";
 	if (problem == NULL && row->needed_by != NULL)
 		problem = psprintf("It is still used by %s.", row->needed_by->description);
 	if (problem == NULL && !row->is_metadata && group->table->is_gc_disabled)
-		problem = "The table's property gc.enabled is false.";
+		problem = "Table property gc.enabled is false.";
 	if (problem == NULL)
 	{
-		/* a fork can only be recognized while our own versions exist */
+		/* A fork can be recognized only while our own versions exist. */
 		for (int i = 0; row->is_metadata && i < list_length(group->strays); i++)
 			ownership_check_stray(group->table, list_nth(group->strays, i));
 		check_directory(run, group, location_parent(arena, row->path));
@@ -556,20 +586,24 @@ delete_file(void *arg)
 				(errcode(ERRCODE_OBJECT_IN_USE), errmsg_internal("%s", problem)));
 }
 
+/* Deletes one file and its row, or keeps both and warns. */
 static void
 process_row(QueueRun *run, QueueRow *row, TupleTableSlot *slot)
 {
 	TM_FailureData failure;
 	const char *problem;
 
-	/* skip rows that another session is processing */
+	/* Skip rows that another session is processing. */
 	if (table_tuple_lock(run->rel, &row->tid, GetActiveSnapshot(), slot,
 						 GetCurrentCommandId(true), LockTupleExclusive,
 						 LockWaitSkip, 0, &failure) != TM_Ok)
 		return;
 	ExecClearTuple(slot);
 
-	/* the row is obsolete if its table has taken the file back, even briefly */
+	/*
+	 * The row is obsolete if its table uses the file again, or if the file
+	 * has another row that is not due.
+	 */
 	if ((row->group->problem == NULL && row->needed_by == row->group->table) ||
 		is_queued(run, row->path, false))
 	{
@@ -577,7 +611,7 @@ process_row(QueueRun *run, QueueRow *row, TupleTableSlot *slot)
 		return;
 	}
 	run->row = row;
-	problem = attempt(delete_file, run);
+	problem = try_step(delete_file, run);
 	if (problem == NULL)
 	{
 		CatalogTupleDelete(run->rel, &row->tid);
@@ -587,11 +621,12 @@ process_row(QueueRun *run, QueueRow *row, TupleTableSlot *slot)
 	run->counts.kept++;
 	if (run->failed++ < MAX_WARNINGS)
 		ereport(WARNING,
-				(errmsg("file \"%s\" stays in lake.deletion_queue",
+				(errmsg("file \"%s\" remains in lake.deletion_queue",
 						name_from_lake(row->path)),
 				 errdetail_internal("%s", problem)));
 }
 
+/* Checks the due rows, then deletes up to max_files files. */
 static void
 process_rows(QueueRun *run, int64 max_files)
 {
@@ -637,8 +672,8 @@ deletion_queue_process(const char *server, int64 max_files)
 	table_close(run.rel, NoLock);
 	if (run.failed > MAX_WARNINGS)
 		ereport(WARNING,
-				(errmsg_plural("%lld more file stays in lake.deletion_queue",
-							   "%lld more files stay in lake.deletion_queue",
+				(errmsg_plural("%lld more file remains in lake.deletion_queue",
+							   "%lld more files remain in lake.deletion_queue",
 							   run.failed - MAX_WARNINGS,
 							   (long long) (run.failed - MAX_WARNINGS))));
 	return run.counts;

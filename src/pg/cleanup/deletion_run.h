@@ -1,5 +1,5 @@
 /*
- * Processing the deletion queue.
+ * Processing of the deletion queue.
  */
 #ifndef LAKE_DELETION_RUN_H
 #define LAKE_DELETION_RUN_H
@@ -11,10 +11,11 @@ typedef struct DeletionCounts
 } DeletionCounts;
 
 /*
- * Removes queued files that no snapshot of this database can need any more, at
- * most max_files of them: of a server (NULL: of all) if the current user has the
- * privileges of its owner.  What cannot be removed stays, with a warning.
- * Throws as catalog_identity_check.
+ * Deletes up to max_files queued files that no snapshot of this database can
+ * still need.  server names a foreign server, for which the caller must check
+ * privileges; NULL selects all whose owner's privileges the current user has.
+ * A file that cannot be deleted remains queued, with a warning.  Raises the
+ * errors of catalog_identity_check().
  */
 extern DeletionCounts deletion_queue_process(const char *server,
 											 int64 max_files);

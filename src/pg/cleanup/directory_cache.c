@@ -1,7 +1,7 @@
 /*
- * Remembers, for this session, the directories of tables that have been read.
+ * Session-level cache of the directories that each table writes to.
  *
- * Without this, maintaining each of N tables would read N * N metadata files.
+ * Without it, maintaining each of N tables would read N * N metadata files.
  */
 #include "postgres.h"
 
@@ -15,19 +15,22 @@
 #include "pg/cleanup/directory_cache.h"
 #include "pg/cleanup/known_tables.h"
 
-/* every version of a table adds an entry; start over at this size */
+/* Every table version adds an entry, so the cache is reset at this size. */
 #define MAX_BYTES		(32 * 1024 * 1024)
 
 typedef struct CacheEntry
 {
-	uint64		hash;			/* of the table's key and metadata location */
-	List	   *directories;	/* under every path_map that it was read with */
+	uint64		hash;			/* hash of table key and metadata location */
+	List	   *directories;	/* union over all path_maps used to read it */
 } CacheEntry;
 
 static MemoryContext cache_context = NULL;
 static HTAB * cache = NULL;
 
-/* A server's path_map may have changed.  The memory is freed on the next use. */
+/*
+ * Syscache callback: discards the cache, since a server's path_map may have
+ * changed.  The memory is freed on the next insertion.
+ */
 static void
 invalidate(Datum arg, int cache_id, uint32 hash)
 {
@@ -35,12 +38,13 @@ invalidate(Datum arg, int cache_id, uint32 hash)
 }
 
 static uint64
-hash_table(const KnownTable *table)
+table_version_hash(const KnownTable *table)
 {
 	return hash_xxh64(table->metadata_location, strlen(table->metadata_location),
 					  hash_xxh64(table->key, strlen(table->key), 0));
 }
 
+/* Creates an empty cache, freeing the previous one. */
 static void
 create_cache(void)
 {
@@ -62,7 +66,7 @@ create_cache(void)
 void
 directory_cache_add(const KnownTable *table)
 {
-	uint64		hash = hash_table(table);
+	uint64		hash = table_version_hash(table);
 	MemoryContext caller;
 	CacheEntry *entry;
 	ListCell   *cell;
@@ -87,7 +91,7 @@ directory_cache_add(const KnownTable *table)
 bool
 directory_cache_is_apart(const KnownTable *other, const KnownTable *table)
 {
-	uint64		hash = hash_table(other);
+	uint64		hash = table_version_hash(other);
 	const CacheEntry *entry = cache == NULL ? NULL :
 		hash_search(cache, &hash, HASH_FIND, NULL);
 	ListCell   *cell;

@@ -1,5 +1,5 @@
 /*
- * Remembers, for this session, the directories of tables that have been read.
+ * Session-level cache of the directories that each table writes to.
  */
 #ifndef LAKE_DIRECTORY_CACHE_H
 #define LAKE_DIRECTORY_CACHE_H
@@ -10,8 +10,9 @@
 extern void directory_cache_add(const KnownTable *table);
 
 /*
- * Is other, at its present metadata file, known not to overlap table?  A symbolic
- * link that has changed since other was read can make the answer wrong.
+ * Is other, at its present metadata file, known not to overlap table?  A
+ * symbolic link that has changed since other was read can make the answer
+ * wrong.
  */
 extern bool directory_cache_is_apart(const KnownTable *other,
 									 const KnownTable *table);

@@ -1,9 +1,9 @@
 /*
- * The lake tables that this database knows of, and their directories.
+ * Inventory of the lake tables known to this database, and their directories.
  *
- * A table that cannot be read must not block the maintenance of all others, so
- * errors are recorded instead of thrown.  Such a table is assumed to be where its
- * metadata file is.
+ * An unreadable table must not block the maintenance of all others, so errors
+ * are recorded instead of thrown.  The location of such a table is inferred
+ * from the path of its metadata file.
  */
 #include "postgres.h"
 
@@ -39,7 +39,7 @@
 /* ---- one table ---- */
 
 static char *
-canonical(const KnownTable *known, const char *location)
+canonical_path(const KnownTable *known, const char *location)
 {
 	return lake_store_canonical(known->store,
 								lake_arena_of(CurrentMemoryContext), location);
@@ -58,6 +58,7 @@ known_table_contains(const KnownTable *known, const char *path)
 	return false;
 }
 
+/* Adds a canonical directory, unless an existing one contains it. */
 static void
 add_path(KnownTable *known, const char *path)
 {
@@ -68,7 +69,7 @@ add_path(KnownTable *known, const char *path)
 void
 known_table_add_directory(KnownTable *known, const char *location)
 {
-	add_path(known, canonical(known, location));
+	add_path(known, canonical_path(known, location));
 }
 
 void
@@ -76,22 +77,23 @@ known_table_locate(KnownTable *known, const char *location)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 
-	known->root = canonical(known, location);
+	known->root = canonical_path(known, location);
 	known->metadata_directory =
 		location_join(arena, location,
 					  known->format->cleanup->metadata_subdirectory);
 	add_path(known, known->root);
-	/* these two may be symbolic links */
+	/* The default subdirectories may be symbolic links. */
 	known_table_add_directory(known, known->metadata_directory);
 	known_table_add_directory(known, location_join(arena, location, "data"));
 
-	/* in a file catalog, the directory is the entry */
+	/* In a file catalog, the directory identifies the table. */
 	if (known->kind == KNOWN_DIRECTORY)
-		known->key = canonical(known, known->metadata_location == NULL ?
+		known->key = canonical_path(known, known->metadata_location == NULL ?
 							   known->metadata_directory :
 							   location_parent(arena, known->metadata_location));
 }
 
+/* Fills in a KnownTable from the table's parsed metadata. */
 static void
 copy_metadata(KnownTable *known, const LakeTable *table)
 {
@@ -107,7 +109,7 @@ copy_metadata(KnownTable *known, const LakeTable *table)
 	{
 		const char *location = directories->locations[i];
 
-		/* resolving a path is expensive, and these two have been added */
+		/* Resolving a path is expensive, so skip those already added. */
 		if (strcmp(location, table->location) != 0 &&
 			strcmp(location, known->metadata_directory) != 0)
 			known_table_add_directory(known, location);
@@ -173,6 +175,7 @@ typedef struct MetadataRead
 	const LakeTable *table;
 } MetadataRead;
 
+/* lake_try callback for metadata_open_if_valid(). */
 static void
 read_metadata(void *arg)
 {
@@ -196,11 +199,12 @@ metadata_open_if_valid(ObjectStore *store, const char *location)
 
 /* ---- all tables ---- */
 
+/* Working state of list_tables(). */
 typedef struct Inventory
 {
-	const KnownTable *near;		/* see known_tables_near; NULL: list all */
+	const KnownTable *near;		/* see known_tables_near; NULL to list all */
 	List	   *servers;		/* LakeServerOptions, the preferred one first */
-	List	   *stores;			/* one for each of those */
+	List	   *stores;			/* one ObjectStore per element of servers */
 	List	   *server_oids;
 	List	   *transactional_oids;
 	List	   *remapped;		/* hosted KnownTables with their own path_map */
@@ -212,6 +216,7 @@ typedef struct Inventory
 	Oid			relid;
 } Inventory;
 
+/* lake_try callback: reads the metadata of inventory->table. */
 static void
 read_table(void *arg)
 {
@@ -233,6 +238,7 @@ try_store(Inventory *inventory, KnownTable *known, ObjectStore *store)
 	return known->error == NULL;
 }
 
+/* Infers an unreadable table's location, assuming the default layout. */
 static void
 guess_location(KnownTable *known)
 {
@@ -256,7 +262,7 @@ add_through_store(Inventory *inventory, const KnownTable *entry,
 
 	*known = *entry;
 	known->store = store;
-	path = makeString(canonical(known, known->metadata_location));
+	path = makeString(canonical_path(known, known->metadata_location));
 	if (list_member(paths, path) || !try_store(inventory, known, store))
 		return paths;
 	directory_cache_add(known);
@@ -264,7 +270,10 @@ add_through_store(Inventory *inventory, const KnownTable *entry,
 	return lappend(paths, path);
 }
 
-/* Servers and foreign tables may map one entry to different directories. */
+/*
+ * Adds a hosted entry once for each distinct path it resolves to, since
+ * servers and foreign tables can have different path_map options.
+ */
 static void
 add_local_table(Inventory *inventory, KnownTable *entry)
 {
@@ -294,6 +303,7 @@ add_local_table(Inventory *inventory, KnownTable *entry)
 	inventory->tables = lappend(inventory->tables, entry);
 }
 
+/* Describes a hosted catalog entry, without reading its metadata. */
 static KnownTable *
 make_local_table(const LocalEntry *entry)
 {
@@ -329,6 +339,10 @@ is_plain_mapping(const Inventory *inventory, Relation rel, HeapTuple tuple)
 	return true;
 }
 
+/*
+ * lake_try callback: adds the table that inventory->relid maps.  For a hosted
+ * table, only records its path_map for add_local_table().
+ */
 static void
 add_foreign_table(void *arg)
 {
@@ -370,8 +384,8 @@ add_foreign_table(void *arg)
 }
 
 /*
- * If the current version of a table in a file catalog cannot be identified, it may
- * be any of the metadata files in its directory.  Adds a reader for each.
+ * If the current version of a table in a file catalog cannot be identified, it
+ * may be any of the metadata files in its directory.  Adds a reader for each.
  */
 static void
 add_possible_versions(void *arg)
@@ -403,6 +417,7 @@ add_possible_versions(void *arg)
 									known_reader_make(store, files[i].location));
 }
 
+/* Adds the tables that are known through pg_foreign_table. */
 static void
 add_foreign_tables(Inventory *inventory)
 {
@@ -414,7 +429,7 @@ add_foreign_tables(Inventory *inventory)
 	{
 		Form_pg_foreign_table form = (Form_pg_foreign_table) GETSTRUCT(tuple);
 
-		/* a foreign table that leads nowhere needs no files */
+		/* A foreign table that resolves to no lake table needs no files. */
 		inventory->relid = form->ftrelid;
 		if (list_member_oid(inventory->server_oids, form->ftserver) &&
 			!is_plain_mapping(inventory, rel, tuple) &&
@@ -425,6 +440,7 @@ add_foreign_tables(Inventory *inventory)
 	table_close(rel, AccessShareLock);
 }
 
+/* Collects the lakefdw servers, noting those with transactional catalogs. */
 static void
 find_servers(Inventory *inventory)
 {
@@ -451,6 +467,7 @@ find_servers(Inventory *inventory)
 	table_close(rel, AccessShareLock);
 }
 
+/* Common code of known_tables_list() and known_tables_near(). */
 static List *
 list_tables(const LakeServerOptions *server, const KnownTable *near)
 {

@@ -1,5 +1,7 @@
 /*
- * The lake tables that this database knows of, and their directories.
+ * Inventory of the lake tables known to this database, and their directories.
+ *
+ * Results are allocated in the current memory context.
  */
 #ifndef LAKE_KNOWN_TABLES_H
 #define LAKE_KNOWN_TABLES_H
@@ -24,15 +26,15 @@ typedef struct KnownTable
 	const TableFormat *format;	/* the default until metadata has been read */
 	ObjectStore *store;
 	const LakeServerOptions *server;
-	const LakeTableOptions *options;	/* NULL: not in a catalog */
-	const char *metadata_location;	/* NULL: not known */
-	ErrorData  *error;			/* why it could not be read; NULL: it could */
-	const char *uuid;			/* NULL: not known */
-	const char *metadata_directory; /* where new metadata files go */
+	const LakeTableOptions *options;	/* NULL if not in a catalog */
+	const char *metadata_location;	/* NULL if unknown */
+	ErrorData  *error;			/* error from reading it, or NULL */
+	const char *uuid;			/* NULL if unknown */
+	const char *metadata_directory; /* location of new metadata files */
 	const char *root;			/* canonical path of the table's location */
-	List	   *directories;	/* canonical paths of all that it writes to */
+	List	   *directories;	/* canonical paths that it writes to */
 	bool		is_gc_disabled; /* property gc.enabled is false */
-	bool		may_be_current; /* a reader that no failed commit explains */
+	bool		may_be_current; /* reader not proven to be a failed commit? */
 } KnownTable;
 
 /*
@@ -58,7 +60,9 @@ extern const LakeTable *known_table_open(const KnownTable *known,
 extern const LakeTable *metadata_open_if_valid(ObjectStore *store,
 											   const char *location);
 
-/* Sets the table's location, with its default data and metadata directories. */
+/*
+ * Sets the table's location, with its default data and metadata directories.
+ */
 extern void known_table_locate(KnownTable *known, const char *location);
 
 /* Adds another directory that the table writes to. */
@@ -68,16 +72,18 @@ extern void known_table_add_directory(KnownTable *known, const char *location);
 extern bool known_table_contains(const KnownTable *known, const char *path);
 
 /*
- * Returns a KnownTable for every entry of every hosted catalog of this database,
- * and for every other table that a foreign table maps, as of now and regardless
- * of privileges.  Entries that only other transactions can see are readers.
- * Entries that no server of their own catalog can read are tried with server.
+ * Returns a KnownTable for every entry of every hosted catalog of this
+ * database, and for every other table that a foreign table maps, as of now and
+ * regardless of privileges.  Entries that only other transactions can see are
+ * readers.  Entries that no server of their own catalog can read are tried
+ * with server.
  */
 extern List *known_tables_list(const LakeServerOptions *server);
 
 /*
- * The same, but may omit hosted tables that this session has found not to overlap
- * table.  That is faster, but too weak for the final check before a deletion.
+ * Like known_tables_list(), but may omit hosted tables that this session has
+ * found not to overlap table.  That is faster, but not reliable enough for the
+ * final check before a deletion.
  */
 extern List *known_tables_near(const KnownTable *table);
 

@@ -1,10 +1,13 @@
 /*
  * Checks that a table is the only owner of its directories.
  *
- * A lake has no record of who uses a file, so we look for evidence of another
- * owner: in the catalogs of this database, in the directories around the table,
- * and in the metadata files next to its own.  The same evidence prevents placing
- * a table and deleting files.  The store is only listed and read.
+ * A lake does not record which tables use a file, so we look for evidence of
+ * another owner: in the catalogs of this database, in the directories around
+ * the table, and in its metadata directory.  Such evidence prevents both
+ * placing a table and deleting files.  Nothing here modifies the store.
+ *
+ * A "stray" is a metadata file that is in the table's directory but not in its
+ * history.  It is represented by a KnownTable of kind KNOWN_READER.
  */
 #include "postgres.h"
 
@@ -30,9 +33,10 @@
 #include "table/history.h"
 #include "table/table_root.h"
 
-/* how far from a failed commit we look for its retry */
+/* Maximum time between a failed commit and a retry that we recognize. */
 #define RETRY_WINDOW_MS (10 * 60 * 1000)
 
+/* Lists the files in the table's metadata directory, oldest first. */
 static MetadataFile *
 list_metadata(const KnownTable *table, size_t *count)
 {
@@ -55,12 +59,14 @@ ownership_lock(OwnershipLock purpose)
 
 /* ---- evidence: each function returns a sentence for a DETAIL, or NULL ---- */
 
+/* Is "other" a different catalog entry that owns directories? */
 static bool
 is_other_owner(const KnownTable *table, const KnownTable *other)
 {
 	return other->kind != KNOWN_READER && strcmp(table->key, other->key) != 0;
 }
 
+/* Looks for equal or nested directories of the two tables. */
 static const char *
 find_overlap(const KnownTable *table, const KnownTable *other)
 {
@@ -103,6 +109,7 @@ describe_root(const TableRoot *root)
 				 name_from_lake(root->path), root->format);
 }
 
+/* Looks in storage for another table at or above the directory. */
 static const char *
 find_enclosing_table(const KnownTable *table, const char *directory)
 {
@@ -111,12 +118,14 @@ find_enclosing_table(const KnownTable *table, const char *directory)
 										  canonical_metadata(table)));
 }
 
+/* Are both UUIDs known, and different? */
 static bool
 is_other_uuid(const char *a, const char *b)
 {
 	return a != NULL && b != NULL && pg_strcasecmp(a, b) != 0;
 }
 
+/* Checks whether a metadata file has another table's UUID. */
 static const char *
 find_other_uuid(const KnownTable *table, const MetadataFile *file)
 {
@@ -128,8 +137,9 @@ find_other_uuid(const KnownTable *table, const MetadataFile *file)
 }
 
 /*
- * Claiming the catalog declares that earlier writers are gone.  We do not believe
- * that of a database of this cluster whose history has diverged from ours.
+ * Checks whether another database wrote a metadata file.  Files from before
+ * the catalog was claimed are ignored, unless their database still exists in
+ * this cluster and its history has diverged from ours.
  */
 static const char *
 find_other_database(const KnownTable *table, const LakeTable *head,
@@ -151,8 +161,9 @@ find_other_database(const KnownTable *table, const LakeTable *head,
 
 /* ---- deleting ---- */
 
+/* Raises an error unless evidence is NULL.  hint may be NULL. */
 static void
-refuse_deletion(const KnownTable *table, const char *evidence, const char *hint)
+reject_deletion(const KnownTable *table, const char *evidence, const char *hint)
 {
 	if (evidence == NULL)
 		return;
@@ -164,10 +175,11 @@ refuse_deletion(const KnownTable *table, const char *evidence, const char *hint)
 			 hint == NULL ? 0 : errhint("%s", hint)));
 }
 
+/* Raises the error for a metadata file committed by another catalog. */
 static void
-refuse_other_catalog(const KnownTable *table, const MetadataFile *file)
+reject_other_catalog(const KnownTable *table, const MetadataFile *file)
 {
-	refuse_deletion(table,
+	reject_deletion(table,
 					psprintf("Metadata file \"%s\" belongs to %s.",
 							 name_from_lake(file->location),
 							 file->is_file_catalog ? "a file catalog" :
@@ -194,8 +206,8 @@ open_head(const KnownTable *table)
 }
 
 /*
- * Nothing builds on a failed commit.  A version that follows one of strays, the
- * readers outside our history, shows that some catalog accepted that one.
+ * Is the version's predecessor one of the strays?  Nothing builds on a failed
+ * commit, so this shows that some catalog accepted that stray.
  */
 static bool
 follows_stray(const LakeTable *version, List *strays)
@@ -216,7 +228,10 @@ follows_stray(const LakeTable *version, List *strays)
 	return false;
 }
 
-/* A retry keeps the random id of its snapshot, but writes a new manifest list. */
+/*
+ * Does the version contain a retry of one of the attempt's snapshots?  A retry
+ * keeps the random snapshot id, but writes a new manifest list.
+ */
 static bool
 is_retry(ObjectStore *store, const LakeTable *version, const SnapshotIndex *attempt)
 {
@@ -245,6 +260,7 @@ read_file(ObjectStore *store, const char *location)
 							  lake_current_arena(), MaxAllocSize);
 }
 
+/* Do two metadata files have identical contents? */
 static bool
 is_copy(ObjectStore *store, const MetadataFile *a, const MetadataFile *b)
 {
@@ -259,12 +275,14 @@ is_copy(ObjectStore *store, const MetadataFile *a, const MetadataFile *b)
 }
 
 /*
- * A file outside the history looks the same whether its commit to our catalog
- * failed or its commit to another catalog succeeded.  Only a retry in our history
- * proves the former.  A plain copy of one of our versions is not a commit at all.
+ * Can we prove that a stray was never committed?
+ *
+ * A stray looks the same whether its commit to our catalog failed or its
+ * commit to another catalog succeeded.  Only a retry in our history proves the
+ * former.  A plain copy of one of our versions is not a commit at all.
  */
 static bool
-is_leftover(ObjectStore *store, const MetadataFile *stray, const LakeTable *version,
+was_never_committed(ObjectStore *store, const MetadataFile *stray, const LakeTable *version,
 			const MetadataFile *files, size_t count)
 {
 	const SnapshotIndex *attempt =
@@ -293,7 +311,9 @@ is_leftover(ObjectStore *store, const MetadataFile *stray, const LakeTable *vers
 	return found;
 }
 
-/* Adds a reader for a file outside the history, unless the file is incomplete. */
+/*
+ * Adds a reader for a file outside the history, unless the file is incomplete.
+ */
 static List *
 add_stray(const KnownTable *table, List *strays, const MetadataFile *file,
 		  bool is_after_claim, const MetadataFile *files, size_t count)
@@ -309,9 +329,9 @@ add_stray(const KnownTable *table, List *strays, const MetadataFile *file,
 
 	if (is_valid && ((table->kind != KNOWN_ENTRY && file->is_numbered) ||
 					 (is_after_claim && follows_stray(version, strays))))
-		refuse_other_catalog(table, file);
+		reject_other_catalog(table, file);
 	may_be_current = is_valid && file->is_numbered && is_after_claim &&
-		!is_leftover(table->store, file, version, files, count);
+		!was_never_committed(table->store, file, version, files, count);
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(scratch);
 	if (!is_valid)
@@ -321,14 +341,17 @@ add_stray(const KnownTable *table, List *strays, const MetadataFile *file,
 	return lappend(strays, stray);
 }
 
-/* Returns readers for the files of other engines outside the table's history. */
+/*
+ * Raises an error if a metadata file indicates another owner.  Returns the
+ * strays written by other engines.
+ */
 static List *
 check_metadata_files(const KnownTable *table)
 {
 	size_t		count;
 	MetadataFile *files = list_metadata(table, &count);
 
-	/* read after the listing, so that concurrent commits are in its log */
+	/* Read this after listing, so that its log has any concurrent commits. */
 	const LakeTable *head = open_head(table);
 	int64		claimed_ms = catalog_identity_takeover_ms();
 	bool		is_entry = table->kind == KNOWN_ENTRY;
@@ -339,19 +362,19 @@ check_metadata_files(const KnownTable *table)
 											 files, count);
 	for (MetadataFile *file = files; file < files + count; file++)
 	{
-		refuse_deletion(table, find_other_uuid(table, file),
+		reject_deletion(table, find_other_uuid(table, file),
 						"If that table was dropped, delete its metadata files.");
-		refuse_deletion(table, find_other_database(table, head, file, claimed_ms),
+		reject_deletion(table, find_other_database(table, head, file, claimed_ms),
 						"Drop or shut down the other database, then call lake.claim_catalog().");
 		if (is_entry && file->is_file_catalog)
-			refuse_other_catalog(table, file);
+			reject_other_catalog(table, file);
 		if (file->is_file_catalog || (is_entry && file->writer_id != 0))
 			continue;
 		if (head != NULL && !file->is_ancestor)
 			strays = add_stray(table, strays, file, file->updated_ms > claimed_ms,
 							   files, count);
 	}
-	/* a dropped table may live on elsewhere, at its newest version */
+	/* Another catalog may still use the last version of a dropped table. */
 	if (head == NULL && count > 0)
 		return list_make1(known_reader_make(table->store,
 											files[count - 1].location));
@@ -365,9 +388,9 @@ ownership_check(const KnownTable *table, List *known)
 
 	catalog_identity_check();
 	foreach(cell, known)
-		refuse_deletion(table, find_overlap(table, lfirst(cell)), NULL);
+		reject_deletion(table, find_overlap(table, lfirst(cell)), NULL);
 	foreach(cell, table->directories)
-		refuse_deletion(table, find_enclosing_table(table, lfirst(cell)), NULL);
+		reject_deletion(table, find_enclosing_table(table, lfirst(cell)), NULL);
 	if (table->metadata_directory == NULL)
 		return NIL;
 	return check_metadata_files(table);
@@ -377,7 +400,7 @@ void
 ownership_check_stray(const KnownTable *table, const KnownTable *stray)
 {
 	if (stray->may_be_current)
-		refuse_deletion(table,
+		reject_deletion(table,
 						psprintf("Metadata file \"%s\" may be the current version in another catalog.",
 								 name_from_lake(stray->metadata_location)),
 						"If it is left over from a failed commit, delete it.");
@@ -395,16 +418,17 @@ ownership_check_directory(const KnownTable *table, List *known,
 
 		if (is_other_owner(table, other) &&
 			known_table_contains(other, directory))
-			refuse_deletion(table, psprintf("The file is in a directory of %s.",
+			reject_deletion(table, psprintf("The file is in a directory of %s.",
 											other->description), NULL);
 	}
-	refuse_deletion(table, find_enclosing_table(table, directory), NULL);
+	reject_deletion(table, find_enclosing_table(table, directory), NULL);
 }
 
-/* ---- placing ---- */
+/* ---- placing tables ---- */
 
+/* Raises an error for an overlapping location, unless evidence is NULL. */
 static void
-refuse_placement(const KnownTable *table, const char *evidence)
+reject_placement(const KnownTable *table, const char *evidence)
 {
 	if (evidence == NULL)
 		return;
@@ -412,9 +436,10 @@ refuse_placement(const KnownTable *table, const char *evidence)
 			(errcode(ERRCODE_INVALID_OBJECT_DEFINITION),
 			 errmsg("location of %s overlaps another table", table->description),
 			 errdetail_internal("%s", evidence),
-			 errhint("Every table needs directories of its own.")));
+			 errhint("Choose directories that no other table uses.")));
 }
 
+/* Do both entries have the same root directory and compatible UUIDs? */
 static bool
 is_same_table(const KnownTable *table, const KnownTable *other)
 {
@@ -430,19 +455,19 @@ placement_check(const KnownTable *table, List *known)
 	foreach(cell, known)
 	{
 		if (!is_same_table(table, lfirst(cell)))
-			refuse_placement(table, find_overlap(table, lfirst(cell)));
+			reject_placement(table, find_overlap(table, lfirst(cell)));
 	}
 	foreach(cell, table->directories)
 	{
 		const char *directory = lfirst(cell);
 		const char *above = directory;
 
-		/* an existing table may also be published in another format */
+		/* An existing table may also be published in another format. */
 		if (table->metadata_location != NULL &&
 			strcmp(directory, table->root) == 0)
 			above = location_parent(lake_current_arena(), directory);
-		refuse_placement(table, find_enclosing_table(table, above));
-		refuse_placement(table,
+		reject_placement(table, find_enclosing_table(table, above));
+		reject_placement(table,
 						 describe_root(table_root_below(lake_current_arena(),
 														table->store, directory,
 														table->root,
@@ -450,7 +475,10 @@ placement_check(const KnownTable *table, List *known)
 	}
 }
 
-/* Such a directory would make its parent look like a table of that format. */
+/*
+ * Rejects a location with a component such as _delta_log, which would make the
+ * parent directory look like a table of another format.
+ */
 static void
 check_reserved_names(const KnownTable *table)
 {
@@ -458,7 +486,7 @@ check_reserved_names(const KnownTable *table)
 	{
 		if (strstr(psprintf("%s/", table->root),
 				   psprintf("/%s/", other_formats[i].mark)) != NULL)
-			refuse_placement(table,
+			reject_placement(table,
 							 psprintf("Directories named \"%s\" belong to %s tables.",
 									  other_formats[i].mark,
 									  other_formats[i].name));
@@ -472,7 +500,7 @@ placement_check_new(const KnownTable *table, List *known)
 	const MetadataFile *files;
 	size_t		count;
 
-	/* until it has a UUID, it differs from every table that has one */
+	/* Until it has a UUID, the table differs from every table that has one. */
 	if (new_table.uuid == NULL)
 		new_table.uuid = "";
 	check_reserved_names(table);
@@ -480,9 +508,9 @@ placement_check_new(const KnownTable *table, List *known)
 	files = list_metadata(table, &count);
 	for (size_t i = 0; i < count; i++)
 	{
-		/* a file catalog resolves concurrent creation of a table itself */
+		/* A file catalog handles concurrent creation of a table itself. */
 		if (table->kind != KNOWN_DIRECTORY || !files[i].is_file_catalog)
-			refuse_placement(table, find_other_uuid(&new_table, &files[i]));
+			reject_placement(table, find_other_uuid(&new_table, &files[i]));
 	}
 }
 

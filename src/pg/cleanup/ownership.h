@@ -1,9 +1,9 @@
 /*
- * Which table owns which files: the tables that this database knows, where a
- * table may be placed, and whether its files may be deleted.
+ * File ownership checks, which decide where a table may be placed and whether
+ * its files may be deleted.
  *
- * Everything is allocated in the current memory context.  Locations and paths are
- * UTF-8; text for messages is in the database encoding.
+ * Everything is allocated in the current memory context.  Locations and paths
+ * are UTF-8; text for messages is in the database encoding.
  */
 #ifndef LAKE_OWNERSHIP_H
 #define LAKE_OWNERSHIP_H
@@ -13,18 +13,21 @@
 #include "pg/cleanup/known_tables.h"
 
 /*
- * Throws 55000, naming the evidence, if anything suggests that table is not the
- * only owner of its directories.  known is the result of known_tables_list.
+ * Throws 55000, naming the evidence, if anything suggests that table is not
+ * the only owner of its directories.  known is the result of
+ * known_tables_list.
  *
- * Returns a reader for each metadata file that is either left over from another
- * engine's failed commit or the current version in a catalog that we cannot see.
- * The files that those refer to must be kept as long as they exist.
+ * Returns a reader for each metadata file that is either left over from
+ * another engine's failed commit or the current version in a catalog that we
+ * cannot see.  The files that those refer to must be kept as long as they
+ * exist.
  */
 extern List *ownership_check(const KnownTable *table, List *known);
 
 /*
- * Throws 55000 unless stray, one of the readers that ownership_check returned, is
- * left over from a failed commit.  Call this before deleting metadata files.
+ * Throws 55000 unless stray, one of the readers that ownership_check returned,
+ * is left over from a failed commit.  Call this before deleting metadata
+ * files.
  */
 extern void ownership_check_stray(const KnownTable *table,
 								  const KnownTable *stray);
@@ -37,17 +40,21 @@ extern void ownership_check_directory(const KnownTable *table, List *known,
 									  const char *directory);
 
 /*
- * Throws 42P17 if one of the directories of table is inside or around another
- * table.  A second catalog entry for the same table is accepted.
+ * Throws 42P17 if a directory of table contains another table or is inside
+ * one.  A second catalog entry for the same table is accepted.
  */
 extern void placement_check(const KnownTable *table, List *known);
 
-/* The same, and the metadata directory must hold no files of another table. */
+/*
+ * Runs placement_check() for a new table.  Also throws 42P17 if its metadata
+ * directory has files of another table, or its location uses a directory name
+ * that another format reserves.
+ */
 extern void placement_check_new(const KnownTable *table, List *known);
 
 /*
- * Adds the directories that count table properties name (key, value, key, ...) to
- * table.  Returns whether there were any.
+ * Adds the directories that count table properties name (key, value, key, ...)
+ * to table.  Returns whether there were any.
  */
 extern bool placement_add_properties(KnownTable *table, int count,
 									 const char *const *properties);

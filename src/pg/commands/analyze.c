@@ -1,14 +1,14 @@
 /*
- * ANALYZE: a sample of rows, so that the planner has more to go by than bounds.
+ * Row sampling for ANALYZE.
  *
- * The table's rows, as the manifests count them, are cut into strata of equal
- * length, and a window at a random place of each is read: whole tables where
- * they are small, else some dozens of windows over all files.  A window is wide
- * and few of its rows are taken, because rows that lie side by side are often
- * alike, and n_distinct is estimated by how seldom values repeat.
+ * We divide the table's rows, as counted by the manifests, into equal strata
+ * and read one window of consecutive rows at a random offset in each.  A small
+ * table is read entirely, as a single window.  Windows are wide and sparsely
+ * sampled, because adjacent rows are often similar, which would bias the
+ * estimate of n_distinct.
  *
- * The sample is in the order of files and rows: core takes the correlation from
- * it.
+ * The sample is returned in file and row order, from which PostgreSQL computes
+ * the correlation.
  */
 #include "postgres.h"
 
@@ -40,20 +40,20 @@
 #include "types/batch.h"
 #include "types/type.h"
 
-/* rows that pass, for one row of the sample; beyond them windows are cut */
+/* The windows cover at most this many rows per requested sample row. */
 #define ROWS_PER_SAMPLE_ROW 100
 #define MAX_WINDOWS 64
-/* what files without a count are taken to have a row */
+/* Assumed row size for files without a row count. */
 #define BYTES_PER_UNKNOWN_ROW 100
-/* memory for the sample; larger rows make it smaller */
+/* Memory limit for the sample.  Very wide rows result in a smaller sample. */
 #define SAMPLE_BYTES_MAX ((Size) 256 << 20)
 
-/* consecutive rows of the table, [first, end), some of which are drawn */
+/* A range [first, end) of the table's rows to sample from. */
 typedef struct Window
 {
 	int64		first;
 	int64		end;
-	int64		wanted;			/* of those that are still ahead */
+	int64		wanted;			/* rows still to be drawn */
 } Window;
 
 typedef struct Sample
@@ -68,27 +68,28 @@ typedef struct Sample
 
 	int			window_count;
 	Window	   *windows;
-	int			next_window;	/* those before are done */
+	int			next_window;	/* first unfinished window */
 
-	MemoryContext tuple_context;	/* the caller's */
+	MemoryContext tuple_context;	/* caller's context, for the result */
 	HeapTuple  *rows;
-	int			capacity;		/* of rows */
+	int			capacity;		/* allocated length of rows[] */
 	int			count;
-	Size		bytes;			/* of rows */
-	int			thinning;		/* only one of so many drawn rows is kept */
+	Size		bytes;			/* total size of the tuples in rows[] */
+	int			thinning;		/* keep one in this many drawn rows */
 	uint64		drawn;
 
-	/* of the current batch */
+	/* rows chosen from the current batch */
 	uint32		chosen_count;
 	uint32		chosen[BATCH_MAX_ROWS];
 
-	/* what was read */
+	/* counters for estimates and ANALYZE VERBOSE */
 	int			files;
-	uint64		bytes_before;	/* of the store */
-	double		rows_read;		/* of windows, deleted ones too */
-	double		rows_live;		/* those that are not deleted */
+	uint64		bytes_before;	/* store's bytes_read before sampling */
+	double		rows_read;		/* rows in windows, including deleted ones */
+	double		rows_live;		/* rows in windows, excluding deleted ones */
 } Sample;
 
+/* Creates the reader, and a converter for each stored column. */
 static void
 create_columns(Sample *sample)
 {
@@ -122,9 +123,9 @@ create_columns(Sample *sample)
 										sample->column_count, NULL);
 }
 
-/* ---- which rows ---- */
+/* ---- choosing rows ---- */
 
-/* rows of a file, deleted ones too */
+/* Returns or estimates a file's row count, including deleted rows. */
 static int64
 task_rows(const ScanTask *task)
 {
@@ -140,15 +141,15 @@ random_fraction(Sample *sample)
 }
 
 /*
- * Windows over so many rows, of which live are not deleted.  More rows are
- * drawn than there is room for, by as many as are deleted.
+ * Places the windows over "rows" rows, of which "live" are not deleted.  The
+ * number of rows to draw is scaled up to compensate for deleted ones.
  */
 static void
 create_windows(Sample *sample, int64 rows, double live)
 {
-	double		enough = (double) sample->capacity * ROWS_PER_SAMPLE_ROW;
+	double		max_rows = (double) sample->capacity * ROWS_PER_SAMPLE_ROW;
 	double		wanted = sample->capacity;
-	int			count = rows > enough ? MAX_WINDOWS : 1;
+	int			count = rows > max_rows ? MAX_WINDOWS : 1;
 
 	if (live > 0 && live < rows)
 		wanted = Min(wanted * (rows / live), (double) rows);
@@ -159,7 +160,7 @@ create_windows(Sample *sample, int64 rows, double live)
 		Window	   *window = &sample->windows[i];
 		int64		first = (int64) ((double) rows / count * i);
 		int64		end = (int64) ((double) rows / count * (i + 1));
-		int64		length = (int64) ceil(Min(enough, (double) rows) / count);
+		int64		length = (int64) ceil(Min(max_rows, (double) rows) / count);
 
 		if (i == count - 1)
 			end = rows;
@@ -174,9 +175,9 @@ create_windows(Sample *sample, int64 rows, double live)
 }
 
 /*
- * Draws rows of the batch, whose first is row number start of the table.  Each
- * row of a window has the same chance (Knuth's algorithm S); a deleted one that
- * is drawn is not in the sample.
+ * Draws rows from a batch that begins at row number "start" of the table.
+ * Each row of a window is equally likely (Knuth's Algorithm S).  Deleted rows
+ * can be drawn, but are then discarded.
  */
 static void
 choose_rows(Sample *sample, const LakeBatch *batch, int64 start)
@@ -216,9 +217,12 @@ choose_rows(Sample *sample, const LakeBatch *batch, int64 start)
 	}
 }
 
-/* ---- keeping them ---- */
+/* ---- storing rows ---- */
 
-/* the first of the chosen rows from first on that fit into memory at once */
+/*
+ * Converts chosen rows to Datums, starting at index "first".  Returns how many
+ * fit in memory at once.
+ */
 static uint32
 convert_rows(Sample *sample, uint32 first)
 {
@@ -233,11 +237,11 @@ convert_rows(Sample *sample, uint32 first)
 }
 
 /*
- * Makes room: every second row goes, and of the rows to come as well.  A sample
- * of one row stays, however large that is.
+ * Discards every second row of the sample, and halves the sampling rate for
+ * the remaining input.
  */
 static void
-thin_out(Sample *sample)
+halve_sample(Sample *sample)
 {
 	int			kept = 0;
 
@@ -255,8 +259,12 @@ thin_out(Sample *sample)
 	sample->thinning *= 2;
 }
 
+/*
+ * Adds count converted rows to the sample, halving it whenever it is full.  At
+ * least one row is kept, regardless of its size.
+ */
 static void
-keep_rows(Sample *sample, uint32 count)
+store_rows(Sample *sample, uint32 count)
 {
 	TupleDesc	desc = RelationGetDescr(sample->rel);
 	int			natts = desc->natts;
@@ -279,8 +287,8 @@ keep_rows(Sample *sample, uint32 count)
 		while (sample->count > 1 &&
 			   (sample->count == sample->capacity ||
 				sample->bytes > SAMPLE_BYTES_MAX))
-			thin_out(sample);
-		/* the one row that a small part of a tree may have */
+			halve_sample(sample);
+		/* A small inheritance child may be allotted only one row. */
 		if (sample->count == sample->capacity)
 			break;
 		MemoryContextSwitchTo(sample->tuple_context);
@@ -295,7 +303,7 @@ keep_rows(Sample *sample, uint32 count)
 
 /* ---- reading ---- */
 
-/* reads what windows have of a file, whose first row is number start */
+/* Samples one file, which begins at row number "start" of the table. */
 static void
 sample_task(Sample *sample, const ScanTask *task, int64 start)
 {
@@ -311,7 +319,7 @@ sample_task(Sample *sample, const ScanTask *task, int64 start)
 		{
 			uint32		count = convert_rows(sample, first);
 
-			keep_rows(sample, count);
+			store_rows(sample, count);
 			first += count;
 		}
 		if (sample->next_window == sample->window_count ||
@@ -321,6 +329,7 @@ sample_task(Sample *sample, const ScanTask *task, int64 start)
 	}
 }
 
+/* Samples each file that overlaps a window. */
 static void
 sample_files(Sample *sample, const ScanPlan *plan)
 {
@@ -330,7 +339,10 @@ sample_files(Sample *sample, const ScanPlan *plan)
 	{
 		int64		end = start + task_rows(&plan->tasks[i]);
 
-		/* of rows that a file turned out not to have */
+		/*
+		 * Skip windows left unfinished by a file that was shorter than
+		 * expected.
+		 */
 		while (sample->next_window < sample->window_count &&
 			   sample->windows[sample->next_window].end <= start)
 			sample->next_window++;
@@ -342,8 +354,9 @@ sample_files(Sample *sample, const ScanPlan *plan)
 }
 
 /*
- * Live rows of the table: counted where all were read, else by the manifests,
- * which do not know how many rows equality deletes remove.
+ * Returns the table's live row count.  It is exact if all rows were read, and
+ * otherwise comes from the manifests.  Those do not record how many rows
+ * equality deletes remove, so in that case we extrapolate from the windows.
  */
 static double
 total_rows(const Sample *sample, const ScanPlan *plan, double rows)
@@ -355,9 +368,9 @@ total_rows(const Sample *sample, const ScanPlan *plan, double rows)
 	return Max(rows - (double) plan->rows_deleted, 0);
 }
 
-/* what was read of how much: ANALYZE VERBOSE */
+/* Reports how much of the table was read, for ANALYZE VERBOSE. */
 static void
-report(const Sample *sample, const ScanPlan *plan, double rows, int elevel)
+report_sampling(const Sample *sample, const ScanPlan *plan, double rows, int elevel)
 {
 	const TaskReaderCounters *counters = task_reader_counters(sample->reader);
 
@@ -374,6 +387,7 @@ report(const Sample *sample, const ScanPlan *plan, double rows, int elevel)
 					  (long long) plan->bytes_planned));
 }
 
+/* Collects the sample and returns the estimated number of live rows. */
 static double
 sample_table(Sample *sample, int elevel)
 {
@@ -388,7 +402,7 @@ sample_table(Sample *sample, int elevel)
 	for (int i = 0; i < plan->task_count; i++)
 	{
 		if (pg_add_s64_overflow(rows, task_rows(&plan->tasks[i]), &rows))
-			lake_throw(LAKE_ERROR_LIMIT, "the table has too many rows");
+			lake_throw(LAKE_ERROR_LIMIT, "table has too many rows");
 	}
 	if (rows == 0)
 		return 0;
@@ -397,13 +411,13 @@ sample_table(Sample *sample, int elevel)
 	create_columns(sample);
 	create_windows(sample, rows, live);
 	sample_files(sample, plan);
-	report(sample, plan, (double) rows, elevel);
+	report_sampling(sample, plan, (double) rows, elevel);
 	return total_rows(sample, plan, (double) rows);
 }
 
 /*
- * The version that the foreign table stands for.  lakefdw.as_of is the
- * session's, but statistics are everybody's.
+ * Opens the version that the table's options select.  Statistics are shared by
+ * all sessions, so settings such as lakefdw.as_of are ignored.
  */
 static LakeRelation *
 open_relation(Relation rel)
@@ -418,6 +432,10 @@ open_relation(Relation rel)
 	return lake_relation_open(RelationGetRelid(rel), &how);
 }
 
+/*
+ * AcquireSampleRowsFunc: stores up to target tuples in rows, allocated in the
+ * caller's memory context, and returns their number.
+ */
 static int
 acquire_sample(Relation rel, int elevel, HeapTuple *rows, int target,
 			   double *total, double *dead_rows)
@@ -429,14 +447,14 @@ acquire_sample(Relation rel, int elevel, HeapTuple *rows, int target,
 	Sample	   *sample = palloc0(sizeof *sample);
 	int			count;
 	int			guc_level = NewGUCNestLevel();
-	LakeErrorContext frame;
+	LakeErrorContext error_context;
 
-	/* A rounded timestamp makes better statistics than a missing one. */
+	/* Truncated timestamps yield better statistics than missing ones. */
 	(void) set_config_option("lakefdw.truncate_nanoseconds", "on", PGC_USERSET,
 							 PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
 	sample->rel = rel;
 	sample->relation = open_relation(rel);
-	lake_context_push(&frame, "sampling", sample->relation->name);
+	lake_context_push(&error_context, "sampling", sample->relation->name);
 	sample->rows = rows;
 	sample->capacity = target;
 	sample->thinning = 1;
@@ -449,7 +467,7 @@ acquire_sample(Relation rel, int elevel, HeapTuple *rows, int target,
 		sample_table(sample, elevel);
 	*dead_rows = 0;
 	AtEOXact_GUC(true, guc_level);
-	lake_context_pop(&frame);
+	lake_context_pop(&error_context);
 	MemoryContextSwitchTo(old_context);
 	count = sample->count;
 	ereport(elevel,

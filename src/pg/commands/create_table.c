@@ -1,13 +1,11 @@
 /*
- * CREATE FOREIGN TABLE ... OPTIONS (create_if_missing 'true', ...): the lake table
- * comes with its foreign table.
+ * Creation of lake tables by CREATE FOREIGN TABLE with create_if_missing.
  *
- * The options are orders, not state (decisions 5.2): what was ordered is done
- * once, at the end of the statement, and nothing of it is kept but the field ids
- * of columns.  The first metadata file is written at once, and the catalog's row
- * is one of the transaction: ROLLBACK takes it back, and the file with it.  In a
- * file catalog the file is the table: others see it, empty, before the transaction
- * commits.
+ * Creation options are applied once, at the end of the statement, and then
+ * removed from the foreign table.  The first metadata file is written
+ * immediately, and deleted if the (sub)transaction aborts.  A hosted catalog's
+ * entry is transactional.  In a file catalog the file itself is the entry, so
+ * other sessions see an empty table before the transaction commits.
  */
 #include "postgres.h"
 
@@ -50,69 +48,76 @@
 #include "table/table_root.h"
 #include "types/type.h"
 
-/* what the options ask for; strings are UTF-8, NULL: not said */
-typedef struct CreateOrder
+/* Parsed creation options.  Strings are UTF-8, or NULL if not specified. */
+typedef struct CreateRequest
 {
-	bool		is_given;		/* create_if_missing 'true' */
-	bool		has_orders;		/* any of the other options */
+	bool		create_if_missing;
+	bool		has_options;		/* was any option below specified? */
 	const char *partition_by;
 	const char *sort_by;
 	const char *location;
-	int			format_version; /* 0: not specified */
-	int			property_count; /* pairs */
+	int			format_version; /* 0 if not specified */
+	int			property_count; /* number of key/value pairs */
 	const char **properties;
-} CreateOrder;
+} CreateRequest;
 
-/* names of the options, which go once they have been acted on */
-static const char *const order_names[] = {
+/* Options that are removed from the foreign table once applied. */
+static const char *const creation_options[] = {
 	"create_if_missing", "partition_by", "sort_by", "location",
 	"format_version", "properties"
 };
 
-/* ---- files of tables that do not come to be ---- */
+/* ---- cleanup after abort ---- */
 
+/* The first metadata file of a table created in this transaction. */
 typedef struct CreatedFile
 {
 	dlist_node	node;
-	int			nest_level;		/* whose end takes it away */
+	int			nest_level;		/* delete the file if this level aborts */
 	ObjectStore *store;
 	Catalog    *catalog;
 	TableCommit commit;
 	bool		is_created;		/* create_table has succeeded */
 } CreatedFile;
 
-/* in TopTransactionContext, newest first */
+/* All CreatedFiles, newest first, in TopTransactionContext. */
 static dlist_head created_files = DLIST_STATIC_INIT(created_files);
 
+/* Undoes a table's creation during abort.  Must not throw. */
 static void
-remove_file(const CreatedFile *file)
+undo_creation(const CreatedFile *file)
 {
 	if (file->is_created && file->catalog->ops->undo_create != NULL)
 		file->catalog->ops->undo_create(file->catalog, &file->commit);
 	(void) uncommitted_remove_synced(file->store->uncommitted, 1);
 }
 
+/* Transaction callback: undoes all table creations on abort. */
 static void
-forget_files(XactEvent event, void *arg)
+creation_xact_callback(XactEvent event, void *arg)
 {
 	dlist_iter	iter;
 
-	/* nobody would know of the files when ROLLBACK PREPARED comes */
+	/* ROLLBACK PREPARED would not know which files to delete. */
 	if (event == XACT_EVENT_PRE_PREPARE && !dlist_is_empty(&created_files))
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot PREPARE a transaction that has made lake tables")));
+				 errmsg("cannot PREPARE a transaction that has created lake tables")));
 	if (event == XACT_EVENT_ABORT)
 	{
 		dlist_foreach(iter, &created_files)
-			remove_file(dlist_container(CreatedFile, node, iter.cur));
+			undo_creation(dlist_container(CreatedFile, node, iter.cur));
 	}
 	if (event == XACT_EVENT_ABORT || event == XACT_EVENT_COMMIT)
 		dlist_init(&created_files);
 }
 
+/*
+ * Subtransaction callback: undoes this level's table creations on abort, or
+ * transfers them to the parent on commit.
+ */
 static void
-end_subtransaction(SubXactEvent event, SubTransactionId id,
+creation_subxact_callback(SubXactEvent event, SubTransactionId id,
 				   SubTransactionId parent, void *arg)
 {
 	int			nest_level = GetCurrentTransactionNestLevel();
@@ -129,12 +134,12 @@ end_subtransaction(SubXactEvent event, SubTransactionId id,
 		file->nest_level = nest_level - 1;
 		if (event == SUBXACT_EVENT_COMMIT_SUB)
 			continue;
-		remove_file(file);
+		undo_creation(file);
 		dlist_delete(&file->node);
 	}
 }
 
-/* store: one that lives as long as the transaction */
+/* Starts tracking a new file.  store must last until the transaction ends. */
 static CreatedFile *
 begin_file(ObjectStore *store)
 {
@@ -143,8 +148,8 @@ begin_file(ObjectStore *store)
 
 	if (!is_registered)
 	{
-		RegisterXactCallback(forget_files, NULL);
-		RegisterSubXactCallback(end_subtransaction, NULL);
+		RegisterXactCallback(creation_xact_callback, NULL);
+		RegisterSubXactCallback(creation_subxact_callback, NULL);
 	}
 	is_registered = true;
 	file = MemoryContextAllocZero(TopTransactionContext, sizeof *file);
@@ -155,25 +160,26 @@ begin_file(ObjectStore *store)
 	return file;
 }
 
-/* ---- the order ---- */
+/* ---- creation options ---- */
 
 bool
 is_creation_option(const char *name)
 {
-	for (int i = 0; i < lengthof(order_names); i++)
+	for (int i = 0; i < lengthof(creation_options); i++)
 	{
-		if (strcmp(order_names[i], name) == 0)
+		if (strcmp(creation_options[i], name) == 0)
 			return true;
 	}
 	return false;
 }
 
+/* Parses the creation options of a foreign table. */
 static void
-read_order(Oid relid, CreateOrder *order)
+parse_creation_options(Oid relid, CreateRequest *request)
 {
 	ListCell   *cell;
 
-	memset(order, 0, sizeof *order);
+	memset(request, 0, sizeof *request);
 	foreach(cell, GetForeignTable(relid)->options)
 	{
 		DefElem    *option = lfirst(cell);
@@ -181,31 +187,32 @@ read_order(Oid relid, CreateOrder *order)
 
 		if (!is_creation_option(option->defname))
 			continue;
-		order->has_orders |= strcmp(option->defname, "create_if_missing") != 0;
+		request->has_options |= strcmp(option->defname, "create_if_missing") != 0;
 		if (strcmp(option->defname, "create_if_missing") == 0)
-			order->is_given = defGetBoolean(option);
+			request->create_if_missing = defGetBoolean(option);
 		else if (strcmp(option->defname, "partition_by") == 0)
-			order->partition_by = name_to_lake(value);
+			request->partition_by = name_to_lake(value);
 		else if (strcmp(option->defname, "sort_by") == 0)
-			order->sort_by = name_to_lake(value);
+			request->sort_by = name_to_lake(value);
 		else if (strcmp(option->defname, "location") == 0)
-			order->location = name_to_lake(value);
+			request->location = name_to_lake(value);
 		else if (strcmp(option->defname, "format_version") == 0)
-			order->format_version = pg_strtoint32(value);
+			request->format_version = pg_strtoint32(value);
 		else
-			order->properties =
+			request->properties =
 				properties_from_json(DirectFunctionCall1(jsonb_in,
 														 CStringGetDatum(value)),
-									 &order->property_count);
+									 &request->property_count);
 	}
-	if (order->has_orders && !order->is_given)
+	if (request->has_options && !request->create_if_missing)
 		ereport(ERROR,
 				(errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
-				 errmsg("options that say how a lake table is made need \"create_if_missing\"")));
+				 errmsg("table creation options require \"create_if_missing\"")));
 }
 
-/* ---- the table ---- */
+/* ---- the lake table ---- */
 
+/* Derives a lake schema from the stored columns, without field ids. */
 static LakeSchema *
 make_schema(LakeArena *arena, Relation rel)
 {
@@ -243,6 +250,7 @@ make_schema(LakeArena *arena, Relation rel)
 	return schema;
 }
 
+/* Returns the catalog's location for a new table, or raises an error. */
 static const char *
 default_location(Catalog *catalog, TableIdent ident)
 {
@@ -252,13 +260,13 @@ default_location(Catalog *catalog, TableIdent ident)
 	if (location == NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
-				 errmsg("the server has no warehouse to make lake tables in"),
-				 errhint("Set the server's option warehouse, or the option location.")));
+				 errmsg("cannot create a lake table on a server without a warehouse"),
+				 errhint("Set the server's warehouse option or the table's location option.")));
 	return location;
 }
 
 static const char *
-trimmed(LakeArena *arena, const char *location)
+trim_slashes(LakeArena *arena, const char *location)
 {
 	size_t		len = strlen(location);
 
@@ -284,6 +292,8 @@ begin_creation(Relation rel, const LakeTableOptions *options)
 }
 
 /*
+ * Writes the metadata file and creates the catalog entry.
+ *
  * If another session creates the table first, we map its table instead.  In a
  * transactional catalog that is an error, because our snapshot cannot see it.
  */
@@ -305,14 +315,14 @@ add_to_catalog(CreatedFile *file, const TableUpdates *updates)
 /* Rejects a table that could not be written to, before it becomes visible. */
 static const LakeTable *
 check_new_table(const Catalog *catalog, const TableUpdates *updates,
-				const CreateOrder *order)
+				const CreateRequest *request)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	const LakeTable *table = catalog->format->apply(arena, NULL, updates, "");
 
 	table->format->properties->check_changes(arena, catalog->store, table,
-											 order->property_count,
-											 order->properties);
+											 request->property_count,
+											 request->properties);
 	(void) table->format->write_options(arena, table);
 	return table;
 }
@@ -320,20 +330,20 @@ check_new_table(const Catalog *catalog, const TableUpdates *updates,
 /*
  * Checks the directories of the new table before anything is written there.
  *
- * Reading every known table is slow in a large catalog.  A directory with a random
- * name can only overlap a table that encloses its parent, and that has been ruled
- * out if the parent already holds a table.
+ * Reading every known table is slow in a large catalog.  A directory with a
+ * random name can only overlap a table that encloses its parent, and that has
+ * been ruled out if the parent already holds a table.
  */
 static void
-check_location(KnownTable *table, const CreateOrder *order, const char *location)
+check_location(KnownTable *table, const CreateRequest *request, const char *location)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	bool		has_sibling = false;
 
 	known_table_locate(table, location);
-	if (placement_add_properties(table, order->property_count, order->properties))
+	if (placement_add_properties(table, request->property_count, request->properties))
 		ownership_lock(OWNERSHIP_PLACE);
-	else if (order->location == NULL && table->kind == KNOWN_ENTRY)
+	else if (request->location == NULL && table->kind == KNOWN_ENTRY)
 		has_sibling = table_root_below(arena, table->store,
 									   location_parent(arena, table->root),
 									   NULL, NULL) != NULL;
@@ -341,9 +351,9 @@ check_location(KnownTable *table, const CreateOrder *order, const char *location
 						has_sibling ? NIL : known_tables_near(table));
 }
 
-/* writes the first metadata file and adds the table to the catalog */
+/* Validates the definition and location, and creates the lake table. */
 static void
-make_lake_table(Relation rel, const CreateOrder *order,
+create_new_table(Relation rel, const CreateRequest *request,
 				const LakeServerOptions *server,
 				const LakeTableOptions *options)
 {
@@ -351,30 +361,31 @@ make_lake_table(Relation rel, const CreateOrder *order,
 	CreatedFile *file = begin_creation(rel, options);
 	ObjectStore *store = file->store;
 	TableCreation creation = {
-		.location = order->location != NULL ? trimmed(arena, order->location) :
+		.location = request->location != NULL ? trim_slashes(arena, request->location) :
 		default_location(file->catalog, file->commit.ident),
-		.format_version = order->format_version != 0 ? order->format_version :
+		.format_version = request->format_version != 0 ? request->format_version :
 		file->catalog->format->default_version,
 		.schema = make_schema(arena, rel),
-		.partition_by = order->partition_by,
-		.sort_by = order->sort_by,
-		.property_count = order->property_count,
-		.properties = order->properties
+		.partition_by = request->partition_by,
+		.sort_by = request->sort_by,
+		.property_count = request->property_count,
+		.properties = request->properties
 	};
 	const TableUpdates *updates;
 	KnownTable *known = known_table_make(store, server, options, NULL);
 
-	catalog_check_properties(file->catalog, order->property_count,
-							 order->properties);
-	check_location(known, order, creation.location);
+	catalog_check_properties(file->catalog, request->property_count,
+							 request->properties);
+	check_location(known, request, creation.location);
 	updates = file->catalog->format->create(arena, &creation);
-	known->uuid = check_new_table(file->catalog, updates, order)->uuid;
+	known->uuid = check_new_table(file->catalog, updates, request)->uuid;
 	add_to_catalog(file, updates);
 
-	/* of two concurrent creations, at least one now sees the other's file */
+	/* Of two concurrent creations, at least one now sees the other's file. */
 	placement_check_new(known, NIL);
 }
 
+/* Does the catalog have the table, as of the active snapshot? */
 static bool
 table_exists(Catalog *catalog, const LakeTableOptions *options)
 {
@@ -385,22 +396,22 @@ table_exists(Catalog *catalog, const LakeTableOptions *options)
 									&handle);
 }
 
-/* An existing table is mapped only if it has the settings that were asked for. */
+/* Raises an error unless the existing table matches the creation options. */
 static void
-check_existing(Relation rel, const CreateOrder *order,
+check_existing(Relation rel, const CreateRequest *request,
 			   const LakeTableOptions *options)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	const LakeSelector current = {LAKE_SELECT_CURRENT};
 	const LakeOpen how = {.selector = &current, .without_columns = true};
 	const TableCreation creation = {
-		.location = order->location == NULL ? NULL :
-		trimmed(arena, order->location),
-		.format_version = order->format_version,
-		.partition_by = order->partition_by,
-		.sort_by = order->sort_by,
-		.property_count = order->property_count,
-		.properties = order->properties
+		.location = request->location == NULL ? NULL :
+		trim_slashes(arena, request->location),
+		.format_version = request->format_version,
+		.partition_by = request->partition_by,
+		.sort_by = request->sort_by,
+		.property_count = request->property_count,
+		.properties = request->properties
 	};
 	LakeRelation *relation = lake_relation_open(RelationGetRelid(rel), &how);
 	const TableFormat *format = relation->table->format;
@@ -423,33 +434,34 @@ check_existing(Relation rel, const CreateOrder *order,
 List *
 without_creation_options(List *options)
 {
-	for (int i = 0; i < lengthof(order_names); i++)
-		options = ddl_with_option(options, order_names[i], NULL);
+	for (int i = 0; i < lengthof(creation_options); i++)
+		options = ddl_with_option(options, creation_options[i], NULL);
 	return options;
 }
 
+/* Rejects table and server options that do not allow creating the table. */
 static void
-check_catalog(Oid relid, const CreateOrder *order,
+check_catalog(Oid relid, const CreateRequest *request,
 			  const LakeServerOptions *server,
 			  const LakeTableOptions *options)
 {
 	if (options->metadata_location != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
-				 errmsg("options \"create_if_missing\" and \"metadata_location\" exclude each other")));
+				 errmsg("options \"create_if_missing\" and \"metadata_location\" are mutually exclusive")));
 	if (options->selector.kind != LAKE_SELECT_CURRENT)
 		ereport(ERROR,
 				(errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
-				 errmsg("a lake table cannot be made as an old version of itself"),
-				 errhint("Leave out the options snapshot_id, as_of_timestamp and ref.")));
+				 errmsg("option \"create_if_missing\" cannot be combined with a time travel option"),
+				 errhint("Omit the options snapshot_id, as_of_timestamp and ref.")));
 	server_check_catalog(GetForeignServer(GetForeignServerIdByRelId(relid)),
 						 server);
-	if (order->location != NULL &&
+	if (request->location != NULL &&
 		catalog_is_path_based(registry_catalog(server, NULL, NULL)))
 		ereport(ERROR,
 				(errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
-				 errmsg("option \"location\" cannot be given for a table of a file catalog"),
-				 errdetail("Its namespace and name say where it is.")));
+				 errmsg("option \"location\" cannot be specified for a table in a file catalog"),
+				 errdetail("The table's namespace and name determine its location.")));
 }
 
 bool
@@ -457,41 +469,41 @@ create_lake_table(Oid relid)
 {
 	LakeServerOptions server;
 	LakeTableOptions options;
-	CreateOrder order;
+	CreateRequest request;
 	Relation	rel;
 	Catalog    *catalog;
 	bool		has_columns = get_attname(relid, 1, true) != NULL;
 	List	   *stored = without_creation_options(GetForeignTable(relid)->options);
 
-	read_order(relid, &order);
-	if (order.is_given && ddl_get_option(stored, "schema_changes") == NULL)
+	parse_creation_options(relid, &request);
+	if (request.create_if_missing && ddl_get_option(stored, "schema_changes") == NULL)
 		stored = ddl_with_option(stored, "schema_changes", "lake");
 	ddl_store_table_options(relid, stored);
-	if (!order.is_given)
+	if (!request.create_if_missing)
 		return false;
 	options_get_server(GetForeignServerIdByRelId(relid), &server);
 	options_get_table(relid, &options);
-	check_catalog(relid, &order, &server, &options);
-	properties_check(lake_format(), order.property_count, order.properties);
+	check_catalog(relid, &request, &server, &options);
+	properties_check(lake_format(), request.property_count, request.properties);
 	rel = table_open(relid, NoLock);
 	catalog = registry_catalog(&server, NULL,
 							   lake_server_store(GetForeignServerIdByRelId(relid),
 												 rel->rd_rel->relowner));
 	if (table_exists(catalog, &options))
-		check_existing(rel, &order, &options);
+		check_existing(rel, &request, &options);
 	else
 	{
 		if (!has_columns)
 			ereport(ERROR,
 					(errcode(ERRCODE_INVALID_TABLE_DEFINITION),
-					 errmsg("lake table \"%s.%s\" does not exist and cannot be made without columns",
+					 errmsg("lake table \"%s.%s\" does not exist and cannot be created without columns",
 							name_from_lake(options.name_space),
 							name_from_lake(options.table))));
-		make_lake_table(rel, &order, &server, &options);
+		create_new_table(rel, &request, &server, &options);
 		/* Another session may have created it first. */
-		if (order.has_orders && !catalog->ops->transactional)
-			check_existing(rel, &order, &options);
-		if (order.sort_by != NULL)
+		if (request.has_options && !catalog->ops->transactional)
+			check_existing(rel, &request, &options);
+		if (request.sort_by != NULL)
 			ereport(NOTICE,
 					(errmsg("lakefdw does not sort the rows that it writes"),
 					 errdetail("Option \"sort_by\" sets the table's sort order for other engines.")));

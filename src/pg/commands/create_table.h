@@ -1,6 +1,5 @@
 /*
- * CREATE FOREIGN TABLE ... OPTIONS (create_if_missing 'true', ...): the lake table
- * comes with its foreign table.
+ * Creation of lake tables by CREATE FOREIGN TABLE with create_if_missing.
  */
 #ifndef LAKE_CREATE_TABLE_H
 #define LAKE_CREATE_TABLE_H
@@ -10,13 +9,13 @@
 /* Is this one of the options that only CREATE FOREIGN TABLE accepts? */
 extern bool is_creation_option(const char *name);
 
-/* Returns a copy of a list of DefElems without those options. */
+/* Returns a copy of a list of DefElems without the creation options. */
 extern List *without_creation_options(List *options);
 
 /*
- * Acts on the creation options of a new foreign table and removes them: creates
- * the lake table, or raises 42P07 if it exists with other settings.  Returns
- * whether create_if_missing was set.
+ * Acts on the creation options of a new foreign table and removes them:
+ * creates the lake table, or raises 42P07 if it exists with other settings.
+ * Returns whether create_if_missing was set.
  */
 extern bool create_lake_table(Oid relid);
 

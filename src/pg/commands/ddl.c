@@ -1,5 +1,5 @@
 /*
- * The event triggers that find the lake foreign tables a command has affected.
+ * Event triggers that find and check the lake foreign tables affected by DDL.
  *
  * Unlike a utility hook, an event trigger also works in a session that has not
  * loaded the library yet.
@@ -41,6 +41,7 @@ PG_FUNCTION_INFO_V1(lakefdw_update_foreign_table);
 
 /* ---- one foreign table ---- */
 
+/* Does any column have a field_id option after the command? */
 static bool
 has_field_ids(const TableChange *change)
 {
@@ -52,7 +53,7 @@ has_field_ids(const TableChange *change)
 	return false;
 }
 
-/* Gives the columns that the command added the write-defaults of their fields. */
+/* Sets the DEFAULT of each added column from its field's write-default. */
 static void
 import_defaults(const TableChange *change)
 {
@@ -66,8 +67,12 @@ import_defaults(const TableChange *change)
 }
 
 /*
- * A plain declaration is not checked, since the lake table may be created later.
- * The lake is not accessed for a restored one; see is_restore_step.
+ * Completes CREATE FOREIGN TABLE: creates the lake table or imports its
+ * columns if requested, and records the column binding.
+ *
+ * A plain declaration is not checked, since the lake table may be created
+ * later.  For one restored from a dump, the lake is not even accessed; see
+ * is_restore_step().
  */
 static void
 table_created(Oid relid, const CreateStmt *statement, CommandId start)
@@ -93,6 +98,7 @@ table_created(Oid relid, const CreateStmt *statement, CommandId start)
 	parent_loaders_create(relid);
 }
 
+/* Rejects creation options in ALTER, where they would have no effect. */
 static void
 reject_creation_options(const TableChange *change)
 {
@@ -114,8 +120,9 @@ reject_creation_options(const TableChange *change)
 }
 
 /*
- * PostgreSQL would rewrite a heap table.  Dumps are not affected, since they
- * declare generated columns in CREATE FOREIGN TABLE.
+ * Rejects a new or changed stored generated column, for which PostgreSQL would
+ * rewrite a heap table.  Dumps are not affected, since they declare generated
+ * columns in CREATE FOREIGN TABLE.
  */
 static void
 reject_new_generation(const TableChange *change)
@@ -132,6 +139,8 @@ reject_new_generation(const TableChange *change)
 }
 
 /*
+ * Does the command look like part of restoring a dump?
+ *
  * A dump sets options and NOT NULL one column at a time, before the catalog's
  * rows are loaded, and they must be restored exactly as they were.  Dumps turn
  * off check_function_bodies to defer checks of this kind.
@@ -154,7 +163,7 @@ is_restore_step(const TableChange *change)
 	return true;
 }
 
-/* Needs no lock.  Returns InvalidOid if the relation has been dropped. */
+/* Returns a relation's owner without locking it, or InvalidOid if dropped. */
 static Oid
 relation_owner(Oid relid)
 {
@@ -163,9 +172,9 @@ relation_owner(Oid relid)
 }
 
 /*
- * A scan runs the checks of domains that the table's owner has chosen, so changing
- * a type must not make anybody else scan the table.  PostgreSQL rejects such a
- * change if any heap table uses the type.
+ * Rejects a type change that requires scanning another role's table, because
+ * the scan would run domain constraints chosen by that role.  PostgreSQL
+ * rejects such a change if any heap table uses the type.
  */
 static void
 check_may_scan(const TableChange *change)
@@ -178,7 +187,10 @@ check_may_scan(const TableChange *change)
 				errdetail("The rows of the table would have to be checked, but it is owned by another role."));
 }
 
-/* in_column_type: has a composite type that the table uses been changed? */
+/*
+ * Checks an altered foreign table and updates its column binding.
+ * in_column_type is true if a composite type that it uses has changed.
+ */
 static void
 table_altered(Oid relid, CommandId start, bool in_column_type)
 {
@@ -205,7 +217,7 @@ table_altered(Oid relid, CommandId start, bool in_column_type)
 
 /* ---- finding the affected tables ---- */
 
-/* Returns the relations that the command created, altered or took columns from. */
+/* Returns the relations that were created or altered, or lost columns. */
 static List *
 command_relations(bool is_drop)
 {
@@ -265,6 +277,7 @@ add_type_users(List *relids, Oid type_oid)
 	return relids;
 }
 
+/* Has the type or typmod of an existing column changed? */
 static bool
 retypes_column(const TableChange *change)
 {
@@ -283,8 +296,8 @@ retypes_column(const TableChange *change)
 
 /*
  * Adds to relids the users of a changed row type that have to be checked.  Any
- * role can use a row type, so an unrelated role's table may only prevent what a
- * heap table would prevent: changing the type of a column.
+ * role can use a row type, so an unrelated role's table may only prevent what
+ * a heap table would prevent: changing the type of a column.
  */
 static List *
 add_checked_users(List *relids, const TableChange *change)
@@ -310,6 +323,10 @@ add_checked_users(List *relids, const TableChange *change)
 	return relids;
 }
 
+/*
+ * Checks the lake foreign tables among the altered relations, their
+ * descendants, and the users of their row types.
+ */
 static void
 relations_altered(List *relids, CommandId start, bool is_drop)
 {
@@ -385,7 +402,9 @@ may_release_loader(const EventTriggerData *trigger, bool is_drop)
 	return found;
 }
 
-/* The function of the extension's ddl_command_end and sql_drop event triggers. */
+/*
+ * The function of the extension's ddl_command_end and sql_drop event triggers.
+ */
 Datum
 lakefdw_ddl_end(PG_FUNCTION_ARGS)
 {
@@ -436,8 +455,9 @@ lakefdw_ddl_end(PG_FUNCTION_ARGS)
 }
 
 /*
- * Called by the update to version 0.5.0 for each foreign table.  Records the table
- * UUID, and removes creation options that ALTER had stored without effect.
+ * Called by the update to version 0.5.0 for each foreign table.  Records the
+ * table UUID, and removes creation options that ALTER had stored without
+ * effect.
  */
 Datum
 lakefdw_update_foreign_table(PG_FUNCTION_ARGS)

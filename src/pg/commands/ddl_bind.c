@@ -26,6 +26,7 @@ typedef struct ScopeRequest
 	TableDefinition *definition;
 } ScopeRequest;
 
+/* lake_try callback: opens the lake table and sets the definition's scope. */
 static void
 open_scope(void *arg)
 {
@@ -54,7 +55,10 @@ open_scope(void *arg)
 	};
 }
 
-/* Errors are caught because a command may be repairing an unusable table. */
+/*
+ * Opens the lake table for a definition.  Errors are saved instead of thrown,
+ * because the command may be repairing an unusable table.
+ */
 static void
 try_open_scope(const TableChange *change, TableDefinition *definition)
 {
@@ -64,6 +68,7 @@ try_open_scope(const TableChange *change, TableDefinition *definition)
 	definition->error = lake_try(open_scope, &request);
 }
 
+/* Sets the column's field, if the lake table is open and has one. */
 static void
 bind_column(const ColumnScope *scope, ColumnDefinition *column)
 {
@@ -71,7 +76,7 @@ bind_column(const ColumnScope *scope, ColumnDefinition *column)
 		column->field = binding_find_field(scope, &column->key, true);
 }
 
-/* Binds a column as the command meant it, given how it was bound before. */
+/* Binds a column after the command, taking its old binding into account. */
 static void
 rebind_column(const TableChange *change, const ColumnDefinition *before,
 			  ColumnDefinition *after)
@@ -80,7 +85,9 @@ rebind_column(const TableChange *change, const ColumnDefinition *before,
 
 	if (ddl_sets_option(before->options, after->options, "field_id"))
 	{
-		/* A new id refers to the present table, unless a UUID comes with it. */
+		/*
+		 * A new id refers to the present table, unless a UUID comes with it.
+		 */
 		if (change->before.options != NIL || scope.ids != FIELD_IDS_STALE)
 			scope.ids = FIELD_IDS_VALID;
 	}
@@ -89,7 +96,9 @@ rebind_column(const TableChange *change, const ColumnDefinition *before,
 	else if (before->is_stored && after->key.column_name == NULL &&
 			 strcmp(before->key.attribute, after->key.attribute) != 0)
 	{
-		/* A renamed column keeps its field, even if the lake is unreachable. */
+		/*
+		 * A renamed column keeps its field, even if the lake is unreachable.
+		 */
 		if (before->field != NULL)
 			after->key.column_name = before->field->name;
 		else if (scope.table == NULL)
@@ -220,7 +229,7 @@ ddl_adopt_field_ids(TableChange *change)
 			ereport(WARNING,
 					errmsg("column \"%s\" of foreign table \"%s\" does not match the lake table",
 						   column->key.attribute, change->name),
-					errhint("Set the column's option column_name, or import the table again."));
+					errhint("Set the column_name option of the column, or import the table again."));
 			return;
 		}
 		unverified = lappend(unverified, column);
@@ -234,6 +243,6 @@ ddl_adopt_field_ids(TableChange *change)
 				errmsg("assuming that column \"%s\" of foreign table \"%s\" is lake column \"%s\"",
 					   column->key.attribute, change->name,
 					   name_from_lake(column->field->name)),
-				errhint("If it is not, set the column's option column_name."));
+				errhint("If it is not, set the column_name option of the column."));
 	}
 }

@@ -8,17 +8,19 @@
 #include "pg/commands/ddl_definition.h"
 
 /*
- * Opens the lake table under both definitions and binds their columns.  Failures
- * are left in TableDefinition.error and ColumnDefinition.field.
+ * Opens the lake table under both definitions and binds their columns.
+ * Failures are left in TableDefinition.error and ColumnDefinition.field.
  */
 extern void ddl_bind(TableChange *change);
 
-/* Stores what ddl_bind found as table_uuid, field_id and column_name options. */
+/*
+ * Stores what ddl_bind found as table_uuid, field_id and column_name options.
+ */
 extern void ddl_record_binding(const TableChange *change);
 
 /*
- * After ddl_bind, accepts the unverified field ids of a table from before version
- * 0.5.0, with a warning, unless a column's name contradicts its id.
+ * After ddl_bind, accepts the unverified field ids of a table from before
+ * version 0.5.0, with a warning, unless a column's name contradicts its id.
  */
 extern void ddl_adopt_field_ids(TableChange *change);
 

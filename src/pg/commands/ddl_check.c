@@ -3,8 +3,8 @@
  *
  * DDL does not change the lake table's schema, so a command is rejected if it
  * would need that.  Only what the command changed is checked, which allows a
- * broken definition to be repaired one step at a time.  Attributes of composite
- * types follow the same rules as columns.
+ * broken definition to be repaired one step at a time.  Attributes of
+ * composite types follow the same rules as columns.
  */
 #include "postgres.h"
 
@@ -38,6 +38,7 @@ typedef struct ColumnChange
 static bool check_column(const TableChange *table, const TableChange *parent,
 						 int index, const char *parent_path);
 
+/* Does the new definition select a branch of a table in a catalog? */
 static bool
 is_writable(const TableChange *table)
 {
@@ -45,7 +46,7 @@ is_writable(const TableChange *table)
 		!table->after.scope.in_history;
 }
 
-/* Reports a change that would take schema evolution. */
+/* Reports a change that would require schema evolution. */
 static void
 report_unsupported(const ColumnChange *column, const char *action,
 				   const char *detail, bool works_locally)
@@ -76,7 +77,7 @@ find_other_column(const ColumnChange *column, const LakeField *field)
 	return NULL;
 }
 
-/* Checks that the table can do without the field that a column had. */
+/* Checks that a column can be dropped while its lake field remains. */
 static void
 check_dropped(const ColumnChange *column)
 {
@@ -96,7 +97,9 @@ check_dropped(const ColumnChange *column)
 		ddl_get_option(table->after.options, "schema_changes") == NULL)
 		report_unsupported(column, "drop", "The lake column is required", true);
 
-	/* Allow dropping a duplicate, unless this command added the other column. */
+	/*
+	 * Allow dropping a duplicate, unless this command added the other column.
+	 */
 	if (other != NULL &&
 		column->parent->before.columns[other - column->parent->after.columns].is_stored)
 		return;
@@ -132,6 +135,7 @@ check_unbound(const ColumnChange *column)
 	report_unsupported(column, "add", "The lake table has no such column", false);
 }
 
+/* Rejects newly binding a column to a field that another column uses. */
 static void
 check_duplicate(const ColumnChange *column)
 {
@@ -159,7 +163,9 @@ holds_all_values(const ColumnDefinition *column)
 		 type == TEXTOID || type == VARCHAROID || type == JSONBOID);
 }
 
-/* Would a new column of this PostgreSQL type be given the field's lake type? */
+/*
+ * Would a new column of this PostgreSQL type be given the field's lake type?
+ */
 static bool
 has_same_lake_type(const ColumnChange *column)
 {
@@ -172,7 +178,7 @@ has_same_lake_type(const ColumnChange *column)
 				  lake_type_text(arena, after->field->type)) == 0;
 }
 
-/* Returns whether existing values have to be checked against the type. */
+/* Checks the column's type.  Returns true if its values must be scanned. */
 static bool
 check_type(const ColumnChange *column)
 {
@@ -201,7 +207,7 @@ check_type(const ColumnChange *column)
 	return is_retyped && !holds_all_values(after);
 }
 
-/* Returns whether existing values have to be checked for nulls. */
+/* Checks a NOT NULL change.  Returns true if we must scan for nulls. */
 static bool
 check_not_null(const ColumnChange *column)
 {
@@ -214,7 +220,10 @@ check_not_null(const ColumnChange *column)
 	return column->after->not_null && !column->before->not_null && !is_required;
 }
 
-/* Returns the relation of the composite type within arrays and domains, if any. */
+/*
+ * Returns the relation of the composite type within arrays and domains, if
+ * any.
+ */
 static Oid
 composite_relid(Oid type_oid)
 {
@@ -225,6 +234,7 @@ composite_relid(Oid type_oid)
 	return get_typ_typrelid(getBaseType(type_oid));
 }
 
+/* Binds a composite type's attributes to the members of a lake type. */
 static void
 bind_attributes(ColumnDefinition *attributes, int count, const LakeType *type)
 {
@@ -265,7 +275,9 @@ check_attributes(const ColumnChange *column)
 	return needs_scan;
 }
 
-/* Checks one column.  Returns whether its existing values must be checked too. */
+/*
+ * Checks one column.  Returns whether its existing values must be checked too.
+ */
 static bool
 check_column(const TableChange *table, const TableChange *parent, int index,
 			 const char *parent_path)
@@ -300,8 +312,9 @@ check_column(const TableChange *table, const TableChange *parent, int index,
 }
 
 /*
- * Nothing can be checked if the lake table cannot be opened.  That is acceptable
- * if it does not exist, or if the command is a step towards reaching it.
+ * Nothing can be checked if the lake table cannot be opened.  That is
+ * acceptable if it does not exist, or if the command is a step towards
+ * reaching it.
  */
 static void
 check_unreachable(const TableChange *change)
@@ -341,6 +354,7 @@ ddl_check_change(const TableChange *change)
 	return columns;
 }
 
+/* Scans one column, converting every value and checking NOT NULL. */
 static void
 check_column_values(const TableChange *change, const ColumnDefinition *column)
 {

@@ -8,7 +8,8 @@
 
 /*
  * After ddl_bind, raises an error if the change breaks or misbinds the table.
- * Returns the ColumnDefinitions whose existing values still have to be checked.
+ * Returns the ColumnDefinitions whose existing values still have to be
+ * checked.
  */
 extern List *ddl_check_change(const TableChange *change);
 

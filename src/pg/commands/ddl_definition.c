@@ -2,8 +2,8 @@
  * Reading table definitions from the system catalogs, and storing options.
  *
  * The definition before a command is read with a snapshot whose command id is
- * set back.  That covers every way in which a command can reach a table, without
- * interpreting parse trees or keeping state between event triggers.
+ * set back.  That covers every way in which a command can reach a table,
+ * without interpreting parse trees or keeping state between event triggers.
  */
 #include "postgres.h"
 
@@ -30,6 +30,7 @@
 #include "pg/commands/ddl_definition.h"
 #include "pg/util/compat.h"
 
+/* Returns the options column of a catalog tuple as a list of DefElems. */
 static List *
 tuple_options(Relation catalog, HeapTuple tuple, int attnum)
 {
@@ -40,6 +41,7 @@ tuple_options(Relation catalog, HeapTuple tuple, int attnum)
 	return is_null ? NIL : untransformRelOptions(array);
 }
 
+/* Returns the foreign table options visible to snapshot, or NIL. */
 static List *
 read_table_options(Oid relid, Snapshot snapshot)
 {
@@ -61,7 +63,10 @@ read_table_options(Oid relid, Snapshot snapshot)
 	return options;
 }
 
-/* Omits the cast to the column's type, which ALTER COLUMN TYPE replaces. */
+/*
+ * Returns a column's generation expression, without the cast to the column's
+ * type, which ALTER COLUMN TYPE replaces.
+ */
 static Node *
 read_generation(Oid relid, AttrNumber attnum, Snapshot snapshot)
 {
@@ -91,6 +96,7 @@ read_generation(Oid relid, AttrNumber attnum, Snapshot snapshot)
 	return strip_implicit_coercions(expression);
 }
 
+/* Returns the first count columns of a relation, as visible to snapshot. */
 static ColumnDefinition *
 read_columns(Oid relid, int count, Snapshot snapshot)
 {
@@ -251,6 +257,7 @@ ddl_with_option(List *options, const char *name, const char *value)
 	return list_concat(result, pending);
 }
 
+/* Updates the options column of a catalog tuple, if they have changed. */
 static void
 store_options(Oid relid, Oid catalog_oid, HeapTuple tuple, int attnum,
 			  List *options)

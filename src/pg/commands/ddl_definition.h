@@ -36,14 +36,15 @@ typedef struct TableChange
 	Oid			relid;
 	const char *name;			/* schema-qualified, for messages */
 	CommandId	start;			/* the command's first command id */
-	int			column_count;	/* of both definitions */
+	int			column_count;	/* length of both column arrays */
 	TableDefinition before;
 	TableDefinition after;
 } TableChange;
 
 /*
- * Reads a relation's definition as it was before command id "start" and as it is
- * now.  Only this transaction's changes show as differences; no lock is needed.
+ * Reads a relation's definition as it was before command id "start" and as it
+ * is now.  Only this transaction's changes show as differences; no lock is
+ * needed.
  */
 extern TableChange *ddl_read_change(Oid relid, CommandId start);
 
@@ -59,18 +60,25 @@ extern bool ddl_changes_definition(const TableChange *change);
 /* Returns the value of an option in a list of DefElems, or NULL. */
 extern const char *ddl_get_option(List *options, const char *name);
 
-/* Does "after" give the option a value that it does not have in "before"? */
+/* Was the option added or changed between "before" and "after"? */
 extern bool ddl_sets_option(List *before, List *after, const char *name);
 
-/* Returns a copy of the list with the option set, or removed if value is NULL. */
+/*
+ * Returns a copy of the list with the option set, or removed if value is NULL.
+ */
 extern List *ddl_with_option(List *options, const char *name,
 							 const char *value);
 
 /*
- * Replace the options of a foreign table, which the caller has locked, or of one
- * of its columns.  Neither the validator nor event triggers run.
+ * Replaces the options of a foreign table, which the caller has locked.
+ * Neither the validator nor event triggers run.
  */
 extern void ddl_store_table_options(Oid relid, List *options);
+
+/*
+ * Replaces the options of one column of a locked foreign table.  Neither the
+ * validator nor event triggers run.
+ */
 extern void ddl_store_column_options(Oid relid, AttrNumber attnum,
 									 List *options);
 

@@ -1,10 +1,10 @@
 /*
  * IMPORT FOREIGN SCHEMA, and CREATE FOREIGN TABLE without columns.
  *
- * Both turn a lake table's schema into column definitions by the same rules: a
- * column is bound by its field id, so that it follows renames in the lake; what
- * PostgreSQL cannot have (unsupported types, names taken by system columns) is
- * left out with a notice that names it.
+ * Both derive column definitions from a lake table's schema.  Each column is
+ * bound by field id, so that it follows renames in the lake.  A column that
+ * PostgreSQL cannot represent, for example because of an unsupported type or a
+ * conflict with a system column, is skipped with a notice.
  */
 #include "postgres.h"
 
@@ -38,12 +38,12 @@
 #include "table/format.h"
 #include "types/type.h"
 
-/* a lake column as PostgreSQL may have it */
+/* The PostgreSQL definition of a lake column. */
 typedef struct ImportColumn
 {
-	const char *name;			/* the attribute's, clipped */
+	const char *name;			/* attribute name, possibly truncated */
 	const char *lake_name;		/* in the database's encoding */
-	const char *type;			/* with modifiers */
+	const char *type;			/* SQL type with modifiers */
 	bool		not_null;
 	int32		field_id;
 	const LakeField *field;
@@ -51,15 +51,16 @@ typedef struct ImportColumn
 
 /* ---- schema to columns ---- */
 
-/* names longer than NAMEDATALEN are cut as the server would cut them */
+/* Truncates a name to NAMEDATALEN - 1 bytes, as the parser would. */
 static char *
-clip_name(const char *name)
+truncate_name(const char *name)
 {
 	int			len = pg_mbcliplen(name, (int) strlen(name), NAMEDATALEN - 1);
 
 	return pnstrdup(name, len);
 }
 
+/* Does one of the columns already have this name? */
 static bool
 is_taken(const ImportColumn *columns, int count, const char *name)
 {
@@ -71,7 +72,7 @@ is_taken(const ImportColumn *columns, int count, const char *name)
 	return false;
 }
 
-/* why the column is left out; NULL: it is not */
+/* Returns the reason why a column cannot be imported, or NULL if it can. */
 static const char *
 reason_to_skip(const ImportColumn *column, const ImportColumn *others,
 			   int other_count, const LakeField *field)
@@ -81,17 +82,17 @@ reason_to_skip(const ImportColumn *column, const ImportColumn *others,
 						name_from_lake(lake_type_text(lake_arena_of(CurrentMemoryContext),
 													  field->type)));
 	if (other_count >= MaxHeapAttributeNumber)
-		return psprintf("PostgreSQL allows %d columns", MaxHeapAttributeNumber);
+		return psprintf("tables can have at most %d columns", MaxHeapAttributeNumber);
 	if (column->name[0] == '\0')
 		return "its name is empty";
 	if (SystemAttributeByName(column->name) != NULL)
-		return "its name is that of a system column";
+		return "its name conflicts with a system column";
 	if (is_taken(others, other_count, column->name))
-		return "its name, cut to what PostgreSQL allows, is that of another column";
+		return "its truncated name conflicts with another column";
 	return NULL;
 }
 
-/* the columns of a table that can be had, the others in notices */
+/* Returns the importable columns, and emits a notice for each other one. */
 static ImportColumn *
 list_columns(const LakeSchema *schema, const char *table_name, int *count)
 {
@@ -108,7 +109,7 @@ list_columns(const LakeSchema *schema, const char *table_name, int *count)
 
 		CHECK_FOR_INTERRUPTS();
 		column->lake_name = name_from_lake(field->name);
-		column->name = clip_name(column->lake_name);
+		column->name = truncate_name(column->lake_name);
 		column->type = typemap_declaration(lake_arena_of(CurrentMemoryContext),
 										   field->type);
 		column->not_null = field->required;
@@ -136,8 +137,8 @@ append_option(StringInfo sql, const char *name, const char *value)
 }
 
 /*
- * The schema of a type whose name is no keyword of the grammar, so that a type
- * of that name earlier in search_path is not taken for it.
+ * Returns the schema prefix for a type name.  Names that are not SQL keywords
+ * need one, or a type earlier in search_path could shadow them.
  */
 static const char *
 type_schema(const char *type)
@@ -155,6 +156,7 @@ type_schema(const char *type)
 	return "";
 }
 
+/* Appends a column definition, with its options, NOT NULL and DEFAULT. */
 static void
 append_column(StringInfo sql, const ImportColumn *column)
 {
@@ -173,7 +175,7 @@ append_column(StringInfo sql, const ImportColumn *column)
 		appendStringInfo(sql, " DEFAULT %s", literal);
 }
 
-/* what is imported, and as what */
+/* A lake table to import, and the foreign table to create for it. */
 typedef struct ImportTarget
 {
 	Oid			server_oid;
@@ -181,9 +183,10 @@ typedef struct ImportTarget
 	const char *name_space;		/* in the database's encoding */
 	const char *name;			/* in the database's encoding */
 	const char *local_name;
-	List	   *version;		/* DefElems of the table that name a version */
+	List	   *version;		/* time travel options, as DefElems */
 } ImportTarget;
 
+/* Builds the CREATE FOREIGN TABLE statement for one lake table. */
 static char *
 create_statement(const LakeSchema *schema, const char *uuid,
 				 const ImportTarget *target)
@@ -223,10 +226,7 @@ create_statement(const LakeSchema *schema, const char *uuid,
 	return sql.data;
 }
 
-/*
- * Errors that say that one table cannot be read, which is no reason not to
- * import the others.
- */
+/* Is the error specific to one table, so that the import can continue? */
 static bool
 concerns_one_table(int sqlstate)
 {
@@ -250,6 +250,7 @@ typedef struct ImportAttempt
 	char	   *sql;			/* the resulting CREATE FOREIGN TABLE */
 } ImportAttempt;
 
+/* lake_try callback: opens the lake table and builds its statement. */
 static void
 import_table(void *arg)
 {
@@ -267,7 +268,7 @@ import_table(void *arg)
 									table->uuid, target);
 }
 
-/* Returns NULL, with a warning, if the table cannot be read. */
+/* Returns the statement, or NULL with a warning if the table is unreadable. */
 static char *
 try_import_table(const ImportTarget *target)
 {
@@ -294,9 +295,12 @@ try_import_table(const ImportTarget *target)
 	return sql;
 }
 
-/* ---- its options ---- */
+/* ---- import options ---- */
 
-/* the suffix of local names, "" without; the others name a version */
+/*
+ * Validates the options.  Returns the suffix for local names, or "" if there
+ * is none, and stores the time travel options in *version.
+ */
 static const char *
 read_options(ImportForeignSchemaStmt *stmt, List **version)
 {
@@ -326,7 +330,7 @@ read_options(ImportForeignSchemaStmt *stmt, List **version)
 			ereport(ERROR,
 					(errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
 					 errmsg("invalid option \"%s\"", option->defname),
-					 errhint("Options of IMPORT FOREIGN SCHEMA are %s.",
+					 errhint("Valid options for IMPORT FOREIGN SCHEMA are %s.",
 							 "as_of_timestamp, ref, snapshot_id, suffix")));
 	}
 	options_get_selector(*version, &selector);
@@ -335,7 +339,7 @@ read_options(ImportForeignSchemaStmt *stmt, List **version)
 		 list_length(stmt->table_list) != 1))
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("option \"%s\" needs LIMIT TO one table",
+				 errmsg("option \"%s\" requires LIMIT TO with exactly one table",
 						"snapshot_id"),
 				 errdetail("A snapshot id belongs to one table.")));
 	if (strlen(suffix) >= NAMEDATALEN - 1)
@@ -345,26 +349,26 @@ read_options(ImportForeignSchemaStmt *stmt, List **version)
 	return suffix;
 }
 
-/* the name, cut if need be, with all of the suffix */
+/* Appends the suffix, truncating the name if needed so that both fit. */
 static const char *
 make_local_name(const char *name, const char *suffix)
 {
-	int			room = NAMEDATALEN - 1 - (int) strlen(suffix);
-	int			len = pg_mbcliplen(name, (int) strlen(name), room);
+	int			max_len = NAMEDATALEN - 1 - (int) strlen(suffix);
+	int			len = pg_mbcliplen(name, (int) strlen(name), max_len);
 
 	return psprintf("%.*s%s", len, name, suffix);
 }
 
-/* LIMIT TO and EXCEPT name tables of the lake */
+/* Applies LIMIT TO and EXCEPT, which refer to names without the suffix. */
 static bool
 is_wanted(const ImportTarget *target, ImportForeignSchemaStmt *stmt)
 {
-	return IsImportableForeignTable(clip_name(target->name), stmt);
+	return IsImportableForeignTable(truncate_name(target->name), stmt);
 }
 
 /*
- * The server looks for the tables that are made in LIMIT TO's list once more,
- * under the names that they got.
+ * Adds the local names to the LIMIT TO list, because PostgreSQL filters the
+ * statements that we return against it.
  */
 static void
 limit_to_local_names(ImportForeignSchemaStmt *stmt, List *local_names)
@@ -378,8 +382,9 @@ limit_to_local_names(ImportForeignSchemaStmt *stmt, List *local_names)
 								   makeRangeVar(NULL, lfirst(cell), -1));
 }
 
-/* ---- the tables ---- */
+/* ---- listing and importing tables ---- */
 
+/* Lists the remote namespace, or raises an error if it does not exist. */
 static CatalogEntry *
 list_tables(ImportForeignSchemaStmt *stmt, Oid server_oid, size_t *count)
 {
@@ -398,8 +403,8 @@ list_tables(ImportForeignSchemaStmt *stmt, Oid server_oid, size_t *count)
 }
 
 /*
- * A directory can have any name.  One that is no text is not worth an error,
- * which would stand in the way of all other tables.
+ * Checks that a name is valid UTF-8, which a directory name need not be.  We
+ * only warn, since an error would prevent importing the other tables.
  */
 static bool
 has_valid_name(const TableIdent *table)
@@ -414,7 +419,7 @@ has_valid_name(const TableIdent *table)
 	return false;
 }
 
-/* were these names imported already, cut to the same local name? */
+/* Is the local name already in use?  Truncated names can collide. */
 static bool
 is_imported(List *local_names, const char *local_name)
 {
@@ -460,7 +465,7 @@ lakeImportForeignSchema(ImportForeignSchemaStmt *stmt, Oid server_oid)
 		if (is_imported(local_names, target.local_name))
 		{
 			ereport(NOTICE,
-					(errmsg("skipping lake table \"%s\": its name, cut to what PostgreSQL allows, is that of another table",
+					(errmsg("skipping lake table \"%s\": its truncated name conflicts with another table",
 							target.name)));
 			continue;
 		}
@@ -477,6 +482,10 @@ lakeImportForeignSchema(ImportForeignSchemaStmt *stmt, Oid server_oid)
 
 /* ---- CREATE FOREIGN TABLE t () ---- */
 
+/*
+ * Builds an ALTER FOREIGN TABLE statement that adds the lake table's columns,
+ * or returns NULL if none can be imported.
+ */
 static char *
 add_columns_statement(Oid relid)
 {
@@ -521,6 +530,6 @@ import_columns(Oid relid)
 		return;
 	SPI_connect();
 	if (SPI_execute(sql, false, 0) != SPI_OK_UTILITY)
-		elog(ERROR, "cannot add the lake's columns");
+		elog(ERROR, "could not add the columns of the lake table");
 	SPI_finish();
 }

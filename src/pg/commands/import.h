@@ -6,9 +6,17 @@
 
 #include "nodes/parsenodes.h"
 
-/* Gives a new foreign table without columns those of its lake table. */
+/*
+ * Adds the lake table's columns to a new foreign table that has none.  Raises
+ * an error if the lake table cannot be opened.
+ */
 extern void import_columns(Oid relid);
 
+/*
+ * ImportForeignSchema callback.  Returns a list of palloc'd CREATE FOREIGN
+ * TABLE statements, and may extend stmt's LIMIT TO list.  Unreadable tables
+ * are skipped with a warning; a missing namespace is an error.
+ */
 extern List *lakeImportForeignSchema(ImportForeignSchemaStmt *stmt,
 									 Oid server_oid);
 

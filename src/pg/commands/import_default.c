@@ -24,7 +24,10 @@
 #include "types/type.h"
 #include "types/vector.h"
 
-/* Only computes in memory, so an error can be caught without a subtransaction. */
+/*
+ * Converts a write-default to a Datum, or warns and returns false.  This
+ * acquires only memory, so errors can be caught without a subtransaction.
+ */
 static bool
 convert_default(const LakeField *field, ColumnConverter *converter,
 				Datum *value)
@@ -63,7 +66,7 @@ convert_default(const LakeField *field, ColumnConverter *converter,
 	return is_converted;
 }
 
-/* The text must read back as the same value, whatever the session's settings. */
+/* Returns text that reads back as the same value under any settings. */
 static char *
 output_exactly(Datum value, Oid type_oid)
 {
@@ -82,6 +85,7 @@ output_exactly(Datum value, Oid type_oid)
 	return text;
 }
 
+/* Returns the write-default as a quoted literal, or NULL if unusable. */
 static char *
 default_literal(const LakeField *field, Oid type_oid, int32 typmod)
 {
@@ -109,6 +113,7 @@ import_default_literal(const LakeField *field, const char *type_name)
 	return default_literal(field, type_oid, typmod);
 }
 
+/* Does the column have a default, an identity, or a domain default? */
 static bool
 has_local_default(Oid relid, AttrNumber attnum)
 {

@@ -1,17 +1,20 @@
 /*
- * Statistics objects that make the planner load the library for partitioned tables.
+ * Statistics objects that make the planner load the library for partitioned
+ * tables.
  *
- * The planner uses a partitioned table's NOT NULL constraints before it opens any
- * partition, which is too early for the hook in planner/not_null.c if nothing has
- * loaded the library yet.  But just before it calls that hook, it simplifies the
- * expressions of the table's extended statistics.  So each such table gets a
- * "loader": a statistics object on lake.lakefdw_load(), whose planner support
- * function is in the library.  Unlike a call, that needs no EXECUTE privilege.
+ * The planner uses a partitioned table's NOT NULL constraints before it opens
+ * any partition, which is too early for the hook in planner/not_null.c if
+ * nothing has loaded the library yet.  But just before it calls that hook, it
+ * simplifies the expressions of the table's extended statistics.  So each such
+ * table gets a "loader": a statistics object on lake.lakefdw_load(), whose
+ * planner support function is in the library.  Unlike a call, that needs no
+ * EXECUTE privilege.
  *
- * A loader names no column, collects no data and is in the extension's schema, so
- * altering the table does not affect it.  pg_dump and pg_upgrade treat it as any
- * other statistics object.  A restore has already created another one by attaching
- * the partitions; hence the names are random, and the restored loader replaces ours.
+ * A loader names no column, collects no data and is in the extension's schema,
+ * so altering the table does not affect it.  pg_dump and pg_upgrade treat it
+ * as any other statistics object.  A restore has already created another one
+ * by attaching the partitions; hence the names are random, and the restored
+ * loader replaces ours.
  */
 #include "postgres.h"
 
@@ -49,11 +52,11 @@ typedef struct Loader
 {
 	Oid			oid;
 	Oid			relid;
-	bool		is_copy;		/* made by CREATE TABLE ... LIKE */
-	bool		is_restored;	/* made by CREATE STATISTICS */
+	bool		is_copy;		/* created by CREATE TABLE ... LIKE */
+	bool		is_restored;	/* created by CREATE STATISTICS */
 } Loader;
 
-/* Declines every request; being called has loaded the library. */
+/* Planner support function whose only purpose is to load the library. */
 Datum
 lakefdw_load_support(PG_FUNCTION_ARGS)
 {
@@ -70,6 +73,7 @@ load_function(void)
 						   ObjectIdGetDatum(get_namespace_oid("lake", true)));
 }
 
+/* Returns a Loader for each statistics object that depends on function. */
 static List *
 list_loaders(Oid function)
 {
@@ -109,7 +113,7 @@ list_loaders(Oid function)
 	return loaders;
 }
 
-/* Needs no lock.  Returns false if the relation has been dropped. */
+/* Does the relation exist and have a NOT NULL column?  Needs no lock. */
 static bool
 has_not_null(Oid relid)
 {
@@ -131,8 +135,9 @@ has_not_null(Oid relid)
 /* ---- creating ---- */
 
 /*
- * CreateStatistics() would require ownership of the table and wait for ANALYZE, and
- * its signature differs between minor releases.
+ * Inserts a loader directly into the system catalogs.  CreateStatistics()
+ * would require ownership of the table and wait for ANALYZE, and its signature
+ * differs between minor releases.
  */
 static void
 insert_loader(Oid relid, Oid function)
@@ -224,6 +229,10 @@ parent_loaders_create(Oid relid)
 
 /* ---- dropping ---- */
 
+/*
+ * A loader is needed if its table has a NOT NULL column and a lake partition,
+ * unless it is a copy or a restored loader supersedes it.
+ */
 static bool
 is_needed(const Loader *loader, const List *loaders)
 {
@@ -241,7 +250,9 @@ is_needed(const Loader *loader, const List *loaders)
 		has_lake_partition(loader->relid);
 }
 
-/* Takes the locks of DROP STATISTICS.  Returns false if it is in use or gone. */
+/*
+ * Takes the locks of DROP STATISTICS.  Returns false if it is in use or gone.
+ */
 static bool
 try_lock_loader(const Loader *loader)
 {

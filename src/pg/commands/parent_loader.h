@@ -1,18 +1,20 @@
 /*
- * Statistics objects that make the planner load the library for partitioned tables.
+ * Statistics objects that make the planner load the library for partitioned
+ * tables.
  */
 #ifndef LAKE_PARENT_LOADER_H
 #define LAKE_PARENT_LOADER_H
 
 /*
- * Creates the loaders that the partitioned ancestors of a lake foreign table lack.
- * Requires no privileges.  Does nothing before version 0.5.0 of the extension.
+ * Creates the loaders that the partitioned ancestors of a lake foreign table
+ * lack.  Requires no privileges.  Does nothing before version 0.5.0 of the
+ * extension.
  */
 extern void parent_loaders_create(Oid relid);
 
 /*
- * Drops the database's loaders that are no longer needed.  Those that cannot be
- * locked immediately are left for a later call.
+ * Drops the database's loaders that are no longer needed.  Those that cannot
+ * be locked immediately are left for a later call.
  */
 extern void parent_loaders_prune(void);
 

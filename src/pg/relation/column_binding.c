@@ -2,8 +2,8 @@
  * Column binding: which field of a lake table a PostgreSQL column stands for.
  *
  * A field id follows renames in the lake, but a table that is dropped and
- * recreated assigns the same ids to other columns.  So ids are used only with the
- * table UUID that they were recorded for, and names are used otherwise.
+ * recreated assigns the same ids to other columns.  So ids are used only with
+ * the table UUID that they were recorded for, and names are used otherwise.
  */
 #include "postgres.h"
 
@@ -20,7 +20,7 @@ static const LakeType string_type = {.kind = LAKE_STRING};
 static const LakeType int_type = {.kind = LAKE_INT};
 static const LakeType long_type = {.kind = LAKE_LONG};
 
-/* columns that every table has without declaring them */
+/* Metadata columns, which are available in every table. */
 static const LakeField reserved_fields[] = {
 	{.id = LAKE_FIELD_FILE, .name = "_file", .type = &string_type},
 	{.id = LAKE_FIELD_POS, .name = "_pos", .type = &long_type},
@@ -30,9 +30,9 @@ static const LakeField reserved_fields[] = {
 	.type = &long_type},
 };
 
-/* PostgreSQL folds ASCII letters of unquoted names only */
+/* Compares names, folding only ASCII letters as for unquoted identifiers. */
 static bool
-equal_but_for_case(const char *a, const char *b)
+equal_ignoring_case(const char *a, const char *b)
 {
 	for (; *a != '\0' && *b != '\0'; a++, b++)
 	{
@@ -68,18 +68,18 @@ find_folded(const LakeSchema *schema, const char *name,
 	{
 		const LakeField *field = &schema->fields[i];
 
-		if (!equal_but_for_case(field->name, name))
+		if (!equal_ignoring_case(field->name, name))
 			continue;
 		if (found != NULL && missing_ok)
 			return NULL;
 		if (found != NULL)
 			ereport(ERROR,
 					(errcode(ERRCODE_AMBIGUOUS_COLUMN),
-					 errmsg("column \"%s\" of foreign table \"%s\" could be lake column \"%s\" or \"%s\"",
+					 errmsg("column \"%s\" of foreign table \"%s\" matches both lake columns \"%s\" and \"%s\"",
 							name_from_lake(name), relation_name,
 							name_from_lake(found->name),
 							name_from_lake(field->name)),
-					 errhint("Set the column's option column_name.")));
+					 errhint("Set the column_name option of the column.")));
 		found = field;
 	}
 	return found;
@@ -104,6 +104,7 @@ binding_field_index(const LakeSchema *schema, int32 id)
 	return -1;
 }
 
+/* Returns the metadata column with this name, or NULL. */
 static const LakeField *
 find_reserved(const char *name)
 {
@@ -115,6 +116,7 @@ find_reserved(const char *name)
 	return NULL;
 }
 
+/* Returns the UTF-8 name to look for in the lake table. */
 static const char *
 lake_name(const ColumnKey *key)
 {
@@ -122,12 +124,14 @@ lake_name(const ColumnKey *key)
 		name_to_lake(key->attribute);
 }
 
+/* Is the column matched by field id rather than by name? */
 static bool
 uses_id(const ColumnScope *scope, const ColumnKey *key)
 {
 	return key->field_id >= 0 && scope->ids != FIELD_IDS_STALE;
 }
 
+/* Reports a column without a field, suggesting a similar name if any. */
 static pg_noinline void
 throw_no_field(const ColumnScope *scope, const ColumnKey *key)
 {
@@ -136,7 +140,7 @@ throw_no_field(const ColumnScope *scope, const ColumnKey *key)
 	if (uses_id(scope, key))
 		ereport(ERROR,
 				(errcode(ERRCODE_UNDEFINED_COLUMN),
-				 errmsg("column \"%s\" of foreign table \"%s\" shows field id %d, which the lake table does not have",
+				 errmsg("column \"%s\" of foreign table \"%s\" refers to field id %d, which does not exist in the lake table",
 						key->attribute, scope->relation_name, key->field_id),
 				 errhint("The lake column may have been dropped.")));
 	near_match_init(&match, lake_name(key));
@@ -148,11 +152,16 @@ throw_no_field(const ColumnScope *scope, const ColumnKey *key)
 					scope->relation_name, name_from_lake(match.wanted)),
 			 scope->ids != FIELD_IDS_STALE ? 0 :
 			 errdetail("The lake table was replaced, so columns are matched by name."),
-			 match.best == NULL ? 0 :
+			 match.best == NULL ?
+			 errhint("ALTER FOREIGN TABLE does not change the schema of the lake table.") :
 			 errhint("Perhaps you meant the lake column \"%s\".",
 					 name_from_lake(match.best))));
 }
 
+/*
+ * Looks for an exact match, then for a metadata column.  A lower-case name
+ * that does not come from the column_name option also matches in any case.
+ */
 static const LakeField *
 find_by_name(const ColumnScope *scope, const LakeSchema *schema,
 			 const ColumnKey *key, bool missing_ok)
@@ -167,6 +176,7 @@ find_by_name(const ColumnScope *scope, const LakeSchema *schema,
 	return field;
 }
 
+/* Looks up a column's field in one schema; returns NULL if it is absent. */
 static const LakeField *
 find_field(const ColumnScope *scope, const LakeSchema *schema,
 		   const ColumnKey *key, bool missing_ok)
@@ -177,8 +187,8 @@ find_field(const ColumnScope *scope, const LakeSchema *schema,
 
 /*
  * Finds the field in the declared schema, then in the schema being read.  Time
- * travel also searches all other schemas, newest first, because a column may have
- * been added after the version being read and dropped again since.
+ * travel also searches all other schemas, newest first, because a column may
+ * have been added after the version being read and dropped again since.
  */
 static const LakeField *
 search_field(const ColumnScope *scope, const ColumnKey *key, bool missing_ok)
@@ -195,33 +205,33 @@ search_field(const ColumnScope *scope, const ColumnKey *key, bool missing_ok)
 }
 
 /*
- * Returns the definition of the field to read the version's files with.  That is
- * the version's own, unless the column's type fits only a later promotion (date to
- * timestamp, for example).  A field that the version lacks is made optional,
- * because its files have no values for it.
+ * Returns the definition of the field to read the version's files with.  That
+ * is the version's own, unless the column's type fits only a later promotion
+ * (date to timestamp, for example).  A field that the version lacks is made
+ * optional, because its files have no values for it.
  */
 static const LakeField *
 field_to_read(const ColumnScope *scope, const LakeField *field,
 			  Form_pg_attribute attribute)
 {
-	const LakeField *of_version = find_by_id(scope->read, field->id);
+	const LakeField *version_field = find_by_id(scope->read, field->id);
 	const LakeField *current;
 	LakeField  *absent;
 
-	if (of_version == field || find_reserved(field->name) == field)
+	if (version_field == field || find_reserved(field->name) == field)
 		return field;
-	if (of_version == NULL)
+	if (version_field == NULL)
 	{
 		absent = palloc(sizeof *absent);
 		*absent = *field;
 		absent->required = false;
 		return absent;
 	}
-	if (typemap_is_readable(of_version->type, attribute->atttypid,
+	if (typemap_is_readable(version_field->type, attribute->atttypid,
 							attribute->atttypmod))
-		return of_version;
+		return version_field;
 	current = find_by_id(scope->table->schema, field->id);
-	return current != NULL ? current : of_version;
+	return current != NULL ? current : version_field;
 }
 
 /* Has the field with the column's id ever had the column's name? */
@@ -244,7 +254,7 @@ binding_id_state(const LakeTable *table, const char *table_uuid)
 {
 	if (table_uuid == NULL)
 		return FIELD_IDS_UNVERIFIED;
-	return table->uuid != NULL && equal_but_for_case(table->uuid, table_uuid) ?
+	return table->uuid != NULL && equal_ignoring_case(table->uuid, table_uuid) ?
 		FIELD_IDS_VALID : FIELD_IDS_STALE;
 }
 
@@ -266,7 +276,7 @@ binding_find_field(const ColumnScope *scope, const ColumnKey *key,
 					   scope->relation_name),
 				errdetail("Field id %d of column \"%s\" belongs to a lake column with another name, and no table UUID is recorded.",
 						  key->field_id, key->attribute),
-				errhint("Set the column's option column_name or field_id, or import the table again."));
+				errhint("Set the column_name or field_id option of the column, or import the table again."));
 	return NULL;
 }
 
@@ -284,10 +294,11 @@ binding_report_duplicate(const char *relation_name, const char *first,
 {
 	ereport(ERROR,
 			errcode(ERRCODE_AMBIGUOUS_COLUMN),
-			errmsg("columns \"%s\" and \"%s\" of foreign table \"%s\" are both lake column \"%s\"",
+			errmsg("columns \"%s\" and \"%s\" of foreign table \"%s\" both refer to lake column \"%s\"",
 				   first, second, relation_name, name_from_lake(field->name)));
 }
 
+/* Returns the field to read for an attribute, or raises an error. */
 static const LakeField *
 bind_column(const ColumnScope *scope, Oid relid, Form_pg_attribute attribute)
 {

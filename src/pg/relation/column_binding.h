@@ -38,8 +38,9 @@ typedef struct ColumnKey
 } ColumnKey;
 
 /*
- * Compares the option table_uuid (NULL if not set) with a lake table.  Field ids
- * are unique only within one table (Iceberg spec, "Schemas and Data Types").
+ * Compares the option table_uuid (NULL if not set) with a lake table.  Field
+ * ids are unique only within one table (Iceberg spec, "Schemas and Data
+ * Types").
  */
 extern FieldIdState binding_id_state(const LakeTable *table,
 									 const char *table_uuid);
@@ -53,13 +54,17 @@ extern const LakeField *binding_find_field(const ColumnScope *scope,
 										   const ColumnKey *key,
 										   bool missing_ok);
 
-/* Fills in relation->columns, in the current memory context.  Errors as above. */
+/*
+ * Fills in relation->columns, in the current memory context.  Raises the
+ * errors of binding_find_field().
+ */
 extern void binding_bind_columns(LakeRelation *relation,
 								 const ColumnScope *scope, TupleDesc descriptor);
 
 /*
- * Returns the field of a struct, or the key or value of a map, for an attribute
- * of a composite type; NULL if there is none.  These are always bound by name.
+ * Returns the field of a struct, or the key or value of a map, for an
+ * attribute of a composite type; NULL if there is none.  These are always
+ * bound by name.
  */
 extern const LakeField *binding_find_member(const LakeType *type,
 											const char *attribute);

@@ -1,13 +1,14 @@
 /*
- * What commits of each lake table have met: lake.stat_commits.
+ * Per-table commit statistics, as shown by lake.stat_commits.
  *
- * In shared memory when the library is in shared_preload_libraries, one table
- * for the cluster; else in this session's own.  Places in shared memory are
- * fixed in number and never given back; tables that come too late are counted
- * together in one more, so that sums stay right.
+ * If the library is in shared_preload_libraries, the counters are kept in a
+ * cluster-wide shared hash table; otherwise they are local to the session.
+ * The shared table has a fixed size and its entries are never freed.  Once it
+ * is full, further tables share an overflow entry, so totals remain correct.
  *
- * A place is found before a commit becomes critical.  What counts after that are
- * atomic additions, which cannot fail and need no lock.
+ * Callers look up an entry while the commit is still allowed to fail.
+ * Updating it takes only atomic operations, which cannot fail and need no
+ * lock.
  */
 #include "postgres.h"
 
@@ -24,12 +25,12 @@
 #include "pg/relation/relation.h"
 #include "table/changes.h"
 
-/* places in shared memory */
+/* Capacity of the shared hash table. */
 #define MAX_SHARED_TABLES	1000
 
 #define TRANCHE_NAME		"lakefdw commit counters"
 
-/* lake tables are those of a database's servers */
+/* A lake table's key is unique only within one database. */
 typedef struct StatsKey
 {
 	uint64		table;			/* hash of the lake table's key */
@@ -39,7 +40,7 @@ typedef struct StatsKey
 
 struct CommitStats
 {
-	StatsKey	key;			/* first: the hash table's */
+	StatsKey	key;			/* hash key; must be first */
 	char		ident[COMMIT_STATS_IDENT_BYTES];
 	pg_atomic_uint64 counters[COMMIT_COUNTERS];
 	pg_atomic_uint64 conflicts[SERVER_CONFLICT_KINDS];
@@ -47,8 +48,8 @@ struct CommitStats
 
 typedef struct SharedStats
 {
-	LWLock	   *lock;			/* of the hash table, not of the counters */
-	CommitStats others;			/* tables for which there was no place */
+	LWLock	   *lock;			/* protects the hash table, not the counters */
+	CommitStats others;			/* overflow entry */
 } SharedStats;
 
 static const char *const conflict_names[SERVER_CONFLICT_KINDS] = {
@@ -66,13 +67,14 @@ static const char *const conflict_names[SERVER_CONFLICT_KINDS] = {
 };
 
 static SharedStats *shared = NULL;
-static HTAB * places = NULL;	/* StatsKey -> CommitStats; NULL: none yet */
+static HTAB * entries = NULL;	/* StatsKey -> CommitStats, or NULL */
 
 static shmem_request_hook_type previous_request = NULL;
 static shmem_startup_hook_type previous_startup = NULL;
 
 /* ---- shared memory ---- */
 
+/* shmem_request_hook: requests our shared memory and lock. */
 static void
 request_memory(void)
 {
@@ -93,6 +95,7 @@ clear_counters(CommitStats *stats)
 		pg_atomic_init_u64(&stats->conflicts[i], 0);
 }
 
+/* shmem_startup_hook: creates or attaches to the shared state. */
 static void
 attach_memory(void)
 {
@@ -113,7 +116,7 @@ attach_memory(void)
 		shared->lock = &GetNamedLWLockTranche(TRANCHE_NAME)->lock;
 		clear_counters(&shared->others);
 	}
-	places = ShmemInitHash("lakefdw commit counters by table",
+	entries = ShmemInitHash("lakefdw commit counters by table",
 						   MAX_SHARED_TABLES, MAX_SHARED_TABLES, &control,
 						   HASH_ELEM | HASH_BLOBS | HASH_FIXED_SIZE);
 	LWLockRelease(AddinShmemInitLock);
@@ -130,24 +133,26 @@ commit_stats_init(void)
 	shmem_startup_hook = attach_memory;
 }
 
-/* ---- places ---- */
+/* ---- hash table entries ---- */
 
+/* Locks the hash table if it is shared. */
 static void
-lock_places(LWLockMode mode)
+lock_entries(LWLockMode mode)
 {
 	if (shared != NULL)
 		LWLockAcquire(shared->lock, mode);
 }
 
 static void
-unlock_places(void)
+unlock_entries(void)
 {
 	if (shared != NULL)
 		LWLockRelease(shared->lock);
 }
 
+/* Creates the session-local hash table used without preloading. */
 static void
-create_own_places(void)
+create_local_entries(void)
 {
 	HASHCTL		control = {
 		.keysize = sizeof(StatsKey),
@@ -155,7 +160,7 @@ create_own_places(void)
 		.hcxt = TopMemoryContext
 	};
 
-	places = hash_create("lakefdw commit counters", 64, &control,
+	entries = hash_create("lakefdw commit counters", 64, &control,
 						 HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
 }
 
@@ -166,6 +171,7 @@ commit_stats_table(const char *key)
 											strlen(key), 0));
 }
 
+/* Stores the table's name, truncated at a character boundary. */
 static void
 set_ident(CommitStats *stats, const char *ident)
 {
@@ -187,22 +193,22 @@ commit_stats_of(const LakeRelation *relation)
 	CommitStats *stats;
 	bool		found;
 
-	if (places == NULL)
-		create_own_places();
-	lock_places(LW_SHARED);
-	stats = hash_search(places, &key, HASH_FIND, NULL);
-	unlock_places();
+	if (entries == NULL)
+		create_local_entries();
+	lock_entries(LW_SHARED);
+	stats = hash_search(entries, &key, HASH_FIND, NULL);
+	unlock_entries();
 	if (stats != NULL)
 		return stats;
-	lock_places(LW_EXCLUSIVE);
-	stats = hash_search(places, &key,
+	lock_entries(LW_EXCLUSIVE);
+	stats = hash_search(entries, &key,
 						shared == NULL ? HASH_ENTER : HASH_ENTER_NULL, &found);
 	if (stats != NULL && !found)
 	{
 		set_ident(stats, ident);
 		clear_counters(stats);
 	}
-	unlock_places();
+	unlock_entries();
 	return stats == NULL ? &shared->others : stats;
 }
 
@@ -234,17 +240,17 @@ void
 commit_stats_waited(CommitStats *stats, const instr_time * since)
 {
 	uint64		us = commit_stats_microseconds(since);
-	pg_atomic_uint64 *most = &stats->counters[COMMIT_LOCK_WAIT_MAX_US];
-	uint64		previous = pg_atomic_read_u64(most);
+	pg_atomic_uint64 *longest = &stats->counters[COMMIT_LOCK_WAIT_MAX_US];
+	uint64		previous = pg_atomic_read_u64(longest);
 
 	commit_stats_add(stats, COMMIT_LOCK_WAIT_US, us);
-	/* a failed exchange says what is there now */
+	/* A failed exchange stores the current value in "previous". */
 	while (us > previous &&
-		   !pg_atomic_compare_exchange_u64(most, &previous, us))
+		   !pg_atomic_compare_exchange_u64(longest, &previous, us))
 		;
 }
 
-/* ---- what is shown ---- */
+/* ---- reporting ---- */
 
 bool
 commit_stats_are_shared(void)
@@ -258,6 +264,7 @@ commit_stats_conflict_name(int kind)
 	return conflict_names[kind];
 }
 
+/* Returns a palloc'd copy of an entry's current values. */
 static CommitStatsRow *
 make_row(const CommitStats *stats)
 {
@@ -289,16 +296,16 @@ commit_stats_list(void)
 	HASH_SEQ_STATUS scan;
 	CommitStats *stats;
 
-	if (places == NULL)
+	if (entries == NULL)
 		return NIL;
-	lock_places(LW_SHARED);
-	hash_seq_init(&scan, places);
+	lock_entries(LW_SHARED);
+	hash_seq_init(&scan, entries);
 	while ((stats = hash_seq_search(&scan)) != NULL)
 	{
 		if (stats->key.database == MyDatabaseId)
 			rows = lappend(rows, make_row(stats));
 	}
-	unlock_places();
+	unlock_entries();
 	if (shared != NULL)
 		rows = lappend(rows, make_row(&shared->others));
 	return rows;

@@ -1,5 +1,5 @@
 /*
- * What commits of each lake table have met: lake.stat_commits.
+ * Per-table commit statistics, as shown by lake.stat_commits.
  */
 #ifndef LAKE_COMMIT_STATS_H
 #define LAKE_COMMIT_STATS_H
@@ -9,69 +9,83 @@
 #include "pg/relation/relation.h"
 #include "table/changes.h"
 
-/* the counters of a lake table; they live as long as the session */
+/* The counters of one lake table; valid until the session ends. */
 typedef struct CommitStats CommitStats;
 
-/* conflicts that the core knows nothing of, after its own (ConflictKind) */
+/* Extends ConflictKind with conflicts that the PostgreSQL layer detects. */
 typedef enum ServerConflict
 {
 	SERVER_CONFLICT_SERIALIZABLE = CONFLICT_KINDS,
-	SERVER_CONFLICT_LOCKED_ROWS,	/* the table of FOR UPDATE has changed */
-	SERVER_CONFLICT_TABLE_LOCK, /* it has before it was locked */
-	SERVER_CONFLICT_RETRIES,	/* others were faster each time */
-	SERVER_CONFLICT_COLUMNS,	/* the schema has changed, and rows are staged */
+	SERVER_CONFLICT_LOCKED_ROWS,	/* table changed after FOR UPDATE */
+	SERVER_CONFLICT_TABLE_LOCK, /* table changed before it was locked */
+	SERVER_CONFLICT_RETRIES,	/* commit retries were exhausted */
+	SERVER_CONFLICT_COLUMNS,	/* schema changed while rows were pending */
 	SERVER_CONFLICT_KINDS
 } ServerConflict;
 
 typedef enum CommitCounter
 {
-	COMMIT_COMMITS,				/* pointers that were moved, and committed */
-	COMMIT_REBASES,				/* commits that were made for a newer version */
-	COMMIT_CAS_LOSSES,			/* swaps that found the pointer moved */
+	COMMIT_COMMITS,				/* successful commits */
+	COMMIT_REBASES,				/* commits rebuilt on a newer version */
+	COMMIT_CAS_LOSSES,			/* attempts lost to a concurrent commit */
 	COMMIT_LOCK_WAIT_US,
-	COMMIT_LOCK_WAIT_MAX_US,	/* of one wait */
-	COMMIT_RETRY_US,			/* from a lost swap to the end of the next try */
-	COMMIT_BYTES_REWRITTEN,		/* of metadata, by tries after the first */
+	COMMIT_LOCK_WAIT_MAX_US,	/* longest single wait */
+	COMMIT_RETRY_US,			/* time from failed attempt to end of retry */
+	COMMIT_BYTES_REWRITTEN,		/* metadata bytes written by retries */
 	COMMIT_COUNTERS
 } CommitCounter;
 
-/* asks for shared memory while the postmaster loads the library */
+/* Installs the shared memory hooks if the library is being preloaded. */
 extern void commit_stats_init(void);
 
-/* finds the table's counters, or makes them; before anything is critical */
+/*
+ * Finds or creates the table's counters.  This can raise an error, so call it
+ * while the commit is still allowed to fail.
+ */
 extern CommitStats *commit_stats_of(const LakeRelation *relation);
 
-/* counting never throws */
+/* Adds count to a counter.  Cannot fail. */
 extern void commit_stats_add(CommitStats *stats, CommitCounter counter,
 							 uint64 count);
+
+/* Counts a ConflictKind or ServerConflict.  Cannot fail. */
 extern void commit_stats_conflict(CommitStats *stats, int kind);
 
-/* a wait for the table's pointer or its lock is over */
+/* Records a wait for a catalog entry or table lock that began at *since. */
 extern void commit_stats_waited(CommitStats *stats, const instr_time * since);
+
+/* Returns the microseconds elapsed since the given time. */
 extern uint64 commit_stats_microseconds(const instr_time * since);
 
-/* bytes of an ident, with the end; longer ones are cut */
+/*
+ * Size of a stored table name, including the NUL; longer ones are truncated.
+ */
 #define COMMIT_STATS_IDENT_BYTES	512
 
-/* a table's counters as they are now */
+/* A copy of one table's counters. */
 typedef struct CommitStatsRow
 {
 	uint64		table;			/* see commit_stats_table */
-	bool		is_others;		/* tables that found no place: no ident */
-	bool		is_zero;		/* nothing has been counted */
+	bool		is_others;		/* overflow entry, which has no ident? */
+	bool		is_zero;		/* are all counters zero? */
 	char		ident[COMMIT_STATS_IDENT_BYTES];
 	uint64		counters[COMMIT_COUNTERS];
 	uint64		conflicts[SERVER_CONFLICT_KINDS];
 } CommitStatsRow;
 
-/* CommitStatsRow of this database's tables, in the current memory context */
+/*
+ * Returns a CommitStatsRow for each tracked table of this database, and for
+ * the overflow entry if there is one, in the current memory context.
+ */
 extern List *commit_stats_list(void);
 
-/* of the cluster, else of this session */
+/* Are the counters cluster-wide, rather than local to this session? */
 extern bool commit_stats_are_shared(void);
+
+/* Returns the static name of a ConflictKind or ServerConflict. */
 extern const char *commit_stats_conflict_name(int kind);
 
-/* what a lake table is known by, of its key */
+/* Returns the hash of a LakeRelation.key that identifies its counters. */
 extern uint64 commit_stats_table(const char *key);
 
 #endif							/* LAKE_COMMIT_STATS_H */

@@ -53,13 +53,13 @@ load_and_pin(const LakeRelation *relation, Snapshot snapshot)
 	if (IsolationIsSerializable())
 	{
 		MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
-		Catalog    *lasting =
+		Catalog    *xact_catalog =
 			registry_open_server(relation->server_oid,
 								 lake_server_store(relation->server_oid,
 												   relation->server->owner));
 
 		MemoryContextSwitchTo(caller);
-		external_reads_add(lasting, ident, handle.location, snapshot);
+		external_reads_add(xact_catalog, ident, handle.location, snapshot);
 	}
 	pin_add(relation->key, snapshot, &handle);
 	return handle;
@@ -70,15 +70,15 @@ committed_version_find(const LakeRelation *relation, Snapshot snapshot)
 {
 	const TableHandle *pinned = snapshot == NULL ? NULL :
 		pin_find(relation->key, snapshot);
-	LakePointer pointer = {0};
+	LakePointer version = {0};
 
 	if (pinned != NULL)
-		pointer.handle = handle_copy(lake_current_arena(), pinned);
+		version.handle = handle_copy(lake_current_arena(), pinned);
 	else if (snapshot == NULL || relation->catalog->ops->transactional)
-		pointer.handle = committed_version_load(relation, snapshot);
+		version.handle = committed_version_load(relation, snapshot);
 	else
-		pointer.handle = load_and_pin(relation, snapshot);
+		version.handle = load_and_pin(relation, snapshot);
 	if (snapshot != NULL)
-		pointer.time = pin_time(relation->key, snapshot);
-	return pointer;
+		version.time = pin_time(relation->key, snapshot);
+	return version;
 }

@@ -1,15 +1,18 @@
 /*
- * Pins: which metadata file each lake table is read from.
+ * Pins, which record the metadata file that each lake table is read from.
  *
- * Everything that runs under one snapshot of the server reads one version of a
- * lake table.  For hosted tables the snapshot itself says which.  For tables of
- * a file catalog it is remembered here: for the transaction where that has one
- * snapshot, else for the snapshot, which is known by a mark in a field that MVCC
- * snapshots have no use for.  Copies inherit the mark, a new snapshot has none;
- * addresses would be used again, and two snapshots can look alike.
+ * Everything that runs under one PostgreSQL snapshot must read the same
+ * version of a lake table.  In a hosted catalog, MVCC ensures that.  For an
+ * external catalog we remember the first lookup: per transaction if it uses a
+ * single snapshot, and otherwise per snapshot.
  *
- * Pins are kept by the table's identity, never by relid: two foreign tables of
- * one lake table share a pin.
+ * A snapshot cannot be identified by its address, which is reused, or by its
+ * contents, which need not be unique.  Instead we store a serial number, its
+ * "mark", in speculativeToken, which MVCC snapshots do not use.  Copies of a
+ * snapshot inherit the mark, and a new snapshot has none.
+ *
+ * Pins are keyed by the lake table's identity rather than by relid, so all
+ * foreign tables that map one lake table share a pin.
  */
 #include "postgres.h"
 
@@ -28,68 +31,69 @@
 #include "table/handle.h"
 
 /*
- * Pins that no portal holds are kept as long as there are no more than these: a
- * function that a cursor calls may come back to one that it took under a portal
- * of its own.
+ * Number of pins to retain although no portal holds them.  A function called
+ * by a cursor may need a pin again that it took under a different portal.
  */
-#define MAX_LOOSE_PINS	100
+#define MAX_UNHELD_PINS	100
 
 typedef struct PinHold PinHold;
 
+/* The version of one table that a range of snapshots reads. */
 typedef struct Pin
 {
 	dlist_node	node;
-	char	   *key;			/* of the lake table */
+	char	   *key;			/* see LakeRelation.key */
 	TableHandle handle;
 	char	   *packed;			/* owns the strings of handle */
-	/* marks of snapshots that it is for; 0: the transaction's */
+	/* range of snapshot marks covered; 0 for the transaction snapshot */
 	uint32		first_mark;
 	uint32		last_mark;
-	PinTime		time;			/* of the last lookup that found it */
+	PinTime		time;			/* time of the latest lookup that found it */
 	dlist_head	holds;
 } Pin;
 
-/* a portal that may ask again, in its context */
+/* A portal's reference to a pin, allocated in the portal's context. */
 struct PinHold
 {
 	dlist_node	node;
 	MemoryContext portal_context;
-	uint64		epoch;			/* that the pin is of */
+	uint64		epoch;			/* transaction that the pin belongs to */
 	MemoryContextCallback callback;
 };
 
-/* in TopTransactionContext, newest first */
+/* All Pins, newest first, in TopTransactionContext. */
 static dlist_head pins = DLIST_STATIC_INIT(pins);
 
-/* of the newest snapshot that was marked in this transaction */
+/* The latest mark assigned in this transaction. */
 static uint32 last_mark = 0;
 
-/* counts lookups in file catalogs */
+/* Number of lookups in external catalogs so far. */
 static uint64 lookups = 0;
 
-/* counts transactions: a portal can outlive the one of its pins */
+/* Transaction counter; a portal can outlive the transaction of its pins. */
 static uint64 epoch = 0;
 
-/* LakePin of the transaction, oldest first, in TopTransactionContext */
+/* Transaction-level LakePins, oldest first, in TopTransactionContext. */
 static List *transaction_pins = NIL;
 
 /*
- * A table that this transaction has changed by what it read, or whose history it
- * has changed: a version that nobody else sees then, for later commands only.
+ * A version that this transaction's pending changes depend on, or that it has
+ * created by changing the table's history.  A version of the second kind is
+ * visible only to later commands of this transaction.
  */
 typedef struct KeptPin
 {
 	dlist_node	node;
-	MemoryContext context;		/* of all of it: exception blocks keep and
-								 * release pins in a loop */
+	MemoryContext context;		/* owns this struct, so that exception blocks
+								 * in a loop do not leak memory */
 	LakePin    *pin;
-	Snapshot	snapshot;		/* registered with the transaction; or NULL */
+	Snapshot	snapshot;		/* registered with the transaction, or NULL */
 } KeptPin;
 
-/* in TopTransactionContext; of a table the newest first */
+/* All KeptPins, newest first, under TopTransactionContext. */
 static dlist_head kept_pins = DLIST_STATIC_INIT(kept_pins);
 
-/* before the server looks whether all have been given back */
+/* Unregisters our snapshots before commit would report them as leaked. */
 static void
 release_snapshots(void)
 {
@@ -106,8 +110,9 @@ release_snapshots(void)
 	}
 }
 
+/* Transaction callback.  The pins are freed with TopTransactionContext. */
 static void
-forget_pins(XactEvent event, void *arg)
+pin_xact_callback(XactEvent event, void *arg)
 {
 	switch (event)
 	{
@@ -131,12 +136,12 @@ forget_pins(XactEvent event, void *arg)
 }
 
 static void
-forget_pins_at_end(void)
+register_xact_callback(void)
 {
 	static bool is_registered = false;
 
 	if (!is_registered)
-		RegisterXactCallback(forget_pins, NULL);
+		RegisterXactCallback(pin_xact_callback, NULL);
 	is_registered = true;
 }
 
@@ -146,7 +151,7 @@ copy_or_null(const char *text)
 	return text == NULL ? NULL : pstrdup(text);
 }
 
-/* in the current memory context */
+/* Returns a deep copy in the current memory context. */
 static LakePin *
 copy_pin(const LakePin *pin)
 {
@@ -193,6 +198,7 @@ pin_time_precedes(const PinTime *a, const PinTime *b)
 
 /* ---- versions that pending changes depend on ---- */
 
+/* Returns the table's newest kept pin, or NULL. */
 static KeptPin *
 find_kept(const char *key)
 {
@@ -214,6 +220,7 @@ pin_is_kept(const char *key)
 	return find_kept(key) != NULL;
 }
 
+/* Adds a copy of pin to kept_pins, without a snapshot. */
 static KeptPin *
 keep_pin(const LakePin *pin)
 {
@@ -221,7 +228,7 @@ keep_pin(const LakePin *pin)
 	MemoryContext caller;
 	KeptPin    *kept;
 
-	forget_pins_at_end();
+	register_xact_callback();
 	context = AllocSetContextCreate(TopTransactionContext, "lake kept pin",
 									ALLOCSET_SMALL_SIZES);
 	caller = MemoryContextSwitchTo(context);
@@ -241,8 +248,9 @@ pin_keep(const LakePin *pin, Snapshot snapshot)
 		return;
 
 	/*
-	 * Whoever removes files sees that somebody may still read them.  A copy:
-	 * SQL functions move their snapshot on to the next command.
+	 * A registered snapshot holds back the horizon for deleting files.  Use a
+	 * copy, because SQL functions advance their snapshot's command id in
+	 * place.
 	 */
 	PushCopiedSnapshot(snapshot);
 	keep_pin(pin)->snapshot =
@@ -282,8 +290,9 @@ pin_release(const char *key)
 	MemoryContextDelete(kept->context);
 }
 
-/* ---- pins of file catalogs ---- */
+/* ---- pins for external catalogs ---- */
 
+/* Reset callback of a portal's context: drops its reference to a pin. */
 static void
 release_hold(void *arg)
 {
@@ -293,7 +302,7 @@ release_hold(void *arg)
 		dlist_delete(&hold->node);
 }
 
-/* the pin stays while the running portal lives, which may ask again */
+/* Retains the pin for the life of the active portal, which may reuse it. */
 static void
 hold_pin(Pin *pin)
 {
@@ -317,11 +326,14 @@ hold_pin(Pin *pin)
 	dlist_push_head(&pin->holds, &hold->node);
 }
 
-/* 0 where the transaction has one snapshot, a new mark for a new snapshot */
+/*
+ * Returns the snapshot's mark, assigning one if needed, or 0 if the
+ * transaction uses a single snapshot.
+ */
 static uint32
 mark_snapshot(Snapshot snapshot)
 {
-	forget_pins_at_end();
+	register_xact_callback();
 	if (IsolationUsesXactSnapshot())
 		return 0;
 	if (snapshot->speculativeToken == 0)
@@ -329,6 +341,7 @@ mark_snapshot(Snapshot snapshot)
 	return snapshot->speculativeToken;
 }
 
+/* Returns the table's newest pin that covers the snapshot, or NULL. */
 static Pin *
 find_pin(const char *key, Snapshot snapshot)
 {
@@ -368,8 +381,9 @@ pin_time(const char *key, Snapshot snapshot)
 	return pin != NULL ? pin->time : snapshot_time(snapshot);
 }
 
+/* Frees all but the newest of the statement pins that no portal holds. */
 static void
-drop_loose_pins(void)
+evict_unheld_pins(void)
 {
 	int			count = 0;
 	dlist_mutable_iter iter;
@@ -379,7 +393,7 @@ drop_loose_pins(void)
 		Pin		   *pin = dlist_container(Pin, node, iter.cur);
 
 		if (pin->first_mark == 0 || !dlist_is_empty(&pin->holds) ||
-			++count <= MAX_LOOSE_PINS)
+			++count <= MAX_UNHELD_PINS)
 			continue;
 		dlist_delete(&pin->node);
 		pfree(pin->key);
@@ -389,13 +403,13 @@ drop_loose_pins(void)
 }
 
 /*
- * Makes the table's pin of the highest marks serve a higher one too, if it has
- * the same location: the table was at that version before and after every
- * snapshot in between.  So a loop that reads a table a million times keeps one
- * pin.
+ * Tries to extend the table's latest pin to a higher mark.  That is valid if
+ * the location is unchanged, since the table was then at that version before
+ * and after every snapshot in between.  A loop that reads a table repeatedly
+ * therefore needs only one pin.
  */
 static bool
-widen_pin(const char *key, uint32 mark, const TableHandle *handle)
+extend_pin(const char *key, uint32 mark, const TableHandle *handle)
 {
 	Pin		   *highest = NULL;
 	dlist_iter	iter;
@@ -417,7 +431,7 @@ widen_pin(const char *key, uint32 mark, const TableHandle *handle)
 	return true;
 }
 
-/* The new pin hides an older one with the same mark. */
+/* Creates a pin, which hides any older one with the same mark. */
 static void
 create_pin(const char *key, uint32 mark, const TableHandle *handle,
 		   PinTime time)
@@ -425,7 +439,7 @@ create_pin(const char *key, uint32 mark, const TableHandle *handle,
 	MemoryContext caller;
 	Pin		   *pin;
 
-	drop_loose_pins();
+	evict_unheld_pins();
 	caller = MemoryContextSwitchTo(TopTransactionContext);
 	pin = palloc0(sizeof *pin);
 	pin->key = pstrdup(key);
@@ -445,7 +459,7 @@ pin_add(const char *key, Snapshot snapshot, const TableHandle *handle)
 {
 	uint32		mark = mark_snapshot(snapshot);
 
-	if (!widen_pin(key, mark, handle))
+	if (!extend_pin(key, mark, handle))
 		create_pin(key, mark, handle, (PinTime) {.step = ++lookups});
 }
 
@@ -456,9 +470,9 @@ pin_advance(const Catalog *catalog, const char *key, Snapshot snapshot,
 	create_pin(key, mark_snapshot(snapshot), latest, pin_time_now(catalog));
 }
 
-/* ---- what lake.pins() shows ---- */
+/* ---- reporting for lake.pins() ---- */
 
-/* a pin that is shown as long as its memory context lives */
+/* A pin that is reported until its memory context is reset. */
 typedef struct ShownPin
 {
 	dlist_node	node;
@@ -466,7 +480,7 @@ typedef struct ShownPin
 	MemoryContextCallback callback;
 } ShownPin;
 
-/* of statements that run and cursors that are open, newest first */
+/* ShownPins of running statements and open cursors, newest first. */
 static dlist_head statement_pins = DLIST_STATIC_INIT(statement_pins);
 
 static bool
@@ -475,7 +489,7 @@ equal_or_null(const char *a, const char *b)
 	return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
 }
 
-/* the same version of the same lake table, by whichever name? */
+/* Are the pins duplicates, ignoring which foreign table took them? */
 static bool
 is_same_version(const LakePin *a, const LakePin *b)
 {
@@ -499,6 +513,7 @@ has_version(List *list, const LakePin *wanted)
 	return false;
 }
 
+/* Memory context reset callback: stops reporting a ShownPin. */
 static void
 hide_pin(void *arg)
 {
@@ -521,7 +536,7 @@ pin_show(const LakePin *pin)
 		wanted.is_transaction = true;
 		if (has_version(transaction_pins, &wanted))
 			return;
-		forget_pins_at_end();
+		register_xact_callback();
 		caller = MemoryContextSwitchTo(TopTransactionContext);
 		transaction_pins = lappend(transaction_pins, copy_pin(&wanted));
 		MemoryContextSwitchTo(caller);
@@ -539,7 +554,7 @@ pin_show(const LakePin *pin)
 	}
 }
 
-/* has the transaction kept the version, be it an earlier one of several? */
+/* Does any kept pin, not necessarily the newest, have this version? */
 static bool
 is_kept(const LakePin *pin)
 {
@@ -579,7 +594,7 @@ pin_list(void)
 	{
 		const ShownPin *shown = dlist_container(ShownPin, node, iter.cur);
 
-		/* an INSERT's stays, and says nothing beside one that is kept */
+		/* An INSERT's pin outlives it; omit it if it duplicates a kept pin. */
 		if (!has_version(list, &shown->pin) && !is_kept(&shown->pin))
 			list = lappend(list, copy_pin(&shown->pin));
 	}

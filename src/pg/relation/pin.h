@@ -1,5 +1,7 @@
 /*
- * Pins: which metadata file each lake table is read from.
+ * Pins, which record the metadata file that each lake table is read from.
+ *
+ * Tables are identified by LakeRelation.key.
  */
 #ifndef LAKE_PIN_H
 #define LAKE_PIN_H
@@ -16,53 +18,53 @@ typedef struct PinTime
 {
 	TransactionId xmax;			/* hosted catalog: the snapshot's xmax */
 	uint32		running;		/* hosted catalog: the snapshot's xcnt */
-	uint64		step;			/* its command id, or a count of file lookups */
+	uint64		step;			/* command id, or external lookup counter */
 } PinTime;
 
 /* The committed version that a catalog entry named at some time. */
 typedef struct LakePointer
 {
-	TableHandle handle;			/* zero: not looked up under a snapshot */
+	TableHandle handle;			/* zeroed unless looked up under a snapshot */
 	PinTime		time;
 } LakePointer;
 
-/* what lake.pins() shows of one pin */
+/* One row of lake.pins(). */
 typedef struct LakePin
 {
-	Oid			relid;			/* by which it was taken */
-	const char *key;			/* of the lake table, whatever maps it */
-	const char *catalog;		/* the server's; NULL: a metadata_location */
+	Oid			relid;			/* foreign table that took the pin */
+	const char *key;			/* identity of the lake table */
+	const char *catalog;		/* server option; NULL for metadata_location */
 	const char *ident;			/* ns.table, or the metadata location */
-	const char *ref;			/* NULL: none was asked for */
-	int64		snapshot_id;	/* -1: an empty table */
+	const char *ref;			/* requested branch or tag, or NULL */
+	int64		snapshot_id;	/* -1 for an empty table */
 	const char *metadata_location;
 	TimestampTz pinned_at;
-	bool		is_transaction; /* else a statement's */
+	bool		is_transaction; /* held by the transaction, not a statement? */
 } LakePin;
 
 /*
- * LakePin, oldest first, in the current memory context: one for each version of
- * a lake table that running statements and open cursors, or the transaction,
- * read.
+ * Returns a LakePin for each table version in use by the transaction, its
+ * running statements or its open cursors, in the current memory context.
  */
 extern List *pin_list(void);
 
-/* The time of a lookup in the catalog that has just been made. */
+/* Returns the time to record for a catalog lookup that has just finished. */
 extern PinTime pin_time_now(const Catalog *catalog);
 
 /* Was lookup a made strictly before lookup b? */
 extern bool pin_time_precedes(const PinTime *a, const PinTime *b);
 
 /*
- * Makes everything under the snapshot read the table at its latest version, which
- * the caller has just looked up after waiting for a lock.  READ COMMITTED only.
+ * Makes everything under the snapshot read the table at its latest version,
+ * which the caller has just looked up after waiting for a lock.  READ
+ * COMMITTED only.
  */
 extern void pin_advance(const Catalog *catalog, const char *key,
 						Snapshot snapshot, const TableHandle *latest);
 
 /*
- * Records that pending changes depend on this version, until pin_release or the
- * end of the transaction.  snapshot stays registered to protect the files.
+ * Records that pending changes depend on this version, until pin_release or
+ * the end of the transaction.  snapshot stays registered to protect the files.
  */
 extern void pin_keep(const LakePin *pin, Snapshot snapshot);
 
@@ -76,24 +78,25 @@ extern void pin_move(const LakePin *pin);
 extern void pin_release(const char *key);
 
 /*
- * The version that pin_add or pin_advance has pinned a lake table to
- * under the snapshot, valid until the next pin is added; NULL when there is none.
- * key is the lake table's identity.
+ * Returns the version that pin_add() or pin_advance() recorded for the table
+ * under snapshot, or NULL.  The result is valid until the next pin is added.
  */
 extern const TableHandle *pin_find(const char *key, Snapshot snapshot);
+
+/* Pins the table to a version under snapshot.  Copies key and handle. */
 extern void pin_add(const char *key, Snapshot snapshot,
 					const TableHandle *handle);
 
-/* When the table was pinned under the snapshot; else the snapshot's own time. */
+/* Returns the time of the table's pin, or of snapshot if there is no pin. */
 extern PinTime pin_time(const char *key, Snapshot snapshot);
 
 /* Do pending changes depend on a version of the table (see pin_keep)? */
 extern bool pin_is_kept(const char *key);
 
 /*
- * Lets lake.pins() show a version that was opened: to the end of the transaction
- * where that has one snapshot, else as long as the current memory context lives,
- * which must own the strings.
+ * Reports an opened version in lake.pins().  If the transaction uses a single
+ * snapshot, the entry lasts until it ends.  Otherwise the entry lasts as long
+ * as the current memory context, which must own the strings.
  */
 extern void pin_show(const LakePin *pin);
 

@@ -30,6 +30,7 @@
 #include "table/format.h"
 #include "types/type.h"
 
+/* Adds a table's direct parents to relids, unless it is being detached. */
 static List *
 add_parents(List *relids, Oid relid)
 {
@@ -54,7 +55,10 @@ add_parents(List *relids, Oid relid)
 	return relids;
 }
 
-/* The table, and those ancestors that show the role all of its rows. */
+/*
+ * Returns the table and its ancestors, except those whose row-level security
+ * applies to the role.
+ */
 static List *
 unfiltered_tables(Oid relid, Oid role)
 {
@@ -72,6 +76,7 @@ unfiltered_tables(Oid relid, Oid role)
 	return result;
 }
 
+/* Does the role have SELECT on the named column in any of the tables? */
 static bool
 may_select_in_any(const List *relids, const char *column, Oid role)
 {
@@ -124,8 +129,8 @@ privilege_reads_table(Oid relid, Oid role)
 /* ---- fields ---- */
 
 /*
- * Adds a field, and the nested fields that the declared type shows: a composite
- * type may leave some out, whereas jsonb shows all of them.
+ * Adds a field, and the nested fields that the declared type shows: a
+ * composite type may leave some out, whereas jsonb shows all of them.
  */
 static void
 add_field(LakeBitmap *fields, const LakeField *field, Oid declared)
@@ -155,7 +160,10 @@ add_field(LakeBitmap *fields, const LakeField *field, Oid declared)
 	ReleaseTupleDesc(desc);
 }
 
-/* lake.at can read a declared column even if the lake has dropped it. */
+/*
+ * Returns a scope that searches all schemas, because lake.at can read a
+ * declared column even after the lake table has dropped it.
+ */
 static ColumnScope
 widest_scope(const LakeRelation *relation)
 {
@@ -237,6 +245,7 @@ privilege_reads_partitions(const LakeRelation *relation, Oid role)
 
 /* ---- errors ---- */
 
+/* Can the role read all values that an error message might reveal? */
 static bool
 may_see_errors(const LakeRelation *relation, Oid role)
 {

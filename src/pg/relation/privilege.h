@@ -1,9 +1,9 @@
 /*
- * Which values of a lake table a role may learn about.
+ * Checks of which values in a lake table a role is allowed to see.
  *
- * PostgreSQL checks the columns that a query names.  These functions decide on
- * everything else that is derived from column values: bounds, partition values,
- * statistics, pruning counts and error details.
+ * PostgreSQL checks the columns that a query names.  These functions cover
+ * everything else that is derived from column values: bounds, partition
+ * values, statistics, pruning counts and error details.
  */
 #ifndef LAKE_PRIVILEGE_H
 #define LAKE_PRIVILEGE_H
@@ -17,7 +17,7 @@
  */
 extern bool privilege_reads_column(Oid relid, AttrNumber attnum, Oid role);
 
-/* The same for all columns that the locked foreign table declares. */
+/* Can the role read every declared column?  The table must be locked. */
 extern bool privilege_reads_table(Oid relid, Oid role);
 
 /*
@@ -29,10 +29,14 @@ extern bool privilege_reads_table(Oid relid, Oid role);
 extern const LakeBitmap *privilege_readable_fields(const LakeRelation *relation,
 												   Oid role);
 
-/* Is the field in such a set?  Reserved fields always are. */
+/*
+ * Tests a result of privilege_readable_fields().  Reserved fields always pass.
+ */
 extern bool privilege_has_field(const LakeBitmap *readable, int32 field_id);
 
-/* Can the role read every field that the table has ever been partitioned by? */
+/*
+ * Can the role read every field that the table has ever been partitioned by?
+ */
 extern bool privilege_reads_partitions(const LakeRelation *relation, Oid role);
 
 /*

@@ -1,9 +1,10 @@
 /*
- * A foreign table resolved to a lake table: who may, which paths, which
- * metadata file, which field each column shows.
+ * Resolution of a foreign table to a version of a lake table.
  *
- * decisions.md 1.1 to 1.4.  What is believed here comes from the catalogs; what
- * metadata says of paths is checked against it by the store, file by file.
+ * Opening a relation checks privileges, derives the allowed paths, loads a
+ * metadata file and binds columns to fields.  Only the options in the system
+ * catalogs are trusted.  The store checks each path found in lake metadata
+ * against them.
  */
 #include "postgres.h"
 
@@ -40,11 +41,11 @@
 #include "table/handle.h"
 #include "types/type.h"
 
-/* ---- who may, and which paths ---- */
+/* ---- privileges and allowed paths ---- */
 
 /*
- * Without this, USAGE on a server would be enough to own a mapping of any table
- * in it (decisions 1.1).
+ * Is the role allowed to map the server's tables?  By default USAGE is not
+ * enough, because it would grant access to every lake table of the server.
  */
 static bool
 may_map(const ForeignServer *server, const LakeServerOptions *options,
@@ -55,6 +56,7 @@ may_map(const ForeignServer *server, const LakeServerOptions *options,
 		has_privs_of_role(role, server->owner);
 }
 
+/* Raises an error unless the role is allowed to map the server's tables. */
 static void
 check_mapping(const ForeignServer *server, const LakeServerOptions *options,
 			  Oid role)
@@ -63,24 +65,27 @@ check_mapping(const ForeignServer *server, const LakeServerOptions *options,
 		return;
 	ereport(ERROR,
 			(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-			 errmsg("role \"%s\" may not map tables of server \"%s\"",
+			 errmsg("role \"%s\" is not allowed to map tables of server \"%s\"",
 					GetUserNameFromId(role, false), server->servername),
 			 options->mapping_by_usage ?
-			 errhint("Grant it USAGE on the server.") :
-			 errhint("Grant it the server owner's role, or set the server's option mapping to 'usage'.")));
+			 errhint("Grant USAGE on the server to the role.") :
+			 errhint("Make the role a member of the server owner's role, or set the server's mapping option to 'usage'.")));
 }
 
-/* the querying user needs the table's grants only (decisions 1.3) */
+/*
+ * Files are read with the privileges of the server's owner.  The querying user
+ * needs only privileges on the foreign table.
+ */
 static void
 check_server_owner(const ForeignServer *server)
 {
 	if (!has_privs_of_role(server->owner, ROLE_PG_READ_SERVER_FILES))
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("owner \"%s\" of server \"%s\" may not read files",
+				 errmsg("owner \"%s\" of server \"%s\" is not allowed to read files",
 						GetUserNameFromId(server->owner, false),
 						server->servername),
-				 errhint("Grant it the role \"%s\".", "pg_read_server_files")));
+				 errhint("Grant role \"%s\" to the server's owner.", "pg_read_server_files")));
 }
 
 ObjectStore *
@@ -104,17 +109,17 @@ lake_writing_store(Oid server_oid, Oid role)
 	if (!has_privs_of_role(server->owner, ROLE_PG_WRITE_SERVER_FILES))
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("owner \"%s\" of server \"%s\" may not write files",
+				 errmsg("owner \"%s\" of server \"%s\" is not allowed to write files",
 						GetUserNameFromId(server->owner, false),
 						server->servername),
-				 errhint("Grant it the role \"%s\".",
+				 errhint("Grant role \"%s\" to the server's owner.",
 						 "pg_write_server_files")));
 	catalog_identity_check_write();
 	store->durable = enableFsync;
 	return store;
 }
 
-/* ---- which metadata file ---- */
+/* ---- loading metadata ---- */
 
 const char *
 lake_relation_key(Oid relid)
@@ -184,14 +189,14 @@ lake_relation_handle(const LakeRelation *relation)
 const LakeTable *
 lake_table_at(const LakeRelation *relation, const char *metadata_location)
 {
-	const LakeTable *own = relation->table;
+	const LakeTable *current = relation->table;
 	TableHandle handle = {
-		.format = own == NULL ? relation->catalog->format : own->format,
+		.format = current == NULL ? relation->catalog->format : current->format,
 		.location = metadata_location
 	};
 
-	if (own != NULL && strcmp(own->metadata_location, metadata_location) == 0)
-		handle.metadata = own->inline_metadata;
+	if (current != NULL && strcmp(current->metadata_location, metadata_location) == 0)
+		handle.metadata = current->inline_metadata;
 	return metadata_cache_open(relation->store, &handle, CurrentMemoryContext);
 }
 
@@ -213,9 +218,9 @@ lake_metadata_open(Oid server_oid, const char *metadata_location, Oid role)
 							   CurrentMemoryContext);
 }
 
-/* ---- which version ---- */
+/* ---- choosing a version ---- */
 
-/* a query's lake.at, the table's options, the session's settings */
+/* Precedence, highest first: lake.at, table options, session settings. */
 static void
 choose_selector(LakeSelector *selector, Oid relid, const LakeOpen *how,
 				const LakeTableOptions *options)
@@ -262,20 +267,20 @@ lake_relation_create(Oid relid, const LakeOpen *how)
 	Relation	rel = table_open(relid, NoLock);
 	Oid			server_oid = GetForeignServerIdByRelId(relid);
 	LakeTableOptions *options = palloc(sizeof *options);
-	LakeErrorContext frame;
+	LakeErrorContext error_context;
 
 	relation->relid = relid;
 	relation->name = psprintf("%s.%s",
 							  get_namespace_name(RelationGetNamespace(rel)),
 							  RelationGetRelationName(rel));
-	lake_context_push(&frame, OPENING_RELATION, relation->name);
+	lake_context_push(&error_context, OPENING_RELATION, relation->name);
 	options_get_table(relid, options);
 	relation->server_oid = server_oid;
 	relation->options = options;
 	choose_selector(&relation->selector, relid, how, options);
 	lake_relation_connect(relation, rel->rd_rel->relowner);
 	relation->store->uncommitted = how->uncommitted;
-	lake_context_pop(&frame);
+	lake_context_pop(&error_context);
 	table_close(rel, NoLock);
 	return relation;
 }
@@ -288,9 +293,9 @@ lake_relation_bind(LakeRelation *relation, const TableHandle *handle,
 	const LakeTableOptions *options = relation->options;
 	ColumnScope scope;
 	LakeVersion version;
-	LakeErrorContext frame;
+	LakeErrorContext error_context;
 
-	lake_context_push(&frame, OPENING_RELATION, relation->name);
+	lake_context_push(&error_context, OPENING_RELATION, relation->name);
 	lake_relation_move(relation, handle);
 	version = relation_resolve(relation, &relation->selector);
 	relation->snapshot = version.snapshot;
@@ -314,6 +319,6 @@ lake_relation_bind(LakeRelation *relation, const TableHandle *handle,
 
 		pin_show(&pin);
 	}
-	lake_context_pop(&frame);
+	lake_context_pop(&error_context);
 	table_close(rel, NoLock);
 }

@@ -1,6 +1,8 @@
 /*
- * A foreign table resolved to a lake table: who may, which paths, which
- * metadata file, which field each column shows.
+ * Resolution of a foreign table to a version of a lake table.
+ *
+ * Most callers use lake_relation_open() in pg/pending/open_relation.h, which
+ * combines the steps declared here.
  */
 #ifndef LAKE_RELATION_H
 #define LAKE_RELATION_H
@@ -18,68 +20,77 @@
 
 typedef struct LakeRelation LakeRelation;
 
+/* An attribute of a foreign table, and the lake field it is bound to. */
 typedef struct LakeColumn
 {
 	AttrNumber	attnum;
-	const char *name;			/* the attribute's */
+	const char *name;			/* attribute name */
 	Oid			type_oid;
 	int32		typmod;
 	Oid			collation;
-	const LakeField *field;		/* NULL: dropped or virtual */
+	const LakeField *field;		/* NULL if dropped or virtual */
 } LakeColumn;
 
 struct LakeRelation
 {
 	Oid			relid;
 	const char *name;			/* schema-qualified, for messages */
-	ObjectStore *store;			/* with this table's path rules */
+	ObjectStore *store;			/* enforces this table's path rules */
 	Catalog    *catalog;		/* uses store */
 	const char *storage_config; /* see TableHandle */
 	const LakeTable *table;
 	LakePointer pointer;		/* the committed version that table builds on */
-	LakeSelector selector;		/* that decided on the version */
-	const LakeSnapshot *snapshot;	/* pinned; NULL: no rows */
-	const LakeSchema *schema;	/* to read with */
-	const char *branch;			/* whose head it is; NULL: a fixed version */
-	int			column_count;	/* = relnatts */
-	LakeColumn *columns;		/* by attnum - 1 */
-	/* which lake table it is (decisions 1.5), and by which options */
+	LakeSelector selector;		/* how the version was chosen */
+	const LakeSnapshot *snapshot;	/* NULL for an empty table */
+	const LakeSchema *schema;	/* schema to read with */
+	const char *branch;			/* branch being read; NULL for a fixed
+								 * version */
+	int			column_count;	/* equals relnatts */
+	LakeColumn *columns;		/* indexed by attnum - 1 */
+	/* identity of the lake table (see lake_table_key), and its options */
 	const char *key;
 	Oid			server_oid;
 	const LakeServerOptions *server;
 	const LakeTableOptions *options;
 };
 
-/* how a foreign table is opened; zeroed: the newest version, nothing is pinned */
+/*
+ * Options for opening a foreign table.  If all are zero, the latest version is
+ * opened and nothing is pinned.
+ */
 typedef struct LakeOpen
 {
 	/*
-	 * Pins: a statement's snapshot in READ COMMITTED, the transaction's
-	 * otherwise.  NULL: newest, for planning and maintenance.
+	 * The snapshot to pin the version under: the statement's in READ
+	 * COMMITTED, otherwise the transaction's.  Planning and maintenance pass
+	 * NULL for the latest version.
 	 */
 	Snapshot	snapshot;
-	/* lake.at's; NULL: the table's options and the settings decide */
+
+	/*
+	 * The version requested by lake.at, or NULL to use options and settings.
+	 */
 	const LakeSelector *selector;
 
 	/*
-	 * The version is not known yet, only that it need not be the newest:
-	 * columns may be of any schema that the table ever had.
+	 * The version will be chosen later, so columns may be bound to fields of
+	 * any schema that the table has had.
 	 */
 	bool		any_version;
 
-	/* metadata alone is wanted: columns are not bound, there are none */
+	/* Load only the metadata, and leave the relation without columns. */
 	bool		without_columns;
 
 	/*
-	 * A parallel leader's, together with its selector: the version that it
-	 * reads, whatever the catalog says by now.  NULL otherwise.
+	 * If not NULL, open this version regardless of the catalog.  A parallel
+	 * worker passes its leader's handle, along with the leader's selector.
 	 */
 	const TableHandle *handle;
 
 	/* Read a transactional catalog as of now, ignoring snapshots and pins. */
 	bool		latest;
 
-	/* what has the files of a handle that is not committed */
+	/* The files that handle needs, if that version is not committed yet. */
 	UncommittedFiles *uncommitted;
 } LakeOpen;
 
@@ -88,8 +99,8 @@ typedef struct LakeOpen
 
 /*
  * The first step of opening a locked foreign table: reads its options, chooses
- * the selector, and calls lake_relation_connect() for its owner.  The result is
- * in the current memory context and has no version yet.
+ * the selector, and calls lake_relation_connect() for its owner.  The result
+ * is in the current memory context and has no version yet.
  */
 extern LakeRelation *lake_relation_create(Oid relid, const LakeOpen *how);
 
@@ -100,19 +111,20 @@ extern LakeRelation *lake_relation_create(Oid relid, const LakeOpen *how);
 extern void lake_relation_connect(LakeRelation *relation, Oid role);
 
 /*
- * The last step of opening: loads the metadata that handle identifies, resolves
- * the selector to a snapshot, and binds the columns.
+ * The last step of opening: loads the metadata that handle identifies,
+ * resolves the selector to a snapshot, and binds the columns.
  */
 extern void lake_relation_bind(LakeRelation *relation, const TableHandle *handle,
 							   const LakeOpen *how);
 
 /*
- * LakeRelation.key of the lake table that a foreign table maps; NULL if its owner
- * may not map tables of the server, so that it maps none, or if it is gone.
+ * Returns the LakeRelation.key of a foreign table without opening it.  Returns
+ * NULL if it has been dropped, or if its owner is not allowed to map tables of
+ * the server.
  */
 extern const char *lake_relation_key(Oid relid);
 
-/* Return a handle that reopens the relation's version; it borrows from it. */
+/* Returns a handle for the relation's version, borrowing its strings. */
 extern TableHandle lake_relation_handle(const LakeRelation *relation);
 
 /*
@@ -121,45 +133,49 @@ extern TableHandle lake_relation_handle(const LakeRelation *relation);
  */
 extern void lake_relation_move(LakeRelation *relation, const TableHandle *handle);
 
-/* what lake.pins() shows of the relation's version; borrows from it */
+/* Describes the version for lake.pins(), borrowing the relation's strings. */
 extern LakePin lake_relation_pin(const LakeRelation *relation);
 
 /*
- * The relation's lake table as another metadata file has it; valid as long as the
- * current memory context.
+ * Opens another metadata file of the relation's lake table.  The result is
+ * valid until the current memory context is reset.
  */
 extern const LakeTable *lake_table_at(const LakeRelation *relation,
 									  const char *metadata_location);
 
 /*
- * Does a snapshot say by itself which version of the table is read, so that a
- * parallel worker finds the one that its leader reads?  Not for tables of a file
- * catalog, which a worker can open only by LakeOpen.handle.
+ * Does a snapshot alone determine the table's version, so that a parallel
+ * worker finds the one its leader reads?  If not, as in a file catalog, a
+ * worker must use LakeOpen.handle.
  */
 extern bool relation_pins_by_snapshot(const LakeRelation *relation);
 
-/* Calls TableFormat.resolve on the relation's table, in the current context. */
+/*
+ * Calls TableFormat.resolve on the relation's table, in the current context.
+ */
 extern LakeVersion relation_resolve(const LakeRelation *relation,
 									const LakeSelector *selector);
 
 /*
- * The table that a metadata file describes, which must be within the server's
- * own prefixes; the other checks are those of lake_relation_open.
+ * Opens a metadata file, which must be within the server's allowed prefixes.
+ * Checks privileges like lake_server_store().  The result is valid until the
+ * current memory context is reset.
  */
 extern const LakeTable *lake_metadata_open(Oid server_oid,
 										   const char *metadata_location,
 										   Oid role);
 
 /*
- * A store with the server's path rules (decisions 1.2), for its catalog.
- * Throws 42501 unless the role may map the server's tables and the server's
- * owner may read files.
+ * Creates a store with the server's path rules in the current memory context.
+ * Raises 42501 unless the role is allowed to map the server's tables and the
+ * server's owner has the privileges of pg_read_server_files.
  */
 extern ObjectStore *lake_server_store(Oid server_oid, Oid role);
 
 /*
- * The same for who writes new files: durable, and 42501 unless the server's owner
- * may write files.
+ * Like lake_server_store(), but for writing.  The store syncs files if fsync
+ * is on.  Also raises 42501 unless the server's owner has the privileges of
+ * pg_write_server_files, and the errors of catalog_identity_check_write().
  */
 extern ObjectStore *lake_writing_store(Oid server_oid, Oid role);
 

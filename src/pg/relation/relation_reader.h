@@ -12,8 +12,9 @@
 #include "types/type.h"
 
 /*
- * A reader of a relation's files with the fields as its columns, which are
- * borrowed, as is the normalised predicate (NULL: all rows).
+ * Creates a reader, in arena, that returns count fields from the relation's
+ * files.  predicate is normalized, or NULL for all rows.  The fields and the
+ * predicate must outlive the reader.
  */
 extern TaskReader *scan_reader_create(LakeArena *arena,
 									  const LakeRelation *relation,
@@ -21,19 +22,21 @@ extern TaskReader *scan_reader_create(LakeArena *arena,
 									  int count, const Predicate *predicate);
 
 /*
- * The same for rows that shall be written again: what the reader would show
- * rounded is an error.
+ * Creates an unfiltered reader, in arena, for rows that will be rewritten.  It
+ * ignores lakefdw.truncate_nanoseconds, so that no precision is silently lost.
  */
 extern TaskReader *scan_rewriter_create(LakeArena *arena,
 										const LakeRelation *relation,
 										const LakeField *const *fields,
 										int count);
 
-/* for a reader of the relation's files */
+/* Creates a TaskDifference for the relation's files, in arena. */
 extern TaskDifference *scan_difference_create(LakeArena *arena,
 											  const LakeRelation *relation);
 
-/* Returns the options that scan_reader_create() uses, for callers to adjust. */
+/*
+ * Returns the options that scan_reader_create() uses, for callers to adjust.
+ */
 extern TaskReaderOptions relation_reader_options(const LakeRelation *relation, const LakeField *const *fields,
 			   int count, const Predicate *predicate);
 
