@@ -33,7 +33,7 @@ throw_truncated(const AvroDecoder *decoder)
 static _Noreturn void
 throw_bad_length(const AvroDecoder *decoder, const char *of, int64_t length)
 {
-	lake_throw(LAKE_ERROR_CORRUPT, "%s has %s of length %lld",
+	lake_throw(LAKE_ERROR_CORRUPT, "%s has %s with invalid length %lld",
 			   decoder->what, of, (long long) length);
 }
 
@@ -176,11 +176,11 @@ read_block_head(const AvroDecoder *decoder, const uint8_t *pos,
 		*count = -(uint64_t) value;
 		pos = read_varint(decoder, pos, size);
 		if (*size < 0 || (uint64_t) *size > left_at(decoder, pos))
-			throw_bad_length(decoder, "an array's block", *size);
+			throw_bad_length(decoder, "an array block", *size);
 	}
 	if (item_size > 0 && *count > left_at(decoder, pos) / item_size)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "%s has an array of %llu items in %zu bytes",
+				   "%s has an array of %llu items, but only %zu bytes remain",
 				   decoder->what, (unsigned long long) *count,
 				   left_at(decoder, pos));
 	return pos;
@@ -193,7 +193,7 @@ check_block_end(const AvroDecoder *decoder, const uint8_t *start, int64_t size,
 {
 	if (size >= 0 && pos - start != size)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "%s has an array block of %lld bytes that says %lld",
+				   "%s has an array block of %lld bytes, expected %lld",
 				   decoder->what, (long long) (pos - start),
 				   (long long) size);
 }
@@ -411,7 +411,8 @@ read_scalar(const AvroDecoder *decoder, const uint8_t *pos, const AvroOp *op,
 		case AVRO_OP_READ_BOOL:
 			pos = skip(decoder, pos, 1);
 			if (*start > 1)
-				lake_throw(LAKE_ERROR_CORRUPT, "%s has a boolean of value %d",
+				lake_throw(LAKE_ERROR_CORRUPT,
+						   "%s has invalid boolean value %d",
 						   decoder->what, *start);
 			slot->kind = AVRO_BOOL;
 			slot->i = *start;
@@ -462,7 +463,8 @@ read_branch(const AvroDecoder *decoder, const uint8_t *pos, uint64_t count,
 	pos = read_varint(decoder, pos, &value);
 	if (value < 0 || (uint64_t) value >= count)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "%s has branch %lld of a union of %llu", decoder->what,
+				   "%s has invalid branch %lld in a union of %llu types",
+				   decoder->what,
 				   (long long) value, (unsigned long long) count);
 	*branch = (uint64_t) value;
 	return pos;

@@ -323,7 +323,7 @@ check_list(const AvroReader *reader, AvroNode *field, const AvroNode *array)
 				   field->field_id);
 	/* Zero-length items would let a tiny file produce huge lists. */
 	if (array->children[0]->min_size == 0)
-		throw_unsupported(reader, field, "an array of items with content");
+		throw_unsupported(reader, field, "an array of nonempty items");
 }
 
 /* Project an array into slot as a list with width slots per item. */
@@ -366,7 +366,7 @@ check_not_started(const AvroReader *reader)
 {
 	if (reader->ops != NULL)
 		lake_throw(LAKE_ERROR_INTERNAL,
-				   "Avro fields are projected after the first record");
+				   "cannot project Avro fields after the first record has been read");
 }
 
 int
@@ -566,7 +566,8 @@ check_record_count(AvroReader *reader, int64_t count, size_t size)
 
 	if (count < 0 ||
 		(record_size > 0 && (uint64_t) count > size / record_size))
-		throw_corrupt(reader, "has a block with a wrong count before its end");
+		throw_corrupt(reader,
+					  "has an invalid record count in the block ending");
 	if (record_size == 0 && count > MAX_EMPTY_RECORDS)
 		lake_throw(LAKE_ERROR_LIMIT,
 				   "%s \"%s\" has a block of more than %d empty records",
@@ -585,7 +586,8 @@ next_block(AvroReader *reader)
 	if (reader->ops == NULL)
 		start(reader);
 	if (reader->pos != reader->decoder.end)
-		throw_corrupt(reader, "has bytes behind the records of the block that ends");
+		throw_corrupt(reader,
+					  "has extra data after the records in the block ending");
 	if (reader->offset == reader->file->size)
 		return false;
 	count = take_long(reader);
@@ -600,7 +602,8 @@ next_block(AvroReader *reader)
 	bytes.data = take(reader, (uint64_t) size + SYNC_SIZE);
 	bytes.len = (size_t) size;
 	if (memcmp(bytes.data + size, reader->sync, SYNC_SIZE) != 0)
-		throw_corrupt(reader, "has no sync marker before the one");
+		throw_corrupt(reader,
+					  "has an invalid sync marker in the block ending");
 	if (reader->codec != CODEC_NONE)
 	{
 		reader->block.len = 0;

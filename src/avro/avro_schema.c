@@ -176,7 +176,7 @@ parse_record(SchemaParser *parser, LakeJson *json, const char *name_space)
 	LakeJson   *fields = json_get(json, "fields");
 
 	create_children(parser, node,
-					json_array_count(fields, "Avro record's fields"));
+					json_array_count(fields, "fields of Avro record"));
 	for (int i = 0; i < node->child_count; i++)
 	{
 		AvroNode   *field = parse_field(parser,
@@ -197,7 +197,8 @@ parse_fixed(SchemaParser *parser, LakeJson *json)
 	int32_t		size = json_get_int32(json, "size");
 
 	if (size < 0)
-		lake_throw(LAKE_ERROR_CORRUPT, "Avro type fixed has size %d", size);
+		lake_throw(LAKE_ERROR_CORRUPT,
+				   "Avro type fixed has invalid size %d", size);
 	node->fixed_size = (uint32_t) size;
 	node->min_size = (uint32_t) size;
 	return node;
@@ -212,7 +213,7 @@ build_named(SchemaParser *parser, Definition *definition)
 
 	if (definition->open)
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
-				   "Avro type \"%s\" contains itself, which is not supported",
+				   "recursive Avro type \"%s\" is not supported",
 				   definition->full_name);
 	definition->open = true;
 	if (strcmp(type, "fixed") == 0)
@@ -332,7 +333,7 @@ parse_type(SchemaParser *parser, LakeJson *json, const char *name_space)
 			break;
 		default:
 			lake_throw(LAKE_ERROR_CORRUPT,
-					   "Avro schema has a type that is no string, array or object");
+					   "Avro schema has a type that is not a string, array or object");
 	}
 	parser->depth--;
 	return node;
@@ -347,7 +348,7 @@ avro_schema_parse(LakeArena *arena, LakeBytes text)
 
 	if (top->type != AVRO_TYPE_RECORD)
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
-				   "Avro files of type %s, not record, are not supported",
+				   "Avro files with top-level type %s are not supported",
 				   avro_type_name(top->type));
 	return top;
 }

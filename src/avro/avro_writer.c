@@ -91,7 +91,7 @@ avro_writer_create(LakeArena *arena, OutputFile *output, const char *schema,
 	buffer_init(&writer->framed, arena);
 	/* A random marker lets readers detect blocks from a different file. */
 	if (getentropy(writer->sync, SYNC_SIZE) != 0)
-		lake_throw(LAKE_ERROR_IO, "could not get random bytes: %s",
+		lake_throw(LAKE_ERROR_IO, "could not generate random bytes: %s",
 				   strerror(errno));
 	write_header(writer, schema, header, header_count);
 	return writer;

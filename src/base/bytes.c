@@ -28,7 +28,7 @@ buffer_reserve(LakeBuffer *buffer, size_t size)
 
 	if (__builtin_add_overflow(buffer->len, size, &needed))
 		lake_throw(LAKE_ERROR_NO_MEMORY,
-				   "out of memory: cannot add %zu bytes to a buffer", size);
+				   "out of memory while adding %zu bytes to a buffer", size);
 	if (needed <= buffer->capacity)
 		return;
 	while (capacity < needed)
@@ -81,7 +81,7 @@ buffer_printf(LakeBuffer *buffer, const char *fmt,...)
 	len = vsnprintf(NULL, 0, fmt, args);
 	va_end(args);
 	if (len < 0)
-		lake_throw(LAKE_ERROR_INTERNAL, "cannot format \"%s\"", fmt);
+		lake_throw(LAKE_ERROR_INTERNAL, "could not format string \"%s\"", fmt);
 	buffer_reserve(buffer, (size_t) len + 1);
 	va_start(args, fmt);
 	vsnprintf((char *) buffer->data + buffer->len, (size_t) len + 1, fmt,
@@ -93,7 +93,7 @@ buffer_printf(LakeBuffer *buffer, const char *fmt,...)
 void
 cursor_throw_truncated(const ByteCursor *cursor)
 {
-	lake_throw(LAKE_ERROR_CORRUPT, "%s ends too early", cursor->what);
+	lake_throw(LAKE_ERROR_CORRUPT, "%s is truncated", cursor->what);
 }
 
 uint64_t

@@ -129,7 +129,7 @@ tokenize(json_tokener *tokener, LakeBytes text, const char *what)
 	if (error != json_tokener_success)
 		lake_throw(LAKE_ERROR_CORRUPT,
 				   "%s is not valid JSON: %s at byte %zu", what,
-				   error == json_tokener_continue ? "it ends too early" :
+				   error == json_tokener_continue ? "unexpected end of input" :
 				   json_tokener_error_desc(error), end);
 	return result;
 }
@@ -147,14 +147,14 @@ json_parse(LakeArena *arena, LakeBytes text, const char *what)
 				   what, text.len, JSON_MAX_SIZE);
 	if (estimate_memory(text) > JSON_MAX_MEMORY)
 		lake_throw(LAKE_ERROR_LIMIT,
-				   "%s has too many JSON values: they would need more than "
-				   "%zu MB", what, JSON_MAX_MEMORY >> 20);
+				   "%s has too many JSON values: parsing would need more than %zu MB",
+				   what, JSON_MAX_MEMORY >> 20);
 	if (text.len == 0)
-		lake_throw(LAKE_ERROR_CORRUPT, "%s is not valid JSON: it is empty",
+		lake_throw(LAKE_ERROR_CORRUPT, "%s is not valid JSON: input is empty",
 				   what);
 	tokener = json_tokener_new_ex(JSON_MAX_DEPTH);
 	if (tokener == NULL)
-		lake_throw(LAKE_ERROR_NO_MEMORY, "out of memory: cannot parse %s",
+		lake_throw(LAKE_ERROR_NO_MEMORY, "out of memory while parsing %s",
 				   what);
 	lake_defer(scratch, free_tokener, tokener);
 
@@ -196,7 +196,8 @@ require_kind(LakeJson *value, JsonKind kind, const char *what)
 	JsonKind	actual = json_kind(value);
 
 	if (actual != kind)
-		lake_throw(LAKE_ERROR_CORRUPT, "\"%s\" is %s in JSON, not %s", what,
+		lake_throw(LAKE_ERROR_CORRUPT,
+				   "JSON value \"%s\" is %s, not %s", what,
 				   names[actual], names[kind]);
 }
 
@@ -207,7 +208,8 @@ json_int64(LakeJson *value, const char *what)
 	/* json_object_get_int64() would silently clamp values above INT64_MAX. */
 	if (json_object_get_uint64(value) > INT64_MAX)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "\"%s\" is an integer that does not fit 64 bits", what);
+				   "JSON value \"%s\" is out of range for a 64-bit integer",
+				   what);
 	return json_object_get_int64(value);
 }
 
@@ -248,7 +250,7 @@ json_find(LakeJson *object, const char *key)
 {
 	if (json_kind(object) != JSON_OBJECT)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "the JSON value that should have \"%s\" is no object",
+				   "expected a JSON object with member \"%s\"",
 				   key);
 	return json_object_object_get(object, key);
 }
@@ -259,7 +261,7 @@ json_get(LakeJson *object, const char *key)
 	LakeJson   *value = json_find(object, key);
 
 	if (value == NULL)
-		lake_throw(LAKE_ERROR_CORRUPT, "member \"%s\" is missing in JSON",
+		lake_throw(LAKE_ERROR_CORRUPT, "JSON member \"%s\" is missing",
 				   key);
 	return value;
 }
@@ -287,7 +289,7 @@ to_int32(LakeJson *value, const char *key)
 
 	if (wide != (int32_t) wide)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "\"%s\" is %" PRId64 ", which does not fit 32 bits",
+				   "JSON value \"%s\" is out of range for a 32-bit integer: %" PRId64,
 				   key, wide);
 	return (int32_t) wide;
 }
@@ -321,7 +323,8 @@ to_text(LakeJson *value, const char *key)
 	LakeBytes	text = json_string(value, key);
 
 	if (memchr(text.data, '\0', text.len) != NULL)
-		lake_throw(LAKE_ERROR_CORRUPT, "\"%s\" has a NUL character in JSON",
+		lake_throw(LAKE_ERROR_CORRUPT,
+				   "JSON value \"%s\" contains a NUL character",
 				   key);
 	return (const char *) text.data;
 }

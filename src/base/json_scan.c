@@ -26,7 +26,7 @@ is_word(uint8_t c)
 static _Noreturn void
 throw_early_end(void)
 {
-	lake_throw(LAKE_ERROR_CORRUPT, "JSON ends too early");
+	lake_throw(LAKE_ERROR_CORRUPT, "invalid JSON: unexpected end of input");
 }
 
 static const uint8_t *
@@ -83,7 +83,7 @@ skip_brackets(const uint8_t *pos, const uint8_t *end)
 			case '{':
 				if (depth == JSON_MAX_DEPTH)
 					lake_throw(LAKE_ERROR_CORRUPT,
-							   "JSON is nested deeper than %d levels",
+							   "JSON is nested more than %d levels deep",
 							   JSON_MAX_DEPTH);
 				bit = (uint64_t) 1 << (depth % 64);
 				if (*pos == '{')
@@ -98,7 +98,7 @@ skip_brackets(const uint8_t *pos, const uint8_t *end)
 				bit = objects[depth / 64] >> (depth % 64) & 1;
 				if (bit != (*pos == '}'))
 					lake_throw(LAKE_ERROR_CORRUPT,
-							   "JSON has a bracket that does not match");
+							   "invalid JSON: mismatched bracket");
 				if (depth == 0)
 					return pos + 1;
 				break;
@@ -125,7 +125,7 @@ skip_value(const uint8_t *pos, const uint8_t *end)
 		pos++;
 	if (pos == start)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "JSON has character code %d where a value should be",
+				   "invalid JSON: expected a value, but found character code %d",
 				   *pos);
 	return pos;
 }
@@ -138,7 +138,7 @@ begin(JsonScan *scan, LakeBytes text, char open, const char *what)
 	scan->pos = skip_space(text.data, scan->end);
 	scan->first = true;
 	if (scan->pos == scan->end || *scan->pos != open)
-		lake_throw(LAKE_ERROR_CORRUPT, "a JSON value is no %s", what);
+		lake_throw(LAKE_ERROR_CORRUPT, "JSON value is not an %s", what);
 	scan->pos++;
 }
 
@@ -154,14 +154,15 @@ advance(JsonScan *scan, char close)
 	{
 		/* Only white space may follow the closing bracket. */
 		if (skip_space(pos + 1, scan->end) != scan->end)
-			lake_throw(LAKE_ERROR_CORRUPT, "JSON goes on after its end");
+			lake_throw(LAKE_ERROR_CORRUPT,
+					   "invalid JSON: extra data after the end of the value");
 		scan->pos = pos;
 		return false;
 	}
 	if (!scan->first)
 	{
 		if (*pos != ',')
-			lake_throw(LAKE_ERROR_CORRUPT, "JSON lacks a comma");
+			lake_throw(LAKE_ERROR_CORRUPT, "invalid JSON: expected a comma");
 		pos = skip_space(pos + 1, scan->end);
 	}
 	scan->first = false;
@@ -210,12 +211,13 @@ json_scan_next_member(JsonScan *scan, LakeBytes *key, LakeBytes *value)
 		return false;
 	start = scan->pos;
 	if (start == scan->end || *start != '"')
-		lake_throw(LAKE_ERROR_CORRUPT, "JSON lacks the key of a member");
+		lake_throw(LAKE_ERROR_CORRUPT, "invalid JSON: expected an object key");
 	pos = find_quote(start + 1, scan->end);
 	*key = between(start + 1, pos);
 	pos = skip_space(pos + 1, scan->end);
 	if (pos == scan->end || *pos != ':')
-		lake_throw(LAKE_ERROR_CORRUPT, "JSON lacks a colon after a key");
+		lake_throw(LAKE_ERROR_CORRUPT,
+				   "invalid JSON: expected a colon after an object key");
 	start = skip_space(pos + 1, scan->end);
 	scan->pos = skip_value(start, scan->end);
 	*value = between(start, scan->pos);

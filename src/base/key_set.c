@@ -185,7 +185,7 @@ add_hashed(KeySet *set, const uint8_t *data, size_t len, uint32_t hash)
 	if (set->count >= KEY_SET_MAX_KEYS ||
 		set->bytes.len + len > KEY_SET_MAX_BYTES)
 		lake_throw(LAKE_ERROR_LIMIT,
-				   "delete files have more than %u different keys or %zu bytes of them",
+				   "key set exceeds the limit of %u distinct keys or %zu bytes",
 				   KEY_SET_MAX_KEYS, KEY_SET_MAX_BYTES);
 	if (set->count == set->capacity)
 		grow_entries(set);

@@ -18,7 +18,7 @@ random_fill(void *dst, size_t size)
 		ssize_t		got = getrandom((char *) dst + done, size - done, 0);
 
 		if (got < 0 && errno != EINTR)
-			lake_throw(LAKE_ERROR_IO, "could not get random bytes: %s",
+			lake_throw(LAKE_ERROR_IO, "could not generate random bytes: %s",
 					   strerror(errno));
 		if (got > 0)
 			done += (size_t) got;

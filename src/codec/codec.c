@@ -137,7 +137,7 @@ codec_from_parquet_id(int32_t id)
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
 				   "Parquet compression codec LZO is not supported");
 	lake_throw(LAKE_ERROR_UNSUPPORTED,
-			   "Parquet compression codec %d is not known", id);
+			   "unrecognized Parquet compression codec %d", id);
 }
 
 static bool
@@ -163,7 +163,7 @@ codec_from_avro_name(LakeBytes name)
 			return (LakeCodec) i;
 	}
 	if (name.len > 32 || !is_printable(name))
-		lake_throw(LAKE_ERROR_CORRUPT, "malformed Avro codec name");
+		lake_throw(LAKE_ERROR_CORRUPT, "invalid Avro codec name");
 	lake_throw(LAKE_ERROR_UNSUPPORTED, "Avro codec \"%.*s\" is not supported",
 			   (int) name.len, (const char *) name.data);
 }
@@ -178,7 +178,7 @@ const char *
 codec_avro_name(LakeCodec codec)
 {
 	if (codecs[codec].avro_name == NULL)
-		lake_throw(LAKE_ERROR_INTERNAL, "Avro does not have codec %s",
+		lake_throw(LAKE_ERROR_INTERNAL, "Avro does not support codec %s",
 				   codecs[codec].name);
 	return codecs[codec].avro_name;
 }
@@ -201,7 +201,7 @@ codec_decompress(CodecContext *context, LakeCodec codec,
 								  src_size == 0 ? nothing : src, src_size,
 								  dst_size == 0 ? nothing : dst, dst_size))
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "corrupt %s data: %zu bytes do not decompress to %zu",
+				   "corrupt %s data: could not decompress %zu bytes to the expected %zu bytes",
 				   codecs[codec].name, src_size, dst_size);
 }
 
@@ -217,7 +217,7 @@ codec_decompress_append(CodecContext *context, LakeCodec codec,
 	if (!codecs[codec].append(context, src_size == 0 ? nothing : src, src_size,
 							  dst, limit))
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "corrupt %s data of %zu bytes does not decompress",
+				   "corrupt %s data: could not decompress %zu bytes",
 				   codecs[codec].name, src_size);
 }
 
@@ -236,7 +236,7 @@ checked_level(LakeCodec codec, int32_t level)
 		return levels->standard;
 	if (level < levels->lowest || level > levels->highest)
 		lake_throw(LAKE_ERROR_INVALID,
-				   "%s has no compression level %d: levels are %d to %d",
+				   "%s compression level %d is outside the valid range (%d .. %d)",
 				   codecs[codec].name, level, levels->lowest,
 				   levels->highest);
 	return level;
@@ -254,11 +254,12 @@ codec_compress_append(CodecContext *context, LakeCodec codec, int32_t level,
 					  const void *src, size_t src_size, LakeBuffer *dst)
 {
 	if (codecs[codec].compress == NULL)
-		lake_throw(LAKE_ERROR_INTERNAL, "codec %s is for reading only",
+		lake_throw(LAKE_ERROR_INTERNAL,
+				   "codec %s is not supported for writing",
 				   codecs[codec].name);
 	if (!codecs[codec].compress(context, checked_level(codec, level),
 								src_size == 0 ? nothing : src, src_size, dst))
-		lake_throw(LAKE_ERROR_INTERNAL, "cannot compress %zu bytes with %s",
+		lake_throw(LAKE_ERROR_INTERNAL, "could not compress %zu bytes with %s",
 				   src_size, codecs[codec].name);
 }
 
@@ -266,7 +267,7 @@ int32_t
 codec_parquet_id(LakeCodec codec)
 {
 	if (codecs[codec].parquet_id == NO_PARQUET_ID)
-		lake_throw(LAKE_ERROR_INTERNAL, "Parquet does not have codec %s",
+		lake_throw(LAKE_ERROR_INTERNAL, "Parquet does not support codec %s",
 				   codecs[codec].name);
 	return codecs[codec].parquet_id;
 }
@@ -283,8 +284,8 @@ codec_from_property(const char *property, const char *value, bool avro)
 			return (LakeCodec) i;
 	}
 	lake_throw_hint(LAKE_ERROR_INVALID,
-					avro ? "Known are uncompressed, gzip, snappy and zstd." :
-					"Known are uncompressed, brotli, gzip, lz4, snappy and zstd.",
-					"table property \"%s\" names an unknown codec: \"%s\"",
+					avro ? "Valid codecs are uncompressed, gzip, snappy and zstd." :
+					"Valid codecs are uncompressed, brotli, gzip, lz4, snappy and zstd.",
+					"unrecognized codec in table property \"%s\": \"%s\"",
 					property, value);
 }

@@ -18,7 +18,7 @@ void
 codec_throw_no_state(const char *library)
 {
 	lake_throw(LAKE_ERROR_NO_MEMORY,
-			   "out of memory: cannot create a state of %s", library);
+			   "out of memory while initializing %s", library);
 }
 
 size_t

@@ -298,7 +298,7 @@ normalize(LakeArena *arena, const Predicate *from, bool negate, int depth)
 {
 	if (depth > MAX_DEPTH)
 		lake_throw(LAKE_ERROR_LIMIT,
-				   "a condition is nested deeper than %d levels", MAX_DEPTH);
+				   "condition is nested more than %d levels deep", MAX_DEPTH);
 	switch (from->op)
 	{
 		case PREDICATE_TRUE:

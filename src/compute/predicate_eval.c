@@ -78,7 +78,7 @@ load_column(PredicateEvaluator *evaluator, const EvalLeaf *leaf)
 	if (leaf->term_count > 0 &&
 		column->vector->layout != lake_type_layout(leaf->type))
 		lake_throw(LAKE_ERROR_INTERNAL,
-				   "column %d has layout %d where its type has %d",
+				   "column %d has layout %d, expected %d",
 				   column->field_id, (int) column->vector->layout,
 				   (int) lake_type_layout(leaf->type));
 	return column->vector;
@@ -327,7 +327,7 @@ predicate_evaluate(PredicateEvaluator *evaluator, uint32_t *selection,
 	if (in_count > BATCH_MAX_ROWS ||
 		selection[in_count - 1] >= BATCH_MAX_ROWS)
 		lake_throw(LAKE_ERROR_INTERNAL,
-				   "a batch has more than %d rows", BATCH_MAX_ROWS);
+				   "batch has more than %d rows", BATCH_MAX_ROWS);
 	for (int i = 0; i < evaluator->column_count; i++)
 		evaluator->columns[i].vector = NULL;
 	return filter_node(evaluator, evaluator->root, selection, in_count);
@@ -388,7 +388,7 @@ create_node(PredicateEvaluator *evaluator, const Predicate *predicate)
 		return node;
 	if (predicate->op == PREDICATE_NOT)
 		lake_throw(LAKE_ERROR_INTERNAL,
-				   "a predicate that is not normalised was evaluated");
+				   "cannot evaluate a predicate that is not normalized");
 	if (predicate->op != PREDICATE_AND && predicate->op != PREDICATE_OR)
 	{
 		node->leaf.column = find_column(evaluator, predicate->field_id);

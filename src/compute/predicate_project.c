@@ -387,7 +387,7 @@ project(LakeArena *arena, const Predicate *predicate,
 			return predicate_constant(arena, predicate->op == PREDICATE_TRUE);
 		case PREDICATE_NOT:
 			lake_throw(LAKE_ERROR_INTERNAL,
-					   "a predicate that is not normalised was projected");
+					   "cannot project a predicate that is not normalized");
 		case PREDICATE_AND:
 		case PREDICATE_OR:
 			children = lake_alloc_array(arena, (size_t) predicate->child_count,

@@ -217,7 +217,7 @@ integer_literal(const Predicate *leaf, int index)
 	decimal = leaf->values[index].decimal;
 	if (decimal != (int64_t) decimal)
 		lake_throw(LAKE_ERROR_INTERNAL,
-				   "a decimal literal does not fit its column's type");
+				   "decimal literal is out of range for the column type");
 	return (int64_t) decimal;
 }
 
@@ -345,10 +345,10 @@ predicate_term_init(PredicateTerm *term, LakeArena *arena,
 	memset(term, 0, sizeof *term);
 	if (leaf->op >= PREDICATE_LIKE && leaf->like == NULL)
 		lake_throw(LAKE_ERROR_INTERNAL,
-				   "a predicate that is not normalised was evaluated");
+				   "cannot evaluate a predicate that is not normalized");
 	if (value_form(leaf->type) == VALUE_NONE || leaf->value_count < 1)
 		lake_throw(LAKE_ERROR_INTERNAL,
-				   "a predicate compares values that have no order");
+				   "cannot compare values of a type that has no ordering");
 	switch (leaf->op)
 	{
 		case PREDICATE_NOT_IN:

@@ -139,7 +139,8 @@ digest_scalar(const RowDigester *digester, VectorLayout layout,
 		case VECTOR_STRUCT:
 			break;
 	}
-	lake_throw(LAKE_ERROR_INTERNAL, "a nested vector has no plain values");
+	lake_throw(LAKE_ERROR_INTERNAL,
+			   "cannot digest a nested vector as a scalar");
 }
 
 /* ---- nested values ---- */

@@ -300,7 +300,7 @@ partition_spec_check_writable(const LakePartitionSpec *spec)
 
 	if (field != NULL)
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
-				   "partition spec %d has the field \"%s\" with transform "
-				   "\"%s\", whose values cannot be written", spec->id,
+				   "cannot write to partition spec %d because field \"%s\" has unsupported transform \"%s\"",
+				   spec->id,
 				   field->name, field->transform.text);
 }

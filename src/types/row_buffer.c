@@ -148,7 +148,7 @@ grow(VectorBuilder *builder)
 
 	if (capacity > UINT32_MAX / 2)
 		lake_throw(LAKE_ERROR_LIMIT,
-				   "lists of one statement have too many elements");
+				   "too many list elements in one statement");
 	if (builder->width > 0)
 		builder->values = grown(builder, builder->values,
 								old * builder->width,
@@ -321,7 +321,7 @@ vector_append_list(VectorBuilder *builder, uint32_t count)
 
 	if (count > UINT32_MAX - builder->offsets[row])
 		lake_throw(LAKE_ERROR_LIMIT,
-				   "lists of one statement have too many elements");
+				   "too many list elements in one statement");
 	if (builder->nulls != NULL)
 		builder->nulls[row] = 0;
 	builder->offsets[row + 1] = builder->offsets[row] + count;
@@ -370,7 +370,7 @@ vector_append_value(VectorBuilder *builder, const LakeType *type,
 		case VECTOR_MAP:
 		case VECTOR_STRUCT:
 			lake_throw(LAKE_ERROR_UNSUPPORTED,
-					   "values of nested types cannot be made of scalars");
+					   "cannot convert a scalar to a nested type");
 	}
 }
 
@@ -398,7 +398,7 @@ vector_append_copy(VectorBuilder *builder, const LakeVector *vector,
 		(builder->width == 0 &&
 		 builder->vector.child_count != vector->child_count))
 		lake_throw(LAKE_ERROR_INTERNAL,
-				   "a vector is copied to one of another shape");
+				   "cannot copy between vectors of different layouts");
 	if (vector_is_null(vector, row))
 		vector_append_null(builder);
 	else if (builder->width > 0)
@@ -487,7 +487,7 @@ add_chunk(RowBuffer *store)
 RowBuffer *
 row_buffer_create(LakeArena *arena, const LakeSchema *schema)
 {
-	LakeArena  *own = lake_arena_create(arena, "lake row store");
+	LakeArena  *own = lake_arena_create(arena, "lake row buffer");
 	RowBuffer  *store = lake_alloc(own, sizeof *store);
 	size_t		count = (size_t) schema->field_count + 1;
 
@@ -538,7 +538,7 @@ row_buffer_end_row(RowBuffer *store)
 	{
 		if (chunk->columns[i].vector.count != chunk->row_count + 1)
 			lake_throw(LAKE_ERROR_INTERNAL,
-					   "a row in memory has %u values of column \"%s\"",
+					   "buffered row has %u values for column \"%s\", expected 1",
 					   chunk->columns[i].vector.count - chunk->row_count,
 					   store->schema->fields[i].name);
 	}

@@ -104,7 +104,7 @@ lake_value_compare(const LakeType *type, const LakeValue *a,
 		case VALUE_NONE:
 			break;
 	}
-	lake_throw(LAKE_ERROR_INTERNAL, "values of type kind %d have no order",
+	lake_throw(LAKE_ERROR_INTERNAL, "values of type kind %d have no ordering",
 			   (int) type->kind);
 }
 
@@ -298,7 +298,7 @@ static _Noreturn void
 throw_default(LakeArena *arena, const LakeType *type, LakeJson *json)
 {
 	lake_throw(LAKE_ERROR_CORRUPT,
-			   "a default of type %s has a JSON value that does not fit%s%s",
+			   "invalid default value for type %s%s%s",
 			   lake_type_text(arena, type),
 			   json_kind(json) == JSON_STRING ? ": " : "",
 			   json_kind(json) == JSON_STRING ?
@@ -604,6 +604,7 @@ lake_value_from_slot(const LakeType *type, const void *slot, LakeValue *value)
 		case VECTOR_LIST:
 		case VECTOR_MAP:
 		case VECTOR_STRUCT:
-			lake_throw(LAKE_ERROR_INTERNAL, "a nested type has no scalar");
+			lake_throw(LAKE_ERROR_INTERNAL,
+					   "cannot convert a nested value to a scalar");
 	}
 }

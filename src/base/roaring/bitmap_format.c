@@ -259,7 +259,7 @@ bitmap_format64(const LakeBitmap *bitmap, LakeBuffer *out)
 		lake_check_interrupts();
 		if (key > INT32_MAX)
 			lake_throw(LAKE_ERROR_LIMIT,
-					   "positions from 2^63 on cannot be in a bitmap");
+					   "cannot store positions of 2^63 or greater in a bitmap");
 		append_u32(out, (uint32_t) key);
 		append_bitmap32(out, &bitmap->containers[i], same);
 		i += same;

@@ -56,7 +56,7 @@ read_header(ByteCursor *cursor, Header *header)
 	else if (cookie == COOKIE_PLAIN)
 		header->count = cursor_u32le(cursor);
 	else
-		lake_throw(LAKE_ERROR_CORRUPT, "%s has the unknown cookie %u", what,
+		lake_throw(LAKE_ERROR_CORRUPT, "%s has unrecognized cookie %u", what,
 				   cookie);
 	if (header->count > CONTAINERS_MAX)
 		lake_throw(LAKE_ERROR_CORRUPT,
@@ -70,14 +70,15 @@ read_header(ByteCursor *cursor, Header *header)
 static _Noreturn void
 throw_order(const char *of)
 {
-	lake_throw(LAKE_ERROR_CORRUPT, "%s has %s that do not ascend", what, of);
+	lake_throw(LAKE_ERROR_CORRUPT,
+			   "%s has %s that are not in ascending order", what, of);
 }
 
 static _Noreturn void
 throw_cardinality(const BitmapContainer *container, uint64_t actual)
 {
 	lake_throw(LAKE_ERROR_CORRUPT,
-			   "%s has a container of %llu values that says %u", what,
+			   "%s has a container of %llu values, expected %u", what,
 			   (unsigned long long) actual, container->cardinality);
 }
 
@@ -133,7 +134,8 @@ read_runs(LakeArena *arena, ByteCursor *cursor, BitmapContainer *container)
 
 		if (start + more >= CONTAINER_SIZE)
 			lake_throw(LAKE_ERROR_CORRUPT,
-					   "%s has a run that leaves its container", what);
+					   "%s has a run that extends past the end of its container",
+					   what);
 		if (start < end)
 			throw_order("runs");
 		end = start + more + 1;
@@ -166,7 +168,7 @@ read_bitmap32(LakeBitmap *bitmap, ByteCursor *cursor, uint64_t high)
 			bits_load_u32le(header.offsets + 4 * i) !=
 			(uint64_t) (cursor->pos - start))
 			lake_throw(LAKE_ERROR_CORRUPT,
-					   "%s has a container that is not at its offset", what);
+					   "%s has an incorrect container offset", what);
 		container = bitmap_append(bitmap, high << CONTAINER_BITS | key);
 		container->cardinality =
 			load_u16(header.descriptors + 4 * i + 2) + 1;
@@ -197,7 +199,7 @@ bitmap_parse64(LakeArena *arena, LakeBytes bytes)
 		lake_check_interrupts();
 		if (key > INT32_MAX)
 			lake_throw(LAKE_ERROR_CORRUPT,
-					   "%s has the key %u, which is not below 2^31", what,
+					   "%s has out-of-range key %u", what,
 					   key);
 		if (i > 0 && key <= last_key)
 			throw_order("keys");
@@ -205,7 +207,8 @@ bitmap_parse64(LakeArena *arena, LakeBytes bytes)
 		read_bitmap32(bitmap, &cursor, key);
 	}
 	if (cursor_left(&cursor) > 0)
-		lake_throw(LAKE_ERROR_CORRUPT, "%s has %zu bytes after its end", what,
+		lake_throw(LAKE_ERROR_CORRUPT,
+				   "%s has %zu bytes of trailing data", what,
 				   cursor_left(&cursor));
 	return bitmap;
 }

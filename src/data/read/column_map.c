@@ -416,7 +416,7 @@ map_variant(ColumnMap *map, LakeArena *arena)
 		(map->children[1].source == NULL &&
 		 map->child_count == VARIANT_TYPED_VALUE))
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "variant column \"%s\" lacks metadata or value",
+				   "variant column \"%s\" is missing its metadata or value field",
 				   map->field->name);
 }
 

@@ -509,12 +509,13 @@ conversion_throw(const Conversion *conversion, LakeArena *arena,
 	if (conversion->misfit == MISFIT_NANOSECONDS)
 		lake_throw_hint(LAKE_ERROR_DATETIME,
 						"Set lakefdw.truncate_nanoseconds to round them down to microseconds.",
-						"column \"%s\" has nanoseconds that %s cannot hold",
+						"column \"%s\" has a value with nanoseconds, which type %s cannot represent",
 						path, wanted);
 	if (conversion->misfit == MISFIT_LENGTH)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "column \"%s\" has a value of the wrong length for %s",
+				   "column \"%s\" has a value of the wrong length for type %s",
 				   path, wanted);
 	lake_throw(is_time ? LAKE_ERROR_DATETIME : LAKE_ERROR_OUT_OF_RANGE,
-			   "column \"%s\" has a value that does not fit %s", path, wanted);
+			   "column \"%s\" has a value that is out of range for type %s",
+			   path, wanted);
 }

@@ -68,7 +68,7 @@ static _Noreturn void
 throw_too_long(void)
 {
 	lake_throw(LAKE_ERROR_LIMIT,
-			   "keys of equality deletes are longer than %zu bytes",
+			   "equality delete keys exceed the limit of %zu bytes",
 			   KEY_SET_MAX_BYTES);
 }
 
@@ -206,7 +206,7 @@ append_part(EncodedRows *rows, const LakeVector *part, uint32_t count)
 		case VECTOR_MAP:
 		case VECTOR_STRUCT:
 			lake_throw(LAKE_ERROR_INTERNAL,
-					   "a nested column is no key of an equality delete");
+					   "nested column cannot be an equality delete key");
 	}
 }
 

@@ -52,7 +52,7 @@ delete_scan_begin(DeleteScan *scan, const LakeField *const *fields,
 
 		if (!column_map_resolve(map, scan->arena, scan->schema, fields[i]))
 			lake_throw(LAKE_ERROR_CORRUPT,
-					   "delete file lacks the field \"%s\" (id %d)",
+					   "delete file is missing field \"%s\" (id %d)",
 					   fields[i]->name, (int) fields[i]->id);
 		columns[i] = scan->schema->fields[map->position];
 		scan->converters[i] = vector_converter_create(scan->arena, map,

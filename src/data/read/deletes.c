@@ -61,12 +61,12 @@ deletes_read_vector(LakeArena *arena, InputFile *file,
 		(uint64_t) size > file->size ||
 		(uint64_t) deletes->content_offset > file->size - (uint64_t) size)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "deletion vector at %lld of %lld bytes does not fit its file of %llu bytes",
+				   "deletion vector at offset %lld with length %lld does not fit in its file of %llu bytes",
 				   (long long) deletes->content_offset, (long long) size,
 				   (unsigned long long) file->size);
 	if (size > DELETES_MAX_VECTOR_BYTES)
 		lake_throw(LAKE_ERROR_LIMIT,
-				   "deletion vector has %lld bytes, more than %lld",
+				   "deletion vector size %lld exceeds the limit of %lld bytes",
 				   (long long) size, (long long) DELETES_MAX_VECTOR_BYTES);
 	blob = lake_alloc_raw(arena, (size_t) size);
 	lake_file_read(file, (uint64_t) deletes->content_offset, (size_t) size,
@@ -75,20 +75,21 @@ deletes_read_vector(LakeArena *arena, InputFile *file,
 	bytes.len = (size_t) size - VECTOR_OVERHEAD;
 	if (bits_load_u32be(blob) != bytes.len + 4)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "deletion vector says it has %u bytes instead of %zu",
+				   "deletion vector has length %u, expected %zu",
 				   bits_load_u32be(blob), bytes.len + 4);
 	if (bits_load_u32be(blob + 4) != VECTOR_MAGIC)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "deletion vector does not start with its magic number");
+				   "deletion vector has an invalid magic number");
 	if (hash_crc32(0, blob + 4, bytes.len + 4) !=
 		bits_load_u32be(bytes.data + bytes.len))
-		lake_throw(LAKE_ERROR_CORRUPT, "deletion vector has a wrong checksum");
+		lake_throw(LAKE_ERROR_CORRUPT,
+				   "deletion vector has an incorrect checksum");
 	bitmap = bitmap_parse64(arena, bytes);
 	cardinality = bitmap_cardinality(bitmap);
 	if (deletes->record_count < 0 ||
 		cardinality != (uint64_t) deletes->record_count)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "deletion vector has %llu positions instead of %lld",
+				   "deletion vector has %llu positions, expected %lld",
 				   (unsigned long long) cardinality,
 				   (long long) deletes->record_count);
 	return bitmap;
@@ -212,7 +213,8 @@ find_vector(const ScanTask *task)
 			continue;
 		if (found != NULL)
 			lake_throw(LAKE_ERROR_CORRUPT,
-					   "data file \"%s\" has two deletion vectors", task->path);
+					   "data file \"%s\" has more than one deletion vector",
+					   task->path);
 		found = task->deletes[i];
 	}
 	return found;

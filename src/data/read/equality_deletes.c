@@ -91,7 +91,7 @@ resolve_key_part(LakeArena *arena, const TaskReaderOptions *options,
 		if (find_key_part(arena, options->schemas[i], id, part))
 			return;
 	lake_throw(LAKE_ERROR_CORRUPT,
-			   "equality delete on field id %d, which is in no schema",
+			   "equality delete field id %d does not exist in any table schema",
 			   (int) id);
 }
 

@@ -175,7 +175,7 @@ collect_positions(void *arg, const LakeVector *const *columns, uint32_t count)
 
 		if (position < 0)
 			lake_throw(LAKE_ERROR_CORRUPT,
-					   "position delete file has the negative position %lld",
+					   "position delete file has negative position %lld",
 					   (long long) position);
 		if (paths->dict != NULL)
 			bitmap = collector->entries[paths->codes[i]];

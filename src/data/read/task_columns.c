@@ -256,6 +256,6 @@ task_columns_find(TaskColumns *set, int32_t field_id)
 	for (int i = 0; i < set->fixed_count; i++)
 		if (set->items[i].field->id == field_id)
 			return &set->items[i];
-	lake_throw(LAKE_ERROR_INTERNAL, "predicate on the unknown field %d",
+	lake_throw(LAKE_ERROR_INTERNAL, "predicate references unknown field %d",
 			   (int) field_id);
 }

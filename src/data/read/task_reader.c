@@ -234,7 +234,7 @@ task_reader_check_count(const TaskReader *reader)
 
 /* Placeholder task, whose path appears in error contexts. */
 static const ScanTask memory_task = {
-	.path = "rows of this transaction",
+	.path = "rows of the current transaction",
 	.record_count = -1,
 	.first_row_id = -1
 };

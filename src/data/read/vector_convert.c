@@ -78,7 +78,8 @@ value_to_slot(const LakeType *type, const LakeValue *value, void *slot)
 		case VECTOR_LIST:
 		case VECTOR_MAP:
 		case VECTOR_STRUCT:
-			lake_throw(LAKE_ERROR_INTERNAL, "a nested type has no scalar");
+			lake_throw(LAKE_ERROR_INTERNAL,
+					   "cannot convert a scalar to a nested type");
 	}
 }
 

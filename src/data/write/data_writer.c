@@ -85,7 +85,7 @@ data_writer_create(LakeArena *arena, const DataWriterOptions *options)
 	sink->root = parquet_fields_make(arena, &sink->row, &leaf_count);
 	buffer_init(&sink->touched, arena);
 	sink->keys = key_set_create(arena);
-	sink->scratch = lake_arena_create(arena, "lake sink batch");
+	sink->scratch = lake_arena_create(arena, "lake data writer batch");
 	open_files_init(&sink->files, arena, sink->scratch, &sink->options,
 					sink->root, leaf_count);
 	sink->numbers = lake_alloc_array(arena, BATCH_MAX_ROWS,
@@ -101,7 +101,7 @@ data_writer_create(LakeArena *arena, const DataWriterOptions *options)
 void
 data_writer_check(LakeArena *arena, const WriteOptions *write)
 {
-	LakeArena  *scratch = lake_arena_create(arena, "lake sink check");
+	LakeArena  *scratch = lake_arena_create(arena, "lake data writer check");
 	LakeType	row = {
 		.kind = LAKE_STRUCT,
 		.field_count = write->schema->field_count,

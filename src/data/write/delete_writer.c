@@ -331,7 +331,7 @@ format_vector(const LakeBitmap *positions, LakeBuffer *blob)
 	bitmap_format64(positions, blob);
 	if ((int64_t) blob->len + 4 > DELETES_MAX_VECTOR_BYTES)
 		lake_throw(LAKE_ERROR_LIMIT,
-				   "deletion vector has %zu bytes, more than %lld",
+				   "deletion vector size %zu exceeds the limit of %lld bytes",
 				   blob->len + 4, (long long) DELETES_MAX_VECTOR_BYTES);
 	store_u32be(blob->data, (uint32_t) blob->len - 4);
 	store_u32be(checksum, hash_crc32(0, blob->data + 4, blob->len - 4));
@@ -386,7 +386,7 @@ format_footer(const WriteOptions *write, WrittenFile *const *files, int count,
 	buffer_append_text(footer, PUFFIN_MAGIC);
 	buffer_append(footer, text.data, text.len);
 	if (footer->len > INT32_MAX)
-		lake_throw(LAKE_ERROR_LIMIT, "the Puffin footer has %zu bytes",
+		lake_throw(LAKE_ERROR_LIMIT, "Puffin footer of %zu bytes is too large",
 				   footer->len);
 	words[0] = (uint32_t) footer->len - 4;
 	buffer_append(footer, words, sizeof words);

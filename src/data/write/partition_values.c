@@ -109,7 +109,7 @@ partition_rows_create(LakeArena *arena, const LakeSchema *schema,
 									spec->fields[i].source_id, NULL);
 		if (field->source == NULL || field->form == VALUE_NONE)
 			lake_throw(LAKE_ERROR_UNSUPPORTED,
-					   "partition field \"%s\" has lost its column",
+					   "source column of partition field \"%s\" does not exist",
 					   spec->fields[i].name);
 	}
 	return rows;
@@ -210,7 +210,7 @@ partition_rows_keys(PartitionRows *rows, const LakeVector *const *columns,
 	}
 	if (size > KEY_SET_MAX_BYTES)
 		lake_throw(LAKE_ERROR_LIMIT,
-				   "partition values of %u rows have more than %zu bytes",
+				   "partition values of %u rows exceed the limit of %zu bytes",
 				   count, KEY_SET_MAX_BYTES);
 	rows->bytes.len = 0;
 	buffer_reserve(&rows->bytes, size);
@@ -270,8 +270,8 @@ check_truncated(const PartitionField *field, const LakeField *columns, int count
 		transform_apply(&field->transform, type, &value, &value);
 		if (!decimal_fits(value.decimal, type->precision))
 			lake_throw(LAKE_ERROR_OUT_OF_RANGE,
-					   "a row has no value of partition field \"%s\": "
-					   "%s gives it more than %d digits", field->name,
+					   "value of partition field \"%s\" is out of range: result of %s has more than %d digits",
+					   field->name,
 					   field->transform.text, type->precision);
 	}
 }

@@ -31,6 +31,6 @@ void
 encoding_throw_short(ParquetEncoding encoding, uint64_t missing)
 {
 	lake_throw(LAKE_ERROR_CORRUPT,
-			   "%s data ends where %" PRIu64 " more values are expected",
+			   "%s data is truncated: expected %" PRIu64 " more values",
 			   parquet_encoding_name((int32_t) encoding), missing);
 }

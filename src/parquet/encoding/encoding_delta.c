@@ -56,7 +56,7 @@ delta_init(DeltaDecoder *decoder, LakeBytes data)
 		block_values % mini_count != 0 ||
 		block_values / mini_count % 8 != 0 || block_values == 0)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "DELTA_BINARY_PACKED blocks of %llu values in %llu miniblocks",
+				   "invalid DELTA_BINARY_PACKED block size: %llu values in %llu miniblocks",
 				   (unsigned long long) block_values,
 				   (unsigned long long) mini_count);
 	decoder->mini_count = (uint32_t) mini_count;
@@ -84,7 +84,7 @@ begin_miniblock(DeltaDecoder *decoder)
 	decoder->mini_width = decoder->widths[decoder->mini_next++];
 	if (decoder->mini_width > 64)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "DELTA_BINARY_PACKED miniblock of %d bits a value",
+				   "invalid DELTA_BINARY_PACKED miniblock bit width %d",
 				   decoder->mini_width);
 	decoder->mini_left = decoder->mini_values;
 	if (decoder->mini_left > decoder->left)
@@ -335,7 +335,7 @@ take_content(ValueDecoder *decoder, int32_t len)
 
 	if (len < 0 || (size_t) len > cursor_left(cursor))
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "value of %d bytes where the page has %zu left",
+				   "invalid value length %d with %zu bytes left in the page",
 				   (int) len, cursor_left(cursor));
 	cursor->pos += len;
 	return encoding_bytes(cursor->pos - len, (size_t) len);
@@ -413,18 +413,18 @@ read_affixes(ValueDecoder *decoder, Affixes *affixes, uint32_t count)
 
 		if (prefix < 0 || (size_t) prefix > len)
 			lake_throw(LAKE_ERROR_CORRUPT,
-					   "prefix of %d bytes of a value of %zu bytes",
+					   "invalid prefix length %d after a value of %zu bytes",
 					   (int) prefix, len);
 		if (suffix < 0 || (size_t) suffix > left)
 			lake_throw(LAKE_ERROR_CORRUPT,
-					   "suffix of %d bytes where the page has %zu left",
+					   "invalid suffix length %d with %zu bytes left in the page",
 					   (int) suffix, left);
 		left -= (size_t) suffix;
 		len = (size_t) prefix + (size_t) suffix;
 		if (decoder->physical == PARQUET_FIXED_LEN_BYTE_ARRAY &&
 			len != decoder->width)
 			lake_throw(LAKE_ERROR_CORRUPT,
-					   "value of %zu bytes where all have %u", len,
+					   "fixed-length value has %zu bytes, expected %u", len,
 					   decoder->width);
 	}
 }
@@ -438,7 +438,7 @@ alloc_values(ValueDecoder *decoder, size_t size)
 {
 	if (size > PARQUET_MAX_PAGE_BYTES - decoder->copied)
 		lake_throw(LAKE_ERROR_LIMIT,
-				   "page with more than %zu bytes of DELTA_BYTE_ARRAY values",
+				   "page has more than %zu bytes of DELTA_BYTE_ARRAY values",
 				   PARQUET_MAX_PAGE_BYTES);
 	decoder->copied += size;
 	return lake_alloc_raw(decoder->arena, size + PARQUET_PAGE_SLACK);

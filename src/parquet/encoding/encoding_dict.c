@@ -21,7 +21,8 @@ codes_init(CodeDecoder *decoder, LakeBytes data, uint32_t dict_count)
 		data.len--;
 	}
 	if (width > 32)
-		lake_throw(LAKE_ERROR_CORRUPT, "dictionary codes of %d bits", width);
+		lake_throw(LAKE_ERROR_CORRUPT,
+				   "invalid dictionary index bit width %d", width);
 	hybrid_init(&decoder->hybrid, data, width);
 	decoder->dict_count = dict_count;
 }
@@ -59,7 +60,7 @@ codes_read(CodeDecoder *decoder, uint32_t *out, size_t count)
 	hybrid_read(&decoder->hybrid, out, count);
 	if (!all_below(out, count, decoder->dict_count))
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "code outside of the dictionary of %u entries",
+				   "index is out of range for a dictionary of %u entries",
 				   decoder->dict_count);
 }
 

@@ -79,7 +79,7 @@ bytes_at(const uint8_t *pos, const uint8_t *end)
 	value.len = bits_load_u32le(pos);
 	if (value.len > left - 4)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "value of %zu bytes where the page has %zu left",
+				   "invalid value length %zu with %zu bytes left in the page",
 				   value.len, left - 4);
 	return value;
 }

@@ -25,7 +25,7 @@ init_split(ValueDecoder *decoder, LakeBytes data)
 		return;
 	if (decoder->width == 0 || data.len % decoder->width != 0)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "BYTE_STREAM_SPLIT data of %zu bytes for values of %u",
+				   "BYTE_STREAM_SPLIT data size %zu is not a multiple of the value size %u",
 				   data.len, decoder->width);
 	decoder->stride = data.len / decoder->width;
 }

@@ -185,7 +185,7 @@ hybrid_read_bools(HybridDecoder *decoder, uint8_t flip, uint8_t *out,
 						 out, n);
 		else if (decoder->run_value > 1)
 			lake_throw(LAKE_ERROR_CORRUPT,
-					   "RLE data has the value %u where there is one bit",
+					   "RLE value %u is out of range for bit width 1",
 					   decoder->run_value);
 		else
 			memset(out, (int) (decoder->run_value ^ flip), n);

@@ -43,7 +43,7 @@ levels_init_v1(LevelDecoder *decoder, ByteCursor *page, int32_t encoding,
 		return;
 
 	if (encoding != PARQUET_ENCODING_BIT_PACKED)
-		lake_throw(LAKE_ERROR_CORRUPT, "levels have the encoding %d",
+		lake_throw(LAKE_ERROR_CORRUPT, "invalid level encoding %d",
 				   (int) encoding);
 	decoder->legacy = true;
 	decoder->bit_count = (uint64_t) count * (unsigned) bits_width(max_level);
@@ -58,7 +58,7 @@ throw_too_high(const LevelDecoder *decoder, const uint32_t *levels,
 
 	for (size_t i = 0; i < count; i++)
 		max = levels[i] > max ? levels[i] : max;
-	lake_throw(LAKE_ERROR_CORRUPT, "level %u is above the maximum %u",
+	lake_throw(LAKE_ERROR_CORRUPT, "level %u exceeds the maximum of %u",
 			   max, (unsigned) decoder->max_level);
 }
 

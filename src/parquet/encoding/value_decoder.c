@@ -79,9 +79,10 @@ find_ops(int32_t encoding, ParquetPhysical physical)
 			return decoders[i].ops;
 	}
 	if (parquet_encoding_name(encoding) == NULL)
-		lake_throw(LAKE_ERROR_UNSUPPORTED, "unknown encoding %d",
+		lake_throw(LAKE_ERROR_UNSUPPORTED, "unrecognized Parquet encoding %d",
 				   (int) encoding);
-	lake_throw(LAKE_ERROR_UNSUPPORTED, "encoding %s of %s values",
+	lake_throw(LAKE_ERROR_UNSUPPORTED,
+			   "encoding %s is not supported for %s values",
 			   parquet_encoding_name(encoding), physical_types[physical].name);
 }
 
@@ -100,7 +101,8 @@ value_decoder_init(ValueDecoder *decoder, LakeArena *arena, int32_t encoding,
 	{
 		if (type_length < 0)
 			lake_throw(LAKE_ERROR_CORRUPT,
-					   "FIXED_LEN_BYTE_ARRAY of %d bytes", (int) type_length);
+					   "invalid FIXED_LEN_BYTE_ARRAY length %d",
+					   (int) type_length);
 		decoder->width = (uint32_t) type_length;
 	}
 	decoder->left = value_count;

@@ -24,7 +24,7 @@ static _Noreturn void
 throw_decimal(const ParquetField *field)
 {
 	lake_throw(LAKE_ERROR_CORRUPT,
-			   "column \"%s\" has a value that does not fit decimal(%d,%d)",
+			   "column \"%s\" has a value that is out of range for type decimal(%d,%d)",
 			   field->name, field->precision, field->scale);
 }
 

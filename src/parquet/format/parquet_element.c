@@ -263,14 +263,15 @@ parquet_element_read(LakeArena *arena, ByteCursor *cursor,
 	}
 	if (element->repetition < 0 || element->repetition > REPETITION_REPEATED)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "column \"%s\" has the unknown repetition %d",
+				   "column \"%s\" has unrecognized repetition type %d",
 				   element->name, element->repetition);
 	if (element->child_count < 0)
-		lake_throw(LAKE_ERROR_CORRUPT, "column \"%s\" has %d children",
+		lake_throw(LAKE_ERROR_CORRUPT,
+				   "column \"%s\" has invalid child count %d",
 				   element->name, element->child_count);
 	if (element->physical >= LENGTH_OF(physical_names))
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
-				   "column \"%s\" has the unknown physical type %d",
+				   "column \"%s\" has unrecognized physical type %d",
 				   element->name, element->physical);
 }
 
@@ -294,18 +295,19 @@ parquet_element_check(const SchemaElement *element)
 			(element->unit == PARQUET_MILLIS);
 	if (!fits)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "column \"%s\" is annotated %s, which its type %s does not allow",
+				   "column \"%s\" has logical type %s, which is invalid for physical type %s",
 				   element->name, logical_rules[logical].name,
 				   physical_names[element->physical]);
 	if (logical == PARQUET_LOGICAL_INTEGER && element->bits != 8 &&
 		element->bits != 16 && element->bits != 32 && element->bits != 64)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "column \"%s\" is an integer of %d bits", element->name,
+				   "column \"%s\" has invalid integer bit width %d",
+				   element->name,
 				   element->bits);
 	if (logical == PARQUET_LOGICAL_DECIMAL &&
 		(element->precision <= 0 || element->scale < 0 ||
 		 element->scale > element->precision))
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "column \"%s\" is a decimal of precision %d and scale %d",
+				   "column \"%s\" has an invalid decimal type with precision %d and scale %d",
 				   element->name, element->precision, element->scale);
 }

@@ -43,7 +43,7 @@ peek_element(const SchemaBuilder *builder, uint32_t ahead)
 {
 	if (ahead >= builder->element_count - builder->next)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "the schema announces more columns than it has");
+				   "Parquet schema declares more columns than it contains");
 	return &builder->elements[builder->next + ahead];
 }
 
@@ -107,7 +107,7 @@ build_primitive(SchemaBuilder *builder, ParquetNode *node,
 	/* Allow 0: parquet-dotnet omits the length for all-NULL columns. */
 	if (element->type_length < 0)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "column \"%s\" has values of %d bytes", element->name,
+				   "column \"%s\" has invalid type length %d", element->name,
 				   element->type_length);
 	parquet_element_check(element);
 	field->shape = PARQUET_PRIMITIVE;
@@ -308,10 +308,11 @@ parquet_schema_read(LakeArena *arena, ByteCursor *cursor,
 
 	if (count > PARQUET_MAX_SCHEMA_NODES)
 		lake_throw(LAKE_ERROR_LIMIT,
-				   "the schema has %u elements, more than %d", count,
+				   "Parquet schema has %u elements, more than the limit of %d",
+				   count,
 				   PARQUET_MAX_SCHEMA_NODES);
 	if (count == 0)
-		lake_throw(LAKE_ERROR_CORRUPT, "the schema is empty");
+		lake_throw(LAKE_ERROR_CORRUPT, "Parquet schema is empty");
 	thrift_struct(cursor, &item);
 	elements = lake_alloc_array(arena, count, sizeof *elements);
 	for (uint32_t i = 0; i < count; i++)
@@ -329,7 +330,7 @@ parquet_schema_read(LakeArena *arena, ByteCursor *cursor,
 	 * its type (set by segmentio's parquet-go).
 	 */
 	if ((uint32_t) elements[0].child_count >= count)
-		lake_throw(LAKE_ERROR_CORRUPT, "the schema has no valid root");
+		lake_throw(LAKE_ERROR_CORRUPT, "Parquet schema has no valid root");
 	file->field_count = elements[0].child_count;
 	file->fields = lake_alloc_array(arena, (size_t) file->field_count,
 									sizeof *file->fields);
@@ -337,7 +338,7 @@ parquet_schema_read(LakeArena *arena, ByteCursor *cursor,
 		file->fields[i] = build_field(&builder, top);
 	if (builder.next != count)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "the schema has %u elements outside of its tree",
+				   "Parquet schema has %u elements that are not reachable from its root",
 				   count - builder.next);
 	lake_free(arena, elements);
 }

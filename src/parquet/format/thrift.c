@@ -23,7 +23,7 @@ static _Noreturn void
 throw_type(const ByteCursor *cursor, const ThriftField *field)
 {
 	lake_throw(LAKE_ERROR_CORRUPT,
-			   "%s has a field %d of unexpected Thrift type %s",
+			   "%s has field %d of unexpected Thrift type %s",
 			   cursor->what, field->id,
 			   field->type < (int) (sizeof type_names / sizeof type_names[0])
 			   ? type_names[field->type] : "unknown");
@@ -43,7 +43,7 @@ thrift_next(ByteCursor *cursor, ThriftField *field)
 	else
 		id = cursor_zigzag(cursor);
 	if (id < INT16_MIN || id > INT16_MAX)
-		lake_throw(LAKE_ERROR_CORRUPT, "%s has an impossible Thrift field id",
+		lake_throw(LAKE_ERROR_CORRUPT, "%s has an invalid Thrift field id",
 				   cursor->what);
 	field->id = (int32_t) id;
 	return true;
@@ -66,7 +66,8 @@ thrift_i32(ByteCursor *cursor, const ThriftField *field)
 
 	if (value < INT32_MIN || value > INT32_MAX)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "%s has a field %d out of range: %lld", cursor->what,
+				   "%s has a value out of range in field %d: %lld",
+				   cursor->what,
 				   field->id, (long long) value);
 	return (int32_t) value;
 }

@@ -96,7 +96,8 @@ void
 thrift_add_struct(ThriftOutput *output)
 {
 	if (++output->depth == THRIFT_OUTPUT_DEPTH)
-		lake_throw(LAKE_ERROR_INTERNAL, "Thrift structs are nested too deep");
+		lake_throw(LAKE_ERROR_INTERNAL,
+				   "Thrift structs are nested too deeply");
 	output->last[output->depth] = 0;
 }
 

@@ -117,7 +117,7 @@ decode_values(LeafReader *leaf, ValueDecoder *decoder, void *out,
 	if (field->physical == PARQUET_FIXED_LEN_BYTE_ARRAY &&
 		field->type_length == 0 && count > 0)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "column \"%s\" has values of fixed length without a length",
+				   "fixed-length column \"%s\" has no type length",
 				   field->name);
 	if (!values_need_conversion(field))
 	{
@@ -155,15 +155,17 @@ load_dictionary(LeafReader *leaf, const PageHeader *header)
 	void	   *values;
 
 	if (leaf->dict != NULL)
-		lake_throw(LAKE_ERROR_CORRUPT, "a column chunk has two dictionaries");
+		lake_throw(LAKE_ERROR_CORRUPT,
+				   "column chunk has more than one dictionary page");
 	if (header->encoding != PARQUET_ENCODING_PLAIN &&
 		header->encoding != PARQUET_ENCODING_PLAIN_DICTIONARY)
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
-				   "dictionary pages of encoding %d are not supported",
+				   "dictionary page encoding %d is not supported",
 				   header->encoding);
 	if (!is_count_possible(field, header->value_count, header->size))
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "a dictionary of %u bytes says %u values", header->size,
+				   "dictionary page of %u bytes cannot contain %u values",
+				   header->size,
 				   header->value_count);
 	leaf->dict_page = page_stream_load(&leaf->stream, header);
 	dict = lake_alloc(leaf->chunk_arena, sizeof *dict);
@@ -197,7 +199,7 @@ leaf_doubt_index(LeafReader *leaf)
 {
 	if (leaf->has_sought)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "the pages of a column chunk are not those of its offset index");
+				   "pages of column chunk do not match its offset index");
 	leaf->index = leaf->stream.index = NULL;
 }
 
@@ -234,7 +236,7 @@ leaf_announce(LeafReader *leaf)
 		leaf->header_offset = leaf->stream.pos;
 		if (!leaf_has_more(leaf) || !page_stream_next(&leaf->stream, header))
 			lake_throw(LAKE_ERROR_CORRUPT,
-					   "the pages of a column chunk end %llu values too early",
+					   "column chunk is truncated: expected %llu more values",
 					   (unsigned long long) leaf->unread);
 		if (header->type == PAGE_DICTIONARY)
 			load_dictionary(leaf, header);
@@ -243,7 +245,7 @@ leaf_announce(LeafReader *leaf)
 			continue;
 		if (header->value_count > leaf->unread)
 			lake_throw(LAKE_ERROR_CORRUPT,
-					   "the pages of a column chunk have more values than it says");
+					   "column chunk has more values than its metadata declares");
 		if (leaf->index != NULL)
 			check_location(leaf);
 		leaf->announced = true;
@@ -373,7 +375,7 @@ leaf_open(LeafReader *leaf)
 		codes_init(&leaf->codes, rest, leaf->dict->count);
 	else
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "a page is coded by a dictionary that the column chunk does not have");
+				   "column chunk has a dictionary-encoded page but no dictionary");
 	leaf->unread -= header->value_count;
 	leaf->announced = false;
 	leaf->left = header->value_count;

@@ -146,7 +146,7 @@ read_chunk(ByteCursor *cursor, ParquetChunk *chunk)
 	}
 	if (!described && chunk->refusal == PARQUET_REFUSE_NONE)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "the footer has a column chunk without metadata");
+				   "Parquet footer has a column chunk without metadata");
 }
 
 static void
@@ -158,7 +158,7 @@ read_chunks(LakeArena *arena, ByteCursor *cursor, const ThriftField *field,
 
 	if (count != (uint32_t) file->leaf_count)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "a row group has %u column chunks, the schema %d columns",
+				   "row group has %u column chunks, but the schema has %d columns",
 				   count, file->leaf_count);
 	if (count == 0)
 		return;
@@ -189,10 +189,10 @@ read_row_group(LakeArena *arena, ByteCursor *cursor, const ParquetFile *file,
 		}
 	}
 	if (group->rows < 0)
-		lake_throw(LAKE_ERROR_CORRUPT, "a row group has %lld rows",
+		lake_throw(LAKE_ERROR_CORRUPT, "row group has invalid row count %lld",
 				   (long long) group->rows);
 	if (group->chunks == NULL && file->leaf_count > 0)
-		lake_throw(LAKE_ERROR_CORRUPT, "a row group has no column chunks");
+		lake_throw(LAKE_ERROR_CORRUPT, "row group has no column chunks");
 }
 
 static void
@@ -217,7 +217,7 @@ read_row_groups(LakeArena *arena, ByteCursor *cursor,
 		group->first_row = rows;
 		if (__builtin_add_overflow(rows, group->rows, &rows))
 			lake_throw(LAKE_ERROR_CORRUPT,
-					   "the row groups have more than 2^63 rows");
+					   "row groups have more than 2^63 rows in total");
 	}
 	file->row_group_count = (int) count;
 }
@@ -273,7 +273,7 @@ read_column_orders(LakeArena *arena, ByteCursor *cursor,
 
 	if (count != (uint32_t) file->leaf_count)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "the footer has %u column orders for %d columns", count,
+				   "Parquet footer has %u column orders for %d columns", count,
 				   file->leaf_count);
 	if (count == 0)
 		return;
@@ -313,13 +313,13 @@ read_file_metadata(LakeArena *arena, ByteCursor *cursor, ParquetFile *file)
 	{
 		if ((field.id == 4 || field.id == 7) && !has_schema)
 			lake_throw(LAKE_ERROR_CORRUPT,
-					   "the footer has row groups before the schema");
+					   "Parquet footer has row groups before the schema");
 		switch (field.id)
 		{
 			case 2:
 				if (has_schema)
 					lake_throw(LAKE_ERROR_CORRUPT,
-							   "the footer has two schemas");
+							   "Parquet footer has more than one schema");
 				parquet_schema_read(arena, cursor, &field, file);
 				has_schema = true;
 				break;
@@ -346,7 +346,7 @@ read_file_metadata(LakeArena *arena, ByteCursor *cursor, ParquetFile *file)
 		}
 	}
 	if (!has_schema)
-		lake_throw(LAKE_ERROR_CORRUPT, "the footer has no schema");
+		lake_throw(LAKE_ERROR_CORRUPT, "Parquet footer has no schema");
 }
 
 /*
@@ -366,7 +366,7 @@ check_rows(ParquetFile *file)
 	}
 	if (file->rows != sum && file->rows != 0)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "the footer says %lld rows, its row groups %lld",
+				   "Parquet footer declares %lld rows, but its row groups have %lld",
 				   (long long) file->rows, (long long) sum);
 	file->rows = sum;
 }
@@ -410,7 +410,7 @@ fetch_footer(LakeArena *arena, InputFile *file, ParquetFile *parquet)
 
 	if (file->size < TAIL_BYTES + 4)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "a file of %llu bytes is too small for Parquet",
+				   "file of %llu bytes is too small to be a Parquet file",
 				   (unsigned long long) file->size);
 	tail = lake_alloc_raw(arena, tail_len);
 	lake_file_read(file, file->size - tail_len, tail_len, tail);
@@ -418,15 +418,17 @@ fetch_footer(LakeArena *arena, InputFile *file, ParquetFile *parquet)
 		throw_encrypted_footer();
 	if (memcmp(tail + tail_len - 4, "PAR1", 4) != 0)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "not a Parquet file: no magic number at its end");
+				   "not a Parquet file: no magic number at end of file");
 	len = bits_load_u32le(tail + tail_len - TAIL_BYTES);
 	if (len > file->size - TAIL_BYTES - 4)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "the footer says %zu bytes, the file has %llu", len,
+				   "invalid Parquet footer size %zu in a file of %llu bytes",
+				   len,
 				   (unsigned long long) file->size);
 	if (len > PARQUET_MAX_FOOTER_BYTES)
 		lake_throw(LAKE_ERROR_LIMIT,
-				   "the footer has %zu bytes, more than %zu", len,
+				   "Parquet footer size %zu exceeds the limit of %zu bytes",
+				   len,
 				   PARQUET_MAX_FOOTER_BYTES);
 	if (len <= tail_len - TAIL_BYTES)
 	{
@@ -506,7 +508,8 @@ static const ParquetChunk *
 chunk_of(const ParquetFile *file, int row_group, int leaf)
 {
 	if (row_group < 0 || row_group >= file->row_group_count)
-		lake_throw(LAKE_ERROR_INTERNAL, "no row group %d", row_group);
+		lake_throw(LAKE_ERROR_INTERNAL,
+				   "row group %d does not exist", row_group);
 	return &file->row_groups[row_group].chunks[leaf];
 }
 
@@ -566,14 +569,15 @@ parquet_chunk_check(const ParquetFile *file, int row_group,
 				   name);
 	if (chunk->refusal == PARQUET_REFUSE_ELSEWHERE)
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
-				   "column \"%s\" has its pages in another file", name);
+				   "column \"%s\" is stored in another file, which is not supported",
+				   name);
 	if (chunk->physical != (int32_t) leaf->field.physical)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "column \"%s\" has another type in a row group than in the schema",
+				   "type of column \"%s\" in a row group does not match the schema",
 				   name);
 	if (leaf->field.precision > DECIMAL_MAX_PRECISION)
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
-				   "column \"%s\" is a decimal of %d digits, more than %d",
+				   "column \"%s\" has decimal precision %d, more than the limit of %d",
 				   name, leaf->field.precision, DECIMAL_MAX_PRECISION);
 	if (chunk->value_count < 0 ||
 		(leaf->repeated == 0 &&
@@ -584,7 +588,7 @@ parquet_chunk_check(const ParquetFile *file, int row_group,
 				   (long long) file->row_groups[row_group].rows);
 	if (!parquet_chunk_place(file, chunk, start, end))
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "column \"%s\" says %lld bytes at offset %lld, outside of the file's %llu bytes of data",
+				   "column \"%s\" has a chunk of %lld bytes at offset %lld, outside the file's %llu bytes of data",
 				   name, (long long) chunk->size,
 				   (long long) chunk_start(chunk),
 				   (unsigned long long) file->data_end);

@@ -68,7 +68,7 @@ find_end(const LeafReader *leaf, uint64_t rows, uint64_t *started,
 		}
 		else if (*started == 0)
 			lake_throw(LAKE_ERROR_CORRUPT,
-					   "a column chunk or page begins in the middle of a row");
+					   "column chunk or page begins in the middle of a row");
 	}
 	return i;
 }
@@ -95,7 +95,7 @@ keep_levels(LeafReader *leaf, uint32_t end)
 
 	if (count > PARQUET_MAX_BATCH_LEVELS - leaf->level_count)
 		lake_throw(LAKE_ERROR_LIMIT,
-				   "the rows of a batch have more than %u list elements",
+				   "batch of rows has more than %u list elements",
 				   PARQUET_MAX_BATCH_LEVELS);
 	leaf->reps = leaf_reserve(leaf, leaf->reps, &leaf->reps_capacity, size);
 	leaf->defs = leaf_reserve(leaf, leaf->defs, &leaf->defs_capacity, size);
@@ -223,7 +223,7 @@ leaf_check_end(const LeafReader *leaf)
 	if (leaf->block_pos < leaf->block_len || leaf->left > 0 ||
 		leaf_has_more(leaf))
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "a column chunk has more rows than its row group");
+				   "column chunk has more rows than its row group");
 }
 
 /* ---- vectors ---- */
@@ -258,7 +258,7 @@ static _Noreturn void
 throw_inconsistent(const ParquetNode *node)
 {
 	lake_throw(LAKE_ERROR_CORRUPT,
-			   "the levels of nested column \"%s\" are inconsistent",
+			   "levels of nested column \"%s\" are inconsistent",
 			   node->field.name);
 }
 
@@ -431,7 +431,7 @@ build_list(const Scope *scope, const ParquetNode *node, LakeVector *vector)
 
 	if (node->leaf_count == 0)
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
-				   "list \"%s\" of a type without columns is not supported",
+				   "list \"%s\" with no leaf columns is not supported",
 				   node->field.name);
 	build_nulls(scope, node, vector);
 	build_offsets(scope, node, vector);

@@ -219,7 +219,8 @@ read_size(ByteCursor *cursor, const ThriftField *field, const char *what)
 	int32_t		value = thrift_i32(cursor, field);
 
 	if (value < 0)
-		lake_throw(LAKE_ERROR_CORRUPT, "a page says %d %s", value, what);
+		lake_throw(LAKE_ERROR_CORRUPT,
+				   "invalid page header: declares %d %s", value, what);
 	return (uint32_t) value;
 }
 
@@ -353,10 +354,12 @@ read_header(ByteCursor *cursor, PageHeader *header)
 			thrift_skip(cursor, &field);
 	}
 	if (header->type < 0 || !sized)
-		lake_throw(LAKE_ERROR_CORRUPT, "a page has no type or no size");
+		lake_throw(LAKE_ERROR_CORRUPT,
+				   "page header is missing the page type or size");
 	if (header->type < KNOWN_PAGE_TYPES && !described &&
 		type_headers[header->type].read != NULL)
-		lake_throw(LAKE_ERROR_CORRUPT, "a page header lacks its main part");
+		lake_throw(LAKE_ERROR_CORRUPT,
+				   "page header is missing the fields for its page type");
 }
 
 static void
@@ -366,15 +369,16 @@ check_header(const PageStream *stream, const PageHeader *header)
 
 	if (header->stored_size > stream->end - header->offset)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "a page of %u bytes at offset %llu reaches past the end of its column chunk",
+				   "page of %u bytes at offset %llu extends past the end of its column chunk",
 				   header->stored_size, (unsigned long long) header->offset);
 	if (header->size > PARQUET_MAX_PAGE_BYTES)
-		lake_throw(LAKE_ERROR_LIMIT, "a page has %u bytes, more than %zu",
+		lake_throw(LAKE_ERROR_LIMIT,
+				   "page size %u exceeds the limit of %zu bytes",
 				   header->size, PARQUET_MAX_PAGE_BYTES);
 	if (header->type == PAGE_DATA_V2 &&
 		(levels > header->size || levels > header->stored_size))
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "a page of %u bytes says %llu bytes of levels",
+				   "page of %u bytes cannot contain %llu bytes of levels",
 				   header->size, (unsigned long long) levels);
 }
 
@@ -449,7 +453,7 @@ take_page(PageStream *stream, size_t size)
 		give_bytes_back(stream, page);
 		if (size > PARQUET_MAX_HELD_BYTES - stream->counters->held_bytes)
 			lake_throw(LAKE_ERROR_LIMIT,
-					   "the pages that are needed at a time have more than %llu bytes",
+					   "Parquet pages held in memory exceed the limit of %llu bytes",
 					   (unsigned long long) PARQUET_MAX_HELD_BYTES);
 		page->bytes = lake_alloc_raw(stream->arena,
 									 size + PARQUET_PAGE_SLACK);
@@ -488,7 +492,7 @@ unpack_page(PageStream *stream, const PageHeader *header,
 	}
 	if (src_size != dst_size)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "an uncompressed page says %zu bytes and has %zu",
+				   "uncompressed page declares %zu bytes, but has %zu",
 				   dst_size, src_size);
 	memcpy(bytes + levels, stored + levels, dst_size);
 }
@@ -504,7 +508,7 @@ page_stream_load(PageStream *stream, const PageHeader *header)
 	if (header->has_crc && header->stored_size > 0 &&
 		hash_crc32(0, stored, header->stored_size) != header->crc)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "a page at offset %llu has a wrong checksum",
+				   "page at offset %llu has an incorrect checksum",
 				   (unsigned long long) header->offset);
 	page = take_page(stream, header->size);
 	unpack_page(stream, header, stored, page->bytes);

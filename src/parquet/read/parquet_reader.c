@@ -112,7 +112,8 @@ parquet_reader_begin_rows(ParquetReader *reader, int row_group,
 	lake_context_push(&frame, "reading Parquet file",
 					  reader->file->file->location);
 	if (row_group < 0 || row_group >= reader->file->row_group_count)
-		lake_throw(LAKE_ERROR_INTERNAL, "no row group %d", row_group);
+		lake_throw(LAKE_ERROR_INTERNAL,
+				   "row group %d does not exist", row_group);
 	for (int i = 0; i < reader->column_count; i++)
 	{
 		Column	   *column = &reader->columns[i];
@@ -142,10 +143,11 @@ advance(ParquetReader *reader, int index, uint64_t count)
 	Column	   *column = &reader->columns[index];
 
 	if (index < 0 || index >= reader->column_count || reader->row_group < 0)
-		lake_throw(LAKE_ERROR_INTERNAL, "no column %d in a row group", index);
+		lake_throw(LAKE_ERROR_INTERNAL,
+				   "column %d does not exist or no row group is open", index);
 	if (count > group_rows(reader) - column->position)
 		lake_throw(LAKE_ERROR_INTERNAL,
-				   "row group %d has no %llu rows after row %llu",
+				   "row group %d has fewer than %llu rows after row %llu",
 				   reader->row_group, (unsigned long long) count,
 				   (unsigned long long) column->position);
 	column->position += count;

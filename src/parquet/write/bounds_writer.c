@@ -291,7 +291,7 @@ bounds_check(const ParquetField *field, const Bounds *bounds)
 		if (!decimal_fits(bound_as_wide(field, &bounds->values[side]),
 						  field->precision))
 			lake_throw(LAKE_ERROR_OUT_OF_RANGE,
-					   "column \"%s\" has a value that does not fit decimal(%d,%d)",
+					   "column \"%s\" has a value that is out of range for type decimal(%d,%d)",
 					   field->name, field->precision, field->scale);
 	}
 }

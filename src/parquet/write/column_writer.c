@@ -132,7 +132,7 @@ check_lengths(const ParquetField *field, const LakeBytes *values,
 	{
 		if (values[i].len != width)
 			lake_throw(LAKE_ERROR_INTERNAL,
-					   "column \"%s\" has a value of %zu bytes instead of %zu",
+					   "column \"%s\" has a value of %zu bytes, expected %zu",
 					   field->name, values[i].len, width);
 	}
 }
@@ -425,7 +425,7 @@ leaf_writer_add(LeafWriter *leaf, const LakeVector *vector,
 		rows = present_rows(leaf, vector, selection, first, n, &present);
 		if (present < n && leaf->max_def == 0)
 			lake_throw(LAKE_ERROR_INTERNAL,
-					   "column \"%s\" is required and has a NULL",
+					   "null value in required column \"%s\"",
 					   leaf->field->name);
 		if (!add_values(leaf, vector, rows, first, present))
 			continue;

@@ -32,7 +32,7 @@ allocate(LakeArena *arena, Entries *entries, size_t count)
 {
 	if (count > INT32_MAX)
 		lake_throw(LAKE_ERROR_LIMIT,
-				   "lists with %zu elements in a batch of rows", count);
+				   "too many list elements in a batch of rows: %zu", count);
 	entries->count = (uint32_t) count;
 	entries->reps = lake_alloc_raw(arena, count * sizeof *entries->reps);
 	entries->defs = lake_alloc_raw(arena, count * sizeof *entries->defs);
@@ -66,7 +66,7 @@ mark_nulls(const WriterNode *node, const LakeVector *vector,
 			entries->values[i] = NO_VALUE;
 		else
 			lake_throw(LAKE_ERROR_INTERNAL,
-					   "field \"%s\" is required and has a NULL",
+					   "null value in required field \"%s\"",
 					   node->field->name);
 	}
 }

@@ -161,7 +161,7 @@ make_block(LeafWriter *leaf, int type, uint32_t count, int encoding)
 
 	if (workspace->page.len > PARQUET_MAX_PAGE_BYTES)
 		lake_throw(LAKE_ERROR_LIMIT,
-				   "column \"%s\" has a page of %zu bytes, more than %zu",
+				   "column \"%s\" has a page of %zu bytes, more than the limit of %zu",
 				   leaf->field->name, workspace->page.len,
 				   PARQUET_MAX_PAGE_BYTES);
 	if (leaf->options->codec != CODEC_NONE)

@@ -203,7 +203,8 @@ parquet_writer_create(LakeArena *arena, OutputFile *output,
 		leaf_count += count_leaves(fields[i]);
 	}
 	if (leaf_count == 0)
-		lake_throw(LAKE_ERROR_UNSUPPORTED, "Parquet has no table without columns");
+		lake_throw(LAKE_ERROR_UNSUPPORTED,
+				   "cannot write a Parquet file without columns");
 	writer->arena = arena;
 	writer->group_arena = lake_arena_create(arena, "Parquet row group");
 	writer->output = output;
@@ -393,7 +394,7 @@ write_footer(ParquetWriter *writer)
 	footer_write(&parts, &footer);
 	if (footer.len > PARQUET_MAX_FOOTER_BYTES)
 		lake_throw(LAKE_ERROR_LIMIT,
-				   "the Parquet footer has %zu bytes, more than %zu",
+				   "Parquet footer size %zu exceeds the limit of %zu bytes",
 				   footer.len, PARQUET_MAX_FOOTER_BYTES);
 	len = (uint32_t) footer.len;
 	buffer_append(&footer, &len, sizeof len);

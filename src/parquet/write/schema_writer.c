@@ -57,7 +57,8 @@ check_primitive(const ParquetField *field)
 
 	if (field->physical == PARQUET_FIXED_LEN_BYTE_ARRAY &&
 		field->type_length <= 0)
-		lake_throw(LAKE_ERROR_INTERNAL, "column \"%s\" has values of %d bytes",
+		lake_throw(LAKE_ERROR_INTERNAL,
+				   "column \"%s\" has invalid type length %d",
 				   field->name, field->type_length);
 	element.name = field->name;
 	element.physical = (int32_t) field->physical;
@@ -73,7 +74,7 @@ check_primitive(const ParquetField *field)
 		return;
 	if (field->precision > DECIMAL_MAX_PRECISION)
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
-				   "column \"%s\" is a decimal of %d digits, more than %d",
+				   "column \"%s\" has decimal precision %d, more than the limit of %d",
 				   field->name, field->precision, DECIMAL_MAX_PRECISION);
 	/* The physical type must hold the largest value of this precision. */
 	if (field->physical == PARQUET_FIXED_LEN_BYTE_ARRAY)
@@ -83,13 +84,14 @@ check_primitive(const ParquetField *field)
 
 		if (decimal_to_bytes(largest, bytes) > (size_t) field->type_length)
 			lake_throw(LAKE_ERROR_INTERNAL,
-					   "column \"%s\" has %d bytes for %d digits", field->name,
+					   "column \"%s\" has type length %d, which is too small for %d digits",
+					   field->name,
 					   field->type_length, field->precision);
 	}
 	else if (field->physical != PARQUET_BYTE_ARRAY &&
 			 field->precision > (field->physical == PARQUET_INT32 ? 9 : 18))
 		lake_throw(LAKE_ERROR_INTERNAL,
-				   "column \"%s\" has too few bytes for %d digits",
+				   "physical type of column \"%s\" is too small for %d digits",
 				   field->name, field->precision);
 }
 
@@ -108,7 +110,7 @@ schema_check(const ParquetField *field, int depth)
 		case PARQUET_STRUCT:
 			if (field->child_count == 0)
 				lake_throw(LAKE_ERROR_UNSUPPORTED,
-						   "Parquet has no struct without fields: \"%s\"",
+						   "cannot write struct \"%s\" without fields to a Parquet file",
 						   field->name);
 			break;
 		case PARQUET_LIST:
@@ -116,7 +118,8 @@ schema_check(const ParquetField *field, int depth)
 			if (field->child_count < 1 ||
 				field->child_count > (field->shape == PARQUET_MAP ? 2 : 1))
 				lake_throw(LAKE_ERROR_INTERNAL,
-						   "column \"%s\" has %d children", field->name,
+						   "column \"%s\" has invalid child count %d",
+						   field->name,
 						   field->child_count);
 			break;
 	}

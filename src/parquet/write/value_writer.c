@@ -34,7 +34,8 @@ value_kind(const ParquetField *field)
 		case VECTOR_LIST:
 		case VECTOR_MAP:
 		case VECTOR_STRUCT:
-			lake_throw(LAKE_ERROR_INTERNAL, "column \"%s\" is no leaf",
+			lake_throw(LAKE_ERROR_INTERNAL,
+					   "column \"%s\" is not a leaf column",
 					   field->name);
 	}
 	return field->physical == PARQUET_BYTE_ARRAY ? KIND_BYTES : KIND_FIXED;
@@ -123,7 +124,8 @@ values_gather(const LakeVector *vector, const uint32_t *rows, uint32_t first,
 		case VECTOR_LIST:
 		case VECTOR_MAP:
 		case VECTOR_STRUCT:
-			lake_throw(LAKE_ERROR_INTERNAL, "nested vectors have no values");
+			lake_throw(LAKE_ERROR_INTERNAL,
+					   "cannot gather values from a nested vector");
 	}
 	return out;
 }
@@ -165,7 +167,7 @@ append_bytes(const ParquetField *field, const LakeBytes *values,
 	/* The page size limit also ensures that each length fits in 32 bits. */
 	if (size > PARQUET_MAX_PAGE_BYTES)
 		lake_throw(LAKE_ERROR_LIMIT,
-				   "column \"%s\" has values of %zu bytes in a row, more than a page may have: %zu",
+				   "column \"%s\" has %zu bytes in one row, more than the page size limit of %zu",
 				   field->name, size, PARQUET_MAX_PAGE_BYTES);
 	buffer_reserve(out, size);
 	to = out->data + out->len;
@@ -332,7 +334,7 @@ values_encode(const ParquetField *field, const void *values, size_t count,
 	if (field->layout == VECTOR_BOOL)
 		encode_bools(values, count, out);
 	else if (field->layout == VECTOR_BYTES)
-		lake_throw(LAKE_ERROR_INTERNAL, "byte arrays are kept encoded");
+		lake_throw(LAKE_ERROR_INTERNAL, "byte arrays are already encoded");
 	else if (values_are_plain(field))
 		buffer_append(out, values, count * vector_layout_width(field->layout));
 	else if (field->layout == VECTOR_F32)

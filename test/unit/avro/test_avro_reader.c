@@ -451,13 +451,13 @@ static void
 a_block_of_wrong_numbers_is_corrupt(LakeArena *arena)
 {
 	CHECK(avro_reader_next(open_block(arena, 1, 1)) != NULL);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "wrong count",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "invalid record count",
 				 avro_reader_next(open_block(arena, -1, 1)));
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "wrong count",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "invalid record count",
 				 avro_reader_next(open_block(arena, 2, 1)));
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "wrong count",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "invalid record count",
 				 avro_reader_next(open_block(arena, INT64_MAX, 1)));
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "behind the records",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "after the records",
 				 avro_reader_next(open_block(arena, 0, 1)));
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "negative",
 				 avro_reader_next(open_block(arena, 1, -1)));

@@ -103,10 +103,10 @@ a_missing_or_unusable_field_id_matches_nothing(LakeArena *arena)
 static void
 recursion_is_refused_by_name(LakeArena *arena)
 {
-	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "\"r\" contains itself",
+	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "recursive Avro type \"r\"",
 				 open_schema(arena, RECORD(FIELD("a", 1, OPTIONAL("\"r\""))),
 							 ""));
-	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "contains itself",
+	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "recursive Avro type",
 				 open_schema(arena,
 							 RECORD(FIELD("a", 1, ARRAY("{\"type\":\"record\","
 														"\"name\":\"in\","

@@ -121,7 +121,7 @@ depth_is_limited_in_both_halves(LakeArena *arena)
 	json_scan_begin(&scan, deepest);
 	CHECK(json_scan_next(&scan, &element));
 	json_scan_begin(&scan, too_deep);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "deeper than",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "nested more than",
 				 json_scan_next(&scan, &element));
 }
 
@@ -138,7 +138,7 @@ integers_must_fit(LakeArena *arena)
 				 json_int64(parse(arena, "1.0"), "x"));
 	CHECK_INT(json_get_int32(parse(arena, "{\"a\":-2147483648}"), "a"),
 			  INT32_MIN);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "\"a\" is 2147483648",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "32-bit integer: 2147483648",
 				 json_get_int32(parse(arena, "{\"a\":2147483648}"), "a"));
 }
 
@@ -164,9 +164,9 @@ members_are_found_with_their_type(LakeArena *arena)
 				 json_find_string(object, "i"));
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "NUL",
 				 json_get_string(object, "z"));
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "\"a\" is no object",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "object with member \"a\"",
 				 json_get(json_get(object, "i"), "a"));
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "\"w\" is a string in JSON, not an array",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "\"w\" is a string, not an array",
 				 json_array_length(json_get(object, "s"), "w"));
 }
 

@@ -569,7 +569,7 @@ avro_names_name_codecs(LakeArena *arena)
 	CHECK_INT(from_avro("zstandard"), CODEC_ZSTD);
 	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "\"bzip2\"", from_avro("bzip2"));
 	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "\"\"", from_avro(""));
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "malformed", from_avro("\xff\n"));
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "invalid Avro codec name", from_avro("\xff\n"));
 }
 
 static const LakeCodec written[] = {
@@ -647,16 +647,16 @@ levels_that_a_codec_lacks_are_refused(LakeArena *arena)
 	LakeBuffer	out;
 
 	buffer_init(&out, arena);
-	CHECK_THROWS(LAKE_ERROR_INVALID, "gzip has no compression level 10",
+	CHECK_THROWS(LAKE_ERROR_INVALID, "gzip compression level 10",
 				 codec_compress_append(context, CODEC_GZIP, 10, "", 0, &out));
-	CHECK_THROWS(LAKE_ERROR_INVALID, "gzip has no compression level -1",
+	CHECK_THROWS(LAKE_ERROR_INVALID, "gzip compression level -1",
 				 codec_compress_append(context, CODEC_GZIP, -1, "", 0, &out));
-	CHECK_THROWS(LAKE_ERROR_INVALID, "zstd has no compression level 23",
+	CHECK_THROWS(LAKE_ERROR_INVALID, "zstd compression level 23",
 				 codec_compress_append(context, CODEC_ZSTD, 23, "", 0, &out));
-	CHECK_THROWS(LAKE_ERROR_INVALID, "brotli has no compression level 12",
+	CHECK_THROWS(LAKE_ERROR_INVALID, "brotli compression level 12",
 				 codec_compress_append(context, CODEC_BROTLI, 12, "", 0,
 									   &out));
-	CHECK_THROWS(LAKE_ERROR_INTERNAL, "codec lz4 is for reading only",
+	CHECK_THROWS(LAKE_ERROR_INTERNAL, "codec lz4 is not supported for writing",
 				 codec_compress_append(context, CODEC_LZ4_HADOOP,
 									   CODEC_DEFAULT_LEVEL, "", 0, &out));
 }
@@ -671,7 +671,7 @@ parquet_numbers_lead_back_to_their_codecs(LakeArena *arena)
 		if (id != 3)
 			CHECK_INT(codec_parquet_id(codec_from_parquet_id(id)), id);
 	}
-	CHECK_THROWS(LAKE_ERROR_INTERNAL, "Parquet does not have codec deflate",
+	CHECK_THROWS(LAKE_ERROR_INTERNAL, "Parquet does not support codec deflate",
 				 codec_parquet_id(CODEC_DEFLATE));
 }
 
@@ -687,7 +687,7 @@ properties_name_codecs(LakeArena *arena)
 	CHECK_INT(codec_from_property("p", "snappy", true), CODEC_SNAPPY_AVRO);
 	CHECK_INT(codec_from_property("p", "uncompressed", true), CODEC_NONE);
 	CHECK_THROWS_HINT(LAKE_ERROR_INVALID,
-					  "table property \"p\" names an unknown codec: \"lzo\"",
+					  "unrecognized codec in table property \"p\": \"lzo\"",
 					  "brotli", codec_from_property("p", "lzo", false));
 	CHECK_THROWS(LAKE_ERROR_INVALID, "\"lz4\"",
 				 codec_from_property("p", "lz4", true));

@@ -219,7 +219,7 @@ depth_is_limited(LakeArena *arena)
 	CHECK_INT(predicate_leaf_count(predicate_normalize(arena, tree)), 4001);
 	for (int i = 0; i < 4000; i++)
 		tree = not(arena, tree);
-	CHECK_THROWS(LAKE_ERROR_LIMIT, "nested deeper",
+	CHECK_THROWS(LAKE_ERROR_LIMIT, "nested more than",
 				 predicate_normalize(arena, tree));
 }
 

@@ -214,7 +214,7 @@ an_incomplete_row_is_refused(LakeArena *arena)
 	RowBuffer  *store = row_buffer_create(arena, &schema);
 
 	vector_append_i64(row_buffer_column(store, 0), 17);
-	CHECK_THROWS(LAKE_ERROR_INTERNAL, "values of column",
+	CHECK_THROWS(LAKE_ERROR_INTERNAL, "values for column",
 				 row_buffer_end_row(store));
 }
 

@@ -176,7 +176,7 @@ every_truncation_is_refused(LakeArena *arena)
 		uint8_t    *copy = malloc(len + 1);
 
 		memcpy(copy, blob.data + 8, len);
-		CHECK_THROWS(LAKE_ERROR_CORRUPT, "ends too early",
+		CHECK_THROWS(LAKE_ERROR_CORRUPT, "is truncated",
 					 bitmap_parse64(arena, (LakeBytes) {copy, len}));
 		free(copy);
 	}
@@ -191,12 +191,12 @@ malformed_bitmaps_are_refused(LakeArena *arena)
 		const char *message;
 	}			bad[] = {
 		/* bytes left over */
-		{"000000000000000000", "after its end"},
+		{"000000000000000000", "trailing data"},
 		/* key 2^31 */
 		{"0100000000000000000000803a30000000000000", "2^31"},
 		/* keys 1, 1 */
 		{"0200000000000000010000003a30000000000000"
-		"010000003a30000000000000", "keys that do not ascend"},
+		"010000003a30000000000000", "keys that are not in ascending order"},
 		/* cookie */
 		{"0100000000000000000000003930000000000000", "cookie"},
 		{"0100000000000000000000003a30010000000000", "cookie"},
@@ -205,7 +205,7 @@ malformed_bitmaps_are_refused(LakeArena *arena)
 		{"0100000000000000000000003a300000ffffffff", "containers"},
 		/* values 5, 5 */
 		{"0100000000000000000000003a300000010000000000010010000000"
-		"05000500", "values that do not ascend"},
+		"05000500", "values that are not in ascending order"},
 		/* wrong offset */
 		{"0100000000000000000000003a300000010000000000000011000000"
 		"0500", "offset"},
@@ -215,15 +215,15 @@ malformed_bitmaps_are_refused(LakeArena *arena)
 		"container keys"},
 		/* one run of 2 values that says 3 */
 		{"0100000000000000000000003b3000000100000200010005000100",
-		"says 3"},
+		"expected 3"},
 		/* no run at all */
-		{"0100000000000000000000003b30000001000000000000", "says 1"},
+		{"0100000000000000000000003b30000001000000000000", "expected 1"},
 		/* a run over the container's end */
 		{"0100000000000000000000003b30000001000001000100ffff0100",
-		"leaves its container"},
+		"past the end of its container"},
 		/* runs 5..6 and 6..6 */
 		{"0100000000000000000000003b3000000100000200020005000100"
-		"06000000", "runs that do not ascend"},
+		"06000000", "runs that are not in ascending order"},
 	};
 
 	for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
@@ -236,7 +236,7 @@ a_count_of_bitmaps_costs_nothing_by_itself(LakeArena *arena)
 {
 	size_t		before = lake_allocated;
 
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "ends too early",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "is truncated",
 				 bitmap_parse64(arena, unhex(arena, "ffffffffffffffff")));
 	CHECK(lake_allocated - before < 100000);
 }
@@ -255,7 +255,7 @@ a_bitset_says_its_true_cardinality(LakeArena *arena)
 	CHECK_INT(bitmap_cardinality(bitmap), 4097);
 	CHECK(bitmap_contains(bitmap, 4096) && !bitmap_contains(bitmap, 4097));
 	bytes[28 + 8191] = 1;
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "says 4097",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "expected 4097",
 				 bitmap_parse64(arena, (LakeBytes) {bytes, 28 + 8192}));
 }
 

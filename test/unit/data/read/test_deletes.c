@@ -150,7 +150,7 @@ any_changed_byte_is_noticed(LakeArena *arena)
 	for (size_t i = 0; i < strlen(odd_digits) / 2; i++)
 		CHECK_THROWS(LAKE_ERROR_CORRUPT, "", read_blob(arena,
 													   damaged(arena, i), 5));
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "bytes instead of",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "vector has length",
 				 read_blob(arena, damaged(arena, 0), 5));
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "magic",
 				 read_blob(arena, damaged(arena, 4), 5));
@@ -161,7 +161,7 @@ any_changed_byte_is_noticed(LakeArena *arena)
 static void
 the_manifest_knows_the_cardinality(LakeArena *arena)
 {
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "5 positions instead of 4",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "5 positions, expected 4",
 				 read_blob(arena, bytes_of(arena, odd_digits), 4));
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "5 positions",
 				 read_blob(arena, bytes_of(arena, odd_digits), UINT64_MAX));

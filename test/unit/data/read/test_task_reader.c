@@ -798,7 +798,7 @@ malformed_positions_are_corrupt(LakeArena *arena)
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "NULL path or position", rows(s));
 	s = scan(arena, "groups.parquet", ID);
 	add_delete(s, DELETE_POSITION, "eq_id.parquet", 0, NULL);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "lacks the field \"file_path\"",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "is missing field \"file_path\"",
 				 rows(s));
 }
 
@@ -827,7 +827,7 @@ two_deletion_vectors_are_corrupt(LakeArena *arena)
 
 	add_delete(s, DELETE_VECTOR, "vector.bin", 0, NULL);
 	add_delete(s, DELETE_VECTOR, "vector.bin", 0, NULL);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "two deletion vectors", rows(s));
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "more than one deletion vector", rows(s));
 }
 
 /* ---- equality deletes ---- */
@@ -945,7 +945,7 @@ a_delete_file_without_its_key_is_corrupt(LakeArena *arena)
 	Scan	   *s = scan(arena, "keys.parquet", ID_NULL "," NAME);
 
 	add_delete(s, DELETE_EQUALITY, "eq_name.parquet", 1, id_key);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "lacks the field \"id\"", rows(s));
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "is missing field \"id\"", rows(s));
 	s = scan(arena, "keys.parquet", ID_NULL "," NAME);
 	add_delete(s, DELETE_EQUALITY, "eq_name.parquet", 0, NULL);
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "no field ids", rows(s));

@@ -117,7 +117,7 @@ unsigned_ints_keep_their_value(LakeArena *arena)
 	CHECK_INT(number(convert(arena, c, false, values, 2, NULL), 0),
 			  INT64_C(4000000000));
 	c = make_unsigned(arena, LAKE_INT, PARQUET_INT32, 32);
-	CHECK_THROWS(LAKE_ERROR_OUT_OF_RANGE, "does not fit int",
+	CHECK_THROWS(LAKE_ERROR_OUT_OF_RANGE, "out of range for type int",
 				 convert(arena, c, false, values, 2, NULL));
 	c = make_unsigned(arena, LAKE_INT, PARQUET_INT32, 32);
 	CHECK(convert(arena, c, false, values + 1, 1, NULL)->values == values + 1);

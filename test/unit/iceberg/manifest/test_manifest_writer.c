@@ -683,7 +683,7 @@ transforms_that_nobody_knows_are_refused(LakeArena *arena)
 	};
 	LakePartitionSpec spec = {.id = 3, .field_count = 1, .fields = fields};
 
-	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "\"z\" with transform \"zorder\"",
+	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "\"z\" has unsupported transform \"zorder\"",
 				 lake_manifest(lake, "m.avro", &spec, false, 1));
 	/* void of a column that is gone is NULL */
 	fields[0].transform.kind = TRANSFORM_VOID;

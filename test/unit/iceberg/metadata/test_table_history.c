@@ -171,7 +171,7 @@ malformed_snapshots_are_corrupt(LakeArena *arena)
 		{SNAPSHOT("1", ",\"schema-id\":2147483648"), "\"schema-id\""},
 		{SNAPSHOT("1", ",\"sequence-number\":1.5"), "\"sequence-number\""},
 		{SNAPSHOT("1", PARENT("\"x\"")), "\"parent-snapshot-id\""},
-		{SNAPSHOT("1", ",\"summary\":[]"), "no object"},
+		{SNAPSHOT("1", ",\"summary\":[]"), "not an object"},
 		{SNAPSHOT("1", ",\"summary\":{\"a\":\"\\u0000\"}"), "NUL"},
 		{SNAPSHOT("1", ",\"summary\":{\"\\u0000\":\"b\"}"), "NUL"},
 		{"{\"snapshot-id\":1,\"timestamp-ms\":2,\"manifest-list\":3}",
@@ -314,7 +314,7 @@ malformed_logs_are_corrupt_when_they_are_asked_for(LakeArena *arena)
 		CHECK_THROWS(LAKE_ERROR_CORRUPT, "",
 					 iceberg_metadata_log(arena, table, &count));
 	}
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "no array",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "not an array",
 				 iceberg_snapshot_log(arena,
 									  open_table(arena,
 												 "\"snapshot-log\":{}"),

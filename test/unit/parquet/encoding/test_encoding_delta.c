@@ -94,7 +94,7 @@ reads_back_deltas_of_every_width(LakeArena *arena)
 			at += n;
 		}
 		CHECK(memcmp(out, values, sizeof out) == 0);
-		CHECK_THROWS(LAKE_ERROR_CORRUPT, "DELTA_BINARY_PACKED data ends",
+		CHECK_THROWS(LAKE_ERROR_CORRUPT, "DELTA_BINARY_PACKED data is truncated",
 					 delta_read_i64(&decoder, out, 1));
 	}
 }
@@ -184,7 +184,7 @@ takes_a_sequence_of_no_values_in_any_form(LakeArena *arena)
 	CHECK_INT(decoder.left, 0);
 	delta_init(&decoder, encode_page(arena, NULL, 0));
 	CHECK_INT(decoder.left, 0);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "ends", delta_skip(&decoder, 1));
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "truncated", delta_skip(&decoder, 1));
 	delta_init(&decoder, encode_page(arena, one, sizeof one));
 	delta_read_i64(&decoder, out, 1);
 	CHECK_INT(out[0], -5);
@@ -233,14 +233,14 @@ refuses_malformed_blocks(LakeArena *arena)
 		encode_varint(&buffer, shapes[i].minis);
 		encode_varint(&buffer, 2);
 		encode_zigzag(&buffer, 0);
-		CHECK_THROWS(LAKE_ERROR_CORRUPT, "DELTA_BINARY_PACKED blocks of",
+		CHECK_THROWS(LAKE_ERROR_CORRUPT, "DELTA_BINARY_PACKED block size",
 					 delta_init(&decoder, buffer_page(arena, &buffer)));
 	}
 	delta_init(&decoder, encode_page(arena, wide, sizeof wide));
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "65 bits",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "bit width 65",
 				 delta_read_i64(&decoder, out, 2));
 	delta_init(&decoder, encode_page(arena, cut, sizeof cut));
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "data ends",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "data is truncated",
 				 delta_read_i64(&decoder, out, 2));
 	delta_init(&decoder, encode_page(arena, no_widths, sizeof no_widths));
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "DELTA_BINARY_PACKED",
@@ -340,7 +340,7 @@ refuses_lengths_that_pass_the_contents(LakeArena *arena)
 						   PARQUET_ENCODING_DELTA_LENGTH_BYTE_ARRAY,
 						   PARQUET_BYTE_ARRAY, 0, buffer_page(arena, &buffer),
 						   2);
-		CHECK_THROWS(LAKE_ERROR_CORRUPT, "where the page has 17 left",
+		CHECK_THROWS(LAKE_ERROR_CORRUPT, "with 17 bytes left",
 					 value_decoder_read(&decoder, out, 2));
 	}
 }
@@ -508,11 +508,11 @@ refuses_impossible_prefixes_and_suffixes(LakeArena *arena)
 
 		start_strings(&decoder, arena, PARQUET_BYTE_ARRAY, 0, prefixes,
 					  suffixes, 2, "aaabb", 5);
-		CHECK_THROWS(LAKE_ERROR_CORRUPT, "fix of",
+		CHECK_THROWS(LAKE_ERROR_CORRUPT, "fix length",
 					 value_decoder_read(&decoder, out, 2));
 		start_strings(&decoder, arena, PARQUET_BYTE_ARRAY, 0, prefixes,
 					  suffixes, 2, "aaabb", 5);
-		CHECK_THROWS(LAKE_ERROR_CORRUPT, "fix of",
+		CHECK_THROWS(LAKE_ERROR_CORRUPT, "fix length",
 					 value_decoder_skip(&decoder, 2));
 	}
 }
@@ -531,7 +531,7 @@ checks_the_length_of_fixed_delta_strings(LakeArena *arena)
 	CHECK(equals(out[1], "axle"));
 	start_strings(&decoder, arena, PARQUET_FIXED_LEN_BYTE_ARRAY, 3, prefixes,
 				  suffixes, 2, "axisle", 6);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "value of 4 bytes where all have 3",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "value has 4 bytes, expected 3",
 				 value_decoder_read(&decoder, out, 2));
 }
 

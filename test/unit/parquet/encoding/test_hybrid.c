@@ -205,7 +205,7 @@ takes_a_last_group_that_is_cut_short(LakeArena *arena)
 	hybrid_read(&decoder, out, 5);
 	for (uint32_t i = 0; i < 5; i++)
 		CHECK_INT(out[i], i);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "RLE data ends",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "RLE data is truncated",
 				 hybrid_read(&decoder, out, 1));
 }
 
@@ -252,7 +252,7 @@ refuses_input_that_ends_early(LakeArena *arena)
 	uint32_t	out[1];
 
 	hybrid_init(&decoder, encode_page(arena, NULL, 0), 5);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "RLE data ends",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "RLE data is truncated",
 				 hybrid_read(&decoder, out, 1));
 	hybrid_init(&decoder, encode_page(arena, half_header, 1), 5);
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "RLE data",
@@ -261,7 +261,7 @@ refuses_input_that_ends_early(LakeArena *arena)
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "RLE data",
 				 hybrid_read(&decoder, out, 1));
 	hybrid_init(&decoder, encode_page(arena, no_value, 2), 8);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "RLE data ends where 1 more",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "RLE data is truncated: expected 1 more",
 				 hybrid_skip(&decoder, 6));
 }
 
@@ -278,7 +278,7 @@ survives_the_longest_runs(LakeArena *arena)
 	hybrid_skip(&decoder, (uint64_t) INT64_MAX - 3);
 	hybrid_read(&decoder, out, 3);
 	CHECK_INT(out[2], 1);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "ends", hybrid_read(&decoder, out, 1));
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "truncated", hybrid_read(&decoder, out, 1));
 
 	/* 2^63 - 1 groups announced, one byte there */
 	buffer_init(&buffer, arena);
@@ -287,7 +287,7 @@ survives_the_longest_runs(LakeArena *arena)
 	hybrid_init(&decoder, encode_page(arena, buffer.data, buffer.len), 4);
 	hybrid_read(&decoder, out, 2);
 	CHECK_INT(out[1], 2);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "ends", hybrid_skip(&decoder, 1));
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "truncated", hybrid_skip(&decoder, 1));
 }
 
 /* ---- dictionary codes ---- */
@@ -373,7 +373,7 @@ takes_a_page_of_codes_without_bytes_as_empty(LakeArena *arena)
 
 	codes_init(&decoder, encode_page(arena, NULL, 0), 3);
 	codes_read(&decoder, out, 0);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "ends", codes_read(&decoder, out, 1));
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "truncated", codes_read(&decoder, out, 1));
 }
 
 static void
@@ -382,7 +382,7 @@ refuses_codes_wider_than_32_bits(LakeArena *arena)
 	static const uint8_t bytes[] = {33, 0, 0, 0, 0, 0};
 	CodeDecoder decoder;
 
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "codes of 33 bits",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "index bit width 33",
 				 codes_init(&decoder, encode_page(arena, bytes, 6), 3));
 }
 

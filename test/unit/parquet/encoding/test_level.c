@@ -157,7 +157,7 @@ reads_the_specifications_bit_packed_levels(LakeArena *arena)
 	levels_read(&decoder, out + 3, 5);
 	for (int i = 0; i < 8; i++)
 		CHECK_INT(out[i], i);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "BIT_PACKED data ends",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "BIT_PACKED data is truncated",
 				 levels_read(&decoder, out, 1));
 
 	cursor_init(&cursor, page.data, page.len, "page");
@@ -220,19 +220,19 @@ refuses_levels_above_the_maximum(LakeArena *arena)
 	uint8_t		nulls[8];
 
 	levels_init(&decoder, encode_page(arena, repeated, 2), 2);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "level 3 is above the maximum 2",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "level 3 exceeds the maximum of 2",
 				 levels_read(&decoder, out, 8));
 	levels_init(&decoder, encode_page(arena, repeated, 2), 2);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "level 3 is above",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "level 3 exceeds",
 				 levels_all_max(&decoder, 8));
 	levels_init(&decoder, encode_page(arena, packed, 3), 2);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "level 3 is above",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "level 3 exceeds",
 				 levels_read_nulls(&decoder, nulls, 8));
 	levels_init(&decoder, encode_page(arena, packed, 3), 2);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "level 3 is above",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "level 3 exceeds",
 				 levels_skip(&decoder, 8));
 	levels_init(&decoder, encode_page(arena, wide, 2), 1);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "the value 2",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "RLE value 2",
 				 levels_read_nulls(&decoder, nulls, 8));
 }
 

@@ -82,7 +82,7 @@ reads_plain_booleans_from_any_bit(LakeArena *arena)
 						   48 - skip - (48 - skip) / 2);
 		for (uint32_t i = skip; i < 48; i++)
 			CHECK_INT(out[i - skip], bytes[i / 8] >> i % 8 & 1);
-		CHECK_THROWS(LAKE_ERROR_CORRUPT, "PLAIN data ends",
+		CHECK_THROWS(LAKE_ERROR_CORRUPT, "PLAIN data is truncated",
 					 value_decoder_read(&decoder, out, 1));
 	}
 }
@@ -136,25 +136,25 @@ refuses_plain_values_that_pass_the_pages_end(LakeArena *arena)
 
 	start(&decoder, arena, PARQUET_ENCODING_PLAIN, PARQUET_INT64, 0,
 		  "1234567", 7, 1);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "PLAIN data ends",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "PLAIN data is truncated",
 				 value_decoder_read(&decoder, out, 1));
 	start(&decoder, arena, PARQUET_ENCODING_PLAIN, PARQUET_INT64, 0,
 		  "12345678", 8, UINT64_MAX);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "PLAIN data ends",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "PLAIN data is truncated",
 				 value_decoder_skip(&decoder, UINT64_C(1) << 61 | 1));
 	/* 4 bytes announced, 3 there; then the length itself cut */
 	start(&decoder, arena, PARQUET_ENCODING_PLAIN, PARQUET_BYTE_ARRAY, 0,
 		  "\4\0\0\0abc", 7, 1);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "value of 4 bytes",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "value length 4 with",
 				 value_decoder_read(&decoder, out, 1));
 	start(&decoder, arena, PARQUET_ENCODING_PLAIN, PARQUET_BYTE_ARRAY, 0,
 		  "\4\0\0", 3, 1);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "PLAIN data ends",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "PLAIN data is truncated",
 				 value_decoder_skip(&decoder, 1));
 	/* a negative length */
 	start(&decoder, arena, PARQUET_ENCODING_PLAIN, PARQUET_BYTE_ARRAY, 0,
 		  "\377\377\377\377abc", 7, 1);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "value of 4294967295 bytes",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "value length 4294967295",
 				 value_decoder_read(&decoder, out, 1));
 }
 
@@ -209,7 +209,7 @@ joins_the_specifications_streams(LakeArena *arena)
 		  0, bytes, sizeof bytes, 4);
 	value_decoder_read(&decoder, out, 3);
 	CHECK(memcmp(out, joined, sizeof joined) == 0);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "BYTE_STREAM_SPLIT data ends",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "BYTE_STREAM_SPLIT data is truncated",
 				 value_decoder_read(&decoder, out, 1));
 }
 
@@ -276,10 +276,10 @@ refuses_streams_of_unequal_length(LakeArena *arena)
 {
 	ValueDecoder decoder;
 
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "data of 9 bytes for values of 8",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "9 is not a multiple of the value size 8",
 				 start(&decoder, arena, PARQUET_ENCODING_BYTE_STREAM_SPLIT,
 					   PARQUET_DOUBLE, 0, "123456789", 9, 1));
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "for values of 0",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "value size 0",
 				 start(&decoder, arena, PARQUET_ENCODING_BYTE_STREAM_SPLIT,
 					   PARQUET_FIXED_LEN_BYTE_ARRAY, 0, "123456789", 9, 1));
 }
@@ -313,7 +313,7 @@ takes_an_empty_page_of_any_encoding(LakeArena *arena)
 			  NULL, 0, 10);
 		value_decoder_read(&decoder, out, 0);
 		value_decoder_skip(&decoder, 0);
-		CHECK_THROWS(LAKE_ERROR_CORRUPT, "data ends",
+		CHECK_THROWS(LAKE_ERROR_CORRUPT, "data is truncated",
 					 value_decoder_read(&decoder, out, 1));
 	}
 }
@@ -326,10 +326,10 @@ gives_no_more_values_than_the_page_counts(LakeArena *arena)
 
 	start(&decoder, arena, PARQUET_ENCODING_PLAIN, PARQUET_INT32, 0,
 		  "12345678", 8, 1);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "PLAIN data ends where 1 more",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "PLAIN data is truncated: expected 1 more",
 				 value_decoder_read(&decoder, out, 2));
 	value_decoder_read(&decoder, out, 1);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "PLAIN data ends",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "PLAIN data is truncated",
 				 value_decoder_skip(&decoder, 1));
 }
 
@@ -338,16 +338,16 @@ names_an_encoding_that_it_refuses(LakeArena *arena)
 {
 	ValueDecoder decoder;
 
-	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "DELTA_BYTE_ARRAY of INT32",
+	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "DELTA_BYTE_ARRAY is not supported for INT32",
 				 start(&decoder, arena, PARQUET_ENCODING_DELTA_BYTE_ARRAY,
 					   PARQUET_INT32, 0, "1234", 4, 1));
-	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "BYTE_STREAM_SPLIT of BYTE_ARRAY",
+	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "BYTE_STREAM_SPLIT is not supported for BYTE_ARRAY",
 				 start(&decoder, arena, PARQUET_ENCODING_BYTE_STREAM_SPLIT,
 					   PARQUET_BYTE_ARRAY, 0, "1234", 4, 1));
-	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "unknown encoding 1",
+	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "unrecognized Parquet encoding 1",
 				 start(&decoder, arena, (ParquetEncoding) 1, PARQUET_INT32, 0,
 					   "1234", 4, 1));
-	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "unknown encoding 10",
+	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "unrecognized Parquet encoding 10",
 				 start(&decoder, arena, (ParquetEncoding) 10, PARQUET_INT32, 0,
 					   "1234", 4, 1));
 	CHECK_STRING(parquet_encoding_name(9), "BYTE_STREAM_SPLIT");

@@ -313,7 +313,7 @@ half_float_becomes_float(LakeArena *arena)
 
 	CHECK_INT(primitive(arena, element)->layout, VECTOR_F32);
 	element.length = 3;
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "annotated FLOAT16",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "logical type FLOAT16",
 				 primitive(arena, element));
 }
 
@@ -323,14 +323,14 @@ refuses_annotations_on_wrong_types(LakeArena *arena)
 	BuildElement element = {.physical = PARQUET_INT64, .converted = DATE};
 
 	CHECK_THROWS(LAKE_ERROR_CORRUPT,
-				 "annotated DATE, which its type INT64 does not allow",
+				 "DATE, which is invalid for physical type INT64",
 				 primitive(arena, element));
 	element.converted = UINT_32;
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "annotated INTEGER",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "logical type INTEGER",
 				 primitive(arena, element));
 	element.physical = PARQUET_INT32;
 	element.converted = TIMESTAMP_MILLIS;
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "annotated TIMESTAMP",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "logical type TIMESTAMP",
 				 primitive(arena, element));
 	element.converted = DECIMAL;
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "precision 0",
@@ -351,24 +351,24 @@ refuses_trees_that_are_none(LakeArena *arena)
 	};
 
 	elements[2].children = INT32_MAX;
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "more columns than it has",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "more columns than it contains",
 				 build_schema(arena, elements, COUNT(elements)));
 	elements[2].children = 0;
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "1 elements outside of its tree",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "1 elements that are not reachable",
 				 build_schema(arena, elements, COUNT(elements)));
 	elements[2].children = -1;
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "-1 children",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "child count -1",
 				 build_schema(arena, elements, COUNT(elements)));
 	elements[2].children = 1;
 	elements[2].physical = PARQUET_INT32;
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "both a type and children",
 				 build_schema(arena, elements, COUNT(elements)));
 	elements[2].physical = 8;
-	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "unknown physical type 8",
+	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "unrecognized physical type 8",
 				 build_schema(arena, elements, COUNT(elements)));
 	elements[2].physical = BUILD_GROUP;
 	elements[2].repetition = 3;
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "unknown repetition 3",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "unrecognized repetition type 3",
 				 build_schema(arena, elements, COUNT(elements)));
 	elements[2].repetition = REQUIRED;
 	elements[0].children = 9;

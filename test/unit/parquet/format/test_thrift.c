@@ -114,7 +114,7 @@ refuses_count_beyond_input(LakeArena *arena)
 	thrift_put_list(&writer, 1, THRIFT_I32, (size_t) 1 << 40);
 	cursor = cursor_over(&buffer);
 	CHECK(thrift_next(&cursor, &field));
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "ends too early",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "is truncated",
 				 thrift_list(&cursor, &field, &element));
 }
 
@@ -128,7 +128,7 @@ refuses_binary_beyond_input(LakeArena *arena)
 	(void) arena;
 	cursor_init(&cursor, input, sizeof input, "test struct");
 	CHECK(thrift_next(&cursor, &field));
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "ends too early",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "is truncated",
 				 thrift_binary(&cursor, &field));
 }
 
@@ -143,7 +143,7 @@ refuses_field_id_out_of_range(LakeArena *arena)
 	buffer_append_byte(&buffer, THRIFT_I32);
 	encode_zigzag(&buffer, 40000);
 	cursor = cursor_over(&buffer);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "impossible Thrift field id",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "invalid Thrift field id",
 				 thrift_next(&cursor, &field));
 }
 

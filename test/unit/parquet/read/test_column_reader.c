@@ -455,7 +455,7 @@ codes_outside_of_the_dictionary_are_refused(LakeArena *arena)
 	put_dictionary(&draft, INT32S(7, 8));
 	put_codes(&draft, LEVELS(0, 1, 2));
 	reader = draft_read(&draft);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "outside of the dictionary",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "out of range for a dictionary",
 				 parquet_reader_read(reader, 0, 3));
 }
 
@@ -469,7 +469,7 @@ codes_without_a_dictionary_are_refused(LakeArena *arena)
 	put_codes(&draft, LEVELS(0));
 	reader = draft_read(&draft);
 	CHECK_THROWS(LAKE_ERROR_CORRUPT,
-				 "coded by a dictionary that the column chunk does not have",
+				 "dictionary-encoded page but no dictionary",
 				 parquet_reader_read(reader, 0, 1));
 }
 
@@ -485,7 +485,7 @@ dictionaries_cannot_promise_more_than_they_hold(LakeArena *arena)
 			   encoding_bytes(entries, sizeof entries));
 	put_codes(&draft, LEVELS(0));
 	reader = draft_read(&draft);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "says 2147483647 values",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "cannot contain 2147483647 values",
 				 parquet_reader_read(reader, 0, 1));
 }
 
@@ -499,7 +499,7 @@ pages_with_fewer_values_than_the_chunk_are_refused(LakeArena *arena)
 	put_plain(&draft, INT32S(1, 2));
 	reader = draft_read(&draft);
 	CHECK_INT(int32_at(parquet_reader_read(reader, 0, 2), 1), 2);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "end 1 values too early",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "chunk is truncated: expected 1 more",
 				 parquet_reader_read(reader, 0, 1));
 }
 
@@ -512,7 +512,7 @@ pages_with_more_values_than_the_chunk_are_refused(LakeArena *arena)
 	draft_begin(&draft, arena, required_int, 1);
 	put_plain(&draft, INT32S(1, 2));
 	reader = draft_read(&draft);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "more values than it says",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "more values than its metadata",
 				 parquet_reader_read(reader, 0, 1));
 }
 
@@ -529,7 +529,7 @@ chunks_outside_of_the_file_are_refused(LakeArena *arena)
 		put_plain(&draft, INT32S(1));
 		draft.chunks[0].offset = offsets[i];
 		draft.chunks[0].size = 10;
-		CHECK_THROWS(LAKE_ERROR_CORRUPT, "outside of the file",
+		CHECK_THROWS(LAKE_ERROR_CORRUPT, "outside the file",
 					 draft_read(&draft));
 	}
 	for (int i = 0; i < 3; i++)
@@ -537,7 +537,7 @@ chunks_outside_of_the_file_are_refused(LakeArena *arena)
 		draft_begin(&draft, arena, required_int, 1);
 		put_plain(&draft, INT32S(1));
 		draft.chunks[0].size = sizes[i];
-		CHECK_THROWS(LAKE_ERROR_CORRUPT, "outside of the file",
+		CHECK_THROWS(LAKE_ERROR_CORRUPT, "outside the file",
 					 draft_read(&draft));
 	}
 }
@@ -607,7 +607,7 @@ decimals_of_too_many_digits_are_refused_by_name(LakeArena *arena)
 	Draft		draft;
 
 	draft_begin(&draft, arena, column, 1);
-	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "decimal of 39 digits",
+	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "decimal precision 39",
 				 draft_read(&draft));
 }
 
@@ -622,7 +622,7 @@ row_counts_must_agree(LakeArena *arena)
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "3 values in a row group of 2 rows",
 				 draft_read(&draft));
 	draft_begin(&draft, arena, required_int, -1);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "-1 rows", draft_open(&draft));
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "row count -1", draft_open(&draft));
 }
 
 /* ---- nested columns ---- */
@@ -837,7 +837,7 @@ pages_held_at_a_time_are_limited(LakeArena *arena)
 	counters = (ParquetReaderCounters *) (uintptr_t)
 		parquet_reader_counters(reader);
 	counters->held_bytes = PARQUET_MAX_HELD_BYTES - 3 * sizeof(int32_t) + 1;
-	CHECK_THROWS(LAKE_ERROR_LIMIT, "at a time",
+	CHECK_THROWS(LAKE_ERROR_LIMIT, "held in memory",
 				 parquet_reader_read(reader, 0, 3));
 }
 

@@ -401,7 +401,7 @@ a_value_beyond_all_pages_is_refused(LakeArena *arena)
 	LakeBytes	value = {(const uint8_t *) "", PARQUET_MAX_PAGE_BYTES};
 
 	file->options.dictionary_bytes = 0;
-	CHECK_THROWS(LAKE_ERROR_LIMIT, "column \"c\" has values of 536870916 bytes",
+	CHECK_THROWS(LAKE_ERROR_LIMIT, "column \"c\" has 536870916 bytes",
 				 write_values(file, &value, NULL, 1));
 }
 

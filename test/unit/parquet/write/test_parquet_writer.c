@@ -557,16 +557,16 @@ what_has_no_place_in_a_file_is_refused(LakeArena *arena)
 	ParquetField *deep = lake_alloc(arena, sizeof *deep);
 	MemoryOutput *output;
 
-	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "struct without fields: \"s\"",
+	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "struct \"s\" without fields",
 				 begin_writer(arena, &empty, &plain_options, &output));
-	CHECK_THROWS(LAKE_ERROR_INTERNAL, "\"n\" has 8 bytes for 19 digits",
+	CHECK_THROWS(LAKE_ERROR_INTERNAL, "length 8, which is too small for 19",
 				 begin_writer(arena, &decimal, &plain_options, &output));
 	decimal.physical = PARQUET_INT64;
-	CHECK_THROWS(LAKE_ERROR_INTERNAL, "too few bytes for 19 digits",
+	CHECK_THROWS(LAKE_ERROR_INTERNAL, "is too small for 19 digits",
 				 begin_writer(arena, &decimal, &plain_options, &output));
-	CHECK_THROWS(LAKE_ERROR_INTERNAL, "\"f\" has values of 0 bytes",
+	CHECK_THROWS(LAKE_ERROR_INTERNAL, "\"f\" has invalid type length 0",
 				 begin_writer(arena, &fixed, &plain_options, &output));
-	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "table without columns",
+	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "file without columns",
 				 parquet_writer_create(arena, &output->output, NULL, 0,
 									   &plain_options));
 	deep->name = "leaf";
@@ -614,11 +614,11 @@ a_null_in_a_required_field_is_refused(LakeArena *arena)
 	ParquetWriter *writer = begin_writer(arena, &field, &plain_options,
 										 &output);
 
-	CHECK_THROWS(LAKE_ERROR_INTERNAL, "\"r\" is required and has a NULL",
+	CHECK_THROWS(LAKE_ERROR_INTERNAL, "null value in required column \"r\"",
 				 parquet_writer_write(writer, columns, NULL, 2));
 	columns[0] = &outer_vector;
 	writer = begin_writer(arena, &outer, &plain_options, &output);
-	CHECK_THROWS(LAKE_ERROR_INTERNAL, "\"r\" is required and has a NULL",
+	CHECK_THROWS(LAKE_ERROR_INTERNAL, "null value in required field \"r\"",
 				 parquet_writer_write(writer, columns, NULL, 2));
 	/* where the struct is NULL itself, its field may be */
 	outer_vector.nulls = nulls;
@@ -644,7 +644,7 @@ decimals_beyond_their_precision_are_refused(LakeArena *arena)
 	parquet_writer_write(writer, columns, NULL, 1);
 	parquet_writer_flush(writer);
 	parquet_writer_write(writer, columns, NULL, 2);
-	CHECK_THROWS(LAKE_ERROR_OUT_OF_RANGE, "does not fit decimal(5,2)",
+	CHECK_THROWS(LAKE_ERROR_OUT_OF_RANGE, "out of range for type decimal(5,2)",
 				 parquet_writer_finish(writer));
 }
 
@@ -662,7 +662,7 @@ bytes_of_another_length_are_refused(LakeArena *arena)
 	ParquetWriter *writer = begin_writer(arena, &field, &plain_options,
 										 &output);
 
-	CHECK_THROWS(LAKE_ERROR_INTERNAL, "\"f\" has a value of 6 bytes instead of 5",
+	CHECK_THROWS(LAKE_ERROR_INTERNAL, "\"f\" has a value of 6 bytes, expected 5",
 				 parquet_writer_write(writer, columns, NULL, 1));
 }
 
