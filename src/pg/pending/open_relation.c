@@ -21,7 +21,7 @@
 #include "table/handle.h"
 
 /*
- * Choose the version to open.  Sets relation->pointer only if the catalog is
+ * Choose the version to open.  Sets relation->committed only if the catalog is
  * read under how->snapshot.
  */
 static TableHandle
@@ -50,7 +50,7 @@ find_metadata(LakeRelation *relation, const LakeOpen *how)
 		return pending_resolve_version(key, NULL, curcid, &store->uncommitted);
 	found = committed_version_find(relation, how->snapshot);
 	if (how->snapshot != NULL)
-		relation->pointer = found;
+		relation->committed = found;
 	if (!pin_is_kept(key))
 		return found.handle;
 	if (how->snapshot != NULL)

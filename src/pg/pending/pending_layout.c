@@ -123,8 +123,8 @@ pending_check_version(PendingTable *table, const LakeRelation *relation,
 {
 	const char *base = pending_base(table)->table->metadata_location;
 
-	if (relation->pointer.handle.location == NULL ||
-		strcmp(relation->pointer.handle.location, base) == 0)
+	if (relation->committed.handle.location == NULL ||
+		strcmp(relation->committed.handle.location, base) == 0)
 		return;
 	if (use == PENDING_LOCK || use == PENDING_UPDATE || use == PENDING_DELETE)
 		conflict_throw(relation, NULL, base, CONFLICT_HISTORY,

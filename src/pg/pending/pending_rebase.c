@@ -154,10 +154,10 @@ pending_validate_read(PendingTable *table, const LakeRelation *relation)
 	PendingBase from = {.relation = relation};
 
 	if (!table->has_stale_deleter ||
-		is_based_on(&onto, relation->pointer.handle.location))
+		is_based_on(&onto, relation->committed.handle.location))
 		return;
 	if (table->commits != NIL)
-		from = find_base(table, relation->pointer.handle.location);
+		from = find_base(table, relation->committed.handle.location);
 	validate_reads(table, table->extent.reads - 1, &from, &onto);
 }
 

@@ -127,8 +127,8 @@ pin_table(PendingTable *table, const LakeRelation *relation)
 	if (table->extent.is_pinned)
 		return;
 	pending_note(table);
-	table->base_time = relation->pointer.handle.location != NULL ?
-		relation->pointer.time : pin_time_now(relation->catalog);
+	table->base_time = relation->committed.handle.location != NULL ?
+		relation->committed.time : pin_time_now(relation->catalog);
 	pin = lake_relation_pin(relation);
 	pin_keep(&pin, GetActiveSnapshot());
 	table->extent.is_pinned = true;

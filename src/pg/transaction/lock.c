@@ -136,7 +136,7 @@ static bool
 advance_to(const LakeRelation *relation, Snapshot snapshot, const TableHandle *latest)
 {
 	if (IsolationUsesXactSnapshot() ||
-		strcmp(latest->location, relation->pointer.handle.location) == 0)
+		strcmp(latest->location, relation->committed.handle.location) == 0)
 		return false;
 	pin_advance(relation->catalog, relation->key, snapshot, latest);
 	return true;
