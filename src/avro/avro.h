@@ -1,5 +1,5 @@
 /*
- * Reader and writer for Avro object container files, the format of Iceberg
+ * Decoded values of Avro object container files, the format of Iceberg
  * manifests and manifest lists. See "Object Container Files" in the Avro
  * specification.
  *

@@ -38,7 +38,7 @@ throw_bad_length(const AvroDecoder *decoder, const char *of, int64_t length)
 }
 
 static size_t
-left_at(const AvroDecoder *decoder, const uint8_t *pos)
+bytes_left(const AvroDecoder *decoder, const uint8_t *pos)
 {
 	return (size_t) (decoder->end - pos);
 }
@@ -46,7 +46,7 @@ left_at(const AvroDecoder *decoder, const uint8_t *pos)
 static const uint8_t *
 skip(const AvroDecoder *decoder, const uint8_t *pos, uint64_t size)
 {
-	if (size > left_at(decoder, pos))
+	if (size > bytes_left(decoder, pos))
 		throw_truncated(decoder);
 	return pos + size;
 }
@@ -107,7 +107,7 @@ read_length(const AvroDecoder *decoder, const uint8_t *pos, size_t *length)
 	int64_t		value;
 
 	pos = read_varint(decoder, pos, &value);
-	if (value < 0 || (uint64_t) value > left_at(decoder, pos))
+	if (value < 0 || (uint64_t) value > bytes_left(decoder, pos))
 		throw_bad_length(decoder, "bytes", value);
 	*length = (size_t) value;
 	return pos;
@@ -141,7 +141,7 @@ skip_bytes(const AvroDecoder *decoder, const uint8_t *pos)
 static const uint8_t *
 skip_varints(const AvroDecoder *decoder, const uint8_t *pos, uint64_t count)
 {
-	while (count >= 8 && left_at(decoder, pos) >= 8)
+	while (count >= 8 && bytes_left(decoder, pos) >= 8)
 	{
 		uint64_t	ends = (~bits_load_u64le(pos) >> 7) & 0x0101010101010101;
 
@@ -159,7 +159,7 @@ skip_varints(const AvroDecoder *decoder, const uint8_t *pos, uint64_t count)
  * did not record it.
  */
 static const uint8_t *
-read_block_head(const AvroDecoder *decoder, const uint8_t *pos,
+read_block_header(const AvroDecoder *decoder, const uint8_t *pos,
 				const AvroNode *node, uint64_t *count, int64_t *size)
 {
 	uint64_t	item_size = node->children[0]->min_size;
@@ -175,14 +175,14 @@ read_block_head(const AvroDecoder *decoder, const uint8_t *pos,
 	{
 		*count = -(uint64_t) value;
 		pos = read_varint(decoder, pos, size);
-		if (*size < 0 || (uint64_t) *size > left_at(decoder, pos))
+		if (*size < 0 || (uint64_t) *size > bytes_left(decoder, pos))
 			throw_bad_length(decoder, "an array block", *size);
 	}
-	if (item_size > 0 && *count > left_at(decoder, pos) / item_size)
+	if (item_size > 0 && *count > bytes_left(decoder, pos) / item_size)
 		lake_throw(LAKE_ERROR_CORRUPT,
 				   "%s has an array of %llu items, but only %zu bytes remain",
 				   decoder->what, (unsigned long long) *count,
-				   left_at(decoder, pos));
+				   bytes_left(decoder, pos));
 	return pos;
 }
 
@@ -216,7 +216,7 @@ skip_items(AvroDecoder *decoder, const uint8_t *pos, const AvroOp *op)
 
 	for (;;)
 	{
-		pos = read_block_head(decoder, pos, op->node, &count, &size);
+		pos = read_block_header(decoder, pos, op->node, &count, &size);
 		if (count == 0)
 			return pos;
 		if (size >= 0)
@@ -306,7 +306,7 @@ read_list(AvroDecoder *decoder, const uint8_t *pos, const AvroOp *op,
 		AvroSlot   *items;
 		const uint8_t *start;
 
-		pos = start = read_block_head(decoder, pos, op->node, &count, &size);
+		pos = start = read_block_header(decoder, pos, op->node, &count, &size);
 		if (count == 0)
 			return pos;
 		if (count > MAX_ITEMS)
@@ -355,7 +355,7 @@ find_entries(AvroDecoder *decoder, const uint8_t *pos, const AvroOp *op,
 	{
 		const uint8_t *start;
 
-		pos = start = read_block_head(decoder, pos, op->node, &count, &size);
+		pos = start = read_block_header(decoder, pos, op->node, &count, &size);
 		if (count == 0)
 			return pos;
 		for (; count > 0; count--)

@@ -45,7 +45,7 @@ emit(Compiler *compiler, AvroOpCode code, uint64_t number, int slot)
 
 /* Make operation "from" jump to the next operation to be emitted. */
 static void
-land_here(Compiler *compiler, size_t from)
+patch_jump(Compiler *compiler, size_t from)
 {
 	op_at(compiler, from)->jump = (uint32_t) (here(compiler) - from);
 	compiler->label = here(compiler);
@@ -124,7 +124,7 @@ compile_collection(Compiler *compiler, AvroNode *node)
 	emit(compiler, AVRO_OP_END, 0, -1);
 	op_at(compiler, start)->shape =
 		item_shape(op_at(compiler, start + 1), here(compiler) - start - 1);
-	land_here(compiler, start);
+	patch_jump(compiler, start);
 }
 
 /* Compile a union of null and one other type. */
@@ -137,7 +137,7 @@ compile_optional(Compiler *compiler, AvroNode *node)
 
 	compiler->label = here(compiler);
 	compile(compiler, node->children[1 - null_index]);
-	land_here(compiler, start);
+	patch_jump(compiler, start);
 }
 
 /* Compile a general union as a jump table followed by the branches. */
@@ -151,7 +151,7 @@ compile_union(Compiler *compiler, AvroNode *node)
 		emit(compiler, AVRO_OP_JUMP, 0, -1);
 	for (int i = 0; i < node->child_count; i++)
 	{
-		land_here(compiler, branches + (size_t) i);
+		patch_jump(compiler, branches + (size_t) i);
 		compile(compiler, node->children[i]);
 		/* Jump past the other branches; the target is filled in below. */
 		emit(compiler, AVRO_OP_JUMP, 0, -1);
@@ -162,7 +162,7 @@ compile_union(Compiler *compiler, AvroNode *node)
 		AvroOp	   *op = op_at(compiler, i);
 
 		if (op->code == AVRO_OP_JUMP && op->jump == 0)
-			land_here(compiler, i);
+			patch_jump(compiler, i);
 	}
 }
 

@@ -41,7 +41,7 @@ struct AvroReader
 	LakeArena  *arena;
 	InputFile  *file;
 	const char *what;
-	const char *doing;			/* "reading <what>", for the error context */
+	const char *activity;			/* "reading <what>", for the error context */
 
 	uint64_t	offset;			/* file offset of the next unconsumed byte */
 	LakeBuffer	window;			/* buffered part of the file */
@@ -199,27 +199,27 @@ AvroReader *
 avro_reader_open(LakeArena *arena, InputFile *file, const char *what)
 {
 	AvroReader *reader = lake_alloc(arena, sizeof *reader);
-	LakeErrorContext frame;
+	LakeErrorContext error_context;
 	LakeBytes	value;
 
 	reader->arena = arena;
 	reader->file = file;
 	reader->what = what;
-	reader->doing = lake_printf(arena, "reading %s", what);
+	reader->activity = lake_printf(arena, "reading %s", what);
 	buffer_init(&reader->window, arena);
 	buffer_init(&reader->header, arena);
 	buffer_init(&reader->block, arena);
 	reader->context = codec_context_create(arena);
 	reader->decoder.arena = arena;
 	reader->decoder.what = what;
-	lake_context_push(&frame, reader->doing, file->location);
+	lake_context_push(&error_context, reader->activity, file->location);
 	read_header(reader);
 	if (avro_reader_header(reader, "avro.codec", &value))
 		reader->codec = codec_from_avro_name(value);
 	if (!avro_reader_header(reader, "avro.schema", &value))
 		throw_corrupt(reader, "has no schema");
 	reader->top = avro_schema_parse(arena, value);
-	lake_context_pop(&frame);
+	lake_context_pop(&error_context);
 	return reader;
 }
 
@@ -245,13 +245,13 @@ avro_reader_map_names(AvroReader *reader, const AvroFieldName *names)
 
 static _Noreturn void
 throw_unsupported(const AvroReader *reader, AvroNode *node,
-				  const char *instead_of)
+				  const char *expected)
 {
 	lake_throw(LAKE_ERROR_UNSUPPORTED,
 			   "%s \"%s\" has field %d (\"%s\") of Avro type %s instead of %s",
 			   reader->what, reader->file->location, node->field_id,
 			   node->name == NULL ? "" : node->name,
-			   avro_type_name(non_null(node)->type), instead_of);
+			   avro_type_name(non_null(node)->type), expected);
 }
 
 /* Return the field at path (the top-level record for depth 0), or NULL. */
@@ -285,12 +285,12 @@ mark_wanted(AvroNode *node)
  * field is used only in error messages.
  */
 static void
-ask_scalar(const AvroReader *reader, AvroNode *field, AvroNode *node, int slot)
+project_scalar(const AvroReader *reader, AvroNode *field, AvroNode *node, int slot)
 {
 	if (node->type == AVRO_TYPE_UNION)
 	{
 		for (int i = 0; i < node->child_count; i++)
-			ask_scalar(reader, field, node->children[i], slot);
+			project_scalar(reader, field, node->children[i], slot);
 		return;
 	}
 	if (node->type >= AVRO_TYPE_RECORD)
@@ -328,7 +328,7 @@ check_list(const AvroReader *reader, AvroNode *field, const AvroNode *array)
 
 /* Project an array into slot as a list with width slots per item. */
 static void
-ask_list(AvroNode *array, int width, int slot)
+project_list(AvroNode *array, int width, int slot)
 {
 	array->width = width;
 	array->slot = slot;
@@ -352,11 +352,11 @@ project_node(AvroReader *reader, AvroNode *field)
 	if (node->type == AVRO_TYPE_ARRAY)
 	{
 		check_list(reader, field, node);
-		ask_scalar(reader, field, node->children[0], 0);
-		ask_list(node, 1, reader->slot_count);
+		project_scalar(reader, field, node->children[0], 0);
+		project_list(node, 1, reader->slot_count);
 	}
 	else
-		ask_scalar(reader, field, node, reader->slot_count);
+		project_scalar(reader, field, node, reader->slot_count);
 	field->slot = reader->slot_count;
 	return reader->slot_count++;
 }
@@ -454,7 +454,7 @@ find_item_record(const AvroReader *reader, AvroNode *field)
  * optional entries, keys and values because BigQuery declares them that way.
  */
 static void
-ask_map(const AvroReader *reader, AvroNode *field, AvroNode *array)
+project_map(const AvroReader *reader, AvroNode *field, AvroNode *array)
 {
 	AvroNode   *item = find_item_record(reader, field);
 	AvroNode   *key = NULL;
@@ -473,8 +473,8 @@ ask_map(const AvroReader *reader, AvroNode *field, AvroNode *array)
 	if (value == NULL ||
 		(key_type != AVRO_TYPE_INT && key_type != AVRO_TYPE_LONG))
 		throw_unsupported(reader, field, "a map with int keys");
-	ask_scalar(reader, field, key, 0);
-	ask_scalar(reader, field, value, 1);
+	project_scalar(reader, field, key, 0);
+	project_scalar(reader, field, value, 1);
 	mark_wanted(array);
 }
 
@@ -492,7 +492,7 @@ avro_reader_project_map_entry(AvroReader *reader, const int32_t *path,
 	array = non_null(field);
 	check_not_list(field, array);
 	if (array->key_count == 0)
-		ask_map(reader, field, array);
+		project_map(reader, field, array);
 	for (int i = 0; i < array->key_count; i++)
 	{
 		if (array->keys[i].key == key)
@@ -517,8 +517,8 @@ avro_reader_project_map(AvroReader *reader, const int32_t *path, int depth)
 		return reader->slot_count++;
 	find_item_record(reader, field);
 	check_list(reader, field, non_null(field));
-	ask_map(reader, field, non_null(field));
-	ask_list(non_null(field), 2, reader->slot_count);
+	project_map(reader, field, non_null(field));
+	project_list(non_null(field), 2, reader->slot_count);
 	return reader->slot_count++;
 }
 
@@ -539,9 +539,9 @@ avro_reader_project_records(AvroReader *reader, const int32_t *path, int depth,
 		AvroNode   *part = avro_find_field(item, element_ids[i]);
 
 		if (part != NULL)
-			ask_scalar(reader, part, part, i);
+			project_scalar(reader, part, part, i);
 	}
-	ask_list(non_null(field), count, reader->slot_count);
+	project_list(non_null(field), count, reader->slot_count);
 	return reader->slot_count++;
 }
 
@@ -625,14 +625,14 @@ avro_reader_next(AvroReader *reader)
 {
 	AvroDecoder *decoder = &reader->decoder;
 	size_t		count = (size_t) reader->slot_count;
-	LakeErrorContext frame;
+	LakeErrorContext error_context;
 
-	lake_context_push(&frame, reader->doing, reader->file->location);
+	lake_context_push(&error_context, reader->activity, reader->file->location);
 	while (reader->records_left == 0)
 	{
 		if (!next_block(reader))
 		{
-			lake_context_pop(&frame);
+			lake_context_pop(&error_context);
 			return NULL;
 		}
 	}
@@ -641,7 +641,7 @@ avro_reader_next(AvroReader *reader)
 	memset(decoder->slots, 0, count * sizeof(AvroSlot));
 	reader->pos = avro_decode_record(decoder, reader->ops, reader->pos);
 	reader->records_left--;
-	lake_context_pop(&frame);
+	lake_context_pop(&error_context);
 	if (decoder->item_count > 0)
 	{
 		for (size_t i = 0; i < count; i++)

@@ -134,7 +134,7 @@ static Definition *
 enter_definition(SchemaParser *parser, LakeJson *json, const char *name_space)
 {
 	const char *name = json_get_string(json, "name");
-	const char *own_space = json_find_string(json, "namespace");
+	const char *declared_namespace = json_find_string(json, "namespace");
 	const char *dot = strrchr(name, '.');
 	Definition *definition;
 
@@ -146,8 +146,8 @@ enter_definition(SchemaParser *parser, LakeJson *json, const char *name_space)
 	}
 	if (dot != NULL)
 		name_space = lake_strndup(parser->arena, name, (size_t) (dot - name));
-	else if (own_space != NULL)
-		name_space = own_space;
+	else if (declared_namespace != NULL)
+		name_space = declared_namespace;
 	definition = lake_alloc(parser->arena, sizeof *definition);
 	definition->full_name = full_name(parser, name, name_space);
 	definition->name_space = name_space;

@@ -1,6 +1,6 @@
 /*
- * A hash map from byte strings to pointers: open addressing, at most half
- * full.
+ * A hash map from byte strings to pointers.  It uses linear probing and is
+ * kept at most half full.
  */
 #include <string.h>
 
@@ -19,9 +19,9 @@ bytes_map_init(BytesMap *map, LakeArena *arena)
 									sizeof(BytesMapEntry));
 }
 
-/* the key's entry, or the free place where it belongs */
+/* Return the key's entry, or the empty slot in which to insert it. */
 static BytesMapEntry *
-find_place(const BytesMap *map, LakeBytes key, uint64_t hash)
+find_slot(const BytesMap *map, LakeBytes key, uint64_t hash)
 {
 	size_t		i = hash & (map->capacity - 1);
 
@@ -42,7 +42,7 @@ find_place(const BytesMap *map, LakeBytes key, uint64_t hash)
 void *
 bytes_map_find(const BytesMap *map, LakeBytes key)
 {
-	return find_place(map, key, hash_xxh64(key.data, key.len, 0))->value;
+	return find_slot(map, key, hash_xxh64(key.data, key.len, 0))->value;
 }
 
 static void
@@ -57,7 +57,7 @@ grow(BytesMap *map)
 	for (size_t i = 0; i < old_capacity; i++)
 	{
 		if (old[i].value != NULL)
-			*find_place(map, old[i].key, old[i].hash) = old[i];
+			*find_slot(map, old[i].key, old[i].hash) = old[i];
 	}
 	lake_free(map->arena, old);
 }
@@ -69,6 +69,6 @@ bytes_map_add(BytesMap *map, LakeBytes key, void *value)
 
 	if (map->count >= map->capacity / 2)
 		grow(map);
-	*find_place(map, key, entry.hash) = entry;
+	*find_slot(map, key, entry.hash) = entry;
 	map->count++;
 }

@@ -1,6 +1,5 @@
 /*
- * A hash map from byte strings to pointers: open addressing, at most half
- * full.
+ * A hash map from byte strings to pointers.
  */
 #ifndef LAKE_BYTES_MAP_H
 #define LAKE_BYTES_MAP_H
@@ -9,9 +8,9 @@
 
 typedef struct BytesMapEntry
 {
-	LakeBytes	key;			/* the caller's, as long as the map lives */
+	LakeBytes	key;			/* borrowed; must outlive the map */
 	uint64_t	hash;
-	void	   *value;			/* NULL: the place is free */
+	void	   *value;			/* NULL if the slot is empty */
 } BytesMapEntry;
 
 typedef struct BytesMap
@@ -22,12 +21,16 @@ typedef struct BytesMap
 	BytesMapEntry *entries;
 } BytesMap;
 
+/* Initialize an empty map that allocates in arena. */
 extern void bytes_map_init(BytesMap *map, LakeArena *arena);
 
-/* NULL when the key is absent */
+/* Return the value stored under key, or NULL if there is none. */
 extern void *bytes_map_find(const BytesMap *map, LakeBytes key);
 
-/* adds a key that is absent */
+/*
+ * Add a key that is not yet in the map.  The key is not copied, and value must
+ * not be NULL.
+ */
 extern void bytes_map_add(BytesMap *map, LakeBytes key, void *value);
 
 #endif							/* LAKE_BYTES_MAP_H */

@@ -1,12 +1,13 @@
 /*
- * Many short byte strings in few allocations, which live and die together: an
- * allocation of its own would double what a path takes.
+ * A pool that packs short byte strings into large blocks, which are freed with
+ * their arena.  Allocating each file path separately would double its memory
+ * use.
  */
 #include <string.h>
 
 #include "base/bytes_pool.h"
 
-#define POOL_PIECE ((size_t) 32 << 10)
+#define POOL_BLOCK_SIZE ((size_t) 32 << 10)
 
 void
 bytes_pool_init(BytesPool *pool, LakeArena *arena)
@@ -21,17 +22,17 @@ bytes_pool_copy(BytesPool *pool, LakeBytes bytes)
 {
 	LakeBytes	copy = bytes;
 
-	if (bytes.len >= POOL_PIECE / 8)
+	if (bytes.len >= POOL_BLOCK_SIZE / 8)
 	{
-		/* large ones have their own, so that little of a piece is wasted */
+		/* Allocate long strings separately, to limit waste in blocks. */
 		copy.data = (const uint8_t *)
 			lake_strndup(pool->arena, (const char *) bytes.data, bytes.len);
 		return copy;
 	}
 	if (bytes.len + 1 > pool->left)
 	{
-		pool->next = lake_alloc_raw(pool->arena, POOL_PIECE);
-		pool->left = POOL_PIECE;
+		pool->next = lake_alloc_raw(pool->arena, POOL_BLOCK_SIZE);
+		pool->left = POOL_BLOCK_SIZE;
 	}
 	copy.data = pool->next;
 	if (bytes.len > 0)

@@ -1,6 +1,7 @@
 /*
- * Many short byte strings in few allocations, which live and die together: an
- * allocation of its own would double what a path takes.
+ * A pool that packs short byte strings into large blocks, which are freed with
+ * their arena.  Allocating each file path separately would double its memory
+ * use.
  */
 #ifndef LAKE_BYTES_POOL_H
 #define LAKE_BYTES_POOL_H
@@ -10,13 +11,14 @@
 typedef struct BytesPool
 {
 	LakeArena  *arena;
-	uint8_t    *next;			/* in the newest piece */
+	uint8_t    *next;			/* first free byte of the newest block */
 	size_t		left;
 } BytesPool;
 
+/* Initialize an empty pool that allocates in arena. */
 extern void bytes_pool_init(BytesPool *pool, LakeArena *arena);
 
-/* a copy in the pool's arena, with a NUL behind it */
+/* Return a NUL-terminated copy of bytes, owned by the pool's arena. */
 extern LakeBytes bytes_pool_copy(BytesPool *pool, LakeBytes bytes);
 
 #endif							/* LAKE_BYTES_POOL_H */

@@ -30,7 +30,7 @@ struct CacheEntry
 	uint64_t	version;
 	void	   *value;
 	size_t		bytes;			/* size of arena when last measured */
-	size_t		holders;
+	size_t		pin_count;
 	bool		is_replaced;	/* removed from the hash table; destroy when
 								 * the last pin is released */
 };
@@ -47,12 +47,12 @@ struct LakeCache
 };
 
 /*
- * One pin, allocated in the holder's arena.  entry is NULL until set_hold().
+ * One pin, allocated in the holder's arena.  entry is NULL until set_pin().
  */
-typedef struct CacheHold
+typedef struct CachePin
 {
 	CacheEntry *entry;
-} CacheHold;
+} CachePin;
 
 LakeCache *
 cache_create(LakeArena *arena)
@@ -83,7 +83,7 @@ link_newest(LakeCache *cache, CacheEntry *entry)
 
 /* Remove an entry from the LRU list. */
 static void
-unlink_use(LakeCache *cache, CacheEntry *entry)
+unlink_lru(LakeCache *cache, CacheEntry *entry)
 {
 	if (entry->newer != NULL)
 		entry->newer->older = entry->older;
@@ -160,7 +160,7 @@ find(const LakeCache *cache, const char *kind, const char *path,
 static void
 destroy(LakeCache *cache, CacheEntry *entry)
 {
-	unlink_use(cache, entry);
+	unlink_lru(cache, entry);
 	if (!entry->is_replaced)
 		unlink_bucket(cache, entry);
 	cache->statistics.entries--;
@@ -178,7 +178,7 @@ trim(LakeCache *cache)
 	{
 		CacheEntry *newer = entry->newer;
 
-		if (entry->holders == 0)
+		if (entry->pin_count == 0)
 			destroy(cache, entry);
 		entry = newer;
 	}
@@ -198,7 +198,7 @@ cache_set_limit(LakeCache *cache, size_t bytes)
 static void
 replace(LakeCache *cache, CacheEntry *entry)
 {
-	if (entry->holders == 0)
+	if (entry->pin_count == 0)
 	{
 		destroy(cache, entry);
 		return;
@@ -209,18 +209,18 @@ replace(LakeCache *cache, CacheEntry *entry)
 
 /* ---- pinning ---- */
 
-/* Arena cleanup callback that releases the pin in a CacheHold. */
+/* Arena cleanup callback that releases the pin in a CachePin. */
 static void
 release(void *arg)
 {
-	CacheEntry *entry = ((CacheHold *) arg)->entry;
+	CacheEntry *entry = ((CachePin *) arg)->entry;
 	LakeCache  *cache;
 
 	if (entry == NULL)
 		return;
 	cache = entry->cache;
-	entry->holders--;
-	if (entry->holders == 0 && entry->is_replaced)
+	entry->pin_count--;
+	if (entry->pin_count == 0 && entry->is_replaced)
 		destroy(cache, entry);
 	else
 		trim(cache);
@@ -228,22 +228,22 @@ release(void *arg)
 
 /*
  * Allocate and register an unused pin.  This can throw, so it is separate from
- * set_hold(), which cannot.
+ * set_pin(), which cannot.
  */
-static CacheHold *
-prepare_hold(LakeArena *holder)
+static CachePin *
+prepare_pin(LakeArena *holder)
 {
-	CacheHold  *hold = lake_alloc(holder, sizeof *hold);
+	CachePin  *pin = lake_alloc(holder, sizeof *pin);
 
-	lake_defer(holder, release, hold);
-	return hold;
+	lake_defer(holder, release, pin);
+	return pin;
 }
 
 static void
-set_hold(CacheHold *hold, CacheEntry *entry)
+set_pin(CachePin *pin, CacheEntry *entry)
 {
-	hold->entry = entry;
-	entry->holders++;
+	pin->entry = entry;
+	entry->pin_count++;
 }
 
 /* ---- lookup and insertion ---- */
@@ -260,8 +260,8 @@ cache_find(LakeCache *cache, LakeArena *holder, const char *kind,
 		cache->statistics.misses++;
 		return NULL;
 	}
-	set_hold(prepare_hold(holder), entry);
-	unlink_use(cache, entry);
+	set_pin(prepare_pin(holder), entry);
+	unlink_lru(cache, entry);
 	link_newest(cache, entry);
 	cache->statistics.hits++;
 	return entry->value;
@@ -272,7 +272,7 @@ cache_add(LakeCache *cache, LakeArena *holder, const char *kind,
 		  const char *path, uint64_t version, LakeArena *arena, void *value)
 {
 	CacheEntry *entry = lake_alloc(arena, sizeof *entry);
-	CacheHold  *hold;
+	CachePin  *pin;
 	CacheEntry *older;
 
 	entry->cache = cache;
@@ -282,7 +282,7 @@ cache_add(LakeCache *cache, LakeArena *holder, const char *kind,
 	entry->hash = hash_xxh64(path, strlen(path), 0);
 	entry->version = version;
 	entry->value = value;
-	hold = prepare_hold(holder);
+	pin = prepare_pin(holder);
 	grow(cache);
 	entry->bytes = lake_arena_size(arena);
 	/* Nothing below can throw. */
@@ -294,7 +294,7 @@ cache_add(LakeCache *cache, LakeArena *holder, const char *kind,
 	link_newest(cache, entry);
 	cache->statistics.entries++;
 	cache->statistics.bytes += entry->bytes;
-	set_hold(hold, entry);
+	set_pin(pin, entry);
 	trim(cache);
 }
 

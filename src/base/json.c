@@ -17,7 +17,7 @@
 #undef json_bool
 
 /* Bytes of input passed to json-c between two interrupt checks. */
-#define PIECE_SIZE	((size_t) 1 << 20)
+#define PARSE_CHUNK_SIZE	((size_t) 1 << 20)
 
 /*
  * Arena cleanup callback; the argument is the address of a LakeJson pointer.
@@ -68,9 +68,9 @@ estimate_memory(LakeBytes text)
  * are ASCII or none is, and it does not end inside a UTF-8 sequence.
  */
 static size_t
-piece_size(LakeBytes text, size_t start)
+chunk_size(LakeBytes text, size_t start)
 {
-	size_t		limit = text.len - start > PIECE_SIZE ? start + PIECE_SIZE : text.len;
+	size_t		limit = text.len - start > PARSE_CHUNK_SIZE ? start + PARSE_CHUNK_SIZE : text.len;
 	size_t		end = start;
 
 	while (end < limit && text.data[end] < 0x80)
@@ -107,7 +107,7 @@ tokenize(json_tokener *tokener, LakeBytes text, const char *what)
 		json_tokener_set_flags(tokener, text.data[end] < 0x80 ?
 							   JSON_TOKENER_STRICT : JSON_TOKENER_VALIDATE_UTF8);
 		result = json_tokener_parse_ex(tokener, (const char *) text.data + end,
-									   (int) piece_size(text, end));
+									   (int) chunk_size(text, end));
 		error = json_tokener_get_error(tokener);
 		end += json_tokener_get_parse_end(tokener);
 	} while (error == json_tokener_continue && end < text.len);

@@ -1,11 +1,12 @@
 /*
- * JSON scanning and parsing.
+ * JSON parsing, and type-checked access to the result.
  *
  * The parser wraps json-c with limits on depth, size and memory.  The scanner
- * locates object members and array elements in unparsed text, so that callers
- * can parse only those they need: table metadata with 10,000 snapshots takes
- * 75 ms to parse but 4 ms to scan.  Within a value that it skips, the scanner
- * checks only that strings are terminated and brackets match.
+ * in json_scan.h locates object members and array elements in unparsed text,
+ * so that callers can parse only those they need: table metadata with 10,000
+ * snapshots takes 75 ms to parse but 4 ms to scan.  Within a value that it
+ * skips, the scanner checks only that strings are terminated and brackets
+ * match.
  */
 #ifndef LAKE_JSON_H
 #define LAKE_JSON_H

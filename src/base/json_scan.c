@@ -24,7 +24,7 @@ is_word(uint8_t c)
 }
 
 static _Noreturn void
-throw_early_end(void)
+throw_truncated(void)
 {
 	lake_throw(LAKE_ERROR_CORRUPT, "invalid JSON: unexpected end of input");
 }
@@ -52,7 +52,7 @@ find_quote(const uint8_t *pos, const uint8_t *end)
 		const uint8_t *slash = quote;
 
 		if (quote == NULL)
-			throw_early_end();
+			throw_truncated();
 		while (slash > start && slash[-1] == '\\')
 			slash--;
 		if ((quote - slash) % 2 == 0)
@@ -106,7 +106,7 @@ skip_brackets(const uint8_t *pos, const uint8_t *end)
 				break;
 		}
 	}
-	throw_early_end();
+	throw_truncated();
 }
 
 /* Skip the value at pos, and return the address just past it. */
@@ -116,7 +116,7 @@ skip_value(const uint8_t *pos, const uint8_t *end)
 	const uint8_t *start = pos;
 
 	if (pos == end)
-		throw_early_end();
+		throw_truncated();
 	if (*pos == '"')
 		return find_quote(pos + 1, end) + 1;
 	if (*pos == '[' || *pos == '{')
@@ -149,7 +149,7 @@ advance(JsonScan *scan, char close)
 	const uint8_t *pos = skip_space(scan->pos, scan->end);
 
 	if (pos == scan->end)
-		throw_early_end();
+		throw_truncated();
 	if (*pos == close)
 	{
 		/* Only white space may follow the closing bracket. */

@@ -2,9 +2,10 @@
  * Editing the text of a JSON object or array without parsing all of it.
  *
  * Table metadata can hold tens of thousands of snapshots, and a commit changes
- * very little of it.  Copying the rest as text is many times faster than a round
- * trip through json-c, and preserves members that we do not understand.  Only
- * brackets and separators are generated here; json-c serializes all new values.
+ * very little of it.  Copying the rest as text is many times faster than a
+ * round trip through json-c, and preserves members that we do not understand.
+ * Only brackets and separators are generated here; json-c serializes all new
+ * values.
  *
  * Text is borrowed, not copied, and must outlive the editor.  Text of length 0
  * stands for an absent value.  Malformed text throws CORRUPT.
@@ -32,8 +33,8 @@ typedef struct SplicedObject
 } SplicedObject;
 
 /*
- * Splits an object, which is empty if text is absent, into members.  The last of
- * duplicate keys wins.  The result and all text made from it are in arena.
+ * Splits an object, which is empty if text is absent, into members.  The last
+ * of duplicate keys wins.  The result and all text made from it are in arena.
  */
 extern SplicedObject *splice_open(LakeArena *arena, LakeBytes text);
 
@@ -60,7 +61,9 @@ extern void splice_remove(SplicedObject *object, const char *name);
 /* Returns the text of the edited object, allocated in arena. */
 extern LakeBytes splice_text(LakeArena *arena, const SplicedObject *object);
 
-/* Returns the text of each element of an array member; none if it is absent. */
+/*
+ * Returns the text of each element of an array member; none if it is absent.
+ */
 extern LakeBytes *splice_get_elements(const SplicedObject *object,
 									  const char *name, size_t *count);
 

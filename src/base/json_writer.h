@@ -1,10 +1,10 @@
 /*
  * Building and serializing JSON values.
  *
- * A value belongs to an arena or to a container from the moment it is created, so
- * an error cannot leak it.  Keys and strings must be valid UTF-8 and are copied.
- * Objects keep their members in insertion order.  All functions can throw
- * NO_MEMORY.
+ * A value belongs to an arena or to a container from the moment it is created,
+ * so an error cannot leak it.  Keys and strings must be valid UTF-8 and are
+ * copied. Objects keep their members in insertion order.  All functions can
+ * throw NO_MEMORY.
  */
 #ifndef LAKE_JSON_WRITER_H
 #define LAKE_JSON_WRITER_H
@@ -37,7 +37,9 @@ extern void json_add_strings(LakeJson *object, const char *const *pairs,
 extern LakeJson *json_add_object(LakeJson *object, const char *key);
 extern LakeJson *json_add_array(LakeJson *object, const char *key);
 
-/* Append an element to an array.  Ownership is as for the json_add functions. */
+/*
+ * Append an element to an array.  Ownership is as for the json_add functions.
+ */
 extern void json_push(LakeJson *array, LakeJson *value);
 extern void json_push_string(LakeJson *array, const char *text);
 extern void json_push_int(LakeJson *array, int64_t number);

@@ -22,20 +22,20 @@ codec_throw_no_state(const char *library)
 }
 
 size_t
-codec_make_room(LakeBuffer *dst, size_t start, size_t limit)
+codec_reserve_output(LakeBuffer *dst, size_t start, size_t limit)
 {
 	size_t		produced = dst->len - start;
 	size_t		left = limit - produced;
-	size_t		room = dst->capacity - dst->len;
-	size_t		most = left < CODEC_PIECE_MAX ? left : CODEC_PIECE_MAX;
+	size_t		available = dst->capacity - dst->len;
+	size_t		most = left < CODEC_CHUNK_MAX ? left : CODEC_CHUNK_MAX;
 
 	if (left == 0)
 		codec_throw_limit(limit);
-	if (room == 0)
+	if (available == 0)
 	{
-		room = produced < 65536 ? 65536 : produced;
-		buffer_reserve(dst, room < most ? room : most);
-		room = dst->capacity - dst->len;
+		available = produced < 65536 ? 65536 : produced;
+		buffer_reserve(dst, available < most ? available : most);
+		available = dst->capacity - dst->len;
 	}
-	return room < most ? room : most;
+	return available < most ? available : most;
 }

@@ -64,7 +64,7 @@ typedef struct CodecLevels
 } CodecLevels;
 
 /* Maximum bytes of streaming output between two interrupt checks. */
-#define CODEC_PIECE_MAX	((size_t) 8 << 20)
+#define CODEC_CHUNK_MAX	((size_t) 8 << 20)
 
 /* Throw LIMIT to report that decompressed data exceeds limit bytes. */
 extern _Noreturn void codec_throw_limit(size_t limit);
@@ -76,9 +76,9 @@ extern _Noreturn void codec_throw_no_state(const char *library);
  * Reserve space in dst for the next chunk of streaming output.  start is the
  * length of dst when decompression began, and limit is the most that may be
  * appended after that point.  Returns the number of bytes the caller may
- * write, from 1 to CODEC_PIECE_MAX.  Throws LIMIT if the limit has been
+ * write, from 1 to CODEC_CHUNK_MAX.  Throws LIMIT if the limit has been
  * reached.
  */
-extern size_t codec_make_room(LakeBuffer *dst, size_t start, size_t limit);
+extern size_t codec_reserve_output(LakeBuffer *dst, size_t start, size_t limit);
 
 #endif							/* LAKE_CODEC_INT_H */

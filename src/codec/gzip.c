@@ -18,7 +18,7 @@
  * Largest output buffer to try with libdeflate when the size is unknown.  It
  * fills this quickly enough not to delay a query cancel noticeably.
  */
-#define ONE_PIECE_MAX	((size_t) 32 << 20)
+#define SINGLE_CALL_MAX	((size_t) 32 << 20)
 /* Maximum bytes of input passed to zlib between two interrupt checks. */
 #define PIECE_SIZE		((size_t) 1 << 20)
 
@@ -142,7 +142,7 @@ get_stream(CodecContext *context, Wrapper wrapper)
  * append_stream() for the arguments and result.
  */
 static bool
-append_pieces(CodecContext *context, Wrapper wrapper,
+append_chunks(CodecContext *context, Wrapper wrapper,
 			  const uint8_t *src, size_t src_size, size_t *used,
 			  LakeBuffer *dst, size_t start, size_t limit)
 {
@@ -153,7 +153,7 @@ append_pieces(CodecContext *context, Wrapper wrapper,
 	*used = 0;
 	while (result != Z_STREAM_END)
 	{
-		size_t		room = 0;
+		size_t		available = 0;
 		size_t		in_size = src_size - *used;
 
 		/*
@@ -161,20 +161,20 @@ append_pieces(CodecContext *context, Wrapper wrapper,
 		 * detect any further output.
 		 */
 		if (dst->len - start < limit)
-			room = codec_make_room(dst, start, limit);
+			available = codec_reserve_output(dst, start, limit);
 		in_size = in_size > PIECE_SIZE ? PIECE_SIZE : in_size;
 		stream->next_in = (uint8_t *) (uintptr_t) (src + *used);
 		stream->avail_in = (uInt) in_size;
-		stream->next_out = room == 0 ? &spare : dst->data + dst->len;
-		stream->avail_out = room == 0 ? 1 : (uInt) room;
+		stream->next_out = available == 0 ? &spare : dst->data + dst->len;
+		stream->avail_out = available == 0 ? 1 : (uInt) available;
 		result = inflate(stream, Z_NO_FLUSH);
 		if (result != Z_OK && result != Z_STREAM_END)
 			return false;
 		*used += in_size - stream->avail_in;
-		if (room == 0 && stream->avail_out == 0)
+		if (available == 0 && stream->avail_out == 0)
 			codec_throw_limit(limit);
-		if (room != 0)
-			dst->len += room - stream->avail_out;
+		if (available != 0)
+			dst->len += available - stream->avail_out;
 		lake_check_interrupts();
 	}
 	return true;
@@ -195,19 +195,19 @@ append_stream(CodecContext *context, Wrapper wrapper,
 	struct libdeflate_decompressor *state = get_state(context);
 	size_t		guess = src_size < 4096 ? 16384 : src_size * 4;
 
-	while (guess <= ONE_PIECE_MAX)
+	while (guess <= SINGLE_CALL_MAX)
 	{
 		size_t		left = limit - (dst->len - start);
-		size_t		room;
+		size_t		available;
 		size_t		out_size;
 		enum libdeflate_result result;
 
 		buffer_reserve(dst, guess < left ? guess : left + 1);
-		room = dst->capacity - dst->len;
-		room = room < ONE_PIECE_MAX ? room : ONE_PIECE_MAX;
-		room = room < left ? room : left;
+		available = dst->capacity - dst->len;
+		available = available < SINGLE_CALL_MAX ? available : SINGLE_CALL_MAX;
+		available = available < left ? available : left;
 		result = inflate_fns[wrapper] (state, src, src_size,
-									   dst->data + dst->len, room,
+									   dst->data + dst->len, available,
 									   used, &out_size);
 		if (result == LIBDEFLATE_SUCCESS)
 		{
@@ -216,11 +216,11 @@ append_stream(CodecContext *context, Wrapper wrapper,
 		}
 		if (result != LIBDEFLATE_INSUFFICIENT_SPACE)
 			return false;
-		if (room == left)
+		if (available == left)
 			codec_throw_limit(limit);
-		guess = room * 4;
+		guess = available * 4;
 	}
-	return append_pieces(context, wrapper, src, src_size, used, dst, start,
+	return append_chunks(context, wrapper, src, src_size, used, dst, start,
 						 limit);
 }
 
@@ -326,11 +326,11 @@ deflate_all(struct libdeflate_compressor *state, DeflateFn compress,
 			BoundFn bound, const uint8_t *src, size_t src_size,
 			LakeBuffer *dst)
 {
-	size_t		room = bound(state, src_size);
+	size_t		available = bound(state, src_size);
 	size_t		size;
 
-	buffer_reserve(dst, room);
-	size = compress(state, src, src_size, dst->data + dst->len, room);
+	buffer_reserve(dst, available);
+	size = compress(state, src, src_size, dst->data + dst->len, available);
 	dst->len += size;
 	return size > 0;
 }

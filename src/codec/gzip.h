@@ -12,6 +12,8 @@
 extern bool codec_gzip_decompress(CodecContext *context,
 								  const uint8_t *src, size_t src_size,
 								  uint8_t *dst, size_t dst_size);
+
+/* Decompress gzip or zlib streams, appending at most limit bytes to dst. */
 extern bool codec_gzip_append(CodecContext *context,
 							  const uint8_t *src, size_t src_size,
 							  LakeBuffer *dst, size_t limit);
@@ -20,6 +22,8 @@ extern bool codec_gzip_append(CodecContext *context,
 extern bool codec_deflate_decompress(CodecContext *context,
 									 const uint8_t *src, size_t src_size,
 									 uint8_t *dst, size_t dst_size);
+
+/* Decompress a raw deflate stream, appending at most limit bytes to dst. */
 extern bool codec_deflate_append(CodecContext *context,
 								 const uint8_t *src, size_t src_size,
 								 LakeBuffer *dst, size_t limit);

@@ -153,7 +153,7 @@ codec_lz4_frame_append(CodecContext *context,
 
 		/* At the limit, continue without output space to read the end mark. */
 		if (dst->len - start < limit)
-			out_size = codec_make_room(dst, start, limit);
+			out_size = codec_reserve_output(dst, start, limit);
 		hint = LZ4F_decompress(state, out_size == 0 ? &spare :
 							   dst->data + dst->len, &out_size,
 							   src + used, &in_size, NULL);
@@ -186,18 +186,18 @@ bool
 codec_lz4_raw_compress(CodecContext *context, int level,
 					   const uint8_t *src, size_t src_size, LakeBuffer *dst)
 {
-	int			room;
+	int			available;
 	int			size;
 
 	(void) context;
 	(void) level;
 	if (src_size > LZ4_MAX_INPUT_SIZE)
 		return false;
-	room = LZ4_compressBound((int) src_size);
-	buffer_reserve(dst, (size_t) room);
+	available = LZ4_compressBound((int) src_size);
+	buffer_reserve(dst, (size_t) available);
 	size = LZ4_compress_default((const char *) src,
 								(char *) dst->data + dst->len,
-								(int) src_size, room);
+								(int) src_size, available);
 	if (size <= 0)
 		return false;
 	dst->len += (size_t) size;
@@ -210,15 +210,15 @@ codec_lz4_frame_compress(CodecContext *context, int level,
 						 const uint8_t *src, size_t src_size, LakeBuffer *dst)
 {
 	LZ4F_preferences_t preferences = {0};
-	size_t		room;
+	size_t		available;
 	size_t		size;
 
 	(void) context;
 	(void) level;
 	preferences.frameInfo.contentSize = src_size;
-	room = LZ4F_compressFrameBound(src_size, &preferences);
-	buffer_reserve(dst, room);
-	size = LZ4F_compressFrame(dst->data + dst->len, room, src, src_size,
+	available = LZ4F_compressFrameBound(src_size, &preferences);
+	buffer_reserve(dst, available);
+	size = LZ4F_compressFrame(dst->data + dst->len, available, src, src_size,
 							  &preferences);
 	if (LZ4F_isError(size))
 		return false;

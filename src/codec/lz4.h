@@ -21,6 +21,8 @@ extern bool codec_lz4_hadoop_decompress(CodecContext *context,
 extern bool codec_lz4_frame_decompress(CodecContext *context,
 									   const uint8_t *src, size_t src_size,
 									   uint8_t *dst, size_t dst_size);
+
+/* Decompress one LZ4 frame, appending at most limit bytes to dst. */
 extern bool codec_lz4_frame_append(CodecContext *context,
 								   const uint8_t *src, size_t src_size,
 								   LakeBuffer *dst, size_t limit);

@@ -12,6 +12,8 @@
 extern bool codec_snappy_decompress(CodecContext *context,
 									const uint8_t *src, size_t src_size,
 									uint8_t *dst, size_t dst_size);
+
+/* Decompress one raw Snappy block, appending at most limit bytes to dst. */
 extern bool codec_snappy_append(CodecContext *context,
 								const uint8_t *src, size_t src_size,
 								LakeBuffer *dst, size_t limit);
@@ -20,6 +22,11 @@ extern bool codec_snappy_append(CodecContext *context,
 extern bool codec_snappy_avro_decompress(CodecContext *context,
 										 const uint8_t *src, size_t src_size,
 										 uint8_t *dst, size_t dst_size);
+
+/*
+ * Decompress one checksummed Snappy block, appending at most limit bytes to
+ * dst.
+ */
 extern bool codec_snappy_avro_append(CodecContext *context,
 									 const uint8_t *src, size_t src_size,
 									 LakeBuffer *dst, size_t limit);

@@ -82,7 +82,7 @@ codec_zstd_append(CodecContext *context,
 	/* "more" is 0 at the end of a frame, but another frame may follow. */
 	while (in.pos < in.size || more != 0)
 	{
-		size_t		room = 0;
+		size_t		available = 0;
 		size_t		consumed = in.pos;
 		ZSTD_outBuffer out;
 		uint8_t		spare;
@@ -92,14 +92,14 @@ codec_zstd_append(CodecContext *context,
 		 * byte to detect any further output.
 		 */
 		if (dst->len - start < limit)
-			room = codec_make_room(dst, start, limit);
-		out.dst = room == 0 ? &spare : dst->data + dst->len;
-		out.size = room == 0 ? 1 : room;
+			available = codec_reserve_output(dst, start, limit);
+		out.dst = available == 0 ? &spare : dst->data + dst->len;
+		out.size = available == 0 ? 1 : available;
 		out.pos = 0;
 		more = ZSTD_decompressStream(state, &out, &in);
 		if (ZSTD_isError(more))
 			return false;
-		if (room == 0 && out.pos > 0)
+		if (available == 0 && out.pos > 0)
 			codec_throw_limit(limit);
 		dst->len += out.pos;
 		if (out.pos == 0 && in.pos == consumed)
@@ -134,14 +134,14 @@ bool
 codec_zstd_compress(CodecContext *context, int level,
 					const uint8_t *src, size_t src_size, LakeBuffer *dst)
 {
-	size_t		room = ZSTD_compressBound(src_size);
+	size_t		available = ZSTD_compressBound(src_size);
 	size_t		size;
 
-	if (ZSTD_isError(room))
+	if (ZSTD_isError(available))
 		return false;
-	buffer_reserve(dst, room);
+	buffer_reserve(dst, available);
 	size = ZSTD_compressCCtx(get_compressor(context), dst->data + dst->len,
-							 room, src, src_size, level);
+							 available, src, src_size, level);
 	if (ZSTD_isError(size))
 		return false;
 	dst->len += size;

@@ -12,6 +12,8 @@
 extern bool codec_zstd_decompress(CodecContext *context,
 								  const uint8_t *src, size_t src_size,
 								  uint8_t *dst, size_t dst_size);
+
+/* Decompress Zstandard frames, appending at most limit bytes to dst. */
 extern bool codec_zstd_append(CodecContext *context,
 							  const uint8_t *src, size_t src_size,
 							  LakeBuffer *dst, size_t limit);

@@ -24,7 +24,9 @@ partition_form(const PartitionField *field)
 		value_form(field->result_type);
 }
 
-/* Returns the number of bytes that a value needs beyond PARTITION_KEY_FIXED. */
+/*
+ * Returns the number of bytes that a value needs beyond PARTITION_KEY_FIXED.
+ */
 static inline size_t
 partition_key_extra(ValueForm form, const LakeValue *value)
 {

@@ -17,12 +17,12 @@
 #include "types/value.h"
 
 /* The caller's sources of column statistics. */
-typedef struct Knowledge
+typedef struct StatisticsSource
 {
 	BoundsLookup lookup;
 	ValueLookup may_have;		/* NULL if single values cannot be tested */
 	void	   *arg;
-} Knowledge;
+} StatisticsSource;
 
 /* The bounds of a column and the facts derived from them. */
 typedef struct KnownBounds
@@ -37,7 +37,7 @@ typedef struct KnownBounds
 
 /* Discard unreliable bounds and compute the derived flags. */
 static void
-know_bounds(const LakeType *type, KnownBounds *known)
+validate_bounds(const LakeType *type, KnownBounds *known)
 {
 	LakeBounds *bounds = &known->bounds;
 	bool		is_float = value_form(type) == VALUE_FLOAT;
@@ -106,16 +106,16 @@ may_match_nan(PredicateOp op, const KnownBounds *known)
 }
 
 static bool
-may_have(const Knowledge *knowledge, const Predicate *leaf,
+may_have(const StatisticsSource *source, const Predicate *leaf,
 		 const LakeValue *value)
 {
-	return knowledge->may_have == NULL ||
-		knowledge->may_have(knowledge->arg, leaf, value);
+	return source->may_have == NULL ||
+		source->may_have(source->arg, leaf, value);
 }
 
 static bool
 may_match_comparison(const Predicate *leaf, const KnownBounds *known,
-					 const Knowledge *knowledge)
+					 const StatisticsSource *source)
 {
 	const LakeValue *value = &leaf->values[0];
 
@@ -127,7 +127,7 @@ may_match_comparison(const Predicate *leaf, const KnownBounds *known,
 			return known->has_other &&
 				!lower_is_above(leaf, known, value, false) &&
 				!upper_is_below(leaf, known, value, false) &&
-				may_have(knowledge, leaf, value);
+				may_have(source, leaf, value);
 		case PREDICATE_LT:
 			return known->has_other &&
 				!lower_is_above(leaf, known, value, true);
@@ -159,7 +159,7 @@ list_has_nan(const Predicate *leaf)
 
 static bool
 may_match_in(const Predicate *leaf, const KnownBounds *known,
-			 const Knowledge *knowledge)
+			 const StatisticsSource *source)
 {
 	bool		has_nan = list_has_nan(leaf);
 	int			count = leaf->value_count - has_nan;
@@ -175,7 +175,7 @@ may_match_in(const Predicate *leaf, const KnownBounds *known,
 	{
 		if (upper_is_below(leaf, known, &leaf->values[i], false))
 			return false;
-		if (may_have(knowledge, leaf, &leaf->values[i]))
+		if (may_have(source, leaf, &leaf->values[i]))
 			return true;
 	}
 	return false;
@@ -231,15 +231,15 @@ may_match_not_like(const Predicate *leaf, const KnownBounds *known)
 }
 
 static bool
-leaf_may_match(const Predicate *leaf, const Knowledge *knowledge)
+leaf_may_match(const Predicate *leaf, const StatisticsSource *source)
 {
 	KnownBounds known;
 
 	memset(&known, 0, sizeof known);
-	if (!knowledge->lookup(knowledge->arg, leaf->field_id, leaf->type,
+	if (!source->lookup(source->arg, leaf->field_id, leaf->type,
 						   &known.bounds))
 		return true;
-	know_bounds(leaf->type, &known);
+	validate_bounds(leaf->type, &known);
 	if (leaf->op == PREDICATE_IS_NULL)
 		return known.bounds.null_count != 0;
 	if (known.is_all_null)
@@ -249,7 +249,7 @@ leaf_may_match(const Predicate *leaf, const Knowledge *knowledge)
 		case PREDICATE_NOT_NULL:
 			return true;
 		case PREDICATE_IN:
-			return may_match_in(leaf, &known, knowledge);
+			return may_match_in(leaf, &known, source);
 		case PREDICATE_NOT_IN:
 			return may_match_not_in(leaf, &known);
 		case PREDICATE_LIKE:
@@ -257,12 +257,12 @@ leaf_may_match(const Predicate *leaf, const Knowledge *knowledge)
 		case PREDICATE_NOT_LIKE:
 			return may_match_not_like(leaf, &known);
 		default:
-			return may_match_comparison(leaf, &known, knowledge);
+			return may_match_comparison(leaf, &known, source);
 	}
 }
 
 static bool
-may_match(const Predicate *predicate, const Knowledge *knowledge)
+may_match(const Predicate *predicate, const StatisticsSource *source)
 {
 	switch (predicate->op)
 	{
@@ -273,21 +273,21 @@ may_match(const Predicate *predicate, const Knowledge *knowledge)
 		case PREDICATE_AND:
 			for (int i = 0; i < predicate->child_count; i++)
 			{
-				if (!may_match(predicate->children[i], knowledge))
+				if (!may_match(predicate->children[i], source))
 					return false;
 			}
 			return true;
 		case PREDICATE_OR:
 			for (int i = 0; i < predicate->child_count; i++)
 			{
-				if (may_match(predicate->children[i], knowledge))
+				if (may_match(predicate->children[i], source))
 					return true;
 			}
 			return false;
 		case PREDICATE_NOT:
 			return true;
 		default:
-			return leaf_may_match(predicate, knowledge);
+			return leaf_may_match(predicate, source);
 	}
 }
 
@@ -295,9 +295,9 @@ bool
 predicate_may_match_values(const Predicate *predicate, BoundsLookup lookup,
 						   ValueLookup may_have_value, void *arg)
 {
-	const Knowledge knowledge = {lookup, may_have_value, arg};
+	const StatisticsSource source = {lookup, may_have_value, arg};
 
-	return may_match(predicate, &knowledge);
+	return may_match(predicate, &source);
 }
 
 bool

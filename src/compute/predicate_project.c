@@ -104,7 +104,7 @@ project_bucket(const Projection *projection)
  * overflow.
  */
 static bool
-neighbour(const LakeType *type, const LakeValue *value, int step,
+adjacent_value(const LakeType *type, const LakeValue *value, int step,
 		  LakeValue *result)
 {
 	*result = *value;
@@ -131,7 +131,7 @@ ordered_value(const Projection *projection, LakeValue *value, bool *is_upper)
 		leaf->op == PREDICATE_GT ? 1 : 0;
 
 	*is_upper = leaf->op == PREDICATE_LT || leaf->op == PREDICATE_LE;
-	return neighbour(leaf->type, &leaf->values[0], step, value);
+	return adjacent_value(leaf->type, &leaf->values[0], step, value);
 }
 
 static bool

@@ -22,12 +22,12 @@ typedef struct MatchSlot
 	int			set;
 } MatchSlot;
 
-typedef struct WaitingRow
+typedef struct UnmatchedRow
 {
 	uint64_t	position;
 	uint32_t	file;
 	uint32_t	next;			/* next row's index + 1; 0 at the end */
-} WaitingRow;
+} UnmatchedRow;
 
 struct RowMatch
 {
@@ -39,7 +39,7 @@ struct RowMatch
 	uint32_t	row_capacity;
 	uint32_t	row_count;		/* high-water mark of the rows array */
 	uint32_t	free_row;		/* free list head, as index + 1; 0 if empty */
-	WaitingRow *rows;
+	UnmatchedRow *rows;
 	size_t		next_slot;		/* where row_match_take() resumes */
 };
 
@@ -53,7 +53,7 @@ row_match_create(LakeArena *arena, size_t max_bytes)
 	match->slot_count = FIRST_SLOTS;
 	match->slots = lake_alloc_array(arena, FIRST_SLOTS, sizeof(MatchSlot));
 	match->row_capacity = FIRST_ROWS;
-	match->rows = lake_alloc_array(arena, FIRST_ROWS, sizeof(WaitingRow));
+	match->rows = lake_alloc_array(arena, FIRST_ROWS, sizeof(UnmatchedRow));
 	return match;
 }
 
@@ -62,10 +62,10 @@ row_match_create(LakeArena *arena, size_t max_bytes)
  * because it exists until it has been copied.
  */
 static bool
-has_room(const RowMatch *match, size_t more)
+has_capacity(const RowMatch *match, size_t more)
 {
 	return match->slot_count * sizeof(MatchSlot) +
-		match->row_capacity * sizeof(WaitingRow) + more <= match->max_bytes;
+		match->row_capacity * sizeof(UnmatchedRow) + more <= match->max_bytes;
 }
 
 /* ---- slots ---- */
@@ -95,7 +95,7 @@ grow_slots(RowMatch *match)
 	MatchSlot  *old = match->slots;
 	size_t		old_count = match->slot_count;
 
-	if (!has_room(match, old_count * 2 * sizeof(MatchSlot)))
+	if (!has_capacity(match, old_count * 2 * sizeof(MatchSlot)))
 		return false;
 	match->slots = lake_alloc_array(match->arena, old_count * 2,
 									sizeof(MatchSlot));
@@ -139,7 +139,7 @@ static uint32_t
 new_row(RowMatch *match)
 {
 	uint32_t	row = match->free_row;
-	size_t		size = match->row_capacity * sizeof(WaitingRow);
+	size_t		size = match->row_capacity * sizeof(UnmatchedRow);
 
 	if (row != 0)
 	{
@@ -149,7 +149,7 @@ new_row(RowMatch *match)
 	if (match->row_count == match->row_capacity)
 	{
 		if (match->row_capacity > UINT32_MAX / 2 ||
-			!has_room(match, size * 2))
+			!has_capacity(match, size * 2))
 			return 0;
 		match->rows = lake_realloc(match->arena, match->rows, size, size * 2);
 		match->row_capacity *= 2;
@@ -162,7 +162,7 @@ static RowPlace
 take_row(RowMatch *match, MatchSlot *slot)
 {
 	uint32_t	number = slot->first;
-	WaitingRow *row = &match->rows[number - 1];
+	UnmatchedRow *row = &match->rows[number - 1];
 	RowPlace	place = {row->file, row->position};
 
 	slot->first = row->next;
@@ -194,7 +194,7 @@ row_match_add(RowMatch *match, int set, const RowDigest *digest,
 	number = new_row(match);
 	if (number == 0)
 		return MATCH_FULL;
-	match->rows[number - 1] = (WaitingRow)
+	match->rows[number - 1] = (UnmatchedRow)
 	{
 		place->position, place->file, slot->first
 	};

@@ -14,8 +14,8 @@
 #include "types/type.h"
 #include "types/value.h"
 
-#define SECONDS_AN_HOUR	3600
-#define SECONDS_A_DAY	86400
+#define SECONDS_PER_HOUR	3600
+#define SECONDS_PER_DAY	86400
 
 static const struct
 {
@@ -83,7 +83,7 @@ is_timestamp(LakeTypeKind kind)
 
 /* Is the transform defined for the source type? */
 static bool
-takes(TransformKind transform, const LakeType *source)
+accepts_type(TransformKind transform, const LakeType *source)
 {
 	LakeTypeKind kind = source->kind;
 
@@ -118,7 +118,7 @@ transform_result_type(LakeArena *arena, const LakeTransform *transform,
 {
 	LakeType   *type;
 
-	if (!takes(transform->kind, source))
+	if (!accepts_type(transform->kind, source))
 		return NULL;
 	switch (transform->kind)
 	{
@@ -196,7 +196,7 @@ truncate_value(const LakeType *source, int32_t width, const LakeValue *value,
 
 /* Return the number of units per second of a timestamp type. */
 static int64_t
-units_a_second(const LakeType *source)
+units_per_second(const LakeType *source)
 {
 	return source->kind == LAKE_TIMESTAMP_NS ||
 		source->kind == LAKE_TIMESTAMPTZ_NS ? 1000000000 : 1000000;
@@ -207,7 +207,7 @@ days_of(const LakeType *source, int64_t value)
 {
 	if (source->kind == LAKE_DATE)
 		return value;
-	return bits_floor_div(value, units_a_second(source) * SECONDS_A_DAY);
+	return bits_floor_div(value, units_per_second(source) * SECONDS_PER_DAY);
 }
 
 /* Convert days since 1970-01-01 to whole years or months since then. */
@@ -233,7 +233,7 @@ transform_apply(const LakeTransform *transform, const LakeType *source,
 	result->is_null = input.is_null || transform->kind == TRANSFORM_VOID;
 	if (result->is_null)
 		return;
-	if (!takes(transform->kind, source))
+	if (!accepts_type(transform->kind, source))
 		lake_throw(LAKE_ERROR_INTERNAL,
 				   "transform \"%s\" cannot be applied to type kind %d",
 				   transform->text, (int) source->kind);
@@ -258,8 +258,8 @@ transform_apply(const LakeTransform *transform, const LakeType *source,
 			result->i = days_of(source, input.i);
 			break;
 		case TRANSFORM_HOUR:
-			result->i = bits_floor_div(input.i, units_a_second(source) *
-									   SECONDS_AN_HOUR);
+			result->i = bits_floor_div(input.i, units_per_second(source) *
+									   SECONDS_PER_HOUR);
 			break;
 		case TRANSFORM_VOID:
 		case TRANSFORM_UNKNOWN:

@@ -80,8 +80,8 @@ extern void transform_apply(const LakeTransform *transform,
 extern bool partition_spec_is_unpartitioned(const LakePartitionSpec *spec);
 
 /*
- * Returns the first field whose type is not known, or NULL.  No manifest can be
- * written for the files of a spec that has such a field.
+ * Returns the first field whose type is not known, or NULL.  No manifest can
+ * be written for the files of a spec that has such a field.
  */
 extern const PartitionField *partition_spec_find_unwritable(const LakePartitionSpec *spec);
 

@@ -1,14 +1,14 @@
 /*
  * Columnar in-memory row storage.
  *
- * A store is a sequence of chunks of up to BATCH_MAX_ROWS rows. Each chunk
+ * A buffer is a sequence of chunks of up to BATCH_MAX_ROWS rows. Each chunk
  * has its own arena and one builder per column, which owns the arrays of a
  * LakeVector. The first chunk's arrays start small and double, because many
  * transactions insert only one row. Rows are added and removed only at the
  * end.
  *
- * Variable-length values are copied into blocks ("pieces") that never move,
- * so vectors can point into them. A piece is freed when the row that caused
+ * Variable-length values are copied into blocks ("blocks") that never move,
+ * so vectors can point into them. A block is freed when the row that caused
  * its allocation is removed.
  */
 #include <string.h>
@@ -21,31 +21,31 @@
 #include "types/vector.h"
 
 #define FIRST_CAPACITY	16
-#define FIRST_PIECE		256
-#define MAX_PIECE		((size_t) 64 << 10)
+#define FIRST_BLOCK_SIZE		256
+#define MAX_BLOCK_SIZE		((size_t) 64 << 10)
 
-typedef struct Piece
+typedef struct ByteBlock
 {
-	struct Piece *previous;
+	struct ByteBlock *previous;
 	uint32_t	first_row;		/* no earlier row of the chunk points into it */
 	uint8_t		bytes[];
-} Piece;
+} ByteBlock;
 
 /* Allocator for the variable-length values of a chunk. */
-typedef struct Pieces
+typedef struct ByteBlocks
 {
 	LakeArena  *arena;
 	const uint32_t *row_count;	/* points to the chunk's row count */
-	Piece	   *newest;
+	ByteBlock	   *newest;
 	uint8_t    *next;
 	size_t		left;
-	size_t		size;			/* size of the piece being filled */
-} Pieces;
+	size_t		size;			/* size of the block being filled */
+} ByteBlocks;
 
 struct VectorBuilder
 {
 	LakeArena  *arena;			/* the chunk's arena */
-	Pieces	   *pieces;
+	ByteBlocks	   *blocks;
 	LakeVector	vector;			/* the values appended so far */
 	uint32_t	capacity;		/* number of values the arrays can hold */
 	uint32_t	first_capacity;
@@ -60,7 +60,7 @@ struct VectorBuilder
 typedef struct Chunk
 {
 	LakeArena  *arena;
-	Pieces		pieces;
+	ByteBlocks		blocks;
 	uint32_t	row_count;
 	size_t		full_size;		/* bytes used when the next chunk was added */
 	VectorBuilder *columns;
@@ -97,7 +97,7 @@ builder_init(VectorBuilder *builder, Chunk *chunk, const LakeType *type,
 {
 	builder->first_capacity = first_capacity;
 	builder->arena = chunk->arena;
-	builder->pieces = &chunk->pieces;
+	builder->blocks = &chunk->blocks;
 	builder->vector.layout = layout_of(type);
 	builder->width = vector_layout_width(builder->vector.layout);
 	if (builder->width > 0)
@@ -232,59 +232,59 @@ vector_append_bool(VectorBuilder *builder, bool value)
 }
 
 static uint8_t *
-pieces_add(Pieces *pieces, size_t size)
+blocks_add(ByteBlocks *blocks, size_t size)
 {
-	Piece	   *piece = lake_alloc_raw(pieces->arena, sizeof *piece + size);
+	ByteBlock	   *block = lake_alloc_raw(blocks->arena, sizeof *block + size);
 
-	piece->previous = pieces->newest;
-	piece->first_row = *pieces->row_count;
-	pieces->newest = piece;
-	return piece->bytes;
+	block->previous = blocks->newest;
+	block->first_row = *blocks->row_count;
+	blocks->newest = block;
+	return block->bytes;
 }
 
-/* Frees the pieces that hold only bytes of rows that have been removed. */
+/* Frees the blocks that hold only bytes of rows that have been removed. */
 static void
-pieces_truncate(Pieces *pieces)
+blocks_truncate(ByteBlocks *blocks)
 {
-	while (pieces->newest != NULL &&
-		   pieces->newest->first_row >= *pieces->row_count)
+	while (blocks->newest != NULL &&
+		   blocks->newest->first_row >= *blocks->row_count)
 	{
-		Piece	   *piece = pieces->newest;
+		ByteBlock	   *block = blocks->newest;
 
-		pieces->newest = piece->previous;
-		pieces->left = pieces->size = 0;
-		lake_free(pieces->arena, piece);
+		blocks->newest = block->previous;
+		blocks->left = blocks->size = 0;
+		lake_free(blocks->arena, block);
 	}
 }
 
 static uint8_t *
-pieces_take(Pieces *pieces, size_t size)
+blocks_alloc(ByteBlocks *blocks, size_t size)
 {
 	uint8_t    *place;
 
-	if (size > pieces->left)
+	if (size > blocks->left)
 	{
-		size_t		next = pieces->size == 0 ? FIRST_PIECE :
-			pieces->size < MAX_PIECE ? pieces->size * 2 : MAX_PIECE;
+		size_t		next = blocks->size == 0 ? FIRST_BLOCK_SIZE :
+			blocks->size < MAX_BLOCK_SIZE ? blocks->size * 2 : MAX_BLOCK_SIZE;
 
-		/* A large value gets its own piece. */
+		/* A large value gets its own block. */
 		if (size >= next / 2)
-			return pieces_add(pieces, size);
-		pieces->next = pieces_add(pieces, next - sizeof(Piece));
-		pieces->left = next - sizeof(Piece);
-		pieces->size = next;
+			return blocks_add(blocks, size);
+		blocks->next = blocks_add(blocks, next - sizeof(ByteBlock));
+		blocks->left = next - sizeof(ByteBlock);
+		blocks->size = next;
 	}
-	place = pieces->next;
-	pieces->next += size;
-	pieces->left -= size;
+	place = blocks->next;
+	blocks->next += size;
+	blocks->left -= size;
 	return place;
 }
 
 uint8_t *
-vector_append_bytes_room(VectorBuilder *builder, size_t size)
+vector_append_bytes_uninit(VectorBuilder *builder, size_t size)
 {
 	uint8_t    *place = size == 0 ? NULL :
-		pieces_take(builder->pieces, size);
+		blocks_alloc(builder->blocks, size);
 	uint32_t	row = next_row(builder);
 	LakeBytes  *values = (LakeBytes *) (void *) builder->values;
 
@@ -299,7 +299,7 @@ vector_append_bytes_room(VectorBuilder *builder, size_t size)
 void
 vector_append_bytes(VectorBuilder *builder, LakeBytes value)
 {
-	uint8_t    *place = vector_append_bytes_room(builder, value.len);
+	uint8_t    *place = vector_append_bytes_uninit(builder, value.len);
 
 	if (value.len > 0)
 		memcpy(place, value.data, value.len);
@@ -441,28 +441,28 @@ builder_truncate(VectorBuilder *builder, uint32_t count)
 /* ---- chunks ---- */
 
 static Chunk *
-chunk_at(const RowBuffer *store, size_t i)
+chunk_at(const RowBuffer *buffer, size_t i)
 {
-	return ((Chunk **) (void *) store->chunks.data)[i];
+	return ((Chunk **) (void *) buffer->chunks.data)[i];
 }
 
 static size_t
-chunk_count(const RowBuffer *store)
+chunk_count(const RowBuffer *buffer)
 {
-	return store->chunks.len / sizeof(Chunk *);
+	return buffer->chunks.len / sizeof(Chunk *);
 }
 
 static Chunk *
-add_chunk(RowBuffer *store)
+add_chunk(RowBuffer *buffer)
 {
-	LakeArena  *arena = lake_arena_create(store->arena, "lake rows");
+	LakeArena  *arena = lake_arena_create(buffer->arena, "lake rows");
 	Chunk	   *chunk = lake_alloc(arena, sizeof *chunk);
-	Chunk	   *last = store->last;
-	size_t		count = (size_t) store->schema->field_count;
+	Chunk	   *last = buffer->last;
+	size_t		count = (size_t) buffer->schema->field_count;
 
 	chunk->arena = arena;
-	chunk->pieces.arena = arena;
-	chunk->pieces.row_count = &chunk->row_count;
+	chunk->blocks.arena = arena;
+	chunk->blocks.row_count = &chunk->row_count;
 	chunk->columns = lake_alloc_array(arena, count + 1,
 									  sizeof *chunk->columns);
 	chunk->vectors = lake_alloc_array(arena, count + 1,
@@ -470,17 +470,17 @@ add_chunk(RowBuffer *store)
 	for (size_t i = 0; i < count; i++)
 	{
 		builder_init(&chunk->columns[i], chunk,
-					 store->schema->fields[i].type,
+					 buffer->schema->fields[i].type,
 					 last == NULL ? FIRST_CAPACITY : BATCH_MAX_ROWS);
 		chunk->vectors[i] = &chunk->columns[i].vector;
 	}
 	if (last != NULL)
 	{
 		last->full_size = lake_arena_size(last->arena);
-		store->full_size += last->full_size;
+		buffer->full_size += last->full_size;
 	}
-	buffer_append(&store->chunks, &chunk, sizeof chunk);
-	store->last = chunk;
+	buffer_append(&buffer->chunks, &chunk, sizeof chunk);
+	buffer->last = chunk;
 	return chunk;
 }
 
@@ -488,105 +488,105 @@ RowBuffer *
 row_buffer_create(LakeArena *arena, const LakeSchema *schema)
 {
 	LakeArena  *own = lake_arena_create(arena, "lake row buffer");
-	RowBuffer  *store = lake_alloc(own, sizeof *store);
+	RowBuffer  *buffer = lake_alloc(own, sizeof *buffer);
 	size_t		count = (size_t) schema->field_count + 1;
 
-	store->arena = own;
-	store->schema = schema;
-	buffer_init(&store->chunks, own);
-	store->slices = lake_alloc_array(own, count, sizeof *store->slices);
-	store->slice_pointers = lake_alloc_array(own, count,
-											 sizeof *store->slice_pointers);
-	return store;
+	buffer->arena = own;
+	buffer->schema = schema;
+	buffer_init(&buffer->chunks, own);
+	buffer->slices = lake_alloc_array(own, count, sizeof *buffer->slices);
+	buffer->slice_pointers = lake_alloc_array(own, count,
+											 sizeof *buffer->slice_pointers);
+	return buffer;
 }
 
 const LakeSchema *
-row_buffer_schema(const RowBuffer *store)
+row_buffer_schema(const RowBuffer *buffer)
 {
-	return store->schema;
+	return buffer->schema;
 }
 
 uint64_t
-row_buffer_count(const RowBuffer *store)
+row_buffer_count(const RowBuffer *buffer)
 {
-	return store->count;
+	return buffer->count;
 }
 
 size_t
-row_buffer_size(const RowBuffer *store)
+row_buffer_size(const RowBuffer *buffer)
 {
-	return store->full_size +
-		(store->last == NULL ? 0 : lake_arena_size(store->last->arena));
+	return buffer->full_size +
+		(buffer->last == NULL ? 0 : lake_arena_size(buffer->last->arena));
 }
 
 VectorBuilder *
-row_buffer_column(RowBuffer *store, int column)
+row_buffer_column(RowBuffer *buffer, int column)
 {
-	Chunk	   *chunk = store->last;
+	Chunk	   *chunk = buffer->last;
 
 	if (chunk == NULL || chunk->row_count == BATCH_MAX_ROWS)
-		chunk = add_chunk(store);
+		chunk = add_chunk(buffer);
 	return &chunk->columns[column];
 }
 
 void
-row_buffer_end_row(RowBuffer *store)
+row_buffer_end_row(RowBuffer *buffer)
 {
-	Chunk	   *chunk = store->last;
+	Chunk	   *chunk = buffer->last;
 
-	for (int i = 0; i < store->schema->field_count; i++)
+	for (int i = 0; i < buffer->schema->field_count; i++)
 	{
 		if (chunk->columns[i].vector.count != chunk->row_count + 1)
 			lake_throw(LAKE_ERROR_INTERNAL,
 					   "buffered row has %u values for column \"%s\", expected 1",
 					   chunk->columns[i].vector.count - chunk->row_count,
-					   store->schema->fields[i].name);
+					   buffer->schema->fields[i].name);
 	}
 	chunk->row_count++;
-	store->count++;
+	buffer->count++;
 }
 
 void
-row_buffer_cancel_row(RowBuffer *store)
+row_buffer_cancel_row(RowBuffer *buffer)
 {
-	Chunk	   *chunk = store->last;
+	Chunk	   *chunk = buffer->last;
 
 	if (chunk == NULL)
 		return;
-	for (int i = 0; i < store->schema->field_count; i++)
+	for (int i = 0; i < buffer->schema->field_count; i++)
 		builder_truncate(&chunk->columns[i], chunk->row_count);
 }
 
 void
-row_buffer_truncate(RowBuffer *store, uint64_t count)
+row_buffer_truncate(RowBuffer *buffer, uint64_t count)
 {
 	Chunk	   *chunk;
 
-	if (count >= store->count)
+	if (count >= buffer->count)
 	{
-		row_buffer_cancel_row(store);
+		row_buffer_cancel_row(buffer);
 		return;
 	}
-	while ((chunk = store->last) != NULL)
+	while ((chunk = buffer->last) != NULL)
 	{
-		uint64_t	before = (chunk_count(store) - 1) *
+		uint64_t	before = (chunk_count(buffer) - 1) *
 			(uint64_t) BATCH_MAX_ROWS;
 
 		if (before < count)
 		{
 			chunk->row_count = (uint32_t) (count - before);
-			pieces_truncate(&chunk->pieces);
+			blocks_truncate(&chunk->blocks);
 			break;
 		}
 		lake_arena_destroy(chunk->arena);
-		store->chunks.len -= sizeof(Chunk *);
-		store->last = before == 0 ? NULL :
-			chunk_at(store, chunk_count(store) - 1);
-		if (store->last != NULL)
-			store->full_size -= store->last->full_size;
+		buffer->chunks.len -= sizeof(Chunk *);
+		buffer->last = before == 0 ? NULL :
+			chunk_at(buffer, chunk_count(buffer) - 1);
+		if (buffer->last != NULL)
+			buffer->full_size -= buffer->last->full_size;
 	}
-	store->count = count;
-	row_buffer_cancel_row(store);
+	buffer->count = count;
+	row_buffer_cancel_row(buffer);
 }
 
 /* Set *out to a view of vector that starts at row first. */
@@ -617,25 +617,25 @@ slice(const LakeVector *vector, uint32_t first, LakeArena *arena,
 }
 
 uint32_t
-row_buffer_batch(RowBuffer *store, uint64_t first,
+row_buffer_batch(RowBuffer *buffer, uint64_t first,
 				 const LakeVector *const **columns)
 {
 	Chunk	   *chunk;
 	uint32_t	skipped = (uint32_t) (first % BATCH_MAX_ROWS);
 
-	if (first >= store->count)
+	if (first >= buffer->count)
 		return 0;
-	chunk = chunk_at(store, (size_t) (first / BATCH_MAX_ROWS));
+	chunk = chunk_at(buffer, (size_t) (first / BATCH_MAX_ROWS));
 	*columns = chunk->vectors;
 	if (skipped > 0)
 	{
-		for (int i = 0; i < store->schema->field_count; i++)
+		for (int i = 0; i < buffer->schema->field_count; i++)
 		{
 			slice(chunk->vectors[i], skipped, chunk->arena,
-				  &store->slices[i]);
-			store->slice_pointers[i] = &store->slices[i];
+				  &buffer->slices[i]);
+			buffer->slice_pointers[i] = &buffer->slices[i];
 		}
-		*columns = store->slice_pointers;
+		*columns = buffer->slice_pointers;
 	}
 	return chunk->row_count - skipped;
 }

@@ -16,47 +16,47 @@ typedef struct RowBuffer RowBuffer;
 
 /*
  * Accumulates the values of a column or nested field. The vector_append
- * functions allocate in the store, and throw LIMIT if lists have too many
+ * functions allocate in the buffer, and throw LIMIT if lists have too many
  * elements.
  */
 typedef struct VectorBuilder VectorBuilder;
 
 /*
- * Create an empty store, in a child of arena, with one column per top-level
+ * Create an empty buffer, in a child of arena, with one column per top-level
  * field. schema is borrowed.
  */
 extern RowBuffer *row_buffer_create(LakeArena *arena, const LakeSchema *schema);
 
-/* Return the schema that the store was created with. */
-extern const LakeSchema *row_buffer_schema(const RowBuffer *store);
+/* Return the schema that the buffer was created with. */
+extern const LakeSchema *row_buffer_schema(const RowBuffer *buffer);
 
 /* Return the number of complete rows. */
-extern uint64_t row_buffer_count(const RowBuffer *store);
+extern uint64_t row_buffer_count(const RowBuffer *buffer);
 
 /* Return the memory allocated for rows, in bytes. */
-extern size_t row_buffer_size(const RowBuffer *store);
+extern size_t row_buffer_size(const RowBuffer *buffer);
 
 /*
  * Return the builder for a zero-based column of the next row. It is valid
  * until row_buffer_end_row(). Throws UNSUPPORTED if the schema contains a
  * variant.
  */
-extern VectorBuilder *row_buffer_column(RowBuffer *store, int column);
+extern VectorBuilder *row_buffer_column(RowBuffer *buffer, int column);
 
 /*
  * Complete the current row. Throws INTERNAL unless exactly one value was
  * appended to each column.
  */
-extern void row_buffer_end_row(RowBuffer *store);
+extern void row_buffer_end_row(RowBuffer *buffer);
 
 /* Discard the values of an incomplete row, if there is one. */
-extern void row_buffer_cancel_row(RowBuffer *store);
+extern void row_buffer_cancel_row(RowBuffer *buffer);
 
 /*
  * Keep only the first count complete rows. Pointers into the removed rows
  * become invalid.
  */
-extern void row_buffer_truncate(RowBuffer *store, uint64_t count);
+extern void row_buffer_truncate(RowBuffer *buffer, uint64_t count);
 
 /*
  * Append one value. Except for NULL, the function must match the layout of
@@ -75,7 +75,7 @@ extern void vector_append_bytes(VectorBuilder *builder, LakeBytes value);
  * Append a value of size bytes and return its storage, which the caller must
  * fill immediately. Returns NULL if size is 0.
  */
-extern uint8_t *vector_append_bytes_room(VectorBuilder *builder, size_t size);
+extern uint8_t *vector_append_bytes_uninit(VectorBuilder *builder, size_t size);
 
 /*
  * Append a non-NULL struct. The caller must then append one value to each
@@ -91,7 +91,7 @@ extern void vector_append_list(VectorBuilder *builder, uint32_t count);
 
 /*
  * Return the builder of a struct field (by position), of list elements (0),
- * or of map keys (0) or values (1). The store owns it.
+ * or of map keys (0) or values (1). The buffer owns it.
  */
 extern VectorBuilder *vector_child(VectorBuilder *builder, int child);
 
@@ -114,11 +114,11 @@ extern void vector_append_copy(VectorBuilder *builder,
  * the number of rows, or 0 at the end. A batch ends no later than the next
  * multiple of BATCH_MAX_ROWS.
  *
- * The store owns the vectors. If first is a multiple of BATCH_MAX_ROWS, they
+ * The buffer owns the vectors. If first is a multiple of BATCH_MAX_ROWS, they
  * stay valid until their rows are removed, even if rows are appended.
  * Otherwise they are valid until the next call.
  */
-extern uint32_t row_buffer_batch(RowBuffer *store, uint64_t first,
+extern uint32_t row_buffer_batch(RowBuffer *buffer, uint64_t first,
 								 const LakeVector *const **columns);
 
 #endif							/* LAKE_ROW_BUFFER_H */

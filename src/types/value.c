@@ -16,7 +16,7 @@
 #include "types/value.h"
 #include "types/vector.h"
 
-#define MICROS_A_DAY	INT64_C(86400000000)
+#define MICROS_PER_DAY	INT64_C(86400000000)
 
 #define FIRST_SURROGATE 0xd800
 #define LAST_SURROGATE	0xdfff
@@ -111,7 +111,7 @@ lake_value_compare(const LakeType *type, const LakeValue *a,
 static bool
 integer_from_bound(const LakeType *type, LakeBytes bytes, LakeValue *value)
 {
-	int64_t		day = MICROS_A_DAY;
+	int64_t		day = MICROS_PER_DAY;
 
 	if (bytes.len == 8)
 		value->i = (int64_t) bits_load_u64le(bytes.data);
@@ -451,7 +451,7 @@ static const char *
 timestamp_text(LakeArena *arena, const LakeType *type, int64_t value)
 {
 	int			digits = kinds[type->kind].second_digits;
-	int64_t		day = MICROS_A_DAY * (digits == 9 ? 1000 : 1);
+	int64_t		day = MICROS_PER_DAY * (digits == 9 ? 1000 : 1);
 	int64_t		days = bits_floor_div(value, day);
 	bool		is_bc;
 	bool		has_zone = type->kind == LAKE_TIMESTAMPTZ ||

@@ -241,19 +241,19 @@ bitmap_mark(const LakeBitmap *bitmap, uint64_t first, uint32_t count,
 
 /* ---- enumeration ---- */
 
-/* The caller's output array, with count of its "room" elements filled. */
+/* The caller's output array, with count of its "capacity" elements filled. */
 typedef struct Listing
 {
 	uint64_t   *positions;
 	size_t		count;
-	size_t		room;
+	size_t		capacity;
 } Listing;
 
 /* Append a position.  Returns false if the array is already full. */
 static bool
 put(Listing *listing, uint64_t position)
 {
-	if (listing->count == listing->room)
+	if (listing->count == listing->capacity)
 		return false;
 	listing->positions[listing->count++] = position;
 	return true;
@@ -293,39 +293,39 @@ list_container(Listing *listing, const BitmapContainer *container,
 			   uint32_t from)
 {
 	uint64_t	base = container->key << CONTAINER_BITS;
-	bool		goes_on = true;
+	bool		has_space = true;
 
 	switch (container->kind)
 	{
 		case CONTAINER_ARRAY:
 			for (uint32_t i = container_lower_value(container, from);
-				 i < container->count && goes_on; i++)
-				goes_on = put(listing, base + container->values[i]);
+				 i < container->count && has_space; i++)
+				has_space = put(listing, base + container->values[i]);
 			break;
 		case CONTAINER_RUN:
 			for (uint32_t i = container_lower_run(container, from);
-				 i < container->count && goes_on; i++)
-				goes_on = list_run(listing, base, &container->runs[i], from);
+				 i < container->count && has_space; i++)
+				has_space = list_run(listing, base, &container->runs[i], from);
 			break;
 		case CONTAINER_BITSET:
-			for (uint32_t i = from / 64; i < CONTAINER_WORDS && goes_on; i++)
+			for (uint32_t i = from / 64; i < CONTAINER_WORDS && has_space; i++)
 			{
 				uint64_t	word = container->words[i];
 
 				if (i == from / 64)
 					word &= UINT64_MAX << from % 64;
-				goes_on = list_word(listing, base + 64 * (uint64_t) i, word);
+				has_space = list_word(listing, base + 64 * (uint64_t) i, word);
 			}
 			break;
 	}
-	return goes_on;
+	return has_space;
 }
 
 size_t
 bitmap_list(const LakeBitmap *bitmap, uint64_t first, uint64_t *positions,
-			size_t room)
+			size_t capacity)
 {
-	Listing		listing = {.positions = positions, .room = room};
+	Listing		listing = {.positions = positions, .capacity = capacity};
 	uint64_t	key = first >> CONTAINER_BITS;
 
 	for (size_t i = bitmap_lower_container(bitmap, key); i < bitmap->count;

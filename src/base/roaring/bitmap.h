@@ -36,11 +36,11 @@ extern uint64_t bitmap_count_range(const LakeBitmap *bitmap, uint64_t first,
 								   uint64_t end);
 
 /*
- * Store the positions >= first, in ascending order, in an array of "room"
+ * Store the positions >= first, in ascending order, in an array of "capacity"
  * elements.  Returns the number stored.  To continue, call again with first
  * set to the last position plus one.
  */
 extern size_t bitmap_list(const LakeBitmap *bitmap, uint64_t first,
-						  uint64_t *positions, size_t room);
+						  uint64_t *positions, size_t capacity);
 
 #endif							/* LAKE_BITMAP_H */

@@ -113,7 +113,7 @@ add_to_words(const BitmapContainer *container, uint64_t *words)
 
 /* Convert a container to a bitset in place, unless it already is one. */
 static void
-make_bitset(LakeArena *arena, BitmapContainer *container)
+convert_to_bitset(LakeArena *arena, BitmapContainer *container)
 {
 	uint64_t   *words;
 
@@ -216,7 +216,7 @@ bitmap_add(LakeBitmap *bitmap, uint64_t position)
 	if ((container->kind == CONTAINER_ARRAY &&
 		 container->count == ARRAY_MAX) ||
 		(container->kind == CONTAINER_RUN && container->count >= RUN_MAX))
-		make_bitset(bitmap->arena, container);
+		convert_to_bitset(bitmap->arena, container);
 	switch (container->kind)
 	{
 		case CONTAINER_ARRAY:
@@ -258,7 +258,7 @@ copy_container(LakeArena *arena, const BitmapContainer *container)
  * Returns false if index is past the last element.
  */
 static bool
-piece_at(const BitmapContainer *container, uint32_t index, uint32_t *start,
+range_at(const BitmapContainer *container, uint32_t index, uint32_t *start,
 		 uint32_t *end)
 {
 	if (index >= container->count)
@@ -298,8 +298,8 @@ union_runs(LakeArena *arena, BitmapContainer *into,
 	{
 		uint32_t	starts[2];
 		uint32_t	ends[2];
-		bool		has_a = piece_at(into, a, &starts[0], &ends[0]);
-		bool		has_b = piece_at(other, b, &starts[1], &ends[1]);
+		bool		has_a = range_at(into, a, &starts[0], &ends[0]);
+		bool		has_b = range_at(other, b, &starts[1], &ends[1]);
 		int			next = !has_a || (has_b && starts[1] < starts[0]);
 
 		if (!has_a && !has_b)
@@ -354,7 +354,7 @@ union_container(LakeArena *arena, BitmapContainer *into,
 	}
 	if (has_run && !has_bitset && union_runs(arena, into, other))
 		return;
-	make_bitset(arena, into);
+	convert_to_bitset(arena, into);
 	add_to_words(other, into->words);
 	into->cardinality = 0;
 	for (uint32_t i = 0; i < CONTAINER_WORDS; i++)

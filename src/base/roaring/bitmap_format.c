@@ -25,11 +25,11 @@
  * Iterator over a container's runs.  "at" is the next array index, run index
  * or bit number, depending on the kind of container.
  */
-typedef struct RunWalk
+typedef struct RunIterator
 {
 	const BitmapContainer *container;
 	uint32_t	at;
-} RunWalk;
+} RunIterator;
 
 /*
  * Return the index of the first bit at or after "at" whose value equals "set",
@@ -52,43 +52,43 @@ find_bit(const uint64_t *words, uint32_t at, bool set)
 
 /* Get the next maximal run as [*start, *end).  Returns false at the end. */
 static bool
-next_run(RunWalk *walk, uint32_t *start, uint32_t *end)
+next_run(RunIterator *iter, uint32_t *start, uint32_t *end)
 {
-	const BitmapContainer *container = walk->container;
+	const BitmapContainer *container = iter->container;
 
 	if (container->kind == CONTAINER_BITSET)
 	{
-		*start = find_bit(container->words, walk->at, true);
+		*start = find_bit(container->words, iter->at, true);
 		*end = find_bit(container->words, *start, false);
-		walk->at = *end;
+		iter->at = *end;
 		return *start < CONTAINER_SIZE;
 	}
-	if (walk->at == container->count)
+	if (iter->at == container->count)
 		return false;
 	if (container->kind == CONTAINER_ARRAY)
 	{
-		*start = container->values[walk->at];
-		for (*end = *start; walk->at < container->count &&
-			 container->values[walk->at] == *end; walk->at++)
+		*start = container->values[iter->at];
+		for (*end = *start; iter->at < container->count &&
+			 container->values[iter->at] == *end; iter->at++)
 			++* end;
 		return true;
 	}
-	*start = container->runs[walk->at].start;
-	for (*end = *start; walk->at < container->count &&
-		 container->runs[walk->at].start == *end; walk->at++)
-		*end = run_end(&container->runs[walk->at]);
+	*start = container->runs[iter->at].start;
+	for (*end = *start; iter->at < container->count &&
+		 container->runs[iter->at].start == *end; iter->at++)
+		*end = run_end(&container->runs[iter->at]);
 	return true;
 }
 
 static uint32_t
 count_runs(const BitmapContainer *container)
 {
-	RunWalk		walk = {container, 0};
+	RunIterator		iter = {container, 0};
 	uint32_t	count = 0;
 	uint32_t	start;
 	uint32_t	end;
 
-	while (next_run(&walk, &start, &end))
+	while (next_run(&iter, &start, &end))
 		count++;
 	return count;
 }
@@ -120,12 +120,12 @@ append_u32(LakeBuffer *out, uint32_t value)
 static void
 append_runs(LakeBuffer *out, const BitmapContainer *container, uint32_t runs)
 {
-	RunWalk		walk = {container, 0};
+	RunIterator		iter = {container, 0};
 	uint32_t	start;
 	uint32_t	end;
 
 	append_u16(out, runs);
-	while (next_run(&walk, &start, &end))
+	while (next_run(&iter, &start, &end))
 	{
 		append_u16(out, start);
 		append_u16(out, end - start - 1);
@@ -135,11 +135,11 @@ append_runs(LakeBuffer *out, const BitmapContainer *container, uint32_t runs)
 static void
 append_array(LakeBuffer *out, const BitmapContainer *container)
 {
-	RunWalk		walk = {container, 0};
+	RunIterator		iter = {container, 0};
 	uint32_t	start;
 	uint32_t	end;
 
-	while (next_run(&walk, &start, &end))
+	while (next_run(&iter, &start, &end))
 	{
 		for (; start < end; start++)
 			append_u16(out, start);
@@ -149,7 +149,7 @@ append_array(LakeBuffer *out, const BitmapContainer *container)
 static void
 append_bitset(LakeBuffer *out, const BitmapContainer *container)
 {
-	RunWalk		walk = {container, 0};
+	RunIterator		iter = {container, 0};
 	uint64_t	words[CONTAINER_WORDS];
 	uint32_t	start;
 	uint32_t	end;
@@ -160,7 +160,7 @@ append_bitset(LakeBuffer *out, const BitmapContainer *container)
 		return;
 	}
 	memset(words, 0, sizeof words);
-	while (next_run(&walk, &start, &end))
+	while (next_run(&iter, &start, &end))
 	{
 		for (; start < end; start++)
 			words[start / 64] |= (uint64_t) 1 << start % 64;
@@ -232,7 +232,7 @@ append_bitmap32(LakeBuffer *out, const BitmapContainer *containers,
 
 /* Count the containers, starting at first, that form one 32-bit bitmap. */
 static uint32_t
-count_same(const LakeBitmap *bitmap, size_t first)
+count_bitmap32_containers(const LakeBitmap *bitmap, size_t first)
 {
 	uint64_t	key = bitmap->containers[first].key >> CONTAINER_BITS;
 	size_t		end = first;
@@ -248,13 +248,13 @@ bitmap_format64(const LakeBitmap *bitmap, LakeBuffer *out)
 {
 	uint64_t	count = 0;
 
-	for (size_t i = 0; i < bitmap->count; i += count_same(bitmap, i))
+	for (size_t i = 0; i < bitmap->count; i += count_bitmap32_containers(bitmap, i))
 		count++;
 	buffer_append(out, &count, sizeof count);
 	for (size_t i = 0; i < bitmap->count;)
 	{
 		uint64_t	key = bitmap->containers[i].key >> CONTAINER_BITS;
-		uint32_t	same = count_same(bitmap, i);
+		uint32_t	same = count_bitmap32_containers(bitmap, i);
 
 		lake_check_interrupts();
 		if (key > INT32_MAX)

@@ -46,7 +46,7 @@ static const struct
 };
 
 static void
-refuse_other_formats(InputFile *file, const char *what)
+reject_other_formats(InputFile *file, const char *what)
 {
 	char		head[4];
 
@@ -112,7 +112,7 @@ index_fields(FileSchema *schema, LakeArena *arena)
  * is still read.
  */
 static ParquetFile *
-recall_parquet(LakeArena *arena, ObjectStore *store, InputFile *file,
+open_cached_parquet(LakeArena *arena, ObjectStore *store, InputFile *file,
 			   const char *path, const char *what)
 {
 	static const char kind[] = "Parquet footer";
@@ -126,7 +126,7 @@ recall_parquet(LakeArena *arena, ObjectStore *store, InputFile *file,
 	parsed = cache_find(store->cache, arena, kind, status.path, status.version);
 	if (parsed == NULL)
 	{
-		refuse_other_formats(file, what);
+		reject_other_formats(file, what);
 		entry = lake_arena_create(arena, kind);
 		parsed = parquet_file_open(entry, file);
 		cache_add(store->cache, arena, kind, status.path, status.version, entry,
@@ -144,11 +144,11 @@ file_schema_open(LakeArena *arena, ObjectStore *store, const char *path,
 	schema->what = what;
 	schema->file = lake_file_open_sized(store, arena, path, size, what);
 	if (keep && store->cache != NULL)
-		schema->parquet = recall_parquet(arena, store, schema->file, path,
+		schema->parquet = open_cached_parquet(arena, store, schema->file, path,
 										 what);
 	else
 	{
-		refuse_other_formats(schema->file, what);
+		reject_other_formats(schema->file, what);
 		schema->parquet = parquet_file_open(arena, schema->file);
 	}
 	schema->field_count = parquet_file_fields(schema->parquet,
@@ -227,7 +227,7 @@ find_child(const FileSchema *schema, bool by_name, const NameMapping *level,
  * such as a list and a string, assume that it is wrong and use names.
  */
 static bool
-names_decide(const FileSchema *schema, const NameMapping *level,
+should_match_by_name(const FileSchema *schema, const NameMapping *level,
 			 const ParquetField *source, const LakeType *type)
 {
 	if (schema->ids != FILE_IDS_MAPPED)
@@ -245,7 +245,7 @@ names_decide(const FileSchema *schema, const NameMapping *level,
 }
 
 static const NameMapping *
-level_below(const NameMapping *level, const char *name)
+child_mapping(const NameMapping *level, const char *name)
 {
 	const MappedName *found = level == NULL ? NULL :
 		name_mapping_find(level, name);
@@ -340,7 +340,7 @@ map_struct(ColumnMap *map, LakeArena *arena, const FileSchema *schema,
 		   const NameMapping *level)
 {
 	const LakeType *type = map->field->type;
-	bool		by_name = names_decide(schema, level, map->source, type);
+	bool		by_name = should_match_by_name(schema, level, map->source, type);
 
 	allocate_children(map, arena, type->field_count);
 	for (int i = 0; i < type->field_count; i++)
@@ -355,7 +355,7 @@ map_struct(ColumnMap *map, LakeArena *arena, const FileSchema *schema,
 			continue;
 		}
 		map_field(&map->children[i], arena, schema,
-				  level_below(level, map->source->children[position]->name),
+				  child_mapping(level, map->source->children[position]->name),
 				  map->source->children[position], field);
 		map->children[i].position = position;
 	}
@@ -379,7 +379,7 @@ map_repeated(ColumnMap *map, LakeArena *arena, const FileSchema *schema,
 			continue;
 		}
 		map_field(&map->children[i], arena, schema,
-				  level_below(level, field->name), map->source->children[i],
+				  child_mapping(level, field->name), map->source->children[i],
 				  field);
 		map->children[i].position = i;
 	}
@@ -469,7 +469,7 @@ column_map_resolve(ColumnMap *map, LakeArena *arena, const FileSchema *schema,
 	if (position < 0)
 		return false;
 	source = schema->fields[position];
-	map_field(map, arena, schema, level_below(schema->mapping, source->name),
+	map_field(map, arena, schema, child_mapping(schema->mapping, source->name),
 			  source, field);
 	map->position = position;
 	return true;

@@ -22,9 +22,9 @@
 /* ---- conversion functions ---- */
 
 /*
- * Defines a ConvertFunction from ONE(conversion, in, &out), which converts
- * one value and returns a Misfit.  If any value fails, a second pass finds
- * the first failure that is not in a NULL slot.
+ * Defines a ConvertFunction from ONE(conversion, in, &out), which converts one
+ * value and returns a ConversionFailure.  If any value fails, a second pass
+ * finds the first failure that is not in a NULL slot.
  */
 #define CONVERT_FUNCTION(name, InType, OutType, ONE) \
 static uint32_t \
@@ -33,18 +33,18 @@ name(Conversion *conversion, const void *in, const uint8_t *nulls, \
 { \
 	const InType *src = in; \
 	OutType    *dst = out; \
-	unsigned	misfits = 0; \
+	unsigned	failures = 0; \
 \
 	for (uint32_t i = 0; i < count; i++) \
-		misfits |= ONE(conversion, src[i], &dst[i]); \
-	if (misfits == 0) \
+		failures |= ONE(conversion, src[i], &dst[i]); \
+	if (failures == 0) \
 		return count; \
 	for (uint32_t i = 0; i < count; i++) \
 	{ \
 		if (nulls != NULL && nulls[i]) \
 			continue; \
-		conversion->misfit = ONE(conversion, src[i], &dst[i]); \
-		if (conversion->misfit != FITS) \
+		conversion->failure = ONE(conversion, src[i], &dst[i]); \
+		if (conversion->failure != CONVERSION_OK) \
 			return i; \
 	} \
 	return count; \
@@ -57,94 +57,94 @@ name(Conversion *conversion, const void *in, const uint8_t *nulls, \
 	 uint32_t count, void *out) \
 { \
 	const InType *src = in; \
-	unsigned	misfits = 0; \
+	unsigned	failures = 0; \
 \
 	(void) out; \
 	for (uint32_t i = 0; i < count; i++) \
-		misfits |= ONE(conversion, src[i]); \
-	if (misfits == 0) \
+		failures |= ONE(conversion, src[i]); \
+	if (failures == 0) \
 		return count; \
 	for (uint32_t i = 0; i < count; i++) \
 	{ \
 		if (nulls != NULL && nulls[i]) \
 			continue; \
-		conversion->misfit = ONE(conversion, src[i]); \
-		if (conversion->misfit != FITS) \
+		conversion->failure = ONE(conversion, src[i]); \
+		if (conversion->failure != CONVERSION_OK) \
 			return i; \
 	} \
 	return count; \
 }
 
-static inline Misfit
+static inline ConversionFailure
 widen_int(const Conversion *conversion, int32_t in, int64_t *out)
 {
 	(void) conversion;
 	*out = in;
-	return FITS;
+	return CONVERSION_OK;
 }
 
-static inline Misfit
+static inline ConversionFailure
 widen_unsigned(const Conversion *conversion, uint32_t in, int64_t *out)
 {
 	(void) conversion;
 	*out = in;
-	return FITS;
+	return CONVERSION_OK;
 }
 
-static inline Misfit
+static inline ConversionFailure
 widen_float(const Conversion *conversion, float in, double *out)
 {
 	(void) conversion;
 	*out = (double) in;
-	return FITS;
+	return CONVERSION_OK;
 }
 
-static inline Misfit
+static inline ConversionFailure
 widen_int_decimal(const Conversion *conversion, int32_t in,
 				  LakeInt128 *out)
 {
 	(void) conversion;
 	*out = in;
-	return FITS;
+	return CONVERSION_OK;
 }
 
-static inline Misfit
+static inline ConversionFailure
 widen_long_decimal(const Conversion *conversion, int64_t in,
 				   LakeInt128 *out)
 {
 	(void) conversion;
 	*out = in;
-	return FITS;
+	return CONVERSION_OK;
 }
 
-static inline Misfit
+static inline ConversionFailure
 narrow_decimal(const Conversion *conversion, LakeInt128 in, int64_t *out)
 {
 	(void) conversion;
 	*out = (int64_t) in;
-	return *out == in ? FITS : MISFIT_RANGE;
+	return *out == in ? CONVERSION_OK : CONVERSION_OUT_OF_RANGE;
 }
 
-static inline Misfit
+static inline ConversionFailure
 scale_int(const Conversion *conversion, int32_t in, int64_t *out)
 {
 	return __builtin_mul_overflow(in, conversion->factor, out) ?
-		MISFIT_RANGE : FITS;
+		CONVERSION_OUT_OF_RANGE : CONVERSION_OK;
 }
 
-static inline Misfit
+static inline ConversionFailure
 scale_long(const Conversion *conversion, int64_t in, int64_t *out)
 {
 	return __builtin_mul_overflow(in, conversion->factor, out) ?
-		MISFIT_RANGE : FITS;
+		CONVERSION_OUT_OF_RANGE : CONVERSION_OK;
 }
 
 /* Converts nanoseconds to microseconds, rounding down if that is allowed. */
-static inline Misfit
+static inline ConversionFailure
 floor_long(const Conversion *conversion, int64_t in, int64_t *out)
 {
 	*out = bits_floor_div(in, 1000);
-	return conversion->truncate || in % 1000 == 0 ? FITS : MISFIT_NANOSECONDS;
+	return conversion->truncate || in % 1000 == 0 ? CONVERSION_OK : CONVERSION_LOSES_NANOSECONDS;
 }
 
 /*
@@ -153,34 +153,34 @@ floor_long(const Conversion *conversion, int64_t in, int64_t *out)
  * writers store nanoseconds that are negative or exceed a day, so we accept
  * those.
  */
-static inline Misfit
+static inline ConversionFailure
 read_int96(LakeBytes in, int64_t *days, int64_t *nanos)
 {
 	*days = *nanos = 0;
 	if (in.len != INT96_SIZE)
-		return MISFIT_LENGTH;
+		return CONVERSION_WRONG_LENGTH;
 	*nanos = (int64_t) bits_load_u64le(in.data);
 	*days = (int64_t) (int32_t) bits_load_u32le(in.data + 8) - JULIAN_EPOCH;
-	return FITS;
+	return CONVERSION_OK;
 }
 
-static inline Misfit
+static inline ConversionFailure
 int96_micros(const Conversion *conversion, LakeBytes in, int64_t *out)
 {
 	int64_t		days;
 	int64_t		nanos;
 
 	*out = 0;
-	if (read_int96(in, &days, &nanos) != FITS)
-		return MISFIT_LENGTH;
+	if (read_int96(in, &days, &nanos) != CONVERSION_OK)
+		return CONVERSION_WRONG_LENGTH;
 	if (__builtin_mul_overflow(days, MICROS_PER_DAY, out) ||
 		__builtin_add_overflow(*out, bits_floor_div(nanos, 1000), out))
-		return MISFIT_RANGE;
-	return conversion->truncate || nanos % 1000 == 0 ? FITS :
-		MISFIT_NANOSECONDS;
+		return CONVERSION_OUT_OF_RANGE;
+	return conversion->truncate || nanos % 1000 == 0 ? CONVERSION_OK :
+		CONVERSION_LOSES_NANOSECONDS;
 }
 
-static inline Misfit
+static inline ConversionFailure
 int96_nanos(const Conversion *conversion, LakeBytes in, int64_t *out)
 {
 	int64_t		days;
@@ -188,30 +188,30 @@ int96_nanos(const Conversion *conversion, LakeBytes in, int64_t *out)
 
 	(void) conversion;
 	*out = 0;
-	if (read_int96(in, &days, &nanos) != FITS)
-		return MISFIT_LENGTH;
+	if (read_int96(in, &days, &nanos) != CONVERSION_OK)
+		return CONVERSION_WRONG_LENGTH;
 	return __builtin_mul_overflow(days, NANOS_PER_DAY, out) ||
-		__builtin_add_overflow(*out, nanos, out) ? MISFIT_RANGE : FITS;
+		__builtin_add_overflow(*out, nanos, out) ? CONVERSION_OUT_OF_RANGE : CONVERSION_OK;
 }
 
-static inline Misfit
+static inline ConversionFailure
 check_unsigned(const Conversion *conversion, int32_t in)
 {
 	(void) conversion;
-	return in < 0 ? MISFIT_RANGE : FITS;
+	return in < 0 ? CONVERSION_OUT_OF_RANGE : CONVERSION_OK;
 }
 
-static inline Misfit
+static inline ConversionFailure
 check_unsigned_long(const Conversion *conversion, int64_t in)
 {
 	(void) conversion;
-	return in < 0 ? MISFIT_RANGE : FITS;
+	return in < 0 ? CONVERSION_OUT_OF_RANGE : CONVERSION_OK;
 }
 
-static inline Misfit
+static inline ConversionFailure
 check_length(const Conversion *conversion, LakeBytes in)
 {
-	return in.len == (size_t) conversion->factor ? FITS : MISFIT_LENGTH;
+	return in.len == (size_t) conversion->factor ? CONVERSION_OK : CONVERSION_WRONG_LENGTH;
 }
 
 CONVERT_FUNCTION(convert_int_long, int32_t, int64_t, widen_int)
@@ -506,12 +506,12 @@ conversion_throw(const Conversion *conversion, LakeArena *arena,
 	bool		is_time = kind == LAKE_TIME || kind == LAKE_TIMESTAMP ||
 		kind == LAKE_TIMESTAMP_NS;
 
-	if (conversion->misfit == MISFIT_NANOSECONDS)
+	if (conversion->failure == CONVERSION_LOSES_NANOSECONDS)
 		lake_throw_hint(LAKE_ERROR_DATETIME,
 						"Set lakefdw.truncate_nanoseconds to round them down to microseconds.",
 						"column \"%s\" has a value with nanoseconds, which type %s cannot represent",
 						path, wanted);
-	if (conversion->misfit == MISFIT_LENGTH)
+	if (conversion->failure == CONVERSION_WRONG_LENGTH)
 		lake_throw(LAKE_ERROR_CORRUPT,
 				   "column \"%s\" has a value of the wrong length for type %s",
 				   path, wanted);

@@ -8,19 +8,19 @@
 #include "types/type.h"
 
 /* Reasons why a value cannot be converted; usable as a bit mask. */
-typedef enum Misfit
+typedef enum ConversionFailure
 {
-	FITS = 0,
-	MISFIT_RANGE = 1,			/* out of range for the requested type */
-	MISFIT_NANOSECONDS = 2,		/* would lose sub-microsecond digits */
-	MISFIT_LENGTH = 4			/* bytes of the wrong length */
-} Misfit;
+	CONVERSION_OK = 0,
+	CONVERSION_OUT_OF_RANGE = 1,			/* out of range for the requested type */
+	CONVERSION_LOSES_NANOSECONDS = 2,		/* would lose sub-microsecond digits */
+	CONVERSION_WRONG_LENGTH = 4			/* bytes of the wrong length */
+} ConversionFailure;
 
 typedef struct Conversion Conversion;
 
 /*
  * Convert count values from in to out; the output for NULL rows is undefined.
- * Returns count on success. Otherwise sets conversion->misfit and returns the
+ * Returns count on success. Otherwise sets conversion->failure and returns the
  * index of the first value that cannot be converted.
  */
 typedef uint32_t (*ConvertFunction) (Conversion *conversion, const void *in,
@@ -33,7 +33,7 @@ struct Conversion
 	bool		checks_only;	/* convert writes nothing */
 	bool		truncate;		/* set by caller: round nanoseconds down */
 	int64_t		factor;			/* unit ratio, or the required length */
-	Misfit		misfit;
+	ConversionFailure		failure;
 };
 
 /*
@@ -43,7 +43,7 @@ struct Conversion
 extern void conversion_find(Conversion *conversion, LakeArena *arena,
 							const ParquetField *source, const LakeType *type);
 
-/* Throw the error that corresponds to conversion->misfit. */
+/* Throw the error that corresponds to conversion->failure. */
 extern _Noreturn void conversion_throw(const Conversion *conversion,
 									   LakeArena *arena,
 									   const ParquetField *source,

@@ -340,9 +340,9 @@ struct KeyProbe
 	const uint8_t *applies;		/* flags, indexed by file number */
 	/* cached results for a dictionary-encoded, single-column key */
 	uint64_t	dictionary;		/* id of the cached dictionary */
-	uint8_t    *verdicts;		/* deleted flag per entry, or NULL */
-	size_t		verdicts_size;
-	uint8_t		null_verdict;
+	uint8_t    *entry_deleted;		/* deleted flag per entry, or NULL */
+	size_t		entry_deleted_size;
+	uint8_t		null_deleted;
 };
 
 KeyProbe *
@@ -386,39 +386,39 @@ probe_rows(KeyProbe *probe, const LakeVector *parts, uint32_t count,
 
 /* Looks up NULL and every dictionary entry, and caches the results. */
 static void
-judge_dictionary(KeyProbe *probe, const LakeDictionary *dictionary)
+probe_dictionary(KeyProbe *probe, const LakeDictionary *dictionary)
 {
 	static const uint8_t is_null = 1;
 	size_t		width = vector_layout_width(dictionary->layout);
 	LakeVector	part = {.layout = dictionary->layout, .count = 1,
 	.nulls = &is_null, .values = dictionary->values};
 
-	if (probe->verdicts_size < dictionary->count)
+	if (probe->entry_deleted_size < dictionary->count)
 	{
-		if (probe->verdicts != NULL)
-			lake_free(probe->arena, probe->verdicts);
-		probe->verdicts = NULL;
-		probe->verdicts = lake_alloc(probe->arena, dictionary->count);
-		probe->verdicts_size = dictionary->count;
+		if (probe->entry_deleted != NULL)
+			lake_free(probe->arena, probe->entry_deleted);
+		probe->entry_deleted = NULL;
+		probe->entry_deleted = lake_alloc(probe->arena, dictionary->count);
+		probe->entry_deleted_size = dictionary->count;
 	}
-	else if (probe->verdicts != NULL)
-		memset(probe->verdicts, 0, dictionary->count);
-	probe->null_verdict = 0;
-	probe_rows(probe, &part, 1, &probe->null_verdict);
+	else if (probe->entry_deleted != NULL)
+		memset(probe->entry_deleted, 0, dictionary->count);
+	probe->null_deleted = 0;
+	probe_rows(probe, &part, 1, &probe->null_deleted);
 	part.nulls = NULL;
 	for (uint32_t done = 0; done < dictionary->count; done += part.count)
 	{
 		part.count = dictionary->count - done < BATCH_MAX_ROWS ?
 			dictionary->count - done : BATCH_MAX_ROWS;
 		part.values = (const char *) dictionary->values + done * width;
-		probe_rows(probe, &part, part.count, probe->verdicts + done);
+		probe_rows(probe, &part, part.count, probe->entry_deleted + done);
 	}
 	probe->dictionary = dictionary->id;
 }
 
 /* Should we look up the dictionary's entries instead of the rows? */
 static bool
-is_worth_judging(const LakeVector *part, const KeyProbe *probe)
+should_probe_dictionary(const LakeVector *part, const KeyProbe *probe)
 {
 	/* A large dictionary could cost more lookups than it saves. */
 	return part->dict != NULL && part->dict->count > 0 &&
@@ -432,20 +432,20 @@ key_probe_mark(KeyProbe *probe, const LakeVector *parts, uint32_t count,
 {
 	const LakeVector *part = &parts[0];
 
-	if (probe->keys->part_count != 1 || !is_worth_judging(part, probe))
+	if (probe->keys->part_count != 1 || !should_probe_dictionary(part, probe))
 	{
 		probe_rows(probe, parts, count, mask);
 		return;
 	}
-	if (probe->verdicts == NULL || probe->dictionary != part->dict->id)
-		judge_dictionary(probe, part->dict);
+	if (probe->entry_deleted == NULL || probe->dictionary != part->dict->id)
+		probe_dictionary(probe, part->dict);
 	if (part->nulls == NULL)
 	{
 		for (uint32_t i = 0; i < count; i++)
-			mask[i] |= probe->verdicts[part->codes[i]];
+			mask[i] |= probe->entry_deleted[part->codes[i]];
 		return;
 	}
 	for (uint32_t i = 0; i < count; i++)
-		mask[i] |= part->nulls[i] ? probe->null_verdict :
-			probe->verdicts[part->codes[i]];
+		mask[i] |= part->nulls[i] ? probe->null_deleted :
+			probe->entry_deleted[part->codes[i]];
 }

@@ -223,15 +223,15 @@ find_vector(const ScanTask *task)
 static const LakeBitmap *
 load_vector(DeleteCache *cache, LakeArena *arena, const DeleteFile *deletes)
 {
-	LakeErrorContext frame;
+	LakeErrorContext error_context;
 	InputFile  *file;
 	LakeBitmap *bitmap;
 
-	lake_context_push(&frame, "reading deletion vector", deletes->path);
+	lake_context_push(&error_context, "reading deletion vector", deletes->path);
 	file = lake_file_open_sized(cache->options.store, arena, deletes->path,
 						  deletes->size, "deletion vector file");
 	bitmap = deletes_read_vector(arena, file, deletes);
-	lake_context_pop(&frame);
+	lake_context_pop(&error_context);
 	return bitmap;
 }
 
@@ -245,14 +245,14 @@ load_all_positions(DeleteCache *cache, LakeArena *arena, const ScanTask *task)
 
 	for (int i = 0; i < task->delete_count; i++)
 	{
-		LakeErrorContext frame;
+		LakeErrorContext error_context;
 		LakeBitmap *bitmap;
 
 		if (task->deletes[i]->kind != DELETE_POSITION)
 			continue;
-		lake_context_push(&frame, "reading delete file", task->deletes[i]->path);
+		lake_context_push(&error_context, "reading delete file", task->deletes[i]->path);
 		bitmap = find_positions(cache, arena, task->deletes[i], data_path);
-		lake_context_pop(&frame);
+		lake_context_pop(&error_context);
 		if (bitmap == NULL)
 			continue;
 		if (result == NULL)
@@ -301,13 +301,13 @@ find_or_load_keys(DeleteCache *cache, LakeArena *arena, KeyGroup *group,
 {
 	LakeBytes	key = {(const uint8_t *) deletes->path, strlen(deletes->path)};
 	uint32_t	number = key_set_find(group->files, key);
-	LakeErrorContext frame;
+	LakeErrorContext error_context;
 
 	if (number != KEY_SET_NONE)
 		return number;
-	lake_context_push(&frame, "reading delete file", deletes->path);
+	lake_context_push(&error_context, "reading delete file", deletes->path);
 	number = key_group_load(group, arena, &cache->options, deletes);
-	lake_context_pop(&frame);
+	lake_context_pop(&error_context);
 	return number;
 }
 

@@ -1,9 +1,8 @@
 /*
  * Loading of position deletes, deletion vectors and equality deletes.
  *
- * For each data file, these modules provide a bitmap of deleted positions and
- * probes that test rows against equality delete keys.  KeySet, which holds
- * those keys, is also used as a general-purpose set of byte strings.
+ * For each data file, this module provides a bitmap of deleted positions and
+ * probes that test rows against equality delete keys.
  *
  * Iceberg spec, "Delete Formats", "Scan Planning".
  */

@@ -227,7 +227,7 @@ reader_bounds_unknown(const LakeType *type, int64_t rows, LakeBounds *bounds)
 }
 
 void
-reader_bounds_take(const ReaderColumn *column,
+reader_bounds_from_statistics(const ReaderColumn *column,
 				   const ParquetStatistics *statistics, LakeBounds *bounds)
 {
 	bounds->value_count = statistics->value_count;
@@ -251,7 +251,7 @@ stored_bounds(const ReaderColumn *column, LakeArena *arena,
 
 	parquet_statistics_get(schema->parquet, arena, row_group,
 						   column->map.source, &statistics);
-	reader_bounds_take(column, &statistics, bounds);
+	reader_bounds_from_statistics(column, &statistics, bounds);
 }
 
 bool
@@ -307,10 +307,10 @@ number_vector(ReaderColumn *column, const LakeVector *stored,
 	for (uint32_t i = 0; column->map.source != NULL && i < count; i++)
 		if (!vector_is_null(stored, i))
 			column->numbers[i] = *(const int64_t *) vector_value(stored, i);
-	column->synthesised.layout = VECTOR_I64;
-	column->synthesised.count = count;
-	column->synthesised.values = column->numbers;
-	return &column->synthesised;
+	column->synthesized.layout = VECTOR_I64;
+	column->synthesized.count = count;
+	column->synthesized.values = column->numbers;
+	return &column->synthesized;
 }
 
 void

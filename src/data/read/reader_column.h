@@ -30,7 +30,7 @@ typedef struct ReaderColumn
 	int			step;			/* 0 or 1 */
 	int64_t		first_number;
 	int64_t    *numbers;		/* BATCH_MAX_ROWS entries */
-	LakeVector	synthesised;
+	LakeVector	synthesized;
 	/* Values of the current batch, or NULL if not loaded yet. */
 	const LakeVector *vector;
 } ReaderColumn;
@@ -63,7 +63,7 @@ extern bool reader_column_bounds(const ReaderColumn *column, LakeArena *arena,
  * Convert Parquet statistics into initialized bounds, borrowing their bytes.
  * A bound that does not fit the column's type stays unknown.
  */
-extern void reader_bounds_take(const ReaderColumn *column,
+extern void reader_bounds_from_statistics(const ReaderColumn *column,
 							   const ParquetStatistics *statistics,
 							   LakeBounds *bounds);
 

@@ -30,7 +30,7 @@ typedef struct FilterColumn
 	int			number;			/* index into the reader's columns */
 	bool		has_values;		/* is there an EQ or IN leaf on it? */
 	/* State for the current row group. */
-	bool		asked_bloom;
+	bool		bloom_requested;
 	ParquetBloom *bloom;
 	ParquetPageIndex *index;	/* NULL: none */
 	LakeBounds *pages;			/* bounds of each page */
@@ -158,9 +158,9 @@ may_have_value(void *arg, const Predicate *leaf, const LakeValue *value)
 
 	if (source == NULL)
 		return true;
-	if (!column->asked_bloom)
+	if (!column->bloom_requested)
 	{
-		column->asked_bloom = true;
+		column->bloom_requested = true;
 		column->bloom = parquet_bloom_read(filter->schema->parquet,
 										   filter->arena, filter->row_group,
 										   source);
@@ -207,7 +207,7 @@ read_index(RowGroupFilter *filter, FilterColumn *column)
 		parquet_page_index_statistics(column->index, filter->arena, i,
 									  &statistics);
 		reader_bounds_unknown(stored->field->type, 0, &column->pages[i]);
-		reader_bounds_take(stored, &statistics, &column->pages[i]);
+		reader_bounds_from_statistics(stored, &statistics, &column->pages[i]);
 	}
 }
 
@@ -229,7 +229,7 @@ read_indexes(RowGroupFilter *filter)
  * following page boundary, or end if that comes first.
  */
 static int64_t
-find_border(RowGroupFilter *filter, int64_t row, int64_t end)
+next_page_boundary(RowGroupFilter *filter, int64_t row, int64_t end)
 {
 	for (int i = 0; i < filter->column_count; i++)
 	{
@@ -280,7 +280,7 @@ find_ranges(RowGroupFilter *filter, int64_t group_first, int64_t group_rows)
 
 	while (row < group_rows)
 	{
-		int64_t		end = find_border(filter, row, group_rows);
+		int64_t		end = next_page_boundary(filter, row, group_rows);
 
 		lake_check_interrupts();
 		filter->first_row = group_first + row;
@@ -303,7 +303,7 @@ begin_row_group(RowGroupFilter *filter, int row_group)
 	{
 		FilterColumn *column = &filter->columns[i];
 
-		column->asked_bloom = false;
+		column->bloom_requested = false;
 		column->bloom = NULL;
 		column->index = NULL;
 		column->pages = NULL;

@@ -203,13 +203,13 @@ task_columns_begin_memory(TaskColumns *set)
 }
 
 /*
- * Build a column that the row store lacks: row numbers for _pos, else NULLs.
+ * Build a column that the row buffer lacks: row numbers for _pos, else NULLs.
  */
 static const LakeVector *
 memory_column(TaskColumns *set, ReaderColumn *column, int64_t first,
 			  uint32_t count)
 {
-	LakeVector *vector = &column->synthesised;
+	LakeVector *vector = &column->synthesized;
 	bool		is_position = column->field->id == LAKE_FIELD_POS;
 
 	if (column->numbers == NULL)

@@ -53,7 +53,7 @@ struct TaskReader
 	TaskDeletes deletes;
 	const LakeBitmap *more_deletes; /* from task_reader_delete(), or NULL */
 	const LakeBitmap *wanted;	/* from task_reader_select(), or NULL */
-	/* State for reading a row store; rows is NULL when reading a file. */
+	/* State for reading a row buffer; rows is NULL when reading a file. */
 	RowBuffer  *rows;
 	uint64_t	rows_from;
 	uint64_t	rows_next;		/* first row of the next batch */
@@ -168,7 +168,7 @@ void
 task_reader_begin_range(TaskReader *reader, const ScanTask *task,
 						int64_t from, int64_t to)
 {
-	LakeErrorContext frame;
+	LakeErrorContext error_context;
 
 	/* Reuse the open file and its deletes for another range of this task. */
 	if (reader->task == task && reader->has_more)
@@ -180,7 +180,7 @@ task_reader_begin_range(TaskReader *reader, const ScanTask *task,
 		return;
 	}
 	end_task(reader);
-	lake_context_push(&frame, "reading data file", task->path);
+	lake_context_push(&error_context, "reading data file", task->path);
 	reader->schema = file_schema_open(reader->task_arena,
 									  reader->options.store, task->path,
 									  task->size, "data file",
@@ -197,7 +197,7 @@ task_reader_begin_range(TaskReader *reader, const ScanTask *task,
 							   reader->columns.items);
 	begin_row_groups(reader, from, to);
 	reader->has_more = to != INT64_MAX;
-	lake_context_pop(&frame);
+	lake_context_pop(&error_context);
 }
 
 void
@@ -253,7 +253,7 @@ task_reader_begin_rows(TaskReader *reader, RowBuffer *rows, uint64_t from,
 	task_columns_begin_memory(&reader->columns);
 }
 
-/* Load the next batch from the row store. Returns false at the end. */
+/* Load the next batch from the row buffer. Returns false at the end. */
 static bool
 next_memory(TaskReader *reader)
 {
@@ -422,7 +422,7 @@ mark_keys(TaskReader *reader, ReaderKeys *keys)
  * mask must be clear on entry.
  */
 static void
-mark_callers(TaskReader *reader)
+mark_excluded_rows(TaskReader *reader)
 {
 	uint32_t	count = reader->batch_rows;
 	uint64_t	first = (uint64_t) (reader->group_first +
@@ -451,7 +451,7 @@ apply_deletes(TaskReader *reader)
 	uint32_t	left = 0;
 
 	memset(reader->mask, 0, count);
-	mark_callers(reader);
+	mark_excluded_rows(reader);
 	if (reader->deletes.positions != NULL)
 		marked = bitmap_mark(reader->deletes.positions, (uint64_t)
 							 (reader->group_first + reader->batch_start),
@@ -540,15 +540,15 @@ next_batch(TaskReader *reader, LakeBatch *batch)
 bool
 task_reader_next(TaskReader *reader, LakeBatch *batch)
 {
-	LakeErrorContext frame;
+	LakeErrorContext error_context;
 	bool		found;
 
 	if (reader->task == NULL)
 		return false;
-	lake_context_push(&frame, "reading data file", reader->task->path);
+	lake_context_push(&error_context, "reading data file", reader->task->path);
 	found = next_batch(reader, batch);
 	count_pages(reader);
-	lake_context_pop(&frame);
+	lake_context_pop(&error_context);
 	if (!found && !reader->has_more)
 		end_task(reader);
 	return found;
@@ -566,14 +566,14 @@ task_reader_column_rows(TaskReader *reader, int column,
 						const uint32_t *selection, uint32_t count)
 {
 	const LakeVector *vector;
-	LakeErrorContext frame;
+	LakeErrorContext error_context;
 
-	lake_context_push(&frame, "reading data file", reader->task->path);
+	lake_context_push(&error_context, "reading data file", reader->task->path);
 	vector = load_column(reader, &reader->columns.items[column]);
 	if (reader->rows == NULL)
 		vector_converter_check(reader->columns.items[column].converter, selection,
 							   count);
-	lake_context_pop(&frame);
+	lake_context_pop(&error_context);
 	return vector;
 }
 

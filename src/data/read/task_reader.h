@@ -61,8 +61,8 @@ extern void task_reader_begin_range(TaskReader *reader, const ScanTask *task,
 									int64_t from, int64_t to);
 
 /*
- * End any previous task and start reading rows [from, to) of a row store.
- * Columns are matched by field ID, and positions are row numbers. The store
+ * End any previous task and start reading rows [from, to) of a row buffer.
+ * Columns are matched by field ID, and positions are row numbers. The buffer
  * is borrowed, and its first "to" rows must not change during the read.
  */
 extern void task_reader_begin_rows(TaskReader *reader, RowBuffer *rows,

@@ -37,8 +37,8 @@ struct VectorConverter
 	ScalarSlot	constant;
 	LakeVector	result;
 	const LakeVector *input;	/* the vector last loaded */
-	bool		has_misfit;		/* some input value may not fit */
-	bool		dictionary_has_misfit;
+	bool		has_failure;		/* some input value may not fit */
+	bool		dictionary_has_failure;
 	int			child_count;
 	VectorConverter **children;
 	LakeVector **child_vectors;
@@ -226,7 +226,7 @@ apply_constant(VectorConverter *converter, uint32_t count)
 }
 
 static void
-throw_misfit(const VectorConverter *converter)
+throw_failure(const VectorConverter *converter)
 {
 	conversion_throw(&converter->conversion, converter->arena,
 					 converter->map->source, converter->map->field->type);
@@ -249,8 +249,8 @@ convert_values(VectorConverter *converter, VectorLayout layout, const void *in,
 		/* A value of the wrong length means that the file is corrupt. */
 		if ((nulls == NULL || !nulls[i]) &&
 			conversion->convert(conversion, from, NULL, 1, to) == 0 &&
-			conversion->misfit == MISFIT_LENGTH)
-			throw_misfit(converter);
+			conversion->failure == CONVERSION_WRONG_LENGTH)
+			throw_failure(converter);
 	}
 	return done == count;
 }
@@ -267,7 +267,7 @@ convert_dictionary(VectorConverter *converter, const LakeDictionary *source)
 	if (!converter->conversion.checks_only)
 		reserve(converter->arena, &converter->entries,
 				&converter->entries_size, source->count * width);
-	converter->dictionary_has_misfit =
+	converter->dictionary_has_failure =
 		!convert_values(converter, source->layout, source->values, NULL,
 						source->count, converter->entries);
 	converter->dictionary.id = next_dictionary_id();
@@ -293,7 +293,7 @@ apply_primitive(VectorConverter *converter, const LakeVector *vector)
 	if (vector->dict != NULL)
 	{
 		convert_dictionary(converter, vector->dict);
-		converter->has_misfit = converter->dictionary_has_misfit;
+		converter->has_failure = converter->dictionary_has_failure;
 	}
 	else
 	{
@@ -301,7 +301,7 @@ apply_primitive(VectorConverter *converter, const LakeVector *vector)
 			reserve(converter->arena, &converter->buffer,
 					&converter->buffer_size,
 					vector->count * vector_layout_width(converter->layout));
-		converter->has_misfit =
+		converter->has_failure =
 			!convert_values(converter, vector->layout, vector->values,
 							vector->nulls, vector->count, converter->buffer);
 	}
@@ -336,7 +336,7 @@ apply_nested(VectorConverter *converter, const LakeVector *vector)
 			count = vector->child_count == 0 ? 0 : vector->children[0]->count;
 		converter->child_vectors[i] = (LakeVector *)
 			vector_converter_load(converter->children[i], child, count);
-		converter->has_misfit |= converter->children[i]->has_misfit;
+		converter->has_failure |= converter->children[i]->has_failure;
 	}
 	result->child_count = (uint32_t) converter->child_count;
 	result->children = converter->child_vectors;
@@ -348,7 +348,7 @@ vector_converter_load(VectorConverter *converter, const LakeVector *vector,
 					  uint32_t count)
 {
 	converter->input = vector;
-	converter->has_misfit = false;
+	converter->has_failure = false;
 	if (converter->is_identity)
 		return vector;
 	if (converter->map->source == NULL)
@@ -367,11 +367,11 @@ check_row(VectorConverter *converter, uint32_t row)
 	uint32_t	end = row + 1;
 	LakeValue	value;
 
-	if (!converter->has_misfit || vector_is_null(vector, row))
+	if (!converter->has_failure || vector_is_null(vector, row))
 		return;
 	if (converter->child_count == 0 &&
 		!vector_converter_value(converter, vector, row, &value))
-		throw_misfit(converter);
+		throw_failure(converter);
 	if (converter->layout == VECTOR_LIST || converter->layout == VECTOR_MAP)
 	{
 		first = vector->offsets[row];
@@ -388,7 +388,7 @@ void
 vector_converter_check(VectorConverter *converter, const uint32_t *selection,
 					   uint32_t count)
 {
-	for (uint32_t i = 0; converter->has_misfit && i < count; i++)
+	for (uint32_t i = 0; converter->has_failure && i < count; i++)
 		check_row(converter, selection == NULL ? i : selection[i]);
 }
 
@@ -396,7 +396,7 @@ void
 vector_converter_check_live(VectorConverter *converter, const uint8_t *deleted,
 							uint32_t count)
 {
-	for (uint32_t i = 0; converter->has_misfit && i < count; i++)
+	for (uint32_t i = 0; converter->has_failure && i < count; i++)
 		if (deleted == NULL || !deleted[i])
 			check_row(converter, i);
 }

@@ -96,7 +96,9 @@ is_unchanged(VectorCell old, VectorCell given)
 	return true;
 }
 
-/* Returns a field that has a value in old and is missing from type, or NULL. */
+/*
+ * Returns a field that has a value in old and is missing from type, or NULL.
+ */
 static const LakeField *
 find_hidden_value(VectorCell old, const LakeType *type)
 {

@@ -64,14 +64,14 @@ data_writer_create(LakeArena *arena, const DataWriterOptions *options)
 	};
 	const WriteOptions *write = options->write;
 	const LakeSchema *schema = write->schema;
-	DataWriter *sink = lake_alloc(arena, sizeof *sink);
+	DataWriter *writer = lake_alloc(arena, sizeof *writer);
 	int			count = schema->field_count;
 	int			leaf_count;
 	LakeField  *fields = lake_alloc_array(arena, (size_t) count + 2,
 										  sizeof *fields);
 
-	sink->arena = arena;
-	sink->options = *options;
+	writer->arena = arena;
+	writer->options = *options;
 	for (int i = 0; i < count; i++)
 		fields[i] = schema->fields[i];
 	if (options->row_ids)
@@ -79,23 +79,23 @@ data_writer_create(LakeArena *arena, const DataWriterOptions *options)
 		fields[count++] = lineage[0];
 		fields[count++] = lineage[1];
 	}
-	sink->row.kind = LAKE_STRUCT;
-	sink->row.field_count = count;
-	sink->row.fields = fields;
-	sink->root = parquet_fields_make(arena, &sink->row, &leaf_count);
-	buffer_init(&sink->touched, arena);
-	sink->keys = key_set_create(arena);
-	sink->scratch = lake_arena_create(arena, "lake data writer batch");
-	open_files_init(&sink->files, arena, sink->scratch, &sink->options,
-					sink->root, leaf_count);
-	sink->numbers = lake_alloc_array(arena, BATCH_MAX_ROWS,
-									 sizeof *sink->numbers);
-	sink->sorted = lake_alloc_array(arena, BATCH_MAX_ROWS,
-									sizeof *sink->sorted);
-	sink->no_values = all_null(arena, write->spec);
+	writer->row.kind = LAKE_STRUCT;
+	writer->row.field_count = count;
+	writer->row.fields = fields;
+	writer->root = parquet_fields_create(arena, &writer->row, &leaf_count);
+	buffer_init(&writer->touched, arena);
+	writer->keys = key_set_create(arena);
+	writer->scratch = lake_arena_create(arena, "lake data writer batch");
+	open_files_init(&writer->files, arena, writer->scratch, &writer->options,
+					writer->root, leaf_count);
+	writer->numbers = lake_alloc_array(arena, BATCH_MAX_ROWS,
+									 sizeof *writer->numbers);
+	writer->sorted = lake_alloc_array(arena, BATCH_MAX_ROWS,
+									sizeof *writer->sorted);
+	writer->no_values = all_null(arena, write->spec);
 	if (!partition_spec_is_unpartitioned(write->spec))
-		sink->rows = partition_rows_create(arena, schema, write->spec);
-	return sink;
+		writer->rows = partition_rows_create(arena, schema, write->spec);
+	return writer;
 }
 
 void
@@ -109,32 +109,32 @@ data_writer_check(LakeArena *arena, const WriteOptions *write)
 	};
 	int			leaf_count;
 
-	(void) parquet_fields_make(scratch, &row, &leaf_count);
+	(void) parquet_fields_create(scratch, &row, &leaf_count);
 	if (!partition_spec_is_unpartitioned(write->spec))
 		(void) partition_rows_create(scratch, write->schema, write->spec);
 	lake_arena_destroy(scratch);
 }
 
 size_t
-data_writer_held_bytes(const DataWriter *sink)
+data_writer_held_bytes(const DataWriter *writer)
 {
-	return sink->files.held;
+	return writer->files.held;
 }
 
 /* Returns the state for a partition tuple, creating it if needed. */
 static WriterPartition *
-find_partition(DataWriter *sink, const LakePartitionSpec *spec,
+find_partition(DataWriter *writer, const LakePartitionSpec *spec,
 			   const LakeValue *values)
 {
 	LakeBuffer	key;
-	uint32_t	known = key_set_count(sink->keys);
+	uint32_t	known = key_set_count(writer->keys);
 	uint32_t	number;
 
-	buffer_init(&key, sink->scratch);
+	buffer_init(&key, writer->scratch);
 	partition_values_key(spec, values, &key);
-	number = key_set_add(sink->keys, (LakeBytes) {key.data, key.len});
-	return number < known ? open_files_partition(&sink->files, number) :
-		open_files_add_partition(&sink->files, spec, values);
+	number = key_set_add(writer->keys, (LakeBytes) {key.data, key.len});
+	return number < known ? open_files_partition(&writer->files, number) :
+		open_files_add_partition(&writer->files, spec, values);
 }
 
 /*
@@ -142,43 +142,43 @@ find_partition(DataWriter *sink, const LakePartitionSpec *spec,
  * Also creates new partitions and updates row counts and the touched list.
  */
 static void
-number_rows(DataWriter *sink, const LakeVector *const *columns,
+number_rows(DataWriter *writer, const LakeVector *const *columns,
 			const uint32_t *selection, uint32_t first, uint32_t count,
 			uint32_t *numbers)
 {
-	const LakePartitionSpec *spec = sink->options.write->spec;
-	KeyRows		keys = partition_rows_keys(sink->rows, columns, selection,
+	const LakePartitionSpec *spec = writer->options.write->spec;
+	KeyRows		keys = partition_rows_keys(writer->rows, columns, selection,
 										   first, count);
-	uint32_t	known = key_set_count(sink->keys);
+	uint32_t	known = key_set_count(writer->keys);
 
-	key_set_add_rows(sink->keys, &keys, numbers);
+	key_set_add_rows(writer->keys, &keys, numbers);
 	for (uint32_t i = 0; i < count; i++)
 	{
 		WriterPartition *partition;
 
 		if (numbers[i] == known)
 		{
-			(void) open_files_add_partition(&sink->files, spec,
-								 partition_rows_tuple(sink->rows, i));
+			(void) open_files_add_partition(&writer->files, spec,
+								 partition_rows_tuple(writer->rows, i));
 			known++;
 		}
-		partition = open_files_partition(&sink->files, numbers[i]);
+		partition = open_files_partition(&writer->files, numbers[i]);
 		if (partition->row_count++ == 0)
-			buffer_append(&sink->touched, &numbers[i], sizeof numbers[i]);
+			buffer_append(&writer->touched, &numbers[i], sizeof numbers[i]);
 	}
 }
 
 static size_t
-count_touched(const DataWriter *sink)
+count_touched(const DataWriter *writer)
 {
-	return sink->touched.len / sizeof(uint32_t);
+	return writer->touched.len / sizeof(uint32_t);
 }
 
 static WriterPartition *
-touched_at(const DataWriter *sink, size_t i)
+touched_at(const DataWriter *writer, size_t i)
 {
-	return open_files_partition(&sink->files,
-						((const uint32_t *) (void *) sink->touched.data)[i]);
+	return open_files_partition(&writer->files,
+						((const uint32_t *) (void *) writer->touched.data)[i]);
 }
 
 /*
@@ -187,14 +187,14 @@ touched_at(const DataWriter *sink, size_t i)
  * NULL.
  */
 static void
-sort_rows(DataWriter *sink, const uint32_t *numbers, const uint32_t *selection,
+sort_rows(DataWriter *writer, const uint32_t *numbers, const uint32_t *selection,
 		  uint32_t first, uint32_t count, uint32_t *sorted)
 {
 	uint32_t	at = 0;
 
-	for (size_t i = 0; i < count_touched(sink); i++)
+	for (size_t i = 0; i < count_touched(writer); i++)
 	{
-		WriterPartition *partition = touched_at(sink, i);
+		WriterPartition *partition = touched_at(writer, i);
 
 		partition->first_row = at;
 		at += partition->row_count;
@@ -202,7 +202,7 @@ sort_rows(DataWriter *sink, const uint32_t *numbers, const uint32_t *selection,
 	}
 	for (uint32_t i = 0; i < count; i++)
 	{
-		WriterPartition *partition = open_files_partition(&sink->files, numbers[i]);
+		WriterPartition *partition = open_files_partition(&writer->files, numbers[i]);
 
 		sorted[partition->first_row + partition->row_count++] =
 			selection == NULL ? first + i : selection[i];
@@ -224,19 +224,19 @@ take_rows(WriterPartition *partition)
  * they are consecutive rows starting at "first".
  */
 static void
-write_piece(DataWriter *sink, const LakeVector *const *columns,
+write_piece(DataWriter *writer, const LakeVector *const *columns,
 			const uint32_t *selection, uint32_t first, uint32_t count)
 {
-	sink->touched.len = 0;
-	number_rows(sink, columns, selection, first, count, sink->numbers);
-	sort_rows(sink, sink->numbers, selection, first, count, sink->sorted);
-	for (size_t i = 0; i < count_touched(sink); i++)
+	writer->touched.len = 0;
+	number_rows(writer, columns, selection, first, count, writer->numbers);
+	sort_rows(writer, writer->numbers, selection, first, count, writer->sorted);
+	for (size_t i = 0; i < count_touched(writer); i++)
 	{
-		WriterPartition *partition = touched_at(sink, i);
+		WriterPartition *partition = touched_at(writer, i);
 		uint32_t	rows = take_rows(partition);
 
-		open_files_write(&sink->files, partition, sink->columns,
-						 sink->sorted + partition->first_row,
+		open_files_write(&writer->files, partition, writer->columns,
+						 writer->sorted + partition->first_row,
 				   rows);
 	}
 }
@@ -244,58 +244,58 @@ write_piece(DataWriter *sink, const LakeVector *const *columns,
 /* ---- writing batches ---- */
 
 static void
-begin_batch(DataWriter *sink, const LakeVector *const *columns)
+begin_batch(DataWriter *writer, const LakeVector *const *columns)
 {
-	lake_arena_reset(sink->scratch);
-	sink->columns = parquet_fields_narrow(sink->scratch, &sink->row, sink->root,
+	lake_arena_reset(writer->scratch);
+	writer->columns = parquet_fields_narrow(writer->scratch, &writer->row, writer->root,
 										  columns);
 }
 
 void
-data_writer_write_to(DataWriter *sink, const LakePartitionSpec *spec,
+data_writer_write_to(DataWriter *writer, const LakePartitionSpec *spec,
 					 const LakeValue *partition,
 					 const LakeVector *const *columns,
 					 const uint32_t *selection, uint32_t count)
 {
-	begin_batch(sink, columns);
-	open_files_write(&sink->files, find_partition(sink, spec, partition),
-					 sink->columns, selection, count);
+	begin_batch(writer, columns);
+	open_files_write(&writer->files, find_partition(writer, spec, partition),
+					 writer->columns, selection, count);
 }
 
 void
-data_writer_write(DataWriter *sink, const LakeVector *const *columns,
+data_writer_write(DataWriter *writer, const LakeVector *const *columns,
 				  const uint32_t *selection, uint32_t count)
 {
-	const LakePartitionSpec *spec = sink->options.write->spec;
+	const LakePartitionSpec *spec = writer->options.write->spec;
 
-	if (sink->rows == NULL)
+	if (writer->rows == NULL)
 	{
-		data_writer_write_to(sink, spec, sink->no_values, columns, selection,
+		data_writer_write_to(writer, spec, writer->no_values, columns, selection,
 							 count);
 		return;
 	}
-	begin_batch(sink, columns);
+	begin_batch(writer, columns);
 	for (uint32_t at = 0; at < count; at += BATCH_MAX_ROWS)
 	{
 		uint32_t	left = count - at;
 
-		write_piece(sink, columns, selection == NULL ? NULL : selection + at,
+		write_piece(writer, columns, selection == NULL ? NULL : selection + at,
 					at, left < BATCH_MAX_ROWS ? left : BATCH_MAX_ROWS);
 	}
 }
 
-/* ---- writing from a row store ---- */
+/* ---- writing from a row buffer ---- */
 
 /* Maximum rows sorted together; the work arrays take 12 bytes per row. */
 #define WINDOW_ROWS		((uint32_t) 1 << 20)
 /* Gather rows across batches if a partition averages fewer rows per batch. */
 #define MIN_ROWS		32
 
-/* A range of a row store whose rows are grouped by partition together. */
+/* A range of a row buffer whose rows are grouped by partition together. */
 typedef struct Window
 {
-	RowBuffer  *store;
-	uint64_t	first;			/* first row, as a position in the store */
+	RowBuffer  *buffer;
+	uint64_t	first;			/* first row, as a position in the buffer */
 	uint32_t	count;			/* number of rows to write */
 	uint32_t	batch_count;
 	uint32_t   *rows;			/* row numbers, relative to first */
@@ -321,12 +321,12 @@ select_rows(const LakeBitmap *without, uint64_t first, uint32_t count,
 	return selected;
 }
 
-/* Fetches the store's batch at "row"; returns its length, clipped to end. */
+/* Fetches the buffer's batch at "row"; returns its length, clipped to end. */
 static uint32_t
-next_batch(RowBuffer *store, uint64_t row, uint64_t end,
+next_batch(RowBuffer *buffer, uint64_t row, uint64_t end,
 		   const LakeVector *const **columns)
 {
-	uint32_t	count = row >= end ? 0 : row_buffer_batch(store, row, columns);
+	uint32_t	count = row >= end ? 0 : row_buffer_batch(buffer, row, columns);
 
 	return count > end - row ? (uint32_t) (end - row) : count;
 }
@@ -336,7 +336,7 @@ next_batch(RowBuffer *store, uint64_t row, uint64_t end,
  * window->first.  Returns the first row after the window.
  */
 static uint64_t
-fill_window(DataWriter *sink, Window *window, uint64_t end,
+fill_window(DataWriter *writer, Window *window, uint64_t end,
 			const LakeBitmap *without)
 {
 	const LakeVector *const *columns;
@@ -346,15 +346,15 @@ fill_window(DataWriter *sink, Window *window, uint64_t end,
 
 	window->count = 0;
 	window->batch_count = 0;
-	sink->touched.len = 0;
+	writer->touched.len = 0;
 	while (window->count <= WINDOW_ROWS - BATCH_MAX_ROWS &&
 		   row - window->first <= UINT32_MAX - BATCH_MAX_ROWS &&
-		   (count = next_batch(window->store, row, end, &columns)) > 0)
+		   (count = next_batch(window->buffer, row, end, &columns)) > 0)
 	{
 		uint32_t	selected = select_rows(without, row, count, selection);
 
 		lake_check_interrupts();
-		number_rows(sink, columns, selection, 0, selected,
+		number_rows(writer, columns, selection, 0, selected,
 					window->numbers + window->count);
 		for (uint32_t i = 0; i < selected; i++)
 			window->rows[window->count++] =
@@ -367,10 +367,10 @@ fill_window(DataWriter *sink, Window *window, uint64_t end,
 
 /* Copies up to BATCH_MAX_ROWS rows of a partition to a batch and writes it. */
 static void
-write_gathered(DataWriter *sink, WriterPartition *partition,
+write_gathered(DataWriter *writer, WriterPartition *partition,
 			   const Window *window, const uint32_t *rows, uint32_t count)
 {
-	RowBuffer  *gathered = sink->gathered;
+	RowBuffer  *gathered = writer->gathered;
 	int			column_count = row_buffer_schema(gathered)->field_count;
 	const LakeVector *const *columns;
 
@@ -380,26 +380,26 @@ write_gathered(DataWriter *sink, WriterPartition *partition,
 		uint64_t	row = window->first + rows[i];
 		uint32_t	place = (uint32_t) (row % BATCH_MAX_ROWS);
 
-		(void) row_buffer_batch(window->store, row - place, &columns);
+		(void) row_buffer_batch(window->buffer, row - place, &columns);
 		for (int c = 0; c < column_count; c++)
 			vector_append_copy(row_buffer_column(gathered, c), columns[c],
 							   place);
 		row_buffer_end_row(gathered);
 	}
 	(void) row_buffer_batch(gathered, 0, &columns);
-	begin_batch(sink, columns);
-	open_files_write(&sink->files, partition, sink->columns,
+	begin_batch(writer, columns);
+	open_files_write(&writer->files, partition, writer->columns,
 						 NULL, count);
 }
 
 static void
-write_window(DataWriter *sink, const Window *window)
+write_window(DataWriter *writer, const Window *window)
 {
-	sort_rows(sink, window->numbers, window->rows, 0, window->count,
+	sort_rows(writer, window->numbers, window->rows, 0, window->count,
 			  window->sorted);
-	for (size_t i = 0; i < count_touched(sink); i++)
+	for (size_t i = 0; i < count_touched(writer); i++)
 	{
-		WriterPartition *partition = touched_at(sink, i);
+		WriterPartition *partition = touched_at(writer, i);
 		const uint32_t *rows = window->sorted + partition->first_row;
 		uint32_t	left = take_rows(partition);
 
@@ -408,16 +408,16 @@ write_window(DataWriter *sink, const Window *window)
 			uint32_t	count = left < BATCH_MAX_ROWS ? left : BATCH_MAX_ROWS;
 
 			lake_check_interrupts();
-			write_gathered(sink, partition, window, rows, count);
+			write_gathered(writer, partition, window, rows, count);
 			rows += count;
 			left -= count;
 		}
 	}
 }
 
-/* Writes a range of the store without regrouping rows across batches. */
+/* Writes a range of the buffer without regrouping rows across batches. */
 static void
-write_batches(DataWriter *sink, RowBuffer *store, uint64_t first, uint64_t end,
+write_batches(DataWriter *writer, RowBuffer *buffer, uint64_t first, uint64_t end,
 			  const LakeBitmap *without)
 {
 	const LakeVector *const *columns;
@@ -425,70 +425,70 @@ write_batches(DataWriter *sink, RowBuffer *store, uint64_t first, uint64_t end,
 	uint32_t	count;
 
 	for (uint64_t row = first;
-		 (count = next_batch(store, row, end, &columns)) > 0; row += count)
+		 (count = next_batch(buffer, row, end, &columns)) > 0; row += count)
 	{
 		uint32_t	selected = without == NULL ? count :
 			select_rows(without, row, count, selection);
 
 		lake_check_interrupts();
-		data_writer_write(sink, columns, without == NULL ? NULL : selection,
+		data_writer_write(writer, columns, without == NULL ? NULL : selection,
 						  selected);
 	}
 }
 
 void
-data_writer_write_buffer(DataWriter *sink, RowBuffer *store, uint64_t first,
+data_writer_write_buffer(DataWriter *writer, RowBuffer *buffer, uint64_t first,
 						 uint64_t end, const LakeBitmap *without)
 {
 	LakeArena  *arena;
-	Window		window = {.store = store};
+	Window		window = {.buffer = buffer};
 	uint64_t	next;
 
-	if (sink->rows == NULL || end - first <= BATCH_MAX_ROWS)
+	if (writer->rows == NULL || end - first <= BATCH_MAX_ROWS)
 	{
-		write_batches(sink, store, first, end, without);
+		write_batches(writer, buffer, first, end, without);
 		return;
 	}
-	arena = lake_arena_create(sink->arena, "lake sorted rows");
+	arena = lake_arena_create(writer->arena, "lake sorted rows");
 	window.rows = lake_alloc_array(arena, WINDOW_ROWS, sizeof *window.rows);
 	window.numbers = lake_alloc_array(arena, WINDOW_ROWS,
 									  sizeof *window.numbers);
 	window.sorted = lake_alloc_array(arena, WINDOW_ROWS,
 									 sizeof *window.sorted);
-	if (sink->gathered == NULL)
-		sink->gathered = row_buffer_create(sink->arena,
-										   row_buffer_schema(store));
+	if (writer->gathered == NULL)
+		writer->gathered = row_buffer_create(writer->arena,
+										   row_buffer_schema(buffer));
 	for (; first < end; first = next)
 	{
 		window.first = first;
-		next = fill_window(sink, &window, end, without);
+		next = fill_window(writer, &window, end, without);
 		if (next == first)
 			break;
-		if (count_touched(sink) * window.batch_count * MIN_ROWS >
+		if (count_touched(writer) * window.batch_count * MIN_ROWS >
 			window.count)
-			write_window(sink, &window);
+			write_window(writer, &window);
 		else
 		{
-			for (size_t i = 0; i < count_touched(sink); i++)
-				(void) take_rows(touched_at(sink, i));
-			write_batches(sink, store, first, next, without);
+			for (size_t i = 0; i < count_touched(writer); i++)
+				(void) take_rows(touched_at(writer, i));
+			write_batches(writer, buffer, first, next, without);
 		}
 	}
-	row_buffer_truncate(sink->gathered, 0);
+	row_buffer_truncate(writer->gathered, 0);
 	lake_arena_destroy(arena);
 }
 
 const WrittenFile *const *
-data_writer_finish(DataWriter *sink, int *count)
+data_writer_finish(DataWriter *writer, int *count)
 {
-	const WrittenFile *const *files = open_files_finish(&sink->files, count);
+	const WrittenFile *const *files = open_files_finish(&writer->files, count);
 
-	lake_arena_destroy(sink->scratch);
+	lake_arena_destroy(writer->scratch);
 	return files;
 }
 
 void
-data_writer_cancel(DataWriter *sink)
+data_writer_cancel(DataWriter *writer)
 {
-	open_files_cancel(&sink->files);
+	open_files_cancel(&writer->files);
 }

@@ -1,10 +1,9 @@
 /*
- * Writers for data files, position delete files and deletion vectors.
+ * Writing of rows to partitioned Parquet data files.
  *
- * A DataWriter routes rows to one open Parquet file per partition, starts a new
- * file at the target size, and limits the memory that open files use.  New
- * files stay in the store's put set (its uncommitted files) until the
- * transaction syncs them.
+ * A DataWriter routes rows to one open Parquet file per partition, starts a
+ * new file at the target size, and limits the memory that open files use.  New
+ * files are tracked as uncommitted files until the transaction syncs them.
  */
 #ifndef LAKE_DATA_WRITER_H
 #define LAKE_DATA_WRITER_H
@@ -20,8 +19,8 @@
 typedef struct DataWriter DataWriter;
 
 /*
- * Throws UNSUPPORTED if data files cannot be written for the table's schema and
- * default partition spec.  arena is only used for temporary memory.
+ * Throws UNSUPPORTED if data files cannot be written for the table's schema
+ * and default partition spec.  arena is only used for temporary memory.
  */
 extern void data_writer_check(LakeArena *arena, const WriteOptions *write);
 
@@ -40,7 +39,7 @@ extern DataWriter *data_writer_create(LakeArena *arena,
  * the layouts of batch.h.  The vectors are needed only during the call.
  * Throws LIMIT if the partition values are too large.
  */
-extern void data_writer_write(DataWriter *sink, const LakeVector *const *columns,
+extern void data_writer_write(DataWriter *writer, const LakeVector *const *columns,
 							  const uint32_t *selection, uint32_t count);
 
 /*
@@ -48,34 +47,35 @@ extern void data_writer_write(DataWriter *sink, const LakeVector *const *columns
  * The rows are passed as for data_writer_write and are not checked against the
  * partition.  partition is copied; spec must outlive the results.
  */
-extern void data_writer_write_to(DataWriter *sink, const LakePartitionSpec *spec,
+extern void data_writer_write_to(DataWriter *writer, const LakePartitionSpec *spec,
 								 const LakeValue *partition,
 								 const LakeVector *const *columns,
 								 const uint32_t *selection, uint32_t count);
 
 /*
- * Writes rows first ..  end - 1 of a row store, skipping the positions in
+ * Writes rows first ..  end - 1 of a row buffer, skipping the positions in
  * "without" (which may be NULL) and partitioning by the default spec.  If
  * there are many partitions, rows are grouped across batches to avoid writing
  * only a few at a time.
  */
-extern void data_writer_write_buffer(DataWriter *sink, RowBuffer *store,
+extern void data_writer_write_buffer(DataWriter *writer, RowBuffer *buffer,
 									 uint64_t first, uint64_t end,
 									 const LakeBitmap *without);
 
 /* Returns the memory used by the open files, in bytes. */
-extern size_t data_writer_held_bytes(const DataWriter *sink);
+extern size_t data_writer_held_bytes(const DataWriter *writer);
 
 /*
  * Closes the open files and returns all *count files in creation order.  The
  * result is in the writer's arena.  No more rows may be written.
  */
-extern const WrittenFile *const *data_writer_finish(DataWriter *sink, int *count);
+extern const WrittenFile *const *data_writer_finish(DataWriter *writer, int *count);
 
 /*
  * Discards all of the writer's files, including finished ones, from the
- * store's put set.  Never throws.  The writer cannot be used afterwards.
+ * store's uncommitted files.  Never throws.  The writer cannot be used
+ * afterwards.
  */
-extern void data_writer_cancel(DataWriter *sink);
+extern void data_writer_cancel(DataWriter *writer);
 
 #endif							/* LAKE_DATA_WRITER_H */

@@ -338,7 +338,10 @@ format_vector(const LakeBitmap *positions, LakeBuffer *blob)
 	buffer_append(blob, checksum, sizeof checksum);
 }
 
-/* Returns the footer entry of a vector, in arena.  Puffin spec, "BlobMetadata". */
+/*
+ * Returns the footer entry of a vector, in arena.  Puffin spec,
+ * "BlobMetadata".
+ */
 static LakeBytes
 format_blob_metadata(LakeArena *arena, const WrittenFile *file)
 {

@@ -8,8 +8,8 @@
  * memory.
  *
  * Even an empty Parquet writer takes about 40 kB.  When that overhead exceeds
- * half the limit, we raise the limit by up to MAX_BEYOND to avoid producing
- * files of only a few rows.
+ * half the limit, we raise the limit by up to MAX_EXTRA_BYTES to avoid
+ * producing files of only a few rows.
  */
 #include <stdlib.h>
 
@@ -28,7 +28,7 @@
 #include "types/vector.h"
 
 /* Maximum extra bytes allowed when very many files are open. */
-#define MAX_BEYOND		((size_t) 64 << 20)
+#define MAX_EXTRA_BYTES		((size_t) 64 << 20)
 
 /* Enables Bloom filters for the columns that are configured to have them. */
 static void
@@ -166,13 +166,13 @@ end_file(OpenFiles *set, WriterPartition *partition)
 
 /*
  * Returns the effective limit in bytes: twice the overhead of the open
- * writers, clamped between memory_limit and memory_limit + MAX_BEYOND.
+ * writers, clamped between memory_limit and memory_limit + MAX_EXTRA_BYTES.
  */
 static size_t
 current_limit(const OpenFiles *set)
 {
 	size_t		limit = set->options.memory_limit;
-	size_t		most = limit < SIZE_MAX - MAX_BEYOND ? limit + MAX_BEYOND : limit;
+	size_t		most = limit < SIZE_MAX - MAX_EXTRA_BYTES ? limit + MAX_EXTRA_BYTES : limit;
 	size_t		wanted = 2 * set->empty;
 
 	return wanted <= limit ? limit : wanted < most ? wanted : most;
@@ -298,7 +298,10 @@ open_files_finish(OpenFiles *set, int *count)
 void
 open_files_cancel(OpenFiles *set)
 {
-	/* Discard the newest first, since the put set finds those fastest. */
+	/*
+	 * Discard the newest first, since uncommitted_discard() finds those
+	 * fastest.
+	 */
 	for (size_t i = count_files(set); i-- > 0;)
 		uncommitted_discard(set->options.store->uncommitted, file_array(set)[i]->path);
 }

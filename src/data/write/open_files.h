@@ -16,7 +16,7 @@
 
 typedef struct DataWriterOptions
 {
-	ObjectStore *store;			/* must have a put set */
+	ObjectStore *store;			/* must track uncommitted files */
 	const WriteOptions *write;
 	const char *file_prefix;	/* files are <prefix>-<n>.parquet */
 	int		   *file_number;	/* next <n>; incremented for each file */
@@ -86,7 +86,9 @@ extern void open_files_write(OpenFiles *set, WriterPartition *partition,
 							 const LakeVector *const *columns,
 							 const uint32_t *selection, uint32_t count);
 
-/* Closes all files, and returns the *count files written, in the set's arena. */
+/*
+ * Closes all files, and returns the *count files written, in the set's arena.
+ */
 extern const WrittenFile *const *open_files_finish(OpenFiles *set, int *count);
 
 /* Discards all files created so far, including the closed ones. */

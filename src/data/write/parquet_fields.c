@@ -136,7 +136,7 @@ set_primitive(LakeArena *arena, ParquetField *out, const LakeField *field)
 			   field->name, lake_type_text(arena, type));
 }
 
-static void make_children(LakeArena *arena, ParquetField *out,
+static void build_children(LakeArena *arena, ParquetField *out,
 						  const LakeField *field, int *leaf);
 
 static bool
@@ -147,7 +147,7 @@ is_omitted(const LakeField *field)
 
 /* Builds a Parquet field and its children.  *leaf is the next leaf number. */
 static ParquetField *
-make_field(LakeArena *arena, const LakeField *field, const char *name,
+build_field(LakeArena *arena, const LakeField *field, const char *name,
 		   const ParquetField *parent, int *leaf)
 {
 	ParquetField *out = lake_alloc(arena, sizeof *out);
@@ -170,18 +170,18 @@ make_field(LakeArena *arena, const LakeField *field, const char *name,
 		type->kind == LAKE_LIST ? PARQUET_LOGICAL_LIST : PARQUET_LOGICAL_MAP;
 	out->layout = type->kind == LAKE_STRUCT ? VECTOR_STRUCT :
 		type->kind == LAKE_LIST ? VECTOR_LIST : VECTOR_MAP;
-	make_children(arena, out, field, leaf);
+	build_children(arena, out, field, leaf);
 	return out;
 }
 
 static void
-make_children(LakeArena *arena, ParquetField *out, const LakeField *field,
+build_children(LakeArena *arena, ParquetField *out, const LakeField *field,
 			  int *leaf)
 {
 	const LakeType *type = field->type;
-	size_t		room = (size_t) type->field_count + 1;
-	ParquetField **children = lake_alloc_array(arena, room, sizeof *children);
-	const char **names = lake_alloc_array(arena, room, sizeof *names);
+	size_t		capacity = (size_t) type->field_count + 1;
+	ParquetField **children = lake_alloc_array(arena, capacity, sizeof *children);
+	const char **names = lake_alloc_array(arena, capacity, sizeof *names);
 
 	for (int i = 0; i < type->field_count; i++)
 		names[i] = type->fields[i].name;
@@ -190,7 +190,7 @@ make_children(LakeArena *arena, ParquetField *out, const LakeField *field,
 	{
 		if (!is_omitted(&type->fields[i]))
 			children[out->child_count++] =
-				make_field(arena, &type->fields[i], names[i], out, leaf);
+				build_field(arena, &type->fields[i], names[i], out, leaf);
 	}
 	out->children = children;
 	/* Parquet has no empty groups, and a map needs both of its parts. */
@@ -205,14 +205,14 @@ make_children(LakeArena *arena, ParquetField *out, const LakeField *field,
 }
 
 const ParquetField *
-parquet_fields_make(LakeArena *arena, const LakeType *row, int *leaf_count)
+parquet_fields_create(LakeArena *arena, const LakeType *row, int *leaf_count)
 {
 	ParquetField *root = lake_alloc(arena, sizeof *root);
 	LakeField	field = {.type = row};
 
 	*leaf_count = 0;
 	root->shape = PARQUET_STRUCT;
-	make_children(arena, root, &field, leaf_count);
+	build_children(arena, root, &field, leaf_count);
 	for (int i = 0; i < root->child_count; i++)
 		root->children[i]->parent = NULL;
 	return root;

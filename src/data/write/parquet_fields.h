@@ -13,7 +13,7 @@
  * for the fields of the struct type row, and counts their leaves.  Throws
  * UNSUPPORTED, naming the column, for types that cannot be written.
  */
-extern const ParquetField *parquet_fields_make(LakeArena *arena,
+extern const ParquetField *parquet_fields_create(LakeArena *arena,
 											   const LakeType *row,
 											   int *leaf_count);
 
@@ -24,9 +24,9 @@ extern int	parquet_fields_leaf(const ParquetField *const *fields, int count,
 								int32_t field_id);
 
 /*
- * Converts vectors, one per field of type in the layouts of batch.h, to one per
- * child of the group that was made for type.  The result borrows from vectors
- * and is allocated in arena.
+ * Converts vectors, one per field of type in the layouts of batch.h, to one
+ * per child of the group that was made for type.  The result borrows from
+ * vectors and is allocated in arena.
  */
 extern const LakeVector **parquet_fields_narrow(LakeArena *arena,
 												const LakeType *type,

@@ -277,7 +277,7 @@ check_truncated(const PartitionField *field, const LakeField *columns, int count
 }
 
 void
-partition_check_last_row(const LakePartitionSpec *spec, RowBuffer *store)
+partition_check_last_row(const LakePartitionSpec *spec, RowBuffer *buffer)
 {
 	for (int i = 0; i < spec->field_count; i++)
 	{
@@ -289,9 +289,9 @@ partition_check_last_row(const LakePartitionSpec *spec, RowBuffer *store)
 		if (field->transform.kind != TRANSFORM_TRUNCATE ||
 			partition_form(field) != VALUE_DECIMAL)
 			continue;
-		schema = row_buffer_schema(store);
-		last = row_buffer_count(store) - 1;
-		(void) row_buffer_batch(store, last - last % BATCH_MAX_ROWS, &vectors);
+		schema = row_buffer_schema(buffer);
+		last = row_buffer_count(buffer) - 1;
+		(void) row_buffer_batch(buffer, last - last % BATCH_MAX_ROWS, &vectors);
 		check_truncated(field, schema->fields, schema->field_count, vectors,
 						(uint32_t) (last % BATCH_MAX_ROWS));
 	}

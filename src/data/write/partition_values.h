@@ -12,12 +12,13 @@
 #include "types/vector.h"
 
 /*
- * Throws OUT_OF_RANGE if the last row of the store has no partition in the spec.
- * That happens when truncate rounds a negative decimal down to more digits than
- * its type has.  Source columns that the store lacks are not checked.
+ * Throws OUT_OF_RANGE if the last row of the buffer has no partition in the
+ * spec. That happens when truncate rounds a negative decimal down to more
+ * digits than its type has.  Source columns that the buffer lacks are not
+ * checked.
  */
 extern void partition_check_last_row(const LakePartitionSpec *spec,
-									 RowBuffer *store);
+									 RowBuffer *buffer);
 
 /* Computes the partition tuples of batches of rows. */
 typedef struct PartitionRows PartitionRows;

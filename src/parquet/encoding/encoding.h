@@ -1,6 +1,6 @@
 /*
- * Decoders for the contents of a Parquet page: levels, dictionary codes and
- * values.  Private to this directory.
+ * Definitions shared by the decoders for the contents of a Parquet page:
+ * levels, dictionary codes and values.  Private to src/parquet.
  *
  * The caller allocates each decoder.  A decoder borrows the page's bytes,
  * which must remain valid and unchanged while the decoder, or any byte array

@@ -466,7 +466,7 @@ copy_short(uint8_t *dst, const uint8_t *src, size_t len)
  * the page, and a repeat of the previous value can share its bytes.
  */
 static inline bool
-is_put_together(int32_t prefix, int32_t suffix, size_t previous_len)
+needs_copy(int32_t prefix, int32_t suffix, size_t previous_len)
 {
 	return prefix != 0 && (suffix != 0 || (size_t) prefix != previous_len);
 }
@@ -484,7 +484,7 @@ measure_copies(const ValueDecoder *decoder, const Affixes *affixes,
 		size_t		next = (size_t) affixes->prefix[i] +
 			(size_t) affixes->suffix[i];
 
-		if (is_put_together(affixes->prefix[i], affixes->suffix[i], len))
+		if (needs_copy(affixes->prefix[i], affixes->suffix[i], len))
 			total += next;
 		len = next;
 	}
@@ -496,7 +496,7 @@ build_values(ValueDecoder *decoder, const Affixes *affixes, LakeBytes *values,
 			 uint32_t count)
 {
 	size_t		total = measure_copies(decoder, affixes, count);
-	uint8_t    *room = total == 0 ? NULL : alloc_values(decoder, total);
+	uint8_t    *storage = total == 0 ? NULL : alloc_values(decoder, total);
 
 	for (uint32_t i = 0; i < count; i++)
 	{
@@ -505,13 +505,13 @@ build_values(ValueDecoder *decoder, const Affixes *affixes, LakeBytes *values,
 
 		if (prefix == 0)
 			decoder->previous = suffix;
-		else if (is_put_together(affixes->prefix[i], affixes->suffix[i],
+		else if (needs_copy(affixes->prefix[i], affixes->suffix[i],
 								 decoder->previous.len))
 		{
-			copy_short(room, decoder->previous.data, prefix);
-			copy_short(room + prefix, suffix.data, suffix.len);
-			decoder->previous = encoding_bytes(room, prefix + suffix.len);
-			room += prefix + suffix.len;
+			copy_short(storage, decoder->previous.data, prefix);
+			copy_short(storage + prefix, suffix.data, suffix.len);
+			decoder->previous = encoding_bytes(storage, prefix + suffix.len);
+			storage += prefix + suffix.len;
 		}
 		values[i] = decoder->previous;
 	}

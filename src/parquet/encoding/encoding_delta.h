@@ -28,6 +28,7 @@ extern void delta_skip(DeltaDecoder *decoder, uint64_t count);
  */
 extern const uint8_t *delta_find_end(const DeltaDecoder *decoder);
 
+/* Value decoders for the three delta encodings */
 extern const ValueDecoderOps delta_i32_ops;
 extern const ValueDecoderOps delta_i64_ops;
 extern const ValueDecoderOps delta_length_ops;

@@ -152,12 +152,12 @@ read_flba(ValueDecoder *decoder, void *out, uint32_t count)
 {
 	const uint8_t *streams = take_split(decoder, count);
 	size_t		width = decoder->width;
-	uint8_t    *room = lake_alloc_raw(decoder->arena, count * width);
+	uint8_t    *storage = lake_alloc_raw(decoder->arena, count * width);
 	LakeBytes  *values = out;
 
-	join_bytes(streams, (size_t) decoder->stride, width, room, 0, count);
-	for (uint32_t i = 0; i < count; i++, room += width)
-		values[i] = encoding_bytes(room, width);
+	join_bytes(streams, (size_t) decoder->stride, width, storage, 0, count);
+	for (uint32_t i = 0; i < count; i++, storage += width)
+		values[i] = encoding_bytes(storage, width);
 }
 
 const ValueDecoderOps split_flba_ops = {init_split, read_flba, skip_split};

@@ -7,6 +7,7 @@
 
 #include "parquet/encoding/decoder_state.h"
 
+/* Decoders for numbers and for fixed-length byte arrays */
 extern const ValueDecoderOps split_fixed_ops;
 extern const ValueDecoderOps split_flba_ops;
 

@@ -13,7 +13,7 @@
  * Accumulates the values of one vector.  It holds dictionary codes as long as
  * every contributing page is dictionary-encoded, and values otherwise.
  */
-typedef struct ValueSink
+typedef struct DecodedValues
 {
 	bool		empty;			/* nothing has been added yet */
 	const LakeDictionary *dict; /* non-NULL if holding codes */
@@ -21,7 +21,7 @@ typedef struct ValueSink
 	size_t		codes_capacity; /* bytes */
 	uint8_t    *values;
 	size_t		values_capacity;
-} ValueSink;
+} DecodedValues;
 
 /*
  * Convert count byte arrays of a DECIMAL or FLOAT16 field into the caller's

@@ -37,12 +37,12 @@ parquet_node(const ParquetField *field)
 }
 
 /* Unsupported feature that prevents reading a column chunk */
-typedef enum ParquetRefusal
+typedef enum ParquetUnsupported
 {
-	PARQUET_REFUSE_NONE,
-	PARQUET_REFUSE_ENCRYPTED,
-	PARQUET_REFUSE_ELSEWHERE	/* its pages are in another file */
-} ParquetRefusal;
+	PARQUET_UNSUPPORTED_NONE,
+	PARQUET_UNSUPPORTED_ENCRYPTED,
+	PARQUET_UNSUPPORTED_EXTERNAL	/* its pages are in another file */
+} ParquetUnsupported;
 
 /* Byte range of an index or bloom filter; all zero if there is none */
 typedef struct ParquetPlace
@@ -61,7 +61,7 @@ typedef struct ParquetChunk
 	LakeBytes	statistics;		/* Thrift, in the footer; empty if absent */
 	int32_t		physical;
 	int32_t		codec;			/* CompressionCodec in parquet.thrift */
-	ParquetRefusal refusal;
+	ParquetUnsupported unsupported;
 	ParquetPlace column_index;
 	ParquetPlace offset_index;
 	ParquetPlace bloom;			/* size is 0 if only the offset is known */

@@ -1,6 +1,5 @@
 /*
- * Public interface for reading and writing Parquet files: footer, schema,
- * statistics, page indexes, bloom filters and column vectors.
+ * Types and limits shared by the Parquet reader, the writer and their callers.
  *
  * Schemas and vectors are normalized: a list has one child and a map has two,
  * whichever legacy layout the file uses.  Values keep their physical
@@ -10,7 +9,7 @@
  * A "leaf" is a primitive field, which Parquet stores as one column chunk per
  * row group.  Row groups, columns, pages and rows are numbered from 0, and
  * callers must pass valid numbers.  Functions that access the file can throw
- * I/O errors in addition to the errors listed here.
+ * I/O errors in addition to the errors listed in their comments.
  */
 #ifndef LAKE_PARQUET_H
 #define LAKE_PARQUET_H

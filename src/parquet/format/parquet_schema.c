@@ -28,15 +28,15 @@ typedef struct SchemaBuilder
 } SchemaBuilder;
 
 /* Position in the tree of the field being built */
-typedef struct Place
+typedef struct TreePosition
 {
 	const ParquetField *parent;
 	uint16_t	defined;		/* levels inherited from ancestors */
 	uint16_t	repeated;
 	int			depth;
-} Place;
+} TreePosition;
 
-static ParquetField *build_field(SchemaBuilder *builder, Place place);
+static ParquetField *build_field(SchemaBuilder *builder, TreePosition place);
 
 static const SchemaElement *
 peek_element(const SchemaBuilder *builder, uint32_t ahead)
@@ -49,7 +49,7 @@ peek_element(const SchemaBuilder *builder, uint32_t ahead)
 
 static ParquetNode *
 create_node(SchemaBuilder *builder, const SchemaElement *element,
-			const Place *place)
+			const TreePosition *place)
 {
 	ParquetNode *node = lake_alloc(builder->arena, sizeof *node);
 
@@ -71,10 +71,10 @@ create_node(SchemaBuilder *builder, const SchemaElement *element,
 }
 
 /* Return the position of a node's children. */
-static Place
-place_below(const ParquetNode *node, const Place *place)
+static TreePosition
+child_position(const ParquetNode *node, const TreePosition *place)
 {
-	Place		below = *place;
+	TreePosition		below = *place;
 
 	below.parent = &node->field;
 	below.depth++;
@@ -127,7 +127,7 @@ build_primitive(SchemaBuilder *builder, ParquetNode *node,
 
 static void
 build_children(SchemaBuilder *builder, ParquetNode *node, int count,
-			   Place below)
+			   TreePosition below)
 {
 	ParquetField **children;
 
@@ -158,7 +158,7 @@ is_element_group(const SchemaBuilder *builder, const SchemaElement *list,
 		 strcmp(repeated->name + len, "_tuple") == 0);
 }
 
-static ParquetField *build_body(SchemaBuilder *builder, Place place,
+static ParquetField *build_body(SchemaBuilder *builder, TreePosition place,
 								bool optional);
 
 /*
@@ -167,7 +167,7 @@ static ParquetField *build_body(SchemaBuilder *builder, Place place,
  */
 static void
 build_list(SchemaBuilder *builder, ParquetNode *node,
-		   const SchemaElement *list, Place below)
+		   const SchemaElement *list, TreePosition below)
 {
 	const SchemaElement *repeated = peek_element(builder, 0);
 	ParquetField **children =
@@ -201,7 +201,7 @@ build_list(SchemaBuilder *builder, ParquetNode *node,
 
 /* Make node a map; the next schema element is its repeated key-value group. */
 static void
-build_map(SchemaBuilder *builder, ParquetNode *node, Place below)
+build_map(SchemaBuilder *builder, ParquetNode *node, TreePosition below)
 {
 	const SchemaElement *repeated = peek_element(builder, 0);
 
@@ -219,7 +219,7 @@ build_map(SchemaBuilder *builder, ParquetNode *node, Place below)
 /* Build a group as a list, map or struct, by its annotation and structure. */
 static void
 build_group(SchemaBuilder *builder, ParquetNode *node,
-			const SchemaElement *element, Place below)
+			const SchemaElement *element, TreePosition below)
 {
 	const SchemaElement *child =
 		element->child_count == 1 ? peek_element(builder, 0) : NULL;
@@ -244,11 +244,11 @@ build_group(SchemaBuilder *builder, ParquetNode *node,
 
 /* Build a field from the next element; the caller handles its repetition. */
 static ParquetField *
-build_body(SchemaBuilder *builder, Place place, bool optional)
+build_body(SchemaBuilder *builder, TreePosition place, bool optional)
 {
 	const SchemaElement *element = peek_element(builder, 0);
 	ParquetNode *node;
-	Place		below;
+	TreePosition		below;
 
 	if (element->physical >= 0 && element->child_count > 0)
 		lake_throw(LAKE_ERROR_CORRUPT,
@@ -259,7 +259,7 @@ build_body(SchemaBuilder *builder, Place place, bool optional)
 		place.defined++;
 	node = create_node(builder, element, &place);
 	node->field.optional = optional;
-	below = place_below(node, &place);
+	below = child_position(node, &place);
 	if (element->physical >= 0)
 	{
 		/* Ignore group-only annotations on a primitive. */
@@ -275,18 +275,18 @@ build_body(SchemaBuilder *builder, Place place, bool optional)
 
 /* Build an unannotated repeated field as a required list. */
 static ParquetField *
-build_repeated(SchemaBuilder *builder, Place place)
+build_repeated(SchemaBuilder *builder, TreePosition place)
 {
 	const SchemaElement *element = peek_element(builder, 0);
 	ParquetNode *node = create_node(builder, element, &place);
 
-	build_list(builder, node, NULL, place_below(node, &place));
+	build_list(builder, node, NULL, child_position(node, &place));
 	node->leaf_count = builder->file->leaf_count - node->first_leaf;
 	return &node->field;
 }
 
 static ParquetField *
-build_field(SchemaBuilder *builder, Place place)
+build_field(SchemaBuilder *builder, TreePosition place)
 {
 	const SchemaElement *element = peek_element(builder, 0);
 
@@ -304,7 +304,7 @@ parquet_schema_read(LakeArena *arena, ByteCursor *cursor,
 	SchemaElement *elements;
 	ThriftField item;
 	uint32_t	count = thrift_list(cursor, field, &item);
-	Place		top = {0};
+	TreePosition		top = {0};
 
 	if (count > PARQUET_MAX_SCHEMA_NODES)
 		lake_throw(LAKE_ERROR_LIMIT,

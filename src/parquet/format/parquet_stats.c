@@ -156,7 +156,7 @@ decode_bound(const ParquetField *field, LakeBytes raw, void *out)
  * zero maximum into +0.0, so that the range covers both zeros.
  */
 static bool
-normalise_float(VectorLayout layout, void *bound, bool is_max)
+normalize_float(VectorLayout layout, void *bound, bool is_max)
 {
 	double		wide;
 	float		narrow;
@@ -238,26 +238,26 @@ bounds_decode(const ParquetField *field, LakeBytes min, LakeBytes max,
 			  void *values, uint8_t nulls[2])
 {
 	uint8_t    *upper = (uint8_t *) values + vector_layout_width(field->layout);
-	bool		is_sound;
+	bool		is_valid;
 
 	/* Some writers use two empty strings to mean "unknown". */
 	if (order_of(field) == ORDER_BYTES && min.len == 0 && max.len == 0)
 		max.data = NULL;
 	nulls[0] = min.data == NULL || !decode_bound(field, min, values);
 	nulls[1] = max.data == NULL || !decode_bound(field, max, upper);
-	is_sound = nulls[0] == (min.data == NULL) && nulls[1] == (max.data == NULL);
+	is_valid = nulls[0] == (min.data == NULL) && nulls[1] == (max.data == NULL);
 	if (field->layout == VECTOR_F32 || field->layout == VECTOR_F64)
 	{
-		nulls[0] |= normalise_float(field->layout, values, false);
-		nulls[1] |= normalise_float(field->layout, upper, true);
+		nulls[0] |= normalize_float(field->layout, values, false);
+		nulls[1] |= normalize_float(field->layout, upper, true);
 	}
 	if (nulls[0] == 0 && nulls[1] == 0 &&
 		bounds_are_inverted(field, values, upper))
 	{
 		nulls[0] = nulls[1] = 1;
-		is_sound = false;
+		is_valid = false;
 	}
-	return is_sound;
+	return is_valid;
 }
 
 /*

@@ -126,7 +126,7 @@ parquet_bloom_read(const ParquetFile *file, LakeArena *arena, int row_group,
 	if (field->shape != PARQUET_PRIMITIVE)
 		return NULL;
 	chunk = &file->row_groups[row_group].chunks[field->leaf];
-	if (chunk->refusal != PARQUET_REFUSE_NONE ||
+	if (chunk->unsupported != PARQUET_UNSUPPORTED_NONE ||
 		!read_first_bytes(file, arena, &chunk->bloom, &first))
 		return NULL;
 	bloom = lake_alloc(arena, sizeof *bloom);

@@ -74,11 +74,11 @@ leaf_begin(LeafReader *leaf, int row_group, const RowRanges *wanted)
 	leaf->unread = (uint64_t) chunk->value_count;
 	leaf->row = 0;
 	leaf->pending = 0;
-	leaf->asked_index = false;
-	leaf->has_sought = false;
+	leaf->index_requested = false;
+	leaf->did_seek = false;
 	leaf->index = NULL;
 	leaf->next_page = 0;
-	leaf->announced = false;
+	leaf->peeked = false;
 	leaf->left = 0;
 	leaf->block_len = 0;
 	leaf->block_pos = 0;
@@ -190,21 +190,21 @@ load_dictionary(LeafReader *leaf, const PageHeader *header)
 bool
 leaf_has_more(const LeafReader *leaf)
 {
-	return leaf->has_sought ? leaf->next_page < leaf->index->count :
+	return leaf->did_seek ? leaf->next_page < leaf->index->count :
 		leaf->unread > 0;
 }
 
 void
-leaf_doubt_index(LeafReader *leaf)
+leaf_discard_index(LeafReader *leaf)
 {
-	if (leaf->has_sought)
+	if (leaf->did_seek)
 		lake_throw(LAKE_ERROR_CORRUPT,
 				   "pages of column chunk do not match its offset index");
 	leaf->index = leaf->stream.index = NULL;
 }
 
 /*
- * Check the announced page's offset, and its row count if known, against the
+ * Check the peeked page's offset, and its row count if known, against the
  * offset index.
  */
 static void
@@ -217,21 +217,21 @@ check_location(LeafReader *leaf)
 	if (leaf->next_page >= leaf->index->count ||
 		location->offset != leaf->header_offset)
 	{
-		leaf_doubt_index(leaf);
+		leaf_discard_index(leaf);
 		return;
 	}
 	rows = location[1].first_row - location->first_row;
 	if (leaf->node->repeated == 0 ? header->value_count != rows :
 		header->type == PAGE_DATA_V2 && header->row_count != rows)
-		leaf_doubt_index(leaf);
+		leaf_discard_index(leaf);
 }
 
 void
-leaf_announce(LeafReader *leaf)
+leaf_peek_page(LeafReader *leaf)
 {
 	PageHeader *header = &leaf->header;
 
-	while (!leaf->announced)
+	while (!leaf->peeked)
 	{
 		leaf->header_offset = leaf->stream.pos;
 		if (!leaf_has_more(leaf) || !page_stream_next(&leaf->stream, header))
@@ -248,15 +248,15 @@ leaf_announce(LeafReader *leaf)
 					   "column chunk has more values than its metadata declares");
 		if (leaf->index != NULL)
 			check_location(leaf);
-		leaf->announced = true;
+		leaf->peeked = true;
 	}
 }
 
 void
-leaf_pass(LeafReader *leaf)
+leaf_skip_page(LeafReader *leaf)
 {
 	leaf->unread -= leaf->header.value_count;
-	leaf->announced = false;
+	leaf->peeked = false;
 	leaf->next_page++;
 	leaf->counters->pages_skipped++;
 }
@@ -297,7 +297,7 @@ fetch_dictionary(LeafReader *leaf)
 	uint64_t	next = stream->pos;
 	PageHeader	header;
 
-	if (leaf->dict != NULL || !leaf->has_sought)
+	if (leaf->dict != NULL || !leaf->did_seek)
 		return;
 	stream->pos = leaf->start;
 	while (leaf->dict == NULL && stream->pos < leaf->index->pages[0].offset &&
@@ -331,11 +331,11 @@ check_page_rows(LeafReader *leaf)
 		for (uint32_t i = 0; i < count; i++)
 			rows += levels[i] == 0;
 		if (left == leaf->header.value_count && levels[0] != 0)
-			leaf_doubt_index(leaf);
+			leaf_discard_index(leaf);
 		left -= count;
 	}
 	if (rows != location[1].first_row - location->first_row)
-		leaf_doubt_index(leaf);
+		leaf_discard_index(leaf);
 }
 
 void
@@ -358,7 +358,7 @@ leaf_open(LeafReader *leaf)
 	leaf->page = page_stream_load(&leaf->stream, header);
 	cursor_init(&cursor, leaf->page->bytes, leaf->page->size, "Parquet page");
 	start_levels(leaf, &cursor);
-	if (leaf->has_sought && leaf->node->repeated > 0 &&
+	if (leaf->did_seek && leaf->node->repeated > 0 &&
 		header->type == PAGE_DATA)
 		check_page_rows(leaf);
 	rest.data = cursor.pos;
@@ -377,7 +377,7 @@ leaf_open(LeafReader *leaf)
 		lake_throw(LAKE_ERROR_CORRUPT,
 				   "column chunk has a dictionary-encoded page but no dictionary");
 	leaf->unread -= header->value_count;
-	leaf->announced = false;
+	leaf->peeked = false;
 	leaf->left = header->value_count;
 	leaf->next_page++;
 	leaf->counters->pages_read++;
@@ -390,15 +390,15 @@ leaf_open(LeafReader *leaf)
  * reached by reading the page headers sequentially.
  */
 static void
-ask_index(LeafReader *leaf)
+load_offset_index(LeafReader *leaf)
 {
 	const OffsetIndex *index = offset_index_read(leaf->file, leaf->chunk_arena,
 												 leaf->row_group, leaf->node);
-	uint64_t	next = leaf->announced ? leaf->header_offset :
+	uint64_t	next = leaf->peeked ? leaf->header_offset :
 		leaf->stream.pos;
 	uint32_t	page = 0;
 
-	leaf->asked_index = true;
+	leaf->index_requested = true;
 	if (index == NULL)
 		return;
 	while (page < index->count && index->pages[page].offset < next)
@@ -417,10 +417,10 @@ leaf_seek(LeafReader *leaf)
 	uint64_t	target = leaf->row + leaf->pending;
 	uint32_t	page;
 
-	if (!leaf->asked_index &&
+	if (!leaf->index_requested &&
 		(leaf->stream.wanted.count > 0 ||
 		 (leaf->pending > 0 && !page_stream_is_ahead(&leaf->stream))))
-		ask_index(leaf);
+		load_offset_index(leaf);
 	if (leaf->index == NULL || leaf->pending == 0)
 		return;
 	page = offset_index_find(leaf->index, target);
@@ -432,12 +432,12 @@ leaf_seek(LeafReader *leaf)
 		leaf->counters->pages_skipped += page - leaf->next_page;
 		leaf->stream.pos = pages[page].offset;
 		leaf->next_page = page;
-		leaf->announced = false;
+		leaf->peeked = false;
 		if (leaf->node->repeated == 0)
 			leaf->unread = pages[leaf->index->count].first_row -
 				pages[page].first_row;
 	}
-	leaf->has_sought = true;
+	leaf->did_seek = true;
 	leaf->left = 0;
 	leaf->block_len = leaf->block_pos = 0;
 	leaf->row = pages[page].first_row;
@@ -459,8 +459,8 @@ void
 leaf_start(LeafReader *leaf)
 {
 	drop_page(leaf, &leaf->retired);
-	leaf->sink.empty = true;
-	leaf->sink.dict = NULL;
+	leaf->decoded.empty = true;
+	leaf->decoded.dict = NULL;
 	leaf->level_count = 0;
 	leaf->value_count = 0;
 }
@@ -468,55 +468,55 @@ leaf_start(LeafReader *leaf)
 static uint8_t *
 reserve_values(LeafReader *leaf, uint32_t count)
 {
-	ValueSink  *sink = &leaf->sink;
+	DecodedValues  *decoded = &leaf->decoded;
 	size_t		width = vector_layout_width(leaf->node->field.layout);
 
-	sink->values = leaf_reserve(leaf, sink->values, &sink->values_capacity,
+	decoded->values = leaf_reserve(leaf, decoded->values, &decoded->values_capacity,
 								(size_t) count * width);
-	return sink->values;
+	return decoded->values;
 }
 
 static uint32_t *
 reserve_codes(LeafReader *leaf, uint32_t count)
 {
-	ValueSink  *sink = &leaf->sink;
+	DecodedValues  *decoded = &leaf->decoded;
 
-	sink->codes = leaf_reserve(leaf, sink->codes, &sink->codes_capacity,
-							   (size_t) count * sizeof *sink->codes);
-	return sink->codes;
+	decoded->codes = leaf_reserve(leaf, decoded->codes, &decoded->codes_capacity,
+							   (size_t) count * sizeof *decoded->codes);
+	return decoded->codes;
 }
 
 void
 leaf_take_values(LeafReader *leaf, uint32_t at, uint32_t count)
 {
-	ValueSink  *sink = &leaf->sink;
+	DecodedValues  *decoded = &leaf->decoded;
 	size_t		width = vector_layout_width(leaf->node->field.layout);
 
-	if (sink->empty)
+	if (decoded->empty)
 	{
-		sink->empty = false;
-		sink->dict = leaf->coded ? leaf->dict : NULL;
+		decoded->empty = false;
+		decoded->dict = leaf->coded ? leaf->dict : NULL;
 	}
-	if (leaf->coded && sink->dict != NULL)
+	if (leaf->coded && decoded->dict != NULL)
 	{
 		codes_read(&leaf->codes, reserve_codes(leaf, at + count) + at, count);
 		return;
 	}
 	/* The writer fell back from dictionary encoding; expand earlier codes. */
-	if (sink->dict != NULL)
+	if (decoded->dict != NULL)
 	{
-		values_look_up(sink->dict, sink->codes, reserve_values(leaf, at), at);
-		sink->dict = NULL;
+		values_look_up(decoded->dict, decoded->codes, reserve_values(leaf, at), at);
+		decoded->dict = NULL;
 	}
 	reserve_values(leaf, at + count);
 	if (leaf->coded)
 	{
 		codes_read(&leaf->codes, reserve_codes(leaf, count), count);
-		values_look_up(leaf->dict, sink->codes,
-					   sink->values + (size_t) at * width, count);
+		values_look_up(leaf->dict, decoded->codes,
+					   decoded->values + (size_t) at * width, count);
 	}
 	else
-		decode_values(leaf, &leaf->values, sink->values + (size_t) at * width,
+		decode_values(leaf, &leaf->values, decoded->values + (size_t) at * width,
 					  count);
 }
 
@@ -541,13 +541,13 @@ skip_flat(LeafReader *leaf)
 
 		if (leaf->left == 0)
 		{
-			leaf_announce(leaf);
+			leaf_peek_page(leaf);
 			count = leaf->header.value_count;
 			if (count <= leaf->pending)
 			{
 				leaf->pending -= count;
 				leaf->row += count;
-				leaf_pass(leaf);
+				leaf_skip_page(leaf);
 				continue;
 			}
 			leaf_open(leaf);
@@ -584,14 +584,14 @@ borrow_values(LeafReader *leaf, uint32_t count)
 }
 
 /*
- * Decode count rows of the current page into the sink, starting at slot "at".
- * Returns true if any is NULL; only then is that part of leaf->nulls
+ * Decode count rows of the current page into leaf->decoded, starting at slot
+ * "at". Returns true if any is NULL; only then is that part of leaf->nulls
  * guaranteed to be filled in.
  */
 static bool
 take_flat(LeafReader *leaf, uint32_t at, uint32_t count)
 {
-	ValueSink  *sink = &leaf->sink;
+	DecodedValues  *decoded = &leaf->decoded;
 	uint8_t    *nulls;
 	uint32_t	dense;
 
@@ -608,9 +608,9 @@ take_flat(LeafReader *leaf, uint32_t at, uint32_t count)
 	leaf_take_values(leaf, at, dense);
 	if (dense == count)
 		return false;
-	if (sink->dict != NULL)
+	if (decoded->dict != NULL)
 		values_spread(reserve_codes(leaf, at + count) + at,
-					  sizeof *sink->codes, nulls, count, dense);
+					  sizeof *decoded->codes, nulls, count, dense);
 	else
 	{
 		size_t		width = vector_layout_width(leaf->node->field.layout);
@@ -642,7 +642,7 @@ leaf_read_flat(LeafReader *leaf, uint32_t count)
 
 		if (leaf->left == 0)
 		{
-			leaf_announce(leaf);
+			leaf_peek_page(leaf);
 			leaf_open(leaf);
 		}
 		if (done == 0 && (borrowed = borrow_values(leaf, count)) != NULL)
@@ -667,10 +667,10 @@ leaf_read_flat(LeafReader *leaf, uint32_t count)
 	vector->layout = leaf->node->field.layout;
 	vector->count = count;
 	vector->nulls = has_nulls ? leaf->nulls : NULL;
-	vector->dict = leaf->sink.dict;
+	vector->dict = leaf->decoded.dict;
 	if (vector->dict != NULL)
-		vector->codes = leaf->sink.codes;
+		vector->codes = leaf->decoded.codes;
 	else
-		vector->values = borrowed != NULL ? borrowed : leaf->sink.values;
+		vector->values = borrowed != NULL ? borrowed : leaf->decoded.values;
 	return vector;
 }

@@ -35,15 +35,15 @@ typedef struct LeafReader
 
 	/*
 	 * The offset index is loaded on demand.  next_page is the number of the
-	 * page that leaf_announce() reports.  has_sought records that a seek has
-	 * relied on the index; see leaf_doubt_index().
+	 * page that leaf_peek_page() reports.  did_seek records that a seek has
+	 * relied on the index; see leaf_discard_index().
 	 */
-	bool		asked_index;
-	bool		has_sought;
+	bool		index_requested;
+	bool		did_seek;
 	const OffsetIndex *index;
 	uint32_t	next_page;
 	/* state of the current page; page is NULL before the first is opened */
-	bool		announced;		/* header describes the next data page */
+	bool		peeked;		/* header describes the next data page */
 	PageHeader	header;
 	uint64_t	header_offset;
 	Page	   *page;
@@ -55,7 +55,7 @@ typedef struct LeafReader
 	CodeDecoder codes;
 	ValueDecoder values;
 	/* the values last read */
-	ValueSink	sink;
+	DecodedValues	decoded;
 	LakeBytes  *raw;			/* byte arrays before conversion */
 	size_t		raw_capacity;	/* bytes */
 	/* flat columns: the result vector */
@@ -67,7 +67,9 @@ typedef struct LeafReader
 	uint16_t   *block_defs;
 	uint32_t	block_len;
 	uint32_t	block_pos;
-	/* nested columns: levels of the last read, whose values are in sink */
+	/*
+	 * nested columns: levels of the last read, whose values are in "decoded"
+	 */
 	uint16_t   *reps;
 	uint16_t   *defs;
 	size_t		reps_capacity;	/* bytes */
@@ -103,23 +105,24 @@ extern void leaf_end(LeafReader *leaf);
 extern const LakeVector *leaf_read_flat(LeafReader *leaf, uint32_t count);
 
 /*
- * Begin a new batch: empty the sink and release the pages that were retained
- * for the previous batch.
+ * Begin a new batch: empty leaf->decoded and release the pages that were
+ * retained for the previous batch.
  */
 extern void leaf_start(LeafReader *leaf);
 
 /*
  * Read the header of the next nonempty data page into leaf->header, loading
- * any dictionary page on the way.  That page stays "announced" until
- * leaf_pass() or leaf_open() consumes it.  Throws CORRUPT if no page remains.
+ * any dictionary page on the way.  That page stays "peeked" until
+ * leaf_skip_page() or leaf_open() consumes it.  Throws CORRUPT if no page
+ * remains.
  */
-extern void leaf_announce(LeafReader *leaf);
+extern void leaf_peek_page(LeafReader *leaf);
 
-/* Skip the announced page without decompressing it. */
-extern void leaf_pass(LeafReader *leaf);
+/* Skip the peeked page without decompressing it. */
+extern void leaf_skip_page(LeafReader *leaf);
 
 /*
- * Load the announced page and initialize its level and value decoders.
+ * Load the peeked page and initialize its level and value decoders.
  * Throws CORRUPT, UNSUPPORTED or LIMIT if the page cannot be decoded.
  */
 extern void leaf_open(LeafReader *leaf);
@@ -138,11 +141,11 @@ extern void leaf_seek(LeafReader *leaf);
  * Handle a mismatch between the offset index and the pages: discard the
  * index, or throw CORRUPT if a seek has already relied on it.
  */
-extern void leaf_doubt_index(LeafReader *leaf);
+extern void leaf_discard_index(LeafReader *leaf);
 
 /*
- * Decode count non-NULL values of the current page into the sink, starting at
- * slot "at".  The sink grows as needed.
+ * Decode count non-NULL values of the current page into leaf->decoded,
+ * starting at slot "at".  That buffer grows as needed.
  */
 extern void leaf_take_values(LeafReader *leaf, uint32_t at, uint32_t count);
 

@@ -50,7 +50,7 @@ chunk_start(const ParquetChunk *chunk)
  * other purposes.
  */
 static void
-read_place(ByteCursor *cursor, const ThriftField *field, int64_t *number)
+read_extent(ByteCursor *cursor, const ThriftField *field, int64_t *number)
 {
 	if (field->type >= THRIFT_BYTE && field->type <= THRIFT_I64)
 		*number = thrift_i64(cursor, field);
@@ -93,10 +93,10 @@ read_column_metadata(ByteCursor *cursor, ParquetChunk *chunk)
 					(size_t) (cursor->pos - chunk->statistics.data);
 				break;
 			case 14:
-				read_place(cursor, &field, &chunk->bloom.offset);
+				read_extent(cursor, &field, &chunk->bloom.offset);
 				break;
 			case 15:
-				read_place(cursor, &field, &chunk->bloom.size);
+				read_extent(cursor, &field, &chunk->bloom.size);
 				break;
 			default:
 				thrift_skip(cursor, &field);
@@ -117,7 +117,7 @@ read_chunk(ByteCursor *cursor, ParquetChunk *chunk)
 		{
 			case 1:
 				if (thrift_binary(cursor, &field).len > 0)
-					chunk->refusal = PARQUET_REFUSE_ELSEWHERE;
+					chunk->unsupported = PARQUET_UNSUPPORTED_EXTERNAL;
 				break;
 			case 3:
 				thrift_struct(cursor, &field);
@@ -125,26 +125,26 @@ read_chunk(ByteCursor *cursor, ParquetChunk *chunk)
 				described = true;
 				break;
 			case 4:
-				read_place(cursor, &field, &chunk->offset_index.offset);
+				read_extent(cursor, &field, &chunk->offset_index.offset);
 				break;
 			case 5:
-				read_place(cursor, &field, &chunk->offset_index.size);
+				read_extent(cursor, &field, &chunk->offset_index.size);
 				break;
 			case 6:
-				read_place(cursor, &field, &chunk->column_index.offset);
+				read_extent(cursor, &field, &chunk->column_index.offset);
 				break;
 			case 7:
-				read_place(cursor, &field, &chunk->column_index.size);
+				read_extent(cursor, &field, &chunk->column_index.size);
 				break;
 			case 8:
-				chunk->refusal = PARQUET_REFUSE_ENCRYPTED;
+				chunk->unsupported = PARQUET_UNSUPPORTED_ENCRYPTED;
 				thrift_skip(cursor, &field);
 				break;
 			default:
 				thrift_skip(cursor, &field);
 		}
 	}
-	if (!described && chunk->refusal == PARQUET_REFUSE_NONE)
+	if (!described && chunk->unsupported == PARQUET_UNSUPPORTED_NONE)
 		lake_throw(LAKE_ERROR_CORRUPT,
 				   "Parquet footer has a column chunk without metadata");
 }
@@ -377,7 +377,7 @@ check_rows(ParquetFile *file)
  * even if the footer is wrong.
  */
 static void
-place_row_groups(ParquetFile *file)
+assign_row_group_offsets(ParquetFile *file)
 {
 	int64_t		last = 0;
 
@@ -447,19 +447,19 @@ ParquetFile *
 parquet_file_open(LakeArena *arena, InputFile *file)
 {
 	ParquetFile *parquet = lake_alloc(arena, sizeof *parquet);
-	LakeErrorContext frame;
+	LakeErrorContext error_context;
 	LakeBytes	footer;
 	ByteCursor	cursor;
 
-	lake_context_push(&frame, "reading Parquet footer", file->location);
+	lake_context_push(&error_context, "reading Parquet footer", file->location);
 	parquet->file = file;
 	footer = fetch_footer(arena, file, parquet);
 	parquet->data_end = file->size - TAIL_BYTES - footer.len;
 	cursor_init(&cursor, footer.data, footer.len, "Parquet footer");
 	read_file_metadata(arena, &cursor, parquet);
 	check_rows(parquet);
-	place_row_groups(parquet);
-	lake_context_pop(&frame);
+	assign_row_group_offsets(parquet);
+	lake_context_pop(&error_context);
 	return parquet;
 }
 
@@ -563,11 +563,11 @@ parquet_chunk_check(const ParquetFile *file, int row_group,
 	const ParquetChunk *chunk = chunk_of(file, row_group, leaf->field.leaf);
 	const char *name = leaf->field.name;
 
-	if (chunk->refusal == PARQUET_REFUSE_ENCRYPTED)
+	if (chunk->unsupported == PARQUET_UNSUPPORTED_ENCRYPTED)
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
 				   "Parquet encryption is not supported: column \"%s\" is encrypted",
 				   name);
-	if (chunk->refusal == PARQUET_REFUSE_ELSEWHERE)
+	if (chunk->unsupported == PARQUET_UNSUPPORTED_EXTERNAL)
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
 				   "column \"%s\" is stored in another file, which is not supported",
 				   name);

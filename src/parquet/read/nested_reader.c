@@ -113,27 +113,27 @@ keep_levels(LeafReader *leaf, uint32_t end)
  * it, or if the chunk has ended.
  */
 static bool
-is_at_row_border(LeafReader *leaf)
+is_at_row_boundary(LeafReader *leaf)
 {
 	/* Indexed pages must start a row; leaf_open() checks this for v1 pages. */
-	if (leaf->node->repeated == 0 || !leaf_has_more(leaf) || leaf->has_sought)
+	if (leaf->node->repeated == 0 || !leaf_has_more(leaf) || leaf->did_seek)
 		return true;
-	leaf_announce(leaf);
+	leaf_peek_page(leaf);
 	return leaf->header.type == PAGE_DATA_V2;
 }
 
 /*
- * Return the row count of the announced page.  Valid only if
- * is_at_row_border() is true, because v1 headers have no row count.
+ * Return the row count of the peeked page.  Valid only if
+ * is_at_row_boundary() is true, because v1 headers have no row count.
  */
 static uint64_t
-announced_rows(const LeafReader *leaf)
+peeked_rows(const LeafReader *leaf)
 {
 	const PageLocation *location;
 
 	if (leaf->node->repeated == 0)
 		return leaf->header.value_count;
-	if (!leaf->has_sought)
+	if (!leaf->did_seek)
 		return leaf->header.row_count;
 	location = &leaf->index->pages[leaf->next_page];
 	return location[1].first_row - location->first_row;
@@ -147,15 +147,15 @@ static uint64_t
 skip_pages(LeafReader *leaf, uint64_t rows)
 {
 	while (rows > 0 && leaf->left == 0 &&
-		   leaf->block_pos == leaf->block_len && is_at_row_border(leaf))
+		   leaf->block_pos == leaf->block_len && is_at_row_boundary(leaf))
 	{
 		uint64_t	page_rows;
 
-		leaf_announce(leaf);
-		page_rows = announced_rows(leaf);
+		leaf_peek_page(leaf);
+		page_rows = peeked_rows(leaf);
 		if (page_rows > rows)
 			break;
-		leaf_pass(leaf);
+		leaf_skip_page(leaf);
 		rows -= page_rows;
 	}
 	return rows;
@@ -179,12 +179,12 @@ consume_rows(LeafReader *leaf, uint64_t rows, bool keep)
 		{
 			if (leaf->left == 0)
 			{
-				if (started == rows && is_at_row_border(leaf))
+				if (started == rows && is_at_row_boundary(leaf))
 					return;
-				leaf_announce(leaf);
+				leaf_peek_page(leaf);
 				if (leaf->index != NULL && leaf->row + started !=
 					leaf->index->pages[leaf->next_page].first_row)
-					leaf_doubt_index(leaf);
+					leaf_discard_index(leaf);
 				leaf_open(leaf);
 			}
 			read_block(leaf);
@@ -249,7 +249,7 @@ static LakeVector *build(const Scope *scope, const ParquetNode *node);
  * Return the node's first leaf, whose levels determine its NULLs and offsets.
  */
 static LeafReader *
-guide_of(const Scope *scope, const ParquetNode *node)
+first_leaf_reader(const Scope *scope, const ParquetNode *node)
 {
 	return &scope->leaves[node->first_leaf - scope->first_leaf];
 }
@@ -276,7 +276,7 @@ create_vector(const Scope *scope, const ParquetNode *node)
 static void
 build_nulls(const Scope *scope, const ParquetNode *node, LakeVector *vector)
 {
-	const LeafReader *leaf = guide_of(scope, node);
+	const LeafReader *leaf = first_leaf_reader(scope, node);
 	uint8_t    *nulls = lake_alloc_raw(scope->arena, scope->slots);
 	uint32_t	slot = 0;
 	uint32_t	found = 0;
@@ -297,18 +297,18 @@ build_nulls(const Scope *scope, const ParquetNode *node, LakeVector *vector)
 }
 
 /*
- * Fill a primitive vector.  Without NULLs it points directly into the leaf's
- * sink; otherwise the values are copied and spread out.
+ * Fill a primitive vector.  Without NULLs it points directly into
+ * leaf->decoded; otherwise the values are copied and spread out.
  */
 static void
 build_leaf(const Scope *scope, const ParquetNode *node, LakeVector *vector)
 {
-	const LeafReader *leaf = guide_of(scope, node);
-	const ValueSink *sink = &leaf->sink;
-	bool		coded = sink->dict != NULL;
-	size_t		width = coded ? sizeof *sink->codes :
+	const LeafReader *leaf = first_leaf_reader(scope, node);
+	const DecodedValues *decoded = &leaf->decoded;
+	bool		coded = decoded->dict != NULL;
+	size_t		width = coded ? sizeof *decoded->codes :
 		vector_layout_width(vector->layout);
-	const void *dense = coded ? (const void *) sink->codes : sink->values;
+	const void *dense = coded ? (const void *) decoded->codes : decoded->values;
 	uint8_t    *slots;
 	uint32_t	nulls = 0;
 
@@ -326,14 +326,16 @@ build_leaf(const Scope *scope, const ParquetNode *node, LakeVector *vector)
 					  leaf->value_count);
 		dense = slots;
 	}
-	vector->dict = sink->dict;
+	vector->dict = decoded->dict;
 	if (coded)
 		vector->codes = dense;
 	else
 		vector->values = dense;
 }
 
-/* Advance from level i to the next one that no list inside the scope repeats. */
+/*
+ * Advance from level i to the next one that no list inside the scope repeats.
+ */
 static uint32_t
 next_in_scope(const Scope *scope, const LeafReader *leaf, uint32_t i)
 {
@@ -381,8 +383,8 @@ build_children(const Scope *scope, const ParquetNode *node,
 		const ParquetNode *child = parquet_node(node->field.children[i]);
 
 		if (i > 0 && scope->repeated > 0 && child->leaf_count > 0 &&
-			!leaves_are_aligned(scope, guide_of(scope, node),
-								guide_of(scope, child)))
+			!leaves_are_aligned(scope, first_leaf_reader(scope, node),
+								first_leaf_reader(scope, child)))
 			throw_inconsistent(node);
 		vector->children[i] = build(scope, child);
 	}
@@ -392,7 +394,7 @@ build_children(const Scope *scope, const ParquetNode *node,
 static void
 build_offsets(const Scope *scope, const ParquetNode *node, LakeVector *vector)
 {
-	const LeafReader *leaf = guide_of(scope, node);
+	const LeafReader *leaf = first_leaf_reader(scope, node);
 	uint32_t   *offsets = lake_alloc_array(scope->arena,
 										   (size_t) scope->slots + 1,
 										   sizeof *offsets);

@@ -13,8 +13,8 @@
 
 /*
  * Skip the pending rows and read the given number of rows into leaf->reps,
- * defs and sink, setting level_count and value_count.  The results are valid
- * until the next call.  Throws page decoding errors, and LIMIT above
+ * defs and decoded, setting level_count and value_count.  The results are
+ * valid until the next call.  Throws page decoding errors, and LIMIT above
  * PARQUET_MAX_BATCH_LEVELS levels.
  */
 extern void leaf_read_levels(LeafReader *leaf, uint32_t rows);

@@ -105,8 +105,8 @@ page_at(const OffsetIndex *index, uint64_t offset)
 
 /*
  * Choose how many bytes to fetch at offset when len are required.  Read ahead
- * up to read_ahead bytes in total, stopping early if the offset index shows that
- * the following pages are not wanted.
+ * up to read_ahead bytes in total, stopping early if the offset index shows
+ * that the following pages are not wanted.
  */
 static size_t
 fetch_size(const PageStream *stream, uint64_t offset, size_t len)
@@ -422,7 +422,7 @@ page_stream_next(PageStream *stream, PageHeader *header)
 
 /* Free a page's buffer and deduct it from the reader's held_bytes. */
 static void
-give_bytes_back(PageStream *stream, Page *page)
+free_page_buffer(PageStream *stream, Page *page)
 {
 	if (page->bytes == NULL)
 		return;
@@ -450,7 +450,7 @@ take_page(PageStream *stream, size_t size)
 	page->next = NULL;
 	if (page->bytes == NULL || size > page->capacity)
 	{
-		give_bytes_back(stream, page);
+		free_page_buffer(stream, page);
 		if (size > PARQUET_MAX_HELD_BYTES - stream->counters->held_bytes)
 			lake_throw(LAKE_ERROR_LIMIT,
 					   "Parquet pages held in memory exceed the limit of %llu bytes",
@@ -529,7 +529,7 @@ page_stream_recycle(PageStream *stream, Page *pages)
 		pages = page->next;
 		lake_arena_reset(page->arena);
 		if (spare++ >= MAX_SPARE_PAGES)
-			give_bytes_back(stream, page);
+			free_page_buffer(stream, page);
 		page->next = stream->spare;
 		stream->spare = page;
 	}

@@ -195,7 +195,7 @@ parse_offset_index(LakeArena *arena, LakeBytes bytes, OffsetIndex *index)
  * and have first rows that increase from 0 within the row group.
  */
 static bool
-locations_are_sound(const OffsetIndex *index, uint64_t start, uint64_t end,
+locations_are_valid(const OffsetIndex *index, uint64_t start, uint64_t end,
 					uint64_t rows)
 {
 	const PageLocation *pages = index->pages;
@@ -250,7 +250,7 @@ offset_index_read(const ParquetFile *file, LakeArena *arena, int row_group,
 	uint64_t	end;
 
 	if (chunk->offset_index.size <= 0 ||
-		chunk->refusal != PARQUET_REFUSE_NONE ||
+		chunk->unsupported != PARQUET_UNSUPPORTED_NONE ||
 		!writer_counts_rows(file, leaf) ||
 		!parquet_chunk_place(file, chunk, &start, &end) ||
 		!parquet_file_bytes(file, arena, &chunk->offset_index,
@@ -258,7 +258,7 @@ offset_index_read(const ParquetFile *file, LakeArena *arena, int row_group,
 		return NULL;
 	index = lake_alloc(arena, sizeof *index);
 	if (!parse_offset_index(arena, bytes, index) ||
-		!locations_are_sound(index, start, end, (uint64_t) group->rows))
+		!locations_are_valid(index, start, end, (uint64_t) group->rows))
 		return NULL;
 	index->pages[index->count].offset = end;
 	index->pages[index->count].end = end;
@@ -348,7 +348,7 @@ page_rows(const OffsetIndex *pages, uint32_t page)
  * contradict the all-NULL flags or total, the footer's count (-1 if unknown).
  */
 static bool
-take_null_counts(ParquetPageIndex *index, const RawColumnIndex *raw,
+load_null_counts(ParquetPageIndex *index, const RawColumnIndex *raw,
 				 int64_t total)
 {
 	int64_t		sum = 0;
@@ -388,7 +388,7 @@ bound_of(const ParquetPageIndex *index, uint32_t page, int side)
 
 /* Do the page bounds follow the declared boundary order? */
 static bool
-order_is_kept(const ParquetPageIndex *index, int64_t order)
+follows_boundary_order(const ParquetPageIndex *index, int64_t order)
 {
 	const ParquetField *field = &index->node->field;
 
@@ -482,7 +482,7 @@ null_pages_agree(const RawColumnIndex *raw, const ParquetStatistics *whole)
 
 /* Decode all page bounds; return false if any is invalid or out of order. */
 static bool
-take_bounds(ParquetPageIndex *index, const RawColumnIndex *raw)
+decode_page_bounds(ParquetPageIndex *index, const RawColumnIndex *raw)
 {
 	const ParquetField *field = &index->node->field;
 	size_t		width = vector_layout_width(field->layout);
@@ -495,12 +495,12 @@ take_bounds(ParquetPageIndex *index, const RawColumnIndex *raw)
 			return false;
 		lake_check_interrupts();
 	}
-	return order_is_kept(index, raw->order);
+	return follows_boundary_order(index, raw->order);
 }
 
 /* Fill index from raw; return false if any consistency check fails. */
 static bool
-take_column_index(const ParquetFile *file, LakeArena *arena, int row_group,
+load_column_index(const ParquetFile *file, LakeArena *arena, int row_group,
 				  const RawColumnIndex *raw, ParquetPageIndex *index)
 {
 	const ParquetField *field = &index->node->field;
@@ -513,10 +513,10 @@ take_column_index(const ParquetFile *file, LakeArena *arena, int row_group,
 										  sizeof *index->null_counts);
 	memset(index->nulls, 1, raw->count * sizeof *index->nulls);
 	parquet_statistics_get(file, arena, row_group, field, &whole);
-	return take_null_counts(index, raw, whole.null_count) &&
+	return load_null_counts(index, raw, whole.null_count) &&
 		null_pages_agree(raw, &whole) &&
 		(!bounds_are_ordered(file, field) ||
-		 (take_bounds(index, raw) && bounds_agree(index, &whole)));
+		 (decode_page_bounds(index, raw) && bounds_agree(index, &whole)));
 }
 
 /* ---- public functions ---- */
@@ -530,14 +530,14 @@ parquet_page_index_read(const ParquetFile *file, LakeArena *arena,
 	ParquetPageIndex *index;
 	RawColumnIndex raw;
 	LakeBytes	bytes;
-	LakeErrorContext frame;
+	LakeErrorContext error_context;
 
 	if (field->shape != PARQUET_PRIMITIVE || node->repeated > 0)
 		return NULL;
 	chunk = &file->row_groups[row_group].chunks[field->leaf];
 	if (chunk->column_index.size <= 0)
 		return NULL;
-	lake_context_push(&frame, "reading page index", file->file->location);
+	lake_context_push(&error_context, "reading page index", file->file->location);
 	index = lake_alloc(arena, sizeof *index);
 	index->node = node;
 	index->pages = offset_index_read(file, arena, row_group, node);
@@ -547,9 +547,9 @@ parquet_page_index_read(const ParquetFile *file, LakeArena *arena,
 		!parquet_file_bytes(file, arena, &chunk->column_index,
 							PARQUET_MAX_INDEX_BYTES, &bytes) ||
 		!parse_column_index(arena, bytes, &raw) ||
-		!take_column_index(file, arena, row_group, &raw, index))
+		!load_column_index(file, arena, row_group, &raw, index))
 		index = NULL;
-	lake_context_pop(&frame);
+	lake_context_pop(&error_context);
 	return index;
 }
 

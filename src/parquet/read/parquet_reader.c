@@ -15,7 +15,9 @@
 
 #include <string.h>
 
-/* Read-ahead for a store that can prefetch, divided among a reader's leaves. */
+/*
+ * Read-ahead for a store that can prefetch, divided among a reader's leaves.
+ */
 #define PREFETCH_BYTES ((size_t) 32 << 20)
 
 typedef struct Column
@@ -105,11 +107,11 @@ parquet_reader_begin_rows(ParquetReader *reader, int row_group,
 						  const ParquetRows *ranges, int count)
 {
 	const RowRanges wanted = {count, ranges};
-	LakeErrorContext frame;
+	LakeErrorContext error_context;
 
 	parquet_reader_end(reader);
 
-	lake_context_push(&frame, "reading Parquet file",
+	lake_context_push(&error_context, "reading Parquet file",
 					  reader->file->file->location);
 	if (row_group < 0 || row_group >= reader->file->row_group_count)
 		lake_throw(LAKE_ERROR_INTERNAL,
@@ -124,7 +126,7 @@ parquet_reader_begin_rows(ParquetReader *reader, int row_group,
 		column->needs_prefetch = reader->prefetch != NULL;
 	}
 	reader->row_group = row_group;
-	lake_context_pop(&frame);
+	lake_context_pop(&error_context);
 }
 
 static uint64_t
@@ -193,14 +195,14 @@ parquet_reader_read(ParquetReader *reader, int index, uint32_t count)
 	Column	   *column = advance(reader, index, count);
 	uint64_t	rows = group_rows(reader);
 	const LakeVector *vector;
-	LakeErrorContext file_frame;
-	LakeErrorContext column_frame;
+	LakeErrorContext file_context;
+	LakeErrorContext column_context;
 
-	lake_context_push(&file_frame, "reading Parquet file",
+	lake_context_push(&file_context, "reading Parquet file",
 					  reader->file->file->location);
 	if (column->needs_prefetch)
 		prefetch_columns(reader, column->is_filter, column->position > count);
-	lake_context_push(&column_frame, "reading column",
+	lake_context_push(&column_context, "reading column",
 					  column->node->field.name);
 	if (column->node->field.shape == PARQUET_PRIMITIVE)
 		vector = leaf_read_flat(column->leaves, count);
@@ -216,8 +218,8 @@ parquet_reader_read(ParquetReader *reader, int index, uint32_t count)
 		vector = nested_build(column->batch, column->node, column->leaves,
 							  count);
 	}
-	lake_context_pop(&column_frame);
-	lake_context_pop(&file_frame);
+	lake_context_pop(&column_context);
+	lake_context_pop(&file_context);
 	return vector;
 }
 

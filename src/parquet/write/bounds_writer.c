@@ -162,7 +162,7 @@ compare_bytes(LakeBytes a, LakeBytes b)
 }
 
 static inline void
-take_candidate(Candidate *low, Candidate *high, const uint8_t *data,
+update_min_max(Candidate *low, Candidate *high, const uint8_t *data,
 			   size_t len)
 {
 	Candidate	next = {head_of(data, len), {data, len}};
@@ -198,7 +198,7 @@ find_bytes(const LakeBuffer *values, size_t count, size_t width,
 			len = bits_load_u32le(pos);
 			pos += 4;
 		}
-		take_candidate(&low, &high, pos, len);
+		update_min_max(&low, &high, pos, len);
 	}
 	bounds->values[0].bytes = low.bytes;
 	bounds->values[1].bytes = high.bytes;
@@ -245,7 +245,7 @@ bounds_find(const ParquetField *field, ValueKind kind,
 
 /* Replace one side of bounds with a copy of that side of "by". */
 static void
-take_side(const ParquetField *field, Bounds *bounds, const Bounds *by,
+copy_bound(const ParquetField *field, Bounds *bounds, const Bounds *by,
 		  int side)
 {
 	LakeBuffer *store = &bounds->store[side];
@@ -266,10 +266,10 @@ bounds_widen(const ParquetField *field, Bounds *bounds, const Bounds *by)
 		return;
 	if (!bounds->is_set || bounds_are_inverted(field, &bounds->values[0],
 											   &by->values[0]))
-		take_side(field, bounds, by, 0);
+		copy_bound(field, bounds, by, 0);
 	if (!bounds->is_set || bounds_are_inverted(field, &by->values[1],
 											   &bounds->values[1]))
-		take_side(field, bounds, by, 1);
+		copy_bound(field, bounds, by, 1);
 	bounds->is_set = true;
 }
 
@@ -311,7 +311,7 @@ is_text(const ParquetField *field)
  * in BOUND_BYTES. The text must be longer than BOUND_BYTES.
  */
 static size_t
-cut_text(LakeBytes text)
+truncated_text_length(LakeBytes text)
 {
 	size_t		len = BOUND_BYTES;
 
@@ -326,7 +326,7 @@ cut_text(LakeBytes text)
  * left.
  */
 static size_t
-raise_bytes(uint8_t *bytes, size_t len)
+increment_bytes(uint8_t *bytes, size_t len)
 {
 	while (len > 0 && bytes[len - 1] == 0xff)
 		len--;
@@ -340,7 +340,7 @@ raise_bytes(uint8_t *bytes, size_t len)
  * possibly clobbering it, if it is the highest character of that length.
  */
 static bool
-raise_character(uint8_t *at, size_t count)
+increment_character(uint8_t *at, size_t count)
 {
 	static const uint8_t last_lead[] = {0, 0x7f, 0xdf, 0xef, 0xf4};
 
@@ -378,7 +378,7 @@ static const char *const first_of_length[] = {
  * can be len + 1, or 0 if there is no such character.
  */
 static size_t
-raise_text(uint8_t *text, size_t len)
+increment_text(uint8_t *text, size_t len)
 {
 	while (len > 0)
 	{
@@ -388,7 +388,7 @@ raise_text(uint8_t *text, size_t len)
 		while (start > 0 && (text[start] & 0xc0) == 0x80)
 			start--;
 		count = len - start;
-		if (raise_character(text + start, count))
+		if (increment_character(text + start, count))
 			return len;
 		if (count < 4)
 		{
@@ -416,7 +416,7 @@ whole_bound(LakeArena *arena, LakeBytes bytes)
 
 /* Encode a byte array bound, truncating it if necessary and possible. */
 static EncodedBound
-cut_bound(const ParquetField *field, LakeArena *arena, LakeBytes bytes,
+truncate_bound(const ParquetField *field, LakeArena *arena, LakeBytes bytes,
 		  int side)
 {
 	EncodedBound bound = {{NULL, 0}, false};
@@ -428,7 +428,7 @@ cut_bound(const ParquetField *field, LakeArena *arena, LakeBytes bytes,
 		field->physical == PARQUET_FIXED_LEN_BYTE_ARRAY)
 		return whole_bound(arena, bytes);
 	if (by_character)
-		len = cut_text(bytes);
+		len = truncated_text_length(bytes);
 	/* Treat invalid UTF-8 as binary data. */
 	if (len == 0 || !text_is_valid(encoding_bytes(bytes.data, len)))
 	{
@@ -437,7 +437,7 @@ cut_bound(const ParquetField *field, LakeArena *arena, LakeBytes bytes,
 	}
 	memcpy(cut, bytes.data, len);
 	if (side == 1)
-		len = by_character ? raise_text(cut, len) : raise_bytes(cut, len);
+		len = by_character ? increment_text(cut, len) : increment_bytes(cut, len);
 	if (len == 0)
 		return whole_bound(arena, bytes);
 	bound.bytes = encoding_bytes((const uint8_t *)
@@ -457,7 +457,7 @@ bound_encode(const ParquetField *field, LakeArena *arena,
 	if (!bounds->is_set)
 		return bound;
 	if (field->layout == VECTOR_BYTES)
-		return cut_bound(field, arena, value->bytes, side);
+		return truncate_bound(field, arena, value->bytes, side);
 	buffer_init(&out, arena);
 	values_encode(field, value, 1, &out);
 	bound.bytes = encoding_bytes(out.data, out.len);

@@ -27,20 +27,20 @@
 #include <string.h>
 
 /*
- * Dictionary efficiency is checked after FIRST_LOOK values and whenever the
- * count has doubled. most_new gives, for each check, the highest acceptable
- * percentage of new values since the previous one. Early checks are lenient
- * because even a column with only 10,000 distinct values looks nearly unique
- * at first.
+ * Dictionary efficiency is checked after FIRST_CHECK values and whenever the
+ * count has doubled. max_new_percent gives, for each check, the highest
+ * acceptable percentage of new values since the previous one. Early checks are
+ * lenient because even a column with only 10,000 distinct values looks nearly
+ * unique at first.
  */
-#define FIRST_LOOK		4096
+#define FIRST_CHECK		4096
 
-static const uint32_t most_new[] = {97, 90, 80, 60, 40, 30, 20};
+static const uint32_t max_new_percent[] = {97, 90, 80, 60, 40, 30, 20};
 
 /* largest input dictionary to map; zeroing a larger map costs too much */
 #define MAX_MAPPED		65536
 
-#define LAST_RATE		(sizeof(most_new) / sizeof(most_new[0]) - 1)
+#define LAST_RATE		(sizeof(max_new_percent) / sizeof(max_new_percent[0]) - 1)
 
 static size_t
 min_size(size_t a, size_t b)
@@ -68,9 +68,9 @@ leaf_writer_begin(LeafWriter *leaf)
 						   PARQUET_MAX_PAGE_BYTES / 2));
 	leaf->map = NULL;
 	leaf->map_id = 0;
-	leaf->looks = 0;
-	leaf->next_look = FIRST_LOOK;
-	leaf->last_look = 0;
+	leaf->check_count = 0;
+	leaf->next_check = FIRST_CHECK;
+	leaf->last_check = 0;
 	leaf->last_entries = 0;
 	leaf->chunk_values = 0;
 	leaf->chunk_levels = 0;
@@ -98,7 +98,7 @@ leaf_writer_begin(LeafWriter *leaf)
  * exceed limit bytes.
  */
 static bool
-undo_codes(LeafWriter *leaf, size_t limit)
+codes_to_values(LeafWriter *leaf, size_t limit)
 {
 	const uint32_t *codes = (const uint32_t *) (void *) leaf->codes.data;
 	size_t		count = leaf->codes.len / sizeof *codes;
@@ -115,7 +115,7 @@ undo_codes(LeafWriter *leaf, size_t limit)
 static void
 abandon_dictionary(LeafWriter *leaf)
 {
-	if (!undo_codes(leaf, 2 * leaf->options->page_bytes) &&
+	if (!codes_to_values(leaf, 2 * leaf->options->page_bytes) &&
 		leaf->page_levels > 0)
 		page_finish(leaf);
 	leaf->coded = false;
@@ -247,25 +247,25 @@ add_values(LeafWriter *leaf, const LakeVector *vector, const uint32_t *rows,
 
 /* Report whether too many values were new, and schedule the next check. */
 static bool
-is_dictionary_vain(LeafWriter *leaf)
+is_dictionary_inefficient(LeafWriter *leaf)
 {
-	uint64_t	values = leaf->chunk_values - leaf->last_look;
+	uint64_t	values = leaf->chunk_values - leaf->last_check;
 	uint64_t	added = leaf->dict.count - leaf->last_entries;
-	size_t		rate = min_size(leaf->looks, LAST_RATE);
+	size_t		rate = min_size(leaf->check_count, LAST_RATE);
 
-	leaf->looks++;
-	leaf->last_look = leaf->chunk_values;
+	leaf->check_count++;
+	leaf->last_check = leaf->chunk_values;
 	leaf->last_entries = leaf->dict.count;
-	leaf->next_look = 2 * leaf->chunk_values;
-	return added * 100 > values * most_new[rate];
+	leaf->next_check = 2 * leaf->chunk_values;
+	return added * 100 > values * max_new_percent[rate];
 }
 
 /* After adding rows, drop an inefficient dictionary and finish a full page. */
 static void
-look_after(LeafWriter *leaf)
+check_page_and_dictionary(LeafWriter *leaf)
 {
-	if (leaf->coded && leaf->chunk_values >= leaf->next_look &&
-		is_dictionary_vain(leaf))
+	if (leaf->coded && leaf->chunk_values >= leaf->next_check &&
+		is_dictionary_inefficient(leaf))
 		abandon_dictionary(leaf);
 	if (leaf->page_rows >= leaf->options->page_rows ||
 		page_size(leaf) >= leaf->options->page_bytes)
@@ -280,10 +280,12 @@ length_of(const LakeVector *vector, uint32_t row)
 	return ((const LakeBytes *) vector_value(vector, row))->len;
 }
 
-/* Count the leading rows whose PLAIN byte arrays fit in room bytes. */
+/*
+ * Count the leading rows whose PLAIN byte arrays fit in the available bytes.
+ */
 static uint32_t
 byte_rows_that_fit(const LakeVector *vector, const uint32_t *selection,
-				   uint32_t first, uint32_t count, size_t room)
+				   uint32_t first, uint32_t count, size_t available)
 {
 	uint32_t	fitting = 0;
 
@@ -296,9 +298,9 @@ byte_rows_that_fit(const LakeVector *vector, const uint32_t *selection,
 		if (vector_is_null(vector, row))
 			continue;
 		size = length_of(vector, row) + 4;
-		if (size > room)
+		if (size > available)
 			break;
-		room -= size;
+		available -= size;
 	}
 	return fitting;
 }
@@ -313,16 +315,16 @@ rows_that_fit(const LeafWriter *leaf, const LakeVector *vector,
 {
 	uint32_t	left = leaf->options->page_rows - leaf->page_rows;
 	size_t		used = page_size(leaf);
-	size_t		room = leaf->options->page_bytes > used ?
+	size_t		available = leaf->options->page_bytes > used ?
 		leaf->options->page_bytes - used : 0;
 	uint32_t	fitting = count < left ? count : left;
 
 	if (leaf->coded || leaf->kind == KIND_1)
 		return fitting;
 	if (leaf->kind == KIND_BYTES)
-		fitting = byte_rows_that_fit(vector, selection, first, fitting, room);
+		fitting = byte_rows_that_fit(vector, selection, first, fitting, available);
 	else
-		fitting = (uint32_t) min_size(fitting, room /
+		fitting = (uint32_t) min_size(fitting, available /
 									  value_plain_width(leaf->field));
 	return fitting == 0 && leaf->page_rows == 0 ? 1 : fitting;
 }
@@ -433,7 +435,7 @@ leaf_writer_add(LeafWriter *leaf, const LakeVector *vector,
 			add_flat_levels(leaf, vector, selection, first, n);
 		leaf->page_levels += n;
 		leaf->page_rows += n;
-		look_after(leaf);
+		check_page_and_dictionary(leaf);
 		selection = selection == NULL ? NULL : selection + n;
 		first += n;
 		count -= n;
@@ -459,9 +461,9 @@ levels_that_fit(const LeafWriter *leaf, const uint16_t *reps,
 				const uint16_t *defs, uint32_t count,
 				const LakeVector *vector, const uint32_t *values)
 {
-	uint32_t	most_rows = leaf->options->page_rows - leaf->page_rows;
+	uint32_t	max_rows = leaf->options->page_rows - leaf->page_rows;
 	size_t		used = page_size(leaf);
-	size_t		room = leaf->options->page_bytes > used ?
+	size_t		available = leaf->options->page_bytes > used ?
 		8 * (leaf->options->page_bytes - used) : 0;
 	size_t		level_bits = page_level_width(leaf);
 	size_t		value_bits = 8 * value_plain_width(leaf->field);
@@ -473,7 +475,7 @@ levels_that_fit(const LeafWriter *leaf, const uint16_t *reps,
 	/* The final code width is not known yet, so use an estimate. */
 	if (leaf->coded)
 		value_bits = 16;
-	for (uint32_t i = 0; i < count && fitting.rows < most_rows;)
+	for (uint32_t i = 0; i < count && fitting.rows < max_rows;)
 	{
 		do
 		{
@@ -487,7 +489,7 @@ levels_that_fit(const LeafWriter *leaf, const uint16_t *reps,
 			}
 			i++;
 		} while (i < count && reps[i] != 0);
-		if (bits > room && (fitting.rows > 0 || leaf->page_rows > 0))
+		if (bits > available && (fitting.rows > 0 || leaf->page_rows > 0))
 			break;
 		fitting.levels = i;
 		fitting.values = value;
@@ -521,7 +523,7 @@ leaf_writer_add_levels(LeafWriter *leaf, const uint16_t *reps,
 				   next.levels * sizeof *reps);
 		leaf->page_levels += next.levels;
 		leaf->page_rows += next.rows;
-		look_after(leaf);
+		check_page_and_dictionary(leaf);
 		reps += next.levels;
 		defs += next.levels;
 		values += next.values;
@@ -562,7 +564,7 @@ leaf_writer_finish(LeafWriter *leaf, LakeArena *arena, ChunkRecord *chunk)
 {
 	/* Write a single-page chunk as PLAIN if the dictionary saves no space. */
 	if (leaf->coded && leaf->coded_pages == 0 &&
-		undo_codes(leaf, leaf->dict.values.len + page_code_bytes(leaf)))
+		codes_to_values(leaf, leaf->dict.values.len + page_code_bytes(leaf)))
 		leaf->coded = false;
 	if (leaf->page_levels > 0)
 		page_finish(leaf);

@@ -43,7 +43,7 @@ has_all_bounds(const PageRecord *pages, uint32_t count)
 
 /* Determine whether both minimums and maximums are sorted across pages. */
 static void
-compare_neighbours(const ParquetField *field, LakeArena *arena,
+compare_adjacent(const ParquetField *field, LakeArena *arena,
 				   const PageRecord *pages, uint32_t count, bool *ascending,
 				   bool *descending)
 {
@@ -86,7 +86,7 @@ boundary_order(const ParquetField *field, LakeArena *arena,
 	bool		ascending;
 	bool		descending;
 
-	compare_neighbours(field, work, pages, count, &ascending, &descending);
+	compare_adjacent(field, work, pages, count, &ascending, &descending);
 	lake_arena_destroy(work);
 	if (ascending)
 		return BOUNDARY_ASCENDING;

@@ -253,7 +253,7 @@ count_coded_nans(const LeafWriter *leaf)
 
 /* Compute the page's statistics and add them to the running totals. */
 static void
-take_statistics(LeafWriter *leaf, PageRecord *page)
+compute_statistics(LeafWriter *leaf, PageRecord *page)
 {
 	const ParquetField *field = leaf->field;
 	uint64_t	nans = 0;
@@ -313,7 +313,7 @@ page_finish(LeafWriter *leaf)
 		lake_throw(LAKE_ERROR_LIMIT,
 				   "column \"%s\" has more than %d elements in a page",
 				   leaf->field->name, INT32_MAX);
-	take_statistics(leaf, page);
+	compute_statistics(leaf, page);
 	leaf->workspace->page.len = 0;
 	write_levels(leaf, leaf->reps, leaf->max_rep);
 	write_levels(leaf, leaf->defs, leaf->max_def);

@@ -1,7 +1,7 @@
 /*
  * Value conversions for the Parquet writer: gathering values from input
  * vectors, buffering them for a page, and PLAIN-encoding them as their
- * physical type. writer.h describes the three forms.
+ * physical type. writer_state.h describes the three forms.
  */
 #ifndef LAKE_VALUE_WRITER_H
 #define LAKE_VALUE_WRITER_H

@@ -1,5 +1,6 @@
 /*
- * Options of the Parquet writer, and the totals it reports for a finished file.
+ * Options of the Parquet writer, and the totals it reports for a finished
+ * file.
  */
 #ifndef LAKE_WRITER_OPTIONS_H
 #define LAKE_WRITER_OPTIONS_H
