@@ -307,7 +307,7 @@ namespace_location(LakeArena *arena, const char *warehouse,
 }
 
 const char *
-catalog_default_place(LakeArena *arena, const char *warehouse,
+catalog_default_location(LakeArena *arena, const char *warehouse,
 					  const char *name_space, const char *table)
 {
 	if (!is_valid_level(table, strlen(table)))
@@ -334,11 +334,11 @@ find_namespace(LakeArena *arena, ObjectStore *store, const char *warehouse,
 }
 
 const char *
-file_catalog_place(LakeArena *arena, ObjectStore *store, const char *warehouse,
+file_catalog_location(LakeArena *arena, ObjectStore *store, const char *warehouse,
 				   const char *name_space, const char *table)
 {
 	const char *location = find_namespace(arena, store, warehouse, name_space);
-	const char *default_location = catalog_default_place(arena, warehouse, name_space,
+	const char *default_location = catalog_default_location(arena, warehouse, name_space,
 											  table);
 
 	return location == NULL ? default_location : location_join(arena, location, table);

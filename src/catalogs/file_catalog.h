@@ -47,7 +47,7 @@ extern bool file_catalog_list(LakeArena *arena, ObjectStore *store,
  * namespace "a.b".  Throws INVALID if a level of the name is empty, is "." or
  * "..", or contains a slash.
  */
-extern const char *catalog_default_place(LakeArena *arena,
+extern const char *catalog_default_location(LakeArena *arena,
 										 const char *warehouse,
 										 const char *name_space,
 										 const char *table);
@@ -57,7 +57,7 @@ extern const char *catalog_default_place(LakeArena *arena,
  * "<namespace>.db" directory is used if there is none without the suffix.
  * Throws INVALID for an invalid name.
  */
-extern const char *file_catalog_place(LakeArena *arena, ObjectStore *store,
+extern const char *file_catalog_location(LakeArena *arena, ObjectStore *store,
 									  const char *warehouse,
 									  const char *name_space,
 									  const char *table);

@@ -142,7 +142,7 @@ file_commit(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 	};
 	FileVersion current;
 	CommitResult result =
-		file_catalog_swap(arena, catalog->store,
+		file_catalog_commit(arena, catalog->store,
 						  table_directory(arena, expected.location), &expected,
 						  commit->metadata_file, &current);
 
@@ -157,7 +157,7 @@ file_commit(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 static const char *
 file_default_location(Catalog *catalog, LakeArena *arena, TableIdent ident)
 {
-	return file_catalog_place(arena, catalog->store, warehouse_of(catalog),
+	return file_catalog_location(arena, catalog->store, warehouse_of(catalog),
 							  ident.name_space, ident.name);
 }
 
@@ -167,7 +167,7 @@ file_create_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 	static const FileVersion none;
 	FileVersion version;
 
-	if (file_catalog_swap(arena, catalog->store,
+	if (file_catalog_commit(arena, catalog->store,
 						  table_directory(arena, commit->metadata_file), &none,
 						  commit->metadata_file, &version) != CATALOG_OK)
 		return false;

@@ -276,7 +276,7 @@ write_hint(LakeArena *arena, ObjectStore *store, const char *version)
 }
 
 CommitResult
-file_catalog_swap(LakeArena *arena, ObjectStore *store,
+file_catalog_commit(LakeArena *arena, ObjectStore *store,
 				  const char *table_location, const FileVersion *expected,
 				  const char *next, FileVersion *current)
 {

@@ -45,7 +45,7 @@ extern void file_catalog_check_commit(LakeArena *arena, ObjectStore *store,
  * After an error, uncommitted_is_kept() tells whether the commit may have
  * succeeded.
  */
-extern CommitResult file_catalog_swap(LakeArena *arena, ObjectStore *store,
+extern CommitResult file_catalog_commit(LakeArena *arena, ObjectStore *store,
 								  const char *table_location,
 								  const FileVersion *expected,
 								  const char *next,

@@ -374,7 +374,7 @@ collect_leaves(const Predicate *node, const Predicate **leaves, int *count)
 }
 
 Predicate *
-predicate_doubt(LakeArena *arena, const Predicate *predicate)
+predicate_complement(LakeArena *arena, const Predicate *predicate)
 {
 	int			leaf_count = predicate_leaf_count(predicate);
 	int			count = 0;

@@ -84,7 +84,7 @@ extern int	predicate_leaf_count(const Predicate *predicate);
  * predicate_may_match() returns false for the result, every row satisfies the
  * original predicate.
  */
-extern Predicate *predicate_doubt(LakeArena *arena,
+extern Predicate *predicate_complement(LakeArena *arena,
 								  const Predicate *predicate);
 
 /*

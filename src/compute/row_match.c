@@ -158,12 +158,12 @@ new_row(RowMatch *match)
 }
 
 /* Remove the slot's first row, and free the slot if it becomes empty. */
-static RowPlace
+static MatchRowLocation
 take_row(RowMatch *match, MatchSlot *slot)
 {
 	uint32_t	number = slot->first;
 	UnmatchedRow *row = &match->rows[number - 1];
-	RowPlace	place = {row->file, row->position};
+	MatchRowLocation	place = {row->file, row->position};
 
 	slot->first = row->next;
 	row->next = match->free_row;
@@ -175,7 +175,7 @@ take_row(RowMatch *match, MatchSlot *slot)
 
 MatchResult
 row_match_add(RowMatch *match, int set, const RowDigest *digest,
-			  const RowPlace *place, RowPlace *partner)
+			  const MatchRowLocation *place, MatchRowLocation *partner)
 {
 	MatchSlot  *slot = find_slot(match, digest);
 	uint32_t	number;
@@ -203,11 +203,11 @@ row_match_add(RowMatch *match, int set, const RowDigest *digest,
 	slot->set = set;
 	slot->first = number;
 	match->next_slot = 0;
-	return MATCH_KEPT;
+	return MATCH_STORED;
 }
 
 bool
-row_match_take(RowMatch *match, int *set, RowDigest *digest, RowPlace *place)
+row_match_take(RowMatch *match, int *set, RowDigest *digest, MatchRowLocation *place)
 {
 	MatchSlot  *slot;
 

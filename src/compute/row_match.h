@@ -9,16 +9,16 @@
 
 #include "compute/row_digest.h"
 
-typedef struct RowPlace
+typedef struct MatchRowLocation
 {
 	uint32_t	file;			/* file number assigned by the caller */
 	uint64_t	position;
-} RowPlace;
+} MatchRowLocation;
 
 typedef enum MatchResult
 {
 	MATCH_FOUND,				/* the partner was found and removed */
-	MATCH_KEPT,					/* the row was stored as unmatched */
+	MATCH_STORED,					/* the row was stored as unmatched */
 	MATCH_FULL					/* memory limit reached; row not stored */
 } MatchResult;
 
@@ -38,13 +38,13 @@ extern RowMatch *row_match_create(LakeArena *arena, size_t max_bytes);
  */
 extern MatchResult row_match_add(RowMatch *match, int set,
 								 const RowDigest *digest,
-								 const RowPlace *place, RowPlace *partner);
+								 const MatchRowLocation *place, MatchRowLocation *partner);
 
 /*
  * Remove an arbitrary unmatched row and return it in the output arguments.
  * Returns false if the table is empty.
  */
 extern bool row_match_take(RowMatch *match, int *set, RowDigest *digest,
-						   RowPlace *place);
+						   MatchRowLocation *place);
 
 #endif							/* LAKE_ROW_MATCH_H */

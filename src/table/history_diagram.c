@@ -104,7 +104,7 @@ typedef struct Diagram
 {
 	LakeArena  *arena;
 	const Syntax *syntax;
-	const HistoryPicture *options;
+	const HistoryGraphOptions *options;
 } Diagram;
 
 /* Adds an escaped line to a label, unless text is empty. */
@@ -154,7 +154,7 @@ static void
 put_snapshot(const Diagram *diagram, const HistoryTree *tree, size_t index)
 {
 	LakeArena  *arena = diagram->arena;
-	const HistoryPicture *options = diagram->options;
+	const HistoryGraphOptions *options = diagram->options;
 	const HistoryNode *node = &tree->nodes[index];
 	const HistoryDetails *details = node->details;
 	const char *name = box_name(diagram, tree, index);
@@ -201,7 +201,7 @@ put_snapshot(const Diagram *diagram, const HistoryTree *tree, size_t index)
 
 void
 history_draw_diagram(LakeArena *arena, const HistoryTree *tree,
-					 const HistoryPicture *options)
+					 const HistoryGraphOptions *options)
 {
 	Diagram		diagram = {
 		.arena = lake_arena_create(arena, "snapshot"),
@@ -223,7 +223,7 @@ history_draw_diagram(LakeArena *arena, const HistoryTree *tree,
 
 		buffer_init(&label, diagram.arena);
 		append_line(&label, diagram.syntax,
-					history_rest_text(diagram.arena, tree, options));
+					history_omitted_text(diagram.arena, tree, options));
 		put_box(&diagram, "older", &diagram.syntax->branch, &label);
 	}
 	if (diagram.syntax->end != NULL)

@@ -12,6 +12,6 @@
  * for temporary memory.
  */
 extern void history_draw_diagram(LakeArena *arena, const HistoryTree *tree,
-								 const HistoryPicture *options);
+								 const HistoryGraphOptions *options);
 
 #endif							/* LAKE_HISTORY_DIAGRAM_H */

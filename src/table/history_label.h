@@ -32,7 +32,7 @@ extern const char *history_author_text(LakeArena *arena,
 extern const char *history_notes_text(LakeArena *arena,
 									  const HistoryTree *tree,
 									  const HistoryNode *node,
-									  const HistoryPicture *options);
+									  const HistoryGraphOptions *options);
 
 /* Returns the snapshot's operation, or "?" if it is absent or nonstandard. */
 extern const char *history_operation_text(const HistoryDetails *details);
@@ -42,8 +42,8 @@ extern const char *history_count_text(LakeArena *arena, char sign,
 									  int64_t count);
 
 /* Returns the number and refs of the snapshots that the limit omits. */
-extern const char *history_rest_text(LakeArena *arena,
+extern const char *history_omitted_text(LakeArena *arena,
 									 const HistoryTree *tree,
-									 const HistoryPicture *options);
+									 const HistoryGraphOptions *options);
 
 #endif							/* LAKE_HISTORY_LABEL_H */

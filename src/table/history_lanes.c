@@ -218,7 +218,7 @@ widen(int *width, const char *text)
 
 static void
 measure_columns(LakeArena *arena, const HistoryTree *tree, const GraphLine *lines,
-		size_t count, const HistoryPicture *options, Columns *columns)
+		size_t count, const HistoryGraphOptions *options, Columns *columns)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "snapshot");
 
@@ -269,7 +269,7 @@ shorten(LakeArena *arena, const char *text, size_t max_chars)
 /* Emits the line for one snapshot. */
 static void
 put_snapshot(LakeArena *arena, const HistoryTree *tree, const GraphLine *line,
-			 const Columns *columns, const HistoryPicture *options)
+			 const Columns *columns, const HistoryGraphOptions *options)
 {
 	const HistoryNode *node = &tree->nodes[line->index];
 	const HistoryDetails *details = node->details;
@@ -308,7 +308,7 @@ put_snapshot(LakeArena *arena, const HistoryTree *tree, const GraphLine *line,
 
 static void
 draw_text(LakeArena *arena, const HistoryTree *tree,
-		  const HistoryPicture *options)
+		  const HistoryGraphOptions *options)
 {
 	GraphLine  *lines = lake_alloc_array(arena, tree->shown * 2 + 1,
 										 sizeof *lines);
@@ -324,7 +324,7 @@ draw_text(LakeArena *arena, const HistoryTree *tree,
 			options->put_line(options->arg,
 							  lake_printf(scratch, "%-*s  %s", columns.lanes,
 										  lines[i].lanes,
-										  history_rest_text(scratch, tree,
+										  history_omitted_text(scratch, tree,
 															options)));
 		else if (lines[i].index == HISTORY_NONE)
 			options->put_line(options->arg, lines[i].lanes);
@@ -337,7 +337,7 @@ draw_text(LakeArena *arena, const HistoryTree *tree,
 
 void
 history_draw(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-			 const HistoryPicture *options)
+			 const HistoryGraphOptions *options)
 {
 	const HistoryTree *tree = history_tree_create(arena, table, store,
 												  options->limit);

@@ -17,6 +17,6 @@
  * or a label, or send control sequences to a terminal.
  */
 extern void history_draw(LakeArena *arena, const LakeTable *table,
-						 ObjectStore *store, const HistoryPicture *options);
+						 ObjectStore *store, const HistoryGraphOptions *options);
 
 #endif							/* LAKE_HISTORY_LANES_H */

@@ -449,7 +449,7 @@ read_details(LakeArena *arena, const SnapshotInfo *info,
 		size_t		position = find_node(map, details->source_id);
 
 		if (position != HISTORY_NONE)
-			tree->nodes[position].marks |= HISTORY_IS_PICKED;
+			tree->nodes[position].marks |= HISTORY_IS_CHERRYPICKED;
 	}
 	return details;
 }

@@ -39,7 +39,7 @@ typedef enum HistoryFormat
 } HistoryFormat;
 
 /* How to render a history graph, and where to send the output. */
-typedef struct HistoryPicture
+typedef struct HistoryGraphOptions
 {
 	HistoryFormat format;
 	size_t		limit;			/* show only this many of the newest
@@ -52,7 +52,7 @@ typedef struct HistoryPicture
 	/* Receives each line in order, in UTF-8 and without a newline. */
 	void		(*put_line) (void *arg, const char *line);
 	void	   *arg;
-} HistoryPicture;
+} HistoryGraphOptions;
 
 /* Values for an absent node index and an absent time. */
 #define HISTORY_NONE	SIZE_MAX
@@ -66,7 +66,7 @@ typedef struct HistoryPicture
 										 * ancestors */
 #define HISTORY_IS_REFERENCED	0x02	/* reachable from another ref */
 #define HISTORY_WAS_MAIN		0x04	/* on main at some time, per the log */
-#define HISTORY_IS_PICKED		0x08	/* source of a displayed cherry-pick */
+#define HISTORY_IS_CHERRYPICKED		0x08	/* source of a displayed cherry-pick */
 #define HISTORY_IS_CIRCULAR		0x10	/* parent link cut to break a cycle */
 
 /* Values extracted from a snapshot's summary.  Any string may be NULL. */

@@ -91,7 +91,7 @@ walk_snapshots(LakeArena *arena, const LakeTable *table)
 	int64_t		head = table->current_snapshot == NULL ? -1 :
 		table->current_snapshot->id;
 	const bool *ancestors = snapshot_index_ancestors(arena, index, head);
-	SnapshotIterator *walk = iceberg_walk_snapshots(arena, table);
+	SnapshotIterator *walk = iceberg_snapshot_iterator(arena, table);
 	const SnapshotInfo *info;
 	size_t		count = 0;
 
@@ -228,7 +228,7 @@ check_line(void *arg, const char *line)
 static void
 draw_history(LakeArena *arena, const LakeTable *table)
 {
-	HistoryPicture picture = {
+	HistoryGraphOptions picture = {
 		.limit = 100,
 		.time_text = time_text,
 		.put_line = check_line

@@ -30,7 +30,7 @@ typedef struct TaskReaderOptions
 	const Predicate *predicate; /* normalized; NULL selects all rows */
 	const NameMapping *name_mapping;	/* NULL = none */
 	bool		truncate_nanoseconds;	/* round INT96 instead of throwing */
-	bool		keep_footers;	/* cache data file footers in the store */
+	bool		cache_footers;	/* cache data file footers in the store */
 	DeleteCache *deletes;		/* NULL: the reader has its own */
 } TaskReaderOptions;
 

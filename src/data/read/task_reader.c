@@ -185,7 +185,7 @@ task_reader_begin_range(TaskReader *reader, const ScanTask *task,
 									  reader->options.store, task->path,
 									  task->size, "data file",
 									  reader->options.name_mapping,
-									  reader->options.keep_footers);
+									  reader->options.cache_footers);
 	reader->task = task;
 	delete_cache_load(reader->cache, reader->task_arena, task,
 					  &reader->deletes);

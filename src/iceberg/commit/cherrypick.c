@@ -97,7 +97,7 @@ check_ancestors(const LakeCommit *commit, const SnapshotIndex *index,
 				const bool *is_ancestor, const SnapshotInfo *picked)
 {
 	LakeArena  *arena = lake_arena_create(commit->scratch, "ancestor");
-	SnapshotIterator *iter = iceberg_walk_snapshots(commit->scratch,
+	SnapshotIterator *iter = iceberg_snapshot_iterator(commit->scratch,
 													   commit->head);
 	const SnapshotInfo *info;
 	const Conflict *conflict = NULL;

@@ -202,7 +202,7 @@ has_own_snapshot(const LakeCommit *commit)
 
 		lake_check_interrupts();
 		snapshot_scan(text, &id, NULL);
-		if (snapshot_ids_have(commit->chain_ids, id))
+		if (snapshot_ids_contain(commit->chain_ids, id))
 			return true;
 	}
 	return false;

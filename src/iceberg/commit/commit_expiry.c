@@ -90,7 +90,7 @@ remove_refs(const LakeCommit *commit)
 				return conflict;
 			updates_remove_ref(commit->updates, ref);
 		}
-		else if (snapshot_ids_have(&seen->expired, ref->snapshot_id))
+		else if (snapshot_ids_contain(&seen->expired, ref->snapshot_id))
 			return conflict_make(commit->arena, CONFLICT_HISTORY,
 								 "Snapshot %lld cannot expire: the %s \"%s\" points to it.", (long long) ref->snapshot_id,
 								 ref->is_tag ? "tag" : "branch", ref->name);
@@ -107,8 +107,8 @@ remove_refs(const LakeCommit *commit)
 static bool
 is_lost(const SeenHistory *seen, const SnapshotIndex *index, int64_t id)
 {
-	return snapshot_ids_have(&seen->expired, id) ||
-		(!snapshot_ids_have(&seen->snapshots, id) &&
+	return snapshot_ids_contain(&seen->expired, id) ||
+		(!snapshot_ids_contain(&seen->snapshots, id) &&
 		 snapshot_index_find(index, id) == NULL);
 }
 
@@ -138,7 +138,7 @@ check_snapshots(const LakeCommit *commit)
 	const SnapshotIndex *index =
 		iceberg_index_snapshots(commit->scratch, commit->head);
 	LakeArena  *arena = lake_arena_create(commit->scratch, "snapshot");
-	SnapshotIterator *iter = iceberg_walk_snapshots(commit->scratch,
+	SnapshotIterator *iter = iceberg_snapshot_iterator(commit->scratch,
 													   commit->head);
 	const SnapshotInfo *info;
 	const Conflict *conflict = NULL;
@@ -146,7 +146,7 @@ check_snapshots(const LakeCommit *commit)
 	while (conflict == NULL &&
 		   (info = snapshot_iterator_next(iter, arena)) != NULL)
 	{
-		int64_t		source = snapshot_ids_have(&seen->snapshots, info->id) ? -1 :
+		int64_t		source = snapshot_ids_contain(&seen->snapshots, info->id) ? -1 :
 			find_source(seen, index, info);
 
 		lake_check_interrupts();

@@ -227,7 +227,7 @@ remember_snapshot(LakeCommit *commit, const NewSnapshot *snapshot)
 
 	base.own_number = snapshot->sequence_number;
 	buffer_append(&commit->bases, &base, sizeof base);
-	if (!snapshot_ids_have(commit->chain_ids, snapshot->id))
+	if (!snapshot_ids_contain(commit->chain_ids, snapshot->id))
 	{
 		buffer_append(commit->chain_ids, &snapshot->id, sizeof snapshot->id);
 		snapshot_ids_sort(commit->chain_ids);

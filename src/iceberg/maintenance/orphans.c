@@ -240,7 +240,7 @@ mark_path(const OrphanSearch *search, const char *path)
 }
 
 void
-orphans_need(const OrphanSearch *search, const char *path)
+orphans_mark_needed(const OrphanSearch *search, const char *path)
 {
 	(void) mark_path(search, path);
 }

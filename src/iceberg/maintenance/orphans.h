@@ -29,7 +29,7 @@ extern OrphanSearch *orphans_list(LakeArena *arena, ObjectStore *store,
 								  const LakeTable *table, const char *location);
 
 /* Marks the file with this store path as needed, if it was listed. */
-extern void orphans_need(const OrphanSearch *search, const char *path);
+extern void orphans_mark_needed(const OrphanSearch *search, const char *path);
 
 /*
  * Returns the next file that is not marked as needed, or NULL at the end.

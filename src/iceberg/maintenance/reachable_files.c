@@ -215,7 +215,7 @@ iceberg_visit_files(LakeArena *arena, ObjectStore *store, const LakeTable *table
 		.arg = arg
 	};
 	LakeArena  *scratch = lake_arena_create(state.arena, "lake snapshot files");
-	SnapshotIterator *snapshots = iceberg_walk_snapshots(state.arena, table);
+	SnapshotIterator *snapshots = iceberg_snapshot_iterator(state.arena, table);
 	const SnapshotInfo *info;
 
 	while ((info = snapshot_iterator_next(snapshots, scratch)) != NULL)

@@ -84,7 +84,7 @@ manifest_reader_open(LakeArena *arena, LakeArena *spec_arena,
 			project_metric(reader, &reader->columns[i], METRIC_NAN_COUNT);
 	}
 	reader->has_deletes = manifest->has_deletes ||
-		manifest_spec_says_deletes(avro);
+		manifest_header_has_deletes(avro);
 	if (reader->has_deletes)
 		project_bounds(reader, &reader->path_column, LAKE_FIELD_DELETE_PATH);
 	return reader;

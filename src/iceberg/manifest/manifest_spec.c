@@ -50,7 +50,7 @@ manifest_spec_header_id(const AvroReader *avro)
 }
 
 bool
-manifest_spec_says_deletes(const AvroReader *avro)
+manifest_header_has_deletes(const AvroReader *avro)
 {
 	static const char deletes[] = "deletes";
 	LakeBytes	text;

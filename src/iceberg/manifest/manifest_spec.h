@@ -57,6 +57,6 @@ extern const AvroSlot *manifest_spec_slot(const ManifestSpec *spec,
 extern int32_t manifest_spec_header_id(const AvroReader *avro);
 
 /* Does the header identify the file as a delete manifest? */
-extern bool manifest_spec_says_deletes(const AvroReader *avro);
+extern bool manifest_header_has_deletes(const AvroReader *avro);
 
 #endif							/* LAKE_MANIFEST_SPEC_H */

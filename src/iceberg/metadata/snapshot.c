@@ -43,7 +43,7 @@ snapshot_ids_sort(LakeBuffer *ids)
 }
 
 bool
-snapshot_ids_have(const LakeBuffer *ids, int64_t id)
+snapshot_ids_contain(const LakeBuffer *ids, int64_t id)
 {
 	return ids->len > 0 &&
 		bsearch(&id, ids->data, ids->len / sizeof id, sizeof id,

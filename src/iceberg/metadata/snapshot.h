@@ -27,7 +27,7 @@ extern LakeBytes snapshot_find_text(const LakeTable *table,
 extern void snapshot_ids_sort(LakeBuffer *ids);
 
 /* Does a buffer sorted by snapshot_ids_sort() contain id? */
-extern bool snapshot_ids_have(const LakeBuffer *ids, int64_t id);
+extern bool snapshot_ids_contain(const LakeBuffer *ids, int64_t id);
 
 /*
  * Extract the ID and sequence number (0 if absent) from a snapshot's JSON

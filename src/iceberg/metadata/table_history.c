@@ -228,7 +228,7 @@ iceberg_snapshots(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 }
 
 SnapshotIterator *
-iceberg_walk_snapshots(LakeArena *arena, const LakeTable *table)
+iceberg_snapshot_iterator(LakeArena *arena, const LakeTable *table)
 {
 	return iceberg_snapshots(arena, table, NULL, true);
 }

@@ -20,7 +20,7 @@ extern SnapshotIterator *iceberg_snapshots(LakeArena *arena,
 										   bool with_summaries);
 
 /* Create an iterator over all snapshots, including their summaries. */
-extern SnapshotIterator *iceberg_walk_snapshots(LakeArena *arena,
+extern SnapshotIterator *iceberg_snapshot_iterator(LakeArena *arena,
 												   const LakeTable *table);
 
 /* Build an index of all snapshots, without their summaries. */

@@ -369,7 +369,7 @@ find_column(const ManifestContents *contents, const BoundsColumn *column)
 {
 	const ManifestColumn *known = contents->columns;
 
-	while (known != NULL && !packed_bounds_is_of(known->bounds,
+	while (known != NULL && !packed_bounds_is_for_column(known->bounds,
 												 column->field_id,
 												 column->type))
 		known = known->next;

@@ -317,7 +317,7 @@ packed_bounds_get(const PackedBounds *packed, size_t i, LakeBounds *bounds)
 }
 
 bool
-packed_bounds_is_of(const PackedBounds *packed, int32_t field_id,
+packed_bounds_is_for_column(const PackedBounds *packed, int32_t field_id,
 					const LakeType *type)
 {
 	return packed->field_id == field_id &&

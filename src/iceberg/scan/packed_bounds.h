@@ -33,7 +33,7 @@ extern void packed_bounds_get(const PackedBounds *packed, size_t i,
 							  LakeBounds *bounds);
 
 /* Were these bounds created for this field ID and type? */
-extern bool packed_bounds_is_of(const PackedBounds *packed, int32_t field_id,
+extern bool packed_bounds_is_for_column(const PackedBounds *packed, int32_t field_id,
 								const LakeType *type);
 
 /*

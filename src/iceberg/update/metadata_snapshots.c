@@ -152,7 +152,7 @@ remove_elements(SnapshotEditor *editor, const char *name, LakeBuffer *kept_ids)
 
 		if (find_snapshot_id(elements[i], &id))
 		{
-			if (snapshot_ids_have(&editor->removed, id))
+			if (snapshot_ids_contain(&editor->removed, id))
 				continue;
 			if (kept_ids != NULL)
 				buffer_append(kept_ids, &id, sizeof id);
@@ -177,7 +177,7 @@ truncate_log(SplicedObject *metadata, const LakeBuffer *kept_ids)
 	{
 		int64_t		id;
 
-		if (find_snapshot_id(log[i - 1], &id) && !snapshot_ids_have(kept_ids, id))
+		if (find_snapshot_id(log[i - 1], &id) && !snapshot_ids_contain(kept_ids, id))
 		{
 			splice_set_elements(metadata, "snapshot-log", log + i, count - i);
 			return;
@@ -202,7 +202,7 @@ remove_snapshots(SnapshotEditor *editor)
 	{
 		int64_t		id;
 
-		if (find_snapshot_id(ref->value, &id) && snapshot_ids_have(&editor->removed, id))
+		if (find_snapshot_id(ref->value, &id) && snapshot_ids_contain(&editor->removed, id))
 			ref->value.len = 0;
 	}
 }

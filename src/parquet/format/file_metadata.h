@@ -45,11 +45,11 @@ typedef enum ParquetUnsupported
 } ParquetUnsupported;
 
 /* Byte range of an index or bloom filter; all zero if there is none */
-typedef struct ParquetPlace
+typedef struct ParquetExtent
 {
 	int64_t		offset;			/* in the file */
 	int64_t		size;
-} ParquetPlace;
+} ParquetExtent;
 
 /* Column chunk metadata, unvalidated until parquet_chunk_check() is called */
 typedef struct ParquetChunk
@@ -62,9 +62,9 @@ typedef struct ParquetChunk
 	int32_t		physical;
 	int32_t		codec;			/* CompressionCodec in parquet.thrift */
 	ParquetUnsupported unsupported;
-	ParquetPlace column_index;
-	ParquetPlace offset_index;
-	ParquetPlace bloom;			/* size is 0 if only the offset is known */
+	ParquetExtent column_index;
+	ParquetExtent offset_index;
+	ParquetExtent bloom;			/* size is 0 if only the offset is known */
 } ParquetChunk;
 
 typedef struct ParquetRowGroup

@@ -31,7 +31,7 @@ struct ParquetBloom
 {
 	const ParquetFile *file;
 	LakeArena  *arena;
-	ParquetPlace bits;			/* bitset; size is a multiple of BLOCK_BYTES */
+	ParquetExtent bits;			/* bitset; size is a multiple of BLOCK_BYTES */
 	LakeBytes	loaded;			/* entire bitset, or empty if not loaded */
 	int			single_blocks;	/* blocks read individually so far */
 };
@@ -97,9 +97,9 @@ read_header(LakeBytes bytes, int64_t *bit_size, size_t *header_size)
 /* Fetch up to FIRST_BYTES of a filter; false if its location is invalid. */
 static bool
 read_first_bytes(const ParquetFile *file, LakeArena *arena,
-				 const ParquetPlace *place, LakeBytes *bytes)
+				 const ParquetExtent *place, LakeBytes *bytes)
 {
-	ParquetPlace first = {place->offset, (int64_t) FIRST_BYTES};
+	ParquetExtent first = {place->offset, (int64_t) FIRST_BYTES};
 	int64_t		left;
 
 	if (place->offset <= 0 || place->size < 0)
@@ -153,7 +153,7 @@ parquet_bloom_read(const ParquetFile *file, LakeArena *arena, int row_group,
 static void
 read_block(ParquetBloom *bloom, uint64_t block, uint32_t *words)
 {
-	ParquetPlace place = bloom->bits;
+	ParquetExtent place = bloom->bits;
 	size_t		start = (size_t) block * BLOCK_BYTES;
 
 	if (bloom->loaded.len == 0 && bloom->single_blocks == MAX_SINGLE_BLOCKS)

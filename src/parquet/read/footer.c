@@ -522,7 +522,7 @@ is_in_data(const ParquetFile *file, int64_t offset, int64_t size)
 }
 
 bool
-parquet_chunk_place(const ParquetFile *file, const ParquetChunk *chunk,
+parquet_chunk_extent(const ParquetFile *file, const ParquetChunk *chunk,
 					uint64_t *start, uint64_t *end)
 {
 	int64_t		first = chunk_start(chunk);
@@ -536,7 +536,7 @@ parquet_chunk_place(const ParquetFile *file, const ParquetChunk *chunk,
 
 bool
 parquet_file_bytes(const ParquetFile *file, LakeArena *arena,
-				   const ParquetPlace *place, size_t limit, LakeBytes *bytes)
+				   const ParquetExtent *place, size_t limit, LakeBytes *bytes)
 {
 	uint64_t	offset = (uint64_t) place->offset;
 	size_t		size = (size_t) place->size;
@@ -586,7 +586,7 @@ parquet_chunk_check(const ParquetFile *file, int row_group,
 				   "column \"%s\" has %lld values in a row group of %lld rows",
 				   name, (long long) chunk->value_count,
 				   (long long) file->row_groups[row_group].rows);
-	if (!parquet_chunk_place(file, chunk, start, end))
+	if (!parquet_chunk_extent(file, chunk, start, end))
 		lake_throw(LAKE_ERROR_CORRUPT,
 				   "column \"%s\" has a chunk of %lld bytes at offset %lld, outside the file's %llu bytes of data",
 				   name, (long long) chunk->size,

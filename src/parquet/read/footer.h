@@ -79,7 +79,7 @@ extern void parquet_chunk_check(const ParquetFile *file, int row_group,
  * Get a chunk's declared byte range [*start, *end) without throwing.  Returns
  * false unless the range is valid and lies before the footer.
  */
-extern bool parquet_chunk_place(const ParquetFile *file,
+extern bool parquet_chunk_extent(const ParquetFile *file,
 								const ParquetChunk *chunk, uint64_t *start,
 								uint64_t *end);
 
@@ -89,7 +89,7 @@ extern bool parquet_chunk_place(const ParquetFile *file,
  * is invalid, extends into the footer or exceeds limit bytes.
  */
 extern bool parquet_file_bytes(const ParquetFile *file, LakeArena *arena,
-							   const ParquetPlace *place, size_t limit,
+							   const ParquetExtent *place, size_t limit,
 							   LakeBytes *bytes);
 
 #endif							/* LAKE_FOOTER_H */

@@ -252,7 +252,7 @@ offset_index_read(const ParquetFile *file, LakeArena *arena, int row_group,
 	if (chunk->offset_index.size <= 0 ||
 		chunk->unsupported != PARQUET_UNSUPPORTED_NONE ||
 		!writer_counts_rows(file, leaf) ||
-		!parquet_chunk_place(file, chunk, &start, &end) ||
+		!parquet_chunk_extent(file, chunk, &start, &end) ||
 		!parquet_file_bytes(file, arena, &chunk->offset_index,
 							PARQUET_MAX_INDEX_BYTES, &bytes))
 		return NULL;

@@ -30,10 +30,10 @@ typedef struct ChunkRecord
 	EncodedBound bounds[2];
 	int32_t		coded_pages;
 	int32_t		plain_pages;
-	ParquetPlace bloom;
+	ParquetExtent bloom;
 	/* These offsets are relative to the buffers of PageIndexWriter. */
-	ParquetPlace column_index;	/* size is 0 if there is none */
-	ParquetPlace offset_index;
+	ParquetExtent column_index;	/* size is 0 if there is none */
+	ParquetExtent offset_index;
 } ChunkRecord;
 
 typedef struct GroupRecord

@@ -120,7 +120,7 @@ lakefdw_host_id(PG_FUNCTION_ARGS)
 }
 
 Relation
-own_table_open(const char *name, LOCKMODE mode)
+extension_table_open(const char *name, LOCKMODE mode)
 {
 	Oid			schema = get_namespace_oid("lake", true);
 	Oid			relid = OidIsValid(schema) ? get_relname_relid(name, schema) :
@@ -329,7 +329,7 @@ add_originals(Claim *claim, const Datum *row, const bool *nulls)
 static Claim
 read_claim(void)
 {
-	Relation	rel = own_table_open("catalog_identity", AccessShareLock);
+	Relation	rel = extension_table_open("catalog_identity", AccessShareLock);
 	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
 	Claim		claim = {0};
 	HeapTuple	tuple;
@@ -422,7 +422,7 @@ catalog_identity_takeover_ms(void)
 void
 catalog_identity_claim(void)
 {
-	Relation	rel = own_table_open("catalog_identity",
+	Relation	rel = extension_table_open("catalog_identity",
 									 ShareRowExclusiveLock);
 	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0,
 										  NULL);

@@ -53,6 +53,6 @@ extern void catalog_identity_claim(void);
  * Opens and locks a table in the extension's schema.  Throws 42P01 if the
  * installed version of the extension does not have it.
  */
-extern Relation own_table_open(const char *name, LOCKMODE mode);
+extern Relation extension_table_open(const char *name, LOCKMODE mode);
 
 #endif							/* LAKE_CATALOG_IDENTITY_H */

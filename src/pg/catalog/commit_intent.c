@@ -139,7 +139,7 @@ concurrent_bases(Relation rel, Snapshot snapshot)
 bool
 commit_intent_watch(const char *location, Snapshot snapshot)
 {
-	Relation	rel = own_table_open("file_commits", AccessShareLock);
+	Relation	rel = extension_table_open("file_commits", AccessShareLock);
 	BlockNumber page = table_page(location);
 	bool		found = false;
 	ListCell   *cell;
@@ -155,7 +155,7 @@ commit_intent_watch(const char *location, Snapshot snapshot)
 bool
 commit_intent_follows(const char *location, Snapshot snapshot)
 {
-	Relation	rel = own_table_open("file_commits", AccessShareLock);
+	Relation	rel = extension_table_open("file_commits", AccessShareLock);
 	bool		found = false;
 	ListCell   *cell;
 
@@ -172,7 +172,7 @@ void
 commit_intent_record(Oid server_oid, const char *ident,
 				 const char *base_location, int64 snapshot_id)
 {
-	Relation	rel = own_table_open("file_commits", RowExclusiveLock);
+	Relation	rel = extension_table_open("file_commits", RowExclusiveLock);
 
 	CheckForSerializableConflictIn(rel, NULL, table_page(base_location));
 	PreCommit_CheckForSerializationFailure();

@@ -274,7 +274,7 @@ end_row(LockedRow *row)
 }
 
 CommitResult
-hosted_catalog_swap(const LakeServerOptions *options, const TableCommit *commit,
+hosted_catalog_commit(const LakeServerOptions *options, const TableCommit *commit,
 					const char **current)
 {
 	const char *replacement = commit->metadata_file;

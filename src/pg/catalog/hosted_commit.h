@@ -24,7 +24,7 @@ extern bool hosted_catalog_latest(const LakeServerOptions *options,
  * location, or NULL if it is gone.  Raises 42809 if the table has become a
  * view.
  */
-extern CommitResult hosted_catalog_swap(const LakeServerOptions *options,
+extern CommitResult hosted_catalog_commit(const LakeServerOptions *options,
 										const TableCommit *commit,
 										const char **current);
 

@@ -116,7 +116,7 @@ static CommitResult
 hosted_commit(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 {
 	const char *current;
-	CommitResult result = hosted_catalog_swap(server_of(catalog), commit, &current);
+	CommitResult result = hosted_catalog_commit(server_of(catalog), commit, &current);
 
 	commit->current = make_handle(arena, current);
 	return result;
@@ -145,7 +145,7 @@ hosted_default_location(Catalog *catalog, LakeArena *arena, TableIdent ident)
 	if (!pg_strong_random(&suffix, sizeof suffix))
 		elog(ERROR, "could not generate a random number");
 	return lake_printf(arena, "%s-%016llx",
-					   catalog_default_place(arena, warehouse, ident.name_space,
+					   catalog_default_location(arena, warehouse, ident.name_space,
 											 ident.name),
 					   (unsigned long long) suffix);
 }

@@ -76,7 +76,7 @@ deletion_queue_begin(Oid server_oid, ObjectStore *store, const LakeTable *table)
 	DeletionQueue *queue = palloc0(sizeof *queue);
 	const char *server = GetForeignServer(server_oid)->servername;
 
-	queue->rel = own_table_open("deletion_queue", RowExclusiveLock);
+	queue->rel = extension_table_open("deletion_queue", RowExclusiveLock);
 	queue->indexes = CatalogOpenIndexes(queue->rel);
 	queue->store = store;
 	queue->directories =
@@ -158,7 +158,7 @@ is_own_row(const DeletionQueue *queue, HeapTuple tuple)
 }
 
 void
-deletion_queue_take_back(DeletionQueue *queue)
+deletion_queue_cancel(DeletionQueue *queue)
 {
 	MemoryContext caller;
 	SysScanDesc scan;
@@ -207,7 +207,7 @@ deletion_queue_is_convertible(Datum value)
 void
 deletion_queue_visit(void (*visit) (void *arg, const char *path), void *arg)
 {
-	Relation	rel = own_table_open("deletion_queue", AccessShareLock);
+	Relation	rel = extension_table_open("deletion_queue", AccessShareLock);
 	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0,
 										  NULL);
 	HeapTuple	tuple;
@@ -233,7 +233,7 @@ deletion_queue_has(ObjectStore *store, const char *location)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	const char *path = name_from_lake(lake_store_path(store, arena, location));
-	Relation	rel = own_table_open("deletion_queue", AccessShareLock);
+	Relation	rel = extension_table_open("deletion_queue", AccessShareLock);
 	ScanKeyData key;
 	SysScanDesc scan;
 	bool		found;
@@ -251,7 +251,7 @@ deletion_queue_has(ObjectStore *store, const char *location)
 void
 deletion_queue_rename_server(const char *from, const char *to)
 {
-	Relation	rel = own_table_open("deletion_queue", RowExclusiveLock);
+	Relation	rel = extension_table_open("deletion_queue", RowExclusiveLock);
 	int			column = QUEUE_SERVER + 1;
 	Datum		name = DirectFunctionCall1(namein, CStringGetDatum(to));
 	bool		is_null = false;

@@ -54,7 +54,7 @@ extern bool deletion_queue_add(DeletionQueue *queue, TableFileKind kind,
 extern void deletion_queue_end(DeletionQueue *queue);
 
 /* Removes the rows that the current transaction has queued for the table. */
-extern void deletion_queue_take_back(DeletionQueue *queue);
+extern void deletion_queue_cancel(DeletionQueue *queue);
 
 /*
  * Calls visit with the UTF-8 path of each queued file, skipping paths that

@@ -654,7 +654,7 @@ deletion_queue_process(const char *server, int64 max_files)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	HASHCTL		names = {.keysize = sizeof(uint64), .entrysize = sizeof(NameEntry)};
-	QueueRun	run = {.rel = own_table_open("deletion_queue", RowExclusiveLock)};
+	QueueRun	run = {.rel = extension_table_open("deletion_queue", RowExclusiveLock)};
 
 	catalog_identity_check();
 	run.context = names.hcxt = AllocSetContextCreate(caller, "lake deletions",

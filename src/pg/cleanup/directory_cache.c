@@ -89,7 +89,7 @@ directory_cache_add(const KnownTable *table)
 }
 
 bool
-directory_cache_is_apart(const KnownTable *other, const KnownTable *table)
+directory_cache_is_disjoint(const KnownTable *other, const KnownTable *table)
 {
 	uint64		hash = table_version_hash(other);
 	const CacheEntry *entry = cache == NULL ? NULL :

@@ -14,7 +14,7 @@ extern void directory_cache_add(const KnownTable *table);
  * symbolic link that has changed since other was read can make the answer
  * wrong.
  */
-extern bool directory_cache_is_apart(const KnownTable *other,
+extern bool directory_cache_is_disjoint(const KnownTable *other,
 									 const KnownTable *table);
 
 #endif							/* LAKE_DIRECTORY_CACHE_H */

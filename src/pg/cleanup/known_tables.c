@@ -289,7 +289,7 @@ add_local_table(Inventory *inventory, KnownTable *entry)
 			paths = add_through_store(inventory, entry, mapping->store, paths);
 	}
 	if (paths == NIL && inventory->near != NULL &&
-		directory_cache_is_apart(entry, inventory->near))
+		directory_cache_is_disjoint(entry, inventory->near))
 		return;
 	forboth(cell, inventory->servers, store, inventory->stores)
 	{

@@ -32,7 +32,7 @@ find_metadata(LakeRelation *relation, const LakeOpen *how)
 	Catalog    *catalog = relation->catalog;
 	ObjectStore *store = relation->store;
 	const char *key = relation->key;
-	LakePointer found;
+	CommittedVersion found;
 
 	if (how->handle != NULL)
 		return *how->handle;

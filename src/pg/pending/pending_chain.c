@@ -219,7 +219,7 @@ pending_end_log(PendingTable *table, const LakeRelation *relation,
 	 * Finish earlier writes before the mark, so their files are not
 	 * discarded.
 	 */
-	pending_note(table);
+	pending_begin_operation(table);
 	pending_flush_rows(table);
 	pending_end_writer(table);
 	mark = uncommitted_mark(uncommitted);

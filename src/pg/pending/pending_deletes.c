@@ -145,7 +145,7 @@ reserve_delete(PendingTable *table)
 bool
 pending_delete_row(PendingTable *table, RowNumber number)
 {
-	pending_note(table);
+	pending_begin_operation(table);
 	reserve_delete(table);
 	if (!mark_deleted(table, number))
 		return false;
@@ -159,7 +159,7 @@ pending_delete_file(PendingTable *table, const ScanTask *task)
 	RegisteredFile *file;
 	uint64		before;
 
-	pending_note(table);
+	pending_begin_operation(table);
 	file = pending_registered_file(table, pending_register_task(table, task));
 	check_deletable(file);
 	reserve_delete(table);

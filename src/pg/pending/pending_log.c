@@ -50,7 +50,7 @@ begin_mark(PendingTable *table, CommandId cid)
  * decreases.
  */
 void
-pending_note(PendingTable *table)
+pending_begin_operation(PendingTable *table)
 {
 	CommandId	cid;
 	int			nest_level;
@@ -89,7 +89,7 @@ pending_note(PendingTable *table)
 RowBuffer *
 pending_next_row(PendingTable *table)
 {
-	pending_note(table);
+	pending_begin_operation(table);
 	return pending_rows(table);
 }
 
@@ -103,7 +103,7 @@ pending_row_added(PendingTable *table)
 void
 pending_truncate(PendingTable *table)
 {
-	pending_note(table);
+	pending_begin_operation(table);
 	pending_end_writer(table);
 	table->extent.is_truncated = true;
 	table->extent.truncated_rows = table->extent.rows;
@@ -115,7 +115,7 @@ pending_add_read(PendingTable *table, PendingUse use, const Predicate *filter)
 {
 	PendingRead *read;
 
-	pending_note(table);
+	pending_begin_operation(table);
 	PENDING_GROW(table, table->reads, table->extent.reads, table->read_capacity);
 	read = &table->reads[table->extent.reads];
 	read->use = use;
@@ -127,7 +127,7 @@ pending_add_read(PendingTable *table, PendingUse use, const Predicate *filter)
 void
 pending_defer(PendingTable *table, void (*fn) (void *arg), void *arg)
 {
-	pending_note(table);
+	pending_begin_operation(table);
 	PENDING_GROW(table, table->deferred, table->extent.deferred,
 				 table->deferred_capacity);
 	table->deferred[table->extent.deferred].fn = fn;

@@ -45,7 +45,7 @@ extern void pending_defer(PendingTable *table, void (*fn) (void *arg),
  * subtransaction.  Call this before changing the log.  Throws 55006 if the
  * log is sealed.
  */
-extern void pending_note(PendingTable *table);
+extern void pending_begin_operation(PendingTable *table);
 
 /* Runs the outstanding callbacks registered with pending_defer(). */
 extern void pending_flush_rows(PendingTable *table);

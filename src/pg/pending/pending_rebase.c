@@ -284,7 +284,7 @@ move_log(PendingTable *table, TableHandle handle)
  * Moves the log and its pin to a newer version, cleaning up after an error.
  */
 static void
-rebase(PendingTable *table, const LakePointer *pointer)
+rebase(PendingTable *table, const CommittedVersion *pointer)
 {
 	MemoryContext context = AllocSetContextCreate(table->context, "lake rebase",
 												  ALLOCSET_SMALL_SIZES);
@@ -323,7 +323,7 @@ rebase(PendingTable *table, const LakePointer *pointer)
 /* ---- the version that a statement reads ---- */
 
 TableHandle
-pending_resolve_version(const char *key, const LakePointer *pointer, CommandId curcid,
+pending_resolve_version(const char *key, const CommittedVersion *pointer, CommandId curcid,
 			UncommittedFiles **uncommitted)
 {
 	PendingTable *table = pending_find_key(key);

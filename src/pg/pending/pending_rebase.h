@@ -43,7 +43,7 @@ extern const char *pending_write_version(const LakeRelation *base,
  * base.  If it is newer than that base, the log is rebased; a conflict raises
  * 40001.
  */
-extern TableHandle pending_resolve_version(const char *key, const LakePointer *pointer, CommandId curcid,
+extern TableHandle pending_resolve_version(const char *key, const CommittedVersion *pointer, CommandId curcid,
 			UncommittedFiles **uncommitted);
 
 #endif							/* LAKE_PENDING_REBASE_H */

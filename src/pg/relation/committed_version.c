@@ -65,12 +65,12 @@ load_and_pin(const LakeRelation *relation, Snapshot snapshot)
 	return handle;
 }
 
-LakePointer
+CommittedVersion
 committed_version_find(const LakeRelation *relation, Snapshot snapshot)
 {
 	const TableHandle *pinned = snapshot == NULL ? NULL :
 		pin_find(relation->key, snapshot);
-	LakePointer version = {0};
+	CommittedVersion version = {0};
 
 	if (pinned != NULL)
 		version.handle = handle_copy(lake_current_arena(), pinned);

@@ -19,6 +19,6 @@ extern TableHandle committed_version_load(const LakeRelation *relation, Snapshot
  * Like committed_version_load(), but repeated calls with one snapshot return
  * the same version even for an external catalog.  With NULL nothing is pinned.
  */
-extern LakePointer committed_version_find(const LakeRelation *relation, Snapshot snapshot);
+extern CommittedVersion committed_version_find(const LakeRelation *relation, Snapshot snapshot);
 
 #endif							/* LAKE_COMMITTED_VERSION_H */

@@ -22,11 +22,11 @@ typedef struct PinTime
 } PinTime;
 
 /* The committed version that a catalog entry named at some time. */
-typedef struct LakePointer
+typedef struct CommittedVersion
 {
 	TableHandle handle;			/* zeroed unless looked up under a snapshot */
 	PinTime		time;
-} LakePointer;
+} CommittedVersion;
 
 /* One row of lake.pins(). */
 typedef struct LakePin

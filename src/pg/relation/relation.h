@@ -39,7 +39,7 @@ struct LakeRelation
 	Catalog    *catalog;		/* uses store */
 	const char *storage_config; /* see TableHandle */
 	const LakeTable *table;
-	LakePointer committed;		/* the committed version that table builds on */
+	CommittedVersion committed;		/* the committed version that table builds on */
 	LakeSelector selector;		/* how the version was chosen */
 	const LakeSnapshot *snapshot;	/* NULL for an empty table */
 	const LakeSchema *schema;	/* schema to read with */

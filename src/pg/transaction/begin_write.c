@@ -126,7 +126,7 @@ pin_table(PendingTable *table, const LakeRelation *relation)
 
 	if (table->extent.is_pinned)
 		return;
-	pending_note(table);
+	pending_begin_operation(table);
 	table->base_time = relation->committed.handle.location != NULL ?
 		relation->committed.time : pin_time_now(relation->catalog);
 	pin = lake_relation_pin(relation);
@@ -262,7 +262,7 @@ pending_begin(const LakeRelation *relation, PendingUse use)
 		check_files_writable(table, use);
 	if (use == PENDING_LOCK)
 	{
-		pending_note(table);
+		pending_begin_operation(table);
 		table->extent.is_locked = true;
 	}
 	return table;

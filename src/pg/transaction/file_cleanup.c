@@ -114,7 +114,7 @@ file_cleanup_recheck(const LakeRelation *relation, const TableCommit *commit)
 		return;
 	queue = deletion_queue_begin(relation->server_oid, relation->store,
 								 relation->table);
-	deletion_queue_take_back(queue);
+	deletion_queue_cancel(queue);
 	dlist_foreach(iter, &cleanups)
 	{
 		const FileCleanup *cleanup = dlist_container(FileCleanup, node, iter.cur);

@@ -218,9 +218,9 @@ names_do_not_leave_the_warehouse(LakeArena *arena)
 					 file_catalog_find(arena, &memory->store, "/lake", "ns",
 									   tables[i]));
 		CHECK_THROWS(LAKE_ERROR_INVALID, "invalid table name",
-					 catalog_default_place(arena, "/lake", "ns", tables[i]));
+					 catalog_default_location(arena, "/lake", "ns", tables[i]));
 	}
-	CHECK_STRING(catalog_default_place(arena, "/lake", "a.b", "t"),
+	CHECK_STRING(catalog_default_location(arena, "/lake", "a.b", "t"),
 				 "/lake/a/b/t");
 }
 

@@ -136,7 +136,7 @@ create_table(const Warehouse *w, const char *const *properties, int count)
 	commit = metadata_file_write_hidden(w->arena, w->store, &iceberg_format, NULL,
 										iceberg_format.create(w->arena, &creation));
 	uncommitted_sync(w->store, w->store->uncommitted);
-	return file_catalog_swap(w->arena, w->store, w->table, &none, commit,
+	return file_catalog_commit(w->arena, w->store, w->table, &none, commit,
 							 &current);
 }
 
@@ -203,7 +203,7 @@ append(const Warehouse *w, const char *name)
 	const char *commit;
 
 	prepare(w, begin(w, name), &base, &commit);
-	CHECK_INT(file_catalog_swap(w->arena, w->store, w->table, &base, commit,
+	CHECK_INT(file_catalog_commit(w->arena, w->store, w->table, &base, commit,
 								&current), CATALOG_OK);
 	return current.location;
 }
@@ -248,7 +248,7 @@ a_name_that_is_taken_in_any_spelling_is_a_lost_race(LakeArena *arena)
 		base = newest(w);
 		prepare(w, begin(w, "a"), &base, &commit);
 		write_file(w, names[i], "{}");
-		CHECK_INT(file_catalog_swap(arena, w->store, w->table, &base, commit,
+		CHECK_INT(file_catalog_commit(arena, w->store, w->table, &base, commit,
 									&current), CATALOG_STALE);
 		CHECK_STRING(current.location, in_metadata(w, names[i]));
 		CHECK_STRING(hint(w), "none");
@@ -274,13 +274,13 @@ the_loser_of_a_race_goes_on_from_the_winner(LakeArena *arena)
 	commit = begin(w, "slow");
 	prepare(w, commit, &base, &next);
 	append(other, "fast");
-	CHECK_INT(file_catalog_swap(arena, w->store, w->table, &base, next,
+	CHECK_INT(file_catalog_commit(arena, w->store, w->table, &base, next,
 								&current), CATALOG_STALE);
 	CHECK_STRING(current.location, in_metadata(w, "v2.metadata.json"));
 	base = current;
 	uncommitted_discard(w->store->uncommitted, next);
 	prepare(w, commit, &base, &next);
-	CHECK_INT(file_catalog_swap(arena, w->store, w->table, &base, next,
+	CHECK_INT(file_catalog_commit(arena, w->store, w->table, &base, next,
 								&current), CATALOG_OK);
 	CHECK_STRING(current.location, in_metadata(w, "v3.metadata.json"));
 	CHECK_INT(head(w)->current_snapshot->total_data_files, 2);
@@ -327,7 +327,7 @@ swap_beside(const Warehouse *w, void (*before) (void), void (*after) (void),
 	*ops = local_store_ops;
 	ops->put = put_with_hooks;
 	w->store->backends->ops = ops;
-	return file_catalog_swap(w->arena, w->store, w->table, &base, commit,
+	return file_catalog_commit(w->arena, w->store, w->table, &base, commit,
 							 current);
 }
 
@@ -374,7 +374,7 @@ go_on_and_forget(void)
 		};
 		prepare(other, iceberg_format.commit_create(other->arena, &options), &base,
 				&next);
-		CHECK_INT(file_catalog_swap(linking->arena, options.store,
+		CHECK_INT(file_catalog_commit(linking->arena, options.store,
 									linking->table, &base, next, &current),
 				  CATALOG_OK);
 	}
@@ -445,7 +445,7 @@ processes_that_race_lose_nothing(LakeArena *arena)
 					uncommitted_discard(own->store->uncommitted, next);
 				base = newest(own);
 				prepare(own, commit, &base, &next);
-			} while (file_catalog_swap(arena, own->store, w->table, &base,
+			} while (file_catalog_commit(arena, own->store, w->table, &base,
 									   next, &current) == CATALOG_STALE);
 		}
 		_exit(unit_failed);
@@ -483,11 +483,11 @@ a_table_made_anew_is_another_one(LakeArena *arena)
 			   in_metadata(w, "old")) != 0)
 		abort();
 	CHECK_INT(create_table(other, NULL, 0), CATALOG_OK);
-	CHECK_INT(file_catalog_swap(arena, w->store, w->table, &base, next,
+	CHECK_INT(file_catalog_commit(arena, w->store, w->table, &base, next,
 								&current), CATALOG_GONE);
 	if (unlink(in_metadata(w, "v1.metadata.json")) != 0)
 		abort();
-	CHECK_INT(file_catalog_swap(arena, w->store, w->table, &base, next,
+	CHECK_INT(file_catalog_commit(arena, w->store, w->table, &base, next,
 								&current), CATALOG_GONE);
 	CHECK(!uncommitted_is_kept(w->store->uncommitted));
 }
@@ -519,7 +519,7 @@ a_gap_in_the_versions_is_refused(LakeArena *arena)
 	base = newest(w);
 	prepare(w, begin(w, "a"), &base, &next);
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "v3.metadata.json",
-				 file_catalog_swap(arena, w->store, w->table, &base, next,
+				 file_catalog_commit(arena, w->store, w->table, &base, next,
 								   &current));
 	CHECK(!uncommitted_is_kept(w->store->uncommitted));
 	CHECK_INT(count(w, "v2.*"), 0);

@@ -163,11 +163,11 @@ a_struct_of_nulls_is_not_null(LakeArena *arena)
 
 static MatchResult
 add(RowMatch *match, int set, uint64_t row, uint32_t file, uint64_t position,
-	RowPlace *partner)
+	MatchRowLocation *partner)
 {
 	/* digests that begin to be looked for in few places */
 	RowDigest	key = {row % 5 + (row << 32), row};
-	RowPlace	place = {file, position};
+	MatchRowLocation	place = {file, position};
 
 	return row_match_add(match, set, &key, &place, partner);
 }
@@ -176,18 +176,18 @@ static void
 equal_rows_find_each_other_one_by_one(LakeArena *arena)
 {
 	RowMatch   *match = row_match_create(arena, 1 << 20);
-	RowPlace	partner;
+	MatchRowLocation	partner;
 	RowDigest	key;
 	int			set;
 
-	CHECK_INT(add(match, 0, 9, 1, 10, &partner), MATCH_KEPT);
-	CHECK_INT(add(match, 0, 9, 2, 20, &partner), MATCH_KEPT);
-	CHECK_INT(add(match, 1, 8, 3, 30, &partner), MATCH_KEPT);
+	CHECK_INT(add(match, 0, 9, 1, 10, &partner), MATCH_STORED);
+	CHECK_INT(add(match, 0, 9, 2, 20, &partner), MATCH_STORED);
+	CHECK_INT(add(match, 1, 8, 3, 30, &partner), MATCH_STORED);
 	CHECK_INT(add(match, 1, 9, 3, 31, &partner), MATCH_FOUND);
 	CHECK(partner.position == (partner.file == 1 ? 10 : 20));
 	CHECK_INT(add(match, 1, 9, 3, 32, &partner), MATCH_FOUND);
 	/* now it is the other set that waits */
-	CHECK_INT(add(match, 1, 9, 3, 33, &partner), MATCH_KEPT);
+	CHECK_INT(add(match, 1, 9, 3, 33, &partner), MATCH_STORED);
 	CHECK_INT(add(match, 0, 8, 1, 11, &partner), MATCH_FOUND);
 	CHECK_INT(partner.position, 30);
 	CHECK(row_match_take(match, &set, &key, &partner));
@@ -209,7 +209,7 @@ random_bags_leave_their_difference(LakeArena *arena)
 	RowMatch   *match = row_match_create(arena, 1 << 20);
 	int		   *balance = lake_alloc_array(arena, ROWS, sizeof *balance);
 	uint64_t	random = 88172645463325252;
-	RowPlace	place;
+	MatchRowLocation	place;
 	RowDigest	key;
 	int			set;
 
@@ -227,7 +227,7 @@ random_bags_leave_their_difference(LakeArena *arena)
 		set = (int) (random >> 40) & 1;
 		waits = set == 0 ? balance[row] < 0 : balance[row] > 0;
 		CHECK_INT(add(match, set, (uint64_t) row, 0, (uint64_t) row, &place),
-				  waits ? MATCH_FOUND : MATCH_KEPT);
+				  waits ? MATCH_FOUND : MATCH_STORED);
 		if (waits)
 			CHECK_INT(place.position, row);
 		balance[row] += set == 0 ? 1 : -1;
@@ -248,11 +248,11 @@ a_full_table_still_finds_partners(LakeArena *arena)
 	RowMatch   *match = row_match_create(arena, 100000);
 	uint64_t	row = 0;
 	uint64_t	taken = 0;
-	RowPlace	place;
+	MatchRowLocation	place;
 	RowDigest	key;
 	int			set;
 
-	while (add(match, 0, row, 0, row, &place) == MATCH_KEPT)
+	while (add(match, 0, row, 0, row, &place) == MATCH_STORED)
 		row++;
 	CHECK(row > 1000);
 	CHECK(lake_arena_size(arena) < 200000);
@@ -261,7 +261,7 @@ a_full_table_still_finds_partners(LakeArena *arena)
 	while (row_match_take(match, &set, &key, &place))
 		taken++;
 	CHECK_INT(taken, row - 1);
-	CHECK_INT(add(match, 0, row, 0, row, &place), MATCH_KEPT);
+	CHECK_INT(add(match, 0, row, 0, row, &place), MATCH_STORED);
 }
 
 /* a million equal rows are one list */
@@ -269,13 +269,13 @@ static void
 equal_rows_are_no_slower_than_others(LakeArena *arena)
 {
 	RowMatch   *match = row_match_create(arena, (size_t) 64 << 20);
-	RowPlace	place;
+	MatchRowLocation	place;
 
 	for (uint64_t i = 0; i < 1000000; i++)
-		CHECK_INT(add(match, 0, 5, 0, i, &place), MATCH_KEPT);
+		CHECK_INT(add(match, 0, 5, 0, i, &place), MATCH_STORED);
 	for (uint64_t i = 0; i < 1000000; i++)
 		CHECK_INT(add(match, 1, 5, 1, i, &place), MATCH_FOUND);
-	CHECK_INT(add(match, 1, 5, 1, 0, &place), MATCH_KEPT);
+	CHECK_INT(add(match, 1, 5, 1, 0, &place), MATCH_STORED);
 }
 
 static const UnitTest tests[] = {

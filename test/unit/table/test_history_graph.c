@@ -64,7 +64,7 @@ draw(LakeArena *arena, const LakeTable *table, HistoryFormat format,
 	 size_t limit, bool is_ascii)
 {
 	LakeBuffer	out;
-	HistoryPicture picture = {
+	HistoryGraphOptions picture = {
 		.format = format,
 		.limit = limit,
 		.is_ascii = is_ascii,
@@ -436,7 +436,7 @@ check_counts(LakeArena *arena, const char *summary, int64_t files_added,
 				"\"timestamp-ms\":1,\"manifest-list\":\"l\","
 				"\"summary\":{%s}}]", summary);
 	SnapshotIterator *walk =
-		iceberg_walk_snapshots(arena, open_table(arena, snapshot));
+		iceberg_snapshot_iterator(arena, open_table(arena, snapshot));
 	ChangeCounts counts;
 
 	snapshot_count_changes(snapshot_iterator_next(walk, arena), &counts);

@@ -106,7 +106,7 @@ partial_match_paths(const LakeScan *scan, int *count)
 		return NULL;
 	plan = relation->table->format->plan(arena, relation->table,
 										 relation->store, relation->snapshot,
-										 predicate_doubt(arena,
+										 predicate_complement(arena,
 														 scan->predicate));
 	paths = lake_alloc_array(arena, plan->task_count + 1, sizeof *paths);
 	for (int i = 0; i < plan->task_count; i++)

@@ -89,7 +89,7 @@ add_position(const MatchPass *pass, LakeBitmap **bitmap, uint64 position)
 
 /* Records a row's outcome. Rows that match on all columns are dropped. */
 static void
-record_row(MatchPass *pass, const RowPlace *place, bool is_matched)
+record_row(MatchPass *pass, const MatchRowLocation *place, bool is_matched)
 {
 	if (!is_matched)
 		add_position(pass, &pass->unmatched[place->file], place->position);
@@ -126,7 +126,7 @@ spill_table(MatchPass *pass)
 {
 	TupleTableSlot *slot;
 	RowDigest	digest;
-	RowPlace	place;
+	MatchRowLocation	place;
 	int			set;
 
 	if (pass->sort == NULL)
@@ -151,7 +151,7 @@ spill_table(MatchPass *pass)
 
 /* Fetches the next row from the tuplesort. Returns false at the end. */
 static bool
-next_sorted(MatchPass *pass, RowDigest *digest, RowPlace *place)
+next_sorted(MatchPass *pass, RowDigest *digest, MatchRowLocation *place)
 {
 	const Datum *values = pass->slot->tts_values;
 
@@ -167,7 +167,7 @@ next_sorted(MatchPass *pass, RowDigest *digest, RowPlace *place)
 
 /* Returns the side that a row belongs to. */
 static int
-side_of(const MatchPass *pass, const RowPlace *place)
+side_of(const MatchPass *pass, const MatchRowLocation *place)
 {
 	return pass->matching->sources[place->file].file->is_added;
 }
@@ -181,7 +181,7 @@ count_equals(MatchPass *pass, uint64 counts[2])
 {
 	RowDigest	first;
 	RowDigest	digest;
-	RowPlace	place;
+	MatchRowLocation	place;
 
 	counts[0] = counts[1] = 0;
 	tuplesort_markpos(pass->sort);
@@ -207,7 +207,7 @@ match_sorted(MatchPass *pass)
 {
 	uint64		counts[2];
 	RowDigest	digest;
-	RowPlace	place;
+	MatchRowLocation	place;
 
 	tuplesort_performsort(pass->sort);
 	while (count_equals(pass, counts))
@@ -271,9 +271,9 @@ add_batch(MatchPass *pass, int set)
 					   batch->selected_count, pass->digests);
 	for (uint32 i = 0; i < batch->selected_count; i++)
 	{
-		RowPlace	place = {side->source, batch->first_position +
+		MatchRowLocation	place = {side->source, batch->first_position +
 			batch->selection[i]};
-		RowPlace	partner;
+		MatchRowLocation	partner;
 		MatchResult result;
 
 		result = row_match_add(pass->waiting, set, &pass->digests[i], &place,
@@ -369,7 +369,7 @@ run_pass(MatchPass *pass)
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	MatchSide  *sides = pass->sides;
 	RowDigest	digest;
-	RowPlace	place;
+	MatchRowLocation	place;
 	int			set;
 
 	choose_fields(pass);

@@ -64,7 +64,7 @@ create_reader(LakeScan *scan)
 		scan->deletes = delete_cache_create(lake_arena_of(scan->open_context),
 											&options);
 	options.deletes = scan->deletes;
-	options.keep_footers = scan->plan != NULL &&
+	options.cache_footers = scan->plan != NULL &&
 		scan->plan->task_count <= MAX_CACHED_FOOTERS;
 	scan->reader = task_reader_create(arena, &options);
 }

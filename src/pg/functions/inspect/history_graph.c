@@ -102,7 +102,7 @@ Datum
 lakefdw_history_graph(PG_FUNCTION_ARGS)
 {
 	Lines		lines = {.result = (ReturnSetInfo *) fcinfo->resultinfo};
-	HistoryPicture picture = {
+	HistoryGraphOptions picture = {
 		.time_text = time_text,
 		.put_line = put_line,
 		.arg = &lines,

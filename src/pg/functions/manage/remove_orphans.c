@@ -226,7 +226,7 @@ keep_recent_files(const OrphanSearch *search, int64 older_than,
 static void
 keep_queued_file(void *arg, const char *path)
 {
-	orphans_need(arg, path);
+	orphans_mark_needed(arg, path);
 }
 
 /* Guess the kind of a file from its name. */

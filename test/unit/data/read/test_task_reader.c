@@ -972,7 +972,7 @@ a_kept_footer_is_read_once(LakeArena *arena)
 	s->options.store->cache = cache_create(lake_arena_create(arena, "cache"));
 	first = bytes_of_rows(s, "298 299");
 	CHECK_INT(bytes_of_rows(s, "298 299"), first);
-	s->options.keep_footers = true;
+	s->options.cache_footers = true;
 	CHECK_INT(bytes_of_rows(s, "298 299"), first);
 	set_predicate(s, PREDICATE_GE, 1, 299);
 	CHECK(bytes_of_rows(s, "299") < first / 2);

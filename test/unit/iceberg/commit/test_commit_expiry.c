@@ -73,7 +73,7 @@ snapshots_of(const History *h)
 {
 	const LakeTable *head = lake_head(h->lake);
 	LakeArena  *arena = h->lake->arena;
-	SnapshotIterator *walk = iceberg_walk_snapshots(arena, head);
+	SnapshotIterator *walk = iceberg_snapshot_iterator(arena, head);
 	const SnapshotInfo *info;
 	const char *text = "";
 

@@ -38,7 +38,7 @@ read_one(LakeArena *arena, const char *snapshot)
 	const LakeTable *table =
 		open_table(arena, lake_printf(arena, "\"snapshots\":[%s]", snapshot));
 
-	return snapshot_iterator_next(iceberg_walk_snapshots(arena, table), arena);
+	return snapshot_iterator_next(iceberg_snapshot_iterator(arena, table), arena);
 }
 
 /* ---- snapshots ---- */
@@ -50,7 +50,7 @@ snapshots_come_in_the_order_of_the_file(LakeArena *arena)
 		open_table(arena, "\"current-snapshot-id\":2,\"snapshots\":["
 			   SNAPSHOT("3", "") "," SNAPSHOT("2", PARENT("1")) ","
 			   SNAPSHOT("9", PARENT("2")) "]");
-	SnapshotIterator *walk = iceberg_walk_snapshots(arena, table);
+	SnapshotIterator *walk = iceberg_snapshot_iterator(arena, table);
 	LakeArena  *each = lake_arena_create(arena, "each");
 	const SnapshotInfo *info;
 	char		ids[16] = "";
@@ -65,7 +65,7 @@ snapshots_come_in_the_order_of_the_file(LakeArena *arena)
 	CHECK_STRING(ids, "3 2 9 ");
 	CHECK(snapshot_iterator_next(walk, each) == NULL);
 	table = open_table(arena, "\"snapshots\":null");
-	CHECK(snapshot_iterator_next(iceberg_walk_snapshots(arena, table),
+	CHECK(snapshot_iterator_next(iceberg_snapshot_iterator(arena, table),
 								arena) == NULL);
 }
 
@@ -77,7 +77,7 @@ a_snapshot_has_one_id(LakeArena *arena)
 		open_table(arena, "\"snapshots\":[{\"snapshot-id\":1,"
 			   "\"timestamp-ms\":7,\"manifests\":[],\"snapshot-id\":2}]");
 	const SnapshotInfo *info =
-		snapshot_iterator_next(iceberg_walk_snapshots(arena, table), arena);
+		snapshot_iterator_next(iceberg_snapshot_iterator(arena, table), arena);
 
 	CHECK_INT(info->id, 1);
 	CHECK(iceberg_find_snapshot(arena, table, info->id) != NULL);

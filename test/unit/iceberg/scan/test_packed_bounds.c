@@ -304,13 +304,13 @@ columns_are_told_apart_by_id_and_type(LakeArena *arena)
 	LakeType	other = type;
 	const PackedBounds *packed = packed_bounds_create(arena, 1, &type);
 
-	CHECK(packed_bounds_is_of(packed, 1, &other));
-	CHECK(!packed_bounds_is_of(packed, 2, &other));
+	CHECK(packed_bounds_is_for_column(packed, 1, &other));
+	CHECK(!packed_bounds_is_for_column(packed, 2, &other));
 	other.scale = 3;
-	CHECK(!packed_bounds_is_of(packed, 1, &other));
+	CHECK(!packed_bounds_is_for_column(packed, 1, &other));
 	other.scale = 2;
 	other.precision = 10;
-	CHECK(!packed_bounds_is_of(packed, 1, &other));
+	CHECK(!packed_bounds_is_for_column(packed, 1, &other));
 }
 
 static const UnitTest tests[] = {

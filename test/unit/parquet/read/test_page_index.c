@@ -56,11 +56,11 @@ put_bounds(ThriftWriter *writer, int32_t id, const int64_t *bounds,
 	}
 }
 
-static ParquetPlace
+static ParquetExtent
 put_offset_index(LakeBuffer *out, const Case *test, int64_t first_page)
 {
 	ThriftWriter writer = {.out = out};
-	ParquetPlace place = {.offset = (int64_t) out->len};
+	ParquetExtent place = {.offset = (int64_t) out->len};
 
 	thrift_put_list(&writer, 1, THRIFT_STRUCT, PAGES);
 	for (int i = 0; i < PAGES; i++)
@@ -76,11 +76,11 @@ put_offset_index(LakeBuffer *out, const Case *test, int64_t first_page)
 	return place;
 }
 
-static ParquetPlace
+static ParquetExtent
 put_column_index(LakeBuffer *out, const Case *test)
 {
 	ThriftWriter writer = {.out = out};
-	ParquetPlace place = {.offset = (int64_t) out->len};
+	ParquetExtent place = {.offset = (int64_t) out->len};
 
 	thrift_put_list(&writer, 1, THRIFT_TRUE, test->bounds_count);
 	for (size_t i = 0; i < test->bounds_count; i++)

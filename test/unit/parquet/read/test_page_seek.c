@@ -180,7 +180,7 @@ static void
 put_index(Seek *seek, int leaf)
 {
 	ThriftWriter writer = {.out = &seek->out};
-	ParquetPlace *place = &seek->chunks[leaf].offset_index;
+	ParquetExtent *place = &seek->chunks[leaf].offset_index;
 
 	place->offset = (int64_t) seek->out.len;
 	thrift_put_list(&writer, 1, THRIFT_STRUCT, PAGES);

@@ -103,7 +103,7 @@ list_pages(const Sample *file, int group)
 	uint64_t	start;
 	uint64_t	end;
 
-	CHECK(parquet_chunk_place(file->file, chunk, &start, &end));
+	CHECK(parquet_chunk_extent(file->file, chunk, &start, &end));
 	page_stream_init(&stream, file->arena, codec_context_create(file->arena),
 					 &counters);
 	page_stream_begin(&stream, file->file->file, chunk->codec, start, end);
