@@ -6,8 +6,9 @@ endif
 
 # ---- commands ----
 
-TEST_PACKAGES = git libipc-run-perl libssl-dev python3
-SUITE_TARGETS = $(addprefix check-,unit fuzz regress isolation tap docs corpus differential)
+TEST_PACKAGES = curl git libipc-run-perl libssl-dev python3 python3-psycopg2
+SUITE_TARGETS = $(addprefix check-,unit fuzz regress isolation tap docs corpus differential \
+	remote services)
 
 .PHONY: demo demo-stop test-deps test $(SUITE_TARGETS) check-versions interop \
 	bench fuzz lint indent-deps indent check-indent typedefs
@@ -64,8 +65,9 @@ typedefs: indent-deps
 TEST_CFLAGS = $(CORE_CFLAGS) -Itest/fixtures
 TEST_CORE = $(BUILD)/fixtures/runtime_std.o $(CORE_LIBRARY)
 
-.PHONY: unit-tests fuzz-tests
+.PHONY: unit-tests fuzz-tests remote-tests
 unit-tests: $(patsubst test/%.c,$(BUILD)/%,$(shell find test/unit -name '*.c'))
+remote-tests: $(patsubst test/%.c,$(BUILD)/%,$(wildcard test/remote/test_*.c))
 fuzz-tests: $(patsubst test/%.c,$(BUILD)/%,$(wildcard test/fuzz/fuzz_*.c))
 
 $(BUILD)/fixtures/%.o: test/fixtures/%.c
@@ -77,6 +79,10 @@ $(BUILD)/parquet_digest: $(BUILD)/fixtures/parquet_digest.o $(TEST_CORE)
 
 # Optimizing a test takes longer than running it.  The core stays optimized.
 $(BUILD)/unit/%: test/unit/%.c $(TEST_CORE)
+	@mkdir -p $(@D)
+	$(CC) $(TEST_CFLAGS) -O0 $< $(TEST_CORE) $(CORE_LIBS) -o $@
+
+$(BUILD)/remote/%: test/remote/%.c $(TEST_CORE)
 	@mkdir -p $(@D)
 	$(CC) $(TEST_CFLAGS) -O0 $< $(TEST_CORE) $(CORE_LIBS) -o $@
 

@@ -108,3 +108,26 @@ cluster_destroy()
 	fi
 	CLUSTER_DIR=
 }
+
+# servers_start SERVER ...
+#
+# Starts object stores and catalogs in SERVERS_WORK and exports their variables.
+# If SERVERS_ENV names the "env" file of running servers, uses those instead.
+servers_start()
+{
+	SERVERS_WORK=$(mktemp -d "${TMPDIR:-/tmp}/lakefdw.XXXXXX")
+	if [ -n "${SERVERS_ENV:-}" ]; then
+		. "$SERVERS_ENV"
+	elif [ $# -gt 0 ]; then
+		"$TOP/test/servers/servers.sh" start "$SERVERS_WORK" "$@" && . "$SERVERS_WORK/env"
+	fi
+}
+
+servers_stop()
+{
+	if [ -n "${SERVERS_WORK:-}" ]; then
+		"$TOP/test/servers/servers.sh" stop "$SERVERS_WORK"
+		rm -rf "$SERVERS_WORK"
+	fi
+	SERVERS_WORK=
+}

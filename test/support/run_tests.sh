@@ -8,7 +8,7 @@ TOP=$(cd "$(dirname "$0")/../.." && pwd)
 cd "$TOP" || exit 1
 . test/support/cluster.sh
 
-default=(lint unit fuzz regress docs corpus isolation tap)
+default=(lint unit fuzz regress docs corpus isolation tap remote)
 case $* in
 	"") set -- "${default[@]}" ;;
 	all) set -- "${default[@]}" differential ;;
@@ -23,6 +23,7 @@ for suite in "$@"; do
 	case $suite in
 		lint | unit | fuzz) lane=core ;;
 		isolation | tap) lane=$suite install=install_test_library ;;
+		remote | services) lane=remote install=install_test_library ;;
 		*) lane=server install=${install:-install_extension} ;;
 	esac
 	lanes[$lane]+=" $suite"
@@ -43,6 +44,7 @@ trap 'exit 130' INT TERM
 prepare()
 {
 	$install || return 1
+	[ -z "${lanes[remote]:-}" ] || make -s remote-tests || return 1
 	[[ ${lanes[server]:-} != *corpus* ]] || make -s build/parquet_digest
 }
 

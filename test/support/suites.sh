@@ -10,6 +10,7 @@ set -uo pipefail
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
 cd "$TOP" || exit 1
 . test/support/cluster.sh
+. test/support/remote.sh
 
 SANITIZE="-O1 -fsanitize=address,undefined -fno-sanitize-recover=undefined"
 # This is the default only since gcc 13.
@@ -17,7 +18,7 @@ export ASAN_OPTIONS=detect_stack_use_after_return=1:${ASAN_OPTIONS:-}
 LOG=$TOP/build/log
 JOBS=$(nproc)
 mkdir -p "$LOG"
-trap "trap '' INT TERM; cluster_destroy" EXIT
+trap "trap '' INT TERM; cluster_destroy; servers_stop" EXIT
 trap 'exit 130' INT TERM
 
 # totals_of STATUS: prints the last "N passed, N failed" of its input.  It counts
@@ -262,7 +263,7 @@ suite_tap()
 	dir=$(mktemp -d "${TMPDIR:-/tmp}/lakefdw.XXXXXX")
 	CLUSTER_DIR=$dir
 	cp -r test/tap test/data/lake test/data/reader test/support/lake_tables.sql \
-		"$dir"
+		test/remote test/servers "$dir"
 	[ "$(id -u)" != 0 ] || chown -R "$CLUSTER_USER" "$dir"
 	read -ra names <<<"${TESTS:-*}"
 	for name in "${names[@]}"; do
@@ -274,7 +275,7 @@ suite_tap()
 		TESTDATADIR="$dir/tmp_check" TESTLOGDIR="$dir/tmp_check/log" \
 		LAKE_DIR="$dir/lake" \
 		PG_REGRESS="$(pgxs_dir)/src/test/regress/pg_regress" \
-		prove -j 2 --timer -I "$modules" -I "$dir/tap" \
+		prove -j 2 --timer -I "$modules" -I "$dir/tap" -I "$dir/remote" \
 		"${scripts[@]}" >"$dir/run.log" 2>&1
 	status=$?
 	cat "$dir/run.log"
@@ -324,4 +325,5 @@ for suite in "$@"; do
 	"suite_$suite" >"$LOG/$suite.log" 2>&1
 	report "$suite" $? $((SECONDS - started))
 	cluster_destroy
+	servers_stop
 done

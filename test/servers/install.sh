@@ -1,0 +1,116 @@
+# Sourced by servers.sh: installs the test servers in SERVER_CACHE.
+
+SERVER_CACHE=${SERVER_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/lakefdw-test-servers}
+
+# provide NAME INSTALLER ARG ...
+#
+# Sets "prefix" to the directory in which NAME is installed, and runs the
+# installer there unless an earlier run completed with the same arguments.
+provide()
+{
+	local name=$1
+
+	shift
+	prefix=$SERVER_CACHE/$name
+	mkdir -p "$SERVER_CACHE"
+	(
+		flock 9
+		[ "$(cat "$prefix/.complete" 2>/dev/null)" != "$*" ] || exit 0
+		echo "installing $name in $SERVER_CACHE" >&2
+		rm -rf "$prefix"
+		mkdir "$prefix"
+		cd "$prefix"
+		"$@" >&2
+		echo "$*" >.complete
+	) 9>"$prefix.lock"
+}
+
+# require PROGRAM PACKAGE ...: installs Debian packages if PROGRAM is missing.
+require()
+{
+	command -v "$1" >/dev/null || "$HERE/../support/deps.sh" "${@:2}"
+}
+
+# Unpacks Debian packages and their missing dependencies.  Installing Ceph's
+# packages instead would create users and enable system services.
+from_debian()
+{
+	local dependencies archive
+
+	retry as_root apt-get update -qq
+	dependencies=$(apt-get install --simulate --no-install-recommends "$@" |
+		awk '$1 == "Inst" && $3 !~ /^\[/ && $2 ~ /^(lib|python3-)/ { print $2 }')
+	# shellcheck disable=SC2086
+	retry apt-get download -qq -o APT::Sandbox::User="$(id -un)" "$@" $dependencies
+	for archive in *.deb; do
+		dpkg-deb --extract "$archive" .
+		rm "$archive"
+	done
+}
+
+from_conda()
+{
+	command -v micromamba >/dev/null || die "micromamba is required to install $*"
+	retry micromamba create -q -y -p "$PWD/env" --override-channels -c conda-forge "$@"
+}
+
+from_pip()
+{
+	python3 -c 'import ensurepip' 2>/dev/null || "$HERE/../support/deps.sh" python3-venv
+	python3 -m venv .
+	retry bin/pip install --quiet --no-compile "$@"
+}
+
+from_npm()
+{
+	require npm npm
+	retry npm install --prefix . --loglevel=error --ignore-scripts --no-audit --no-fund "$@"
+}
+
+# Debian's Go is too old, so conda-forge's is used if there is none.
+from_go()
+{
+	command -v go >/dev/null || from_conda go-nocgo
+	retry env PATH="$PATH:$PWD/env/bin" GOBIN="$PWD" CGO_ENABLED=0 \
+		nice -n 19 go install -gcflags='all=-N -l -dwarf=false' -ldflags='-s -w' "$@"
+}
+
+maven_dependency()
+{
+	require mvn maven
+	retry mvn -q -B "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:$1" \
+		-DoutputDirectory="$PWD" "${@:2}"
+}
+
+# from_maven GROUP:ARTIFACT:VERSION:TYPE[:CLASSIFIER] ...: without dependencies
+from_maven()
+{
+	local artifact
+
+	for artifact in "$@"; do
+		maven_dependency copy -Dartifact="$artifact"
+	done
+}
+
+# from_pom FILE CHECKSUM: the dependencies of a project in this directory.  The
+# checksum makes provide() notice changes to the file.
+from_pom()
+{
+	cp "$HERE/$1" pom.xml
+	maven_dependency copy-dependencies
+}
+
+# find_jdk MAJOR: sets "java" to the launcher of a JDK of at least that version.
+find_jdk()
+{
+	local home major prefix
+
+	for home in ${JAVA_HOME:-} /usr/lib/jvm/*; do
+		[ -x "$home/bin/javac" ] || continue
+		major=$(sed -n 's/^JAVA_VERSION="\([0-9]*\).*/\1/p' "$home/release")
+		java=$home/bin/java
+		[ "$major" -lt "$1" ] || return 0
+	done
+	provide jdk from_conda openjdk=25
+	java=$prefix/env/bin/java
+}

@@ -1,0 +1,333 @@
+#!/usr/bin/env bash
+# Starts and stops object stores and catalogs on free loopback ports, installing
+# them first if necessary.  README.md lists the servers and their variables.
+#
+#   servers.sh start DIR SERVER ...   then source DIR/env
+#   servers.sh stop DIR               also required after a failed start
+#   servers.sh install SERVER ...
+#
+# DIR holds the data, logs and process IDs.
+set -euo pipefail
+HERE=$(cd "$(dirname "$0")" && pwd)
+. "$HERE/../support/shell.sh"
+. "$HERE/install.sh"
+
+JAVA_FLAGS=(-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData)
+
+die()
+{
+	echo "$*" >&2
+	exit 1
+}
+
+# Prints an unused port.  It is below the ephemeral range, so that no outgoing
+# connection can take it before the server has started.
+free_port()
+{
+	local port
+
+	while port=$((20000 + SRANDOM % 10000)); do
+		grep -qs "$(printf ':%04X ' $port)" /proc/net/tcp{,6} || break
+	done
+	echo $port
+}
+
+# publish NAME=VALUE ...: sets variables, both here and in DIR/env.
+publish()
+{
+	export "${@?}"
+	printf 'export %q\n' "$@" >>env
+}
+
+# Prints the start time of a live process, which exposes a reused process ID.
+start_time()
+{
+	sed 's/.*) //' "/proc/$1/stat" 2>/dev/null | awk '$1 != "Z" { print $20 }'
+}
+
+# is_running PID-FILE
+is_running()
+{
+	local pid started
+
+	read -r pid started <"$1"
+	[ -n "$started" ] && [ "$(start_time "$pid")" = "$started" ]
+}
+
+# launch NAME COMMAND ...: runs a server in a process group of its own.
+launch()
+{
+	setsid "${@:2}" </dev/null >"$1.log" 2>&1 &
+	echo "$! $(start_time $!)" >"$1.pid"
+}
+
+# await NAME COMMAND ...: repeats COMMAND until it succeeds.
+await()
+{
+	local deadline=$((SECONDS + 300))
+
+	until "${@:2}" >"$1.probe" 2>&1; do
+		if ! is_running "$1.pid" || [ $SECONDS -gt $deadline ]; then
+			tail -n 30 "$1.log" "$1.probe" >&2
+			die "could not start $1"
+		fi
+		sleep 0.25
+	done
+}
+
+http()
+{
+	curl --silent --show-error --noproxy '*' --max-time 30 "$@"
+}
+
+publish_s3()
+{
+	publish S3_SERVER="$1" S3_ENDPOINT="http://127.0.0.1:$2" S3_REGION=us-east-1 \
+		S3_BUCKET=lake S3_ACCESS_KEY_ID=lakefdw S3_SECRET_ACCESS_KEY=s3-test-secret \
+		S3_ROLE_ARN=arn:aws:iam:::role/lake
+}
+
+create_bucket()
+{
+	http --fail-with-body --request PUT --aws-sigv4 "aws:amz:$S3_REGION:s3" \
+		--user "$S3_ACCESS_KEY_ID:$S3_SECRET_ACCESS_KEY" \
+		--header x-amz-content-sha256:UNSIGNED-PAYLOAD "$S3_ENDPOINT/$S3_BUCKET"
+}
+
+# Each server has two functions.  install_NAME sets "prefix", and start_NAME
+# returns when the server is ready on "port".
+
+install_radosgw()
+{
+	provide "ceph-$(. /etc/os-release && echo "$VERSION_CODENAME")" \
+		from_debian radosgw ceph-mon ceph-osd ceph-base ceph-common
+}
+
+start_ceph_cluster()
+{
+	local lib=$1 monitor uuid
+
+	monitor="[v2:127.0.0.1:$(free_port)]"
+	read -r uuid </proc/sys/kernel/random/uuid
+	mkdir -p ceph/osd
+	cat "$HERE/ceph.conf" - >"$CEPH_CONF" <<-EOF
+		fsid = $uuid
+		mon_host = $monitor
+		rgw_frontends = beast endpoint=127.0.0.1:$port
+		run_dir = $PWD/ceph
+		crash_dir = $PWD/ceph
+		rgw_data = $PWD/ceph
+		mon_data = $PWD/ceph/mon
+		osd_data = $PWD/ceph/osd
+		plugin_dir = $lib/ceph
+		erasure_code_dir = $lib/ceph/erasure-code
+		osd_class_dir = $lib/rados-classes
+	EOF
+	monmaptool --create --fsid "$uuid" --addv main "$monitor" ceph/monmap >/dev/null
+	ceph-mon --id main --mkfs --monmap "$PWD/ceph/monmap"
+	launch ceph-mon ceph-mon --id main -d
+	await ceph-mon ceph --connect-timeout 20 osd new "$uuid"
+	await ceph-mon ceph-osd --id 0 --mkfs --osd-uuid "$uuid"
+	launch ceph-osd ceph-osd --id 0 -d
+}
+
+start_radosgw()
+{
+	local lib policy='{"Version": "2012-10-17", "Statement": [{"Effect": "Allow", '
+
+	lib=$(dirname "$prefix"/usr/lib/*/rados-classes)
+	export PATH=$prefix/usr/bin:$PATH CEPH_CONF=$PWD/ceph.conf \
+		LD_LIBRARY_PATH=$lib:$lib/ceph:$prefix/usr/lib:$prefix/lib/${lib##*/} \
+		PYTHONPATH=$prefix/usr/lib/python3/dist-packages
+	start_ceph_cluster "$lib"
+	publish_s3 radosgw "$port"
+	launch radosgw radosgw -d
+	await radosgw http "$S3_ENDPOINT"
+	await radosgw radosgw-admin user create --uid lake --display-name lake \
+		--access-key "$S3_ACCESS_KEY_ID" --secret "$S3_SECRET_ACCESS_KEY"
+	await radosgw radosgw-admin role create --role-name lake --assume-role-policy-doc \
+		"$policy"'"Action": "sts:AssumeRole", "Principal": {"AWS": "arn:aws:iam:::user/lake"}}]}'
+	await radosgw radosgw-admin role-policy put --role-name lake --policy-name s3 \
+		--policy-doc "$policy"'"Action": "s3:*", "Resource": "arn:aws:s3:::*"}]}'
+	await radosgw create_bucket
+}
+
+install_minio()
+{
+	provide minio from_conda minio-server=2025.01.20
+}
+
+start_minio()
+{
+	publish_s3 minio "$port"
+	export MINIO_ROOT_USER=$S3_ACCESS_KEY_ID MINIO_ROOT_PASSWORD=$S3_SECRET_ACCESS_KEY \
+		MINIO_SITE_REGION=$S3_REGION MINIO_BROWSER=off MINIO_UPDATE=off \
+		MINIO_SCANNER_SPEED=slowest
+	MINIO_KMS_SECRET_KEY=lake:$(head -c 32 /dev/urandom | base64) \
+		launch minio "$prefix/env/bin/minio" server --address "127.0.0.1:$port" \
+		--certs-dir minio-certs minio
+	await minio create_bucket
+}
+
+install_rest()
+{
+	find_jdk 17
+	provide rest from_pom RestFixture.pom "$(cksum <"$HERE/RestFixture.pom")"
+}
+
+start_rest()
+{
+	publish REST_URI="http://127.0.0.1:$port" \
+		REST_LOCATION="s3://${S3_BUCKET:?start an S3 server first}/rest"
+	launch rest "$java" "${JAVA_FLAGS[@]}" -Djava.io.tmpdir="$PWD" -cp "$prefix/*" \
+		"$HERE/RestFixture.java" "$port" type=jdbc clients=1 \
+		'uri=jdbc:sqlite:rest.sqlite?synchronous=off' \
+		jdbc.schema-version=V1 jdbc.strict-mode=true warehouse="$REST_LOCATION" \
+		io-impl=org.apache.iceberg.aws.s3.S3FileIO client.region="$S3_REGION" \
+		s3.endpoint="$S3_ENDPOINT" s3.path-style-access=true \
+		s3.access-key-id="$S3_ACCESS_KEY_ID" s3.secret-access-key="$S3_SECRET_ACCESS_KEY"
+	await rest http --fail "$REST_URI/v1/config"
+}
+
+install_oauth2()
+{
+	provide oauth2 from_npm oauth2-mock-server@8.2.3
+}
+
+start_oauth2()
+{
+	publish OAUTH2_URI="http://127.0.0.1:$port/token" OAUTH2_CREDENTIAL=lake:oauth2-test-secret
+	launch oauth2 "$prefix/node_modules/.bin/oauth2-mock-server" -a 127.0.0.1 -p "$port"
+	await oauth2 http "$OAUTH2_URI"
+}
+
+install_nessie()
+{
+	find_jdk 21
+	provide nessie from_maven org.projectnessie.nessie:nessie-quarkus:0.99.0:jar:runner
+}
+
+start_nessie()
+{
+	local s3=nessie.catalog.service.s3.default-options
+
+	: "${S3_BUCKET:?start minio first}" "${OAUTH2_URI:?start oauth2 first}"
+	publish NESSIE_URI="http://127.0.0.1:$port/iceberg" NESSIE_WAREHOUSE=lake \
+		NESSIE_LOCATION="s3://$S3_BUCKET/nessie"
+	mkdir -p config
+	cat >config/application.properties <<-EOF
+		quarkus.http.host=127.0.0.1
+		quarkus.http.port=$port
+		quarkus.management.host=127.0.0.1
+		quarkus.management.port=$(free_port)
+		quarkus.otel.sdk.disabled=true
+		nessie.server.authentication.enabled=true
+		quarkus.oidc.auth-server-url=${OAUTH2_URI%/token}
+		quarkus.oidc.client-id=lake
+		# The issuer's introspection endpoint accepts any token.
+		quarkus.oidc.token.allow-opaque-token-introspection=false
+		nessie.catalog.default-warehouse=$NESSIE_WAREHOUSE
+		nessie.catalog.warehouses.$NESSIE_WAREHOUSE.location=$NESSIE_LOCATION
+		$s3.endpoint=$S3_ENDPOINT
+		$s3.sts-endpoint=$S3_ENDPOINT
+		$s3.region=$S3_REGION
+		$s3.path-style-access=true
+		$s3.client-iam.enabled=true
+		$s3.client-iam.assume-role=$S3_ROLE_ARN
+		$s3.access-key=urn:nessie-secret:quarkus:storage
+		storage.name=$S3_ACCESS_KEY_ID
+		storage.secret=$S3_SECRET_ACCESS_KEY
+	EOF
+	# Nessie's STS client takes its credentials from the environment.
+	export AWS_ACCESS_KEY_ID=$S3_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY=$S3_SECRET_ACCESS_KEY \
+		AWS_REGION=$S3_REGION
+	launch nessie "$java" "${JAVA_FLAGS[@]}" -Djava.io.tmpdir="$PWD" -jar "$prefix"/*.jar
+	await nessie http "$NESSIE_URI/v1/config"
+}
+
+install_moto()
+{
+	provide moto from_pip 'moto[dynamodb,glue,s3]==5.2.7' flask flask-cors
+}
+
+start_moto()
+{
+	publish MOTO_ENDPOINT="http://127.0.0.1:$port"
+	launch moto "$prefix/bin/moto_server" --host 127.0.0.1 --port "$port"
+	await moto http "$MOTO_ENDPOINT/moto-api/"
+}
+
+install_azurite()
+{
+	provide azurite from_npm azurite@3.35.0
+}
+
+start_azurite()
+{
+	local expiry=2099-01-01 version=2019-12-12 key=azure-test-secret signature
+
+	# An account SAS with all permissions on blobs
+	signature=$(printf '%s\n' lakefdw rwdlac b sco '' $expiry '' '' $version |
+		openssl dgst -sha256 -hmac $key -binary | base64 | sed 's/+/%2B/g; s,/,%2F,g; s/=/%3D/g')
+	publish AZURITE_ENDPOINT="http://127.0.0.1:$port/lakefdw" AZURITE_ACCOUNT=lakefdw \
+		AZURITE_CONTAINER=lake AZURITE_KEY="$(printf $key | base64)" \
+		AZURITE_SAS="sv=$version&ss=b&srt=sco&sp=rwdlac&se=$expiry&sig=$signature"
+	AZURITE_ACCOUNTS=$AZURITE_ACCOUNT:$AZURITE_KEY \
+		launch azurite "$prefix/node_modules/.bin/azurite-blob" --blobHost 127.0.0.1 \
+		--blobPort "$port" --disableTelemetry --inMemoryPersistence --skipApiVersionCheck
+	await azurite http --fail-with-body --request PUT \
+		"$AZURITE_ENDPOINT/$AZURITE_CONTAINER?restype=container&$AZURITE_SAS"
+}
+
+install_gcs()
+{
+	provide gcs from_go github.com/fsouza/fake-gcs-server@v1.56.1
+}
+
+start_gcs()
+{
+	publish GCS_ENDPOINT="http://127.0.0.1:$port" GCS_BUCKET=lake
+	mkdir -p "gcs/$GCS_BUCKET"
+	launch gcs "$prefix/fake-gcs-server" -backend memory -data "$PWD/gcs" -scheme http \
+		-host 127.0.0.1 -port "$port" -public-host "127.0.0.1:$port" -external-url "$GCS_ENDPOINT"
+	await gcs http --fail "$GCS_ENDPOINT/storage/v1/b/$GCS_BUCKET"
+}
+
+# The subshell keeps one server's environment from the next.
+start()
+(
+	"install_$1"
+	unset "${!AWS_@}"
+	export AWS_EC2_METADATA_DISABLED=true
+	[ ! -f env ] || . ./env
+	port=$(free_port)
+	"start_$1"
+)
+
+# The data is disposable, so there is no need for a clean shutdown.
+stop()
+{
+	local file pid
+
+	for file in "$1"/*.pid; do
+		[ -f "$file" ] || continue
+		read -r pid _ <"$file"
+		while is_running "$file"; do
+			kill -KILL -- "-$pid" "$pid" 2>/dev/null || true
+			sleep 0.05
+		done
+		rm "$file"
+	done
+}
+
+case ${1:-}:${2:+given} in
+	start:given)
+		require curl curl
+		mkdir -p "$2"
+		cd "$2"
+		for server in "${@:3}"; do start "$server"; done
+		;;
+	install:given) for server in "${@:2}"; do "install_$server"; done ;;
+	stop:given) stop "$2" ;;
+	*) die "usage: $0 start DIR SERVER ... | stop DIR | install SERVER ..." ;;
+esac
