@@ -80,6 +80,12 @@ typedef struct CatalogOps
 	/* An entry never changes, so it needs neither a snapshot nor a pin. */
 	bool		immutable;
 
+	/*
+	 * Operations are network requests.  The host avoids needless ones, and
+	 * makes none on behalf of tables in unrelated locations.
+	 */
+	bool		remote;
+
 	/* ---- reading ---- */
 
 	/*
@@ -140,10 +146,21 @@ typedef struct CatalogOps
 	 * A catalog that is not transactional must mark the store's uncommitted
 	 * files as kept (see uncommitted_keep) before the change can take
 	 * effect, and release them once it certainly has not.  An error while they
-	 * are kept means that the outcome is unknown, and no file is deleted.
+	 * are kept means that the outcome is unknown, and no file is deleted.  The
+	 * host then reloads the table to learn the outcome.
 	 */
 	CommitResult (*commit) (Catalog *catalog, LakeArena *arena,
 							TableCommit *commit);
+
+	/*
+	 * Optional: apply the updates of several tables, or of none.  The rules of
+	 * commit() apply; keeping the files of catalog->store stands for keeping
+	 * those of all tables.  "current" need not be set.  Call it only if
+	 * can_commit_tables(), which may ask the server, returns true.
+	 */
+	bool		(*can_commit_tables) (Catalog *catalog, LakeArena *arena);
+	CommitResult (*commit_tables) (Catalog *catalog, LakeArena *arena,
+								   TableCommit *const *commits, int count);
 
 	/*
 	 * Block other writers until the (sub)transaction ends.  Return false if
@@ -183,6 +200,13 @@ typedef struct CatalogOps
 	 */
 	bool		(*drop_table) (Catalog *catalog, LakeArena *arena,
 							   TableIdent ident, TableHandle *last);
+
+	/*
+	 * Rename an entry, leaving its files in place.  Return CATALOG_GONE if it
+	 * does not exist, or CATALOG_STALE if the new name is taken.
+	 */
+	CommitResult (*rename_table) (Catalog *catalog, LakeArena *arena,
+								  TableIdent from, TableIdent to);
 
 	/*
 	 * Create a namespace with count properties, given as alternating keys and
