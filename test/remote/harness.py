@@ -1,0 +1,156 @@
+"""Support for Python tests that reach S3 and a catalog through the fault proxy."""
+
+import concurrent.futures
+import os
+import subprocess
+import sys
+import time
+import unittest
+import uuid
+
+import psycopg2
+
+import s3_client
+from proxy import Proxy
+
+# Seconds after which a wait fails.  No passing test waits this long.
+TIMEOUT = 120
+
+
+def unique_name():
+    return "t" + uuid.uuid4().hex[:12]
+
+
+def wait_for(condition):
+    deadline = time.monotonic() + TIMEOUT
+    while not condition():
+        if time.monotonic() > deadline:
+            raise TimeoutError
+        time.sleep(0.01)
+
+
+def option_list(options):
+    """Format a dict for an OPTIONS clause, omitting values that are None."""
+    return ", ".join(f'"{k}" $o${v}$o$' for k, v in options.items() if v is not None)
+
+
+def server_options(catalog, prefix):
+    """Return the options of a server whose catalog is "hosted", "file" or "rest"."""
+    options = {"endpoint": os.environ["S3_ENDPOINT"], "region": os.environ["S3_REGION"],
+               "path_style": "true", "catalog": None if catalog == "hosted" else catalog}
+    if catalog == "rest":
+        return options | {"uri": os.environ["REST_URI"],
+                          "allowed_locations": os.environ["REST_LOCATION"]}
+    return options | {"warehouse": f"s3://{os.environ['S3_BUCKET']}/{prefix}"}
+
+
+def s3_credentials():
+    return {"access_key_id": os.environ["S3_ACCESS_KEY_ID"],
+            "secret_access_key": os.environ["S3_SECRET_ACCESS_KEY"]}
+
+
+class Session:
+    """An autocommit connection."""
+
+    def __init__(self, **parameters):
+        self.connection = psycopg2.connect(**parameters)
+        self.connection.autocommit = True
+        self.pid = self.connection.get_backend_pid()
+        self.close = self.connection.close
+
+    def run(self, sql):
+        """Return the rows of the last statement."""
+        with self.connection.cursor() as cursor:
+            cursor.execute(sql)
+            return cursor.fetchall() if cursor.description else None
+
+    def value(self, sql):
+        return self.run(sql)[0][0]
+
+    def error(self, sql):
+        """Return the psycopg2.Error that sql raises, or None."""
+        try:
+            self.run(sql)
+        except psycopg2.Error as error:
+            return error
+        return None
+
+    def start(self, sql):
+        """Run error() in the background, and return a Future."""
+        return concurrent.futures.ThreadPoolExecutor(1).submit(self.error, sql)
+
+
+class LakeTest(unittest.TestCase):
+    """Gives each test a foreign server, a schema and a namespace, all called "name".
+
+    db        a Session
+    s3        the Proxy in front of S3
+    rest      the Proxy in front of the catalog, if "catalog" is "rest"
+    """
+
+    catalog = "hosted"
+    maxDiff = None
+
+    def setUp(self):
+        self.name = unique_name()
+        self.db = self.connect()
+        self.s3 = self.proxy(os.environ["S3_ENDPOINT"])
+        options = server_options(self.catalog, "tests") | {"endpoint": self.s3.url}
+        if self.catalog == "rest":
+            self.rest = self.proxy(options["uri"])
+            options["uri"] = self.rest.url
+        self.db.run(f"""
+            CREATE EXTENSION IF NOT EXISTS lakefdw;
+            CREATE SCHEMA {self.name};
+            CREATE SERVER {self.name} FOREIGN DATA WRAPPER lakefdw OPTIONS ({option_list(options)});
+            CREATE USER MAPPING FOR PUBLIC SERVER {self.name}
+                OPTIONS ({option_list(s3_credentials())})""")
+
+    def proxy(self, upstream):
+        proxy = Proxy(upstream)
+        self.addCleanup(proxy.clear)
+        return proxy
+
+    def connect(self):
+        """Open another Session, whose caches are empty."""
+        session = Session(options=f"-c search_path={self.name},public "
+                                  f"-c statement_timeout={TIMEOUT}s")
+        self.addCleanup(session.close)
+        return session
+
+    def create_table(self, table="t", columns="id int, v int", **options):
+        options |= {"namespace": self.name, "table": table, "create_if_missing": "true"}
+        self.db.run(f"CREATE FOREIGN TABLE {table} ({columns}) SERVER {self.name} "
+                    f"OPTIONS ({option_list(options)})")
+
+    def objects(self):
+        """Return the keys of all objects of this test's tables."""
+        return s3_client.list_keys(f"{'rest' if self.catalog == 'rest' else 'tests'}/{self.name}/")
+
+    def assertFails(self, sql, sqlstate, pattern=".", session=None):
+        """Check an error against two regexes, and that it discloses no secret."""
+        error = (session or self.db).error(sql)
+        self.assertIsNotNone(error, f"no error from {sql}")
+        self.assertRegex(f"{error.pgcode} {error}", f"(?s)^(?:{sqlstate}) .*(?:{pattern})")
+        self.assertNotRegex(str(error), "test-secret|Signature=")
+
+
+def use_private_cluster(*settings):
+    """Point PGHOST at a new cluster until the end of the module's tests."""
+    script = """TOP=$PWD; . test/support/cluster.sh; trap cluster_destroy EXIT
+                cluster_create "$@" >&2 && echo "$PGHOST" && read"""
+    keeper = subprocess.Popen(["bash", "-c", script, "-", *settings], text=True,
+                              stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+    unittest.addModuleCleanup(keeper.communicate)
+    directory = keeper.stdout.readline().strip()
+    if not directory:
+        raise RuntimeError("could not create a cluster")
+    os.environ.update(PGHOST=directory, PGDATABASE="postgres")
+
+
+def main():
+    """Run the calling module's tests, and print the totals."""
+    result = unittest.main(exit=False, warnings="ignore").result
+    failed = len(result.failures + result.errors)
+    print(f"{max(result.testsRun - failed, 0)} passed, {failed} failed")
+    sys.exit(failed > 0)
