@@ -47,6 +47,8 @@ typedef enum LakeErrorCode
 	LAKE_ERROR_UNDEFINED,		/* 42704 unknown snapshot or ref */
 	LAKE_ERROR_NO_TABLE,		/* 42P01 no such lake table */
 	LAKE_ERROR_UNKNOWN_OUTCOME, /* 08007 commit may or may not have succeeded */
+	LAKE_ERROR_AUTH,			/* 28000 credentials are missing or rejected */
+	LAKE_ERROR_CONNECTION,		/* 08006 no response from a remote service */
 	LAKE_ERROR_INTERNAL			/* XX000 bug in lakefdw */
 } LakeErrorCode;
 
@@ -174,6 +176,29 @@ extern void lake_context_pop(LakeErrorContext *context);
  */
 extern void lake_check_interrupts(void);
 
+/*
+ * Wait until fd is readable or timeout_ms has passed, or possibly less long.
+ * Throws if the query is canceled.  Where interrupts cannot be processed,
+ * returns false instead and leaves the cancel pending.
+ */
+extern bool lake_wait_readable(int fd, int timeout_ms);
+
+typedef void (*LakeGuardedFn) (LakeArena *arena, void *arg);
+
+typedef struct LakeCaughtError
+{
+	LakeErrorCode code;
+	char		message[2048];
+} LakeCaughtError;
+
+/*
+ * Run fn in a temporary arena without processing interrupts.  If it throws,
+ * fill *error and return false.  This exception to rule 1 is for code that must
+ * not throw, such as cleanup callbacks.  Only the arena is released after an
+ * error, so fn must not acquire locks or other resources of the host.
+ */
+extern bool lake_run_guarded(LakeGuardedFn fn, void *arg, LakeCaughtError *error);
+
 typedef enum LakeLogLevel
 {
 	LAKE_LOG_DEBUG,
@@ -190,6 +215,9 @@ extern void lake_log(LakeLogLevel level, const char *fmt,...)
  * limit.  Throws LIMIT if no more descriptors are available.
  */
 extern void lake_fd_acquire(void);
+
+/* Like lake_fd_acquire(), but return false instead of throwing. */
+extern bool lake_fd_try_acquire(void);
 
 /* Undo one lake_fd_acquire().  This does not close the descriptor. */
 extern void lake_fd_release(void);

@@ -12,7 +12,10 @@
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "storage/fd.h"
+#include "storage/latch.h"
 #include "utils/memutils.h"
+#include "utils/resowner.h"
+#include "utils/wait_event.h"
 
 #include "pg/util/redaction.h"
 #include "pg/util/runtime_pg.h"
@@ -23,6 +26,15 @@
 StaticAssertDecl(sizeof(ErrorContextCallback) ==
 				 sizeof(((LakeErrorContext *) NULL)->host),
 				 "LakeErrorContext.host must match ErrorContextCallback in size");
+
+/* The state of a lake_run_guarded() call. */
+typedef struct Guard
+{
+	LakeCaughtError *error;
+	volatile bool is_filled;
+} Guard;
+
+static Guard *current_guard;
 
 static const int sqlstates[] = {
 	[LAKE_ERROR_CORRUPT] = ERRCODE_DATA_CORRUPTED,
@@ -40,6 +52,8 @@ static const int sqlstates[] = {
 	[LAKE_ERROR_UNDEFINED] = ERRCODE_UNDEFINED_OBJECT,
 	[LAKE_ERROR_NO_TABLE] = ERRCODE_UNDEFINED_TABLE,
 	[LAKE_ERROR_UNKNOWN_OUTCOME] = ERRCODE_TRANSACTION_RESOLUTION_UNKNOWN,
+	[LAKE_ERROR_AUTH] = ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION,
+	[LAKE_ERROR_CONNECTION] = ERRCODE_CONNECTION_FAILURE,
 	[LAKE_ERROR_INTERNAL] = ERRCODE_INTERNAL_ERROR,
 };
 
@@ -247,6 +261,22 @@ format_message(char message[MESSAGE_MAX], const char *fmt, va_list args)
 	sanitize_message(message);
 }
 
+/*
+ * Guarded code may run while another error is being handled.  Recovering from
+ * ereport() would flush that error too, so unwind without reporting anything.
+ */
+static void
+throw_if_guarded(LakeErrorCode code, const char *message)
+{
+	if (current_guard == NULL)
+		return;
+	current_guard->error->code = code;
+	strlcpy(current_guard->error->message, message,
+			sizeof current_guard->error->message);
+	current_guard->is_filled = true;
+	PG_RE_THROW();
+}
+
 void
 lake_throw(LakeErrorCode code, const char *fmt,...)
 {
@@ -256,6 +286,7 @@ lake_throw(LakeErrorCode code, const char *fmt,...)
 	va_start(args, fmt);
 	format_message(message, fmt, args);
 	va_end(args);
+	throw_if_guarded(code, message);
 	ereport(ERROR,
 			(errcode(sqlstates[code]),
 			 errmsg_internal("%s", message)));
@@ -272,6 +303,7 @@ lake_throw_hint(LakeErrorCode code, const char *hint, const char *fmt,...)
 	va_start(args, fmt);
 	format_message(message, fmt, args);
 	va_end(args);
+	throw_if_guarded(code, message);
 	/* The hint can also quote names from a file. */
 	snprintf(sanitized, sizeof sanitized, "%s", hint);
 	sanitize_message(sanitized);
@@ -324,6 +356,92 @@ lake_check_interrupts(void)
 	CHECK_FOR_INTERRUPTS();
 }
 
+static uint32
+remote_wait_event(void)
+{
+	static uint32 event = PG_WAIT_EXTENSION;
+
+#if PG_VERSION_NUM >= 170000
+	/* Registration takes a lock, which guarded code must not do. */
+	if (event == PG_WAIT_EXTENSION && current_guard == NULL)
+		event = WaitEventExtensionNew("LakeRemoteRequest");
+#endif
+	return event;
+}
+
+bool
+lake_wait_readable(int fd, int timeout_ms)
+{
+	CHECK_FOR_INTERRUPTS();
+	if (!INTERRUPTS_CAN_BE_PROCESSED() && (QueryCancelPending || ProcDiePending))
+		return false;
+	if (timeout_ms > 0 &&
+		(WaitLatchOrSocket(MyLatch,
+						   WL_LATCH_SET | WL_SOCKET_READABLE | WL_TIMEOUT |
+						   WL_EXIT_ON_PM_DEATH,
+						   fd, timeout_ms, remote_wait_event()) & WL_LATCH_SET))
+	{
+		ResetLatch(MyLatch);
+		CHECK_FOR_INTERRUPTS();
+	}
+	return true;
+}
+
+/* Consume an error that PostgreSQL itself raised, without allocating memory. */
+static void
+catch_server_error(LakeCaughtError *error)
+{
+	int			sqlstate = geterrcode();
+
+	error->code = sqlstate == ERRCODE_OUT_OF_MEMORY ?
+		LAKE_ERROR_NO_MEMORY : LAKE_ERROR_INTERNAL;
+	if (error->code == LAKE_ERROR_NO_MEMORY)
+		strlcpy(error->message, "out of memory", sizeof error->message);
+	else
+		snprintf(error->message, sizeof error->message,
+				 "unexpected error with SQLSTATE %s", unpack_sql_state(sqlstate));
+	FlushErrorState();
+}
+
+bool
+lake_run_guarded(LakeGuardedFn fn, void *arg, LakeCaughtError *error)
+{
+	Guard		guard = {.error = error};
+	Guard	   *outer_guard = current_guard;
+	MemoryContext outer_context = CurrentMemoryContext;
+	ResourceOwner outer_owner = CurrentResourceOwner;
+	uint32		holdoff = InterruptHoldoffCount;
+	uint32		cancel_holdoff = QueryCancelHoldoffCount;
+	volatile MemoryContext context = NULL;
+
+	/* The current context and resource owner may be partly released. */
+	CurrentResourceOwner = NULL;
+	current_guard = &guard;
+	HOLD_INTERRUPTS();
+	PG_TRY();
+	{
+		context = AllocSetContextCreate(TopMemoryContext, "lakefdw guarded call",
+										ALLOCSET_DEFAULT_SIZES);
+		MemoryContextSwitchTo(context);
+		fn(lake_arena_of(context), arg);
+	}
+	PG_CATCH();
+	{
+		if (!guard.is_filled)
+			catch_server_error(error);
+		guard.is_filled = true;
+	}
+	PG_END_TRY();
+	InterruptHoldoffCount = holdoff;
+	QueryCancelHoldoffCount = cancel_holdoff;
+	current_guard = outer_guard;
+	CurrentResourceOwner = outer_owner;
+	MemoryContextSwitchTo(outer_context);
+	if (context != NULL)
+		MemoryContextDelete(context);
+	return !guard.is_filled;
+}
+
 void
 lake_log(LakeLogLevel level, const char *fmt,...)
 {
@@ -350,6 +468,12 @@ lake_fd_acquire(void)
 {
 	if (!AcquireExternalFD())
 		lake_throw(LAKE_ERROR_LIMIT, "too many open files: %m");
+}
+
+bool
+lake_fd_try_acquire(void)
+{
+	return AcquireExternalFD();
 }
 
 void
