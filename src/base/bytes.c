@@ -133,3 +133,11 @@ buffer_append_varint(LakeBuffer *out, uint64_t value)
 	*pos++ = (uint8_t) value;
 	out->len = (size_t) (pos - out->data);
 }
+
+char *
+buffer_cstring(LakeBuffer *buffer)
+{
+	buffer_reserve(buffer, 1);
+	buffer->data[buffer->len] = '\0';
+	return (char *) buffer->data;
+}

@@ -41,6 +41,9 @@ extern void buffer_append_byte(LakeBuffer *buffer, uint8_t byte);
 /* Append a string without its terminating NUL. */
 extern void buffer_append_text(LakeBuffer *buffer, const char *text);
 
+/* Return the contents as a C string.  Its NUL is not counted in len. */
+extern char *buffer_cstring(LakeBuffer *buffer);
+
 /* Append printf-formatted text. */
 extern void buffer_printf(LakeBuffer *buffer, const char *fmt,...)
 			__attribute__((format(printf, 2, 3)));

@@ -507,3 +507,36 @@ text_avro_name(LakeArena *arena, const char *name)
 	buffer_append_byte(&result, '\0');
 	return (const char *) result.data;
 }
+
+static char
+ascii_lower(char c)
+{
+	return (char) (c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
+}
+
+bool
+text_equal_ignore_case(const char *a, const char *b)
+{
+	for (; ascii_lower(*a) == ascii_lower(*b); a++, b++)
+	{
+		if (*a == '\0')
+			return true;
+	}
+	return false;
+}
+
+char *
+text_to_lower(LakeArena *arena, const char *text)
+{
+	char	   *copy = lake_strdup(arena, text);
+
+	for (char *c = copy; *c != '\0'; c++)
+		*c = ascii_lower(*c);
+	return copy;
+}
+
+LakeBytes
+text_as_bytes(const char *text)
+{
+	return (LakeBytes) {(const uint8_t *) text, strlen(text)};
+}

@@ -38,6 +38,15 @@ extern size_t text_encode(uint32_t code_point, uint8_t *out);
  */
 extern char *text_percent_decode(LakeArena *arena, const char *text);
 
+/* Compare strings, ignoring the case of ASCII letters in every locale. */
+extern bool text_equal_ignore_case(const char *a, const char *b);
+
+/* Return a copy of text in arena with its ASCII letters in lower case. */
+extern char *text_to_lower(LakeArena *arena, const char *text);
+
+/* Return the bytes of a string, without its NUL and without copying them. */
+extern LakeBytes text_as_bytes(const char *text);
+
 /*
  * Parse a UUID written as 8-4-4-4-12 hexadecimal digits of either case.  The
  * hyphens are required.  Returns false if the text is malformed.
