@@ -185,7 +185,7 @@ lake_file_cache_lookup(ObjectStore *store, LakeArena *holder, const char *locati
 	lake_file_cache_key(store, holder, location, what, key);
 	value = cache_find(store->cache, holder, what, key->path,
 					   key->version);
-	store->cache_hits += value != NULL;
+	store->counters.cache_hits += value != NULL;
 	return value;
 }
 
@@ -223,7 +223,7 @@ lake_file_read(InputFile *file, uint64_t offset, size_t len, void *dst)
 	if (len == 0)
 		return;
 	file->backend->ops->read(&range);
-	file->backend->store->bytes_read += len;
+	file->backend->store->counters.bytes_read += len;
 }
 
 LakeBytes
@@ -272,7 +272,7 @@ start_reads(LakeArena *arena, ReadBatch *batch, StoreBackend *backend)
 			continue;
 		read->index = count;
 		ranges[count++] = read->range;
-		backend->store->bytes_read += read->range.len;
+		backend->store->counters.bytes_read += read->range.len;
 	}
 	started = backend->ops->read_start(backend, arena, ranges, count);
 	for (int i = 0; i < batch->count; i++)

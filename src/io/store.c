@@ -318,7 +318,7 @@ lake_store_try_overwrite(ObjectStore *store, LakeArena *arena,
 	StoreBackend *backend = lake_store_resolve(store, arena, location, &candidates);
 	StoreError	error;
 
-	store->bytes_written += bytes.len;
+	store->counters.bytes_written += bytes.len;
 	return backend->ops->put(backend, candidates.paths[0], bytes, false,
 							 &error) == PUT_OK;
 }

@@ -13,6 +13,7 @@
 #define LAKE_STORE_H
 
 #include "io/backend.h"
+#include "io/io_counters.h"
 #include "io/location.h"
 
 typedef struct UncommittedFiles UncommittedFiles;
@@ -40,10 +41,7 @@ typedef struct ObjectStore
 	 */
 	uint64_t	writer_id;
 	bool		durable;		/* must writes survive a system crash? */
-	uint64_t	bytes_read;
-	uint64_t	bytes_written;
-	uint64_t	requests;		/* counted by the backends */
-	uint64_t	cache_hits;		/* files that did not have to be read */
+	IoCounters	counters;
 } ObjectStore;
 
 /* Create a store.  rules and schemes must outlive it. */

@@ -170,7 +170,7 @@ lake_output_write(OutputFile *output, const void *data, size_t size)
 	lake_context_push(&context, "writing file", output->location);
 	output->backend->ops->write(output, data, size);
 	output->size += size;
-	output->backend->store->bytes_written += size;
+	output->backend->store->counters.bytes_written += size;
 	lake_context_pop(&context);
 }
 
@@ -280,7 +280,7 @@ uncommitted_commit(ObjectStore *store, LakeArena *arena, const char *location,
 	/* If the put is interrupted, its outcome is unknown. */
 	uncommitted_keep(store->uncommitted);
 	result = backend->ops->put(backend, candidates.paths[0], bytes, true, &error);
-	store->bytes_written += bytes.len;
+	store->counters.bytes_written += bytes.len;
 	if (result == PUT_EXISTS || result == PUT_FAILED)
 		uncommitted_release(store->uncommitted);
 	if (result == PUT_FAILED || result == PUT_UNKNOWN)

@@ -119,7 +119,7 @@ run(LakeArena *arena, MemoryStore *memory, LakeCache *cache)
 	for (int i = 0; i < 2; i++)
 		check_same(part, fixture_plan(memory, table,
 									  make_predicate(arena, table)));
-	require(memory->store.cache_hits > 0);
+	require(memory->store.counters.cache_hits > 0);
 }
 
 int

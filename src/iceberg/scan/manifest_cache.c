@@ -522,7 +522,7 @@ manifest_contents_get(LakeArena *holder, LakeArena *spec_arena,
 		if (is_current && has_columns(contents, &request))
 			return contents;
 		/* We must read the file after all, so do not count a cache hit. */
-		store->cache_hits--;
+		store->counters.cache_hits--;
 		if (is_current && extend(&request, contents, &status))
 			return contents;
 	}

@@ -152,7 +152,7 @@ static bool
 resolve_file(LocalStore *local, Handle *handle,
 			   const char *path, char real[PATH_MAX], struct stat *status)
 {
-	local->backend.store->requests++;
+	local->backend.store->counters.requests++;
 	if (!resolve_path(local, handle, path, real, status))
 	{
 		close_handle(handle);
@@ -249,7 +249,7 @@ local_stat(StoreBackend *backend, LakeArena *arena, const char *path,
 	if (directory == NULL || lstat(path, &found) < 0 ||
 		!S_ISREG(found.st_mode))
 		return stat_resolved(local, arena, path, status);
-	backend->store->requests++;
+	backend->store->counters.requests++;
 	status->path = lake_printf(arena, "%s%s", directory, slash);
 	status->size = (uint64_t) found.st_size;
 	status->version = file_version(&found);
@@ -264,7 +264,7 @@ local_read(const ReadRange *range)
 	const LocalFile *file = (const LocalFile *) range->file;
 	size_t		done = 0;
 
-	range->file->backend->store->requests++;
+	range->file->backend->store->counters.requests++;
 	while (done < range->len)
 	{
 		size_t		left = range->len - done;
@@ -376,7 +376,7 @@ local_list(StoreBackend *backend, LakeArena *arena, const ListRequest *request)
 	const char *path = location_parent(arena, request->prefix);
 	ListPage	page = {0};
 
-	backend->store->requests++;
+	backend->store->counters.requests++;
 	buffer_init(&listing.entries, arena);
 	buffer_init(&listing.pending, arena);
 	page.directory_exists = read_directory(&listing, path, NULL);

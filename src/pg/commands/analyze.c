@@ -382,7 +382,7 @@ report_sampling(const Sample *sample, const ScanPlan *plan, double rows, int ele
 				   (unsigned long long) counters->row_groups_total,
 				   sample->rows_read, rows),
 			errdetail("Bytes read: %llu, bytes of data files: %lld.",
-					  (unsigned long long) (sample->relation->store->bytes_read -
+					  (unsigned long long) (sample->relation->store->counters.bytes_read -
 											sample->bytes_before),
 					  (long long) plan->bytes_planned));
 }
@@ -407,7 +407,7 @@ sample_table(Sample *sample, int elevel)
 	if (rows == 0)
 		return 0;
 	live = Max((double) rows - (double) plan->rows_deleted, 0);
-	sample->bytes_before = relation->store->bytes_read;
+	sample->bytes_before = relation->store->counters.bytes_read;
 	create_columns(sample);
 	create_windows(sample, rows, live);
 	sample_files(sample, plan);

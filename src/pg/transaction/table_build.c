@@ -119,7 +119,7 @@ build_on(TableBuild *commit, const LakeTable *head)
 {
 	const LakeRelation *relation = commit->table->relation;
 	CommitStats *stats = commit->table->stats;
-	uint64		before = relation->store->bytes_written;
+	uint64		before = relation->store->counters.bytes_written;
 	const char *location = head->metadata_location;
 	TableCommit *change = &commit->entry->commit;
 	bool		is_moved = strcmp(location,
@@ -136,7 +136,7 @@ build_on(TableBuild *commit, const LakeTable *head)
 	catalog_prepare(relation->catalog, lake_current_arena(), change);
 	if (commit->attempts++ > 0)
 		commit_stats_add(stats, COMMIT_BYTES_REWRITTEN,
-						 relation->store->bytes_written - before);
+						 relation->store->counters.bytes_written - before);
 	if (is_moved)
 		commit_stats_add(stats, COMMIT_REBASES, 1);
 	commit->entry->snapshot_id = commit->attempt.snapshot_id;

@@ -595,9 +595,9 @@ a_copy_is_not_taken_for_its_original(LakeArena *arena)
 static uint64_t
 lookup_requests(const Warehouse *w)
 {
-	w->store->requests = 0;
+	w->store->counters.requests = 0;
 	(void) file_catalog_find(w->arena, w->store, w->directory, "ns", "t");
-	return w->store->requests;
+	return w->store->counters.requests;
 }
 
 static void

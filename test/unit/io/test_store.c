@@ -76,7 +76,7 @@ access_depends_on_the_bucket(LakeArena *arena)
 					 lake_store_list_path(store, arena, path, &entries, &count));
 	}
 	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "\"hdfs\"", contents(store, "hdfs://b/x"));
-	CHECK_INT(store->requests, 0);
+	CHECK_INT(store->counters.requests, 0);
 }
 
 static void
@@ -116,7 +116,7 @@ cache_is_keyed_by_bucket_and_credentials(LakeArena *arena)
 	CHECK(!is_cached(store, "mem://a/lake/" UNIQUE_NAME));
 	CHECK(is_cached(store, "MEM://a/lake/" UNIQUE_NAME));
 	CHECK(!is_cached(store, "mem://b/lake/" UNIQUE_NAME));
-	CHECK_INT(store->requests, 0);
+	CHECK_INT(store->counters.requests, 0);
 	other->cache = store->cache;
 	CHECK(is_cached(other, "mem://a/lake/" UNIQUE_NAME));
 	memory->cache_scope = "other credentials";

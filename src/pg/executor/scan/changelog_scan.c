@@ -176,7 +176,7 @@ begin_step(LakeScan *scan)
 	ChangelogScan *changes = scan->changes;
 	const ChangePart *part = changes->part;
 	LakeRelation *relation = scan->relation;
-	uint64		bytes_before = relation->store->bytes_read;
+	uint64		bytes_before = relation->store->counters.bytes_read;
 	ChangeMatching *matching = &changes->matching;
 	MemoryContext old_context;
 
@@ -198,7 +198,7 @@ begin_step(LakeScan *scan)
 	for (int i = 0; i < matching->source_count; i++)
 		matching->sources[i].file = &changes->plan->files[i];
 	MemoryContextSwitchTo(old_context);
-	scan->plan_bytes += relation->store->bytes_read - bytes_before;
+	scan->plan_bytes += relation->store->counters.bytes_read - bytes_before;
 	changes->counters.files += changes->plan->file_count;
 	changes->before_id = part->before_id;
 	changes->after_id = part->after_id;

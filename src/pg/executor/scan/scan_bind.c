@@ -252,7 +252,7 @@ static void
 bind_files(LakeScan *scan)
 {
 	LakeRelation *relation = scan->relation;
-	uint64		bytes_before = relation->store->bytes_read;
+	uint64		bytes_before = relation->store->counters.bytes_read;
 	LakeArena  *arena = lake_arena_of(scan->bind_context);
 
 	scan->plan = NULL;
@@ -264,7 +264,7 @@ bind_files(LakeScan *scan)
 												   relation->store,
 												   relation->snapshot,
 												   scan->predicate);
-	scan->plan_bytes += relation->store->bytes_read - bytes_before;
+	scan->plan_bytes += relation->store->counters.bytes_read - bytes_before;
 	pending_scan_bind(scan);
 }
 
@@ -350,7 +350,7 @@ scan_open_version(LakeScan *scan, const LakeSelector *selector,
 		psprintf("%s at snapshot " INT64_FORMAT, relation->name,
 				 relation->snapshot->id);
 	scan->relation = relation;
-	scan->plan_bytes += relation->store->bytes_read;
+	scan->plan_bytes += relation->store->counters.bytes_read;
 	MemoryContextSwitchTo(old_context);
 }
 
@@ -359,7 +359,7 @@ static void
 close_relation(LakeScan *scan)
 {
 	scan_unbind(scan);
-	scan->bytes_before += scan->relation->store->bytes_read;
+	scan->bytes_before += scan->relation->store->counters.bytes_read;
 	scan->hits_before = scan_cache_hits(scan);
 	scan->relation = NULL;
 	scan->title = NULL;

@@ -33,7 +33,7 @@ scan_bytes_read(const LakeScan *scan)
 	uint64		bytes = scan->bytes_before;
 
 	if (scan->relation != NULL)
-		bytes += scan->relation->store->bytes_read;
+		bytes += scan->relation->store->counters.bytes_read;
 	return bytes - scan->plan_bytes;
 }
 
@@ -41,5 +41,5 @@ uint64
 scan_cache_hits(const LakeScan *scan)
 {
 	return scan->hits_before +
-		(scan->relation == NULL ? 0 : scan->relation->store->cache_hits);
+		(scan->relation == NULL ? 0 : scan->relation->store->counters.cache_hits);
 }

@@ -83,7 +83,7 @@ scan(LakeArena *arena, int64_t position)
 	task_reader_begin(reader, &task);
 
 	/* The size is known, so there was no stat. */
-	CHECK_INT(memory->store.requests, memory->single_reads);
+	CHECK_INT(memory->store.counters.requests, memory->single_reads);
 	memory->single_reads = 0;
 	while (task_reader_next(reader, &batch))
 	{

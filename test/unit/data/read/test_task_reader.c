@@ -614,10 +614,10 @@ no_column_means_counting_only(LakeArena *arena)
 	s->options.column_count = 0;
 	s->reader = task_reader_create(arena, &s->options);
 	task_reader_begin(s->reader, &s->task);
-	bytes = s->options.store->bytes_read;
+	bytes = s->options.store->counters.bytes_read;
 	CHECK_INT(row_count(s), 20000);
 	/* the second task read the footer again and nothing else */
-	CHECK(s->options.store->bytes_read <= 2 * bytes);
+	CHECK(s->options.store->counters.bytes_read <= 2 * bytes);
 }
 
 static void
@@ -955,11 +955,11 @@ a_delete_file_without_its_key_is_corrupt(LakeArena *arena)
 static uint64_t
 bytes_of_rows(Scan *s, const char *expected)
 {
-	uint64_t	before = s->options.store->bytes_read;
+	uint64_t	before = s->options.store->counters.bytes_read;
 
 	s->reader = NULL;
 	CHECK_STRING(rows(s), expected);
-	return s->options.store->bytes_read - before;
+	return s->options.store->counters.bytes_read - before;
 }
 
 static void

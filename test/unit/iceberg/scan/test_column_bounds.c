@@ -106,9 +106,9 @@ what_is_known_is_not_read_again(LakeArena *arena)
 
 	fixture->store->cache = cache_create(lake_arena_create(arena, "cache"));
 	first = estimate(holder, fixture, field(fixture, "id"));
-	bytes = fixture->store->bytes_read;
+	bytes = fixture->store->counters.bytes_read;
 	again = estimate(holder, fixture, field(fixture, "id"));
-	CHECK_INT(fixture->store->bytes_read, bytes);
+	CHECK_INT(fixture->store->counters.bytes_read, bytes);
 	CHECK_INT(int_at(&again, 77), int_at(&first, 77));
 	lake_arena_destroy(holder);
 }

@@ -401,7 +401,7 @@ plans_are_the_same_with_and_without_cache(LakeArena *arena)
 				refused++;
 			tasks += occurrences(plain, '\n');
 		}
-		hits += (int) memory->store.cache_hits;
+		hits += (int) memory->store.counters.cache_hits;
 		lake_arena_destroy(inner);
 	}
 	/* all of it happens */
@@ -480,11 +480,11 @@ a_second_plan_reads_nothing(LakeArena *arena)
 
 	CHECK(strstr(plan(arena, &t, "a", 2), "/lake/low ") != NULL);
 	CHECK_INT(t.memory->opened, opened + 2);
-	CHECK_INT(t.memory->store.cache_hits, 0);
+	CHECK_INT(t.memory->store.counters.cache_hits, 0);
 	CHECK(strstr(plan(arena, &t, "a", 6), "/lake/high ") != NULL);
 	plan(arena, &t, NULL, 0);
 	CHECK_INT(t.memory->opened, opened + 2);
-	CHECK_INT(t.memory->store.cache_hits, 4);
+	CHECK_INT(t.memory->store.counters.cache_hits, 4);
 	CHECK_INT(cache_statistics(t.cache).entries, 2);
 }
 
@@ -504,7 +504,7 @@ a_columns_bounds_are_read_once_when_they_are_needed(LakeArena *arena)
 	CHECK(strstr(plan(arena, &t, "p", 2), "bounds 1 ") != NULL);
 	CHECK_INT(t.memory->opened, opened + 4);
 	/* the list was a hit each time, the manifest was none */
-	CHECK_INT(t.memory->store.cache_hits, 2);
+	CHECK_INT(t.memory->store.counters.cache_hits, 2);
 	CHECK(strstr(plan(arena, &t, "p", 7), "bounds 0 ") != NULL);
 	CHECK(strstr(plan(arena, &t, "a", 2), "bounds 1 ") != NULL);
 	CHECK_INT(t.memory->opened, opened + 4);
@@ -542,7 +542,7 @@ a_replaced_manifest_is_read_again(LakeArena *arena)
 	memory_store_replace(t.memory, "/lake/t/metadata/m0.avro",
 						 fixture_manifest(arena, &replaced, 1000));
 	CHECK(strstr(plan(arena, &t, NULL, 0), "/lake/other ") != NULL);
-	CHECK_INT(t.memory->store.cache_hits, 1);
+	CHECK_INT(t.memory->store.counters.cache_hits, 1);
 	CHECK(strstr(plan(arena, &t, "a", 2), "total 1 ") != NULL);
 }
 
@@ -631,16 +631,16 @@ another_spec_gives_the_entries_other_tuples(LakeArena *arena)
 
 	CHECK(strstr(plan(arena, &t, "p", 2), "partition 1 ") != NULL);
 	CHECK(strstr(plan(arena, &t, "p", 2), "spec 1 (2 )") != NULL);
-	CHECK_INT(t.memory->store.cache_hits, 2);
+	CHECK_INT(t.memory->store.counters.cache_hits, 2);
 	/* void: its values are not looked at */
 	spec->fields[0].transform = transform_parse(arena, "void");
 	CHECK(strstr(plan(arena, &t, "p", 2), "partition 0 ") != NULL);
-	CHECK_INT(t.memory->store.cache_hits, 3);
+	CHECK_INT(t.memory->store.counters.cache_hits, 3);
 	/* the header says it, for this plan only */
 	spec->id = 9;
 	CHECK(strstr(plan(arena, &t, "p", 2), "spec 1 (2 )") != NULL);
 	CHECK(strstr(plan(arena, &t, "p", 2), "spec 1 (2 )") != NULL);
-	CHECK_INT(t.memory->store.cache_hits, 5);
+	CHECK_INT(t.memory->store.counters.cache_hits, 5);
 	spec->id = 1;
 	spec->fields[0].transform = transform_parse(arena, "identity");
 	CHECK(strstr(plan(arena, &t, "p", 2), "partition 1 ") != NULL);

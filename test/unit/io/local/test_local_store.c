@@ -123,8 +123,8 @@ reads_a_file_by_path_and_uri(LakeArena *arena)
 	CHECK(holds(arena, s, path, "hello"));
 	CHECK(holds(arena, s, lake_printf(arena, "file:%s", path), "hello"));
 	CHECK(holds(arena, s, lake_printf(arena, "file://%s", path), "hello"));
-	CHECK_INT(s->store->bytes_read, 15);
-	CHECK_INT(s->store->requests, 6);
+	CHECK_INT(s->store->counters.bytes_read, 15);
+	CHECK_INT(s->store->counters.requests, 6);
 }
 
 static void
@@ -336,7 +336,7 @@ what_was_parsed_is_recalled_until_the_file_is_replaced(LakeArena *arena)
 	s->store->cache = cache_create(lake_arena_create(arena, "cache"));
 	CHECK_INT(recall(arena, s, path), 2);
 	CHECK_INT(recall(arena, s, path), 1);
-	CHECK_INT(s->store->cache_hits, 1);
+	CHECK_INT(s->store->counters.cache_hits, 1);
 	CHECK_INT(recall(arena, s, make_link(arena, s, path, "lake/l")), 1);
 	write_file(arena, s, "lake/f", "another");
 	CHECK_INT(recall(arena, s, path), 2);
