@@ -6,7 +6,7 @@ endif
 
 # ---- commands ----
 
-TEST_PACKAGES = curl git libipc-run-perl libssl-dev python3 python3-psycopg2
+TEST_PACKAGES = curl git libipc-run-perl python3 python3-psycopg2
 SUITE_TARGETS = $(addprefix check-,unit fuzz regress isolation tap docs corpus differential \
 	remote services)
 
@@ -75,16 +75,16 @@ $(BUILD)/fixtures/%.o: test/fixtures/%.c
 	$(CC) $(TEST_CFLAGS) -c $< -o $@
 
 $(BUILD)/parquet_digest: $(BUILD)/fixtures/parquet_digest.o $(TEST_CORE)
-	$(CC) $(CFLAGS_EXTRA) $^ $(CORE_LIBS) -lcrypto -o $@
+	$(CC) $(CFLAGS_EXTRA) $^ $(CORE_LIBS) -o $@
 
 # Optimizing a test takes longer than running it.  The core stays optimized.
 $(BUILD)/unit/%: test/unit/%.c $(TEST_CORE)
 	@mkdir -p $(@D)
-	$(CC) $(TEST_CFLAGS) -O0 $< $(TEST_CORE) $(CORE_LIBS) -o $@
+	$(CC) $(TEST_CFLAGS) -O0 $< $(TEST_CORE) $(CORE_LIBS) -lssl -pthread -o $@
 
 $(BUILD)/remote/%: test/remote/%.c $(TEST_CORE)
 	@mkdir -p $(@D)
-	$(CC) $(TEST_CFLAGS) -O0 $< $(TEST_CORE) $(CORE_LIBS) -o $@
+	$(CC) $(TEST_CFLAGS) -O0 $< $(TEST_CORE) $(CORE_LIBS) -lssl -pthread -o $@
 
 # A fuzz harness, linked with the driver that replays a corpus or with libFuzzer
 FUZZ_DRIVER = test/fuzz/driver.c

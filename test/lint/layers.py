@@ -22,7 +22,7 @@ LAYERS = """
     runtime
     base base/roaring
     types
-    codec | io io/local | compute
+    codec | io io/local io/http io/aws | compute
     avro | parquet/format parquet/encoding parquet/read parquet/write
     table
     data/write data/read

@@ -1,0 +1,33 @@
+/*
+ * Cryptographic digests and their text encodings, for signatures and checksums.
+ *
+ * Results are allocated in arena.  The digest functions throw UNSUPPORTED if
+ * OpenSSL cannot provide the algorithm, as with MD5 in FIPS mode.
+ */
+#ifndef LAKE_DIGEST_H
+#define LAKE_DIGEST_H
+
+#include "runtime/runtime.h"
+
+/* Return the binary digest of data.  Long inputs are interruptible. */
+extern LakeBytes digest_sha256(LakeArena *arena, LakeBytes data);
+extern LakeBytes digest_md5(LakeArena *arena, LakeBytes data);
+
+/* Return the 32-byte HMAC (RFC 2104) of data. */
+extern LakeBytes digest_hmac_sha256(LakeArena *arena, LakeBytes key,
+									LakeBytes data);
+
+/* Encode data as lowercase hexadecimal digits. */
+extern char *digest_to_hex(LakeArena *arena, LakeBytes data);
+
+/* Encode data as padded base64 (RFC 4648, section 4). */
+extern char *digest_to_base64(LakeArena *arena, LakeBytes data);
+
+/* Encode data as unpadded base64url (RFC 4648, section 5), as in a JWT. */
+extern char *digest_to_base64url(LakeArena *arena, LakeBytes data);
+
+/* Decode padded base64.  Returns false if text is malformed. */
+extern bool digest_from_base64(LakeArena *arena, const char *text,
+							   LakeBytes *result);
+
+#endif							/* LAKE_DIGEST_H */

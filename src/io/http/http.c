@@ -1,0 +1,393 @@
+/*
+ * The retry policy of the HTTP client, and its error messages.
+ */
+#include <limits.h>
+#include <stdarg.h>
+
+#include "base/random.h"
+#include "io/http/http.h"
+#include "io/http/http_pool.h"
+#include "io/http/http_time.h"
+
+#define DEFAULT_CONNECT_TIMEOUT_MS	10000
+#define DEFAULT_STALL_TIMEOUT_MS	30000
+#define DEFAULT_DEADLINE_MS			60000
+#define DEFAULT_MAX_ATTEMPTS		8
+#define DEFAULT_BACKOFF_MS			50
+#define MAX_BACKOFF_MS				5000
+
+#define CLEANUP_TIMEOUT_MS			2000
+#define CLEANUP_PAUSE_US			100000
+
+#define NEVER INT64_MAX
+
+struct HttpCall
+{
+	LakeArena  *arena;
+	HttpOptions options;
+	HttpRequest request;
+	HttpTransfer transfer;		/* the latest attempt */
+	HttpResponse response;
+	int			attempts;
+	int64_t		waited_us;
+	bool		is_ambiguous;
+	bool		is_done;
+};
+
+/* The state of http_run_guarded() and http_run_cleanup(), in monotonic time. */
+static int64_t guard_deadline_us = NEVER;
+static int64_t skip_cleanups_until_us;
+static bool in_cleanup;
+
+static IoCounters *
+counters_of(const HttpCall *call)
+{
+	static IoCounters discarded;
+
+	return call->options.counters == NULL || in_cleanup ?
+		&discarded : call->options.counters;
+}
+
+static void
+cancel_call(void *arg)
+{
+	HttpCall   *call = arg;
+
+	http_pool_cancel(&call->transfer, HTTP_ABANDONED, "request was canceled");
+}
+
+static void
+start_attempt(HttpCall *call)
+{
+	HttpRequest copy = call->request;
+	size_t		size = (size_t) copy.headers.count * sizeof(HttpHeader);
+
+	if (size > 0)
+		copy.headers.items = memcpy(lake_alloc_raw(call->arena, size),
+									copy.headers.items, size);
+	if (copy.authorize != NULL)
+		copy.authorize(copy.arg, call->arena, &copy);
+	http_request_check(call->arena, &copy);
+
+	lake_free(call->arena, call->transfer.body.data);
+	transfer_prepare(&call->transfer, call->arena, &call->options, &copy);
+	http_pool_submit(&call->transfer);
+	counters_of(call)->requests++;
+	if (++call->attempts > 1)
+		counters_of(call)->retries++;
+	if (http_monotonic_us() < guard_deadline_us)
+		http_pool_poll();
+}
+
+static void
+apply_default(int *setting, int value)
+{
+	if (*setting <= 0)
+		*setting = value;
+}
+
+HttpCall *
+http_start(LakeArena *arena, const HttpOptions *options, const HttpRequest *request)
+{
+	HttpCall   *call = lake_alloc(arena, sizeof *call);
+
+	call->arena = arena;
+	call->request = *request;
+	if (request->dst == NULL && request->max_body == 0)
+		call->request.max_body = HTTP_DEFAULT_MAX_BODY;
+	if (options != NULL)
+		call->options = *options;
+	apply_default(&call->options.connect_timeout_ms, DEFAULT_CONNECT_TIMEOUT_MS);
+	apply_default(&call->options.stall_timeout_ms, DEFAULT_STALL_TIMEOUT_MS);
+	apply_default(&call->options.deadline_ms, DEFAULT_DEADLINE_MS);
+	apply_default(&call->options.max_attempts, DEFAULT_MAX_ATTEMPTS);
+	apply_default(&call->options.backoff_ms, DEFAULT_BACKOFF_MS);
+
+	lake_check_interrupts();
+	http_pool_init();
+	lake_defer(arena, cancel_call, call);
+	start_attempt(call);
+	return call;
+}
+
+/* Waits for one event.  Returns false if a cancel cannot be processed. */
+static bool
+wait_once(HttpCall *call, int64_t until_us)
+{
+	int64_t		start = http_monotonic_us();
+	bool		can_continue = http_pool_wait(&call->transfer, until_us - start);
+	int64_t		waited = http_monotonic_us() - start;
+
+	call->waited_us += waited;
+	counters_of(call)->wait_us += (uint64_t) waited;
+	return can_continue;
+}
+
+/* Waits for the current attempt and sets call->response. */
+static void
+finish_attempt(HttpCall *call)
+{
+	HttpTransfer *transfer = &call->transfer;
+
+	while (transfer->state != TRANSFER_IDLE)
+	{
+		if (http_monotonic_us() >= guard_deadline_us)
+			http_pool_cancel(transfer, HTTP_ABANDONED, "timed out while waiting for server");
+		else if (!wait_once(call, guard_deadline_us))
+			cancel_call(call);
+	}
+	/* If an earlier wait threw while preparing this attempt, it never ran. */
+	cancel_call(call);
+
+	counters_of(call)->bytes_sent += transfer->bytes_sent;
+	counters_of(call)->bytes_received += transfer->bytes_received;
+	call->response = transfer_response(transfer);
+	call->is_ambiguous |= call->response.is_ambiguous;
+	call->response.is_ambiguous = call->is_ambiguous;
+	call->response.attempts = call->attempts;
+}
+
+static bool
+is_transient(const HttpResponse *response)
+{
+	int			status = response->status;
+
+	return response->failure_kind == HTTP_TRANSIENT || status == 408 ||
+		status == 429 || status == 500 || (status >= 502 && status <= 504);
+}
+
+static bool
+needs_retry(HttpCall *call)
+{
+	const HttpRequest *request = &call->request;
+	HttpResponse *response = &call->response;
+
+	if (!is_transient(response))
+	{
+		if (response->status == 0 || request->should_retry == NULL ||
+			!request->should_retry(request->arg, call->arena, response))
+			return false;
+		/* An error within a 2xx response is equivalent to a 5xx status. */
+		if (http_succeeded(response))
+			call->is_ambiguous = response->is_ambiguous = true;
+	}
+	return call->attempts < call->options.max_attempts &&
+		!(request->at_most_once && call->is_ambiguous);
+}
+
+/* Returns the delay that the server asks for (RFC 9110, section 10.2.3). */
+static int64_t
+retry_after_ms(const HttpHeaders *headers)
+{
+	int64_t		seconds = http_header_get_int(headers, "Retry-After");
+	int64_t		date;
+	int64_t		now;
+
+	if (seconds >= 0)
+		return (seconds < INT_MAX ? seconds : INT_MAX) * 1000;
+	if (!http_parse_date(http_header_get(headers, "Retry-After"), &date))
+		return 0;
+	if (!http_parse_date(http_header_get(headers, "Date"), &now))
+		now = http_now_ms();
+	return date > now ? date - now : 0;
+}
+
+/* Returns a random time between half of and the full exponential backoff. */
+static int64_t
+backoff_us(const HttpCall *call)
+{
+	int64_t		ms = call->options.backoff_ms;
+	uint32_t	jitter;
+
+	for (int i = 1; i < call->attempts && ms < MAX_BACKOFF_MS; i++)
+		ms = ms * 2 < MAX_BACKOFF_MS ? ms * 2 : MAX_BACKOFF_MS;
+	random_fill(&jitter, sizeof jitter);
+	return ms * 500 + jitter % (ms * 500);
+}
+
+/*
+ * Sleeps until the next attempt is due, or returns false if there is no time
+ * for one.  The delay starts at the failure, so that the delays of concurrent
+ * requests overlap.
+ */
+static bool
+wait_for_retry(HttpCall *call)
+{
+	int64_t		now = http_monotonic_us();
+	int64_t		due = call->transfer.finished_us + backoff_us(call) +
+		retry_after_ms(&call->response.headers) * 1000;
+
+	if (due < now)
+		due = now;
+	if (due >= guard_deadline_us ||
+		call->waited_us + (due - now) >= (int64_t) call->options.deadline_ms * 1000)
+		return false;
+	while (http_monotonic_us() < due)
+	{
+		if (!wait_once(call, due))
+			return false;
+	}
+	return true;
+}
+
+const HttpResponse *
+http_wait(HttpCall *call)
+{
+	/* Keep other requests moving even if this one needs no waiting. */
+	if (call->transfer.state == TRANSFER_IDLE)
+		http_pool_poll();
+	while (!call->is_done)
+	{
+		finish_attempt(call);
+		if (needs_retry(call) && wait_for_retry(call))
+			start_attempt(call);
+		else
+			call->is_done = true;
+	}
+	if (in_cleanup && (is_transient(&call->response) ||
+					   call->response.failure_kind == HTTP_ABANDONED))
+		skip_cleanups_until_us = http_monotonic_us() + CLEANUP_PAUSE_US;
+	return &call->response;
+}
+
+const HttpResponse *
+http_perform(LakeArena *arena, const HttpOptions *options, const HttpRequest *request)
+{
+	return http_wait(http_start(arena, options, request));
+}
+
+void
+http_poll(void)
+{
+	http_pool_poll();
+}
+
+/* ---- callers that must not throw ---- */
+
+bool
+http_run_guarded(LakeGuardedFn fn, void *arg, int timeout_ms, StoreError *error)
+{
+	int64_t		outer_deadline = guard_deadline_us;
+	int64_t		deadline = http_monotonic_us() + (int64_t) timeout_ms * 1000;
+	LakeCaughtError caught;
+	bool		succeeded;
+
+	if (timeout_ms > 0 && deadline < outer_deadline)
+		guard_deadline_us = deadline;
+	succeeded = lake_run_guarded(fn, arg, &caught);
+	guard_deadline_us = outer_deadline;
+	if (!succeeded && error != NULL)
+		store_error_set(error, caught.code, "%s", caught.message);
+	return succeeded;
+}
+
+bool
+http_run_cleanup(LakeGuardedFn fn, void *arg, StoreError *error)
+{
+	bool		was_in_cleanup = in_cleanup;
+	bool		succeeded;
+
+	if (http_monotonic_us() < skip_cleanups_until_us)
+	{
+		if (error != NULL)
+			store_error_set(error, LAKE_ERROR_CONNECTION,
+							"cleanup was skipped because a remote service is unavailable");
+		return false;
+	}
+	in_cleanup = true;
+	succeeded = http_run_guarded(fn, arg, CLEANUP_TIMEOUT_MS, error);
+	in_cleanup = was_in_cleanup;
+	return succeeded;
+}
+
+/* ---- configuration ---- */
+
+static int
+int_property(const Properties *properties, const char *key)
+{
+	return (int) properties_get_int(properties, key, 0, 1, INT_MAX);
+}
+
+static const char *
+string_property(LakeArena *arena, const Properties *properties, const char *key)
+{
+	const char *value = properties_get(properties, key);
+
+	return value == NULL ? NULL : lake_strdup(arena, value);
+}
+
+HttpOptions
+http_options_from_properties(LakeArena *arena, const Properties *properties,
+							 IoCounters *counters)
+{
+	HttpOptions options = {
+		.ca_file = string_property(arena, properties, "http.ca-file"),
+		.proxy = string_property(arena, properties, "http.proxy"),
+		.connect_timeout_ms = int_property(properties, "http.connect-timeout-ms"),
+		.stall_timeout_ms = int_property(properties, "http.stall-timeout-ms"),
+		.deadline_ms = int_property(properties, "http.deadline-ms"),
+		.max_attempts = int_property(properties, "http.max-attempts"),
+		.backoff_ms = int_property(properties, "http.backoff-ms"),
+		.counters = counters,
+	};
+
+	return options;
+}
+
+/* ---- errors ---- */
+
+static LakeErrorCode
+error_code_of(const HttpResponse *response)
+{
+	if (response->failure_kind == HTTP_TOO_LARGE)
+		return LAKE_ERROR_LIMIT;
+	if (response->failure_kind == HTTP_NO_MEMORY)
+		return LAKE_ERROR_NO_MEMORY;
+	if (response->status == 0)
+		return LAKE_ERROR_CONNECTION;
+	if (response->status == 401 || response->status == 403)
+		return LAKE_ERROR_AUTH;
+	return response->status == 404 ? LAKE_ERROR_MISSING : LAKE_ERROR_IO;
+}
+
+static void
+describe_failure(StoreError *error, const HttpResponse *response,
+				 const char *detail, const char *fmt, va_list args)
+{
+	LakeErrorCode code = error_code_of(response);
+	char		action[1400];
+
+	vsnprintf(action, sizeof action, fmt, args);
+	if (response->status == 0)
+		store_error_set(error, code, "%s: %s", action, response->failure);
+	else if (detail == NULL || detail[0] == '\0')
+		store_error_set(error, code, "%s: HTTP status %d", action, response->status);
+	else
+		store_error_set(error, code, "%s: HTTP status %d: %.500s", action,
+						response->status, detail);
+	if (response->status / 100 == 3)
+		error->hint = "Redirects are not followed. Check the address of the service.";
+}
+
+void
+http_error_set(StoreError *error, const HttpResponse *response,
+			   const char *detail, const char *fmt,...)
+{
+	va_list		args;
+
+	va_start(args, fmt);
+	describe_failure(error, response, detail, fmt, args);
+	va_end(args);
+}
+
+_Noreturn void
+http_throw(const HttpResponse *response, const char *detail, const char *fmt,...)
+{
+	StoreError	error;
+	va_list		args;
+
+	va_start(args, fmt);
+	describe_failure(&error, response, detail, fmt, args);
+	va_end(args);
+	store_error_throw(&error);
+}
