@@ -1,0 +1,53 @@
+/*
+ * Sources of credentials for AWS and compatible services.
+ */
+#ifndef LAKE_AWS_CREDENTIALS_H
+#define LAKE_AWS_CREDENTIALS_H
+
+#include "base/property_map.h"
+#include "io/http/http_message.h"
+
+typedef struct AwsCredentials
+{
+	const char *access_key_id;	/* NULL for anonymous access */
+	const char *secret_access_key;
+	const char *session_token;	/* or NULL */
+} AwsCredentials;
+
+typedef struct AwsCredentialProvider AwsCredentialProvider;
+
+/*
+ * Create a provider in arena, without making a request.  It copies what it
+ * needs from its arguments.  http, which may be NULL, is for sources that fetch
+ * their credentials.
+ *
+ * The properties are access-key-id, secret-access-key, session-token and
+ * anonymous, each preceded by prefix, such as "s3." or "glue.".  If there are
+ * none with that prefix, those with "client." apply.  Throws AUTH if the keys
+ * are incomplete, or if there are none and anonymous is not true.
+ */
+extern AwsCredentialProvider *aws_credentials_create(LakeArena *arena,
+													 const Properties *properties,
+													 const char *prefix,
+													 const HttpOptions *http);
+
+/*
+ * Return the current credentials, copied into arena.  Call this for each
+ * attempt, and allow for it to make requests and throw.
+ */
+extern AwsCredentials aws_credentials_get(AwsCredentialProvider *provider,
+										  LakeArena *arena);
+
+/*
+ * Report that a service rejected the credentials as expired.  Returns true if
+ * the provider can obtain others, so that a retry is worthwhile.
+ */
+extern bool aws_credentials_invalidate(AwsCredentialProvider *provider);
+
+/*
+ * Return a string, owned by the provider, that is equal only for providers with
+ * the same access.  It reveals no secret, and is meant for cache keys.
+ */
+extern const char *aws_credentials_identity(const AwsCredentialProvider *provider);
+
+#endif							/* LAKE_AWS_CREDENTIALS_H */
