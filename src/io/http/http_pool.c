@@ -17,6 +17,18 @@
 
 #define MAX_WAIT_US 1000000
 
+/*
+ * Connections beyond those of background transfers: one for the transfer being
+ * waited for, and idle ones to other hosts.
+ */
+#define SPARE_CONNECTIONS 3
+
+/* The epoll set and the multi handle's socket pair. */
+#define FIXED_FDS 3
+
+/* The pool grows only while the host has this many descriptors left. */
+#define FD_HEADROOM 16
+
 TAILQ_HEAD(TransferList, HttpTransfer);
 
 static CURLM *multi;
@@ -24,6 +36,7 @@ static int	epoll_fd = -1;
 static struct TransferList queued = TAILQ_HEAD_INITIALIZER(queued);
 static struct TransferList active = TAILQ_HEAD_INITIALIZER(active);
 static int	active_count;
+static int	active_limit = 1;
 
 /*
  * Set during a wait, and therefore still set if the wait threw.  The buffers of
@@ -54,37 +67,61 @@ on_socket(CURL *easy, curl_socket_t fd, int what, void *arg, void *socket_arg)
 	return 0;
 }
 
-static void
-create_epoll(void)
+/* Reserves count descriptors, provided that headroom more are available. */
+static bool
+reserve_fds(int count, int headroom)
 {
-	lake_fd_acquire();
-	epoll_fd = epoll_create1(EPOLL_CLOEXEC);
-	if (epoll_fd < 0)
-	{
+	int			held = 0;
+	bool		succeeded;
+
+	while (held < count + headroom && lake_fd_try_acquire())
+		held++;
+	succeeded = held == count + headroom;
+	for (; held > (succeeded ? count : 0); held--)
 		lake_fd_release();
-		lake_throw(LAKE_ERROR_IO, "could not create epoll descriptor: %s", strerror(errno));
-	}
+	return succeeded;
+}
+
+static void
+apply_connection_limit(void)
+{
+	long		limit = active_limit + SPARE_CONNECTIONS;
+
+	curl_multi_setopt(multi, CURLMOPT_MAX_TOTAL_CONNECTIONS, limit);
+	curl_multi_setopt(multi, CURLMOPT_MAXCONNECTS, limit);
+}
+
+/*
+ * Allows one more connection, if possible.  Its descriptor stays reserved,
+ * because libcurl does not report every socket that it closes.
+ */
+static bool
+grow_pool(void)
+{
+	if (active_limit == HTTP_MAX_ACTIVE || !reserve_fds(1, FD_HEADROOM))
+		return false;
+	active_limit++;
+	apply_connection_limit();
+	return true;
 }
 
 void
 http_pool_init(void)
 {
+	static bool has_fds;
+
 	if (multi != NULL)
 		return;
-	if (epoll_fd < 0)
-		create_epoll();
+	if (!has_fds && !reserve_fds(FIXED_FDS + active_limit + SPARE_CONNECTIONS, 0))
+		lake_throw(LAKE_ERROR_LIMIT, "too many open files");
+	has_fds = true;
+	if (epoll_fd < 0 && (epoll_fd = epoll_create1(EPOLL_CLOEXEC)) < 0)
+		lake_throw(LAKE_ERROR_IO, "could not create epoll descriptor: %s", strerror(errno));
 	if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK ||
 		(multi = curl_multi_init()) == NULL)
 		lake_throw(LAKE_ERROR_IO, "could not initialize libcurl");
-
-	/* The multi handle has a socket pair of its own. */
-	lake_fd_try_acquire();
-	lake_fd_try_acquire();
 	curl_multi_setopt(multi, CURLMOPT_SOCKETFUNCTION, on_socket);
-
-	/* The extra connection is for the transfer that is being waited for. */
-	curl_multi_setopt(multi, CURLMOPT_MAX_TOTAL_CONNECTIONS, HTTP_MAX_ACTIVE + 1L);
-	curl_multi_setopt(multi, CURLMOPT_MAXCONNECTS, HTTP_MAX_ACTIVE + 1L);
+	apply_connection_limit();
 }
 
 static void
@@ -182,7 +219,7 @@ http_pool_poll(void)
 	count = epoll_wait(epoll_fd, events, MAX_EVENTS, 0);
 	for (int i = 0; i < count; i++)
 		run_curl(events[i].data.fd);
-	while (active_count < HTTP_MAX_ACTIVE && !TAILQ_EMPTY(&queued))
+	while (!TAILQ_EMPTY(&queued) && (active_count < active_limit || grow_pool()))
 		activate(TAILQ_FIRST(&queued));
 	run_curl(CURL_SOCKET_TIMEOUT);
 }

@@ -4,7 +4,6 @@
  */
 #include <stdarg.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include "io/http/http_time.h"
 #include "io/http/http_transfer.h"
@@ -159,30 +158,13 @@ on_send(void *arg, char *remote_ip, char *local_ip, int remote_port, int local_p
 	return CURL_PREREQFUNC_OK;
 }
 
+/* Programs that the host runs must not inherit our connections. */
 static curl_socket_t
 on_open_socket(void *arg, curlsocktype purpose, struct curl_sockaddr *address)
 {
-	int			fd;
-
-	(void) purpose;
-	if (!lake_fd_try_acquire())
-	{
-		/* A retry can use a connection that has become idle. */
-		transfer_fail(arg, HTTP_TRANSIENT, "too many open files");
-		return CURL_SOCKET_BAD;
-	}
-	fd = socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
-	if (fd < 0)
-		lake_fd_release();
-	return fd;
-}
-
-static int
-on_close_socket(void *arg, curl_socket_t fd)
-{
 	(void) arg;
-	lake_fd_release();
-	return close(fd);
+	(void) purpose;
+	return socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
 }
 
 /* ---- setup ---- */
@@ -210,8 +192,6 @@ set_callbacks(HttpTransfer *transfer)
 	SET_OPTION(transfer, CURLOPT_PREREQFUNCTION, on_send);
 	SET_OPTION(transfer, CURLOPT_PREREQDATA, transfer);
 	SET_OPTION(transfer, CURLOPT_OPENSOCKETFUNCTION, on_open_socket);
-	SET_OPTION(transfer, CURLOPT_OPENSOCKETDATA, transfer);
-	SET_OPTION(transfer, CURLOPT_CLOSESOCKETFUNCTION, on_close_socket);
 }
 
 static void
@@ -329,6 +309,12 @@ static void
 record_failure(HttpTransfer *transfer, CURLcode result)
 {
 	long		os_error = 0;
+	long		proxy_status = 0;
+
+	curl_easy_getinfo(transfer->easy, CURLINFO_HTTP_CONNECTCODE, &proxy_status);
+	if (proxy_status >= 300)
+		transfer_fail(transfer, proxy_status >= 500 ? HTTP_TRANSIENT : HTTP_PERMANENT,
+					  "proxy refused the connection with HTTP status %ld", proxy_status);
 
 	switch (result)
 	{
