@@ -20,6 +20,7 @@
 typedef struct StoreBackend
 {
 	const struct ObjectStoreOps *ops;
+	const struct RemoteDialect *dialect;	/* from the StoreScheme */
 	struct ObjectStore *store;	/* for its settings and request counter */
 	const char *root;			/* see location_root() */
 	struct StoreBackend *next;
@@ -179,6 +180,14 @@ typedef struct ObjectStoreOps
 	 * or use the backend, which may have been freed.
 	 */
 	void		(*abort) (OutputFile *output);
+
+	/*
+	 * Optional: delete outputs in any state, within a bounded time.  While the
+	 * backend exists, this is preferred to abort and remove.  Never throws,
+	 * and returns false if some may remain.
+	 */
+	bool		(*discard) (StoreBackend *backend, OutputFile **outputs,
+							size_t count);
 
 	/*
 	 * Make finished outputs durable under their final names; NULL if finish

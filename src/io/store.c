@@ -68,6 +68,7 @@ get_backend(ObjectStore *store, const char *path)
 	root = location_root(store->arena, path);
 	backend = scheme->ops->connect(store->arena, root, scheme->options);
 	backend->ops = scheme->ops;
+	backend->dialect = scheme->dialect;
 	backend->store = store;
 	backend->root = root;
 	backend->next = store->backends;

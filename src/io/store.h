@@ -24,6 +24,7 @@ typedef struct StoreScheme
 	const char *scheme;			/* lower case; NULL ends the array */
 	const ObjectStoreOps *ops;
 	void	   *options;		/* passed to connect, such as credentials */
+	const struct RemoteDialect *dialect;	/* for remote_store_ops */
 } StoreScheme;
 
 typedef struct ObjectStore

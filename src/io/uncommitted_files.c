@@ -24,6 +24,8 @@ typedef struct TrackedFile
 	const char *path;
 	const ObjectStoreOps *ops;	/* the backend may be freed before the set */
 	bool		is_synced;
+	OutputFile *discarded;		/* replaces output while it awaits deletion */
+	struct TrackedFile *next_discarded;
 } TrackedFile;
 
 /* A location can be written again after its file has been discarded. */
@@ -39,6 +41,7 @@ struct UncommittedFiles
 	LakeBuffer	files;			/* of TrackedFile pointers */
 	BytesMap	locations;		/* of TrackedLocation */
 	LakeArena  *failed;			/* arena to reuse after a failed creation */
+	TrackedFile *discarded;		/* list for uncommitted_flush_discards() */
 	int			removals_left;	/* during arena cleanup */
 	bool		is_kept;		/* a commit may reference the synced files */
 };
@@ -308,6 +311,7 @@ uncommitted_is_kept(const UncommittedFiles *set)
 
 /* ---- deleting ---- */
 
+/* Delete a file, or queue it if its backend can discard several at once. */
 static void
 discard_file(TrackedFile *file)
 {
@@ -315,6 +319,14 @@ discard_file(TrackedFile *file)
 
 	if (file == NULL || file->output == NULL)
 		return;
+	if (file->ops->discard != NULL)
+	{
+		file->discarded = file->output;
+		file->output = NULL;
+		file->next_discarded = file->set->discarded;
+		file->set->discarded = file;
+		return;
+	}
 	if (file->is_synced)
 		(void) file->ops->remove(file->output->backend, &file->path, 1, &error);
 	else
@@ -324,9 +336,39 @@ discard_file(TrackedFile *file)
 }
 
 void
-uncommitted_discard(UncommittedFiles *set, const char *location)
+uncommitted_queue_discard(UncommittedFiles *set, const char *location)
 {
 	discard_file(find_file(set, location));
+}
+
+size_t
+uncommitted_flush_discards(UncommittedFiles *set)
+{
+	size_t		left = 0;
+
+	while (set->discarded != NULL)
+	{
+		TrackedFile *end = set->discarded;
+		StoreBackend *backend = end->discarded->backend;
+		OutputFile *outputs[REMOVE_BATCH];
+		size_t		count = 0;
+
+		for (; end != NULL && end->discarded->backend == backend && count < REMOVE_BATCH;
+			 end = end->next_discarded)
+			outputs[count++] = end->discarded;
+		if (!set->discarded->ops->discard(backend, outputs, count))
+			left += count;
+		for (; set->discarded != end; set->discarded = set->discarded->next_discarded)
+			lake_arena_destroy(set->discarded->arena);
+	}
+	return left;
+}
+
+void
+uncommitted_discard(UncommittedFiles *set, const char *location)
+{
+	uncommitted_queue_discard(set, location);
+	(void) uncommitted_flush_discards(set);
 }
 
 size_t
@@ -340,6 +382,21 @@ uncommitted_discard_since(UncommittedFiles *set, size_t mark)
 {
 	for (size_t i = mark; i < file_count(set); i++)
 		discard_file(file_at(set, i));
+	(void) uncommitted_flush_discards(set);
+}
+
+/* Delete the files of backends that can do so within a bounded time. */
+static size_t
+discard_in_batches(UncommittedFiles *set)
+{
+	for (size_t i = 0; i < file_count(set); i++)
+	{
+		TrackedFile *file = file_at(set, i);
+
+		if (file->output != NULL && file->ops->discard != NULL)
+			discard_file(file);
+	}
+	return uncommitted_flush_discards(set);
 }
 
 size_t
@@ -349,10 +406,11 @@ uncommitted_remove_synced(UncommittedFiles *set, size_t limit)
 	StoreBackend *backend = NULL;
 	StoreError	error;
 	size_t		count = 0;
-	size_t		left = 0;
+	size_t		left;
 
 	if (set->is_kept)
 		return 0;
+	left = discard_in_batches(set);
 	for (size_t i = file_count(set); i-- > 0;)
 	{
 		TrackedFile *file = file_at(set, i);

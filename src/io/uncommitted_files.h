@@ -45,6 +45,15 @@ extern void uncommitted_sync(ObjectStore *store, UncommittedFiles *set);
 /* Delete a file in any state, if it is in the set.  Failures are ignored. */
 extern void uncommitted_discard(UncommittedFiles *set, const char *location);
 
+/*
+ * Like uncommitted_discard(), but let several deletions share a request.  The
+ * caller must then call uncommitted_flush_discards().
+ */
+extern void uncommitted_queue_discard(UncommittedFiles *set, const char *location);
+
+/* Delete the queued files.  Never throws, and returns how many may remain. */
+extern size_t uncommitted_flush_discards(UncommittedFiles *set);
+
 /* Return the current position, for uncommitted_discard_since(). */
 extern size_t uncommitted_mark(const UncommittedFiles *set);
 
@@ -55,7 +64,8 @@ extern void uncommitted_discard_since(UncommittedFiles *set, size_t mark);
  * After an abort, delete at most limit synced files, unless the set is kept.
  * Never throws, and returns how many unneeded files remain.  The newest are
  * deleted first: they are metadata files, whose names do not tell orphan
- * removal which transaction wrote them.
+ * removal which transaction wrote them.  A backend with a discard operation
+ * deletes all of its files, whether synced or not.
  */
 extern size_t uncommitted_remove_synced(UncommittedFiles *set, size_t limit);
 

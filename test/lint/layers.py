@@ -22,7 +22,7 @@ LAYERS = """
     runtime
     base base/roaring
     types
-    codec | io io/local io/http io/aws | compute
+    codec | io io/local io/http io/aws io/remote io/s3 | compute
     avro | parquet/format parquet/encoding parquet/read parquet/write
     table
     data/write data/read
@@ -56,7 +56,8 @@ VERSION_TEST = re.compile(r"\bformat_version\s*(?:[<>]=?|[=!]=)\s*[1-9]")
 
 # The host program implements the runtime interface, so the functions of that
 # header count as part of the lowest layer although pg/ defines them.
-IMPLEMENTS = {"pg/util/runtime_pg": "runtime/runtime"}
+IMPLEMENTS = {"pg/util/runtime_pg": "runtime/runtime",
+              "pg/util/temp_file_pg": "runtime/temp_file"}
 
 # This folder is not part of the regular build, so it may lack object files.
 TEST_ONLY = "pg/testing"

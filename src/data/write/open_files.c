@@ -298,10 +298,11 @@ open_files_finish(OpenFiles *set, int *count)
 void
 open_files_cancel(OpenFiles *set)
 {
-	/*
-	 * Discard the newest first, since uncommitted_discard() finds those
-	 * fastest.
-	 */
-	for (size_t i = count_files(set); i-- > 0;)
-		uncommitted_discard(set->options.store->uncommitted, file_array(set)[i]->path);
+	UncommittedFiles *uncommitted = set->options.store->uncommitted;
+
+	if (count_files(set) == 0)
+		return;
+	for (size_t i = 0; i < count_files(set); i++)
+		uncommitted_queue_discard(uncommitted, file_array(set)[i]->path);
+	(void) uncommitted_flush_discards(uncommitted);
 }

@@ -43,7 +43,7 @@ const ObjectStoreOps local_store_ops = {
 ObjectStore *
 local_store_create(LakeArena *arena, const LakePathRules *rules)
 {
-	static const StoreScheme schemes[] = {{"file", &local_store_ops, NULL}, {0}};
+	static const StoreScheme schemes[] = {{"file", &local_store_ops, NULL, NULL}, {0}};
 
 	return object_store_create(arena, rules, schemes);
 }

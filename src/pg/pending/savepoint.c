@@ -22,8 +22,10 @@ roll_back(PendingTable *table, const PendingLevel *level)
 	while (table->extent.deletes > level->before.deletes)
 		pending_undelete(table, table->deletes[--table->extent.deletes]);
 	for (int i = level->before.files; i < table->extent.files; i++)
-		uncommitted_discard(table->relation->store->uncommitted,
-							table->files[i]->file.task.path);
+		uncommitted_queue_discard(table->relation->store->uncommitted,
+								  table->files[i]->file.task.path);
+	if (level->before.files < table->extent.files)
+		(void) uncommitted_flush_discards(table->relation->store->uncommitted);
 	if (table->rows != NULL)
 		row_buffer_truncate(table->rows, level->before.rows);
 	if (table->extent.is_pinned && !level->before.is_pinned)

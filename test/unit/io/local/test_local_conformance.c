@@ -14,7 +14,7 @@ run_command(void *command)
 static const char *
 conformance_setup(LakeArena *arena, const StoreScheme **schemes)
 {
-	static const StoreScheme local[] = {{"file", &local_store_ops, NULL}, {0}};
+	static const StoreScheme local[] = {{"file", &local_store_ops, NULL, NULL}, {0}};
 	const char *tmp = getenv("TMPDIR");
 	char	   *directory = location_join(arena, tmp == NULL ? "/tmp" : tmp,
 										  "lake_unit_XXXXXX");

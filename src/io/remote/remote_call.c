@@ -1,0 +1,215 @@
+/*
+ * Requests to an object store: credentials, retries and error messages.
+ */
+#include <string.h>
+
+#include "io/remote/remote_call.h"
+#include "io/store.h"
+
+/* Retries of one request after its credentials were rejected. */
+#define MAX_DENIALS 2
+
+const char *
+remote_key(const StoreBackend *backend, const char *path)
+{
+	const char *rest = path + strlen(backend->root);
+
+	return rest[0] == '/' ? rest + 1 : rest;
+}
+
+bool
+remote_key_is_valid(const char *key)
+{
+	bool		has_name = false;
+
+	while (*key != '\0')
+	{
+		size_t		len = strcspn(key, "/");
+
+		if ((len == 1 || len == 2) && strspn(key, ".") == len)
+			return false;
+		has_name |= len > 0;
+		key += len > 0 ? len : 1;
+	}
+	return has_name;
+}
+
+/* ---- credentials ---- */
+
+static bool
+properties_equal(const Properties *a, const Properties *b)
+{
+	if (a->count != (b == NULL ? 0 : b->count))
+		return false;
+	for (int i = 0; i < a->count; i++)
+	{
+		if (strcmp(a->items[i].key, b->items[i].key) != 0 ||
+			strcmp(a->items[i].value, b->items[i].value) != 0)
+			return false;
+	}
+	return true;
+}
+
+static const RemoteSession *
+open_session(RemoteBackend *backend, LakeArena *scratch, const Properties *properties)
+{
+	LakeArena  *arena = lake_arena_create(scratch, "lake bucket");
+	RemoteSession *session = lake_alloc(arena, sizeof *session);
+
+	if (backend->base.store != NULL)
+		backend->http.counters = &backend->base.store->counters;
+	session->properties = properties_copy(arena, properties);
+	session->bucket = backend->base.dialect->open(arena, backend->base.root,
+												  session->properties, &backend->http);
+	session->next = backend->sessions;
+	lake_arena_adopt(backend->arena, arena);
+	backend->sessions = session;
+	return session;
+}
+
+/* Old sessions are kept, because unfinished calls may still refer to them. */
+static const RemoteSession *
+current_session(RemoteBackend *backend, LakeArena *scratch, const char *path)
+{
+	RemoteDelegate *delegate = backend->options.delegate;
+	const Properties *properties = delegate == NULL ? NULL :
+		delegate->properties(delegate, scratch, backend->options.properties, path);
+
+	if (properties == NULL)
+		properties = backend->options.properties;
+	for (RemoteSession *session = backend->sessions; session != NULL; session = session->next)
+	{
+		if (properties_equal(session->properties, properties))
+			return session;
+	}
+	return open_session(backend, scratch, properties);
+}
+
+static void
+authorize_attempt(void *arg, LakeArena *arena, HttpRequest *copy)
+{
+	RemoteCall *call = arg;
+	RemoteDelegate *delegate = call->backend->options.delegate;
+
+	if (call->http != NULL)
+		call->session = current_session(call->backend, arena, call->path);
+	call->renewals = call->backend->renewals;
+	if (delegate == NULL || delegate->sign == NULL ||
+		!delegate->sign(delegate, arena, call->path, copy))
+		call->dialect->authorize(call->session->bucket, arena, copy);
+}
+
+/* Return true if another attempt could have different credentials. */
+static bool
+renew_credentials(RemoteCall *call)
+{
+	RemoteBackend *backend = call->backend;
+	RemoteDelegate *delegate = backend->options.delegate;
+
+	if (++call->denials > MAX_DENIALS)
+		return false;
+
+	/* Concurrent requests fail together, but need only one renewal. */
+	if (call->renewals != backend->renewals)
+		return true;
+	if ((delegate != NULL && delegate->invalidate(delegate, call->path)) ||
+		(call->dialect->invalidate != NULL &&
+		 call->dialect->invalidate(call->session->bucket)))
+	{
+		backend->renewals++;
+		return true;
+	}
+	return false;
+}
+
+/* ---- calls ---- */
+
+static RemoteVerdict
+classify_response(const RemoteCall *call, const HttpResponse *response)
+{
+	if (response->status == 0)
+		return (RemoteVerdict) {.outcome = REMOTE_FAILED};
+	if (!call->is_download || !http_succeeded(response))
+		return call->dialect->classify(call->session->bucket, call->arena,
+									   &call->request, response);
+
+	/* Only the headers can distinguish an object from an error page. */
+	if (response->status != 206 &&
+		http_header_get(&response->headers, "ETag") == NULL &&
+		http_header_get(&response->headers, "Last-Modified") == NULL)
+		return (RemoteVerdict) {REMOTE_RETRY, "response is not an object", NULL};
+	return (RemoteVerdict) {.outcome = REMOTE_OK};
+}
+
+static bool
+should_retry(void *arg, LakeArena *arena, const HttpResponse *response)
+{
+	RemoteOutcome outcome = classify_response(arg, response).outcome;
+
+	(void) arena;
+	return outcome == REMOTE_RETRY ||
+		(outcome == REMOTE_DENIED && renew_credentials(arg));
+}
+
+RemoteCall *
+remote_call_create(StoreBackend *backend, LakeArena *arena, const char *path)
+{
+	RemoteCall *call = lake_alloc(arena, sizeof *call);
+
+	call->arena = arena;
+	call->backend = (RemoteBackend *) backend;
+	call->dialect = backend->dialect;
+	call->path = path;
+	call->key = remote_key(backend, path);
+	call->session = current_session(call->backend, arena, path);
+	return call;
+}
+
+void
+remote_call_start(RemoteCall *call, HttpRequest request)
+{
+	call->request = request;
+	call->request.authorize = authorize_attempt;
+	call->request.should_retry = should_retry;
+	call->request.arg = call;
+	call->http = http_start(call->arena, &call->backend->http, &call->request);
+}
+
+RemoteOutcome
+remote_call_wait(RemoteCall *call)
+{
+	if (call->response == NULL)
+	{
+		const HttpResponse *response = http_wait(call->http);
+
+		call->verdict = classify_response(call, response);
+		call->response = response;
+	}
+	return call->verdict.outcome;
+}
+
+void
+remote_call_error(const RemoteCall *call, const char *action, StoreError *error)
+{
+	http_error_set(error, call->response, call->verdict.detail,
+				   "could not %s \"%s\"", action, call->path);
+	if (call->verdict.hint != NULL)
+		error->hint = call->verdict.hint;
+	if (call->verdict.outcome == REMOTE_DENIED)
+		error->code = LAKE_ERROR_AUTH;
+
+	/* A 404 from a wrong endpoint does not show that a file is absent. */
+	if (error->code == LAKE_ERROR_MISSING && call->verdict.outcome != REMOTE_ABSENT)
+		error->code = LAKE_ERROR_IO;
+}
+
+void
+remote_call_require(RemoteCall *call, const char *action)
+{
+	StoreError	error;
+
+	if (remote_call_wait(call) == REMOTE_OK)
+		return;
+	remote_call_error(call, action, &error);
+	store_error_throw(&error);
+}

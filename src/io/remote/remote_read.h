@@ -1,0 +1,37 @@
+/*
+ * Ranged reads of objects.  Private to this folder.
+ */
+#ifndef LAKE_REMOTE_READ_H
+#define LAKE_REMOTE_READ_H
+
+#include "io/backend.h"
+
+/* The status of an object, and its first bytes. */
+typedef struct ObjectHead
+{
+	LakeFileStatus status;
+	LakeBytes	bytes;
+} ObjectHead;
+
+/*
+ * Fetch an object's status and up to len (at least 1) of its first bytes into
+ * arena.  Returns false if it is absent.  This is used instead of a HEAD
+ * request, whose errors have no body to explain them.
+ */
+extern bool remote_fetch_head(StoreBackend *backend, LakeArena *arena,
+							  const char *path, size_t len, ObjectHead *head);
+
+/*
+ * Create a file in arena, which must own head->bytes.  Reads within those bytes
+ * need no request.  Of the status, only the size is required.
+ */
+extern InputFile *remote_input_create(LakeArena *arena, const char *path,
+									  const ObjectHead *head);
+
+/* Operations of ObjectStoreOps. */
+extern void remote_read(const ReadRange *range);
+extern void *remote_read_start(StoreBackend *backend, LakeArena *arena,
+							   const ReadRange *ranges, int count);
+extern void remote_read_wait(void *batch, int index);
+
+#endif							/* LAKE_REMOTE_READ_H */

@@ -1,0 +1,237 @@
+/*
+ * The storage backend for services that are reached over HTTP: opening files,
+ * listing, and the conditional put that commits to a file catalog.
+ */
+#include "base/bytes.h"
+#include "io/http/digest.h"
+#include "io/remote/remote_call.h"
+#include "io/remote/remote_read.h"
+#include "io/remote/remote_remove.h"
+#include "io/remote/remote_store.h"
+#include "io/remote/remote_write.h"
+
+/* Files of unknown size are mostly metadata, which this reads in one request. */
+#define OPEN_READ_SIZE ((size_t) 256 << 10)
+
+/* The longest key or page token, in bytes, that a listing may return. */
+#define MAX_LISTED_TEXT 4096
+
+/* Secrets are hashed too: knowing a key ID must not unlock cached data. */
+static const char *
+compute_cache_scope(LakeArena *arena, const RemoteOptions *options)
+{
+	const Properties *properties = options->properties;
+	LakeBuffer	text;
+
+	buffer_init(&text, arena);
+	if (options->delegate != NULL)
+		buffer_printf(&text, "delegate %s", options->delegate->identity);
+	buffer_append_byte(&text, '\0');
+	for (int i = 0; properties != NULL && i < properties->count; i++)
+	{
+		const PropertyEntry *entry = &properties->items[i];
+
+		buffer_append(&text, entry->key, strlen(entry->key) + 1);
+		buffer_append(&text, entry->value, strlen(entry->value) + 1);
+	}
+	return digest_to_hex(arena, digest_sha256(arena, (LakeBytes) {text.data, text.len}));
+}
+
+static StoreBackend *
+remote_connect(LakeArena *arena, const char *root, void *options)
+{
+	RemoteBackend *backend = lake_alloc(arena, sizeof *backend);
+
+	(void) root;
+	backend->arena = arena;
+	backend->options = *(const RemoteOptions *) options;
+	backend->http = http_options_from_properties(arena, backend->options.properties, NULL);
+	backend->base.cache_scope = compute_cache_scope(arena, &backend->options);
+	return &backend->base;
+}
+
+/* ---- opening ---- */
+
+static InputFile *
+remote_open(StoreBackend *backend, LakeArena *arena, const char *path, int64_t size)
+{
+	ObjectHead	head = {.status.size = (uint64_t) size};
+
+	if (!remote_key_is_valid(remote_key(backend, path)))
+		return NULL;
+	if (!remote_find_unsent(backend, arena, path, &head) && size == LAKE_SIZE_UNKNOWN &&
+		!remote_fetch_head(backend, arena, path, OPEN_READ_SIZE, &head))
+		return NULL;
+	return remote_input_create(arena, path, &head);
+}
+
+static bool
+remote_stat(StoreBackend *backend, LakeArena *arena, const char *path,
+			LakeFileStatus *status)
+{
+	ObjectHead	head;
+
+	if (!remote_key_is_valid(remote_key(backend, path)))
+		return false;
+	if (!remote_find_unsent(backend, arena, path, &head) &&
+		!remote_fetch_head(backend, arena, path, 1, &head))
+		return false;
+	lake_free(arena, (void *) head.bytes.data);
+	*status = head.status;
+	return true;
+}
+
+/* ---- listing ---- */
+
+/*
+ * Copy an entry into arena, with a name relative to the listed directory.
+ * Listings decide what is deleted, so a key outside the request is an error.
+ */
+static LakeListEntry
+relative_entry(LakeArena *arena, const RemoteCall *call, bool is_delimited,
+			   LakeListEntry entry)
+{
+	const char *slash = strrchr(call->key, '/');
+
+	if (strncmp(entry.name, call->key, strlen(call->key)) == 0)
+	{
+		const char *name = entry.name + (slash == NULL ? 0 : slash + 1 - call->key);
+		size_t		len = strlen(name);
+
+		/* Some services list a directory marker as an object. */
+		if (is_delimited && len > 0 && name[len - 1] == '/')
+		{
+			entry.is_directory = true;
+			len--;
+		}
+		entry.name = lake_strndup(arena, name, len);
+		if (!is_delimited || strchr(entry.name, '/') == NULL)
+			return entry;
+	}
+	lake_throw(LAKE_ERROR_CORRUPT, "listing of \"%s\" contains an object from elsewhere",
+			   call->path);
+}
+
+static ListPage
+remote_list(StoreBackend *backend, LakeArena *arena, const ListRequest *request)
+{
+	LakeArena  *scratch = lake_arena_create(arena, "lake request");
+	RemoteCall *call = remote_call_create(backend, scratch, request->prefix);
+	ListRequest by_key = *request;
+	ListPage	parsed = {0};
+	ListPage	page = {0};
+
+	by_key.prefix = call->key;
+	remote_call_start(call, call->dialect->list(call->session->bucket, scratch, &by_key));
+	if (remote_call_wait(call) != REMOTE_ABSENT || request->page_token != NULL)
+	{
+		remote_call_require(call, "list directory");
+		parsed = call->dialect->parse_list(scratch, call->response);
+	}
+	page.entries = lake_alloc_array(arena, parsed.count + 1, sizeof *page.entries);
+	for (size_t i = 0; i < parsed.count; i++)
+	{
+		if (strlen(parsed.entries[i].name) > MAX_LISTED_TEXT)
+			lake_throw(LAKE_ERROR_LIMIT, "listing of \"%s\" contains a name that is too long",
+					   call->path);
+		page.entries[page.count++] = relative_entry(arena, call, request->is_delimited,
+													parsed.entries[i]);
+	}
+	if (parsed.next_token != NULL)
+	{
+		if (strlen(parsed.next_token) > MAX_LISTED_TEXT ||
+			(request->page_token != NULL && strcmp(parsed.next_token, request->page_token) == 0))
+			lake_throw(LAKE_ERROR_LIMIT,
+					   "listing of \"%s\" has a repeated or oversized page token", call->path);
+		page.next_token = lake_strdup(arena, parsed.next_token);
+	}
+	lake_arena_destroy(scratch);
+	return page;
+}
+
+/* ---- atomic put ---- */
+
+typedef struct Put
+{
+	StoreBackend *backend;
+	const char *path;
+	LakeBytes	bytes;
+	bool		if_absent;
+	PutResult	result;			/* valid at any point that can throw */
+	StoreError *error;
+} Put;
+
+static void
+send_put(LakeArena *arena, void *arg)
+{
+	Put		   *put = arg;
+	RemoteCall *call = remote_call_create(put->backend, arena, put->path);
+	RemoteOutcome outcome;
+
+	if (!remote_key_is_valid(call->key))
+		lake_throw(LAKE_ERROR_INVALID, "invalid object name \"%s\"", put->path);
+	remote_call_start(call, call->dialect->put(call->session->bucket, arena, call->key,
+											   put->bytes, put->if_absent));
+	put->result = PUT_UNKNOWN;
+	outcome = remote_call_wait(call);
+	if (outcome == REMOTE_OK)
+	{
+		put->result = PUT_OK;
+		return;
+	}
+	remote_call_error(call, "write file", put->error);
+	if (!call->response->is_ambiguous && !http_succeeded(call->response))
+		put->result = outcome == REMOTE_EXISTS && put->if_absent ? PUT_EXISTS : PUT_FAILED;
+}
+
+/*
+ * After a lost response, the object's contents show who created it.  If there
+ * is no object, the outcome stays unknown: our request may still arrive.
+ */
+static void
+resolve_put(LakeArena *arena, void *arg)
+{
+	Put		   *put = arg;
+	size_t		len = put->bytes.len;
+	ObjectHead	head;
+
+	if (remote_fetch_head(put->backend, arena, put->path, len + 1, &head))
+		put->result = head.bytes.len == len &&
+			(len == 0 || memcmp(head.bytes.data, put->bytes.data, len) == 0) ?
+			PUT_OK : PUT_EXISTS;
+}
+
+static PutResult
+remote_put(StoreBackend *backend, const char *path, LakeBytes bytes, bool if_absent,
+		   StoreError *error)
+{
+	Put			put = {backend, path, bytes, if_absent, PUT_FAILED, error};
+
+	(void) http_run_guarded(send_put, &put, 0, error);
+	if (put.result == PUT_UNKNOWN && if_absent)
+		(void) http_run_guarded(resolve_put, &put, 0, NULL);
+	if (put.result == PUT_UNKNOWN)
+	{
+		error->code = LAKE_ERROR_UNKNOWN_OUTCOME;
+		error->hint = "The file may have been written nevertheless.";
+	}
+	return put.result;
+}
+
+const ObjectStoreOps remote_store_ops = {
+	.connect = remote_connect,
+	.open = remote_open,
+	.read = remote_read,
+	.read_start = remote_read_start,
+	.read_wait = remote_read_wait,
+	.stat = remote_stat,
+	.list = remote_list,
+	.create = remote_create,
+	.write = remote_write,
+	.finish = remote_finish,
+	.abort = remote_abort,
+	.discard = remote_discard,
+	.sync = remote_sync,
+	.put = remote_put,
+	.remove = remote_remove,
+};

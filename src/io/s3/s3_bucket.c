@@ -1,0 +1,174 @@
+/*
+ * The address and settings of an S3 bucket.
+ *
+ * Bucket names come from table metadata, and regions from roles that may not
+ * choose an endpoint.  Both become part of a host name, so they are validated.
+ */
+#include <string.h>
+#include <strings.h>
+
+#include "io/aws/sigv4.h"
+#include "io/http/digest.h"
+#include "io/http/http_time.h"
+#include "io/http/url.h"
+#include "io/s3/s3_bucket.h"
+
+#define DEFAULT_REGION	"us-east-1"
+#define LABEL_CHARS		"abcdefghijklmnopqrstuvwxyz0123456789-"
+#define NAME_CHARS		LABEL_CHARS "ABCDEFGHIJKLMNOPQRSTUVWXYZ_"
+#define SSE_HEADER		"x-amz-server-side-encryption"
+
+static bool
+consists_of(const char *text, const char *allowed, size_t max_len)
+{
+	size_t		len = strspn(text, allowed);
+
+	return len > 0 && len <= max_len && text[len] == '\0';
+}
+
+bool
+s3_region_is_valid(const char *text)
+{
+	return text != NULL && consists_of(text, NAME_CHARS, 63);
+}
+
+static const char *
+configured_region(const Properties *properties)
+{
+	const char *region = properties_get(properties, "s3.region");
+
+	if (region == NULL)
+		region = properties_get(properties, "client.region");
+	if (region == NULL)
+		return DEFAULT_REGION;
+	if (!s3_region_is_valid(region))
+		lake_throw(LAKE_ERROR_INVALID, "invalid S3 region \"%s\"", region);
+	return region;
+}
+
+/* Customers control some other names below amazonaws.com, such as "x.s3". */
+static const char *
+aws_endpoint(LakeArena *arena, const char *region)
+{
+	const char *last = strrchr(region, '-');
+
+	if (last == NULL || last == strchr(region, '-') ||
+		!consists_of(last + 1, "0123456789", 2) ||
+		strcspn(region, "0123456789") != (size_t) (last + 1 - region))
+		lake_throw_hint(LAKE_ERROR_INVALID,
+						"For services other than Amazon S3, set the server's option endpoint.",
+						"invalid AWS region \"%s\"", region);
+	return lake_printf(arena, "https://s3.%s.amazonaws.com%s", region,
+					   strncmp(region, "cn-", 3) == 0 ? ".cn" : "");
+}
+
+/* A name with dots would not match the service's wildcard certificate. */
+static bool
+allows_virtual_host(const Url *endpoint, const char *name)
+{
+	return consists_of(name, LABEL_CHARS, 63) && name[0] != '-' &&
+		endpoint->host[0] != '[' && !consists_of(endpoint->host, "0123456789.", 15) &&
+		strcmp(endpoint->host, "localhost") != 0;
+}
+
+/* See the S3 User Guide, "Virtual hosting of buckets". */
+static const char *
+bucket_url(LakeArena *arena, const Properties *properties, const char *region,
+		   const char *name)
+{
+	const char *custom = properties_get(properties, "s3.endpoint");
+	const char *text = custom != NULL ? custom : aws_endpoint(arena, region);
+	Url			endpoint = url_require(arena, text, "S3 endpoint");
+
+	if (strchr(text, '?') != NULL)
+		lake_throw(LAKE_ERROR_INVALID, "S3 endpoint cannot have a query string");
+	if (!consists_of(name, NAME_CHARS ".", 255) || name[0] == '.')
+		lake_throw(LAKE_ERROR_INVALID, "invalid bucket name \"%s\"", name);
+	if (properties_get_bool(properties, "s3.path-style-access", custom != NULL) ||
+		!allows_virtual_host(&endpoint, name))
+		return url_join(arena, text, name);
+	return lake_printf(arena, "%s://%s.%s%s", endpoint.is_https ? "https" : "http", name,
+					   endpoint.authority, endpoint.path[0] == '\0' ? "/" : endpoint.path);
+}
+
+static HttpHeaders
+customer_key_headers(LakeArena *arena, const char *key)
+{
+	HttpHeaders headers = {0};
+	LakeBytes	raw;
+
+	if (key == NULL || !digest_from_base64(arena, key, &raw) || raw.len != 32)
+		lake_throw(LAKE_ERROR_INVALID,
+				   "encryption with a customer key requires a 256-bit key in base64");
+	http_header_set(arena, &headers, SSE_HEADER "-customer-algorithm", "AES256");
+	http_header_set(arena, &headers, SSE_HEADER "-customer-key", key);
+	http_header_set(arena, &headers, SSE_HEADER "-customer-key-md5",
+					digest_to_base64(arena, digest_md5(arena, raw)));
+	return headers;
+}
+
+static void
+configure_encryption(S3Bucket *bucket)
+{
+	const char *type = properties_get(bucket->properties, "s3.sse.type");
+	const char *key = properties_get(bucket->properties, "s3.sse.key");
+	HttpHeaders *headers = &bucket->create_headers;
+
+	/* Ignoring the key would silently store data without it. */
+	if (type == NULL && key != NULL)
+		lake_throw(LAKE_ERROR_INVALID, "server-side encryption key requires an encryption type");
+	if (type == NULL || strcasecmp(type, "none") == 0)
+		return;
+	if (strcasecmp(type, "s3") == 0)
+		http_header_set(bucket->arena, headers, SSE_HEADER, "AES256");
+	else if (strcasecmp(type, "kms") == 0 || strcasecmp(type, "dsse-kms") == 0)
+	{
+		http_header_set(bucket->arena, headers, SSE_HEADER,
+						strcasecmp(type, "kms") == 0 ? "aws:kms" : "aws:kms:dsse");
+		http_header_set(bucket->arena, headers, SSE_HEADER "-aws-kms-key-id", key);
+	}
+	else if (strcasecmp(type, "custom") == 0)
+		*headers = bucket->access_headers = customer_key_headers(bucket->arena, key);
+	else
+		lake_throw_hint(LAKE_ERROR_INVALID,
+						"Valid types are none, s3, kms, dsse-kms and custom.",
+						"invalid type of server-side encryption");
+}
+
+RemoteBucket *
+s3_bucket_open(LakeArena *arena, const char *root, const Properties *properties,
+			   const HttpOptions *http)
+{
+	S3Bucket   *bucket = lake_alloc(arena, sizeof *bucket);
+
+	bucket->arena = arena;
+	bucket->properties = properties;
+	bucket->http = http;
+	bucket->region = configured_region(properties);
+	bucket->url = bucket_url(arena, properties, bucket->region, strstr(root, "://") + 3);
+	bucket->sends_md5 = properties_get_bool(properties, "s3.checksum-enabled", false);
+	configure_encryption(bucket);
+	return bucket;
+}
+
+/* The signature covers the SHA-256 of the body, which the service verifies. */
+void
+s3_bucket_authorize(RemoteBucket *remote, LakeArena *arena, HttpRequest *request)
+{
+	S3Bucket   *bucket = remote;
+	AwsCredentials credentials;
+
+	if (bucket->credentials == NULL)
+		bucket->credentials = aws_credentials_create(bucket->arena, bucket->properties,
+													 "s3.", bucket->http);
+	credentials = aws_credentials_get(bucket->credentials, arena);
+	sigv4_sign(arena, request, &credentials, bucket->region, "s3", http_now_ms());
+}
+
+bool
+s3_bucket_invalidate(RemoteBucket *remote)
+{
+	S3Bucket   *bucket = remote;
+
+	return bucket->credentials != NULL && aws_credentials_invalidate(bucket->credentials);
+}

@@ -1,0 +1,38 @@
+/*
+ * The address and settings of an S3 bucket.  Private to this folder.
+ */
+#ifndef LAKE_S3_BUCKET_H
+#define LAKE_S3_BUCKET_H
+
+#include "io/aws/aws_credentials.h"
+#include "io/remote/dialect.h"
+
+typedef struct S3Bucket
+{
+	LakeArena  *arena;
+	const Properties *properties;
+	const HttpOptions *http;
+	const char *url;			/* of the bucket itself */
+	const char *region;
+	bool		sends_md5;
+
+	/* Server-side encryption. */
+	HttpHeaders create_headers; /* for requests that create an object */
+	HttpHeaders access_headers; /* for downloads and parts */
+
+	/* Created on first use, because remote signing needs none. */
+	AwsCredentialProvider *credentials;
+} S3Bucket;
+
+/* Operations of RemoteDialect.  Opening throws INVALID for bad settings. */
+extern RemoteBucket *s3_bucket_open(LakeArena *arena, const char *root,
+									const Properties *properties,
+									const HttpOptions *http);
+extern void s3_bucket_authorize(RemoteBucket *remote, LakeArena *arena,
+								HttpRequest *request);
+extern bool s3_bucket_invalidate(RemoteBucket *remote);
+
+/* Does text have the form of a region name?  It may be NULL. */
+extern bool s3_region_is_valid(const char *text);
+
+#endif							/* LAKE_S3_BUCKET_H */

@@ -1,0 +1,164 @@
+/*
+ * Interpretation of S3 responses (S3 API Reference, "Error responses").
+ */
+#include <stdlib.h>
+
+#include "io/http/http_time.h"
+#include "io/http/xml_tree.h"
+#include "io/s3/s3_bucket.h"
+#include "io/s3/s3_error.h"
+
+/* Signatures, session tokens and customer keys are all longer than this. */
+#define MAX_WORD	39
+#define MAX_DETAIL	400
+
+#define KEYS_HINT	"Check the credentials in the user mapping."
+
+static const struct
+{
+	const char *code;
+	RemoteOutcome outcome;
+	const char *hint;
+}			known_errors[] = {
+	{"NoSuchKey", REMOTE_ABSENT, NULL},
+	/* MinIO cannot have keys with repeated slashes. */
+	{"XMinioInvalidObjectName", REMOTE_ABSENT, NULL},
+	{"NoSuchBucket", REMOTE_FAILED, "Create the bucket, or check the server's options endpoint and path_style."},
+	{"PreconditionFailed", REMOTE_EXISTS, NULL},
+	{"BadDigest", REMOTE_RETRY, NULL},
+	{"ConditionalRequestConflict", REMOTE_RETRY, NULL},
+	{"IncompleteBody", REMOTE_RETRY, NULL},
+	{"InternalError", REMOTE_RETRY, NULL},
+	{"OperationAborted", REMOTE_RETRY, NULL},
+	{"RequestTimeout", REMOTE_RETRY, NULL},
+	{"ServiceUnavailable", REMOTE_RETRY, NULL},
+	{"SlowDown", REMOTE_RETRY, NULL},
+	{"XAmzContentSHA256Mismatch", REMOTE_RETRY, NULL},
+	{"ExpiredToken", REMOTE_DENIED, "The session token has expired."},
+	{"InvalidAccessKeyId", REMOTE_DENIED, KEYS_HINT},
+	{"InvalidToken", REMOTE_DENIED, KEYS_HINT},
+	{"InvalidTokenId", REMOTE_DENIED, KEYS_HINT},
+	{"SignatureDoesNotMatch", REMOTE_DENIED, KEYS_HINT},
+	{"TokenRefreshRequired", REMOTE_DENIED, "The session token has expired."},
+};
+
+/*
+ * Services can echo parts of the request.  Omit the words that could be secrets
+ * or object keys, which contain partition values.
+ */
+static const char *
+sanitize(const S3Bucket *bucket, LakeArena *arena, const char *text)
+{
+	const char *token = properties_get(bucket->properties, "s3.session-token");
+	LakeBuffer	out;
+
+	if (token == NULL)
+		token = properties_get(bucket->properties, "client.session-token");
+	buffer_init(&out, arena);
+	while (*text != '\0' && out.len < MAX_DETAIL)
+	{
+		size_t		len = strcspn(text, " ");
+		const char *word = lake_strndup(arena, text, len);
+
+		if (len > MAX_WORD || strpbrk(word, "/=") != NULL ||
+			(token != NULL && token[0] != '\0' && strstr(word, token) != NULL))
+			word = "...";
+		buffer_printf(&out, "%s%s", out.len > 0 ? " " : "", word);
+		text += len + strspn(text + len, " ");
+	}
+	return buffer_cstring(&out);
+}
+
+static RemoteVerdict
+describe_clock_skew(LakeArena *arena, const HttpResponse *response)
+{
+	RemoteVerdict verdict = {REMOTE_FAILED, "clock skew is too large",
+	"Synchronize the clocks of the database server and the object store."};
+	int64_t		server_ms;
+
+	if (http_parse_date(http_header_get(&response->headers, "Date"), &server_ms))
+		verdict.detail = lake_printf(arena, "clock skew of %lld seconds is too large",
+									 llabs(server_ms - http_now_ms()) / 1000);
+	return verdict;
+}
+
+/* Return the bucket's region if the request failed for naming another one. */
+static const char *
+expected_region(const S3Bucket *bucket, const HttpResponse *response,
+				const XmlElement *error, const char *code)
+{
+	const char *region = http_header_get(&response->headers, "x-amz-bucket-region");
+
+	if (response->status / 100 != 3 && strcmp(code, "AuthorizationHeaderMalformed") != 0 &&
+		strcmp(code, "IllegalLocationConstraintException") != 0 &&
+		strcmp(code, "InvalidRegion") != 0)
+		return NULL;
+	if (region == NULL)
+		region = xml_find_text(error, "Region");
+	return s3_region_is_valid(region) && strcmp(region, bucket->region) != 0 ? region : NULL;
+}
+
+static RemoteVerdict
+classify_error(const S3Bucket *bucket, LakeArena *arena, const HttpResponse *response,
+			   const XmlElement *error)
+{
+	const char *code = xml_find_text(error, "Code");
+	const char *message = xml_find_text(error, "Message");
+	const char *region = expected_region(bucket, response, error, code == NULL ? "" : code);
+	RemoteVerdict verdict = {.outcome = REMOTE_FAILED};
+
+	if (region != NULL)
+	{
+		verdict.detail = lake_printf(arena, "bucket is in region %s, not %s",
+									 region, bucket->region);
+		verdict.hint = "Set the server's option region.";
+		return verdict;
+	}
+	if (response->status == 401 || response->status == 403)
+		verdict.outcome = REMOTE_DENIED;
+	else if (response->status == 412)
+		verdict.outcome = REMOTE_EXISTS;
+	if (code == NULL)
+		return verdict;
+	if (strcmp(code, "RequestTimeTooSkewed") == 0)
+		return describe_clock_skew(arena, response);
+	verdict.detail = sanitize(bucket, arena, message == NULL || message[0] == '\0' ? code :
+							  lake_printf(arena, "%s: %s", code, message));
+	for (size_t i = 0; i < sizeof known_errors / sizeof *known_errors; i++)
+	{
+		if (strcmp(code, known_errors[i].code) != 0)
+			continue;
+		verdict.outcome = known_errors[i].outcome;
+		verdict.hint = known_errors[i].hint;
+	}
+	return verdict;
+}
+
+/*
+ * A 200 status is not enough.  CompleteMultipartUpload sends it before starting
+ * its work, and a wrong endpoint may send it for any request.
+ */
+static bool
+confirms_request(const HttpRequest *request, const HttpResponse *response,
+				 const XmlElement *root)
+{
+	if (strcmp(request->method, "PUT") == 0)
+		return http_header_get(&response->headers, "ETag") != NULL;
+	if (strcmp(request->method, "DELETE") == 0)
+		return response->body.len == 0;
+	return root != NULL && strstr(root->name, "Result") != NULL;
+}
+
+RemoteVerdict
+s3_classify(RemoteBucket *remote, LakeArena *arena, const HttpRequest *request,
+			const HttpResponse *response)
+{
+	const XmlElement *root = response->body.len == 0 ? NULL :
+		xml_tree_try_parse(arena, response->body);
+
+	if (!http_succeeded(response) || (root != NULL && strcmp(root->name, "Error") == 0))
+		return classify_error(remote, arena, response, root);
+	if (!confirms_request(request, response, root))
+		return (RemoteVerdict) {REMOTE_RETRY, "response is incomplete or not from S3", NULL};
+	return (RemoteVerdict) {.outcome = REMOTE_OK};
+}

@@ -1,0 +1,25 @@
+/*
+ * Temporary files, which the host provides like the services in runtime.h.
+ *
+ * In the server they count towards temp_file_limit, and are deleted after a
+ * crash.  The functions throw if the operating system reports an error.
+ */
+#ifndef LAKE_TEMP_FILE_H
+#define LAKE_TEMP_FILE_H
+
+#include "runtime/runtime.h"
+
+typedef struct LakeTempFile LakeTempFile;
+
+/* Create an empty file that is deleted when arena is reset. */
+extern LakeTempFile *lake_temp_create(LakeArena *arena);
+
+/* Write len bytes, less than 1 GB, at an offset. */
+extern void lake_temp_write(LakeTempFile *file, uint64_t offset,
+							const void *data, size_t len);
+
+/* Read exactly len bytes, less than 1 GB, from an offset. */
+extern void lake_temp_read(LakeTempFile *file, uint64_t offset, void *data,
+						   size_t len);
+
+#endif							/* LAKE_TEMP_FILE_H */
