@@ -3,9 +3,11 @@
  *
  * This is the only module that chooses among implementations.  To add a
  * catalog, implement CatalogOps, add it to catalog_types[], and declare its
- * options in pg/config/option.c.
+ * options in pg/config/connection_option.c.
  */
 #include "postgres.h"
+
+#include "catalog/pg_foreign_server.h"
 
 #include "catalogs/file_catalog_ops.h"
 #include "catalogs/static_catalog.h"
@@ -17,6 +19,7 @@
 #include "pg/catalog/hosted_ops.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
+#include "pg/config/connection_option.h"
 #include "pg/config/option.h"
 #include "pg/util/runtime_pg.h"
 #include "table/catalog.h"
@@ -79,29 +82,26 @@ static const StoreScheme store_schemes[] = {
 	{NULL}
 };
 
-/* A table's path mappings take precedence over its server's. */
-ObjectStore *
-lake_store_create(const LakeServerOptions *server, const LakeTableOptions *table)
+/* Copy store_schemes, giving all entries the options of the server's user. */
+static const StoreScheme *
+configure_schemes(const LakeServerOptions *server)
 {
-	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
-	LakePathRules *rules = lake_alloc(arena, sizeof *rules);
-	ObjectStore *store;
+	StoreScheme *schemes = palloc(sizeof store_schemes);
+	RemoteOptions *options = palloc0(sizeof *options);
 
-	if (table != NULL && table->path_map != NULL)
-		path_rules_add_map(arena, rules, table->path_map);
-	if (server->path_map != NULL)
-		path_rules_add_map(arena, rules, server->path_map);
-	if (server->warehouse != NULL)
-		path_rules_allow(arena, rules, server->warehouse);
-	if (server->allowed_locations != NULL)
-		options_allow_list(arena, rules, server->allowed_locations);
-	if (table != NULL && table->metadata_location != NULL)
-		path_rules_allow(arena, rules,
-						 table_directory(arena, table->metadata_location));
-	store = object_store_create(arena, rules, store_schemes);
-	store->cache = metadata_cache();
-	store->writer_id = catalog_identity_writer_id();
-	return store;
+	options->properties = connection_properties(server->oid, server->user);
+	for (int i = 0; i < lengthof(store_schemes); i++)
+	{
+		schemes[i] = store_schemes[i];
+		schemes[i].options = options;
+	}
+	return schemes;
+}
+
+RemoteOptions *
+registry_remote_options(const ObjectStore *store)
+{
+	return store == NULL ? palloc0(sizeof(RemoteOptions)) : store->schemes[0].options;
 }
 
 /* ---- catalogs ---- */
@@ -123,6 +123,9 @@ typedef struct CatalogType
 	 * Like identify, this must succeed even for a server that check rejects.
 	 */
 	Catalog    *(*create) (const LakeServerOptions *server, ObjectStore *store);
+
+	/* Is the option "warehouse" passed to the catalog, and not a location? */
+	bool		warehouse_is_name;
 } CatalogType;
 
 /* A hosted catalog is useless unless the server allows some location. */
@@ -194,7 +197,7 @@ static const char *const hosted_options[] = {"catalog_schema", "catalog_name", N
 static const CatalogType catalog_types[] = {
 	{"hosted", hosted_options, check_hosted, identify_hosted, hosted_catalog_create},
 	{"file", no_options, check_file, warehouse_of, create_file},
-	{"rest", no_options, check_reserved, warehouse_of, create_reserved}
+	{"rest", no_options, check_reserved, warehouse_of, create_reserved, true}
 };
 
 /* Raises 22023, listing the valid names, if there is no such catalog. */
@@ -219,7 +222,17 @@ registry_validate_server(List *options)
 {
 	const char *name = options_find(options, "catalog");
 	const CatalogType *chosen = find_type(name == NULL ? DEFAULT_CATALOG : name);
+	const char *warehouse = options_find(options, "warehouse");
 
+	if (warehouse != NULL && !chosen->warehouse_is_name)
+	{
+		LakeErrorContext error_context;
+
+		lake_context_push(&error_context, "checking option", "warehouse");
+		options_check_location("warehouse", name_from_lake(warehouse));
+		lake_context_pop(&error_context);
+	}
+	connection_options_check_catalog(options, ForeignServerRelationId, chosen->name);
 	for (int i = 0; i < lengthof(catalog_types); i++)
 	{
 		const CatalogType *type = &catalog_types[i];
@@ -239,6 +252,31 @@ void
 server_check_catalog(const ForeignServer *server, const LakeServerOptions *options)
 {
 	find_type(options->catalog)->check(server->servername, options);
+}
+
+/* A table's path mappings take precedence over its server's. */
+ObjectStore *
+lake_store_create(const LakeServerOptions *server, const LakeTableOptions *table)
+{
+	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+	LakePathRules *rules = lake_alloc(arena, sizeof *rules);
+	ObjectStore *store;
+
+	if (table != NULL && table->path_map != NULL)
+		path_rules_add_map(arena, rules, table->path_map);
+	if (server->path_map != NULL)
+		path_rules_add_map(arena, rules, server->path_map);
+	if (server->warehouse != NULL && !find_type(server->catalog)->warehouse_is_name)
+		path_rules_allow(arena, rules, server->warehouse);
+	if (server->allowed_locations != NULL)
+		options_allow_list(arena, rules, server->allowed_locations);
+	if (table != NULL && table->metadata_location != NULL)
+		path_rules_allow(arena, rules,
+						 table_directory(arena, table->metadata_location));
+	store = object_store_create(arena, rules, configure_schemes(server));
+	store->cache = metadata_cache();
+	store->writer_id = catalog_identity_writer_id();
+	return store;
 }
 
 Catalog *

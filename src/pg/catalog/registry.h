@@ -9,6 +9,7 @@
 
 #include "foreign/foreign.h"
 
+#include "io/remote/remote_options.h"
 #include "io/store.h"
 #include "pg/config/option.h"
 #include "table/catalog.h"
@@ -56,9 +57,15 @@ extern TableHandle registry_file_handle(const char *location);
 
 /*
  * Create a store with the path rules of a server and, unless NULL, of a
- * table.
+ * table.  It has the credentials of server->user.
  */
 extern ObjectStore *lake_store_create(const LakeServerOptions *server,
 									  const LakeTableOptions *table);
+
+/*
+ * Return the configuration that a store of lake_store_create() shares with its
+ * catalog.  If store is NULL, the result has no properties.
+ */
+extern RemoteOptions *registry_remote_options(const ObjectStore *store);
 
 #endif							/* LAKE_REGISTRY_H */

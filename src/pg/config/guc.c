@@ -16,6 +16,7 @@ int			lake_write_memory_kb = 262144;
 int			lake_commit_timeout_ms = 0;
 int			lake_deletion_delay_s = 3 * SECS_PER_DAY;
 int			lake_min_expire_age_s = 3600;
+char	   *lake_allowed_endpoints = "";
 char	   *lake_as_of = "";
 char	   *lake_branch = "";
 char	   *lake_wap_id = "";
@@ -36,6 +37,13 @@ typedef struct LakeSetting
 } LakeSetting;
 
 static const LakeSetting settings[] = {
+	{
+		.name = "lakefdw.allowed_endpoints",
+		.summary = "Lists the URLs that any role may use as an endpoint of a foreign server.",
+		.detail = "Only the scheme, host and port are compared. Roles that may set this parameter can use any URL.",
+		.string_value = &lake_allowed_endpoints,
+		.superuser_only = true
+	},
 	{
 		/*
 		 * There is deliberately no check hook.  If a hook rejected a value

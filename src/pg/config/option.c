@@ -11,6 +11,7 @@
 #include "catalog/pg_authid.h"
 #include "catalog/pg_foreign_server.h"
 #include "catalog/pg_foreign_table.h"
+#include "catalog/pg_user_mapping.h"
 #include "commands/defrem.h"
 #include "foreign/foreign.h"
 #include "mb/pg_wchar.h"
@@ -21,6 +22,7 @@
 #include "utils/varlena.h"
 
 #include "io/location.h"
+#include "pg/config/connection_option.h"
 #include "pg/config/option.h"
 #include "pg/config/selector.h"
 #include "pg/util/compat.h"
@@ -38,21 +40,6 @@ typedef struct LakeOption
 	const char *words;			/* valid values as "a|b|c", or NULL for any */
 } LakeOption;
 
-/*
- * As in file_fdw, setting an option that causes the server to read from its
- * file system requires pg_read_server_files.
- */
-static void
-check_file_role(const char *name)
-{
-	if (!has_privs_of_role(GetUserId(), ROLE_PG_READ_SERVER_FILES))
-		ereport(ERROR,
-				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("permission denied to set option \"%s\"", name),
-				 errdetail("Only roles with privileges of the \"%s\" role may specify files on the server.",
-						   "pg_read_server_files")));
-}
-
 static void
 check_not_empty(const char *name, const char *value)
 {
@@ -62,19 +49,15 @@ check_not_empty(const char *name, const char *value)
 				 errmsg("option \"%s\" must not be empty", name)));
 }
 
-/*
- * Validate a location to read from.  Only local storage is supported, so
- * every location requires the privilege to read server files.
- */
-static void
-check_location(const char *name, const char *value)
+void
+options_check_location(const char *name, const char *value)
 {
 	LakePathRules rules = {0};
 
 	check_not_empty(name, value);
 	path_rules_allow(lake_arena_of(CurrentMemoryContext), &rules,
 					 name_to_lake(value));
-	check_file_role(name);
+	options_check_file_role(name);
 }
 
 /* Validate a comma-separated list of locations to read from. */
@@ -86,7 +69,7 @@ check_location_list(const char *name, const char *value)
 	check_not_empty(name, value);
 	options_allow_list(lake_arena_of(CurrentMemoryContext), &rules,
 					   name_to_lake(value));
-	check_file_role(name);
+	options_check_file_role(name);
 }
 
 /* Validate a mapping of path prefixes, which can also redirect reads. */
@@ -98,7 +81,7 @@ check_path_map(const char *name, const char *value)
 	check_not_empty(name, value);
 	path_rules_add_map(lake_arena_of(CurrentMemoryContext), &rules,
 					   name_to_lake(value));
-	check_file_role(name);
+	options_check_file_role(name);
 }
 
 static void
@@ -239,7 +222,7 @@ check_properties(const char *name, const char *value)
 
 static const LakeOption lake_options[] = {
 	{"catalog", ForeignServerRelationId, NULL, NULL},
-	{"warehouse", ForeignServerRelationId, check_location, NULL},
+	{"warehouse", ForeignServerRelationId, check_not_empty, NULL},
 	{"allowed_locations", ForeignServerRelationId, check_location_list, NULL},
 	{"path_map", ForeignServerRelationId, check_path_map, NULL},
 	{"mapping", ForeignServerRelationId, NULL, "owner|usage"},
@@ -247,7 +230,7 @@ static const LakeOption lake_options[] = {
 	{"catalog_name", ForeignServerRelationId, check_not_empty, NULL},
 	{"namespace", ForeignTableRelationId, check_not_empty, NULL},
 	{"table", ForeignTableRelationId, check_not_empty, NULL},
-	{"metadata_location", ForeignTableRelationId, check_location, NULL},
+	{"metadata_location", ForeignTableRelationId, options_check_location, NULL},
 	{"path_map", ForeignTableRelationId, check_path_map, NULL},
 	{"snapshot_id", ForeignTableRelationId, check_snapshot_id, NULL},
 	{"as_of_timestamp", ForeignTableRelationId, check_time, NULL},
@@ -327,61 +310,25 @@ throw_unknown_option(const char *name, Oid catalog)
 						 lake_options[i].name);
 		near_match_consider(&match, lake_options[i].name);
 	}
+	for (const ConnectionOption *option = connection_options; option->name != NULL; option++)
+	{
+		if (option->object != catalog)
+			continue;
+		appendStringInfo(&valid, "%s%s", valid.len > 0 ? ", " : "", option->name);
+		near_match_consider(&match, option->name);
+	}
 	ereport(ERROR,
 			(errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
 			 errmsg("invalid option \"%s\"", name),
+			 connection_option_find(name, ForeignServerRelationId) != NULL ?
+			 errhint("Set this option on the server.") :
+			 connection_option_find(name, UserMappingRelationId) != NULL ?
+			 errhint("Set this option in a user mapping.") :
 			 match.best != NULL ?
 			 errhint("Perhaps you meant the option \"%s\".", match.best) :
 			 valid.len > 0 ?
 			 errhint("Valid options in this context are: %s.", valid.data) :
 			 errhint("There are no valid options in this context.")));
-}
-
-/* Is value one of the alternatives in words, of the form "a|b|c"? */
-static bool
-is_word(const char *words, const char *value)
-{
-	size_t		len = strlen(value);
-
-	for (const char *word = words; word != NULL;)
-	{
-		const char *end = strchr(word, '|');
-		size_t		word_len = end == NULL ? strlen(word) : end - word;
-
-		if (word_len == len && memcmp(word, value, len) == 0)
-			return true;
-		word = end == NULL ? NULL : end + 1;
-	}
-	return false;
-}
-
-/* Format "a|b|c" as "a", "b", "c" for use in a hint. */
-static char *
-quote_words(const char *words)
-{
-	StringInfoData text;
-
-	initStringInfo(&text);
-	appendStringInfoChar(&text, '"');
-	for (const char *c = words; *c != '\0'; c++)
-	{
-		if (*c == '|')
-			appendStringInfoString(&text, "\", \"");
-		else
-			appendStringInfoChar(&text, *c);
-	}
-	appendStringInfoChar(&text, '"');
-	return text.data;
-}
-
-void
-options_check_word(const char *name, const char *value, const char *words)
-{
-	if (!is_word(words, value))
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("invalid value for option \"%s\": \"%s\"", name, value),
-				 errhint("Valid values are %s.", quote_words(words))));
 }
 
 /* Validate the name and value of a single option. */
@@ -392,6 +339,8 @@ check_option(const DefElem *def, Oid catalog)
 	const char *value;
 	LakeErrorContext error_context;
 
+	if (connection_option_find(def->defname, catalog) != NULL)
+		return;
 	if (option == NULL)
 		throw_unknown_option(def->defname, catalog);
 	value = defGetString((DefElem *) def);
@@ -402,21 +351,6 @@ check_option(const DefElem *def, Oid catalog)
 	lake_context_push(&error_context, "checking option", option->name);
 	option->check(option->name, value);
 	lake_context_pop(&error_context);
-}
-
-const char *
-options_find(List *options, const char *name)
-{
-	ListCell   *cell;
-
-	foreach(cell, options)
-	{
-		DefElem    *def = lfirst_node(DefElem, cell);
-
-		if (strcmp(def->defname, name) == 0)
-			return name_to_lake(defGetString(def));
-	}
-	return NULL;
 }
 
 void
@@ -458,6 +392,7 @@ options_validate(List *options, Oid catalog)
 
 	foreach(cell, options)
 		check_option(lfirst_node(DefElem, cell), catalog);
+	connection_options_validate(options, catalog);
 	options_get_selector(options, &selector);
 
 	/* Not an error, because dumps of version 0.4.0 can have this combination. */
@@ -501,6 +436,8 @@ options_get_server(Oid server_oid, LakeServerOptions *options)
 	const char *mapping = options_find(list, "mapping");
 
 	options->all = list;
+	options->oid = server_oid;
+	options->user = GetUserId();
 	options->owner = server->owner;
 	options->catalog = options_find(list, "catalog");
 	if (options->catalog == NULL)

@@ -12,6 +12,7 @@
 #include "nodes/pg_list.h"
 
 #include "io/location.h"
+#include "pg/config/option_value.h"
 #include "table/catalog.h"
 #include "table/format.h"
 
@@ -20,9 +21,12 @@
 typedef struct LakeServerOptions
 {
 	List	   *all;			/* DefElems, for catalogs and stores */
+	Oid			oid;			/* the foreign server */
+	Oid			user;			/* role whose user mapping applies */
 	Oid			owner;			/* owner of the foreign server */
 	const char *catalog;		/* catalog kind, e.g.  "hosted" or "file" */
-	const char *warehouse;		/* root location of the tables */
+	const char *warehouse;		/* root location of the tables, or a name that
+								 * a remote catalog resolves */
 	const char *allowed_locations;	/* comma-separated list */
 	const char *path_map;
 	bool		mapping_by_usage;	/* is option "mapping" set to "usage"? */
@@ -48,12 +52,8 @@ options_ident(const LakeTableOptions *options)
 	return (TableIdent) {options->name_space, options->table};
 }
 
-/* Return an option's value in UTF-8, or NULL if no DefElem has that name. */
-extern const char *options_find(List *options, const char *name);
-
-/* Raise 22023 unless value is one of words, which have the form "a|b|c". */
-extern void options_check_word(const char *name, const char *value,
-							   const char *words);
+/* Validate a location to read from, and the privilege to name it. */
+extern void options_check_location(const char *name, const char *value);
 
 /*
  * Validate the options of an object of the given system catalog, apart from the
@@ -61,7 +61,7 @@ extern void options_check_word(const char *name, const char *value,
  */
 extern void options_validate(List *options, Oid catalog);
 
-/* Fetch the options of a foreign server, filling in defaults. */
+/* Fetch the options of a foreign server, for use by the current user. */
 extern void options_get_server(Oid server_oid, LakeServerOptions *options);
 
 /* Fetch the options of a foreign table. */

@@ -1,0 +1,415 @@
+/*
+ * The server and user mapping options for object stores and remote catalogs.
+ *
+ * Every role can read a server's options, so secrets belong in user mappings.
+ * Any role with USAGE on a server can write its own user mapping, so options
+ * that determine where requests go belong to the server.
+ */
+#include "postgres.h"
+
+#include "catalog/pg_foreign_server.h"
+#include "catalog/pg_user_mapping.h"
+#include "commands/defrem.h"
+#include "foreign/foreign.h"
+#include "miscadmin.h"
+#include "utils/acl.h"
+#include "utils/builtins.h"
+#include "utils/guc.h"
+#include "utils/syscache.h"
+
+#include "base/json.h"
+#include "base/text.h"
+#include "io/http/url.h"
+#include "pg/config/connection_option.h"
+#include "pg/config/guc.h"
+#include "pg/config/option_value.h"
+#include "pg/util/runtime_pg.h"
+
+#define SERVER	ForeignServerRelationId
+#define MAPPING	UserMappingRelationId
+
+#define MAX_COUNT		100
+#define MAX_DURATION_MS	(3600 * 1000)
+#define ALPHANUMERIC	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
+
+const ConnectionOption connection_options[] = {
+	/* HTTP */
+	{"ca_file", SERVER, "http.ca-file", OPTION_FILE},
+	{"proxy", SERVER, "http.proxy", OPTION_ENDPOINT},
+	{"connect_timeout", SERVER, "http.connect-timeout-ms", OPTION_DURATION},
+	{"stall_timeout", SERVER, "http.stall-timeout-ms", OPTION_DURATION},
+	{"retry_timeout", SERVER, "http.deadline-ms", OPTION_DURATION},
+	{"retry_delay", SERVER, "http.backoff-ms", OPTION_DURATION},
+	{"max_attempts", SERVER, "http.max-attempts", OPTION_COUNT},
+
+	/* all AWS services */
+	{"region", SERVER, "client.region", OPTION_HOST_LABEL},
+	{"access_key_id", MAPPING, "client.access-key-id", .needs = "secret_access_key"},
+	{"secret_access_key", MAPPING, "client.secret-access-key", .needs = "access_key_id"},
+	{"session_token", MAPPING, "client.session-token", .needs = "access_key_id"},
+	{"anonymous", MAPPING, "client.anonymous", OPTION_BOOLEAN, .excludes = "access_key_id"},
+
+	/* S3 */
+	{"endpoint", SERVER, "s3.endpoint", OPTION_ENDPOINT},
+	{"path_style", SERVER, "s3.path-style-access", OPTION_BOOLEAN},
+	{"checksums", SERVER, "s3.checksum-enabled", OPTION_BOOLEAN},
+	{"sse_type", SERVER, "s3.sse.type", OPTION_WORD, "none|s3|kms|dsse-kms|custom"},
+	{"sse_kms_key_id", SERVER, "s3.sse.key", .needs = "sse_type"},
+	{"sse_customer_key", MAPPING, "s3.sse.key"},
+
+	/* REST catalog */
+	{"uri", SERVER, "uri", OPTION_ENDPOINT, .catalogs = "rest"},
+	{"prefix", SERVER, "prefix", .catalogs = "rest"},
+	{"oauth2_server_uri", SERVER, "oauth2-server-uri", OPTION_ENDPOINT, .catalogs = "rest"},
+	{"scope", SERVER, "scope", .catalogs = "rest"},
+	{"audience", SERVER, "audience", .catalogs = "rest"},
+	{"resource", SERVER, "resource", .catalogs = "rest"},
+	{"sigv4", SERVER, "rest.sigv4-enabled", OPTION_BOOLEAN, .catalogs = "rest"},
+	{"signing_name", SERVER, "rest.signing-name", OPTION_HOST_LABEL, .needs = "sigv4"},
+	{"signing_region", SERVER, "rest.signing-region", OPTION_HOST_LABEL, .needs = "sigv4"},
+	{"access_delegation", SERVER, "rest.access-delegation", OPTION_WORD,
+	"vended-credentials|remote-signing|none", .catalogs = "rest"},
+	{"headers", SERVER, "header.", OPTION_HEADERS, .catalogs = "rest"},
+	{"headers", MAPPING, "header.", OPTION_HEADERS, .catalogs = "rest"},
+	{"token", MAPPING, "token", .catalogs = "rest", .excludes = "credential"},
+	{"credential", MAPPING, "credential", .catalogs = "rest"},
+
+	{NULL}
+};
+
+const ConnectionOption *
+connection_option_find(const char *name, Oid object)
+{
+	for (const ConnectionOption *option = connection_options; option->name != NULL; option++)
+	{
+		if (option->object == object && strcmp(option->name, name) == 0)
+			return option;
+	}
+	return NULL;
+}
+
+/* ---- values ---- */
+
+/* The value is not shown, because even a misplaced one can be a secret. */
+static void
+require_valid(bool is_valid, const ConnectionOption *option, const char *expected)
+{
+	if (!is_valid)
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("invalid value for option \"%s\"", option->name),
+				 errdetail("The value must be %s.", expected)));
+}
+
+static bool
+consists_of(const char *text, const char *characters)
+{
+	return text[0] != '\0' && text[strspn(text, characters)] == '\0';
+}
+
+static bool
+is_single_line(const char *text)
+{
+	return strpbrk(text, "\r\n") == NULL;
+}
+
+static bool
+boolean_value(const ConnectionOption *option, const char *value)
+{
+	bool		result = false;
+
+	require_valid(parse_bool(value, &result), option, "a Boolean");
+	return result;
+}
+
+/* Parse a JSON object.  The parser's own error could quote the text. */
+static Properties *
+object_value(const ConnectionOption *option, const char *value)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	LakeArena  *arena = lake_current_arena();
+	Properties *members = properties_create(arena);
+
+	PG_TRY();
+	{
+		properties_overlay_json(members, json_parse(arena, text_as_bytes(value), "option"));
+	}
+	PG_CATCH();
+	{
+		if (geterrcode() != ERRCODE_DATA_CORRUPTED)
+			PG_RE_THROW();
+		MemoryContextSwitchTo(caller);
+		FlushErrorState();
+		require_valid(false, option, "a JSON object");
+	}
+	PG_END_TRY();
+	return members;
+}
+
+/*
+ * Add a property for each header.  Headers that are already set stay, so that
+ * a user mapping cannot override those of the server.
+ */
+static void
+add_headers(Properties *properties, const ConnectionOption *option, const char *value)
+{
+	const Properties *headers = object_value(option, value);
+
+	for (int i = 0; i < headers->count; i++)
+	{
+		const PropertyEntry *header = &headers->items[i];
+		const char *key = psprintf("%s%s", option->key, header->key);
+		bool		is_set = false;
+
+		require_valid(consists_of(header->key, ALPHANUMERIC "-_.") &&
+					  is_single_line(header->value) &&
+					  pg_strcasecmp(header->key, "Host") != 0 &&
+					  pg_strcasecmp(header->key, "Content-Length") != 0 &&
+					  pg_strcasecmp(header->key, "Transfer-Encoding") != 0, option,
+					  "a JSON object of HTTP headers other than Host, Content-Length and Transfer-Encoding");
+		for (int j = 0; j < properties->count; j++)
+			is_set |= pg_strcasecmp(properties->items[j].key, key) == 0;
+		if (!is_set)
+			properties_set(properties, key, header->value);
+	}
+}
+
+/* Validate a UTF-8 value, and store it in the form that its property has. */
+static void
+add_property(Properties *properties, const ConnectionOption *option, const char *value)
+{
+	int			number = 0;
+	Url			url;
+
+	switch (option->type)
+	{
+		case OPTION_TEXT:
+			require_valid(value[0] != '\0' && is_single_line(value), option,
+						  "a single line of text");
+			break;
+		case OPTION_WORD:
+			options_check_word(option->name, name_from_lake(value), option->words);
+			break;
+		case OPTION_BOOLEAN:
+		case OPTION_AMBIENT:
+			value = boolean_value(option, value) ? "true" : "false";
+			break;
+		case OPTION_COUNT:
+			require_valid(parse_int(value, &number, 0, NULL) &&
+						  number >= 1 && number <= MAX_COUNT,
+						  option, "an integer between 1 and 100");
+			value = psprintf("%d", number);
+			break;
+		case OPTION_DURATION:
+			require_valid(parse_int(value, &number, GUC_UNIT_MS, NULL) &&
+						  number >= 1 && number <= MAX_DURATION_MS,
+						  option, "a duration between 1ms and 1h");
+			value = psprintf("%d", number);
+			break;
+		case OPTION_HOST_LABEL:
+			require_valid(consists_of(value, ALPHANUMERIC "-"), option,
+						  "a name that consists of letters, digits and hyphens");
+			break;
+		case OPTION_JSON:
+			(void) object_value(option, value);
+			break;
+		case OPTION_HEADERS:
+			add_headers(properties, option, value);
+			return;
+		case OPTION_ENDPOINT:
+			require_valid(url_parse(lake_current_arena(), value, &url) &&
+						  strchr(value, '?') == NULL, option,
+						  "an http or https URL without a user name, password or query");
+			break;
+		case OPTION_FILE:
+			require_valid(is_absolute_path(value), option, "an absolute path");
+			break;
+	}
+	properties_set(properties, option->key, value);
+}
+
+/* ---- validation ---- */
+
+/* May the current user make the database server connect to this valid URL? */
+static bool
+is_allowed_endpoint(const char *value)
+{
+	LakeArena  *arena = lake_current_arena();
+	Url			url = url_require(arena, value, "endpoint");
+	char	   *rest;
+
+	if (pg_parameter_aclcheck("lakefdw.allowed_endpoints", GetUserId(),
+							  ACL_SET) == ACLCHECK_OK)
+		return true;
+	for (char *item = strtok_r(pstrdup(lake_allowed_endpoints), ", ", &rest);
+		 item != NULL; item = strtok_r(NULL, ", ", &rest))
+	{
+		Url			allowed;
+
+		if (url_parse(arena, item, &allowed) && url_same_origin(&url, &allowed))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * ALTER validates all options of an object again, so a role that fails this
+ * check cannot change the other options either.
+ */
+static void
+check_privilege(const ConnectionOption *option, const char *value)
+{
+	if (option->type == OPTION_FILE)
+		options_check_file_role(option->name);
+	if (option->type == OPTION_ENDPOINT && !is_allowed_endpoint(value))
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("permission denied to set option \"%s\"", option->name),
+				 errdetail("The URL is not listed in \"%s\".", "lakefdw.allowed_endpoints"),
+				 errhint("A superuser can add it to that parameter, or grant SET on the parameter to allow any URL.")));
+	if (option->type == OPTION_AMBIENT && boolean_value(option, value) && !superuser())
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("permission denied to set option \"%s\"", option->name),
+				 errdetail("Only superusers may allow the use of the database server's own credentials.")));
+}
+
+/* A Boolean option that is false counts as not set. */
+static bool
+is_enabled(const ConnectionOption *option, DefElem *def)
+{
+	return (option->type != OPTION_BOOLEAN && option->type != OPTION_AMBIENT) ||
+		boolean_value(option, defGetString(def));
+}
+
+/* Return the first enabled option that is one of names ("a|b|c"), or NULL. */
+static const char *
+find_enabled(List *options, Oid object, const char *names)
+{
+	ListCell   *cell;
+
+	foreach(cell, options)
+	{
+		DefElem    *def = lfirst_node(DefElem, cell);
+
+		if (options_is_word(names, def->defname) &&
+			is_enabled(connection_option_find(def->defname, object), def))
+			return def->defname;
+	}
+	return NULL;
+}
+
+/* Reject an option that would have no effect among the others. */
+static void
+check_dependencies(const ConnectionOption *option, List *options)
+{
+	const char *conflict = find_enabled(options, option->object, option->excludes);
+
+	if (conflict != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("options \"%s\" and \"%s\" are mutually exclusive",
+						option->name, conflict)));
+	if (option->needs != NULL &&
+		find_enabled(options, option->object, option->needs) == NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
+				 errmsg("option \"%s\" requires option %s", option->name,
+						options_quote_words(option->needs, " or "))));
+}
+
+void
+connection_options_validate(List *options, Oid object)
+{
+	Properties *unused = properties_create(lake_current_arena());
+	ListCell   *cell;
+
+	foreach(cell, options)
+	{
+		DefElem    *def = lfirst_node(DefElem, cell);
+		const ConnectionOption *option = connection_option_find(def->defname, object);
+
+		if (option == NULL)
+			continue;
+		add_property(unused, option, name_to_lake(defGetString(def)));
+		check_privilege(option, defGetString(def));
+		if (is_enabled(option, def))
+			check_dependencies(option, options);
+	}
+}
+
+void
+connection_options_check_catalog(List *options, Oid object, const char *catalog)
+{
+	ListCell   *cell;
+
+	foreach(cell, options)
+	{
+		const ConnectionOption *option =
+			connection_option_find(lfirst_node(DefElem, cell)->defname, object);
+
+		if (option != NULL && option->catalogs != NULL &&
+			!options_is_word(option->catalogs, catalog))
+			ereport(ERROR,
+					(errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
+					 errmsg("option \"%s\" is for servers with catalog %s, not \"%s\"",
+							option->name, options_quote_words(option->catalogs, " or "),
+							catalog)));
+	}
+}
+
+/* ---- properties ---- */
+
+/*
+ * A server's owner chooses its endpoints and locations, and can change them
+ * after a superuser has created the user mapping.
+ */
+static void
+check_ambient_allowed(const ForeignServer *server, const ConnectionOption *option)
+{
+	if (!superuser_arg(server->owner))
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("cannot use option \"%s\" with server \"%s\"",
+						option->name, server->servername),
+				 errdetail("The database server's own credentials are used only for foreign servers that a superuser owns.")));
+}
+
+static void
+add_options(Properties *properties, const ForeignServer *server, List *options,
+			Oid object)
+{
+	ListCell   *cell;
+
+	foreach(cell, options)
+	{
+		DefElem    *def = lfirst_node(DefElem, cell);
+		const ConnectionOption *option = connection_option_find(def->defname, object);
+
+		if (option == NULL)
+			continue;
+		if (option->type == OPTION_AMBIENT && is_enabled(option, def))
+			check_ambient_allowed(server, option);
+		add_property(properties, option, name_to_lake(defGetString(def)));
+	}
+}
+
+static bool
+has_user_mapping(Oid server_oid, Oid role)
+{
+	return SearchSysCacheExists2(USERMAPPINGUSERSERVER, ObjectIdGetDatum(role),
+								 ObjectIdGetDatum(server_oid));
+}
+
+Properties *
+connection_properties(Oid server_oid, Oid role)
+{
+	const ForeignServer *server = GetForeignServer(server_oid);
+	Properties *properties = properties_create(lake_current_arena());
+
+	properties_set(properties, "warehouse", options_find(server->options, "warehouse"));
+	add_options(properties, server, server->options, SERVER);
+	if (has_user_mapping(server_oid, role) || has_user_mapping(server_oid, InvalidOid))
+		add_options(properties, server, GetUserMapping(role, server_oid)->options, MAPPING);
+	return properties;
+}

@@ -1,0 +1,64 @@
+/*
+ * The server and user mapping options for object stores and remote catalogs,
+ * and their translation to the properties that code outside src/pg reads.
+ */
+#ifndef LAKE_CONNECTION_OPTION_H
+#define LAKE_CONNECTION_OPTION_H
+
+#include "nodes/pg_list.h"
+
+#include "base/property_map.h"
+
+/* Determines how a value is validated and converted, and who may set it. */
+typedef enum ConnectionOptionType
+{
+	OPTION_TEXT,				/* a single line */
+	OPTION_WORD,				/* one of ConnectionOption.words */
+	OPTION_BOOLEAN,
+	OPTION_COUNT,				/* an integer between 1 and 100 */
+	OPTION_DURATION,			/* such as "5s"; converted to milliseconds */
+	OPTION_HOST_LABEL,			/* becomes part of a host name */
+	OPTION_JSON,				/* a JSON object, passed on as text */
+	OPTION_HEADERS,				/* a JSON object; the key is a prefix */
+	OPTION_ENDPOINT,			/* a URL; see lakefdw.allowed_endpoints */
+	OPTION_FILE,				/* requires pg_read_server_files */
+	OPTION_AMBIENT				/* a Boolean that only superusers can enable */
+} ConnectionOptionType;
+
+typedef struct ConnectionOption
+{
+	const char *name;
+	Oid			object;			/* system catalog of the owning object */
+	const char *key;			/* name of the property */
+	ConnectionOptionType type;
+	const char *words;			/* valid values, as "a|b|c" */
+	const char *catalogs;		/* those that accept it, or NULL for all */
+	const char *needs;			/* one of these options must be set too */
+	const char *excludes;		/* none of these options may be set */
+} ConnectionOption;
+
+/* All options.  The last entry has a NULL name. */
+extern const ConnectionOption connection_options[];
+
+/* Look up an option of one kind of object; return NULL if it is unknown. */
+extern const ConnectionOption *connection_option_find(const char *name, Oid object);
+
+/*
+ * Validate the connection options in a list of DefElems, and check that the
+ * current user may set them.  Errors never show the values of a user mapping.
+ */
+extern void connection_options_validate(List *options, Oid object);
+
+/* Raise an error if one of the options is meant for another kind of catalog. */
+extern void connection_options_check_catalog(List *options, Oid object,
+											 const char *catalog);
+
+/*
+ * Return the properties of a server and of the role's user mapping, or else of
+ * the PUBLIC mapping, in the current memory context.  A mapping is optional.
+ * Raises 42501 if it enables ambient credentials and the server's owner is not
+ * a superuser.
+ */
+extern Properties *connection_properties(Oid server_oid, Oid role);
+
+#endif							/* LAKE_CONNECTION_OPTION_H */
