@@ -14,6 +14,8 @@
 #include "iceberg/iceberg_format.h"
 #include "io/local/local_store.h"
 #include "io/location.h"
+#include "io/remote/remote_store.h"
+#include "io/s3/s3_dialect.h"
 #include "io/store.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/hosted_ops.h"
@@ -79,6 +81,7 @@ table_directory(LakeArena *arena, const char *metadata_location)
 /* The supported storage systems, by URI scheme. */
 static const StoreScheme store_schemes[] = {
 	{"file", &local_store_ops},
+	{"s3", &remote_store_ops, NULL, &s3_dialect},
 	{NULL}
 };
 
