@@ -25,6 +25,16 @@ object_store_create(LakeArena *arena, const LakePathRules *rules,
 	return store;
 }
 
+void
+lake_store_allow(ObjectStore *store, const char *location)
+{
+	LakePathRules *rules = lake_alloc(store->arena, sizeof *rules);
+
+	*rules = *store->rules;
+	path_rules_allow(store->arena, rules, location);
+	store->rules = rules;
+}
+
 /* ---- routing ---- */
 
 static const StoreScheme *

@@ -79,6 +79,9 @@ extern char *lake_store_canonical(ObjectStore *store, LakeArena *arena,
 extern char *lake_store_real_path(ObjectStore *store, LakeArena *arena,
 								  const char *path);
 
+/* Add an allowed prefix, without affecting stores with the same rules. */
+extern void lake_store_allow(ObjectStore *store, const char *location);
+
 /* Is a canonical path within the allowed prefixes? */
 extern bool lake_store_allows(ObjectStore *store, LakeArena *arena,
 							  const char *path);

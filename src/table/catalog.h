@@ -97,6 +97,13 @@ typedef struct CatalogOps
 							   TableIdent ident, void *snapshot,
 							   TableHandle *handle);
 
+	/*
+	 * Optional: give catalog->store the access to a table's files that
+	 * load_table would, for a handle that was obtained with another store.
+	 */
+	void		(*attach) (Catalog *catalog, TableIdent ident,
+						   const TableHandle *handle);
+
 	/* Optional: catalog_refresh(), if it should differ from load_table. */
 	bool		(*refresh) (Catalog *catalog, LakeArena *arena,
 							TableHandle *handle);

@@ -167,6 +167,10 @@ lake_relation_connect(LakeRelation *relation, Oid role)
 void
 lake_relation_move(LakeRelation *relation, const TableHandle *handle)
 {
+	Catalog    *catalog = relation->catalog;
+
+	if (catalog->ops->attach != NULL)
+		catalog->ops->attach(catalog, options_ident(relation->options), handle);
 	relation->storage_config = handle->storage_config == NULL ? NULL :
 		pstrdup(handle->storage_config);
 	relation->table = metadata_cache_open(relation->store, handle,

@@ -1,0 +1,255 @@
+/*
+ * Loading tables from a REST catalog, and giving a store access to their files.
+ *
+ * TableHandle.storage_config carries a table's grants to other statements and
+ * to parallel workers, along with the identity of the client that received them.
+ */
+#include <string.h>
+
+#include "base/json_writer.h"
+#include "base/text.h"
+#include "catalogs/rest/rest_access.h"
+#include "catalogs/rest/rest_grant.h"
+#include "catalogs/rest/rest_signer.h"
+#include "iceberg/iceberg_format.h"
+#include "io/http/http_time.h"
+
+#define RENEWAL_MARGIN_MS	(5 * 60 * 1000)
+#define MIN_RENEWAL_MS		1000
+
+/*
+ * A grant also makes its prefix an allowed location.  It is therefore never
+ * removed, or the user's own credentials would apply there.
+ */
+typedef struct Grant
+{
+	struct Grant *next;
+	const char *prefix;
+	TableIdent	ident;			/* the table to load for new credentials */
+	const Properties *vended;
+	int64_t		received_ms;
+	int64_t		renew_ms;		/* when to ask for new credentials */
+} Grant;
+
+/* Return the grant with the longest prefix of a normalized path, or NULL. */
+static Grant *
+find_grant(const RestAccess *access, const char *path)
+{
+	Grant	   *best = NULL;
+
+	for (Grant *grant = access->grants; grant != NULL; grant = grant->next)
+	{
+		if (path_is_below(path, grant->prefix) &&
+			(best == NULL || strlen(grant->prefix) > strlen(best->prefix)))
+			best = grant;
+	}
+	return best;
+}
+
+/* Renew before the expiry, but not constantly if the lifetime is short. */
+static int64_t
+renewal_time(int64_t received_ms, int64_t expires_ms)
+{
+	int64_t		half = (expires_ms - received_ms) / 2;
+
+	if (half > RENEWAL_MARGIN_MS)
+		return expires_ms - RENEWAL_MARGIN_MS;
+	return received_ms + (half > MIN_RENEWAL_MS ? half : MIN_RENEWAL_MS);
+}
+
+static void
+install_grant(RestAccess *access, TableIdent ident, const char *prefix,
+			  LakeJson *settings, int64_t received_ms)
+{
+	LakeArena  *arena = access->store->arena;
+	Grant	   *grant = find_grant(access, prefix);
+	bool		is_new = grant == NULL || strcmp(grant->prefix, prefix) != 0;
+	Properties *vended;
+
+	if (!is_new && grant->received_ms > received_ms)
+		return;
+	vended = properties_create(arena);
+	properties_overlay_json(vended, settings);
+	ident = (TableIdent) {lake_strdup(arena, ident.name_space), lake_strdup(arena, ident.name)};
+	if (is_new)
+	{
+		grant = lake_alloc(arena, sizeof *grant);
+		grant->prefix = lake_strdup(arena, prefix);
+		lake_store_allow(access->store, grant->prefix);
+		grant->next = access->grants;
+		access->grants = grant;
+	}
+	grant->ident = ident;
+	grant->vended = vended;
+	grant->received_ms = received_ms;
+	grant->renew_ms = renewal_time(received_ms, rest_grant_expiry(vended));
+}
+
+static void
+install_grants(RestAccess *access, LakeArena *arena, TableIdent ident, LakeJson *config)
+{
+	LakeJson   *grants = json_find(config, "grants");
+	Properties *prefixes = properties_create(arena);
+
+	properties_overlay_json(prefixes, grants);
+	for (int i = 0; i < prefixes->count; i++)
+		install_grant(access, ident, prefixes->items[i].key,
+					  json_get(grants, prefixes->items[i].key),
+					  json_get_int64(config, "received-ms"));
+}
+
+/* ---- loading ---- */
+
+static TableHandle
+accept_table(RestAccess *access, LakeArena *arena, TableIdent ident, LakeBytes body)
+{
+	RestTable	table = rest_parse_table(arena, body);
+	LakeJson   *config = json_new_object(arena);
+	TableHandle handle = {
+		.format = &iceberg_format,
+		.location = table.location,
+		.metadata = table.metadata
+	};
+
+	json_add_string(config, "identity", access->delegate.identity);
+	json_add_int(config, "received-ms", http_now_ms());
+	if (rest_accepts_delegation(access->client))
+		json_add(config, "grants",
+				 rest_grants_build(arena, &table, rest_client_config(access->client)->storage));
+	install_grants(access, arena, ident, config);
+	handle.storage_config = json_to_cstring(arena, config);
+	return handle;
+}
+
+bool
+rest_access_load(RestAccess *access, LakeArena *arena, TableIdent ident,
+				 TableHandle *handle)
+{
+	LakeArena  *scratch = lake_arena_create(arena, "REST request");
+	RestClient *client = access->client;
+	const HttpResponse *response = rest_get_table(client, scratch, ident);
+	bool		found = !rest_is_missing(scratch, response);
+
+	if (found)
+	{
+		TableHandle loaded;
+
+		rest_check(client, scratch, response, "load table", rest_table_name(scratch, ident));
+		loaded = accept_table(access, scratch, ident, response->body);
+		*handle = handle_copy(arena, &loaded);
+	}
+	lake_arena_destroy(scratch);
+	return found;
+}
+
+void
+rest_access_attach(RestAccess *access, TableIdent ident, const TableHandle *handle)
+{
+	LakeArena  *scratch = lake_arena_create(access->store->arena, "storage configuration");
+	LakeJson   *config = handle->storage_config == NULL ? NULL :
+		json_parse(scratch, text_as_bytes(handle->storage_config), "storage configuration");
+	TableHandle own;
+
+	/* If another role loaded the handle, the catalog must admit this one too. */
+	if (config != NULL &&
+		strcmp(json_get_string(config, "identity"), access->delegate.identity) == 0)
+		install_grants(access, scratch, ident, config);
+	else if (!rest_access_load(access, scratch, ident, &own))
+		lake_throw(LAKE_ERROR_NO_TABLE, "lake table \"%s\" does not exist",
+				   rest_table_name(scratch, ident));
+	lake_arena_destroy(scratch);
+}
+
+/* ---- RemoteDelegate ---- */
+
+/*
+ * Loading the table renews credentials and signer settings with every catalog.
+ * If the table is gone, the old ones remain until the store rejects them.
+ */
+static void
+renew(RestAccess *access, LakeArena *arena, Grant *grant)
+{
+	LakeArena  *scratch = lake_arena_create(arena, "credential renewal");
+	TableHandle handle;
+
+	(void) rest_access_load(access, scratch, grant->ident, &handle);
+	if (grant->renew_ms <= http_now_ms())
+		grant->renew_ms = http_now_ms() + RENEWAL_MARGIN_MS;
+	lake_arena_destroy(scratch);
+}
+
+static const Properties *
+delegate_properties(RemoteDelegate *delegate, LakeArena *arena, const Properties *base,
+					const char *path)
+{
+	RestAccess *access = (RestAccess *) delegate;
+	Grant	   *grant = find_grant(access, location_normalize(arena, path));
+
+	if (grant == NULL)
+		return NULL;
+	if (http_now_ms() >= grant->renew_ms)
+		renew(access, arena, grant);
+	return rest_grant_properties(arena, grant->vended, base);
+}
+
+static bool
+delegate_invalidate(RemoteDelegate *delegate, const char *path)
+{
+	RestAccess *access = (RestAccess *) delegate;
+	Grant	   *grant = find_grant(access, location_normalize(access->store->arena, path));
+
+	if (grant != NULL)
+		grant->renew_ms = 0;
+	return grant != NULL;
+}
+
+static const HttpResponse *
+call_signer(RestAccess *access, LakeArena *arena, const Grant *grant,
+			const HttpRequest *request)
+{
+	return rest_signer_call(access->client, arena,
+							rest_grant_properties(arena, grant->vended, access->properties),
+							request);
+}
+
+static bool
+delegate_sign(RemoteDelegate *delegate, LakeArena *arena, const char *path,
+			  HttpRequest *request)
+{
+	RestAccess *access = (RestAccess *) delegate;
+	Grant	   *grant = find_grant(access, location_normalize(arena, path));
+	const HttpResponse *response;
+
+	if (grant == NULL || !rest_grant_signs(grant->vended))
+		return false;
+	response = call_signer(access, arena, grant, request);
+
+	/* The URL of Nessie's signer contains a token that expires. */
+	if (response->status == 403)
+	{
+		renew(access, arena, grant);
+		response = call_signer(access, arena, grant, request);
+	}
+	rest_check(access->client, arena, response, "get remote signature for", path);
+	rest_signer_apply(arena, response->body, request);
+	return true;
+}
+
+RestAccess *
+rest_access_get(ObjectStore *store, RemoteOptions *options)
+{
+	RestAccess *access;
+
+	if (options->delegate != NULL)
+		return (RestAccess *) options->delegate;
+	access = lake_alloc(store->arena, sizeof *access);
+	access->store = store;
+	access->properties = options->properties;
+	access->client = rest_client_create(store, options->properties);
+	access->delegate.identity = rest_client_identity(access->client);
+	access->delegate.properties = delegate_properties;
+	access->delegate.invalidate = delegate_invalidate;
+	access->delegate.sign = delegate_sign;
+	options->delegate = &access->delegate;
+	return access;
+}

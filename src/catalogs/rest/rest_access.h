@@ -1,0 +1,34 @@
+/*
+ * Loading tables from a REST catalog, and giving a store access to their files.
+ *
+ * Loading a table also passes its grants (see rest_grant.h) to the store, which
+ * renews them as they expire.
+ */
+#ifndef LAKE_REST_ACCESS_H
+#define LAKE_REST_ACCESS_H
+
+#include "catalogs/rest/rest_client.h"
+#include "io/remote/remote_options.h"
+
+/* One store's connection to a catalog.  It lives in the store's arena. */
+typedef struct RestAccess
+{
+	RemoteDelegate delegate;
+	RestClient *client;
+	ObjectStore *store;
+	const Properties *properties;
+	struct Grant *grants;
+} RestAccess;
+
+/* Return the delegate of the store's options, creating it if there is none. */
+extern RestAccess *rest_access_get(ObjectStore *store, RemoteOptions *options);
+
+/* Load a table into arena, or return false if it does not exist. */
+extern bool rest_access_load(RestAccess *access, LakeArena *arena, TableIdent ident,
+							 TableHandle *handle);
+
+/* Implements CatalogOps.attach. */
+extern void rest_access_attach(RestAccess *access, TableIdent ident,
+							   const TableHandle *handle);
+
+#endif							/* LAKE_REST_ACCESS_H */

@@ -1,0 +1,487 @@
+/*
+ * Authenticated requests to an Iceberg REST catalog.
+ *
+ * Everything that decides which credentials are sent, and to which host, comes
+ * from the client's own properties and never from a response.
+ */
+#include <string.h>
+
+#include "base/cache.h"
+#include "base/json_writer.h"
+#include "base/text.h"
+#include "catalogs/rest/rest_client.h"
+#include "io/aws/sigv4.h"
+#include "io/http/digest.h"
+#include "io/http/http.h"
+#include "io/http/http_time.h"
+#include "io/http/url.h"
+
+#define SESSION_LIFETIME_S	3600
+#define MAX_DETAIL_LENGTH	500
+#define DELEGATION_HEADER	"X-Iceberg-Access-Delegation"
+
+/* What a process remembers about a catalog for one set of credentials. */
+typedef struct RestSession
+{
+	LakeArena  *arena;
+	int64_t		expires_us;		/* monotonic time */
+	RestConfig	config;			/* zero until fetched */
+	char	   *token;			/* from OAuth2, or NULL */
+	int64_t		renew_token_us;
+} RestSession;
+
+struct RestClient
+{
+	ObjectStore *store;
+	const Properties *properties;
+	const char *identity;
+
+	/* set on first use */
+	RestSession *session;
+	HttpOptions http;
+	AwsCredentialProvider *aws; /* NULL without SigV4 */
+};
+
+/* The argument of one request's callbacks. */
+typedef struct RestCall
+{
+	RestClient *client;
+	bool		has_renewed;
+} RestCall;
+
+static const char *
+setting(const RestClient *client, const char *key, const char *fallback)
+{
+	const char *value = properties_get(client->properties, key);
+
+	return value != NULL ? value : fallback;
+}
+
+RestClient *
+rest_client_create(ObjectStore *store, const Properties *properties)
+{
+	LakeArena  *arena = store->arena;
+	RestClient *client = lake_alloc(arena, sizeof *client);
+	const char *text = json_text(properties_to_json(arena, properties));
+
+	client->store = store;
+	client->properties = properties;
+	client->identity = digest_to_hex(arena, digest_sha256(arena, text_as_bytes(text)));
+	return client;
+}
+
+const char *
+rest_client_identity(const RestClient *client)
+{
+	return client->identity;
+}
+
+/* ---- errors ---- */
+
+/* The property "credential" is "id:secret", or only a secret. */
+static const char *
+client_secret(const RestClient *client)
+{
+	const char *credential = setting(client, "credential", "");
+	const char *colon = strchr(credential, ':');
+
+	return colon != NULL ? colon + 1 : credential;
+}
+
+static void
+mask(char *text, const char *secret)
+{
+	size_t		len = secret == NULL ? 0 : strlen(secret);
+
+	for (; len > 0 && (text = strstr(text, secret)) != NULL; text += len)
+		memset(text, '*', len);
+}
+
+/* Return the server's explanation, without the secrets that it may quote. */
+static const char *
+error_detail(RestClient *client, LakeArena *arena, const HttpResponse *response)
+{
+	RestError	error = rest_parse_error(arena, response->body);
+	Properties *headers = properties_with_prefix(arena, client->properties, "header.");
+	char	   *detail;
+
+	if (error.message == NULL && error.type == NULL)
+		return NULL;
+	detail = lake_strdup(arena, error.message != NULL ? error.message : error.type);
+	mask(detail, client->session->token);
+	mask(detail, setting(client, "token", NULL));
+	mask(detail, client_secret(client));
+	mask(detail, url_encode(arena, client_secret(client)));
+	for (int i = 0; i < headers->count; i++)
+		mask(detail, headers->items[i].value);
+	if (client->aws != NULL)
+		mask(detail, aws_credentials_get(client->aws, arena).session_token);
+	detail[strcspn(detail, "\r\n")] = '\0';
+	detail[text_prefix(text_as_bytes(detail), MAX_DETAIL_LENGTH)] = '\0';
+	return detail;
+}
+
+void
+rest_check(RestClient *client, LakeArena *arena, const HttpResponse *response,
+		   const char *action, const char *name)
+{
+	if (!http_succeeded(response))
+		http_throw(response, error_detail(client, arena, response),
+				   "could not %s \"%s\"", action, name);
+}
+
+bool
+rest_is_missing(LakeArena *arena, const HttpResponse *response)
+{
+	RestError	error;
+
+	if (response->status != 404)
+		return false;
+	error = rest_parse_error(arena, response->body);
+	return error.type != NULL && strstr(error.type, "Warehouse") == NULL;
+}
+
+/* ---- authentication ---- */
+
+static bool
+is_catalog_url(RestClient *client, LakeArena *arena, const char *url)
+{
+	Url			ours = url_require(arena, setting(client, "uri", ""), "URI of REST catalog");
+	Url			theirs;
+
+	return url_parse(arena, url, &theirs) && url_same_origin(&ours, &theirs);
+}
+
+static void
+add_extra_headers(RestClient *client, LakeArena *arena, HttpRequest *request)
+{
+	Properties *extra = properties_with_prefix(arena, client->properties, "header.");
+
+	for (int i = 0; i < extra->count; i++)
+		http_header_set(arena, &request->headers, extra->items[i].key,
+						extra->items[i].value);
+}
+
+/* RFC 6749, section 4.4, "Client Credentials Grant" */
+static HttpRequest
+token_request(RestClient *client, LakeArena *arena)
+{
+	const char *credential = setting(client, "credential", "");
+	const char *secret = client_secret(client);
+	const char *form = "grant_type=client_credentials";
+	HttpRequest request = {.method = "POST"};
+
+	if (secret - credential > 1)
+		form = url_add_form(arena, form, "client_id",
+							lake_strndup(arena, credential, strcspn(credential, ":")));
+	form = url_add_form(arena, form, "client_secret", secret);
+	form = url_add_form(arena, form, "scope", setting(client, "scope", "catalog"));
+	form = url_add_form(arena, form, "audience", setting(client, "audience", NULL));
+	form = url_add_form(arena, form, "resource", setting(client, "resource", NULL));
+	request.body = text_as_bytes(form);
+	request.url = setting(client, "oauth2-server-uri",
+						  url_join(arena, setting(client, "uri", ""), "v1/oauth/tokens"));
+	if (is_catalog_url(client, arena, request.url))
+		add_extra_headers(client, arena, &request);
+	http_header_set(arena, &request.headers, "Content-Type",
+					"application/x-www-form-urlencoded");
+	return request;
+}
+
+static void
+fetch_token(RestClient *client, LakeArena *arena)
+{
+	RestSession *session = client->session;
+	int64_t		started_us = http_monotonic_us();
+	HttpRequest request = token_request(client, arena);
+	const HttpResponse *response = http_perform(arena, &client->http, &request);
+	const char *uri = setting(client, "uri", "");
+	int64_t		seconds = SESSION_LIFETIME_S;
+	LakeJson   *json;
+	char	   *token;
+
+	/* RFC 6749, section 5.2, also uses this status for wrong credentials. */
+	if (response->status == 400)
+	{
+		const char *detail = error_detail(client, arena, response);
+
+		lake_throw(LAKE_ERROR_AUTH, "could not get OAuth2 token for REST catalog \"%s\": %s",
+				   uri, detail != NULL ? detail : "HTTP status 400");
+	}
+	rest_check(client, arena, response, "get OAuth2 token for REST catalog", uri);
+	json = json_parse(arena, response->body, "OAuth2 response");
+	if (json_kind(json_find(json, "expires_in")) == JSON_INT)
+		seconds = json_get_int64(json, "expires_in");
+	if (seconds < 0 || seconds > SESSION_LIFETIME_S)
+		seconds = SESSION_LIFETIME_S;
+	token = lake_strdup(session->arena, json_get_string(json, "access_token"));
+	lake_free(session->arena, session->token);
+	session->token = token;
+	session->renew_token_us = started_us + seconds * 1000000 * 9 / 10;
+}
+
+static bool
+uses_oauth2(const RestClient *client)
+{
+	return setting(client, "credential", NULL) != NULL;
+}
+
+static const char *
+bearer_token(RestClient *client, LakeArena *arena)
+{
+	if (!uses_oauth2(client))
+		return setting(client, "token", NULL);
+	if (http_monotonic_us() >= client->session->renew_token_us)
+		fetch_token(client, arena);
+	return client->session->token;
+}
+
+static void
+sign_request(RestClient *client, LakeArena *arena, HttpRequest *request)
+{
+	AwsCredentials credentials = aws_credentials_get(client->aws, arena);
+	const char *region = setting(client, "rest.signing-region",
+								 setting(client, "client.region", NULL));
+
+	if (region == NULL)
+		lake_throw(LAKE_ERROR_INVALID, "a region is required to sign REST catalog requests");
+	http_header_set(arena, &request->headers, SIGV4_PAYLOAD_HEADER,
+					digest_to_hex(arena, digest_sha256(arena, request->body)));
+	sigv4_sign(arena, request, &credentials, region,
+			   setting(client, "rest.signing-name", "execute-api"), http_now_ms());
+}
+
+static void
+authorize(void *arg, LakeArena *arena, HttpRequest *request)
+{
+	RestClient *client = ((RestCall *) arg)->client;
+	const char *token = bearer_token(client, arena);
+
+	add_extra_headers(client, arena, request);
+	if (token != NULL)
+		http_header_set(arena, &request->headers,
+						client->aws != NULL ? "Original-Authorization" : "Authorization",
+						lake_printf(arena, "Bearer %s", token));
+	if (client->aws != NULL)
+		sign_request(client, arena, request);
+}
+
+/* Renew rejected credentials once.  Iceberg uses 419 for an expired token. */
+static bool
+should_retry(void *arg, LakeArena *arena, const HttpResponse *response)
+{
+	RestCall   *call = arg;
+	RestClient *client = call->client;
+
+	(void) arena;
+	if (call->has_renewed)
+		return false;
+	if ((response->status == 401 || response->status == 419) && uses_oauth2(client))
+	{
+		client->session->renew_token_us = 0;
+		call->has_renewed = true;
+	}
+	else if (response->status == 403 && client->aws != NULL)
+		call->has_renewed = aws_credentials_invalidate(client->aws);
+	return call->has_renewed;
+}
+
+/* ---- requests ---- */
+
+static HttpRequest
+make_request(RestClient *client, LakeArena *arena, const char *method, const char *url)
+{
+	RestCall   *call = lake_alloc(arena, sizeof *call);
+	HttpRequest request = {
+		.method = method,
+		.url = url,
+		.max_body = JSON_MAX_SIZE,
+		.accept_compression = true,
+		.at_most_once = strcmp(method, "GET") != 0,
+		.authorize = authorize,
+		.should_retry = should_retry,
+		.arg = call
+	};
+
+	if (!is_catalog_url(client, arena, url))
+		lake_throw(LAKE_ERROR_DENIED,
+				   "REST catalog \"%s\" refers to a service on another host",
+				   setting(client, "uri", ""));
+	call->client = client;
+	http_header_set(arena, &request.headers, "Accept", "application/json");
+	return request;
+}
+
+static void
+open_session(RestClient *client)
+{
+	static const char kind[] = "REST catalog session";
+	LakeArena  *holder = client->store->arena;
+	LakeCache  *cache = client->store->cache;
+	RestSession *session = NULL;
+
+	client->http = http_options_from_properties(holder, client->properties,
+												&client->store->counters);
+	if (properties_get_bool(client->properties, "rest.sigv4-enabled", false))
+		client->aws = aws_credentials_create(holder, client->properties, "rest.",
+											 &client->http);
+	if (cache != NULL)
+		session = cache_find(cache, holder, kind, client->identity, 0);
+	if (session == NULL || http_monotonic_us() >= session->expires_us)
+	{
+		LakeArena  *arena = lake_arena_create(holder, "REST catalog session");
+
+		session = lake_alloc(arena, sizeof *session);
+		session->arena = arena;
+		session->expires_us = http_monotonic_us() + SESSION_LIFETIME_S * INT64_C(1000000);
+		if (cache != NULL)
+			cache_add(cache, holder, kind, client->identity, 0, arena, session);
+	}
+	client->session = session;
+}
+
+static void
+fetch_config(RestClient *client)
+{
+	LakeArena  *scratch = lake_arena_create(client->store->arena, "REST request");
+	LakeArena  *result = lake_arena_create(scratch, "REST catalog configuration");
+	const char *uri = setting(client, "uri", "");
+	const char *url = url_add_query(scratch, url_join(scratch, uri, "v1/config"),
+									"warehouse", setting(client, "warehouse", NULL));
+	HttpRequest request = make_request(client, scratch, "GET", url);
+	const HttpResponse *response;
+	RestConfig	config;
+
+	request.max_body = 1 << 20;
+	response = rest_send(client, scratch, &request);
+	rest_check(client, scratch, response, "connect to REST catalog", uri);
+	config = rest_parse_config(result, response->body, client->properties);
+	lake_arena_adopt(client->session->arena, result);
+	client->session->config = config;
+	lake_arena_destroy(scratch);
+}
+
+const RestConfig *
+rest_client_config(RestClient *client)
+{
+	if (client->session == NULL)
+		open_session(client);
+	if (client->session->config.uri == NULL)
+		fetch_config(client);
+	return &client->session->config;
+}
+
+HttpRequest
+rest_request(RestClient *client, LakeArena *arena, const char *method,
+			 const char *target, LakeJson *body)
+{
+	const char *base_url = rest_client_config(client)->base_url;
+	HttpRequest request = make_request(client, arena, method,
+									   strstr(target, "://") != NULL ? target :
+									   url_join(arena, base_url, target));
+
+	if (body != NULL)
+	{
+		request.body = text_as_bytes(json_to_cstring(arena, body));
+		http_header_set(arena, &request.headers, "Content-Type", "application/json");
+	}
+	return request;
+}
+
+const HttpResponse *
+rest_send(RestClient *client, LakeArena *arena, const HttpRequest *request)
+{
+	return http_perform(arena, &client->http, request);
+}
+
+const HttpResponse *
+rest_call(RestClient *client, LakeArena *arena, const char *method,
+		  const char *target, LakeJson *body)
+{
+	HttpRequest request = rest_request(client, arena, method, target, body);
+
+	return rest_send(client, arena, &request);
+}
+
+bool
+rest_accepts_delegation(const RestClient *client)
+{
+	return strcmp(setting(client, "rest.access-delegation", ""), "none") != 0;
+}
+
+const HttpResponse *
+rest_get_table(RestClient *client, LakeArena *arena, TableIdent ident)
+{
+	const char *route = rest_table_route(client, arena, ident);
+	HttpRequest request = rest_request(client, arena, "GET", route, NULL);
+	const char *chosen = setting(client, "rest.access-delegation", NULL);
+	const HttpResponse *response;
+
+	if (rest_accepts_delegation(client))
+		http_header_set(arena, &request.headers, DELEGATION_HEADER,
+						chosen != NULL ? chosen : "vended-credentials,remote-signing");
+	response = rest_send(client, arena, &request);
+
+	/* Polaris rejects the header if it cannot vend credentials. */
+	if (response->status == 400 && chosen == NULL)
+		return rest_call(client, arena, "GET", route, NULL);
+	return response;
+}
+
+/* ---- routes ---- */
+
+const char **
+rest_namespace_levels(LakeArena *arena, const char *name_space, int *depth)
+{
+	const char **levels = lake_alloc_array(arena, REST_MAX_NAMESPACE_DEPTH, sizeof *levels);
+	const char *rest = name_space;
+
+	*depth = 0;
+	do
+	{
+		size_t		len = strcspn(rest, ".");
+
+		if (len == 0 || *depth == REST_MAX_NAMESPACE_DEPTH)
+			lake_throw(LAKE_ERROR_INVALID, "invalid namespace \"%s\"", name_space);
+		levels[(*depth)++] = lake_strndup(arena, rest, len);
+		rest += len;
+	} while (*rest++ == '.');
+	return levels;
+}
+
+const char *
+rest_namespace_encode(RestClient *client, LakeArena *arena, const char *name_space)
+{
+	int			depth;
+	const char **levels = rest_namespace_levels(arena, name_space, &depth);
+	const char *result = url_encode(arena, levels[0]);
+
+	for (int i = 1; i < depth; i++)
+		result = lake_printf(arena, "%s%s%s", result, rest_client_config(client)->separator,
+							 url_encode(arena, levels[i]));
+	return result;
+}
+
+const char *
+rest_namespace_route(RestClient *client, LakeArena *arena, const char *name_space,
+					 const char *resource)
+{
+	return lake_printf(arena, "namespaces/%s/%s",
+					   rest_namespace_encode(client, arena, name_space), resource);
+}
+
+const char *
+rest_table_route(RestClient *client, LakeArena *arena, TableIdent ident)
+{
+	/* A server would resolve these to another resource. */
+	if (ident.name[0] == '\0' || strcmp(ident.name, ".") == 0 || strcmp(ident.name, "..") == 0)
+		lake_throw(LAKE_ERROR_INVALID, "invalid table name \"%s\"", ident.name);
+	return url_join(arena, rest_namespace_route(client, arena, ident.name_space, "tables"),
+					url_encode(arena, ident.name));
+}
+
+const char *
+rest_table_name(LakeArena *arena, TableIdent ident)
+{
+	return lake_printf(arena, "%s.%s", ident.name_space, ident.name);
+}

@@ -1,0 +1,220 @@
+/*
+ * Committing to the tables of an Iceberg REST catalog.
+ *
+ * A request that the server may have executed is never repeated.  Without a
+ * definite answer we throw while the files are kept, and the host determines
+ * the outcome.
+ */
+#include <string.h>
+
+#include "base/json_writer.h"
+#include "catalogs/rest/rest_commit.h"
+#include "catalogs/rest/rest_verify.h"
+#include "iceberg/update/rest_request.h"
+#include "io/uncommitted_files.h"
+
+typedef struct Attempt
+{
+	RestAccess *access;
+	LakeArena  *arena;
+	UncommittedFiles *files;
+	TableCommit **commits;		/* those with updates */
+	int			count;
+	HttpRequest request;
+} Attempt;
+
+/* Set commit->current, and compare it with the base. */
+static CommitResult
+reload(const Attempt *attempt, TableCommit *commit)
+{
+	if (!rest_access_load(attempt->access, attempt->arena, commit->ident, &commit->current))
+		return CATALOG_GONE;
+	return strcmp(commit->current.location, commit->base.location) == 0 ?
+		CATALOG_OK : CATALOG_STALE;
+}
+
+static const LakeTable *
+open_current(const Attempt *attempt, LakeArena *arena, const TableCommit *commit)
+{
+	return commit->current.format->open(arena, attempt->access->store, &commit->current);
+}
+
+/* ---- sending ---- */
+
+/*
+ * Failing to get a token is a definite failure.  Any earlier attempt was one
+ * too, or the HTTP client would not be trying again.
+ */
+static void
+authorize(void *arg, LakeArena *arena, HttpRequest *copy)
+{
+	Attempt    *attempt = arg;
+
+	uncommitted_release(attempt->files);
+	attempt->request.authorize(attempt->request.arg, arena, copy);
+	uncommitted_keep(attempt->files);
+}
+
+static bool
+should_retry(void *arg, LakeArena *arena, const HttpResponse *response)
+{
+	Attempt    *attempt = arg;
+
+	return attempt->request.should_retry(attempt->request.arg, arena, response);
+}
+
+static const HttpResponse *
+send_updates(Attempt *attempt)
+{
+	LakeArena  *arena = attempt->arena;
+	RestClient *client = attempt->access->client;
+	const char *route = "transactions/commit";
+	LakeJson   *body = json_new_object(arena);
+	LakeJson   *changes = json_add_array(body, "table-changes");
+	HttpRequest wrapped;
+
+	for (int i = 0; i < attempt->count; i++)
+	{
+		const TableCommit *commit = attempt->commits[i];
+		int			depth;
+		const char **levels = rest_namespace_levels(arena, commit->ident.name_space, &depth);
+
+		json_push(changes, rest_commit_request(arena, levels, depth, commit->ident.name,
+											   commit->updates));
+	}
+	if (attempt->count == 1)
+	{
+		route = rest_table_route(client, arena, attempt->commits[0]->ident);
+		body = json_array_at(changes, 0);
+	}
+	wrapped = attempt->request = rest_request(client, arena, "POST", route, body);
+	wrapped.authorize = authorize;
+	wrapped.should_retry = should_retry;
+	wrapped.arg = attempt;
+	return rest_send(client, arena, &wrapped);
+}
+
+/* ---- interpreting the response ---- */
+
+/*
+ * Reload the tables after a rejection.  Return CATALOG_OK if none has changed.
+ *
+ * A conflict can hide a success: a proxy may have sent the request twice, and
+ * some servers apply a transaction one table at a time.
+ */
+static CommitResult
+examine_rejection(const Attempt *attempt)
+{
+	LakeArena  *scratch = lake_arena_create(attempt->arena, "rejected commit");
+	CommitResult result = CATALOG_OK;
+
+	for (int i = 0; i < attempt->count; i++)
+	{
+		TableCommit *commit = attempt->commits[i];
+		CommitResult state = reload(attempt, commit);
+
+		if (state == CATALOG_STALE &&
+			rest_adds_snapshot(scratch, commit->updates, open_current(attempt, scratch, commit)))
+			lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME,
+					   "REST catalog rejected a commit but applied it to table \"%s\"",
+					   rest_table_name(scratch, commit->ident));
+		if (result != CATALOG_GONE && state != CATALOG_OK)
+			result = state;
+	}
+	lake_arena_destroy(scratch);
+	return result;
+}
+
+static void
+verify_applied(const Attempt *attempt, const TableCommit *commit)
+{
+	LakeArena  *scratch = lake_arena_create(attempt->arena, "commit verification");
+	const char *ignored = rest_find_ignored(scratch, commit->updates, commit->base_table,
+											open_current(attempt, scratch, commit));
+
+	if (ignored != NULL)
+	{
+		/* Otherwise, a part of the commit may reference our files. */
+		if (attempt->count == 1 && !rest_adds_snapshot(scratch, commit->updates, NULL))
+			uncommitted_release(attempt->files);
+		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
+						"Some catalogs, such as Nessie, manage history themselves and do not support rollback, branches or tags on tables.",
+						"REST catalog ignored the %s of table \"%s\"", ignored,
+						rest_table_name(scratch, commit->ident));
+	}
+	lake_arena_destroy(scratch);
+}
+
+/* The response to a transaction has no body, so its tables are reloaded. */
+static void
+accept_success(const Attempt *attempt, const HttpResponse *response)
+{
+	for (int i = 0; i < attempt->count; i++)
+	{
+		TableCommit *commit = attempt->commits[i];
+
+		if (attempt->count == 1)
+		{
+			RestTable	table = rest_parse_table(attempt->arena, response->body);
+
+			commit->current = commit->base;
+			commit->current.location = table.location;
+			commit->current.metadata = table.metadata;
+		}
+		else if (reload(attempt, commit) == CATALOG_GONE)
+			continue;
+		verify_applied(attempt, commit);
+	}
+}
+
+static CommitResult
+commit_updates(Attempt *attempt)
+{
+	const HttpResponse *response = send_updates(attempt);
+	int			status = response->status;
+
+	if (!response->is_ambiguous && (status == 0 || status / 100 == 4))
+	{
+		CommitResult result = CATALOG_OK;
+
+		/* Some servers report an outdated sequence number with status 400. */
+		if (status == 400 || status == 404 || status == 409)
+			result = examine_rejection(attempt);
+		uncommitted_release(attempt->files);
+		if (result != CATALOG_OK)
+			return result;
+		if (status == 409)
+			return CATALOG_STALE;
+	}
+	rest_check(attempt->access->client, attempt->arena, response, "commit to table",
+			   rest_table_name(attempt->arena, attempt->commits[0]->ident));
+	accept_success(attempt, response);
+	return CATALOG_OK;
+}
+
+CommitResult
+rest_commit(RestAccess *access, LakeArena *arena, TableCommit *const *commits, int count)
+{
+	Attempt		attempt = {
+		.access = access,
+		.arena = arena,
+		.files = access->store->uncommitted,
+		.commits = lake_alloc_array(arena, (size_t) count, sizeof(TableCommit *))
+	};
+
+	for (int i = 0; i < count; i++)
+	{
+		CommitResult result = CATALOG_OK;
+
+		if (commits[i]->updates != NULL)
+			attempt.commits[attempt.count++] = commits[i];
+		else if (commits[i]->metadata_file != NULL)
+			lake_throw(LAKE_ERROR_UNSUPPORTED,
+					   "cannot replace the metadata file of a table in a REST catalog");
+		else
+			result = reload(&attempt, commits[i]);
+		if (result != CATALOG_OK)
+			return result;
+	}
+	return attempt.count == 0 ? CATALOG_OK : commit_updates(&attempt);
+}
