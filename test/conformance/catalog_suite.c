@@ -7,6 +7,7 @@
  */
 #include <string.h>
 
+#include "base/random.h"
 #include "iceberg/metadata/properties.h"
 #include "io/file.h"
 #include "io/uncommitted_files.h"
@@ -336,7 +337,10 @@ directory_leads_to_the_table(const Suite *s)
 static void
 run(Suite *s, void (*test) (const Suite *s))
 {
-	s->ident = (TableIdent) {lake_printf(s->arena, "suite%d", ++s->count), "t"};
+	uint32_t	suffix;
+
+	random_fill(&suffix, sizeof suffix);
+	s->ident = (TableIdent) {lake_printf(s->arena, "suite%d_%08x", ++s->count, suffix), "t"};
 	test(s);
 }
 

@@ -13,7 +13,7 @@
 typedef Catalog *(*CatalogFactory) (LakeArena *arena, void *arg);
 
 /*
- * Test an empty catalog that has a default location for tables.  Returns the
+ * Test an idle catalog that has a default location for tables.  Returns the
  * number of tests run; those of unsupported operations are skipped.  The first
  * failure throws INTERNAL with the line and the condition.
  */

@@ -1,0 +1,301 @@
+"""The REST catalog client, against a scripted catalog.
+
+Servers: s3
+"""
+
+import json
+import os
+import re
+import time
+
+import harness
+import s3_client
+from scripted_catalog import ScriptedCatalog
+
+SUM = "SELECT sum(id) FROM t"
+LOAD = r"GET .*/tables/t$"
+COMMIT = r"POST .*/tables/t$"
+INSERT = "INSERT INTO t VALUES (10)"
+FIRST_SNAPSHOT = "(SELECT snapshot_id FROM lake.snapshots('t') WHERE parent_id IS NULL)"
+KEYS = {"s3.access-key-id": os.environ["S3_ACCESS_KEY_ID"],
+        "s3.secret-access-key": os.environ["S3_SECRET_ACCESS_KEY"]}
+WRONG_KEYS = KEYS | {"s3.secret-access-key": "wrong"}
+
+
+class RestTest(harness.LakeTest):
+    """Starts with a table t whose ids are 1 and 2, and the user's own S3 keys."""
+
+    def setUp(self):
+        super().setUp()
+        self.rest = ScriptedCatalog()
+        self.addCleanup(self.rest.clear)
+        self.alter(f"DROP warehouse, catalog 'rest', uri '{self.rest.url}', "
+                   f"allowed_locations '{self.rest.location}', retry_delay '1ms'")
+        self.create_table()
+        self.db.run("INSERT INTO t VALUES (1), (2)")
+        self.db = self.connect()
+        self.rest.clear()
+
+    def alter(self, options):
+        self.db.run(f"ALTER SERVER {self.name} OPTIONS ({options})")
+
+    def alter_mapping(self, options):
+        self.db.run(f"ALTER USER MAPPING FOR PUBLIC SERVER {self.name} OPTIONS ({options})")
+
+    def requests(self, pattern):
+        return [entry for entry in self.rest.log if re.match(pattern, entry.request)]
+
+    def objects(self):
+        return s3_client.list_keys(self.rest.location.split("/", 3)[3])
+
+    def metadata(self):
+        return self.rest.find([self.name], "t")["metadata"]
+
+    def assertSum(self, expected):
+        self.assertEqual(self.db.value(SUM), expected)
+
+
+class Authentication(RestTest):
+    def test_oauth2(self):
+        self.rest.tokens = []
+        self.alter_mapping("credential 'id:wrong-test-secret'")
+        self.assertFails(SUM, "28000", r"invalid secret \*+")
+        self.alter_mapping("SET credential 'id:a:&test-secret'")
+        self.assertSum(3)
+        self.assertSum(3)
+        self.assertEqual((len(self.rest.tokens), len(self.requests("GET /v1/config"))), (1, 1))
+
+        # A revoked token is replaced after one failure, an expired one before any.
+        self.rest.tokens, self.rest.token_lifetime = [], 0
+        for _ in range(2):
+            self.assertSum(3)
+            self.rest.tokens = []
+        self.assertEqual([entry.status for entry in self.rest.log].count(401), 1)
+
+    def test_failed_renewal_during_commit_is_definite(self):
+        self.rest.tokens = []
+        self.alter_mapping("credential 'id:a:&test-secret'")
+        before = self.objects()
+        self.rest.inject(COMMIT, "expired_token", times=2)
+        self.rest.inject("POST /v1/oauth", "status", status=401, after=COMMIT)
+        self.assertFails(INSERT, "28000")
+        self.assertEqual(self.objects(), before)
+        self.db.run(INSERT)
+        self.assertSum(13)
+
+    def test_token_and_headers(self):
+        self.rest.tokens = ["right"]
+        self.alter("""warehouse 'a b', headers '{"X-Realm": "north"}'""")
+        self.alter_mapping("token 'right'")
+        self.assertSum(3)
+        self.assertEqual(self.rest.log[0].request, "GET /v1/config?warehouse=a%20b")
+        self.assertEqual({entry.headers["x-realm"] for entry in self.rest.log}, {"north"})
+        self.alter_mapping("SET token 'test-secret'")
+        self.assertFails(SUM, "28000", r"invalid token \*+")
+
+    def test_sigv4(self):
+        self.alter("sigv4 'true', signing_name 's3'")
+        self.alter_mapping("token 'both'")
+        self.assertSum(3)
+        headers = self.rest.log[0].headers
+        names = re.search("SignedHeaders=([^,]*)", headers["authorization"])[1].split(";")
+        expected = s3_client.authorization("GET", "/v1/config", "", {n: headers[n] for n in names})
+        self.assertEqual(headers["authorization"][-64:], expected[-64:])
+        self.assertEqual(headers["original-authorization"], "Bearer both")
+
+    def test_catalog_cannot_redirect_credentials(self):
+        other = ScriptedCatalog()
+        settings = {key: other.url for key in ("uri", "oauth2-server-uri", "s3.endpoint", "http.proxy")}
+        self.rest.config["overrides"] |= settings
+        self.rest.extra = {"config": settings}
+        self.rest.tokens, self.rest.token_lifetime = [], 0
+        self.alter_mapping("credential 'id:a:&test-secret'")
+        self.assertSum(3)
+        self.rest.inject(LOAD, "redirect", to=other.url)
+        self.assertFails(SUM, "58030", "307")
+        self.assertEqual(other.log, [])
+
+
+class Names(RestTest):
+    def test_nested_namespaces_and_paging(self):
+        tables = [("a.b c.d", "x/y"), ("a.b c.d", "z%"), ("a.e", "x")]
+        for i, (namespace, table) in enumerate(reversed(tables)):
+            self.db.run(f"""CREATE FOREIGN TABLE n{i} (id int) SERVER {self.name} OPTIONS
+                (namespace '{namespace}', "table" '{table}', create_if_missing 'true')""")
+        listing = f"SELECT namespace, table_name FROM lake.tables('{self.name}')"
+        self.assertEqual(self.db.run(listing), tables + [(self.name, "t")])
+        self.db.run(f'IMPORT FOREIGN SCHEMA "a.b c.d" FROM SERVER {self.name} INTO {self.name}')
+        self.assertEqual(self.db.run('TABLE "x/y" UNION TABLE "z%"'), [])
+        self.rest.inject("GET .*/namespaces", "endless_listing", times=None, token="again")
+        self.assertFails(listing, "54000")
+
+    def test_rename_and_drop(self):
+        self.db.run(f"SELECT lake.rename_table('{self.name}', '{self.name}.t', 'other.u')")
+        self.assertEqual(list(self.rest.tables), [(("other",), "u")])
+        drop = f"SELECT lake.drop_table('{self.name}', 'other.u')"
+        self.rest.inject("DELETE", "reset")
+        self.assertFails(drop, "08007")
+        self.db.run(drop)
+        self.assertEqual(self.rest.tables, {})
+
+    def test_aborted_creation(self):
+        self.db.run("BEGIN")
+        self.create_table("u")
+        self.db.run("ROLLBACK")
+        self.assertEqual(len(self.rest.tables), 1)
+
+    def test_bad_responses(self):
+        for status, body, sqlstate in ((404, None, "42P01"), (404, "<html>", "58P01"),
+                                       (200, "<html>", "XX001"), (200, "{}", "XX001")):
+            self.rest.clear()
+            self.rest.inject(LOAD, "status", times=None, status=status, body=body)
+            self.assertFails(SUM, sqlstate)
+
+
+class Commits(RestTest):
+    def race(self, sql):
+        def commit_first(handler):
+            self.connect().run(sql)
+            handler.respond(*handler.forward())
+
+        self.rest.clear()
+        self.rest.inject(COMMIT, commit_first)
+        self.db.run(INSERT)
+        return [entry.status for entry in self.requests(COMMIT)]
+
+    def test_lost_race_is_retried(self):
+        self.db.run("SELECT lake.create_branch('t', 'b')")
+        self.assertEqual(self.race(INSERT), [409, 200, 200])
+        self.assertEqual(self.race(f"SET lakefdw.branch = b; {INSERT}"), [400, 200, 200])
+        self.assertSum(33)
+
+    def test_success_reported_as_failure(self):
+        for status, body in (504, None), (409, None), (200, "{"):
+            self.rest.inject(COMMIT, "status", status=status, body=body, applied=True)
+            self.db.run(INSERT)
+        self.assertSum(33)
+
+    def test_request_lands_late(self):
+        delayed = []
+
+        def delay(handler):
+            delayed.append((handler.command, handler.path, handler.headers, handler.body))
+            handler.fault_status(504)
+
+        self.rest.inject(COMMIT, delay)
+        self.assertFails(INSERT, "08007")
+        self.assertSum(3)
+        self.rest.serve(*delayed[0])
+        self.assertSum(13)
+
+    def test_ignored_updates(self):
+        self.db.run(INSERT)
+        self.rest.ignored = ["set-snapshot-ref", "set-properties", "remove-snapshots"]
+        for call in (f"rollback_to_snapshot('t', {FIRST_SNAPSHOT})", "create_tag('t', 'v')",
+                     """set_properties('t', '{"a": "b"}')""", "expire_snapshots('t', now())"):
+            self.assertFails(f"SELECT lake.{call}", "0A000", "ignored the")
+        self.assertFails(INSERT, "0A000|08007", "ignored the")
+
+    def test_several_tables(self):
+        self.create_table("u")
+        both = f"{INSERT}; INSERT INTO u VALUES (5)"
+        self.rest.inject("POST .*/transactions", "status", status=409)
+        self.db.run(both)
+        self.assertEqual([e.status for e in self.requests("POST .*/transactions")], [409, 204])
+        self.rest.config["endpoints"] = ["GET /v1/{prefix}/namespaces"]
+        self.assertFails(both, "0A000", session=self.connect())
+        self.assertEqual(self.db.run(f"SELECT ({SUM}), id FROM u"), [(13, 5)])
+
+
+class Delegation(RestTest):
+    """The user has configured nothing about storage."""
+
+    def setUp(self):
+        super().setUp()
+        self.alter("DROP allowed_locations, DROP endpoint, DROP path_style, DROP region")
+        self.alter_mapping("DROP access_key_id, DROP secret_access_key")
+        self.rest.config["defaults"] |= {"s3.endpoint": self.s3.url, "s3.path-style-access": "true",
+                                         "client.region": os.environ["S3_REGION"]}
+        self.rest.extra = {"config": KEYS}
+        self.s3.clear()
+
+    def test_private_versions_and_workers(self):
+        self.db.run(INSERT)
+        self.db.run(f"BEGIN; SELECT lake.rollback_to_snapshot('t', {FIRST_SNAPSHOT})")
+        self.assertSum(3)
+        self.db.run(f"{INSERT}; COMMIT")
+        self.db.run("""SET parallel_setup_cost = 0; SET parallel_tuple_cost = 0;
+            SET min_parallel_table_scan_size = 0; SET parallel_leader_participation = off""")
+        self.assertRegex(str(self.db.run(f"EXPLAIN ANALYZE {SUM}")), "Workers Launched: [1-9]")
+        self.assertSum(13)
+
+    def test_longest_prefix_wins(self):
+        location = self.metadata()["location"]
+        credentials = {"s3": WRONG_KEYS, location[:-1]: KEYS, location + "x": WRONG_KEYS}
+        self.rest.extra = {"config": WRONG_KEYS | {"s3.session-token": "stale"},
+                           "storage-credentials": [{"prefix": prefix, "config": config}
+                                                   for prefix, config in credentials.items()]}
+        self.assertSum(3)
+
+    def read_pinned(self, config, pause=0):
+        """Pin the table with config, read it after KEYS became available, and count denials."""
+        self.rest.extra = {"config": config}
+        self.db.run("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT lake.snapshots('t')")
+        self.rest.extra = {"config": KEYS}
+        time.sleep(pause)
+        self.assertSum(3)
+        return [entry.status for entry in self.s3.log].count(403)
+
+    def test_rejected_credentials_are_renewed(self):
+        self.assertGreater(self.read_pinned(WRONG_KEYS), 0)
+
+    def test_expired_credentials_are_renewed(self):
+        expired = WRONG_KEYS | {"s3.session-token-expires-at-ms": "1"}
+        self.assertEqual(self.read_pinned(expired, pause=1), 0)
+
+    def test_roles_do_not_share_credentials(self):
+        self.rest.tokens = ["right"]
+        self.alter_mapping("token 'right'")
+        self.db.run(f"""BEGIN ISOLATION LEVEL REPEATABLE READ;
+            CREATE ROLE {self.name} IN ROLE pg_read_all_data;
+            CREATE USER MAPPING FOR {self.name} SERVER {self.name} OPTIONS (token 'wrong');
+            {SUM}; SET ROLE {self.name}""")
+        self.assertFails(SUM, "28000")
+
+    def test_location_needs_vended_credentials(self):
+        self.alter_mapping(harness.option_list(harness.s3_credentials()))
+        self.rest.extra = {}
+        self.assertFails(SUM, "42501")
+
+        # Useless credentials must unlock neither the user's nor the server's.
+        self.rest.extra = {"config": {"gcs.oauth2.token": "x", "client.anonymous": "true"}}
+        self.assertFails(SUM, "28000")
+        self.rest.extra = {"config": KEYS}
+        self.alter("access_delegation 'none'")
+        self.assertFails(SUM, "42501")
+        self.assertEqual(self.s3.log, [])
+
+    def test_local_paths_are_never_granted(self):
+        self.metadata()["snapshots"][0]["manifest-list"] = "/etc/passwd"
+        for location in "/etc", "file:///etc", "FILE://localhost/etc", "/etc/a://b/../..":
+            self.metadata()["location"] = location
+            self.rest.extra["storage-credentials"] = [{"prefix": location, "config": KEYS}]
+            self.assertFails(SUM, "42501")
+
+    def test_remote_signing(self):
+        config = self.rest.extra["config"] = {"s3.remote-signing-enabled": "true"}
+        self.rest.inject("POST .*/sign", "status", status=403)
+        self.db.run(INSERT)
+        self.assertSum(13)
+
+        other = ScriptedCatalog()
+        self.rest.inject("POST .*/sign", "status", times=None, status=200,
+                         body=json.dumps({"uri": other.url, "headers": {}}))
+        self.assertFails(INSERT, "42501", "redirected")
+        config["s3.signer.uri"] = other.url
+        self.assertFails(INSERT, "42501", "service on another host")
+        self.assertEqual(other.log, [])
+
+
+if __name__ == "__main__":
+    harness.main()
