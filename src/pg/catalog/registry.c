@@ -10,6 +10,7 @@
 #include "catalog/pg_foreign_server.h"
 
 #include "catalogs/file_catalog_ops.h"
+#include "catalogs/rest/rest_catalog.h"
 #include "catalogs/static_catalog.h"
 #include "iceberg/iceberg_format.h"
 #include "io/local/local_store.h"
@@ -171,27 +172,35 @@ create_file(const LakeServerOptions *server, ObjectStore *store)
 	return file_catalog_create(lake_current_arena(), store, warehouse_of(server));
 }
 
-/*
- * CREATE SERVER accepts a reserved catalog name, but the catalog is unusable.
- */
 static void
-check_reserved(const char *server_name, const LakeServerOptions *server)
+check_rest(const char *server_name, const LakeServerOptions *server)
 {
-	ereport(ERROR,
-			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-			 errmsg("catalog '%s' of server \"%s\" is not supported",
-					server->catalog, server_name),
-			 errhint("Use a server with catalog 'hosted' or 'file', or the foreign table's option metadata_location.")));
+	if (options_find(server->all, "uri") == NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
+				 errmsg("server \"%s\" has catalog 'rest' but no uri", server_name)));
+}
+
+/* Headers can select a tenant of the catalog. */
+static const char *
+identify_rest(const LakeServerOptions *server)
+{
+	static const char *const names[] = {"uri", "prefix", "headers"};
+	const char *identity = warehouse_of(server);
+
+	for (int i = 0; i < lengthof(names); i++)
+	{
+		const char *value = options_find(server->all, names[i]);
+
+		identity = psprintf("%s\n%s", identity, value == NULL ? "" : value);
+	}
+	return identity;
 }
 
 static Catalog *
-create_reserved(const LakeServerOptions *server, ObjectStore *store)
+create_rest(const LakeServerOptions *server, ObjectStore *store)
 {
-	static const CatalogOps no_operations = {.name = "reserved"};
-	Catalog    *catalog = palloc(sizeof *catalog);
-
-	*catalog = (Catalog) {&no_operations, store, lake_format(), server->catalog};
-	return catalog;
+	return rest_catalog_create(lake_current_arena(), store, registry_remote_options(store));
 }
 
 static const char *const no_options[] = {NULL};
@@ -200,7 +209,7 @@ static const char *const hosted_options[] = {"catalog_schema", "catalog_name", N
 static const CatalogType catalog_types[] = {
 	{"hosted", hosted_options, check_hosted, identify_hosted, hosted_catalog_create},
 	{"file", no_options, check_file, warehouse_of, create_file},
-	{"rest", no_options, check_reserved, warehouse_of, create_reserved, true}
+	{"rest", no_options, check_rest, identify_rest, create_rest, true}
 };
 
 /* Raises 22023, listing the valid names, if there is no such catalog. */
