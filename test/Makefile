@@ -61,7 +61,7 @@ typedefs: indent-deps
 
 # ---- programs that use the core without a server ----
 
-TEST_CFLAGS = $(CORE_CFLAGS) -Itest/fixtures
+TEST_CFLAGS = $(CORE_CFLAGS) -Itest/fixtures -Itest/conformance
 TEST_CORE = $(BUILD)/fixtures/runtime_std.o $(CORE_LIBRARY)
 
 .PHONY: unit-tests fuzz-tests

@@ -7,7 +7,7 @@
  * store.h, file.h and uncommitted_files.h instead of calling a backend.
  *
  * To add a storage system, implement ObjectStoreOps, list it in the host's
- * StoreScheme array, and run test/fixtures/store_conformance.h against it.
+ * StoreScheme array, and run test/conformance/store_suite.h against it.
  */
 #ifndef LAKE_BACKEND_H
 #define LAKE_BACKEND_H

@@ -11,7 +11,7 @@
  * shared by users with different privileges, so it must not keep a store: an
  * operation that may have to read files is given one.
  *
- * A format that can write must pass test/fixtures/format_conformance.h.
+ * A format that can write must pass test/conformance/format_suite.h.
  */
 #ifndef LAKE_FORMAT_H
 #define LAKE_FORMAT_H

@@ -9,7 +9,7 @@
 #include "io/local/local_store.h"
 #include "unit.h"
 
-#include "../../conformance/catalog_suite.c"
+#include "catalog_suite.c"
 
 static Catalog *
 open_file_catalog(LakeArena *arena, void *warehouse)

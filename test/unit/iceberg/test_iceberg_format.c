@@ -10,7 +10,7 @@
 #include "table/handle.h"
 #include "table/task.h"
 
-#include "format_conformance.h"
+#include "format_suite.h"
 
 #define MERGE_ON_READ {"write.delete.mode", "merge-on-read"}
 
@@ -38,5 +38,5 @@ main(void)
 		.delete_merges = true, .delete_kind = DELETE_VECTOR, .row_lineage = true}
 	};
 
-	return format_conformance_run(targets, sizeof targets / sizeof *targets);
+	return format_suite_run(targets, sizeof targets / sizeof *targets);
 }

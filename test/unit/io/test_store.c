@@ -3,12 +3,12 @@
  * access checks and caching across buckets.
  */
 #include "memory_store.h"
-#include "store_conformance.h"
+#include "store_suite.h"
 
 #define UNIQUE_NAME "snap-1-0a1b2c3d-0000-4000-8000-0123456789ab.avro"
 
 static const char *
-conformance_setup(LakeArena *arena, const StoreScheme **schemes)
+store_suite_setup(LakeArena *arena, const StoreScheme **schemes)
 {
 	*schemes = memory_store_create(arena)->schemes;
 	return "mem://bucket/prefix";
@@ -137,7 +137,7 @@ cache_notices_a_rewritten_uncommitted_file(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	STORE_CONFORMANCE_TESTS,
+	STORE_SUITE_TESTS,
 	UNIT(one_transaction_spans_backends),
 	UNIT(access_depends_on_the_bucket),
 	UNIT(path_map_selects_the_backend),

@@ -2,7 +2,7 @@
  * The store conformance suite on the local file system.
  */
 #include "io/local/local_store.h"
-#include "store_conformance.h"
+#include "store_suite.h"
 
 static void
 run_command(void *command)
@@ -12,7 +12,7 @@ run_command(void *command)
 }
 
 static const char *
-conformance_setup(LakeArena *arena, const StoreScheme **schemes)
+store_suite_setup(LakeArena *arena, const StoreScheme **schemes)
 {
 	static const StoreScheme local[] = {{"file", &local_store_ops, NULL}, {0}};
 	const char *tmp = getenv("TMPDIR");
@@ -26,6 +26,6 @@ conformance_setup(LakeArena *arena, const StoreScheme **schemes)
 	return directory;
 }
 
-static const UnitTest tests[] = {STORE_CONFORMANCE_TESTS};
+static const UnitTest tests[] = {STORE_SUITE_TESTS};
 
 UNIT_MAIN(tests)
