@@ -43,7 +43,8 @@ RESET check_function_bodies;
 ALTER FOREIGN TABLE goods OPTIONS (SET table 'missing');
 ALTER FOREIGN TABLE goods OPTIONS (SET table 'cards');
 
--- A renamed column keeps its field, within a transaction that has pending rows.
+-- A renamed column keeps its field, within a transaction that has pending
+-- rows.
 BEGIN ISOLATION LEVEL REPEATABLE READ;
 INSERT INTO goods VALUES (3, 30);
 ALTER TABLE goods RENAME cost TO cents;
@@ -55,7 +56,8 @@ ALTER TABLE goods DROP _pos;
 COMMIT;
 SELECT * FROM goods ORDER BY id;
 
--- So does one that is bound by name.  Declared tables may hide and widen columns.
+-- So does one that is bound by name.  Declared tables may hide and widen
+-- columns.
 CREATE FOREIGN TABLE report (id int, cost int, tag text) SERVER ddl OPTIONS (namespace 'n', table 'goods');
 DO $$ BEGIN
   ALTER TABLE report RENAME id TO swap;

@@ -1,4 +1,5 @@
--- what else happens where a transaction that has written to lake tables ends
+-- Lake writes combined with end-of-transaction processing: holdable cursors,
+-- deferred triggers, transaction control in procedures and session resets.
 \getenv work LAKE_WORK
 \! mkdir -m 777 "$LAKE_WORK/around"
 \set here :work '/around'
@@ -9,7 +10,7 @@ CREATE FOREIGN TABLE t (id int, v text) SERVER around_server
   OPTIONS (namespace 'around', "table" 't', create_if_missing 'true');
 CREATE TABLE local (id int, v text);
 
-\echo == a cursor that is held has the rows of the transaction that opened it
+\echo == a holdable cursor sees the rows that were pending when it was opened
 BEGIN;
 INSERT INTO t VALUES (1, 'one'), (2, 'two');
 DECLARE held CURSOR WITH HOLD FOR SELECT * FROM t ORDER BY id;
@@ -21,7 +22,7 @@ FETCH ALL FROM held;
 CLOSE held;
 SELECT * FROM t ORDER BY id;
 
-\echo == COPY takes the rows that it is told to
+\echo == COPY FROM with a WHERE clause
 COPY t FROM stdin WHERE id % 2 = 0 AND v <> 'no';
 4	yes
 5	yes
@@ -31,7 +32,7 @@ COPY t FROM stdin WHERE id % 2 = 0 AND v <> 'no';
 SELECT * FROM t ORDER BY id;
 COPY (SELECT * FROM t WHERE id > 3 ORDER BY id) TO stdout;
 
-\echo == triggers that wait for the commit write before it
+\echo == writes by deferred triggers are part of the commit
 CREATE FUNCTION copy_row() RETURNS trigger LANGUAGE plpgsql AS $$
 BEGIN
   INSERT INTO t VALUES (NEW.id + 100, NEW.v || ', ' || (SELECT count(*) FROM t));
@@ -44,7 +45,7 @@ INSERT INTO local VALUES (1, 'late'), (2, 'later');
 SELECT count(*) FROM t WHERE id > 100;
 COMMIT;
 SELECT * FROM t WHERE id > 100 ORDER BY id;
--- a constraint that fails there takes the lake's changes along
+-- A deferred constraint violation also rolls back the lake changes.
 ALTER TABLE local ADD UNIQUE (id) DEFERRABLE INITIALLY DEFERRED;
 BEGIN;
 INSERT INTO t VALUES (9, 'lost');
@@ -52,7 +53,7 @@ INSERT INTO local VALUES (1, 'again');
 COMMIT;
 SELECT count(*) FROM t WHERE id = 9;
 
-\echo == procedures that commit, and go on
+\echo == transaction control in procedures
 CREATE PROCEDURE steps() LANGUAGE plpgsql AS $$
 BEGIN
   FOR i IN 200..205 LOOP
@@ -73,7 +74,7 @@ END $$;
 CALL steps();
 SELECT id, v FROM t WHERE id >= 200 ORDER BY id;
 
-\echo == materialised views are refreshed within the transaction that writes
+\echo == refreshing a materialized view sees pending rows
 CREATE MATERIALIZED VIEW counted AS SELECT v, count(*) FROM t GROUP BY v;
 CREATE UNIQUE INDEX ON counted (v);
 BEGIN;
@@ -83,7 +84,7 @@ SELECT * FROM counted WHERE v = 'many';
 ROLLBACK;
 SELECT * FROM counted WHERE v = 'many';
 
-\echo == a session that is set back goes on, and writes
+\echo == writing after DISCARD ALL
 PREPARE add(int) AS INSERT INTO t VALUES ($1, 'prepared');
 EXECUTE add(400);
 DISCARD ALL;
@@ -92,7 +93,7 @@ PREPARE add(int) AS INSERT INTO t VALUES ($1, 'prepared again');
 EXECUTE add(401);
 SELECT * FROM t WHERE id >= 400 ORDER BY id;
 
-\echo == what was declared READ ONLY on the way
+\echo == SET TRANSACTION READ ONLY after a write
 BEGIN;
 INSERT INTO t VALUES (500, 'before');
 SET TRANSACTION READ ONLY;

@@ -1,4 +1,5 @@
--- rows that changed between snapshots: what they are, wherever the function stands, and who may ask
+-- lake.changes and lake.create_changelog_view: results, plans, errors and
+-- privileges.
 \getenv lake LAKE_DIR
 \getenv work LAKE_WORK
 CREATE SCHEMA changes;
@@ -14,11 +15,11 @@ SELECT _change_ordinal, operation, _change_type, count(*), sum((c."row").amount)
 FROM lake.changes(NULL::orders, NULL) c JOIN lake.snapshots('orders') s ON snapshot_id = _commit_snapshot_id
 GROUP BY 1, 2, 3 ORDER BY 1, 3;
 SELECT _change_type, (c."row").* FROM lake.changes(NULL::orders, :s2, :s3) c ORDER BY id, _change_type;
-\echo == with a column that identifies rows
+\echo == identifier_columns
 SELECT _change_type, _change_ordinal, (c."row").id, (c."row").status
 FROM lake.changes(NULL::orders, :s1, identifier_columns => '{id}') c
 WHERE _change_ordinal > 0 AND (c."row").id < 45 ORDER BY id, _change_type DESC;
-\echo == columns that the table itself calls so, unless it is asked not to
+\echo == the identifier fields of the schema are the default
 SELECT :'work' || '/identified.metadata.json' AS identified,
   regexp_replace(file, '^(file:)?(//)?/srv/lake', :'lake') AS source FROM lake.metadata_log_entries('orders') ORDER BY "timestamp" DESC LIMIT 1 \gset
 COPY (SELECT jsonb_set(j, '{schemas,0,identifier-field-ids}', '[1]') FROM (SELECT pg_read_file(:'source')::jsonb AS j) f) TO :'identified';
@@ -28,18 +29,18 @@ SELECT _change_type, count(*) FROM lake.changes(NULL::identified, :s2, identifie
 CREATE FOREIGN TABLE unidentified (status text) SERVER lake OPTIONS (metadata_location :'identified');
 SELECT _change_type, count(*) FROM lake.changes(NULL::unidentified, :s2) GROUP BY 1 ORDER BY 1;
 
-\echo == all in one: what was updated has been inserted so, what was deleted has never been there
+\echo == net changes omit intermediate row versions
 SELECT _change_type, _change_ordinal, _commit_snapshot_id = :s4 AS is_last, count(*), sum((c."row").amount)
 FROM lake.changes(NULL::orders, NULL, net => true) c GROUP BY 1, 2, 3;
 SELECT _change_type, count(*) FROM lake.changes(NULL::orders, :s1, :s4, '{id}', true) GROUP BY 1 ORDER BY 1;
-\echo == any two: what a rollback would undo, how branches differ
+\echo == net changes backward and between branches
 SELECT _change_type, count(*), sum((c."row").amount) FROM lake.changes(NULL::orders, :s4, :s2, net => true) c GROUP BY 1 ORDER BY 1;
 SELECT _change_type, (c."row").* FROM lake.changes(NULL::refs, 5966084252707765236, 908650096998316601, net => true) c ORDER BY 1, 2;
-\echo == nothing: the same snapshot, compactions
+\echo == no changes: identical snapshots, an empty table
 SELECT count(*) FROM lake.changes(NULL::orders, :s3, :s3);
 SELECT count(*) FROM lake.changes(NULL::empty, NULL);
 
-\echo == what is asked of the table, and what of the list
+\echo == plans and pushdown
 EXPLAIN (COSTS OFF) SELECT _change_type, (c."row").status FROM lake.changes(NULL::orders, 1) c
   WHERE (c."row").id = 4 AND _change_type LIKE 'update%';
 \set first 'snapshot_id, (SELECT count(*) FROM lake.changes(NULL::orders, parent_id, snapshot_id)) FROM steps ORDER BY 2'
@@ -60,7 +61,7 @@ SELECT reading(format($$SELECT (c."row").id, _change_type FROM lake.changes(NULL
 SELECT reading(format($$SELECT (c."row").id FROM lake.changes(NULL::orders, %s, %s) c WHERE (c."row").id = 4$$, :s2, :s3));
 SELECT reading(format('SELECT * FROM lake.changes(NULL::orders, %s) c', :s3));
 
-\echo == wherever a table can be read
+\echo == subqueries, joins, prepared statements and cursors
 SELECT parent_id IS NULL AS first, (SELECT count(*) FROM lake.changes(NULL::orders, parent_id, snapshot_id)) FROM steps ORDER BY 2;
 SELECT s.snapshot_id = c._commit_snapshot_id AS same, count(*) FROM steps s, lake.changes(NULL::orders, s.parent_id, s.snapshot_id) c
 GROUP BY 1;
@@ -95,7 +96,7 @@ FETCH LAST FROM rows;
 FETCH ABSOLUTE 4 FROM rows;
 COMMIT;
 
-\echo == a local copy follows the table
+\echo == synchronizing a local copy
 CREATE TABLE copy AS SELECT * FROM lake.at(NULL::orders, snapshot => :s1);
 ANALYZE copy;
 EXPLAIN (COSTS OFF) UPDATE copy SET status = (c."row").status FROM lake.changes(NULL::orders, :s1) c WHERE copy.id = (c."row").id;
@@ -155,7 +156,7 @@ SELECT count(*) FROM lake.changes(NULL::expired, NULL);
 SELECT count(*) FROM lake.changes(NULL::expired, 3582641896243530359);
 \echo :LAST_ERROR_SQLSTATE
 
-\echo == branches, what waits for an audit, and what the transaction itself has done to the history
+\echo == branches, staged snapshots and a pending rollback
 COPY (SELECT) TO PROGRAM 'cat >/dev/null; mkdir "$LAKE_WORK/changes"';
 \set here :work '/changes'
 CREATE SERVER changes FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'here', catalog_name 'changes');
@@ -186,7 +187,7 @@ SET client_min_messages = warning;
 DELETE FROM lake.iceberg_tables WHERE catalog_name = 'changes';
 DELETE FROM lake.iceberg_namespace_properties WHERE catalog_name = 'changes';
 
-\echo == rights: on all columns, or a view's owner's
+\echo == the caller or view owner needs SELECT on all columns
 CREATE ROLE changes_reader;
 GRANT USAGE ON SCHEMA changes, shop TO changes_reader;
 GRANT SELECT (id, status) ON orders TO changes_reader;
@@ -211,7 +212,7 @@ REVOKE ALL ON orders FROM changes_reader;
 DROP OWNED BY changes_reader;
 DROP ROLE changes_reader;
 
-\echo == fewer columns: rows that differ in others only are the same
+\echo == changes in undeclared columns are ignored
 CREATE FOREIGN TABLE narrow (id bigint, _pos bigint) SERVER lake OPTIONS (namespace 'shop', "table" 'orders');
 SELECT _change_type, count(*) FROM lake.changes(NULL::narrow, :s1) GROUP BY 1 ORDER BY 1;
 SELECT count(*) FROM lake.changes(NULL::narrow, :s1, identifier_columns => '{_pos}');

@@ -1,4 +1,5 @@
--- changes lead from the old rows to the new ones: in the sample lake, and over random histories (less_than is modify_random's)
+-- Applying the result of lake.changes to the old snapshot must produce the new
+-- one, for the sample lake and for random histories.  Needs modify_random.
 \getenv work LAKE_WORK
 \set here :work '/history'
 \! mkdir -p "$LAKE_WORK/history" && chmod a+rwX "$LAKE_WORK/history"
@@ -7,7 +8,8 @@ CREATE SCHEMA histories;
 SET search_path = histories, rnd, public;
 \set SHOW_CONTEXT never
 
--- rows that are too many or too few; texts, since some types have no equality
+-- Counts surplus and missing rows.  Rows are compared as text because some
+-- types have no equality operator.
 CREATE FUNCTION faults(rel regclass, old bigint, new bigint, identifiers text[], net boolean) RETURNS bigint LANGUAGE plpgsql AS $$
 DECLARE
   n bigint;
@@ -18,7 +20,7 @@ BEGIN
       a AS (%6$s UNION ALL SELECT r FROM c WHERE came),
       b AS (SELECT the_row::text AS r FROM lake.at(NULL::%1$s, %3$s) the_row UNION ALL SELECT r FROM c WHERE NOT came)
     SELECT (SELECT count(*) FROM (TABLE a EXCEPT ALL TABLE b) x) + (SELECT count(*) FROM (TABLE b EXCEPT ALL TABLE a) x) +
-      -- nothing goes and comes back at once
+      -- No step may both delete and insert the same row.
       (SELECT count(*) FROM (SELECT o, r FROM c WHERE came INTERSECT SELECT o, r FROM c WHERE NOT came) x)$q$,
     rel, coalesce(old::text, 'NULL'), new, identifiers, net,
     CASE WHEN old IS NULL THEN 'SELECT NULL WHERE false' ELSE format('SELECT the_row::text AS r FROM lake.at(NULL::%s, %s) the_row', rel, old) END)
@@ -26,8 +28,9 @@ BEGIN
   RETURN n;
 END $$;
 
-\echo == every snapshot of the sample lake, and all that led to it at once
--- what Avro and ORC files have is not known, and schema_evolution has a struct that looks different since
+\echo == incremental and net changes for every snapshot of the sample lake
+-- Skip tables with unreadable files or values, and schema_evolution, whose
+-- struct has different fields in different snapshots.
 SELECT count(*) > 80 AS many, sum(faults(rel, parent_id, snapshot_id, NULL, false)) AS of_steps,
   sum(faults(rel, NULL, snapshot_id, NULL, true)) AS of_all
 FROM (SELECT ftrelid::regclass AS rel FROM pg_foreign_table JOIN pg_class ON oid = ftrelid
@@ -62,7 +65,8 @@ BEGIN
     WHEN 8 THEN format('DELETE FROM @ WHERE id = %s', less_than(60))
     ELSE CASE less_than(5) WHEN 0 THEN 'TRUNCATE @' ELSE 'INSERT INTO @ VALUES (1, 1, ''one''), (1, 1, ''one'')' END END;
 END $$;
--- an identifier whose rows went and came is updated, as often as there are rows on both sides; conditions do not change that
+-- Counts violations of two rules: deletes and inserts with the same identifier
+-- are paired as updates, and a WHERE clause does not affect the pairing.
 CREATE FUNCTION odd_updates(rel regclass, old bigint) RETURNS bigint LANGUAGE plpgsql AS $$
 DECLARE
   n bigint;
@@ -77,7 +81,7 @@ BEGIN
         (TABLE few EXCEPT ALL SELECT * FROM c WHERE id %% 3 = 1 AND id < 40 AND n = 1 AND t <> 'delete')) x)$q$, rel, coalesce(old::text, 'NULL')) INTO n;
   RETURN n;
 END $$;
--- every snapshot beside the one before, and any two
+-- Checks each snapshot against its predecessor and against a random one.
 CREATE PROCEDURE compare(rel regclass, fewest int) LANGUAGE plpgsql AS $$
 DECLARE
   snapshots bigint[];
@@ -87,7 +91,7 @@ DECLARE
 BEGIN
   SELECT array_agg(snapshot_id ORDER BY committed_at) INTO snapshots FROM lake.snapshots(rel);
   FOR j IN 1..cardinality(snapshots) LOOP
-    -- NULL: before the first
+    -- snapshots[0] is NULL, which stands for the empty table.
     steps := steps + faults(rel, snapshots[j - 1], snapshots[j], NULL, false);
     ways := ways + faults(rel, snapshots[less_than(cardinality(snapshots) + 1)], snapshots[j],
       CASE less_than(2) WHEN 0 THEN '{id}'::text[] END, true);
@@ -113,7 +117,7 @@ CALL live('v1', 14);
 CALL live('rewritten', 14);
 CALL live('merged', 14);
 CALL live('vectors', 14);
-\echo == of Spark and Java, with compactions and deletes by key, position and vector
+\echo == histories written by Spark and Java, with compactions and all kinds of deletes
 \getenv lake LAKE_DIR
 \set columns '(id bigint, n bigint OPTIONS (column_name ''val''), s text OPTIONS (column_name ''grp'')) SERVER lake'
 \set file :lake '/histories/plain/metadata/histories.metadata.json'
@@ -128,7 +132,7 @@ FROM unnest('{plain,parts,foreign_vectors}'::regclass[]) rel, lake.snapshots(rel
 CALL compare('plain', 10);
 CALL compare('parts', 10);
 CALL compare('foreign_vectors', 10);
-\echo == more rows to be compared than memory for them
+\echo == matching more rows than fit in work_mem
 TRUNCATE rewritten;
 INSERT INTO rewritten SELECT g, g % 100, 'row ' || g % 1000 FROM generate_series(1, 40000) g;
 INSERT INTO rewritten SELECT 7, 7, 'seven' FROM generate_series(1, 3000);

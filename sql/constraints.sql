@@ -1,4 +1,5 @@
--- what core leaves to us for foreign tables: constraints, triggers, partitions
+-- Writes with constraints, view check options, row triggers, partitions and
+-- inheritance.  PostgreSQL leaves the constraint checks to the wrapper.
 \getenv lake LAKE_DIR
 \getenv work LAKE_WORK
 \set here :work '/constraints'
@@ -72,7 +73,7 @@ INSERT INTO orders VALUES (9001) RETURNING *;
 SELECT t FROM log ORDER BY line;
 SELECT * FROM orders WHERE id IN (1001, 1002, 1003, 9001) ORDER BY id;
 ROLLBACK;
--- a trigger that changes the row that is about to be changed: as on the heap
+-- A BEFORE trigger that modifies the target row behaves as on a heap table.
 CREATE OR REPLACE FUNCTION watch() RETURNS trigger LANGUAGE plpgsql AS $$
 BEGIN
   IF TG_WHEN = 'BEFORE' AND TG_OP = 'UPDATE' AND pg_trigger_depth() = 1 THEN
@@ -98,7 +99,7 @@ SELECT (SELECT count(*) FROM gone) + (SELECT count(*) FROM moved) AS once;
 ROLLBACK;
 DROP TRIGGER a ON orders;
 DROP TRIGGER b ON orders;
--- a column that only a reader can show
+-- A trigger cannot assign a metadata column.
 CREATE FOREIGN TABLE placed (id bigint, status text, _pos bigint)
   SERVER constraint_server OPTIONS (namespace 'con', "table" 'orders');
 CREATE FUNCTION misplace() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW._pos := 7; RETURN NEW; END';
@@ -139,7 +140,7 @@ TRUNCATE parted;
 SELECT count(*) FROM parted;
 ROLLBACK;
 DELETE FROM parted WHERE ctid = '(0,1)';
--- two lake tables and a heap below one parent
+-- An inheritance parent with a heap child and a lake child
 CREATE TABLE parent (id bigint, status text);
 CREATE TABLE heir () INHERITS (parent);
 CREATE FOREIGN TABLE lake_heir () INHERITS (parent)

@@ -1,4 +1,4 @@
--- CREATE FOREIGN TABLE that makes the lake table
+-- Creating lake tables with create_if_missing, and lake.create_namespace.
 \getenv work LAKE_WORK
 -- the warehouse and its parent directory do not exist yet
 \set here :work '/made/warehouse'
@@ -7,7 +7,7 @@ CREATE SCHEMA made;
 SET search_path = made, public;
 \getenv srcdir PG_ABS_SRCDIR
 \i :srcdir/sql/include/refusal.psql
--- the newest metadata file of a table of the catalog
+-- Returns the current metadata of a table in namespace a.b.
 CREATE FUNCTION metadata(name text) RETURNS jsonb LANGUAGE sql AS
   $$SELECT pg_read_file(metadata_location)::jsonb FROM lake.iceberg_tables WHERE table_namespace = 'a.b' AND table_name = name$$;
 
@@ -36,14 +36,14 @@ DELETE FROM kinds WHERE i4 = 5;
 SELECT content, sum(record_count) FROM lake.files('kinds') GROUP BY content ORDER BY content;
 INSERT INTO kinds (i4) VALUES (-1);
 
-\echo == it is there already: mapped
+\echo == an existing table is mapped
 CREATE FOREIGN TABLE again (i4 integer, s text) SERVER made_server
   OPTIONS (namespace 'a.b', "table" 'kinds', create_if_missing 'true', format_version '2');
 SELECT count(*), max(s) FROM again;
 CREATE FOREIGN TABLE columns_of () SERVER made_server OPTIONS (namespace 'a.b', "table" 'kinds', create_if_missing 'true');
 SELECT count(*) AS columns FROM pg_attribute WHERE attrelid = 'columns_of'::regclass AND attnum > 0;
 
-\echo == versions 1 and 3
+\echo == format versions 1 and 3
 CREATE FOREIGN TABLE v1 (a int) SERVER made_server OPTIONS (namespace 'a.b', "table" 'v1', create_if_missing 'true', format_version '1');
 CREATE FOREIGN TABLE v3 (a int) SERVER made_server OPTIONS (namespace 'a.b', "table" 'v3', create_if_missing 'true', format_version '3',
   properties '{"write.update.mode": "merge-on-read"}');
@@ -55,7 +55,7 @@ SELECT array_agg(a ORDER BY a) FROM v1;
 SELECT array_agg(a ORDER BY a) FROM v3;
 SELECT metadata('v3') ->> 'next-row-id' AS next_row_id;
 
-\echo == with the transaction: rolled back, in a savepoint, used at once, dropped and made again
+\echo == creation is transactional
 \set files 'SELECT count(*) FROM concat(current_setting(''my.here''), ''/a/b/'') ns, pg_ls_dir(ns) t, pg_ls_dir(ns || t || ''/metadata'') WHERE t LIKE ''temp-%'''
 SET my.here = :'here';
 BEGIN;
@@ -79,7 +79,7 @@ SELECT * FROM temp;
 DROP FOREIGN TABLE temp;
 SELECT count(*) FROM lake.iceberg_tables WHERE table_name = 'temp';
 
-\echo == what is refused
+\echo == error cases
 \set options 'SERVER made_server OPTIONS (namespace ''a.b'', "table" ''no'', create_if_missing ''true'''
 SELECT refusal('CREATE FOREIGN TABLE no () ' || :'options' || ')');
 SELECT refusal('CREATE FOREIGN TABLE no (a numeric) ' || :'options' || ')');
@@ -104,13 +104,13 @@ SET ROLE made_user;
 SELECT refusal('CREATE FOREIGN TABLE no (a int) ' || :'options' || ')');
 SELECT refusal('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', location ''/nowhere'')');
 RESET ROLE;
--- one that may map tables needs no rights on the catalog
+-- A role that may map tables needs no privileges on the catalog tables.
 ALTER SERVER made_server OPTIONS (ADD mapping 'usage');
 SET ROLE made_user;
 CREATE FOREIGN TABLE theirs (a int) SERVER made_server OPTIONS (namespace 'a.b', "table" 'theirs', create_if_missing 'true');
 INSERT INTO theirs VALUES (1);
 SELECT * FROM theirs;
--- but not to say where files go, beside those of others
+-- However, it cannot choose where the files are stored.
 SELECT refusal('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', properties ''{"write.data.path": "/nowhere"}'')');
 SELECT refusal('CREATE FOREIGN TABLE no (a int) SERVER made_server OPTIONS (namespace ''a'', "table" ''../other/t'', create_if_missing ''true'')');
 SELECT refusal('CREATE FOREIGN TABLE no (a int) SERVER made_server OPTIONS (namespace ''a/b'', "table" ''t'', create_if_missing ''true'')');

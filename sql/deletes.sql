@@ -1,4 +1,4 @@
--- deleted rows stay deleted, whatever kind of delete file says so
+-- Scans apply position deletes, deletion vectors and equality deletes.
 \getenv lake LAKE_DIR
 CREATE SCHEMA deletes;
 SET search_path = deletes, cases, shop;
@@ -13,11 +13,11 @@ SELECT count(*) FROM pos_deletes WHERE id >= 290 AND val LIKE 'value%' COLLATE "
 SELECT count(*), min(id), max(id) FROM deletion_vectors;
 SELECT count(*) FROM events;
 SELECT count(*) FROM events WHERE id % 10 = 3 OR id BETWEEN 100 AND 119;
--- position deletes of v2 beside deletion vectors of v3
+-- version 2 position deletes together with version 3 deletion vectors
 SELECT count(*), string_agg(val, ' ' ORDER BY id) FROM upgraded_deletes
 WHERE id < 15;
 SELECT count(*) FROM upgraded_deletes;
--- all rows gone
+-- all rows deleted
 SELECT * FROM all_deleted;
 SELECT count(*) FROM all_deleted;
 -- equality deletes: NULL keys, older rows only, keys in any order, a key that
@@ -30,7 +30,7 @@ SELECT payload FROM eq_order ORDER BY payload;
 SELECT * FROM eq_dropped_key ORDER BY val;
 SELECT * FROM eq_many ORDER BY id;
 SELECT count(*) FROM eq_many WHERE id = 8;
--- older snapshots have the rows again
+-- Older snapshots still contain the deleted rows.
 \set v2 :lake '/cases/pos_deletes/metadata/v2.metadata.json'
 CREATE FOREIGN TABLE pos_deletes_before () SERVER lake
     OPTIONS (metadata_location :'v2');

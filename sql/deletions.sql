@@ -1,14 +1,15 @@
--- files that wait to be removed: which go, which stay, who may, and where not
+-- The deletion queue: lake.process_deletions, its path and privilege checks,
+-- and lake.claim_catalog.
 \getenv work LAKE_WORK
 \set VERBOSITY terse
--- autovacuum's snapshots are readers, too
+-- An autovacuum worker's snapshot would delay deletions.
 \getenv srcdir PG_ABS_SRCDIR
 \i :srcdir/sql/include/stop_autovacuum.psql
 CREATE SERVER bin FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'work');
 CREATE SERVER other_bin FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'work');
 CREATE TABLE bin AS SELECT :'work' || '/bin' AS dir;
 COPY (SELECT) TO PROGRAM 'cat >/dev/null; mkdir -p "$LAKE_WORK/bin/sub" "$LAKE_WORK/outside"';
--- makes files and queues them, as whoever makes them superfluous does
+-- Creates files and queues them for deletion.
 CREATE FUNCTION throw_away(names text[], server name = 'bin') RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
   name text;
@@ -21,7 +22,7 @@ BEGIN
 END $$;
 CREATE VIEW files AS SELECT coalesce(string_agg(f, ' ' ORDER BY f), '') AS files
   FROM bin, pg_ls_dir(dir) f WHERE f <> 'sub';
-\echo == files go, in a later transaction
+\echo == files are deleted only after the queueing transaction commits
 BEGIN;
 SELECT throw_away('{a,b,c,d}');
 SELECT * FROM lake.process_deletions();
@@ -35,7 +36,7 @@ SELECT * FROM lake.process_deletions(max_files => 2);
 SELECT * FROM lake.process_deletions('bin', NULL);
 SELECT * FROM lake.process_deletions();
 SELECT * FROM files;
-\echo == a rollback does not bring them back, and they are none the less gone
+\echo == a rollback restores the queue entries, but not the files
 SELECT throw_away('{a,b}');
 BEGIN;
 SELECT * FROM lake.process_deletions();
@@ -43,7 +44,7 @@ ROLLBACK;
 SELECT * FROM files;
 SELECT count(*) FROM lake.deletion_queue;
 SELECT * FROM lake.process_deletions();
-\echo == what must not or cannot go stays, and nothing waits for it
+\echo == files that cannot be deleted stay queued and do not block others
 SELECT throw_away('{a,b}');
 COPY (SELECT) TO PROGRAM 'cat >/dev/null; cd "$LAKE_WORK" && touch outside/precious && ln -s ../outside bin/link && ln -s ../outside/precious bin/alias';
 ALTER SERVER bin OPTIONS (SET warehouse '/nowhere', ADD allowed_locations '/nowhere/else');
@@ -65,13 +66,13 @@ SET client_min_messages = error;
 SELECT * FROM lake.process_deletions();
 RESET client_min_messages;
 SELECT replace(path, dir, '') AS path FROM lake.deletion_queue, bin ORDER BY 1;
--- the link itself was of the table
+-- The symbolic link is deleted, but its target is not.
 SELECT files, (pg_stat_file(dir || '/../outside/precious')).size FROM files, bin;
 DELETE FROM lake.deletion_queue;
 INSERT INTO lake.deletion_queue (server, path, kind) SELECT 'bin', '/etc/' || i, 'data' FROM generate_series(1, 13) i;
 SELECT * FROM lake.process_deletions();
 DELETE FROM lake.deletion_queue;
-\echo == who may
+\echo == privileges
 SELECT throw_away('{a}'), throw_away('{b}', 'other_bin');
 CREATE ROLE bin_owner;
 CREATE ROLE bin_user;
@@ -104,7 +105,7 @@ ROLLBACK;
 BEGIN READ ONLY;
 SELECT lake.claim_catalog();
 ROLLBACK;
-\echo == not in a copy
+\echo == a copy of the database does not delete files
 \set VERBOSITY default
 SELECT count(*), bool_and(i.system_identifier = s.system_identifier), bool_and(datname = current_database()),
   bool_and(timeline = timeline_id), bool_and(claimed_at < now())
@@ -121,7 +122,7 @@ BEGIN;
 UPDATE lake.catalog_identity SET timeline = 7;
 SELECT * FROM lake.process_deletions();
 ROLLBACK;
--- as a dump brings it
+-- Restoring a dump adds a second row.
 INSERT INTO lake.catalog_identity SELECT 1, database_oid, timeline, claimed_at FROM lake.catalog_identity;
 SELECT * FROM lake.process_deletions();
 TRUNCATE lake.catalog_identity;

@@ -1,4 +1,5 @@
--- DELETE that drops whole files: for many tables and conditions it removes what SELECT finds, and no more
+-- A DELETE that drops whole data files must remove exactly the rows that
+-- SELECT returns for the same condition.
 \getenv lake LAKE_DIR
 \getenv work LAKE_WORK
 \set here :work '/direct'
@@ -14,7 +15,8 @@ WHERE namespace IN ('cases', 'shop', 'transforms') AND table_name IN ('floats', 
 CREATE SCHEMA dd;
 IMPORT FOREIGN SCHEMA dd FROM SERVER direct_server INTO dd;
 RESET client_min_messages;
--- checks a DELETE with a condition, in a subtransaction that is rolled back; NULL: it is right
+-- Runs a DELETE and rolls it back.  Returns a description of the discrepancy,
+-- or NULL if the result was correct.
 CREATE FUNCTION dd.wrong(rel regclass, condition text) RETURNS text LANGUAGE plpgsql AS $$
 DECLARE
   total bigint;
@@ -38,7 +40,7 @@ BEGIN
   END IF;
   RETURN NULL;
 END $$;
--- conditions of every column with some of its values
+-- Generates conditions that compare each column with some of its values.
 CREATE FUNCTION dd.conditions(rel regclass) RETURNS SETOF text LANGUAGE plpgsql AS $$
 DECLARE
   col record;
@@ -66,7 +68,7 @@ FROM (SELECT relid, c, dd.wrong(relid, c) AS w
       FROM (SELECT oid::regclass AS relid FROM pg_class WHERE relnamespace = 'dd'::regnamespace AND relkind = 'f') t,
            LATERAL dd.conditions(relid) AS c) s;
 
-\echo == what drops whole files opens none of them
+\echo == plans and savepoints for whole-file deletes
 EXPLAIN (COSTS OFF) DELETE FROM dd.orders WHERE id < 0;
 EXPLAIN (COSTS OFF) DELETE FROM dd.orders WHERE id < 0 RETURNING id;
 EXPLAIN (COSTS OFF) DELETE FROM dd.orders WHERE id % 7 = 8;

@@ -1,4 +1,5 @@
--- metadata, plans and errors disclose no value that the role cannot read
+-- Metadata functions, plans and errors must not disclose values that the role
+-- cannot read.
 \getenv work LAKE_WORK
 \setenv PGDATABASE :DBNAME
 \pset format unaligned
@@ -35,7 +36,7 @@ BEGIN
   EXECUTE 'EXPLAIN (FORMAT JSON) ' || query INTO result;
   RETURN result;
 END $$;
--- Does the plan tell a constant below the highest fee from one above it?
+-- Do the plans differ for constants just below and above the highest fee?
 CREATE FUNCTION reveals_bound(rel text) RETURNS boolean LANGUAGE sql
   RETURN replace(plan(format('SELECT id FROM %s WHERE fee > 700000', rel)), '700000', '700002') <>
     plan(format('SELECT id FROM %s WHERE fee > 700002', rel));
@@ -128,7 +129,8 @@ SELECT error_of('SELECT sum(id) FROM visits');
 SET ROLE regress_clerk;
 SELECT error_of('SELECT sum(id) FROM visits');
 
--- defaults and encryption keys; another field of the manifest is relabeled as key_metadata
+-- defaults and encryption keys; another field of the manifest is relabeled as
+-- key_metadata
 \! sed -i -E 's/"name":"(id|fee)",/&"write-default":7,/g; s/"name":"contact",/&"write-default":{"5":"555-0100"},/g' "$VISITS"/metadata/*.json
 \! LC_ALL=C sed -i -E 's/("field-id": ?)131/\1199/; s/("field-id": ?)143/\1131/' "$VISITS"/metadata/*.avro
 \c
@@ -140,7 +142,8 @@ EXECUTE secrets;
 SET ROLE regress_clerk;
 EXECUTE secrets;
 
--- altering a table does not run the domain checks of a role that uses its row type
+-- altering a table does not run the domain checks of a role that uses its row
+-- type
 RESET ROLE;
 CREATE TABLE rooms (number int);
 CREATE FUNCTION show_user(int) RETURNS boolean LANGUAGE plpgsql

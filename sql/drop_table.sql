@@ -1,4 +1,5 @@
--- lake.drop_table: what leaves the catalog, what is left on disk, and who may
+-- lake.drop_table, with and without purge: its effect on the catalog and on
+-- files, and the privileges it requires.
 \getenv work LAKE_WORK
 \getenv srcdir PG_ABS_SRCDIR
 \i :srcdir/sql/include/stop_autovacuum.psql
@@ -7,7 +8,8 @@ SELECT :'work' || '/trash' AS trash \gset
 CREATE SERVER trash FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'trash', catalog_name 'trash');
 CREATE TABLE trash AS SELECT :'trash' AS dir;
 CREATE TABLE disk (path text);
--- files below a table's directory; which of them are queued, and what else is
+-- Counts the files in a table's directory, those of them that are queued, and
+-- the queue entries whose files do not exist.
 CREATE FUNCTION files(name text, OUT files bigint, OUT queued bigint, OUT gone bigint, OUT kinds text)
 LANGUAGE plpgsql AS $$
 BEGIN
@@ -18,7 +20,7 @@ BEGIN
   INTO files, queued, gone, kinds
   FROM disk d FULL JOIN (SELECT * FROM lake.deletion_queue, trash WHERE starts_with(path, dir || '/t/' || name)) q USING (path);
 END $$;
--- a table with several versions, deletes, and manifests that were merged
+-- make() creates a table, and fill() commits several snapshots to it.
 CREATE FUNCTION make(name text, properties text = '{}') RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
   EXECUTE format('CREATE FOREIGN TABLE %I (id int, v int) SERVER trash OPTIONS (namespace ''t'', "table" %1$L,
@@ -38,7 +40,7 @@ END $$;
 SELECT make('a', '{"write.delete.mode": "merge-on-read", "commit.manifest.min-count-to-merge": "2"}');
 CALL fill('a');
 SELECT count(*), sum(v) FROM a;
-\echo == without purge the files stay
+\echo == without purge, the files are kept
 SELECT lake.drop_table('trash', 't.a');
 SELECT * FROM files('a');
 \set VERBOSITY terse
@@ -49,7 +51,7 @@ CREATE FUNCTION newest(name text) RETURNS text LANGUAGE sql AS $$
   WHERE f LIKE '%.json' GROUP BY dir $$;
 SELECT total_records_count FROM lake.register_table('trash', 't.a', newest('a'));
 SELECT count(*), sum(v) FROM a;
-\echo == rolled back, all is as it was
+\echo == a rollback restores the table
 BEGIN;
 SELECT lake.drop_table('trash', 't.a', true);
 SELECT files = queued AS all_queued, gone, kinds FROM files('a');
@@ -79,14 +81,15 @@ SELECT deleted > 10 AS deleted, kept FROM lake.process_deletions('trash');
 SELECT * FROM files('a');
 SELECT files FROM files('b');
 SELECT * FROM b;
-\echo == data that may belong to others stays
+\echo == files that may belong to other tables are kept
 SELECT make('lent', '{"gc.enabled": "false"}');
 CALL fill('lent');
 SELECT lake.drop_table('trash', 't.lent', true);
 SELECT files - queued AS left, gone, kinds FROM files('lent');
 SELECT make('moved');
 INSERT INTO moved VALUES (1, 1);
--- another engine's metadata: its log names a file of table b, and one nowhere
+-- Replaces one key of a table's metadata, as another engine might.  The first
+-- call makes the metadata log list missing files and files outside the table.
 CREATE FUNCTION rewrite(name text, member text, value jsonb) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
   old text := metadata_location FROM lake.iceberg_tables WHERE table_name = name;
@@ -104,7 +107,7 @@ SELECT rewrite('moved', 'metadata-log', jsonb_build_array(
 SELECT lake.drop_table('trash', 't.moved', true);
 SELECT files - queued AS left, gone, kinds FROM files('moved');
 SELECT * FROM b;
-\echo == broken tables: what can be told goes, what must not be read is an error
+\echo == missing files are skipped, but disallowed paths raise an error
 SELECT make('broken');
 CALL fill('broken');
 SELECT rewrite('broken', 'snapshots', (SELECT jsonb_agg(CASE WHEN n = 1 THEN jsonb_set(s, '{manifest-list}', '"/etc/passwd"') ELSE s END)
@@ -121,7 +124,7 @@ SELECT make('empty');
 UPDATE lake.iceberg_tables SET metadata_location = NULL WHERE table_name = 'empty';
 SELECT lake.drop_table('trash', 't.empty', true);
 SELECT table_name FROM lake.tables('trash');
-\echo == not in the middle of changes
+\echo == tables that the transaction has modified or read
 BEGIN;
 INSERT INTO b VALUES (2, 2);
 SAVEPOINT s;
@@ -148,7 +151,7 @@ SELECT count(*) FROM b;
 SELECT lake.drop_table('trash', 't.b');
 SELECT count(*) FROM b;
 ROLLBACK;
-\echo == who may, and what it cannot be
+\echo == privileges and invalid arguments
 SELECT lake.drop_table(NULL, 't.b');
 SELECT lake.drop_table('trash', NULL);
 SELECT lake.drop_table('trash', 't.b', NULL);

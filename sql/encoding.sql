@@ -1,4 +1,5 @@
--- databases that are not UTF8: names and text are converted or refused
+-- In databases whose encoding is not UTF8, names and text values are converted
+-- or raise an error.
 \getenv lake LAKE_DIR
 \set map 'file:///srv/lake=' :lake
 \set VERBOSITY default
@@ -16,11 +17,12 @@ IMPORT FOREIGN SCHEMA cases LIMIT TO (text_bounds, nested_types) FROM SERVER lak
 SELECT id, s FROM types WHERE id > 1 ORDER BY id;
 -- a character that the encoding does not have
 SELECT s FROM types WHERE id = 1;
--- text is not compared in the lake's encoding, so it is met there too
+-- Text comparisons are not pushed down, so a condition can raise that error
+-- too.
 SELECT count(*) FROM types WHERE s = '';
 SELECT count(*) FROM types WHERE s = '' AND id > 1;
 SELECT l, s, m FROM nested_types WHERE id = 1;
--- names with and without an equivalent
+-- non-ASCII names
 CREATE FOREIGN TABLE "tüpes" (id int, "ü" int) SERVER lake OPTIONS (namespace 'py', "table" 'types');
 SELECT count(id) FROM "tüpes";
 CREATE FOREIGN TABLE nowhere (id int) SERVER lake OPTIONS (namespace 'pü', "table" 'types');

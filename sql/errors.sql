@@ -1,4 +1,5 @@
--- what is wrong with a table is said by name, and the session goes on
+-- Missing, corrupt and unsupported files raise errors that identify the file,
+-- and the session remains usable.
 \getenv lake LAKE_DIR
 \getenv work LAKE_WORK
 \set map 'file:///srv/lake=' :lake ',file:///srv/lake/nested/deep/leaf=' :work '/leaf'
@@ -6,7 +7,7 @@ CREATE SCHEMA errors;
 SET search_path = errors;
 CREATE SERVER errors FOREIGN DATA WRAPPER lakefdw
     OPTIONS (catalog 'file', warehouse :'lake', path_map :'map');
--- names and ids differ each time that the sample lake is written
+-- Mask file names and ids, which change when the sample lake is regenerated.
 CREATE FUNCTION error_of(query text, OUT code text, OUT message text,
     OUT context text)
 LANGUAGE plpgsql AS $$
@@ -23,14 +24,14 @@ EXCEPTION WHEN OTHERS THEN
 END $$;
 \x
 
--- a data file that is gone
+-- a missing data file
 \! cp -r "$LAKE_DIR/nested/deep/leaf" "$LAKE_WORK/leaf"
 \! rm "$LAKE_WORK"/leaf/data/*.parquet
 CREATE FOREIGN TABLE leaf () SERVER errors
     OPTIONS (namespace 'nested.deep', "table" 'leaf');
 SELECT * FROM error_of('SELECT * FROM leaf');
 SELECT count(*) FROM leaf;
--- a file that is cut, and one that is not what it says
+-- a truncated file, and a file that is not in Parquet format
 \! cp "$LAKE_DIR"/nested/deep/leaf/data/*.parquet "$LAKE_WORK/leaf/data"
 \! for f in "$LAKE_WORK"/leaf/data/*.parquet; do truncate -s 300 "$f"; done
 SELECT * FROM error_of('SELECT * FROM leaf');
@@ -39,7 +40,7 @@ SELECT * FROM error_of('SELECT * FROM leaf');
 \! cp "$LAKE_DIR"/nested/deep/leaf/data/*.parquet "$LAKE_WORK/leaf/data"
 SELECT * FROM leaf ORDER BY id;
 
--- formats that are not read, and a statement that is cancelled
+-- unsupported file formats, and a canceled statement
 SELECT * FROM error_of('SELECT * FROM cases.orc_files');
 SELECT * FROM error_of('SELECT * FROM cases.avro_files');
 \set SHOW_CONTEXT never

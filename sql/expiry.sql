@@ -1,4 +1,5 @@
--- old versions and what they leave behind: which files wait to be removed, and that no other ones do
+-- Snapshot expiration, cleanup of old metadata files and orphan file removal.
+-- Only unreferenced files may be queued for deletion.
 \getenv work LAKE_WORK
 \getenv srcdir PG_ABS_SRCDIR
 \i :srcdir/sql/include/stop_autovacuum.psql
@@ -7,7 +8,7 @@ SELECT :'work' || '/old' AS old \gset
 CREATE SERVER old FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'old', catalog_name 'old');
 CREATE TABLE old AS SELECT :'old' AS dir;
 CREATE TABLE disk (path text);
--- files below a table's directory by kind, and how many of them are queued
+-- Counts all files and queued files in a table's directory, by kind.
 CREATE FUNCTION files(name text) RETURNS TABLE (kind text, files bigint, queued bigint) LANGUAGE plpgsql AS $$
 BEGIN
   TRUNCATE disk;
@@ -22,7 +23,7 @@ BEGIN
   EXECUTE format('CREATE FOREIGN TABLE %I (id int, v int) SERVER old OPTIONS (namespace ''t'', "table" %1$L,
     create_if_missing ''true'', properties %L, location %L)', name, properties, dir || '/t/' || name) FROM old;
 END $$;
-\echo == metadata files that leave the log
+\echo == metadata files that drop out of the metadata log
 SELECT make('logged', '{"write.metadata.previous-versions-max": "2"}');
 INSERT INTO logged VALUES (1, 1);
 INSERT INTO logged VALUES (2, 2);
@@ -39,12 +40,12 @@ SELECT * FROM lake.process_deletions('old');
 SELECT count(*) FROM lake.metadata_log_entries('logged') m JOIN disk ON path = m.file;
 SELECT * FROM files('logged') WHERE kind = 'metadata';
 SELECT count(*) FROM logged;
--- one more of them is kept than before
+-- Raising the limit retains one more metadata file.
 SELECT lake.set_properties('logged', '{"write.metadata.previous-versions-max": "3"}');
 SELECT count(*) FROM lake.deletion_queue;
 INSERT INTO logged VALUES (7, 7);
 SELECT count(*) FROM lake.deletion_queue;
-\echo == old snapshots go, and the files that nothing else needs
+\echo == expiring snapshots and their unreferenced files
 -- five snapshots: two appends, a rewrite, a position delete, an append
 SELECT make('t', '{"write.update.mode": "copy-on-write", "write.delete.mode": "merge-on-read", "write.metadata.previous-versions-max": "1",
   "write.metadata.delete-after-commit.enabled": "true"}');
@@ -53,7 +54,7 @@ INSERT INTO t SELECT g, 2 FROM generate_series(11, 20) g;
 UPDATE t SET v = 3 WHERE id = 1;
 DELETE FROM t WHERE id = 20;
 INSERT INTO t VALUES (21, 4);
--- snapshots by their number
+-- Snapshot ids are random, so number the snapshots in commit order.
 CREATE TABLE numbers AS SELECT row_number() OVER (ORDER BY committed_at) AS n, snapshot_id AS id FROM lake.snapshots('t');
 CREATE FUNCTION number(ids bigint[]) RETURNS bigint[] LANGUAGE sql AS $$ SELECT coalesce(array_agg(n ORDER BY n), '{}') FROM numbers WHERE id = ANY (ids) $$;
 CREATE FUNCTION expire(name regclass, older_than timestamptz = NULL, retain_last int = NULL, ids bigint[] = NULL, dry_run boolean = true,
@@ -62,19 +63,19 @@ LANGUAGE sql AS $$
   SELECT deleted_data_files_count, deleted_position_delete_files_count, deleted_equality_delete_files_count, deleted_manifest_files_count,
     deleted_manifest_lists_count, deleted_statistics_files_count, number(expired_snapshot_ids)
   FROM lake.expire_snapshots($1, $2, $3, (SELECT array_agg(id) FROM numbers WHERE n = ANY ($4)), $5) $$;
--- none is five days old, which is the property's default
+-- No snapshot has reached the default maximum age of five days.
 SELECT * FROM expire('t');
 SELECT * FROM expire('t', now());
 SELECT * FROM expire('t', now(), 3);
 SELECT * FROM expire('t', ids => '{2,4}');
 SELECT * FROM expire('t', (SELECT committed_at FROM lake.snapshots('t') JOIN numbers ON id = snapshot_id WHERE n = 3));
--- the table's properties say it otherwise
+-- Table properties override the defaults.
 BEGIN;
 SELECT lake.set_properties('t', '{"history.expire.max-snapshot-age-ms": "1", "history.expire.min-snapshots-to-keep": "2"}');
 SELECT pg_sleep(0.002);
 SELECT * FROM expire('t');
 ROLLBACK;
--- branches and tags keep theirs
+-- Branches and tags retain their snapshots.
 BEGIN;
 SELECT name FROM lake.create_tag('t', 'first', (SELECT id FROM numbers WHERE n = 1));
 SELECT name FROM lake.create_tag('t', 'brief', (SELECT id FROM numbers WHERE n = 2), max_ref_age => interval '1 ms');
@@ -87,7 +88,7 @@ SELECT number(array_agg(snapshot_id)) FROM lake.snapshots('t');
 SELECT count(*), sum(v) FROM lake.at(NULL::t, ref => 'first');
 SELECT count(*), sum(v) FROM lake.at(NULL::t, ref => 'audit');
 SELECT kind, files, queued FROM files('t');
-\echo == ROLLBACK and savepoints take it back
+\echo == expiration can be rolled back
 SELECT count(*) AS queued FROM lake.deletion_queue \gset
 SELECT lake.drop_branch('t', 'audit'), lake.drop_tag('t', 'first');
 SELECT metadata_location AS pointer FROM lake.iceberg_tables WHERE catalog_name = 'old' AND table_name = 't' \gset
@@ -115,7 +116,7 @@ SELECT deleted > 10 AS deleted, kept FROM lake.process_deletions('old');
 SELECT count(*), sum(v) FROM t;
 SELECT count(*) FROM lake.remove_orphan_files('t');
 SELECT kind, files, queued FROM files('t');
-\echo == files of a branch alone stay (76), and one former version of the metadata (80)
+\echo == files used only by a branch (76) and the previous metadata file (80) are kept
 SELECT make('forked', '{"write.metadata.previous-versions-max": "1", "write.metadata.delete-after-commit.enabled": "true"}');
 INSERT INTO forked SELECT g, 1 FROM generate_series(1, 10) g;
 SELECT name FROM lake.create_branch('forked', 'dev');
@@ -131,7 +132,7 @@ SELECT count(*), sum(v) FROM forked;
 SELECT count(*), sum(v) FROM lake.at(NULL::forked, ref => 'dev');
 SELECT kind, files, queued FROM files('forked');
 SELECT count(*) FROM lake.metadata_log_entries('forked');
-\echo == refused
+\echo == error cases
 \set VERBOSITY default
 SELECT lake.expire_snapshots('t', retain_last => 0);
 SELECT lake.expire_snapshots('t', '-infinity');
@@ -159,7 +160,7 @@ GRANT SELECT, INSERT, UPDATE, DELETE, TRUNCATE ON t TO sweeper;
 SET ROLE sweeper;
 SELECT lake.expire_snapshots('t');
 RESET ROLE;
-\echo == hardly old ones are the business of who owns the server
+\echo == lakefdw.min_expire_age applies to roles that do not own the server
 GRANT ALL ON FOREIGN SERVER old TO sweeper;
 GRANT CREATE ON SCHEMA public TO sweeper;
 ALTER SERVER old OPTIONS (ADD mapping 'usage');
@@ -181,7 +182,7 @@ SET ROLE sweeper;
 SELECT array_length(expired_snapshot_ids, 1) FROM lake.expire_snapshots('t');
 RESET ROLE;
 RESET lakefdw.min_expire_age;
-\echo == damaged old versions can go
+\echo == corrupt snapshots can be expired
 SELECT make('hurt');
 INSERT INTO hurt VALUES (1, 1);
 INSERT INTO hurt VALUES (2, 2);
@@ -192,7 +193,7 @@ COPY (SELECT 'no manifest') TO :'manifest';
 SELECT deleted_data_files_count, deleted_manifest_files_count, deleted_manifest_lists_count FROM lake.expire_snapshots('hurt', now());
 SELECT * FROM hurt ORDER BY 1;
 SELECT count(*) FROM lake.remove_orphan_files('hurt', dry_run => false);
-\echo == a table of a file catalog, by Spark, whose files are where a map says
+\echo == a Spark table in a file catalog, with path_map
 \! cp -r "$LAKE_DIR/shop" "$LAKE_WORK/old" && chmod -R a+rwX "$LAKE_WORK/old/shop"
 \set map 'file:///srv/lake=' :old
 CREATE SERVER old_files FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse :'old', path_map :'map');
@@ -212,7 +213,7 @@ SELECT * FROM lake.remove_orphan_files('spark_orders') ORDER BY 1;
 SELECT make('litter', '{"write.delete.mode": "merge-on-read"}');
 INSERT INTO litter SELECT g, g FROM generate_series(1, 10) g;
 DELETE FROM litter WHERE id = 3;
--- its own transactions leave nothing, whatever happens to them
+-- Our own transactions leave no orphans, even if they roll back.
 BEGIN;
 INSERT INTO litter VALUES (11, 11);
 SAVEPOINT s;
@@ -225,7 +226,8 @@ ROLLBACK;
 CREATE VIEW orphans AS SELECT regexp_replace(substr(orphan_file_location, length(dir) + 1), 'lakefdw-\w+-\d+-\w+', 'OWN') AS file
   FROM old, lake.remove_orphan_files('litter') ORDER BY 1;
 SELECT * FROM orphans;
--- litter: of others by its age, of our own at once, whatever the name says of a transaction that is to come
+-- Files of other writers become orphans with age.  Our own do so as soon as
+-- their transaction has ended, unless the name contains a future xid.
 CREATE PROCEDURE run(command text) LANGUAGE plpgsql AS $$
 BEGIN
   EXECUTE format('COPY (SELECT) TO PROGRAM %L', format('cat >/dev/null; cd %s/t/litter && %s', dir, command)) FROM old;
@@ -244,18 +246,18 @@ SELECT * FROM orphans;
 SELECT kind, count(*), bool_and(server = 'old') FROM lake.deletion_queue WHERE path LIKE '%/litter/%' GROUP BY 1 ORDER BY 1;
 ROLLBACK;
 SELECT count(*) FROM orphans;
--- an age that is given is asked of all
+-- An explicit older_than applies to our own files too.
 CALL run('touch -d "6 days ago" metadata/old.avro');
 SELECT count(*) FROM lake.remove_orphan_files('litter', now() - interval '5 days');
 SELECT count(*) FROM lake.remove_orphan_files('litter', location => (SELECT dir || '/t/litter/metadata' FROM old));
-\echo == files of a running transaction are no orphans
+\echo == files of a running transaction are not orphans
 BEGIN;
 SELECT pg_current_xact_id() AS xid \gset
 CALL run(format('touch -d "9 days ago" data/%s-00000.parquet', own(:'xid')));
 SELECT count(*) FROM orphans;
 COMMIT;
 SELECT count(*) FROM orphans;
-\echo == files of others stay
+\echo == files of other tables are not orphans
 SELECT make('guest');
 INSERT INTO guest VALUES (1, 1);
 UPDATE lake.iceberg_tables SET metadata_location = replace(metadata_location, '/t/guest/', '/t/litter/guest/') WHERE table_name = 'guest';
@@ -270,7 +272,7 @@ UPDATE lake.iceberg_tables SET metadata_location = metadata_location || '.gone' 
 SELECT count(*) FROM orphans;
 ROLLBACK;
 \set VERBOSITY terse
-\echo == refused
+\echo == error cases
 \set VERBOSITY default
 INSERT INTO lake.iceberg_tables SELECT 'old', 't', 'twin', metadata_location FROM lake.iceberg_tables WHERE table_name = 'litter';
 SELECT count(*) FROM orphans;
@@ -302,7 +304,7 @@ SET ROLE sweeper;
 SELECT count(*) FROM lake.remove_orphan_files('litter');
 SELECT lake.remove_orphan_files('litter', location => '/etc');
 RESET ROLE;
-\echo == what was found goes
+\echo == deleting the orphans
 SELECT count(*) FROM lake.remove_orphan_files('litter', dry_run => false);
 SELECT deleted > 5 AS deleted, kept FROM lake.process_deletions('old');
 SELECT count(*) FROM orphans;

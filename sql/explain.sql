@@ -1,9 +1,9 @@
--- what EXPLAIN says of a lake scan, as text and as JSON
+-- EXPLAIN output for lake scans, in text and JSON format.
 CREATE SCHEMA explain;
 SET search_path = explain, shop, cases, transforms;
 SET timezone = 'UTC';
 
--- ids, times and sizes differ each time that the sample lake is written
+-- Mask ids, times and sizes, which change when the sample lake is regenerated.
 CREATE FUNCTION plan(query text, options text DEFAULT 'COSTS off')
 RETURNS SETOF text LANGUAGE plpgsql AS $$
 DECLARE line text;
@@ -19,8 +19,8 @@ END $$;
 SELECT * FROM plan('SELECT id FROM orders
     WHERE ordered_at >= ''2026-03-05'' AND ordered_at < ''2026-03-06''
         AND amount > 490 AND length(status) > 3');
--- the scan's rows have the shape of the target list where nothing else needs
--- columns (local conditions on the same ones may stay)
+-- The scan tuple matches the target list if local conditions need no other
+-- columns.
 SELECT * FROM plan('SELECT status, id FROM orders WHERE length(status) > 7',
     'VERBOSE, COSTS off');
 SELECT * FROM plan('SELECT status, id FROM orders WHERE id = 1',
@@ -35,7 +35,7 @@ SELECT * FROM plan('SELECT * FROM empty');
 SELECT * FROM plan(
     'SELECT count(*) FROM empty',
     'ANALYZE, COSTS off, TIMING off, SUMMARY off');
--- a node that is never executed still says what it would have done
+-- A node that is never executed still shows its plan details.
 SELECT * FROM plan(
     'SELECT * FROM empty e JOIN deletion_vectors d ON d.id = e.id + 1',
     'ANALYZE, COSTS off, TIMING off, SUMMARY off');
@@ -75,29 +75,30 @@ FROM (VALUES
     ('identity_decimal', 'dec NOT IN (0, 14.2)')) v (t, q),
     LATERAL node(format('SELECT id FROM %I WHERE %s', t, q)) n;
 
--- a count from manifests reads no data file, one with deletes does
+-- count(*) is answered from manifests unless deletes require reading data
+-- files.
 SELECT t, n->>'Pushed Aggregate' AS aggregate, n->>'Bytes Read' = '0' AS unread,
     n->>'Rows Removed By Deletes' AS deleted
 FROM unnest(ARRAY['bucket_int', 'pos_deletes', 'deletion_vectors', 'empty']) t,
     LATERAL node('SELECT count(*) FROM ' || t) n;
 
--- what was parsed once serves the scans after it: metadata file, list, manifest
--- (footers do not count); each rescan with another value finds list and manifest
+-- The metadata file, manifest list and manifest count as cache hits; Parquet
+-- footers do not.  Each rescan with a new value hits the last two again.
 SELECT n->>'Cache Hits' AS hits, n->>'Actual Loops' AS loops
 FROM (VALUES ('SELECT id FROM bucket_int WHERE i = 34'),
     ('SELECT (SELECT count(id) FROM bucket_int WHERE i = v) FROM generate_series(1, 3) v')) q (query),
     LATERAL node(query) n;
--- a lower limit applies at once
+-- Lowering the cache size takes effect immediately.
 CREATE VIEW cached AS SELECT count(*) > 0 AS has_entries
 FROM pg_backend_memory_contexts WHERE name = 'lake table';
 SELECT has_entries FROM cached;
 SET lakefdw.metadata_cache = 0;
 SELECT has_entries FROM cached;
--- without room for more, there is what the query still holds: the metadata
+-- With the cache disabled, only the metadata pinned by the query is a hit.
 SELECT node('SELECT id FROM bucket_int WHERE i = 34')->>'Cache Hits' AS hits;
 RESET lakefdw.metadata_cache;
 
--- auto_explain shows a scan that was never executed when its query has ended
+-- auto_explain can show a never-executed scan after the query has finished.
 CREATE TABLE wanted AS SELECT 1 AS id;
 CREATE FUNCTION wanted_id() RETURNS int LANGUAGE plpgsql STABLE AS
   'BEGIN RETURN (SELECT id FROM wanted); END';

@@ -1,4 +1,5 @@
--- Tables of file catalogs are written to as those of hosted ones, one in a transaction
+-- Writing to tables in a file catalog.  A transaction can modify only one of
+-- them.
 \getenv lake LAKE_DIR
 \getenv work LAKE_WORK
 \! mkdir -m 777 "$LAKE_WORK/files" && cp -r "$LAKE_DIR/shop" "$LAKE_DIR/py" "$LAKE_WORK/files"
@@ -10,13 +11,13 @@ CREATE SERVER files_hosted FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'her
 CREATE SCHEMA ft;
 SET search_path = ft, public;
 SET my.here = :'here';
--- names of metadata files, and the hint
+-- Returns the names of a table's metadata files and its version hint.
 CREATE FUNCTION versions(name text) RETURNS text LANGUAGE sql AS $$
   SELECT string_agg(f, ' ' ORDER BY length(f), f) || ', hint ' ||
     coalesce(pg_read_file(current_setting('my.here') || '/' || name || '/metadata/version-hint.text', 0, 20, true), 'none')
   FROM pg_ls_dir(current_setting('my.here') || '/' || name || '/metadata') f WHERE f LIKE '%.json%' $$;
 
-\echo == a table that Spark has made
+\echo == a table created by Spark
 CREATE FOREIGN TABLE orders () SERVER files_server OPTIONS (namespace 'shop', "table" 'orders');
 SELECT versions('shop/orders');
 SELECT count(*), sum(id) FROM orders;
@@ -43,7 +44,7 @@ DELETE FROM orders WHERE id = 1;
 COMMIT;
 SELECT versions('shop/orders');
 
-\echo == tables that are made
+\echo == creating tables
 CREATE FOREIGN TABLE a (id int NOT NULL, t text) SERVER files_server
   OPTIONS (namespace 'made.here', "table" 'a', create_if_missing 'true', partition_by 'bucket(4, id)', format_version '3');
 SELECT versions('made/here/a');
@@ -75,7 +76,7 @@ CREATE FOREIGN TABLE c (id int) SERVER files_server
 CREATE FOREIGN TABLE c (id int) SERVER files_server
   OPTIONS (namespace 'made', "table" 'c', create_if_missing 'true', properties '{"write.metadata.path": "/srv/lake/other"}');
 
-\echo == one of them in a transaction, beside hosted and local tables
+\echo == one file-catalog table per transaction, plus hosted and local tables
 CREATE FOREIGN TABLE hosted (id int) SERVER files_hosted OPTIONS (namespace 'made', "table" 'hosted', create_if_missing 'true');
 CREATE TABLE local (id int);
 BEGIN;
@@ -95,7 +96,7 @@ INSERT INTO a VALUES (12);
 ROLLBACK TO s;
 INSERT INTO b VALUES (12);
 COMMIT;
--- where a statement goes is not always known before it does
+-- With tuple routing, the target tables are known only during execution.
 CREATE TABLE both_of_them (id int, t text) PARTITION BY LIST (id);
 ALTER TABLE both_of_them ATTACH PARTITION a FOR VALUES IN (20);
 CREATE FOREIGN TABLE d (id int, t text) SERVER files_server OPTIONS (namespace 'made', "table" 'd', create_if_missing 'true');
@@ -106,7 +107,7 @@ INSERT INTO both_of_them VALUES (21);
 UPDATE both_of_them SET t = 'x' WHERE id >= 20;
 UPDATE both_of_them SET t = 'x' WHERE id = 20;
 SELECT id, t FROM both_of_them WHERE id >= 20 ORDER BY id;
--- nothing is left of those that were refused
+-- The rejected transactions have left no commit records.
 SELECT * FROM lake.file_commits;
 
 \echo == history
@@ -128,7 +129,7 @@ SELECT key, value FROM lake.properties('d');
 SELECT count(*), count(latest_snapshot_id) FROM lake.metadata_log_entries('d');
 SELECT lake.set_properties('d', '{"write.metadata.path": "/srv/lake/other"}');
 
-\echo == files that nobody needs, and others of the same names
+\echo == a recreated table reuses the names of queued files
 CREATE FOREIGN TABLE e (id int) SERVER files_server OPTIONS (namespace 'made', "table" 'e', create_if_missing 'true',
   properties '{"write.metadata.previous-versions-max": "1", "write.metadata.delete-after-commit.enabled": "true"}');
 INSERT INTO e VALUES (1);
@@ -150,7 +151,7 @@ SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND objsubid = 3;
 COMMIT;
 SELECT t FROM d ORDER BY t;
 
-\echo == what is refused
+\echo == error cases
 CREATE FOREIGN TABLE daily () SERVER files_server OPTIONS (namespace 'py', "table" 'daily');
 \set VERBOSITY sqlstate
 DELETE FROM daily;
@@ -162,14 +163,14 @@ BEGIN;
 DELETE FROM d;
 PREPARE TRANSACTION 'p';
 \set VERBOSITY default
--- dropped while the transaction has it
+-- The table is removed while the transaction has pending changes.
 BEGIN;
 DELETE FROM d;
 \! rm -r "$LAKE_WORK/files/made/d"
 COMMIT;
 SELECT * FROM lake.file_commits;
 
-\echo == a table that another catalog has, too: its files are no orphans
+\echo == orphan removal for a table that is in two catalogs
 SELECT count(*) FROM lake.register_table('files_hosted', 'made.twice', 'file:///srv/lake/shop/orders/metadata/v3.metadata.json');
 CREATE FOREIGN TABLE twice () SERVER files_hosted OPTIONS (namespace 'made', "table" 'twice');
 \set VERBOSITY terse

@@ -1,4 +1,5 @@
--- changes of a table's history: what they ask for, what they do, and that they are part of transactions
+-- Rollback, cherry-pick, branches, tags and properties: arguments, privileges
+-- and transactional behavior.
 \getenv work LAKE_WORK
 SET timezone = 'UTC';
 COPY (SELECT) TO PROGRAM 'cat >/dev/null; mkdir "$LAKE_WORK/history"';
@@ -8,12 +9,12 @@ CREATE SCHEMA history;
 SET search_path = history, public;
 CREATE FOREIGN TABLE t (id bigint, v text) SERVER history OPTIONS (namespace 'history', "table" 't', create_if_missing 'true');
 CREATE FOREIGN TABLE u (id bigint) SERVER history OPTIONS (namespace 'history', "table" 'u', create_if_missing 'true');
--- snapshots are known by their places: ids are random
+-- Snapshot ids are random, so identify snapshots by their ordinal position.
 CREATE FUNCTION id(rel regclass, place int) RETURNS bigint LANGUAGE sql AS
   $$ SELECT snapshot_id FROM lake.snapshots(rel) WITH ORDINALITY s WHERE ordinality = place $$;
 CREATE FUNCTION place(rel regclass, id bigint) RETURNS bigint LANGUAGE sql AS
   $$ SELECT ordinality FROM lake.snapshots(rel) WITH ORDINALITY s WHERE snapshot_id = id $$;
--- the ids in a message are places too
+-- Runs a statement and returns its error, with positions in place of ids.
 CREATE FUNCTION try(statement text) RETURNS text LANGUAGE plpgsql AS $$
 DECLARE
   told text; detail text; hint text; s record;
@@ -27,7 +28,7 @@ EXCEPTION WHEN OTHERS THEN
     told := replace(told, s.snapshot_id::text, '#' || s.ordinality);
   END LOOP;
   told := regexp_replace(told, '\d{15,}', 'ID', 'g');
-  -- ids are random, and so which is the nearest
+  -- The nearest snapshot depends on the random ids.
   told := regexp_replace(told, '(nearest of its \d snapshots is) #\d', '\1 #N');
   RETURN regexp_replace(told, '\d{4}-\d\d-\d\d [\d:.]+\+00', 'TIME', 'g');
 END $$;
@@ -40,7 +41,7 @@ CREATE VIEW state AS SELECT
 SELECT try('SELECT lake.rollback_to_timestamp(''t'', ''2026-07-14 12:00'')');
 SELECT try('SELECT lake.create_tag(''t'', ''x'')');
 SELECT try('SELECT lake.set_current_snapshot(''t'', 1)');
--- of a sub-select that found nothing, say
+-- NULL arguments, such as the result of an empty subquery
 SELECT try('SELECT lake.rollback_to_snapshot(''t'', NULL)');
 SELECT try('SELECT lake.drop_tag(''t'', NULL)');
 SELECT try('SELECT lake.set_properties(''t'', NULL)');
@@ -50,7 +51,7 @@ DELETE FROM t WHERE id = 1;
 INSERT INTO t VALUES (4, 'd');
 SELECT * FROM state;
 
-\echo == rollback: to ancestors only, and nothing is lost
+\echo == rollback accepts only ancestors and keeps later snapshots
 SELECT place('t', previous_snapshot_id) AS previous, place('t', current_snapshot_id) AS current
 FROM lake.rollback_to_snapshot('t', id('t', 2));
 SELECT * FROM state;
@@ -60,12 +61,12 @@ SELECT try(format('SELECT lake.rollback_to_snapshot(''t'', %s)', id('t', 4) + 1)
 SELECT place('t', previous_snapshot_id) AS previous, place('t', current_snapshot_id) AS current
 FROM lake.rollback_to_snapshot('t', id('t', 2));
 SELECT * FROM state;
-\echo == a row that is inserted then follows what is current
+\echo == the next commit is a child of the new current snapshot
 INSERT INTO t VALUES (5, 'e');
 SELECT place('t', parent_id) AS parent FROM lake.snapshots('t') WHERE snapshot_id = id('t', 5);
 SELECT * FROM state;
 
-\echo == by time: the newest ancestor that is older, not one of that very time
+\echo == rollback_to_timestamp selects the newest ancestor strictly before that time
 SELECT place('t', previous_snapshot_id) AS previous, place('t', current_snapshot_id) AS current
 FROM lake.rollback_to_timestamp('t', (SELECT committed_at FROM lake.snapshots('t') WHERE snapshot_id = id('t', 2)));
 SELECT try(format('SELECT lake.rollback_to_timestamp(''t'', %L)',
@@ -73,7 +74,7 @@ SELECT try(format('SELECT lake.rollback_to_timestamp(''t'', %L)',
   '^42704 \| cannot roll back lake table "history.t": none of the current snapshot''s ancestors is older than ' AS refused;
 SELECT place('t', (lake.rollback_to_timestamp('t', now() + '1 h')).current_snapshot_id);
 
-\echo == any snapshot, or what a ref has
+\echo == set_current_snapshot accepts any snapshot or ref
 SELECT place('t', previous_snapshot_id) AS previous, place('t', current_snapshot_id) AS current
 FROM lake.set_current_snapshot('t', id('t', 4));
 SELECT * FROM state;
@@ -90,7 +91,7 @@ SELECT place('t', snapshot_id) AS snapshot, name FROM lake.create_branch('t', 'a
 SELECT place('t', snapshot_id) AS snapshot, name FROM lake.create_branch('t', 'audit', id('t', 1), if_not_exists => true);
 SELECT try('SELECT lake.create_branch(''t'', ''audit'')');
 SELECT try('SELECT lake.create_tag(''t'', ''audit'')');
--- which one is the nearest is chance
+-- The nearest snapshot depends on the random ids.
 SELECT split_part(try('SELECT lake.create_tag(''t'', ''x'', 1)'), ' | The', 1) AS try;
 SELECT try('SELECT lake.create_tag(''t'', '''')');
 SELECT try('SELECT lake.replace_tag(''t'', ''audit'')');
@@ -108,7 +109,7 @@ SELECT name, type, place('t', snapshot_id) AS snapshot, max_reference_age_in_ms,
 FROM lake.refs('t') ORDER BY name;
 SELECT lake.drop_branch('t', 'kept');
 
-\echo == forward only
+\echo == fast_forward
 SELECT branch_updated, place('t', previous_ref) AS previous, place('t', updated_ref) AS updated
 FROM lake.fast_forward('t', 'made', 'first');
 SELECT branch_updated, place('t', previous_ref) AS previous, place('t', updated_ref) AS updated
@@ -119,7 +120,7 @@ SELECT try('SELECT lake.fast_forward(''t'', ''made'', ''none'')');
 SELECT lake.drop_branch('t', 'made');
 SELECT * FROM state;
 
-\echo == part of the transaction: later statements see them, savepoints and ROLLBACK take them back, byte for byte
+\echo == history changes are visible to later statements and can be rolled back
 SELECT metadata_location, pg_read_binary_file(metadata_location) AS metadata
 FROM lake.iceberg_tables WHERE catalog_name = 'history' AND table_name = 't' \gset
 BEGIN;
@@ -143,7 +144,7 @@ SELECT metadata_location = :'metadata_location' AS same_place,
   pg_read_binary_file(metadata_location) = :'metadata' AS same_bytes
 FROM lake.iceberg_tables WHERE catalog_name = 'history' AND table_name = 't';
 
-\echo == several at once, on several tables, with rows before, between and after: one commit
+\echo == history and row changes on several tables commit together
 INSERT INTO u VALUES (1);
 INSERT INTO u VALUES (2);
 BEGIN;
@@ -167,7 +168,7 @@ SELECT count(*) FROM lake.properties('t') WHERE key = 'owner';
 SELECT try('SELECT lake.set_properties(''t'', ''{"a": 1}'')');
 SELECT try('SELECT lake.set_properties(''t'', ''[]'')');
 
-\echo == who may, and where
+\echo == privileges and invalid arguments
 CREATE ROLE regress_keeper;
 GRANT USAGE ON SCHEMA history, lake TO regress_keeper;
 GRANT SELECT, INSERT, UPDATE, DELETE ON t TO regress_keeper;
@@ -189,7 +190,7 @@ SELECT try('SELECT lake.rollback_to_snapshot(''pg_class'', 1)');
 DROP OWNED BY regress_keeper;
 DROP ROLE regress_keeper;
 
-\echo == rows are written to the branch that the session, or the table, names
+\echo == writing to the branch named by the setting or the table option
 CREATE FOREIGN TABLE w (id bigint, v text) SERVER history OPTIONS (namespace 'history', "table" 'w', create_if_missing 'true');
 INSERT INTO w VALUES (1, 'a'), (2, 'b');
 SET lakefdw.branch = 'audit';
@@ -211,7 +212,7 @@ CREATE VIEW branches AS SELECT
   (SELECT string_agg(coalesce(place('w', parent_id), 0) || '>' || ordinality, ' ' ORDER BY ordinality)
     FROM lake.snapshots('w') WITH ORDINALITY s) AS parents;
 SELECT * FROM branches;
-\echo == who may write to a branch alone does not publish it, nor move main
+\echo == write access to a branch does not allow moving main
 CREATE ROLE regress_auditor;
 GRANT USAGE ON SCHEMA history, lake TO regress_auditor;
 GRANT SELECT ON t TO regress_auditor;
@@ -222,7 +223,7 @@ SELECT try(format('SELECT lake.rollback_to_snapshot(''w_audit'', %s)', id('w_aud
 RESET ROLE;
 DROP OWNED BY regress_auditor;
 DROP ROLE regress_auditor;
-\echo == both in one transaction, and published in it
+\echo == writing to two branches, and publishing in the same transaction
 BEGIN;
 INSERT INTO w VALUES (5, 'main');
 INSERT INTO w_audit VALUES (6, 'audit');
@@ -241,7 +242,7 @@ FROM lake.fast_forward('w', 'main', 'audit');
 COMMIT;
 SELECT * FROM branches;
 
-\echo == staged for an audit: nobody sees them until they are published
+\echo == staged snapshots are invisible until they are published
 SELECT lake.set_properties('w', '{"write.wap.enabled": "true"}');
 SET lakefdw.wap_id = 'load-1';
 INSERT INTO w VALUES (8, 'staged');
@@ -255,7 +256,7 @@ SELECT place('w', source_snapshot_id) AS source, place('w', current_snapshot_id)
 SELECT * FROM branches;
 SELECT try('SELECT lake.publish_changes(''w'', ''load-2'')') ~ '^55000' AS refused;
 SELECT try('SELECT lake.publish_changes(''w'', ''load-3'')');
-\echo == picked from what was rolled back
+\echo == cherry-picking a snapshot that was rolled back
 SELECT snapshot_id AS before FROM lake.snapshots('w') ORDER BY committed_at LIMIT 1 \gset
 SELECT snapshot_id AS good FROM lake.snapshots('w') WHERE summary->>'published-wap-id' = 'load-2' \gset
 BEGIN;

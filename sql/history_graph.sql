@@ -1,15 +1,15 @@
--- what has happened to a table: graph, ancestors, what a rollback would undo
+-- lake.history_graph, lake.ancestors_of and lake.preview_rollback.
 \getenv work LAKE_WORK
 \getenv lake LAKE_DIR
 SET timezone = 'UTC';
 SET datestyle = 'ISO';
-\echo == histories that Spark has written
+\echo == histories written by Spark
 SELECT * FROM lake.history_graph('cases.refs');
 SELECT * FROM lake.history_graph('shop.orders');
 SELECT * FROM lake.history_graph('cases.eq_deletes');
 SELECT * FROM lake.history_graph('cases.empty');
 
-\echo == a bad backfill, undone; its good part picked, another one audited and published
+\echo == a history with a rollback, a cherry-pick and a published audit
 CREATE TABLE told (id bigint, parent bigint, at time, operation text, rows text[], summary jsonb);
 INSERT INTO told VALUES
   (4302691042197812242, NULL, '00:10', 'append', '{1204331}', '{"spark.app.id": "application_1796090570884_0042"}'),
@@ -24,7 +24,7 @@ INSERT INTO told VALUES
   (2545674240221460996, 908650096998316601, '11:20', 'append', '{1201000}', '{"source-snapshot-id": "143316047742772316", "published-wap-id": "backfill-2", "lakefdw.user": "alice", "lakefdw.application-name": "psql"}');
 CREATE FUNCTION ms(at time) RETURNS bigint LANGUAGE sql AS
   $$ SELECT extract(epoch FROM '2026-12-03 00:00+00'::timestamptz + at)::bigint * 1000 $$;
--- the metadata of cases.refs with another history
+-- Copies the metadata of cases.refs with the given history, and maps the copy.
 CREATE FUNCTION write_history(file text, snapshots jsonb, refs jsonb, log jsonb, current bigint) RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
   EXECUTE format('COPY (SELECT %L) TO %L (FORMAT csv, QUOTE %L, DELIMITER %L)', pg_read_file((SELECT s FROM source))::jsonb ||
@@ -51,11 +51,11 @@ SELECT * FROM lake.history_graph('incident');
 SET timezone = 'Asia/Kathmandu';
 SELECT * FROM lake.history_graph('incident', max_rows => 1);
 SET timezone = 'UTC';
-\echo == for documents
+\echo == Mermaid and DOT output
 SELECT * FROM lake.history_graph('incident', 'mermaid', 4);
 SELECT * FROM lake.history_graph('incident', 'dot', 2);
 
-\echo == what a snapshot follows
+\echo == ancestors_of
 SELECT * FROM lake.ancestors_of('incident');
 SELECT count(*) FROM lake.ancestors_of('incident', 6179096895595911730);
 SELECT * FROM lake.ancestors_of('incident', 4302691042197812242);
@@ -64,7 +64,7 @@ SELECT * FROM lake.ancestors_of('incident', 1);
 \echo :LAST_ERROR_SQLSTATE
 SELECT * FROM lake.ancestors_of('cases.empty', 1);
 
-\echo == what a rollback would undo
+\echo == preview_rollback
 SELECT * FROM lake.preview_rollback('incident', 1450095814156503519);
 SELECT * FROM lake.preview_rollback('incident', 2545674240221460996);
 SELECT snapshot_id, operation, files_added, files_removed, rows_added, rows_removed
@@ -89,7 +89,7 @@ SELECT * FROM lake.history_graph('long', max_rows => NULL) OFFSET 10095;
 SELECT count(*) FROM lake.ancestors_of('long');
 SELECT count(*), sum(rows_added) FROM lake.preview_rollback('long', 1);
 
-\echo == names that mean harm, and nothing but ids
+\echo == names that need escaping, and snapshots without summaries
 SELECT write_history(:'names', jsonb_build_array(jsonb_build_object('snapshot-id', 1, 'timestamp-ms', 1, 'manifest-list', 'gone',
     'summary', jsonb_build_object('operation', E'append\n*', 'lakefdw.user', chr(27) || '[31mroot' || chr(27) || '[0m', 'lakefdw.application-name', '(main)'))),
   jsonb_build_object('main', '{"snapshot-id": 1, "type": "branch"}'::jsonb,
@@ -113,7 +113,7 @@ SELECT * FROM lake.preview_rollback('cases.refs', NULL);
 SELECT * FROM lake.ancestors_of(NULL);
 SELECT * FROM lake.history_graph('pg_class');
 
-\echo == whoever may read a column, in a transaction that may not write
+\echo == SELECT on one column is sufficient, even in a read-only transaction
 CREATE ROLE regress_historian;
 GRANT USAGE ON SCHEMA cases TO regress_historian;
 SET ROLE regress_historian;

@@ -1,4 +1,5 @@
--- the hosted catalog: layouts, bad rows, registering, rights
+-- The hosted catalog: registering and listing tables, invalid rows, catalog
+-- table layouts and privileges.
 \getenv lake LAKE_DIR
 \getenv work LAKE_WORK
 \set map 'file:///srv/lake=' :lake
@@ -7,7 +8,7 @@
 CREATE SERVER hosted FOREIGN DATA WRAPPER lakefdw
   OPTIONS (warehouse :'lake', path_map :'map');
 CREATE TABLE place AS SELECT :'lake' AS lake;
--- what a statement fails with, without the directory of this run
+-- Runs a statement and returns its error, with the lake directory masked.
 CREATE FUNCTION failure(statement text) RETURNS text LANGUAGE plpgsql AS $$
 DECLARE
   state text;
@@ -48,14 +49,14 @@ ROLLBACK;
 BEGIN READ ONLY;
 SELECT * FROM lake.register_table('hosted', 'shop.x', :'v2');
 ROLLBACK;
-\echo == what there is
+\echo == listing tables
 SELECT * FROM lake.tables('hosted');
 SELECT table_name FROM lake.tables('hosted', 'deep.er');
 SELECT * FROM lake.tables('hosted', 'deep');
 SELECT * FROM lake.tables('hosted', 'no_such');
 SELECT namespace, table_name, table_type FROM lake.tables('lake', 'shop');
 SELECT count(*) FROM lake.tables(NULL);
-\echo == reading, and the pointer that moves in the same transaction
+\echo == reading after the transaction has changed the catalog row
 CREATE SCHEMA hosted_shop;
 IMPORT FOREIGN SCHEMA shop FROM SERVER hosted INTO hosted_shop;
 IMPORT FOREIGN SCHEMA "deep.er" FROM SERVER hosted INTO hosted_shop;
@@ -73,12 +74,12 @@ ROLLBACK TO s;
 SELECT count(*) FROM again;
 ROLLBACK;
 SELECT count(*) FROM again;
--- a statement that moves the pointer itself does not see that
+-- A statement does not see its own update of the metadata location.
 WITH moved AS (UPDATE lake.iceberg_tables SET metadata_location = :'v5'
   WHERE table_name = 'orders' RETURNING 1)
 SELECT (SELECT count(*) FROM moved) AS moved, count(*) AS rows FROM again;
 SELECT count(*) FROM again;
-\echo == bad rows
+\echo == invalid catalog rows
 CREATE FUNCTION with_row(location text, type text = 'TABLE') RETURNS text LANGUAGE plpgsql AS $$
 BEGIN
   UPDATE lake.iceberg_tables SET metadata_location = location, iceberg_type = type
@@ -97,7 +98,7 @@ SELECT with_row('relative/v5.metadata.json');
 SELECT with_row('file:///srv/lake/shop/orders/metadata/v99.metadata.json');
 SELECT with_row('file:///srv/lake/shop/orders/metadata');
 SELECT with_row('file:///srv/lake/shop/orders/metadata/version-hint.text');
--- metadata of another table: its columns are not those that were declared
+-- metadata of another table, which lacks the declared columns
 SELECT with_row('file:///srv/lake/cases/floats/metadata/v4.metadata.json');
 SELECT with_row(:'v5');
 CREATE FOREIGN TABLE none () SERVER hosted OPTIONS (namespace 'shop', "table" 'order');
@@ -106,7 +107,7 @@ SELECT * FROM none;
 ALTER FOREIGN TABLE none OPTIONS (SET namespace 'nowhere');
 SELECT * FROM none;
 DROP FOREIGN TABLE none;
-\echo == other schemas: layouts V0 and V1, and tables that are no catalog
+\echo == catalog_schema: layouts V0 and V1, and invalid catalog tables
 CREATE SCHEMA site;
 CREATE TABLE site.iceberg_tables (
   catalog_name varchar(255) NOT NULL, table_namespace varchar(255) NOT NULL,
@@ -160,7 +161,7 @@ CREATE SERVER wrong FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog_schema '');
 CREATE SERVER bare FOREIGN DATA WRAPPER lakefdw;
 SELECT * FROM lake.register_table('bare', 'a.b', :'v2');
 DROP SERVER bare;
-\echo == rights: a reader needs grants on the foreign table alone, the owner of the server on the catalog
+\echo == readers need privileges on the foreign table, the server owner on the catalog
 CREATE ROLE regress_reader;
 CREATE ROLE regress_owner IN ROLE pg_read_server_files;
 GRANT SELECT ON again TO regress_reader;
@@ -178,7 +179,8 @@ GRANT USAGE ON SCHEMA site TO regress_owner;
 SELECT count(*) FROM odd;
 GRANT SELECT ON site.iceberg_tables TO regress_owner;
 SELECT count(*) FROM odd;
--- what row security hides from the owner must not be read, nor be missing
+-- If row-level security applies to the server owner, the lookup must fail
+-- instead of bypassing the policy or reporting a missing table.
 ALTER TABLE site.iceberg_tables ENABLE ROW LEVEL SECURITY;
 SELECT count(*) FROM odd;
 SET row_security = off;
@@ -203,7 +205,7 @@ DROP SERVER site CASCADE;
 DROP SCHEMA site CASCADE;
 DROP OWNED BY regress_owner, regress_reader;
 DROP ROLE regress_owner, regress_reader;
-\echo == another copy in the database: CREATE EXTENSION warns
+\echo == CREATE EXTENSION warns about an existing iceberg_tables
 BEGIN;
 SET LOCAL client_min_messages = warning;
 DROP EXTENSION lakefdw CASCADE;

@@ -5,7 +5,7 @@
 \set SHOW_CONTEXT never
 CREATE SCHEMA target;
 
--- some of a namespace
+-- LIMIT TO and EXCEPT
 IMPORT FOREIGN SCHEMA cases LIMIT TO ("MixedCase", empty) FROM SERVER lake INTO target;
 IMPORT FOREIGN SCHEMA transforms EXCEPT (bucket_int, bucket_long, bucket_text, bucket_decimal, day_ts, hour_ts, identity_text, identity_decimal)
   FROM SERVER lake INTO target;
@@ -17,7 +17,7 @@ DROP SCHEMA target CASCADE;
 RESET client_min_messages;
 CREATE SCHEMA target;
 
--- nested namespaces; what does not exist
+-- nested namespaces; nonexistent tables, options and namespaces
 IMPORT FOREIGN SCHEMA "nested.deep" FROM SERVER lake INTO target;
 SELECT ftoptions FROM pg_foreign_table WHERE ftrelid = 'target.leaf'::regclass;
 IMPORT FOREIGN SCHEMA nested FROM SERVER lake INTO target;
@@ -31,7 +31,7 @@ EXCEPTION WHEN invalid_schema_name THEN
 END
 $$;
 
--- a second lake, made here: tables without snapshots
+-- Build a second warehouse of tables without snapshots.
 CREATE FUNCTION write_metadata(name text, fields text) RETURNS void
 LANGUAGE plpgsql AS $$
 DECLARE
@@ -83,14 +83,14 @@ SELECT count(*) FROM pg_attribute WHERE attrelid = 'target.wide'::regclass AND a
 SELECT * FROM target.kinds;
 SELECT count(*) FROM target.long_names;
 SELECT count(*) FROM target.no_columns;
--- tables of other formats are skipped by name, not overlooked
+-- Tables in other formats are reported when they are skipped.
 \! mkdir -p "$LAKE_WORK/lake2/ns/delta/_delta_log"
 \set VERBOSITY sqlstate
 IMPORT FOREIGN SCHEMA ns LIMIT TO (delta) FROM SERVER lake2 INTO target;
 \set VERBOSITY default
 
--- the lake's columns for a table that is declared without any, also in a
--- session that has not loaded the library yet
+-- An empty column list is inferred from the lake table, even if the session
+-- has not loaded the library yet.
 \c -
 CREATE FOREIGN TABLE target.own () SERVER lake2 OPTIONS (namespace 'ns', "table" 'kinds');
 \d target.own
@@ -107,14 +107,14 @@ SELECT make_static(:'file');
 SELECT attname, format_type(atttypid, atttypmod), attnotnull
 FROM pg_attribute WHERE attrelid = 'target.static'::regclass AND attnum > 0
 ORDER BY attnum;
--- prepared, so that the statement's tree is used twice
+-- Run the same function a second time.
 DROP FOREIGN TABLE target.static;
 SELECT make_static(:'file');
--- other wrappers are left alone
+-- Other foreign-data wrappers are not affected.
 CREATE FOREIGN DATA WRAPPER inert;
 CREATE SERVER inert FOREIGN DATA WRAPPER inert;
 CREATE FOREIGN TABLE target.inert () SERVER inert;
--- types are the catalog's, whatever search_path offers under their names
+-- Column types come from pg_catalog, regardless of search_path.
 CREATE SCHEMA shadow;
 CREATE DOMAIN shadow.text AS integer;
 CREATE DOMAIN shadow.jsonb AS integer;

@@ -1,4 +1,5 @@
--- the sample lake, mapped for the tests that follow
+-- Create the extension, import the sample lake and define helper functions for
+-- the other tests.
 \getenv lake LAKE_DIR
 \set map 'file:///srv/lake=' :lake
 CREATE EXTENSION lakefdw;

@@ -1,4 +1,4 @@
--- INSERT and COPY: every type, what is refused, defaults
+-- INSERT and COPY: all data types, rejected values and defaults.
 \getenv lake LAKE_DIR
 \getenv work LAKE_WORK
 \set here :work '/insert'
@@ -34,7 +34,7 @@ SELECT id, f, n9 FROM types WHERE f = 'infinity' OR n9 = 1000 ORDER BY id;
 COMMIT;
 SELECT * FROM types WHERE id BETWEEN 9 AND 11 ORDER BY id;
 SELECT id, f, n9 FROM types WHERE f = 'infinity' OR n9 = 1000 ORDER BY id;
-\echo == what lake types cannot hold
+\echo == values that the Iceberg types cannot represent
 SELECT refusal($$INSERT INTO types(id, fx) VALUES (1, '\x00')$$);
 SELECT refusal($$INSERT INTO types(id, fx) VALUES (1, '\x0011223344')$$);
 SELECT refusal($$INSERT INTO types(id, ts) VALUES (1, '294276-12-31')$$);
@@ -44,7 +44,7 @@ SELECT refusal($$INSERT INTO types(id, da) VALUES (1, '-infinity')$$);
 SELECT refusal($$INSERT INTO types(id, n38) VALUES (1, 'NaN')$$);
 SELECT refusal($$INSERT INTO types(id, n9) VALUES (1, 'NaN')$$);
 SELECT refusal($$INSERT INTO types(i) VALUES (1)$$);
-\echo == other types of columns
+\echo == declared types that differ from the default mapping
 CREATE DOMAIN positive AS int CHECK (VALUE > 0);
 CREATE FOREIGN TABLE wide (id int, i bigint, l smallint, f float8, n9 numeric, da timestamp, s varchar(5), bi bytea)
   SERVER insert_server OPTIONS (namespace 'ins', "table" 'types');
@@ -104,7 +104,7 @@ SELECT refusal($$INSERT INTO arrays(l) VALUES ('[0:1]={1,2}')$$);
 SELECT refusal($$INSERT INTO arrays(ll) VALUES ('{1,2}')$$);
 SELECT refusal($$INSERT INTO arrays(m) VALUES ('{NULL}')$$);
 SELECT refusal($$INSERT INTO arrays(m) VALUES ('{"(,1)"}')$$);
-\echo == the same as jsonb
+\echo == lists, structs and maps as jsonb
 INSERT INTO nested SELECT id + 10, l, ls, s, m, mi, ll, lst FROM nested WHERE id >= 10;
 SELECT count(*) FROM nested a JOIN nested b ON b.id = a.id + 10
 WHERE a.id >= 10 AND (a.l, a.ls, a.s, a.m, a.mi, a.ll, a.lst)
@@ -143,13 +143,13 @@ INSERT INTO orders VALUES (1) RETURNING ctid;
 BEGIN READ ONLY;
 INSERT INTO orders VALUES (1);
 ROLLBACK;
-\echo == old versions, other catalogs
+\echo == old snapshots are read-only
 CREATE FOREIGN TABLE old () SERVER insert_server OPTIONS (namespace 'ins', "table" 'orders', as_of_timestamp '2026-12-30');
 INSERT INTO old VALUES (1);
 SET lakefdw.as_of = '2026-12-30';
 INSERT INTO orders VALUES (1);
 RESET lakefdw.as_of;
-\echo == concurrent plans: parallel before, serial after
+\echo == a cached parallel plan sees pending rows
 SET parallel_setup_cost = 0;
 SET parallel_tuple_cost = 0;
 SET min_parallel_table_scan_size = 0;

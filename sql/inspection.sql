@@ -1,7 +1,8 @@
--- metadata tables that the metadata file answers; init has mapped the lake
+-- Inspection functions that read only the table metadata file: snapshots,
+-- history, refs, metadata_log_entries, properties and schemas.
 \getenv lake LAKE_DIR
 SET timezone = 'UTC';
-\echo == what each function returns
+\echo == function signatures and attributes
 \pset format unaligned
 SELECT p.oid::regprocedure AS function, p.provolatile AS volatility,
   p.proparallel AS parallel, p.prosecdef AS definer
@@ -10,7 +11,7 @@ FROM pg_proc p JOIN pg_depend d ON d.objid = p.oid AND d.deptype = 'e'
 WHERE d.classid = 'pg_proc'::regclass ORDER BY p.proname COLLATE "C", 1::text;
 \pset format aligned
 
-\echo == snapshots: all of them, with their summaries
+\echo == snapshots and their summaries
 SELECT snapshot_id, parent_id, operation,
   committed_at - min(committed_at) OVER () < '1 day' AS is_near,
   manifest_list LIKE '%/metadata/snap-' || snapshot_id || '-%' AS has_list,
@@ -19,7 +20,7 @@ FROM lake.snapshots('cases.refs');
 SELECT count(*), count(parent_id), count(manifest_list)
 FROM lake.snapshots('cases.empty');
 
-\echo == history: what was current, and is an ancestor still
+\echo == history
 SELECT snapshot_id, parent_id, is_current_ancestor,
   made_current_at = (SELECT committed_at FROM lake.snapshots('cases.refs') s
     WHERE s.snapshot_id = h.snapshot_id) AS as_committed
@@ -31,7 +32,7 @@ FROM lake.refs('cases.refs') r JOIN lake.snapshots('cases.refs') s USING (snapsh
 ORDER BY name;
 SELECT * FROM lake.refs('cases.empty');
 
-\echo == the metadata log: older files, and the one that is read
+\echo == the metadata log includes the current file
 SELECT regexp_replace(file, '.*/', '') AS file, latest_snapshot_id,
   latest_schema_id, latest_sequence_number,
   "timestamp" >= lag("timestamp") OVER () AS is_later
@@ -43,7 +44,7 @@ SELECT * FROM lake.schemas('cases.defaults') ORDER BY schema_id, field_id;
 SELECT schema_id, is_current, field_id, parent_field_id, path, type, required
 FROM lake.schemas('cases.nested_types');
 
-\echo == a staged snapshot, a rollback and missing parents, by hand
+\echo == edited metadata with missing parents and an expired log entry
 \set work `echo $LAKE_WORK`
 SELECT :'work' || '/inspection.metadata.json' AS odd,
   :'work' || '/summaries.metadata.json' AS summaries,
@@ -70,7 +71,7 @@ SELECT count(*) FROM lake.at(NULL::odd, snapshot => 3582641896243530000);
 \echo :LAST_ERROR_SQLSTATE
 
 
-\echo == the whole sample lake, as PostgreSQL itself reads its metadata files
+\echo == compare with the metadata files of the sample lake, parsed as jsonb
 CREATE TEMP TABLE metadata AS
 SELECT t.rel, pg_read_file(f.file)::jsonb AS j
 FROM (SELECT ftrelid::regclass AS rel FROM pg_foreign_table JOIN pg_class ON oid = ftrelid
@@ -110,7 +111,7 @@ SELECT bool_and(n = (SELECT count(*) FROM jsonb_array_elements(j->'schemas') s,
   jsonb_array_elements(s->'fields'))) AS all_of_them
 FROM metadata, LATERAL (SELECT count(*) AS n FROM lake.schemas(rel) WHERE parent_field_id IS NULL) c;
 
-\echo == summaries of different members, repeated and odd ones
+\echo == summaries with varying keys, duplicate keys and non-string values
 CREATE FUNCTION pg_temp.with_summary(summary text, id int) RETURNS text LANGUAGE sql AS
   $$ SELECT format('{"snapshot-id": %s, "timestamp-ms": 1, "manifest-list": "l", "summary": %s}', id, summary) $$;
 COPY (SELECT rtrim((j - 'snapshots' - 'refs' - 'current-snapshot-id' - 'snapshot-log')::text, '}') ||
@@ -128,7 +129,7 @@ COPY (SELECT rtrim((j - 'snapshots' - 'refs' - 'current-snapshot-id' - 'snapshot
 CREATE FOREIGN TABLE summaries (id bigint) SERVER lake OPTIONS (metadata_location :'summaries');
 SELECT snapshot_id, operation, summary FROM lake.snapshots('summaries');
 
-\echo == names of refs that are no text
+\echo == ref names that are not valid text
 COPY (SELECT jsonb_set(j, '{refs,NAME}', j->'refs'->'v1') FROM metadata
   WHERE rel = 'cases.refs'::regclass) TO PROGRAM
   'sed "s/NAME/$(printf "\\1\\377")/" > "$LAKE_WORK/refs.metadata.json"';
@@ -137,7 +138,7 @@ CREATE FOREIGN TABLE names (id bigint) SERVER lake OPTIONS (metadata_location :'
 SELECT * FROM lake.refs('names');
 SELECT * FROM lake.at(NULL::names, ref => 'x');
 
-\echo == times that timestamptz cannot show
+\echo == times outside the range of timestamptz
 COPY (SELECT jsonb_set(j, '{snapshots,0,timestamp-ms}', '9223372036854775807') FROM metadata
   WHERE rel = 'cases.refs'::regclass) TO :'times';
 CREATE FOREIGN TABLE times (id bigint) SERVER lake OPTIONS (metadata_location :'times');
@@ -153,7 +154,7 @@ SELECT * FROM lake.history('times');
 SELECT * FROM lake.metadata_log_entries('times');
 SELECT partition, last_updated_at FROM lake.partitions('times');
 
-\echo == properties that are no text, of which reading needs none
+\echo == malformed properties do not prevent scans
 SELECT :'work' || '/properties.metadata.json' AS properties \gset
 COPY (SELECT jsonb_set(j, '{properties}', '{"a": "1", "n": 2}') FROM metadata
   WHERE rel = 'cases.refs'::regclass) TO :'properties';
@@ -168,7 +169,7 @@ COPY (SELECT jsonb_set(j, '{properties}', '{"a": "1", "c": null}') FROM metadata
   WHERE rel = 'cases.refs'::regclass) TO :'properties';
 SELECT * FROM lake.properties('properties');
 
-\echo == ids above the largest bigint wrap around, and are no less ids
+\echo == snapshot ids above the bigint range wrap around
 SELECT :'work' || '/wrapped.metadata.json' AS wrapped \gset
 COPY (SELECT replace(j::text, ': 908650096998316601', ': 17538093976711235015') FROM metadata
   WHERE rel = 'cases.refs'::regclass) TO :'wrapped';
@@ -180,13 +181,13 @@ SELECT count(*) FROM wrapped;
 SELECT snapshot_id FROM lake.pins();
 COMMIT;
 
-\echo == columns that the lake does not have do not matter
+\echo == columns missing from the lake table do not affect inspection
 CREATE FOREIGN TABLE wrong (gone int OPTIONS (field_id '99')) SERVER lake
   OPTIONS (namespace 'cases', "table" 'refs');
 SELECT count(*) FROM lake.snapshots('wrong');
 SELECT * FROM wrong;
 
-\echo == neither options nor settings choose what these functions show
+\echo == time travel options and settings do not affect these functions
 SET lakefdw.as_of = '1970-01-02';
 SELECT count(*) FROM lake.snapshots('cases.refs');
 RESET lakefdw.as_of;
@@ -195,7 +196,7 @@ CREATE FOREIGN TABLE expired (id int) SERVER lake
 SELECT count(*) FROM lake.snapshots('expired');
 SELECT * FROM expired;
 
-\echo == who may, and on what
+\echo == privileges and invalid arguments
 SELECT * FROM lake.snapshots(NULL);
 CREATE TABLE local (a int);
 SELECT * FROM lake.snapshots('local');

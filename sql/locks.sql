@@ -1,4 +1,5 @@
--- FOR UPDATE and SHARE, lake.lock_table, lake.lock_tables, lakefdw.write_lock: one session's view
+-- FOR UPDATE, FOR SHARE, lake.lock_table, lake.lock_tables and
+-- lakefdw.write_lock in a single session.  See also the isolation test locks.
 \getenv work LAKE_WORK
 \set here :work '/locks'
 \set map 'file:///srv/lake=' :here
@@ -11,11 +12,11 @@ RESET client_min_messages;
 CREATE SCHEMA lk;
 IMPORT FOREIGN SCHEMA lk FROM SERVER lock_server INTO lk;
 SET search_path = lk, public;
--- advisory locks of our own class that this session has
+-- Counts the lake table locks held by this session.
 CREATE VIEW held AS SELECT count(*) AS locks FROM pg_locks
   WHERE locktype = 'advisory' AND objsubid = 3 AND pid = pg_backend_pid();
 
-\echo == FOR UPDATE and SHARE: rows as they are, no lock, the table is pinned
+\echo == FOR UPDATE and FOR SHARE pin the table without locking it
 BEGIN;
 SELECT id FROM orders ORDER BY id LIMIT 2 FOR UPDATE;
 SELECT id FROM orders ORDER BY id LIMIT 1 FOR SHARE NOWAIT;
@@ -32,7 +33,7 @@ SET lakefdw.as_of = '2099-01-01';
 SELECT id FROM orders FOR UPDATE;
 RESET lakefdw.as_of;
 
--- blocks that take their locks back leave no memory behind
+-- Rolling back FOR UPDATE in a subtransaction does not leak memory.
 DO $$
 DECLARE
   bytes bigint[];
@@ -50,13 +51,13 @@ BEGIN
   RAISE NOTICE 'at most 64 kB: %', bytes[2] - bytes[1] < 65536;
 END $$;
 
-\echo == a transaction that only locked rows commits nothing, one that lost commits not at all
+\echo == locking rows creates no snapshot, but COMMIT fails if the table has changed
 SELECT count(*) AS snapshots FROM lake.snapshots('orders') \gset
 BEGIN;
 SELECT id FROM orders ORDER BY id LIMIT 1 FOR UPDATE;
 COMMIT;
 SELECT count(*) - :snapshots AS new_snapshots FROM lake.snapshots('orders');
--- another engine, played by hand: the pointer goes back
+-- Simulate another engine's commit by changing the metadata location.
 BEGIN;
 SELECT id FROM orders ORDER BY id LIMIT 1 FOR SHARE;
 UPDATE lake.iceberg_tables SET metadata_location = 'file:///srv/lake/shop/orders/metadata/v4.metadata.json'
@@ -66,7 +67,7 @@ COMMIT;
 \set VERBOSITY default
 SELECT count(*) FROM lake.iceberg_tables WHERE table_namespace = 'lk' AND metadata_location LIKE '%v5.metadata.json';
 
-\echo == locks of tables
+\echo == table locks
 BEGIN;
 SELECT lake.lock_table('orders');
 SELECT lake.lock_table('orders', nowait => true);
@@ -98,7 +99,7 @@ SELECT locks FROM held;
 ROLLBACK;
 RESET lakefdw.write_lock;
 
-\echo == rights
+\echo == privileges
 CREATE ROLE lock_reader;
 GRANT USAGE ON SCHEMA lk TO lock_reader;
 GRANT SELECT ON orders TO lock_reader;
@@ -115,7 +116,7 @@ SET ROLE lock_reader;
 SELECT lake.lock_table('lk.orders');
 RESET ROLE;
 
-\echo == tables of no hosted catalog
+\echo == a table mapped by metadata location
 CREATE FOREIGN TABLE static () SERVER lock_server
   OPTIONS (metadata_location 'file:///srv/lake/shop/orders/metadata/v5.metadata.json');
 SELECT lake.lock_table('static');

@@ -1,4 +1,5 @@
--- metadata tables that read manifests; init has mapped the lake
+-- Inspection functions that read manifests: files, data_files, delete_files,
+-- entries, manifests and partitions.
 SET timezone = 'UTC';
 \echo == files: data and deletes of the current version
 SELECT content, regexp_replace(file_path, '.*\.', '') AS kind, file_format, spec_id,
@@ -13,7 +14,7 @@ ORDER BY equality_ids, record_count;
 SELECT content, file_format, referenced_data_file IS NOT NULL AS refers,
   content_offset, content_size_in_bytes, record_count
 FROM lake.delete_files('cases.deletion_vectors') ORDER BY content_offset;
-\echo == bounds as values: NaN counted, nested leaves by their full names
+\echo == readable_metrics: NaN counts and full names of nested fields
 SELECT readable_metrics FROM lake.data_files('cases.floats') ORDER BY file_path;
 SELECT jsonb_object_keys(readable_metrics) AS leaf
 FROM lake.data_files('cases.nested_types') ORDER BY 1;
@@ -26,7 +27,7 @@ GROUP BY 1 ORDER BY 1;
 SET lakefdw.as_of = '1970-01-02';
 SELECT count(*) FROM lake.files('cases.refs');
 RESET lakefdw.as_of;
-\echo == entries, deleted ones too
+\echo == entries, including deleted ones
 SELECT status, sequence_number, file_sequence_number, data_file->>'content' AS content,
   data_file->'record_count' AS records, readable_metrics IS NOT NULL AS metrics
 FROM lake.entries('cases.all_deleted') ORDER BY status, sequence_number, content;
@@ -34,17 +35,17 @@ FROM lake.entries('cases.all_deleted') ORDER BY status, sequence_number, content
 SELECT content, partition_spec_id, added_data_files_count AS data, added_delete_files_count AS deletes,
   existing_data_files_count AS existing, deleted_data_files_count AS deleted, partition_summaries
 FROM lake.manifests('cases.spec_evolution') ORDER BY added_snapshot_id, partition_spec_id;
-\echo == partitions, of all specs that there were
+\echo == partitions of current and previous specs
 SELECT partition, spec_id, record_count, file_count, position_delete_record_count AS deleted,
   last_updated_snapshot_id IS NOT NULL AS updated
 FROM lake.partitions('cases.spec_evolution') ORDER BY partition::text;
 SELECT partition, record_count, file_count FROM lake.partitions('shop.orders') ORDER BY partition::text;
-\echo == a table without a snapshot has nothing
+\echo == a table without snapshots
 SELECT (SELECT count(*) FROM lake.files('cases.empty')) AS files,
   (SELECT count(*) FROM lake.entries('cases.empty')) AS entries,
   (SELECT count(*) FROM lake.manifests('cases.empty')) AS manifests,
   (SELECT count(*) FROM lake.partitions('cases.empty')) AS partitions;
-\echo == format version 1, a field of whose spec was dropped
+\echo == format version 1 with a dropped partition field
 SELECT spec_id, partition, content, sort_order_id, record_count
 FROM lake.files('cases.v1_void') ORDER BY spec_id, partition::text;
 SELECT status, sequence_number, file_sequence_number, data_file->>'spec_id' AS spec_id
@@ -52,7 +53,7 @@ FROM lake.entries('cases.v1_void') ORDER BY spec_id;
 SELECT partition_spec_id, partition_summaries FROM lake.manifests('cases.v1_void') ORDER BY 1;
 SELECT partition, spec_id, record_count, file_count FROM lake.partitions('cases.v1_void')
 ORDER BY partition::text;
-\echo == manifests that a snapshot lists inline: what only they say
+\echo == a snapshot that lists its manifests inline
 \getenv lake LAKE_DIR
 \getenv work LAKE_WORK
 \set map 'file:///srv/lake=' :lake
@@ -70,13 +71,13 @@ SELECT (SELECT count(*) FROM lake.files('inline')) AS files, count(*) AS others 
 SET client_min_messages = warning;
 DROP SERVER inline CASCADE;
 RESET client_min_messages;
-\echo == row ids, inherited or kept; none before the upgrade
+\echo == row ids are inherited or preserved, and absent before the upgrade
 SELECT status, data_file->'first_row_id' AS first_row_id, data_file->'record_count' AS records
 FROM lake.entries('cases.lineage') ORDER BY 1, 2;
 SELECT s.operation, count(f.first_row_id) AS with_row_ids, count(*) AS files
 FROM lake.snapshots('cases.upgraded_deletes') s, lake.files('cases.upgraded_deletes', s.snapshot_id) f
 GROUP BY s.committed_at, s.operation ORDER BY s.committed_at;
-\echo == bounds by type, exact
+\echo == bounds for each type
 SELECT key, left(value->>'lower_bound', 45) AS lower, left(value->>'upper_bound', 45) AS upper
 FROM lake.data_files('py.types'), jsonb_each(readable_metrics) ORDER BY key;
 \echo == errors

@@ -1,4 +1,6 @@
--- random changes leave the same rows as on the heap, within transactions and after them
+-- Random modifications must leave the same rows in a lake table as in a heap
+-- table, before and after commit.  The tests spill and changes_random use the
+-- functions created here.
 \getenv lake LAKE_DIR
 \getenv work LAKE_WORK
 \set here :work '/random'
@@ -22,14 +24,14 @@ SELECT setseed(0.5);
 CREATE FUNCTION pick(VARIADIC choices text[]) RETURNS text LANGUAGE sql VOLATILE
 AS $$ SELECT choices[1 + floor(random() * cardinality(choices))] $$;
 CREATE FUNCTION less_than(upto int) RETURNS int LANGUAGE sql VOLATILE AS $$ SELECT floor(random() * upto)::int $$;
--- the first column is an integer
+-- Returns a random condition on the integer column "key".
 CREATE FUNCTION condition(key text) RETURNS text LANGUAGE plpgsql AS $$
 BEGIN
   RETURN pick(format('%s %% %s = %s', key, 2 + less_than(7), less_than(3)), format('%s BETWEEN %s AND %s', key, less_than(500), 300 + less_than(800)),
     format('%s = %s', key, less_than(30)), format('%s IN (SELECT generate_series(%s, %s, %s))', key, less_than(20), less_than(300), 1 + less_than(5)),
     format('%s < %s', key, less_than(20)), format('hashint8(%s::bigint) %% 7 = %s', key, less_than(7)), format('%s IS NULL', key), 'true');
 END $$;
--- statements with @ for the table
+-- Returns a random statement in which @ stands for the table.
 CREATE FUNCTION change(key text, columns text, assignments text[]) RETURNS text LANGUAGE plpgsql AS $$
 DECLARE
   kind int := less_than(12);
@@ -48,7 +50,7 @@ BEGIN
   END IF;
   RETURN 'DELETE FROM @ WHERE ' || condition(key);
 END $$;
--- the text of rows: some types have no equality
+-- Compare rows as text, because some types have no equality operator.
 CREATE FUNCTION differences(lake text) RETURNS bigint LANGUAGE plpgsql AS $$
 DECLARE
   n bigint;
@@ -114,7 +116,7 @@ CALL compare('types', 80, 'id', 'id + 20, b, i, l, f, d, n9, n18, n38, da, ti, t
   'b = NOT b, s = left(s || ''€'', 30)', 'id = id + 7', 'n38 = -n38, da = da + 1');
 CALL compare('nested_types', 80, 'id', 'id + 20, l, ls, s, m, mi, ll, lst', 'l = ''{1,2,NULL}'', s = NULL', 'id = id + 7',
   'm = jsonb_build_object(''a'', 1), ll = ''[[1], [2, 3], []]''');
-\echo == more rows than memory
+\echo == more rows than fit in lakefdw.write_memory
 SET lakefdw.write_memory = '1MB';
 CREATE TABLE copied AS SELECT * FROM orders;
 BEGIN;

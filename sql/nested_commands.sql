@@ -1,4 +1,5 @@
--- Cursors, subtransactions and nested commands give the same results as on a heap table.
+-- Cursors, subtransactions and nested commands produce the same results as on
+-- a heap table.
 \getenv work LAKE_WORK
 \set here :work '/nested_commands'
 \! mkdir -p "$LAKE_WORK/nested_commands" && chmod a+rwX "$LAKE_WORK/nested_commands"
@@ -14,7 +15,8 @@ CREATE FOREIGN TABLE t (id int, v int, s text) SERVER nested_commands
   OPTIONS (namespace 'nested_commands', "table" 't', create_if_missing 'true');
 INSERT INTO t SELECT g, 0 FROM generate_series(1, 5) g;
 CREATE TABLE nc_heap.t AS TABLE t;
--- Runs a PL/pgSQL block and rolls it back.  Returns its variable r and a summary of t, or the SQLSTATE.
+-- Runs a PL/pgSQL block and rolls it back.  Returns its variable r and a
+-- summary of t, or the SQLSTATE.
 CREATE FUNCTION outcome(schema text, block text) RETURNS text LANGUAGE plpgsql AS $f$
 BEGIN
   PERFORM set_config('search_path', schema || ', nc_lake', true);
@@ -47,14 +49,18 @@ SELECT twin($$PERFORM fill(1); OPEN c FOR SELECT seen(); PERFORM fill(10); FETCH
 SELECT twin($$PERFORM fill(1); SELECT fill(10) + seen() INTO r$$);
 SELECT n, twin(format($$PERFORM fill(%s); OPEN c FOR TABLE t; PERFORM fill(7); OPEN d FOR TABLE t; PERFORM fill(7);
   DELETE FROM t WHERE id = 11; PERFORM fill(7); r = (remaining(d), remaining(c))$$, n)) FROM generate_series(2, 5) n;
--- The cursor's rows are in a file that is still open when later commands spill.
+-- The cursor's rows are in a file that is still open when later commands
+-- spill.
 SELECT twin($$INSERT INTO t VALUES (6, 0, repeat('x', 300000)); OPEN c FOR TABLE t; PERFORM fill(10); r = remaining(c)$$);
--- A row that has to stay in memory does not keep the memory of spilled rows allocated.
+-- A row that has to stay in memory does not keep the memory of spilled rows
+-- allocated.
 SELECT twin($$PERFORM fill(1); OPEN c FOR TABLE t; PERFORM fill(50);
   r = (SELECT coalesce(sum(total_bytes), 0) < 1e6 FROM pg_backend_memory_contexts WHERE name = 'lake rows')$$);
--- A simple expression has no executor to report its snapshot.  It must fail instead of returning other rows.
+-- A simple expression has no executor to report its snapshot.  It must fail
+-- instead of returning other rows.
 SELECT outcome('nc_lake', $$INSERT INTO t VALUES (6, 0, repeat('x', 300000)); r = fill(10) + seen()$$);
--- A suspended query must not read rows that were rolled back.  Before version 18, PostgreSQL restarts the function.
+-- A suspended query must not read rows that were rolled back.  Before version
+-- 18, PostgreSQL restarts the function.
 SELECT outcome('nc_lake', $$OPEN c FOR SELECT volatile_ids(); PERFORM undo('SELECT fill(2); FETCH 6 c'); r = remaining(c)$$)
   IN ('24000', 'r=5 t=(5,15,0)');
 -- A nested command changes a row before the statement reaches it.
@@ -65,12 +71,14 @@ SELECT twin($$DELETE FROM t WHERE id < (SELECT run('UPDATE t SET v = 1 WHERE id 
 SELECT twin($$PERFORM fill(2); UPDATE t SET v = run('DELETE FROM t WHERE id = 12') + fill(5) WHERE id > 10$$);
 CREATE FUNCTION touch() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN UPDATE t SET v = 1 WHERE id = 2; RETURN NULL; END $$;
 SELECT twin($$CREATE TRIGGER touch BEFORE DELETE ON t EXECUTE FUNCTION touch(); DELETE FROM t$$);
--- No error if that change was rolled back, affects another row, or is the statement's own.
+-- No error if that change was rolled back, affects another row, or is the
+-- statement's own.
 SELECT twin($$UPDATE t SET v = undo('DELETE FROM t')$$);
 SELECT twin($$UPDATE t SET v = run('UPDATE t SET v = 1 WHERE id = 5') FROM generate_series(1, 2) WHERE id < 5$$);
 SELECT twin($$WITH w AS (UPDATE t SET v = run('SELECT fill(1)') RETURNING id) DELETE FROM t WHERE id <= (SELECT max(id) FROM w)$$);
 SELECT twin($$WITH w AS (UPDATE t SET v = run('SELECT fill(1)')) DELETE FROM t$$);
--- A statement whose table gets another history or branch meanwhile must not change the wrong rows.
+-- Changing the history or switching branches during a statement must not make
+-- it modify the wrong rows.
 SELECT count(lake.create_branch('t', 'side'));
 CREATE FOREIGN TABLE side () SERVER nested_commands OPTIONS (namespace 'nested_commands', "table" 't', ref 'side');
 SELECT outcome('nc_lake', block) FROM unnest(ARRAY[

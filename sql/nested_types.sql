@@ -1,4 +1,4 @@
--- nested columns as arrays and composites, beside their jsonb
+-- Reading lists, structs and maps as arrays, composite types and jsonb.
 \set VERBOSITY default
 \set SHOW_CONTEXT never
 SET client_min_messages = warning;
@@ -26,7 +26,8 @@ CREATE FOREIGN TABLE plain (id int, grid jsonb, cube jsonb, people jsonb,
 SELECT * FROM typed WHERE id < 4 ORDER BY id;
 \x off
 
--- every row, against the jsonb of the same column; maps become objects there
+-- Compare every row with its jsonb form, where maps with text keys are
+-- objects.
 CREATE FUNCTION word_map(word_entry[]) RETURNS jsonb LANGUAGE sql IMMUTABLE AS
   $$ SELECT CASE WHEN $1 IS NOT NULL THEN
        coalesce((SELECT jsonb_object_agg(e.key, e.value) FROM unnest($1) e), '{}') END $$;
@@ -49,14 +50,14 @@ SELECT array_dims(grid), array_dims(cube), cube[2][1][1] FROM typed WHERE id = 1
 SELECT (u).name, sum((u)."Age") FROM typed, unnest(people) u
 WHERE id >= 100 GROUP BY 1 ORDER BY 2 DESC NULLS LAST, 1 LIMIT 3;
 
--- lists of lists that are no rectangle
+-- nested lists that are not rectangular
 SELECT grid FROM typed WHERE id = 4;
 \echo :LAST_ERROR_SQLSTATE
 SELECT grid FROM typed WHERE id = 5;
 SELECT grid FROM typed WHERE id = 6;
 SELECT cube FROM typed WHERE id = 4;
 SELECT cube FROM typed WHERE id = 5;
--- as arrays of jsonb, or of a domain over arrays, any shape can be shown
+-- An array of jsonb, or of a domain over an array, can represent any shape.
 CREATE DOMAIN ints AS int[];
 CREATE FOREIGN TABLE ragged (id int, grid ints[], grids jsonb[] OPTIONS (column_name 'grid'),
   cube jsonb[], words jsonb, maps jsonb[])
@@ -65,7 +66,7 @@ SELECT id, grid, grids, cube, maps FROM ragged WHERE id < 100 ORDER BY id;
 SELECT count(*) FROM ragged r JOIN plain p USING (id)
 WHERE to_jsonb(r.grid) IS DISTINCT FROM p.grid OR to_jsonb(r.maps) IS DISTINCT FROM p.maps;
 
--- what Spark wrote: NULL lists and maps, a struct of NULLs
+-- a table written by Spark: NULL lists and maps, a struct of NULLs
 CREATE TYPE b AS (c text, d float8[]);
 CREATE TYPE s AS (a int, b b);
 CREATE TYPE entry AS (key int, value jsonb);
@@ -76,7 +77,7 @@ CREATE FOREIGN TABLE spark (id int, l smallint[], ls varchar(8)[], s s,
 SELECT * FROM spark ORDER BY id;
 SELECT id, s IS NULL AS all_null, s IS NOT DISTINCT FROM NULL AS "null", (s).b.d[1] FROM spark ORDER BY id;
 
--- fields in another order, in other letters, left out
+-- fields that are reordered, differ in case or are omitted
 CREATE TYPE older AS (age numeric);
 CREATE FOREIGN TABLE half (id int, people older[])
   SERVER lake OPTIONS (namespace 'nested.deep', "table" 'shapes');
@@ -101,7 +102,7 @@ ALTER TYPE hi ADD ATTRIBUTE middle bigint;
 ALTER TYPE hi ADD ATTRIBUTE lo bigint;
 EXECUTE pairs;
 
--- elements and fields follow the rules of columns
+-- Elements and fields are converted by the same rules as columns.
 CREATE TYPE narrow_leaf AS (s varchar(4));
 CREATE TYPE narrow AS (lo smallint, hi int);
 CREATE TYPE narrow_pair AS ("inner" narrow_leaf);
@@ -123,7 +124,7 @@ SELECT count(pair), count(leaf) FROM checked WHERE id > 100;
 CREATE FOREIGN TABLE odd (id int, l text[]) SERVER lake OPTIONS (namespace 'py', "table" 'odd');
 SELECT l FROM odd WHERE id = 12;
 
--- what cannot be shown
+-- incompatible declared types
 CREATE TYPE wrong_leaf AS (s text, d text);
 CREATE TYPE wrong_pair AS ("inner" wrong_leaf);
 CREATE TYPE unknown_field AS (lo bigint, middle bigint);
@@ -145,7 +146,7 @@ SELECT ids FROM wrong;
 SELECT cube FROM wrong;
 SELECT grid FROM wrong;
 
--- fetched late, joined, sorted, grouped, kept
+-- nested values with OFFSET, grouping, CREATE TABLE AS, joins and ANALYZE
 SELECT count(*) FROM (SELECT * FROM typed WHERE id > 6 OFFSET 10) x;
 SELECT pair, count(*) FROM typed WHERE (pair).lo = 42 AND (pair).hi IS NULL GROUP BY 1 ORDER BY 1;
 CREATE TEMP TABLE kept AS SELECT * FROM typed WHERE id > 6;

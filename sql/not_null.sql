@@ -1,4 +1,5 @@
--- Plans do not rely on NOT NULL constraints of lake tables.  Needs table_identity.
+-- Plans do not rely on NOT NULL constraints of lake tables.  Needs
+-- table_identity.
 \pset format unaligned
 \pset tuples_only on
 \set VERBOSITY terse

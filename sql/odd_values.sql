@@ -1,7 +1,8 @@
--- values that a file can hold and that no row may show
+-- Values that Parquet can store but that are invalid in PostgreSQL or in their
+-- Iceberg type raise an error when they are read.
 \set VERBOSITY default
 \set SHOW_CONTEXT never
--- the rows with and without them
+-- Row 1 is ordinary; each of the others has an extreme or invalid value.
 SELECT id, s, da, ts, ti, n, l FROM py.odd WHERE id = 1;
 SELECT s FROM py.odd WHERE id = 2;
 SELECT s FROM py.odd WHERE id = 3;
@@ -14,7 +15,7 @@ SELECT ti FROM py.odd WHERE id = 9;
 SELECT n FROM py.odd WHERE id = 10;
 SELECT n FROM py.odd WHERE id = 11;
 SELECT l FROM py.odd WHERE id = 12;
--- where the error is, is said
+-- The error context identifies the location.
 DO $$
 DECLARE
   context text;
@@ -25,12 +26,12 @@ EXCEPTION WHEN OTHERS THEN
   RAISE NOTICE '% %', SQLSTATE, split_part(context, E'\n', 1);
 END
 $$;
--- in jsonb the rules are the same, where jsonb has any
+-- Values inside jsonb are checked too.
 CREATE FOREIGN TABLE odd_json (id int, l jsonb)
   SERVER lake OPTIONS (namespace 'py', "table" 'odd');
 SELECT l FROM odd_json WHERE id = 1;
 SELECT l FROM odd_json WHERE id = 12;
--- a date beyond the reach of timestamps
+-- dates outside the range of timestamp
 CREATE FOREIGN TABLE odd_wide (id int, da timestamp)
   SERVER lake OPTIONS (namespace 'py', "table" 'odd');
 SELECT da FROM odd_wide WHERE id = 4;

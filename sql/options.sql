@@ -1,17 +1,17 @@
--- options: their names, their values, what is required
+-- Validation of server, table and column options, and of settings.
 \getenv lake LAKE_DIR
 \set map 'file:///srv/lake=' :lake
 SET client_min_messages = warning;
 \set VERBOSITY default
 \set SHOW_CONTEXT never
 
--- unknown names, with the near one where there is one
+-- unknown options, with a hint if a similar name exists
 CREATE SERVER s FOREIGN DATA WRAPPER lakefdw OPTIONS (warehose '/x');
 CREATE SERVER s FOREIGN DATA WRAPPER lakefdw OPTIONS (completely_else '/x');
 CREATE SERVER s FOREIGN DATA WRAPPER lakefdw OPTIONS ("table" 'x');
 ALTER FOREIGN DATA WRAPPER lakefdw OPTIONS (ADD catalog 'file');
 
--- values
+-- invalid values
 CREATE SERVER s FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'flie');
 CREATE SERVER s FOREIGN DATA WRAPPER lakefdw OPTIONS (mapping 'everybody');
 CREATE SERVER s FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '');
@@ -25,7 +25,7 @@ CREATE SERVER s FOREIGN DATA WRAPPER lakefdw
 CREATE USER MAPPING FOR CURRENT_USER SERVER s OPTIONS (password 'x');
 CREATE USER MAPPING FOR CURRENT_USER SERVER s;
 
--- a table has a name in the catalog or a metadata file
+-- A table needs either a name in the catalog or a metadata location.
 CREATE FOREIGN TABLE t (id int) SERVER s;
 CREATE FOREIGN TABLE t (id int) SERVER s OPTIONS (namespace 'shop');
 CREATE FOREIGN TABLE t (id int) SERVER s OPTIONS (namespace 'shop', "table" '');
@@ -42,7 +42,7 @@ ALTER FOREIGN TABLE t ALTER COLUMN id OPTIONS (ADD field_id '99');
 ALTER FOREIGN TABLE t ALTER COLUMN id OPTIONS (ADD field_id '1');
 SELECT count(id) FROM t;
 
--- which catalogs there are, and what each needs
+-- catalog types and the options that each requires
 CREATE SERVER hosted FOREIGN DATA WRAPPER lakefdw;
 CREATE SERVER s2 FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', catalog_schema 'public');
 CREATE SERVER s2 FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', catalog_name 'lake');

@@ -1,4 +1,4 @@
--- Tables with the peculiarities and faults that other engines leave in them
+-- Tables with unusual or incorrect metadata, as written by other engines.
 \getenv work LAKE_WORK
 \set here :work '/other_engines'
 CREATE SERVER other_engines FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'here', catalog_name 'other_engines');
@@ -10,7 +10,8 @@ SET search_path = other_engines;
 
 \getenv srcdir PG_ABS_SRCDIR
 \i :srcdir/sql/include/edit_metadata.psql
--- Replaces bytes of a file by as many others, and returns whether they were found.
+-- Replaces a byte string in a file with one of the same length.  Returns
+-- whether it was found.
 CREATE FUNCTION patch(location text, old bytea, new bytea) RETURNS boolean LANGUAGE plpgsql AS $$
 DECLARE
   content bytea := get_file(location);
@@ -33,7 +34,8 @@ CREATE FUNCTION data_file(rel regclass) RETURNS text LANGUAGE sql
   RETURN (SELECT data_file->>'file_path' FROM lake.entries(rel) WHERE snapshot_id = head(rel) AND status = 1);
 CREATE FUNCTION redirect(location text, old text, new text) RETURNS boolean LANGUAGE sql
   RETURN patch(location, old::bytea, new::bytea);
--- File names contain the transaction id, and must keep their length during this test.
+-- File names contain the transaction id, and must keep their length during
+-- this test.
 DO $$
 BEGIN
   WHILE length(txid_current()::text) < length((txid_current() + 300)::text) LOOP
@@ -228,7 +230,7 @@ SELECT c._change_type, (c."row").id FROM lake.changes(NULL::unknowns, :base) c;
 SELECT position('\006absent' IN get_file(data_file('unknowns')));
 SELECT try($$INSERT INTO unknowns (p) VALUES ('{"x": 1}')$$);
 
-\echo == what cannot be written fails at the statement
+\echo == unsupported writes fail at the statement, not at COMMIT
 CALL edit('unknowns', '{schemas,0,fields,0,type}', '"geometry"');
 SELECT try('INSERT INTO unknowns (id) VALUES (1)');
 CALL edit('unknowns', '{schemas,0,fields,0,type}', '{"type": "struct", "fields": []}');

@@ -1,4 +1,5 @@
--- what a transaction sees of its own changes: by which selector, in which columns, and what it does not
+-- Visibility of a transaction's pending changes through time travel, branches,
+-- inspection functions and metadata columns.
 \getenv work LAKE_WORK
 \set here :work '/own'
 \set map 'file:///srv/lake=' :here
@@ -14,7 +15,7 @@ CREATE FOREIGN TABLE refs () SERVER own_server OPTIONS (namespace 'own', "table"
 SELECT name, type, snapshot_id FROM lake.refs('refs') ORDER BY name;
 SELECT * FROM refs ORDER BY id;
 
-\echo == a branch is read as this transaction has changed it, whatever names it; versions are as they were committed
+\echo == reading a branch includes pending changes, but reading a snapshot does not
 CREATE FOREIGN TABLE by_option () SERVER own_server OPTIONS (namespace 'own', "table" 'refs', ref 'main');
 CREATE FUNCTION at_main() RETURNS SETOF refs LANGUAGE plpgsql AS $$
 BEGIN
@@ -44,7 +45,7 @@ SELECT count(*) FROM (SELECT lake.at(NULL::refs, ref => 'main')) called;
 SELECT count(*) FROM lake.at(NULL::refs, ref => 'main') WHERE id = 10;
 ROLLBACK TO s;
 SELECT * FROM seen;
--- not what the command itself does
+-- A command does not see its own changes.
 INSERT INTO refs SELECT id + 100, t FROM lake.at(NULL::refs, ref => 'main');
 SELECT main FROM seen;
 DELETE FROM refs WHERE id IN (SELECT id FROM lake.at(NULL::refs, ref => 'main') WHERE id > 100);
@@ -56,21 +57,21 @@ SELECT * FROM seen;
 FETCH ALL FROM c;
 ROLLBACK;
 SELECT * FROM seen;
--- the version that the transaction has fixed, and not a newer one
+-- The transaction keeps its pinned version when the catalog entry changes.
 BEGIN ISOLATION LEVEL REPEATABLE READ;
 DELETE FROM refs WHERE id = 1;
 UPDATE lake.iceberg_tables SET metadata_location = 'file:///srv/lake/cases/refs/metadata/v2.metadata.json'
   WHERE table_namespace = 'own';
 SELECT refs, main, option FROM seen;
 ROLLBACK;
--- a time is that of what was committed
+-- Time travel by timestamp sees only committed rows.
 BEGIN;
 INSERT INTO refs VALUES (10, 'own');
 SET LOCAL lakefdw.as_of = '2099-01-01';
 SELECT refs, main, option FROM seen;
 ROLLBACK;
 
-\echo == writing to what an option names
+\echo == writing to a table with the ref option
 BEGIN;
 INSERT INTO by_option VALUES (20, 'option');
 UPDATE by_option SET t = 'changed' WHERE id = 3;
@@ -96,7 +97,7 @@ SELECT refs, main, audit FROM seen;
 COMMIT;
 SELECT refs, main, audit FROM seen;
 
-\echo == functions that show metadata, and ANALYZE, see what is committed
+\echo == inspection functions and ANALYZE see only committed data
 BEGIN;
 INSERT INTO refs SELECT g, 'many' FROM generate_series(1000, 1999) g;
 DELETE FROM refs WHERE id = 3;
@@ -113,7 +114,7 @@ INSERT INTO refs VALUES (1, 'after');
 SELECT * FROM refs;
 ROLLBACK;
 
-\echo == columns that are not data: rows in memory have no file, and are numbered
+\echo == metadata columns: rows in memory have a position but no file
 CREATE FOREIGN TABLE numbered (id bigint, t text, _file text, _pos bigint, _spec_id int, _row_id bigint,
   _last_updated_sequence_number bigint) SERVER own_server OPTIONS (namespace 'own', "table" 'refs');
 CREATE VIEW places AS SELECT id, t, _file IS NOT NULL AS file, _pos, _spec_id, _row_id, _last_updated_sequence_number AS sequence
@@ -123,7 +124,7 @@ BEGIN;
 INSERT INTO refs VALUES (30, 'a'), (31, 'b'), (32, 'c');
 UPDATE refs SET t = 'moved' WHERE id = 1;
 SELECT * FROM places;
--- commands that find rows by what an earlier one was shown
+-- _file and _pos values from one command identify the row in later commands.
 SELECT _file, _pos FROM numbered WHERE id = 3 \gset
 DELETE FROM numbered WHERE _file = :'_file' AND _pos = :_pos;
 UPDATE numbered SET t = 'again' WHERE _file IS NULL AND _pos = 1;
@@ -132,7 +133,7 @@ DELETE FROM numbered WHERE _pos = 4 AND _file IS NULL;
 UPDATE numbered SET t = 'last' WHERE _file IS NULL RETURNING id, t, _file, _pos;
 SELECT * FROM places;
 SELECT count(*) FROM numbered WHERE _spec_id IS NULL AND _row_id IS NULL AND _pos >= 0;
--- rows that have left memory before the commit are in a file that nobody else sees
+-- Spilled rows are in a data file that is private to the transaction.
 SET LOCAL lakefdw.write_memory = '1MB';
 INSERT INTO refs SELECT g, repeat(md5(g::text), 20) FROM generate_series(100, 3999) g;
 SELECT count(*), count(DISTINCT _file) > 0 AS file, min(_pos), min(_spec_id) FROM numbered WHERE id BETWEEN 100 AND 3999;

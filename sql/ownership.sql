@@ -2,7 +2,7 @@
 \getenv work LAKE_WORK
 \set here :work '/ownership'
 \set regression_database :DBNAME
--- a database of its own keeps other tests' tables and snapshots out
+-- Use a separate database to exclude other tests' tables and snapshots.
 CREATE DATABASE regression_ownership;
 \c regression_ownership
 \pset format unaligned
@@ -40,7 +40,8 @@ CREATE FUNCTION make(name text, options text = '', server text = 'lake', ns text
     name, server, ns, options)) $$;
 CREATE FUNCTION pointer(name text) RETURNS text LANGUAGE sql AS $$
   SELECT metadata_location FROM lake.iceberg_tables WHERE table_name = name $$;
--- Creates a table in @/n/NAME that has had the row 1, and now has only the row 2.
+-- Creates a table in @/n/NAME that has had the row 1, and now has only the row
+-- 2.
 CREATE TABLE earlier (name text, location text, at timestamptz);
 CREATE PROCEDURE fill(name text) LANGUAGE plpgsql AS $$
 BEGIN
@@ -55,7 +56,7 @@ END $$;
 CREATE FUNCTION earlier(text) RETURNS text LANGUAGE sql AS $$ SELECT location FROM earlier WHERE name = $1 $$;
 CREATE FUNCTION expire(name regclass) RETURNS bigint LANGUAGE sql AS $$
   SELECT deleted_data_files_count FROM lake.expire_snapshots(name, now() + interval '1s') $$;
--- Expiration, orphan removal and purge must all give the same answer.
+-- Expiration, orphan removal and purge must all have the same outcome.
 CREATE FUNCTION delete_all_ways(name text) RETURNS SETOF text LANGUAGE sql AS $$
   SELECT DISTINCT try(format(command, name)) FROM unnest(ARRAY['SELECT expire(%L)',
     'SELECT lake.remove_orphan_files(%L, dry_run => false)', 'SELECT lake.drop_table(''lake'', ''n.%s'', true)']) command $$;
@@ -75,7 +76,8 @@ SELECT count(*) FROM lake.remove_orphan_files('data', dry_run => false);
 TABLE process;
 TABLE t;
 
--- Locations inside or around another table are rejected, however they are spelled.
+-- Locations inside or around another table are rejected, however they are
+-- spelled.
 CALL fill('a');
 CALL shell('ln -s n/a link && mkdir -p delta/_delta_log');
 SELECT location, make('x', format(', location %L', location)) FROM unnest(ARRAY['@/n/a', '@/n/a/data/', 'file://@/n/b/../a/x',
@@ -95,14 +97,15 @@ DROP FOREIGN TABLE unmapped;
 SELECT location, make('x', format(', location %L', location))
 FROM unnest(ARRAY['@/f', '@/f/g/unmapped', '@/f/g/unmapped/x']) location;
 
--- Files wait for the delay.
+-- Queued files are kept until the deletion delay has passed.
 SELECT expire('a');
 SELECT boot_val, unit, context FROM pg_settings WHERE name = 'lakefdw.deletion_delay';
 SET lakefdw.deletion_delay = '1h';
 TABLE process;
 UPDATE lake.deletion_queue SET queued_at = queued_at - interval '61 min';
 
--- Each sign of another owner stops both queueing and the files that are queued already.
+-- Any evidence of another owner prevents both queueing files and deleting
+-- those already queued.
 SELECT FROM lake.register_table('second', 'n.twin', earlier('a'));
 SELECT delete_all_ways('a');
 TABLE process;
@@ -128,7 +131,8 @@ SELECT FROM forge(earlier('a'), '/n/a/metadata/v1', '{}');
 SELECT delete_all_ways('a');
 TABLE process;
 CALL shell('rm n/a/metadata/v1.*');
--- One version outside the history may be a failed commit: only its files stay.
+-- One version outside the history may be a failed commit, so only its files
+-- are kept.
 SELECT forge(earlier('a'), '/n/a/metadata/00002-fork', '{"last-updated-ms": 9000000000000}') AS fork \gset
 SELECT expire('a');
 TABLE process;
@@ -186,7 +190,8 @@ SELECT FROM lake.drop_table('lake', 'n.c2');
 SELECT try($$SELECT expire('c')$$);
 
 -- Registering an earlier version cancels the deletion of its files; so does
--- another engine's registration of a purged table.  Rows of 0.4.0 have no location.
+-- another engine's registration of a purged table.  Rows of 0.4.0 have no
+-- location.
 CALL fill('d');
 SELECT expire('d');
 UPDATE lake.deletion_queue SET table_location = NULL, metadata_directory = NULL;
@@ -228,20 +233,22 @@ SELECT FROM fork(:'fork', '/n/g/metadata/00003-fork');
 SELECT lake.set_properties('g', '{"write.metadata.previous-versions-max": "1"}');
 INSERT INTO g VALUES (3);
 SELECT delete_all_ways('g');
--- An unrelated commit by another engine does not show that the fork's has failed.
+-- An unrelated commit by another engine does not prove that the fork's commit
+-- failed.
 CALL shell('cd n/g/metadata && rm 00003-fork* && touch -t 200001010000 00008-empty.metadata.json');
 UPDATE lake.iceberg_tables SET metadata_location = fork(metadata_location, '/n/g/metadata/00005-other')
 WHERE table_name = 'g';
 SELECT try($$SELECT lake.remove_orphan_files('g')$$);
 SELECT try($$SELECT lake.drop_table('lake', 'n.g', true)$$);
--- Incomplete files are orphans, and so is another attempt at one of our snapshots.
+-- Incomplete files are orphans, and so is another attempt at one of our
+-- snapshots.
 CALL shell('cd n/g/metadata && sed -i s,/snap-,/attempt-, 00002-fork* && mv 00002-fork* 00001-fork.metadata.json && touch -t 200001010000 *-fork*');
 SELECT substring(f FROM 'fork|empty') FROM lake.remove_orphan_files('g') f WHERE f ~ '-(fork|empty)' ORDER BY 1;
 SELECT lake.drop_table('lake', 'n.g', true);
 TABLE process;
 SELECT pg_ls_dir(:'here' || '/n/g/metadata');
 
--- A table dropped without purge keeps the files that it had taken back.
+-- A table dropped without purge keeps queued files that it references again.
 CALL fill('h');
 SELECT expire('h');
 UPDATE lake.iceberg_tables SET metadata_location = earlier('h') WHERE table_name = 'h';
@@ -266,7 +273,7 @@ ALTER SERVER lake RENAME TO renamed;
 TABLE process;
 ALTER SERVER renamed RENAME TO lake;
 
--- The final check does not rely on the directories that the session remembers.
+-- The final check does not rely on the session's cached directories.
 CALL fill('j');
 SELECT expire('j');
 CALL shell('mv n/i/data n/j/moved && ln -s ../j/moved n/i/data');

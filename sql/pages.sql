@@ -1,5 +1,6 @@
--- page index and bloom filters: what is skipped, and that nothing else is.
--- cases.paged has 4000 rows, pages of 100 rows, deletes, and filters on k and u.
+-- Skipping by Parquet page index and bloom filters must not lose rows.
+-- cases.paged has 4000 rows in pages of 100, delete files, and bloom filters
+-- on k and u.
 CREATE FUNCTION skipped(query text) RETURNS TABLE (what text, number bigint)
 LANGUAGE plpgsql AS $$
 DECLARE
@@ -17,19 +18,19 @@ SET max_parallel_workers_per_gather = 0;
 CREATE TABLE plain AS SELECT * FROM cases.paged;
 SELECT count(*), count(k), count(tags), sum(id) FROM plain;
 
-\echo == a row of one page; pages of other columns are passed too
+\echo == a single-row lookup skips pages in all columns
 SELECT * FROM skipped('SELECT * FROM cases.paged WHERE id = 1234');
 SELECT id, k, t, d, u, day, tags FROM cases.paged WHERE id = 1234;
-\echo == bounds say maybe, the filter says no
+\echo == the bloom filter excludes values within the bounds
 SELECT * FROM skipped($$SELECT id FROM cases.paged WHERE u = 'u5x'$$);
 SELECT * FROM skipped($$SELECT id FROM cases.paged WHERE k IN (1000, 500) AND u = 'u7nothing'$$);
 \echo == pages of NULLs
 SELECT * FROM skipped('SELECT id FROM cases.paged WHERE k IS NULL AND id BETWEEN 1100 AND 1150');
 SELECT count(*) FROM cases.paged WHERE k IS NULL AND id BETWEEN 1100 AND 1150;
-\echo == deletes keep their places, and a deleted row is not found by its value
+\echo == position deletes stay aligned when pages are skipped
 SELECT id FROM cases.paged WHERE id BETWEEN 1995 AND 2015;
 SELECT count(*) FROM cases.paged WHERE id = 102;
-\echo == a column without an index is read for the rows of the others
+\echo == a column without a page index stays aligned with the others
 SELECT id, tags FROM cases.paged WHERE id IN (99, 100, 101, 3999) ORDER BY id;
 
 \echo == random conditions, against the copy

@@ -1,17 +1,18 @@
--- scans by several processes: plans, and the same answers as of one
+-- Parallel scans: plans, EXPLAIN counters, and results compared with serial
+-- scans.
 CREATE SCHEMA parallel;
 SET search_path = parallel, shop, cases, transforms;
 SET timezone = 'UTC';
 \getenv lake LAKE_DIR
 \set map 'file:///srv/lake=' :lake
 
--- nothing is too small, and workers cost nothing
+-- Encourage parallel plans.
 SET parallel_setup_cost = 0;
 SET parallel_tuple_cost = 0;
 SET min_parallel_table_scan_size = 0;
 SET max_parallel_workers_per_gather = 2;
 
--- a metadata file and a hosted table beside those of the file catalog
+-- Add a table mapped by metadata location and one in the hosted catalog.
 SELECT format('file://%s/cases/some_nulls/metadata/v3.metadata.json', :'lake')
     AS location \gset
 CREATE FOREIGN TABLE fixed () SERVER lake
@@ -24,7 +25,7 @@ INSERT INTO lake.iceberg_tables (catalog_name, table_namespace, table_name,
 CREATE FOREIGN TABLE hosted () SERVER hosted
     OPTIONS (namespace 'parallel', "table" 'hosted');
 
--- nodes only
+-- Shows a plan without the lines that depend on file metadata.
 CREATE FUNCTION shape(query text) RETURNS SETOF text LANGUAGE plpgsql AS $$
 DECLARE line text;
 BEGIN
@@ -37,9 +38,9 @@ END $$;
 
 SELECT * FROM shape('SELECT sum(id) FROM orders WHERE amount > 100');
 SELECT * FROM shape('SELECT id FROM orders WHERE length(status) > 3');
--- metadata knows it at once
+-- This count is answered from manifests.
 SELECT * FROM shape('SELECT count(*) FROM fixed');
--- here it has to be counted
+-- Delete files make a scan necessary.
 SELECT * FROM shape('SELECT count(*) FROM pos_deletes');
 SELECT * FROM shape('SELECT status, count(*), avg(amount) FROM orders GROUP BY 1
     ORDER BY 1');
@@ -53,10 +54,11 @@ SET parallel_setup_cost = 0;
 RESET min_parallel_table_scan_size;
 SELECT * FROM shape('SELECT sum(id) FROM orders');
 SET min_parallel_table_scan_size = 0;
--- nor are restricted conditions possible in one
+-- Parallel-restricted conditions prevent a parallel scan.
 SELECT * FROM shape('SELECT sum(id) FROM orders WHERE id > random()');
 SELECT * FROM shape('SELECT sum(id) FROM orders WHERE id > setseed(0)::text::int');
--- as a whole a scan runs in a worker if the snapshot alone says what it reads
+-- A whole scan can run in a worker only if the PostgreSQL snapshot determines
+-- the table version, which is not the case in a file catalog.
 SET parallel_setup_cost = 1000;
 SELECT set_config(name, 'on', false) FROM pg_settings
     WHERE name IN ('force_parallel_mode', 'debug_parallel_query');
@@ -71,7 +73,7 @@ SELECT set_config(name, 'off', false) FROM pg_settings
     WHERE name IN ('force_parallel_mode', 'debug_parallel_query');
 SET parallel_setup_cost = 0;
 
--- ---- the same rows as of one process ----
+-- Compare parallel and serial results.
 CREATE FUNCTION answer(query text) RETURNS text LANGUAGE plpgsql AS $$
 DECLARE result text;
 BEGIN
@@ -95,7 +97,7 @@ BEGIN
     same := serial IS NOT DISTINCT FROM several;
 END $$;
 
--- each table, whatever it has: deletes, partitions, old schemas, nested columns
+-- all readable tables: deletes, partitions, old schemas, nested columns
 WITH mapped AS MATERIALIZED (SELECT format('%I.%I', foreign_table_schema,
         foreign_table_name) AS t
     FROM information_schema.foreign_tables
@@ -120,19 +122,19 @@ SELECT q, s.* FROM (VALUES
     ('SELECT o.id, e.id FROM orders o LEFT JOIN events e ON e.id = o.id + 100'),
     ('SELECT status, sum(amount) FROM orders GROUP BY status'),
     ('SELECT DISTINCT status FROM orders'),
-    -- rescans, with other values each time
+    -- rescans with changed parameters
     ('SELECT o, (SELECT sum(id) FROM orders WHERE id < (SELECT o * 100)) FROM generate_series(0, 11) o'),
-    -- and with the same ones
+    -- rescans with unchanged parameters
     ('SELECT o, (SELECT sum(id) FROM orders WHERE id < 500) + (SELECT o) FROM generate_series(1, 3) o'),
     ('SELECT o, (SELECT sum(id) FROM (SELECT id FROM orders LIMIT 2000) l WHERE o > 1) FROM generate_series(1, 3) o'),
     ('SELECT a.id, b.id FROM lake.at(NULL::refs, ref => ''audit'') a FULL JOIN refs b USING (id)'),
-    -- versions that are chosen while the scan runs
+    -- snapshots selected at run time
     ('SELECT n, (SELECT count(id) FROM lake.at(NULL::orders, snapshot => (SELECT s[n])))
       FROM (SELECT array_agg(snapshot_id ORDER BY committed_at) AS s FROM lake.snapshots(''orders'')) s, generate_series(1, 4) n'),
     ('SELECT r, (SELECT sum(id) FROM lake.at(NULL::refs, ref => (SELECT r))) FROM unnest(''{main,v1,audit}''::text[]) r')
     ) v (q), same(q) s;
 
--- without any worker, without the leader, and by a portal that asks row by row
+-- without workers, without leader participation, and through a cursor
 SET max_parallel_workers = 0;
 SELECT count(id), sum(id) FROM orders;
 RESET max_parallel_workers;
@@ -158,7 +160,7 @@ BEGIN;
 DECLARE c CURSOR FOR SELECT count(id) FROM orders;
 FETCH ALL FROM c;
 COMMIT;
--- stopped early, again and again
+-- repeated early termination
 SELECT sum(n) FROM generate_series(1, 20) g, LATERAL
     (SELECT count(*) AS n FROM (SELECT id FROM orders WHERE id > g LIMIT 3) l) l;
 CREATE TABLE copied AS SELECT id FROM orders WHERE id < 100;
@@ -170,12 +172,12 @@ PREPARE above(bigint) AS SELECT count(id), min(id) FROM orders WHERE id > $1;
 SELECT * FROM shape('EXECUTE above(10)');
 EXECUTE above(10);
 EXECUTE above(NULL);
--- no bigint, but a value all the same
+-- a parameter whose value is not an integer
 PREPARE between_two(numeric) AS SELECT count(id) FROM orders WHERE id > $1;
 EXECUTE between_two(1000.5);
 RESET plan_cache_mode;
 
--- ---- EXPLAIN ANALYZE counts what all processes did ----
+-- EXPLAIN ANALYZE adds up the counters of all processes.
 CREATE FUNCTION counted(query text) RETURNS SETOF jsonb LANGUAGE plpgsql AS $$
 DECLARE
     plan jsonb;
@@ -212,12 +214,12 @@ SELECT q, c.* FROM queries, counted_twice(q) c;
 SELECT (c->>'Row Groups Total')::int > 0 AS some
 FROM counted('SELECT id FROM two LIMIT 5') c;
 
--- ---- errors ----
+-- errors
 \set VERBOSITY terse
 SELECT sum(1 / (id - 200)) FROM two;
 SELECT count(id) FROM two;
 SET parallel_leader_participation = on;
--- each time that lake.at's argument is asked for it may be longer
+-- an argument of lake.at that grows longer between evaluations
 CREATE FUNCTION growing(text) RETURNS text LANGUAGE plpgsql VOLATILE PARALLEL SAFE AS $$
 BEGIN
     RETURN $1 || repeat('x', pg_stat_get_xact_function_calls('growing'::regproc)::int / 2 * 300);
@@ -228,7 +230,7 @@ SELECT * FROM shape('SELECT sum(id) FROM lake.at(NULL::orders, ref => growing((S
 SELECT sum(id) FROM lake.at(NULL::orders, ref => growing((SELECT 'main')));
 \set VERBOSITY terse
 RESET track_functions;
--- processes that see different files must not divide them
+-- The scan must fail if its processes plan different sets of files.
 CREATE FUNCTION own_value() RETURNS bigint LANGUAGE plpgsql
     STABLE PARALLEL SAFE COST 1000 AS $$
 BEGIN

@@ -1,5 +1,4 @@
--- scans that take values from other relations' rows: plans, and the same
--- answers as of local tables
+-- Parameterized scans: plans, and results compared with local tables.
 CREATE SCHEMA parameterised;
 CREATE SCHEMA copied;
 SET search_path = parameterised, shop, cases, transforms, py;
@@ -29,7 +28,7 @@ BEGIN
     END LOOP;
 END $$;
 
--- one row looks its value up, for many one scan of all is cheaper
+-- A parameterized scan wins for one outer row, and a full scan for many.
 SELECT * FROM shape('SELECT * FROM few JOIN orders o ON o.id = k
     WHERE few.t = ''open''');
 -- the key is found through an equivalence class
@@ -43,19 +42,19 @@ SET enable_mergejoin = off;
 SET enable_material = off;
 SELECT * FROM shape('SELECT * FROM few LEFT JOIN orders o ON o.id = k
     AND o.status = t');
--- rows of the other side are kept, whatever is found
+-- anti join
 SELECT * FROM shape('SELECT * FROM few WHERE NOT EXISTS
     (SELECT FROM orders o WHERE o.id = few.k)');
 -- what cannot be pushed is evaluated by the scan
 SELECT * FROM shape('SELECT * FROM few JOIN orders o
     ON o.id = k AND length(o.status) = s AND o.id IS DISTINCT FROM s');
--- a column of our own on either side is no value
+-- A clause with columns of the lake table on both sides is not pushed down.
 SELECT * FROM shape('SELECT * FROM few JOIN orders o ON o.id = o.customer_id + k');
--- an expression of the other relation is one, unless it changes by the row
+-- An expression over the outer relation is pushed down unless it is volatile.
 SELECT * FROM shape('SELECT * FROM few JOIN orders o ON o.id = abs(k) + 1');
 SELECT * FROM shape('SELECT * FROM few JOIN orders o
     ON o.id = k + random()::bigint');
--- a partitioned table finds the files of its values
+-- Parameter values prune files and row groups.
 CREATE FUNCTION groups(query text) RETURNS TABLE (loops text, groups text,
     skipped text) LANGUAGE plpgsql AS $$
 DECLARE
@@ -73,7 +72,7 @@ SELECT * FROM groups('SELECT * FROM few LEFT JOIN identity_text i ON i.t = few.t
 SELECT * FROM groups('SELECT * FROM few JOIN pos_deletes p ON p.id = k');
 SELECT * FROM groups('SELECT * FROM few LEFT JOIN bucket_long b ON b.l = few.s');
 
--- ---- the same rows as of local copies ----
+-- Compare the results with those of local copies.
 DO $$
 DECLARE t text;
 BEGIN
@@ -92,7 +91,7 @@ BEGIN
         e''\n'' ORDER BY r::text))) FROM (%s) r', query) INTO result;
     RETURN result;
 END $$;
--- looks: in how many scans of ours values come from other rows
+-- "looks" is the number of lake scans whose pushed filter has parameters.
 CREATE FUNCTION same(query text, OUT looks int, OUT rows text, OUT same bool)
 LANGUAGE plpgsql AS $$
 DECLARE
@@ -169,17 +168,17 @@ INSERT INTO queries (q) VALUES
     ('SELECT a.k, b.id, c.id FROM few a JOIN refs b ON b.id = a.s - 33 LEFT JOIN refs c ON c.id = b.id + 1'),
     ('SELECT sum(o.id) FROM few a, few b, orders o WHERE o.id = a.k AND o.status = b.t');
 SELECT n, s.*, left(q, 100) AS query FROM queries, same(q) s ORDER BY n;
--- with repeated values remembered
+-- with Memoize enabled
 SET enable_memoize = on;
 SELECT * FROM shape('SELECT g.k, o.status FROM
     (SELECT few.* FROM few, generate_series(1, 3)) g JOIN orders o ON o.id = g.k');
 SELECT count(*), count(o.status) FROM
     (SELECT few.* FROM few, generate_series(1, 3)) g JOIN orders o ON o.id = g.k;
 
--- a value that has no image in the lake's type ends no lookup of the others
+-- A value that the lake type cannot represent does not affect other rescans.
 SELECT few.k, o.id FROM few LEFT JOIN orders o ON o.id = few.n ORDER BY 1, 2;
 
--- a version that the other row names, and a prepared plan
+-- a snapshot selected by the outer row, and a generic plan
 SELECT n, o.count FROM (SELECT snapshot_id, row_number() OVER
         (ORDER BY committed_at) AS n FROM lake.snapshots('orders')) s,
     LATERAL (SELECT count(*) FROM lake.at(NULL::orders,

@@ -1,4 +1,5 @@
--- who may map, who may name files, which paths may be read
+-- Privileges needed to map tables and to set paths, and confinement of reads
+-- to the allowed directories.
 \getenv lake LAKE_DIR
 \getenv work LAKE_WORK
 \set map 'file:///srv/lake=' :lake
@@ -6,7 +7,7 @@
 \set SHOW_CONTEXT never
 SET client_min_messages = warning;
 
--- the outcome of a statement, with the directories of this run made neutral
+-- Returns a statement's result or error, with the test directories masked.
 CREATE FUNCTION outcome(statement text, lake text, work text) RETURNS text
 LANGUAGE plpgsql AS $$
 DECLARE
@@ -30,7 +31,7 @@ CREATE ROLE lake_user;
 GRANT CREATE, USAGE ON SCHEMA public TO lake_owner, lake_user;
 GRANT USAGE ON FOREIGN DATA WRAPPER lakefdw TO lake_owner, lake_user;
 
--- naming a file of the server needs pg_read_server_files
+-- Options that contain server paths require pg_read_server_files.
 SET ROLE lake_owner;
 CREATE SERVER priv FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '/x');
 CREATE SERVER priv FOREIGN DATA WRAPPER lakefdw OPTIONS (allowed_locations '/x');
@@ -43,7 +44,7 @@ CREATE SERVER priv FOREIGN DATA WRAPPER lakefdw
 CREATE FOREIGN TABLE owners (id bigint) SERVER priv OPTIONS (namespace 'shop', "table" 'orders');
 SELECT count(id) > 0 AS owner_reads FROM owners;
 
--- who has a grant on the table needs nothing else
+-- A reader needs only a privilege on the foreign table.
 GRANT SELECT ON owners TO lake_user;
 SET ROLE lake_user;
 SELECT count(id) > 0 AS user_reads FROM owners;
@@ -59,10 +60,11 @@ CREATE FOREIGN TABLE users2 () SERVER priv OPTIONS (namespace 'shop', "table" 'o
 IMPORT FOREIGN SCHEMA shop FROM SERVER priv INTO public;
 CREATE FOREIGN TABLE users3 () SERVER priv OPTIONS (metadata_location '/etc/passwd');
 RESET ROLE;
--- not even for a superuser who reads that table: the owner counts
+-- The check applies to the table's owner, even when a superuser reads it.
 SELECT count(id) FROM users;
 
--- unless the server says so, or the owner is given the server owner's role
+-- Mapping is allowed by mapping 'usage' or by membership in the server's
+-- owner.
 ALTER SERVER priv OPTIONS (ADD mapping 'usage');
 SET ROLE lake_user;
 SELECT count(id) > 0 AS by_usage FROM users;
@@ -77,18 +79,18 @@ SET ROLE lake_user;
 SELECT count(id) > 0 AS by_membership FROM users;
 RESET ROLE;
 
--- the server's owner must go on being allowed to read files
+-- The server's owner must keep pg_read_server_files.
 REVOKE pg_read_server_files FROM lake_owner;
 SELECT count(id) FROM owners;
 GRANT pg_read_server_files TO lake_owner;
 SELECT count(id) > 0 AS again FROM owners;
 
--- paths: what metadata says must be below an allowed prefix after path_map
+-- Paths in metadata must be in an allowed directory after path_map is applied.
 CREATE SERVER unmapped FOREIGN DATA WRAPPER lakefdw
   OPTIONS (catalog 'file', warehouse :'lake');
 CREATE FOREIGN TABLE unmapped (id bigint) SERVER unmapped OPTIONS (namespace 'shop', "table" 'orders');
 SELECT outcome('SELECT count(id) FROM unmapped', :'lake', :'work');
--- a table's own map is enough, and goes before the server's
+-- A table's path_map is sufficient, and takes precedence over the server's.
 ALTER FOREIGN TABLE unmapped OPTIONS (ADD path_map :'map');
 SELECT count(id) > 0 AS mapped FROM unmapped;
 ALTER SERVER unmapped OPTIONS (ADD path_map '/srv/lake=/nowhere');
@@ -96,11 +98,11 @@ SELECT count(id) > 0 AS mapped FROM unmapped;
 ALTER FOREIGN TABLE unmapped OPTIONS (DROP path_map);
 SELECT outcome('SELECT count(id) FROM unmapped', :'lake', :'work');
 
--- a table that is not in the catalog, by its metadata file
+-- a table mapped by metadata location
 \set file :lake '/shop/orders/metadata/v1.metadata.json'
 CREATE FOREIGN TABLE static (id bigint) SERVER lake OPTIONS (metadata_location :'file');
 SELECT count(*) FROM static;
--- neither ".." nor a link leads out of the allowed directories
+-- Neither ".." nor a symbolic link can escape the allowed directories.
 \set file :lake '/shop/../../data/PG_VERSION'
 DROP FOREIGN TABLE static;
 CREATE FOREIGN TABLE static (id bigint) SERVER lake OPTIONS (metadata_location :'file');

@@ -1,4 +1,4 @@
--- lake.pins(): which versions a session reads
+-- lake.pins(), and how long statements and transactions pin table versions.
 \getenv lake LAKE_DIR
 \set map 'file:///srv/lake=' :lake
 CREATE SERVER hosted FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'lake', path_map :'map');
@@ -7,7 +7,7 @@ SELECT count(*) FROM lake.register_table('hosted', 'shop.orders',
 CREATE FOREIGN TABLE orders () SERVER hosted OPTIONS (namespace 'shop', "table" 'orders');
 CREATE FOREIGN TABLE same () SERVER hosted OPTIONS (namespace 'shop', "table" 'orders');
 SELECT * FROM lake.pins();
-\echo == a statement, by one name and by two, and with a version by name
+\echo == statement pins: two foreign tables, a ref, and a file catalog
 SELECT p.relation, p.catalog, p.ident, p.ref, p.snapshot_id, p.metadata_location,
   p.pinned_at <= clock_timestamp() AS past, p.scope, p.staged_ops, o, s
 FROM lake.pins() p, (SELECT count(id) FROM orders) o, (SELECT count(id) FROM same) s;
@@ -15,7 +15,7 @@ SELECT p.relation, p.ref, p.snapshot_id, o FROM lake.pins() p,
   (SELECT count(id) FROM lake.at(NULL::orders, ref => 'main')) o ORDER BY p.ref;
 SELECT p.ident, p.snapshot_id, e FROM lake.pins() p, (SELECT count(id) FROM cases.empty) e;
 SELECT p.catalog, p.ident, p.scope, e FROM lake.pins() p, (SELECT count(id) FROM cases.refs) e;
-\echo == nothing is left of it, but a cursor keeps its own
+\echo == pins end with the statement or cursor
 SELECT count(*) FROM lake.pins();
 BEGIN;
 DECLARE c CURSOR FOR SELECT id FROM orders ORDER BY id;
@@ -25,7 +25,7 @@ SELECT p.relation, p.snapshot_id, o FROM lake.pins() p, (SELECT count(id) FROM o
 CLOSE c;
 SELECT count(*) FROM lake.pins();
 ROLLBACK;
-\echo == a transaction, also across savepoints
+\echo == transaction pins survive a rollback to a savepoint
 BEGIN ISOLATION LEVEL REPEATABLE READ;
 SAVEPOINT s;
 SELECT count(id) FROM orders;
@@ -35,7 +35,7 @@ SELECT count(id) FROM cases.refs;
 SELECT relation, scope FROM lake.pins() ORDER BY relation::text;
 COMMIT;
 SELECT count(*) FROM lake.pins();
-\echo == rows of tables that one may not read are hidden
+\echo == pins of tables that the role cannot read are hidden
 CREATE ROLE regress_pins;
 GRANT SELECT ON orders TO regress_pins;
 BEGIN ISOLATION LEVEL REPEATABLE READ;
@@ -46,7 +46,7 @@ SELECT relation FROM lake.pins();
 COMMIT;
 DROP OWNED BY regress_pins;
 DROP ROLE regress_pins;
-\echo == many statements of a transaction do not pile up
+\echo == repeated statements do not leak memory
 CREATE FUNCTION pins_memory(tables text, times int) RETURNS bigint LANGUAGE plpgsql AS $$
 DECLARE
   before bigint := (SELECT sum(used_bytes) FROM pg_backend_memory_contexts);

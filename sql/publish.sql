@@ -1,4 +1,5 @@
--- rows that are staged for an audit, and snapshots that main takes over: alone, and within transactions
+-- Write-audit-publish: lakefdw.wap_id, lake.publish_changes and
+-- lake.cherrypick_snapshot, alone and in transaction blocks.
 \getenv work LAKE_WORK
 COPY (SELECT) TO PROGRAM 'cat >/dev/null; mkdir "$LAKE_WORK/publish"';
 \set here :work '/publish'
@@ -7,7 +8,7 @@ CREATE SCHEMA publish;
 SET search_path = publish, public;
 CREATE FOREIGN TABLE t (id bigint, v text) SERVER publish
   OPTIONS (namespace 'publish', "table" 't', create_if_missing 'true', properties '{"write.wap.enabled": "true"}');
--- snapshots are known by their places: ids are random
+-- Snapshot ids are random, so identify snapshots by their ordinal position.
 CREATE FUNCTION place(id bigint) RETURNS bigint LANGUAGE sql AS
   $$ SELECT ordinality FROM lake.snapshots('t') WITH ORDINALITY s WHERE snapshot_id = id $$;
 CREATE FUNCTION id(place int) RETURNS bigint LANGUAGE sql AS
@@ -30,7 +31,7 @@ CREATE VIEW state AS SELECT
   (SELECT string_agg(id::text, ' ' ORDER BY id) FROM t) AS rows,
   (SELECT place(snapshot_id) FROM lake.refs('t')) AS main, (SELECT count(*) FROM lake.snapshots('t')) AS snapshots;
 
-\echo == staged rows are seen by their snapshot alone
+\echo == staged rows are visible only in their snapshot
 INSERT INTO t VALUES (1, 'a');
 SET lakefdw.wap_id = 'w1';
 INSERT INTO t VALUES (2, 'b');
@@ -38,7 +39,7 @@ RESET lakefdw.wap_id;
 SELECT * FROM state;
 SELECT string_agg(id::text, ' ' ORDER BY id) AS staged FROM lake.at(NULL::t, snapshot => id(2));
 
-\echo == main moves to what follows it, and takes over the rows of others
+\echo == publishing fast-forwards main if possible, and cherry-picks otherwise
 SELECT place(source_snapshot_id) AS source, place(current_snapshot_id) AS current FROM lake.publish_changes('t', 'w1');
 SELECT * FROM state;
 SET lakefdw.wap_id = 'w2';
@@ -52,20 +53,20 @@ SELECT * FROM state;
 SELECT operation, place((summary->>'source-snapshot-id')::bigint) AS source, summary->>'published-wap-id' AS published
 FROM lake.snapshots('t') WHERE place(snapshot_id) = 6;
 
-\echo == once, and nothing that was done to files which main need not have
+\echo == errors: already published, not an append, or unknown
 SELECT try('SELECT lake.publish_changes(''t'', ''w1'')');
 SELECT try('SELECT lake.publish_changes(''t'', ''w2'')');
 SELECT try('SELECT lake.publish_changes(''t'', ''w3'')');
 SELECT try('SELECT lake.publish_changes(''t'', ''w4'')');
 SELECT try(format('SELECT lake.cherrypick_snapshot(''t'', %s)', id(5)));
 
-\echo == what was rolled back can be taken over again
+\echo == cherry-picking a snapshot that was rolled back
 SELECT place((lake.rollback_to_snapshot('t', id(2))).current_snapshot_id);
 INSERT INTO t VALUES (5, 'e');
 SELECT place(source_snapshot_id) AS source, place(current_snapshot_id) AS current FROM lake.cherrypick_snapshot('t', id(5));
 SELECT * FROM state;
 
-\echo == within transactions, with rows before and after it
+\echo == publishing in a transaction with other changes
 BEGIN;
 SAVEPOINT s;
 SELECT place((lake.publish_changes('t', 'w2')).current_snapshot_id);
@@ -78,7 +79,7 @@ DELETE FROM t WHERE id = 3;
 SELECT * FROM state;
 COMMIT;
 SELECT * FROM state;
-\echo == staged and published at once
+\echo == staging and publishing in one transaction
 BEGIN;
 SET LOCAL lakefdw.wap_id = 'w5';
 INSERT INTO t VALUES (7, 'g');

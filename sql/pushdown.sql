@@ -1,9 +1,9 @@
--- a pushed qual keeps the rows that PostgreSQL's own evaluation keeps
+-- Pushed-down quals must select the same rows as PostgreSQL's own evaluation.
 CREATE SCHEMA pushdown;
 SET search_path = pushdown, py, cases, transforms;
 \set SHOW_CONTEXT never
 
--- the plan without what depends on the files' metadata
+-- Shows a plan without the lines that depend on file metadata.
 CREATE FUNCTION plan(query text) RETURNS SETOF text LANGUAGE plpgsql AS $$
 DECLARE line text;
 BEGIN
@@ -14,8 +14,8 @@ BEGIN
     END LOOP;
 END $$;
 
--- the same rows on the heap, and one qual asked of both: where was it
--- evaluated, how many rows, and are they the same ones?
+-- ask() evaluates each qual on a lake table and on a heap copy.  It reports
+-- where the qual ran, the matching ids and whether the results agree.
 CREATE FUNCTION scan_node(query text, OUT pushed text, OUT local text)
 LANGUAGE plpgsql AS $$
 DECLARE plan json;
@@ -83,7 +83,7 @@ SELECT * FROM ask('floats', ARRAY[
     'f IN (3, ''NaN'', ''Infinity'')', 'd NOT IN (3, ''NaN'')', 'd > f',
     'd = 3::numeric', 'f IS NULL']);
 
--- numeric: literals between two values, too large, not numbers
+-- numeric: literals with excess scale, out of range, NaN and infinity
 SELECT * FROM ask('types', ARRAY[
     'n9 = 1234567.89', 'n9 = 1234567.890', 'n9 = 1234567.891',
     'n9 <> 1234567.891', 'n9 < 1234567.891', 'n9 <= 1234567.889', 'n9 > -0.015',
@@ -110,7 +110,7 @@ SELECT * FROM ask('types', ARRAY[
     'fx = ''abcd''', 'fx < ''abcd''', 'fx > ''abc''', 'bi = ''\x00ff''',
     'bi > ''''', 'bi >= ''\x00''', 'bi < ''\x00ff00''', 'bi LIKE ''%''']);
 
--- text: order and LIKE only where the collation's order is that of bytes
+-- text: inequalities and LIKE are pushed down only for bytewise collations
 SELECT * FROM ask('types', ARRAY[
     's = ''''', 's <> ''''', 's > ''z''', 's < ''z'' COLLATE "C"',
     's > ''z'' COLLATE "POSIX"', 's LIKE ''z_rich%'' COLLATE "C"',
@@ -135,11 +135,11 @@ SELECT * FROM ask('text_bounds', ARRAY[
 SELECT * FROM plan(
     'SELECT id FROM text_bounds WHERE t = ''aaa'' COLLATE loose');
 
--- a pattern that ends in the escape character is PostgreSQL's to refuse
+-- PostgreSQL must get to reject a pattern that ends in the escape character.
 SELECT * FROM types WHERE s LIKE 'z%\' COLLATE "C";
 
--- a declared type that is not the field's own: widenings are compared exactly,
--- narrowings are not pushed, since they must raise their errors
+-- Quals on widened columns are pushed down exactly.  Quals on narrowed columns
+-- are not, because conversion errors must be raised.
 CREATE FOREIGN TABLE declared (
     id bigint, i numeric, l int, f float8, n9 numeric(9,1), n18 numeric(20,6),
     ts timestamp(0), s varchar(3), b char(1) OPTIONS (column_name 's'),
@@ -171,7 +171,7 @@ EXECUTE by_id (1, '{1,2,NULL}', '');
 EXECUTE by_id (2, '{1,2}', '');
 EXECUTE by_id (NULL, '{1,2}', '');
 EXECUTE by_id (0, NULL, '');
--- a value without an exact image is evaluated row by row
+-- If a parameter cannot be translated exactly, the qual is evaluated per row.
 PREPARE matching (text) AS
     SELECT id FROM types WHERE s LIKE $1 COLLATE "C" ORDER BY id;
 SELECT * FROM plan('EXECUTE matching (''z%'')');
@@ -182,17 +182,17 @@ RESET plan_cache_mode;
 SELECT * FROM plan(
     'SELECT id FROM types WHERE id > (SELECT min(v) FROM some_nulls) - 9');
 SELECT id FROM types WHERE id > (SELECT min(v) FROM some_nulls) - 9;
--- ... and again for each row of a correlated sub-query
+-- Parameters are reevaluated for each row of a correlated subquery.
 SELECT n.id, (SELECT count(*) FROM types t WHERE t.id < n.id) AS less
 FROM some_nulls n ORDER BY n.id;
 -- a stable expression is evaluated once, also by EXPLAIN
 SELECT pushed ~ '^tz < ''2', local FROM scan_node(
     'SELECT id FROM types WHERE tz < now() + interval ''100 years''');
 SELECT id FROM types WHERE tz < now() + interval '100 years' ORDER BY id;
--- a volatile function is asked for every row
+-- A volatile function is evaluated for every row.
 SELECT * FROM plan('SELECT id FROM types WHERE id > random() * 0');
 
--- below a security barrier a leaky qual of the user's does not overtake
+-- A qual that is not leakproof must not be pushed below a security barrier.
 CREATE VIEW barrier WITH (security_barrier) AS
     SELECT id, i, s FROM types WHERE length(s) >= 0;
 SELECT * FROM plan(

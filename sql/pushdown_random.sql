@@ -1,4 +1,5 @@
--- random conditions keep the same rows as on the heap, under every transform
+-- Random conditions must select the same rows as on a heap table, for every
+-- partition transform.
 CREATE SCHEMA pushdown_random;
 SET search_path = pushdown_random, transforms;
 SELECT setseed(0.25);
@@ -60,7 +61,7 @@ BEGIN
         condition(depth - 1));
 END $$;
 
--- the conditions that went wrong, with the rows found and expected
+-- Returns the conditions with wrong results, and the actual and expected ids.
 CREATE FUNCTION differences(rounds int)
 RETURNS TABLE (relation text, qual text, got int[], expected int[])
 LANGUAGE plpgsql AS $$
@@ -82,7 +83,7 @@ BEGIN
     END LOOP;
 END $$;
 SELECT * FROM differences(100);
--- ... and that they were pushed
+-- Check that such conditions are in fact pushed down.
 CREATE FUNCTION is_pushed(qual text) RETURNS boolean LANGUAGE plpgsql AS $$
 DECLARE line text;
 BEGIN

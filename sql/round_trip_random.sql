@@ -1,4 +1,5 @@
--- tables of any columns, partitions and layout have the rows that were written to them, and find them
+-- Write tables with random columns, partitioning and file layout, and compare
+-- their contents and query results with heap tables.
 \getenv work LAKE_WORK
 \! mkdir -m 777 "$LAKE_WORK/round_trip"
 \set here :work '/round_trip'
@@ -9,7 +10,7 @@ SET timezone = 'UTC';
 SET client_min_messages = warning;
 SELECT setseed(0.4);
 
--- of each type: values that are hard to write down, others, and how it partitions
+-- For each type: edge cases, an expression for random values, and transforms.
 CREATE TABLE kinds (type text, odd text[], other text, transforms text[]);
 INSERT INTO kinds VALUES
   ('boolean', '{true,false}', 'random() < 0.5', '{%s}'),
@@ -33,7 +34,7 @@ INSERT INTO kinds VALUES
 CREATE FUNCTION pick(VARIADIC choices text[]) RETURNS text LANGUAGE sql VOLATILE
 AS $$ SELECT choices[1 + floor(random() * cardinality(choices))] $$;
 
--- rows of the text of both, since not every type has an equality
+-- Compare rows as text, because some types have no equality operator.
 CREATE FUNCTION differences() RETURNS bigint LANGUAGE plpgsql AS $$
 BEGIN
   RETURN (SELECT count(*) FROM ((SELECT l::text FROM lake l EXCEPT ALL SELECT h::text FROM heap h)
@@ -69,7 +70,8 @@ BEGIN
   EXECUTE format('INSERT INTO heap SELECT %s FROM generate_series(1, %s) g', array_to_string(makers, ', '), pick('1', '30', '700'));
 END $$;
 
--- conditions that files, row groups and pages are skipped by
+-- Counts conditions for which pruning of files, row groups or pages changes
+-- the result.
 CREATE FUNCTION lost_rows() RETURNS bigint LANGUAGE plpgsql AS $$
 DECLARE
   name text;

@@ -1,8 +1,9 @@
--- rows reach every kind of node, rescans and cursors start again, LIMIT stops
+-- Basic scans: joins, rescans, cursors, LIMIT, count(*) pushdown, estimates
+-- and use as a partition.
 CREATE SCHEMA scan;
 SET search_path = scan, shop, cases, nested;
 
--- the plan without what depends on the files' metadata
+-- Shows a plan without the lines that depend on file metadata.
 CREATE FUNCTION plan(query text) RETURNS SETOF text LANGUAGE plpgsql AS $$
 DECLARE line text;
 BEGIN
@@ -63,12 +64,12 @@ WITH d AS (DELETE FROM copied USING (SELECT status, id FROM orders OFFSET 0) o
     WHERE i = o.id AND s <> 'open' RETURNING s)
 SELECT count(*) FROM d;
 
--- LIMIT and OFFSET; 10,000 rows cross batches and runs
+-- LIMIT and OFFSET, and a table that spans several batches
 SELECT count(*) FROM (SELECT * FROM orders LIMIT 33) o;
 SELECT count(*) FROM (SELECT * FROM orders OFFSET 1000) o;
 SELECT count(*), sum(id), count(DISTINCT id) FROM eq_many;
 
--- cursors keep their snapshot and can be read backwards when materialised
+-- A scrollable cursor can be read backward.
 BEGIN;
 DECLARE c SCROLL CURSOR FOR SELECT id FROM orders ORDER BY id;
 FETCH 2 FROM c;
@@ -77,7 +78,7 @@ MOVE LAST IN c;
 FETCH 0 FROM c;
 COMMIT;
 
--- count(*) in one row, from manifests where no delete applies
+-- count(*) is pushed down, and answered from manifests if no deletes apply.
 SELECT * FROM plan('SELECT count(*) FROM some_nulls');
 SELECT count(*) FROM some_nulls;
 SELECT count(*) + 1 AS more, 'x' AS x, count(*) FROM some_nulls;
@@ -91,7 +92,7 @@ EXECUTE counting;
 SELECT sum(count(*)) OVER () FROM leaf;
 SELECT count(*), generate_series(1, 2) FROM leaf;
 SELECT count(*) FROM leaf LIMIT 0;
--- nothing else is answered that way
+-- Other aggregate queries are not pushed down.
 SELECT * FROM plan('SELECT count(v) FROM some_nulls');
 SELECT * FROM plan('SELECT count(*) FROM some_nulls WHERE id > 1');
 SELECT bool_or(plan ~ 'Pushed Aggregate') AS pushed
@@ -105,7 +106,7 @@ SELECT count(*) FROM some_nulls WHERE random() < 0;
 SELECT count(*) FROM some_nulls WHERE now() < '2000-01-01';
 SELECT count(*) FROM some_nulls HAVING count(*) > 100;
 
--- estimates: rows of the snapshot, and after ANALYZE those of a sample
+-- Estimates come from the snapshot, and after ANALYZE from the sample.
 CREATE FUNCTION estimate(query text) RETURNS numeric LANGUAGE plpgsql AS $$
 DECLARE plan json;
 BEGIN
@@ -124,7 +125,7 @@ SELECT estimate('SELECT FROM orders'),
     estimate('SELECT FROM orders WHERE status = ''open'''),
     estimate('SELECT FROM orders WHERE ordered_at > ''2026-03-06 UTC''');
 
--- partitioned with local tables
+-- a partitioned table with lake and heap partitions
 CREATE TABLE history (id bigint, customer_id int, status text,
     amount numeric(12,2), ordered_at timestamptz)
 PARTITION BY RANGE (ordered_at);
@@ -138,7 +139,7 @@ SELECT count(*) FROM history WHERE ordered_at > '2027-01-01 UTC';
 SELECT tableoid::regclass, count(*) FROM history GROUP BY 1 ORDER BY 2;
 ALTER TABLE history DETACH PARTITION orders;
 
--- rows travel whole when a joined local row is locked or updated
+-- A join in UPDATE or DELETE of a local table fetches whole lake rows.
 WITH u AS (UPDATE customers c SET name = o.status FROM orders o
     WHERE o.id = c.id AND o.amount > 3.17 RETURNING c.*)
 SELECT * FROM u ORDER BY id;
@@ -146,7 +147,7 @@ WITH d AS (DELETE FROM customers c USING leaf WHERE leaf.id = c.id
     RETURNING c.id, leaf)
 SELECT * FROM d ORDER BY id;
 
--- views, materialised views, functions
+-- materialized views and functions
 CREATE MATERIALIZED VIEW summary AS
     SELECT status, count(*) FROM orders GROUP BY status;
 REFRESH MATERIALIZED VIEW summary;
@@ -165,7 +166,7 @@ BEGIN
 END $$;
 SELECT loop_over();
 
--- locked, or asked for a heap's columns
+-- row locking clauses and system columns
 SELECT count(*) > 0 AS has_rows FROM (SELECT id FROM orders FOR UPDATE) o;
 SELECT c.id FROM customers c JOIN orders o ON o.id = c.id ORDER BY 1 FOR SHARE OF o;
 SELECT c.id FROM customers c JOIN orders o ON o.id = c.id
@@ -173,7 +174,8 @@ WHERE c.id < 3 ORDER BY 1 FOR SHARE OF c;
 SELECT ctid FROM orders;
 SELECT id FROM orders WHERE xmin = '1';
 
--- a cursor keeps the table in use even if its scan replaces an aggregate or a join
+-- a cursor keeps the table in use even if its scan replaces an aggregate or a
+-- join
 BEGIN;
 DECLARE counted CURSOR FOR SELECT count(*) FROM orders;
 ALTER TABLE orders ALTER id SET DEFAULT 0;

@@ -1,4 +1,5 @@
--- old files are read through today's schema, by field id
+-- Old data files are read with the current schema, matching columns by field
+-- id.
 \getenv lake LAKE_DIR
 CREATE SCHEMA evolution;
 SET search_path = evolution, shop, cases, py;
@@ -27,12 +28,12 @@ SELECT id FROM spec_evolution WHERE id IN (2, 5, 7) ORDER BY id;
 SELECT * FROM v1_void ORDER BY id;
 SELECT id FROM v1_void WHERE a = 'x' ORDER BY id;
 SELECT id FROM v1_void WHERE b IS NULL OR b = 'q' ORDER BY id;
--- files without field ids, whose names today's mapping gives to fields
+-- Files without field ids are read through the current name mapping.
 SELECT count(*), sum(total), count(t) FROM adopted;
 SELECT * FROM adopted WHERE id > 47 ORDER BY id;
 SELECT count(*) FROM adopted WHERE t IS NULL AND total >= 60;
 
--- an older metadata file has the columns of its time
+-- An older metadata file has the schema that was current then.
 \set v2 :lake '/cases/schema_evolution/metadata/v2.metadata.json'
 CREATE FOREIGN TABLE before () SERVER lake
     OPTIONS (metadata_location :'v2');
@@ -40,8 +41,8 @@ SELECT attname, atttypid::regtype FROM pg_attribute
 WHERE attrelid = 'before'::regclass AND attnum > 0 ORDER BY attnum;
 SELECT * FROM before;
 
--- a cached plan outlives a promotion: what was an int and pushed is a long that
--- the declared type may not hold, so the scan evaluates the qual itself
+-- A cached plan survives the promotion of an int to a long.  The declared type
+-- may now be too narrow, so the qual is no longer pushed down.
 \getenv work LAKE_WORK
 \set map 'file:///srv/lake/cases/schema_evolution=' :work '/cached/t'
 \! mkdir "$LAKE_WORK/cached" "$LAKE_WORK/later"

@@ -1,4 +1,5 @@
--- lakefdw.as_of, lakefdw.branch and lakefdw.wap_id need a privilege of the outer user
+-- lakefdw.as_of, lakefdw.branch and lakefdw.wap_id require a privilege of the
+-- outer user, even in views and SECURITY DEFINER functions.
 \getenv work LAKE_WORK
 \pset format unaligned
 \pset tuples_only on

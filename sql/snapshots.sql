@@ -1,4 +1,5 @@
--- which metadata file a statement, a function, a transaction reads
+-- Which table version statements, functions, cursors and transactions see in a
+-- file catalog.
 \getenv lake LAKE_DIR
 \getenv work LAKE_WORK
 \set map 'file:///srv/lake=' :lake
@@ -7,8 +8,8 @@
 \set SHOW_CONTEXT never
 SET client_min_messages = warning;
 
--- a table whose next metadata file is a copy of another's v1 (no rows), v2 (5)
--- or v3 (7 rows)
+-- become() commits a copy of a version of cases.some_nulls.  Version 1 has no
+-- rows, version 2 has five and version 3 has seven.
 CREATE SEQUENCE versions;
 CREATE FUNCTION become(version int) RETURNS int LANGUAGE plpgsql AS $$
 BEGIN
@@ -27,7 +28,7 @@ CREATE FOREIGN TABLE moving (id int, v int) SERVER lake3 OPTIONS (namespace 'ns'
 CREATE FOREIGN TABLE other_name (id int) SERVER lake3 OPTIONS (namespace 'ns', "table" 'moving');
 SELECT count(id) FROM moving;
 
--- each statement reads the newest
+-- Each statement sees the latest version.
 SELECT become(3);
 SELECT count(id) FROM moving;
 BEGIN;
@@ -37,14 +38,14 @@ SELECT become(3);
 SELECT count(id) FROM moving;
 COMMIT;
 
--- one statement reads one, under each name and in STABLE functions
+-- A statement sees one version, in all foreign tables and STABLE functions.
 CREATE FUNCTION count_stable() RETURNS bigint LANGUAGE plpgsql STABLE AS
   $$ BEGIN RETURN (SELECT count(id) FROM other_name); END $$;
 SELECT become(2);
 SELECT count(id), max(become(3)), max(count_stable()), (SELECT count(id) FROM other_name) AS other FROM moving;
 SELECT count(id), count_stable() FROM moving;
 
--- commands of a VOLATILE function read the newest once it has changed anything
+-- A VOLATILE function sees the latest version after it has modified data.
 CREATE TEMP TABLE local (n int);
 CREATE FUNCTION count_twice(OUT first bigint, OUT second bigint) LANGUAGE plpgsql AS $$
 BEGIN
@@ -57,7 +58,7 @@ END
 $$;
 SELECT * FROM count_twice();
 
--- REPEATABLE READ: one for the transaction, from the first scan on
+-- REPEATABLE READ keeps the version of the first scan.
 BEGIN ISOLATION LEVEL REPEATABLE READ;
 SELECT become(2);
 SELECT count(id) FROM moving;
@@ -70,7 +71,7 @@ SELECT count(id) FROM other_name;
 COMMIT;
 SELECT count(id) FROM moving;
 
--- a cached plan reads what is newest when it is executed
+-- A cached plan sees the latest version at execution time.
 PREPARE counted AS SELECT count(id) FROM moving WHERE v > $1;
 SET plan_cache_mode = force_generic_plan;
 SELECT become(1);
@@ -80,7 +81,7 @@ EXECUTE counted(0);
 EXECUTE counted(40);
 RESET plan_cache_mode;
 
--- a cursor stays with what it was opened on
+-- A cursor keeps the version that was current when it was opened.
 SELECT become(3);
 BEGIN;
 DECLARE c CURSOR FOR SELECT id FROM moving ORDER BY id;
@@ -91,13 +92,13 @@ MOVE ALL FROM c;
 CLOSE c;
 COMMIT;
 
--- without any memory for it, metadata is parsed anew each time
+-- Queries work with the metadata cache disabled.
 SET lakefdw.metadata_cache = 0;
 SELECT become(2);
 SELECT count(a.id) FROM moving a JOIN other_name b USING (id);
 RESET lakefdw.metadata_cache;
 
--- a table that is dropped and made again has the names it had, maybe the sizes
+-- A recreated table can have files with the same names and sizes as before.
 CREATE FUNCTION remake(version int) RETURNS int LANGUAGE plpgsql AS $$
 BEGIN
   EXECUTE format('COPY (SELECT 1) TO PROGRAM %L', format(
@@ -112,7 +113,7 @@ SELECT count(id) FROM remade;
 SELECT remake(3);
 SELECT count(id) FROM remade;
 
--- a table that is gone
+-- a table whose directory has been removed
 CREATE FUNCTION outcome(statement text) RETURNS text LANGUAGE plpgsql AS $$
 BEGIN
   EXECUTE statement;

@@ -1,4 +1,5 @@
--- rows of many commands that take more memory than they may; functions are modify_random's
+-- Pending rows spill to data files when they exceed lakefdw.write_memory.
+-- Needs modify_random.
 \getenv work LAKE_WORK
 \set here :work '/spill'
 \! mkdir -p "$LAKE_WORK/spill" && chmod a+rwX "$LAKE_WORK/spill"
@@ -12,7 +13,7 @@ CREATE FOREIGN TABLE v2_merge (id bigint, n int, s text) SERVER spill_server OPT
   properties '{"write.delete.mode": "merge-on-read", "write.update.mode": "merge-on-read"}');
 CREATE FOREIGN TABLE v3 (id bigint, n int, s text) SERVER spill_server OPTIONS (namespace 'spill', "table" 'v3', create_if_missing 'true',
   format_version '3', partition_by 'bucket(3, id)', properties '{"write.delete.mode": "merge-on-read", "write.update.mode": "merge-on-read"}');
-\echo == one file of many commands, and what it has of them
+\echo == many commands share a data file
 CREATE FUNCTION add(t text, first int, upto int, deletes boolean) RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
   FOR i IN first..upto LOOP
@@ -32,7 +33,7 @@ SELECT add('v3', 1, 200, true);
 SELECT count(*), sum(id), sum(n) FROM v3;
 COMMIT;
 SELECT count(*), sum(id), sum(n) FROM v3;
-\echo == exception blocks, of which some fail
+\echo == exception blocks, some of which fail
 DO $$
 BEGIN
   FOR i IN 1..300 LOOP
@@ -48,7 +49,7 @@ BEGIN
 END $$;
 SELECT count(*), sum(id), count(*) FILTER (WHERE n % 3 = 0) AS failed FROM v2_merge;
 SELECT count(*) < 30 AS few_files FROM lake.data_files('v2_merge');
-\echo == savepoints before and after rows have left memory
+\echo == savepoints before and after a spill
 BEGIN;
 SELECT add('v2', 201, 300, false);
 SAVEPOINT a;
@@ -66,7 +67,7 @@ RELEASE a;
 SELECT count(*), sum(n) FROM v2;
 COMMIT;
 SELECT count(*), sum(n) FROM v2;
-\echo == TRUNCATE hides rows wherever they are
+\echo == TRUNCATE removes both spilled and in-memory rows
 BEGIN;
 SELECT add('v2', 1, 60, false);
 TRUNCATE v2;
@@ -79,7 +80,7 @@ ROLLBACK TO a;
 SELECT add('v2', 201, 250, false);
 COMMIT;
 SELECT count(*), sum(n) FROM v2;
-\echo == a cursor keeps what it sees, and rows in memory for it
+\echo == a cursor keeps its snapshot while later commands spill
 BEGIN;
 SELECT add('v2', 251, 260, false);
 DECLARE c CURSOR FOR SELECT count(*), sum(n) FROM v2;
@@ -108,7 +109,7 @@ SELECT add('v2', 1, 5, false);
 SELECT add('v2', 6, 100, false), (SELECT count(*) FROM v2) - 19000 AS added;
 ROLLBACK;
 SELECT count(*), sum(n) FROM v2;
-\echo == what failed in a savepoint, of rows from before it, fails the rest
+\echo == a failed write of rows from before a savepoint dooms the transaction
 BEGIN;
 SELECT add('v2', 251, 300, false);
 SAVEPOINT a;

@@ -1,4 +1,4 @@
--- lake.stat_commits: what this session's commits have met, and who may see it
+-- lake.stat_commits: the counters, and the privileges needed to see them.
 \getenv work LAKE_WORK
 \set here :work '/stat'
 \set map 'file:///srv/lake=' :here
@@ -16,7 +16,7 @@ CREATE VIEW counted AS SELECT scope, ident, commits, rebases, conflicts, cas_los
   retry_ms > 0 AS retried, bytes_rewritten FROM lake.stat_commits ORDER BY ident;
 \d lake.stat_commits
 
-\echo == what is committed counts, when it is
+\echo == counters are updated at commit
 SELECT * FROM counted;
 BEGIN;
 INSERT INTO orders (id) VALUES (1);
@@ -32,7 +32,7 @@ ROLLBACK TO s;
 INSERT INTO orders (id) VALUES (3);
 COMMIT;
 SELECT ident, commits, rebases FROM counted;
--- no change, no commit
+-- Transactions without net changes are not counted.
 BEGIN;
 INSERT INTO orders (id) VALUES (4);
 ROLLBACK;
@@ -45,7 +45,7 @@ BEGIN;
 SELECT count(*) FROM (SELECT FROM "ünlü" FOR UPDATE) t;
 COMMIT;
 SELECT ident, commits, rebases, conflicts FROM counted;
--- the transaction fails before the lake's part of it begins
+-- The transaction fails before the lake commit starts.
 CREATE TABLE parent (id int PRIMARY KEY);
 CREATE TABLE child (id int REFERENCES parent DEFERRABLE INITIALLY DEFERRED);
 BEGIN;
@@ -53,7 +53,7 @@ INSERT INTO orders (id) VALUES (6);
 INSERT INTO child VALUES (1);
 COMMIT;
 SELECT ident, commits FROM counted;
--- a procedure's transactions are each their own
+-- Each transaction of a procedure is counted.
 DO $$
 BEGIN
   FOR i IN 1..3 LOOP
@@ -63,7 +63,7 @@ BEGIN
 END $$;
 SELECT ident, commits FROM counted;
 
-\echo == others, played by hand: rebases and conflicts
+\echo == rebases and conflicts with simulated concurrent commits
 CREATE FUNCTION move_to(version text, name text) RETURNS void LANGUAGE sql AS $$
   UPDATE lake.iceberg_tables SET metadata_location = 'file:///srv/lake/shop/orders/metadata/' || version || '.metadata.json'
   WHERE table_namespace = 'stat' AND table_name = name
@@ -95,13 +95,13 @@ COMMIT;
 \set VERBOSITY default
 SELECT ident, commits, rebases, conflicts, cas_losses, bytes_rewritten FROM counted;
 
-\echo == a lock of the table is waited for, and counts as a wait
+\echo == lake.lock_table counts toward the lock wait time
 BEGIN;
 SELECT lake.lock_table('"ünlü"');
 COMMIT;
 SELECT ident, commits, waited, max FROM counted;
 
-\echo == who sees what
+\echo == privileges
 CREATE ROLE stat_user;
 GRANT USAGE ON SCHEMA stat TO stat_user;
 CREATE VIEW seen AS SELECT ident FROM lake.stat_commits ORDER BY 1;
@@ -113,10 +113,10 @@ GRANT SELECT (id) ON orders TO stat_user;
 GRANT TRUNCATE ON "ünlü" TO stat_user;
 SET ROLE stat_user;
 SELECT ident FROM lake.stat_commits ORDER BY 1;
--- whoever may call the function, not the view's owner
+-- The caller's privileges apply, not the view owner's.
 SELECT * FROM seen;
 RESET ROLE;
--- a mapping of its own shows nothing to whoever may not map
+-- Owning a foreign table reveals nothing to a role that may not map tables.
 GRANT CREATE ON SCHEMA stat TO stat_user;
 GRANT USAGE ON FOREIGN SERVER stat_server TO stat_user;
 SET ROLE stat_user;

@@ -1,4 +1,4 @@
--- what the planner knows of lake tables: before ANALYZE, and after it
+-- Planner estimates for lake tables, before and after ANALYZE.
 \set VERBOSITY default
 \set SHOW_CONTEXT never
 SET client_min_messages = warning;
@@ -14,7 +14,7 @@ BEGIN
   EXECUTE 'EXPLAIN (FORMAT json) ' || query INTO plan;
   RETURN plan->0->'Plan'->>'Plan Rows';
 END $$;
--- is the estimate that near to the truth?
+-- Is the estimate within the given factor of the actual row count?
 CREATE FUNCTION near(factor float8, query text) RETURNS boolean LANGUAGE plpgsql AS $$
 DECLARE
   actual float8;
@@ -28,7 +28,7 @@ BEGIN
   RETURN false;
 END $$;
 
--- before the first ANALYZE: bounds of four files
+-- Before ANALYZE, estimates use the column bounds of the four data files.
 CREATE TABLE conditions (n serial, factor float8, condition text);
 INSERT INTO conditions (factor, condition) VALUES
   (1.1, 'id < 5000'), (1.1, 'id BETWEEN 12000 AND 12999'), (1.1, 'id >= 30000 OR id < 100'),
@@ -67,15 +67,15 @@ CREATE FOREIGN TABLE types (id int, i smallint, l int, n38 numeric, da date, ts 
 SELECT count(*) FROM (VALUES ('l < 5'), ('n38 < 0'), ('da < ''2000-01-01'''), ('ts < ''2000-01-01'''),
   ('f < 0'), ('u < ''80000000-0000-0000-0000-000000000000'''), ('bi < ''\x80'''), ('s < ''m''')) q(c)
 WHERE near(3, 'SELECT id FROM types WHERE ' || replace(c, 'l < 5', 'id < 5'));
--- bounds that the declared type cannot show
+-- bounds outside the range of the declared type
 SELECT estimate('SELECT FROM types WHERE i < 5') AS "smallint", estimate('SELECT FROM types WHERE l > 5') AS "integer";
 CREATE FOREIGN TABLE odd (id int, da date, ts timestamp) SERVER lake OPTIONS (namespace 'py', "table" 'odd');
 SELECT estimate('SELECT FROM odd WHERE da < ''2020-01-01''') > 0 AS dates;
--- a table without metrics, an empty one, one without its last rows
+-- a table without metrics, an empty table, and a table with deleted rows
 SELECT estimate('SELECT FROM cases.no_metrics WHERE id = 1') AS no_metrics,
   estimate('SELECT FROM cases.empty WHERE id = 1') AS empty,
   near(1.5, 'SELECT FROM orders WHERE id > 500') AS deleted;
--- who may not see the rows is not told by a plan of his own function
+-- Statistics must not be passed to a leaky operator of an unprivileged role.
 CREATE FUNCTION leak(int, int) RETURNS boolean LANGUAGE plpgsql COST 0.0001 AS $$
 BEGIN RAISE WARNING 'seen: %', $1; RETURN $1 < $2; END $$;
 CREATE OPERATOR <<< (LEFTARG = int, RIGHTARG = int, FUNCTION = leak, RESTRICT = scalarltsel);
@@ -87,7 +87,7 @@ EXPLAIN (COSTS OFF) SELECT FROM measures WHERE zip <<< 5;
 RESET ROLE;
 DROP OPERATOR <<<(int, int);
 
--- ANALYZE: all of a table that is small; the detail has bytes
+-- ANALYZE reads all of a small table.  Hide DETAIL, which has byte counts.
 \set VERBOSITY terse
 -- PostgreSQL 18 adds timings to ANALYZE VERBOSE, so keep only our messages.
 \set psql 'psql -X -d ' :DBNAME
@@ -106,7 +106,7 @@ WHERE NOT near(factor, 'SELECT FROM measures WHERE ' || condition) ORDER BY n;
 SELECT near(1.4, 'SELECT FROM measures WHERE town = ''town 3''') AS town,
   near(1.4, 'SELECT town FROM measures GROUP BY town') AS groups;
 
--- columns that know of each other
+-- extended statistics on correlated columns
 SELECT count(*) FROM measures WHERE zip = 17 AND town = 'town 3';
 SELECT estimate('SELECT FROM measures WHERE zip = 17 AND town = ''town 3''') < 100 AS independent,
   estimate('SELECT town, zip FROM measures GROUP BY 1, 2') > 1000 AS groups;
@@ -117,11 +117,11 @@ SELECT near(1.5, 'SELECT FROM measures WHERE zip = 17 AND town = ''town 3''') AS
   near(1.5, 'SELECT FROM measures WHERE zip = 17 AND town = ''town 4''') AS impossible;
 DROP STATISTICS places;
 
--- windows of a table that is larger than the sample needs
+-- ANALYZE reads only parts of a table that is much larger than the sample.
 SET default_statistics_target = 1;
 \echo `:psql -c 'SET default_statistics_target = 1' -c 'ANALYZE VERBOSE stats.measures' :our_messages`
 SELECT reltuples FROM pg_class WHERE oid = 'measures'::regclass;
--- each file is in order, and the newest comes first
+-- Each file is sorted, and the newest file is read first.
 SELECT attname, correlation < -0.8 AS correlation,
   CASE WHEN n_distinct < 0 THEN -n_distinct * 40000 ELSE n_distinct END
     BETWEEN 20000 AND 40000 AS "distinct"
@@ -130,7 +130,7 @@ SELECT abs(null_frac - 0.25) < 0.12 AS null_frac, n_distinct BETWEEN 50 AND 400 
 FROM pg_stats WHERE schemaname = 'stats' AND tablename = 'measures' AND attname = 'value';
 RESET default_statistics_target;
 
--- deletes, nothing at all, another version
+-- tables with deletes, empty tables, and an older snapshot
 CREATE FOREIGN TABLE eq_many () SERVER lake OPTIONS (namespace 'cases', "table" 'eq_many');
 CREATE FOREIGN TABLE empty () SERVER lake OPTIONS (namespace 'cases', "table" 'empty');
 CREATE FOREIGN TABLE all_deleted () SERVER lake OPTIONS (namespace 'cases', "table" 'all_deleted');
@@ -165,7 +165,7 @@ FROM pg_stats WHERE schemaname = 'stats' AND tablename = 'history' AND attname =
 SELECT near(1.4, 'SELECT FROM history WHERE town = ''here''') AS local_part,
   near(1.4, 'SELECT FROM history WHERE id >= 30000') AS both_parts;
 
--- a part that one row of the sample is for, most of whose rows are deleted
+-- a partition with mostly deleted rows whose share of the sample is one row
 SET default_statistics_target = 1;
 CREATE TABLE tree (id bigint) PARTITION BY RANGE (id);
 CREATE TABLE large PARTITION OF tree FOR VALUES FROM (1000) TO (100000) WITH (fillfactor = 10);

@@ -19,7 +19,8 @@ BEGIN
   COMMIT;
   DROP FOREIGN TABLE job;
 END $$;
--- Commit the metadata that an expression over the current metadata, m, returns.
+-- Commit the metadata that an expression over the current metadata, m,
+-- returns.
 CREATE PROCEDURE edit_metadata(name text, expression text) LANGUAGE plpgsql AS $$
 DECLARE
   old text := metadata_location FROM lake.iceberg_tables WHERE catalog_name = 'ddl' AND table_name = name;
@@ -28,7 +29,8 @@ BEGIN
   EXECUTE format('COPY (SELECT %s FROM (SELECT pg_read_file(%L)::jsonb) f(m)) TO %L', expression, old, new);
   UPDATE lake.iceberg_tables SET metadata_location = new WHERE metadata_location = old;
 END $$;
--- Commit a new schema with a value set at a path within its fields, or removed.
+-- Commit a new schema with a value set at a path within its fields, or
+-- removed.
 CREATE PROCEDURE evolve(name text, path text[], value jsonb) LANGUAGE sql AS $$
   CALL edit_metadata(name, format($f$m || jsonb_build_object('last-column-id', 50,
     'current-schema-id', jsonb_array_length(m->'schemas'),
@@ -56,7 +58,7 @@ EXECUTE owners;
 CALL evolve('cards', '{0,name}', '"customer"');
 SELECT owner, who, holder FROM cards, by_id, no_uuid;
 
--- In a new table, the recorded names count.
+-- In a recreated table, columns are matched by their recorded names.
 CALL replace_table('cards', 'pin text, holder text, pos yx', $$('2222', 'bob', (4, 3))$$);
 EXECUTE owners;
 SELECT * FROM cards, by_id, by_name;
@@ -68,7 +70,8 @@ SELECT * FROM by_name ORDER BY 1;
 ANALYZE cards;
 SELECT histogram_bounds FROM pg_stats WHERE tablename = 'cards' AND attname = 'owner';
 
--- Without a UUID, an id that disagrees with the name is an error until repaired.
+-- Without a UUID, an id that disagrees with the name is an error until
+-- repaired.
 SELECT holder FROM no_uuid;
 INSERT INTO no_uuid VALUES ('dan', '4444');
 \echo :LAST_ERROR_SQLSTATE
@@ -83,7 +86,8 @@ ALTER FOREIGN TABLE cards OPTIONS (SET table_uuid 'other');
 ALTER FOREIGN TABLE cards OPTIONS (SET table_uuid :'uuid');
 SELECT bindings('cards');
 
--- A column that the new table lacks is not bound by id, even after another ALTER.
+-- A column that the new table lacks is not bound by id, even after another
+-- ALTER.
 CALL replace_table('cards', 'pos xy, pin text, client text', $$(NULL, '5555', 'eve')$$);
 EXECUTE owners;
 ALTER TABLE cards DROP pos;
@@ -105,7 +109,8 @@ CREATE FOREIGN TABLE twice (a int, b int, c int OPTIONS (column_name 'a')) SERVE
 UPDATE twice SET c = 7;
 UPDATE twice SET b = 7 RETURNING *;
 
--- The cache notices a file with the same path, inode, size and modification time.
+-- The cache notices a file with the same path, inode, size and modification
+-- time.
 CREATE SERVER ddl_files FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse :'warehouse');
 CREATE FOREIGN TABLE in_place (old int) SERVER ddl_files OPTIONS (namespace 'f', table 't', create_if_missing 'true');
 SELECT path FROM lake.schemas('in_place');

@@ -1,4 +1,4 @@
--- Every table property and option has an effect or is rejected
+-- Every table property and option either takes effect or is rejected.
 \getenv work LAKE_WORK
 \set here :work '/table_properties'
 CREATE SERVER table_properties FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'here', catalog_name 'table_properties');
@@ -61,7 +61,8 @@ CALL harmful('{"write.manifest.compression-codec": "x", "write.manifest.compress
   "write.parquet.compression-level": "99", "write.metadata.compression-codec": "zstd", "write.summary.partition-limit": "x",
   "commit.manifest.target-size-bytes": "0", "write.metadata.previous-versions-max": "x", "commit.manifest-merge.enabled": true,
   "write.data.path": "/nowhere", "write.metadata.path": "/nowhere", "write.metadata.delete-after-commit.enabled": true}');
--- A commit that writes no rows uses the default for a malformed retry property.
+-- A commit that writes no rows uses the default for a malformed retry
+-- property.
 CALL edit('t', '{properties}', '{"commit.retry.num-retries": 5}');
 SELECT lake.set_properties('t', '{"team": "a"}');
 SELECT lake.unset_properties('t', '{team,commit.retry.num-retries}');

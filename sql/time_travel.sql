@@ -1,11 +1,11 @@
--- versions of tables within queries: lake.at in every place, options, the setting
+-- Time travel with lake.at, table options, IMPORT options and lakefdw.as_of.
 CREATE SCHEMA travel;
 SET search_path = travel, shop, cases;
 SET timezone = 'UTC';
 SET client_min_messages = warning;
 \set VERBOSITY terse
 
--- the sample lake's ids and times differ each time that it is written
+-- Look up ids and times, which change when the sample lake is regenerated.
 SELECT s[1] AS s1, s[2] AS s2, s[3] AS s3, s[4] AS s4,
     t[1] AS t1, t[2] AS t2
 FROM (SELECT array_agg(snapshot_id ORDER BY committed_at) AS s,
@@ -27,7 +27,7 @@ SELECT count(*), sum(amount) FROM lake.at(NULL::orders, :s2);
 SELECT count(b) FROM lake.at(NULL::orders, snapshot => :s1) AS x(a, b) WHERE a < 10;
 SELECT id, t FROM lake.at(NULL::refs, ref => 'audit') ORDER BY 1;
 SELECT id, t FROM lake.at(NULL::refs, ref => 'v1') ORDER BY 1;
--- whole rows, by function and by table
+-- whole-row references
 SELECT x FROM lake.at(NULL::products, snapshot => :p1) x ORDER BY 1;
 SELECT to_jsonb(x) FROM lake.at(NULL::products, snapshot => :p2) x ORDER BY x.title LIMIT 1;
 
@@ -48,12 +48,12 @@ SELECT old_sku FROM lake.at(NULL::declared, snapshot => :p2) WHERE old_sku > 'A'
 SELECT v.n, d.old_sku FROM (VALUES (1, :p1), (2, :p2), (3, :p3)) v(n, s),
     lake.at(NULL::declared, snapshot => v.s) d ORDER BY 1, 2;
 SELECT * FROM lake.at(NULL::declared, ref => 'main');
--- the old name means the old column where the current schema has no such name
+-- A name that the current schema lacks is looked up in the snapshot's schema.
 CREATE FOREIGN TABLE old_names (name text, title text)
     SERVER lake OPTIONS (namespace 'shop', "table" 'products');
 SELECT name, title FROM lake.at(NULL::old_names, snapshot => :p1) ORDER BY 1;
 SELECT name FROM old_names;
--- attributes dropped here
+-- a foreign table with dropped columns
 CREATE FOREIGN TABLE narrow () SERVER lake OPTIONS (namespace 'shop', "table" 'products');
 ALTER FOREIGN TABLE narrow DROP COLUMN price;
 ALTER FOREIGN TABLE narrow ADD COLUMN cost float8 OPTIONS (column_name 'price');
@@ -75,7 +75,7 @@ SELECT (SELECT count(*) FROM old), count(*), sum(sum) FROM sums;
 SELECT 'new' AS which, count(*) FROM orders
 UNION ALL SELECT 'old', count(*) FROM lake.at(NULL::orders, as_of => :'t1') ORDER BY 1;
 
--- where the selector comes from: LATERAL, sub-selects, joins' columns, parameters
+-- selectors from LATERAL references, subqueries, join columns and parameters
 SELECT v.n, c.* FROM (VALUES (1, :s1), (2, :s2), (3, :s3), (4, :s4)) v(n, s),
     LATERAL (SELECT count(*), sum(amount) FROM lake.at(NULL::orders, snapshot => v.s)) c ORDER BY 1;
 SELECT v.n, count(*) FROM (VALUES (1, :s1), (2, :s2), (1, :s1)) v(n, s),
@@ -90,7 +90,7 @@ SELECT v.s = :s1 AS first, count(*) FROM (VALUES (:s1), (:s2)) v(s),
     lake.at(NULL::orders, snapshot => (SELECT max(w.s) FROM (VALUES (:s1), (:s2)) w(s) WHERE w.s = v.s)) o GROUP BY 1 ORDER BY 1;
 SELECT s = :s1 AS first, count(o.id) FROM ((VALUES (:s1, 1)) a(s, x) FULL JOIN (VALUES (:s2, 2)) b(s, y) USING (s)),
     LATERAL lake.at(NULL::orders, snapshot => s) o GROUP BY 1 ORDER BY 1;
--- the selector of an outer query's group, of a recursion, below an outer join
+-- with an outer aggregate, in a recursive query, and below an outer join
 SELECT n, (SELECT count(*) FROM lake.at(NULL::orders, snapshot => max(v.s)))
 FROM (VALUES (1, :s1), (2, :s2), (2, NULL)) v(n, s) GROUP BY n ORDER BY 1;
 WITH RECURSIVE r(n, c) AS (SELECT 0, 0::bigint UNION ALL
@@ -123,7 +123,7 @@ BEGIN
     RAISE WARNING '% rows', n;
 END $$;
 
--- where its rows go
+-- lake.at in DML, COPY, cursors, rules and views
 CREATE TABLE local AS SELECT id, status FROM lake.at(NULL::orders, snapshot => :s1) WHERE id <= 20;
 SELECT count(*) FROM local;
 INSERT INTO local SELECT id, status FROM lake.at(NULL::orders, snapshot => :s1) WHERE id BETWEEN 21 AND 30;
@@ -160,12 +160,12 @@ SELECT count(*) FROM old_orders WHERE id > 1000;
 CREATE MATERIALIZED VIEW kept AS SELECT status, count(*) FROM lake.at(NULL::orders, ref => 'main') GROUP BY 1;
 REFRESH MATERIALIZED VIEW kept;
 SELECT sum(count) FROM kept;
--- a view over it holds its column's types
+-- A view on lake.at prevents changing the column types.
 \set VERBOSITY sqlstate
 ALTER FOREIGN TABLE orders ALTER COLUMN status TYPE varchar;
 \set VERBOSITY terse
 
--- where the planner does not see it as a table
+-- calls in the target list and in SQL functions
 SELECT count(*) FROM (SELECT lake.at(NULL::orders, snapshot => :s1)) x;
 SELECT (lake.at(NULL::products, snapshot => :p1)).title ORDER BY 1;
 CREATE FUNCTION inlined(s bigint) RETURNS SETOF orders LANGUAGE sql STABLE AS
@@ -176,7 +176,8 @@ SELECT lake.at(NULL::orders, snapshot => 1, ref => 'x');
 SELECT lake.at(NULL::orders);
 SELECT lake.at(NULL::local, ref => 'x');
 
--- which argument has the value is known when the query runs, by scan and by function
+-- The non-null selector is determined at run time, in scans and function
+-- calls.
 CREATE FUNCTION by_scan(s bigint, a timestamptz, r text) RETURNS bigint LANGUAGE plpgsql AS
     $$ BEGIN RETURN (SELECT count(*) FROM lake.at(NULL::orders, snapshot => s, as_of => a, ref => r)); END $$;
 CREATE FUNCTION by_call(s bigint, a timestamptz, r text) RETURNS bigint LANGUAGE plpgsql AS
@@ -196,14 +197,14 @@ SELECT by_call(NULL, NULL, NULL);
 SELECT by_scan(:s1, NULL, 'main');
 SELECT by_call(:s1, NULL, 'main');
 RESET plan_cache_mode;
--- another one in each round
+-- a different selector for each rescan
 SELECT v.n, (SELECT count(*) FROM lake.at(NULL::orders, snapshot => v.s, ref => v.r))
     FROM (VALUES (1, :s1, NULL), (2, NULL, 'main'), (3, :s2, NULL), (4, NULL, 'end-of-week')) v(n, s, r) ORDER BY n;
 SELECT count(*) FROM lake.at(NULL::orders, snapshot => :s1, ref => (SELECT NULL));
 EXPLAIN (COSTS OFF, TIMING OFF) SELECT (SELECT count(*) FROM lake.at(NULL::orders, snapshot => v.s, ref => v.r) WHERE id > 0)
     FROM (VALUES (1, NULL), (2, 'main')) v(s, r);
 
--- many rounds take no more memory than one
+-- Rescans do not leak memory.
 BEGIN;
 DECLARE rounds CURSOR FOR SELECT (SELECT count(*) FROM lake.at(NULL::orders, ref => g.r))
     FROM (SELECT 'main' AS r FROM generate_series(1, 10000) OFFSET 0) g;
@@ -218,7 +219,7 @@ INSERT INTO child VALUES (-1);
 SELECT count(*) - (SELECT count(*) FROM ONLY parent) AS more FROM parent;
 SELECT min(id) FROM lake.at(NULL::parent, ref => 'main');
 
--- prepared statements and functions meet another table, as if they named the table itself
+-- DDL invalidates cached plans as if they referenced the table directly.
 CREATE FOREIGN TABLE changing (id bigint, status text) SERVER lake OPTIONS (namespace 'shop', "table" 'orders');
 PREPARE changed AS SELECT status, id FROM lake.at(NULL::changing, snapshot => :s1) ORDER BY id LIMIT 1;
 PREPARE selected_id AS SELECT max(id) FROM lake.at(NULL::changing, snapshot => $1);
@@ -249,7 +250,7 @@ ALTER FOREIGN TABLE changing DROP COLUMN status;
 EXECUTE selected_id(:s1);
 RESET plan_cache_mode;
 
--- what is refused
+-- error cases
 SELECT * FROM lake.at(NULL::orders);
 SELECT * FROM lake.at(NULL::orders, snapshot => NULL);
 SELECT * FROM lake.at(NULL::orders, snapshot => :s1, ref => 'main');
@@ -267,7 +268,7 @@ SELECT * FROM lake.at(NULL::pg_class, ref => 'main');
 SELECT * FROM lake.at(NULL::int, ref => 'main');
 SELECT * FROM local TABLESAMPLE lake.at_pin(1);
 SELECT 1 FROM lake.at(NULL::orders, ref => 'main') o FOR UPDATE OF o;
--- without OF it is passed over, as core does with functions
+-- FOR UPDATE without OF ignores lake.at, like any other function.
 SELECT l.id FROM local l JOIN lake.at(NULL::orders, snapshot => :s1) o USING (id) ORDER BY 1 LIMIT 1 FOR UPDATE;
 SELECT ctid FROM lake.at(NULL::orders, ref => 'main');
 
@@ -290,14 +291,14 @@ EXECUTE current;
 RESET lakefdw.as_of;
 EXECUTE current;
 RESET plan_cache_mode;
--- a literal is of the session's time zone
+-- A timestamp without a zone is interpreted in the session's time zone.
 SELECT to_char(:'t1'::timestamptz, 'YYYY-MM-DD HH24:MI:SS.MS') AS here \gset
 SET lakefdw.as_of = :'here';
 SELECT count(*) FROM orders;
 SET timezone = '-12';
 SELECT count(*) FROM orders;
 SET timezone = 'UTC';
--- any text can be set, none is taken for today
+-- SET accepts any text, but an invalid value makes queries fail.
 SET lakefdw.as_of = 'garbage';
 SELECT count(*) FROM orders;
 SET lakefdw.as_of = 'infinity';
@@ -306,7 +307,7 @@ SET lakefdw.as_of = '-infinity';
 SELECT count(*) FROM orders;
 SET lakefdw.as_of = '99999999999999999999';
 SELECT count(*) FROM orders;
--- a date without separators, which as milliseconds is of the year 2612
+-- a timestamp without separators, which as milliseconds is in the year 2612
 SET lakefdw.as_of = '20261130215718';
 SELECT count(*) FROM orders;
 SET lakefdw.as_of = '2020-01-01';
@@ -316,20 +317,20 @@ PREPARE selected AS SELECT count(*) FROM lake.at(NULL::orders, snapshot => $1);
 SET plan_cache_mode = force_generic_plan;
 EXECUTE selected(:s1);
 RESET plan_cache_mode;
--- statistics are of the newest version
+-- ANALYZE samples the current version.
 ANALYZE orders;
 SELECT reltuples FROM pg_class WHERE oid = 'orders'::regclass;
 RESET lakefdw.as_of;
 
--- options of a table
+-- table options
 CREATE FOREIGN TABLE at_tag () SERVER lake OPTIONS (namespace 'cases', "table" 'refs', ref 'v1');
 CREATE FOREIGN TABLE at_snapshot () SERVER lake OPTIONS (namespace 'shop', "table" 'products', snapshot_id :'p1');
 CREATE FOREIGN TABLE at_time () SERVER lake OPTIONS (namespace 'shop', "table" 'orders', as_of_timestamp :'t1');
 SELECT * FROM at_tag;
--- the version's own columns
+-- The columns are inferred from the snapshot's schema.
 SELECT * FROM at_snapshot ORDER BY sku;
 SELECT count(*) FROM at_time;
--- found in the newest too, by their ids
+-- Their field ids also match in the current snapshot.
 SELECT name FROM lake.at(NULL::at_snapshot, ref => 'main') ORDER BY name;
 SET lakefdw.as_of = '2020-01-01';
 SELECT count(*) FROM at_time;
@@ -345,14 +346,14 @@ CREATE FOREIGN TABLE wrong (id int) SERVER lake OPTIONS (namespace 'a', "table" 
 CREATE FOREIGN TABLE wrong (id int) SERVER lake OPTIONS (namespace 'a', "table" 'b', as_of_timestamp 'infinity');
 CREATE FOREIGN TABLE wrong (id int) SERVER lake OPTIONS (namespace 'a', "table" 'b', ref '');
 CREATE FOREIGN TABLE wrong () SERVER lake OPTIONS (namespace 'cases', "table" 'refs', ref 'nothing');
--- a metadata file of its own
+-- a table mapped by metadata location
 \getenv lake LAKE_DIR
 SELECT format('%s/cases/refs/metadata/v6.metadata.json', :'lake') AS file \gset
 CREATE FOREIGN TABLE fixed () SERVER lake OPTIONS (metadata_location :'file', ref 'audit');
 SELECT count(*) FROM fixed;
 SELECT count(*) FROM lake.at(NULL::fixed, ref => 'v1');
 
--- a hosted catalog, and the pins of its versions
+-- a table in the hosted catalog, and its pins
 \set map 'file:///srv/lake=' :lake
 CREATE SERVER hosted_travel FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'lake', path_map :'map');
 INSERT INTO lake.iceberg_tables (catalog_name, table_namespace, table_name, metadata_location)
@@ -385,19 +386,20 @@ IMPORT FOREIGN SCHEMA shop FROM SERVER lake INTO travel OPTIONS (snapshot_id '1'
 IMPORT FOREIGN SCHEMA shop FROM SERVER lake INTO travel OPTIONS (ref 'a', as_of_timestamp '1');
 IMPORT FOREIGN SCHEMA shop FROM SERVER lake INTO travel OPTIONS (sufix 'a');
 
--- what other readers got wrong (test/README.md)
--- 19: the vectors of each version
+-- Bugs that other readers have had, numbered as in test/README.md.
+--
+-- 19: each snapshot uses its own deletion vectors
 SELECT row_number() OVER (ORDER BY s.committed_at), (SELECT count(id) FROM lake.at(NULL::deletion_vectors, snapshot => s.snapshot_id))
     FROM lake.snapshots('deletion_vectors') s;
--- 56: a version in today's columns
+-- 56: an old version can be read with its own schema
 CREATE FOREIGN TABLE own_columns () SERVER lake
     OPTIONS (namespace 'cases', "table" 'schema_evolution', snapshot_id :'e1');
 SELECT * FROM own_columns;
--- 58: no version
+-- 58: a table without snapshots
 SELECT count(*) FROM lake.at(NULL::empty, ref => 'main');
 SELECT count(*) FROM lake.at(NULL::empty, as_of => '2100-01-01');
 
--- labels
+-- function attributes
 SELECT proname, provolatile, proparallel, prosecdef FROM pg_proc
 WHERE pronamespace = 'lake'::regnamespace AND proname LIKE 'at%' ORDER BY 1;
 

@@ -1,16 +1,16 @@
--- plans over versions: what is pushed, pruned and counted in each
+-- Plans of time travel queries: pushdown, pruning, estimates and parallelism.
 CREATE SCHEMA plans;
 SET search_path = plans, shop, cases;
 SET timezone = 'UTC';
 SET max_parallel_workers_per_gather = 0;
 
--- ids, times and sizes differ each time that the sample lake is written
+-- Mask ids, times and sizes, which change when the sample lake is regenerated.
 CREATE FUNCTION plan(query text, options text DEFAULT 'COSTS off')
 RETURNS SETOF text LANGUAGE plpgsql AS $$
 DECLARE line text;
 BEGIN
     FOR line IN SELECT public.explain_lines(query, options) LOOP
-        CONTINUE WHEN line ~ 'Cache Hits: '; -- of what was read before
+        CONTINUE WHEN line ~ 'Cache Hits: '; -- depends on earlier queries
         line := regexp_replace(line, '(Bytes \w+: )[1-9]\d*$', '\1some');
         line := regexp_replace(line, '''?\d{16,}''?(::bigint)?', 'id', 'g');
         RETURN NEXT regexp_replace(line,
@@ -21,7 +21,7 @@ SELECT s[1] AS s1, s[2] AS s2, s[4] AS s4
 FROM (SELECT array_agg(snapshot_id ORDER BY committed_at) AS s
     FROM lake.snapshots('orders')) x \gset
 
--- columns, conditions, partitions and bounds of the version
+-- Projection, pushdown and pruning apply to the selected snapshot.
 SELECT plan(format('SELECT id FROM lake.at(NULL::orders, snapshot => %s)
     WHERE ordered_at >= ''2026-03-05'' AND ordered_at < ''2026-03-06'' AND amount > 490 AND length(status) > 3', :s1),
     'VERBOSE, COSTS off');
@@ -31,14 +31,14 @@ SELECT plan(format('SELECT count(*) FROM lake.at(NULL::orders, snapshot => %s)',
 SELECT plan(format('SELECT count(*) FROM lake.at(NULL::orders, snapshot => %s)', :s4),
     'ANALYZE, COSTS off, TIMING off, SUMMARY off');
 SELECT plan('SELECT * FROM lake.at(NULL::refs, as_of => now() + interval ''100 years'')');
--- rows are those of the version
+-- The row estimate comes from the selected snapshot.
 SELECT plan(format('SELECT * FROM lake.at(NULL::orders, snapshot => %s)', :s1), 'FORMAT text')
     LIKE '%rows=1000 %' AS estimated LIMIT 1;
 
 -- both versions in one query
 SELECT plan(format('SELECT count(*) FROM orders a FULL JOIN lake.at(NULL::orders, snapshot => %s) b USING (id)
     WHERE a.id IS NULL OR b.id IS NULL', :s1));
--- by another relation's value, from a sub-select, as a sub-plan
+-- selectors from another relation, from a subquery, and in a SubPlan
 SELECT plan(format('SELECT o.id FROM (VALUES (%s), (%s)) v(s), lake.at(NULL::orders, snapshot => v.s) o WHERE o.id < 10', :s1, :s2));
 SELECT plan(format('SELECT o.id FROM (VALUES (%s), (%s)) v(s), lake.at(NULL::orders, snapshot => v.s) o WHERE o.id < 10', :s1, :s2),
     'ANALYZE, COSTS off, TIMING off, SUMMARY off');
@@ -59,7 +59,7 @@ SELECT plan(format('EXECUTE by_id(%s)', :s1));
 -- a node that is never executed
 SELECT plan(format('SELECT * FROM empty e, lake.at(NULL::orders, snapshot => %s + e.id) o', :s1),
     'ANALYZE, COSTS off, TIMING off, SUMMARY off');
--- a dead branch of a plan does not look for its version
+-- A scan that the planner eliminates does not resolve its snapshot.
 SELECT plan('SELECT * FROM lake.at(NULL::orders, ref => ''nothing'') WHERE false');
 
 -- the table's option and the setting
@@ -69,12 +69,12 @@ SET lakefdw.as_of = '2100-01-01';
 SELECT plan('SELECT id FROM refs');
 RESET lakefdw.as_of;
 
--- called as a function where nobody asks the planner
+-- In an inlined SQL function, lake.at also becomes a foreign scan.
 CREATE FUNCTION inlined(s bigint) RETURNS SETOF orders LANGUAGE sql STABLE AS
     $$ SELECT * FROM lake.at(NULL::orders, snapshot => s) $$;
 SELECT plan(format('SELECT id FROM inlined(%s)', :s1));
 
--- several processes
+-- parallel scans
 SET max_parallel_workers_per_gather = 2;
 SET parallel_setup_cost = 0;
 SET parallel_tuple_cost = 0;

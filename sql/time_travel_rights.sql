@@ -1,4 +1,4 @@
--- who may read versions: grants, columns, views of each kind, EXECUTE
+-- Privileges for time travel: table and column grants, views and EXECUTE.
 CREATE SCHEMA rights;
 SET search_path = rights, shop;
 \set VERBOSITY terse
@@ -8,7 +8,7 @@ GRANT USAGE ON SCHEMA rights, shop TO lake_reader, lake_owner;
 GRANT CREATE ON SCHEMA rights TO lake_owner;
 SELECT snapshot_id AS s1 FROM lake.snapshots('orders') WHERE parent_id IS NULL \gset
 
--- no grant, also no word about versions
+-- Without SELECT privilege, errors reveal nothing about snapshots or refs.
 SET ROLE lake_reader;
 SELECT count(*) FROM lake.at(NULL::orders, snapshot => :s1);
 SELECT count(*) FROM lake.at(NULL::orders, ref => 'nothing');
@@ -16,7 +16,7 @@ EXPLAIN SELECT count(*) FROM lake.at(NULL::orders, ref => 'main');
 SELECT lake.at(NULL::orders, ref => 'nothing');
 RESET ROLE;
 
--- nor by lakefdw.as_of or a partition
+-- Likewise with lakefdw.as_of, and through a partitioned table.
 CREATE TABLE parted (id bigint) PARTITION BY LIST (id);
 CREATE FOREIGN TABLE parted_all PARTITION OF parted DEFAULT SERVER lake OPTIONS (namespace 'shop', "table" 'orders');
 CREATE VIEW of_both AS SELECT id FROM orders UNION ALL SELECT id FROM parted;
@@ -29,7 +29,7 @@ SELECT count(*) FROM orders;
 SELECT id FROM parted;
 SELECT id FROM orders UNION ALL SELECT id FROM parted;
 EXPLAIN DELETE FROM orders;
--- who may is told more
+-- A role with the privilege gets the specific error.
 SELECT id FROM of_both;
 SET ROLE lake_owner;
 SELECT id FROM parted;
@@ -38,7 +38,7 @@ RESET lakefdw.as_of;
 REVOKE SET ON PARAMETER lakefdw.as_of FROM lake_reader, lake_owner;
 DROP TABLE parted CASCADE;
 
--- columns
+-- column privileges
 GRANT SELECT (id, status) ON orders TO lake_reader;
 SET ROLE lake_reader;
 SELECT count(*) FROM lake.at(NULL::orders, snapshot => :s1);
@@ -54,7 +54,7 @@ SELECT 1 FROM lake.at(NULL::orders, snapshot => :s1) o, LATERAL (SELECT o.amount
 SELECT j FROM (lake.at(NULL::orders, snapshot => :s1) a JOIN (VALUES (1)) v(n) ON n = id) j;
 SELECT amount FROM lake.at(NULL::orders, snapshot => :s1) a FULL JOIN (VALUES (1.0)) v(amount) USING (amount);
 SELECT 1 FROM (VALUES (1)) v LEFT JOIN lake.at(NULL::orders, snapshot => :s1) o ON o.amount = 1;
--- the function asks for all columns
+-- A plain function call requires SELECT on all columns.
 SELECT count(*) FROM (SELECT lake.at(NULL::orders, snapshot => :s1)) x;
 RESET ROLE;
 REVOKE ALL ON orders FROM lake_reader;
@@ -69,7 +69,7 @@ EXECUTE ids;
 DEALLOCATE ids;
 RESET ROLE;
 
--- a definer's view reads as its owner, an invoker's as the user
+-- A view uses its owner's privileges, unless it is a security_invoker view.
 GRANT SELECT ON orders TO lake_owner;
 SET ROLE lake_owner;
 CREATE VIEW definer AS SELECT * FROM lake.at(NULL::orders, ref => 'end-of-week') o;
@@ -98,7 +98,7 @@ SELECT count(*) FROM in_cte;
 SELECT id FROM in_sublink;
 RESET ROLE;
 
--- a security barrier: quals of the user come after the view's
+-- The quals of a security barrier view run before the user's.
 GRANT SELECT ON orders TO lake_owner;
 CREATE FUNCTION leak(bigint) RETURNS boolean LANGUAGE plpgsql COST 0.0001 AS
     $$ BEGIN IF $1 <> 2 THEN RAISE WARNING 'saw %', $1; END IF; RETURN true; END $$;
@@ -106,7 +106,7 @@ CREATE VIEW barrier WITH (security_barrier) AS
     SELECT * FROM lake.at(NULL::orders, snapshot => :s1) o WHERE id = 2;
 SELECT id FROM barrier WHERE leak(id) AND status <> 'x';
 
--- EXECUTE, as for any function
+-- EXECUTE privilege is required, as for any function.
 REVOKE EXECUTE ON FUNCTION lake.at FROM PUBLIC;
 SET ROLE lake_reader;
 SELECT count(*) FROM lake.at(NULL::orders, snapshot => :s1);
@@ -120,7 +120,7 @@ RESET ROLE;
 REVOKE EXECUTE ON FUNCTION lake.at FROM lake_reader;
 GRANT EXECUTE ON FUNCTION lake.at TO PUBLIC;
 
--- an extension's schema is not what makes a function lake.at
+-- A function named "at" in another schema is not mistaken for lake.at.
 CREATE FUNCTION rights.at(rel anyelement, snapshot bigint = NULL) RETURNS SETOF anyelement
     LANGUAGE sql AS $$ SELECT rel $$;
 SELECT count(*) FROM rights.at(NULL::orders, snapshot => :s1);

@@ -1,4 +1,5 @@
--- types: the map's own, widenings, checked narrowings, nested values
+-- Reading data types: the default mapping, widening, checked narrowing and
+-- nested values.
 \getenv lake LAKE_DIR
 \set VERBOSITY default
 \set SHOW_CONTEXT never
@@ -11,7 +12,7 @@ SELECT * FROM py.types ORDER BY id;
 SELECT * FROM cases.nested_types ORDER BY id;
 \x off
 SELECT id, f, d, f = 'NaN' AS f_nan, d = 'Infinity' AS d_inf FROM cases.floats ORDER BY id;
--- numerics are what numeric_in makes of their text, byte for byte
+-- Numerics have the same binary representation as those from numeric_in.
 SELECT count(*) AS rows,
   count(*) FILTER (WHERE numeric_send(n9) = numeric_send(n9::text::numeric)) AS same9,
   count(*) FILTER (WHERE numeric_send(n18) = numeric_send(n18::text::numeric)) AS same18,
@@ -41,7 +42,7 @@ SELECT ti FROM narrow WHERE id = 1;
 SELECT s FROM narrow WHERE id = 1;
 SELECT id, length(c), octet_length(c) FROM narrow ORDER BY id;
 
--- what a column cannot show
+-- incompatible declared types
 CREATE FOREIGN TABLE wrong (id text, b int, d float4, n9 float8, da date, ts timestamptz, u text, bi text)
   SERVER lake OPTIONS (namespace 'py', "table" 'types');
 SELECT id FROM wrong;
@@ -60,7 +61,7 @@ SELECT s FROM wrong_nested;
 SELECT m FROM wrong_nested;
 SELECT ll FROM wrong_nested;
 
--- lists as jsonb too, and in domains
+-- lists as jsonb, and domains
 CREATE DOMAIN positive AS int CHECK (VALUE > 1);
 CREATE DOMAIN short_list AS int[] CHECK (cardinality(VALUE) < 3);
 CREATE FOREIGN TABLE domains (id positive, l short_list, ls jsonb)
@@ -71,7 +72,7 @@ SELECT l FROM domains;
 ALTER DOMAIN positive DROP CONSTRAINT positive_check;
 SELECT id, pg_typeof(id) FROM domains ORDER BY id;
 
--- columns that every table has
+-- metadata columns
 CREATE FOREIGN TABLE reserved (id int, _file text, _pos bigint, _spec_id int,
   _row_id bigint, _last_updated_sequence_number bigint)
   SERVER lake OPTIONS (namespace 'cases', "table" 'lineage');

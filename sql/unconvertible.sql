@@ -1,4 +1,5 @@
--- A value that does not fit its declared type is an error only where it is used.
+-- A value that does not fit its declared type is an error only where it is
+-- used.
 \getenv work LAKE_WORK
 \set here :work '/unconvertible'
 CREATE SERVER unconvertible FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'here');
@@ -34,7 +35,8 @@ SELECT count(*) FROM t WHERE v > 1 AND id % 5 = 0;
 SELECT sum(v) FROM t WHERE id NOT IN (SELECT 5 UNION SELECT 1) AND tableoid = 't'::regclass;
 SELECT g, (SELECT sum(v) FROM t WHERE id NOT IN (SELECT 5 UNION SELECT g)) FROM generate_series(1, 2) g;
 SELECT sum((c."row").v) FROM lake.changes(NULL::t, NULL) c WHERE (c."row").id % 5 <> 0 AND _change_ordinal = 0;
--- A condition that has to wait for its column still runs before those outside of a security barrier.
+-- A condition that has to wait for its column still runs before those outside
+-- of a security barrier.
 CREATE VIEW low WITH (security_barrier) AS SELECT id, n FROM t WHERE id <> 5 AND d + 0 < 3;
 CREATE FUNCTION spy(int) RETURNS boolean LANGUAGE plpgsql COST 0.001 AS $$ BEGIN ASSERT $1 < 3; RETURN true; END $$;
 UPDATE low SET n = 0 WHERE spy(id) RETURNING id;
@@ -75,7 +77,7 @@ UPDATE local SET n = t.n FROM t WHERE t.id = local.id RETURNING local.n;
 UPDATE local SET n = t.n FROM t WHERE t.id = local.id RETURNING t;
 SELECT id FROM t WHERE id = 5 FOR UPDATE;
 SELECT t FROM t WHERE id = 5 FOR UPDATE;
--- A partition whose columns are in another order than its parent's.
+-- A partition whose column order differs from its parent's.
 CREATE TABLE parent (id int, n int, v smallint) PARTITION BY RANGE (id);
 CREATE FOREIGN TABLE child (v smallint, n int, id int) SERVER unconvertible OPTIONS (namespace 'unconvertible', "table" 't');
 ALTER TABLE parent ATTACH PARTITION child FOR VALUES FROM (1) TO (10);

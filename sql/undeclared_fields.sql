@@ -27,7 +27,7 @@ UPDATE t SET x.many = (x).many[3:] WHERE id = 1;
 ROLLBACK TO s;
 UPDATE t SET x.many[1].a = 2 WHERE id = 1;
 ROLLBACK TO s;
--- These lists have nothing to lose.
+-- These lists have no values in undeclared fields.
 UPDATE t SET x.many = (x).many || ROW(30)::some_leaf WHERE id > 1;
 COMMIT;
 TABLE stored ORDER BY id;

@@ -1,4 +1,5 @@
--- UPDATE, DELETE and TRUNCATE: what changes, what stays, who sees it when
+-- UPDATE, DELETE and TRUNCATE: results, snapshots, visibility within the
+-- transaction and preservation of unassigned columns.
 \getenv lake LAKE_DIR
 \getenv work LAKE_WORK
 \set here :work '/update'
@@ -9,7 +10,7 @@ CREATE SERVER update_server FOREIGN DATA WRAPPER lakefdw
   OPTIONS (warehouse :'here', path_map :'map');
 CREATE SCHEMA upd;
 SET search_path = upd, public;
--- registers the newest metadata of a table of the sample lake
+-- Registers the current metadata of a table in the sample lake.
 CREATE FUNCTION adopt(ident text, name_space text, name text) RETURNS void LANGUAGE sql AS $$
   SELECT lake.register_table('update_server', ident,
     (SELECT 'file:///srv/lake' || regexp_replace(metadata_location, '.*/lake/', '/')
@@ -96,13 +97,13 @@ SELECT * FROM difference;
 COMMIT;
 SELECT * FROM difference;
 SELECT last_snapshot('orders');
--- all of it undone in the transaction that did it: no snapshot
+-- Changes that cancel out within a transaction create no snapshot.
 BEGIN;
 INSERT INTO orders VALUES (90000);
 DELETE FROM orders WHERE id = 90000;
 COMMIT;
 SELECT count(*) FROM lake.snapshots('orders');
-\echo == columns that are not assigned keep what they are
+\echo == unassigned columns keep their values
 CREATE FOREIGN TABLE part_of_types (id int, i int, s text) SERVER update_server OPTIONS (namespace 'upd', "table" 'types');
 CREATE TABLE types_before AS SELECT * FROM types;
 UPDATE part_of_types SET i = 4711 WHERE id < 3;
@@ -110,12 +111,13 @@ SELECT count(*) FROM types a JOIN types_before b USING (id)
 WHERE (a.b, a.l, a.f, a.d, a.n9, a.n18, a.n38, a.da, a.ti, a.ts, a.tz, a.s, a.u, a.fx, a.bi)
   IS NOT DISTINCT FROM (b.b, b.l, b.f, b.d, b.n9, b.n18, b.n38, b.da, b.ti, b.ts, b.tz, b.s, b.u, b.fx, b.bi);
 SELECT id, i FROM types ORDER BY id;
--- values that no type of PostgreSQL's can hold
+-- values that PostgreSQL cannot represent
 CREATE FOREIGN TABLE part_of_odd (id int) SERVER update_server OPTIONS (namespace 'upd', "table" 'odd');
 CREATE TABLE odd_before AS SELECT id, c, refusal(format('SELECT %s FROM odd WHERE id = %s', c, id)) AS fault
 FROM part_of_odd, unnest(ARRAY['s', 'da', 'ts', 'ti', 'n', 'l']) c;
 SELECT * FROM odd_before WHERE fault <> 'none' ORDER BY id, c;
--- a decimal beyond its own type's digits is not written again
+-- A decimal that exceeds the precision of its Iceberg type cannot be
+-- rewritten.
 UPDATE part_of_odd SET id = id + 100 WHERE id = 10;
 DELETE FROM part_of_odd WHERE id IN (10, 11);
 UPDATE part_of_odd SET id = id + 100;
@@ -138,7 +140,7 @@ SELECT id, ts FROM day ORDER BY id;
 UPDATE day SET ts = ts + interval '400 days' WHERE id IN (1, 2);
 SELECT id, ts FROM day ORDER BY id;
 SELECT count(*) FROM day WHERE ts > '2018-12-01';
-\echo == everything goes
+\echo == deleting all rows
 SELECT last_snapshot('day');
 DELETE FROM day;
 SELECT last_snapshot('day'), (SELECT count(*) FROM day);
@@ -158,7 +160,7 @@ BEGIN;
 TRUNCATE orders RESTART IDENTITY CASCADE;
 ROLLBACK;
 SELECT count(*) > 0 FROM orders;
-\echo == refused
+\echo == error cases
 SELECT refusal($$DELETE FROM orders WHERE ctid = '(0,1)'$$);
 SELECT refusal($$UPDATE orders SET amount = 1 RETURNING ctid$$);
 SELECT refusal($$DELETE FROM orders RETURNING xmin$$);
@@ -178,7 +180,7 @@ ROLLBACK;
 BEGIN READ ONLY;
 TRUNCATE orders;
 ROLLBACK;
-\echo == columns that change meanwhile
+\echo == concurrent schema changes
 SELECT count(*) FROM lake.register_table('update_server', 'upd.evolving', 'file:///srv/lake/cases/schema_evolution/metadata/v2.metadata.json');
 CREATE FOREIGN TABLE evolving (a bigint) SERVER update_server OPTIONS (namespace 'upd', "table" 'evolving');
 CREATE FUNCTION move_on() RETURNS void LANGUAGE sql AS $$
@@ -190,7 +192,7 @@ SELECT move_on();
 SELECT refusal('SELECT * FROM evolving');
 SELECT refusal('DELETE FROM evolving');
 ROLLBACK;
--- rows that were written by the former columns are read by the new ones
+-- Rows written with the previous schema can be read with the new one.
 BEGIN;
 INSERT INTO evolving VALUES (77);
 SELECT move_on();

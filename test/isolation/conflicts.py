@@ -1,32 +1,36 @@
 #!/usr/bin/env python3
-"""The truth table of conflicts, and the isolation specs that are made of it.
+"""Generate and check the isolation specs for the commit conflict matrix.
 
-    conflicts.py write      writes specs/conflicts_*.spec
-    conflicts.py check      are they what the table says, and are outcome and
-                            rows in expected/ what it says?
+    conflicts.py write      write the specs listed in SPECS
+    conflicts.py check      check that the specs are up to date, and that their
+                            expected output agrees with the matrix
 
-One commit comes second: it was begun before the first one committed.  A cell
-says which of the format's checks refuses it:
+Two transactions overlap.  Each row of the matrix is an operation that commits
+first, and each column is one that tries to commit second.  A cell names the
+validation that rejects the second transaction:
 
-    .   none: both are in the table
-    C1  data files have been added that may have rows which it has looked for
-    C3  a data file has gone of which it deletes or updates rows
-    C4  delete files have been added that may reach rows which it has looked for
-    C5  delete files have been added that reach a data file which it removes
-    C6  a deletion vector has been added to a data file that it has one for
-    C7  a data file has gone which it removes
-    P   rows have been deleted or updated which it deletes or updates
-    H   the snapshot that it has read is not known as an ancestor
-    U   the table has become one of v3, which takes no position delete files
-    -   not tried: as in the column on the left, or not possible
+    .   none; both commit
+    C1  new data files may contain rows that match its filter
+    C3  a data file in which it deletes or updates rows was removed
+    C4  new delete files may apply to rows that match its filter
+    C5  new delete files apply to a data file that it removes
+    C6  both transactions add a deletion vector to the same data file
+    C7  a data file that it removes was already removed
+    P   both transactions delete or update the same row
+    H   its base snapshot is not a known ancestor of the current snapshot
+    U   the table was upgraded to v3, which forbids new position delete files
+    -   not tested: impossible, or equivalent to the column on the left
 
-The rules are the format's, with three exceptions.  C3 holds for DELETE even if
-the file has gone by a deletion.  Position deletes are compared by position (P)
-instead of C4 and C6 where the level of the table is "snapshot"; and for DELETE
-of both levels, so that no row is deleted twice.  For the same reason C4 holds
-for DELETE after equality deletes.
-All of it is the same in READ COMMITTED and REPEATABLE READ; in a
-SERIALIZABLE session any move of the pointer is a conflict.
+These are Iceberg's rules, with three exceptions:
+
+- C3 applies to DELETE even if the file was removed by another delete.
+- Position deletes are compared row by row (P).  This replaces C4 and C6 under
+  snapshot isolation.  It applies to DELETE at both isolation levels, so that
+  no row is deleted twice.
+- For the same reason, C4 applies to DELETE after equality deletes.
+
+The matrix holds for READ COMMITTED and REPEATABLE READ.  In a SERIALIZABLE
+transaction, any concurrent commit to the table is a conflict.
 """
 
 import os
@@ -35,9 +39,8 @@ import sys
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 
-# what comes second: of columns of the table, the statement's step, the version
-# of the table, the mode of its deletes and updates
-SECONDS = {
+# For each column of the matrix: the statement, format version and write mode.
+SECOND_OPERATIONS = {
     "ins": ("insert", 2, "merge-on-read"),
     "tru": ("truncate", 2, "merge-on-read"),
     "cow": ("update", 2, "copy-on-write"),
@@ -51,10 +54,8 @@ SECONDS = {
 }
 LEVELS = {"se": "serializable", "sn": "snapshot"}
 
-# columns: INSERT; TRUNCATE; UPDATE and DELETE by copy-on-write, of tables of v2
-# and v1; DELETE and UPDATE by merge-on-read with v2's position deletes and v3's
-# vectors; DELETE of all rows of a file by copy-on-write and merge-on-read.  se
-# and sn: the level of the table, serializable or snapshot
+# The columns are defined in SECOND_OPERATIONS.  "se" and "sn" are the table's
+# isolation level (see LEVELS).  The rows are defined in test/support/races.sql.
 TABLE = """
                       ins tru cow    cow1   del2   del3   upd2   upd3   fcow   fmor
                               se sn  se sn  se sn  se sn  se sn  se sn  se sn  se sn
@@ -99,9 +100,9 @@ SPECS = {
     "conflicts_delete": (["del2", "del3"], "DELETE that adds delete files"),
     "conflicts_update": (["upd2", "upd3"], "UPDATE that adds delete files"),
     "conflicts_files": (["fcow", "fmor"], "DELETE of all rows of a file"),
-    # held before its swap: the commit has been built on the old head, loses,
-    # and is built anew
-    "conflicts_late": (list(SECONDS), "held before its swap"),
+    # The commit is built on the old snapshot and paused before the catalog
+    # update, so it has to retry.
+    "conflicts_late": (list(SECOND_OPERATIONS), "paused before the catalog update"),
 }
 LATE = ["append_match", "append_other", "cow_update", "delete_file",
         "mor_delete_same", "mor_delete_row", "mor_update_row", "upsert",
@@ -115,9 +116,9 @@ STATEMENTS = {
     "delete_file": "DELETE FROM %s WHERE val <= 30;",
 }
 
-# what each commit does to rows, as {id: val}, None: it is gone
+# The initial rows and the effect of each commit, as {id: val}; None is a delete.
 BASE = {i: i * 10 for i in range(1, 10)}
-FIRST = {
+FIRST_EFFECTS = {
     "append_match": {10: 20},
     "append_other": {10: 100},
     "cow_update": {1: 11},
@@ -143,9 +144,9 @@ FIRST = {
     "expire_later": {10: 100},
     "rollback": {1: None, 2: None, 3: None},
 }
-SECOND = {
+SECOND_EFFECTS = {
     "insert": {99: 990},
-    "truncate": None,           # whatever there is
+    "truncate": None,           # deletes all rows
     "update": {2: 1020},
     "delete": {2: None},
     "delete_file": {1: None, 2: None, 3: None},
@@ -156,7 +157,7 @@ SESSIONS = {"rc": "READ COMMITTED", "rr": "REPEATABLE READ",
 
 
 def read_table():
-    """{first: {(column, level): cell}}; level "" where there is none."""
+    """Parse TABLE into {first: {(column, level): cell}}; level may be ""."""
     heads, levels, *rows = TABLE.strip("\n").split("\n")
     columns = [(match.start(), match.group())
                for match in re.finditer(r"\S+", heads)]
@@ -174,7 +175,7 @@ def read_table():
 
 
 def comment(columns, table):
-    """The table's part that a spec is of, as a comment."""
+    """Format the given columns of the matrix as a spec comment."""
     cells = [key for key in next(iter(table.values())) if key[0] in columns]
     lines = ["%-22s" % "" + "".join("%-9s" % (" ".join(key).strip())
                                     for key in cells)]
@@ -185,7 +186,7 @@ def comment(columns, table):
 
 
 def setup(column, level):
-    _, version, mode = SECONDS[column]
+    _, version, mode = SECOND_OPERATIONS[column]
     name = "v%d_%s" % (version, "mor" if mode == "merge-on-read" else "cow")
     return name if level == "" else "%s_%s" % (name, level)
 
@@ -195,7 +196,7 @@ def is_late(name):
 
 
 def permutations(name, table):
-    """(first, step of the second, setup, cell)"""
+    """Yield (first operation, second statement, setup step, cell)."""
     columns = SPECS[name][0]
     for first, row in table.items():
         if is_late(name) and first not in LATE:
@@ -208,27 +209,27 @@ def permutations(name, table):
             # A TRUNCATE outside a transaction block takes effect at its commit.
             if is_late(name) and column == "tru":
                 cell = "."
-            statements = [SECONDS[column][0]]
+            statements = [SECOND_OPERATIONS[column][0]]
             if column == "cow":
                 statements.append("delete")
             for statement in statements:
                 yield first, statement, setup(column, level), cell
 
 
-def head(name, table):
+def header(name, table):
     columns, what = SPECS[name]
-    rules = "Made by conflicts.py, which has the rules"
+    rules = "Generated by conflicts.py; do not edit"
     if is_late(name):
-        return ("# A commit is held before its swap while another one comes "
-                "first, so it is built anew.\n#\n# %s.\n\n" % rules)
-    return ("# The second of two commits is %s: what may have come first.\n"
-            "#\n# %s, and says what the cells mean:\n#\n%s#\n"
-            "# test/support/races.sql has the tables and the first commits."
+        return ("# A commit is paused before the catalog update while another "
+                "one succeeds,\n# which forces a retry.\n#\n# %s.\n\n" % rules)
+    return ("# Conflicts with a concurrent commit for %s.\n"
+            "#\n# %s.  That script explains the cells:\n#\n%s#\n"
+            "# test/support/races.sql defines the tables and first commits."
             "\n\n" % (what, rules, comment(columns, table)))
 
 
-def seconds(name, rows):
-    """The sessions that commit second."""
+def second_sessions(name, rows):
+    """Return the spec text for the sessions that commit second."""
     statements = dict.fromkeys(row[1] for row in rows)
     out = []
     if is_late(name):
@@ -250,7 +251,7 @@ def seconds(name, rows):
 
 def spec(name, table):
     rows = list(permutations(name, table))
-    out = [head(name, table)] + seconds(name, rows)
+    out = [header(name, table)] + second_sessions(name, rows)
     out.append("session other\n")
     for label in dict.fromkeys(row[2] for row in rows):
         version, mode, *level = label.split("_")
@@ -272,36 +273,36 @@ def spec(name, table):
 
 
 def rows_after(first, statement, cell):
-    """The rows that must be there, as the spec shows them."""
+    """Return the expected final rows, formatted as in race_rows."""
     rows = dict(BASE)
-    rows.update(FIRST.get(first, {}))
+    rows.update(FIRST_EFFECTS.get(first, {}))
     if cell == ".":
-        second = SECOND[statement]
+        second = SECOND_EFFECTS[statement]
         if second is None:
             rows = {}
         else:
-            # an update finds its row in all cells that allow it
+            # Whenever an update can commit, its target row still exists.
             rows.update(second)
     return " ".join("%d:%d" % (i, val) for i, val in sorted(rows.items())
                     if val is not None)
 
 
 def outcomes(name, text):
-    """[(steps, {session: error or None}, {session: rows})] of a file."""
+    """Parse output into [(steps, {session: error}, {session: rows})]."""
     result = []
     sessions, end = SESSIONS, r"%s_commit: COMMIT;"
     if is_late(name):
         sessions, end = ["rc"], r"%s_\w+: <... completed>"
     for part in text.split("\nstarting permutation: ")[1:]:
         steps, _, rest = part.partition("\n")
-        refused, rows = {}, {}
+        errors, rows = {}, {}
         for session in sessions:
             match = re.search(r"^step %s\n(ERROR: .*)?" % (end % session),
                               rest, re.M)
-            refused[session] = match.group(1)
+            errors[session] = match.group(1)
             match = re.search(r"^%s *\|(.*)$" % session, rest, re.M)
             rows[session] = match.group(1).strip()
-        result.append((steps.split(), refused, rows))
+        result.append((steps.split(), errors, rows))
     return result
 
 
@@ -309,7 +310,7 @@ def check(name, table):
     problems = []
     path = os.path.join(HERE, "specs", name + ".spec")
     if not os.path.exists(path) or open(path).read() != spec(name, table):
-        problems.append("%s: not what conflicts.py writes" % path)
+        problems.append("%s: out of date; run conflicts.py write" % path)
     path = os.path.join(HERE, "expected", name + ".out")
     found = outcomes(name, open(path).read())
     wanted = list(permutations(name, table))
@@ -317,8 +318,8 @@ def check(name, table):
         return problems + ["%s: %d permutations, not %d"
                            % (path, len(found), len(wanted))]
     for outcome, (first, statement, label, cell) in zip(found, wanted):
-        steps, refused, rows = outcome
-        for session, error in refused.items():
+        steps, errors, rows = outcome
+        for session, error in errors.items():
             if session == "ser":
                 cell = "S"
             if (error is not None) != (cell != "."):
@@ -327,11 +328,11 @@ def check(name, table):
                                              session, error, cell))
             elif error and "could not serialize access" not in error:
                 problems.append("%s: %s" % (" ".join(steps), error))
-            right = rows_after(first, statement, cell)
-            if rows[session] != right:
+            expected = rows_after(first, statement, cell)
+            if rows[session] != expected:
                 problems.append("%s: %s after %s in %s, %s: rows %s, not %s"
                                 % (name, statement, first, label, session,
-                                   rows[session], right))
+                                   rows[session], expected))
     return problems
 
 

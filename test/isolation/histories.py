@@ -1,15 +1,18 @@
 #!/usr/bin/env python3
-"""Random histories of two transactions on one table, and a model of its rows.
+"""Check random concurrent histories of one table against a model.
 
-    histories.py write SEED COUNT           prints them as an isolation spec
-    histories.py check SEED COUNT OUTPUT    compares what isolationtester said
+    histories.py write SEED COUNT           print them as an isolation spec
+    histories.py check SEED COUNT OUTPUT    check the output of isolationtester
 
-A history: statements that come before; the second's, in one transaction, which
-reads what is there by then; the first's, each committed alone; the second's
-commit.  Versions, modes and levels vary.  A commit that is allowed must leave
-the rows of both, may have changed no row that the first has changed,
-and at level serializable no row that the first has made may
-match what the second has looked for.  One that is refused must leave no trace.
+The two writers are called "first" and "second", in commit order.  After some
+setup statements, the second runs its statements in an open transaction.  The
+first then commits its statements one by one, and the second tries to commit.
+The format version, write mode and table isolation level are random.
+
+If the second commits, the table must contain the changes of both, and no row
+may have been changed by both.  With serializable isolation, no row written by
+the first may match a condition of the second.  If the second fails, it must
+have no effect.
 
 In some histories the second runs further statements before it commits.  They
 rebase its changes and must see the rows of both.  Some also create a tag in
@@ -31,7 +34,7 @@ History = collections.namedtuple(
 
 
 def random_statement(rand, new_id):
-    """Values are few, so that statements often meet."""
+    """Use few distinct values, so that statements often conflict."""
     kind = rand.random()
     low = rand.randrange(10, 91, 10)
     high = low + rand.choice([0, 0, 5, 10, 20])
@@ -43,7 +46,7 @@ def random_statement(rand, new_id):
 
 
 def random_history(rand):
-    # (mode, statement) of those that are committed alone
+    # Returns (mode, statement) pairs that are committed individually.
     def alone(counts, new_id):
         return [(rand.choice(MODES), random_statement(rand, new_id + i))
                 for i in range(rand.choice(counts))]
@@ -134,22 +137,22 @@ def apply(rows, statements):
     return rows
 
 
-def judge(history, is_refused, found):
-    """What is wrong with an outcome, as a list of words."""
+def find_problems(history, failed, found):
+    """Return a message for each way the outcome differs from the model."""
     base = apply(BASE, [s for _, s in history.before])
     first = apply(base, [s for _, s in history.first])
     second = apply(base, history.second)
     changed = [i for i in {**base, **second} if base.get(i) != second.get(i)]
     problems = []
-    right = dict(first)
-    if not is_refused:
+    expected = dict(first)
+    if not failed:
         for i in changed:
             if i in base and first.get(i) != base[i]:
                 problems.append("row %d was changed by both" % i)
-            right.pop(i, None)
+            expected.pop(i, None)
             if i in second:
-                right[i] = second[i]
-        right = apply(right, history.later)
+                expected[i] = second[i]
+        expected = apply(expected, history.later)
         # each commit of a chain validates only its own statements
         for s in history.second if history.tag_at is None else []:
             if not changed or history.level == "snapshot" or \
@@ -159,9 +162,9 @@ def judge(history, is_refused, found):
                    if base.get(i) != val]
             if new:
                 problems.append("%s has missed rows %s" % (s, new))
-    right = ["%d:%d" % row for row in sorted(right.items())]
-    if found != right:
-        problems.append("rows are %s, not %s" % (found, right))
+    expected = ["%d:%d" % row for row in sorted(expected.items())]
+    if found != expected:
+        problems.append("rows are %s, not %s" % (found, expected))
     return problems
 
 
@@ -177,7 +180,7 @@ def check(histories, text):
                                not in e for e in errors):
             problems = errors or ["no rows"]
         else:
-            problems = judge(history, errors != [], rows.group(1).split())
+            problems = find_problems(history, errors != [], rows.group(1).split())
         if problems:
             bad += 1
             print("history %d: %s: %s" % (i, history, problems))

@@ -1,10 +1,10 @@
--- Lake tables for tests that must not depend on how tables are created: their
--- first metadata is written here.  Loaded into the database of a suite before
--- its tests; the extension may come and go.
+-- Helper functions that create lake tables by writing their metadata directly,
+-- so that tests do not depend on create_if_missing.  A suite loads this file
+-- once; its tests may create and drop the extension.
 --
--- All tables have columns id bigint, grp text, val bigint.
+-- All tables have the columns id bigint, grp text and val bigint.
 
--- the directory that the server may write to
+-- Returns the scratch directory that the server can write to.
 CREATE FUNCTION lake_work() RETURNS text LANGUAGE plpgsql AS $$
 DECLARE
 	work text;
@@ -22,7 +22,7 @@ BEGIN
 		'file://' || lake_work());
 END $$;
 
--- writes metadata as the next file of a table's directory; returns its location
+-- Writes NAME.metadata.json in the table's directory and returns its location.
 CREATE FUNCTION write_metadata(metadata jsonb, name text) RETURNS text LANGUAGE plpgsql AS $$
 DECLARE
 	dir text := substr(metadata->>'location', 8) || '/metadata';
@@ -38,7 +38,8 @@ BEGIN
 		FROM lake.iceberg_tables WHERE table_namespace = 'db' AND table_name = name);
 END $$;
 
--- registers lake table db.NAME and maps it; an earlier one of the name is replaced
+-- Creates or replaces lake table db.NAME, and a foreign table if there is
+-- none.
 CREATE FUNCTION create_lake_table(name text, version int DEFAULT 2, properties jsonb DEFAULT '{}', grouped bool DEFAULT false)
 RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
@@ -66,7 +67,7 @@ BEGIN
 	END IF;
 END $$;
 
--- what another engine does: new metadata, and a pointer that is moved to it
+-- Commits new metadata, as another engine would.
 CREATE FUNCTION commit_metadata(name text, metadata jsonb) RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
 	UPDATE lake.iceberg_tables SET previous_metadata_location = metadata_location,

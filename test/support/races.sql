@@ -1,13 +1,14 @@
--- Tables to race for, and what the first of two concurrent commits does to them.
+-- Fixtures for the conflict tests: tables, and the operations that the first
+-- of two concurrent commits performs on them.
 --
--- There is one table for each isolation level of the second commit, t_rc, t_rr
--- and t_ser, with the nine rows of races.tar.gz: ids 1 to 3 in file f, 4 to 6 in
--- another file of partition a, 7 to 9 in partition b; val is 10 * id.  What is
--- first uses other foreign tables of them, whose names end with _too, so that it
--- need not wait for the second's locks of its own.
+-- There is one table for each isolation level of the second transaction: t_rc,
+-- t_rr and t_ser.  Each has the nine rows of races.tar.gz: ids 1 to 3 in file
+-- f, 4 to 6 in another file of partition a, and 7 to 9 in partition b; val is
+-- 10 * id.  The first commit uses separate foreign tables with the suffix
+-- _too, so that it does not wait for the second transaction's relation locks.
 --
--- Needs lake_tables.sql, and the archive unpacked in the sample lake.  For a
--- database where extension and tables stay.
+-- Needs lake_tables.sql, and the archive unpacked in the sample lake.  Tests
+-- must not drop the extension or these tables.
 
 CREATE TABLE lake_dir (path text);
 COPY lake_dir FROM PROGRAM 'printf "%s\n" "$LAKE_DIR"';
@@ -28,12 +29,13 @@ BEGIN
 	END LOOP;
 END $$;
 
--- metadata with all the branches that Spark has left
+-- Returns the fixture's metadata, which has a branch for each Spark operation.
 CREATE FUNCTION race_metadata(version int) RETURNS jsonb LANGUAGE sql AS $$
 	SELECT pg_read_file(format('%s/races/v%s/metadata/races.metadata.json', path, version))::jsonb FROM lake_dir
 $$;
 
--- metadata whose current snapshot is another one, which it may not know yet
+-- Returns the metadata with the given snapshot as current, adding it if
+-- needed.
 CREATE FUNCTION with_snapshot(metadata jsonb, snapshot jsonb) RETURNS jsonb LANGUAGE sql AS $$
 	SELECT metadata || jsonb_build_object(
 		'current-snapshot-id', snapshot->'snapshot-id',
@@ -54,7 +56,7 @@ CREATE FUNCTION current_snapshot(metadata jsonb) RETURNS jsonb LANGUAGE sql AS $
 	WHERE s->'snapshot-id' = metadata->'current-snapshot-id'
 $$;
 
--- points a table to the base, with properties of its own
+-- Recreates a table at the fixture's base snapshot, with the given properties.
 CREATE FUNCTION create_race(name text, source jsonb, properties jsonb) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
 	base jsonb := current_snapshot(source);
@@ -66,7 +68,7 @@ BEGIN
 	source := source || jsonb_build_object('snapshots', ancestors,
 		'table-uuid', uuid, 'location', format('file://%s/%s', lake_work(), uuid),
 		'properties', source->'properties' || properties, 'snapshot-log', '[]'::jsonb, 'metadata-log', '[]'::jsonb);
-	-- as they were when the base was new
+	-- Reset the counters; with_snapshot() derives them from the base snapshot.
 	IF source ? 'last-sequence-number' THEN
 		source := jsonb_set(source, '{last-sequence-number}', '0');
 	END IF;
@@ -78,7 +80,7 @@ BEGIN
 	VALUES ('lake', 'db', name, 'TABLE', write_metadata(with_snapshot(source, base), '00000-' || uuid));
 END $$;
 
--- mode and isolation are those of DELETE and UPDATE
+-- Resets all three tables.  mode and isolation apply to DELETE and UPDATE.
 CREATE PROCEDURE create_races(version int, mode text, isolation text) LANGUAGE plpgsql AS $$
 BEGIN
 	PERFORM create_race(t, race_metadata(version), jsonb_build_object('write.delete.mode', mode, 'write.update.mode', mode,
@@ -86,13 +88,13 @@ BEGIN
 	FROM unnest('{t_rc, t_rr, t_ser}'::text[]) t;
 END $$;
 
--- what the three have in the end
+-- The contents of the three tables
 CREATE VIEW race_rows AS
 	SELECT 'rc' AS t, string_agg(id || ':' || val, ' ' ORDER BY id, val) AS rows FROM t_rc
 	UNION ALL SELECT 'rr', string_agg(id || ':' || val, ' ' ORDER BY id, val) FROM t_rr
 	UNION ALL SELECT 'ser', string_agg(id || ':' || val, ' ' ORDER BY id, val) FROM t_ser;
 
--- ---- what others commit first ----
+-- Operations of the first commit
 
 CREATE FUNCTION change_properties(name text, properties jsonb) RETURNS void LANGUAGE sql AS $$
 	SELECT commit_metadata(name, jsonb_set(m, '{properties}', m->'properties' || properties)) FROM read_metadata(name) m
@@ -103,7 +105,7 @@ CREATE FUNCTION change_mode(name text, mode text) RETURNS void LANGUAGE sql AS $
 		'write.delete.granularity', 'partition'))
 $$;
 
--- by Spark: the commit that the fixture's branch has
+-- Replays the commit that Spark made on a branch of the fixture.
 CREATE FUNCTION play(name text, branch text) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
 	metadata jsonb := read_metadata(name);
@@ -118,7 +120,7 @@ CREATE FUNCTION roll_back(name text) RETURNS void LANGUAGE sql AS $$
 	WHERE s->'snapshot-id' = current_snapshot(m)->'parent-snapshot-id'
 $$;
 
--- the newest snapshots stay
+-- Expires all but the newest "count" snapshots.
 CREATE FUNCTION expire(name text, count int) RETURNS void LANGUAGE sql AS $$
 	SELECT commit_metadata(name, jsonb_set(m, '{snapshots}', (SELECT jsonb_agg(s ORDER BY n) FROM (
 		SELECT s, s->'timestamp-ms' AS n FROM jsonb_array_elements(m->'snapshots') s ORDER BY n DESC LIMIT count) kept)))
@@ -132,7 +134,7 @@ CREATE FUNCTION add_column(name text) RETURNS void LANGUAGE sql AS $$
 	FROM read_metadata(name) m
 $$;
 
--- partitions of what others write from then on
+-- Adds a partition spec and makes it the default.
 CREATE FUNCTION add_partition_field(name text) RETURNS void LANGUAGE sql AS $$
 	SELECT commit_metadata(name, m || jsonb_build_object('default-spec-id', 1, 'last-partition-id', 1001,
 		'partition-specs', (m->'partition-specs') || jsonb_build_array(jsonb_build_object('spec-id', 1, 'fields',
@@ -154,40 +156,40 @@ $$;
 -- %1$I is the foreign table, %2$L the lake table's name
 CREATE TABLE first_operations (name text, mode text, statements text);
 INSERT INTO first_operations VALUES
-	-- the second looks for val = 20, or for what is at most 30
+	-- The second transaction's condition is val = 20 or val <= 30.
 	('append_match', NULL, 'INSERT INTO %1$I VALUES (10, ''a'', 20)'),
 	('append_other', NULL, 'INSERT INTO %1$I VALUES (10, ''a'', 100)'),
-	-- f is replaced, or goes
+	-- Rewrite or remove file f.
 	('cow_update', 'copy-on-write', 'UPDATE %1$I SET val = val + 1 WHERE id = 1'),
 	('cow_delete', 'copy-on-write', 'DELETE FROM %1$I WHERE id = 1'),
 	('delete_file', 'copy-on-write', 'DELETE FROM %1$I WHERE val <= 30'),
 	('truncate', NULL, 'TRUNCATE %1$I'),
-	-- the other file of the partition is, or does
+	-- Rewrite or remove the other file of the partition.
 	('cow_update_other', 'copy-on-write', 'UPDATE %1$I SET val = 20 WHERE id = 4'),
 	('cow_delete_other', 'copy-on-write', 'DELETE FROM %1$I WHERE id = 4'),
 	('delete_other_file', 'copy-on-write', 'DELETE FROM %1$I WHERE val BETWEEN 40 AND 60'),
-	-- deletes of rows: the one that the second changes, another one of f, one of
-	-- the other file, and of both files by one delete file
+	-- Delete the second transaction's target row, another row of f, a row of
+	-- the other file, or rows of both files with one delete file.
 	('mor_delete_same', 'merge-on-read', 'DELETE FROM %1$I WHERE id = 2'),
 	('mor_delete_row', 'merge-on-read', 'DELETE FROM %1$I WHERE id = 1'),
 	('mor_delete_third', 'merge-on-read', 'DELETE FROM %1$I WHERE id = 3'),
 	('mor_delete_other', 'merge-on-read', 'DELETE FROM %1$I WHERE id = 4'),
 	('mor_delete_both', 'merge-on-read', 'DELETE FROM %1$I WHERE id IN (1, 4)'),
-	-- updates of the same rows; new ones that the second looks for, or does not
+	-- Update those rows.  With _match, the new row has val = 20.
 	('mor_update_same_match', 'merge-on-read', 'UPDATE %1$I SET id = 12 WHERE id = 2'),
 	('mor_update_same', 'merge-on-read', 'UPDATE %1$I SET val = 21 WHERE id = 2'),
 	('mor_update_row_match', 'merge-on-read', 'UPDATE %1$I SET val = 20 WHERE id = 1'),
 	('mor_update_row', 'merge-on-read', 'UPDATE %1$I SET val = 41 WHERE id = 1'),
 	('mor_update_other', 'merge-on-read', 'UPDATE %1$I SET val = 41 WHERE id = 4'),
-	-- by Spark
+	-- Commits made by Spark
 	('equality_delete', NULL, 'SELECT play(%2$L, ''equality_delete'')'),
 	('upsert', NULL, 'SELECT play(%2$L, ''upsert'')'),
 	('compact', NULL, 'SELECT play(%2$L, ''compact'')'),
 	('compact_other', NULL, 'SELECT play(%2$L, ''compact_other'')'),
 	('overwrite', NULL, 'SELECT play(%2$L, ''overwrite'')'),
 	('rewrite_manifests', NULL, 'SELECT play(%2$L, ''rewrite_manifests'')'),
-	-- metadata alone: what the second commit is based on stays; goes, with what
-	-- came later known; and not known
+	-- Metadata changes.  expire keeps the second transaction's base snapshot,
+	-- expire_base removes it, and expire_later also removes its successor.
 	('expire', NULL, 'SELECT expire(%2$L, 1)'),
 	('expire_base', NULL, 'INSERT INTO %1$I VALUES (10, ''a'', 100); SELECT expire(%2$L, 1)'),
 	('expire_later', NULL, 'SELECT play(%2$L, ''rewrite_manifests''); INSERT INTO %1$I VALUES (10, ''a'', 100); SELECT expire(%2$L, 1)'),
@@ -218,8 +220,8 @@ BEGIN
 	END LOOP;
 END $$;
 
--- statements, each after the mode that it shall have and as a commit of its own;
--- the table has its own mode again afterwards
+-- "parts" alternates write modes and statements.  Commits each statement
+-- separately in its mode, then restores own_mode.
 CREATE PROCEDURE commit_each(name text, own_mode text, VARIADIC parts text[]) LANGUAGE plpgsql AS $$
 BEGIN
 	FOR i IN 1 .. cardinality(parts) BY 2

@@ -1,4 +1,5 @@
-# SET NOT NULL must not overlook rows that are newer than the transaction's snapshot.
+# SET NOT NULL must not overlook rows that are newer than the transaction's
+# snapshot.
 
 setup
 {

@@ -1,5 +1,5 @@
-# The anomalies of the SQL standard, and those that its levels leave out, between
-# two lake tables and between a lake table and a local one:
+# Isolation anomalies between two lake tables, and between a lake table and a
+# local table:
 #
 #                       READ COMMITTED  REPEATABLE READ  SERIALIZABLE
 #   dirty read          no              no               no
@@ -8,8 +8,8 @@
 #   lost update         no              no               no
 #   write skew          yes             yes              no
 #
-# as on local tables; an UPDATE that others were faster with is refused in READ
-# COMMITTED, too, where a local table would have it wait and look again.
+# This matches heap tables, except that a conflicting UPDATE fails even in READ
+# COMMITTED, where a heap table would wait and recheck the row.
 
 setup
 {
@@ -36,7 +36,7 @@ step s1_rr		{ BEGIN ISOLATION LEVEL REPEATABLE READ; }
 step s1_ser		{ BEGIN ISOLATION LEVEL SERIALIZABLE; }
 step s1_lakes	{ SELECT t.id, t.val AS t, u.val AS u FROM t FULL JOIN u USING (id) ORDER BY 1; }
 step s1_mixed	{ SELECT t.id, t.val AS t, l.val AS local FROM t FULL JOIN local l USING (id) ORDER BY 1; }
-# each alone: in READ COMMITTED what is between the two shows
+# Separate reads, between which READ COMMITTED can see a commit
 step s1_t		{ SELECT count(*), sum(val) AS t FROM t; }
 step s1_u		{ SELECT count(*), sum(val) AS u FROM u; }
 step s1_local	{ SELECT count(*), sum(val) AS local FROM local; }
@@ -65,7 +65,7 @@ step s2_lock_lakes	{ SELECT t.val AS t, u.val AS u FROM t JOIN u USING (id) FOR 
 step s2_commit	{ COMMIT; }
 step s2_rollback	{ ROLLBACK; }
 
-# dirty read: not before the commit, and never what is rolled back
+# Dirty read: uncommitted and rolled-back changes are invisible.
 permutation s2_rc s2_add_lakes s1_rc s1_lakes s2_rollback s1_lakes s1_commit
 permutation s2_rc s2_add_lakes s1_rr s1_lakes s2_rollback s1_lakes s1_commit
 permutation s2_rc s2_add_lakes s1_ser s1_lakes s2_rollback s1_lakes s1_commit
@@ -80,7 +80,7 @@ permutation s1_ser s1_lakes s1_t s2_rc s2_add_lakes s2_commit s1_u s1_lakes s1_c
 permutation s1_rc s1_mixed s1_t s2_rc s2_add_mixed s2_commit s1_local s1_mixed s1_commit
 permutation s1_rr s1_mixed s1_t s2_rc s2_add_mixed s2_commit s1_local s1_mixed s1_commit
 permutation s1_ser s1_mixed s1_t s2_rc s2_add_mixed s2_commit s1_local s1_mixed s1_commit
-# also if the other table has not been read yet
+# This holds even if the other table has not been read yet.
 permutation s1_rr s1_local s2_rc s2_add_lakes s2_commit s1_lakes s1_commit
 permutation s1_rr s1_t s2_rc s2_add_mixed s2_commit s1_mixed s1_commit
 
@@ -107,15 +107,15 @@ permutation s1_rc s1_mixed s2_rc s2_add_mixed s2_commit s1_add_mixed s1_commit s
 permutation s1_rr s1_mixed s2_rc s2_add_mixed s2_commit s1_add_mixed s1_commit s1_mixed
 permutation s1_ser s1_mixed s2_rc s2_add_mixed s2_commit s1_add_mixed s1_commit s1_mixed
 
-# a row that has a version: one UPDATE finds it, the other does not if it comes
-# after the commit, and is refused if it came before
+# Optimistic locking with a version column: the losing UPDATE finds no row if
+# it sees the winner's commit, and fails otherwise.
 permutation s1_rc s2_rc s1_version s1_commit s2_version s2_commit s1_t
 permutation s1_rc s2_rc s1_version s2_version s1_commit s2_commit s1_t
 permutation s1_rc s2_rc s1_version s2_version s2_commit s1_commit s1_t
 permutation s1_rr s2_rr s2_lakes s1_version s1_commit s2_version s2_commit s1_t
 permutation s1_ser s2_ser s2_lakes s1_version s1_commit s2_version s2_commit s1_t
 
-# write skew: the two may not have less than nothing together
+# Write skew: the invariant is that the sum of the two values is not negative.
 permutation s1_rc s2_rc s1_lakes s2_lakes s1_take_t s2_take_u s1_commit s2_commit s1_lakes
 permutation s1_rr s2_rr s1_lakes s2_lakes s1_take_t s2_take_u s1_commit s2_commit s1_lakes
 permutation s1_ser s2_ser s1_lakes s2_lakes s1_take_t s2_take_u s1_commit s2_commit s1_lakes
@@ -124,12 +124,12 @@ permutation s1_rc s2_rc s1_mixed s2_mixed s1_take_t s2_take_local s1_commit s2_c
 permutation s1_rr s2_rr s1_mixed s2_mixed s1_take_t s2_take_local s1_commit s2_commit s1_mixed
 permutation s1_ser s2_ser s1_mixed s2_mixed s1_take_t s2_take_local s1_commit s2_commit s1_mixed
 permutation s1_ser s2_ser s1_mixed s2_mixed s1_take_t s2_take_local s2_commit s1_commit s1_mixed
-# FOR SHARE keeps it off at the lower levels
+# FOR SHARE prevents write skew at the lower levels.
 permutation s1_rc s2_rc s1_lock_lakes s2_lock_lakes s1_take_t s2_take_u s1_commit s2_commit s1_lakes
 permutation s1_rr s2_rr s1_lock_lakes s2_lock_lakes s1_take_t s2_take_u s1_commit s2_commit s1_lakes
 
-# SERIALIZABLE sessions that share nothing but the catalog's table both commit
+# SERIALIZABLE transactions that share only the catalog table both commit.
 permutation s1_ser s2_ser s1_t s1_take_t s2_take_u s1_commit s2_commit s1_lakes
 permutation s1_ser s2_ser s1_t s1_take_t s2_take_local s2_commit s1_commit s1_mixed
-# and those of a READ COMMITTED one are no dependency
+# A READ COMMITTED transaction creates no serialization dependency.
 permutation s1_ser s2_rc s1_lakes s2_lakes s1_take_t s2_take_u s1_commit s2_commit s1_lakes

@@ -1,5 +1,6 @@
-# lake.lock_table makes commits wait, and history functions outside a transaction
-# block take the same lock.  Table t is hosted; f is in a file catalog.
+# lake.lock_table makes commits wait, and history functions outside a
+# transaction block take the same lock.  Table t is hosted; f is in a file
+# catalog.
 
 setup
 {
@@ -49,7 +50,7 @@ step s2_engine	{ BEGIN; UPDATE lake.iceberg_tables SET metadata_location = metad
 step s2_commit	{ COMMIT; }
 step rows		{ SELECT ARRAY(SELECT id FROM t ORDER BY 1) AS t, ARRAY(SELECT id FROM f ORDER BY 1) AS f; }
 
-# Readers go on.  Appenders wait, then commit on top of the rollback.
+# Readers are not blocked.  Inserts wait, then commit on top of the rollback.
 permutation s1_lock s1_back rows s2_insert s1_commit rows
 permutation s1_lock s1_back_f rows s2_insert_f s1_commit rows
 

@@ -1,5 +1,5 @@
-# A local row that another session has changed while an UPDATE waited for it is
-# looked at again (EvalPlanQual), with what the statement reads of lake tables.
+# EvalPlanQual rechecks of a concurrently updated local row, in statements that
+# also read lake tables.
 
 setup
 {
@@ -25,10 +25,10 @@ step s1_commit	{ COMMIT; }
 
 session s2
 setup			{ SET enable_hashjoin = off; SET enable_mergejoin = off; }
-# the count is made again, in the same node that has none of the row's first try
+# The recheck evaluates the pushed-down count again.
 step s2_count	{ UPDATE local SET val = (SELECT count(*) + local.val FROM t); }
 step s2_at		{ UPDATE local SET val = val + (SELECT count(*) FROM lake.at(NULL::t, ref => CASE WHEN local.id = 1 THEN 'main' END)); }
-# the lake's row is that of the first try, which does not match any more
+# The recheck uses the saved lake row, which no longer matches.
 step s2_join	{ UPDATE local SET val = local.val + t.val FROM t WHERE t.id = local.key; }
 step s2_lock	{ SELECT local.key, t.val FROM local JOIN t ON t.id = local.key FOR UPDATE OF local; }
 # the saved row still matches, and passes a pushed and a local condition again

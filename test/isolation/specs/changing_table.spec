@@ -1,5 +1,5 @@
-# A prepared statement with lake.at notices that another session has changed the
-# table, as one that names the table does.
+# DDL in another session invalidates a prepared statement that uses lake.at, as
+# if the statement referenced the table directly.
 
 setup
 {
@@ -25,7 +25,7 @@ teardown
 }
 
 session s1
-# the first query of a session that loads the library would call the function
+# Load the library first, so that the planner hook sees the first query.
 step s1_generic	{ LOAD 'lakefdw'; SET plan_cache_mode = force_generic_plan; PREPARE ids(text) AS SELECT max(id) FROM lake.at(NULL::t, ref => $1); }
 step s1_custom	{ LOAD 'lakefdw'; SET plan_cache_mode = force_custom_plan; PREPARE ids(text) AS SELECT max(id) FROM lake.at(NULL::t, ref => $1); }
 step s1_ids		{ EXECUTE ids('main'); }
@@ -40,6 +40,7 @@ step s2_commit	{ COMMIT; }
 
 permutation s1_generic s1_ids s2_drop s1_ids s2_add s1_ids s2_table s1_ids
 permutation s1_custom s1_ids s2_drop s1_ids s2_add s1_ids s2_table s1_ids
-# the change is met while its lock is waited for: at worst an error, once
+# DDL that commits while the statement waits for its lock causes at most one
+# error.
 permutation s1_generic s1_ids s2_begin s2_drop s2_add s1_ids s2_commit s1_ids
 permutation s1_custom s1_ids s2_begin s2_drop s2_add s1_ids s2_commit s1_ids

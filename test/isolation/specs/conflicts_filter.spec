@@ -1,9 +1,9 @@
-# What a statement has looked for, as far as conflicts go: what is pushed down
-# and decides alone, with the values of parameters; else any row.  Also all
-# statements of a transaction together.
+# The conflict detection filter.  If pushed-down conditions alone select the
+# target rows, only concurrent rows that may match them conflict; otherwise any
+# row does.  The filters of all statements in a transaction are combined.
 #
-# The level of the table is serializable, its deletes merge on read.  The row that
-# is appended first has val 20 (match) or 100 (other).
+# The table uses serializable isolation and merge-on-read.  The concurrently
+# appended row has val 20 (step match) or 100 (step unlike).
 
 setup
 {
@@ -52,7 +52,7 @@ step unlike		{ CALL first('append_other'); }
 step rows		{ SELECT rows FROM race_rows WHERE t = 'rc'; }
 step snapshots	{ SELECT operation FROM lake.snapshots('t_rc') ORDER BY committed_at OFFSET 3; }
 
-# pushed: rows that cannot match do not matter
+# With a pushed-down condition, rows that cannot match do not conflict.
 permutation begin equal match commit rows
 permutation begin equal unlike commit rows
 permutation begin folded match commit rows
@@ -65,7 +65,7 @@ permutation begin either match commit rows
 permutation begin either unlike commit rows
 permutation begin other_partition match commit rows
 
-# not pushed, or not alone: any row matters
+# If anything else affects which rows change, every new row conflicts.
 permutation begin everything unlike commit rows
 permutation begin unpushed unlike commit rows
 permutation begin beside unlike commit rows
@@ -76,16 +76,16 @@ permutation begin in_select unlike commit rows
 permutation trigger begin equal unlike commit rows
 permutation after begin equal unlike commit rows
 
-# each statement counts, also one that has found nothing, unless it was taken back
+# A statement counts even if it found no rows, unless it was rolled back.
 permutation begin equal nothing unlike commit rows
 permutation begin nothing equal unlike commit rows
 permutation begin equal savepoint nothing rollback_to unlike commit rows
 permutation begin savepoint equal rollback_to insert match commit rows
-# who changes nothing commits nothing
+# A transaction without net changes commits no snapshot.
 permutation begin nothing unlike commit rows snapshots
 permutation begin insert own_gone match commit rows snapshots
 permutation begin insert own unlike commit rows snapshots
-# what an INSERT has read does not count; a row that was locked does
+# Rows read by INSERT ... SELECT are not validated, but locked rows are.
 permutation begin copy match commit rows
 permutation begin locked insert unlike commit rows
 # TRUNCATE discards earlier changes, and conflicts with rows that others add later

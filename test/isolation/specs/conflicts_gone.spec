@@ -1,5 +1,5 @@
-# A table that another engine drops, renames, creates anew or makes a view of
-# before a commit: the second loses, and says what has become of the table.
+# Another engine drops, renames or recreates a table, or replaces it with a
+# view.  A pending commit must fail and report what happened to the table.
 
 session rc
 step begin		{ BEGIN; }
@@ -26,7 +26,7 @@ step view		{ UPDATE lake.iceberg_tables SET iceberg_type = 'VIEW' WHERE table_na
 step lost		{ UPDATE lake.iceberg_tables SET metadata_location = NULL WHERE table_name = 't_rc'; }
 step hold		{ SELECT pg_advisory_lock(hashtext('before-swap')); }
 step release	{ SELECT pg_advisory_unlock_all(); }
-# what else the transaction has changed
+# Shows whether the transaction's change to another table was rolled back.
 step rr			{ SELECT string_agg(id || ':' || val, ' ' ORDER BY id) AS rows FROM t_rr; }
 
 permutation races begin insert other_too drop commit rr
@@ -42,7 +42,7 @@ permutation races begin insert other_too view commit rr
 permutation races begin update other_too view commit rr
 permutation races begin share other_too drop commit rr
 permutation races begin update other_too lost commit rr
-# the files have been written by then
+# Likewise after the commit has written its files.
 permutation races hold late_insert drop release rr
 permutation races hold late_update rename release rr
 permutation races hold late_insert replace release rr

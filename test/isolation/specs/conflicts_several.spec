@@ -1,5 +1,5 @@
-# Two commits come before the second's: each counts, also where the later one has
-# taken in what the earlier one did.
+# A transaction is validated against each of two concurrent commits, even if
+# the later one has merged the delete files of the earlier one.
 
 session rc
 step delete		{ BEGIN; DELETE FROM t_rc WHERE val = 20; }
@@ -23,18 +23,19 @@ step rewrite_other	{ CALL first('cow_update_other'); }
 step rows		{ SELECT rows FROM race_rows WHERE t = 'rc'; }
 step files		{ SELECT content, record_count, count(*) FROM lake.files('t_rc') WHERE partition->>'grp' = 'a' GROUP BY 1, 2 ORDER BY 1, 2; }
 
-# rows of one file by three: the vector of the last has all of them
+# Three transactions delete from one file; the last deletion vector has all of
+# their positions.
 permutation v2_sn delete delete_row delete_third commit rows
 permutation v3_sn delete delete_row delete_third commit rows
 permutation v3_sn update delete_row delete_third commit rows
 permutation v3_sn update update_row delete_third commit rows
 permutation v3_sn delete delete_row delete_same commit rows
 permutation v2_sn update delete_row delete_same commit rows
-# the first is not forgotten for the second
+# A later commit does not hide a conflict with an earlier one.
 permutation v2_se update append_match append_other commit rows
 permutation v2_se delete append_other append_match commit rows
 permutation v2_sn delete append_match rewrite_other commit rows
-# a row that was updated is no row that was deleted, whatever is deleted later
+# A later delete does not hide a concurrent update.
 permutation v2_sn delete_file update_row delete_third commit rows
 permutation v3_sn delete_file update_row delete_third commit rows
 permutation v3_se delete_file update_row delete_third commit rows
@@ -44,7 +45,7 @@ permutation v3_sn delete update_same delete_row commit rows
 # deleting a whole file conflicts with any concurrent delete of its rows
 permutation v2_sn delete_file delete_row delete_third commit rows
 permutation v3_sn delete_file delete_row delete_third commit rows
-# the file had deletes before: their vector is replaced by both
+# Both transactions replace the file's existing deletion vector.
 permutation v2_sn delete_third delete delete_row commit rows
 permutation v3_sn delete_third delete delete_row commit rows files
 permutation v3_sn delete_third update update_row commit rows files

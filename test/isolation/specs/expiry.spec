@@ -1,7 +1,8 @@
-# Snapshots expire while others read them, write to the table, and move or make
-# branches: who reads finds every file, and who comes second is told.
+# Snapshot expiration concurrent with reads, writes, rollbacks and branch
+# creation.  Readers must find all their files, and the later of two
+# conflicting commits must fail.
 
-# readers alone shall keep files from being removed
+# Stop autovacuum, whose snapshots would delay file deletion.
 setup	{ ALTER SYSTEM SET autovacuum = off; }
 setup	{ SELECT pg_reload_conf(); }
 setup
@@ -20,7 +21,7 @@ setup
 	CREATE FUNCTION snapshot(n bigint) RETURNS bigint LANGUAGE sql AS 'SELECT id FROM numbers n WHERE n.n = $1';
 	CREATE FUNCTION expire(OUT snapshots int, OUT data_files bigint) LANGUAGE sql AS $$
 		SELECT array_length(expired_snapshot_ids, 1), deleted_data_files_count FROM lake.expire_snapshots('t', now() + interval '1 minute') $$;
-	-- another engine brings back what the second snapshot had, as a new one
+	-- Simulates another engine committing a copy of the second snapshot.
 	CREATE FUNCTION restore() RETURNS void LANGUAGE plpgsql AS $$
 	DECLARE
 		m jsonb := read_metadata('t');
@@ -81,25 +82,27 @@ step s3_insert	{ INSERT INTO t VALUES (5, 'a', 50); }
 step s3_inner	{ SELECT create_lake_table('inner_table'); SELECT commit_metadata('inner_table', jsonb_set(read_metadata('inner_table'), ARRAY['properties', 'write.data.path'], to_jsonb(read_metadata('t')->>'location' || '/inner'))); INSERT INTO inner_table VALUES (1, 'a', 10); }
 step s3_stage	{ SET lakefdw.wap_id = 'w'; INSERT INTO t VALUES (6, 'a', 60); RESET lakefdw.wap_id; }
 
-# a cursor reads on in files that have gone from the table
+# An open cursor can still read expired files.
 permutation s2_begin s2_declare s2_fetch s3_update s1_expire s1_process s2_rest s2_commit s1_process s1_orphans s1_all
-# so does a transaction that has begun before the expiry had its number, and gets a later one itself
+# So can a transaction whose snapshot is older than the expiration, even if its
+# xid is newer.
 permutation s2_rr s2_sum s3_update s1_begin s1_expire s2_xid s1_commit s1_process s2_sum s2_commit s1_process s1_orphans s1_all
-# files of a table that is newer than the snapshot, and has them in this one's directory, are no orphans
+# Files of another table in this table's directory are not orphans, even if
+# that table is newer than the transaction's snapshot.
 permutation s1_rr s3_inner s1_orphans s1_commit
-# before it commits nobody removes anything
+# No files are deleted before the expiration commits.
 permutation s3_update s1_begin s1_expire s2_sum s1_process s2_sum s1_commit s1_process s1_all
 
-# writers: both are there, and what the newer version needs stays
+# With a concurrent writer, the files that the new snapshot needs are kept.
 permutation s1_begin s1_expire s2_insert s1_commit s1_process s1_orphans s1_all
 permutation s2_begin s2_insert s1_expire s2_commit s1_process s1_orphans s1_all
 permutation s2_begin s2_update s1_expire s2_commit s1_process s1_orphans s1_all
 permutation s3_update s1_begin s1_expire s3_restore s1_commit s1_process s1_orphans s1_all
 permutation s3_stage s3_insert s1_begin s1_expire s2_pick s1_commit s1_process s1_orphans s1_all
-# who has read what has expired and is not the head any more cannot tell what has happened since
+# A writer's base snapshot is superseded and expires before it commits.
 permutation s2_begin s2_update s3_insert s1_expire s2_commit s1_process s1_orphans s1_all
 
-# a rollback to what expires, a branch on it: the second is refused
+# Expiring a snapshot conflicts with rolling back to it or branching from it.
 permutation s1_begin s1_expire s2_back s1_commit s1_process s1_orphans s1_all
 permutation s2_begin s2_back s1_expire s2_commit s1_process s1_orphans s1_all
 permutation s1_begin s1_expire s2_branch s1_commit s1_process s1_orphans s1_all

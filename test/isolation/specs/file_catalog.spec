@@ -1,6 +1,7 @@
-# Commits to a file catalog beside others: whoever comes in between, until the
-# version has its name, is built upon or makes the transaction fail as a whole.
-# Then the version is there, whatever becomes of the rest.
+# Concurrent commits to a file catalog.  Until the new metadata file gets its
+# final name, a competing commit causes a retry or aborts the whole
+# transaction.  After that, the version is visible regardless of the outcome of
+# the PostgreSQL transaction.
 
 setup
 {
@@ -22,8 +23,8 @@ setup
 	INSERT INTO local VALUES (1, 0), (2, 0);
 	CREATE FUNCTION hold(place text) RETURNS void LANGUAGE sql AS 'SELECT pg_advisory_lock(hashtext(place))';
 
-	-- what another engine does, which asks for no lock: the next version, with one
-	-- more property, or back at the first snapshot
+	-- Simulates another engine, which takes no lock.  Writes the next version
+	-- with a new property and, optionally, a rollback to the first snapshot.
 	CREATE FUNCTION commit_beside(is_rollback bool) RETURNS void LANGUAGE plpgsql AS $$
 	DECLARE
 		dir text := (SELECT regexp_replace(file, '/[^/]*$', '') FROM lake.metadata_log_entries('f') LIMIT 1);
@@ -40,7 +41,8 @@ setup
 	END $$;
 }
 
-# a transaction, and a snapshot, of its own
+# Each setup block is a separate transaction, so this creates a second
+# snapshot.
 setup
 {
 	INSERT INTO f VALUES (2, 20);
@@ -87,24 +89,24 @@ step s3_skew	{ UPDATE local SET val = (SELECT val FROM local WHERE id = 1) + 1 W
 step s3_insert	{ INSERT INTO f VALUES (4, 40); }
 step s3_commit	{ COMMIT; }
 
-# sessions of the database wait for each other, and build on what was there first
+# Sessions of one database wait for each other and build on the earlier commit.
 permutation s1_swap s2_swap s1_insert s3_insert s2_release s2_all
 permutation s1_name s2_name s1_insert s3_insert s2_release s2_all s2_noted
 
-# another engine is faster, before the versions are compared and after it
+# Another engine commits first, before or after the version check.
 permutation s1_swap s2_swap s1_begin s1_update s1_rest s1_commit s2_beside s2_release s2_all s2_beside_is_there s2_noted
 permutation s1_name s2_name s1_begin s1_update s1_rest s1_commit s2_beside s2_release s2_all s2_beside_is_there s2_noted
 
-# ... and has taken away what was changed: nothing of the transaction stays, but a
-# note that it was about to commit if it had come that far
+# If it removed the updated row, the transaction aborts.  Only the entry in
+# lake.file_commits remains, if one had been written.
 permutation s1_swap s2_swap s1_begin s1_update s1_rest s1_commit s2_back s2_release s2_all s2_beside_is_there s2_noted
 permutation s1_name s2_name s1_begin s1_update s1_rest s1_commit s2_back s2_release s2_all s2_beside_is_there s2_noted
 
-# rows that were locked
+# FOR SHARE
 permutation s1_begin s1_share s1_rest s2_beside s1_commit s2_all
 
-# the version is there before the rest is
+# The new version is visible before the rest of the transaction.
 permutation s1_swapped s2_swapped s1_begin s1_insert s1_rest s1_commit s2_all s2_noted s2_release s2_all s2_noted
 
-# what PostgreSQL itself refuses is refused before
+# PostgreSQL's serialization check runs before the version is published.
 permutation s1_serial s3_serial s1_skew s3_skew s1_insert s3_commit s1_commit s2_all s2_noted

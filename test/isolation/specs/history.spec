@@ -1,6 +1,6 @@
-# Changes of a table's history beside other commits to it.  What moves a branch
-# is refused when somebody else has moved it since; the rest is done again on what
-# is there now, if it still can be.
+# History changes concurrent with other commits.  An operation that moves a
+# branch fails if the branch has moved in the meantime.  Other operations are
+# reapplied to the new metadata if they are still valid.
 
 setup
 {
@@ -13,7 +13,8 @@ setup
 	CREATE FUNCTION staged_id() RETURNS bigint LANGUAGE sql AS
 		$$SELECT snapshot_id FROM lake.snapshots('t') WHERE summary ? 'wap.id'$$;
 }
-# each block is a transaction
+# Each setup block is a separate transaction, so this creates a second
+# snapshot.
 setup
 {
 	INSERT INTO t VALUES (2, 'a', 20);
@@ -61,16 +62,16 @@ step s2_main		{ SELECT string_agg(id::text, ' ' ORDER BY id) AS main FROM t; }
 step s2_ids			{ SELECT r.name, string_agg(t.id::text, ' ' ORDER BY t.id) AS ids FROM lake.refs('t') r, lake.at(NULL::t, ref => r.name) t GROUP BY 1 ORDER BY 1; }
 step s2_owner		{ SELECT value FROM lake.properties('t') WHERE key = 'owner'; }
 
-# what moves main: not over a commit that it does not know of
+# Moving main conflicts with a concurrent commit to main.
 permutation s1_begin s1_rollback s2_insert s1_commit s2_main
 permutation s1_begin s1_rollback s1_insert s2_insert s1_commit s2_main
 permutation s1_begin s1_set_current s2_rollback s1_commit s2_main
-# over others that leave main alone
+# It does not conflict with commits that leave main unchanged.
 permutation s1_begin s1_rollback s1_insert s2_other s1_commit s2_ids
 permutation s1_begin s1_rollback s2_branch s1_commit s2_ids
 permutation s1_begin s1_rollback s2_properties s1_commit s2_main s2_owner
 
-# a snapshot that was picked: on what is there now, once, and with its id
+# Cherry-picks concurrent with other commits; a snapshot is applied only once.
 permutation s2_insert s1_begin s1_pick s2_rollback s1_commit s2_main
 permutation s2_insert s1_begin s1_pick s2_pick s1_commit s2_main
 permutation s1_begin s1_pick s2_insert s1_commit s2_main
@@ -83,14 +84,14 @@ permutation s1_begin s1_tag s2_tag s1_commit s2_ids
 permutation s1_begin s1_drop s2_branch s1_commit s2_ids
 permutation s1_begin s1_drop s2_insert s1_commit s2_ids
 
-# branches are written to beside each other, and beside changes of the other one
+# Concurrent writes to the same branch and to different branches
 permutation s1_begin s1_branch s2_insert s1_commit s2_ids
 permutation s1_begin s1_branch s2_branch s1_commit s2_ids
 permutation s1_begin s1_branch s1_insert s2_branch s2_insert s1_commit s2_ids
 permutation s1_begin s1_branch s2_drop s1_commit s2_ids
 permutation s1_begin s1_branch s1_forward s2_rollback s1_commit s2_ids
 
-# rows over a rollback, and properties over rows
+# An insert concurrent with a rollback, and concurrent property changes
 permutation s1_begin s1_insert s2_rollback s1_commit s2_main
 permutation s1_begin s1_properties s2_insert s1_commit s2_main s2_owner
 permutation s1_begin s1_properties s2_properties s1_commit s2_owner

@@ -1,8 +1,9 @@
-# Which version of a hosted table a session reads while another session moves
-# its pointer, alone or together with a local table.
+# Which version of a hosted table a session sees while another session updates
+# its metadata location together with a local table.
 #
-# shop.orders: version 2 has 1000 rows, 3 has 916, 5 has 1016.  Local table
-# "expected" says how many rows the version has that was committed with it.
+# Version 2 of shop.orders has 1000 rows, version 3 has 916 and version 5 has
+# 1016.  The local table "expected" holds the row count of the version that was
+# committed with it.
 
 setup
 {
@@ -61,7 +62,7 @@ step s1_ser		{ BEGIN ISOLATION LEVEL SERIALIZABLE; }
 step s1_ro		{ BEGIN ISOLATION LEVEL SERIALIZABLE READ ONLY; }
 step s1_count	{ SELECT count(id) FROM t; }
 step s1_same	{ SELECT count(id) FROM same; }
-# lake and local in one statement, and in two
+# Read the lake table and the local table in one statement.
 step s1_both	{ SELECT (SELECT count(id) FROM t) = (SELECT rows FROM expected) AS together, (SELECT rows FROM expected) AS rows; }
 step s1_local	{ SELECT rows FROM expected; }
 step s1_prepare	{ SET plan_cache_mode = force_generic_plan; PREPARE counted(bigint) AS SELECT count(id) FROM t WHERE id > $1; }
@@ -93,7 +94,7 @@ step s2_unlock	{ SELECT pg_advisory_unlock(1); }
 step s2_commit	{ COMMIT; }
 step s2_rollback	{ ROLLBACK; }
 
-# a statement of READ COMMITTED sees what is committed, and only that
+# Each READ COMMITTED statement sees the latest committed version.
 permutation s1_both s2_begin s2_916 s1_both s2_commit s1_both
 permutation s1_rc s1_count s2_916 s1_count s1_same s1_both s2_1016 s1_both s1_commit
 permutation s1_both s2_begin s2_916 s2_rollback s1_both
@@ -106,22 +107,22 @@ permutation s1_ro s1_local s2_916 s1_both s1_commit
 
 # two scans of one statement, on either side of a commit
 permutation s2_lock s1_late s2_916 s2_unlock s1_count
-# commands of a VOLATILE function have snapshots of their own, as on local tables
+# Each command of a VOLATILE function takes a new snapshot, as for heap tables.
 permutation s2_lock s1_volatile s2_916 s2_unlock s1_count
 
-# cached plans hold no version, cursors hold theirs
+# Cursors pin a version, but cached plans do not.
 permutation s1_prepare s1_execute s2_916 s1_execute s2_1016 s1_execute
 permutation s1_rc s1_cursor s1_fetch s2_916 s1_count s1_rest s1_commit
 permutation s1_rc s1_declare s1_fetch s2_916 s1_fetch s1_count s1_fetch s1_commit
 permutation s1_rc s1_hold s2_916 s1_count s1_commit s2_1016 s1_held s1_close
 
-# a version that is asked for by name is found in the pinned metadata
+# A ref is resolved in the pinned metadata.
 permutation s1_rr s1_count s2_916 s1_at s1_pins s1_commit s1_at s1_pins
 
-# a lock on the pointer, or a commit under way, makes no reader wait
+# Readers do not wait for a locked catalog row or a commit in progress.
 permutation s2_begin s2_rowlock s1_both s2_916 s1_both s2_commit s1_both
 
-# write skew: s1 reads the lake and writes a note, s2 reads notes and moves the
-# pointer; one of the two fails
+# Write skew: s1 reads the lake table and writes a note, while s2 reads the
+# notes and commits to the lake table.  One of them fails.
 permutation s1_ser s2_ser s1_note s2_notes s2_916 s1_commit s2_commit
 permutation s1_ser s2_ser s2_notes s2_916 s1_note s2_commit s1_commit

@@ -1,5 +1,5 @@
-# Locks of lake tables: lakefdw.write_lock, lake.lock_table, lake.lock_tables,
-# and FOR UPDATE, which takes none and is checked at commit.
+# Locking lake tables with lakefdw.write_lock, lake.lock_table and
+# lake.lock_tables.  FOR UPDATE alone takes no lock and is validated at commit.
 
 setup
 {
@@ -53,7 +53,7 @@ step s1_rollback_to	{ ROLLBACK TO s; }
 step s1_commit	{ COMMIT; }
 
 session s2
-# it is the one that finds the deadlock
+# Make this session the one that detects the deadlock.
 setup			{ SET lakefdw.write_lock = off; SET deadlock_timeout = '10ms'; }
 step s2_on		{ SET lakefdw.write_lock = on; }
 step s2_rc		{ BEGIN ISOLATION LEVEL READ COMMITTED; }
@@ -86,34 +86,34 @@ step s4_add		{ BEGIN; UPDATE t SET val = val + 1 WHERE id = 1; }
 step s4_commit	{ COMMIT; }
 step s4_rows	{ SELECT id, val FROM t ORDER BY id; }
 
-# four sessions add one to a row: with the lock nobody loses, without it all but
-# one do
+# Four sessions increment one row.  With the lock, all commit; without it, only
+# one does.
 permutation s1_on s2_on s3_on s4_on s1_rc s2_rc s1_add s2_add s3_add s4_add s1_commit s2_commit s3_commit s4_commit s4_rows
 permutation s1_rc s2_rc s1_add s2_add s3_add s4_add s1_commit s2_commit s3_commit s4_commit s4_rows
 
-# who waits for the lock in READ COMMITTED goes on from what the other has
-# committed; who has a snapshot cannot
+# After waiting for the lock, READ COMMITTED continues from the other session's
+# commit.  REPEATABLE READ fails.
 permutation s1_on s2_on s2_rc s1_rc s2_read s1_add s2_add s1_commit s2_commit s4_rows
 permutation s1_on s2_on s2_rr s1_rc s2_read s1_add s2_add s1_commit s2_commit s4_rows
-# nor with the function, nor if the table has changed before the lock is asked for
+# It also fails if the table changed before the lock was requested.
 permutation s1_rr s1_read s2_add s1_t s1_commit s4_rows
 permutation s1_ser s1_read s2_add s1_t s1_commit s4_rows
 permutation s1_rr s1_read s2_add s1_both s1_commit s4_rows
 permutation s1_on s1_rr s1_read s2_add s1_add s1_commit s4_rows
 permutation s1_on s1_rr s1_read s2_add s1_insert s1_commit s4_rows
-# in READ COMMITTED it does not matter
+# READ COMMITTED does not.
 permutation s1_rc s1_read s2_add s1_t s1_add s2_insert s1_commit s4_rows
-# Readers never wait.  A writer that does not ask for the lock waits for
-# lake.lock_table, but not for lakefdw.write_lock, whose owner then loses.
+# Readers never wait.  A writer that does not request the lock waits for
+# lake.lock_table, but not for lakefdw.write_lock, whose holder then fails.
 permutation s1_rc s1_t s3_locks s2_read s2_add s1_read s1_commit
 permutation s1_on s1_rc s1_add s2_read s2_add s1_commit s4_rows
 
-# a lock ends with its transaction, or with the subtransaction that took it
+# A lock is released at transaction end, or when its subtransaction aborts.
 permutation s1_rc s1_t s2_t s1_commit s2_t_now
 permutation s1_rc s1_savepoint s1_t s2_t_now s1_rollback_to s2_t_now s1_commit
 permutation s1_rc s1_t s2_u_now s2_t_now s2_on s2_nowait s2_insert s1_commit s3_locks
 
-# whatever writes takes it
+# Every kind of write takes the lock.
 permutation s1_on s1_rc s1_insert s2_t_now s1_commit
 permutation s1_on s1_rc s1_delete s2_t_now s1_commit
 permutation s1_on s1_rc s1_copy s2_t_now s1_commit
@@ -124,8 +124,8 @@ permutation s1_on s1_rc s1_move s2_p_now s1_commit
 permutation s1_on s1_rr s1_read s2_add s1_copy s1_commit s4_rows
 permutation s1_on s1_rr s1_read s2_add s1_truncate s1_commit s4_rows
 
-# two tables in opposite order; by lake.lock_tables it is the same one for all,
-# and who waits for the first has no other
+# Locking two tables in opposite orders deadlocks.  lake.lock_tables uses a
+# fixed order, and holds no other lock while it waits for the first.
 permutation s1_rc s2_rc s1_t s2_u s1_u s2_t(s1_u) s2_commit s1_commit
 permutation s1_rc s2_rc s3_t s1_both s2_u_now s3_locks s2_commit s3_commit s1_commit
 permutation s1_rc s2_rc s1_both s2_both s1_commit s2_commit s3_locks
@@ -137,7 +137,7 @@ permutation s1_rr s1_update s1_other s2_insert s1_commit s4_rows
 permutation s1_rc s1_update s1_add s1_other s1_commit s4_rows
 permutation s1_rc s1_update s2_rc s2_update s1_other s1_commit s2_commit
 permutation s1_rc s1_update s2_rc s2_update s1_add s1_commit s2_commit s4_rows
-# unless it is taken back
+# Rolling back to a savepoint cancels the check.
 permutation s1_rc s1_savepoint s1_update s1_rollback_to s1_other s2_add s1_commit s4_rows
-# with the lock the other one waits
+# With lakefdw.write_lock, the second FOR UPDATE waits.
 permutation s1_on s2_on s1_rc s1_update s2_rc s2_update s1_add s1_commit s2_add s2_commit s4_rows

@@ -1,6 +1,6 @@
-# A commit is held at each of its places while another session commits to the
-# same table, and goes on: it is built anew, or refused, but nothing is lost.
-# A reader beside it waits for nothing and sees whole commits.
+# A commit pauses at each injection point while another session commits to the
+# same table.  It must then retry or fail, without losing changes.  Readers
+# never wait and see only complete commits.
 
 setup
 {
@@ -55,20 +55,21 @@ session s4
 step s4_swap	{ SELECT hold('before-swap'); }
 step s4_release	{ SELECT pg_advisory_unlock_all(); }
 
-# two inserts: both are there
+# Two inserts both commit.
 permutation s1_put s2_put s1_insert s2_insert s2_release s2_t
 permutation s1_written s2_written s1_insert s2_insert s2_release s2_t
 permutation s1_swap s2_swap s1_insert s2_insert s2_release s2_t
 
-# two updates of a row: the second commit is refused, with all that belongs to it
+# Two updates of one row: the second transaction is rolled back entirely.
 permutation s1_put s2_put s1_update s2_update s2_release s2_t
 permutation s1_written s2_written s1_update s2_update s2_release s2_t
 permutation s1_swap s2_swap s1_begin s1_both s1_update s1_commit s2_update s2_release s2_t s2_all
 
-# who has lost locks the table first: others wait for it, and it is they who lose
+# A retry locks the catalog entry first, so later writers cannot overtake it.
 permutation s1_swap s2_swap s1_insert s4_swap s2_insert s2_release s3_insert s4_release s2_t
 permutation s1_swap s2_swap s1_update s4_swap s2_insert s2_release s3_update s4_release s2_t
 
-# after the swap others wait to commit, but not to read; they see all or nothing
+# After the catalog update, writers wait.  Readers do not, and see all of the
+# transaction or none of it.
 permutation s1_swapped s2_swapped s1_begin s1_insert s1_both s1_commit s2_all s3_insert s2_release s2_all s2_t
 permutation s1_record s2_record s1_begin s1_insert s1_both s1_commit s2_all s3_insert s2_release s2_all s2_t

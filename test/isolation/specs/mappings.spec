@@ -1,6 +1,6 @@
-# Two foreign tables of one lake table, in one transaction and in two, share its
-# version, what is staged, its lock, and one swap (same has two of the columns;
-# far is of another server with the same catalog).
+# Foreign tables that map the same lake table share its version, pending
+# changes, lock and commit.  Table "same" has two of the columns, and "far"
+# belongs to another server with the same catalog.
 
 setup
 {
@@ -60,15 +60,15 @@ step s2_far		{ SELECT id, grp, val FROM far ORDER BY id, val; }
 step s2_commit	{ COMMIT; }
 teardown		{ SET lakefdw.write_lock = off; }
 
-# one transaction: each sees what the others have staged, and it is one snapshot
+# In one transaction, all of them see the pending changes, which are committed
+# as one snapshot.
 permutation s1_rc s1_insert s1_insert_same s1_same s1_update_same s1_update_far s1_delete_same s1_t s1_far s1_pins s1_commit s1_t s1_snapshots
 permutation s1_rc s1_update s1_savepoint s1_update_same s1_delete_same s1_rollback_to s1_same s1_commit s1_far s1_snapshots
-# a statement reads one of them as commands before it have left it
+# A statement that uses two of them sees only the changes of earlier commands.
 permutation s1_rc s1_update_same s1_join s1_same s1_commit s1_t
 permutation s1_both s1_t
 
-# two transactions: a version that is read stays for all, and a row that is
-# changed by one cannot be by the other
+# Between transactions, pins and conflicts apply across the foreign tables.
 permutation s1_rr s1_t s2_insert_same s1_same s1_far s1_commit s1_far
 permutation s1_rc s1_update s2_insert_same s1_same s1_far s1_commit s1_far
 permutation s1_rc s1_t s2_insert_same s1_same s1_commit
@@ -76,7 +76,7 @@ permutation s1_rc s1_update s2_update_same s1_commit s1_t
 permutation s1_rc s2_rc s1_update_same s2_update_far s1_commit s2_commit s2_far
 permutation s1_rc s1_for_update s2_update_far s1_commit
 
-# locks are of the lake table
+# Locks apply to the lake table, not to the foreign table.
 permutation s1_rc s1_lock s2_lock_same s2_lock_far s1_commit s2_lock_far
 permutation s1_rc s1_lock_two s2_lock_same s1_commit s2_lock_same
 permutation s1_on s2_on s1_rc s1_update s2_update_far s1_insert_same s1_commit s2_far

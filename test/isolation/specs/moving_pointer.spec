@@ -1,7 +1,7 @@
-# Which version of a lake table a session reads while another session commits:
-# s2 gives the table a new metadata file and moves version-hint.text to it.
+# Which version of a table in a file catalog a session sees while s2 adds a
+# metadata file and updates version-hint.text.
 #
-# Version 1 has no rows, 2 has five, 3 has seven.
+# Version 1 has no rows, version 2 has five and version 3 has seven.
 
 setup
 {
@@ -69,7 +69,7 @@ step s1_fetch	{ FETCH 2 FROM c; }
 step s1_all		{ FETCH ALL FROM c; }
 step s1_held	{ FETCH ALL FROM h; }
 step s1_close	{ CLOSE h; }
-# its two scans are on either side of a lock
+# This statement waits for a lock between its two scans.
 step s1_late	{ SELECT count(id), count_late() FROM t; }
 step s1_history	{ SELECT (SELECT count(*) FROM lake.snapshots('same')) AS snapshots, count(id) FROM t; }
 step s1_snapshots	{ SELECT count(*) FROM lake.snapshots('t'); }
@@ -83,29 +83,29 @@ step s2_seven	{ SELECT become(3); }
 step s2_lock	{ SELECT pg_advisory_lock(1); }
 step s2_unlock	{ SELECT pg_advisory_unlock(1); }
 
-# a statement of READ COMMITTED sees the newest, back and forth
+# Each READ COMMITTED statement sees the latest version.
 permutation s1_count s2_seven s1_count s2_none s1_count
 permutation s1_rc s1_count s2_seven s1_count s1_same s2_five s1_same s1_commit
 permutation s1_prepare s1_execute s2_seven s1_execute s2_none s1_execute
 
-# REPEATABLE READ and SERIALIZABLE keep what they have read first, under each
-# name and across savepoints, until they end
+# REPEATABLE READ and SERIALIZABLE keep the first version that they read, for
+# all foreign tables and across savepoints.
 permutation s1_rr s1_count s2_seven s1_count s1_same s1_commit s1_count
 permutation s1_ser s1_count s2_none s1_count s1_same s1_commit s1_count
 permutation s1_rr s1_local s2_seven s1_count s2_five s1_count s1_commit
 permutation s1_rr s1_savepoint s1_count s2_seven s1_rollback_to s1_count s1_commit
 permutation s1_prepare s1_rr s1_execute s2_seven s1_execute s1_commit s1_execute
 
-# an open cursor keeps its version, whatever statements beside it read
+# An open cursor keeps its version while other statements see newer ones.
 permutation s1_rc s1_declare s1_fetch s2_seven s1_count s1_all s1_commit
 permutation s1_rc s1_declare s2_none s1_count s1_all s1_commit
 permutation s1_rc s1_scroll s1_all s2_none s1_count s1_first s1_all s1_commit
 permutation s1_rc s1_hold s2_seven s1_count s1_commit s2_none s1_held s1_close
 
-# a statement reads one version even if it comes to a table again later
+# A statement sees the same version when it opens the table again.
 permutation s2_lock s1_late s2_seven s2_unlock s1_count
 
-# the functions that show metadata are pinned as scans are, and pin them
+# Inspection functions and scans share their pins.
 permutation s1_snapshots s2_seven s1_snapshots s2_none s1_snapshots
 permutation s1_rr s1_count s2_seven s1_snapshots s1_history s1_commit s1_history
 permutation s1_rr s1_snapshots s2_seven s1_count s1_snapshots s1_commit s1_count

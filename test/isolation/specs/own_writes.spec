@@ -1,5 +1,5 @@
-# What a transaction sees of its own changes beside those of others, and what is
-# left of them when savepoints and exception blocks are around a lost race.
+# Visibility of a transaction's own changes together with concurrent commits,
+# and recovery from conflicts with savepoints and exception blocks.
 
 setup
 {
@@ -12,12 +12,12 @@ setup
 	BEGIN
 		RETURN (SELECT string_agg(id || ':' || val, ' ' ORDER BY id, val) FROM t);
 	END $$;
-	-- reads as its caller's statement does
+	-- Uses the snapshot of the calling statement.
 	CREATE FUNCTION counted() RETURNS text LANGUAGE plpgsql STABLE AS $$
 	BEGIN
 		RETURN (SELECT count(*) FROM t) || ' lake, ' || (SELECT count(*) FROM local) || ' local';
 	END $$;
-	-- tries again in a new subtransaction what another session may have made stale
+	-- Updates a row, waits for s2, then rolls the update back and repeats it.
 	CREATE FUNCTION add_twice() RETURNS text LANGUAGE plpgsql AS $$
 	BEGIN
 		BEGIN
@@ -30,7 +30,7 @@ setup
 		END;
 		RETURN seen();
 	END $$;
-	-- a lock that comes too late for the transaction's snapshot is caught
+	-- Catches the error raised if the table changed after the snapshot.
 	CREATE FUNCTION try_lock() RETURNS text LANGUAGE plpgsql AS $$
 	BEGIN
 		PERFORM lake.lock_table('t');
@@ -81,32 +81,32 @@ step s2_both	{ BEGIN; INSERT INTO t VALUES (5, 'a', 50); INSERT INTO local VALUE
 step s2_add		{ UPDATE t SET val = val + 100 WHERE id = 1; }
 step s2_seen	{ SELECT seen(); }
 
-# later commands see it, nobody else does before the commit
+# Later commands see pending changes; other sessions do not.
 permutation s1_rc s1_insert s1_seen s2_seen s1_update s1_delete s1_seen s2_seen s1_commit s2_seen
 permutation s1_rr s1_insert s1_seen s2_insert s1_seen s1_update s1_seen s1_commit s2_seen
-# the command itself does not, nor a cursor that was open
+# Neither the command itself nor a previously opened cursor sees them.
 permutation s1_rc s1_insert s1_again s1_seen s1_again s1_seen s1_rollback s2_seen
 permutation s1_with s1_seen
 permutation s1_rc s1_declare s1_insert s1_update s1_fetch s1_seen s1_commit
-# nor a function that such a cursor calls later, even if the change has pinned the
-# table to a version that is newer than the cursor
+# Nor does a function called by such a cursor, even if the change has pinned a
+# newer version of the table.
 permutation s1_rc s1_calls s1_next s2_both s1_next s1_update s1_next s1_counted s1_commit
-# a writer sees what others commit, together with its own changes
+# In READ COMMITTED, a writer sees concurrent commits and its own changes.
 permutation s1_rc s1_insert s2_insert s1_seen s2_add s1_seen s1_commit s2_seen
 permutation s1_rc s1_update s2_insert s1_seen s1_commit s2_seen
 permutation s1_ser s1_insert s2_insert s1_seen s1_commit s2_seen
 
-# a savepoint takes back the changes with what the transaction depends on: in
-# READ COMMITTED the next try is based on what others have committed since
+# ROLLBACK TO discards changes along with their conflict checks.  In READ
+# COMMITTED, the next attempt starts from the latest commit.
 permutation s1_rc s1_insert s1_savepoint s1_update s2_add s1_rollback_to s1_seen s1_update s1_seen s1_commit s2_seen
 permutation s1_rc s1_savepoint s1_update s1_release s2_add s1_seen s1_commit s2_seen
 permutation s1_rc s1_update s1_savepoint s1_delete s1_rollback_to s2_add s1_commit s2_seen
 permutation s1_rc s1_savepoint s1_update s2_add s1_rollback_to s1_commit s2_seen
-# with one snapshot it is not
+# At higher isolation levels, it starts from the transaction's snapshot.
 permutation s1_rr s1_insert s1_savepoint s1_update s2_add s1_rollback_to s1_seen s1_update s1_seen s1_commit s2_seen
 permutation s1_rr s1_insert s1_savepoint s1_update s2_add s1_rollback_to s1_seen s1_commit s2_seen
 permutation s1_ser s1_insert s1_savepoint s1_update s2_add s1_rollback_to s1_seen s1_commit s2_seen
-# the same with blocks that catch errors
+# Likewise with exception blocks.
 permutation s2_hold s1_rc s1_twice s2_add s2_let_go s1_commit s2_seen
 permutation s2_hold s1_rr s1_twice s2_add s2_let_go s1_commit s2_seen
 permutation s1_rr s1_seen s2_add s1_try s1_local s1_seen s1_commit s1_local

@@ -1,9 +1,8 @@
-# Which version of a lake table the processes of a parallel scan read while
-# another session commits: the leader has pinned one and waits for a lock, s2
-# moves the pointer, and only then the workers start.  The leader leaves all rows
-# to them.
+# Parallel workers must read the version that the leader pinned.  The leader
+# pins a version and waits for a lock, s2 commits, and only then do the workers
+# start.  The leader does not participate in the scan.
 #
-# Version 1 has no rows, 2 has five, 3 has seven.
+# Version 1 has no rows, version 2 has five and version 3 has seven.
 
 setup
 {
@@ -106,12 +105,12 @@ step s2_lock	{ SELECT pg_advisory_lock(1); }
 step s2_unlock	{ SELECT pg_advisory_unlock(1); }
 
 permutation s1_gathers
-# five rows each time, the second time what is there by then
+# The first query sees the five pinned rows; the second sees the new version.
 permutation s2_lock s1_files s2_seven s2_unlock s1_files
 permutation s2_lock s1_files s2_none s2_unlock s1_files
 permutation s2_lock s1_rows s2_seven s2_unlock s1_rows
 permutation s2_lock s1_rows s2_none s2_unlock s1_rows
-# each lookup is a scan of its own in a worker
+# Parameterized scans run entirely within a worker.
 permutation s2_lock s1_lookups s2_seven s2_unlock s1_lookups
-# a transaction's pin is its workers' too
+# Workers also use a version that is pinned for the whole transaction.
 permutation s1_rr s1_files s2_seven s1_files s1_rows s1_commit s1_files

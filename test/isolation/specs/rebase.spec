@@ -21,7 +21,8 @@ setup
 	BEGIN
 		RETURN concat((SELECT string_agg(id || ':' || val, ' ' ORDER BY id, val) FROM t), ' local ', (SELECT count(*) FROM local));
 	END $$;
-	-- Waits for the other session, then rebases underneath the calling statement.
+	-- Waits for the other session, then rebases underneath the calling
+	-- statement.
 	CREATE FUNCTION nested(result int) RETURNS int LANGUAGE plpgsql AS $$
 	BEGIN
 		PERFORM pg_advisory_xact_lock(1);
@@ -107,7 +108,8 @@ permutation file begin delete2 remove2 read commit result
 permutation v2 begin share add5 read commit result
 permutation v2 add5 begin roll_back add6 read commit result
 
-# A row is not deleted twice behind a TRUNCATE or an earlier commit of the chain.
+# A row is not deleted twice behind a TRUNCATE or an earlier commit of the
+# chain.
 permutation v2 begin delete2 truncate remove2 commit result
 permutation v2 begin tag delete2 truncate remove2 commit result
 permutation v2 begin delete2 truncate tag remove2 read commit result

@@ -1,5 +1,5 @@
-# Pending rows belong to one table UUID, format version and schema.  When one of
-# these changes, the rows are committed with the right values or not at all.
+# Pending rows belong to one table UUID, format version and schema.  When one
+# of these changes, the rows are committed with the right values or not at all.
 
 setup
 {
@@ -81,7 +81,8 @@ permutation begin update upgrade read commit read
 permutation begin update replace read commit read
 permutation begin truncate optional read commit read
 
-# COMMIT accepts the changes under which the data files are valid, and no others.
+# COMMIT accepts the changes under which the data files are valid, and no
+# others.
 permutation begin insert upgrade commit read
 permutation begin insert optional commit read
 permutation begin insert required commit
