@@ -657,6 +657,20 @@ iceberg_read_metadata_text(LakeArena *arena, ObjectStore *store,
 	return bytes;
 }
 
+/* Gives a clear error for a location that names, say, a Parquet file. */
+static void
+check_is_object(LakeBytes json, const char *location)
+{
+	size_t		i = 0;
+
+	while (i < json.len && memchr(" \t\r\n", json.data[i], 4) != NULL)
+		i++;
+	if (i < json.len && json.data[i] != '{')
+		lake_throw(LAKE_ERROR_CORRUPT,
+				   "file \"%s\" is not an Iceberg metadata file: expected a JSON object",
+				   location);
+}
+
 LakeTable *
 iceberg_metadata_parse(LakeArena *arena, LakeBytes json,
  					  const char *metadata_location)
@@ -671,6 +685,7 @@ iceberg_metadata_parse(LakeArena *arena, LakeBytes json,
 	iceberg->text = json;
 	table->arena = arena;
 	table->metadata_location = lake_strdup(arena, metadata_location);
+	check_is_object(json, metadata_location);
 	scan_members(json, &text);
 	table->format_version = check_version(&text);
 	table->location = parse_string(arena, scratch, &text, KEY_LOCATION);

@@ -55,7 +55,7 @@ check_writable(const LakeRelation *relation, PendingUse use)
 						   ROLE_PG_WRITE_SERVER_FILES))
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("owner \"%s\" of the foreign server may not write files",
+				 errmsg("owner \"%s\" of the foreign server is not allowed to write files",
 						GetUserNameFromId(relation->server->owner, false)),
 				 errhint("Grant the role \"%s\" to the server's owner.", "pg_write_server_files")));
 	if (use != PENDING_LOCK)
