@@ -1,5 +1,5 @@
 /*
- * The hash map against its own keys, over many growths.
+ * Tests for the hash map with byte string keys.
  */
 #include "base/bytes_map.h"
 #include "unit.h"
@@ -29,7 +29,7 @@ keys_are_found_after_growing(LakeArena *arena)
 }
 
 static void
-the_empty_key_is_a_key(LakeArena *arena)
+empty_key_is_valid(LakeArena *arena)
 {
 	BytesMap	map;
 	int			value;
@@ -42,7 +42,7 @@ the_empty_key_is_a_key(LakeArena *arena)
 
 static const UnitTest tests[] = {
 	UNIT(keys_are_found_after_growing),
-	UNIT(the_empty_key_is_a_key),
+	UNIT(empty_key_is_valid),
 };
 
 UNIT_MAIN(tests)

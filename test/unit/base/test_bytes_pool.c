@@ -1,5 +1,5 @@
 /*
- * The pool of byte strings: copies that stay apart, whatever their lengths.
+ * Tests for the pool that packs byte strings into shared blocks.
  */
 #include "base/bytes_pool.h"
 
@@ -7,7 +7,9 @@
 
 #define COPIES 3000
 
-/* a length that is another one for each copy, some larger than a piece */
+/*
+ * Return the length of the i-th string.  A few exceed the pool's block size.
+ */
 static size_t
 length_of(int i)
 {
@@ -41,7 +43,7 @@ copies_keep_their_bytes_and_end_with_nul(LakeArena *arena)
 }
 
 static void
-no_bytes_are_copied_as_an_empty_string(LakeArena *arena)
+empty_input_yields_empty_string(LakeArena *arena)
 {
 	LakeBytes	none = {NULL, 0};
 	BytesPool	pool;
@@ -53,24 +55,24 @@ no_bytes_are_copied_as_an_empty_string(LakeArena *arena)
 	CHECK_STRING((const char *) copy.data, "");
 }
 
-/* ten thousand paths take little more than their own bytes */
+/* Ten thousand paths must use little more memory than their total length. */
 static void
 short_strings_share_allocations(LakeArena *arena)
 {
-	LakeArena  *own = lake_arena_create(arena, "pool");
+	LakeArena  *pool_arena = lake_arena_create(arena, "pool");
 	uint8_t		path[90] = {0};
 	LakeBytes	bytes = {path, sizeof path};
 	BytesPool	pool;
 
-	bytes_pool_init(&pool, own);
+	bytes_pool_init(&pool, pool_arena);
 	for (int i = 0; i < 10000; i++)
 		bytes_pool_copy(&pool, bytes);
-	CHECK(lake_arena_size(own) < 10000 * 91 + 40000);
+	CHECK(lake_arena_size(pool_arena) < 10000 * 91 + 40000);
 }
 
 static const UnitTest tests[] = {
 	UNIT(copies_keep_their_bytes_and_end_with_nul),
-	UNIT(no_bytes_are_copied_as_an_empty_string),
+	UNIT(empty_input_yields_empty_string),
 	UNIT(short_strings_share_allocations),
 };
 

@@ -1,6 +1,8 @@
 /*
- * The cache: what it finds, what it gives up and when, and that a throw leaves
- * it as it was.
+ * Tests for the LRU cache: lookup, eviction, replacement and error safety.
+ *
+ * An entry is pinned until the "holder" arena that was passed when adding or
+ * finding it is reset or destroyed.
  */
 #include "base/cache.h"
 #include "unit.h"
@@ -13,7 +15,7 @@ create(LakeArena *arena)
 	return cache_create(lake_arena_create(arena, "cache"));
 }
 
-/* an entry of about that many bytes, whose value is that number */
+/* Add an entry of about size bytes that stores number, pinned by holder. */
 static int *
 add(LakeCache *cache, LakeArena *holder, const char *path, uint64_t version,
 	int number, size_t size)
@@ -26,9 +28,9 @@ add(LakeCache *cache, LakeArena *holder, const char *path, uint64_t version,
 	return value;
 }
 
-/* the number found, held for as long as the call; -1: none */
+/* Return the cached number, or -1 on a miss, without keeping a pin. */
 static int
-look(LakeCache *cache, const char *path, uint64_t version)
+lookup(LakeCache *cache, const char *path, uint64_t version)
 {
 	LakeArena  *holder = lake_arena_create(NULL, "holder");
 	const int  *value = cache_find(cache, holder, "number", path, version);
@@ -39,7 +41,7 @@ look(LakeCache *cache, const char *path, uint64_t version)
 }
 
 static void
-add_unheld(LakeCache *cache, const char *path, int number, size_t size)
+add_unpinned(LakeCache *cache, const char *path, int number, size_t size)
 {
 	LakeArena  *holder = lake_arena_create(NULL, "holder");
 
@@ -48,21 +50,21 @@ add_unheld(LakeCache *cache, const char *path, int number, size_t size)
 }
 
 static void
-an_entry_is_found_by_kind_path_and_version(LakeArena *arena)
+entry_is_found_by_kind_path_and_version(LakeArena *arena)
 {
 	LakeCache  *cache = create(arena);
 	LakeArena  *holder = lake_arena_create(arena, "holder");
 
-	CHECK_INT(look(cache, "/a", 1), -1);
+	CHECK_INT(lookup(cache, "/a", 1), -1);
 	add(cache, holder, "/a", 1, 10, 1);
 	add(cache, holder, "/b", 1, 20, 1);
-	CHECK_INT(look(cache, "/a", 1), 10);
-	CHECK_INT(look(cache, "/b", 1), 20);
-	CHECK_INT(look(cache, "/a", 2), -1);
-	CHECK_INT(look(cache, "/", 1), -1);
+	CHECK_INT(lookup(cache, "/a", 1), 10);
+	CHECK_INT(lookup(cache, "/b", 1), 20);
+	CHECK_INT(lookup(cache, "/a", 2), -1);
+	CHECK_INT(lookup(cache, "/", 1), -1);
 	CHECK(cache_find(cache, holder, "text", "/a", 1) == NULL);
 	lake_arena_destroy(holder);
-	CHECK_INT(look(cache, "/a", 1), 10);
+	CHECK_INT(lookup(cache, "/a", 1), 10);
 }
 
 static void
@@ -82,46 +84,46 @@ hits_and_misses_are_counted(LakeArena *arena)
 {
 	LakeCache  *cache = create(arena);
 
-	add_unheld(cache, "/a", 10, 1);
-	look(cache, "/a", 1);
-	look(cache, "/a", 1);
-	look(cache, "/b", 1);
+	add_unpinned(cache, "/a", 10, 1);
+	lookup(cache, "/a", 1);
+	lookup(cache, "/a", 1);
+	lookup(cache, "/b", 1);
 	CHECK_INT(cache_statistics(cache).hits, 2);
 	CHECK_INT(cache_statistics(cache).misses, 1);
 	CHECK_INT(cache_statistics(cache).entries, 1);
 }
 
 static void
-the_least_recently_used_goes_first(LakeArena *arena)
+least_recently_used_is_evicted_first(LakeArena *arena)
 {
 	LakeCache  *cache = create(arena);
 
 	cache_set_limit(cache, 500 * KB);
-	add_unheld(cache, "/a", 1, 128 * KB);
-	add_unheld(cache, "/b", 2, 128 * KB);
-	look(cache, "/a", 1);
-	add_unheld(cache, "/c", 3, 128 * KB);
-	add_unheld(cache, "/d", 4, 128 * KB);
-	CHECK_INT(look(cache, "/b", 1), -1);
-	CHECK_INT(look(cache, "/a", 1), 1);
-	CHECK_INT(look(cache, "/c", 1), 3);
-	CHECK_INT(look(cache, "/d", 1), 4);
+	add_unpinned(cache, "/a", 1, 128 * KB);
+	add_unpinned(cache, "/b", 2, 128 * KB);
+	lookup(cache, "/a", 1);
+	add_unpinned(cache, "/c", 3, 128 * KB);
+	add_unpinned(cache, "/d", 4, 128 * KB);
+	CHECK_INT(lookup(cache, "/b", 1), -1);
+	CHECK_INT(lookup(cache, "/a", 1), 1);
+	CHECK_INT(lookup(cache, "/c", 1), 3);
+	CHECK_INT(lookup(cache, "/d", 1), 4);
 	CHECK(cache_statistics(cache).bytes <= 500 * KB);
 }
 
 static void
-a_lower_limit_applies_at_once(LakeArena *arena)
+lower_limit_applies_immediately(LakeArena *arena)
 {
 	LakeCache  *cache = create(arena);
 	size_t		before;
 
-	add_unheld(cache, "/a", 1, 128 * KB);
+	add_unpinned(cache, "/a", 1, 128 * KB);
 	before = lake_allocated;
-	add_unheld(cache, "/b", 2, 128 * KB);
+	add_unpinned(cache, "/b", 2, 128 * KB);
 	cache_set_limit(cache, 250 * KB);
-	CHECK_INT(look(cache, "/a", 1), -1);
-	CHECK_INT(look(cache, "/b", 1), 2);
-	/* and its memory is free again */
+	CHECK_INT(lookup(cache, "/a", 1), -1);
+	CHECK_INT(lookup(cache, "/b", 1), 2);
+	/* The evicted entry's memory has been freed. */
 	CHECK_INT(lake_allocated, before);
 	cache_set_limit(cache, 0);
 	CHECK_INT(cache_statistics(cache).entries, 0);
@@ -129,7 +131,7 @@ a_lower_limit_applies_at_once(LakeArena *arena)
 }
 
 static void
-what_is_held_stays_beyond_the_limit(LakeArena *arena)
+pinned_entries_may_exceed_the_limit(LakeArena *arena)
 {
 	LakeCache  *cache = create(arena);
 	LakeArena  *first = lake_arena_create(arena, "first holder");
@@ -139,18 +141,18 @@ what_is_held_stays_beyond_the_limit(LakeArena *arena)
 	cache_set_limit(cache, 0);
 	value = add(cache, first, "/a", 1, 10, 128 * KB);
 	CHECK(cache_find(cache, second, "number", "/a", 1) == value);
-	add_unheld(cache, "/b", 20, 1);
-	CHECK_INT(look(cache, "/b", 1), -1);
+	add_unpinned(cache, "/b", 20, 1);
+	CHECK_INT(lookup(cache, "/b", 1), -1);
 	lake_arena_destroy(first);
 	CHECK_INT(*value, 10);
-	CHECK_INT(look(cache, "/a", 1), 10);
+	CHECK_INT(lookup(cache, "/a", 1), 10);
 	lake_arena_reset(second);
-	CHECK_INT(look(cache, "/a", 1), -1);
+	CHECK_INT(lookup(cache, "/a", 1), -1);
 	CHECK_INT(cache_statistics(cache).bytes, 0);
 }
 
 static void
-a_holder_may_hold_an_entry_twice(LakeArena *arena)
+holder_can_pin_an_entry_twice(LakeArena *arena)
 {
 	LakeCache  *cache = create(arena);
 	LakeArena  *holder = lake_arena_create(arena, "holder");
@@ -164,19 +166,19 @@ a_holder_may_hold_an_entry_twice(LakeArena *arena)
 }
 
 static void
-another_version_takes_the_place(LakeArena *arena)
+new_version_replaces_the_old(LakeArena *arena)
 {
 	LakeCache  *cache = create(arena);
 
-	add_unheld(cache, "/a", 10, 1);
+	add_unpinned(cache, "/a", 10, 1);
 	add(cache, lake_arena_create(arena, "holder"), "/a", 2, 20, 1);
-	CHECK_INT(look(cache, "/a", 1), -1);
-	CHECK_INT(look(cache, "/a", 2), 20);
+	CHECK_INT(lookup(cache, "/a", 1), -1);
+	CHECK_INT(lookup(cache, "/a", 2), 20);
 	CHECK_INT(cache_statistics(cache).entries, 1);
 }
 
 static void
-a_replaced_entry_lives_as_long_as_its_holder(LakeArena *arena)
+replaced_entry_lives_as_long_as_its_holder(LakeArena *arena)
 {
 	LakeCache  *cache = create(arena);
 	LakeArena  *old = lake_arena_create(arena, "old holder");
@@ -184,8 +186,8 @@ a_replaced_entry_lives_as_long_as_its_holder(LakeArena *arena)
 	int		   *value = add(cache, old, "/a", 1, 10, 128 * KB);
 
 	add(cache, fresh, "/a", 2, 20, 1);
-	CHECK_INT(look(cache, "/a", 1), -1);
-	CHECK_INT(look(cache, "/a", 2), 20);
+	CHECK_INT(lookup(cache, "/a", 1), -1);
+	CHECK_INT(lookup(cache, "/a", 2), 20);
 	CHECK_INT(*value, 10);
 	CHECK_INT(cache_statistics(cache).entries, 2);
 	CHECK(cache_statistics(cache).bytes >= 128 * KB);
@@ -193,42 +195,42 @@ a_replaced_entry_lives_as_long_as_its_holder(LakeArena *arena)
 	CHECK_INT(cache_statistics(cache).entries, 1);
 	CHECK(cache_statistics(cache).bytes < 128 * KB);
 	lake_arena_destroy(fresh);
-	CHECK_INT(look(cache, "/a", 2), 20);
+	CHECK_INT(lookup(cache, "/a", 2), 20);
 }
 
 static void
-the_same_version_may_be_added_again(LakeArena *arena)
+same_version_may_be_added_again(LakeArena *arena)
 {
 	LakeCache  *cache = create(arena);
 	LakeArena  *holder = lake_arena_create(arena, "holder");
 	int		   *value = add(cache, holder, "/a", 1, 10, 1);
 
-	add_unheld(cache, "/a", 20, 1);
-	CHECK_INT(look(cache, "/a", 1), 20);
+	add_unpinned(cache, "/a", 20, 1);
+	CHECK_INT(lookup(cache, "/a", 1), 20);
 	CHECK_INT(*value, 10);
 	lake_arena_destroy(holder);
 	CHECK_INT(cache_statistics(cache).entries, 1);
 }
 
 static void
-an_entry_outlives_the_arena_it_was_made_in(LakeArena *arena)
+entry_outlives_its_original_parent_arena(LakeArena *arena)
 {
 	LakeCache  *cache = create(arena);
-	LakeArena  *maker = lake_arena_create(arena, "maker");
+	LakeArena  *parent = lake_arena_create(arena, "maker");
 	LakeArena  *holder = lake_arena_create(arena, "holder");
-	LakeArena  *entry = lake_arena_create(maker, "entry");
+	LakeArena  *entry = lake_arena_create(parent, "entry");
 	int		   *value = lake_alloc(entry, sizeof *value);
 
 	*value = 10;
 	cache_add(cache, holder, "number", "/a", 1, entry, value);
-	lake_arena_destroy(maker);
+	lake_arena_destroy(parent);
 	CHECK_INT(*value, 10);
-	CHECK_INT(look(cache, "/a", 1), 10);
+	CHECK_INT(lookup(cache, "/a", 1), 10);
 	lake_arena_destroy(holder);
 }
 
 static void
-a_grown_entry_is_measured_again(LakeArena *arena)
+grown_entry_is_measured_again(LakeArena *arena)
 {
 	LakeCache  *cache = create(arena);
 	LakeArena  *holder = lake_arena_create(arena, "holder");
@@ -236,38 +238,38 @@ a_grown_entry_is_measured_again(LakeArena *arena)
 	int		   *value = lake_alloc(entry, sizeof *value);
 	size_t		before;
 
-	add_unheld(cache, "/old", 1, 128 * KB);
+	add_unpinned(cache, "/old", 1, 128 * KB);
 	cache_add(cache, holder, "number", "/a", 1, entry, value);
 	before = cache_statistics(cache).bytes;
 	cache_set_limit(cache, before + 100 * KB);
 	lake_alloc(entry, 64 * KB);
 	cache_measure(cache, value);
 	CHECK_INT(cache_statistics(cache).bytes, before + 64 * KB);
-	CHECK_INT(look(cache, "/old", 1), 1);
+	CHECK_INT(lookup(cache, "/old", 1), 1);
 	lake_alloc(entry, 64 * KB);
 	cache_measure(cache, value);
 	CHECK(cache_statistics(cache).bytes < before);
-	CHECK_INT(look(cache, "/old", 1), -1);
+	CHECK_INT(lookup(cache, "/old", 1), -1);
 	CHECK_INT(cache_statistics(cache).entries, 1);
-	/* what the cache does not have is no matter */
+	/* A value that is not in the cache is ignored. */
 	cache_measure(cache, &before);
 	lake_arena_destroy(holder);
 }
 
-/* more entries than buckets, in an order in which none is lost */
+/* No entry may be lost when the hash table grows. */
 static void
-a_thousand_entries_are_found(LakeArena *arena)
+thousand_entries_are_found(LakeArena *arena)
 {
 	LakeCache  *cache = create(arena);
 	LakeArena  *holder = lake_arena_create(arena, "holder");
 
 	for (int i = 0; i < 1000; i++)
 		add(cache, holder, lake_printf(arena, "/file%d", i), 1, i, 1);
-	/* replaced ones are in no bucket when the table grows */
+	/* Replaced entries stay pinned, but must not be rehashed on growth. */
 	for (int i = 0; i < 500; i++)
 		add(cache, holder, lake_printf(arena, "/file%d", i), 2, 1000 + i, 1);
 	for (int i = 0; i < 1000; i++)
-		CHECK_INT(look(cache, lake_printf(arena, "/file%d", i),
+		CHECK_INT(lookup(cache, lake_printf(arena, "/file%d", i),
 					   i < 500 ? 2 : 1), i < 500 ? 1000 + i : i);
 	CHECK_INT(cache_statistics(cache).entries, 1500);
 	lake_arena_destroy(holder);
@@ -276,41 +278,41 @@ a_thousand_entries_are_found(LakeArena *arena)
 	CHECK_INT(cache_statistics(cache).entries, 0);
 }
 
-/* whatever allocation fails: nothing was added, nothing is held, nothing leaks */
+/* Whichever allocation fails, no entry may be added or left pinned. */
 static void
-a_throw_leaves_the_cache_as_it_was(LakeArena *arena)
+failed_add_leaves_cache_unchanged(LakeArena *arena)
 {
 	LakeCache  *cache = create(arena);
 	LakeArena  *holder = lake_arena_create(arena, "holder");
 	int			failed = 0;
 
-	/* as many as there are buckets: the next one lets the table grow */
+	/* Add one entry per bucket, so that the next one grows the table. */
 	for (int i = 0; i < 64; i++)
-		add_unheld(cache, lake_printf(arena, "/file%d", i), i, 1);
-	for (size_t room = 0;; room += 8 * KB)
+		add_unpinned(cache, lake_printf(arena, "/file%d", i), i, 1);
+	for (size_t budget = 0;; budget += 8 * KB)
 	{
-		LakeArena  *maker = lake_arena_create(arena, "maker");
-		LakeArena  *entry = lake_arena_create(maker, "entry");
-		LakeArena  *own = lake_arena_create(maker, "own holder");
+		LakeArena  *parent = lake_arena_create(arena, "maker");
+		LakeArena  *entry = lake_arena_create(parent, "entry");
+		LakeArena  *inner_holder = lake_arena_create(parent, "own holder");
 		int		   *value = lake_alloc(entry, 3 * KB);
 		LakeTry		try;
 		bool		added = false;
 
-		lake_alloc_ceiling = lake_allocated + room;
+		lake_alloc_ceiling = lake_allocated + budget;
 		if (lake_try_begin(&try))
 		{
-			cache_add(cache, own, "number", "/fresh", 1, entry, value);
+			cache_add(cache, inner_holder, "number", "/fresh", 1, entry, value);
 			lake_try_end(&try);
 			added = true;
 		}
 		lake_alloc_ceiling = 0;
 		CHECK_INT(cache_statistics(cache).entries, added ? 65 : 64);
-		lake_arena_destroy(maker);
+		lake_arena_destroy(parent);
 		if (added)
 			break;
 		failed++;
-		CHECK_INT(look(cache, "/fresh", 1), -1);
-		CHECK_INT(look(cache, "/file63", 1), 63);
+		CHECK_INT(lookup(cache, "/fresh", 1), -1);
+		CHECK_INT(lookup(cache, "/file63", 1), 63);
 	}
 	CHECK(failed > 1);
 	CHECK(cache_find(cache, holder, "number", "/fresh", 1) != NULL);
@@ -321,12 +323,12 @@ a_throw_leaves_the_cache_as_it_was(LakeArena *arena)
 }
 
 static void
-a_find_that_throws_holds_nothing(LakeArena *arena)
+failed_lookup_leaves_no_pin(LakeArena *arena)
 {
 	LakeCache  *cache = create(arena);
 	LakeArena  *holder = lake_arena_create(arena, "holder");
 
-	add_unheld(cache, "/a", 10, 1);
+	add_unpinned(cache, "/a", 10, 1);
 	lake_alloc_ceiling = 1;
 	CHECK_THROWS(LAKE_ERROR_NO_MEMORY, "",
 				 cache_find(cache, holder, "number", "/a", 1));
@@ -337,21 +339,21 @@ a_find_that_throws_holds_nothing(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(an_entry_is_found_by_kind_path_and_version),
+	UNIT(entry_is_found_by_kind_path_and_version),
 	UNIT(kinds_are_compared_by_content),
 	UNIT(hits_and_misses_are_counted),
-	UNIT(the_least_recently_used_goes_first),
-	UNIT(a_lower_limit_applies_at_once),
-	UNIT(what_is_held_stays_beyond_the_limit),
-	UNIT(a_holder_may_hold_an_entry_twice),
-	UNIT(another_version_takes_the_place),
-	UNIT(a_replaced_entry_lives_as_long_as_its_holder),
-	UNIT(the_same_version_may_be_added_again),
-	UNIT(an_entry_outlives_the_arena_it_was_made_in),
-	UNIT(a_grown_entry_is_measured_again),
-	UNIT(a_thousand_entries_are_found),
-	UNIT(a_throw_leaves_the_cache_as_it_was),
-	UNIT(a_find_that_throws_holds_nothing),
+	UNIT(least_recently_used_is_evicted_first),
+	UNIT(lower_limit_applies_immediately),
+	UNIT(pinned_entries_may_exceed_the_limit),
+	UNIT(holder_can_pin_an_entry_twice),
+	UNIT(new_version_replaces_the_old),
+	UNIT(replaced_entry_lives_as_long_as_its_holder),
+	UNIT(same_version_may_be_added_again),
+	UNIT(entry_outlives_its_original_parent_arena),
+	UNIT(grown_entry_is_measured_again),
+	UNIT(thousand_entries_are_found),
+	UNIT(failed_add_leaves_cache_unchanged),
+	UNIT(failed_lookup_leaves_no_pin),
 };
 
 UNIT_MAIN(tests)

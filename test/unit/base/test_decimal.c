@@ -1,12 +1,12 @@
 /*
- * Decimals: bytes, text, exactness at the ends of the range.
+ * Tests for converting 128-bit decimals to and from bytes and text.
  */
 #include "unit.h"
 
 #include "base/decimal.h"
 
-/* a signed shift would be undefined */
-#define LEAST ((LakeInt128) ((unsigned __int128) 1 << 127))
+/* Shift an unsigned value, because a signed shift would be undefined. */
+#define MIN_INT128 ((LakeInt128) ((unsigned __int128) 1 << 127))
 
 static void
 bytes_are_minimal_and_round_trip(LakeArena *arena)
@@ -60,7 +60,7 @@ bytes_round_trip_at_every_power(LakeArena *arena)
 }
 
 static void
-padded_bytes_are_read_and_wider_values_refused(LakeArena *arena)
+padded_bytes_are_read_and_wider_values_rejected(LakeArena *arena)
 {
 	uint8_t		padded[20];
 	LakeInt128	value;
@@ -105,7 +105,7 @@ format_keeps_every_fraction_digit(LakeArena *arena)
 				 "-0.99999999999999999999999999999999999999");
 	CHECK_STRING(formatted(arena, decimal_power10(20), 1),
 				 "10000000000000000000.0");
-	CHECK_STRING(formatted(arena, LEAST, 0),
+	CHECK_STRING(formatted(arena, MIN_INT128, 0),
 				 "-170141183460469231731687303715884105728");
 }
 
@@ -119,7 +119,7 @@ parses(const char *text, int scale, LakeInt128 expected)
 }
 
 static bool
-refuses(const char *text, int scale)
+rejects(const char *text, int scale)
 {
 	LakeInt128	value;
 
@@ -127,7 +127,7 @@ refuses(const char *text, int scale)
 }
 
 static void
-parse_takes_what_is_exact(LakeArena *arena)
+parse_accepts_exact_values(LakeArena *arena)
 {
 	(void) arena;
 	CHECK(parses("14.20", 2, 1420));
@@ -147,27 +147,27 @@ parse_takes_what_is_exact(LakeArena *arena)
 }
 
 static void
-parse_refuses_what_is_not_exact_or_no_number(LakeArena *arena)
+parse_rejects_inexact_or_malformed_input(LakeArena *arena)
 {
 	(void) arena;
-	CHECK(refuses("14.205", 2));
-	CHECK(refuses("1e-3", 2));
-	CHECK(refuses("", 0));
-	CHECK(refuses(".", 0));
-	CHECK(refuses("-", 0));
-	CHECK(refuses("1.2.3", 2));
-	CHECK(refuses("1e", 0));
-	CHECK(refuses("1e+", 0));
-	CHECK(refuses("1x", 0));
-	CHECK(refuses(" 1", 0));
-	CHECK(refuses("NaN", 0));
-	CHECK(refuses("100000000000000000000000000000000000000", 0));
-	CHECK(refuses("1e99999999999999999999", 0));
-	CHECK(refuses("10", 37));
+	CHECK(rejects("14.205", 2));
+	CHECK(rejects("1e-3", 2));
+	CHECK(rejects("", 0));
+	CHECK(rejects(".", 0));
+	CHECK(rejects("-", 0));
+	CHECK(rejects("1.2.3", 2));
+	CHECK(rejects("1e", 0));
+	CHECK(rejects("1e+", 0));
+	CHECK(rejects("1x", 0));
+	CHECK(rejects(" 1", 0));
+	CHECK(rejects("NaN", 0));
+	CHECK(rejects("100000000000000000000000000000000000000", 0));
+	CHECK(rejects("1e99999999999999999999", 0));
+	CHECK(rejects("10", 37));
 }
 
 static void
-fits_is_exclusive_of_the_power(LakeArena *arena)
+precision_limit_is_exclusive(LakeArena *arena)
 {
 	(void) arena;
 	CHECK(decimal_fits(99, 2));
@@ -175,17 +175,17 @@ fits_is_exclusive_of_the_power(LakeArena *arena)
 	CHECK(!decimal_fits(100, 2));
 	CHECK(!decimal_fits(-100, 2));
 	CHECK(!decimal_fits(decimal_power10(38), 38));
-	CHECK(!decimal_fits(LEAST, 38));
+	CHECK(!decimal_fits(MIN_INT128, 38));
 }
 
 static const UnitTest tests[] = {
 	UNIT(bytes_are_minimal_and_round_trip),
 	UNIT(bytes_round_trip_at_every_power),
-	UNIT(padded_bytes_are_read_and_wider_values_refused),
+	UNIT(padded_bytes_are_read_and_wider_values_rejected),
 	UNIT(format_keeps_every_fraction_digit),
-	UNIT(parse_takes_what_is_exact),
-	UNIT(parse_refuses_what_is_not_exact_or_no_number),
-	UNIT(fits_is_exclusive_of_the_power),
+	UNIT(parse_accepts_exact_values),
+	UNIT(parse_rejects_inexact_or_malformed_input),
+	UNIT(precision_limit_is_exclusive),
 };
 
 UNIT_MAIN(tests)

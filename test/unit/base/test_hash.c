@@ -1,6 +1,6 @@
 /*
- * Hashes against published vectors: murmur3 of the Iceberg spec's appendix B,
- * xxh64 of the reference implementation, crc32 of the zip format.
+ * Tests for the hash functions, using known values: Murmur3 as in Appendix B
+ * of the Iceberg specification, XXH64, and the CRC-32 of the ZIP format.
  */
 #include "unit.h"
 
@@ -23,7 +23,7 @@ murmur3_hex(const char *hex)
 }
 
 static void
-murmur3_gives_the_iceberg_vectors(LakeArena *arena)
+murmur3_matches_iceberg_vectors(LakeArena *arena)
 {
 	static const struct
 	{
@@ -52,7 +52,7 @@ murmur3_gives_the_iceberg_vectors(LakeArena *arena)
 }
 
 static void
-xxh64_gives_the_reference_vectors(LakeArena *arena)
+xxh64_matches_reference_vectors(LakeArena *arena)
 {
 	const char *text = "Nobody inspects the spammish repetition";
 
@@ -65,7 +65,7 @@ xxh64_gives_the_reference_vectors(LakeArena *arena)
 }
 
 static void
-crc32_is_the_one_of_zip_and_continues(LakeArena *arena)
+crc32_matches_zip_and_is_incremental(LakeArena *arena)
 {
 	uint32_t	crc = hash_crc32(0, "12345", 5);
 
@@ -76,9 +76,9 @@ crc32_is_the_one_of_zip_and_continues(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(murmur3_gives_the_iceberg_vectors),
-	UNIT(xxh64_gives_the_reference_vectors),
-	UNIT(crc32_is_the_one_of_zip_and_continues),
+	UNIT(murmur3_matches_iceberg_vectors),
+	UNIT(xxh64_matches_reference_vectors),
+	UNIT(crc32_matches_zip_and_is_incremental),
 };
 
 UNIT_MAIN(tests)

@@ -1,5 +1,6 @@
 /*
- * JSON: the limits around json-c, typed access, and the scanner's walk.
+ * Tests for reading JSON: the limits enforced around json-c, the typed
+ * accessors, and the scanner that iterates over text without building a tree.
  */
 #include "unit.h"
 
@@ -18,7 +19,7 @@ parse(LakeArena *arena, const char *text)
 	return json_parse(arena, bytes(text), "test");
 }
 
-/* copies the text, since results of the scanner are not NUL-terminated */
+/* Copy a scanner result, which is not NUL-terminated, into a C string. */
 static const char *
 text_of(LakeArena *arena, LakeBytes value)
 {
@@ -26,7 +27,7 @@ text_of(LakeArena *arena, LakeBytes value)
 }
 
 static void
-whole_texts_of_each_kind_are_parsed(LakeArena *arena)
+top_level_values_are_parsed(LakeArena *arena)
 {
 	CHECK(parse(arena, "null") == NULL);
 	CHECK_INT(json_kind(parse(arena, " true ")), JSON_BOOL);
@@ -40,7 +41,7 @@ whole_texts_of_each_kind_are_parsed(LakeArena *arena)
 }
 
 static void
-malformed_texts_are_refused(LakeArena *arena)
+malformed_json_is_rejected(LakeArena *arena)
 {
 	static const char *const bad[] = {
 		"", " ", "{", "[1", "[1,]", "{\"a\":1,}", "{\"a\"}", "{a:1}", "'a'",
@@ -58,9 +59,9 @@ malformed_texts_are_refused(LakeArena *arena)
 }
 
 static void
-texts_larger_than_a_piece_are_parsed_whole(LakeArena *arena)
+input_larger_than_a_chunk_is_parsed(LakeArena *arena)
 {
-	/* words of 6 bytes: cuts fall anywhere */
+	/* With 6-byte elements, chunk boundaries fall inside elements. */
 	const int	count = 400000;
 	static const char word[] = "\"\xe2\x9d\x84\",";
 	char	   *text = lake_alloc(arena, (size_t) count * 6 + 3);
@@ -81,9 +82,9 @@ texts_larger_than_a_piece_are_parsed_whole(LakeArena *arena)
 				 parse(arena, text));
 }
 
-/* three bytes that take json-c 760 */
+/* Each "{}," is 3 bytes of input, but takes about 760 bytes in json-c. */
 static void
-texts_of_too_many_values_are_refused(LakeArena *arena)
+too_many_values_are_rejected(LakeArena *arena)
 {
 	const int	count = 1 << 20;
 	char	   *text = lake_alloc(arena, (size_t) count * 3 + 2);
@@ -96,7 +97,7 @@ texts_of_too_many_values_are_refused(LakeArena *arena)
 				 parse(arena, text));
 }
 
-/* depth opening brackets, then as many closing ones */
+/* Return empty arrays nested to the given depth. */
 static LakeBytes
 nested(LakeArena *arena, size_t depth)
 {
@@ -108,7 +109,7 @@ nested(LakeArena *arena, size_t depth)
 }
 
 static void
-depth_is_limited_in_both_halves(LakeArena *arena)
+parser_and_scanner_limit_depth(LakeArena *arena)
 {
 	LakeBytes	deepest = nested(arena, JSON_MAX_DEPTH - 1);
 	LakeBytes	too_deep = nested(arena, 100000);
@@ -143,7 +144,7 @@ integers_must_fit(LakeArena *arena)
 }
 
 static void
-members_are_found_with_their_type(LakeArena *arena)
+member_accessors_check_types(LakeArena *arena)
 {
 	LakeJson   *object = parse(arena, "{\"i\":1,\"b\":true,\"s\":\"x\","
 							   "\"n\":null,\"z\":\"a\\u0000b\",\"i\":2}");
@@ -205,7 +206,7 @@ scanner_compares_keys_with_escapes_decoded(LakeArena *arena)
 }
 
 static void
-scanner_walks_arrays(LakeArena *arena)
+scanner_iterates_over_arrays(LakeArena *arena)
 {
 	JsonScan	scan;
 	LakeBytes	element;
@@ -225,8 +226,9 @@ scanner_walks_arrays(LakeArena *arena)
 	CHECK(!json_scan_next(&scan, &element));
 }
 
+/* Iterate over all members of an object or all elements of an array. */
 static void
-walk(LakeBytes text)
+scan_all(LakeBytes text)
 {
 	JsonScan	scan;
 	LakeBytes	key;
@@ -247,7 +249,7 @@ walk(LakeBytes text)
 }
 
 static void
-scanner_refuses_broken_structure(LakeArena *arena)
+scanner_rejects_broken_structure(LakeArena *arena)
 {
 	static const char *const bad[] = {
 		"", " ", "1", "[", "[1", "[1 2]", "[1,]", "[,1]", "[1]]", "[1}",
@@ -258,7 +260,7 @@ scanner_refuses_broken_structure(LakeArena *arena)
 
 	(void) arena;
 	for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
-		CHECK_THROWS(LAKE_ERROR_CORRUPT, "", walk(bytes(bad[i])));
+		CHECK_THROWS(LAKE_ERROR_CORRUPT, "", scan_all(bytes(bad[i])));
 }
 
 static void
@@ -284,17 +286,17 @@ scanned_integers_must_fit(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(whole_texts_of_each_kind_are_parsed),
-	UNIT(malformed_texts_are_refused),
-	UNIT(texts_larger_than_a_piece_are_parsed_whole),
-	UNIT(texts_of_too_many_values_are_refused),
-	UNIT(depth_is_limited_in_both_halves),
+	UNIT(top_level_values_are_parsed),
+	UNIT(malformed_json_is_rejected),
+	UNIT(input_larger_than_a_chunk_is_parsed),
+	UNIT(too_many_values_are_rejected),
+	UNIT(parser_and_scanner_limit_depth),
 	UNIT(integers_must_fit),
-	UNIT(members_are_found_with_their_type),
+	UNIT(member_accessors_check_types),
 	UNIT(scanner_finds_members_past_tricky_strings),
 	UNIT(scanner_compares_keys_with_escapes_decoded),
-	UNIT(scanner_walks_arrays),
-	UNIT(scanner_refuses_broken_structure),
+	UNIT(scanner_iterates_over_arrays),
+	UNIT(scanner_rejects_broken_structure),
 	UNIT(scanned_integers_must_fit),
 };
 

@@ -1,5 +1,5 @@
 /*
- * Editing JSON text in place.
+ * Tests for editing a JSON object while preserving the rest of its text.
  */
 #include "base/json.h"
 #include "base/json_splice.h"
@@ -38,7 +38,7 @@ members_are_replaced_in_place(LakeArena *arena)
 }
 
 static void
-the_last_duplicate_wins(LakeArena *arena)
+last_duplicate_wins(LakeArena *arena)
 {
 	CHECK_STRING(show(open_text(arena, "{\"a\":1,\"b\":2,\"a\":9}")), "{\"a\":9,\"b\":2}");
 }
@@ -58,7 +58,7 @@ arrays_are_extended(LakeArena *arena)
 
 static const UnitTest tests[] = {
 	UNIT(members_are_replaced_in_place),
-	UNIT(the_last_duplicate_wins),
+	UNIT(last_duplicate_wins),
 	UNIT(arrays_are_extended),
 };
 

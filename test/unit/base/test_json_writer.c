@@ -1,5 +1,6 @@
 /*
- * Building JSON values.  The sanitizers check that ownership is right.
+ * Tests for building JSON values.  Ownership errors are detected by the
+ * sanitizers.
  */
 #include "base/bytes.h"
 #include "base/json.h"

@@ -1,5 +1,6 @@
 /*
- * Text forms: UTF-8 edges, escapes, UUID, the calendar.
+ * Tests for the text utilities: UTF-8, percent decoding, UUIDs, hexadecimal
+ * strings, and dates and times.
  */
 #include "unit.h"
 
@@ -12,7 +13,7 @@ bytes(const char *text)
 }
 
 static void
-valid_utf8_is_accepted_at_the_edges(LakeArena *arena)
+utf8_boundary_values_are_accepted(LakeArena *arena)
 {
 	(void) arena;
 	CHECK(text_is_valid(bytes("")));
@@ -23,7 +24,7 @@ valid_utf8_is_accepted_at_the_edges(LakeArena *arena)
 }
 
 static void
-invalid_utf8_is_refused_at_every_offset(LakeArena *arena)
+invalid_utf8_is_rejected_at_every_offset(LakeArena *arena)
 {
 	static const char *const bad[] = {
 		"\x80", "\xc0\x80", "\xc1\xbf", "\xc2", "\xe0\x9f\xbf", "\xed\xa0\x80",
@@ -47,7 +48,7 @@ invalid_utf8_is_refused_at_every_offset(LakeArena *arena)
 }
 
 static void
-nul_is_refused_at_every_offset(LakeArena *arena)
+nul_is_rejected_at_every_offset(LakeArena *arena)
 {
 	(void) arena;
 	for (size_t at = 0; at < 20; at++)
@@ -77,7 +78,7 @@ prefix_counts_code_points(LakeArena *arena)
 }
 
 static void
-percent_decode_keeps_what_is_malformed(LakeArena *arena)
+percent_decode_keeps_malformed_escapes(LakeArena *arena)
 {
 	CHECK_STRING(text_percent_decode(arena, "a%20b%2Fc%c3%A9"), "a b/c\xc3\xa9");
 	CHECK_STRING(text_percent_decode(arena, "%"), "%");
@@ -88,7 +89,7 @@ percent_decode_keeps_what_is_malformed(LakeArena *arena)
 }
 
 static void
-uuid_round_trips_and_refuses_other_shapes(LakeArena *arena)
+uuids_round_trip_and_are_validated(LakeArena *arena)
 {
 	const char *text = "f79c3e09-677c-4bbd-a479-3f349cb785e7";
 	uint8_t		uuid[16];
@@ -128,7 +129,7 @@ calendar_round_trips_over_all_years(LakeArena *arena)
 	CHECK_INT(text_days_from_civil(1970, 1, 1), 0);
 	CHECK_INT(text_days_from_civil(2017, 11, 16), 17486);
 	CHECK_INT(text_days_from_civil(1969, 12, 31), -1);
-	/* every day of 800 years, then coarse steps over the whole range */
+	/* Check every day of 800 years, then a wide range in large steps. */
 	for (int i = 0; i < 2 * 146097; i++, expected++)
 	{
 		int64_t		year;
@@ -158,7 +159,7 @@ date_is(const char *text, int32_t expected)
 }
 
 static bool
-is_no_date(const char *text)
+date_is_invalid(const char *text)
 {
 	int32_t		days;
 
@@ -175,17 +176,17 @@ dates_are_parsed_strictly(LakeArena *arena)
 	CHECK(date_is("+2000-02-29", 11016));
 	CHECK(date_is("-0001-01-01", -719893));
 	CHECK(date_is("0000-01-01", -719528));
-	CHECK(is_no_date("1900-02-29"));
-	CHECK(is_no_date("2001-02-29"));
-	CHECK(is_no_date("2001-00-01"));
-	CHECK(is_no_date("2001-13-01"));
-	CHECK(is_no_date("2001-01-00"));
-	CHECK(is_no_date("2001-04-31"));
-	CHECK(is_no_date("201-01-01"));
-	CHECK(is_no_date("2001-1-01"));
-	CHECK(is_no_date("2001-01-01 "));
-	CHECK(is_no_date("9999999-01-01"));
-	CHECK(is_no_date(""));
+	CHECK(date_is_invalid("1900-02-29"));
+	CHECK(date_is_invalid("2001-02-29"));
+	CHECK(date_is_invalid("2001-00-01"));
+	CHECK(date_is_invalid("2001-13-01"));
+	CHECK(date_is_invalid("2001-01-00"));
+	CHECK(date_is_invalid("2001-04-31"));
+	CHECK(date_is_invalid("201-01-01"));
+	CHECK(date_is_invalid("2001-1-01"));
+	CHECK(date_is_invalid("2001-01-01 "));
+	CHECK(date_is_invalid("9999999-01-01"));
+	CHECK(date_is_invalid(""));
 }
 
 static bool
@@ -225,7 +226,7 @@ timestamp_is(const char *text, int digits, bool zone, int64_t expected)
 }
 
 static bool
-is_no_timestamp(const char *text, int digits, bool zone)
+timestamp_is_invalid(const char *text, int digits, bool zone)
 {
 	int64_t		value;
 
@@ -233,7 +234,7 @@ is_no_timestamp(const char *text, int digits, bool zone)
 }
 
 static void
-timestamps_need_exactly_their_zone(LakeArena *arena)
+zone_must_match_the_timestamp_type(LakeArena *arena)
 {
 	(void) arena;
 	CHECK(timestamp_is("2017-11-16T22:31:08", 6, false, 1510871468000000));
@@ -245,10 +246,10 @@ timestamps_need_exactly_their_zone(LakeArena *arena)
 	CHECK(timestamp_is("2017-11-16T22:31:08.000001001+00:00", 9, true,
 					   1510871468000001001));
 	CHECK(timestamp_is("1969-12-31T23:59:59.999999", 6, false, -1));
-	CHECK(is_no_timestamp("2017-11-16T22:31:08", 6, true));
-	CHECK(is_no_timestamp("2017-11-16T22:31:08Z", 6, false));
-	CHECK(is_no_timestamp("2017-11-16 22:31:08", 6, false));
-	CHECK(is_no_timestamp("2017-11-16", 6, false));
+	CHECK(timestamp_is_invalid("2017-11-16T22:31:08", 6, true));
+	CHECK(timestamp_is_invalid("2017-11-16T22:31:08Z", 6, false));
+	CHECK(timestamp_is_invalid("2017-11-16 22:31:08", 6, false));
+	CHECK(timestamp_is_invalid("2017-11-16", 6, false));
 }
 
 static void
@@ -257,9 +258,9 @@ timestamps_reach_both_ends_of_the_range(LakeArena *arena)
 	(void) arena;
 	CHECK(timestamp_is("1677-09-21T00:12:43.145224192", 9, false, INT64_MIN));
 	CHECK(timestamp_is("2262-04-11T23:47:16.854775807", 9, false, INT64_MAX));
-	CHECK(is_no_timestamp("1677-09-21T00:12:43.145224191", 9, false));
-	CHECK(is_no_timestamp("2262-04-11T23:47:16.854775808", 9, false));
-	CHECK(is_no_timestamp("9999999-01-01T00:00:00", 6, false));
+	CHECK(timestamp_is_invalid("1677-09-21T00:12:43.145224191", 9, false));
+	CHECK(timestamp_is_invalid("2262-04-11T23:47:16.854775808", 9, false));
+	CHECK(timestamp_is_invalid("9999999-01-01T00:00:00", 6, false));
 }
 
 static void
@@ -279,18 +280,18 @@ code_points_round_trip(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(valid_utf8_is_accepted_at_the_edges),
-	UNIT(invalid_utf8_is_refused_at_every_offset),
-	UNIT(nul_is_refused_at_every_offset),
+	UNIT(utf8_boundary_values_are_accepted),
+	UNIT(invalid_utf8_is_rejected_at_every_offset),
+	UNIT(nul_is_rejected_at_every_offset),
 	UNIT(prefix_counts_code_points),
 	UNIT(code_points_round_trip),
-	UNIT(percent_decode_keeps_what_is_malformed),
-	UNIT(uuid_round_trips_and_refuses_other_shapes),
+	UNIT(percent_decode_keeps_malformed_escapes),
+	UNIT(uuids_round_trip_and_are_validated),
 	UNIT(hex_needs_whole_bytes),
 	UNIT(calendar_round_trips_over_all_years),
 	UNIT(dates_are_parsed_strictly),
 	UNIT(times_are_parsed_strictly),
-	UNIT(timestamps_need_exactly_their_zone),
+	UNIT(zone_must_match_the_timestamp_type),
 	UNIT(timestamps_reach_both_ends_of_the_range),
 };
 

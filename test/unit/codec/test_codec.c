@@ -1,6 +1,9 @@
 /*
- * Codecs: round trips through each library's own compressor, framings, and
- * what happens to sizes and bytes that lie.
+ * Tests for the compression codecs.
+ *
+ * Decompression is checked against each library's own compressor, including
+ * framing variants, wrong sizes and corrupt input.  Compression is checked by
+ * round trips.
  */
 #include "base/bytes.h"
 #include "codec/codec.h"
@@ -24,7 +27,7 @@ bytes_of(const void *data, size_t len)
 	return bytes;
 }
 
-/* compressible text that is not periodic */
+/* Generate text that is compressible but not periodic. */
 static LakeBytes
 make_text(LakeArena *arena, size_t size)
 {
@@ -50,17 +53,17 @@ static LakeBytes
 compress_deflate(LakeArena *arena, LakeBytes text, Wrapper wrapper)
 {
 	struct libdeflate_compressor *state = libdeflate_alloc_compressor(6);
-	size_t		room = text.len + 1000;
-	uint8_t    *out = lake_alloc(arena, room);
+	size_t		capacity = text.len + 1000;
+	uint8_t    *out = lake_alloc(arena, capacity);
 	size_t		len;
 
 	if (wrapper == WRAPPER_NONE)
 		len = libdeflate_deflate_compress(state, text.data, text.len, out,
-										  room);
+										  capacity);
 	else if (wrapper == WRAPPER_ZLIB)
-		len = libdeflate_zlib_compress(state, text.data, text.len, out, room);
+		len = libdeflate_zlib_compress(state, text.data, text.len, out, capacity);
 	else
-		len = libdeflate_gzip_compress(state, text.data, text.len, out, room);
+		len = libdeflate_gzip_compress(state, text.data, text.len, out, capacity);
 	libdeflate_free_compressor(state);
 	return bytes_of(out, len);
 }
@@ -85,10 +88,10 @@ compress_snappy(LakeArena *arena, LakeBytes text, bool crc)
 static LakeBytes
 compress_lz4(LakeArena *arena, LakeBytes text)
 {
-	int			room = LZ4_compressBound((int) text.len);
-	uint8_t    *out = lake_alloc(arena, (size_t) room);
+	int			capacity = LZ4_compressBound((int) text.len);
+	uint8_t    *out = lake_alloc(arena, (size_t) capacity);
 	int			len = LZ4_compress_default((const char *) text.data,
-										   (char *) out, (int) text.len, room);
+										   (char *) out, (int) text.len, capacity);
 
 	return bytes_of(out, (size_t) len);
 }
@@ -96,9 +99,9 @@ compress_lz4(LakeArena *arena, LakeBytes text)
 static LakeBytes
 compress_lz4_frame(LakeArena *arena, LakeBytes text)
 {
-	size_t		room = LZ4F_compressFrameBound(text.len, NULL);
-	uint8_t    *out = lake_alloc(arena, room);
-	size_t		len = LZ4F_compressFrame(out, room, text.data, text.len, NULL);
+	size_t		capacity = LZ4F_compressFrameBound(text.len, NULL);
+	uint8_t    *out = lake_alloc(arena, capacity);
+	size_t		len = LZ4F_compressFrame(out, capacity, text.data, text.len, NULL);
 
 	return bytes_of(out, len);
 }
@@ -106,9 +109,9 @@ compress_lz4_frame(LakeArena *arena, LakeBytes text)
 static LakeBytes
 compress_zstd(LakeArena *arena, LakeBytes text)
 {
-	size_t		room = ZSTD_compressBound(text.len);
-	uint8_t    *out = lake_alloc(arena, room);
-	size_t		len = ZSTD_compress(out, room, text.data, text.len, 3);
+	size_t		capacity = ZSTD_compressBound(text.len);
+	uint8_t    *out = lake_alloc(arena, capacity);
+	size_t		len = ZSTD_compress(out, capacity, text.data, text.len, 3);
 
 	return bytes_of(out, len);
 }
@@ -131,7 +134,10 @@ join(LakeArena *arena, LakeBytes one, LakeBytes two)
 	return bytes_of(both, one.len + two.len);
 }
 
-/* text in the form that codec reads; brotli has no compressor here */
+/*
+ * Compress text by calling the codec's library directly.  Brotli is not
+ * handled; its test uses a fixed block.
+ */
 static LakeBytes
 compress(LakeArena *arena, LakeCodec codec, LakeBytes text)
 {
@@ -169,9 +175,9 @@ compress(LakeArena *arena, LakeCodec codec, LakeBytes text)
 }
 
 static bool
-gives(LakeArena *arena, LakeCodec codec, LakeBytes block, LakeBytes text)
+decodes_to(LakeArena *arena, LakeCodec codec, LakeBytes block, LakeBytes text)
 {
-	/* a block of its own, so that a sanitizer sees a byte too many */
+	/* Allocate the exact size, so that a sanitizer detects an overrun. */
 	uint8_t    *out = lake_alloc(arena, text.len);
 
 	codec_decompress(codec_context_create(arena), codec, block.data, block.len,
@@ -179,6 +185,7 @@ gives(LakeArena *arena, LakeCodec codec, LakeBytes block, LakeBytes text)
 	return memcmp(out, text.data, text.len) == 0;
 }
 
+/* Does codec_decompress_append() append exactly text to a nonempty buffer? */
 static bool
 appends(LakeArena *arena, LakeCodec codec, LakeBytes block, LakeBytes text,
 		size_t limit)
@@ -193,6 +200,7 @@ appends(LakeArena *arena, LakeCodec codec, LakeBytes block, LakeBytes text,
 		memcmp(buffer.data + 3, text.data, text.len) == 0;
 }
 
+/* Can the codec decompress a block whose uncompressed size is unknown? */
 static bool
 can_append(LakeCodec codec)
 {
@@ -201,7 +209,7 @@ can_append(LakeCodec codec)
 }
 
 static void
-every_codec_gives_back_what_was_compressed(LakeArena *arena)
+codecs_decompress_library_output(LakeArena *arena)
 {
 	LakeBytes	text = make_text(arena, TEXT_SIZE);
 
@@ -209,16 +217,16 @@ every_codec_gives_back_what_was_compressed(LakeArena *arena)
 	{
 		LakeBytes	block = compress(arena, codec, text);
 
-		CHECK(gives(arena, codec, block, text));
+		CHECK(decodes_to(arena, codec, block, text));
 		if (can_append(codec))
 			CHECK(appends(arena, codec, block, text, TEXT_SIZE));
 	}
 }
 
 static void
-brotli_gives_back_what_was_compressed(LakeArena *arena)
+brotli_decompresses_a_known_block(LakeArena *arena)
 {
-	/* 40 times "lake ", by brotli 1.1 */
+	/* "lake " repeated 40 times, compressed by Brotli 1.1 */
 	static const uint8_t block[] = {
 		0x1b, 0xc7, 0x00, 0xf8, 0x8d, 0x94, 0x6e, 0xde, 0xb4, 0x0c,
 		0x2b, 0x63, 0x2b, 0x90, 0xb5, 0x50, 0x2d, 0x0a, 0xe8, 0x37
@@ -228,20 +236,20 @@ brotli_gives_back_what_was_compressed(LakeArena *arena)
 
 	for (size_t i = 0; i < sizeof text; i += 5)
 		memcpy(text + i, "lake ", 5);
-	CHECK(gives(arena, CODEC_BROTLI, bytes_of(block, sizeof block),
+	CHECK(decodes_to(arena, CODEC_BROTLI, bytes_of(block, sizeof block),
 				expected));
 	for (size_t len = 0; len < sizeof block; len++)
 		CHECK_THROWS(LAKE_ERROR_CORRUPT, "brotli",
-					 gives(arena, CODEC_BROTLI, bytes_of(block, len),
+					 decodes_to(arena, CODEC_BROTLI, bytes_of(block, len),
 						   expected));
 	expected.len--;
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "brotli",
-				 gives(arena, CODEC_BROTLI, bytes_of(block, sizeof block),
+				 decodes_to(arena, CODEC_BROTLI, bytes_of(block, sizeof block),
 					   expected));
 }
 
 static void
-a_context_serves_any_number_of_blocks(LakeArena *arena)
+context_is_reusable(LakeArena *arena)
 {
 	CodecContext *context = codec_context_create(arena);
 	LakeBytes	text = make_text(arena, TEXT_SIZE);
@@ -262,7 +270,7 @@ a_context_serves_any_number_of_blocks(LakeArena *arena)
 }
 
 static void
-a_context_outlives_corrupt_blocks(LakeArena *arena)
+context_survives_corrupt_blocks(LakeArena *arena)
 {
 	CodecContext *context = codec_context_create(arena);
 	LakeBytes	text = make_text(arena, TEXT_SIZE);
@@ -294,7 +302,7 @@ a_context_outlives_corrupt_blocks(LakeArena *arena)
 }
 
 static void
-another_size_than_the_block_has_is_corrupt(LakeArena *arena)
+wrong_uncompressed_size_is_corrupt(LakeArena *arena)
 {
 	CodecContext *context = codec_context_create(arena);
 	LakeBytes	text = make_text(arena, TEXT_SIZE);
@@ -319,7 +327,7 @@ another_size_than_the_block_has_is_corrupt(LakeArena *arena)
 }
 
 static void
-a_truncated_block_is_corrupt(LakeArena *arena)
+truncated_block_is_corrupt(LakeArena *arena)
 {
 	LakeBytes	text = make_text(arena, 3000);
 
@@ -333,7 +341,7 @@ a_truncated_block_is_corrupt(LakeArena *arena)
 
 			memcpy((uint8_t *) (uintptr_t) cut.data, block.data, len);
 			CHECK_THROWS(LAKE_ERROR_CORRUPT, codec_name(codec),
-						 gives(arena, codec, cut, text));
+						 decodes_to(arena, codec, cut, text));
 			if (can_append(codec))
 				CHECK_THROWS(LAKE_ERROR_CORRUPT, codec_name(codec),
 							 appends(arena, codec, cut, text, 10000));
@@ -343,7 +351,7 @@ a_truncated_block_is_corrupt(LakeArena *arena)
 }
 
 static void
-appending_past_the_limit_is_refused(LakeArena *arena)
+appending_past_the_limit_is_rejected(LakeArena *arena)
 {
 	LakeBytes	text = make_text(arena, TEXT_SIZE);
 
@@ -378,7 +386,7 @@ empty_blocks_are_valid(LakeArena *arena)
 }
 
 static void
-gzip_takes_concatenated_members(LakeArena *arena)
+gzip_accepts_concatenated_members(LakeArena *arena)
 {
 	LakeBytes	text = make_text(arena, TEXT_SIZE);
 	LakeBytes	empty = {text.data, 0};
@@ -387,19 +395,19 @@ gzip_takes_concatenated_members(LakeArena *arena)
 
 	blocks = join(arena, blocks, compress(arena, CODEC_GZIP, empty));
 	blocks = join(arena, blocks, compress(arena, CODEC_GZIP, text));
-	CHECK(gives(arena, CODEC_GZIP, blocks, twice));
+	CHECK(decodes_to(arena, CODEC_GZIP, blocks, twice));
 	CHECK(appends(arena, CODEC_GZIP, blocks, twice, twice.len));
 	CHECK_THROWS(LAKE_ERROR_LIMIT, "",
 				 appends(arena, CODEC_GZIP, blocks, twice, twice.len - 1));
 }
 
 static void
-gzip_takes_zlib_streams(LakeArena *arena)
+gzip_accepts_zlib_streams(LakeArena *arena)
 {
 	LakeBytes	text = make_text(arena, TEXT_SIZE);
 	LakeBytes	block = compress_deflate(arena, text, WRAPPER_ZLIB);
 
-	CHECK(gives(arena, CODEC_GZIP, block, text));
+	CHECK(decodes_to(arena, CODEC_GZIP, block, text));
 	CHECK(appends(arena, CODEC_GZIP, block, text, TEXT_SIZE));
 }
 
@@ -411,11 +419,11 @@ gzip_checks_its_checksum(LakeArena *arena)
 
 	((uint8_t *) (uintptr_t) block.data)[block.len - 8] ^= 1;
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "gzip",
-				 gives(arena, CODEC_GZIP, block, text));
+				 decodes_to(arena, CODEC_GZIP, block, text));
 }
 
 static void
-large_gzip_results_come_in_pieces(LakeArena *arena)
+gzip_handles_large_output(LakeArena *arena)
 {
 	size_t		size = (size_t) 40 << 20;
 	LakeBytes	text = {lake_alloc(arena, size), size};
@@ -430,7 +438,7 @@ large_gzip_results_come_in_pieces(LakeArena *arena)
 }
 
 static void
-deflate_ignores_what_follows_the_stream(LakeArena *arena)
+deflate_ignores_trailing_bytes(LakeArena *arena)
 {
 	LakeBytes	text = make_text(arena, TEXT_SIZE);
 	LakeBytes	block = compress(arena, CODEC_DEFLATE, text);
@@ -451,9 +459,9 @@ avro_snappy_checks_its_checksum(LakeArena *arena)
 }
 
 static void
-a_lying_snappy_length_allocates_nothing(LakeArena *arena)
+bogus_snappy_length_is_not_allocated(LakeArena *arena)
 {
-	/* says 4 GiB - 1 */
+	/* The header declares an uncompressed size of 4 GiB - 1. */
 	static const uint8_t block[] = {0xff, 0xff, 0xff, 0xff, 0x0f, 0x00, 'a'};
 	size_t		before = lake_allocated;
 
@@ -465,7 +473,7 @@ a_lying_snappy_length_allocates_nothing(LakeArena *arena)
 }
 
 static void
-legacy_lz4_takes_many_frames_and_chunks(LakeArena *arena)
+legacy_lz4_accepts_many_frames_and_chunks(LakeArena *arena)
 {
 	LakeBytes	text = make_text(arena, 9000);
 	LakeBuffer	hadoop;
@@ -487,43 +495,46 @@ legacy_lz4_takes_many_frames_and_chunks(LakeArena *arena)
 		append_u32be(&hadoop, block.len);
 		buffer_append(&hadoop, block.data, block.len);
 	}
-	CHECK(gives(arena, CODEC_LZ4_HADOOP,
+	CHECK(decodes_to(arena, CODEC_LZ4_HADOOP,
 				bytes_of(hadoop.data, hadoop.len), text));
 }
 
 static void
-legacy_lz4_takes_a_bare_block(LakeArena *arena)
+legacy_lz4_accepts_a_bare_block(LakeArena *arena)
 {
 	LakeBytes	text = make_text(arena, TEXT_SIZE);
 
-	CHECK(gives(arena, CODEC_LZ4_HADOOP, compress_lz4(arena, text), text));
+	CHECK(decodes_to(arena, CODEC_LZ4_HADOOP, compress_lz4(arena, text), text));
 }
 
 static void
-legacy_lz4_takes_an_lz4_frame(LakeArena *arena)
+legacy_lz4_accepts_an_lz4_frame(LakeArena *arena)
 {
 	LakeBytes	text = make_text(arena, TEXT_SIZE);
 
-	CHECK(gives(arena, CODEC_LZ4_HADOOP, compress_lz4_frame(arena, text),
+	CHECK(decodes_to(arena, CODEC_LZ4_HADOOP, compress_lz4_frame(arena, text),
 				text));
 }
 
 static void
-zstd_takes_several_frames(LakeArena *arena)
+zstd_accepts_several_frames(LakeArena *arena)
 {
 	LakeBytes	text = make_text(arena, TEXT_SIZE);
 	LakeBytes	block = compress_zstd(arena, text);
 	LakeBytes	twice = join(arena, text, text);
 
 	block = join(arena, block, block);
-	CHECK(gives(arena, CODEC_ZSTD, block, twice));
+	CHECK(decodes_to(arena, CODEC_ZSTD, block, twice));
 	CHECK(appends(arena, CODEC_ZSTD, block, twice, twice.len));
 }
 
 static void
-zstd_refuses_a_window_beyond_the_limit(LakeArena *arena)
+zstd_rejects_a_window_beyond_the_limit(LakeArena *arena)
 {
-	/* one raw byte in a frame without content size; exponent of the window */
+	/*
+	 * This frame has one raw byte and no content size.  Byte 5 holds the
+	 * exponent of the window size.
+	 */
 	uint8_t		block[] = {
 		0x28, 0xb5, 0x2f, 0xfd, 0x00, 17 << 3, 0x09, 0x00, 0x00, 'a'
 	};
@@ -538,7 +549,7 @@ zstd_refuses_a_window_beyond_the_limit(LakeArena *arena)
 }
 
 static void
-parquet_numbers_name_codecs(LakeArena *arena)
+parquet_ids_map_to_codecs(LakeArena *arena)
 {
 	(void) arena;
 	CHECK_INT(codec_from_parquet_id(0), CODEC_NONE);
@@ -560,7 +571,7 @@ from_avro(const char *name)
 }
 
 static void
-avro_names_name_codecs(LakeArena *arena)
+avro_names_map_to_codecs(LakeArena *arena)
 {
 	(void) arena;
 	CHECK_INT(from_avro("null"), CODEC_NONE);
@@ -572,14 +583,17 @@ avro_names_name_codecs(LakeArena *arena)
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "invalid Avro codec name", from_avro("\xff\n"));
 }
 
-static const LakeCodec written[] = {
+static const LakeCodec writable[] = {
 	CODEC_NONE, CODEC_SNAPPY, CODEC_SNAPPY_AVRO, CODEC_GZIP, CODEC_DEFLATE,
 	CODEC_LZ4_RAW, CODEC_LZ4_FRAME, CODEC_ZSTD, CODEC_BROTLI
 };
 
-#define WRITTEN_COUNT	(sizeof(written) / sizeof(written[0]))
+#define WRITABLE_COUNT	(sizeof(writable) / sizeof(writable[0]))
 
-/* appends behind what is there, and gives the text back */
+/*
+ * Check that compression preserves the buffer's existing contents, and that
+ * the appended block decompresses to text.
+ */
 static void
 check_round_trip(LakeArena *arena, CodecContext *context, LakeCodec codec,
 				 int32_t level, LakeBytes text)
@@ -598,17 +612,17 @@ check_round_trip(LakeArena *arena, CodecContext *context, LakeCodec codec,
 }
 
 static void
-each_codec_gives_back_what_it_compressed(LakeArena *arena)
+compression_round_trips(LakeArena *arena)
 {
 	CodecContext *context = codec_context_create(arena);
 	LakeBytes	text = make_text(arena, TEXT_SIZE);
 
-	for (size_t i = 0; i < WRITTEN_COUNT; i++)
+	for (size_t i = 0; i < WRITABLE_COUNT; i++)
 	{
 		const size_t sizes[] = {0, 1, 7, 1000, TEXT_SIZE};
 
 		for (size_t k = 0; k < sizeof sizes / sizeof sizes[0]; k++)
-			check_round_trip(arena, context, written[i], CODEC_DEFAULT_LEVEL,
+			check_round_trip(arena, context, writable[i], CODEC_DEFAULT_LEVEL,
 							 bytes_of(text.data, sizes[k]));
 	}
 }
@@ -625,7 +639,7 @@ levels_change_from_block_to_block(LakeArena *arena)
 		{CODEC_DEFLATE, {9, 1, 6}},
 		{CODEC_ZSTD, {1, 19, -5}},
 		{CODEC_BROTLI, {0, 11, 3}},
-		/* no levels: any will do */
+		/* Codecs without levels ignore the level. */
 		{CODEC_SNAPPY, {-100, 0, 100}},
 		{CODEC_LZ4_RAW, {-100, 0, 100}}
 	};
@@ -641,7 +655,7 @@ levels_change_from_block_to_block(LakeArena *arena)
 }
 
 static void
-levels_that_a_codec_lacks_are_refused(LakeArena *arena)
+invalid_levels_are_rejected(LakeArena *arena)
 {
 	CodecContext *context = codec_context_create(arena);
 	LakeBuffer	out;
@@ -662,12 +676,12 @@ levels_that_a_codec_lacks_are_refused(LakeArena *arena)
 }
 
 static void
-parquet_numbers_lead_back_to_their_codecs(LakeArena *arena)
+parquet_ids_round_trip(LakeArena *arena)
 {
 	(void) arena;
 	for (int32_t id = 0; id <= 7; id++)
 	{
-		/* LZO */
+		/* LZO is not supported. */
 		if (id != 3)
 			CHECK_INT(codec_parquet_id(codec_from_parquet_id(id)), id);
 	}
@@ -676,7 +690,7 @@ parquet_numbers_lead_back_to_their_codecs(LakeArena *arena)
 }
 
 static void
-properties_name_codecs(LakeArena *arena)
+property_values_map_to_codecs(LakeArena *arena)
 {
 	(void) arena;
 	CHECK_INT(codec_from_property("p", "zstd", false), CODEC_ZSTD);
@@ -694,33 +708,33 @@ properties_name_codecs(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(each_codec_gives_back_what_it_compressed),
+	UNIT(compression_round_trips),
 	UNIT(levels_change_from_block_to_block),
-	UNIT(levels_that_a_codec_lacks_are_refused),
-	UNIT(parquet_numbers_lead_back_to_their_codecs),
-	UNIT(properties_name_codecs),
-	UNIT(every_codec_gives_back_what_was_compressed),
-	UNIT(brotli_gives_back_what_was_compressed),
-	UNIT(a_context_serves_any_number_of_blocks),
-	UNIT(a_context_outlives_corrupt_blocks),
-	UNIT(another_size_than_the_block_has_is_corrupt),
-	UNIT(a_truncated_block_is_corrupt),
-	UNIT(appending_past_the_limit_is_refused),
+	UNIT(invalid_levels_are_rejected),
+	UNIT(parquet_ids_round_trip),
+	UNIT(property_values_map_to_codecs),
+	UNIT(codecs_decompress_library_output),
+	UNIT(brotli_decompresses_a_known_block),
+	UNIT(context_is_reusable),
+	UNIT(context_survives_corrupt_blocks),
+	UNIT(wrong_uncompressed_size_is_corrupt),
+	UNIT(truncated_block_is_corrupt),
+	UNIT(appending_past_the_limit_is_rejected),
 	UNIT(empty_blocks_are_valid),
-	UNIT(gzip_takes_concatenated_members),
-	UNIT(gzip_takes_zlib_streams),
+	UNIT(gzip_accepts_concatenated_members),
+	UNIT(gzip_accepts_zlib_streams),
 	UNIT(gzip_checks_its_checksum),
-	UNIT(large_gzip_results_come_in_pieces),
-	UNIT(deflate_ignores_what_follows_the_stream),
+	UNIT(gzip_handles_large_output),
+	UNIT(deflate_ignores_trailing_bytes),
 	UNIT(avro_snappy_checks_its_checksum),
-	UNIT(a_lying_snappy_length_allocates_nothing),
-	UNIT(legacy_lz4_takes_many_frames_and_chunks),
-	UNIT(legacy_lz4_takes_a_bare_block),
-	UNIT(legacy_lz4_takes_an_lz4_frame),
-	UNIT(zstd_takes_several_frames),
-	UNIT(zstd_refuses_a_window_beyond_the_limit),
-	UNIT(parquet_numbers_name_codecs),
-	UNIT(avro_names_name_codecs),
+	UNIT(bogus_snappy_length_is_not_allocated),
+	UNIT(legacy_lz4_accepts_many_frames_and_chunks),
+	UNIT(legacy_lz4_accepts_a_bare_block),
+	UNIT(legacy_lz4_accepts_an_lz4_frame),
+	UNIT(zstd_accepts_several_frames),
+	UNIT(zstd_rejects_a_window_beyond_the_limit),
+	UNIT(parquet_ids_map_to_codecs),
+	UNIT(avro_names_map_to_codecs),
 };
 
 UNIT_MAIN(tests)

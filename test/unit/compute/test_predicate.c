@@ -1,5 +1,5 @@
 /*
- * The predicate tree: its normal form, its text, LIKE.
+ * Tests for predicate trees: normalization, deparsing and LIKE matching.
  */
 #include "unit.h"
 
@@ -67,7 +67,7 @@ not(LakeArena *arena, Predicate *child)
 	return predicate_combine(arena, PREDICATE_NOT, children, 1);
 }
 
-/* the text of the normal form */
+/* Normalize a predicate and return its text. */
 static const char *
 normal(LakeArena *arena, const Predicate *predicate)
 {
@@ -76,7 +76,7 @@ normal(LakeArena *arena, const Predicate *predicate)
 }
 
 static void
-not_goes_to_the_leaves(LakeArena *arena)
+negation_is_pushed_to_the_leaves(LakeArena *arena)
 {
 	Predicate  *less = leaf(arena, 1, PREDICATE_LT, INTEGER(3));
 	Predicate  *null = leaf(arena, 2, PREDICATE_IS_NULL, NULL_VALUE);
@@ -116,7 +116,7 @@ constants_fold_and_nested_nodes_flatten(LakeArena *arena)
 }
 
 static void
-lists_are_sorted_and_free_of_repeats(LakeArena *arena)
+lists_are_sorted_and_deduplicated(LakeArena *arena)
 {
 	LakeValue	values[] = {INTEGER(5), INTEGER(-1), INTEGER(5), INTEGER(2)};
 	LakeValue	nulls[] = {INTEGER(5), NULL_VALUE};
@@ -137,12 +137,12 @@ lists_are_sorted_and_free_of_repeats(LakeArena *arena)
 											  nulls, 2)), "false");
 	CHECK_STRING(normal(arena, predicate_leaf(arena, PREDICATE_IN, fields,
 											  values, 0)), "false");
-	/* the input is left as it was */
+	/* The input array is not modified. */
 	CHECK_INT(values[0].i, 5);
 }
 
 static void
-null_literals_keep_no_row_under_either_sign(LakeArena *arena)
+null_literals_never_match(LakeArena *arena)
 {
 	Predicate  *equal = leaf(arena, 1, PREDICATE_EQ, NULL_VALUE);
 	Predicate  *like = leaf(arena, 2, PREDICATE_LIKE, NULL_VALUE);
@@ -293,7 +293,7 @@ like_follows_sql(LakeArena *arena)
 }
 
 static void
-compiled_patterns_match_as_plain_ones(LakeArena *arena)
+compiled_patterns_agree_with_naive_matcher(LakeArena *arena)
 {
 	static const char *const alphabet[] = {"a", "b", "\xc3\xa9", "%", "_",
 	"\\"};
@@ -321,17 +321,17 @@ compiled_patterns_match_as_plain_ones(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(not_goes_to_the_leaves),
+	UNIT(negation_is_pushed_to_the_leaves),
 	UNIT(constants_fold_and_nested_nodes_flatten),
-	UNIT(lists_are_sorted_and_free_of_repeats),
-	UNIT(null_literals_keep_no_row_under_either_sign),
+	UNIT(lists_are_sorted_and_deduplicated),
+	UNIT(null_literals_never_match),
 	UNIT(columns_of_type_unknown_are_null),
 	UNIT(simple_patterns_become_simpler_leaves),
 	UNIT(leaves_are_numbered_in_order),
 	UNIT(depth_is_limited),
 	UNIT(text_is_written_as_sql),
 	UNIT(like_follows_sql),
-	UNIT(compiled_patterns_match_as_plain_ones),
+	UNIT(compiled_patterns_agree_with_naive_matcher),
 };
 
 UNIT_MAIN(tests)

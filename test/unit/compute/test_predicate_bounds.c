@@ -1,6 +1,9 @@
 /*
- * Pruning never loses a matching row: bounds that were forgotten in part or
- * widened, and partition tuples under every transform.
+ * Tests for pruning by column bounds and partition values.
+ *
+ * Randomized tests check that pruning never excludes a matching row, even with
+ * incomplete or widened bounds, and under every partition transform.  The
+ * other tests cover NaN, signed zeros, NULL counts and LIKE prefixes.
  */
 #include "compute/predicate.h"
 #include "compute/predicate_bounds.h"
@@ -15,6 +18,7 @@
 
 #define CASES	300000
 
+/* Bounds callback.  arg is an array of bounds, in order of field ID. */
 static bool
 lookup(void *arg, int32_t field_id, const LakeType *type, LakeBounds *bounds)
 {
@@ -145,7 +149,7 @@ projections_never_exclude_a_matching_tuple(LakeArena *arena)
 	CHECK(pruned > CASES / 10);
 }
 
-/* one leaf on one column with the bounds of one file */
+/* May "column op literal" match a file with the given bounds? */
 static bool
 may_match(LakeArena *arena, const LakeType *type, PredicateOp op,
 		  LakeValue literal, LakeBounds bounds)
@@ -201,7 +205,7 @@ signed_zeros_in_bounds_are_equal(LakeArena *arena)
 }
 
 static void
-nothing_is_pruned_by_what_is_not_known(LakeArena *arena)
+unknown_or_unreliable_bounds_do_not_prune(LakeArena *arena)
 {
 	LakeBounds	unknown = {
 		.value_count = -1, .null_count = -1, .nan_count = -1
@@ -244,14 +248,14 @@ null_counts_decide_null_tests(LakeArena *arena)
 	CHECK(!may_match(arena, &string_type, PREDICATE_NOT_NULL, unused, all));
 	CHECK(!may_match(arena, &string_type, PREDICATE_IS_NULL, unused, none));
 	CHECK(!may_match(arena, &string_type, PREDICATE_NE, TEXT("x"), all));
-	/* bounds do not say that there are no NULLs */
+	/* Having bounds does not imply that there are no NULLs. */
 	CHECK(may_match(arena, &string_type, PREDICATE_IS_NULL, unused, unknown));
 	CHECK(may_match(arena, &string_type, PREDICATE_NOT_NULL, unused, unknown));
 	CHECK(!may_match(arena, &string_type, PREDICATE_EQ, TEXT("x"), unknown));
 }
 
 static void
-like_prefixes_are_compared_with_cut_bounds(LakeArena *arena)
+like_prefixes_are_compared_with_bounds(LakeArena *arena)
 {
 	LakeBounds	bounds = {
 		.value_count = 5, .has_lower = true, .has_upper = true,
@@ -283,9 +287,9 @@ static const UnitTest tests[] = {
 	UNIT(projections_never_exclude_a_matching_tuple),
 	UNIT(nan_rows_are_kept_though_bounds_exclude_them),
 	UNIT(signed_zeros_in_bounds_are_equal),
-	UNIT(nothing_is_pruned_by_what_is_not_known),
+	UNIT(unknown_or_unreliable_bounds_do_not_prune),
 	UNIT(null_counts_decide_null_tests),
-	UNIT(like_prefixes_are_compared_with_cut_bounds),
+	UNIT(like_prefixes_are_compared_with_bounds),
 };
 
 UNIT_MAIN(tests)

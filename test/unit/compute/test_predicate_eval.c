@@ -1,6 +1,8 @@
 /*
- * Evaluation on vectors against the three-valued evaluator of the cases: every
- * layout, plain and by dictionary, any selection.
+ * Tests for vectorized predicate evaluation.
+ *
+ * Results are compared with the row-at-a-time, three-valued evaluator in
+ * predicate_cases.h, using plain and dictionary vectors and random selections.
  */
 #include "unit.h"
 
@@ -13,7 +15,7 @@
 
 #define CASES	10000
 
-/* columns of a case as vectors, and how often each was loaded */
+/* The column vectors of a test case, and how often each was loaded. */
 typedef struct Columns
 {
 	const LakeVector *vectors[CASE_COLUMNS];
@@ -29,6 +31,10 @@ load(void *arg, int32_t field_id)
 	return columns->vectors[field_id - 1];
 }
 
+/*
+ * Evaluate a random selection of rows.  Returns true if the result is correct
+ * and no column was loaded twice.
+ */
 static bool
 evaluates_as_expected(Case *test, const Predicate *raw, Columns *columns,
 					  PredicateEvaluator *evaluator)
@@ -71,7 +77,7 @@ random_trees_keep_the_rows_that_are_true(LakeArena *arena)
 		raw = case_predicate(&test, 3);
 		normal = predicate_normalize(scope, raw);
 		evaluator = predicate_evaluator_create(scope, normal, load, &columns);
-		for (int way = 0; way < 4; way++)
+		for (int variant = 0; variant < 4; variant++)
 		{
 			for (int column = 0; column < CASE_COLUMNS; column++)
 			{
@@ -82,8 +88,10 @@ random_trees_keep_the_rows_that_are_true(LakeArena *arena)
 					case_dictionary_vector(&test, column,
 										   kind == 1 ? 0 : kind == 2 ? 30 : 5000);
 			}
-			/* the second time a dictionary's map is there, or is made */
-			for (int again = 0; again < 6; again++)
+			/*
+			 * Repeat, so that cached dictionary results are built and reused.
+			 */
+			for (int pass = 0; pass < 6; pass++)
 				CHECK(evaluates_as_expected(&test, raw, &columns, evaluator));
 		}
 		if (unit_failed)
@@ -93,7 +101,7 @@ random_trees_keep_the_rows_that_are_true(LakeArena *arena)
 	}
 }
 
-/* a batch of count rows of one int column, values 0..9 in turn */
+/* Build an int vector of count rows whose values cycle from 0 to 9. */
 static LakeVector *
 digits_vector(LakeArena *arena, uint32_t count)
 {
@@ -140,7 +148,7 @@ columns_after_an_empty_selection_are_not_loaded(LakeArena *arena)
 }
 
 static void
-or_stops_when_every_row_is_taken(LakeArena *arena)
+or_stops_once_all_rows_match(LakeArena *arena)
 {
 	Columns		columns = {.vectors = {digits_vector(arena, 4096), NULL}};
 	Predicate  *terms[] = {
@@ -164,7 +172,7 @@ or_stops_when_every_row_is_taken(LakeArena *arena)
 }
 
 static void
-a_vector_of_another_layout_is_a_bug(LakeArena *arena)
+wrong_vector_layout_is_an_internal_error(LakeArena *arena)
 {
 	Columns		columns = {.vectors = {digits_vector(arena, 10), NULL}};
 	const LakeType long_type = {.kind = LAKE_LONG};
@@ -179,7 +187,7 @@ a_vector_of_another_layout_is_a_bug(LakeArena *arena)
 }
 
 static void
-long_lists_are_searched_whatever_their_span(LakeArena *arena)
+long_in_lists_work_dense_or_sparse(LakeArena *arena)
 {
 	LakeField	field = {.id = 1, .type = (LakeType *) &int_type};
 	Columns		columns = {.vectors = {digits_vector(arena, 1000), NULL}};
@@ -215,9 +223,9 @@ long_lists_are_searched_whatever_their_span(LakeArena *arena)
 static const UnitTest tests[] = {
 	UNIT(random_trees_keep_the_rows_that_are_true),
 	UNIT(columns_after_an_empty_selection_are_not_loaded),
-	UNIT(or_stops_when_every_row_is_taken),
-	UNIT(a_vector_of_another_layout_is_a_bug),
-	UNIT(long_lists_are_searched_whatever_their_span),
+	UNIT(or_stops_once_all_rows_match),
+	UNIT(wrong_vector_layout_is_an_internal_error),
+	UNIT(long_in_lists_work_dense_or_sparse),
 };
 
 UNIT_MAIN(tests)

@@ -1,6 +1,8 @@
 /*
- * Rows of two bags: equal ones have equal digests whatever their vectors look
- * like, and find each other one by one.
+ * Tests for matching the rows of two multisets.
+ *
+ * Equal rows must have equal digests regardless of their vectors' encoding,
+ * and each row is paired with at most one equal row of the other set.
  */
 #include <math.h>
 
@@ -19,40 +21,40 @@ is_equal(RowDigest a, RowDigest b)
 	return a.low == b.low && a.high == b.high;
 }
 
-/* the digests of a table of one column */
+/* Compute the digests of single-column rows. */
 static void
 digest(RowDigester *digester, const LakeVector *column, RowDigest *digests)
 {
 	row_digester_apply(digester, &column, all_rows, column->count, digests);
 }
 
-/* rows are equal exactly where kinds are */
+/* Check that two digests are equal if and only if their classes are. */
 static void
-check_kinds(const RowDigest *digests, const int *kinds, int count)
+check_classes(const RowDigest *digests, const int *classes, int count)
 {
 	for (int i = 0; i < count; i++)
 		for (int j = 0; j < count; j++)
-			CHECK_INT(is_equal(digests[i], digests[j]), kinds[i] == kinds[j]);
+			CHECK_INT(is_equal(digests[i], digests[j]), classes[i] == classes[j]);
 }
 
 /* ---- digests ---- */
 
 static void
-equality_is_that_of_equality_deletes(LakeArena *arena)
+equality_follows_equality_deletes(LakeArena *arena)
 {
 	const double doubles[] = {0.0, -0.0, NAN, -NAN, INFINITY, 1.5, 0, 0};
 	const uint8_t nulls[] = {0, 0, 0, 0, 0, 0, 1, 1};
-	const int	kinds[] = {0, 1, 2, 2, 3, 4, 5, 5};
+	const int	classes[] = {0, 1, 2, 2, 3, 4, 5, 5};
 	LakeVector	column = {.layout = VECTOR_F64, .count = 8, .nulls = nulls,
 	.values = doubles};
 	RowDigest	digests[ALL_ROWS];
 
 	digest(row_digester_create(arena, 1), &column, digests);
-	check_kinds(digests, kinds, 8);
+	check_classes(digests, classes, 8);
 }
 
 static void
-dictionaries_do_not_matter(LakeArena *arena)
+dictionary_encoding_does_not_affect_digests(LakeArena *arena)
 {
 	const LakeBytes texts[] = {{(const uint8_t *) "ab", 2},
 	{(const uint8_t *) "", 0}, {(const uint8_t *) "abc", 3}};
@@ -75,9 +77,9 @@ dictionaries_do_not_matter(LakeArena *arena)
 		  !is_equal(a[1], a[2]));
 }
 
-/* another dictionary in the place of the last one, with more entries */
+/* Replace the dictionary with a larger one between two batches. */
 static void
-entries_are_of_the_dictionary_at_hand(LakeArena *arena)
+digests_follow_a_dictionary_change(LakeArena *arena)
 {
 	const int32_t first[] = {1, 2};
 	const int32_t second[] = {3, 1, 2};
@@ -100,7 +102,7 @@ entries_are_of_the_dictionary_at_hand(LakeArena *arena)
 }
 
 static void
-columns_have_an_order(LakeArena *arena)
+column_order_matters(LakeArena *arena)
 {
 	const int64_t left[] = {1, 2, 1};
 	const int64_t right[] = {2, 1, 2};
@@ -115,16 +117,19 @@ columns_have_an_order(LakeArena *arena)
 	CHECK(!is_equal(digests[0], digests[1]));
 }
 
-/* lists [1,2] [2,1] [] NULL [NULL] [1,2], as maps to themselves too */
+/*
+ * The rows are [1,2], [2,1], [], NULL, [NULL] and [1,2].  They are digested as
+ * lists, and then as maps from each element to itself.
+ */
 static void
-lists_have_an_order_and_maps_have_none(LakeArena *arena)
+order_matters_in_lists_but_not_maps(LakeArena *arena)
 {
 	int32_t		elements[] = {1, 2, 2, 1, 0, 1, 2};
 	uint8_t		element_nulls[] = {0, 0, 0, 0, 1, 0, 0};
 	const uint32_t offsets[] = {0, 2, 4, 4, 4, 5, 7};
 	const uint8_t nulls[] = {0, 0, 0, 1, 0, 0};
-	const int	list_kinds[] = {0, 1, 2, 3, 4, 0};
-	const int	map_kinds[] = {0, 0, 2, 3, 4, 0};
+	const int	list_classes[] = {0, 1, 2, 3, 4, 0};
+	const int	map_classes[] = {0, 0, 2, 3, 4, 0};
 	LakeVector	element = {.layout = VECTOR_I32, .count = 7,
 	.nulls = element_nulls, .values = elements};
 	LakeVector *children[] = {&element, &element};
@@ -134,15 +139,15 @@ lists_have_an_order_and_maps_have_none(LakeArena *arena)
 	RowDigest	digests[ALL_ROWS];
 
 	digest(digester, &column, digests);
-	check_kinds(digests, list_kinds, 6);
+	check_classes(digests, list_classes, 6);
 	column.layout = VECTOR_MAP;
 	column.child_count = 2;
 	digest(digester, &column, digests);
-	check_kinds(digests, map_kinds, 6);
+	check_classes(digests, map_classes, 6);
 }
 
 static void
-a_struct_of_nulls_is_not_null(LakeArena *arena)
+struct_of_nulls_is_not_null(LakeArena *arena)
 {
 	const uint8_t first[] = {1, 1, 0};
 	const uint8_t second[] = {0, 1, 0};
@@ -152,11 +157,11 @@ a_struct_of_nulls_is_not_null(LakeArena *arena)
 	LakeVector *children[] = {&child};
 	LakeVector	column = {.layout = VECTOR_STRUCT, .count = 3,
 	.nulls = second, .child_count = 1, .children = children};
-	const int	kinds[] = {0, 1, 2};
+	const int	classes[] = {0, 1, 2};
 	RowDigest	digests[ALL_ROWS];
 
 	digest(row_digester_create(arena, 1), &column, digests);
-	check_kinds(digests, kinds, 3);
+	check_classes(digests, classes, 3);
 }
 
 /* ---- matching ---- */
@@ -165,15 +170,15 @@ static MatchResult
 add(RowMatch *match, int set, uint64_t row, uint32_t file, uint64_t position,
 	MatchRowLocation *partner)
 {
-	/* digests that begin to be looked for in few places */
+	/* Use few distinct low bits, to force hash collisions. */
 	RowDigest	key = {row % 5 + (row << 32), row};
-	MatchRowLocation	place = {file, position};
+	MatchRowLocation	location = {file, position};
 
-	return row_match_add(match, set, &key, &place, partner);
+	return row_match_add(match, set, &key, &location, partner);
 }
 
 static void
-equal_rows_find_each_other_one_by_one(LakeArena *arena)
+equal_rows_are_paired_one_to_one(LakeArena *arena)
 {
 	RowMatch   *match = row_match_create(arena, 1 << 20);
 	MatchRowLocation	partner;
@@ -186,7 +191,7 @@ equal_rows_find_each_other_one_by_one(LakeArena *arena)
 	CHECK_INT(add(match, 1, 9, 3, 31, &partner), MATCH_FOUND);
 	CHECK(partner.position == (partner.file == 1 ? 10 : 20));
 	CHECK_INT(add(match, 1, 9, 3, 32, &partner), MATCH_FOUND);
-	/* now it is the other set that waits */
+	/* Set 0 has no copies left, so the row of set 1 is stored. */
 	CHECK_INT(add(match, 1, 9, 3, 33, &partner), MATCH_STORED);
 	CHECK_INT(add(match, 0, 8, 1, 11, &partner), MATCH_FOUND);
 	CHECK_INT(partner.position, 30);
@@ -198,9 +203,12 @@ equal_rows_find_each_other_one_by_one(LakeArena *arena)
 	CHECK(!row_match_take(match, &set, &key, &partner));
 }
 
-/* what waits is, for each row, the difference of its numbers in both sets */
+/*
+ * The unmatched copies of a row must equal the difference between its counts
+ * in the two sets.
+ */
 static void
-random_bags_leave_their_difference(LakeArena *arena)
+random_multisets_leave_their_difference(LakeArena *arena)
 {
 	enum
 	{
@@ -209,86 +217,86 @@ random_bags_leave_their_difference(LakeArena *arena)
 	RowMatch   *match = row_match_create(arena, 1 << 20);
 	int		   *balance = lake_alloc_array(arena, ROWS, sizeof *balance);
 	uint64_t	random = 88172645463325252;
-	MatchRowLocation	place;
+	MatchRowLocation	location;
 	RowDigest	key;
 	int			set;
 
 	for (int i = 0; i < STEPS; i++)
 	{
 		int			row;
-		bool		waits;
+		bool		has_match;
 
 		random ^= random << 13;
 		random ^= random >> 7;
 		random ^= random << 17;
-		/* a few rows are very frequent */
+		/* Make a few rows very frequent. */
 		row = (int) (random >> 8) % (random % 3 == 0 ? 4 : ROWS);
 		row = row < 0 ? -row : row;
 		set = (int) (random >> 40) & 1;
-		waits = set == 0 ? balance[row] < 0 : balance[row] > 0;
-		CHECK_INT(add(match, set, (uint64_t) row, 0, (uint64_t) row, &place),
-				  waits ? MATCH_FOUND : MATCH_STORED);
-		if (waits)
-			CHECK_INT(place.position, row);
+		has_match = set == 0 ? balance[row] < 0 : balance[row] > 0;
+		CHECK_INT(add(match, set, (uint64_t) row, 0, (uint64_t) row, &location),
+				  has_match ? MATCH_FOUND : MATCH_STORED);
+		if (has_match)
+			CHECK_INT(location.position, row);
 		balance[row] += set == 0 ? 1 : -1;
 	}
-	while (row_match_take(match, &set, &key, &place))
+	while (row_match_take(match, &set, &key, &location))
 	{
-		CHECK(set == 0 ? balance[place.position] > 0 :
-			  balance[place.position] < 0);
-		balance[place.position] += set == 0 ? -1 : 1;
+		CHECK(set == 0 ? balance[location.position] > 0 :
+			  balance[location.position] < 0);
+		balance[location.position] += set == 0 ? -1 : 1;
 	}
 	for (int i = 0; i < ROWS; i++)
 		CHECK_INT(balance[i], 0);
 }
 
 static void
-a_full_table_still_finds_partners(LakeArena *arena)
+full_table_still_finds_partners(LakeArena *arena)
 {
 	RowMatch   *match = row_match_create(arena, 100000);
 	uint64_t	row = 0;
 	uint64_t	taken = 0;
-	MatchRowLocation	place;
+	MatchRowLocation	location;
 	RowDigest	key;
 	int			set;
 
-	while (add(match, 0, row, 0, row, &place) == MATCH_STORED)
+	while (add(match, 0, row, 0, row, &location) == MATCH_STORED)
 		row++;
 	CHECK(row > 1000);
 	CHECK(lake_arena_size(arena) < 200000);
-	CHECK_INT(add(match, 0, row, 0, row, &place), MATCH_FULL);
-	CHECK_INT(add(match, 1, 17, 0, 0, &place), MATCH_FOUND);
-	while (row_match_take(match, &set, &key, &place))
+	CHECK_INT(add(match, 0, row, 0, row, &location), MATCH_FULL);
+	CHECK_INT(add(match, 1, 17, 0, 0, &location), MATCH_FOUND);
+	while (row_match_take(match, &set, &key, &location))
 		taken++;
 	CHECK_INT(taken, row - 1);
-	CHECK_INT(add(match, 0, row, 0, row, &place), MATCH_STORED);
+	CHECK_INT(add(match, 0, row, 0, row, &location), MATCH_STORED);
 }
 
-/* a million equal rows are one list */
+/* A million duplicates must not take quadratic time. */
 static void
-equal_rows_are_no_slower_than_others(LakeArena *arena)
+many_duplicates_are_matched_quickly(LakeArena *arena)
 {
 	RowMatch   *match = row_match_create(arena, (size_t) 64 << 20);
-	MatchRowLocation	place;
+	MatchRowLocation	location;
 
 	for (uint64_t i = 0; i < 1000000; i++)
-		CHECK_INT(add(match, 0, 5, 0, i, &place), MATCH_STORED);
+		CHECK_INT(add(match, 0, 5, 0, i, &location), MATCH_STORED);
 	for (uint64_t i = 0; i < 1000000; i++)
-		CHECK_INT(add(match, 1, 5, 1, i, &place), MATCH_FOUND);
-	CHECK_INT(add(match, 1, 5, 1, 0, &place), MATCH_STORED);
+		CHECK_INT(add(match, 1, 5, 1, i, &location), MATCH_FOUND);
+	CHECK_INT(add(match, 1, 5, 1, 0, &location), MATCH_STORED);
 }
 
 static const UnitTest tests[] = {
-	UNIT(equality_is_that_of_equality_deletes),
-	UNIT(dictionaries_do_not_matter),
-	UNIT(entries_are_of_the_dictionary_at_hand),
-	UNIT(columns_have_an_order),
-	UNIT(lists_have_an_order_and_maps_have_none),
-	UNIT(a_struct_of_nulls_is_not_null),
-	UNIT(equal_rows_find_each_other_one_by_one),
-	UNIT(random_bags_leave_their_difference),
-	UNIT(a_full_table_still_finds_partners),
-	UNIT(equal_rows_are_no_slower_than_others),
+	UNIT(equality_follows_equality_deletes),
+	UNIT(dictionary_encoding_does_not_affect_digests),
+	UNIT(digests_follow_a_dictionary_change),
+	UNIT(column_order_matters),
+	UNIT(order_matters_in_lists_but_not_maps),
+	UNIT(struct_of_nulls_is_not_null),
+	UNIT(equal_rows_are_paired_one_to_one),
+	UNIT(random_multisets_leave_their_difference),
+	UNIT(full_table_still_finds_partners),
+	UNIT(many_duplicates_are_matched_quickly),
 };
 
 UNIT_MAIN(tests)

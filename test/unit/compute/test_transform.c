@@ -1,6 +1,6 @@
 /*
- * Partition transforms against the vectors of the specification and of its
- * reference implementation.
+ * Tests for partition transforms, using values from the Iceberg specification
+ * and its reference implementation.
  */
 #include "unit.h"
 
@@ -66,7 +66,7 @@ bucket(LakeArena *arena, const LakeType *type, LakeValue value)
 }
 
 static void
-names_are_read_in_any_case(LakeArena *arena)
+names_are_case_insensitive(LakeArena *arena)
 {
 	CHECK_INT(transform_parse(arena, "IDENTITY").kind, TRANSFORM_IDENTITY);
 	CHECK_INT(transform_parse(arena, "Bucket[16]").kind, TRANSFORM_BUCKET);
@@ -95,7 +95,7 @@ other_names_are_unknown(LakeArena *arena)
 }
 
 static void
-bucket_gives_the_vectors_of_the_specification(LakeArena *arena)
+bucket_matches_specification_vectors(LakeArena *arena)
 {
 	CHECK_INT(bucket(arena, &int_type, integer(34)), 3);
 	CHECK_INT(bucket(arena, &long_type, integer(34)), 3);
@@ -133,7 +133,7 @@ truncate_rounds_down(LakeArena *arena)
 	}
 	CHECK_INT(apply(arena, "truncate[50]", &decimal_type,
 					decimal(1065)).decimal, 1050);
-	/* next to the minimum it wraps, as Java's does */
+	/* Near the minimum, the result wraps around as it does in Java. */
 	CHECK_INT(apply(arena, "truncate[10]", &int_type, integer(INT32_MIN)).i,
 			  INT32_MAX - 1);
 	CHECK_INT(apply(arena, "truncate[10]", &long_type, integer(INT64_MIN)).i,
@@ -141,7 +141,7 @@ truncate_rounds_down(LakeArena *arena)
 }
 
 static void
-truncate_cuts_text_by_code_points_and_binary_by_bytes(LakeArena *arena)
+truncate_counts_code_points_or_bytes(LakeArena *arena)
 {
 	LakeValue	japanese = text("\xe6\x97\xa5\xe6\x9c\xac\xe8\xaa\x9e\xe3\x83"
 								"\x86");
@@ -196,7 +196,7 @@ times_round_down_in_utc(LakeArena *arena)
 }
 
 static void
-null_stays_null_and_void_is_always(LakeArena *arena)
+null_input_and_void_yield_null(LakeArena *arena)
 {
 	static const char *const names[] = {
 		"identity", "bucket[16]", "truncate[2]"
@@ -216,6 +216,9 @@ null_stays_null_and_void_is_always(LakeArena *arena)
 	}
 }
 
+/*
+ * Return the kind of the result type, or -1 if the transform does not apply.
+ */
 static int
 result_kind(LakeArena *arena, const char *name, const LakeType *source)
 {
@@ -246,7 +249,7 @@ result_types_follow_the_specification(LakeArena *arena)
 }
 
 static void
-a_spec_of_void_fields_is_unpartitioned(LakeArena *arena)
+spec_of_void_fields_is_unpartitioned(LakeArena *arena)
 {
 	PartitionField fields[2] = {
 		{.transform = transform_parse(arena, "void")},
@@ -262,15 +265,15 @@ a_spec_of_void_fields_is_unpartitioned(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(names_are_read_in_any_case),
+	UNIT(names_are_case_insensitive),
 	UNIT(other_names_are_unknown),
-	UNIT(bucket_gives_the_vectors_of_the_specification),
+	UNIT(bucket_matches_specification_vectors),
 	UNIT(truncate_rounds_down),
-	UNIT(truncate_cuts_text_by_code_points_and_binary_by_bytes),
+	UNIT(truncate_counts_code_points_or_bytes),
 	UNIT(times_round_down_in_utc),
-	UNIT(null_stays_null_and_void_is_always),
+	UNIT(null_input_and_void_yield_null),
 	UNIT(result_types_follow_the_specification),
-	UNIT(a_spec_of_void_fields_is_unpartitioned),
+	UNIT(spec_of_void_fields_is_unpartitioned),
 };
 
 UNIT_MAIN(tests)

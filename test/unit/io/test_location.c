@@ -1,12 +1,13 @@
 /*
- * Locations as text: the form in which they are compared, maps, prefixes.
+ * Tests for location strings: normalization, path maps and allowed prefixes.
+ * These tests do not access the file system.
  */
 #include "io/location.h"
 
 #include "unit.h"
 
 static void
-comparable_form_has_no_scheme_and_authority(LakeArena *arena)
+comparable_form_drops_scheme_and_authority(LakeArena *arena)
 {
 	static const char *const pairs[][2] = {
 		{"/srv/lake/a", "/srv/lake/a"},
@@ -27,7 +28,7 @@ comparable_form_has_no_scheme_and_authority(LakeArena *arena)
 }
 
 static void
-comparable_form_has_no_dots_and_doubled_slashes(LakeArena *arena)
+comparable_form_drops_dots_and_extra_slashes(LakeArena *arena)
 {
 	static const char *const pairs[][2] = {
 		{"./a/b", "a/b"},
@@ -52,7 +53,7 @@ comparable_form_has_no_dots_and_doubled_slashes(LakeArena *arena)
 }
 
 static void
-a_clean_location_is_not_copied(LakeArena *arena)
+clean_location_is_not_copied(LakeArena *arena)
 {
 	const char *location = "hdfs://host:8020/a/b";
 
@@ -60,7 +61,7 @@ a_clean_location_is_not_copied(LakeArena *arena)
 }
 
 static void
-join_puts_one_slash_between(LakeArena *arena)
+join_inserts_one_slash(LakeArena *arena)
 {
 	CHECK_STRING(location_join(arena, "/a", "b"), "/a/b");
 	CHECK_STRING(location_join(arena, "/a/", "b"), "/a/b");
@@ -78,7 +79,10 @@ first_candidate(LakeArena *arena, const LakePathRules *rules, const char *locati
 	return candidates.paths[0];
 }
 
-/* what location means when dirs (comma-separated) are allowed */
+/*
+ * Resolve a location given one allowed directory and a path map, either of
+ * which may be NULL.
+ */
 static const char *
 resolve(LakeArena *arena, const char *allowed, const char *map,
 		const char *location)
@@ -112,9 +116,9 @@ plain_paths_and_file_uris_resolve(LakeArena *arena)
 }
 
 static void
-a_location_in_the_maps_target_stays(LakeArena *arena)
+location_under_map_target_is_not_remapped(LakeArena *arena)
 {
-	/* a whole bucket: "from" is the root, and a prefix of everything */
+	/* Mapping a whole bucket makes the source a prefix of every path. */
 	const char *bucket = "s3://bucket=file:///srv/copy/";
 
 	CHECK_STRING(resolve(arena, NULL, bucket, "s3://bucket/ns/a"),
@@ -137,7 +141,7 @@ nothing_is_allowed_by_default(LakeArena *arena)
 }
 
 static void
-a_path_outside_the_prefixes_is_denied_naming_both(LakeArena *arena)
+denial_reports_path_and_allowed_prefixes(LakeArena *arena)
 {
 	CHECK_THROWS(LAKE_ERROR_DENIED, "\"/etc/passwd\"",
 				 resolve(arena, "/srv/lake", NULL, "/etc/passwd"));
@@ -146,7 +150,7 @@ a_path_outside_the_prefixes_is_denied_naming_both(LakeArena *arena)
 }
 
 static void
-a_longer_name_is_not_below_the_prefix(LakeArena *arena)
+prefix_matches_whole_components(LakeArena *arena)
 {
 	CHECK_THROWS(LAKE_ERROR_DENIED, "lakeside",
 				 resolve(arena, "/srv/lake", NULL, "/srv/lakeside/a"));
@@ -157,7 +161,7 @@ a_longer_name_is_not_below_the_prefix(LakeArena *arena)
 }
 
 static void
-dots_that_leave_the_prefix_are_denied(LakeArena *arena)
+path_traversal_is_denied(LakeArena *arena)
 {
 	static const char *const locations[] = {
 		"/srv/lake/../secret",
@@ -180,11 +184,11 @@ dots_that_leave_the_prefix_are_denied(LakeArena *arena)
 }
 
 static void
-an_encoded_name_is_first_taken_as_it_stands(LakeArena *arena)
+literal_name_is_tried_before_decoded_name(LakeArena *arena)
 {
 	CHECK_STRING(resolve(arena, "/srv/lake", NULL, "file:/srv/lake/d=a%2Fb"),
 				 "/srv/lake/d=a%2Fb");
-	/* only the decoded name lies below the prefix */
+	/* Only the decoded name is under the allowed prefix. */
 	CHECK_STRING(resolve(arena, "/srv/my lake", NULL,
 						 "file:///srv/my%20lake/a"), "/srv/my lake/a");
 }
@@ -203,7 +207,7 @@ scheme_and_bucket_must_match(LakeArena *arena)
 }
 
 static void
-a_relative_location_is_denied(LakeArena *arena)
+relative_location_is_denied(LakeArena *arena)
 {
 	LakeTry		try;
 
@@ -219,7 +223,7 @@ a_relative_location_is_denied(LakeArena *arena)
 }
 
 static void
-a_map_replaces_its_prefix(LakeArena *arena)
+map_replaces_its_prefix(LakeArena *arena)
 {
 	CHECK_STRING(resolve(arena, NULL, "s3://b/wh=/srv/lake",
 						 "s3://b/wh/t/data/x"), "/srv/lake/t/data/x");
@@ -236,7 +240,7 @@ a_map_replaces_its_prefix(LakeArena *arena)
 }
 
 static void
-a_map_matches_at_a_separator_only(LakeArena *arena)
+map_matches_at_a_separator_only(LakeArena *arena)
 {
 	CHECK_THROWS(LAKE_ERROR_DENIED, "outside",
 				 resolve(arena, NULL, "/wh=/srv/lake", "/whale/x"));
@@ -247,7 +251,7 @@ a_map_matches_at_a_separator_only(LakeArena *arena)
 }
 
 static void
-the_longest_map_wins_and_then_the_first(LakeArena *arena)
+longest_map_wins_and_then_the_first(LakeArena *arena)
 {
 	CHECK_STRING(resolve(arena, NULL, "/a=/x,/a/b=/y,/=/z", "/a/b/c"), "/y/c");
 	CHECK_STRING(resolve(arena, NULL, "/a=/x,/a/b=/y,/=/z", "/a/bc"), "/x/bc");
@@ -256,7 +260,7 @@ the_longest_map_wins_and_then_the_first(LakeArena *arena)
 }
 
 static void
-dots_cannot_leave_a_map_target(LakeArena *arena)
+path_traversal_cannot_leave_a_map_target(LakeArena *arena)
 {
 	CHECK_THROWS(LAKE_ERROR_DENIED, "outside",
 				 resolve(arena, NULL, "s3://b/wh=/srv/lake",
@@ -267,7 +271,7 @@ dots_cannot_leave_a_map_target(LakeArena *arena)
 }
 
 static void
-malformed_maps_are_refused(LakeArena *arena)
+malformed_maps_are_rejected(LakeArena *arena)
 {
 	static const char *const maps[] = {
 		"", "a", "=/a", "/a=", "/a=b", "/a=/b,", "/a=/b,,/c=/d", " = "
@@ -279,7 +283,7 @@ malformed_maps_are_refused(LakeArena *arena)
 }
 
 static void
-a_relative_prefix_is_refused(LakeArena *arena)
+relative_prefix_is_rejected(LakeArena *arena)
 {
 	CHECK_THROWS(LAKE_ERROR_INVALID, "\"srv/lake\"",
 				 resolve(arena, "srv/lake", NULL, "/a"));
@@ -287,7 +291,7 @@ a_relative_prefix_is_refused(LakeArena *arena)
 }
 
 static void
-a_directory_is_allowed_once(LakeArena *arena)
+allowed_directories_are_deduplicated(LakeArena *arena)
 {
 	LakePathRules rules = {0};
 
@@ -300,7 +304,7 @@ a_directory_is_allowed_once(LakeArena *arena)
 }
 
 static void
-a_very_long_location_is_refused(LakeArena *arena)
+very_long_location_is_rejected(LakeArena *arena)
 {
 	char	   *location = lake_alloc(arena, 100001);
 
@@ -311,27 +315,27 @@ a_very_long_location_is_refused(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(comparable_form_has_no_scheme_and_authority),
-	UNIT(comparable_form_has_no_dots_and_doubled_slashes),
-	UNIT(a_clean_location_is_not_copied),
-	UNIT(join_puts_one_slash_between),
+	UNIT(comparable_form_drops_scheme_and_authority),
+	UNIT(comparable_form_drops_dots_and_extra_slashes),
+	UNIT(clean_location_is_not_copied),
+	UNIT(join_inserts_one_slash),
 	UNIT(plain_paths_and_file_uris_resolve),
-	UNIT(a_location_in_the_maps_target_stays),
+	UNIT(location_under_map_target_is_not_remapped),
 	UNIT(nothing_is_allowed_by_default),
-	UNIT(a_path_outside_the_prefixes_is_denied_naming_both),
-	UNIT(a_longer_name_is_not_below_the_prefix),
-	UNIT(dots_that_leave_the_prefix_are_denied),
-	UNIT(an_encoded_name_is_first_taken_as_it_stands),
+	UNIT(denial_reports_path_and_allowed_prefixes),
+	UNIT(prefix_matches_whole_components),
+	UNIT(path_traversal_is_denied),
+	UNIT(literal_name_is_tried_before_decoded_name),
 	UNIT(scheme_and_bucket_must_match),
-	UNIT(a_relative_location_is_denied),
-	UNIT(a_map_replaces_its_prefix),
-	UNIT(a_map_matches_at_a_separator_only),
-	UNIT(the_longest_map_wins_and_then_the_first),
-	UNIT(dots_cannot_leave_a_map_target),
-	UNIT(malformed_maps_are_refused),
-	UNIT(a_relative_prefix_is_refused),
-	UNIT(a_directory_is_allowed_once),
-	UNIT(a_very_long_location_is_refused),
+	UNIT(relative_location_is_denied),
+	UNIT(map_replaces_its_prefix),
+	UNIT(map_matches_at_a_separator_only),
+	UNIT(longest_map_wins_and_then_the_first),
+	UNIT(path_traversal_cannot_leave_a_map_target),
+	UNIT(malformed_maps_are_rejected),
+	UNIT(relative_prefix_is_rejected),
+	UNIT(allowed_directories_are_deduplicated),
+	UNIT(very_long_location_is_rejected),
 };
 
 UNIT_MAIN(tests)

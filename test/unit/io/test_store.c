@@ -1,5 +1,5 @@
 /*
- * The store conformance suite on the in-memory object store, and routing,
+ * Runs the conformance suite on the in-memory object store, and tests routing,
  * access checks and caching across buckets.
  */
 #include "memory_store.h"

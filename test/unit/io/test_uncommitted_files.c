@@ -1,7 +1,8 @@
 /*
- * Files that are written before anybody may see them.
+ * Tests for writing, syncing and discarding a transaction's uncommitted files.
  *
- * Each test has a directory of its own, LAKE below it being the allowed one.
+ * Each test gets a temporary directory, in which only the subdirectory "lake"
+ * is allowed.
  */
 #include "io/file.h"
 #include "io/local/local_store.h"
@@ -19,7 +20,7 @@
 typedef struct Scratch
 {
 	char	   *top;			/* the test's directory */
-	char	   *lake;			/* top/lake, allowed */
+	char	   *lake;			/* top/lake, the allowed directory */
 	LakePathRules rules;
 	ObjectStore *store;
 } Scratch;
@@ -101,7 +102,7 @@ reads_as(LakeArena *arena, ObjectStore *store, const char *location,
 }
 
 static void
-a_file_is_seen_once_it_is_published(LakeArena *arena)
+file_becomes_visible_after_sync(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	char	   *path = at(arena, s, "a/b/c.parquet");
@@ -116,7 +117,7 @@ a_file_is_seen_once_it_is_published(LakeArena *arena)
 }
 
 static void
-pieces_of_any_size_make_one_file(LakeArena *arena)
+writes_of_any_size_are_concatenated(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	char	   *path = at(arena, s, "big");
@@ -124,14 +125,14 @@ pieces_of_any_size_make_one_file(LakeArena *arena)
 	size_t		size = 0;
 	LakeBytes	all;
 
-	for (size_t piece = 1; piece < 600000; piece = piece * 3 + 1)
+	for (size_t chunk = 1; chunk < 600000; chunk = chunk * 3 + 1)
 	{
-		uint8_t    *data = lake_alloc(arena, piece);
+		uint8_t    *data = lake_alloc(arena, chunk);
 
-		for (size_t i = 0; i < piece; i++)
+		for (size_t i = 0; i < chunk; i++)
 			data[i] = (uint8_t) ((size + i) * 7);
-		lake_output_write(output, data, piece);
-		size += piece;
+		lake_output_write(output, data, chunk);
+		size += chunk;
 		CHECK_INT(lake_output_size(output), size);
 	}
 	lake_output_finish(output);
@@ -150,7 +151,7 @@ pieces_of_any_size_make_one_file(LakeArena *arena)
 }
 
 static void
-nothing_is_replaced(LakeArena *arena)
+existing_file_is_not_overwritten(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	Scratch    *other = lake_alloc(arena, sizeof *other);
@@ -170,7 +171,7 @@ nothing_is_replaced(LakeArena *arena)
 }
 
 static void
-an_arena_that_ends_takes_what_is_unpublished(LakeArena *arena)
+destroying_the_arena_deletes_unsynced_files(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	LakeArena  *transaction = lake_arena_create(arena, "transaction");
@@ -190,7 +191,7 @@ an_arena_that_ends_takes_what_is_unpublished(LakeArena *arena)
 }
 
 static void
-what_was_published_can_be_removed_again(LakeArena *arena)
+synced_files_can_be_removed(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 
@@ -206,7 +207,7 @@ what_was_published_can_be_removed_again(LakeArena *arena)
 }
 
 static void
-discarding_works_before_and_after_publishing(LakeArena *arena)
+discard_works_before_and_after_sync(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	char	   *path = at(arena, s, "a");
@@ -222,7 +223,7 @@ discarding_works_before_and_after_publishing(LakeArena *arena)
 }
 
 static void
-a_location_is_written_once(LakeArena *arena)
+location_is_written_once(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	char	   *path = at(arena, s, "a");
@@ -233,7 +234,7 @@ a_location_is_written_once(LakeArena *arena)
 }
 
 static void
-nothing_is_written_outside(LakeArena *arena)
+writes_outside_the_lake_are_denied(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	char	   *outside = lake_printf(arena, "%s/outside", s->top);
@@ -307,7 +308,7 @@ many_files_are_found_by_their_locations(LakeArena *arena)
 	{
 		const char *location = at(arena, s, lake_printf(arena, "%d", i % 100));
 
-		/* dropped ones leave their locations free */
+		/* The location of a discarded file can be reused. */
 		uncommitted_discard(s->store->uncommitted, location);
 		lake_store_put(s->store, location,
 					   bytes(lake_printf(arena, "%d", i)));
@@ -321,7 +322,7 @@ many_files_are_found_by_their_locations(LakeArena *arena)
 }
 
 static void
-a_store_without_a_set_is_read_only(LakeArena *arena)
+store_without_a_set_is_read_only(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 
@@ -331,19 +332,19 @@ a_store_without_a_set_is_read_only(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(a_file_is_seen_once_it_is_published),
-	UNIT(pieces_of_any_size_make_one_file),
-	UNIT(nothing_is_replaced),
-	UNIT(an_arena_that_ends_takes_what_is_unpublished),
-	UNIT(what_was_published_can_be_removed_again),
-	UNIT(discarding_works_before_and_after_publishing),
-	UNIT(a_location_is_written_once),
-	UNIT(nothing_is_written_outside),
+	UNIT(file_becomes_visible_after_sync),
+	UNIT(writes_of_any_size_are_concatenated),
+	UNIT(existing_file_is_not_overwritten),
+	UNIT(destroying_the_arena_deletes_unsynced_files),
+	UNIT(synced_files_can_be_removed),
+	UNIT(discard_works_before_and_after_sync),
+	UNIT(location_is_written_once),
+	UNIT(writes_outside_the_lake_are_denied),
 	UNIT(links_out_of_the_lake_are_not_followed),
 	UNIT(permissions_follow_the_directory),
 	UNIT(only_a_successful_commit_keeps_files),
 	UNIT(many_files_are_found_by_their_locations),
-	UNIT(a_store_without_a_set_is_read_only),
+	UNIT(store_without_a_set_is_read_only),
 };
 
 UNIT_MAIN(tests)

@@ -1,5 +1,5 @@
 /*
- * Which files belong to a table's directories.
+ * Tests for deciding whether a file is inside a table's directories.
  */
 #include "memory_store.h"
 #include "table/cleanup.h"

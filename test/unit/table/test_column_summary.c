@@ -1,6 +1,6 @@
 /*
- * Summaries of a column: NULLs, distinct values and quantiles out of the bounds
- * of files.
+ * Tests for estimating a column's NULL fraction, distinct count and quantiles
+ * from per-file metrics.
  */
 #include "unit.h"
 
@@ -21,17 +21,18 @@ static const LakeType small_decimal = {.kind = LAKE_DECIMAL, .precision = 4,
 .scale = 2};
 
 static LakeBounds
-counted(int64_t values, int64_t nulls)
+with_counts(int64_t values, int64_t nulls)
 {
 	LakeBounds	bounds = {.value_count = values, .null_count = nulls};
 
 	return bounds;
 }
 
+/* Add a file that has the given integer bounds and no NULLs. */
 static void
 add_ints(ColumnSummary *summary, int64_t rows, int64_t lower, int64_t upper)
 {
-	LakeBounds	bounds = counted(rows, 0);
+	LakeBounds	bounds = with_counts(rows, 0);
 
 	bounds.has_lower = bounds.has_upper = true;
 	bounds.lower.i = lower;
@@ -69,7 +70,7 @@ one_file_is_spread_evenly(LakeArena *arena)
 }
 
 static void
-files_weigh_as_much_as_they_have_rows(LakeArena *arena)
+files_are_weighted_by_row_count(LakeArena *arena)
 {
 	ColumnSummary *summary = column_summary_create(arena, &int_type);
 	ColumnEstimate estimate;
@@ -89,7 +90,7 @@ overlapping_files_add_up(LakeArena *arena)
 	ColumnSummary *summary = column_summary_create(arena, &int_type);
 	ColumnEstimate estimate;
 
-	/* a third of the rows below 100, two thirds from there to 200 */
+	/* A third of the rows are below 100, and the rest from 100 to 200. */
 	add_ints(summary, 200, 0, 200);
 	add_ints(summary, 100, 100, 200);
 	column_summary_finish(summary, arena, &estimate);
@@ -98,7 +99,7 @@ overlapping_files_add_up(LakeArena *arena)
 }
 
 static void
-files_of_one_value_make_equal_quantiles(LakeArena *arena)
+single_value_files_repeat_quantiles(LakeArena *arena)
 {
 	ColumnSummary *summary = column_summary_create(arena, &int_type);
 	ColumnEstimate estimate;
@@ -160,7 +161,7 @@ infinite_bounds_are_kept(LakeArena *arena)
 {
 	ColumnSummary *summary = column_summary_create(arena, &double_type);
 	ColumnEstimate estimate;
-	LakeBounds	bounds = counted(10, 0);
+	LakeBounds	bounds = with_counts(10, 0);
 	const double *values;
 
 	bounds.has_lower = bounds.has_upper = true;
@@ -177,11 +178,11 @@ infinite_bounds_are_kept(LakeArena *arena)
 }
 
 static void
-wide_decimals_are_summarised(LakeArena *arena)
+wide_decimals_are_summarized(LakeArena *arena)
 {
 	ColumnSummary *summary = column_summary_create(arena, &wide_decimal);
 	ColumnEstimate estimate;
-	LakeBounds	bounds = counted(10, 0);
+	LakeBounds	bounds = with_counts(10, 0);
 	LakeInt128	limit = 1;
 
 	for (int i = 0; i < 37; i++)
@@ -196,11 +197,11 @@ wide_decimals_are_summarised(LakeArena *arena)
 }
 
 static void
-decimals_of_too_many_digits_are_unknown(LakeArena *arena)
+bounds_exceeding_the_precision_are_ignored(LakeArena *arena)
 {
 	ColumnSummary *summary = column_summary_create(arena, &small_decimal);
 	ColumnEstimate estimate;
-	LakeBounds	bounds = counted(10, 0);
+	LakeBounds	bounds = with_counts(10, 0);
 
 	bounds.has_lower = bounds.has_upper = true;
 	bounds.lower.decimal = 0;
@@ -211,19 +212,19 @@ decimals_of_too_many_digits_are_unknown(LakeArena *arena)
 }
 
 static void
-text_has_its_ends(LakeArena *arena)
+strings_have_only_minimum_and_maximum(LakeArena *arena)
 {
 	ColumnSummary *summary = column_summary_create(arena, &string_type);
 	ColumnEstimate estimate;
 	char		text[] = "mz";
-	LakeBounds	bounds = counted(10, 0);
+	LakeBounds	bounds = with_counts(10, 0);
 	const LakeBytes *values;
 
 	bounds.has_lower = bounds.has_upper = true;
 	bounds.lower.bytes = (LakeBytes) {(const uint8_t *) text, 1};
 	bounds.upper.bytes = (LakeBytes) {(const uint8_t *) text + 1, 1};
 	column_summary_add(summary, 10, &bounds);
-	/* bounds are borrowed until the next file */
+	/* The summary must have copied the bounds. */
 	text[0] = 'a';
 	text[1] = 'b';
 	column_summary_add(summary, 10, &bounds);
@@ -235,7 +236,7 @@ text_has_its_ends(LakeArena *arena)
 }
 
 static void
-a_constant_has_one_quantile(LakeArena *arena)
+constant_has_one_quantile(LakeArena *arena)
 {
 	ColumnSummary *summary = column_summary_create(arena, &int_type);
 	ColumnEstimate estimate;
@@ -253,23 +254,23 @@ nulls_are_a_fraction_of_the_values(LakeArena *arena)
 {
 	ColumnSummary *summary = column_summary_create(arena, &int_type);
 	ColumnEstimate estimate;
-	LakeBounds	nulls = counted(100, 100);
+	LakeBounds	nulls = with_counts(100, 100);
 
 	add_ints(summary, 300, 0, 9);
 	column_summary_add(summary, 100, &nulls);
 	column_summary_finish(summary, arena, &estimate);
 	CHECK(estimate.null_fraction == 0.25);
-	/* a file of NULLs has no bounds to miss */
+	/* An all-NULL file does not count as a file with missing bounds. */
 	CHECK_INT(estimate.quantiles.count, COLUMN_SUMMARY_QUANTILES);
 	CHECK(is_near(estimate.distinct, 10));
 }
 
 static void
-what_most_files_do_not_say_is_unknown(LakeArena *arena)
+estimates_need_metrics_for_most_rows(LakeArena *arena)
 {
 	ColumnSummary *summary = column_summary_create(arena, &int_type);
 	ColumnEstimate estimate;
-	LakeBounds	unknown = counted(-1, -1);
+	LakeBounds	unknown = with_counts(-1, -1);
 
 	add_ints(summary, 100, 0, 9);
 	column_summary_add(summary, 101, NULL);
@@ -286,7 +287,7 @@ what_most_files_do_not_say_is_unknown(LakeArena *arena)
 }
 
 static void
-no_file_is_nothing_known(LakeArena *arena)
+no_files_yield_no_estimates(LakeArena *arena)
 {
 	ColumnSummary *summary = column_summary_create(arena, &int_type);
 	ColumnEstimate estimate;
@@ -302,9 +303,9 @@ distinct_values_are_limited_by_ranges_and_rows(LakeArena *arena)
 {
 	ColumnSummary *summary = column_summary_create(arena, &int_type);
 	ColumnEstimate estimate;
-	LakeBounds	bounds = counted(100000, 0);
+	LakeBounds	bounds = with_counts(100000, 0);
 
-	/* dense ids, and a column of few values beside them */
+	/* Try dense IDs, and then a column with few distinct values. */
 	add_ints(summary, 1000, 0, 999);
 	add_ints(summary, 1000, 1000, 1999);
 	column_summary_finish(summary, arena, &estimate);
@@ -316,13 +317,13 @@ distinct_values_are_limited_by_ranges_and_rows(LakeArena *arena)
 	column_summary_finish(summary, arena, &estimate);
 	CHECK(is_near(estimate.distinct, 9));
 
-	/* room for far more values than rows */
+	/* The range is much larger than the row count. */
 	summary = column_summary_create(arena, &int_type);
 	add_ints(summary, 1000, 1, 1000000);
 	column_summary_finish(summary, arena, &estimate);
 	CHECK(is_near(estimate.distinct, 100));
 
-	/* of fractions only few can be told */
+	/* Decimals with a scale get an estimate only if their range is small. */
 	summary = column_summary_create(arena, &small_decimal);
 	bounds.has_lower = bounds.has_upper = true;
 	bounds.upper.decimal = 9999;
@@ -338,19 +339,19 @@ distinct_values_are_limited_by_ranges_and_rows(LakeArena *arena)
 
 static const UnitTest tests[] = {
 	UNIT(one_file_is_spread_evenly),
-	UNIT(files_weigh_as_much_as_they_have_rows),
+	UNIT(files_are_weighted_by_row_count),
 	UNIT(overlapping_files_add_up),
-	UNIT(files_of_one_value_make_equal_quantiles),
+	UNIT(single_value_files_repeat_quantiles),
 	UNIT(quantiles_never_descend),
 	UNIT(extremes_of_long_are_kept),
 	UNIT(infinite_bounds_are_kept),
-	UNIT(wide_decimals_are_summarised),
-	UNIT(decimals_of_too_many_digits_are_unknown),
-	UNIT(text_has_its_ends),
-	UNIT(a_constant_has_one_quantile),
+	UNIT(wide_decimals_are_summarized),
+	UNIT(bounds_exceeding_the_precision_are_ignored),
+	UNIT(strings_have_only_minimum_and_maximum),
+	UNIT(constant_has_one_quantile),
 	UNIT(nulls_are_a_fraction_of_the_values),
-	UNIT(what_most_files_do_not_say_is_unknown),
-	UNIT(no_file_is_nothing_known),
+	UNIT(estimates_need_metrics_for_most_rows),
+	UNIT(no_files_yield_no_estimates),
 	UNIT(distinct_values_are_limited_by_ranges_and_rows),
 };
 

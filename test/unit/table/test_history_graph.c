@@ -1,6 +1,9 @@
 /*
- * Pictures of a table's history: which lines lead where, what is said of a
- * snapshot, and metadata that is wrong or means harm.
+ * Tests for drawing a table's snapshot history: lane layout, ordering, labels,
+ * and the handling of invalid or malicious metadata.
+ *
+ * A lane is a vertical line in the text output that connects a snapshot to its
+ * parent, as in "git log --graph".
  */
 #include <stdlib.h>
 
@@ -22,7 +25,7 @@
 	"{\"type\":\"struct\",\"fields\":[{\"id\":1,\"name\":\"a\"," \
 	"\"required\":true,\"type\":\"long\"}]},\"partition-spec\":[]"
 
-/* a snapshot at a time, of a parent, with more members */
+/* JSON fragments for snapshots, summaries, refs and snapshot log entries. */
 #define ROOT(id, time, summary) "{\"snapshot-id\":" #id ",\"timestamp-ms\":" \
 	#time ",\"manifest-list\":\"l\",\"summary\":{" summary "}}"
 #define CHILD(id, parent, time, summary) "{\"snapshot-id\":" #id \
@@ -33,6 +36,9 @@
 	",\"type\":\"" type "\"}"
 #define LOGGED(id, time) "{\"snapshot-id\":" #id ",\"timestamp-ms\":" #time "}"
 
+/*
+ * Open a table whose metadata consists of TABLE plus the given JSON members.
+ */
 static const LakeTable *
 open_table(LakeArena *arena, const char *members)
 {
@@ -44,7 +50,10 @@ open_table(LakeArena *arena, const char *members)
 	return format_open_file(&iceberg_format, arena, &memory->store, LOCATION);
 }
 
-/* before the space is the date, which is not said twice */
+/*
+ * Format a fake timestamp.  The word before the space stands for the date,
+ * which the graph does not repeat within a line.
+ */
 static const char *
 time_text(LakeArena *arena, int64_t milliseconds)
 {
@@ -64,7 +73,7 @@ draw(LakeArena *arena, const LakeTable *table, HistoryFormat format,
 	 size_t limit, bool is_ascii)
 {
 	LakeBuffer	out;
-	HistoryGraphOptions picture = {
+	HistoryGraphOptions graph = {
 		.format = format,
 		.limit = limit,
 		.is_ascii = is_ascii,
@@ -74,7 +83,7 @@ draw(LakeArena *arena, const LakeTable *table, HistoryFormat format,
 	};
 
 	buffer_init(&out, arena);
-	history_draw(arena, table, NULL, &picture);
+	history_draw(arena, table, NULL, &graph);
 	buffer_append_byte(&out, '\0');
 	return (const char *) out.data;
 }
@@ -106,7 +115,7 @@ branches_join_at_their_parent(LakeArena *arena)
 }
 
 static void
-the_first_lane_is_main_s_whatever_is_newer(LakeArena *arena)
+main_always_gets_the_first_lane(LakeArena *arena)
 {
 	CHECK_STRING(draw_text(arena, "\"current-snapshot-id\":1,\"snapshots\":["
 						   ROOT(1, 1, "") ","
@@ -122,7 +131,7 @@ the_first_lane_is_main_s_whatever_is_newer(LakeArena *arena)
 }
 
 static void
-lanes_cross_others_on_their_way(LakeArena *arena)
+lanes_can_cross(LakeArena *arena)
 {
 	CHECK_STRING(draw_text(arena, "\"current-snapshot-id\":3,\"snapshots\":["
 						   ROOT(1, 1, APPEND(0)) ","
@@ -141,77 +150,80 @@ lanes_cross_others_on_their_way(LakeArena *arena)
 				 "*      day 1  1                    append\n");
 }
 
-/* ---- lanes of random histories, followed as a reader's eye does ---- */
+/* ---- tracing the lanes of random histories ---- */
 
 #define RANDOM_MAX	60
 
-/* of snapshots that no lane was left for: words say what they follow */
+/* The column used when no lane is free.  The label then names the parent. */
 #define LAST_COLUMN	24
 
-/* a picture taken apart: for each line its lanes and its snapshot, -1 for none */
-typedef struct Picture
+/* A parsed text graph: the lanes and snapshot ID (or -1) of each line. */
+typedef struct ParsedGraph
 {
 	int			count;
 	const char *lanes[2 * RANDOM_MAX + 1];
 	int			ids[2 * RANDOM_MAX + 1];
-	int			follows[2 * RANDOM_MAX + 1];	/* in words */
-} Picture;
+	int			follows[2 * RANDOM_MAX + 1];	/* parent in the label, or -1 */
+} ParsedGraph;
 
 static void
-take_apart(LakeArena *arena, const char *text, Picture *picture)
+parse_graph(LakeArena *arena, const char *text, ParsedGraph *graph)
 {
-	picture->count = 0;
+	graph->count = 0;
 	while (*text != '\0')
 	{
 		const char *end = strchr(text, '\n');
 		char	   *line = lake_strndup(arena, text, (size_t) (end - text));
 		char	   *day = strstr(line, "  day ");
-		int			i = picture->count++;
+		int			i = graph->count++;
 
-		picture->ids[i] = -1;
-		picture->follows[i] = strstr(line, "[follows ") == NULL ? -1 :
+		graph->ids[i] = -1;
+		graph->follows[i] = strstr(line, "[follows ") == NULL ? -1 :
 			atoi(strstr(line, "[follows ") + 9);
 		if (day != NULL)
 		{
-			picture->ids[i] = atoi(strchr(day + 6, ' '));
+			graph->ids[i] = atoi(strchr(day + 6, ' '));
 			*day = '\0';
 		}
-		picture->lanes[i] = line;
+		graph->lanes[i] = line;
 		text = end + 1;
 	}
 }
 
 static char
-lane_at(const Picture *picture, int line, int column)
+lane_at(const ParsedGraph *graph, int line, int column)
 {
-	return line < picture->count && column >= 0 &&
-		column < (int) strlen(picture->lanes[line]) ?
-		picture->lanes[line][column] : ' ';
+	return line < graph->count && column >= 0 &&
+		column < (int) strlen(graph->lanes[line]) ?
+		graph->lanes[line][column] : ' ';
 }
 
-/* which snapshot the lane below a line's mark leads to; -1: it ends */
+/*
+ * Trace the lane down from the snapshot on the given line.  Returns the ID of
+ * the snapshot that it reaches, or -1 if there is none.
+ */
 static int
-follow(const Picture *picture, int line)
+trace_lane(const ParsedGraph *graph, int line)
 {
-	int			column = (int) strcspn(picture->lanes[line], "*ox");
+	int			column = (int) strcspn(graph->lanes[line], "*ox");
 
 	if (column == LAST_COLUMN)
 		return -1;
-	for (line++; line < picture->count; line++)
+	for (line++; line < graph->count; line++)
 	{
-		if (picture->ids[line] >= 0)
+		if (graph->ids[line] >= 0)
 		{
-			if (strchr("*ox", lane_at(picture, line, column)) != NULL)
-				return picture->ids[line];
+			if (strchr("*ox", lane_at(graph, line, column)) != NULL)
+				return graph->ids[line];
 		}
-		else if (lane_at(picture, line, column - 1) == '/')
+		else if (lane_at(graph, line, column - 1) == '/')
 		{
 			column -= 2;
-			while (lane_at(picture, line, column - 1) == '_')
+			while (lane_at(graph, line, column - 1) == '_')
 				column -= 2;
 			continue;
 		}
-		if (lane_at(picture, line, column) != '|')
+		if (lane_at(graph, line, column) != '|')
 			return -1;
 	}
 	return -1;
@@ -224,7 +236,7 @@ check_random_history(LakeArena *arena, uint64_t *random)
 	int			reach = 1 + (int) (encode_random(random) % 30);
 	int			parents[RANDOM_MAX + 1];
 	LakeBuffer	members;
-	Picture		picture;
+	ParsedGraph		graph;
 	int			seen = 0;
 
 	buffer_init(&members, arena);
@@ -232,7 +244,7 @@ check_random_history(LakeArena *arena, uint64_t *random)
 				  1 + (int) (encode_random(random) % (unsigned) count));
 	for (int id = 1; id <= count; id++)
 	{
-		/* some have none, or one that has expired */
+		/* An ID of zero or less stands for an absent or expired parent. */
 		parents[id] = id - 1 - (int) (encode_random(random) % (unsigned) reach);
 		buffer_printf(&members, "%s{\"snapshot-id\":%d,\"timestamp-ms\":%d,"
 					  "\"parent-snapshot-id\":%d,\"manifest-list\":\"l\"}",
@@ -241,16 +253,16 @@ check_random_history(LakeArena *arena, uint64_t *random)
 					  parents[id] == 0 ? -1 : parents[id]);
 	}
 	buffer_append(&members, "]", 2);
-	take_apart(arena, draw_text(arena, (const char *) members.data), &picture);
-	for (int i = 0; i < picture.count; i++)
+	parse_graph(arena, draw_text(arena, (const char *) members.data), &graph);
+	for (int i = 0; i < graph.count; i++)
 	{
-		int			id = picture.ids[i];
+		int			id = graph.ids[i];
 
 		if (id < 0)
 			continue;
 		seen++;
-		CHECK_INT(picture.follows[i] > 0 ? picture.follows[i] :
-				  follow(&picture, i), parents[id] <= 0 ? -1 : parents[id]);
+		CHECK_INT(graph.follows[i] > 0 ? graph.follows[i] :
+				  trace_lane(&graph, i), parents[id] <= 0 ? -1 : parents[id]);
 	}
 	CHECK_INT(seen, count);
 }
@@ -262,19 +274,19 @@ lanes_lead_to_parents(LakeArena *arena)
 
 	for (int i = 0; i < 2000 && !unit_failed; i++)
 	{
-		LakeArena  *each = lake_arena_create(arena, "history");
+		LakeArena  *scope = lake_arena_create(arena, "history");
 
-		check_random_history(each, &random);
-		lake_arena_destroy(each);
+		check_random_history(scope, &random);
+		lake_arena_destroy(scope);
 	}
 }
 
 /* ---- order ---- */
 
 static void
-clocks_never_put_a_parent_first(LakeArena *arena)
+clock_skew_never_puts_a_parent_first(LakeArena *arena)
 {
-	/* 3 is from the future, 5 from the past */
+	/* Clock skew makes 3 look too new and 5 too old. */
 	CHECK_STRING(draw_text(arena, "\"current-snapshot-id\":5,\"snapshots\":["
 						   ROOT(1, 10, APPEND(0)) ","
 						   CHILD(2, 1, 10, APPEND(0)) ","
@@ -290,14 +302,14 @@ clocks_never_put_a_parent_first(LakeArena *arena)
 }
 
 static void
-parents_that_are_gone_end_a_line(LakeArena *arena)
+expired_or_circular_parents_end_a_lane(LakeArena *arena)
 {
 	CHECK_STRING(draw_text(arena, "\"current-snapshot-id\":4,\"snapshots\":["
 						   CHILD(3, 2, 3, APPEND(0)) ","
 						   CHILD(4, 3, 4, APPEND(0)) "]"),
 				 "*  day 4  4                    append     (main)\n"
 				 "*  day 3  3                    append     [parent expired]\n");
-	/* 1 follows 3, which follows 2, which follows 1; 9 follows itself */
+	/* Snapshots 1, 2 and 3 form a cycle, and 9 is its own parent. */
 	CHECK_STRING(draw_text(arena, "\"current-snapshot-id\":3,\"snapshots\":["
 						   CHILD(1, 3, 1, APPEND(0)) ","
 						   CHILD(2, 1, 2, APPEND(0)) ","
@@ -313,7 +325,7 @@ parents_that_are_gone_end_a_line(LakeArena *arena)
 }
 
 static void
-the_newest_are_shown_and_the_rest_counted(LakeArena *arena)
+limit_summarizes_older_snapshots(LakeArena *arena)
 {
 	const LakeTable *table =
 		open_table(arena, "\"current-snapshot-id\":3,\"snapshots\":["
@@ -339,7 +351,7 @@ the_newest_are_shown_and_the_rest_counted(LakeArena *arena)
 }
 
 static void
-a_table_without_snapshots_is_an_empty_picture(LakeArena *arena)
+no_snapshots_yield_an_empty_graph(LakeArena *arena)
 {
 	const LakeTable *table = open_table(arena, "\"snapshots\":[]");
 
@@ -349,12 +361,12 @@ a_table_without_snapshots_is_an_empty_picture(LakeArena *arena)
 				 "  classDef gone stroke-dasharray:4 4\n");
 }
 
-/* ---- what has become of a snapshot ---- */
+/* ---- snapshot states ---- */
 
 static void
-rolled_back_ones_say_when(LakeArena *arena)
+rollback_time_is_shown(LakeArena *arena)
 {
-	/* 2 and 3 were undone, then 4; 5 repeats 2 */
+	/* 2 and 3 were rolled back, and later 4.  5 is a cherry-pick of 2. */
 	CHECK_STRING(draw_text(arena, "\"current-snapshot-id\":5,\"snapshots\":["
 						   ROOT(1, 1, APPEND(0)) ","
 						   CHILD(2, 1, 2, APPEND(0)) ","
@@ -380,7 +392,7 @@ rolled_back_ones_say_when(LakeArena *arena)
 }
 
 static void
-what_a_branch_has_is_not_gone(LakeArena *arena)
+branch_keeps_a_rolled_back_snapshot_live(LakeArena *arena)
 {
 	CHECK_STRING(draw_text(arena, "\"current-snapshot-id\":1,\"snapshots\":["
 						   ROOT(1, 1, APPEND(0)) ","
@@ -395,9 +407,9 @@ what_a_branch_has_is_not_gone(LakeArena *arena)
 }
 
 static void
-a_table_that_was_made_anew_replaces_the_old_one(LakeArena *arena)
+replaced_history_is_labeled(LakeArena *arena)
 {
-	/* with a log, and with one that begins anew as well */
+	/* The log records when 2 was replaced, but has no entry for 1. */
 	CHECK_STRING(draw_text(arena, "\"current-snapshot-id\":3,\"snapshots\":["
 						   ROOT(1, 1, APPEND(0)) "," ROOT(2, 2, APPEND(0)) ","
 						   ROOT(3, 3, APPEND(0)) "],\"snapshot-log\":["
@@ -409,7 +421,7 @@ a_table_that_was_made_anew_replaces_the_old_one(LakeArena *arena)
 }
 
 static void
-published_ones_name_their_audit(LakeArena *arena)
+published_snapshots_show_their_wap_id(LakeArena *arena)
 {
 	CHECK_STRING(draw_text(arena, "\"current-snapshot-id\":3,\"snapshots\":["
 						   ROOT(1, 1, APPEND(0)) ","
@@ -435,11 +447,11 @@ check_counts(LakeArena *arena, const char *summary, int64_t files_added,
 		lake_printf(arena, "\"snapshots\":[{\"snapshot-id\":1,"
 				"\"timestamp-ms\":1,\"manifest-list\":\"l\","
 				"\"summary\":{%s}}]", summary);
-	SnapshotIterator *walk =
+	SnapshotIterator *iterator =
 		iceberg_snapshot_iterator(arena, open_table(arena, snapshot));
 	ChangeCounts counts;
 
-	snapshot_count_changes(snapshot_iterator_next(walk, arena), &counts);
+	snapshot_count_changes(snapshot_iterator_next(iterator, arena), &counts);
 	CHECK_INT(counts.files_added, files_added);
 	CHECK_INT(counts.files_removed, files_removed);
 	CHECK_INT(counts.rows_added, rows_added);
@@ -447,41 +459,41 @@ check_counts(LakeArena *arena, const char *summary, int64_t files_added,
 }
 
 static void
-changes_are_what_summaries_count(LakeArena *arena)
+change_counts_come_from_summaries(LakeArena *arena)
 {
 	check_counts(arena, APPEND(7) ",\"added-data-files\":\"2\"", 2, 0, 7, 0);
 	/* copy-on-write */
 	check_counts(arena, "\"operation\":\"overwrite\",\"added-data-files\":\"1\","
 				 "\"deleted-data-files\":\"1\",\"added-records\":\"9\","
 				 "\"deleted-records\":\"10\"", 1, 1, 9, 10);
-	/* position deletes and vectors; the second replaces one of 3 rows */
+	/* position deletes, then a deletion vector that replaces one of 3 rows */
 	check_counts(arena, "\"operation\":\"delete\",\"added-delete-files\":\"1\","
 				 "\"added-position-deletes\":\"3\"", 1, 0, 0, 3);
 	check_counts(arena, "\"operation\":\"delete\",\"added-delete-files\":\"1\","
 				 "\"removed-delete-files\":\"1\","
 				 "\"added-position-deletes\":\"5\","
 				 "\"removed-position-deletes\":\"3\"", 1, 1, 0, 2);
-	/* a file goes of which 3 rows have gone before */
+	/* removal of a data file in which 3 rows were already deleted */
 	check_counts(arena, "\"operation\":\"delete\",\"deleted-data-files\":\"1\","
 				 "\"removed-delete-files\":\"1\",\"deleted-records\":\"10\","
 				 "\"removed-position-deletes\":\"3\"", 0, 2, 0, 7);
-	/* deletes that nothing was left of */
+	/* removal of dangling deletes */
 	check_counts(arena, "\"operation\":\"delete\",\"removed-delete-files\":\"1\","
 				 "\"removed-position-deletes\":\"3\"", 0, 1, 0, 0);
-	/* a key deletes any number of rows */
+	/* equality deletes, which can match any number of rows */
 	check_counts(arena, APPEND(4) ",\"added-delete-files\":\"1\","
 				 "\"added-equality-deletes\":\"4\"", 1, 0, 4, COUNT_UNKNOWN);
-	/* a compaction */
+	/* compaction */
 	check_counts(arena, "\"operation\":\"replace\",\"added-data-files\":\"1\","
 				 "\"deleted-data-files\":\"8\",\"added-records\":\"90\","
 				 "\"deleted-records\":\"90\"", 1, 8, 0, 0);
-	/* nothing has changed, and who counts says so */
+	/* an empty commit from a writer that does record counts */
 	check_counts(arena, "\"operation\":\"append\","
 				 "\"changed-partition-count\":\"0\"", 0, 0, 0, 0);
 }
 
 static void
-counts_that_are_none_are_unknown(LakeArena *arena)
+missing_or_invalid_counts_are_unknown(LakeArena *arena)
 {
 	check_counts(arena, "\"operation\":\"append\"", COUNT_UNKNOWN, COUNT_UNKNOWN,
 				 COUNT_UNKNOWN, COUNT_UNKNOWN);
@@ -496,7 +508,7 @@ counts_that_are_none_are_unknown(LakeArena *arena)
 }
 
 static void
-authors_are_users_and_their_jobs(LakeArena *arena)
+author_combines_user_and_application(LakeArena *arena)
 {
 	static const struct
 	{
@@ -532,10 +544,10 @@ authors_are_users_and_their_jobs(LakeArena *arena)
 	}
 }
 
-/* ---- names that mean harm ---- */
+/* ---- malicious names ---- */
 
 static void
-names_neither_end_lines_nor_labels(LakeArena *arena)
+special_characters_are_escaped(LakeArena *arena)
 {
 	const LakeTable *table =
 		open_table(arena, "\"current-snapshot-id\":1,\"snapshots\":["
@@ -569,7 +581,7 @@ names_neither_end_lines_nor_labels(LakeArena *arena)
 }
 
 static void
-names_are_cut_and_may_be_ascii(LakeArena *arena)
+names_are_truncated_and_ascii_escaped(LakeArena *arena)
 {
 	const LakeTable *table =
 		open_table(arena, "\"current-snapshot-id\":1,\"snapshots\":["
@@ -589,7 +601,10 @@ names_are_cut_and_may_be_ascii(LakeArena *arena)
 				 "tag: \\xe4\\u{20ac}\\u{1f600})\n");
 }
 
-/* any bytes, which need be no text, or escapes of any characters */
+/*
+ * Append random contents for a JSON string: either Unicode escapes, or raw
+ * bytes that may be invalid UTF-8.
+ */
 static void
 append_random_text(LakeBuffer *out, uint64_t *random)
 {
@@ -608,7 +623,10 @@ append_random_text(LakeBuffer *out, uint64_t *random)
 	}
 }
 
-/* quotes open and close once in each line, whatever stands between them */
+/*
+ * Check that the output is valid UTF-8 without ASCII control characters other
+ * than newline, and that quotes are balanced on each Mermaid or DOT line.
+ */
 static void
 check_lines(const char *text, HistoryFormat format)
 {
@@ -632,17 +650,17 @@ check_lines(const char *text, HistoryFormat format)
 }
 
 static void
-random_names_leave_lines_whole(LakeArena *arena)
+random_names_yield_well_formed_lines(LakeArena *arena)
 {
 	uint64_t	random = 88172645463325252u;
 
 	for (int i = 0; i < 2000 && !unit_failed; i++)
 	{
-		LakeArena  *each = lake_arena_create(arena, "history");
+		LakeArena  *scope = lake_arena_create(arena, "history");
 		const LakeTable *table;
 		LakeBuffer	members;
 
-		buffer_init(&members, each);
+		buffer_init(&members, scope);
 		buffer_append_text(&members, "\"snapshots\":[{\"snapshot-id\":1,"
 						   "\"timestamp-ms\":1,\"manifest-list\":\"l\","
 						   "\"summary\":{\"operation\":\"");
@@ -657,33 +675,33 @@ random_names_leave_lines_whole(LakeArena *arena)
 		buffer_append_text(&members, "\":{\"snapshot-id\":1,"
 						   "\"type\":\"tag\"}}");
 		buffer_append_byte(&members, '\0');
-		table = open_table(each, (const char *) members.data);
+		table = open_table(scope, (const char *) members.data);
 		for (int format = HISTORY_TEXT; format <= HISTORY_DOT; format++)
-			check_lines(draw(each, table, (HistoryFormat) format, SIZE_MAX,
+			check_lines(draw(scope, table, (HistoryFormat) format, SIZE_MAX,
 							 i % 4 == 0), (HistoryFormat) format);
-		lake_arena_destroy(each);
+		lake_arena_destroy(scope);
 	}
 }
 
 static const UnitTest tests[] = {
 	UNIT(branches_join_at_their_parent),
-	UNIT(the_first_lane_is_main_s_whatever_is_newer),
-	UNIT(lanes_cross_others_on_their_way),
+	UNIT(main_always_gets_the_first_lane),
+	UNIT(lanes_can_cross),
 	UNIT(lanes_lead_to_parents),
-	UNIT(clocks_never_put_a_parent_first),
-	UNIT(parents_that_are_gone_end_a_line),
-	UNIT(the_newest_are_shown_and_the_rest_counted),
-	UNIT(a_table_without_snapshots_is_an_empty_picture),
-	UNIT(rolled_back_ones_say_when),
-	UNIT(what_a_branch_has_is_not_gone),
-	UNIT(a_table_that_was_made_anew_replaces_the_old_one),
-	UNIT(published_ones_name_their_audit),
-	UNIT(changes_are_what_summaries_count),
-	UNIT(counts_that_are_none_are_unknown),
-	UNIT(authors_are_users_and_their_jobs),
-	UNIT(names_neither_end_lines_nor_labels),
-	UNIT(names_are_cut_and_may_be_ascii),
-	UNIT(random_names_leave_lines_whole),
+	UNIT(clock_skew_never_puts_a_parent_first),
+	UNIT(expired_or_circular_parents_end_a_lane),
+	UNIT(limit_summarizes_older_snapshots),
+	UNIT(no_snapshots_yield_an_empty_graph),
+	UNIT(rollback_time_is_shown),
+	UNIT(branch_keeps_a_rolled_back_snapshot_live),
+	UNIT(replaced_history_is_labeled),
+	UNIT(published_snapshots_show_their_wap_id),
+	UNIT(change_counts_come_from_summaries),
+	UNIT(missing_or_invalid_counts_are_unknown),
+	UNIT(author_combines_user_and_application),
+	UNIT(special_characters_are_escaped),
+	UNIT(names_are_truncated_and_ascii_escaped),
+	UNIT(random_names_yield_well_formed_lines),
 };
 
 UNIT_MAIN(tests)

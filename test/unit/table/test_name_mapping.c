@@ -1,5 +1,6 @@
 /*
- * schema.name-mapping.default.
+ * Tests for parsing and searching name mappings, as stored in the table
+ * property schema.name-mapping.default.
  */
 #include "unit.h"
 
@@ -15,7 +16,7 @@ parse(LakeArena *arena, const char *text)
 }
 
 static void
-each_of_several_names_leads_to_the_id(LakeArena *arena)
+aliases_map_to_the_same_id(LakeArena *arena)
 {
 	NameMapping *mapping = parse(arena,
 								 "[{\"field-id\":1,\"names\":[\"id\",\"record_id\"]},"
@@ -28,7 +29,7 @@ each_of_several_names_leads_to_the_id(LakeArena *arena)
 }
 
 static void
-levels_below_are_separate(LakeArena *arena)
+nested_levels_are_independent(LakeArena *arena)
 {
 	NameMapping *mapping = parse(arena,
 								 "[{\"field-id\":1,\"names\":[\"a\"],\"fields\":["
@@ -45,7 +46,7 @@ levels_below_are_separate(LakeArena *arena)
 }
 
 static void
-a_name_without_id_is_known_and_ignored(LakeArena *arena)
+field_id_is_optional(LakeArena *arena)
 {
 	NameMapping *mapping = parse(arena, "[{\"names\":[\"ts\"]}]");
 
@@ -53,7 +54,7 @@ a_name_without_id_is_known_and_ignored(LakeArena *arena)
 }
 
 static void
-an_empty_mapping_has_no_names(LakeArena *arena)
+empty_mapping_has_no_names(LakeArena *arena)
 {
 	CHECK(name_mapping_find(parse(arena, "[]"), "a") == NULL);
 	CHECK(name_mapping_find(parse(arena, "[{\"field-id\":1,\"names\":[]}]"),
@@ -61,7 +62,7 @@ an_empty_mapping_has_no_names(LakeArena *arena)
 }
 
 static void
-malformed_mappings_are_refused(LakeArena *arena)
+malformed_mappings_are_rejected(LakeArena *arena)
 {
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "\"a\" twice",
 				 parse(arena, "[{\"field-id\":1,\"names\":[\"a\"]},"
@@ -75,11 +76,11 @@ malformed_mappings_are_refused(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(each_of_several_names_leads_to_the_id),
-	UNIT(levels_below_are_separate),
-	UNIT(a_name_without_id_is_known_and_ignored),
-	UNIT(an_empty_mapping_has_no_names),
-	UNIT(malformed_mappings_are_refused),
+	UNIT(aliases_map_to_the_same_id),
+	UNIT(nested_levels_are_independent),
+	UNIT(field_id_is_optional),
+	UNIT(empty_mapping_has_no_names),
+	UNIT(malformed_mappings_are_rejected),
 };
 
 UNIT_MAIN(tests)

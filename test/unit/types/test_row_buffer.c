@@ -1,6 +1,8 @@
 /*
- * Rows in memory: each row's values follow from a number, so that any row can
- * be checked at any time.
+ * Tests for the in-memory row buffer.
+ *
+ * All values of a row are derived from one number, so a row can be verified
+ * without keeping a copy of it.
  */
 #include "base/roaring/bitmap_build.h"
 #include "base/roaring/bitmap_int.h"
@@ -63,16 +65,17 @@ append_string(VectorBuilder *builder, LakeArena *arena, uint64_t n)
 		vector_append_bytes(builder, text_of(arena, n));
 }
 
+/* Append the row derived from n. */
 static void
-append_row(RowBuffer *store, uint64_t n)
+append_row(RowBuffer *buffer, uint64_t n)
 {
 	LakeArena  *scratch = lake_arena_create(NULL, "row");
 	VectorBuilder *builder;
 	uint32_t	count = (uint32_t) (mix(n) % 4);
 
-	vector_append_i64(row_buffer_column(store, 0), (int64_t) n);
-	append_string(row_buffer_column(store, 1), scratch, n);
-	builder = row_buffer_column(store, 2);
+	vector_append_i64(row_buffer_column(buffer, 0), (int64_t) n);
+	append_string(row_buffer_column(buffer, 1), scratch, n);
+	builder = row_buffer_column(buffer, 2);
 	if (count == 3)
 		vector_append_null(builder);
 	else
@@ -81,7 +84,7 @@ append_row(RowBuffer *store, uint64_t n)
 		for (uint32_t i = 0; i < count; i++)
 			vector_append_i32(vector_child(builder, 0), (int32_t) (n + i));
 	}
-	builder = row_buffer_column(store, 3);
+	builder = row_buffer_column(buffer, 3);
 	if (mix(n) % 5 == 0)
 		vector_append_null(builder);
 	else
@@ -90,7 +93,7 @@ append_row(RowBuffer *store, uint64_t n)
 		vector_append_i64(vector_child(builder, 0), -(int64_t) n);
 		append_string(vector_child(builder, 1), scratch, n + 1);
 	}
-	row_buffer_end_row(store);
+	row_buffer_end_row(buffer);
 	lake_arena_destroy(scratch);
 }
 
@@ -111,6 +114,7 @@ is_string(const LakeVector *vector, uint32_t row, LakeArena *arena,
 		memcmp(value->data, expected.data, value->len) == 0;
 }
 
+/* Is this the row that append_row() derives from n? */
 static bool
 is_row(const LakeVector *const *columns, uint32_t row, uint64_t n)
 {
@@ -141,15 +145,17 @@ is_row(const LakeVector *const *columns, uint32_t row, uint64_t n)
 	return ok;
 }
 
-/* from any row on */
+/*
+ * Does the buffer have count rows, with those from first on matching numbers?
+ */
 static bool
-has_rows(RowBuffer *store, const uint64_t *numbers, uint64_t first,
+has_rows(RowBuffer *buffer, const uint64_t *numbers, uint64_t first,
 		 uint64_t count)
 {
 	const LakeVector *const *columns;
 	uint32_t	got;
 
-	while ((got = row_buffer_batch(store, first, &columns)) > 0)
+	while ((got = row_buffer_batch(buffer, first, &columns)) > 0)
 	{
 		for (uint32_t i = 0; i < got; i++)
 		{
@@ -166,9 +172,9 @@ has_rows(RowBuffer *store, const uint64_t *numbers, uint64_t first,
 }
 
 static void
-rows_come_back_after_any_truncation(LakeArena *arena)
+remaining_rows_survive_truncation(LakeArena *arena)
 {
-	RowBuffer  *store = row_buffer_create(arena, &schema);
+	RowBuffer  *buffer = row_buffer_create(arena, &schema);
 	uint64_t   *numbers = lake_alloc_array(arena, 20000, sizeof(uint64_t));
 	uint64_t	count = 0;
 
@@ -179,64 +185,64 @@ rows_come_back_after_any_truncation(LakeArena *arena)
 		for (uint64_t i = 0; i < add && count < 20000; i++)
 		{
 			numbers[count] = step * 100000 + i;
-			append_row(store, numbers[count++]);
+			append_row(buffer, numbers[count++]);
 		}
 		if (mix(step) % 3 == 0)
 		{
 			count = count * (mix(step) % 16) / 16;
-			row_buffer_truncate(store, count);
+			row_buffer_truncate(buffer, count);
 		}
-		CHECK_INT(row_buffer_count(store), count);
-		CHECK(has_rows(store, numbers, 0, count));
+		CHECK_INT(row_buffer_count(buffer), count);
+		CHECK(has_rows(buffer, numbers, 0, count));
 		if (count > 0)
-			CHECK(has_rows(store, numbers, mix(step) % count, count));
+			CHECK(has_rows(buffer, numbers, mix(step) % count, count));
 	}
 }
 
 static void
-a_canceled_row_leaves_nothing(LakeArena *arena)
+canceled_row_leaves_nothing(LakeArena *arena)
 {
-	RowBuffer  *store = row_buffer_create(arena, &schema);
+	RowBuffer  *buffer = row_buffer_create(arena, &schema);
 	uint64_t	numbers[] = {1, 2};
 
-	append_row(store, 1);
-	vector_append_i64(row_buffer_column(store, 0), 17);
-	vector_append_list(row_buffer_column(store, 2), 2);
-	vector_append_i32(vector_child(row_buffer_column(store, 2), 0), 5);
-	row_buffer_cancel_row(store);
-	append_row(store, 2);
-	CHECK(has_rows(store, numbers, 0, 2));
+	append_row(buffer, 1);
+	vector_append_i64(row_buffer_column(buffer, 0), 17);
+	vector_append_list(row_buffer_column(buffer, 2), 2);
+	vector_append_i32(vector_child(row_buffer_column(buffer, 2), 0), 5);
+	row_buffer_cancel_row(buffer);
+	append_row(buffer, 2);
+	CHECK(has_rows(buffer, numbers, 0, 2));
 }
 
 static void
-an_incomplete_row_is_refused(LakeArena *arena)
+incomplete_row_is_rejected(LakeArena *arena)
 {
-	RowBuffer  *store = row_buffer_create(arena, &schema);
+	RowBuffer  *buffer = row_buffer_create(arena, &schema);
 
-	vector_append_i64(row_buffer_column(store, 0), 17);
+	vector_append_i64(row_buffer_column(buffer, 0), 17);
 	CHECK_THROWS(LAKE_ERROR_INTERNAL, "values for column",
-				 row_buffer_end_row(store));
+				 row_buffer_end_row(buffer));
 }
 
 static void
 rows_stay_readable_while_others_are_added(LakeArena *arena)
 {
-	RowBuffer  *store = row_buffer_create(arena, &schema);
+	RowBuffer  *buffer = row_buffer_create(arena, &schema);
 	const LakeVector *const *columns;
 	LakeVector	before[4];
 	const LakeVector *kept[4];
 	uint32_t	count;
 
 	for (uint64_t n = 0; n < 20; n++)
-		append_row(store, n);
-	count = row_buffer_batch(store, 0, &columns);
+		append_row(buffer, n);
+	count = row_buffer_batch(buffer, 0, &columns);
 	for (int i = 0; i < 4; i++)
 	{
 		before[i] = *columns[i];
 		kept[i] = &before[i];
 	}
 	for (uint64_t n = 20; n < 9000; n++)
-		append_row(store, n);
+		append_row(buffer, n);
 	for (uint32_t i = 0; i < count; i++)
 	{
 		CHECK(is_row(columns, i, i));
@@ -258,7 +264,7 @@ copies_are_equal(LakeArena *arena)
 	count = row_buffer_batch(from, 0, &columns);
 	for (uint32_t i = 0; i < count; i++)
 	{
-		/* backwards, so that offsets differ */
+		/* Copy in reverse order, so that the list offsets differ. */
 		for (int c = 0; c < 4; c++)
 			vector_append_copy(row_buffer_column(to, c), columns[c],
 							   count - 1 - i);
@@ -268,8 +274,9 @@ copies_are_equal(LakeArena *arena)
 	CHECK(has_rows(to, numbers, 0, count));
 }
 
-/* ---- read by a task reader ---- */
+/* ---- scanning with a task reader ---- */
 
+/* Return the sum of the first column, and store the row count in *rows. */
 static int64_t
 sum_rows(TaskReader *reader, uint64_t *rows)
 {
@@ -296,13 +303,13 @@ sum_rows(TaskReader *reader, uint64_t *rows)
 }
 
 static void
-a_task_reader_filters_and_deletes(LakeArena *arena)
+task_reader_filters_and_deletes(LakeArena *arena)
 {
 	static LakeField position = {
 		.id = LAKE_FIELD_POS, .name = "_pos", .type = &type_long
 	};
 	const LakeField *columns[] = {&fields[0], &position};
-	RowBuffer  *store = row_buffer_create(arena, &schema);
+	RowBuffer  *buffer = row_buffer_create(arena, &schema);
 	LakeBitmap *bitmap = bitmap_create(arena);
 	LakeValue	limit = {.i = 8000};
 	TaskReaderOptions options = {
@@ -314,17 +321,17 @@ a_task_reader_filters_and_deletes(LakeArena *arena)
 	uint64_t	rows;
 
 	for (uint64_t n = 0; n < 10000; n++)
-		append_row(store, n);
+		append_row(buffer, n);
 	reader = task_reader_create(arena, &options);
-	task_reader_begin_rows(reader, store, 5000, 10000);
+	task_reader_begin_rows(reader, buffer, 5000, 10000);
 	CHECK_INT(sum_rows(reader, &rows), (5000 + 9999) * 5000 / 2);
 	CHECK_INT(rows, 5000);
 	for (uint64_t n = 0; n < 10000; n += 2)
 		bitmap_add(bitmap, n);
-	task_reader_begin_rows(reader, store, 0, 10000);
+	task_reader_begin_rows(reader, buffer, 0, 10000);
 	task_reader_delete(reader, bitmap);
 	CHECK_INT(sum_rows(reader, &rows), (1 + 9999) * 5000 / 2);
-	task_reader_begin_rows(reader, store, 0, 9001);
+	task_reader_begin_rows(reader, buffer, 0, 9001);
 	task_reader_select(reader, bitmap);
 	CHECK_INT(sum_rows(reader, &rows), (0 + 9000) * 4501 / 2);
 	CHECK_INT(rows, 4501);
@@ -333,18 +340,18 @@ a_task_reader_filters_and_deletes(LakeArena *arena)
 														   &fields[0], &limit,
 														   1));
 	reader = task_reader_create(arena, &options);
-	task_reader_begin_rows(reader, store, 0, 10000);
+	task_reader_begin_rows(reader, buffer, 0, 10000);
 	CHECK_INT(sum_rows(reader, &rows), (8000 + 9999) * 2000 / 2);
 	CHECK_INT(rows, 2000);
 }
 
 static const UnitTest tests[] = {
-	UNIT(rows_come_back_after_any_truncation),
-	UNIT(a_canceled_row_leaves_nothing),
-	UNIT(an_incomplete_row_is_refused),
+	UNIT(remaining_rows_survive_truncation),
+	UNIT(canceled_row_leaves_nothing),
+	UNIT(incomplete_row_is_rejected),
 	UNIT(rows_stay_readable_while_others_are_added),
 	UNIT(copies_are_equal),
-	UNIT(a_task_reader_filters_and_deletes),
+	UNIT(task_reader_filters_and_deletes),
 };
 
 UNIT_MAIN(tests)

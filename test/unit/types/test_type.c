@@ -1,5 +1,6 @@
 /*
- * Types and schemas out of JSON.
+ * Tests for parsing Iceberg types and schemas from JSON, and for searching and
+ * comparing schemas.
  */
 #include "unit.h"
 
@@ -17,6 +18,7 @@ json(LakeArena *arena, const char *text)
 					  }, "test");
 }
 
+/* Parse a type from JSON and return its display name. */
 static const char *
 type_text(LakeArena *arena, const char *text)
 {
@@ -29,7 +31,7 @@ type_text(LakeArena *arena, const char *text)
 }
 
 static void
-primitive_types_are_read_and_written_alike(LakeArena *arena)
+primitive_type_names_round_trip(LakeArena *arena)
 {
 	static const char *const names[] = {
 		"boolean", "int", "long", "float", "double", "decimal(9,2)",
@@ -44,7 +46,7 @@ primitive_types_are_read_and_written_alike(LakeArena *arena)
 }
 
 static void
-spelling_of_types_is_tolerated(LakeArena *arena)
+case_and_whitespace_are_ignored(LakeArena *arena)
 {
 	CHECK_STRING(type_text(arena, "\"decimal( 10 , 3 )\""), "decimal(10,3)");
 	CHECK_STRING(type_text(arena, "\"TimestampTZ\""), "timestamptz");
@@ -55,7 +57,7 @@ spelling_of_types_is_tolerated(LakeArena *arena)
 }
 
 static void
-malformed_types_are_refused(LakeArena *arena)
+malformed_types_are_rejected(LakeArena *arena)
 {
 	static const char *const corrupt[] = {
 		"decimal()", "decimal(9)", "decimal(9,)", "decimal(0,0)",
@@ -72,7 +74,7 @@ malformed_types_are_refused(LakeArena *arena)
 }
 
 static void
-unknown_types_are_refused_by_name(LakeArena *arena)
+unrecognized_types_are_unsupported(LakeArena *arena)
 {
 	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "\"interval\"",
 				 type_text(arena, "\"interval\""));
@@ -137,7 +139,7 @@ fields_are_found_by_id_name_and_path(LakeArena *arena)
 }
 
 static void
-a_schema_without_id_has_id_zero(LakeArena *arena)
+schema_without_id_has_id_zero(LakeArena *arena)
 {
 	const LakeSchema *schema = lake_schema_parse(arena, json(arena,
 															 "{\"type\":\"struct\",\"fields\":[]}"));
@@ -146,6 +148,7 @@ a_schema_without_id_has_id_zero(LakeArena *arena)
 	CHECK_INT(schema->field_count, 0);
 }
 
+/* Parse a schema that has field 1, named "a", and the given second field. */
 static LakeSchema *
 two_fields(LakeArena *arena, int id, const char *name)
 {
@@ -196,7 +199,7 @@ depth_is_limited(LakeArena *arena)
 }
 
 static void
-missing_members_are_named(LakeArena *arena)
+missing_members_are_reported(LakeArena *arena)
 {
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "fields",
 				 type_text(arena, "{\"type\":\"struct\"}"));
@@ -237,16 +240,16 @@ schemas_are_compared_in_full(LakeArena *arena)
 
 static const UnitTest tests[] = {
 	UNIT(schemas_are_compared_in_full),
-	UNIT(primitive_types_are_read_and_written_alike),
-	UNIT(spelling_of_types_is_tolerated),
-	UNIT(malformed_types_are_refused),
-	UNIT(unknown_types_are_refused_by_name),
+	UNIT(primitive_type_names_round_trip),
+	UNIT(case_and_whitespace_are_ignored),
+	UNIT(malformed_types_are_rejected),
+	UNIT(unrecognized_types_are_unsupported),
 	UNIT(schemas_are_read_with_nested_types),
 	UNIT(fields_are_found_by_id_name_and_path),
-	UNIT(a_schema_without_id_has_id_zero),
+	UNIT(schema_without_id_has_id_zero),
 	UNIT(ids_and_names_must_be_unique_and_in_range),
 	UNIT(depth_is_limited),
-	UNIT(missing_members_are_named),
+	UNIT(missing_members_are_reported),
 };
 
 UNIT_MAIN(tests)

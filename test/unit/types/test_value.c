@@ -1,5 +1,6 @@
 /*
- * Typed scalars: order, bounds, defaults, readable text.
+ * Tests for scalar values: comparison, serialization and truncation of bounds,
+ * JSON default values, and text output.
  */
 #include "unit.h"
 
@@ -145,13 +146,13 @@ bounds_older_than_a_promotion_are_widened(LakeArena *arena)
 	CHECK_INT(integer_bound(&timestamp_ns, "\1\0\0\0", 4), 86400000000000);
 	CHECK(lake_value_from_bound(&double_type, bytes("\0\0\x80\x3f", 4),
 								&value) && value.d == 1.0);
-	/* a date whose nanoseconds overflow */
+	/* This date overflows when converted to nanoseconds. */
 	CHECK(!lake_value_from_bound(&timestamp_ns, bytes("\xff\xff\xff\x7f", 4),
 								 &value));
 }
 
 static void
-bounds_that_cannot_be_of_the_type_are_unknown(LakeArena *arena)
+invalid_bounds_are_unknown(LakeArena *arena)
 {
 	LakeValue	value;
 
@@ -164,14 +165,14 @@ bounds_that_cannot_be_of_the_type_are_unknown(LakeArena *arena)
 	CHECK(!lake_value_from_bound(&decimal_9_2, text(""), &value));
 	CHECK(!lake_value_from_bound(&decimal_9_2, bytes("\x7f\0\0\0\0", 5),
 								 &value));
-	/* cut inside of a character */
+	/* This bound was truncated in the middle of a character. */
 	CHECK(!lake_value_from_bound(&string_type, text("aaa\xe2\x80"), &value));
 	CHECK(!lake_value_from_bound(&fixed_4, text("abc"), &value));
 	CHECK(!lake_value_from_bound(&uuid_type, text("abc"), &value));
 	CHECK(!lake_value_from_bound(&unknown_type, text("abc"), &value));
 }
 
-/* is that the bound of value, and does it lead back? */
+/* Check that value serializes to the expected bound and can be read back. */
 static void
 check_bound(LakeArena *arena, const LakeType *type, LakeValue value,
 			LakeBytes expected)
@@ -187,7 +188,7 @@ check_bound(LakeArena *arena, const LakeType *type, LakeValue value,
 }
 
 static void
-values_become_the_bounds_of_the_reference(LakeArena *arena)
+bounds_match_the_reference_encoding(LakeArena *arena)
 {
 	check_bound(arena, &boolean, (LakeValue) {.i = 1}, bytes("\1", 1));
 	check_bound(arena, &int_type, (LakeValue) {.i = 34}, bytes("\x22\0\0\0", 4));
@@ -221,7 +222,7 @@ values_become_the_bounds_of_the_reference(LakeArena *arena)
 									 &(LakeValue) {.i = 1}));
 }
 
-/* the bound cut to width; "-" when there is none */
+/* Return the bound truncated to width, or "-" if no such bound exists. */
 static const char *
 truncated(LakeArena *arena, const LakeType *type, LakeBytes value, int width,
 		  bool upper)
@@ -238,7 +239,7 @@ truncated(LakeArena *arena, const LakeType *type, LakeBytes value, int width,
 						result.bytes.len);
 }
 
-#define CHECK_CUT(type, value, width, expected_lower, expected_upper) \
+#define CHECK_TRUNC(type, value, width, expected_lower, expected_upper) \
 	do { \
 		CHECK_STRING(truncated(arena, type, text(value), width, false), \
 					 expected_lower); \
@@ -247,39 +248,39 @@ truncated(LakeArena *arena, const LakeType *type, LakeBytes value, int width,
 	} while (0)
 
 static void
-text_bounds_are_cut_by_code_points(LakeArena *arena)
+string_bounds_are_truncated_by_code_points(LakeArena *arena)
 {
-	CHECK_CUT(&string_type, "abc", 3, "abc", "abc");
-	CHECK_CUT(&string_type, "abcd", 3, "abc", "abd");
-	CHECK_CUT(&string_type, "\xc3\xa4\xc3\xb6\xc3\xbc", 2, "\xc3\xa4\xc3\xb6",
+	CHECK_TRUNC(&string_type, "abc", 3, "abc", "abc");
+	CHECK_TRUNC(&string_type, "abcd", 3, "abc", "abd");
+	CHECK_TRUNC(&string_type, "\xc3\xa4\xc3\xb6\xc3\xbc", 2, "\xc3\xa4\xc3\xb6",
 			  "\xc3\xa4\xc3\xb7");
-	/* a code point may grow by a byte */
-	CHECK_CUT(&string_type, "a\x7fz", 2, "a\x7f", "a\xc2\x80");
-	CHECK_CUT(&string_type, "\xdf\xbfz", 1, "\xdf\xbf", "\xe0\xa0\x80");
-	CHECK_CUT(&string_type, "\xef\xbf\xbfz", 1, "\xef\xbf\xbf",
+	/* Incrementing a code point can lengthen its encoding. */
+	CHECK_TRUNC(&string_type, "a\x7fz", 2, "a\x7f", "a\xc2\x80");
+	CHECK_TRUNC(&string_type, "\xdf\xbfz", 1, "\xdf\xbf", "\xe0\xa0\x80");
+	CHECK_TRUNC(&string_type, "\xef\xbf\xbfz", 1, "\xef\xbf\xbf",
 			  "\xf0\x90\x80\x80");
-	/* U+D7FF is followed by U+E000 */
-	CHECK_CUT(&string_type, "\xed\x9f\xbfz", 1, "\xed\x9f\xbf",
+	/* The successor of U+D7FF is U+E000, skipping the surrogates. */
+	CHECK_TRUNC(&string_type, "\xed\x9f\xbfz", 1, "\xed\x9f\xbf",
 			  "\xee\x80\x80");
-	/* U+10FFFF by nothing */
-	CHECK_CUT(&string_type, "a\xf4\x8f\xbf\xbfz", 2, "a\xf4\x8f\xbf\xbf", "b");
-	CHECK_CUT(&string_type, "\xf4\x8f\xbf\xbfz", 1, "\xf4\x8f\xbf\xbf", "-");
-	CHECK_CUT(&string_type, "\xf0\x9f\x98\x80!", 1, "\xf0\x9f\x98\x80",
+	/* U+10FFFF has no successor. */
+	CHECK_TRUNC(&string_type, "a\xf4\x8f\xbf\xbfz", 2, "a\xf4\x8f\xbf\xbf", "b");
+	CHECK_TRUNC(&string_type, "\xf4\x8f\xbf\xbfz", 1, "\xf4\x8f\xbf\xbf", "-");
+	CHECK_TRUNC(&string_type, "\xf0\x9f\x98\x80!", 1, "\xf0\x9f\x98\x80",
 			  "\xf0\x9f\x98\x81");
-	CHECK_CUT(&string_type, "", 3, "", "");
+	CHECK_TRUNC(&string_type, "", 3, "", "");
 }
 
 static void
-binary_bounds_are_cut_by_bytes(LakeArena *arena)
+binary_bounds_are_truncated_by_bytes(LakeArena *arena)
 {
-	CHECK_CUT(&binary_type, "\xc3\xa4z", 1, "\xc3", "\xc4");
-	CHECK_CUT(&binary_type, "a\xff\xffz", 3, "a\xff\xff", "b");
-	CHECK_CUT(&binary_type, "\xff\xffz", 2, "\xff\xff", "-");
-	CHECK_CUT(&binary_type, "\xff\xff", 2, "\xff\xff", "\xff\xff");
+	CHECK_TRUNC(&binary_type, "\xc3\xa4z", 1, "\xc3", "\xc4");
+	CHECK_TRUNC(&binary_type, "a\xff\xffz", 3, "a\xff\xff", "b");
+	CHECK_TRUNC(&binary_type, "\xff\xffz", 2, "\xff\xff", "-");
+	CHECK_TRUNC(&binary_type, "\xff\xff", 2, "\xff\xff", "\xff\xff");
 }
 
 static void
-bounds_of_other_types_are_not_cut(LakeArena *arena)
+other_bounds_are_not_truncated(LakeArena *arena)
 {
 	LakeValue	value = {.i = INT64_MAX};
 	LakeValue	result;
@@ -287,13 +288,13 @@ bounds_of_other_types_are_not_cut(LakeArena *arena)
 	CHECK(lake_value_truncate_bound(arena, &long_type, &value, 1, true,
 									&result));
 	CHECK_INT(result.i, INT64_MAX);
-	CHECK_CUT(&fixed_4, "abcd", 1, "abcd", "abcd");
-	CHECK_CUT(&uuid_type, "0123456789abcdef", 1, "0123456789abcdef",
+	CHECK_TRUNC(&fixed_4, "abcd", 1, "abcd", "abcd");
+	CHECK_TRUNC(&uuid_type, "0123456789abcdef", 1, "0123456789abcdef",
 			  "0123456789abcdef");
 }
 
 static void
-broken_text_has_no_upper_bound_that_lies(LakeArena *arena)
+invalid_utf8_never_yields_a_wrong_upper_bound(LakeArena *arena)
 {
 	char		continuation[100];
 
@@ -342,7 +343,7 @@ defaults_are_read_in_their_json_form(LakeArena *arena)
 }
 
 static void
-defaults_that_do_not_fit_are_refused(LakeArena *arena)
+defaults_that_do_not_fit_are_rejected(LakeArena *arena)
 {
 	static const struct
 	{
@@ -367,43 +368,43 @@ defaults_that_do_not_fit_are_refused(LakeArena *arena)
 }
 
 static const char *
-shown(LakeArena *arena, const LakeType *type, LakeValue value)
+to_text(LakeArena *arena, const LakeType *type, LakeValue value)
 {
 	return lake_value_text(arena, type, &value);
 }
 
 static void
-text_is_what_postgresql_shows(LakeArena *arena)
+text_output_matches_postgresql(LakeArena *arena)
 {
-	CHECK_STRING(shown(arena, &int_type, (LakeValue) {.is_null = true}),
+	CHECK_STRING(to_text(arena, &int_type, (LakeValue) {.is_null = true}),
 				 "NULL");
-	CHECK_STRING(shown(arena, &boolean, (LakeValue) {.i = 1}), "true");
-	CHECK_STRING(shown(arena, &long_type, (LakeValue) {.i = INT64_MIN}),
+	CHECK_STRING(to_text(arena, &boolean, (LakeValue) {.i = 1}), "true");
+	CHECK_STRING(to_text(arena, &long_type, (LakeValue) {.i = INT64_MIN}),
 				 "-9223372036854775808");
-	CHECK_STRING(shown(arena, &double_type, (LakeValue) {.d = 0.1}), "0.1");
-	CHECK_STRING(shown(arena, &double_type, (LakeValue) {.d = NAN}), "NaN");
-	CHECK_STRING(shown(arena, &float_type,
+	CHECK_STRING(to_text(arena, &double_type, (LakeValue) {.d = 0.1}), "0.1");
+	CHECK_STRING(to_text(arena, &double_type, (LakeValue) {.d = NAN}), "NaN");
+	CHECK_STRING(to_text(arena, &float_type,
 					   (LakeValue) {.d = (double) 0.1f}), "0.1");
-	CHECK_STRING(shown(arena, &decimal_9_2, (LakeValue) {.decimal = -5}),
+	CHECK_STRING(to_text(arena, &decimal_9_2, (LakeValue) {.decimal = -5}),
 				 "-0.05");
-	CHECK_STRING(shown(arena, &date_type, (LakeValue) {.i = 17486}),
+	CHECK_STRING(to_text(arena, &date_type, (LakeValue) {.i = 17486}),
 				 "2017-11-16");
-	CHECK_STRING(shown(arena, &date_type, (LakeValue) {.i = -719529}),
+	CHECK_STRING(to_text(arena, &date_type, (LakeValue) {.i = -719529}),
 				 "0002-12-31 BC");
-	CHECK_STRING(shown(arena, &time_type, (LakeValue) {.i = 81068100000}),
+	CHECK_STRING(to_text(arena, &time_type, (LakeValue) {.i = 81068100000}),
 				 "22:31:08.1");
-	CHECK_STRING(shown(arena, &timestamp,
+	CHECK_STRING(to_text(arena, &timestamp,
 					   (LakeValue) {.i = 1510871468000000}),
 				 "2017-11-16 22:31:08");
-	CHECK_STRING(shown(arena, &timestamptz, (LakeValue) {.i = -1}),
+	CHECK_STRING(to_text(arena, &timestamptz, (LakeValue) {.i = -1}),
 				 "1969-12-31 23:59:59.999999+00");
-	CHECK_STRING(shown(arena, &timestamp_ns, (LakeValue) {.i = INT64_MIN}),
+	CHECK_STRING(to_text(arena, &timestamp_ns, (LakeValue) {.i = INT64_MIN}),
 				 "1677-09-21 00:12:43.145224192");
-	CHECK_STRING(shown(arena, &string_type, (LakeValue) {.bytes = text("x")}),
+	CHECK_STRING(to_text(arena, &string_type, (LakeValue) {.bytes = text("x")}),
 				 "x");
-	CHECK_STRING(shown(arena, &binary_type,
+	CHECK_STRING(to_text(arena, &binary_type,
 					   (LakeValue) {.bytes = bytes("\0\xff", 2)}), "\\x00ff");
-	CHECK_STRING(shown(arena, &uuid_type,
+	CHECK_STRING(to_text(arena, &uuid_type,
 					   (LakeValue) {.bytes = text("0123456789abcdef")}),
 				 "30313233-3435-3637-3839-616263646566");
 }
@@ -414,15 +415,15 @@ static const UnitTest tests[] = {
 	UNIT(integers_and_decimals_are_compared_by_value),
 	UNIT(bounds_are_read_in_their_binary_form),
 	UNIT(bounds_older_than_a_promotion_are_widened),
-	UNIT(bounds_that_cannot_be_of_the_type_are_unknown),
-	UNIT(values_become_the_bounds_of_the_reference),
-	UNIT(text_bounds_are_cut_by_code_points),
-	UNIT(binary_bounds_are_cut_by_bytes),
-	UNIT(bounds_of_other_types_are_not_cut),
-	UNIT(broken_text_has_no_upper_bound_that_lies),
+	UNIT(invalid_bounds_are_unknown),
+	UNIT(bounds_match_the_reference_encoding),
+	UNIT(string_bounds_are_truncated_by_code_points),
+	UNIT(binary_bounds_are_truncated_by_bytes),
+	UNIT(other_bounds_are_not_truncated),
+	UNIT(invalid_utf8_never_yields_a_wrong_upper_bound),
 	UNIT(defaults_are_read_in_their_json_form),
-	UNIT(defaults_that_do_not_fit_are_refused),
-	UNIT(text_is_what_postgresql_shows),
+	UNIT(defaults_that_do_not_fit_are_rejected),
+	UNIT(text_output_matches_postgresql),
 };
 
 UNIT_MAIN(tests)

@@ -1,7 +1,9 @@
 /*
- * Bitmaps against a plain array of bytes, and the serialised form, both ways:
- * the blobs of the reference implementation and every way in which one is
- * malformed.
+ * Tests for Roaring bitmaps.
+ *
+ * Operations are compared with a plain array that has one byte per position.
+ * Serialization is checked against deletion vector blobs from Iceberg's
+ * reference implementation, and parsing also against malformed input.
  */
 #include "unit.h"
 
@@ -13,7 +15,7 @@
 #include "base/roaring/bitmap_format.h"
 #include "base/roaring/bitmap_parse.h"
 
-/* bytes of hex in arena */
+/* Decode a hexadecimal string into arena. */
 static LakeBytes
 unhex(LakeArena *arena, const char *hex)
 {
@@ -30,7 +32,7 @@ unhex(LakeArena *arena, const char *hex)
 	return (LakeBytes) {.data = bytes, .len = len};
 }
 
-/* the bitmap inside of a whole blob: length, magic, bitmap, CRC */
+/* Parse a deletion vector blob, skipping its length, magic number and CRC. */
 static LakeBitmap *
 parse_blob(LakeArena *arena, const char *hex)
 {
@@ -53,7 +55,7 @@ check_positions(const LakeBitmap *bitmap, const uint64_t *positions,
 }
 
 static void
-blobs_of_the_reference_implementation_are_read(LakeArena *arena)
+reads_reference_blobs(LakeArena *arena)
 {
 	static const uint64_t odd[] = {1, 3, 5, 7, 9};
 	static const uint64_t wide[] = {100, 101, 2147483747, 2147483748};
@@ -77,7 +79,7 @@ blobs_of_the_reference_implementation_are_read(LakeArena *arena)
 							   "a4aeac"), keys, 2);
 }
 
-/* run and array containers under two keys */
+/* A blob with run and array containers under two 32-bit keys. */
 static const char run_blob[] =
 "00000056d1d339640200000000000000000000003b30020006000001000100e6030200fdff05"
 "00070001000100e60301000100fdff010000003b30020006000001000100e9010200fdff0a00"
@@ -102,7 +104,7 @@ run_containers_are_read(LakeArena *arena)
 	CHECK_INT(bitmap_count_range(bitmap, high, high + 65536 + 20), 2 + 10);
 }
 
-/* the bitmap of a whole blob in hex, written as it was */
+/* Check that parsing and serializing a blob's bitmap reproduces its bytes. */
 static void
 check_same_bytes(LakeArena *arena, const char *hex)
 {
@@ -117,7 +119,7 @@ check_same_bytes(LakeArena *arena, const char *hex)
 }
 
 static void
-blobs_of_the_reference_implementation_are_written(LakeArena *arena)
+writes_reference_blobs(LakeArena *arena)
 {
 	check_same_bytes(arena, "0000000cd1d339640000000000000000bf18480c");
 	check_same_bytes(arena, "0000002ad1d3396401000000000000000000000"
@@ -133,7 +135,7 @@ blobs_of_the_reference_implementation_are_written(LakeArena *arena)
 	check_same_bytes(arena, run_blob);
 }
 
-/* bytes of a bitmap of count positions from 0 on, each step after the last */
+/* Return the serialized size of count positions: 0, step, 2 * step, ... */
 static size_t
 formatted_size(LakeArena *arena, uint64_t count, uint64_t step)
 {
@@ -153,26 +155,26 @@ each_container_is_written_in_its_smallest_form(LakeArena *arena)
 	size_t		with_offset = 8 + 4 + 4 + 4 + 4 + 4;
 	size_t		with_runs = 8 + 4 + 4 + 1 + 4;
 
-	/* arrays up to 4096 values, then bitsets */
+	/* Up to 4096 values are stored as an array, more as a bitset. */
 	CHECK_INT(formatted_size(arena, 4096, 2), with_offset + 2 * 4096);
 	CHECK_INT(formatted_size(arena, 4097, 2), with_offset + 8192);
-	/* two adjacent values are not worth a run, four are */
+	/* A run saves space for four adjacent values, but not for two. */
 	CHECK_INT(formatted_size(arena, 2, 1), with_offset + 2 * 2);
 	CHECK_INT(formatted_size(arena, 4, 1), with_runs + 2 + 4);
 	CHECK_INT(formatted_size(arena, 65536, 1), with_runs + 2 + 4);
-	/* four containers of runs have offsets again */
+	/* With runs, the offset header is present from four containers on. */
 	CHECK_INT(formatted_size(arena, 4 * 65536, 1),
 			  8 + 4 + 4 + 1 + 4 * (4 + 4 + 2 + 4));
 }
 
 static void
-every_truncation_is_refused(LakeArena *arena)
+every_truncation_is_rejected(LakeArena *arena)
 {
 	LakeBytes	blob = unhex(arena, run_blob);
 
 	for (size_t len = 0; len < blob.len - 12; len++)
 	{
-		/* a copy that ends there, so that a sanitizer sees a read past it */
+		/* Use a short copy, so that a sanitizer detects reads past the end. */
 		uint8_t    *copy = malloc(len + 1);
 
 		memcpy(copy, blob.data + 8, len);
@@ -183,21 +185,21 @@ every_truncation_is_refused(LakeArena *arena)
 }
 
 static void
-malformed_bitmaps_are_refused(LakeArena *arena)
+malformed_bitmaps_are_rejected(LakeArena *arena)
 {
 	static const struct
 	{
 		const char *hex;
 		const char *message;
 	}			bad[] = {
-		/* bytes left over */
+		/* trailing bytes */
 		{"000000000000000000", "trailing data"},
 		/* key 2^31 */
 		{"0100000000000000000000803a30000000000000", "2^31"},
 		/* keys 1, 1 */
 		{"0200000000000000010000003a30000000000000"
 		"010000003a30000000000000", "keys that are not in ascending order"},
-		/* cookie */
+		/* invalid cookies */
 		{"0100000000000000000000003930000000000000", "cookie"},
 		{"0100000000000000000000003a30010000000000", "cookie"},
 		/* 65537 and 2^32 - 1 containers */
@@ -213,12 +215,12 @@ malformed_bitmaps_are_refused(LakeArena *arena)
 		{"0100000000000000000000003a30000002000000"
 			"010000000100000018000000" "1a000000" "05000500",
 		"container keys"},
-		/* one run of 2 values that says 3 */
+		/* a run of 2 values, with a declared cardinality of 3 */
 		{"0100000000000000000000003b3000000100000200010005000100",
 		"expected 3"},
-		/* no run at all */
+		/* a run container without runs */
 		{"0100000000000000000000003b30000001000000000000", "expected 1"},
-		/* a run over the container's end */
+		/* a run that extends past the end of its container */
 		{"0100000000000000000000003b30000001000001000100ffff0100",
 		"past the end of its container"},
 		/* runs 5..6 and 6..6 */
@@ -232,7 +234,7 @@ malformed_bitmaps_are_refused(LakeArena *arena)
 }
 
 static void
-a_count_of_bitmaps_costs_nothing_by_itself(LakeArena *arena)
+huge_bitmap_count_allocates_little(LakeArena *arena)
 {
 	size_t		before = lake_allocated;
 
@@ -242,7 +244,7 @@ a_count_of_bitmaps_costs_nothing_by_itself(LakeArena *arena)
 }
 
 static void
-a_bitset_says_its_true_cardinality(LakeArena *arena)
+bitset_cardinality_is_validated(LakeArena *arena)
 {
 	uint8_t    *bytes = lake_alloc(arena, 28 + 8192);
 	LakeBitmap *bitmap;
@@ -261,17 +263,17 @@ a_bitset_says_its_true_cardinality(LakeArena *arena)
 
 #define SPACE	(3 * 65536)
 
-/* everything that can be asked of bitmap agrees with the bytes of expected */
+/* Check that bitmap_list() returns exactly the positions set in expected. */
 static void
 check_list(const LakeBitmap *bitmap, const uint8_t *expected)
 {
 	uint64_t	positions[1000];
 	uint64_t	next = 0;
-	size_t		room = 1;
+	size_t		capacity = 1;
 	size_t		count;
 
-	/* in pieces of all sizes, from where the last one has ended */
-	while ((count = bitmap_list(bitmap, next, positions, room)) > 0)
+	/* Vary the batch size, resuming after the last position returned. */
+	while ((count = bitmap_list(bitmap, next, positions, capacity)) > 0)
 	{
 		for (size_t i = 0; i < count; i++)
 		{
@@ -279,29 +281,30 @@ check_list(const LakeBitmap *bitmap, const uint8_t *expected)
 				CHECK_INT(expected[next], 0);
 			CHECK_INT(expected[next++], 1);
 		}
-		CHECK(count == room ||
-			  bitmap_list(bitmap, next, positions, room) == 0);
-		room = room * 7 % 1000 + 1;
+		CHECK(count == capacity ||
+			  bitmap_list(bitmap, next, positions, capacity) == 0);
+		capacity = capacity * 7 % 1000 + 1;
 	}
 	for (; next < SPACE; next++)
 		CHECK_INT(expected[next], 0);
 }
 
-/* what bitmap_format64 makes of it is it */
+/* Check that the bitmap survives serialization and parsing. */
 static void
 check_format(LakeArena *arena, const LakeBitmap *bitmap,
 			 const uint8_t *expected)
 {
 	LakeBuffer	out;
-	LakeBitmap *again;
+	LakeBitmap *parsed;
 
 	buffer_init(&out, arena);
 	bitmap_format64(bitmap, &out);
-	again = bitmap_parse64(arena, (LakeBytes) {out.data, out.len});
-	CHECK_INT(bitmap_cardinality(again), bitmap_cardinality(bitmap));
-	check_list(again, expected);
+	parsed = bitmap_parse64(arena, (LakeBytes) {out.data, out.len});
+	CHECK_INT(bitmap_cardinality(parsed), bitmap_cardinality(bitmap));
+	check_list(parsed, expected);
 }
 
+/* Check every read operation against expected, which has SPACE bytes. */
 static void
 check_agrees(LakeArena *arena, const LakeBitmap *bitmap,
 			 const uint8_t *expected)
@@ -344,7 +347,10 @@ check_agrees(LakeArena *arena, const LakeBitmap *bitmap,
 		CHECK_INT(mask[SPACE + i], 0);
 }
 
-/* adds a pattern of positions, which kind 0..4 selects */
+/*
+ * Add positions to both bitmap and expected.  Kinds 0 to 2 are random with
+ * increasing density, 3 is consecutive, and 4 is descending with gaps.
+ */
 static void
 fill(LakeBitmap *bitmap, uint8_t *expected, int kind, unsigned seed)
 {
@@ -376,7 +382,10 @@ added_positions_are_found_in_any_order(LakeArena *arena)
 	}
 }
 
-/* a bitmap of runs first, first + step, ... each of len positions */
+/*
+ * Build a bitmap of run containers, and set its positions in expected.  In
+ * each container, runs of len positions start at first, first + step, ...
+ */
 static LakeBitmap *
 run_bitmap(LakeArena *arena, uint8_t *expected, int containers, int first,
 		   int step, int len)
@@ -403,10 +412,10 @@ run_bitmap(LakeArena *arena, uint8_t *expected, int containers, int first,
 		for (int j = 0; j < runs; j++, pos += 4)
 		{
 			int			start = first + j * step;
-			int			more = len - 1;
+			int			len_minus_one = len - 1;
 
 			memcpy(pos, &start, 2);
-			memcpy(pos + 2, &more, 2);
+			memcpy(pos + 2, &len_minus_one, 2);
 			for (int k = 0; k < len; k++)
 				expected[i * 65536 + start + k] = 1;
 		}
@@ -415,7 +424,7 @@ run_bitmap(LakeArena *arena, uint8_t *expected, int containers, int first,
 }
 
 static void
-adding_to_runs_extends_joins_and_turns_them_over(LakeArena *arena)
+adding_extends_merges_and_converts_runs(LakeArena *arena)
 {
 	for (int kind = 0; kind < 5; kind++)
 	{
@@ -440,7 +449,7 @@ adding_to_runs_extends_joins_and_turns_them_over(LakeArena *arena)
 }
 
 static void
-union_of_every_pair_of_kinds_agrees(LakeArena *arena)
+union_handles_all_container_kinds(LakeArena *arena)
 {
 	for (int a = 0; a < 8; a++)
 	{
@@ -470,7 +479,7 @@ union_of_every_pair_of_kinds_agrees(LakeArena *arena)
 }
 
 static void
-mark_keeps_what_is_already_marked(LakeArena *arena)
+mark_preserves_existing_marks(LakeArena *arena)
 {
 	LakeBitmap *bitmap = bitmap_create(arena);
 	uint8_t		mask[200];
@@ -484,7 +493,7 @@ mark_keeps_what_is_already_marked(LakeArena *arena)
 }
 
 static void
-positions_up_to_the_highest_are_kept(LakeArena *arena)
+largest_position_is_supported(LakeArena *arena)
 {
 	LakeBitmap *bitmap = bitmap_create(arena);
 	uint64_t	highest = INT64_MAX;
@@ -503,7 +512,7 @@ positions_up_to_the_highest_are_kept(LakeArena *arena)
 	CHECK_INT(positions[1], highest);
 	buffer_init(&out, arena);
 	bitmap_format64(bitmap, &out);
-	/* three keys of one position each, and none for those between */
+	/* Only the three keys in use are written, not the empty ones between. */
 	CHECK_INT(out.len, 8 + 3 * (4 + 4 + 4 + 4 + 4 + 2));
 	bitmap = bitmap_parse64(arena, (LakeBytes) {out.data, out.len});
 	CHECK_INT(bitmap_list(bitmap, 1, positions, 4), 2);
@@ -511,19 +520,19 @@ positions_up_to_the_highest_are_kept(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(blobs_of_the_reference_implementation_are_read),
+	UNIT(reads_reference_blobs),
 	UNIT(run_containers_are_read),
-	UNIT(blobs_of_the_reference_implementation_are_written),
+	UNIT(writes_reference_blobs),
 	UNIT(each_container_is_written_in_its_smallest_form),
-	UNIT(every_truncation_is_refused),
-	UNIT(malformed_bitmaps_are_refused),
-	UNIT(a_count_of_bitmaps_costs_nothing_by_itself),
-	UNIT(a_bitset_says_its_true_cardinality),
+	UNIT(every_truncation_is_rejected),
+	UNIT(malformed_bitmaps_are_rejected),
+	UNIT(huge_bitmap_count_allocates_little),
+	UNIT(bitset_cardinality_is_validated),
 	UNIT(added_positions_are_found_in_any_order),
-	UNIT(adding_to_runs_extends_joins_and_turns_them_over),
-	UNIT(union_of_every_pair_of_kinds_agrees),
-	UNIT(mark_keeps_what_is_already_marked),
-	UNIT(positions_up_to_the_highest_are_kept),
+	UNIT(adding_extends_merges_and_converts_runs),
+	UNIT(union_handles_all_container_kinds),
+	UNIT(mark_preserves_existing_marks),
+	UNIT(largest_position_is_supported),
 };
 
 UNIT_MAIN(tests)

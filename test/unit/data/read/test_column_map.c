@@ -1,5 +1,8 @@
 /*
- * Resolution of fields in files that no library at hand can write.
+ * Tests for mapping table fields to Parquet fields.
+ *
+ * The file schemas are built in memory, because the libraries that generate
+ * our test files cannot write them.
  */
 #include "unit.h"
 
@@ -42,7 +45,7 @@ group(LakeArena *arena, const char *name, int32_t id, ParquetShape shape,
 	return field;
 }
 
-/* a file with ids 1.. for its fields, resolved for one wanted field of id 1 */
+/* Resolve a field of the given type in a file whose only field is source. */
 static ColumnMap *
 resolve(LakeArena *arena, ParquetField *source, LakeType *type)
 {
@@ -81,7 +84,7 @@ bytes(LakeArena *arena, const char *name)
 }
 
 static void
-a_variant_is_its_metadata_and_value(LakeArena *arena)
+variant_maps_to_metadata_and_value(LakeArena *arena)
 {
 	ParquetField *parts[] = {bytes(arena, "value"), bytes(arena, "metadata")};
 	ColumnMap  *map = resolve(arena, group(arena, "v", 1, PARQUET_STRUCT, 2,
@@ -93,7 +96,7 @@ a_variant_is_its_metadata_and_value(LakeArena *arena)
 }
 
 static void
-what_is_shredded_of_a_variant_comes_as_it_is(LakeArena *arena)
+shredded_variant_values_pass_through(LakeArena *arena)
 {
 	ParquetField *parts[] = {
 		bytes(arena, "metadata"), bytes(arena, "value"),
@@ -118,14 +121,14 @@ what_is_shredded_of_a_variant_comes_as_it_is(LakeArena *arena)
 }
 
 static void
-a_variant_without_its_parts_is_corrupt(LakeArena *arena)
+variant_without_its_parts_is_corrupt(LakeArena *arena)
 {
 	ParquetField *parts[] = {bytes(arena, "metadata"),
 	bytes(arena, "typed_value"), bytes(arena, "value")};
 	ColumnMap  *map = resolve(arena, group(arena, "v", 1, PARQUET_STRUCT, 2,
 										   parts), kind(arena, LAKE_VARIANT));
 
-	/* all rows may be shredded */
+	/* "value" may be absent, because all rows may be shredded. */
 	CHECK_INT(map->child_count, 3);
 	CHECK(map->children[1].is_null);
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "metadata or value",
@@ -148,7 +151,7 @@ columns_without_a_type_are_null(LakeArena *arena)
 }
 
 static void
-a_map_without_values_has_null_ones(LakeArena *arena)
+missing_map_values_are_null(LakeArena *arena)
 {
 	static LakeType text_type = {.kind = LAKE_STRING};
 	LakeField	parts[] = {
@@ -180,7 +183,7 @@ a_map_without_values_has_null_ones(LakeArena *arena)
 }
 
 static void
-shapes_that_do_not_fit_are_refused_by_name(LakeArena *arena)
+mismatched_shapes_are_rejected(LakeArena *arena)
 {
 	static LakeType number_type = {.kind = LAKE_INT};
 	LakeField	element = {.id = 2, .name = "element", .type = &number_type};
@@ -199,7 +202,7 @@ shapes_that_do_not_fit_are_refused_by_name(LakeArena *arena)
 }
 
 static void
-a_default_of_a_list_is_refused_by_name(LakeArena *arena)
+list_defaults_are_unsupported(LakeArena *arena)
 {
 	static LakeType number_type = {.kind = LAKE_INT};
 	LakeField	element = {.id = 2, .name = "element", .type = &number_type};
@@ -217,13 +220,13 @@ a_default_of_a_list_is_refused_by_name(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(a_variant_is_its_metadata_and_value),
-	UNIT(what_is_shredded_of_a_variant_comes_as_it_is),
-	UNIT(a_variant_without_its_parts_is_corrupt),
+	UNIT(variant_maps_to_metadata_and_value),
+	UNIT(shredded_variant_values_pass_through),
+	UNIT(variant_without_its_parts_is_corrupt),
 	UNIT(columns_without_a_type_are_null),
-	UNIT(a_map_without_values_has_null_ones),
-	UNIT(shapes_that_do_not_fit_are_refused_by_name),
-	UNIT(a_default_of_a_list_is_refused_by_name),
+	UNIT(missing_map_values_are_null),
+	UNIT(mismatched_shapes_are_rejected),
+	UNIT(list_defaults_are_unsupported),
 };
 
 UNIT_MAIN(tests)

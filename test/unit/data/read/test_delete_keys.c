@@ -1,5 +1,5 @@
 /*
- * Key sets of equality deletes.
+ * Tests for building and probing the key sets of equality deletes.
  */
 #include "unit.h"
 
@@ -40,7 +40,10 @@ text(const char *value)
 	};
 }
 
-/* "1" for each row that the keys of the files in applies delete */
+/*
+ * Return a string with "1" for each deleted row and "0" for the others.
+ * applies has one flag per delete file.
+ */
 static const char *
 marked(LakeArena *arena, DeleteKeys *keys, const uint8_t *applies,
 	   const LakeVector *parts, uint32_t count)
@@ -57,7 +60,7 @@ marked(LakeArena *arena, DeleteKeys *keys, const uint8_t *applies,
 static const uint8_t first_only[] = {1, 0};
 
 static void
-keys_of_the_set_are_numbered_in_order(LakeArena *arena)
+keys_are_numbered_in_insertion_order(LakeArena *arena)
 {
 	KeySet	   *set = key_set_create(arena);
 
@@ -73,7 +76,7 @@ keys_of_the_set_are_numbered_in_order(LakeArena *arena)
 }
 
 static void
-the_set_grows_without_losing_keys(LakeArena *arena)
+set_grows_without_losing_keys(LakeArena *arena)
 {
 	KeySet	   *set = key_set_create(arena);
 
@@ -109,7 +112,7 @@ null_equals_null_only(LakeArena *arena)
 }
 
 static void
-only_files_that_apply_count(LakeArena *arena)
+only_applicable_files_delete_rows(LakeArena *arena)
 {
 	static const int64_t first[] = {1, 2};
 	static const int64_t second[] = {2, 3, 3};
@@ -146,7 +149,7 @@ all_parts_of_a_key_must_match(LakeArena *arena)
 }
 
 static void
-borders_between_texts_are_kept(LakeArena *arena)
+string_boundaries_are_significant(LakeArena *arena)
 {
 	LakeBytes	left[] = {text("ab"), text("a")};
 	LakeBytes	right[] = {text("c"), text("bc")};
@@ -158,7 +161,7 @@ borders_between_texts_are_kept(LakeArena *arena)
 }
 
 static void
-floats_compare_by_total_order(LakeArena *arena)
+doubles_compare_by_total_order(LakeArena *arena)
 {
 	double		other_nan;
 	double		deleted[] = {NAN, 0.0};
@@ -175,7 +178,7 @@ floats_compare_by_total_order(LakeArena *arena)
 }
 
 static void
-single_floats_compare_alike(LakeArena *arena)
+floats_compare_by_total_order(LakeArena *arena)
 {
 	static const float deleted[] = {-0.0f, NAN};
 	static const float rows[] = {-0.0f, 0.0f, NAN};
@@ -188,7 +191,7 @@ single_floats_compare_alike(LakeArena *arena)
 }
 
 static void
-a_dictionary_is_probed_like_values(LakeArena *arena)
+dictionary_is_probed_like_values(LakeArena *arena)
 {
 	static const int64_t deleted[] = {7, 0};
 	static const int64_t entries[] = {5, 7};
@@ -207,9 +210,9 @@ a_dictionary_is_probed_like_values(LakeArena *arena)
 	CHECK_STRING(marked(arena, keys, first_only, &row, 4), "0111");
 }
 
-/* more than one batch of entries, so that verdicts are made in parts */
+/* The dictionary has more entries than fit in one batch. */
 static void
-large_dictionaries_are_probed_whole(LakeArena *arena)
+large_dictionaries_are_fully_probed(LakeArena *arena)
 {
 	enum
 	{
@@ -235,9 +238,9 @@ large_dictionaries_are_probed_whole(LakeArena *arena)
 	CHECK(strchr(mask + 18, '1') == NULL);
 }
 
-/* the number of keys of a case that a hash join got wrong elsewhere */
+/* Deleting 49,995 of 50,000 keys must leave exactly five rows. */
 static void
-fifty_thousand_keys_leave_the_others(LakeArena *arena)
+large_key_set_deletes_only_its_keys(LakeArena *arena)
 {
 	int64_t    *values = lake_alloc_array(arena, 50000, sizeof(int64_t));
 	DeleteKeys *keys = delete_keys_create(arena, 1);
@@ -265,7 +268,7 @@ fifty_thousand_keys_leave_the_others(LakeArena *arena)
 }
 
 static void
-keys_inside_of_structs_are_null_with_them(LakeArena *arena)
+key_in_a_null_struct_is_null(LakeArena *arena)
 {
 	static const int64_t values[] = {1, 2, 3};
 	static const uint8_t outer_nulls[] = {1, 0, 0};
@@ -287,18 +290,18 @@ keys_inside_of_structs_are_null_with_them(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(keys_of_the_set_are_numbered_in_order),
-	UNIT(the_set_grows_without_losing_keys),
+	UNIT(keys_are_numbered_in_insertion_order),
+	UNIT(set_grows_without_losing_keys),
 	UNIT(null_equals_null_only),
-	UNIT(only_files_that_apply_count),
+	UNIT(only_applicable_files_delete_rows),
 	UNIT(all_parts_of_a_key_must_match),
-	UNIT(borders_between_texts_are_kept),
+	UNIT(string_boundaries_are_significant),
+	UNIT(doubles_compare_by_total_order),
 	UNIT(floats_compare_by_total_order),
-	UNIT(single_floats_compare_alike),
-	UNIT(a_dictionary_is_probed_like_values),
-	UNIT(large_dictionaries_are_probed_whole),
-	UNIT(fifty_thousand_keys_leave_the_others),
-	UNIT(keys_inside_of_structs_are_null_with_them),
+	UNIT(dictionary_is_probed_like_values),
+	UNIT(large_dictionaries_are_fully_probed),
+	UNIT(large_key_set_deletes_only_its_keys),
+	UNIT(key_in_a_null_struct_is_null),
 };
 
 UNIT_MAIN(tests)

@@ -1,6 +1,6 @@
 /*
- * Deletion vectors: the blobs of the reference implementation and damage to
- * them.
+ * Tests for reading deletion vectors, using intact and corrupted blobs from
+ * Iceberg's reference implementation.
  */
 #include "unit.h"
 
@@ -13,7 +13,7 @@
 #include "table/task.h"
 #include "memory_file.h"
 
-/* {1,3,5,7,9} */
+/* A blob with positions 1, 3, 5, 7 and 9. */
 static const char odd_digits[] =
 "0000002ad1d339640100000000000000000000003a30000001000000000004001000000001"
 "000300050007000900b3fb20be";
@@ -62,7 +62,7 @@ read_blob(LakeArena *arena, LakeBytes bytes, uint64_t cardinality)
 }
 
 static void
-blobs_of_the_reference_are_read(LakeArena *arena)
+reads_reference_blobs(LakeArena *arena)
 {
 	LakeBitmap *bitmap = NULL;
 
@@ -72,7 +72,7 @@ blobs_of_the_reference_are_read(LakeArena *arena)
 						   blobs[i].cardinality);
 		CHECK_INT(bitmap_cardinality(bitmap), blobs[i].cardinality);
 	}
-	/* the last one has run containers below two 32-bit keys */
+	/* The last blob has run containers under two 32-bit keys. */
 	CHECK(bitmap_contains(bitmap, 5));
 	CHECK(!bitmap_contains(bitmap, 6));
 	CHECK(bitmap_contains(bitmap, 65536 + 999));
@@ -91,7 +91,7 @@ positions_of_a_blob_are_exact(LakeArena *arena)
 }
 
 static void
-a_blob_may_lie_anywhere_in_its_file(LakeArena *arena)
+blob_can_start_at_any_offset(LakeArena *arena)
 {
 	LakeBytes	blob = bytes_of(arena, odd_digits);
 	uint8_t    *data = lake_alloc(arena, blob.len + 20);
@@ -108,20 +108,20 @@ a_blob_may_lie_anywhere_in_its_file(LakeArena *arena)
 }
 
 static void
-places_outside_of_the_file_are_corrupt(LakeArena *arena)
+ranges_outside_the_file_are_corrupt(LakeArena *arena)
 {
 	LakeBytes	blob = bytes_of(arena, odd_digits);
 	InputFile  *file = lake_file_from_memory(arena, "vector", blob);
-	static const int64_t places[][2] = {
+	static const int64_t ranges[][2] = {
 		{1, 50}, {0, 51}, {-1, 50}, {0, -1}, {INT64_MAX, 50}, {0, INT64_MAX},
 		{51, 0}, {0, 11}
 	};
 
-	for (size_t i = 0; i < sizeof places / sizeof places[0]; i++)
+	for (size_t i = 0; i < sizeof ranges / sizeof ranges[0]; i++)
 	{
 		DeleteFile	deletes = {
 			.kind = DELETE_VECTOR, .path = "vector", .record_count = 5,
-			.content_offset = places[i][0], .content_size = places[i][1]
+			.content_offset = ranges[i][0], .content_size = ranges[i][1]
 		};
 
 		CHECK_THROWS(LAKE_ERROR_CORRUPT, "does not fit",
@@ -129,7 +129,7 @@ places_outside_of_the_file_are_corrupt(LakeArena *arena)
 	}
 }
 
-/* the blob with one byte changed */
+/* Return the odd_digits blob with a bit flipped in the byte at offset. */
 static LakeBytes
 damaged(LakeArena *arena, size_t offset)
 {
@@ -145,7 +145,7 @@ damaged(LakeArena *arena, size_t offset)
 }
 
 static void
-any_changed_byte_is_noticed(LakeArena *arena)
+any_changed_byte_is_detected(LakeArena *arena)
 {
 	for (size_t i = 0; i < strlen(odd_digits) / 2; i++)
 		CHECK_THROWS(LAKE_ERROR_CORRUPT, "", read_blob(arena,
@@ -159,7 +159,7 @@ any_changed_byte_is_noticed(LakeArena *arena)
 }
 
 static void
-the_manifest_knows_the_cardinality(LakeArena *arena)
+cardinality_must_match_the_manifest(LakeArena *arena)
 {
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "5 positions, expected 4",
 				 read_blob(arena, bytes_of(arena, odd_digits), 4));
@@ -168,12 +168,12 @@ the_manifest_knows_the_cardinality(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(blobs_of_the_reference_are_read),
+	UNIT(reads_reference_blobs),
 	UNIT(positions_of_a_blob_are_exact),
-	UNIT(a_blob_may_lie_anywhere_in_its_file),
-	UNIT(places_outside_of_the_file_are_corrupt),
-	UNIT(any_changed_byte_is_noticed),
-	UNIT(the_manifest_knows_the_cardinality),
+	UNIT(blob_can_start_at_any_offset),
+	UNIT(ranges_outside_the_file_are_corrupt),
+	UNIT(any_changed_byte_is_detected),
+	UNIT(cardinality_must_match_the_manifest),
 };
 
 UNIT_MAIN(tests)

@@ -1,6 +1,9 @@
 /*
- * Values as files store them: one form, none, or not known.  A wrong form would
- * make a bloom filter deny a row that is there.
+ * Tests for encoding a value the way a Parquet column stores it.
+ *
+ * A value has exactly one encoding (KNOWN), cannot occur in the column
+ * (ABSENT), or has no single known encoding (UNKNOWN).  A wrong answer would
+ * make a bloom filter exclude a matching row.
  */
 #include "unit.h"
 
@@ -37,14 +40,15 @@ static const LakeType decimal_38_2 = {
 	.kind = LAKE_DECIMAL, .precision = 38, .scale = 2
 };
 
+/* Check that value is encoded as the len bytes at stored. */
 static void
 check_known(ParquetField source, const LakeType *type, LakeValue value,
 			const char *stored, size_t len)
 {
-	PhysicalValue room;
+	PhysicalValue storage;
 	LakeBytes	bytes;
 
-	CHECK_INT(physical_value_encode(&source, type, &value, &room, &bytes),
+	CHECK_INT(physical_value_encode(&source, type, &value, &storage, &bytes),
 			  PHYSICAL_KNOWN);
 	CHECK_INT(bytes.len, len);
 	CHECK(len == 0 || memcmp(bytes.data, stored, len) == 0);
@@ -53,10 +57,10 @@ check_known(ParquetField source, const LakeType *type, LakeValue value,
 static PhysicalForm
 form_of(ParquetField source, const LakeType *type, LakeValue value)
 {
-	PhysicalValue room;
+	PhysicalValue storage;
 	LakeBytes	bytes;
 
-	return physical_value_encode(&source, type, &value, &room, &bytes);
+	return physical_value_encode(&source, type, &value, &storage, &bytes);
 }
 
 static LakeValue
@@ -84,7 +88,7 @@ string(const char *data, size_t len)
 }
 
 static void
-integers_are_as_wide_as_the_file_has_them(LakeArena *arena)
+integers_use_the_file_width(LakeArena *arena)
 {
 	const ParquetField narrow = SOURCE(INT32);
 	const ParquetField wide = SOURCE(INT64, INTEGER(64, true));
@@ -99,12 +103,12 @@ integers_are_as_wide_as_the_file_has_them(LakeArena *arena)
 			  PHYSICAL_ABSENT);
 	CHECK_INT(form_of(narrow, &long_type, integer(INT64_C(-1) - INT32_MAX - 1)),
 			  PHYSICAL_ABSENT);
-	/* no file of an int column is read that way */
+	/* An INT64 column cannot be read as int. */
 	CHECK_INT(form_of(wide, &int_type, integer(1)), PHYSICAL_UNKNOWN);
 }
 
 static void
-unsigned_integers_use_their_upper_half(LakeArena *arena)
+unsigned_integers_use_the_full_range(LakeArena *arena)
 {
 	const ParquetField narrow = SOURCE(INT32, INTEGER(32, false));
 	const ParquetField wide = SOURCE(INT64, INTEGER(64, false));
@@ -119,7 +123,7 @@ unsigned_integers_use_their_upper_half(LakeArena *arena)
 }
 
 static void
-times_are_in_the_unit_of_the_file(LakeArena *arena)
+times_use_the_file_unit(LakeArena *arena)
 {
 	const ParquetField millis = SOURCE(INT64, LOGICAL(TIMESTAMP),
 									   .unit = PARQUET_MILLIS);
@@ -140,7 +144,7 @@ times_are_in_the_unit_of_the_file(LakeArena *arena)
 	check_known(time_millis, &time_type, integer(7000), "\7\0\0\0", 4);
 	CHECK_INT(form_of(millis, &timestamp, integer(-2001)), PHYSICAL_ABSENT);
 	CHECK_INT(form_of(micros, &timestamp_ns, integer(1)), PHYSICAL_ABSENT);
-	/* a thousand stored values are read as one */
+	/* A thousand nanosecond values map to the same microsecond. */
 	CHECK_INT(form_of(nanos, &timestamp, integer(1)), PHYSICAL_UNKNOWN);
 	CHECK_INT(form_of((ParquetField) SOURCE(INT96), &timestamp, integer(1)),
 			  PHYSICAL_UNKNOWN);
@@ -148,7 +152,7 @@ times_are_in_the_unit_of_the_file(LakeArena *arena)
 }
 
 static void
-floats_are_known_but_for_zeros_and_nan(LakeArena *arena)
+floats_are_known_except_zero_and_nan(LakeArena *arena)
 {
 	const ParquetField narrow = SOURCE(FLOAT);
 	const ParquetField wide = SOURCE(DOUBLE);
@@ -197,7 +201,7 @@ decimals_are_integers_or_big_endian_bytes(LakeArena *arena)
 	check_known(bytes_17, &decimal_38_2, decimal(-1),
 				"\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff",
 				17);
-	/* leading bytes may be spared or not */
+	/* A variable-length decimal may have redundant leading bytes. */
 	CHECK_INT(form_of((ParquetField) SOURCE(BYTE_ARRAY, DECIMAL(9, 2)),
 					  &decimal_38_2, decimal(1)), PHYSICAL_UNKNOWN);
 	CHECK_INT(form_of((ParquetField) SOURCE(INT32, DECIMAL(9, 3)),
@@ -207,7 +211,7 @@ decimals_are_integers_or_big_endian_bytes(LakeArena *arena)
 }
 
 static void
-bytes_are_as_they_are(LakeArena *arena)
+byte_strings_are_unchanged(LakeArena *arena)
 {
 	const ParquetField array = SOURCE(BYTE_ARRAY, LOGICAL(STRING));
 	const ParquetField fixed = SOURCE(FIXED_LEN_BYTE_ARRAY, .type_length = 4);
@@ -228,12 +232,12 @@ bytes_are_as_they_are(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(integers_are_as_wide_as_the_file_has_them),
-	UNIT(unsigned_integers_use_their_upper_half),
-	UNIT(times_are_in_the_unit_of_the_file),
-	UNIT(floats_are_known_but_for_zeros_and_nan),
+	UNIT(integers_use_the_file_width),
+	UNIT(unsigned_integers_use_the_full_range),
+	UNIT(times_use_the_file_unit),
+	UNIT(floats_are_known_except_zero_and_nan),
 	UNIT(decimals_are_integers_or_big_endian_bytes),
-	UNIT(bytes_are_as_they_are)
+	UNIT(byte_strings_are_unchanged)
 };
 
 UNIT_MAIN(tests)

@@ -1,6 +1,9 @@
 /*
- * Which rows of a row group are read: by page indexes whose pages do not begin
- * at the same rows, and by bloom filters, where a value has one stored form.
+ * Tests for choosing the rows to read from a row group, using page indexes and
+ * bloom filters.
+ *
+ * The test files have one row group, whose columns have different page
+ * boundaries.  The pages are filler, because only metadata is read.
  */
 #include "base/bytes.h"
 #include "compute/predicate.h"
@@ -25,28 +28,30 @@
 #define MAX_PAGES	4
 #define PAGE_SIZE	10
 
-/* a column of eight-byte values, of which only indexes are looked at */
+/* The page index and bloom filter of a column of 8-byte values. */
 typedef struct Stored
 {
 	int			physical;
 	int32_t		field_id;
-	int			pages;			/* 0: there is no index */
+	int			pages;			/* 0 if there is no page index */
 	int64_t		first_rows[MAX_PAGES];
 	double		mins[MAX_PAGES];
 	double		maxs[MAX_PAGES];
-	bool		denies;			/* has a bloom filter that nothing is in */
+	bool		has_bloom;			/* write an empty bloom filter? */
 } Stored;
 
-/* pages of a: 0, 10, 20, 30; of b: 0, 15, 30 */
+/*
+ * The pages of "a" start at rows 0, 10, 20 and 30; those of "b" at 0, 15, 30.
+ */
 static const Stored two_columns[] = {
 	{PARQUET_INT64, 1, 4, {0, 10, 20, 30}, {0, 10, 20, 30}, {9, 19, 29, 39},
 	false},
 	{PARQUET_DOUBLE, 2, 3, {0, 15, 30}, {0, 2, 4}, {1, 3, 5}, false}
 };
 
-/* ---- files ---- */
+/* ---- building files ---- */
 
-/* the number as the column stores it */
+/* Encode a number in the column's physical type. */
 static void
 encode_number(const Stored *stored, double number, uint8_t *out)
 {
@@ -82,6 +87,7 @@ put_numbers(ThriftWriter *writer, int32_t id, const Stored *stored,
 	}
 }
 
+/* Append the column's OffsetIndex and ColumnIndex. */
 static void
 put_indexes(LakeBuffer *out, const Stored *stored, BuildChunk *chunk)
 {
@@ -112,6 +118,7 @@ put_indexes(LakeBuffer *out, const Stored *stored, BuildChunk *chunk)
 	chunk->column_index.size = (int64_t) out->len - chunk->column_index.offset;
 }
 
+/* Append an empty bloom filter, which excludes every value. */
 static void
 put_bloom(LakeBuffer *out, BuildChunk *chunk)
 {
@@ -165,80 +172,84 @@ build_file(LakeArena *arena, const Stored *stored, size_t count)
 			buffer_append_byte(&out, 0);
 		if (stored[i].pages > 0)
 			put_indexes(&out, &stored[i], &chunks[i]);
-		if (stored[i].denies)
+		if (stored[i].has_bloom)
 			put_bloom(&out, &chunks[i]);
 	}
 	build_finish(&out, &file);
 	return encoding_bytes(out.data, out.len);
 }
 
-/* ---- questions ---- */
+/* ---- running the filter ---- */
 
-typedef struct Question
+typedef struct Fixture
 {
 	LakeArena  *arena;
 	LakeField	fields[2];
 	LakeType	types[2];
 	ReaderColumn columns[2];
 	FileSchema *schema;
-} Question;
+} Fixture;
 
-static Question *
+static Fixture *
 open_columns(LakeArena *arena, const Stored *stored, size_t count)
 {
-	Question   *question = lake_alloc(arena, sizeof *question);
+	Fixture   *fixture = lake_alloc(arena, sizeof *fixture);
 	MemoryStore *store = memory_store_create(arena);
 	ScanTask	task = {.path = PATH, .first_row_id = 0};
 
-	question->arena = arena;
+	fixture->arena = arena;
 	memory_store_put(store, PATH, build_file(arena, stored, count));
-	question->schema = file_schema_open(arena, &store->store, PATH, 0, "file",
+	fixture->schema = file_schema_open(arena, &store->store, PATH, 0, "file",
 										NULL, false);
 	for (size_t i = 0; i < count; i++)
 	{
-		question->types[i].kind = stored[i].physical == PARQUET_DOUBLE ?
+		fixture->types[i].kind = stored[i].physical == PARQUET_DOUBLE ?
 			LAKE_DOUBLE : LAKE_LONG;
-		question->fields[i] = (LakeField) {.id = stored[i].field_id,
-										   .name = i == 0 ? "a" : "b", .type = &question->types[i]};
-		question->columns[i].field = &question->fields[i];
-		reader_column_begin(&question->columns[i], arena, question->schema,
+		fixture->fields[i] = (LakeField) {.id = stored[i].field_id,
+										   .name = i == 0 ? "a" : "b", .type = &fixture->types[i]};
+		fixture->columns[i].field = &fixture->fields[i];
+		reader_column_begin(&fixture->columns[i], arena, fixture->schema,
 							&task, false);
 	}
-	return question;
+	return fixture;
 }
 
+/* Build a predicate on one column.  second is used only by IN. */
 static Predicate *
-leaf(Question *question, int column, PredicateOp op, double first,
+leaf(Fixture *fixture, int column, PredicateOp op, double first,
 	 double second)
 {
-	LakeValue  *values = lake_alloc_array(question->arena, 2, sizeof *values);
+	LakeValue  *values = lake_alloc_array(fixture->arena, 2, sizeof *values);
 	double		numbers[2] = {first, second};
 
 	for (int i = 0; i < 2; i++)
 	{
-		if (question->types[column].kind == LAKE_DOUBLE)
+		if (fixture->types[column].kind == LAKE_DOUBLE)
 			values[i].d = numbers[i];
 		else
 			values[i].i = (int64_t) numbers[i];
 	}
-	return predicate_leaf(question->arena, op, &question->fields[column],
+	return predicate_leaf(fixture->arena, op, &fixture->fields[column],
 						  values, op == PREDICATE_IN ? 2 : 1);
 }
 
 static Predicate *
-both(Question *question, PredicateOp op, Predicate *left, Predicate *right)
+pair(Fixture *fixture, PredicateOp op, Predicate *left, Predicate *right)
 {
-	Predicate **children = lake_alloc_array(question->arena, 2,
+	Predicate **children = lake_alloc_array(fixture->arena, 2,
 											sizeof *children);
 
 	children[0] = left;
 	children[1] = right;
-	return predicate_combine(question->arena, op, children, 2);
+	return predicate_combine(fixture->arena, op, children, 2);
 }
 
-/* "0-10 30-40", "all", "none", "bloom" */
+/*
+ * Apply the filter and describe the result: row ranges such as "0-10 30-40",
+ * "all", "none" (excluded by bounds) or "bloom" (excluded by a bloom filter).
+ */
 static const char *
-answer(RowGroupFilter *filter, LakeArena *arena)
+run_filter(RowGroupFilter *filter, LakeArena *arena)
 {
 	const ParquetRows *ranges;
 	const char *text = "all";
@@ -261,143 +272,143 @@ answer(RowGroupFilter *filter, LakeArena *arena)
 }
 
 static void
-check_answer(Question *question, const Predicate *predicate,
+check_filter(Fixture *fixture, const Predicate *predicate,
 			 const char *expected)
 {
-	LakeArena  *arena = question->arena;
-	const LakeField *fields[] = {&question->fields[0], &question->fields[1]};
+	LakeArena  *arena = fixture->arena;
+	const LakeField *fields[] = {&fixture->fields[0], &fixture->fields[1]};
 	RowGroupFilter *filter =
 		row_group_filter_create(arena, predicate_normalize(arena, predicate),
 							fields);
 
-	row_group_filter_begin(filter, question->schema, question->columns);
-	CHECK_STRING(answer(filter, arena), expected);
-	/* nothing is left of the row group before */
-	CHECK_STRING(answer(filter, arena), expected);
+	row_group_filter_begin(filter, fixture->schema, fixture->columns);
+	CHECK_STRING(run_filter(filter, arena), expected);
+	/* No state may be left over from the previous call. */
+	CHECK_STRING(run_filter(filter, arena), expected);
 }
 
-/* ---- pages ---- */
+/* ---- page indexes ---- */
 
 static void
-pages_of_one_column_are_ranges(LakeArena *arena)
+matching_pages_become_row_ranges(LakeArena *arena)
 {
-	Question   *q = open_columns(arena, two_columns, 2);
+	Fixture   *f = open_columns(arena, two_columns, 2);
 
-	check_answer(q, leaf(q, 0, PREDICATE_EQ, 25, 0), "20-30");
-	check_answer(q, leaf(q, 0, PREDICATE_IN, 5, 35), "0-10 30-40");
-	check_answer(q, leaf(q, 0, PREDICATE_IN, 15, 25), "10-30");
-	check_answer(q, leaf(q, 0, PREDICATE_GE, 30, 0), "30-40");
-	check_answer(q, leaf(q, 0, PREDICATE_GE, 0, 0), "all");
-	check_answer(q, leaf(q, 0, PREDICATE_GT, 39, 0), "none");
+	check_filter(f, leaf(f, 0, PREDICATE_EQ, 25, 0), "20-30");
+	check_filter(f, leaf(f, 0, PREDICATE_IN, 5, 35), "0-10 30-40");
+	check_filter(f, leaf(f, 0, PREDICATE_IN, 15, 25), "10-30");
+	check_filter(f, leaf(f, 0, PREDICATE_GE, 30, 0), "30-40");
+	check_filter(f, leaf(f, 0, PREDICATE_GE, 0, 0), "all");
+	check_filter(f, leaf(f, 0, PREDICATE_GT, 39, 0), "none");
 }
 
 static void
-pages_of_two_columns_are_cut_at_all_their_borders(LakeArena *arena)
+ranges_split_at_all_page_boundaries(LakeArena *arena)
 {
-	Question   *q = open_columns(arena, two_columns, 2);
+	Fixture   *f = open_columns(arena, two_columns, 2);
 
-	check_answer(q, both(q, PREDICATE_AND, leaf(q, 0, PREDICATE_GE, 12, 0),
-						 leaf(q, 1, PREDICATE_LE, 1.5, 0)), "10-15");
-	check_answer(q, both(q, PREDICATE_AND, leaf(q, 0, PREDICATE_IN, 19, 31),
-						 leaf(q, 1, PREDICATE_LT, 4.5, 0)), "10-20 30-40");
-	check_answer(q, both(q, PREDICATE_OR, leaf(q, 0, PREDICATE_EQ, 35, 0),
-						 leaf(q, 1, PREDICATE_EQ, 2.5, 0)), "15-40");
-	check_answer(q, both(q, PREDICATE_OR, leaf(q, 0, PREDICATE_LT, 10, 0),
-						 leaf(q, 1, PREDICATE_LT, 4, 0)), "0-30");
-	/* each has pages that may match, but none of the same rows */
-	check_answer(q, both(q, PREDICATE_AND, leaf(q, 0, PREDICATE_LT, 10, 0),
-						 leaf(q, 1, PREDICATE_LT, -1, 0)), "none");
-	check_answer(q, both(q, PREDICATE_AND, leaf(q, 0, PREDICATE_LT, 10, 0),
-						 leaf(q, 1, PREDICATE_EQ, 2.5, 0)), "none");
+	check_filter(f, pair(f, PREDICATE_AND, leaf(f, 0, PREDICATE_GE, 12, 0),
+						 leaf(f, 1, PREDICATE_LE, 1.5, 0)), "10-15");
+	check_filter(f, pair(f, PREDICATE_AND, leaf(f, 0, PREDICATE_IN, 19, 31),
+						 leaf(f, 1, PREDICATE_LT, 4.5, 0)), "10-20 30-40");
+	check_filter(f, pair(f, PREDICATE_OR, leaf(f, 0, PREDICATE_EQ, 35, 0),
+						 leaf(f, 1, PREDICATE_EQ, 2.5, 0)), "15-40");
+	check_filter(f, pair(f, PREDICATE_OR, leaf(f, 0, PREDICATE_LT, 10, 0),
+						 leaf(f, 1, PREDICATE_LT, 4, 0)), "0-30");
+	/* No row is in a matching page of both columns. */
+	check_filter(f, pair(f, PREDICATE_AND, leaf(f, 0, PREDICATE_LT, 10, 0),
+						 leaf(f, 1, PREDICATE_LT, -1, 0)), "none");
+	check_filter(f, pair(f, PREDICATE_AND, leaf(f, 0, PREDICATE_LT, 10, 0),
+						 leaf(f, 1, PREDICATE_EQ, 2.5, 0)), "none");
 }
 
 static void
 nan_may_be_on_any_page(LakeArena *arena)
 {
-	Question   *q = open_columns(arena, two_columns, 2);
+	Fixture   *f = open_columns(arena, two_columns, 2);
 
-	check_answer(q, leaf(q, 1, PREDICATE_LE, 1, 0), "0-15");
-	check_answer(q, leaf(q, 1, PREDICATE_GT, 5, 0), "all");
-	check_answer(q, leaf(q, 1, PREDICATE_EQ, NAN, 0), "all");
+	check_filter(f, leaf(f, 1, PREDICATE_LE, 1, 0), "0-15");
+	check_filter(f, leaf(f, 1, PREDICATE_GT, 5, 0), "all");
+	check_filter(f, leaf(f, 1, PREDICATE_EQ, NAN, 0), "all");
 }
 
 static void
-a_column_without_index_has_the_bounds_of_the_group(LakeArena *arena)
+unindexed_column_uses_row_group_bounds(LakeArena *arena)
 {
 	Stored		stored[2] = {two_columns[0], two_columns[1]};
-	Question   *q;
+	Fixture   *f;
 
 	stored[1].pages = 0;
-	q = open_columns(arena, stored, 2);
-	check_answer(q, leaf(q, 1, PREDICATE_EQ, 0.5, 0), "all");
-	check_answer(q, leaf(q, 1, PREDICATE_EQ, 7, 0), "none");
-	check_answer(q, both(q, PREDICATE_AND, leaf(q, 0, PREDICATE_LT, 10, 0),
-						 leaf(q, 1, PREDICATE_EQ, 0.5, 0)), "0-10");
+	f = open_columns(arena, stored, 2);
+	check_filter(f, leaf(f, 1, PREDICATE_EQ, 0.5, 0), "all");
+	check_filter(f, leaf(f, 1, PREDICATE_EQ, 7, 0), "none");
+	check_filter(f, pair(f, PREDICATE_AND, leaf(f, 0, PREDICATE_LT, 10, 0),
+						 leaf(f, 1, PREDICATE_EQ, 0.5, 0)), "0-10");
 }
 
-/* positions are known exactly, in each range between two borders */
+/* The bounds of _pos are known exactly between any two page boundaries. */
 static void
-numbers_of_rows_are_bounds_of_ranges(LakeArena *arena)
+position_predicates_prune_ranges(LakeArena *arena)
 {
 	static const ScanTask task = {.path = PATH};
-	Question   *q = open_columns(arena, two_columns, 1);
+	Fixture   *f = open_columns(arena, two_columns, 1);
 
-	q->types[1].kind = LAKE_LONG;
-	q->fields[1] = (LakeField) {.id = LAKE_FIELD_POS, .name = "_pos",
-								.type = &q->types[1]};
-	q->columns[1].field = &q->fields[1];
-	reader_column_begin(&q->columns[1], arena, q->schema, &task, false);
-	check_answer(q, both(q, PREDICATE_AND, leaf(q, 0, PREDICATE_LE, 29, 0),
-						 leaf(q, 1, PREDICATE_GE, 20, 0)), "20-30");
-	check_answer(q, both(q, PREDICATE_OR, leaf(q, 0, PREDICATE_GE, 30, 0),
-						 leaf(q, 1, PREDICATE_EQ, 9, 0)), "0-10 30-40");
+	f->types[1].kind = LAKE_LONG;
+	f->fields[1] = (LakeField) {.id = LAKE_FIELD_POS, .name = "_pos",
+								.type = &f->types[1]};
+	f->columns[1].field = &f->fields[1];
+	reader_column_begin(&f->columns[1], arena, f->schema, &task, false);
+	check_filter(f, pair(f, PREDICATE_AND, leaf(f, 0, PREDICATE_LE, 29, 0),
+						 leaf(f, 1, PREDICATE_GE, 20, 0)), "20-30");
+	check_filter(f, pair(f, PREDICATE_OR, leaf(f, 0, PREDICATE_GE, 30, 0),
+						 leaf(f, 1, PREDICATE_EQ, 9, 0)), "0-10 30-40");
 }
 
 /* ---- bloom filters ---- */
 
 static void
-a_filter_denies_values_of_one_form_only(LakeArena *arena)
+bloom_filter_needs_a_unique_encoding(LakeArena *arena)
 {
 	Stored		stored[2] = {two_columns[0], two_columns[1]};
-	Question   *q;
+	Fixture   *f;
 
-	stored[1].denies = true;
-	q = open_columns(arena, stored, 2);
-	check_answer(q, leaf(q, 1, PREDICATE_EQ, 0.5, 0), "bloom");
-	check_answer(q, leaf(q, 1, PREDICATE_IN, 0.5, 2.5), "bloom");
-	/* zero is stored in two ways, and NaN in many */
-	check_answer(q, leaf(q, 1, PREDICATE_EQ, 0, 0), "0-15");
-	check_answer(q, leaf(q, 1, PREDICATE_EQ, -0.0, 0), "0-15");
-	check_answer(q, leaf(q, 1, PREDICATE_IN, 0, 0.5), "0-15");
-	check_answer(q, leaf(q, 1, PREDICATE_EQ, NAN, 0), "all");
-	check_answer(q, leaf(q, 1, PREDICATE_LE, 1, 0), "0-15");
-	check_answer(q, both(q, PREDICATE_OR, leaf(q, 0, PREDICATE_EQ, 35, 0),
-						 leaf(q, 1, PREDICATE_EQ, 0.5, 0)), "0-15 30-40");
-	check_answer(q, both(q, PREDICATE_AND, leaf(q, 0, PREDICATE_EQ, 5, 0),
-						 leaf(q, 1, PREDICATE_EQ, 0.5, 0)), "bloom");
+	stored[1].has_bloom = true;
+	f = open_columns(arena, stored, 2);
+	check_filter(f, leaf(f, 1, PREDICATE_EQ, 0.5, 0), "bloom");
+	check_filter(f, leaf(f, 1, PREDICATE_IN, 0.5, 2.5), "bloom");
+	/* Zero has two encodings, and NaN has many. */
+	check_filter(f, leaf(f, 1, PREDICATE_EQ, 0, 0), "0-15");
+	check_filter(f, leaf(f, 1, PREDICATE_EQ, -0.0, 0), "0-15");
+	check_filter(f, leaf(f, 1, PREDICATE_IN, 0, 0.5), "0-15");
+	check_filter(f, leaf(f, 1, PREDICATE_EQ, NAN, 0), "all");
+	check_filter(f, leaf(f, 1, PREDICATE_LE, 1, 0), "0-15");
+	check_filter(f, pair(f, PREDICATE_OR, leaf(f, 0, PREDICATE_EQ, 35, 0),
+						 leaf(f, 1, PREDICATE_EQ, 0.5, 0)), "0-15 30-40");
+	check_filter(f, pair(f, PREDICATE_AND, leaf(f, 0, PREDICATE_EQ, 5, 0),
+						 leaf(f, 1, PREDICATE_EQ, 0.5, 0)), "bloom");
 }
 
 static void
-row_ids_that_are_made_up_are_in_no_index(LakeArena *arena)
+inherited_row_ids_are_not_pruned(LakeArena *arena)
 {
 	Stored		stored = two_columns[0];
-	Question   *q;
+	Fixture   *f;
 
 	stored.field_id = LAKE_FIELD_ROW_ID;
-	stored.denies = true;
-	q = open_columns(arena, &stored, 1);
-	check_answer(q, leaf(q, 0, PREDICATE_EQ, 35, 0), "all");
-	check_answer(q, leaf(q, 0, PREDICATE_EQ, 1000, 0), "all");
+	stored.has_bloom = true;
+	f = open_columns(arena, &stored, 1);
+	check_filter(f, leaf(f, 0, PREDICATE_EQ, 35, 0), "all");
+	check_filter(f, leaf(f, 0, PREDICATE_EQ, 1000, 0), "all");
 }
 
 static const UnitTest tests[] = {
-	UNIT(pages_of_one_column_are_ranges),
-	UNIT(pages_of_two_columns_are_cut_at_all_their_borders),
+	UNIT(matching_pages_become_row_ranges),
+	UNIT(ranges_split_at_all_page_boundaries),
 	UNIT(nan_may_be_on_any_page),
-	UNIT(a_column_without_index_has_the_bounds_of_the_group),
-	UNIT(numbers_of_rows_are_bounds_of_ranges),
-	UNIT(a_filter_denies_values_of_one_form_only),
-	UNIT(row_ids_that_are_made_up_are_in_no_index),
+	UNIT(unindexed_column_uses_row_group_bounds),
+	UNIT(position_predicates_prune_ranges),
+	UNIT(bloom_filter_needs_a_unique_encoding),
+	UNIT(inherited_row_ids_are_not_pruned),
 };
 
 UNIT_MAIN(tests)

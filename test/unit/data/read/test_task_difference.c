@@ -1,5 +1,6 @@
 /*
- * Rows that a file loses, or gets back, when its deletes change.
+ * Tests for finding the rows of a data file that are live under one set of
+ * delete files but deleted under another.
  */
 #include "unit.h"
 
@@ -20,7 +21,10 @@
 static const int32_t id_key[] = {1};
 static const int32_t name_key[] = {2};
 
-/* of groups.parquet (ids 0 to 299 at their positions) unless it says otherwise */
+/*
+ * Deletes for groups.parquet, whose ids 0 to 299 equal their positions.  The
+ * trailing comments list what each file deletes.
+ */
 static const DeleteFile positions = {.kind = DELETE_POSITION,
 .path = "/srv/lake/positions.parquet"};	/* 150, 299 */
 static const DeleteFile plain = {.kind = DELETE_POSITION,
@@ -29,7 +33,7 @@ static const DeleteFile vector = {.kind = DELETE_VECTOR,
 	.path = "/srv/lake/vector.bin", .content_size = 50,
 .record_count = 5};				/* 1, 3, 5, 7, 9 */
 
-/* of keys.parquet: (1,a) (2,b) (3,c) (NULL,d) */
+/* Deletes for keys.parquet, which holds (1,a), (2,b), (3,c) and (NULL,d). */
 static const DeleteFile eq_id = {.kind = DELETE_EQUALITY,
 	.path = "/srv/lake/eq_id.parquet", .equality_count = 1,
 .equality_ids = id_key};		/* 1 */
@@ -69,7 +73,9 @@ task_of(const char *path, const Deletes *deletes)
 	};
 }
 
-/* positions of rows that are there before and not after */
+/*
+ * List the positions that are live under "before" and deleted under "after".
+ */
 static const char *
 lost(LakeArena *arena, const char *path, Deletes before, Deletes after)
 {
@@ -105,7 +111,7 @@ lost(LakeArena *arena, const char *path, Deletes before, Deletes after)
 #define KEYS "/srv/lake/keys.parquet"
 
 static void
-positions_that_were_deleted_before_do_not_count(LakeArena *arena)
+previously_deleted_positions_are_excluded(LakeArena *arena)
 {
 	CHECK_STRING(lost(arena, GROUPS, (Deletes) {0},
 					  (Deletes) {1, {&positions}}), "150 299");
@@ -120,13 +126,13 @@ positions_that_were_deleted_before_do_not_count(LakeArena *arena)
 }
 
 static void
-keys_that_were_deleted_before_do_not_count(LakeArena *arena)
+previously_deleted_keys_are_excluded(LakeArena *arena)
 {
 	CHECK_STRING(lost(arena, KEYS, (Deletes) {0},
 					  (Deletes) {3, {&eq_id, &eq_null, &eq_name}}), "0 1 3");
 	CHECK_STRING(lost(arena, KEYS, (Deletes) {1, {&eq_id}},
 					  (Deletes) {2, {&eq_id, &eq_name}}), "1");
-	/* in another order */
+	/* The order of the delete files does not matter. */
 	CHECK_STRING(lost(arena, KEYS, (Deletes) {2, {&eq_id, &eq_name}},
 					  (Deletes) {2, {&eq_name, &eq_id}}), "");
 	CHECK_STRING(lost(arena, KEYS, (Deletes) {2, {&eq_id, &eq_name}},
@@ -134,22 +140,22 @@ keys_that_were_deleted_before_do_not_count(LakeArena *arena)
 }
 
 static void
-positions_may_change_beside_equal_keys(LakeArena *arena)
+position_and_equality_deletes_combine(LakeArena *arena)
 {
 	CHECK_STRING(lost(arena, GROUPS, (Deletes) {1, {&eq_id}},
 					  (Deletes) {2, {&plain, &eq_id}}), "7 9");
-	/* eq_id has removed the row with id 1 already */
+	/* eq_id had already deleted the row with id 1. */
 	CHECK_STRING(lost(arena, GROUPS, (Deletes) {1, {&eq_id}},
 					  (Deletes) {2, {&vector, &eq_id}}), "3 5 7 9");
-	/* and does so at the same time as the vector */
+	/* A row that both files delete is reported once. */
 	CHECK_STRING(lost(arena, GROUPS, (Deletes) {0},
 					  (Deletes) {2, {&vector, &eq_id}}), "1 3 5 7 9");
 }
 
 static const UnitTest tests[] = {
-	UNIT(positions_that_were_deleted_before_do_not_count),
-	UNIT(keys_that_were_deleted_before_do_not_count),
-	UNIT(positions_may_change_beside_equal_keys),
+	UNIT(previously_deleted_positions_are_excluded),
+	UNIT(previously_deleted_keys_are_excluded),
+	UNIT(position_and_equality_deletes_combine),
 };
 
 UNIT_MAIN(tests)

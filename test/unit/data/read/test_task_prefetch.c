@@ -1,5 +1,5 @@
 /*
- * The requests that a scan task makes to an object store.
+ * Tests for how a scan task batches its requests to an object store.
  */
 #include "compute/predicate.h"
 #include "data/read/task_reader.h"

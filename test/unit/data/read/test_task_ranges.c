@@ -1,6 +1,8 @@
 /*
- * A file in byte ranges: whatever its footer says of offsets and however it is
- * cut, the ranges together give each row once.
+ * Tests for reading a data file in byte ranges.
+ *
+ * The ranges together must return each row exactly once, wherever the file is
+ * split and even if the offsets in its footer are wrong.
  */
 #include "unit.h"
 
@@ -24,7 +26,7 @@
 
 #define PATH			"/lake/data.parquet"
 #define GROUPS			40
-#define ROWS			7		/* of a row group */
+#define ROWS			7		/* rows per row group */
 #define VALUE(row)		((int64_t) (row) * 3 + 1)
 
 static const BuildElement long_schema[] = {
@@ -32,7 +34,10 @@ static const BuildElement long_schema[] = {
 	FIELD("a", PARQUET_INT64, 0, .field_id = 1)
 };
 
-/* row groups of one page each; offsets, if given, are the footer's */
+/*
+ * Build a file with one page per row group.  If offsets is not NULL, the
+ * footer records those instead of the true offsets.
+ */
 static LakeBytes
 build_file(LakeArena *arena, const int64_t *offsets)
 {
@@ -67,7 +72,7 @@ typedef struct Ranges
 {
 	TaskReader *reader;
 	ScanTask	task;
-	size_t		size;			/* of the file */
+	size_t		size;			/* file size in bytes */
 	int			seen[GROUPS * ROWS];
 } Ranges;
 
@@ -84,7 +89,7 @@ long_field(LakeArena *arena, int32_t id)
 	return field;
 }
 
-/* stored: also read the column of the file, else positions only */
+/* Create a reader for _pos and, if stored is true, the file's data column. */
 static Ranges *
 open_ranges(LakeArena *arena, LakeBytes file, bool stored)
 {
@@ -108,6 +113,7 @@ open_ranges(LakeArena *arena, LakeBytes file, bool stored)
 	return ranges;
 }
 
+/* Read one byte range, counting each returned row in ranges->seen. */
 static void
 read_range(Ranges *ranges, int64_t from, int64_t to, bool stored)
 {
@@ -144,7 +150,7 @@ check_each_once(Ranges *ranges)
 }
 
 static int
-compare_cuts(const void *a, const void *b)
+compare_offsets(const void *a, const void *b)
 {
 	int64_t		left = *(const int64_t *) a;
 	int64_t		right = *(const int64_t *) b;
@@ -152,46 +158,49 @@ compare_cuts(const void *a, const void *b)
 	return (left > right) - (left < right);
 }
 
-/* cuts at random, in a random order of ranges */
+/*
+ * Split the file at random offsets, read the ranges in ascending or descending
+ * order, and check that each row was returned once.
+ */
 static void
-read_in_pieces(Ranges *ranges, bool stored)
+read_random_splits(Ranges *ranges, bool stored)
 {
-	int64_t		cuts[12];
+	int64_t		splits[12];
 	int			count = 2 + rand() % 10;
 
-	cuts[0] = 0;
+	splits[0] = 0;
 	for (int i = 1; i < count; i++)
-		cuts[i] = rand() % (int64_t) ranges->size;
-	qsort(cuts, (size_t) count, sizeof *cuts, compare_cuts);
-	cuts[count] = rand() % 2 == 0 ? (int64_t) ranges->size : INT64_MAX;
+		splits[i] = rand() % (int64_t) ranges->size;
+	qsort(splits, (size_t) count, sizeof *splits, compare_offsets);
+	splits[count] = rand() % 2 == 0 ? (int64_t) ranges->size : INT64_MAX;
 	if (rand() % 2 == 0)
 	{
 		for (int i = 0; i < count; i++)
-			read_range(ranges, cuts[i], cuts[i + 1], stored);
+			read_range(ranges, splits[i], splits[i + 1], stored);
 	}
 	else
 	{
 		for (int i = count - 1; i >= 0; i--)
-			read_range(ranges, cuts[i], cuts[i + 1], stored);
+			read_range(ranges, splits[i], splits[i + 1], stored);
 	}
 	check_each_once(ranges);
 }
 
 static void
-any_cuts_give_each_row_once(LakeArena *arena)
+any_split_returns_each_row_once(LakeArena *arena)
 {
 	Ranges	   *ranges = open_ranges(arena, build_file(arena, NULL), true);
 
 	srand(1);
 	for (int i = 0; i < 300; i++)
-		read_in_pieces(ranges, true);
+		read_random_splits(ranges, true);
 	for (int64_t from = 0; from < (int64_t) ranges->size; from++)
 		read_range(ranges, from, from + 1, true);
 	check_each_once(ranges);
 }
 
 static void
-a_group_belongs_where_its_first_page_begins(LakeArena *arena)
+row_group_is_assigned_by_its_first_page(LakeArena *arena)
 {
 	LakeBytes	bytes = build_file(arena, NULL);
 	Ranges	   *ranges = open_ranges(arena, bytes, true);
@@ -210,9 +219,9 @@ a_group_belongs_where_its_first_page_begins(LakeArena *arena)
 }
 
 static void
-offsets_that_lie_lose_no_row(LakeArena *arena)
+wrong_offsets_lose_no_rows(LakeArena *arena)
 {
-	static const int64_t wild[] = {
+	static const int64_t bogus[] = {
 		INT64_MIN, -1, 0, 4, 5, 100, 1000, 5000, 1 << 20, INT64_MAX
 	};
 
@@ -224,15 +233,15 @@ offsets_that_lie_lose_no_row(LakeArena *arena)
 
 		for (int k = 0; k < GROUPS; k++)
 			offsets[k] = rand() % 3 == 0 ? rand() % 6000 :
-				wild[(size_t) rand() % (sizeof wild / sizeof *wild)];
+				bogus[(size_t) rand() % (sizeof bogus / sizeof *bogus)];
 		ranges = open_ranges(arena, build_file(arena, offsets), false);
 		for (int k = 0; k < 10; k++)
-			read_in_pieces(ranges, false);
+			read_random_splits(ranges, false);
 	}
 }
 
 static void
-an_empty_range_has_no_row(LakeArena *arena)
+empty_range_has_no_row(LakeArena *arena)
 {
 	Ranges	   *ranges = open_ranges(arena, build_file(arena, NULL), false);
 
@@ -244,10 +253,10 @@ an_empty_range_has_no_row(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(any_cuts_give_each_row_once),
-	UNIT(a_group_belongs_where_its_first_page_begins),
-	UNIT(offsets_that_lie_lose_no_row),
-	UNIT(an_empty_range_has_no_row),
+	UNIT(any_split_returns_each_row_once),
+	UNIT(row_group_is_assigned_by_its_first_page),
+	UNIT(wrong_offsets_lose_no_rows),
+	UNIT(empty_range_has_no_row),
 };
 
 UNIT_MAIN(tests)

@@ -1,6 +1,9 @@
 /*
- * Files of test/data/reader through the task reader: resolution of columns,
- * deletes, predicates, positions.
+ * Tests for the task reader: column resolution, metadata columns, predicates
+ * and all three kinds of deletes.
+ *
+ * The input files are in test/data/reader.  See
+ * test/interop/write_reader_fixtures.py for their contents.
  */
 #include "unit.h"
 
@@ -31,7 +34,9 @@
 #include "types/value.h"
 #include "types/vector.h"
 
-/* a scan being set up; the rows it gives are rendered as text */
+/*
+ * A scan under test.  Set reader to NULL to make changed options take effect.
+ */
 typedef struct Scan
 {
 	LakeArena  *arena;
@@ -69,7 +74,10 @@ schema(LakeArena *arena, const char *fields)
 											   }, "test schema"));
 }
 
-/* all columns of the schema, no deletes */
+/*
+ * Set up a scan of all columns, without deletes.  fields is a comma-separated
+ * list of Iceberg fields in JSON.
+ */
 static Scan *
 scan(LakeArena *arena, const char *file, const char *fields)
 {
@@ -92,7 +100,7 @@ scan(LakeArena *arena, const char *file, const char *fields)
 	return s;
 }
 
-/* replaces the columns by some of the schema's and reserved ones */
+/* Choose the output columns by field ID, which may be a reserved ID. */
 static void
 select_columns(Scan *s, int count, const int32_t *ids)
 {
@@ -131,6 +139,7 @@ add_delete(Scan *s, DeleteKind kind, const char *file, int id_count,
 	s->deletes[s->task.delete_count++] = f;
 }
 
+/* Filter on "field op value".  An ID that is not in the schema means _pos. */
 static void
 set_predicate(Scan *s, PredicateOp op, int32_t field_id, int64_t value)
 {
@@ -194,7 +203,10 @@ append_value(LakeBuffer *out, LakeArena *arena, const LakeType *type,
 	buffer_append_text(out, lake_value_text(arena, type, &value));
 }
 
-/* the rows left, columns separated by "|", rows by " " */
+/*
+ * Run the scan and return its rows, with "|" between columns and a space
+ * between rows.
+ */
 static const char *
 rows(Scan *s)
 {
@@ -246,7 +258,7 @@ row_count(Scan *s)
 /* ---- columns ---- */
 
 static void
-promoted_columns_come_in_the_wanted_type(LakeArena *arena)
+promoted_columns_have_the_requested_type(LakeArena *arena)
 {
 	Scan	   *s = scan(arena, "old.parquet", ID ","
 						 "{\"id\":2,\"name\":\"f\",\"required\":false,\"type\":\"double\"},"
@@ -267,7 +279,7 @@ missing_columns_are_their_default_or_null(LakeArena *arena)
 }
 
 static void
-a_missing_required_column_is_corrupt(LakeArena *arena)
+missing_required_column_is_corrupt(LakeArena *arena)
 {
 	Scan	   *s = scan(arena, "old.parquet",
 						 "{\"id\":11,\"name\":\"n\",\"required\":true,\"type\":\"int\"}");
@@ -311,7 +323,7 @@ struct_children_are_resolved_by_id(LakeArena *arena)
 }
 
 static void
-a_missing_struct_is_null_unless_its_default_is_empty(LakeArena *arena)
+missing_struct_is_null_unless_its_default_is_empty(LakeArena *arena)
 {
 	static const char *const form =
 		"{\"id\":20,\"name\":\"s\",\"required\":false,\"type\":"
@@ -349,7 +361,7 @@ lists_and_maps_of_evolved_structs_are_read(LakeArena *arena)
 }
 
 static void
-types_are_converted_on_the_way(LakeArena *arena)
+physical_types_are_converted(LakeArena *arena)
 {
 	static const struct
 	{
@@ -389,13 +401,13 @@ wide_unsigned(LakeArena *arena)
 }
 
 static void
-an_unsigned_long_above_the_range_is_refused(LakeArena *arena)
+unsigned_long_above_the_range_is_rejected(LakeArena *arena)
 {
 	CHECK_THROWS(LAKE_ERROR_OUT_OF_RANGE, "\"u64\"", wide_unsigned(arena));
 }
 
 static void
-a_misfit_fails_only_its_own_row(LakeArena *arena)
+out_of_range_value_fails_only_its_row(LakeArena *arena)
 {
 	Scan	   *s = scan(arena, "types.parquet",
 						 "{\"id\":4,\"name\":\"u64\",\"required\":false,\"type\":\"long\"}");
@@ -423,7 +435,7 @@ int96_text(LakeArena *arena, int id, bool truncate)
 }
 
 static void
-int96_is_floored_only_when_told_to(LakeArena *arena)
+int96_is_truncated_only_on_request(LakeArena *arena)
 {
 	CHECK_STRING(int96_text(arena, 1, false),
 				 "2017-11-16 22:31:08.123456+00 1969-12-31 23:59:59.999999+00");
@@ -433,7 +445,7 @@ int96_is_floored_only_when_told_to(LakeArena *arena)
 				 "1970-01-01 00:00:00.123456+00 1969-12-31 23:59:59.876543+00");
 }
 
-/* ---- files without ids ---- */
+/* ---- files without field IDs ---- */
 
 #define AB "{\"id\":1,\"name\":\"x\",\"required\":false,\"type\":\"long\"}," \
 		   "{\"id\":2,\"name\":\"y\",\"required\":false,\"type\":\"string\"}"
@@ -448,7 +460,7 @@ mapping(LakeArena *arena, const char *text)
 }
 
 static void
-without_a_mapping_columns_are_numbered(LakeArena *arena)
+unmapped_columns_resolve_by_position(LakeArena *arena)
 {
 	CHECK_STRING(rows(scan(arena, "without_ids.parquet", AB)),
 				 "1|one 2|two");
@@ -463,9 +475,9 @@ without_a_mapping_columns_are_numbered(LakeArena *arena)
 }
 
 static void
-a_mapping_alone_gives_the_ids(LakeArena *arena)
+name_mapping_supplies_field_ids(LakeArena *arena)
 {
-	/* "a" was renamed, "b" dropped and added anew with another id */
+	/* "a" was renamed; "b" was dropped and added again with a new ID. */
 	Scan	   *s = scan(arena, "without_ids.parquet",
 						 "{\"id\":1,\"name\":\"renamed\",\"required\":false,\"type\":\"long\"},"
 						 "{\"id\":7,\"name\":\"b\",\"required\":false,\"type\":\"string\"},"
@@ -483,9 +495,9 @@ a_mapping_alone_gives_the_ids(LakeArena *arena)
 }
 
 static void
-a_mapping_of_another_numbering_gives_way_to_names(LakeArena *arena)
+inconsistent_mapping_falls_back_to_names(LakeArena *arena)
 {
-	/* by the mapping 5 is "x", which is no list */
+	/* The mapping assigns ID 5 to "x", but in the schema ID 5 is a list. */
 	Scan	   *s = scan(arena, "without_ids.parquet",
 						 "{\"id\":3,\"name\":\"s\",\"required\":false,\"type\":"
 						 "{\"type\":\"struct\",\"fields\":["
@@ -502,7 +514,7 @@ a_mapping_of_another_numbering_gives_way_to_names(LakeArena *arena)
 }
 
 static void
-a_mapping_is_ignored_where_the_file_has_ids(LakeArena *arena)
+mapping_is_ignored_where_the_file_has_ids(LakeArena *arena)
 {
 	Scan	   *s = scan(arena, "keys.parquet", ID_NULL "," NAME);
 
@@ -517,7 +529,7 @@ a_mapping_is_ignored_where_the_file_has_ids(LakeArena *arena)
 static const int32_t pos_only[] = {LAKE_FIELD_POS};
 
 static void
-reserved_columns_are_made_up(LakeArena *arena)
+reserved_columns_are_synthesized(LakeArena *arena)
 {
 	static const int32_t ids[] = {1, LAKE_FIELD_FILE, LAKE_FIELD_POS,
 	LAKE_FIELD_SPEC_ID, LAKE_FIELD_ROW_ID, LAKE_FIELD_SEQUENCE};
@@ -538,7 +550,7 @@ reserved_columns_are_made_up(LakeArena *arena)
 }
 
 static void
-stored_row_lineage_comes_first(LakeArena *arena)
+stored_row_lineage_takes_precedence(LakeArena *arena)
 {
 	static const int32_t ids[] = {LAKE_FIELD_ROW_ID, LAKE_FIELD_SEQUENCE};
 	Scan	   *s = scan(arena, "lineage.parquet", ID);
@@ -590,7 +602,7 @@ predicates_on_missing_columns_use_their_value(LakeArena *arena)
 }
 
 static void
-nan_is_above_all_numbers_whatever_bounds_say(LakeArena *arena)
+nan_matches_above_the_upper_bound(LakeArena *arena)
 {
 	Scan	   *s = scan(arena, "groups.parquet", ID ","
 						 "{\"id\":3,\"name\":\"d\",\"required\":false,\"type\":\"double\"}");
@@ -606,7 +618,7 @@ nan_is_above_all_numbers_whatever_bounds_say(LakeArena *arena)
 }
 
 static void
-no_column_means_counting_only(LakeArena *arena)
+counting_rows_reads_only_the_footer(LakeArena *arena)
 {
 	Scan	   *s = scan(arena, "pages.parquet", ID);
 	uint64_t	bytes;
@@ -616,7 +628,7 @@ no_column_means_counting_only(LakeArena *arena)
 	task_reader_begin(s->reader, &s->task);
 	bytes = s->options.store->bytes_read;
 	CHECK_INT(row_count(s), 20000);
-	/* the second task read the footer again and nothing else */
+	/* The second task read nothing but the footer. */
 	CHECK(s->options.store->bytes_read <= 2 * bytes);
 }
 
@@ -632,7 +644,7 @@ pages_without_a_selected_row_stay_compressed(LakeArena *arena)
 }
 
 static void
-a_reader_can_begin_again_before_the_end(LakeArena *arena)
+reader_can_restart_mid_scan(LakeArena *arena)
 {
 	Scan	   *s = scan(arena, "groups.parquet", ID);
 	LakeBatch	batch;
@@ -645,17 +657,17 @@ a_reader_can_begin_again_before_the_end(LakeArena *arena)
 	CHECK(!task_reader_next(s->reader, &batch));
 }
 
-/* ---- files that are not what they should be ---- */
+/* ---- missing and unsupported files ---- */
 
 static void
-a_missing_file_is_named(LakeArena *arena)
+missing_file_is_reported(LakeArena *arena)
 {
 	CHECK_THROWS(LAKE_ERROR_MISSING, "absent.parquet",
 				 rows(scan(arena, "absent.parquet", ID)));
 }
 
 static void
-other_formats_are_refused_by_name(LakeArena *arena)
+other_formats_are_unsupported(LakeArena *arena)
 {
 	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "ORC",
 				 rows(scan(arena, "other.orc", ID)));
@@ -664,7 +676,7 @@ other_formats_are_refused_by_name(LakeArena *arena)
 }
 
 static void
-delete_files_of_other_formats_are_refused(LakeArena *arena)
+delete_files_of_other_formats_are_rejected(LakeArena *arena)
 {
 	Scan	   *s = scan(arena, "old.parquet", ID);
 
@@ -687,7 +699,7 @@ positions_count_rows_of_skipped_row_groups(LakeArena *arena)
 }
 
 static void
-positions_are_physical_rows_under_a_filter(LakeArena *arena)
+position_deletes_apply_under_a_filter(LakeArena *arena)
 {
 	Scan	   *s = scan(arena, "groups.parquet", ID);
 
@@ -697,7 +709,7 @@ positions_are_physical_rows_under_a_filter(LakeArena *arena)
 }
 
 static void
-positions_are_physical_rows_in_files_older_than_a_column(LakeArena *arena)
+position_deletes_apply_with_default_columns(LakeArena *arena)
 {
 	static const int32_t ids[] = {1, 11};
 	Scan	   *s = scan(arena, "groups.parquet", ID ","
@@ -722,7 +734,7 @@ positions_are_physical_rows_in_files_older_than_a_column(LakeArena *arena)
 }
 
 static void
-position_deletes_are_united(LakeArena *arena)
+position_deletes_are_merged(LakeArena *arena)
 {
 	Scan	   *s = scan(arena, "groups.parquet", ID);
 
@@ -732,7 +744,7 @@ position_deletes_are_united(LakeArena *arena)
 	add_delete(s, DELETE_POSITION, "positions_without_ids.parquet", 0, NULL);
 	CHECK_INT(row_count(s), 295);
 	CHECK_INT(task_reader_counters(s->reader)->rows_deleted, 5);
-	/* once more out of the cache, which the union has not changed */
+	/* The union must not have modified the first file's cached bitmap. */
 	s->task.delete_count = 1;
 	CHECK_INT(row_count(s), 298);
 }
@@ -746,7 +758,10 @@ position_deletes_of_other_files_do_not_apply(LakeArena *arena)
 	CHECK_STRING(rows(s), "1 2 3");
 }
 
-/* how a delete file that is too large for the cache is read */
+/*
+ * Read the deleted positions of a single data file, as the reader does when a
+ * delete file is too large to cache.
+ */
 static LakeBitmap *
 positions_of(LakeArena *arena, const char *file, const char *data_path)
 {
@@ -779,7 +794,7 @@ positions_of_one_data_file_can_be_read_alone(LakeArena *arena)
 }
 
 static void
-positions_spread_over_everything_are_limited(LakeArena *arena)
+scattered_positions_hit_the_block_limit(LakeArena *arena)
 {
 	CHECK_THROWS(LAKE_ERROR_LIMIT, "blocks",
 				 positions_of(arena, "positions_spread.parquet",
@@ -805,7 +820,7 @@ malformed_positions_are_corrupt(LakeArena *arena)
 /* ---- deletion vectors ---- */
 
 static void
-a_deletion_vector_replaces_position_deletes(LakeArena *arena)
+deletion_vector_replaces_position_deletes(LakeArena *arena)
 {
 	Scan	   *s = scan(arena, "groups.parquet", ID);
 
@@ -845,13 +860,13 @@ each_delete_file_has_its_own_key_set(LakeArena *arena)
 	add_delete(s, DELETE_EQUALITY, "eq_name.parquet", 1, name_key);
 	CHECK_STRING(rows(s), "3|c");
 	CHECK_INT(task_reader_counters(s->reader)->rows_deleted, 3);
-	/* another task to which fewer of the files apply */
+	/* Reuse the reader for a task to which only the first file applies. */
 	s->task.delete_count = 1;
 	CHECK_STRING(rows(s), "2|b 3|c NULL|d");
 }
 
 static void
-key_columns_need_not_be_asked_for(LakeArena *arena)
+key_columns_need_not_be_selected(LakeArena *arena)
 {
 	static const int32_t name_only[] = {2};
 	Scan	   *s = scan(arena, "keys.parquet", ID_NULL "," NAME);
@@ -865,7 +880,7 @@ key_columns_need_not_be_asked_for(LakeArena *arena)
 }
 
 static void
-keys_match_by_id_whatever_their_order(LakeArena *arena)
+keys_match_by_id_in_any_order(LakeArena *arena)
 {
 	static const int32_t pair[] = {3, 1};
 	Scan	   *s = scan(arena, "keys.parquet", NAME "," ID_NULL "," P);
@@ -885,7 +900,7 @@ float_keys_distinguish_zeros_and_equate_nans(LakeArena *arena)
 }
 
 static void
-keys_may_lie_in_structs(LakeArena *arena)
+keys_can_be_struct_fields(LakeArena *arena)
 {
 	static const int32_t nested[] = {6};
 	Scan	   *s = scan(arena, "old.parquet", ID ","
@@ -894,13 +909,13 @@ keys_may_lie_in_structs(LakeArena *arena)
 						 "{\"id\":7,\"name\":\"y\",\"required\":false,\"type\":\"string\"},"
 						 "{\"id\":6,\"name\":\"x\",\"required\":false,\"type\":\"long\"}]}}");
 
-	/* 7 and NULL: a struct that is NULL makes the key NULL, too */
+	/* The keys are 7 and NULL.  A field of a NULL struct counts as NULL. */
 	add_delete(s, DELETE_EQUALITY, "eq_nested.parquet", 1, nested);
 	CHECK_STRING(rows(s), "");
 }
 
 static void
-dropped_columns_still_are_keys(LakeArena *arena)
+dropped_columns_can_be_keys(LakeArena *arena)
 {
 	static const int32_t dropped[] = {9};
 	Scan	   *s = scan(arena, "old.parquet", ID);
@@ -930,7 +945,7 @@ rows_without_the_key_column_have_its_default(LakeArena *arena)
 }
 
 static void
-many_keys_leave_the_rows_that_are_not_among_them(LakeArena *arena)
+large_key_set_deletes_only_its_keys(LakeArena *arena)
 {
 	Scan	   *s = scan(arena, "many.parquet", ID);
 
@@ -940,7 +955,7 @@ many_keys_leave_the_rows_that_are_not_among_them(LakeArena *arena)
 }
 
 static void
-a_delete_file_without_its_key_is_corrupt(LakeArena *arena)
+delete_file_without_its_key_is_corrupt(LakeArena *arena)
 {
 	Scan	   *s = scan(arena, "keys.parquet", ID_NULL "," NAME);
 
@@ -951,9 +966,9 @@ a_delete_file_without_its_key_is_corrupt(LakeArena *arena)
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "no field ids", rows(s));
 }
 
-/* bytes that the rows take with a reader of their own */
+/* Check the rows with a new reader, and return the number of bytes it read. */
 static uint64_t
-bytes_of_rows(Scan *s, const char *expected)
+bytes_scanned(Scan *s, const char *expected)
 {
 	uint64_t	before = s->options.store->bytes_read;
 
@@ -963,35 +978,35 @@ bytes_of_rows(Scan *s, const char *expected)
 }
 
 static void
-a_kept_footer_is_read_once(LakeArena *arena)
+cached_footer_is_read_once(LakeArena *arena)
 {
 	Scan	   *s = scan(arena, "groups.parquet", ID);
 	uint64_t	first;
 
 	set_predicate(s, PREDICATE_GE, 1, 298);
 	s->options.store->cache = cache_create(lake_arena_create(arena, "cache"));
-	first = bytes_of_rows(s, "298 299");
-	CHECK_INT(bytes_of_rows(s, "298 299"), first);
+	first = bytes_scanned(s, "298 299");
+	CHECK_INT(bytes_scanned(s, "298 299"), first);
 	s->options.cache_footers = true;
-	CHECK_INT(bytes_of_rows(s, "298 299"), first);
+	CHECK_INT(bytes_scanned(s, "298 299"), first);
 	set_predicate(s, PREDICATE_GE, 1, 299);
-	CHECK(bytes_of_rows(s, "299") < first / 2);
+	CHECK(bytes_scanned(s, "299") < first / 2);
 }
 
 static void
 readers_can_share_loaded_deletes(LakeArena *arena)
 {
 	Scan	   *s = scan(arena, "groups.parquet", ID);
-	uint64_t	alone;
+	uint64_t	unshared;
 
 	add_delete(s, DELETE_POSITION, "positions.parquet", 0, NULL);
 	set_predicate(s, PREDICATE_LT, 1, 2);
-	alone = bytes_of_rows(s, "0 1");
+	unshared = bytes_scanned(s, "0 1");
 	s->options.deletes = delete_cache_create(arena, &s->options);
 	set_predicate(s, PREDICATE_GE, 1, 298);
-	bytes_of_rows(s, "298");
+	bytes_scanned(s, "298");
 	set_predicate(s, PREDICATE_LT, 1, 2);
-	CHECK(bytes_of_rows(s, "0 1") < alone);
+	CHECK(bytes_scanned(s, "0 1") < unshared);
 }
 
 static void
@@ -1038,53 +1053,53 @@ predicates_do_not_range_check_deleted_rows(LakeArena *arena)
 
 static const UnitTest tests[] = {
 	UNIT(partition_values_need_a_compatible_type),
-	UNIT(promoted_columns_come_in_the_wanted_type),
+	UNIT(promoted_columns_have_the_requested_type),
 	UNIT(missing_columns_are_their_default_or_null),
-	UNIT(a_missing_required_column_is_corrupt),
+	UNIT(missing_required_column_is_corrupt),
 	UNIT(identity_partitions_fill_missing_columns_only),
 	UNIT(struct_children_are_resolved_by_id),
-	UNIT(a_missing_struct_is_null_unless_its_default_is_empty),
+	UNIT(missing_struct_is_null_unless_its_default_is_empty),
 	UNIT(lists_and_maps_of_evolved_structs_are_read),
-	UNIT(types_are_converted_on_the_way),
-	UNIT(an_unsigned_long_above_the_range_is_refused),
-	UNIT(a_misfit_fails_only_its_own_row),
-	UNIT(int96_is_floored_only_when_told_to),
-	UNIT(without_a_mapping_columns_are_numbered),
-	UNIT(a_mapping_alone_gives_the_ids),
-	UNIT(a_mapping_of_another_numbering_gives_way_to_names),
-	UNIT(a_mapping_is_ignored_where_the_file_has_ids),
-	UNIT(reserved_columns_are_made_up),
-	UNIT(stored_row_lineage_comes_first),
+	UNIT(physical_types_are_converted),
+	UNIT(unsigned_long_above_the_range_is_rejected),
+	UNIT(out_of_range_value_fails_only_its_row),
+	UNIT(int96_is_truncated_only_on_request),
+	UNIT(unmapped_columns_resolve_by_position),
+	UNIT(name_mapping_supplies_field_ids),
+	UNIT(inconsistent_mapping_falls_back_to_names),
+	UNIT(mapping_is_ignored_where_the_file_has_ids),
+	UNIT(reserved_columns_are_synthesized),
+	UNIT(stored_row_lineage_takes_precedence),
 	UNIT(row_groups_that_cannot_match_are_skipped),
 	UNIT(predicates_on_positions_skip_row_groups_too),
 	UNIT(predicates_on_missing_columns_use_their_value),
-	UNIT(nan_is_above_all_numbers_whatever_bounds_say),
-	UNIT(no_column_means_counting_only),
+	UNIT(nan_matches_above_the_upper_bound),
+	UNIT(counting_rows_reads_only_the_footer),
 	UNIT(pages_without_a_selected_row_stay_compressed),
-	UNIT(a_reader_can_begin_again_before_the_end),
-	UNIT(a_missing_file_is_named),
-	UNIT(other_formats_are_refused_by_name),
-	UNIT(delete_files_of_other_formats_are_refused),
+	UNIT(reader_can_restart_mid_scan),
+	UNIT(missing_file_is_reported),
+	UNIT(other_formats_are_unsupported),
+	UNIT(delete_files_of_other_formats_are_rejected),
 	UNIT(positions_count_rows_of_skipped_row_groups),
-	UNIT(positions_are_physical_rows_under_a_filter),
-	UNIT(positions_are_physical_rows_in_files_older_than_a_column),
-	UNIT(position_deletes_are_united),
+	UNIT(position_deletes_apply_under_a_filter),
+	UNIT(position_deletes_apply_with_default_columns),
+	UNIT(position_deletes_are_merged),
 	UNIT(position_deletes_of_other_files_do_not_apply),
 	UNIT(positions_of_one_data_file_can_be_read_alone),
-	UNIT(positions_spread_over_everything_are_limited),
+	UNIT(scattered_positions_hit_the_block_limit),
 	UNIT(malformed_positions_are_corrupt),
-	UNIT(a_deletion_vector_replaces_position_deletes),
+	UNIT(deletion_vector_replaces_position_deletes),
 	UNIT(two_deletion_vectors_are_corrupt),
 	UNIT(each_delete_file_has_its_own_key_set),
-	UNIT(key_columns_need_not_be_asked_for),
-	UNIT(keys_match_by_id_whatever_their_order),
+	UNIT(key_columns_need_not_be_selected),
+	UNIT(keys_match_by_id_in_any_order),
 	UNIT(float_keys_distinguish_zeros_and_equate_nans),
-	UNIT(keys_may_lie_in_structs),
-	UNIT(dropped_columns_still_are_keys),
+	UNIT(keys_can_be_struct_fields),
+	UNIT(dropped_columns_can_be_keys),
 	UNIT(rows_without_the_key_column_have_its_default),
-	UNIT(many_keys_leave_the_rows_that_are_not_among_them),
-	UNIT(a_delete_file_without_its_key_is_corrupt),
-	UNIT(a_kept_footer_is_read_once),
+	UNIT(large_key_set_deletes_only_its_keys),
+	UNIT(delete_file_without_its_key_is_corrupt),
+	UNIT(cached_footer_is_read_once),
 	UNIT(readers_can_share_loaded_deletes),
 	UNIT(predicates_do_not_range_check_deleted_rows),
 };

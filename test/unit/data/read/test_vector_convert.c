@@ -1,5 +1,6 @@
 /*
- * Vectors of every Parquet type into the layouts that batches promise.
+ * Tests for converting vectors from their Parquet types to the layouts that
+ * batches use for the table's types.
  */
 #include "unit.h"
 
@@ -14,7 +15,7 @@
 
 #define DAY INT64_C(86400000000)
 
-/* a column of one file and how it is wanted */
+/* A Parquet column, the type to read it as, and the converter between them. */
 typedef struct Case
 {
 	LakeType	type;
@@ -52,6 +53,10 @@ make(LakeArena *arena, LakeTypeKind kind, ParquetPhysical physical,
 	return c;
 }
 
+/*
+ * Convert an array of values.  truncate allows dropping nanoseconds, and takes
+ * effect only if c has no converter yet.
+ */
 static const LakeVector *
 convert(LakeArena *arena, Case *c, bool truncate, const void *values,
 		uint32_t count, const uint8_t *nulls)
@@ -74,7 +79,7 @@ number(const LakeVector *vector, uint32_t row)
 }
 
 static void
-what_fits_already_is_handed_on(LakeArena *arena)
+matching_layout_is_not_copied(LakeArena *arena)
 {
 	static const int64_t values[] = {1, 2};
 	Case	   *c = make(arena, LAKE_LONG, PARQUET_INT64,
@@ -126,7 +131,7 @@ unsigned_ints_keep_their_value(LakeArena *arena)
 }
 
 static void
-unsigned_longs_above_the_signed_range_are_refused(LakeArena *arena)
+unsigned_longs_above_the_signed_range_are_rejected(LakeArena *arena)
 {
 	static const int64_t values[] = {5, -1};
 	static const uint8_t nulls[] = {0, 1};
@@ -223,7 +228,7 @@ times_become_microseconds(LakeArena *arena)
 }
 
 static void
-timestamps_become_the_wanted_unit(LakeArena *arena)
+timestamps_convert_to_the_requested_unit(LakeArena *arena)
 {
 	static const int64_t values[] = {-1, 1510871468001};
 	static const int64_t extreme[] = {INT64_MAX};
@@ -244,7 +249,7 @@ timestamps_become_the_wanted_unit(LakeArena *arena)
 }
 
 static void
-nanoseconds_are_refused_or_rounded_down(LakeArena *arena)
+nanoseconds_are_rejected_or_rounded_down(LakeArena *arena)
 {
 	static const int64_t values[] = {-1, 1999};
 	static const uint8_t nulls[] = {1, 1};
@@ -254,7 +259,7 @@ nanoseconds_are_refused_or_rounded_down(LakeArena *arena)
 
 	CHECK_THROWS(LAKE_ERROR_DATETIME, "nanoseconds",
 				 convert(arena, c, false, values, 2, NULL));
-	/* what a NULL slot holds is nobody's concern */
+	/* Values in NULL slots are ignored. */
 	CHECK_INT(convert(arena, c, false, values, 2, nulls)->count, 2);
 	c->converter = NULL;
 	result = convert(arena, c, true, values, 2, NULL);
@@ -312,7 +317,7 @@ int96_counts_from_the_julian_epoch(LakeArena *arena)
 }
 
 static void
-int96_below_a_microsecond_is_refused_or_floored(LakeArena *arena)
+int96_below_a_microsecond_is_rejected_or_floored(LakeArena *arena)
 {
 	LakeBytes	values[] = {
 		int96(arena, 123456789, 2440588), int96(arena, 123456789, 2440587)
@@ -384,7 +389,7 @@ lengths_of_uuid_and_fixed_are_checked(LakeArena *arena)
 }
 
 static void
-other_types_are_refused_by_name(LakeArena *arena)
+incompatible_types_are_rejected(LakeArena *arena)
 {
 	static const int64_t values[] = {0};
 
@@ -403,7 +408,7 @@ other_types_are_refused_by_name(LakeArena *arena)
 }
 
 static void
-a_dictionary_is_converted_once(LakeArena *arena)
+dictionary_is_converted_once(LakeArena *arena)
 {
 	static const int32_t values[] = {10, 20};
 	static const uint32_t codes[] = {1, 0, 1};
@@ -430,7 +435,7 @@ a_dictionary_is_converted_once(LakeArena *arena)
 }
 
 static void
-a_misfit_in_a_dictionary_is_found(LakeArena *arena)
+out_of_range_dictionary_entry_is_detected(LakeArena *arena)
 {
 	static const int64_t values[] = {-1, 1};
 	static const uint32_t codes[] = {1, 0};
@@ -447,7 +452,7 @@ a_misfit_in_a_dictionary_is_found(LakeArena *arena)
 }
 
 static void
-a_constant_is_a_dictionary_of_one_entry(LakeArena *arena)
+constant_is_a_dictionary_of_one_entry(LakeArena *arena)
 {
 	LakeType	type = {.kind = LAKE_DECIMAL, .precision = 30, .scale = 1};
 	LakeField	field = {.id = 1, .name = "d", .type = &type};
@@ -490,24 +495,24 @@ bounds_that_do_not_fit_are_unknown(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(what_fits_already_is_handed_on),
+	UNIT(matching_layout_is_not_copied),
 	UNIT(ints_widen_to_long),
 	UNIT(unsigned_ints_keep_their_value),
-	UNIT(unsigned_longs_above_the_signed_range_are_refused),
+	UNIT(unsigned_longs_above_the_signed_range_are_rejected),
 	UNIT(floats_widen_to_double),
 	UNIT(decimals_widen_at_the_same_scale),
 	UNIT(times_become_microseconds),
-	UNIT(timestamps_become_the_wanted_unit),
-	UNIT(nanoseconds_are_refused_or_rounded_down),
+	UNIT(timestamps_convert_to_the_requested_unit),
+	UNIT(nanoseconds_are_rejected_or_rounded_down),
 	UNIT(dates_become_timestamps),
 	UNIT(int96_counts_from_the_julian_epoch),
-	UNIT(int96_below_a_microsecond_is_refused_or_floored),
+	UNIT(int96_below_a_microsecond_is_rejected_or_floored),
 	UNIT(byte_arrays_become_text_and_binary),
 	UNIT(lengths_of_uuid_and_fixed_are_checked),
-	UNIT(other_types_are_refused_by_name),
-	UNIT(a_dictionary_is_converted_once),
-	UNIT(a_misfit_in_a_dictionary_is_found),
-	UNIT(a_constant_is_a_dictionary_of_one_entry),
+	UNIT(incompatible_types_are_rejected),
+	UNIT(dictionary_is_converted_once),
+	UNIT(out_of_range_dictionary_entry_is_detected),
+	UNIT(constant_is_a_dictionary_of_one_entry),
 	UNIT(bounds_that_do_not_fit_are_unknown),
 };
 

@@ -1,6 +1,10 @@
 /*
- * Rows to files and back: whatever the schema, the partitions and the limits,
- * each row comes back once, from a file of its partition whose metrics hold.
+ * Tests for the data writer.
+ *
+ * Rows are written with various schemas, partition specs and size limits, and
+ * then read back.  Each row must appear exactly once, in a file of the right
+ * partition, and the file's metrics must be correct.  The first column holds
+ * the row number, which identifies the original row.
  */
 #include <dirent.h>
 #include <math.h>
@@ -40,13 +44,14 @@ find_field(const LakeSchema *schema, int32_t id)
 	return lake_schema_find_id(schema, id);
 }
 
-/* ---- specs ---- */
+/* ---- partition specs ---- */
 
 static const char *const transform_texts[] = {
 	"identity", "bucket[7]", "truncate[3]", "year", "month", "day", "hour",
 	"void"
 };
 
+/* Add a partition field, unless the transform does not apply to its source. */
 static void
 add_partition_field(LakeArena *arena, LakePartitionSpec *spec,
 					const LakeField *source, const char *text)
@@ -68,7 +73,10 @@ add_partition_field(LakeArena *arena, LakePartitionSpec *spec,
 	spec->field_count++;
 }
 
-/* the field or a primitive one in structs below it; NULL: there is none */
+/*
+ * Descend through random struct members to a primitive field.  Returns NULL on
+ * reaching a list or map.
+ */
 static const LakeField *
 random_source(RandomRows *rows, const LakeField *field)
 {
@@ -93,7 +101,7 @@ random_spec(RandomRows *rows)
 			random_source(rows, &rows->schema.fields[random_rows_below(rows, (uint32_t)
 																   rows->schema.field_count)]);
 
-		/* the row's number has too many values for most transforms */
+		/* Bucket the row number, or there would be too many partitions. */
 		if (source != NULL)
 			add_partition_field(rows->arena, spec, source,
 								source->id == 1 ? "bucket[5]" :
@@ -105,7 +113,7 @@ random_spec(RandomRows *rows)
 /* ---- writing ---- */
 
 static void
-write_all(DataWriter *sink, RandomRows *rows)
+write_all(DataWriter *writer, RandomRows *rows)
 {
 	const LakeVector *const *columns;
 	uint32_t	count;
@@ -117,10 +125,10 @@ write_all(DataWriter *sink, RandomRows *rows)
 												 sizeof *selection);
 		uint32_t	selected = 0;
 
-		/* one half of some batches first, then the other */
+		/* Write some batches whole, and others as two disjoint selections. */
 		if (random_rows_below(rows, 2) == 0)
 		{
-			data_writer_write(sink, columns, NULL, count);
+			data_writer_write(writer, columns, NULL, count);
 			continue;
 		}
 		for (int half = 0; half < 2; half++)
@@ -131,7 +139,7 @@ write_all(DataWriter *sink, RandomRows *rows)
 				if (i % 3 == 0 ? half == 0 : half == 1)
 					selection[selected++] = i;
 			}
-			data_writer_write(sink, columns, selection, selected);
+			data_writer_write(writer, columns, selection, selected);
 		}
 	}
 }
@@ -158,7 +166,11 @@ row_bytes(const Check *check, const LakeVector *const *columns, uint32_t row,
 	return (LakeBytes) {out.data, out.len};
 }
 
-/* a primitive field's value in a row; NULL where a struct above it is */
+/*
+ * Return a row's value for the primitive field with the given ID, and set
+ * *found.  The value is NULL if an enclosing struct is.  Lists and maps are
+ * not searched.
+ */
 static LakeValue
 value_of(const LakeField *fields, int count, const LakeVector *const *columns,
 		 uint32_t row, int32_t id, bool *found)
@@ -226,7 +238,7 @@ check_partition(const Check *check, const WrittenFile *file,
 	CHECK(is_same_key(spec, values, file->partition, arena));
 }
 
-/* does what the manifest will say hold for the value of a leaf? */
+/* Check that a value lies within the bounds reported for the manifest. */
 static void
 check_bounds(const ColumnMetrics *metrics, const LakeType *type,
 			 const LakeValue *value)
@@ -253,6 +265,7 @@ typedef struct LeafCount
 	int64_t		nans;
 } LeafCount;
 
+/* Check a row against the file's bounds, and count its NULLs and NaNs. */
 static void
 check_metrics(const Check *check, const WrittenFile *file,
 			  const LakeVector *const *columns, uint32_t row,
@@ -271,7 +284,7 @@ check_metrics(const Check *check, const WrittenFile *file,
 		CHECK(i == 0 || file->metrics[i - 1].field_id < metrics->field_id);
 		if (!found)
 		{
-			/* inside of a list or map */
+			/* Fields inside lists and maps have no counts or bounds. */
 			CHECK_INT(metrics->value_count, -1);
 			CHECK(metrics->lower.data == NULL && metrics->upper.data == NULL);
 			continue;
@@ -303,6 +316,7 @@ check_counts(const Check *check, const WrittenFile *file,
 	}
 }
 
+/* Compare a row with the original, and check that it is not a duplicate. */
 static void
 check_row(Check *check, const LakeVector *const *columns, uint32_t row,
 		  LakeArena *arena)
@@ -367,11 +381,14 @@ check_file(Check *check, const WrittenFile *file, LakeArena *arena)
 							 "file")->size, file->size);
 }
 
-/* each row of the store but those is in one of the files, and as it was */
+/*
+ * Check that the files contain each buffered row once and unchanged, except
+ * for the excluded rows, which must be absent.
+ */
 static void
-check_files_without(RandomRows *rows, SinkFixture *fixture,
+check_files_except(RandomRows *rows, SinkFixture *fixture,
 					const WrittenFile *const *files, int count,
-					const LakeBitmap *without)
+					const LakeBitmap *excluded)
 {
 	uint64_t	total = row_buffer_count(rows->store);
 	Check		check = {.rows = rows, .fixture = fixture};
@@ -385,19 +402,20 @@ check_files_without(RandomRows *rows, SinkFixture *fixture,
 		check_file(&check, files[i], arena);
 		lake_arena_destroy(arena);
 	}
-	CHECK_INT(check.found, total - bitmap_cardinality(without));
+	CHECK_INT(check.found, total - bitmap_cardinality(excluded));
 	for (uint64_t row = 0; row < total; row++)
-		CHECK(check.seen[row] != bitmap_contains(without, row));
+		CHECK(check.seen[row] != bitmap_contains(excluded, row));
 }
 
 static void
 check_files(RandomRows *rows, SinkFixture *fixture,
 			const WrittenFile *const *files, int count)
 {
-	check_files_without(rows, fixture, files, count,
+	check_files_except(rows, fixture, files, count,
 						bitmap_create(rows->arena));
 }
 
+/* Choose random metrics and bloom filter options for each column. */
 static void
 set_metrics(SinkFixture *fixture, RandomRows *rows)
 {
@@ -425,11 +443,11 @@ random_tables_are_read_back(LakeArena *arena)
 {
 	for (uint64_t seed = 0; seed < SCHEMAS; seed++)
 	{
-		LakeArena  *own = lake_arena_create(arena, "table");
-		RandomRows *rows = random_rows_create(own, seed, (int) (seed % 4));
-		SinkFixture *fixture = sink_fixture_create(own, &rows->schema);
+		LakeArena  *scope = lake_arena_create(arena, "table");
+		RandomRows *rows = random_rows_create(scope, seed, (int) (seed % 4));
+		SinkFixture *fixture = sink_fixture_create(scope, &rows->schema);
 		const WrittenFile *const *files;
-		DataWriter *sink;
+		DataWriter *writer;
 		int			count;
 
 		fixture->write.spec = random_spec(rows);
@@ -437,9 +455,9 @@ random_tables_are_read_back(LakeArena *arena)
 		fixture->write.target_file_bytes = seed % 3 == 0 ? 20000 : 1 << 30;
 		fixture->options.memory_limit = seed % 5 == 0 ? 200000 : 64 << 20;
 		random_rows_add(rows, seed % 7 == 0 ? 100 : ROWS / 3);
-		sink = data_writer_create(own, &fixture->options);
-		write_all(sink, rows);
-		files = data_writer_finish(sink, &count);
+		writer = data_writer_create(scope, &fixture->options);
+		write_all(writer, rows);
+		files = data_writer_finish(writer, &count);
 		check_files(rows, fixture, files, count);
 		CHECK_INT(count, fixture->file_number);
 		if (unit_failed)
@@ -447,11 +465,11 @@ random_tables_are_read_back(LakeArena *arena)
 			fprintf(stderr, "seed %d\n", (int) seed);
 			return;
 		}
-		lake_arena_destroy(own);
+		lake_arena_destroy(scope);
 	}
 }
 
-/* a number, and a text that follows from it */
+/* A fixed schema: the row number, a string and a double. */
 static LakeType type_long = {.kind = LAKE_LONG};
 static LakeType type_string = {.kind = LAKE_STRING};
 static LakeType type_double = {.kind = LAKE_DOUBLE};
@@ -492,15 +510,15 @@ files_roll_at_the_target_size(LakeArena *arena)
 {
 	RandomRows *rows = simple_rows(arena, 60000);
 	SinkFixture *fixture = sink_fixture_create(arena, &rows->schema);
-	DataWriter *sink;
+	DataWriter *writer;
 	int			count;
 	const WrittenFile *const *files;
 
 	fixture->write.target_file_bytes = 100000;
 	fixture->write.page_rows = 1000;
-	sink = data_writer_create(arena, &fixture->options);
-	write_all(sink, rows);
-	files = data_writer_finish(sink, &count);
+	writer = data_writer_create(arena, &fixture->options);
+	write_all(writer, rows);
+	files = data_writer_finish(writer, &count);
 	check_files(rows, fixture, files, count);
 	CHECK(count > 4);
 	for (int i = 0; i < count - 1; i++)
@@ -509,7 +527,7 @@ files_roll_at_the_target_size(LakeArena *arena)
 }
 
 static void
-many_partitions_keep_within_the_limit(LakeArena *arena)
+many_partitions_respect_the_memory_limit(LakeArena *arena)
 {
 	RandomRows *rows = simple_rows(arena, 120000);
 	SinkFixture *fixture = sink_fixture_create(arena, &rows->schema);
@@ -518,23 +536,23 @@ many_partitions_keep_within_the_limit(LakeArena *arena)
 	const WrittenFile *const *files;
 	uint32_t	count;
 	size_t		peak = 0;
-	DataWriter *sink;
+	DataWriter *writer;
 	int			file_count;
 	int			groups = 0;
 
 	fixture->write.spec = simple_spec(arena, 1, "bucket[200]");
 	fixture->options.memory_limit = limit;
-	sink = data_writer_create(arena, &fixture->options);
+	writer = data_writer_create(arena, &fixture->options);
 	for (uint64_t at = 0; (count = row_buffer_batch(rows->store, at,
 													&columns)) > 0; at += count)
 	{
-		data_writer_write(sink, columns, NULL, count);
-		if (data_writer_held_bytes(sink) > peak)
-			peak = data_writer_held_bytes(sink);
+		data_writer_write(writer, columns, NULL, count);
+		if (data_writer_held_bytes(writer) > peak)
+			peak = data_writer_held_bytes(writer);
 	}
 	CHECK(peak <= limit && peak > limit / 4);
-	files = data_writer_finish(sink, &file_count);
-	CHECK_INT(data_writer_held_bytes(sink), 0);
+	files = data_writer_finish(writer, &file_count);
+	CHECK_INT(data_writer_held_bytes(writer), 0);
 	check_files(rows, fixture, files, file_count);
 	CHECK(file_count >= 200);
 	for (int i = 0; i < file_count; i++)
@@ -542,69 +560,72 @@ many_partitions_keep_within_the_limit(LakeArena *arena)
 	CHECK(groups > 2 * file_count);
 }
 
-/* some rows of a store are written, whose rows without are not */
+/*
+ * Write buffered rows first to end - 1, except the excluded ones, and check
+ * the files.  Rows outside that range are added to excluded.
+ */
 static void
-check_store(LakeArena *arena, RandomRows *rows, SinkFixture *fixture,
-			uint64_t first, uint64_t end, LakeBitmap *without)
+check_buffer(LakeArena *arena, RandomRows *rows, SinkFixture *fixture,
+			uint64_t first, uint64_t end, LakeBitmap *excluded)
 {
-	DataWriter *sink = data_writer_create(arena, &fixture->options);
+	DataWriter *writer = data_writer_create(arena, &fixture->options);
 	const WrittenFile *const *files;
 	int			count;
 
-	data_writer_write_buffer(sink, rows->store, first, end, without);
+	data_writer_write_buffer(writer, rows->store, first, end, excluded);
 	for (uint64_t row = 0; row < row_buffer_count(rows->store); row++)
 	{
 		if (row < first || row >= end)
-			bitmap_add(without, row);
+			bitmap_add(excluded, row);
 	}
-	files = data_writer_finish(sink, &count);
-	check_files_without(rows, fixture, files, count, without);
+	files = data_writer_finish(writer, &count);
+	check_files_except(rows, fixture, files, count, excluded);
 }
 
 static void
-rows_of_a_store_are_sorted_by_partition(LakeArena *arena)
+buffered_rows_are_sorted_by_partition(LakeArena *arena)
 {
 	for (uint64_t seed = 100; seed < 112; seed++)
 	{
-		LakeArena  *own = lake_arena_create(arena, "table");
-		RandomRows *rows = random_rows_create(own, seed, (int) (seed % 4));
-		SinkFixture *fixture = sink_fixture_create(own, &rows->schema);
+		LakeArena  *scope = lake_arena_create(arena, "table");
+		RandomRows *rows = random_rows_create(scope, seed, (int) (seed % 4));
+		SinkFixture *fixture = sink_fixture_create(scope, &rows->schema);
 		LakePartitionSpec *spec = random_spec(rows);
-		LakeBitmap *without = bitmap_create(own);
+		LakeBitmap *excluded = bitmap_create(scope);
 
 		spec->field_count = 0;
-		spec->fields = lake_alloc_array(own, 1, sizeof *spec->fields);
+		spec->fields = lake_alloc_array(scope, 1, sizeof *spec->fields);
 		if (seed % 5 != 0)
-			add_partition_field(own, spec, &rows->schema.fields[0],
+			add_partition_field(scope, spec, &rows->schema.fields[0],
 								seed % 5 == 1 ? "bucket[2]" : "bucket[300]");
 		fixture->write.spec = spec;
 		fixture->options.memory_limit = seed % 2 == 0 ? 1 << 20 : 64 << 20;
 		set_metrics(fixture, rows);
 		random_rows_add(rows, 9500);
 		for (uint64_t row = seed; row < 9500 && seed % 3 != 0; row += 7)
-			bitmap_add(without, row);
-		check_store(own, rows, fixture, seed % 4 == 0 ? 0 : 1000,
-					seed % 4 == 1 ? 9500 : 9000, without);
-		lake_arena_destroy(own);
+			bitmap_add(excluded, row);
+		check_buffer(scope, rows, fixture, seed % 4 == 0 ? 0 : 1000,
+					seed % 4 == 1 ? 9500 : 9000, excluded);
+		lake_arena_destroy(scope);
 	}
 }
 
 static void
-sorted_rows_make_one_file_a_partition(LakeArena *arena)
+sorted_rows_yield_one_file_per_partition(LakeArena *arena)
 {
 	RandomRows *rows = simple_rows(arena, 30000);
 	SinkFixture *fixture = sink_fixture_create(arena, &rows->schema);
-	DataWriter *sink;
+	DataWriter *writer;
 	int			groups = 0;
 	int			count;
 	const WrittenFile *const *files;
 
-	/* a tenth of what the writers alone take */
+	/* The limit is far too low to keep a file open for every partition. */
 	fixture->write.spec = simple_spec(arena, 1, "bucket[500]");
 	fixture->options.memory_limit = 1 << 20;
-	sink = data_writer_create(arena, &fixture->options);
-	data_writer_write_buffer(sink, rows->store, 0, 30000, NULL);
-	files = data_writer_finish(sink, &count);
+	writer = data_writer_create(arena, &fixture->options);
+	data_writer_write_buffer(writer, rows->store, 0, 30000, NULL);
+	files = data_writer_finish(writer, &count);
 	CHECK_INT(count, 500);
 	for (int i = 0; i < count; i++)
 		groups += files[i]->split_count;
@@ -613,18 +634,18 @@ sorted_rows_make_one_file_a_partition(LakeArena *arena)
 }
 
 static void
-a_large_limit_makes_a_file_a_partition(LakeArena *arena)
+large_limit_yields_one_file_per_partition(LakeArena *arena)
 {
 	RandomRows *rows = simple_rows(arena, 20000);
 	SinkFixture *fixture = sink_fixture_create(arena, &rows->schema);
 	const WrittenFile *const *files;
-	DataWriter *sink;
+	DataWriter *writer;
 	int			count;
 
 	fixture->write.spec = simple_spec(arena, 1, "bucket[100]");
-	sink = data_writer_create(arena, &fixture->options);
-	write_all(sink, rows);
-	files = data_writer_finish(sink, &count);
+	writer = data_writer_create(arena, &fixture->options);
+	write_all(writer, rows);
+	files = data_writer_finish(writer, &count);
 	check_files(rows, fixture, files, count);
 	CHECK_INT(count, 100);
 	for (int i = 0; i < count; i++)
@@ -632,7 +653,7 @@ a_large_limit_makes_a_file_a_partition(LakeArena *arena)
 }
 
 static void
-zeros_of_both_signs_are_two_partitions_and_nans_one(LakeArena *arena)
+partitions_distinguish_zeros_and_equate_nans(LakeArena *arena)
 {
 	RandomRows *rows = simple_rows(arena, 0);
 	SinkFixture *fixture = sink_fixture_create(arena, &rows->schema);
@@ -640,7 +661,7 @@ zeros_of_both_signs_are_two_partitions_and_nans_one(LakeArena *arena)
 	UINT64_C(0xfff8000000000001)};
 	double		values[6] = {0.0, -0.0, 0.0, -0.0};
 	const WrittenFile *const *files;
-	DataWriter *sink;
+	DataWriter *writer;
 	int			count;
 
 	memcpy(&values[4], nans, sizeof nans);
@@ -655,9 +676,9 @@ zeros_of_both_signs_are_two_partitions_and_nans_one(LakeArena *arena)
 		row_buffer_end_row(rows->store);
 	}
 	fixture->write.spec = simple_spec(arena, 3, "identity");
-	sink = data_writer_create(arena, &fixture->options);
-	write_all(sink, rows);
-	files = data_writer_finish(sink, &count);
+	writer = data_writer_create(arena, &fixture->options);
+	write_all(writer, rows);
+	files = data_writer_finish(writer, &count);
 	CHECK_INT(count, 4);
 	check_files(rows, fixture, files, count);
 	CHECK(signbit(files[0]->partition[0].d) == 0);
@@ -667,7 +688,7 @@ zeros_of_both_signs_are_two_partitions_and_nans_one(LakeArena *arena)
 }
 
 static void
-rows_go_to_the_partition_that_is_given(LakeArena *arena)
+caller_can_specify_the_partition(LakeArena *arena)
 {
 	RandomRows *rows = simple_rows(arena, 3000);
 	SinkFixture *fixture = sink_fixture_create(arena, &rows->schema);
@@ -681,21 +702,21 @@ rows_go_to_the_partition_that_is_given(LakeArena *arena)
 	uint32_t	count = row_buffer_batch(rows->store, 0, &columns);
 	uint32_t	selection[1000];
 	const WrittenFile *const *files;
-	DataWriter *sink;
+	DataWriter *writer;
 	int			file_count;
 
 	old->id = 9;
-	sink = data_writer_create(arena, &fixture->options);
+	writer = data_writer_create(arena, &fixture->options);
 	for (uint32_t i = 0; i < 1000; i++)
 		selection[i] = i * 3;
-	data_writer_write_to(sink, old, &values[0], columns, selection, 1000);
-	data_writer_write_to(sink, old, &values[1], columns, selection, 500);
-	/* what the caller does with its values is its own matter */
+	data_writer_write_to(writer, old, &values[0], columns, selection, 1000);
+	data_writer_write_to(writer, old, &values[1], columns, selection, 500);
+	/* The writer must have copied the partition values. */
 	text[0] = 'O';
 	values[0].bytes.data = (const uint8_t *) "old";
-	data_writer_write_to(sink, old, &values[0], columns, selection, 10);
-	data_writer_write(sink, columns, NULL, count);
-	files = data_writer_finish(sink, &file_count);
+	data_writer_write_to(writer, old, &values[0], columns, selection, 10);
+	data_writer_write(writer, columns, NULL, count);
+	files = data_writer_finish(writer, &file_count);
 	CHECK_INT(file_count, 3);
 	CHECK_INT(files[0]->record_count, 1010);
 	CHECK_INT(files[0]->spec->id, 9);
@@ -724,7 +745,7 @@ long_vector(LakeArena *arena, uint32_t count, int64_t first)
 }
 
 static void
-rewritten_rows_keep_their_numbers(LakeArena *arena)
+rewritten_rows_keep_their_lineage(LakeArena *arena)
 {
 	static const LakeField row_id = {
 		.id = LAKE_FIELD_ROW_ID, .name = "_row_id", .type = &type_long
@@ -747,7 +768,7 @@ rewritten_rows_keep_their_numbers(LakeArena *arena)
 	ScanTask	task;
 	TaskReader *reader;
 	LakeBatch	batch;
-	DataWriter *sink;
+	DataWriter *writer;
 	int			count;
 
 	fixture->options.row_ids = true;
@@ -755,9 +776,9 @@ rewritten_rows_keep_their_numbers(LakeArena *arena)
 	memcpy(all, columns, 3 * sizeof *all);
 	all[3] = &ids;
 	all[4] = &numbers;
-	sink = data_writer_create(arena, &fixture->options);
-	data_writer_write(sink, all, NULL, 1000);
-	task = sink_fixture_task(data_writer_finish(sink, &count)[0]);
+	writer = data_writer_create(arena, &fixture->options);
+	data_writer_write(writer, all, NULL, 1000);
+	task = sink_fixture_task(data_writer_finish(writer, &count)[0]);
 	task.first_row_id = 100000;
 	task.sequence_number = 42;
 	reader = task_reader_create(arena, &options);
@@ -789,58 +810,58 @@ count_in_directory(const char *path)
 }
 
 static void
-a_cancelled_sink_leaves_no_file(LakeArena *arena)
+canceled_writer_leaves_no_files(LakeArena *arena)
 {
 	RandomRows *rows = simple_rows(arena, 9000);
 	SinkFixture *fixture = sink_fixture_create(arena, &rows->schema);
 	const char *data = lake_printf(arena, "%s/data/1", fixture->top);
-	DataWriter *sink;
+	DataWriter *writer;
 
 	fixture->write.spec = simple_spec(arena, 1, "bucket[20]");
 	fixture->write.target_file_bytes = 5000;
-	sink = data_writer_create(arena, &fixture->options);
-	write_all(sink, rows);
+	writer = data_writer_create(arena, &fixture->options);
+	write_all(writer, rows);
 	CHECK(fixture->file_number > 20);
 	CHECK_INT(count_in_directory(data), fixture->file_number);
-	data_writer_cancel(sink);
+	data_writer_cancel(writer);
 	CHECK_INT(count_in_directory(data), 0);
-	/* the set has forgotten them: there is nothing to publish */
+	/* The files have left the uncommitted set, so syncing creates nothing. */
 	uncommitted_sync(fixture->store, fixture->store->uncommitted);
 	CHECK_INT(count_in_directory(data), 0);
 }
 
 static void
-a_sink_without_rows_has_no_files(LakeArena *arena)
+writer_without_rows_creates_no_files(LakeArena *arena)
 {
 	RandomRows *rows = simple_rows(arena, 1);
 	SinkFixture *fixture = sink_fixture_create(arena, &rows->schema);
 	const LakeVector *const *columns;
-	DataWriter *sink = data_writer_create(arena, &fixture->options);
+	DataWriter *writer = data_writer_create(arena, &fixture->options);
 	int			count = -1;
 
 	(void) row_buffer_batch(rows->store, 0, &columns);
-	data_writer_write(sink, columns, NULL, 0);
-	(void) data_writer_finish(sink, &count);
+	data_writer_write(writer, columns, NULL, 0);
+	(void) data_writer_finish(writer, &count);
 	CHECK_INT(count, 0);
 	CHECK_INT(fixture->file_number, 0);
 }
 
 static void
-footers_have_the_schema_and_legal_names(LakeArena *arena)
+footers_have_schema_and_sanitized_names(LakeArena *arena)
 {
 	RandomRows *rows = random_rows_create(arena, 3, 0);
 	SinkFixture *fixture = sink_fixture_create(arena, &rows->schema);
 	const WrittenFile *const *files;
 	const ParquetField *const *fields;
 	const ParquetFile *file;
-	DataWriter *sink;
+	DataWriter *writer;
 	int			count;
 
 	fixture->write.schema_json = "{\"type\":\"struct\"}";
 	random_rows_add(rows, 10);
-	sink = data_writer_create(arena, &fixture->options);
-	write_all(sink, rows);
-	files = data_writer_finish(sink, &count);
+	writer = data_writer_create(arena, &fixture->options);
+	write_all(writer, rows);
+	files = data_writer_finish(writer, &count);
 	file = parquet_file_open(arena, lake_file_open(fixture->store, arena,
 												   files[0]->path, "file"));
 	CHECK_STRING(parquet_file_metadata(file, "iceberg.schema"),
@@ -854,16 +875,16 @@ footers_have_the_schema_and_legal_names(LakeArena *arena)
 static const UnitTest tests[] = {
 	UNIT(random_tables_are_read_back),
 	UNIT(files_roll_at_the_target_size),
-	UNIT(many_partitions_keep_within_the_limit),
-	UNIT(rows_of_a_store_are_sorted_by_partition),
-	UNIT(sorted_rows_make_one_file_a_partition),
-	UNIT(a_large_limit_makes_a_file_a_partition),
-	UNIT(zeros_of_both_signs_are_two_partitions_and_nans_one),
-	UNIT(rows_go_to_the_partition_that_is_given),
-	UNIT(rewritten_rows_keep_their_numbers),
-	UNIT(a_cancelled_sink_leaves_no_file),
-	UNIT(a_sink_without_rows_has_no_files),
-	UNIT(footers_have_the_schema_and_legal_names),
+	UNIT(many_partitions_respect_the_memory_limit),
+	UNIT(buffered_rows_are_sorted_by_partition),
+	UNIT(sorted_rows_yield_one_file_per_partition),
+	UNIT(large_limit_yields_one_file_per_partition),
+	UNIT(partitions_distinguish_zeros_and_equate_nans),
+	UNIT(caller_can_specify_the_partition),
+	UNIT(rewritten_rows_keep_their_lineage),
+	UNIT(canceled_writer_leaves_no_files),
+	UNIT(writer_without_rows_creates_no_files),
+	UNIT(footers_have_schema_and_sanitized_names),
 };
 
 UNIT_MAIN(tests)

@@ -1,6 +1,8 @@
 /*
- * Files of deletes, read back by the readers of deletes: as whole scans would,
- * and byte by byte where other engines look.
+ * Tests for writing position delete files and deletion vectors.
+ *
+ * The files are read back with our own readers.  Puffin framing and blobs are
+ * also checked byte by byte, because other engines depend on them.
  */
 #include <math.h>
 
@@ -36,7 +38,7 @@ static LakeType type_float = {.kind = LAKE_FLOAT};
 static LakeField fields[] = {{.id = 1, .name = "n", .type = &type_int}};
 static const LakeSchema schema = {.field_count = 1, .fields = fields};
 
-/* deletes of several data files, in two specs and some partitions */
+/* Deletes for several data files, spread over the partitions of two specs. */
 typedef struct Deletes
 {
 	SinkFixture *fixture;
@@ -162,7 +164,7 @@ add_row(void *arg, const LakeVector *const *columns, uint32_t count)
 	}
 }
 
-/* lines of path and position, as they are in the file */
+/* Return one "path position" line per row, in file order. */
 static char *
 list_rows(LakeArena *arena, const Deletes *all, const WrittenFile *file)
 {
@@ -191,24 +193,27 @@ list_rows(LakeArena *arena, const Deletes *all, const WrittenFile *file)
 	return (char *) rows.data;
 }
 
-/* the rows ascend; returns how many there are */
+/* Check that the lines ascend, and return their count.  Modifies rows. */
 static int64_t
 check_order(char *rows)
 {
-	char	   *before = NULL;
+	char	   *previous = NULL;
 	int64_t		count = 0;
 
 	for (char *line = strtok(rows, "\n"); line != NULL;
 		 line = strtok(NULL, "\n"))
 	{
-		CHECK(before == NULL || strcmp(before, line) < 0);
-		before = line;
+		CHECK(previous == NULL || strcmp(previous, line) < 0);
+		previous = line;
 		count++;
 	}
 	return count;
 }
 
-/* all files together have what was to be deleted, each in its own partition */
+/*
+ * Check that the files together hold exactly the deleted positions, each in
+ * the partition of its data file.
+ */
 static void
 check_positions(LakeArena *arena, const Deletes *all,
 				const WrittenFile *const *files, int count)
@@ -221,14 +226,14 @@ check_positions(LakeArena *arena, const Deletes *all,
 		for (int j = 0; j < count; j++)
 		{
 			DeleteScan	scan = open_scan(arena, all, files[j]);
-			FileDeletes of_file = {.spec = files[j]->spec,
+			FileDeletes written = {.spec = files[j]->spec,
 			.partition = files[j]->partition};
 			LakeBitmap *part = position_file_read_path(arena, &scan,
 													   deletes->path);
 
 			if (part == NULL || bitmap_cardinality(part) == 0)
 				continue;
-			CHECK(has_same_tuple(deletes, &of_file, arena));
+			CHECK(has_same_tuple(deletes, &written, arena));
 			CHECK(files[j]->referenced_file == NULL ||
 				  strcmp(files[j]->referenced_file, deletes->path) == 0);
 			bitmap_union(found, part);
@@ -245,7 +250,7 @@ write_positions(LakeArena *arena, Deletes *all, int *count)
 }
 
 static void
-a_file_each_has_the_positions_of_its_data_file(LakeArena *arena)
+one_delete_file_per_data_file(LakeArena *arena)
 {
 	Deletes    *all = make_deletes(arena);
 	const WrittenFile *const *files;
@@ -273,7 +278,7 @@ a_file_each_has_the_positions_of_its_data_file(LakeArena *arena)
 }
 
 static void
-a_partition_has_one_file(LakeArena *arena)
+one_delete_file_per_partition(LakeArena *arena)
 {
 	Deletes    *all = make_deletes(arena);
 	const WrittenFile *const *files;
@@ -298,7 +303,7 @@ a_partition_has_one_file(LakeArena *arena)
 			CHECK(!has_same_tuple(&left, &right, arena));
 		}
 	}
-	/* 3 x 3 tuples, of which one more is in another spec */
+	/* There are at most 3 x 3 partitions, plus one in the second spec. */
 	CHECK(count > 6 && count < DATA_FILES);
 	CHECK(single > 0 && single < count);
 }
@@ -312,7 +317,7 @@ metrics_of(const WrittenFile *file, int32_t field_id)
 }
 
 static void
-bounds_are_those_of_one_data_file_or_none(LakeArena *arena)
+bounds_require_a_single_data_file(LakeArena *arena)
 {
 	Deletes    *all = make_deletes(arena);
 	int			count;
@@ -369,7 +374,7 @@ files_roll_at_the_target_size(LakeArena *arena)
 }
 
 static void
-no_deletes_are_no_files(LakeArena *arena)
+no_deletes_create_no_files(LakeArena *arena)
 {
 	Deletes    *all = make_deletes(arena);
 	int			count = -1;
@@ -393,7 +398,7 @@ read_whole(LakeArena *arena, const Deletes *all, const char *path)
 }
 
 static void
-a_vector_each_has_its_positions(LakeArena *arena)
+one_deletion_vector_per_data_file(LakeArena *arena)
 {
 	Deletes    *all = make_deletes(arena);
 	const WrittenFile *const *files =
@@ -424,7 +429,7 @@ a_vector_each_has_its_positions(LakeArena *arena)
 }
 
 static void
-the_footer_tells_the_blobs(LakeArena *arena)
+puffin_footer_describes_the_blobs(LakeArena *arena)
 {
 	Deletes    *all = make_deletes(arena);
 	const WrittenFile *const *files;
@@ -466,9 +471,9 @@ the_footer_tells_the_blobs(LakeArena *arena)
 	}
 }
 
-/* as the reference implementation has them */
+/* The expected bytes come from Iceberg's reference implementation. */
 static void
-blobs_are_those_of_the_reference(LakeArena *arena)
+blobs_match_the_reference_implementation(LakeArena *arena)
 {
 	static const struct
 	{
@@ -544,14 +549,14 @@ reading_limits_the_blocks_of_a_cached_file(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(a_file_each_has_the_positions_of_its_data_file),
-	UNIT(a_partition_has_one_file),
-	UNIT(bounds_are_those_of_one_data_file_or_none),
+	UNIT(one_delete_file_per_data_file),
+	UNIT(one_delete_file_per_partition),
+	UNIT(bounds_require_a_single_data_file),
 	UNIT(files_roll_at_the_target_size),
-	UNIT(no_deletes_are_no_files),
-	UNIT(a_vector_each_has_its_positions),
-	UNIT(the_footer_tells_the_blobs),
-	UNIT(blobs_are_those_of_the_reference),
+	UNIT(no_deletes_create_no_files),
+	UNIT(one_deletion_vector_per_data_file),
+	UNIT(puffin_footer_describes_the_blobs),
+	UNIT(blobs_match_the_reference_implementation),
 	UNIT(reading_limits_the_blocks_of_a_cached_file),
 };
 

@@ -1,5 +1,5 @@
 /*
- * The store conformance suite on the local file system.
+ * Runs the object store conformance suite on the local file system.
  */
 #include "io/local/local_store.h"
 #include "store_suite.h"

@@ -1,9 +1,9 @@
 /*
- * What writing does when the system refuses, and what it asks of the system in
- * which order.
+ * Tests for the order of system calls when writing local files, and for the
+ * handling of their failures.
  *
- * The program has functions of its own under the names of system calls: they
- * write down what they are asked for, and fail when a test wants it.
+ * This program overrides write(), fsync() and linkat() so that a test can make
+ * them fail.  Calls to fsync() and linkat() are also logged.
  */
 #include "io/file.h"
 #include "io/local/local_store.h"
@@ -30,35 +30,35 @@ typedef enum Call
 	CALL_LINK
 } Call;
 
-/* the n-th call of a kind from now on fails (0: none does) */
+/* For each Call, a countdown to the call that fails; 0 disables the fault. */
 static int	fail_at[3];
-static int	fail_with;
+static int	fail_errno;
 
-/* a call that fails has been done all the same: its answer was lost */
+/* If set, a failing linkat() still takes effect, as if its reply were lost. */
 static bool fails_afterwards;
 
-/* what has been done, one a line: "fsync /path", "link name" */
-static char done[16384];
+/* The calls made so far, one per line: "fsync /path" or "link name". */
+static char call_log[16384];
 
 static void
-note(const char *what, const char *name)
+log_call(const char *what, const char *name)
 {
-	size_t		len = strlen(done);
+	size_t		len = strlen(call_log);
 
-	snprintf(done + len, sizeof done - len, "%s %s\n", what, name);
+	snprintf(call_log + len, sizeof call_log - len, "%s %s\n", what, name);
 }
 
 static bool
-fails(Call call)
+should_fail(Call call)
 {
 	if (fail_at[call] == 0 || --fail_at[call] > 0)
 		return false;
-	errno = fail_with;
+	errno = fail_errno;
 	return true;
 }
 
 static void
-note_descriptor(const char *what, int fd)
+log_fd_call(const char *what, int fd)
 {
 	char		link[64];
 	char		path[4096];
@@ -67,13 +67,13 @@ note_descriptor(const char *what, int fd)
 	snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
 	len = readlink(link, path, sizeof path - 1);
 	path[len < 0 ? 0 : len] = '\0';
-	note(what, path);
+	log_call(what, path);
 }
 
 ssize_t
 write(int fd, const void *data, size_t size)
 {
-	if (fd > STDERR_FILENO && fails(CALL_WRITE))
+	if (fd > STDERR_FILENO && should_fail(CALL_WRITE))
 		return -1;
 	return syscall(SYS_write, fd, data, size);
 }
@@ -81,8 +81,8 @@ write(int fd, const void *data, size_t size)
 int
 fsync(int fd)
 {
-	note_descriptor("fsync", fd);
-	if (fails(CALL_FSYNC))
+	log_fd_call("fsync", fd);
+	if (should_fail(CALL_FSYNC))
 		return -1;
 	return 0;
 }
@@ -90,26 +90,26 @@ fsync(int fd)
 int
 linkat(int from_fd, const char *from, int to_fd, const char *to, int flags)
 {
-	note("link", to);
-	if (fails(CALL_LINK))
+	log_call("link", to);
+	if (should_fail(CALL_LINK))
 	{
 		if (fails_afterwards)
 			(void) syscall(SYS_linkat, from_fd, from, to_fd, to, flags);
-		errno = fail_with;
+		errno = fail_errno;
 		return -1;
 	}
 	return (int) syscall(SYS_linkat, from_fd, from, to_fd, to, flags);
 }
 
-/* ---- a lake ---- */
+/* ---- test setup ---- */
 
 typedef struct Scratch
 {
 	LakeArena  *arena;
 	char	   *top;
-	char	   *lake;			/* allowed */
+	char	   *lake;			/* the only allowed directory */
 	LakePathRules rules;
-	LakeArena  *transaction;	/* has the store, and in another arena the set */
+	LakeArena  *transaction;	/* owns the store and uncommitted files */
 	ObjectStore *store;
 } Scratch;
 
@@ -147,7 +147,7 @@ scratch(LakeArena *arena)
 	s->store->uncommitted = uncommitted_create(s->transaction);
 	memset(fail_at, 0, sizeof fail_at);
 	fails_afterwards = false;
-	done[0] = '\0';
+	call_log[0] = '\0';
 	return s;
 }
 
@@ -165,14 +165,15 @@ put(const Scratch *s, const char *name, const char *text)
 	lake_store_put(s->store, at(s, name), bytes);
 }
 
+/* Make the nth call of this kind from now on fail with the given errno. */
 static void
-fail(Call call, int nth, int error)
+inject_fault(Call call, int nth, int error)
 {
 	fail_at[call] = nth;
-	fail_with = error;
+	fail_errno = error;
 }
 
-/* entries of all directories of the lake that are not directories */
+/* Recursively count the files under path. */
 static int
 count_files(const char *path)
 {
@@ -184,14 +185,14 @@ count_files(const char *path)
 		abort();
 	while ((entry = readdir(dir)) != NULL)
 	{
-		char		below[4096];
+		char		child[4096];
 
 		if (strcmp(entry->d_name, ".") == 0 ||
 			strcmp(entry->d_name, "..") == 0)
 			continue;
-		snprintf(below, sizeof below, "%s/%s", path, entry->d_name);
+		snprintf(child, sizeof child, "%s/%s", path, entry->d_name);
 		if (entry->d_type == DT_DIR)
-			count += count_files(below);
+			count += count_files(child);
 		else
 			count++;
 	}
@@ -206,21 +207,21 @@ end_transaction(Scratch *s)
 	s->store = NULL;
 }
 
-/* where in the order of things something was done; fails if it was not */
+/* Return the offset of a call in the log.  Fails the test if it is absent. */
 static size_t
-when(const Scratch *s, const char *what, const char *name)
+call_offset(const Scratch *s, const char *what, const char *name)
 {
 	const char *line = lake_printf(s->arena, "%s %s\n", what, name);
-	const char *found = strstr(done, line);
+	const char *found = strstr(call_log, line);
 
 	CHECK(found != NULL);
-	return found == NULL ? 0 : (size_t) (found - done);
+	return found == NULL ? 0 : (size_t) (found - call_log);
 }
 
 /* ---- tests ---- */
 
 static void
-a_full_disk_leaves_nothing(LakeArena *arena)
+full_disk_leaves_nothing(LakeArena *arena)
 {
 	static const int errors[] = {ENOSPC, EDQUOT};
 
@@ -229,7 +230,7 @@ a_full_disk_leaves_nothing(LakeArena *arena)
 		Scratch    *s = scratch(arena);
 
 		put(s, "a", "first");
-		fail(CALL_WRITE, 1, errors[i]);
+		inject_fault(CALL_WRITE, 1, errors[i]);
 		CHECK_THROWS_HINT(LAKE_ERROR_IO, "lake/b", "Free space",
 						  put(s, "b", "second"));
 		end_transaction(s);
@@ -238,7 +239,7 @@ a_full_disk_leaves_nothing(LakeArena *arena)
 }
 
 static void
-a_limit_on_file_sizes_is_an_error(LakeArena *arena)
+exceeding_the_file_size_limit_is_an_error(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	struct rlimit old;
@@ -262,7 +263,7 @@ a_limit_on_file_sizes_is_an_error(LakeArena *arena)
 }
 
 static void
-a_directory_that_cannot_be_written_is_denied(LakeArena *arena)
+unwritable_directory_is_denied(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	bool		is_root = geteuid() == 0;
@@ -278,7 +279,7 @@ a_directory_that_cannot_be_written_is_denied(LakeArena *arena)
 }
 
 static void
-nothing_has_its_name_before_all_is_on_disk(LakeArena *arena)
+all_files_are_fsynced_before_linking(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	size_t		first_link;
@@ -287,34 +288,34 @@ nothing_has_its_name_before_all_is_on_disk(LakeArena *arena)
 	put(s, "t/data/p=1/x", "1");
 	put(s, "t/data/p=2/y", "2");
 	put(s, "t/metadata/z", "3");
-	CHECK_STRING(done, "");
+	CHECK_STRING(call_log, "");
 	uncommitted_sync(s->store, s->store->uncommitted);
-	first_link = (size_t) (strstr(done, "link ") - done);
-	/* the files' fsyncs name temporary files */
-	for (const char *line = done; *line != '\0';
+	first_link = (size_t) (strstr(call_log, "link ") - call_log);
+	/* Files are fsynced under their temporary names, before any link. */
+	for (const char *line = call_log; *line != '\0';
 		 line = strchr(line, '\n') + 1)
 	{
 		bool		is_file = strncmp(line, "fsync", 5) == 0 &&
 			strstr(line, ".tmp\n") != NULL &&
 			strchr(line, '\n') == strstr(line, ".tmp\n") + 4;
 
-		CHECK(!is_file || (size_t) (line - done) < first_link);
+		CHECK(!is_file || (size_t) (line - call_log) < first_link);
 		file_count += is_file;
 	}
 	CHECK_INT(file_count, 3);
-	CHECK(when(s, "link", "x") < when(s, "fsync", at(s, "t/data/p=1")));
-	CHECK(when(s, "link", "y") < when(s, "fsync", at(s, "t/data/p=2")));
-	CHECK(when(s, "link", "z") < when(s, "fsync", at(s, "t/metadata")));
+	CHECK(call_offset(s, "link", "x") < call_offset(s, "fsync", at(s, "t/data/p=1")));
+	CHECK(call_offset(s, "link", "y") < call_offset(s, "fsync", at(s, "t/data/p=2")));
+	CHECK(call_offset(s, "link", "z") < call_offset(s, "fsync", at(s, "t/metadata")));
 }
 
-/* how often something was done */
+/* Return how often a call appears in the log. */
 static int
-times(const Scratch *s, const char *what, const char *name)
+call_count(const Scratch *s, const char *what, const char *name)
 {
 	const char *line = lake_printf(s->arena, "%s %s\n", what, name);
 	int			count = 0;
 
-	for (const char *found = done; (found = strstr(found, line)) != NULL;
+	for (const char *found = call_log; (found = strstr(found, line)) != NULL;
 		 found++)
 		count++;
 	return count;
@@ -325,7 +326,7 @@ every_directory_up_to_the_prefix_is_flushed_once(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 
-	/* somebody else has made it, and perhaps not flushed it */
+	/* Another process may have created these without fsyncing them. */
 	if (mkdir(at(s, "t"), 0755) != 0 || mkdir(at(s, "t/data"), 0755) != 0)
 		abort();
 	put(s, "t/data/p=1/x", "1");
@@ -333,73 +334,75 @@ every_directory_up_to_the_prefix_is_flushed_once(LakeArena *arena)
 	put(s, "t/data/p=2/x", "2");
 	put(s, "t/metadata/z", "3");
 	uncommitted_sync(s->store, s->store->uncommitted);
-	CHECK_INT(times(s, "fsync", at(s, "t/data/p=1")), 1);
-	CHECK_INT(times(s, "fsync", at(s, "t/data/p=2")), 1);
-	CHECK_INT(times(s, "fsync", at(s, "t/data")), 1);
-	CHECK_INT(times(s, "fsync", at(s, "t/metadata")), 1);
-	CHECK_INT(times(s, "fsync", at(s, "t")), 1);
-	CHECK_INT(times(s, "fsync", s->lake), 1);
-	CHECK_INT(times(s, "fsync", s->top), 0);
+	CHECK_INT(call_count(s, "fsync", at(s, "t/data/p=1")), 1);
+	CHECK_INT(call_count(s, "fsync", at(s, "t/data/p=2")), 1);
+	CHECK_INT(call_count(s, "fsync", at(s, "t/data")), 1);
+	CHECK_INT(call_count(s, "fsync", at(s, "t/metadata")), 1);
+	CHECK_INT(call_count(s, "fsync", at(s, "t")), 1);
+	CHECK_INT(call_count(s, "fsync", s->lake), 1);
+	CHECK_INT(call_count(s, "fsync", s->top), 0);
 }
 
 static void
-a_store_that_need_not_be_durable_waits_for_nothing(LakeArena *arena)
+non_durable_store_skips_fsync(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 
 	s->store->durable = false;
 	put(s, "t/x", "1");
 	uncommitted_sync(s->store, s->store->uncommitted);
-	CHECK_STRING(done, "link x\n");
+	CHECK_STRING(call_log, "link x\n");
 }
 
 static void
-a_file_that_does_not_reach_the_disk_is_not_named(LakeArena *arena)
+failed_file_fsync_prevents_linking(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 
 	put(s, "a", "1");
 	put(s, "b", "2");
-	fail(CALL_FSYNC, 2, EIO);
+	inject_fault(CALL_FSYNC, 2, EIO);
 	CHECK_THROWS(LAKE_ERROR_IO, "could not fsync \"",
 				 uncommitted_sync(s->store, s->store->uncommitted));
-	CHECK(strstr(done, "link") == NULL);
+	CHECK(strstr(call_log, "link") == NULL);
 	end_transaction(s);
 	CHECK_INT(count_files(s->lake), 0);
 }
 
 static void
-a_directory_that_does_not_reach_the_disk_takes_names_back(LakeArena *arena)
+failed_directory_fsync_removes_links(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 
 	put(s, "p/a", "1");
 	put(s, "q/b", "2");
-	fail(CALL_FSYNC, 4, EIO);
+	inject_fault(CALL_FSYNC, 4, EIO);
 	CHECK_THROWS(LAKE_ERROR_IO, "fsync directory",
 				 uncommitted_sync(s->store, s->store->uncommitted));
-	CHECK(strstr(done, "link b") != NULL);
+	CHECK(strstr(call_log, "link b") != NULL);
 	end_transaction(s);
 	CHECK_INT(count_files(s->lake), 0);
 }
 
 static void
-names_are_all_given_or_none(LakeArena *arena)
+failed_link_removes_earlier_links(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 
 	for (int i = 0; i < 5; i++)
 		put(s, lake_printf(arena, "p%d/f", i), "1");
-	fail(CALL_LINK, 4, ENOSPC);
+	inject_fault(CALL_LINK, 4, ENOSPC);
 	CHECK_THROWS_HINT(LAKE_ERROR_IO, "p3/f", "Free space",
 					  uncommitted_sync(s->store, s->store->uncommitted));
 	end_transaction(s);
 	CHECK_INT(count_files(s->lake), 0);
 }
 
-/* the other way round: the set's memory is gone before the store's */
+/*
+ * Cleanup must also work if the set's arena is destroyed before the store's.
+ */
 static void
-names_are_taken_back_without_the_set(LakeArena *arena)
+links_are_removed_if_set_is_freed_first(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	LakeArena  *set_arena = lake_arena_create(s->transaction, "set");
@@ -407,7 +410,7 @@ names_are_taken_back_without_the_set(LakeArena *arena)
 	s->store->uncommitted = uncommitted_create(set_arena);
 	put(s, "a", "1");
 	put(s, "b", "2");
-	fail(CALL_LINK, 2, EIO);
+	inject_fault(CALL_LINK, 2, EIO);
 	CHECK_THROWS(LAKE_ERROR_IO, "lake/b",
 				 uncommitted_sync(s->store, s->store->uncommitted));
 	lake_arena_destroy(set_arena);
@@ -431,16 +434,16 @@ put_that_fails_before_linking_leaves_nothing(LakeArena *arena)
 	{
 		Scratch    *s = scratch(arena);
 
-		fail(call, 1, EIO);
+		inject_fault(call, 1, EIO);
 		CHECK_THROWS(LAKE_ERROR_IO, "v1", commit(s));
-		CHECK(strstr(done, "link ") == NULL);
+		CHECK(strstr(call_log, "link ") == NULL);
 		CHECK(!uncommitted_is_kept(s->store->uncommitted));
 		CHECK_INT(count_files(s->lake), 0);
 	}
 }
 
 static void
-a_name_whose_answer_was_lost_is_found_given(LakeArena *arena)
+link_with_lost_reply_counts_as_success(LakeArena *arena)
 {
 	static const int errors[] = {EEXIST, EIO, ETIMEDOUT};
 
@@ -451,7 +454,7 @@ a_name_whose_answer_was_lost_is_found_given(LakeArena *arena)
 		put(s, ".next", "1");
 		uncommitted_sync(s->store, s->store->uncommitted);
 		fails_afterwards = true;
-		fail(CALL_LINK, 1, errors[i]);
+		inject_fault(CALL_LINK, 1, errors[i]);
 		CHECK(commit(s));
 		CHECK(access(at(s, "v1"), F_OK) == 0);
 		CHECK(uncommitted_is_kept(s->store->uncommitted));
@@ -459,14 +462,14 @@ a_name_whose_answer_was_lost_is_found_given(LakeArena *arena)
 }
 
 static void
-what_may_have_been_named_is_not_removed(LakeArena *arena)
+unknown_outcome_keeps_files(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 
 	put(s, "data", "1");
 	put(s, ".next", "1");
 	uncommitted_sync(s->store, s->store->uncommitted);
-	fail(CALL_LINK, 1, EIO);
+	inject_fault(CALL_LINK, 1, EIO);
 	CHECK_THROWS(LAKE_ERROR_UNKNOWN_OUTCOME, "v1",
 				 commit(s));
 	CHECK(uncommitted_is_kept(s->store->uncommitted));
@@ -476,13 +479,13 @@ what_may_have_been_named_is_not_removed(LakeArena *arena)
 }
 
 static void
-a_name_that_is_not_durable_is_given_all_the_same(LakeArena *arena)
+fsync_failure_after_commit_keeps_files(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 
 	put(s, ".next", "1");
 	uncommitted_sync(s->store, s->store->uncommitted);
-	fail(CALL_FSYNC, 2, EIO);
+	inject_fault(CALL_FSYNC, 2, EIO);
 	CHECK_THROWS(LAKE_ERROR_IO, "fsync directory",
 				 commit(s));
 	CHECK(uncommitted_is_kept(s->store->uncommitted));
@@ -490,13 +493,13 @@ a_name_that_is_not_durable_is_given_all_the_same(LakeArena *arena)
 }
 
 static void
-a_name_that_was_surely_not_given_keeps_nothing(LakeArena *arena)
+definite_failure_allows_cleanup(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 
 	put(s, ".next", "1");
 	uncommitted_sync(s->store, s->store->uncommitted);
-	fail(CALL_LINK, 1, ENOSPC);
+	inject_fault(CALL_LINK, 1, ENOSPC);
 	CHECK_THROWS_HINT(LAKE_ERROR_IO, "v1", "Free space",
 					  commit(s));
 	CHECK(!uncommitted_is_kept(s->store->uncommitted));
@@ -505,7 +508,7 @@ a_name_that_was_surely_not_given_keeps_nothing(LakeArena *arena)
 }
 
 static void
-a_thousand_files_are_open_with_few_descriptors(LakeArena *arena)
+many_open_files_need_few_descriptors(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	struct rlimit old;
@@ -540,7 +543,7 @@ a_thousand_files_are_open_with_few_descriptors(LakeArena *arena)
 }
 
 static void
-a_file_that_is_exchanged_meanwhile_is_refused(LakeArena *arena)
+replaced_temporary_file_is_rejected(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	char	   *other = at(s, "other");
@@ -553,7 +556,7 @@ a_file_that_is_exchanged_meanwhile_is_refused(LakeArena *arena)
 }
 
 static void
-the_end_of_a_transaction_removes_few_files(LakeArena *arena)
+cleanup_at_transaction_end_is_limited(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 
@@ -564,24 +567,24 @@ the_end_of_a_transaction_removes_few_files(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(a_full_disk_leaves_nothing),
-	UNIT(a_limit_on_file_sizes_is_an_error),
-	UNIT(a_directory_that_cannot_be_written_is_denied),
-	UNIT(nothing_has_its_name_before_all_is_on_disk),
+	UNIT(full_disk_leaves_nothing),
+	UNIT(exceeding_the_file_size_limit_is_an_error),
+	UNIT(unwritable_directory_is_denied),
+	UNIT(all_files_are_fsynced_before_linking),
 	UNIT(every_directory_up_to_the_prefix_is_flushed_once),
-	UNIT(a_store_that_need_not_be_durable_waits_for_nothing),
-	UNIT(a_file_that_does_not_reach_the_disk_is_not_named),
-	UNIT(a_directory_that_does_not_reach_the_disk_takes_names_back),
-	UNIT(names_are_all_given_or_none),
+	UNIT(non_durable_store_skips_fsync),
+	UNIT(failed_file_fsync_prevents_linking),
+	UNIT(failed_directory_fsync_removes_links),
+	UNIT(failed_link_removes_earlier_links),
 	UNIT(put_that_fails_before_linking_leaves_nothing),
-	UNIT(names_are_taken_back_without_the_set),
-	UNIT(a_name_whose_answer_was_lost_is_found_given),
-	UNIT(what_may_have_been_named_is_not_removed),
-	UNIT(a_name_that_is_not_durable_is_given_all_the_same),
-	UNIT(a_name_that_was_surely_not_given_keeps_nothing),
-	UNIT(a_thousand_files_are_open_with_few_descriptors),
-	UNIT(a_file_that_is_exchanged_meanwhile_is_refused),
-	UNIT(the_end_of_a_transaction_removes_few_files),
+	UNIT(links_are_removed_if_set_is_freed_first),
+	UNIT(link_with_lost_reply_counts_as_success),
+	UNIT(unknown_outcome_keeps_files),
+	UNIT(fsync_failure_after_commit_keeps_files),
+	UNIT(definite_failure_allows_cleanup),
+	UNIT(many_open_files_need_few_descriptors),
+	UNIT(replaced_temporary_file_is_rejected),
+	UNIT(cleanup_at_transaction_end_is_limited),
 };
 
 UNIT_MAIN(tests)

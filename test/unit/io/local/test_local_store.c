@@ -1,7 +1,9 @@
 /*
- * Local files: reading, listing, and everything that must not be opened.
+ * Tests for the local store: reading, listing, caching and deleting files, and
+ * denying access outside the allowed directories.
  *
- * Each test has a directory of its own, LAKE below it being the allowed one.
+ * Each test gets a temporary directory, in which only the subdirectory "lake"
+ * is allowed.
  */
 #include <fcntl.h>
 #include <stdlib.h>
@@ -21,7 +23,7 @@
 typedef struct Scratch
 {
 	char	   *top;			/* the test's directory */
-	char	   *lake;			/* top/lake, allowed */
+	char	   *lake;			/* top/lake, the allowed directory */
 	LakePathRules rules;
 	ObjectStore *store;
 } Scratch;
@@ -94,8 +96,9 @@ make_link(LakeArena *arena, const Scratch *s, const char *target,
 	return path;
 }
 
+/* Does the file at location contain exactly this text? */
 static bool
-holds(LakeArena *arena, Scratch *s, const char *location, const char *text)
+reads_as(LakeArena *arena, Scratch *s, const char *location, const char *text)
 {
 	InputFile  *file = lake_file_open(s->store, arena, location, "test file");
 	LakeBytes	bytes = lake_file_read_all(file, arena, 1000);
@@ -120,15 +123,15 @@ reads_a_file_by_path_and_uri(LakeArena *arena)
 	Scratch    *s = scratch(arena);
 	char	   *path = write_file(arena, s, "lake/a", "hello");
 
-	CHECK(holds(arena, s, path, "hello"));
-	CHECK(holds(arena, s, lake_printf(arena, "file:%s", path), "hello"));
-	CHECK(holds(arena, s, lake_printf(arena, "file://%s", path), "hello"));
+	CHECK(reads_as(arena, s, path, "hello"));
+	CHECK(reads_as(arena, s, lake_printf(arena, "file:%s", path), "hello"));
+	CHECK(reads_as(arena, s, lake_printf(arena, "file://%s", path), "hello"));
 	CHECK_INT(s->store->bytes_read, 15);
 	CHECK_INT(s->store->requests, 6);
 }
 
 static void
-a_file_keeps_its_location_for_messages(LakeArena *arena)
+file_keeps_its_location_for_messages(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	char	   *path = write_file(arena, s, "lake/a", "hello");
@@ -138,7 +141,7 @@ a_file_keeps_its_location_for_messages(LakeArena *arena)
 }
 
 static void
-an_absent_file_is_a_value_or_missing(LakeArena *arena)
+missing_file_returns_null_or_throws(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	char	   *path = at(arena, s, "lake/none");
@@ -171,7 +174,7 @@ reading_past_the_end_is_corrupt(LakeArena *arena)
 }
 
 static void
-a_file_that_shrinks_while_open_is_corrupt(LakeArena *arena)
+file_that_shrinks_while_open_is_corrupt(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	char	   *path = write_file(arena, s, "lake/a", "0123456789");
@@ -195,16 +198,16 @@ reading_all_is_limited(LakeArena *arena)
 }
 
 static void
-an_empty_file_reads_as_no_bytes(LakeArena *arena)
+empty_file_reads_as_no_bytes(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	char	   *path = write_file(arena, s, "lake/a", "");
 
-	CHECK(holds(arena, s, path, ""));
+	CHECK(reads_as(arena, s, path, ""));
 }
 
 static void
-a_replaced_file_has_another_version(LakeArena *arena)
+replaced_file_has_a_new_version(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	char	   *path = write_file(arena, s, "lake/a", "old");
@@ -221,7 +224,7 @@ a_replaced_file_has_another_version(LakeArena *arena)
 }
 
 static void
-inspecting_tells_what_opening_does(LakeArena *arena)
+stat_agrees_with_open(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	char	   *path = write_file(arena, s, "lake/f", "one");
@@ -244,9 +247,9 @@ inspecting_tells_what_opening_does(LakeArena *arena)
 								&status));
 }
 
-/* the directory is known by then, but not what its entries have become */
+/* Caching a resolved directory must not hide later changes to its entries. */
 static void
-each_file_is_inspected_anew(LakeArena *arena)
+stat_rechecks_each_file(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	char	   *one = write_file(arena, s, "lake/1", "one");
@@ -272,7 +275,7 @@ each_file_is_inspected_anew(LakeArena *arena)
 }
 
 static void
-a_linked_directory_is_inspected_where_it_leads(LakeArena *arena)
+stat_resolves_directory_links(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	char	   *inside = make_dir(arena, s, "lake/d");
@@ -291,15 +294,18 @@ a_linked_directory_is_inspected_where_it_leads(LakeArena *arena)
 				 lake_file_stat(s->store, arena,
 								at(arena, s, "lake/out/f"), "data file",
 								&status));
-	/* opening would follow this one */
+	/* A link that leads back inside is followed, as it is when opening. */
 	lake_file_stat(s->store, arena, at(arena, s, "lake/out/back"),
 				   "data file", &status);
 	CHECK_STRING(status.path, file);
 }
 
-/* 1: found in the cache, 2: parsed; -1: refused */
+/*
+ * Look up a file in the cache, and insert it on a miss.  Returns 1 for a hit,
+ * 2 for a miss and -1 for an error.
+ */
 static int
-recall(LakeArena *arena, Scratch *s, const char *path)
+probe_cache(LakeArena *arena, Scratch *s, const char *path)
 {
 	LakeArena  *holder = lake_arena_create(arena, "holder");
 	LakeFileStatus status;
@@ -326,29 +332,29 @@ recall(LakeArena *arena, Scratch *s, const char *path)
 }
 
 static void
-what_was_parsed_is_recalled_until_the_file_is_replaced(LakeArena *arena)
+cache_entry_is_valid_until_file_changes(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	char	   *path = write_file(arena, s, "lake/f", "one");
 
-	CHECK_INT(recall(arena, s, path), 2);
-	CHECK_INT(recall(arena, s, path), 2);
+	CHECK_INT(probe_cache(arena, s, path), 2);
+	CHECK_INT(probe_cache(arena, s, path), 2);
 	s->store->cache = cache_create(lake_arena_create(arena, "cache"));
-	CHECK_INT(recall(arena, s, path), 2);
-	CHECK_INT(recall(arena, s, path), 1);
+	CHECK_INT(probe_cache(arena, s, path), 2);
+	CHECK_INT(probe_cache(arena, s, path), 1);
 	CHECK_INT(s->store->cache_hits, 1);
-	CHECK_INT(recall(arena, s, make_link(arena, s, path, "lake/l")), 1);
+	CHECK_INT(probe_cache(arena, s, make_link(arena, s, path, "lake/l")), 1);
 	write_file(arena, s, "lake/f", "another");
-	CHECK_INT(recall(arena, s, path), 2);
-	CHECK_INT(recall(arena, s, path), 1);
+	CHECK_INT(probe_cache(arena, s, path), 2);
+	CHECK_INT(probe_cache(arena, s, path), 1);
 	if (unlink(path) != 0)
 		abort();
-	CHECK_INT(recall(arena, s, path), -1);
+	CHECK_INT(probe_cache(arena, s, path), -1);
 }
 
-/* what one store may read is in the cache for another one that may not */
+/* A shared cache must not expose a file to a store that may not read it. */
 static void
-a_cached_file_is_denied_as_any_other(LakeArena *arena)
+cache_does_not_bypass_access_checks(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	Scratch    *other = scratch(arena);
@@ -357,14 +363,14 @@ a_cached_file_is_denied_as_any_other(LakeArena *arena)
 
 	s->store->cache = cache_create(lake_arena_create(arena, "cache"));
 	other->store->cache = s->store->cache;
-	CHECK_INT(recall(arena, s, path), 2);
-	CHECK_INT(recall(arena, other, path), -1);
-	CHECK_INT(recall(arena, other, link), -1);
-	CHECK_INT(recall(arena, s, path), 1);
+	CHECK_INT(probe_cache(arena, s, path), 2);
+	CHECK_INT(probe_cache(arena, other, path), -1);
+	CHECK_INT(probe_cache(arena, other, link), -1);
+	CHECK_INT(probe_cache(arena, s, path), 1);
 }
 
 static void
-a_link_out_of_the_lake_is_denied(LakeArena *arena)
+link_out_of_the_lake_is_denied(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	char	   *secret = write_file(arena, s, "secret", "s");
@@ -383,7 +389,7 @@ a_link_out_of_the_lake_is_denied(LakeArena *arena)
 }
 
 static void
-a_linked_directory_out_of_the_lake_is_denied(LakeArena *arena)
+linked_directory_out_of_the_lake_is_denied(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	char	   *dir = make_dir(arena, s, "other");
@@ -400,7 +406,7 @@ a_linked_directory_out_of_the_lake_is_denied(LakeArena *arena)
 }
 
 static void
-a_link_to_a_longer_name_is_denied(LakeArena *arena)
+link_to_sibling_with_same_prefix_is_denied(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 
@@ -412,16 +418,16 @@ a_link_to_a_longer_name_is_denied(LakeArena *arena)
 }
 
 static void
-a_link_within_the_lake_is_followed(LakeArena *arena)
+link_within_the_lake_is_followed(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 
 	write_file(arena, s, "lake/a", "x");
-	CHECK(holds(arena, s, make_link(arena, s, "a", "lake/link"), "x"));
+	CHECK(reads_as(arena, s, make_link(arena, s, "a", "lake/link"), "x"));
 }
 
 static void
-a_prefix_may_be_a_link_itself(LakeArena *arena)
+prefix_may_be_a_link_itself(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 
@@ -429,33 +435,33 @@ a_prefix_may_be_a_link_itself(LakeArena *arena)
 	make_dir(arena, s, "real");
 	write_file(arena, s, "real/a", "x");
 	make_link(arena, s, "real", "alias");
-	CHECK(holds(arena, s, at(arena, s, "alias/a"), "x"));
+	CHECK(reads_as(arena, s, at(arena, s, "alias/a"), "x"));
 	CHECK_THROWS(LAKE_ERROR_DENIED, "outside",
-				 holds(arena, s, at(arena, s, "real/a"), "x"));
+				 reads_as(arena, s, at(arena, s, "real/a"), "x"));
 }
 
 static void
-a_prefix_may_appear_or_move_later(LakeArena *arena)
+prefix_may_appear_or_move_later(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	char	   *alias = at(arena, s, "alias");
 
 	path_rules_allow(arena, &s->rules, alias);
 	write_file(arena, s, "lake/a", "x");
-	CHECK(holds(arena, s, at(arena, s, "lake/a"), "x"));
+	CHECK(reads_as(arena, s, at(arena, s, "lake/a"), "x"));
 	make_dir(arena, s, "one");
 	make_dir(arena, s, "two");
 	write_file(arena, s, "one/a", "1");
 	write_file(arena, s, "two/a", "2");
 	make_link(arena, s, "one", "alias");
-	CHECK(holds(arena, s, at(arena, s, "alias/a"), "1"));
+	CHECK(reads_as(arena, s, at(arena, s, "alias/a"), "1"));
 	CHECK_INT(unlink(alias), 0);
 	make_link(arena, s, "two", "alias");
-	CHECK(holds(arena, s, at(arena, s, "alias/a"), "2"));
+	CHECK(reads_as(arena, s, at(arena, s, "alias/a"), "2"));
 }
 
 static void
-dots_out_of_the_lake_are_denied_before_opening(LakeArena *arena)
+path_traversal_is_denied(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 
@@ -473,7 +479,7 @@ dots_out_of_the_lake_are_denied_before_opening(LakeArena *arena)
 }
 
 static void
-an_encoded_name_is_found_both_ways(LakeArena *arena)
+literal_name_is_tried_before_decoded_name(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	char	   *uri;
@@ -481,16 +487,16 @@ an_encoded_name_is_found_both_ways(LakeArena *arena)
 	write_file(arena, s, "lake/d=a%20b", "as it stands");
 	write_file(arena, s, "lake/d=a b", "decoded");
 	uri = lake_printf(arena, "file://%s/d=a%%20b", s->lake);
-	CHECK(holds(arena, s, uri, "as it stands"));
+	CHECK(reads_as(arena, s, uri, "as it stands"));
 	CHECK_INT(unlink(at(arena, s, "lake/d=a%20b")), 0);
-	CHECK(holds(arena, s, uri, "decoded"));
-	/* a plain path is never encoded */
+	CHECK(reads_as(arena, s, uri, "decoded"));
+	/* A plain path is never percent-decoded. */
 	CHECK(lake_file_find(s->store, arena,
 						 at(arena, s, "lake/d=a%20b")) == NULL);
 }
 
 static void
-characters_that_uris_reserve_are_part_of_a_name(LakeArena *arena)
+names_can_contain_reserved_uri_characters(LakeArena *arena)
 {
 	static const char *const names[] = {"lake/da#a=1", "lake/x?y=2", "lake/m;n"};
 	Scratch    *s = scratch(arena);
@@ -501,16 +507,16 @@ characters_that_uris_reserve_are_part_of_a_name(LakeArena *arena)
 	{
 		char	   *path = write_file(arena, s, names[i], names[i]);
 
-		CHECK(holds(arena, s, path, names[i]));
-		CHECK(holds(arena, s, lake_printf(arena, "file://%s", path),
+		CHECK(reads_as(arena, s, path, names[i]));
+		CHECK(reads_as(arena, s, lake_printf(arena, "file://%s", path),
 					names[i]));
 	}
-	CHECK(holds(arena, s, lake_printf(arena, "file://%s/da%%23a%%3D1",
+	CHECK(reads_as(arena, s, lake_printf(arena, "file://%s/da%%23a%%3D1",
 									  s->lake), names[0]));
 }
 
 static void
-a_pipe_is_refused_without_waiting(LakeArena *arena)
+fifo_is_rejected_without_blocking(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	char	   *path = at(arena, s, "lake/pipe");
@@ -523,7 +529,7 @@ a_pipe_is_refused_without_waiting(LakeArena *arena)
 }
 
 static void
-sockets_directories_and_devices_are_refused(LakeArena *arena)
+sockets_directories_and_devices_are_rejected(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	struct sockaddr_un address = {.sun_family = AF_UNIX};
@@ -543,7 +549,7 @@ sockets_directories_and_devices_are_refused(LakeArena *arena)
 }
 
 static void
-a_link_to_a_device_is_denied(LakeArena *arena)
+link_to_a_device_is_denied(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	char	   *link = make_link(arena, s, "/dev/zero", "lake/zero");
@@ -553,7 +559,7 @@ a_link_to_a_device_is_denied(LakeArena *arena)
 }
 
 static void
-a_loop_of_links_is_an_error(LakeArena *arena)
+symlink_loop_is_an_error(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	char	   *path = make_link(arena, s, "loop", "lake/loop");
@@ -562,7 +568,7 @@ a_loop_of_links_is_an_error(LakeArena *arena)
 }
 
 static void
-a_mapped_location_is_found(LakeArena *arena)
+mapped_location_is_found(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	LakePathRules rules = {0};
@@ -572,14 +578,14 @@ a_mapped_location_is_found(LakeArena *arena)
 					   lake_printf(arena, "s3://b/wh=%s,data/t=%s",
 								   s->lake, s->lake));
 	s->store = local_store_create(arena, &rules);
-	CHECK(holds(arena, s, "s3://b/wh/a", "x"));
-	CHECK(holds(arena, s, "data/t/a", "x"));
+	CHECK(reads_as(arena, s, "s3://b/wh/a", "x"));
+	CHECK(reads_as(arena, s, "data/t/a", "x"));
 	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "\"s3\"",
-				 holds(arena, s, "s3://b/other/a", "x"));
+				 reads_as(arena, s, "s3://b/other/a", "x"));
 }
 
 static void
-a_list_is_sorted_and_names_files_and_directories(LakeArena *arena)
+listing_is_sorted_and_includes_directories(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	LakeListEntry *entries;
@@ -604,7 +610,7 @@ a_list_is_sorted_and_names_files_and_directories(LakeArena *arena)
 }
 
 static void
-an_absent_directory_lists_as_false(LakeArena *arena)
+listing_a_missing_directory_returns_false(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	LakeListEntry *entries;
@@ -623,7 +629,7 @@ an_absent_directory_lists_as_false(LakeArena *arena)
 }
 
 static void
-a_file_is_removed_by_the_path_it_had(LakeArena *arena)
+file_is_removed_by_resolved_path(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	char	   *path = write_file(arena, s, "lake/day=a%2Fb", "x");
@@ -637,16 +643,16 @@ a_file_is_removed_by_the_path_it_had(LakeArena *arena)
 	lake_store_remove(s->store, arena, decoded);
 	CHECK(access(path, F_OK) != 0);
 	CHECK(access(decoded, F_OK) != 0);
-	/* gone already, with its directory too */
+	/* A missing file or directory is not an error. */
 	lake_store_remove(s->store, arena, path);
 	lake_store_remove(s->store, arena, at(arena, s, "lake/none/a"));
-	/* the first name stands for what is not there */
+	/* If neither name exists, the undecoded one is returned. */
 	CHECK_STRING(lake_store_path(s->store, arena, uri),
 				 at(arena, s, "lake/a%20b"));
 }
 
 static void
-a_file_that_has_got_the_name_since_stays(LakeArena *arena)
+newer_file_with_same_name_is_kept(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	char	   *path = write_file(arena, s, "lake/v1", "x");
@@ -662,7 +668,7 @@ a_file_that_has_got_the_name_since_stays(LakeArena *arena)
 }
 
 static void
-no_map_applies_to_a_path_again(LakeArena *arena)
+resolved_path_is_not_mapped_again(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	char	   *first;
@@ -682,7 +688,7 @@ no_map_applies_to_a_path_again(LakeArena *arena)
 }
 
 static void
-nothing_else_is_removed(LakeArena *arena)
+only_allowed_files_are_removed(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 	char	   *outside = write_file(arena, s, "precious", "x");
@@ -701,7 +707,7 @@ nothing_else_is_removed(LakeArena *arena)
 	CHECK_THROWS(LAKE_ERROR_IO, "could not remove",
 				 lake_store_remove(s->store, arena,
 								   make_dir(arena, s, "lake/directory")));
-	/* of a link its name goes */
+	/* Removing a symbolic link does not remove its target. */
 	lake_store_remove(s->store, arena, link);
 	CHECK(access(link, F_OK) != 0);
 	CHECK_INT(access(outside, F_OK), 0);
@@ -731,7 +737,7 @@ no_descriptor_outlives_its_arena(LakeArena *arena)
 }
 
 static void
-a_file_over_memory_reads_like_any_other(LakeArena *arena)
+in_memory_file_is_readable(LakeArena *arena)
 {
 	LakeBytes	bytes = {(const uint8_t *) "0123456789", 10};
 	InputFile  *file = lake_file_from_memory(arena, "memory", bytes);
@@ -747,40 +753,40 @@ a_file_over_memory_reads_like_any_other(LakeArena *arena)
 
 static const UnitTest tests[] = {
 	UNIT(reads_a_file_by_path_and_uri),
-	UNIT(a_file_keeps_its_location_for_messages),
-	UNIT(an_absent_file_is_a_value_or_missing),
+	UNIT(file_keeps_its_location_for_messages),
+	UNIT(missing_file_returns_null_or_throws),
 	UNIT(reading_past_the_end_is_corrupt),
-	UNIT(a_file_that_shrinks_while_open_is_corrupt),
+	UNIT(file_that_shrinks_while_open_is_corrupt),
 	UNIT(reading_all_is_limited),
-	UNIT(an_empty_file_reads_as_no_bytes),
-	UNIT(a_replaced_file_has_another_version),
-	UNIT(inspecting_tells_what_opening_does),
-	UNIT(each_file_is_inspected_anew),
-	UNIT(a_linked_directory_is_inspected_where_it_leads),
-	UNIT(what_was_parsed_is_recalled_until_the_file_is_replaced),
-	UNIT(a_cached_file_is_denied_as_any_other),
-	UNIT(a_link_out_of_the_lake_is_denied),
-	UNIT(a_linked_directory_out_of_the_lake_is_denied),
-	UNIT(a_link_to_a_longer_name_is_denied),
-	UNIT(a_link_within_the_lake_is_followed),
-	UNIT(a_prefix_may_be_a_link_itself),
-	UNIT(a_prefix_may_appear_or_move_later),
-	UNIT(dots_out_of_the_lake_are_denied_before_opening),
-	UNIT(an_encoded_name_is_found_both_ways),
-	UNIT(characters_that_uris_reserve_are_part_of_a_name),
-	UNIT(a_pipe_is_refused_without_waiting),
-	UNIT(sockets_directories_and_devices_are_refused),
-	UNIT(a_link_to_a_device_is_denied),
-	UNIT(a_loop_of_links_is_an_error),
-	UNIT(a_mapped_location_is_found),
-	UNIT(a_list_is_sorted_and_names_files_and_directories),
-	UNIT(an_absent_directory_lists_as_false),
-	UNIT(a_file_is_removed_by_the_path_it_had),
-	UNIT(a_file_that_has_got_the_name_since_stays),
-	UNIT(no_map_applies_to_a_path_again),
-	UNIT(nothing_else_is_removed),
+	UNIT(empty_file_reads_as_no_bytes),
+	UNIT(replaced_file_has_a_new_version),
+	UNIT(stat_agrees_with_open),
+	UNIT(stat_rechecks_each_file),
+	UNIT(stat_resolves_directory_links),
+	UNIT(cache_entry_is_valid_until_file_changes),
+	UNIT(cache_does_not_bypass_access_checks),
+	UNIT(link_out_of_the_lake_is_denied),
+	UNIT(linked_directory_out_of_the_lake_is_denied),
+	UNIT(link_to_sibling_with_same_prefix_is_denied),
+	UNIT(link_within_the_lake_is_followed),
+	UNIT(prefix_may_be_a_link_itself),
+	UNIT(prefix_may_appear_or_move_later),
+	UNIT(path_traversal_is_denied),
+	UNIT(literal_name_is_tried_before_decoded_name),
+	UNIT(names_can_contain_reserved_uri_characters),
+	UNIT(fifo_is_rejected_without_blocking),
+	UNIT(sockets_directories_and_devices_are_rejected),
+	UNIT(link_to_a_device_is_denied),
+	UNIT(symlink_loop_is_an_error),
+	UNIT(mapped_location_is_found),
+	UNIT(listing_is_sorted_and_includes_directories),
+	UNIT(listing_a_missing_directory_returns_false),
+	UNIT(file_is_removed_by_resolved_path),
+	UNIT(newer_file_with_same_name_is_kept),
+	UNIT(resolved_path_is_not_mapped_again),
+	UNIT(only_allowed_files_are_removed),
 	UNIT(no_descriptor_outlives_its_arena),
-	UNIT(a_file_over_memory_reads_like_any_other),
+	UNIT(in_memory_file_is_readable),
 };
 
 UNIT_MAIN(tests)
