@@ -1,5 +1,6 @@
 /*
- * The Catalog implementations that need no server, and the handles they return.
+ * Tests for the Catalog implementations that do not need a server, and for
+ * the table handles they return.
  */
 #include <stdlib.h>
 

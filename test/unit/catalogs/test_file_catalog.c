@@ -1,6 +1,6 @@
 /*
- * The file catalog: which metadata file is the newest, for every kind of hint
- * and name.
+ * Tests for table lookup and listing in the file catalog, in particular how
+ * file names and version-hint.text determine the current metadata file.
  */
 #include "catalogs/file_catalog.h"
 #include "table/catalog.h"
@@ -41,7 +41,7 @@ with_hint(MemoryStore *memory, const char *hint)
 }
 
 static void
-the_highest_number_wins_not_the_last_name(LakeArena *arena)
+versions_are_compared_numerically(LakeArena *arena)
 {
 	CHECK_STRING(find(arena, STORE(M "v9.metadata.json",
 								   M "v10.metadata.json")),
@@ -54,9 +54,12 @@ the_highest_number_wins_not_the_last_name(LakeArena *arena)
 				 META "100000-a.metadata.json");
 }
 
-/* as Iceberg's HadoopCatalog writes it */
+/*
+ * Iceberg's HadoopCatalog names a metadata file after a UUID until it
+ * commits.
+ */
 static void
-a_file_that_has_no_version_yet_is_none(LakeArena *arena)
+uncommitted_metadata_file_is_ignored(LakeArena *arena)
 {
 	CHECK_STRING(find(arena, STORE(M "v1.metadata.json",
 								   M "12345678-03fe-4693-9a96-a0705ddf69c1.metadata.json")),
@@ -64,7 +67,7 @@ a_file_that_has_no_version_yet_is_none(LakeArena *arena)
 }
 
 static void
-gzip_names_count_in_both_spellings(LakeArena *arena)
+both_gzip_suffixes_are_recognized(LakeArena *arena)
 {
 	CHECK_STRING(find(arena, STORE(M "v1.metadata.json",
 								   M "v2.gz.metadata.json",
@@ -76,7 +79,7 @@ gzip_names_count_in_both_spellings(LakeArena *arena)
 }
 
 static void
-a_good_hint_spares_the_listing(LakeArena *arena)
+valid_hint_avoids_listing(LakeArena *arena)
 {
 	MemoryStore *memory = with_hint(STORE(M "v1.metadata.json",
 										  M "v2.gz.metadata.json"), " 2\n");
@@ -87,7 +90,7 @@ a_good_hint_spares_the_listing(LakeArena *arena)
 }
 
 static void
-a_hint_behind_is_followed_forward(LakeArena *arena)
+stale_hint_is_followed_forward(LakeArena *arena)
 {
 	CHECK_STRING(find(arena, with_hint(STORE(M "v1.metadata.json",
 											 M "v2.metadata.json",
@@ -96,7 +99,7 @@ a_hint_behind_is_followed_forward(LakeArena *arena)
 }
 
 static void
-a_hint_stops_at_a_gap(LakeArena *arena)
+hint_stops_at_a_gap(LakeArena *arena)
 {
 	CHECK_STRING(find(arena, with_hint(STORE(M "v1.metadata.json",
 											 M "v3.metadata.json"), "1")),
@@ -104,7 +107,7 @@ a_hint_stops_at_a_gap(LakeArena *arena)
 }
 
 static void
-a_useless_hint_is_ignored(LakeArena *arena)
+invalid_hint_is_ignored(LakeArena *arena)
 {
 	static const char *const hints[] = {
 		"", " ", "garbage", "7", "-1", "99999999999999999999999", "1.5",
@@ -119,7 +122,7 @@ a_useless_hint_is_ignored(LakeArena *arena)
 }
 
 static void
-a_hint_may_name_a_file(LakeArena *arena)
+hint_may_name_a_file(LakeArena *arena)
 {
 	CHECK_STRING(find(arena, with_hint(STORE(M "00001-aa.metadata.json",
 											 M "00000-bb.metadata.json"),
@@ -128,7 +131,7 @@ a_hint_may_name_a_file(LakeArena *arena)
 }
 
 static void
-equal_numbers_are_decided_by_their_time(LakeArena *arena)
+update_time_breaks_version_ties(LakeArena *arena)
 {
 	MemoryStore *memory = STORE(M "00003-a.metadata.json",
 								M "00003-c.metadata.json");
@@ -142,7 +145,7 @@ equal_numbers_are_decided_by_their_time(LakeArena *arena)
 }
 
 static void
-two_schemes_are_decided_by_their_time(LakeArena *arena)
+update_time_decides_between_naming_schemes(LakeArena *arena)
 {
 	MemoryStore *memory = STORE(M "v7.metadata.json");
 
@@ -157,7 +160,7 @@ two_schemes_are_decided_by_their_time(LakeArena *arena)
 }
 
 static void
-other_files_are_no_metadata(LakeArena *arena)
+unrelated_files_are_ignored(LakeArena *arena)
 {
 	CHECK(find(arena, STORE(M "vfinal.metadata.json", M ".v1.metadata.json",
 							M "v1.metadata.json.crc", M "v3.1.metadata.json",
@@ -168,13 +171,13 @@ other_files_are_no_metadata(LakeArena *arena)
 }
 
 static void
-other_formats_are_refused_by_name(LakeArena *arena)
+delta_and_hudi_are_unsupported(LakeArena *arena)
 {
 	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "Delta",
 				 find(arena, STORE("ns/t/_delta_log/0.json")));
 	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "Hudi",
 				 find(arena, STORE("ns/t/.hoodie/hoodie.properties")));
-	/* a Delta table that publishes Iceberg metadata too */
+	/* A Delta table that also has Iceberg metadata is accepted. */
 	CHECK(find(arena, STORE("ns/t/_delta_log/0.json",
 							M "v1.metadata.json")) != NULL);
 }
@@ -190,7 +193,7 @@ namespaces_nest(LakeArena *arena)
 }
 
 static void
-hive_directories_are_namespaces_unless_there_is_a_plain_one(LakeArena *arena)
+hive_directory_is_a_fallback_for_namespace(LakeArena *arena)
 {
 	MemoryStore *memory = STORE("ns.db/t/metadata/v1.metadata.json");
 
@@ -200,7 +203,7 @@ hive_directories_are_namespaces_unless_there_is_a_plain_one(LakeArena *arena)
 }
 
 static void
-names_do_not_leave_the_warehouse(LakeArena *arena)
+names_cannot_escape_the_warehouse(LakeArena *arena)
 {
 	MemoryStore *memory = STORE(M "v1.metadata.json");
 	static const char *const namespaces[] = {
@@ -242,7 +245,7 @@ listing_finds_tables_only(LakeArena *arena)
 	CHECK_STRING(tables[0].ident.name, "a");
 	CHECK_STRING(tables[1].ident.name, "b");
 	CHECK_STRING(tables[1].ident.name_space, "ns");
-	/* not ours, but to be refused by name, not overlooked */
+	/* Unsupported formats are listed so that the caller can report them. */
 	CHECK_STRING(tables[2].ident.name, "delta");
 	CHECK_STRING(tables[3].ident.name, "hudi");
 	CHECK(!file_catalog_list(arena, &memory->store, "/lake", "nowhere",
@@ -303,7 +306,7 @@ files_of_two_tables_are_an_error(LakeArena *arena)
 }
 
 static void
-a_hint_is_not_followed_into_another_table(LakeArena *arena)
+hint_is_not_followed_into_another_table(LakeArena *arena)
 {
 	MemoryStore *memory = memory_store_create(arena);
 
@@ -316,23 +319,23 @@ a_hint_is_not_followed_into_another_table(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(a_hint_is_not_followed_into_another_table),
-	UNIT(the_highest_number_wins_not_the_last_name),
-	UNIT(a_file_that_has_no_version_yet_is_none),
-	UNIT(gzip_names_count_in_both_spellings),
-	UNIT(a_good_hint_spares_the_listing),
-	UNIT(a_hint_behind_is_followed_forward),
-	UNIT(a_hint_stops_at_a_gap),
-	UNIT(a_useless_hint_is_ignored),
-	UNIT(a_hint_may_name_a_file),
-	UNIT(equal_numbers_are_decided_by_their_time),
-	UNIT(two_schemes_are_decided_by_their_time),
+	UNIT(hint_is_not_followed_into_another_table),
+	UNIT(versions_are_compared_numerically),
+	UNIT(uncommitted_metadata_file_is_ignored),
+	UNIT(both_gzip_suffixes_are_recognized),
+	UNIT(valid_hint_avoids_listing),
+	UNIT(stale_hint_is_followed_forward),
+	UNIT(hint_stops_at_a_gap),
+	UNIT(invalid_hint_is_ignored),
+	UNIT(hint_may_name_a_file),
+	UNIT(update_time_breaks_version_ties),
+	UNIT(update_time_decides_between_naming_schemes),
 	UNIT(files_of_two_tables_are_an_error),
-	UNIT(other_files_are_no_metadata),
-	UNIT(other_formats_are_refused_by_name),
+	UNIT(unrelated_files_are_ignored),
+	UNIT(delta_and_hudi_are_unsupported),
 	UNIT(namespaces_nest),
-	UNIT(hive_directories_are_namespaces_unless_there_is_a_plain_one),
-	UNIT(names_do_not_leave_the_warehouse),
+	UNIT(hive_directory_is_a_fallback_for_namespace),
+	UNIT(names_cannot_escape_the_warehouse),
 	UNIT(listing_finds_tables_only),
 	UNIT(listing_all_finds_nested_and_hive_namespaces),
 };

@@ -1,6 +1,6 @@
 /*
- * Commits to the file catalog: who gives a version its name, and what is there
- * when several want to.
+ * Tests for commits to the file catalog.  A writer commits by creating
+ * vN.metadata.json, and only one writer may succeed for each version.
  */
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -29,7 +29,7 @@ typedef struct Warehouse
 {
 	LakeArena  *arena;
 	char	   *directory;
-	char	   *table;			/* below it */
+	char	   *table;			/* table directory */
 	LakePathRules rules;
 	ObjectStore  *store;
 } Warehouse;
@@ -61,9 +61,9 @@ warehouse(LakeArena *arena)
 	return w;
 }
 
-/* a writer of its own, with another put set */
+/* Return a second writer that tracks its uncommitted files separately. */
 static Warehouse *
-another(const Warehouse *w)
+new_writer(const Warehouse *w)
 {
 	Warehouse  *copy = lake_alloc(w->arena, sizeof *copy);
 
@@ -74,7 +74,7 @@ another(const Warehouse *w)
 }
 
 static char *
-in_metadata(const Warehouse *w, const char *name)
+metadata_path(const Warehouse *w, const char *name)
 {
 	return lake_printf(w->arena, "%s/metadata/%s", w->table, name);
 }
@@ -82,7 +82,7 @@ in_metadata(const Warehouse *w, const char *name)
 static void
 write_file(const Warehouse *w, const char *name, const char *text)
 {
-	FILE	   *file = fopen(in_metadata(w, name), "w");
+	FILE	   *file = fopen(metadata_path(w, name), "w");
 
 	if (file == NULL || fputs(text, file) < 0 || fclose(file) != 0)
 		abort();
@@ -92,7 +92,7 @@ static const char *
 hint(const Warehouse *w)
 {
 	char	   *text = lake_alloc(w->arena, 100);
-	FILE	   *file = fopen(in_metadata(w, "version-hint.text"), "r");
+	FILE	   *file = fopen(metadata_path(w, "version-hint.text"), "r");
 
 	if (file == NULL)
 		return "none";
@@ -102,7 +102,7 @@ hint(const Warehouse *w)
 	return text;
 }
 
-/* names in the metadata directory that match */
+/* Count the files in the metadata directory that match a shell pattern. */
 static int
 count(const Warehouse *w, const char *pattern)
 {
@@ -119,7 +119,7 @@ count(const Warehouse *w, const char *pattern)
 	return result;
 }
 
-/* ---- a table ---- */
+/* ---- table helpers ---- */
 
 static CommitResult
 create_table(const Warehouse *w, const char *const *properties, int count)
@@ -155,7 +155,7 @@ head(const Warehouse *w)
 	return format_open_file(&iceberg_format, w->arena, w->store, newest(w).location);
 }
 
-/* a file that a commit will add; only its name is looked at */
+/* Begin a commit that appends one data file, which need not exist. */
 static LakeCommit *
 begin(const Warehouse *w, const char *name)
 {
@@ -180,7 +180,10 @@ begin(const Warehouse *w, const char *name)
 	return iceberg_format.commit_create(w->arena, options);
 }
 
-/* builds on a version and writes all, up to the name */
+/*
+ * Build the commit on "base" and write its metadata file under a temporary
+ * name, which is returned in *result.
+ */
 static void
 prepare(const Warehouse *w, LakeCommit *commit, const FileVersion *base,
 		const char **result)
@@ -194,7 +197,7 @@ prepare(const Warehouse *w, LakeCommit *commit, const FileVersion *base,
 	uncommitted_sync(w->store, w->store->uncommitted);
 }
 
-/* on the newest version; returns the location that it has then */
+/* Append a file to the newest version and return the new metadata location. */
 static const char *
 append(const Warehouse *w, const char *name)
 {
@@ -211,18 +214,21 @@ append(const Warehouse *w, const char *name)
 /* ---- tests ---- */
 
 static void
-versions_follow_each_other_and_the_hint_them(LakeArena *arena)
+commits_advance_version_and_hint(LakeArena *arena)
 {
 	Warehouse  *w = warehouse(arena);
 
 	CHECK_INT(create_table(w, NULL, 0), CATALOG_OK);
-	CHECK_STRING(newest(w).location, in_metadata(w, "v1.metadata.json"));
+	CHECK_STRING(newest(w).location, metadata_path(w, "v1.metadata.json"));
 	CHECK_STRING(hint(w), "none");
-	CHECK_STRING(append(w, "a"), in_metadata(w, "v2.metadata.json"));
-	CHECK_STRING(append(w, "b"), in_metadata(w, "v3.metadata.json"));
+	CHECK_STRING(append(w, "a"), metadata_path(w, "v2.metadata.json"));
+	CHECK_STRING(append(w, "b"), metadata_path(w, "v3.metadata.json"));
 	CHECK_STRING(hint(w), "3");
 	CHECK_INT(head(w)->current_snapshot->total_data_files, 2);
-	/* nothing else is left, and what is there is nobody's to remove */
+
+	/*
+	 * No temporary file remains, and cleanup must not delete committed files.
+	 */
 	CHECK_INT(count(w, ".*"), 0);
 	CHECK(uncommitted_is_kept(w->store->uncommitted));
 	CHECK_INT(uncommitted_remove_synced(w->store->uncommitted, 100), 0);
@@ -230,7 +236,7 @@ versions_follow_each_other_and_the_hint_them(LakeArena *arena)
 }
 
 static void
-a_name_that_is_taken_in_any_spelling_is_a_lost_race(LakeArena *arena)
+existing_version_with_any_suffix_fails_commit(LakeArena *arena)
 {
 	static const char *const names[] = {
 		"v2.metadata.json", "v2.gz.metadata.json", "v2.metadata.json.gz"
@@ -244,13 +250,13 @@ a_name_that_is_taken_in_any_spelling_is_a_lost_race(LakeArena *arena)
 		const char *commit;
 
 		create_table(w, NULL, 0);
-		w = another(w);
+		w = new_writer(w);
 		base = newest(w);
 		prepare(w, begin(w, "a"), &base, &commit);
 		write_file(w, names[i], "{}");
 		CHECK_INT(file_catalog_commit(arena, w->store, w->table, &base, commit,
 									&current), CATALOG_STALE);
-		CHECK_STRING(current.location, in_metadata(w, names[i]));
+		CHECK_STRING(current.location, metadata_path(w, names[i]));
 		CHECK_STRING(hint(w), "none");
 		CHECK(!uncommitted_is_kept(w->store->uncommitted));
 		CHECK_INT(uncommitted_remove_synced(w->store->uncommitted, 100), 0);
@@ -259,7 +265,7 @@ a_name_that_is_taken_in_any_spelling_is_a_lost_race(LakeArena *arena)
 }
 
 static void
-the_loser_of_a_race_goes_on_from_the_winner(LakeArena *arena)
+stale_commit_is_retried_on_new_version(LakeArena *arena)
 {
 	Warehouse  *w = warehouse(arena);
 	Warehouse  *other;
@@ -269,30 +275,30 @@ the_loser_of_a_race_goes_on_from_the_winner(LakeArena *arena)
 	const char *next;
 
 	create_table(w, NULL, 0);
-	other = another(w);
+	other = new_writer(w);
 	base = newest(w);
 	commit = begin(w, "slow");
 	prepare(w, commit, &base, &next);
 	append(other, "fast");
 	CHECK_INT(file_catalog_commit(arena, w->store, w->table, &base, next,
 								&current), CATALOG_STALE);
-	CHECK_STRING(current.location, in_metadata(w, "v2.metadata.json"));
+	CHECK_STRING(current.location, metadata_path(w, "v2.metadata.json"));
 	base = current;
 	uncommitted_discard(w->store->uncommitted, next);
 	prepare(w, commit, &base, &next);
 	CHECK_INT(file_catalog_commit(arena, w->store, w->table, &base, next,
 								&current), CATALOG_OK);
-	CHECK_STRING(current.location, in_metadata(w, "v3.metadata.json"));
+	CHECK_STRING(current.location, metadata_path(w, "v3.metadata.json"));
 	CHECK_INT(head(w)->current_snapshot->total_data_files, 2);
 	CHECK_STRING(hint(w), "3");
 	CHECK_INT(count(w, ".*"), 0);
 }
 
-/* ---- what happens while a version gets its name ---- */
+/* ---- concurrent activity while the version file is created ---- */
 
 static void (*before_put) (void);
 static void (*after_put) (void);
-static const Warehouse *linking;
+static const Warehouse *hook_warehouse;
 
 static PutResult
 put_with_hooks(StoreBackend *backend, const char *path, LakeBytes bytes,
@@ -308,18 +314,21 @@ put_with_hooks(StoreBackend *backend, const char *path, LakeBytes bytes,
 	return result;
 }
 
-/* a commit to a table of one version, beside what before and after do */
+/*
+ * Create a table and try to commit version 2.  The hooks, if not NULL, run
+ * just before and after the version file is created.
+ */
 static CommitResult
-swap_beside(const Warehouse *w, void (*before) (void), void (*after) (void),
+commit_with_hooks(const Warehouse *w, void (*before) (void), void (*after) (void),
 			FileVersion *current)
 {
 	ObjectStoreOps *ops = lake_alloc(w->arena, sizeof *ops);
 	FileVersion base;
 	const char *commit;
 
-	linking = w;
+	hook_warehouse = w;
 	create_table(w, NULL, 0);
-	w = another(w);
+	w = new_writer(w);
 	base = newest(w);
 	prepare(w, begin(w, "ours"), &base, &commit);
 	before_put = before;
@@ -332,93 +341,93 @@ swap_beside(const Warehouse *w, void (*before) (void), void (*after) (void),
 }
 
 static void
-name_with_another_suffix(void)
+write_gzip_version(void)
 {
-	write_file(linking, "v2.gz.metadata.json", "{}");
+	write_file(hook_warehouse, "v2.gz.metadata.json", "{}");
 }
 
 static void
-two_suffixes_are_not_two_winners(LakeArena *arena)
+concurrent_version_with_other_suffix_fails_commit(LakeArena *arena)
 {
 	Warehouse  *w = warehouse(arena);
 	FileVersion current;
 
-	CHECK_INT(swap_beside(w, name_with_another_suffix, NULL, &current),
+	CHECK_INT(commit_with_hooks(w, write_gzip_version, NULL, &current),
 			  CATALOG_STALE);
-	CHECK_STRING(current.location, in_metadata(w, "v2.gz.metadata.json"));
+	CHECK_STRING(current.location, metadata_path(w, "v2.gz.metadata.json"));
 	CHECK_INT(count(w, "v2.metadata.json"), 0);
 }
 
-/* the versions from 2 on are made, and all but the last forgotten again */
+/* Commit versions 2 to 5, then delete versions 1 to 3. */
 static void
-go_on_and_forget(void)
+commit_and_delete_old_versions(void)
 {
-	const char *const forgotten[] = {
+	const char *const deleted[] = {
 		"v1.metadata.json", "v2.metadata.json", "v3.metadata.json"
 	};
-	const Warehouse *other = another(linking);
+	const Warehouse *other = new_writer(hook_warehouse);
 	CommitOptions options = {.store = other->store,
 		.property_count = 1,
 	.file_prefix = "log"};
 
 	for (int i = 0; i < 4; i++)
 	{
-		FileVersion base = newest(linking);
+		FileVersion base = newest(hook_warehouse);
 		FileVersion current;
 		const char *next;
 
-		/* a property that changes each time */
+		/* Vary the spelling of the value so that each commit has an effect. */
 		options.properties = (const char *const[])
 		{
 			"write.metadata.previous-versions-max", i % 2 == 0 ? "1" : "01"
 		};
 		prepare(other, iceberg_format.commit_create(other->arena, &options), &base,
 				&next);
-		CHECK_INT(file_catalog_commit(linking->arena, options.store,
-									linking->table, &base, next, &current),
+		CHECK_INT(file_catalog_commit(hook_warehouse->arena, options.store,
+									hook_warehouse->table, &base, next, &current),
 				  CATALOG_OK);
 	}
 	for (int i = 0; i < 3; i++)
 	{
-		if (unlink(in_metadata(linking, forgotten[i])) != 0)
+		if (unlink(metadata_path(hook_warehouse, deleted[i])) != 0)
 			abort();
 	}
 }
 
 static void
-a_name_that_is_free_again_is_no_commit(LakeArena *arena)
+reusing_a_deleted_version_fails_commit(LakeArena *arena)
 {
 	Warehouse  *w = warehouse(arena);
 	FileVersion current;
 
-	CHECK_INT(swap_beside(w, go_on_and_forget, NULL, &current), CATALOG_STALE);
-	CHECK_STRING(current.location, in_metadata(w, "v5.metadata.json"));
+	CHECK_INT(commit_with_hooks(w, commit_and_delete_old_versions, NULL, &current), CATALOG_STALE);
+	CHECK_STRING(current.location, metadata_path(w, "v5.metadata.json"));
 	CHECK_INT(count(w, "v2.metadata.json"), 0);
 }
 
 static void
 commit_more(void)
 {
-	append(another(linking), "theirs");
+	append(new_writer(hook_warehouse), "theirs");
 }
 
 static void
-a_commit_on_top_of_it_does_not_hide_a_commit(LakeArena *arena)
+commit_succeeds_despite_immediate_successor(LakeArena *arena)
 {
 	Warehouse  *w = warehouse(arena);
 	FileVersion current;
 
-	CHECK_INT(swap_beside(w, NULL, commit_more, &current), CATALOG_OK);
-	CHECK_STRING(current.location, in_metadata(w, "v2.metadata.json"));
-	CHECK_STRING(newest(w).location, in_metadata(w, "v3.metadata.json"));
+	CHECK_INT(commit_with_hooks(w, NULL, commit_more, &current), CATALOG_OK);
+	CHECK_STRING(current.location, metadata_path(w, "v2.metadata.json"));
+	CHECK_STRING(newest(w).location, metadata_path(w, "v3.metadata.json"));
 	CHECK_INT(head(w)->current_snapshot->total_data_files, 2);
 }
 
-/* ---- processes ---- */
+/* ---- concurrent processes ---- */
 
-/* each process adds files, and none may be missing */
+/* Several processes append files concurrently; no append may be lost. */
 static void
-processes_that_race_lose_nothing(LakeArena *arena)
+concurrent_appends_are_not_lost(LakeArena *arena)
 {
 	enum
 	{
@@ -433,8 +442,8 @@ processes_that_race_lose_nothing(LakeArena *arena)
 			continue;
 		for (int i = 0; i < FILES; i++)
 		{
-			Warehouse  *own = another(w);
-			LakeCommit *commit = begin(own, lake_printf(arena, "p%d-%d", p, i));
+			Warehouse  *writer = new_writer(w);
+			LakeCommit *commit = begin(writer, lake_printf(arena, "p%d-%d", p, i));
 			const char *next = NULL;
 			FileVersion base;
 			FileVersion current;
@@ -442,10 +451,10 @@ processes_that_race_lose_nothing(LakeArena *arena)
 			do
 			{
 				if (next != NULL)
-					uncommitted_discard(own->store->uncommitted, next);
-				base = newest(own);
-				prepare(own, commit, &base, &next);
-			} while (file_catalog_commit(arena, own->store, w->table, &base,
+					uncommitted_discard(writer->store->uncommitted, next);
+				base = newest(writer);
+				prepare(writer, commit, &base, &next);
+			} while (file_catalog_commit(arena, writer->store, w->table, &base,
 									   next, &current) == CATALOG_STALE);
 		}
 		_exit(unit_failed);
@@ -458,7 +467,7 @@ processes_that_race_lose_nothing(LakeArena *arena)
 		CHECK_INT(status, 0);
 	}
 	CHECK_STRING(newest(w).location,
-				 in_metadata(w, lake_printf(arena, "v%d.metadata.json",
+				 metadata_path(w, lake_printf(arena, "v%d.metadata.json",
 											1 + PROCESSES * FILES)));
 	CHECK_INT(head(w)->current_snapshot->total_data_files, PROCESSES * FILES);
 	CHECK_INT(count(w, "v*.metadata.json"), 1 + PROCESSES * FILES);
@@ -466,7 +475,7 @@ processes_that_race_lose_nothing(LakeArena *arena)
 }
 
 static void
-a_table_made_anew_is_another_one(LakeArena *arena)
+commit_to_recreated_or_dropped_table_fails(LakeArena *arena)
 {
 	Warehouse  *w = warehouse(arena);
 	Warehouse  *other;
@@ -475,17 +484,17 @@ a_table_made_anew_is_another_one(LakeArena *arena)
 	const char *next;
 
 	create_table(w, NULL, 0);
-	other = another(w);
-	w = another(w);
+	other = new_writer(w);
+	w = new_writer(w);
 	base = newest(w);
 	prepare(w, begin(w, "a"), &base, &next);
-	if (rename(in_metadata(w, "v1.metadata.json"),
-			   in_metadata(w, "old")) != 0)
+	if (rename(metadata_path(w, "v1.metadata.json"),
+			   metadata_path(w, "old")) != 0)
 		abort();
 	CHECK_INT(create_table(other, NULL, 0), CATALOG_OK);
 	CHECK_INT(file_catalog_commit(arena, w->store, w->table, &base, next,
 								&current), CATALOG_GONE);
-	if (unlink(in_metadata(w, "v1.metadata.json")) != 0)
+	if (unlink(metadata_path(w, "v1.metadata.json")) != 0)
 		abort();
 	CHECK_INT(file_catalog_commit(arena, w->store, w->table, &base, next,
 								&current), CATALOG_GONE);
@@ -493,10 +502,10 @@ a_table_made_anew_is_another_one(LakeArena *arena)
 }
 
 static void
-one_of_two_makes_a_table(LakeArena *arena)
+only_one_creation_succeeds(LakeArena *arena)
 {
 	Warehouse  *w = warehouse(arena);
-	Warehouse  *other = another(w);
+	Warehouse  *other = new_writer(w);
 
 	CHECK_INT(create_table(w, NULL, 0), CATALOG_OK);
 	CHECK_INT(create_table(other, NULL, 0), CATALOG_STALE);
@@ -505,7 +514,7 @@ one_of_two_makes_a_table(LakeArena *arena)
 }
 
 static void
-a_gap_in_the_versions_is_refused(LakeArena *arena)
+version_gap_is_corrupt(LakeArena *arena)
 {
 	Warehouse  *w = warehouse(arena);
 	FileVersion base;
@@ -515,7 +524,7 @@ a_gap_in_the_versions_is_refused(LakeArena *arena)
 	create_table(w, NULL, 0);
 	write_file(w, "version-hint.text", "1");
 	write_file(w, "v3.metadata.json", "{}");
-	w = another(w);
+	w = new_writer(w);
 	base = newest(w);
 	prepare(w, begin(w, "a"), &base, &next);
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "v3.metadata.json",
@@ -526,19 +535,21 @@ a_gap_in_the_versions_is_refused(LakeArena *arena)
 }
 
 static void
-compressed_metadata_is_named_so(LakeArena *arena)
+compressed_metadata_has_gz_suffix(LakeArena *arena)
 {
 	Warehouse  *w = warehouse(arena);
 	const char *const gzip[] = {"write.metadata.compression-codec", "gzip"};
 
 	create_table(w, gzip, 1);
-	CHECK_STRING(append(w, "a"), in_metadata(w, "v2.gz.metadata.json"));
+	CHECK_STRING(append(w, "a"), metadata_path(w, "v2.gz.metadata.json"));
 	CHECK_INT(head(w)->current_snapshot->total_data_files, 1);
 }
 
-/* Hadoop's local file system would believe them */
+/*
+ * Hadoop's local file system would verify new files against stale checksums.
+ */
 static void
-old_checksums_go(LakeArena *arena)
+stale_checksums_are_deleted(LakeArena *arena)
 {
 	Warehouse  *w = warehouse(arena);
 
@@ -551,14 +562,14 @@ old_checksums_go(LakeArena *arena)
 }
 
 static void
-tables_without_version_names_are_refused(LakeArena *arena)
+commit_requires_versioned_file_names(LakeArena *arena)
 {
 	Warehouse  *w = warehouse(arena);
 
 	create_table(w, NULL, 0);
 	file_catalog_check_commit(arena, w->store, head(w));
-	if (rename(in_metadata(w, "v1.metadata.json"),
-			   in_metadata(w, "00001-a.metadata.json")) != 0)
+	if (rename(metadata_path(w, "v1.metadata.json"),
+			   metadata_path(w, "00001-a.metadata.json")) != 0)
 		abort();
 	CHECK_THROWS_HINT(LAKE_ERROR_UNSUPPORTED, "00001-a.metadata.json",
 					  "lake.register_table",
@@ -566,7 +577,7 @@ tables_without_version_names_are_refused(LakeArena *arena)
 }
 
 static void
-a_copy_is_not_taken_for_its_original(LakeArena *arena)
+commit_to_copied_table_requires_path_map(LakeArena *arena)
 {
 	Warehouse  *w = warehouse(arena);
 	char		command[512];
@@ -579,7 +590,7 @@ a_copy_is_not_taken_for_its_original(LakeArena *arena)
 	w->table = lake_printf(arena, "%s/ns/copy", w->directory);
 	CHECK_THROWS_HINT(LAKE_ERROR_UNSUPPORTED, "/ns/t", "path_map",
 					  file_catalog_check_commit(arena, w->store, head(w)));
-	/* nor where the original is gone */
+	/* The copy is also rejected after the original has been deleted. */
 	snprintf(command, sizeof command, "rm -r '%s/ns/t'", w->directory);
 	if (system(command) != 0)
 		abort();
@@ -588,7 +599,7 @@ a_copy_is_not_taken_for_its_original(LakeArena *arena)
 	path_rules_add_map(arena, &w->rules,
 					   lake_printf(arena, "%s/ns/t=%s/ns/copy", w->directory,
 								   w->directory));
-	w = another(w);
+	w = new_writer(w);
 	file_catalog_check_commit(arena, w->store, head(w));
 }
 
@@ -601,7 +612,7 @@ lookup_requests(const Warehouse *w)
 }
 
 static void
-a_stale_hint_does_not_hide_a_successor(LakeArena *arena)
+stale_hint_does_not_hide_a_successor(LakeArena *arena)
 {
 	Warehouse  *w = warehouse(arena);
 	const struct utimbuf long_ago = {1, 1};
@@ -610,12 +621,12 @@ a_stale_hint_does_not_hide_a_successor(LakeArena *arena)
 	create_table(w, NULL, 0);
 	write_file(w, "version-hint.text", "1");
 	w->store->cache = cache_create(lake_arena_create(arena, "cache"));
-	CHECK(utime(in_metadata(w, ""), &long_ago) == 0);
+	CHECK(utime(metadata_path(w, ""), &long_ago) == 0);
 	with_listing = lookup_requests(w);
 	CHECK_INT(lookup_requests(w), with_listing - 1);
 
 	write_file(w, "00000-b.metadata.json", "");
-	CHECK(utime(in_metadata(w, ""), &(struct utimbuf) {2, 2}) == 0);
+	CHECK(utime(metadata_path(w, ""), &(struct utimbuf) {2, 2}) == 0);
 	CHECK_INT(lookup_requests(w), with_listing);
 	write_file(w, "00000-b.metadata.json", "{\"table-uuid\":\"b\"}");
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "different table UUIDs", lookup_requests(w));
@@ -640,21 +651,21 @@ commits_work_on_an_object_store(LakeArena *arena)
 
 static const UnitTest tests[] = {
 	UNIT(commits_work_on_an_object_store),
-	UNIT(a_stale_hint_does_not_hide_a_successor),
-	UNIT(versions_follow_each_other_and_the_hint_them),
-	UNIT(a_name_that_is_taken_in_any_spelling_is_a_lost_race),
-	UNIT(the_loser_of_a_race_goes_on_from_the_winner),
-	UNIT(two_suffixes_are_not_two_winners),
-	UNIT(a_name_that_is_free_again_is_no_commit),
-	UNIT(a_commit_on_top_of_it_does_not_hide_a_commit),
-	UNIT(processes_that_race_lose_nothing),
-	UNIT(a_table_made_anew_is_another_one),
-	UNIT(one_of_two_makes_a_table),
-	UNIT(a_gap_in_the_versions_is_refused),
-	UNIT(compressed_metadata_is_named_so),
-	UNIT(old_checksums_go),
-	UNIT(tables_without_version_names_are_refused),
-	UNIT(a_copy_is_not_taken_for_its_original),
+	UNIT(stale_hint_does_not_hide_a_successor),
+	UNIT(commits_advance_version_and_hint),
+	UNIT(existing_version_with_any_suffix_fails_commit),
+	UNIT(stale_commit_is_retried_on_new_version),
+	UNIT(concurrent_version_with_other_suffix_fails_commit),
+	UNIT(reusing_a_deleted_version_fails_commit),
+	UNIT(commit_succeeds_despite_immediate_successor),
+	UNIT(concurrent_appends_are_not_lost),
+	UNIT(commit_to_recreated_or_dropped_table_fails),
+	UNIT(only_one_creation_succeeds),
+	UNIT(version_gap_is_corrupt),
+	UNIT(compressed_metadata_has_gz_suffix),
+	UNIT(stale_checksums_are_deleted),
+	UNIT(commit_requires_versioned_file_names),
+	UNIT(commit_to_copied_table_requires_path_map),
 };
 
 UNIT_MAIN(tests)

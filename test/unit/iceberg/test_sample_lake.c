@@ -1,7 +1,7 @@
 /*
- * The whole way down over tables of real engines: every table of the sample
- * lake is found, opened and planned, and no pruning loses a file that has a
- * matching row.  Run from the project's directory.
+ * End-to-end tests on tables written by other engines.  The tables of the
+ * sample lake are looked up, opened and planned, and pruning must never skip
+ * a file that has a matching row.  Run from the project root.
  */
 #include <stdlib.h>
 #include <unistd.h>
@@ -33,8 +33,8 @@ static const char *const namespaces[] = {
 	"shop", "cases", "transforms", "nested.deep", "py"
 };
 
-/* tables of other data files than Parquet: planned, they are an error */
-static const char *const refused[] = {"avro_files", "orc_files"};
+/* Tables that cannot be planned because their data files are not Parquet. */
+static const char *const unsupported[] = {"avro_files", "orc_files"};
 
 typedef struct Lake
 {
@@ -61,17 +61,17 @@ open_lake(LakeArena *arena)
 }
 
 static bool
-is_refused(const char *table)
+is_unsupported(const char *table)
 {
-	for (size_t i = 0; i < sizeof refused / sizeof refused[0]; i++)
+	for (size_t i = 0; i < sizeof unsupported / sizeof unsupported[0]; i++)
 	{
-		if (strcmp(refused[i], table) == 0)
+		if (strcmp(unsupported[i], table) == 0)
 			return true;
 	}
 	return false;
 }
 
-/* calls fn for each table that can be planned; returns how many there are */
+/* Call fn for each supported table.  Return the total number of tables. */
 static int
 each_table(LakeArena *arena, void (*fn) (Lake *lake, const LakeTable *table))
 {
@@ -97,7 +97,7 @@ each_table(LakeArena *arena, void (*fn) (Lake *lake, const LakeTable *table))
 			if (location == NULL)
 				lake_throw(LAKE_ERROR_MISSING, "no table %s.%s",
 						   namespaces[i], tables[j].ident.name);
-			if (!is_refused(tables[j].ident.name))
+			if (!is_unsupported(tables[j].ident.name))
 				fn(lake, format_open_file(&iceberg_format, inner, lake->store, location));
 			lake_arena_destroy(inner);
 		}
@@ -134,7 +134,7 @@ check_totals(Lake *lake, const LakeTable *table)
 }
 
 static void
-plans_have_the_files_and_rows_of_the_summary(LakeArena *arena)
+plan_totals_match_snapshot_summary(LakeArena *arena)
 {
 	CHECK(each_table(arena, check_totals) >= 40);
 }
@@ -175,7 +175,7 @@ value_of(const LakeType *type, const LakeVector *vector, uint32_t row,
 	}
 }
 
-/* the plan of "field op value" has the file */
+/* Check that the plan for "field op value" includes the file. */
 static void
 check_kept(Lake *lake, const LakeTable *table, const char *path,
 		   const LakeField *field, PredicateOp op, const LakeValue *value)
@@ -216,7 +216,7 @@ check_values(Lake *lake, const LakeTable *table, const ScanTask *task,
 	int			values = 0;
 	int			nulls = 0;
 
-	/* pruning does not know of deletes */
+	/* Pruning ignores deletes, so read the deleted rows too. */
 	bare.delete_count = 0;
 	task_reader_begin(reader, &bare);
 	while (task_reader_next(reader, &batch) && values < VALUES_PER_FILE)
@@ -267,13 +267,13 @@ check_pruning(Lake *lake, const LakeTable *table)
 }
 
 static void
-a_value_in_a_file_keeps_it_in_the_plan(LakeArena *arena)
+matching_files_are_never_pruned(LakeArena *arena)
 {
 	CHECK(each_table(arena, check_pruning) >= 40);
 }
 
 static void
-other_data_files_are_refused_by_name(LakeArena *arena)
+avro_and_orc_data_files_are_unsupported(LakeArena *arena)
 {
 	Lake	   *lake = open_lake(arena);
 	static const char *const formats[] = {"AVRO", "ORC"};
@@ -282,7 +282,7 @@ other_data_files_are_refused_by_name(LakeArena *arena)
 	{
 		const char *location = file_catalog_find(arena, lake->store,
 												 lake->directory, "cases",
-												 refused[i]);
+												 unsupported[i]);
 		const LakeTable *table = format_open_file(&iceberg_format, arena, lake->store,
 													 location);
 
@@ -293,9 +293,9 @@ other_data_files_are_refused_by_name(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(plans_have_the_files_and_rows_of_the_summary),
-	UNIT(a_value_in_a_file_keeps_it_in_the_plan),
-	UNIT(other_data_files_are_refused_by_name),
+	UNIT(plan_totals_match_snapshot_summary),
+	UNIT(matching_files_are_never_pruned),
+	UNIT(avro_and_orc_data_files_are_unsupported),
 };
 
 UNIT_MAIN(tests)

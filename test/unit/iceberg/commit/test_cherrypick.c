@@ -1,6 +1,6 @@
 /*
- * Cherry-picks: what main takes over from other snapshots, what it refuses, and
- * what others' commits make of it.
+ * Tests for cherry-picking snapshots onto main: the resulting snapshot, the
+ * cases that are rejected, and retries after concurrent commits.
  */
 #include "io/file.h"
 #include "io/location.h"
@@ -9,7 +9,9 @@
 
 #include "commit_fixture.h"
 
-/* an empty table, where "/a" is a file below its directory */
+/*
+ * Create an empty table, mapping paths such as "/a" into its data directory.
+ */
 static Lake *
 make_lake(LakeArena *arena, int format_version, const char *properties)
 {
@@ -21,7 +23,7 @@ make_lake(LakeArena *arena, int format_version, const char *properties)
 	return lake;
 }
 
-/* a data file that is there */
+/* Create a dummy data file; a cherry-pick checks that its files exist. */
 static const WrittenFile *
 data(Lake *lake, const char *name, int part)
 {
@@ -38,7 +40,7 @@ insert(Lake *lake, const char *name, int part)
 	return lake_add(lake_changes(lake), data(lake, name, part));
 }
 
-/* staged under an id, on what main has now */
+/* Stage a child of main with the given wap.id and return its snapshot ID. */
 static int64_t
 stage(Lake *lake, const LakeChanges *changes, const char *wap_id,
 	  bool is_overwrite)
@@ -55,7 +57,7 @@ stage(Lake *lake, const LakeChanges *changes, const char *wap_id,
 }
 
 static const HistoryChange *
-pick_of(const Lake *lake, int64_t id)
+cherrypick_of(const Lake *lake, int64_t id)
 {
 	HistoryChange *change = lake_history(lake, HISTORY_CHERRYPICK, "main", id);
 
@@ -64,63 +66,63 @@ pick_of(const Lake *lake, int64_t id)
 }
 
 static int64_t
-pick(Lake *lake, int64_t id)
+cherrypick(Lake *lake, int64_t id)
 {
-	return lake_change_history(lake, pick_of(lake, id));
+	return lake_change_history(lake, cherrypick_of(lake, id));
 }
 
-/* why it cannot be done */
+/* Attempt a cherry-pick that must fail, and return the conflict message. */
 static const char *
-refusal(Lake *lake, int64_t id)
+conflict_of(Lake *lake, int64_t id)
 {
 	const CommitAttempt *attempt = lake_step_history(lake_steps(lake),
-													 pick_of(lake, id));
+													 cherrypick_of(lake, id));
 
 	CHECK_INT(attempt->conflict_kind, CONFLICT_HISTORY);
 	return attempt->conflict == NULL ? "" : attempt->conflict;
 }
 
-/* ---- what is picked ---- */
+/* ---- successful cherry-picks ---- */
 
 static void
-main_moves_to_what_follows_it(LakeArena *arena)
+child_of_main_is_fast_forwarded(LakeArena *arena)
 {
 	Lake	   *lake = make_lake(arena, 2, "");
 	int64_t		ids[2];
 
-	/* the first one of an empty table, too; whatever it does */
+	/* A fast-forward works on an empty table, and for any operation. */
 	ids[0] = stage(lake, insert(lake, "/a", 1), "w1", false);
-	CHECK_INT(pick(lake, ids[0]), ids[0]);
+	CHECK_INT(cherrypick(lake, ids[0]), ids[0]);
 	ids[1] = stage(lake, lake_drop(lake_changes(lake), "/a"), "w2", false);
-	CHECK_INT(pick(lake, ids[1]), ids[1]);
+	CHECK_INT(cherrypick(lake, ids[1]), ids[1]);
 	CHECK_STRING(lake_files(lake), "");
 	CHECK_STRING(lake_main_log(lake, ids, 2), "A B");
 }
 
 static void
-files_are_added_once_more(LakeArena *arena)
+append_is_reapplied(LakeArena *arena)
 {
 	for (int version = 1; version <= 3; version++)
 	{
 		Lake	   *lake = make_lake(arena, version, "");
 		LakeChanges *changes;
-		int64_t		pending;
+		int64_t		staged;
 		int64_t		b;
 		int64_t		picked;
 
 		lake_commit(lake, insert(lake, "/a", 1));
 		changes = insert(lake, "/w", 1);
 		lake_add(changes, data(lake, "/0", -1));
-		pending = stage(lake, changes, "w1", false);
+		staged = stage(lake, changes, "w1", false);
 		b = lake_commit(lake, insert(lake, "/b", 1));
-		picked = pick(lake, pending);
-		CHECK(picked != pending);
+		picked = cherrypick(lake, staged);
+		CHECK(picked != staged);
 		CHECK_INT(lake_head(lake)->current_snapshot->id, picked);
 		CHECK_INT(lake_snapshot(lake)->parent_id, b);
 		CHECK_STRING(lake_files(lake), "/0 /a /b /w");
 		CHECK_STRING(lake_summary(lake, "operation"), "append");
 		CHECK_STRING(lake_summary(lake, "source-snapshot-id"),
-					 lake_printf(arena, "%lld", (long long) pending));
+					 lake_printf(arena, "%lld", (long long) staged));
 		CHECK_STRING(lake_summary(lake, "published-wap-id"), "w1");
 		CHECK_STRING(lake_summary(lake, "wap.id"), "");
 		CHECK_STRING(lake_summary(lake, "added-data-files"), "2");
@@ -129,17 +131,19 @@ files_are_added_once_more(LakeArena *arena)
 	}
 }
 
-/* as if they had just been written: numbers and row ids are of this commit */
+/*
+ * Cherry-picked files get the sequence number and row IDs of the new commit.
+ */
 static void
-picked_files_are_new_ones(LakeArena *arena)
+files_get_new_sequence_numbers_and_row_ids(LakeArena *arena)
 {
 	Lake	   *lake = make_lake(arena, 3, "");
-	int64_t		pending;
+	int64_t		staged;
 
 	lake_commit(lake, insert(lake, "/a", 1));
-	pending = stage(lake, insert(lake, "/w", 1), "w1", false);
+	staged = stage(lake, insert(lake, "/w", 1), "w1", false);
 	lake_commit(lake, insert(lake, "/b", 1));
-	pick(lake, pending);
+	cherrypick(lake, staged);
 	CHECK_STRING(lake_manifests(lake),
 				 "data 4 4 1/0/0 10/0/0 30: +/w(4,4,30)\n"
 				 "data 3 3 1/0/0 10/0/0 20: +/b(3,3,20)\n"
@@ -147,18 +151,18 @@ picked_files_are_new_ones(LakeArena *arena)
 }
 
 static void
-picked_manifests_are_merged_like_others(LakeArena *arena)
+cherrypicked_manifests_are_merged(LakeArena *arena)
 {
 	Lake	   *lake = make_lake(arena, 2,
 								 "\"commit.manifest.min-count-to-merge\":"
 								 "\"2\"");
 	LakeSteps  *steps = lake_steps(lake);
-	int64_t		pending;
+	int64_t		staged;
 
 	lake_commit(lake, insert(lake, "/a", 1));
-	pending = stage(lake, insert(lake, "/w", 1), "w1", false);
+	staged = stage(lake, insert(lake, "/w", 1), "w1", false);
 	lake_commit(lake, insert(lake, "/b", 1));
-	lake_step_history(steps, pick_of(lake, pending));
+	lake_step_history(steps, cherrypick_of(lake, staged));
 	lake_commit(lake, insert(lake, "/c", 1));
 	CHECK_STRING(lake_steps_again(steps), "");
 	lake_steps_swap(steps);
@@ -172,25 +176,28 @@ partitions_are_overwritten(LakeArena *arena)
 {
 	Lake	   *lake = make_lake(arena, 2, "");
 	LakeChanges *changes;
-	int64_t		pending;
+	int64_t		staged;
 
 	lake_commit(lake, insert(lake, "/a", 1));
 	lake_commit(lake, insert(lake, "/b", 2));
 	changes = lake_drop(insert(lake, "/w", 1), "/a");
-	pending = stage(lake, changes, "w1", true);
-	/* another partition's, and the same values by another spec */
+	staged = stage(lake, changes, "w1", true);
+
+	/*
+	 * Files added to another partition or under another spec do not conflict.
+	 */
 	lake_commit(lake, insert(lake, "/c", 2));
 	lake_commit(lake, insert(lake, "/0", -1));
-	pick(lake, pending);
+	cherrypick(lake, staged);
 	CHECK_STRING(lake_files(lake), "/0 /b /c /w");
 	CHECK_STRING(lake_summary(lake, "operation"), "overwrite");
 	CHECK_STRING(lake_summary(lake, "deleted-data-files"), "1");
 }
 
-/* ---- what is not ---- */
+/* ---- rejected cherry-picks ---- */
 
 static void
-nothing_is_picked_twice(LakeArena *arena)
+duplicate_cherrypick_is_rejected(LakeArena *arena)
 {
 	Lake	   *lake = make_lake(arena, 2, "");
 	int64_t		a = lake_commit(lake, insert(lake, "/a", 1));
@@ -199,69 +206,72 @@ nothing_is_picked_twice(LakeArena *arena)
 	int64_t		b = lake_commit(lake, insert(lake, "/b", 1));
 	int64_t		picked;
 
-	CHECK_STRING(refusal(lake, a),
+	CHECK_STRING(conflict_of(lake, a),
 				 lake_printf(arena, "Snapshot %lld is the current snapshot or "
 							 "one of its ancestors.", (long long) a));
-	CHECK(strstr(refusal(lake, b), "is the current snapshot") != NULL);
-	picked = pick(lake, first);
-	CHECK_STRING(refusal(lake, first),
+	CHECK(strstr(conflict_of(lake, b), "is the current snapshot") != NULL);
+	picked = cherrypick(lake, first);
+	CHECK_STRING(conflict_of(lake, first),
 				 lake_printf(arena, "Snapshot %lld has already been cherry-picked as snapshot %lld.", (long long) first,
 							 (long long) picked));
-	CHECK_STRING(refusal(lake, second),
+	CHECK_STRING(conflict_of(lake, second),
 				 lake_printf(arena, "Changes with wap.id \"w1\" have already been published by snapshot %lld.",
 							 (long long) picked));
-	/* what has been rolled back can be picked again */
+	/* After a rollback, the snapshot can be cherry-picked again. */
 	lake_roll_back(lake, b);
 	CHECK_STRING(lake_files(lake), "/a /b");
-	pick(lake, first);
+	cherrypick(lake, first);
 	CHECK_STRING(lake_files(lake), "/a /b /w");
 }
 
-/* no snapshot tells of it any more, but the rows would be there twice */
+/*
+ * Rows must not be duplicated even if no known ancestor records the earlier
+ * cherry-pick.
+ */
 static void
-files_that_are_there_are_not_added(LakeArena *arena)
+live_files_are_not_added_again(LakeArena *arena)
 {
 	Lake	   *lake = make_lake(arena, 2, "");
-	int64_t		pending;
+	int64_t		staged;
 	int64_t		picked;
 
 	lake_commit(lake, insert(lake, "/a", 1));
-	pending = stage(lake, insert(lake, "/w", 1), "w1", false);
+	staged = stage(lake, insert(lake, "/w", 1), "w1", false);
 	lake_commit(lake, insert(lake, "/b", 1));
-	picked = pick(lake, pending);
+	picked = cherrypick(lake, staged);
 	lake_commit(lake, insert(lake, "/c", 1));
 	lake_edit(lake, lake_printf(arena, "\"parent-snapshot-id\":%lld",
 								(long long) picked),
 			  "\"parent-snapshot-id\":4711");
-	CHECK_STRING(refusal(lake, pending),
+	CHECK_STRING(conflict_of(lake, staged),
 				 lake_printf(arena, "Data file \"/w\", added by snapshot %lld, is already in the table.",
-							 (long long) pending));
+							 (long long) staged));
 }
 
 static void
-other_changes_are_picked_in_their_place_only(LakeArena *arena)
+other_operations_require_fast_forward(LakeArena *arena)
 {
 	Lake	   *lake = make_lake(arena, 2, "");
-	int64_t		pending;
+	int64_t		staged;
 	LakeChanges *changes;
 
 	lake_commit(lake, insert(lake, "/a", 1));
 	changes = lake_drop(insert(lake, "/w", 1), "/a");
-	pending = stage(lake, changes, "w1", false);
+	staged = stage(lake, changes, "w1", false);
 	lake_commit(lake, insert(lake, "/b", 1));
-	CHECK_STRING(refusal(lake, pending),
-				 lake_printf(arena, "Snapshot %lld is not a child of the current snapshot, and its operation is overwrite. In that case, only appends and overwrites of whole partitions can be cherry-picked.", (long long) pending));
-	/* it says that it is an append, but it is none */
+	CHECK_STRING(conflict_of(lake, staged),
+				 lake_printf(arena, "Snapshot %lld is not a child of the current snapshot, and its operation is overwrite. In that case, only appends and overwrites of whole partitions can be cherry-picked.", (long long) staged));
+	/* Mislabeling the snapshot as an append does not bypass the check. */
 	lake_edit(lake, "\"operation\":\"overwrite\"", "\"operation\":\"append\"");
-	CHECK_STRING(refusal(lake, pending),
+	CHECK_STRING(conflict_of(lake, staged),
 				 lake_printf(arena, "Snapshot %lld also deletes rows (file \"/a\"), so it can be cherry-picked only if it is a child of the current snapshot.",
-							 (long long) pending));
+							 (long long) staged));
 	CHECK_THROWS(LAKE_ERROR_UNDEFINED, "snapshot 4711 does not exist",
-				 refusal(lake, 4711));
+				 conflict_of(lake, 4711));
 }
 
 static void
-replaced_partitions_must_be_as_they_were(LakeArena *arena)
+replaced_partitions_must_be_unchanged(LakeArena *arena)
 {
 	static const uint64_t rows[] = {1};
 
@@ -271,7 +281,7 @@ replaced_partitions_must_be_as_they_were(LakeArena *arena)
 		int64_t		a = lake_commit(lake, insert(lake, "/a", 1));
 		int64_t		b = lake_commit(lake, insert(lake, "/b", 1));
 		LakeChanges *changes = lake_drop(insert(lake, "/w", 1), "/a");
-		int64_t		pending = stage(lake, lake_drop(changes, "/b"), "w1", true);
+		int64_t		staged = stage(lake, lake_drop(changes, "/b"), "w1", true);
 		const char *reason = "";
 
 		switch (i)
@@ -294,118 +304,120 @@ replaced_partitions_must_be_as_they_were(LakeArena *arena)
 			case 3:
 				lake_commit(lake, lake_drop(lake_changes(lake), "/a"));
 				CHECK_STRING(lake_step_history(lake_steps(lake),
-											   pick_of(lake,
-													   pending))->conflict,
+											   cherrypick_of(lake,
+													   staged))->conflict,
 							 "Data file \"/a\", which this transaction "
 							 "replaces or removes, has been removed by a "
 							 "concurrent commit.");
 				continue;
 		}
-		reason = i == 2 ? lake_printf(arena, reason, (long long) pending,
+		reason = i == 2 ? lake_printf(arena, reason, (long long) staged,
 									  (long long) b) :
-			lake_printf(arena, reason, (long long) pending);
-		CHECK(strncmp(refusal(lake, pending), reason, strlen(reason)) == 0);
+			lake_printf(arena, reason, (long long) staged);
+		CHECK(strncmp(conflict_of(lake, staged), reason, strlen(reason)) == 0);
 	}
 }
 
 static void
-files_must_be_there(LakeArena *arena)
+data_files_must_exist(LakeArena *arena)
 {
 	Lake	   *lake = make_lake(arena, 2, "");
-	int64_t		pending;
+	int64_t		staged;
 
 	lake_commit(lake, insert(lake, "/a", 1));
-	pending = stage(lake, insert(lake, "/w", 1), "w1", false);
+	staged = stage(lake, insert(lake, "/w", 1), "w1", false);
 	lake_commit(lake, insert(lake, "/b", 1));
 	lake_store_remove(lake->store, arena,
 					  lake_store_path(lake->store, arena, "/w"));
-	CHECK_THROWS(LAKE_ERROR_MISSING, "/w", refusal(lake, pending));
+	CHECK_THROWS(LAKE_ERROR_MISSING, "/w", conflict_of(lake, staged));
 }
 
-/* ---- on a moved head ---- */
+/* ---- retries after concurrent commits ---- */
 
 static void
-the_returned_id_stays(LakeArena *arena)
+snapshot_id_is_stable_across_retries(LakeArena *arena)
 {
 	Lake	   *lake = make_lake(arena, 2, "");
 	int64_t		a = lake_commit(lake, insert(lake, "/a", 1));
-	int64_t		pending = stage(lake, insert(lake, "/w", 1), "w1", false);
+	int64_t		staged = stage(lake, insert(lake, "/w", 1), "w1", false);
 	LakeSteps  *forward = lake_steps(lake);
-	LakeSteps  *anew = lake_steps(lake);
+	LakeSteps  *reapply = lake_steps(lake);
 	HistoryChange *tag = lake_history(lake, HISTORY_SET_REF, "t", a);
 	int64_t		id;
 
-	/* main moved to the staged one: it can still, or not any more */
-	CHECK_INT(lake_step_history(forward, pick_of(lake, pending))->snapshot_id,
-			  pending);
+	/* A fast-forward can be retried only as long as main has not moved. */
+	CHECK_INT(lake_step_history(forward, cherrypick_of(lake, staged))->snapshot_id,
+			  staged);
 	tag->is_tag = true;
 	lake_change_history(lake, tag);
 	CHECK_STRING(lake_steps_again(forward), "");
-	CHECK_INT(forward->attempts[0].snapshot_id, pending);
+	CHECK_INT(forward->attempts[0].snapshot_id, staged);
 	lake_commit(lake, insert(lake, "/b", 1));
 	CHECK_STRING(lake_steps_again(forward),
 				 lake_printf(arena, "Snapshot %lld, to which this transaction "
 							 "has moved the branch \"main\", is no longer a child of the current snapshot.",
-							 (long long) pending));
+							 (long long) staged));
 	CHECK_INT(forward->attempts[0].conflict_kind, CONFLICT_HISTORY);
-	/* one was made: it stays, also where main could move by now */
-	id = lake_step_history(anew, pick_of(lake, pending))->snapshot_id;
-	CHECK(id != pending);
+	/* A new snapshot keeps its ID, even if a fast-forward becomes possible. */
+	id = lake_step_history(reapply, cherrypick_of(lake, staged))->snapshot_id;
+	CHECK(id != staged);
 	lake_commit(lake, insert(lake, "/c", 1));
-	CHECK_STRING(lake_steps_again(anew), "");
-	CHECK_INT(anew->attempts[0].snapshot_id, id);
+	CHECK_STRING(lake_steps_again(reapply), "");
+	CHECK_INT(reapply->attempts[0].snapshot_id, id);
 	lake_roll_back(lake, a);
-	CHECK_STRING(lake_steps_again(anew), "");
-	CHECK_INT(anew->attempts[0].snapshot_id, id);
-	lake_steps_swap(anew);
+	CHECK_STRING(lake_steps_again(reapply), "");
+	CHECK_INT(reapply->attempts[0].snapshot_id, id);
+	lake_steps_swap(reapply);
 	CHECK_INT(lake_snapshot(lake)->parent_id, a);
 	CHECK_STRING(lake_files(lake), "/a /w");
 }
 
 static void
-others_may_have_picked_or_removed_it(LakeArena *arena)
+concurrent_cherrypick_or_expiration_conflicts(LakeArena *arena)
 {
 	Lake	   *lake = make_lake(arena, 2, "");
 	LakeSteps  *steps = lake_steps(lake);
-	const char *pointer;
-	int64_t		pending;
+	const char *saved_location;
+	int64_t		staged;
 
 	lake_commit(lake, insert(lake, "/a", 1));
-	pending = stage(lake, insert(lake, "/w", 1), "w1", false);
+	staged = stage(lake, insert(lake, "/w", 1), "w1", false);
 	lake_commit(lake, insert(lake, "/b", 1));
-	lake_step_history(steps, pick_of(lake, pending));
-	pointer = lake->pointer;
-	pick(lake, pending);
+	lake_step_history(steps, cherrypick_of(lake, staged));
+	saved_location = lake->pointer;
+	cherrypick(lake, staged);
 	CHECK(strstr(lake_steps_again(steps), "has already been cherry-picked") != NULL);
-	lake->pointer = pointer;
+	lake->pointer = saved_location;
 	lake_edit(lake, lake_printf(arena, "\"snapshot-id\":%lld",
-								(long long) pending), "\"snapshot-id\":4711");
+								(long long) staged), "\"snapshot-id\":4711");
 	CHECK_STRING(lake_steps_again(steps),
 				 lake_printf(arena, "Snapshot %lld, which this transaction has cherry-picked, has been removed by a concurrent commit.",
-							 (long long) pending));
+							 (long long) staged));
 }
 
-/* an unknown outcome, tried again: nothing is there twice, and nothing goes */
+/*
+ * Retrying after an unknown outcome must neither duplicate nor delete files.
+ */
 static void
-a_committed_pick_is_not_repeated(LakeArena *arena)
+committed_cherrypick_is_not_repeated(LakeArena *arena)
 {
-	for (int follows = 0; follows < 2; follows++)
+	for (int is_child = 0; is_child < 2; is_child++)
 	{
 		Lake	   *lake = make_lake(arena, 2, "");
 		LakeSteps  *steps = lake_steps(lake);
-		int64_t		pending;
+		int64_t		staged;
 		int64_t		picked;
 		int			files;
 
 		lake_commit(lake, insert(lake, "/a", 1));
-		pending = stage(lake, insert(lake, "/w", 1), "w1", false);
-		if (!follows)
+		staged = stage(lake, insert(lake, "/w", 1), "w1", false);
+		if (!is_child)
 			lake_commit(lake, insert(lake, "/b", 1));
-		picked = lake_step_history(steps, pick_of(lake, pending))->snapshot_id;
+		picked = lake_step_history(steps, cherrypick_of(lake, staged))->snapshot_id;
 		lake_steps_swap(steps);
 		lake_commit(lake, insert(lake, "/c", 1));
 		files = lake_metadata_files(lake);
-		if (follows)
+		if (is_child)
 		{
 			/* A fast-forward adds no snapshot that would identify the commit. */
 			CHECK(strstr(lake_steps_again(steps), "one of its ancestors") != NULL);
@@ -417,13 +429,16 @@ a_committed_pick_is_not_repeated(LakeArena *arena)
 			CHECK_INT(steps->attempts[0].snapshot_id, picked);
 		}
 		CHECK_INT(lake_metadata_files(lake), files);
-		CHECK_STRING(lake_files(lake), follows ? "/a /c /w" : "/a /b /c /w");
+		CHECK_STRING(lake_files(lake), is_child ? "/a /c /w" : "/a /b /c /w");
 	}
 }
 
-/* v1 writers leave parents out: no ancestor is known, its files are */
+/*
+ * Version 1 writers may omit parent IDs, so an ancestor can be recognized
+ * only by its files.
+ */
 static void
-history_without_parents_is_not_picked_again(LakeArena *arena)
+ancestor_is_rejected_without_parent_ids(LakeArena *arena)
 {
 	Lake	   *lake = make_lake(arena, 1, "");
 	int64_t		a = lake_commit(lake, insert(lake, "/a", 1));
@@ -431,12 +446,15 @@ history_without_parents_is_not_picked_again(LakeArena *arena)
 	lake_commit(lake, insert(lake, "/b", 1));
 	lake_edit(lake, lake_printf(arena, "\"parent-snapshot-id\":%lld,",
 								(long long) a), "");
-	CHECK(strstr(refusal(lake, a), "is already in the table") != NULL);
+	CHECK(strstr(conflict_of(lake, a), "is already in the table") != NULL);
 }
 
-/* what the transaction has staged itself is made anew before it is picked */
+/*
+ * A retry rebuilds a snapshot staged by the same transaction before
+ * cherry-picking it.
+ */
 static void
-own_snapshots_are_picked(LakeArena *arena)
+snapshot_staged_in_same_transaction_is_accepted(LakeArena *arena)
 {
 	Lake	   *lake = make_lake(arena, 3,
 								 "\"commit.manifest.min-count-to-merge\":"
@@ -445,16 +463,16 @@ own_snapshots_are_picked(LakeArena *arena)
 	LakeChanges *changes = insert(lake, "/w", 1);
 	CommitOptions options = {.changes = &changes->set,
 	.is_staged_only = true};
-	int64_t		pending;
+	int64_t		staged;
 	int64_t		older;
 
 	lake_commit(lake, insert(lake, "/a", 1));
 	older = stage(lake, insert(lake, "/v", 1), "w1", false);
 	lake_commit(lake, insert(lake, "/b", 1));
-	pending = lake_step(steps, &options)->snapshot_id;
-	lake_step_history(steps, pick_of(lake, older));
-	CHECK(lake_step_history(steps, pick_of(lake, pending))->snapshot_id !=
-		  pending);
+	staged = lake_step(steps, &options)->snapshot_id;
+	lake_step_history(steps, cherrypick_of(lake, older));
+	CHECK(lake_step_history(steps, cherrypick_of(lake, staged))->snapshot_id !=
+		  staged);
 	lake_commit(lake, insert(lake, "/c", 1));
 	CHECK_STRING(lake_steps_again(steps), "");
 	lake_steps_swap(steps);
@@ -462,21 +480,21 @@ own_snapshots_are_picked(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(main_moves_to_what_follows_it),
-	UNIT(files_are_added_once_more),
-	UNIT(picked_files_are_new_ones),
-	UNIT(picked_manifests_are_merged_like_others),
+	UNIT(child_of_main_is_fast_forwarded),
+	UNIT(append_is_reapplied),
+	UNIT(files_get_new_sequence_numbers_and_row_ids),
+	UNIT(cherrypicked_manifests_are_merged),
 	UNIT(partitions_are_overwritten),
-	UNIT(nothing_is_picked_twice),
-	UNIT(files_that_are_there_are_not_added),
-	UNIT(other_changes_are_picked_in_their_place_only),
-	UNIT(replaced_partitions_must_be_as_they_were),
-	UNIT(files_must_be_there),
-	UNIT(the_returned_id_stays),
-	UNIT(others_may_have_picked_or_removed_it),
-	UNIT(a_committed_pick_is_not_repeated),
-	UNIT(history_without_parents_is_not_picked_again),
-	UNIT(own_snapshots_are_picked),
+	UNIT(duplicate_cherrypick_is_rejected),
+	UNIT(live_files_are_not_added_again),
+	UNIT(other_operations_require_fast_forward),
+	UNIT(replaced_partitions_must_be_unchanged),
+	UNIT(data_files_must_exist),
+	UNIT(snapshot_id_is_stable_across_retries),
+	UNIT(concurrent_cherrypick_or_expiration_conflicts),
+	UNIT(committed_cherrypick_is_not_repeated),
+	UNIT(ancestor_is_rejected_without_parent_ids),
+	UNIT(snapshot_staged_in_same_transaction_is_accepted),
 };
 
 UNIT_MAIN(tests)

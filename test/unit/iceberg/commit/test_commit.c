@@ -1,7 +1,7 @@
 /*
- * Commits through the real store: what they list and write, what a retry keeps,
- * what a moved head makes of them.  Our own planning is the judge of what is
- * live.
+ * Tests for commits to a table in the local file system: the manifests and
+ * summaries they write, the work that a retry reuses, and the effect of
+ * concurrent commits.  Scan planning is used to check which files are live.
  */
 #include "iceberg/commit/commit.h"
 #include "iceberg/commit/commit_state.h"
@@ -15,10 +15,10 @@
 
 #include "commit_fixture.h"
 
-/* ---- the worked trace (reference, appendix E) ---- */
+/* ---- a sequence of commits in each format version ---- */
 
 static void
-the_worked_trace_of_v2(LakeArena *arena)
+v2_commit_sequence(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "");
 	LakeChanges *changes = lake_changes(lake);
@@ -55,7 +55,7 @@ the_worked_trace_of_v2(LakeArena *arena)
 	CHECK_STRING(lake_files(lake), "/A|/P /B");
 	CHECK_INT(lake_snapshot(lake)->parent_id, first);
 
-	/* as step 3, but with a sequence number of its own, and P is garbage */
+	/* Replace A and B with C.  P remains listed but applies to no file. */
 	changes = lake_changes(lake);
 	lake_drop(lake_drop(changes, "/A"), "/B");
 	lake_add(changes, lake_data(lake, "/C", 147, -1, 1, 150));
@@ -88,7 +88,7 @@ the_worked_trace_of_v2(LakeArena *arena)
 }
 
 static void
-the_worked_trace_of_v3(LakeArena *arena)
+v3_commit_sequence(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 3, 0, "");
 	LakeChanges *changes = lake_changes(lake);
@@ -108,7 +108,7 @@ the_worked_trace_of_v3(LakeArena *arena)
 	CHECK_STRING(lake_summary(lake, "added-dvs"), "1");
 	CHECK_STRING(lake_summary(lake, "added-files-size"), "40");
 
-	/* the vector of A goes with it */
+	/* Removing A also removes its deletion vector. */
 	changes = lake_changes(lake);
 	lake_drop(lake_drop(changes, "/A"), "/B");
 	lake_add(changes, lake_data(lake, "/C", 147, -1, 1, 150));
@@ -152,10 +152,10 @@ v1_appends_and_removes_whole_files(LakeArena *arena)
 				 lake_commit(lake, changes));
 }
 
-/* ---- moved heads ---- */
+/* ---- concurrent commits ---- */
 
 static void
-an_append_follows_another_one(LakeArena *arena)
+append_is_retried_after_concurrent_append(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 3, 0, "");
 	LakeChanges *changes = lake_add(lake_changes(lake),
@@ -165,7 +165,7 @@ an_append_follows_another_one(LakeArena *arena)
 	int64_t		id = attempt.snapshot_id;
 	int			files;
 
-	/* published, then another one is faster */
+	/* Another writer commits after our files have been synced. */
 	uncommitted_sync(lake->store, lake->store->uncommitted);
 	lake_append(lake, lake_data(lake, "/B", 7, -1, 1, 5));
 	files = lake_metadata_files(lake);
@@ -186,7 +186,7 @@ an_append_follows_another_one(LakeArena *arena)
 }
 
 static void
-a_swap_that_was_done_after_all_is_not_done_again(LakeArena *arena)
+successful_commit_is_not_repeated(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "");
 	LakeChanges *changes = lake_add(lake_changes(lake),
@@ -202,7 +202,7 @@ a_swap_that_was_done_after_all_is_not_done_again(LakeArena *arena)
 }
 
 static void
-a_removed_file_that_is_gone_is_a_conflict(LakeArena *arena)
+concurrent_removal_of_same_file_conflicts(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "");
 	LakeChanges *same;
@@ -226,7 +226,7 @@ a_removed_file_that_is_gone_is_a_conflict(LakeArena *arena)
 }
 
 static void
-a_removed_delete_file_must_be_live_too(LakeArena *arena)
+removed_delete_file_must_be_live(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "");
 	LakeChanges *changes;
@@ -248,7 +248,7 @@ a_removed_delete_file_must_be_live_too(LakeArena *arena)
 }
 
 static void
-truncate_removes_what_others_have_added(LakeArena *arena)
+truncate_removes_concurrently_added_files(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 1, "");
 	LakeChanges *changes;
@@ -273,7 +273,7 @@ truncate_removes_what_others_have_added(LakeArena *arena)
 }
 
 static void
-nothing_to_change_makes_no_snapshot(LakeArena *arena)
+empty_commit_creates_no_snapshot(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "\"a\":\"1\"");
 	LakeChanges *changes = lake_changes(lake);
@@ -325,7 +325,7 @@ properties_and_files_change_together(LakeArena *arena)
 }
 
 static void
-another_table_by_the_same_name_is_a_conflict(LakeArena *arena)
+changed_table_uuid_conflicts(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "");
 	LakeChanges *changes = lake_add(lake_changes(lake),
@@ -340,7 +340,7 @@ another_table_by_the_same_name_is_a_conflict(LakeArena *arena)
 }
 
 static void
-an_upgrade_to_v3_leaves_no_room_for_position_delete_files(LakeArena *arena)
+upgrade_to_v3_conflicts_with_position_deletes(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "");
 	LakeChanges *deletes;
@@ -360,7 +360,10 @@ an_upgrade_to_v3_leaves_no_room_for_position_delete_files(LakeArena *arena)
 								   lake_head(lake));
 	CHECK(attempt.conflict != NULL &&
 		  strstr(attempt.conflict, "\"/P\"") != NULL);
-	/* an append goes on, in the new format; old manifests get row ids */
+
+	/*
+	 * An append is retried as version 3, assigning row IDs to old manifests.
+	 */
 	attempt = iceberg_commit_build(commit, lake_head(lake));
 	lake_swap(lake, &attempt);
 	CHECK_STRING(lake_manifests(lake),
@@ -369,7 +372,7 @@ an_upgrade_to_v3_leaves_no_room_for_position_delete_files(LakeArena *arena)
 }
 
 static void
-vectors_need_v3(LakeArena *arena)
+deletion_vectors_require_v3(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "");
 	LakeChanges *changes;
@@ -382,7 +385,7 @@ vectors_need_v3(LakeArena *arena)
 }
 
 static void
-a_data_file_never_gets_a_second_vector(LakeArena *arena)
+data_file_has_at_most_one_deletion_vector(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 3, 0, "");
 	LakeChanges *changes;
@@ -395,7 +398,7 @@ a_data_file_never_gets_a_second_vector(LakeArena *arena)
 	attempt = iceberg_commit_build(lake_begin(lake, &changes->set, NULL, 0),
 								   lake_head(lake));
 	CHECK(attempt.conflict != NULL && strstr(attempt.conflict, "\"/A\"") != NULL);
-	/* vectors share files: the offset tells which one goes */
+	/* Deletion vectors can share a file, so the offset must match too. */
 	lake_drop_deletes(changes, "/V", 5);
 	attempt = iceberg_commit_build(lake_begin(lake, &changes->set, NULL, 0),
 								   lake_head(lake));
@@ -408,10 +411,10 @@ a_data_file_never_gets_a_second_vector(LakeArena *arena)
 				 lake_begin(lake, &changes->set, NULL, 0));
 }
 
-/* ---- filtering ---- */
+/* ---- manifest filtering ---- */
 
 static void
-carried_entries_keep_what_they_had(LakeArena *arena)
+existing_entries_keep_inherited_values(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 3, 1, "");
 	LakeChanges *changes = lake_changes(lake);
@@ -422,12 +425,12 @@ carried_entries_keep_what_they_had(LakeArena *arena)
 	lake_commit(lake, changes);
 	lake_append(lake, lake_data(lake, "/D", 40, -1, 1, 5));
 	lake_commit(lake, lake_drop(lake_changes(lake), "/B"));
-	/* manifests of newer specs come first */
+	/* Manifests of newer partition specs come first. */
 	CHECK_STRING(lake_manifests(lake),
 				 "data 3 1 0/2/1 0/40/20 100: =/A(1,1,0) -/B(1,1,10) "
 				 "=/C(1,1,30)\n"
 				 "data 2 2 1/0/0 40/0/0 60: +/D(2,2,60)\n");
-	/* once more: what an earlier snapshot deleted is not told again */
+	/* A second rewrite drops the DELETED entry of the earlier snapshot. */
 	lake_commit(lake, lake_drop(lake_changes(lake), "/A"));
 	CHECK_STRING(lake_manifests(lake),
 				 "data 4 1 0/1/1 0/30/10 140: -/A(1,1,0) =/C(1,1,30)\n"
@@ -438,7 +441,7 @@ carried_entries_keep_what_they_had(LakeArena *arena)
 }
 
 static void
-deletes_older_than_all_data_go_with_the_last_of_it(LakeArena *arena)
+deletes_older_than_all_data_are_removed(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "");
 	LakeChanges *changes;
@@ -449,7 +452,7 @@ deletes_older_than_all_data_go_with_the_last_of_it(LakeArena *arena)
 	changes = lake_drop(lake_changes(lake), "/A");
 	lake_add(changes, lake_data(lake, "/C", 9, -1, 1, 5));
 	lake_commit(lake, changes);
-	/* B has the number 3, P has 2 */
+	/* P (sequence number 2) is now older than the oldest data file, B (3). */
 	CHECK_STRING(lake_files(lake), "/B /C");
 	CHECK_STRING(lake_summary(lake, "removed-delete-files"), "1");
 	CHECK_STRING(lake_summary(lake, "total-delete-files"), "0");
@@ -458,7 +461,7 @@ deletes_older_than_all_data_go_with_the_last_of_it(LakeArena *arena)
 }
 
 static void
-a_retry_filters_again_only_what_is_new(LakeArena *arena)
+retry_reuses_filtered_manifests(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "");
 	LakeChanges *changes = lake_changes(lake);
@@ -483,7 +486,7 @@ a_retry_filters_again_only_what_is_new(LakeArena *arena)
 									&count)[1].path, first);
 	CHECK_STRING(lake_summary(lake, "total-records"), "20");
 	CHECK_STRING(lake_files(lake), "/B /C");
-	/* what another commit has filtered is another manifest */
+	/* Retry after a concurrent commit that also rewrote a manifest. */
 	changes = lake_drop(lake_changes(lake), "/B");
 	commit = lake_begin(lake, &changes->set, NULL, 0);
 	iceberg_commit_build(commit, lake_head(lake));
@@ -495,10 +498,10 @@ a_retry_filters_again_only_what_is_new(LakeArena *arena)
 	CHECK_STRING(lake_summary(lake, "total-data-files"), "1");
 }
 
-/* ---- merging ---- */
+/* ---- manifest merging ---- */
 
 static void
-small_manifests_are_merged_when_there_are_enough(LakeArena *arena)
+manifests_are_merged_at_minimum_count(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 3, 0,
 								   "\"commit.manifest.min-count-to-merge\":"
@@ -518,7 +521,7 @@ small_manifests_are_merged_when_there_are_enough(LakeArena *arena)
 }
 
 static void
-merged_manifests_have_what_the_commit_itself_removes(LakeArena *arena)
+merge_keeps_deleted_entries_of_same_commit(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0,
 								   "\"commit.manifest.min-count-to-merge\":"
@@ -535,7 +538,7 @@ merged_manifests_have_what_the_commit_itself_removes(LakeArena *arena)
 	lake_commit(lake, changes);
 	CHECK_STRING(lake_manifests(lake),
 				 "data 2 1 1/1/1 5/20/10 -1: +/C(2,2) -/A(1,1) =/B(1,1)\n");
-	/* metadata, list and one manifest; those that went into it are not kept */
+	/* Only the metadata file, manifest list and merged manifest are added. */
 	CHECK_INT(lake_metadata_files(lake), files + 3);
 	lake_append(lake, lake_data(lake, "/D", 5, -1, 1, 5));
 	CHECK_STRING(lake_manifests(lake),
@@ -543,7 +546,7 @@ merged_manifests_have_what_the_commit_itself_removes(LakeArena *arena)
 }
 
 static void
-full_bins_are_merged_whatever_their_count(LakeArena *arena)
+full_bins_are_merged_regardless_of_count(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0,
 								   "\"commit.manifest-merge.enabled\":"
@@ -563,7 +566,11 @@ full_bins_are_merged_whatever_their_count(LakeArena *arena)
 						  "\"commit.manifest.target-size-bytes\":\"%lld\"",
 						  (long long) manifests[0].length * 5 / 2));
 	lake_append(lake, lake_data(lake, "/5", 1, -1, 1, 5));
-	/* bins from the end: (1 0), (3 2), and (5 4), which waits for more */
+
+	/*
+	 * Bins are packed from the end: (1 0), (3 2) and (5 4).  The newest bin
+	 * is not merged until it reaches the minimum count.
+	 */
 	CHECK_STRING(lake_manifests(lake),
 				 "data 6 6 1/0/0 1/0/0 -1: +/5(6,6)\n"
 				 "data 5 5 1/0/0 1/0/0 -1: +/4(5,5)\n"
@@ -571,7 +578,7 @@ full_bins_are_merged_whatever_their_count(LakeArena *arena)
 				 "data 6 1 0/2/0 0/2/0 -1: =/1(2,2) =/0(1,1)\n");
 }
 
-/* the path of the current snapshot's last manifest */
+/* Return the path of the current snapshot's last manifest. */
 static const char *
 last_manifest(const Lake *lake)
 {
@@ -584,7 +591,7 @@ last_manifest(const Lake *lake)
 }
 
 static void
-a_retry_merges_again_only_what_is_new(LakeArena *arena)
+retry_reuses_merged_manifests(LakeArena *arena)
 {
 	static const char off[] = "\"commit.manifest-merge.enabled\":\"false\"";
 	static const char on[] = "\"commit.manifest-merge.enabled\":\"true\"";
@@ -615,7 +622,7 @@ a_retry_merges_again_only_what_is_new(LakeArena *arena)
 	CHECK(attempt.conflict == NULL);
 	uncommitted_sync(lake->store, lake->store->uncommitted);
 	merged = commit->manifests->manifest->file.path;
-	/* somebody appends without merging */
+	/* Another writer appends without merging. */
 	lake_edit(lake, on, off);
 	lake_append(lake, lake_data(lake, "/other", 1, -1, 1, 5));
 	lake_edit(lake, off, on);
@@ -629,7 +636,7 @@ a_retry_merges_again_only_what_is_new(LakeArena *arena)
 }
 
 static void
-manifests_of_specs_and_contents_stay_apart(LakeArena *arena)
+manifests_are_merged_by_spec_and_content(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 1,
 								   "\"commit.manifest.min-count-to-merge\":"
@@ -652,7 +659,7 @@ manifests_of_specs_and_contents_stay_apart(LakeArena *arena)
 }
 
 static void
-partitions_are_summed_up_when_the_table_says_so(LakeArena *arena)
+partition_summaries_respect_limit(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 1,
 								   "\"write.summary.partition-limit\":\"1\"");
@@ -670,7 +677,7 @@ partitions_are_summed_up_when_the_table_says_so(LakeArena *arena)
 }
 
 static void
-time_never_goes_back(LakeArena *arena)
+snapshot_timestamps_increase(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "");
 	int64_t		times[3];
@@ -688,7 +695,7 @@ time_never_goes_back(LakeArena *arena)
 	CHECK_INT(times[2], INT64_C(10000000000002));
 }
 
-/* the current snapshot names its manifests itself */
+/* Replace the current snapshot's manifest list with a "manifests" array. */
 static void
 make_list_inline(Lake *lake)
 {
@@ -729,7 +736,7 @@ inline_manifests_of_v1_get_a_list(LakeArena *arena)
 }
 
 static void
-an_entry_that_is_there_twice_goes_as_a_whole(LakeArena *arena)
+removal_covers_duplicate_entries(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "");
 	LakeChanges *changes = lake_changes(lake);
@@ -761,7 +768,7 @@ large_commits_have_several_manifests(LakeArena *arena)
 }
 
 static void
-a_spec_that_the_table_has_lost_is_a_conflict(LakeArena *arena)
+removed_partition_spec_conflicts(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "");
 	LakeChanges *changes = lake_add(lake_changes(lake),
@@ -778,35 +785,35 @@ a_spec_that_the_table_has_lost_is_a_conflict(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(the_worked_trace_of_v2),
-	UNIT(the_worked_trace_of_v3),
+	UNIT(v2_commit_sequence),
+	UNIT(v3_commit_sequence),
 	UNIT(v1_appends_and_removes_whole_files),
-	UNIT(an_append_follows_another_one),
-	UNIT(a_swap_that_was_done_after_all_is_not_done_again),
-	UNIT(a_removed_file_that_is_gone_is_a_conflict),
-	UNIT(a_removed_delete_file_must_be_live_too),
-	UNIT(truncate_removes_what_others_have_added),
-	UNIT(nothing_to_change_makes_no_snapshot),
+	UNIT(append_is_retried_after_concurrent_append),
+	UNIT(successful_commit_is_not_repeated),
+	UNIT(concurrent_removal_of_same_file_conflicts),
+	UNIT(removed_delete_file_must_be_live),
+	UNIT(truncate_removes_concurrently_added_files),
+	UNIT(empty_commit_creates_no_snapshot),
 	UNIT(properties_change_without_a_snapshot),
 	UNIT(properties_and_files_change_together),
-	UNIT(another_table_by_the_same_name_is_a_conflict),
-	UNIT(an_upgrade_to_v3_leaves_no_room_for_position_delete_files),
-	UNIT(vectors_need_v3),
-	UNIT(a_data_file_never_gets_a_second_vector),
-	UNIT(carried_entries_keep_what_they_had),
-	UNIT(deletes_older_than_all_data_go_with_the_last_of_it),
-	UNIT(a_retry_filters_again_only_what_is_new),
-	UNIT(small_manifests_are_merged_when_there_are_enough),
-	UNIT(merged_manifests_have_what_the_commit_itself_removes),
-	UNIT(full_bins_are_merged_whatever_their_count),
-	UNIT(a_retry_merges_again_only_what_is_new),
-	UNIT(manifests_of_specs_and_contents_stay_apart),
-	UNIT(partitions_are_summed_up_when_the_table_says_so),
-	UNIT(time_never_goes_back),
+	UNIT(changed_table_uuid_conflicts),
+	UNIT(upgrade_to_v3_conflicts_with_position_deletes),
+	UNIT(deletion_vectors_require_v3),
+	UNIT(data_file_has_at_most_one_deletion_vector),
+	UNIT(existing_entries_keep_inherited_values),
+	UNIT(deletes_older_than_all_data_are_removed),
+	UNIT(retry_reuses_filtered_manifests),
+	UNIT(manifests_are_merged_at_minimum_count),
+	UNIT(merge_keeps_deleted_entries_of_same_commit),
+	UNIT(full_bins_are_merged_regardless_of_count),
+	UNIT(retry_reuses_merged_manifests),
+	UNIT(manifests_are_merged_by_spec_and_content),
+	UNIT(partition_summaries_respect_limit),
+	UNIT(snapshot_timestamps_increase),
 	UNIT(inline_manifests_of_v1_get_a_list),
-	UNIT(an_entry_that_is_there_twice_goes_as_a_whole),
+	UNIT(removal_covers_duplicate_entries),
 	UNIT(large_commits_have_several_manifests),
-	UNIT(a_spec_that_the_table_has_lost_is_a_conflict),
+	UNIT(removed_partition_spec_conflicts),
 };
 
 UNIT_MAIN(tests)

@@ -1,6 +1,6 @@
 /*
- * Files that are committed to other branches than main, or staged for an audit;
- * what conflicts with what then.
+ * Tests for commits to branches other than main and for staged
+ * (write-audit-publish) snapshots, including conflict detection.
  */
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/resolve.h"
@@ -12,7 +12,9 @@
 
 #include "commit_fixture.h"
 
-/* main has /a and /m, branch b has /a and /b */
+/*
+ * A table in which main contains /a and /m, and branch b contains /a and /b.
+ */
 typedef struct Branches
 {
 	Lake	   *lake;
@@ -29,7 +31,7 @@ step_on(LakeSteps *steps, const char *branch, const LakeChanges *changes)
 	return lake_step(steps, &options);
 }
 
-/* a transaction that changes a branch alone */
+/* Commit changes to a branch and return the new snapshot ID. */
 static int64_t
 commit_on(Lake *lake, const char *branch, const LakeChanges *changes)
 {
@@ -48,7 +50,7 @@ head_of(const Lake *lake, const char *branch)
 	return iceberg_resolve(lake->arena, lake_head(lake), &selector).snapshot;
 }
 
-/* what a transaction that has read the branch wants to change */
+/* Return an empty change set based on the head of a branch. */
 static LakeChanges *
 changes_on(const Lake *lake, const char *branch)
 {
@@ -69,46 +71,46 @@ insert(Lake *lake, const char *name)
 static Branches
 make_branches(LakeArena *arena, int format_version)
 {
-	Branches	made = {.lake = lake_create(arena, format_version, 1, "")};
+	Branches	setup = {.lake = lake_create(arena, format_version, 1, "")};
 
-	made.a = lake_commit(made.lake, insert(made.lake, "/a"));
-	lake_change_history(made.lake, lake_history(made.lake, HISTORY_SET_REF,
-												"b", made.a));
-	made.m = lake_commit(made.lake, insert(made.lake, "/m"));
-	made.b = commit_on(made.lake, "b", insert(made.lake, "/b"));
-	return made;
+	setup.a = lake_commit(setup.lake, insert(setup.lake, "/a"));
+	lake_change_history(setup.lake, lake_history(setup.lake, HISTORY_SET_REF,
+												"b", setup.a));
+	setup.m = lake_commit(setup.lake, insert(setup.lake, "/m"));
+	setup.b = commit_on(setup.lake, "b", insert(setup.lake, "/b"));
+	return setup;
 }
 
-/* the files of a branch, with their deletes */
+/* Like lake_files(), but for a branch. */
 static const char *
 files_of(Lake *lake, const char *branch)
 {
-	const char *pointer = lake->pointer;
+	const char *saved_location = lake->pointer;
 	int64_t		id = head_of(lake, branch)->id;
 	const char *files;
 
 	lake_roll_back(lake, id);
 	files = lake_files(lake);
-	lake->pointer = pointer;
+	lake->pointer = saved_location;
 	return files;
 }
 
 static void
-a_branch_has_a_history_of_its_own(LakeArena *arena)
+branch_has_separate_history(LakeArena *arena)
 {
 	for (int version = 1; version <= 3; version++)
 	{
-		Branches	made = make_branches(arena, version);
-		Lake	   *lake = made.lake;
+		Branches	setup = make_branches(arena, version);
+		Lake	   *lake = setup.lake;
 		const LakeSnapshot *head = head_of(lake, "b");
 
-		CHECK_INT(head->id, made.b);
-		CHECK_INT(head->parent_id, made.a);
-		/* numbers are the table's, totals the branch's */
+		CHECK_INT(head->id, setup.b);
+		CHECK_INT(head->parent_id, setup.a);
+		/* Sequence numbers are table-wide; totals are per branch. */
 		CHECK_INT(head->sequence_number, version == 1 ? 0 : 3);
 		CHECK_INT(head->total_records, 20);
-		CHECK_INT(lake_head(lake)->current_snapshot->id, made.m);
-		CHECK_STRING(lake_main_log(lake, (int64_t[]) {made.a, made.m}, 2),
+		CHECK_INT(lake_head(lake)->current_snapshot->id, setup.m);
+		CHECK_STRING(lake_main_log(lake, (int64_t[]) {setup.a, setup.m}, 2),
 					 "A B");
 		CHECK_STRING(lake_files(lake), "/a /m");
 		CHECK_STRING(files_of(lake, "b"), "/a /b");
@@ -116,14 +118,14 @@ a_branch_has_a_history_of_its_own(LakeArena *arena)
 }
 
 static void
-branches_move_on_beside_each_other(LakeArena *arena)
+branches_advance_independently(LakeArena *arena)
 {
-	Branches	made = make_branches(arena, 2);
-	Lake	   *lake = made.lake;
+	Branches	setup = make_branches(arena, 2);
+	Lake	   *lake = setup.lake;
 	LakeSteps  *steps = lake_steps(lake);
 	LakeChanges *changes = changes_on(lake, "b");
 
-	/* who replaces a file of b does not mind what happens to it on main */
+	/* Replacing a file on b does not conflict with its removal from main. */
 	lake_add(lake_drop(changes, "/a"), lake_data(lake, "/c", 9, 1, 1, 10));
 	lake_read(changes, false, true, CHANGE_SERIALIZABLE, NULL);
 	step_on(steps, "b", changes);
@@ -136,10 +138,10 @@ branches_move_on_beside_each_other(LakeArena *arena)
 }
 
 static void
-conflicts_are_those_of_the_branch(LakeArena *arena)
+commits_to_same_branch_conflict(LakeArena *arena)
 {
-	Branches	made = make_branches(arena, 2);
-	Lake	   *lake = made.lake;
+	Branches	setup = make_branches(arena, 2);
+	Lake	   *lake = setup.lake;
 	LakeSteps  *removal = lake_steps(lake);
 	LakeSteps  *rows = lake_steps(lake);
 	LakeChanges *changes = lake_drop(changes_on(lake, "b"), "/b");
@@ -158,10 +160,10 @@ conflicts_are_those_of_the_branch(LakeArena *arena)
 }
 
 static void
-a_rebase_follows_the_branch(LakeArena *arena)
+rebase_follows_the_branch(LakeArena *arena)
 {
-	Branches	made = make_branches(arena, 3);
-	Lake	   *lake = made.lake;
+	Branches	setup = make_branches(arena, 3);
+	Lake	   *lake = setup.lake;
 	LakeSteps  *steps = lake_steps(lake);
 	int64_t		c = step_on(steps, "b", insert(lake, "/c"))->snapshot_id;
 	int64_t		n = step_on(steps, NULL, insert(lake, "/n"))->snapshot_id;
@@ -173,39 +175,42 @@ a_rebase_follows_the_branch(LakeArena *arena)
 	CHECK_INT(head_of(lake, "b")->parent_id, d);
 	CHECK_STRING(files_of(lake, "b"), "/a /b /c /d");
 	CHECK_INT(lake_snapshot(lake)->id, n);
-	CHECK_INT(lake_snapshot(lake)->parent_id, made.m);
+	CHECK_INT(lake_snapshot(lake)->parent_id, setup.m);
 	CHECK_STRING(lake_files(lake), "/a /m /n");
-	CHECK_STRING(lake_main_log(lake, (int64_t[]) {made.a, made.m, n}, 3),
+	CHECK_STRING(lake_main_log(lake, (int64_t[]) {setup.a, setup.m, n}, 3),
 				 "A B C");
 }
 
 static void
-what_was_read_must_be_below_the_branch(LakeArena *arena)
+base_must_be_an_ancestor_of_the_branch(LakeArena *arena)
 {
-	Branches	made = make_branches(arena, 2);
-	Lake	   *lake = made.lake;
+	Branches	setup = make_branches(arena, 2);
+	Lake	   *lake = setup.lake;
 	LakeSteps  *steps = lake_steps(lake);
 	LakeChanges *changes = lake_drop(changes_on(lake, "b"), "/a");
 
 	lake_read(changes, false, true, CHANGE_SNAPSHOT, NULL);
 	step_on(steps, "b", changes);
 	lake_change_history(lake, lake_history(lake, HISTORY_MOVE_BRANCH, "b",
-										   made.m));
+										   setup.m));
 	CHECK_STRING(lake_steps_again(steps),
 				 lake_printf(arena, "Snapshot %lld, which this transaction has "
 							 "read, is not a known ancestor of branch "
 							 "\"b\", which is at snapshot %lld.",
-							 (long long) made.b, (long long) made.m));
+							 (long long) setup.b, (long long) setup.m));
 }
 
-/* rows of one file deleted by two, on a branch: positions and vectors add up */
+/*
+ * Concurrent deletes of different rows in one file both take effect, with
+ * position delete files as well as deletion vectors.
+ */
 static void
-deletes_merge_on_a_branch_too(LakeArena *arena)
+concurrent_deletes_merge_on_a_branch(LakeArena *arena)
 {
 	for (int version = 2; version <= 3; version++)
 	{
-		Branches	made = make_branches(arena, version);
-		Lake	   *lake = made.lake;
+		Branches	setup = make_branches(arena, version);
+		Lake	   *lake = setup.lake;
 		LakeSteps  *steps = lake_steps(lake);
 		LakeChanges *changes = changes_on(lake, "b");
 
@@ -227,33 +232,33 @@ deletes_merge_on_a_branch_too(LakeArena *arena)
 }
 
 static void
-a_branch_must_be_there(LakeArena *arena)
+branch_must_exist(LakeArena *arena)
 {
-	Branches	made = make_branches(arena, 2);
-	LakeSteps  *steps = lake_steps(made.lake);
-	HistoryChange *tag = lake_history(made.lake, HISTORY_SET_REF, "t", made.a);
+	Branches	setup = make_branches(arena, 2);
+	LakeSteps  *steps = lake_steps(setup.lake);
+	HistoryChange *tag = lake_history(setup.lake, HISTORY_SET_REF, "t", setup.a);
 
-	CHECK_STRING(step_on(lake_steps(made.lake), "x",
-						 insert(made.lake, "/x"))->conflict,
+	CHECK_STRING(step_on(lake_steps(setup.lake), "x",
+						 insert(setup.lake, "/x"))->conflict,
 				 "The table has no branch \"x\".");
 	tag->is_tag = true;
-	lake_change_history(made.lake, tag);
-	CHECK_STRING(step_on(lake_steps(made.lake), "t",
-						 insert(made.lake, "/x"))->conflict,
+	lake_change_history(setup.lake, tag);
+	CHECK_STRING(step_on(lake_steps(setup.lake), "t",
+						 insert(setup.lake, "/x"))->conflict,
 				 "\"t\" is a tag, and tags cannot be written to.");
-	CHECK(step_on(steps, "b", insert(made.lake, "/x"))->conflict == NULL);
-	lake_change_history(made.lake, lake_history(made.lake, HISTORY_DROP_REF,
+	CHECK(step_on(steps, "b", insert(setup.lake, "/x"))->conflict == NULL);
+	lake_change_history(setup.lake, lake_history(setup.lake, HISTORY_DROP_REF,
 												"b", -1));
 	CHECK_STRING(lake_steps_again(steps), "The table has no branch \"b\".");
 	CHECK_INT(steps->attempts[0].conflict_kind, CONFLICT_HISTORY);
-	/* main has a name as well */
-	commit_on(made.lake, "main", insert(made.lake, "/n"));
-	CHECK_STRING(lake_files(made.lake), "/a /m /n");
+	/* The main branch can also be named explicitly. */
+	commit_on(setup.lake, "main", insert(setup.lake, "/n"));
+	CHECK_STRING(lake_files(setup.lake), "/a /m /n");
 }
 
-/* however the metadata says that there is no snapshot */
+/* Try each way in which metadata can represent "no current snapshot". */
 static void
-a_branch_of_an_empty_table_leaves_main_empty(LakeArena *arena)
+branch_of_an_empty_table_leaves_main_empty(LakeArena *arena)
 {
 	static const char *const none[] = {"\"current-snapshot-id\":-1,",
 	"\"current-snapshot-id\":null,", ""};
@@ -275,16 +280,16 @@ a_branch_of_an_empty_table_leaves_main_empty(LakeArena *arena)
 	}
 }
 
-/* written, looked at and published by one transaction */
+/* One transaction writes to a branch and then moves main to its head. */
 static void
-an_audited_branch_becomes_main(LakeArena *arena)
+audited_branch_becomes_main(LakeArena *arena)
 {
-	Branches	made = make_branches(arena, 2);
-	Lake	   *lake = made.lake;
+	Branches	setup = make_branches(arena, 2);
+	Lake	   *lake = setup.lake;
 	LakeSteps  *steps = lake_steps(lake);
 	HistoryChange *forward = lake_history(lake, HISTORY_MOVE_BRANCH, "main",
 										  -1);
-	int64_t		ids[] = {made.a, made.m, 0};
+	int64_t		ids[] = {setup.a, setup.m, 0};
 	size_t		count;
 	const SnapshotLogEntry *log;
 
@@ -294,21 +299,21 @@ an_audited_branch_becomes_main(LakeArena *arena)
 	lake_steps_swap(steps);
 	CHECK_STRING(lake_files(lake), "/a /b /c");
 	CHECK_STRING(lake_main_log(lake, ids, 3), "A B C");
-	/* since it was made, not since main came to it: both were one change */
+	/* Both steps commit together, so the log uses the snapshot's timestamp. */
 	log = iceberg_snapshot_log(arena, lake_head(lake), &count);
 	CHECK_INT(log[2].timestamp_ms,
 			  lake_head(lake)->current_snapshot->timestamp_ms);
 }
 
 static void
-staged_snapshots_are_nobodys_head(LakeArena *arena)
+staged_snapshot_moves_no_ref(LakeArena *arena)
 {
 	const char *const summary[] = {"wap.id", "w1"};
 
 	for (int version = 2; version <= 3; version++)
 	{
-		Branches	made = make_branches(arena, version);
-		Lake	   *lake = made.lake;
+		Branches	setup = make_branches(arena, version);
+		Lake	   *lake = setup.lake;
 		LakeChanges *changes = insert(lake, "/w");
 		CommitOptions options = {.changes = &changes->set,
 		.is_staged_only = true, .summary = summary, .summary_count = 1};
@@ -317,22 +322,22 @@ staged_snapshots_are_nobodys_head(LakeArena *arena)
 		const char *refs = lake_member(lake, "refs");
 		const char *log = lake_member(lake, "snapshot-log");
 		int64_t		sequence = iceberg_table(lake_head(lake))->last_sequence_number;
-		const LakeSnapshot *pending;
+		const LakeSnapshot *staged;
 
 		lake_steps_swap(steps);
 		CHECK_STRING(lake_member(lake, "refs"), refs);
 		CHECK_STRING(lake_member(lake, "snapshot-log"), log);
 		CHECK_STRING(lake_files(lake), "/a /m");
-		pending = iceberg_find_snapshot(arena, lake_head(lake), id);
-		CHECK_INT(pending->parent_id, made.m);
-		CHECK_INT(pending->sequence_number, sequence + 1);
-		CHECK_INT(pending->total_records, 30);
+		staged = iceberg_find_snapshot(arena, lake_head(lake), id);
+		CHECK_INT(staged->parent_id, setup.m);
+		CHECK_INT(staged->sequence_number, sequence + 1);
+		CHECK_INT(staged->total_records, 30);
 		CHECK(strstr(lake_member(lake, "snapshots"),
 					 "\"wap.id\":\"w1\"") != NULL);
-		/* main goes on with the next number */
+		/* The next commit to main takes the next sequence number. */
 		lake_commit(lake, insert(lake, "/n"));
 		CHECK_INT(lake_snapshot(lake)->sequence_number, sequence + 2);
-		CHECK_INT(lake_snapshot(lake)->parent_id, made.m);
+		CHECK_INT(lake_snapshot(lake)->parent_id, setup.m);
 		CHECK_STRING(lake_files(lake), "/a /m /n");
 		CHECK_STRING(lake_steps_again(steps), "");
 		CHECK(lake_is_noop(steps->attempts[0]));
@@ -341,16 +346,16 @@ staged_snapshots_are_nobodys_head(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(a_branch_has_a_history_of_its_own),
-	UNIT(branches_move_on_beside_each_other),
-	UNIT(conflicts_are_those_of_the_branch),
-	UNIT(a_rebase_follows_the_branch),
-	UNIT(what_was_read_must_be_below_the_branch),
-	UNIT(deletes_merge_on_a_branch_too),
-	UNIT(a_branch_must_be_there),
-	UNIT(a_branch_of_an_empty_table_leaves_main_empty),
-	UNIT(an_audited_branch_becomes_main),
-	UNIT(staged_snapshots_are_nobodys_head),
+	UNIT(branch_has_separate_history),
+	UNIT(branches_advance_independently),
+	UNIT(commits_to_same_branch_conflict),
+	UNIT(rebase_follows_the_branch),
+	UNIT(base_must_be_an_ancestor_of_the_branch),
+	UNIT(concurrent_deletes_merge_on_a_branch),
+	UNIT(branch_must_exist),
+	UNIT(branch_of_an_empty_table_leaves_main_empty),
+	UNIT(audited_branch_becomes_main),
+	UNIT(staged_snapshot_moves_no_ref),
 };
 
 UNIT_MAIN(tests)

@@ -1,6 +1,6 @@
 /*
- * Snapshots and refs that a commit lets go, and what others may have done with
- * them meanwhile.
+ * Tests for commits that expire snapshots and refs, including conflicts with
+ * concurrent commits that still use them.
  */
 #include "iceberg/metadata/metadata.h"
 #include "iceberg/metadata/table_history.h"
@@ -11,7 +11,7 @@
 
 #include "commit_fixture.h"
 
-/* main is at D, whose ancestors are C, B and A; branch b is at S, a child of B */
+/* The history of main is A, B, C, D.  Branch b is at S, a child of B. */
 typedef struct History
 {
 	Lake	   *lake;
@@ -42,7 +42,10 @@ make_history(LakeArena *arena)
 	return h;
 }
 
-/* of snapshots by their letters, "S" is the last; dropped may be NULL */
+/*
+ * Build a change that expires the snapshots with the given letters and drops
+ * the ref "dropped", unless that is NULL.
+ */
 static const HistoryChange *
 expiry(const History *h, const char *letters, const char *dropped)
 {
@@ -67,17 +70,19 @@ attempt(const History *h, const HistoryChange *change)
 	return *lake_step_history(lake_steps(h->lake), change);
 }
 
-/* letters of the snapshots that there are, in the file's order; "?": others */
+/*
+ * List the snapshots by letter, in metadata order; "?" is any other snapshot.
+ */
 static const char *
 snapshots_of(const History *h)
 {
 	const LakeTable *head = lake_head(h->lake);
 	LakeArena  *arena = h->lake->arena;
-	SnapshotIterator *walk = iceberg_snapshot_iterator(arena, head);
+	SnapshotIterator *iter = iceberg_snapshot_iterator(arena, head);
 	const SnapshotInfo *info;
 	const char *text = "";
 
-	while ((info = snapshot_iterator_next(walk, arena)) != NULL)
+	while ((info = snapshot_iterator_next(iter, arena)) != NULL)
 	{
 		int			i = 0;
 
@@ -88,10 +93,10 @@ snapshots_of(const History *h)
 	return text;
 }
 
-/* ---- what goes ---- */
+/* ---- expiration ---- */
 
 static void
-snapshots_go_with_all_that_is_said_of_them(LakeArena *arena)
+expiration_removes_log_entries_and_statistics(LakeArena *arena)
 {
 	History		h = make_history(arena);
 	const char *statistics = "{\"snapshot-id\":%lld,\"statistics-path\":"
@@ -111,19 +116,19 @@ snapshots_go_with_all_that_is_said_of_them(LakeArena *arena)
 	CHECK_STRING(lake_member(h.lake, "refs"),
 				 lake_printf(arena, "{\"main\":{\"snapshot-id\":%lld,"
 							 "\"type\":\"branch\"}}", (long long) h.ids[3]));
-	/* S was main's: what the log says of the time before is not known */
+	/* S was once current, so the log is truncated up to and including S. */
 	CHECK_STRING(lake_main_log(h.lake, h.ids, 5), "B C D");
 	CHECK_STRING(lake_member(h.lake, "statistics"),
 				 lake_printf(arena, "[%s]", of_d));
 	CHECK_STRING(lake_member(h.lake, "partition-statistics"), "[]");
-	/* the oldest one's parent leads nowhere, and is read all the same */
+	/* The table remains usable although the parent of B has expired. */
 	CHECK_STRING(lake_files(h.lake), "/a /b /c /d");
 	append(h.lake, "/e");
 	CHECK_STRING(lake_files(h.lake), "/a /b /c /d /e");
 }
 
 static void
-refs_go_alone(LakeArena *arena)
+dropping_a_ref_keeps_its_snapshots(LakeArena *arena)
 {
 	History		h = make_history(arena);
 
@@ -134,7 +139,7 @@ refs_go_alone(LakeArena *arena)
 }
 
 static void
-what_refs_need_stays(LakeArena *arena)
+referenced_snapshots_cannot_expire(LakeArena *arena)
 {
 	History		h = make_history(arena);
 
@@ -152,18 +157,18 @@ what_refs_need_stays(LakeArena *arena)
 static const char *
 files_at(const History *h, int64_t id)
 {
-	const char *pointer = h->lake->pointer;
+	const char *saved_location = h->lake->pointer;
 	const char *files;
 
 	lake_roll_back(h->lake, id);
 	files = lake_files(h->lake);
-	h->lake->pointer = pointer;
+	h->lake->pointer = saved_location;
 	return files;
 }
 
-/* ancestors that only one branch has, and those of all */
+/* Expire both the shared ancestors and those that belong only to main. */
 static void
-branches_are_whole_without_their_ancestors(LakeArena *arena)
+branches_are_readable_without_ancestors(LakeArena *arena)
 {
 	History		h = make_history(arena);
 
@@ -174,9 +179,9 @@ branches_are_whole_without_their_ancestors(LakeArena *arena)
 	CHECK_STRING(files_at(&h, h.ids[4]), "/a /b /s");
 }
 
-/* of older metadata files, the one before is the last that may be needed */
+/* Even the shortest metadata log retains the previous metadata file. */
 static void
-the_last_metadata_file_stays_known(LakeArena *arena)
+previous_metadata_file_stays_in_log(LakeArena *arena)
 {
 	History		h = make_history(arena);
 	const char *before;
@@ -195,23 +200,23 @@ the_last_metadata_file_stays_known(LakeArena *arena)
 									before)->current_snapshot->id, h.ids[3]);
 }
 
-/* ---- on a moved head ---- */
+/* ---- retries after concurrent commits ---- */
 
 static void
-others_may_go_on(LakeArena *arena)
+concurrent_append_and_expiration_do_not_conflict(LakeArena *arena)
 {
 	History		h = make_history(arena);
 	LakeSteps  *steps = lake_steps(h.lake);
 
 	lake_step_history(steps, expiry(&h, "ABS", "b"));
 	append(h.lake, "/e");
-	/* they have let some of them go, and the ref */
+	/* A concurrent commit expires the ref and some of the same snapshots. */
 	lake_change_history(h.lake, expiry(&h, "BS", "b"));
 	CHECK_STRING(lake_steps_again(steps), "");
 	lake_steps_swap(steps);
 	CHECK_STRING(snapshots_of(&h), "CD?");
 	CHECK_STRING(lake_files(h.lake), "/a /b /c /d /e");
-	/* another one finds nothing left to do */
+	/* If it expires all of them, the retry is a no-op. */
 	steps = lake_steps(h.lake);
 	lake_step_history(steps, expiry(&h, "C", NULL));
 	lake_change_history(h.lake, expiry(&h, "C", NULL));
@@ -220,36 +225,36 @@ others_may_go_on(LakeArena *arena)
 }
 
 static void
-what_others_need_stays(LakeArena *arena)
+concurrent_use_of_snapshot_conflicts(LakeArena *arena)
 {
 	History		h = make_history(arena);
 	LakeSteps  *steps = lake_steps(h.lake);
 	LakeSteps  *branch = lake_steps(h.lake);
-	const char *pointer = h.lake->pointer;
+	const char *saved_location = h.lake->pointer;
 	LakeChanges *changes;
 	CommitOptions options = {.branch = "b"};
 	int64_t		id;
 
 	lake_step_history(steps, expiry(&h, "AB", NULL));
 	lake_step_history(branch, expiry(&h, "S", "b"));
-	/* a ref that came to one of them */
+	/* A new ref points to one of the snapshots. */
 	lake_change_history(h.lake, lake_history(h.lake, HISTORY_SET_REF, "t",
 											 h.ids[0]));
 	CHECK_STRING(lake_steps_again(steps),
 				 lake_printf(arena, "Snapshot %lld cannot expire: the branch \"t\" points to it.", (long long) h.ids[0]));
-	/* main was there, and has gone on: its files are needed */
-	h.lake->pointer = pointer;
+	/* Main was rolled back to A, and a new child of A needs its files. */
+	h.lake->pointer = saved_location;
 	lake_roll_back(h.lake, h.ids[0]);
 	id = append(h.lake, "/e");
 	CHECK_STRING(lake_steps_again(steps),
 				 lake_printf(arena, "Snapshot %lld cannot expire: snapshot "
 							 "%lld has been built on it since this transaction read the table.", (long long) h.ids[0],
 							 (long long) id));
-	/* also if that snapshot is gone itself by now */
+	/* The conflict remains even if A has since been expired. */
 	lake_change_history(h.lake, expiry(&h, "A", NULL));
 	CHECK(strstr(lake_steps_again(steps), "has been built on it") != NULL);
-	/* a branch that was old is used again */
-	h.lake->pointer = pointer;
+	/* The branch to be dropped has received a new commit. */
+	h.lake->pointer = saved_location;
 	changes = lake_add(lake_changes(h.lake),
 					   lake_data(h.lake, "/f", 10, 1, 1, 10));
 	options.changes = &changes->set;
@@ -262,9 +267,9 @@ what_others_need_stays(LakeArena *arena)
 	CHECK_INT(branch->attempts[0].conflict_kind, CONFLICT_HISTORY);
 }
 
-/* its files are those of a new snapshot, which follows another one */
+/* A cherry-pick uses the files of a snapshot without being its descendant. */
 static void
-what_others_have_picked_stays(LakeArena *arena)
+concurrent_cherrypick_conflicts(LakeArena *arena)
 {
 	History		h = make_history(arena);
 	LakeSteps  *steps = lake_steps(h.lake);
@@ -274,18 +279,18 @@ what_others_have_picked_stays(LakeArena *arena)
 									lake_data(h.lake, "/s", 10, 1, 1, 10));
 	CommitOptions options = {.changes = &changes->set, .summary = summary,
 	.summary_count = 1};
-	LakeSteps  *pick = lake_steps(h.lake);
+	LakeSteps  *cherrypick = lake_steps(h.lake);
 
 	lake_step_history(steps, expiry(&h, "S", "b"));
-	lake_step(pick, &options);
-	lake_steps_swap(pick);
+	lake_step(cherrypick, &options);
+	lake_steps_swap(cherrypick);
 	CHECK(strstr(lake_steps_again(steps),
 				 lake_printf(arena, "Snapshot %s cannot expire", from)) != NULL);
 }
 
-/* whoever wrote them */
+/* Other writers may store anything in source-snapshot-id. */
 static void
-odd_summaries_of_others_say_nothing(LakeArena *arena)
+invalid_source_snapshot_id_is_ignored(LakeArena *arena)
 {
 	static const char *const values[] = {"null", "7.5", "\"\"", "\"none\""};
 	static const char *const summary[] = {"source-snapshot-id", "odd"};
@@ -308,9 +313,9 @@ odd_summaries_of_others_say_nothing(LakeArena *arena)
 	}
 }
 
-/* what it has made itself is new each time, and no reason */
+/* Snapshots that the same transaction rebuilds on retry do not conflict. */
 static void
-a_transaction_may_do_more(LakeArena *arena)
+transaction_can_append_and_expire(LakeArena *arena)
 {
 	History		h = make_history(arena);
 	LakeSteps  *steps = lake_steps(h.lake);
@@ -327,16 +332,16 @@ a_transaction_may_do_more(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(snapshots_go_with_all_that_is_said_of_them),
-	UNIT(refs_go_alone),
-	UNIT(what_refs_need_stays),
-	UNIT(branches_are_whole_without_their_ancestors),
-	UNIT(the_last_metadata_file_stays_known),
-	UNIT(others_may_go_on),
-	UNIT(what_others_need_stays),
-	UNIT(what_others_have_picked_stays),
-	UNIT(odd_summaries_of_others_say_nothing),
-	UNIT(a_transaction_may_do_more),
+	UNIT(expiration_removes_log_entries_and_statistics),
+	UNIT(dropping_a_ref_keeps_its_snapshots),
+	UNIT(referenced_snapshots_cannot_expire),
+	UNIT(branches_are_readable_without_ancestors),
+	UNIT(previous_metadata_file_stays_in_log),
+	UNIT(concurrent_append_and_expiration_do_not_conflict),
+	UNIT(concurrent_use_of_snapshot_conflicts),
+	UNIT(concurrent_cherrypick_conflicts),
+	UNIT(invalid_source_snapshot_id_is_ignored),
+	UNIT(transaction_can_append_and_expire),
 };
 
 UNIT_MAIN(tests)

@@ -1,6 +1,6 @@
 /*
- * Deletion vectors that two transactions have given to one data file: what is
- * written, what is removed, and what a further lost race makes of it.
+ * Tests for merging the deletion vectors that concurrent transactions write
+ * for the same data file, including repeated retries and file cleanup.
  */
 #include "commit_fixture.h"
 #include "base/roaring/bitmap.h"
@@ -15,7 +15,7 @@
 #include "table/format.h"
 #include "table/task.h"
 
-/* the positions that a scan would not show of each file: "/f:1,3 /g:" */
+/* Describe the deleted positions of each data file, as in "/f:1,3 /g:". */
 static const char *
 deleted_rows(const Lake *lake)
 {
@@ -49,7 +49,7 @@ deleted_rows(const Lake *lake)
 	return text;
 }
 
-/* a vector of these rows of f, which replaces the one that f has */
+/* Build changes that set the deletion vector of /f, replacing any old one. */
 static LakeChanges *
 delete_from_f(Lake *lake, const uint64_t *rows, int count)
 {
@@ -93,7 +93,7 @@ make_lake(LakeArena *arena)
 }
 
 static void
-both_get_a_vector_of_all_positions(LakeArena *arena)
+merged_vector_has_all_positions(LakeArena *arena)
 {
 	static const uint64_t ours[] = {4};
 	static const uint64_t theirs[] = {3, 5};
@@ -107,12 +107,15 @@ both_get_a_vector_of_all_positions(LakeArena *arena)
 	CHECK_STRING(lake_summary(lake, "added-dvs"), "1");
 	CHECK_STRING(lake_summary(lake, "removed-dvs"), "1");
 	CHECK_STRING(lake_summary(lake, "total-position-deletes"), "3");
-	/* theirs and the new one: what we wrote first is not published */
+
+	/*
+	 * Their file and the merged file remain; our original file is discarded.
+	 */
 	CHECK_INT(data_files(lake), 2);
 }
 
 static void
-what_both_replace_is_removed_once(LakeArena *arena)
+vector_replaced_by_both_is_removed_once(LakeArena *arena)
 {
 	static const uint64_t before[] = {1};
 	static const uint64_t ours[] = {1, 4};
@@ -131,7 +134,7 @@ what_both_replace_is_removed_once(LakeArena *arena)
 }
 
 static void
-a_lost_race_after_that_starts_from_the_new_vector(LakeArena *arena)
+each_retry_merges_the_latest_vector(LakeArena *arena)
 {
 	static const uint64_t ours[] = {4};
 	static const uint64_t theirs[] = {3};
@@ -142,7 +145,7 @@ a_lost_race_after_that_starts_from_the_new_vector(LakeArena *arena)
 	LakeCommit *commit = lake_begin(lake, &changes->set, NULL, 0);
 	CommitAttempt attempt = iceberg_commit_build(commit, lake_head(lake));
 
-	/* each attempt has been published when it turns out to be too late */
+	/* Each attempt syncs its files before a concurrent commit overtakes it. */
 	uncommitted_sync(lake->store, lake->store->uncommitted);
 	lake_commit(lake, delete_from_f(lake, theirs, 1));
 	attempt = iceberg_commit_build(commit, lake_head(lake));
@@ -154,7 +157,9 @@ a_lost_race_after_that_starts_from_the_new_vector(LakeArena *arena)
 	CHECK_STRING(deleted_rows(lake), "/f:3,4,7");
 	CHECK_INT(data_files(lake), 3);
 
-	/* a row that both delete stays a conflict, however often it was tried */
+	/*
+	 * Deleting the same row still conflicts with the merged deletion vector.
+	 */
 	changes = delete_from_f(lake, same, 3);
 	changes->set.base_snapshot_id = lake_snapshot(lake)->parent_id;
 	changes->set.base_sequence_number--;
@@ -166,7 +171,7 @@ a_lost_race_after_that_starts_from_the_new_vector(LakeArena *arena)
 }
 
 static void
-vectors_of_other_files_stay_as_they_are(LakeArena *arena)
+vectors_of_other_files_are_unchanged(LakeArena *arena)
 {
 	static const uint64_t ours[] = {4};
 	static const uint64_t theirs[] = {3};
@@ -186,10 +191,10 @@ vectors_of_other_files_stay_as_they_are(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(both_get_a_vector_of_all_positions),
-	UNIT(what_both_replace_is_removed_once),
-	UNIT(a_lost_race_after_that_starts_from_the_new_vector),
-	UNIT(vectors_of_other_files_stay_as_they_are),
+	UNIT(merged_vector_has_all_positions),
+	UNIT(vector_replaced_by_both_is_removed_once),
+	UNIT(each_retry_merges_the_latest_vector),
+	UNIT(vectors_of_other_files_are_unchanged),
 };
 
 UNIT_MAIN(tests)

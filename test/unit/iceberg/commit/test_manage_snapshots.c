@@ -1,6 +1,6 @@
 /*
- * Branches and tags that are moved, made and dropped, alone and within
- * transactions that do more; and what others' commits make of it.
+ * Tests for creating, moving and dropping branches and tags, both alone and
+ * in multi-step transactions, and for conflicts with concurrent commits.
  */
 #include "iceberg/manifest/manifest_list.h"
 #include "iceberg/metadata/resolve.h"
@@ -12,7 +12,7 @@
 
 #include "commit_fixture.h"
 
-/* main is at C, whose parents are B and A; a file each */
+/* The history of main is A, B, C.  Each snapshot adds one file. */
 typedef struct History
 {
 	Lake	   *lake;
@@ -47,7 +47,7 @@ attempt(const History *h, const HistoryChange *change)
 /* ---- moving main ---- */
 
 static void
-a_rollback_changes_nothing_but_where_main_is(LakeArena *arena)
+rollback_only_moves_main(LakeArena *arena)
 {
 	History		h = make_history(arena, 2);
 	const char *snapshots = lake_member(h.lake, "snapshots");
@@ -62,7 +62,7 @@ a_rollback_changes_nothing_but_where_main_is(LakeArena *arena)
 	CHECK_STRING(lake_member(h.lake, "snapshots"), snapshots);
 	CHECK_STRING(lake_member(h.lake, "last-sequence-number"), sequence);
 	CHECK(iceberg_last_updated_ms(lake_head(h.lake)) > updated);
-	/* what follows is a child of A, and time travel finds it by its own time */
+	/* The next snapshot is a child of A and is logged after the rollback. */
 	h.ids[3] = lake_append(h.lake, lake_data(h.lake, "/d", 10, 1, 1, 10));
 	CHECK_INT(lake_snapshot(h.lake)->parent_id, h.ids[0]);
 	CHECK_STRING(lake_files(h.lake), "/a /d");
@@ -70,7 +70,7 @@ a_rollback_changes_nothing_but_where_main_is(LakeArena *arena)
 }
 
 static void
-moving_to_where_it_is_changes_nothing(LakeArena *arena)
+move_to_current_snapshot_is_a_noop(LakeArena *arena)
 {
 	History		h = make_history(arena, 2);
 	CommitAttempt same =
@@ -82,7 +82,7 @@ moving_to_where_it_is_changes_nothing(LakeArena *arena)
 }
 
 static void
-a_rollback_never_discards_what_it_has_not_seen(LakeArena *arena)
+rollback_conflicts_with_concurrent_commit(LakeArena *arena)
 {
 	History		h = make_history(arena, 2);
 	LakeSteps  *steps = lake_steps(h.lake);
@@ -98,9 +98,12 @@ a_rollback_never_discards_what_it_has_not_seen(LakeArena *arena)
 	CHECK(steps->attempts[0].updates == NULL);
 }
 
-/* the insert moves on to others' commits, but what is below it was discarded */
+/*
+ * The insert could be rebased onto a concurrent commit, but the rollback
+ * would then discard that commit too.
+ */
 static void
-a_rollback_of_own_rows_never_discards_others(LakeArena *arena)
+rollback_after_insert_conflicts_with_concurrent_commit(LakeArena *arena)
 {
 	History		h = make_history(arena, 2);
 	LakeSteps  *steps = lake_steps(h.lake);
@@ -117,7 +120,7 @@ a_rollback_of_own_rows_never_discards_others(LakeArena *arena)
 }
 
 static void
-an_unknown_snapshot_is_the_callers_mistake_first(LakeArena *arena)
+missing_snapshot_is_an_error_or_a_conflict_on_retry(LakeArena *arena)
 {
 	History		h = make_history(arena, 2);
 	LakeSteps  *steps = lake_steps(h.lake);
@@ -135,7 +138,7 @@ an_unknown_snapshot_is_the_callers_mistake_first(LakeArena *arena)
 }
 
 static void
-no_ref_leads_to_a_snapshot_that_cannot_be_read(LakeArena *arena)
+ref_cannot_point_to_corrupt_snapshot(LakeArena *arena)
 {
 	History		h = make_history(arena, 2);
 
@@ -145,7 +148,10 @@ no_ref_leads_to_a_snapshot_that_cannot_be_read(LakeArena *arena)
 										  h.ids[0])));
 }
 
-/* v1 writers leave parents out: whoever asks for it has looked */
+/*
+ * Version 1 writers may omit parent IDs; ancestry checks are up to the
+ * caller.
+ */
 static void
 main_moves_in_a_history_without_parents(LakeArena *arena)
 {
@@ -165,7 +171,7 @@ main_moves_in_a_history_without_parents(LakeArena *arena)
 /* ---- branches and tags ---- */
 
 static void
-refs_are_made_moved_and_dropped(LakeArena *arena)
+refs_are_created_moved_and_dropped(LakeArena *arena)
 {
 	History		h = make_history(arena, 2);
 	HistoryChange *change = lake_history(h.lake, HISTORY_SET_REF, "good",
@@ -188,7 +194,7 @@ refs_are_made_moved_and_dropped(LakeArena *arena)
 							 "\"min-snapshots-to-keep\":3}}",
 							 (long long) h.ids[2], (long long) h.ids[1],
 							 (long long) h.ids[0]));
-	/* retention that is not said stays; what is said replaces it */
+	/* Retention settings are preserved unless the change specifies them. */
 	change = lake_history(h.lake, HISTORY_SET_REF, "au\"dit", h.ids[2]);
 	change->max_snapshot_age_ms = 7;
 	lake_change_history(h.lake, change);
@@ -209,7 +215,7 @@ refs_are_made_moved_and_dropped(LakeArena *arena)
 }
 
 static void
-what_is_so_already_is_no_change(LakeArena *arena)
+redundant_ref_change_is_a_noop(LakeArena *arena)
 {
 	History		h = make_history(arena, 2);
 	HistoryChange *change = lake_history(h.lake, HISTORY_SET_REF, "b",
@@ -228,7 +234,7 @@ what_is_so_already_is_no_change(LakeArena *arena)
 }
 
 static void
-refs_are_refused_that_cannot_be(LakeArena *arena)
+invalid_ref_changes_are_rejected(LakeArena *arena)
 {
 	History		h = make_history(arena, 2);
 	HistoryChange *change = lake_history(h.lake, HISTORY_DROP_REF, "main", -1);
@@ -260,17 +266,17 @@ refs_are_refused_that_cannot_be(LakeArena *arena)
 }
 
 static void
-refs_rebase_over_what_left_them_alone(LakeArena *arena)
+ref_changes_conflict_only_on_same_ref(LakeArena *arena)
 {
 	History		h = make_history(arena, 2);
-	LakeSteps  *made = lake_steps(h.lake);
+	LakeSteps  *created = lake_steps(h.lake);
 	LakeSteps  *same = lake_steps(h.lake);
 	LakeSteps  *dropped = lake_steps(h.lake);
 	LakeSteps  *moved = lake_steps(h.lake);
 
 	lake_change_history(h.lake, lake_history(h.lake, HISTORY_SET_REF, "old",
 											 h.ids[0]));
-	lake_step_history(made, lake_history(h.lake, HISTORY_SET_REF, "new",
+	lake_step_history(created, lake_history(h.lake, HISTORY_SET_REF, "new",
 										 h.ids[0]));
 	lake_step_history(same, lake_history(h.lake, HISTORY_SET_REF, "new",
 										 h.ids[0]));
@@ -279,8 +285,8 @@ refs_rebase_over_what_left_them_alone(LakeArena *arena)
 	lake_step_history(moved, lake_history(h.lake, HISTORY_SET_REF, "old",
 										  h.ids[1]));
 	h.ids[3] = lake_append(h.lake, lake_data(h.lake, "/d", 10, 1, 1, 10));
-	CHECK_STRING(lake_steps_again(made), "");
-	lake_steps_swap(made);
+	CHECK_STRING(lake_steps_again(created), "");
+	lake_steps_swap(created);
 	CHECK_STRING(lake_steps_again(dropped), "");
 	lake_steps_swap(dropped);
 	CHECK_STRING(lake_files(h.lake), "/a /b /c /d");
@@ -293,7 +299,7 @@ refs_rebase_over_what_left_them_alone(LakeArena *arena)
 }
 
 static void
-a_branch_replaced_by_a_tag_is_another_ref(LakeArena *arena)
+branch_replaced_by_tag_conflicts(LakeArena *arena)
 {
 	History		h = make_history(arena, 2);
 	LakeSteps  *steps = lake_steps(h.lake);
@@ -310,7 +316,7 @@ a_branch_replaced_by_a_tag_is_another_ref(LakeArena *arena)
 }
 
 static void
-a_branch_of_an_empty_table_begins_with_a_snapshot(LakeArena *arena)
+branch_of_an_empty_table_begins_with_a_snapshot(LakeArena *arena)
 {
 	for (int version = 1; version <= 3; version++)
 	{
@@ -336,9 +342,11 @@ a_branch_of_an_empty_table_begins_with_a_snapshot(LakeArena *arena)
 	}
 }
 
-/* ---- several commits of one transaction ---- */
+/* ---- multi-step transactions ---- */
 
-/* a number of metadata files in the log, and the newest one's name */
+/*
+ * Return the newest file in the metadata log, and the log's length in *count.
+ */
 static const char *
 last_logged(const Lake *lake, size_t *count)
 {
@@ -349,7 +357,7 @@ last_logged(const Lake *lake, size_t *count)
 }
 
 static void
-a_transaction_is_one_change_to_readers(LakeArena *arena)
+transaction_is_atomic_for_readers(LakeArena *arena)
 {
 	History		h = make_history(arena, 3);
 	LakeSteps  *steps = lake_steps(h.lake);
@@ -357,11 +365,11 @@ a_transaction_is_one_change_to_readers(LakeArena *arena)
 	HistoryChange *change = lake_history(h.lake, HISTORY_MOVE_BRANCH, "main",
 										 h.ids[0]);
 	int			files = lake_metadata_files(h.lake);
-	size_t		former_count;
+	size_t		previous_count;
 	size_t		count;
 
-	last_logged(h.lake, &former_count);
-	/* insert, roll back, insert, tag */
+	last_logged(h.lake, &previous_count);
+	/* Insert, roll back, insert again and create a tag. */
 	h.ids[3] = lake_step_changes(steps, insert(&h, "/x"))->snapshot_id;
 	change->seen_id = h.ids[3];
 	lake_step_history(steps, change);
@@ -374,15 +382,15 @@ a_transaction_is_one_change_to_readers(LakeArena *arena)
 	CHECK_INT(lake_snapshot(h.lake)->parent_id, h.ids[0]);
 	CHECK_STRING(lake_main_log(h.lake, h.ids, 5), "A B C E");
 	CHECK_STRING(last_logged(h.lake, &count), before);
-	CHECK_INT(count, former_count + 1);
+	CHECK_INT(count, previous_count + 1);
 	CHECK(strstr(h.lake->pointer, "/00004-") != NULL);
-	/* both snapshots, which have a list and a manifest each, and the metadata */
+	/* Expect two manifests, two manifest lists and one metadata file. */
 	CHECK_INT(lake_metadata_files(h.lake), files + 5);
 	CHECK(iceberg_find_snapshot(arena, lake_head(h.lake), h.ids[3]) != NULL);
 }
 
 static void
-a_transaction_moves_on_as_a_whole(LakeArena *arena)
+retry_rebases_all_steps(LakeArena *arena)
 {
 	History		h = make_history(arena, 3);
 	LakeSteps  *steps = lake_steps(h.lake);
@@ -410,26 +418,26 @@ a_transaction_moves_on_as_a_whole(LakeArena *arena)
 }
 
 static void
-a_transaction_that_ends_where_it_began_logs_nothing(LakeArena *arena)
+transaction_that_ends_where_it_began_logs_nothing(LakeArena *arena)
 {
 	History		h = make_history(arena, 2);
 	LakeSteps  *steps = lake_steps(h.lake);
 	const char *log = lake_member(h.lake, "snapshot-log");
 	HistoryChange *back = lake_history(h.lake, HISTORY_MOVE_BRANCH, "main",
 									   h.ids[0]);
-	HistoryChange *forth = lake_history(h.lake, HISTORY_MOVE_BRANCH, "main",
+	HistoryChange *forward = lake_history(h.lake, HISTORY_MOVE_BRANCH, "main",
 										h.ids[2]);
 
 	lake_step_history(steps, back);
-	forth->seen_id = h.ids[0];
-	lake_step_history(steps, forth);
+	forward->seen_id = h.ids[0];
+	lake_step_history(steps, forward);
 	lake_steps_swap(steps);
 	CHECK_STRING(lake_member(h.lake, "snapshot-log"), log);
 	CHECK_INT(lake_head(h.lake)->current_snapshot->id, h.ids[2]);
 }
 
 static void
-a_step_that_comes_to_nothing_is_passed_over(LakeArena *arena)
+noop_steps_are_skipped(LakeArena *arena)
 {
 	History		h = make_history(arena, 2);
 	LakeSteps  *steps = lake_steps(h.lake);
@@ -452,7 +460,7 @@ a_step_that_comes_to_nothing_is_passed_over(LakeArena *arena)
 }
 
 static void
-a_swap_of_several_that_was_done_after_all_is_known(LakeArena *arena)
+committed_transaction_is_not_repeated(LakeArena *arena)
 {
 	History		h = make_history(arena, 2);
 	LakeSteps  *steps = lake_steps(h.lake);
@@ -472,9 +480,9 @@ a_swap_of_several_that_was_done_after_all_is_known(LakeArena *arena)
 	CHECK_STRING(lake_files(h.lake), "/a /d");
 }
 
-/* its statements have read what the first commit of the transaction made */
+/* The second step is based on the snapshot created by the first. */
 static void
-later_statements_mind_what_others_have_done(LakeArena *arena)
+later_steps_detect_concurrent_changes(LakeArena *arena)
 {
 	History		h = make_history(arena, 2);
 	LakeSteps  *steps = lake_steps(h.lake);
@@ -489,7 +497,7 @@ later_statements_mind_what_others_have_done(LakeArena *arena)
 	lake_add(changes, lake_delete_rows(h.lake, "/a", 1, true, rows, 1));
 	lake_read(changes, true, false, CHANGE_SERIALIZABLE, NULL);
 	CHECK(lake_step_changes(steps, changes)->conflict == NULL);
-	/* nobody else: its own rows are no reason */
+	/* Rows added by the same transaction do not conflict. */
 	CHECK_STRING(lake_steps_again(steps), "");
 	lake_commit(h.lake, lake_drop(lake_changes(h.lake), "/a"));
 	CHECK_STRING(lake_steps_again(steps),
@@ -498,7 +506,7 @@ later_statements_mind_what_others_have_done(LakeArena *arena)
 }
 
 static void
-own_deletes_are_no_conflict_of_later_statements(LakeArena *arena)
+deletes_in_same_transaction_do_not_conflict(LakeArena *arena)
 {
 	static const uint64_t rows[] = {3, 4};
 
@@ -519,7 +527,7 @@ own_deletes_are_no_conflict_of_later_statements(LakeArena *arena)
 		lake_add(changes, lake_delete_rows(h.lake, "/b", 1, true, rows, 2));
 		lake_read(changes, true, false, CHANGE_SNAPSHOT, NULL);
 		lake_step_changes(steps, changes);
-		/* others delete another row of b */
+		/* A concurrent commit deletes a different row of /b. */
 		changes = lake_changes(h.lake);
 		lake_add(changes, lake_delete_rows(h.lake, "/b", 1, true,
 										   (const uint64_t[]) {7}, 1));
@@ -534,26 +542,26 @@ own_deletes_are_no_conflict_of_later_statements(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(a_rollback_changes_nothing_but_where_main_is),
-	UNIT(moving_to_where_it_is_changes_nothing),
-	UNIT(a_rollback_never_discards_what_it_has_not_seen),
-	UNIT(a_rollback_of_own_rows_never_discards_others),
-	UNIT(an_unknown_snapshot_is_the_callers_mistake_first),
-	UNIT(no_ref_leads_to_a_snapshot_that_cannot_be_read),
+	UNIT(rollback_only_moves_main),
+	UNIT(move_to_current_snapshot_is_a_noop),
+	UNIT(rollback_conflicts_with_concurrent_commit),
+	UNIT(rollback_after_insert_conflicts_with_concurrent_commit),
+	UNIT(missing_snapshot_is_an_error_or_a_conflict_on_retry),
+	UNIT(ref_cannot_point_to_corrupt_snapshot),
 	UNIT(main_moves_in_a_history_without_parents),
-	UNIT(refs_are_made_moved_and_dropped),
-	UNIT(what_is_so_already_is_no_change),
-	UNIT(refs_are_refused_that_cannot_be),
-	UNIT(refs_rebase_over_what_left_them_alone),
-	UNIT(a_branch_replaced_by_a_tag_is_another_ref),
-	UNIT(a_branch_of_an_empty_table_begins_with_a_snapshot),
-	UNIT(a_transaction_is_one_change_to_readers),
-	UNIT(a_transaction_moves_on_as_a_whole),
-	UNIT(a_transaction_that_ends_where_it_began_logs_nothing),
-	UNIT(a_step_that_comes_to_nothing_is_passed_over),
-	UNIT(a_swap_of_several_that_was_done_after_all_is_known),
-	UNIT(later_statements_mind_what_others_have_done),
-	UNIT(own_deletes_are_no_conflict_of_later_statements),
+	UNIT(refs_are_created_moved_and_dropped),
+	UNIT(redundant_ref_change_is_a_noop),
+	UNIT(invalid_ref_changes_are_rejected),
+	UNIT(ref_changes_conflict_only_on_same_ref),
+	UNIT(branch_replaced_by_tag_conflicts),
+	UNIT(branch_of_an_empty_table_begins_with_a_snapshot),
+	UNIT(transaction_is_atomic_for_readers),
+	UNIT(retry_rebases_all_steps),
+	UNIT(transaction_that_ends_where_it_began_logs_nothing),
+	UNIT(noop_steps_are_skipped),
+	UNIT(committed_transaction_is_not_repeated),
+	UNIT(later_steps_detect_concurrent_changes),
+	UNIT(deletes_in_same_transaction_do_not_conflict),
 };
 
 UNIT_MAIN(tests)

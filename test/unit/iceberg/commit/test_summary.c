@@ -1,6 +1,6 @@
 /*
- * Summaries: what is counted under which name, how totals go on, and which
- * word an operation gets.
+ * Tests for snapshot summaries: counters, running totals, partition summaries
+ * and the choice of operation.
  */
 #include "compute/transform.h"
 #include "iceberg/commit/commit_state.h"
@@ -42,7 +42,10 @@ file_of(WrittenKind kind, int64_t rows, int64_t size)
 	return file;
 }
 
-/* "key=value key=value"; without what is always there */
+/*
+ * Format a summary as "key=value ...", omitting the manifest counts and the
+ * engine name.
+ */
 static const char *
 pairs_text(LakeArena *arena, SnapshotSummary *summary,
 		   const SnapshotInfo *parent, int64_t limit)
@@ -65,7 +68,7 @@ pairs_text(LakeArena *arena, SnapshotSummary *summary,
 }
 
 static void
-an_append_counts_files_rows_and_bytes(LakeArena *arena)
+append_counts_files_rows_and_bytes(LakeArena *arena)
 {
 	SnapshotSummary *summary = summary_create(arena);
 	WrittenFile a = file_of(WRITTEN_DATA, 100, 1000);
@@ -82,7 +85,7 @@ an_append_counts_files_rows_and_bytes(LakeArena *arena)
 }
 
 static void
-a_vector_counts_its_own_bytes_not_its_files(LakeArena *arena)
+deletion_vector_counts_blob_size(LakeArena *arena)
 {
 	SnapshotSummary *summary = summary_create(arena);
 	WrittenFile a = file_of(WRITTEN_DELETION_VECTOR, 3, 1000);
@@ -126,7 +129,7 @@ removed_entries_count_by_content_and_format(LakeArena *arena)
 }
 
 static void
-totals_go_on_from_the_parents_or_are_left_out(LakeArena *arena)
+totals_require_valid_parent_totals(LakeArena *arena)
 {
 	SnapshotSummary *summary = summary_create(arena);
 	const char *const totals[] = {"total-records", "40", "total-data-files",
@@ -141,7 +144,7 @@ totals_go_on_from_the_parents_or_are_left_out(LakeArena *arena)
 }
 
 static void
-a_total_that_would_be_negative_is_left_out(LakeArena *arena)
+negative_or_overflowing_total_is_omitted(LakeArena *arena)
 {
 	SnapshotSummary *summary = summary_create(arena);
 	const char *const totals[] = {"total-records", "9", "total-data-files",
@@ -159,7 +162,7 @@ a_total_that_would_be_negative_is_left_out(LakeArena *arena)
 }
 
 static void
-partitions_are_told_up_to_a_limit(LakeArena *arena)
+partition_summaries_respect_limit(LakeArena *arena)
 {
 	SnapshotSummary *summary = summary_create(arena);
 	SnapshotSummary *other = summary_create(arena);
@@ -185,7 +188,7 @@ partitions_are_told_up_to_a_limit(LakeArena *arena)
 }
 
 static void
-the_callers_pairs_come_last(LakeArena *arena)
+extra_properties_come_last(LakeArena *arena)
 {
 	SnapshotSummary *summary = summary_create(arena);
 	ManifestCounts manifests = {1, 2, 3};
@@ -204,13 +207,13 @@ the_callers_pairs_come_last(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(an_append_counts_files_rows_and_bytes),
-	UNIT(a_vector_counts_its_own_bytes_not_its_files),
+	UNIT(append_counts_files_rows_and_bytes),
+	UNIT(deletion_vector_counts_blob_size),
 	UNIT(removed_entries_count_by_content_and_format),
-	UNIT(totals_go_on_from_the_parents_or_are_left_out),
-	UNIT(a_total_that_would_be_negative_is_left_out),
-	UNIT(partitions_are_told_up_to_a_limit),
-	UNIT(the_callers_pairs_come_last),
+	UNIT(totals_require_valid_parent_totals),
+	UNIT(negative_or_overflowing_total_is_omitted),
+	UNIT(partition_summaries_respect_limit),
+	UNIT(extra_properties_come_last),
 };
 
 UNIT_MAIN(tests)

@@ -1,7 +1,7 @@
 /*
- * The truth table of conflicts (reference, 6.8): one commit after the other,
- * both planned on the same snapshot, for every pair of operations that the
- * table names; and what decides at level snapshot.
+ * Tests for conflict detection.  Two operations are planned on the same
+ * snapshot and committed one after the other.  A matrix lists the expected
+ * outcome for each pair, under serializable and snapshot isolation.
  */
 #include "codec/codec.h"
 #include "compute/predicate.h"
@@ -24,14 +24,14 @@
 #include "commit_fixture.h"
 
 /*
- * The table that both have read: f, g and h, of which h is in another
- * partition; ids 1 to 10 in each.  Statements look for id = 5.
+ * The table that both operations read.  Files f and g are in one partition
+ * and h is in another; each has ids 1 to 10.  Statements filter on id = 5.
  */
 typedef struct Case
 {
 	Lake	   *lake;
 	int			version;
-	int64_t		before;			/* the snapshot before the last one */
+	int64_t		before;			/* parent of the current snapshot */
 	const Predicate *filter;
 } Case;
 
@@ -55,7 +55,7 @@ make_case(LakeArena *arena, int version)
 	return c;
 }
 
-/* ---- what is committed first ---- */
+/* ---- the operation that commits first ---- */
 
 typedef enum First
 {
@@ -67,7 +67,7 @@ typedef enum First
 	COW_REMOVES_G,
 	MOR_DELETES_F,				/* row 3 */
 	MOR_DELETES_G,
-	MOR_DELETES_SEVERAL,		/* f's partition, not f alone; v2 */
+	MOR_DELETES_SEVERAL,		/* partition-scoped delete file; v2 only */
 	MOR_UPDATES_F,				/* row 3 */
 	UPSERT,						/* equality deletes and data */
 	EQUALITY_DELETES,
@@ -97,7 +97,7 @@ static const char *const first_names[FIRST_COUNT] = {
 	[ROLLBACK] = "rollback",
 };
 
-/* a file is replaced by another one with the same bounds */
+/* Replace a data file with one that has the same bounds. */
 static void
 replace_file(Lake *lake, const char *path)
 {
@@ -105,7 +105,10 @@ replace_file(Lake *lake, const char *path)
 							   lake_data(lake, "/new", 10, 1, 1, 10)));
 }
 
-/* a snapshot with equality deletes, which we never write */
+/*
+ * Commit equality deletes.  The snapshot is assembled by hand because lakefdw
+ * does not write them.
+ */
 static void
 commit_equality_deletes(Lake *lake, bool adds_data)
 {
@@ -231,7 +234,7 @@ commit_first(const Case *c, First first)
 	}
 }
 
-/* ---- what is committed second ---- */
+/* ---- the operation that commits second ---- */
 
 typedef enum Second
 {
@@ -242,7 +245,7 @@ typedef enum Second
 	DELETE_SNAPSHOT,
 	UPDATE_SERIALIZABLE,
 	UPDATE_SNAPSHOT,
-	DELETE_OTHER_ROW,			/* at level snapshot, row 4 of f */
+	DELETE_OTHER_ROW,			/* snapshot isolation, row 4 of f */
 	UPDATE_OTHER_ROW,
 	TRUNCATE,
 	SECOND_COUNT
@@ -267,7 +270,7 @@ static const struct
 	bool		is_update;
 	bool		is_rewrite;
 	uint64_t	row;
-}			seconds[SECOND_COUNT] =
+}			second_ops[SECOND_COUNT] =
 
 {
 	[COW_SERIALIZABLE] = {true, true, true, 0},
@@ -290,24 +293,24 @@ plan_second(const Case *c, Second second)
 		changes->set.removes_all = true;
 		return changes;
 	}
-	if (second == INSERT || seconds[second].is_update)
+	if (second == INSERT || second_ops[second].is_update)
 		lake_add(changes, lake_data(c->lake, "/second", 1, 1, 5, 5));
 	if (second == INSERT)
 		return changes;
-	lake_read(changes, seconds[second].is_update, seconds[second].is_rewrite,
-			  seconds[second].is_serializable ? CHANGE_SERIALIZABLE :
+	lake_read(changes, second_ops[second].is_update, second_ops[second].is_rewrite,
+			  second_ops[second].is_serializable ? CHANGE_SERIALIZABLE :
 			  CHANGE_SNAPSHOT, c->filter);
-	if (seconds[second].is_rewrite)
+	if (second_ops[second].is_rewrite)
 		lake_drop(changes, "/f");
 	else
-		lake_add(changes, lake_delete_rows(c->lake, "/f", 1, true, &seconds[second].row,
+		lake_add(changes, lake_delete_rows(c->lake, "/f", 1, true, &second_ops[second].row,
 										   1));
 	return changes;
 }
 
-/* ---- the table ---- */
+/* ---- the conflict matrix ---- */
 
-/* the one thing that a sentence says, by check */
+/* One-character codes for conflicts, and the text that identifies each. */
 static const struct
 {
 	char		letter;
@@ -329,7 +332,7 @@ static const struct
 	{'h', "is not a known ancestor"},
 };
 
-/* the letter of what happened; '.': committed, '?': an unknown sentence */
+/* Return the conflict code, '.' for success, or '?' for an unknown message. */
 static char
 outcome(const CommitAttempt *attempt)
 {
@@ -345,11 +348,11 @@ outcome(const CommitAttempt *attempt)
 }
 
 /*
- * In the order of Second.  '.': it commits, else the check that refuses it.
- * Differences to Java: a DELETE minds that its file is gone (3), and at level
- * snapshot the row counts (p).
+ * Expected outcome() for each pair, with columns in the order of Second.
+ * Unlike in Iceberg Java, a DELETE conflicts with the removal of its data
+ * file (3), and snapshot isolation compares row positions (p).
  */
-static const char *const truth_v2[FIRST_COUNT] = {
+static const char *const matrix_v2[FIRST_COUNT] = {
 	[INSERT_MATCHING] = ".1.1.1....",
 	[INSERT_OTHER] = "..........",
 	[COW_REWRITES_F] = ".17131333.",
@@ -368,8 +371,8 @@ static const char *const truth_v2[FIRST_COUNT] = {
 	[ROLLBACK] = ".hhhhhhhh.",
 };
 
-/* where v3 differs: one vector a file */
-static const char *const truth_v3[FIRST_COUNT] = {
+/* Overrides for version 3, which allows one deletion vector per data file. */
+static const char *const matrix_v3[FIRST_COUNT] = {
 	[MOR_DELETES_F] = ".556p6p...",
 	[MOR_UPDATES_F] = ".151p1p...",
 	[MOR_DELETES_SEVERAL] = "skip",
@@ -394,7 +397,7 @@ check_cell(int version, First first, Second second, char expected)
 		fprintf(stderr, "v%d, %s, then %s: %c, expected %c\n", version,
 				first_names[first], second_names[second], actual, expected);
 	}
-	/* what commits can be read, and the next commit works */
+	/* After a successful commit, the table must be readable and writable. */
 	if (attempt.conflict == NULL)
 	{
 		lake_swap(c.lake, &attempt);
@@ -405,14 +408,14 @@ check_cell(int version, First first, Second second, char expected)
 }
 
 static void
-check_table(int version)
+check_matrix(int version)
 {
 	for (int first = 0; first < FIRST_COUNT; first++)
 	{
-		const char *row = truth_v2[first];
+		const char *row = matrix_v2[first];
 
-		if (version == 3 && truth_v3[first] != NULL)
-			row = truth_v3[first];
+		if (version == 3 && matrix_v3[first] != NULL)
+			row = matrix_v3[first];
 		if (strcmp(row, "skip") == 0)
 			continue;
 		CHECK_INT(strlen(row), SECOND_COUNT);
@@ -422,20 +425,20 @@ check_table(int version)
 }
 
 static void
-the_truth_table_of_v2(LakeArena *arena)
+v2_conflict_matrix(LakeArena *arena)
 {
 	(void) arena;
-	check_table(2);
+	check_matrix(2);
 }
 
 static void
-the_truth_table_of_v3(LakeArena *arena)
+v3_conflict_matrix(LakeArena *arena)
 {
 	(void) arena;
-	check_table(3);
+	check_matrix(3);
 }
 
-/* ---- what the table has no column for ---- */
+/* ---- cases outside the matrix ---- */
 
 static char
 commit_outcome(const Case *c, LakeChanges *changes)
@@ -448,7 +451,7 @@ commit_outcome(const Case *c, LakeChanges *changes)
 }
 
 static void
-who_read_an_empty_table_minds_all_that_came(LakeArena *arena)
+serializable_read_of_empty_table_conflicts_with_insert(LakeArena *arena)
 {
 	Case		c = {.lake = lake_create(arena, 2, 1, ""), .version = 2};
 	LakeChanges *changes = lake_add(lake_changes(c.lake),
@@ -469,7 +472,7 @@ who_read_an_empty_table_minds_all_that_came(LakeArena *arena)
 }
 
 static void
-a_compaction_does_not_hide_what_was_inserted(LakeArena *arena)
+compaction_does_not_hide_an_insert(LakeArena *arena)
 {
 	Case		c = make_case(arena, 2);
 	LakeChanges *changes = plan_second(&c, DELETE_SERIALIZABLE);
@@ -482,7 +485,7 @@ a_compaction_does_not_hide_what_was_inserted(LakeArena *arena)
 }
 
 static void
-a_word_that_is_not_known_may_mean_anything(LakeArena *arena)
+unknown_operation_is_fully_validated(LakeArena *arena)
 {
 	Case		c = make_case(arena, 2);
 	LakeChanges *inserts = plan_second(&c, DELETE_SERIALIZABLE);
@@ -496,7 +499,7 @@ a_word_that_is_not_known_may_mean_anything(LakeArena *arena)
 }
 
 static void
-a_delete_of_a_whole_file_conflicts_with_row_deletes(LakeArena *arena)
+delete_of_a_whole_file_conflicts_with_row_deletes(LakeArena *arena)
 {
 	for (int version = 2; version <= 3; version++)
 	{
@@ -517,9 +520,9 @@ a_delete_of_a_whole_file_conflicts_with_row_deletes(LakeArena *arena)
 	}
 }
 
-/* the vector of the deletion has the updated row's position, too */
+/* The DELETE's deletion vector also contains the updated row's position. */
 static void
-a_deletion_does_not_hide_an_update_that_it_took_over(LakeArena *arena)
+later_delete_does_not_hide_an_update(LakeArena *arena)
 {
 	static const uint64_t rows[] = {3, 4};
 	Case		c = make_case(arena, 3);
@@ -540,14 +543,16 @@ a_deletion_does_not_hide_an_update_that_it_took_over(LakeArena *arena)
 }
 
 static void
-the_strictest_statement_of_a_transaction_counts(LakeArena *arena)
+strictest_isolation_level_applies(LakeArena *arena)
 {
 	Case		c = make_case(arena, 3);
 	LakeChanges *changes = plan_second(&c, DELETE_OTHER_ROW);
 	LakeChanges *strict = plan_second(&c, DELETE_OTHER_ROW);
 	const Predicate *nothing = predicate_constant(arena, false);
 
-	/* it looks for nothing, and minds the vector all the same */
+	/*
+	 * The deletion vector conflicts even though this filter matches no rows.
+	 */
 	lake_read(strict, false, false, CHANGE_SERIALIZABLE, nothing);
 	commit_first(&c, MOR_DELETES_F);
 	CHECK_INT(commit_outcome(&c, strict), '6');
@@ -555,7 +560,7 @@ the_strictest_statement_of_a_transaction_counts(LakeArena *arena)
 }
 
 static void
-a_base_that_has_expired_is_a_conflict(LakeArena *arena)
+expired_base_snapshot_conflicts(LakeArena *arena)
 {
 	Case		c = make_case(arena, 2);
 	LakeChanges *changes = plan_second(&c, DELETE_SNAPSHOT);
@@ -569,7 +574,7 @@ a_base_that_has_expired_is_a_conflict(LakeArena *arena)
 }
 
 static void
-a_second_entry_is_found_in_a_large_table(LakeArena *arena)
+duplicate_entry_is_found_in_a_large_table(LakeArena *arena)
 {
 	Case		c = make_case(arena, 3);
 	LakeChanges *changes = lake_changes(c.lake);
@@ -586,16 +591,16 @@ a_second_entry_is_found_in_a_large_table(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(a_second_entry_is_found_in_a_large_table),
-	UNIT(the_truth_table_of_v2),
-	UNIT(the_truth_table_of_v3),
-	UNIT(who_read_an_empty_table_minds_all_that_came),
-	UNIT(a_compaction_does_not_hide_what_was_inserted),
-	UNIT(a_word_that_is_not_known_may_mean_anything),
-	UNIT(a_delete_of_a_whole_file_conflicts_with_row_deletes),
-	UNIT(a_deletion_does_not_hide_an_update_that_it_took_over),
-	UNIT(the_strictest_statement_of_a_transaction_counts),
-	UNIT(a_base_that_has_expired_is_a_conflict),
+	UNIT(duplicate_entry_is_found_in_a_large_table),
+	UNIT(v2_conflict_matrix),
+	UNIT(v3_conflict_matrix),
+	UNIT(serializable_read_of_empty_table_conflicts_with_insert),
+	UNIT(compaction_does_not_hide_an_insert),
+	UNIT(unknown_operation_is_fully_validated),
+	UNIT(delete_of_a_whole_file_conflicts_with_row_deletes),
+	UNIT(later_delete_does_not_hide_an_update),
+	UNIT(strictest_isolation_level_applies),
+	UNIT(expired_base_snapshot_conflicts),
 };
 
 UNIT_MAIN(tests)

@@ -1,5 +1,5 @@
 /*
- * Totals of a snapshot's live files by partition.
+ * Tests for the per-partition totals of a snapshot's live files.
  */
 #include "iceberg/inspect/partition_totals.h"
 #include "iceberg/inspect/partition_type.h"
@@ -22,7 +22,7 @@ totals_of(LakeArena *arena, const FixtureManifest *manifests, int count,
 }
 
 static void
-files_count_by_what_they_hold(LakeArena *arena)
+files_are_counted_by_content(LakeArena *arena)
 {
 	FixtureEntry data[] = {
 		{FIXTURE_DATA("/lake/a"), .partition = 1},
@@ -75,11 +75,11 @@ deleted_files_are_not_counted(LakeArena *arena)
 }
 
 static void
-one_tuple_of_two_specs_is_one_partition(LakeArena *arena)
+equal_tuples_of_two_specs_share_a_partition(LakeArena *arena)
 {
 	FixtureEntry data[] = {{FIXTURE_DATA("/lake/a"), .partition = 6}};
 
-	/* spec 4 has p as spec 1 does, and a column that was dropped */
+	/* Spec 4 has the field p of spec 1, plus a field of a dropped column. */
 	FixtureManifest manifests[] = {
 		{.spec_id = 1, .sequence_number = 8, .first_row_id = NONE,
 		.entry_count = 1, .entries = data},
@@ -91,12 +91,12 @@ one_tuple_of_two_specs_is_one_partition(LakeArena *arena)
 
 	CHECK_INT(count, 1);
 	CHECK_INT(totals[0].files, 2);
-	/* both were added by one snapshot: the first stays */
+	/* The same snapshot added both files, so the first spec is reported. */
 	CHECK_INT(totals[0].spec_id, 1);
 }
 
 static void
-an_unpartitioned_spec_has_one_partition(LakeArena *arena)
+unpartitioned_spec_has_one_partition(LakeArena *arena)
 {
 	FixtureEntry data[] = {
 		{FIXTURE_DATA("/lake/a")}, {FIXTURE_DATA("/lake/b")}
@@ -112,7 +112,7 @@ an_unpartitioned_spec_has_one_partition(LakeArena *arena)
 }
 
 static void
-the_newest_snapshot_that_is_left_counts_as_last_update(LakeArena *arena)
+last_update_is_newest_retained_snapshot(LakeArena *arena)
 {
 	FixtureEntry data[] = {
 		{FIXTURE_DATA("/lake/a"), .partition = 1, .snapshot_id = 5},
@@ -124,7 +124,7 @@ the_newest_snapshot_that_is_left_counts_as_last_update(LakeArena *arena)
 	size_t		count;
 	const PartitionTotals *totals = totals_of(arena, &manifest, 1, &count);
 
-	/* the table has snapshot 77, of millisecond 1, and no snapshot 5 */
+	/* Snapshot 77 has timestamp 1; snapshot 5 does not exist. */
 	CHECK_INT(count, 2);
 	CHECK(totals[0].has_update);
 	CHECK_INT(totals[0].updated_ms, 1);
@@ -149,7 +149,7 @@ sums_that_overflow_are_out_of_range(LakeArena *arena)
 }
 
 static void
-many_partitions_are_kept_apart(LakeArena *arena)
+many_partitions_are_counted_separately(LakeArena *arena)
 {
 	FixtureEntry *data = lake_alloc_array(arena, 1000, sizeof *data);
 	FixtureManifest manifest = {.spec_id = 1, .sequence_number = 8,
@@ -170,13 +170,13 @@ many_partitions_are_kept_apart(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(files_count_by_what_they_hold),
+	UNIT(files_are_counted_by_content),
 	UNIT(deleted_files_are_not_counted),
-	UNIT(one_tuple_of_two_specs_is_one_partition),
-	UNIT(an_unpartitioned_spec_has_one_partition),
-	UNIT(the_newest_snapshot_that_is_left_counts_as_last_update),
+	UNIT(equal_tuples_of_two_specs_share_a_partition),
+	UNIT(unpartitioned_spec_has_one_partition),
+	UNIT(last_update_is_newest_retained_snapshot),
 	UNIT(sums_that_overflow_are_out_of_range),
-	UNIT(many_partitions_are_kept_apart),
+	UNIT(many_partitions_are_counted_separately),
 };
 
 UNIT_MAIN(tests)

@@ -1,5 +1,6 @@
 /*
- * One partition type for the specs that a table has had.
+ * Tests for the unified partition type, which combines the fields of all of a
+ * table's partition specs.
  */
 #include "compute/transform.h"
 #include "iceberg/iceberg_format.h"
@@ -9,7 +10,10 @@
 #include "iceberg_fixture.h"
 #include "unit.h"
 
-/* a table of columns a (1) and b (2), and c (3) that was dropped */
+/*
+ * Return the partition type of a table with the given specs.  Its columns are
+ * a (ID 1), b (ID 2) and the dropped column c (ID 3).
+ */
 static const LakePartitionSpec *
 type_of(LakeArena *arena, const char *specs)
 {
@@ -40,13 +44,13 @@ type_of(LakeArena *arena, const char *specs)
 	"\"source-id\":" #source ",\"field-id\":" #id "}"
 
 static void
-an_unpartitioned_table_has_no_fields(LakeArena *arena)
+unpartitioned_table_has_no_fields(LakeArena *arena)
 {
 	CHECK_INT(type_of(arena, SPEC(0, ""))->field_count, 0);
 }
 
 static void
-fields_of_all_specs_come_by_id(LakeArena *arena)
+fields_are_sorted_by_id(LakeArena *arena)
 {
 	const LakePartitionSpec *type =
 		type_of(arena, SPEC(0, FIELD("day", "day", 2, 1001)) ","
@@ -62,7 +66,7 @@ fields_of_all_specs_come_by_id(LakeArena *arena)
 }
 
 static void
-the_newest_name_counts_however_specs_are_listed(LakeArena *arena)
+newest_spec_determines_field_name(LakeArena *arena)
 {
 	const LakePartitionSpec *type =
 		type_of(arena, SPEC(7, FIELD("new", "identity", 1, 1000)) ","
@@ -73,7 +77,7 @@ the_newest_name_counts_however_specs_are_listed(LakeArena *arena)
 }
 
 static void
-fields_of_dropped_columns_are_left_out(LakeArena *arena)
+fields_of_dropped_columns_are_omitted(LakeArena *arena)
 {
 	const LakePartitionSpec *type =
 		type_of(arena, SPEC(0, FIELD("c", "identity", 3, 1000) ","
@@ -84,7 +88,7 @@ fields_of_dropped_columns_are_left_out(LakeArena *arena)
 }
 
 static void
-a_voided_field_keeps_the_type_of_its_values(LakeArena *arena)
+voided_field_keeps_the_type_of_its_values(LakeArena *arena)
 {
 	const LakePartitionSpec *type =
 		type_of(arena, SPEC(0, FIELD("hour", "hour", 2, 1000)) ","
@@ -97,7 +101,7 @@ a_voided_field_keeps_the_type_of_its_values(LakeArena *arena)
 }
 
 static void
-equal_names_are_told_apart_by_the_id(LakeArena *arena)
+duplicate_names_get_id_suffix(LakeArena *arena)
 {
 	const LakePartitionSpec *type =
 		type_of(arena, SPEC(0, FIELD("p", "bucket[4]", 1, 1000)) ","
@@ -109,7 +113,7 @@ equal_names_are_told_apart_by_the_id(LakeArena *arena)
 }
 
 static void
-one_id_for_different_fields_is_refused(LakeArena *arena)
+conflicting_field_ids_are_unsupported(LakeArena *arena)
 {
 	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "partition field 1000",
 				 type_of(arena, SPEC(0, FIELD("p", "bucket[4]", 1, 1000)) ","
@@ -120,21 +124,21 @@ one_id_for_different_fields_is_refused(LakeArena *arena)
 }
 
 static void
-unknown_transforms_are_refused_by_name(LakeArena *arena)
+unknown_transforms_are_unsupported(LakeArena *arena)
 {
 	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "zorder[2]",
 				 type_of(arena, SPEC(0, FIELD("z", "zorder[2]", 1, 1000))));
 }
 
 static const UnitTest tests[] = {
-	UNIT(an_unpartitioned_table_has_no_fields),
-	UNIT(fields_of_all_specs_come_by_id),
-	UNIT(the_newest_name_counts_however_specs_are_listed),
-	UNIT(fields_of_dropped_columns_are_left_out),
-	UNIT(a_voided_field_keeps_the_type_of_its_values),
-	UNIT(equal_names_are_told_apart_by_the_id),
-	UNIT(one_id_for_different_fields_is_refused),
-	UNIT(unknown_transforms_are_refused_by_name),
+	UNIT(unpartitioned_table_has_no_fields),
+	UNIT(fields_are_sorted_by_id),
+	UNIT(newest_spec_determines_field_name),
+	UNIT(fields_of_dropped_columns_are_omitted),
+	UNIT(voided_field_keeps_the_type_of_its_values),
+	UNIT(duplicate_names_get_id_suffix),
+	UNIT(conflicting_field_ids_are_unsupported),
+	UNIT(unknown_transforms_are_unsupported),
 };
 
 UNIT_MAIN(tests)

@@ -1,5 +1,6 @@
 /*
- * Which snapshots and refs expire: a table of histories, rules and results.
+ * Tests for the retention policy, which selects the snapshots and refs to
+ * expire.
  */
 #include "iceberg/iceberg_format.h"
 #include "iceberg/maintenance/expire.h"
@@ -20,7 +21,7 @@
 	"\"default-spec-id\":0,\"partition-specs\":[{\"spec-id\":0,\"fields\":[]}]," \
 	"\"last-partition-id\":999,\"default-sort-order-id\":0,\"sort-orders\":[]"
 
-/* a snapshot's id, parent (0: none) and time */
+/* A snapshot's ID, parent ID (0 if none) and timestamp in milliseconds. */
 typedef struct TestNode
 {
 	int			id;
@@ -28,7 +29,7 @@ typedef struct TestNode
 	int			time;
 } TestNode;
 
-/* main is 5, which follows 4, 3, 2, 1; 6 follows 3, 7 follows 6; 8 follows 2 */
+/* Main is 1-2-3-4-5.  The side chains are 3-6-7 and 2-8. */
 static const TestNode tree[] = {
 	{1, 0, 1000}, {2, 1, 2000}, {3, 2, 3000}, {4, 3, 4000}, {5, 4, 5000},
 	{6, 3, 6000}, {7, 6, 7000}, {8, 2, 8000}, {0}
@@ -68,7 +69,11 @@ open_table(LakeArena *arena, const TestNode *nodes, const char *refs,
 	return format_open_file(&iceberg_format, arena, &memory->store, LOCATION);
 }
 
-/* "1 2 | audit": snapshots and refs that go, or "5: "main"" for what cannot */
+/*
+ * Describe the expired snapshots and refs, as in "1 2 | audit".  If a
+ * requested snapshot cannot expire, return its ID and the refs that point to
+ * it.
+ */
 static const char *
 describe(LakeArena *arena, const Expiry *expiry)
 {
@@ -89,7 +94,7 @@ typedef struct Case
 {
 	const char *refs;
 	const char *properties;
-	int64_t		older_than;		/* 0: the properties decide */
+	int64_t		older_than;		/* 0 to use the table properties */
 	int64_t		retain_last;
 	const char *expected;
 } Case;
@@ -118,16 +123,16 @@ check_cases(LakeArena *arena, const Case *cases, size_t count)
 	check_cases(arena, cases, sizeof(cases) / sizeof((cases)[0]))
 
 static void
-main_keeps_what_is_young_or_among_the_last(LakeArena *arena)
+main_retains_snapshots_by_age_and_count(LakeArena *arena)
 {
 	static const Case cases[] = {
-		/* the default is five days */
+		/* The default maximum age is five days. */
 		{MAIN, "", 0, 0, "|"},
 		{MAIN, "", 1, 0, "|"},
 		{MAIN, "", 1000, 0, "|"},
 		{MAIN, "", 1001, 0, "1 |"},
 		{MAIN, "", 4000, 0, "1 2 3 |"},
-		/* the head stays, and strays go by age alone */
+		/* The head is kept; unreferenced snapshots expire by age alone. */
 		{MAIN, "", 9000, 0, "1 2 3 4 6 7 8 |"},
 		{MAIN, "", 9000, 1, "1 2 3 4 6 7 8 |"},
 		{MAIN, "", 9000, 3, "1 2 6 7 8 |"},
@@ -142,16 +147,16 @@ main_keeps_what_is_young_or_among_the_last(LakeArena *arena)
 		0, 0, "|"},
 		{MAIN, "\"history.expire.max-snapshot-age-ms\":\"0\","
 		"\"history.expire.min-snapshots-to-keep\":\"4\"", 0, 0, "1 6 7 8 |"},
-		/* what the call says goes before */
+		/* Arguments override table properties. */
 		{MAIN, "\"history.expire.min-snapshots-to-keep\":\"4\"", 9000, 2,
 		"1 2 3 6 7 8 |"},
 		{MAIN, "\"history.expire.max-snapshot-age-ms\":\"0\"", 2000, 0, "1 |"},
-		/* the branch's own go before both */
+		/* Branch settings override both. */
 		{MAIN_WITH("\"min-snapshots-to-keep\":3"), "", 9000, 1, "1 2 6 7 8 |"},
 		{MAIN_WITH("\"max-snapshot-age-ms\":7000"), "", 9000, 1,
 		"1 2 6 7 8 |"},
 		{MAIN_WITH("\"max-snapshot-age-ms\":1"), "", 1, 2, "1 2 3 |"},
-		/* main has no age of its own */
+		/* The main branch itself never expires. */
 		{MAIN_WITH("\"max-ref-age-ms\":1"), "", 1, 0, "|"},
 	};
 
@@ -159,17 +164,20 @@ main_keeps_what_is_young_or_among_the_last(LakeArena *arena)
 }
 
 static void
-branches_keep_their_own_line(LakeArena *arena)
+branches_retain_their_ancestors(LakeArena *arena)
 {
 	static const Case cases[] = {
 		{MAIN BRANCH("audit", "7", ""), "", 9000, 1, "1 2 3 4 6 8 |"},
 		{MAIN BRANCH("audit", "7", ""), "", 9000, 2, "1 2 3 8 |"},
-		/* 3 is kept for the sake of one of them */
+		/* Snapshot 3 is kept as long as either branch retains it. */
 		{MAIN BRANCH("audit", "7", ",\"min-snapshots-to-keep\":3"), "", 9000,
 		1, "1 2 4 8 |"},
 		{MAIN BRANCH("audit", "7", ",\"max-snapshot-age-ms\":8000"), "", 9000,
 		1, "1 4 8 |"},
-		/* 6 is young, but no stray: its branch decides; 3 is main's too */
+
+		/*
+		 * The branch's policy expires 6 although it is recent; main keeps 3.
+		 */
 		{MAIN BRANCH("audit", "7", ",\"max-snapshot-age-ms\":1"), "", 3000, 1,
 		"1 2 6 |"},
 		{MAIN_WITH("\"max-snapshot-age-ms\":1"), "", 1, 1, "1 2 3 4 |"},
@@ -191,11 +199,11 @@ tags_keep_one_snapshot(LakeArena *arena)
 }
 
 static void
-old_refs_go(LakeArena *arena)
+old_refs_expire(LakeArena *arena)
 {
 	static const Case cases[] = {
 		{MAIN TAG("v1", "2", ",\"max-ref-age-ms\":8000"), "", 1, 0, "|"},
-		/* its snapshot stays if another one needs it */
+		/* The tag expires, but main still retains its snapshot. */
 		{MAIN TAG("v1", "2", ",\"max-ref-age-ms\":7999"), "", 1, 0, "| v1"},
 		{MAIN TAG("v1", "2", ",\"max-ref-age-ms\":7999"), "", 9000, 1,
 		"1 2 3 4 6 7 8 | v1"},
@@ -211,7 +219,7 @@ old_refs_go(LakeArena *arena)
 }
 
 static void
-numbers_that_are_none_keep_more(LakeArena *arena)
+negative_retention_settings_are_ignored(LakeArena *arena)
 {
 	static const Case cases[] = {
 		{MAIN TAG("v1", "2", ",\"max-ref-age-ms\":-5"), "", 1, 0, "|"},
@@ -224,7 +232,7 @@ numbers_that_are_none_keep_more(LakeArena *arena)
 }
 
 static void
-named_snapshots_go_in_addition(LakeArena *arena)
+named_snapshots_also_expire(LakeArena *arena)
 {
 	static const int64_t middle[] = {3, 8, 3};
 	static const int64_t head[] = {4, 5};
@@ -236,7 +244,7 @@ named_snapshots_go_in_addition(LakeArena *arena)
 		open_table(arena, tree, MAIN TAG("v1", "2", ",\"max-ref-age-ms\":8000")
 			   TAG("v2", "2", "") TAG("v3", "5", ""), "", 5);
 
-	/* also from the middle of a branch, and though they are young */
+	/* Named snapshots expire even if recent or in the middle of a branch. */
 	CHECK_STRING(describe(arena, iceberg_find_expired(arena, table, &rules)),
 				 "1 3 8 |");
 	CHECK_INT(iceberg_find_expired(arena, table, &rules)->newest_ms, 8000);
@@ -248,7 +256,7 @@ named_snapshots_go_in_addition(LakeArena *arena)
 	rules.named_count = 1;
 	CHECK_STRING(describe(arena, iceberg_find_expired(arena, table, &rules)),
 				 "2: \"v1\", \"v2\"");
-	/* a ref that goes protects nothing */
+	/* An expiring ref does not protect its snapshot. */
 	rules.now_ms = NOW + 1;
 	CHECK_STRING(describe(arena, iceberg_find_expired(arena, table, &rules)),
 				 "2: \"v2\"");
@@ -269,10 +277,10 @@ unknown_snapshots_are_undefined(LakeArena *arena)
 }
 
 static void
-odd_histories_end(LakeArena *arena)
+cyclic_and_incomplete_histories_terminate(LakeArena *arena)
 {
-	static const TestNode circle[] = {{1, 3, 1000}, {2, 1, 2000}, {3, 2, 3000}, {0}};
-	static const TestNode itself[] = {{5, 5, 1000}, {0}};
+	static const TestNode cycle[] = {{1, 3, 1000}, {2, 1, 2000}, {3, 2, 3000}, {0}};
+	static const TestNode self_parent[] = {{5, 5, 1000}, {0}};
 	static const TestNode orphans[] = {{5, 99, 5000}, {4, 0, 4000}, {0}};
 	static const TestNode none[] = {{0}};
 	static const struct
@@ -282,10 +290,10 @@ odd_histories_end(LakeArena *arena)
 		int64_t		retain_last;
 		const char *expected;
 	}			cases[] = {
-		{circle, 3, 1, "1 2 |"},
-		{circle, 3, 1000000, "|"},
-		{itself, 5, 9, "|"},
-		/* without parents there is no line to keep */
+		{cycle, 3, 1, "1 2 |"},
+		{cycle, 3, 1000000, "|"},
+		{self_parent, 5, 9, "|"},
+		/* Without parent links, retain_last protects only the head. */
 		{orphans, 5, 9, "4 |"},
 		{none, -1, 1, "|"},
 	};
@@ -324,7 +332,7 @@ properties_must_be_numbers(LakeArena *arena)
 }
 
 static void
-files_of_shared_tables_are_not_deleted(LakeArena *arena)
+gc_enabled_controls_file_deletion(LakeArena *arena)
 {
 	static const struct
 	{
@@ -342,16 +350,16 @@ files_of_shared_tables_are_not_deleted(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(main_keeps_what_is_young_or_among_the_last),
-	UNIT(branches_keep_their_own_line),
+	UNIT(main_retains_snapshots_by_age_and_count),
+	UNIT(branches_retain_their_ancestors),
 	UNIT(tags_keep_one_snapshot),
-	UNIT(old_refs_go),
-	UNIT(numbers_that_are_none_keep_more),
-	UNIT(named_snapshots_go_in_addition),
+	UNIT(old_refs_expire),
+	UNIT(negative_retention_settings_are_ignored),
+	UNIT(named_snapshots_also_expire),
 	UNIT(unknown_snapshots_are_undefined),
-	UNIT(odd_histories_end),
+	UNIT(cyclic_and_incomplete_histories_terminate),
 	UNIT(properties_must_be_numbers),
-	UNIT(files_of_shared_tables_are_not_deleted),
+	UNIT(gc_enabled_controls_file_deletion),
 };
 
 UNIT_MAIN(tests)

@@ -1,5 +1,6 @@
 /*
- * Files that only expired snapshots need, in tables that real commits have made.
+ * Tests for finding the files that only expired snapshots reference.  The
+ * tables are built by real commits.
  */
 #include "commit_fixture.h"
 
@@ -29,7 +30,7 @@ append(Lake *lake, const char *name)
 	return lake_append(lake, data(lake, name));
 }
 
-/* main drops a file */
+/* Remove a data file from main and return the new snapshot ID. */
 static int64_t
 drop(Lake *lake, const char *name)
 {
@@ -40,13 +41,13 @@ drop(Lake *lake, const char *name)
 static ExpiredFiles *
 collect(Lake *lake, const int64_t *expired, int count)
 {
-	ExpiredFiles *garbage = expired_files_create(lake->arena, lake->store,
+	ExpiredFiles *files = expired_files_create(lake->arena, lake->store,
 												 lake_head(lake), expired, count);
 
-	while (expired_files_read(garbage))
+	while (expired_files_read(files))
 		;
-	expired_files_recheck(garbage, NULL);
-	return garbage;
+	expired_files_recheck(files, NULL);
+	return files;
 }
 
 static int
@@ -55,9 +56,9 @@ compare(const void *a, const void *b)
 	return strcmp(*(const char *const *) a, *(const char *const *) b);
 }
 
-/* the metadata without a snapshot, which is not the last */
+/* Remove a snapshot from the metadata.  It must not be the last one listed. */
 static void
-forget(Lake *lake, int64_t id)
+remove_snapshot(Lake *lake, int64_t id)
 {
 	JsonScan	scan;
 	LakeBytes	text;
@@ -73,7 +74,7 @@ forget(Lake *lake, int64_t id)
 	}
 }
 
-/* another file, or none, in the place of one */
+/* Overwrite a file, or delete it if "contents" is NULL. */
 static void
 damage(const char *path, const char *contents)
 {
@@ -86,7 +87,7 @@ damage(const char *path, const char *contents)
 	CHECK(file != NULL && fputs(contents, file) >= 0 && fclose(file) == 0);
 }
 
-/* of a snapshot of the head */
+/* Return the location of a snapshot's manifest list. */
 static const char *
 list_of(const Lake *lake, int64_t id)
 {
@@ -108,11 +109,12 @@ manifest_of(const Lake *lake, int64_t id)
 }
 
 /*
- * "a b | 1 0 0 2 1 0 0": names of data and delete files, then the number of each
- * kind, which the walk must agree with
+ * Describe the result, as in "a b | 2 0 0 2 1 0 0": the names of data and
+ * delete files, then the count for each ExpiredFileKind.  Also check the
+ * counts against the files returned by iteration.
  */
 static const char *
-describe(const Lake *lake, const ExpiredFiles *garbage)
+describe(const Lake *lake, const ExpiredFiles *files)
 {
 	const char *names[64];
 	size_t		counts[EXPIRED_KINDS] = {0};
@@ -121,7 +123,7 @@ describe(const Lake *lake, const ExpiredFiles *garbage)
 	size_t		count = 0;
 	const ExpiredFile *file;
 
-	while ((file = expired_files_next(garbage, &position)) != NULL)
+	while ((file = expired_files_next(files, &position)) != NULL)
 	{
 		counts[file->kind]++;
 		if (file->kind <= EXPIRED_EQUALITY_DELETES)
@@ -133,18 +135,18 @@ describe(const Lake *lake, const ExpiredFiles *garbage)
 	text = lake_printf(lake->arena, "%s|", text);
 	for (int i = 0; i < EXPIRED_KINDS; i++)
 	{
-		CHECK_INT(expired_files_count(garbage, i),
-				  i == EXPIRED_FOREIGN ? expired_files_count(garbage, i) : counts[i]);
+		CHECK_INT(expired_files_count(files, i),
+				  i == EXPIRED_FOREIGN ? expired_files_count(files, i) : counts[i]);
 		text = lake_printf(lake->arena, "%s %d", text,
-						   (int) expired_files_count(garbage, i));
+						   (int) expired_files_count(files, i));
 	}
 	return text;
 }
 
-/* ---- what a history leaves behind ---- */
+/* ---- reachability ---- */
 
 static void
-files_stay_as_long_as_a_snapshot_has_them(LakeArena *arena)
+files_of_retained_snapshots_are_kept(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "");
 	int64_t		ids[4];
@@ -153,23 +155,23 @@ files_stay_as_long_as_a_snapshot_has_them(LakeArena *arena)
 	ids[1] = append(lake, "b");
 	ids[2] = drop(lake, "a");
 	ids[3] = append(lake, "c");
-	/* the manifest of a is still 1's and 2's */
+	/* The first two snapshots share the manifest that lists file a. */
 	CHECK_STRING(describe(lake, collect(lake, ids, 1)), "| 0 0 0 0 1 0 0");
 	CHECK_STRING(describe(lake, collect(lake, ids + 1, 1)),
 				 "| 0 0 0 0 1 0 0");
-	/* a was live in 1 and 2 alone */
+	/* File a is live only in those two snapshots. */
 	CHECK_STRING(describe(lake, collect(lake, ids, 2)), "a | 1 0 0 1 2 0 0");
-	/* what 3 had written of its deletion goes, too */
+	/* The manifest that records its deletion expires with the third. */
 	CHECK_STRING(describe(lake, collect(lake, ids, 3)), "a | 1 0 0 2 3 0 0");
 	CHECK_STRING(describe(lake, collect(lake, ids, 0)), "| 0 0 0 0 0 0 0");
-	/* an id that is not there is nobody's */
+	/* An unknown snapshot ID is ignored. */
 	ids[0] = 42;
 	CHECK_STRING(describe(lake, collect(lake, ids, 1)), "| 0 0 0 0 0 0 0");
 }
 
-/* buglog 76: a branch needs what main has dropped */
+/* A branch may still need a file that was removed from main. */
 static void
-files_of_every_ref_stay(LakeArena *arena)
+files_of_all_refs_are_kept(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "");
 	int64_t		ids[3];
@@ -178,7 +180,7 @@ files_of_every_ref_stay(LakeArena *arena)
 	ids[0] = append(lake, "a");
 	before = lake_printf(arena, "\"refs\":{\"main\":{\"snapshot-id\":%lld,",
 						 (long long) ids[0]);
-	/* a snapshot on a branch alone, which is none of main's ancestors */
+	/* Create a snapshot that is reachable only from branch dev. */
 	ids[1] = append(lake, "b");
 	lake_roll_back(lake, ids[0]);
 	lake_edit(lake, before,
@@ -193,7 +195,7 @@ files_of_every_ref_stay(LakeArena *arena)
 }
 
 static void
-a_puffin_file_stays_for_one_of_its_vectors(LakeArena *arena)
+puffin_file_is_kept_while_any_vector_is_live(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 3, 0, "");
 	const char *vectors = path_of(lake, "vectors");
@@ -208,7 +210,7 @@ a_puffin_file_stays_for_one_of_its_vectors(LakeArena *arena)
 	lake_add(changes, lake_vector(lake, vectors, 2, -1, a, 4));
 	lake_add(changes, lake_vector(lake, vectors, 2, -1, b, 44));
 	ids[0] = lake_commit(lake, changes);
-	/* one of the two goes with its data file */
+	/* One of the two deletion vectors is removed with its data file. */
 	ids[1] = lake_commit(lake, lake_drop(lake_changes(lake), a));
 	CHECK_STRING(describe(lake, collect(lake, ids, 1)), "| 0 0 0 1 1 0 0");
 	ids[2] = lake_commit(lake, lake_drop(lake_changes(lake), b));
@@ -219,7 +221,7 @@ a_puffin_file_stays_for_one_of_its_vectors(LakeArena *arena)
 }
 
 static void
-delete_files_are_told_apart(LakeArena *arena)
+delete_files_are_counted_separately(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "");
 	const char *a = path_of(lake, "a");
@@ -235,7 +237,7 @@ delete_files_are_told_apart(LakeArena *arena)
 	CHECK_STRING(describe(lake, collect(lake, ids, 2)), "a d | 1 1 0 2 2 0 0");
 }
 
-/* ---- who else may need them ---- */
+/* ---- files that may still be in use ---- */
 
 static void
 paths_are_compared_without_scheme(LakeArena *arena)
@@ -247,7 +249,7 @@ paths_are_compared_without_scheme(LakeArena *arena)
 								  lake->directory);
 
 	drop(lake, "a");
-	/* the same file, by another writer */
+	/* Another writer adds the same file under a different spelling. */
 	lake_append(lake, lake_data(lake, uri, 10, -1, 1, 10));
 	CHECK_STRING(describe(lake, collect(lake, &id, 1)), "| 0 0 0 1 1 0 0");
 	lake_commit(lake, lake_drop(lake_changes(lake), uri));
@@ -256,7 +258,7 @@ paths_are_compared_without_scheme(LakeArena *arena)
 }
 
 static void
-files_outside_of_the_table_stay(LakeArena *arena)
+files_outside_the_table_are_kept(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0,
 								   "\"write.data.path\":\"s3://b/fast/\"");
@@ -280,13 +282,13 @@ files_outside_of_the_table_stay(LakeArena *arena)
 				 "..e b fast | 3 0 0 1 1 0 4");
 }
 
-/* buglog 74, 77: what another engine commits before we do */
+/* Another engine may commit after the expired files have been collected. */
 static void
-a_newer_version_may_need_them_again(LakeArena *arena)
+recheck_keeps_newly_referenced_files(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "");
 	LakeChanges *changes = lake_changes(lake);
-	ExpiredFiles *garbage;
+	ExpiredFiles *files;
 	int64_t		id;
 
 	lake_add(lake_add(changes, data(lake, "a")), data(lake, "b"));
@@ -294,47 +296,47 @@ a_newer_version_may_need_them_again(LakeArena *arena)
 	changes = lake_changes(lake);
 	lake_drop(lake_drop(changes, path_of(lake, "a")), path_of(lake, "b"));
 	lake_commit(lake, changes);
-	garbage = collect(lake, &id, 1);
-	CHECK_STRING(describe(lake, garbage), "a b | 2 0 0 1 1 0 0");
-	expired_files_recheck(garbage, lake_head(lake));
-	/* the snapshot is still there */
-	CHECK_STRING(describe(lake, garbage), "| 0 0 0 0 0 0 0");
+	files = collect(lake, &id, 1);
+	CHECK_STRING(describe(lake, files), "a b | 2 0 0 1 1 0 0");
+	expired_files_recheck(files, lake_head(lake));
+	/* The snapshot still exists, so nothing can be deleted. */
+	CHECK_STRING(describe(lake, files), "| 0 0 0 0 0 0 0");
 
-	/* without it, and with one that has picked a of it */
-	garbage = collect(lake, &id, 1);
+	/* The snapshot is removed, but a new one references file a again. */
+	files = collect(lake, &id, 1);
 	append(lake, "a");
-	forget(lake, id);
-	expired_files_recheck(garbage, lake_head(lake));
-	CHECK_STRING(describe(lake, garbage), "b | 1 0 0 1 1 0 0");
-	/* and that again in a manifest that cannot be read: all of it is in doubt */
+	remove_snapshot(lake, id);
+	expired_files_recheck(files, lake_head(lake));
+	CHECK_STRING(describe(lake, files), "b | 1 0 0 1 1 0 0");
+	/* If a new manifest is unreadable, every recheck must fail. */
 	append(lake, "b");
 	damage(manifest_of(lake, lake_head(lake)->current_snapshot->id),
 		   "Obj");
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "",
-				 expired_files_recheck(garbage, lake_head(lake)));
+				 expired_files_recheck(files, lake_head(lake)));
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "",
-				 expired_files_recheck(garbage, lake_head(lake)));
+				 expired_files_recheck(files, lake_head(lake)));
 }
 
-/* ---- damage ---- */
+/* ---- missing and corrupt files ---- */
 
 static void
-nothing_is_garbage_while_a_snapshot_cannot_be_read(LakeArena *arena)
+unreadable_retained_snapshot_is_an_error(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "");
 	int64_t		ids[3];
-	ExpiredFiles *garbage;
+	ExpiredFiles *files;
 	const char *list;
 
 	ids[0] = append(lake, "a");
 	ids[1] = drop(lake, "a");
 	ids[2] = append(lake, "b");
-	garbage = expired_files_create(arena, lake->store, lake_head(lake), ids, 1);
-	while (expired_files_read(garbage))
+	files = expired_files_create(arena, lake->store, lake_head(lake), ids, 1);
+	while (expired_files_read(files))
 		;
 	damage(manifest_of(lake, ids[2]), NULL);
 	CHECK_THROWS(LAKE_ERROR_MISSING, "manifest \"",
-				 expired_files_recheck(garbage, NULL));
+				 expired_files_recheck(files, NULL));
 	list = list_of(lake, ids[2]);
 	damage(list, "Obj");
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "",
@@ -345,11 +347,11 @@ nothing_is_garbage_while_a_snapshot_cannot_be_read(LakeArena *arena)
 }
 
 static void
-damaged_snapshots_can_go(LakeArena *arena)
+damaged_snapshots_can_expire(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "");
 	int64_t		ids[4];
-	ExpiredFiles *garbage;
+	ExpiredFiles *files;
 	LakeChanges *changes;
 
 	for (int i = 0; i < 4; i++)
@@ -360,27 +362,27 @@ damaged_snapshots_can_go(LakeArena *arena)
 	lake_commit(lake, changes);
 	CHECK_STRING(describe(lake, collect(lake, ids, 4)),
 				 "a b c d | 4 0 0 4 4 0 0");
-	/* what is gone is passed over */
+	/* Missing files are skipped. */
 	damage(manifest_of(lake, ids[0]), NULL);
 	damage(list_of(lake, ids[2]), NULL);
 	CHECK_STRING(describe(lake, collect(lake, ids, 4)),
 				 "b c d | 3 0 0 3 3 0 0");
-	/* what is broken has its turn once */
+	/* Each corrupt file raises one error, after which reading can resume. */
 	damage(manifest_of(lake, ids[1]), "Obj");
 	damage(list_of(lake, ids[0]), "Obj");
-	garbage = expired_files_create(arena, lake->store, lake_head(lake), ids, 4);
+	files = expired_files_create(arena, lake->store, lake_head(lake), ids, 4);
 	for (int i = 0; i < 2; i++)
-		CHECK_THROWS(LAKE_ERROR_CORRUPT, "", while (expired_files_read(garbage)));
-	while (expired_files_read(garbage))
+		CHECK_THROWS(LAKE_ERROR_CORRUPT, "", while (expired_files_read(files)));
+	while (expired_files_read(files))
 		;
-	expired_files_recheck(garbage, NULL);
-	CHECK_STRING(describe(lake, garbage), "c d | 2 0 0 2 2 0 0");
+	expired_files_recheck(files, NULL);
+	CHECK_STRING(describe(lake, files), "c d | 2 0 0 2 2 0 0");
 }
 
-/* ---- what is not in manifests ---- */
+/* ---- statistics files and inline manifests ---- */
 
 static void
-statistics_go_with_their_snapshot(LakeArena *arena)
+statistics_expire_with_their_snapshot(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "");
 	int64_t		ids[2];
@@ -403,7 +405,7 @@ statistics_go_with_their_snapshot(LakeArena *arena)
 						  (long long) ids[0], path_of(lake, "p1"),
 						  (long long) ids[0]));
 	CHECK_STRING(describe(lake, collect(lake, ids, 1)), "| 0 0 0 0 1 2 1");
-	/* one file for two snapshots */
+	/* Two snapshots share one statistics file. */
 	lake_edit(lake, path_of(lake, "s2"), path_of(lake, "s1"));
 	CHECK_STRING(describe(lake, collect(lake, ids, 1)), "| 0 0 0 0 1 1 1");
 	CHECK_STRING(describe(lake, collect(lake, ids, 2)), "| 0 0 0 0 2 2 1");
@@ -413,7 +415,7 @@ statistics_go_with_their_snapshot(LakeArena *arena)
 }
 
 static void
-snapshots_of_v1_may_have_no_list(LakeArena *arena)
+v1_inline_manifests_are_followed(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 1, 0, "");
 	int64_t		ids[2];
@@ -444,17 +446,17 @@ snapshots_of_v1_may_have_no_list(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(files_stay_as_long_as_a_snapshot_has_them),
-	UNIT(files_of_every_ref_stay),
-	UNIT(a_puffin_file_stays_for_one_of_its_vectors),
-	UNIT(delete_files_are_told_apart),
+	UNIT(files_of_retained_snapshots_are_kept),
+	UNIT(files_of_all_refs_are_kept),
+	UNIT(puffin_file_is_kept_while_any_vector_is_live),
+	UNIT(delete_files_are_counted_separately),
 	UNIT(paths_are_compared_without_scheme),
-	UNIT(files_outside_of_the_table_stay),
-	UNIT(a_newer_version_may_need_them_again),
-	UNIT(nothing_is_garbage_while_a_snapshot_cannot_be_read),
-	UNIT(damaged_snapshots_can_go),
-	UNIT(statistics_go_with_their_snapshot),
-	UNIT(snapshots_of_v1_may_have_no_list),
+	UNIT(files_outside_the_table_are_kept),
+	UNIT(recheck_keeps_newly_referenced_files),
+	UNIT(unreadable_retained_snapshot_is_an_error),
+	UNIT(damaged_snapshots_can_expire),
+	UNIT(statistics_expire_with_their_snapshot),
+	UNIT(v1_inline_manifests_are_followed),
 };
 
 UNIT_MAIN(tests)

@@ -1,5 +1,6 @@
 /*
- * Files that no version of a table has, in tables that real commits have made.
+ * Tests for finding orphan files, which lie in a table's directory but are
+ * not referenced by its metadata.  The tables are built by real commits.
  */
 #include "iceberg/maintenance/orphans.h"
 #include "io/file.h"
@@ -19,7 +20,7 @@ run(const Lake *lake, const char *command)
 	CHECK(system(text) == 0);
 }
 
-/* an append whose data file is there */
+/* Create an empty file and append it to the table. */
 static void
 append(Lake *lake, const char *path)
 {
@@ -36,7 +37,10 @@ compare(const void *a, const void *b)
 	return strcmp(*(const char *const *) a, *(const char *const *) b);
 }
 
-/* paths below the table, sorted; location NULL: its own */
+/*
+ * Return the sorted relative paths of the orphans under "location", or under
+ * the table's directory if that is NULL.
+ */
 static const char *
 orphans(const Lake *lake, const char *location)
 {
@@ -69,7 +73,7 @@ orphans(const Lake *lake, const char *location)
 }
 
 static void
-what_a_version_has_is_no_orphan(LakeArena *arena)
+referenced_files_are_not_orphans(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "");
 
@@ -79,7 +83,7 @@ what_a_version_has_is_no_orphan(LakeArena *arena)
 	CHECK_STRING(orphans(lake, NULL), "");
 	run(lake, "touch data/x elsewhere/y metadata/z.avro metadata/version-hint.text");
 	CHECK_STRING(orphans(lake, NULL), "data/x elsewhere/y metadata/z.avro");
-	/* main does not have it any more, its history does */
+	/* A removed file is still referenced by older snapshots. */
 	(void) lake_commit(lake, lake_drop(lake_changes(lake),
 									   lake_printf(arena, "%s/data/a",
 												   lake->directory)));
@@ -87,14 +91,14 @@ what_a_version_has_is_no_orphan(LakeArena *arena)
 }
 
 static void
-hidden_files_are_nobodys_business(LakeArena *arena)
+hidden_files_are_skipped(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "");
 
 	append(lake, "data/a");
 	run(lake, "mkdir -p _tmp .cache data/part=1 && touch _tmp/x .cache/x _SUCCESS .a.crc data/part=1/x");
 	CHECK_STRING(orphans(lake, NULL), "data/part=1/x");
-	/* what a writer did not get to publish */
+	/* Temporary files left behind by a writer are orphans, although hidden. */
 	run(lake, "touch data/.a.parquet.0123456789abcdef.tmp metadata/.x.metadata.json");
 	CHECK_STRING(orphans(lake, NULL),
 				 "data/.a.parquet.0123456789abcdef.tmp data/part=1/x "
@@ -102,7 +106,7 @@ hidden_files_are_nobodys_business(LakeArena *arena)
 }
 
 static void
-directories_of_hidden_looking_partitions_count(LakeArena *arena)
+partition_directories_with_underscore_are_searched(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "");
 
@@ -113,7 +117,7 @@ directories_of_hidden_looking_partitions_count(LakeArena *arena)
 }
 
 static void
-files_are_known_by_every_name(LakeArena *arena)
+equivalent_paths_match(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "");
 	static const char *const names[] = {"data/a", "data/b", "data/c c", "data/d"};
@@ -121,7 +125,7 @@ files_are_known_by_every_name(LakeArena *arena)
 
 	for (int i = 0; i < 4; i++)
 		append(lake, names[i]);
-	/* as other engines have written them */
+	/* Other engines may refer to files by URI or through a symbolic link. */
 	path_rules_allow(arena, &lake->rules, link);
 	CHECK(symlink(lake->directory, link) == 0);
 	(void) lake_append(lake, lake_data(lake, lake_printf(arena, "file://%s//data/./e",
@@ -139,7 +143,7 @@ files_are_known_by_every_name(LakeArena *arena)
 }
 
 static void
-paths_are_compared_after_maps(LakeArena *arena)
+paths_are_compared_after_mapping(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "");
 
@@ -151,7 +155,7 @@ paths_are_compared_after_maps(LakeArena *arena)
 }
 
 static void
-other_tables_keep_their_files(LakeArena *arena)
+nested_tables_are_skipped(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "");
 
@@ -161,9 +165,12 @@ other_tables_keep_their_files(LakeArena *arena)
 	CHECK_STRING(orphans(lake, NULL), "other/deep/x otherwise/x");
 }
 
-/* a file catalog's, with its metadata compressed as older versions did it */
+/*
+ * Recognize nested Delta and Hudi tables, and Iceberg tables that use the
+ * legacy suffix for compressed metadata.
+ */
 static void
-tables_of_other_kinds_keep_theirs(LakeArena *arena)
+nested_tables_of_other_formats_are_skipped(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "");
 
@@ -183,7 +190,7 @@ links_are_not_followed(LakeArena *arena)
 }
 
 static void
-nothing_is_told_of_a_damaged_table(LakeArena *arena)
+damaged_table_is_an_error(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "");
 
@@ -196,15 +203,15 @@ nothing_is_told_of_a_damaged_table(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(what_a_version_has_is_no_orphan),
-	UNIT(hidden_files_are_nobodys_business),
-	UNIT(directories_of_hidden_looking_partitions_count),
-	UNIT(files_are_known_by_every_name),
-	UNIT(paths_are_compared_after_maps),
-	UNIT(other_tables_keep_their_files),
-	UNIT(tables_of_other_kinds_keep_theirs),
+	UNIT(referenced_files_are_not_orphans),
+	UNIT(hidden_files_are_skipped),
+	UNIT(partition_directories_with_underscore_are_searched),
+	UNIT(equivalent_paths_match),
+	UNIT(paths_are_compared_after_mapping),
+	UNIT(nested_tables_are_skipped),
+	UNIT(nested_tables_of_other_formats_are_skipped),
 	UNIT(links_are_not_followed),
-	UNIT(nothing_is_told_of_a_damaged_table),
+	UNIT(damaged_table_is_an_error),
 };
 
 UNIT_MAIN(tests)

@@ -1,5 +1,6 @@
 /*
- * All files of a table: of every snapshot, each once, whatever is gone.
+ * Tests for visiting all files reachable from a table's metadata.  Each file
+ * is visited once, and missing files do not stop the traversal.
  */
 #include "base/bytes.h"
 #include "iceberg/iceberg_format.h"
@@ -19,7 +20,7 @@
 #define LIST "\"manifest-list\":\"/lake/t/metadata/list.avro\""
 
 static void
-note(void *arg, TableFileKind kind, const char *location)
+record_file(void *arg, TableFileKind kind, const char *location)
 {
 	static const char *const kinds[] = {
 		[TABLE_FILE_DATA] = "data",
@@ -33,7 +34,10 @@ note(void *arg, TableFileKind kind, const char *location)
 	buffer_printf(arg, "%s %s\n", kinds[kind], strrchr(location, '/') + 1);
 }
 
-/* the files of a table with these members and two manifests in list.avro */
+/*
+ * List the files of a table whose metadata has the given extra JSON members.
+ * The store contains list.avro and its two manifests.
+ */
 static const char *
 files_of(LakeArena *arena, const char *members, bool with_contents,
 		 size_t *missing)
@@ -64,13 +68,13 @@ files_of(LakeArena *arena, const char *members, bool with_contents,
 								   format_open_file(&iceberg_format, arena, &memory->store,
 													   LOCATION),
 								   with_contents ? VISIT_ALL : VISIT_METADATA,
-								   note, &text);
+								   record_file, &text);
 	buffer_append_byte(&text, '\0');
 	return (const char *) text.data;
 }
 
 static void
-each_file_of_each_snapshot_comes_once(LakeArena *arena)
+each_file_is_visited_once(LakeArena *arena)
 {
 	static const char members[] = "\"snapshots\":["
 	SNAPSHOT("1", LIST) "," SNAPSHOT("2", LIST) "],"
@@ -95,7 +99,7 @@ each_file_of_each_snapshot_comes_once(LakeArena *arena)
 }
 
 static void
-what_is_gone_does_not_keep_the_others(LakeArena *arena)
+missing_files_do_not_stop_traversal(LakeArena *arena)
 {
 	size_t		missing;
 
@@ -110,7 +114,7 @@ what_is_gone_does_not_keep_the_others(LakeArena *arena)
 }
 
 static void
-a_table_without_snapshots_has_its_metadata(LakeArena *arena)
+table_without_snapshots_has_its_metadata(LakeArena *arena)
 {
 	size_t		missing;
 
@@ -130,9 +134,9 @@ statistics_without_a_path_are_corrupt(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(each_file_of_each_snapshot_comes_once),
-	UNIT(what_is_gone_does_not_keep_the_others),
-	UNIT(a_table_without_snapshots_has_its_metadata),
+	UNIT(each_file_is_visited_once),
+	UNIT(missing_files_do_not_stop_traversal),
+	UNIT(table_without_snapshots_has_its_metadata),
 	UNIT(statistics_without_a_path_are_corrupt),
 };
 

@@ -1,6 +1,6 @@
 /*
- * Lists and manifests of real engines, written again by us: nothing is lost.
- * Run from the project's directory, which has the sample lake.
+ * Tests that rewriting the manifests and manifest lists of other engines
+ * loses no information.  Run from the project root, to find test/data/lake.
  */
 #include "manifest_fixture.h"
 #include "catalogs/file_catalog.h"
@@ -19,7 +19,7 @@ static const char *const namespaces[] = {
 	"shop", "cases", "transforms", "nested.deep", "py"
 };
 
-/* writes go to a directory of their own */
+/* The sample lake ("directory"), a scratch table for output, and counters. */
 typedef struct Sample
 {
 	Lake	   *lake;
@@ -72,7 +72,7 @@ check_list(Sample *sample, const LakeTable *table,
 	{
 		ManifestFile expected = manifests[i];
 
-		/* of before an upgrade to v3 */
+		/* Manifests that predate an upgrade to v3 are assigned row IDs. */
 		if (expected.first_row_id == -1)
 			expected.first_row_id = written[i].first_row_id;
 		lake_check_row(&written[i], &expected);
@@ -80,19 +80,22 @@ check_list(Sample *sample, const LakeTable *table,
 }
 
 static EntryIterator *
-walk(Sample *sample, const LakeTable *table, const ManifestFile *manifest)
+open_entries(Sample *sample, const LakeTable *table, const ManifestFile *manifest)
 {
 	return entry_iterator_open(sample->lake->arena, table, sample->lake->store,
 							   manifest,
 							   iceberg_find_spec(table, manifest->spec_id), true);
 }
 
-/* snapshot 1 removes what was removed before, which is all the same here */
+/*
+ * Rewrite a manifest as snapshot 1.  DELETED entries keep their status, and
+ * all others become EXISTING.
+ */
 static ManifestFile
-carry(Sample *sample, const LakeTable *table, const ManifestFile *manifest)
+rewrite_manifest(Sample *sample, const LakeTable *table, const ManifestFile *manifest)
 {
 	Lake	   *lake = sample->lake;
-	EntryIterator *entries = walk(sample, table, manifest);
+	EntryIterator *entries = open_entries(sample, table, manifest);
 	const char *name = lake_printf(lake->arena, "m%d.avro",
 								   sample->manifests++);
 	ManifestWriter *writer =
@@ -110,7 +113,7 @@ carry(Sample *sample, const LakeTable *table, const ManifestFile *manifest)
 									 entry->status == STATUS_DELETED ?
 									 STATUS_DELETED : STATUS_EXISTING);
 	result = manifest_writer_finish(writer)->file;
-	/* nothing may inherit these */
+	/* Use distinctive values, to detect entries that wrongly inherit them. */
 	result.sequence_number = table->format_version == 1 ? 0 : 1000;
 	result.first_row_id = manifest->first_row_id == -1 ? -1 : 1000000;
 	return result;
@@ -136,9 +139,9 @@ check_manifest(Sample *sample, const LakeTable *table,
 {
 	const LakePartitionSpec *spec = iceberg_find_spec(table,
 													  manifest->spec_id);
-	ManifestFile carried = carry(sample, table, manifest);
-	EntryIterator *before = walk(sample, table, manifest);
-	EntryIterator *after = walk(sample, table, &carried);
+	ManifestFile rewritten = rewrite_manifest(sample, table, manifest);
+	EntryIterator *before = open_entries(sample, table, manifest);
+	EntryIterator *after = open_entries(sample, table, &rewritten);
 	const IcebergEntry *old;
 
 	while ((old = entry_iterator_next(before)) != NULL)
@@ -156,7 +159,7 @@ check_manifest(Sample *sample, const LakeTable *table,
 	}
 	CHECK(entry_iterator_next(after) == NULL);
 	if (manifest->has_summaries)
-		check_summaries(&carried, manifest);
+		check_summaries(&rewritten, manifest);
 }
 
 static void
@@ -175,7 +178,7 @@ check_table(Sample *sample, const LakeTable *table)
 }
 
 static void
-what_real_engines_wrote_is_carried_unchanged(LakeArena *arena)
+rewrite_preserves_entries_of_other_engines(LakeArena *arena)
 {
 	Sample		sample = open_sample(arena);
 
@@ -201,7 +204,7 @@ what_real_engines_wrote_is_carried_unchanged(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(what_real_engines_wrote_is_carried_unchanged),
+	UNIT(rewrite_preserves_entries_of_other_engines),
 };
 
 UNIT_MAIN(tests)

@@ -1,6 +1,6 @@
 /*
- * Walks over all entries: every field, what is inherited, tuples of a table
- * whose specs changed.
+ * Tests for the manifest entry iterator: field decoding, inheritance, and
+ * partition tuples after partition evolution.
  */
 #include "base/bytes.h"
 #include "compute/transform.h"
@@ -14,30 +14,30 @@
 #include "iceberg_fixture.h"
 #include "unit.h"
 
-typedef struct Walking
+typedef struct OpenedManifest
 {
 	const LakePartitionSpec *type;
-	EntryIterator *walk;
-} Walking;
+	EntryIterator *iter;
+} OpenedManifest;
 
 static const ManifestFile plain = {.sequence_number = 8, .snapshot_id = 77,
 .first_row_id = -1};
 
-/* a manifest as of a list entry */
-static Walking
+/* Open a manifest, using "file" as its manifest list entry. */
+static OpenedManifest
 open_bytes(LakeArena *arena, LakeBytes bytes, const ManifestFile *file,
 		   bool metrics)
 {
 	MemoryStore *memory = memory_store_create(arena);
 	const LakeTable *table = fixture_table(memory, NULL, 0);
 	ManifestFile *copy = lake_alloc(arena, sizeof *copy);
-	Walking		result;
+	OpenedManifest		result;
 
 	memory_store_put(memory, "/lake/m.avro", bytes);
 	*copy = *file;
 	copy->path = "/lake/m.avro";
 	result.type = iceberg_partition_type(arena, table);
-	result.walk = entry_iterator_open(arena, table, &memory->store, copy,
+	result.iter = entry_iterator_open(arena, table, &memory->store, copy,
 									  result.type, metrics);
 	return result;
 }
@@ -53,7 +53,7 @@ open_entries(LakeArena *arena, const FixtureEntry *entries, int count,
 	return open_bytes(arena, fixture_manifest(arena, &manifest,
 											  file->spec_id == 3 ?
 											  1001 : 1000),
-					  file, true).walk;
+					  file, true).iter;
 }
 
 #define OPEN(entries, file) \
@@ -109,7 +109,7 @@ every_field_is_read(LakeArena *arena)
 }
 
 static void
-what_is_absent_is_told_from_what_is_empty(LakeArena *arena)
+absent_fields_are_unset(LakeArena *arena)
 {
 	FixtureEntry entries[] = {{FIXTURE_DATA("/lake/a")}};
 	const IcebergEntry *entry = entry_iterator_next(OPEN(entries, &plain));
@@ -126,20 +126,20 @@ what_is_absent_is_told_from_what_is_empty(LakeArena *arena)
 }
 
 static void
-deleted_entries_come_too(LakeArena *arena)
+deleted_entries_are_returned(LakeArena *arena)
 {
 	FixtureEntry entries[] = {
 		{FIXTURE_DATA("/lake/a"), .status = 2, .sequence_number = 3},
 		{FIXTURE_DATA("/lake/b")}
 	};
-	EntryIterator *walk = OPEN(entries, &plain);
-	const IcebergEntry *entry = entry_iterator_next(walk);
+	EntryIterator *iter = OPEN(entries, &plain);
+	const IcebergEntry *entry = entry_iterator_next(iter);
 
 	CHECK_INT(entry->status, STATUS_DELETED);
 	CHECK_INT(entry->snapshot_id, 77);
 	CHECK_INT(entry->sequence_number, 3);
-	CHECK_INT(entry_iterator_next(walk)->status, STATUS_ADDED);
-	CHECK(entry_iterator_next(walk) == NULL);
+	CHECK_INT(entry_iterator_next(iter)->status, STATUS_ADDED);
+	CHECK(entry_iterator_next(iter) == NULL);
 }
 
 static void
@@ -150,27 +150,27 @@ added_entries_inherit_sequence_numbers(LakeArena *arena)
 		{FIXTURE_DATA("/lake/b"), .status = 0},
 		{FIXTURE_DATA("/lake/c"), .sequence_number = 5}
 	};
-	EntryIterator *walk = OPEN(entries, &plain);
-	const IcebergEntry *entry = entry_iterator_next(walk);
+	EntryIterator *iter = OPEN(entries, &plain);
+	const IcebergEntry *entry = entry_iterator_next(iter);
 
 	CHECK_INT(entry->sequence_number, 8);
 	CHECK_INT(entry->file_sequence_number, 8);
-	entry = entry_iterator_next(walk);
+	entry = entry_iterator_next(iter);
 	CHECK_INT(entry->sequence_number, ICEBERG_NONE);
 	CHECK_INT(entry->file_sequence_number, ICEBERG_NONE);
-	entry = entry_iterator_next(walk);
+	entry = entry_iterator_next(iter);
 	CHECK_INT(entry->sequence_number, 5);
 	CHECK_INT(entry->file_sequence_number, 8);
 }
 
 static void
-a_snapshot_that_nobody_names_is_none(LakeArena *arena)
+missing_snapshot_id_is_unknown(LakeArena *arena)
 {
-	static const ManifestFile nameless = {.snapshot_id = -1,
+	static const ManifestFile no_snapshot = {.snapshot_id = -1,
 	.first_row_id = -1};
 	FixtureEntry entries[] = {{FIXTURE_DATA("/lake/a")}};
 
-	CHECK_INT(entry_iterator_next(OPEN(entries, &nameless))->snapshot_id,
+	CHECK_INT(entry_iterator_next(OPEN(entries, &no_snapshot))->snapshot_id,
 			  ICEBERG_NONE);
 }
 
@@ -186,7 +186,7 @@ entries_of_v1_have_sequence_number_0(LakeArena *arena)
 }
 
 static void
-row_ids_count_through_live_entries(LakeArena *arena)
+row_ids_are_assigned_to_live_entries(LakeArena *arena)
 {
 	static const ManifestFile file = {.sequence_number = 8, .snapshot_id = 77,
 	.first_row_id = 100};
@@ -198,14 +198,14 @@ row_ids_count_through_live_entries(LakeArena *arena)
 		{FIXTURE_DATA("/lake/e")}
 	};
 	static const int64_t expected[] = {100, ICEBERG_NONE, 7, 50, 110};
-	EntryIterator *walk = OPEN(entries, &file);
+	EntryIterator *iter = OPEN(entries, &file);
 
 	for (int i = 0; i < 5; i++)
-		CHECK_INT(entry_iterator_next(walk)->first_row_id, expected[i]);
+		CHECK_INT(entry_iterator_next(iter)->first_row_id, expected[i]);
 }
 
 static void
-row_ids_are_void_where_the_manifest_has_none(LakeArena *arena)
+row_ids_require_manifest_first_row_id(LakeArena *arena)
 {
 	FixtureEntry entries[] = {{FIXTURE_DATA("/lake/a"), .first_row_id = 50}};
 
@@ -214,50 +214,50 @@ row_ids_are_void_where_the_manifest_has_none(LakeArena *arena)
 }
 
 static void
-row_ids_that_cannot_be_told_are_corrupt(LakeArena *arena)
+row_id_overflow_is_corrupt(LakeArena *arena)
 {
 	static const ManifestFile file = {.snapshot_id = 77,
 	.first_row_id = INT64_MAX - 5};
 	FixtureEntry entries[] = {{FIXTURE_DATA("/lake/a")}};
-	EntryIterator *walk = OPEN(entries, &file);
+	EntryIterator *iter = OPEN(entries, &file);
 
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "assigning row ids", entry_iterator_next(walk));
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "assigning row ids", entry_iterator_next(iter));
 }
 
 static void
-tuples_are_of_the_table_s_partition_type(LakeArena *arena)
+tuples_use_unified_partition_type(LakeArena *arena)
 {
 	static const ManifestFile file = {.spec_id = 1, .snapshot_id = 77,
 	.first_row_id = -1};
 	static const ManifestFile other = {.spec_id = 3, .snapshot_id = 77,
 	.first_row_id = -1};
 	FixtureEntry entries[] = {{FIXTURE_DATA("/lake/a"), .partition = 2}};
-	EntryIterator *walk = OPEN(entries, &file);
+	EntryIterator *iter = OPEN(entries, &file);
 	LakeValue  *values;
 
-	/* the type's fields are p (1000) and a_bucket (1001) */
-	CHECK(entry_iterator_next(walk) != NULL);
-	CHECK_INT(entry_iterator_spec_id(walk), 1);
-	values = entry_iterator_partition(walk, arena);
+	/* The partition type has the fields p (1000) and a_bucket (1001). */
+	CHECK(entry_iterator_next(iter) != NULL);
+	CHECK_INT(entry_iterator_spec_id(iter), 1);
+	values = entry_iterator_partition(iter, arena);
 	CHECK_INT(values[0].i, 2);
 	CHECK(values[1].is_null);
-	walk = OPEN(entries, &other);
-	CHECK(entry_iterator_next(walk) != NULL);
-	values = entry_iterator_partition(walk, arena);
+	iter = OPEN(entries, &other);
+	CHECK(entry_iterator_next(iter) != NULL);
+	values = entry_iterator_partition(iter, arena);
 	CHECK(values[0].is_null);
 	CHECK_INT(values[1].i, 2);
 }
 
 static void
-without_metrics_only_these_are_missing(LakeArena *arena)
+metrics_can_be_skipped(LakeArena *arena)
 {
 	FixtureEntry entry = {FIXTURE_DATA("/lake/a"), .column = 1,
 	.value_count = 10, .split_offset = 4};
 	FixtureManifest manifest = {.entry_count = 1, .entries = &entry};
-	Walking		walking = open_bytes(arena,
+	OpenedManifest		opened = open_bytes(arena,
 									 fixture_manifest(arena, &manifest, 1000),
 									 &plain, false);
-	const IcebergEntry *read = entry_iterator_next(walking.walk);
+	const IcebergEntry *read = entry_iterator_next(opened.iter);
 
 	CHECK_INT(read->record_count, 10);
 	CHECK_INT(read->sequence_number, 8);
@@ -265,7 +265,10 @@ without_metrics_only_these_are_missing(LakeArena *arena)
 	CHECK(read->split_offsets.values == NULL);
 }
 
-/* a manifest whose entries have a status, a path and value counts only */
+/*
+ * Open a manifest whose single entry has only a status, content type, path
+ * and value counts.  "pairs" alternates field IDs and counts.
+ */
 static EntryIterator *
 open_counts(LakeArena *arena, int status, int content, const char *path,
 			const int64_t *pairs, int count)
@@ -293,11 +296,11 @@ open_counts(LakeArena *arena, int status, int content, const char *path,
 		avro_put_long(&records, pairs[i]);
 	avro_put_long(&records, 0);
 	return open_bytes(arena, avro_file(arena, schema, NULL, 0, 1, &records),
-					  &plain, true).walk;
+					  &plain, true).iter;
 }
 
 static void
-maps_come_sorted_and_of_equal_fields_the_last_counts(LakeArena *arena)
+maps_are_sorted_and_last_duplicate_wins(LakeArena *arena)
 {
 	static const int64_t pairs[] = {7, 71, 2, 20, 7, 70, 5, 50};
 	static const int32_t ids[] = {2, 5, 7};
@@ -315,7 +318,7 @@ maps_come_sorted_and_of_equal_fields_the_last_counts(LakeArena *arena)
 }
 
 static void
-an_empty_map_is_not_an_absent_one(LakeArena *arena)
+empty_map_differs_from_absent_map(LakeArena *arena)
 {
 	const IcebergEntry *entry = entry_iterator_next(open_counts(arena, 1, 0,
 																"/lake/a", NULL,
@@ -330,34 +333,34 @@ static void
 impossible_values_are_corrupt(LakeArena *arena)
 {
 	static const int64_t pairs[] = {INT64_C(1) << 40, 1};
-	EntryIterator *walk = open_counts(arena, 1, 0, "/lake/a", pairs, 1);
+	EntryIterator *iter = open_counts(arena, 1, 0, "/lake/a", pairs, 1);
 
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "invalid field id", entry_iterator_next(walk));
-	walk = open_counts(arena, 3, 0, "/lake/a", NULL, 0);
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "invalid field id", entry_iterator_next(iter));
+	iter = open_counts(arena, 3, 0, "/lake/a", NULL, 0);
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "\"status\" of \"/lake/a\"",
-				 entry_iterator_next(walk));
-	walk = open_counts(arena, 1, 4, "/lake/a", NULL, 0);
+				 entry_iterator_next(iter));
+	iter = open_counts(arena, 1, 4, "/lake/a", NULL, 0);
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "\"content\" of \"/lake/a\"",
-				 entry_iterator_next(walk));
-	walk = open_counts(arena, 1, 0, "", NULL, 0);
+				 entry_iterator_next(iter));
+	iter = open_counts(arena, 1, 0, "", NULL, 0);
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "\"file_path\" is missing",
-				 entry_iterator_next(walk));
+				 entry_iterator_next(iter));
 }
 
 static const UnitTest tests[] = {
 	UNIT(every_field_is_read),
-	UNIT(what_is_absent_is_told_from_what_is_empty),
-	UNIT(deleted_entries_come_too),
+	UNIT(absent_fields_are_unset),
+	UNIT(deleted_entries_are_returned),
 	UNIT(added_entries_inherit_sequence_numbers),
-	UNIT(a_snapshot_that_nobody_names_is_none),
+	UNIT(missing_snapshot_id_is_unknown),
 	UNIT(entries_of_v1_have_sequence_number_0),
-	UNIT(row_ids_count_through_live_entries),
-	UNIT(row_ids_are_void_where_the_manifest_has_none),
-	UNIT(row_ids_that_cannot_be_told_are_corrupt),
-	UNIT(tuples_are_of_the_table_s_partition_type),
-	UNIT(without_metrics_only_these_are_missing),
-	UNIT(maps_come_sorted_and_of_equal_fields_the_last_counts),
-	UNIT(an_empty_map_is_not_an_absent_one),
+	UNIT(row_ids_are_assigned_to_live_entries),
+	UNIT(row_ids_require_manifest_first_row_id),
+	UNIT(row_id_overflow_is_corrupt),
+	UNIT(tuples_use_unified_partition_type),
+	UNIT(metrics_can_be_skipped),
+	UNIT(maps_are_sorted_and_last_duplicate_wins),
+	UNIT(empty_map_differs_from_absent_map),
 	UNIT(impossible_values_are_corrupt),
 };
 

@@ -1,5 +1,6 @@
 /*
- * Manifest lists: what absent fields mean, and what is refused.
+ * Tests for reading manifest lists: absent fields, invalid values, and the
+ * snapshot totals computed from a list.
  */
 #include "base/bytes.h"
 #include "iceberg/manifest/manifest_list.h"
@@ -49,7 +50,7 @@ fields_are_found_by_id(LakeArena *arena)
 	CHECK_INT(list[0].deleted_files, 2);
 	CHECK_INT(list[0].live_files, 3);
 	CHECK_INT(list[0].live_rows, 30);
-	/* the fixture's lists do not have these */
+	/* The fixture does not write these fields. */
 	CHECK_INT(list[0].min_sequence_number, 0);
 	CHECK_INT(list[0].deleted_rows, -1);
 	CHECK(list[0].key_metadata.data == NULL);
@@ -71,7 +72,7 @@ fields_are_found_by_id(LakeArena *arena)
 }
 
 static void
-absent_contains_nan_means_that_there_may_be_some(LakeArena *arena)
+absent_contains_nan_is_unknown(LakeArena *arena)
 {
 	MemoryStore *memory = memory_store_create(arena);
 	FixtureManifest manifest = {.spec_id = 1, .has_summary = true};
@@ -152,7 +153,7 @@ impossible_values_are_corrupt(LakeArena *arena)
 }
 
 static void
-a_list_that_is_not_there_is_missing(LakeArena *arena)
+missing_list_is_an_error(LakeArena *arena)
 {
 	size_t		count;
 
@@ -161,7 +162,7 @@ a_list_that_is_not_there_is_missing(LakeArena *arena)
 }
 
 static void
-encrypted_lists_are_refused_by_name(LakeArena *arena)
+encrypted_lists_are_unsupported(LakeArena *arena)
 {
 	MemoryStore *memory = memory_store_create(arena);
 	size_t		count;
@@ -225,7 +226,7 @@ totals_that_overflow_are_unknown(LakeArena *arena)
 }
 
 static void
-totals_that_fail_leave_the_table_as_it_was(LakeArena *arena)
+failed_totals_do_not_leak_memory(LakeArena *arena)
 {
 	MemoryStore *memory = memory_store_create(arena);
 	FixtureManifest manifest = {.live_files = 1, .live_rows = -5};
@@ -243,16 +244,16 @@ totals_that_fail_leave_the_table_as_it_was(LakeArena *arena)
 
 static const UnitTest tests[] = {
 	UNIT(fields_are_found_by_id),
-	UNIT(absent_contains_nan_means_that_there_may_be_some),
+	UNIT(absent_contains_nan_is_unknown),
 	UNIT(v1_lists_lack_content_and_sequence_numbers),
 	UNIT(v1_snapshots_may_list_their_manifests_inline),
 	UNIT(impossible_values_are_corrupt),
-	UNIT(a_list_that_is_not_there_is_missing),
-	UNIT(encrypted_lists_are_refused_by_name),
+	UNIT(missing_list_is_an_error),
+	UNIT(encrypted_lists_are_unsupported),
 	UNIT(totals_come_from_the_list_alone),
 	UNIT(one_unknown_count_makes_the_total_unknown),
 	UNIT(totals_that_overflow_are_unknown),
-	UNIT(totals_that_fail_leave_the_table_as_it_was),
+	UNIT(failed_totals_do_not_leak_memory),
 };
 
 UNIT_MAIN(tests)

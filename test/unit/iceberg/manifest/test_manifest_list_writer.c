@@ -1,5 +1,5 @@
 /*
- * Manifest lists that we write, read back by our own reader.
+ * Tests for writing manifest lists, verified by reading them back.
  */
 #include "avro/avro_reader.h"
 #include "compute/transform.h"
@@ -19,7 +19,7 @@ static const FieldSummary summaries[] = {
 	{.has_nan = true},
 };
 
-/* a row that has everything */
+/* A fully populated manifest list entry. */
 static const ManifestFile complete = {
 	.path = "/lake/m.avro", .length = 4711, .spec_id = 3, .has_deletes = true,
 	.sequence_number = 7, .min_sequence_number = 5, .snapshot_id = 99,
@@ -30,9 +30,9 @@ static const ManifestFile complete = {
 	.summary_count = 2, .summaries = summaries
 };
 
-/* writes rows, reads them, and writes those again */
+/* Write and read the entries twice in succession, checking each result. */
 static void
-check_carried(Lake *lake, const ManifestFile *rows, size_t count,
+check_round_trip(Lake *lake, const ManifestFile *rows, size_t count,
 			  const ManifestFile *expected)
 {
 	ListedManifest *listed = lake_alloc_array(lake->arena, count,
@@ -57,7 +57,7 @@ check_carried(Lake *lake, const ManifestFile *rows, size_t count,
 }
 
 static void
-old_rows_are_carried_as_they_were(LakeArena *arena)
+existing_entries_are_preserved(LakeArena *arena)
 {
 	ManifestFile rows[3] = {complete, complete, complete};
 
@@ -69,12 +69,12 @@ old_rows_are_carried_as_they_were(LakeArena *arena)
 	rows[2].first_row_id = 17;
 	rows[2].summary_count = 0;
 	rows[2].added_rows = INT64_MAX;
-	rows[2].live_rows = -1;		/* too many */
-	check_carried(lake_create(arena, 3), rows, 3, rows);
+	rows[2].live_rows = -1;		/* the sum overflows */
+	check_round_trip(lake_create(arena, 3), rows, 3, rows);
 }
 
 static void
-version_1_has_no_sequence_numbers_and_deletes(LakeArena *arena)
+v1_omits_sequence_numbers_and_content(LakeArena *arena)
 {
 	ManifestFile row = complete;
 	ManifestFile expected;
@@ -83,7 +83,7 @@ version_1_has_no_sequence_numbers_and_deletes(LakeArena *arena)
 	expected = row;
 	expected.sequence_number = 0;
 	expected.min_sequence_number = 0;
-	check_carried(lake_create(arena, 1), &row, 1, &expected);
+	check_round_trip(lake_create(arena, 1), &row, 1, &expected);
 }
 
 static void
@@ -96,11 +96,11 @@ unknown_counts_stay_unknown(LakeArena *arena)
 	rows[0].existing_rows = rows[0].deleted_rows = -1;
 	rows[0].live_files = rows[0].live_rows = -1;
 	for (int version = 2; version <= 3; version++)
-		check_carried(lake_create(arena, version), rows, 2, rows);
+		check_round_trip(lake_create(arena, version), rows, 2, rows);
 }
 
 static void
-counts_are_optional_only_where_one_is_unknown(LakeArena *arena)
+counts_are_optional_only_if_unknown(LakeArena *arena)
 {
 	static const char *const expected[] = {
 		"500 501 502 503 504 505 506 512 513 514 507?[508(509 518? 510? 511?)] "
@@ -133,15 +133,15 @@ new_manifests_get_the_sequence_number(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2);
 	NewManifest fresh = {complete};
-	NewManifest carrying = {complete};
-	ListedManifest listed[] = {{.added = &fresh}, {.added = &carrying}};
+	NewManifest rewritten = {complete};
+	ListedManifest listed[] = {{.added = &fresh}, {.added = &rewritten}};
 	ManifestListHeader header = {.snapshot_id = 1, .sequence_number = 9};
 	const ManifestFile *read;
 	size_t		count;
 
-	fresh.file.sequence_number = carrying.file.sequence_number = -1;
+	fresh.file.sequence_number = rewritten.file.sequence_number = -1;
 	fresh.file.min_sequence_number = -1;
-	carrying.file.min_sequence_number = 4;
+	rewritten.file.min_sequence_number = 4;
 	lake_write_list(lake, "list.avro", header, listed, 2);
 	read = lake_read_list(lake, "list.avro", &count);
 	CHECK_INT(count, 2);
@@ -152,7 +152,7 @@ new_manifests_get_the_sequence_number(LakeArena *arena)
 	CHECK_INT(read[0].first_row_id, -1);
 }
 
-/* the example of the specification */
+/* Based on the row lineage example in the Iceberg specification. */
 static void
 row_ids_are_assigned_in_order(LakeArena *arena)
 {
@@ -191,7 +191,9 @@ row_ids_are_assigned_in_order(LakeArena *arena)
 				 lake_write_list(lake, "list3.avro", header, listed, 5));
 }
 
-/* a manifest of 3 live files that have 7, 8 and 9 rows, and of a deleted one */
+/*
+ * Write a manifest with live files of 7, 8 and 9 rows, and one deleted file.
+ */
 static ManifestFile
 write_manifest(Lake *lake, int spec_id)
 {
@@ -212,9 +214,11 @@ write_manifest(Lake *lake, int spec_id)
 	return manifest_writer_finish(writer)->file;
 }
 
-/* of a v1 snapshot without a list, in an upgraded table */
+/*
+ * An upgraded table may have a v1 snapshot that records only manifest paths.
+ */
 static void
-what_a_snapshot_does_not_say_is_looked_up(LakeArena *arena)
+missing_fields_are_read_from_the_manifest(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 3);
 	ManifestFile written = write_manifest(lake, SPEC_IDENTITY);
@@ -249,7 +253,7 @@ check_header(Lake *lake, const char *key, const char *value)
 }
 
 static void
-headers_say_what_the_version_has(LakeArena *arena)
+header_depends_on_format_version(LakeArena *arena)
 {
 	static const char *const numbers[] = {"1", "2", "3"};
 	ManifestListHeader header = {.snapshot_id = 1234567890123, .parent_id = -1,
@@ -270,14 +274,14 @@ headers_say_what_the_version_has(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(old_rows_are_carried_as_they_were),
-	UNIT(version_1_has_no_sequence_numbers_and_deletes),
+	UNIT(existing_entries_are_preserved),
+	UNIT(v1_omits_sequence_numbers_and_content),
 	UNIT(unknown_counts_stay_unknown),
-	UNIT(counts_are_optional_only_where_one_is_unknown),
+	UNIT(counts_are_optional_only_if_unknown),
 	UNIT(new_manifests_get_the_sequence_number),
 	UNIT(row_ids_are_assigned_in_order),
-	UNIT(what_a_snapshot_does_not_say_is_looked_up),
-	UNIT(headers_say_what_the_version_has),
+	UNIT(missing_fields_are_read_from_the_manifest),
+	UNIT(header_depends_on_format_version),
 };
 
 UNIT_MAIN(tests)

@@ -1,5 +1,6 @@
 /*
- * Manifests: inheritance, partition tuples, bounds, and what is refused.
+ * Tests for the manifest reader used in scan planning: inheritance, partition
+ * tuples, column bounds and malformed entries.
  */
 #include <math.h>
 
@@ -20,7 +21,10 @@ typedef struct Opened
 	ManifestEntry entry;
 } Opened;
 
-/* a manifest opened as of a list entry, with a's and d's bounds asked for */
+/*
+ * Open a manifest, using "file" as its manifest list entry and requesting the
+ * bounds of columns a and d.
+ */
 static Opened *
 open_manifest(LakeArena *arena, const FixtureManifest *manifest,
 			  const ManifestFile *file, int partition_field_id)
@@ -120,7 +124,7 @@ deleted_entries_are_skipped(LakeArena *arena)
 	Opened	   *opened;
 
 	entries[0].status = 2;
-	/* whatever is wrong with them */
+	/* A deleted entry is skipped even if it is malformed. */
 	entries[0].path = NULL;
 	opened = OPEN(entries, &plain);
 	CHECK(next(opened));
@@ -128,9 +132,9 @@ deleted_entries_are_skipped(LakeArena *arena)
 	CHECK(!next(opened));
 }
 
-/* the worked example of the specification */
+/* Based on the row lineage example in the Iceberg specification. */
 static void
-row_ids_count_through_entries_without_one(LakeArena *arena)
+missing_row_ids_are_assigned_in_order(LakeArena *arena)
 {
 	static const ManifestFile file = {.sequence_number = 8,
 	.first_row_id = 1000};
@@ -156,7 +160,7 @@ row_ids_count_through_entries_without_one(LakeArena *arena)
 }
 
 static void
-explicit_row_ids_are_void_without_the_manifests(LakeArena *arena)
+row_ids_require_manifest_first_row_id(LakeArena *arena)
 {
 	FixtureEntry entries[] = {{FIXTURE_DATA("/lake/a")}};
 	Opened	   *opened;
@@ -236,7 +240,7 @@ data_in_a_delete_manifest_is_corrupt(LakeArena *arena)
 }
 
 static void
-data_in_a_manifest_that_says_deletes_is_corrupt(LakeArena *arena)
+data_under_a_deletes_header_is_corrupt(LakeArena *arena)
 {
 	FixtureEntry entries[] = {{FIXTURE_DATA("/lake/a")}};
 	FixtureManifest manifest = {.says_deletes = true, .entry_count = 1,
@@ -290,7 +294,7 @@ tuples_that_lack_a_field_are_corrupt(LakeArena *arena)
 }
 
 static void
-void_fields_are_null_whatever_is_stored(LakeArena *arena)
+void_fields_are_always_null(LakeArena *arena)
 {
 	static const ManifestFile file = {.spec_id = 2};
 	FixtureEntry entries[] = {{FIXTURE_DATA("/lake/a"), .partition = 3}};
@@ -301,7 +305,7 @@ void_fields_are_null_whatever_is_stored(LakeArena *arena)
 }
 
 static void
-a_spec_may_be_in_the_manifest_only(LakeArena *arena)
+spec_falls_back_to_manifest_header(LakeArena *arena)
 {
 	static const ManifestFile file = {.spec_id = 9};
 	static const ManifestFile unknown = {.spec_id = -1};
@@ -321,7 +325,7 @@ a_spec_may_be_in_the_manifest_only(LakeArena *arena)
 }
 
 static void
-keys_tell_specs_and_tuples_apart(LakeArena *arena)
+partition_keys_distinguish_tuples(LakeArena *arena)
 {
 	static const ManifestFile file = {.spec_id = 1};
 	FixtureEntry entries[] = {{FIXTURE_DATA("/1"), .partition = 3},
@@ -353,7 +357,7 @@ bounds_of(Opened *opened, int32_t id, LakeTypeKind kind, LakeBounds *bounds)
 }
 
 static void
-bounds_are_those_of_the_asked_column(LakeArena *arena)
+bounds_are_read_for_requested_columns(LakeArena *arena)
 {
 	FixtureEntry entries[] = {{FIXTURE_DATA("/x"), .column = 1,
 			.value_count = 10, .null_count = 4,
@@ -370,7 +374,7 @@ bounds_are_those_of_the_asked_column(LakeArena *arena)
 	CHECK(bounds.has_lower && bounds.has_upper);
 	CHECK_INT(bounds.lower.i, -3);
 	CHECK_INT(bounds.upper.i, 8);
-	/* absent statistics are unknown, not zero */
+	/* Absent statistics are unknown, not zero. */
 	CHECK(bounds_of(opened, 3, LAKE_DOUBLE, &bounds));
 	CHECK_INT(bounds.value_count, -1);
 	CHECK_INT(bounds.null_count, -1);
@@ -380,7 +384,7 @@ bounds_are_those_of_the_asked_column(LakeArena *arena)
 }
 
 static void
-bounds_that_cannot_be_are_unknown(LakeArena *arena)
+invalid_bounds_are_unknown(LakeArena *arena)
 {
 	FixtureEntry entries[] = {
 		{FIXTURE_DATA("/inverted"), .column = 1,
@@ -409,7 +413,7 @@ bounds_that_cannot_be_are_unknown(LakeArena *arena)
 }
 
 static void
-counts_that_contradict_each_other_are_unknown(LakeArena *arena)
+inconsistent_counts_are_unknown(LakeArena *arena)
 {
 	FixtureEntry entries[] = {
 		{FIXTURE_DATA("/x"), .column = 1, .value_count = 3, .null_count = 4},
@@ -435,7 +439,7 @@ counts_that_contradict_each_other_are_unknown(LakeArena *arena)
 }
 
 static void
-text_bounds_that_are_no_text_are_unknown(LakeArena *arena)
+invalid_utf8_bounds_are_unknown(LakeArena *arena)
 {
 	LakeType	type = {.kind = LAKE_STRING};
 	LakeBounds	bounds;
@@ -452,23 +456,23 @@ static const UnitTest tests[] = {
 	UNIT(explicit_numbers_are_kept),
 	UNIT(existing_entries_do_not_inherit_sequence_numbers),
 	UNIT(deleted_entries_are_skipped),
-	UNIT(row_ids_count_through_entries_without_one),
-	UNIT(explicit_row_ids_are_void_without_the_manifests),
+	UNIT(missing_row_ids_are_assigned_in_order),
+	UNIT(row_ids_require_manifest_first_row_id),
 	UNIT(row_ids_need_record_counts),
 	UNIT(negative_record_counts_are_unknown),
 	UNIT(malformed_entries_are_corrupt),
 	UNIT(data_in_a_delete_manifest_is_corrupt),
-	UNIT(data_in_a_manifest_that_says_deletes_is_corrupt),
+	UNIT(data_under_a_deletes_header_is_corrupt),
 	UNIT(tuples_are_found_by_field_id),
 	UNIT(tuples_without_ids_are_found_by_position),
 	UNIT(tuples_that_lack_a_field_are_corrupt),
-	UNIT(void_fields_are_null_whatever_is_stored),
-	UNIT(a_spec_may_be_in_the_manifest_only),
-	UNIT(keys_tell_specs_and_tuples_apart),
-	UNIT(bounds_are_those_of_the_asked_column),
-	UNIT(bounds_that_cannot_be_are_unknown),
-	UNIT(counts_that_contradict_each_other_are_unknown),
-	UNIT(text_bounds_that_are_no_text_are_unknown),
+	UNIT(void_fields_are_always_null),
+	UNIT(spec_falls_back_to_manifest_header),
+	UNIT(partition_keys_distinguish_tuples),
+	UNIT(bounds_are_read_for_requested_columns),
+	UNIT(invalid_bounds_are_unknown),
+	UNIT(inconsistent_counts_are_unknown),
+	UNIT(invalid_utf8_bounds_are_unknown),
 };
 
 UNIT_MAIN(tests)

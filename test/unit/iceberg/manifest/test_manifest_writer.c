@@ -1,5 +1,6 @@
 /*
- * Manifests that we write, read back by our own walk.
+ * Tests for writing manifests, verified by reading them back with the entry
+ * iterator.
  */
 #include "avro/avro_reader.h"
 #include "base/json.h"
@@ -19,7 +20,7 @@
 
 #define FILES 40
 
-/* a manifest of random files, as a list at sequence number 5 has it */
+/* A manifest of random files, listed with sequence number 5 (0 in v1). */
 typedef struct Written
 {
 	const LakePartitionSpec *spec;
@@ -64,7 +65,7 @@ write_random(Lake *lake, int spec_id, bool has_deletes)
 }
 
 static EntryIterator *
-walk_open(Lake *lake, const ManifestFile *manifest,
+open_entries(Lake *lake, const ManifestFile *manifest,
 		  const LakePartitionSpec *spec)
 {
 	return entry_iterator_open(lake->arena, lake->table, lake->store, manifest,
@@ -78,7 +79,7 @@ text(const char *value)
 						value == NULL ? 0 : strlen(value)};
 }
 
-/* one map of a written file; count -1, bound NULL: it must not be there */
+/* Check one metrics map.  Counts of -1 and NULL bounds must be omitted. */
 static void
 check_metric(const WrittenFile *file, const FieldMetrics *metrics,
 			 MetricKind kind)
@@ -147,7 +148,7 @@ check_added(Lake *lake, const Written *written, const WrittenFile *file,
 	(void) written;
 }
 
-/* over versions 1 to 3, all specs and contents */
+/* Run a check for each format version, partition spec and content type. */
 static void
 for_all(LakeArena *arena, void (*check) (Lake *lake, const Written *written))
 {
@@ -167,28 +168,28 @@ for_all(LakeArena *arena, void (*check) (Lake *lake, const Written *written))
 static void
 check_all_added(Lake *lake, const Written *written)
 {
-	EntryIterator *walk = walk_open(lake, &written->manifest, written->spec);
+	EntryIterator *iter = open_entries(lake, &written->manifest, written->spec);
 	int64_t		row_id = written->manifest.first_row_id;
 
 	for (int i = 0; i < FILES; i++)
 	{
-		const IcebergEntry *entry = entry_iterator_next(walk);
+		const IcebergEntry *entry = entry_iterator_next(iter);
 
 		CHECK(entry != NULL);
 		if (entry == NULL)
 			return;
 		check_added(lake, written, written->files[i], entry);
 		lake_check_partition(written->spec, written->files[i]->partition,
-							 entry_iterator_partition(walk, lake->arena));
+							 entry_iterator_partition(iter, lake->arena));
 		CHECK_INT(entry->first_row_id, row_id == -1 ? ICEBERG_NONE : row_id);
 		if (row_id != -1)
 			row_id += entry->record_count;
 	}
-	CHECK(entry_iterator_next(walk) == NULL);
+	CHECK(entry_iterator_next(iter) == NULL);
 }
 
 static void
-added_files_come_back(LakeArena *arena)
+added_files_round_trip(LakeArena *arena)
 {
 	for_all(arena, check_all_added);
 }
@@ -224,7 +225,7 @@ counts_and_length_are_known(LakeArena *arena)
 	for_all(arena, check_description);
 }
 
-/* what the summary must say of a field, found value by value */
+/* Check a partition field's summary against the values of all files. */
 static void
 check_summary(const Written *written, int field)
 {
@@ -285,7 +286,7 @@ summaries_are_exact(LakeArena *arena)
 	for_all(arena, check_summaries);
 }
 
-/* the bounds of a double's values */
+/* Return the summary of a partition field of type double. */
 static FieldSummary
 double_summary(LakeArena *arena, const double *values, int count)
 {
@@ -300,7 +301,7 @@ double_summary(LakeArena *arena, const double *values, int count)
 }
 
 static void
-zeros_are_bounded_by_both(LakeArena *arena)
+bounds_cover_both_signed_zeros(LakeArena *arena)
 {
 	static const double zeros[] = {0.0, -0.0};
 	double		bound;
@@ -317,7 +318,7 @@ zeros_are_bounded_by_both(LakeArena *arena)
 }
 
 static void
-nan_is_no_bound(LakeArena *arena)
+nan_is_excluded_from_bounds(LakeArena *arena)
 {
 	static const double values[] = {NAN, 1.5, NAN};
 	FieldSummary summary = double_summary(arena, values, 1);
@@ -333,32 +334,32 @@ nan_is_no_bound(LakeArena *arena)
 	CHECK(bound == 1.5);
 }
 
-/* ---- carried entries ---- */
+/* ---- existing entries ---- */
 
-/* every third entry is deleted */
+/* Mark every third entry as deleted. */
 static EntryStatus
-carried_status(int i)
+copied_status(int i)
 {
 	return i % 3 == 0 ? STATUS_DELETED : STATUS_EXISTING;
 }
 
-/* carries a manifest's entries into one that snapshot 88 writes */
+/* Copy a manifest's entries to a new manifest of snapshot 88. */
 static ManifestFile
-carry_all(Lake *lake, const ManifestFile *manifest,
+copy_entries(Lake *lake, const ManifestFile *manifest,
 		  const LakePartitionSpec *spec, const char *name)
 {
-	EntryIterator *walk = walk_open(lake, manifest, spec);
+	EntryIterator *iter = open_entries(lake, manifest, spec);
 	ManifestWriter *writer = lake_manifest(lake, name, spec,
 										   manifest->has_deletes, 88);
 	const IcebergEntry *entry;
 	ManifestFile result;
 
-	for (int i = 0; (entry = entry_iterator_next(walk)) != NULL; i++)
+	for (int i = 0; (entry = entry_iterator_next(iter)) != NULL; i++)
 		manifest_writer_add_existing(writer, entry,
-									 entry_iterator_partition(walk, lake->arena),
-									 carried_status(i));
+									 entry_iterator_partition(iter, lake->arena),
+									 copied_status(i));
 	result = manifest_writer_finish(writer)->file;
-	/* another one than what the entries had: nothing may inherit it */
+	/* Use new values, to detect entries that wrongly inherit them. */
 	result.sequence_number = lake->table->format_version == 1 ? 0 : 9;
 	if (manifest->first_row_id != -1)
 		result.first_row_id = 5000000;
@@ -366,15 +367,15 @@ carry_all(Lake *lake, const ManifestFile *manifest,
 }
 
 static void
-check_all_carried(Lake *lake, const Written *written)
+check_all_copied(Lake *lake, const Written *written)
 {
 	const LakePartitionSpec *spec = written->spec;
-	ManifestFile carried = carry_all(lake, &written->manifest, spec,
+	ManifestFile copied = copy_entries(lake, &written->manifest, spec,
 									 lake_printf(lake->arena, "c%d-%d.avro",
 												 spec->id,
 												 written->manifest.has_deletes));
-	EntryIterator *before = walk_open(lake, &written->manifest, spec);
-	EntryIterator *after = walk_open(lake, &carried, spec);
+	EntryIterator *before = open_entries(lake, &written->manifest, spec);
+	EntryIterator *after = open_entries(lake, &copied, spec);
 	const IcebergEntry *old;
 	int			count = 0;
 
@@ -382,7 +383,7 @@ check_all_carried(Lake *lake, const Written *written)
 	{
 		const IcebergEntry *entry = entry_iterator_next(after);
 
-		CHECK_INT(entry->status, carried_status(count));
+		CHECK_INT(entry->status, copied_status(count));
 		CHECK_INT(entry->snapshot_id,
 				  entry->status == STATUS_DELETED ? 88 : 77);
 		lake_check_entry(old, entry);
@@ -391,25 +392,25 @@ check_all_carried(Lake *lake, const Written *written)
 	}
 	CHECK(entry_iterator_next(after) == NULL);
 	CHECK_INT(count, FILES);
-	CHECK_INT(carried.deleted_files, (FILES + 2) / 3);
-	CHECK_INT(carried.existing_files, FILES - (FILES + 2) / 3);
-	CHECK_INT(carried.added_files, 0);
-	CHECK_INT(carried.existing_rows + carried.deleted_rows,
+	CHECK_INT(copied.deleted_files, (FILES + 2) / 3);
+	CHECK_INT(copied.existing_files, FILES - (FILES + 2) / 3);
+	CHECK_INT(copied.added_files, 0);
+	CHECK_INT(copied.existing_rows + copied.deleted_rows,
 			  written->manifest.added_rows);
-	CHECK_INT(carried.live_rows, carried.existing_rows);
-	CHECK_INT(carried.min_sequence_number,
+	CHECK_INT(copied.live_rows, copied.existing_rows);
+	CHECK_INT(copied.min_sequence_number,
 			  lake->table->format_version == 1 ? 0 : 5);
 }
 
 static void
-carried_entries_keep_what_they_inherited(LakeArena *arena)
+existing_entries_keep_inherited_values(LakeArena *arena)
 {
-	for_all(arena, check_all_carried);
+	for_all(arena, check_all_copied);
 }
 
-/* an entry with all that no file of ours has */
+/* This entry uses features that only other engines write. */
 static void
-what_others_wrote_is_carried(LakeArena *arena)
+entries_of_other_engines_are_preserved(LakeArena *arena)
 {
 	static const int64_t ids[] = {2, 4};
 	static const FieldMetric bounds[] = {
@@ -437,14 +438,14 @@ what_others_wrote_is_carried(LakeArena *arena)
 	manifest_writer_add_existing(writer, &entry, NULL, STATUS_EXISTING);
 	manifest = manifest_writer_finish(writer)->file;
 	manifest.sequence_number = 9;
-	read = entry_iterator_next(walk_open(lake, &manifest, spec));
+	read = entry_iterator_next(open_entries(lake, &manifest, spec));
 	CHECK_INT(read->status, STATUS_EXISTING);
 	CHECK_INT(read->snapshot_id, 3);
 	lake_check_entry(&entry, read);
 }
 
 static void
-files_of_unknown_formats_are_parquet(LakeArena *arena)
+missing_file_format_defaults_to_parquet(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2);
 	const LakePartitionSpec *spec = iceberg_find_spec(lake->table, SPEC_NONE);
@@ -454,13 +455,13 @@ files_of_unknown_formats_are_parquet(LakeArena *arena)
 
 	manifest_writer_add_existing(writer, &entry, NULL, STATUS_EXISTING);
 	manifest = manifest_writer_finish(writer)->file;
-	CHECK(lake_is_same_bytes(entry_iterator_next(walk_open(lake, &manifest,
+	CHECK(lake_is_same_bytes(entry_iterator_next(open_entries(lake, &manifest,
 														   spec))->format,
 							 text("PARQUET")));
 }
 
 static void
-entries_that_lack_what_is_required_are_refused(LakeArena *arena)
+missing_required_fields_are_corrupt(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2);
 	const LakePartitionSpec *spec = iceberg_find_spec(lake->table, SPEC_NONE);
@@ -478,9 +479,9 @@ entries_that_lack_what_is_required_are_refused(LakeArena *arena)
 											  STATUS_EXISTING));
 }
 
-/* carries an entry without sequence number, and gives its new manifest */
+/* Copy an entry that has no sequence number, and return the new manifest. */
 static ManifestFile
-carry_unnumbered(Lake *lake, FileContent content, EntryStatus status)
+copy_unnumbered(Lake *lake, FileContent content, EntryStatus status)
 {
 	const LakePartitionSpec *spec = iceberg_find_spec(lake->table, SPEC_NONE);
 	bool		has_deletes = content != CONTENT_DATA;
@@ -496,7 +497,7 @@ carry_unnumbered(Lake *lake, FileContent content, EntryStatus status)
 	manifest_writer_add_existing(writer, &entry, NULL, status);
 	manifest = manifest_writer_finish(writer)->file;
 	manifest.sequence_number = 9;
-	read = entry_iterator_next(walk_open(lake, &manifest, spec));
+	read = entry_iterator_next(open_entries(lake, &manifest, spec));
 	CHECK_INT(read->sequence_number, ICEBERG_NONE);
 	CHECK_INT(read->file_sequence_number, ICEBERG_NONE);
 	return manifest;
@@ -507,17 +508,20 @@ unknown_sequence_numbers_stay_unknown(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2);
 
-	CHECK_INT(carry_unnumbered(lake, CONTENT_DATA,
+	CHECK_INT(copy_unnumbered(lake, CONTENT_DATA,
 							   STATUS_EXISTING).min_sequence_number, 0);
-	carry_unnumbered(lake, CONTENT_POSITION_DELETES, STATUS_DELETED);
+	copy_unnumbered(lake, CONTENT_POSITION_DELETES, STATUS_DELETED);
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "\"sequence_number\" of \"/lake/a\"",
-				 carry_unnumbered(lake, CONTENT_POSITION_DELETES,
+				 copy_unnumbered(lake, CONTENT_POSITION_DELETES,
 								  STATUS_EXISTING));
 }
 
-/* they are deletes to readers, which they must stay */
+/*
+ * Readers apply delete files found in a data manifest, so a rewrite must
+ * preserve their content type.
+ */
 static void
-deletes_among_data_are_carried(LakeArena *arena)
+deletes_in_data_manifest_are_preserved(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2);
 	const LakePartitionSpec *spec = iceberg_find_spec(lake->table, SPEC_NONE);
@@ -528,7 +532,7 @@ deletes_among_data_are_carried(LakeArena *arena)
 
 	manifest_writer_add_existing(writer, &entry, NULL, STATUS_EXISTING);
 	manifest = manifest_writer_finish(writer)->file;
-	CHECK_INT(entry_iterator_next(walk_open(lake, &manifest, spec))->content,
+	CHECK_INT(entry_iterator_next(open_entries(lake, &manifest, spec))->content,
 			  CONTENT_POSITION_DELETES);
 }
 
@@ -580,7 +584,7 @@ each_version_has_its_fields(LakeArena *arena)
 	}
 }
 
-/* the JSON of a partition field in the manifest's schema */
+/* Return the JSON of a partition field in the manifest's Avro schema. */
 static const char *
 partition_field(Lake *lake, const char *name, size_t index)
 {
@@ -606,7 +610,7 @@ partition_field(Lake *lake, const char *name, size_t index)
 	"\"field-id\":" id ",\"iceberg-field-name\":\"" original "\"}"
 
 static void
-partition_fields_have_names_that_avro_takes(LakeArena *arena)
+partition_field_names_are_valid_in_avro(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2);
 	static const char *const expected[] = {
@@ -622,7 +626,7 @@ partition_fields_have_names_that_avro_takes(LakeArena *arena)
 		PARTITION("dec", "{\"type\":\"fixed\",\"size\":4,\"logicalType\":"
 				  "\"decimal\",\"precision\":9,\"scale\":2,\"name\":"
 				  "\"decimal_9_2\"}", "2006"),
-		/* a name is defined once */
+		/* Avro does not allow a type name to be defined twice. */
 		PARTITION("dec_trunc", "{\"type\":\"fixed\",\"size\":4,"
 				  "\"logicalType\":\"decimal\",\"precision\":9,\"scale\":2,"
 				  "\"name\":\"decimal_9_2_r2007\"}", "2007"),
@@ -649,7 +653,7 @@ check_header(Lake *lake, const char *name, const char *key, const char *value)
 }
 
 static void
-headers_say_spec_version_and_content(LakeArena *arena)
+header_records_spec_version_and_content(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2);
 	LakeBytes	spec;
@@ -674,7 +678,7 @@ headers_say_spec_version_and_content(LakeArena *arena)
 }
 
 static void
-transforms_that_nobody_knows_are_refused(LakeArena *arena)
+unknown_transforms_are_unsupported(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2);
 	PartitionField fields[] = {
@@ -685,7 +689,7 @@ transforms_that_nobody_knows_are_refused(LakeArena *arena)
 
 	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "\"z\" has unsupported transform \"zorder\"",
 				 lake_manifest(lake, "m.avro", &spec, false, 1));
-	/* void of a column that is gone is NULL */
+	/* A void field is always NULL, so it needs no source column. */
 	fields[0].transform.kind = TRANSFORM_VOID;
 	manifest_writer_finish(lake_manifest(lake, "n.avro", &spec, false, 1));
 }
@@ -709,22 +713,22 @@ size_grows_with_the_blocks(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(added_files_come_back),
+	UNIT(added_files_round_trip),
 	UNIT(counts_and_length_are_known),
 	UNIT(summaries_are_exact),
-	UNIT(zeros_are_bounded_by_both),
-	UNIT(nan_is_no_bound),
-	UNIT(carried_entries_keep_what_they_inherited),
-	UNIT(what_others_wrote_is_carried),
-	UNIT(files_of_unknown_formats_are_parquet),
-	UNIT(entries_that_lack_what_is_required_are_refused),
+	UNIT(bounds_cover_both_signed_zeros),
+	UNIT(nan_is_excluded_from_bounds),
+	UNIT(existing_entries_keep_inherited_values),
+	UNIT(entries_of_other_engines_are_preserved),
+	UNIT(missing_file_format_defaults_to_parquet),
+	UNIT(missing_required_fields_are_corrupt),
 	UNIT(unknown_sequence_numbers_stay_unknown),
-	UNIT(deletes_among_data_are_carried),
+	UNIT(deletes_in_data_manifest_are_preserved),
 	UNIT(contents_are_not_mixed),
 	UNIT(each_version_has_its_fields),
-	UNIT(partition_fields_have_names_that_avro_takes),
-	UNIT(headers_say_spec_version_and_content),
-	UNIT(transforms_that_nobody_knows_are_refused),
+	UNIT(partition_field_names_are_valid_in_avro),
+	UNIT(header_records_spec_version_and_content),
+	UNIT(unknown_transforms_are_unsupported),
 	UNIT(size_grows_with_the_blocks),
 };
 

@@ -1,6 +1,6 @@
 /*
- * Values of partition tuples: every type as Avro has it, promoted ones, and
- * keys that tell values apart.
+ * Tests for decoding partition values from Avro, and for the keys used to
+ * compare them, including after type promotion.
  */
 #include <math.h>
 
@@ -68,7 +68,7 @@ same_key(LakeArena *arena, const LakeType *type, AvroSlot a, AvroSlot b)
 }
 
 static void
-integers_have_to_fit(LakeArena *arena)
+integers_are_range_checked(LakeArena *arena)
 {
 	static const LakeType int_type = {.kind = LAKE_INT};
 	static const LakeType date = {.kind = LAKE_DATE};
@@ -120,7 +120,7 @@ uuids_are_bytes_or_text(LakeArena *arena)
 }
 
 static void
-fixed_has_its_length(LakeArena *arena)
+fixed_length_is_checked(LakeArena *arena)
 {
 	static const LakeType type = {.kind = LAKE_FIXED, .length = 3};
 
@@ -130,7 +130,7 @@ fixed_has_its_length(LakeArena *arena)
 }
 
 static void
-floats_are_no_integers(LakeArena *arena)
+mismatched_types_are_corrupt(LakeArena *arena)
 {
 	static const LakeType type = {.kind = LAKE_DOUBLE};
 	static const LakeType text = {.kind = LAKE_STRING};
@@ -143,7 +143,7 @@ floats_are_no_integers(LakeArena *arena)
 }
 
 static void
-without_type_a_value_is_unknown(LakeArena *arena)
+untyped_value_is_null(LakeArena *arena)
 {
 	CHECK(read_as(arena, NULL, int_slot(1)).is_null);
 }
@@ -157,7 +157,7 @@ promoted_values_keep_their_key(LakeArena *arena)
 	CHECK(same_key(arena, NULL, narrow, double_slot(1.5)));
 	CHECK(same_key(arena, &decimal, bytes_slot("\x80", 1),
 				   bytes_slot("\xff\xff\x80", 3)));
-	/* without a type they are but bytes */
+	/* Without a type, the values are compared as raw bytes. */
 	CHECK(!same_key(arena, NULL, bytes_slot("\x80", 1),
 					bytes_slot("\xff\xff\x80", 3)));
 }
@@ -175,9 +175,12 @@ keys_follow_the_equality_of_tuples(LakeArena *arena)
 	CHECK(key_of(arena, NULL, &zero).len != null_key.len);
 }
 
-/* paths have them encoded, with NULL as a word; tuples do not */
+/*
+ * Unlike partition paths, tuples use no escaping and no special word for
+ * NULL.
+ */
 static void
-text_is_taken_as_it_stands(LakeArena *arena)
+strings_are_read_verbatim(LakeArena *arena)
 {
 	static const LakeType string = {.kind = LAKE_STRING};
 	static const char *const texts[] = {
@@ -200,7 +203,7 @@ text_is_taken_as_it_stands(LakeArena *arena)
 }
 
 static void
-lists_are_no_partition_values(LakeArena *arena)
+list_values_are_corrupt(LakeArena *arena)
 {
 	static const LakeType type = {.kind = LAKE_INT};
 	AvroSlot	list = {.kind = AVRO_LIST};
@@ -211,7 +214,7 @@ lists_are_no_partition_values(LakeArena *arena)
 }
 
 static void
-a_uuid_has_one_key_as_bytes_and_as_text(LakeArena *arena)
+uuid_has_one_key_as_bytes_and_as_text(LakeArena *arena)
 {
 	static const LakeType type = {.kind = LAKE_UUID};
 
@@ -220,17 +223,17 @@ a_uuid_has_one_key_as_bytes_and_as_text(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(integers_have_to_fit),
+	UNIT(integers_are_range_checked),
 	UNIT(decimals_are_big_endian_bytes),
 	UNIT(uuids_are_bytes_or_text),
-	UNIT(fixed_has_its_length),
-	UNIT(floats_are_no_integers),
-	UNIT(without_type_a_value_is_unknown),
+	UNIT(fixed_length_is_checked),
+	UNIT(mismatched_types_are_corrupt),
+	UNIT(untyped_value_is_null),
 	UNIT(promoted_values_keep_their_key),
 	UNIT(keys_follow_the_equality_of_tuples),
-	UNIT(text_is_taken_as_it_stands),
-	UNIT(lists_are_no_partition_values),
-	UNIT(a_uuid_has_one_key_as_bytes_and_as_text),
+	UNIT(strings_are_read_verbatim),
+	UNIT(list_values_are_corrupt),
+	UNIT(uuid_has_one_key_as_bytes_and_as_text),
 };
 
 UNIT_MAIN(tests)

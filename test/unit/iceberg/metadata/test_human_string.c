@@ -1,5 +1,6 @@
 /*
- * Partition values as Java writes them: what its own toString gives, run once.
+ * Tests for the human-readable form of partition values.  The expected
+ * strings were recorded from Java's toString methods.
  */
 #include <math.h>
 
@@ -63,7 +64,7 @@ times_are_in_the_unit_of_the_transform(LakeArena *arena)
 }
 
 static void
-doubles_are_java_s(LakeArena *arena)
+doubles_match_java(LakeArena *arena)
 {
 	static const struct
 	{
@@ -86,7 +87,7 @@ doubles_are_java_s(LakeArena *arena)
 }
 
 static void
-floats_are_as_short_as_floats_can_be(LakeArena *arena)
+floats_use_shortest_representation(LakeArena *arena)
 {
 	static const struct
 	{
@@ -129,7 +130,7 @@ small_decimals_have_an_exponent(LakeArena *arena)
 }
 
 static void
-times_of_day_leave_out_what_is_zero(LakeArena *arena)
+times_omit_trailing_zero_fields(LakeArena *arena)
 {
 	static const struct
 	{
@@ -147,7 +148,7 @@ times_of_day_leave_out_what_is_zero(LakeArena *arena)
 }
 
 static void
-timestamps_are_iso_with_an_offset_if_they_have_a_zone(LakeArena *arena)
+timestamps_use_iso_8601(LakeArena *arena)
 {
 	CHECK_STRING(identity(arena, LAKE_TIMESTAMP, (LakeValue) {.i = 0}),
 				 "1970-01-01T00:00:00");
@@ -200,11 +201,11 @@ other_values_are_plain(LakeArena *arena)
 static const UnitTest tests[] = {
 	UNIT(null_and_void_are_the_word_null),
 	UNIT(times_are_in_the_unit_of_the_transform),
-	UNIT(doubles_are_java_s),
-	UNIT(floats_are_as_short_as_floats_can_be),
+	UNIT(doubles_match_java),
+	UNIT(floats_use_shortest_representation),
 	UNIT(small_decimals_have_an_exponent),
-	UNIT(times_of_day_leave_out_what_is_zero),
-	UNIT(timestamps_are_iso_with_an_offset_if_they_have_a_zone),
+	UNIT(times_omit_trailing_zero_fields),
+	UNIT(timestamps_use_iso_8601),
 	UNIT(years_of_timestamps_may_have_a_sign),
 	UNIT(bytes_are_base64),
 	UNIT(other_values_are_plain),

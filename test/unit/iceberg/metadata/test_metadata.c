@@ -1,6 +1,6 @@
 /*
- * Table metadata: what each format version may leave out, and what must be
- * refused.
+ * Tests for parsing table metadata: required and optional fields in each
+ * format version, and rejection of invalid files.
  */
 #include "base/json.h"
 #include "compute/transform.h"
@@ -79,7 +79,7 @@ v1_needs_schema_and_spec_only(LakeArena *arena)
 }
 
 static void
-v1_with_schemas_picks_the_current_one(LakeArena *arena)
+v1_with_schemas_uses_current_schema_id(LakeArena *arena)
 {
 	const LakeTable *table =
 		open_json(arena, V1 "," V1_SCHEMA "," V1_SPEC
@@ -95,7 +95,7 @@ v1_with_schemas_picks_the_current_one(LakeArena *arena)
 }
 
 static void
-defaults_outlive_the_parsing_of_their_schema(LakeArena *arena)
+initial_defaults_outlive_schema_parsing(LakeArena *arena)
 {
 	const LakeTable *table =
 		open_json(arena, V1 "," V1_SCHEMA "," V1_SPEC
@@ -111,7 +111,7 @@ defaults_outlive_the_parsing_of_their_schema(LakeArena *arena)
 }
 
 static void
-write_defaults_outlive_it_too(LakeArena *arena)
+write_defaults_outlive_schema_parsing(LakeArena *arena)
 {
 	const LakeTable *table =
 		open_json(arena, V1 "," V1_SPEC ",\"schema\":"
@@ -125,7 +125,7 @@ write_defaults_outlive_it_too(LakeArena *arena)
 }
 
 static void
-v1_without_schema_or_spec_is_refused(LakeArena *arena)
+v1_without_schema_or_spec_is_corrupt(LakeArena *arena)
 {
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "\"schema\"",
 				 open_json(arena, V1 "," V1_SPEC));
@@ -178,7 +178,7 @@ versions_after_3_are_unsupported(LakeArena *arena)
 }
 
 static void
-views_are_refused_by_name(LakeArena *arena)
+views_are_unsupported(LakeArena *arena)
 {
 	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "view",
 				 open_json(arena, "\"view-uuid\":\"x\","
@@ -191,7 +191,7 @@ specs_outlive_their_columns(LakeArena *arena)
 	const LakeTable *table = open_json(arena, V2);
 	const LakePartitionSpec *spec = iceberg_find_spec(table, 3);
 
-	/* column 1 is gone: its type is in an older schema */
+	/* Column 1 was dropped, so its type comes from an older schema. */
 	CHECK(spec->fields[0].source_type == NULL);
 	CHECK_INT(spec->fields[0].result_type->kind, LAKE_STRING);
 	CHECK_INT(spec->fields[0].transform.kind, TRANSFORM_TRUNCATE);
@@ -208,7 +208,7 @@ unknown_transforms_are_kept(LakeArena *arena)
 }
 
 static void
-ids_that_name_nothing_are_refused(LakeArena *arena)
+unknown_schema_and_spec_ids_are_corrupt(LakeArena *arena)
 {
 	char	   *text = lake_strdup(arena, V2);
 
@@ -232,7 +232,7 @@ absent_null_and_minus_one_are_an_empty_table(LakeArena *arena)
 }
 
 static void
-the_current_snapshot_is_parsed(LakeArena *arena)
+current_snapshot_is_parsed(LakeArena *arena)
 {
 	const LakeSnapshot *snapshot =
 		open_json(arena, V2 ",\"current-snapshot-id\":9007199254740993,"
@@ -250,9 +250,12 @@ the_current_snapshot_is_parsed(LakeArena *arena)
 	CHECK_INT(snapshot->total_size, -1);
 }
 
-/* after a rollback, or if a branch was written to last; parents are no help */
+/*
+ * After a rollback or a commit to another branch, the current snapshot is not
+ * the newest one.  Only current-snapshot-id identifies it.
+ */
 static void
-the_current_snapshot_is_the_one_named(LakeArena *arena)
+current_snapshot_is_selected_by_id(LakeArena *arena)
 {
 	const LakeTable *table =
 		open_json(arena, V2 ",\"current-snapshot-id\":1,\"snapshots\":["
@@ -317,7 +320,7 @@ refs_must_name_a_snapshot(LakeArena *arena)
 }
 
 static void
-sequence_numbers_stay_below_the_last_one(LakeArena *arena)
+sequence_numbers_cannot_exceed_the_last(LakeArena *arena)
 {
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "above last-sequence-number 5",
 				 open_json(arena, V2 ",\"snapshots\":["
@@ -331,7 +334,7 @@ ids_are_unique(LakeArena *arena)
 				 open_json(arena, V2 ",\"current-snapshot-id\":3,"
 						   "\"snapshots\":[" SNAPSHOT("-7", "1") ","
 						   SNAPSHOT("3", "2") "," SNAPSHOT("-7", "1") "]"));
-	/* the wrapped form of the same */
+	/* The unsigned spelling of an ID is a duplicate too. */
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "two snapshots with id -7",
 				 open_json(arena, V2 ",\"snapshots\":["
 						   SNAPSHOT("18446744073709551609", "1") ","
@@ -357,7 +360,7 @@ properties_are_strings(LakeArena *arena)
 			  "\"x\":null,\"owner\\u0000\":\"you\","
 			  "\"z\":\"a\\u0000\"}");
 
-	/* what is odd does not matter before it is asked for */
+	/* An invalid property raises an error only when it is looked up. */
 	CHECK_STRING(iceberg_property(table, "owner"), "me");
 	CHECK(iceberg_property(table, "x") == NULL);
 	CHECK(iceberg_property(table, "y") == NULL);
@@ -371,21 +374,23 @@ properties_are_strings(LakeArena *arena)
 }
 
 static void
-the_name_mapping_comes_from_its_property(LakeArena *arena)
+name_mapping_comes_from_its_property(LakeArena *arena)
 {
 	CHECK(open_json(arena, V2 ",\"properties\":{\"schema.name-mapping."
 					"default\":\"[{\\\"field-id\\\":1,\\\"names\\\":"
 					"[\\\"a\\\"]}]\"}")->name_mapping != NULL);
-	/* without it columns would be NULL */
+	/* Ignoring an invalid mapping would silently read columns as NULL. */
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "not a string",
 				 open_json(arena, V2 ",\"properties\":{\"schema."
 						   "name-mapping.default\":[]}"));
 }
 
 static void
-gzip_is_told_by_its_bytes(LakeArena *arena)
+gzip_is_detected_by_magic_bytes(LakeArena *arena)
 {
-	/* {"format-version":4}, whose error shows that it was read */
+	/*
+	 * Compressed {"format-version":4}; the error proves that it was decoded.
+	 */
 	static const uint8_t zipped[] = {
 		0x1f, 0x8b, 0x08, 0x00, 0x00, 0x00, 0x00, 0x00, 0x02, 0x03, 0xab,
 		0x56, 0x4a, 0xcb, 0x2f, 0xca, 0x4d, 0x2c, 0xd1, 0x2d, 0x4b, 0x2d,
@@ -400,7 +405,7 @@ gzip_is_told_by_its_bytes(LakeArena *arena)
 }
 
 static void
-broken_text_is_corrupt(LakeArena *arena)
+malformed_json_is_corrupt(LakeArena *arena)
 {
 	static const char *const texts[] = {
 		"", "{", "[]", "null", "{\"format-version\":2", "{\"format-version\"}",
@@ -415,14 +420,14 @@ broken_text_is_corrupt(LakeArena *arena)
 }
 
 static void
-an_empty_file_is_called_so(LakeArena *arena)
+empty_file_is_reported(LakeArena *arena)
 {
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "the file is empty",
 				 open_text(arena, (LakeBytes) {(const uint8_t *) "", 0}));
 }
 
 static void
-a_missing_file_is_missing(LakeArena *arena)
+missing_file_is_reported(LakeArena *arena)
 {
 	MemoryStore *memory = memory_store_create(arena);
 
@@ -432,31 +437,31 @@ a_missing_file_is_missing(LakeArena *arena)
 
 static const UnitTest tests[] = {
 	UNIT(v1_needs_schema_and_spec_only),
-	UNIT(v1_with_schemas_picks_the_current_one),
-	UNIT(defaults_outlive_the_parsing_of_their_schema),
-	UNIT(write_defaults_outlive_it_too),
-	UNIT(v1_without_schema_or_spec_is_refused),
+	UNIT(v1_with_schemas_uses_current_schema_id),
+	UNIT(initial_defaults_outlive_schema_parsing),
+	UNIT(write_defaults_outlive_schema_parsing),
+	UNIT(v1_without_schema_or_spec_is_corrupt),
 	UNIT(v2_names_the_missing_member),
 	UNIT(v3_without_next_row_id_is_read),
 	UNIT(versions_after_3_are_unsupported),
-	UNIT(views_are_refused_by_name),
+	UNIT(views_are_unsupported),
 	UNIT(specs_outlive_their_columns),
 	UNIT(unknown_transforms_are_kept),
-	UNIT(ids_that_name_nothing_are_refused),
+	UNIT(unknown_schema_and_spec_ids_are_corrupt),
 	UNIT(absent_null_and_minus_one_are_an_empty_table),
-	UNIT(the_current_snapshot_is_parsed),
-	UNIT(the_current_snapshot_is_the_one_named),
+	UNIT(current_snapshot_is_parsed),
+	UNIT(current_snapshot_is_selected_by_id),
 	UNIT(other_snapshots_are_found_on_demand),
 	UNIT(ids_above_int64_wrap_around),
 	UNIT(refs_must_name_a_snapshot),
-	UNIT(sequence_numbers_stay_below_the_last_one),
+	UNIT(sequence_numbers_cannot_exceed_the_last),
 	UNIT(ids_are_unique),
 	UNIT(properties_are_strings),
-	UNIT(the_name_mapping_comes_from_its_property),
-	UNIT(gzip_is_told_by_its_bytes),
-	UNIT(broken_text_is_corrupt),
-	UNIT(an_empty_file_is_called_so),
-	UNIT(a_missing_file_is_missing),
+	UNIT(name_mapping_comes_from_its_property),
+	UNIT(gzip_is_detected_by_magic_bytes),
+	UNIT(malformed_json_is_corrupt),
+	UNIT(empty_file_is_reported),
+	UNIT(missing_file_is_reported),
 };
 
 UNIT_MAIN(tests)

@@ -1,6 +1,6 @@
 /*
- * Partition specs: ids that are left out, sources of every kind, and what
- * cannot be a spec.
+ * Tests for parsing partition specs: default field IDs, source columns and
+ * malformed input.
  */
 #include "base/json.h"
 #include "compute/transform.h"
@@ -49,14 +49,17 @@ types_follow_the_source(LakeArena *arena)
 
 	CHECK_INT(spec->fields[0].source_type->kind, LAKE_STRING);
 	CHECK_INT(spec->fields[0].result_type->kind, LAKE_STRING);
-	/* a text has no day, and nobody has column 99 */
+
+	/*
+	 * The day transform is invalid for strings, and column 99 does not exist.
+	 */
 	CHECK(spec->fields[1].result_type == NULL);
 	CHECK(spec->fields[2].source_type == NULL);
 	CHECK(spec->fields[2].result_type == NULL);
 }
 
 static void
-a_list_of_one_source_is_that_source(LakeArena *arena)
+single_element_source_ids_is_accepted(LakeArena *arena)
 {
 	const LakePartitionSpec *spec =
 		parse(arena, "[{\"name\":\"x\",\"transform\":\"identity\","
@@ -67,7 +70,7 @@ a_list_of_one_source_is_that_source(LakeArena *arena)
 }
 
 static void
-several_sources_make_an_unknown_transform(LakeArena *arena)
+multi_source_transform_is_unknown(LakeArena *arena)
 {
 	const LakePartitionSpec *spec =
 		parse(arena, "[{\"name\":\"x\",\"transform\":\"bucket[8]\","
@@ -103,8 +106,8 @@ malformed_specs_are_corrupt(LakeArena *arena)
 static const UnitTest tests[] = {
 	UNIT(missing_field_ids_count_from_1000),
 	UNIT(types_follow_the_source),
-	UNIT(a_list_of_one_source_is_that_source),
-	UNIT(several_sources_make_an_unknown_transform),
+	UNIT(single_element_source_ids_is_accepted),
+	UNIT(multi_source_transform_is_unknown),
 	UNIT(malformed_specs_are_corrupt),
 };
 

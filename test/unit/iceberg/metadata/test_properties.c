@@ -1,5 +1,5 @@
 /*
- * Table properties: which there are, and what is no property.
+ * Tests for parsing, listing and looking up table properties.
  */
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/properties.h"
@@ -19,7 +19,7 @@ parse(LakeArena *arena, const char *members)
 }
 
 static void
-they_are_listed_as_the_file_has_them(LakeArena *arena)
+properties_are_listed_in_file_order(LakeArena *arena)
 {
 	const LakeTable *table = parse(arena, "\"owner\":\"\\u00e4\","
 								   "\"none\":null,\"empty\":\"\"");
@@ -40,7 +40,7 @@ they_are_listed_as_the_file_has_them(LakeArena *arena)
 }
 
 static void
-of_a_repeated_key_the_last_counts(LakeArena *arena)
+last_duplicate_key_wins(LakeArena *arena)
 {
 	const LakeTable *table = parse(arena, "\"\\u006eo\":3,\"b\":\"2\","
 								   "\"no\":\"1\"");
@@ -55,12 +55,12 @@ of_a_repeated_key_the_last_counts(LakeArena *arena)
 }
 
 static void
-what_is_no_text_is_corrupt(LakeArena *arena)
+non_strings_and_nul_characters_are_corrupt(LakeArena *arena)
 {
 	static const struct
 	{
 		const char *member;
-		const char *says;
+		const char *message;
 	}			cases[] =
 
 	{
@@ -78,13 +78,13 @@ what_is_no_text_is_corrupt(LakeArena *arena)
 		const char *key;
 		const char *value;
 
-		CHECK_THROWS(LAKE_ERROR_CORRUPT, cases[i].says,
+		CHECK_THROWS(LAKE_ERROR_CORRUPT, cases[i].message,
 					 iceberg_property_at(table, 0, &key, &value));
 	}
 }
 
 static void
-keys_are_not_cut_at_a_nul(LakeArena *arena)
+keys_are_not_truncated_at_nul(LakeArena *arena)
 {
 	const LakeTable *table = parse(arena, "\"a\":\"1\",\"a\\u0000b\":\"2\"");
 
@@ -93,10 +93,10 @@ keys_are_not_cut_at_a_nul(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(they_are_listed_as_the_file_has_them),
-	UNIT(of_a_repeated_key_the_last_counts),
-	UNIT(what_is_no_text_is_corrupt),
-	UNIT(keys_are_not_cut_at_a_nul),
+	UNIT(properties_are_listed_in_file_order),
+	UNIT(last_duplicate_key_wins),
+	UNIT(non_strings_and_nul_characters_are_corrupt),
+	UNIT(keys_are_not_truncated_at_nul),
 };
 
 UNIT_MAIN(tests)

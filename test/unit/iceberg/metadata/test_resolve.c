@@ -1,9 +1,7 @@
 /*
- * Selectors to versions: ids, times, branches and tags, over histories that are
- * rolled back, trimmed, staged or written by odd clocks.
- *
- * Expected versions are those of Java (reference, "Time travel and ref
- * resolution").
+ * Tests for resolving snapshot IDs, timestamps, branches and tags to table
+ * versions.  The histories include rollbacks, expired and staged snapshots,
+ * and clock skew.  The expected results follow Iceberg Java.
  */
 #include "iceberg/iceberg_format.h"
 #include "table/format.h"
@@ -27,7 +25,7 @@
 	"\"fields\":[]}],\"last-partition-id\":999," \
 	"\"default-sort-order-id\":0,\"sort-orders\":[]"
 
-/* "rest" may have "schema-id" and "parent-snapshot-id" */
+/* "rest" holds optional members, such as "schema-id". */
 #define SNAPSHOT(id, time, rest) "{\"snapshot-id\":" id "," \
 	"\"timestamp-ms\":" time ",\"sequence-number\":1," \
 	"\"manifest-list\":\"/lake/t/l.avro\"" rest "}"
@@ -36,8 +34,9 @@
 	"\"snapshot-id\":" id "}"
 
 /*
- * 10 was rolled back to after 20; 30 is the head; 40 is staged, 50 a branch's.
- * 10 has schema 0, 20 none that it knows, 50 one that is gone.
+ * Main moved from 10 to 20, back to 10, and then to 30.  Snapshot 40 is
+ * staged and 50 is on a branch.  Snapshot 10 has schema 0, 20 has no schema
+ * ID, and 50 refers to a schema that does not exist.
  */
 #define HISTORY TABLE ",\"current-snapshot-id\":30,\"snapshots\":[" \
 	SNAPSHOT("10", "1000", ",\"schema-id\":0") "," \
@@ -87,10 +86,10 @@ resolve_ref(LakeArena *arena, const LakeTable *table, const char *ref)
 	return iceberg_format.resolve(arena, table, NULL, &selector);
 }
 
-/* ---- snapshot ids ---- */
+/* ---- snapshot IDs ---- */
 
 static void
-ids_give_the_schema_of_their_snapshot(LakeArena *arena)
+ids_use_the_snapshot_schema(LakeArena *arena)
 {
 	const LakeTable *table = open_table(arena, HISTORY);
 	LakeVersion version = resolve_id(arena, table, 10);
@@ -104,7 +103,7 @@ ids_give_the_schema_of_their_snapshot(LakeArena *arena)
 }
 
 static void
-a_snapshot_without_schema_id_has_the_current_schema(LakeArena *arena)
+snapshot_without_schema_id_has_the_current_schema(LakeArena *arena)
 {
 	const LakeTable *table = open_table(arena, HISTORY);
 	LakeVersion version = resolve_id(arena, table, 20);
@@ -122,7 +121,7 @@ staged_and_branch_snapshots_are_found_by_id(LakeArena *arena)
 }
 
 static void
-a_schema_that_is_gone_is_corrupt(LakeArena *arena)
+missing_schema_is_corrupt(LakeArena *arena)
 {
 	const LakeTable *table = open_table(arena, HISTORY);
 
@@ -133,11 +132,11 @@ a_schema_that_is_gone_is_corrupt(LakeArena *arena)
 }
 
 static void
-unknown_ids_name_the_nearest(LakeArena *arena)
+unknown_id_reports_nearest_snapshot(LakeArena *arena)
 {
 	const LakeTable *table = open_table(arena, HISTORY);
 
-	/* ids that went through a double come out as their neighbours */
+	/* The hint helps when a client has rounded the ID to a double. */
 	CHECK_THROWS_HINT(LAKE_ERROR_UNDEFINED,
 					  "snapshot 42 does not exist",
 					  "nearest of its 5 snapshots is 40 (1970-01-01 00:00:02.5"
@@ -160,10 +159,10 @@ unknown_ids_name_the_nearest(LakeArena *arena)
 					  resolve_id(arena, open_table(arena, TABLE), 1));
 }
 
-/* ---- times ---- */
+/* ---- timestamps ---- */
 
 static void
-times_mean_what_was_current_then(LakeArena *arena)
+time_selects_snapshot_from_log(LakeArena *arena)
 {
 	static const struct
 	{
@@ -194,7 +193,7 @@ staged_and_branch_snapshots_are_not_found_by_time(LakeArena *arena)
 }
 
 static void
-times_before_the_first_entry_name_it(LakeArena *arena)
+time_before_log_reports_earliest_snapshot(LakeArena *arena)
 {
 	const LakeTable *table = open_table(arena, HISTORY);
 
@@ -207,14 +206,14 @@ times_before_the_first_entry_name_it(LakeArena *arena)
 }
 
 static void
-microseconds_are_cut_not_rounded(LakeArena *arena)
+microseconds_are_rounded_down(LakeArena *arena)
 {
 	const LakeTable *table =
 		open_table(arena, TABLE ",\"current-snapshot-id\":1,\"snapshots\":["
 			   SNAPSHOT("1", "-5", "") "],\"snapshot-log\":["
 			   LOG("-5", "1") "]");
 
-	/* down, also before 1970 */
+	/* Round toward minus infinity, even before 1970. */
 	CHECK_INT(resolve_time(arena, table, -4001).snapshot->id, 1);
 	CHECK_INT(resolve_time(arena, table, -5000).snapshot->id, 1);
 	CHECK_THROWS(LAKE_ERROR_UNDEFINED, "no snapshot at",
@@ -222,7 +221,7 @@ microseconds_are_cut_not_rounded(LakeArena *arena)
 }
 
 static void
-of_equal_times_the_first_entry_counts(LakeArena *arena)
+first_log_entry_wins_ties(LakeArena *arena)
 {
 	const LakeTable *table =
 		open_table(arena, TABLE ",\"current-snapshot-id\":2,\"snapshots\":["
@@ -235,7 +234,7 @@ of_equal_times_the_first_entry_counts(LakeArena *arena)
 }
 
 static void
-the_log_need_not_be_in_order(LakeArena *arena)
+log_need_not_be_in_order(LakeArena *arena)
 {
 	const LakeTable *table =
 		open_table(arena, TABLE ",\"current-snapshot-id\":2,\"snapshots\":["
@@ -247,7 +246,7 @@ the_log_need_not_be_in_order(LakeArena *arena)
 	CHECK_INT(resolve_time(arena, table, 20000).snapshot->id, 2);
 	CHECK_INT(resolve_time(arena, table, 49000).snapshot->id, 2);
 	CHECK_INT(resolve_time(arena, table, 50000).snapshot->id, 1);
-	/* a clock that is ahead */
+	/* This writer's clock was far ahead. */
 	CHECK_INT(resolve_time(arena, table, 4102444800000000).snapshot->id, 3);
 	CHECK_THROWS_HINT(LAKE_ERROR_UNDEFINED,
 					  "no snapshot at",
@@ -256,7 +255,7 @@ the_log_need_not_be_in_order(LakeArena *arena)
 }
 
 static void
-times_without_a_log_name_the_current_snapshot(LakeArena *arena)
+time_without_log_reports_current_snapshot(LakeArena *arena)
 {
 	const LakeTable *trimmed =
 		open_table(arena, TABLE ",\"current-snapshot-id\":1,\"snapshots\":["
@@ -273,7 +272,7 @@ times_without_a_log_name_the_current_snapshot(LakeArena *arena)
 }
 
 static void
-times_of_expired_snapshots_name_the_nearest_that_is_left(LakeArena *arena)
+time_of_expired_snapshot_reports_nearest(LakeArena *arena)
 {
 	const LakeTable *table =
 		open_table(arena, TABLE ",\"current-snapshot-id\":3,\"snapshots\":["
@@ -298,7 +297,7 @@ times_of_expired_snapshots_name_the_nearest_that_is_left(LakeArena *arena)
 }
 
 static void
-times_beyond_the_calendar_are_named(LakeArena *arena)
+out_of_range_times_are_shown_in_milliseconds(LakeArena *arena)
 {
 	const LakeTable *table =
 		open_table(arena, TABLE ",\"current-snapshot-id\":1,\"snapshots\":["
@@ -326,7 +325,7 @@ branches_have_the_current_schema(LakeArena *arena)
 	CHECK_INT(version.snapshot->id, 10);
 	CHECK(version.schema == table->schema);
 	CHECK(version.is_branch);
-	/* whatever their head was written with, even if that is gone */
+	/* This holds even if the schema of the branch's head no longer exists. */
 	version = resolve_ref(arena, table, "audit");
 	CHECK_INT(version.snapshot->id, 50);
 	CHECK(version.schema == table->schema);
@@ -343,7 +342,7 @@ tags_have_the_schema_of_their_snapshot(LakeArena *arena)
 }
 
 static void
-numeric_names_are_names(LakeArena *arena)
+numeric_ref_names_are_not_ids(LakeArena *arena)
 {
 	const LakeTable *table = open_table(arena, HISTORY);
 
@@ -356,7 +355,7 @@ numeric_names_are_names(LakeArena *arena)
 }
 
 static void
-main_is_there_without_refs(LakeArena *arena)
+main_exists_without_refs(LakeArena *arena)
 {
 	LakeVersion version =
 		resolve_ref(arena, open_table(arena, TABLE
@@ -384,7 +383,7 @@ main_of_an_empty_table_has_no_snapshot(LakeArena *arena)
 }
 
 static void
-unknown_refs_name_those_that_are_there(LakeArena *arena)
+unknown_ref_reports_existing_refs(LakeArena *arena)
 {
 	const LakeTable *few =
 		open_table(arena, TABLE ",\"snapshots\":[" SNAPSHOT("1", "5", "")
@@ -409,7 +408,7 @@ unknown_refs_name_those_that_are_there(LakeArena *arena)
 }
 
 static void
-long_names_of_refs_are_compared_whole(LakeArena *arena)
+long_ref_names_are_not_truncated(LakeArena *arena)
 {
 	char		name[300];
 	const LakeTable *table;
@@ -427,7 +426,7 @@ long_names_of_refs_are_compared_whole(LakeArena *arena)
 }
 
 static void
-no_selector_is_the_current_version(LakeArena *arena)
+default_selector_returns_current_version(LakeArena *arena)
 {
 	const LakeTable *table = open_table(arena, HISTORY);
 	LakeSelector selector = {.kind = LAKE_SELECT_CURRENT};
@@ -439,28 +438,28 @@ no_selector_is_the_current_version(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(ids_give_the_schema_of_their_snapshot),
-	UNIT(a_snapshot_without_schema_id_has_the_current_schema),
+	UNIT(ids_use_the_snapshot_schema),
+	UNIT(snapshot_without_schema_id_has_the_current_schema),
 	UNIT(staged_and_branch_snapshots_are_found_by_id),
-	UNIT(a_schema_that_is_gone_is_corrupt),
-	UNIT(unknown_ids_name_the_nearest),
-	UNIT(times_mean_what_was_current_then),
+	UNIT(missing_schema_is_corrupt),
+	UNIT(unknown_id_reports_nearest_snapshot),
+	UNIT(time_selects_snapshot_from_log),
 	UNIT(staged_and_branch_snapshots_are_not_found_by_time),
-	UNIT(times_before_the_first_entry_name_it),
-	UNIT(microseconds_are_cut_not_rounded),
-	UNIT(of_equal_times_the_first_entry_counts),
-	UNIT(the_log_need_not_be_in_order),
-	UNIT(times_without_a_log_name_the_current_snapshot),
-	UNIT(times_of_expired_snapshots_name_the_nearest_that_is_left),
-	UNIT(times_beyond_the_calendar_are_named),
+	UNIT(time_before_log_reports_earliest_snapshot),
+	UNIT(microseconds_are_rounded_down),
+	UNIT(first_log_entry_wins_ties),
+	UNIT(log_need_not_be_in_order),
+	UNIT(time_without_log_reports_current_snapshot),
+	UNIT(time_of_expired_snapshot_reports_nearest),
+	UNIT(out_of_range_times_are_shown_in_milliseconds),
 	UNIT(branches_have_the_current_schema),
 	UNIT(tags_have_the_schema_of_their_snapshot),
-	UNIT(numeric_names_are_names),
-	UNIT(main_is_there_without_refs),
+	UNIT(numeric_ref_names_are_not_ids),
+	UNIT(main_exists_without_refs),
 	UNIT(main_of_an_empty_table_has_no_snapshot),
-	UNIT(unknown_refs_name_those_that_are_there),
-	UNIT(long_names_of_refs_are_compared_whole),
-	UNIT(no_selector_is_the_current_version),
+	UNIT(unknown_ref_reports_existing_refs),
+	UNIT(long_ref_names_are_not_truncated),
+	UNIT(default_selector_returns_current_version),
 };
 
 UNIT_MAIN(tests)

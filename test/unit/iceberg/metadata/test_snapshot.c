@@ -1,5 +1,6 @@
 /*
- * Snapshots: ids, summaries that say little or nonsense, and inline manifests.
+ * Tests for parsing snapshots: IDs, incomplete or invalid summaries, and
+ * inline manifests.
  */
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/snapshot.h"
@@ -40,7 +41,7 @@ ids_are_unsigned_or_negative_integers(LakeArena *arena)
 }
 
 static void
-a_scan_finds_id_and_sequence_number(LakeArena *arena)
+scan_finds_id_and_sequence_number(LakeArena *arena)
 {
 	int64_t		id;
 	int64_t		sequence_number;
@@ -73,7 +74,7 @@ absent_members_are_unknown(LakeArena *arena)
 }
 
 static void
-summaries_are_believed_where_they_make_sense(LakeArena *arena)
+invalid_summary_totals_are_unknown(LakeArena *arena)
 {
 	const LakeSnapshot *snapshot =
 		&parse(arena, REST ",\"summary\":{\"total-records\":\"12\","
@@ -86,7 +87,7 @@ summaries_are_believed_where_they_make_sense(LakeArena *arena)
 	CHECK_INT(snapshot->total_size, -1);
 	CHECK_INT(snapshot->total_position_deletes, -1);
 	CHECK_INT(snapshot->total_equality_deletes, -1);
-	/* as Java reads a summary without one */
+	/* As in Iceberg Java, a missing operation defaults to overwrite. */
 	CHECK_STRING(snapshot->operation, "overwrite");
 }
 
@@ -119,9 +120,9 @@ malformed_snapshots_are_corrupt(LakeArena *arena)
 
 static const UnitTest tests[] = {
 	UNIT(ids_are_unsigned_or_negative_integers),
-	UNIT(a_scan_finds_id_and_sequence_number),
+	UNIT(scan_finds_id_and_sequence_number),
 	UNIT(absent_members_are_unknown),
-	UNIT(summaries_are_believed_where_they_make_sense),
+	UNIT(invalid_summary_totals_are_unknown),
 	UNIT(manifests_may_be_inline),
 	UNIT(malformed_snapshots_are_corrupt),
 };

@@ -1,6 +1,6 @@
 /*
- * Walks over what a metadata file says of its table's history: snapshots of all
- * kinds, logs, refs, and what must be refused.
+ * Tests for reading a table's history from its metadata: snapshots, ancestry,
+ * the snapshot and metadata logs, and refs.
  */
 #include "iceberg/iceberg_format.h"
 #include "iceberg/metadata/snapshot.h"
@@ -31,7 +31,10 @@ open_table(LakeArena *arena, const char *members)
 	return format_open_file(&iceberg_format, arena, &memory->store, LOCATION);
 }
 
-/* the only snapshot of a table, none of whose members is checked at opening */
+/*
+ * Parse a snapshot with the iterator.  It is not the current snapshot, so
+ * opening the table does not fully validate it.
+ */
 static const SnapshotInfo *
 read_one(LakeArena *arena, const char *snapshot)
 {
@@ -44,34 +47,34 @@ read_one(LakeArena *arena, const char *snapshot)
 /* ---- snapshots ---- */
 
 static void
-snapshots_come_in_the_order_of_the_file(LakeArena *arena)
+snapshots_are_read_in_file_order(LakeArena *arena)
 {
 	const LakeTable *table =
 		open_table(arena, "\"current-snapshot-id\":2,\"snapshots\":["
 			   SNAPSHOT("3", "") "," SNAPSHOT("2", PARENT("1")) ","
 			   SNAPSHOT("9", PARENT("2")) "]");
-	SnapshotIterator *walk = iceberg_snapshot_iterator(arena, table);
+	SnapshotIterator *iter = iceberg_snapshot_iterator(arena, table);
 	LakeArena  *each = lake_arena_create(arena, "each");
 	const SnapshotInfo *info;
 	char		ids[16] = "";
 
-	while ((info = snapshot_iterator_next(walk, each)) != NULL)
+	while ((info = snapshot_iterator_next(iter, each)) != NULL)
 	{
 		snprintf(ids + strlen(ids), sizeof ids - strlen(ids), "%lld ",
 				 (long long) info->id);
-		/* the walk lives on */
+		/* The iterator must survive a reset of the per-snapshot arena. */
 		lake_arena_reset(each);
 	}
 	CHECK_STRING(ids, "3 2 9 ");
-	CHECK(snapshot_iterator_next(walk, each) == NULL);
+	CHECK(snapshot_iterator_next(iter, each) == NULL);
 	table = open_table(arena, "\"snapshots\":null");
 	CHECK(snapshot_iterator_next(iceberg_snapshot_iterator(arena, table),
 								arena) == NULL);
 }
 
-/* others would look for a snapshot that is not there */
+/* If "snapshot-id" is repeated, iteration and lookup must agree on the ID. */
 static void
-a_snapshot_has_one_id(LakeArena *arena)
+snapshot_has_one_id(LakeArena *arena)
 {
 	const LakeTable *table =
 		open_table(arena, "\"snapshots\":[{\"snapshot-id\":1,"
@@ -84,7 +87,7 @@ a_snapshot_has_one_id(LakeArena *arena)
 }
 
 static void
-members_are_read_as_they_stand(LakeArena *arena)
+all_members_are_read(LakeArena *arena)
 {
 	const SnapshotInfo *info =
 		read_one(arena, "{\"summary\":{\"operation\":\"append\","
@@ -117,7 +120,7 @@ absent_and_null_members_are_unknown(LakeArena *arena)
 		"{\"snapshot-id\":1,\"timestamp-ms\":2,\"manifest-list\":null,"
 		"\"parent-snapshot-id\":null,\"schema-id\":null,\"summary\":null,"
 		"\"sequence-number\":null}",
-		/* -1 is how some writers say that there is none */
+		/* Some writers use -1 to mean "no parent". */
 		"{\"snapshot-id\":1,\"timestamp-ms\":2,\"parent-snapshot-id\":-1}",
 	};
 
@@ -135,7 +138,7 @@ absent_and_null_members_are_unknown(LakeArena *arena)
 }
 
 static void
-a_summary_without_operation_is_an_overwrite(LakeArena *arena)
+summary_without_operation_is_an_overwrite(LakeArena *arena)
 {
 	const SnapshotInfo *info =
 		read_one(arena, SNAPSHOT("1", ",\"summary\":{\"a\":\"b\"}"));
@@ -146,7 +149,7 @@ a_summary_without_operation_is_an_overwrite(LakeArena *arena)
 }
 
 static void
-values_of_summaries_may_be_no_text(LakeArena *arena)
+summary_values_need_not_be_strings(LakeArena *arena)
 {
 	const SnapshotInfo *info =
 		read_one(arena, SNAPSHOT("1", ",\"summary\":{\"a\":12,\"b\":null,"
@@ -164,7 +167,7 @@ malformed_snapshots_are_corrupt(LakeArena *arena)
 	static const struct
 	{
 		const char *text;
-		const char *says;
+		const char *message;
 	}			cases[] = {
 		{"{\"snapshot-id\":1}", "\"timestamp-ms\""},
 		{"{\"snapshot-id\":1,\"timestamp-ms\":\"2\"}", "\"timestamp-ms\""},
@@ -179,7 +182,7 @@ malformed_snapshots_are_corrupt(LakeArena *arena)
 	};
 
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
-		CHECK_THROWS(LAKE_ERROR_CORRUPT, cases[i].says,
+		CHECK_THROWS(LAKE_ERROR_CORRUPT, cases[i].message,
 					 read_one(arena, cases[i].text));
 }
 
@@ -208,9 +211,9 @@ check_ancestors(LakeArena *arena, const char *snapshots, int64_t head,
 }
 
 static void
-ancestors_are_the_line_of_the_head(LakeArena *arena)
+ancestors_follow_parent_ids(LakeArena *arena)
 {
-	/* 5 was rolled back, 7 is on a branch */
+	/* Snapshot 5 was rolled back, and 7 is on a branch. */
 	const char *snapshots = SNAPSHOT("9", PARENT("1")) ","
 	SNAPSHOT("1", "") "," SNAPSHOT("5", PARENT("1")) ","
 	SNAPSHOT("7", PARENT("9"));
@@ -224,16 +227,16 @@ ancestors_are_the_line_of_the_head(LakeArena *arena)
 }
 
 static void
-ancestors_end_where_parents_do(LakeArena *arena)
+ancestors_stop_at_missing_parent(LakeArena *arena)
 {
-	/* 1 has expired; rows of v1 writers have no parents at all */
+	/* A parent may have expired, and v1 writers may omit parent IDs. */
 	check_ancestors(arena, SNAPSHOT("2", PARENT("1")) ","
 					SNAPSHOT("3", PARENT("2")), 3, "2 3 ");
 	check_ancestors(arena, SNAPSHOT("2", "") "," SNAPSHOT("3", ""), 3, "3 ");
 }
 
 static void
-circles_of_parents_end(LakeArena *arena)
+parent_cycles_terminate(LakeArena *arena)
 {
 	check_ancestors(arena, SNAPSHOT("2", PARENT("3")) ","
 					SNAPSHOT("3", PARENT("2")), 3, "2 3 ");
@@ -243,7 +246,7 @@ circles_of_parents_end(LakeArena *arena)
 /* ---- logs ---- */
 
 static void
-logs_are_read_in_the_order_of_the_file(LakeArena *arena)
+logs_are_read_in_file_order(LakeArena *arena)
 {
 	const LakeTable *table =
 		open_table(arena, "\"snapshot-log\":["
@@ -289,7 +292,7 @@ absent_logs_are_empty(LakeArena *arena)
 }
 
 static void
-malformed_logs_are_corrupt_when_they_are_asked_for(LakeArena *arena)
+malformed_logs_fail_on_access(LakeArena *arena)
 {
 	static const char *const entries[] = {
 		"{}", "1", "{\"timestamp-ms\":1}", "{\"timestamp-ms\":1.5,"
@@ -303,7 +306,7 @@ malformed_logs_are_corrupt_when_they_are_asked_for(LakeArena *arena)
 
 	for (size_t i = 0; i < sizeof entries / sizeof entries[0]; i++)
 	{
-		/* nothing else needs them */
+		/* Opening the table succeeds because the logs are parsed lazily. */
 		const LakeTable *table =
 			open_table(arena, lake_printf(arena, "\"snapshot-log\":[%s],"
 									  "\"metadata-log\":[%s]",
@@ -324,7 +327,7 @@ malformed_logs_are_corrupt_when_they_are_asked_for(LakeArena *arena)
 /* ---- refs ---- */
 
 static void
-refs_are_sorted_and_keep_their_numbers(LakeArena *arena)
+refs_are_sorted_and_have_retention_settings(LakeArena *arena)
 {
 	const LakeTable *table =
 		open_table(arena, "\"current-snapshot-id\":1,\"snapshots\":["
@@ -343,7 +346,7 @@ refs_are_sorted_and_keep_their_numbers(LakeArena *arena)
 	CHECK_INT(refs[0].min_snapshots_to_keep, 3);
 	CHECK_INT(refs[0].max_snapshot_age_ms, 4);
 	CHECK_INT(refs[0].max_ref_age_ms, -1);
-	/* of the current snapshot, though the file does not say so */
+	/* The main branch is implied by current-snapshot-id. */
 	CHECK_STRING(refs[1].name, "main");
 	CHECK(!refs[1].is_tag);
 	CHECK_INT(refs[1].snapshot_id, 1);
@@ -354,7 +357,7 @@ refs_are_sorted_and_keep_their_numbers(LakeArena *arena)
 }
 
 static void
-an_empty_table_has_no_refs(LakeArena *arena)
+empty_table_has_no_refs(LakeArena *arena)
 {
 	size_t		count = 1;
 
@@ -390,7 +393,7 @@ malformed_refs_are_corrupt(LakeArena *arena)
 }
 
 static void
-names_of_refs_are_unique(LakeArena *arena)
+ref_names_are_unique(LakeArena *arena)
 {
 	const LakeTable *table =
 		open_table(arena, "\"current-snapshot-id\":1,\"snapshots\":["
@@ -405,23 +408,23 @@ names_of_refs_are_unique(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(snapshots_come_in_the_order_of_the_file),
-	UNIT(a_snapshot_has_one_id),
-	UNIT(members_are_read_as_they_stand),
+	UNIT(snapshots_are_read_in_file_order),
+	UNIT(snapshot_has_one_id),
+	UNIT(all_members_are_read),
 	UNIT(absent_and_null_members_are_unknown),
-	UNIT(a_summary_without_operation_is_an_overwrite),
-	UNIT(values_of_summaries_may_be_no_text),
+	UNIT(summary_without_operation_is_an_overwrite),
+	UNIT(summary_values_need_not_be_strings),
 	UNIT(malformed_snapshots_are_corrupt),
-	UNIT(ancestors_are_the_line_of_the_head),
-	UNIT(ancestors_end_where_parents_do),
-	UNIT(circles_of_parents_end),
-	UNIT(logs_are_read_in_the_order_of_the_file),
+	UNIT(ancestors_follow_parent_ids),
+	UNIT(ancestors_stop_at_missing_parent),
+	UNIT(parent_cycles_terminate),
+	UNIT(logs_are_read_in_file_order),
 	UNIT(absent_logs_are_empty),
-	UNIT(malformed_logs_are_corrupt_when_they_are_asked_for),
-	UNIT(refs_are_sorted_and_keep_their_numbers),
-	UNIT(an_empty_table_has_no_refs),
+	UNIT(malformed_logs_fail_on_access),
+	UNIT(refs_are_sorted_and_have_retention_settings),
+	UNIT(empty_table_has_no_refs),
 	UNIT(malformed_refs_are_corrupt),
-	UNIT(names_of_refs_are_unique),
+	UNIT(ref_names_are_unique),
 };
 
 UNIT_MAIN(tests)

@@ -1,6 +1,6 @@
 /*
- * What two snapshots differ in: their lineage, and files, whatever manifests
- * they are listed in.
+ * Tests for changelog planning: the lineage between two snapshots, and the
+ * files that differ between them regardless of how manifests were rewritten.
  */
 #include "base/bytes.h"
 #include "compute/predicate.h"
@@ -16,7 +16,10 @@
 
 /* ---- lineage ---- */
 
-/* "id<parent", "id" without a parent, with "r" behind it a rewrite */
+/*
+ * Build a table from snapshots written as "id<parent", or "id" if there is no
+ * parent.  A trailing "r" marks a replace operation.
+ */
 static const LakeTable *
 make_history(LakeArena *arena, const char *const *snapshots, int count)
 {
@@ -61,9 +64,9 @@ make_history(LakeArena *arena, const char *const *snapshots, int count)
 				 (int) (sizeof((const char *const[]) {__VA_ARGS__}) / \
 						sizeof(char *)))
 
-/* "1>2 2>3", or where the way ends */
+/* Describe the steps, as in "1>2 2>3", or where an incomplete lineage ends. */
 static const char *
-way(LakeArena *arena, const LakeTable *table, int64_t from, int64_t to)
+lineage_text(LakeArena *arena, const LakeTable *table, int64_t from, int64_t to)
 {
 	SnapshotLineage lineage = table_lineage(arena, table, NULL, from, to);
 	const char *text = "";
@@ -78,45 +81,45 @@ way(LakeArena *arena, const LakeTable *table, int64_t from, int64_t to)
 }
 
 static void
-steps_come_in_order_without_rewrites(LakeArena *arena)
+steps_are_ordered_and_skip_rewrites(LakeArena *arena)
 {
 	const LakeTable *table = HISTORY("5<3", "1", "3<2 r", "2<1", "4<2");
 
-	CHECK_STRING(way(arena, table, 1, 5), "1>2 3>5");
-	CHECK_STRING(way(arena, table, -1, 5), "-1>1 1>2 3>5");
-	CHECK_STRING(way(arena, table, 2, 3), "");
-	CHECK_STRING(way(arena, table, 5, 5), "");
-	CHECK_STRING(way(arena, table, 2, 4), "2>4");
+	CHECK_STRING(lineage_text(arena, table, 1, 5), "1>2 3>5");
+	CHECK_STRING(lineage_text(arena, table, -1, 5), "-1>1 1>2 3>5");
+	CHECK_STRING(lineage_text(arena, table, 2, 3), "");
+	CHECK_STRING(lineage_text(arena, table, 5, 5), "");
+	CHECK_STRING(lineage_text(arena, table, 2, 4), "2>4");
 }
 
 static void
-other_branches_are_no_ancestors(LakeArena *arena)
+other_branches_are_not_ancestors(LakeArena *arena)
 {
 	const LakeTable *table = HISTORY("1", "2<1", "3<2", "4<2");
 
-	CHECK_STRING(way(arena, table, 4, 3), "ends at 1");
-	CHECK_STRING(way(arena, table, 3, 2), "ends at 1");
+	CHECK_STRING(lineage_text(arena, table, 4, 3), "ends at 1");
+	CHECK_STRING(lineage_text(arena, table, 3, 2), "ends at 1");
 }
 
 static void
-expired_parents_end_the_way(LakeArena *arena)
+lineage_stops_at_expired_parent(LakeArena *arena)
 {
 	const LakeTable *table = HISTORY("7<6", "8<7", "9<8");
 
-	CHECK_STRING(way(arena, table, 7, 9), "7>8 8>9");
-	CHECK_STRING(way(arena, table, -1, 9), "ends at 7");
-	CHECK_STRING(way(arena, table, 5, 9), "ends at 7");
-	/* its own snapshot is gone, but not what followed it */
-	CHECK_STRING(way(arena, table, 6, 8), "6>7 7>8");
+	CHECK_STRING(lineage_text(arena, table, 7, 9), "7>8 8>9");
+	CHECK_STRING(lineage_text(arena, table, -1, 9), "ends at 7");
+	CHECK_STRING(lineage_text(arena, table, 5, 9), "ends at 7");
+	/* An expired snapshot can start the lineage if its child still exists. */
+	CHECK_STRING(lineage_text(arena, table, 6, 8), "6>7 7>8");
 }
 
 static void
-circles_of_parents_end(LakeArena *arena)
+parent_cycles_terminate(LakeArena *arena)
 {
 	const LakeTable *table = HISTORY("1<3", "2<1", "3<2");
 
-	CHECK_STRING(way(arena, table, 2, 3), "2>3");
-	CHECK(strncmp(way(arena, table, 4, 3), "ends at", 7) == 0);
+	CHECK_STRING(lineage_text(arena, table, 2, 3), "2>3");
+	CHECK(strncmp(lineage_text(arena, table, 4, 3), "ends at", 7) == 0);
 }
 
 /* ---- files ---- */
@@ -129,7 +132,7 @@ typedef struct Case
 } Case;
 
 static Case
-make(LakeArena *arena)
+make_case(LakeArena *arena)
 {
 	Case		c = {.memory = memory_store_create(arena)};
 
@@ -137,7 +140,7 @@ make(LakeArena *arena)
 	return c;
 }
 
-/* a manifest by its name in the store, and as a list says it */
+/* A manifest's file name, with its contents and manifest list entry. */
 typedef struct Listed
 {
 	const char *name;
@@ -152,7 +155,7 @@ typedef struct Listed
 #define DELETES(...) DATA(__VA_ARGS__), .content = 1, .says_deletes = true
 
 #define FILE(path) {FIXTURE_DATA(path)}
-#define GONE(path) {FIXTURE_DATA(path), .status = 2}
+#define DELETED(path) {FIXTURE_DATA(path), .status = 2}
 #define OLD(path) {FIXTURE_DATA(path), .status = 0, .sequence_number = 1}
 #define POSITIONS(name, of) {FIXTURE_DATA(name), .content = 1, \
 	.record_count = 2, .referenced = (of)}
@@ -187,7 +190,10 @@ snapshot(Case *c, const Listed *manifests, int count)
 	snapshot(c, (const Listed[]) {__VA_ARGS__}, \
 			 (int) (sizeof((const Listed[]) {__VA_ARGS__}) / sizeof(Listed)))
 
-/* "-/a +/b -/c~": gone, added, and with other deletes */
+/*
+ * Describe the plan, as in "-/a -/c~ +/b".  The sign marks removed or added
+ * rows, and "~" a file that is in both snapshots with different deletes.
+ */
 static const char *
 changes(Case *c, const LakeSnapshot *before, const LakeSnapshot *after,
 		const Predicate *predicate)
@@ -203,7 +209,7 @@ changes(Case *c, const LakeSnapshot *before, const LakeSnapshot *after,
 	{
 		const ChangedFile *file = &plan->files[i];
 
-		/* gone rows come first */
+		/* Removed rows must come before added rows. */
 		CHECK(added == 0 || file->is_added);
 		added += file->is_added;
 		text = lake_printf(arena, "%s%s%c%s%s", text, i == 0 ? "" : " ",
@@ -215,9 +221,9 @@ changes(Case *c, const LakeSnapshot *before, const LakeSnapshot *after,
 }
 
 static void
-an_append_reads_its_own_manifest_alone(LakeArena *arena)
+append_reads_only_the_new_manifest(LakeArena *arena)
 {
-	Case		c = make(arena);
+	Case		c = make_case(arena);
 	Listed		old = {"/m1", {DATA(FILE("/a"), FILE("/b"))}};
 	Listed		new = {"/m2", {DATA(FILE("/c"))}};
 	const LakeSnapshot *before = SNAPSHOT(&c, old);
@@ -225,7 +231,7 @@ an_append_reads_its_own_manifest_alone(LakeArena *arena)
 	int			opened = c.memory->opened;
 
 	CHECK_STRING(changes(&c, before, after, NULL), "+/c");
-	/* and the two lists */
+	/* Only the new manifest and the two manifest lists are opened. */
 	CHECK_INT(c.memory->opened - opened, 3);
 	CHECK_STRING(changes(&c, after, before, NULL), "-/c");
 	CHECK_STRING(changes(&c, NULL, before, NULL), "+/a +/b");
@@ -236,38 +242,38 @@ an_append_reads_its_own_manifest_alone(LakeArena *arena)
 static void
 merged_manifests_add_nothing(LakeArena *arena)
 {
-	Case		c = make(arena);
+	Case		c = make_case(arena);
 	const LakeSnapshot *before = SNAPSHOT(&c, {"/m1", {DATA(FILE("/a"))}},
 										  {"/m2", {DATA(FILE("/b"))}});
 	const LakeSnapshot *after =
-		SNAPSHOT(&c, {"/m3", {DATA(OLD("hdfs://host:1/b"), GONE("/a"),
+		SNAPSHOT(&c, {"/m3", {DATA(OLD("hdfs://host:1/b"), DELETED("/a"),
 								   FILE("/c"))}});
 
 	CHECK_STRING(changes(&c, before, after, NULL), "-/a +/c");
 }
 
-/* the same file twice is twice its rows */
+/* A file that is listed twice contributes its rows twice. */
 static void
-a_file_that_is_there_twice_counts_twice(LakeArena *arena)
+duplicate_entries_are_counted(LakeArena *arena)
 {
-	Case		c = make(arena);
+	Case		c = make_case(arena);
 	const LakeSnapshot *once = SNAPSHOT(&c, {"/m1", {DATA(FILE("/a"))}});
 	const LakeSnapshot *thrice =
 		SNAPSHOT(&c, {"/m2", {DATA(FILE("/a"), FILE("/a"), FILE("/a"))}});
-	const LakeSnapshot *often =
+	const LakeSnapshot *four_times =
 		SNAPSHOT(&c, {"/m3", {DATA(FILE("/a"), FILE("/a"), FILE("/a"),
 								   FILE("/a"))}});
 
-	CHECK_STRING(changes(&c, thrice, often, NULL), "+/a");
-	CHECK_STRING(changes(&c, often, thrice, NULL), "-/a");
+	CHECK_STRING(changes(&c, thrice, four_times, NULL), "+/a");
+	CHECK_STRING(changes(&c, four_times, thrice, NULL), "-/a");
 	CHECK_STRING(changes(&c, once, thrice, NULL), "+/a +/a");
 	CHECK_STRING(changes(&c, thrice, once, NULL), "-/a -/a");
 }
 
 static void
-new_deletes_change_the_files_that_they_reach(LakeArena *arena)
+changed_deletes_select_affected_files(LakeArena *arena)
 {
-	Case		c = make(arena);
+	Case		c = make_case(arena);
 	Listed		data = {"/m1", {DATA(OLD("/a"), OLD("/b"))}};
 	Listed		first = {"/d1", {DELETES(POSITIONS("/p1", "/a")),
 	.sequence_number = 2}};
@@ -283,18 +289,18 @@ new_deletes_change_the_files_that_they_reach(LakeArena *arena)
 	CHECK_STRING(changes(&c, s2, s3, NULL), "-/b~");
 	CHECK_STRING(changes(&c, s3, s4, NULL), "-/a~ -/b~");
 	CHECK_STRING(changes(&c, s1, s4, NULL), "-/a~ -/b~");
-	/* deletes that go bring rows back */
+	/* Removing a delete file restores rows. */
 	CHECK_STRING(changes(&c, s3, s2, NULL), "+/b~");
-	/* one in the place of another may do both */
+	/* Replacing a delete file can both remove and restore rows. */
 	CHECK_STRING(changes(&c, s2, SNAPSHOT(&c, data, {"/d4", {
 		DELETES(POSITIONS("/p3", "/a")), .sequence_number = 3}}), NULL),
 		"-/a~ +/a~");
 }
 
 static void
-a_new_file_has_the_deletes_of_its_commit(LakeArena *arena)
+new_file_has_the_deletes_of_its_commit(LakeArena *arena)
 {
-	Case		c = make(arena);
+	Case		c = make_case(arena);
 	Listed		data = {"/m1", {DATA(FILE("/a"))}};
 	const LakeSnapshot *after =
 		SNAPSHOT(&c, data, {"/d1", {DELETES(POSITIONS("/p1", "/a"))}});
@@ -307,11 +313,14 @@ a_new_file_has_the_deletes_of_its_commit(LakeArena *arena)
 	CHECK(plan->files[0].other == NULL);
 }
 
-/* a list may take deletes for data; the snapshot's totals give them away */
+/*
+ * If a manifest list labels a delete manifest as data, the snapshot's totals
+ * still reveal the deletes.
+ */
 static void
-deletes_that_a_list_hides_are_found(LakeArena *arena)
+deletes_in_data_manifest_are_found(LakeArena *arena)
 {
-	Case		c = make(arena);
+	Case		c = make_case(arena);
 	Listed		data = {"/m1", {DATA(OLD("/a"), OLD("/b"))}};
 	Listed		hidden = {"/d1", {DATA(POSITIONS("/p1", "/a")),
 	.sequence_number = 2}};
@@ -323,9 +332,9 @@ deletes_that_a_list_hides_are_found(LakeArena *arena)
 }
 
 static void
-files_that_cannot_match_are_left_out(LakeArena *arena)
+files_that_cannot_match_are_pruned(LakeArena *arena)
 {
-	Case		c = make(arena);
+	Case		c = make_case(arena);
 	LakeValue	five = {.i = 5};
 	const LakeSnapshot *after =
 		SNAPSHOT(&c, {"/m1", {DATA({FIXTURE_DATA("/4"), .partition = 4},
@@ -338,17 +347,17 @@ files_that_cannot_match_are_left_out(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(steps_come_in_order_without_rewrites),
-	UNIT(other_branches_are_no_ancestors),
-	UNIT(expired_parents_end_the_way),
-	UNIT(circles_of_parents_end),
-	UNIT(an_append_reads_its_own_manifest_alone),
+	UNIT(steps_are_ordered_and_skip_rewrites),
+	UNIT(other_branches_are_not_ancestors),
+	UNIT(lineage_stops_at_expired_parent),
+	UNIT(parent_cycles_terminate),
+	UNIT(append_reads_only_the_new_manifest),
 	UNIT(merged_manifests_add_nothing),
-	UNIT(a_file_that_is_there_twice_counts_twice),
-	UNIT(new_deletes_change_the_files_that_they_reach),
-	UNIT(a_new_file_has_the_deletes_of_its_commit),
-	UNIT(deletes_that_a_list_hides_are_found),
-	UNIT(files_that_cannot_match_are_left_out),
+	UNIT(duplicate_entries_are_counted),
+	UNIT(changed_deletes_select_affected_files),
+	UNIT(new_file_has_the_deletes_of_its_commit),
+	UNIT(deletes_in_data_manifest_are_found),
+	UNIT(files_that_cannot_match_are_pruned),
 };
 
 UNIT_MAIN(tests)

@@ -1,6 +1,6 @@
 /*
- * Estimates of columns out of the manifests of a table in the sample lake, and
- * what is kept of them.  Run from the project's directory.
+ * Tests for estimating column statistics from manifests, and for caching the
+ * estimates.  Run from the project root, to find test/data/lake.
  */
 #include <stdlib.h>
 #include <unistd.h>
@@ -67,7 +67,7 @@ int_at(const ColumnEstimate *result, int i)
 }
 
 static void
-all_files_count(LakeArena *arena)
+estimates_cover_all_files(LakeArena *arena)
 {
 	Fixture    *fixture = open_measures(arena);
 	const LakeField *columns[] = {
@@ -96,7 +96,7 @@ all_files_count(LakeArena *arena)
 }
 
 static void
-what_is_known_is_not_read_again(LakeArena *arena)
+cached_estimate_reads_nothing(LakeArena *arena)
 {
 	Fixture    *fixture = open_measures(arena);
 	LakeArena  *holder = lake_arena_create(arena, "holder");
@@ -114,7 +114,7 @@ what_is_known_is_not_read_again(LakeArena *arena)
 }
 
 static void
-columns_are_added_to_what_is_known(LakeArena *arena)
+columns_share_one_cache_entry(LakeArena *arena)
 {
 	Fixture    *fixture = open_measures(arena);
 	LakeArena  *holder = lake_arena_create(arena, "holder");
@@ -134,7 +134,7 @@ columns_are_added_to_what_is_known(LakeArena *arena)
 }
 
 static void
-another_type_is_another_column(LakeArena *arena)
+promoted_column_is_estimated_separately(LakeArena *arena)
 {
 	static const LakeType promoted = {.kind = LAKE_LONG};
 	Fixture    *fixture = open_measures(arena);
@@ -154,7 +154,7 @@ another_type_is_another_column(LakeArena *arena)
 }
 
 static void
-a_column_that_no_file_has_is_unknown(LakeArena *arena)
+column_without_metrics_is_unknown(LakeArena *arena)
 {
 	Fixture    *fixture = open_measures(arena);
 	LakeField	added = *field(fixture, "id");
@@ -167,11 +167,11 @@ a_column_that_no_file_has_is_unknown(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(all_files_count),
-	UNIT(what_is_known_is_not_read_again),
-	UNIT(columns_are_added_to_what_is_known),
-	UNIT(another_type_is_another_column),
-	UNIT(a_column_that_no_file_has_is_unknown),
+	UNIT(estimates_cover_all_files),
+	UNIT(cached_estimate_reads_nothing),
+	UNIT(columns_share_one_cache_entry),
+	UNIT(promoted_column_is_estimated_separately),
+	UNIT(column_without_metrics_is_unknown),
 };
 
 UNIT_MAIN(tests)

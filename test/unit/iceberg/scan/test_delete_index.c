@@ -1,6 +1,7 @@
 /*
- * Which deletes reach which data files: the scopes of the specification, and
- * paths that are spelled differently in manifests and delete files.
+ * Tests for matching delete files to data files, following "Scan Planning" in
+ * the Iceberg specification.  They also cover paths that are spelled
+ * differently in manifests and delete files.
  */
 #include "compute/transform.h"
 #include "iceberg/manifest/manifest_entries.h"
@@ -19,8 +20,8 @@ typedef struct Setup
 	LakePartitionSpec unpartitioned;
 	LakePartitionSpec by_p;
 	PartitionField p;
-	Partition	none;			/* of the unpartitioned spec */
-	Partition	one;			/* two partitions of the other */
+	Partition	none;			/* partition of the unpartitioned spec */
+	Partition	one;			/* "one" and "two" are partitions of by_p */
 	Partition	two;
 } Setup;
 
@@ -117,7 +118,7 @@ add_vector(Setup *s, Partition *partition, const char *path,
 	delete_index_add(s->index, &entry, partition);
 }
 
-/* names of the deletes of a data file, joined by spaces */
+/* List the delete files that apply to a data file, separated by spaces. */
 static const char *
 deletes_of(Setup *s, Partition *partition, const char *path,
 		   int64_t sequence_number)
@@ -133,7 +134,7 @@ deletes_of(Setup *s, Partition *partition, const char *path,
 }
 
 static void
-position_deletes_reach_their_own_commit(LakeArena *arena)
+position_deletes_apply_to_same_commit(LakeArena *arena)
 {
 	Setup	   *s = setup(arena);
 
@@ -145,7 +146,7 @@ position_deletes_reach_their_own_commit(LakeArena *arena)
 }
 
 static void
-equality_deletes_reach_older_files_only(LakeArena *arena)
+equality_deletes_apply_only_to_older_files(LakeArena *arena)
 {
 	Setup	   *s = setup(arena);
 
@@ -181,7 +182,7 @@ equality_deletes_of_unpartitioned_specs_are_global(LakeArena *arena)
 }
 
 static void
-a_spec_of_void_fields_is_unpartitioned(LakeArena *arena)
+spec_of_void_fields_is_unpartitioned(LakeArena *arena)
 {
 	Setup	   *s = setup(arena);
 
@@ -191,7 +192,7 @@ a_spec_of_void_fields_is_unpartitioned(LakeArena *arena)
 }
 
 static void
-a_vector_supersedes_position_deletes(LakeArena *arena)
+vector_supersedes_position_deletes(LakeArena *arena)
 {
 	Setup	   *s = setup(arena);
 
@@ -204,7 +205,7 @@ a_vector_supersedes_position_deletes(LakeArena *arena)
 }
 
 static void
-vectors_that_contradict_the_table_are_corrupt(LakeArena *arena)
+inconsistent_vectors_are_corrupt(LakeArena *arena)
 {
 	Setup	   *s = setup(arena);
 
@@ -218,7 +219,7 @@ vectors_that_contradict_the_table_are_corrupt(LakeArena *arena)
 				 deletes_of(s, &s->two, "/moved", 1));
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "older than its data file",
 				 deletes_of(s, &s->none, "/young", 6));
-	/* but a file that is gone is no concern of ours */
+	/* Invalid deletion vectors do not affect other data files. */
 	CHECK_STRING(deletes_of(s, &s->none, "/fine", 1), "");
 }
 
@@ -262,7 +263,7 @@ schemes_and_authorities_do_not_matter(LakeArena *arena)
 }
 
 static void
-bounds_of_paths_exclude_files(LakeArena *arena)
+path_bounds_exclude_files(LakeArena *arena)
 {
 	Setup	   *s = setup(arena);
 
@@ -273,15 +274,15 @@ bounds_of_paths_exclude_files(LakeArena *arena)
 	CHECK_STRING(deletes_of(s, &s->none, "s3://b/w/g", 1), "");
 }
 
-/* what cannot be believed must not lose deletes */
+/* Unreliable path bounds must not cause deletes to be skipped. */
 static void
-bounds_that_cannot_be_believed_exclude_nothing(LakeArena *arena)
+unreliable_bounds_exclude_nothing(LakeArena *arena)
 {
 	static const char *const bounds[][2] = {
 		{"/w/f", "/w/c"},		/* inverted */
-		{"/w/a", "hdfs://h/w/b"},	/* of two schemes */
-		{"s3://b/w/a", "hdfs:"},	/* cut inside of the scheme */
-		{"/w//a", "/w//b"},		/* not in comparable form */
+		{"/w/a", "hdfs://h/w/b"},	/* different schemes */
+		{"s3://b/w/a", "hdfs:"},	/* truncated after the scheme */
+		{"/w//a", "/w//b"},		/* not normalized */
 	};
 	Setup	   *s = setup(arena);
 
@@ -291,11 +292,11 @@ bounds_that_cannot_be_believed_exclude_nothing(LakeArena *arena)
 }
 
 static void
-equal_bounds_that_look_cut_exclude_nothing_below_them(LakeArena *arena)
+truncated_bounds_are_not_indexed_by_path(LakeArena *arena)
 {
 	Setup	   *s = setup(arena);
 
-	/* a full path is indexed by it, a cut one stays in the partition */
+	/* Complete paths are indexed by path, truncated ones by partition. */
 	add_bounded(s, &s->none, "full", "/w/d.parquet", "/w/d.parquet");
 	CHECK_STRING(deletes_of(s, &s->none, "/w/d.parquet", 1), "full");
 	CHECK_INT(s->none.position_deletes.entries.len, 0);
@@ -305,7 +306,7 @@ equal_bounds_that_look_cut_exclude_nothing_below_them(LakeArena *arena)
 }
 
 static void
-deletes_of_one_file_must_be_of_its_partition(LakeArena *arena)
+file_scoped_deletes_must_match_partition(LakeArena *arena)
 {
 	Setup	   *s = setup(arena);
 	ManifestEntry entry = delete_entry(CONTENT_POSITION_DELETES, "p", 5);
@@ -316,12 +317,12 @@ deletes_of_one_file_must_be_of_its_partition(LakeArena *arena)
 	CHECK_STRING(deletes_of(s, &s->two, "/e", 1), "");
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "another partition",
 				 deletes_of(s, &s->two, "/d", 1));
-	/* it does not apply to a younger file: nothing to complain of */
+	/* There is no error if the data file is newer than the delete file. */
 	CHECK_STRING(deletes_of(s, &s->two, "/d", 6), "");
 }
 
 static void
-formats_are_refused_when_they_are_needed(LakeArena *arena)
+unsupported_format_fails_only_if_applicable(LakeArena *arena)
 {
 	Setup	   *s = setup(arena);
 	ManifestEntry entry = delete_entry(CONTENT_POSITION_DELETES, "p", 5);
@@ -340,7 +341,7 @@ formats_are_refused_when_they_are_needed(LakeArena *arena)
 }
 
 static void
-equality_deletes_in_orc_are_refused_too(LakeArena *arena)
+equality_deletes_in_avro_are_unsupported(LakeArena *arena)
 {
 	Setup	   *s = setup(arena);
 	ManifestEntry entry = delete_entry(CONTENT_EQUALITY_DELETES, "e", 5);
@@ -408,7 +409,7 @@ tasks_share_their_arrays(LakeArena *arena)
 	delete_index_attach(s->index, &tasks[1], &s->none, &s->plan);
 	CHECK_INT(tasks[0].delete_count, 6);
 	CHECK_INT(tasks[1].delete_count, 8);
-	/* a tail of the one list */
+	/* One task's array is a suffix of the other's. */
 	CHECK(tasks[0].deletes == tasks[1].deletes + 2);
 	CHECK_INT(s->plan.delete_files, 8);
 
@@ -420,21 +421,21 @@ tasks_share_their_arrays(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(position_deletes_reach_their_own_commit),
-	UNIT(equality_deletes_reach_older_files_only),
+	UNIT(position_deletes_apply_to_same_commit),
+	UNIT(equality_deletes_apply_only_to_older_files),
 	UNIT(partitioned_deletes_stay_in_their_partition),
 	UNIT(equality_deletes_of_unpartitioned_specs_are_global),
-	UNIT(a_spec_of_void_fields_is_unpartitioned),
-	UNIT(a_vector_supersedes_position_deletes),
-	UNIT(vectors_that_contradict_the_table_are_corrupt),
+	UNIT(spec_of_void_fields_is_unpartitioned),
+	UNIT(vector_supersedes_position_deletes),
+	UNIT(inconsistent_vectors_are_corrupt),
 	UNIT(incomplete_vectors_are_corrupt),
 	UNIT(schemes_and_authorities_do_not_matter),
-	UNIT(bounds_of_paths_exclude_files),
-	UNIT(bounds_that_cannot_be_believed_exclude_nothing),
-	UNIT(equal_bounds_that_look_cut_exclude_nothing_below_them),
-	UNIT(deletes_of_one_file_must_be_of_its_partition),
-	UNIT(formats_are_refused_when_they_are_needed),
-	UNIT(equality_deletes_in_orc_are_refused_too),
+	UNIT(path_bounds_exclude_files),
+	UNIT(unreliable_bounds_exclude_nothing),
+	UNIT(truncated_bounds_are_not_indexed_by_path),
+	UNIT(file_scoped_deletes_must_match_partition),
+	UNIT(unsupported_format_fails_only_if_applicable),
+	UNIT(equality_deletes_in_avro_are_unsupported),
 	UNIT(deletes_without_sequence_number_are_corrupt),
 	UNIT(data_without_sequence_number_has_position_deletes_only),
 	UNIT(each_delete_file_is_counted_once),

@@ -1,7 +1,8 @@
 /*
- * Planning from the cache: the plans are those that are made without it, and
- * those of an oracle that goes through the entries one by one; and when the
- * cache serves, what it must not serve, and what an error leaves in it.
+ * Tests for scan planning with the manifest cache.  Plans of random tables
+ * must match both uncached plans and an oracle that evaluates each entry
+ * separately.  Other tests cover cache hits, invalidation, errors and
+ * eviction.
  */
 #include <math.h>
 
@@ -29,7 +30,7 @@
 static uint64_t random_state = 42;
 
 static int
-draw(int count)
+random_int(int count)
 {
 	random_state = random_state * 6364136223846793005u + 1442695040888963407u;
 	return (int) ((random_state >> 33) % (unsigned) count);
@@ -80,7 +81,7 @@ describe(LakeArena *arena, const ScanPlan *plan)
 	return (const char *) out.data;
 }
 
-/* the plan, or the error, under a cache or without one (NULL) */
+/* Return the plan as text, or the error message.  "cache" may be NULL. */
 static const char *
 plan_text(LakeArena *arena, MemoryStore *memory, const LakeTable *table,
 		  const Predicate *predicate, LakeCache *cache)
@@ -114,7 +115,7 @@ random_bound(LakeArena *arena, int column, int value)
 	if (column == 2)
 		return fixture_text_bound(texts[value < 0 ? 0 : value % 6]);
 	if (column == 3)
-		return fixture_double_bound(arena, draw(15) == 0 ? (double) NAN :
+		return fixture_double_bound(arena, random_int(15) == 0 ? (double) NAN :
 									value / 2.0);
 	return fixture_int_bound(arena, value);
 }
@@ -123,32 +124,32 @@ static void
 random_statistics(LakeArena *arena, FixtureEntry *entry, int base)
 {
 	static const int columns[] = {0, 1, 1, 2, 3, 4};
-	int			low = base + draw(6);
-	int			high = low + draw(4) - (draw(20) == 0 ? 5 : 0);
+	int			low = base + random_int(6);
+	int			high = low + random_int(4) - (random_int(20) == 0 ? 5 : 0);
 
-	entry->column = columns[draw(6)];
-	if (draw(5) > 0)
-		entry->value_count = draw(6);
-	if (draw(5) > 0)
-		entry->null_count = draw(3) == 0 ? entry->value_count : draw(3);
-	if (entry->column == 3 && draw(3) > 0)
-		entry->nan_count = draw(3);
-	if (draw(6) > 0)
+	entry->column = columns[random_int(6)];
+	if (random_int(5) > 0)
+		entry->value_count = random_int(6);
+	if (random_int(5) > 0)
+		entry->null_count = random_int(3) == 0 ? entry->value_count : random_int(3);
+	if (entry->column == 3 && random_int(3) > 0)
+		entry->nan_count = random_int(3);
+	if (random_int(6) > 0)
 		entry->lower = random_bound(arena, entry->column, low);
-	if (draw(6) > 0)
+	if (random_int(6) > 0)
 		entry->upper = random_bound(arena, entry->column, high);
 }
 
 static void
 random_delete(LakeArena *arena, FixtureEntry *entry, int number)
 {
-	entry->content = 1 + draw(2);
+	entry->content = 1 + random_int(2);
 	entry->path = lake_printf(arena, "/lake/delete-%d.parquet", number);
 	if (entry->content == 2)
 		entry->equality_id = 1;
-	else if (draw(3) == 0)
+	else if (random_int(3) == 0)
 		entry->referenced = lake_printf(arena, "/lake/data-%d.parquet",
-										draw(number + 1));
+										random_int(number + 1));
 }
 
 static void
@@ -159,42 +160,45 @@ random_entry(LakeArena *arena, FixtureEntry *entry, bool has_deletes,
 	{
 		FIXTURE_DATA(lake_printf(arena, "/lake/data-%d.parquet", number))
 	};
-	entry->status = draw(12) == 0 ? 2 : draw(2);
-	if (entry->status == 0 || draw(3) == 0)
-		entry->sequence_number = draw(6);
-	if (draw(8) > 0)
-		entry->partition = draw(3);
-	entry->record_count = draw(10) == 0 ? draw(2) - 1 : 10 + draw(90);
-	if (draw(8) == 0)
-		entry->first_row_id = draw(100000);
-	if (has_deletes || draw(60) == 0)
+	entry->status = random_int(12) == 0 ? 2 : random_int(2);
+	if (entry->status == 0 || random_int(3) == 0)
+		entry->sequence_number = random_int(6);
+	if (random_int(8) > 0)
+		entry->partition = random_int(3);
+	entry->record_count = random_int(10) == 0 ? random_int(2) - 1 : 10 + random_int(90);
+	if (random_int(8) == 0)
+		entry->first_row_id = random_int(100000);
+	if (has_deletes || random_int(60) == 0)
 		random_delete(arena, entry, number);
 	else
 		random_statistics(arena, entry, base);
 }
 
-/* specs 0 to 4; clustered by base every now and then, so that blocks matter */
+/*
+ * Generate manifests of specs 0 to 4 and return their number.  Neighboring
+ * entries have similar bounds, so that whole blocks can be pruned.
+ */
 static int
 random_manifests(LakeArena *arena, FixtureManifest *manifests)
 {
-	int			count = 1 + draw(MANIFESTS_MAX);
+	int			count = 1 + random_int(MANIFESTS_MAX);
 	int			number = 0;
 
 	for (int i = 0; i < count; i++)
 	{
 		FixtureManifest *manifest = &manifests[i];
-		bool		has_deletes = draw(4) == 0;
-		int			entry_count = draw(3) == 0 ? draw(ENTRIES_MAX) : draw(8);
+		bool		has_deletes = random_int(4) == 0;
+		int			entry_count = random_int(3) == 0 ? random_int(ENTRIES_MAX) : random_int(8);
 		FixtureEntry *entries = lake_alloc_array(arena,
 												 (size_t) entry_count,
 												 sizeof *entries);
 
 		memset(manifest, 0, sizeof *manifest);
-		manifest->spec_id = draw(5);
+		manifest->spec_id = random_int(5);
 		manifest->content = has_deletes;
-		manifest->sequence_number = 1 + draw(6);
+		manifest->sequence_number = 1 + random_int(6);
 		manifest->live_files = manifest->live_rows = NONE;
-		manifest->first_row_id = draw(2) == 0 ? NONE : 1000 * i;
+		manifest->first_row_id = random_int(2) == 0 ? NONE : 1000 * i;
 		manifest->entry_count = entry_count;
 		manifest->entries = entries;
 		for (int j = 0; j < entry_count; j++)
@@ -208,45 +212,45 @@ random_leaf(LakeArena *arena, const LakeTable *table)
 {
 	static const char *const names[] = {"a", "s", "d", "p"};
 	static const char *const texts[] = {"a", "ab", "abc", "b", "c"};
-	int			column = draw(4);
-	PredicateOp op = PREDICATE_IS_NULL + (unsigned) draw(10);
+	int			column = random_int(4);
+	PredicateOp op = PREDICATE_IS_NULL + (unsigned) random_int(10);
 	LakeValue	values[3];
 	int			count = op <= PREDICATE_NOT_NULL ? 0 :
-		op >= PREDICATE_IN ? 1 + draw(3) : 1;
+		op >= PREDICATE_IN ? 1 + random_int(3) : 1;
 
 	memset(values, 0, sizeof values);
 	for (int i = 0; i < count; i++)
 	{
 		if (column == 1)
-			values[i].bytes = fixture_text_bound(texts[draw(5)]);
+			values[i].bytes = fixture_text_bound(texts[random_int(5)]);
 		else if (column == 2)
-			values[i].d = draw(8) == 0 ? (double) NAN : draw(12) / 2.0;
+			values[i].d = random_int(8) == 0 ? (double) NAN : random_int(12) / 2.0;
 		else
-			values[i].i = draw(column == 3 ? 4 : 12);
+			values[i].i = random_int(column == 3 ? 4 : 12);
 	}
 	return predicate_leaf(arena, op,
 						  lake_schema_find_name(table->schema, names[column]),
 						  values, count);
 }
 
-/* NULL now and then: all rows */
+/* Return a random predicate, or sometimes NULL to select all rows. */
 static const Predicate *
 random_predicate(LakeArena *arena, const LakeTable *table)
 {
 	Predicate  *children[3];
-	int			count = draw(4);
+	int			count = random_int(4);
 
 	for (int i = 0; i < count; i++)
 		children[i] = random_leaf(arena, table);
 	if (count == 0)
 		return NULL;
 	return predicate_normalize(arena,
-							   predicate_combine(arena, draw(2) == 0 ?
+							   predicate_combine(arena, random_int(2) == 0 ?
 												 PREDICATE_AND : PREDICATE_OR,
 												 children, count));
 }
 
-/* ---- the oracle: entry by entry ---- */
+/* ---- the oracle ---- */
 
 typedef struct Tuple
 {
@@ -277,9 +281,9 @@ tuple_bounds(void *arg, int32_t field_id, const LakeType *type,
 	return false;
 }
 
-/* 'p': pruned by its partition, 'b': by its bounds, 't': a task */
+/* Return 'p' if pruned by partition, 'b' if by bounds, or 't' for a task. */
 static char
-judge(LakeArena *arena, ManifestReader *reader, const ManifestEntry *entry,
+classify_entry(LakeArena *arena, ManifestReader *reader, const ManifestEntry *entry,
 	  const Predicate *predicate)
 {
 	Tuple		tuple;
@@ -297,7 +301,7 @@ judge(LakeArena *arena, ManifestReader *reader, const ManifestEntry *entry,
 		't' : 'b';
 }
 
-/* what judge says of each data file, in order */
+/* Return the result of classify_entry() for each data file, in order. */
 static const char *
 oracle(LakeArena *arena, MemoryStore *memory, const LakeTable *table,
 	   const Predicate *predicate)
@@ -328,7 +332,7 @@ oracle(LakeArena *arena, MemoryStore *memory, const LakeTable *table,
 		while (manifest_reader_next(reader, &entry))
 		{
 			if (entry.content == CONTENT_DATA)
-				buffer_append_byte(&out, (uint8_t) judge(arena, reader,
+				buffer_append_byte(&out, (uint8_t) classify_entry(arena, reader,
 														 &entry, predicate));
 		}
 	}
@@ -346,7 +350,7 @@ occurrences(const char *text, char c)
 	return count;
 }
 
-/* the plan's tasks and numbers are what the oracle says */
+/* Check the plan's task count and pruning counters against the oracle. */
 static void
 check_oracle(LakeArena *arena, MemoryStore *memory, const LakeTable *table,
 			 const Predicate *predicate, const char *plan)
@@ -373,7 +377,7 @@ plans_are_the_same_with_and_without_cache(LakeArena *arena)
 {
 	int			tasks = 0;
 	int			hits = 0;
-	int			refused = 0;
+	int			errors = 0;
 
 	for (int i = 0; i < 500; i++)
 	{
@@ -384,8 +388,8 @@ plans_are_the_same_with_and_without_cache(LakeArena *arena)
 		const LakeTable *table = fixture_table(memory, manifests, count);
 		LakeCache  *cache = cache_create(lake_arena_create(inner, "cache"));
 
-		if (draw(4) == 0)
-			cache_set_limit(cache, (size_t) draw(200000));
+		if (random_int(4) == 0)
+			cache_set_limit(cache, (size_t) random_int(200000));
 		for (int j = 0; j < 5; j++)
 		{
 			const Predicate *predicate = random_predicate(inner, table);
@@ -398,20 +402,20 @@ plans_are_the_same_with_and_without_cache(LakeArena *arena)
 			if (is_plan(plain))
 				check_oracle(inner, memory, table, predicate, plain);
 			else
-				refused++;
+				errors++;
 			tasks += occurrences(plain, '\n');
 		}
 		hits += (int) memory->store.cache_hits;
 		lake_arena_destroy(inner);
 	}
-	/* all of it happens */
+	/* Verify that the random cases produced tasks, cache hits and errors. */
 	CHECK(tasks > 7000);
 	CHECK(hits > 3000);
-	CHECK(refused > 7);
-	CHECK(refused < 1000);
+	CHECK(errors > 7);
+	CHECK(errors < 1000);
 }
 
-/* ---- when the cache serves ---- */
+/* ---- cache hits and invalidation ---- */
 
 typedef struct Table
 {
@@ -421,7 +425,7 @@ typedef struct Table
 } Table;
 
 static Table
-make(LakeArena *arena, const FixtureManifest *manifests, int count)
+make_table(LakeArena *arena, const FixtureManifest *manifests, int count)
 {
 	Table		t;
 
@@ -441,7 +445,10 @@ plan(LakeArena *arena, Table *t, const char *column, int64_t literal)
 									   &value), t->cache);
 }
 
-/* two files of a, 1 to 4 and 5 to 9, and one of p, in a manifest of spec 0 */
+/*
+ * Build an unpartitioned manifest of three files.  Two have bounds for column
+ * a (1 to 4 and 5 to 9), and the third for column p.
+ */
 static FixtureManifest
 three_files(LakeArena *arena)
 {
@@ -472,10 +479,10 @@ three_files(LakeArena *arena)
 }
 
 static void
-a_second_plan_reads_nothing(LakeArena *arena)
+second_plan_reads_nothing(LakeArena *arena)
 {
 	FixtureManifest manifest = three_files(arena);
-	Table		t = make(arena, &manifest, 1);
+	Table		t = make_table(arena, &manifest, 1);
 	int			opened = t.memory->opened;
 
 	CHECK(strstr(plan(arena, &t, "a", 2), "/lake/low ") != NULL);
@@ -489,10 +496,10 @@ a_second_plan_reads_nothing(LakeArena *arena)
 }
 
 static void
-a_columns_bounds_are_read_once_when_they_are_needed(LakeArena *arena)
+column_bounds_are_loaded_once_on_demand(LakeArena *arena)
 {
 	FixtureManifest manifest = three_files(arena);
-	Table		t = make(arena, &manifest, 1);
+	Table		t = make_table(arena, &manifest, 1);
 	int			opened = t.memory->opened;
 	size_t		bytes;
 
@@ -503,7 +510,7 @@ a_columns_bounds_are_read_once_when_they_are_needed(LakeArena *arena)
 	CHECK_INT(t.memory->opened, opened + 3);
 	CHECK(strstr(plan(arena, &t, "p", 2), "bounds 1 ") != NULL);
 	CHECK_INT(t.memory->opened, opened + 4);
-	/* the list was a hit each time, the manifest was none */
+	/* Both plans had a hit for the manifest list but reread the manifest. */
 	CHECK_INT(t.memory->store.cache_hits, 2);
 	CHECK(strstr(plan(arena, &t, "p", 7), "bounds 0 ") != NULL);
 	CHECK(strstr(plan(arena, &t, "a", 2), "bounds 1 ") != NULL);
@@ -512,12 +519,12 @@ a_columns_bounds_are_read_once_when_they_are_needed(LakeArena *arena)
 	CHECK_INT(cache_statistics(t.cache).entries, 2);
 }
 
-/* without room, the same is read again each time, and nothing is left */
+/* With a limit of zero, every plan rereads the files and nothing is cached. */
 static void
-without_room_nothing_is_kept(LakeArena *arena)
+zero_limit_disables_caching(LakeArena *arena)
 {
 	FixtureManifest manifest = three_files(arena);
-	Table		t = make(arena, &manifest, 1);
+	Table		t = make_table(arena, &manifest, 1);
 	int			opened = t.memory->opened;
 
 	cache_set_limit(t.cache, 0);
@@ -529,12 +536,12 @@ without_room_nothing_is_kept(LakeArena *arena)
 }
 
 static void
-a_replaced_manifest_is_read_again(LakeArena *arena)
+replaced_manifest_is_read_again(LakeArena *arena)
 {
 	FixtureManifest manifest = three_files(arena);
 	FixtureEntry other = {FIXTURE_DATA("/lake/other")};
 	FixtureManifest replaced = manifest;
-	Table		t = make(arena, &manifest, 1);
+	Table		t = make_table(arena, &manifest, 1);
 
 	plan(arena, &t, NULL, 0);
 	replaced.entry_count = 1;
@@ -547,19 +554,19 @@ a_replaced_manifest_is_read_again(LakeArena *arena)
 }
 
 static void
-a_missing_manifest_is_missed(LakeArena *arena)
+deleted_manifest_is_detected(LakeArena *arena)
 {
 	FixtureManifest manifest = three_files(arena);
-	Table		t = make(arena, &manifest, 1);
+	Table		t = make_table(arena, &manifest, 1);
 
 	plan(arena, &t, NULL, 0);
 	t.memory->paths[1] = "/lake/gone";
 	CHECK(strstr(plan(arena, &t, NULL, 0), "does not exist") != NULL);
 }
 
-/* lists the manifest with other numbers, the manifest staying as it is */
+/* Replace the manifest list without changing the manifest file. */
 static void
-list_again(LakeArena *arena, Table *t, const FixtureManifest *manifest)
+replace_list(LakeArena *arena, Table *t, const FixtureManifest *manifest)
 {
 	MemoryStore *other = memory_store_create(arena);
 
@@ -567,41 +574,44 @@ list_again(LakeArena *arena, Table *t, const FixtureManifest *manifest)
 	memory_store_replace(t->memory, other->paths[1], other->contents[1]);
 }
 
-/* buglog: the upgrade to v3 lists old manifests with row ids from then on */
+/*
+ * Inherited values can change for the same manifest.  For example, old
+ * manifests are assigned row IDs after an upgrade to v3.
+ */
 static void
-another_list_gives_the_entries_other_numbers(LakeArena *arena)
+changed_list_entry_invalidates_manifest(LakeArena *arena)
 {
 	FixtureManifest manifest = three_files(arena);
 	FixtureManifest upgraded = manifest;
-	Table		t = make(arena, &manifest, 1);
+	Table		t = make_table(arena, &manifest, 1);
 
 	CHECK(strstr(plan(arena, &t, NULL, 0), "seq 3 id -1") != NULL);
 	upgraded.first_row_id = 100;
-	list_again(arena, &t, &upgraded);
+	replace_list(arena, &t, &upgraded);
 	CHECK(strstr(plan(arena, &t, NULL, 0), "seq 3 id 100 ") != NULL);
 	CHECK(strstr(plan(arena, &t, NULL, 0), "seq 3 id 110 ") != NULL);
 	upgraded.sequence_number = 5;
-	list_again(arena, &t, &upgraded);
+	replace_list(arena, &t, &upgraded);
 	CHECK(strstr(plan(arena, &t, NULL, 0), "seq 5 id 100 ") != NULL);
 	upgraded.content = 1;
-	list_again(arena, &t, &upgraded);
+	replace_list(arena, &t, &upgraded);
 	CHECK(strstr(plan(arena, &t, NULL, 0), "total 0 ") != NULL);
-	list_again(arena, &t, &manifest);
+	replace_list(arena, &t, &manifest);
 	CHECK(strstr(plan(arena, &t, NULL, 0), "seq 3 id -1") != NULL);
 	CHECK_INT(cache_statistics(t.cache).entries, 2);
 }
 
-/* the same table after "a" was promoted from int to long */
+/* Bounds cached as int must not be used after promotion to long. */
 static void
-a_promoted_column_has_bounds_of_its_new_type(LakeArena *arena)
+promoted_column_has_bounds_of_its_new_type(LakeArena *arena)
 {
 	FixtureManifest manifest = three_files(arena);
-	Table		t = make(arena, &manifest, 1);
+	Table		t = make_table(arena, &manifest, 1);
 	char	   *text = lake_strdup(arena, fixture_metadata);
 	char	   *type = strstr(text, "\"int\"");
 
 	plan(arena, &t, "a", 2);
-	/* the text gets no longer: "int" and a blank become "long" */
+	/* Promote column a from int to long. */
 	text = lake_printf(arena, "%.*s\"long\"%s", (int) (type - text), text,
 					   type + 5);
 	memory_store_put_text(t.memory, "/lake/t/metadata/v2.metadata.json", text);
@@ -615,16 +625,18 @@ a_promoted_column_has_bounds_of_its_new_type(LakeArena *arena)
 	CHECK_INT(cache_statistics(t.cache).entries, 2);
 }
 
-/* metadata that has lost the manifest's spec, or has another by its number */
+/*
+ * The table metadata may lack the manifest's spec, or define it differently.
+ */
 static void
-another_spec_gives_the_entries_other_tuples(LakeArena *arena)
+changed_spec_invalidates_manifest(LakeArena *arena)
 {
 	FixtureEntry entries[] = {{FIXTURE_DATA("/lake/1"), .partition = 1},
 	{FIXTURE_DATA("/lake/2"), .partition = 2}};
 	FixtureManifest manifest = {.spec_id = 1, .sequence_number = 3,
 		.live_files = NONE, .live_rows = NONE, .first_row_id = NONE,
 	.entry_count = 2, .entries = entries};
-	Table		t = make(arena, &manifest, 1);
+	Table		t = make_table(arena, &manifest, 1);
 	const LakeTable *table = t.table;
 	LakePartitionSpec *spec =
 		(LakePartitionSpec *) iceberg_find_spec(table, 1);
@@ -632,11 +644,11 @@ another_spec_gives_the_entries_other_tuples(LakeArena *arena)
 	CHECK(strstr(plan(arena, &t, "p", 2), "partition 1 ") != NULL);
 	CHECK(strstr(plan(arena, &t, "p", 2), "spec 1 (2 )") != NULL);
 	CHECK_INT(t.memory->store.cache_hits, 2);
-	/* void: its values are not looked at */
+	/* The values of a void field are ignored. */
 	spec->fields[0].transform = transform_parse(arena, "void");
 	CHECK(strstr(plan(arena, &t, "p", 2), "partition 0 ") != NULL);
 	CHECK_INT(t.memory->store.cache_hits, 3);
-	/* the header says it, for this plan only */
+	/* A manifest whose spec is known only from its header is not cached. */
 	spec->id = 9;
 	CHECK(strstr(plan(arena, &t, "p", 2), "spec 1 (2 )") != NULL);
 	CHECK(strstr(plan(arena, &t, "p", 2), "spec 1 (2 )") != NULL);
@@ -648,7 +660,7 @@ another_spec_gives_the_entries_other_tuples(LakeArena *arena)
 
 /* ---- errors ---- */
 
-/* a manifest whose last entry is broken in one way */
+/* Check that planning fails repeatedly if the last entry is "broken". */
 static void
 check_broken(LakeArena *arena, const FixtureEntry *broken, const char *message)
 {
@@ -657,7 +669,7 @@ check_broken(LakeArena *arena, const FixtureEntry *broken, const char *message)
 	Table		t;
 
 	memcpy(entries, manifest.entries, sizeof entries);
-	t = make(arena, &manifest, 1);
+	t = make_table(arena, &manifest, 1);
 	entries[2] = *broken;
 	manifest.entries = entries;
 	memory_store_replace(t.memory, "/lake/t/metadata/m0.avro",
@@ -665,13 +677,13 @@ check_broken(LakeArena *arena, const FixtureEntry *broken, const char *message)
 	for (int i = 0; i < 2; i++)
 	{
 		CHECK(strstr(plan(arena, &t, "a", 2), message) != NULL);
-		/* the list is sound */
+		/* Only the manifest list is cached. */
 		CHECK_INT(cache_statistics(t.cache).entries, 1);
 	}
 }
 
 static void
-a_broken_manifest_is_refused_each_time(LakeArena *arena)
+corrupt_manifest_is_not_cached(LakeArena *arena)
 {
 	FixtureEntry no_path = {FIXTURE_DATA(NULL)};
 	FixtureEntry no_size = {FIXTURE_DATA("/lake/p"), .size = NONE};
@@ -682,32 +694,34 @@ a_broken_manifest_is_refused_each_time(LakeArena *arena)
 	check_broken(arena, &status, "\"status\" of \"/lake/p\"");
 }
 
-/* contents that are shared stay what they were when a column cannot be read */
+/* Failure to load a column's bounds must leave the cached manifest intact. */
 static void
-an_error_while_bounds_are_added_adds_none(LakeArena *arena)
+failed_bounds_load_leaves_cache_intact(LakeArena *arena)
 {
 	FixtureManifest manifest = three_files(arena);
-	Table		t = make(arena, &manifest, 1);
-	LakeBytes	sound = t.memory->contents[1];
-	LakeBytes	cut = {sound.data, sound.len - 20};
+	Table		t = make_table(arena, &manifest, 1);
+	LakeBytes	intact = t.memory->contents[1];
+	LakeBytes	truncated = {intact.data, intact.len - 20};
 
 	CHECK(strstr(plan(arena, &t, "a", 2), "bounds 1 ") != NULL);
-	/* cut without its version telling it */
-	t.memory->contents[1] = cut;
+	/* Truncate the file without changing its version. */
+	t.memory->contents[1] = truncated;
 	CHECK(!is_plan(plan(arena, &t, "p", 2)));
 	CHECK(strstr(plan(arena, &t, "a", 2), "bounds 1 ") != NULL);
-	t.memory->contents[1] = sound;
+	t.memory->contents[1] = intact;
 	CHECK(strstr(plan(arena, &t, "p", 2), "bounds 1 ") != NULL);
 	CHECK_INT(cache_statistics(t.cache).entries, 2);
 }
 
-/* another file in its place, of which the version does not tell either */
+/*
+ * The manifest is replaced without a change in the version the store reports.
+ */
 static void
-bounds_of_another_number_of_files_are_not_added(LakeArena *arena)
+changed_file_count_invalidates_manifest(LakeArena *arena)
 {
 	FixtureManifest manifest = three_files(arena);
 	FixtureManifest fewer = manifest;
-	Table		t = make(arena, &manifest, 1);
+	Table		t = make_table(arena, &manifest, 1);
 
 	plan(arena, &t, "a", 2);
 	fewer.entry_count = 2;
@@ -717,12 +731,12 @@ bounds_of_another_number_of_files_are_not_added(LakeArena *arena)
 	CHECK(strstr(plan(arena, &t, "s", 2), "total 3 ") != NULL);
 }
 
-/* ---- what a plan holds ---- */
+/* ---- lifetime of plans ---- */
 
 #define MANY 3000
 
 static void
-tasks_stay_when_the_cache_lets_go(LakeArena *arena)
+tasks_survive_eviction(LakeArena *arena)
 {
 	FixtureEntry *entries = lake_alloc_array(arena, MANY, sizeof *entries);
 	FixtureManifest manifest = {.spec_id = 1, .sequence_number = 3,
@@ -735,9 +749,9 @@ tasks_stay_when_the_cache_lets_go(LakeArena *arena)
 	{
 		FIXTURE_DATA(lake_printf(arena, "/lake/%d", i)), .partition = i % 7
 	};
-	t = make(arena, &manifest, 1);
+	t = make_table(arena, &manifest, 1);
 	t.memory->store.cache = t.cache;
-	/* nearly all: shared; one partition: copies */
+	/* A plan of most files pins the cache entry; a selective plan copies. */
 	for (int64_t literal = 7; literal >= 6; literal--)
 	{
 		LakeArena  *plan_arena = lake_arena_create(arena, "plan");
@@ -745,17 +759,17 @@ tasks_stay_when_the_cache_lets_go(LakeArena *arena)
 		const Predicate *predicate =
 			fixture_predicate(arena, t.table, "p", literal == 7 ?
 						  PREDICATE_LT : PREDICATE_EQ, &value);
-		const ScanPlan *made = iceberg_format.plan(plan_arena, t.table,
+		const ScanPlan *result = iceberg_format.plan(plan_arena, t.table,
 												   &t.memory->store,
 												   t.table->current_snapshot,
 												   predicate);
 
 		cache_set_limit(t.cache, 0);
 		CHECK_INT(cache_statistics(t.cache).entries, literal == 7);
-		CHECK_INT(made->task_count, literal == 7 ? MANY : MANY / 7);
-		for (int i = 0; i < made->task_count; i++)
+		CHECK_INT(result->task_count, literal == 7 ? MANY : MANY / 7);
+		for (int i = 0; i < result->task_count; i++)
 		{
-			const ScanTask *task = &made->tasks[i];
+			const ScanTask *task = &result->tasks[i];
 			int			number = literal == 7 ? i : 7 * i + 6;
 
 			CHECK_STRING(task->path, lake_printf(arena, "/lake/%d", number));
@@ -771,18 +785,18 @@ tasks_stay_when_the_cache_lets_go(LakeArena *arena)
 
 static const UnitTest tests[] = {
 	UNIT(plans_are_the_same_with_and_without_cache),
-	UNIT(a_second_plan_reads_nothing),
-	UNIT(a_columns_bounds_are_read_once_when_they_are_needed),
-	UNIT(without_room_nothing_is_kept),
-	UNIT(a_replaced_manifest_is_read_again),
-	UNIT(a_missing_manifest_is_missed),
-	UNIT(another_list_gives_the_entries_other_numbers),
-	UNIT(a_promoted_column_has_bounds_of_its_new_type),
-	UNIT(another_spec_gives_the_entries_other_tuples),
-	UNIT(a_broken_manifest_is_refused_each_time),
-	UNIT(an_error_while_bounds_are_added_adds_none),
-	UNIT(bounds_of_another_number_of_files_are_not_added),
-	UNIT(tasks_stay_when_the_cache_lets_go),
+	UNIT(second_plan_reads_nothing),
+	UNIT(column_bounds_are_loaded_once_on_demand),
+	UNIT(zero_limit_disables_caching),
+	UNIT(replaced_manifest_is_read_again),
+	UNIT(deleted_manifest_is_detected),
+	UNIT(changed_list_entry_invalidates_manifest),
+	UNIT(promoted_column_has_bounds_of_its_new_type),
+	UNIT(changed_spec_invalidates_manifest),
+	UNIT(corrupt_manifest_is_not_cached),
+	UNIT(failed_bounds_load_leaves_cache_intact),
+	UNIT(changed_file_count_invalidates_manifest),
+	UNIT(tasks_survive_eviction),
 };
 
 UNIT_MAIN(tests)

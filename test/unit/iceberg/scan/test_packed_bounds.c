@@ -1,6 +1,6 @@
 /*
- * Packed bounds: pruning by blocks and by packed facts is the same as asking
- * the predicate file by file with what was packed.
+ * Tests for packed column bounds.  Pruning a block of files at a time must
+ * agree with evaluating the predicate on each file's original bounds.
  */
 #include "compute/predicate.h"
 #include "compute/predicate_bounds.h"
@@ -29,7 +29,7 @@ look_up(void *arg, int32_t field_id, const LakeType *type, LakeBounds *bounds)
 	return true;
 }
 
-/* counts that writers got wrong, as far as the manifest's reader lets them by */
+/* Generate incorrect counts, limited to those the manifest reader accepts. */
 static void
 distort_counts(Choices *choices, LakeBounds *bounds)
 {
@@ -46,9 +46,9 @@ distort_counts(Choices *choices, LakeBounds *bounds)
 	}
 }
 
-/* bounds that are NaN or inverted do not come out of the manifest's reader */
+/* Discard NaN and inverted bounds, as the manifest reader does. */
 static void
-forget_broken(const LakeType *type, LakeBounds *bounds)
+discard_invalid_bounds(const LakeType *type, LakeBounds *bounds)
 {
 	bool		is_float = type->kind == LAKE_FLOAT ||
 		type->kind == LAKE_DOUBLE;
@@ -62,7 +62,7 @@ forget_broken(const LakeType *type, LakeBounds *bounds)
 		bounds->nan_count = 0;
 }
 
-/* a few of the case's rows, so that files and blocks differ */
+/* Compute bounds from a few random rows, so that files and blocks differ. */
 static void
 make_file(Case *test, FileBounds *file)
 {
@@ -83,7 +83,7 @@ make_file(Case *test, FileBounds *file)
 			case_weaken(test, i, &file->columns[i]);
 		if (choose(test->choices, 4) == 0)
 			distort_counts(test->choices, &file->columns[i]);
-		forget_broken(type, &file->columns[i]);
+		discard_invalid_bounds(type, &file->columns[i]);
 	}
 }
 
@@ -103,7 +103,10 @@ pack(Case *test, const FileBounds *files, size_t count,
 	}
 }
 
-/* how many files the predicate excluded; every one of them must agree */
+/*
+ * Check that both methods agree on a random predicate, and return the number
+ * of files it excludes.
+ */
 static int
 check_predicate(Case *test, FileBounds *files, size_t count,
 				const PackedBounds *const *columns)
@@ -138,7 +141,7 @@ check_predicate(Case *test, FileBounds *files, size_t count,
 }
 
 static void
-blocks_and_files_give_the_same_answer(LakeArena *arena)
+block_and_file_pruning_agree(LakeArena *arena)
 {
 	Choices		choices = {.state = 4711};
 	int			excluded = 0;
@@ -163,7 +166,9 @@ blocks_and_files_give_the_same_answer(LakeArena *arena)
 	CHECK(excluded > 10000);
 }
 
-/* files of 10 values from start on, of which nothing else is known */
+/*
+ * Pack files with bounds starts[i] to starts[i] + 9 and unknown value counts.
+ */
 static const PackedBounds *
 make_longs(LakeArena *arena, const int64_t *starts, size_t count)
 {
@@ -197,7 +202,7 @@ match_long(LakeArena *arena, const PackedBounds *packed, PredicateOp op,
 }
 
 static void
-integers_are_compared_to_their_ends(LakeArena *arena)
+integer_limits_are_compared_correctly(LakeArena *arena)
 {
 	static const int64_t starts[] = {INT64_MIN, 0, INT64_MAX - 9};
 	const PackedBounds *packed = make_longs(arena, starts, 3);
@@ -215,7 +220,7 @@ integers_are_compared_to_their_ends(LakeArena *arena)
 }
 
 static void
-only_the_files_asked_for_are_answered(LakeArena *arena)
+result_is_limited_to_requested_files(LakeArena *arena)
 {
 	static const int64_t starts[] = {0, 0, 0, 0};
 	const PackedBounds *packed = make_longs(arena, starts, 4);
@@ -227,7 +232,7 @@ only_the_files_asked_for_are_answered(LakeArena *arena)
 }
 
 static void
-columns_that_are_not_there_prune_nothing(LakeArena *arena)
+missing_columns_prune_nothing(LakeArena *arena)
 {
 	static LakeType type = {.kind = LAKE_LONG};
 	static const int64_t starts[] = {0, 100};
@@ -242,7 +247,7 @@ columns_that_are_not_there_prune_nothing(LakeArena *arena)
 	CHECK_INT(packed_bounds_match(predicate, NULL, 0, 0, 3), 3);
 }
 
-/* what is packed is a copy: the reader's bytes are gone with the next entry */
+/* Bounds must be copied because the reader's bytes last for only one entry. */
 static void
 bytes_are_copied(LakeArena *arena)
 {
@@ -272,7 +277,7 @@ bytes_are_copied(LakeArena *arena)
 }
 
 static void
-huge_counts_come_back_as_counts(LakeArena *arena)
+huge_counts_do_not_overflow(LakeArena *arena)
 {
 	static const LakeType type = {.kind = LAKE_DOUBLE};
 	PackedBounds *packed = packed_bounds_create(arena, 1, &type);
@@ -297,7 +302,7 @@ huge_counts_come_back_as_counts(LakeArena *arena)
 }
 
 static void
-columns_are_told_apart_by_id_and_type(LakeArena *arena)
+columns_are_identified_by_id_and_type(LakeArena *arena)
 {
 	static const LakeType type = {.kind = LAKE_DECIMAL, .precision = 9,
 	.scale = 2};
@@ -314,13 +319,13 @@ columns_are_told_apart_by_id_and_type(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(blocks_and_files_give_the_same_answer),
-	UNIT(integers_are_compared_to_their_ends),
-	UNIT(only_the_files_asked_for_are_answered),
-	UNIT(columns_that_are_not_there_prune_nothing),
+	UNIT(block_and_file_pruning_agree),
+	UNIT(integer_limits_are_compared_correctly),
+	UNIT(result_is_limited_to_requested_files),
+	UNIT(missing_columns_prune_nothing),
 	UNIT(bytes_are_copied),
-	UNIT(huge_counts_come_back_as_counts),
-	UNIT(columns_are_told_apart_by_id_and_type),
+	UNIT(huge_counts_do_not_overflow),
+	UNIT(columns_are_identified_by_id_and_type),
 };
 
 UNIT_MAIN(tests)

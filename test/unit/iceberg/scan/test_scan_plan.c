@@ -1,6 +1,7 @@
 /*
- * Plans: what is pruned and on which grounds, what is never pruned, and what
- * the numbers of a plan mean; all of it without a cache and with one.
+ * Tests for scan planning: pruning by partition and by column bounds,
+ * attaching deletes, and the plan's counters.  The suite runs twice, without
+ * and with a cache.
  */
 #include <math.h>
 
@@ -16,7 +17,7 @@
 #include "iceberg_fixture.h"
 #include "unit.h"
 
-/* names of the planned files, joined by spaces */
+/* List the planned files, separated by spaces. */
 static const char *
 files(LakeArena *arena, const ScanPlan *plan)
 {
@@ -29,7 +30,7 @@ files(LakeArena *arena, const ScanPlan *plan)
 }
 
 static bool has_cache;
-static LakeArena *caches;		/* outlives the tests, which hold entries */
+static LakeArena *caches;		/* outlives the tests, which pin entries */
 
 typedef struct Case
 {
@@ -38,7 +39,7 @@ typedef struct Case
 } Case;
 
 static Case
-make(LakeArena *arena, const FixtureManifest *manifests, int count)
+make_case(LakeArena *arena, const FixtureManifest *manifests, int count)
 {
 	Case		c;
 
@@ -50,7 +51,7 @@ make(LakeArena *arena, const FixtureManifest *manifests, int count)
 	return c;
 }
 
-/* one manifest of a spec with these entries, whose list says nothing */
+/* Create a table with one manifest, listed without counts or summaries. */
 static Case
 make_entries(LakeArena *arena, int spec_id, const FixtureEntry *entries,
 			 int count)
@@ -59,7 +60,7 @@ make_entries(LakeArena *arena, int spec_id, const FixtureEntry *entries,
 		.live_files = NONE, .live_rows = NONE, .first_row_id = NONE,
 	.entry_count = count, .entries = entries};
 
-	return make(arena, &manifest, 1);
+	return make_case(arena, &manifest, 1);
 }
 
 #define MAKE(spec_id, entries) \
@@ -87,7 +88,7 @@ plan_null(const Case *c, const char *column, PredicateOp op)
 static void
 no_snapshot_is_an_empty_plan(LakeArena *arena)
 {
-	Case		c = make(arena, NULL, 0);
+	Case		c = make_case(arena, NULL, 0);
 	const ScanPlan *plan = iceberg_format.plan(arena, c.table,
 											   &c.memory->store, NULL, NULL);
 
@@ -119,7 +120,7 @@ without_predicate_all_live_files_are_planned_in_order(LakeArena *arena)
 }
 
 static void
-an_unknown_record_count_makes_the_rows_unknown(LakeArena *arena)
+unknown_record_count_makes_the_rows_unknown(LakeArena *arena)
 {
 	FixtureEntry entries[] = {{FIXTURE_DATA("/a")},
 	{FIXTURE_DATA("/b"), .record_count = -1}, {FIXTURE_DATA("/c")}};
@@ -153,48 +154,48 @@ manifests_are_pruned_by_their_summaries(LakeArena *arena)
 			.contains_null = true,
 		.entry_count = 1, .entries = none},
 	};
-	Case		c = make(arena, manifests, 3);
+	Case		c = make_case(arena, manifests, 3);
 	int			opened = c.memory->opened;
 	const ScanPlan *plan = plan_int(&c, "p", PREDICATE_GT, 4);
 
 	CHECK_STRING(files(arena, plan), "/8");
 	CHECK_INT(plan->files_total, 3);
 	CHECK_INT(plan->files_skipped_by_partition, 2);
-	/* the list and two manifests: bounds of the third are unknown */
+	/* The list and two manifests are read, since the third has no bounds. */
 	CHECK_INT(c.memory->opened, opened + 3);
 	CHECK_STRING(files(arena, plan_null(&c, "p", PREDICATE_IS_NULL)),
 				 "/null");
-	/* the list and the third manifest again */
+	/* Without a cache, the list and the third manifest are read again. */
 	CHECK_INT(c.memory->opened, opened + (has_cache ? 3 : 5));
 }
 
 static void
-summaries_that_do_not_fit_are_not_used(LakeArena *arena)
+invalid_summaries_are_ignored(LakeArena *arena)
 {
 	FixtureEntry entries[] = {{FIXTURE_DATA("/8"), .partition = 8}};
 	FixtureManifest inverted = {.spec_id = 1, .live_files = 1,
 		.has_summary = true, .lower = fixture_int_bound(arena, 9),
 		.upper = fixture_int_bound(arena, 5),
 	.entry_count = 1, .entries = entries};
-	FixtureManifest cut = inverted;
-	Case		c = make(arena, &inverted, 1);
+	FixtureManifest truncated = inverted;
+	Case		c = make_case(arena, &inverted, 1);
 
 	CHECK_STRING(files(arena, plan_int(&c, "p", PREDICATE_EQ, 8)), "/8");
-	cut.lower.len = 3;
-	cut.upper.len = 3;
-	c = make(arena, &cut, 1);
+	truncated.lower.len = 3;
+	truncated.upper.len = 3;
+	c = make_case(arena, &truncated, 1);
 	CHECK_STRING(files(arena, plan_int(&c, "p", PREDICATE_EQ, 8)), "/8");
 }
 
 static void
-summaries_keep_their_places_when_a_column_is_dropped(LakeArena *arena)
+summaries_stay_aligned_after_column_drop(LakeArena *arena)
 {
 	FixtureEntry entries[] = {{FIXTURE_DATA("/2"), .partition = 2},
 	{FIXTURE_DATA("/3"), .partition = 3}};
 	FixtureManifest manifest = {.spec_id = 4, .live_files = 2,
 		.has_summary = true, .lower = fixture_int_bound(arena, 2),
 	.upper = fixture_int_bound(arena, 3), .entry_count = 2, .entries = entries};
-	Case		c = make(arena, &manifest, 1);
+	Case		c = make_case(arena, &manifest, 1);
 	const ScanPlan *plan = plan_int(&c, "p", PREDICATE_EQ, 2);
 	int			opened;
 
@@ -203,7 +204,7 @@ summaries_keep_their_places_when_a_column_is_dropped(LakeArena *arena)
 		return;
 	CHECK_INT(plan->tasks[0].partition[0].i, FIXTURE_Q);
 	CHECK_INT(plan->tasks[0].partition[1].i, 2);
-	/* the manifest is not opened for what only the dropped column has */
+	/* A value that only the dropped column has must not match the manifest. */
 	opened = c.memory->opened;
 	CHECK_INT(plan_int(&c, "p", PREDICATE_EQ, FIXTURE_Q)->task_count, 0);
 	CHECK_INT(c.memory->opened, opened + !has_cache);
@@ -213,7 +214,7 @@ static void
 manifests_without_live_files_are_not_opened(LakeArena *arena)
 {
 	FixtureManifest manifests[] = {{.live_files = 0}, {.content = 1}};
-	Case		c = make(arena, manifests, 2);
+	Case		c = make_case(arena, manifests, 2);
 	int			opened = c.memory->opened;
 
 	CHECK_INT(fixture_plan(c.memory, c.table, NULL)->task_count, 0);
@@ -232,7 +233,7 @@ entries_are_pruned_by_their_tuple(LakeArena *arena)
 	CHECK_STRING(files(arena, plan), "/2 /2b");
 	CHECK_INT(plan->files_skipped_by_partition, 2);
 	CHECK_INT(plan->tasks[0].partition[0].i, 2);
-	/* one tuple for both */
+	/* Tasks in the same partition share a tuple. */
 	CHECK(plan->tasks[0].partition == plan->tasks[1].partition);
 	CHECK_STRING(files(arena, plan_null(&c, "p", PREDICATE_IS_NULL)),
 				 "/null");
@@ -303,7 +304,10 @@ entries_are_pruned_by_bounds(LakeArena *arena)
 	CHECK_INT(plan->files_skipped_by_partition, 0);
 }
 
-/* buglog: absent null counts are unknown, mixed ones prune nothing */
+/*
+ * A file cannot be pruned if its null count is absent or only some of its
+ * values are null.
+ */
 static void
 null_counts_prune_null_tests(LakeArena *arena)
 {
@@ -322,7 +326,9 @@ null_counts_prune_null_tests(LakeArena *arena)
 				 "/mixed /full /unknown /silent");
 }
 
-/* buglog: NaN is above all in PostgreSQL, and no part of the bounds */
+/*
+ * PostgreSQL sorts NaN above all other values, but Iceberg bounds exclude it.
+ */
 static void
 nans_are_above_the_bounds(LakeArena *arena)
 {
@@ -375,7 +381,7 @@ deletes_are_attached(LakeArena *arena)
 		{.sequence_number = 3, .live_files = 1, .entry_count = 1,
 		.entries = data},
 	};
-	Case		c = make(arena, manifests, 2);
+	Case		c = make_case(arena, manifests, 2);
 	const ScanPlan *plan = fixture_plan(c.memory, c.table, NULL);
 
 	CHECK_STRING(files(arena, plan), "/d");
@@ -389,9 +395,9 @@ deletes_are_attached(LakeArena *arena)
 	CHECK_INT(plan->tasks[0].deletes[1]->equality_ids[0], 4);
 }
 
-/* buglog: a manifest of deletes that the list calls data */
+/* The manifest list labels a delete manifest as data. */
 static void
-deletes_in_a_data_manifest_are_deletes(LakeArena *arena)
+deletes_in_data_manifest_are_applied(LakeArena *arena)
 {
 	FixtureEntry data[] = {{FIXTURE_DATA("/d")}};
 	FixtureEntry deletes[] = {{FIXTURE_DATA("/e"), .content = 2,
@@ -402,7 +408,7 @@ deletes_in_a_data_manifest_are_deletes(LakeArena *arena)
 		{.sequence_number = 4, .live_files = 1, .entry_count = 1,
 		.entries = deletes},
 	};
-	Case		c = make(arena, manifests, 2);
+	Case		c = make_case(arena, manifests, 2);
 	const ScanPlan *plan = fixture_plan(c.memory, c.table, NULL);
 
 	CHECK_STRING(files(arena, plan), "/d");
@@ -417,7 +423,7 @@ delete_manifests_are_read_for_planned_files_only(LakeArena *arena)
 		{.spec_id = 1, .live_files = 1, .entry_count = 1, .entries = data},
 		{.spec_id = 1, .content = 1, .live_files = 1},
 	};
-	Case		c = make(arena, manifests, 2);
+	Case		c = make_case(arena, manifests, 2);
 	int			opened = c.memory->opened;
 
 	CHECK_INT(plan_int(&c, "p", PREDICATE_EQ, 2)->task_count, 0);
@@ -427,7 +433,7 @@ delete_manifests_are_read_for_planned_files_only(LakeArena *arena)
 }
 
 static void
-other_formats_are_refused_when_they_are_needed(LakeArena *arena)
+unsupported_format_fails_unless_pruned(LakeArena *arena)
 {
 	FixtureEntry entries[] = {{FIXTURE_DATA("/1"), .partition = 1,
 	.format = "orc"}, {FIXTURE_DATA("/2"), .partition = 2, .format = "pArQuEt"}};
@@ -552,10 +558,10 @@ wrapped_int_partitions_survive_promotion_to_long(LakeArena *arena)
 static const UnitTest tests[] = {
 	UNIT(no_snapshot_is_an_empty_plan),
 	UNIT(without_predicate_all_live_files_are_planned_in_order),
-	UNIT(an_unknown_record_count_makes_the_rows_unknown),
+	UNIT(unknown_record_count_makes_the_rows_unknown),
 	UNIT(manifests_are_pruned_by_their_summaries),
-	UNIT(summaries_that_do_not_fit_are_not_used),
-	UNIT(summaries_keep_their_places_when_a_column_is_dropped),
+	UNIT(invalid_summaries_are_ignored),
+	UNIT(summaries_stay_aligned_after_column_drop),
 	UNIT(manifests_without_live_files_are_not_opened),
 	UNIT(entries_are_pruned_by_their_tuple),
 	UNIT(buckets_prune_equality),
@@ -565,9 +571,9 @@ static const UnitTest tests[] = {
 	UNIT(nans_are_above_the_bounds),
 	UNIT(files_without_rows_match_no_predicate),
 	UNIT(deletes_are_attached),
-	UNIT(deletes_in_a_data_manifest_are_deletes),
+	UNIT(deletes_in_data_manifest_are_applied),
 	UNIT(delete_manifests_are_read_for_planned_files_only),
-	UNIT(other_formats_are_refused_when_they_are_needed),
+	UNIT(unsupported_format_fails_unless_pruned),
 	UNIT(errors_name_the_manifest),
 	UNIT(date_partitions_survive_promotion_to_timestamp),
 	UNIT(buckets_of_promoted_dates_do_not_prune),

@@ -1,5 +1,6 @@
 /*
- * The next metadata file out of the last one's text, member by member.
+ * Tests for applying updates to table metadata.  JSON members that an update
+ * does not affect must be copied verbatim.
  */
 #include "base/json.h"
 #include "base/json_scan.h"
@@ -23,7 +24,7 @@ bytes(const char *text)
 	return result;
 }
 
-/* a member of the result as text, or "(none)" */
+/* Return the text of a JSON member, or "(none)" if it is absent. */
 static const char *
 member(LakeArena *arena, LakeBytes text, const char *key)
 {
@@ -34,7 +35,7 @@ member(LakeArena *arena, LakeBytes text, const char *key)
 	return lake_strndup(arena, (const char *) value.data, value.len);
 }
 
-/* Parses a table with the given members, adding the other required ones. */
+/* Parse a table with the given members, adding the other required ones. */
 static const LakeTable *
 table(LakeArena *arena, const char *members, const char *location)
 {
@@ -107,7 +108,7 @@ static const char base_v2[] =
 "\"properties\":{\"a\":\"1\", \"b\":\"2\"}}";
 
 static void
-a_first_snapshot_is_added(LakeArena *arena)
+first_snapshot_is_added(LakeArena *arena)
 {
 	NewSnapshot added = snapshot(42, 8);
 	LakeBytes	text = append(arena, table(arena, base_v2, "/t/m/0.json"), &added, "main");
@@ -135,7 +136,7 @@ a_first_snapshot_is_added(LakeArena *arena)
 }
 
 static void
-former_snapshots_refs_and_logs_keep_their_bytes(LakeArena *arena)
+existing_snapshots_refs_and_logs_are_copied_verbatim(LakeArena *arena)
 {
 	static const char base[] =
 		"{\"format-version\":3,\"last-updated-ms\":4000,"
@@ -166,14 +167,14 @@ former_snapshots_refs_and_logs_keep_their_bytes(LakeArena *arena)
 	CHECK_STRING(member(arena, text, "snapshot-log"),
 				 "[{\"timestamp-ms\" : 1,\"snapshot-id\":1},"
 				 "{\"timestamp-ms\":5008,\"snapshot-id\":42}]");
-	/* one former version is all that the property allows */
+	/* The table property limits the log to one previous version. */
 	CHECK_STRING(member(arena, text, "metadata-log"),
 				 "[{\"timestamp-ms\":4000,\"metadata-file\":\"b\"}]");
 	CHECK_STRING(member(arena, text, "next-row-id"), "111");
 }
 
 static void
-a_branch_leaves_main_alone(LakeArena *arena)
+branch_commit_leaves_main_unchanged(LakeArena *arena)
 {
 	static const char base[] =
 		"{\"format-version\":2,\"last-updated-ms\":4000,"
@@ -197,12 +198,12 @@ properties_are_set_and_unset(LakeArena *arena)
 
 	CHECK_STRING(member(arena, text, "properties"),
 				 "{\"b\":\"3\\\\\",\"c\":\"4\"}");
-	/* clocks of other writers count */
+	/* The timestamp must not decrease if another writer's clock was ahead. */
 	CHECK_STRING(member(arena, text, "last-updated-ms"), "4000");
 }
 
 static void
-reserved_properties_are_refused(LakeArena *arena)
+reserved_properties_are_rejected(LakeArena *arena)
 {
 	const char *const changes[] = {"current-schema", "x"};
 
@@ -234,7 +235,7 @@ unmet_requirements_are_rejected(LakeArena *arena)
 }
 
 static void
-a_sequence_number_must_grow(LakeArena *arena)
+sequence_number_must_increase(LakeArena *arena)
 {
 	NewSnapshot added = snapshot(42, 7);
 
@@ -259,7 +260,7 @@ static const char base_log[] =
 "{\"snapshot-id\":4, \"timestamp-ms\":40}]}";
 
 static void
-snapshots_go_with_all_that_is_of_them(LakeArena *arena)
+expiration_removes_refs_statistics_and_log_entries(LakeArena *arena)
 {
 	const int64_t removed[] = {2, 1};
 	LakeBytes	text = expire(arena, table(arena, base_log, "x"), removed, 2);
@@ -279,9 +280,12 @@ snapshots_go_with_all_that_is_of_them(LakeArena *arena)
 	CHECK_STRING(member(arena, text, "last-sequence-number"), "7");
 }
 
-/* 1 is left, but what was main between its two times is not */
+/*
+ * Snapshot 1 is retained, but its first log entry precedes that of the
+ * expired snapshot 2 and must be removed with it.
+ */
 static void
-the_log_is_cut_at_what_has_gone(LakeArena *arena)
+log_is_truncated_at_expired_snapshot(LakeArena *arena)
 {
 	const int64_t removed[] = {2};
 	LakeBytes	text = expire(arena, table(arena, base_log, "x"), removed, 1);
@@ -292,7 +296,7 @@ the_log_is_cut_at_what_has_gone(LakeArena *arena)
 }
 
 static void
-names_are_the_same_however_they_are_escaped(LakeArena *arena)
+ref_names_are_compared_unescaped(LakeArena *arena)
 {
 	const LakeTable *base = table(arena, base_log, "x");
 	TableUpdates *updates = updates_create(arena, base, NULL, 0);
@@ -336,16 +340,16 @@ intermediate_versions_are_not_logged(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(a_first_snapshot_is_added),
-	UNIT(former_snapshots_refs_and_logs_keep_their_bytes),
-	UNIT(a_branch_leaves_main_alone),
+	UNIT(first_snapshot_is_added),
+	UNIT(existing_snapshots_refs_and_logs_are_copied_verbatim),
+	UNIT(branch_commit_leaves_main_unchanged),
 	UNIT(properties_are_set_and_unset),
-	UNIT(reserved_properties_are_refused),
+	UNIT(reserved_properties_are_rejected),
 	UNIT(unmet_requirements_are_rejected),
-	UNIT(a_sequence_number_must_grow),
-	UNIT(snapshots_go_with_all_that_is_of_them),
-	UNIT(the_log_is_cut_at_what_has_gone),
-	UNIT(names_are_the_same_however_they_are_escaped),
+	UNIT(sequence_number_must_increase),
+	UNIT(expiration_removes_refs_statistics_and_log_entries),
+	UNIT(log_is_truncated_at_expired_snapshot),
+	UNIT(ref_names_are_compared_unescaped),
 	UNIT(intermediate_versions_are_not_logged),
 };
 

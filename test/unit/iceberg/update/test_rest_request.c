@@ -1,5 +1,5 @@
 /*
- * The REST requests for commits and table creation.
+ * Tests for the REST catalog request bodies that commit to and create tables.
  */
 #include "base/json.h"
 #include "base/json_writer.h"
@@ -48,7 +48,7 @@ request_member(LakeArena *arena, const TableUpdates *updates, const char *key)
 }
 
 static void
-a_transaction_is_one_request(LakeArena *arena)
+transaction_is_one_request(LakeArena *arena)
 {
 	static const char *const pairs[] = {"k", "v", "old", NULL};
 	Lake	   *lake = lake_create(arena, 2, 0, "\"old\":\"1\"");
@@ -156,7 +156,7 @@ creation_has_two_forms(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(a_transaction_is_one_request),
+	UNIT(transaction_is_one_request),
 	UNIT(expiration_requires_unchanged_refs),
 	UNIT(creation_has_two_forms),
 };

@@ -1,6 +1,6 @@
 /*
- * The first metadata file of a table: ids, partition and sort fields, members,
- * and what is refused.
+ * Tests for a new table's first metadata file: field ID assignment, partition
+ * specs, sort orders, properties, and rejection of invalid definitions.
  */
 #include <stdlib.h>
 #include <unistd.h>
@@ -70,7 +70,7 @@ make_schema(LakeArena *arena)
 	return schema;
 }
 
-/* a table of one column */
+/* Build a schema with a single column. */
 static LakeSchema *
 one_column(LakeArena *arena, const char *name, const LakeType *type)
 {
@@ -93,7 +93,7 @@ remove_directory(void *arg)
 		abort();
 }
 
-/* a store for a directory of the test's own, which is returned too */
+/* Create a temporary directory, returned in *directory, and a store for it. */
 static ObjectStore *
 make_store(LakeArena *arena, char **directory)
 {
@@ -110,7 +110,10 @@ make_store(LakeArena *arena, char **directory)
 	return store;
 }
 
-/* writes the table to a directory of its own and reads it back */
+/*
+ * Create the table in a temporary directory and read it back.  The metadata
+ * JSON is returned in *text.
+ */
 static const LakeTable *
 create(LakeArena *arena, TableCreation creation, LakeBytes *text)
 {
@@ -138,7 +141,7 @@ member(LakeArena *arena, LakeBytes text, const char *key)
 	return lake_strndup(arena, (const char *) value.data, value.len);
 }
 
-/* partition-specs of the sample schema */
+/* Create a table with the sample schema and return its "partition-specs". */
 static const char *
 specs(LakeArena *arena, const char *partition_by)
 {
@@ -168,14 +171,14 @@ sort_orders(LakeArena *arena, const char *sort_by)
 }
 
 static void
-ids_go_to_siblings_before_what_is_nested(LakeArena *arena)
+siblings_get_ids_before_nested_fields(LakeArena *arena)
 {
 	TableCreation creation = {.format_version = 2,.schema = make_schema(arena)};
 	const LakeField *fields = creation.schema->fields;
 	const LakeTable *table;
 	LakeBytes	text;
 
-	fields[1].type->fields[0].id = 1;	/* what it was before does not count */
+	fields[1].type->fields[0].id = 1;	/* must be reassigned */
 	table = create(arena, creation, &text);
 	for (int i = 0; i < 4; i++)
 		CHECK_INT(fields[i].id, i + 1);
@@ -236,7 +239,7 @@ each_version_has_its_members(LakeArena *arena)
 }
 
 static void
-properties_are_kept_and_zstd_is_said(LakeArena *arena)
+properties_are_stored_and_codec_defaults_to_zstd(LakeArena *arena)
 {
 	static const char *const pairs[] = {"a\"b", "1", "c", ""};
 	static const char *const codec[] = {
@@ -259,7 +262,7 @@ properties_are_kept_and_zstd_is_said(LakeArena *arena)
 }
 
 static void
-properties_say_where_metadata_goes_and_how(LakeArena *arena)
+properties_control_metadata_path_and_codec(LakeArena *arena)
 {
 	char	   *directory;
 	ObjectStore  *store = make_store(arena, &directory);
@@ -285,7 +288,7 @@ properties_say_where_metadata_goes_and_how(LakeArena *arena)
 }
 
 static void
-partition_fields_get_javas_names(LakeArena *arena)
+partition_field_names_match_java(LakeArena *arena)
 {
 	CHECK_STRING(specs(arena, "day(\"Ts\"), bucket(16, a), truncate(4,b) , s.x"),
 				 "[{\"spec-id\":0,\"fields\":["
@@ -312,7 +315,7 @@ transforms_have_several_spellings(LakeArena *arena)
 }
 
 static void
-a_column_can_have_the_name_of_a_transform(LakeArena *arena)
+column_can_have_the_name_of_a_transform(LakeArena *arena)
 {
 	TableCreation creation = {
 		.format_version = 2,
@@ -346,7 +349,7 @@ sort_orders_default_as_in_postgresql(LakeArena *arena)
 }
 
 static void
-bad_partition_fields_are_named(LakeArena *arena)
+invalid_partition_and_sort_fields_are_rejected(LakeArena *arena)
 {
 	static const char *const cases[][2] = {
 		{"", "syntax error at the end of partition_by"},
@@ -388,7 +391,7 @@ bad_partition_fields_are_named(LakeArena *arena)
 }
 
 static const char *
-fails_with(LakeArena *arena, int version, LakeSchema *schema,
+try_create(LakeArena *arena, int version, LakeSchema *schema,
 		   const char *partition_by)
 {
 	TableCreation creation = {
@@ -403,7 +406,7 @@ fails_with(LakeArena *arena, int version, LakeSchema *schema,
 }
 
 static void
-columns_that_cannot_be_are_named(LakeArena *arena)
+invalid_definitions_are_rejected(LakeArena *arena)
 {
 	static const char *const reserved[] = {"format-version", "2"};
 	LakeSchema *schema = one_column(arena, "a", &nano_type);
@@ -412,14 +415,14 @@ columns_that_cannot_be_are_named(LakeArena *arena)
 	LakeBytes	text;
 
 	CHECK_THROWS(LAKE_ERROR_INVALID, "format version 4",
-				 fails_with(arena, 4, schema, NULL));
+				 try_create(arena, 4, schema, NULL));
 	CHECK_THROWS(LAKE_ERROR_INVALID,
 				 "column \"a\" of type timestamp_ns needs format version 3, not 2",
-				 fails_with(arena, 2, schema, NULL));
-	fails_with(arena, 3, schema, "hour(a)");
+				 try_create(arena, 2, schema, NULL));
+	try_create(arena, 3, schema, "hour(a)");
 	schema->fields[0].type = &double_type;
 	CHECK_THROWS(LAKE_ERROR_INVALID, "of type double",
-				 fails_with(arena, 2, schema, "bucket(2, a)"));
+				 try_create(arena, 2, schema, "bucket(2, a)"));
 	schema->fields[0].write_default =
 		json_parse(arena, (LakeBytes)
 				   {
@@ -427,27 +430,27 @@ columns_that_cannot_be_are_named(LakeArena *arena)
 				   }, "default");
 	CHECK_THROWS(LAKE_ERROR_INVALID,
 				 "default of column \"a\" needs format version 3, not 2",
-				 fails_with(arena, 2, schema, NULL));
-	fails_with(arena, 3, schema, NULL);
+				 try_create(arena, 2, schema, NULL));
+	try_create(arena, 3, schema, NULL);
 	CHECK_THROWS(LAKE_ERROR_INVALID, "\"_pos\" is reserved",
-				 fails_with(arena, 2, one_column(arena, "_pos", &long_type),
+				 try_create(arena, 2, one_column(arena, "_pos", &long_type),
 							NULL));
 	CHECK_THROWS(LAKE_ERROR_INVALID, "must not be empty",
-				 fails_with(arena, 2, one_column(arena, "", &long_type),
+				 try_create(arena, 2, one_column(arena, "", &long_type),
 							NULL));
 	schema->field_count = 0;
 	CHECK_THROWS(LAKE_ERROR_INVALID, "must have at least one column",
-				 fails_with(arena, 2, schema, NULL));
+				 try_create(arena, 2, schema, NULL));
 	clash->fields[2].name = "s.x";
 	CHECK_THROWS(LAKE_ERROR_INVALID, "\"s.x\" specified more than once",
-				 fails_with(arena, 2, clash, NULL));
+				 try_create(arena, 2, clash, NULL));
 	clash->fields[2].name = "Ts_day";
 	CHECK_THROWS(LAKE_ERROR_INVALID,
 				 "partition field \"Ts_day\" has the name of a column",
-				 fails_with(arena, 2, clash, "day(ts)"));
+				 try_create(arena, 2, clash, "day(ts)"));
 	clash->fields[0].name = "TS";
 	CHECK_THROWS(LAKE_ERROR_INVALID, "could be column \"TS\" or \"Ts\"",
-				 fails_with(arena, 2, clash, "day(ts)"));
+				 try_create(arena, 2, clash, "day(ts)"));
 	creation.property_count = 1;
 	creation.properties = reserved;
 	CHECK_THROWS(LAKE_ERROR_INVALID, "\"format-version\" is reserved",
@@ -455,7 +458,7 @@ columns_that_cannot_be_are_named(LakeArena *arena)
 }
 
 static void
-types_nested_too_deep_are_refused(LakeArena *arena)
+excessive_nesting_is_rejected(LakeArena *arena)
 {
 	LakeSchema *schema = one_column(arena, "a", &int_type);
 
@@ -466,21 +469,21 @@ types_nested_too_deep_are_refused(LakeArena *arena)
 					   {.name = "a", .type = schema->fields[0].type}
 				   });
 	CHECK_THROWS(LAKE_ERROR_LIMIT, "nested more than 200 deep",
-				 fails_with(arena, 2, schema, NULL));
+				 try_create(arena, 2, schema, NULL));
 }
 
 static const UnitTest tests[] = {
-	UNIT(ids_go_to_siblings_before_what_is_nested),
+	UNIT(siblings_get_ids_before_nested_fields),
 	UNIT(each_version_has_its_members),
-	UNIT(properties_are_kept_and_zstd_is_said),
-	UNIT(properties_say_where_metadata_goes_and_how),
-	UNIT(partition_fields_get_javas_names),
+	UNIT(properties_are_stored_and_codec_defaults_to_zstd),
+	UNIT(properties_control_metadata_path_and_codec),
+	UNIT(partition_field_names_match_java),
 	UNIT(transforms_have_several_spellings),
-	UNIT(a_column_can_have_the_name_of_a_transform),
+	UNIT(column_can_have_the_name_of_a_transform),
 	UNIT(sort_orders_default_as_in_postgresql),
-	UNIT(bad_partition_fields_are_named),
-	UNIT(columns_that_cannot_be_are_named),
-	UNIT(types_nested_too_deep_are_refused),
+	UNIT(invalid_partition_and_sort_fields_are_rejected),
+	UNIT(invalid_definitions_are_rejected),
+	UNIT(excessive_nesting_is_rejected),
 };
 
 UNIT_MAIN(tests)
