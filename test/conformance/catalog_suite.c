@@ -1,9 +1,10 @@
 /*
  * The conformance suite for implementations of CatalogOps.
  *
- * It uses only the core's runtime, so that it runs both in unit tests and inside
- * the server.  Races are made certain by interleaving the steps of two clients.
- * Locks and MVCC visibility need several sessions; see the isolation tests.
+ * It uses only the core's runtime, so that it runs both in unit tests and
+ * inside the server.  Races are reproduced by interleaving the steps of two
+ * clients.  Locks and MVCC visibility need several sessions; see the
+ * isolation tests.
  */
 #include <string.h>
 
@@ -213,14 +214,14 @@ change_is_visible_only_after_commit(const Suite *s)
 	EXPECT(has_property(s, "a") && is_current(s, w.commit.current.location));
 	EXPECT(uncommitted_is_kept(w.catalog->store->uncommitted) != s->ops->transactional);
 
-	/* An old handle still opens the old version, and leads to the new one. */
+	/* An old handle opens the old version until it is refreshed. */
 	EXPECT(open_version(s, w.commit.base)->current_snapshot == NULL);
 	EXPECT(catalog_refresh(w.catalog, s->arena, s->ident, &w.commit.base));
 	EXPECT(is_current(s, w.commit.base.location));
 }
 
 static void
-loser_retries_on_the_winner(const Suite *s)
+stale_commit_can_be_retried(const Suite *s)
 {
 	Writer		w;
 	const char *lost;
@@ -322,7 +323,7 @@ namespace_is_created_once(const Suite *s)
 }
 
 static void
-directory_leads_to_the_table(const Suite *s)
+table_can_be_loaded_by_directory(const Suite *s)
 {
 	const char *directory = s->ops->default_location(s->reader, s->arena, s->ident);
 	TableHandle handle;
@@ -350,7 +351,7 @@ catalog_suite_run(LakeArena *arena, CatalogFactory factory, void *arg)
 	run(&s, operations_match_capabilities);
 	run(&s, one_of_two_creations_wins);
 	run(&s, change_is_visible_only_after_commit);
-	run(&s, loser_retries_on_the_winner);
+	run(&s, stale_commit_can_be_retried);
 	run(&s, empty_commit_verifies_the_base);
 	run(&s, commit_to_a_removed_table_fails);
 	run(&s, listing_shows_one_namespace);
@@ -359,6 +360,6 @@ catalog_suite_run(LakeArena *arena, CatalogFactory factory, void *arg)
 	if (s.ops->create_namespace != NULL)
 		run(&s, namespace_is_created_once);
 	if (catalog_is_path_based(s.reader))
-		run(&s, directory_leads_to_the_table);
+		run(&s, table_can_be_loaded_by_directory);
 	return s.count;
 }

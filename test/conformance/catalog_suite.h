@@ -7,8 +7,8 @@
 #include "table/catalog.h"
 
 /*
- * Return a new client of the catalog under test, with a writable store of its
- * own.  It must live as long as arena.
+ * Return a new client of the catalog under test, with a separate writable
+ * store.  It must live as long as arena.
  */
 typedef Catalog *(*CatalogFactory) (LakeArena *arena, void *arg);
 

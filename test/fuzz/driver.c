@@ -1,10 +1,9 @@
 /*
- * Replays inputs against a fuzz harness without libFuzzer: each argument is a
- * file, or a directory whose files are all run.
+ * Replays inputs against a fuzz harness without libFuzzer.  Each argument is
+ * an input file or a directory of input files.
  *
- * A crash must not go unnoticed in a count, so that the number of failures is
- * what was begun less what came back; the name of the input that is running is
- * printed when a signal ends the program.
+ * An input counts as failed unless the harness returns.  After a crash, the
+ * driver still prints the name of the current input and the totals.
  */
 #include <dirent.h>
 #include <signal.h>
@@ -22,48 +21,48 @@
 int			LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static const char *current = "(none)";
-static int	begun;
+static int	started;
 static int	passed;
 
-/* a sanitizer ends the program without a signal, but calls this first */
+/* Sanitizers exit without raising a signal, but run this callback first. */
 extern void __sanitizer_set_death_callback(void (*callback) (void))
 			__attribute__((weak));
 
-/* stdio may be in any state here */
+/* Report a crash. Uses write(), since stdio may be in any state. */
 static void
-report_death(void)
+report_crash(void)
 {
 	char		line[4200];
 	int			len = snprintf(line, sizeof line,
 							   "FAILED %s\n%d passed, %d failed\n",
-							   current, passed, begun - passed);
+							   current, passed, started - passed);
 
 	if (len > 0 && write(STDOUT_FILENO, line, (size_t) len) < 0)
 		_exit(3);
 }
 
 static void
-die_of_signal(int signo)
+handle_fatal_signal(int signo)
 {
 	(void) signo;
-	report_death();
+	report_crash();
 	_exit(2);
 }
 
 static void
-catch_deaths(void)
+install_crash_handlers(void)
 {
 	static const int signals[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL};
 
-	/* a harness aborts when its property does not hold */
-	signal(SIGABRT, die_of_signal);
+	/* A harness aborts when one of its checks fails. */
+	signal(SIGABRT, handle_fatal_signal);
 	if (__sanitizer_set_death_callback != NULL)
 	{
-		__sanitizer_set_death_callback(report_death);
+		__sanitizer_set_death_callback(report_crash);
 		return;
 	}
 	for (size_t i = 0; i < sizeof signals / sizeof signals[0]; i++)
-		signal(signals[i], die_of_signal);
+		signal(signals[i], handle_fatal_signal);
 }
 
 static void
@@ -74,7 +73,7 @@ run_file(const char *path)
 	long		size;
 
 	current = path;
-	begun++;
+	started++;
 	if (file == NULL || fseek(file, 0, SEEK_END) != 0 ||
 		(size = ftell(file)) < 0 || fseek(file, 0, SEEK_SET) != 0)
 	{
@@ -83,7 +82,7 @@ run_file(const char *path)
 			fclose(file);
 		return;
 	}
-	/* exactly as large as the input: a sanitizer then sees its end */
+	/* Allocate the exact size, so that sanitizers catch overreads. */
 	data = malloc(size == 0 ? 1 : (size_t) size);
 	if (data != NULL && fread(data, 1, (size_t) size, file) == (size_t) size)
 	{
@@ -124,7 +123,7 @@ int
 main(int argc, char **argv)
 {
 	lake_alloc_ceiling = ALLOC_CEILING;
-	catch_deaths();
+	install_crash_handlers();
 	for (int i = 1; i < argc; i++)
 	{
 		struct stat st;
@@ -134,6 +133,6 @@ main(int argc, char **argv)
 		else
 			run_file(argv[i]);
 	}
-	printf("%d passed, %d failed\n", passed, begun - passed);
-	return passed != begun;
+	printf("%d passed, %d failed\n", passed, started - passed);
+	return passed != started;
 }

@@ -1,6 +1,10 @@
 /*
- * Any bytes as an Avro file.  Asking for fields does not change how many
- * records there are: where reading them succeeds, skipping them finds as many.
+ * Fuzzer for the Avro reader.
+ *
+ * If a file can be read with fields projected, it must yield the same number
+ * of records when all fields are skipped.
+ *
+ * Input: an Avro object container file.
  */
 #include <stdlib.h>
 
@@ -14,8 +18,8 @@
 
 int			LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-/* makes a slot's bytes matter, so that a sanitizer sees where they are */
-static volatile uint8_t sink;
+/* Forces the reads in touch(), so that sanitizers validate the pointers. */
+static volatile uint8_t touched;
 
 static void
 touch(const AvroSlot *slot)
@@ -24,9 +28,9 @@ touch(const AvroSlot *slot)
 	{
 		case AVRO_BYTES:
 			for (size_t i = 0; i < slot->bytes.len; i += 64)
-				sink ^= slot->bytes.data[i];
+				touched ^= slot->bytes.data[i];
 			if (slot->bytes.len > 0)
-				sink ^= slot->bytes.data[slot->bytes.len - 1];
+				touched ^= slot->bytes.data[slot->bytes.len - 1];
 			break;
 		case AVRO_LIST:
 			for (size_t i = 0; i < slot->list.count; i++)
@@ -41,17 +45,17 @@ touch(const AvroSlot *slot)
 	}
 }
 
-typedef enum Asking
+typedef enum ProjectionKind
 {
-	ASK_FIELD,
-	ASK_POSITION,
-	ASK_ENTRY,
-	ASK_RECORDS
-} Asking;
+	BY_FIELD,
+	BY_POSITION,
+	BY_ENTRY,
+	BY_RECORDS
+} ProjectionKind;
 
-/* what cannot be asked for throws, and then is not */
+/* Add a projection, ignoring the error if the schema does not allow it. */
 static void
-ask(AvroReader *reader, Asking asking, const int32_t *path, int depth,
+try_project(AvroReader *reader, ProjectionKind projection, const int32_t *path, int depth,
 	int number)
 {
 	static const int32_t ids[] = {509, 518, 510, 511};
@@ -59,27 +63,29 @@ ask(AvroReader *reader, Asking asking, const int32_t *path, int depth,
 
 	if (!lake_try_begin(&try))
 		return;
-	switch (asking)
+	switch (projection)
 	{
-		case ASK_FIELD:
+		case BY_FIELD:
 			avro_reader_project(reader, path, depth);
 			break;
-		case ASK_POSITION:
+		case BY_POSITION:
 			avro_reader_project_position(reader, path, depth, number);
 			break;
-		case ASK_ENTRY:
+		case BY_ENTRY:
 			avro_reader_project_map_entry(reader, path, depth, number);
 			break;
-		case ASK_RECORDS:
+		case BY_RECORDS:
 			avro_reader_project_records(reader, path, depth, ids, 4);
 			break;
 	}
 	lake_try_end(&try);
 }
 
-/* fields of manifests and manifest lists; then whatever the record has */
+/*
+ * Project manifest and manifest list fields, then top-level ones by position.
+ */
 static void
-ask_for_fields(AvroReader *reader)
+project_fields(AvroReader *reader)
 {
 	static const int32_t paths[][3] = {
 		{0}, {1}, {500}, {2, 100}, {2, 103}, {2, 132}, {2, 102, 1000},
@@ -89,19 +95,19 @@ ask_for_fields(AvroReader *reader)
 
 	for (size_t i = 0; i < sizeof depths / sizeof depths[0]; i++)
 	{
-		ask(reader, ASK_FIELD, paths[i], depths[i], 0);
-		ask(reader, ASK_ENTRY, paths[i], depths[i], 1);
-		ask(reader, ASK_ENTRY, paths[i], depths[i], 3);
-		ask(reader, ASK_RECORDS, paths[i], depths[i], 0);
+		try_project(reader, BY_FIELD, paths[i], depths[i], 0);
+		try_project(reader, BY_ENTRY, paths[i], depths[i], 1);
+		try_project(reader, BY_ENTRY, paths[i], depths[i], 3);
+		try_project(reader, BY_RECORDS, paths[i], depths[i], 0);
 	}
 	for (int i = 0; i < avro_reader_record_fields(reader, NULL, 0) && i < 50;
 		 i++)
-		ask(reader, ASK_POSITION, NULL, 0, i);
+		try_project(reader, BY_POSITION, NULL, 0, i);
 }
 
-/* the number of records, -1 if the file is refused */
+/* Return the number of records, or -1 if the file is rejected. */
 static long
-count_records(const uint8_t *data, size_t size, bool asking)
+count_records(const uint8_t *data, size_t size, bool projection)
 {
 	LakeArena  *arena = lake_arena_create(NULL, "fuzz");
 	LakeBytes	bytes = {.data = data, .len = size};
@@ -115,15 +121,17 @@ count_records(const uint8_t *data, size_t size, bool asking)
 		const AvroSlot *slots;
 		int			slot_count;
 
-		if (asking)
-			ask_for_fields(reader);
-		/* an absent field gets the next slot, which tells their number */
+		if (projection)
+			project_fields(reader);
+		/*
+		 * An absent field gets the next slot number, which is the slot count.
+		 */
 		slot_count = avro_reader_project_position(reader, NULL, 0, -1);
 		while ((slots = avro_reader_next(reader)) != NULL)
 		{
 			for (int i = 0; i < slot_count; i++)
 				touch(&slots[i]);
-			/* records without bytes would only take time */
+			/* A tiny file can hold a huge number of empty records. */
 			if (++count > 100000)
 				break;
 		}
@@ -138,10 +146,10 @@ count_records(const uint8_t *data, size_t size, bool asking)
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	long		asked = count_records(data, size, true);
+	long		projected = count_records(data, size, true);
 	long		skipped = count_records(data, size, false);
 
-	if (asked >= 0 && asked != skipped)
+	if (projected >= 0 && projected != skipped)
 		abort();
 	return 0;
 }

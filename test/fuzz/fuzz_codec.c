@@ -1,6 +1,10 @@
 /*
- * The first byte chooses a codec, the next two a size, the rest is compressed
- * data.  Decompressing to an unknown size and then to that size agree.
+ * Fuzzer for decompression.
+ *
+ * Data that decompresses without a known size must produce the same output
+ * when that size is supplied.
+ *
+ * Input: the codec (1 byte), an output size (2 bytes), then compressed data.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -14,7 +18,7 @@
 
 int			LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-/* into a block of its own, so that a sanitizer sees a byte too many */
+/* Decompress into malloc'd memory, so that sanitizers catch overruns. */
 static void
 decompress(CodecContext *context, LakeCodec codec, LakeBytes src,
 		   size_t dst_size)
@@ -30,7 +34,7 @@ decompress(CodecContext *context, LakeCodec codec, LakeBytes src,
 	free(dst);
 }
 
-/* false when it is refused */
+/* Decompress without a known size. Returns false if src is rejected. */
 static bool
 append(CodecContext *context, LakeCodec codec, LakeBytes src,
 	   LakeBuffer *buffer)
@@ -61,7 +65,7 @@ check(LakeArena *arena, LakeCodec codec, LakeBytes src, size_t dst_size)
 		return;
 	if (buffer.len > APPEND_LIMIT)
 		abort();
-	/* a throw from here on is a finding: nothing catches it */
+	/* No handler is active, so an error here aborts the program. */
 	dst = lake_alloc(arena, buffer.len + 1);
 	codec_decompress(context, codec, src.data, src.len, dst, buffer.len);
 	if (buffer.len > 0 && memcmp(dst, buffer.data, buffer.len) != 0)

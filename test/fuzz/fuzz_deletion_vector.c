@@ -1,8 +1,11 @@
 /*
- * A bitmap that parses is consistent: its cardinality is what its ranges
- * count, and contains, mark and count_range agree around its members.  A union
- * with other positions contains both.  What is written of it is read as the same
- * bitmap, and written again as the same bytes.
+ * Fuzzer for the Roaring bitmaps of deletion vectors.
+ *
+ * For any bitmap that parses, cardinality, membership, marking and range
+ * counts must agree, also after a union with other positions.  Serializing
+ * and parsing it must yield the same bitmap, and then the same bytes.
+ *
+ * Input: a serialized 64-bit Roaring bitmap.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -28,7 +31,7 @@ require(bool condition)
 		abort();
 }
 
-/* the member with rank members below it */
+/* Return the member that has exactly "rank" smaller members. */
 static uint64_t
 select_member(const LakeBitmap *bitmap, uint64_t rank)
 {
@@ -64,7 +67,7 @@ check_window(const LakeBitmap *bitmap, uint64_t first)
 	require(bitmap_count_range(bitmap, first, first + len) == found);
 }
 
-/* the positions of both from first on, as far as they are looked at */
+/* Compare up to WINDOW members of two bitmaps, starting at position first. */
 static void
 require_same(const LakeBitmap *a, const LakeBitmap *b, uint64_t first)
 {
@@ -77,7 +80,7 @@ require_same(const LakeBitmap *a, const LakeBitmap *b, uint64_t first)
 }
 
 static void
-check_written(LakeArena *arena, const LakeBitmap *bitmap)
+check_round_trip(LakeArena *arena, const LakeBitmap *bitmap)
 {
 	LakeBuffer	out;
 	LakeBuffer	again;
@@ -106,7 +109,7 @@ check(LakeArena *arena, const LakeBitmap *bitmap, unsigned seed)
 
 	require(bitmap_count_range(bitmap, 0, END) == cardinality);
 	check_window(bitmap, 0);
-	check_written(arena, bitmap);
+	check_round_trip(arena, bitmap);
 	if (cardinality == 0)
 		return;
 	for (uint64_t i = 0; i < SAMPLES; i++)
@@ -114,22 +117,22 @@ check(LakeArena *arena, const LakeBitmap *bitmap, unsigned seed)
 		uint64_t	rank = i == 0 ? cardinality - 1 :
 			(i * 0x9e3779b97f4a7c15u + seed) % cardinality;
 		uint64_t	position = select_member(bitmap, rank);
-		uint64_t	beside = position ^ (uint64_t) 1 << (i % 40);
+		uint64_t	neighbor = position ^ (uint64_t) 1 << (i % 40);
 
 		require(bitmap_contains(bitmap, position));
 		require(bitmap_count_range(bitmap, 0, position) == rank);
 		check_window(bitmap, position > 150 ? position - 150 : 0);
-		if (!bitmap_contains(other, beside))
+		if (!bitmap_contains(other, neighbor))
 		{
-			bitmap_add(other, beside);
-			added += !bitmap_contains(bitmap, beside);
+			bitmap_add(other, neighbor);
+			added += !bitmap_contains(bitmap, neighbor);
 		}
 	}
 	bitmap_union(other, bitmap);
 	require(bitmap_cardinality(other) == cardinality + added);
 	require(bitmap_count_range(other, 0, END) == cardinality + added);
 	check_window(other, select_member(other, cardinality / 2));
-	check_written(arena, other);
+	check_round_trip(arena, other);
 }
 
 int

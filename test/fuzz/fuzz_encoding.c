@@ -1,12 +1,13 @@
 /*
- * The content of a page: levels, dictionary codes and values of any encoding
- * over hostile bytes.
+ * Fuzzer for the decoders of Parquet levels, dictionary codes and values.
  *
- * Property: what reading everything at once gives, reading in steps with skips
- * between gives too.
+ * Reading in small steps with skips in between must return the same values as
+ * reading everything at once.
  *
- * Input: kind, physical type, width (of bits, of a fixed value, or the highest
- * level), 2 bytes of value count, seed of the steps; then the page.
+ * Input: the decoder kind, physical type, width, value count (2 bytes) and a
+ * seed for the step sizes, then the page contents.  Depending on the kind,
+ * the width is a bit width, a type length, a dictionary size or the maximum
+ * level.
  */
 #include <stdlib.h>
 
@@ -26,7 +27,9 @@
 #define HEADER 6
 #define ALLOC_CEILING ((size_t) 64 << 20)
 
-/* kinds after the encodings' numbers */
+/*
+ * Decoder kinds; smaller numbers select the Parquet encoding of that number.
+ */
 enum
 {
 	KIND_LEVELS_V1_RLE = 10,
@@ -81,7 +84,7 @@ begin(Decoder *decoder, LakeArena *arena, const Input *input)
 {
 	ByteCursor	cursor;
 
-	/* levels of more than a byte too */
+	/* Also cover levels that do not fit in one byte. */
 	uint16_t	max_level = input->width > 200 ?
 		(uint16_t) (input->width * 3) : input->width;
 
@@ -116,7 +119,7 @@ begin(Decoder *decoder, LakeArena *arena, const Input *input)
 }
 
 static void
-take(Decoder *decoder, const Input *input, uint8_t *out, uint32_t count)
+read_items(Decoder *decoder, const Input *input, uint8_t *out, uint32_t count)
 {
 	size_t		present;
 	uint32_t	value;
@@ -158,7 +161,7 @@ take(Decoder *decoder, const Input *input, uint8_t *out, uint32_t count)
 }
 
 static void
-pass(Decoder *decoder, const Input *input, uint64_t count)
+skip_items(Decoder *decoder, const Input *input, uint64_t count)
 {
 	switch (input->kind)
 	{
@@ -180,7 +183,7 @@ pass(Decoder *decoder, const Input *input, uint64_t count)
 	}
 }
 
-/* bytes of one item as read, 0 for LakeBytes */
+/* Return the size of a decoded item in bytes, or 0 if it is a LakeBytes. */
 static size_t
 plain_size(const Input *input)
 {
@@ -237,7 +240,7 @@ run(LakeArena *arena, const Input *input)
 		return;
 	}
 	begin(&decoder, arena, input);
-	take(&decoder, input, all, input->count);
+	read_items(&decoder, input, all, input->count);
 
 	begin(&decoder, arena, input);
 	for (uint32_t at = 0; at < input->count;)
@@ -248,8 +251,8 @@ run(LakeArena *arena, const Input *input)
 
 		skip = skip < left ? skip : left;
 		n = n < left - skip ? n : left - skip;
-		pass(&decoder, input, skip);
-		take(&decoder, input, some, n);
+		skip_items(&decoder, input, skip);
+		read_items(&decoder, input, some, n);
 		compare(input, all, at + skip, some, n);
 		at += skip + n;
 	}

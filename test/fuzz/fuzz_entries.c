@@ -1,7 +1,12 @@
 /*
- * A manifest with all of its fields, after a byte that says of what spec and
- * content the list takes it to be: the entries are given or refused, with
- * metrics ascending and within limits, and partitions add up to them.
+ * Fuzzer for the manifest entry iterator and for partition totals.
+ *
+ * Every entry that is returned must have a path, metrics sorted by field ID,
+ * and equality IDs that fit in 32 bits.  File counts must not be negative.
+ *
+ * Input: a flag byte, then a manifest.  Bit 0 selects totals instead of
+ * entries.  The other bits describe the manifest in the manifest list: its
+ * spec (bits 1-2), its content (bit 3) and whether it has a first row ID (4).
  */
 #include <stdlib.h>
 #include <string.h>
@@ -23,7 +28,7 @@
 
 int			LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-/* a sum that every borrowed byte has a part in */
+/* Sum of all bytes that entries point to; lets sanitizers check the reads. */
 static uint64_t touched;
 
 static void
@@ -67,7 +72,7 @@ check_entry(const IcebergEntry *entry)
 }
 
 static void
-walk(LakeArena *arena, MemoryStore *memory, const LakeTable *table)
+check_entries(LakeArena *arena, MemoryStore *memory, const LakeTable *table)
 {
 	const LakePartitionSpec *type = iceberg_partition_type(arena, table);
 	const ManifestFile *manifests;
@@ -95,7 +100,7 @@ walk(LakeArena *arena, MemoryStore *memory, const LakeTable *table)
 }
 
 static void
-sum(LakeArena *arena, MemoryStore *memory, const LakeTable *table)
+check_totals(LakeArena *arena, MemoryStore *memory, const LakeTable *table)
 {
 	const LakePartitionSpec *type = iceberg_partition_type(arena, table);
 	size_t		count;
@@ -132,9 +137,9 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		fixture_put_list(memory, &manifest, 1);
 		table = format_open_file(&iceberg_format, arena, &memory->store, FIXTURE_METADATA);
 		if ((data[0] & 1) != 0)
-			sum(arena, memory, table);
+			check_totals(arena, memory, table);
 		else
-			walk(arena, memory, table);
+			check_entries(arena, memory, table);
 		lake_try_end(&try);
 	}
 	lake_arena_destroy(arena);

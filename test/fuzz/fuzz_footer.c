@@ -1,10 +1,10 @@
 /*
- * Parquet footers: schema, row groups, statistics, properties.
+ * Fuzzer for the Parquet footer parser.
  *
- * Property: what the footer gives is usable: every leaf has an index of its
- * own, bounds are in order, sizes are not negative.
+ * In any footer that is accepted, leaves must be numbered consecutively,
+ * bounds must be ordered, and row counts must be non-negative and add up.
  *
- * Input: the footer's Thrift bytes, without length and magic.
+ * Input: the footer's Thrift bytes, without the length and magic number.
  */
 #include <math.h>
 
@@ -37,7 +37,7 @@ make_file(LakeArena *arena, const uint8_t *footer, size_t size)
 	return encoding_bytes(buffer.data, buffer.len);
 }
 
-/* min <= max, for the layouts whose order needs no logical type */
+/* Check min <= max for signed 64-bit integers and doubles. */
 static void
 check_order(const ParquetField *field, const ParquetStatistics *statistics)
 {
@@ -86,9 +86,9 @@ check_statistics(LakeArena *arena, const ParquetFile *file, int group,
 	}
 }
 
-/* as deep as the schema may be */
+/* Recursion is bounded by the reader's limit on schema depth. */
 static void
-walk(LakeArena *arena, const ParquetFile *file, const ParquetField *field,
+check_field(LakeArena *arena, const ParquetFile *file, const ParquetField *field,
 	 bool in_list, int *leaf)
 {
 	bool		is_list = field->shape == PARQUET_LIST ||
@@ -104,7 +104,7 @@ walk(LakeArena *arena, const ParquetFile *file, const ParquetField *field,
 		{
 			if (field->children[i]->parent != field)
 				abort();
-			walk(arena, file, field->children[i], in_list || is_list, leaf);
+			check_field(arena, file, field->children[i], in_list || is_list, leaf);
 		}
 		return;
 	}
@@ -138,7 +138,7 @@ run(LakeArena *arena, const uint8_t *footer, size_t size)
 		abort();
 	parquet_file_has_field_ids(file);
 	for (int i = 0; i < count; i++)
-		walk(arena, file, fields[i], false, &leaf);
+		check_field(arena, file, fields[i], false, &leaf);
 }
 
 int

@@ -1,6 +1,8 @@
 /*
- * On every text that json-c accepts as an object or array, the scanner finds
- * the same members and elements: each parses to what json-c has in that place.
+ * Differential fuzzer for the JSON scanner.
+ *
+ * If json-c accepts the input as an object or array, the scanner must find
+ * the same members or elements, with the same values.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +12,10 @@
 #include "base/json.h"
 #include "base/json_scan.h"
 
-/* json-c's text of both is the same; a double keeps its spelling */
+/*
+ * Values are compared as serialized by json-c, whose json_bool type would
+ * clash with our function of that name.
+ */
 #define json_bool json_c_bool
 #include <json-c/json.h>
 #undef json_bool
@@ -76,7 +81,7 @@ check_object(LakeArena *arena, LakeJson *object, LakeBytes text)
 			continue;
 		key = json_string(json_parse(arena, quoted, "key"), "key");
 
-		/* the keys that are looked for are ASCII */
+		/* Callers only look up ASCII keys. */
 		for (size_t i = 0; i < key.len; i++)
 			is_ascii = is_ascii && key.data[i] < 0x80;
 		if (!is_ascii)
@@ -93,7 +98,7 @@ check(LakeArena *arena, LakeBytes text)
 	LakeJson   *json = json_parse(arena, text, "input");
 	JsonKind	kind = json_kind(json);
 
-	/* json-c cuts a key at its NUL, the scanner takes it for another key */
+	/* json-c truncates a key at a NUL, but the scanner does not. */
 	if (memmem(text.data, text.len, "\\u0000", 6) != NULL)
 		return;
 	if (kind == JSON_ARRAY)
@@ -102,9 +107,9 @@ check(LakeArena *arena, LakeBytes text)
 		check_object(arena, json, text);
 }
 
-/* the scanner alone, on texts that json-c may refuse */
+/* Run the scanner alone, on input that json-c rejects. */
 static void
-walk(LakeBytes text)
+scan_members(LakeBytes text)
 {
 	JsonScan	scan;
 	LakeBytes	key;
@@ -129,12 +134,12 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		is_valid = true;
 		lake_try_end(&try);
 	}
-	/* what json-c accepts must not make the scanner throw */
+	/* The scanner must not throw on input that json-c accepts. */
 	if (is_valid)
 		check(arena, text);
 	else if (lake_try_begin(&try))
 	{
-		walk(text);
+		scan_members(text);
 		lake_try_end(&try);
 	}
 	lake_arena_destroy(arena);

@@ -1,7 +1,12 @@
 /*
- * A manifest or a manifest list, after a byte that says which, and of what spec
- * and content the list takes it to be: the scan is planned or refused, a
- * predicate only takes files away, and plans from the cache are no others.
+ * Fuzzer for scan planning from manifests and manifest lists.
+ *
+ * If planning succeeds, a predicate may only remove files from the plan, and
+ * cached manifests must produce the same plans.
+ *
+ * Input: a flag byte, then a manifest list if bit 0 is set, otherwise a
+ * manifest.  The other bits describe that manifest in the manifest list: its
+ * spec (bits 1-2), its content (bit 3) and whether it has a first row ID (4).
  */
 #include <stdlib.h>
 #include <string.h>
@@ -103,7 +108,7 @@ run(LakeArena *arena, MemoryStore *memory, LakeCache *cache)
 	iceberg_totals(arena, &memory->store, table->current_snapshot, &totals);
 	part = fixture_plan(memory, table, make_predicate(arena, table));
 	check_plan(part);
-	/* may throw where the other did not: unneeded files may be unreadable */
+	/* This can still throw, since the predicate may have pruned bad files. */
 	whole = fixture_plan(memory, table, NULL);
 	check_plan(whole);
 	for (int i = 0; i < part->task_count; i++)
@@ -114,7 +119,7 @@ run(LakeArena *arena, MemoryStore *memory, LakeCache *cache)
 		require(next++ < whole->task_count);
 	}
 	memory->store.cache = cache;
-	/* loaded without bounds, then given those of the predicate's columns */
+	/* Manifests are cached without bounds; the predicate then adds them. */
 	check_same(whole, fixture_plan(memory, table, NULL));
 	for (int i = 0; i < 2; i++)
 		check_same(part, fixture_plan(memory, table,
@@ -140,7 +145,6 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		memory_store_put_text(memory, FIXTURE_METADATA, fixture_metadata);
 		if ((data[0] & 1) != 0)
 		{
-			/* the first of two files of one name is found */
 			memory_store_put(memory, "/lake/t/metadata/list.avro", input);
 			fixture_put_list(memory, &manifest, 1);
 		}

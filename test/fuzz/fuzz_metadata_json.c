@@ -1,9 +1,13 @@
 /*
- * Table metadata is opened or refused, whatever it says; what opens has a
- * schema and specs in order, each snapshot that a scan finds can be asked for
- * by its id, and each entry of the log and ref by its own selector.  Pictures
- * of its history have whole lines.  When snapshots expire, the next version opens
- * and has all that is left.
+ * Fuzzer for Iceberg table metadata.
+ *
+ * Metadata that is accepted must have a schema and consistent partition
+ * specs.  Snapshots must resolve consistently by ID, time and ref, and
+ * history graphs must not contain control characters.  After snapshot
+ * expiration, the next version must be readable and contain the retained
+ * snapshots.
+ *
+ * Input: a metadata JSON file.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -54,7 +58,7 @@ check_snapshots(const LakeTable *table)
 	if (snapshots.len == 0)
 		return;
 	json_scan_begin(&scan, snapshots);
-	/* finding each is quadratic */
+	/* Limit the count, since looking up every snapshot is quadratic. */
 	while (json_scan_next(&scan, &text) && count++ < 50)
 	{
 		int64_t		id;
@@ -85,17 +89,17 @@ check(const LakeTable *table)
 }
 
 static void
-walk_snapshots(LakeArena *arena, const LakeTable *table)
+iterate_snapshots(LakeArena *arena, const LakeTable *table)
 {
 	const SnapshotIndex *index = iceberg_index_snapshots(arena, table);
 	int64_t		head = table->current_snapshot == NULL ? -1 :
 		table->current_snapshot->id;
 	const bool *ancestors = snapshot_index_ancestors(arena, index, head);
-	SnapshotIterator *walk = iceberg_snapshot_iterator(arena, table);
+	SnapshotIterator *iterator = iceberg_snapshot_iterator(arena, table);
 	const SnapshotInfo *info;
 	size_t		count = 0;
 
-	while ((info = snapshot_iterator_next(walk, arena)) != NULL)
+	while ((info = snapshot_iterator_next(iterator, arena)) != NULL)
 	{
 		const SnapshotInfo *found = snapshot_index_find(index, info->id);
 
@@ -109,7 +113,7 @@ walk_snapshots(LakeArena *arena, const LakeTable *table)
 }
 
 static void
-walk_metadata_log(LakeArena *arena, const LakeTable *table)
+check_metadata_log(LakeArena *arena, const LakeTable *table)
 {
 	size_t		count;
 	const MetadataLogEntry *log =
@@ -133,7 +137,7 @@ list_properties(LakeArena *arena, const LakeTable *table)
 	}
 }
 
-/* the rule as Java has it: strictly greater, while scanning */
+/* Find the log entry in effect at a time. As in Java, the first wins a tie. */
 static const SnapshotLogEntry *
 scan_log(const SnapshotLogEntry *log, size_t count, int64_t timestamp_ms)
 {
@@ -228,7 +232,7 @@ check_line(void *arg, const char *line)
 static void
 draw_history(LakeArena *arena, const LakeTable *table)
 {
-	HistoryGraphOptions picture = {
+	HistoryGraphOptions options = {
 		.limit = 100,
 		.time_text = time_text,
 		.put_line = check_line
@@ -236,8 +240,8 @@ draw_history(LakeArena *arena, const LakeTable *table)
 
 	for (int format = HISTORY_TEXT; format <= HISTORY_DOT; format++)
 	{
-		picture.format = (HistoryFormat) format;
-		history_draw(arena, table, NULL, &picture);
+		options.format = (HistoryFormat) format;
+		history_draw(arena, table, NULL, &options);
 	}
 }
 
@@ -267,7 +271,7 @@ is_expired(const Expiry *expiry, int64_t id)
 }
 
 static void
-let_expire(LakeArena *arena, const LakeTable *table)
+check_expiration(LakeArena *arena, const LakeTable *table)
 {
 	ExpiryRules rules = {.now_ms = 2000000000000, .older_than_ms = INT64_MAX};
 	const SnapshotIndex *index = iceberg_index_snapshots(arena, table);
@@ -277,7 +281,7 @@ let_expire(LakeArena *arena, const LakeTable *table)
 	const IcebergStatisticsFile *statistics;
 	size_t		count;
 
-	/* they may be corrupt before, but not afterwards alone */
+	/* Throw now if these parts were corrupt before the expiration. */
 	(void) iceberg_statistics_files(arena, table, &count);
 	(void) iceberg_snapshot_log(arena, table, &count);
 	for (int i = 0; i < expiry->ref_count; i++)
@@ -301,32 +305,32 @@ let_expire(LakeArena *arena, const LakeTable *table)
 	(void) table_timeline(arena, next, NULL, &count);
 }
 
-/* each may find its part of the file corrupt, whatever the others found */
-static void (*const questions[]) (LakeArena *arena, const LakeTable *table) =
+/* Metadata is parsed lazily, so each of these can throw independently. */
+static void (*const checks[]) (LakeArena *arena, const LakeTable *table) =
 {
-	walk_snapshots, walk_metadata_log, list_properties, resolve_times, resolve_refs,
+	iterate_snapshots, check_metadata_log, list_properties, resolve_times, resolve_refs,
 		resolve_unknown_id, resolve_unknown_time, resolve_unknown_ref,
-		draw_history, let_expire,
+		draw_history, check_expiration,
 };
 
-/* one at a time: a variable that changed since is undefined after a throw */
+/* A separate function, so that a throw cannot clobber the loop counter. */
 static void
-ask_one(size_t question, LakeArena *arena, const LakeTable *table)
+run_check(size_t number, LakeArena *arena, const LakeTable *table)
 {
 	LakeTry		try;
 
 	if (lake_try_begin(&try))
 	{
-		questions[question] (arena, table);
+		checks[number] (arena, table);
 		lake_try_end(&try);
 	}
 }
 
 static void
-ask(LakeArena *arena, const LakeTable *table)
+run_checks(LakeArena *arena, const LakeTable *table)
 {
-	for (size_t i = 0; i < sizeof questions / sizeof questions[0]; i++)
-		ask_one(i, arena, table);
+	for (size_t i = 0; i < sizeof checks / sizeof checks[0]; i++)
+		run_check(i, arena, table);
 }
 
 int
@@ -346,7 +350,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		lake_try_end(&try);
 	}
 	if (table != NULL)
-		ask(arena, table);
+		run_checks(arena, table);
 	lake_arena_destroy(arena);
 	return 0;
 }

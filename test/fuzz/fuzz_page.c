@@ -1,12 +1,10 @@
 /*
- * Pages of one column chunk: headers, levels, dictionary and data pages, under
- * a footer that is right about them.
+ * Fuzzer for the pages of one Parquet column chunk, bypassing the footer.
  *
- * Property: rows that are read after skipping others have the values that they
- * have when all rows are read.
+ * Skipping rows must not change the values of the rows that are read.
  *
- * Input: physical type, codec, shape of the column, type length (of bytes),
- * 2 bytes of row count, 2 bytes of level count; then the chunk.
+ * Input: the physical type, codec, column shape, type length, row count (2
+ * bytes) and level count (2 bytes), then the column chunk.
  */
 #include "io/file.h"
 #include "parquet/encoding/encoding.h"
@@ -63,7 +61,7 @@ static const VectorLayout nested_layouts[] = {
 	[PARQUET_LIST] = VECTOR_LIST,
 };
 
-/* returns the top-level field, with leaf 0 at its end */
+/* Build a chain of nodes that ends in leaf 0, and return the top-level one. */
 static ParquetNode *
 make_nodes(LakeArena *arena, const Shape *shape, ParquetPhysical physical,
 		   int32_t type_length)

@@ -1,9 +1,8 @@
 /*
- * Whole Parquet files: every column of every row group, in batches of odd
- * sizes.
+ * Fuzzer for the Parquet reader, which reads columns in batches of random
+ * size.
  *
- * Property: rows that are read after skipping others have the values that they
- * have when all rows are read.
+ * Skipping rows must not change the values of the rows that are read.
  *
  * Input: a Parquet file.
  */
@@ -18,11 +17,11 @@
 #include "runtime_std.h"
 
 #define ALLOC_CEILING ((size_t) 32 << 20)
-/* a few bytes can announce any number of columns and groups */
+/* Limit the work, since a small file can have many columns and row groups. */
 #define MAX_COLUMNS 40
 #define MAX_GROUPS 4
 
-/* one broken column does not keep the others from being read */
+/* Check one column, catching errors so that the others are still checked. */
 static void
 try_column(LakeArena *arena, const ParquetFile *file, int group,
 		   const ParquetField *field)

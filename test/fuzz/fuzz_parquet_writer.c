@@ -1,12 +1,13 @@
 /*
- * The Parquet writer, over tables of any shape with values out of the input.
+ * Fuzzer for the Parquet writer, using random schemas.
  *
- * Property: what is written is read back equal, and no bound, page or filter
- * excludes a value.
+ * All values must read back unchanged, and no statistics, page index or Bloom
+ * filter may exclude a value that was written.
  *
- * Input: 2 bytes of the table's seed, fields, depth, codec, exponents of row
- * group, page and dictionary size, rows of a page, flags; then bytes from which
- * values are made.
+ * Input: a schema seed (2 bytes), then one byte each for the field count,
+ * nesting depth, codec, log2 of the row group, page and dictionary sizes,
+ * rows per page, and Bloom filter settings.  The remaining bytes supply the
+ * values.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -46,6 +47,7 @@ typedef struct Written
 	const LakeVector **columns[BATCHES];
 } Written;
 
+/* Copy the next size bytes of the input, wrapping around at its end. */
 static void
 take(Input *input, void *out, size_t size)
 {
@@ -67,7 +69,7 @@ take_bytes(Input *input, const ParquetField *field)
 	return bytes;
 }
 
-/* a value of the input in the place of a random one */
+/* Replace a random value with one taken from the input. */
 static void
 overlay_value(Input *input, const ParquetField *field, void *value)
 {
@@ -88,7 +90,7 @@ overlay_value(Input *input, const ParquetField *field, void *value)
 		memcpy(value, &bytes, sizeof bytes);
 		return;
 	}
-	/* not every float is a half */
+	/* An arbitrary float is not representable in half precision. */
 	if (field->logical == PARQUET_LOGICAL_FLOAT16)
 		return;
 	if (field->logical != PARQUET_LOGICAL_DECIMAL)
@@ -172,9 +174,11 @@ check_bounds(const ParquetField *field, const ParquetStatistics *statistics,
 		abort();
 }
 
-/* of a top-level primitive, which has been read back already */
+/*
+ * Check the statistics, page index and Bloom filter of a top-level primitive.
+ */
 static void
-check_claims(LakeArena *arena, const ParquetFile *file,
+check_pruning_metadata(LakeArena *arena, const ParquetFile *file,
 			 const ParquetField *field)
 {
 	ParquetReader *reader = parquet_reader_create(arena, file, &field, 1);
@@ -262,7 +266,7 @@ run(LakeArena *arena, const uint8_t *head, Input *input)
 	{
 		check_equal(arena, file, &written, i, fields[i]);
 		if (fields[i]->shape == PARQUET_PRIMITIVE)
-			check_claims(arena, file, fields[i]);
+			check_pruning_metadata(arena, file, fields[i]);
 	}
 }
 
@@ -283,7 +287,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	}
 	else
 	{
-		/* nothing that the harness makes may be refused */
+		/* The harness generates only valid data, so any error is a bug. */
 		fprintf(stderr, "%s: %s\n", lake_error_name(try.code), try.message);
 		abort();
 	}

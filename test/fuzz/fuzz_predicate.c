@@ -1,7 +1,11 @@
 /*
- * Pruning never loses a matching row, and evaluation keeps exactly the
- * matching rows: the bytes choose types, rows, conditions, weakened bounds and
- * transforms.
+ * Fuzzer for predicate pruning, projection and evaluation.
+ *
+ * Pruning must never lose a matching row, and evaluation must select exactly
+ * the matching rows.
+ *
+ * Input: bytes that choose the types, rows, predicate, bounds and transforms;
+ * see predicate_cases.h.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -145,7 +149,9 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	const Predicate *raw;
 	const Predicate *normal;
 
-	/* without bytes the choices would fall to the generator */
+	/*
+	 * Empty input may have a NULL pointer, which would select the generator.
+	 */
 	if (size > 0)
 	{
 		case_init(&test, arena, &choices);

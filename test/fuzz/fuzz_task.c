@@ -1,10 +1,10 @@
 /*
- * A Parquet file read as a data file and as each kind of delete file.
+ * Fuzzer for the task reader, which reads the input both as a data file and
+ * as an equality or position delete file.
  *
- * Properties: a deletion vector removes its positions and changes nothing of
- * the other rows, although columns are then skipped and decoded late; the
- * equality deletes that are a file's own rows leave none of them; and rows
- * that a predicate finds, by page index and bloom filter, come once, in order.
+ * A deletion vector must remove its positions and leave other rows unchanged.
+ * Using the file as its own equality deletes must remove every row.  A
+ * filtered scan must return rows in order and without duplicates.
  *
  * Input: a Parquet file.
  */
@@ -31,7 +31,7 @@
 #define MAX_COLUMNS		8
 #define MAX_ROWS		2000
 
-/* the deletion vector of 1, 3, 5, 7, 9 */
+/* A deletion vector for positions 1, 3, 5, 7 and 9. */
 static const uint8_t odd_digits[] = {
 	0x00, 0x00, 0x00, 0x2a, 0xd1, 0xd3, 0x39, 0x64, 0x01, 0x00, 0x00, 0x00,
 	0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x3a, 0x30, 0x00, 0x00,
@@ -40,7 +40,7 @@ static const uint8_t odd_digits[] = {
 	0x20, 0xbe
 };
 
-/* what a scan gave, by position */
+/* The serialized rows that a scan returned, and their positions. */
 typedef struct FuzzRows
 {
 	LakeBuffer	bytes;
@@ -81,7 +81,10 @@ primitive_kind(const ParquetField *field)
 
 static LakeType *wanted_type(LakeArena *arena, const ParquetField *field);
 
-/* struct children come in reverse, and one more that no file has */
+/*
+ * Convert a field's children.  For a struct, reverse them and add one that
+ * the file lacks, to simulate schema evolution.
+ */
 static void
 add_children(LakeArena *arena, const ParquetField *field, LakeType *type)
 {
@@ -135,7 +138,7 @@ wanted_type(LakeArena *arena, const ParquetField *field)
 	return type;
 }
 
-/* the file's columns as a schema */
+/* Derive a table schema from the file's columns. */
 static LakeSchema *
 make_schema(LakeArena *arena, LakeBytes input)
 {
@@ -206,7 +209,7 @@ read_rows(LakeArena *arena, TaskReader *reader, int column_count,
 	}
 }
 
-/* some are those of all that the vector leaves, with the same values */
+/* Check that "some" matches "all" without the positions in odd_digits. */
 static void
 compare_rows(const FuzzRows *all, const FuzzRows *some)
 {
@@ -230,7 +233,7 @@ compare_rows(const FuzzRows *all, const FuzzRows *some)
 	}
 }
 
-/* ids of the columns that can be keys */
+/* Collect the IDs of columns usable as equality keys; return their count. */
 static int
 key_ids(const LakeSchema *schema, int32_t *ids)
 {
@@ -245,9 +248,9 @@ key_ids(const LakeSchema *schema, int32_t *ids)
 }
 
 /*
- * Scans for single values, so that bounds, filters and page indexes are asked.
- * What they say may be wrong in a damaged file: only rows too many, which the
- * evaluator would have let through, are noticed.
+ * Search for particular values, to exercise statistics, Bloom filters and
+ * page indexes.  These may be wrong in a corrupt file, so rows may be missed;
+ * check only that positions are strictly increasing.
  */
 static void
 read_by_value(LakeArena *arena, MemoryStore *store, const LakeSchema *schema)

@@ -1,10 +1,10 @@
 /*
- * Thrift's compact protocol.
+ * Fuzzer for the Thrift compact protocol decoder.
  *
- * Property: measuring, skipping and reading a struct end at the same byte, and
- * no part of it is taken for the whole.
+ * Measuring, skipping and reading a struct must all end at the same byte, and
+ * a truncated struct must not be reported as complete.
  *
- * Input: a struct.
+ * Input: an encoded struct.
  */
 #include <stdlib.h>
 
@@ -13,11 +13,11 @@
 #include "parquet/format/thrift.h"
 #include "runtime_std.h"
 
-static void walk_struct(ByteCursor *cursor);
+static void read_struct(ByteCursor *cursor);
 
-/* nesting is bounded, since the struct was measured */
+/* Recursion is bounded, because measuring the struct checked its depth. */
 static void
-walk_value(ByteCursor *cursor, const ThriftField *field)
+read_value(ByteCursor *cursor, const ThriftField *field)
 {
 	ThriftField element;
 	uint32_t	count;
@@ -42,17 +42,17 @@ walk_value(ByteCursor *cursor, const ThriftField *field)
 			count = thrift_list(cursor, field, &element);
 			for (uint32_t i = 0; i < count; i++)
 			{
-				/* other than a field, a boolean has a byte here */
+				/* Unlike a boolean field, a boolean element takes a byte. */
 				if (element.type == THRIFT_TRUE ||
 					element.type == THRIFT_FALSE)
 					cursor_u8(cursor);
 				else
-					walk_value(cursor, &element);
+					read_value(cursor, &element);
 			}
 			break;
 		case THRIFT_STRUCT:
 			thrift_struct(cursor, field);
-			walk_struct(cursor);
+			read_struct(cursor);
 			break;
 		default:
 			thrift_skip(cursor, field);
@@ -61,12 +61,12 @@ walk_value(ByteCursor *cursor, const ThriftField *field)
 }
 
 static void
-walk_struct(ByteCursor *cursor)
+read_struct(ByteCursor *cursor)
 {
 	ThriftField field = {0};
 
 	while (thrift_next(cursor, &field))
-		walk_value(cursor, &field);
+		read_value(cursor, &field);
 }
 
 static void
@@ -89,7 +89,7 @@ run(const uint8_t *data, size_t size)
 	if (thrift_measure_struct(&cursor, &part))
 		abort();
 	cursor_init(&cursor, data, size, "struct");
-	walk_struct(&cursor);
+	read_struct(&cursor);
 	if (cursor.pos != data + measured)
 		abort();
 }

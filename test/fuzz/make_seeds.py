@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""Writes the seeds of fuzz_parquet, fuzz_footer and fuzz_page.
+"""Writes the seed inputs for fuzz_parquet, fuzz_footer and fuzz_page.
 
     make_seeds.py CORPUS_DIRECTORY
 
-Small Parquet files by pyarrow and DuckDB that between them use every physical
-type, encoding, codec and page version; of each its footer, and of the columns
-whose shape fuzz_page knows the column chunks.
+pyarrow and DuckDB write small Parquet files that together cover the physical
+types, encodings, codecs and page versions.  The files seed fuzz_parquet, their
+footers seed fuzz_footer, and their column chunks seed fuzz_page.
 """
 import datetime
 import decimal
@@ -23,12 +23,12 @@ PHYSICAL = ["BOOLEAN", "INT32", "INT64", "INT96", "FLOAT", "DOUBLE",
             "BYTE_ARRAY", "FIXED_LEN_BYTE_ARRAY"]
 CODECS = {"UNCOMPRESSED": 0, "SNAPPY": 1, "GZIP": 2, "BROTLI": 4, "LZ4": 7,
           "ZSTD": 6}
-# shapes of fuzz_page by the levels of the leaf and of the nodes above
+# (max definition level, max repetition level, path length) -> fuzz_page shape
 SHAPES = {(0, 0, 1): 0, (1, 0, 1): 1, (3, 1, 3): 2, (1, 1, 3): 3,
           (2, 0, 2): 4, (5, 2, 5): 5}
 
 
-def some(make, nulls=True):
+def sample(make, nulls=True):
     rng = random.Random(7)
     return [None if nulls and rng.random() < 0.2 else make(rng)
             for _ in range(ROWS)]
@@ -59,7 +59,7 @@ SCALARS = {
 
 
 def scalar_table(names, nulls):
-    return pa.table({n: pa.array(some(SCALARS[n][1], nulls), SCALARS[n][0])
+    return pa.table({n: pa.array(sample(SCALARS[n][1], nulls), SCALARS[n][0])
                      for n in names},
                     schema=pa.schema([pa.field(n, SCALARS[n][0], nulls)
                                       for n in names]))
@@ -73,23 +73,23 @@ def nested_table():
     required = pa.field("list_required", pa.list_(
         pa.field("element", pa.int32(), False)), False)
     columns = [
-        (pa.field("list", pa.list_(pa.int64())), some(ints)),
+        (pa.field("list", pa.list_(pa.int64())), sample(ints)),
         (required, [[r % 9] * (r % 4) for r in range(ROWS)]),
         (pa.field("lists", pa.list_(pa.list_(pa.string()))),
-         some(lambda r: [None if r.random() < 0.2 else
+         sample(lambda r: [None if r.random() < 0.2 else
                          [text(r) for _ in range(r.randrange(3))]
                          for _ in range(r.randrange(3))])),
         (pa.field("struct", pa.struct([("a", pa.int32()), ("b", pa.string())])),
-         some(lambda r: {"a": r.randrange(9), "b": text(r)})),
+         sample(lambda r: {"a": r.randrange(9), "b": text(r)})),
         (pa.field("map", pa.map_(pa.string(), pa.float64())),
-         some(lambda r: [(text(r), r.random()) for _ in range(r.randrange(3))])),
+         sample(lambda r: [(text(r), r.random()) for _ in range(r.randrange(3))])),
     ]
     return pa.table([pa.array(v, f.type) for f, v in columns],
                     schema=pa.schema([f for f, _ in columns]))
 
 
 def write(directory):
-    """name -> path of every file"""
+    """Write the Parquet files, and return their paths by name."""
     files = {}
 
     def put(name, table, **options):
@@ -149,7 +149,7 @@ def write(directory):
 
 
 def put_chunks(directory, name, path):
-    """the first column chunk of each type and shape, for fuzz_page"""
+    """Save the first column chunk of each type and shape for fuzz_page."""
     meta = pq.ParquetFile(path).metadata
     group = meta.row_group(0) if meta.num_row_groups > 0 else None
     done = set()

@@ -1,6 +1,8 @@
 /*
- * Records that no library writes: odd but valid encodings are read, lies are
- * CORRUPT, and nothing takes longer than its bytes allow.
+ * Tests for Avro record decoding, using hand-built records.
+ *
+ * Unusual but valid encodings must be read, invalid ones must be reported as
+ * corrupt, and the work done must be bounded by the size of the input.
  */
 #include "avro/avro.h"
 #include "avro/avro_reader.h"
@@ -17,14 +19,14 @@
 
 static const int32_t one[] = {1};
 
-/* the slots of the only record */
+/* Return the slots of the file's only record. */
 static const AvroSlot *
 only_record(AvroReader *reader)
 {
 	return avro_reader_next(reader);
 }
 
-/* reads every record of content, projecting nothing */
+/* Count the records in content without projecting any field. */
 static int
 skip_all(LakeArena *arena, const char *schema, int64_t count,
 		 const LakeBuffer *content)
@@ -37,7 +39,7 @@ skip_all(LakeArena *arena, const char *schema, int64_t count,
 	return records;
 }
 
-/* reads every record of content, projecting field 1 */
+/* Count the records in content while projecting field 1. */
 static int
 read_all(LakeArena *arena, const char *schema, int64_t count,
 		 const LakeBuffer *content)
@@ -85,7 +87,7 @@ null_may_be_either_branch(LakeArena *arena)
 }
 
 static void
-a_wide_union_gives_the_branch_that_is_there(LakeArena *arena)
+every_branch_of_a_union_is_read(LakeArena *arena)
 {
 	static const char schema[] =
 		RECORD(FIELD("a", 1, "[\"int\",\"string\",\"null\",\"boolean\"]") ","
@@ -124,7 +126,7 @@ a_wide_union_gives_the_branch_that_is_there(LakeArena *arena)
 }
 
 static void
-unions_within_unions_records_keep_their_way(LakeArena *arena)
+nested_unions_are_skipped(LakeArena *arena)
 {
 	static const char schema[] =
 		RECORD(FIELD("a", 1, "[\"null\",\"int\","
@@ -155,9 +157,9 @@ unions_within_unions_records_keep_their_way(LakeArena *arena)
 }
 
 static void
-skipping_stays_in_step_with_any_run_of_varints(LakeArena *arena)
+varints_of_any_length_are_skipped(LakeArena *arena)
 {
-	/* 20 longs, then a string, then a long to check by */
+	/* Skip 20 longs and a string, then read a long to verify the position. */
 	LakeBuffer	schema;
 	LakeBuffer	content;
 
@@ -242,7 +244,7 @@ an_empty_list_is_not_null(LakeArena *arena)
 }
 
 static void
-several_long_lists_keep_apart(LakeArena *arena)
+long_lists_do_not_overwrite_each_other(LakeArena *arena)
 {
 	static const char schema[] =
 		RECORD(FIELD("a", 1, ARRAY("\"long\"")) ","
@@ -285,7 +287,7 @@ several_long_lists_keep_apart(LakeArena *arena)
 }
 
 static void
-records_give_the_wanted_fields_of_each_element(LakeArena *arena)
+fields_of_list_elements_are_projected(LakeArena *arena)
 {
 	static const char schema[] =
 		RECORD(FIELD("a", 507,
@@ -368,7 +370,7 @@ map_entries_are_found_by_key(LakeArena *arena)
 	k[4] = avro_reader_project_map_entry(reader, two, 1, 4);
 	CHECK_INT(avro_reader_project_map_entry(reader, one, 1, -9), k[1]);
 	slots = only_record(reader);
-	/* of a repeated key the last value counts, as in Java's maps */
+	/* For a duplicate key the last value wins, as in Java. */
 	CHECK(is_text(&slots[k[0]], "7"));
 	CHECK(is_text(&slots[k[1]], "minus"));
 	CHECK_INT(slots[k[2]].kind, AVRO_NULL);
@@ -378,7 +380,7 @@ map_entries_are_found_by_key(LakeArena *arena)
 }
 
 static void
-whole_maps_come_as_keys_and_values(LakeArena *arena)
+whole_maps_are_read_as_key_value_pairs(LakeArena *arena)
 {
 	static const char schema[] =
 		RECORD(FIELD("a", 1,
@@ -461,8 +463,8 @@ map_items_and_keys_may_be_optional(LakeArena *arena)
 
 	buffer_init(&content, arena);
 	put_long(&content, 3);
-	put_long(&content, 0);		/* no entry */
-	put_long(&content, 1);		/* one without key */
+	put_long(&content, 0);		/* a NULL entry */
+	put_long(&content, 1);		/* an entry with a NULL key */
 	put_long(&content, 0);
 	put_long(&content, 1);
 	put_long(&content, 66);
@@ -525,7 +527,7 @@ maps_of_every_shape_are_skipped(LakeArena *arena)
 }
 
 static void
-items_without_bytes_cost_nothing(LakeArena *arena)
+empty_items_are_skipped_in_constant_time(LakeArena *arena)
 {
 	static const char schema[] =
 		RECORD(FIELD("a", 1, ARRAY("\"null\"")) ","
@@ -551,7 +553,7 @@ items_without_bytes_cost_nothing(LakeArena *arena)
 }
 
 static void
-records_without_bytes_are_limited(LakeArena *arena)
+the_number_of_empty_records_is_limited(LakeArena *arena)
 {
 	static const char schema[] = RECORD(FIELD("a", 1, "\"null\""));
 	LakeBuffer	content;
@@ -563,7 +565,7 @@ records_without_bytes_are_limited(LakeArena *arena)
 }
 
 static void
-an_array_longer_than_its_bytes_is_corrupt(LakeArena *arena)
+an_excessive_item_count_is_rejected(LakeArena *arena)
 {
 	static const char schema[] = RECORD(FIELD("a", 1, ARRAY("\"long\"")));
 	static const int64_t counts[] = {
@@ -587,7 +589,7 @@ an_array_longer_than_its_bytes_is_corrupt(LakeArena *arena)
 }
 
 static void
-an_array_block_of_a_wrong_size_is_corrupt(LakeArena *arena)
+an_invalid_array_block_size_is_rejected(LakeArena *arena)
 {
 	static const char schema[] = RECORD(FIELD("a", 1, ARRAY("\"long\"")));
 	static const int64_t sizes[] = {-1, 100, INT64_MAX, INT64_MIN};
@@ -609,7 +611,7 @@ an_array_block_of_a_wrong_size_is_corrupt(LakeArena *arena)
 }
 
 static void
-a_wrong_length_of_bytes_is_corrupt(LakeArena *arena)
+an_invalid_string_length_is_rejected(LakeArena *arena)
 {
 	static const char schema[] = RECORD(FIELD("a", 1, "\"string\""));
 	static const int64_t lengths[] = {-1, 2, INT64_MAX, INT64_MIN};
@@ -629,7 +631,7 @@ a_wrong_length_of_bytes_is_corrupt(LakeArena *arena)
 }
 
 static void
-a_union_branch_that_is_not_there_is_corrupt(LakeArena *arena)
+an_invalid_union_branch_is_rejected(LakeArena *arena)
 {
 	static const int64_t branches[] = {-1, 2, 3, INT64_MAX, INT64_MIN};
 
@@ -684,7 +686,7 @@ a_long_takes_at_most_ten_bytes(LakeArena *arena)
 {
 	static const char schema[] = RECORD(FIELD("a", 1, "\"long\""));
 
-	/* 9876543210123456789, which some writer took for a snapshot id */
+	/* 9876543210123456789: an out-of-range snapshot ID seen in real files */
 	static const uint8_t too_large[] = {
 		0xaa, 0xc4, 0xaf, 0xa9, 0xc8, 0xe6, 0xc5, 0x90, 0x92, 0x02
 	};
@@ -705,7 +707,7 @@ a_long_takes_at_most_ten_bytes(LakeArena *arena)
 }
 
 static void
-a_list_beyond_the_limit_is_refused(LakeArena *arena)
+a_list_beyond_the_limit_is_rejected(LakeArena *arena)
 {
 	size_t		count = (size_t) 5 << 20;
 	LakeBuffer	content;
@@ -725,28 +727,28 @@ a_list_beyond_the_limit_is_refused(LakeArena *arena)
 
 static const UnitTest tests[] = {
 	UNIT(null_may_be_either_branch),
-	UNIT(a_wide_union_gives_the_branch_that_is_there),
-	UNIT(unions_within_unions_records_keep_their_way),
-	UNIT(skipping_stays_in_step_with_any_run_of_varints),
+	UNIT(every_branch_of_a_union_is_read),
+	UNIT(nested_unions_are_skipped),
+	UNIT(varints_of_any_length_are_skipped),
 	UNIT(a_list_may_come_in_blocks_with_and_without_sizes),
 	UNIT(an_empty_list_is_not_null),
-	UNIT(several_long_lists_keep_apart),
-	UNIT(records_give_the_wanted_fields_of_each_element),
+	UNIT(long_lists_do_not_overwrite_each_other),
+	UNIT(fields_of_list_elements_are_projected),
 	UNIT(map_entries_are_found_by_key),
-	UNIT(whole_maps_come_as_keys_and_values),
+	UNIT(whole_maps_are_read_as_key_value_pairs),
 	UNIT(a_map_item_may_have_any_shape),
 	UNIT(map_items_and_keys_may_be_optional),
 	UNIT(maps_of_every_shape_are_skipped),
-	UNIT(items_without_bytes_cost_nothing),
-	UNIT(records_without_bytes_are_limited),
-	UNIT(an_array_longer_than_its_bytes_is_corrupt),
-	UNIT(an_array_block_of_a_wrong_size_is_corrupt),
-	UNIT(a_wrong_length_of_bytes_is_corrupt),
-	UNIT(a_union_branch_that_is_not_there_is_corrupt),
+	UNIT(empty_items_are_skipped_in_constant_time),
+	UNIT(the_number_of_empty_records_is_limited),
+	UNIT(an_excessive_item_count_is_rejected),
+	UNIT(an_invalid_array_block_size_is_rejected),
+	UNIT(an_invalid_string_length_is_rejected),
+	UNIT(an_invalid_union_branch_is_rejected),
 	UNIT(a_boolean_is_zero_or_one),
 	UNIT(an_int_has_32_bits),
 	UNIT(a_long_takes_at_most_ten_bytes),
-	UNIT(a_list_beyond_the_limit_is_refused),
+	UNIT(a_list_beyond_the_limit_is_rejected),
 };
 
 UNIT_MAIN(tests)

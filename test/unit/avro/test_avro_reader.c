@@ -1,6 +1,8 @@
 /*
- * Container files: those that fastavro and PyIceberg wrote (test/data/avro,
- * by test/interop/write_avro_fixtures.py), and the same cut and bent.
+ * Tests for reading Avro object container files, both intact and corrupted.
+ *
+ * test/interop/write_avro_fixtures.py generated the files in test/data/avro
+ * with fastavro and PyIceberg.
  */
 #include "avro/avro.h"
 #include "avro/avro_reader.h"
@@ -59,9 +61,9 @@ typedef struct ManifestSlots
 	int			record_count;
 	int			region;
 	int			day;
-	int			lower[3];		/* of columns 1, 3 and 9 */
-	int			upper;			/* of column 2 */
-	int			size;			/* of column 2 */
+	int			lower[3];		/* lower bounds of columns 1, 3 and 9 */
+	int			upper;			/* upper bound of column 2 */
+	int			size;			/* size of column 2 */
 	int			split_offsets;
 	int			absent;
 } ManifestSlots;
@@ -109,7 +111,7 @@ is_little_endian(const AvroSlot *slot, int32_t value)
 	return is_bytes(slot, &value, sizeof value);
 }
 
-/* the rules of write_avro_fixtures.py */
+/* Check entry i against the formulas in write_avro_fixtures.py. */
 static void
 check_entry(LakeArena *arena, const AvroSlot *record,
 			const ManifestSlots *slots, int i)
@@ -168,7 +170,7 @@ manifests_of_every_codec_are_read(LakeArena *arena)
 }
 
 static void
-a_manifest_of_pyiceberg_is_read(LakeArena *arena)
+a_pyiceberg_manifest_is_read(LakeArena *arena)
 {
 	static const int32_t null_counts[] = {2, 110};
 	AvroReader *reader = open_fixture(arena, "manifest_pyiceberg.avro");
@@ -243,7 +245,7 @@ values_of_every_type_are_read(LakeArena *arena)
 }
 
 static void
-a_file_may_be_read_without_asking_for_anything(LakeArena *arena)
+a_file_can_be_read_without_projections(LakeArena *arena)
 {
 	AvroReader *reader = open_fixture(arena, "types.avro");
 	int			i = 0;
@@ -291,7 +293,7 @@ a_header_may_come_in_blocks_with_and_without_sizes(LakeArena *arena)
 }
 
 static void
-a_wrong_header_is_refused(LakeArena *arena)
+an_invalid_header_is_rejected(LakeArena *arena)
 {
 	LakeBuffer	file;
 
@@ -329,7 +331,7 @@ a_wrong_header_is_refused(LakeArena *arena)
 }
 
 static void
-an_unknown_codec_is_refused_by_name(LakeArena *arena)
+an_unknown_codec_is_rejected(LakeArena *arena)
 {
 	LakeBuffer	file;
 
@@ -358,7 +360,7 @@ count_records(LakeArena *arena, const void *data, size_t len)
 }
 
 static void
-a_truncated_file_is_corrupt_or_ends_with_a_block(LakeArena *arena)
+truncation_within_a_block_is_detected(LakeArena *arena)
 {
 	for (size_t m = 0; m < MANIFEST_COUNT; m++)
 	{
@@ -380,7 +382,7 @@ a_truncated_file_is_corrupt_or_ends_with_a_block(LakeArena *arena)
 				CHECK_INT(try.code, LAKE_ERROR_CORRUPT);
 			lake_arena_destroy(scratch);
 		}
-		/* there are few block ends, and a step of 7 meets fewer */
+		/* Only the few truncations at a block boundary leave a valid file. */
 		CHECK(whole < 10);
 	}
 }
@@ -432,7 +434,7 @@ a_block_must_end_with_the_sync_marker(LakeArena *arena)
 				 count_records(arena, copy, bytes.len));
 }
 
-/* a block of the given numbers, holding one int */
+/* Open a file whose block holds one int but claims this count and size. */
 static AvroReader *
 open_block(LakeArena *arena, int64_t count, int64_t size)
 {
@@ -448,7 +450,7 @@ open_block(LakeArena *arena, int64_t count, int64_t size)
 }
 
 static void
-a_block_of_wrong_numbers_is_corrupt(LakeArena *arena)
+an_invalid_block_count_or_size_is_rejected(LakeArena *arena)
 {
 	CHECK(avro_reader_next(open_block(arena, 1, 1)) != NULL);
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "invalid record count",
@@ -499,7 +501,7 @@ blocks_larger_than_the_window_are_read(LakeArena *arena)
 }
 
 static void
-one_field_has_one_slot(LakeArena *arena)
+repeated_projections_share_a_slot(LakeArena *arena)
 {
 	AvroReader *reader = open_fixture(arena, "manifest_null.avro");
 
@@ -515,7 +517,7 @@ one_field_has_one_slot(LakeArena *arena)
 }
 
 static void
-fields_that_are_no_scalars_are_refused_by_name(LakeArena *arena)
+projections_of_the_wrong_type_are_rejected(LakeArena *arena)
 {
 	AvroReader *reader = open_fixture(arena, "types.avro");
 	static const int32_t scalar[] = {2};
@@ -539,7 +541,7 @@ fields_that_are_no_scalars_are_refused_by_name(LakeArena *arena)
 }
 
 static void
-a_record_tells_its_fields(LakeArena *arena)
+record_fields_can_be_enumerated(LakeArena *arena)
 {
 	AvroReader *reader = open_fixture(arena, "manifest_null.avro");
 	static const int32_t partition[] = {2, 102};
@@ -593,21 +595,21 @@ errors_name_the_file(LakeArena *arena)
 
 static const UnitTest tests[] = {
 	UNIT(manifests_of_every_codec_are_read),
-	UNIT(a_manifest_of_pyiceberg_is_read),
+	UNIT(a_pyiceberg_manifest_is_read),
 	UNIT(values_of_every_type_are_read),
-	UNIT(a_file_may_be_read_without_asking_for_anything),
+	UNIT(a_file_can_be_read_without_projections),
 	UNIT(the_header_is_found_by_key),
 	UNIT(a_header_may_come_in_blocks_with_and_without_sizes),
-	UNIT(a_wrong_header_is_refused),
-	UNIT(an_unknown_codec_is_refused_by_name),
-	UNIT(a_truncated_file_is_corrupt_or_ends_with_a_block),
+	UNIT(an_invalid_header_is_rejected),
+	UNIT(an_unknown_codec_is_rejected),
+	UNIT(truncation_within_a_block_is_detected),
 	UNIT(a_changed_byte_never_crashes),
 	UNIT(a_block_must_end_with_the_sync_marker),
-	UNIT(a_block_of_wrong_numbers_is_corrupt),
+	UNIT(an_invalid_block_count_or_size_is_rejected),
 	UNIT(blocks_larger_than_the_window_are_read),
-	UNIT(one_field_has_one_slot),
-	UNIT(fields_that_are_no_scalars_are_refused_by_name),
-	UNIT(a_record_tells_its_fields),
+	UNIT(repeated_projections_share_a_slot),
+	UNIT(projections_of_the_wrong_type_are_rejected),
+	UNIT(record_fields_can_be_enumerated),
 	UNIT(projecting_after_the_first_record_is_a_bug),
 	UNIT(errors_name_the_file),
 };

@@ -1,5 +1,5 @@
 /*
- * Writers' schemas: names, references, and those that are refused.
+ * Tests for parsing Avro schemas: named types, invalid schemas and limits.
  */
 #include "avro/avro.h"
 #include "avro/avro_reader.h"
@@ -7,7 +7,7 @@
 
 #include "avro_file.h"
 
-/* opens a file of one record whose bytes are content */
+/* Open a file whose only record is encoded as content. */
 static AvroReader *
 open_schema(LakeArena *arena, const char *schema, const char *content)
 {
@@ -18,7 +18,7 @@ open_schema(LakeArena *arena, const char *schema, const char *content)
 	return open_content(arena, schema, 1, &bytes);
 }
 
-/* the value of field 1 of the only record */
+/* Return the value of field 1 in the only record. */
 static const AvroSlot *
 field_one(LakeArena *arena, const char *schema, const char *content)
 {
@@ -42,7 +42,7 @@ a_named_type_is_found_by_its_name(LakeArena *arena)
 }
 
 static void
-a_name_belongs_to_the_namespace_around_it(LakeArena *arena)
+a_name_inherits_the_enclosing_namespace(LakeArena *arena)
 {
 	static const char inherited[] =
 		"{\"type\":\"record\",\"name\":\"top\",\"namespace\":\"n\",\"fields\":["
@@ -60,7 +60,7 @@ a_name_belongs_to_the_namespace_around_it(LakeArena *arena)
 }
 
 static void
-a_type_that_occurs_twice_is_asked_at_its_place(LakeArena *arena)
+each_use_of_a_type_is_projected_separately(LakeArena *arena)
 {
 	static const char schema[] =
 		RECORD(FIELD("a", 5, "{\"type\":\"record\",\"name\":\"in\",\"fields\":["
@@ -101,7 +101,7 @@ a_missing_or_unusable_field_id_matches_nothing(LakeArena *arena)
 }
 
 static void
-recursion_is_refused_by_name(LakeArena *arena)
+recursion_is_rejected(LakeArena *arena)
 {
 	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "recursive Avro type \"r\"",
 				 open_schema(arena, RECORD(FIELD("a", 1, OPTIONAL("\"r\""))),
@@ -151,7 +151,7 @@ malformed_schemas_are_corrupt(LakeArena *arena)
 }
 
 static void
-a_top_level_other_than_a_record_is_refused_by_name(LakeArena *arena)
+a_top_level_other_than_a_record_is_rejected(LakeArena *arena)
 {
 	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "type int",
 				 open_schema(arena, "\"int\"", ""));
@@ -186,11 +186,11 @@ deep_nesting_is_limited(LakeArena *arena)
 }
 
 static void
-types_that_multiply_are_limited(LakeArena *arena)
+exponential_type_expansion_is_limited(LakeArena *arena)
 {
 	LakeBuffer	schema;
 
-	/* each record has ten fields of the one before: 10^30 in the end */
+	/* Each record has ten fields of the previous type: 10^30 in total. */
 	buffer_init(&schema, arena);
 	buffer_append_text(&schema, "{\"type\":\"record\",\"name\":\"r\","
 					   "\"fields\":[");
@@ -238,15 +238,15 @@ huge_fixed_types_do_not_overflow(LakeArena *arena)
 
 static const UnitTest tests[] = {
 	UNIT(a_named_type_is_found_by_its_name),
-	UNIT(a_name_belongs_to_the_namespace_around_it),
-	UNIT(a_type_that_occurs_twice_is_asked_at_its_place),
+	UNIT(a_name_inherits_the_enclosing_namespace),
+	UNIT(each_use_of_a_type_is_projected_separately),
 	UNIT(a_type_may_be_wrapped_in_objects),
 	UNIT(a_missing_or_unusable_field_id_matches_nothing),
-	UNIT(recursion_is_refused_by_name),
+	UNIT(recursion_is_rejected),
 	UNIT(malformed_schemas_are_corrupt),
-	UNIT(a_top_level_other_than_a_record_is_refused_by_name),
+	UNIT(a_top_level_other_than_a_record_is_rejected),
 	UNIT(deep_nesting_is_limited),
-	UNIT(types_that_multiply_are_limited),
+	UNIT(exponential_type_expansion_is_limited),
 	UNIT(huge_fixed_types_do_not_overflow),
 };
 

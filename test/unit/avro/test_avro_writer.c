@@ -1,5 +1,5 @@
 /*
- * Container files that we write, read by our own reader.
+ * Tests for the Avro writer, whose output is checked with our own reader.
  */
 #include "avro/avro.h"
 #include "avro/avro_reader.h"
@@ -39,7 +39,7 @@ reopen(LakeArena *arena, MemoryOutput *output)
 	return avro_reader_open(arena, memory_output_open(output, arena), "test");
 }
 
-/* a record that depends on i; padding makes it large */
+/* Write a record derived from i; padding controls its size. */
 static void
 write_record(AvroWriter *writer, int64_t i, LakeBytes padding)
 {
@@ -99,7 +99,7 @@ check_round_trip(LakeArena *arena, LakeCodec codec, int count,
 }
 
 static void
-records_of_all_kinds_come_back(LakeArena *arena)
+records_round_trip_with_every_codec(LakeArena *arena)
 {
 	static const LakeCodec codecs[] = {CODEC_NONE, CODEC_DEFLATE,
 	CODEC_SNAPPY_AVRO, CODEC_ZSTD};
@@ -109,7 +109,7 @@ records_of_all_kinds_come_back(LakeArena *arena)
 }
 
 static void
-many_blocks_come_back(LakeArena *arena)
+many_blocks_round_trip(LakeArena *arena)
 {
 	LakeBytes	padding = {lake_alloc(arena, 1000), 1000};
 
@@ -117,13 +117,13 @@ many_blocks_come_back(LakeArena *arena)
 }
 
 static void
-a_file_without_records_comes_back(LakeArena *arena)
+an_empty_file_round_trips(LakeArena *arena)
 {
 	check_round_trip(arena, CODEC_DEFLATE, 0, text(""));
 }
 
 static void
-integers_at_the_ends_come_back(LakeArena *arena)
+boundary_integers_round_trip(LakeArena *arena)
 {
 	static const int64_t values[] = {INT64_MIN, INT64_MAX, -1, 0, 63, 64, -64,
 	-65, INT32_MAX, INT32_MIN};
@@ -168,7 +168,7 @@ header_entries_are_found(LakeArena *arena)
 }
 
 static void
-blocks_end_near_their_size(LakeArena *arena)
+blocks_end_near_the_target_size(LakeArena *arena)
 {
 	MemoryOutput *output = memory_output_create(arena);
 	AvroWriter *writer = begin(arena, output, CODEC_NONE);
@@ -197,7 +197,7 @@ sync_markers_differ_between_files(LakeArena *arena)
 }
 
 static void
-codecs_that_avro_lacks_are_refused(LakeArena *arena)
+codecs_that_avro_lacks_are_rejected(LakeArena *arena)
 {
 	MemoryOutput *output = memory_output_create(arena);
 
@@ -207,14 +207,14 @@ codecs_that_avro_lacks_are_refused(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(records_of_all_kinds_come_back),
-	UNIT(many_blocks_come_back),
-	UNIT(a_file_without_records_comes_back),
-	UNIT(integers_at_the_ends_come_back),
+	UNIT(records_round_trip_with_every_codec),
+	UNIT(many_blocks_round_trip),
+	UNIT(an_empty_file_round_trips),
+	UNIT(boundary_integers_round_trip),
 	UNIT(header_entries_are_found),
-	UNIT(blocks_end_near_their_size),
+	UNIT(blocks_end_near_the_target_size),
 	UNIT(sync_markers_differ_between_files),
-	UNIT(codecs_that_avro_lacks_are_refused),
+	UNIT(codecs_that_avro_lacks_are_rejected),
 };
 
 UNIT_MAIN(tests)

@@ -1,5 +1,6 @@
 /*
- * DELTA_BINARY_PACKED, DELTA_LENGTH_BYTE_ARRAY and DELTA_BYTE_ARRAY.
+ * Tests for decoding DELTA_BINARY_PACKED, DELTA_LENGTH_BYTE_ARRAY and
+ * DELTA_BYTE_ARRAY.
  */
 #include "base/bytes.h"
 #include "parquet/encoding/decoder_state.h"
@@ -54,7 +55,7 @@ reads_the_specifications_integers(LakeArena *arena)
 		CHECK_INT(narrow[i], expected[i]);
 }
 
-/* neighbours differ by values of up to so many bits */
+/* Generate random values whose deltas need at most the given bit width. */
 static void
 make_integers(int64_t *values, size_t count, int bits, uint64_t *random)
 {
@@ -100,7 +101,7 @@ reads_back_deltas_of_every_width(LakeArena *arena)
 }
 
 static void
-skips_integers_to_where_reading_would_be(LakeArena *arena)
+alternates_skipping_and_reading_integers(LakeArena *arena)
 {
 	uint64_t	random = 2;
 
@@ -131,7 +132,7 @@ skips_integers_to_where_reading_would_be(LakeArena *arena)
 }
 
 static void
-wraps_around_at_the_ends_of_the_type(LakeArena *arena)
+wraps_around_on_overflow(LakeArena *arena)
 {
 	static const int64_t values[] = {
 		INT64_MIN, INT64_MAX, INT64_MIN, 0, -1, INT64_MAX, INT64_MIN, 1
@@ -150,7 +151,7 @@ wraps_around_at_the_ends_of_the_type(LakeArena *arena)
 static void
 reads_int32_deltas_of_a_writer_that_wraps_at_32_bits(LakeArena *arena)
 {
-	/* 2^31 - 1, -2^31: the delta is 1 in 32 bits, with 1 value in the block */
+	/* The delta from 2^31 - 1 to -2^31 is 1 in 32-bit arithmetic. */
 	LakeBuffer	buffer;
 	DeltaDecoder decoder;
 	int32_t		out[2];
@@ -169,9 +170,9 @@ reads_int32_deltas_of_a_writer_that_wraps_at_32_bits(LakeArena *arena)
 }
 
 static void
-takes_a_sequence_of_no_values_in_any_form(LakeArena *arena)
+accepts_every_form_of_empty_sequence(LakeArena *arena)
 {
-	/* buglog 49: pages of NULLs only, with block sizes of 0 as well */
+	/* For an all-NULL page, some writers emit a block size of 0. */
 	static const uint8_t zeros[] = {0, 0, 0, 0};
 	static const uint8_t usual[] = {0x80, 0x01, 0x04, 0x00, 0x00};
 	static const uint8_t one[] = {0, 0, 1, 0x09};
@@ -193,21 +194,21 @@ takes_a_sequence_of_no_values_in_any_form(LakeArena *arena)
 static void
 ignores_widths_of_miniblocks_without_values(LakeArena *arena)
 {
-	/* 2 values; the widths of the other 3 miniblocks are nonsense */
+	/* There are 2 values; the 3 unused miniblocks have invalid widths. */
 	static const uint8_t bytes[] = {
 		0x80, 0x01, 0x04, 0x02, 0x00, 0x02, 8, 0xFF, 0xFF, 0xFF, 5
 	};
 	DeltaDecoder decoder;
 	int64_t		out[2];
 
-	/* and the padding of the first one is cut off */
+	/* The padding of the first miniblock is also missing. */
 	delta_init(&decoder, encode_page(arena, bytes, sizeof bytes));
 	delta_read_i64(&decoder, out, 2);
 	CHECK_INT(out[1], 6);
 }
 
 static void
-refuses_malformed_blocks(LakeArena *arena)
+rejects_malformed_blocks(LakeArena *arena)
 {
 	static const struct
 	{
@@ -250,7 +251,7 @@ refuses_malformed_blocks(LakeArena *arena)
 }
 
 static void
-skips_2_billion_values_of_a_few_bytes(LakeArena *arena)
+skips_2_billion_zero_width_values(LakeArena *arena)
 {
 	/* one miniblock of 2^31 - 8 values of width 0 */
 	LakeBuffer	buffer;
@@ -322,7 +323,7 @@ reads_the_specifications_delta_lengths(LakeArena *arena)
 }
 
 static void
-refuses_lengths_that_pass_the_contents(LakeArena *arena)
+rejects_lengths_that_exceed_the_data(LakeArena *arena)
 {
 	static const int64_t bad[] = {5, 24, -1, INT64_MAX};
 
@@ -382,7 +383,7 @@ reads_the_specifications_delta_strings(LakeArena *arena)
 static void
 skipping_delta_strings_keeps_prefixes(LakeArena *arena)
 {
-	/* buglog 50 */
+	/* The value that is read takes its prefix from a skipped one. */
 	static const int64_t prefixes[] = {0, 3, 3, 3};
 	static const int64_t suffixes[] = {4, 1, 1, 1};
 	LakeBytes	out[1];
@@ -395,7 +396,7 @@ skipping_delta_strings_keeps_prefixes(LakeArena *arena)
 	CHECK(equals(out[0], "aaac"));
 }
 
-/* sorted-looking random strings, many of them equal to the one before */
+/* Generate random strings that often share a prefix with the previous one. */
 static size_t
 make_strings(int64_t *prefixes, int64_t *suffixes, LakeBytes *values,
 			 size_t count, LakeBuffer *contents, LakeArena *arena)
@@ -426,7 +427,7 @@ make_strings(int64_t *prefixes, int64_t *suffixes, LakeBytes *values,
 }
 
 static void
-reads_and_skips_delta_strings_in_odd_steps(LakeArena *arena)
+reads_and_skips_delta_strings_in_random_steps(LakeArena *arena)
 {
 	static int64_t prefixes[COUNT];
 	static int64_t suffixes[COUNT];
@@ -441,14 +442,14 @@ reads_and_skips_delta_strings_in_odd_steps(LakeArena *arena)
 	for (int round = 0; round < 4; round++)
 	{
 		/* the first round skips nothing */
-		uint64_t	most = round == 0 ? 1 : 200;
+		uint64_t	skip_limit = round == 0 ? 1 : 200;
 
 		start_strings(&decoder, arena, PARQUET_BYTE_ARRAY, 0, prefixes,
 					  suffixes, COUNT, contents.data, contents.len);
 		memset(out, 0, sizeof out);
 		for (size_t at = 0; at < COUNT;)
 		{
-			size_t		skip = encode_random(&random) % most;
+			size_t		skip = encode_random(&random) % skip_limit;
 			size_t		n = encode_random(&random) % 300;
 
 			skip = skip < COUNT - at ? skip : COUNT - at;
@@ -458,7 +459,7 @@ reads_and_skips_delta_strings_in_odd_steps(LakeArena *arena)
 			value_decoder_read(&decoder, out + at, (uint32_t) n);
 			at += n;
 		}
-		/* values given earlier are still what they were */
+		/* Later reads must not have overwritten earlier values. */
 		for (size_t i = 0; i < COUNT; i++)
 		{
 			if (out[i].data == NULL)
@@ -487,10 +488,10 @@ equal_delta_strings_share_their_bytes(LakeArena *arena)
 }
 
 static void
-refuses_impossible_prefixes_and_suffixes(LakeArena *arena)
+rejects_impossible_prefixes_and_suffixes(LakeArena *arena)
 {
 	static const int64_t bad[][4] = {
-		/* prefix and suffix of two values */
+		/* prefix and suffix lengths of two values */
 		{1, 3, 0, 0},
 		{0, 3, 4, 0},
 		{0, 3, -1, 0},
@@ -536,7 +537,7 @@ checks_the_length_of_fixed_delta_strings(LakeArena *arena)
 }
 
 static void
-limits_what_shared_prefixes_blow_up(LakeArena *arena)
+limits_the_expansion_of_shared_prefixes(LakeArena *arena)
 {
 	/* 1 MB, then 99 values that share all but one byte of it */
 	enum
@@ -556,7 +557,7 @@ limits_what_shared_prefixes_blow_up(LakeArena *arena)
 	}
 	start_strings(&decoder, arena, PARQUET_BYTE_ARRAY, 0, prefixes, suffixes,
 				  VALUES, contents, LEN + VALUES);
-	/* as if the page had given the rest of its limit before */
+	/* Pretend that earlier values have used up most of the limit. */
 	decoder.copied = PARQUET_MAX_PAGE_BYTES - 99 * LEN + 1;
 	CHECK_THROWS(LAKE_ERROR_LIMIT, "DELTA_BYTE_ARRAY",
 				 value_decoder_read(&decoder, out, VALUES));
@@ -571,23 +572,23 @@ limits_what_shared_prefixes_blow_up(LakeArena *arena)
 static const UnitTest tests[] = {
 	UNIT(reads_the_specifications_integers),
 	UNIT(reads_back_deltas_of_every_width),
-	UNIT(skips_integers_to_where_reading_would_be),
-	UNIT(wraps_around_at_the_ends_of_the_type),
+	UNIT(alternates_skipping_and_reading_integers),
+	UNIT(wraps_around_on_overflow),
 	UNIT(reads_int32_deltas_of_a_writer_that_wraps_at_32_bits),
-	UNIT(takes_a_sequence_of_no_values_in_any_form),
+	UNIT(accepts_every_form_of_empty_sequence),
 	UNIT(ignores_widths_of_miniblocks_without_values),
-	UNIT(refuses_malformed_blocks),
-	UNIT(skips_2_billion_values_of_a_few_bytes),
+	UNIT(rejects_malformed_blocks),
+	UNIT(skips_2_billion_zero_width_values),
 	UNIT(finds_the_end_of_the_blocks),
 	UNIT(reads_the_specifications_delta_lengths),
-	UNIT(refuses_lengths_that_pass_the_contents),
+	UNIT(rejects_lengths_that_exceed_the_data),
 	UNIT(reads_the_specifications_delta_strings),
 	UNIT(skipping_delta_strings_keeps_prefixes),
-	UNIT(reads_and_skips_delta_strings_in_odd_steps),
+	UNIT(reads_and_skips_delta_strings_in_random_steps),
 	UNIT(equal_delta_strings_share_their_bytes),
-	UNIT(refuses_impossible_prefixes_and_suffixes),
+	UNIT(rejects_impossible_prefixes_and_suffixes),
 	UNIT(checks_the_length_of_fixed_delta_strings),
-	UNIT(limits_what_shared_prefixes_blow_up),
+	UNIT(limits_the_expansion_of_shared_prefixes),
 };
 
 UNIT_MAIN(tests)

@@ -1,5 +1,6 @@
 /*
- * Bit unpacking, the RLE / bit-packed hybrid and dictionary codes.
+ * Tests for bit unpacking, and for decoding the RLE/bit-packing hybrid and
+ * dictionary codes.
  */
 #include "base/bytes.h"
 #include "parquet/encoding/encoding.h"
@@ -83,7 +84,7 @@ unpacks_bools_from_any_bit(LakeArena *arena)
 	}
 }
 
-/* values of one width, some of them in runs */
+/* Generate random values of the given bit width, including some runs. */
 static void
 make_values(uint32_t *values, size_t count, int width, uint64_t *random)
 {
@@ -100,7 +101,7 @@ make_values(uint32_t *values, size_t count, int width, uint64_t *random)
 }
 
 static void
-reads_back_every_width_in_odd_steps(LakeArena *arena)
+reads_back_every_width_in_random_steps(LakeArena *arena)
 {
 	static uint32_t values[COUNT];
 	static uint32_t out[COUNT];
@@ -129,7 +130,7 @@ reads_back_every_width_in_odd_steps(LakeArena *arena)
 }
 
 static void
-skips_to_where_reading_would_be(LakeArena *arena)
+alternates_skipping_and_reading(LakeArena *arena)
 {
 	static uint32_t values[COUNT];
 	uint64_t	random = 3;
@@ -178,7 +179,7 @@ reads_bools_in_both_kinds_of_runs(LakeArena *arena)
 }
 
 static void
-takes_width_0_from_no_bytes(LakeArena *arena)
+reads_width_0_from_empty_input(LakeArena *arena)
 {
 	HybridDecoder decoder;
 	uint32_t	out[3] = {1, 1, 1};
@@ -194,7 +195,7 @@ takes_width_0_from_no_bytes(LakeArena *arena)
 }
 
 static void
-takes_a_last_group_that_is_cut_short(LakeArena *arena)
+accepts_a_truncated_last_group(LakeArena *arena)
 {
 	/* 1 group of 8 values of 3 bits, whose third byte is missing */
 	static const uint8_t bytes[] = {0x03, 0x88, 0xC6};
@@ -210,9 +211,9 @@ takes_a_last_group_that_is_cut_short(LakeArena *arena)
 }
 
 static void
-passes_over_empty_runs(LakeArena *arena)
+skips_empty_runs(LakeArena *arena)
 {
-	/* an RLE run and a bit-packed run of no values, then 5 times 2 */
+	/* an empty RLE run, an empty bit-packed run, then a run of five 2s */
 	static const uint8_t bytes[] = {0x00, 0x01, 0x01, 0x0A, 0x02};
 	HybridDecoder decoder;
 	uint32_t	out[5];
@@ -226,7 +227,7 @@ passes_over_empty_runs(LakeArena *arena)
 static void
 peeks_at_a_repeated_run_without_consuming_it(LakeArena *arena)
 {
-	/* 5 times 2, then 8 packed zeros */
+	/* a run of five 2s, then eight bit-packed zeros */
 	static const uint8_t bytes[] = {0x0A, 0x02, 0x03, 0x00, 0x00};
 	HybridDecoder decoder;
 	uint32_t	value;
@@ -244,7 +245,7 @@ peeks_at_a_repeated_run_without_consuming_it(LakeArena *arena)
 }
 
 static void
-refuses_input_that_ends_early(LakeArena *arena)
+rejects_input_that_ends_early(LakeArena *arena)
 {
 	static const uint8_t half_header[] = {0x80};
 	static const uint8_t no_value[] = {0x0A, 0x02};
@@ -280,7 +281,7 @@ survives_the_longest_runs(LakeArena *arena)
 	CHECK_INT(out[2], 1);
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "truncated", hybrid_read(&decoder, out, 1));
 
-	/* 2^63 - 1 groups announced, one byte there */
+	/* The header claims 2^63 - 1 groups, but only one byte follows. */
 	buffer_init(&buffer, arena);
 	encode_varint(&buffer, UINT64_MAX);
 	buffer_append_byte(&buffer, 0x21);
@@ -293,7 +294,7 @@ survives_the_longest_runs(LakeArena *arena)
 /* ---- dictionary codes ---- */
 
 static void
-reads_codes_below_the_dictionarys_count(LakeArena *arena)
+reads_valid_dictionary_codes(LakeArena *arena)
 {
 	static uint32_t values[COUNT];
 	static uint32_t out[COUNT];
@@ -314,7 +315,7 @@ reads_codes_below_the_dictionarys_count(LakeArena *arena)
 }
 
 static void
-refuses_a_code_outside_the_dictionary_wherever_it_is(LakeArena *arena)
+rejects_an_invalid_code_at_any_position(LakeArena *arena)
 {
 	for (size_t at = 0; at < 30; at++)
 	{
@@ -338,7 +339,7 @@ refuses_a_code_outside_the_dictionary_wherever_it_is(LakeArena *arena)
 }
 
 static void
-refuses_codes_with_the_top_bit_set(LakeArena *arena)
+rejects_codes_with_the_top_bit_set(LakeArena *arena)
 {
 	static const uint8_t bytes[] = {32, 0x02, 0xFF, 0xFF, 0xFF, 0xFF};
 	CodeDecoder decoder;
@@ -353,7 +354,7 @@ refuses_codes_with_the_top_bit_set(LakeArena *arena)
 }
 
 static void
-refuses_any_code_of_an_empty_dictionary(LakeArena *arena)
+rejects_any_code_of_an_empty_dictionary(LakeArena *arena)
 {
 	static const uint8_t bytes[] = {0};
 	CodeDecoder decoder;
@@ -366,7 +367,7 @@ refuses_any_code_of_an_empty_dictionary(LakeArena *arena)
 }
 
 static void
-takes_a_page_of_codes_without_bytes_as_empty(LakeArena *arena)
+accepts_an_empty_page_of_codes(LakeArena *arena)
 {
 	CodeDecoder decoder;
 	uint32_t	out[1];
@@ -377,7 +378,7 @@ takes_a_page_of_codes_without_bytes_as_empty(LakeArena *arena)
 }
 
 static void
-refuses_codes_wider_than_32_bits(LakeArena *arena)
+rejects_codes_wider_than_32_bits(LakeArena *arena)
 {
 	static const uint8_t bytes[] = {33, 0, 0, 0, 0, 0};
 	CodeDecoder decoder;
@@ -390,21 +391,21 @@ static const UnitTest tests[] = {
 	UNIT(unpacks_the_specifications_example),
 	UNIT(unpacks_every_width_and_count),
 	UNIT(unpacks_bools_from_any_bit),
-	UNIT(reads_back_every_width_in_odd_steps),
-	UNIT(skips_to_where_reading_would_be),
+	UNIT(reads_back_every_width_in_random_steps),
+	UNIT(alternates_skipping_and_reading),
 	UNIT(reads_bools_in_both_kinds_of_runs),
-	UNIT(takes_width_0_from_no_bytes),
-	UNIT(takes_a_last_group_that_is_cut_short),
-	UNIT(passes_over_empty_runs),
+	UNIT(reads_width_0_from_empty_input),
+	UNIT(accepts_a_truncated_last_group),
+	UNIT(skips_empty_runs),
 	UNIT(peeks_at_a_repeated_run_without_consuming_it),
-	UNIT(refuses_input_that_ends_early),
+	UNIT(rejects_input_that_ends_early),
 	UNIT(survives_the_longest_runs),
-	UNIT(reads_codes_below_the_dictionarys_count),
-	UNIT(refuses_a_code_outside_the_dictionary_wherever_it_is),
-	UNIT(refuses_codes_with_the_top_bit_set),
-	UNIT(refuses_any_code_of_an_empty_dictionary),
-	UNIT(takes_a_page_of_codes_without_bytes_as_empty),
-	UNIT(refuses_codes_wider_than_32_bits),
+	UNIT(reads_valid_dictionary_codes),
+	UNIT(rejects_an_invalid_code_at_any_position),
+	UNIT(rejects_codes_with_the_top_bit_set),
+	UNIT(rejects_any_code_of_an_empty_dictionary),
+	UNIT(accepts_an_empty_page_of_codes),
+	UNIT(rejects_codes_wider_than_32_bits),
 };
 
 UNIT_MAIN(tests)

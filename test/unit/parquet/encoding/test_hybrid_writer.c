@@ -1,6 +1,6 @@
 /*
- * The hybrid as it is written, read by its decoder, and the shape of what is
- * written: runs where there are some.
+ * Tests for the RLE/bit-packing hybrid encoder: round trips, and the choice
+ * between RLE and bit-packed runs.
  */
 #include "base/bytes.h"
 #include "parquet/encoding/hybrid.h"
@@ -22,12 +22,12 @@ check_round_trip(LakeArena *arena, const uint32_t *values, size_t count,
 	hybrid_init(&decoder, encode_page(arena, out.data, out.len), width);
 	hybrid_read(&decoder, read, count);
 	CHECK(count == 0 || memcmp(read, values, count * sizeof *read) == 0);
-	/* and nothing but the padding of a last group follows */
+	/* Only the padding of the last group may remain. */
 	CHECK(width == 0 || decoder.pos == decoder.end);
 	CHECK(width == 0 || decoder.run_left < 8);
 }
 
-/* runs of all lengths between values of no order */
+/* Generate random values, interspersed with runs of random length. */
 static void
 fill(uint32_t *values, size_t count, int width, uint64_t *random)
 {
@@ -85,7 +85,7 @@ a_long_run_takes_few_bytes(LakeArena *arena)
 }
 
 static void
-values_without_runs_take_their_bits(LakeArena *arena)
+values_without_runs_are_bit_packed(LakeArena *arena)
 {
 	uint32_t	values[1024];
 	LakeBuffer	out;
@@ -103,7 +103,7 @@ short_runs_of_single_bits_stay_packed(LakeArena *arena)
 	uint32_t	values[1024];
 	LakeBuffer	out;
 
-	/* as runs, each eight values would take three bytes */
+	/* RLE runs of eight values would take more space than bit-packing. */
 	buffer_init(&out, arena);
 	for (uint32_t i = 0; i < 1024; i++)
 		values[i] = i / 8 % 2;
@@ -112,7 +112,7 @@ short_runs_of_single_bits_stay_packed(LakeArena *arena)
 }
 
 static void
-a_run_of_known_length_needs_no_values(LakeArena *arena)
+a_run_can_be_written_directly(LakeArena *arena)
 {
 	HybridDecoder decoder;
 	LakeBuffer	out;
@@ -131,9 +131,9 @@ a_run_of_known_length_needs_no_values(LakeArena *arena)
 static const UnitTest tests[] = {
 	UNIT(every_width_is_read_back),
 	UNIT(a_long_run_takes_few_bytes),
-	UNIT(values_without_runs_take_their_bits),
+	UNIT(values_without_runs_are_bit_packed),
 	UNIT(short_runs_of_single_bits_stay_packed),
-	UNIT(a_run_of_known_length_needs_no_values),
+	UNIT(a_run_can_be_written_directly),
 };
 
 UNIT_MAIN(tests)

@@ -1,5 +1,5 @@
 /*
- * Repetition and definition levels.
+ * Tests for decoding repetition and definition levels.
  */
 #include "base/bytes.h"
 #include "parquet/encoding/encoding.h"
@@ -11,7 +11,7 @@
 
 #define COUNT 2000
 
-/* levels 0..max in the hybrid, and the page that has them */
+/* Generate COUNT random levels from 0 to max, and return them encoded. */
 static LakeBytes
 make_levels(LakeArena *arena, uint32_t *levels, uint16_t max, uint64_t *random)
 {
@@ -114,10 +114,10 @@ counts_present_values_that_it_skips(LakeArena *arena)
 }
 
 static void
-takes_v1_levels_off_the_pages_front(LakeArena *arena)
+consumes_v1_levels_from_the_page(LakeArena *arena)
 {
 	static const uint8_t bytes[] = {
-		2, 0, 0, 0, 0x0C, 0x01, /* 6 times 1 */
+		2, 0, 0, 0, 0x0C, 0x01, /* a run of six 1s */
 		0xAB					/* the values */
 	};
 	LakeBytes	page = encode_page(arena, bytes, sizeof bytes);
@@ -133,7 +133,7 @@ takes_v1_levels_off_the_pages_front(LakeArena *arena)
 	levels_read(&decoder, out, 6);
 	CHECK_INT(out[5], 1);
 
-	/* no levels, no bytes */
+	/* With a maximum level of 0, no bytes are consumed. */
 	levels_init_v1(&decoder, &cursor, PARQUET_ENCODING_RLE, 0, 6);
 	CHECK_INT(cursor_left(&cursor), 1);
 	CHECK(levels_all_max(&decoder, 6));
@@ -188,9 +188,9 @@ reads_bit_packed_levels_of_one_bit(LakeArena *arena)
 }
 
 static void
-knows_a_page_without_nulls(LakeArena *arena)
+detects_a_page_without_nulls(LakeArena *arena)
 {
-	/* 100 times 1, then 100 times 0 */
+	/* a run of 100 ones, then a run of 100 zeros */
 	static const uint8_t bytes[] = {0xC8, 0x01, 0x01, 0xC8, 0x01, 0x00};
 	LevelDecoder decoder;
 	uint16_t	level;
@@ -209,9 +209,9 @@ knows_a_page_without_nulls(LakeArena *arena)
 }
 
 static void
-refuses_levels_above_the_maximum(LakeArena *arena)
+rejects_levels_above_the_maximum(LakeArena *arena)
 {
-	/* 8 times 3 where 2 is the maximum, repeated and packed */
+	/* eight 3s where the maximum is 2, as an RLE run and bit-packed */
 	static const uint8_t repeated[] = {0x10, 0x03};
 	static const uint8_t packed[] = {0x03, 0xFF, 0xFF};
 	static const uint8_t wide[] = {0x10, 0x02};
@@ -237,7 +237,7 @@ refuses_levels_above_the_maximum(LakeArena *arena)
 }
 
 static void
-refuses_v1_levels_that_pass_the_pages_end(LakeArena *arena)
+rejects_v1_levels_longer_than_the_page(LakeArena *arena)
 {
 	static const uint8_t bytes[] = {0xFF, 0xFF, 0xFF, 0xFF, 0x0C, 0x01};
 	LakeBytes	page = encode_page(arena, bytes, sizeof bytes);
@@ -258,7 +258,7 @@ refuses_v1_levels_that_pass_the_pages_end(LakeArena *arena)
 }
 
 static void
-refuses_other_encodings_of_levels(LakeArena *arena)
+rejects_other_encodings_of_levels(LakeArena *arena)
 {
 	LakeBytes	page = encode_page(arena, "12345678", 8);
 	ByteCursor	cursor;
@@ -274,13 +274,13 @@ static const UnitTest tests[] = {
 	UNIT(reads_back_levels_of_every_width),
 	UNIT(maps_levels_below_the_maximum_to_nulls),
 	UNIT(counts_present_values_that_it_skips),
-	UNIT(takes_v1_levels_off_the_pages_front),
+	UNIT(consumes_v1_levels_from_the_page),
 	UNIT(reads_the_specifications_bit_packed_levels),
 	UNIT(reads_bit_packed_levels_of_one_bit),
-	UNIT(knows_a_page_without_nulls),
-	UNIT(refuses_levels_above_the_maximum),
-	UNIT(refuses_v1_levels_that_pass_the_pages_end),
-	UNIT(refuses_other_encodings_of_levels),
+	UNIT(detects_a_page_without_nulls),
+	UNIT(rejects_levels_above_the_maximum),
+	UNIT(rejects_v1_levels_longer_than_the_page),
+	UNIT(rejects_other_encodings_of_levels),
 };
 
 UNIT_MAIN(tests)

@@ -1,9 +1,10 @@
 /*
- * The portable kernels of bit unpacking, on machines that would use others.
+ * Tests that the portable bit unpacking kernels agree with those selected for
+ * this machine.
  */
 #include "unit.h"
 
-/* compiled in here a second time, under names of their own */
+/* Compile a portable copy of the kernels under different names. */
 #define LAKE_PORTABLE_KERNELS
 #define unpack_u32 portable_unpack_u32
 #define unpack_u64 portable_unpack_u64

@@ -1,6 +1,6 @@
 /*
- * PLAIN and BYTE_STREAM_SPLIT values, booleans in RLE, and what every value
- * decoder has in common.
+ * Tests for decoding PLAIN, BYTE_STREAM_SPLIT and RLE boolean values, and for
+ * behavior common to all value decoders.
  */
 #include "parquet/encoding/decoder_state.h"
 #include "parquet/encoding/encoding.h"
@@ -88,7 +88,7 @@ reads_plain_booleans_from_any_bit(LakeArena *arena)
 }
 
 static void
-gives_plain_byte_arrays_out_of_the_page(LakeArena *arena)
+reads_plain_byte_arrays_without_copying(LakeArena *arena)
 {
 	static const char bytes[] = "\3\0\0\0one\0\0\0\0\5\0\0\0three";
 	LakeBytes	page = encode_page(arena, bytes, sizeof bytes - 1);
@@ -110,7 +110,7 @@ gives_plain_byte_arrays_out_of_the_page(LakeArena *arena)
 }
 
 static void
-gives_plain_fixed_bytes_and_int96(LakeArena *arena)
+reads_plain_fixed_bytes_and_int96(LakeArena *arena)
 {
 	LakeBytes	out[2];
 	ValueDecoder decoder;
@@ -129,7 +129,7 @@ gives_plain_fixed_bytes_and_int96(LakeArena *arena)
 }
 
 static void
-refuses_plain_values_that_pass_the_pages_end(LakeArena *arena)
+rejects_truncated_plain_values(LakeArena *arena)
 {
 	uint8_t		out[128];
 	ValueDecoder decoder;
@@ -142,7 +142,7 @@ refuses_plain_values_that_pass_the_pages_end(LakeArena *arena)
 		  "12345678", 8, UINT64_MAX);
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "PLAIN data is truncated",
 				 value_decoder_skip(&decoder, UINT64_C(1) << 61 | 1));
-	/* 4 bytes announced, 3 there; then the length itself cut */
+	/* a length of 4 with only 3 bytes of data, then a truncated length */
 	start(&decoder, arena, PARQUET_ENCODING_PLAIN, PARQUET_BYTE_ARRAY, 0,
 		  "\4\0\0\0abc", 7, 1);
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "value length 4 with",
@@ -163,7 +163,7 @@ refuses_plain_values_that_pass_the_pages_end(LakeArena *arena)
 static void
 reads_rle_booleans(LakeArena *arena)
 {
-	/* 6 bytes: 9 times 1, then 8 packed */
+	/* the length, a run of nine 1s, then eight bit-packed values */
 	static const uint8_t bytes[] = {4, 0, 0, 0, 0x12, 0x01, 0x03, 0xA5};
 	uint8_t		out[17];
 	ValueDecoder decoder;
@@ -180,7 +180,7 @@ reads_rle_booleans(LakeArena *arena)
 }
 
 static void
-refuses_rle_booleans_longer_than_the_page(LakeArena *arena)
+rejects_rle_booleans_longer_than_the_page(LakeArena *arena)
 {
 	static const uint8_t bytes[] = {5, 0, 0, 0, 0x12, 0x01, 0x03, 0xA5};
 	ValueDecoder decoder;
@@ -204,7 +204,7 @@ joins_the_specifications_streams(LakeArena *arena)
 	uint8_t		out[12];
 	ValueDecoder decoder;
 
-	/* the header counts a NULL that is not there */
+	/* The page's value count includes a NULL, which is not stored. */
 	start(&decoder, arena, PARQUET_ENCODING_BYTE_STREAM_SPLIT, PARQUET_FLOAT,
 		  0, bytes, sizeof bytes, 4);
 	value_decoder_read(&decoder, out, 3);
@@ -272,7 +272,7 @@ joins_streams_of_every_type(LakeArena *arena)
 }
 
 static void
-refuses_streams_of_unequal_length(LakeArena *arena)
+rejects_streams_of_unequal_length(LakeArena *arena)
 {
 	ValueDecoder decoder;
 
@@ -284,10 +284,10 @@ refuses_streams_of_unequal_length(LakeArena *arena)
 					   PARQUET_FIXED_LEN_BYTE_ARRAY, 0, "123456789", 9, 1));
 }
 
-/* ---- all ---- */
+/* ---- all encodings ---- */
 
 static void
-takes_an_empty_page_of_any_encoding(LakeArena *arena)
+accepts_an_empty_page_of_any_encoding(LakeArena *arena)
 {
 	static const struct
 	{
@@ -319,7 +319,7 @@ takes_an_empty_page_of_any_encoding(LakeArena *arena)
 }
 
 static void
-gives_no_more_values_than_the_page_counts(LakeArena *arena)
+enforces_the_page_value_count(LakeArena *arena)
 {
 	int32_t		out[2];
 	ValueDecoder decoder;
@@ -334,7 +334,7 @@ gives_no_more_values_than_the_page_counts(LakeArena *arena)
 }
 
 static void
-names_an_encoding_that_it_refuses(LakeArena *arena)
+reports_unsupported_encodings(LakeArena *arena)
 {
 	ValueDecoder decoder;
 
@@ -357,17 +357,17 @@ names_an_encoding_that_it_refuses(LakeArena *arena)
 static const UnitTest tests[] = {
 	UNIT(reads_plain_numbers_in_steps),
 	UNIT(reads_plain_booleans_from_any_bit),
-	UNIT(gives_plain_byte_arrays_out_of_the_page),
-	UNIT(gives_plain_fixed_bytes_and_int96),
-	UNIT(refuses_plain_values_that_pass_the_pages_end),
+	UNIT(reads_plain_byte_arrays_without_copying),
+	UNIT(reads_plain_fixed_bytes_and_int96),
+	UNIT(rejects_truncated_plain_values),
 	UNIT(reads_rle_booleans),
-	UNIT(refuses_rle_booleans_longer_than_the_page),
+	UNIT(rejects_rle_booleans_longer_than_the_page),
 	UNIT(joins_the_specifications_streams),
 	UNIT(joins_streams_of_every_type),
-	UNIT(refuses_streams_of_unequal_length),
-	UNIT(takes_an_empty_page_of_any_encoding),
-	UNIT(gives_no_more_values_than_the_page_counts),
-	UNIT(names_an_encoding_that_it_refuses),
+	UNIT(rejects_streams_of_unequal_length),
+	UNIT(accepts_an_empty_page_of_any_encoding),
+	UNIT(enforces_the_page_value_count),
+	UNIT(reports_unsupported_encodings),
 };
 
 UNIT_MAIN(tests)

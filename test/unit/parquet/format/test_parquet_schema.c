@@ -1,6 +1,6 @@
 /*
- * Normalised schemas: every legacy layout of lists and maps, logical types from
- * both kinds of annotation, and trees that are none.
+ * Tests for Parquet schema normalization: legacy list and map layouts,
+ * LogicalType and ConvertedType annotations, and malformed schemas.
  */
 #include "base/bytes.h"
 #include "parquet/format/file_metadata.h"
@@ -108,7 +108,7 @@ repeated_group_of_several_fields_is_the_element(LakeArena *arena)
 	CHECK_INT(parquet_node(list)->leaf_count, 2);
 }
 
-/* how deep the element of a list is, when its repeated group has one field */
+/* Return the element shape of a list whose repeated group has one field. */
 static ParquetShape
 shape_of_element(LakeArena *arena, const char *group, int repetition)
 {
@@ -125,7 +125,7 @@ shape_of_element(LakeArena *arena, const char *group, int repetition)
 }
 
 static void
-name_of_repeated_group_tells_element_from_layer(LakeArena *arena)
+name_of_repeated_group_determines_the_element(LakeArena *arena)
 {
 	CHECK_INT(shape_of_element(arena, "array", REQUIRED), PARQUET_STRUCT);
 	CHECK_INT(shape_of_element(arena, "pairs_tuple", REQUIRED),
@@ -178,7 +178,7 @@ map_field(LakeArena *arena, int outer, int inner, int fields)
 }
 
 static void
-both_map_annotations_give_key_and_value(LakeArena *arena)
+both_map_annotations_are_recognized(LakeArena *arena)
 {
 	const ParquetField *modern = map_field(arena, MAP, 0, 2);
 	const ParquetField *legacy = map_field(arena, MAP_KEY_VALUE, 0, 2);
@@ -201,7 +201,7 @@ map_without_values_has_one_child(LakeArena *arena)
 }
 
 static void
-annotated_group_without_the_shape_is_a_struct(LakeArena *arena)
+malformed_list_or_map_is_a_struct(LakeArena *arena)
 {
 	static const BuildElement two_children[] = {
 		GROUP("root", REQUIRED, 1),
@@ -226,7 +226,7 @@ annotated_group_without_the_shape_is_a_struct(LakeArena *arena)
 }
 
 static void
-root_has_neither_repetition_nor_type(LakeArena *arena)
+root_repetition_and_type_are_ignored(LakeArena *arena)
 {
 	static const BuildElement elements[] = {
 		FIELD("root", PARQUET_INT64, REPEATED, .children = 1),
@@ -291,13 +291,13 @@ converted_types_are_understood(LakeArena *arena)
 }
 
 static void
-logical_type_beats_converted_type(LakeArena *arena)
+logical_type_overrides_converted_type(LakeArena *arena)
 {
 	BuildElement element = {.physical = PARQUET_BYTE_ARRAY, .converted = UTF8};
 
 	element.logical = 12;		/* JSON */
 	CHECK_INT(primitive(arena, element)->logical, PARQUET_LOGICAL_JSON);
-	/* but UNKNOWN beside INTERVAL is parquet-mr's slip */
+	/* Exception: parquet-mr writes logical type UNKNOWN for INTERVAL. */
 	element.physical = PARQUET_FIXED_LEN_BYTE_ARRAY;
 	element.length = 12;
 	element.converted = INTERVAL;
@@ -318,7 +318,7 @@ half_float_becomes_float(LakeArena *arena)
 }
 
 static void
-refuses_annotations_on_wrong_types(LakeArena *arena)
+rejects_annotations_on_wrong_types(LakeArena *arena)
 {
 	BuildElement element = {.physical = PARQUET_INT64, .converted = DATE};
 
@@ -341,7 +341,7 @@ refuses_annotations_on_wrong_types(LakeArena *arena)
 }
 
 static void
-refuses_trees_that_are_none(LakeArena *arena)
+rejects_malformed_schema_trees(LakeArena *arena)
 {
 	BuildElement elements[] = {
 		GROUP("root", REQUIRED, 2),
@@ -376,7 +376,7 @@ refuses_trees_that_are_none(LakeArena *arena)
 				 build_schema(arena, elements, COUNT(elements)));
 }
 
-/* one group in the other, and a leaf */
+/* Build a schema of nested groups with one leaf at the given depth. */
 static ParquetFile *
 nested_groups(LakeArena *arena, size_t depth)
 {
@@ -436,19 +436,19 @@ static const UnitTest tests[] = {
 	UNIT(three_level_list_has_its_element_as_child),
 	UNIT(repeated_primitive_in_list_is_the_element),
 	UNIT(repeated_group_of_several_fields_is_the_element),
-	UNIT(name_of_repeated_group_tells_element_from_layer),
+	UNIT(name_of_repeated_group_determines_the_element),
 	UNIT(repeated_group_around_repeated_field_is_the_element),
 	UNIT(unannotated_repeated_field_is_a_required_list),
-	UNIT(both_map_annotations_give_key_and_value),
+	UNIT(both_map_annotations_are_recognized),
 	UNIT(map_without_values_has_one_child),
-	UNIT(annotated_group_without_the_shape_is_a_struct),
-	UNIT(root_has_neither_repetition_nor_type),
+	UNIT(malformed_list_or_map_is_a_struct),
+	UNIT(root_repetition_and_type_are_ignored),
 	UNIT(decimals_have_the_narrowest_layout),
 	UNIT(converted_types_are_understood),
-	UNIT(logical_type_beats_converted_type),
+	UNIT(logical_type_overrides_converted_type),
 	UNIT(half_float_becomes_float),
-	UNIT(refuses_annotations_on_wrong_types),
-	UNIT(refuses_trees_that_are_none),
+	UNIT(rejects_annotations_on_wrong_types),
+	UNIT(rejects_malformed_schema_trees),
 	UNIT(nesting_is_limited),
 	UNIT(field_ids_are_noticed_at_any_depth)
 };

@@ -1,6 +1,6 @@
 /*
- * Statistics of row groups: which bounds are believed, and what becomes of
- * them.
+ * Tests for row group statistics: which bounds are trusted, and how they are
+ * decoded.
  */
 #include <math.h>
 
@@ -17,7 +17,7 @@
 
 #define CONVERTED(number) ((number) + 1)
 
-/* a column, and the row group of 10 rows that the tests are about */
+/* A column and its chunk in a row group of 10 rows. */
 typedef struct Case
 {
 	BuildElement column;
@@ -76,7 +76,7 @@ bound_bytes(const ParquetStatistics *statistics, int which)
 }
 
 static void
-new_bounds_count_where_their_order_is_declared(LakeArena *arena)
+bounds_require_a_column_order(LakeArena *arena)
 {
 	int64_t		low = -5;
 	int64_t		high = 7;
@@ -95,7 +95,7 @@ new_bounds_count_where_their_order_is_declared(LakeArena *arena)
 }
 
 static void
-old_bounds_count_for_signed_numbers(LakeArena *arena)
+deprecated_bounds_are_used_for_signed_numbers(LakeArena *arena)
 {
 	int64_t		low = -5;
 	int64_t		high = 7;
@@ -111,7 +111,7 @@ old_bounds_count_for_signed_numbers(LakeArena *arena)
 }
 
 static void
-old_bounds_of_text_are_ignored(LakeArena *arena)
+deprecated_bounds_are_ignored_for_text(LakeArena *arena)
 {
 	Case		test = {.column.physical = PARQUET_BYTE_ARRAY};
 
@@ -140,7 +140,7 @@ text_is_ordered_by_unsigned_bytes(LakeArena *arena)
 }
 
 static void
-two_empty_texts_are_no_bounds(LakeArena *arena)
+two_empty_bounds_are_ignored(LakeArena *arena)
 {
 	Case		test = {.column.physical = PARQUET_BYTE_ARRAY};
 
@@ -168,7 +168,7 @@ unsigned_numbers_are_compared_unsigned(LakeArena *arena)
 	statistics = statistics_of(arena, test);
 	CHECK(statistics.has_min && statistics.has_max);
 	CHECK_INT(((const uint32_t *) statistics.bounds.values)[1], high);
-	/* a writer that compared signed */
+	/* bounds from a writer that used signed comparison */
 	test.chunk.min = BYTES_OF(high);
 	test.chunk.max = BYTES_OF(low);
 	CHECK(!statistics_of(arena, test).has_min);
@@ -184,7 +184,7 @@ unsigned_numbers_are_compared_unsigned(LakeArena *arena)
 }
 
 static void
-decimals_over_bytes_are_signed(LakeArena *arena)
+binary_decimals_are_compared_signed(LakeArena *arena)
 {
 	Case		test = {.column.physical = PARQUET_FIXED_LEN_BYTE_ARRAY};
 	ParquetStatistics statistics;
@@ -216,7 +216,7 @@ wide_decimal_bounds_that_do_not_fit_are_ignored(LakeArena *arena)
 	CHECK(!statistics_of(arena, test).has_min);
 	test.column.precision = 38;
 	CHECK(statistics_of(arena, test).has_min);
-	/* -1 is below 2^64, whatever unsigned bytes say */
+	/* -1 is less than 2^64, although its bytes sort higher. */
 	test.chunk.min = TEXT("\x01\x00\x00\x00\x00\x00\x00\x00\x00");
 	test.chunk.max = TEXT("\xff");
 	CHECK(!statistics_of(arena, test).has_max);
@@ -246,7 +246,7 @@ types_without_order_have_no_bounds(LakeArena *arena)
 }
 
 static void
-nan_is_no_bound(LakeArena *arena)
+nan_bounds_are_ignored(LakeArena *arena)
 {
 	double		nan_value = NAN;
 	double		high = 2.5;
@@ -285,7 +285,7 @@ half_floats_are_converted(LakeArena *arena)
 	test.column.length = 2;
 	test.column.logical = 15;
 	test.chunk.min = TEXT("\x00\xc0");	/* -2 */
-	test.chunk.max = TEXT("\x01\x00");	/* the least subnormal */
+	test.chunk.max = TEXT("\x01\x00");	/* the smallest subnormal */
 	statistics = statistics_of(arena, test);
 	CHECK(statistics.has_min && statistics.has_max);
 	CHECK(((const float *) statistics.bounds.values)[0] == -2.0f);
@@ -309,7 +309,7 @@ bounds_of_wrong_length_are_ignored(LakeArena *arena)
 }
 
 static void
-null_count_is_believed_within_the_row_count(LakeArena *arena)
+out_of_range_null_count_is_ignored(LakeArena *arena)
 {
 	Case		test = {.column.physical = PARQUET_INT32};
 
@@ -321,26 +321,26 @@ null_count_is_believed_within_the_row_count(LakeArena *arena)
 	CHECK_INT(statistics_of(arena, test).null_count, -1);
 	test.chunk.null_count = 1 - 4;
 	CHECK_INT(statistics_of(arena, test).null_count, -1);
-	/* a required column has no NULLs, whatever is said */
+	/* A required column has no NULLs, regardless of the statistics. */
 	test.column.repetition = 0;
 	CHECK_INT(statistics_of(arena, test).null_count, 0);
 }
 
 static const UnitTest tests[] = {
-	UNIT(new_bounds_count_where_their_order_is_declared),
-	UNIT(old_bounds_count_for_signed_numbers),
-	UNIT(old_bounds_of_text_are_ignored),
+	UNIT(bounds_require_a_column_order),
+	UNIT(deprecated_bounds_are_used_for_signed_numbers),
+	UNIT(deprecated_bounds_are_ignored_for_text),
 	UNIT(text_is_ordered_by_unsigned_bytes),
-	UNIT(two_empty_texts_are_no_bounds),
+	UNIT(two_empty_bounds_are_ignored),
 	UNIT(unsigned_numbers_are_compared_unsigned),
-	UNIT(decimals_over_bytes_are_signed),
+	UNIT(binary_decimals_are_compared_signed),
 	UNIT(wide_decimal_bounds_that_do_not_fit_are_ignored),
 	UNIT(types_without_order_have_no_bounds),
-	UNIT(nan_is_no_bound),
+	UNIT(nan_bounds_are_ignored),
 	UNIT(zero_bounds_cover_both_zeros),
 	UNIT(half_floats_are_converted),
 	UNIT(bounds_of_wrong_length_are_ignored),
-	UNIT(null_count_is_believed_within_the_row_count)
+	UNIT(out_of_range_null_count_is_ignored)
 };
 
 UNIT_MAIN(tests)

@@ -1,5 +1,5 @@
 /*
- * Thrift's compact protocol: what the reader takes and what it refuses.
+ * Tests for the Thrift compact protocol decoder.
  */
 #include "base/bytes.h"
 #include "parquet/format/thrift.h"
@@ -17,7 +17,7 @@ cursor_over(const LakeBuffer *buffer)
 }
 
 static void
-gives_fields_with_near_and_far_ids(LakeArena *arena)
+reads_short_and_long_field_headers(LakeArena *arena)
 {
 	LakeBuffer	buffer;
 	ThriftWriter writer = {.out = &buffer};
@@ -67,7 +67,7 @@ reads_byte_as_signed(LakeArena *arena)
 }
 
 static void
-refuses_number_that_does_not_fit(LakeArena *arena)
+rejects_number_that_does_not_fit(LakeArena *arena)
 {
 	LakeBuffer	buffer;
 	ThriftWriter writer = {.out = &buffer};
@@ -83,7 +83,7 @@ refuses_number_that_does_not_fit(LakeArena *arena)
 }
 
 static void
-refuses_value_of_another_type(LakeArena *arena)
+rejects_value_of_another_type(LakeArena *arena)
 {
 	LakeBuffer	buffer;
 	ThriftWriter writer = {.out = &buffer};
@@ -102,7 +102,7 @@ refuses_value_of_another_type(LakeArena *arena)
 }
 
 static void
-refuses_count_beyond_input(LakeArena *arena)
+rejects_count_beyond_input(LakeArena *arena)
 {
 	LakeBuffer	buffer;
 	ThriftWriter writer = {.out = &buffer};
@@ -119,7 +119,7 @@ refuses_count_beyond_input(LakeArena *arena)
 }
 
 static void
-refuses_binary_beyond_input(LakeArena *arena)
+rejects_binary_beyond_input(LakeArena *arena)
 {
 	static const uint8_t input[] = {0x18, 0xff, 0xff, 0xff, 0xff, 0x0f, 'x'};
 	ThriftField field = {0};
@@ -133,7 +133,7 @@ refuses_binary_beyond_input(LakeArena *arena)
 }
 
 static void
-refuses_field_id_out_of_range(LakeArena *arena)
+rejects_field_id_out_of_range(LakeArena *arena)
 {
 	LakeBuffer	buffer;
 	ThriftField field = {0};
@@ -147,7 +147,7 @@ refuses_field_id_out_of_range(LakeArena *arena)
 				 thrift_next(&cursor, &field));
 }
 
-/* a field with a value of every kind, and how many bytes it has */
+/* Write a struct whose only field is a struct with members of many types. */
 static void
 put_everything(LakeBuffer *buffer)
 {
@@ -193,7 +193,7 @@ skips_values_of_every_type(LakeArena *arena)
 }
 
 static void
-measures_struct_only_when_it_is_whole(LakeArena *arena)
+measures_only_complete_structs(LakeArena *arena)
 {
 	LakeBuffer	buffer;
 	size_t		size = 0;
@@ -218,7 +218,7 @@ measures_struct_only_when_it_is_whole(LakeArena *arena)
 }
 
 static void
-refuses_to_skip_deep_nesting(LakeArena *arena)
+rejects_deep_nesting(LakeArena *arena)
 {
 	LakeBuffer	buffer;
 	ThriftField field = {0};
@@ -234,7 +234,7 @@ refuses_to_skip_deep_nesting(LakeArena *arena)
 }
 
 static void
-refuses_unknown_type(LakeArena *arena)
+rejects_unknown_type(LakeArena *arena)
 {
 	static const uint8_t input[] = {0x1f, 0};
 	ThriftField field = {0};
@@ -250,17 +250,17 @@ refuses_unknown_type(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(gives_fields_with_near_and_far_ids),
+	UNIT(reads_short_and_long_field_headers),
 	UNIT(reads_byte_as_signed),
-	UNIT(refuses_number_that_does_not_fit),
-	UNIT(refuses_value_of_another_type),
-	UNIT(refuses_count_beyond_input),
-	UNIT(refuses_binary_beyond_input),
-	UNIT(refuses_field_id_out_of_range),
+	UNIT(rejects_number_that_does_not_fit),
+	UNIT(rejects_value_of_another_type),
+	UNIT(rejects_count_beyond_input),
+	UNIT(rejects_binary_beyond_input),
+	UNIT(rejects_field_id_out_of_range),
 	UNIT(skips_values_of_every_type),
-	UNIT(measures_struct_only_when_it_is_whole),
-	UNIT(refuses_to_skip_deep_nesting),
-	UNIT(refuses_unknown_type)
+	UNIT(measures_only_complete_structs),
+	UNIT(rejects_deep_nesting),
+	UNIT(rejects_unknown_type)
 };
 
 UNIT_MAIN(tests)

@@ -1,6 +1,6 @@
 /*
- * Columns page by page: dictionaries, NULLs, skipping, nested rows across
- * pages, and chunks that lie.
+ * Tests for the Parquet column reader, using hand-built pages: dictionaries,
+ * NULLs, skipping, nested rows that span pages, and corrupt column chunks.
  */
 #include "base/bytes.h"
 #include "parquet/encoding/encoding.h"
@@ -28,11 +28,11 @@ enum
 	((const uint32_t[]) {__VA_ARGS__}), \
 	sizeof((const uint32_t[]) {__VA_ARGS__}) / sizeof(uint32_t)
 
-/* a file of one column and one row group, in the making */
+/* A file under construction, with one top-level column and one row group. */
 typedef struct Draft
 {
 	LakeBuffer	out;
-	BuildElement elements[6];	/* the root first */
+	BuildElement elements[6];	/* starting with the root */
 	size_t		element_count;
 	BuildChunk	chunks[2];
 	size_t		leaf_count;
@@ -103,7 +103,7 @@ content_of(const LakeBuffer *content)
 	return encoding_bytes(content->data, content->len);
 }
 
-/* plain values of a required column */
+/* Append a PLAIN page for a required column. */
 static void
 put_plain(Draft *draft, const int32_t *values, size_t count)
 {
@@ -126,7 +126,7 @@ put_dictionary(Draft *draft, const int32_t *values, size_t count)
 			   PARQUET_ENCODING_PLAIN, content_of(&content));
 }
 
-/* codes of a required column */
+/* Append a dictionary-encoded page for a required column. */
 static void
 put_codes(Draft *draft, const uint32_t *codes, size_t count)
 {
@@ -139,7 +139,7 @@ put_codes(Draft *draft, const uint32_t *codes, size_t count)
 			   PARQUET_ENCODING_RLE_DICTIONARY, content_of(&content));
 }
 
-/* plain values of an optional one: a definition level a row */
+/* Append a PLAIN page for an optional column, given its definition levels. */
 static void
 put_optional(Draft *draft, const uint32_t *levels, size_t rows,
 			 const int32_t *values, size_t count)
@@ -188,7 +188,7 @@ a_vector_spans_pages(LakeArena *arena)
 }
 
 static void
-coded_pages_give_codes_of_one_dictionary(LakeArena *arena)
+pages_of_a_chunk_share_one_dictionary(LakeArena *arena)
 {
 	Draft		draft;
 	ParquetReader *reader;
@@ -270,7 +270,7 @@ vectors_without_nulls_have_no_map(LakeArena *arena)
 }
 
 static void
-skipped_pages_are_not_looked_at(LakeArena *arena)
+skipped_pages_are_not_decoded(LakeArena *arena)
 {
 	Draft		draft;
 	ParquetReader *reader;
@@ -315,7 +315,7 @@ v2_page_of_nulls_needs_no_values(LakeArena *arena)
 	static const uint8_t levels[] = {4 << 1, 0};
 
 	draft_begin(&draft, arena, optional_int, 4);
-	draft.chunks[0].codec = 1;	/* snappy, which an empty input is not */
+	draft.chunks[0].codec = 1;	/* Snappy would reject the empty input */
 	build_page_v2(&draft.out, 4, 4, PARQUET_ENCODING_PLAIN, 0, 2,
 				  encoding_bytes(levels, 2));
 	reader = draft_read(&draft);
@@ -327,7 +327,7 @@ v2_page_of_nulls_needs_no_values(LakeArena *arena)
 static void
 delta_page_of_nulls_needs_no_block(LakeArena *arena)
 {
-	/* nothing at all, and a header of 128 values in 4 miniblocks, 0 in all */
+	/* Try no data at all, and then a header with a value count of 0. */
 	static const uint8_t header[] = {0x80, 0x01, 0x04, 0x00, 0x00};
 
 	for (size_t len = 0; len <= sizeof header; len += sizeof header)
@@ -350,7 +350,7 @@ delta_page_of_nulls_needs_no_block(LakeArena *arena)
 }
 
 static void
-row_groups_may_be_more_than_32767(LakeArena *arena)
+more_than_32767_row_groups_are_read(LakeArena *arena)
 {
 	enum
 	{
@@ -443,10 +443,10 @@ decimals_in_dictionaries_are_converted(LakeArena *arena)
 	CHECK_INT(*(const int64_t *) vector_value(vector, 1), -2);
 }
 
-/* ---- lies ---- */
+/* ---- corrupt and unsupported files ---- */
 
 static void
-codes_outside_of_the_dictionary_are_refused(LakeArena *arena)
+codes_outside_the_dictionary_are_rejected(LakeArena *arena)
 {
 	Draft		draft;
 	ParquetReader *reader;
@@ -460,7 +460,7 @@ codes_outside_of_the_dictionary_are_refused(LakeArena *arena)
 }
 
 static void
-codes_without_a_dictionary_are_refused(LakeArena *arena)
+codes_without_a_dictionary_are_rejected(LakeArena *arena)
 {
 	Draft		draft;
 	ParquetReader *reader;
@@ -474,7 +474,7 @@ codes_without_a_dictionary_are_refused(LakeArena *arena)
 }
 
 static void
-dictionaries_cannot_promise_more_than_they_hold(LakeArena *arena)
+an_excessive_dictionary_count_is_rejected(LakeArena *arena)
 {
 	static const uint8_t entries[] = {1, 0, 0, 0};
 	Draft		draft;
@@ -490,7 +490,7 @@ dictionaries_cannot_promise_more_than_they_hold(LakeArena *arena)
 }
 
 static void
-pages_with_fewer_values_than_the_chunk_are_refused(LakeArena *arena)
+pages_with_fewer_values_than_the_chunk_are_rejected(LakeArena *arena)
 {
 	Draft		draft;
 	ParquetReader *reader;
@@ -504,7 +504,7 @@ pages_with_fewer_values_than_the_chunk_are_refused(LakeArena *arena)
 }
 
 static void
-pages_with_more_values_than_the_chunk_are_refused(LakeArena *arena)
+pages_with_more_values_than_the_chunk_are_rejected(LakeArena *arena)
 {
 	Draft		draft;
 	ParquetReader *reader;
@@ -517,7 +517,7 @@ pages_with_more_values_than_the_chunk_are_refused(LakeArena *arena)
 }
 
 static void
-chunks_outside_of_the_file_are_refused(LakeArena *arena)
+chunks_outside_the_file_are_rejected(LakeArena *arena)
 {
 	static const int64_t offsets[] = {-1, INT64_MIN, INT64_MAX, 1000000};
 	static const int64_t sizes[] = {-1, INT64_MAX, 1000000};
@@ -543,7 +543,7 @@ chunks_outside_of_the_file_are_refused(LakeArena *arena)
 }
 
 static void
-pages_longer_than_their_chunk_are_refused(LakeArena *arena)
+pages_longer_than_their_chunk_are_rejected(LakeArena *arena)
 {
 	Draft		draft;
 	ParquetReader *reader;
@@ -557,7 +557,7 @@ pages_longer_than_their_chunk_are_refused(LakeArena *arena)
 }
 
 static void
-dictionary_offsets_of_zero_and_behind_are_ignored(LakeArena *arena)
+a_dictionary_offset_after_the_data_is_ignored(LakeArena *arena)
 {
 	Draft		draft;
 
@@ -568,7 +568,7 @@ dictionary_offsets_of_zero_and_behind_are_ignored(LakeArena *arena)
 }
 
 static void
-what_cannot_be_read_is_refused_by_name(LakeArena *arena)
+unsupported_features_are_reported(LakeArena *arena)
 {
 	Draft		draft;
 	ParquetReader *reader;
@@ -582,7 +582,7 @@ what_cannot_be_read_is_refused_by_name(LakeArena *arena)
 
 	draft_begin(&draft, arena, required_int, 1);
 	put_plain(&draft, INT32S(1));
-	draft.chunks[0].elsewhere = "other.parquet";
+	draft.chunks[0].file_path = "other.parquet";
 	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "in another file",
 				 draft_read(&draft));
 
@@ -599,7 +599,7 @@ what_cannot_be_read_is_refused_by_name(LakeArena *arena)
 }
 
 static void
-decimals_of_too_many_digits_are_refused_by_name(LakeArena *arena)
+excessive_decimal_precision_is_rejected(LakeArena *arena)
 {
 	BuildElement column = {.physical = PARQUET_BYTE_ARRAY,
 		.converted = CONVERTED(5), .precision = 39
@@ -627,7 +627,7 @@ row_counts_must_agree(LakeArena *arena)
 
 /* ---- nested columns ---- */
 
-/* optional list of optional int32: definition levels 0 to 3 */
+/* Start an optional list of optional int32 (definition levels 0 to 3). */
 static void
 draft_begin_list(Draft *draft, LakeArena *arena, int64_t rows, int64_t levels)
 {
@@ -660,7 +660,7 @@ put_list(Draft *draft, const uint32_t *reps, size_t rep_count,
 }
 
 static void
-lists_are_null_or_empty_or_have_nulls(LakeArena *arena)
+null_lists_empty_lists_and_null_elements_differ(LakeArena *arena)
 {
 	Draft		draft;
 	const LakeVector *vector;
@@ -685,7 +685,7 @@ lists_are_null_or_empty_or_have_nulls(LakeArena *arena)
 }
 
 static void
-lists_go_on_in_the_next_v1_page(LakeArena *arena)
+lists_can_span_v1_pages(LakeArena *arena)
 {
 	Draft		draft;
 	ParquetReader *reader;
@@ -714,7 +714,7 @@ lists_go_on_in_the_next_v1_page(LakeArena *arena)
 }
 
 static void
-skipped_v2_pages_of_lists_are_not_looked_at(LakeArena *arena)
+skipped_v2_pages_of_lists_are_not_decoded(LakeArena *arena)
 {
 	static const uint8_t bad[] = {0};
 	Draft		draft;
@@ -739,7 +739,7 @@ skipped_v2_pages_of_lists_are_not_looked_at(LakeArena *arena)
 }
 
 static void
-chunks_that_begin_inside_of_a_row_are_refused(LakeArena *arena)
+chunks_that_begin_inside_a_row_are_rejected(LakeArena *arena)
 {
 	Draft		draft;
 	ParquetReader *reader;
@@ -752,7 +752,7 @@ chunks_that_begin_inside_of_a_row_are_refused(LakeArena *arena)
 }
 
 static void
-lists_that_go_on_without_an_element_are_refused(LakeArena *arena)
+a_repetition_without_an_element_is_rejected(LakeArena *arena)
 {
 	Draft		draft;
 	ParquetReader *reader;
@@ -765,7 +765,7 @@ lists_that_go_on_without_an_element_are_refused(LakeArena *arena)
 }
 
 static void
-rows_beyond_the_row_group_are_refused(LakeArena *arena)
+rows_beyond_the_row_group_are_rejected(LakeArena *arena)
 {
 	Draft		draft;
 	ParquetReader *reader;
@@ -817,7 +817,7 @@ leaves_of_one_list_must_have_the_same_length(LakeArena *arena)
 }
 
 static void
-pages_held_at_a_time_are_limited(LakeArena *arena)
+page_memory_is_limited(LakeArena *arena)
 {
 	Draft		draft;
 	ParquetReader *reader;
@@ -894,36 +894,36 @@ a_null_list_cannot_have_further_elements(LakeArena *arena)
 
 static const UnitTest tests[] = {
 	UNIT(a_vector_spans_pages),
-	UNIT(coded_pages_give_codes_of_one_dictionary),
+	UNIT(pages_of_a_chunk_share_one_dictionary),
 	UNIT(fallback_to_plain_turns_codes_into_values),
 	UNIT(slots_of_nulls_are_zero),
 	UNIT(vectors_without_nulls_have_no_map),
-	UNIT(skipped_pages_are_not_looked_at),
+	UNIT(skipped_pages_are_not_decoded),
 	UNIT(skipping_to_the_end_touches_nothing),
 	UNIT(v2_page_of_nulls_needs_no_values),
 	UNIT(delta_page_of_nulls_needs_no_block),
-	UNIT(row_groups_may_be_more_than_32767),
+	UNIT(more_than_32767_row_groups_are_read),
 	UNIT(bytes_of_all_pages_stay_valid_in_a_vector),
 	UNIT(decimals_in_dictionaries_are_converted),
-	UNIT(codes_outside_of_the_dictionary_are_refused),
-	UNIT(codes_without_a_dictionary_are_refused),
-	UNIT(dictionaries_cannot_promise_more_than_they_hold),
-	UNIT(pages_with_fewer_values_than_the_chunk_are_refused),
-	UNIT(pages_with_more_values_than_the_chunk_are_refused),
-	UNIT(chunks_outside_of_the_file_are_refused),
-	UNIT(pages_longer_than_their_chunk_are_refused),
-	UNIT(dictionary_offsets_of_zero_and_behind_are_ignored),
-	UNIT(what_cannot_be_read_is_refused_by_name),
-	UNIT(decimals_of_too_many_digits_are_refused_by_name),
+	UNIT(codes_outside_the_dictionary_are_rejected),
+	UNIT(codes_without_a_dictionary_are_rejected),
+	UNIT(an_excessive_dictionary_count_is_rejected),
+	UNIT(pages_with_fewer_values_than_the_chunk_are_rejected),
+	UNIT(pages_with_more_values_than_the_chunk_are_rejected),
+	UNIT(chunks_outside_the_file_are_rejected),
+	UNIT(pages_longer_than_their_chunk_are_rejected),
+	UNIT(a_dictionary_offset_after_the_data_is_ignored),
+	UNIT(unsupported_features_are_reported),
+	UNIT(excessive_decimal_precision_is_rejected),
 	UNIT(row_counts_must_agree),
-	UNIT(lists_are_null_or_empty_or_have_nulls),
-	UNIT(lists_go_on_in_the_next_v1_page),
-	UNIT(skipped_v2_pages_of_lists_are_not_looked_at),
-	UNIT(chunks_that_begin_inside_of_a_row_are_refused),
-	UNIT(lists_that_go_on_without_an_element_are_refused),
-	UNIT(rows_beyond_the_row_group_are_refused),
+	UNIT(null_lists_empty_lists_and_null_elements_differ),
+	UNIT(lists_can_span_v1_pages),
+	UNIT(skipped_v2_pages_of_lists_are_not_decoded),
+	UNIT(chunks_that_begin_inside_a_row_are_rejected),
+	UNIT(a_repetition_without_an_element_is_rejected),
+	UNIT(rows_beyond_the_row_group_are_rejected),
 	UNIT(leaves_of_one_list_must_have_the_same_length),
-	UNIT(pages_held_at_a_time_are_limited),
+	UNIT(page_memory_is_limited),
 	UNIT(leaves_of_one_list_must_agree_on_row_boundaries),
 	UNIT(a_null_list_cannot_have_further_elements),
 };

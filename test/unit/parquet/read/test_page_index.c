@@ -1,6 +1,6 @@
 /*
- * Page indexes and bloom filters: a sound one is read, and one that contradicts
- * itself, the footer or the file is none.
+ * Tests for reading page indexes and Bloom filters.  One that is malformed or
+ * inconsistent with the footer must be ignored.
  */
 #include "base/bytes.h"
 #include "base/hash.h"
@@ -17,27 +17,27 @@
 #define PAGES	3
 #define ROWS	30
 
-/* the index of a required INT64 column in three pages of ten rows */
+/* The page index of an optional INT64 column with three pages of ten rows. */
 typedef struct Case
 {
-	int64_t		offsets[PAGES]; /* from the first page's */
+	int64_t		offsets[PAGES]; /* relative to the first page */
 	int64_t		sizes[PAGES];
 	int64_t		first_rows[PAGES];
 	int64_t		mins[PAGES];
 	int64_t		maxs[PAGES];
-	bool		nulls[PAGES];	/* pages of NULLs */
+	bool		nulls[PAGES];	/* is the page all NULL? */
 	int64_t		null_counts[PAGES];
 	int64_t		group_nulls;
 	int64_t		group_min;
 	int64_t		group_max;
 	int64_t		order;			/* 0 unordered, 1 ascending, 2 descending */
-	size_t		bounds_count;	/* of each list */
-	int64_t		cut;			/* bytes that the indexes are shorter */
-	int64_t		beyond;			/* added to their offsets */
-	bool		odd_places;
+	size_t		bounds_count;	/* length of the column index's lists */
+	int64_t		cut;			/* bytes cut from the column index */
+	int64_t		shift;			/* added to the offsets of both indexes */
+	bool		mistyped_extents;
 } Case;
 
-static const Case sound = {
+static const Case valid = {
 	.offsets = {0, 40, 80}, .sizes = {40, 40, 40}, .first_rows = {0, 10, 20},
 	.mins = {1, 11, 21}, .maxs = {10, 20, 30}, .group_min = 1,
 	.group_max = 30, .order = 1, .bounds_count = PAGES
@@ -60,7 +60,7 @@ static ParquetExtent
 put_offset_index(LakeBuffer *out, const Case *test, int64_t first_page)
 {
 	ThriftWriter writer = {.out = out};
-	ParquetExtent place = {.offset = (int64_t) out->len};
+	ParquetExtent extent = {.offset = (int64_t) out->len};
 
 	thrift_put_list(&writer, 1, THRIFT_STRUCT, PAGES);
 	for (int i = 0; i < PAGES; i++)
@@ -72,15 +72,15 @@ put_offset_index(LakeBuffer *out, const Case *test, int64_t first_page)
 		thrift_end_struct(&writer);
 	}
 	buffer_append_byte(out, THRIFT_STOP);
-	place.size = (int64_t) out->len - place.offset;
-	return place;
+	extent.size = (int64_t) out->len - extent.offset;
+	return extent;
 }
 
 static ParquetExtent
 put_column_index(LakeBuffer *out, const Case *test)
 {
 	ThriftWriter writer = {.out = out};
-	ParquetExtent place = {.offset = (int64_t) out->len};
+	ParquetExtent extent = {.offset = (int64_t) out->len};
 
 	thrift_put_list(&writer, 1, THRIFT_TRUE, test->bounds_count);
 	for (size_t i = 0; i < test->bounds_count; i++)
@@ -92,8 +92,8 @@ put_column_index(LakeBuffer *out, const Case *test)
 	for (size_t i = 0; i < test->bounds_count; i++)
 		encode_zigzag(out, (uint64_t) test->null_counts[i]);
 	buffer_append_byte(out, THRIFT_STOP);
-	place.size = (int64_t) out->len - place.offset;
-	return place;
+	extent.size = (int64_t) out->len - extent.offset;
+	return extent;
 }
 
 static ParquetFile *
@@ -112,7 +112,7 @@ finish(LakeArena *arena, LakeBuffer *out, BuildChunk *chunk, bool optional)
 	return parquet_file_open(arena, build_finish(out, &file));
 }
 
-/* NULL: the index is not believed */
+/* Build a file and read its page index. Returns NULL if it is ignored. */
 static ParquetPageIndex *
 index_of(LakeArena *arena, Case test)
 {
@@ -123,7 +123,7 @@ index_of(LakeArena *arena, Case test)
 	build_begin(&out, arena);
 	chunk.offset = (int64_t) out.len;
 	chunk.size = 120;
-	/* the pages themselves are not looked at */
+	/* The pages themselves are never read. */
 	for (int i = 0; i < 120; i++)
 		buffer_append_byte(&out, 0);
 	chunk.min = encoding_bytes((const uint8_t *) &test.group_min, 8);
@@ -131,18 +131,18 @@ index_of(LakeArena *arena, Case test)
 	chunk.null_count = test.group_nulls + 1;
 	chunk.offset_index = put_offset_index(&out, &test, chunk.offset);
 	chunk.column_index = put_column_index(&out, &test);
-	chunk.offset_index.offset += test.beyond;
-	chunk.column_index.offset += test.beyond;
+	chunk.offset_index.offset += test.shift;
+	chunk.column_index.offset += test.shift;
 	chunk.column_index.size -= test.cut;
-	chunk.odd_places = test.odd_places;
+	chunk.mistyped_extents = test.mistyped_extents;
 	parquet = finish(arena, &out, &chunk, true);
 	return parquet_page_index_read(parquet, arena, 0, parquet->fields[0]);
 }
 
 static void
-a_sound_index_is_read(LakeArena *arena)
+a_valid_index_is_read(LakeArena *arena)
 {
-	ParquetPageIndex *index = index_of(arena, sound);
+	ParquetPageIndex *index = index_of(arena, valid);
 	ParquetStatistics statistics;
 
 	CHECK(index != NULL);
@@ -160,7 +160,7 @@ a_sound_index_is_read(LakeArena *arena)
 static void
 pages_of_nulls_have_no_bounds(LakeArena *arena)
 {
-	Case		test = sound;
+	Case		test = valid;
 	ParquetPageIndex *index;
 	ParquetStatistics statistics;
 
@@ -175,66 +175,66 @@ pages_of_nulls_have_no_bounds(LakeArena *arena)
 }
 
 static void
-pages_must_be_in_the_chunk_one_after_the_other(LakeArena *arena)
+pages_must_be_ordered_and_within_the_chunk(LakeArena *arena)
 {
-	Case		test = sound;
+	Case		test = valid;
 
 	test.offsets[0] = -1;
 	CHECK(index_of(arena, test) == NULL);
-	test = sound;
+	test = valid;
 	test.sizes[2] = 41;
 	CHECK(index_of(arena, test) == NULL);
-	test = sound;
+	test = valid;
 	test.offsets[1] = 39;
 	CHECK(index_of(arena, test) == NULL);
-	test = sound;
+	test = valid;
 	test.sizes[0] = 0;
 	CHECK(index_of(arena, test) == NULL);
-	test = sound;
+	test = valid;
 	test.offsets[1] = INT64_MAX - 4;
 	CHECK(index_of(arena, test) == NULL);
 }
 
 static void
-rows_must_rise_from_zero_to_the_group_s_end(LakeArena *arena)
+first_rows_must_increase_within_the_row_group(LakeArena *arena)
 {
-	Case		test = sound;
+	Case		test = valid;
 
 	test.first_rows[0] = 1;
 	CHECK(index_of(arena, test) == NULL);
-	test = sound;
+	test = valid;
 	test.first_rows[1] = 20;
 	CHECK(index_of(arena, test) == NULL);
-	test = sound;
+	test = valid;
 	test.first_rows[2] = ROWS;
 	CHECK(index_of(arena, test) == NULL);
-	test = sound;
+	test = valid;
 	test.first_rows[1] = -10;
 	CHECK(index_of(arena, test) == NULL);
 }
 
 static void
-bounds_must_be_those_of_all_pages(LakeArena *arena)
+every_page_must_have_bounds(LakeArena *arena)
 {
-	Case		test = sound;
+	Case		test = valid;
 
 	test.bounds_count = 2;
 	CHECK(index_of(arena, test) == NULL);
 }
 
-/* a bound that is too narrow would lose rows */
+/* A bound that is too narrow would lose rows. */
 static void
 bounds_must_agree_with_the_footer(LakeArena *arena)
 {
-	Case		test = sound;
+	Case		test = valid;
 
 	test.maxs[1] = 31;
 	test.order = 0;
 	CHECK(index_of(arena, test) == NULL);
-	test = sound;
+	test = valid;
 	test.mins[0] = 2;
 	CHECK(index_of(arena, test) == NULL);
-	test = sound;
+	test = valid;
 	test.group_nulls = 1;
 	CHECK(index_of(arena, test) == NULL);
 }
@@ -242,7 +242,7 @@ bounds_must_agree_with_the_footer(LakeArena *arena)
 static void
 bounds_must_be_in_the_order_they_claim(LakeArena *arena)
 {
-	Case		test = sound;
+	Case		test = valid;
 
 	test.order = 2;
 	CHECK(index_of(arena, test) == NULL);
@@ -253,56 +253,59 @@ bounds_must_be_in_the_order_they_claim(LakeArena *arena)
 }
 
 static void
-counts_of_nulls_must_agree_with_pages_of_nulls(LakeArena *arena)
+null_counts_must_agree_with_null_pages(LakeArena *arena)
 {
-	Case		test = sound;
+	Case		test = valid;
 
 	test.null_counts[1] = test.group_nulls = 10;
 	CHECK(index_of(arena, test) == NULL);
-	test = sound;
+	test = valid;
 	test.nulls[1] = true;
 	CHECK(index_of(arena, test) == NULL);
-	test = sound;
+	test = valid;
 	test.null_counts[1] = test.group_nulls = 11;
 	CHECK(index_of(arena, test) == NULL);
-	test = sound;
+	test = valid;
 	test.null_counts[0] = -1;
 	CHECK(index_of(arena, test) == NULL);
 }
 
 static void
-bytes_that_are_no_index_are_none(LakeArena *arena)
+a_truncated_or_misplaced_index_is_ignored(LakeArena *arena)
 {
-	Case		test = sound;
+	Case		test = valid;
 
 	for (test.cut = 1; test.cut < 80; test.cut++)
 		CHECK(index_of(arena, test) == NULL);
-	test = sound;
-	for (test.beyond = 1; test.beyond < 60; test.beyond++)
+	test = valid;
+	for (test.shift = 1; test.shift < 60; test.shift++)
 		CHECK(index_of(arena, test) == NULL);
-	test.beyond = INT64_MAX / 2;
+	test.shift = INT64_MAX / 2;
 	CHECK(index_of(arena, test) == NULL);
 }
 
-/* Dremio's files have lists by those ids */
+/* Dremio writes lists under the field IDs of index offsets and lengths. */
 static void
-other_fields_by_those_ids_are_passed_over(LakeArena *arena)
+index_locations_of_the_wrong_type_are_ignored(LakeArena *arena)
 {
-	Case		test = sound;
+	Case		test = valid;
 
-	test.odd_places = true;
+	test.mistyped_extents = true;
 	CHECK(index_of(arena, test) == NULL);
 }
 
-/* ---- bloom filters ---- */
+/* ---- Bloom filters ---- */
 
 #define BLOCK_WORDS	8
 #define BLOCKS		5
 
-/* a filter that says to have size bytes; algorithm 1 is the known one */
+/*
+ * Build and read a filter whose header claims size bytes.  Only algorithm 1
+ * is defined.  A nonzero extent_size overrides the length in the footer.
+ */
 static ParquetBloom *
 bloom_of(LakeArena *arena, const uint32_t *words, int blocks, int32_t size,
-		 int algorithm, int64_t place_size)
+		 int algorithm, int64_t extent_size)
 {
 	BuildChunk	chunk = {.physical = PARQUET_INT64, .values = ROWS};
 	ThriftWriter writer;
@@ -326,20 +329,20 @@ bloom_of(LakeArena *arena, const uint32_t *words, int blocks, int32_t size,
 	}
 	buffer_append_byte(&out, THRIFT_STOP);
 	buffer_append(&out, words, (size_t) blocks * BLOCK_WORDS * sizeof *words);
-	chunk.bloom.size = place_size != 0 ? place_size :
+	chunk.bloom.size = extent_size != 0 ? extent_size :
 		(int64_t) out.len - chunk.bloom.offset;
 	parquet = finish(arena, &out, &chunk, false);
 	return parquet_bloom_read(parquet, arena, 0, parquet->fields[0]);
 }
 
 static bool
-has(ParquetBloom *bloom, int64_t value)
+may_contain(ParquetBloom *bloom, int64_t value)
 {
 	return parquet_bloom_may_contain(bloom, encoding_bytes((const uint8_t *) &value,
 														   sizeof value));
 }
 
-/* sets the value's bits as the format's specification says it */
+/* Insert a value, following the split block Bloom filter specification. */
 static void
 put_value(uint32_t *words, uint64_t blocks, int64_t value)
 {
@@ -355,7 +358,7 @@ put_value(uint32_t *words, uint64_t blocks, int64_t value)
 }
 
 static void
-a_filter_has_what_was_put_into_it(LakeArena *arena)
+a_filter_contains_an_inserted_value(LakeArena *arena)
 {
 	uint32_t	words[BLOCK_WORDS] = {0};
 	ParquetBloom *bloom;
@@ -364,26 +367,26 @@ a_filter_has_what_was_put_into_it(LakeArena *arena)
 	put_value(words, 1, 7);
 	bloom = bloom_of(arena, words, 1, 32, 1, 0);
 	CHECK(bloom != NULL);
-	CHECK(has(bloom, 7));
+	CHECK(may_contain(bloom, 7));
 	for (int64_t i = 8; i < 1000; i++)
-		others += has(bloom, i);
+		others += may_contain(bloom, i);
 	CHECK_INT(others, 0);
 }
 
 static void
-a_value_is_in_its_own_block(LakeArena *arena)
+the_hash_selects_the_correct_block(LakeArena *arena)
 {
 	for (int64_t value = 1; value <= 50; value++)
 	{
 		uint32_t	words[BLOCKS * BLOCK_WORDS] = {0};
 
 		put_value(words, BLOCKS, value);
-		CHECK(has(bloom_of(arena, words, BLOCKS, 32 * BLOCKS, 1, 0), value));
+		CHECK(may_contain(bloom_of(arena, words, BLOCKS, 32 * BLOCKS, 1, 0), value));
 	}
 }
 
 static void
-a_filter_of_another_kind_or_size_is_none(LakeArena *arena)
+a_filter_with_an_invalid_header_is_ignored(LakeArena *arena)
 {
 	static const uint32_t words[BLOCK_WORDS];
 
@@ -414,19 +417,19 @@ a_filter_at_a_negative_offset_is_ignored(LakeArena *arena)
 
 static const UnitTest tests[] = {
 	UNIT(a_filter_at_a_negative_offset_is_ignored),
-	UNIT(a_sound_index_is_read),
+	UNIT(a_valid_index_is_read),
 	UNIT(pages_of_nulls_have_no_bounds),
-	UNIT(pages_must_be_in_the_chunk_one_after_the_other),
-	UNIT(rows_must_rise_from_zero_to_the_group_s_end),
-	UNIT(bounds_must_be_those_of_all_pages),
+	UNIT(pages_must_be_ordered_and_within_the_chunk),
+	UNIT(first_rows_must_increase_within_the_row_group),
+	UNIT(every_page_must_have_bounds),
 	UNIT(bounds_must_agree_with_the_footer),
 	UNIT(bounds_must_be_in_the_order_they_claim),
-	UNIT(counts_of_nulls_must_agree_with_pages_of_nulls),
-	UNIT(bytes_that_are_no_index_are_none),
-	UNIT(other_fields_by_those_ids_are_passed_over),
-	UNIT(a_filter_has_what_was_put_into_it),
-	UNIT(a_value_is_in_its_own_block),
-	UNIT(a_filter_of_another_kind_or_size_is_none)
+	UNIT(null_counts_must_agree_with_null_pages),
+	UNIT(a_truncated_or_misplaced_index_is_ignored),
+	UNIT(index_locations_of_the_wrong_type_are_ignored),
+	UNIT(a_filter_contains_an_inserted_value),
+	UNIT(the_hash_selects_the_correct_block),
+	UNIT(a_filter_with_an_invalid_header_is_ignored)
 };
 
 UNIT_MAIN(tests)

@@ -1,7 +1,8 @@
 /*
- * Reading by the offset index: ranges of rows have the values they have without
- * one, pages outside of them are passed unread, and an index that lies gives
- * the right values or an error, never others.
+ * Tests for reading row ranges with the offset index.
+ *
+ * The index must not change the values, and pages outside the ranges must not
+ * be read.  A wrong index entry may cause an error, but not wrong values.
  */
 #include "base/bytes.h"
 #include "parquet/encoding/encoding.h"
@@ -19,7 +20,7 @@
 #define MAX_PAGE	9
 #define LEAVES		3			/* plain, coded, list */
 
-/* columns of int64: required, required with a dictionary, a list */
+/* Three INT64 columns: plain, dictionary-encoded, and a list. */
 static const BuildElement elements[] = {
 	GROUP("root", 0, 3),
 	FIELD("plain", PARQUET_INT64, 0),
@@ -80,7 +81,7 @@ put_codes(LakeBuffer *content, int64_t first, int64_t end)
 	encode_packed(content, codes, (size_t) (end - first), 4);
 }
 
-/* returns the number of levels */
+/* Encode the lists of rows [first, end). Returns the number of levels. */
 static uint32_t
 put_lists(LakeBuffer *content, int64_t first, int64_t end)
 {
@@ -147,7 +148,7 @@ put_dictionary(Seek *seek)
 			   encoding_bytes((const uint8_t *) values, sizeof values));
 }
 
-/* pages of random sizes, other ones in each column */
+/* Write pages of random sizes, so that their boundaries differ by column. */
 static void
 put_chunk(Seek *seek, int leaf)
 {
@@ -164,7 +165,7 @@ put_chunk(Seek *seek, int leaf)
 		int64_t		left = seek->rows - row - (PAGES - 1 - page);
 		int64_t		n = 1 + (int64_t) (encode_random(&seek->random) % MAX_PAGE);
 
-		/* those that follow have 1 .. MAX_PAGE rows each */
+		/* Leave between 1 and MAX_PAGE rows for each remaining page. */
 		if (n > left)
 			n = left;
 		if (seek->rows - row - n > MAX_PAGE * (PAGES - 1 - page))
@@ -180,9 +181,9 @@ static void
 put_index(Seek *seek, int leaf)
 {
 	ThriftWriter writer = {.out = &seek->out};
-	ParquetExtent *place = &seek->chunks[leaf].offset_index;
+	ParquetExtent *extent = &seek->chunks[leaf].offset_index;
 
-	place->offset = (int64_t) seek->out.len;
+	extent->offset = (int64_t) seek->out.len;
 	thrift_put_list(&writer, 1, THRIFT_STRUCT, PAGES);
 	for (int i = 0; i < PAGES; i++)
 	{
@@ -196,7 +197,7 @@ put_index(Seek *seek, int leaf)
 		thrift_end_struct(&writer);
 	}
 	buffer_append_byte(&seek->out, THRIFT_STOP);
-	place->size = (int64_t) seek->out.len - place->offset;
+	extent->size = (int64_t) seek->out.len - extent->offset;
 }
 
 static Seek *
@@ -230,7 +231,7 @@ finish_file(Seek *seek, const char *created_by)
 
 /* ---- reading ---- */
 
-/* ascending and apart; at least one */
+/* Generate at least one range, in ascending order and with gaps in between. */
 static int
 random_ranges(Seek *seek, ParquetRows *ranges, int capacity)
 {
@@ -276,7 +277,7 @@ check_rows(const LakeVector *vector, int column, int64_t first)
 	}
 }
 
-/* each column in pieces; some of the ranges are not read after all */
+/* Read and check each column in small batches, omitting some of the ranges. */
 static void
 read_ranges(Seek *seek, ParquetReader *reader, const ParquetRows *ranges,
 			int count)
@@ -317,9 +318,9 @@ create_reader(Seek *seek)
 }
 
 static void
-ranges_have_the_values_they_have_without_an_index(LakeArena *arena)
+row_ranges_have_the_correct_values(LakeArena *arena)
 {
-	/* of the last one, the list's index is not believed */
+	/* With an unknown writer, the list column's index is not trusted. */
 	static const char *const writers[] = {"parquet-mr version 1.15.0", NULL};
 
 	for (uint64_t i = 1; i <= 200; i++)
@@ -336,7 +337,7 @@ ranges_have_the_values_they_have_without_an_index(LakeArena *arena)
 }
 
 static void
-pages_outside_of_the_ranges_are_not_read(LakeArena *arena)
+pages_outside_the_ranges_are_not_read(LakeArena *arena)
 {
 	Seek	   *seek = begin_file(arena, 1);
 	ParquetReader *reader;
@@ -344,7 +345,7 @@ pages_outside_of_the_ranges_are_not_read(LakeArena *arena)
 	const ParquetReaderCounters *counters;
 
 	finish_file(seek, "parquet-mr version 1.15.0");
-	/* whoever looks at a header outside of them fails */
+	/* Corrupt every page outside the range, so that reading it would fail. */
 	for (int leaf = 0; leaf < LEAVES; leaf++)
 	{
 		for (int i = 0; i < PAGES; i++)
@@ -371,7 +372,7 @@ pages_outside_of_the_ranges_are_not_read(LakeArena *arena)
 	CHECK_INT(counters->pages_skipped, LEAVES * (PAGES - 1));
 }
 
-/* true when it ended in an error */
+/* Read the ranges, and return true if that raised an error. */
 static bool
 fails(Seek *seek, ParquetReader *reader, const ParquetRows *ranges, int count)
 {
@@ -387,9 +388,9 @@ fails(Seek *seek, ParquetReader *reader, const ParquetRows *ranges, int count)
 	return true;
 }
 
-/* a page that claims another first row, or another place */
+/* Change the first row or the offset of one page in the index. */
 static void
-an_index_that_lies_gives_no_wrong_value(LakeArena *arena)
+a_corrupt_index_entry_causes_no_wrong_values(LakeArena *arena)
 {
 	int			failed = 0;
 
@@ -412,11 +413,11 @@ an_index_that_lies_gives_no_wrong_value(LakeArena *arena)
 }
 
 /*
- * Rows before a page cannot be counted without reading it: what a writer that
- * is not known says of them may be elements.
+ * A list page's first row number cannot be verified without reading all
+ * earlier pages, and an unknown writer may have counted elements, not rows.
  */
 static void
-indexes_of_lists_count_only_from_known_writers(LakeArena *arena)
+list_indexes_from_unknown_writers_are_ignored(LakeArena *arena)
 {
 	static const char *const writers[] = {NULL, "ClickHouse v24.3", "arrow-go"};
 
@@ -426,7 +427,9 @@ indexes_of_lists_count_only_from_known_writers(LakeArena *arena)
 		ParquetRows range = {150, 151};
 		ParquetReader *reader;
 
-		/* all but the first and the last page have as many rows as they say */
+		/*
+		 * Shift the inner pages equally, so that most row counts still match.
+		 */
 		for (int k = 1; k < PAGES - 1; k++)
 			seek->pages[2][k].first_row++;
 		finish_file(seek, writers[i]);
@@ -438,10 +441,10 @@ indexes_of_lists_count_only_from_known_writers(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(ranges_have_the_values_they_have_without_an_index),
-	UNIT(pages_outside_of_the_ranges_are_not_read),
-	UNIT(an_index_that_lies_gives_no_wrong_value),
-	UNIT(indexes_of_lists_count_only_from_known_writers)
+	UNIT(row_ranges_have_the_correct_values),
+	UNIT(pages_outside_the_ranges_are_not_read),
+	UNIT(a_corrupt_index_entry_causes_no_wrong_values),
+	UNIT(list_indexes_from_unknown_writers_are_ignored)
 };
 
 UNIT_MAIN(tests)

@@ -1,7 +1,8 @@
 /*
- * Files that other engines wrote, of known rows: every column by batches of any
- * size, with and without skipping.  test/data/parquet/make.py has the same
- * formulas.
+ * Tests that read Parquet files written by other engines, in various batch
+ * sizes and with and without skipping.
+ *
+ * The expected values must match the formulas in test/data/parquet/make.py.
  */
 #include <stdio.h>
 
@@ -59,7 +60,7 @@ open_bytes(LakeArena *arena, LakeBuffer bytes)
 														  encoding_bytes(bytes.data, bytes.len)));
 }
 
-/* ---- the formulas ---- */
+/* ---- expected values ---- */
 
 static void
 check_number(const LakeVector *vector, uint32_t i, int row)
@@ -140,8 +141,8 @@ static void (*const checks[]) (const LakeVector *, uint32_t, int) =
 #define COLUMNS ((int) (sizeof checks / sizeof checks[0]))
 
 /*
- * Reads all rows of all columns, step rows at a time; every nth step is
- * skipped, none if nth is 0.
+ * Check all columns in batches of "step" rows, skipping every nth batch
+ * unless nth is 0.
  */
 static void
 read_all(LakeArena *arena, const char *name, uint32_t step, int nth)
@@ -186,14 +187,14 @@ read_all(LakeArena *arena, const char *name, uint32_t step, int nth)
 }
 
 static void
-all_rows_at_once_are_right(LakeArena *arena)
+reads_all_rows_at_once(LakeArena *arena)
 {
 	for (size_t i = 0; i < FILES; i++)
 		read_all(arena, files[i], ROWS, 0);
 }
 
 static void
-batches_of_any_size_are_right(LakeArena *arena)
+reads_batches_of_any_size(LakeArena *arena)
 {
 	static const uint32_t steps[] = {1, 7, 64, 100};
 
@@ -205,7 +206,7 @@ batches_of_any_size_are_right(LakeArena *arena)
 }
 
 static void
-rows_after_skipped_ones_are_right(LakeArena *arena)
+reads_rows_after_skipping(LakeArena *arena)
 {
 	static const uint32_t steps[] = {1, 9, 33, 150};
 
@@ -219,7 +220,9 @@ rows_after_skipped_ones_are_right(LakeArena *arena)
 	}
 }
 
-/* does reading all columns give an error with this text? */
+/*
+ * Does reading the first row group raise a corruption error containing text?
+ */
 static bool
 fails_with(LakeArena *arena, LakeBuffer bytes, const char *text)
 {
@@ -244,18 +247,18 @@ fails_with(LakeArena *arena, LakeBuffer bytes, const char *text)
 }
 
 static void
-changed_bytes_of_a_page_fail_its_checksum(LakeArena *arena)
+a_corrupt_page_fails_its_checksum(LakeArena *arena)
 {
 	LakeBuffer	bytes = file_bytes(arena, "v2_checksum");
 
 	CHECK(!fails_with(arena, bytes, ""));
-	/* in the values of the first page */
+	/* This byte is among the values of the first page. */
 	bytes.data[100] ^= 1;
 	CHECK(fails_with(arena, bytes, "checksum"));
 }
 
 static void
-truncated_files_are_refused(LakeArena *arena)
+truncated_files_are_rejected(LakeArena *arena)
 {
 	LakeBuffer	bytes = file_bytes(arena, "v1_dictionary");
 
@@ -269,7 +272,7 @@ truncated_files_are_refused(LakeArena *arena)
 }
 
 static void
-schema_is_that_of_the_writers(LakeArena *arena)
+all_files_have_the_expected_schema(LakeArena *arena)
 {
 	for (size_t i = 0; i < FILES; i++)
 	{
@@ -290,12 +293,12 @@ schema_is_that_of_the_writers(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(all_rows_at_once_are_right),
-	UNIT(batches_of_any_size_are_right),
-	UNIT(rows_after_skipped_ones_are_right),
-	UNIT(changed_bytes_of_a_page_fail_its_checksum),
-	UNIT(truncated_files_are_refused),
-	UNIT(schema_is_that_of_the_writers)
+	UNIT(reads_all_rows_at_once),
+	UNIT(reads_batches_of_any_size),
+	UNIT(reads_rows_after_skipping),
+	UNIT(a_corrupt_page_fails_its_checksum),
+	UNIT(truncated_files_are_rejected),
+	UNIT(all_files_have_the_expected_schema)
 };
 
 UNIT_MAIN(tests)

@@ -1,6 +1,6 @@
 /*
- * Bounds: what is left aside, in which order values are, and how bounds of
- * bytes are cut.
+ * Tests for the Parquet writer's min/max bounds: NaN handling, sort orders,
+ * and truncation of long values.
  */
 #include "base/bytes.h"
 #include "parquet/encoding/encoding.h"
@@ -32,29 +32,29 @@ static const ParquetField double_field = {
 	.name = "d", .physical = PARQUET_DOUBLE, .layout = VECTOR_F64
 };
 
-/* ---- finding ---- */
+/* ---- computing bounds ---- */
 
 static Bounds
 find(const ParquetField *field, const void *values, size_t count,
 	 uint64_t *nans)
 {
-	LakeBuffer	kept = {.data = (uint8_t *) (uintptr_t) values};
+	LakeBuffer	stored = {.data = (uint8_t *) (uintptr_t) values};
 	Bounds		bounds = {0};
 
-	kept.len = count * vector_layout_width(field->layout);
-	bounds_find(field, value_kind(field), &kept, count, &bounds, nans);
+	stored.len = count * vector_layout_width(field->layout);
+	bounds_find(field, value_kind(field), &stored, count, &bounds, nans);
 	return bounds;
 }
 
 static void
-nan_is_no_bound(LakeArena *arena)
+nan_is_excluded_from_bounds(LakeArena *arena)
 {
 	double		values[40];
 	uint64_t	nans;
 	Bounds		bounds;
 
 	(void) arena;
-	/* at every place: vectors, the rest, the first one */
+	/* Try each position, to cover both the vectorized loop and its tail. */
 	for (int at = 0; at < 20; at++)
 	{
 		for (int i = 0; i < 20; i++)
@@ -86,7 +86,7 @@ infinities_are_bounds(LakeArena *arena)
 }
 
 static void
-a_zero_is_the_farther_one(LakeArena *arena)
+zero_bounds_cover_both_zeros(LakeArena *arena)
 {
 	ParquetField narrow = {.physical = PARQUET_FLOAT, .layout = VECTOR_F32};
 	double		zero = 0.0;
@@ -101,7 +101,7 @@ a_zero_is_the_farther_one(LakeArena *arena)
 }
 
 static void
-integers_without_sign_are_compared_so(LakeArena *arena)
+unsigned_integers_are_compared_unsigned(LakeArena *arena)
 {
 	ParquetField field = {
 		.physical = PARQUET_INT32, .logical = PARQUET_LOGICAL_INTEGER,
@@ -121,26 +121,26 @@ integers_without_sign_are_compared_so(LakeArena *arena)
 }
 
 static void
-bytes_are_compared_without_sign(LakeArena *arena)
+bytes_are_compared_unsigned(LakeArena *arena)
 {
 	static const char *const texts[] = {
 		"b", "abcdefgh", "abcdefg", "", "\xff", "abcdefghi", "\x7f",
 		"\xff\xff", "\xff"
 	};
-	LakeBuffer	kept;
+	LakeBuffer	stored;
 	uint64_t	nans;
 	Bounds		bounds = {0};
 
 	for (size_t first = 0; first < 9; first++)
 	{
-		buffer_init(&kept, arena);
+		buffer_init(&stored, arena);
 		for (size_t i = first; i < 9; i++)
 		{
 			LakeBytes	bytes = bytes_of(texts[i]);
 
-			values_append(&binary_field, KIND_BYTES, &bytes, 1, &kept);
+			values_append(&binary_field, KIND_BYTES, &bytes, 1, &stored);
 		}
-		bounds_find(&binary_field, KIND_BYTES, &kept, 9 - first, &bounds,
+		bounds_find(&binary_field, KIND_BYTES, &stored, 9 - first, &bounds,
 					&nans);
 		CHECK_INT(bounds.values[1].bytes.len, first < 8 ? 2 : 1);
 		CHECK(bounds.values[1].bytes.data[0] == 0xff);
@@ -151,19 +151,19 @@ bytes_are_compared_without_sign(LakeArena *arena)
 	}
 }
 
-/* zeros that fill a short string up are not its own */
+/* Zero padding used during comparison must not count as part of a string. */
 static void
-a_prefix_is_below_what_it_begins(LakeArena *arena)
+a_prefix_sorts_before_a_longer_string(LakeArena *arena)
 {
 	LakeBytes	values[2] = {{(const uint8_t *) "a\0", 2},
 	{(const uint8_t *) "a", 1}};
-	LakeBuffer	kept;
+	LakeBuffer	stored;
 	uint64_t	nans;
 	Bounds		bounds = {0};
 
-	buffer_init(&kept, arena);
-	values_append(&binary_field, KIND_BYTES, values, 2, &kept);
-	bounds_find(&binary_field, KIND_BYTES, &kept, 2, &bounds, &nans);
+	buffer_init(&stored, arena);
+	values_append(&binary_field, KIND_BYTES, values, 2, &stored);
+	bounds_find(&binary_field, KIND_BYTES, &stored, 2, &bounds, &nans);
 	CHECK_INT(bounds.values[0].bytes.len, 1);
 	CHECK_INT(bounds.values[1].bytes.len, 2);
 }
@@ -188,10 +188,10 @@ merged_bounds_own_their_bytes(LakeArena *arena)
 	CHECK(whole.is_set);
 }
 
-/* ---- cutting ---- */
+/* ---- truncation ---- */
 
 static EncodedBound
-cut(LakeArena *arena, const ParquetField *field, LakeBytes bytes, int side)
+encode_bytes_bound(LakeArena *arena, const ParquetField *field, LakeBytes bytes, int side)
 {
 	Bounds		bounds = {.is_set = true};
 
@@ -199,7 +199,7 @@ cut(LakeArena *arena, const ParquetField *field, LakeBytes bytes, int side)
 	return bound_encode(field, arena, &bounds, side);
 }
 
-/* count times prefix, then rest */
+/* Return count copies of part, followed by rest. */
 static LakeBytes
 repeat(LakeArena *arena, const char *part, size_t count, const char *rest)
 {
@@ -226,49 +226,49 @@ short_bounds_are_exact(LakeArena *arena)
 {
 	for (int side = 0; side < 2; side++)
 	{
-		EncodedBound bound = cut(arena, &text_field,
+		EncodedBound bound = encode_bytes_bound(arena, &text_field,
 								 repeat(arena, "x", BOUND_BYTES, ""), side);
 
 		CHECK(bound.is_exact && bound.bytes.len == BOUND_BYTES);
-		bound = cut(arena, &text_field, bytes_of(""), side);
+		bound = encode_bytes_bound(arena, &text_field, bytes_of(""), side);
 		CHECK(bound.is_exact && bound.bytes.data != NULL &&
 			  bound.bytes.len == 0);
 	}
 }
 
 static void
-long_texts_are_cut_to_whole_characters(LakeArena *arena)
+text_is_truncated_at_a_character_boundary(LakeArena *arena)
 {
-	/* 61 bytes and the first one of four */
+	/* The length limit falls inside the four-byte character. */
 	LakeBytes	text = repeat(arena, "x", 61, "\xf0\x9f\x98\x80 and more");
-	EncodedBound bound = cut(arena, &text_field, text, 0);
+	EncodedBound bound = encode_bytes_bound(arena, &text_field, text, 0);
 
 	CHECK(!bound.is_exact);
 	CHECK(ends_with(bound, 61, "x"));
-	bound = cut(arena, &text_field, text, 1);
+	bound = encode_bytes_bound(arena, &text_field, text, 1);
 	CHECK(!bound.is_exact);
 	CHECK(ends_with(bound, 61, "y"));
 }
 
 static void
-upper_bounds_are_raised_by_a_character(LakeArena *arena)
+truncated_upper_bounds_are_incremented(LakeArena *arena)
 {
 	static const struct
 	{
 		const char *last;
 		size_t		len;
-		const char *raised;
+		const char *suffix;
 	}			cases[] = {
 		{"a", 63, "xb"},
 		{"\x7f", 63, "x\xc2\x80"},
 		{"\xc2\xbf", 62, "x\xc3\x80"},
 		{"\xdf\xbf", 62, "x\xe0\xa0\x80"},
 		{"\xe0\xbf\xbf", 61, "x\xe1\x80\x80"},
-		/* no surrogates between */
+		/* The surrogate range is skipped. */
 		{"\xed\x9f\xbf", 61, "x\xee\x80\x80"},
 		{"\xef\xbf\xbf", 61, "x\xf0\x90\x80\x80"},
 		{"\xf0\x9f\xbf\xbf", 60, "x\xf0\xa0\x80\x80"},
-		/* the last one of all: the one before it is raised */
+		/* U+10FFFF has no successor, so the previous character changes. */
 		{"\xf4\x8f\xbf\xbf", 60, "y"},
 	};
 
@@ -277,48 +277,48 @@ upper_bounds_are_raised_by_a_character(LakeArena *arena)
 		LakeBytes	text = repeat(arena, "x", cases[i].len,
 								  lake_printf(arena, "%s and so on",
 											  cases[i].last));
-		EncodedBound bound = cut(arena, &text_field, text, 1);
+		EncodedBound bound = encode_bytes_bound(arena, &text_field, text, 1);
 
-		/* cut right after the character */
+		/* The length limit falls just after the character under test. */
 		CHECK(!bound.is_exact);
-		CHECK(ends_with(bound, cases[i].len + strlen(cases[i].raised) - 1,
-						cases[i].raised));
+		CHECK(ends_with(bound, cases[i].len + strlen(cases[i].suffix) - 1,
+						cases[i].suffix));
 	}
 }
 
 static void
-what_cannot_be_raised_is_whole_or_absent(LakeArena *arena)
+a_bound_without_a_successor_is_exact_or_omitted(LakeArena *arena)
 {
-	EncodedBound bound = cut(arena, &text_field,
+	EncodedBound bound = encode_bytes_bound(arena, &text_field,
 							 repeat(arena, "\xf4\x8f\xbf\xbf", 20, ""), 1);
 
 	CHECK(bound.is_exact && bound.bytes.len == 80);
-	bound = cut(arena, &binary_field, repeat(arena, "\xff", 100, ""), 1);
+	bound = encode_bytes_bound(arena, &binary_field, repeat(arena, "\xff", 100, ""), 1);
 	CHECK(bound.is_exact && bound.bytes.len == 100);
-	bound = cut(arena, &binary_field, repeat(arena, "\xff", 5000, ""), 1);
+	bound = encode_bytes_bound(arena, &binary_field, repeat(arena, "\xff", 5000, ""), 1);
 	CHECK(bound.bytes.data == NULL);
-	bound = cut(arena, &binary_field, repeat(arena, "\xff", 5000, ""), 0);
+	bound = encode_bytes_bound(arena, &binary_field, repeat(arena, "\xff", 5000, ""), 0);
 	CHECK(!bound.is_exact && bound.bytes.len == BOUND_BYTES);
 }
 
 static void
-binary_bounds_are_cut_by_bytes(LakeArena *arena)
+binary_bounds_are_truncated_bytewise(LakeArena *arena)
 {
-	EncodedBound bound = cut(arena, &binary_field,
+	EncodedBound bound = encode_bytes_bound(arena, &binary_field,
 							 repeat(arena, "x", 62, "\xfe\xff\xff"), 1);
 
 	CHECK(!bound.is_exact);
 	CHECK(ends_with(bound, 63, "x\xff"));
-	/* so are texts that are none */
-	bound = cut(arena, &text_field, repeat(arena, "\x80", 100, ""), 1);
+	/* Invalid UTF-8 is truncated like binary data. */
+	bound = encode_bytes_bound(arena, &text_field, repeat(arena, "\x80", 100, ""), 1);
 	CHECK(!bound.is_exact);
 	CHECK(ends_with(bound, 64, "\x80\x81"));
-	bound = cut(arena, &text_field, repeat(arena, "\xff", 64, "and more"), 1);
+	bound = encode_bytes_bound(arena, &text_field, repeat(arena, "\xff", 64, "and more"), 1);
 	CHECK(bound.is_exact);
 }
 
 static void
-cut_bounds_enclose_any_value(LakeArena *arena)
+truncated_bounds_enclose_the_value(LakeArena *arena)
 {
 	static const char *const letters[] = {
 		"a", "~", "\x7f", "\xc3\xa9", "\xdf\xbf", "\xed\x9f\xbf",
@@ -339,8 +339,8 @@ cut_bounds_enclose_any_value(LakeArena *arena)
 		while (out.len < count)
 			buffer_append_text(&out, letters[encode_random(&random) % 9]);
 		bytes = encoding_bytes(out.data, out.len);
-		low = cut(arena, field, bytes, 0);
-		high = cut(arena, field, bytes, 1);
+		low = encode_bytes_bound(arena, field, bytes, 0);
+		high = encode_bytes_bound(arena, field, bytes, 1);
 		CHECK(!bounds_are_inverted(field, &low.bytes, &bytes));
 		CHECK(high.bytes.data != NULL &&
 			  !bounds_are_inverted(field, &bytes, &high.bytes));
@@ -351,13 +351,13 @@ cut_bounds_enclose_any_value(LakeArena *arena)
 }
 
 static void
-fixed_bytes_are_never_cut(LakeArena *arena)
+fixed_length_bounds_are_not_truncated(LakeArena *arena)
 {
 	ParquetField field = {
 		.physical = PARQUET_FIXED_LEN_BYTE_ARRAY, .type_length = 100,
 		.layout = VECTOR_BYTES
 	};
-	EncodedBound bound = cut(arena, &field, repeat(arena, "x", 100, ""), 1);
+	EncodedBound bound = encode_bytes_bound(arena, &field, repeat(arena, "x", 100, ""), 1);
 
 	CHECK(bound.is_exact && bound.bytes.len == 100);
 }
@@ -365,7 +365,7 @@ fixed_bytes_are_never_cut(LakeArena *arena)
 /* ---- decimals ---- */
 
 static void
-decimals_are_written_as_their_type_has_them(LakeArena *arena)
+decimal_bounds_follow_the_physical_type(LakeArena *arena)
 {
 	ParquetField field = {
 		.physical = PARQUET_FIXED_LEN_BYTE_ARRAY, .type_length = 9,
@@ -387,7 +387,7 @@ decimals_are_written_as_their_type_has_them(LakeArena *arena)
 }
 
 static void
-decimals_beyond_their_precision_are_refused(LakeArena *arena)
+decimals_beyond_their_precision_are_rejected(LakeArena *arena)
 {
 	ParquetField field = {
 		.name = "n", .physical = PARQUET_INT32,
@@ -410,22 +410,22 @@ decimals_beyond_their_precision_are_refused(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(nan_is_no_bound),
+	UNIT(nan_is_excluded_from_bounds),
 	UNIT(infinities_are_bounds),
-	UNIT(a_zero_is_the_farther_one),
-	UNIT(integers_without_sign_are_compared_so),
-	UNIT(bytes_are_compared_without_sign),
-	UNIT(a_prefix_is_below_what_it_begins),
+	UNIT(zero_bounds_cover_both_zeros),
+	UNIT(unsigned_integers_are_compared_unsigned),
+	UNIT(bytes_are_compared_unsigned),
+	UNIT(a_prefix_sorts_before_a_longer_string),
 	UNIT(merged_bounds_own_their_bytes),
 	UNIT(short_bounds_are_exact),
-	UNIT(long_texts_are_cut_to_whole_characters),
-	UNIT(upper_bounds_are_raised_by_a_character),
-	UNIT(what_cannot_be_raised_is_whole_or_absent),
-	UNIT(binary_bounds_are_cut_by_bytes),
-	UNIT(cut_bounds_enclose_any_value),
-	UNIT(fixed_bytes_are_never_cut),
-	UNIT(decimals_are_written_as_their_type_has_them),
-	UNIT(decimals_beyond_their_precision_are_refused),
+	UNIT(text_is_truncated_at_a_character_boundary),
+	UNIT(truncated_upper_bounds_are_incremented),
+	UNIT(a_bound_without_a_successor_is_exact_or_omitted),
+	UNIT(binary_bounds_are_truncated_bytewise),
+	UNIT(truncated_bounds_enclose_the_value),
+	UNIT(fixed_length_bounds_are_not_truncated),
+	UNIT(decimal_bounds_follow_the_physical_type),
+	UNIT(decimals_beyond_their_precision_are_rejected),
 };
 
 UNIT_MAIN(tests)

@@ -1,6 +1,6 @@
 /*
- * How a column's values are laid out: dictionaries that pay and those that do
- * not, where pages and row groups end, and what memory that takes.
+ * Tests for the Parquet column writer: when it uses a dictionary, where it
+ * ends pages and row groups, and how much memory it holds.
  */
 #include "codec/codec.h"
 #include "parquet/encoding/encoding.h"
@@ -20,14 +20,15 @@
 
 #define MAX_PAGES 4096
 
-/* the pages of a chunk, by their headers */
+/* The page headers of a column chunk. */
 typedef struct Pages
 {
 	int			count;
 	bool		has_dictionary;
-	PageHeader	headers[MAX_PAGES]; /* of data pages */
+	PageHeader	headers[MAX_PAGES]; /* data pages only */
 } Pages;
 
+/* A single-column file that a test writes and then reads back. */
 typedef struct Sample
 {
 	LakeArena  *arena;
@@ -131,7 +132,7 @@ count_coded(const Pages *pages)
 	return count;
 }
 
-/* the values as they were given, all of them */
+/* Check that the file contains exactly the given values. */
 static void
 check_values(const Sample *file, const void *values, uint32_t count)
 {
@@ -169,7 +170,7 @@ check_values(const Sample *file, const void *values, uint32_t count)
 	CHECK_INT(at, count);
 }
 
-/* count numbers, of distinct different ones */
+/* Return count random numbers out of "distinct" values (0 for unlimited). */
 static int64_t *
 numbers(LakeArena *arena, uint32_t count, uint32_t distinct)
 {
@@ -198,19 +199,19 @@ write_numbers(LakeArena *arena, uint32_t count, uint32_t distinct)
 /* ---- dictionaries ---- */
 
 static void
-few_values_are_coded(LakeArena *arena)
+few_distinct_values_use_a_dictionary(LakeArena *arena)
 {
 	Pages	   *pages = write_numbers(arena, 100000, 50);
 
 	CHECK(pages->has_dictionary);
 	CHECK_INT(pages->count, 5);
 	CHECK_INT(count_coded(pages), 5);
-	/* six bits a value */
+	/* six bits per value */
 	CHECK(pages->headers[0].size < 20000 * 6 / 8 + 100);
 }
 
 static void
-one_value_takes_no_room(LakeArena *arena)
+a_constant_column_takes_little_space(LakeArena *arena)
 {
 	Pages	   *pages = write_numbers(arena, 20000, 1);
 
@@ -226,12 +227,12 @@ unique_values_are_plain(LakeArena *arena)
 
 	CHECK(!pages->has_dictionary);
 	CHECK_INT(count_coded(pages), 0);
-	/* no page was too small because the dictionary was given up */
+	/* Abandoning the dictionary must not end the first page early. */
 	CHECK_INT(pages->headers[0].value_count, 20000);
 }
 
 static void
-ten_thousand_values_are_still_coded(LakeArena *arena)
+ten_thousand_distinct_values_use_a_dictionary(LakeArena *arena)
 {
 	Pages	   *pages = write_numbers(arena, 200000, 10000);
 
@@ -249,7 +250,7 @@ a_small_page_without_repetition_is_plain(LakeArena *arena)
 }
 
 static void
-pages_stay_coded_when_the_dictionary_is_full(LakeArena *arena)
+a_full_dictionary_affects_only_later_pages(LakeArena *arena)
 {
 	Sample	   *file = begin_file(arena, PARQUET_INT64, VECTOR_I64);
 	int64_t    *values = numbers(arena, 200000, 100);
@@ -269,14 +270,14 @@ pages_stay_coded_when_the_dictionary_is_full(LakeArena *arena)
 }
 
 static void
-values_without_end_are_not_expanded(LakeArena *arena)
+fallback_does_not_expand_large_repeated_values(LakeArena *arena)
 {
 	Sample	   *file = begin_file(arena, PARQUET_BYTE_ARRAY, VECTOR_BYTES);
 	LakeBytes	values[2000];
 	char	   *text = lake_alloc(arena, 200000);
 	Pages	   *pages;
 
-	/* the second of these does not fit the dictionary */
+	/* Only the first of the two strings fits in the dictionary. */
 	file->options.dictionary_bytes = 150000;
 	memset(text, 'x', 100000);
 	memset(text + 100000, 'y', 100000);
@@ -294,7 +295,7 @@ values_without_end_are_not_expanded(LakeArena *arena)
 	CHECK(file->totals->size < 1200000);
 }
 
-/* as the table spreads values of four bytes */
+/* This must match the dictionary's hash function for four-byte values. */
 static bool
 collides(uint32_t value)
 {
@@ -302,7 +303,7 @@ collides(uint32_t value)
 }
 
 static void
-values_that_collide_end_the_dictionary(LakeArena *arena)
+hash_collisions_disable_the_dictionary(LakeArena *arena)
 {
 	Sample	   *file = begin_file(arena, PARQUET_INT32, VECTOR_I32);
 	uint32_t   *values = lake_alloc_array(arena, 3000, sizeof *values);
@@ -338,10 +339,10 @@ each_row_group_tries_a_dictionary_again(LakeArena *arena)
 	CHECK(list_pages(file, 1)->has_dictionary);
 }
 
-/* ---- where pages end ---- */
+/* ---- page boundaries ---- */
 
 static void
-pages_end_at_their_rows(LakeArena *arena)
+pages_end_at_the_row_limit(LakeArena *arena)
 {
 	Sample	   *file = begin_file(arena, PARQUET_INT64, VECTOR_I64);
 	Pages	   *pages;
@@ -356,7 +357,7 @@ pages_end_at_their_rows(LakeArena *arena)
 }
 
 static void
-pages_end_at_their_bytes(LakeArena *arena)
+pages_end_at_the_size_limit(LakeArena *arena)
 {
 	Sample	   *file = begin_file(arena, PARQUET_INT64, VECTOR_I64);
 	Pages	   *pages;
@@ -372,7 +373,7 @@ pages_end_at_their_bytes(LakeArena *arena)
 }
 
 static void
-a_value_larger_than_a_page_has_its_own(LakeArena *arena)
+an_oversized_value_gets_a_separate_page(LakeArena *arena)
 {
 	Sample	   *file = begin_file(arena, PARQUET_BYTE_ARRAY, VECTOR_BYTES);
 	LakeBytes	values[9];
@@ -393,11 +394,11 @@ a_value_larger_than_a_page_has_its_own(LakeArena *arena)
 }
 
 static void
-a_value_beyond_all_pages_is_refused(LakeArena *arena)
+a_value_above_the_maximum_page_size_is_rejected(LakeArena *arena)
 {
 	Sample	   *file = begin_file(arena, PARQUET_BYTE_ARRAY, VECTOR_BYTES);
 
-	/* never looked at */
+	/* The length is checked first, so the data is never read. */
 	LakeBytes	value = {(const uint8_t *) "", PARQUET_MAX_PAGE_BYTES};
 
 	file->options.dictionary_bytes = 0;
@@ -443,7 +444,9 @@ rows_of_lists_do_not_cross_pages(LakeArena *arena)
 	pages = list_pages(file, 0);
 	CHECK(pages->count > 20);
 
-	/* so that the offset index leads to any row */
+	/*
+	 * Pages start at row boundaries, so the offset index can locate any row.
+	 */
 	parquet_file_fields(file->file, &fields);
 	reader = parquet_reader_create(arena, file->file, fields, 1);
 	parquet_reader_begin_rows(reader, 0, &range, 1);
@@ -459,7 +462,7 @@ rows_of_lists_do_not_cross_pages(LakeArena *arena)
 /* ---- row groups and memory ---- */
 
 static void
-row_groups_end_at_their_size(LakeArena *arena)
+row_groups_end_at_the_size_limit(LakeArena *arena)
 {
 	Sample	   *file = begin_file(arena, PARQUET_INT64, VECTOR_I64);
 
@@ -468,28 +471,28 @@ row_groups_end_at_their_size(LakeArena *arena)
 	file->options.level = CODEC_DEFAULT_LEVEL;
 	write_values(file, numbers(arena, 200000, 0), NULL, 200000);
 	end_file(file);
-	/* what does not shrink: 1.6 MB */
+	/* The data is 1.6 MB and incompressible. */
 	CHECK(file->totals->row_group_count >= 12);
 	CHECK(file->totals->row_group_count <= 16);
 }
 
 static void
-the_size_is_known_before_the_end(LakeArena *arena)
+the_file_size_estimate_is_accurate(LakeArena *arena)
 {
 	Sample	   *file = begin_file(arena, PARQUET_INT64, VECTOR_I64);
-	uint64_t	guess;
+	uint64_t	estimate;
 
 	file->options.codec = CODEC_ZSTD;
 	file->options.level = CODEC_DEFAULT_LEVEL;
 	write_values(file, numbers(arena, 100000, 300), NULL, 100000);
-	guess = parquet_writer_size(file->writer);
+	estimate = parquet_writer_size(file->writer);
 	end_file(file);
-	CHECK(guess > (uint64_t) file->totals->size * 9 / 10);
-	CHECK(guess < (uint64_t) file->totals->size * 11 / 10);
+	CHECK(estimate > (uint64_t) file->totals->size * 9 / 10);
+	CHECK(estimate < (uint64_t) file->totals->size * 11 / 10);
 }
 
 static void
-a_flush_gives_memory_back(LakeArena *arena)
+a_flush_releases_memory(LakeArena *arena)
 {
 	Sample	   *file = begin_file(arena, PARQUET_INT64, VECTOR_I64);
 	int64_t    *values = numbers(arena, 100000, 0);
@@ -508,24 +511,24 @@ a_flush_gives_memory_back(LakeArena *arena)
 }
 
 static void
-what_is_written_is_not_kept(LakeArena *arena)
+memory_stays_bounded_across_row_groups(LakeArena *arena)
 {
 	Sample	   *file = begin_file(arena, PARQUET_INT64, VECTOR_I64);
-	LakeArena  *own = lake_arena_create(arena, "writer");
+	LakeArena  *work = lake_arena_create(arena, "writer");
 	int64_t    *values = numbers(arena, 100000, 0);
-	size_t		most = 0;
+	size_t		peak = 0;
 
 	file->options.row_group_bytes = 100000;
-	file->writer = parquet_writer_create(own, &file->output->output,
+	file->writer = parquet_writer_create(work, &file->output->output,
 										 file->fields, 1, &file->options);
 	for (int i = 0; i < 20; i++)
 	{
 		write_values(file, values, NULL, 100000);
-		if (lake_arena_size(own) > most)
-			most = lake_arena_size(own);
+		if (lake_arena_size(work) > peak)
+			peak = lake_arena_size(work);
 	}
-	/* of 16 MB */
-	CHECK(most < 1500000);
+	/* 16 MB were written in total. */
+	CHECK(peak < 1500000);
 	end_file(file);
 	CHECK(file->totals->row_group_count > 100);
 }
@@ -559,24 +562,24 @@ many_writers_share_a_workspace(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(few_values_are_coded),
-	UNIT(one_value_takes_no_room),
+	UNIT(few_distinct_values_use_a_dictionary),
+	UNIT(a_constant_column_takes_little_space),
 	UNIT(unique_values_are_plain),
-	UNIT(ten_thousand_values_are_still_coded),
+	UNIT(ten_thousand_distinct_values_use_a_dictionary),
 	UNIT(a_small_page_without_repetition_is_plain),
-	UNIT(pages_stay_coded_when_the_dictionary_is_full),
-	UNIT(values_without_end_are_not_expanded),
-	UNIT(values_that_collide_end_the_dictionary),
+	UNIT(a_full_dictionary_affects_only_later_pages),
+	UNIT(fallback_does_not_expand_large_repeated_values),
+	UNIT(hash_collisions_disable_the_dictionary),
 	UNIT(each_row_group_tries_a_dictionary_again),
-	UNIT(pages_end_at_their_rows),
-	UNIT(pages_end_at_their_bytes),
-	UNIT(a_value_larger_than_a_page_has_its_own),
-	UNIT(a_value_beyond_all_pages_is_refused),
+	UNIT(pages_end_at_the_row_limit),
+	UNIT(pages_end_at_the_size_limit),
+	UNIT(an_oversized_value_gets_a_separate_page),
+	UNIT(a_value_above_the_maximum_page_size_is_rejected),
 	UNIT(rows_of_lists_do_not_cross_pages),
-	UNIT(row_groups_end_at_their_size),
-	UNIT(the_size_is_known_before_the_end),
-	UNIT(a_flush_gives_memory_back),
-	UNIT(what_is_written_is_not_kept),
+	UNIT(row_groups_end_at_the_size_limit),
+	UNIT(the_file_size_estimate_is_accurate),
+	UNIT(a_flush_releases_memory),
+	UNIT(memory_stays_bounded_across_row_groups),
 	UNIT(many_writers_share_a_workspace),
 };
 

@@ -1,6 +1,8 @@
 /*
- * The writer, held against the reader: what is written is read back equal, and
- * nothing that the file says of its values excludes one of them.
+ * Round-trip tests for the Parquet writer.
+ *
+ * All values must read back unchanged, and no statistics, page index or Bloom
+ * filter may exclude a value that was written.
  */
 #include "base/bytes.h"
 #include "codec/codec.h"
@@ -26,7 +28,7 @@
 
 #define MAX_BATCHES 64
 
-/* rows as they were given to the writer */
+/* The arguments of one call to parquet_writer_write(). */
 typedef struct Batch
 {
 	uint32_t	count;
@@ -114,7 +116,9 @@ typedef struct Row
 	uint32_t	at;
 } Row;
 
-/* the vector of a field and the index in it of the next row */
+/*
+ * Return a field's input vector for the next row, and the row's index in it.
+ */
 static const LakeVector *
 next_row(const Written *written, int field, Row *row, uint32_t *index)
 {
@@ -176,9 +180,9 @@ check_rows(LakeArena *arena, Written *written, int field)
 	lake_free(arena, actual.data);
 }
 
-/* ---- what the file says of a leaf that is not in a list ---- */
+/* ---- statistics and filters of non-repeated leaves ---- */
 
-/* the value of a leaf in a row of its column; NULL: it is NULL */
+/* Follow path through nested structs, and return the leaf's value or NULL. */
 static const void *
 leaf_value(const LakeVector *vector, const int *path, int depth, uint32_t row)
 {
@@ -245,9 +249,10 @@ check_bloom(LakeArena *arena, ParquetBloom *bloom, const ParquetField *field,
 	lake_free(arena, out.data);
 }
 
+/* Counts of the column chunks checked, and of those with each feature. */
 typedef struct Found
 {
-	int			with_index;		/* leaves and row groups */
+	int			with_index;
 	int			with_bounds;
 	int			with_bloom;
 	int			leaves;
@@ -295,7 +300,7 @@ check_group(LakeArena *arena, Written *written, int column, Row *row,
 	CHECK_INT(group_claim.nulls, whole.null_count);
 }
 
-/* goes through all leaves below field that are not in a list */
+/* Check every leaf below field that is not inside a list or map. */
 static void
 check_leaves(LakeArena *arena, Written *written, int column, int *path,
 			 int depth, const ParquetField *field, Found *found)
@@ -320,7 +325,7 @@ check_leaves(LakeArena *arena, Written *written, int column, int *path,
 	}
 }
 
-/* ---- and what the writer says of the file ---- */
+/* ---- totals reported by the writer ---- */
 
 static void
 check_leaf_totals(Written *written, int column, const int *path, int depth,
@@ -331,7 +336,7 @@ check_leaf_totals(Written *written, int column, const int *path, int depth,
 	const uint8_t *bounds = totals->bounds.values;
 	int64_t		nulls = 0;
 	int64_t		nans = 0;
-	bool		is_met[2] = {false, false};
+	bool		is_tight[2] = {false, false};
 	Row			row = {0, 0};
 
 	for (int64_t i = 0; i < written->totals->row_count; i++)
@@ -348,8 +353,8 @@ check_leaf_totals(Written *written, int column, const int *path, int depth,
 			continue;
 		CHECK(!bounds_are_inverted(field, bounds, value));
 		CHECK(!bounds_are_inverted(field, value, bounds + width));
-		is_met[0] |= !bounds_are_inverted(field, value, bounds);
-		is_met[1] |= !bounds_are_inverted(field, bounds + width, value);
+		is_tight[0] |= !bounds_are_inverted(field, value, bounds);
+		is_tight[1] |= !bounds_are_inverted(field, bounds + width, value);
 	}
 	CHECK_INT(totals->value_count, written->totals->row_count);
 	CHECK_INT(totals->null_count, nulls);
@@ -357,7 +362,7 @@ check_leaf_totals(Written *written, int column, const int *path, int depth,
 	CHECK_INT(totals->has_bounds, bounds_have_order(field) &&
 			  nulls + nans < written->totals->row_count);
 	if (totals->has_bounds)
-		CHECK(is_met[0] && is_met[1]);
+		CHECK(is_tight[0] && is_tight[1]);
 }
 
 static void
@@ -439,7 +444,7 @@ random_options(LakeArena *arena, uint64_t *random)
 }
 
 static void
-what_is_written_is_read_back(LakeArena *arena)
+random_tables_round_trip(LakeArena *arena)
 {
 	Found		all = {0};
 
@@ -465,7 +470,7 @@ what_is_written_is_read_back(LakeArena *arena)
 			fprintf(stderr, "seed %d\n", (int) seed);
 		lake_arena_destroy(work);
 	}
-	/* the checks have seen something */
+	/* Make sure that the random tables exercised every check. */
 	CHECK(all.leaves > 500);
 	CHECK(all.with_index * 2 > all.leaves);
 	CHECK(all.with_bounds * 2 > all.leaves);
@@ -528,7 +533,7 @@ fields_are_read_back(LakeArena *arena)
 	}
 }
 
-/* a writer of one field, and rows for it that are all the same */
+/* Create a writer for a single-column file in memory. */
 static ParquetWriter *
 begin_writer(LakeArena *arena, const ParquetField *field,
 			 const ParquetWriterOptions *options, MemoryOutput **output)
@@ -542,7 +547,7 @@ begin_writer(LakeArena *arena, const ParquetField *field,
 }
 
 static void
-what_has_no_place_in_a_file_is_refused(LakeArena *arena)
+invalid_schemas_are_rejected(LakeArena *arena)
 {
 	ParquetField empty = {
 		.name = "s", .shape = PARQUET_STRUCT, .layout = VECTOR_STRUCT
@@ -589,7 +594,7 @@ what_has_no_place_in_a_file_is_refused(LakeArena *arena)
 /* ---- values ---- */
 
 static void
-a_null_in_a_required_field_is_refused(LakeArena *arena)
+a_null_in_a_required_field_is_rejected(LakeArena *arena)
 {
 	int32_t		values[2] = {1, 2};
 	uint8_t		nulls[2] = {0, 1};
@@ -620,7 +625,7 @@ a_null_in_a_required_field_is_refused(LakeArena *arena)
 	writer = begin_writer(arena, &outer, &plain_options, &output);
 	CHECK_THROWS(LAKE_ERROR_INTERNAL, "null value in required field \"r\"",
 				 parquet_writer_write(writer, columns, NULL, 2));
-	/* where the struct is NULL itself, its field may be */
+	/* A required field may be NULL where its parent struct is NULL. */
 	outer_vector.nulls = nulls;
 	writer = begin_writer(arena, &outer, &plain_options, &output);
 	parquet_writer_write(writer, columns, NULL, 2);
@@ -628,7 +633,7 @@ a_null_in_a_required_field_is_refused(LakeArena *arena)
 }
 
 static void
-decimals_beyond_their_precision_are_refused(LakeArena *arena)
+decimals_beyond_their_precision_are_rejected(LakeArena *arena)
 {
 	int64_t		values[2] = {99999, -100000};
 	ParquetField field = {
@@ -649,7 +654,7 @@ decimals_beyond_their_precision_are_refused(LakeArena *arena)
 }
 
 static void
-bytes_of_another_length_are_refused(LakeArena *arena)
+fixed_values_of_the_wrong_length_are_rejected(LakeArena *arena)
 {
 	LakeBytes	value = {(const uint8_t *) "123456", 6};
 	ParquetField field = {
@@ -666,9 +671,12 @@ bytes_of_another_length_are_refused(LakeArena *arena)
 				 parquet_writer_write(writer, columns, NULL, 1));
 }
 
-/* ---- what the footer says ---- */
+/* ---- footer ---- */
 
-/* the raw statistics of the first chunk: a field's value, or -1 */
+/*
+ * Inspect a Thrift field of the first chunk's Statistics.  Returns a
+ * boolean's value, a binary value's length, or -1 if the field is absent.
+ */
 static int
 statistics_flag(const ParquetFile *file, int32_t id)
 {
@@ -708,14 +716,14 @@ write_texts(LakeArena *arena, const char *first, const char *second)
 
 	parquet_writer_write(writer, columns, NULL, 2);
 	totals = parquet_writer_finish(writer);
-	/* the totals are never cut */
+	/* The bounds in the totals are never truncated. */
 	CHECK_INT(((const LakeBytes *) totals->leaves[0].bounds.values)[1].len,
 			  strlen(second));
 	return parquet_file_open(arena, memory_output_open(output, arena));
 }
 
 static void
-bounds_say_whether_they_are_exact(LakeArena *arena)
+truncated_bounds_are_marked_inexact(LakeArena *arena)
 {
 	char		text[101] = {0};
 	const ParquetFile *file = write_texts(arena, "a", "b");
@@ -727,7 +735,7 @@ bounds_say_whether_they_are_exact(LakeArena *arena)
 	CHECK_INT(statistics_flag(file, 5), BOUND_BYTES);
 	CHECK_INT(statistics_flag(file, 7), 0);
 	CHECK_INT(statistics_flag(file, 8), 1);
-	/* those that were compared in ways unknown */
+	/* The deprecated min and max fields are not written. */
 	CHECK_INT(statistics_flag(file, 1), -1);
 	CHECK_INT(statistics_flag(file, 2), -1);
 }
@@ -756,7 +764,7 @@ values_that_are_all_nan_have_no_bounds(LakeArena *arena)
 	parquet_statistics_get(file, arena, 0, fields[0], &statistics);
 	CHECK(!statistics.has_min && !statistics.has_max);
 	CHECK_INT(statistics.null_count, 0);
-	/* an index without bounds would say that the page is empty */
+	/* A column index can omit a page's bounds only if the page is all NULL. */
 	CHECK(parquet_page_index_read(file, arena, 0, fields[0]) == NULL);
 	CHECK(file->row_groups[0].chunks[0].offset_index.size > 0);
 }
@@ -781,9 +789,12 @@ metadata_is_in_the_footer(LakeArena *arena)
 	CHECK_STRING(file->created_by, "lakefdw version 0.0.0");
 }
 
-/* ---- bloom filters ---- */
+/* ---- Bloom filters ---- */
 
-/* writes 0, 1, ... below distinct over and over; the file's filter */
+/*
+ * Write rows that cycle through 0 to distinct - 1.  Returns the file's Bloom
+ * filter, and its length in bytes in *size.
+ */
 static ParquetBloom *
 write_bloom(LakeArena *arena, uint32_t rows, uint32_t distinct,
 			size_t max_bytes, size_t dictionary_bytes, int64_t *size)
@@ -815,9 +826,9 @@ write_bloom(LakeArena *arena, uint32_t rows, uint32_t distinct,
 	return parquet_bloom_read(file, arena, 0, fields[0]);
 }
 
-/* of a thousand values that are absent */
+/* Count the false positives among 1000 absent values. */
 static int
-count_false(ParquetBloom *bloom)
+count_false_positives(ParquetBloom *bloom)
 {
 	int			count = 0;
 
@@ -828,7 +839,7 @@ count_false(ParquetBloom *bloom)
 }
 
 static void
-a_filter_is_as_large_as_its_values_need(LakeArena *arena)
+filter_size_depends_on_the_distinct_count(LakeArena *arena)
 {
 	static const size_t dictionaries[] = {0, 1 << 20};
 
@@ -838,13 +849,13 @@ a_filter_is_as_large_as_its_values_need(LakeArena *arena)
 		ParquetBloom *bloom = write_bloom(arena, 50000, 1000, 1 << 20,
 										  dictionaries[i], &size);
 
-		/* 1000 values at 1 %: 10 bits each, rounded up to a power of two */
+		/* A 1% rate needs 10 bits per value, rounded up to a power of two. */
 		CHECK(size < 2100);
-		CHECK(count_false(bloom) < 30);
+		CHECK(count_false_positives(bloom) < 30);
 		bloom = write_bloom(arena, 50000, 50000, 1 << 20, dictionaries[i],
 							&size);
 		CHECK(size < 132000);
-		CHECK(count_false(bloom) < 30);
+		CHECK(count_false_positives(bloom) < 30);
 	}
 }
 
@@ -863,16 +874,16 @@ a_filter_is_never_larger_than_its_limit(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(what_is_written_is_read_back),
+	UNIT(random_tables_round_trip),
 	UNIT(fields_are_read_back),
-	UNIT(what_has_no_place_in_a_file_is_refused),
-	UNIT(a_null_in_a_required_field_is_refused),
-	UNIT(decimals_beyond_their_precision_are_refused),
-	UNIT(bytes_of_another_length_are_refused),
-	UNIT(bounds_say_whether_they_are_exact),
+	UNIT(invalid_schemas_are_rejected),
+	UNIT(a_null_in_a_required_field_is_rejected),
+	UNIT(decimals_beyond_their_precision_are_rejected),
+	UNIT(fixed_values_of_the_wrong_length_are_rejected),
+	UNIT(truncated_bounds_are_marked_inexact),
 	UNIT(values_that_are_all_nan_have_no_bounds),
 	UNIT(metadata_is_in_the_footer),
-	UNIT(a_filter_is_as_large_as_its_values_need),
+	UNIT(filter_size_depends_on_the_distinct_count),
 	UNIT(a_filter_is_never_larger_than_its_limit),
 };
 
