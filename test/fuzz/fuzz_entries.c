@@ -133,8 +133,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		manifest.spec_id = data[0] >> 1 & 3;
 		manifest.content = data[0] >> 3 & 1;
 		manifest.first_row_id = (data[0] & 16) != 0 ? 1000 : NONE;
-		memory_store_put(memory, "/lake/t/metadata/m0.avro", input);
 		fixture_put_list(memory, &manifest, 1);
+		memory_store_replace(memory, "/lake/t/metadata/m0.avro", input);
 		table = format_open_file(&iceberg_format, arena, &memory->store, FIXTURE_METADATA);
 		if ((data[0] & 1) != 0)
 			check_totals(arena, memory, table);

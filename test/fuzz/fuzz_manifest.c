@@ -145,16 +145,16 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		memory_store_put_text(memory, FIXTURE_METADATA, fixture_metadata);
 		if ((data[0] & 1) != 0)
 		{
-			memory_store_put(memory, "/lake/t/metadata/list.avro", input);
 			fixture_put_list(memory, &manifest, 1);
+			memory_store_replace(memory, "/lake/t/metadata/list.avro", input);
 		}
 		else
 		{
 			manifest.spec_id = data[0] >> 1 & 3;
 			manifest.content = data[0] >> 3 & 1;
 			manifest.first_row_id = (data[0] & 16) != 0 ? 1000 : NONE;
-			memory_store_put(memory, "/lake/t/metadata/m0.avro", input);
 			fixture_put_list(memory, &manifest, 1);
+			memory_store_replace(memory, "/lake/t/metadata/m0.avro", input);
 		}
 		run(arena, memory, cache_create(cached));
 		lake_try_end(&try);
