@@ -384,10 +384,10 @@ concurrent_cherrypick_or_expiration_conflicts(LakeArena *arena)
 	staged = stage(lake, insert(lake, "/w", 1), "w1", false);
 	lake_commit(lake, insert(lake, "/b", 1));
 	lake_step_history(steps, cherrypick_of(lake, staged));
-	saved_location = lake->pointer;
+	saved_location = lake->metadata;
 	cherrypick(lake, staged);
 	CHECK(strstr(lake_steps_again(steps), "has already been cherry-picked") != NULL);
-	lake->pointer = saved_location;
+	lake->metadata = saved_location;
 	lake_edit(lake, lake_printf(arena, "\"snapshot-id\":%lld",
 								(long long) staged), "\"snapshot-id\":4711");
 	CHECK_STRING(lake_steps_again(steps),

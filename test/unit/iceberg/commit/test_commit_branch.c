@@ -85,13 +85,13 @@ make_branches(LakeArena *arena, int format_version)
 static const char *
 files_of(Lake *lake, const char *branch)
 {
-	const char *saved_location = lake->pointer;
+	const char *saved_location = lake->metadata;
 	int64_t		id = head_of(lake, branch)->id;
 	const char *files;
 
 	lake_roll_back(lake, id);
 	files = lake_files(lake);
-	lake->pointer = saved_location;
+	lake->metadata = saved_location;
 	return files;
 }
 

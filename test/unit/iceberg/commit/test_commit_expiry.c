@@ -157,12 +157,12 @@ referenced_snapshots_cannot_expire(LakeArena *arena)
 static const char *
 files_at(const History *h, int64_t id)
 {
-	const char *saved_location = h->lake->pointer;
+	const char *saved_location = h->lake->metadata;
 	const char *files;
 
 	lake_roll_back(h->lake, id);
 	files = lake_files(h->lake);
-	h->lake->pointer = saved_location;
+	h->lake->metadata = saved_location;
 	return files;
 }
 
@@ -191,7 +191,7 @@ previous_metadata_file_stays_in_log(LakeArena *arena)
 	lake_edit(h.lake, "\"properties\":{",
 			  "\"properties\":{\"write.metadata.previous-versions-max\":"
 			  "\"1\"");
-	before = h.lake->pointer;
+	before = h.lake->metadata;
 	lake_change_history(h.lake, expiry(&h, "ABC", NULL));
 	log = iceberg_metadata_log(arena, lake_head(h.lake), &count);
 	CHECK_INT(count, 1);
@@ -230,7 +230,7 @@ concurrent_use_of_snapshot_conflicts(LakeArena *arena)
 	History		h = make_history(arena);
 	LakeSteps  *steps = lake_steps(h.lake);
 	LakeSteps  *branch = lake_steps(h.lake);
-	const char *saved_location = h.lake->pointer;
+	const char *saved_location = h.lake->metadata;
 	LakeChanges *changes;
 	CommitOptions options = {.branch = "b"};
 	int64_t		id;
@@ -243,7 +243,7 @@ concurrent_use_of_snapshot_conflicts(LakeArena *arena)
 	CHECK_STRING(lake_steps_again(steps),
 				 lake_printf(arena, "Snapshot %lld cannot expire: the branch \"t\" points to it.", (long long) h.ids[0]));
 	/* Main was rolled back to A, and a new child of A needs its files. */
-	h.lake->pointer = saved_location;
+	h.lake->metadata = saved_location;
 	lake_roll_back(h.lake, h.ids[0]);
 	id = append(h.lake, "/e");
 	CHECK_STRING(lake_steps_again(steps),
@@ -254,7 +254,7 @@ concurrent_use_of_snapshot_conflicts(LakeArena *arena)
 	lake_change_history(h.lake, expiry(&h, "A", NULL));
 	CHECK(strstr(lake_steps_again(steps), "has been built on it") != NULL);
 	/* The branch to be dropped has received a new commit. */
-	h.lake->pointer = saved_location;
+	h.lake->metadata = saved_location;
 	changes = lake_add(lake_changes(h.lake),
 					   lake_data(h.lake, "/f", 10, 1, 1, 10));
 	options.changes = &changes->set;

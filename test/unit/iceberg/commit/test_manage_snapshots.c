@@ -361,7 +361,7 @@ transaction_is_atomic_for_readers(LakeArena *arena)
 {
 	History		h = make_history(arena, 3);
 	LakeSteps  *steps = lake_steps(h.lake);
-	const char *before = h.lake->pointer;
+	const char *before = h.lake->metadata;
 	HistoryChange *change = lake_history(h.lake, HISTORY_MOVE_BRANCH, "main",
 										 h.ids[0]);
 	int			files = lake_metadata_files(h.lake);
@@ -383,7 +383,7 @@ transaction_is_atomic_for_readers(LakeArena *arena)
 	CHECK_STRING(lake_main_log(h.lake, h.ids, 5), "A B C E");
 	CHECK_STRING(last_logged(h.lake, &count), before);
 	CHECK_INT(count, previous_count + 1);
-	CHECK(strstr(h.lake->pointer, "/00004-") != NULL);
+	CHECK(strstr(h.lake->metadata, "/00004-") != NULL);
 	/* Expect two manifests, two manifest lists and one metadata file. */
 	CHECK_INT(lake_metadata_files(h.lake), files + 5);
 	CHECK(iceberg_find_snapshot(arena, lake_head(h.lake), h.ids[3]) != NULL);
@@ -441,7 +441,7 @@ noop_steps_are_skipped(LakeArena *arena)
 {
 	History		h = make_history(arena, 2);
 	LakeSteps  *steps = lake_steps(h.lake);
-	const char *before = h.lake->pointer;
+	const char *before = h.lake->metadata;
 	size_t		count;
 
 	lake_step_history(steps, lake_history(h.lake, HISTORY_MOVE_BRANCH, "main",
