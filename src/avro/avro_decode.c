@@ -160,7 +160,7 @@ skip_varints(const AvroDecoder *decoder, const uint8_t *pos, uint64_t count)
  */
 static const uint8_t *
 read_block_header(const AvroDecoder *decoder, const uint8_t *pos,
-				const AvroNode *node, uint64_t *count, int64_t *size)
+				  const AvroNode *node, uint64_t *count, int64_t *size)
 {
 	uint64_t	item_size = node->children[0]->min_size;
 	int64_t		value;

@@ -41,7 +41,7 @@ struct AvroReader
 	LakeArena  *arena;
 	InputFile  *file;
 	const char *what;
-	const char *activity;			/* "reading <what>", for the error context */
+	const char *activity;		/* "reading <what>", for the error context */
 
 	uint64_t	offset;			/* file offset of the next unconsumed byte */
 	LakeBuffer	window;			/* buffered part of the file */

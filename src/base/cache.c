@@ -233,7 +233,7 @@ release(void *arg)
 static CachePin *
 prepare_pin(LakeArena *holder)
 {
-	CachePin  *pin = lake_alloc(holder, sizeof *pin);
+	CachePin   *pin = lake_alloc(holder, sizeof *pin);
 
 	lake_defer(holder, release, pin);
 	return pin;
@@ -272,7 +272,7 @@ cache_add(LakeCache *cache, LakeArena *holder, const char *kind,
 		  const char *path, uint64_t version, LakeArena *arena, void *value)
 {
 	CacheEntry *entry = lake_alloc(arena, sizeof *entry);
-	CachePin  *pin;
+	CachePin   *pin;
 	CacheEntry *older;
 
 	entry->cache = cache;

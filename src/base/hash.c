@@ -46,7 +46,8 @@ hash_murmur3(const void *data, size_t len, uint32_t seed)
 	return (int32_t) (hash ^ hash >> 16);
 }
 
-__attribute__((flatten)) uint64_t
+__attribute__((flatten))
+uint64_t
 hash_xxh64(const void *data, size_t len, uint64_t seed)
 {
 	return XXH64(data, len, seed);

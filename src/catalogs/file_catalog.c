@@ -308,7 +308,7 @@ namespace_location(LakeArena *arena, const char *warehouse,
 
 const char *
 catalog_default_location(LakeArena *arena, const char *warehouse,
-					  const char *name_space, const char *table)
+						 const char *name_space, const char *table)
 {
 	if (!is_valid_level(table, strlen(table)))
 		throw_invalid_name("table", table);
@@ -335,11 +335,11 @@ find_namespace(LakeArena *arena, ObjectStore *store, const char *warehouse,
 
 const char *
 file_catalog_location(LakeArena *arena, ObjectStore *store, const char *warehouse,
-				   const char *name_space, const char *table)
+					  const char *name_space, const char *table)
 {
 	const char *location = find_namespace(arena, store, warehouse, name_space);
 	const char *default_location = catalog_default_location(arena, warehouse, name_space,
-											  table);
+															table);
 
 	return location == NULL ? default_location : location_join(arena, location, table);
 }
@@ -417,7 +417,7 @@ typedef struct Listing
 /* Return the array, enlarged if necessary to hold one more element. */
 static void *
 grow_array(LakeArena *arena, void *array, size_t count, size_t *capacity,
-		  size_t width)
+		   size_t width)
 {
 	void	   *larger;
 
@@ -437,8 +437,8 @@ add_table(Listing *listing, const char *name_space, const char *name,
 	CatalogEntry *table;
 
 	listing->tables = grow_array(listing->arena, listing->tables,
-								listing->table_count, &listing->table_capacity,
-								sizeof *table);
+								 listing->table_count, &listing->table_capacity,
+								 sizeof *table);
 	table = &listing->tables[listing->table_count++];
 	table->ident = (TableIdent) {name_space, name};
 	table->type = other_format == NULL ? "TABLE" : other_format;
@@ -463,9 +463,9 @@ add_namespace(Listing *listing, const char *parent, const char *directory,
 				   "the warehouse has more than %d directories",
 				   FILE_CATALOG_MAX_DIRECTORIES);
 	listing->namespaces = grow_array(arena, listing->namespaces,
-									listing->namespace_count,
-									&listing->namespace_capacity,
-									sizeof *namespace);
+									 listing->namespace_count,
+									 &listing->namespace_capacity,
+									 sizeof *namespace);
 	namespace = &listing->namespaces[listing->namespace_count++];
 	namespace->name = parent == NULL ? name :
 		lake_printf(arena, "%s.%s", parent, name);

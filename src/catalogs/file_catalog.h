@@ -48,9 +48,9 @@ extern bool file_catalog_list(LakeArena *arena, ObjectStore *store,
  * "..", or contains a slash.
  */
 extern const char *catalog_default_location(LakeArena *arena,
-										 const char *warehouse,
-										 const char *name_space,
-										 const char *table);
+											const char *warehouse,
+											const char *name_space,
+											const char *table);
 
 /*
  * Return the directory of a table, which need not exist.  An existing
@@ -58,9 +58,9 @@ extern const char *catalog_default_location(LakeArena *arena,
  * Throws INVALID for an invalid name.
  */
 extern const char *file_catalog_location(LakeArena *arena, ObjectStore *store,
-									  const char *warehouse,
-									  const char *name_space,
-									  const char *table);
+										 const char *warehouse,
+										 const char *name_space,
+										 const char *table);
 
 /*
  * Return the location of v<number> in a metadata directory, trying each

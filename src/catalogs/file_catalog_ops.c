@@ -143,8 +143,8 @@ file_commit(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 	FileVersion current;
 	CommitResult result =
 		file_catalog_commit(arena, catalog->store,
-						  table_directory(arena, expected.location), &expected,
-						  commit->metadata_file, &current);
+						table_directory(arena, expected.location), &expected,
+						commit->metadata_file, &current);
 
 	if (result == CATALOG_GONE || current.location == NULL)
 		return CATALOG_GONE;
@@ -158,7 +158,7 @@ static const char *
 file_default_location(Catalog *catalog, LakeArena *arena, TableIdent ident)
 {
 	return file_catalog_location(arena, catalog->store, warehouse_of(catalog),
-							  ident.name_space, ident.name);
+								 ident.name_space, ident.name);
 }
 
 static bool
@@ -168,8 +168,8 @@ file_create_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 	FileVersion version;
 
 	if (file_catalog_commit(arena, catalog->store,
-						  table_directory(arena, commit->metadata_file), &none,
-						  commit->metadata_file, &version) != CATALOG_OK)
+							table_directory(arena, commit->metadata_file), &none,
+							commit->metadata_file, &version) != CATALOG_OK)
 		return false;
 
 	/* Resolve the path now, because undo_create must not throw. */

@@ -84,7 +84,7 @@ check_location(LakeArena *arena, ObjectStore *store, const LakeTable *table)
 {
 	const char *directory = location_join(arena, table->location, "metadata");
 	const char *recorded = location_join(arena, directory,
-									 base_name(table->metadata_location));
+										 base_name(table->metadata_location));
 	LakeFileStatus status;
 	LakeFileStatus recorded_status;
 
@@ -140,7 +140,7 @@ remove_checksum(LakeArena *arena, ObjectStore *store, const char *directory,
 /* Find the newest version, in *current, and compare it with expected. */
 static CommitResult
 compare_version(LakeArena *arena, ObjectStore *store, const char *table_location,
-		const FileVersion *expected, FileVersion *current)
+				const FileVersion *expected, FileVersion *current)
 {
 	bool		exists = file_catalog_newest(arena, store, table_location,
 											 current);
@@ -207,7 +207,7 @@ is_committed(LakeArena *arena, ObjectStore *store, const char *directory,
  */
 static bool
 has_later_version(LakeArena *arena, ObjectStore *store, const char *table_location,
-		  const FileVersion *expected, int64_t number, const char *directory)
+				  const FileVersion *expected, int64_t number, const char *directory)
 {
 	const char *later = metadata_find_version(arena, store, directory,
 											  number + 1);
@@ -216,7 +216,7 @@ has_later_version(LakeArena *arena, ObjectStore *store, const char *table_locati
 	if (later == NULL)
 		return false;
 	if (compare_version(arena, store, table_location, expected,
-				&current) == CATALOG_OK)
+						&current) == CATALOG_OK)
 		lake_throw(LAKE_ERROR_CORRUPT,
 				   "the table has \"%s\", but no version %lld before it",
 				   later, (long long) number);
@@ -235,7 +235,7 @@ read_file(LakeArena *arena, ObjectStore *store, const char *location)
  */
 static const char *
 create_version(LakeArena *arena, ObjectStore *store, const char *table_location,
-			 const FileVersion *expected, const char *next)
+			   const FileVersion *expected, const char *next)
 {
 	int64_t		number = expected->location == NULL ? 1 :
 		version_number(expected->location) + 1;
@@ -248,7 +248,7 @@ create_version(LakeArena *arena, ObjectStore *store, const char *table_location,
 
 	remove_checksum(arena, store, directory, name);
 	if (has_later_version(arena, store, table_location, expected, number,
-				  directory) ||
+						  directory) ||
 		!uncommitted_commit(store, arena, location, read_file(arena, store, next)))
 		return NULL;
 	if (is_committed(arena, store, directory, name,
@@ -277,18 +277,18 @@ write_hint(LakeArena *arena, ObjectStore *store, const char *version)
 
 CommitResult
 file_catalog_commit(LakeArena *arena, ObjectStore *store,
-				  const char *table_location, const FileVersion *expected,
-				  const char *next, FileVersion *current)
+					const char *table_location, const FileVersion *expected,
+					const char *next, FileVersion *current)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "file catalog commit");
-	CommitResult	result = compare_version(arena, store, table_location, expected,
-								 current);
+	CommitResult result = compare_version(arena, store, table_location, expected,
+										  current);
 	const char *location = NULL;
 
 	if (result == CATALOG_OK && next != NULL)
 	{
 		location = create_version(scratch, store, table_location, expected,
-								next);
+								  next);
 		if (location == NULL)
 		{
 			(void) file_catalog_newest(arena, store, table_location, current);

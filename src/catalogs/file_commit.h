@@ -46,9 +46,9 @@ extern void file_catalog_check_commit(LakeArena *arena, ObjectStore *store,
  * succeeded.
  */
 extern CommitResult file_catalog_commit(LakeArena *arena, ObjectStore *store,
-								  const char *table_location,
-								  const FileVersion *expected,
-								  const char *next,
-								  FileVersion *current);
+										const char *table_location,
+										const FileVersion *expected,
+										const char *next,
+										FileVersion *current);
 
 #endif							/* LAKE_FILE_COMMIT_H */

@@ -16,8 +16,8 @@
  * discard it.  Iceberg spec, "Metastore Tables".
  */
 extern const char *metadata_file_write(LakeArena *arena, ObjectStore *store,
-										const TableFormat *format, const LakeTable *base,
-										const TableUpdates *updates);
+									   const TableFormat *format, const LakeTable *base,
+									   const TableUpdates *updates);
 
 /*
  * Like metadata_file_write, but next to base's file and under a name that
@@ -25,7 +25,7 @@ extern const char *metadata_file_write(LakeArena *arena, ObjectStore *store,
  * Iceberg spec, "File System Tables".
  */
 extern const char *metadata_file_write_hidden(LakeArena *arena, ObjectStore *store,
-										const TableFormat *format, const LakeTable *base,
-										const TableUpdates *updates);
+											  const TableFormat *format, const LakeTable *base,
+											  const TableUpdates *updates);
 
 #endif							/* LAKE_METADATA_FILE_H */

@@ -85,7 +85,7 @@ extern int	predicate_leaf_count(const Predicate *predicate);
  * original predicate.
  */
 extern Predicate *predicate_complement(LakeArena *arena,
-								  const Predicate *predicate);
+									   const Predicate *predicate);
 
 /*
  * Return a normalized deep copy in arena, including the types of the leaves.

@@ -237,7 +237,7 @@ leaf_may_match(const Predicate *leaf, const StatisticsSource *source)
 
 	memset(&known, 0, sizeof known);
 	if (!source->lookup(source->arg, leaf->field_id, leaf->type,
-						   &known.bounds))
+						&known.bounds))
 		return true;
 	validate_bounds(leaf->type, &known);
 	if (leaf->op == PREDICATE_IS_NULL)

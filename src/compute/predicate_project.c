@@ -105,7 +105,7 @@ project_bucket(const Projection *projection)
  */
 static bool
 adjacent_value(const LakeType *type, const LakeValue *value, int step,
-		  LakeValue *result)
+			   LakeValue *result)
 {
 	*result = *value;
 	if (type->kind == LAKE_DECIMAL)

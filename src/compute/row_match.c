@@ -163,7 +163,7 @@ take_row(RowMatch *match, MatchSlot *slot)
 {
 	uint32_t	number = slot->first;
 	UnmatchedRow *row = &match->rows[number - 1];
-	MatchRowLocation	place = {row->file, row->position};
+	MatchRowLocation place = {row->file, row->position};
 
 	slot->first = row->next;
 	row->next = match->free_row;

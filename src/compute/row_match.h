@@ -18,7 +18,7 @@ typedef struct MatchRowLocation
 typedef enum MatchResult
 {
 	MATCH_FOUND,				/* the partner was found and removed */
-	MATCH_STORED,					/* the row was stored as unmatched */
+	MATCH_STORED,				/* the row was stored as unmatched */
 	MATCH_FULL					/* memory limit reached; row not stored */
 } MatchResult;
 

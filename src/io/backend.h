@@ -134,10 +134,10 @@ typedef struct ObjectStoreOps
 	StoreBackend *(*connect) (LakeArena *arena, const char *root, void *options);
 
 	/*
-	 * Open a file until arena is reset, and set its size and version.  Returns
-	 * NULL if it is absent.  Unless size is LAKE_SIZE_UNKNOWN, the backend may
-	 * skip the request.  Reads must then throw MISSING if the file is absent,
-	 * and CORRUPT if it has another size.
+	 * Open a file until arena is reset, and set its size and version.
+	 * Returns NULL if it is absent.  Unless size is LAKE_SIZE_UNKNOWN, the
+	 * backend may skip the request.  Reads must then throw MISSING if the
+	 * file is absent, and CORRUPT if it has another size.
 	 */
 	InputFile  *(*open) (StoreBackend *backend, LakeArena *arena,
 						 const char *path, int64_t size);
@@ -146,10 +146,10 @@ typedef struct ObjectStoreOps
 	void		(*read) (const ReadRange *range);
 
 	/*
-	 * Optional: fetch ranges of any of this backend's files in the background,
-	 * and return a handle for read_wait.  ranges lives as long as arena, and
-	 * resetting arena cancels the batch.  read_wait returns when one range is
-	 * filled, or throws that range's error; it is interruptible.
+	 * Optional: fetch ranges of any of this backend's files in the
+	 * background, and return a handle for read_wait.  ranges lives as long as
+	 * arena, and resetting arena cancels the batch.  read_wait returns when
+	 * one range is filled, or throws that range's error; it is interruptible.
 	 */
 	void	   *(*read_start) (StoreBackend *backend, LakeArena *arena,
 							   const ReadRange *ranges, int count);

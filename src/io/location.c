@@ -310,6 +310,7 @@ path_rules_allow(LakeArena *arena, LakePathRules *rules, const char *location)
 		prefix = normalize_path(arena, local_path(location, &parts));
 	else
 		prefix = location_normalize(arena, location);
+
 	/*
 	 * Skip duplicates; the warehouse is often also the target of a path map.
 	 */

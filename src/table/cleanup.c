@@ -10,7 +10,7 @@
 
 void
 directories_add(LakeArena *arena, TableDirectories *directories,
-			  const char *location)
+				const char *location)
 {
 	const char *comparable;
 	size_t		len;

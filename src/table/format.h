@@ -141,8 +141,8 @@ typedef struct TableFormat
 
 	/*
 	 * Reads a version into arena, without I/O if the handle has inline
-	 * metadata.  Throws MISSING, CORRUPT or
-	 * UNSUPPORTED if it is absent, invalid or uses an unsupported feature.
+	 * metadata.  Throws MISSING, CORRUPT or UNSUPPORTED if it is absent,
+	 * invalid or uses an unsupported feature.
 	 */
 	LakeTable  *(*open) (LakeArena *arena, ObjectStore *store,
 						 const TableHandle *handle);
@@ -189,8 +189,8 @@ typedef struct TableFormat
 
 	/*
 	 * Returns the name of the first member of creation that an existing table
-	 * does not satisfy, or NULL.  Ignores the schema and members that are NULL
-	 * or 0.  Throws INVALID for a malformed partition_by or sort_by.
+	 * does not satisfy, or NULL.  Ignores the schema and members that are
+	 * NULL or 0.  Throws INVALID for a malformed partition_by or sort_by.
 	 */
 	const char *(*creation_mismatch) (LakeArena *arena, ObjectStore *store,
 									  const LakeTable *table,
@@ -269,7 +269,7 @@ typedef struct TableFormat
 	 * built on always does.
 	 */
 	EncodedMetadata (*encode) (LakeArena *arena, const LakeTable *base,
-							const TableUpdates *updates);
+							   const TableUpdates *updates);
 
 	/*
 	 * Like encode, but returns the resulting table, which does not reference

@@ -153,10 +153,10 @@ snapshot_index_find(const SnapshotIndex *index, int64_t id)
 
 bool *
 snapshot_index_ancestors(LakeArena *arena, const SnapshotIndex *index,
-						int64_t head)
+						 int64_t head)
 {
 	bool	   *visited = lake_alloc_array(arena, index->count + 1,
-										 sizeof *visited);
+										   sizeof *visited);
 	const SnapshotInfo *info = head == -1 ? NULL :
 		snapshot_index_find(index, head);
 
@@ -172,10 +172,10 @@ snapshot_index_ancestors(LakeArena *arena, const SnapshotIndex *index,
 
 const SnapshotInfo *const *
 snapshot_index_lineage(LakeArena *arena, const SnapshotIndex *index,
-					  int64_t head, size_t *count)
+					   int64_t head, size_t *count)
 {
 	bool	   *visited = lake_alloc_array(arena, index->count + 1,
-										 sizeof *visited);
+										   sizeof *visited);
 	const SnapshotInfo **lineage =
 		lake_alloc_array(arena, index->count + 1, sizeof *lineage);
 	const SnapshotInfo *info = snapshot_index_find(index, head);
@@ -245,7 +245,7 @@ timeline_from_log(LakeArena *arena, const SnapshotLogEntry *log, size_t *count)
 
 const SnapshotLogEntry *
 timeline_entry_at(const SnapshotLogEntry *timeline, size_t count,
-			   int64_t timestamp_ms)
+				  int64_t timestamp_ms)
 {
 	size_t		low = 0;
 	size_t		high = count;

@@ -24,10 +24,10 @@ typedef struct Syntax
 	const char *const *head;	/* NULL-terminated array of header lines */
 	Brackets	main;			/* label of a snapshot on main */
 	Brackets	branch;			/* other referenced or omitted snapshots */
-	Brackets	unreferenced;			/* snapshot that no ref reaches */
+	Brackets	unreferenced;	/* snapshot that no ref reaches */
 	Brackets	ref;
-	Brackets	child_edge;			/* target of an edge from parent to child */
-	Brackets	ref_edge;			/* target of an edge from snapshot to ref */
+	Brackets	child_edge;		/* target of an edge from parent to child */
+	Brackets	ref_edge;		/* target of an edge from snapshot to ref */
 	const char *line_end;		/* line separator within labels */
 	const char *end;			/* closing line, or NULL */
 	void		(*append) (LakeBuffer *out, char c);

@@ -223,7 +223,7 @@ is_replaced(const HistoryTree *tree, const HistoryNode *node)
  */
 static const char *
 left_main_text(LakeArena *arena, const HistoryNode *node,
-				const HistoryGraphOptions *options)
+			   const HistoryGraphOptions *options)
 {
 	const char *created = options->time_text(arena, node->info->timestamp_ms);
 	const char *left = options->time_text(arena, node->left_main_ms);
@@ -239,7 +239,7 @@ left_main_text(LakeArena *arena, const HistoryNode *node,
  */
 static const char *
 status_text(LakeArena *arena, const HistoryTree *tree, const HistoryNode *node,
-		  const HistoryGraphOptions *options)
+			const HistoryGraphOptions *options)
 {
 	const HistoryDetails *details = node->details;
 	bool		was_main = (node->marks & HISTORY_WAS_MAIN) != 0;
@@ -257,7 +257,7 @@ status_text(LakeArena *arena, const HistoryTree *tree, const HistoryNode *node,
 		was_main ? "rolled back" : "no ref";
 	if (node->left_main_ms != HISTORY_NEVER)
 		status = lake_printf(arena, "%s %s", status,
-						   left_main_text(arena, node, options));
+							 left_main_text(arena, node, options));
 	return (node->marks & HISTORY_IS_CHERRYPICKED) == 0 ? status :
 		lake_printf(arena, "%s, picked", status);
 }
@@ -322,7 +322,7 @@ history_count_text(LakeArena *arena, char sign, int64_t count)
 
 const char *
 history_omitted_text(LakeArena *arena, const HistoryTree *tree,
-				  const HistoryGraphOptions *options)
+					 const HistoryGraphOptions *options)
 {
 	size_t		omitted = tree->count - tree->shown;
 	size_t		count = 0;

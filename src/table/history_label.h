@@ -43,7 +43,7 @@ extern const char *history_count_text(LakeArena *arena, char sign,
 
 /* Returns the number and refs of the snapshots that the limit omits. */
 extern const char *history_omitted_text(LakeArena *arena,
-									 const HistoryTree *tree,
-									 const HistoryGraphOptions *options);
+										const HistoryTree *tree,
+										const HistoryGraphOptions *options);
 
 #endif							/* LAKE_HISTORY_LABEL_H */

@@ -34,18 +34,17 @@ typedef struct Lanes
 {
 	size_t		leads_to[MAX_LANES];
 	int8_t	   *lane_of;		/* for each node, its lane or -1 */
-	int			ended;			/* lane that ended on the previous line, or -1;
-								 * reusing it at once would suggest a parent
-								 * link */
+	int			ended;			/* lane that ended on the previous line, or
+								 * -1; reusing it at once would suggest a
+								 * parent link */
 } Lanes;
 
 /* One line of output. */
 typedef struct GraphLine
 {
 	size_t		index;			/* node index; HISTORY_NONE for a join line;
-								 * tree->shown for the "older snapshots"
-								 * line */
-	bool		is_detached;		/* no lane was free for the snapshot */
+								 * tree->shown for the "older snapshots" line */
+	bool		is_detached;	/* no lane was free for the snapshot */
 	char		lanes[2 * MAX_LANES + 2];
 } GraphLine;
 
@@ -143,7 +142,7 @@ draw_join(const Lanes *lanes, int from, int to, char *line)
  */
 static bool
 extend_lane(Lanes *lanes, const HistoryTree *tree, int lane, size_t parent,
-		char *line)
+			char *line)
 {
 	int			other = parent == tree->main_head ? 0 : lanes->lane_of[parent];
 	int			left = other >= 0 && other < lane ? other : lane;
@@ -191,7 +190,7 @@ draw_graph(LakeArena *arena, const HistoryTree *tree, GraphLine *lines)
 		if (node->parent == HISTORY_NONE)
 			lanes.ended = lane;
 		else if (extend_lane(&lanes, tree, lane, node->parent,
-						 lines[count].lanes))
+							 lines[count].lanes))
 			lines[count++].index = HISTORY_NONE;
 	}
 	if (tree->count > tree->shown)
@@ -218,7 +217,7 @@ widen(int *width, const char *text)
 
 static void
 measure_columns(LakeArena *arena, const HistoryTree *tree, const GraphLine *lines,
-		size_t count, const HistoryGraphOptions *options, Columns *columns)
+				size_t count, const HistoryGraphOptions *options, Columns *columns)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "snapshot");
 
@@ -325,7 +324,7 @@ draw_text(LakeArena *arena, const HistoryTree *tree,
 							  lake_printf(scratch, "%-*s  %s", columns.lanes,
 										  lines[i].lanes,
 										  history_omitted_text(scratch, tree,
-															options)));
+															   options)));
 		else if (lines[i].index == HISTORY_NONE)
 			options->put_line(options->arg, lines[i].lanes);
 		else

@@ -174,7 +174,7 @@ mark_lineage(HistoryNode *nodes, size_t at, unsigned mark)
  */
 static void
 mark_main_history(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-		  const NodeMap *map, HistoryTree *tree)
+				  const NodeMap *map, HistoryTree *tree)
 {
 	size_t		count;
 	const SnapshotLogEntry *log = table_timeline(arena, table, store, &count);
@@ -231,11 +231,11 @@ compare_refs(const void *a, const void *b)
 /* Attaches each ref to its node and marks the snapshots it reaches. */
 static void
 attach_refs(LakeArena *arena, const LakeTable *table, const NodeMap *map,
-		   HistoryTree *tree)
+			HistoryTree *tree)
 {
 	size_t		count;
 	const SnapshotRef *refs = table->format->history->refs(arena, table, &count);
-	NodeRef  *node_refs = lake_alloc_array(arena, count, sizeof *node_refs);
+	NodeRef    *node_refs = lake_alloc_array(arena, count, sizeof *node_refs);
 	const SnapshotRef **sorted = lake_alloc_array(arena, count, sizeof *sorted);
 
 	for (size_t i = 0; i < count; i++)
@@ -331,7 +331,7 @@ add_count(int64_t *total, int64_t count, int factor)
 
 void
 snapshot_count_changes(const SnapshotInfo *info,
-					  ChangeCounts *counts)
+					   ChangeCounts *counts)
 {
 	bool		has_counts = false;
 	bool		has_equality_deletes = false;
@@ -357,7 +357,7 @@ snapshot_count_changes(const SnapshotInfo *info,
 	}
 	if (!has_counts)
 		*counts = (ChangeCounts) {COUNT_UNKNOWN, COUNT_UNKNOWN,
-										 COUNT_UNKNOWN, COUNT_UNKNOWN};
+								  COUNT_UNKNOWN, COUNT_UNKNOWN};
 	/* By definition, a "replace" operation changes files but not rows. */
 	if (is_replace)
 		counts->rows_added = counts->rows_removed = 0;
@@ -473,7 +473,7 @@ read_shown(LakeArena *arena, SnapshotIterator *iterator, const NodeMap *map,
 		if (position < tree->shown)
 		{
 			tree->nodes[position].details = read_details(arena, info, map,
-													  tree);
+														 tree);
 			left--;
 		}
 		lake_arena_reset(scratch);

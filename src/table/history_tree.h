@@ -29,7 +29,7 @@ typedef struct ChangeCounts
  * yields COUNT_UNKNOWN.  Iceberg spec, "Optional Snapshot Summary Fields".
  */
 extern void snapshot_count_changes(const SnapshotInfo *info,
-								  ChangeCounts *counts);
+								   ChangeCounts *counts);
 
 typedef enum HistoryFormat
 {
@@ -42,8 +42,7 @@ typedef enum HistoryFormat
 typedef struct HistoryGraphOptions
 {
 	HistoryFormat format;
-	size_t		limit;			/* show only this many of the newest
-								 * snapshots */
+	size_t		limit;			/* show only this many of the newest snapshots */
 	bool		is_ascii;		/* escape non-ASCII characters? */
 
 	/* Formats a Unix time for display, in arena.  Must accept any value. */
@@ -62,11 +61,11 @@ typedef struct HistoryGraphOptions
 #define HISTORY_MAX_TEXT	400
 
 /* Bits in HistoryNode.marks. */
-#define HISTORY_IS_MAIN			0x01	/* main's head or one of its
-										 * ancestors */
+#define HISTORY_IS_MAIN			0x01	/* main's head or one of its ancestors */
 #define HISTORY_IS_REFERENCED	0x02	/* reachable from another ref */
 #define HISTORY_WAS_MAIN		0x04	/* on main at some time, per the log */
-#define HISTORY_IS_CHERRYPICKED		0x08	/* source of a displayed cherry-pick */
+#define HISTORY_IS_CHERRYPICKED		0x08	/* source of a displayed
+											 * cherry-pick */
 #define HISTORY_IS_CIRCULAR		0x10	/* parent link cut to break a cycle */
 
 /* Values extracted from a snapshot's summary.  Any string may be NULL. */
@@ -95,7 +94,7 @@ typedef struct HistoryNode
 	 */
 	int64_t		left_main_ms;
 	size_t		ref_count;
-	const SnapshotRef *const *refs;	/* main, then branches, then tags */
+	const SnapshotRef *const *refs; /* main, then branches, then tags */
 	const HistoryDetails *details;	/* NULL unless displayed */
 } HistoryNode;
 

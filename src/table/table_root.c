@@ -42,9 +42,9 @@ find_format(const RootSearch *search, LakeArena *scratch, const char *directory)
 	for (int i = 0; i < OTHER_FORMATS; i++)
 	{
 		if (lake_store_list_path(store, scratch,
-							 location_join(scratch, directory,
-										   other_formats[i].mark),
-							 &entries, &count))
+								 location_join(scratch, directory,
+											   other_formats[i].mark),
+								 &entries, &count))
 			return other_formats[i].name;
 	}
 	if (is_same_path(directory, search->own_root) ||
@@ -100,7 +100,7 @@ search_below(const RootSearch *search, const char *directory, int depth)
 	size_t		count;
 
 	if (!lake_store_list_path(search->store, scratch, directory, &entries,
-								  &count))
+							  &count))
 		count = 0;
 	for (size_t i = 0; i < count && root == NULL; i++)
 	{

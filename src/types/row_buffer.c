@@ -36,7 +36,7 @@ typedef struct ByteBlocks
 {
 	LakeArena  *arena;
 	const uint32_t *row_count;	/* points to the chunk's row count */
-	ByteBlock	   *newest;
+	ByteBlock  *newest;
 	uint8_t    *next;
 	size_t		left;
 	size_t		size;			/* size of the block being filled */
@@ -45,7 +45,7 @@ typedef struct ByteBlocks
 struct VectorBuilder
 {
 	LakeArena  *arena;			/* the chunk's arena */
-	ByteBlocks	   *blocks;
+	ByteBlocks *blocks;
 	LakeVector	vector;			/* the values appended so far */
 	uint32_t	capacity;		/* number of values the arrays can hold */
 	uint32_t	first_capacity;
@@ -60,7 +60,7 @@ struct VectorBuilder
 typedef struct Chunk
 {
 	LakeArena  *arena;
-	ByteBlocks		blocks;
+	ByteBlocks	blocks;
 	uint32_t	row_count;
 	size_t		full_size;		/* bytes used when the next chunk was added */
 	VectorBuilder *columns;
@@ -234,7 +234,7 @@ vector_append_bool(VectorBuilder *builder, bool value)
 static uint8_t *
 blocks_add(ByteBlocks *blocks, size_t size)
 {
-	ByteBlock	   *block = lake_alloc_raw(blocks->arena, sizeof *block + size);
+	ByteBlock  *block = lake_alloc_raw(blocks->arena, sizeof *block + size);
 
 	block->previous = blocks->newest;
 	block->first_row = *blocks->row_count;
@@ -249,7 +249,7 @@ blocks_truncate(ByteBlocks *blocks)
 	while (blocks->newest != NULL &&
 		   blocks->newest->first_row >= *blocks->row_count)
 	{
-		ByteBlock	   *block = blocks->newest;
+		ByteBlock  *block = blocks->newest;
 
 		blocks->newest = block->previous;
 		blocks->left = blocks->size = 0;
@@ -496,7 +496,7 @@ row_buffer_create(LakeArena *arena, const LakeSchema *schema)
 	buffer_init(&buffer->chunks, own);
 	buffer->slices = lake_alloc_array(own, count, sizeof *buffer->slices);
 	buffer->slice_pointers = lake_alloc_array(own, count,
-											 sizeof *buffer->slice_pointers);
+											  sizeof *buffer->slice_pointers);
 	return buffer;
 }
 

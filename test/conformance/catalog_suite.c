@@ -40,7 +40,7 @@ typedef struct Writer
 static Writer
 new_writer(const Suite *s, TableIdent ident)
 {
-	Writer		w = {.catalog = s->factory(s->arena, s->arg), .commit.ident = ident};
+	Writer		w = {.catalog = s->factory(s->arena, s->arg),.commit.ident = ident};
 
 	w.catalog->store->uncommitted = uncommitted_create(s->arena);
 	return w;

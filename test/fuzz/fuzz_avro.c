@@ -56,7 +56,7 @@ typedef enum ProjectionKind
 /* Add a projection, ignoring the error if the schema does not allow it. */
 static void
 try_project(AvroReader *reader, ProjectionKind projection, const int32_t *path, int depth,
-	int number)
+			int number)
 {
 	static const int32_t ids[] = {509, 518, 510, 511};
 	LakeTry		try;
@@ -123,6 +123,7 @@ count_records(const uint8_t *data, size_t size, bool projection)
 
 		if (projection)
 			project_fields(reader);
+
 		/*
 		 * An absent field gets the next slot number, which is the slot count.
 		 */

@@ -89,7 +89,7 @@ check_statistics(LakeArena *arena, const ParquetFile *file, int group,
 /* Recursion is bounded by the reader's limit on schema depth. */
 static void
 check_field(LakeArena *arena, const ParquetFile *file, const ParquetField *field,
-	 bool in_list, int *leaf)
+			bool in_list, int *leaf)
 {
 	bool		is_list = field->shape == PARQUET_LIST ||
 		field->shape == PARQUET_MAP;

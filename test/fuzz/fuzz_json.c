@@ -92,7 +92,8 @@ check_object(LakeArena *arena, LakeJson *object, LakeBytes text)
 }
 
 /* Not inlined, because the caller uses sigsetjmp(). */
-static __attribute__((noinline)) void
+static __attribute__((noinline))
+void
 check(LakeArena *arena, LakeBytes text)
 {
 	LakeJson   *json = json_parse(arena, text, "input");

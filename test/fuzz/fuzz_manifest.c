@@ -99,7 +99,7 @@ static void
 run(LakeArena *arena, MemoryStore *memory, LakeCache *cache)
 {
 	const LakeTable *table = format_open_file(&iceberg_format, arena, &memory->store,
-												 FIXTURE_METADATA);
+											  FIXTURE_METADATA);
 	const ScanPlan *whole;
 	const ScanPlan *part;
 	int			next = 0;

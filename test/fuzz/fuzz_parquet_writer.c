@@ -179,7 +179,7 @@ check_bounds(const ParquetField *field, const ParquetStatistics *statistics,
  */
 static void
 check_pruning_metadata(LakeArena *arena, const ParquetFile *file,
-			 const ParquetField *field)
+					   const ParquetField *field)
 {
 	ParquetReader *reader = parquet_reader_create(arena, file, &field, 1);
 

@@ -83,7 +83,7 @@ next_run(RunIterator *iter, uint32_t *start, uint32_t *end)
 static uint32_t
 count_runs(const BitmapContainer *container)
 {
-	RunIterator		iter = {container, 0};
+	RunIterator iter = {container, 0};
 	uint32_t	count = 0;
 	uint32_t	start;
 	uint32_t	end;
@@ -120,7 +120,7 @@ append_u32(LakeBuffer *out, uint32_t value)
 static void
 append_runs(LakeBuffer *out, const BitmapContainer *container, uint32_t runs)
 {
-	RunIterator		iter = {container, 0};
+	RunIterator iter = {container, 0};
 	uint32_t	start;
 	uint32_t	end;
 
@@ -135,7 +135,7 @@ append_runs(LakeBuffer *out, const BitmapContainer *container, uint32_t runs)
 static void
 append_array(LakeBuffer *out, const BitmapContainer *container)
 {
-	RunIterator		iter = {container, 0};
+	RunIterator iter = {container, 0};
 	uint32_t	start;
 	uint32_t	end;
 
@@ -149,7 +149,7 @@ append_array(LakeBuffer *out, const BitmapContainer *container)
 static void
 append_bitset(LakeBuffer *out, const BitmapContainer *container)
 {
-	RunIterator		iter = {container, 0};
+	RunIterator iter = {container, 0};
 	uint64_t	words[CONTAINER_WORDS];
 	uint32_t	start;
 	uint32_t	end;

@@ -113,7 +113,7 @@ index_fields(FileSchema *schema, LakeArena *arena)
  */
 static ParquetFile *
 open_cached_parquet(LakeArena *arena, ObjectStore *store, InputFile *file,
-			   const char *path, const char *what)
+					const char *path, const char *what)
 {
 	static const char kind[] = "Parquet footer";
 	LakeFileStatus status;
@@ -145,7 +145,7 @@ file_schema_open(LakeArena *arena, ObjectStore *store, const char *path,
 	schema->file = lake_file_open_sized(store, arena, path, size, what);
 	if (keep && store->cache != NULL)
 		schema->parquet = open_cached_parquet(arena, store, schema->file, path,
-										 what);
+											  what);
 	else
 	{
 		reject_other_formats(schema->file, what);
@@ -228,7 +228,7 @@ find_child(const FileSchema *schema, bool by_name, const NameMapping *level,
  */
 static bool
 should_match_by_name(const FileSchema *schema, const NameMapping *level,
-			 const ParquetField *source, const LakeType *type)
+					 const ParquetField *source, const LakeType *type)
 {
 	if (schema->ids != FILE_IDS_MAPPED)
 		return schema->ids == FILE_IDS_POSITION;

@@ -11,9 +11,9 @@
 typedef enum ConversionFailure
 {
 	CONVERSION_OK = 0,
-	CONVERSION_OUT_OF_RANGE = 1,			/* out of range for the requested type */
-	CONVERSION_LOSES_NANOSECONDS = 2,		/* would lose sub-microsecond digits */
-	CONVERSION_WRONG_LENGTH = 4			/* bytes of the wrong length */
+	CONVERSION_OUT_OF_RANGE = 1,	/* out of range for the requested type */
+	CONVERSION_LOSES_NANOSECONDS = 2,	/* would lose sub-microsecond digits */
+	CONVERSION_WRONG_LENGTH = 4 /* bytes of the wrong length */
 } ConversionFailure;
 
 typedef struct Conversion Conversion;
@@ -33,7 +33,7 @@ struct Conversion
 	bool		checks_only;	/* convert writes nothing */
 	bool		truncate;		/* set by caller: round nanoseconds down */
 	int64_t		factor;			/* unit ratio, or the required length */
-	ConversionFailure		failure;
+	ConversionFailure failure;
 };
 
 /*

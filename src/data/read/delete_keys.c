@@ -340,7 +340,7 @@ struct KeyProbe
 	const uint8_t *applies;		/* flags, indexed by file number */
 	/* cached results for a dictionary-encoded, single-column key */
 	uint64_t	dictionary;		/* id of the cached dictionary */
-	uint8_t    *entry_deleted;		/* deleted flag per entry, or NULL */
+	uint8_t    *entry_deleted;	/* deleted flag per entry, or NULL */
 	size_t		entry_deleted_size;
 	uint8_t		null_deleted;
 };

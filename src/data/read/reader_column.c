@@ -228,7 +228,7 @@ reader_bounds_unknown(const LakeType *type, int64_t rows, LakeBounds *bounds)
 
 void
 reader_bounds_from_statistics(const ReaderColumn *column,
-				   const ParquetStatistics *statistics, LakeBounds *bounds)
+							  const ParquetStatistics *statistics, LakeBounds *bounds)
 {
 	bounds->value_count = statistics->value_count;
 	bounds->null_count = statistics->null_count;

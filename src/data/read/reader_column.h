@@ -64,8 +64,8 @@ extern bool reader_column_bounds(const ReaderColumn *column, LakeArena *arena,
  * A bound that does not fit the column's type stays unknown.
  */
 extern void reader_bounds_from_statistics(const ReaderColumn *column,
-							   const ParquetStatistics *statistics,
-							   LakeBounds *bounds);
+										  const ParquetStatistics *statistics,
+										  LakeBounds *bounds);
 
 /*
  * Load count rows into column->vector, from row start of the row group that

@@ -69,8 +69,8 @@ task_columns_init(TaskColumns *set, LakeArena *arena, LakeArena *task_arena,
 	set->options = options;
 	set->fixed_count = options->column_count;
 	set->fixed = lake_alloc_array(arena,
-									 (size_t) options->column_count +
-									 (size_t) leaves, sizeof(LakeField *));
+								  (size_t) options->column_count +
+								  (size_t) leaves, sizeof(LakeField *));
 	for (int i = 0; i < options->column_count; i++)
 		set->fixed[i] = options->columns[i];
 	if (options->predicate != NULL)
@@ -94,7 +94,7 @@ key_column(TaskColumns *set, const KeyPart *part)
 		for (int i = 0; i < set->count; i++)
 			if (set->items[i].field->id == part->field_id &&
 				lake_primitive_equal(set->items[i].field->type,
-							 part->column->type))
+									 part->column->type))
 				return i;
 	column = &set->items[set->count];
 	column->field = part->column;
@@ -140,7 +140,7 @@ task_columns_begin(TaskColumns *set, const ScanTask *task,
 		begin_column(set, &set->items[i]);
 	}
 	set->keys = lake_alloc_array(arena, (size_t) deletes->key_count,
-									sizeof(ReaderKeys));
+								 sizeof(ReaderKeys));
 	for (int i = 0; i < deletes->key_count; i++)
 		begin_keys(set, &set->keys[i], &deletes->keys[i]);
 }
@@ -195,8 +195,8 @@ void
 task_columns_begin_memory(TaskColumns *set)
 {
 	set->items = lake_alloc_array(set->task_arena,
-									   (size_t) set->fixed_count,
-									   sizeof(ReaderColumn));
+								  (size_t) set->fixed_count,
+								  sizeof(ReaderColumn));
 	set->count = set->fixed_count;
 	for (int i = 0; i < set->fixed_count; i++)
 		set->items[i].field = set->fixed[i];

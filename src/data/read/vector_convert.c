@@ -37,7 +37,7 @@ struct VectorConverter
 	ScalarSlot	constant;
 	LakeVector	result;
 	const LakeVector *input;	/* the vector last loaded */
-	bool		has_failure;		/* some input value may not fit */
+	bool		has_failure;	/* some input value may not fit */
 	bool		dictionary_has_failure;
 	int			child_count;
 	VectorConverter **children;

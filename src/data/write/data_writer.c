@@ -89,9 +89,9 @@ data_writer_create(LakeArena *arena, const DataWriterOptions *options)
 	open_files_init(&writer->files, arena, writer->scratch, &writer->options,
 					writer->root, leaf_count);
 	writer->numbers = lake_alloc_array(arena, BATCH_MAX_ROWS,
-									 sizeof *writer->numbers);
+									   sizeof *writer->numbers);
 	writer->sorted = lake_alloc_array(arena, BATCH_MAX_ROWS,
-									sizeof *writer->sorted);
+									  sizeof *writer->sorted);
 	writer->no_values = all_null(arena, write->spec);
 	if (!partition_spec_is_unpartitioned(write->spec))
 		writer->rows = partition_rows_create(arena, schema, write->spec);
@@ -159,7 +159,7 @@ number_rows(DataWriter *writer, const LakeVector *const *columns,
 		if (numbers[i] == known)
 		{
 			(void) open_files_add_partition(&writer->files, spec,
-								 partition_rows_tuple(writer->rows, i));
+											partition_rows_tuple(writer->rows, i));
 			known++;
 		}
 		partition = open_files_partition(&writer->files, numbers[i]);
@@ -178,7 +178,7 @@ static WriterPartition *
 touched_at(const DataWriter *writer, size_t i)
 {
 	return open_files_partition(&writer->files,
-						((const uint32_t *) (void *) writer->touched.data)[i]);
+								((const uint32_t *) (void *) writer->touched.data)[i]);
 }
 
 /*
@@ -237,7 +237,7 @@ write_piece(DataWriter *writer, const LakeVector *const *columns,
 
 		open_files_write(&writer->files, partition, writer->columns,
 						 writer->sorted + partition->first_row,
-				   rows);
+						 rows);
 	}
 }
 
@@ -248,7 +248,7 @@ begin_batch(DataWriter *writer, const LakeVector *const *columns)
 {
 	lake_arena_reset(writer->scratch);
 	writer->columns = parquet_fields_narrow(writer->scratch, &writer->row, writer->root,
-										  columns);
+											columns);
 }
 
 void
@@ -389,7 +389,7 @@ write_gathered(DataWriter *writer, WriterPartition *partition,
 	(void) row_buffer_batch(gathered, 0, &columns);
 	begin_batch(writer, columns);
 	open_files_write(&writer->files, partition, writer->columns,
-						 NULL, count);
+					 NULL, count);
 }
 
 static void
@@ -457,7 +457,7 @@ data_writer_write_buffer(DataWriter *writer, RowBuffer *buffer, uint64_t first,
 									 sizeof *window.sorted);
 	if (writer->gathered == NULL)
 		writer->gathered = row_buffer_create(writer->arena,
-										   row_buffer_schema(buffer));
+											 row_buffer_schema(buffer));
 	for (; first < end; first = next)
 	{
 		window.first = first;

@@ -253,7 +253,7 @@ enforce_limit(OpenFiles *set)
 void
 open_files_write(OpenFiles *set, WriterPartition *partition,
 				 const LakeVector *const *columns,
-		   const uint32_t *selection, uint32_t count)
+				 const uint32_t *selection, uint32_t count)
 {
 	if (count == 0)
 		return;
@@ -269,7 +269,7 @@ open_files_write(OpenFiles *set, WriterPartition *partition,
 
 WriterPartition *
 open_files_add_partition(OpenFiles *set, const LakePartitionSpec *spec,
-			  const LakeValue *values)
+						 const LakeValue *values)
 {
 	WriterPartition *partition = lake_alloc(set->arena, sizeof *partition);
 

@@ -137,7 +137,7 @@ set_primitive(LakeArena *arena, ParquetField *out, const LakeField *field)
 }
 
 static void build_children(LakeArena *arena, ParquetField *out,
-						  const LakeField *field, int *leaf);
+						   const LakeField *field, int *leaf);
 
 static bool
 is_omitted(const LakeField *field)
@@ -148,7 +148,7 @@ is_omitted(const LakeField *field)
 /* Builds a Parquet field and its children.  *leaf is the next leaf number. */
 static ParquetField *
 build_field(LakeArena *arena, const LakeField *field, const char *name,
-		   const ParquetField *parent, int *leaf)
+			const ParquetField *parent, int *leaf)
 {
 	ParquetField *out = lake_alloc(arena, sizeof *out);
 	const LakeType *type = field->type;
@@ -176,7 +176,7 @@ build_field(LakeArena *arena, const LakeField *field, const char *name,
 
 static void
 build_children(LakeArena *arena, ParquetField *out, const LakeField *field,
-			  int *leaf)
+			   int *leaf)
 {
 	const LakeType *type = field->type;
 	size_t		capacity = (size_t) type->field_count + 1;

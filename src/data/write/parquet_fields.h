@@ -14,8 +14,8 @@
  * UNSUPPORTED, naming the column, for types that cannot be written.
  */
 extern const ParquetField *parquet_fields_create(LakeArena *arena,
-											   const LakeType *row,
-											   int *leaf_count);
+												 const LakeType *row,
+												 int *leaf_count);
 
 /*
  * Return the index of the leaf column with field_id, or -1 if there is none.

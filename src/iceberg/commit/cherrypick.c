@@ -121,7 +121,7 @@ check_ancestors(const LakeCommit *commit, const SnapshotIndex *index,
  */
 static void
 record_partition(CherryPick *pick, const EntryIterator *iter,
-			   const LakePartitionSpec *spec)
+				 const LakePartitionSpec *spec)
 {
 	LakeBuffer *key = &pick->key;
 
@@ -135,10 +135,10 @@ record_partition(CherryPick *pick, const EntryIterator *iter,
 /* Records a data file that the picked snapshot added. */
 static void
 record_added_file(LakeCommit *commit, const IcebergEntry *entry,
-		   const EntryIterator *iter, const LakePartitionSpec *spec,
-		   LakeArena *arena)
+				  const EntryIterator *iter, const LakePartitionSpec *spec,
+				  LakeArena *arena)
 {
-	CherryPick	   *pick = commit->pick;
+	CherryPick *pick = commit->pick;
 	const char *path = add_to_set(&pick->added, entry->path);
 	LakeFileStatus status;
 
@@ -160,7 +160,7 @@ static const Conflict *
 read_manifest(LakeCommit *commit, const ManifestFile *manifest,
 			  LakeBuffer *removed)
 {
-	CherryPick	   *pick = commit->pick;
+	CherryPick *pick = commit->pick;
 	LakeArena  *arena = lake_arena_create(commit->scratch, "picked manifest");
 	LakeArena  *values = lake_arena_create(arena, "picked file");
 	const LakePartitionSpec *spec = commit_source_spec(commit, manifest);
@@ -215,7 +215,7 @@ read_manifest(LakeCommit *commit, const ManifestFile *manifest,
 static const Conflict *
 read_changes(LakeCommit *commit)
 {
-	CherryPick	   *pick = commit->pick;
+	CherryPick *pick = commit->pick;
 	const LakeSnapshot *picked = iceberg_find_snapshot(commit->arena,
 													   commit->head,
 													   pick->snapshot_id);
@@ -360,7 +360,7 @@ check_head(LakeCommit *commit, int64_t base_number)
  */
 static const Conflict *
 check_replayable(const LakeCommit *commit, const SnapshotInfo *picked,
-		   const SnapshotInfo *base, bool is_base_known)
+				 const SnapshotInfo *base, bool is_base_known)
 {
 	const char *operation = picked->operation == NULL ? "unknown" :
 		picked->operation;
@@ -406,9 +406,9 @@ set_summary_pairs(LakeCommit *commit, const SnapshotInfo *picked)
 /* Creates a snapshot on main that repeats the picked one's changes. */
 static const Conflict *
 replay_snapshot(LakeCommit *commit, const SnapshotInfo *picked,
-		   const SnapshotIndex *index, const bool *is_ancestor)
+				const SnapshotIndex *index, const bool *is_ancestor)
 {
-	CherryPick	   *pick = commit->pick;
+	CherryPick *pick = commit->pick;
 	const SnapshotInfo *base = picked->has_parent ?
 		snapshot_index_find(index, picked->parent_id) : NULL;
 	const Conflict *conflict;
@@ -417,7 +417,7 @@ replay_snapshot(LakeCommit *commit, const SnapshotInfo *picked,
 		picked->operation != NULL &&
 		strcmp(picked->operation, "overwrite") == 0;
 	conflict = check_replayable(commit, picked, base, base != NULL &&
-						  is_ancestor[base - index->snapshots]);
+								is_ancestor[base - index->snapshots]);
 	/* A snapshot of this transaction is rebuilt by every attempt. */
 	if (conflict == NULL &&
 		(!pick->is_read || commit_is_own(commit, picked->id)))
@@ -487,7 +487,7 @@ cherrypick_update(LakeCommit *commit)
 												   history->snapshot_id));
 	index = iceberg_index_snapshots(commit->scratch, commit->head);
 	is_ancestor = snapshot_index_ancestors(commit->scratch, index,
-										  head == NULL ? -1 : head->id);
+										   head == NULL ? -1 : head->id);
 	conflict = check_ancestors(commit, index, is_ancestor, picked);
 	if (conflict != NULL)
 		return conflict;
@@ -507,7 +507,7 @@ cherrypick_update(LakeCommit *commit)
 CherryPick *
 cherrypick_restart(LakeArena *arena, const CherryPick *original)
 {
-	CherryPick	   *pick = lake_alloc(arena, sizeof *pick);
+	CherryPick *pick = lake_alloc(arena, sizeof *pick);
 
 	pick->snapshot_id = original->snapshot_id;
 	pick->is_fast_forward = original->is_fast_forward;

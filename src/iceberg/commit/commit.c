@@ -389,7 +389,7 @@ iceberg_commit_discard_originals(LakeCommit *commit)
 		discard_manifest_list(old);
 		if (old->options->changes != NULL)
 			dv_discard_unused(old->options->store->uncommitted, old->changes,
-								   commit->changes);
+							  commit->changes);
 	}
 	commit->original = NULL;
 }

@@ -73,7 +73,7 @@ remove_refs(const LakeCommit *commit)
 	SeenHistory *seen = commit->seen_history;
 	size_t		count;
 	const SnapshotRef *refs = iceberg_refs(commit->scratch, commit->head,
-										  &count);
+										   &count);
 
 	for (size_t i = 0; i < count; i++)
 	{

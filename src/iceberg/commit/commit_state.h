@@ -79,7 +79,7 @@ struct LakeCommit
 	Removal    *removal;		/* NULL if changes is NULL */
 	ManifestMerge *merge;
 	int64_t		seen_base_id;	/* changed ref's base in the first attempt */
-	CherryPick	   *pick;			/* for HISTORY_CHERRYPICK, else NULL */
+	CherryPick *pick;			/* for HISTORY_CHERRYPICK, else NULL */
 	SeenHistory *seen_history;	/* for HISTORY_EXPIRE, else NULL */
 
 	/* ---- state of the current attempt ---- */

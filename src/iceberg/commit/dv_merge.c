@@ -57,7 +57,7 @@ typedef struct DvRebase
 	LakeArena  *scratch;
 	const ChangeSet *changes;
 	CommitBase	base;
-	BytesMap	dvs;		/* comparable data file path -> AddedDv */
+	BytesMap	dvs;			/* comparable data file path -> AddedDv */
 	BytesMap	removed;		/* path and offset -> RemovedDelete */
 	int			other_count;
 } DvRebase;
@@ -164,8 +164,8 @@ visit_head(DvRebase *rebase, const ManifestEntry *entry)
 	dv->has_other = true;
 	dv->other.kind = DELETE_VECTOR;
 	dv->other.path = lake_strndup(rebase->arena,
-									  (const char *) entry->path.data,
-									  entry->path.len);
+								  (const char *) entry->path.data,
+								  entry->path.len);
 	dv->other.record_count = entry->record_count;
 	dv->other.size = entry->size;
 	dv->other.content_offset = entry->content_offset;
@@ -229,8 +229,8 @@ static LakeBitmap *
 read_dv(const DvRebase *rebase, const DeleteFile *deletes)
 {
 	InputFile  *file = lake_file_open_sized(rebase->commit->options->store,
-									  rebase->scratch, deletes->path,
-									  deletes->size, "delete file");
+											rebase->scratch, deletes->path,
+											deletes->size, "delete file");
 
 	return deletes_read_vector(rebase->scratch, file, deletes);
 }
@@ -267,8 +267,8 @@ write_merged_dvs(const DvRebase *rebase, const WrittenFile **added)
 											(size_t) rebase->other_count,
 											sizeof *deletes);
 	int		   *indexes = lake_alloc_array(rebase->scratch,
-										  (size_t) rebase->other_count,
-										  sizeof *indexes);
+										   (size_t) rebase->other_count,
+										   sizeof *indexes);
 	const WrittenFile *const *written;
 	int			count = 0;
 
@@ -335,7 +335,7 @@ set_removed(const DvRebase *rebase, ChangeSet *result)
 
 void
 dv_discard_unused(UncommittedFiles *puts, const ChangeSet *changes,
-					   const ChangeSet *result)
+				  const ChangeSet *result)
 {
 	for (int i = 0; i < changes->added_count; i++)
 	{
@@ -372,7 +372,7 @@ write_changes(DvRebase *rebase)
 	result->base_sequence_number = head->sequence_number;
 	if (rebase->commit->original == NULL)
 		dv_discard_unused(rebase->commit->options->store->uncommitted, changes,
-							   result);
+						  result);
 	return result;
 }
 
@@ -380,7 +380,7 @@ const ChangeSet *
 dv_rebase(LakeCommit *commit)
 {
 	const LakeSnapshot *head = commit->parent;
-	DvRebase rebase = {.commit = commit, .arena = commit->arena,
+	DvRebase	rebase = {.commit = commit, .arena = commit->arena,
 	.scratch = commit->scratch, .changes = commit->changes};
 	const LakeSnapshot *base;
 

@@ -20,6 +20,6 @@ extern const ChangeSet *dv_rebase(LakeCommit *commit);
  * longer uses.
  */
 extern void dv_discard_unused(UncommittedFiles *puts, const ChangeSet *changes,
-								   const ChangeSet *result);
+							  const ChangeSet *result);
 
 #endif							/* LAKE_DV_MERGE_H */

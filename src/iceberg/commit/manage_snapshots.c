@@ -137,7 +137,7 @@ check_setting(const char *name, int64_t value, int64_t limit, int64_t old)
 static bool
 changes_retention(const HistoryChange *history, const SnapshotRef *ref)
 {
-	SnapshotRef	old = {.max_ref_age_ms = -1, .max_snapshot_age_ms = -1,
+	SnapshotRef old = {.max_ref_age_ms = -1, .max_snapshot_age_ms = -1,
 	.min_snapshots_to_keep = -1};
 	bool		is_changed;
 
@@ -162,7 +162,7 @@ static void
 put_ref(LakeCommit *commit, int64_t snapshot_id)
 {
 	const HistoryChange *history = commit->options->history;
-	SnapshotRef	ref = {history->ref, history->is_tag, snapshot_id, -1, -1, -1};
+	SnapshotRef ref = {history->ref, history->is_tag, snapshot_id, -1, -1, -1};
 
 	if (history->kind == HISTORY_SET_REF)
 	{
@@ -208,7 +208,7 @@ set_ref(LakeCommit *commit)
 {
 	const HistoryChange *history = commit->options->history;
 	const SnapshotRef *ref = iceberg_find_ref(commit->scratch, commit->head,
-											 history->ref);
+											  history->ref);
 	const Conflict *conflict = check_unchanged(commit, ref);
 	bool		is_changed = false;
 
@@ -235,7 +235,7 @@ drop_ref(LakeCommit *commit)
 {
 	const HistoryChange *history = commit->options->history;
 	const SnapshotRef *ref = iceberg_find_ref(commit->scratch, commit->head,
-											 history->ref);
+											  history->ref);
 	const Conflict *conflict = check_unchanged(commit, ref);
 
 	if (conflict != NULL || ref == NULL)

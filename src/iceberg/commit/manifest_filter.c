@@ -59,12 +59,13 @@ struct Removal
 	int			state_count;
 	RemovedState *states;
 	BytesMap	by_key;			/* file_key() -> RemovedState */
+
 	/*
 	 * The next three maps are keyed by the comparable path of a data file.
 	 * data_paths contains the removed ones.
 	 */
 	BytesMap	data_paths;
-	BytesMap	dvs;		/* files that get a new deletion vector */
+	BytesMap	dvs;			/* files that get a new deletion vector */
 	BytesMap	changed;		/* files with deleted rows -> int, the last
 								 * attempt that found an entry */
 	BytesMap	filtered;		/* commit_source_key() -> FilteredManifest */
@@ -84,7 +85,7 @@ struct Removal
 typedef struct LiveFile
 {
 	FileContent content;
-	bool		in_delete_manifest;	/* listed in a delete manifest? */
+	bool		in_delete_manifest; /* listed in a delete manifest? */
 	LakeBytes	path;
 	bool		is_dv;
 	LakeBytes	referenced_file;
@@ -326,7 +327,7 @@ scan_data_files(LakeCommit *commit, const ManifestContents *contents)
  */
 static bool
 scan_delete_files(LakeCommit *commit, const ManifestContents *contents,
-				bool has_deletes)
+				  bool has_deletes)
 {
 	Removal    *removal = commit->removal;
 	bool		has_removed = false;
@@ -446,7 +447,7 @@ static FilteredManifest *
 find_filtered(Removal *removal, const ManifestFile *source)
 {
 	LakeBytes	key;
-	FilteredManifest   *filtered;
+	FilteredManifest *filtered;
 
 	removal->key.len = 0;
 	commit_source_key(source, &removal->key);
@@ -470,7 +471,7 @@ static void
 filter_manifest(LakeCommit *commit, const ManifestFile *source, LakeBuffer *rows)
 {
 	Removal    *removal = commit->removal;
-	FilteredManifest   *filtered = find_filtered(removal, source);
+	FilteredManifest *filtered = find_filtered(removal, source);
 	CommitManifest row = {.source = source, .replaced = 1};
 
 	if (filtered->own == NULL || filtered->own->manifest == NULL ||

@@ -16,7 +16,7 @@
 
 void
 cherrypick_copy(LakeCommit *commit, const ManifestFile *source,
-		  ManifestWriter *writer)
+				ManifestWriter *writer)
 {
 	LakeArena  *arena = lake_arena_create(commit->scratch, "manifest copy");
 	LakeArena  *values = lake_arena_create(arena, "partition");
@@ -43,7 +43,7 @@ cherrypick_copy(LakeCommit *commit, const ManifestFile *source,
 void
 cherrypick_add_manifests(LakeCommit *commit, LakeBuffer *rows)
 {
-	CherryPick	   *pick = commit->pick;
+	CherryPick *pick = commit->pick;
 	OwnManifest *const *manifests;
 
 	if (pick == NULL)

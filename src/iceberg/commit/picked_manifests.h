@@ -15,7 +15,7 @@
 struct CherryPick
 {
 	int64_t		snapshot_id;	/* the snapshot being cherry-picked */
-	bool		is_fast_forward;		/* move main instead of replaying? */
+	bool		is_fast_forward;	/* move main instead of replaying? */
 
 	/* ---- The snapshot's changes, which are loaded only for a replay. ---- */
 
@@ -27,7 +27,7 @@ struct CherryPick
 	BytesMap	removed;
 	/* For a partition overwrite, the keys of the replaced partitions. */
 	bool		is_overwrite;
-	bool		replaces_all;		/* was an unpartitioned spec used? */
+	bool		replaces_all;	/* was an unpartitioned spec used? */
 	BytesMap	partitions;
 	LakeBuffer	key;
 };
@@ -42,6 +42,6 @@ extern void cherrypick_add_manifests(LakeCommit *commit, LakeBuffer *rows);
  * Copies to writer the data files that the picked snapshot added in source.
  */
 extern void cherrypick_copy(LakeCommit *commit, const ManifestFile *source,
-					  ManifestWriter *writer);
+							ManifestWriter *writer);
 
 #endif							/* LAKE_PICKED_MANIFESTS_H */

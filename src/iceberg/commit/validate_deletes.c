@@ -47,10 +47,10 @@ typedef struct DeleteCheck
 {
 	const ConflictCheck *check;
 	LakeArena  *scratch;
-	bool		may_merge;			/* may deletion vectors be merged? */
+	bool		may_merge;		/* may deletion vectors be merged? */
 	BytesMap	files;			/* path -> AffectedFile */
 	LakeBuffer	order;			/* of AffectedFile * */
-	BytesMap	dvs;		/* comparable paths of data files that get a
+	BytesMap	dvs;			/* comparable paths of data files that get a
 								 * deletion vector */
 	BytesMap	partitions;		/* key -> Partition */
 	DeleteCache *positions;
@@ -163,7 +163,7 @@ locate_files_in(DeleteCheck *deletes, const ManifestFile *manifest)
 	{
 		const ManifestDataFile *data = &contents->files[i];
 		AffectedFile *file = bytes_map_find(&deletes->files,
-											 text_bytes(data->path));
+											text_bytes(data->path));
 
 		if (file == NULL)
 			continue;
@@ -245,7 +245,7 @@ match_filters(const DeleteCheck *deletes, LakeArena *arena,
  */
 static const Conflict *
 match_dv(const DeleteCheck *deletes, LakeArena *arena,
-			 const ManifestEntry *entry)
+		 const ManifestEntry *entry)
 {
 	const char *path;
 
@@ -413,6 +413,7 @@ base_positions(DeleteCheck *deletes, const AffectedFile *file)
 
 	if (base == NULL)
 		return NULL;
+
 	/*
 	 * Partitions hold the delete lists, so this index needs a separate set.
 	 */

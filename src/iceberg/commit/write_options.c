@@ -245,11 +245,11 @@ add_column(ColumnList *list, const LakeField *field)
 	if (column.bloom)
 		column.bloom_fpp =
 			iceberg_property_fraction(list->table,
-							lake_printf(list->arena,
-										"write.parquet.bloom-filter-fpp.column.%.*s",
-										(int) list->path.len,
-										(const char *) list->path.data),
-							0.01);
+									  lake_printf(list->arena,
+												  "write.parquet.bloom-filter-fpp.column.%.*s",
+												  (int) list->path.len,
+												  (const char *) list->path.data),
+									  0.01);
 	buffer_append(&list->columns, &column, sizeof column);
 }
 

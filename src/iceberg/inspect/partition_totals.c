@@ -95,12 +95,12 @@ count_entry(TotalsState *state, const EntryIterator *iter,
 			break;
 		case CONTENT_POSITION_DELETES:
 			add_checked(&partition->position_delete_records, entry->record_count,
-				"record_count");
+						"record_count");
 			count_file(&partition->position_delete_files);
 			break;
 		case CONTENT_EQUALITY_DELETES:
 			add_checked(&partition->equality_delete_records, entry->record_count,
-				"record_count");
+						"record_count");
 			count_file(&partition->equality_delete_files);
 			break;
 	}
@@ -129,7 +129,7 @@ iceberg_partition_totals(LakeArena *arena, const LakeTable *table,
 {
 	LakeArena  *scratch = lake_arena_create(arena, "partition totals");
 	LakeArena  *work = lake_arena_create(scratch, "manifest");
-	TotalsState	state = {.arena = arena, .table = table, .store = store,
+	TotalsState state = {.arena = arena, .table = table, .store = store,
 	.type = type};
 	size_t		manifest_count;
 	const ManifestFile *manifests = manifest_list_read(scratch, store,

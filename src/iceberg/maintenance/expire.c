@@ -34,10 +34,10 @@ typedef struct Retention
 	const SnapshotIndex *index;
 	/* arrays parallel to index->snapshots */
 	bool	   *is_kept;
-	bool	   *is_reachable;		/* reachable from a retained ref? */
+	bool	   *is_reachable;	/* reachable from a retained ref? */
 	size_t		ref_count;
 	const SnapshotRef *refs;
-	bool	   *is_ref_expired;		/* parallel to refs */
+	bool	   *is_ref_expired; /* parallel to refs */
 } Retention;
 
 /* Returns now_ms - age_ms, or the earliest possible time on overflow. */
@@ -74,10 +74,10 @@ index_of(const Retention *retention, const SnapshotInfo *info)
 
 static bool
 is_ref_retained(const Retention *retention, const SnapshotRef *ref,
-		  const SnapshotInfo *head)
+				const SnapshotInfo *head)
 {
 	int64_t		max_age = ref_setting(ref->max_ref_age_ms,
-									 retention->max_ref_age_ms);
+									  retention->max_ref_age_ms);
 
 	return strcmp(ref->name, "main") == 0 ||
 		head->timestamp_ms >= cutoff_time(retention->rules->now_ms, max_age);
@@ -92,7 +92,7 @@ keep_branch(Retention *retention, const SnapshotRef *ref,
 			const SnapshotInfo *info)
 {
 	int64_t		minimum = ref_setting(ref->min_snapshots_to_keep,
-									 retention->retain_last);
+									  retention->retain_last);
 	int64_t		older_than = ref->max_snapshot_age_ms <= 0 ?
 		retention->older_than_ms :
 		cutoff_time(retention->rules->now_ms, ref->max_snapshot_age_ms);
@@ -288,9 +288,9 @@ iceberg_find_expired(LakeArena *arena, const LakeTable *table,
 	retention.is_kept = lake_alloc_array(arena, retention.index->count + 1,
 										 sizeof(bool));
 	retention.is_reachable = lake_alloc_array(arena, retention.index->count + 1,
-										   sizeof(bool));
+											  sizeof(bool));
 	retention.is_ref_expired = lake_alloc_array(arena, retention.ref_count + 1,
-										 sizeof(bool));
+												sizeof(bool));
 	keep_refs(&retention);
 	keep_recent_unreachable(&retention);
 	if (!expire_named(&retention, expiry))

@@ -57,8 +57,7 @@ struct ExpiredFiles
 
 	/* comparable paths of retained lists, manifests and statistics files */
 	BytesMap	needed;
-	LakeBuffer	unread;			/* of const char *: retained manifests to
-								 * read */
+	LakeBuffer	unread;			/* of const char *: retained manifests to read */
 
 	/* candidates for deletion: comparable path -> Candidate */
 	BytesMap	files;
@@ -251,7 +250,7 @@ visit_manifests(ExpiredFiles *search, const LakeTable *table,
  */
 static void
 retain_snapshots(ExpiredFiles *search, const LakeTable *table,
-			   const SnapshotIndex *index, const bool *is_expired)
+				 const SnapshotIndex *index, const bool *is_expired)
 {
 	for (size_t i = 0; i < index->count; i++)
 	{
@@ -363,8 +362,8 @@ expired_files_create(LakeArena *arena, ObjectStore *store, const LakeTable *tabl
 	search->directories = iceberg_directories(arena, table);
 	search->snapshots = iceberg_index_snapshots(arena, table);
 	search->is_expired = lake_alloc_array(arena,
-										   search->snapshots->count + 1,
-										   sizeof(bool));
+										  search->snapshots->count + 1,
+										  sizeof(bool));
 	for (int i = 0; i < count; i++)
 	{
 		const SnapshotInfo *snapshot =
@@ -443,7 +442,7 @@ retain_newer(ExpiredFiles *search, const LakeTable *newer)
 		iceberg_statistics_files(search->arena, newer, &count);
 
 	retain_snapshots(search, newer,
-				   iceberg_index_snapshots(search->arena, newer), NULL);
+					 iceberg_index_snapshots(search->arena, newer), NULL);
 	for (size_t i = 0; i < count; i++)
 		keep_file(search, files[i].path);
 }

@@ -193,8 +193,8 @@ visit_metadata(VisitState *state, LakeArena *scratch)
 {
 	size_t		count;
 	const MetadataLogEntry *log = iceberg_metadata_log(scratch,
-															  state->table,
-															  &count);
+													   state->table,
+													   &count);
 
 	for (size_t i = 0; i < count; i++)
 		(void) visit(state, TABLE_FILE_METADATA, log[i].file);

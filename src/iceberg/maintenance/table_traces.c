@@ -195,7 +195,7 @@ iceberg_mark_history(LakeArena *arena, ObjectStore *store, const LakeTable *head
 	{
 		size_t		length;
 		const MetadataLogEntry *log = iceberg_metadata_log(scratch, table,
-																  &length);
+														   &length);
 		const MetadataFile *oldest = NULL;
 
 		while (length-- > 0)

@@ -199,7 +199,7 @@ entry_iterator_open(LakeArena *arena, const LakeTable *table, ObjectStore *store
 					bool metrics)
 {
 	AvroReader *avro = avro_field_open(arena, store, manifest->path,
-						manifest->length, AVRO_MANIFEST);
+									   manifest->length, AVRO_MANIFEST);
 	int			flags = ENTRIES_DELETED | ENTRIES_FILE |
 		(metrics ? ENTRIES_DELETE_SCOPE | ENTRIES_METRICS : 0);
 	EntryIterator *iter = entry_iterator_create(arena, avro, manifest, flags);

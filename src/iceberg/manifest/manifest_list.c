@@ -267,7 +267,7 @@ parse_list(LakeArena *arena, LakeArena *scratch, ObjectStore *store,
 	buffer_init(&manifests, arena);
 	list.arena = arena;
 	list.reader = avro_field_open(scratch, store, path,
-						LAKE_SIZE_UNKNOWN, AVRO_MANIFEST_LIST);
+								  LAKE_SIZE_UNKNOWN, AVRO_MANIFEST_LIST);
 	project(&list);
 	for (; (slots = avro_reader_next(list.reader)) != NULL; result->count++)
 	{

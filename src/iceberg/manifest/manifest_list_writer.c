@@ -164,7 +164,7 @@ complete_row(const ListWriter *list, ManifestFile *row)
 											   "manifest")->size;
 	lake_context_push(&context, "reading manifest", row->path);
 	avro = avro_field_open(scratch, list->store, row->path,
-						row->length, AVRO_MANIFEST);
+						   row->length, AVRO_MANIFEST);
 	if (row->spec_id == -1)
 		row->spec_id = manifest_spec_header_id(avro);
 	if (count_rows)

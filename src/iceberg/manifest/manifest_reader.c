@@ -66,7 +66,7 @@ manifest_reader_open(LakeArena *arena, LakeArena *spec_arena,
 {
 	ManifestReader *reader = lake_alloc(arena, sizeof *reader);
 	AvroReader *avro = avro_field_open(arena, store, manifest->path,
-						manifest->length, AVRO_MANIFEST);
+									   manifest->length, AVRO_MANIFEST);
 
 	reader->entries = entry_iterator_create(arena, avro, manifest,
 											ENTRIES_FILE | ENTRIES_DELETE_SCOPE);

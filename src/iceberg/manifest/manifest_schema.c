@@ -224,6 +224,7 @@ partition_type_json(LakeArena *arena, const LakePartitionSpec *spec, int i)
 	if (name != NULL && is_defined(arena, spec, i, name))
 		name = lake_printf(arena, "%s_r%d", name, field->field_id);
 	json = type == NULL ? NULL : type_json(arena, type, name);
+
 	/*
 	 * Only a void field can lack a type.  It is always NULL, so int will do.
 	 */

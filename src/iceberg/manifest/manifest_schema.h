@@ -31,7 +31,7 @@ extern LakeJson *avro_schema_int_map(LakeArena *arena, int32_t key_id,
  * Throws UNSUPPORTED if one of its fields cannot be written.
  */
 extern LakeJson *avro_schema_partition(LakeArena *arena,
-										 const LakePartitionSpec *spec);
+									   const LakePartitionSpec *spec);
 
 /* Return the size in bytes of the Avro fixed type that stores a decimal. */
 extern size_t avro_decimal_size(int precision);

@@ -165,7 +165,7 @@ manifest_spec_project(ManifestSpec *spec, LakeArena *arena, AvroReader *avro)
 			spec->fields[i].units_per_day = units_per_day(field->result_type);
 		if (position >= 0)
 			spec->fields[i].slot = avro_reader_project_position(avro, tuple_path, 2,
-														  position);
+																position);
 		/* Treating a missing field as NULL could prune matching files. */
 		else if (field->result_type != NULL &&
 				 field->transform.kind != TRANSFORM_VOID)

@@ -558,6 +558,7 @@ manifest_writer_add_existing(ManifestWriter *writer, const IcebergEntry *entry,
 	/* An existing entry must not inherit the new manifest's snapshot ID. */
 	if (copy.snapshot_id == ICEBERG_NONE)
 		throw_entry(entry, "snapshot_id", "is missing");
+
 	/*
 	 * As when reading, tolerate a data file without a sequence number.  A
 	 * delete file without one could be applied to newer data.

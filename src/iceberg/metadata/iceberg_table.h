@@ -24,7 +24,7 @@ typedef struct IcebergProperty
 	LakeBytes	raw_key;		/* key as written in JSON, for messages */
 	const char *key;			/* NULL if it contains a NUL character */
 	const char *value;			/* NULL unless it is a JSON string */
-	const char *problem;			/* why the value is invalid, or NULL */
+	const char *problem;		/* why the value is invalid, or NULL */
 } IcebergProperty;
 
 struct IcebergTable

@@ -375,9 +375,9 @@ parse_specs(LakeArena *arena, LakeArena *scratch, const MetadataText *text,
 		return;
 	}
 	table->table.specs = partition_specs_parse(arena,
-										 parse(scratch, text,
-											   KEY_PARTITION_SPECS),
-										 &table->table, &table->table.spec_count);
+											   parse(scratch, text,
+													 KEY_PARTITION_SPECS),
+											   &table->table, &table->table.spec_count);
 	buffer_init(&ids, scratch);
 	for (int i = 0; i < table->table.spec_count; i++)
 	{
@@ -425,7 +425,7 @@ static void
 scan_refs(const MetadataText *text, LakeBuffer *refs)
 {
 	JsonScan	scan;
-	RefTarget ref;
+	RefTarget	ref;
 	LakeBytes	value;
 	LakeBytes	id;
 
@@ -541,9 +541,9 @@ static LakeBytes
 check_snapshots(LakeArena *scratch, const MetadataText *text,
 				const IcebergTable *table, int64_t current_id)
 {
-	RefTarget current = {current_id, {NULL, 0}, current_id == -1};
+	RefTarget	current = {current_id, {NULL, 0}, current_id == -1};
 	LakeBuffer	buffer;
-	RefTarget *refs;
+	RefTarget  *refs;
 	size_t		count;
 	LakeBytes	found;
 
@@ -673,7 +673,7 @@ check_is_object(LakeBytes json, const char *location)
 
 LakeTable *
 iceberg_metadata_parse(LakeArena *arena, LakeBytes json,
- 					  const char *metadata_location)
+					   const char *metadata_location)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "table metadata");
 	IcebergTable *iceberg = lake_alloc(arena, sizeof *iceberg);

@@ -170,7 +170,7 @@ throw_no_time(LakeArena *arena, const LakeTable *table,
 {
 	const LakeSnapshot *current = table->current_snapshot;
 	const SnapshotLogEntry *first = nearest_entry(arena, table, timeline,
-												 count, time_ms);
+												  count, time_ms);
 	const char *hint = "The table's history is empty.";
 
 	if (first != NULL)
@@ -194,8 +194,8 @@ throw_expired(LakeArena *arena, const LakeTable *table,
 			  const SnapshotLogEntry *expired, int64_t time_ms)
 {
 	const SnapshotLogEntry *nearest = nearest_entry(arena, table, timeline,
-												   count,
-												   expired->timestamp_ms);
+													count,
+													expired->timestamp_ms);
 	const char *hint = "All snapshots in the table's history have expired.";
 
 	if (nearest != NULL)

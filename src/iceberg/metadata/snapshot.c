@@ -124,6 +124,7 @@ parse_summary(LakeArena *arena, LakeJson *summary, LakeSnapshot *snapshot)
 	snapshot->total_equality_deletes =
 		summary_count(summary, "total-equality-deletes");
 	operation = json_find_string(summary, "operation");
+
 	/*
 	 * Like Iceberg's Java library, treat a missing operation as an overwrite.
 	 */

@@ -33,7 +33,7 @@ iceberg_directories(LakeArena *arena, const LakeTable *table)
 	directories_add(arena, directories, directories->metadata);
 	for (size_t i = 0; i < PATH_PROPERTIES; i++)
 		directories_add(arena, directories,
-					  iceberg_property(table, path_properties[i]));
+						iceberg_property(table, path_properties[i]));
 	return directories;
 }
 
@@ -68,4 +68,3 @@ metadata_directory(LakeArena *arena, const LakeTable *table)
 	return metadata_directory_for(arena, table->location,
 								  iceberg_property(table, "write.metadata.path"));
 }
-

@@ -158,6 +158,7 @@ read_snapshot(LakeArena *arena, LakeBytes text, bool with_summary,
 	{
 		if (json_scan_is_null(value))
 			continue;
+
 		/*
 		 * If the ID is repeated, use the first one, as snapshot_scan() does.
 		 */
@@ -456,7 +457,7 @@ iceberg_refs(LakeArena *arena, const LakeTable *table, size_t *count)
 	LakeBytes	text = iceberg_table(table)->refs;
 	bool		has_main = false;
 	LakeBuffer	refs;
-	SnapshotRef	ref;
+	SnapshotRef ref;
 
 	buffer_init(&refs, arena);
 	if (text.len > 0)
@@ -474,6 +475,7 @@ iceberg_refs(LakeArena *arena, const LakeTable *table, size_t *count)
 			buffer_append(&refs, &ref, sizeof ref);
 		}
 	}
+
 	/*
 	 * The main branch can be implicit (Iceberg spec, "Snapshot References").
 	 */

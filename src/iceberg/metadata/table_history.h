@@ -25,17 +25,17 @@ extern SnapshotIterator *iceberg_snapshot_iterator(LakeArena *arena,
 
 /* Build an index of all snapshots, without their summaries. */
 extern const SnapshotIndex *iceberg_index_snapshots(LakeArena *arena,
-														   const LakeTable *table);
+													const LakeTable *table);
 
 /* Return the *count entries of "snapshot-log", in file order. */
 extern const SnapshotLogEntry *iceberg_snapshot_log(LakeArena *arena,
-												   const LakeTable *table,
-												   size_t *count);
+													const LakeTable *table,
+													size_t *count);
 
 /* Return the *count entries of "metadata-log", in file order. */
 extern const MetadataLogEntry *iceberg_metadata_log(LakeArena *arena,
-														   const LakeTable *table,
-														   size_t *count);
+													const LakeTable *table,
+													size_t *count);
 
 /* A statistics file.  Table metadata references it directly. */
 typedef struct IcebergStatisticsFile
@@ -54,18 +54,18 @@ extern const IcebergStatisticsFile *iceberg_statistics_files(LakeArena *arena,
  * whenever the table has a current snapshot.
  */
 extern const SnapshotRef *iceberg_refs(LakeArena *arena, const LakeTable *table,
-									  size_t *count);
+									   size_t *count);
 
 /* Return the branch or tag with this name, or NULL if none. */
 extern const SnapshotRef *iceberg_find_ref(LakeArena *arena,
-										  const LakeTable *table,
-										  const char *name);
+										   const LakeTable *table,
+										   const char *name);
 
 /* Return the time of the table's last update, in Unix milliseconds. */
 extern int64_t iceberg_last_updated_ms(const LakeTable *table);
 
 /* Parse the JSON of one snapshot, including its summary. */
 extern const SnapshotInfo *snapshot_info_read(LakeArena *arena,
-													 LakeBytes text);
+											  LakeBytes text);
 
 #endif							/* LAKE_TABLE_HISTORY_H */

@@ -147,7 +147,7 @@ typedef struct Comparison
 	LakeArena  *arena;
 	LakeArena  *scratch;
 	BytesMap	by_path;		/* comparable path -> OldFile */
-	LakeBuffer	removed;			/* of ChangedFile */
+	LakeBuffer	removed;		/* of ChangedFile */
 	LakeBuffer	added;
 	double		rows;
 	double		bytes;
@@ -165,14 +165,14 @@ path_key(const Comparison *comparison, const ScanTask *task)
 static OldFile *
 index_old_files(Comparison *comparison, const ScanPlan *plan)
 {
-	OldFile  *files = lake_alloc_array(comparison->scratch,
+	OldFile    *files = lake_alloc_array(comparison->scratch,
 										 (size_t) plan->task_count,
 										 sizeof *files);
 
 	for (int i = 0; i < plan->task_count; i++)
 	{
 		LakeBytes	key = path_key(comparison, &plan->tasks[i]);
-		OldFile  *first = bytes_map_find(&comparison->by_path, key);
+		OldFile    *first = bytes_map_find(&comparison->by_path, key);
 
 		lake_check_interrupts();
 		files[i].task = &plan->tasks[i];
@@ -195,9 +195,9 @@ index_old_files(Comparison *comparison, const ScanPlan *plan)
 static const ScanTask *
 match_old_file(Comparison *comparison, const ScanTask *task)
 {
-	OldFile  *first = bytes_map_find(&comparison->by_path,
+	OldFile    *first = bytes_map_find(&comparison->by_path,
 									   path_key(comparison, task));
-	OldFile  *known = first == NULL || first->task != NULL ? first :
+	OldFile    *known = first == NULL || first->task != NULL ? first :
 		first->next;
 	const ScanTask *found;
 

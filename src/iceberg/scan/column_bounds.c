@@ -114,7 +114,7 @@ find_estimate(const SnapshotEstimates *cached, const LakeField *field)
 /* Compute and cache estimates for the fields that do not have one yet. */
 static void
 compute_estimates(SnapshotEstimates *cached, BoundsScan *scan,
-	  const LakeSnapshot *snapshot, const LakeField *const *fields, int count)
+				  const LakeSnapshot *snapshot, const LakeField *const *fields, int count)
 {
 	scan->columns = lake_alloc_array(scan->arena, (size_t) count,
 									 sizeof *scan->columns);

@@ -61,6 +61,7 @@ struct DeleteIndex
 	const DeleteFile *const *run;
 	size_t		run_count;
 	LakeBuffer	mixed;			/* of const DeleteFile * */
+
 	/*
 	 * The last array copied into the plan, which the next task can often
 	 * share.
@@ -251,7 +252,7 @@ path_deletes(DeleteIndex *index, const char *path)
 
 static void
 add_dv(DeleteIndex *index, const ManifestEntry *manifest_entry,
-		   DeleteEntry *entry)
+	   DeleteEntry *entry)
 {
 	PathDeletes *deletes;
 
@@ -335,6 +336,7 @@ delete_index_add(DeleteIndex *index, const ManifestEntry *manifest_entry,
 		add_dv(index, manifest_entry, entry);
 		return;
 	}
+
 	/*
 	 * Report an unsupported format only if the file turns out to be needed.
 	 */
@@ -438,7 +440,7 @@ check_partition(const DeleteEntry *entry, const ScanTask *task,
 
 static void
 apply_dv(DeleteIndex *index, const PathDeletes *deletes,
-			 const ScanTask *task, const Partition *partition, ScanPlan *plan)
+		 const ScanTask *task, const Partition *partition, ScanPlan *plan)
 {
 	if (deletes->has_multiple_dvs)
 		lake_throw(LAKE_ERROR_CORRUPT,

@@ -370,8 +370,8 @@ find_column(const ManifestContents *contents, const BoundsColumn *column)
 	const ManifestColumn *known = contents->columns;
 
 	while (known != NULL && !packed_bounds_is_for_column(known->bounds,
-												 column->field_id,
-												 column->type))
+														 column->field_id,
+														 column->type))
 		known = known->next;
 	return known;
 }
@@ -429,7 +429,7 @@ typedef struct Request
  */
 static void
 init_loader(Loader *loader, const Request *request, LakeArena *scratch,
-	  LakeArena *arena, ManifestContents *contents)
+			LakeArena *arena, ManifestContents *contents)
 {
 	BoundsColumn *columns = lake_alloc_array(scratch,
 											 (size_t) request->column_count,
@@ -474,7 +474,7 @@ extend(const Request *request, ManifestContents *contents,
 	bool		is_done;
 
 	init_loader(&loader, request, scratch,
-		  lake_arena_create(scratch, "manifest bounds"), contents);
+				lake_arena_create(scratch, "manifest bounds"), contents);
 	is_done = add_columns(&loader, request->store, request->manifest, status);
 	lake_arena_destroy(scratch);
 	return is_done;
@@ -482,7 +482,7 @@ extend(const Request *request, ManifestContents *contents,
 
 static const ManifestContents *
 load_and_cache(const Request *request, const LakeFileStatus *status,
-			  const LakePartitionSpec **spec)
+			   const LakePartitionSpec **spec)
 {
 	LakeArena  *scratch = lake_arena_create(request->holder,
 											"manifest reading");

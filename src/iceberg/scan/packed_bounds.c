@@ -318,7 +318,7 @@ packed_bounds_get(const PackedBounds *packed, size_t i, LakeBounds *bounds)
 
 bool
 packed_bounds_is_for_column(const PackedBounds *packed, int32_t field_id,
-					const LakeType *type)
+							const LakeType *type)
 {
 	return packed->field_id == field_id &&
 		packed->type.kind == type->kind &&

@@ -34,7 +34,7 @@ extern void packed_bounds_get(const PackedBounds *packed, size_t i,
 
 /* Were these bounds created for this field ID and type? */
 extern bool packed_bounds_is_for_column(const PackedBounds *packed, int32_t field_id,
-								const LakeType *type);
+										const LakeType *type);
 
 /*
  * Return the subset of "files", a bitmask within the given block, for which

@@ -483,6 +483,7 @@ finish_tasks(Planner *planner)
 			delete_index_attach(planner->deletes, task,
 								find_partition(planner, task->spec, tuples[i]),
 								plan);
+
 		/*
 		 * delete_index_attach() has already thrown if the number was needed.
 		 */

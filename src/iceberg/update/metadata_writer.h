@@ -18,6 +18,6 @@ extern LakeBytes metadata_apply(LakeArena *arena, const LakeTable *base,
 
 /* TableFormat.encode: like metadata_apply, but ready to be stored as a file. */
 extern EncodedMetadata metadata_encode(LakeArena *arena, const LakeTable *base,
-									const TableUpdates *updates);
+									   const TableUpdates *updates);
 
 #endif							/* LAKE_METADATA_WRITER_H */

@@ -155,7 +155,7 @@ void
 updates_move_branch(TableUpdates *updates, const LakeTable *head,
 					const char *name, int64_t snapshot_id)
 {
-	SnapshotRef	ref = {
+	SnapshotRef ref = {
 		.name = name,
 		.snapshot_id = snapshot_id,
 		.max_ref_age_ms = -1,
@@ -322,7 +322,7 @@ typedef struct CheckedTable
 {
 	LakeArena  *arena;
 	const LakeTable *table;
-	const SnapshotRef *refs;		/* sorted by name */
+	const SnapshotRef *refs;	/* sorted by name */
 	size_t		ref_count;
 } CheckedTable;
 

@@ -86,7 +86,7 @@ create_handle(LakeArena *arena)
  */
 static bool
 resolve_path(LocalStore *local, Handle *handle,
-			const char *path, char real[PATH_MAX], struct stat *status)
+			 const char *path, char real[PATH_MAX], struct stat *status)
 {
 	StoreError	error;
 
@@ -150,7 +150,7 @@ modified_ms(const struct stat *status)
 /* Like resolve_path(), but throw unless the target is a regular file. */
 static bool
 resolve_file(LocalStore *local, Handle *handle,
-			   const char *path, char real[PATH_MAX], struct stat *status)
+			 const char *path, char real[PATH_MAX], struct stat *status)
 {
 	local->backend.store->requests++;
 	if (!resolve_path(local, handle, path, real, status))
@@ -188,7 +188,7 @@ local_open(StoreBackend *backend, LakeArena *arena, const char *path,
  */
 static bool
 stat_resolved(LocalStore *local, LakeArena *arena, const char *path,
-			 LakeFileStatus *status)
+			  LakeFileStatus *status)
 {
 	Handle	   *handle = create_handle(arena);
 	char		real[PATH_MAX];
@@ -269,8 +269,8 @@ local_read(const ReadRange *range)
 	{
 		size_t		left = range->len - done;
 		ssize_t		nread = pread(file->fd, (char *) range->dst + done,
-								left < READ_CHUNK ? left : READ_CHUNK,
-								(off_t) (range->offset + done));
+								  left < READ_CHUNK ? left : READ_CHUNK,
+								  (off_t) (range->offset + done));
 
 		if (nread < 0 && errno != EINTR)
 			local_throw_errno(errno, "read", file->file.location);

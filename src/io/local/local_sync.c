@@ -27,6 +27,7 @@ sync_files(OutputFile *const *outputs, size_t count)
 
 		if (fd < 0)
 			local_throw_write(errno, "open", outputs[i]->location);
+
 		/*
 		 * Never retry fsync(): the kernel may have dropped the dirty pages.
 		 */

@@ -506,7 +506,7 @@ build_values(ValueDecoder *decoder, const Affixes *affixes, LakeBytes *values,
 		if (prefix == 0)
 			decoder->previous = suffix;
 		else if (needs_copy(affixes->prefix[i], affixes->suffix[i],
-								 decoder->previous.len))
+							decoder->previous.len))
 		{
 			copy_short(storage, decoder->previous.data, prefix);
 			copy_short(storage + prefix, suffix.data, suffix.len);

@@ -64,7 +64,7 @@ typedef struct ParquetChunk
 	ParquetUnsupported unsupported;
 	ParquetExtent column_index;
 	ParquetExtent offset_index;
-	ParquetExtent bloom;			/* size is 0 if only the offset is known */
+	ParquetExtent bloom;		/* size is 0 if only the offset is known */
 } ParquetChunk;
 
 typedef struct ParquetRowGroup

@@ -74,7 +74,7 @@ create_node(SchemaBuilder *builder, const SchemaElement *element,
 static TreePosition
 child_position(const ParquetNode *node, const TreePosition *place)
 {
-	TreePosition		below = *place;
+	TreePosition below = *place;
 
 	below.parent = &node->field;
 	below.depth++;
@@ -248,7 +248,7 @@ build_body(SchemaBuilder *builder, TreePosition place, bool optional)
 {
 	const SchemaElement *element = peek_element(builder, 0);
 	ParquetNode *node;
-	TreePosition		below;
+	TreePosition below;
 
 	if (element->physical >= 0 && element->child_count > 0)
 		lake_throw(LAKE_ERROR_CORRUPT,
@@ -304,7 +304,7 @@ parquet_schema_read(LakeArena *arena, ByteCursor *cursor,
 	SchemaElement *elements;
 	ThriftField item;
 	uint32_t	count = thrift_list(cursor, field, &item);
-	TreePosition		top = {0};
+	TreePosition top = {0};
 
 	if (count > PARQUET_MAX_SCHEMA_NODES)
 		lake_throw(LAKE_ERROR_LIMIT,

@@ -12,7 +12,7 @@ static void
 put_zigzag(LakeBuffer *out, int64_t value)
 {
 	buffer_append_varint(out, (uint64_t) value << 1 ^
-						(value < 0 ? UINT64_MAX : 0));
+						 (value < 0 ? UINT64_MAX : 0));
 }
 
 /* Write a field header, as a delta from the previous ID if that fits. */

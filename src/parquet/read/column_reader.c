@@ -468,28 +468,28 @@ leaf_start(LeafReader *leaf)
 static uint8_t *
 reserve_values(LeafReader *leaf, uint32_t count)
 {
-	DecodedValues  *decoded = &leaf->decoded;
+	DecodedValues *decoded = &leaf->decoded;
 	size_t		width = vector_layout_width(leaf->node->field.layout);
 
 	decoded->values = leaf_reserve(leaf, decoded->values, &decoded->values_capacity,
-								(size_t) count * width);
+								   (size_t) count * width);
 	return decoded->values;
 }
 
 static uint32_t *
 reserve_codes(LeafReader *leaf, uint32_t count)
 {
-	DecodedValues  *decoded = &leaf->decoded;
+	DecodedValues *decoded = &leaf->decoded;
 
 	decoded->codes = leaf_reserve(leaf, decoded->codes, &decoded->codes_capacity,
-							   (size_t) count * sizeof *decoded->codes);
+								  (size_t) count * sizeof *decoded->codes);
 	return decoded->codes;
 }
 
 void
 leaf_take_values(LeafReader *leaf, uint32_t at, uint32_t count)
 {
-	DecodedValues  *decoded = &leaf->decoded;
+	DecodedValues *decoded = &leaf->decoded;
 	size_t		width = vector_layout_width(leaf->node->field.layout);
 
 	if (decoded->empty)
@@ -591,7 +591,7 @@ borrow_values(LeafReader *leaf, uint32_t count)
 static bool
 take_flat(LeafReader *leaf, uint32_t at, uint32_t count)
 {
-	DecodedValues  *decoded = &leaf->decoded;
+	DecodedValues *decoded = &leaf->decoded;
 	uint8_t    *nulls;
 	uint32_t	dense;
 

@@ -43,7 +43,7 @@ typedef struct LeafReader
 	const OffsetIndex *index;
 	uint32_t	next_page;
 	/* state of the current page; page is NULL before the first is opened */
-	bool		peeked;		/* header describes the next data page */
+	bool		peeked;			/* header describes the next data page */
 	PageHeader	header;
 	uint64_t	header_offset;
 	Page	   *page;
@@ -55,7 +55,7 @@ typedef struct LeafReader
 	CodeDecoder codes;
 	ValueDecoder values;
 	/* the values last read */
-	DecodedValues	decoded;
+	DecodedValues decoded;
 	LakeBytes  *raw;			/* byte arrays before conversion */
 	size_t		raw_capacity;	/* bytes */
 	/* flat columns: the result vector */
@@ -67,6 +67,7 @@ typedef struct LeafReader
 	uint16_t   *block_defs;
 	uint32_t	block_len;
 	uint32_t	block_pos;
+
 	/*
 	 * nested columns: levels of the last read, whose values are in "decoded"
 	 */

@@ -523,7 +523,7 @@ is_in_data(const ParquetFile *file, int64_t offset, int64_t size)
 
 bool
 parquet_chunk_extent(const ParquetFile *file, const ParquetChunk *chunk,
-					uint64_t *start, uint64_t *end)
+					 uint64_t *start, uint64_t *end)
 {
 	int64_t		first = chunk_start(chunk);
 

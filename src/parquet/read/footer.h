@@ -80,8 +80,8 @@ extern void parquet_chunk_check(const ParquetFile *file, int row_group,
  * false unless the range is valid and lies before the footer.
  */
 extern bool parquet_chunk_extent(const ParquetFile *file,
-								const ParquetChunk *chunk, uint64_t *start,
-								uint64_t *end);
+								 const ParquetChunk *chunk, uint64_t *start,
+								 uint64_t *end);
 
 /*
  * Fetch a byte range.  *bytes points into the cached end of the file if

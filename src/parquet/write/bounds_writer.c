@@ -246,7 +246,7 @@ bounds_find(const ParquetField *field, ValueKind kind,
 /* Replace one side of bounds with a copy of that side of "by". */
 static void
 copy_bound(const ParquetField *field, Bounds *bounds, const Bounds *by,
-		  int side)
+		   int side)
 {
 	LakeBuffer *store = &bounds->store[side];
 
@@ -417,7 +417,7 @@ whole_bound(LakeArena *arena, LakeBytes bytes)
 /* Encode a byte array bound, truncating it if necessary and possible. */
 static EncodedBound
 truncate_bound(const ParquetField *field, LakeArena *arena, LakeBytes bytes,
-		  int side)
+			   int side)
 {
 	EncodedBound bound = {{NULL, 0}, false};
 	uint8_t		cut[BOUND_BYTES + 1];

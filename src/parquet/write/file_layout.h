@@ -32,7 +32,7 @@ typedef struct ChunkRecord
 	int32_t		plain_pages;
 	ParquetExtent bloom;
 	/* These offsets are relative to the buffers of PageIndexWriter. */
-	ParquetExtent column_index;	/* size is 0 if there is none */
+	ParquetExtent column_index; /* size is 0 if there is none */
 	ParquetExtent offset_index;
 } ChunkRecord;
 

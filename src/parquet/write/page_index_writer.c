@@ -44,8 +44,8 @@ has_all_bounds(const PageRecord *pages, uint32_t count)
 /* Determine whether both minimums and maximums are sorted across pages. */
 static void
 compare_adjacent(const ParquetField *field, LakeArena *arena,
-				   const PageRecord *pages, uint32_t count, bool *ascending,
-				   bool *descending)
+				 const PageRecord *pages, uint32_t count, bool *ascending,
+				 bool *descending)
 {
 	size_t		width = vector_layout_width(field->layout);
 	uint8_t    *last = NULL;

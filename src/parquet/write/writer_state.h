@@ -84,7 +84,7 @@ typedef struct LeafWriter
 	/* maps codes of input dictionary map_id to our code + 1; 0 if unknown */
 	uint32_t   *map;
 	uint64_t	map_id;
-	uint32_t	check_count;			/* dictionary efficiency checks so far */
+	uint32_t	check_count;	/* dictionary efficiency checks so far */
 	uint64_t	next_check;		/* chunk_values at which to check next */
 	uint64_t	last_check;		/* chunk_values at the previous check */
 	uint32_t	last_entries;	/* dict.count at the previous check */

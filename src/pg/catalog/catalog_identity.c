@@ -423,7 +423,7 @@ void
 catalog_identity_claim(void)
 {
 	Relation	rel = extension_table_open("catalog_identity",
-									 ShareRowExclusiveLock);
+										   ShareRowExclusiveLock);
 	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0,
 										  NULL);
 	Datum		values[IDENTITY_COLUMNS];

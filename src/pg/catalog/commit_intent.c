@@ -170,7 +170,7 @@ commit_intent_follows(const char *location, Snapshot snapshot)
  */
 void
 commit_intent_record(Oid server_oid, const char *ident,
-				 const char *base_location, int64 snapshot_id)
+					 const char *base_location, int64 snapshot_id)
 {
 	Relation	rel = extension_table_open("file_commits", RowExclusiveLock);
 

@@ -17,7 +17,7 @@
  * detect only after the external commit.
  */
 extern void commit_intent_record(Oid server_oid, const char *ident,
-							 const char *base_location, int64 snapshot_id);
+								 const char *base_location, int64 snapshot_id);
 
 /* Resets the module's state at the end of a transaction. */
 extern void commit_intent_forget(void);

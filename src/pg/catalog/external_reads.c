@@ -62,7 +62,7 @@ void
 external_reads_add(Catalog *catalog, TableIdent ident, const char *location, Snapshot snapshot)
 {
 	MemoryContext caller;
-	ExternalRead   *read;
+	ExternalRead *read;
 
 	if (!commit_intent_watch(location, snapshot) && !autocommit_reads_one_table())
 		throw_changed(catalog, ident);

@@ -14,7 +14,7 @@
  * Throws 40001 if that version may disagree with the snapshot.
  */
 extern void external_reads_add(Catalog *catalog, TableIdent ident,
-						   const char *location, Snapshot snapshot);
+							   const char *location, Snapshot snapshot);
 
 /* Called before commit.  Throws 40001 if a recorded table has changed. */
 extern void external_reads_validate(void);

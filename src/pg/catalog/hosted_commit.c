@@ -45,7 +45,7 @@ typedef struct LockedRow
 /* Check that the server's owner has ACL_UPDATE or ACL_DELETE on the table. */
 static void
 check_owner_privilege(const HostedHeap *heap, const LakeServerOptions *options,
-				AclMode privilege)
+					  AclMode privilege)
 {
 	if (pg_class_aclcheck(RelationGetRelid(heap->rel), options->owner,
 						  privilege) == ACLCHECK_OK)
@@ -82,7 +82,7 @@ check_is_plain(const HostedHeap *heap)
 			RelationGetIndexPredicate(index) != NIL ||
 			index->rd_index->indisexclusion || !index->rd_index->indimmediate)
 			reason = psprintf("its index \"%s\" is a partial, expression, exclusion or deferrable index",
-							RelationGetRelationName(index));
+							  RelationGetRelationName(index));
 		index_close(index, AccessShareLock);
 	}
 	list_free(indexes);
@@ -174,6 +174,7 @@ lock_row(LockedRow *row, bool shared)
 	row->is_busy = result == TM_WouldBlock;
 	if (row->is_busy || result == TM_Deleted || result == TM_Invisible)
 		return false;
+
 	/*
 	 * Our own earlier changes are visible, so TM_SelfModified cannot occur.
 	 */
@@ -275,7 +276,7 @@ end_row(LockedRow *row)
 
 CommitResult
 hosted_catalog_commit(const LakeServerOptions *options, const TableCommit *commit,
-					const char **current)
+					  const char **current)
 {
 	const char *replacement = commit->metadata_file;
 	LockedRow	row = {0};

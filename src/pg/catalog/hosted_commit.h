@@ -25,8 +25,8 @@ extern bool hosted_catalog_latest(const LakeServerOptions *options,
  * view.
  */
 extern CommitResult hosted_catalog_commit(const LakeServerOptions *options,
-										const TableCommit *commit,
-										const char **current);
+										  const TableCommit *commit,
+										  const char **current);
 
 /* Lock a table's row against updates; see CatalogOps.lock. */
 extern bool hosted_catalog_lock(const LakeServerOptions *options,

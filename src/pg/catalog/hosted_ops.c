@@ -146,7 +146,7 @@ hosted_default_location(Catalog *catalog, LakeArena *arena, TableIdent ident)
 		elog(ERROR, "could not generate a random number");
 	return lake_printf(arena, "%s-%016llx",
 					   catalog_default_location(arena, warehouse, ident.name_space,
-											 ident.name),
+												ident.name),
 					   (unsigned long long) suffix);
 }
 

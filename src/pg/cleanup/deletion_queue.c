@@ -67,7 +67,7 @@ set_directory(DeletionQueue *queue, int column, const char *location)
 	if (!queue->nulls[column])
 		queue->values[column] =
 			CStringGetTextDatum(name_from_lake(lake_store_new_path(store, arena,
-																  location)));
+																   location)));
 }
 
 DeletionQueue *

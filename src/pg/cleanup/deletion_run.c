@@ -76,8 +76,7 @@ typedef struct QueueRow
 	QueueGroup *group;			/* NULL if the row is not due */
 	const char *path;
 	bool		is_metadata;
-	int64		written_until;	/* Unix ms; a newer file is not the queued
-								 * one */
+	int64		written_until;	/* Unix ms; a newer file is not the queued one */
 	const KnownTable *needed_by;	/* table that uses the file, or NULL */
 	struct QueueRow *same_name;
 } QueueRow;
@@ -431,7 +430,7 @@ visit_table(void *arg)
 	QueueRun   *run = arg;
 	ObjectStore *store = run->table->store;
 	const LakeTable *table = known_table_open(run->table,
-												 CurrentMemoryContext);
+											  CurrentMemoryContext);
 
 	(void) table_visit_files(lake_arena_of(CurrentMemoryContext), store, table,
 							 run->has_contents ? VISIT_LIVE : VISIT_METADATA,
@@ -462,7 +461,7 @@ find_references(QueueRun *run, const KnownTable *table)
 			(group->table == table ||
 			 (table->error == NULL &&
 			  known_table_contains(table, canonical_path(group->store,
-													group->first_path)))))
+														 group->first_path)))))
 			group->problem = psprintf("Could not read %s: %s.",
 									  table->description, problem);
 	}

@@ -15,6 +15,6 @@ extern void directory_cache_add(const KnownTable *table);
  * wrong.
  */
 extern bool directory_cache_is_disjoint(const KnownTable *other,
-									 const KnownTable *table);
+										const KnownTable *table);
 
 #endif							/* LAKE_DIRECTORY_CACHE_H */

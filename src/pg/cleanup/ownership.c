@@ -283,7 +283,7 @@ is_copy(ObjectStore *store, const MetadataFile *a, const MetadataFile *b)
  */
 static bool
 was_never_committed(ObjectStore *store, const MetadataFile *stray, const LakeTable *version,
-			const MetadataFile *files, size_t count)
+					const MetadataFile *files, size_t count)
 {
 	const SnapshotIndex *attempt =
 		table_snapshot_index(lake_current_arena(), version, store);

@@ -52,7 +52,7 @@
 typedef struct CreateRequest
 {
 	bool		create_if_missing;
-	bool		has_options;		/* was any option below specified? */
+	bool		has_options;	/* was any option below specified? */
 	const char *partition_by;
 	const char *sort_by;
 	const char *location;
@@ -118,7 +118,7 @@ creation_xact_callback(XactEvent event, void *arg)
  */
 static void
 creation_subxact_callback(SubXactEvent event, SubTransactionId id,
-				   SubTransactionId parent, void *arg)
+						  SubTransactionId parent, void *arg)
 {
 	int			nest_level = GetCurrentTransactionNestLevel();
 	dlist_mutable_iter iter;
@@ -354,8 +354,8 @@ check_location(KnownTable *table, const CreateRequest *request, const char *loca
 /* Validates the definition and location, and creates the lake table. */
 static void
 create_new_table(Relation rel, const CreateRequest *request,
-				const LakeServerOptions *server,
-				const LakeTableOptions *options)
+				 const LakeServerOptions *server,
+				 const LakeTableOptions *options)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	CreatedFile *file = begin_creation(rel, options);

@@ -499,7 +499,7 @@ add_columns_statement(Oid relid)
 
 	options_get_table(relid, &options);
 	table = lake_table_open(GetForeignServerIdByRelId(relid), &options,
-						   GetUserId(), &version);
+							GetUserId(), &version);
 	columns = list_columns(version.schema, name, &count);
 	if (count == 0)
 		return NULL;

@@ -163,8 +163,8 @@ make_array(const ArrayConverter *array, ArrayShape *shape, Datum *values,
 
 void
 convert_array_rows(ColumnConverter *converter, const LakeVector *vector,
-		   const uint32 *selection, uint32 count, MemoryContext context,
-		   Datum *values, const bool *nulls)
+				   const uint32 *selection, uint32 count, MemoryContext context,
+				   Datum *values, const bool *nulls)
 {
 	const ArrayConverter *array = converter->array;
 	MemoryContext caller = MemoryContextSwitchTo(context);
@@ -258,8 +258,8 @@ make_row(const RowConverter *row, uint32 index)
 
 void
 convert_composite_rows(ColumnConverter *converter, const LakeVector *vector,
-			   const uint32 *selection, uint32 count, MemoryContext context,
-			   Datum *values, const bool *nulls)
+					   const uint32 *selection, uint32 count, MemoryContext context,
+					   Datum *values, const bool *nulls)
 {
 	MemoryContext caller = MemoryContextSwitchTo(context);
 	uint32	   *present = palloc_extended(count * sizeof *present,

@@ -43,12 +43,12 @@ struct RowConverter
 
 /* The ConvertRows function for lists and maps; it uses converter->array. */
 extern void convert_array_rows(ColumnConverter *converter, const LakeVector *vector,
-		   const uint32 *selection, uint32 count, MemoryContext context,
-		   Datum *values, const bool *nulls);
+							   const uint32 *selection, uint32 count, MemoryContext context,
+							   Datum *values, const bool *nulls);
 
 /* The ConvertRows function for structs; it uses converter->row. */
 extern void convert_composite_rows(ColumnConverter *converter, const LakeVector *vector,
-			   const uint32 *selection, uint32 count, MemoryContext context,
-			   Datum *values, const bool *nulls);
+								   const uint32 *selection, uint32 count, MemoryContext context,
+								   Datum *values, const bool *nulls);
 
 #endif							/* LAKE_TO_DATUM_NESTED_H */

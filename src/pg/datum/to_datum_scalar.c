@@ -396,8 +396,8 @@ text_make(const ColumnConverter *converter, const void *value)
 /* Convert rows one at a time; used if the database encoding is not UTF-8. */
 static void
 generic_rows(ColumnConverter *converter, const LakeVector *vector,
-		  const uint32 *selection, uint32 count, MemoryContext context,
-		  Datum *values, const bool *nulls)
+			 const uint32 *selection, uint32 count, MemoryContext context,
+			 Datum *values, const bool *nulls)
 {
 	MemoryContext caller = MemoryContextSwitchTo(context);
 

@@ -55,6 +55,7 @@ operations_text(const PendingTable *table)
 		has_truncate |= table->extent.is_truncated;
 		is_locked |= table->extent.is_locked;
 	}
+
 	/*
 	 * UPDATE also adds rows, so they do not prove that there was an INSERT.
 	 */
@@ -98,7 +99,7 @@ head_text(const LakeRelation *base, const LakeTable *table)
 	{
 		head = table_find_snapshot(arena, table, base->store, ref->snapshot_id);
 		subject = psprintf("The snapshot of branch \"%s\"",
-						 name_from_lake(base->branch));
+						   name_from_lake(base->branch));
 	}
 	if (head == NULL)
 		return "The table has no snapshot now.";

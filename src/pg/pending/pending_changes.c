@@ -160,6 +160,7 @@ is_fully_deleted(const RegisteredFile *file, uint64 deleted)
 
 	if (task->record_count < 0)
 		return false;
+
 	/*
 	 * Only a deletion vector has an exact count of the file's deleted rows.
 	 */
@@ -204,7 +205,7 @@ remove_dvs(ChangeBuilder *builder, const ScanTask *task)
  */
 static void
 merge_existing_deletes(ChangeBuilder *builder, const ScanTask *task,
-				LakeBitmap *positions)
+					   LakeBitmap *positions)
 {
 	const LakeBitmap *previous;
 

@@ -82,7 +82,7 @@ check_layout(const PendingTable *log, const LakeTable *lake, bool as_files)
 	const LakeSchema *schema = log->write->schema;
 	const char *conflict =
 		write_options_conflict(lake_arena_of(CurrentMemoryContext), log->write,
-							   lake, as_files);
+						   lake, as_files);
 
 	if (conflict != NULL)
 		conflict_throw(log->relation, log, lake->metadata_location,
@@ -157,6 +157,7 @@ pending_reset_layout(PendingTable *table)
 	table->registered_count = 0;
 	table->by_path = NULL;
 	table->specs = NIL;
+
 	/*
 	 * These statements changed nothing, and their filters have the old types.
 	 */

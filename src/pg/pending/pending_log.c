@@ -69,6 +69,7 @@ pending_begin_operation(PendingTable *table)
 	if (!is_deeper && !is_new)
 		return;
 	pending_flush_rows(table);
+
 	/*
 	 * Spill before beginning a level, since the rows belong to the outer one.
 	 */

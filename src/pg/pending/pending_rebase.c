@@ -51,7 +51,7 @@ relation_at(const LakeRelation *from, TableHandle handle)
 	if (from->selector.kind == LAKE_SELECT_REF)
 	{
 		const SnapshotRef *ref = table_find_ref(arena, relation->table,
-												 from->branch);
+												from->branch);
 
 		if (ref == NULL || ref->is_tag)
 		{
@@ -324,7 +324,7 @@ rebase(PendingTable *table, const CommittedVersion *pointer)
 
 TableHandle
 pending_resolve_version(const char *key, const CommittedVersion *pointer, CommandId curcid,
-			UncommittedFiles **uncommitted)
+						UncommittedFiles **uncommitted)
 {
 	PendingTable *table = pending_find_key(key);
 

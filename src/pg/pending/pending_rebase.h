@@ -44,6 +44,6 @@ extern const char *pending_write_version(const LakeRelation *base,
  * 40001.
  */
 extern TableHandle pending_resolve_version(const char *key, const CommittedVersion *pointer, CommandId curcid,
-			UncommittedFiles **uncommitted);
+										   UncommittedFiles **uncommitted);
 
 #endif							/* LAKE_PENDING_REBASE_H */

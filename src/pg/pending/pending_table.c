@@ -208,7 +208,7 @@ pending_bits_to_bitmap(LakeArena *arena, const uint64 *words, uint64 word_count)
 
 void
 pending_set_relation(PendingTable *table, const LakeRelation *relation,
-			  const LakeSelector *selector)
+					 const LakeSelector *selector)
 {
 	MemoryContext caller = MemoryContextSwitchTo(table->context);
 	UncommittedFiles *uncommitted = table->relation != NULL ? table->relation->store->uncommitted :

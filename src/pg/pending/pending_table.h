@@ -193,9 +193,8 @@ struct PendingTable
 	const LakeRelation *chain_base; /* see pending_base() */
 	PinTime		base_time;		/* when the base was looked up, if pinned */
 	MemoryContext base_context; /* memory of the last rebase, or NULL */
-	List	   *old_bases;		/* earlier PendingBases, if there are
-								 * commits */
-	int			active_deletes;		/* running UPDATEs and DELETEs */
+	List	   *old_bases;		/* earlier PendingBases, if there are commits */
+	int			active_deletes; /* running UPDATEs and DELETEs */
 	bool		has_stale_deleter;	/* one was running during a rebase */
 
 	const WriteOptions *write;
@@ -236,17 +235,17 @@ struct PendingTable
 	/* the open data writer, if any; see spill.c */
 	DataWriter *writer;
 	MemoryContext writer_context;
-	int			writer_level;		/* nesting level that owns it */
+	int			writer_level;	/* nesting level that owns it */
 	CommandId	writer_cid;		/* last command whose rows it received */
-	bool		writer_has_ids;	/* does it write row lineage columns? */
+	bool		writer_has_ids; /* does it write row lineage columns? */
 	bool		writer_failed;	/* if set, its level must roll back */
 
 	/* used by pg/transaction */
 	CommitStats *stats;			/* NULL until the commit */
-	bool		is_committed;		/* has the catalog entry been updated? */
+	bool		is_committed;	/* has the catalog entry been updated? */
 
 	struct Inserter *inserters; /* cached by executor/modify/modify.c */
-	int			active_writes;		/* running statements that write */
+	int			active_writes;	/* running statements that write */
 	bool		is_flushing;
 	dlist_head	view_holds;		/* one for each scan that uses a view */
 	struct BuiltView *newest_view;
@@ -331,7 +330,7 @@ extern PendingTable *pending_create(const LakeRelation *relation,
  * version is opened again in the log's memory context.
  */
 extern void pending_set_relation(PendingTable *table, const LakeRelation *relation,
-			  const LakeSelector *selector);
+								 const LakeSelector *selector);
 
 /* Does this log add or delete rows, or truncate the table? */
 extern bool pending_changes_rows(const PendingTable *table);

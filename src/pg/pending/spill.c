@@ -125,14 +125,14 @@ begin_writer(PendingTable *table)
 	if (table->writer != NULL)
 		return;
 	table->writer_context = AllocSetContextCreate(table->context,
-												"lake spill writer",
-												ALLOCSET_DEFAULT_SIZES);
+												  "lake spill writer",
+												  ALLOCSET_DEFAULT_SIZES);
 	pending_writer_options(table, &options);
 	table->writer_level = pending_level(table);
 	table->writer_failed = false;
 	table->writer_has_ids = options.row_ids;
 	table->writer = data_writer_create(lake_arena_of(table->writer_context),
-									 &options);
+									   &options);
 }
 
 /* Moves buffered rows from first on to the writer, skipping deleted ones. */
@@ -165,6 +165,7 @@ pending_spill(PendingTable *table)
 	/* If most rows are older, leave them all to pending_spill_previous(). */
 	if ((table->extent.rows - first) * 2 < table->extent.rows)
 		return;
+
 	/*
 	 * This command can see earlier rows but not its own, so use a new file.
 	 */

@@ -57,8 +57,8 @@ has_plain_columns(const List *exprs, Index varno)
  */
 static bool
 join_is_safe(const PlannerInfo *root, const RelOptInfo *joinrel,
-			const RelOptInfo *parts, const RelOptInfo *table,
-			JoinType jointype, const JoinPathExtraData *extra)
+			 const RelOptInfo *parts, const RelOptInfo *table,
+			 JoinType jointype, const JoinPathExtraData *extra)
 {
 	CmdType		command = root->parse->commandType;
 	const LakePlan *plan = table->fdw_private;

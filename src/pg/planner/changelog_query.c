@@ -180,13 +180,13 @@ make_table(const FuncExpr *call, Oid relid, List *args)
 	TableSampleClause *sample = makeNode(TableSampleClause);
 
 	sample->tsmhandler = time_travel_companion(call->funcid, "at_pin", types,
-												lengthof(types));
+											   lengthof(types));
 	sample->args = list_make4(part_var(PART_COLUMN),
-							   makeConst(OIDOID, -1, InvalidOid, sizeof(Oid),
-										 ObjectIdGetDatum(call->funcid), false,
-										 true),
-							   argument_for_estimate(args, ARGUMENT_FROM),
-							   argument_for_estimate(args, ARGUMENT_TO));
+							  makeConst(OIDOID, -1, InvalidOid, sizeof(Oid),
+										ObjectIdGetDatum(call->funcid), false,
+										true),
+							  argument_for_estimate(args, ARGUMENT_FROM),
+							  argument_for_estimate(args, ARGUMENT_TO));
 	rte->rtekind = RTE_RELATION;
 	rte->relid = relid;
 	rte->relkind = RELKIND_FOREIGN_TABLE;

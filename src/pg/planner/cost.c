@@ -185,9 +185,9 @@ estimate_changes(LakePlan *plan, Index varno)
 		return;
 	}
 	changes = table_plan_changes(arena, relation->table, relation->store,
-								   plan->before, relation->snapshot,
-								   cost_known_predicate(&scope, plan->pushed,
-														NULL));
+								 plan->before, relation->snapshot,
+								 cost_known_predicate(&scope, plan->pushed,
+													  NULL));
 	plan->table_rows = plan->planned_rows = changes->rows;
 	plan->planned_files = changes->file_count;
 	plan->planned_bytes = changes->bytes;
@@ -324,7 +324,7 @@ cost_parallel_workers(RelOptInfo *baserel, const LakePlan *plan)
 									  ceil(plan->read_bytes / BLCKSZ), -1,
 									  max_parallel_workers_per_gather);
 	splits = parallel_splits(plan->planned_files, plan->planned_bytes,
-							workers + 1);
+							 workers + 1);
 	return Min(workers, Max(splits - 1, 0));
 }
 
@@ -376,7 +376,7 @@ cost_parallel_scan(PlannerInfo *root, const RelOptInfo *baserel,
 
 void
 cost_param_scan(PlannerInfo *root, const RelOptInfo *baserel, double rows,
-			const ParamScan *scan, Cost *startup, Cost *total)
+				const ParamScan *scan, Cost *startup, Cost *total)
 {
 	const LakePlan *plan = baserel->fdw_private;
 	List	   *quals = list_concat_copy(plan->local, scan->local);

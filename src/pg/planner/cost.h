@@ -38,13 +38,13 @@ typedef struct ParamScan
 	List	   *pushed;			/* pushed-down join RestrictInfos */
 	List	   *local;			/* remaining join RestrictInfos */
 	double		files;			/* number of files opened */
-	double		bytes_fraction;	/* fraction of planned bytes read */
+	double		bytes_fraction; /* fraction of planned bytes read */
 } ParamScan;
 
 /* Computes the cost of one parameterized scan that returns "rows" rows. */
 extern void cost_param_scan(PlannerInfo *root, const RelOptInfo *baserel,
-						double rows, const ParamScan *scan, Cost *startup,
-						Cost *total);
+							double rows, const ParamScan *scan, Cost *startup,
+							Cost *total);
 
 /*
  * Returns the conjunction of the quals (RestrictInfos) whose values scope can

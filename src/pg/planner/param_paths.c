@@ -260,7 +260,7 @@ add_param_path(PlannerInfo *root, RelOptInfo *baserel, Relids outer)
 {
 	ParamPathInfo *info = get_baserel_parampathinfo(root, baserel, outer);
 	ClauseColumn column = {.root = root, .baserel = baserel};
-	ParamScan		scan = {0};
+	ParamScan	scan = {0};
 	Cost		startup;
 	Cost		total;
 	ForeignPath *path;

@@ -137,7 +137,7 @@ known_value(PlannerInfo *root, Expr *expr, int64 *value)
 /* Opens the table for lake.changes, using the snapshot IDs if known. */
 static void
 open_changelog(PlannerInfo *root, Oid relid, LakePlan *plan,
-						Expr *from, Expr *to)
+			   Expr *from, Expr *to)
 {
 	LakeSelector selector = {LAKE_SELECT_SNAPSHOT};
 	LakeOpen	options = {.any_version = true};
@@ -149,8 +149,8 @@ open_changelog(PlannerInfo *root, Oid relid, LakePlan *plan,
 	plan->relation = lake_relation_open(relid, &options);
 	if (known_value(root, from, &before))
 		plan->before = table_find_snapshot(lake_arena_of(CurrentMemoryContext),
-											 plan->relation->table,
-											 plan->relation->store, before);
+										   plan->relation->table,
+										   plan->relation->store, before);
 }
 
 /*

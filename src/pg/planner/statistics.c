@@ -122,7 +122,7 @@ find_ordered_type(const LakeColumn *column)
  */
 static void
 clamp_quantiles(const LakeType *type, LakeVector *quantiles, int64 min,
-			  int64 max)
+				int64 max)
 {
 	Size		size = quantiles->count *
 		vector_layout_width(quantiles->layout);
@@ -190,7 +190,7 @@ set_slot(const LakeColumn *column, ColumnEstimate *estimate, Datum *values,
 		 !(is_single || compat_collation_is_c(column->collation))))
 		return;
 	clamp_quantiles(column->field->type, &estimate->quantiles,
-				  ordered_types[entry].min, ordered_types[entry].max);
+					ordered_types[entry].min, ordered_types[entry].max);
 	values[Anum_pg_statistic_stakind1 - 1] =
 		Int16GetDatum(is_single ? STATISTIC_KIND_MCV :
 					  STATISTIC_KIND_HISTOGRAM);

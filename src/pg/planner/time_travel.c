@@ -475,9 +475,9 @@ time_travel_convert_call(Query *query, RangeTblEntry *rte, Index varno,
 	selector = selector_argument(call);
 	sample->tsmhandler = find_pin_function(call->funcid);
 	sample->args = list_make2(wrap_selector(selector, sample->tsmhandler),
-							   makeConst(OIDOID, -1, InvalidOid, sizeof(Oid),
-										 ObjectIdGetDatum(call->funcid),
-										 false, true));
+							  makeConst(OIDOID, -1, InvalidOid, sizeof(Oid),
+										ObjectIdGetDatum(call->funcid),
+										false, true));
 	rte->rtekind = RTE_RELATION;
 	rte->relkind = RELKIND_FOREIGN_TABLE;
 	rte->rellockmode = AccessShareLock;

@@ -131,7 +131,7 @@ match_var(const LakeRelation *relation, Index varno,
  */
 bool
 column_operand_match(const LakeRelation *relation, Index varno,
-		  Node *node, Operand *operand)
+					 Node *node, Operand *operand)
 {
 	Node	   *arg;
 	Oid			result_type = exprType(node);

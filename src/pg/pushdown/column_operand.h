@@ -20,6 +20,6 @@ typedef struct Operand
  * value.
  */
 extern bool column_operand_match(const LakeRelation *relation, Index varno,
-		  Node *node, Operand *operand);
+								 Node *node, Operand *operand);
 
 #endif							/* LAKE_COLUMN_OPERAND_H */

@@ -49,5 +49,5 @@ parallel_splits(double files, double bytes, int process_count)
 	int64		size = total / Max(files, 1);
 
 	return files * split_count(size, split_bytes(total, process_count,
-												  split_min_bytes()));
+												 split_min_bytes()));
 }

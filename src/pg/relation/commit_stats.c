@@ -117,8 +117,8 @@ attach_memory(void)
 		clear_counters(&shared->others);
 	}
 	entries = ShmemInitHash("lakefdw commit counters by table",
-						   MAX_SHARED_TABLES, MAX_SHARED_TABLES, &control,
-						   HASH_ELEM | HASH_BLOBS | HASH_FIXED_SIZE);
+							MAX_SHARED_TABLES, MAX_SHARED_TABLES, &control,
+							HASH_ELEM | HASH_BLOBS | HASH_FIXED_SIZE);
 	LWLockRelease(AddinShmemInitLock);
 }
 
@@ -161,7 +161,7 @@ create_local_entries(void)
 	};
 
 	entries = hash_create("lakefdw commit counters", 64, &control,
-						 HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
+						  HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
 }
 
 uint64

@@ -39,12 +39,11 @@ struct LakeRelation
 	Catalog    *catalog;		/* uses store */
 	const char *storage_config; /* see TableHandle */
 	const LakeTable *table;
-	CommittedVersion committed;		/* the committed version that table builds on */
+	CommittedVersion committed; /* the committed version that table builds on */
 	LakeSelector selector;		/* how the version was chosen */
 	const LakeSnapshot *snapshot;	/* NULL for an empty table */
 	const LakeSchema *schema;	/* schema to read with */
-	const char *branch;			/* branch being read; NULL for a fixed
-								 * version */
+	const char *branch;			/* branch being read; NULL for a fixed version */
 	int			column_count;	/* equals relnatts */
 	LakeColumn *columns;		/* indexed by attnum - 1 */
 	/* identity of the lake table (see lake_table_key), and its options */

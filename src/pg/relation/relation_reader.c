@@ -14,7 +14,7 @@
 
 TaskReaderOptions
 relation_reader_options(const LakeRelation *relation, const LakeField *const *fields,
-			   int count, const Predicate *predicate)
+						int count, const Predicate *predicate)
 {
 	TaskReaderOptions options = {
 		.store = relation->store,
@@ -37,7 +37,7 @@ scan_reader_create(LakeArena *arena, const LakeRelation *relation,
 				   const Predicate *predicate)
 {
 	TaskReaderOptions options = relation_reader_options(relation, fields, count,
-											   predicate);
+														predicate);
 
 	return task_reader_create(arena, &options);
 }

@@ -110,6 +110,7 @@ adopt_version(PendingTable *table, const LakeRelation *relation, PendingUse use)
 	{
 		pending_set_relation(table, relation, &table->relation->selector);
 		pending_follow_layout(table);
+
 		/*
 		 * Files that have been written stay valid under a new partition spec.
 		 */

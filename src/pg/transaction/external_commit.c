@@ -89,7 +89,7 @@ external_commit(const LakeRelation *relation, TableCommit *commit,
 	ForceSyncCommit();
 	external_reads_validate();
 	commit_intent_record(relation->server_oid, ident, commit->base.location,
-					 snapshot_id);
+						 snapshot_id);
 	injection_point("before-name");
 
 	/* A cancel could now abort only PostgreSQL's half of the transaction. */

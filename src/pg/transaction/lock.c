@@ -85,7 +85,7 @@ take_table_lock(const LakeRelation *relation, bool nowait)
 				 errmsg("cannot lock foreign table \"%s\": it refers to a metadata file instead of a table in a catalog",
 						relation->name)));
 	if (!lock_wait_advisory(relation, LAKE_LOCK_TABLE, true, nowait,
-					   commit_stats_of(relation)))
+							commit_stats_of(relation)))
 		throw_unavailable(relation);
 }
 

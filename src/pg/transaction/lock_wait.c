@@ -36,7 +36,7 @@ bool
 lock_wait_advisory(const LakeRelation *relation, LakeLockClass lock_class,
 				   bool exclusive, bool nowait, CommitStats *stats)
 {
-	volatile LockAcquireResult result = LOCKACQUIRE_NOT_AVAIL;
+	volatile	LockAcquireResult result = LOCKACQUIRE_NOT_AVAIL;
 	uint64		key = hash_bytes_extended((const unsigned char *) relation->key,
 										  strlen(relation->key), 0);
 	LOCKTAG		tag;

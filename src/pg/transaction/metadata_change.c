@@ -49,7 +49,7 @@ history_open(Oid relid, Oid function)
 /* Appends a history or property change to the table's chain of commits. */
 static CommitAttempt
 add_change(const LakeRelation *relation, const HistoryChange *history,
-	  int property_count, const char *const *properties)
+		   int property_count, const char *const *properties)
 {
 	PendingTable *table = pending_begin(relation, PENDING_HISTORY);
 	CommitOptions *options = pending_commit_options(table, NULL);
@@ -82,7 +82,7 @@ check_snapshot(void *arg)
 	const RestoreCheck *check = arg;
 
 	table_check_snapshot(check->arena, check->pending->store,
-						   check->pending->table, check->target, check->trusted);
+						 check->pending->table, check->target, check->trusted);
 }
 
 /*
@@ -154,8 +154,8 @@ property_change_add(const LakeRelation *relation, int count,
 	catalog_check_properties(relation->catalog, count, properties);
 	format_require_writable(format);
 	format->properties->check_changes(lake_arena_of(CurrentMemoryContext),
-								   relation->store, relation->table, count,
-								   properties);
+									  relation->store, relation->table, count,
+									  properties);
 	for (int i = 0; i < 2 * count; i++)
 		copy[i] = copy_text(TopTransactionContext, properties[i]);
 	(void) add_change(relation, NULL, count, copy);

@@ -102,7 +102,7 @@ build_steps(TableBuild *commit, int first, const LakeTable *committed,
 		commit->attempt = head->format->commit_build(step, head);
 		if (commit->attempt.conflict != NULL)
 			table_build_throw_conflict(commit->entry, commit->attempt.conflict_kind,
-						   commit->attempt.conflict);
+									   commit->attempt.conflict);
 		if (!commit->attempt.changed || i + 1 == list_length(commit->steps))
 			continue;
 		location = pending_write_version(&base, commit->attempt.updates);
@@ -155,10 +155,10 @@ table_build_attempt(TableBuild *commit)
 	{
 		if (commit->is_locked)
 			table_build_throw_conflict(commit->entry, SERVER_CONFLICT_LOCKED_ROWS,
-						   "The table has changed since its rows were locked by SELECT FOR UPDATE or SHARE.");
+									   "The table has changed since its rows were locked by SELECT FOR UPDATE or SHARE.");
 		if (IsolationIsSerializable())
 			table_build_throw_conflict(commit->entry, SERVER_CONFLICT_SERIALIZABLE,
-						   "The table has changed since this SERIALIZABLE transaction began.");
+									   "The table has changed since this SERIALIZABLE transaction began.");
 	}
 	commit->built_on = location;
 	if (commit->steps == NIL)

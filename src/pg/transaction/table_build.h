@@ -15,10 +15,9 @@ typedef struct TableBuild
 	const LakeRelation *base;	/* committed version that was read */
 	List	   *steps;			/* LakeCommits in order; NIL if rows were only
 								 * locked */
-	int			built_count;		/* number of steps already built on base */
+	int			built_count;	/* number of steps already built on base */
 	List	   *versions;		/* their intermediate metadata files */
-	const char *built_on;		/* base location of the last attempt, or
-								 * NULL */
+	const char *built_on;		/* base location of the last attempt, or NULL */
 	const char *rechecked_on;	/* base location for which the deletion queue
 								 * is valid */
 	CommitAttempt attempt;		/* result of the last step */

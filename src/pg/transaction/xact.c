@@ -50,7 +50,7 @@
 typedef struct Commits
 {
 	int			count;
-	TableBuild *tables;		/* sorted by entry_compare() */
+	TableBuild *tables;			/* sorted by entry_compare() */
 	EntryCommit *entries;		/* in the same order */
 	const EntryCommit *stale;	/* entry that failed the last attempt */
 	MemoryContext context;
@@ -225,7 +225,7 @@ static int
 compare_tables(const void *a, const void *b)
 {
 	return entry_compare(((const TableBuild *) a)->table->relation,
-						   ((const TableBuild *) b)->table->relation);
+						 ((const TableBuild *) b)->table->relation);
 }
 
 /*
@@ -441,9 +441,9 @@ executor_end(QueryDesc *query)
  */
 static void
 process_utility(PlannedStmt *statement, const char *query, bool is_read_only_tree,
-		ProcessUtilityContext context, ParamListInfo params,
-		QueryEnvironment *environment, DestReceiver *receiver,
-		QueryCompletion *completion)
+				ProcessUtilityContext context, ParamListInfo params,
+				QueryEnvironment *environment, DestReceiver *receiver,
+				QueryCompletion *completion)
 {
 	if (previous_utility != NULL)
 		previous_utility(statement, query, is_read_only_tree, context, params,

@@ -270,7 +270,7 @@ thousand_entries_are_found(LakeArena *arena)
 		add(cache, holder, lake_printf(arena, "/file%d", i), 2, 1000 + i, 1);
 	for (int i = 0; i < 1000; i++)
 		CHECK_INT(lookup(cache, lake_printf(arena, "/file%d", i),
-					   i < 500 ? 2 : 1), i < 500 ? 1000 + i : i);
+						 i < 500 ? 2 : 1), i < 500 ? 1000 + i : i);
 	CHECK_INT(cache_statistics(cache).entries, 1500);
 	lake_arena_destroy(holder);
 	CHECK_INT(cache_statistics(cache).entries, 1000);

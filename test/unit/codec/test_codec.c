@@ -237,15 +237,15 @@ brotli_decompresses_a_known_block(LakeArena *arena)
 	for (size_t i = 0; i < sizeof text; i += 5)
 		memcpy(text + i, "lake ", 5);
 	CHECK(decodes_to(arena, CODEC_BROTLI, bytes_of(block, sizeof block),
-				expected));
+					 expected));
 	for (size_t len = 0; len < sizeof block; len++)
 		CHECK_THROWS(LAKE_ERROR_CORRUPT, "brotli",
 					 decodes_to(arena, CODEC_BROTLI, bytes_of(block, len),
-						   expected));
+								expected));
 	expected.len--;
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "brotli",
 				 decodes_to(arena, CODEC_BROTLI, bytes_of(block, sizeof block),
-					   expected));
+							expected));
 }
 
 static void
@@ -496,7 +496,7 @@ legacy_lz4_accepts_many_frames_and_chunks(LakeArena *arena)
 		buffer_append(&hadoop, block.data, block.len);
 	}
 	CHECK(decodes_to(arena, CODEC_LZ4_HADOOP,
-				bytes_of(hadoop.data, hadoop.len), text));
+					 bytes_of(hadoop.data, hadoop.len), text));
 }
 
 static void
@@ -513,7 +513,7 @@ legacy_lz4_accepts_an_lz4_frame(LakeArena *arena)
 	LakeBytes	text = make_text(arena, TEXT_SIZE);
 
 	CHECK(decodes_to(arena, CODEC_LZ4_HADOOP, compress_lz4_frame(arena, text),
-				text));
+					 text));
 }
 
 static void

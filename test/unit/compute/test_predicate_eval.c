@@ -88,6 +88,7 @@ random_trees_keep_the_rows_that_are_true(LakeArena *arena)
 					case_dictionary_vector(&test, column,
 										   kind == 1 ? 0 : kind == 2 ? 30 : 5000);
 			}
+
 			/*
 			 * Repeat, so that cached dictionary results are built and reused.
 			 */

@@ -172,7 +172,7 @@ add(RowMatch *match, int set, uint64_t row, uint32_t file, uint64_t position,
 {
 	/* Use few distinct low bits, to force hash collisions. */
 	RowDigest	key = {row % 5 + (row << 32), row};
-	MatchRowLocation	location = {file, position};
+	MatchRowLocation location = {file, position};
 
 	return row_match_add(match, set, &key, &location, partner);
 }
@@ -181,7 +181,7 @@ static void
 equal_rows_are_paired_one_to_one(LakeArena *arena)
 {
 	RowMatch   *match = row_match_create(arena, 1 << 20);
-	MatchRowLocation	partner;
+	MatchRowLocation partner;
 	RowDigest	key;
 	int			set;
 
@@ -217,7 +217,7 @@ random_multisets_leave_their_difference(LakeArena *arena)
 	RowMatch   *match = row_match_create(arena, 1 << 20);
 	int		   *balance = lake_alloc_array(arena, ROWS, sizeof *balance);
 	uint64_t	random = 88172645463325252;
-	MatchRowLocation	location;
+	MatchRowLocation location;
 	RowDigest	key;
 	int			set;
 
@@ -256,7 +256,7 @@ full_table_still_finds_partners(LakeArena *arena)
 	RowMatch   *match = row_match_create(arena, 100000);
 	uint64_t	row = 0;
 	uint64_t	taken = 0;
-	MatchRowLocation	location;
+	MatchRowLocation location;
 	RowDigest	key;
 	int			set;
 
@@ -277,7 +277,7 @@ static void
 many_duplicates_are_matched_quickly(LakeArena *arena)
 {
 	RowMatch   *match = row_match_create(arena, (size_t) 64 << 20);
-	MatchRowLocation	location;
+	MatchRowLocation location;
 
 	for (uint64_t i = 0; i < 1000000; i++)
 		CHECK_INT(add(match, 0, 5, 0, i, &location), MATCH_STORED);

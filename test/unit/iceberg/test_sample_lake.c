@@ -284,7 +284,7 @@ avro_and_orc_data_files_are_unsupported(LakeArena *arena)
 												 lake->directory, "cases",
 												 unsupported[i]);
 		const LakeTable *table = format_open_file(&iceberg_format, arena, lake->store,
-													 location);
+												  location);
 
 		CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, formats[i],
 					 iceberg_format.plan(arena, table, lake->store,

@@ -39,7 +39,7 @@ one_transaction_spans_backends(LakeArena *arena)
 	{
 		lake_store_put(store, paths[i], as_bytes(paths[i]));
 		ranges[i] = (ReadRange) {lake_file_find(store, arena, paths[i]), 0,
-		strlen(paths[i]), lake_alloc(arena, 20)};
+								 strlen(paths[i]), lake_alloc(arena, 20)};
 	}
 	batch = lake_read_start(arena, ranges, 4);
 	CHECK_INT(memory->batches, 3);

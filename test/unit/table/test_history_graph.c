@@ -236,7 +236,7 @@ check_random_history(LakeArena *arena, uint64_t *random)
 	int			reach = 1 + (int) (encode_random(random) % 30);
 	int			parents[RANDOM_MAX + 1];
 	LakeBuffer	members;
-	ParsedGraph		graph;
+	ParsedGraph graph;
 	int			seen = 0;
 
 	buffer_init(&members, arena);

@@ -107,7 +107,7 @@ partial_match_paths(const LakeScan *scan, int *count)
 	plan = relation->table->format->plan(arena, relation->table,
 										 relation->store, relation->snapshot,
 										 predicate_complement(arena,
-														 scan->predicate));
+															  scan->predicate));
 	paths = lake_alloc_array(arena, plan->task_count + 1, sizeof *paths);
 	for (int i = 0; i < plan->task_count; i++)
 		paths[i] = plan->tasks[i].path;

@@ -71,7 +71,7 @@ struct Inserter
 	bool		is_for_settings;	/* depends on settings, so not reusable */
 	Oid			relid;
 	uint64		generation;		/* invalidation counter at creation */
-	int			refcount;			/* may be too high after errors */
+	int			refcount;		/* may be too high after errors */
 	MemoryContext context;		/* holds this struct, relation and writer */
 	LakeRelation *relation;
 	PendingTable *table;
@@ -85,7 +85,7 @@ typedef struct LakeModify
 	PendingTable *table;
 	Inserter   *inserter;		/* NULL unless inserting */
 	const ModifyTableState *insert_state;	/* the inserting node */
-	RowUpdater *updater;			/* NULL unless updating */
+	RowUpdater *updater;		/* NULL unless updating */
 	AttrNumber	tid_attribute;	/* ctid column in the subplan's output */
 	AttrNumber	row_attribute;	/* whole-row column, if any */
 	StatementTarget *target;	/* NULL if only inserting */
@@ -304,7 +304,7 @@ begin_update(LakeModify *modify, ResultRelInfo *result, const List *updated)
 	foreach(cell, updated)
 		attnums = bms_add_member(attnums, lfirst_int(cell));
 	modify->updater = row_updater_create(modify->table, modify->relation, attnums,
-									   has_trigger);
+										 has_trigger);
 }
 
 /* A copy-on-write DELETE must be able to rewrite the surviving rows. */
@@ -484,7 +484,7 @@ lakeExecForeignUpdate(EState *estate, ResultRelInfo *result,
 /* Stores a copy of the deleted row in slot, for RETURNING. */
 static void
 store_deleted_row(const LakeModify *modify, TupleTableSlot *plan_slot,
-		 TupleTableSlot *slot)
+				  TupleTableSlot *slot)
 {
 	HeapTupleData tuple;
 	bool		is_null;

@@ -42,7 +42,7 @@ typedef struct ReservedAttribute
 
 struct RowWriter
 {
-	MemoryContext row_context;			/* reset for each row */
+	MemoryContext row_context;	/* reset for each row */
 	int			field_count;
 	RowField   *fields;			/* one per field of the schema */
 	int			reserved_count;
@@ -142,7 +142,7 @@ static void
 set_default(RowField *field, const LakeField *source)
 {
 	field->default_value = write_default_vector(lake_arena_of(CurrentMemoryContext),
-										 source);
+												source);
 	if (field->default_value == NULL && source->required)
 		ereport(ERROR,
 				(errcode(ERRCODE_NOT_NULL_VIOLATION),
@@ -159,7 +159,7 @@ row_writer_create(MemoryContext context, const LakeRelation *relation,
 	RowWriter  *writer = palloc0(sizeof *writer);
 
 	writer->row_context = AllocSetContextCreate(context, "lake row writer",
-										 ALLOCSET_SMALL_SIZES);
+												ALLOCSET_SMALL_SIZES);
 	writer->field_count = schema->field_count;
 	writer->fields = palloc0(sizeof *writer->fields *
 							 (schema->field_count + 1));

@@ -75,7 +75,7 @@ typedef struct UpdateBatch
 	RowBuffer  *values;
 	uint64		count;
 	uint64		capacity;
-	QueuedRow *rows;
+	QueuedRow  *rows;
 	bool	   *changed;		/* by row and assigned field; NULL means all */
 } UpdateBatch;
 
@@ -114,7 +114,7 @@ typedef struct FlushState
 	uint64		first_value;
 	uint64		end_value;
 	const LakeVector *const *new_values;
-	RowBuffer  *scratch;			/* new versions of buffered rows */
+	RowBuffer  *scratch;		/* new versions of buffered rows */
 } FlushState;
 
 static int
@@ -161,7 +161,7 @@ needs_old_value(const FlushState *run, int field)
 /* Appends a new value, merged with the old value's undeclared fields. */
 static void
 append_new_value(const FlushState *run, VectorBuilder *builder, int field,
-		  const QueuedRow *row, uint32 position)
+				 const QueuedRow *row, uint32 position)
 {
 	const AssignedColumns *columns = run->batch->columns;
 	const LakeField *column = &run->schema->fields[field];
@@ -253,7 +253,7 @@ move_rows(FlushState *run)
  */
 static void
 rewrite_rows(FlushState *run, const QueuedRow *rows, uint64 count,
-		   RowNumber first, bool in_memory)
+			 RowNumber first, bool in_memory)
 {
 	PendingTable *table = run->batch->table;
 	LakeBitmap *positions = bitmap_create(run->arena);
@@ -295,7 +295,7 @@ rewrite_rows(FlushState *run, const QueuedRow *rows, uint64 count,
  */
 static uint64
 count_same_source(const UpdateBatch *batch, uint64 first,
-				 const PendingFile *file)
+				  const PendingFile *file)
 {
 	uint64		end = first + 1;
 	RowNumber	stop = file == NULL ? PG_UINT64_MAX :
@@ -358,8 +358,8 @@ rewrite_batch(UpdateBatch *batch)
 			task_reader_begin(run.reader, &task);
 		}
 		rewrite_rows(&run, batch->rows + row, count,
-				   file == NULL ? PENDING_FIRST_ROW : file->first,
-				   file == NULL);
+					 file == NULL ? PENDING_FIRST_ROW : file->first,
+					 file == NULL);
 		row += count;
 	}
 	lake_arena_destroy(run.arena);
@@ -559,7 +559,7 @@ watch_columns(RowUpdater *updater, const LakeRelation *relation,
 			  const Bitmapset *assigned)
 {
 	updater->watched = palloc0(sizeof *updater->watched *
-							 (relation->column_count + 1));
+							   (relation->column_count + 1));
 	for (int i = 0; i < relation->column_count; i++)
 	{
 		const LakeColumn *column = &relation->columns[i];
@@ -571,7 +571,7 @@ watch_columns(RowUpdater *updater, const LakeRelation *relation,
 		watched->name = column->name;
 		watched->field = can_change(updater, column) ?
 			updater->columns->sources[binding_field_index(updater->schema,
-												column->field->id)] : -1;
+														  column->field->id)] : -1;
 		get_typlenbyval(column->type_oid, &watched->length,
 						&watched->by_value);
 		updater->watched_count++;
@@ -596,7 +596,7 @@ row_updater_create(PendingTable *table, const LakeRelation *relation,
 	}
 	updater->columns = choose_columns(updater, relation, attnums);
 	updater->writer = row_writer_create(CurrentMemoryContext, relation,
-									  &updater->columns->schema, attnums);
+										&updater->columns->schema, attnums);
 	if (has_trigger)
 		watch_columns(updater, relation, assigned);
 	return updater;

@@ -72,8 +72,8 @@ typedef struct MatchPass
 	MatchSide	sides[2];
 	Tuplesortstate *sort;		/* NULL until the hash table overflows */
 	TupleTableSlot *slot;
-	LakeBitmap **matched;			/* matched rows, by source */
-	LakeBitmap **unmatched;			/* unmatched rows, by source */
+	LakeBitmap **matched;		/* matched rows, by source */
+	LakeBitmap **unmatched;		/* unmatched rows, by source */
 } MatchPass;
 
 /* ---- results ---- */
@@ -126,7 +126,7 @@ spill_table(MatchPass *pass)
 {
 	TupleTableSlot *slot;
 	RowDigest	digest;
-	MatchRowLocation	place;
+	MatchRowLocation place;
 	int			set;
 
 	if (pass->sort == NULL)
@@ -181,7 +181,7 @@ count_equals(MatchPass *pass, uint64 counts[2])
 {
 	RowDigest	first;
 	RowDigest	digest;
-	MatchRowLocation	place;
+	MatchRowLocation place;
 
 	counts[0] = counts[1] = 0;
 	tuplesort_markpos(pass->sort);
@@ -207,7 +207,7 @@ match_sorted(MatchPass *pass)
 {
 	uint64		counts[2];
 	RowDigest	digest;
-	MatchRowLocation	place;
+	MatchRowLocation place;
 
 	tuplesort_performsort(pass->sort);
 	while (count_equals(pass, counts))
@@ -271,9 +271,9 @@ add_batch(MatchPass *pass, int set)
 					   batch->selected_count, pass->digests);
 	for (uint32 i = 0; i < batch->selected_count; i++)
 	{
-		MatchRowLocation	place = {side->source, batch->first_position +
+		MatchRowLocation place = {side->source, batch->first_position +
 			batch->selection[i]};
-		MatchRowLocation	partner;
+		MatchRowLocation partner;
 		MatchResult result;
 
 		result = row_match_add(pass->waiting, set, &pass->digests[i], &place,
@@ -369,7 +369,7 @@ run_pass(MatchPass *pass)
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	MatchSide  *sides = pass->sides;
 	RowDigest	digest;
-	MatchRowLocation	place;
+	MatchRowLocation place;
 	int			set;
 
 	choose_fields(pass);

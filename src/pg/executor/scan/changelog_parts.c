@@ -59,7 +59,7 @@ open_relation(Oid relid, const int64 *to)
 /* Reports that the ancestry does not reach back to the requested start. */
 static pg_noinline void
 report_missing_ancestor(const LakeRelation *relation, const int64 *from,
-			 const SnapshotLineage *lineage)
+						const SnapshotLineage *lineage)
 {
 	if (from == NULL)
 		ereport(ERROR,
@@ -98,8 +98,8 @@ find_lineage(const LakeRelation *relation, const int64 *from)
 	}
 	if (relation->snapshot != NULL)
 		lineage = table_lineage(arena, relation->table, relation->store,
-								  from != NULL ? *from : -1,
-								  relation->snapshot->id);
+								from != NULL ? *from : -1,
+								relation->snapshot->id);
 	return lineage;
 }
 

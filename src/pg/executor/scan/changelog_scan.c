@@ -162,8 +162,8 @@ find_snapshot(const LakeRelation *relation, int64 id)
 	if (id == -1)
 		return NULL;
 	snapshot = table_find_snapshot(lake_arena_of(CurrentMemoryContext),
-									 relation->table,
-									 relation->store, id);
+								   relation->table,
+								   relation->store, id);
 	if (snapshot == NULL)
 		elog(ERROR, "could not find changelog snapshot " INT64_FORMAT, id);
 	return snapshot;
@@ -188,10 +188,10 @@ begin_step(LakeScan *scan)
 	matching->predicate = comparable_predicate(part, scan->predicate);
 	changes->plan =
 		table_plan_changes(lake_arena_of(CurrentMemoryContext),
-							 relation->table, relation->store,
-							 find_snapshot(relation, part->before_id),
-							 find_snapshot(relation, part->after_id),
-							 matching->predicate);
+						   relation->table, relation->store,
+						   find_snapshot(relation, part->before_id),
+						   find_snapshot(relation, part->after_id),
+						   matching->predicate);
 	matching->source_count = changes->plan->file_count;
 	matching->sources = palloc0(sizeof *matching->sources *
 								(matching->source_count + 1));

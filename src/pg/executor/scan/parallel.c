@@ -43,11 +43,11 @@ struct ParallelScan
 	int64		min_split_size;
 	LakeSelector selector;		/* the ref name is stored in texts */
 	Size		ref_offset;		/* offset of the ref name in texts */
-	Size		ref_capacity;		/* bytes reserved, including the terminator */
+	Size		ref_capacity;	/* bytes reserved, including the terminator */
 
 	slock_t		mutex;			/* protects the following, except texts */
 	bool		has_checksum;
-	uint64		checksum;			/* checksum from the first process */
+	uint64		checksum;		/* checksum from the first process */
 	TaskReaderCounters counters;	/* totals of finished workers */
 	uint64		bytes_read;		/* data bytes read by finished workers */
 
@@ -91,9 +91,9 @@ join_scan(LakeScan *scan)
 	bool		is_equal;
 
 	scan->split_size = split_bytes(scan->plan == NULL ? 0 :
-								  scan->plan->bytes_planned,
-								  parallel->process_count,
-								  parallel->min_split_size);
+								   scan->plan->bytes_planned,
+								   parallel->process_count,
+								   parallel->min_split_size);
 	checksum = plan_checksum(scan);
 	SpinLockAcquire(&parallel->mutex);
 	if (!parallel->has_checksum)

@@ -59,7 +59,7 @@ create_reader(LakeScan *scan)
 	for (int i = 0; i < scan->column_count; i++)
 		fields[i] = scan->columns[i].source->field;
 	options = relation_reader_options(scan->relation, fields, scan->column_count,
-							 scan->predicate);
+									  scan->predicate);
 	if (scan->deletes == NULL)
 		scan->deletes = delete_cache_create(lake_arena_of(scan->open_context),
 											&options);
@@ -162,6 +162,7 @@ begin_split(LakeScan *scan)
 		pending_scan_begin_rows(scan, &split);
 	else
 		task_reader_begin_range(scan->reader, split.task, split.from, split.to);
+
 	/*
 	 * Row numbers come from the manifest; extra rows would alias other files.
 	 */

@@ -75,7 +75,7 @@ typedef struct LakeScan
 	List	   *attnums;		/* attributes that the plan needs */
 	bool		is_exact;		/* does the slot have only those attributes? */
 	bool		wants_tid;		/* is this an UPDATE or DELETE target? */
-	bool		read_recorded; /* filter recorded for conflict detection? */
+	bool		read_recorded;	/* filter recorded for conflict detection? */
 	int			qual_count;
 	ScanQual   *quals;
 	List	   *plan_quals;		/* ExprState of each qual that is not pushed */
@@ -100,9 +100,9 @@ typedef struct LakeScan
 	/* Parallel scan state; see parallel.c */
 	struct ParallelScan *parallel;	/* NULL for a serial scan */
 	dsm_segment *segment;		/* segment holding it (leader only) */
-	Size		ref_capacity;		/* shared bytes reserved for a ref name */
+	Size		ref_capacity;	/* shared bytes reserved for a ref name */
 	bool		has_joined;		/* checksum verified since the last rescan? */
-	bool		has_reported;		/* has this worker reported its counters? */
+	bool		has_reported;	/* has this worker reported its counters? */
 	int64		split_size;		/* target size of a split, in bytes */
 	uint64		task_split;		/* number of next_task's first split */
 

@@ -36,8 +36,8 @@ lakefdw_ancestors_of(PG_FUNCTION_ARGS)
 	if (!PG_ARGISNULL(1))
 		inspect_check_snapshot(relation, PG_GETARG_INT64(1));
 	lineage = snapshot_index_lineage(arena, index, PG_ARGISNULL(1) ?
-									inspect_current_id(relation->table) :
-									PG_GETARG_INT64(1), &count);
+									 inspect_current_id(relation->table) :
+									 PG_GETARG_INT64(1), &count);
 	for (size_t i = 0; i < count; i++)
 	{
 		Datum		values[2];
@@ -92,7 +92,7 @@ read_summaries(const LakeRelation *relation, Undone *undone, size_t count)
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	LakeArena  *snapshot_arena = lake_arena_create(arena, "snapshot");
 	SnapshotIterator *iterator = table_snapshots(arena, relation->table,
-											 relation->store);
+												 relation->store);
 	const SnapshotInfo *info;
 	Undone	  **by_id = lake_alloc_array(arena, count + 1, sizeof *by_id);
 
@@ -190,8 +190,8 @@ lakefdw_preview_rollback(PG_FUNCTION_ARGS)
 	index = table_snapshot_index(arena, relation->table, relation->store);
 	inspect_check_snapshot(relation, PG_GETARG_INT64(1));
 	lineage = snapshot_index_lineage(arena, index,
-									inspect_current_id(relation->table),
-									&count);
+									 inspect_current_id(relation->table),
+									 &count);
 	count = count_undone(relation->table, lineage, count, PG_GETARG_INT64(1));
 	undone = lake_alloc_array(arena, count + 1, sizeof *undone);
 	for (size_t i = 0; i < count; i++)

@@ -88,7 +88,7 @@ typedef void (*FillRow) (EntryRow *row);
 /* The differences between the four SQL functions */
 typedef struct FilesFunction
 {
-	FillRow	fill;
+	FillRow		fill;
 	int			column_count;
 	WantedManifests manifests;
 	bool		deleted;		/* include entries with status DELETED? */
@@ -120,8 +120,8 @@ set_bytes(EntryRow *row, int column, LakeBytes bytes)
 {
 	if (bytes.data != NULL)
 		set_column(row, column,
-			PointerGetDatum(cstring_to_text_with_len((const char *) bytes.data,
-													 (int) bytes.len)));
+				   PointerGetDatum(cstring_to_text_with_len((const char *) bytes.data,
+															(int) bytes.len)));
 }
 
 /* Set an array column; the element type is INT4OID or INT8OID. */
@@ -138,11 +138,11 @@ set_list(EntryRow *row, int column, const IntegerList *list, Oid type)
 		elements[i] = is_int8 ? Int64GetDatum(list->values[i]) :
 			Int32GetDatum((int32) list->values[i]);
 	set_column(row, column,
-		PointerGetDatum(construct_array(elements, (int) list->count, type,
-										is_int8 ? 8 : 4,
-										is_int8 ? FLOAT8PASSBYVAL : true,
-										is_int8 ? TYPALIGN_DOUBLE :
-										TYPALIGN_INT)));
+			   PointerGetDatum(construct_array(elements, (int) list->count, type,
+											   is_int8 ? 8 : 4,
+											   is_int8 ? FLOAT8PASSBYVAL : true,
+											   is_int8 ? TYPALIGN_DOUBLE :
+											   TYPALIGN_INT)));
 }
 
 static LakeValue *
@@ -162,29 +162,29 @@ fill_file_row(EntryRow *row)
 	set_optional_text(row, FILES_FILE_PATH, entry->path);
 	set_optional_text(row, FILES_FILE_FORMAT, entry_json_format(entry));
 	set_column(row, FILES_SPEC_ID,
-		Int32GetDatum(entry_iterator_spec_id(row->iterator)));
+			   Int32GetDatum(entry_iterator_spec_id(row->iterator)));
 	set_column(row, FILES_PARTITION,
-		entry_json_partition(row->json, partition_of(row)));
+			   entry_json_partition(row->json, partition_of(row)));
 	set_optional_int64(row, FILES_RECORD_COUNT, entry->record_count);
 	set_optional_int64(row, FILES_FILE_SIZE, entry->size);
 	for (int i = 0; i < METRIC_COUNT; i++)
 	{
 		if (entry->metrics[i].fields != NULL)
 			set_column(row, FILES_COLUMN_SIZES + i,
-				entry_json_metrics(row->json, entry, (MetricKind) i));
+					   entry_json_metrics(row->json, entry, (MetricKind) i));
 	}
 	set_bytes(row, FILES_KEY_METADATA, entry->key_metadata);
 	set_list(row, FILES_SPLIT_OFFSETS, &entry->split_offsets, INT8OID);
 	set_list(row, FILES_EQUALITY_IDS, &entry->equality_ids, INT4OID);
 	if (entry->sort_order_id != ICEBERG_NONE)
 		set_column(row, FILES_SORT_ORDER_ID,
-			Int32GetDatum((int32) entry->sort_order_id));
+				   Int32GetDatum((int32) entry->sort_order_id));
 	set_optional_int64(row, FILES_FIRST_ROW_ID, entry->first_row_id);
 	set_optional_text(row, FILES_REFERENCED_FILE, entry->referenced_file);
 	set_optional_int64(row, FILES_CONTENT_OFFSET, entry->content_offset);
 	set_optional_int64(row, FILES_CONTENT_SIZE, entry->content_size);
 	set_column(row, FILES_READABLE_METRICS,
-		entry_json_readable_metrics(row->json, entry));
+			   entry_json_readable_metrics(row->json, entry));
 }
 
 /* Fill in a row of lake.entries(). */
@@ -200,11 +200,11 @@ fill_entry_row(EntryRow *row)
 	set_optional_int64(row, ENTRIES_FILE_SEQUENCE_NUMBER,
 					   entry->file_sequence_number);
 	set_column(row, ENTRIES_DATA_FILE,
-		entry_json_data_file(row->json, entry,
-							 entry_iterator_spec_id(row->iterator),
-							 partition_of(row)));
+			   entry_json_data_file(row->json, entry,
+									entry_iterator_spec_id(row->iterator),
+									partition_of(row)));
 	set_column(row, ENTRIES_READABLE_METRICS,
-		entry_json_readable_metrics(row->json, entry));
+			   entry_json_readable_metrics(row->json, entry));
 }
 
 static bool
@@ -253,21 +253,21 @@ filter_metrics(const IcebergEntry *entry, const LakeBitmap *readable)
 /* Add the rows of one manifest to the result, then free the manifest. */
 static void
 put_manifest_rows(const FilesFunction *function, const LakeRelation *rel,
-			  const LakePartitionSpec *type, const ManifestFile *manifest,
-			  const LakeBitmap *readable, EntryJson *json,
-			  ReturnSetInfo *result)
+				  const LakePartitionSpec *type, const ManifestFile *manifest,
+				  const LakeBitmap *readable, EntryJson *json,
+				  ReturnSetInfo *result)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext,
 												  "lake manifest",
 												  ALLOCSET_DEFAULT_SIZES);
 	MemoryContext row_context = AllocSetContextCreate(context, "lake manifest row",
-											  ALLOCSET_DEFAULT_SIZES);
+													  ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(row_context);
 	EntryIterator *iterator = entry_iterator_open(lake_arena_of(context), rel->table,
-											  rel->store, manifest, type, true);
+												  rel->store, manifest, type, true);
 	Datum		values[FILES_COLUMN_COUNT];
 	bool		nulls[FILES_COLUMN_COUNT];
-	EntryRow		row = {.json = json, .iterator = iterator, .values = values,
+	EntryRow	row = {.json = json, .iterator = iterator, .values = values,
 	.nulls = nulls};
 
 	while ((row.entry = entry_iterator_next(iterator)) != NULL)
@@ -314,7 +314,7 @@ list_entries(FunctionCallInfo fcinfo, const FilesFunction *function)
 	{
 		if (is_wanted(&manifests[i], function->manifests))
 			put_manifest_rows(function, rel, type, &manifests[i], readable, json,
-						  result);
+							  result);
 	}
 	return (Datum) 0;
 }

@@ -170,7 +170,7 @@ complete_manifest(const LakeRelation *rel, ManifestFile *manifest)
 /* Add the result row for one manifest. */
 static void
 put_manifest(const LakeRelation *rel, ManifestFile manifest,
-			  JsonObject *summary, ReturnSetInfo *result)
+			 JsonObject *summary, ReturnSetInfo *result)
 {
 	Datum		values[MANIFESTS_COLUMN_COUNT];
 	bool		nulls[MANIFESTS_COLUMN_COUNT] = {false};

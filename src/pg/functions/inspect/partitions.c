@@ -36,7 +36,7 @@ typedef enum PartitionsColumn
 /* Add the result row for one partition. */
 static void
 put_partition(EntryJson *json, const PartitionTotals *totals,
-			   ReturnSetInfo *result)
+			  ReturnSetInfo *result)
 {
 	Datum		values[PARTITIONS_COLUMN_COUNT];
 	bool		nulls[PARTITIONS_COLUMN_COUNT] = {false};

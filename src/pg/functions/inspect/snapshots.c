@@ -268,7 +268,7 @@ lakefdw_snapshots(PG_FUNCTION_ARGS)
 	rows_begin(fcinfo, &row);
 	lake_context_push(&error_context, "reading snapshots of", relation->name);
 	iterator = table_snapshots(lake_arena_of(CurrentMemoryContext),
-								  relation->table, relation->store);
+							   relation->table, relation->store);
 	caller = MemoryContextSwitchTo(row.context);
 	for (;;)
 	{
@@ -322,8 +322,8 @@ lakefdw_history(PG_FUNCTION_ARGS)
 											   &count);
 	index = table_snapshot_index(arena, table, relation->store);
 	ancestors = snapshot_index_ancestors(arena, index,
-										table->current_snapshot == NULL ? -1 :
-										table->current_snapshot->id);
+										 table->current_snapshot == NULL ? -1 :
+										 table->current_snapshot->id);
 	caller = MemoryContextSwitchTo(row.context);
 	for (size_t i = 0; i < count; i++)
 	{
@@ -443,7 +443,7 @@ lakefdw_metadata_log_entries(PG_FUNCTION_ARGS)
 
 		put_metadata_file(&row, entry,
 						  timeline_entry_at(timeline, time_count,
-										 entry->timestamp_ms), index);
+											entry->timestamp_ms), index);
 	}
 	MemoryContextSwitchTo(caller);
 	lake_context_pop(&error_context);

@@ -101,7 +101,7 @@ queue_old_versions(Purge *purge, const KnownTable *known, const LakeTable *table
 	size_t		count;
 	MetadataFile *files =
 		format_list_metadata(table->format, arena, known->store,
-								known->metadata_directory, &count);
+						 known->metadata_directory, &count);
 
 	if (count == 0)
 		return;
@@ -147,7 +147,7 @@ lakefdw_drop_table(PG_FUNCTION_ARGS)
 {
 	LakeServerOptions options;
 	ForeignServer *server;
-	TableIdent table;
+	TableIdent	table;
 	Catalog    *catalog;
 	TableHandle last;
 	bool		purge;

@@ -207,9 +207,9 @@ static ExpiredFiles *
 find_expired_files(const LakeRelation *relation, const Expiry *expiry)
 {
 	ExpiredFiles *files = expired_files_create(lake_arena_of(CurrentMemoryContext),
-												 relation->store, relation->table,
-												 expiry->snapshots,
-												 expiry->snapshot_count);
+											   relation->store, relation->table,
+											   expiry->snapshots,
+											   expiry->snapshot_count);
 
 	while (read_expired_files(files))
 		;

@@ -206,7 +206,7 @@ find_writer(const char *name)
  */
 static void
 keep_recent_files(const OrphanSearch *search, int64 older_than,
-				 bool always_check_age)
+				  bool always_check_age)
 {
 	size_t		position = 0;
 	OrphanFile *file;
@@ -274,7 +274,7 @@ check_strays(const LakeRelation *relation, const OrphanSearch *search,
 /* Add the orphans to the result and, except in a dry run, to the queue. */
 static void
 process_orphans(ReturnSetInfo *result, const LakeRelation *relation,
-	   const OrphanSearch *search, bool dry_run)
+				const OrphanSearch *search, bool dry_run)
 {
 	DeletionQueue *queue = dry_run ? NULL :
 		deletion_queue_begin(relation->server_oid, relation->store,
@@ -288,7 +288,7 @@ process_orphans(ReturnSetInfo *result, const LakeRelation *relation,
 		bool		is_null = false;
 
 		if (!dry_run && !deletion_queue_add(queue, kind_of(file->name),
-										   file->location))
+											file->location))
 			continue;
 		value = inspect_text(file->location);
 		tuplestore_putvalues(result->setResult, result->setDesc, &value,

@@ -67,7 +67,7 @@ check_entry(void *arg)
 
 	if (table->current_snapshot != NULL)
 		table_check_snapshot(repair->arena, repair->relation.store, table,
-							   table->current_snapshot, NULL);
+							 table->current_snapshot, NULL);
 }
 
 /* Lists the surviving versions, which must all belong to one table. */
@@ -110,7 +110,7 @@ is_predecessor(const Repair *repair, const MetadataFile *file,
 {
 	size_t		count;
 	const MetadataLogEntry *log = iceberg_metadata_log(repair->arena,
-															  table, &count);
+													   table, &count);
 
 	return count > 0 &&
 		strcmp(location_name(log[count - 1].file), file->name) == 0;
@@ -196,7 +196,7 @@ find_replacement(Repair *repair, const LakeSelector *as_of)
 										  as_of).snapshot;
 	if (snapshot != NULL)
 		table_check_snapshot(repair->arena, relation->store, table, snapshot,
-							   NULL);
+							 NULL);
 	placement_check(known_table_make(relation->store, relation->server,
 									 relation->options, table),
 					known_tables_list(relation->server));

@@ -116,7 +116,7 @@ find_before(const LakeRelation *relation, TimestampTz time)
 	const SnapshotIndex *index =
 		table_snapshot_index(current_arena(), relation->table, relation->store);
 	const bool *marks = snapshot_index_ancestors(current_arena(), index,
-												inspect_current_id(relation->table));
+												 inspect_current_id(relation->table));
 	const SnapshotInfo *best = NULL;
 	LakeSelector selector;
 
@@ -223,7 +223,7 @@ lakefdw_publish_changes(PG_FUNCTION_ARGS)
 	const char *wap_id = name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1)));
 	LakeArena  *arena = lake_arena_create(current_arena(), "lake snapshot");
 	SnapshotIterator *iterator = table_snapshots(current_arena(),
-													   relation->table, relation->store);
+												 relation->table, relation->store);
 	const SnapshotInfo *info;
 	int64		snapshot_id = -1;
 

@@ -37,7 +37,7 @@ typedef struct Stored
 	int64_t		first_rows[MAX_PAGES];
 	double		mins[MAX_PAGES];
 	double		maxs[MAX_PAGES];
-	bool		has_bloom;			/* write an empty bloom filter? */
+	bool		has_bloom;		/* write an empty bloom filter? */
 } Stored;
 
 /*
@@ -193,20 +193,20 @@ typedef struct Fixture
 static Fixture *
 open_columns(LakeArena *arena, const Stored *stored, size_t count)
 {
-	Fixture   *fixture = lake_alloc(arena, sizeof *fixture);
+	Fixture    *fixture = lake_alloc(arena, sizeof *fixture);
 	MemoryStore *store = memory_store_create(arena);
 	ScanTask	task = {.path = PATH, .first_row_id = 0};
 
 	fixture->arena = arena;
 	memory_store_put(store, PATH, build_file(arena, stored, count));
 	fixture->schema = file_schema_open(arena, &store->store, PATH, 0, "file",
-										NULL, false);
+									   NULL, false);
 	for (size_t i = 0; i < count; i++)
 	{
 		fixture->types[i].kind = stored[i].physical == PARQUET_DOUBLE ?
 			LAKE_DOUBLE : LAKE_LONG;
 		fixture->fields[i] = (LakeField) {.id = stored[i].field_id,
-										   .name = i == 0 ? "a" : "b", .type = &fixture->types[i]};
+										  .name = i == 0 ? "a" : "b", .type = &fixture->types[i]};
 		fixture->columns[i].field = &fixture->fields[i];
 		reader_column_begin(&fixture->columns[i], arena, fixture->schema,
 							&task, false);
@@ -292,7 +292,7 @@ check_filter(Fixture *fixture, const Predicate *predicate,
 static void
 matching_pages_become_row_ranges(LakeArena *arena)
 {
-	Fixture   *f = open_columns(arena, two_columns, 2);
+	Fixture    *f = open_columns(arena, two_columns, 2);
 
 	check_filter(f, leaf(f, 0, PREDICATE_EQ, 25, 0), "20-30");
 	check_filter(f, leaf(f, 0, PREDICATE_IN, 5, 35), "0-10 30-40");
@@ -305,7 +305,7 @@ matching_pages_become_row_ranges(LakeArena *arena)
 static void
 ranges_split_at_all_page_boundaries(LakeArena *arena)
 {
-	Fixture   *f = open_columns(arena, two_columns, 2);
+	Fixture    *f = open_columns(arena, two_columns, 2);
 
 	check_filter(f, pair(f, PREDICATE_AND, leaf(f, 0, PREDICATE_GE, 12, 0),
 						 leaf(f, 1, PREDICATE_LE, 1.5, 0)), "10-15");
@@ -325,7 +325,7 @@ ranges_split_at_all_page_boundaries(LakeArena *arena)
 static void
 nan_may_be_on_any_page(LakeArena *arena)
 {
-	Fixture   *f = open_columns(arena, two_columns, 2);
+	Fixture    *f = open_columns(arena, two_columns, 2);
 
 	check_filter(f, leaf(f, 1, PREDICATE_LE, 1, 0), "0-15");
 	check_filter(f, leaf(f, 1, PREDICATE_GT, 5, 0), "all");
@@ -336,7 +336,7 @@ static void
 unindexed_column_uses_row_group_bounds(LakeArena *arena)
 {
 	Stored		stored[2] = {two_columns[0], two_columns[1]};
-	Fixture   *f;
+	Fixture    *f;
 
 	stored[1].pages = 0;
 	f = open_columns(arena, stored, 2);
@@ -351,7 +351,7 @@ static void
 position_predicates_prune_ranges(LakeArena *arena)
 {
 	static const ScanTask task = {.path = PATH};
-	Fixture   *f = open_columns(arena, two_columns, 1);
+	Fixture    *f = open_columns(arena, two_columns, 1);
 
 	f->types[1].kind = LAKE_LONG;
 	f->fields[1] = (LakeField) {.id = LAKE_FIELD_POS, .name = "_pos",
@@ -370,7 +370,7 @@ static void
 bloom_filter_needs_a_unique_encoding(LakeArena *arena)
 {
 	Stored		stored[2] = {two_columns[0], two_columns[1]};
-	Fixture   *f;
+	Fixture    *f;
 
 	stored[1].has_bloom = true;
 	f = open_columns(arena, stored, 2);
@@ -392,7 +392,7 @@ static void
 inherited_row_ids_are_not_pruned(LakeArena *arena)
 {
 	Stored		stored = two_columns[0];
-	Fixture   *f;
+	Fixture    *f;
 
 	stored.field_id = LAKE_FIELD_ROW_ID;
 	stored.has_bloom = true;

@@ -149,7 +149,7 @@ write_all(DataWriter *writer, RandomRows *rows)
 typedef struct Check
 {
 	RandomRows *rows;
-	SinkFixture *fixture;
+	WriterFixture *fixture;
 	uint8_t    *seen;
 	uint64_t	found;
 } Check;
@@ -346,7 +346,7 @@ check_file(Check *check, const WrittenFile *file, LakeArena *arena)
 		.store = check->fixture->store, .schema = schema,
 		.column_count = schema->field_count, .columns = fields
 	};
-	ScanTask	task = sink_fixture_task(file);
+	ScanTask	task = writer_fixture_task(file);
 	LeafCount  *counts = lake_alloc_array(arena, (size_t) file->metric_count + 1,
 										  sizeof *counts);
 	int64_t		rows = 0;
@@ -386,9 +386,9 @@ check_file(Check *check, const WrittenFile *file, LakeArena *arena)
  * for the excluded rows, which must be absent.
  */
 static void
-check_files_except(RandomRows *rows, SinkFixture *fixture,
-					const WrittenFile *const *files, int count,
-					const LakeBitmap *excluded)
+check_files_except(RandomRows *rows, WriterFixture *fixture,
+				   const WrittenFile *const *files, int count,
+				   const LakeBitmap *excluded)
 {
 	uint64_t	total = row_buffer_count(rows->store);
 	Check		check = {.rows = rows, .fixture = fixture};
@@ -408,16 +408,16 @@ check_files_except(RandomRows *rows, SinkFixture *fixture,
 }
 
 static void
-check_files(RandomRows *rows, SinkFixture *fixture,
+check_files(RandomRows *rows, WriterFixture *fixture,
 			const WrittenFile *const *files, int count)
 {
 	check_files_except(rows, fixture, files, count,
-						bitmap_create(rows->arena));
+					   bitmap_create(rows->arena));
 }
 
 /* Choose random metrics and bloom filter options for each column. */
 static void
-set_metrics(SinkFixture *fixture, RandomRows *rows)
+set_metrics(WriterFixture *fixture, RandomRows *rows)
 {
 	ColumnWriteOptions *columns = lake_alloc_array(rows->arena, (size_t)
 												   rows->last_id,
@@ -445,7 +445,7 @@ random_tables_are_read_back(LakeArena *arena)
 	{
 		LakeArena  *scope = lake_arena_create(arena, "table");
 		RandomRows *rows = random_rows_create(scope, seed, (int) (seed % 4));
-		SinkFixture *fixture = sink_fixture_create(scope, &rows->schema);
+		WriterFixture *fixture = writer_fixture_create(scope, &rows->schema);
 		const WrittenFile *const *files;
 		DataWriter *writer;
 		int			count;
@@ -509,7 +509,7 @@ static void
 files_roll_at_the_target_size(LakeArena *arena)
 {
 	RandomRows *rows = simple_rows(arena, 60000);
-	SinkFixture *fixture = sink_fixture_create(arena, &rows->schema);
+	WriterFixture *fixture = writer_fixture_create(arena, &rows->schema);
 	DataWriter *writer;
 	int			count;
 	const WrittenFile *const *files;
@@ -530,7 +530,7 @@ static void
 many_partitions_respect_the_memory_limit(LakeArena *arena)
 {
 	RandomRows *rows = simple_rows(arena, 120000);
-	SinkFixture *fixture = sink_fixture_create(arena, &rows->schema);
+	WriterFixture *fixture = writer_fixture_create(arena, &rows->schema);
 	size_t		limit = (size_t) 8 << 20;
 	const LakeVector *const *columns;
 	const WrittenFile *const *files;
@@ -565,8 +565,8 @@ many_partitions_respect_the_memory_limit(LakeArena *arena)
  * the files.  Rows outside that range are added to excluded.
  */
 static void
-check_buffer(LakeArena *arena, RandomRows *rows, SinkFixture *fixture,
-			uint64_t first, uint64_t end, LakeBitmap *excluded)
+check_buffer(LakeArena *arena, RandomRows *rows, WriterFixture *fixture,
+			 uint64_t first, uint64_t end, LakeBitmap *excluded)
 {
 	DataWriter *writer = data_writer_create(arena, &fixture->options);
 	const WrittenFile *const *files;
@@ -589,7 +589,7 @@ buffered_rows_are_sorted_by_partition(LakeArena *arena)
 	{
 		LakeArena  *scope = lake_arena_create(arena, "table");
 		RandomRows *rows = random_rows_create(scope, seed, (int) (seed % 4));
-		SinkFixture *fixture = sink_fixture_create(scope, &rows->schema);
+		WriterFixture *fixture = writer_fixture_create(scope, &rows->schema);
 		LakePartitionSpec *spec = random_spec(rows);
 		LakeBitmap *excluded = bitmap_create(scope);
 
@@ -605,7 +605,7 @@ buffered_rows_are_sorted_by_partition(LakeArena *arena)
 		for (uint64_t row = seed; row < 9500 && seed % 3 != 0; row += 7)
 			bitmap_add(excluded, row);
 		check_buffer(scope, rows, fixture, seed % 4 == 0 ? 0 : 1000,
-					seed % 4 == 1 ? 9500 : 9000, excluded);
+					 seed % 4 == 1 ? 9500 : 9000, excluded);
 		lake_arena_destroy(scope);
 	}
 }
@@ -614,7 +614,7 @@ static void
 sorted_rows_yield_one_file_per_partition(LakeArena *arena)
 {
 	RandomRows *rows = simple_rows(arena, 30000);
-	SinkFixture *fixture = sink_fixture_create(arena, &rows->schema);
+	WriterFixture *fixture = writer_fixture_create(arena, &rows->schema);
 	DataWriter *writer;
 	int			groups = 0;
 	int			count;
@@ -637,7 +637,7 @@ static void
 large_limit_yields_one_file_per_partition(LakeArena *arena)
 {
 	RandomRows *rows = simple_rows(arena, 20000);
-	SinkFixture *fixture = sink_fixture_create(arena, &rows->schema);
+	WriterFixture *fixture = writer_fixture_create(arena, &rows->schema);
 	const WrittenFile *const *files;
 	DataWriter *writer;
 	int			count;
@@ -656,7 +656,7 @@ static void
 partitions_distinguish_zeros_and_equate_nans(LakeArena *arena)
 {
 	RandomRows *rows = simple_rows(arena, 0);
-	SinkFixture *fixture = sink_fixture_create(arena, &rows->schema);
+	WriterFixture *fixture = writer_fixture_create(arena, &rows->schema);
 	const uint64_t nans[] = {UINT64_C(0x7ff8000000000000),
 	UINT64_C(0xfff8000000000001)};
 	double		values[6] = {0.0, -0.0, 0.0, -0.0};
@@ -691,7 +691,7 @@ static void
 caller_can_specify_the_partition(LakeArena *arena)
 {
 	RandomRows *rows = simple_rows(arena, 3000);
-	SinkFixture *fixture = sink_fixture_create(arena, &rows->schema);
+	WriterFixture *fixture = writer_fixture_create(arena, &rows->schema);
 	LakePartitionSpec *old = simple_spec(arena, 2, "identity");
 	char		text[] = "old";
 	LakeValue	values[] = {
@@ -756,7 +756,7 @@ rewritten_rows_keep_their_lineage(LakeArena *arena)
 	};
 	static const LakeField *const wanted[] = {&row_id, &sequence};
 	RandomRows *rows = simple_rows(arena, 1000);
-	SinkFixture *fixture = sink_fixture_create(arena, &rows->schema);
+	WriterFixture *fixture = writer_fixture_create(arena, &rows->schema);
 	LakeVector	ids = long_vector(arena, 1000, 5000);
 	LakeVector	numbers = long_vector(arena, 1000, 70);
 	const LakeVector *const *columns;
@@ -778,7 +778,7 @@ rewritten_rows_keep_their_lineage(LakeArena *arena)
 	all[4] = &numbers;
 	writer = data_writer_create(arena, &fixture->options);
 	data_writer_write(writer, all, NULL, 1000);
-	task = sink_fixture_task(data_writer_finish(writer, &count)[0]);
+	task = writer_fixture_task(data_writer_finish(writer, &count)[0]);
 	task.first_row_id = 100000;
 	task.sequence_number = 42;
 	reader = task_reader_create(arena, &options);
@@ -813,7 +813,7 @@ static void
 canceled_writer_leaves_no_files(LakeArena *arena)
 {
 	RandomRows *rows = simple_rows(arena, 9000);
-	SinkFixture *fixture = sink_fixture_create(arena, &rows->schema);
+	WriterFixture *fixture = writer_fixture_create(arena, &rows->schema);
 	const char *data = lake_printf(arena, "%s/data/1", fixture->top);
 	DataWriter *writer;
 
@@ -834,7 +834,7 @@ static void
 writer_without_rows_creates_no_files(LakeArena *arena)
 {
 	RandomRows *rows = simple_rows(arena, 1);
-	SinkFixture *fixture = sink_fixture_create(arena, &rows->schema);
+	WriterFixture *fixture = writer_fixture_create(arena, &rows->schema);
 	const LakeVector *const *columns;
 	DataWriter *writer = data_writer_create(arena, &fixture->options);
 	int			count = -1;
@@ -850,7 +850,7 @@ static void
 footers_have_schema_and_sanitized_names(LakeArena *arena)
 {
 	RandomRows *rows = random_rows_create(arena, 3, 0);
-	SinkFixture *fixture = sink_fixture_create(arena, &rows->schema);
+	WriterFixture *fixture = writer_fixture_create(arena, &rows->schema);
 	const WrittenFile *const *files;
 	const ParquetField *const *fields;
 	const ParquetFile *file;

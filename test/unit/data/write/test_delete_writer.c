@@ -41,7 +41,7 @@ static const LakeSchema schema = {.field_count = 1, .fields = fields};
 /* Deletes for several data files, spread over the partitions of two specs. */
 typedef struct Deletes
 {
-	SinkFixture *fixture;
+	WriterFixture *fixture;
 	PartitionField partition_fields[2];
 	LakePartitionSpec specs[2];
 	LakeValue	partitions[DATA_FILES][2];
@@ -66,7 +66,7 @@ make_deletes(LakeArena *arena)
 	Deletes    *all = lake_alloc(arena, sizeof *all);
 	uint64_t	random = 42;
 
-	all->fixture = sink_fixture_create(arena, &schema);
+	all->fixture = writer_fixture_create(arena, &schema);
 	for (int i = 0; i < 2; i++)
 	{
 		all->partition_fields[0].result_type = &type_int;

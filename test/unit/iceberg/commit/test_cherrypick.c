@@ -52,7 +52,7 @@ stage(Lake *lake, const LakeChanges *changes, const char *wap_id,
 	LakeSteps  *steps = lake_steps(lake);
 	int64_t		id = lake_step(steps, &options)->snapshot_id;
 
-	lake_steps_swap(steps);
+	lake_steps_commit(steps);
 	return id;
 }
 
@@ -164,8 +164,8 @@ cherrypicked_manifests_are_merged(LakeArena *arena)
 	lake_commit(lake, insert(lake, "/b", 1));
 	lake_step_history(steps, cherrypick_of(lake, staged));
 	lake_commit(lake, insert(lake, "/c", 1));
-	CHECK_STRING(lake_steps_again(steps), "");
-	lake_steps_swap(steps);
+	CHECK_STRING(lake_steps_rebuild(steps), "");
+	lake_steps_commit(steps);
 	CHECK_STRING(lake_manifests(lake),
 				 "data 5 1 1/3/0 10/30/0 -1: +/w(5,5) =/c(4,4) =/b(3,3) "
 				 "=/a(1,1)\n");
@@ -305,7 +305,7 @@ replaced_partitions_must_be_unchanged(LakeArena *arena)
 				lake_commit(lake, lake_drop(lake_changes(lake), "/a"));
 				CHECK_STRING(lake_step_history(lake_steps(lake),
 											   cherrypick_of(lake,
-													   staged))->conflict,
+															 staged))->conflict,
 							 "Data file \"/a\", which this transaction "
 							 "replaces or removes, has been removed by a "
 							 "concurrent commit.");
@@ -350,10 +350,10 @@ snapshot_id_is_stable_across_retries(LakeArena *arena)
 			  staged);
 	tag->is_tag = true;
 	lake_change_history(lake, tag);
-	CHECK_STRING(lake_steps_again(forward), "");
+	CHECK_STRING(lake_steps_rebuild(forward), "");
 	CHECK_INT(forward->attempts[0].snapshot_id, staged);
 	lake_commit(lake, insert(lake, "/b", 1));
-	CHECK_STRING(lake_steps_again(forward),
+	CHECK_STRING(lake_steps_rebuild(forward),
 				 lake_printf(arena, "Snapshot %lld, to which this transaction "
 							 "has moved the branch \"main\", is no longer a child of the current snapshot.",
 							 (long long) staged));
@@ -362,12 +362,12 @@ snapshot_id_is_stable_across_retries(LakeArena *arena)
 	id = lake_step_history(reapply, cherrypick_of(lake, staged))->snapshot_id;
 	CHECK(id != staged);
 	lake_commit(lake, insert(lake, "/c", 1));
-	CHECK_STRING(lake_steps_again(reapply), "");
+	CHECK_STRING(lake_steps_rebuild(reapply), "");
 	CHECK_INT(reapply->attempts[0].snapshot_id, id);
 	lake_roll_back(lake, a);
-	CHECK_STRING(lake_steps_again(reapply), "");
+	CHECK_STRING(lake_steps_rebuild(reapply), "");
 	CHECK_INT(reapply->attempts[0].snapshot_id, id);
-	lake_steps_swap(reapply);
+	lake_steps_commit(reapply);
 	CHECK_INT(lake_snapshot(lake)->parent_id, a);
 	CHECK_STRING(lake_files(lake), "/a /w");
 }
@@ -386,11 +386,11 @@ concurrent_cherrypick_or_expiration_conflicts(LakeArena *arena)
 	lake_step_history(steps, cherrypick_of(lake, staged));
 	saved_location = lake->metadata;
 	cherrypick(lake, staged);
-	CHECK(strstr(lake_steps_again(steps), "has already been cherry-picked") != NULL);
+	CHECK(strstr(lake_steps_rebuild(steps), "has already been cherry-picked") != NULL);
 	lake->metadata = saved_location;
 	lake_edit(lake, lake_printf(arena, "\"snapshot-id\":%lld",
 								(long long) staged), "\"snapshot-id\":4711");
-	CHECK_STRING(lake_steps_again(steps),
+	CHECK_STRING(lake_steps_rebuild(steps),
 				 lake_printf(arena, "Snapshot %lld, which this transaction has cherry-picked, has been removed by a concurrent commit.",
 							 (long long) staged));
 }
@@ -414,17 +414,17 @@ committed_cherrypick_is_not_repeated(LakeArena *arena)
 		if (!is_child)
 			lake_commit(lake, insert(lake, "/b", 1));
 		picked = lake_step_history(steps, cherrypick_of(lake, staged))->snapshot_id;
-		lake_steps_swap(steps);
+		lake_steps_commit(steps);
 		lake_commit(lake, insert(lake, "/c", 1));
 		files = lake_metadata_files(lake);
 		if (is_child)
 		{
 			/* A fast-forward adds no snapshot that would identify the commit. */
-			CHECK(strstr(lake_steps_again(steps), "one of its ancestors") != NULL);
+			CHECK(strstr(lake_steps_rebuild(steps), "one of its ancestors") != NULL);
 		}
 		else
 		{
-			CHECK_STRING(lake_steps_again(steps), "");
+			CHECK_STRING(lake_steps_rebuild(steps), "");
 			CHECK(lake_is_noop(steps->attempts[0]));
 			CHECK_INT(steps->attempts[0].snapshot_id, picked);
 		}
@@ -474,8 +474,8 @@ snapshot_staged_in_same_transaction_is_accepted(LakeArena *arena)
 	CHECK(lake_step_history(steps, cherrypick_of(lake, staged))->snapshot_id !=
 		  staged);
 	lake_commit(lake, insert(lake, "/c", 1));
-	CHECK_STRING(lake_steps_again(steps), "");
-	lake_steps_swap(steps);
+	CHECK_STRING(lake_steps_rebuild(steps), "");
+	lake_steps_commit(steps);
 	CHECK_STRING(lake_files(lake), "/a /b /c /v /w");
 }
 

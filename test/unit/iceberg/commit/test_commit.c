@@ -171,7 +171,7 @@ append_is_retried_after_concurrent_append(LakeArena *arena)
 	files = lake_metadata_files(lake);
 	attempt = iceberg_commit_build(commit, lake_head(lake));
 	CHECK_INT(attempt.snapshot_id, id);
-	lake_swap(lake, &attempt);
+	lake_commit_attempt(lake, &attempt);
 	CHECK_STRING(lake_manifests(lake),
 				 "data 2 2 1/0/0 5/0/0 7: +/A(2,2,7)\n"
 				 "data 1 1 1/0/0 7/0/0 0: +/B(1,1,0)\n");
@@ -194,7 +194,7 @@ successful_commit_is_not_repeated(LakeArena *arena)
 	LakeCommit *commit = lake_begin(lake, &changes->set, NULL, 0);
 	CommitAttempt attempt = iceberg_commit_build(commit, lake_head(lake));
 
-	lake_swap(lake, &attempt);
+	lake_commit_attempt(lake, &attempt);
 	lake_append(lake, lake_data(lake, "/B", 7, -1, 1, 5));
 	attempt = iceberg_commit_build(commit, lake_head(lake));
 	CHECK(lake_is_noop(attempt));
@@ -302,7 +302,7 @@ properties_change_without_a_snapshot(LakeArena *arena)
 
 	attempt = iceberg_commit_build(lake_begin(lake, NULL, pairs, 2),
 								   lake_head(lake));
-	lake_swap(lake, &attempt);
+	lake_commit_attempt(lake, &attempt);
 	CHECK(lake_head(lake)->current_snapshot == NULL);
 	CHECK(iceberg_property(lake_head(lake), "a") == NULL);
 	CHECK_STRING(iceberg_property(lake_head(lake), "b"), "2");
@@ -319,7 +319,7 @@ properties_and_files_change_together(LakeArena *arena)
 		iceberg_commit_build(lake_begin(lake, &changes->set, pairs, 1),
 						 lake_head(lake));
 
-	lake_swap(lake, &attempt);
+	lake_commit_attempt(lake, &attempt);
 	CHECK_STRING(lake_files(lake), "/A");
 	CHECK_STRING(iceberg_property(lake_head(lake), "b"), "2");
 }
@@ -365,7 +365,7 @@ upgrade_to_v3_conflicts_with_position_deletes(LakeArena *arena)
 	 * An append is retried as version 3, assigning row IDs to old manifests.
 	 */
 	attempt = iceberg_commit_build(commit, lake_head(lake));
-	lake_swap(lake, &attempt);
+	lake_commit_attempt(lake, &attempt);
 	CHECK_STRING(lake_manifests(lake),
 				 "data 2 2 1/0/0 5/0/0 0: +/B(2,2,0)\n"
 				 "data 1 1 1/0/0 5/0/0 5: +/A(1,1,5)\n");
@@ -480,7 +480,7 @@ retry_reuses_filtered_manifests(LakeArena *arena)
 	first = commit->manifests->manifest->file.path;
 	lake_append(lake, lake_data(lake, "/C", 10, -1, 1, 5));
 	attempt = iceberg_commit_build(commit, lake_head(lake));
-	lake_swap(lake, &attempt);
+	lake_commit_attempt(lake, &attempt);
 	CHECK_STRING(manifest_list_read(arena, lake->store,
 									lake_head(lake)->current_snapshot,
 									&count)[1].path, first);
@@ -493,7 +493,7 @@ retry_reuses_filtered_manifests(LakeArena *arena)
 	lake_append(lake, lake_data(lake, "/D", 10, -1, 1, 5));
 	lake_commit(lake, lake_drop(lake_changes(lake), "/C"));
 	attempt = iceberg_commit_build(commit, lake_head(lake));
-	lake_swap(lake, &attempt);
+	lake_commit_attempt(lake, &attempt);
 	CHECK_STRING(lake_files(lake), "/D");
 	CHECK_STRING(lake_summary(lake, "total-data-files"), "1");
 }
@@ -628,7 +628,7 @@ retry_reuses_merged_manifests(LakeArena *arena)
 	lake_edit(lake, off, on);
 	files = lake_metadata_files(lake);
 	attempt = iceberg_commit_build(commit, lake_head(lake));
-	lake_swap(lake, &attempt);
+	lake_commit_attempt(lake, &attempt);
 	CHECK_STRING(last_manifest(lake), merged);
 	CHECK_STRING(lake_summary(lake, "manifests-created"), "3");
 	CHECK_STRING(lake_files(lake), "/0 /1 /2 /3 /new /other");

@@ -38,7 +38,7 @@ commit_on(Lake *lake, const char *branch, const LakeChanges *changes)
 	LakeSteps  *steps = lake_steps(lake);
 	int64_t		id = step_on(steps, branch, changes)->snapshot_id;
 
-	lake_steps_swap(steps);
+	lake_steps_commit(steps);
 	return id;
 }
 
@@ -75,7 +75,7 @@ make_branches(LakeArena *arena, int format_version)
 
 	setup.a = lake_commit(setup.lake, insert(setup.lake, "/a"));
 	lake_change_history(setup.lake, lake_history(setup.lake, HISTORY_SET_REF,
-												"b", setup.a));
+												 "b", setup.a));
 	setup.m = lake_commit(setup.lake, insert(setup.lake, "/m"));
 	setup.b = commit_on(setup.lake, "b", insert(setup.lake, "/b"));
 	return setup;
@@ -131,8 +131,8 @@ branches_advance_independently(LakeArena *arena)
 	step_on(steps, "b", changes);
 	lake_commit(lake, lake_drop(lake_changes(lake), "/a"));
 	lake_commit(lake, insert(lake, "/n"));
-	CHECK_STRING(lake_steps_again(steps), "");
-	lake_steps_swap(steps);
+	CHECK_STRING(lake_steps_rebuild(steps), "");
+	lake_steps_commit(steps);
 	CHECK_STRING(lake_files(lake), "/m /n");
 	CHECK_STRING(files_of(lake, "b"), "/b /c");
 }
@@ -152,10 +152,10 @@ commits_to_same_branch_conflict(LakeArena *arena)
 						CHANGE_SERIALIZABLE, NULL);
 	step_on(rows, "b", lake_drop(changes, "/a"));
 	commit_on(lake, "b", insert(lake, "/new"));
-	CHECK(strstr(lake_steps_again(rows), "Data file \"/new\"") != NULL);
+	CHECK(strstr(lake_steps_rebuild(rows), "Data file \"/new\"") != NULL);
 	CHECK_INT(rows->attempts[0].conflict_kind, CONFLICT_ADDED_ROWS);
 	commit_on(lake, "b", lake_drop(changes_on(lake, "b"), "/b"));
-	CHECK(strstr(lake_steps_again(removal), "Data file \"/b\"") != NULL);
+	CHECK(strstr(lake_steps_rebuild(removal), "Data file \"/b\"") != NULL);
 	CHECK_INT(removal->attempts[0].conflict_kind, CONFLICT_REMOVED_FILE);
 }
 
@@ -169,8 +169,8 @@ rebase_follows_the_branch(LakeArena *arena)
 	int64_t		n = step_on(steps, NULL, insert(lake, "/n"))->snapshot_id;
 	int64_t		d = commit_on(lake, "b", insert(lake, "/d"));
 
-	CHECK_STRING(lake_steps_again(steps), "");
-	lake_steps_swap(steps);
+	CHECK_STRING(lake_steps_rebuild(steps), "");
+	lake_steps_commit(steps);
 	CHECK_INT(head_of(lake, "b")->id, c);
 	CHECK_INT(head_of(lake, "b")->parent_id, d);
 	CHECK_STRING(files_of(lake, "b"), "/a /b /c /d");
@@ -193,7 +193,7 @@ base_must_be_an_ancestor_of_the_branch(LakeArena *arena)
 	step_on(steps, "b", changes);
 	lake_change_history(lake, lake_history(lake, HISTORY_MOVE_BRANCH, "b",
 										   setup.m));
-	CHECK_STRING(lake_steps_again(steps),
+	CHECK_STRING(lake_steps_rebuild(steps),
 				 lake_printf(arena, "Snapshot %lld, which this transaction has "
 							 "read, is not a known ancestor of branch "
 							 "\"b\", which is at snapshot %lld.",
@@ -223,8 +223,8 @@ concurrent_deletes_merge_on_a_branch(LakeArena *arena)
 										   (const uint64_t[]) {2}, 1));
 		lake_read(changes, false, false, CHANGE_SNAPSHOT, NULL);
 		commit_on(lake, "b", changes);
-		CHECK_STRING(lake_steps_again(steps), "");
-		lake_steps_swap(steps);
+		CHECK_STRING(lake_steps_rebuild(steps), "");
+		lake_steps_commit(steps);
 		CHECK_INT(head_of(lake, "b")->total_position_deletes, 2);
 		CHECK_INT(lake_head(lake)->current_snapshot->total_position_deletes,
 				  0);
@@ -248,8 +248,8 @@ branch_must_exist(LakeArena *arena)
 				 "\"t\" is a tag, and tags cannot be written to.");
 	CHECK(step_on(steps, "b", insert(setup.lake, "/x"))->conflict == NULL);
 	lake_change_history(setup.lake, lake_history(setup.lake, HISTORY_DROP_REF,
-												"b", -1));
-	CHECK_STRING(lake_steps_again(steps), "The table has no branch \"b\".");
+												 "b", -1));
+	CHECK_STRING(lake_steps_rebuild(steps), "The table has no branch \"b\".");
 	CHECK_INT(steps->attempts[0].conflict_kind, CONFLICT_HISTORY);
 	/* The main branch can also be named explicitly. */
 	commit_on(setup.lake, "main", insert(setup.lake, "/n"));
@@ -296,7 +296,7 @@ audited_branch_becomes_main(LakeArena *arena)
 	ids[2] = step_on(steps, "b", insert(lake, "/c"))->snapshot_id;
 	forward->snapshot_id = ids[2];
 	lake_step_history(steps, forward);
-	lake_steps_swap(steps);
+	lake_steps_commit(steps);
 	CHECK_STRING(lake_files(lake), "/a /b /c");
 	CHECK_STRING(lake_main_log(lake, ids, 3), "A B C");
 	/* Both steps commit together, so the log uses the snapshot's timestamp. */
@@ -324,7 +324,7 @@ staged_snapshot_moves_no_ref(LakeArena *arena)
 		int64_t		sequence = iceberg_table(lake_head(lake))->last_sequence_number;
 		const LakeSnapshot *staged;
 
-		lake_steps_swap(steps);
+		lake_steps_commit(steps);
 		CHECK_STRING(lake_member(lake, "refs"), refs);
 		CHECK_STRING(lake_member(lake, "snapshot-log"), log);
 		CHECK_STRING(lake_files(lake), "/a /m");
@@ -339,7 +339,7 @@ staged_snapshot_moves_no_ref(LakeArena *arena)
 		CHECK_INT(lake_snapshot(lake)->sequence_number, sequence + 2);
 		CHECK_INT(lake_snapshot(lake)->parent_id, setup.m);
 		CHECK_STRING(lake_files(lake), "/a /m /n");
-		CHECK_STRING(lake_steps_again(steps), "");
+		CHECK_STRING(lake_steps_rebuild(steps), "");
 		CHECK(lake_is_noop(steps->attempts[0]));
 		CHECK_INT(steps->attempts[0].snapshot_id, id);
 	}

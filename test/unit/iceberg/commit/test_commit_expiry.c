@@ -212,15 +212,15 @@ concurrent_append_and_expiration_do_not_conflict(LakeArena *arena)
 	append(h.lake, "/e");
 	/* A concurrent commit expires the ref and some of the same snapshots. */
 	lake_change_history(h.lake, expiry(&h, "BS", "b"));
-	CHECK_STRING(lake_steps_again(steps), "");
-	lake_steps_swap(steps);
+	CHECK_STRING(lake_steps_rebuild(steps), "");
+	lake_steps_commit(steps);
 	CHECK_STRING(snapshots_of(&h), "CD?");
 	CHECK_STRING(lake_files(h.lake), "/a /b /c /d /e");
 	/* If it expires all of them, the retry is a no-op. */
 	steps = lake_steps(h.lake);
 	lake_step_history(steps, expiry(&h, "C", NULL));
 	lake_change_history(h.lake, expiry(&h, "C", NULL));
-	CHECK_STRING(lake_steps_again(steps), "");
+	CHECK_STRING(lake_steps_rebuild(steps), "");
 	CHECK(lake_is_noop(steps->attempts[0]));
 }
 
@@ -240,19 +240,19 @@ concurrent_use_of_snapshot_conflicts(LakeArena *arena)
 	/* A new ref points to one of the snapshots. */
 	lake_change_history(h.lake, lake_history(h.lake, HISTORY_SET_REF, "t",
 											 h.ids[0]));
-	CHECK_STRING(lake_steps_again(steps),
+	CHECK_STRING(lake_steps_rebuild(steps),
 				 lake_printf(arena, "Snapshot %lld cannot expire: the branch \"t\" points to it.", (long long) h.ids[0]));
 	/* Main was rolled back to A, and a new child of A needs its files. */
 	h.lake->metadata = saved_location;
 	lake_roll_back(h.lake, h.ids[0]);
 	id = append(h.lake, "/e");
-	CHECK_STRING(lake_steps_again(steps),
+	CHECK_STRING(lake_steps_rebuild(steps),
 				 lake_printf(arena, "Snapshot %lld cannot expire: snapshot "
 							 "%lld has been built on it since this transaction read the table.", (long long) h.ids[0],
 							 (long long) id));
 	/* The conflict remains even if A has since been expired. */
 	lake_change_history(h.lake, expiry(&h, "A", NULL));
-	CHECK(strstr(lake_steps_again(steps), "has been built on it") != NULL);
+	CHECK(strstr(lake_steps_rebuild(steps), "has been built on it") != NULL);
 	/* The branch to be dropped has received a new commit. */
 	h.lake->metadata = saved_location;
 	changes = lake_add(lake_changes(h.lake),
@@ -260,8 +260,8 @@ concurrent_use_of_snapshot_conflicts(LakeArena *arena)
 	options.changes = &changes->set;
 	steps = lake_steps(h.lake);
 	id = lake_step(steps, &options)->snapshot_id;
-	lake_steps_swap(steps);
-	CHECK_STRING(lake_steps_again(branch),
+	lake_steps_commit(steps);
+	CHECK_STRING(lake_steps_rebuild(branch),
 				 lake_printf(arena, "The branch \"b\", which this transaction has expired, has moved to snapshot %lld.",
 							 (long long) id));
 	CHECK_INT(branch->attempts[0].conflict_kind, CONFLICT_HISTORY);
@@ -283,8 +283,8 @@ concurrent_cherrypick_conflicts(LakeArena *arena)
 
 	lake_step_history(steps, expiry(&h, "S", "b"));
 	lake_step(cherrypick, &options);
-	lake_steps_swap(cherrypick);
-	CHECK(strstr(lake_steps_again(steps),
+	lake_steps_commit(cherrypick);
+	CHECK(strstr(lake_steps_rebuild(steps),
 				 lake_printf(arena, "Snapshot %s cannot expire", from)) != NULL);
 }
 
@@ -307,9 +307,9 @@ invalid_source_snapshot_id_is_ignored(LakeArena *arena)
 
 		lake_step_history(steps, expiry(&h, "AB", NULL));
 		lake_step(others, &options);
-		lake_steps_swap(others);
+		lake_steps_commit(others);
 		lake_edit(h.lake, "\"odd\"", values[i]);
-		CHECK_STRING(lake_steps_again(steps), "");
+		CHECK_STRING(lake_steps_rebuild(steps), "");
 	}
 }
 
@@ -325,8 +325,8 @@ transaction_can_append_and_expire(LakeArena *arena)
 	lake_step_changes(steps, changes);
 	lake_step_history(steps, expiry(&h, "ABC", NULL));
 	append(h.lake, "/f");
-	CHECK_STRING(lake_steps_again(steps), "");
-	lake_steps_swap(steps);
+	CHECK_STRING(lake_steps_rebuild(steps), "");
+	lake_steps_commit(steps);
 	CHECK_STRING(snapshots_of(&h), "SD??");
 	CHECK_STRING(lake_files(h.lake), "/a /b /c /d /e /f");
 }

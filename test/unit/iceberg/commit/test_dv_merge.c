@@ -153,7 +153,7 @@ each_retry_merges_the_latest_vector(LakeArena *arena)
 	uncommitted_sync(lake->store, lake->store->uncommitted);
 	lake_commit(lake, delete_from_f(lake, theirs_later, 2));
 	attempt = iceberg_commit_build(commit, lake_head(lake));
-	lake_swap(lake, &attempt);
+	lake_commit_attempt(lake, &attempt);
 	CHECK_STRING(deleted_rows(lake), "/f:3,4,7");
 	CHECK_INT(data_files(lake), 3);
 

@@ -90,7 +90,7 @@ rollback_conflicts_with_concurrent_commit(LakeArena *arena)
 	lake_step_history(steps, lake_history(h.lake, HISTORY_MOVE_BRANCH, "main",
 										  h.ids[0]));
 	h.ids[3] = lake_append(h.lake, lake_data(h.lake, "/d", 10, 1, 1, 10));
-	CHECK_STRING(lake_steps_again(steps),
+	CHECK_STRING(lake_steps_rebuild(steps),
 				 lake_printf(arena, "The branch \"main\" is at snapshot %lld, "
 							 "but this transaction saw it at %lld.", (long long) h.ids[3],
 							 (long long) h.ids[2]));
@@ -113,7 +113,7 @@ rollback_after_insert_conflicts_with_concurrent_commit(LakeArena *arena)
 	change->seen_id = lake_step_changes(steps, insert(&h, "/x"))->snapshot_id;
 	CHECK(lake_step_history(steps, change)->conflict == NULL);
 	h.ids[3] = lake_append(h.lake, lake_data(h.lake, "/d", 10, 1, 1, 10));
-	CHECK_STRING(lake_steps_again(steps),
+	CHECK_STRING(lake_steps_rebuild(steps),
 				 lake_printf(arena, "The branch \"main\" is at snapshot %lld, "
 							 "but was at %lld when this transaction began to change it.", (long long) h.ids[3],
 							 (long long) h.ids[2]));
@@ -132,7 +132,7 @@ missing_snapshot_is_an_error_or_a_conflict_on_retry(LakeArena *arena)
 										  h.ids[0]));
 	lake_edit(h.lake, lake_printf(arena, "\"snapshot-id\":%lld",
 								  (long long) h.ids[0]), "\"snapshot-id\":4711");
-	CHECK_STRING(lake_steps_again(steps),
+	CHECK_STRING(lake_steps_rebuild(steps),
 				 lake_printf(arena, "Snapshot %lld, the target of branch \"t\", has been removed by a concurrent "
 							 "commit.", (long long) h.ids[0]));
 }
@@ -230,7 +230,7 @@ redundant_ref_change_is_a_noop(LakeArena *arena)
 	change->max_ref_age_ms = 6;
 	CHECK(attempt(&h, change).changed);
 	CHECK(lake_is_noop(attempt(&h, lake_history(h.lake, HISTORY_DROP_REF, "x",
-										  -1))));
+												-1))));
 }
 
 static void
@@ -277,7 +277,7 @@ ref_changes_conflict_only_on_same_ref(LakeArena *arena)
 	lake_change_history(h.lake, lake_history(h.lake, HISTORY_SET_REF, "old",
 											 h.ids[0]));
 	lake_step_history(created, lake_history(h.lake, HISTORY_SET_REF, "new",
-										 h.ids[0]));
+											h.ids[0]));
 	lake_step_history(same, lake_history(h.lake, HISTORY_SET_REF, "new",
 										 h.ids[0]));
 	lake_step_history(dropped, lake_history(h.lake, HISTORY_DROP_REF, "old",
@@ -285,15 +285,15 @@ ref_changes_conflict_only_on_same_ref(LakeArena *arena)
 	lake_step_history(moved, lake_history(h.lake, HISTORY_SET_REF, "old",
 										  h.ids[1]));
 	h.ids[3] = lake_append(h.lake, lake_data(h.lake, "/d", 10, 1, 1, 10));
-	CHECK_STRING(lake_steps_again(created), "");
-	lake_steps_swap(created);
-	CHECK_STRING(lake_steps_again(dropped), "");
-	lake_steps_swap(dropped);
+	CHECK_STRING(lake_steps_rebuild(created), "");
+	lake_steps_commit(created);
+	CHECK_STRING(lake_steps_rebuild(dropped), "");
+	lake_steps_commit(dropped);
 	CHECK_STRING(lake_files(h.lake), "/a /b /c /d");
 	CHECK(strstr(lake_member(h.lake, "refs"), "\"old\"") == NULL);
-	CHECK_STRING(lake_steps_again(same),
+	CHECK_STRING(lake_steps_rebuild(same),
 				 lake_printf(arena, "The branch \"new\" has been created concurrently at snapshot %lld.", (long long) h.ids[0]));
-	CHECK_STRING(lake_steps_again(moved),
+	CHECK_STRING(lake_steps_rebuild(moved),
 				 lake_printf(arena, "The branch \"old\", which this "
 							 "transaction saw at snapshot %lld, no longer exists.", (long long) h.ids[0]));
 }
@@ -311,7 +311,7 @@ branch_replaced_by_tag_conflicts(LakeArena *arena)
 								  "\"type\":\"branch\"}", (long long) h.ids[0]),
 			  lake_printf(arena, "{\"snapshot-id\":%lld,\"type\":\"tag\"}",
 						  (long long) h.ids[0]));
-	CHECK_STRING(lake_steps_again(steps), "A concurrent commit has replaced "
+	CHECK_STRING(lake_steps_rebuild(steps), "A concurrent commit has replaced "
 				 "the branch \"x\" by a tag.");
 }
 
@@ -329,8 +329,8 @@ branch_of_an_empty_table_begins_with_a_snapshot(LakeArena *arena)
 		size_t		count;
 
 		lake_append(lake, lake_data(lake, "/a", 10, -1, 1, 10));
-		CHECK_STRING(lake_steps_again(steps), "");
-		lake_steps_swap(steps);
+		CHECK_STRING(lake_steps_rebuild(steps), "");
+		lake_steps_commit(steps);
 		CHECK_STRING(lake_files(lake), "/a");
 		branch = iceberg_resolve(arena, lake_head(lake), &selector);
 		CHECK_INT(branch.snapshot->id, id);
@@ -377,7 +377,7 @@ transaction_is_atomic_for_readers(LakeArena *arena)
 	change = lake_history(h.lake, HISTORY_SET_REF, "t", h.ids[4]);
 	change->is_tag = true;
 	lake_step_history(steps, change);
-	lake_steps_swap(steps);
+	lake_steps_commit(steps);
 	CHECK_STRING(lake_files(h.lake), "/a /y");
 	CHECK_INT(lake_snapshot(h.lake)->parent_id, h.ids[0]);
 	CHECK_STRING(lake_main_log(h.lake, h.ids, 5), "A B C E");
@@ -404,8 +404,8 @@ retry_rebases_all_steps(LakeArena *arena)
 	h.ids[4] = lake_step_changes(steps, insert(&h, "/y"))->snapshot_id;
 	h.ids[5] = lake_append(h.lake, lake_data(h.lake, "/d", 10, 1, 1, 10));
 	files = lake_metadata_files(h.lake);
-	CHECK_STRING(lake_steps_again(steps), "");
-	lake_steps_swap(steps);
+	CHECK_STRING(lake_steps_rebuild(steps), "");
+	lake_steps_commit(steps);
 	CHECK_STRING(lake_files(h.lake), "/a /b /c /d /x /y");
 	CHECK_STRING(lake_main_log(h.lake, h.ids, 6), "A B C F E");
 	CHECK_INT(lake_snapshot(h.lake)->parent_id, h.ids[3]);
@@ -426,12 +426,12 @@ transaction_that_ends_where_it_began_logs_nothing(LakeArena *arena)
 	HistoryChange *back = lake_history(h.lake, HISTORY_MOVE_BRANCH, "main",
 									   h.ids[0]);
 	HistoryChange *forward = lake_history(h.lake, HISTORY_MOVE_BRANCH, "main",
-										h.ids[2]);
+										  h.ids[2]);
 
 	lake_step_history(steps, back);
 	forward->seen_id = h.ids[0];
 	lake_step_history(steps, forward);
-	lake_steps_swap(steps);
+	lake_steps_commit(steps);
 	CHECK_STRING(lake_member(h.lake, "snapshot-log"), log);
 	CHECK_INT(lake_head(h.lake)->current_snapshot->id, h.ids[2]);
 }
@@ -454,7 +454,7 @@ noop_steps_are_skipped(LakeArena *arena)
 	CHECK(!steps->attempts[2].changed && steps->attempts[2].updates != NULL);
 	lake_step_history(steps, lake_history(h.lake, HISTORY_SET_REF, "u",
 										  h.ids[0]));
-	lake_steps_swap(steps);
+	lake_steps_commit(steps);
 	CHECK_STRING(last_logged(h.lake, &count), before);
 	CHECK_INT(count, 4);
 }
@@ -472,9 +472,9 @@ committed_transaction_is_not_repeated(LakeArena *arena)
 	/* The branch's new snapshot proves that the rollback was committed too. */
 	change->snapshot_id = -1;
 	lake_step_history(steps, change);
-	lake_steps_swap(steps);
+	lake_steps_commit(steps);
 	h.ids[3] = lake_append(h.lake, lake_data(h.lake, "/d", 10, 1, 1, 10));
-	CHECK_STRING(lake_steps_again(steps), "");
+	CHECK_STRING(lake_steps_rebuild(steps), "");
 	CHECK(lake_is_noop(steps->attempts[1]));
 	CHECK_INT(steps->attempts[0].snapshot_id, h.ids[0]);
 	CHECK_STRING(lake_files(h.lake), "/a /d");
@@ -498,9 +498,9 @@ later_steps_detect_concurrent_changes(LakeArena *arena)
 	lake_read(changes, true, false, CHANGE_SERIALIZABLE, NULL);
 	CHECK(lake_step_changes(steps, changes)->conflict == NULL);
 	/* Rows added by the same transaction do not conflict. */
-	CHECK_STRING(lake_steps_again(steps), "");
+	CHECK_STRING(lake_steps_rebuild(steps), "");
 	lake_commit(h.lake, lake_drop(lake_changes(h.lake), "/a"));
-	CHECK_STRING(lake_steps_again(steps),
+	CHECK_STRING(lake_steps_rebuild(steps),
 				 "Data file \"/a\", in which this transaction deletes or updates rows, has been removed by a concurrent commit.");
 	CHECK_INT(steps->attempts[1].conflict_kind, CONFLICT_REMOVED_FILE);
 }
@@ -533,8 +533,8 @@ deletes_in_same_transaction_do_not_conflict(LakeArena *arena)
 										   (const uint64_t[]) {7}, 1));
 		lake_read(changes, false, false, CHANGE_SNAPSHOT, NULL);
 		lake_commit(h.lake, changes);
-		CHECK_STRING(lake_steps_again(steps), "");
-		lake_steps_swap(steps);
+		CHECK_STRING(lake_steps_rebuild(steps), "");
+		lake_steps_commit(steps);
 		CHECK_STRING(lake_summary(h.lake, "total-position-deletes"), "4");
 		CHECK_INT(lake_snapshot(h.lake)->parent_id,
 				  steps->attempts[0].snapshot_id);

@@ -224,7 +224,7 @@ commit_first(const Case *c, First first)
 		case PROPERTIES:
 			attempt = iceberg_commit_build(lake_begin(lake, NULL, pair, 1),
 										   lake_head(lake));
-			lake_swap(lake, &attempt);
+			lake_commit_attempt(lake, &attempt);
 			break;
 		case ROLLBACK:
 			lake_roll_back(lake, c->before);
@@ -400,7 +400,7 @@ check_cell(int version, First first, Second second, char expected)
 	/* After a successful commit, the table must be readable and writable. */
 	if (attempt.conflict == NULL)
 	{
-		lake_swap(c.lake, &attempt);
+		lake_commit_attempt(c.lake, &attempt);
 		lake_files(c.lake);
 		lake_append(c.lake, lake_data(c.lake, "/next", 1, 1, 1, 1));
 	}

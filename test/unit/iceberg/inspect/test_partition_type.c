@@ -35,7 +35,7 @@ type_of(LakeArena *arena, const char *specs)
 						  lake_printf(arena, metadata, specs));
 	return iceberg_partition_type(arena,
 								  format_open_file(&iceberg_format, arena, &memory->store,
-													  FIXTURE_METADATA));
+												   FIXTURE_METADATA));
 }
 
 #define SPEC(id, fields) "{\"spec-id\":" #id ",\"fields\":[" fields "]}"

@@ -42,7 +42,7 @@ static ExpiredFiles *
 collect(Lake *lake, const int64_t *expired, int count)
 {
 	ExpiredFiles *files = expired_files_create(lake->arena, lake->store,
-												 lake_head(lake), expired, count);
+											   lake_head(lake), expired, count);
 
 	while (expired_files_read(files))
 		;

@@ -66,7 +66,7 @@ files_of(LakeArena *arena, const char *members, bool with_contents,
 	buffer_init(&text, arena);
 	*missing = iceberg_visit_files(arena, &memory->store,
 								   format_open_file(&iceberg_format, arena, &memory->store,
-													   LOCATION),
+													LOCATION),
 								   with_contents ? VISIT_ALL : VISIT_METADATA,
 								   record_file, &text);
 	buffer_append_byte(&text, '\0');

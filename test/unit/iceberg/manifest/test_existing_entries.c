@@ -192,11 +192,11 @@ rewrite_preserves_entries_of_other_engines(LakeArena *arena)
 		for (size_t j = 0; j < count; j++)
 			check_table(&sample,
 						format_open_file(&iceberg_format, arena, sample.lake->store,
-											file_catalog_find(arena,
-															  sample.lake->store,
-															  sample.directory,
-															  namespaces[i],
-															  tables[j].ident.name)));
+										 file_catalog_find(arena,
+														   sample.lake->store,
+														   sample.directory,
+														   namespaces[i],
+														   tables[j].ident.name)));
 	}
 	CHECK(sample.lists > 20);
 	CHECK(sample.manifests > 30);

@@ -31,7 +31,7 @@ open_bytes(LakeArena *arena, LakeBytes bytes, const ManifestFile *file,
 	MemoryStore *memory = memory_store_create(arena);
 	const LakeTable *table = fixture_table(memory, NULL, 0);
 	ManifestFile *copy = lake_alloc(arena, sizeof *copy);
-	OpenedManifest		result;
+	OpenedManifest result;
 
 	memory_store_put(memory, "/lake/m.avro", bytes);
 	*copy = *file;
@@ -254,9 +254,9 @@ metrics_can_be_skipped(LakeArena *arena)
 	FixtureEntry entry = {FIXTURE_DATA("/lake/a"), .column = 1,
 	.value_count = 10, .split_offset = 4};
 	FixtureManifest manifest = {.entry_count = 1, .entries = &entry};
-	OpenedManifest		opened = open_bytes(arena,
-									 fixture_manifest(arena, &manifest, 1000),
-									 &plain, false);
+	OpenedManifest opened = open_bytes(arena,
+									   fixture_manifest(arena, &manifest, 1000),
+									   &plain, false);
 	const IcebergEntry *read = entry_iterator_next(opened.iter);
 
 	CHECK_INT(read->record_count, 10);

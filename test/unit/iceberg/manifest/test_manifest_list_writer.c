@@ -33,7 +33,7 @@ static const ManifestFile complete = {
 /* Write and read the entries twice in succession, checking each result. */
 static void
 check_round_trip(Lake *lake, const ManifestFile *rows, size_t count,
-			  const ManifestFile *expected)
+				 const ManifestFile *expected)
 {
 	ListedManifest *listed = lake_alloc_array(lake->arena, count,
 											  sizeof *listed);

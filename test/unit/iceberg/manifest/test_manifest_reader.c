@@ -243,7 +243,7 @@ static void
 data_under_a_deletes_header_is_corrupt(LakeArena *arena)
 {
 	FixtureEntry entries[] = {{FIXTURE_DATA("/lake/a")}};
-	FixtureManifest manifest = {.says_deletes = true, .entry_count = 1,
+	FixtureManifest manifest = {.header_has_deletes = true, .entry_count = 1,
 	.entries = entries};
 	Opened	   *opened = open_manifest(arena, &manifest, &plain, 1000);
 

@@ -66,7 +66,7 @@ write_random(Lake *lake, int spec_id, bool has_deletes)
 
 static EntryIterator *
 open_entries(Lake *lake, const ManifestFile *manifest,
-		  const LakePartitionSpec *spec)
+			 const LakePartitionSpec *spec)
 {
 	return entry_iterator_open(lake->arena, lake->table, lake->store, manifest,
 							   spec, true);
@@ -346,7 +346,7 @@ copied_status(int i)
 /* Copy a manifest's entries to a new manifest of snapshot 88. */
 static ManifestFile
 copy_entries(Lake *lake, const ManifestFile *manifest,
-		  const LakePartitionSpec *spec, const char *name)
+			 const LakePartitionSpec *spec, const char *name)
 {
 	EntryIterator *iter = open_entries(lake, manifest, spec);
 	ManifestWriter *writer = lake_manifest(lake, name, spec,
@@ -371,9 +371,9 @@ check_all_copied(Lake *lake, const Written *written)
 {
 	const LakePartitionSpec *spec = written->spec;
 	ManifestFile copied = copy_entries(lake, &written->manifest, spec,
-									 lake_printf(lake->arena, "c%d-%d.avro",
-												 spec->id,
-												 written->manifest.has_deletes));
+									   lake_printf(lake->arena, "c%d-%d.avro",
+												   spec->id,
+												   written->manifest.has_deletes));
 	EntryIterator *before = open_entries(lake, &written->manifest, spec);
 	EntryIterator *after = open_entries(lake, &copied, spec);
 	const IcebergEntry *old;
@@ -456,7 +456,7 @@ missing_file_format_defaults_to_parquet(LakeArena *arena)
 	manifest_writer_add_existing(writer, &entry, NULL, STATUS_EXISTING);
 	manifest = manifest_writer_finish(writer)->file;
 	CHECK(lake_is_same_bytes(entry_iterator_next(open_entries(lake, &manifest,
-														   spec))->format,
+															  spec))->format,
 							 text("PARQUET")));
 }
 
@@ -509,11 +509,11 @@ unknown_sequence_numbers_stay_unknown(LakeArena *arena)
 	Lake	   *lake = lake_create(arena, 2);
 
 	CHECK_INT(copy_unnumbered(lake, CONTENT_DATA,
-							   STATUS_EXISTING).min_sequence_number, 0);
+							  STATUS_EXISTING).min_sequence_number, 0);
 	copy_unnumbered(lake, CONTENT_POSITION_DELETES, STATUS_DELETED);
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "\"sequence_number\" of \"/lake/a\"",
 				 copy_unnumbered(lake, CONTENT_POSITION_DELETES,
-								  STATUS_EXISTING));
+								 STATUS_EXISTING));
 }
 
 /*

@@ -81,9 +81,9 @@ integers_are_range_checked(LakeArena *arena)
 	CHECK_INT(read_as(arena, &boolean, int_slot(1)).i, 1);
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "field \"p\" is not a valid int",
 				 read_as(arena, &int_type, int_slot(INT64_C(1) << 31)));
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "no date",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "not a valid date",
 				 read_as(arena, &date, int_slot(-(INT64_C(1) << 32))));
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "no boolean",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "not a valid boolean",
 				 read_as(arena, &boolean, int_slot(2)));
 }
 
@@ -95,9 +95,9 @@ decimals_are_big_endian_bytes(LakeArena *arena)
 
 	CHECK(read_as(arena, &type, bytes_slot("\xff\xff\x80", 3)).decimal ==
 		  -128);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "no decimal(5,2)",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "not a valid decimal(5,2)",
 				 read_as(arena, &type, bytes_slot("\x0f\xff\xff", 3)));
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "no decimal",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "not a valid decimal",
 				 read_as(arena, &type, int_slot(1)));
 }
 
@@ -115,7 +115,7 @@ uuids_are_bytes_or_text(LakeArena *arena)
 	CHECK(memcmp(value.bytes.data, raw, 16) == 0);
 	value = read_as(arena, &type, bytes_slot(raw, 16));
 	CHECK(memcmp(value.bytes.data, raw, 16) == 0);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "no uuid",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "not a valid uuid",
 				 read_as(arena, &type, bytes_slot(raw, 15)));
 }
 
@@ -125,7 +125,7 @@ fixed_length_is_checked(LakeArena *arena)
 	static const LakeType type = {.kind = LAKE_FIXED, .length = 3};
 
 	CHECK_INT(read_as(arena, &type, bytes_slot("a\0b", 3)).bytes.len, 3);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "no fixed",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "not a valid fixed",
 				 read_as(arena, &type, bytes_slot("ab", 2)));
 }
 
@@ -136,9 +136,9 @@ mismatched_types_are_corrupt(LakeArena *arena)
 	static const LakeType text = {.kind = LAKE_STRING};
 
 	CHECK(isnan(read_as(arena, &type, double_slot((double) NAN)).d));
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "no double",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "not a valid double",
 				 read_as(arena, &type, int_slot(1)));
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "no string",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "not a valid string",
 				 read_as(arena, &text, double_slot(1)));
 }
 

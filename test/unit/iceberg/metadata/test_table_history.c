@@ -69,7 +69,7 @@ snapshots_are_read_in_file_order(LakeArena *arena)
 	CHECK(snapshot_iterator_next(iter, each) == NULL);
 	table = open_table(arena, "\"snapshots\":null");
 	CHECK(snapshot_iterator_next(iceberg_snapshot_iterator(arena, table),
-								arena) == NULL);
+								 arena) == NULL);
 }
 
 /* If "snapshot-id" is repeated, iteration and lookup must agree on the ID. */

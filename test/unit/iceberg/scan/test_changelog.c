@@ -152,7 +152,7 @@ typedef struct Listed
 	.entry_count = (int) (sizeof((const FixtureEntry[]) {__VA_ARGS__}) / \
 						  sizeof(FixtureEntry)), \
 	.entries = (const FixtureEntry[]) {__VA_ARGS__}
-#define DELETES(...) DATA(__VA_ARGS__), .content = 1, .says_deletes = true
+#define DELETES(...) DATA(__VA_ARGS__), .content = 1, .header_has_deletes = true
 
 #define FILE(path) {FIXTURE_DATA(path)}
 #define DELETED(path) {FIXTURE_DATA(path), .status = 2}

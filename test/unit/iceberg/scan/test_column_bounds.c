@@ -38,8 +38,8 @@ open_measures(LakeArena *arena)
 	fixture->store = local_store_create(arena, &fixture->rules);
 	fixture->table =
 		format_open_file(&iceberg_format, arena, fixture->store,
-							file_catalog_find(arena, fixture->store, lake,
-											  "py", "measures"));
+						 file_catalog_find(arena, fixture->store, lake,
+										   "py", "measures"));
 	return fixture;
 }
 

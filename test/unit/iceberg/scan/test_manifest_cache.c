@@ -284,7 +284,7 @@ tuple_bounds(void *arg, int32_t field_id, const LakeType *type,
 /* Return 'p' if pruned by partition, 'b' if by bounds, or 't' for a task. */
 static char
 classify_entry(LakeArena *arena, ManifestReader *reader, const ManifestEntry *entry,
-	  const Predicate *predicate)
+			   const Predicate *predicate)
 {
 	Tuple		tuple;
 	const Predicate *projected;
@@ -333,7 +333,7 @@ oracle(LakeArena *arena, MemoryStore *memory, const LakeTable *table,
 		{
 			if (entry.content == CONTENT_DATA)
 				buffer_append_byte(&out, (uint8_t) classify_entry(arena, reader,
-														 &entry, predicate));
+																  &entry, predicate));
 		}
 	}
 	buffer_append_byte(&out, '\0');
@@ -616,7 +616,7 @@ promoted_column_has_bounds_of_its_new_type(LakeArena *arena)
 					   type + 5);
 	memory_store_put_text(t.memory, "/lake/t/metadata/v2.metadata.json", text);
 	t.table = format_open_file(&iceberg_format, arena, &t.memory->store,
-								  "/lake/t/metadata/v2.metadata.json");
+							   "/lake/t/metadata/v2.metadata.json");
 	CHECK(lake_schema_find_name(t.table->schema, "a")->type->kind ==
 		  LAKE_LONG);
 	CHECK(strstr(plan(arena, &t, "a", INT64_C(5) << 32),
@@ -760,9 +760,9 @@ tasks_survive_eviction(LakeArena *arena)
 			fixture_predicate(arena, t.table, "p", literal == 7 ?
 						  PREDICATE_LT : PREDICATE_EQ, &value);
 		const ScanPlan *result = iceberg_format.plan(plan_arena, t.table,
-												   &t.memory->store,
-												   t.table->current_snapshot,
-												   predicate);
+													 &t.memory->store,
+													 t.table->current_snapshot,
+													 predicate);
 
 		cache_set_limit(t.cache, 0);
 		CHECK_INT(cache_statistics(t.cache).entries, literal == 7);

@@ -477,18 +477,18 @@ plan_promoted(LakeArena *arena, const char *old_type, const char *new_type,
 {
 	static const char metadata[] =
 		"{\"format-version\":3,\"location\":\"/lake/t\","
-		"\"table-uuid\":\"9c12d441-03fe-4693-9a96-a0705ddf69c1\","
-		"\"last-sequence-number\":9,\"last-updated-ms\":1,\"last-column-id\":4,"
-		"\"current-schema-id\":1,\"schemas\":[{\"schema-id\":0,\"fields\":["
-		"{\"id\":4,\"name\":\"p\",\"required\":false,\"type\":\"%s\"}]},"
-		"{\"schema-id\":1,\"fields\":["
-		"{\"id\":4,\"name\":\"p\",\"required\":false,\"type\":\"%s\"}]}],"
-		"\"default-spec-id\":1,\"partition-specs\":[{\"spec-id\":1,\"fields\":["
-		"{\"name\":\"p\",\"transform\":\"%s\",\"source-id\":4,\"field-id\":1000}]}],"
-		"\"last-partition-id\":1000,\"default-sort-order-id\":0,\"sort-orders\":[],"
-		"\"current-snapshot-id\":77,\"next-row-id\":0,\"snapshots\":[{"
-		"\"snapshot-id\":77,\"sequence-number\":9,\"timestamp-ms\":1,"
-		"\"manifest-list\":\"/lake/t/metadata/list.avro\"}]}";
+	"\"table-uuid\":\"9c12d441-03fe-4693-9a96-a0705ddf69c1\","
+	"\"last-sequence-number\":9,\"last-updated-ms\":1,\"last-column-id\":4,"
+	"\"current-schema-id\":1,\"schemas\":[{\"schema-id\":0,\"fields\":["
+	"{\"id\":4,\"name\":\"p\",\"required\":false,\"type\":\"%s\"}]},"
+	"{\"schema-id\":1,\"fields\":["
+	"{\"id\":4,\"name\":\"p\",\"required\":false,\"type\":\"%s\"}]}],"
+	"\"default-spec-id\":1,\"partition-specs\":[{\"spec-id\":1,\"fields\":["
+	"{\"name\":\"p\",\"transform\":\"%s\",\"source-id\":4,\"field-id\":1000}]}],"
+	"\"last-partition-id\":1000,\"default-sort-order-id\":0,\"sort-orders\":[],"
+	"\"current-snapshot-id\":77,\"next-row-id\":0,\"snapshots\":[{"
+	"\"snapshot-id\":77,\"sequence-number\":9,\"timestamp-ms\":1,"
+	"\"manifest-list\":\"/lake/t/metadata/list.avro\"}]}";
 	MemoryStore *memory = memory_store_create(arena);
 	FixtureEntry entry = {FIXTURE_DATA("/lake/a"), .partition = partition};
 	FixtureManifest manifest = {

@@ -41,11 +41,11 @@ table(LakeArena *arena, const char *members, const char *location)
 {
 	const char *text =
 		lake_printf(arena, "{\"table-uuid\":\"u\",\"location\":\"/t\","
-					"\"last-column-id\":0,\"current-schema-id\":3,\"schemas\":"
-					"[{\"type\":\"struct\",\"schema-id\":3,\"fields\":[]}],"
-					"\"default-spec-id\":0,\"last-partition-id\":999,"
-					"\"partition-specs\":[{\"spec-id\":0,\"fields\":[]}],"
-					"\"default-sort-order-id\":0,\"sort-orders\":[],%s", members + 1);
+				"\"last-column-id\":0,\"current-schema-id\":3,\"schemas\":"
+				"[{\"type\":\"struct\",\"schema-id\":3,\"fields\":[]}],"
+				"\"default-spec-id\":0,\"last-partition-id\":999,"
+				"\"partition-specs\":[{\"spec-id\":0,\"fields\":[]}],"
+				"\"default-sort-order-id\":0,\"sort-orders\":[],%s", members + 1);
 
 	return iceberg_metadata_parse(arena, bytes(text), location);
 }
@@ -300,7 +300,7 @@ ref_names_are_compared_unescaped(LakeArena *arena)
 {
 	const LakeTable *base = table(arena, base_log, "x");
 	TableUpdates *updates = updates_create(arena, base, NULL, 0);
-	SnapshotRef	tag = {"seen", true, 4, 9, -1, -1};
+	SnapshotRef tag = {"seen", true, 4, 9, -1, -1};
 	LakeBytes	text;
 
 	updates_set_ref(updates, base, &tag);
@@ -325,7 +325,7 @@ intermediate_versions_are_not_logged(LakeArena *arena)
 	{
 		const char *end = id == 4 ? ":40}]" :
 			lake_printf(arena, ":40},{\"timestamp-ms\":%d,\"snapshot-id\":%d}]",
-						5000 + id, id);
+					5000 + id, id);
 		LakeBytes	text;
 
 		updates = updates_create(arena, head, updates, 5000 + id);

@@ -509,10 +509,10 @@ names_can_contain_reserved_uri_characters(LakeArena *arena)
 
 		CHECK(reads_as(arena, s, path, names[i]));
 		CHECK(reads_as(arena, s, lake_printf(arena, "file://%s", path),
-					names[i]));
+					   names[i]));
 	}
 	CHECK(reads_as(arena, s, lake_printf(arena, "file://%s/da%%23a%%3D1",
-									  s->lake), names[0]));
+										 s->lake), names[0]));
 }
 
 static void

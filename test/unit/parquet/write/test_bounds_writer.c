@@ -227,7 +227,7 @@ short_bounds_are_exact(LakeArena *arena)
 	for (int side = 0; side < 2; side++)
 	{
 		EncodedBound bound = encode_bytes_bound(arena, &text_field,
-								 repeat(arena, "x", BOUND_BYTES, ""), side);
+												repeat(arena, "x", BOUND_BYTES, ""), side);
 
 		CHECK(bound.is_exact && bound.bytes.len == BOUND_BYTES);
 		bound = encode_bytes_bound(arena, &text_field, bytes_of(""), side);
@@ -290,7 +290,7 @@ static void
 a_bound_without_a_successor_is_exact_or_omitted(LakeArena *arena)
 {
 	EncodedBound bound = encode_bytes_bound(arena, &text_field,
-							 repeat(arena, "\xf4\x8f\xbf\xbf", 20, ""), 1);
+											repeat(arena, "\xf4\x8f\xbf\xbf", 20, ""), 1);
 
 	CHECK(bound.is_exact && bound.bytes.len == 80);
 	bound = encode_bytes_bound(arena, &binary_field, repeat(arena, "\xff", 100, ""), 1);
@@ -305,7 +305,7 @@ static void
 binary_bounds_are_truncated_bytewise(LakeArena *arena)
 {
 	EncodedBound bound = encode_bytes_bound(arena, &binary_field,
-							 repeat(arena, "x", 62, "\xfe\xff\xff"), 1);
+											repeat(arena, "x", 62, "\xfe\xff\xff"), 1);
 
 	CHECK(!bound.is_exact);
 	CHECK(ends_with(bound, 63, "x\xff"));
