@@ -38,7 +38,8 @@ FOUR = "l_orderkey, l_quantity, l_shipdate, l_shipmode"
 COLUMNS = ("orderkey partkey suppkey linenumber quantity extendedprice"
            " discount tax returnflag linestatus shipdate commitdate"
            " receiptdate shipinstruct shipmode comment").split()
-# OFFSET leaves the columns of a row alone, here as on the heap; this reads them
+# A query with OFFSET never accesses the column values, in a lake table or a
+# heap table.  This query accesses all of them.
 EACH = "SELECT %s FROM %%s" % ", ".join("count(l_%s)" % c for c in COLUMNS)
 THREE = "l_orderkey, l_extendedprice, l_shipdate"
 
@@ -58,7 +59,7 @@ def write_data():
 
 
 def write_sorted():
-    """In order of l_orderkey, pages of some thousand rows with an index."""
+    """Writes a file sorted by l_orderkey, with small pages and a page index."""
     import pyarrow.parquet
 
     if not os.path.exists(data_file("sorted")):
@@ -70,7 +71,7 @@ def write_sorted():
 
 
 def adopt():
-    """Iceberg tables over the data files."""
+    """Creates Iceberg tables from the existing data files."""
     from pyiceberg.catalog.sql import SqlCatalog
     import pyarrow.parquet
 
@@ -158,7 +159,7 @@ def bench_point(server, duck):
             sys.exit("different answers")
         a, b = medians(lambda: server.run(sql % ("lake." + name))[0],
                        lambda: duck.run(sql % theirs)[0])
-        show("a key of the %s file" % name, a, "DuckDB", b,
+        show("point lookup, %s file" % name, a, "DuckDB", b,
              "<= 5 ms" if name == "sorted" else "<= 1.0x")
 
 
@@ -168,15 +169,15 @@ def bench_travel(server, _):
     then = "lake.at(NULL::lake.snappy, snapshot => %d)" % now
     a, b = medians(lambda: server.run(Q6 % then)[0],
                    lambda: server.run(Q6 % "lake.snappy")[0])
-    show("Q6 by lake.at", a, "plain", b, "<= 1.05x")
+    show("Q6 with lake.at", a, "plain", b, "<= 1.05x")
     few = "SELECT * FROM %s LIMIT 1"
     a, b = medians(lambda: server.run(few % then)[0],
                    lambda: server.run(few % "lake.snappy")[0])
-    show("LIMIT 1 by lake.at", a, "plain", b, "<= 1.05x")
+    show("LIMIT 1 with lake.at", a, "plain", b, "<= 1.05x")
 
 
 def bench_changes(server, _):
-    """The table is one append, so its rows and the change are the same."""
+    """The table has a single append, so its changes are exactly its rows."""
     for name, sql in (("Q6", Q6),
                       ("4 columns", "SELECT " + FOUR + " FROM %s"
                        " OFFSET 100000000"),
@@ -190,7 +191,7 @@ def bench_changes(server, _):
 
 
 def bench_parallel(server, _):
-    """Wall time: the workers' CPU time is not the backend's."""
+    """Measures wall time, since the backend's CPU time excludes its workers."""
     def wall(workers):
         server.run("SET max_parallel_workers_per_gather = %d" % workers)
         before = time.perf_counter()
@@ -290,7 +291,9 @@ LIST = {"type": "record", "name": "manifest_file", "fields": [
 
 
 def write_manifest_table(name, entries, manifests=1):
-    """A table of so many entries each; its data files do not exist."""
+    """Writes a table's metadata with the given number of entries per manifest,
+    and returns the path of the metadata file.  No data files are written.
+    """
     directory = "%s/%s" % (LAKE, name)
     os.makedirs(directory + "/metadata")
 
@@ -338,7 +341,7 @@ def write_manifest_table(name, entries, manifests=1):
 
 
 def show_planning(name, goal, runs):
-    """Medians of pairs of CPU and wall time."""
+    """Prints the medians of a list of (CPU time, wall time) pairs."""
     cpu, wall = (statistics.median(times) for times in zip(*runs))
     show(name, cpu, "wall", wall, goal)
 
@@ -371,7 +374,7 @@ def bench_planning(server, _):
             ("planning, 100,000 cached, all", "<= 5 ms", "SELECT c0 FROM planning"),
             ("pin, plan 1,000 files, cached", "<= 2 ms",
              "SELECT c0 FROM one_manifest WHERE c3 = 500000"),
-            ("the same in 100 manifests", "<= 2 ms",
+            ("pin, plan 100 manifests, cached", "<= 2 ms",
              "SELECT c0 FROM hundred_manifests WHERE c3 = 500000")):
         explain(server, sql)
         show_planning(name, goal, [explain(server, sql) for _ in range(RUNS)])
@@ -414,14 +417,14 @@ def bench_metadata(server, _):
 
     oldest = snapshot(1, "")["snapshot-id"]
     for name, goal, sql in (
-            ("lake.at, the first of them", "<= 25 ms",
+            ("lake.at, oldest snapshot", "<= 25 ms",
              "EXPLAIN SELECT * FROM lake.at(NULL::snapshots_10000, %d)" % oldest),
-            ("lake.at, a time", "<= 25 ms",
+            ("lake.at, by timestamp", "<= 25 ms",
              "EXPLAIN SELECT * FROM lake.at(NULL::snapshots_10000,"
              " as_of => to_timestamp(1770000009.9))"),
-            ("lake.snapshots of all", "<= 50 ms",
+            ("lake.snapshots, 10,000", "<= 50 ms",
              "SELECT count(*) FROM lake.snapshots('snapshots_10000')"),
-            ("lake.history of all", "<= 50 ms",
+            ("lake.history, 10,000", "<= 50 ms",
              "SELECT count(*) FROM lake.history('snapshots_10000')"),
             ("lake.metadata_log_entries", "<= 50 ms",
              "SELECT count(*) FROM lake.metadata_log_entries('snapshots_10000')")):

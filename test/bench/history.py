@@ -1,4 +1,4 @@
-"""Measures changes of a table's history, with fsync on, as write.py does."""
+"""Measures rollback, snapshot expiration and file deletion, with fsync on."""
 
 import os
 import statistics
@@ -8,9 +8,9 @@ from measure import LAKE, RUNS, Server
 from write import line, test_fsync, wall
 
 DIRECTORY = LAKE + "/kept"
-SNAPSHOTS, FILES = 1000, 10     # files of each snapshot
-OLD_FILES = 100                 # of those that expire
-PART, SESSIONS = 5000, 8        # of removing them
+SNAPSHOTS, FILES = 1000, 10     # FILES is per snapshot
+OLD_FILES = 100                 # files per snapshot in the expiration benchmark
+PART, SESSIONS = 5000, 8        # one session deletes PART files, SESSIONS the rest
 
 
 def create(server, name, options=""):
@@ -20,7 +20,7 @@ def create(server, name, options=""):
 
 
 def bench_rollback(server):
-    """One call, from its parsing to its commit, by a session that knows the table."""
+    """Times a rollback, including its commit, in a session with warm caches."""
     create(server, "long", ", partition_by 'p'")
     took = wall(lambda: [server.run(
         "INSERT INTO long SELECT %d, p FROM generate_series(1, %d) p"
@@ -41,9 +41,10 @@ def bench_rollback(server):
 
 
 def bench_expiry(server):
-    """Every snapshot but the last one goes, and so do all files."""
+    """Expires all snapshots but the last, which references no live data file.
+    """
     create(server, "old", ", partition_by 'p'")
-    # nobody's crash matters before the clock runs
+    # The setup is not timed and need not be durable.
     server.run("ALTER SYSTEM SET fsync = off")
     server.run("SELECT pg_reload_conf()")
     for i in range(SNAPSHOTS):
@@ -64,7 +65,9 @@ def bench_expiry(server):
 
 
 def unlink_files(count):
-    """What the disk alone takes for as many small files."""
+    """Returns the milliseconds that plain unlink() takes for count small
+    files.
+    """
     directory = DIRECTORY + "/plain"
     os.mkdir(directory)
     for i in range(count):
@@ -78,18 +81,18 @@ def unlink_files(count):
 
 
 def bench_deletions(server):
-    """A part by one session, the rest by several, which share the queue."""
+    """Deletes some queued files in one session, and the rest concurrently."""
     os.sync()
     took = wall(lambda: server.run(
         "SELECT lake.process_deletions(max_files => %d)" % PART))
-    line("process_deletions of %d files" % PART, "%.1f s, the disk alone %.1f s"
+    line("process_deletions of %d files" % PART, "%.1f s, plain unlink %.1f s"
          % (took / 1000, unlink_files(PART) / 1000))
     left = server.run("SELECT count(*) FROM lake.deletion_queue")[1][0][0]
     threads = [threading.Thread(target=lambda: Server().run(
         "SELECT lake.process_deletions()")) for _ in range(SESSIONS)]
     took = wall(lambda: [thread.start() for thread in threads] +
                 [thread.join() for thread in threads])
-    line("the other %d by %d sessions" % (left, SESSIONS),
+    line("remaining %d in %d sessions" % (left, SESSIONS),
          "%.1f s (goal 30 for all)" % (took / 1000))
     server.run("SELECT lake.process_deletions()")
     if server.run("SELECT count(*) FROM lake.deletion_queue")[1][0][0] != 0:

@@ -1,6 +1,6 @@
--- About six million rows in the shape of TPC-H lineitem for DuckDB: in random
--- order (li), and clustered by ship date (lic).  The number of orders, a quarter
--- of the rows, is put in for $orders.
+-- DuckDB script that generates rows resembling TPC-H lineitem, in random order
+-- (li) and clustered by ship date (lic).  The caller replaces $orders with the
+-- number of orders, which is about a quarter of the number of rows.
 SELECT setseed(0.42);
 CREATE OR REPLACE MACRO word(h) AS (
     ['furiously', 'carefully', 'slyly', 'quickly', 'blithely', 'deposits',

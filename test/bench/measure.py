@@ -1,4 +1,4 @@
-"""What all parts of the benchmark measure with; see bench.py."""
+"""Timing and reporting helpers shared by the benchmarks; see bench.py."""
 
 import os
 import statistics
@@ -19,7 +19,7 @@ def data_file(name):
 
 
 class Server:
-    """One backend and the CPU time it takes."""
+    """A connection that measures the CPU time of its backend."""
 
     def __init__(self):
         self.connection = psycopg2.connect(dbname="postgres")
@@ -32,7 +32,7 @@ class Server:
             return int(file.read().split()[0]) / 1e6
 
     def run(self, sql):
-        """CPU milliseconds and the rows."""
+        """Runs a statement and returns (CPU milliseconds, rows)."""
         before = self.cpu()
         self.cursor.execute(sql)
         rows = self.cursor.fetchall() if self.cursor.description else None
@@ -57,7 +57,9 @@ class Duck:
 
 
 def medians(*runs):
-    """Runs the callables in turn, RUNS times; the median of each."""
+    """Calls the functions in turn, once to warm up and then RUNS times, and
+    returns the median result of each.
+    """
     times = [[] for _ in runs]
     for i in range(RUNS + 1):
         for j, run in enumerate(runs):
@@ -79,7 +81,8 @@ def equal(a, b):
 
 
 def peak_memory(server, sql):
-    """RssAnon of a backend before a statement and at most, in MiB."""
+    """Returns a backend's RssAnon before a statement and at its peak, in MiB.
+    """
     server.run("SELECT 1")
     base = server.rss_anon()
     peak, stop = [base], threading.Event()

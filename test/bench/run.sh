@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
-# Benchmarks: our scans and writes beside DuckDB's (one thread) and a heap table's, in one
-# run on the same data.  Prints machine, versions and ratios of CPU time, medians
-# of RUNS (7).  ROWS (6,000,000) sizes the data, which BENCH_DIR keeps.
+# Compares lakefdw's scans and writes with single-threaded DuckDB and a heap
+# table, on the same data.  Prints the machine, the versions, and ratios of
+# median CPU time over RUNS runs (default 7).  ROWS (default 6,000,000) sets
+# the size of the data, which is cached in BENCH_DIR.
 set -euo pipefail
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
 cd "$TOP"
@@ -29,7 +30,7 @@ cluster_create "shared_buffers = 3GB" "jit = off" \
 	"max_parallel_workers_per_gather = 0" "work_mem = 64MB" \
 	"autovacuum = off" "max_wal_size = 16GB" \
 	"shared_preload_libraries = lakefdw"
-# the server's user must reach the data: files are written into its directory
+# Put the tables in the cluster directory, where the server can read them.
 BENCH_LAKE=$CLUSTER_DIR/bench
 mkdir "$BENCH_LAKE"
 chmod 755 "$BENCH_LAKE"

@@ -1,7 +1,7 @@
-"""Measures writes, with fsync on: what the disk needs for that is printed beside.
+"""Measures writes with fsync on, and prints the disk's fsync latency.
 
-Tables are of a hosted catalog and made for each run, so that none is measured
-with the history of another.
+The tables use the hosted catalog.  Each benchmark creates new ones, so that
+earlier snapshots do not affect its timing.
 """
 
 import os
@@ -36,7 +36,7 @@ def line(name, text):
 
 
 def create(server, columns, properties="{}", options=""):
-    """A new lake table; its name."""
+    """Creates a lake table and returns its name."""
     name = "w%d" % next(numbers)
     server.run("CREATE FOREIGN TABLE %s (%s) SERVER hosted OPTIONS (namespace"
                " 'w', \"table\" '%s', create_if_missing 'true', properties '%s'"
@@ -62,7 +62,7 @@ def size_of(server, name):
 
 
 def bench_insert(server, duck):
-    """6 million rows: a heap table to ours, a table of DuckDB's to Parquet."""
+    """Compares INSERT ...  SELECT from a heap table with DuckDB's COPY TO."""
     columns = columns_of_heap(server)
     for name in ("snappy", "zstd"):
         path = "%s/copy-%s.parquet" % (CACHE, name)
@@ -82,7 +82,7 @@ def bench_insert(server, duck):
         size, files, rows = size_of(server, made[-1])
         if rows != server.run("SELECT count(*) FROM heap")[1][0][0]:
             sys.exit("rows are missing")
-        line("  its size", "%.0f MB in %d file(s), DuckDB's %.0f MB" % (
+        line("  file size", "%.0f MB in %d file(s), DuckDB's %.0f MB" % (
             size, files, os.path.getsize(path) / 1e6))
         os.unlink(path)
 
@@ -113,7 +113,9 @@ def append(times, failures, table, count, start):
 
 
 def appenders(server, writers, count):
-    """A second's commits, their times, failures, retries, longest lock wait."""
+    """Runs concurrent appends.  Returns commits per second, latencies (ms),
+    error messages, the number of retries, and the longest lock wait (ms).
+    """
     table = create(server, "a bigint, b text")
     times, failures = [], []
     start = threading.Barrier(writers + 1)
@@ -125,7 +127,7 @@ def appenders(server, writers, count):
     took = wall(lambda: [thread.join() for thread in threads]) / 1000
     rows = server.run("SELECT count(*) FROM " + table)[1][0][0]
     if rows != writers * count - len(failures):
-        sys.exit("%d rows of %d commits" % (rows, writers * count))
+        sys.exit("%d rows after %d commits" % (rows, writers * count))
     retries, waited = server.run(
         "SELECT rebases, lock_wait_ms_max FROM lake.stat_commits"
         " WHERE ident LIKE '%%w.%s'" % table)[1][0]
@@ -133,22 +135,22 @@ def appenders(server, writers, count):
 
 
 def bench_commits(server, _):
-    """One row a transaction: by one session, and by eight at once."""
+    """Commits one row per transaction, from one session and then from eight."""
     one, times, failed, _, _ = appenders(server, 1, WRITERS * COMMITS)
     if failed:
         sys.exit(failed[0])
-    line("one-row append", "median %.1f ms (goal 15), p99 %.1f ms, %.0f a second" % (
+    line("one-row append", "median %.1f ms (goal 15), p99 %.1f ms, %.0f commits/s" % (
         statistics.median(times), percentile(times, 0.99), one))
     many, times, failed, retries, waited = appenders(server, WRITERS, COMMITS)
     line("%d appenders x %d" % (WRITERS, COMMITS),
-         "%d failed (goal 0), p99 %.0f ms (goal 2000), %.0f a second: %.2fx one"
-         " (goal 0.8), %s retries, at most %.1f ms for the lock" % (
+         "%d failed (goal 0), p99 %.0f ms (goal 2000), %.0f commits/s: %.2fx serial"
+         " (goal 0.8), %s retries, longest lock wait %.1f ms" % (
              len(failed), percentile(times, 0.99), many, many / one, retries,
              waited))
 
 
 def bench_small(server, _):
-    """10,000 rows by as many commands of one transaction, wall time."""
+    """Measures the wall time of 10,000 one-row INSERTs in one transaction."""
     server.run("CREATE TABLE small (a bigint, b text)")
     for name, statement in (("INSERTs", INSERT), ("EXCEPTION blocks", IN_BLOCK)):
         made = []
@@ -166,11 +168,11 @@ def bench_small(server, _):
 
         a, b = medians(ours, heap)
         show("%d %s (wall)" % (SMALL, name), a, "heap", b, "<= 2x + 50 ms")
-        line("  its files", "%d (goal 1)" % size_of(server, made[-1])[1])
+        line("  data files", "%d (goal 1)" % size_of(server, made[-1])[1])
 
 
 def bench_change(server, _):
-    """UPDATE of every hundredth row, and deletes that read no file."""
+    """Measures an UPDATE of 1% of the rows, and a metadata-only DELETE."""
     columns = columns_of_heap(server)
     for mode, goal in (("merge-on-read", "<= 3000 ms"),
                        ("copy-on-write", "reported")):
@@ -190,15 +192,15 @@ def bench_change(server, _):
         took, cpu = (statistics.median(times) for times in zip(*runs))
         show("UPDATE of 1 %, " + mode + " (wall)", took, "CPU", cpu, goal)
         took = wall(lambda: server.run("DELETE FROM " + table))
-        line("  DELETE of all its rows", "%.1f ms" % took)
+        line("  DELETE of all rows", "%.1f ms" % took)
 
 
 def bench_partitions(server, _):
-    """Memory for a thousand partitions, beyond what a backend has."""
+    """Measures the additional memory used to write 1,000 partitions."""
     limit = int(server.run("SELECT setting::int / 1024 FROM pg_settings WHERE"
                            " name = 'lakefdw.write_memory'")[1][0][0])
     for rows, text in ((ROWS // 2, "random order"),
-                       (ROWS // 2, "by partition")):
+                       (ROWS // 2, "partition order")):
         fresh = Server()
         table = create(fresh, "a bigint, p int, s text, t text", "{}",
                        ", partition_by 'p'")
@@ -215,7 +217,7 @@ def bench_partitions(server, _):
 
 
 def test_fsync(server):
-    """How long one flush takes, by the server's own program."""
+    """Prints the disk's fsync latency, as measured by pg_test_fsync."""
     program = server.run("SELECT setting FROM pg_config WHERE name = 'BINDIR'"
                          )[1][0][0] + "/pg_test_fsync"
     done = subprocess.run((program, "-s", "1", "-f", LAKE + "/fsync.test"),

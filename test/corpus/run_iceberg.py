@@ -1,11 +1,11 @@
-"""Reads the Iceberg tables of a corpus through SQL and compares rows, NULL
-counts and digests with the expected values beside them.
+"""Reads the Iceberg tables of a corpus through SQL, and compares row counts,
+null counts and digests with each table's .expected.json file.
 
-Run by run_tests.sh, which starts the server.  Every snapshot with an expected
-count is read: the newest metadata file is copied with its current snapshot set
-to the one asked for, and mapped with metadata_location.  iceberg_decisions.json
-says what the others come to, and where a table's files are that do not lie
-below its location.
+"make check-corpus" starts the server and runs this script.  To read a
+snapshot, the script copies the newest metadata file, makes that snapshot
+current, and maps the copy with metadata_location.  The file
+iceberg_decisions.json overrides expected outcomes, and maps files that are
+outside a table's location.
 """
 
 import gzip
@@ -19,10 +19,10 @@ CORPUS = os.environ["LAKEFDW_CORPUS"]
 WORK = os.environ["LAKE_WORK"]
 HERE = os.path.dirname(os.path.abspath(__file__))
 COUNTED = ("agree", "only_duckdb", "disagree")
-# what the others come to, unless a decision says otherwise: data files that are
-# ORC or Avro, files that the collection lacks
+# Default errors for the other verdicts: the data files are ORC or Avro, or are
+# missing from the corpus.
 REFUSED = {"not_parquet": "is not supported", "none": "does not exist"}
-# types whose text is the same in PostgreSQL and in the expected values
+# Types that PostgreSQL formats in the same way as the reference readers.
 DIGESTED = ("int", "long", "string", "date", "boolean")
 
 with open(os.path.join(HERE, "iceberg_decisions.json"),
@@ -57,7 +57,7 @@ def identifier(name):
 
 
 def expectations():
-    """(table directory below the corpus, expected values), sorted."""
+    """Returns sorted (relative table directory, expected values) pairs."""
     found = []
     for root, directories, files in os.walk(CORPUS):
         directories.sort()
@@ -83,7 +83,7 @@ def read_metadata(path):
 
 
 def set_snapshot(metadata, snapshot_id, directory):
-    """Writes a copy whose current snapshot is snapshot_id."""
+    """Writes a copy of the metadata whose current snapshot is snapshot_id."""
     metadata = dict(metadata)
     metadata["current-snapshot-id"] = int(snapshot_id)
     if metadata.get("refs"):
@@ -98,7 +98,9 @@ def set_snapshot(metadata, snapshot_id, directory):
 
 
 def columns_sql(columns, types, no_digest):
-    """Aggregates a column: its NULLs, and its digest where texts agree."""
+    """Returns SQL aggregates for the row count, and for each column's null
+    count and digest.  The digest is empty if it cannot be compared.
+    """
     parts = ["count(*)"]
     for column in columns:
         name = identifier(column["name"])
@@ -116,7 +118,7 @@ def columns_sql(columns, types, no_digest):
 
 
 def check_columns(name, table, snapshot, types, no_digest):
-    # attributes by name; the expected values name the current schema's fields
+    # Match columns by name; the expected values use the current schema.
     _, declared, _ = psql("SELECT attname FROM pg_attribute WHERE attrelid ="
                           " '%s'::regclass AND attnum > 0;" % table)
     columns = [c for c in snapshot.get("columns", [])
@@ -154,13 +156,13 @@ def check_snapshot(name, table, snapshot, path, path_map, decision, types):
         status, more, err = psql("SELECT count(lake_row) FROM %s lake_row;" % table)
         out = out[:1] + more
     if "error" in decision:
-        check(name + " is refused", status != 0 and decision["error"] in err,
+        check(name + " is rejected", status != 0 and decision["error"] in err,
               err or "no error")
         return
     if status != 0:
         check(name, False, err)
         return
-    # once from metadata where that is allowed, once from the files
+    # count(*) may be answered from metadata; count(lake_row) reads the files.
     check(name + " rows", out[:2] == [str(snapshot["rows"])] * 2,
           "%s, expected %d" % (out[:2], snapshot["rows"]))
     check_columns(name, table, snapshot, types,

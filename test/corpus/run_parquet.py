@@ -1,16 +1,16 @@
-"""Reads every stand-alone Parquet file of a corpus with build/parquet_digest and
-compares rows, NULLs and digests with the expected values beside it.
+"""Reads every standalone Parquet file of a corpus with build/parquet_digest,
+and compares row counts, null counts and digests with its .expected.json file.
 
-A file on which the corpus' readers agree must agree.  What every other file
-comes to is decided by the specification, file by file, in
-parquet_decisions.tsv: pattern, outcome, reason.  Outcomes:
+Where the reference readers agree, our result must match theirs.  Every other
+file needs a line in parquet_decisions.tsv with a file pattern, the outcome
+that follows from the specification, and a reason.  The outcomes are:
 
-  error TEXT     an error with this text in it
-  ok             rows and agreed columns are as expected
-  hyparquet      the disagreed columns are as this reader has them
-  duckdb         the same
-  digest C=HEX   the disagreed column C has this digest of ours (none of the
-                 readers follows the specification)
+  error TEXT     reading fails with a message that contains TEXT
+  ok             the row count and the undisputed columns match
+  hyparquet      disputed columns also match hyparquet's result
+  duckdb         disputed columns also match DuckDB's result
+  digest C=HEX   column C has this digest (neither reference reader follows
+                 the specification)
 """
 
 import fnmatch
@@ -29,7 +29,7 @@ AGREED = ("agree", "agree_variant_not_compared")
 
 
 def expectations():
-    """(name below the corpus, expected values or None), sorted."""
+    """Returns sorted (relative path, expected values or None) pairs."""
     found = []
     for root, directories, files in os.walk(CORPUS):
         directories.sort()
@@ -64,7 +64,8 @@ def decisions():
 
 
 def run(paths):
-    """The program's answers by path; None when it died or hung."""
+    """Returns parquet_digest's results by path, or None if it crashed or hung.
+    """
     try:
         done = subprocess.run([PROGRAM] + paths, capture_output=True,
                               timeout=SECONDS)
@@ -77,7 +78,9 @@ def run(paths):
 
 
 def answers(names):
-    """One by one where a batch fails, so that one file does not hide others."""
+    """Reads the files in batches.  A failed batch is retried file by file, so
+    that one crash does not hide the other results.
+    """
     found = {}
     for first in range(0, len(names), BATCH):
         batch = [os.path.join(CORPUS, name)
@@ -97,7 +100,7 @@ def is_same(column, expected):
 
 
 def check_column(column, expected, outcome):
-    """What is wrong with a column, or None."""
+    """Returns a description of a column's mismatch, or None."""
     name = column["name"]
     if name != expected["name"]:
         return "column %s instead of %s" % (name, expected["name"])
@@ -112,22 +115,22 @@ def check_column(column, expected, outcome):
             return "variant column %s is not as expected" % name
     elif outcome in ("hyparquet", "duckdb"):
         if not is_same(column, expected.get(outcome, {})):
-            return "column %s is not as %s has it" % (name, outcome)
+            return "column %s differs from %s's result" % (name, outcome)
     elif outcome.startswith("digest %s=" % name):
         if column["digest"] != outcome.split("=", 1)[1]:
-            return "column %s has not the decided digest" % name
+            return "column %s does not have the listed digest" % name
     return None
 
 
 def check(answer, expected, outcome):
-    """What is wrong with an answer, or None."""
+    """Returns a description of a file's mismatch, or None."""
     if answer is None:
         return "crash or timeout"
     if outcome.startswith("error "):
         if "error" not in answer:
             return "no error"
         if outcome[len("error "):] not in answer["error"]:
-            return "another error: " + answer["error"]
+            return "unexpected error: " + answer["error"]
         return None
     if "error" in answer:
         return "error: " + answer["error"]
@@ -159,7 +162,7 @@ def main():
         if outcome is None and expected and expected["verdict"] in AGREED:
             outcome = "ok"
         if outcome is None:
-            wrong = "nothing is decided about it"
+            wrong = "not listed in parquet_decisions.tsv"
         else:
             wrong = check(found[os.path.join(CORPUS, name)], expected or {},
                           outcome)
@@ -170,7 +173,7 @@ def main():
             print("FAILED %s: %s" % (name, wrong))
     for pattern, _ in rules:
         if pattern not in used:
-            print("FAILED %s: decided, but there is no such file" % pattern)
+            print("FAILED %s: the pattern matches no file" % pattern)
             failed += 1
     print("%d passed, %d failed" % (passed, failed))
     return failed != 0

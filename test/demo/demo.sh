@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Builds, installs, starts a private cluster and runs the guided tour on the
-# sample lake.  The cluster is gone afterwards, also after a failure or Ctrl-C;
-# KEEP=1 leaves it running and says how to reach it.
+# Builds and installs the extension, starts a temporary cluster, and runs the
+# guided tour on the sample lake.  The cluster is then removed, even after a
+# failure or Ctrl-C.  KEEP=1 leaves it running and prints how to connect.
 #
 #   demo.sh [stop]
 set -euo pipefail
@@ -18,7 +18,7 @@ if [ "${1:-}" = stop ]; then
 	CLUSTER_DIR=$(cat "$kept")
 	cluster_destroy
 	rm -f "$kept"
-	echo "the demo's cluster is stopped and removed"
+	echo "stopped and removed the demo cluster"
 	exit 0
 fi
 
@@ -46,7 +46,7 @@ trap 'exit 143' TERM
 echo "building and installing lakefdw for $("$PG_CONFIG" --version)"
 install_extension >/dev/null
 cluster_create
-# the tour runs a psql of its own as another session
+# The tour starts a second psql to act as a concurrent session.
 export PATH="$PG_BIN:$PATH"
 cluster_psql -q -v ON_ERROR_STOP=1 -v lake="$LAKE_DIR" -P pager=off -e \
 	-d postgres -f test/demo/tour.sql </dev/null

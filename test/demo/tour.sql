@@ -20,24 +20,24 @@ SELECT c.name, count(*) AS orders, sum(o.amount) AS total
 FROM shop.orders o JOIN customers c ON c.id = o.customer_id
 WHERE o.ordered_at >= '2026-03-04' GROUP BY c.name ORDER BY total DESC LIMIT 3;
 \echo
-\echo '== 4. See what was pruned: partitions, files, row groups'
+\echo '== 4. EXPLAIN shows the partitions, files and row groups that a query skips'
 EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF)
 SELECT id, amount FROM shop.orders
 WHERE ordered_at >= '2026-03-05' AND ordered_at < '2026-03-06' AND amount > 490;
 \echo
-\echo '== 5. Rows that another engine deleted stay deleted: position deletes (v2)'
+\echo '== 5. Deletes by other engines are applied: position deletes (Iceberg v2)'
 SELECT count(*) FILTER (WHERE status = 'returned') AS returned_left, count(*) AS orders FROM shop.orders;
-\echo '   ... and deletion vectors (v3)'
-SELECT count(*), count(*) FILTER (WHERE id % 10 = 3) AS deleted_ones FROM shop.events;
+\echo '   ... and deletion vectors (Iceberg v3)'
+SELECT count(*), count(*) FILTER (WHERE id % 10 = 3) AS deleted_rows_seen FROM shop.events;
 \echo
-\echo '== 6. A table whose columns were renamed, promoted, dropped and added'
+\echo '== 6. Schema evolution: Spark has renamed, widened, dropped and added columns'
 SELECT * FROM shop.products ORDER BY title;
 \echo
-\echo '== 7. Structs and maps are jsonb'
+\echo '== 7. Structs and maps are read as jsonb'
 SELECT id, kind, payload->>'page' AS page, labels FROM shop.events
 WHERE id BETWEEN 20 AND 24 ORDER BY id;
 \echo
-\echo '== 8. PostgreSQL as the catalog: Spark, Trino and PyIceberg commit to the same rows'
+\echo '== 8. Use PostgreSQL as the Iceberg catalog, which Spark and PyIceberg can share'
 CREATE SERVER hosted FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'lake', path_map :'map');
 \set v3 'file:///srv/lake/shop/orders/metadata/v3.metadata.json'
 SELECT * FROM lake.register_table('hosted', 'shop.orders', :'v3');
@@ -45,7 +45,7 @@ CREATE SCHEMA hosted;
 IMPORT FOREIGN SCHEMA shop FROM SERVER hosted INTO hosted;
 SELECT namespace, table_name, table_type FROM lake.tables('hosted');
 \echo
-\echo '== 9. A pin holds while another session commits: all that a commit does is to move a pointer'
+\echo '== 9. REPEATABLE READ keeps its snapshot while another session commits a new table version'
 BEGIN ISOLATION LEVEL REPEATABLE READ;
 SELECT count(*) FROM hosted.orders;
 \setenv move 'UPDATE lake.iceberg_tables SET metadata_location = replace(metadata_location, $$v3$$, $$v5$$)'
@@ -55,26 +55,26 @@ SELECT relation, snapshot_id, scope FROM lake.pins();
 COMMIT;
 SELECT count(*) FROM hosted.orders;
 \echo
-\echo '== 10. History: what was committed, and when it became current'
+\echo '== 10. History: list the snapshots, and when each became current'
 SELECT snapshot_id, operation, summary->>'total-records' AS records FROM lake.snapshots('hosted.orders');
 SELECT made_current_at, snapshot_id, is_current_ancestor FROM lake.history('hosted.orders');
 \echo
-\echo '== 11. Time travel: two versions in one query, rows that are new since the first'
+\echo '== 11. Time travel: join two versions to find the rows added since the first snapshot'
 SELECT snapshot_id AS first, made_current_at AS first_time
 FROM lake.history('hosted.orders') ORDER BY made_current_at LIMIT 1 \gset
 SELECT n.status, count(*) AS new_orders, sum(n.amount) AS amount
 FROM hosted.orders n LEFT JOIN lake.at(NULL::hosted.orders, snapshot => :first) o USING (id)
 WHERE o.id IS NULL GROUP BY n.status ORDER BY n.status;
-\echo '   ... and every lake table as of a time'
+\echo '   ... or read all lake tables as of a point in time'
 SET lakefdw.as_of = :'first_time';
 SELECT count(*) AS orders_then FROM hosted.orders;
 RESET lakefdw.as_of;
 SELECT count(*) AS orders_now FROM hosted.orders;
 \echo
-\echo '== 12. Make lake tables, partitioned'
-\set made :lake '/made'
-\! mkdir -m 777 "$LAKE_DIR/made"
-CREATE SERVER bank FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'made');
+\echo '== 12. Create Iceberg tables, one of them partitioned by day'
+\set warehouse :lake '/warehouse'
+\! mkdir -m 777 "$LAKE_DIR/warehouse"
+CREATE SERVER bank FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'warehouse');
 CREATE SCHEMA bank;
 CREATE FOREIGN TABLE bank.accounts (id bigint NOT NULL, owner text, balance numeric(12,2) NOT NULL CHECK (balance >= 0))
     SERVER bank OPTIONS (namespace 'bank', "table" 'accounts', create_if_missing 'true', format_version '3',
@@ -84,7 +84,7 @@ CREATE FOREIGN TABLE bank.transfers (at timestamptz NOT NULL, source bigint, tar
 CREATE TABLE bank.audit (message text);
 INSERT INTO bank.accounts SELECT id, name, 100 FROM customers;
 \echo
-\echo '== 13. One transaction over two lake tables and a local one, with a savepoint: all of it is committed, or nothing'
+\echo '== 13. Change two lake tables and a local table in one atomic transaction, with a savepoint'
 BEGIN;
 UPDATE bank.accounts SET balance = balance - 30 WHERE id = 1;
 UPDATE bank.accounts SET balance = balance + 30 WHERE id = 2;
@@ -95,15 +95,15 @@ DELETE FROM bank.accounts;
 SELECT count(*) AS accounts_left FROM bank.accounts;
 ROLLBACK TO second_thoughts;
 SELECT count(*) AS accounts_left FROM bank.accounts;
-\setenv others 'SELECT sum(balance) AS what_others_see, (SELECT count(*) FROM bank.transfers) AS transfers FROM bank.accounts WHERE id < 3'
+\setenv others 'SELECT sum(balance) AS total_in_other_session, (SELECT count(*) FROM bank.transfers) AS transfers FROM bank.accounts WHERE id < 3'
 \! psql -X -d postgres -c "$others"
 COMMIT;
 \! psql -X -d postgres -c "$others"
 SELECT id, owner, balance FROM bank.accounts WHERE id < 3 ORDER BY id;
-SELECT operation, summary->>'added-records' AS added, summary->>'added-dvs' AS vectors, summary->>'lakefdw.user' AS "user"
+SELECT operation, summary->>'added-records' AS added, summary->>'added-dvs' AS deletion_vectors, summary->>'lakefdw.user' AS "user"
 FROM lake.snapshots('bank.accounts');
 \echo
-\echo '== 14. A conflict is refused: another session changes the row before we commit'
+\echo '== 14. Conflicts are detected: another session updates the same row, so our COMMIT fails'
 BEGIN;
 UPDATE bank.accounts SET balance = balance - 10 WHERE id = 3;
 \setenv meanwhile 'UPDATE bank.accounts SET balance = 0 WHERE id = 3'
@@ -113,7 +113,7 @@ COMMIT;
 \set ON_ERROR_STOP on
 SELECT id, balance FROM bank.accounts WHERE id = 3;
 \echo
-\echo '== 15. An incident: a backfill writes wrong prices, and the shop goes on'
+\echo '== 15. An incident: a backfill loads wrong prices, and the shop keeps writing afterwards'
 CREATE FOREIGN TABLE bank.prices (item int NOT NULL, price numeric(8,2) NOT NULL)
     SERVER bank OPTIONS (namespace 'bank', "table" 'prices', create_if_missing 'true');
 INSERT INTO bank.prices VALUES (1, 10), (2, 20), (3, 30);
@@ -123,13 +123,13 @@ SET application_name = 'shop';
 INSERT INTO bank.prices VALUES (5, 50);
 RESET application_name;
 SELECT lake.history_graph('bank.prices');
-\echo '   ... which rows did the backfill change, and what would a rollback take back besides?'
+\echo '   ... which rows did the backfill change, and what else would a rollback undo?'
 SELECT snapshot_id AS bad, parent_id AS before FROM lake.snapshots('bank.prices')
 WHERE summary->>'lakefdw.application-name' = 'backfill' \gset
 SELECT c._change_type, (c."row").* FROM lake.changes(NULL::bank.prices, :before, :bad) c;
 SELECT snapshot_id, operation, rows_added FROM lake.preview_rollback('bank.prices', :before);
 \echo
-\echo '== 16. Roll it back, and keep what the shop has done since: one transaction'
+\echo '== 16. In one transaction, roll back the backfill and cherry-pick the later commit'
 SELECT snapshot_id AS good FROM lake.snapshots('bank.prices') WHERE summary->>'lakefdw.application-name' = 'shop' \gset
 BEGIN;
 SELECT * FROM lake.rollback_to_snapshot('bank.prices', :before);
@@ -137,29 +137,29 @@ SELECT * FROM lake.cherrypick_snapshot('bank.prices', :good);
 SELECT * FROM bank.prices ORDER BY item;
 COMMIT;
 \echo
-\echo '== 17. Write the backfill again on a branch, look at it, publish it'
+\echo '== 17. Write, audit, publish: redo the backfill on a branch, check it, and fast-forward main'
 SELECT name FROM lake.create_branch('bank.prices', 'audit');
 SET lakefdw.branch = 'audit';
 INSERT INTO bank.prices VALUES (4, 40);
 SELECT max(price) AS highest, count(*) = count(DISTINCT item) AS unique_items FROM bank.prices;
 RESET lakefdw.branch;
-SELECT count(*) AS rows_that_others_see FROM bank.prices;
+SELECT count(*) AS rows_on_main FROM bank.prices;
 SELECT * FROM lake.fast_forward('bank.prices', 'main', 'audit');
 SELECT lake.drop_branch('bank.prices', 'audit');
 SELECT lake.history_graph('bank.prices');
 \echo
-\echo '== 18. Let old snapshots expire; files go when no reader needs them'
+\echo '== 18. Expire old snapshots, and delete the files that no reader still needs'
 SELECT deleted_data_files_count AS data_files, deleted_manifest_files_count AS manifests, cardinality(expired_snapshot_ids) AS snapshots
 FROM lake.expire_snapshots('bank.prices', older_than => now());
-SET lakefdw.deletion_delay = 0;  -- by default files wait three days, so that backups stay usable
+SET lakefdw.deletion_delay = 0;  -- by default files are kept for three days, so that backups stay usable
 SELECT * FROM lake.process_deletions('bank');
 SELECT * FROM bank.prices ORDER BY item;
 \echo
-\echo '== 19. What cannot be read is refused by name, never skipped'
+\echo '== 19. Unsupported data, such as an ORC file, raises an error instead of being skipped'
 CREATE SCHEMA cases;
 IMPORT FOREIGN SCHEMA cases LIMIT TO (orc_files) FROM SERVER lake INTO cases;
 \set ON_ERROR_STOP off
 SELECT * FROM cases.orc_files;
 \set ON_ERROR_STOP on
 \echo
-\echo '== The end: the two errors belong to the tour.  KEEP=1 make demo keeps the cluster.'
+\echo '== Done.  The errors in steps 14 and 19 are expected.  To keep the cluster, run: KEEP=1 make demo'

@@ -22,7 +22,7 @@ SOURCES = {"transactions": (transactions.script, 20),
 DEFAULT_ROUNDS = 4
 MINIMIZE_SECONDS = int(os.environ.get("MINIMIZE_SECONDS") or 60)
 
-# The least that a round must achieve, on average.
+# Minimum average counts per round, which show that the scripts test something.
 REQUIRED = {
     "transactions": {("compared", name): 10 for name in (
         "SELECT", "INSERT", "UPDATE", "DELETE", "FETCH", "COMMIT", "concurrent changes")},

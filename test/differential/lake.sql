@@ -27,7 +27,7 @@ CREATE PROCEDURE create_alias(name text, server text) LANGUAGE sql AS $$
 		name || '_alias', column_list(2), server, table_options(name)))
 $$;
 
--- Makes the table's present rows available as <name>_tag.
+-- Makes the table's current rows available as <name>_tag.
 CREATE PROCEDURE create_tag(name text) LANGUAGE sql AS $$
 	SELECT run(format('CREATE VIEW %I AS SELECT * FROM lake.at(NULL::%I, ref => %L)',
 		name || '_tag', name, 'tag'));

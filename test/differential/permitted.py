@@ -33,7 +33,7 @@ REFUSALS = [
 
 
 def refusal(sql, result):
-    """The name of the limitation that explains a lake error, or None."""
+    """Returns the name of the limitation that explains a lake error, or None."""
     for name, state, pattern in REFUSALS:
         if result.state == state and re.search(pattern, sql):
             return name

@@ -19,7 +19,7 @@ LAKE_FUNCTIONS = "pronamespace = to_regnamespace('lake') OR proname = 'count'"
 
 SNAPSHOTS = ["0", "-1", "9223372036854775807"] + [
     f"(SELECT snapshot_id FROM lake.snapshots('t') OFFSET {n} LIMIT 1)" for n in (0, 0, 1, 1, 2, 3)]
-# by type
+# Candidate argument values, by type.
 ARGUMENTS = {
     "regclass": ["'t'"] * 12 + ["'u'", "'u'", "'p'", "'p_low'", "'p_heap'", "'t_view'", "'pair'", "0"],
     "regclass[]": ["'{t, u}'", "'{}'", "'{t, NULL}'", "'{{t}, {p}}'"],

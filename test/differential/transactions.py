@@ -39,7 +39,8 @@ def first(*statements):
 
 
 class Generator:
-    """Each script gets its own mix of features, so that rare ones meet."""
+    """Each script gets a different mix of features, so that rare ones combine.
+    """
 
     def __init__(self, random):
         self.random = random

@@ -252,7 +252,9 @@ class Twins:
             execute(self.lake["first"], "CLOSE ALL")
 
     def end_transaction(self):
-        """Tries to commit on the lake, makes the heap follow, and tells if it did."""
+        """Tries to commit on the lake, ends the heap transaction the same way,
+        and returns whether they committed.
+        """
         lake = self.on_lake("first", "COMMIT")
         if lake.state not in (None, SERIALIZATION_FAILURE):
             raise Failure(f"{lake.state} at COMMIT", lake.message)

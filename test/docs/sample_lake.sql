@@ -1,5 +1,6 @@
--- Copies the sample lake to :warehouse.  Its metadata says that it is in
--- /srv/lake, as it is for the reader, so here every new server needs a path_map.
+-- Copies the sample lake to :warehouse.  Its metadata refers to /srv/lake,
+-- which the test replaces with a temporary directory, so every new server
+-- needs a path_map.
 CREATE EXTENSION lakefdw;
 \set command 'cp -rT "$LAKE_DIR" "' :warehouse '"'
 COPY (SELECT WHERE false) TO PROGRAM :'command';

@@ -1,10 +1,11 @@
-"""lake.changes beside Spark's create_changelog_view over random histories.
+"""Compares lake.changes with Spark's create_changelog_view on random
+histories.
 
     changes.py WAREHOUSE SPARK_JAR PSQL
 
-Spark refuses snapshots with delete files: there the rows that it reads of one
-version, and our changes, must give those that it reads of another.
-INTEROP_SEED gives other histories.
+Spark's procedure does not support snapshots with delete files.  For those,
+applying our changes to one version, as Spark reads it, must produce the other
+version.  INTEROP_SEED sets the random seed.
 """
 
 import os
@@ -19,7 +20,7 @@ from rows import check, literal, our_rows, psql, same, spark_rows
 WAREHOUSE, _, rows.PSQL = sys.argv[1:4]
 SEED = int(os.environ.get("INTEROP_SEED", "20260301"))
 COMMITS = 12
-# name -> format version, partitioning, with deletes
+# name -> (format version, partitioning, whether to write delete files)
 HISTORIES = {
     "v1": (1, "PARTITIONED BY (grp)", False),
     "v2": (2, "", False),
@@ -50,7 +51,9 @@ def theirs(spark, name, before, after, more=""):
 
 
 def without_snapshots(found):
-    """Net changes: Spark names the snapshot of one of the cancelled rows."""
+    """Removes the columns that identify the commit.  For net changes, Spark
+    may report the snapshot of a change that was canceled out.
+    """
     for row in found or []:
         del row["_change_ordinal"], row["_commit_snapshot_id"]
     return found

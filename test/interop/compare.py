@@ -1,10 +1,10 @@
-"""Compares what we read with what the engines read, row by row.
+"""Compares lakefdw's query results with those of Spark and PyIceberg.
 
     compare.py WAREHOUSE SPARK_JAR PSQL SAMPLE_LAKE
 
 WAREHOUSE was just written by write_lake.py; SAMPLE_LAKE is the repository's
 copy of an earlier run, which must hold the same rows.  The server is found
-through PGHOST and its relatives.
+through PGHOST and the other libpq environment variables.
 """
 
 import glob
@@ -20,16 +20,15 @@ from rows import (canonical, check, literal, our_rows, psql, quoted, same,
                   spark_rows)
 
 WAREHOUSE, JAR, rows.PSQL, SAMPLE = sys.argv[1:5]
-# what lakefdw refuses to read: the refusal is the expected outcome
+# Tables that lakefdw cannot read, and text that the error must contain.
 REFUSED = {"cases.orc_files": "ORC", "cases.avro_files": "AVRO",
            "py.odd": "UTF-8"}
 SEED = int(os.environ.get("INTEROP_SEED", "20260301"))
 
-# Spark 3.5.6 with Iceberg 1.10.0 fails with a NullPointerException once a column
-# is dropped that a former partition field or an equality delete is about, and
-# it reads now two and now three rows where equality ids are not in the schema's
-# order.  PyIceberg reads the first; the rows of the others are as write_lake.py
-# wrote them.
+# Spark 3.5.6 with Iceberg 1.10.0 fails with a NullPointerException if a column
+# used by an old partition field or an equality delete has been dropped.  Its
+# results also vary between runs if equality IDs are not in schema order.  We
+# use PyIceberg for the partition case, and hard-code the rows of the others.
 NOT_SPARK = {"cases.spec_evolution"}
 KNOWN = {
     "cases.eq_dropped_key": [{"val": "a"}, {"val": "c"}],
@@ -79,7 +78,7 @@ def compare_current(spark):
         fresh = "%s.%s" % (quoted("fresh." + space), quoted(table))
         ours, err = our_rows(fresh)
         if name in REFUSED:
-            check(name + " is refused by name",
+            check(name + " is rejected",
                   ours is None and REFUSED[name] in err, err or "no error")
             continue
         if not rows.is_for_spark(WAREHOUSE, space, table) or \
@@ -97,7 +96,7 @@ def compare_current(spark):
 
 
 def compare_versions(spark):
-    """Each metadata file by itself against Spark's time travel."""
+    """Compares the row count of each metadata file with Spark's time travel."""
     number = 0
     for space, table in rows.tables(WAREHOUSE):
         if not rows.is_for_spark(WAREHOUSE, space, table) or \
@@ -130,7 +129,7 @@ def compare_versions(spark):
 
 
 class Predicates:
-    """Random conditions in the SQL that both engines read alike."""
+    """Generates random conditions that mean the same in both SQL dialects."""
 
     LITERALS = {
         "i": ["-1", "0", "7", "34", "2147483647", "-11"],
@@ -180,7 +179,9 @@ class Predicates:
 
 
 def compare_predicates(spark):
-    """Random rows, partitions and deletes under random conditions."""
+    """Compares random filters on partitioned tables with random rows and
+    deletes.
+    """
     write = random.Random(SEED)
     words = ["", "a", "ab", "iceberg", "ice", "caf\u00e9", "zz", "Z", "g"]
 
@@ -231,8 +232,8 @@ def compare_predicates(spark):
         psql("""CREATE SCHEMA IF NOT EXISTS random;
             IMPORT FOREIGN SCHEMA random LIMIT TO (t%d) FROM SERVER fresh
             INTO random;""" % number)
-        # from a plain copy: pushed into Iceberg 1.10.0, LIKE 'a%' fails with a
-        # NullPointerException where a partition value is NULL
+        # Let Spark filter an in-memory copy.  Iceberg 1.10.0 fails with a
+        # NullPointerException on LIKE 'a%' if a partition value is NULL.
         everything = spark.session.table("lake.random.t%d" % number)
         spark.session.createDataFrame(
             everything.collect(), everything.schema).createOrReplaceTempView(

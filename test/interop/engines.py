@@ -1,8 +1,8 @@
-"""The hosted catalog as Spark and PyIceberg are given it: a role of the database,
-and the settings that doc/other-engines.md shows.
+"""Connects Spark and PyIceberg to the hosted catalog, using a database role
+and the settings shown in doc/other-engines.md.
 
-The database is rows.DATABASE; the server is found through PGHOST and its
-relatives, and by the engines through 127.0.0.1:PGPORT.
+The database is rows.DATABASE.  The tests connect through PGHOST, and the
+engines through 127.0.0.1:PGPORT.
 """
 
 import os
@@ -68,7 +68,8 @@ class Spark:
             catalog + ".warehouse": "file://" + warehouse,
             catalog + ".cache-enabled": "false",
             "spark.sql.defaultCatalog": "lake",
-            # the server writes next to what Spark writes, as another user
+            # The server runs as another user and writes to Spark's
+            # directories.
             "spark.hadoop.fs.permissions.umask-mode": "000",
         }
         builder = SparkSession.builder.master("local[1]").appName("hosted")

@@ -1,7 +1,8 @@
-# Sourced: brings the engines that interoperability is tested with, once, and
-# says where they are: ENGINES_PYTHON, SPARK_ICEBERG_JAR, POSTGRESQL_JAR.
+# Source this file to install the engines for the interoperability tests,
+# unless they are cached, and to set ENGINES_PYTHON, SPARK_ICEBERG_JAR and
+# POSTGRESQL_JAR.
 #
-# Fails, it never skips, when one of them cannot be had.
+# An engine that cannot be installed is a failure; tests are never skipped.
 
 . "$(dirname "${BASH_SOURCE[0]}")/../support/shell.sh"
 ENGINES_DIR=${ENGINES_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/lakefdw-engines}
@@ -13,7 +14,7 @@ SPARK_ICEBERG_ARTIFACT=iceberg-spark-runtime-3.5_2.12
 PSYCOPG2_VERSION=2.9.13
 JDBC_VERSION=42.7.14
 
-# what the engines themselves need, from the distribution
+# Debian packages that the engines need.
 engine_packages=
 command -v java >/dev/null || engine_packages="default-jre-headless"
 command -v mvn >/dev/null || engine_packages="$engine_packages maven"

@@ -1,8 +1,8 @@
-"""Random histories of a table: all that Spark and Iceberg's Java API do to rows,
-and rewriting, which changes none.
+"""Generates random table histories with Spark and Iceberg's Java API,
+including compactions and other rewrites that change no rows.
 
-Whoever imports this has WAREHOUSE and SPARK_JAR as its first arguments, as
-write_lake.py does.
+A script that imports this module must take WAREHOUSE and SPARK_JAR as its
+first arguments, because write_lake.py reads them.
 """
 
 import random
@@ -13,10 +13,11 @@ GROUPS = "abc"
 
 
 class History:
-    """A table of few ids, and commits to it.
+    """A small table that receives random commits.
 
-    With deletes, rows go by position, vector and key, and ids repeat; without,
-    files are written anew, and an id is one row.
+    If deletes is true, commits may write position deletes, deletion vectors
+    and equality deletes, and ids may repeat.  Otherwise all changes are
+    copy-on-write, and ids are unique.
     """
 
     def __init__(self, spark, name, version, spec, deletes, seed):
@@ -36,7 +37,7 @@ class History:
         self.insert()
 
     def sql(self, statement):
-        # what the Java API has committed is news to Spark
+        # Spark's cache does not see commits made through the Java API.
         self.spark.run("REFRESH TABLE " + self.name,
                        statement.replace("@", self.name))
 

@@ -1,13 +1,12 @@
-"""The hosted catalog: Spark and PyIceberg commit, PostgreSQL reads.
+"""Reads tables that Spark and PyIceberg commit through the hosted catalog.
 
     hosted.py WAREHOUSE SPARK_JAR JDBC_JAR PSQL
 
-Both engines are given nothing but a role of the database, by the settings that
-doc/other-engines.md shows.  Histories are random (INTEROP_SEED); after each commit our rows
-must be the engine's, while a REPEATABLE READ transaction keeps the rows it had,
-and at the end every snapshot, time, branch and tag must be what Spark reads by
-VERSION AS OF and TIMESTAMP AS OF.  The server is found through PGHOST and its
-relatives, and by the engines through 127.0.0.1:PGPORT.
+See engines.py for how the engines connect.  Histories are random, seeded by
+INTEROP_SEED.  After each commit, our rows must match the engine's, while an
+open REPEATABLE READ transaction must still see its old rows.  At the end,
+every snapshot, timestamp, branch and tag must match what Spark reads with
+VERSION AS OF and TIMESTAMP AS OF.
 """
 
 import datetime as dt
@@ -29,7 +28,7 @@ COMMITS = 14
 
 
 class Reader:
-    """A transaction that keeps what it has seen."""
+    """A REPEATABLE READ transaction whose rows must not change."""
 
     def __init__(self, relation):
         self.connection = engines.connect()
@@ -44,13 +43,13 @@ class Reader:
         return sorted(row[0] for row in self.cursor.fetchall())
 
     def close(self, name):
-        check(name + ": a pin holds while others commit",
+        check(name + ": an open transaction keeps its snapshot",
               self.read() == self.before)
         self.connection.close()
 
 
 class History:
-    """A table and the random commits of Spark to it."""
+    """A table that receives random commits from Spark."""
 
     def __init__(self, spark, number, spec, version):
         self.spark, self.number = spark, number
@@ -99,7 +98,7 @@ class History:
         self.extra += 1
         self.spark.run("ALTER TABLE %s ADD COLUMN extra%d string"
                        % (self.name, self.extra))
-        # waits for every reader, so it is for later
+        # Defer the ALTER, since it would wait for the open reader.
         self.local.append("ALTER FOREIGN TABLE %s ADD COLUMN extra%d text;"
                           % (self.name, self.extra))
 
@@ -151,12 +150,13 @@ def columns_of(frame):
 
 
 def compare_version(history, name, clause, argument, option):
-    """One version by Spark, by lake.at and by a table that is pinned to it."""
+    """Compares a version in Spark with lake.at and with a time travel option.
+    """
     frame = history.spark.session.sql(
         "SELECT * FROM %s %s" % (history.name, clause))
     theirs = spark_rows(history.spark,
                         "SELECT * FROM %s %s" % (history.name, clause))
-    # a branch is read with the current schema, whatever it had at its commits
+    # Spark uses the current schema for branches, but otherwise the snapshot's.
     names = columns_of(frame)
     ours, err = our_rows("(SELECT %s FROM lake.at(NULL::%s, %s))" % (
         ", ".join(names), history.name, argument))
@@ -183,7 +183,7 @@ def compare_versions(history):
     log = session.sql("SELECT made_current_at FROM %s.history"
                       % history.name).collect()
     for row in log:
-        # at the very millisecond, and half a millisecond later
+        # Test the exact commit time, and half a millisecond later.
         for late in (0, 500):
             at = row.made_current_at + dt.timedelta(microseconds=late)
             text = at.strftime("%Y-%m-%d %H:%M:%S.%f")
@@ -239,7 +239,8 @@ def compare_listing(spark):
 
 
 def compare_register(spark):
-    """A table that Spark dropped from the catalog and we register again."""
+    """Registers an existing table under a second name, and reads it in Spark.
+    """
     location = json.loads(run(
         "SELECT to_json(metadata_location) FROM lake.iceberg_tables"
         " WHERE table_namespace = 'db' AND table_name = 't0';"))

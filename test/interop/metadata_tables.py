@@ -1,4 +1,4 @@
-"""Metadata tables: ours against Spark's, column by column.
+"""Compares the metadata functions with Spark's metadata tables.
 
     metadata_tables.py WAREHOUSE SPARK_JAR PSQL
 
@@ -13,16 +13,18 @@ import sys
 import rows
 from rows import canonical, check, key, literal, psql, quoted
 
-# without a version: they tell of the whole table
+# Functions that describe the whole table and take no snapshot argument.
 OF_TABLE = ("snapshots", "history", "refs", "metadata_log_entries")
-# names of comparisons that Spark could not make
+# Comparisons that were skipped because Spark's query failed.
 NOT_COMPARED = []
 OF_VERSION = ("files", "data_files", "delete_files", "entries", "manifests",
               "partitions")
 
 
 def plain(value):
-    """As the engine's row comes in JSON: maps and structs are objects."""
+    """Converts a Spark value to its JSON form; maps and structs become
+    objects.
+    """
     if hasattr(value, "asDict"):
         value = value.asDict(recursive=False)
     if isinstance(value, dict):
@@ -31,14 +33,13 @@ def plain(value):
         return [plain(v) for v in value]
     if isinstance(value, (bytes, bytearray)):
         return bytes(value).hex()
-    if isinstance(value, str):
-        # metadata of a float column: Spark has widened it
-        return canonical(value)
     return canonical(value)
 
 
 def without_scheme(row):
-    """The newest metadata file is called by the path that it was found at."""
+    """Strips "file:", since the newest metadata file may be reported without
+    it.
+    """
     if "file" in row:
         row["file"] = row["file"].removeprefix("file:")
     return row
@@ -55,7 +56,7 @@ def ours_plain(value):
 
 
 def common(ours, theirs):
-    """Spark leaves out columns that say nothing for the table."""
+    """Drops the partition columns that Spark omits for unpartitioned tables."""
     if isinstance(theirs, dict) and isinstance(ours, dict):
         return {k: common(v, theirs[k]) for k, v in ours.items()
                 if k in theirs or k not in ("partition", "spec_id")}
@@ -66,7 +67,8 @@ def common(ours, theirs):
 
 
 def spark_rows(spark, sql):
-    """None where Spark itself fails; main() knows where that may be."""
+    """Returns the rows, or None if Spark fails.  The caller records failures.
+    """
     from py4j.protocol import Py4JJavaError
     from pyspark.errors import PySparkException
 
@@ -77,7 +79,9 @@ def spark_rows(spark, sql):
 
 
 def compare(spark, name, function, relation, frame, snapshot=None):
-    """relation is ours, frame what Spark calls the table."""
+    """Compares one metadata table.  The table's name is relation in PostgreSQL
+    and frame in Spark.
+    """
     version = call = ""
     if snapshot is not None:
         version, call = "VERSION AS OF %d" % snapshot, ", %d" % snapshot
@@ -133,7 +137,7 @@ def differences(ours, theirs, path=""):
 
 
 def compare_table(spark, name, relation, frame):
-    """All metadata tables of a table, at each of its snapshots."""
+    """Compares all of a table's metadata tables, at each of its snapshots."""
     for function in OF_TABLE + OF_VERSION:
         compare(spark, "lake.%s of %s" % (function, name), function, relation,
                 frame)
@@ -152,14 +156,14 @@ def main():
     write_lake.WAREHOUSE, write_lake.JAR = warehouse, jar
     spark = write_lake.Spark()
     for space, table in rows.tables(warehouse):
-        # compare.py has added random tables since, and mapped them elsewhere
+        # Skip the random tables, which compare.py mapped in another schema.
         if space == "random" or not rows.is_for_spark(warehouse, space, table):
             continue
         compare_table(spark, "%s.%s" % (space, table), "%s.%s" % (
             quoted("fresh." + space), quoted(table)),
             "lake.%s.`%s`" % (space, table))
     # Iceberg 1.10.0 fails with a NullPointerException on the manifests of a
-    # table that lost the source column of a former partition field
+    # table after the source column of an old partition field is dropped.
     for name in NOT_COMPARED:
         check(name + " by Spark", " of cases.spec_evolution" in name)
     spark.session.stop()

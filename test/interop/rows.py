@@ -1,7 +1,6 @@
-"""Rows of ours and of the engines in one form, and the count of comparisons.
+"""Normalizes and compares rows from different engines, and counts the results.
 
-Users of this module set PSQL, and DATABASE if it is another one, before they
-call anything.
+Callers must first set PSQL, and DATABASE if it is not "postgres".
 """
 
 import datetime as dt
@@ -48,7 +47,7 @@ def literal(text):
 
 
 def canonical(value):
-    """One form for a value, whether it came as a Python object or as JSON."""
+    """Normalizes a value that came either from a Python API or from JSON."""
     if value is None or isinstance(value, bool):
         return value
     if isinstance(value, (int, decimal.Decimal)):
@@ -81,10 +80,10 @@ def canonical(value):
         value = [canonical(v) for v in value]
         if all(isinstance(v, dict) and set(v) == {"key", "value"}
                for v in value):
-            # a map: its order means nothing
+            # This is a map, so the order of its entries is irrelevant.
             value.sort(key=key)
         return value
-    # a timestamp's zone and trailing zeros are a matter of style
+    # Ignore a timestamp's UTC offset and trailing zeros.
     match = re.fullmatch(r"(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?)"
                          r"(\+00:00)?", value)
     return canonical_timestamp(match[1]) if match else value
@@ -101,7 +100,9 @@ def key(row):
 
 
 def shortest(value):
-    """A float's shortest text that is the same float, as float4 prints."""
+    """Rounds a float4 to the fewest digits that preserve it, as PostgreSQL
+    does.
+    """
     if value is None or value != value or value in (float("inf"),
                                                     float("-inf")):
         return value
@@ -113,7 +114,9 @@ def shortest(value):
 
 
 def float32(frame, rows):
-    """Spark widens float columns; print them as PostgreSQL does a float4."""
+    """Rounds float columns, which PySpark widens to double, like float4
+    output.
+    """
     names = [f.name for f in frame.schema.fields
              if f.dataType.simpleString() == "float"]
     for row in rows:
@@ -130,7 +133,7 @@ def spark_rows(spark, sql):
 
 
 def our_rows(relation, where=""):
-    # by COPY, since psql leaves out U+10FFFF when it prints a result
+    # Use COPY, because psql drops U+10FFFF when it prints a result.
     status, out, err = psql(
         "COPY (SELECT to_jsonb(lake_row) FROM %s lake_row %s) TO STDOUT"
         " (FORMAT csv, DELIMITER E'\\x02', QUOTE E'\\x01');"
@@ -156,9 +159,9 @@ def same(name, ours, theirs, err=""):
 
 
 def difference(here, there):
-    """A row of one side only, next to the most similar one of the other."""
+    """Describes how an unexpected row differs from the closest expected row."""
     if not here or not there:
-        return "only here %s; only there %s" % (here[:3], there[:3])
+        return "unexpected %s; missing %s" % (here[:3], there[:3])
     row = here[0]
     near = max(there, key=lambda other: sum(
         row.get(name) == value for name, value in other.items()))
@@ -170,7 +173,7 @@ def difference(here, there):
 
 
 def tables(warehouse):
-    """(namespace, table) below a warehouse."""
+    """Yields (namespace, table) for each table in a warehouse."""
     for metadata in sorted(glob.glob(warehouse + "/**/metadata",
                                      recursive=True)):
         parts = os.path.relpath(os.path.dirname(metadata),
@@ -179,12 +182,13 @@ def tables(warehouse):
 
 
 def is_for_spark(warehouse, space, table):
-    """Spark's catalog knows its own names of metadata files alone."""
+    """Spark's HadoopCatalog finds only metadata files named vN.metadata.json.
+    """
     return bool(glob.glob("%s/%s/%s/metadata/v*.metadata.json" % (
         warehouse, space.replace(".", "/"), table)))
 
 
 def close():
-    """Prints the closing line and ends the program."""
+    """Prints the totals and exits."""
     print("%d passed, %d failed" % (passed, len(failed)))
     sys.exit(1 if failed else 0)

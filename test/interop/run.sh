@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Interoperability: engines write a lake, we read it, and every row, every older
-# snapshot and the answers to random predicates must be the engines' own; and we
-# write, alone and at the same time as they, and they must read our rows.
-# Closes with "N passed, N failed".  Fails when an engine cannot be had.
+# Interoperability tests.  First other engines write tables, and we must return
+# the same rows as they do, including for old snapshots and random filters.
+# Then we write, alone and concurrently with them, and they must read our rows.
+# Ends with "N passed, N failed".  Fails if an engine cannot be installed.
 set -euo pipefail
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
 cd "$TOP"
@@ -27,7 +27,7 @@ finish()
 trap finish EXIT
 trap 'exit 130' INT TERM
 
-# runs a comparison; its own closing line goes into the totals
+# Runs a comparison script, and adds its counts to the totals.
 compare()
 {
 	local line
@@ -46,7 +46,7 @@ compare()
 }
 
 install_extension >/dev/null
-# Spark and PyIceberg reach the hosted catalog by TCP
+# Spark and PyIceberg connect to the hosted catalog over TCP.
 port=$(python3 -c 'import socket
 s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])')
 cluster_create "listen_addresses = '127.0.0.1'" "port = $port"
@@ -56,7 +56,7 @@ hosted=$(mktemp -d "${TMPDIR:-/tmp}/lakefdw.XXXXXX")
 written=$(mktemp -d "${TMPDIR:-/tmp}/lakefdw.XXXXXX")
 out=$(mktemp "${TMPDIR:-/tmp}/lakefdw.XXXXXX")
 chmod 755 "$warehouse" "$hosted"
-# both sides create files here, as different users
+# The server and the engines both create files here, as different users.
 chmod 777 "$written"
 passed=0
 failed=0
@@ -80,7 +80,7 @@ echo "committing through the hosted catalog, and comparing every version"
 cluster_psql -q -c "CREATE DATABASE hosted" -d postgres
 compare test/interop/hosted.py "$hosted" "$SPARK_ICEBERG_JAR" \
 	"$POSTGRESQL_JAR" "$PG_BIN/psql"
-echo "writing: what Spark, PyIceberg and DuckDB read, and write at once"
+echo "writing tables, and checking them with Spark, PyIceberg and DuckDB"
 cluster_psql -q -c "CREATE DATABASE writes" -d postgres
 compare test/interop/writes.py "$written" "$SPARK_ICEBERG_JAR" \
 	"$POSTGRESQL_JAR" "$PG_BIN/psql"

@@ -1,7 +1,7 @@
-"""Random lake types and values of them, as PostgreSQL's text and as JSON.
+"""Generates random Iceberg types and values, as SQL literals and as JSON.
 
-A kind knows its type in PyIceberg, the column type that shows it here, and makes
-values: extremes, what is hard to write down, and random ones.
+A "kind" combines a PyIceberg type, the matching PostgreSQL type, and a
+generator of extreme, hard-to-quote and random values.
 """
 
 import datetime as dt
@@ -19,7 +19,7 @@ WORDS = ["", "a", "it's", "back\\slash", "\u00e9", "e\u0301", "\u20ac\U0001f600"
 
 
 class Scalar:
-    """One value is text; numbers stand bare in JSON."""
+    """A primitive type.  Values are strings; numbers are not quoted in JSON."""
 
     def __init__(self, lake, column, make, number=False, in_json=True):
         self.lake, self.column, self.make = lake, column, make
@@ -97,7 +97,9 @@ class Struct(Nested):
 
 
 class Map(Nested):
-    """Of strings it is an object in JSON, else a list of keys and values."""
+    """A JSON object if the keys are strings, otherwise a list of key-value
+    pairs.
+    """
 
     def __init__(self, key, element):
         self.key, self.element = key, element
@@ -225,7 +227,7 @@ FIXED = Scalar(iceberg.FixedType(5), "bytea", octets(5, 5))
 BINARY = Scalar(iceberg.BinaryType(), "bytea", octets(0, 40))
 DECIMALS = [decimal_kind(*both) for both in (
     (1, 0), (4, 2), (9, 9), (10, 3), (18, 0), (19, 4), (38, 10), (38, 38))]
-# float4 prints otherwise than the engines do, and NaN is not JSON
+# Floats are excluded: engines format float4 differently, and JSON has no NaN.
 IN_NESTED = [BOOLEAN, INT, LONG, DECIMALS[3], DECIMALS[6], DATE, TIMESTAMP,
              TIMESTAMPTZ, STRING, BINARY]
 SCALARS = [BOOLEAN, INT, LONG, FLOAT, DOUBLE, DATE, TIMESTAMP, TIMESTAMPTZ,
@@ -238,7 +240,7 @@ def counter():
 
 
 def lake_schema(columns):
-    """columns: name -> kind"""
+    """Builds a PyIceberg schema from a dict that maps column names to kinds."""
     from pyiceberg.schema import Schema
 
     next_id = counter()
@@ -254,7 +256,7 @@ def row_sql(columns, random):
 
 
 def random_kind(random, depth=0):
-    """Any type, nested to four levels."""
+    """Returns a random type, nested up to four levels deep."""
     pick = random.randrange(8)
     if pick < 5 or depth > 3:
         return random.choice(IN_NESTED if depth else SCALARS + [TIME])

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Rewrites archives of test/data with real engines.
+# Regenerates the archives in test/data with Spark.
 #
 #   write_archives.sh races|histories ...     see write_<name>.py
 #
-# The engines write below /srv/lake, so that the paths inside of the metadata
-# are neutral; that directory must be absent or empty.
+# Spark writes under /srv/lake, so that the paths in the metadata do not depend
+# on the machine.  That directory must be absent or empty.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 warehouse=/srv/lake
@@ -24,7 +24,7 @@ write_archive()
 	HADOOP_USER_NAME=lake "$ENGINES_PYTHON" "$here/write_$name.py" \
 		"$warehouse" "$SPARK_ICEBERG_JAR"
 
-	# the newest metadata has all snapshots and branches
+	# Keep only the newest metadata file, which has all snapshots and branches.
 	find "$warehouse" -name '.*.crc' -delete
 	for metadata in "$warehouse/$name"/*/metadata; do
 		newest=$(cat "$metadata/version-hint.text")

@@ -1,13 +1,13 @@
 #!/usr/bin/env python3
-"""Writes test/data/avro, which test/unit/test_avro_reader.c reads.
+"""Writes test/data/avro, which test/unit/avro/test_avro_reader.c reads.
 
-fastavro 1.13.1 writes manifests of the same 120 entries in each codec and one
-file with a field of every kind; PyIceberg 0.12.0 writes a manifest as it does
-for tables.  The values follow from an entry's number by rules that the test
-repeats, so that the bytes need not be compared.
+fastavro 1.13.1 writes one manifest per codec, all with the same 120 entries,
+and a file with a field of every type.  PyIceberg 0.12.0 writes one more
+manifest.  Values are computed from the entry number by formulas that the test
+repeats.
 
-Needs: fastavro, python-snappy or cramjam, backports.zstd, pyiceberg.
-Use: write_avro_fixtures.py [DIRECTORY]
+Requires: fastavro, python-snappy or cramjam, backports.zstd, pyiceberg.
+Usage: write_avro_fixtures.py [DIRECTORY]
 """
 import io
 import os

@@ -1,4 +1,4 @@
-"""Writes what test/data/histories.tar.gz has: tables with random histories.
+"""Writes the tables with random histories for test/data/histories.tar.gz.
 
     write_histories.py WAREHOUSE SPARK_JAR
 

@@ -2,10 +2,10 @@
 
     write_lake.py WAREHOUSE SPARK_JAR
 
-WAREHOUSE is an empty directory; what is written there says file:/srv/lake, so
-run it with WAREHOUSE=/srv/lake (write_lake.sh does, and copies the result).
-Engines: Spark with Iceberg's runtime jar (also through its Java API, for what
-Spark SQL cannot write), PyIceberg, and DuckDB for data files without field ids.
+WAREHOUSE must be an empty directory.  Its path is stored in the metadata, so
+write_lake.sh uses /srv/lake and copies the result.  The engines are Spark
+(with Iceberg's Java API for what Spark SQL cannot write), PyIceberg, and
+DuckDB for data files without field IDs.
 """
 
 import datetime as dt
@@ -51,7 +51,7 @@ class Spark:
             self.session.sql(statement)
 
     def table(self, name):
-        """The Java Table object, freshly loaded."""
+        """Loads and returns the Java Table object."""
         catalog = self.jvm.org.apache.iceberg.hadoop.HadoopCatalog(
             self.session.sparkContext._jsc.hadoopConfiguration(),
             "file://" + WAREHOUSE)
@@ -66,7 +66,8 @@ class Spark:
                 space, parts[-1]))
 
     def equality_delete(self, name, columns, rows, partition=None):
-        """Commits one equality delete file over columns with rows."""
+        """Commits an equality delete file with the given key columns and rows.
+        """
         jvm, gateway = self.jvm, self.session.sparkContext._gateway
         table = self.table(name)
         full = table.schema()
@@ -107,7 +108,7 @@ MOR = """'write.delete.mode'='merge-on-read',
 
 
 def shop(spark):
-    """The lake of the guided tour."""
+    """Writes the tables for the guided tour."""
     spark.run("""
         CREATE TABLE shop.orders (
             id bigint NOT NULL, customer_id int, status string,
@@ -185,7 +186,7 @@ def deletes(spark):
         SELECT /*+ COALESCE(1) */ id, concat('v', id) FROM range(0, 100)""", """
         DELETE FROM cases.deletion_vectors WHERE id < 50""", """
         DELETE FROM cases.deletion_vectors WHERE id >= 80""")
-    # position deletes of v2 that a later upgrade to v3 leaves in place
+    # A table with v2 position deletes that is then upgraded to v3.
     spark.run("""
         CREATE TABLE cases.upgraded_deletes (id bigint, val string)
         USING iceberg TBLPROPERTIES ('format-version'='2', %s)""" % MOR, """
@@ -213,10 +214,10 @@ def deletes(spark):
     spark.equality_delete("cases.eq_deletes", ["id"], [(1,)])
     spark.equality_delete("cases.eq_deletes", ["id"], [(None,)])
     spark.equality_delete("cases.eq_deletes", ["name"], [("b",)])
-    # rows written after the delete are not touched by it
+    # An equality delete does not apply to rows written after it.
     spark.run("""
         INSERT INTO cases.eq_deletes VALUES (1, 'again', 'n5')""")
-    # equality ids not in schema order, and a table that then drops the key
+    # Equality IDs that are not in schema order, and a dropped key column.
     spark.run("""
         CREATE TABLE cases.eq_order (payload string, id int, pdate date)
         USING iceberg PARTITIONED BY (pdate)
@@ -235,7 +236,7 @@ def deletes(spark):
         """)
     spark.equality_delete("cases.eq_dropped_key", ["id"], [(2,)])
     spark.run("ALTER TABLE cases.eq_dropped_key DROP COLUMN id")
-    # more keys than any batch size in use
+    # More keys than fit in one batch.
     spark.run("""
         CREATE TABLE cases.eq_many (id int)
         USING iceberg TBLPROPERTIES ('format-version'='2')""", """
@@ -312,7 +313,8 @@ def evolution(spark):
 
 
 def transforms(spark):
-    """One partition transform a table: negative, early and NULL values."""
+    """Writes one table per transform, with negative, pre-1970 and null values.
+    """
     values = """
         (1, -1, -1L, cast(-1.28 AS decimal(5,2)), 'iceberg',
          date'1969-12-31', timestamp'1969-12-31 23:59:59.999999'),
@@ -353,7 +355,7 @@ def transforms(spark):
 
 
 def paged(spark):
-    """Small pages with an index, row groups with bloom filters, deletes."""
+    """Writes a table with small indexed pages, Bloom filters and deletes."""
     spark.run("""
         CREATE TABLE cases.paged (id bigint, k int, t string, d decimal(9,2),
             u string, day date, tags array<int>)
@@ -400,7 +402,7 @@ def misc(spark):
         CREATE TABLE cases.avro_files (id int) USING iceberg
         TBLPROPERTIES ('write.format.default'='avro')""", """
         INSERT INTO cases.avro_files VALUES (1)""")
-    # floats with NaN, signed zeros, infinities; bounds exclude NaN
+    # NaN, signed zeros and infinities.  Column bounds exclude NaN.
     spark.run("""
         CREATE TABLE cases.floats (id int, f float, d double) USING iceberg
         """, """
@@ -414,7 +416,7 @@ def misc(spark):
             (6, cast('Infinity' AS float), double('Infinity')),
             (7, cast('-Infinity' AS float), double('-Infinity')),
             (8, NULL, NULL)""")
-    # no metrics in the manifests at all
+    # Manifests without column metrics.
     spark.run("""
         CREATE TABLE cases.no_metrics (id int, t string) USING iceberg
         TBLPROPERTIES ('write.metadata.metrics.default'='none')""", """
@@ -425,7 +427,7 @@ def misc(spark):
             (1, 10), (2, NULL), (3, 30), (4, NULL), (5, 50)""", """
         INSERT INTO cases.some_nulls SELECT /*+ COALESCE(1) */ * FROM VALUES
             (6, NULL), (7, NULL)""")
-    # bounds cut inside and after multi-byte characters
+    # Bounds that are truncated at multibyte characters.
     spark.run("""
         CREATE TABLE cases.text_bounds (id int, t string) USING iceberg""", """
         INSERT INTO cases.text_bounds SELECT /*+ COALESCE(1) */ * FROM VALUES
@@ -480,7 +482,7 @@ def misc(spark):
 
 
 def pyiceberg_tables():
-    """NNNNN-uuid metadata names, no version hint; all primitive types."""
+    """Writes tables with NNNNN-uuid metadata file names and no version hint."""
     import pyarrow as pa
     from pyiceberg.catalog.sql import SqlCatalog
     from pyiceberg.schema import Schema
@@ -541,7 +543,8 @@ def pyiceberg_tables():
                                   field.type.storage_type))
          for field in schema], schema=schema))
 
-    # several commits, one partitioned by day, deletes as copy-on-write
+    # A table partitioned by day, with three appends and a copy-on-write
+    # delete.
     table = catalog.create_table(
         "py.daily",
         schema=Schema(NestedField(1, "id", LongType()),
@@ -559,7 +562,7 @@ def pyiceberg_tables():
             "v": [i / 4 for i in range(start, start + 10)]}, schema=arrow))
     table.delete("id >= 12 and id < 15")
 
-    # data files without field ids: DuckDB's, adopted with a name mapping
+    # A DuckDB file without field IDs, imported with a name mapping.
     import duckdb
 
     directory = WAREHOUSE + "/py/adopted/data"
@@ -575,7 +578,7 @@ def pyiceberg_tables():
                       NestedField(2, "t", StringType()),
                       NestedField(3, "amount", DecimalType(10, 2))))
     table.add_files(["file://%s/duck.parquet" % directory])
-    # dropped and added again: the old values stay hidden
+    # Dropping a column and adding it again must not expose the old values.
     with table.update_schema() as update:
         update.delete_column("t")
     with table.update_schema() as update:
@@ -588,7 +591,9 @@ def pyiceberg_tables():
 
 
 def measures(catalog):
-    """More rows than ANALYZE needs; columns that know of each other."""
+    """Writes a table with correlated columns and more rows than ANALYZE
+    samples.
+    """
     import random
 
     import pyarrow as pa
@@ -627,7 +632,7 @@ def measures(catalog):
 
 
 def nested_shapes(catalog):
-    """Lists, structs and maps inside each other: odd ones, then many."""
+    """Writes nested lists, structs and maps: edge cases, then random rows."""
     import random
 
     import pyarrow as pa
@@ -723,7 +728,7 @@ def nested_shapes(catalog):
 
 
 def odd_values(catalog):
-    """One value a row that files can hold and a reader must not show."""
+    """Writes invalid and out-of-range values, at most one per row."""
     import pyarrow as pa
     import pyarrow.parquet as pq
     from pyiceberg.schema import Schema
@@ -732,7 +737,9 @@ def odd_values(catalog):
         TimeType, TimestampType)
 
     def column(kind, width, values):
-        """a column of any bits, row ids to integers; the others are zero"""
+        """Builds an unvalidated column from {row id: integer}; the default is
+        0.
+        """
         bits = b"".join(values.get(i, 0).to_bytes(width, "little", signed=True)
                         for i in range(1, 13))
         return pa.Array.from_buffers(kind, 12, [None, pa.py_buffer(bits)])

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Rewrites test/data/lake with real engines (see write_lake.py).
+# Regenerates test/data/lake with real engines (see write_lake.py).
 #
-# The engines write below /srv/lake, so that the paths inside of the metadata
-# are neutral; that directory must be absent or empty.
+# The engines write under /srv/lake, so that the paths in the metadata do not
+# depend on the machine.  That directory must be absent or empty.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 target=$here/../data/lake

@@ -1,10 +1,10 @@
-"""Writes what test/data/races.tar.gz has: commits to race against.
+"""Writes the concurrent commits for test/data/races.tar.gz.
 
     write_races.py WAREHOUSE SPARK_JAR
 
-Each table is one base with nine rows, and some commits that Spark and Iceberg's
-Java API have made on it, each as if the others had not been: the branch of that
-name has it.  Run by write_archives.sh with WAREHOUSE=/srv/lake.
+Each table has a base snapshot with nine rows.  Spark and Iceberg's Java API
+apply several independent commits to that base, and each is kept on a branch
+named after the operation.  Run by write_archives.sh with WAREHOUSE=/srv/lake.
 """
 
 import json
@@ -14,7 +14,8 @@ import write_lake
 
 
 def base(spark, name, version):
-    """Three files, each of three rows: f in partition a is the last."""
+    """Writes three files of three rows.  The last has ids 1-3, in partition a.
+    """
     spark.run("""
         CREATE TABLE %s (id bigint, grp string, val bigint)
         USING iceberg PARTITIONED BY (grp)
@@ -26,7 +27,8 @@ def base(spark, name, version):
 
 
 def write_row_delta(spark, name, keys, rows, group="a"):
-    """Equality deletes of ids, and rows, all of one group, as one commit."""
+    """Commits equality deletes on id together with new rows, in one partition.
+    """
     jvm, gateway = spark.jvm, spark.session.sparkContext._gateway
     iceberg = jvm.org.apache.iceberg
     table = spark.table(name)
@@ -49,7 +51,8 @@ def write_row_delta(spark, name, keys, rows, group="a"):
             table.io().newOutputFile(path),
             iceberg.encryption.EncryptionKeyMetadata.EMPTY)
 
-    # py4j would make ints of small numbers
+    # Pass values as JSON, since py4j converts small numbers to Integer, not
+    # Long.
     jackson = jvm.com.fasterxml.jackson.databind
     mapper = jackson.ObjectMapper().enable(
         jackson.DeserializationFeature.USE_LONG_FOR_INTS)
@@ -88,16 +91,16 @@ def commits(spark, name, version):
 
     def keep(branch, play):
         play()
-        # what the Java API has committed is news to Spark
+        # Spark's cache does not see commits made through the Java API.
         spark.run("REFRESH TABLE %s" % name,
                   "ALTER TABLE %s CREATE BRANCH %s" % (name, branch),
                   "CALL lake.system.rollback_to_snapshot('%s', %d)"
                   % (name, head))
 
-    # f and the other file of its partition become one
+    # Merge the two files of partition a.
     keep("compact", lambda: spark.run(rewrite(name, "a")))
     keep("compact_other", lambda: spark.run(rewrite(name, "b")))
-    # row 2 of f, by equality; the second time with a new row 2
+    # Delete id 2 by equality.  The upsert also inserts a new row with that id.
     if version > 1:
         keep("equality_delete",
              lambda: write_row_delta(spark, name, [2], []))

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Writes test/data/reader: the Parquet files of test/unit/test_task_reader.c.
+"""Writes test/data/reader, for test/unit/data/read/test_task_reader.c.
 
     write_reader_fixtures.py [DIRECTORY]        needs pyarrow
 
-Field ids are Iceberg's; paths in delete files lie below /srv/lake, which the
-test maps to the directory.
+Columns have Iceberg field IDs.  Paths in delete files are under /srv/lake,
+which the test maps to the directory.
 """
 import datetime
 import decimal
@@ -28,7 +28,7 @@ def field(name, kind, field_id=None, nullable=True):
 
 
 def write(name, fields, columns, **options):
-    """Writes columns, one list a field."""
+    """Writes a Parquet file; columns has one list of values per field."""
     schema = pa.schema(fields)
     table = pa.Table.from_arrays(
         [pa.array(values, type=f.type)
@@ -51,9 +51,9 @@ def write_groups():
 
 
 def write_repeated():
-    """1,024 rows of lists of 20 times the same string of 1 MiB, in 3 kB.
+    """1,024 lists that each repeat a 1 MiB string 20 times, in a 3 kB file.
 
-    The ids are those of the column ls of cases.nested_types in the sample lake.
+    The field IDs match column ls of cases.nested_types in the sample lake.
     """
     text = pa.DictionaryArray.from_arrays(
         pa.array([0] * 20480, type=pa.int32()), pa.array(["x" * (1 << 20)]))
@@ -69,7 +69,7 @@ def write_repeated():
 
 
 def write_pages():
-    """One row group of 20,000 rows with many small pages a column."""
+    """One row group of 20,000 rows with many small pages per column."""
     rows = range(20000)
     write("pages.parquet",
           [field("id", pa.int64(), 1, False), field("text", pa.string(), 2)],
@@ -87,7 +87,8 @@ def path_fields(with_ids=True):
 
 
 def write_position_deletes():
-    """Positions in groups.parquet, spelled in several ways."""
+    """Position deletes for groups.parquet, with several spellings of its path.
+    """
     groups = "hdfs://namenode:8020/srv/lake/groups.parquet"
     other = "/srv/lake/other.parquet"
     write("positions.parquet", path_fields(),
@@ -108,7 +109,7 @@ def write_position_deletes():
 
 
 def write_old():
-    """A file from before promotions, additions and a drop."""
+    """A file written before columns were promoted, added and dropped."""
     inner = pa.struct([field("x", pa.int32(), 6)])
     write("old.parquet",
           [field("id", pa.int32(), 1), field("f", pa.float32(), 2),
@@ -120,7 +121,7 @@ def write_old():
 
 
 def write_without_ids():
-    """As a Hive table would have it before migration."""
+    """A file without field IDs, as in a table migrated from Hive."""
     write("without_ids.parquet",
           [field("a", pa.int64()), field("b", pa.string()),
            field("s", pa.struct([field("x", pa.int32()),
@@ -132,7 +133,8 @@ def write_without_ids():
 
 
 def write_equality_deletes():
-    """Rows and keys, among them NULL, another column order and floats."""
+    """Data and equality deletes, with null, reordered, float and nested keys.
+    """
     fields = [field("id", pa.int64(), 1), field("name", pa.string(), 2),
               field("p", pa.int32(), 3)]
     write("keys.parquet", fields,
@@ -151,7 +153,7 @@ def write_equality_deletes():
 
 
 def write_many():
-    """50,000 rows and keys for all of them but five."""
+    """50,000 rows, and equality deletes for all but five of them."""
     options = {"use_dictionary": False,
                "column_encoding": {"id": "DELTA_BINARY_PACKED"}}
     fields = [field("id", pa.int64(), 1, False)]
@@ -201,7 +203,7 @@ def write_nested():
 
 
 def write_lineage():
-    """Rows that were rewritten, with and without their old ids."""
+    """Rewritten rows, with and without stored row lineage values."""
     write("lineage.parquet",
           [field("id", pa.int64(), 1), field("_row_id", pa.int64(), 2147483540),
            field("_last_updated_sequence_number", pa.int64(), 2147483539)],
@@ -209,13 +211,14 @@ def write_lineage():
 
 
 def write_raw(name, data):
-    """Writes bytes that no Parquet library makes."""
+    """Writes a file with exactly the given bytes."""
     with open(os.path.join(TARGET, name), "wb") as out:
         out.write(data)
 
 
 def write_others():
-    """The head of files in other formats; a deletion vector of 1,3,5,7,9."""
+    """ORC and Avro magic bytes, and a deletion vector for rows 1, 3, 5, 7, 9.
+    """
     write_raw("other.orc", b"ORC" + bytes(29))
     write_raw("other.avro", b"Obj\1" + bytes(28))
     write_raw("vector.bin", bytes.fromhex(

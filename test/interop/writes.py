@@ -1,8 +1,8 @@
-"""PostgreSQL writes; Spark, PyIceberg and DuckDB read, and write at once.
+"""Tests tables that lakefdw writes against Spark, PyIceberg and DuckDB.
 
     writes.py WAREHOUSE SPARK_JAR JDBC_JAR PSQL [SUBJECT ...]
 
-INTEROP_SEED gives other rows.
+INTEROP_SEED sets the random seed.
 """
 
 import os
@@ -36,7 +36,8 @@ SUBJECTS = {
 
 
 def main():
-    # the server may be another user, and writes next to what engines wrote
+    # The server may run as another user, and writes to the engines'
+    # directories.
     os.umask(0)
     engines.set_up(WAREHOUSE)
     lake = Lake(WAREHOUSE, JAR + "," + JDBC)

@@ -1,8 +1,8 @@
-"""Tables that PostgreSQL writes, and what each engine finds in them.
+"""Helpers for reading tables written by lakefdw in each engine.
 
-A Lake is the hosted catalog with its engines; a Table of it has a heap table
-beside it, to which the same statements are applied: every reader must find the
-rows of the heap.
+A Lake holds the engines that are connected to the hosted catalog.  A Table
+pairs a lake table with a heap table.  Both receive the same statements, so
+every engine must return the rows of the heap table.
 """
 
 import re
@@ -14,7 +14,7 @@ from engines import run
 from rows import (canonical, check, our_rows, psql, quoted, same, shortest,
                   spark_rows)
 
-# columns of files of version 3 that are no table's
+# Row lineage columns, which v3 data files can have in addition to the schema.
 LINEAGE = ["_row_id", "_last_updated_sequence_number"]
 
 
@@ -33,7 +33,7 @@ class Lake:
 
 
 class Table:
-    """A lake table that exists, mapped, and its heap."""
+    """Maps an existing lake table, and creates a matching heap table."""
 
     def __init__(self, lake, space, name, for_spark=True):
         self.lake, self.space, self.name = lake, space, name
@@ -49,7 +49,8 @@ class Table:
                self.local))
 
     def both(self, statement):
-        """Runs a statement, with the table as %s, on lake and heap."""
+        """Runs a statement on both tables; %s is replaced with the table name.
+        """
         for relation in (self.local, self.heap):
             status, _, err = psql(statement.replace("%s", relation))
             if status != 0:
@@ -60,7 +61,7 @@ class Table:
     def pyiceberg(self):
         return self.lake.catalog.load_table(self.ident)
 
-    # ---- the rows that each reader finds ----
+    # ---- reading the table in each engine ----
 
     def expected(self):
         rows, err = our_rows(self.heap)
@@ -86,7 +87,9 @@ class Table:
             return None, error
 
     def compare(self, name):
-        """What everybody reads now."""
+        """Compares the current rows in lakefdw, Spark and PyIceberg with the
+        heap.
+        """
         name = "%s %s" % (self.ident, name)
         expected = self.expected()
         ours, err = our_rows(self.local)
@@ -100,7 +103,7 @@ class Table:
         same(name + " by PyIceberg", rows, list(map(vague, expected)), err)
 
     def compare_versions(self):
-        """Every snapshot that there is, ours by lake.at."""
+        """Compares lake.at with Spark and PyIceberg for every snapshot."""
         for number in snapshots(self):
             name = "%s at %d" % (self.ident, number)
             ours, err = our_rows("lake.at(NULL::%s, snapshot => %d)"
@@ -116,7 +119,9 @@ class Table:
                  list(map(vague, ours)), err)
 
     def compare_duckdb(self, name):
-        """Only of tables without deletes: DuckDB is given the files alone."""
+        """Reads the data files in DuckDB.  The table must have no delete
+        files.
+        """
         files = [task.file.file_path.removeprefix("file://")
                  for task in self.pyiceberg().scan().plan_files()]
         expected = self.expected()
@@ -160,7 +165,7 @@ def vague(value):
 
 
 def renamed(value):
-    """Undoes the spelling of names that Parquet columns have."""
+    """Decodes the _xHH escapes in Parquet column names."""
     if isinstance(value, dict):
         return {original(k): renamed(v) for k, v in value.items()}
     if isinstance(value, list):

@@ -1,5 +1,5 @@
-"""Histories of inserts, updates and deletes of ours, as other engines read them,
-and what Java's parser and metadata tables say of our commits.
+"""Runs random inserts, updates and deletes in lakefdw, and checks the rows,
+row lineage and metadata tables that other engines read.
 """
 
 import os
@@ -7,15 +7,15 @@ import random
 
 import metadata_tables
 from engines import run
-from rows import canonical, check, our_rows, quoted, same, spark_rows
-from written import Table, snapshots
+from rows import check, our_rows, quoted, same, spark_rows
+from written import Table
 
 MERGE_ON_READ = {"write.delete.mode": "merge-on-read",
                  "write.update.mode": "merge-on-read"}
 COPY_ON_WRITE = {"write.delete.mode": "copy-on-write",
                  "write.update.mode": "copy-on-write"}
 MERGED = {"commit.manifest.min-count-to-merge": "3"}
-# name -> (version, partitioning, properties, statements)
+# name -> (version, partitioning, properties, number of statements)
 HISTORIES = {
     "v1": (1, "part", MERGED, 8),
     "v2_mor": (2, "", {**MERGE_ON_READ, **MERGED}, 14),
@@ -91,7 +91,7 @@ class History:
 
     def statement(self, number):
         if self.version == 1:
-            # a table of version 1 has no rows deleted one by one, but files
+            # Version 1 has no delete files, so delete only whole data files.
             return (self.insert if number % 4 < 3 else self.everything)()
         if number < 2:
             return self.insert()
@@ -103,7 +103,9 @@ class History:
              self.several])()
 
     def check_lineage(self, name):
-        """A row that stays keeps both numbers, a changed one its id alone."""
+        """Checks that every row keeps its row ID, and that only changed rows
+        get a new sequence number.
+        """
         table = self.table
         sequence = table.pyiceberg().metadata.last_sequence_number
         theirs = spark_rows(
@@ -124,7 +126,7 @@ class History:
                 if self.rows[number] != rows_before[number]:
                     expected = (expected[0], sequence)
             elif row_id in self.row_ids:
-                expected = "an id of its own"
+                expected = "an unused row ID"
             if (row_id, updated) != expected:
                 wrong.append((number, row_id, updated, expected))
             self.row_ids.add(row_id)
@@ -143,7 +145,7 @@ def compare_history(lake, name, seed):
              table.expected(), err)
         if history.version == 3:
             history.check_lineage("%s after %d" % (table.ident, number))
-    table.compare("at last")
+    table.compare("at the end")
     table.compare_versions()
     metadata_tables.compare_table(lake.spark, table.ident, table.local,
                                   table.spark_name)

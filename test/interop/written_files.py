@@ -1,7 +1,8 @@
-"""Tables of a file catalog, which Spark's HadoopCatalog and we write to in turn.
+"""Writes to file-catalog tables alternately from lakefdw and Spark.
 
-Every statement is one that both understand; a heap gets all of them.  Not at
-once: Hadoop's local file system replaces a version that has just been named.
+Every statement is valid in both, and is also applied to a heap table.  The
+writes are not concurrent, because on a local file system Spark's HadoopCatalog
+can overwrite a metadata file that another writer has just created.
 """
 
 import glob
@@ -16,7 +17,7 @@ STATEMENTS = 9
 
 
 def open_catalog(lake):
-    """The same directory as Spark's catalog "files" and our server "files"."""
+    """Creates a Spark catalog and a foreign server that share one directory."""
     directory = lake.warehouse + "/files"
     catalog = "spark.sql.catalog.files"
     os.makedirs(directory, exist_ok=True)
@@ -30,7 +31,7 @@ def open_catalog(lake):
 
 
 def by_pyiceberg(directory, name):
-    """Whoever has no such catalog reads the newest metadata file."""
+    """PyIceberg has no HadoopCatalog, so open the newest metadata file."""
     from pyiceberg.table import StaticTable
 
     versions = glob.glob("%s/db/%s/metadata/v*.metadata.json"

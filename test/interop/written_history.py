@@ -1,8 +1,9 @@
-"""One history, moved by Spark's procedures on a table and by ours on its twin.
+"""Compares lakefdw's snapshot management functions with Spark's procedures.
 
-Both must do the same at each step of a random script, or refuse it, and have the
-same snapshots, parents, refs and rows afterwards.  Rows are written by either
-engine to either table, so each goes on from what the other has left.
+A random script runs on two tables, one managed by each engine.  Each step must
+return the same result or fail on both, and leave equivalent snapshots, refs
+and history.  Either engine may write rows to either table, so each must handle
+the other's metadata.
 """
 
 import random
@@ -11,13 +12,14 @@ import engines
 from rows import check, our_rows, same, spark_rows
 
 STEPS = 60
-# what the format says of a snapshot, whoever made it
+# Snapshot summary fields that do not depend on the engine.
 SUMMARY = ("added-records", "deleted-records", "total-records", "wap.id",
            "published-wap-id")
 
 
 class Twin:
-    """A table; snapshots are known by their places in its metadata."""
+    """One of the two tables.  Snapshots are compared by index, as IDs differ.
+    """
 
     def __init__(self, lake, name):
         self.lake, self.name = lake, "twins." + name
@@ -60,7 +62,7 @@ class Twin:
                           " lake.history('%s')" % self.name)]
         return {"snapshots": snapshots, "refs": refs, "log": log}
 
-    # ---- rows, by either engine ----
+    # ---- writing rows with either engine ----
 
     def write(self, by_spark, statement, wap_id=None):
         if by_spark:
@@ -74,7 +76,8 @@ class Twin:
             self.query(statement % self.name)
             self.query("RESET lakefdw.wap_id")
 
-    # ---- procedures: what came back, with places for ids; None: refused ----
+    # These methods return (result, error message).  In the result, snapshot
+    # IDs are replaced with indexes.  It is None if the call failed.
 
     def by_spark(self, procedure, *arguments):
         statement = "CALL lake.system.%s(%s)" % (procedure, ", ".join(
@@ -118,7 +121,7 @@ class Script:
         self.ours.write(swap, statement, wap_id)
 
     def both_call(self, name, *arguments):
-        """arguments: places of snapshots as (place,), others as they are"""
+        """Calls a procedure on both tables.  Pass a snapshot as (index,)."""
         results = []
         for twin, call in ((self.spark, self.spark.by_spark),
                            (self.ours, self.ours.by_us)):
@@ -138,7 +141,9 @@ class Script:
         self.both_write("INSERT INTO %%s VALUES (%d, 'x')" % self.next_id)
 
     def delete(self):
-        """One row that is there: for none, Spark commits an empty snapshot."""
+        """Deletes an existing row.  With no match, Spark would still add a
+        snapshot.
+        """
         ids = self.ours.query("SELECT id FROM %s ORDER BY id" % self.ours.name)
         if ids:
             self.both_write("DELETE FROM %%s WHERE id = %d"

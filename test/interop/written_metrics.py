@@ -1,4 +1,5 @@
-"""Column metrics of our files, beside those that Spark computes of equal rows."""
+"""Compares the column metrics that lakefdw and Spark write for the same rows.
+"""
 
 import random
 
@@ -7,7 +8,7 @@ from metadata_tables import differences, plain
 from rows import check
 from written_types import create, insert
 
-# Spark cannot write uuids
+# Spark cannot write UUIDs.
 COLUMNS = {
     "b": values.BOOLEAN, "i": values.INT, "l": values.LONG, "f": values.FLOAT,
     "d": values.DOUBLE, "da": values.DATE, "ts": values.TIMESTAMP,
@@ -32,7 +33,7 @@ METRICS = ("record_count", "value_counts", "null_value_counts",
 def metrics(table):
     rows = table.lake.spark.session.sql("SELECT %s FROM %s.files" % (
         ", ".join(METRICS), table.spark_name)).collect()
-    # no map and an empty one say the same
+    # A missing map is equivalent to an empty one.
     return [{k: v or None for k, v in plain(row).items()} for row in rows]
 
 
@@ -50,5 +51,5 @@ def compare_metrics(lake, seed):
         lake.spark.run("INSERT INTO %s SELECT * FROM %s" % (
             theirs.spark_name, ours.spark_name))
         found, expected = metrics(ours), metrics(theirs)
-        check("%s: metrics are Spark's, with %s" % (ours.ident, modes),
+        check("%s: metrics match Spark's, with %s" % (ours.ident, modes),
               found == expected, differences(found, expected)[:6])

@@ -1,4 +1,6 @@
-"""Partition values, which must be Java's own for each row."""
+"""Checks that lakefdw computes the same partition values as Iceberg's Java
+library.
+"""
 
 import random
 
@@ -8,16 +10,17 @@ from written import Table
 from written_types import insert
 
 
-
 def above_the_least(kind):
-    """Without values whose truncation has a digit more, which Java refuses."""
+    """Excludes values that exceed the precision when truncated; Java rejects
+    them.
+    """
     def make(pick):
         value = kind.make(pick)
         return value.lstrip("-") if value.startswith("-99") else value
     return values.Scalar(kind.lake, kind.column, make, number=True)
 
 
-# column -> (kind, transforms as Spark SQL spells them, its functions' names)
+# column -> (kind, transforms in Spark SQL syntax)
 TRANSFORMS = {
     "i": (values.INT, ["bucket(16, i)", "truncate(10, i)"]),
     "l": (values.LONG, ["bucket(7, l)", "truncate(1000, l)"]),
@@ -50,7 +53,7 @@ def spark_type(kind):
 
 
 def field_name(transform, column):
-    """As Spark names the partition field."""
+    """Returns Spark's name for a partition field."""
     kind = transform.partition("(")[0]
     return column + {"bucket": "_bucket", "truncate": "_trunc",
                      "years": "_year", "months": "_month", "days": "_day",
@@ -68,7 +71,8 @@ def create(lake, name, columns, transforms, version):
 
 
 def compare_values(table, transforms):
-    """Each row's partition against what Java's functions say of the row."""
+    """Compares each row's partition value with the result of Java's transform.
+    """
     for column, transform in transforms:
         field = "_partition." + field_name(transform, column)
         call = transform
@@ -81,7 +85,7 @@ def compare_values(table, transforms):
             "SELECT %s AS row, %s AS partition, %s AS expected FROM %s"
             " WHERE NOT (%s <=> %s)" % (column, field, call, table.spark_name,
                                         field, call)).collect()
-        check("%s: %s is Java's" % (table.ident, transform), not wrong,
+        check("%s: %s matches Java" % (table.ident, transform), not wrong,
               wrong[:3])
 
 
@@ -90,7 +94,8 @@ def compare_partitions(lake, seed):
     pick = random.Random(seed)
     every = [(column, transform) for column, (_, transforms) in
              TRANSFORMS.items() for transform in transforms]
-    # two fields a table: from different ends, so that most differ in kind
+    # Use up to three fields per table, from distant parts of the list for
+    # variety.
     for number in range((len(every) + 2) // 3):
         chosen = every[number::(len(every) + 2) // 3]
         columns = {"k": values.LONG, **{

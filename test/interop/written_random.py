@@ -1,7 +1,7 @@
-"""Round trips by property: any schema, any rows, any layout of files.
+"""Round-trip tests with random schemas, rows and file layouts.
 
-What PostgreSQL writes, and changes after, everybody must read as it is in a heap
-table.  INTEROP_TABLES says how many tables are made.
+After lakefdw writes and then changes a table, every engine must return the
+same rows as a heap table.  INTEROP_TABLES sets the number of tables.
 """
 
 import os
@@ -19,7 +19,7 @@ NOT_IN_BUCKETS = [values.BOOLEAN, values.FLOAT, values.DOUBLE, values.FIXED]
 
 
 def has_time(kind):
-    """Of which Spark knows nothing."""
+    """Returns whether a type contains time, which Spark does not support."""
     parts = [getattr(kind, name) for name in ("element", "key")
              if hasattr(kind, name)]
     parts += getattr(kind, "fields", {}).values()
@@ -40,7 +40,8 @@ def properties(pick):
 
 
 def partition(pick, table, columns):
-    """By one of the columns that can be a source, of few partitions."""
+    """Partitions the table by a random column, if a transform suits its type.
+    """
     column, kind = pick.choice(list(columns.items()))
     if not isinstance(kind, values.Scalar):
         return

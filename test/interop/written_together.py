@@ -1,11 +1,13 @@
 """PostgreSQL, Spark and PyIceberg write to one table at the same time.
 
-Each writer adds rows, changes and deletes its own, and counts in a row that all
-share, while Spark writes the files anew.  Who is refused has changed nothing; what
-was acknowledged is there once, for every reader, and no deleted row comes back.
+Each writer inserts, updates and deletes its own rows and increments a shared
+counter row, while Spark also compacts the table.  A rejected commit must
+change nothing, every engine must see each acknowledged change exactly once,
+and no deleted row may reappear.
 
-They go on in rounds of one commit each, or the fastest would win all races.  In
-some rounds rows are only added, which hinders nobody.  INTEROP_ROUNDS makes more.
+Writers make one commit per round, since otherwise the fastest would win every
+race.  In every third round they only insert, which cannot conflict.
+INTEROP_ROUNDS sets the number of rounds.
 """
 
 import os
@@ -18,7 +20,7 @@ from rows import check
 from written import Table
 
 ROUNDS = int(os.environ.get("INTEROP_ROUNDS", "6"))
-# what engines say of a commit that they did not make
+# Fragments of the engines' error messages for commit conflicts.
 REFUSALS = ("CommitFailed", "ValidationException", "Cannot commit",
             "Found conflicting", "Missing required files",
             "could not serialize", "has changed since",
@@ -36,7 +38,9 @@ HISTORIES = {
 
 
 class Writer(threading.Thread):
-    """Knows which of its rows there must be, and how often it has counted."""
+    """A thread that tracks its expected rows and its increments of the
+    counter.
+    """
 
     def __init__(self, table, number, seed, together):
         super().__init__()
@@ -89,7 +93,9 @@ class Writer(threading.Thread):
 
 
 class PostgreSQL(Writer):
-    """Commits at any moment of what the slower ones do."""
+    """Waits a random time, so that its commits overlap the slower engines'
+    work.
+    """
 
     def run(self):
         self.connection = engines.connect()
@@ -127,7 +133,7 @@ class Compaction(Writer):
 
 
 class PyIceberg(Writer):
-    """Appends only: it rewrites whole files to change a row."""
+    """Only appends, because PyIceberg rewrites whole files to change a row."""
 
     def step(self, _only_adds):
         key = self.first + self.committed + self.refused + 1
@@ -151,7 +157,7 @@ def compare_together(lake, seed):
         table = Table(lake, "together", name)
         table.both("INSERT INTO %s VALUES (0, 0);")
         kinds = [PostgreSQL, PostgreSQL, Spark, Compaction]
-        # PyIceberg does not write version 3
+        # PyIceberg cannot write format version 3.
         kinds += [PyIceberg] if properties["format-version"] == "2" else []
         together = threading.Barrier(len(kinds), timeout=300)
         writers = [kind(table, number + 1, seed, together)

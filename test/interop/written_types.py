@@ -1,11 +1,11 @@
-"""Values of every type that we write, as other engines read them."""
+"""Writes values of many types, and checks that other engines read them back."""
 
 import random
 
 import values
 from written import Table
 
-# Spark knows neither times nor, as a column to read, another uuid than text
+# Spark does not support time, and reads uuid as a string.
 COLUMNS = {
     "id": values.LONG, "boolean": values.BOOLEAN, "int": values.INT,
     "float": values.FLOAT, "double": values.DOUBLE, "date": values.DATE,
@@ -39,7 +39,7 @@ def create(lake, space, name, columns, version, for_spark=True, **properties):
         "%s.%s" % (space, name), values.lake_schema(columns),
         properties={"format-version": str(min(version, 2)), **properties})
     if version > 2:
-        # PyIceberg reads them and does not write them
+        # PyIceberg can read format version 3, but cannot write it.
         lake.spark.run("ALTER TABLE lake.%s.`%s` SET TBLPROPERTIES"
                        " ('format-version'='%d')" % (space, name, version))
     return Table(lake, space, name, for_spark)
@@ -48,7 +48,7 @@ def create(lake, space, name, columns, version, for_spark=True, **properties):
 def insert(table, columns, pick, count):
     rows = ["(%s)" % ", ".join(["NULL"] * len(columns))] + [
         values.row_sql(columns, pick) for _ in range(count)]
-    # the text of a statement is the same for both
+    # Generate the rows once, so that both tables get the same values.
     table.both("INSERT INTO %%s VALUES %s;" % ", ".join(rows).replace(
         "%s", "%%s"))
 

@@ -1,13 +1,12 @@
-"""Indents the C sources with pg_bsd_indent, as PostgreSQL's own are, with our
-typedef lists.
+"""Formats the C sources in PostgreSQL's style, using pg_bsd_indent.
 
-    indent.py              rewrites
-    indent.py --check      reports what it would rewrite, exits 1 if anything
-    indent.py --typedefs   regenerates the lists from the sources
+    indent.py              reformats the files in place
+    indent.py --check      prints the differences, and exits 1 if there are any
+    indent.py --typedefs   regenerates the typedef lists from the sources
 
-The core half has a list of its own, so that no name of the server's is taken for
-a type there.  As PostgreSQL's pgindent does, text that the program cannot
-parse is hidden from it, by other text of the same length.
+The server's typedefs apply only to src/pg, so that their names are not
+mistaken for types elsewhere.  Constructs that pg_bsd_indent cannot parse are
+temporarily replaced with placeholders of the same length.
 """
 
 import difflib
@@ -29,7 +28,7 @@ BUILT_IN = ("bool size_t ssize_t va_list uintptr_t sigjmp_buf int8_t int16_t"
             " __m256i json_tokener json_object DIR EVP_MD_CTX unsigned___int128").split()
 SERVER = set("Datum Oid Size int8 int16 int32 int64 uint8 uint16 uint32"
              " uint64 bytea dsm_segment shm_toc slock_t".split())
-# pgindent's own
+# The options that pgindent uses.
 FLAGS = ("-bad -bap -bbb -bc -bl -cli1 -cp33 -cdb -nce -d0 -di12 -nfc1 -i4"
          " -l79 -lp -lpl -nip -npro -sac -tpg -ts4").split()
 
@@ -59,7 +58,7 @@ def write_typedefs():
 
 
 def closing(text, start):
-    """The index of the brace that closes the one at start."""
+    """Returns the index of the brace that closes the one at start."""
     depth = 0
     for i in range(start, len(text)):
         depth += {"{": 1, "}": -1}.get(text[i], 0)
@@ -69,7 +68,7 @@ def closing(text, start):
 
 
 def hide_literals(text):
-    """Compound literals become calls, their designators names."""
+    """Disguises compound literals as calls, and designators as identifiers."""
     done = []
     while True:
         match = re.search(r"\((const )?(\w+)(\[\])?\)( ?)\{(?=[^\n])", text)
@@ -111,14 +110,15 @@ def show(text, numbers):
         text = text[:start] + head + body + "}" + text[end + 1:]
     text = text.replace("unsigned___int128", "unsigned __int128")
     text = re.sub(r",\.(?=[a-z]\w* = )", ", .", text)
-    # a single space before * in function return types
+    # Use a single space before * in function return types.
     text = re.sub(r"^([A-Za-z_][\w ]*\w)[ \t]+\*$", r"\1 *", text, flags=re.M)
     return continue_initializers(text)
 
 
 def continue_initializers(text):
-    """The second line of a declaration's initializer gets a tab more, as newer
-    versions of the program give it."""
+    """Indents the continuation lines of an initializer by one more tab, as
+    newer versions of pg_bsd_indent do.
+    """
     lines = text.split("\n")
     out = lines[:1]
     depth = 0
@@ -147,10 +147,10 @@ def indented(path, text, server_list):
     types = server_list if path.startswith(SERVER_HALF) else CORE_LIST
     run = subprocess.run(["pg_bsd_indent"] + FLAGS + ["-U" + types],
                          input=hidden, capture_output=True, text=True)
-    # what the program cannot parse stays as it is
+    # Leave the file unchanged if pg_bsd_indent cannot parse it.
     if "/**INDENT**" in run.stdout:
         return text
-    # the exit status is no news, the messages are
+    # The exit status is unreliable, so check for error messages instead.
     if run.stderr:
         sys.exit("%s: %s" % (path, run.stderr))
     return show(run.stdout, numbers)

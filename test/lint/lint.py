@@ -1,6 +1,6 @@
-"""The rules of the tree that no compiler checks; DEVELOPING.md says why each.
+"""Checks the conventions of DEVELOPING.md that the compiler cannot enforce.
 
-Prints one line a finding and exits 1 if there is any.
+Prints one line per finding, and exits 1 if there are any.
 """
 
 import collections
@@ -43,7 +43,7 @@ SOURCES = files("src/**/*.[ch]")
 
 
 def functions(text):
-    """(name, first line, last line) of function bodies at column 0."""
+    """Yields (name, first line, last line) for each function body."""
     lines = text.split("\n")
     for i, line in enumerate(lines):
         if line == "{" and i > 0:
@@ -66,10 +66,10 @@ def check_budgets():
         text = read(path)
         count = text.count("\n")
         if count > FILE_LINES:
-            report(path, 1, "%d lines, %d at most" % (count, FILE_LINES))
+            report(path, 1, "%d lines, the limit is %d" % (count, FILE_LINES))
         for name, first, last in functions(text):
             if last - first > FUNCTION_LINES:
-                report(path, first, "%s has %d lines, %d at most"
+                report(path, first, "%s has %d lines, the limit is %d"
                        % (name, last - first, FUNCTION_LINES))
 
 
@@ -87,12 +87,12 @@ def check_text():
             if re.search(r"(^|[^:\"'])//", line) and '"' not in line:
                 report(path, number, "// comment")
             if re.search(r"\b(TO" r"DO|FIX" r"ME|X" r"XX|HA" r"CK)\b", line):
-                report(path, number, "unfinished mark")
+                report(path, number, "marker for unfinished work")
             if line != line.rstrip():
-                report(path, number, "trailing white space")
+                report(path, number, "trailing whitespace")
     for name, paths in names.items():
         if len(paths) > 1 and not name.endswith("_int.h"):
-            report(paths[0], 1, "not the only file of this name: %s"
+            report(paths[0], 1, "duplicate file name: %s"
                    % ", ".join(paths[1:]))
 
 
@@ -133,7 +133,7 @@ def check_documented():
             ("sql", sql, function)):
         found = re.findall(pattern, text, re.M)
         if not found:
-            report(path, 1, "no names found: does the lint know its form?")
+            report(path, 1, "no names found; update the pattern in lint.py")
         for name in sorted(set(found)):
             if "`%s`" % name not in readme and name + "(" not in readme:
                 report("README.md", 1, "does not document %s of %s"

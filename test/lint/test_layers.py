@@ -10,8 +10,9 @@ import layers
 
 
 def module(path, calls=None):
-    """A module that defines a function of its own name, and may call another
-    function without including its header."""
+    """Returns a module that defines a function named after it, which may call
+    another function without including its header.
+    """
     name = Path(path).name
     body = f"extern void {calls}(void); {calls}();" if calls else ""
     return {f"src/{path}.h": f"extern void {name}(void);",
@@ -36,7 +37,7 @@ VALID = [
                                 "src/pg/util/runtime_pg.c": "void host(void) {}"},
 ]
 
-# The only finding that is expected, and the tree.
+# Pairs of the single expected finding and the tree that causes it.
 INVALID = [
     ("uses b: upward", module("base/a", "b") | module("io/b")),
     ("includes io/b.h: upward", header("base/a", "io/b") | header("io/b")),

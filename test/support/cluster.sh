@@ -1,18 +1,19 @@
-# Sourced: a private cluster under an unprivileged user.
+# Source this file to manage a temporary cluster run by an unprivileged user.
 #
-#   cluster_create [setting ...]   makes CLUSTER_DIR and starts a server in it
-#   cluster_psql ARG ...           psql on it
-#   cluster_destroy                stops the server, removes the directory
+#   cluster_create [setting ...]   creates CLUSTER_DIR and starts a server in it
+#   cluster_psql ARG ...           runs psql against that server
+#   cluster_destroy                stops the server and removes the directory
 #   install_extension              builds and installs the extension
-#   install_test_library           the same, plus the library with injection
+#   install_test_library           also installs the library with injection
 #                                  points; undone by uninstall_test_library
 #
-# CLUSTER_DIR/lake is a copy of the sample lake that the server may read
-# wherever the checkout is.  The server listens on a socket in CLUSTER_DIR only.
+# CLUSTER_DIR/lake is a copy of the sample lake, since the server might not be
+# able to read the checkout.  By default the server listens only on a Unix
+# socket in CLUSTER_DIR.
 
 . "$(dirname "${BASH_SOURCE[0]}")/../support/shell.sh"
 
-# absolute: sudo has a PATH of its own
+# Make the path absolute, because sudo resets PATH.
 PG_CONFIG=${PG_CONFIG:-pg_config}
 if ! command -v "$PG_CONFIG" >/dev/null; then
 	echo "$PG_CONFIG is missing: run 'make deps', or set PG_CONFIG" >&2
@@ -34,7 +35,7 @@ else
 	CLUSTER_USER=$(id -un)
 fi
 
-# servers refuse root
+# Runs a command as the cluster's user.  PostgreSQL cannot run as root.
 as_server()
 {
 	if [ "$(id -u)" = 0 ]; then
@@ -44,7 +45,7 @@ as_server()
 	fi
 }
 
-# sudo drops the environment, and with it what make was told
+# PG_CONFIG is passed as an argument, because sudo resets the environment.
 install_extension()
 {
 	make -s -j"$(nproc)" PG_CONFIG="$PG_CONFIG" all &&
@@ -81,7 +82,7 @@ cluster_create()
 		echo "timezone = 'UTC'"
 		for setting in "$@"; do echo "$setting"; done
 	} >>"$CLUSTER_DIR/data/postgresql.conf"
-	# before the start: programs that the server runs see them too
+	# Export these first, so that programs run by the server inherit them.
 	export LAKE_DIR=$CLUSTER_DIR/lake LAKE_WORK=$CLUSTER_DIR/work
 	as_server "$PG_BIN/pg_ctl" -D "$CLUSTER_DIR/data" -w -s \
 		-l "$CLUSTER_DIR/server.log" start </dev/null
@@ -98,7 +99,7 @@ cluster_destroy()
 	local data
 
 	if [ -n "${CLUSTER_DIR:-}" ] && [ -d "$CLUSTER_DIR" ]; then
-		# a suite that makes servers of its own has them deeper down
+		# The TAP suite has several data directories, further down the tree.
 		find "$CLUSTER_DIR" -name postmaster.pid -printf '%h\n' |
 			while IFS= read -r data; do
 				as_server "$PG_BIN/pg_ctl" -D "$data" -m immediate -w -s \

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Installs whichever are missing of the Debian packages that the build needs and
-# the packages named as arguments.
+# Installs the Debian packages that the build needs, and any packages named as
+# arguments, unless they are already installed.
 set -euo pipefail
 . "$(dirname "$0")/shell.sh"
 
@@ -11,7 +11,7 @@ installed()
 }
 
 if ! command -v apt-get >/dev/null; then
-	echo "make deps knows Debian only; doc/install.md lists the packages" >&2
+	echo "make deps supports only Debian; doc/install.md lists the packages" >&2
 	exit 0
 fi
 
@@ -39,7 +39,7 @@ if [ "$(installed $wanted || true)" = "$count" ]; then
 fi
 
 export DEBIAN_FRONTEND=noninteractive
-echo "installing the Debian packages that are missing"
+echo "installing missing Debian packages"
 retry as_root apt-get update -qq
 if [ -z "$major" ]; then
 	major=$(apt-cache depends postgresql |

@@ -1,4 +1,4 @@
-# Sourced: functions that the scripts share.
+# Shell functions shared by the test scripts.  Source this file.
 
 as_root()
 {
@@ -7,13 +7,13 @@ as_root()
 	elif command -v sudo >/dev/null; then
 		sudo "$@"
 	else
-		echo "neither root nor sudo, which this needs: $*" >&2
+		echo "this command requires root or sudo: $*" >&2
 		return 127
 	fi
 }
 
-# runs a command up to four times, waiting longer each time; one that is not
-# there (127) will not come
+# Runs a command up to four times, with exponential backoff.  Exit status 127
+# (command not found) is not retried.
 retry()
 {
 	local delay=5 try status

@@ -40,7 +40,7 @@ report()
 		tail -n 60 "$log" | sed -E "/$TOTALS_LINE/d"
 		echo "----"
 	elif [ "$suite" = differential ]; then
-		# what was compared, and how often each difference was permitted
+		# Show what was compared, and how often each difference was permitted.
 		sed '$d' "$log"
 	fi
 	printf '%-10s %5d passed, %d failed (%d s)\n' "$suite" "$passed" "$failed" "$3"
@@ -125,7 +125,7 @@ pgxs_dir()
 	dirname "$(dirname "$(dirname "$("$PG_CONFIG" --pgxs)")")"
 }
 
-# counts of a run of pg_regress or isolationtester
+# regress_counts LOG: prints the totals of pg_regress or pg_isolation_regress.
 regress_counts()
 {
 	local passed failed
@@ -168,7 +168,7 @@ suite_regress()
 	return $status
 }
 
-# run_specs DATABASE GREP-ARG ...: those that grep finds in the schedule
+# run_specs DATABASE GREP-ARG ...: runs the scheduled specs that grep selects.
 run_specs()
 {
 	local database=$1 out=$CLUSTER_DIR/isolation status
@@ -188,7 +188,8 @@ run_specs()
 	return $status
 }
 
-# run_histories SEED COUNT: random ones, whose rows a model knows
+# run_histories SEED COUNT: runs random histories and checks them against a
+# model.
 run_histories()
 {
 	local spec=$CLUSTER_DIR/isolation/histories.spec status
@@ -221,7 +222,7 @@ suite_isolation()
 	# shellcheck disable=SC2086
 	[ -z "${TESTS:-}" ] || printf 'test: %s\n' $TESTS >"$out/schedule"
 	[ "$(id -u)" != 0 ] || chown -R "$CLUSTER_USER" "$out" "$LAKE_DIR/races"
-	# the tables of races are there once for all
+	# The conflicts_* specs share the tables that races.sql has set up.
 	run_specs isolation -v '^test: conflicts_' || status=1
 	run_specs races -e '^test: conflicts_' || status=1
 	python3 test/isolation/conflicts.py check || status=1
@@ -269,7 +270,7 @@ suite_tap()
 		# shellcheck disable=SC2206
 		scripts+=("$dir"/tap/$name.pl)
 	done
-	# TESTDIR is for 15, the other two are for later versions
+	# PostgreSQL 15 reads TESTDIR; later versions, TESTDATADIR and TESTLOGDIR.
 	as_server env PATH="$PG_BIN:$PATH" TMPDIR="$dir" TESTDIR="$dir" \
 		TESTDATADIR="$dir/tmp_check" TESTLOGDIR="$dir/tmp_check/log" \
 		LAKE_DIR="$dir/lake" \
@@ -317,7 +318,7 @@ suite_docs()
 
 for suite in "$@"; do
 	if [ "$suite" = corpus ] && [ -z "${LAKEFDW_CORPUS:-}" ]; then
-		echo "corpus: not run, LAKEFDW_CORPUS names no directory"
+		echo "corpus: skipped because LAKEFDW_CORPUS is not set"
 		continue
 	fi
 	started=$SECONDS

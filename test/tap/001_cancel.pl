@@ -17,7 +17,8 @@ my $list = only_file("$leaf/metadata/snap-*.avro");
 
 # ---- files that keep a scan busy ----
 
-# Thrift's compact protocol: [id, type, value]..., in the order of their ids
+# Encodes a struct in Thrift's compact protocol.  Each argument is a field,
+# [id, type, value], in ascending order of id.
 sub thrift
 {
 	my $out = '';
@@ -37,13 +38,14 @@ sub thrift
 
 sub structs { return chr(@_ << 4 | 12) . join('', @_); }
 
-# A page of "rows" times the integer 1, plain (encoding 0), or as one run of a
-# dictionary's code (8) after the dictionary.
+# Returns a data page that repeats the integer 1 $rows times.  With PLAIN
+# encoding (0), that is all.  With RLE_DICTIONARY (8), the page is a single run
+# and is preceded by a dictionary page.
 sub page
 {
 	my ($rows, $encoding) = @_;
 	my $dictionary = pack 'l<', 1;
-	# width 1, one run of zeros
+	# Bit width 1, followed by one run of zeros.
 	my $values = $encoding == 8 ? "\1" . varint($rows << 1) . "\0"
 		: $dictionary x $rows;
 	my $head = thrift([ 1, int => 0 ], [ 2, int => length $values ],
@@ -57,7 +59,8 @@ sub page
 		$dictionary, $head . $values);
 }
 
-# a Parquet file of one column "id" and one row group, out of its pages
+# Builds a Parquet file with one row group and one column, "id", from its
+# pages.
 sub parquet
 {
 	my ($rows, $dictionary, $pages) = @_;
@@ -109,63 +112,63 @@ sub is_canceled
 	$start = cpu_time($session);
 	like(result_of($session), qr/canceling statement due to user request/, "$name: is canceled");
 	cmp_ok(cpu_time($session) - $start, '<', 1, '... promptly');
-	is(do_sql($session, 'SELECT count(*) FROM shop.events;'), 432, '... and the session goes on');
+	is(do_sql($session, 'SELECT count(*) FROM shop.events;'), 432, '... and the session is still usable');
 	$session->{handle}->finish;
 	return;
 }
 
 my $good = slurp($data);
 
-# 20 pages of 2 billion rows in one run each; the manifest still bounds them by
-# 1 and 2, and without a cancel they would take longer than the limit
+# 20 pages, each a single run of 2 billion rows.  The bounds in the manifest
+# are still 1 and 2.  A full scan would take far longer than the test allows.
 my ($dictionary, $page) = page(2000000000, 8);
 spew($data, parquet(40000000000, $dictionary, $page x 20));
 is($node->safe_psql('postgres',
 		'SELECT count(*) FROM (SELECT id FROM deep.leaf WHERE id = 1 LIMIT 9) l'),
-	9, 'the file of a long run is read');
+	9, 'a file with long runs is readable');
 like(($node->psql('postgres', 'SET statement_timeout = 300; SELECT sum(id) FROM deep.leaf'))[2],
 	qr/canceling statement due to statement timeout/, 'a timeout cancels the scan');
-is_canceled('rows for an aggregate', 'SELECT sum(id) FROM deep.leaf');
-is_canceled('rows that the scan removes', 'SELECT id FROM deep.leaf WHERE id > 1');
-is_canceled('rows that a filter above removes',
+is_canceled('an aggregate', 'SELECT sum(id) FROM deep.leaf');
+is_canceled('a pushed-down filter', 'SELECT id FROM deep.leaf WHERE id > 1');
+is_canceled('a local filter',
 	'SELECT id FROM deep.leaf WHERE id % 7 = 3');
-is_canceled('rows that are passed over',
+is_canceled('a large OFFSET',
 	'SELECT id FROM deep.leaf OFFSET 39999999999');
 is_canceled('the inner side of a join', 'SELECT count(*) FROM shop.events e, LATERAL
 	(SELECT id FROM deep.leaf WHERE id > 1 + 0 * e.id) l');
 
-# a table by many names
+# One table under 3,000 names.
 mkdir "$dir/many" or BAIL_OUT("many: $!");
 symlink $leaf, "$dir/many/t$_" or BAIL_OUT("t$_: $!") for 1 .. 3000;
 is_canceled('an import', 'IMPORT FOREIGN SCHEMA many FROM SERVER lake INTO public');
 
-# pages of 40 MB each, all of which has to be read
+# Pages of 40 MB, which must be read in full.
 my $plain = page(10000000, 0);
 spew($data, parquet(80000000, '', $plain x 8));
 is_canceled('large pages', 'SELECT sum(id) FROM deep.leaf');
 spew($data, $good);
 
-# the same small file 300,000 times
+# A manifest that lists the same small file 300,000 times.
 my $entry = slurp($manifest);
 my $listed = slurp($list);
 spew($manifest, repeat_records($entry, 300000));
 is($node->safe_psql('postgres', 'SELECT count(id) FROM
 		(SELECT id FROM deep.leaf LIMIT 9) l'), 9,
-	'the manifest of many files is read');
+	'a manifest with many files is readable');
 is_canceled('many files', 'SELECT sum(id) FROM deep.leaf');
-# the workers end with their leader
-is_canceled('many files by several processes', 'SET parallel_setup_cost = 0;
+# Parallel workers must exit with their leader.
+is_canceled('a parallel scan of many files', 'SET parallel_setup_cost = 0;
 	SET min_parallel_table_scan_size = 0; SELECT sum(id) FROM deep.leaf');
 is($node->safe_psql('postgres', "SELECT count(*) FROM pg_stat_activity
 		WHERE backend_type = 'parallel worker'"), 0, 'no worker is left');
-is_canceled('lookups among many files', 'SET enable_hashjoin = off;
+is_canceled('a parameterized scan of many files', 'SET enable_hashjoin = off;
 	SET enable_mergejoin = off; SELECT count(*) FROM generate_series(1, 9) g
 	LEFT JOIN deep.leaf ON id = g % 3');
-# of the rows that the manifest counts: two in each file
-is_canceled('a sample', 'ANALYZE deep.leaf');
-is_canceled('many files without a row',
+# ANALYZE samples by the row counts in the manifest: two rows per file.
+is_canceled('ANALYZE', 'ANALYZE deep.leaf');
+is_canceled('many files without a matching row',
 	'SELECT id FROM deep.leaf WHERE id + 0 = 7 AND id <> 1');
-# 3 million times, and 60 million times where none of them is kept
+# 3 million manifest entries, and then 60 million that are all pruned.
 spew($list, repeat_records($listed, 10));
 is_canceled('planning', 'EXPLAIN SELECT id FROM deep.leaf');
 spew($list, repeat_records($listed, 200));
@@ -175,6 +178,6 @@ spew($list, $listed);
 spew($manifest, $entry);
 
 is($node->safe_psql('postgres', 'SELECT sum(id) FROM deep.leaf'), 3,
-	'the table is well again');
+	'the restored table is readable');
 $node->stop;
 done_testing();

@@ -1,5 +1,5 @@
-# Whatever the first statement of a session is, it works: the library may be
-# loaded by it, by the server, or not at all.  And what pg_dump writes restores.
+# Statements work as the first of a session, whether the library is preloaded,
+# loaded by the statement, or not loaded at all.  Also tests dump and restore.
 use strict;
 use warnings;
 use Lake;
@@ -14,7 +14,7 @@ $node->safe_psql('postgres', q{
 	CREATE FUNCTION counted() RETURNS bigint LANGUAGE plpgsql AS
 		$$ BEGIN RETURN (SELECT count(id) FROM shop.orders); END $$});
 
-# each statement is the first of a session of its own
+# Runs each statement in a new session.
 sub first_statements
 {
 	my ($how) = @_;
@@ -51,31 +51,31 @@ sub first_statements
 
 		$node->psql('postgres', $sql, stdout => \$out, stderr => \$err);
 		like($out, $expected, "$how: $sql");
-		is($err, '', "$how: ... without a word");
+		is($err, '', "$how: ... without messages");
 	}
-	# refused by the library's own check as well if nothing has loaded it before
+	# Options are validated even if the library has not been loaded yet.
 	my ($out, $err);
 	$node->psql('postgres', "ALTER SERVER lake OPTIONS (ADD warehose '/x')",
 		stdout => \$out, stderr => \$err);
-	like($err, qr/invalid option "warehose"/, "$how: a wrong option");
+	like($err, qr/invalid option "warehose"/, "$how: an invalid option is rejected");
 }
 first_statements('loaded by the statement');
 
-# an own table under the other modes of triggers
+# The event trigger that infers columns must also fire in replica mode.
 $node->safe_psql('postgres', 'SET session_replication_role = replica;
 	CREATE FOREIGN TABLE replica () SERVER lake
 	OPTIONS (namespace \'shop\', "table" \'products\');');
 is($node->safe_psql('postgres', 'SELECT count(title) FROM replica'), 5,
-	'session_replication_role = replica: the lake\'s columns are taken over');
+	'columns are inferred with session_replication_role = replica');
 $node->safe_psql('postgres', 'DROP FOREIGN TABLE replica');
 
-# a parallel-minded server finds nothing to share and the same rows
+# Settings that favor parallel plans do not change the result.
 is($node->safe_psql('postgres', "SET parallel_setup_cost = 0;
 	SET parallel_tuple_cost = 0; SET min_parallel_table_scan_size = 0;
 	SELECT count(id) FROM shop.orders"),
 	$node->safe_psql('postgres', 'SELECT counted()'), 'parallel settings');
 
-# dump, restore, and the same rows under the same definitions
+# A dump and restore preserves the table definitions and query results.
 sub definitions
 {
 	my ($database) = @_;
@@ -99,29 +99,29 @@ foreach my $format ('plain', 'custom')
 
 	$node->safe_psql('postgres', "CREATE DATABASE restored_$format");
 	$node->command_ok([ 'pg_dump', '-F', $format, '-f', $file,
-			'-d', $node->connstr('postgres') ], "dumps, $format");
+			'-d', $node->connstr('postgres') ], "pg_dump succeeds, $format");
 	rename $dir, "$dir.away" or BAIL_OUT("$dir: $!");
 	$node->command_ok($format eq 'plain' ?
 		[ 'psql', '-Xq', '-v', 'ON_ERROR_STOP=1', '-f', $file,
 			'-d', $node->connstr("restored_$format") ] :
 		[ 'pg_restore', '-e', '-d', $node->connstr("restored_$format"), $file ],
-		"restores without the lake, $format");
+		"restore succeeds without the warehouse, $format");
 	rename "$dir.away", $dir or BAIL_OUT("$dir: $!");
 	is(definitions("restored_$format"), definitions('postgres'),
-		"the same definitions, $format");
+		"definitions are preserved, $format");
 	is($node->safe_psql("restored_$format", 'SELECT counted()'),
 		$node->safe_psql('postgres', 'SELECT counted()'),
-		"the same rows, $format");
+		"rows are unchanged, $format");
 	is($node->safe_psql("restored_$format", 'SELECT count(heading) FROM kept'), 5,
-		"columns found by their ids, $format");
+		"columns are matched by field ID, $format");
 }
-# the lake's data is not dumped
+# The rows of lake tables are not dumped.
 unlike(slurp("$dumps/dump.plain"),
 	qr/^COPY (?!lake\.(iceberg_|catalog_identity|deletion_queue))/m,
-	'the dump holds no rows but a hosted catalog\'s');
+	'the dump contains only the rows of the hosted catalog');
 
 $node->append_conf('postgresql.conf', "shared_preload_libraries = 'lakefdw'\n");
 $node->restart;
-first_statements('loaded by the server');
+first_statements('preloaded');
 $node->stop;
 done_testing();

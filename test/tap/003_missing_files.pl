@@ -1,5 +1,5 @@
-# Files of a mapped table that go away: an error that names them, a backend
-# that goes on, and no descriptor left open.
+# If one of a table's files is missing, the error names the file, the session
+# remains usable, and no file descriptor leaks.
 use strict;
 use warnings;
 use Lake;
@@ -12,7 +12,7 @@ my $static = "$dir/cases/deletion_vectors/metadata/v3.metadata.json";
 $node->safe_psql('postgres', "CREATE FOREIGN TABLE static () SERVER lake
 	OPTIONS (metadata_location '$static')");
 
-# what the session of a query on that file's table says of its absence
+# Runs a query while $path is moved away, and returns the error output.
 sub answer_without
 {
 	my ($path, $sql) = @_;
@@ -21,14 +21,14 @@ sub answer_without
 	rename $path, "$path.away" or BAIL_OUT("$path: $!");
 	$node->psql('postgres', "\\set VERBOSITY verbose
 		$sql;
-		SELECT 'goes on', count(*) FROM deep.leaf",
+		SELECT 'alive', count(*) FROM deep.leaf",
 		on_error_stop => 0, stdout => \$out, stderr => \$err);
 	rename "$path.away", $path or BAIL_OUT("$path: $!");
-	like($out, qr/^goes on\|2$/m, 'the session goes on');
+	like($out, qr/^alive\|2$/m, 'the session is still usable');
 	return $err;
 }
 
-# id and manifest list of a version's snapshot
+# Returns the ID and manifest list of a metadata version's current snapshot.
 sub snapshot
 {
 	my ($t, $version) = @_;
@@ -38,7 +38,7 @@ sub snapshot
 	return ($id, only_file("$t/metadata/snap-$id-*.avro"));
 }
 
-# what the current snapshots of two tables need: rows were added by version 2
+# Files that the current snapshots reference.  Version 2 added the data file.
 my %current;
 foreach my $table ('pos_deletes', 'deletion_vectors')
 {
@@ -56,7 +56,7 @@ foreach my $table ('pos_deletes', 'deletion_vectors')
 }
 
 my @cases = (
-	# what, table, query, words of the message or its context
+	# kind of missing file, table, query
 	[ 'data', 'pos_deletes', 'SELECT sum(id) FROM cases.pos_deletes' ],
 	[ 'data', 'deletion_vectors', 'SELECT sum(id) FROM cases.deletion_vectors' ],
 	[ 'deletes', 'pos_deletes', 'SELECT count(*) FROM cases.pos_deletes' ],
@@ -73,29 +73,29 @@ foreach my $case (@cases)
 	my ($name) = $path =~ m{([^/]+)$};
 	my $err = answer_without($path, $sql);
 
-	like($err, qr/ERROR:  58P01: /, "$sql without $what is 58P01");
+	like($err, qr/ERROR:  58P01: /, "$sql without $what fails with 58P01");
 	like($err, qr/\Q$name\E/, '... names the file');
 	like($err, qr/\b$table\b/, '... and the table');
 	like($err, qr/\b$current{$table}->{snapshot}\b/, '... and the snapshot')
 		if $what eq 'data';
 }
 
-# a metadata file: by its name, and by the catalog, which has nothing else
+# Missing metadata files, named directly or found through the file catalog.
 like(answer_without($static, 'SELECT count(*) FROM static'),
-	qr/ERROR:  58P01: .*\Q$static\E/, 'a static metadata file is 58P01');
+	qr/ERROR:  58P01: .*\Q$static\E/, 'a missing metadata_location fails with 58P01');
 like(answer_without("$dir/cases/pos_deletes/metadata",
 		'SELECT count(*) FROM cases.pos_deletes'),
-	qr/ERROR:  42P01: .*pos_deletes/, 'a table without metadata is 42P01');
+	qr/ERROR:  42P01: .*pos_deletes/, 'a table without metadata fails with 42P01');
 like(answer_without("$dir/cases/pos_deletes/metadata/v4.metadata.json",
 		'SELECT count(*) FROM cases.pos_deletes'),
-	qr/^$/, 'the catalog goes back from a hint to what there is');
+	qr/^$/, 'the catalog ignores a version hint that names a missing file');
 
-# everything is back: nothing remembers that it was away
+# The files are back in place, and the failures have left no trace.
 is($node->safe_psql('postgres', 'SELECT count(*) FROM cases.pos_deletes'),
 	287, 'all rows are back');
 
-# descriptors of a backend, in which statements fail by themselves and in
-# subtransactions
+# Count a backend's file descriptors around failures, both at top level and in
+# subtransactions.
 SKIP:
 {
 	skip 'needs /proc', 8 unless -d '/proc/self/fd';
@@ -118,18 +118,18 @@ SKIP:
 		my ($out, $err);
 
 		rename $path, "$path.away" or BAIL_OUT("$path: $!");
-		# once before, since the server keeps files of its own open
+		# Fail once before counting, since the server caches open files.
 		$node->psql('postgres', join('', $fail, sprintf($fail_within, 1), $count,
 				$fail x 100, sprintf($fail_within, 100), $count),
 			on_error_stop => 0, stdout => \$out, stderr => \$err);
 		rename "$path.away", $path or BAIL_OUT("$path: $!");
 		my ($before, $after) = split /\n/, $out;
-		is($after, $before, "200 failures without $what leave no descriptor");
+		is($after, $before, "200 failures without $what leak no descriptor");
 		is(scalar(() = $err =~ /ERROR:/g), 101, '... and each failed');
 	}
 }
 
-# an old version whose files another engine has removed, and the others
+# Another engine has deleted the manifest list of an old snapshot.
 {
 	my $old = $node->safe_psql('postgres',
 		q{SELECT snapshot_id FROM lake.snapshots('cases.refs') WHERE parent_id IS NULL});
@@ -144,11 +144,11 @@ SKIP:
 
 		like($err, qr/58P01: manifest list "[^"]*snap-$old-[^"]*" does not exist/,
 			"a version without its manifest list: $sql");
-		like($err, qr/reading snapshot $old/, '... and which it is');
+		like($err, qr/reading snapshot $old/, '... and the error names the snapshot');
 	}
 	is($node->safe_psql('postgres', q{SELECT count(id), (SELECT count(*)
 		FROM lake.snapshots('cases.refs')) FROM cases.refs}), '2|3',
-		'the newest version and the history are there');
+		'the current version and the history are still readable');
 }
 $node->stop;
 done_testing();

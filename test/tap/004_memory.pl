@@ -1,4 +1,5 @@
-# Small files whose rows are large: memory follows a row, not the file's claims.
+# When a small file expands to very large rows, memory use depends on the size
+# of a row rather than on the decoded size of the file.
 use strict;
 use warnings;
 use File::Copy;
@@ -8,7 +9,7 @@ use Test::More;
 my $dir = lake_copy();
 my $node = lake_node('memory');
 
-# 1,024 rows, each a list of 20 times the dictionary's entry of 1 MiB
+# 1,024 rows, each a list that repeats a 1 MiB dictionary entry 20 times.
 copy("$ENV{LAKE_DIR}/../reader/repeated.parquet",
 	only_file("$dir/cases/nested_types/data/*.parquet"))
   or BAIL_OUT("repeated.parquet: $!");
@@ -18,7 +19,7 @@ $node->safe_psql('postgres', import_lake($dir, 'cases') . "
 	CREATE FOREIGN TABLE documents (ls jsonb) SERVER lake
 	OPTIONS (namespace 'cases', \"table\" 'nested_types')");
 
-# what the query gives, and whether its backend has stayed below 512 MiB
+# Returns a query's result, and whether peak memory use stayed below 512 MiB.
 sub result_and_memory
 {
 	my ($sql) = @_;
@@ -33,12 +34,12 @@ is(result_and_memory('SELECT sum(cardinality(ls)), sum(length(ls[20]))
 is(result_and_memory('SELECT sum(jsonb_array_length(ls))
 	FROM (SELECT * FROM documents LIMIT 100) rows'), "2000\nt", 'jsonb');
 
-# the same three rows of the manifest 60 times: the sample is thinned out
+# List the three-row manifest 60 times, so that ANALYZE must reduce its sample.
 my $list = only_file("$dir/cases/nested_types/metadata/snap-*.avro");
 spew($list, repeat_records(slurp($list), 60));
-is(result_and_memory('ANALYZE arrays'), 't', 'a sample');
+is(result_and_memory('ANALYZE arrays'), 't', 'ANALYZE');
 is($node->safe_psql('postgres', "SELECT reltuples, null_frac
 		FROM pg_class, pg_stats WHERE oid = 'arrays'::regclass
-		AND tablename = 'arrays'"), '180|0', 'it has rows');
+		AND tablename = 'arrays'"), '180|0', 'ANALYZE collects statistics');
 
 done_testing();

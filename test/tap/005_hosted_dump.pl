@@ -1,5 +1,5 @@
-# A database with a hosted catalog is dumped and restored with its pointers, and
-# an update from the first version leaves what a fresh installation has.
+# Dump and restore preserves the hosted catalog, and updating the extension
+# from 0.4.0 produces the same objects as a fresh installation.
 use strict;
 use warnings;
 use Lake;
@@ -36,25 +36,25 @@ foreach my $format ('plain', 'custom')
 	my $file = PostgreSQL::Test::Utils::tempdir() . "/$format";
 
 	$node->command_ok([ 'pg_dump', '-F', $format, '-f', $file, '-d',
-			$node->connstr('postgres') ], "dumps, $format");
+			$node->connstr('postgres') ], "pg_dump succeeds, $format");
 	$node->safe_psql('postgres', "CREATE DATABASE restored_$format");
 	$node->command_ok($format eq 'plain' ?
 		[ 'psql', '-X', '-q', '-v', 'ON_ERROR_STOP=1', '-f', $file, '-d',
 			$node->connstr("restored_$format") ] :
 		[ 'pg_restore', '-e', '-d', $node->connstr("restored_$format"), $file ],
-		"restores, $format");
+		"restore succeeds, $format");
 	is($node->safe_psql("restored_$format", $rows), $expected,
-		"the same rows and pointers, $format");
-	# the copy's pointer is its own
+		"rows and metadata locations are preserved, $format");
+	# The restored catalog is independent of the original.
 	$node->safe_psql("restored_$format",
 		"UPDATE lake.iceberg_tables SET metadata_location = '$v3'");
 	is($node->safe_psql("restored_$format", 'SELECT count(*) FROM shop.orders'),
-		916, "the restored catalog moves, $format");
+		916, "the restored catalog can be updated, $format");
 }
 is($node->safe_psql('postgres', 'SELECT count(*) FROM shop.orders'), 1016,
-	'and the original does not');
+	'the original catalog is unchanged');
 
-# objects of the extension: what, definition, rights, comment
+# The extension's objects, with their comments, definitions and privileges.
 my $objects = q{SELECT pg_describe_object(d.classid, d.objid, 0) AS object,
 	coalesce(obj_description(d.objid, d.classid::regclass::text::name), '-'),
 	coalesce(pg_get_functiondef(p.oid), ''), coalesce(p.proacl::text, ''),
@@ -106,9 +106,9 @@ foreach my $query ($objects, $columns, $config)
 {
 	my $fresh = $node->safe_psql('postgres', $query);
 
-	isnt($fresh, '', 'there are objects');
+	isnt($fresh, '', 'the query finds objects');
 	is($node->safe_psql('updated', $query), $fresh,
-		'updated and fresh are the same');
+		'the updated extension matches a fresh installation');
 }
 
 # CREATE EXTENSION suggests this to users who already have a JDBC catalog.

@@ -1,5 +1,6 @@
-# A hot standby reads hosted tables as of what it has replayed: pins hold while
-# the pointer moves, versions and metadata are read, and nothing is written.
+# A hot standby reads hosted tables as of its replay position.  Transactions
+# keep their snapshots during replay, time travel and metadata functions work,
+# and writes are rejected.
 use strict;
 use warnings;
 use IPC::Run;
@@ -42,9 +43,9 @@ sub move
 }
 
 $primary->wait_for_catchup($standby);
-is($standby->safe_psql('postgres', $together), 't|1000', 'reads what was there');
+is($standby->safe_psql('postgres', $together), 't|1000', 'the standby reads the initial version');
 
-# a transaction of the standby, before and after the replay of a commit
+# A transaction on the standby stays open while a commit is replayed.
 my ($in, $held) = ('', '');
 my $session = IPC::Run::start(
 	[ 'psql', '-XAtq', '-d', $standby->connstr('postgres'), '-f', '-' ],
@@ -55,7 +56,7 @@ $in = q{BEGIN ISOLATION LEVEL REPEATABLE READ;
 $session->pump until $held =~ /before \d+\n/ || $held =~ /ERROR/;
 move(3, 916);
 is($standby->safe_psql('postgres', $together), 't|916',
-	'a new statement sees what was replayed, lake and local together');
+	'a new statement sees the replayed commit in both lake and local tables');
 $in = q{SELECT 'after ' || count(id) || '|' || (SELECT rows FROM expected) FROM orders;
 	SELECT 'pin ' || scope FROM lake.pins();
 	COMMIT;
@@ -69,16 +70,16 @@ like($held, qr/then 916/, 'until it ends');
 
 is($standby->safe_psql('postgres', q{SELECT count(*) FROM lake.at(NULL::orders, snapshot =>
 	(SELECT snapshot_id FROM lake.snapshots('orders') WHERE parent_id IS NULL))}), 1000,
-	'versions are read');
+	'time travel works');
 is($standby->safe_psql('postgres', q{SELECT count(*), (SELECT count(*) FROM lake.files('orders')) > 0
-	FROM lake.history('orders')}), '2|t', 'metadata is read');
+	FROM lake.history('orders')}), '2|t', 'metadata functions work');
 is($standby->safe_psql('postgres', q{SELECT (SELECT count(*) FROM lake.history_graph('orders')),
 	(SELECT count(*) FROM lake.ancestors_of('orders')),
 	(SELECT count(*) FROM lake.preview_rollback('orders', (SELECT snapshot_id
-		FROM lake.snapshots('orders') WHERE parent_id IS NULL)))}), '2|2|1', 'history is told');
+		FROM lake.snapshots('orders') WHERE parent_id IS NULL)))}), '2|2|1', 'history functions work');
 is($standby->safe_psql('postgres', q{SELECT _change_type, count(*) FROM lake.changes(NULL::orders,
 	(SELECT snapshot_id FROM lake.snapshots('orders') WHERE parent_id IS NULL)) GROUP BY 1 ORDER BY 1}),
-	"delete|84", 'changes are found');
+	"delete|84", 'lake.changes works');
 foreach my $write (q{SELECT lake.register_table('hosted', 'a.b', 'file:///srv/lake/x')},
 	q{UPDATE lake.iceberg_tables SET table_name = 'x'},
 	q{INSERT INTO orders (id) VALUES (1)}, q{DELETE FROM orders},
@@ -91,13 +92,13 @@ foreach my $write (q{SELECT lake.register_table('hosted', 'a.b', 'file:///srv/la
 {
 	my ($status, $out, $err) = $standby->psql('postgres', "\\set VERBOSITY verbose\n$write");
 
-	like($err, qr/25006/, 'refused on a standby: ' . substr($write, 0, 40));
+	like($err, qr/25006/, 'rejected on a standby: ' . substr($write, 0, 40));
 }
 
 $standby->promote;
 is($standby->safe_psql('postgres', q{UPDATE lake.iceberg_tables SET metadata_location =
 		regexp_replace(metadata_location, 'v\d', 'v5');
-	SELECT count(id) FROM orders}), 1016, 'a promoted standby moves its pointer');
-is($primary->safe_psql('postgres', $together), 't|916', 'and not the former primary\'s');
+	SELECT count(id) FROM orders}), 1016, 'a promoted standby can update its catalog');
+is($primary->safe_psql('postgres', $together), 't|916', 'the old primary is unaffected');
 
 done_testing();

@@ -1,6 +1,7 @@
-# Versions in sessions that have not loaded the library: lake.at is planned as a
-# table from the first query on, lakefdw.as_of is a
-# placeholder first; prepared statements and views outlive what they were made on.
+# Time travel in sessions that have not loaded the library.  lake.at is planned
+# as a table scan even in the first query, and lakefdw.as_of can be set while
+# it is still a placeholder.  Prepared statements survive DDL, and views
+# survive a dump and restore.
 use strict;
 use warnings;
 use Lake;
@@ -27,7 +28,7 @@ sub outcome
 	return $err ne '' ? $err : $out;
 }
 
-# the first statement of a session
+# Each statement is the first of its session.
 foreach my $case (
 	[ "SELECT count(*), sum(amount) FROM lake.at(NULL::shop.orders, snapshot => $first)",
 		qr/^1000\|241085\.00$/ ],
@@ -50,15 +51,15 @@ foreach my $case (
 	like(outcome($case->[0]), $case->[1], "first: $case->[0]");
 }
 
-# the same session: a scan both times
+# Both the first query and later ones are planned as foreign scans.
 like(outcome($plan), qr/^Foreign Scan on orders/, 'the first plan scans the table');
 like(outcome("SELECT count(*) FROM lake.at(NULL::shop.orders, snapshot => $first); $plan"),
 	qr/^1000\nForeign Scan on orders.*Snapshot Id: $first/s, 'later ones scan the table');
-# rows of a transaction's snapshot, and a cursor over the function's rows
+# A cursor in a REPEATABLE READ transaction.
 like(outcome("BEGIN ISOLATION LEVEL REPEATABLE READ;
 	DECLARE c CURSOR FOR SELECT id FROM lake.at(NULL::shop.orders, snapshot => $first);
 	MOVE 999 FROM c; FETCH 2 FROM c; COMMIT"), qr/^\d+$/, 'a cursor over the function');
-# attributes dropped here, in the function's rows
+# Foreign tables with a dropped column, or with names that need quoting.
 $node->safe_psql('postgres', q{
 	CREATE FOREIGN TABLE narrow () SERVER lake OPTIONS (namespace 'shop', "table" 'products');
 	ALTER FOREIGN TABLE narrow DROP COLUMN price;
@@ -69,14 +70,14 @@ is(outcome(q{SELECT * FROM lake.at(NULL::narrow, ref => 'main') WHERE title = 'e
 is(outcome(q{SELECT max("I d") FROM lake.at(NULL::"odd ""name"."Ta ble", ref => 'main')}),
 	'1100', 'names that need quotes');
 
-# a statement prepared before the library was there goes on, through DDL
+# A statement prepared before the library is loaded keeps working after DDL.
 is(outcome("PREPARE p(bigint) AS SELECT count(*), max(id) FROM lake.at(NULL::shop.orders, snapshot => \$1);
 	SET plan_cache_mode = force_generic_plan; EXECUTE p($first);
 	ALTER FOREIGN TABLE shop.orders ADD COLUMN _file text; EXECUTE p($first);
 	ALTER FOREIGN TABLE shop.orders DROP COLUMN _file; EXECUTE p($first)"),
-	join("\n", ('1000|1000') x 3), 'prepared before, executed after');
+	join("\n", ('1000|1000') x 3), 'a prepared statement survives loading and DDL');
 
-# privileges
+# Privileges.
 $node->safe_psql('postgres', q{
 	CREATE ROLE reader LOGIN; GRANT USAGE ON SCHEMA shop TO reader;
 	CREATE VIEW seen AS SELECT id FROM lake.at(NULL::shop.orders, ref => 'main');
@@ -84,14 +85,14 @@ $node->safe_psql('postgres', q{
 my $as_reader = $node->connstr('postgres') . ' user=reader';
 like(outcome("SELECT count(*) FROM lake.at(NULL::shop.orders, snapshot => $first)",
 		connstr => $as_reader), qr/permission denied for foreign table orders/,
-	'no grant');
+	'the SELECT privilege is required');
 like(outcome('SELECT count(*) FROM seen', connstr => $as_reader),
 	qr/^1016$/, 'a view is read as its owner');
 $node->safe_psql('postgres', "ALTER ROLE reader SET session_preload_libraries = 'lakefdw'");
 is(outcome('SELECT count(*) FROM seen', connstr => $as_reader), '1016',
-	'with the library loaded first: the owner\'s');
+	'... also when the library is preloaded');
 
-# lakefdw.as_of set before the library is loaded
+# Set lakefdw.as_of before the library is loaded.
 sub with_options
 {
 	my ($options, $sql) = @_;
@@ -100,39 +101,39 @@ sub with_options
 }
 my $day = $time =~ s/ /\\ /r;
 is(with_options("-c lakefdw.as_of=$day", 'SELECT count(*) FROM shop.orders'),
-	'1000', 'as_of by PGOPTIONS');
+	'1000', 'as_of set in PGOPTIONS');
 like(with_options('-c lakefdw.as_of=garbage', 'SELECT count(*) FROM shop.orders'),
-	qr/invalid input syntax.*"garbage"/, 'garbage is an error, not today');
+	qr/invalid input syntax.*"garbage"/, 'an invalid value is an error instead of being ignored');
 unlike(with_options('-c lakefdw.as_of=garbage', 'SELECT count(*) FROM shop.orders'),
-	qr/^\d+$/m, '... and no rows');
+	qr/^\d+$/m, '... and no rows are returned');
 is(with_options('-c lakefdw.as_of=garbage', "LOAD 'lakefdw'; SHOW lakefdw.as_of"),
-	'garbage', 'the library leaves it as it is');
+	'garbage', 'loading the library does not reset the value');
 $node->safe_psql('postgres', "CREATE ROLE past SUPERUSER LOGIN;
 	ALTER ROLE past SET lakefdw.as_of = '$time'");
 my $as_past = $node->connstr('postgres') . ' user=past';
 is(outcome('SELECT count(*) FROM shop.orders', connstr => $as_past), '1000',
-	'as_of by ALTER ROLE');
+	'as_of set with ALTER ROLE');
 is(outcome("SELECT count(*) FROM lake.at(NULL::shop.orders, ref => 'main')",
-		connstr => $as_past), '1016', '... behind lake.at');
+		connstr => $as_past), '1016', '... is overridden by lake.at');
 is(outcome("SET max_parallel_workers_per_gather = 2; SET parallel_setup_cost = 0;
 	SET parallel_tuple_cost = 0; SET min_parallel_table_scan_size = 0;
 	SELECT count(id), sum(amount) FROM shop.orders", connstr => $as_past),
 	'1000|241085.00', '... in parallel workers');
 $node->safe_psql('postgres', q{ALTER ROLE past SET lakefdw.as_of = 'rubbish'});
 like(outcome('SELECT count(*) FROM shop.orders', connstr => $as_past),
-	qr/invalid input syntax/, 'rubbish by ALTER ROLE is an error as well');
+	qr/invalid input syntax/, 'an invalid value set with ALTER ROLE is also an error');
 
-# views, tables at a version and their options are dumped and restored
+# Views and foreign tables that use time travel survive a dump and restore.
 $node->safe_psql('postgres', q{
 	CREATE VIEW diff AS SELECT n.id FROM shop.orders n LEFT JOIN
 		lake.at(NULL::shop.orders, snapshot => } . $first . q{) o USING (id) WHERE o.id IS NULL;
 	CREATE FOREIGN TABLE tagged () SERVER lake OPTIONS (namespace 'cases', "table" 'refs', ref 'v1');
 	CREATE MATERIALIZED VIEW kept AS SELECT count(*) FROM lake.at(NULL::shop.orders, ref => 'end-of-week')});
 my $dump = PostgreSQL::Test::Utils::tempdir() . '/dump.sql';
-$node->command_ok([ 'pg_dump', '-f', $dump, '-d', $node->connstr('postgres') ], 'dumps');
+$node->command_ok([ 'pg_dump', '-f', $dump, '-d', $node->connstr('postgres') ], 'pg_dump succeeds');
 $node->safe_psql('postgres', 'CREATE DATABASE restored');
 $node->command_ok([ 'psql', '-Xq', '-v', 'ON_ERROR_STOP=1', '-f', $dump,
-		'-d', $node->connstr('restored') ], 'restores');
+		'-d', $node->connstr('restored') ], 'restore succeeds');
 foreach my $query ('SELECT count(*) FROM diff', 'SELECT * FROM tagged',
 	'SELECT * FROM kept', "SELECT pg_get_viewdef('diff')")
 {
@@ -140,7 +141,7 @@ foreach my $query ('SELECT count(*) FROM diff', 'SELECT * FROM tagged',
 		"restored: $query");
 }
 is(outcome('SELECT count(*) FROM diff', database => 'restored'), '100',
-	'rows new since then');
+	'the restored view finds the rows added since the first snapshot');
 
 $node->stop;
 done_testing();

@@ -1,5 +1,5 @@
-# A hosted catalog in a database of another encoding: names of tables, refs and
-# locations are UTF-8 for other engines, and the database's own here.
+# The hosted catalog in databases that are not UTF-8.  Table names, ref names
+# and locations are converted between UTF-8 and the database encoding.
 use strict;
 use warnings;
 use utf8;
@@ -11,7 +11,7 @@ my $dir = lake_copy();
 my $node = lake_node('encoding');
 my $metadata = "$dir/cases/refs/metadata";
 
-# a ref with a name that LATIN1 has, and one that it has not
+# One ref name can be represented in LATIN1, and the other cannot.
 my $json = slurp("$metadata/v6.metadata.json");
 $json =~ s/"audit":/"\x{c3}\x{a9}t\x{c3}\x{a9}":/ or die 'no ref audit';
 spew("$metadata/v7.metadata.json", $json);
@@ -40,7 +40,7 @@ foreach my $encoding ('UTF8', 'LATIN1')
 			OPTIONS (warehouse '$dir', path_map 'file:///srv/lake=$dir');});
 	like(answer($name, "SELECT count(*) FROM lake.register_table('hosted', 'fa\x{c3}\x{a7}ade.\x{c3}\x{a9}t\x{c3}\x{a9}',
 			'file:///srv/lake/cases/refs/metadata/v7.metadata.json')"), qr/^1$/,
-		"$encoding: registers a name");
+		"$encoding: registers a table with a non-ASCII name");
 	is(answer($name, qq{CREATE SCHEMA s;
 		IMPORT FOREIGN SCHEMA "fa\x{c3}\x{a7}ade" FROM SERVER hosted INTO s;
 		SELECT count(id) FROM s."\x{c3}\x{a9}t\x{c3}\x{a9}"}), '2', "$encoding: imports and reads it");
@@ -52,13 +52,13 @@ foreach my $encoding ('UTF8', 'LATIN1')
 		"main,\x{c3}\x{a9}t\x{c3}\x{a9},v1", "$encoding: refs are shown");
 	answer($name, "UPDATE lake.iceberg_tables SET metadata_location = replace(metadata_location, 'v7', 'v8')");
 	is(answer($name, qq{SELECT count(id) FROM s."\x{c3}\x{a9}t\x{c3}\x{a9}"}), '2',
-		"$encoding: a ref that is not asked for does not matter");
+		"$encoding: a query does not convert the names of unused refs");
 	like(answer($name, qq{SELECT name FROM lake.refs('s."\x{c3}\x{a9}t\x{c3}\x{a9}"') WHERE type = 'TAG'}),
 		$encoding eq 'UTF8' ? qr/^\x{e2}\x{82}\x{ac}$/ : qr/has no equivalent in encoding "LATIN1"/,
-		"$encoding: one that it cannot show is an error");
+		"$encoding: lake.refs fails only if a name cannot be converted");
 	like(answer($name, qq{SELECT lake.history_graph('s."\x{c3}\x{a9}t\x{c3}\x{a9}"')}),
 		$encoding eq 'UTF8' ? qr/\(\x{c3}\x{a9}t\x{c3}\x{a9}\).*\(tag: \x{e2}\x{82}\x{ac}\)/s :
-		qr/\(\\xe9t\\xe9\).*\(tag: \\u\{20ac\}\)/s, "$encoding: but not in a picture");
+		qr/\(\\xe9t\\xe9\).*\(tag: \\u\{20ac\}\)/s, "$encoding: history_graph escapes names unless the encoding is UTF8");
 }
 
 # A queue row that cannot be converted to UTF-8 does not stop the others.

@@ -123,7 +123,7 @@ check('guest', $_, $denied)
   "UPDATE as_reader SET id = (SELECT max(id) FROM $at)";
 check('id_reader', $_, $denied) foreach 'SELECT FROM as_reader, as_guest', 'INSERT INTO as_guest VALUES (2)';
 
-# Version 0.4.0 stored views without marks.
+# Version 0.4.0 did not mark calls with the rule or policy that contains them.
 $node->safe_psql('postgres', 'CREATE DATABASE old');
 $node->safe_psql('old', q{CREATE EXTENSION lakefdw VERSION '0.4.0'; CREATE TABLE t (id int)});
 $node->safe_psql('old', "CREATE VIEW v AS SELECT * FROM $at; CREATE POLICY p ON t USING (EXISTS (SELECT FROM $at))");

@@ -1,10 +1,11 @@
-# Whatever ends a transaction, wherever it is: the table's pointer names a
-# complete snapshot, lake and local tables agree, nothing committed is missing,
-# nothing aborted is there, and the next commit works.
+# Interrupts transactions at each stage of a commit, by cancellation,
+# termination or a crash.  Afterwards the catalog must reference a complete
+# snapshot, lake and local tables must agree, exactly the committed changes
+# must be visible, and the next commit must succeed.
 #
-# Each transaction also writes its number into a local table, which so says what
-# each lake table must hold.  All kinds of writes are held at the same place, and
-# ended at the same time.
+# Each transaction also records its number in a local table, which determines
+# the expected contents of the lake tables.  One session for each kind of write
+# is paused at the same point, and all are interrupted together.
 use strict;
 use warnings;
 use Lake;
@@ -34,7 +35,7 @@ $node->safe_psql('postgres', "
 	INSERT INTO $_ SELECT g, 0 FROM generate_series(1, 50) g")
 	foreach 'cow', 'mor', 'vectors', 'from_lake', 'to_lake', 'account';
 
-# n is the transaction's number
+# "n" is replaced with the transaction's number.
 my %kinds = (
 	added => 'INSERT INTO added SELECT n, g FROM generate_series(1, 3) g',
 	cow => 'UPDATE cow SET v = n WHERE id % 2 = 0',
@@ -48,7 +49,7 @@ my %kinds = (
 		UPDATE to_lake SET v = v + 1 WHERE id = 1;
 		UPDATE account SET v = v + 1 WHERE id = 1');
 
-# each: the lake table is what the log says
+# Lists the tables whose contents do not match the log.
 my $agree = q{SELECT concat_ws(' ',
 	CASE WHEN (SELECT array_agg((id, v) ORDER BY id, v) FROM added) IS DISTINCT FROM
 		(SELECT array_agg((n, g) ORDER BY n, g) FROM log, generate_series(1, 3) g
@@ -92,9 +93,10 @@ sub transaction
 	return "BEGIN; INSERT INTO log VALUES ($number, '$kind'); $sql; $more COMMIT;";
 }
 
-# ---- where and how ----
+# ---- pausing and interrupting commits ----
 
-# each kind's session, held at a place; and what holds them
+# Pauses one session for each kind of write at $place.  Returns the session
+# that blocks them, followed by the paused sessions.
 sub hold
 {
 	my ($place) = @_;
@@ -104,7 +106,8 @@ sub hold
 
 	if ($place eq 'before-commit-record')
 	{
-		# who notifies waits, after our callback, for others who do
+		# NOTIFY takes a global lock after our pre-commit callback.  The holder
+		# keeps that lock while it waits for a synchronous standby.
 		do_sql($holder, "SET synchronous_commit = 'on';");
 		$also{within} = 'NOTIFY place;';
 	}
@@ -135,7 +138,7 @@ sub hold
 	my $at = 0;
 	send_sql($sessions[$at++], transaction($_, $also{within}))
 		foreach sort keys %kinds;
-	ok(wait_blocked($node, @sessions), "all are held $place");
+	ok(wait_blocked($node, @sessions), "all sessions are paused at $place");
 	return ($holder, @sessions);
 }
 
@@ -195,23 +198,23 @@ foreach my $place ('before-put', 'after-put', 'before-swap', 'after-swap',
 		if ($end eq 'cancel' && !$is_durable)
 		{
 			is(join(' ', map { scalar all_files($node, $_) - $files{$_} } @tables),
-				'0 0 0 0 0 0 0 0', '... with no file more');
+				'0 0 0 0 0 0 0 0', '... no new files remain');
 			is(scalar(grep { $_->{said} =~ /ERROR:  57014/ } @sessions),
-				scalar @sessions, '... and 57014 for each');
+				scalar @sessions, '... and each session reports 57014');
 		}
 		is(join(' ', map { scalar temporary_files($node, $_) - $temporary{$_} } @tables),
-			'0 0 0 0 0 0 0 0', '... with no temporary file more')
+			'0 0 0 0 0 0 0 0', '... no new temporary files remain')
 			if $end eq 'terminate' || $end eq 'cancel';
 		$number++;
 		$node->safe_psql('postgres', transaction($_, '')) foreach sort keys %kinds;
-		is($node->safe_psql('postgres', $agree), '', '... the next commits work');
-		is(damage_of($node, @tables), '', '... and complete tables');
+		is($node->safe_psql('postgres', $agree), '', '... the next commits succeed');
+		is(damage_of($node, @tables), '', '... and leave the tables complete');
 		$_->{handle}->kill_kill foreach @sessions, $holder;
 	}
 }
 is(join('', map { damage_of_history($node, $_) } @tables), '',
 	'every snapshot can be read');
 cmp_ok(scalar(grep { /\.tmp$/ } map { all_files($node, $_) } @tables), '>', 0,
-	'kills have left temporary files, which nobody took for data');
+	'the crashes left temporary files, which readers ignored');
 $node->stop;
 done_testing();

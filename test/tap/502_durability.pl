@@ -1,5 +1,6 @@
-# No pointer moves before all that its new version names is durable: each file
-# synced, then named, then its directories synced.  With fsync = off, none is.
+# Every file of a new table version is durable before the catalog is updated:
+# the file is synced, then linked to its final name, and then its directories
+# are synced.  With fsync = off, nothing is synced.
 use strict;
 use warnings;
 use File::Basename;
@@ -19,7 +20,7 @@ lake_table($node, 'vectors', properties => $mor, version => 3);
 lake_table($node, 'parted', partition => '{"source-id":2,"field-id":1000,"transform":"identity","name":"v"}');
 lake_table($node, 'spilled', columns => [ id => 'int', t => 'string' ]);
 
-# all files that the current version of tables names, metadata first
+# Returns all files that the current versions of the given tables reference.
 sub named_files
 {
 	return map { split /\n/, $node->safe_psql('postgres', "
@@ -30,7 +31,7 @@ sub named_files
 		SELECT file_path FROM lake.files('$_')") } @_;
 }
 
-# What is wrong with the order in which a transaction has done things.
+# Checks a transaction's I/O trace, and returns any ordering violations.
 sub disorder
 {
 	my ($said, $files) = @_;
@@ -59,28 +60,28 @@ sub disorder
 			$moved //= $place;
 		}
 	}
-	return 'no pointer was moved' if !defined $moved;
+	return 'the catalog was not updated' if !defined $moved;
 	foreach my $file (@$files)
 	{
 		my $name = basename($file);
 		my $directory = dirname($file);
 		my ($temporary, $when) = @{ $named{$name} // [ '', 0 ] };
 
-		push @wrong, "$name was not named" if !$when;
-		push @wrong, "$name had its name before it was synced"
+		push @wrong, "$name was not linked" if !$when;
+		push @wrong, "$name was linked before it was synced"
 			if ($synced{"$directory/$temporary"} // $place + 1) > $when;
 		for (; length $directory >= length $node->{warehouse}; $directory = dirname($directory))
 		{
 			my $at = $synced{$directory} // 0;
 
-			push @wrong, "$directory was not synced between $name and the swap"
+			push @wrong, "$directory was not synced between linking $name and the commit"
 				if $at < $when || $at > $moved;
 		}
 	}
 	return join "\n", @wrong;
 }
 
-# a transaction, and what it has done in which order
+# Runs a transaction, and checks that its files were synced in the right order.
 sub in_order
 {
 	my ($name, $sql, @tables) = @_;
@@ -90,13 +91,13 @@ sub in_order
 
 	unlike($said, qr/ERROR/, "$name is committed");
 	cmp_ok(scalar @new, '>=', 2 * @tables, '... with new files');
-	is(disorder($said, \@new), '', '... which were durable before the pointer moved');
+	is(disorder($said, \@new), '', '... which were durable before the catalog update');
 	return;
 }
 
 in_order('INSERT', 'INSERT INTO cow SELECT g, 0 FROM generate_series(1, 10) g;', 'cow');
 in_order('copy-on-write', 'UPDATE cow SET v = 1 WHERE id = 3;', 'cow');
-in_order('a file that goes', 'DELETE FROM cow;', 'cow');
+in_order('removing a whole file', 'DELETE FROM cow;', 'cow');
 in_order('several tables', 'BEGIN; INSERT INTO cow VALUES (1, 1);
 	INSERT INTO mor SELECT g, 0 FROM generate_series(1, 10) g;
 	INSERT INTO vectors SELECT g, 0 FROM generate_series(1, 10) g; COMMIT;',
@@ -104,14 +105,14 @@ in_order('several tables', 'BEGIN; INSERT INTO cow VALUES (1, 1);
 in_order('position deletes', 'UPDATE mor SET v = 1 WHERE id = 3;', 'mor');
 in_order('deletion vectors', 'DELETE FROM vectors WHERE id = 3;', 'vectors');
 in_order('new directories', 'INSERT INTO parted VALUES (1, 1), (2, 2), (3, 3);', 'parted');
-in_order('rows that left memory', "BEGIN; SET LOCAL lakefdw.write_memory = '1MB';
+in_order('spilled rows', "BEGIN; SET LOCAL lakefdw.write_memory = '1MB';
 	INSERT INTO spilled SELECT g, repeat(md5(g::text), 40) FROM generate_series(1, 1200) g;
 	SELECT count(*) FROM spilled; COMMIT;", 'spilled');
-in_order('a table that is made', 'BEGIN; CREATE FOREIGN TABLE made (id int) SERVER lake
+in_order('a new table', 'BEGIN; CREATE FOREIGN TABLE made (id int) SERVER lake
 	OPTIONS (namespace \'db\', "table" \'made\', create_if_missing \'true\');
 	INSERT INTO made VALUES (1); COMMIT;', 'made');
 
-# ---- a race that is lost: the next try has the pointer locked while it writes ----
+# ---- a retry, which writes files while the catalog entry is locked ----
 
 my %before = map { $_ => 1 } all_files($node, 'cow');
 my $holder = open_session($node);
@@ -119,19 +120,19 @@ my $holder = open_session($node);
 do_sql($traced, "SET lakefdw.injection_point = 'before-swap';");
 do_sql($holder, "SELECT pg_advisory_lock(hashtext('before-swap'));");
 send_sql($traced, 'INSERT INTO cow VALUES (5, 5);');
-ok(wait_blocked($node, $traced), 'a commit is held before its swap');
+ok(wait_blocked($node, $traced), 'a commit is paused before the catalog update');
 $node->safe_psql('postgres', 'INSERT INTO cow VALUES (6, 6)');
 do_sql($holder, 'SELECT pg_advisory_unlock_all();');
 my $raced = result_of($traced);
-# the other one's files were synced by itself
+# Ignore the files that the other session wrote and synced.
 my @mine = grep { !$before{$_} && index($raced, basename($_)) >= 0 } named_files('cow');
 is(do_sql($traced, "SELECT cas_losses FROM lake.stat_commits WHERE ident = 'db.cow';"), 1,
-	'... the swap is lost');
-cmp_ok(scalar @mine, '>=', 3, '... and done');
-is(disorder($raced, \@mine), '', '... what it names was durable before the pointer moved');
+	'... its first attempt fails');
+cmp_ok(scalar @mine, '>=', 3, '... the retry succeeds');
+is(disorder($raced, \@mine), '', '... and its files were durable before the catalog update');
 do_sql($traced, "SET lakefdw.injection_point = '';");
 
-# ---- what cannot be made durable is not committed ----
+# ---- a commit fails if its files cannot be made durable ----
 
 foreach my $fault ([ 'fsync EIO', '58030' ], [ 'link EIO', '58030' ], [ 'link ENOSPC', '58030' ])
 {
@@ -141,20 +142,20 @@ foreach my $fault ([ 'fsync EIO', '58030' ], [ 'link EIO', '58030' ], [ 'link EN
 	do_sql($traced, "SET lakefdw.injection_fault = '$fault->[0]';");
 	like(do_sql($traced, 'INSERT INTO cow VALUES (7, 7);'), qr/ERROR:  $fault->[1]/, "$fault->[0] is an error");
 	do_sql($traced, "SET lakefdw.injection_fault = '';");
-	is(pointer($node, 'cow'), $before, '... the pointer stays');
+	is(pointer($node, 'cow'), $before, '... the catalog is unchanged');
 	is(join(' ', all_files($node, 'cow')), $files, '... no file is left');
 	in_order('the next INSERT', 'INSERT INTO cow VALUES (8, 8);', 'cow');
 }
 
-# ---- who trades safety for speed gets it ----
+# ---- fsync = off skips all syncs ----
 
 $node->append_conf('postgresql.conf', "fsync = off\n");
 $node->reload;
 wait_until($node, "current_setting('fsync') = 'off'");
 my $fast = open_session($node, 'SET lakefdw.injection_trace = on;');
 my $said = do_sql($fast, 'INSERT INTO cow VALUES (9, 9);');
-like($said, qr/named .*updated a catalog entry/s, 'fsync = off: a commit');
-unlike($said, qr/synced/, '... that waits for no disk');
+like($said, qr/named .*updated a catalog entry/s, 'a commit succeeds with fsync = off');
+unlike($said, qr/synced/, '... without syncing');
 is(damage_of($node, 'cow', 'mor', 'vectors', 'parted', 'spilled'), '', 'all tables are complete');
 $node->stop;
 done_testing();

@@ -1,7 +1,8 @@
-# A transaction over a table of a file catalog, a hosted one and a local one, ended
-# at each place of its commit.  Up to where the version gets its name nothing is
-# there; after that the version is, and lake.file_commits says whose it was if all
-# else is not.
+# Interrupts a transaction at each stage of its commit, after it has written to
+# a file-catalog table, a hosted table and a local table.  Nothing is visible
+# until the new metadata file has its final name.  From then on the
+# file-catalog table is committed, and if the rest of the transaction aborts,
+# lake.file_commits records the partial commit.
 use strict;
 use warnings;
 use Lake;
@@ -22,7 +23,7 @@ $node->safe_psql('postgres', "
 		OPTIONS (namespace 'db', \"table\" 'named', create_if_missing 'true');
 	CREATE TABLE local (id int, v int)");
 
-# how many of the three tables have a transaction's row; of the first, too
+# Counts transaction $n's rows in the file-catalog, hosted and local tables.
 sub places_of
 {
 	my ($n) = @_;
@@ -40,7 +41,7 @@ sub transaction
 		INSERT INTO local VALUES ($number, 1); COMMIT;";
 }
 
-# what ends the session that is held; late: it goes on first
+# Ways to interrupt the paused session, with the SQL command if there is one.
 my %ends = (
 	cancel => 'SELECT pg_cancel_backend(%d)',
 	terminate => 'SELECT pg_terminate_backend(%d)',
@@ -58,13 +59,13 @@ foreach my $place ('before-put', 'after-put', 'before-swap', 'before-name',
 		my $holder = open_session($node,
 			"SELECT pg_advisory_lock(hashtext('$place'));");
 		my $session = open_session($node, "SET lakefdw.injection_point = '$place';");
-		# no signal comes between the name and what PostgreSQL does
+		# Interrupts are held off at this point, so the commit completes.
 		my $is_late = defined $ends{$end} && $place eq 'after-swap';
 		my $said;
 
 		$number++;
 		send_sql($session, transaction());
-		ok(wait_blocked($node, $session), "$name: it is held");
+		ok(wait_blocked($node, $session), "$name: the session is paused");
 		$node->safe_psql('postgres', sprintf $ends{$end}, $session->{pid})
 			if defined $ends{$end};
 		kill_backends($node, $session->{pid}) if $end eq 'kill -9';
@@ -77,40 +78,40 @@ foreach my $place ('before-put', 'after-put', 'before-swap', 'before-name',
 		$said = result_of($session);
 		poll('the backend to exit', sub { !kill 0, $session->{pid} }) if $end eq 'terminate';
 		is(places_of($number), $is_late ? '1 1 1' : $named{$place} ? '1 0 0' : '0 0 0',
-			'... what is there');
+			'... the expected tables have the row');
 		is($node->safe_psql('postgres', "SELECT count(*),
 				count((SELECT 1 FROM lake.snapshots('named') s
 				WHERE s.snapshot_id = c.snapshot_id AND s.summary->>'lakefdw.xid' = c.xid::text))
 			FROM lake.file_commits c WHERE pg_xact_status(xid) = 'aborted'"),
 			$is_late ? '0|0' : $named{$place} ? '1|1' : $place eq 'before-name' ? '1|0' : '0|0',
-			'... and what is noted');
+			'... lake.file_commits has the expected entries');
 		like($said, qr/WARNING:  08007: changes to lake table "db.named" have been committed/,
-			'... and said') if $end eq 'cancel' && $named{$place} && !$is_late;
+			'... and a warning is issued') if $end eq 'cancel' && $named{$place} && !$is_late;
 		$node->safe_psql('postgres', 'DELETE FROM lake.file_commits');
 		$number++;
 		$node->safe_psql('postgres', transaction());
-		is(places_of($number), '1 1 1', '... the next commit works');
+		is(places_of($number), '1 1 1', '... the next commit succeeds');
 		$_->{handle}->kill_kill foreach $session, $holder;
 	}
 }
 
-# all at once: nobody gives up, and nothing is lost
+# Concurrent appends all succeed, and no rows are lost.
 my $before = $node->safe_psql('postgres', "SELECT count(*) FROM lake.snapshots('named')");
 my @writers = map { open_session($node) } 1 .. 8;
 send_sql($writers[$_], join ' ', map { "INSERT INTO named VALUES (-$_, $_);" } (1 .. 5) x 2)
 	foreach 0 .. 7;
-is(join('', map { result_of($_) } @writers), '', '8 sessions add rows at once');
+is(join('', map { result_of($_) } @writers), '', '8 sessions insert concurrently');
 is($node->safe_psql('postgres', "SELECT (SELECT count(*) FROM named WHERE id < 0) || ' ' ||
-	(SELECT count(*) - $before FROM lake.snapshots('named'))"), '80 80', '... each a snapshot');
+	(SELECT count(*) - $before FROM lake.snapshots('named'))"), '80 80', '... and each INSERT creates a snapshot');
 $_->{handle}->kill_kill foreach @writers;
 
-# whoever does not wait for the disk waits here
+# A file-catalog commit flushes WAL even with synchronous_commit = off.
 $number++;
 $node->safe_psql('postgres', 'SET synchronous_commit = off; ' . transaction());
 $node->stop('immediate');
 $node->start;
-is(places_of($number), '1 1 1', 'what was committed is there after a crash');
+is(places_of($number), '1 1 1', 'the commit survives a crash');
 is($node->safe_psql('postgres', 'SELECT count(*) FROM lake.file_commits'), 0,
-	'... and nothing is noted');
+	'... and lake.file_commits is empty');
 $node->stop;
 done_testing();

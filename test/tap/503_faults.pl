@@ -1,9 +1,10 @@
-# A commit that cannot go on: no room, no permission, no memory, no time, files
-# that are gone, a pointer that somebody has changed by hand.  Nothing of it is
-# left, the pointer names a complete snapshot, and the next commit works.
+# Makes commits fail through I/O errors, lack of memory, timeouts, missing
+# files and manually edited catalog entries.  A failed commit must leave
+# nothing behind, the catalog must reference a complete snapshot, and the next
+# commit must succeed.
 #
-# Each transaction changes four lake tables and writes its number into a local
-# one, which so says what the lake tables must hold.
+# Each transaction changes four lake tables and records its number in a local
+# table, which determines the expected contents of the lake tables.
 use strict;
 use warnings;
 use Lake;
@@ -28,7 +29,7 @@ $node->safe_psql('postgres', "INSERT INTO $_ SELECT g, 0 FROM generate_series(1,
 my $session = open_session($node);
 my $other = open_session($node);
 
-# each gives a partition its first file, and so a directory
+# Each transaction writes to a new partition, so it must create a directory.
 sub transaction
 {
 	$number++;
@@ -60,19 +61,20 @@ sub first_error
 	return $_[0] =~ /(?:ERROR|FATAL):  (\w{5})/ ? $1 : '';
 }
 
-# whatever was before
+# Checks that the next commit succeeds and that all tables are consistent.
 sub goes_on
 {
 	my ($name) = @_;
 
-	is(first_error(do_sql($session, transaction())), '', "$name: the next commit works");
+	is(first_error(do_sql($session, transaction())), '', "$name: the next commit succeeds");
 	is(do_sql($other, "$agree;"), '', '... and lake tables agree with local ones');
 	is(damage_of($node, @tables), '', '... and are complete');
 	return;
 }
 
-# ---- each call that a transaction makes fails once, and all after it ----
+# ---- fail from the Nth call onward, for increasing N ----
 
+# fault => [expected SQLSTATE, increment of N]
 my %sweeps = (
 	'write ENOSPC' => [ '58030', 1 ],
 	'open EACCES' => [ '42501', 1 ],
@@ -103,18 +105,18 @@ sub sweep
 		last if $error eq '';
 		$failures++;
 		push @odd, "$from: $said" if $error ne $code;
-		# a file catalog's version may stay when what follows its name fails
+		# A file-catalog commit persists if a later step fails.
 		if ($said =~ /WARNING:  08007/)
 		{
 			$half++;
 			$before = state_of_lake();
 		}
-		push @odd, "$from: something is left" if state_of_lake() ne $before;
+		push @odd, "$from: files or catalog changes remain" if state_of_lake() ne $before;
 		last if @odd > 5;
 	}
 	do_sql($session, "SET lakefdw.injection_fault = '';");
-	is(join("\n", @odd), '', "$fault, $name: none of $failures transactions leaves anything");
-	cmp_ok($failures, '>', 0, '... and there were some');
+	is(join("\n", @odd), '', "$fault, $name: none of $failures transactions leaves anything behind");
+	cmp_ok($failures, '>', 0, '... some transactions failed');
 	is(descriptors(), $descriptors, '... which neither leaked nor closed a descriptor');
 	return $half;
 }
@@ -125,7 +127,7 @@ foreach my $fault (sort keys %sweeps)
 	goes_on($fault);
 }
 
-# a file catalog's table, which nothing takes back once it has its name
+# A file-catalog commit cannot be undone once its metadata file is in place.
 mkdir "$node->{warehouse}/files" or BAIL_OUT("files: $!");
 $node->safe_psql('postgres', "CREATE SERVER files FOREIGN DATA WRAPPER lakefdw
 		OPTIONS (catalog 'file', warehouse '$node->{warehouse}/files');
@@ -134,21 +136,21 @@ $node->safe_psql('postgres', "CREATE SERVER files FOREIGN DATA WRAPPER lakefdw
 my $half = 0;
 foreach my $fault (grep { !/mkdir/ } sort keys %sweeps)
 {
-	$half += sweep($fault, 'in files', sub {
+	$half += sweep($fault, 'file catalog', sub {
 		$number++;
 		return "BEGIN; INSERT INTO filed_log VALUES ($number); INSERT INTO filed VALUES ($number); COMMIT;";
 	});
 	is(do_sql($other, 'SELECT count(*) FROM filed_log WHERE n NOT IN (SELECT n FROM filed);'), 0,
 		'... no row is missing');
-	# who ends just before the name is noted, too
+	# lake.file_commits also lists attempts that failed just before the link.
 	is(do_sql($other, 'SELECT count(*), (SELECT count(*) FROM lake.file_commits) >= count(*) FROM filed
-		WHERE n NOT IN (SELECT n FROM filed_log);'), "$half|t", '... and each that is there alone is told and noted');
+		WHERE n NOT IN (SELECT n FROM filed_log);'), "$half|t", '... and each partial commit is reported and recorded');
 }
-cmp_ok($half, '>', 0, 'there were such rows');
+cmp_ok($half, '>', 0, 'some partial commits occurred');
 
-# ---- what happens while a commit is held ----
+# ---- interference while a commit is paused ----
 
-# begins a transaction that waits at a place
+# Starts a transaction, and waits until it pauses at an injection point.
 sub hold
 {
 	my ($place, $sql) = @_;
@@ -167,7 +169,7 @@ sub let_go
 	return $said;
 }
 
-# a file of the newest version of a table, away and back
+# Returns two functions that hide and restore the file that $query names.
 sub gone
 {
 	my ($query) = @_;
@@ -181,7 +183,7 @@ sub gone
 		sub { rename "$path.away", $path or BAIL_OUT("$path: $!") });
 }
 
-# the pointer of a table as somebody sets it, and as it was
+# Returns two functions that edit and restore the catalog entry of "cow".
 sub edited
 {
 	my ($set) = @_;
@@ -201,21 +203,21 @@ sub edited
 my @everywhere = ('before-put', 'after-put', 'before-swap');
 my $place_of = "'$node->{warehouse}/db/cow/metadata/";
 my %befalls = (
-	# name => the expected error, where, what happens, what undoes it
-	'directories may not be written' => [ '42501', ['before-put'],
+	# name => [expected SQLSTATE, injection points, apply, undo]
+	'read-only directories' => [ '42501', ['before-put'],
 		map { my $mode = $_; sub { system_or_bail('chmod', '-R', $mode, "$node->{warehouse}/db/cow") } }
 			'a-w', 'u+w' ],
-	'a data file that is rewritten is gone' => [ '58P01', ['before-put'],
+	'the data file to rewrite is missing' => [ '58P01', ['before-put'],
 		gone("SELECT file_path FROM lake.files('cow')") ],
-	# the first look says it more exactly than the last
-	'a pointer without a place' => [ 'XX001|42P01', \@everywhere, edited('metadata_location = NULL') ],
-	'a pointer to nowhere' => [ '58P01', \@everywhere, edited("metadata_location = ${place_of}none.metadata.json'") ],
-	'a pointer out of the lake' => [ '42501', \@everywhere, edited("metadata_location = '/etc/passwd'") ],
-	'a pointer to another table' => [ '40001', \@everywhere, edited('metadata_location =
+	# The error depends on which read of the catalog finds the problem.
+	'a null metadata location' => [ 'XX001|42P01', \@everywhere, edited('metadata_location = NULL') ],
+	'a missing metadata file' => [ '58P01', \@everywhere, edited("metadata_location = ${place_of}none.metadata.json'") ],
+	'metadata outside the warehouse' => [ '42501', \@everywhere, edited("metadata_location = '/etc/passwd'") ],
+	'metadata of another table' => [ '40001', \@everywhere, edited('metadata_location =
 		(SELECT metadata_location FROM lake.iceberg_tables WHERE table_name = \'mor\')') ],
-	'a pointer to an older version' => [ '40001', \@everywhere, edited('metadata_location = previous_metadata_location') ],
-	'a view' => [ '42809', \@everywhere, edited("iceberg_type = 'VIEW'") ],
-	'another name' => [ '42P01', \@everywhere, edited("table_name = 'edited'") ]);
+	'metadata of an older version' => [ '40001', \@everywhere, edited('metadata_location = previous_metadata_location') ],
+	'the table becomes a view' => [ '42809', \@everywhere, edited("iceberg_type = 'VIEW'") ],
+	'the table is renamed' => [ '42P01', \@everywhere, edited("table_name = 'edited'") ]);
 
 foreach my $name (sort keys %befalls)
 {
@@ -228,16 +230,16 @@ foreach my $name (sort keys %befalls)
 		ok(hold($place), "$name, $place");
 		$do->();
 		my $said = let_go();
-		like(first_error($said), qr/^($code)$/, "... is $code") or diag($said);
+		like(first_error($said), qr/^($code)$/, "... fails with $code") or diag($said);
 		$undo->();
-		is(state_of_lake(), $before, '... and nothing is left');
+		is(state_of_lake(), $before, '... and leaves nothing behind');
 	}
 	goes_on($name);
 }
 
-# ---- time that is over ----
+# ---- timeouts ----
 
-# a transaction that has to end by itself; gives what it says
+# Runs a transaction that must time out, and returns its output.
 sub overdue
 {
 	my ($name, $code, $setting, $sql) = @_;
@@ -248,7 +250,7 @@ sub overdue
 	# The timeout also applies to RESET.
 	poll('RESET', sub { do_sql($session, 'RESET ' . ($setting =~ s/ =.*//r) . ';') eq '' });
 	is(first_error($said), $code, "$name: $code") or diag($said);
-	is(state_of_lake(), $before, '... and nothing is left');
+	is(state_of_lake(), $before, '... and leaves nothing behind');
 	return $said;
 }
 
@@ -259,7 +261,7 @@ foreach my $place (@everywhere, 'after-swap', 'before-commit-record')
 	do_sql($other, "SELECT pg_advisory_lock(hashtext('$place'));");
 	do_sql($session, "SET lakefdw.injection_point = '$place';");
 	like(overdue("commit_timeout, $place", '57014', "lakefdw.commit_timeout = '50ms'"),
-		qr/due to lake commit timeout.*longer than lakefdw.commit_timeout allows/s, '... and why')
+		qr/due to lake commit timeout.*longer than lakefdw.commit_timeout allows/s, '... the error names the setting')
 		if $place ne 'before-commit-record';
 	overdue("statement_timeout of a procedure that commits, $place", '57014', "statement_timeout = '50ms'",
 		'CALL add(-1);');
@@ -267,21 +269,21 @@ foreach my $place (@everywhere, 'after-swap', 'before-commit-record')
 	do_sql($other, 'SELECT pg_advisory_unlock_all();');
 }
 
-# somebody else has the pointer
+# Another session has locked the catalog entry.
 do_sql($other, "BEGIN; SELECT FROM lake.iceberg_tables WHERE table_name = 'mor' FOR UPDATE;");
-overdue('commit_timeout, at the pointer', '57014', "lakefdw.commit_timeout = '50ms'");
-overdue('lock_timeout, at the pointer', '55P03', "lock_timeout = '50ms'");
+overdue('commit_timeout, waiting for the catalog entry', '57014', "lakefdw.commit_timeout = '50ms'");
+overdue('lock_timeout, waiting for the catalog entry', '55P03', "lock_timeout = '50ms'");
 do_sql($other, 'COMMIT;');
 like(do_sql($session, "SET lakefdw.commit_timeout = '10s'; " . transaction() . "SELECT 'on' FROM pg_sleep(0.1);
-	RESET lakefdw.commit_timeout;"), qr/^on$/, 'a limit that is kept stops nothing later');
+	RESET lakefdw.commit_timeout;"), qr/^on$/, 'the session continues after a commit within the timeout');
 
-# ... and wants what we have
+# The other session also waits for a lock that we hold.
 do_sql($other, "BEGIN; SELECT FROM lake.iceberg_tables WHERE table_name = 'mor' FOR UPDATE;");
 do_sql($session, 'BEGIN; LOCK TABLE log;');
 send_sql($other, 'LOCK TABLE log; COMMIT;');
 wait_blocked($node, $other);
 my $said = do_sql($session, transaction() =~ s/BEGIN;//r) . result_of($other);
-is(join(' ', $said =~ /ERROR:  (\w{5})/g), '40P01', 'a deadlock with a local table ends for one of both');
+is(join(' ', $said =~ /ERROR:  (\w{5})/g), '40P01', 'a deadlock involving a local table aborts one of the sessions');
 do_sql($other, 'ROLLBACK;');
 goes_on('timeouts');
 

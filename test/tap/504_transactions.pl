@@ -1,5 +1,6 @@
-# What a transaction that has written to a lake table is refused, and that
-# servers of postgres_fdw do not commit what the lake's lost race undoes.
+# Lake writes are rejected in prepared and read-only transactions.  If a lake
+# commit fails with a conflict, changes made through postgres_fdw roll back
+# too.
 use strict;
 use warnings;
 use Lake;
@@ -18,7 +19,7 @@ $node->safe_psql('postgres', 'CREATE EXTENSION postgres_fdw;
 	CREATE TABLE kept (n int);
 	CREATE FOREIGN TABLE remote (n int) SERVER other OPTIONS (table_name \'kept\')');
 
-# ---- refused ----
+# ---- rejected transactions ----
 
 my $session = open_session($node);
 
@@ -32,18 +33,18 @@ foreach my $refused (
 	my ($name, $code, $sql) = @$refused;
 	my $before = pointer($node, 't');
 
-	like(do_sql($session, $sql), qr/ERROR:  $code/, "$name is refused");
+	like(do_sql($session, $sql), qr/ERROR:  $code/, "$name is rejected");
 	do_sql($session, 'ROLLBACK;');
-	is(pointer($node, 't'), $before, '... and the pointer stays');
-	is($node->safe_psql('postgres', 'SELECT count(*) FROM t'), 0, '... with no row');
+	is(pointer($node, 't'), $before, '... the catalog is unchanged');
+	is($node->safe_psql('postgres', 'SELECT count(*) FROM t'), 0, '... no row is added');
 	is($node->safe_psql('postgres', 'SELECT count(*) FROM pg_prepared_xacts'), 0,
-		'... and nothing prepared');
+		'... and no transaction is prepared');
 }
-is(scalar(glob "$node->{warehouse}/db/made-*/metadata/*"), undef, 'a table that was not made leaves no file');
+is(scalar(glob "$node->{warehouse}/db/made-*/metadata/*"), undef, 'an aborted table creation leaves no files');
 is(do_sql($session, "BEGIN; SELECT count(*) FROM t; PREPARE TRANSACTION 'r';
-	COMMIT PREPARED 'r';"), '0', 'who has only read may PREPARE');
+	COMMIT PREPARED 'r';"), '0', 'a transaction that only reads can be prepared');
 
-# ---- before other wrappers ----
+# ---- lakefdw commits before other foreign-data wrappers ----
 
 my $number = 0;
 
@@ -55,14 +56,14 @@ foreach my $use ('INSERT INTO remote VALUES (N);',
 
 	$node->safe_psql('postgres', 'TRUNCATE kept; INSERT INTO kept VALUES (0)');
 	is(do_sql($racer, 'BEGIN ISOLATION LEVEL SERIALIZABLE;
-		INSERT INTO t VALUES (-1, -1);'), '', 'a row is staged');
+		INSERT INTO t VALUES (-1, -1);'), '', 'an INSERT is pending');
 	$node->safe_psql('postgres', 'INSERT INTO t VALUES (10, 10)');
 	is(do_sql($racer, $writes), '', 'then: ' . substr($use, 0, 20));
-	like(do_sql($racer, 'COMMIT;'), qr/ERROR:  40001/, '... the race is lost');
+	like(do_sql($racer, 'COMMIT;'), qr/ERROR:  40001/, '... COMMIT fails with a conflict');
 	is($node->safe_psql('postgres', 'SELECT n FROM kept'), 0,
-		'... and nothing of it is at the other server');
+		'... the remote table is unchanged');
 	is($node->safe_psql('postgres', 'SELECT count(*) FROM t WHERE id = -1'), 0,
-		'... nor in the lake');
+		'... and the row is not in the lake table');
 	$racer->{handle}->kill_kill;
 }
 $session->{handle}->kill_kill;

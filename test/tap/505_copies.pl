@@ -1,6 +1,6 @@
-# Copies of a server whose tables are written to: standby, clone of a base backup,
-# restored dump.  Each has pointers of its own, and all write to the same
-# directories: nobody loses a row, or sees one of the others.
+# Writes from three kinds of copy: a promoted standby, a clone from a base
+# backup, and a restored dump.  Each has a separate catalog, but all write to
+# the same directories.  No copy may lose rows or see another copy's changes.
 use strict;
 use warnings;
 use Lake;
@@ -21,7 +21,7 @@ $origin->safe_psql('postgres', "CREATE TABLE log (id int, v int);
 		UNION ALL (SELECT * FROM mor EXCEPT ALL SELECT * FROM log)
 		UNION ALL (SELECT * FROM log EXCEPT ALL SELECT * FROM mor)) AS agree, count(*) FROM log");
 
-# changes all three tables alike, by a number that tells who it was
+# Applies the same changes to all three tables, marking the rows with $number.
 sub change
 {
 	my ($node, $number, $database) = @_;
@@ -38,15 +38,15 @@ sub rows_of { return $_[0]->safe_psql($_[1] // 'postgres', 'TABLE agree'); }
 change($origin, 1);
 $origin->backup('base');
 
-# ---- a standby reads whole commits, and writes nothing ----
+# ---- a standby sees complete commits and cannot write ----
 
 my $standby = PostgreSQL::Test::Cluster->new('standby');
 $standby->init_from_backup($origin, 'base', has_streaming => 1);
 $standby->start;
 change($origin, 2);
 $origin->wait_for_catchup($standby);
-is(rows_of($standby), rows_of($origin), 'a standby has what was committed');
-like(rows_of($standby), qr/^t\|/, '... lake and local tables alike');
+is(rows_of($standby), rows_of($origin), 'a standby sees the committed rows');
+like(rows_of($standby), qr/^t\|/, '... its lake and local tables agree');
 my $files = join ' ', all_files($origin, 'cow');
 foreach my $write ('INSERT INTO cow VALUES (1, 1)', 'UPDATE mor SET v = 0', 'DELETE FROM cow',
 	'TRUNCATE cow', 'COPY cow FROM PROGRAM \'echo "1	1"\'', 'SELECT id FROM cow FOR UPDATE',
@@ -55,34 +55,34 @@ foreach my $write ('INSERT INTO cow VALUES (1, 1)', 'UPDATE mor SET v = 0', 'DEL
 {
 	my ($status, $out, $err) = $standby->psql('postgres', "\\set VERBOSITY verbose\n$write");
 
-	like($err, qr/ERROR:  25006/, "... and refuses $write");
+	like($err, qr/ERROR:  25006/, "... and rejects $write");
 }
 is(join(' ', all_files($origin, 'cow')), $files, '... with no file written');
 
-# ---- a clone has pointers of its own ----
+# ---- a clone has an independent catalog ----
 
 my $clone = PostgreSQL::Test::Cluster->new('clone');
 $clone->init_from_backup($origin, 'base');
 $clone->start;
 $clone->{warehouse} = $origin->{warehouse};
-like(rows_of($clone), qr/^t\|20$/, 'a clone is where the backup was');
+like(rows_of($clone), qr/^t\|20$/, 'a clone has the rows of the backup');
 $clone->safe_psql('postgres', 'SELECT lake.claim_catalog()');
 $standby->promote;
 $standby->{warehouse} = $origin->{warehouse};
 foreach my $number (10 .. 13)
 {
-	# the same transaction ids, to the same directories
+	# The nodes use the same transaction IDs and the same directories.
 	change($_, $number) foreach $origin, $clone, $standby;
 }
 foreach my $node ($origin, $clone, $standby)
 {
 	like(rows_of($node), qr/^t\|/, $node->name . ' has its own rows');
 	is(damage_of($node, 'cow', 'mor') . damage_of_history($node, 'cow') .
-		damage_of_history($node, 'mor'), '', '... in all versions');
+		damage_of_history($node, 'mor'), '', '... and all its snapshots are readable');
 }
-isnt(pointer($clone, 'cow'), pointer($origin, 'cow'), '... by pointers of their own');
+isnt(pointer($clone, 'cow'), pointer($origin, 'cow'), 'the metadata locations have diverged');
 
-# ---- so has a restored dump ----
+# ---- a restored dump has an independent catalog ----
 
 my $file = PostgreSQL::Test::Utils::tempdir() . '/dump';
 my $expected = rows_of($origin);
@@ -90,12 +90,12 @@ $origin->command_ok([ 'pg_dump', '-Fc', '-f', $file, '-d', $origin->connstr('pos
 change($origin, 20);
 $origin->safe_psql('postgres', 'CREATE DATABASE restored');
 $origin->command_ok([ 'pg_restore', '-e', '-d', $origin->connstr('restored'), $file ], '... is restored');
-is(rows_of($origin, 'restored'), $expected, '... with the rows of its time');
+is(rows_of($origin, 'restored'), $expected, '... with the rows as of the dump');
 $origin->safe_psql('restored', 'SELECT lake.claim_catalog()');
 change($origin, $_, 'restored') foreach 21, 22;
 change($origin, 23);
-like(rows_of($origin, $_), qr/^t\|/, "... and $_ goes on alone") foreach 'restored', 'postgres';
-is(damage_of_history($origin, 'cow'), '', '... with all its versions');
+like(rows_of($origin, $_), qr/^t\|/, "... and $_ can be changed independently") foreach 'restored', 'postgres';
+is(damage_of_history($origin, 'cow'), '', '... and all snapshots of the original are readable');
 
 $_->stop foreach $origin, $standby, $clone;
 done_testing();

@@ -88,7 +88,7 @@ like(sql($primary, "BEGIN; $_", 'restored'), $no_write, '... and rejects ' . sub
 	"SELECT lake.repair_table('lake', 'shop.orders')", create_table('other');
 is(sql($primary, "$claim INSERT INTO orders VALUES (3); $rows", 'restored'), '1,3', 'it writes once claimed');
 like(sql($primary, $expire, 'restored'), qr/55000.*database "postgres" may still need/,
-	'it cannot delete beside the original');
+	'it cannot delete files while the original exists');
 like(sql($primary, "SELECT lake.remove_orphan_files('orders', dry_run => false)"),
 	qr/55000.*written by database "restored"/s, '... nor can the original');
 like(sql($primary, $process_now), qr/^f\|t.*written by database "restored"/s, '... not even what it had queued');
@@ -111,9 +111,9 @@ like(sql($primary, 'INSERT INTO orders VALUES (0)', 'cloned'), $no_write, 'a cop
 $primary->safe_psql('cloned', "$claim TRUNCATE orders");
 $primary->safe_psql('postgres', 'CREATE DATABASE recloned TEMPLATE cloned; DROP DATABASE cloned');
 like(sql($primary, "$claim $_", 'recloned'), qr/55000.*database "rebuilt" may still need/,
-	'a claimed copy of a copy cannot delete beside an idle original') foreach $expire, $process_now;
+	'a claimed copy of a copy cannot delete files that an idle original needs') foreach $expire, $process_now;
 is(sql($primary, "BEGIN; UPDATE lake.catalog_identity SET copied_from = NULL; $claim $expire ROLLBACK", 'recloned'),
-	'', '... unless told to');
+	'', '... unless copied_from is cleared');
 is(sql($primary, "DROP DATABASE rebuilt; $expire $process_now", 'recloned'), 't|f', '... or the original is dropped');
 $primary->safe_psql('postgres', 'DROP DATABASE recloned');
 

@@ -1,5 +1,5 @@
-# What a conflict's error says: SQLSTATE, table, the snapshot that was read and the
-# one that is there now, both operations, what stands in the way, and the cure.
+# Checks the contents of conflict errors: the SQLSTATE, the table, the base and
+# current snapshots, both operations, the cause, and the hint.
 use strict;
 use warnings;
 use Lake;
@@ -18,7 +18,7 @@ my %snapshot = map { +"write.$_.isolation-level" => 'snapshot' } 'update', 'dele
 my $session = open_session($node);
 my $other = open_session($node);
 
-# a table of two files for a case of its own
+# Creates a table for the next case, by default with two data files.
 sub next_table
 {
 	my (%options) = @_;
@@ -37,8 +37,8 @@ sub current
 		FROM lake.refs('$table') WHERE name = 'main'");
 }
 
-# One session has done something, another one commits, and the first is refused;
-# TABLE stands for the table's name.
+# Runs $mine in one session, commits $theirs in another, and checks the error
+# that the first session then gets.  TABLE is replaced with the table's name.
 sub refused
 {
 	my ($name, $mine, $theirs, %expect) = @_;
@@ -54,10 +54,10 @@ sub refused
 	do_sql($session, 'ROLLBACK;') if $expect{last};
 	like($said, qr/^(psql:\S+ )?ERROR:  40001: could not serialize access to lake table "db\.$table" due to a concurrent commit$/m,
 		'... SQLSTATE and table');
-	like($said, qr/^DETAIL:  $expect{reason} /m, '... what stands in the way');
+	like($said, qr/^DETAIL:  $expect{reason} /m, '... cause');
 	like($said, qr/^DETAIL:.* The transaction$expect{operation} is based on snapshot $before of table "db\.$table"\. The table's current snapshot is $after, operation $expect{theirs}\.$/m,
 		'... snapshots and operations');
-	like($said, qr/^HINT:  The transaction might succeed if retried\.$expect{hint}$/m, '... the cure');
+	like($said, qr/^HINT:  The transaction might succeed if retried\.$expect{hint}$/m, '... hint');
 	return;
 }
 
@@ -72,7 +72,7 @@ refused('rows that may match',
 	hint => $wait);
 
 next_table(properties => { %cow, %snapshot });
-refused('a file that is written anew',
+refused('a rewritten file',
 	'BEGIN; INSERT INTO TABLE VALUES (30, 0); DELETE FROM TABLE WHERE id = 3;',
 	'UPDATE TABLE SET v = 2 WHERE id = 4;',
 	reason => qr/Data file $file, which this transaction replaces or removes, has been removed by a concurrent commit\./,
@@ -85,13 +85,13 @@ refused('the same row',
 	operation => "'s UPDATE", theirs => 'delete', hint => $wait);
 
 next_table(properties => \%mor, version => 3);
-refused('a vector of the same file',
+refused('deletion vectors for the same file',
 	'BEGIN; DELETE FROM TABLE WHERE id = 3;', 'DELETE FROM TABLE WHERE id = 4;',
 	reason => qr/A concurrent commit has deleted rows of data file $file, in which this transaction also deletes or updates rows\./,
 	operation => "'s DELETE", theirs => 'delete', hint => $wait);
 
 next_table(properties => \%mor);
-refused('a file that is rewritten',
+refused('a removed file',
 	'BEGIN; DELETE FROM TABLE WHERE id = 3;', 'DELETE FROM TABLE WHERE id <= 10;',
 	reason => qr/Data file $file, in which this transaction deletes or updates rows, has been removed by a concurrent commit\./,
 	operation => "'s DELETE", theirs => 'delete', hint => $wait);
@@ -112,7 +112,7 @@ refused('FOR UPDATE',
 	hint => qr/ lake\.lock_table\(\) makes other commits wait instead\./);
 
 next_table();
-refused('a lock that comes too late',
+refused('a table locked after a concurrent commit',
 	'BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT FROM TABLE WHERE false;',
 	'INSERT INTO TABLE VALUES (31, 0);',
 	last => "SELECT lake.lock_table('$table');",
@@ -120,7 +120,7 @@ refused('a lock that comes too late',
 	operation => '', theirs => 'append',
 	hint => qr/ In READ COMMITTED, it would continue with the table's current version\./);
 
-# ---- a race that is lost, and no second try ----
+# ---- a failed attempt with retries disabled ----
 
 next_table(properties => { 'commit.retry.num-retries' => 0 });
 do_sql($other, "SELECT pg_advisory_lock(hashtext('before-swap'));");
@@ -128,7 +128,7 @@ do_sql($session, "SET lakefdw.injection_point = 'before-swap';");
 my $before = current();
 send_sql($session, "INSERT INTO $table VALUES (30, 0);");
 wait_blocked($node, $session);
-is(do_sql($other, "INSERT INTO $table VALUES (31, 0);"), '', 'no more tries: another session commits');
+is(do_sql($other, "INSERT INTO $table VALUES (31, 0);"), '', 'no retries: another session commits');
 my $after = current();
 do_sql($other, 'SELECT pg_advisory_unlock_all();');
 my $said = result_of($session);
@@ -137,9 +137,9 @@ like($said, qr/ERROR:  40001: could not serialize access to lake table "db\.$tab
 	'... SQLSTATE and table');
 like($said, qr/^DETAIL:  Another transaction committed first, and the table's commit\.retry\.num-retries allows no more retries\. The transaction's INSERT is based on snapshot $before of table "db\.$table"\. The table's current snapshot is $after, operation append\.$/m,
 	'... reason, snapshots and operations');
-like($said, qr/^HINT:.* Increase the table property commit\.retry\.num-retries/m, '... the cure');
+like($said, qr/^HINT:.* Increase the table property commit\.retry\.num-retries/m, '... hint');
 
-# ---- no snapshot before, or after ----
+# ---- tables without a base or current snapshot ----
 
 next_table(empty => 1);
 do_sql($session, "BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT FROM $table; INSERT INTO $table VALUES (1, 0);");
@@ -158,7 +158,7 @@ $node->safe_psql('postgres', "UPDATE lake.iceberg_tables
 	WHERE table_name = '$table'");
 like(do_sql($session, 'COMMIT;'),
 	qr/^DETAIL:  The table no longer has a snapshot, but this transaction read snapshot $before\. The transaction's DELETE is based on snapshot $before of table "db\.$table"\. The table has no snapshot now\.$/m,
-	'a table that is rolled back to nothing');
+	'a table that is reset to have no snapshot');
 
 next_table();
 my $on_branch = "SET LOCAL lakefdw.branch = 'audit'; UPDATE $table SET v = 1 WHERE id = 3; ";
@@ -169,7 +169,7 @@ my $head = $node->safe_psql('postgres', "SELECT snapshot_id FROM lake.refs('$tab
 like(do_sql($session, 'COMMIT;'),
 	qr/^DETAIL:.* The snapshot of branch "audit" is $head, operation \w+\.$/m, 'another branch');
 
-# ---- an error while the pointer is waited for ends the transaction ----
+# ---- an error while waiting for the catalog entry ends the transaction ----
 
 next_table();
 my $third = open_session($node, "SET lock_timeout = '20ms';");
@@ -177,11 +177,11 @@ do_sql($other, "SELECT pg_advisory_lock(hashtext('after-swap'));");
 do_sql($session, "SET lakefdw.injection_point = 'after-swap';");
 send_sql($session, "INSERT INTO $table VALUES (30, 0);");
 wait_blocked($node, $session);
-like(do_sql($third, "INSERT INTO $table VALUES (31, 0);"), qr/55P03/, 'a wait that is given up');
-is(do_sql($third, 'SELECT 1;'), '1', '... and no transaction is left');
+like(do_sql($third, "INSERT INTO $table VALUES (31, 0);"), qr/55P03/, 'the lock wait times out');
+is(do_sql($third, 'SELECT 1;'), '1', '... and the transaction has ended');
 do_sql($third, "BEGIN; INSERT INTO $table VALUES (31, 0);");
-like(do_sql($third, 'COMMIT;'), qr/55P03/, '... nor of a block');
-is(do_sql($third, 'BEGIN; SELECT 1; COMMIT;'), '1', '... the session goes on');
+like(do_sql($third, 'COMMIT;'), qr/55P03/, '... it also times out in a transaction block');
+is(do_sql($third, 'BEGIN; SELECT 1; COMMIT;'), '1', '... the session is still usable');
 do_sql($other, 'SELECT pg_advisory_unlock_all();');
 is(result_of($session), '', '... and the other one commits');
 

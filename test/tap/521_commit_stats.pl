@@ -1,6 +1,6 @@
-# lake.stat_commits: of the cluster when the library is preloaded, of the session
-# otherwise.  Races are held at injection points, so every number is exact; times are
-# compared with times that the test has seen pass.
+# lake.stat_commits is cluster-wide if the library is preloaded, and per
+# session otherwise.  Injection points make races deterministic, so counts are
+# exact.  Wait times are compared with lower bounds that the test measures.
 use strict;
 use warnings;
 use Lake;
@@ -17,7 +17,7 @@ my $other = open_session($node);
 
 lake_table($node, $_) foreach 't', 'u', 'busy';
 
-# of one table, from a session that has committed nothing; what it lacks is 0
+# Reads one of a table's counters in a new session; returns 0 if there is none.
 sub stat_of
 {
 	my ($what, $table, $database) = @_;
@@ -26,7 +26,8 @@ sub stat_of
 		FROM lake.stat_commits WHERE ident = 'db.$table'), 0)");
 }
 
-# each number, in the order of the view, times as they must be
+# Returns a table's counters.  Times and sizes are only tested for being
+# positive.
 sub numbers
 {
 	my ($table) = @_;
@@ -36,7 +37,7 @@ sub numbers
 		FROM lake.stat_commits WHERE ident = 'db.$table'");
 }
 
-# a session that waits at a place until let_go
+# Starts $sql and pauses it at an injection point until let_go is called.
 sub held
 {
 	my ($place, $sql) = @_;
@@ -44,7 +45,7 @@ sub held
 	do_sql($other, "SELECT pg_advisory_lock(hashtext('$place'));");
 	do_sql($session, "SET lakefdw.injection_point = '$place';");
 	send_sql($session, $sql);
-	return ok(wait_blocked($node, $session), "a session is held $place");
+	return ok(wait_blocked($node, $session), "a session is paused at $place");
 }
 
 sub let_go
@@ -57,12 +58,12 @@ sub let_go
 	return $said;
 }
 
-# ---- nobody else ----
+# ---- no contention ----
 
 is($node->safe_psql('postgres', 'SELECT count(*) FROM lake.stat_commits'), '0',
 	'no table has counters yet');
 do_sql($session, 'INSERT INTO t SELECT g, 0 FROM generate_series(1, 10) g;');
-is(numbers('t'), 'cluster|1|0|{}|0|f|f', 'a commit, as another session sees it');
+is(numbers('t'), 'cluster|1|0|{}|0|f|f', 'another session sees the commit counted');
 
 # ---- races ----
 
@@ -70,52 +71,53 @@ held('before-swap', 'INSERT INTO t VALUES (11, 0);');
 do_sql($other, 'INSERT INTO t VALUES (12, 0);');
 is(stat_of('commits', 't'), '2', '... and another one commits');
 is(let_go(), '', '... the first commits too, on top of it');
-is(numbers('t'), 'cluster|3|1|{}|1|t|t', '... one swap was lost, one commit made anew');
+is(numbers('t'), 'cluster|3|1|{}|1|t|t', '... one failed attempt and one rebase are counted');
 
-# the next try is made under the lock: others wait for it, and lose
+# A retry locks the catalog entry, so other writers wait and must then retry
+# too.
 do_sql($other, "SELECT pg_advisory_lock(hashtext('before-swap'));");
 do_sql($session, "SET lakefdw.injection_point = 'before-swap';");
 send_sql($session, 'INSERT INTO u VALUES (1, 0);');
 wait_blocked($node, $session);
 do_sql($other, 'INSERT INTO u VALUES (2, 0);');
 my $third = open_session($node);
-# whoever waits next, the session at its second try, waits for the third session
+# Queue the third session for the advisory lock, so that it pauses the retry.
 send_sql($third, "SELECT pg_advisory_lock(hashtext('before-swap'));");
 wait_blocked($node, $session, $third);
 do_sql($other, 'SELECT pg_advisory_unlock_all();');
-is(result_of($third), '', 'the third session holds the second try')
+is(result_of($third), '', 'the third session pauses the retry')
 	if wait_until($node, "count(*) = 2 FROM pg_locks WHERE locktype = 'advisory' AND pid IN ($third->{pid}, $session->{pid})");
 wait_blocked($node, $session);
 send_sql($other, 'INSERT INTO u VALUES (3, 0);');
-ok(wait_blocked($node, $other), '... while another one waits for the pointer');
+ok(wait_blocked($node, $other), '... while another one waits for the catalog entry');
 do_sql($third, 'SELECT pg_advisory_unlock_all();');
-is(result_of($session), '', '... it commits at the second try');
+is(result_of($session), '', '... the retry commits');
 is(result_of($other), '', '... and the other one after it');
 do_sql($session, "SET lakefdw.injection_point = '';");
-is(numbers('u'), 'cluster|3|2|{}|2|t|t', '... two swaps were lost, two commits made anew');
+is(numbers('u'), 'cluster|3|2|{}|2|t|t', '... two failed attempts and two rebases are counted');
 
 # ---- conflicts ----
 
 do_sql($session, 'BEGIN; UPDATE t SET v = 1 WHERE id = 1;');
 do_sql($other, 'UPDATE t SET v = 2 WHERE id = 1;');
-like(do_sql($session, 'COMMIT;'), qr/40001/, 'an update is refused');
-is(numbers('t'), 'cluster|4|1|{"added_rows": 1}|1|t|t', '... and is no commit');
+like(do_sql($session, 'COMMIT;'), qr/40001/, 'an update fails with a conflict');
+is(numbers('t'), 'cluster|4|1|{"added_rows": 1}|1|t|t', '... and is not counted as a commit');
 held('before-swap', 'UPDATE t SET v = 1 WHERE id = 1;');
 do_sql($other, 'DELETE FROM t WHERE id = 1;');
-like(let_go(), qr/40001/, '... one that has lost its swap, too');
+like(let_go(), qr/40001/, '... and finds a conflict when it retries');
 is(numbers('t'), 'cluster|5|1|{"added_rows": 1, "removed_file": 1}|2|t|t',
-	'... and its lost swap counts');
+	'... and its failed attempt is counted');
 
-# ---- what ends after the swap is no commit ----
+# ---- an abort after the catalog update is not counted as a commit ----
 
 held('after-swap', 'INSERT INTO t VALUES (20, 0);');
 $node->safe_psql('postgres', "SELECT pg_cancel_backend($session->{pid})");
-like(let_go(), qr/57014/, '... and is cancelled');
-is(stat_of('commits', 't'), '5', '... that is no commit');
+like(let_go(), qr/57014/, '... and is canceled');
+is(stat_of('commits', 't'), '5', '... no commit is counted');
 held('before-commit-record', 'BEGIN; INSERT INTO t VALUES (20, 0); INSERT INTO u VALUES (20, 0); COMMIT;');
 $node->safe_psql('postgres', "SELECT pg_cancel_backend($session->{pid})");
-like(let_go(), qr/57014/, '... and is cancelled');
-is(stat_of('commits', 't') . ' ' . stat_of('commits', 'u'), '5 3', '... that is none either');
+like(let_go(), qr/57014/, '... and is canceled');
+is(stat_of('commits', 't') . ' ' . stat_of('commits', 'u'), '5 3', '... no commit is counted for either table');
 do_sql($session, 'BEGIN; INSERT INTO t VALUES (20, 0); INSERT INTO u VALUES (20, 0); COMMIT;');
 is(stat_of('commits', 't') . ' ' . stat_of('commits', 'u'), '6 4', 'a commit of two tables counts for both');
 
@@ -126,21 +128,21 @@ send_sql($third, 'INSERT INTO t VALUES (22, 0);');
 wait_blocked($node, $session, $third);
 my $before = stat_of('lock_wait_ms_total', 't');
 my $since = $node->safe_psql('postgres', 'SELECT clock_timestamp()');
-# time for it to wait
+# Let the third session wait for a measured time.
 my $passed = $node->safe_psql('postgres', "SELECT pg_sleep(0.1),
 	extract(epoch FROM clock_timestamp() - '$since') * 1000");
 $passed =~ s/^\|//;
-is(let_go(), '', 'whoever held the pointer has committed');
-is(result_of($third), '', '... and whoever has waited for it');
-cmp_ok(stat_of('lock_wait_ms_total', 't') - $before, '>=', $passed, '... has waited that long');
-cmp_ok(stat_of('lock_wait_ms_max', 't'), '>=', $passed, '... at once');
-is(stat_of('commits', 't'), '8', '... both count');
+is(let_go(), '', 'the session that locked the catalog entry commits');
+is(result_of($third), '', '... and so does the waiting session');
+cmp_ok(stat_of('lock_wait_ms_total', 't') - $before, '>=', $passed, '... the total wait time includes the wait');
+cmp_ok(stat_of('lock_wait_ms_max', 't'), '>=', $passed, '... as does the maximum');
+is(stat_of('commits', 't'), '8', '... both commits are counted');
 
-# waits that end in an error
+# Waits that end in an error.
 held('after-swap', 'INSERT INTO u VALUES (30, 0);');
 do_sql($third, "SET lock_timeout = '80ms';");
 $before = stat_of('lock_wait_ms_total', 'u');
-like(do_sql($third, 'INSERT INTO u VALUES (31, 0);'), qr/55P03/, 'a wait that is given up');
+like(do_sql($third, 'INSERT INTO u VALUES (31, 0);'), qr/55P03/, 'a wait that times out');
 cmp_ok(stat_of('lock_wait_ms_total', 'u') - $before, '>=', 80, '... counts as well');
 is(let_go(), '', '... and the other one commits');
 do_sql($session, "BEGIN; SELECT lake.lock_table('u');");
@@ -149,7 +151,7 @@ like(do_sql($third, "SELECT lake.lock_table('u');"), qr/55P03/, "a wait for the 
 cmp_ok(stat_of('lock_wait_ms_total', 'u') - $before, '>=', 80, '... counts, too');
 do_sql($session, 'ROLLBACK;');
 
-# ---- many at once ----
+# ---- many concurrent writers ----
 
 my $script = PostgreSQL::Test::Utils::tempdir() . '/append.sql';
 spew($script, "INSERT INTO busy VALUES (:client_id, 1);\n");
@@ -157,13 +159,13 @@ $node->command_ok([ 'pgbench', '-n', '-c', '6', '-j', '2', '-t', '15',
 	'-f', $script, '-d', 'postgres' ], 'six sessions append 15 times each');
 is(stat_of('commits', 'busy'), $node->safe_psql('postgres', 'SELECT count(*) FROM busy'),
 	'... as many commits as rows');
-is(stat_of('commits', 'busy'), '90', '... which are all');
+is(stat_of('commits', 'busy'), '90', '... none is missing');
 is(stat_of('commits', 'busy'), $node->safe_psql('postgres',
 	"SELECT count(*) FROM lake.snapshots('busy')"), '... and as many snapshots');
 cmp_ok(stat_of('rebases', 'busy'), '>=', stat_of('cas_losses', 'busy'),
-	'... each lost swap made a commit anew');
+	'... each failed attempt caused a rebase');
 
-# one row: whoever loses tries again, and pgbench counts how often that was
+# Increments one row concurrently.  Returns the number of retries by pgbench.
 sub add_up
 {
 	my ($option) = @_;
@@ -179,19 +181,19 @@ sub add_up
 	is($node->safe_psql('postgres', 'SELECT v FROM busy'), '40', 'no update is lost');
 	is(stat_of('commits', 'busy') - $commits, 40, '... each is a commit');
 	is(stat_of('(SELECT sum(value::int) FROM jsonb_each_text(conflicts))', 'busy') - $conflicts,
-		$retries, '... each that was tried again a conflict');
+		$retries, '... and each retry is counted as a conflict');
 	return $retries;
 }
 
 add_up('');
-is(add_up('-c lakefdw.write_lock=on'), '0', 'with the lock there are none');
+is(add_up('-c lakefdw.write_lock=on'), '0', 'there are no conflicts with lakefdw.write_lock');
 
-# ---- how long the pointer is locked ----
+# ---- how long the catalog entry is locked ----
 
 like(do_sql($session, "SET client_min_messages = debug1; INSERT INTO t VALUES (40, 0);
 	RESET client_min_messages;"),
 	qr/DEBUG:  00000: lake table "db\.t": commit of snapshot \d+ is ready after attempt 1; its catalog entry has been locked for \d+\.\d\d\d ms/,
-	'DEBUG1 says how long the pointer has been locked');
+	'DEBUG1 reports how long the catalog entry was locked');
 
 # ---- databases ----
 
@@ -201,12 +203,12 @@ do_sql($_, '\c postgres') foreach $session, $other, $third;
 $before = stat_of('commits', 't');
 $node->safe_psql('another', 'SELECT lake.claim_catalog()');
 $node->safe_psql('another', 'INSERT INTO t VALUES (50, 0)');
-is(stat_of('commits', 't', 'another'), '1', 'a table of that name in another database');
-is(stat_of('commits', 't'), $before, '... has counters of its own');
+is(stat_of('commits', 't', 'another'), '1', 'a table with the same name in another database');
+is(stat_of('commits', 't'), $before, '... has separate counters');
 is($node->safe_psql('another', 'SELECT count(*) FROM lake.stat_commits'), '1',
-	'... and sees no others');
+	'... and that database sees only its own tables');
 
-# ---- more tables than there are places ----
+# ---- more tables than statistics slots ----
 
 $node->safe_psql('another', q{
 	INSERT INTO lake.iceberg_tables (catalog_name, table_namespace, table_name, metadata_location, iceberg_type)
@@ -225,21 +227,21 @@ my $places = $node->safe_psql('another', 'SELECT count(*) FROM lake.stat_commits
 is($places, '1000', 'a thousand tables have counters');
 $before = stat_of('commits', 't');
 do_sql($session, 'INSERT INTO t VALUES (51, 0);');
-is(stat_of('commits', 't'), $before + 1, '... who has a place keeps it');
+is(stat_of('commits', 't'), $before + 1, '... a table keeps its slot');
 $node->safe_psql('another', 'INSERT INTO many1100 VALUES (1)');
 is($node->safe_psql('postgres', 'SELECT commits FROM lake.stat_commits WHERE ident IS NULL'),
-	'1', '... and nothing is lost of who has none');
+	'1', '... and tables without a slot are counted in a shared row');
 
 # ---- restart ----
 
 kill_backends($node, do_sql($third, 'SELECT pg_backend_pid();'));
 is($node->safe_psql('postgres', 'SELECT count(*) FROM lake.stat_commits'), '0',
-	'a crash begins anew');
+	'a crash resets the counters');
 $node->safe_psql('postgres', 'INSERT INTO t VALUES (60, 0)');
-is(numbers('t'), 'cluster|1|0|{}|0|f|f', '... and goes on');
+is(numbers('t'), 'cluster|1|0|{}|0|f|f', '... and counting resumes');
 $node->restart;
 is($node->safe_psql('postgres', 'SELECT count(*) FROM lake.stat_commits'), '0',
-	'so does a restart');
+	'a restart resets the counters');
 $node->stop;
 
 # ---- without the library preloaded ----
@@ -254,10 +256,10 @@ is(do_sql($session, $query), 'backend|db.t|1|0|{}', 'a session sees its own comm
 is(do_sql($other, $query), '', '... and no others');
 do_sql($session, 'BEGIN; UPDATE t SET v = 1;');
 do_sql($other, 'INSERT INTO t VALUES (4, 0);');
-like(do_sql($session, 'COMMIT;'), qr/40001/, 'one loses');
+like(do_sql($session, 'COMMIT;'), qr/40001/, 'one session fails with a conflict');
 is(do_sql($session, $query), 'backend|db.t|1|0|{"added_rows": 1}', '... and counts the conflict');
-is(do_sql($other, $query), 'backend|db.t|1|0|{}', '... the other one the commit');
+is(do_sql($other, $query), 'backend|db.t|1|0|{}', '... the other counts its commit');
 do_sql($session, "LOAD 'lakefdw'; DISCARD ALL;");
-is(do_sql($session, $query), 'backend|db.t|1|0|{"added_rows": 1}', 'counters stay as long as the session');
+is(do_sql($session, $query), 'backend|db.t|1|0|{"added_rows": 1}', 'counters last until the session ends');
 
 done_testing();

@@ -74,7 +74,7 @@ my $start = time;
 lose(3, \&engine_commit);
 my $said = result_of($session);
 like(join(' ', $said =~ /waiting (\d+) ms/g), qr/^2[01]\d 4[0-3]\d 5[0-4]\d$/, 'the delay doubles up to the maximum');
-cmp_ok(time - $start, '>=', 1.1, '... and is spent');
+cmp_ok(time - $start, '>=', 1.1, '... and the session really waits');
 is(do_sql($other, 'SELECT count(*) FROM f;'), '1', '... before the commit succeeds');
 
 set_retry('f', 'num-retries' => 1);

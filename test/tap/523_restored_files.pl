@@ -54,8 +54,8 @@ refused_without('staged file after an append', $added, @picks);
 
 unlink $added;
 like(sql("BEGIN; INSERT INTO t VALUES (5); SAVEPOINT s; SELECT lake.$picks[0]; ROLLBACK TO s; COMMIT"),
-	qr/58P01/, 'a refusal inside a savepoint');
-is(sql('SELECT array_agg(id ORDER BY id) FROM t'), '{4,5}', '... leaves the rest of the transaction');
+	qr/58P01/, 'an error inside a savepoint');
+is(sql('SELECT array_agg(id ORDER BY id) FROM t'), '{4,5}', '... does not affect the rest of the transaction');
 
 foreach my $damage (sub { unlink $_[0] }, sub { truncate $_[0], 10 })
 {

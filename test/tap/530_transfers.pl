@@ -1,12 +1,13 @@
-# Amounts move between two lake tables and a local one, at all isolation levels,
-# while sessions are canceled, terminated and killed, and the server is, too.
+# Transfers amounts between two lake tables and a local table at all isolation
+# levels, while sessions are canceled, terminated and killed and the server
+# crashes.
 #
-# Each session writes down what the server has answered.  Whatever happens, every
-# statement sees the same total; afterwards each transfer that was acknowledged is
-# there once, none that was refused is, and each snapshot of a lake table is one
-# of them.
+# Each session logs the outcome of its transactions.  Every audit must see the
+# same total.  Afterwards, each acknowledged transfer must be present exactly
+# once, no aborted transfer may be present, and each snapshot after the initial
+# load must correspond to one transfer.
 #
-# TRANSFERS_SECONDS makes it longer, TRANSFERS_SEED another one.
+# TRANSFERS_SECONDS sets the duration, and TRANSFERS_SEED the random seed.
 use strict;
 use warnings;
 use IO::Handle;
@@ -21,12 +22,12 @@ use Time::HiRes qw(sleep time);
 
 my $SESSIONS = 8;
 my $ACCOUNTS = 12;
-# tables begin anew after a while: metadata grows with each snapshot
+# Seconds per round.  Each round uses new tables, to limit metadata growth.
 my $ROUND = 6;
 my $seconds = $ENV{TRANSFERS_SECONDS} || 60;
 my $seed = $ENV{TRANSFERS_SEED} || 1;
 my @LEVELS = ('READ COMMITTED', 'REPEATABLE READ', 'SERIALIZABLE');
-# what a session may be told: conflict, deadlock, canceled, terminated, crashed
+# Acceptable errors: conflict, deadlock, cancellation, termination and crash.
 my $REFUSAL = qr/^(40001|40P01|57014|57P01|57P02|57P03)$/;
 
 my $node = write_node('transfers', settings => [ 'restart_after_crash = on',
@@ -34,7 +35,7 @@ my $node = write_node('transfers', settings => [ 'restart_after_crash = on',
 my $logs = PostgreSQL::Test::Utils::tempdir();
 my %count;
 
-# ---- a session ----
+# ---- worker sessions ----
 
 sub connect_psql
 {
@@ -47,7 +48,8 @@ sub connect_psql
 	return;
 }
 
-# The lines of an answer.  The second value is false when the connection is lost.
+# Runs SQL.  Returns the output lines, and whether the connection is still
+# alive.
 sub exchange
 {
 	my ($psql, $sql) = @_;
@@ -62,13 +64,13 @@ sub exchange
 		push @lines, $line =~ s/^psql:<stdin>:\d+: //r;
 	}
 	waitpid $psql->{pid}, 0;
-	# what it was sent last is lost
+	# psql has exited, so buffered input cannot be flushed.
 	{ no warnings 'io'; close $psql->{in}; }
 	return (\@lines, 0);
 }
 
-# Moves an amount; some transactions look at the total on their way, take
-# something back, or give up at last.
+# Returns the statements of one transfer.  Some transfers also check the total,
+# roll back to a savepoint, or end with ROLLBACK.
 sub transfer
 {
 	my ($id, $level) = @_;
@@ -90,8 +92,8 @@ sub transfer
 			pg_current_xact_id())", rand() < 0.1 ? 'ROLLBACK' : 'COMMIT');
 }
 
-# Two that may not have less than nothing together: each takes from one of them
-# after a look at both.
+# Tests for write skew.  The sum of a lake balance and a local balance must not
+# become negative, so a withdrawal reads both before decrementing one.
 sub withdrawal
 {
 	my ($from, $other) = shuffle('pledged', 'pledged_here');
@@ -102,7 +104,7 @@ sub withdrawal
 			WHERE balance + (SELECT balance FROM $other) > 0;") . "COMMIT;";
 }
 
-# What has become of a transaction, by the answers to its statements.
+# Classifies a transaction's outcome from psql's output.
 sub outcome
 {
 	my ($statements, $lines, $is_alive) = @_;
@@ -119,7 +121,8 @@ sub outcome
 	return "odd @$lines";
 }
 
-# in a process of its own, until there is a file "stop" and each level has been of use
+# Main loop of a worker process.  It runs until the file "stop" exists and the
+# worker has committed at every isolation level.
 sub work
 {
 	my ($round, $number) = @_;
@@ -156,11 +159,11 @@ sub work
 		$committed{$level}++ if $outcome eq 'committed';
 		undef $psql if !$is_alive;
 	}
-	print $log "$number of $_ $committed{$_}\n" foreach keys %committed;
+	print $log "$number in $_ $committed{$_}\n" foreach keys %committed;
 	POSIX::_exit(0);
 }
 
-# ---- what befalls them ----
+# ---- faults ----
 
 sub any_backend
 {
@@ -192,26 +195,26 @@ sub disturb
 	return;
 }
 
-# ---- what must hold ----
+# ---- invariants ----
 
-# each: a query that finds what is wrong
+# Each query returns the violations of one invariant.
 my %wrong = (
-	'every acknowledged transfer is there once' => q{
+	'every acknowledged transfer is present once' => q{
 		SELECT s.id, count(h.id) FROM said s LEFT JOIN history h USING (id)
 		WHERE s.outcome = 'committed' GROUP BY 1 HAVING count(h.id) <> 1},
-	'no transfer is there that was refused' => q{
+	'no aborted transfer is present' => q{
 		SELECT s.id FROM said s JOIN history h USING (id) WHERE s.outcome = 'refused'},
-	'no transfer is there that nobody has made' => q{
+	'no unknown transfer is present' => q{
 		SELECT id FROM history WHERE id NOT IN (SELECT id FROM said)},
 	'the lake table has the same transfers as the local one' => q{
 		(SELECT id, amount FROM history EXCEPT ALL SELECT id, amount FROM entries) UNION ALL
 		(SELECT id, amount FROM entries EXCEPT ALL SELECT id, amount FROM history)},
-	'every account has what its transfers make of it' => q{
+	'every balance is the sum of its transfers' => q{
 		SELECT * FROM (SELECT 'one' AS t, * FROM one UNION ALL SELECT 'two', * FROM two
 			UNION ALL SELECT 'local', * FROM local) b
 		FULL JOIN (SELECT t, account, sum(amount) AS balance FROM changes GROUP BY 1, 2) c
 		USING (t, account) WHERE b.balance IS DISTINCT FROM coalesce(c.balance, 0)},
-	'every snapshot is one transfer, and has its total' => q{
+	'every snapshot matches one transfer and has the right total' => q{
 		SELECT t, snapshot_id, xid, total, expected FROM
 			(SELECT t, snapshot_id, v.xid, v.total, c.amount, parent_id,
 				sum(c.amount) OVER (PARTITION BY t ORDER BY committed_at) AS expected
@@ -264,7 +267,7 @@ sub begin_round
 		CREATE VIEW versions AS " . join(' UNION ALL ', map { "
 			SELECT '$_->[0]' AS t, committed_at, snapshot_id, parent_id,
 				(summary->>'lakefdw.xid')::xid8 AS xid,
-				-- of every third: each opens all files that there are by then
+				-- check only every third snapshot, to save time
 				CASE WHEN row_number() OVER (ORDER BY committed_at DESC) % 3 = 1 THEN
 					(SELECT sum(" . ($_->[0] eq 'entries' ? 'amount' : 'balance') . ")
 					FROM lake.at(NULL::$_->[0], snapshot => s.snapshot_id)) END AS total
@@ -292,10 +295,10 @@ sub round
 
 	my @said = map { split /\n/, slurp("$logs/$_") } 1 .. $SESSIONS;
 	my @odd = grep { / odd / } @said;
-	is(scalar @odd, 0, "round $number: no answer is odd") or diag(join "\n", @odd[0 .. 9]);
+	is(scalar @odd, 0, "round $number: no unexpected results") or diag(join "\n", @odd[0 .. 9]);
 	foreach (@said)
 	{
-		$count{$1} += $2 // 1 if /^\d+ (of .*) (\d+)$/ || /^\d+ (\w+)$/;
+		$count{$1} += $2 // 1 if /^\d+ (in .*) (\d+)$/ || /^\d+ (\w+)$/;
 	}
 	$node->safe_psql('postgres', "COPY said FROM STDIN (DELIMITER ' ');\n" .
 		join("\n", grep { /^\d+ \w+$/ } @said) . "\n\\.\n");
@@ -303,7 +306,7 @@ sub round
 	{
 		is($node->safe_psql('postgres', "$wrong{$rule} LIMIT 5"), '', "... $rule");
 	}
-	is($node->safe_psql('postgres', 'SELECT * FROM audit'), '0|t', '... totals are what they must be');
+	is($node->safe_psql('postgres', 'SELECT * FROM audit'), '0|t', '... the totals are correct');
 	return;
 }
 
@@ -312,6 +315,6 @@ my $rounds = max(1, POSIX::floor($seconds / $ROUND + 0.5));
 round($_, $seconds / $rounds) foreach 1 .. $rounds;
 diag(join ', ', map { "$_ $count{$_}" } sort keys %count);
 my $log = slurp($node->logfile);
-unlike($log, qr/PANIC:|TRAP:|terminated by signal (?!9)/, 'no crash but the test\'s own');
+unlike($log, qr/PANIC:|TRAP:|terminated by signal (?!9)/, 'the only crashes are those that the test caused');
 $node->stop;
 done_testing();

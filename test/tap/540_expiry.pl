@@ -1,8 +1,9 @@
-# Snapshots expire each second, and their files go, while cursors are read slowly
-# and others write: no reader misses a file, and nothing is left behind.  Then: who
-# is killed while files go, and copies that must not remove any.
+# Expires snapshots and deletes their files every second, while slow cursors
+# and writers are active.  No reader may find a file missing, and no unused
+# file may remain.  Also tests a crash during deletion, and that copies of the
+# database cannot delete files.
 #
-# EXPIRY_SECONDS makes it longer.
+# EXPIRY_SECONDS sets the duration.
 use strict;
 use warnings;
 use IPC::Run;
@@ -18,7 +19,7 @@ my $node = write_node('expiry', settings => [ 'autovacuum = off', 'jit = off',
 
 # ---- under load ----
 
-# 20 files of 50 rows whose v are 0 together; every change keeps it so
+# 20 files of 50 rows.  Every change preserves sum(v) = 0.
 lake_table($node, 't', properties => { 'write.metadata.previous-versions-max' => 3,
 		'write.metadata.delete-after-commit.enabled' => 'true',
 		'commit.retry.num-retries' => 20 });
@@ -38,13 +39,13 @@ $node->safe_psql('postgres', q{
 			PERFORM pg_sleep(0.1) WHERE n % 50 = 0;
 		END LOOP;
 		IF total <> 0 OR n < 1000 THEN
-			RAISE EXCEPTION '% rows, which make %', n, total;
+			RAISE EXCEPTION '% rows with a total of %', n, total;
 		END IF;
 	END $$});
 
 my %scripts = (
 	read => [ 3, 'SELECT read_slowly();' ],
-	# the same twice under one snapshot, with a number of its own that is later than the expiry's
+	# Reads twice in one snapshot, and gets an XID newer than the expiration's.
 	reread => [ 1, 'BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT read_slowly();
 		SELECT pg_current_xact_id(); SELECT read_slowly(); COMMIT;' ],
 	write => [ 4, '\set file random(101, 120)
@@ -64,7 +65,7 @@ foreach my $name (sort keys %scripts)
 	my %run = (name => $name, out => '');
 
 	spew($file, join("\n", map { s/^\s+//r } split /\n|(?<=;) /, $sql) . "\n");
-	# conflicts are tried again; any other error ends it with one
+	# pgbench retries conflicts, and fails on any other error.
 	$run{handle} = IPC::Run::start([ 'pgbench', '-n', '-c', $clients, '-T', $seconds, '-f', $file,
 			'--max-tries=1000', '-h', $node->host, '-p', $node->port, 'postgres' ],
 		'<', \undef, '>&', \$run{out});
@@ -74,16 +75,17 @@ foreach my $run (@running)
 {
 	$run->{handle}->finish;
 	ok($run->{handle}->full_result(0) == 0 && $run->{out} !~ /aborted|ERROR/,
-		"$run->{name}: every file was there") or diag($run->{out});
-	like($run->{out}, qr/actually processed: [1-9]/, '... and it came to its end');
+		"$run->{name}: no file was missing") or diag($run->{out});
+	like($run->{out}, qr/actually processed: [1-9]/, '... and transactions completed');
 	note($run->{out} =~ /(actually processed: .*|retried: .*)/g);
 }
 
 note($node->safe_psql('postgres', 'SELECT count(*), sum(deleted), max(kept) FROM processed'));
 is($node->safe_psql('postgres', 'SELECT sum(deleted) > 0, max(kept) > 0 FROM processed'), 't|t',
-	'files have gone meanwhile, and others were kept for readers');
+	'some files were deleted, and others were kept for readers');
 
-# what the table has, by its metadata alone
+# Returns the files in a table's directory that its metadata does not
+# reference.
 sub leftovers_of
 {
 	my ($node, $name) = @_;
@@ -101,10 +103,10 @@ $node->safe_psql('postgres', "SELECT lake.remove_orphan_files('t', dry_run => fa
 $node->safe_psql('postgres', 'SELECT lake.process_deletions()');
 is($node->safe_psql('postgres', "SELECT count(*) FROM lake.snapshots('t')"), 1, 'one snapshot is left');
 is($node->safe_psql('postgres', 'SELECT count(*) >= 1000, sum(v) FROM t'), 't|0', '... with all rows');
-is(leftovers_of($node, 't'), '', '... and nothing but its files');
-is($node->safe_psql('postgres', 'SELECT count(*) FROM lake.deletion_queue'), 0, '... and no queue');
+is(leftovers_of($node, 't'), '', '... no unreferenced files remain');
+is($node->safe_psql('postgres', 'SELECT count(*) FROM lake.deletion_queue'), 0, '... and the deletion queue is empty');
 
-# ---- killed when files are gone and their rows are not ----
+# ---- a crash after deleting files, before their queue rows are removed ----
 
 lake_table($node, 'u');
 $node->safe_psql('postgres', "INSERT INTO u VALUES ($_, $_)") foreach 1 .. 3;
@@ -114,13 +116,13 @@ $node->backup('queued');
 
 my $queued = $node->safe_psql('postgres', 'SELECT count(*) FROM lake.deletion_queue');
 my $session = open_session($node, 'BEGIN;');
-is(do_sql($session, 'SELECT * FROM lake.process_deletions();'), "$queued|0", 'files go');
+is(do_sql($session, 'SELECT * FROM lake.process_deletions();'), "$queued|0", 'the files are deleted');
 kill_backends($node, pid_of($session));
 $session->{handle}->kill_kill;
 is($node->safe_psql('postgres', 'SELECT count(*) FROM lake.deletion_queue'), $queued,
-	'who is killed leaves the queue as it was');
+	'a killed backend leaves the queue unchanged');
 is($node->safe_psql('postgres', 'SELECT * FROM lake.process_deletions()'), "$queued|0",
-	'... and the next one ends it');
+	'... and the next run empties it');
 is($node->safe_psql('postgres', 'SELECT count(*), sum(v) FROM u'), '3|0', '... with no row lost');
 
 # ---- copies ----
@@ -141,13 +143,13 @@ foreach my $copy ([ $clone, 'postgres', 'a clone' ], [ $node, 'restored', 'a res
 	{
 		my ($status, $out, $err) = $server->psql($database, "\\set VERBOSITY verbose\nSELECT lake.$call");
 
-		like($err, qr/ERROR:  55000: cannot .* because this database might be a copy/, "$name must not call $call");
+		like($err, qr/ERROR:  55000: cannot .* because this database might be a copy/, "$name cannot call $call");
 	}
 	like(($server->psql($database, 'INSERT INTO u VALUES (4, 4)'))[2], qr/might be a copy/, '... nor write');
 }
-is(join(' ', grep { index("$before ", "$_ ") >= 0 } all_files($node, 'u')), $before, 'all files are there');
+is(join(' ', grep { index("$before ", "$_ ") >= 0 } all_files($node, 'u')), $before, 'no file was deleted');
 $clone->safe_psql('postgres', 'SELECT lake.claim_catalog()');
 is($clone->safe_psql('postgres', 'SELECT * FROM lake.process_deletions()'), "$queued|0",
-	'a clone that takes the place of the original may');
+	'a clone can delete files after claiming the catalog');
 $_->stop foreach $clone, $node;
 done_testing();

@@ -1,4 +1,5 @@
-# A node with the sample lake mapped, and the lake's files for tests to change.
+# Helpers for TAP tests that read a copy of the sample lake or modify its
+# files.
 package Lake;
 
 use strict;
@@ -12,7 +13,7 @@ use Test::More;
 our @EXPORT = qw(lake_node lake_copy import_lake only_file slurp spew varint
 	zigzag repeat_records);
 
-# a running node; its server "lake" has a copy of the sample lake of its own
+# Starts and returns a node with the given postgresql.conf settings.
 sub lake_node
 {
 	my ($name, @settings) = @_;
@@ -24,7 +25,7 @@ sub lake_node
 	return $node;
 }
 
-# the directory of a copy of the sample lake
+# Copies the sample lake to a temporary directory, and returns its path.
 sub lake_copy
 {
 	my $dir = PostgreSQL::Test::Utils::tempdir() . '/lake';
@@ -33,7 +34,8 @@ sub lake_copy
 	return $dir;
 }
 
-# the SQL that maps namespaces of a lake into schemas of their last names
+# Returns SQL that creates the server "lake" and imports each namespace into a
+# schema named after the namespace's last level.
 sub import_lake
 {
 	my ($dir, @namespaces) = @_;
@@ -50,7 +52,7 @@ sub import_lake
 	return $sql;
 }
 
-# the only file that a pattern finds
+# Returns the file that matches a glob pattern.  There must be exactly one.
 sub only_file
 {
 	my ($pattern) = @_;
@@ -116,7 +118,8 @@ sub take_text
 	return substr $$bytes, $$at - $len, $len;
 }
 
-# an Avro file of one block of deflated records, with them over and over
+# Takes an Avro file with a single block, and returns an uncompressed file that
+# repeats its records $times times.  $times must be a multiple of 10.
 sub repeat_records
 {
 	my ($bytes, $times) = @_;
@@ -147,7 +150,7 @@ sub repeat_records
 	$out .= zigzag(length $_) . $_ . zigzag(length $header{$_}) . $header{$_}
 		foreach sort keys %header;
 	$out .= zigzag(0) . $sync;
-	# ten to a block
+	# Each output block holds ten copies.
 	my $many = zigzag(10 * $count) . zigzag(10 * length $block) .
 		$block x 10 . $sync;
 	return $out . $many x ($times / 10);

@@ -1,5 +1,5 @@
-# A node with tables of the hosted catalog to write to, sessions that are held
-# in the middle of a commit, and what must hold of a table whatever happened.
+# Helpers for TAP tests that write to hosted tables: creating nodes and tables,
+# controlling background sessions, and checking tables for damage.
 package LakeWrite;
 
 use strict;
@@ -19,8 +19,9 @@ our @EXPORT = qw(write_node lake_table table_json pointer open_session
 # Seconds after which a wait fails.  No passing test waits this long.
 my $TIMEOUT = $PostgreSQL::Test::Utils::timeout_default;
 
-# A running node with a warehouse of its own in $node->{warehouse}.  With
-# injection_points, commits can be held.
+# Starts and returns a node with the server "lake" and an empty warehouse in
+# $node->{warehouse}.  The option injection_points selects the test library,
+# which can pause commits.
 sub write_node
 {
 	my ($name, %options) = @_;
@@ -49,7 +50,8 @@ my %sql_types = (
 	string => 'text',
 	date => 'date');
 
-# the first metadata of a table; columns is a list of names and types
+# Returns a table's initial metadata JSON.  The option "columns" is a list of
+# alternating names and Iceberg types.
 sub table_json
 {
 	my ($location, %options) = @_;
@@ -78,7 +80,7 @@ sub table_json
 		join(',', map { "\"$_\":\"$properties{$_}\"" } sort keys %properties);
 }
 
-# makes the lake table db.NAME, and the foreign table NAME that maps it
+# Creates the lake table db.NAME and a foreign table NAME that maps it.
 sub lake_table
 {
 	my ($node, $name, %options) = @_;
@@ -100,7 +102,7 @@ sub lake_table
 	return;
 }
 
-# where a table's pointer is
+# Returns a table's current metadata location from the hosted catalog.
 sub pointer
 {
 	my ($node, $name) = @_;
@@ -122,8 +124,9 @@ sub temporary_files
 	return grep { /\.tmp$/ } all_files(@_);
 }
 
-# What is wrong with tables: '' when each pointer names metadata, and the newest
-# snapshot a list, manifests and files that are there and can be read.
+# Checks that the metadata, manifest list, manifests and data files of each
+# table's current version exist and are readable.  Returns the first problem
+# found, or an empty string.
 sub damage_of
 {
 	my ($node, @tables) = @_;
@@ -137,7 +140,7 @@ sub damage_of
 		stdout => \$out, stderr => \$err);
 
 	return $err if $status != 0;
-	return 'a pointer is missing' if scalar(() = $out =~ /metadata\.json$/gm) < @tables;
+	return 'a metadata location is missing' if scalar(() = $out =~ /metadata\.json$/gm) < @tables;
 	foreach my $file (grep { !/^\|\d+$/ } split /\n/, $out)
 	{
 		return "$file is missing" if !-e $file;
@@ -146,7 +149,7 @@ sub damage_of
 	return '';
 }
 
-# the same of all snapshots of a table
+# Reads every snapshot of a table.  Returns the error, or an empty string.
 sub damage_of_history
 {
 	my ($node, $name) = @_;
@@ -165,7 +168,7 @@ sub damage_of_history
 
 # ---- sessions ----
 
-# a psql that stays, with full error reports
+# Starts a background psql with verbose errors, and runs $first if it is given.
 sub open_session
 {
 	my ($node, $first) = @_;
@@ -183,7 +186,7 @@ sub open_session
 
 sub pid_of { return $_[0]->{pid}; }
 
-# begins something; its result is asked for by result_of
+# Sends SQL without waiting.  Call result_of to get the output.
 sub send_sql
 {
 	my ($session, $sql) = @_;
@@ -192,12 +195,13 @@ sub send_sql
 	$session->{number}++;
 	$session->{in} .= "$sql\n\\echo end $session->{number}\n" .
 		"\\warn end $session->{number}\n";
-	# its server can be gone already
+	# The server might already have exited.
 	eval { $session->{handle}->pump_nb };
 	return;
 }
 
-# what it has said, errors included; also when its server has died
+# Waits for the last command, and returns its output followed by its messages.
+# Also returns if the connection is lost.
 sub result_of
 {
 	my ($session) = @_;
@@ -262,7 +266,7 @@ sub wait_blocked
 		") AND (pg_blocking_pids(pid) <> '{}' OR wait_event = 'SyncRep')");
 }
 
-# Kills backends and waits for the end of crash recovery.  The postmaster goes on
+# Kills backends and waits for the end of crash recovery.  The postmaster keeps
 # accepting connections until it has reaped one of them.
 sub kill_backends
 {
@@ -274,20 +278,20 @@ sub kill_backends
 	return;
 }
 
-# kills the postmaster, and starts the server again
+# Kills the postmaster and restarts the server.
 sub crash
 {
 	my ($node) = @_;
 	my $pid = $node->{_pid};
 
 	$node->kill9;
-	# it is refused while there is the old one, or any of its backends
+	# Startup fails while the old postmaster or any of its backends is alive.
 	poll('the postmaster to exit', sub { !kill 0, $pid });
 	poll('the server to start', sub {
 		return 1 if $node->start(fail_ok => 1);
 		$node->stop('fast', fail_ok => 1);
 		return 0;
-	}) or BAIL_OUT('the server does not start again');
+	}) or BAIL_OUT('could not restart the server');
 	return;
 }
 

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""Writes the Parquet files beside it, by pyarrow and DuckDB.
+"""Writes the Parquet files in this directory, using pyarrow and DuckDB.
 
-All have the same 600 rows, which test/unit/test_parquet_files.c knows by
-formula; they differ in writer, page version, page size, codec and encodings.
+All contain the 600 rows that test/unit/parquet/read/test_parquet_files.c
+expects.  They differ in writer, page version, page size, codec and encodings.
 """
 import decimal
 import os
@@ -44,7 +44,7 @@ def main():
     small = dict(data_page_size=512, write_batch_size=32, row_group_size=350,
                  write_statistics=False, store_schema=False)
     pq.write_table(rows, path("v1_dictionary"), compression="snappy", **small)
-    # a dictionary limit that every column exceeds, so pages fall back to PLAIN
+    # Every column exceeds this dictionary limit, so pages fall back to PLAIN.
     pq.write_table(rows, path("v1_fallback"), compression="snappy",
                    dictionary_pagesize_limit=256, **small)
     pq.write_table(rows, path("v2_delta"), compression="zstd",
