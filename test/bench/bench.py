@@ -21,7 +21,7 @@ import fastavro
 
 import history
 import write
-from measure import (CACHE, LAKE, ROWS, RUNS, Duck, Server, data_file, equal,
+from measure import (LAKE, ROWS, RUNS, Duck, Server, data_file, equal,
                      medians, peak_memory, show)
 
 PARTS = sys.argv[3:] or ["q6", "count", "project", "temp", "analyze",
@@ -70,7 +70,7 @@ def write_sorted():
             write_page_index=True, compression="snappy")
 
 
-def adopt():
+def create_tables():
     """Creates Iceberg tables from the existing data files."""
     from pyiceberg.catalog.sql import SqlCatalog
     import pyarrow.parquet
@@ -473,7 +473,7 @@ def main():
     machine()
     write_data()
     write_sorted()
-    adopt()
+    create_tables()
     subprocess.run(("chmod", "-R", "a+rX", LAKE), check=True)
     server, duck = Server(), Duck()
     set_up(server)

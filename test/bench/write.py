@@ -66,12 +66,12 @@ def bench_insert(server, duck):
     columns = columns_of_heap(server)
     for name in ("snappy", "zstd"):
         path = "%s/copy-%s.parquet" % (CACHE, name)
-        made = []
+        tables = []
 
         def ours():
-            made.append(create(server, columns, codec(name)))
+            tables.append(create(server, columns, codec(name)))
             return server.run("INSERT INTO %s SELECT * FROM heap"
-                              % made[-1])[0]
+                              % tables[-1])[0]
 
         def theirs():
             return duck.run("COPY li TO '%s' (FORMAT parquet, COMPRESSION %s)"
@@ -79,7 +79,7 @@ def bench_insert(server, duck):
 
         a, b = medians(ours, theirs)
         show("INSERT ... SELECT " + name, a, "DuckDB", b, "<= 1.0x")
-        size, files, rows = size_of(server, made[-1])
+        size, files, rows = size_of(server, tables[-1])
         if rows != server.run("SELECT count(*) FROM heap")[1][0][0]:
             sys.exit("rows are missing")
         line("  file size", "%.0f MB in %d file(s), DuckDB's %.0f MB" % (
@@ -153,12 +153,12 @@ def bench_small(server, _):
     """Measures the wall time of 10,000 one-row INSERTs in one transaction."""
     server.run("CREATE TABLE small (a bigint, b text)")
     for name, statement in (("INSERTs", INSERT), ("EXCEPTION blocks", IN_BLOCK)):
-        made = []
+        tables = []
 
         def ours():
-            made.append(create(server, "a bigint, b text"))
+            tables.append(create(server, "a bigint, b text"))
             return wall(lambda: server.run(
-                EACH_ROW % (SMALL, statement % made[-1])))
+                EACH_ROW % (SMALL, statement % tables[-1])))
 
         def heap():
             took = wall(lambda: server.run(
@@ -168,7 +168,7 @@ def bench_small(server, _):
 
         a, b = medians(ours, heap)
         show("%d %s (wall)" % (SMALL, name), a, "heap", b, "<= 2x + 50 ms")
-        line("  data files", "%d (goal 1)" % size_of(server, made[-1])[1])
+        line("  data files", "%d (goal 1)" % size_of(server, tables[-1])[1])
 
 
 def bench_change(server, _):

@@ -21,7 +21,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 COUNTED = ("agree", "only_duckdb", "disagree")
 # Default errors for the other verdicts: the data files are ORC or Avro, or are
 # missing from the corpus.
-REFUSED = {"not_parquet": "is not supported", "none": "does not exist"}
+DEFAULT_ERRORS = {"not_parquet": "is not supported", "none": "does not exist"}
 # Types that PostgreSQL formats in the same way as the reference readers.
 DIGESTED = ("int", "long", "string", "date", "boolean")
 
@@ -186,7 +186,7 @@ def check_table(number, directory, expected):
         one = dict(decision, **decision.get("snapshots", {}).get(
             snapshot["snapshot_id"], {}))
         if snapshot.get("verdict") not in COUNTED and "rows" not in one:
-            one.setdefault("error", REFUSED[snapshot["verdict"]])
+            one.setdefault("error", DEFAULT_ERRORS[snapshot["verdict"]])
         if snapshot.get("rows") is None:
             snapshot["rows"] = one.get("rows")
         path = set_snapshot(metadata, snapshot["snapshot_id"],

@@ -23,7 +23,7 @@ REASONS = {
 ROW_ERRORS = {"22012", "23502", "23514", "27000", "44000"}
 
 # name, SQLSTATE, pattern of the statement
-REFUSALS = [
+LIMITATIONS = [
     ("schema change", "0A000", r"^ALTER TABLE \w+ (ADD COLUMN|DROP COLUMN|ALTER spare TYPE)"),
     ("schema change", "42702", r"^ALTER TABLE \w+ ADD COLUMN spare"),
     ("schema change", "42804", r"^ALTER TABLE \w+ ALTER spare TYPE text"),
@@ -32,9 +32,9 @@ REFUSALS = [
 ]
 
 
-def refusal(sql, result):
+def limitation(sql, result):
     """Returns the name of the limitation that explains a lake error, or None."""
-    for name, state, pattern in REFUSALS:
+    for name, state, pattern in LIMITATIONS:
         if result.state == state and re.search(pattern, sql):
             return name
     return None

@@ -194,15 +194,15 @@ class Twins:
         lake = self.on_lake("first", sql)
         cursors = set(re.findall(r"^(?:FETCH|MOVE) .* (\w+)$", sql))
         if lake.state == SERIALIZATION_FAILURE and self.used & self.changed:
-            refusal = "conflict"
+            limitation = "conflict"
             self.failed_cursors |= cursors
         elif lake.state == "55000" and cursors & self.failed_cursors:
             # PostgreSQL does not run a cursor again after an error.
-            refusal = "conflict"
+            limitation = "conflict"
         else:
-            refusal = permitted.refusal(sql, lake)
-        if refusal:
-            self.permit(refusal)
+            limitation = permitted.limitation(sql, lake)
+        if limitation:
+            self.permit(limitation)
             self.fail_on_heap()
             return
         if lake_only:

@@ -21,7 +21,7 @@ from rows import (canonical, check, literal, our_rows, psql, quoted, same,
 
 WAREHOUSE, JAR, rows.PSQL, SAMPLE = sys.argv[1:5]
 # Tables that lakefdw cannot read, and text that the error must contain.
-REFUSED = {"cases.orc_files": "ORC", "cases.avro_files": "AVRO",
+REJECTED = {"cases.orc_files": "ORC", "cases.avro_files": "AVRO",
            "py.odd": "UTF-8"}
 SEED = int(os.environ.get("INTEROP_SEED", "20260301"))
 
@@ -77,9 +77,9 @@ def compare_current(spark):
         name = "%s.%s" % (space, table)
         fresh = "%s.%s" % (quoted("fresh." + space), quoted(table))
         ours, err = our_rows(fresh)
-        if name in REFUSED:
+        if name in REJECTED:
             check(name + " is rejected",
-                  ours is None and REFUSED[name] in err, err or "no error")
+                  ours is None and REJECTED[name] in err, err or "no error")
             continue
         if not rows.is_for_spark(WAREHOUSE, space, table) or \
                 name in NOT_SPARK:
@@ -100,7 +100,7 @@ def compare_versions(spark):
     number = 0
     for space, table in rows.tables(WAREHOUSE):
         if not rows.is_for_spark(WAREHOUSE, space, table) or \
-                "%s.%s" % (space, table) in REFUSED:
+                "%s.%s" % (space, table) in REJECTED:
             continue
         for path in sorted(glob.glob("%s/%s/%s/metadata/v*.metadata.json" % (
                 WAREHOUSE, space.replace(".", "/"), table))):

@@ -81,7 +81,7 @@ class Spark:
     def run(self, statement):
         self.session.sql(statement)
 
-    def vectorised(self, on):
+    def vectorized(self, on):
         self.session.conf.set("spark.sql.iceberg.vectorization.enabled",
                               "true" if on else "false")
 

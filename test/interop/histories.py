@@ -32,7 +32,7 @@ class History:
                                           self.overwrite, self.compact,
                                           self.rewrite_manifests]
         if deletes:
-            self.steps += [self.delete, self.update, self.erase, self.erase,
+            self.steps += [self.delete, self.update, self.equality_delete, self.equality_delete,
                            self.upsert, self.rewrite_deletes]
         self.insert()
 
@@ -78,7 +78,7 @@ class History:
     def overwrite(self):
         self.sql("INSERT OVERWRITE @ SELECT * FROM @ WHERE NOT " + self.some())
 
-    def erase(self):
+    def equality_delete(self):
         write_row_delta(self.spark, self.name,
                         self.random.sample(range(25), 4), [],
                         self.random.choice(GROUPS))

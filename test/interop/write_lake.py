@@ -612,11 +612,11 @@ def measures(catalog):
         NestedField(8, "unit", StringType())),
         properties={"write.parquet.row-group-limit": "2000"})
     schema = table.schema().as_arrow()
-    dice = random.Random(2)
+    rng = random.Random(2)
     for first in range(0, 40000, 10000):
         ids = range(first, first + 10000)
-        zips = [dice.randrange(100) for _ in ids]
-        values = [None if dice.random() < 0.25 else dice.randrange(200)
+        zips = [rng.randrange(100) for _ in ids]
+        values = [None if rng.random() < 0.25 else rng.randrange(200)
                   for _ in ids]
         table.append(pa.table({
             "id": list(ids),
@@ -687,43 +687,43 @@ def nested_shapes(catalog):
         {"id": 6, "grid": [[], []], "cube": [[], []]},
         {"id": 7, "grid": [[2**31 - 1, -2**31]]}]
     table.append(pa.Table.from_pylist(rows, schema=schema))
-    dice = random.Random(1)
+    rng = random.Random(1)
 
     def maybe(value):
-        return None if dice.random() < 0.1 else value
+        return None if rng.random() < 0.1 else value
 
     def many(make, most=4):
-        return [make() for _ in range(dice.randrange(most))]
+        return [make() for _ in range(rng.randrange(most))]
 
     def number():
-        return maybe(dice.randrange(-9, 100))
+        return maybe(rng.randrange(-9, 100))
 
     rows = []
     for i in range(100, 2600):
-        width, depth = 1 + dice.randrange(3), 1 + dice.randrange(2)
+        width, depth = 1 + rng.randrange(3), 1 + rng.randrange(2)
         rows.append({
             "id": i,
             "grid": maybe([[number() for _ in range(width)]
-                           for _ in range(dice.randrange(4))]),
-            "cube": maybe([[[maybe(dice.randrange(8) / 4)
+                           for _ in range(rng.randrange(4))]),
+            "cube": maybe([[[maybe(rng.randrange(8) / 4)
                              for _ in range(width)] for _ in range(depth)]
-                           for _ in range(dice.randrange(3))]),
+                           for _ in range(rng.randrange(3))]),
             "people": maybe(many(lambda: maybe({
-                "name": maybe("p%d" % dice.randrange(50)), "Age": number(),
-                "tags": maybe(many(lambda: maybe("t%d" % dice.randrange(9))))
+                "name": maybe("p%d" % rng.randrange(50)), "Age": number(),
+                "tags": maybe(many(lambda: maybe("t%d" % rng.randrange(9))))
             }))),
             "by_id": maybe([(key, maybe({
-                "n": maybe(decimal.Decimal(dice.randrange(10**6)) / 100),
-                "at": maybe(at + dt.timedelta(hours=dice.randrange(999)))}))
-                for key in range(dice.randrange(3))]),
+                "n": maybe(decimal.Decimal(rng.randrange(10**6)) / 100),
+                "at": maybe(at + dt.timedelta(hours=rng.randrange(999)))}))
+                for key in range(rng.randrange(3))]),
             "words": maybe([("w%d" % key, maybe(many(number)))
-                            for key in range(dice.randrange(3))]),
+                            for key in range(rng.randrange(3))]),
             "maps": maybe(many(lambda: maybe([
-                ("m%d" % key, number()) for key in range(dice.randrange(3))
+                ("m%d" % key, number()) for key in range(rng.randrange(3))
             ]))),
             "pair": maybe({"lo": number(), "hi": number(), "inner": maybe(
-                {"s": maybe("s%d" % dice.randrange(30)),
-                 "d": maybe(dice.randrange(100) / 8)})})})
+                {"s": maybe("s%d" % rng.randrange(30)),
+                 "d": maybe(rng.randrange(100) / 8)})})})
     table.append(pa.Table.from_pylist(rows, schema=schema))
 
 

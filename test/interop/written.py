@@ -69,20 +69,20 @@ class Table:
             check(self.heap, False, err)
         return rows or []
 
-    def by_spark(self, version="", vectorised=True):
-        self.lake.spark.vectorised(vectorised)
+    def by_spark(self, version="", vectorized=True):
+        self.lake.spark.vectorized(vectorized)
         try:
             return spark_rows(self.lake.spark, "SELECT * FROM %s %s"
                               % (self.spark_name, version)), ""
         except Exception as error:
             return None, error
         finally:
-            self.lake.spark.vectorised(True)
+            self.lake.spark.vectorized(True)
 
     def by_pyiceberg(self, snapshot=None):
         try:
             rows = self.pyiceberg().scan(snapshot_id=snapshot).to_arrow()
-            return list(map(vague, of_arrow(rows))), ""
+            return list(map(empty_as_null, arrow_rows(rows))), ""
         except Exception as error:
             return None, error
 
@@ -95,12 +95,12 @@ class Table:
         ours, err = our_rows(self.local)
         same(name + " by us", ours, expected, err)
         if self.for_spark:
-            for vectorised in (True, False):
-                rows, err = self.by_spark(vectorised=vectorised)
-                same("%s by Spark, %svectorised" % (
-                    name, "" if vectorised else "not "), rows, expected, err)
+            for vectorized in (True, False):
+                rows, err = self.by_spark(vectorized=vectorized)
+                same("%s by Spark, %svectorized" % (
+                    name, "" if vectorized else "not "), rows, expected, err)
         rows, err = self.by_pyiceberg()
-        same(name + " by PyIceberg", rows, list(map(vague, expected)), err)
+        same(name + " by PyIceberg", rows, list(map(empty_as_null, expected)), err)
 
     def compare_versions(self):
         """Compares lake.at with Spark and PyIceberg for every snapshot."""
@@ -116,7 +116,7 @@ class Table:
                 same(name + " by Spark", rows, ours, err)
             rows, err = self.by_pyiceberg(number)
             same(name + " by PyIceberg", rows,
-                 list(map(vague, ours)), err)
+                 list(map(empty_as_null, ours)), err)
 
     def compare_duckdb(self, name):
         """Reads the data files in DuckDB.  The table must have no delete
@@ -126,7 +126,7 @@ class Table:
                  for task in self.pyiceberg().scan().plan_files()]
         expected = self.expected()
         try:
-            rows = of_arrow(self.lake.duckdb.sql(
+            rows = arrow_rows(self.lake.duckdb.sql(
                 "SELECT * FROM read_parquet($files, union_by_name => true,"
                 " hive_partitioning => false)",
                 params={"files": files}).to_arrow_table()) if files else []
@@ -144,7 +144,7 @@ def snapshots(table):
         % table.local.replace("'", "''")).split()]
 
 
-def of_arrow(table):
+def arrow_rows(table):
     import pyarrow as pa
 
     found = table.to_pylist(maps_as_pydicts="strict")
@@ -155,12 +155,12 @@ def of_arrow(table):
     return [{k: canonical(v) for k, v in row.items()} for row in found]
 
 
-def vague(value):
+def empty_as_null(value):
     """PyIceberg 0.12.0 reads a NULL list or map of structs as an empty one."""
     if isinstance(value, dict):
-        return {k: vague(v) for k, v in value.items()}
+        return {k: empty_as_null(v) for k, v in value.items()}
     if isinstance(value, list) and value:
-        return [vague(v) for v in value]
+        return [empty_as_null(v) for v in value]
     return None if value == [] else value
 
 

@@ -11,7 +11,7 @@ import random
 
 from engines import run
 from rows import check, literal, our_rows, psql, same, spark_rows
-from written import of_arrow
+from written import arrow_rows
 
 STATEMENTS = 9
 
@@ -40,16 +40,16 @@ def by_pyiceberg(directory, name):
         versions, key=lambda path: int(path.rsplit("/v")[-1].split(".")[0])))
 
 
-def statement(pick, number):
-    if number == 0 or pick.random() < 0.5:
-        rows = ", ".join("(%d, '%s', %d)" % (number * 100 + i, pick.choice("abc"),
-                                             pick.randrange(50))
-                         for i in range(pick.randrange(1, 20)))
+def statement(rng, number):
+    if number == 0 or rng.random() < 0.5:
+        rows = ", ".join("(%d, '%s', %d)" % (number * 100 + i, rng.choice("abc"),
+                                             rng.randrange(50))
+                         for i in range(rng.randrange(1, 20)))
         return "INSERT INTO %s VALUES " + rows
-    if pick.random() < 0.5:
-        return "DELETE FROM %%s WHERE v < %d" % pick.randrange(20)
+    if rng.random() < 0.5:
+        return "DELETE FROM %%s WHERE v < %d" % rng.randrange(20)
     return "UPDATE %%s SET v = v + 1, t = 'u' WHERE id %% 3 = %d" \
-        % pick.randrange(3)
+        % rng.randrange(3)
 
 
 def compare(lake, directory, name, step):
@@ -59,20 +59,20 @@ def compare(lake, directory, name, step):
     same(step + " by Spark",
          spark_rows(lake.spark, "SELECT * FROM files.db." + name), expected)
     table = by_pyiceberg(directory, name)
-    same(step + " by PyIceberg", of_arrow(table.scan().to_arrow()), expected)
+    same(step + " by PyIceberg", arrow_rows(table.scan().to_arrow()), expected)
     tasks = list(table.scan().plan_files())
     if tasks and not any(task.delete_files for task in tasks):
         paths = [task.file.file_path.removeprefix("file:") for task in tasks]
         found = lake.duckdb.sql(
             "SELECT id, t, v FROM read_parquet($files, union_by_name => true)",
             params={"files": paths}).to_arrow_table()
-        same(step + " by DuckDB", of_arrow(found), expected)
+        same(step + " by DuckDB", arrow_rows(found), expected)
 
 
-def write_in_turn(lake, directory, name, pick):
+def write_in_turn(lake, directory, name, rng):
     for number in range(STATEMENTS):
-        text = statement(pick, number)
-        is_ours = pick.random() < 0.5
+        text = statement(rng, number)
+        is_ours = rng.random() < 0.5
         step = "%s, %d (%s): %s" % (name, number, "ours" if is_ours else "Spark's",
                                     text[:40])
         if is_ours:
@@ -86,7 +86,7 @@ def write_in_turn(lake, directory, name, pick):
 
 def compare_files(lake, seed):
     directory = open_catalog(lake)
-    pick = random.Random(seed)
+    rng = random.Random(seed)
     for version in (2, 3):
         for mode in ("copy-on-write", "merge-on-read"):
             theirs = "theirs_%d_%s" % (version, mode[:4])
@@ -108,4 +108,4 @@ def compare_files(lake, seed):
             for name in (theirs, ours):
                 run("CREATE TABLE files.heap_%s (id int, t text, v int);"
                     % name)
-                write_in_turn(lake, directory, name, pick)
+                write_in_turn(lake, directory, name, rng)

@@ -41,7 +41,7 @@ class Twin:
         return [row[0] for row in self.query(
             "SELECT snapshot_id FROM lake.snapshots('%s')" % self.name)]
 
-    def place(self, snapshot_id):
+    def index(self, snapshot_id):
         return None if snapshot_id is None else self.ids().index(snapshot_id)
 
     def state(self):
@@ -86,7 +86,7 @@ class Twin:
             result = self.lake.spark.session.sql(statement).collect()[0]
         except Exception as error:
             return None, str(error).split("\n")[0]
-        return [value if isinstance(value, str) else self.place(value)
+        return [value if isinstance(value, str) else self.index(value)
                 for value in result], ""
 
     def by_us(self, function, *arguments):
@@ -96,7 +96,7 @@ class Twin:
                                     [repr(a) for a in arguments])))[0]
         except Exception as error:
             return None, str(error).split("\n")[0]
-        return [value if isinstance(value, str) else self.place(value)
+        return [value if isinstance(value, str) else self.index(value)
                 for value in result], ""
 
     def alter(self, ddl):
@@ -130,7 +130,7 @@ class Script:
                                         for a in arguments]))
         return results
 
-    def any_place(self):
+    def any_snapshot(self):
         return (self.random.randrange(len(self.spark.ids())),)
 
     def any_ref(self):
@@ -160,13 +160,13 @@ class Script:
                               self.random.choice(self.wap_ids or ["w0"]))
 
     def rollback(self):
-        return self.both_call("rollback_to_snapshot", self.any_place())
+        return self.both_call("rollback_to_snapshot", self.any_snapshot())
 
     def set_current(self):
-        return self.both_call("set_current_snapshot", self.any_place())
+        return self.both_call("set_current_snapshot", self.any_snapshot())
 
     def cherrypick(self):
-        return self.both_call("cherrypick_snapshot", self.any_place())
+        return self.both_call("cherrypick_snapshot", self.any_snapshot())
 
     def fast_forward(self):
         return self.both_call("fast_forward", self.any_ref(), self.any_ref())
@@ -174,13 +174,13 @@ class Script:
     def make_ref(self):
         kind = self.random.choice(["branch", "tag"])
         verb = self.random.choice(["create", "create", "replace"])
-        name, (place,) = self.any_ref(), self.any_place()
+        name, (index,) = self.any_ref(), self.any_snapshot()
         if name == "main":
             name = "a"
         theirs = self.spark.alter("%s %s %s AS OF VERSION %d" % (
-            verb, kind, name, self.spark.ids()[place]))
+            verb, kind, name, self.spark.ids()[index]))
         result, error = self.ours.by_us("%s_%s" % (verb, kind), name,
-                                        self.ours.ids()[place])
+                                        self.ours.ids()[index])
         return [theirs, (result and [], error)]
 
     def drop_ref(self):

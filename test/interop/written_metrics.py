@@ -39,7 +39,7 @@ def metrics(table):
 
 def compare_metrics(lake, seed):
     lake.namespace("metrics")
-    pick = random.Random(seed)
+    rng = random.Random(seed)
     for number, modes in enumerate((
             {}, MODES, {"write.metadata.metrics.default": "full"},
             {"write.metadata.metrics.default": "counts"},
@@ -47,7 +47,7 @@ def compare_metrics(lake, seed):
         ours = create(lake, "metrics", "ours%d" % number, COLUMNS, 2, **modes)
         theirs = create(lake, "metrics", "theirs%d" % number, COLUMNS, 2,
                         **modes)
-        insert(ours, COLUMNS, pick, 3 + 12 * number)
+        insert(ours, COLUMNS, rng, 3 + 12 * number)
         lake.spark.run("INSERT INTO %s SELECT * FROM %s" % (
             theirs.spark_name, ours.spark_name))
         found, expected = metrics(ours), metrics(theirs)

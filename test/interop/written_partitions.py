@@ -10,12 +10,12 @@ from written import Table
 from written_types import insert
 
 
-def above_the_least(kind):
+def truncatable(kind):
     """Excludes values that exceed the precision when truncated; Java rejects
     them.
     """
-    def make(pick):
-        value = kind.make(pick)
+    def make(rng):
+        value = kind.make(rng)
         return value.lstrip("-") if value.startswith("-99") else value
     return values.Scalar(kind.lake, kind.column, make, number=True)
 
@@ -24,9 +24,9 @@ def above_the_least(kind):
 TRANSFORMS = {
     "i": (values.INT, ["bucket(16, i)", "truncate(10, i)"]),
     "l": (values.LONG, ["bucket(7, l)", "truncate(1000, l)"]),
-    "n": (above_the_least(values.DECIMALS[3]),
+    "n": (truncatable(values.DECIMALS[3]),
           ["bucket(16, n)", "truncate(50, n)"]),
-    "n38": (above_the_least(values.DECIMALS[6]),
+    "n38": (truncatable(values.DECIMALS[6]),
             ["bucket(16, n38)", "truncate(7, n38)"]),
     "t": (values.STRING, ["bucket(16, t)", "truncate(3, t)"]),
     "bi": (values.BINARY, ["bucket(16, bi)", "truncate(2, bi)"]),
@@ -91,7 +91,7 @@ def compare_values(table, transforms):
 
 def compare_partitions(lake, seed):
     lake.namespace("parts")
-    pick = random.Random(seed)
+    rng = random.Random(seed)
     every = [(column, transform) for column, (_, transforms) in
              TRANSFORMS.items() for transform in transforms]
     # Use up to three fields per table, from distant parts of the list for
@@ -103,7 +103,7 @@ def compare_partitions(lake, seed):
         table = create(lake, "t%d" % number, columns,
                        [transform for _, transform in chosen],
                        1 + number % 3)
-        insert(table, columns, pick, 40)
-        insert(table, columns, pick, 10)
+        insert(table, columns, rng, 40)
+        insert(table, columns, rng, 10)
         table.compare("partitioned by %s" % [t for _, t in chosen])
         compare_values(table, chosen)

@@ -26,23 +26,23 @@ def has_time(kind):
     return kind is values.TIME or any(map(has_time, parts))
 
 
-def properties(pick):
-    mode = pick.choice(["copy-on-write", "merge-on-read"])
+def properties(rng):
+    mode = rng.choice(["copy-on-write", "merge-on-read"])
     return {
         "write.update.mode": mode, "write.delete.mode": mode,
         "write.parquet.compression-codec":
-            pick.choice(["zstd", "snappy", "gzip", "uncompressed"]),
-        "write.parquet.page-size-bytes": pick.choice(["200", "1048576"]),
-        "write.parquet.dict-size-bytes": pick.choice(["100", "2097152"]),
+            rng.choice(["zstd", "snappy", "gzip", "uncompressed"]),
+        "write.parquet.page-size-bytes": rng.choice(["200", "1048576"]),
+        "write.parquet.dict-size-bytes": rng.choice(["100", "2097152"]),
         "write.parquet.row-group-size-bytes":
-            pick.choice(["2000", "134217728"]),
+            rng.choice(["2000", "134217728"]),
     }
 
 
-def partition(pick, table, columns):
+def partition(rng, table, columns):
     """Partitions the table by a random column, if a transform suits its type.
     """
-    column, kind = pick.choice(list(columns.items()))
+    column, kind = rng.choice(list(columns.items()))
     if not isinstance(kind, values.Scalar):
         return
     transforms = [IdentityTransform()] if kind is values.BOOLEAN else []
@@ -52,13 +52,13 @@ def partition(pick, table, columns):
         transforms.append(BucketTransform(3))
     if transforms:
         with table.pyiceberg().update_spec() as spec:
-            spec.add_field(column, pick.choice(transforms))
+            spec.add_field(column, rng.choice(transforms))
 
 
-def change(pick, table, columns):
-    name, kind = pick.choice(list(columns.items()))
+def change(rng, table, columns):
+    name, kind = rng.choice(list(columns.items()))
     table.both('UPDATE %%s SET "%s" = %s WHERE id > 0;' % (
-        name, values.sql_of(kind, values.maybe(pick, kind))
+        name, values.sql_of(kind, values.maybe(rng, kind))
         .replace("%", "%%")))
     table.both("DELETE FROM %s WHERE id < -1000;")
 
@@ -66,23 +66,23 @@ def change(pick, table, columns):
 def compare_random(lake, seed):
     lake.namespace("random")
     for number in range(TABLES):
-        pick = random.Random(seed * 1000 + number)
+        rng = random.Random(seed * 1000 + number)
         columns = {"id": values.LONG}
-        for i in range(pick.randrange(1, 9)):
-            columns["c%d" % i] = values.random_kind(pick)
-        asked = properties(pick)
+        for i in range(rng.randrange(1, 9)):
+            columns["c%d" % i] = values.random_kind(rng)
+        asked = properties(rng)
         table = create(lake, "random", "t%d" % number, columns, 2,
                        not any(map(has_time, columns.values())), **asked)
-        if pick.random() < 0.6:
-            partition(pick, table, columns)
-        if table.for_spark and pick.random() < 0.3:
+        if rng.random() < 0.6:
+            partition(rng, table, columns)
+        if table.for_spark and rng.random() < 0.3:
             lake.spark.run("ALTER TABLE %s SET TBLPROPERTIES"
                            " ('format-version'='3')" % table.spark_name)
-        for _ in range(pick.randrange(1, 4)):
-            insert(table, columns, pick, pick.choice([1, 10, 100]))
+        for _ in range(rng.randrange(1, 4)):
+            insert(table, columns, rng, rng.choice([1, 10, 100]))
         table.compare("written")
         table.compare_duckdb("written")
-        change(pick, table, columns)
+        change(rng, table, columns)
         table.compare("changed")
         if asked["write.update.mode"] == "copy-on-write":
             table.compare_duckdb("changed")

@@ -21,7 +21,7 @@ from written import Table
 
 ROUNDS = int(os.environ.get("INTEROP_ROUNDS", "6"))
 # Fragments of the engines' error messages for commit conflicts.
-REFUSALS = ("CommitFailed", "ValidationException", "Cannot commit",
+CONFLICT_MESSAGES = ("CommitFailed", "ValidationException", "Cannot commit",
             "Found conflicting", "Missing required files",
             "could not serialize", "has changed since",
             "concurrently modified")
@@ -42,13 +42,13 @@ class Writer(threading.Thread):
     counter.
     """
 
-    def __init__(self, table, number, seed, together):
+    def __init__(self, table, number, seed, barrier):
         super().__init__()
         self.table, self.first = table, number * 1_000_000
-        self.together, self.delay, self.length = together, 0, 0
+        self.barrier, self.delay, self.length = barrier, 0, 0
         self.random = random.Random(seed + number)
         self.rows, self.counted = {}, 0
-        self.committed, self.refused, self.failures = 0, 0, []
+        self.committed, self.rejected, self.failures = 0, 0, []
 
     def attempt(self, action, *arguments):
         try:
@@ -57,17 +57,17 @@ class Writer(threading.Thread):
             return True
         except Exception as error:
             text = "%s: %s" % (type(error).__name__, error)
-            if any(refusal in text for refusal in REFUSALS):
-                self.refused += 1
+            if any(message in text for message in CONFLICT_MESSAGES):
+                self.rejected += 1
             else:
                 self.failures.append(text[:1000])
             return False
 
-    def step(self, only_adds):
-        pick = 0 if only_adds else self.random.random()
+    def step(self, insert_only):
+        pick = 0 if insert_only else self.random.random()
         key = self.random.choice(list(self.rows)) if self.rows else None
         if key is None or pick < 0.4:
-            key = self.first + self.committed + self.refused + 1
+            key = self.first + self.committed + self.rejected + 1
             if self.attempt(self.add, key):
                 self.rows[key] = 0
         elif pick < 0.6:
@@ -84,11 +84,11 @@ class Writer(threading.Thread):
 
     def run(self):
         for number in range(ROUNDS):
-            self.together.wait()
+            self.barrier.wait()
             begun = time.monotonic()
             time.sleep(self.delay)
             self.step(number % 3 == 0)
-            self.together.wait()
+            self.barrier.wait()
             self.length = time.monotonic() - begun
 
 
@@ -103,8 +103,8 @@ class PostgreSQL(Writer):
         super().run()
         self.connection.close()
 
-    def step(self, only_adds):
-        super().step(only_adds)
+    def step(self, insert_only):
+        super().step(insert_only)
         self.delay = self.random.random() * self.length
 
     def run_sql(self, statement):
@@ -124,7 +124,7 @@ class Spark(Writer):
 
 
 class Compaction(Writer):
-    def step(self, _only_adds):
+    def step(self, _insert_only):
         self.attempt(self.run_sql, "CALL lake.system.rewrite_data_files("
                      "table => '%s', options => map('rewrite-all', 'true'))")
 
@@ -135,8 +135,8 @@ class Compaction(Writer):
 class PyIceberg(Writer):
     """Only appends, because PyIceberg rewrites whole files to change a row."""
 
-    def step(self, _only_adds):
-        key = self.first + self.committed + self.refused + 1
+    def step(self, _insert_only):
+        key = self.first + self.committed + self.rejected + 1
         if self.attempt(self.add, key):
             self.rows[key] = 0
 
@@ -159,8 +159,8 @@ def compare_together(lake, seed):
         kinds = [PostgreSQL, PostgreSQL, Spark, Compaction]
         # PyIceberg cannot write format version 3.
         kinds += [PyIceberg] if properties["format-version"] == "2" else []
-        together = threading.Barrier(len(kinds), timeout=300)
-        writers = [kind(table, number + 1, seed, together)
+        barrier = threading.Barrier(len(kinds), timeout=300)
+        writers = [kind(table, number + 1, seed, barrier)
                    for number, kind in enumerate(kinds)]
         for writer in writers:
             writer.start()
@@ -168,8 +168,8 @@ def compare_together(lake, seed):
             writer.join()
         for writer in writers:
             who = "%s %s" % (table.ident, type(writer).__name__)
-            print("    %s: %d committed, %d refused"
-                  % (who, writer.committed, writer.refused))
+            print("    %s: %d committed, %d rejected"
+                  % (who, writer.committed, writer.rejected))
             check(who, not writer.failures and writer.committed > 0,
                   writer.failures)
         rows = {0: sum(writer.counted for writer in writers)}

@@ -45,9 +45,9 @@ def create(lake, space, name, columns, version, for_spark=True, **properties):
     return Table(lake, space, name, for_spark)
 
 
-def insert(table, columns, pick, count):
+def insert(table, columns, rng, count):
     rows = ["(%s)" % ", ".join(["NULL"] * len(columns))] + [
-        values.row_sql(columns, pick) for _ in range(count)]
+        values.row_sql(columns, rng) for _ in range(count)]
     # Generate the rows once, so that both tables get the same values.
     table.both("INSERT INTO %%s VALUES %s;" % ", ".join(rows).replace(
         "%s", "%%s"))
@@ -57,11 +57,11 @@ def compare_types(lake, seed):
     lake.namespace("types")
     columns = {**COLUMNS, **NESTED}
     for version in (1, 2, 3):
-        pick = random.Random(seed + version)
+        rng = random.Random(seed + version)
         table = create(lake, "types", "v%d" % version, columns, version)
         table.compare("empty")
         for count in (60, 0, 5):
-            insert(table, columns, pick, count)
+            insert(table, columns, rng, count)
         table.compare("of all types")
         if version == 3:
             table.compare_versions()

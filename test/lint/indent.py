@@ -22,7 +22,7 @@ TOP = os.path.dirname(os.path.dirname(os.path.dirname(
 os.chdir(TOP)
 CORE_LIST = "test/lint/lakefdw.typedefs"
 SERVER_LIST = "test/lint/server.typedefs"
-SERVER_HALF = "src/pg/"
+SERVER_DIRECTORY = "src/pg/"
 BUILT_IN = ("bool size_t ssize_t va_list uintptr_t sigjmp_buf int8_t int16_t"
             " int32_t int64_t uint8_t uint16_t uint32_t uint64_t __m128i"
             " __m256i json_tokener json_object DIR EVP_MD_CTX unsigned___int128").split()
@@ -95,7 +95,7 @@ def hide(text):
     return hide_literals(text), numbers
 
 
-def show(text, numbers):
+def unhide(text, numbers):
     for number in numbers:
         text = text.replace("QN" + "n" * (len(number) - 2), number, 1)
     for head, length in LITERALS:
@@ -144,7 +144,7 @@ def continue_initializers(text):
 
 def indented(path, text, server_list):
     hidden, numbers = hide(text)
-    types = server_list if path.startswith(SERVER_HALF) else CORE_LIST
+    types = server_list if path.startswith(SERVER_DIRECTORY) else CORE_LIST
     run = subprocess.run(["pg_bsd_indent"] + FLAGS + ["-U" + types],
                          input=hidden, capture_output=True, text=True)
     # Leave the file unchanged if pg_bsd_indent cannot parse it.
@@ -153,7 +153,7 @@ def indented(path, text, server_list):
     # The exit status is unreliable, so check for error messages instead.
     if run.stderr:
         sys.exit("%s: %s" % (path, run.stderr))
-    return show(run.stdout, numbers)
+    return unhide(run.stdout, numbers)
 
 
 def main():
@@ -170,18 +170,18 @@ def main():
         for path in sources():
             with open(path, encoding="utf-8") as file:
                 text = file.read()
-            better = indented(path, text, both.name)
-            if better == text:
+            formatted = indented(path, text, both.name)
+            if formatted == text:
                 continue
             findings += 1
             if check:
                 print("%s: not indented" % path)
                 difference = list(difflib.unified_diff(
-                    text.split("\n"), better.split("\n"), lineterm="", n=0))
+                    text.split("\n"), formatted.split("\n"), lineterm="", n=0))
                 print("\n".join(difference[2:10]))
             else:
                 with open(path, "w", encoding="utf-8") as file:
-                    file.write(better)
+                    file.write(formatted)
     if check and findings:
         sys.exit(1)
 

@@ -61,7 +61,7 @@ def functions(text):
             yield name[1], i + 1, end + 1
 
 
-def check_budgets():
+def check_size_limits():
     for path in SOURCES:
         text = read(path)
         count = text.count("\n")
@@ -159,15 +159,15 @@ def check_exports():
             report("Makefile", 1, "lakefdw.so has injection points")
 
 
-def check_released_parts():
+def check_released_scripts():
     for path, digest in RELEASED_SCRIPTS.items():
         text = re.sub(r"(?m)^(--.*)?\n", "", read(path)).encode()
         if hashlib.sha256(text).hexdigest()[:16] != digest:
             report(path, 1, "has changed since it was released")
 
 
-for check in (check_budgets, check_text, check_tests_listed,
-              check_documented, check_exports, check_released_parts):
+for check in (check_size_limits, check_text, check_tests_listed,
+              check_documented, check_exports, check_released_scripts):
     check()
 print("\n".join(findings + ["lint: %d findings" % len(findings)]))
 sys.exit(1 if findings else 0)

@@ -122,7 +122,7 @@ my $good = slurp($data);
 # 20 pages, each a single run of 2 billion rows.  The bounds in the manifest
 # are still 1 and 2.  A full scan would take far longer than the test allows.
 my ($dictionary, $page) = page(2000000000, 8);
-spew($data, parquet(40000000000, $dictionary, $page x 20));
+write_file($data, parquet(40000000000, $dictionary, $page x 20));
 is($node->safe_psql('postgres',
 		'SELECT count(*) FROM (SELECT id FROM deep.leaf WHERE id = 1 LIMIT 9) l'),
 	9, 'a file with long runs is readable');
@@ -144,14 +144,14 @@ is_canceled('an import', 'IMPORT FOREIGN SCHEMA many FROM SERVER lake INTO publi
 
 # Pages of 40 MB, which must be read in full.
 my $plain = page(10000000, 0);
-spew($data, parquet(80000000, '', $plain x 8));
+write_file($data, parquet(80000000, '', $plain x 8));
 is_canceled('large pages', 'SELECT sum(id) FROM deep.leaf');
-spew($data, $good);
+write_file($data, $good);
 
 # A manifest that lists the same small file 300,000 times.
 my $entry = slurp($manifest);
 my $listed = slurp($list);
-spew($manifest, repeat_records($entry, 300000));
+write_file($manifest, repeat_records($entry, 300000));
 is($node->safe_psql('postgres', 'SELECT count(id) FROM
 		(SELECT id FROM deep.leaf LIMIT 9) l'), 9,
 	'a manifest with many files is readable');
@@ -169,13 +169,13 @@ is_canceled('ANALYZE', 'ANALYZE deep.leaf');
 is_canceled('many files without a matching row',
 	'SELECT id FROM deep.leaf WHERE id + 0 = 7 AND id <> 1');
 # 3 million manifest entries, and then 60 million that are all pruned.
-spew($list, repeat_records($listed, 10));
+write_file($list, repeat_records($listed, 10));
 is_canceled('planning', 'EXPLAIN SELECT id FROM deep.leaf');
-spew($list, repeat_records($listed, 200));
+write_file($list, repeat_records($listed, 200));
 is_canceled('planning with a condition', 'SELECT id FROM deep.leaf WHERE id > 5');
 is_canceled('estimating', 'EXPLAIN SELECT id FROM deep.leaf WHERE id > 5');
-spew($list, $listed);
-spew($manifest, $entry);
+write_file($list, $listed);
+write_file($manifest, $entry);
 
 is($node->safe_psql('postgres', 'SELECT sum(id) FROM deep.leaf'), 3,
 	'the restored table is readable');

@@ -13,7 +13,7 @@ $node->safe_psql('postgres', "CREATE FOREIGN TABLE static () SERVER lake
 	OPTIONS (metadata_location '$static')");
 
 # Runs a query while $path is moved away, and returns the error output.
-sub answer_without
+sub error_without
 {
 	my ($path, $sql) = @_;
 	my ($out, $err);
@@ -71,7 +71,7 @@ foreach my $case (@cases)
 	my ($what, $table, $sql) = @$case;
 	my $path = $current{$table}->{$what};
 	my ($name) = $path =~ m{([^/]+)$};
-	my $err = answer_without($path, $sql);
+	my $err = error_without($path, $sql);
 
 	like($err, qr/ERROR:  58P01: /, "$sql without $what fails with 58P01");
 	like($err, qr/\Q$name\E/, '... names the file');
@@ -81,12 +81,12 @@ foreach my $case (@cases)
 }
 
 # Missing metadata files, named directly or found through the file catalog.
-like(answer_without($static, 'SELECT count(*) FROM static'),
+like(error_without($static, 'SELECT count(*) FROM static'),
 	qr/ERROR:  58P01: .*\Q$static\E/, 'a missing metadata_location fails with 58P01');
-like(answer_without("$dir/cases/pos_deletes/metadata",
+like(error_without("$dir/cases/pos_deletes/metadata",
 		'SELECT count(*) FROM cases.pos_deletes'),
 	qr/ERROR:  42P01: .*pos_deletes/, 'a table without metadata fails with 42P01');
-like(answer_without("$dir/cases/pos_deletes/metadata/v4.metadata.json",
+like(error_without("$dir/cases/pos_deletes/metadata/v4.metadata.json",
 		'SELECT count(*) FROM cases.pos_deletes'),
 	qr/^$/, 'the catalog ignores a version hint that names a missing file');
 

@@ -36,7 +36,7 @@ is(result_and_memory('SELECT sum(jsonb_array_length(ls))
 
 # List the three-row manifest 60 times, so that ANALYZE must reduce its sample.
 my $list = only_file("$dir/cases/nested_types/metadata/snap-*.avro");
-spew($list, repeat_records(slurp($list), 60));
+write_file($list, repeat_records(slurp($list), 60));
 is(result_and_memory('ANALYZE arrays'), 't', 'ANALYZE');
 is($node->safe_psql('postgres', "SELECT reltuples, null_frac
 		FROM pg_class, pg_stats WHERE oid = 'arrays'::regclass

@@ -30,7 +30,7 @@ $standby->start;
 
 my $together = q{SELECT count(id) = (SELECT rows FROM expected), count(id) FROM orders};
 
-sub move
+sub set_version
 {
 	my ($version, $rows) = @_;
 
@@ -46,15 +46,15 @@ $primary->wait_for_catchup($standby);
 is($standby->safe_psql('postgres', $together), 't|1000', 'the standby reads the initial version');
 
 # A transaction on the standby stays open while a commit is replayed.
-my ($in, $held) = ('', '');
+my ($in, $output) = ('', '');
 my $session = IPC::Run::start(
 	[ 'psql', '-XAtq', '-d', $standby->connstr('postgres'), '-f', '-' ],
-	'<', \$in, '>', \$held, '2>&1', IPC::Run::timeout($PostgreSQL::Test::Utils::timeout_default));
+	'<', \$in, '>', \$output, '2>&1', IPC::Run::timeout($PostgreSQL::Test::Utils::timeout_default));
 $in = q{BEGIN ISOLATION LEVEL REPEATABLE READ;
 	SELECT 'before ' || count(id) FROM orders;
 };
-$session->pump until $held =~ /before \d+\n/ || $held =~ /ERROR/;
-move(3, 916);
+$session->pump until $output =~ /before \d+\n/ || $output =~ /ERROR/;
+set_version(3, 916);
 is($standby->safe_psql('postgres', $together), 't|916',
 	'a new statement sees the replayed commit in both lake and local tables');
 $in = q{SELECT 'after ' || count(id) || '|' || (SELECT rows FROM expected) FROM orders;
@@ -63,10 +63,10 @@ $in = q{SELECT 'after ' || count(id) || '|' || (SELECT rows FROM expected) FROM 
 	SELECT 'then ' || count(id) FROM orders;
 };
 $session->finish;
-like($held, qr/before 1000/, 'the transaction has read the old version');
-like($held, qr/after 1000\|1000/, 'and keeps it while a commit is replayed');
-like($held, qr/pin transaction/, 'as lake.pins shows');
-like($held, qr/then 916/, 'until it ends');
+like($output, qr/before 1000/, 'the transaction has read the old version');
+like($output, qr/after 1000\|1000/, 'and keeps it while a commit is replayed');
+like($output, qr/pin transaction/, 'as lake.pins shows');
+like($output, qr/then 916/, 'until it ends');
 
 is($standby->safe_psql('postgres', q{SELECT count(*) FROM lake.at(NULL::orders, snapshot =>
 	(SELECT snapshot_id FROM lake.snapshots('orders') WHERE parent_id IS NULL))}), 1000,

@@ -14,11 +14,11 @@ my $metadata = "$dir/cases/refs/metadata";
 # One ref name can be represented in LATIN1, and the other cannot.
 my $json = slurp("$metadata/v6.metadata.json");
 $json =~ s/"audit":/"\x{c3}\x{a9}t\x{c3}\x{a9}":/ or die 'no ref audit';
-spew("$metadata/v7.metadata.json", $json);
+write_file("$metadata/v7.metadata.json", $json);
 $json =~ s/"v1":/"\x{e2}\x{82}\x{ac}":/ or die 'no ref v1';
-spew("$metadata/v8.metadata.json", $json);
+write_file("$metadata/v8.metadata.json", $json);
 
-sub answer
+sub outcome
 {
 	my ($database, $sql) = @_;
 	my ($out, $err);
@@ -38,25 +38,25 @@ foreach my $encoding ('UTF8', 'LATIN1')
 		CREATE EXTENSION lakefdw;
 		CREATE SERVER hosted FOREIGN DATA WRAPPER lakefdw
 			OPTIONS (warehouse '$dir', path_map 'file:///srv/lake=$dir');});
-	like(answer($name, "SELECT count(*) FROM lake.register_table('hosted', 'fa\x{c3}\x{a7}ade.\x{c3}\x{a9}t\x{c3}\x{a9}',
+	like(outcome($name, "SELECT count(*) FROM lake.register_table('hosted', 'fa\x{c3}\x{a7}ade.\x{c3}\x{a9}t\x{c3}\x{a9}',
 			'file:///srv/lake/cases/refs/metadata/v7.metadata.json')"), qr/^1$/,
 		"$encoding: registers a table with a non-ASCII name");
-	is(answer($name, qq{CREATE SCHEMA s;
+	is(outcome($name, qq{CREATE SCHEMA s;
 		IMPORT FOREIGN SCHEMA "fa\x{c3}\x{a7}ade" FROM SERVER hosted INTO s;
 		SELECT count(id) FROM s."\x{c3}\x{a9}t\x{c3}\x{a9}"}), '2', "$encoding: imports and reads it");
-	is(answer($name, qq{SELECT octet_length(table_name) FROM lake.iceberg_tables}),
+	is(outcome($name, qq{SELECT octet_length(table_name) FROM lake.iceberg_tables}),
 		$encoding eq 'UTF8' ? 5 : 3, "$encoding: the row is in the database's encoding");
-	is(answer($name, qq{SELECT count(id) FROM lake.at(NULL::s."\x{c3}\x{a9}t\x{c3}\x{a9}", ref => '\x{c3}\x{a9}t\x{c3}\x{a9}')}),
+	is(outcome($name, qq{SELECT count(id) FROM lake.at(NULL::s."\x{c3}\x{a9}t\x{c3}\x{a9}", ref => '\x{c3}\x{a9}t\x{c3}\x{a9}')}),
 		'2', "$encoding: a ref is found by its name");
-	is(answer($name, qq{SELECT string_agg(name, ',' ORDER BY type, name COLLATE "C") FROM lake.refs('s."\x{c3}\x{a9}t\x{c3}\x{a9}"')}),
+	is(outcome($name, qq{SELECT string_agg(name, ',' ORDER BY type, name COLLATE "C") FROM lake.refs('s."\x{c3}\x{a9}t\x{c3}\x{a9}"')}),
 		"main,\x{c3}\x{a9}t\x{c3}\x{a9},v1", "$encoding: refs are shown");
-	answer($name, "UPDATE lake.iceberg_tables SET metadata_location = replace(metadata_location, 'v7', 'v8')");
-	is(answer($name, qq{SELECT count(id) FROM s."\x{c3}\x{a9}t\x{c3}\x{a9}"}), '2',
+	outcome($name, "UPDATE lake.iceberg_tables SET metadata_location = replace(metadata_location, 'v7', 'v8')");
+	is(outcome($name, qq{SELECT count(id) FROM s."\x{c3}\x{a9}t\x{c3}\x{a9}"}), '2',
 		"$encoding: a query does not convert the names of unused refs");
-	like(answer($name, qq{SELECT name FROM lake.refs('s."\x{c3}\x{a9}t\x{c3}\x{a9}"') WHERE type = 'TAG'}),
+	like(outcome($name, qq{SELECT name FROM lake.refs('s."\x{c3}\x{a9}t\x{c3}\x{a9}"') WHERE type = 'TAG'}),
 		$encoding eq 'UTF8' ? qr/^\x{e2}\x{82}\x{ac}$/ : qr/has no equivalent in encoding "LATIN1"/,
 		"$encoding: lake.refs fails only if a name cannot be converted");
-	like(answer($name, qq{SELECT lake.history_graph('s."\x{c3}\x{a9}t\x{c3}\x{a9}"')}),
+	like(outcome($name, qq{SELECT lake.history_graph('s."\x{c3}\x{a9}t\x{c3}\x{a9}"')}),
 		$encoding eq 'UTF8' ? qr/\(\x{c3}\x{a9}t\x{c3}\x{a9}\).*\(tag: \x{e2}\x{82}\x{ac}\)/s :
 		qr/\(\\xe9t\\xe9\).*\(tag: \\u\{20ac\}\)/s, "$encoding: history_graph escapes names unless the encoding is UTF8");
 }
@@ -77,10 +77,10 @@ foreach my $encoding ('SQL_ASCII', 'WIN1252')
 			OPTIONS (namespace 'n', "table" 't', create_if_missing 'true');
 		DROP FOREIGN TABLE t;
 		SELECT lake.drop_table('hosted', 'n.t', purge => true);});
-	like(answer($name, 'SET lakefdw.deletion_delay = 0; SELECT lake.process_deletions()'),
+	like(outcome($name, 'SET lakefdw.deletion_delay = 0; SELECT lake.process_deletions()'),
 		qr/WARNING:  row with ctid \(0,1\) remains.*WARNING:  row with ctid \(0,2\) remains/s,
 		"$encoding: unconvertible queue rows are reported");
-	is(answer($name, 'SELECT count(*) FROM lake.deletion_queue'), '2',
+	is(outcome($name, 'SELECT count(*) FROM lake.deletion_queue'), '2',
 		"$encoding: the other rows are processed");
 }
 

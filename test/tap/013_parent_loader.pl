@@ -67,7 +67,7 @@ is(sql("DROP SERVER lake CASCADE; DROP EXTENSION lakefdw; $loaders", 'restored')
 
 sql("CREATE EXTENSION lakefdw VERSION '0.4.0';
 	CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$node->{warehouse}');
-	SELECT lake.register_table('lake', 'db.t', '" . pointer($node, 't') . "');
+	SELECT lake.register_table('lake', 'db.t', '" . metadata_location($node, 't') . "');
 	CREATE FOREIGN TABLE leaf PARTITION OF branch DEFAULT $mapping;
 	ALTER EXTENSION lakefdw UPDATE", 'restored');
 finds_null('update from 0.4.0', 'restored');

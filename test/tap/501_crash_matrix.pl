@@ -95,37 +95,37 @@ sub transaction
 
 # ---- pausing and interrupting commits ----
 
-# Pauses one session for each kind of write at $place.  Returns the session
+# Pauses one session for each kind of write at $point.  Returns the session
 # that blocks them, followed by the paused sessions.
-sub hold
+sub pause_at
 {
-	my ($place) = @_;
+	my ($point) = @_;
 	my $holder = open_session($node);
 	my @sessions;
 	my %also = (setting => '', within => '');
 
-	if ($place eq 'before-commit-record')
+	if ($point eq 'before-commit-record')
 	{
 		# NOTIFY takes a global lock after our pre-commit callback.  The holder
 		# keeps that lock while it waits for a synchronous standby.
 		do_sql($holder, "SET synchronous_commit = 'on';");
 		$also{within} = 'NOTIFY place;';
 	}
-	elsif ($place eq 'after-commit-record')
+	elsif ($point eq 'after-commit-record')
 	{
 		$also{setting} = "SET synchronous_commit = 'on';";
 	}
 	else
 	{
-		do_sql($holder, "SELECT pg_advisory_lock(hashtext('$place'));");
-		$also{setting} = "SET lakefdw.injection_point = '$place';";
+		do_sql($holder, "SELECT pg_advisory_lock(hashtext('$point'));");
+		$also{setting} = "SET lakefdw.injection_point = '$point';";
 	}
 	foreach my $kind (sort keys %kinds)
 	{
 		push @sessions, open_session($node, "
 			SET synchronous_commit = 'local'; $also{setting}");
 	}
-	if ($place =~ /commit-record/)
+	if ($point =~ /commit-record/)
 	{
 		$node->safe_psql('postgres', "SET synchronous_commit = 'local';
 			ALTER SYSTEM SET synchronous_standby_names = 'nobody';
@@ -138,15 +138,15 @@ sub hold
 	my $at = 0;
 	send_sql($sessions[$at++], transaction($_, $also{within}))
 		foreach sort keys %kinds;
-	ok(wait_blocked($node, @sessions), "all sessions are paused at $place");
+	ok(wait_blocked($node, @sessions), "all sessions are paused at $point");
 	return ($holder, @sessions);
 }
 
-sub let_go
+sub resume
 {
-	my ($place, $holder) = @_;
+	my ($point, $holder) = @_;
 
-	if ($place =~ /commit-record/)
+	if ($point =~ /commit-record/)
 	{
 		$node->safe_psql('postgres', "SET synchronous_commit = 'local';
 			ALTER SYSTEM RESET synchronous_standby_names; SELECT pg_reload_conf()");
@@ -170,36 +170,36 @@ my %ends = (
 	cancel => sub {
 		$node->safe_psql('postgres', 'SELECT ' .
 			join(',', map { "pg_cancel_backend($_->{pid})" } @_));
-		$_->{said} = result_of($_) foreach @_;
+		$_->{output} = result_of($_) foreach @_;
 	});
 
-foreach my $place ('before-put', 'after-put', 'before-swap', 'after-swap',
+foreach my $point ('before-put', 'after-put', 'before-swap', 'after-swap',
 	'before-commit-record', 'after-commit-record')
 {
 	foreach my $end ('cancel', 'terminate', 'kill -9', 'kill -9 of the postmaster')
 	{
-		my $name = "$end, $place";
+		my $name = "$end, $point";
 		my %files = map { $_ => scalar all_files($node, $_) } @tables;
 		my %temporary = map { $_ => scalar temporary_files($node, $_) } @tables;
-		my ($holder, @sessions) = hold($place);
-		my $is_durable = $place eq 'after-commit-record';
+		my ($holder, @sessions) = pause_at($point);
+		my $is_durable = $point eq 'after-commit-record';
 
 		$ends{$end}->(@sessions);
 		# A terminated backend reports the error before it deletes its files.
 		poll('the backends to exit', sub { !kill 0, map { $_->{pid} } @sessions })
 			if $end eq 'terminate';
-		let_go($place, $holder);
+		resume($point, $holder);
 		is($node->safe_psql('postgres', "SELECT count(*) FROM log
 			WHERE n = $number"), $is_durable ? scalar keys %kinds : 0,
 			"$name: " . ($is_durable ? 'all are committed' : 'none is committed'));
 		is($node->safe_psql('postgres', $agree), '',
 			'... and lake tables agree with local ones');
-		is(damage_of($node, @tables), '', '... and are complete');
+		is(find_damage($node, @tables), '', '... and are complete');
 		if ($end eq 'cancel' && !$is_durable)
 		{
 			is(join(' ', map { scalar all_files($node, $_) - $files{$_} } @tables),
 				'0 0 0 0 0 0 0 0', '... no new files remain');
-			is(scalar(grep { $_->{said} =~ /ERROR:  57014/ } @sessions),
+			is(scalar(grep { $_->{output} =~ /ERROR:  57014/ } @sessions),
 				scalar @sessions, '... and each session reports 57014');
 		}
 		is(join(' ', map { scalar temporary_files($node, $_) - $temporary{$_} } @tables),
@@ -208,11 +208,11 @@ foreach my $place ('before-put', 'after-put', 'before-swap', 'after-swap',
 		$number++;
 		$node->safe_psql('postgres', transaction($_, '')) foreach sort keys %kinds;
 		is($node->safe_psql('postgres', $agree), '', '... the next commits succeed');
-		is(damage_of($node, @tables), '', '... and leave the tables complete');
+		is(find_damage($node, @tables), '', '... and leave the tables complete');
 		$_->{handle}->kill_kill foreach @sessions, $holder;
 	}
 }
-is(join('', map { damage_of_history($node, $_) } @tables), '',
+is(join('', map { find_history_damage($node, $_) } @tables), '',
 	'every snapshot can be read');
 cmp_ok(scalar(grep { /\.tmp$/ } map { all_files($node, $_) } @tables), '>', 0,
 	'the crashes left temporary files, which readers ignored');

@@ -24,7 +24,7 @@ $node->safe_psql('postgres', "
 	CREATE TABLE local (id int, v int)");
 
 # Counts transaction $n's rows in the file-catalog, hosted and local tables.
-sub places_of
+sub row_counts
 {
 	my ($n) = @_;
 
@@ -50,18 +50,18 @@ my %ends = (
 
 my %named = map { $_ => 1 } 'after-swap', 'before-commit-record';
 
-foreach my $place ('before-put', 'after-put', 'before-swap', 'before-name',
+foreach my $point ('before-put', 'after-put', 'before-swap', 'before-name',
 	'after-swap', 'before-commit-record')
 {
 	foreach my $end (sort keys %ends)
 	{
-		my $name = "$end, $place";
+		my $name = "$end, $point";
 		my $holder = open_session($node,
-			"SELECT pg_advisory_lock(hashtext('$place'));");
-		my $session = open_session($node, "SET lakefdw.injection_point = '$place';");
-		# Interrupts are held off at this point, so the commit completes.
-		my $is_late = defined $ends{$end} && $place eq 'after-swap';
-		my $said;
+			"SELECT pg_advisory_lock(hashtext('$point'));");
+		my $session = open_session($node, "SET lakefdw.injection_point = '$point';");
+		# A signal at this point comes too late to stop the commit.
+		my $is_late = defined $ends{$end} && $point eq 'after-swap';
+		my $output;
 
 		$number++;
 		send_sql($session, transaction());
@@ -75,22 +75,22 @@ foreach my $place ('before-put', 'after-put', 'before-swap', 'before-name',
 			$node->start;
 		}
 		do_sql($holder, 'SELECT pg_advisory_unlock_all();') if $is_late;
-		$said = result_of($session);
+		$output = result_of($session);
 		poll('the backend to exit', sub { !kill 0, $session->{pid} }) if $end eq 'terminate';
-		is(places_of($number), $is_late ? '1 1 1' : $named{$place} ? '1 0 0' : '0 0 0',
+		is(row_counts($number), $is_late ? '1 1 1' : $named{$point} ? '1 0 0' : '0 0 0',
 			'... the expected tables have the row');
 		is($node->safe_psql('postgres', "SELECT count(*),
 				count((SELECT 1 FROM lake.snapshots('named') s
 				WHERE s.snapshot_id = c.snapshot_id AND s.summary->>'lakefdw.xid' = c.xid::text))
 			FROM lake.file_commits c WHERE pg_xact_status(xid) = 'aborted'"),
-			$is_late ? '0|0' : $named{$place} ? '1|1' : $place eq 'before-name' ? '1|0' : '0|0',
+			$is_late ? '0|0' : $named{$point} ? '1|1' : $point eq 'before-name' ? '1|0' : '0|0',
 			'... lake.file_commits has the expected entries');
-		like($said, qr/WARNING:  08007: changes to lake table "db.named" have been committed/,
-			'... and a warning is issued') if $end eq 'cancel' && $named{$place} && !$is_late;
+		like($output, qr/WARNING:  08007: changes to lake table "db.named" have been committed/,
+			'... and a warning is issued') if $end eq 'cancel' && $named{$point} && !$is_late;
 		$node->safe_psql('postgres', 'DELETE FROM lake.file_commits');
 		$number++;
 		$node->safe_psql('postgres', transaction());
-		is(places_of($number), '1 1 1', '... the next commit succeeds');
+		is(row_counts($number), '1 1 1', '... the next commit succeeds');
 		$_->{handle}->kill_kill foreach $session, $holder;
 	}
 }
@@ -110,7 +110,7 @@ $number++;
 $node->safe_psql('postgres', 'SET synchronous_commit = off; ' . transaction());
 $node->stop('immediate');
 $node->start;
-is(places_of($number), '1 1 1', 'the commit survives a crash');
+is(row_counts($number), '1 1 1', 'the commit survives a crash');
 is($node->safe_psql('postgres', 'SELECT count(*) FROM lake.file_commits'), 0,
 	'... and lake.file_commits is empty');
 $node->stop;

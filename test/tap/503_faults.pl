@@ -48,7 +48,7 @@ my $agree = q{SELECT concat_ws(' ',
 	CASE WHEN (SELECT (count(*), sum(v)) FROM vectors) IS DISTINCT FROM
 		(SELECT (50::bigint, 7 * coalesce(max(n), 0)::bigint) FROM log) THEN 'vectors' END)};
 
-sub state_of_lake
+sub lake_state
 {
 	my $files = `find '$node->{warehouse}' -type f | sort`;
 
@@ -62,13 +62,13 @@ sub first_error
 }
 
 # Checks that the next commit succeeds and that all tables are consistent.
-sub goes_on
+sub check_next_commit
 {
 	my ($name) = @_;
 
 	is(first_error(do_sql($session, transaction())), '', "$name: the next commit succeeds");
 	is(do_sql($other, "$agree;"), '', '... and lake tables agree with local ones');
-	is(damage_of($node, @tables), '', '... and are complete');
+	is(find_damage($node, @tables), '', '... and are complete');
 	return;
 }
 
@@ -93,38 +93,38 @@ sub sweep
 {
 	my ($fault, $name, $transaction) = @_;
 	my ($code, $step) = @{ $sweeps{$fault} };
-	my $before = state_of_lake();
+	my $before = lake_state();
 	my $descriptors = descriptors();
-	my ($from, $failures, $half, @odd) = (1, 0, 0);
+	my ($from, $failures, $partial, @problems) = (1, 0, 0);
 
 	for (;; $from += $step)
 	{
 		do_sql($session, "SET lakefdw.injection_fault = '$fault $from';");
-		my $said = do_sql($session, $transaction->());
-		my $error = first_error($said);
+		my $output = do_sql($session, $transaction->());
+		my $error = first_error($output);
 		last if $error eq '';
 		$failures++;
-		push @odd, "$from: $said" if $error ne $code;
+		push @problems, "$from: $output" if $error ne $code;
 		# A file-catalog commit persists if a later step fails.
-		if ($said =~ /WARNING:  08007/)
+		if ($output =~ /WARNING:  08007/)
 		{
-			$half++;
-			$before = state_of_lake();
+			$partial++;
+			$before = lake_state();
 		}
-		push @odd, "$from: files or catalog changes remain" if state_of_lake() ne $before;
-		last if @odd > 5;
+		push @problems, "$from: files or catalog changes remain" if lake_state() ne $before;
+		last if @problems > 5;
 	}
 	do_sql($session, "SET lakefdw.injection_fault = '';");
-	is(join("\n", @odd), '', "$fault, $name: none of $failures transactions leaves anything behind");
+	is(join("\n", @problems), '', "$fault, $name: none of $failures transactions leaves anything behind");
 	cmp_ok($failures, '>', 0, '... some transactions failed');
 	is(descriptors(), $descriptors, '... which neither leaked nor closed a descriptor');
-	return $half;
+	return $partial;
 }
 
 foreach my $fault (sort keys %sweeps)
 {
 	sweep($fault, 'hosted', \&transaction);
-	goes_on($fault);
+	check_next_commit($fault);
 }
 
 # A file-catalog commit cannot be undone once its metadata file is in place.
@@ -133,10 +133,10 @@ $node->safe_psql('postgres', "CREATE SERVER files FOREIGN DATA WRAPPER lakefdw
 		OPTIONS (catalog 'file', warehouse '$node->{warehouse}/files');
 	CREATE TABLE filed_log (n int); CREATE FOREIGN TABLE filed (n int) SERVER files
 		OPTIONS (namespace 'db', \"table\" 'filed', create_if_missing 'true')");
-my $half = 0;
+my $partial = 0;
 foreach my $fault (grep { !/mkdir/ } sort keys %sweeps)
 {
-	$half += sweep($fault, 'file catalog', sub {
+	$partial += sweep($fault, 'file catalog', sub {
 		$number++;
 		return "BEGIN; INSERT INTO filed_log VALUES ($number); INSERT INTO filed VALUES ($number); COMMIT;";
 	});
@@ -144,33 +144,33 @@ foreach my $fault (grep { !/mkdir/ } sort keys %sweeps)
 		'... no row is missing');
 	# lake.file_commits also lists attempts that failed just before the link.
 	is(do_sql($other, 'SELECT count(*), (SELECT count(*) FROM lake.file_commits) >= count(*) FROM filed
-		WHERE n NOT IN (SELECT n FROM filed_log);'), "$half|t", '... and each partial commit is reported and recorded');
+		WHERE n NOT IN (SELECT n FROM filed_log);'), "$partial|t", '... and each partial commit is reported and recorded');
 }
-cmp_ok($half, '>', 0, 'some partial commits occurred');
+cmp_ok($partial, '>', 0, 'some partial commits occurred');
 
 # ---- interference while a commit is paused ----
 
 # Starts a transaction, and waits until it pauses at an injection point.
-sub hold
+sub pause_at
 {
-	my ($place, $sql) = @_;
+	my ($point, $sql) = @_;
 
-	do_sql($other, "SELECT pg_advisory_lock(hashtext('$place'));");
-	do_sql($session, "SET lakefdw.injection_point = '$place';");
+	do_sql($other, "SELECT pg_advisory_lock(hashtext('$point'));");
+	do_sql($session, "SET lakefdw.injection_point = '$point';");
 	send_sql($session, $sql // transaction());
 	return wait_blocked($node, $session);
 }
 
-sub let_go
+sub resume
 {
 	do_sql($other, 'SELECT pg_advisory_unlock_all();');
-	my $said = result_of($session);
+	my $output = result_of($session);
 	do_sql($session, "SET lakefdw.injection_point = '';");
-	return $said;
+	return $output;
 }
 
 # Returns two functions that hide and restore the file that $query names.
-sub gone
+sub hide_file
 {
 	my ($query) = @_;
 	my $path;
@@ -184,7 +184,7 @@ sub gone
 }
 
 # Returns two functions that edit and restore the catalog entry of "cow".
-sub edited
+sub edit_entry
 {
 	my ($set) = @_;
 	my $row = "lake.iceberg_tables WHERE table_name IN ('cow', 'edited')";
@@ -201,69 +201,69 @@ sub edited
 }
 
 my @everywhere = ('before-put', 'after-put', 'before-swap');
-my $place_of = "'$node->{warehouse}/db/cow/metadata/";
-my %befalls = (
+my $metadata_prefix = "'$node->{warehouse}/db/cow/metadata/";
+my %interferences = (
 	# name => [expected SQLSTATE, injection points, apply, undo]
 	'read-only directories' => [ '42501', ['before-put'],
 		map { my $mode = $_; sub { system_or_bail('chmod', '-R', $mode, "$node->{warehouse}/db/cow") } }
 			'a-w', 'u+w' ],
 	'the data file to rewrite is missing' => [ '58P01', ['before-put'],
-		gone("SELECT file_path FROM lake.files('cow')") ],
+		hide_file("SELECT file_path FROM lake.files('cow')") ],
 	# The error depends on which read of the catalog finds the problem.
-	'a null metadata location' => [ 'XX001|42P01', \@everywhere, edited('metadata_location = NULL') ],
-	'a missing metadata file' => [ '58P01', \@everywhere, edited("metadata_location = ${place_of}none.metadata.json'") ],
-	'metadata outside the warehouse' => [ '42501', \@everywhere, edited("metadata_location = '/etc/passwd'") ],
-	'metadata of another table' => [ '40001', \@everywhere, edited('metadata_location =
+	'a null metadata location' => [ 'XX001|42P01', \@everywhere, edit_entry('metadata_location = NULL') ],
+	'a missing metadata file' => [ '58P01', \@everywhere, edit_entry("metadata_location = ${metadata_prefix}none.metadata.json'") ],
+	'metadata outside the warehouse' => [ '42501', \@everywhere, edit_entry("metadata_location = '/etc/passwd'") ],
+	'metadata of another table' => [ '40001', \@everywhere, edit_entry('metadata_location =
 		(SELECT metadata_location FROM lake.iceberg_tables WHERE table_name = \'mor\')') ],
-	'metadata of an older version' => [ '40001', \@everywhere, edited('metadata_location = previous_metadata_location') ],
-	'the table becomes a view' => [ '42809', \@everywhere, edited("iceberg_type = 'VIEW'") ],
-	'the table is renamed' => [ '42P01', \@everywhere, edited("table_name = 'edited'") ]);
+	'metadata of an older version' => [ '40001', \@everywhere, edit_entry('metadata_location = previous_metadata_location') ],
+	'the table becomes a view' => [ '42809', \@everywhere, edit_entry("iceberg_type = 'VIEW'") ],
+	'the table is renamed' => [ '42P01', \@everywhere, edit_entry("table_name = 'edited'") ]);
 
-foreach my $name (sort keys %befalls)
+foreach my $name (sort keys %interferences)
 {
-	my ($code, $places, $do, $undo) = @{ $befalls{$name} };
+	my ($code, $points, $do, $undo) = @{ $interferences{$name} };
 
-	foreach my $place (@$places)
+	foreach my $point (@$points)
 	{
-		my $before = state_of_lake();
+		my $before = lake_state();
 
-		ok(hold($place), "$name, $place");
+		ok(pause_at($point), "$name, $point");
 		$do->();
-		my $said = let_go();
-		like(first_error($said), qr/^($code)$/, "... fails with $code") or diag($said);
+		my $output = resume();
+		like(first_error($output), qr/^($code)$/, "... fails with $code") or diag($output);
 		$undo->();
-		is(state_of_lake(), $before, '... and leaves nothing behind');
+		is(lake_state(), $before, '... and leaves nothing behind');
 	}
-	goes_on($name);
+	check_next_commit($name);
 }
 
 # ---- timeouts ----
 
 # Runs a transaction that must time out, and returns its output.
-sub overdue
+sub check_timeout
 {
 	my ($name, $code, $setting, $sql) = @_;
-	my $before = state_of_lake();
+	my $before = lake_state();
 
 	do_sql($session, "SET $setting;");
-	my $said = do_sql($session, $sql // transaction());
+	my $output = do_sql($session, $sql // transaction());
 	# The timeout also applies to RESET.
 	poll('RESET', sub { do_sql($session, 'RESET ' . ($setting =~ s/ =.*//r) . ';') eq '' });
-	is(first_error($said), $code, "$name: $code") or diag($said);
-	is(state_of_lake(), $before, '... and leaves nothing behind');
-	return $said;
+	is(first_error($output), $code, "$name: $code") or diag($output);
+	is(lake_state(), $before, '... and leaves nothing behind');
+	return $output;
 }
 
 do_sql($session, 'CREATE PROCEDURE add(n int) LANGUAGE plpgsql AS $$
 	BEGIN INSERT INTO log VALUES (n); INSERT INTO parted VALUES (n, n); COMMIT; END $$;');
-foreach my $place (@everywhere, 'after-swap', 'before-commit-record')
+foreach my $point (@everywhere, 'after-swap', 'before-commit-record')
 {
-	do_sql($other, "SELECT pg_advisory_lock(hashtext('$place'));");
-	do_sql($session, "SET lakefdw.injection_point = '$place';");
-	like(overdue("commit_timeout, $place", '57014', "lakefdw.commit_timeout = '50ms'"),
+	do_sql($other, "SELECT pg_advisory_lock(hashtext('$point'));");
+	do_sql($session, "SET lakefdw.injection_point = '$point';");
+	like(check_timeout("commit_timeout, $point", '57014', "lakefdw.commit_timeout = '50ms'"),
 		qr/due to lake commit timeout.*longer than lakefdw.commit_timeout allows/s, '... the error names the setting')
-		if $place ne 'before-commit-record';
-	overdue("statement_timeout of a procedure that commits, $place", '57014', "statement_timeout = '50ms'",
+		if $point ne 'before-commit-record';
+	check_timeout("statement_timeout of a procedure that commits, $point", '57014', "statement_timeout = '50ms'",
 		'CALL add(-1);');
 	do_sql($session, "SET lakefdw.injection_point = '';");
 	do_sql($other, 'SELECT pg_advisory_unlock_all();');
@@ -271,8 +271,8 @@ foreach my $place (@everywhere, 'after-swap', 'before-commit-record')
 
 # Another session has locked the catalog entry.
 do_sql($other, "BEGIN; SELECT FROM lake.iceberg_tables WHERE table_name = 'mor' FOR UPDATE;");
-overdue('commit_timeout, waiting for the catalog entry', '57014', "lakefdw.commit_timeout = '50ms'");
-overdue('lock_timeout, waiting for the catalog entry', '55P03', "lock_timeout = '50ms'");
+check_timeout('commit_timeout, waiting for the catalog entry', '57014', "lakefdw.commit_timeout = '50ms'");
+check_timeout('lock_timeout, waiting for the catalog entry', '55P03', "lock_timeout = '50ms'");
 do_sql($other, 'COMMIT;');
 like(do_sql($session, "SET lakefdw.commit_timeout = '10s'; " . transaction() . "SELECT 'on' FROM pg_sleep(0.1);
 	RESET lakefdw.commit_timeout;"), qr/^on$/, 'the session continues after a commit within the timeout');
@@ -282,10 +282,10 @@ do_sql($other, "BEGIN; SELECT FROM lake.iceberg_tables WHERE table_name = 'mor' 
 do_sql($session, 'BEGIN; LOCK TABLE log;');
 send_sql($other, 'LOCK TABLE log; COMMIT;');
 wait_blocked($node, $other);
-my $said = do_sql($session, transaction() =~ s/BEGIN;//r) . result_of($other);
-is(join(' ', $said =~ /ERROR:  (\w{5})/g), '40P01', 'a deadlock involving a local table aborts one of the sessions');
+my $output = do_sql($session, transaction() =~ s/BEGIN;//r) . result_of($other);
+is(join(' ', $output =~ /ERROR:  (\w{5})/g), '40P01', 'a deadlock involving a local table aborts one of the sessions');
 do_sql($other, 'ROLLBACK;');
-goes_on('timeouts');
+check_next_commit('timeouts');
 
 $node->stop;
 done_testing();

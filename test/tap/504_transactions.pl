@@ -23,19 +23,19 @@ $node->safe_psql('postgres', 'CREATE EXTENSION postgres_fdw;
 
 my $session = open_session($node);
 
-foreach my $refused (
+foreach my $case (
 	[ 'PREPARE TRANSACTION', '0A000', "BEGIN; INSERT INTO t VALUES (1, 1);
 		PREPARE TRANSACTION 'p';" ],
 	[ 'PREPARE of a new table', '0A000', "BEGIN; CREATE FOREIGN TABLE made (a int) SERVER lake
 		OPTIONS (namespace 'db', \"table\" 'made', create_if_missing 'true'); PREPARE TRANSACTION 'p';" ],
 	[ 'READ ONLY', '25006', 'BEGIN READ ONLY; INSERT INTO t VALUES (2, 2); COMMIT;' ])
 {
-	my ($name, $code, $sql) = @$refused;
-	my $before = pointer($node, 't');
+	my ($name, $code, $sql) = @$case;
+	my $before = metadata_location($node, 't');
 
 	like(do_sql($session, $sql), qr/ERROR:  $code/, "$name is rejected");
 	do_sql($session, 'ROLLBACK;');
-	is(pointer($node, 't'), $before, '... the catalog is unchanged');
+	is(metadata_location($node, 't'), $before, '... the catalog is unchanged');
 	is($node->safe_psql('postgres', 'SELECT count(*) FROM t'), 0, '... no row is added');
 	is($node->safe_psql('postgres', 'SELECT count(*) FROM pg_prepared_xacts'), 0,
 		'... and no transaction is prepared');

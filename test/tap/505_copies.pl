@@ -77,10 +77,10 @@ foreach my $number (10 .. 13)
 foreach my $node ($origin, $clone, $standby)
 {
 	like(rows_of($node), qr/^t\|/, $node->name . ' has its own rows');
-	is(damage_of($node, 'cow', 'mor') . damage_of_history($node, 'cow') .
-		damage_of_history($node, 'mor'), '', '... and all its snapshots are readable');
+	is(find_damage($node, 'cow', 'mor') . find_history_damage($node, 'cow') .
+		find_history_damage($node, 'mor'), '', '... and all its snapshots are readable');
 }
-isnt(pointer($clone, 'cow'), pointer($origin, 'cow'), 'the metadata locations have diverged');
+isnt(metadata_location($clone, 'cow'), metadata_location($origin, 'cow'), 'the metadata locations have diverged');
 
 # ---- a restored dump has an independent catalog ----
 
@@ -95,7 +95,7 @@ $origin->safe_psql('restored', 'SELECT lake.claim_catalog()');
 change($origin, $_, 'restored') foreach 21, 22;
 change($origin, 23);
 like(rows_of($origin, $_), qr/^t\|/, "... and $_ can be changed independently") foreach 'restored', 'postgres';
-is(damage_of_history($origin, 'cow'), '', '... and all snapshots of the original are readable');
+is(find_history_damage($origin, 'cow'), '', '... and all snapshots of the original are readable');
 
 $_->stop foreach $origin, $standby, $clone;
 done_testing();

@@ -70,7 +70,7 @@ $primary->safe_psql('postgres', 'TRUNCATE lake.deletion_queue');
 # ---- backups, after which the table is rewritten and its history expires ----
 
 my $backup_time = sql($primary, 'SELECT now()');
-my $backup_pointer = pointer($primary, 'orders');
+my $backup_metadata = metadata_location($primary, 'orders');
 $primary->command_ok([ 'pg_dump', '-Fc', '--include-foreign-data=lake', '-f', "$temp/full", 'postgres' ], 'dump with data');
 $primary->command_ok([ 'pg_dump', '-Fc', '-f', "$temp/catalog", 'postgres' ], 'dump');
 $primary->backup('base');
@@ -143,14 +143,14 @@ $node = start_copy('pitr', $primary, 'recovery', 'recovery_target = immediate', 
 $node->restart;
 is(sql($node, $rows), '1', 'point-in-time recovery finds its files');
 like(sql($node, 'INSERT INTO orders VALUES (0)'), $no_write, '... and needs a claim');
-rename $backup_pointer, "$temp/pointer" or BAIL_OUT("rename: $!");
+rename $backup_metadata, "$temp/metadata" or BAIL_OUT("rename: $!");
 like(sql($node, $rows), qr/58P01/, 'a table whose metadata file is gone');
 is(sql($node, "$claim
 	SELECT table_name, repaired
 	FROM lake.tables('lake'), lake.repair_table('lake', namespace || '.' || table_name, '$backup_time')
 	WHERE table_type = 'TABLE';
 	INSERT INTO orders VALUES (4); $rows"), "orders|t\n1,4", '... is repaired to the time of the backup');
-rename "$temp/pointer", $backup_pointer or BAIL_OUT("rename: $!");
+rename "$temp/metadata", $backup_metadata or BAIL_OUT("rename: $!");
 $node->stop;
 
 # ---- failover to a standby that lags ----

@@ -39,10 +39,10 @@ sub current
 
 # Runs $mine in one session, commits $theirs in another, and checks the error
 # that the first session then gets.  TABLE is replaced with the table's name.
-sub refused
+sub check_conflict
 {
 	my ($name, $mine, $theirs, %expect) = @_;
-	my ($before, $after, $said);
+	my ($before, $after, $output);
 
 	$before = current();
 	$mine =~ s/\bTABLE\b/$table/g;
@@ -50,14 +50,14 @@ sub refused
 	is(do_sql($session, $mine), '', "$name: begins");
 	is(do_sql($other, $theirs), '', '... another session commits');
 	$after = current();
-	$said = do_sql($session, $expect{last} // 'COMMIT;');
+	$output = do_sql($session, $expect{last} // 'COMMIT;');
 	do_sql($session, 'ROLLBACK;') if $expect{last};
-	like($said, qr/^(psql:\S+ )?ERROR:  40001: could not serialize access to lake table "db\.$table" due to a concurrent commit$/m,
+	like($output, qr/^(psql:\S+ )?ERROR:  40001: could not serialize access to lake table "db\.$table" due to a concurrent commit$/m,
 		'... SQLSTATE and table');
-	like($said, qr/^DETAIL:  $expect{reason} /m, '... cause');
-	like($said, qr/^DETAIL:.* The transaction$expect{operation} is based on snapshot $before of table "db\.$table"\. The table's current snapshot is $after, operation $expect{theirs}\.$/m,
+	like($output, qr/^DETAIL:  $expect{reason} /m, '... cause');
+	like($output, qr/^DETAIL:.* The transaction$expect{operation} is based on snapshot $before of table "db\.$table"\. The table's current snapshot is $after, operation $expect{theirs}\.$/m,
 		'... snapshots and operations');
-	like($said, qr/^HINT:  The transaction might succeed if retried\.$expect{hint}$/m, '... hint');
+	like($output, qr/^HINT:  The transaction might succeed if retried\.$expect{hint}$/m, '... hint');
 	return;
 }
 
@@ -65,39 +65,39 @@ my $file = qr/"[^"]*\.parquet"/;
 my $wait = qr/ Set lakefdw\.write_lock to make writers wait\./;
 
 next_table(properties => \%cow);
-refused('rows that may match',
+check_conflict('rows that may match',
 	'BEGIN; UPDATE TABLE SET v = 1 WHERE id < 4;', 'INSERT INTO TABLE VALUES (2, 2);',
 	reason => qr/Data file $file, added by a concurrent commit, may have rows that match \(id < 4\), the filter of this transaction's UPDATE\./,
 	operation => "'s UPDATE", theirs => 'append',
 	hint => $wait);
 
 next_table(properties => { %cow, %snapshot });
-refused('a rewritten file',
+check_conflict('a rewritten file',
 	'BEGIN; INSERT INTO TABLE VALUES (30, 0); DELETE FROM TABLE WHERE id = 3;',
 	'UPDATE TABLE SET v = 2 WHERE id = 4;',
 	reason => qr/Data file $file, which this transaction replaces or removes, has been removed by a concurrent commit\./,
 	operation => "'s INSERT, DELETE", theirs => 'overwrite', hint => $wait);
 
 next_table(properties => { %mor, %snapshot });
-refused('the same row',
+check_conflict('the same row',
 	'BEGIN; UPDATE TABLE SET v = 1 WHERE id = 3;', 'DELETE FROM TABLE WHERE id = 3;',
 	reason => qr/A concurrent commit has deleted or updated the row at position 2 of data file $file, which this transaction also deletes or updates\./,
 	operation => "'s UPDATE", theirs => 'delete', hint => $wait);
 
 next_table(properties => \%mor, version => 3);
-refused('deletion vectors for the same file',
+check_conflict('deletion vectors for the same file',
 	'BEGIN; DELETE FROM TABLE WHERE id = 3;', 'DELETE FROM TABLE WHERE id = 4;',
 	reason => qr/A concurrent commit has deleted rows of data file $file, in which this transaction also deletes or updates rows\./,
 	operation => "'s DELETE", theirs => 'delete', hint => $wait);
 
 next_table(properties => \%mor);
-refused('a removed file',
+check_conflict('a removed file',
 	'BEGIN; DELETE FROM TABLE WHERE id = 3;', 'DELETE FROM TABLE WHERE id <= 10;',
 	reason => qr/Data file $file, in which this transaction deletes or updates rows, has been removed by a concurrent commit\./,
 	operation => "'s DELETE", theirs => 'delete', hint => $wait);
 
 next_table();
-refused('SERIALIZABLE',
+check_conflict('SERIALIZABLE',
 	'BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT FROM TABLE WHERE false; INSERT INTO TABLE VALUES (30, 0);',
 	'INSERT INTO TABLE VALUES (31, 0);',
 	reason => qr/The table has changed since this SERIALIZABLE transaction began\./,
@@ -105,14 +105,14 @@ refused('SERIALIZABLE',
 	hint => qr/ In REPEATABLE READ, concurrent changes can commit if they do not overlap\./);
 
 next_table();
-refused('FOR UPDATE',
+check_conflict('FOR UPDATE',
 	'BEGIN; SELECT FROM TABLE WHERE id = -1 FOR UPDATE;', 'INSERT INTO TABLE VALUES (31, 0);',
 	reason => qr/The table has changed since its rows were locked by SELECT FOR UPDATE or SHARE\./,
 	operation => "'s SELECT FOR UPDATE or SHARE", theirs => 'append',
 	hint => qr/ lake\.lock_table\(\) makes other commits wait instead\./);
 
 next_table();
-refused('a table locked after a concurrent commit',
+check_conflict('a table locked after a concurrent commit',
 	'BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT FROM TABLE WHERE false;',
 	'INSERT INTO TABLE VALUES (31, 0);',
 	last => "SELECT lake.lock_table('$table');",
@@ -131,13 +131,13 @@ wait_blocked($node, $session);
 is(do_sql($other, "INSERT INTO $table VALUES (31, 0);"), '', 'no retries: another session commits');
 my $after = current();
 do_sql($other, 'SELECT pg_advisory_unlock_all();');
-my $said = result_of($session);
+my $output = result_of($session);
 do_sql($session, "SET lakefdw.injection_point = '';");
-like($said, qr/ERROR:  40001: could not serialize access to lake table "db\.$table" due to a concurrent commit$/m,
+like($output, qr/ERROR:  40001: could not serialize access to lake table "db\.$table" due to a concurrent commit$/m,
 	'... SQLSTATE and table');
-like($said, qr/^DETAIL:  Another transaction committed first, and the table's commit\.retry\.num-retries allows no more retries\. The transaction's INSERT is based on snapshot $before of table "db\.$table"\. The table's current snapshot is $after, operation append\.$/m,
+like($output, qr/^DETAIL:  Another transaction committed first, and the table's commit\.retry\.num-retries allows no more retries\. The transaction's INSERT is based on snapshot $before of table "db\.$table"\. The table's current snapshot is $after, operation append\.$/m,
 	'... reason, snapshots and operations');
-like($said, qr/^HINT:.* Increase the table property commit\.retry\.num-retries/m, '... hint');
+like($output, qr/^HINT:.* Increase the table property commit\.retry\.num-retries/m, '... hint');
 
 # ---- tables without a base or current snapshot ----
 
@@ -150,7 +150,7 @@ like(do_sql($session, 'COMMIT;'),
 	'a table that was empty');
 
 next_table();
-my $first = pointer($node, $table);
+my $first = metadata_location($node, $table);
 $before = current();
 do_sql($session, "BEGIN; DELETE FROM $table WHERE id = 3;");
 $node->safe_psql('postgres', "UPDATE lake.iceberg_tables

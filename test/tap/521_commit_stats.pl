@@ -28,7 +28,7 @@ sub stat_of
 
 # Returns a table's counters.  Times and sizes are only tested for being
 # positive.
-sub numbers
+sub counters
 {
 	my ($table) = @_;
 
@@ -37,25 +37,25 @@ sub numbers
 		FROM lake.stat_commits WHERE ident = 'db.$table'");
 }
 
-# Starts $sql and pauses it at an injection point until let_go is called.
-sub held
+# Starts $sql and pauses it at an injection point until resume is called.
+sub pause_at
 {
-	my ($place, $sql) = @_;
+	my ($point, $sql) = @_;
 
-	do_sql($other, "SELECT pg_advisory_lock(hashtext('$place'));");
-	do_sql($session, "SET lakefdw.injection_point = '$place';");
+	do_sql($other, "SELECT pg_advisory_lock(hashtext('$point'));");
+	do_sql($session, "SET lakefdw.injection_point = '$point';");
 	send_sql($session, $sql);
-	return ok(wait_blocked($node, $session), "a session is paused at $place");
+	return ok(wait_blocked($node, $session), "a session is paused at $point");
 }
 
-sub let_go
+sub resume
 {
 	my ($sql) = @_;
 
 	do_sql($other, 'SELECT pg_advisory_unlock_all();');
-	my $said = result_of($session);
+	my $output = result_of($session);
 	do_sql($session, "ROLLBACK; SET lakefdw.injection_point = '';");
-	return $said;
+	return $output;
 }
 
 # ---- no contention ----
@@ -63,15 +63,15 @@ sub let_go
 is($node->safe_psql('postgres', 'SELECT count(*) FROM lake.stat_commits'), '0',
 	'no table has counters yet');
 do_sql($session, 'INSERT INTO t SELECT g, 0 FROM generate_series(1, 10) g;');
-is(numbers('t'), 'cluster|1|0|{}|0|f|f', 'another session sees the commit counted');
+is(counters('t'), 'cluster|1|0|{}|0|f|f', 'another session sees the commit counted');
 
 # ---- races ----
 
-held('before-swap', 'INSERT INTO t VALUES (11, 0);');
+pause_at('before-swap', 'INSERT INTO t VALUES (11, 0);');
 do_sql($other, 'INSERT INTO t VALUES (12, 0);');
 is(stat_of('commits', 't'), '2', '... and another one commits');
-is(let_go(), '', '... the first commits too, on top of it');
-is(numbers('t'), 'cluster|3|1|{}|1|t|t', '... one failed attempt and one rebase are counted');
+is(resume(), '', '... the first commits too, on top of it');
+is(counters('t'), 'cluster|3|1|{}|1|t|t', '... one failed attempt and one rebase are counted');
 
 # A retry locks the catalog entry, so other writers wait and must then retry
 # too.
@@ -94,36 +94,36 @@ do_sql($third, 'SELECT pg_advisory_unlock_all();');
 is(result_of($session), '', '... the retry commits');
 is(result_of($other), '', '... and the other one after it');
 do_sql($session, "SET lakefdw.injection_point = '';");
-is(numbers('u'), 'cluster|3|2|{}|2|t|t', '... two failed attempts and two rebases are counted');
+is(counters('u'), 'cluster|3|2|{}|2|t|t', '... two failed attempts and two rebases are counted');
 
 # ---- conflicts ----
 
 do_sql($session, 'BEGIN; UPDATE t SET v = 1 WHERE id = 1;');
 do_sql($other, 'UPDATE t SET v = 2 WHERE id = 1;');
 like(do_sql($session, 'COMMIT;'), qr/40001/, 'an update fails with a conflict');
-is(numbers('t'), 'cluster|4|1|{"added_rows": 1}|1|t|t', '... and is not counted as a commit');
-held('before-swap', 'UPDATE t SET v = 1 WHERE id = 1;');
+is(counters('t'), 'cluster|4|1|{"added_rows": 1}|1|t|t', '... and is not counted as a commit');
+pause_at('before-swap', 'UPDATE t SET v = 1 WHERE id = 1;');
 do_sql($other, 'DELETE FROM t WHERE id = 1;');
-like(let_go(), qr/40001/, '... and finds a conflict when it retries');
-is(numbers('t'), 'cluster|5|1|{"added_rows": 1, "removed_file": 1}|2|t|t',
+like(resume(), qr/40001/, '... and finds a conflict when it retries');
+is(counters('t'), 'cluster|5|1|{"added_rows": 1, "removed_file": 1}|2|t|t',
 	'... and its failed attempt is counted');
 
 # ---- an abort after the catalog update is not counted as a commit ----
 
-held('after-swap', 'INSERT INTO t VALUES (20, 0);');
+pause_at('after-swap', 'INSERT INTO t VALUES (20, 0);');
 $node->safe_psql('postgres', "SELECT pg_cancel_backend($session->{pid})");
-like(let_go(), qr/57014/, '... and is canceled');
+like(resume(), qr/57014/, '... and is canceled');
 is(stat_of('commits', 't'), '5', '... no commit is counted');
-held('before-commit-record', 'BEGIN; INSERT INTO t VALUES (20, 0); INSERT INTO u VALUES (20, 0); COMMIT;');
+pause_at('before-commit-record', 'BEGIN; INSERT INTO t VALUES (20, 0); INSERT INTO u VALUES (20, 0); COMMIT;');
 $node->safe_psql('postgres', "SELECT pg_cancel_backend($session->{pid})");
-like(let_go(), qr/57014/, '... and is canceled');
+like(resume(), qr/57014/, '... and is canceled');
 is(stat_of('commits', 't') . ' ' . stat_of('commits', 'u'), '5 3', '... no commit is counted for either table');
 do_sql($session, 'BEGIN; INSERT INTO t VALUES (20, 0); INSERT INTO u VALUES (20, 0); COMMIT;');
 is(stat_of('commits', 't') . ' ' . stat_of('commits', 'u'), '6 4', 'a commit of two tables counts for both');
 
 # ---- waits ----
 
-held('after-swap', 'INSERT INTO t VALUES (21, 0);');
+pause_at('after-swap', 'INSERT INTO t VALUES (21, 0);');
 send_sql($third, 'INSERT INTO t VALUES (22, 0);');
 wait_blocked($node, $session, $third);
 my $before = stat_of('lock_wait_ms_total', 't');
@@ -132,19 +132,19 @@ my $since = $node->safe_psql('postgres', 'SELECT clock_timestamp()');
 my $passed = $node->safe_psql('postgres', "SELECT pg_sleep(0.1),
 	extract(epoch FROM clock_timestamp() - '$since') * 1000");
 $passed =~ s/^\|//;
-is(let_go(), '', 'the session that locked the catalog entry commits');
+is(resume(), '', 'the session that locked the catalog entry commits');
 is(result_of($third), '', '... and so does the waiting session');
 cmp_ok(stat_of('lock_wait_ms_total', 't') - $before, '>=', $passed, '... the total wait time includes the wait');
 cmp_ok(stat_of('lock_wait_ms_max', 't'), '>=', $passed, '... as does the maximum');
 is(stat_of('commits', 't'), '8', '... both commits are counted');
 
 # Waits that end in an error.
-held('after-swap', 'INSERT INTO u VALUES (30, 0);');
+pause_at('after-swap', 'INSERT INTO u VALUES (30, 0);');
 do_sql($third, "SET lock_timeout = '80ms';");
 $before = stat_of('lock_wait_ms_total', 'u');
 like(do_sql($third, 'INSERT INTO u VALUES (31, 0);'), qr/55P03/, 'a wait that times out');
 cmp_ok(stat_of('lock_wait_ms_total', 'u') - $before, '>=', 80, '... counts as well');
-is(let_go(), '', '... and the other one commits');
+is(resume(), '', '... and the other one commits');
 do_sql($session, "BEGIN; SELECT lake.lock_table('u');");
 $before = stat_of('lock_wait_ms_total', 'u');
 like(do_sql($third, "SELECT lake.lock_table('u');"), qr/55P03/, "a wait for the table's lock");
@@ -154,7 +154,7 @@ do_sql($session, 'ROLLBACK;');
 # ---- many concurrent writers ----
 
 my $script = PostgreSQL::Test::Utils::tempdir() . '/append.sql';
-spew($script, "INSERT INTO busy VALUES (:client_id, 1);\n");
+write_file($script, "INSERT INTO busy VALUES (:client_id, 1);\n");
 $node->command_ok([ 'pgbench', '-n', '-c', '6', '-j', '2', '-t', '15',
 	'-f', $script, '-d', 'postgres' ], 'six sessions append 15 times each');
 is(stat_of('commits', 'busy'), $node->safe_psql('postgres', 'SELECT count(*) FROM busy'),
@@ -166,7 +166,7 @@ cmp_ok(stat_of('rebases', 'busy'), '>=', stat_of('cas_losses', 'busy'),
 	'... each failed attempt caused a rebase');
 
 # Increments one row concurrently.  Returns the number of retries by pgbench.
-sub add_up
+sub increment_concurrently
 {
 	my ($option) = @_;
 
@@ -174,7 +174,7 @@ sub add_up
 	$node->safe_psql('postgres', 'TRUNCATE busy; INSERT INTO busy VALUES (1, 0)');
 	my $commits = stat_of('commits', 'busy');
 	my $conflicts = stat_of('(SELECT sum(value::int) FROM jsonb_each_text(conflicts))', 'busy') || 0;
-	spew($script, "UPDATE busy SET v = v + 1 WHERE id = 1;\n");
+	write_file($script, "UPDATE busy SET v = v + 1 WHERE id = 1;\n");
 	my ($out, $err) = run_command([ 'pgbench', '-n', '-c', '4', '-j', '2', '-t', '10',
 		'--max-tries', '1000', '-f', $script, '-d', $node->connstr('postgres') ]);
 	my ($retries) = $out =~ /^total number of retries: (\d+)$/m;
@@ -185,8 +185,8 @@ sub add_up
 	return $retries;
 }
 
-add_up('');
-is(add_up('-c lakefdw.write_lock=on'), '0', 'there are no conflicts with lakefdw.write_lock');
+increment_concurrently('');
+is(increment_concurrently('-c lakefdw.write_lock=on'), '0', 'there are no conflicts with lakefdw.write_lock');
 
 # ---- how long the catalog entry is locked ----
 
@@ -222,9 +222,9 @@ $node->safe_psql('another', q{
 			PERFORM lake.lock_table('many' || i);
 		END LOOP;
 	END $$});
-my $places = $node->safe_psql('another', 'SELECT count(*) FROM lake.stat_commits WHERE ident IS NOT NULL') +
+my $slots = $node->safe_psql('another', 'SELECT count(*) FROM lake.stat_commits WHERE ident IS NOT NULL') +
 	$node->safe_psql('postgres', 'SELECT count(*) FROM lake.stat_commits WHERE ident IS NOT NULL');
-is($places, '1000', 'a thousand tables have counters');
+is($slots, '1000', 'a thousand tables have counters');
 $before = stat_of('commits', 't');
 do_sql($session, 'INSERT INTO t VALUES (51, 0);');
 is(stat_of('commits', 't'), $before + 1, '... a table keeps its slot');
@@ -238,7 +238,7 @@ kill_backends($node, do_sql($third, 'SELECT pg_backend_pid();'));
 is($node->safe_psql('postgres', 'SELECT count(*) FROM lake.stat_commits'), '0',
 	'a crash resets the counters');
 $node->safe_psql('postgres', 'INSERT INTO t VALUES (60, 0)');
-is(numbers('t'), 'cluster|1|0|{}|0|f|f', '... and counting resumes');
+is(counters('t'), 'cluster|1|0|{}|0|f|f', '... and counting resumes');
 $node->restart;
 is($node->safe_psql('postgres', 'SELECT count(*) FROM lake.stat_commits'), '0',
 	'a restart resets the counters');

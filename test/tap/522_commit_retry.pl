@@ -72,8 +72,8 @@ sub lose
 set_retry('f', 'min-wait-ms' => 200, 'max-wait-ms' => 500);
 my $start = time;
 lose(3, \&engine_commit);
-my $said = result_of($session);
-like(join(' ', $said =~ /waiting (\d+) ms/g), qr/^2[01]\d 4[0-3]\d 5[0-4]\d$/, 'the delay doubles up to the maximum');
+my $output = result_of($session);
+like(join(' ', $output =~ /waiting (\d+) ms/g), qr/^2[01]\d 4[0-3]\d 5[0-4]\d$/, 'the delay doubles up to the maximum');
 cmp_ok(time - $start, '>=', 1.1, '... and the session really waits');
 is(do_sql($other, 'SELECT count(*) FROM f;'), '1', '... before the commit succeeds');
 
@@ -98,7 +98,7 @@ send_sql($appender, 'DO $$ BEGIN LOOP INSERT INTO busy VALUES (1); COMMIT; END L
 wait_until($node, 'EXISTS (SELECT FROM busy WHERE id = 1)');
 my $script = "$dir/rollback.sql";
 my $rollback = "SELECT lake.set_current_snapshot('busy', ref => 'good');";
-spew($script, join "\n\\sleep 5 ms\n",
+write_file($script, join "\n\\sleep 5 ms\n",
 	(map { ("SET default_transaction_isolation = '$_';", $rollback) }
 		'serializable', 'repeatable read', 'read committed'),
 	'BEGIN;', "SELECT lake.lock_table('busy');", $rollback, 'COMMIT;');

@@ -10,7 +10,7 @@ my $node = write_node('restored');
 my $session = open_session($node);
 sub sql { return do_sql($session, "$_[0];"); }
 
-sub refused_without
+sub fails_without
 {
 	my ($kind, $file, @calls) = @_;
 
@@ -35,7 +35,7 @@ my %files = (
 sql("TRUNCATE t; SELECT lake.create_branch('t', 'b')");
 my $time = sql("SELECT committed_at $newest");
 
-refused_without($_, $files{$_},
+fails_without($_, $files{$_},
 	"rollback_to_snapshot('t', $target)", "rollback_to_timestamp('t', '$time')",
 	"set_current_snapshot('t', ref => 'old')", "fast_forward('t', 'new', 'old')",
 	"replace_branch('t', 'b', $target)", "create_branch('t', 'new', $target)",
@@ -48,9 +48,9 @@ sql("SET lakefdw.wap_id = 'w'; INSERT INTO t VALUES (3); RESET lakefdw.wap_id");
 my $staged = sql("SELECT snapshot_id $newest");
 my ($added) = grep { /\.parquet$/ && !$before{$_} } all_files($node, 't');
 my @picks = ("publish_changes('t', 'w')", "cherrypick_snapshot('t', $staged)");
-refused_without('staged file', $added, @picks);
+fails_without('staged file', $added, @picks);
 sql('INSERT INTO t VALUES (4)');
-refused_without('staged file after an append', $added, @picks);
+fails_without('staged file after an append', $added, @picks);
 
 unlink $added;
 like(sql("BEGIN; INSERT INTO t VALUES (5); SAVEPOINT s; SELECT lake.$picks[0]; ROLLBACK TO s; COMMIT"),

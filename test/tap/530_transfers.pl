@@ -28,7 +28,7 @@ my $seconds = $ENV{TRANSFERS_SECONDS} || 60;
 my $seed = $ENV{TRANSFERS_SEED} || 1;
 my @LEVELS = ('READ COMMITTED', 'REPEATABLE READ', 'SERIALIZABLE');
 # Acceptable errors: conflict, deadlock, cancellation, termination and crash.
-my $REFUSAL = qr/^(40001|40P01|57014|57P01|57P02|57P03)$/;
+my $EXPECTED_ERROR = qr/^(40001|40P01|57014|57P01|57P02|57P03)$/;
 
 my $node = write_node('transfers', settings => [ 'restart_after_crash = on',
 	'max_connections = 40', 'autovacuum = off', 'deadlock_timeout = 100ms', 'jit = off' ]);
@@ -110,15 +110,15 @@ sub outcome
 	my ($statements, $lines, $is_alive) = @_;
 	my ($error) = map { /^(?:ERROR|FATAL):  (\w{5})/ ? $1 : () } @$lines;
 	my @answers = grep { /^([A-Z]+( \d+)*|-?\d+)$/ } @$lines;
-	my @odd = grep { /^UPDATE (?!1$|$ACCOUNTS$)/ || /^-?\d+$/ && $_ != 0 } @answers;
+	my @unexpected = grep { /^UPDATE (?!1$|$ACCOUNTS$)/ || /^-?\d+$/ && $_ != 0 } @answers;
 
-	return "odd @odd" if @odd;
-	return "odd $error" if defined $error && $error !~ $REFUSAL;
+	return "unexpected @unexpected" if @unexpected;
+	return "unexpected $error" if defined $error && $error !~ $EXPECTED_ERROR;
 	return 'committed' if grep { $_ eq 'COMMIT' } @answers;
 	return 'unknown' if !$is_alive && $statements->[-1] eq 'COMMIT' &&
 		@answers == @$statements - 1;
-	return 'refused' if defined $error || !$is_alive || $statements->[-1] eq 'ROLLBACK';
-	return "odd @$lines";
+	return 'aborted' if defined $error || !$is_alive || $statements->[-1] eq 'ROLLBACK';
+	return "unexpected @$lines";
 }
 
 # Main loop of a worker process.  It runs until the file "stop" exists and the
@@ -148,7 +148,7 @@ sub work
 		{
 			my ($lines, $is_alive) = exchange($psql, rand() < 0.5 ? withdrawal() :
 				"BEGIN ISOLATION LEVEL $level; SELECT * FROM audit; SELECT * FROM audit; COMMIT;");
-			print $log "$id odd audit $_\n" foreach grep { /\|/ && $_ ne '0|t' } @$lines;
+			print $log "$id unexpected audit $_\n" foreach grep { /\|/ && $_ ne '0|t' } @$lines;
 			undef $psql if !$is_alive;
 			next;
 		}
@@ -179,7 +179,7 @@ my %faults = (
 	'kill a backend' => sub { kill_backends($node, any_backend()) },
 	'kill the server' => sub { crash($node) });
 
-sub disturb
+sub inject_faults
 {
 	my ($until) = @_;
 	my @order = shuffle(('cancel') x 4, ('terminate') x 3, 'kill a backend',
@@ -198,14 +198,14 @@ sub disturb
 # ---- invariants ----
 
 # Each query returns the violations of one invariant.
-my %wrong = (
+my %invariants = (
 	'every acknowledged transfer is present once' => q{
-		SELECT s.id, count(h.id) FROM said s LEFT JOIN history h USING (id)
+		SELECT s.id, count(h.id) FROM outcomes s LEFT JOIN history h USING (id)
 		WHERE s.outcome = 'committed' GROUP BY 1 HAVING count(h.id) <> 1},
 	'no aborted transfer is present' => q{
-		SELECT s.id FROM said s JOIN history h USING (id) WHERE s.outcome = 'refused'},
+		SELECT s.id FROM outcomes s JOIN history h USING (id) WHERE s.outcome = 'aborted'},
 	'no unknown transfer is present' => q{
-		SELECT id FROM history WHERE id NOT IN (SELECT id FROM said)},
+		SELECT id FROM history WHERE id NOT IN (SELECT id FROM outcomes)},
 	'the lake table has the same transfers as the local one' => q{
 		(SELECT id, amount FROM history EXCEPT ALL SELECT id, amount FROM entries) UNION ALL
 		(SELECT id, amount FROM entries EXCEPT ALL SELECT id, amount FROM history)},
@@ -255,7 +255,7 @@ sub begin_round
 		INSERT INTO local SELECT * FROM one;
 		CREATE TABLE history (id bigint, amount bigint, giver text, giver_account int,
 			taker text, taker_account int, xid xid8);
-		CREATE TABLE said (id bigint, outcome text);
+		CREATE TABLE outcomes (id bigint, outcome text);
 		CREATE VIEW audit AS SELECT (SELECT sum(balance) FROM one) + (SELECT sum(balance) FROM two) +
 			(SELECT sum(balance) FROM local) AS total,
 			(SELECT (count(*), sum(amount)) FROM entries) =
@@ -289,22 +289,22 @@ sub round
 		work($number, $worker) if $pid == 0;
 		push @workers, $pid;
 	}
-	disturb(time + $length);
-	spew("$logs/stop", '');
+	inject_faults(time + $length);
+	write_file("$logs/stop", '');
 	waitpid $_, 0 foreach @workers;
 
-	my @said = map { split /\n/, slurp("$logs/$_") } 1 .. $SESSIONS;
-	my @odd = grep { / odd / } @said;
-	is(scalar @odd, 0, "round $number: no unexpected results") or diag(join "\n", @odd[0 .. 9]);
-	foreach (@said)
+	my @outcomes = map { split /\n/, slurp("$logs/$_") } 1 .. $SESSIONS;
+	my @unexpected = grep { / unexpected / } @outcomes;
+	is(scalar @unexpected, 0, "round $number: no unexpected results") or diag(join "\n", @unexpected[0 .. 9]);
+	foreach (@outcomes)
 	{
 		$count{$1} += $2 // 1 if /^\d+ (in .*) (\d+)$/ || /^\d+ (\w+)$/;
 	}
-	$node->safe_psql('postgres', "COPY said FROM STDIN (DELIMITER ' ');\n" .
-		join("\n", grep { /^\d+ \w+$/ } @said) . "\n\\.\n");
-	foreach my $rule (sort keys %wrong)
+	$node->safe_psql('postgres', "COPY outcomes FROM STDIN (DELIMITER ' ');\n" .
+		join("\n", grep { /^\d+ \w+$/ } @outcomes) . "\n\\.\n");
+	foreach my $rule (sort keys %invariants)
 	{
-		is($node->safe_psql('postgres', "$wrong{$rule} LIMIT 5"), '', "... $rule");
+		is($node->safe_psql('postgres', "$invariants{$rule} LIMIT 5"), '', "... $rule");
 	}
 	is($node->safe_psql('postgres', 'SELECT * FROM audit'), '0|t', '... the totals are correct');
 	return;

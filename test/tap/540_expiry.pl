@@ -64,7 +64,7 @@ foreach my $name (sort keys %scripts)
 	my $file = PostgreSQL::Test::Utils::tempdir() . "/$name.sql";
 	my %run = (name => $name, out => '');
 
-	spew($file, join("\n", map { s/^\s+//r } split /\n|(?<=;) /, $sql) . "\n");
+	write_file($file, join("\n", map { s/^\s+//r } split /\n|(?<=;) /, $sql) . "\n");
 	# pgbench retries conflicts, and fails on any other error.
 	$run{handle} = IPC::Run::start([ 'pgbench', '-n', '-c', $clients, '-T', $seconds, '-f', $file,
 			'--max-tries=1000', '-h', $node->host, '-p', $node->port, 'postgres' ],
@@ -86,7 +86,7 @@ is($node->safe_psql('postgres', 'SELECT sum(deleted) > 0, max(kept) > 0 FROM pro
 
 # Returns the files in a table's directory that its metadata does not
 # reference.
-sub leftovers_of
+sub unreferenced_files
 {
 	my ($node, $name) = @_;
 	my %known = map { $_ => 1 } split /\n/, $node->safe_psql('postgres', "
@@ -103,7 +103,7 @@ $node->safe_psql('postgres', "SELECT lake.remove_orphan_files('t', dry_run => fa
 $node->safe_psql('postgres', 'SELECT lake.process_deletions()');
 is($node->safe_psql('postgres', "SELECT count(*) FROM lake.snapshots('t')"), 1, 'one snapshot is left');
 is($node->safe_psql('postgres', 'SELECT count(*) >= 1000, sum(v) FROM t'), 't|0', '... with all rows');
-is(leftovers_of($node, 't'), '', '... no unreferenced files remain');
+is(unreferenced_files($node, 't'), '', '... no unreferenced files remain');
 is($node->safe_psql('postgres', 'SELECT count(*) FROM lake.deletion_queue'), 0, '... and the deletion queue is empty');
 
 # ---- a crash after deleting files, before their queue rows are removed ----

@@ -10,7 +10,7 @@ use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-our @EXPORT = qw(lake_node lake_copy import_lake only_file slurp spew varint
+our @EXPORT = qw(lake_node lake_copy import_lake only_file slurp write_file varint
 	zigzag repeat_records);
 
 # Starts and returns a node with the given postgresql.conf settings.
@@ -70,7 +70,7 @@ sub slurp
 	return scalar <$file>;
 }
 
-sub spew
+sub write_file
 {
 	my ($path, @parts) = @_;
 	open my $file, '>:raw', $path or BAIL_OUT("$path: $!");
@@ -95,7 +95,7 @@ sub varint
 
 sub zigzag { return varint($_[0] << 1); }
 
-sub take_long
+sub read_long
 {
 	my ($bytes, $at) = @_;
 	my ($value, $shift, $byte) = (0, 0);
@@ -109,10 +109,10 @@ sub take_long
 	return $value >> 1 ^ -($value & 1);
 }
 
-sub take_text
+sub read_bytes
 {
 	my ($bytes, $at) = @_;
-	my $len = take_long($bytes, $at);
+	my $len = read_long($bytes, $at);
 
 	$$at += $len;
 	return substr $$bytes, $$at - $len, $len;
@@ -126,18 +126,18 @@ sub repeat_records
 	my $at = 4;
 	my %header;
 
-	while (my $count = take_long(\$bytes, \$at))
+	while (my $count = read_long(\$bytes, \$at))
 	{
 		for (1 .. $count)
 		{
-			my $key = take_text(\$bytes, \$at);
-			$header{$key} = take_text(\$bytes, \$at);
+			my $key = read_bytes(\$bytes, \$at);
+			$header{$key} = read_bytes(\$bytes, \$at);
 		}
 	}
 	my $sync = substr $bytes, $at, 16;
 	$at += 16;
-	my $count = take_long(\$bytes, \$at);
-	my $block = take_text(\$bytes, \$at);
+	my $count = read_long(\$bytes, \$at);
+	my $block = read_bytes(\$bytes, \$at);
 	if (($header{'avro.codec'} // 'null') eq 'deflate')
 	{
 		my $inflate = Compress::Raw::Zlib::Inflate->new(-WindowBits => -15);

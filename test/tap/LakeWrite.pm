@@ -12,9 +12,10 @@ use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-our @EXPORT = qw(write_node lake_table table_json pointer open_session
-	send_sql result_of do_sql pid_of wait_until wait_blocked damage_of
-	damage_of_history all_files temporary_files poll kill_backends crash);
+our @EXPORT = qw(write_node lake_table table_json metadata_location
+	open_session send_sql result_of do_sql pid_of wait_until wait_blocked
+	find_damage find_history_damage all_files temporary_files poll
+	kill_backends crash);
 
 # Seconds after which a wait fails.  No passing test waits this long.
 my $TIMEOUT = $PostgreSQL::Test::Utils::timeout_default;
@@ -90,7 +91,7 @@ sub lake_table
 	my @declared;
 
 	system_or_bail('mkdir', '-p', "$location/metadata");
-	spew($metadata, table_json($location, %options));
+	write_file($metadata, table_json($location, %options));
 	while (my ($column, $type) = splice @columns, 0, 2)
 	{
 		push @declared, "$column $sql_types{$type}";
@@ -103,7 +104,7 @@ sub lake_table
 }
 
 # Returns a table's current metadata location from the hosted catalog.
-sub pointer
+sub metadata_location
 {
 	my ($node, $name) = @_;
 
@@ -127,7 +128,7 @@ sub temporary_files
 # Checks that the metadata, manifest list, manifests and data files of each
 # table's current version exist and are readable.  Returns the first problem
 # found, or an empty string.
-sub damage_of
+sub find_damage
 {
 	my ($node, @tables) = @_;
 	my ($out, $err);
@@ -150,7 +151,7 @@ sub damage_of
 }
 
 # Reads every snapshot of a table.  Returns the error, or an empty string.
-sub damage_of_history
+sub find_history_damage
 {
 	my ($node, $name) = @_;
 	my $err;
@@ -214,12 +215,12 @@ sub result_of
 		last if !eval { $session->{handle}->pumpable } ||
 			!eval { $session->{handle}->pump; 1 };
 	}
-	my $said = $session->{out} . $session->{err};
-	$said =~ s/$end//g;
-	$said .= "no answer\n" if $session->{timer}->is_expired;
+	my $output = $session->{out} . $session->{err};
+	$output =~ s/$end//g;
+	$output .= "no answer\n" if $session->{timer}->is_expired;
 	$session->{timer}->reset;
-	chomp $said;
-	return $said;
+	chomp $output;
+	return $output;
 }
 
 sub do_sql
