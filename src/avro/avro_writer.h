@@ -27,13 +27,19 @@ extern AvroWriter *avro_writer_create(LakeArena *arena, OutputFile *output,
 									  int32_t level);
 
 /*
- * Append one primitive value to the current record. All avro_write functions
+ * Append an int or a long to the current record. All avro_write functions
  * must be called in schema order. See "Binary Encoding" in the Avro
  * specification.
  */
-extern void avro_write_long(AvroWriter *writer, int64_t value); /* or int */
+extern void avro_write_long(AvroWriter *writer, int64_t value);
+
+/* Append a boolean as one byte. */
 extern void avro_write_bool(AvroWriter *writer, bool value);
+
+/* Append a float as four little-endian bytes. */
 extern void avro_write_float(AvroWriter *writer, float value);
+
+/* Append a double as eight little-endian bytes. */
 extern void avro_write_double(AvroWriter *writer, double value);
 
 /* Append a copy of a bytes or string value, prefixed with its length. */

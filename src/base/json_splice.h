@@ -48,10 +48,19 @@ extern int64_t splice_get_int(const SplicedObject *object, const char *name,
 /* Returns a string member, or NULL if it is absent or has another type. */
 extern const char *splice_get_string(const SplicedObject *object, const char *name);
 
-/* Replace a member in place, or add it at the end. */
+/*
+ * Set a member to raw JSON text.  All splice_set functions replace an existing
+ * member in place, and add a new one at the end.
+ */
 extern void splice_set_text(SplicedObject *object, const char *name, LakeBytes text);
+
+/* Set a member to the serialized form of value. */
 extern void splice_set(SplicedObject *object, const char *name, LakeJson *value);
+
+/* Set a member to an integer. */
 extern void splice_set_int(SplicedObject *object, const char *name, int64_t number);
+
+/* Set a member to a string, which is quoted and escaped. */
 extern void splice_set_string(SplicedObject *object, const char *name,
 							  const char *text);
 

@@ -12,10 +12,16 @@
 #include "base/bytes.h"
 #include "base/json.h"
 
-/* Create a value that is valid until arena is reset or destroyed. */
+/* Create an empty object that is valid until arena is reset or destroyed. */
 extern LakeJson *json_new_object(LakeArena *arena);
+
+/* Create an empty array owned by arena. */
 extern LakeJson *json_new_array(LakeArena *arena);
+
+/* Create a string value owned by arena. */
 extern LakeJson *json_new_string(LakeArena *arena, const char *text);
+
+/* Create an integer value owned by arena. */
 extern LakeJson *json_new_int(LakeArena *arena, int64_t number);
 
 /*
@@ -24,25 +30,37 @@ extern LakeJson *json_new_int(LakeArena *arena, int64_t number);
  */
 extern void json_add(LakeJson *object, const char *key, LakeJson *value);
 
-/* Add or replace a scalar member. */
+/* Add or replace a string member. */
 extern void json_add_string(LakeJson *object, const char *key, const char *text);
+
+/* Add or replace an integer member. */
 extern void json_add_int(LakeJson *object, const char *key, int64_t number);
+
+/* Add or replace a boolean member. */
 extern void json_add_bool(LakeJson *object, const char *key, bool flag);
 
 /* Add or replace string members, given as count pairs of key and value. */
 extern void json_add_strings(LakeJson *object, const char *const *pairs,
 							 int count);
 
-/* Set a member to an empty container and return it; it belongs to object. */
+/* Set a member to an empty object and return it; it belongs to object. */
 extern LakeJson *json_add_object(LakeJson *object, const char *key);
+
+/* Set a member to an empty array and return it; it belongs to object. */
 extern LakeJson *json_add_array(LakeJson *object, const char *key);
 
 /*
  * Append an element to an array.  Ownership is as for the json_add functions.
  */
 extern void json_push(LakeJson *array, LakeJson *value);
+
+/* Append a string to an array. */
 extern void json_push_string(LakeJson *array, const char *text);
+
+/* Append an integer to an array. */
 extern void json_push_int(LakeJson *array, int64_t number);
+
+/* Append an empty object and return it; it belongs to array. */
 extern LakeJson *json_push_object(LakeJson *array);
 
 /* Append the compact text of value to out, without a terminating NUL. */

@@ -59,16 +59,30 @@ extern void row_buffer_cancel_row(RowBuffer *buffer);
 extern void row_buffer_truncate(RowBuffer *buffer, uint64_t count);
 
 /*
- * Append one value. Except for NULL, the function must match the layout of
- * the builder's type (see batch.h). Bytes are copied.
+ * Append a NULL to a vector of any type. The functions below must match the
+ * layout of the builder's type (see batch.h).
  */
 extern void vector_append_null(VectorBuilder *builder);
+
+/* Append a value to a vector of booleans. */
 extern void vector_append_bool(VectorBuilder *builder, bool value);
+
+/* Append a value to a vector of 32-bit integers. */
 extern void vector_append_i32(VectorBuilder *builder, int32_t value);
+
+/* Append a value to a vector of 64-bit integers. */
 extern void vector_append_i64(VectorBuilder *builder, int64_t value);
+
+/* Append a value to a vector of 128-bit integers. */
 extern void vector_append_i128(VectorBuilder *builder, LakeInt128 value);
+
+/* Append a value to a vector of floats. */
 extern void vector_append_f32(VectorBuilder *builder, float value);
+
+/* Append a value to a vector of doubles. */
 extern void vector_append_f64(VectorBuilder *builder, double value);
+
+/* Append a copy of value to a vector of byte strings. */
 extern void vector_append_bytes(VectorBuilder *builder, LakeBytes value);
 
 /*

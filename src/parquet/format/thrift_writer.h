@@ -21,10 +21,16 @@ typedef struct ThriftOutput
 	int32_t		last[THRIFT_OUTPUT_DEPTH];	/* previous field ID per depth */
 } ThriftOutput;
 
-/* Write a scalar as field "id" of the current struct. */
+/* Write a boolean as field "id" of the current struct. */
 extern void thrift_write_bool(ThriftOutput *output, int32_t id, bool value);
+
+/* Write a byte as field "id" of the current struct. */
 extern void thrift_write_byte(ThriftOutput *output, int32_t id, int8_t value);
+
+/* Write a 32-bit integer as field "id" of the current struct. */
 extern void thrift_write_i32(ThriftOutput *output, int32_t id, int32_t value);
+
+/* Write a 64-bit integer as field "id" of the current struct. */
 extern void thrift_write_i64(ThriftOutput *output, int32_t id, int64_t value);
 
 /* Write len bytes as a binary field. */
@@ -51,11 +57,17 @@ extern void thrift_end(ThriftOutput *output);
 /* Write an empty struct field, as used for many union members. */
 extern void thrift_write_empty(ThriftOutput *output, int32_t id);
 
-/* Append a scalar element to the current list. */
+/* Append a boolean to the current list. */
 extern void thrift_add_bool(ThriftOutput *output, bool value);
+
+/* Append an i32 or i64 to the current list. */
 extern void thrift_add_integer(ThriftOutput *output, int64_t value);
+
+/* Append a binary value of len bytes to the current list. */
 extern void thrift_add_binary(ThriftOutput *output, const void *data,
 							  size_t len);
+
+/* Append a C string, without its terminator, to the current list. */
 extern void thrift_add_text(ThriftOutput *output, const char *text);
 
 /*
