@@ -379,7 +379,7 @@ class Generator:
         return lines + end + first(f"TABLE {self.favorite}")
 
     def cleanup(self):
-        """Deletes every file that a table is believed not to need."""
+        """Deletes every file that lakefdw considers unused."""
         table = self.lake_table()
         return [f"first lake: SELECT lake.expire_snapshots('{table}', now())",
                 "first lake: SELECT lake.process_deletions()"]

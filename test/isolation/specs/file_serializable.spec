@@ -65,7 +65,7 @@ permutation hold s1_wait a_from_b b_from_a c1 c2 release rows
 permutation hold s1_wait a_from_b c1 b_from_a c2 release rows
 permutation hold s1_wait a_from_heap heap_from_a c1 c2 release rows
 
-# Nobody sees half of a transaction.
+# No session sees half of a transaction.
 permutation read_heap a_and_heap c1 read_a c2
 
 # Validation catches a writer that SSI does not track.
