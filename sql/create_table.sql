@@ -6,7 +6,7 @@ CREATE SERVER made_server FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'here
 CREATE SCHEMA made;
 SET search_path = made, public;
 \getenv srcdir PG_ABS_SRCDIR
-\i :srcdir/sql/include/refusal.psql
+\i :srcdir/sql/include/try_sql.psql
 -- Returns the current metadata of a table in namespace a.b.
 CREATE FUNCTION metadata(name text) RETURNS jsonb LANGUAGE sql AS
   $$SELECT pg_read_file(metadata_location)::jsonb FROM lake.iceberg_tables WHERE table_namespace = 'a.b' AND table_name = name$$;
@@ -81,28 +81,28 @@ SELECT count(*) FROM lake.iceberg_tables WHERE table_name = 'temp';
 
 \echo == error cases
 \set options 'SERVER made_server OPTIONS (namespace ''a.b'', "table" ''no'', create_if_missing ''true'''
-SELECT refusal('CREATE FOREIGN TABLE no () ' || :'options' || ')');
-SELECT refusal('CREATE FOREIGN TABLE no (a numeric) ' || :'options' || ')');
-SELECT refusal('CREATE FOREIGN TABLE no (a interval) ' || :'options' || ')');
-SELECT refusal('CREATE FOREIGN TABLE no (a int, "_pos" int) ' || :'options' || ')');
-SELECT refusal('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', partition_by ''day(a)'')');
-SELECT refusal('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', partition_by ''day(b)'')');
-SELECT refusal('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', sort_by ''a a'')');
-SELECT refusal('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', format_version ''4'')');
-SELECT refusal('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', properties ''[]'')');
-SELECT refusal('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', properties ''{"a": 1}'')');
-SELECT refusal('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', properties ''{"write.delete.mode": "no"}'')');
-SELECT refusal('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', properties ''{"format-version": "2"}'')');
-SELECT left(refusal('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', location ''/nowhere'')'), 25);
-SELECT refusal('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', ref ''main'')');
-SELECT refusal('CREATE FOREIGN TABLE no (a int) SERVER made_server OPTIONS (namespace ''a.b'', "table" ''no'', partition_by ''a'')');
+SELECT try_sql('CREATE FOREIGN TABLE no () ' || :'options' || ')');
+SELECT try_sql('CREATE FOREIGN TABLE no (a numeric) ' || :'options' || ')');
+SELECT try_sql('CREATE FOREIGN TABLE no (a interval) ' || :'options' || ')');
+SELECT try_sql('CREATE FOREIGN TABLE no (a int, "_pos" int) ' || :'options' || ')');
+SELECT try_sql('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', partition_by ''day(a)'')');
+SELECT try_sql('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', partition_by ''day(b)'')');
+SELECT try_sql('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', sort_by ''a a'')');
+SELECT try_sql('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', format_version ''4'')');
+SELECT try_sql('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', properties ''[]'')');
+SELECT try_sql('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', properties ''{"a": 1}'')');
+SELECT try_sql('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', properties ''{"write.delete.mode": "no"}'')');
+SELECT try_sql('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', properties ''{"format-version": "2"}'')');
+SELECT left(try_sql('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', location ''/nowhere'')'), 25);
+SELECT try_sql('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', ref ''main'')');
+SELECT try_sql('CREATE FOREIGN TABLE no (a int) SERVER made_server OPTIONS (namespace ''a.b'', "table" ''no'', partition_by ''a'')');
 SELECT count(*) FROM lake.iceberg_tables WHERE table_name = 'no';
 CREATE ROLE made_user;
 GRANT USAGE ON FOREIGN SERVER made_server TO made_user;
 GRANT ALL ON SCHEMA made TO made_user;
 SET ROLE made_user;
-SELECT refusal('CREATE FOREIGN TABLE no (a int) ' || :'options' || ')');
-SELECT refusal('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', location ''/nowhere'')');
+SELECT try_sql('CREATE FOREIGN TABLE no (a int) ' || :'options' || ')');
+SELECT try_sql('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', location ''/nowhere'')');
 RESET ROLE;
 -- A role that may map tables needs no privileges on the catalog tables.
 ALTER SERVER made_server OPTIONS (ADD mapping 'usage');
@@ -111,10 +111,10 @@ CREATE FOREIGN TABLE theirs (a int) SERVER made_server OPTIONS (namespace 'a.b',
 INSERT INTO theirs VALUES (1);
 SELECT * FROM theirs;
 -- However, it cannot choose where the files are stored.
-SELECT refusal('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', properties ''{"write.data.path": "/nowhere"}'')');
-SELECT refusal('CREATE FOREIGN TABLE no (a int) SERVER made_server OPTIONS (namespace ''a'', "table" ''../other/t'', create_if_missing ''true'')');
-SELECT refusal('CREATE FOREIGN TABLE no (a int) SERVER made_server OPTIONS (namespace ''a/b'', "table" ''t'', create_if_missing ''true'')');
-SELECT refusal($$SELECT lake.set_properties('theirs', '{"write.metadata.path": "/nowhere"}')$$);
+SELECT try_sql('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', properties ''{"write.data.path": "/nowhere"}'')');
+SELECT try_sql('CREATE FOREIGN TABLE no (a int) SERVER made_server OPTIONS (namespace ''a'', "table" ''../other/t'', create_if_missing ''true'')');
+SELECT try_sql('CREATE FOREIGN TABLE no (a int) SERVER made_server OPTIONS (namespace ''a/b'', "table" ''t'', create_if_missing ''true'')');
+SELECT try_sql($$SELECT lake.set_properties('theirs', '{"write.metadata.path": "/nowhere"}')$$);
 RESET ROLE;
 
 \echo == namespaces with properties

@@ -17,20 +17,20 @@ CREATE FUNCTION place(rel regclass, id bigint) RETURNS bigint LANGUAGE sql AS
 -- Runs a statement and returns its error, with positions in place of ids.
 CREATE FUNCTION try(statement text) RETURNS text LANGUAGE plpgsql AS $$
 DECLARE
-  told text; detail text; hint text; s record;
+  msg text; detail text; hint text; s record;
 BEGIN
   EXECUTE statement;
   RETURN 'done';
 EXCEPTION WHEN OTHERS THEN
-  GET STACKED DIAGNOSTICS told = MESSAGE_TEXT, detail = PG_EXCEPTION_DETAIL, hint = PG_EXCEPTION_HINT;
-  told := concat_ws(' | ', SQLSTATE, told, nullif(detail, ''), nullif(hint, ''));
+  GET STACKED DIAGNOSTICS msg = MESSAGE_TEXT, detail = PG_EXCEPTION_DETAIL, hint = PG_EXCEPTION_HINT;
+  msg := concat_ws(' | ', SQLSTATE, msg, nullif(detail, ''), nullif(hint, ''));
   FOR s IN SELECT snapshot_id, ordinality FROM lake.snapshots('t') WITH ORDINALITY s LOOP
-    told := replace(told, s.snapshot_id::text, '#' || s.ordinality);
+    msg := replace(msg, s.snapshot_id::text, '#' || s.ordinality);
   END LOOP;
-  told := regexp_replace(told, '\d{15,}', 'ID', 'g');
+  msg := regexp_replace(msg, '\d{15,}', 'ID', 'g');
   -- The nearest snapshot depends on the random ids.
-  told := regexp_replace(told, '(nearest of its \d snapshots is) #\d', '\1 #N');
-  RETURN regexp_replace(told, '\d{4}-\d\d-\d\d [\d:.]+\+00', 'TIME', 'g');
+  msg := regexp_replace(msg, '(nearest of its \d snapshots is) #\d', '\1 #N');
+  RETURN regexp_replace(msg, '\d{4}-\d\d-\d\d [\d:.]+\+00', 'TIME', 'g');
 END $$;
 CREATE VIEW state AS SELECT
   (SELECT string_agg(id::text, ' ' ORDER BY id) FROM t) AS rows,
@@ -71,7 +71,7 @@ SELECT place('t', previous_snapshot_id) AS previous, place('t', current_snapshot
 FROM lake.rollback_to_timestamp('t', (SELECT committed_at FROM lake.snapshots('t') WHERE snapshot_id = id('t', 2)));
 SELECT try(format('SELECT lake.rollback_to_timestamp(''t'', %L)',
   (SELECT committed_at FROM lake.snapshots('t') WHERE snapshot_id = id('t', 1)))) ~
-  '^42704 \| cannot roll back lake table "history.t": none of the current snapshot''s ancestors is older than ' AS refused;
+  '^42704 \| cannot roll back lake table "history.t": none of the current snapshot''s ancestors is older than ' AS errored;
 SELECT place('t', (lake.rollback_to_timestamp('t', now() + '1 h')).current_snapshot_id);
 
 \echo == set_current_snapshot accepts any snapshot or ref
@@ -232,7 +232,7 @@ SAVEPOINT s;
 DELETE FROM w_audit;
 SELECT * FROM branches;
 ROLLBACK TO s;
-SELECT try('SELECT lake.fast_forward(''w'', ''main'', ''audit'')') ~ '^55000 \| cannot fast-forward' AS refused;
+SELECT try('SELECT lake.fast_forward(''w'', ''main'', ''audit'')') ~ '^55000 \| cannot fast-forward' AS errored;
 ROLLBACK;
 SELECT * FROM branches;
 BEGIN;
@@ -254,7 +254,7 @@ SELECT place('w', snapshot_id) AS snapshot, summary->>'wap.id' AS wap_id FROM la
 SELECT place('w', source_snapshot_id) AS source, place('w', current_snapshot_id) AS current FROM lake.publish_changes('w', 'load-1');
 SELECT place('w', source_snapshot_id) AS source, place('w', current_snapshot_id) AS current FROM lake.publish_changes('w', 'load-2');
 SELECT * FROM branches;
-SELECT try('SELECT lake.publish_changes(''w'', ''load-2'')') ~ '^55000' AS refused;
+SELECT try('SELECT lake.publish_changes(''w'', ''load-2'')') ~ '^55000' AS errored;
 SELECT try('SELECT lake.publish_changes(''w'', ''load-3'')');
 \echo == cherry-picking a snapshot that was rolled back
 SELECT snapshot_id AS before FROM lake.snapshots('w') ORDER BY committed_at LIMIT 1 \gset

@@ -10,8 +10,8 @@ SELECT * FROM lake.history_graph('cases.eq_deletes');
 SELECT * FROM lake.history_graph('cases.empty');
 
 \echo == a history with a rollback, a cherry-pick and a published audit
-CREATE TABLE told (id bigint, parent bigint, at time, operation text, rows text[], summary jsonb);
-INSERT INTO told VALUES
+CREATE TABLE snaps (id bigint, parent bigint, at time, operation text, rows text[], summary jsonb);
+INSERT INTO snaps VALUES
   (4302691042197812242, NULL, '00:10', 'append', '{1204331}', '{"spark.app.id": "application_1796090570884_0042"}'),
   (1450095814156503519, 4302691042197812242, '01:00', 'replace', '{1204331,1204331}', '{"spark.app.id": "application_1796090570884_0042"}'),
   (6924649760422148227, 1450095814156503519, '09:02', 'append', '{48190233}', '{"spark.app.id": "application_1796090570884_0043"}'),
@@ -38,12 +38,12 @@ SELECT :'work' || '/incident.metadata.json' AS incident, :'work' || '/long.metad
 SELECT write_history(:'incident', (SELECT jsonb_agg(jsonb_strip_nulls(jsonb_build_object(
       'snapshot-id', id, 'parent-snapshot-id', parent, 'timestamp-ms', ms(at), 'manifest-list', 'gone',
       'summary', summary || jsonb_strip_nulls(jsonb_build_object('operation', operation, 'added-data-files', sign(rows[1]::int)::text,
-        'added-records', rows[1], 'deleted-data-files', sign(rows[2]::int)::text, 'deleted-records', rows[2]))))) FROM told),
+        'added-records', rows[1], 'deleted-data-files', sign(rows[2]::int)::text, 'deleted-records', rows[2]))))) FROM snaps),
   '{"main": {"snapshot-id": 2545674240221460996, "type": "branch"},
     "audit": {"snapshot-id": 5966084252707765236, "type": "branch"},
     "end-of-month": {"snapshot-id": 4302691042197812242, "type": "tag"}}',
   (SELECT jsonb_agg(jsonb_build_object('timestamp-ms', ms(at), 'snapshot-id', id) ORDER BY at)
-    FROM (SELECT at, id FROM told WHERE id NOT IN (143316047742772316, 5966084252707765236)
+    FROM (SELECT at, id FROM snaps WHERE id NOT IN (143316047742772316, 5966084252707765236)
       UNION ALL VALUES (time '09:58', 1450095814156503519)) l),
   2545674240221460996);
 SELECT * FROM lake.history_graph('incident');
@@ -132,5 +132,5 @@ RESET ROLE;
 DROP OWNED BY regress_historian;
 DROP ROLE regress_historian;
 DROP FOREIGN TABLE incident, long, names, bare;
-DROP TABLE told, source;
+DROP TABLE snaps, source;
 DROP FUNCTION write_history, ms;

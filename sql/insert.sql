@@ -19,7 +19,7 @@ CREATE SCHEMA ins;
 IMPORT FOREIGN SCHEMA ins FROM SERVER insert_server INTO ins;
 SET search_path = ins, public;
 \getenv srcdir PG_ABS_SRCDIR
-\i :srcdir/sql/include/refusal.psql
+\i :srcdir/sql/include/try_sql.psql
 \echo == scalars, at their limits
 BEGIN;
 INSERT INTO types VALUES (9, true, -2147483648, 9223372036854775807, '-0', 'NaN', -9999999.99,
@@ -35,15 +35,15 @@ COMMIT;
 SELECT * FROM types WHERE id BETWEEN 9 AND 11 ORDER BY id;
 SELECT id, f, n9 FROM types WHERE f = 'infinity' OR n9 = 1000 ORDER BY id;
 \echo == values that the Iceberg types cannot represent
-SELECT refusal($$INSERT INTO types(id, fx) VALUES (1, '\x00')$$);
-SELECT refusal($$INSERT INTO types(id, fx) VALUES (1, '\x0011223344')$$);
-SELECT refusal($$INSERT INTO types(id, ts) VALUES (1, '294276-12-31')$$);
-SELECT refusal($$INSERT INTO types(id, tz) VALUES (1, 'infinity')$$);
-SELECT refusal($$INSERT INTO types(id, ti) VALUES (1, '24:00')$$);
-SELECT refusal($$INSERT INTO types(id, da) VALUES (1, '-infinity')$$);
-SELECT refusal($$INSERT INTO types(id, n38) VALUES (1, 'NaN')$$);
-SELECT refusal($$INSERT INTO types(id, n9) VALUES (1, 'NaN')$$);
-SELECT refusal($$INSERT INTO types(i) VALUES (1)$$);
+SELECT try_sql($$INSERT INTO types(id, fx) VALUES (1, '\x00')$$);
+SELECT try_sql($$INSERT INTO types(id, fx) VALUES (1, '\x0011223344')$$);
+SELECT try_sql($$INSERT INTO types(id, ts) VALUES (1, '294276-12-31')$$);
+SELECT try_sql($$INSERT INTO types(id, tz) VALUES (1, 'infinity')$$);
+SELECT try_sql($$INSERT INTO types(id, ti) VALUES (1, '24:00')$$);
+SELECT try_sql($$INSERT INTO types(id, da) VALUES (1, '-infinity')$$);
+SELECT try_sql($$INSERT INTO types(id, n38) VALUES (1, 'NaN')$$);
+SELECT try_sql($$INSERT INTO types(id, n9) VALUES (1, 'NaN')$$);
+SELECT try_sql($$INSERT INTO types(i) VALUES (1)$$);
 \echo == declared types that differ from the default mapping
 CREATE DOMAIN positive AS int CHECK (VALUE > 0);
 CREATE FOREIGN TABLE wide (id int, i bigint, l smallint, f float8, n9 numeric, da timestamp, s varchar(5), bi bytea)
@@ -53,32 +53,32 @@ CREATE FOREIGN TABLE other (id positive, i numeric, l numeric, s char(5))
 INSERT INTO wide VALUES (21, 5, 6, 1.5, 1.5, '2020-01-01', 'abc', NULL);
 INSERT INTO other VALUES (22, 5, 9223372036854775807, 'ab');
 SELECT id, i, l, f, n9, da, '[' || s || ']' AS s FROM types WHERE id IN (21, 22) ORDER BY id;
-SELECT refusal($$INSERT INTO wide(id, i) VALUES (1, 3000000000)$$);
-SELECT refusal($$INSERT INTO wide(id, f) VALUES (1, 0.1)$$);
-SELECT refusal($$INSERT INTO wide(id, f) VALUES (1, 1e300)$$);
-SELECT refusal($$INSERT INTO wide(id, n9) VALUES (1, 1.555)$$);
-SELECT refusal($$INSERT INTO wide(id, n9) VALUES (1, 1e8)$$);
-SELECT refusal($$INSERT INTO wide(id, n9) VALUES (1, 'infinity')$$);
-SELECT refusal($$INSERT INTO wide(id, da) VALUES (1, '2020-01-01 10:00')$$);
-SELECT refusal($$INSERT INTO other(id, i) VALUES (1, 1.5)$$);
-SELECT refusal($$INSERT INTO other(id, l) VALUES (1, 1e20)$$);
-SELECT refusal($$INSERT INTO other(id) VALUES (-1)$$);
+SELECT try_sql($$INSERT INTO wide(id, i) VALUES (1, 3000000000)$$);
+SELECT try_sql($$INSERT INTO wide(id, f) VALUES (1, 0.1)$$);
+SELECT try_sql($$INSERT INTO wide(id, f) VALUES (1, 1e300)$$);
+SELECT try_sql($$INSERT INTO wide(id, n9) VALUES (1, 1.555)$$);
+SELECT try_sql($$INSERT INTO wide(id, n9) VALUES (1, 1e8)$$);
+SELECT try_sql($$INSERT INTO wide(id, n9) VALUES (1, 'infinity')$$);
+SELECT try_sql($$INSERT INTO wide(id, da) VALUES (1, '2020-01-01 10:00')$$);
+SELECT try_sql($$INSERT INTO other(id, i) VALUES (1, 1.5)$$);
+SELECT try_sql($$INSERT INTO other(id, l) VALUES (1, 1e20)$$);
+SELECT try_sql($$INSERT INTO other(id) VALUES (-1)$$);
 \echo == undeclared columns
 CREATE FOREIGN TABLE without_key (i int) SERVER insert_server OPTIONS (namespace 'ins', "table" 'types');
-SELECT refusal($$INSERT INTO without_key VALUES (1)$$);
+SELECT try_sql($$INSERT INTO without_key VALUES (1)$$);
 CREATE FOREIGN TABLE few (id int) SERVER insert_server OPTIONS (namespace 'ins', "table" 'defaults');
 INSERT INTO few VALUES (100);
 INSERT INTO defaults(id) VALUES (101);
 SELECT * FROM defaults WHERE id >= 100 ORDER BY id;
 CREATE FOREIGN TABLE twice (id int, also_id int OPTIONS (column_name 'id'))
   SERVER insert_server OPTIONS (namespace 'ins', "table" 'defaults');
-SELECT refusal($$INSERT INTO twice VALUES (1, 2)$$);
+SELECT try_sql($$INSERT INTO twice VALUES (1, 2)$$);
 CREATE FOREIGN TABLE placed (id int, _file text, _pos bigint)
   SERVER insert_server OPTIONS (namespace 'ins', "table" 'defaults');
 INSERT INTO placed(id) VALUES (102);
 SELECT id, _file IS NOT NULL AS has_file FROM placed WHERE id = 102;
-SELECT refusal($$INSERT INTO placed VALUES (103, 'file', NULL)$$);
-SELECT refusal($$UPDATE placed SET _pos = 1$$);
+SELECT try_sql($$INSERT INTO placed VALUES (103, 'file', NULL)$$);
+SELECT try_sql($$UPDATE placed SET _pos = 1$$);
 \echo == lists, structs and maps as arrays and composites
 CREATE TYPE inner_struct AS (c text, d float8[]);
 CREATE TYPE outer_struct AS (a int, b inner_struct);
@@ -99,11 +99,11 @@ SELECT * FROM arrays WHERE id >= 10 ORDER BY id;
 COMMIT;
 SELECT * FROM arrays WHERE id >= 10 ORDER BY id;
 SELECT * FROM nested WHERE id >= 10 ORDER BY id;
-SELECT refusal($$INSERT INTO arrays(l) VALUES ('{{1,2}}')$$);
-SELECT refusal($$INSERT INTO arrays(l) VALUES ('[0:1]={1,2}')$$);
-SELECT refusal($$INSERT INTO arrays(ll) VALUES ('{1,2}')$$);
-SELECT refusal($$INSERT INTO arrays(m) VALUES ('{NULL}')$$);
-SELECT refusal($$INSERT INTO arrays(m) VALUES ('{"(,1)"}')$$);
+SELECT try_sql($$INSERT INTO arrays(l) VALUES ('{{1,2}}')$$);
+SELECT try_sql($$INSERT INTO arrays(l) VALUES ('[0:1]={1,2}')$$);
+SELECT try_sql($$INSERT INTO arrays(ll) VALUES ('{1,2}')$$);
+SELECT try_sql($$INSERT INTO arrays(m) VALUES ('{NULL}')$$);
+SELECT try_sql($$INSERT INTO arrays(m) VALUES ('{"(,1)"}')$$);
 \echo == lists, structs and maps as jsonb
 INSERT INTO nested SELECT id + 10, l, ls, s, m, mi, ll, lst FROM nested WHERE id >= 10;
 SELECT count(*) FROM nested a JOIN nested b ON b.id = a.id + 10
@@ -111,7 +111,7 @@ WHERE a.id >= 10 AND (a.l, a.ls, a.s, a.m, a.mi, a.ll, a.lst)
   IS NOT DISTINCT FROM (b.l, b.ls, b.s, b.m, b.mi, b.ll, b.lst);
 INSERT INTO nested(id, s, mi, ll) VALUES (30, '{"b": {"d": [1, 2.5, "NaN", "-Infinity", null]}}', '[{"key": -1}]', '[[1], null, []]');
 SELECT id, s, mi, ll FROM nested WHERE id = 30;
-SELECT refusal(format('INSERT INTO nested(%s) VALUES (%L)', split_part(v, ' ', 1), substr(v, strpos(v, ' ') + 1)))
+SELECT try_sql(format('INSERT INTO nested(%s) VALUES (%L)', split_part(v, ' ', 1), substr(v, strpos(v, ' ') + 1)))
 FROM unnest(ARRAY['s 5', 's null', 's [1]', 's {"a": "x"}', 's {"a": 1.5}', 's {"a": 3000000000}', 's {"a": true}',
   's {"a": 1, "zzz": 1}', 's {"b": {"d": ["x"]}}', 'm []', 'm {"a": {}}', 'mi {}', 'mi [1]', 'mi [{"value": {"x": "2020-01-01"}}]',
   'mi [{"key": 1, "value": {"x": "yesterday"}}]', 'mi [{"key": 1, "value": {"x": "2020-02-30"}}]', 'll [1]', 'lst [{"v": 1e30}]']) v;

@@ -98,3 +98,24 @@ SELECT count(*) > 0 AS some FROM lake.files('cases.some_nulls');
 RESET ROLE;
 DROP OWNED BY regress_files;
 DROP ROLE regress_files;
+\echo == readable_metrics has unique keys even if the renamed ones collide too
+\getenv work LAKE_WORK
+\set here :work '/colliding_keys'
+BEGIN;
+CREATE SERVER colliding_keys FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'here');
+CREATE TYPE colliding AS (b int);
+CREATE FOREIGN TABLE colliding_keys ("a.b_2" int, "a.b_3" int, to_rename int, a colliding, "a.b_6" int)
+  SERVER colliding_keys OPTIONS (namespace 'colliding_keys', "table" 't', create_if_missing 'true');
+INSERT INTO colliding_keys DEFAULT VALUES;
+COMMIT;
+-- Only another engine can create a column with the name of a nested field.
+SELECT lo_from_bytea(0, convert_to(replace(pg_read_file(replace(metadata_location, 'file://', '')),
+  'to_rename', 'a.b'), 'UTF8')) AS metadata, :'here' || '/renamed.metadata.json' AS renamed
+FROM lake.iceberg_tables WHERE table_namespace = 'colliding_keys' \gset
+SELECT lo_export(:metadata, :'renamed'), lo_unlink(:metadata);
+CREATE FOREIGN TABLE renamed_keys () SERVER colliding_keys OPTIONS (metadata_location :'renamed');
+SELECT count(*) FROM lake.files('renamed_keys'), jsonb_object_keys(readable_metrics);
+DROP FOREIGN TABLE colliding_keys, renamed_keys;
+DROP TYPE colliding;
+SELECT lake.drop_table('colliding_keys', 'colliding_keys.t');
+DROP SERVER colliding_keys;

@@ -106,7 +106,7 @@ SELECT count(*) FROM static;
 \set file :lake '/shop/../../data/PG_VERSION'
 DROP FOREIGN TABLE static;
 CREATE FOREIGN TABLE static (id bigint) SERVER lake OPTIONS (metadata_location :'file');
-SELECT outcome('SELECT count(id) FROM static', :'lake', :'work') LIKE '%: %' AS refused;
+SELECT outcome('SELECT count(id) FROM static', :'lake', :'work') LIKE '%: %' AS errored;
 \set command 'cat >/dev/null; mkdir -p ' :work '/out/metadata && ln -sf /etc/passwd ' :work '/out/metadata/v1.metadata.json'
 COPY (SELECT 1) TO PROGRAM :'command';
 \set file :work '/out/metadata/v1.metadata.json'

@@ -15,17 +15,17 @@ CREATE FUNCTION id(place int) RETURNS bigint LANGUAGE sql AS
   $$ SELECT snapshot_id FROM lake.snapshots('t') WITH ORDINALITY s WHERE ordinality = place $$;
 CREATE FUNCTION try(statement text) RETURNS text LANGUAGE plpgsql AS $$
 DECLARE
-  told text; detail text; s record;
+  msg text; detail text; s record;
 BEGIN
   EXECUTE statement;
   RETURN 'done';
 EXCEPTION WHEN OTHERS THEN
-  GET STACKED DIAGNOSTICS told = MESSAGE_TEXT, detail = PG_EXCEPTION_DETAIL;
-  told := concat_ws(' | ', SQLSTATE, told, nullif(detail, ''));
+  GET STACKED DIAGNOSTICS msg = MESSAGE_TEXT, detail = PG_EXCEPTION_DETAIL;
+  msg := concat_ws(' | ', SQLSTATE, msg, nullif(detail, ''));
   FOR s IN SELECT snapshot_id, ordinality FROM lake.snapshots('t') WITH ORDINALITY s LOOP
-    told := replace(told, s.snapshot_id::text, '#' || s.ordinality);
+    msg := replace(msg, s.snapshot_id::text, '#' || s.ordinality);
   END LOOP;
-  RETURN told;
+  RETURN msg;
 END $$;
 CREATE VIEW state AS SELECT
   (SELECT string_agg(id::text, ' ' ORDER BY id) FROM t) AS rows,

@@ -1,11 +1,11 @@
 -- Privileges for time travel: table and column grants, views and EXECUTE.
-CREATE SCHEMA rights;
-SET search_path = rights, shop;
+CREATE SCHEMA at_acl;
+SET search_path = at_acl, shop;
 \set VERBOSITY terse
 CREATE ROLE lake_reader;
 CREATE ROLE lake_owner;
-GRANT USAGE ON SCHEMA rights, shop TO lake_reader, lake_owner;
-GRANT CREATE ON SCHEMA rights TO lake_owner;
+GRANT USAGE ON SCHEMA at_acl, shop TO lake_reader, lake_owner;
+GRANT CREATE ON SCHEMA at_acl TO lake_owner;
 SELECT snapshot_id AS s1 FROM lake.snapshots('orders') WHERE parent_id IS NULL \gset
 
 -- Without SELECT privilege, errors reveal nothing about snapshots or refs.
@@ -121,12 +121,12 @@ REVOKE EXECUTE ON FUNCTION lake.at FROM lake_reader;
 GRANT EXECUTE ON FUNCTION lake.at TO PUBLIC;
 
 -- A function named "at" in another schema is not mistaken for lake.at.
-CREATE FUNCTION rights.at(rel anyelement, snapshot bigint = NULL) RETURNS SETOF anyelement
+CREATE FUNCTION at_acl.at(rel anyelement, snapshot bigint = NULL) RETURNS SETOF anyelement
     LANGUAGE sql AS $$ SELECT rel $$;
-SELECT count(*) FROM rights.at(NULL::orders, snapshot => :s1);
+SELECT count(*) FROM at_acl.at(NULL::orders, snapshot => :s1);
 
 REVOKE ALL ON orders FROM lake_reader, lake_owner;
 SET client_min_messages = warning;
-DROP SCHEMA rights CASCADE;
+DROP SCHEMA at_acl CASCADE;
 REVOKE ALL ON SCHEMA shop FROM lake_reader, lake_owner;
 DROP ROLE lake_reader, lake_owner;

@@ -21,7 +21,7 @@ SELECT adopt('upd.orders', 'shop', 'orders'), adopt('upd.events', 'shop', 'event
   adopt('upd.eq', 'cases', 'eq_deletes'), adopt('upd.day', 'transforms', 'day_ts');
 IMPORT FOREIGN SCHEMA upd FROM SERVER update_server INTO upd;
 \getenv srcdir PG_ABS_SRCDIR
-\i :srcdir/sql/include/refusal.psql
+\i :srcdir/sql/include/try_sql.psql
 CREATE FUNCTION last_snapshot(rel regclass) RETURNS text LANGUAGE sql AS $$
   SELECT concat_ws(' ', operation,
     'data +' || coalesce(summary->>'added-data-files', '0') || ' -' || coalesce(summary->>'deleted-data-files', '0'),
@@ -113,7 +113,7 @@ WHERE (a.b, a.l, a.f, a.d, a.n9, a.n18, a.n38, a.da, a.ti, a.ts, a.tz, a.s, a.u,
 SELECT id, i FROM types ORDER BY id;
 -- values that PostgreSQL cannot represent
 CREATE FOREIGN TABLE part_of_odd (id int) SERVER update_server OPTIONS (namespace 'upd', "table" 'odd');
-CREATE TABLE odd_before AS SELECT id, c, refusal(format('SELECT %s FROM odd WHERE id = %s', c, id)) AS fault
+CREATE TABLE odd_before AS SELECT id, c, try_sql(format('SELECT %s FROM odd WHERE id = %s', c, id)) AS fault
 FROM part_of_odd, unnest(ARRAY['s', 'da', 'ts', 'ti', 'n', 'l']) c;
 SELECT * FROM odd_before WHERE fault <> 'none' ORDER BY id, c;
 -- A decimal that exceeds the precision of its Iceberg type cannot be
@@ -121,7 +121,7 @@ SELECT * FROM odd_before WHERE fault <> 'none' ORDER BY id, c;
 UPDATE part_of_odd SET id = id + 100 WHERE id = 10;
 DELETE FROM part_of_odd WHERE id IN (10, 11);
 UPDATE part_of_odd SET id = id + 100;
-SELECT count(*), count(*) FILTER (WHERE fault IS DISTINCT FROM refusal(format('SELECT %s FROM odd WHERE id = %s', c, id + 100))) AS differ
+SELECT count(*), count(*) FILTER (WHERE fault IS DISTINCT FROM try_sql(format('SELECT %s FROM odd WHERE id = %s', c, id + 100))) AS differ
 FROM odd_before WHERE id NOT IN (10, 11);
 \echo == deletion vectors, row ids, equality deletes, partitions
 CREATE FOREIGN TABLE numbered (id bigint, kind text, _row_id bigint, _last_updated_sequence_number bigint)
@@ -161,18 +161,18 @@ TRUNCATE orders RESTART IDENTITY CASCADE;
 ROLLBACK;
 SELECT count(*) > 0 FROM orders;
 \echo == error cases
-SELECT refusal($$DELETE FROM orders WHERE ctid = '(0,1)'$$);
-SELECT refusal($$UPDATE orders SET amount = 1 RETURNING ctid$$);
-SELECT refusal($$DELETE FROM orders RETURNING xmin$$);
-SELECT refusal($$UPDATE orders o SET amount = 1 FROM copied c WHERE o.ctid = c.ctid$$);
-SELECT refusal($$UPDATE copied c SET amount = 1 FROM orders o WHERE o.ctid = c.ctid$$);
-SELECT refusal($$UPDATE numbered SET _row_id = 1$$);
-SELECT refusal($$UPDATE orders SET id = NULL$$);
-SELECT refusal($$SELECT * FROM orders FOR UPDATE$$);
+SELECT try_sql($$DELETE FROM orders WHERE ctid = '(0,1)'$$);
+SELECT try_sql($$UPDATE orders SET amount = 1 RETURNING ctid$$);
+SELECT try_sql($$DELETE FROM orders RETURNING xmin$$);
+SELECT try_sql($$UPDATE orders o SET amount = 1 FROM copied c WHERE o.ctid = c.ctid$$);
+SELECT try_sql($$UPDATE copied c SET amount = 1 FROM orders o WHERE o.ctid = c.ctid$$);
+SELECT try_sql($$UPDATE numbered SET _row_id = 1$$);
+SELECT try_sql($$UPDATE orders SET id = NULL$$);
+SELECT try_sql($$SELECT * FROM orders FOR UPDATE$$);
 SET lakefdw.as_of = '2026-12-30';
-SELECT refusal($$UPDATE orders SET id = 1$$);
-SELECT refusal($$DELETE FROM orders$$);
-SELECT refusal($$TRUNCATE orders$$);
+SELECT try_sql($$UPDATE orders SET id = 1$$);
+SELECT try_sql($$DELETE FROM orders$$);
+SELECT try_sql($$TRUNCATE orders$$);
 RESET lakefdw.as_of;
 BEGIN READ ONLY;
 DELETE FROM orders;
@@ -189,8 +189,8 @@ $$;
 BEGIN;
 INSERT INTO evolving VALUES (77);
 SELECT move_on();
-SELECT refusal('SELECT * FROM evolving');
-SELECT refusal('DELETE FROM evolving');
+SELECT try_sql('SELECT * FROM evolving');
+SELECT try_sql('DELETE FROM evolving');
 ROLLBACK;
 -- Rows written with the previous schema can be read with the new one.
 BEGIN;

@@ -81,7 +81,7 @@ def check_text():
         head = text.split("*/", 1)[0]
         if not text.startswith("/*"):
             report(path, 1, "has no head comment")
-        elif os.path.basename(path) in head:
+        elif re.search(r"\b" + re.escape(os.path.basename(path)), head):
             report(path, 1, "the head comment repeats the file's name")
         for number, line in enumerate(text.split("\n"), 1):
             if re.search(r"(^|[^:\"'])//", line) and '"' not in line:

@@ -232,7 +232,7 @@ suite_isolation()
 	cat "$out/run.log"
 	if ls "$out"/*.diffs >/dev/null 2>&1; then
 		cat "$out"/*.diffs
-		mkdir -p results && cp "$out"/results/*.out results/
+		mkdir -p results/isolation && cp "$out"/results/*.out results/isolation/
 	fi
 	regress_counts "$out/run.log"
 	return $status

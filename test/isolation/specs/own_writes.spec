@@ -37,7 +37,7 @@ setup
 		RETURN 'locked';
 	EXCEPTION WHEN serialization_failure THEN
 		INSERT INTO local VALUES (1, 1);
-		RETURN 'refused';
+		RETURN 'errored';
 	END $$;
 }
 
