@@ -1,4 +1,4 @@
--- CREATE FOREIGN TABLE that makes the lake table
+-- Creating lake tables with create_if_missing, and lake.create_namespace.
 \getenv work LAKE_WORK
 -- the warehouse and its parent directory do not exist yet
 \set here :work '/made/warehouse'
@@ -6,8 +6,8 @@ CREATE SERVER made_server FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'here
 CREATE SCHEMA made;
 SET search_path = made, public;
 \getenv srcdir PG_ABS_SRCDIR
-\i :srcdir/sql/include/refusal.psql
--- the newest metadata file of a table of the catalog
+\i :srcdir/sql/include/try_sql.psql
+-- Returns the current metadata of a table in namespace a.b.
 CREATE FUNCTION metadata(name text) RETURNS jsonb LANGUAGE sql AS
   $$SELECT pg_read_file(metadata_location)::jsonb FROM lake.iceberg_tables WHERE table_namespace = 'a.b' AND table_name = name$$;
 
@@ -36,14 +36,14 @@ DELETE FROM kinds WHERE i4 = 5;
 SELECT content, sum(record_count) FROM lake.files('kinds') GROUP BY content ORDER BY content;
 INSERT INTO kinds (i4) VALUES (-1);
 
-\echo == it is there already: mapped
+\echo == an existing table is mapped
 CREATE FOREIGN TABLE again (i4 integer, s text) SERVER made_server
   OPTIONS (namespace 'a.b', "table" 'kinds', create_if_missing 'true', format_version '2');
 SELECT count(*), max(s) FROM again;
 CREATE FOREIGN TABLE columns_of () SERVER made_server OPTIONS (namespace 'a.b', "table" 'kinds', create_if_missing 'true');
 SELECT count(*) AS columns FROM pg_attribute WHERE attrelid = 'columns_of'::regclass AND attnum > 0;
 
-\echo == versions 1 and 3
+\echo == format versions 1 and 3
 CREATE FOREIGN TABLE v1 (a int) SERVER made_server OPTIONS (namespace 'a.b', "table" 'v1', create_if_missing 'true', format_version '1');
 CREATE FOREIGN TABLE v3 (a int) SERVER made_server OPTIONS (namespace 'a.b', "table" 'v3', create_if_missing 'true', format_version '3',
   properties '{"write.update.mode": "merge-on-read"}');
@@ -55,7 +55,7 @@ SELECT array_agg(a ORDER BY a) FROM v1;
 SELECT array_agg(a ORDER BY a) FROM v3;
 SELECT metadata('v3') ->> 'next-row-id' AS next_row_id;
 
-\echo == with the transaction: rolled back, in a savepoint, used at once, dropped and made again
+\echo == creation is transactional
 \set files 'SELECT count(*) FROM concat(current_setting(''my.here''), ''/a/b/'') ns, pg_ls_dir(ns) t, pg_ls_dir(ns || t || ''/metadata'') WHERE t LIKE ''temp-%'''
 SET my.here = :'here';
 BEGIN;
@@ -79,42 +79,42 @@ SELECT * FROM temp;
 DROP FOREIGN TABLE temp;
 SELECT count(*) FROM lake.iceberg_tables WHERE table_name = 'temp';
 
-\echo == what is refused
+\echo == error cases
 \set options 'SERVER made_server OPTIONS (namespace ''a.b'', "table" ''no'', create_if_missing ''true'''
-SELECT refusal('CREATE FOREIGN TABLE no () ' || :'options' || ')');
-SELECT refusal('CREATE FOREIGN TABLE no (a numeric) ' || :'options' || ')');
-SELECT refusal('CREATE FOREIGN TABLE no (a interval) ' || :'options' || ')');
-SELECT refusal('CREATE FOREIGN TABLE no (a int, "_pos" int) ' || :'options' || ')');
-SELECT refusal('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', partition_by ''day(a)'')');
-SELECT refusal('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', partition_by ''day(b)'')');
-SELECT refusal('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', sort_by ''a a'')');
-SELECT refusal('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', format_version ''4'')');
-SELECT refusal('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', properties ''[]'')');
-SELECT refusal('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', properties ''{"a": 1}'')');
-SELECT refusal('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', properties ''{"write.delete.mode": "no"}'')');
-SELECT refusal('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', properties ''{"format-version": "2"}'')');
-SELECT left(refusal('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', location ''/nowhere'')'), 25);
-SELECT refusal('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', ref ''main'')');
-SELECT refusal('CREATE FOREIGN TABLE no (a int) SERVER made_server OPTIONS (namespace ''a.b'', "table" ''no'', partition_by ''a'')');
+SELECT try_sql('CREATE FOREIGN TABLE no () ' || :'options' || ')');
+SELECT try_sql('CREATE FOREIGN TABLE no (a numeric) ' || :'options' || ')');
+SELECT try_sql('CREATE FOREIGN TABLE no (a interval) ' || :'options' || ')');
+SELECT try_sql('CREATE FOREIGN TABLE no (a int, "_pos" int) ' || :'options' || ')');
+SELECT try_sql('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', partition_by ''day(a)'')');
+SELECT try_sql('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', partition_by ''day(b)'')');
+SELECT try_sql('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', sort_by ''a a'')');
+SELECT try_sql('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', format_version ''4'')');
+SELECT try_sql('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', properties ''[]'')');
+SELECT try_sql('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', properties ''{"a": 1}'')');
+SELECT try_sql('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', properties ''{"write.delete.mode": "no"}'')');
+SELECT try_sql('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', properties ''{"format-version": "2"}'')');
+SELECT left(try_sql('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', location ''/nowhere'')'), 25);
+SELECT try_sql('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', ref ''main'')');
+SELECT try_sql('CREATE FOREIGN TABLE no (a int) SERVER made_server OPTIONS (namespace ''a.b'', "table" ''no'', partition_by ''a'')');
 SELECT count(*) FROM lake.iceberg_tables WHERE table_name = 'no';
 CREATE ROLE made_user;
 GRANT USAGE ON FOREIGN SERVER made_server TO made_user;
 GRANT ALL ON SCHEMA made TO made_user;
 SET ROLE made_user;
-SELECT refusal('CREATE FOREIGN TABLE no (a int) ' || :'options' || ')');
-SELECT refusal('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', location ''/nowhere'')');
+SELECT try_sql('CREATE FOREIGN TABLE no (a int) ' || :'options' || ')');
+SELECT try_sql('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', location ''/nowhere'')');
 RESET ROLE;
--- one that may map tables needs no rights on the catalog
+-- A role that may map tables needs no privileges on the catalog tables.
 ALTER SERVER made_server OPTIONS (ADD mapping 'usage');
 SET ROLE made_user;
 CREATE FOREIGN TABLE theirs (a int) SERVER made_server OPTIONS (namespace 'a.b', "table" 'theirs', create_if_missing 'true');
 INSERT INTO theirs VALUES (1);
 SELECT * FROM theirs;
--- but not to say where files go, beside those of others
-SELECT refusal('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', properties ''{"write.data.path": "/nowhere"}'')');
-SELECT refusal('CREATE FOREIGN TABLE no (a int) SERVER made_server OPTIONS (namespace ''a'', "table" ''../other/t'', create_if_missing ''true'')');
-SELECT refusal('CREATE FOREIGN TABLE no (a int) SERVER made_server OPTIONS (namespace ''a/b'', "table" ''t'', create_if_missing ''true'')');
-SELECT refusal($$SELECT lake.set_properties('theirs', '{"write.metadata.path": "/nowhere"}')$$);
+-- However, it cannot choose where the files are stored.
+SELECT try_sql('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', properties ''{"write.data.path": "/nowhere"}'')');
+SELECT try_sql('CREATE FOREIGN TABLE no (a int) SERVER made_server OPTIONS (namespace ''a'', "table" ''../other/t'', create_if_missing ''true'')');
+SELECT try_sql('CREATE FOREIGN TABLE no (a int) SERVER made_server OPTIONS (namespace ''a/b'', "table" ''t'', create_if_missing ''true'')');
+SELECT try_sql($$SELECT lake.set_properties('theirs', '{"write.metadata.path": "/nowhere"}')$$);
 RESET ROLE;
 
 \echo == namespaces with properties

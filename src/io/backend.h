@@ -7,7 +7,7 @@
  * store.h, file.h and uncommitted_files.h instead of calling a backend.
  *
  * To add a storage system, implement ObjectStoreOps, list it in the host's
- * StoreScheme array, and run test/fixtures/store_conformance.h against it.
+ * StoreScheme array, and run test/conformance/store_suite.h against it.
  */
 #ifndef LAKE_BACKEND_H
 #define LAKE_BACKEND_H
@@ -135,10 +135,10 @@ typedef struct ObjectStoreOps
 	StoreBackend *(*connect) (LakeArena *arena, const char *root, void *options);
 
 	/*
-	 * Open a file until arena is reset, and set its size and version.  Returns
-	 * NULL if it is absent.  Unless size is LAKE_SIZE_UNKNOWN, the backend may
-	 * skip the request.  Reads must then throw MISSING if the file is absent,
-	 * and CORRUPT if it has another size.
+	 * Open a file until arena is reset, and set its size and version.
+	 * Returns NULL if it is absent.  Unless size is LAKE_SIZE_UNKNOWN, the
+	 * backend may skip the request.  Reads must then throw MISSING if the
+	 * file is absent, and CORRUPT if it has another size.
 	 */
 	InputFile  *(*open) (StoreBackend *backend, LakeArena *arena,
 						 const char *path, int64_t size);
@@ -147,10 +147,10 @@ typedef struct ObjectStoreOps
 	void		(*read) (const ReadRange *range);
 
 	/*
-	 * Optional: fetch ranges of any of this backend's files in the background,
-	 * and return a handle for read_wait.  ranges lives as long as arena, and
-	 * resetting arena cancels the batch.  read_wait returns when one range is
-	 * filled, or throws that range's error; it is interruptible.
+	 * Optional: fetch ranges of any of this backend's files in the
+	 * background, and return a handle for read_wait.  ranges lives as long as
+	 * arena, and resetting arena cancels the batch.  read_wait returns when
+	 * one range is filled, or throws that range's error; it is interruptible.
 	 */
 	void	   *(*read_start) (StoreBackend *backend, LakeArena *arena,
 							   const ReadRange *ranges, int count);

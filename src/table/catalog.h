@@ -110,8 +110,8 @@ typedef struct CatalogOps
 
 	/*
 	 * List the entries of a namespace, sorted by name, or those of all
-	 * namespaces if it is NULL.  Return false if it does not exist.  Locations
-	 * may be omitted unless with_locations is set.
+	 * namespaces if it is NULL.  Return false if it does not exist.
+	 * Locations may be omitted unless with_locations is set.
 	 */
 	bool		(*list_tables) (Catalog *catalog, LakeArena *arena,
 								const char *name_space, bool with_locations,
@@ -202,8 +202,9 @@ typedef struct CatalogOps
 								   TableIdent ident, const char *location);
 
 	/*
-	 * Remove an entry but not its files; return false if there is none.  *last
-	 * receives its final version, whose location is NULL for a damaged entry.
+	 * Remove an entry but not its files; return false if there is none.
+	 * *last receives its final version, whose location is NULL for a damaged
+	 * entry.
 	 */
 	bool		(*drop_table) (Catalog *catalog, LakeArena *arena,
 							   TableIdent ident, TableHandle *last);

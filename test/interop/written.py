@@ -1,8 +1,8 @@
-"""Tables that PostgreSQL writes, and what each engine finds in them.
+"""Helpers for reading tables written by lakefdw in each engine.
 
-A Lake is the hosted catalog with its engines; a Table of it has a heap table
-beside it, to which the same statements are applied: every reader must find the
-rows of the heap.
+A Lake holds the engines that are connected to the hosted catalog.  A Table
+pairs a lake table with a heap table.  Both receive the same statements, so
+every engine must return the rows of the heap table.
 """
 
 import re
@@ -14,7 +14,7 @@ from engines import run
 from rows import (canonical, check, our_rows, psql, quoted, same, shortest,
                   spark_rows)
 
-# columns of files of version 3 that are no table's
+# Row lineage columns, which v3 data files can have in addition to the schema.
 LINEAGE = ["_row_id", "_last_updated_sequence_number"]
 
 
@@ -33,7 +33,7 @@ class Lake:
 
 
 class Table:
-    """A lake table that exists, mapped, and its heap."""
+    """Maps an existing lake table, and creates a matching heap table."""
 
     def __init__(self, lake, space, name, for_spark=True):
         self.lake, self.space, self.name = lake, space, name
@@ -49,7 +49,8 @@ class Table:
                self.local))
 
     def both(self, statement):
-        """Runs a statement, with the table as %s, on lake and heap."""
+        """Runs a statement on both tables; %s is replaced with the table name.
+        """
         for relation in (self.local, self.heap):
             status, _, err = psql(statement.replace("%s", relation))
             if status != 0:
@@ -60,7 +61,7 @@ class Table:
     def pyiceberg(self):
         return self.lake.catalog.load_table(self.ident)
 
-    # ---- the rows that each reader finds ----
+    # ---- reading the table in each engine ----
 
     def expected(self):
         rows, err = our_rows(self.heap)
@@ -68,39 +69,41 @@ class Table:
             check(self.heap, False, err)
         return rows or []
 
-    def by_spark(self, version="", vectorised=True):
-        self.lake.spark.vectorised(vectorised)
+    def by_spark(self, version="", vectorized=True):
+        self.lake.spark.vectorized(vectorized)
         try:
             return spark_rows(self.lake.spark, "SELECT * FROM %s %s"
                               % (self.spark_name, version)), ""
         except Exception as error:
             return None, error
         finally:
-            self.lake.spark.vectorised(True)
+            self.lake.spark.vectorized(True)
 
     def by_pyiceberg(self, snapshot=None):
         try:
             rows = self.pyiceberg().scan(snapshot_id=snapshot).to_arrow()
-            return list(map(vague, of_arrow(rows))), ""
+            return list(map(empty_as_null, arrow_rows(rows))), ""
         except Exception as error:
             return None, error
 
     def compare(self, name):
-        """What everybody reads now."""
+        """Compares the current rows in lakefdw, Spark and PyIceberg with the
+        heap.
+        """
         name = "%s %s" % (self.ident, name)
         expected = self.expected()
         ours, err = our_rows(self.local)
         same(name + " by us", ours, expected, err)
         if self.for_spark:
-            for vectorised in (True, False):
-                rows, err = self.by_spark(vectorised=vectorised)
-                same("%s by Spark, %svectorised" % (
-                    name, "" if vectorised else "not "), rows, expected, err)
+            for vectorized in (True, False):
+                rows, err = self.by_spark(vectorized=vectorized)
+                same("%s by Spark, %svectorized" % (
+                    name, "" if vectorized else "not "), rows, expected, err)
         rows, err = self.by_pyiceberg()
-        same(name + " by PyIceberg", rows, list(map(vague, expected)), err)
+        same(name + " by PyIceberg", rows, list(map(empty_as_null, expected)), err)
 
     def compare_versions(self):
-        """Every snapshot that there is, ours by lake.at."""
+        """Compares lake.at with Spark and PyIceberg for every snapshot."""
         for number in snapshots(self):
             name = "%s at %d" % (self.ident, number)
             ours, err = our_rows("lake.at(NULL::%s, snapshot => %d)"
@@ -113,15 +116,17 @@ class Table:
                 same(name + " by Spark", rows, ours, err)
             rows, err = self.by_pyiceberg(number)
             same(name + " by PyIceberg", rows,
-                 list(map(vague, ours)), err)
+                 list(map(empty_as_null, ours)), err)
 
     def compare_duckdb(self, name):
-        """Only of tables without deletes: DuckDB is given the files alone."""
+        """Reads the data files in DuckDB.  The table must have no delete
+        files.
+        """
         files = [task.file.file_path.removeprefix("file://")
                  for task in self.pyiceberg().scan().plan_files()]
         expected = self.expected()
         try:
-            rows = of_arrow(self.lake.duckdb.sql(
+            rows = arrow_rows(self.lake.duckdb.sql(
                 "SELECT * FROM read_parquet($files, union_by_name => true,"
                 " hive_partitioning => false)",
                 params={"files": files}).to_arrow_table()) if files else []
@@ -139,7 +144,7 @@ def snapshots(table):
         % table.local.replace("'", "''")).split()]
 
 
-def of_arrow(table):
+def arrow_rows(table):
     import pyarrow as pa
 
     found = table.to_pylist(maps_as_pydicts="strict")
@@ -150,17 +155,17 @@ def of_arrow(table):
     return [{k: canonical(v) for k, v in row.items()} for row in found]
 
 
-def vague(value):
+def empty_as_null(value):
     """PyIceberg 0.12.0 reads a NULL list or map of structs as an empty one."""
     if isinstance(value, dict):
-        return {k: vague(v) for k, v in value.items()}
+        return {k: empty_as_null(v) for k, v in value.items()}
     if isinstance(value, list) and value:
-        return [vague(v) for v in value]
+        return [empty_as_null(v) for v in value]
     return None if value == [] else value
 
 
 def renamed(value):
-    """Undoes the spelling of names that Parquet columns have."""
+    """Decodes the _xHH escapes in Parquet column names."""
     if isinstance(value, dict):
         return {original(k): renamed(v) for k, v in value.items()}
     if isinstance(value, list):

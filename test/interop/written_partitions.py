@@ -1,4 +1,6 @@
-"""Partition values, which must be Java's own for each row."""
+"""Checks that lakefdw computes the same partition values as Iceberg's Java
+library.
+"""
 
 import random
 
@@ -8,22 +10,23 @@ from written import Table
 from written_types import insert
 
 
-
-def above_the_least(kind):
-    """Without values whose truncation has a digit more, which Java refuses."""
-    def make(pick):
-        value = kind.make(pick)
+def truncatable(kind):
+    """Excludes values that exceed the precision when truncated; Java rejects
+    them.
+    """
+    def make(rng):
+        value = kind.make(rng)
         return value.lstrip("-") if value.startswith("-99") else value
     return values.Scalar(kind.lake, kind.column, make, number=True)
 
 
-# column -> (kind, transforms as Spark SQL spells them, its functions' names)
+# column -> (kind, transforms in Spark SQL syntax)
 TRANSFORMS = {
     "i": (values.INT, ["bucket(16, i)", "truncate(10, i)"]),
     "l": (values.LONG, ["bucket(7, l)", "truncate(1000, l)"]),
-    "n": (above_the_least(values.DECIMALS[3]),
+    "n": (truncatable(values.DECIMALS[3]),
           ["bucket(16, n)", "truncate(50, n)"]),
-    "n38": (above_the_least(values.DECIMALS[6]),
+    "n38": (truncatable(values.DECIMALS[6]),
             ["bucket(16, n38)", "truncate(7, n38)"]),
     "t": (values.STRING, ["bucket(16, t)", "truncate(3, t)"]),
     "bi": (values.BINARY, ["bucket(16, bi)", "truncate(2, bi)"]),
@@ -50,7 +53,7 @@ def spark_type(kind):
 
 
 def field_name(transform, column):
-    """As Spark names the partition field."""
+    """Returns Spark's name for a partition field."""
     kind = transform.partition("(")[0]
     return column + {"bucket": "_bucket", "truncate": "_trunc",
                      "years": "_year", "months": "_month", "days": "_day",
@@ -68,7 +71,8 @@ def create(lake, name, columns, transforms, version):
 
 
 def compare_values(table, transforms):
-    """Each row's partition against what Java's functions say of the row."""
+    """Compares each row's partition value with the result of Java's transform.
+    """
     for column, transform in transforms:
         field = "_partition." + field_name(transform, column)
         call = transform
@@ -81,16 +85,17 @@ def compare_values(table, transforms):
             "SELECT %s AS row, %s AS partition, %s AS expected FROM %s"
             " WHERE NOT (%s <=> %s)" % (column, field, call, table.spark_name,
                                         field, call)).collect()
-        check("%s: %s is Java's" % (table.ident, transform), not wrong,
+        check("%s: %s matches Java" % (table.ident, transform), not wrong,
               wrong[:3])
 
 
 def compare_partitions(lake, seed):
     lake.namespace("parts")
-    pick = random.Random(seed)
+    rng = random.Random(seed)
     every = [(column, transform) for column, (_, transforms) in
              TRANSFORMS.items() for transform in transforms]
-    # two fields a table: from different ends, so that most differ in kind
+    # Use up to three fields per table, from distant parts of the list for
+    # variety.
     for number in range((len(every) + 2) // 3):
         chosen = every[number::(len(every) + 2) // 3]
         columns = {"k": values.LONG, **{
@@ -98,7 +103,7 @@ def compare_partitions(lake, seed):
         table = create(lake, "t%d" % number, columns,
                        [transform for _, transform in chosen],
                        1 + number % 3)
-        insert(table, columns, pick, 40)
-        insert(table, columns, pick, 10)
+        insert(table, columns, rng, 40)
+        insert(table, columns, rng, 10)
         table.compare("partitioned by %s" % [t for _, t in chosen])
         compare_values(table, chosen)

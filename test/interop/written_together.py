@@ -1,11 +1,13 @@
 """PostgreSQL, Spark and PyIceberg write to one table at the same time.
 
-Each writer adds rows, changes and deletes its own, and counts in a row that all
-share, while Spark writes the files anew.  Who is refused has changed nothing; what
-was acknowledged is there once, for every reader, and no deleted row comes back.
+Each writer inserts, updates and deletes its own rows and increments a shared
+counter row, while Spark also compacts the table.  A rejected commit must
+change nothing, every engine must see each acknowledged change exactly once,
+and no deleted row may reappear.
 
-They go on in rounds of one commit each, or the fastest would win all races.  In
-some rounds rows are only added, which hinders nobody.  INTEROP_ROUNDS makes more.
+Writers make one commit per round, since otherwise the fastest would win every
+race.  In every third round they only insert, which cannot conflict.
+INTEROP_ROUNDS sets the number of rounds.
 """
 
 import os
@@ -18,8 +20,8 @@ from rows import check
 from written import Table
 
 ROUNDS = int(os.environ.get("INTEROP_ROUNDS", "6"))
-# what engines say of a commit that they did not make
-REFUSALS = ("CommitFailed", "ValidationException", "Cannot commit",
+# Fragments of the engines' error messages for commit conflicts.
+CONFLICT_MESSAGES = ("CommitFailed", "ValidationException", "Cannot commit",
             "Found conflicting", "Missing required files",
             "could not serialize", "has changed since",
             "concurrently modified")
@@ -36,15 +38,17 @@ HISTORIES = {
 
 
 class Writer(threading.Thread):
-    """Knows which of its rows there must be, and how often it has counted."""
+    """A thread that tracks its expected rows and its increments of the
+    counter.
+    """
 
-    def __init__(self, table, number, seed, together):
+    def __init__(self, table, number, seed, barrier):
         super().__init__()
         self.table, self.first = table, number * 1_000_000
-        self.together, self.delay, self.length = together, 0, 0
+        self.barrier, self.delay, self.length = barrier, 0, 0
         self.random = random.Random(seed + number)
         self.rows, self.counted = {}, 0
-        self.committed, self.refused, self.failures = 0, 0, []
+        self.committed, self.rejected, self.failures = 0, 0, []
 
     def attempt(self, action, *arguments):
         try:
@@ -53,17 +57,17 @@ class Writer(threading.Thread):
             return True
         except Exception as error:
             text = "%s: %s" % (type(error).__name__, error)
-            if any(refusal in text for refusal in REFUSALS):
-                self.refused += 1
+            if any(message in text for message in CONFLICT_MESSAGES):
+                self.rejected += 1
             else:
                 self.failures.append(text[:1000])
             return False
 
-    def step(self, only_adds):
-        pick = 0 if only_adds else self.random.random()
+    def step(self, insert_only):
+        pick = 0 if insert_only else self.random.random()
         key = self.random.choice(list(self.rows)) if self.rows else None
         if key is None or pick < 0.4:
-            key = self.first + self.committed + self.refused + 1
+            key = self.first + self.committed + self.rejected + 1
             if self.attempt(self.add, key):
                 self.rows[key] = 0
         elif pick < 0.6:
@@ -80,16 +84,18 @@ class Writer(threading.Thread):
 
     def run(self):
         for number in range(ROUNDS):
-            self.together.wait()
+            self.barrier.wait()
             begun = time.monotonic()
             time.sleep(self.delay)
             self.step(number % 3 == 0)
-            self.together.wait()
+            self.barrier.wait()
             self.length = time.monotonic() - begun
 
 
 class PostgreSQL(Writer):
-    """Commits at any moment of what the slower ones do."""
+    """Waits a random time, so that its commits overlap the slower engines'
+    work.
+    """
 
     def run(self):
         self.connection = engines.connect()
@@ -97,8 +103,8 @@ class PostgreSQL(Writer):
         super().run()
         self.connection.close()
 
-    def step(self, only_adds):
-        super().step(only_adds)
+    def step(self, insert_only):
+        super().step(insert_only)
         self.delay = self.random.random() * self.length
 
     def run_sql(self, statement):
@@ -118,7 +124,7 @@ class Spark(Writer):
 
 
 class Compaction(Writer):
-    def step(self, _only_adds):
+    def step(self, _insert_only):
         self.attempt(self.run_sql, "CALL lake.system.rewrite_data_files("
                      "table => '%s', options => map('rewrite-all', 'true'))")
 
@@ -127,10 +133,10 @@ class Compaction(Writer):
 
 
 class PyIceberg(Writer):
-    """Appends only: it rewrites whole files to change a row."""
+    """Only appends, because PyIceberg rewrites whole files to change a row."""
 
-    def step(self, _only_adds):
-        key = self.first + self.committed + self.refused + 1
+    def step(self, _insert_only):
+        key = self.first + self.committed + self.rejected + 1
         if self.attempt(self.add, key):
             self.rows[key] = 0
 
@@ -151,10 +157,10 @@ def compare_together(lake, seed):
         table = Table(lake, "together", name)
         table.both("INSERT INTO %s VALUES (0, 0);")
         kinds = [PostgreSQL, PostgreSQL, Spark, Compaction]
-        # PyIceberg does not write version 3
+        # PyIceberg cannot write format version 3.
         kinds += [PyIceberg] if properties["format-version"] == "2" else []
-        together = threading.Barrier(len(kinds), timeout=300)
-        writers = [kind(table, number + 1, seed, together)
+        barrier = threading.Barrier(len(kinds), timeout=300)
+        writers = [kind(table, number + 1, seed, barrier)
                    for number, kind in enumerate(kinds)]
         for writer in writers:
             writer.start()
@@ -162,8 +168,8 @@ def compare_together(lake, seed):
             writer.join()
         for writer in writers:
             who = "%s %s" % (table.ident, type(writer).__name__)
-            print("    %s: %d committed, %d refused"
-                  % (who, writer.committed, writer.refused))
+            print("    %s: %d committed, %d rejected"
+                  % (who, writer.committed, writer.rejected))
             check(who, not writer.failures and writer.committed > 0,
                   writer.failures)
         rows = {0: sum(writer.counted for writer in writers)}

@@ -1,11 +1,11 @@
-"""Values of every type that we write, as other engines read them."""
+"""Writes values of many types, and checks that other engines read them back."""
 
 import random
 
 import values
 from written import Table
 
-# Spark knows neither times nor, as a column to read, another uuid than text
+# Spark does not support time, and reads uuid as a string.
 COLUMNS = {
     "id": values.LONG, "boolean": values.BOOLEAN, "int": values.INT,
     "float": values.FLOAT, "double": values.DOUBLE, "date": values.DATE,
@@ -39,16 +39,16 @@ def create(lake, space, name, columns, version, for_spark=True, **properties):
         "%s.%s" % (space, name), values.lake_schema(columns),
         properties={"format-version": str(min(version, 2)), **properties})
     if version > 2:
-        # PyIceberg reads them and does not write them
+        # PyIceberg can read format version 3, but cannot write it.
         lake.spark.run("ALTER TABLE lake.%s.`%s` SET TBLPROPERTIES"
                        " ('format-version'='%d')" % (space, name, version))
     return Table(lake, space, name, for_spark)
 
 
-def insert(table, columns, pick, count):
+def insert(table, columns, rng, count):
     rows = ["(%s)" % ", ".join(["NULL"] * len(columns))] + [
-        values.row_sql(columns, pick) for _ in range(count)]
-    # the text of a statement is the same for both
+        values.row_sql(columns, rng) for _ in range(count)]
+    # Generate the rows once, so that both tables get the same values.
     table.both("INSERT INTO %%s VALUES %s;" % ", ".join(rows).replace(
         "%s", "%%s"))
 
@@ -57,11 +57,11 @@ def compare_types(lake, seed):
     lake.namespace("types")
     columns = {**COLUMNS, **NESTED}
     for version in (1, 2, 3):
-        pick = random.Random(seed + version)
+        rng = random.Random(seed + version)
         table = create(lake, "types", "v%d" % version, columns, version)
         table.compare("empty")
         for count in (60, 0, 5):
-            insert(table, columns, pick, count)
+            insert(table, columns, rng, count)
         table.compare("of all types")
         if version == 3:
             table.compare_versions()

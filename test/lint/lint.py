@@ -1,6 +1,6 @@
-"""The rules of the tree that no compiler checks; DEVELOPING.md says why each.
+"""Checks the conventions of DEVELOPING.md that the compiler cannot enforce.
 
-Prints one line a finding and exits 1 if there is any.
+Prints one line per finding, and exits 1 if there are any.
 """
 
 import collections
@@ -43,7 +43,7 @@ SOURCES = files("src/**/*.[ch]")
 
 
 def functions(text):
-    """(name, first line, last line) of function bodies at column 0."""
+    """Yields (name, first line, last line) for each function body."""
     lines = text.split("\n")
     for i, line in enumerate(lines):
         if line == "{" and i > 0:
@@ -61,15 +61,15 @@ def functions(text):
             yield name[1], i + 1, end + 1
 
 
-def check_budgets():
+def check_size_limits():
     for path in SOURCES:
         text = read(path)
         count = text.count("\n")
         if count > FILE_LINES:
-            report(path, 1, "%d lines, %d at most" % (count, FILE_LINES))
+            report(path, 1, "%d lines, the limit is %d" % (count, FILE_LINES))
         for name, first, last in functions(text):
             if last - first > FUNCTION_LINES:
-                report(path, first, "%s has %d lines, %d at most"
+                report(path, first, "%s has %d lines, the limit is %d"
                        % (name, last - first, FUNCTION_LINES))
 
 
@@ -81,18 +81,18 @@ def check_text():
         head = text.split("*/", 1)[0]
         if not text.startswith("/*"):
             report(path, 1, "has no head comment")
-        elif os.path.basename(path) in head:
+        elif re.search(r"\b" + re.escape(os.path.basename(path)), head):
             report(path, 1, "the head comment repeats the file's name")
         for number, line in enumerate(text.split("\n"), 1):
             if re.search(r"(^|[^:\"'])//", line) and '"' not in line:
                 report(path, number, "// comment")
             if re.search(r"\b(TO" r"DO|FIX" r"ME|X" r"XX|HA" r"CK)\b", line):
-                report(path, number, "unfinished mark")
+                report(path, number, "marker for unfinished work")
             if line != line.rstrip():
-                report(path, number, "trailing white space")
+                report(path, number, "trailing whitespace")
     for name, paths in names.items():
         if len(paths) > 1 and not name.endswith("_int.h"):
-            report(paths[0], 1, "not the only file of this name: %s"
+            report(paths[0], 1, "duplicate file name: %s"
                    % ", ".join(paths[1:]))
 
 
@@ -133,7 +133,7 @@ def check_documented():
             ("sql", sql, function)):
         found = re.findall(pattern, text, re.M)
         if not found:
-            report(path, 1, "no names found: does the lint know its form?")
+            report(path, 1, "no names found; update the pattern in lint.py")
         for name in sorted(set(found)):
             if "`%s`" % name not in readme and name + "(" not in readme:
                 report("README.md", 1, "does not document %s of %s"
@@ -159,15 +159,15 @@ def check_exports():
             report("Makefile", 1, "lakefdw.so has injection points")
 
 
-def check_released_parts():
+def check_released_scripts():
     for path, digest in RELEASED_SCRIPTS.items():
         text = re.sub(r"(?m)^(--.*)?\n", "", read(path)).encode()
         if hashlib.sha256(text).hexdigest()[:16] != digest:
             report(path, 1, "has changed since it was released")
 
 
-for check in (check_budgets, check_text, check_tests_listed,
-              check_documented, check_exports, check_released_parts):
+for check in (check_size_limits, check_text, check_tests_listed,
+              check_documented, check_exports, check_released_scripts):
     check()
 print("\n".join(findings + ["lint: %d findings" % len(findings)]))
 sys.exit(1 if findings else 0)

@@ -1,10 +1,11 @@
-# Whatever ends a transaction, wherever it is: the table's pointer names a
-# complete snapshot, lake and local tables agree, nothing committed is missing,
-# nothing aborted is there, and the next commit works.
+# Interrupts transactions at each stage of a commit, by cancellation,
+# termination or a crash.  Afterwards the catalog must reference a complete
+# snapshot, lake and local tables must agree, exactly the committed changes
+# must be visible, and the next commit must succeed.
 #
-# Each transaction also writes its number into a local table, which so says what
-# each lake table must hold.  All kinds of writes are held at the same place, and
-# ended at the same time.
+# Each transaction also records its number in a local table, which determines
+# the expected contents of the lake tables.  One session for each kind of write
+# is paused at the same point, and all are interrupted together.
 use strict;
 use warnings;
 use Lake;
@@ -34,7 +35,7 @@ $node->safe_psql('postgres', "
 	INSERT INTO $_ SELECT g, 0 FROM generate_series(1, 50) g")
 	foreach 'cow', 'mor', 'vectors', 'from_lake', 'to_lake', 'account';
 
-# n is the transaction's number
+# "n" is replaced with the transaction's number.
 my %kinds = (
 	added => 'INSERT INTO added SELECT n, g FROM generate_series(1, 3) g',
 	cow => 'UPDATE cow SET v = n WHERE id % 2 = 0',
@@ -48,7 +49,7 @@ my %kinds = (
 		UPDATE to_lake SET v = v + 1 WHERE id = 1;
 		UPDATE account SET v = v + 1 WHERE id = 1');
 
-# each: the lake table is what the log says
+# Lists the tables whose contents do not match the log.
 my $agree = q{SELECT concat_ws(' ',
 	CASE WHEN (SELECT array_agg((id, v) ORDER BY id, v) FROM added) IS DISTINCT FROM
 		(SELECT array_agg((n, g) ORDER BY n, g) FROM log, generate_series(1, 3) g
@@ -92,37 +93,39 @@ sub transaction
 	return "BEGIN; INSERT INTO log VALUES ($number, '$kind'); $sql; $more COMMIT;";
 }
 
-# ---- where and how ----
+# ---- pausing and interrupting commits ----
 
-# each kind's session, held at a place; and what holds them
-sub hold
+# Pauses one session for each kind of write at $point.  Returns the session
+# that blocks them, followed by the paused sessions.
+sub pause_at
 {
-	my ($place) = @_;
+	my ($point) = @_;
 	my $holder = open_session($node);
 	my @sessions;
 	my %also = (setting => '', within => '');
 
-	if ($place eq 'before-commit-record')
+	if ($point eq 'before-commit-record')
 	{
-		# who notifies waits, after our callback, for others who do
+		# NOTIFY takes a global lock after our pre-commit callback.  The holder
+		# keeps that lock while it waits for a synchronous standby.
 		do_sql($holder, "SET synchronous_commit = 'on';");
 		$also{within} = 'NOTIFY place;';
 	}
-	elsif ($place eq 'after-commit-record')
+	elsif ($point eq 'after-commit-record')
 	{
 		$also{setting} = "SET synchronous_commit = 'on';";
 	}
 	else
 	{
-		do_sql($holder, "SELECT pg_advisory_lock(hashtext('$place'));");
-		$also{setting} = "SET lakefdw.injection_point = '$place';";
+		do_sql($holder, "SELECT pg_advisory_lock(hashtext('$point'));");
+		$also{setting} = "SET lakefdw.injection_point = '$point';";
 	}
 	foreach my $kind (sort keys %kinds)
 	{
 		push @sessions, open_session($node, "
 			SET synchronous_commit = 'local'; $also{setting}");
 	}
-	if ($place =~ /commit-record/)
+	if ($point =~ /commit-record/)
 	{
 		$node->safe_psql('postgres', "SET synchronous_commit = 'local';
 			ALTER SYSTEM SET synchronous_standby_names = 'nobody';
@@ -135,15 +138,15 @@ sub hold
 	my $at = 0;
 	send_sql($sessions[$at++], transaction($_, $also{within}))
 		foreach sort keys %kinds;
-	ok(wait_blocked($node, @sessions), "all are held $place");
+	ok(wait_blocked($node, @sessions), "all sessions are paused at $point");
 	return ($holder, @sessions);
 }
 
-sub let_go
+sub resume
 {
-	my ($place, $holder) = @_;
+	my ($point, $holder) = @_;
 
-	if ($place =~ /commit-record/)
+	if ($point =~ /commit-record/)
 	{
 		$node->safe_psql('postgres', "SET synchronous_commit = 'local';
 			ALTER SYSTEM RESET synchronous_standby_names; SELECT pg_reload_conf()");
@@ -167,51 +170,51 @@ my %ends = (
 	cancel => sub {
 		$node->safe_psql('postgres', 'SELECT ' .
 			join(',', map { "pg_cancel_backend($_->{pid})" } @_));
-		$_->{said} = result_of($_) foreach @_;
+		$_->{output} = result_of($_) foreach @_;
 	});
 
-foreach my $place ('before-put', 'after-put', 'before-swap', 'after-swap',
+foreach my $point ('before-put', 'after-put', 'before-swap', 'after-swap',
 	'before-commit-record', 'after-commit-record')
 {
 	foreach my $end ('cancel', 'terminate', 'kill -9', 'kill -9 of the postmaster')
 	{
-		my $name = "$end, $place";
+		my $name = "$end, $point";
 		my %files = map { $_ => scalar all_files($node, $_) } @tables;
 		my %temporary = map { $_ => scalar temporary_files($node, $_) } @tables;
-		my ($holder, @sessions) = hold($place);
-		my $is_durable = $place eq 'after-commit-record';
+		my ($holder, @sessions) = pause_at($point);
+		my $is_durable = $point eq 'after-commit-record';
 
 		$ends{$end}->(@sessions);
 		# A terminated backend reports the error before it deletes its files.
 		poll('the backends to exit', sub { !kill 0, map { $_->{pid} } @sessions })
 			if $end eq 'terminate';
-		let_go($place, $holder);
+		resume($point, $holder);
 		is($node->safe_psql('postgres', "SELECT count(*) FROM log
 			WHERE n = $number"), $is_durable ? scalar keys %kinds : 0,
 			"$name: " . ($is_durable ? 'all are committed' : 'none is committed'));
 		is($node->safe_psql('postgres', $agree), '',
 			'... and lake tables agree with local ones');
-		is(damage_of($node, @tables), '', '... and are complete');
+		is(find_damage($node, @tables), '', '... and are complete');
 		if ($end eq 'cancel' && !$is_durable)
 		{
 			is(join(' ', map { scalar all_files($node, $_) - $files{$_} } @tables),
-				'0 0 0 0 0 0 0 0', '... with no file more');
-			is(scalar(grep { $_->{said} =~ /ERROR:  57014/ } @sessions),
-				scalar @sessions, '... and 57014 for each');
+				'0 0 0 0 0 0 0 0', '... no new files remain');
+			is(scalar(grep { $_->{output} =~ /ERROR:  57014/ } @sessions),
+				scalar @sessions, '... and each session reports 57014');
 		}
 		is(join(' ', map { scalar temporary_files($node, $_) - $temporary{$_} } @tables),
-			'0 0 0 0 0 0 0 0', '... with no temporary file more')
+			'0 0 0 0 0 0 0 0', '... no new temporary files remain')
 			if $end eq 'terminate' || $end eq 'cancel';
 		$number++;
 		$node->safe_psql('postgres', transaction($_, '')) foreach sort keys %kinds;
-		is($node->safe_psql('postgres', $agree), '', '... the next commits work');
-		is(damage_of($node, @tables), '', '... and complete tables');
+		is($node->safe_psql('postgres', $agree), '', '... the next commits succeed');
+		is(find_damage($node, @tables), '', '... and leave the tables complete');
 		$_->{handle}->kill_kill foreach @sessions, $holder;
 	}
 }
-is(join('', map { damage_of_history($node, $_) } @tables), '',
+is(join('', map { find_history_damage($node, $_) } @tables), '',
 	'every snapshot can be read');
 cmp_ok(scalar(grep { /\.tmp$/ } map { all_files($node, $_) } @tables), '>', 0,
-	'kills have left temporary files, which nobody took for data');
+	'the crashes left temporary files, which readers ignored');
 $node->stop;
 done_testing();

@@ -70,7 +70,7 @@ $primary->safe_psql('postgres', 'TRUNCATE lake.deletion_queue');
 # ---- backups, after which the table is rewritten and its history expires ----
 
 my $backup_time = sql($primary, 'SELECT now()');
-my $backup_pointer = pointer($primary, 'orders');
+my $backup_metadata = metadata_location($primary, 'orders');
 $primary->command_ok([ 'pg_dump', '-Fc', '--include-foreign-data=lake', '-f', "$temp/full", 'postgres' ], 'dump with data');
 $primary->command_ok([ 'pg_dump', '-Fc', '-f', "$temp/catalog", 'postgres' ], 'dump');
 $primary->backup('base');
@@ -88,7 +88,7 @@ like(sql($primary, "BEGIN; $_", 'restored'), $no_write, '... and rejects ' . sub
 	"SELECT lake.repair_table('lake', 'shop.orders')", create_table('other');
 is(sql($primary, "$claim INSERT INTO orders VALUES (3); $rows", 'restored'), '1,3', 'it writes once claimed');
 like(sql($primary, $expire, 'restored'), qr/55000.*database "postgres" may still need/,
-	'it cannot delete beside the original');
+	'it cannot delete files while the original exists');
 like(sql($primary, "SELECT lake.remove_orphan_files('orders', dry_run => false)"),
 	qr/55000.*written by database "restored"/s, '... nor can the original');
 like(sql($primary, $process_now), qr/^f\|t.*written by database "restored"/s, '... not even what it had queued');
@@ -111,9 +111,9 @@ like(sql($primary, 'INSERT INTO orders VALUES (0)', 'cloned'), $no_write, 'a cop
 $primary->safe_psql('cloned', "$claim TRUNCATE orders");
 $primary->safe_psql('postgres', 'CREATE DATABASE recloned TEMPLATE cloned; DROP DATABASE cloned');
 like(sql($primary, "$claim $_", 'recloned'), qr/55000.*database "rebuilt" may still need/,
-	'a claimed copy of a copy cannot delete beside an idle original') foreach $expire, $process_now;
+	'a claimed copy of a copy cannot delete files that an idle original needs') foreach $expire, $process_now;
 is(sql($primary, "BEGIN; UPDATE lake.catalog_identity SET copied_from = NULL; $claim $expire ROLLBACK", 'recloned'),
-	'', '... unless told to');
+	'', '... unless copied_from is cleared');
 is(sql($primary, "DROP DATABASE rebuilt; $expire $process_now", 'recloned'), 't|f', '... or the original is dropped');
 $primary->safe_psql('postgres', 'DROP DATABASE recloned');
 
@@ -143,14 +143,14 @@ $node = start_copy('pitr', $primary, 'recovery', 'recovery_target = immediate', 
 $node->restart;
 is(sql($node, $rows), '1', 'point-in-time recovery finds its files');
 like(sql($node, 'INSERT INTO orders VALUES (0)'), $no_write, '... and needs a claim');
-rename $backup_pointer, "$temp/pointer" or BAIL_OUT("rename: $!");
+rename $backup_metadata, "$temp/metadata" or BAIL_OUT("rename: $!");
 like(sql($node, $rows), qr/58P01/, 'a table whose metadata file is gone');
 is(sql($node, "$claim
 	SELECT table_name, repaired
 	FROM lake.tables('lake'), lake.repair_table('lake', namespace || '.' || table_name, '$backup_time')
 	WHERE table_type = 'TABLE';
 	INSERT INTO orders VALUES (4); $rows"), "orders|t\n1,4", '... is repaired to the time of the backup');
-rename "$temp/pointer", $backup_pointer or BAIL_OUT("rename: $!");
+rename "$temp/metadata", $backup_metadata or BAIL_OUT("rename: $!");
 $node->stop;
 
 # ---- failover to a standby that lags ----

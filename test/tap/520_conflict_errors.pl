@@ -1,5 +1,5 @@
-# What a conflict's error says: SQLSTATE, table, the snapshot that was read and the
-# one that is there now, both operations, what stands in the way, and the cure.
+# Checks the contents of conflict errors: the SQLSTATE, the table, the base and
+# current snapshots, both operations, the cause, and the hint.
 use strict;
 use warnings;
 use Lake;
@@ -18,7 +18,7 @@ my %snapshot = map { +"write.$_.isolation-level" => 'snapshot' } 'update', 'dele
 my $session = open_session($node);
 my $other = open_session($node);
 
-# a table of two files for a case of its own
+# Creates a table for the next case, by default with two data files.
 sub next_table
 {
 	my (%options) = @_;
@@ -37,12 +37,12 @@ sub current
 		FROM lake.refs('$table') WHERE name = 'main'");
 }
 
-# One session has done something, another one commits, and the first is refused;
-# TABLE stands for the table's name.
-sub refused
+# Runs $mine in one session, commits $theirs in another, and checks the error
+# that the first session then gets.  TABLE is replaced with the table's name.
+sub check_conflict
 {
 	my ($name, $mine, $theirs, %expect) = @_;
-	my ($before, $after, $said);
+	my ($before, $after, $output);
 
 	$before = current();
 	$mine =~ s/\bTABLE\b/$table/g;
@@ -50,14 +50,14 @@ sub refused
 	is(do_sql($session, $mine), '', "$name: begins");
 	is(do_sql($other, $theirs), '', '... another session commits');
 	$after = current();
-	$said = do_sql($session, $expect{last} // 'COMMIT;');
+	$output = do_sql($session, $expect{last} // 'COMMIT;');
 	do_sql($session, 'ROLLBACK;') if $expect{last};
-	like($said, qr/^(psql:\S+ )?ERROR:  40001: could not serialize access to lake table "db\.$table" due to a concurrent commit$/m,
+	like($output, qr/^(psql:\S+ )?ERROR:  40001: could not serialize access to lake table "db\.$table" due to a concurrent commit$/m,
 		'... SQLSTATE and table');
-	like($said, qr/^DETAIL:  $expect{reason} /m, '... what stands in the way');
-	like($said, qr/^DETAIL:.* The transaction$expect{operation} is based on snapshot $before of table "db\.$table"\. The table's current snapshot is $after, operation $expect{theirs}\.$/m,
+	like($output, qr/^DETAIL:  $expect{reason} /m, '... cause');
+	like($output, qr/^DETAIL:.* The transaction$expect{operation} is based on snapshot $before of table "db\.$table"\. The table's current snapshot is $after, operation $expect{theirs}\.$/m,
 		'... snapshots and operations');
-	like($said, qr/^HINT:  The transaction might succeed if retried\.$expect{hint}$/m, '... the cure');
+	like($output, qr/^HINT:  The transaction might succeed if retried\.$expect{hint}$/m, '... hint');
 	return;
 }
 
@@ -65,39 +65,39 @@ my $file = qr/"[^"]*\.parquet"/;
 my $wait = qr/ Set lakefdw\.write_lock to make writers wait\./;
 
 next_table(properties => \%cow);
-refused('rows that may match',
+check_conflict('rows that may match',
 	'BEGIN; UPDATE TABLE SET v = 1 WHERE id < 4;', 'INSERT INTO TABLE VALUES (2, 2);',
 	reason => qr/Data file $file, added by a concurrent commit, may have rows that match \(id < 4\), the filter of this transaction's UPDATE\./,
 	operation => "'s UPDATE", theirs => 'append',
 	hint => $wait);
 
 next_table(properties => { %cow, %snapshot });
-refused('a file that is written anew',
+check_conflict('a rewritten file',
 	'BEGIN; INSERT INTO TABLE VALUES (30, 0); DELETE FROM TABLE WHERE id = 3;',
 	'UPDATE TABLE SET v = 2 WHERE id = 4;',
 	reason => qr/Data file $file, which this transaction replaces or removes, has been removed by a concurrent commit\./,
 	operation => "'s INSERT, DELETE", theirs => 'overwrite', hint => $wait);
 
 next_table(properties => { %mor, %snapshot });
-refused('the same row',
+check_conflict('the same row',
 	'BEGIN; UPDATE TABLE SET v = 1 WHERE id = 3;', 'DELETE FROM TABLE WHERE id = 3;',
 	reason => qr/A concurrent commit has deleted or updated the row at position 2 of data file $file, which this transaction also deletes or updates\./,
 	operation => "'s UPDATE", theirs => 'delete', hint => $wait);
 
 next_table(properties => \%mor, version => 3);
-refused('a vector of the same file',
+check_conflict('deletion vectors for the same file',
 	'BEGIN; DELETE FROM TABLE WHERE id = 3;', 'DELETE FROM TABLE WHERE id = 4;',
 	reason => qr/A concurrent commit has deleted rows of data file $file, in which this transaction also deletes or updates rows\./,
 	operation => "'s DELETE", theirs => 'delete', hint => $wait);
 
 next_table(properties => \%mor);
-refused('a file that is rewritten',
+check_conflict('a removed file',
 	'BEGIN; DELETE FROM TABLE WHERE id = 3;', 'DELETE FROM TABLE WHERE id <= 10;',
 	reason => qr/Data file $file, in which this transaction deletes or updates rows, has been removed by a concurrent commit\./,
 	operation => "'s DELETE", theirs => 'delete', hint => $wait);
 
 next_table();
-refused('SERIALIZABLE',
+check_conflict('SERIALIZABLE',
 	'BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT FROM TABLE WHERE false; INSERT INTO TABLE VALUES (30, 0);',
 	'INSERT INTO TABLE VALUES (31, 0);',
 	reason => qr/The table has changed since this SERIALIZABLE transaction began\./,
@@ -105,14 +105,14 @@ refused('SERIALIZABLE',
 	hint => qr/ In REPEATABLE READ, concurrent changes can commit if they do not overlap\./);
 
 next_table();
-refused('FOR UPDATE',
+check_conflict('FOR UPDATE',
 	'BEGIN; SELECT FROM TABLE WHERE id = -1 FOR UPDATE;', 'INSERT INTO TABLE VALUES (31, 0);',
 	reason => qr/The table has changed since its rows were locked by SELECT FOR UPDATE or SHARE\./,
 	operation => "'s SELECT FOR UPDATE or SHARE", theirs => 'append',
 	hint => qr/ lake\.lock_table\(\) makes other commits wait instead\./);
 
 next_table();
-refused('a lock that comes too late',
+check_conflict('a table locked after a concurrent commit',
 	'BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT FROM TABLE WHERE false;',
 	'INSERT INTO TABLE VALUES (31, 0);',
 	last => "SELECT lake.lock_table('$table');",
@@ -120,7 +120,7 @@ refused('a lock that comes too late',
 	operation => '', theirs => 'append',
 	hint => qr/ In READ COMMITTED, it would continue with the table's current version\./);
 
-# ---- a race that is lost, and no second try ----
+# ---- a failed attempt with retries disabled ----
 
 next_table(properties => { 'commit.retry.num-retries' => 0 });
 do_sql($other, "SELECT pg_advisory_lock(hashtext('before-swap'));");
@@ -128,18 +128,18 @@ do_sql($session, "SET lakefdw.injection_point = 'before-swap';");
 my $before = current();
 send_sql($session, "INSERT INTO $table VALUES (30, 0);");
 wait_blocked($node, $session);
-is(do_sql($other, "INSERT INTO $table VALUES (31, 0);"), '', 'no more tries: another session commits');
+is(do_sql($other, "INSERT INTO $table VALUES (31, 0);"), '', 'no retries: another session commits');
 my $after = current();
 do_sql($other, 'SELECT pg_advisory_unlock_all();');
-my $said = result_of($session);
+my $output = result_of($session);
 do_sql($session, "SET lakefdw.injection_point = '';");
-like($said, qr/ERROR:  40001: could not serialize access to lake table "db\.$table" due to a concurrent commit$/m,
+like($output, qr/ERROR:  40001: could not serialize access to lake table "db\.$table" due to a concurrent commit$/m,
 	'... SQLSTATE and table');
-like($said, qr/^DETAIL:  Another transaction committed first, and the table's commit\.retry\.num-retries allows no more retries\. The transaction's INSERT is based on snapshot $before of table "db\.$table"\. The table's current snapshot is $after, operation append\.$/m,
+like($output, qr/^DETAIL:  Another transaction committed first, and the table's commit\.retry\.num-retries allows no more retries\. The transaction's INSERT is based on snapshot $before of table "db\.$table"\. The table's current snapshot is $after, operation append\.$/m,
 	'... reason, snapshots and operations');
-like($said, qr/^HINT:.* Increase the table property commit\.retry\.num-retries/m, '... the cure');
+like($output, qr/^HINT:.* Increase the table property commit\.retry\.num-retries/m, '... hint');
 
-# ---- no snapshot before, or after ----
+# ---- tables without a base or current snapshot ----
 
 next_table(empty => 1);
 do_sql($session, "BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT FROM $table; INSERT INTO $table VALUES (1, 0);");
@@ -150,7 +150,7 @@ like(do_sql($session, 'COMMIT;'),
 	'a table that was empty');
 
 next_table();
-my $first = pointer($node, $table);
+my $first = metadata_location($node, $table);
 $before = current();
 do_sql($session, "BEGIN; DELETE FROM $table WHERE id = 3;");
 $node->safe_psql('postgres', "UPDATE lake.iceberg_tables
@@ -158,7 +158,7 @@ $node->safe_psql('postgres', "UPDATE lake.iceberg_tables
 	WHERE table_name = '$table'");
 like(do_sql($session, 'COMMIT;'),
 	qr/^DETAIL:  The table no longer has a snapshot, but this transaction read snapshot $before\. The transaction's DELETE is based on snapshot $before of table "db\.$table"\. The table has no snapshot now\.$/m,
-	'a table that is rolled back to nothing');
+	'a table that is reset to have no snapshot');
 
 next_table();
 my $on_branch = "SET LOCAL lakefdw.branch = 'audit'; UPDATE $table SET v = 1 WHERE id = 3; ";
@@ -169,7 +169,7 @@ my $head = $node->safe_psql('postgres', "SELECT snapshot_id FROM lake.refs('$tab
 like(do_sql($session, 'COMMIT;'),
 	qr/^DETAIL:.* The snapshot of branch "audit" is $head, operation \w+\.$/m, 'another branch');
 
-# ---- an error while the pointer is waited for ends the transaction ----
+# ---- an error while waiting for the catalog entry ends the transaction ----
 
 next_table();
 my $third = open_session($node, "SET lock_timeout = '20ms';");
@@ -177,11 +177,11 @@ do_sql($other, "SELECT pg_advisory_lock(hashtext('after-swap'));");
 do_sql($session, "SET lakefdw.injection_point = 'after-swap';");
 send_sql($session, "INSERT INTO $table VALUES (30, 0);");
 wait_blocked($node, $session);
-like(do_sql($third, "INSERT INTO $table VALUES (31, 0);"), qr/55P03/, 'a wait that is given up');
-is(do_sql($third, 'SELECT 1;'), '1', '... and no transaction is left');
+like(do_sql($third, "INSERT INTO $table VALUES (31, 0);"), qr/55P03/, 'the lock wait times out');
+is(do_sql($third, 'SELECT 1;'), '1', '... and the transaction has ended');
 do_sql($third, "BEGIN; INSERT INTO $table VALUES (31, 0);");
-like(do_sql($third, 'COMMIT;'), qr/55P03/, '... nor of a block');
-is(do_sql($third, 'BEGIN; SELECT 1; COMMIT;'), '1', '... the session goes on');
+like(do_sql($third, 'COMMIT;'), qr/55P03/, '... it also times out in a transaction block');
+is(do_sql($third, 'BEGIN; SELECT 1; COMMIT;'), '1', '... the session is still usable');
 do_sql($other, 'SELECT pg_advisory_unlock_all();');
 is(result_of($session), '', '... and the other one commits');
 

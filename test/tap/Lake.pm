@@ -1,4 +1,5 @@
-# A node with the sample lake mapped, and the lake's files for tests to change.
+# Helpers for TAP tests that read a copy of the sample lake or modify its
+# files.
 package Lake;
 
 use strict;
@@ -9,10 +10,10 @@ use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-our @EXPORT = qw(lake_node lake_copy import_lake only_file slurp spew varint
+our @EXPORT = qw(lake_node lake_copy import_lake only_file slurp write_file varint
 	zigzag repeat_records);
 
-# a running node; its server "lake" has a copy of the sample lake of its own
+# Starts and returns a node with the given postgresql.conf settings.
 sub lake_node
 {
 	my ($name, @settings) = @_;
@@ -24,7 +25,7 @@ sub lake_node
 	return $node;
 }
 
-# the directory of a copy of the sample lake
+# Copies the sample lake to a temporary directory, and returns its path.
 sub lake_copy
 {
 	my $dir = PostgreSQL::Test::Utils::tempdir() . '/lake';
@@ -33,7 +34,8 @@ sub lake_copy
 	return $dir;
 }
 
-# the SQL that maps namespaces of a lake into schemas of their last names
+# Returns SQL that creates the server "lake" and imports each namespace into a
+# schema named after the namespace's last level.
 sub import_lake
 {
 	my ($dir, @namespaces) = @_;
@@ -50,7 +52,7 @@ sub import_lake
 	return $sql;
 }
 
-# the only file that a pattern finds
+# Returns the file that matches a glob pattern.  There must be exactly one.
 sub only_file
 {
 	my ($pattern) = @_;
@@ -68,7 +70,7 @@ sub slurp
 	return scalar <$file>;
 }
 
-sub spew
+sub write_file
 {
 	my ($path, @parts) = @_;
 	open my $file, '>:raw', $path or BAIL_OUT("$path: $!");
@@ -93,7 +95,7 @@ sub varint
 
 sub zigzag { return varint($_[0] << 1); }
 
-sub take_long
+sub read_long
 {
 	my ($bytes, $at) = @_;
 	my ($value, $shift, $byte) = (0, 0);
@@ -107,34 +109,35 @@ sub take_long
 	return $value >> 1 ^ -($value & 1);
 }
 
-sub take_text
+sub read_bytes
 {
 	my ($bytes, $at) = @_;
-	my $len = take_long($bytes, $at);
+	my $len = read_long($bytes, $at);
 
 	$$at += $len;
 	return substr $$bytes, $$at - $len, $len;
 }
 
-# an Avro file of one block of deflated records, with them over and over
+# Takes an Avro file with a single block, and returns an uncompressed file that
+# repeats its records $times times.  $times must be a multiple of 10.
 sub repeat_records
 {
 	my ($bytes, $times) = @_;
 	my $at = 4;
 	my %header;
 
-	while (my $count = take_long(\$bytes, \$at))
+	while (my $count = read_long(\$bytes, \$at))
 	{
 		for (1 .. $count)
 		{
-			my $key = take_text(\$bytes, \$at);
-			$header{$key} = take_text(\$bytes, \$at);
+			my $key = read_bytes(\$bytes, \$at);
+			$header{$key} = read_bytes(\$bytes, \$at);
 		}
 	}
 	my $sync = substr $bytes, $at, 16;
 	$at += 16;
-	my $count = take_long(\$bytes, \$at);
-	my $block = take_text(\$bytes, \$at);
+	my $count = read_long(\$bytes, \$at);
+	my $block = read_bytes(\$bytes, \$at);
 	if (($header{'avro.codec'} // 'null') eq 'deflate')
 	{
 		my $inflate = Compress::Raw::Zlib::Inflate->new(-WindowBits => -15);
@@ -147,7 +150,7 @@ sub repeat_records
 	$out .= zigzag(length $_) . $_ . zigzag(length $header{$_}) . $header{$_}
 		foreach sort keys %header;
 	$out .= zigzag(0) . $sync;
-	# ten to a block
+	# Each output block holds ten copies.
 	my $many = zigzag(10 * $count) . zigzag(10 * length $block) .
 		$block x 10 . $sync;
 	return $out . $many x ($times / 10);

@@ -1,5 +1,5 @@
-# A node with tables of the hosted catalog to write to, sessions that are held
-# in the middle of a commit, and what must hold of a table whatever happened.
+# Helpers for TAP tests that write to hosted tables: creating nodes and tables,
+# controlling background sessions, and checking tables for damage.
 package LakeWrite;
 
 use strict;
@@ -12,15 +12,17 @@ use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-our @EXPORT = qw(write_node lake_table table_json pointer open_session
-	send_sql result_of do_sql pid_of wait_until wait_blocked damage_of
-	damage_of_history all_files temporary_files poll kill_backends crash);
+our @EXPORT = qw(write_node lake_table table_json metadata_location
+	open_session send_sql result_of do_sql pid_of wait_until wait_blocked
+	find_damage find_history_damage all_files temporary_files poll
+	kill_backends crash);
 
 # Seconds after which a wait fails.  No passing test waits this long.
 my $TIMEOUT = $PostgreSQL::Test::Utils::timeout_default;
 
-# A running node with a warehouse of its own in $node->{warehouse}.  With
-# injection_points, commits can be held.
+# Starts and returns a node with the server "lake" and an empty warehouse in
+# $node->{warehouse}.  The option injection_points selects the test library,
+# which can pause commits.
 sub write_node
 {
 	my ($name, %options) = @_;
@@ -49,7 +51,8 @@ my %sql_types = (
 	string => 'text',
 	date => 'date');
 
-# the first metadata of a table; columns is a list of names and types
+# Returns a table's initial metadata JSON.  The option "columns" is a list of
+# alternating names and Iceberg types.
 sub table_json
 {
 	my ($location, %options) = @_;
@@ -78,7 +81,7 @@ sub table_json
 		join(',', map { "\"$_\":\"$properties{$_}\"" } sort keys %properties);
 }
 
-# makes the lake table db.NAME, and the foreign table NAME that maps it
+# Creates the lake table db.NAME and a foreign table NAME that maps it.
 sub lake_table
 {
 	my ($node, $name, %options) = @_;
@@ -88,7 +91,7 @@ sub lake_table
 	my @declared;
 
 	system_or_bail('mkdir', '-p', "$location/metadata");
-	spew($metadata, table_json($location, %options));
+	write_file($metadata, table_json($location, %options));
 	while (my ($column, $type) = splice @columns, 0, 2)
 	{
 		push @declared, "$column $sql_types{$type}";
@@ -100,8 +103,8 @@ sub lake_table
 	return;
 }
 
-# where a table's pointer is
-sub pointer
+# Returns a table's current metadata location from the hosted catalog.
+sub metadata_location
 {
 	my ($node, $name) = @_;
 
@@ -122,9 +125,10 @@ sub temporary_files
 	return grep { /\.tmp$/ } all_files(@_);
 }
 
-# What is wrong with tables: '' when each pointer names metadata, and the newest
-# snapshot a list, manifests and files that are there and can be read.
-sub damage_of
+# Checks that the metadata, manifest list, manifests and data files of each
+# table's current version exist and are readable.  Returns the first problem
+# found, or an empty string.
+sub find_damage
 {
 	my ($node, @tables) = @_;
 	my ($out, $err);
@@ -137,7 +141,7 @@ sub damage_of
 		stdout => \$out, stderr => \$err);
 
 	return $err if $status != 0;
-	return 'a pointer is missing' if scalar(() = $out =~ /metadata\.json$/gm) < @tables;
+	return 'a metadata location is missing' if scalar(() = $out =~ /metadata\.json$/gm) < @tables;
 	foreach my $file (grep { !/^\|\d+$/ } split /\n/, $out)
 	{
 		return "$file is missing" if !-e $file;
@@ -146,8 +150,8 @@ sub damage_of
 	return '';
 }
 
-# the same of all snapshots of a table
-sub damage_of_history
+# Reads every snapshot of a table.  Returns the error, or an empty string.
+sub find_history_damage
 {
 	my ($node, $name) = @_;
 	my $err;
@@ -165,7 +169,7 @@ sub damage_of_history
 
 # ---- sessions ----
 
-# a psql that stays, with full error reports
+# Starts a background psql with verbose errors, and runs $first if it is given.
 sub open_session
 {
 	my ($node, $first) = @_;
@@ -183,7 +187,7 @@ sub open_session
 
 sub pid_of { return $_[0]->{pid}; }
 
-# begins something; its result is asked for by result_of
+# Sends SQL without waiting.  Call result_of to get the output.
 sub send_sql
 {
 	my ($session, $sql) = @_;
@@ -192,12 +196,13 @@ sub send_sql
 	$session->{number}++;
 	$session->{in} .= "$sql\n\\echo end $session->{number}\n" .
 		"\\warn end $session->{number}\n";
-	# its server can be gone already
+	# The server might already have exited.
 	eval { $session->{handle}->pump_nb };
 	return;
 }
 
-# what it has said, errors included; also when its server has died
+# Waits for the last command, and returns its output followed by its messages.
+# Also returns if the connection is lost.
 sub result_of
 {
 	my ($session) = @_;
@@ -210,12 +215,12 @@ sub result_of
 		last if !eval { $session->{handle}->pumpable } ||
 			!eval { $session->{handle}->pump; 1 };
 	}
-	my $said = $session->{out} . $session->{err};
-	$said =~ s/$end//g;
-	$said .= "no answer\n" if $session->{timer}->is_expired;
+	my $output = $session->{out} . $session->{err};
+	$output =~ s/$end//g;
+	$output .= "no answer\n" if $session->{timer}->is_expired;
 	$session->{timer}->reset;
-	chomp $said;
-	return $said;
+	chomp $output;
+	return $output;
 }
 
 sub do_sql
@@ -262,7 +267,7 @@ sub wait_blocked
 		") AND (pg_blocking_pids(pid) <> '{}' OR wait_event = 'SyncRep')");
 }
 
-# Kills backends and waits for the end of crash recovery.  The postmaster goes on
+# Kills backends and waits for the end of crash recovery.  The postmaster keeps
 # accepting connections until it has reaped one of them.
 sub kill_backends
 {
@@ -274,20 +279,20 @@ sub kill_backends
 	return;
 }
 
-# kills the postmaster, and starts the server again
+# Kills the postmaster and restarts the server.
 sub crash
 {
 	my ($node) = @_;
 	my $pid = $node->{_pid};
 
 	$node->kill9;
-	# it is refused while there is the old one, or any of its backends
+	# Startup fails while the old postmaster or any of its backends is alive.
 	poll('the postmaster to exit', sub { !kill 0, $pid });
 	poll('the server to start', sub {
 		return 1 if $node->start(fail_ok => 1);
 		$node->stop('fast', fail_ok => 1);
 		return 0;
-	}) or BAIL_OUT('the server does not start again');
+	}) or BAIL_OUT('could not restart the server');
 	return;
 }
 

@@ -375,9 +375,9 @@ parse_specs(LakeArena *arena, LakeArena *scratch, const MetadataText *text,
 		return;
 	}
 	table->table.specs = partition_specs_parse(arena,
-										 parse(scratch, text,
-											   KEY_PARTITION_SPECS),
-										 &table->table, &table->table.spec_count);
+											   parse(scratch, text,
+													 KEY_PARTITION_SPECS),
+											   &table->table, &table->table.spec_count);
 	buffer_init(&ids, scratch);
 	for (int i = 0; i < table->table.spec_count; i++)
 	{
@@ -425,7 +425,7 @@ static void
 scan_refs(const MetadataText *text, LakeBuffer *refs)
 {
 	JsonScan	scan;
-	RefTarget ref;
+	RefTarget	ref;
 	LakeBytes	value;
 	LakeBytes	id;
 
@@ -541,9 +541,9 @@ static LakeBytes
 check_snapshots(LakeArena *scratch, const MetadataText *text,
 				const IcebergTable *table, int64_t current_id)
 {
-	RefTarget current = {current_id, {NULL, 0}, current_id == -1};
+	RefTarget	current = {current_id, {NULL, 0}, current_id == -1};
 	LakeBuffer	buffer;
-	RefTarget *refs;
+	RefTarget  *refs;
 	size_t		count;
 	LakeBytes	found;
 
@@ -657,9 +657,23 @@ iceberg_read_metadata_text(LakeArena *arena, ObjectStore *store,
 	return bytes;
 }
 
+/* Gives a clear error for a location that names, say, a Parquet file. */
+static void
+check_is_object(LakeBytes json, const char *location)
+{
+	size_t		i = 0;
+
+	while (i < json.len && memchr(" \t\r\n", json.data[i], 4) != NULL)
+		i++;
+	if (i < json.len && json.data[i] != '{')
+		lake_throw(LAKE_ERROR_CORRUPT,
+				   "file \"%s\" is not an Iceberg metadata file: expected a JSON object",
+				   location);
+}
+
 LakeTable *
 iceberg_metadata_parse(LakeArena *arena, LakeBytes json,
- 					  const char *metadata_location)
+					   const char *metadata_location)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "table metadata");
 	IcebergTable *iceberg = lake_alloc(arena, sizeof *iceberg);
@@ -671,6 +685,7 @@ iceberg_metadata_parse(LakeArena *arena, LakeBytes json,
 	iceberg->text = json;
 	table->arena = arena;
 	table->metadata_location = lake_strdup(arena, metadata_location);
+	check_is_object(json, metadata_location);
 	scan_members(json, &text);
 	table->format_version = check_version(&text);
 	table->location = parse_string(arena, scratch, &text, KEY_LOCATION);

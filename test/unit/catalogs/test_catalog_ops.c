@@ -1,5 +1,6 @@
 /*
- * The Catalog implementations that need no server, and the handles they return.
+ * Tests for the Catalog implementations that do not need a server, and for
+ * the table handles they return.
  */
 #include <stdlib.h>
 
@@ -9,7 +10,7 @@
 #include "io/local/local_store.h"
 #include "unit.h"
 
-#include "../../conformance/catalog_suite.c"
+#include "catalog_suite.c"
 
 static Catalog *
 open_file_catalog(LakeArena *arena, void *warehouse)

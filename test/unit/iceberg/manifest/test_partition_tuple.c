@@ -1,6 +1,6 @@
 /*
- * Values of partition tuples: every type as Avro has it, promoted ones, and
- * keys that tell values apart.
+ * Tests for decoding partition values from Avro, and for the keys used to
+ * compare them, including after type promotion.
  */
 #include <math.h>
 
@@ -68,7 +68,7 @@ same_key(LakeArena *arena, const LakeType *type, AvroSlot a, AvroSlot b)
 }
 
 static void
-integers_have_to_fit(LakeArena *arena)
+integers_are_range_checked(LakeArena *arena)
 {
 	static const LakeType int_type = {.kind = LAKE_INT};
 	static const LakeType date = {.kind = LAKE_DATE};
@@ -81,9 +81,9 @@ integers_have_to_fit(LakeArena *arena)
 	CHECK_INT(read_as(arena, &boolean, int_slot(1)).i, 1);
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "field \"p\" is not a valid int",
 				 read_as(arena, &int_type, int_slot(INT64_C(1) << 31)));
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "no date",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "not a valid date",
 				 read_as(arena, &date, int_slot(-(INT64_C(1) << 32))));
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "no boolean",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "not a valid boolean",
 				 read_as(arena, &boolean, int_slot(2)));
 }
 
@@ -95,9 +95,9 @@ decimals_are_big_endian_bytes(LakeArena *arena)
 
 	CHECK(read_as(arena, &type, bytes_slot("\xff\xff\x80", 3)).decimal ==
 		  -128);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "no decimal(5,2)",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "not a valid decimal(5,2)",
 				 read_as(arena, &type, bytes_slot("\x0f\xff\xff", 3)));
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "no decimal",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "not a valid decimal",
 				 read_as(arena, &type, int_slot(1)));
 }
 
@@ -115,35 +115,35 @@ uuids_are_bytes_or_text(LakeArena *arena)
 	CHECK(memcmp(value.bytes.data, raw, 16) == 0);
 	value = read_as(arena, &type, bytes_slot(raw, 16));
 	CHECK(memcmp(value.bytes.data, raw, 16) == 0);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "no uuid",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "not a valid uuid",
 				 read_as(arena, &type, bytes_slot(raw, 15)));
 }
 
 static void
-fixed_has_its_length(LakeArena *arena)
+fixed_length_is_checked(LakeArena *arena)
 {
 	static const LakeType type = {.kind = LAKE_FIXED, .length = 3};
 
 	CHECK_INT(read_as(arena, &type, bytes_slot("a\0b", 3)).bytes.len, 3);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "no fixed",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "not a valid fixed",
 				 read_as(arena, &type, bytes_slot("ab", 2)));
 }
 
 static void
-floats_are_no_integers(LakeArena *arena)
+mismatched_types_are_corrupt(LakeArena *arena)
 {
 	static const LakeType type = {.kind = LAKE_DOUBLE};
 	static const LakeType text = {.kind = LAKE_STRING};
 
 	CHECK(isnan(read_as(arena, &type, double_slot((double) NAN)).d));
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "no double",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "not a valid double",
 				 read_as(arena, &type, int_slot(1)));
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "no string",
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "not a valid string",
 				 read_as(arena, &text, double_slot(1)));
 }
 
 static void
-without_type_a_value_is_unknown(LakeArena *arena)
+untyped_value_is_null(LakeArena *arena)
 {
 	CHECK(read_as(arena, NULL, int_slot(1)).is_null);
 }
@@ -157,7 +157,7 @@ promoted_values_keep_their_key(LakeArena *arena)
 	CHECK(same_key(arena, NULL, narrow, double_slot(1.5)));
 	CHECK(same_key(arena, &decimal, bytes_slot("\x80", 1),
 				   bytes_slot("\xff\xff\x80", 3)));
-	/* without a type they are but bytes */
+	/* Without a type, the values are compared as raw bytes. */
 	CHECK(!same_key(arena, NULL, bytes_slot("\x80", 1),
 					bytes_slot("\xff\xff\x80", 3)));
 }
@@ -175,9 +175,12 @@ keys_follow_the_equality_of_tuples(LakeArena *arena)
 	CHECK(key_of(arena, NULL, &zero).len != null_key.len);
 }
 
-/* paths have them encoded, with NULL as a word; tuples do not */
+/*
+ * Unlike partition paths, tuples use no escaping and no special word for
+ * NULL.
+ */
 static void
-text_is_taken_as_it_stands(LakeArena *arena)
+strings_are_read_verbatim(LakeArena *arena)
 {
 	static const LakeType string = {.kind = LAKE_STRING};
 	static const char *const texts[] = {
@@ -200,7 +203,7 @@ text_is_taken_as_it_stands(LakeArena *arena)
 }
 
 static void
-lists_are_no_partition_values(LakeArena *arena)
+list_values_are_corrupt(LakeArena *arena)
 {
 	static const LakeType type = {.kind = LAKE_INT};
 	AvroSlot	list = {.kind = AVRO_LIST};
@@ -211,7 +214,7 @@ lists_are_no_partition_values(LakeArena *arena)
 }
 
 static void
-a_uuid_has_one_key_as_bytes_and_as_text(LakeArena *arena)
+uuid_has_one_key_as_bytes_and_as_text(LakeArena *arena)
 {
 	static const LakeType type = {.kind = LAKE_UUID};
 
@@ -220,17 +223,17 @@ a_uuid_has_one_key_as_bytes_and_as_text(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(integers_have_to_fit),
+	UNIT(integers_are_range_checked),
 	UNIT(decimals_are_big_endian_bytes),
 	UNIT(uuids_are_bytes_or_text),
-	UNIT(fixed_has_its_length),
-	UNIT(floats_are_no_integers),
-	UNIT(without_type_a_value_is_unknown),
+	UNIT(fixed_length_is_checked),
+	UNIT(mismatched_types_are_corrupt),
+	UNIT(untyped_value_is_null),
 	UNIT(promoted_values_keep_their_key),
 	UNIT(keys_follow_the_equality_of_tuples),
-	UNIT(text_is_taken_as_it_stands),
-	UNIT(lists_are_no_partition_values),
-	UNIT(a_uuid_has_one_key_as_bytes_and_as_text),
+	UNIT(strings_are_read_verbatim),
+	UNIT(list_values_are_corrupt),
+	UNIT(uuid_has_one_key_as_bytes_and_as_text),
 };
 
 UNIT_MAIN(tests)

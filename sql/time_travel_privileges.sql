@@ -1,24 +1,22 @@
--- who may read versions: grants, columns, views of each kind, EXECUTE
-CREATE SCHEMA rights;
-SET search_path = rights, shop;
+-- Privileges for time travel: table and column grants, views and EXECUTE.
+CREATE SCHEMA at_acl;
+SET search_path = at_acl, shop;
 \set VERBOSITY terse
 CREATE ROLE lake_reader;
 CREATE ROLE lake_owner;
-GRANT USAGE ON SCHEMA rights, shop TO lake_reader, lake_owner;
-GRANT CREATE ON SCHEMA rights TO lake_owner;
+GRANT USAGE ON SCHEMA at_acl, shop TO lake_reader, lake_owner;
+GRANT CREATE ON SCHEMA at_acl TO lake_owner;
 SELECT snapshot_id AS s1 FROM lake.snapshots('orders') WHERE parent_id IS NULL \gset
--- no grant, also no word about versions
+
+-- Without SELECT privilege, errors reveal nothing about snapshots or refs.
 SET ROLE lake_reader;
 SELECT count(*) FROM lake.at(NULL::orders, snapshot => :s1);
-ERROR:  permission denied for foreign table orders
 SELECT count(*) FROM lake.at(NULL::orders, ref => 'nothing');
-ERROR:  permission denied for foreign table orders
 EXPLAIN SELECT count(*) FROM lake.at(NULL::orders, ref => 'main');
-ERROR:  permission denied for foreign table orders
 SELECT lake.at(NULL::orders, ref => 'nothing');
-ERROR:  permission denied for foreign table orders
 RESET ROLE;
--- nor by lakefdw.as_of or a partition
+
+-- Likewise with lakefdw.as_of, and through a partitioned table.
 CREATE TABLE parted (id bigint) PARTITION BY LIST (id);
 CREATE FOREIGN TABLE parted_all PARTITION OF parted DEFAULT SERVER lake OPTIONS (namespace 'shop', "table" 'orders');
 CREATE VIEW of_both AS SELECT id FROM orders UNION ALL SELECT id FROM parted;
@@ -28,87 +26,50 @@ GRANT SET ON PARAMETER lakefdw.as_of TO lake_reader, lake_owner;
 SET lakefdw.as_of = '2000-01-01';
 SET ROLE lake_reader;
 SELECT count(*) FROM orders;
-ERROR:  permission denied for foreign table orders
 SELECT id FROM parted;
-ERROR:  permission denied for table parted
 SELECT id FROM orders UNION ALL SELECT id FROM parted;
-ERROR:  permission denied for foreign table orders
 EXPLAIN DELETE FROM orders;
-ERROR:  permission denied for foreign table orders
--- who may is told more
+-- A role with the privilege gets the specific error.
 SELECT id FROM of_both;
-ERROR:  the table had no snapshot at 2000-01-01 08:00:00+00
 SET ROLE lake_owner;
 SELECT id FROM parted;
-ERROR:  the table had no snapshot at 2000-01-01 08:00:00+00
 RESET ROLE;
 RESET lakefdw.as_of;
 REVOKE SET ON PARAMETER lakefdw.as_of FROM lake_reader, lake_owner;
 DROP TABLE parted CASCADE;
-NOTICE:  drop cascades to view of_both
--- columns
+
+-- column privileges
 GRANT SELECT (id, status) ON orders TO lake_reader;
 SET ROLE lake_reader;
 SELECT count(*) FROM lake.at(NULL::orders, snapshot => :s1);
- count 
--------
-  1000
-(1 row)
-
 SELECT max(id), max(status) FROM lake.at(NULL::orders, snapshot => :s1);
- max  |   max   
-------+---------
- 1000 | shipped
-(1 row)
-
 SELECT max(o.a) FROM lake.at(NULL::orders, snapshot => :s1) o(a, b, c);
- max  
-------
- 1000
-(1 row)
-
 SELECT max(o.b) FROM lake.at(NULL::orders, snapshot => :s1) o(a, b, c);
-ERROR:  permission denied for foreign table orders
 SELECT 1 FROM lake.at(NULL::orders, snapshot => :s1) WHERE amount > 0;
-ERROR:  permission denied for foreign table orders
 SELECT id FROM lake.at(NULL::orders, snapshot => :s1) ORDER BY amount;
-ERROR:  permission denied for foreign table orders
 SELECT status FROM lake.at(NULL::orders, snapshot => :s1) GROUP BY status HAVING max(amount) > 1;
-ERROR:  permission denied for foreign table orders
 SELECT o FROM lake.at(NULL::orders, snapshot => :s1) o;
-ERROR:  permission denied for foreign table orders
 SELECT (SELECT o.amount) FROM lake.at(NULL::orders, snapshot => :s1) o;
-ERROR:  permission denied for foreign table orders
 SELECT 1 FROM lake.at(NULL::orders, snapshot => :s1) o, LATERAL (SELECT o.amount OFFSET 0) x;
-ERROR:  permission denied for foreign table orders
 SELECT j FROM (lake.at(NULL::orders, snapshot => :s1) a JOIN (VALUES (1)) v(n) ON n = id) j;
-ERROR:  permission denied for foreign table orders
 SELECT amount FROM lake.at(NULL::orders, snapshot => :s1) a FULL JOIN (VALUES (1.0)) v(amount) USING (amount);
-ERROR:  permission denied for foreign table orders
 SELECT 1 FROM (VALUES (1)) v LEFT JOIN lake.at(NULL::orders, snapshot => :s1) o ON o.amount = 1;
-ERROR:  permission denied for foreign table orders
--- the function asks for all columns
+-- A plain function call requires SELECT on all columns.
 SELECT count(*) FROM (SELECT lake.at(NULL::orders, snapshot => :s1)) x;
-ERROR:  permission denied for foreign table orders
 RESET ROLE;
 REVOKE ALL ON orders FROM lake_reader;
 GRANT SELECT (id, status) ON orders TO lake_reader;
 SET ROLE lake_reader;
 PREPARE ids AS SELECT max(id) FROM lake.at(NULL::orders, snapshot => :s1);
 EXECUTE ids;
- max  
-------
- 1000
-(1 row)
-
 RESET ROLE;
 REVOKE ALL (id, status) ON orders FROM lake_reader;
 SET ROLE lake_reader;
 EXECUTE ids;
-ERROR:  permission denied for foreign table orders
 DEALLOCATE ids;
 RESET ROLE;
--- a definer's view reads as its owner, an invoker's as the user
+
+-- A view uses its owner's privileges, unless it is a security_invoker view.
 GRANT SELECT ON orders TO lake_owner;
 SET ROLE lake_owner;
 CREATE VIEW definer AS SELECT * FROM lake.at(NULL::orders, ref => 'end-of-week') o;
@@ -119,107 +80,53 @@ CREATE VIEW in_cte AS WITH o AS MATERIALIZED (SELECT * FROM lake.at(NULL::orders
 CREATE VIEW in_sublink AS SELECT (SELECT count(*) FROM lake.at(NULL::orders, ref => 'end-of-week')) AS id;
 GRANT SELECT ON definer, invoker, definer_over_invoker, invoker_over_definer, in_cte, in_sublink TO lake_reader;
 SELECT count(*) FROM invoker;
- count 
--------
-  1016
-(1 row)
-
 SET ROLE lake_reader;
 SELECT count(*) FROM definer;
- count 
--------
-  1016
-(1 row)
-
 SELECT count(*) FROM invoker;
-ERROR:  permission denied for foreign table orders
 SELECT count(*) FROM definer_over_invoker;
-ERROR:  permission denied for foreign table orders
 SELECT count(*) FROM invoker_over_definer;
- count 
--------
-  1016
-(1 row)
-
 SELECT count(*) FROM in_cte;
- count 
--------
-  1016
-(1 row)
-
 SELECT id FROM in_sublink;
-  id  
-------
- 1016
-(1 row)
-
 RESET ROLE;
 REVOKE SELECT ON orders FROM lake_owner;
 GRANT SELECT ON orders TO lake_reader;
 SET ROLE lake_reader;
 SELECT count(*) FROM definer;
-ERROR:  permission denied for foreign table orders
 SELECT count(*) FROM invoker;
- count 
--------
-  1016
-(1 row)
-
 SELECT count(*) FROM definer_over_invoker;
- count 
--------
-  1016
-(1 row)
-
 SELECT count(*) FROM in_cte;
-ERROR:  permission denied for foreign table orders
 SELECT id FROM in_sublink;
-ERROR:  permission denied for foreign table orders
 RESET ROLE;
--- a security barrier: quals of the user come after the view's
+
+-- The quals of a security barrier view run before the user's.
 GRANT SELECT ON orders TO lake_owner;
 CREATE FUNCTION leak(bigint) RETURNS boolean LANGUAGE plpgsql COST 0.0001 AS
     $$ BEGIN IF $1 <> 2 THEN RAISE WARNING 'saw %', $1; END IF; RETURN true; END $$;
 CREATE VIEW barrier WITH (security_barrier) AS
     SELECT * FROM lake.at(NULL::orders, snapshot => :s1) o WHERE id = 2;
 SELECT id FROM barrier WHERE leak(id) AND status <> 'x';
- id 
-----
-  2
-(1 row)
 
--- EXECUTE, as for any function
+-- EXECUTE privilege is required, as for any function.
 REVOKE EXECUTE ON FUNCTION lake.at FROM PUBLIC;
 SET ROLE lake_reader;
 SELECT count(*) FROM lake.at(NULL::orders, snapshot => :s1);
-ERROR:  permission denied for function at
 SELECT max(id) FROM lake.at(NULL::orders, snapshot => :s1);
-ERROR:  permission denied for function at
 SELECT count(*) FROM definer;
-ERROR:  permission denied for function at
 RESET ROLE;
 GRANT EXECUTE ON FUNCTION lake.at TO lake_reader;
 SET ROLE lake_reader;
 SELECT count(*) FROM lake.at(NULL::orders, snapshot => :s1);
- count 
--------
-  1000
-(1 row)
-
 RESET ROLE;
 REVOKE EXECUTE ON FUNCTION lake.at FROM lake_reader;
 GRANT EXECUTE ON FUNCTION lake.at TO PUBLIC;
--- an extension's schema is not what makes a function lake.at
-CREATE FUNCTION rights.at(rel anyelement, snapshot bigint = NULL) RETURNS SETOF anyelement
+
+-- A function named "at" in another schema is not mistaken for lake.at.
+CREATE FUNCTION at_acl.at(rel anyelement, snapshot bigint = NULL) RETURNS SETOF anyelement
     LANGUAGE sql AS $$ SELECT rel $$;
-SELECT count(*) FROM rights.at(NULL::orders, snapshot => :s1);
- count 
--------
-     1
-(1 row)
+SELECT count(*) FROM at_acl.at(NULL::orders, snapshot => :s1);
 
 REVOKE ALL ON orders FROM lake_reader, lake_owner;
 SET client_min_messages = warning;
-DROP SCHEMA rights CASCADE;
+DROP SCHEMA at_acl CASCADE;
 REVOKE ALL ON SCHEMA shop FROM lake_reader, lake_owner;
 DROP ROLE lake_reader, lake_owner;

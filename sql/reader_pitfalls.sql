@@ -1,12 +1,13 @@
--- faults that other readers of lake tables have had, on tables with the trait;
--- test/README.md lists them all, with the tests elsewhere
+-- Bugs that other Iceberg readers have had.  The numbers refer to the list in
+-- test/README.md.
 \getenv lake LAKE_DIR
 \getenv work LAKE_WORK
 CREATE SCHEMA known_faults;
 SET search_path = known_faults, cases, shop, transforms;
 \set SHOW_CONTEXT never
 SET timezone = 'UTC';
--- 19: each version of a table has its own deletion vector, not the newest one
+
+-- 19: each snapshot uses its own deletion vector, not the newest one
 CREATE FUNCTION map_version(name text, file text) RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
     EXECUTE format('CREATE FOREIGN TABLE %I () SERVER lake
@@ -16,204 +17,48 @@ SELECT map_version('vectors' || n, :'lake' || '/cases/deletion_vectors/metadata/
 FROM generate_series(1, 4) n \g /dev/null
 SELECT (SELECT count(id) FROM vectors1) AS v1, (SELECT count(id) FROM vectors2) AS v2,
     (SELECT count(id) FROM vectors3) AS v3, (SELECT count(id) FROM vectors4) AS v4;
- v1 | v2  | v3 | v4 
-----+-----+----+----
-  0 | 100 | 50 | 30
-(1 row)
-
 SELECT min(id), max(id) FROM vectors2;
- min | max 
------+-----
-   0 |  99
-(1 row)
-
 SELECT min(id), max(id) FROM vectors3;
- min | max 
------+-----
-  50 |  99
-(1 row)
-
 SELECT min(id), max(id) FROM vectors4;
- min | max 
------+-----
-  50 |  79
-(1 row)
 
--- 8: positions are counted before a condition of the scan, not after it
+-- 8: row positions are assigned before filtering
 SELECT count(*), sum(id) FROM upgraded_deletes WHERE id % 10 IN (1, 2, 3);
- count | sum 
--------+-----
-     8 | 260
-(1 row)
-
 SELECT id FROM upgraded_deletes WHERE val LIKE 'v_1' COLLATE "C" ORDER BY id;
- id 
-----
- 41
- 51
-(2 rows)
 
--- 22, 25: files of which no statistic is known are read, not taken for NULL
+-- 22, 25: missing statistics do not mean that a column is all NULL
 SELECT * FROM no_metrics ORDER BY id;
- id | t 
-----+---
-  1 | a
-  3 | c
-    | 
-(3 rows)
-
 SELECT t FROM no_metrics WHERE id IS NULL;
- t 
----
- 
-(1 row)
-
 SELECT id FROM no_metrics WHERE id IS NOT NULL ORDER BY id;
- id 
-----
-  1
-  3
-(2 rows)
-
 SELECT id FROM no_metrics WHERE t = 'c' OR id = 1 ORDER BY id;
- id 
-----
-  1
-  3
-(2 rows)
-
 SELECT count(*), count(id), count(t) FROM no_metrics;
- count | count | count 
--------+-------+-------
-     3 |     2 |     2
-(1 row)
 
--- 23: a file with some NULLs has both kinds of rows
+-- 23: a file with some NULLs can match both IS NULL and IS NOT NULL
 SELECT id, v FROM some_nulls WHERE v IS NOT NULL ORDER BY id;
- id | v  
-----+----
-  1 | 10
-  3 | 30
-  5 | 50
-(3 rows)
-
 SELECT id FROM some_nulls WHERE v IS NULL ORDER BY id;
- id 
-----
-  2
-  4
-  6
-  7
-(4 rows)
-
 SELECT id FROM some_nulls WHERE v IS NOT NULL AND id > 5;
- id 
-----
-(0 rows)
-
--- 44: ... also beside values
+-- 44: NULL tests combined with comparisons
 SELECT id FROM some_nulls WHERE v = 10 OR v IS NULL ORDER BY id;
- id 
-----
-  1
-  2
-  4
-  6
-  7
-(5 rows)
-
 SELECT id FROM some_nulls WHERE v IN (10, NULL) ORDER BY id;
- id 
-----
-  1
-(1 row)
 
--- 26: the bounds of a file leave its NaN out, which is above them
+-- 26: bounds exclude NaN, but conditions must still find it
 SELECT id, d FROM floats WHERE d <> 3 AND id < 4;
- id |  d  
-----+-----
-  2 | NaN
-(1 row)
-
 SELECT id, d FROM floats WHERE d > 3 AND id < 4;
- id |  d  
-----+-----
-  2 | NaN
-(1 row)
-
 SELECT id, f FROM floats WHERE f >= 'NaN';
- id |  f  
-----+-----
-  2 | NaN
-(1 row)
-
 SELECT id, d FROM floats WHERE d = 'NaN';
- id |  d  
-----+-----
-  2 | NaN
-(1 row)
-
 SELECT id FROM floats WHERE d = 0 ORDER BY id;
- id 
-----
-  4
-  5
-(2 rows)
-
 SELECT id FROM floats WHERE NOT d < 0 ORDER BY id;
- id 
-----
-  1
-  2
-  3
-  4
-  5
-  6
-(6 rows)
 
--- 28, 29: bounds of text that are cut, next to surrogates and at the last
--- code point
+-- 28, 29: truncated text bounds, next to surrogates and at the last code point
 SELECT id FROM text_bounds WHERE t = U&'aaaaaaaaaaaaaaa\2022 and more';
- id 
-----
-  1
-(1 row)
-
 SELECT id FROM text_bounds WHERE t = U&'aaaaaaaaaaaaaaa\D7FF and more';
- id 
-----
-  2
-(1 row)
-
 SELECT id FROM text_bounds WHERE t > U&'aaaaaaaaaaaaaaa\D7FF' COLLATE "C" ORDER BY id;
- id 
-----
-  2
-  3
-(2 rows)
-
 SELECT id FROM text_bounds WHERE t > U&'z\+10FFFF\+10FFFF' COLLATE "C";
- id 
-----
-  3
-(1 row)
-
 SELECT id FROM text_bounds WHERE t LIKE U&'aaaaaaaaaaaaaaa\2022%' COLLATE "C";
- id 
-----
-  1
-(1 row)
-
 SELECT id FROM text_bounds WHERE t < 'aaaaaaaaaaaaaab' COLLATE "C" ORDER BY id;
- id 
-----
-  1
-  2
-(2 rows)
 
--- 31, 32, 34: each row is found by the value that its partition was made of:
--- negative numbers round down, decimals are hashed by their shortest bytes,
--- zero and the empty text are values
+-- 31, 32, 34: partition pruning finds every row.  Negative numbers round down,
+-- decimals are hashed in their shortest encoding, and zero and the empty
+-- string are not NULL.
 CREATE TABLE heap AS TABLE identity_text;
 CREATE FUNCTION lost(column_name text)
 RETURNS TABLE (relation text, value text) LANGUAGE plpgsql AS $$
@@ -235,18 +80,9 @@ BEGIN
     END LOOP;
 END $$;
 SELECT c, l.* FROM unnest(ARRAY['i', 'l', 'dec', 't', 'd', 'ts']) c, lost(c) l;
- c | relation | value 
----+----------+-------
-(0 rows)
-
 SELECT count(*) FROM heap, information_schema.foreign_tables
 WHERE foreign_table_schema = 'transforms';
- count 
--------
-    78
-(1 row)
-
--- ... in one file of those that the table has
+-- Check that these conditions do prune files.
 CREATE FUNCTION files(query text) RETURNS text LANGUAGE plpgsql AS $$
 DECLARE plan json;
 BEGIN
@@ -261,139 +97,38 @@ SELECT files('SELECT id FROM truncate_int WHERE i = -1') AS truncate,
     files('SELECT id FROM bucket_int WHERE i = 0') AS zero,
     files('SELECT id FROM identity_text WHERE t = ''''') AS empty,
     files('SELECT id FROM identity_text WHERE t IS NULL') AS null;
- truncate | decimal |  zero  | empty  |  null  
-----------+---------+--------+--------+--------
- 1 of 6   | 1 of 3  | 1 of 4 | 1 of 6 | 1 of 6
-(1 row)
-
 -- 91: NULL and '' are different partitions
 SELECT id FROM identity_text WHERE t = '';
- id 
-----
-  2
-(1 row)
-
 SELECT id FROM identity_text WHERE t IS NULL;
- id 
-----
-  5
-(1 row)
 
--- 35: a time within a day keeps that day
+-- 35: a bound in the middle of a day does not prune that day's partition
 SELECT id FROM day_boundary WHERE ts < '2026-03-01 14:36:13.44+00' ORDER BY id;
- id 
-----
-  1
-  2
-(2 rows)
-
 SELECT id FROM day_boundary WHERE ts <= '2026-03-01 14:36:13.43+00' ORDER BY id;
- id 
-----
-  1
-  2
-(2 rows)
-
 SELECT id FROM day_boundary WHERE ts > '2026-03-01 14:36:13.44+00';
- id 
-----
-  3
-(1 row)
-
 SELECT id FROM day_boundary WHERE ts >= '2026-03-01+00' AND ts < '2026-03-02+00' ORDER BY id;
- id 
-----
-  1
-  2
-  3
-(3 rows)
-
 SELECT id FROM day_ts WHERE ts < '1970-01-01+00' ORDER BY id;
- id 
-----
-  1
-  4
-(2 rows)
 
--- 37: the summaries of a spec stay in step when a column of it is dropped
+-- 37: partition summaries stay aligned after a source column is dropped
 SELECT id FROM spec_evolution WHERE id = 4;
- id 
-----
-  4
-(1 row)
-
 SELECT id FROM spec_evolution WHERE id = 5;
- id 
-----
-  5
-(1 row)
-
 SELECT id FROM spec_evolution WHERE ts = '2026-01-03 11:00:00+00';
- id 
-----
-  5
-(1 row)
-
 SELECT files('SELECT id FROM spec_evolution WHERE id = 5') AS one;
-  one   
---------
- 1 of 7
-(1 row)
 
--- 38: a void field is not its column, though it has the name
+-- 38: a void partition field says nothing about the column of the same name
 SELECT id, a FROM v1_void WHERE a = 'x' ORDER BY id;
- id | a 
-----+---
-  1 | x
-  3 | x
-(2 rows)
-
 SELECT id, a FROM v1_void WHERE a IS NULL;
- id | a 
-----+---
-  4 | 
-(1 row)
-
 SELECT id, a FROM v1_void WHERE a IS NOT NULL AND b = 'q' ORDER BY id;
- id | a 
-----+---
-  2 | y
-  3 | x
-(2 rows)
 
--- 56: an old version has the columns that it had
+-- 56: an old version can be read with its own schema
 SELECT map_version('old_schema', :'lake' || '/cases/schema_evolution/metadata/v2.metadata.json');
- map_version 
--------------
- 
-(1 row)
-
 SELECT a, b FROM old_schema;
- a |  b  
----+-----
- 1 | one
-(1 row)
-
 -- 58: a table without any snapshot
 SELECT map_version('no_snapshot', :'lake' || '/cases/some_nulls/metadata/v1.metadata.json');
- map_version 
--------------
- 
-(1 row)
-
 SELECT count(*), count(v) FROM no_snapshot;
- count | count 
--------+-------
-     0 |     0
-(1 row)
-
 SELECT * FROM no_snapshot;
- id | v 
-----+---
-(0 rows)
 
--- 59, 61: versions are counted, not sorted by name, and a hint is not believed
--- where it is wrong
+-- 59, 61: versions are ordered numerically, and a wrong version hint is
+-- ignored
 CREATE SERVER hints FOREIGN DATA WRAPPER lakefdw
     OPTIONS (catalog 'file', warehouse :'work');
 \set map 'file:///srv/lake=' :lake
@@ -404,46 +139,17 @@ CREATE FOREIGN TABLE hinted (id int) SERVER hints
     OPTIONS (namespace 'hints', "table" 't');
 ALTER FOREIGN TABLE hinted OPTIONS (ADD path_map :'map');
 SELECT count(id) AS none FROM hinted;
- none 
-------
-    7
-(1 row)
-
 \! : > "$LAKE_WORK/hints/t/metadata/version-hint.text"
 SELECT count(id) AS empty FROM hinted;
- empty 
--------
-     7
-(1 row)
-
 \! echo garbage > "$LAKE_WORK/hints/t/metadata/version-hint.text"
 SELECT count(id) AS garbage FROM hinted;
- garbage 
----------
-       7
-(1 row)
-
 \! printf 99 > "$LAKE_WORK/hints/t/metadata/version-hint.text"
 SELECT count(id) AS missing FROM hinted;
- missing 
----------
-       7
-(1 row)
-
 \! printf 9 > "$LAKE_WORK/hints/t/metadata/version-hint.text"
 SELECT count(id) AS behind FROM hinted;
- behind 
---------
-      7
-(1 row)
-
 SELECT * FROM gzip_metadata;
- id 
-----
-  7
-(1 row)
 
--- 65: a pipe in place of a file is refused at once, by its name
+-- 65: a FIFO in place of a file raises an error instead of blocking
 CREATE FUNCTION error_of(query text) RETURNS text LANGUAGE plpgsql AS $$
 BEGIN
     EXECUTE query;
@@ -454,89 +160,37 @@ END $$;
 SET statement_timeout = '5s';
 \! mkfifo "$LAKE_WORK/hints/t/metadata/v11.metadata.json" && printf 11 > "$LAKE_WORK/hints/t/metadata/version-hint.text"
 SELECT error_of('SELECT count(id) FROM hinted');
-                    error_of                     
--------------------------------------------------
- XX001 "v11.metadata.json" is not a regular file
-(1 row)
-
 \! rm "$LAKE_WORK/hints/t/metadata/v11.metadata.json"
 RESET statement_timeout;
 SELECT count(id) FROM hinted;
- count 
--------
-     7
-(1 row)
 
--- 79, refs: the current version is the one that the metadata names, whatever
--- was committed later on a branch, and no parent needs to be known
+-- 79: the current snapshot is the one that the metadata names, even if a
+-- branch has a later commit or parent ids are missing
 SELECT * FROM refs ORDER BY id;
- id |  t   
-----+------
-  1 | main
-  3 | main
-(2 rows)
-
 \! sed 's/"parent-snapshot-id":[0-9]*,//g' "$LAKE_DIR/cases/refs/metadata/v6.metadata.json" > "$LAKE_WORK/hints/t/metadata/v20.metadata.json"
 \! grep -c parent-snapshot-id "$LAKE_WORK/hints/t/metadata/v20.metadata.json"
-0
 \! printf 20 > "$LAKE_WORK/hints/t/metadata/version-hint.text"
 SELECT id FROM hinted ORDER BY id;
- id 
-----
-  1
-  3
-(2 rows)
 
--- 83: a declared type that is not the column's is refused, value or column
+-- 83: a mismatched declared type raises an error for the column or the value
 CREATE FOREIGN TABLE misdeclared (l bigint, s int[], ll int)
     SERVER lake OPTIONS (namespace 'cases', "table" 'nested_types');
 SELECT l FROM misdeclared;
-ERROR:  column "l" of type bigint cannot show lake type list<int>
-HINT:  Declare the column as integer[].
 SELECT s FROM misdeclared;
-ERROR:  column "s" of type integer[] cannot show lake type struct<a: int, b: struct<c: string, d: list<double>>>
-HINT:  Declare the column as jsonb.
 SELECT ll FROM misdeclared;
-ERROR:  column "ll" of type integer cannot show lake type list<list<int>>
-HINT:  Declare the column as jsonb.
 CREATE FOREIGN TABLE misdeclared_types (ts text, l int, s bigint)
     SERVER lake OPTIONS (namespace 'py', "table" 'types');
 SELECT ts FROM misdeclared_types;
-ERROR:  column "ts" of type text cannot show lake type timestamp
-HINT:  Declare the column as timestamp.
 SELECT l FROM misdeclared_types;
-ERROR:  value 9223372036854775807 is out of range for type integer
 SELECT s FROM misdeclared_types;
-ERROR:  column "s" of type bigint cannot show lake type string
-HINT:  Declare the column as text.
--- 86: each rescan gives the full set; system columns in conditions
+
+-- 86: each rescan returns all rows; system columns in conditions
 SELECT s.id, count(*) FROM (VALUES (1), (2), (3)) s (id),
     LATERAL (SELECT o.id FROM pos_deletes o WHERE o.id > 100 * s.id - 100) l
 GROUP BY s.id ORDER BY s.id;
- id | count 
-----+-------
-  1 |   287
-  2 |   197
-  3 |    98
-(3 rows)
-
 SELECT count(*) FROM pos_deletes WHERE tableoid = 'pos_deletes'::regclass;
- count 
--------
-   287
-(1 row)
-
 SELECT count(*) FROM pos_deletes WHERE tableoid = 'floats'::regclass;
- count 
--------
-     0
-(1 row)
-
 SELECT tableoid::regclass, id FROM pos_deletes WHERE tableoid > 0 AND id = 1;
-  tableoid   | id 
--------------+----
- pos_deletes |  1
-(1 row)
 
 SET client_min_messages = warning;
 DROP SERVER hints CASCADE;

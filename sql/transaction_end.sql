@@ -1,4 +1,5 @@
--- what else happens where a transaction that has written to lake tables ends
+-- Lake writes combined with end-of-transaction processing: holdable cursors,
+-- deferred triggers, transaction control in procedures and session resets.
 \getenv work LAKE_WORK
 \! mkdir -m 777 "$LAKE_WORK/around"
 \set here :work '/around'
@@ -8,49 +9,30 @@ SET search_path = around;
 CREATE FOREIGN TABLE t (id int, v text) SERVER around_server
   OPTIONS (namespace 'around', "table" 't', create_if_missing 'true');
 CREATE TABLE local (id int, v text);
-\echo == a cursor that is held has the rows of the transaction that opened it
-== a cursor that is held has the rows of the transaction that opened it
+
+\echo == a holdable cursor sees the rows that were pending when it was opened
 BEGIN;
 INSERT INTO t VALUES (1, 'one'), (2, 'two');
 DECLARE held CURSOR WITH HOLD FOR SELECT * FROM t ORDER BY id;
 INSERT INTO t VALUES (3, 'three');
 FETCH 1 FROM held;
- id |  v  
-----+-----
-  1 | one
-(1 row)
-
 COMMIT;
 DELETE FROM t WHERE id = 2;
 FETCH ALL FROM held;
- id |  v  
-----+-----
-  2 | two
-(1 row)
-
 CLOSE held;
 SELECT * FROM t ORDER BY id;
- id |   v   
-----+-------
-  1 | one
-  3 | three
-(2 rows)
 
-\echo == COPY takes the rows that it is told to
-== COPY takes the rows that it is told to
+\echo == COPY FROM with a WHERE clause
 COPY t FROM stdin WHERE id % 2 = 0 AND v <> 'no';
-SELECT * FROM t ORDER BY id;
- id |   v   
-----+-------
-  1 | one
-  3 | three
-  4 | yes
-(3 rows)
-
-COPY (SELECT * FROM t WHERE id > 3 ORDER BY id) TO stdout;
 4	yes
-\echo == triggers that wait for the commit write before it
-== triggers that wait for the commit write before it
+5	yes
+6	no
+8	\N
+\.
+SELECT * FROM t ORDER BY id;
+COPY (SELECT * FROM t WHERE id > 3 ORDER BY id) TO stdout;
+
+\echo == writes by deferred triggers are part of the commit
 CREATE FUNCTION copy_row() RETURNS trigger LANGUAGE plpgsql AS $$
 BEGIN
   INSERT INTO t VALUES (NEW.id + 100, NEW.v || ', ' || (SELECT count(*) FROM t));
@@ -61,35 +43,17 @@ CREATE CONSTRAINT TRIGGER late AFTER INSERT ON local DEFERRABLE INITIALLY DEFERR
 BEGIN;
 INSERT INTO local VALUES (1, 'late'), (2, 'later');
 SELECT count(*) FROM t WHERE id > 100;
- count 
--------
-     0
-(1 row)
-
 COMMIT;
 SELECT * FROM t WHERE id > 100 ORDER BY id;
- id  |    v     
------+----------
- 101 | late, 3
- 102 | later, 4
-(2 rows)
-
--- a constraint that fails there takes the lake's changes along
+-- A deferred constraint violation also rolls back the lake changes.
 ALTER TABLE local ADD UNIQUE (id) DEFERRABLE INITIALLY DEFERRED;
 BEGIN;
 INSERT INTO t VALUES (9, 'lost');
 INSERT INTO local VALUES (1, 'again');
 COMMIT;
-ERROR:  duplicate key value violates unique constraint "local_id_key"
-DETAIL:  Key (id)=(1) already exists.
 SELECT count(*) FROM t WHERE id = 9;
- count 
--------
-     0
-(1 row)
 
-\echo == procedures that commit, and go on
-== procedures that commit, and go on
+\echo == transaction control in procedures
 CREATE PROCEDURE steps() LANGUAGE plpgsql AS $$
 BEGIN
   FOR i IN 200..205 LOOP
@@ -109,33 +73,18 @@ BEGIN
 END $$;
 CALL steps();
 SELECT id, v FROM t WHERE id >= 200 ORDER BY id;
- id  |  v   
------+------
- 202 | step
- 205 | step
-(2 rows)
 
-\echo == materialised views are refreshed within the transaction that writes
-== materialised views are refreshed within the transaction that writes
+\echo == refreshing a materialized view sees pending rows
 CREATE MATERIALIZED VIEW counted AS SELECT v, count(*) FROM t GROUP BY v;
 CREATE UNIQUE INDEX ON counted (v);
 BEGIN;
 INSERT INTO t SELECT g, 'many' FROM generate_series(300, 320) g;
 REFRESH MATERIALIZED VIEW CONCURRENTLY counted;
 SELECT * FROM counted WHERE v = 'many';
-  v   | count 
-------+-------
- many |    21
-(1 row)
-
 ROLLBACK;
 SELECT * FROM counted WHERE v = 'many';
- v | count 
----+-------
-(0 rows)
 
-\echo == a session that is set back goes on, and writes
-== a session that is set back goes on, and writes
+\echo == writing after DISCARD ALL
 PREPARE add(int) AS INSERT INTO t VALUES ($1, 'prepared');
 EXECUTE add(400);
 DISCARD ALL;
@@ -143,29 +92,18 @@ SET search_path = around;
 PREPARE add(int) AS INSERT INTO t VALUES ($1, 'prepared again');
 EXECUTE add(401);
 SELECT * FROM t WHERE id >= 400 ORDER BY id;
- id  |       v        
------+----------------
- 400 | prepared
- 401 | prepared again
-(2 rows)
 
-\echo == what was declared READ ONLY on the way
-== what was declared READ ONLY on the way
+\echo == SET TRANSACTION READ ONLY after a write
 BEGIN;
 INSERT INTO t VALUES (500, 'before');
 SET TRANSACTION READ ONLY;
 INSERT INTO t VALUES (501, 'after');
-ERROR:  cannot execute INSERT in a read-only transaction
 ROLLBACK;
 BEGIN;
 INSERT INTO t VALUES (500, 'before');
 SET TRANSACTION READ ONLY;
 COMMIT;
 SELECT * FROM t WHERE id >= 500;
- id  |   v    
------+--------
- 500 | before
-(1 row)
 
 SET client_min_messages = error;
 DROP SCHEMA around CASCADE;
