@@ -108,7 +108,7 @@ UPDATE both_of_them SET t = 'x' WHERE id >= 20;
 UPDATE both_of_them SET t = 'x' WHERE id = 20;
 SELECT id, t FROM both_of_them WHERE id >= 20 ORDER BY id;
 -- The rejected transactions have left no commit records.
-SELECT * FROM lake.file_commits;
+SELECT server, ident, base_location, snapshot_id, xid, started_at FROM lake.external_commits;
 
 \echo == history
 TRUNCATE d;
@@ -168,7 +168,7 @@ BEGIN;
 DELETE FROM d;
 \! rm -r "$LAKE_WORK/files/made/d"
 COMMIT;
-SELECT * FROM lake.file_commits;
+SELECT server, ident, base_location, snapshot_id, xid, started_at FROM lake.external_commits;
 
 \echo == orphan removal for a table that is in two catalogs
 SELECT count(*) FROM lake.register_table('files_hosted', 'made.twice', 'file:///srv/lake/shop/orders/metadata/v3.metadata.json');

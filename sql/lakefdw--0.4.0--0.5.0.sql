@@ -114,7 +114,7 @@ COMMENT ON COLUMN deletion_queue.queued_by IS
 COMMENT ON COLUMN deletion_queue.queued_at IS
   'time when the file was queued';
 COMMENT ON TABLE file_commits IS
-  'transactions that may have committed to a file catalog but not in PostgreSQL';
+  'transactions that may have committed to an external catalog but not in PostgreSQL';
 COMMENT ON COLUMN file_commits.base_location IS
   'metadata file on which the commit was based';
 COMMENT ON COLUMN file_commits.snapshot_id IS
@@ -216,6 +216,40 @@ FROM pg_foreign_table t
 WHERE w.fdwhandler = 'lakefdw_handler()'::regprocedure::oid
 ORDER BY t.ftrelid;
 DROP FUNCTION lakefdw_update_foreign_table(oid);
+
+--
+-- Commits to external catalogs, and renaming tables
+--
+
+ALTER TABLE file_commits RENAME TO external_commits;
+ALTER TABLE external_commits
+  ADD namespace text,
+  ADD table_uuid text,
+  ADD evidence bytea,
+  ADD is_remote boolean;
+COMMENT ON COLUMN external_commits.namespace IS
+  'the part of ident that is the namespace';
+COMMENT ON COLUMN external_commits.table_uuid IS
+  'UUID of the lake table';
+COMMENT ON COLUMN external_commits.evidence IS
+  'internal: how lake.resolve_commits() recognizes the commit';
+COMMENT ON COLUMN external_commits.is_remote IS
+  'true if the commit was a network request, which can take effect late';
+
+CREATE FUNCTION resolve_commits(server name = NULL, min_age interval = '1 hour')
+  RETURNS TABLE (server_name name, ident text, xid xid8, snapshot_id bigint,
+    outcome text)
+  AS 'MODULE_PATHNAME', 'lakefdw_resolve_commits'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION resolve_commits(name, interval) IS
+  'determines the outcome of the commits in lake.external_commits';
+
+CREATE FUNCTION rename_table(server name, ident text, new_ident text)
+  RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_rename_table'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION rename_table(name, text, text) IS
+  'renames a table in a catalog and updates the foreign tables that map it';
 
 --
 -- File ownership and recovery

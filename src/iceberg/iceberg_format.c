@@ -21,6 +21,7 @@
 #include "iceberg/scan/changelog.h"
 #include "iceberg/scan/column_bounds.h"
 #include "iceberg/scan/scan_plan.h"
+#include "iceberg/update/commit_evidence.h"
 #include "iceberg/update/creation_match.h"
 #include "iceberg/update/metadata_writer.h"
 #include "iceberg/update/property_rules.h"
@@ -170,5 +171,7 @@ const TableFormat iceberg_format = {
 	.commit_discard_originals = iceberg_commit_discard_originals,
 	.create = iceberg_create,
 	.encode = metadata_encode,
-	.apply = iceberg_apply
+	.apply = iceberg_apply,
+	.commit_evidence = iceberg_commit_evidence,
+	.match_evidence = iceberg_match_evidence
 };

@@ -194,6 +194,13 @@ lake_store_canonical(ObjectStore *store, LakeArena *arena, const char *location)
 }
 
 bool
+lake_store_maps_to_local(const ObjectStore *store, LakeArena *arena,
+						 const char *location)
+{
+	return location_has_scheme(path_rules_map(arena, store->rules, location), "file");
+}
+
+bool
 lake_store_allows(ObjectStore *store, LakeArena *arena, const char *path)
 {
 	for (int i = 0; i < store->rules->allowed_count; i++)
@@ -368,6 +375,32 @@ void
 lake_store_remove(ObjectStore *store, LakeArena *arena, const char *path)
 {
 	lake_store_remove_old(store, arena, path, INT64_MAX);
+}
+
+void
+lake_store_remove_all(ObjectStore *store, LakeArena *arena,
+					  const char *const *paths, size_t count)
+{
+	const char **resolved = lake_alloc_array(arena, count, sizeof *resolved);
+	StoreBackend **backends = lake_alloc_array(arena, count, sizeof *backends);
+	StoreError	error;
+
+	for (size_t i = 0; i < count; i++)
+	{
+		PathCandidates candidates;
+
+		backends[i] = resolve_mapped(store, arena, paths[i], paths[i], &candidates);
+		resolved[i] = candidates.paths[0];
+	}
+	for (size_t first = 0, end = 0; first < count; first = end)
+	{
+		StoreBackend *backend = backends[first];
+
+		while (end < count && backends[end] == backend)
+			end++;
+		if (backend->ops->remove(backend, resolved + first, end - first, &error) > 0)
+			store_error_throw(&error);
+	}
 }
 
 bool

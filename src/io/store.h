@@ -82,6 +82,10 @@ extern char *lake_store_real_path(ObjectStore *store, LakeArena *arena,
 /* Add an allowed prefix, without affecting stores with the same rules. */
 extern void lake_store_allow(ObjectStore *store, const char *location);
 
+/* Is a location in the local file system, after applying path_map? */
+extern bool lake_store_maps_to_local(const ObjectStore *store, LakeArena *arena,
+									 const char *location);
+
 /* Is a canonical path within the allowed prefixes? */
 extern bool lake_store_allows(ObjectStore *store, LakeArena *arena,
 							  const char *path);
@@ -142,6 +146,13 @@ extern bool lake_store_try_remove(ObjectStore *store, const char *path);
  */
 extern void lake_store_remove_old(ObjectStore *store, LakeArena *arena,
 								  const char *path, int64_t written_until);
+
+/*
+ * Like lake_store_remove() for count files, in as few requests as the backends
+ * allow.  After an error, any of the files may have been deleted.
+ */
+extern void lake_store_remove_all(ObjectStore *store, LakeArena *arena,
+								  const char *const *paths, size_t count);
 
 /* Is there a file that lake_store_remove_old() would delete? */
 extern bool lake_store_has_old(ObjectStore *store, LakeArena *arena,

@@ -63,7 +63,8 @@ typedef struct TableCommit
 	/* set by the catalog */
 	const char *metadata_file;	/* written by prepare(), or NULL */
 	void	   *state;			/* private to the catalog */
-	TableHandle current;		/* the entry after CATALOG_OK or CATALOG_STALE */
+	TableHandle current;		/* the entry after CATALOG_OK or
+								 * CATALOG_STALE; a remote catalog may omit it */
 } TableCommit;
 
 typedef struct CatalogOps
@@ -245,6 +246,13 @@ static inline bool
 catalog_is_path_based(const Catalog *catalog)
 {
 	return catalog->ops->load_directory != NULL;
+}
+
+/* Does the catalog's server write and delete the metadata files itself? */
+static inline bool
+catalog_owns_metadata(const Catalog *catalog)
+{
+	return catalog->ops->remote && catalog->ops->prepare == NULL;
 }
 
 /*

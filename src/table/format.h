@@ -100,6 +100,14 @@ typedef struct EncodedMetadata
 	const char *suffix;			/* the required end of the file name */
 } EncodedMetadata;
 
+/* How a version of a table relates to a commit whose outcome is unknown. */
+typedef enum EvidenceMatch
+{
+	EVIDENCE_APPLIED,			/* it shows the commit's effects */
+	EVIDENCE_APPLICABLE,		/* the commit could still be applied to it */
+	EVIDENCE_CONFLICTS			/* neither */
+} EvidenceMatch;
+
 /*
  * Operations on table properties.  A list of count properties is an array of
  * alternating keys and values.  A read-only format needs only "list".
@@ -278,6 +286,16 @@ typedef struct TableFormat
 	 */
 	LakeTable  *(*apply) (LakeArena *arena, const LakeTable *base,
 						  const TableUpdates *updates, const char *location);
+
+	/*
+	 * Returns UTF-8 text, in arena, by which match_evidence can recognize the
+	 * updates in a version of the same table, even in another session.
+	 */
+	const char *(*commit_evidence) (LakeArena *arena, const TableUpdates *updates);
+
+	/* Compares a version with evidence.  Throws CORRUPT if that is invalid. */
+	EvidenceMatch (*match_evidence) (LakeArena *arena, const LakeTable *table,
+									 const char *evidence);
 } TableFormat;
 
 struct LakeTable

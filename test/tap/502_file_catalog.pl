@@ -2,7 +2,7 @@
 # a file-catalog table, a hosted table and a local table.  Nothing is visible
 # until the new metadata file has its final name.  From then on the
 # file-catalog table is committed, and if the rest of the transaction aborts,
-# lake.file_commits records the partial commit.
+# lake.external_commits records the partial commit.
 use strict;
 use warnings;
 use Lake;
@@ -82,12 +82,12 @@ foreach my $point ('before-put', 'after-put', 'before-swap', 'before-name',
 		is($node->safe_psql('postgres', "SELECT count(*),
 				count((SELECT 1 FROM lake.snapshots('named') s
 				WHERE s.snapshot_id = c.snapshot_id AND s.summary->>'lakefdw.xid' = c.xid::text))
-			FROM lake.file_commits c WHERE pg_xact_status(xid) = 'aborted'"),
+			FROM lake.external_commits c WHERE pg_xact_status(xid) = 'aborted'"),
 			$is_late ? '0|0' : $named{$point} ? '1|1' : $point eq 'before-name' ? '1|0' : '0|0',
-			'... lake.file_commits has the expected entries');
+			'... lake.external_commits has the expected entries');
 		like($output, qr/WARNING:  08007: changes to lake table "db.named" have been committed/,
 			'... and a warning is issued') if $end eq 'cancel' && $named{$point} && !$is_late;
-		$node->safe_psql('postgres', 'DELETE FROM lake.file_commits');
+		$node->safe_psql('postgres', 'DELETE FROM lake.external_commits');
 		$number++;
 		$node->safe_psql('postgres', transaction());
 		is(row_counts($number), '1 1 1', '... the next commit succeeds');
@@ -111,7 +111,7 @@ $node->safe_psql('postgres', 'SET synchronous_commit = off; ' . transaction());
 $node->stop('immediate');
 $node->start;
 is(row_counts($number), '1 1 1', 'the commit survives a crash');
-is($node->safe_psql('postgres', 'SELECT count(*) FROM lake.file_commits'), 0,
-	'... and lake.file_commits is empty');
+is($node->safe_psql('postgres', 'SELECT count(*) FROM lake.external_commits'), 0,
+	'... and lake.external_commits is empty');
 $node->stop;
 done_testing();

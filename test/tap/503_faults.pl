@@ -142,8 +142,8 @@ foreach my $fault (grep { !/mkdir/ } sort keys %sweeps)
 	});
 	is(do_sql($other, 'SELECT count(*) FROM filed_log WHERE n NOT IN (SELECT n FROM filed);'), 0,
 		'... no row is missing');
-	# lake.file_commits also lists attempts that failed just before the link.
-	is(do_sql($other, 'SELECT count(*), (SELECT count(*) FROM lake.file_commits) >= count(*) FROM filed
+	# lake.external_commits also lists attempts that failed just before the link.
+	is(do_sql($other, 'SELECT count(*), (SELECT count(*) FROM lake.external_commits) >= count(*) FROM filed
 		WHERE n NOT IN (SELECT n FROM filed_log);'), "$partial|t", '... and each partial commit is reported and recorded');
 }
 cmp_ok($partial, '>', 0, 'some partial commits occurred');

@@ -1,5 +1,5 @@
 /*
- * Recording commits to external catalogs in lake.file_commits, so that they
+ * Recording commits to external catalogs in lake.external_commits, so that they
  * can be found if the PostgreSQL transaction then fails.
  *
  * The row must remain if the transaction fails, and disappear if it commits.
@@ -11,6 +11,7 @@
  */
 #include "postgres.h"
 
+#include "access/generic_xlog.h"
 #include "access/heapam.h"
 #include "access/htup_details.h"
 #include "access/table.h"
@@ -18,17 +19,22 @@
 #include "access/transam.h"
 #include "access/xact.h"
 #include "access/xlog.h"
+#include "catalog/indexing.h"
+#include "catalog/namespace.h"
 #include "common/hashfn.h"
-#include "foreign/foreign.h"
+#include "storage/bufmgr.h"
 #include "storage/predicate.h"
 #include "utils/builtins.h"
+#include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
+#include "utils/timestamp.h"
 #include "utils/xid8.h"
 
 #include "io/location.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/commit_intent.h"
+#include "pg/catalog/metadata_cache.h"
 #include "pg/util/runtime_pg.h"
 
 enum
@@ -39,39 +45,105 @@ enum
 	COMMIT_SNAPSHOT_ID,
 	COMMIT_XID,
 	COMMIT_STARTED_AT,
+	/* absent before extension version 0.5.0, and NULL in older rows */
+	COMMIT_NAMESPACE,
+	COMMIT_TABLE_UUID,
+	COMMIT_EVIDENCE,
+	COMMIT_IS_REMOTE,
 	COMMIT_COLUMNS
 };
 
-/* This transaction's row, or invalid if it has none */
-static ItemPointerData intent_tid;
-
-/* Inserts the frozen row and sets intent_tid. */
-static void
-add_row(Relation rel, Oid server_oid, const char *ident,
-		const char *base_location, int64 snapshot_id)
+/* Until the extension is updated from 0.4.0, the table has its old name. */
+static Relation
+open_intents(LOCKMODE mode)
 {
-	const char *server = GetForeignServer(server_oid)->servername;
-	Datum		values[COMMIT_COLUMNS];
+	Oid			schema = get_namespace_oid("lake", true);
+	bool		is_updated = OidIsValid(get_relname_relid("external_commits", schema));
+
+	return extension_table_open(is_updated ? "external_commits" : "file_commits", mode);
+}
+
+/* Inserts the frozen row. */
+static void
+add_row(Relation rel, CommitIntent *intent)
+{
+	const char *texts[COMMIT_COLUMNS] = {
+		[COMMIT_IDENT] = psprintf("%s.%s", intent->ident.name_space, intent->ident.name),
+		[COMMIT_BASE_LOCATION] = intent->base_location,
+		[COMMIT_NAMESPACE] = intent->ident.name_space,
+		[COMMIT_TABLE_UUID] = intent->table_uuid
+	};
+	Datum		values[COMMIT_COLUMNS] = {0};
 	bool		nulls[COMMIT_COLUMNS] = {false};
 	HeapTuple	tuple;
 
+	intent->xid = GetTopFullTransactionId();
+	intent->started_at = GetCurrentTimestamp();
+	for (int i = 0; i < COMMIT_COLUMNS; i++)
+	{
+		if (texts[i] != NULL)
+			values[i] = CStringGetTextDatum(name_from_lake(texts[i]));
+	}
 	values[COMMIT_SERVER] = DirectFunctionCall1(namein,
-												CStringGetDatum(server));
-	values[COMMIT_IDENT] = CStringGetTextDatum(ident);
-	values[COMMIT_BASE_LOCATION] =
-		CStringGetTextDatum(name_from_lake(base_location));
-	values[COMMIT_SNAPSHOT_ID] = Int64GetDatum(snapshot_id);
-	nulls[COMMIT_SNAPSHOT_ID] = snapshot_id == -1;
-	values[COMMIT_XID] = FullTransactionIdGetDatum(GetTopFullTransactionId());
-	values[COMMIT_STARTED_AT] = TimestampTzGetDatum(GetCurrentTimestamp());
+												CStringGetDatum(intent->server));
+	values[COMMIT_SNAPSHOT_ID] = Int64GetDatum(intent->snapshot_id);
+	values[COMMIT_XID] = FullTransactionIdGetDatum(intent->xid);
+	values[COMMIT_STARTED_AT] = TimestampTzGetDatum(intent->started_at);
+	/* This is a bytea, since the database encoding may lack its characters. */
+	values[COMMIT_EVIDENCE] = CStringGetTextDatum(intent->evidence);
+	values[COMMIT_IS_REMOTE] = BoolGetDatum(intent->is_remote);
+	nulls[COMMIT_SNAPSHOT_ID] = intent->snapshot_id == -1;
+	nulls[COMMIT_TABLE_UUID] = intent->table_uuid == NULL;
 	tuple = heap_form_tuple(RelationGetDescr(rel), values, nulls);
 	heap_insert(rel, tuple, GetCurrentCommandId(true), HEAP_INSERT_FROZEN,
 				NULL);
-	intent_tid = tuple->t_self;
+	intent->tid = tuple->t_self;
+}
+
+/* Returns a text column in UTF-8, or NULL. */
+static const char *
+get_text(const Datum *values, const bool *nulls, int column)
+{
+	return nulls[column] ? NULL : name_to_lake(TextDatumGetCString(values[column]));
+}
+
+/* Reverses add_row(). */
+static CommitIntent *
+read_row(TupleTableSlot *slot)
+{
+	CommitIntent *intent = palloc0(sizeof *intent);
+	Datum		values[COMMIT_COLUMNS];
+	bool		nulls[COMMIT_COLUMNS];
+	const char *ident;
+	const char *dot;
+
+	for (int i = 0; i < COMMIT_COLUMNS; i++)
+	{
+		nulls[i] = i >= slot->tts_tupleDescriptor->natts;
+		values[i] = nulls[i] ? (Datum) 0 : slot_getattr(slot, i + 1, &nulls[i]);
+	}
+	ident = get_text(values, nulls, COMMIT_IDENT);
+	dot = nulls[COMMIT_NAMESPACE] ? strrchr(ident, '.') :
+		ident + strnlen(ident, strlen(get_text(values, nulls, COMMIT_NAMESPACE)));
+	if (dot == NULL || *dot != '.')
+		elog(ERROR, "invalid table name in lake.external_commits");
+	intent->server = pstrdup(NameStr(*DatumGetName(values[COMMIT_SERVER])));
+	intent->ident = (TableIdent) {pnstrdup(ident, dot - ident), dot + 1};
+	intent->table_uuid = get_text(values, nulls, COMMIT_TABLE_UUID);
+	intent->base_location = get_text(values, nulls, COMMIT_BASE_LOCATION);
+	if (!nulls[COMMIT_EVIDENCE])
+		intent->evidence = TextDatumGetCString(values[COMMIT_EVIDENCE]);
+	intent->snapshot_id = nulls[COMMIT_SNAPSHOT_ID] ? -1 :
+		DatumGetInt64(values[COMMIT_SNAPSHOT_ID]);
+	intent->is_remote = !nulls[COMMIT_IS_REMOTE] && DatumGetBool(values[COMMIT_IS_REMOTE]);
+	intent->xid = DatumGetFullTransactionId(values[COMMIT_XID]);
+	intent->started_at = DatumGetTimestampTz(values[COMMIT_STARTED_AT]);
+	intent->tid = slot->tts_tid;
+	return intent;
 }
 
 /*
- * The page of lake.file_commits, far beyond its end, whose predicate lock
+ * The page of lake.external_commits, far beyond its end, whose predicate lock
  * stands for the table with this metadata file.  A collision causes a
  * needless retry.
  */
@@ -106,48 +178,44 @@ is_concurrent(TupleTableSlot *slot, FullTransactionId next, Snapshot snapshot)
 }
 
 /*
- * Returns the metadata files on which commits concurrent with the snapshot
- * were based.  An MVCC scan would take a predicate lock on the whole
- * relation.
+ * Returns the CommitIntents of the transactions that are concurrent with the
+ * snapshot, or else of those that failed before it.  An MVCC scan would take a
+ * predicate lock on the whole relation.
  */
 static List *
-concurrent_bases(Relation rel, Snapshot snapshot)
+read_rows(Relation rel, Snapshot snapshot, bool concurrent)
 {
 	TableScanDesc scan = table_beginscan(rel, SnapshotAny, 0, NULL);
 	TupleTableSlot *slot = table_slot_create(rel, NULL);
 	FullTransactionId next = ReadNextFullTransactionId();
-	List	   *bases = NIL;
+	List	   *intents = NIL;
 
+	/* Detoasting needs an active snapshot, and there is none at commit. */
+	PushActiveSnapshot(snapshot);
 	while (table_scan_getnextslot(scan, ForwardScanDirection, slot))
 	{
-		bool		is_null;
-		Datum		base;
-
-		if (!is_concurrent(slot, next, snapshot) ||
-			!table_tuple_satisfies_snapshot(rel, slot, snapshot))
-			continue;
-		base = slot_getattr(slot, COMMIT_BASE_LOCATION + 1, &is_null);
-		if (!is_null)
-			bases = lappend(bases,
-							(void *) name_to_lake(TextDatumGetCString(base)));
+		if (is_concurrent(slot, next, snapshot) == concurrent &&
+			table_tuple_satisfies_snapshot(rel, slot, snapshot))
+			intents = lappend(intents, read_row(slot));
 	}
 	ExecDropSingleTupleTableSlot(slot);
 	table_endscan(scan);
-	return bases;
+	PopActiveSnapshot();
+	return intents;
 }
 
 bool
 commit_intent_watch(const char *location, Snapshot snapshot)
 {
-	Relation	rel = extension_table_open("file_commits", AccessShareLock);
+	Relation	rel = open_intents(AccessShareLock);
 	BlockNumber page = table_page(location);
 	bool		found = false;
 	ListCell   *cell;
 
 	/* Lock first: then a writer finds our lock, or we find its row. */
 	PredicateLockPage(rel, page, snapshot);
-	foreach(cell, concurrent_bases(rel, snapshot))
-		found |= table_page(lfirst(cell)) == page;
+	foreach(cell, read_rows(rel, snapshot, true))
+		found |= table_page(((CommitIntent *) lfirst(cell))->base_location) == page;
 	table_close(rel, AccessShareLock);
 	return !found;
 }
@@ -155,38 +223,159 @@ commit_intent_watch(const char *location, Snapshot snapshot)
 bool
 commit_intent_follows(const char *location, Snapshot snapshot)
 {
-	Relation	rel = extension_table_open("file_commits", AccessShareLock);
+	Relation	rel = open_intents(AccessShareLock);
 	bool		found = false;
 	ListCell   *cell;
 
-	foreach(cell, concurrent_bases(rel, snapshot))
-		found |= strcmp(lfirst(cell), location) == 0;
+	foreach(cell, read_rows(rel, snapshot, true))
+		found |= strcmp(((CommitIntent *) lfirst(cell))->base_location, location) == 0;
 	table_close(rel, AccessShareLock);
 	return found;
 }
 
-/*
- * A retry reuses the row: the failed attempt rolled back only its deletion.
- */
 void
-commit_intent_record(Oid server_oid, const char *ident,
-					 const char *base_location, int64 snapshot_id)
+commit_intent_record(CommitIntent *intents, int count)
 {
-	Relation	rel = extension_table_open("file_commits", RowExclusiveLock);
+	Relation	rel = open_intents(RowExclusiveLock);
 
-	CheckForSerializableConflictIn(rel, NULL, table_page(base_location));
+	for (int i = 0; i < count; i++)
+		CheckForSerializableConflictIn(rel, NULL, table_page(intents[i].base_location));
 	PreCommit_CheckForSerializationFailure();
-	if (!ItemPointerIsValid(&intent_tid))
-		add_row(rel, server_oid, ident, base_location, snapshot_id);
-	simple_heap_delete(rel, &intent_tid);
-	/* Check again, for readers that came too early to find the row. */
-	CheckForSerializableConflictIn(rel, NULL, table_page(base_location));
+	/* Deleting a toasted value needs an active snapshot. */
+	PushActiveSnapshot(GetLatestSnapshot());
+	for (int i = 0; i < count; i++)
+	{
+		add_row(rel, &intents[i]);
+		simple_heap_delete(rel, &intents[i].tid);
+		/* Check again, for readers that came too early to find the row. */
+		CheckForSerializableConflictIn(rel, NULL, table_page(intents[i].base_location));
+	}
+	PopActiveSnapshot();
 	table_close(rel, NoLock);
 	XLogFlush(XactLastRecEnd);
 }
 
+/*
+ * As in heap_abort_speculative(), an invalid xmin makes a row dead to everyone.
+ * Our deletion is still in progress, so the page is not all-visible.  If a
+ * crash loses the change, lake.resolve_commits() removes the row.
+ */
 void
-commit_intent_forget(void)
+commit_intent_retract(CommitIntent *intents, int count)
 {
-	ItemPointerSetInvalid(&intent_tid);
+	Relation	rel = open_intents(RowExclusiveLock);
+
+	for (int i = 0; i < count; i++)
+	{
+		Buffer		buffer = ReadBuffer(rel, ItemPointerGetBlockNumber(&intents[i].tid));
+		OffsetNumber offset = ItemPointerGetOffsetNumber(&intents[i].tid);
+		GenericXLogState *state = GenericXLogStart(rel);
+		HeapTupleHeader row;
+		Page		page;
+
+		LockBuffer(buffer, BUFFER_LOCK_EXCLUSIVE);
+		page = GenericXLogRegisterBuffer(state, buffer, 0);
+		row = (HeapTupleHeader) PageGetItem(page, PageGetItemId(page, offset));
+		row->t_infomask = (row->t_infomask & ~HEAP_XMIN_FROZEN) | HEAP_XMIN_INVALID;
+		HeapTupleHeaderSetXmin(row, InvalidTransactionId);
+		GenericXLogFinish(state);
+		UnlockReleaseBuffer(buffer);
+	}
+	table_close(rel, NoLock);
+}
+
+/* ---- the rows of failed transactions ---- */
+
+List *
+commit_intent_list_unresolved(void)
+{
+	Relation	rel = open_intents(AccessShareLock);
+	Snapshot	snapshot = RegisterSnapshot(GetLatestSnapshot());
+	List	   *intents = read_rows(rel, snapshot, false);
+
+	UnregisterSnapshot(snapshot);
+	table_close(rel, NoLock);
+	return intents;
+}
+
+/* Are the UUIDs equal, or both absent? */
+static bool
+is_same_uuid(const char *a, const char *b)
+{
+	return a == NULL || b == NULL ? a == b : pg_strcasecmp(a, b) == 0;
+}
+
+bool
+commit_intent_is_pending(const char *table_uuid)
+{
+	ListCell   *cell;
+
+	foreach(cell, commit_intent_list_unresolved())
+	{
+		const CommitIntent *intent = lfirst(cell);
+
+		if (intent->is_remote && is_same_uuid(intent->table_uuid, table_uuid))
+			return true;
+	}
+	return false;
+}
+
+bool
+commit_intent_delete(CommitIntent *intent)
+{
+	Relation	rel = open_intents(RowExclusiveLock);
+	TupleTableSlot *slot = table_slot_create(rel, NULL);
+	TM_FailureData failure;
+	bool		is_locked = table_tuple_lock(rel, &intent->tid, GetActiveSnapshot(), slot,
+											 GetCurrentCommandId(true), LockTupleExclusive,
+											 LockWaitSkip, 0, &failure) == TM_Ok;
+
+	ExecDropSingleTupleTableSlot(slot);
+	if (is_locked)
+		CatalogTupleDelete(rel, &intent->tid);
+	table_close(rel, NoLock);
+	return is_locked;
+}
+
+void
+commit_intent_rename_server(const char *from, const char *to)
+{
+	Relation	rel = open_intents(RowExclusiveLock);
+	TupleTableSlot *slot = table_slot_create(rel, NULL);
+	int			column = COMMIT_SERVER + 1;
+	Datum		name = DirectFunctionCall1(namein, CStringGetDatum(to));
+	bool		is_null = false;
+	ListCell   *cell;
+
+	foreach(cell, commit_intent_list_unresolved())
+	{
+		CommitIntent *intent = lfirst(cell);
+		HeapTuple	tuple;
+
+		if (strcmp(intent->server, from) != 0 ||
+			!table_tuple_fetch_row_version(rel, &intent->tid, SnapshotAny, slot))
+			continue;
+		tuple = heap_modify_tuple_by_cols(ExecFetchSlotHeapTuple(slot, false, NULL),
+										  RelationGetDescr(rel), 1, &column, &name, &is_null);
+		CatalogTupleUpdate(rel, &intent->tid, tuple);
+	}
+	ExecDropSingleTupleTableSlot(slot);
+	table_close(rel, NoLock);
+}
+
+CommitOutcome
+commit_intent_outcome(const CommitIntent *intent, Catalog *catalog,
+					  TableHandle *current)
+{
+	LakeArena  *arena = lake_current_arena();
+	const LakeTable *head;
+
+	if (intent->evidence == NULL ||
+		!catalog->ops->load_table(catalog, arena, intent->ident, NULL, current))
+		return OUTCOME_UNKNOWN;
+	head = metadata_cache_open(catalog->store, current, CurrentMemoryContext);
+	if (intent->table_uuid != NULL && !is_same_uuid(head->uuid, intent->table_uuid))
+		return OUTCOME_UNKNOWN;
+	return commit_outcome_find(arena, catalog->store, head, intent->base_location,
+							   intent->evidence);
 }

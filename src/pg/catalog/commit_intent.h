@@ -1,26 +1,69 @@
 /*
- * Recording commits to external catalogs in lake.file_commits, so that they
+ * Recording commits to external catalogs in lake.external_commits, so that they
  * can be found if the PostgreSQL transaction then fails.
  */
 #ifndef LAKE_COMMIT_INTENT_H
 #define LAKE_COMMIT_INTENT_H
 
+#include "access/transam.h"
+#include "datatype/timestamp.h"
+#include "nodes/pg_list.h"
 #include "utils/snapshot.h"
 
+#include "table/catalog.h"
+#include "table/commit_outcome.h"
+
+/* A row of lake.external_commits.  Strings other than server are UTF-8. */
+typedef struct CommitIntent
+{
+	const char *server;
+	TableIdent	ident;
+	const char *table_uuid;		/* NULL if the table has none */
+	const char *base_location;	/* metadata file that the commit builds on */
+	const char *evidence;		/* NULL in rows of extension version 0.4.0 */
+	int64		snapshot_id;	/* resulting snapshot, or -1 */
+	bool		is_remote;		/* can the request outlive its transaction? */
+
+	/* set by commit_intent_record() */
+	FullTransactionId xid;
+	TimestampTz started_at;
+	ItemPointerData tid;
+} CommitIntent;
+
 /*
- * Durably records that this transaction is about to commit the successor of
- * the metadata file base_location.  The row disappears if the transaction
- * commits.  ident is the table's display name, in the database encoding;
- * snapshot_id is the resulting snapshot, or -1.
+ * Durably records that this transaction is about to make count commits.  The
+ * rows disappear if the transaction commits.
  *
  * Throws 40001 on a serialization failure, which PostgreSQL would otherwise
  * detect only after the external commit.
  */
-extern void commit_intent_record(Oid server_oid, const char *ident,
-								 const char *base_location, int64 snapshot_id);
+extern void commit_intent_record(CommitIntent *intents, int count);
 
-/* Resets the module's state at the end of a transaction. */
-extern void commit_intent_forget(void);
+/*
+ * Removes the rows of commits that have certainly failed, even if the
+ * transaction aborts.  Call this in the subtransaction that recorded them.
+ */
+extern void commit_intent_retract(CommitIntent *intents, int count);
+
+/* Returns palloc'd CommitIntents for all transactions that failed until now. */
+extern List *commit_intent_list_unresolved(void);
+
+/* May a failed transaction's request still change the table with this UUID? */
+extern bool commit_intent_is_pending(const char *table_uuid);
+
+/* Deletes an unresolved row; false if another session is doing or did that. */
+extern bool commit_intent_delete(CommitIntent *intent);
+
+/* Updates the unresolved rows of a server after ALTER SERVER ... RENAME. */
+extern void commit_intent_rename_server(const char *from, const char *to);
+
+/*
+ * Reloads the table into *current, in the current memory context, and looks
+ * for the commit.  The outcome is unknown if the table is gone.  Raises the
+ * errors of the catalog and its store.
+ */
+extern CommitOutcome commit_intent_outcome(const CommitIntent *intent,
+	Catalog *catalog, TableHandle *current);
 
 /*
  * Takes a predicate lock on the table that has this metadata file.  Returns

@@ -178,6 +178,26 @@ hosted_drop_table(Catalog *catalog, LakeArena *arena, TableIdent ident,
 	return true;
 }
 
+/* The lock keeps the location from changing before the old row is deleted. */
+static CommitResult
+hosted_rename_table(Catalog *catalog, LakeArena *arena, TableIdent from, TableIdent to)
+{
+	TableHandle handle;
+	TableHandle last;
+
+	(void) hosted_lock(catalog, from, false);
+	if (!hosted_load_table(catalog, arena, from, NULL, &handle))
+		return CATALOG_GONE;
+	if (!hosted_register_table(catalog, arena, to, handle.location))
+		return CATALOG_STALE;
+	if (!hosted_drop_table(catalog, arena, from, &last) || last.location == NULL ||
+		strcmp(last.location, handle.location) != 0)
+		ereport(ERROR,
+				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				 errmsg("could not serialize access due to concurrent update")));
+	return CATALOG_OK;
+}
+
 static bool
 hosted_create_namespace(Catalog *catalog, LakeArena *arena,
 						const char *name_space, int count,
@@ -200,6 +220,7 @@ static const CatalogOps hosted_ops = {
 	.create_table = hosted_create_table,
 	.register_table = hosted_register_table,
 	.drop_table = hosted_drop_table,
+	.rename_table = hosted_rename_table,
 	.create_namespace = hosted_create_namespace
 };
 

@@ -4,8 +4,8 @@
  * Creation options are applied once, at the end of the statement, and then
  * removed from the foreign table.  The first metadata file is written
  * immediately, and deleted if the (sub)transaction aborts.  A hosted catalog's
- * entry is transactional.  In a file catalog the file itself is the entry, so
- * other sessions see an empty table before the transaction commits.
+ * entry is transactional.  In any other catalog, other sessions see
+ * an empty table before the transaction commits.
  */
 #include "postgres.h"
 
@@ -30,6 +30,7 @@
 #include "io/store.h"
 #include "io/uncommitted_files.h"
 #include "pg/catalog/catalog_error.h"
+#include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/known_tables.h"
 #include "pg/cleanup/ownership.h"
@@ -250,14 +251,14 @@ make_schema(LakeArena *arena, Relation rel)
 	return schema;
 }
 
-/* Returns the catalog's location for a new table, or raises an error. */
+/* Returns the location for a new table, or NULL if a server will choose it. */
 static const char *
 default_location(Catalog *catalog, TableIdent ident)
 {
-	const char *location = catalog->ops->default_location(catalog,
-														  lake_current_arena(), ident);
+	const char *location = catalog->ops->default_location == NULL ? NULL :
+		catalog->ops->default_location(catalog, lake_current_arena(), ident);
 
-	if (location == NULL)
+	if (location == NULL && !catalog_owns_metadata(catalog))
 		ereport(ERROR,
 				(errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
 				 errmsg("cannot create a lake table on a server without a warehouse"),
@@ -351,6 +352,37 @@ check_location(KnownTable *table, const CreateRequest *request, const char *loca
 						has_sibling ? NIL : known_tables_near(table));
 }
 
+/*
+ * Does the catalog's server decide whether the location is acceptable?  With
+ * vended credentials, we have no access to it until the table exists.
+ */
+static bool
+is_placed_by_catalog(const Catalog *catalog, const char *location)
+{
+	LakeArena  *arena = lake_current_arena();
+	ObjectStore *store = catalog->store;
+
+	return location == NULL ||
+		(catalog_owns_metadata(catalog) &&
+		 !lake_store_maps_to_local(store, arena, location) &&
+		 !lake_store_allows(store, arena, lake_store_canonical(store, arena, location)));
+}
+
+/* Creates a table whose location is not ours to check, and may be unknown. */
+static void
+create_on_server(CreatedFile *file, const CreateRequest *request,
+				 const TableCreation *creation)
+{
+	LakeArena  *arena = lake_current_arena();
+	const TableFormat *format = file->catalog->format;
+	TableCreation trial = *creation;
+
+	if (trial.location == NULL)
+		trial.location = "/unassigned";
+	(void) check_new_table(file->catalog, format->create(arena, &trial), request);
+	add_to_catalog(file, format->create(arena, creation));
+}
+
 /* Validates the definition and location, and creates the lake table. */
 static void
 create_new_table(Relation rel, const CreateRequest *request,
@@ -376,10 +408,20 @@ create_new_table(Relation rel, const CreateRequest *request,
 
 	catalog_check_properties(file->catalog, request->property_count,
 							 request->properties);
+	if (is_placed_by_catalog(file->catalog, creation.location))
+	{
+		create_on_server(file, request, &creation);
+		return;
+	}
 	check_location(known, request, creation.location);
 	updates = file->catalog->format->create(arena, &creation);
 	known->uuid = check_new_table(file->catalog, updates, request)->uuid;
 	add_to_catalog(file, updates);
+
+	/* A catalog's server assigns a UUID of its own. */
+	if (file->commit.current.metadata != NULL)
+		known->uuid = metadata_cache_open(store, &file->commit.current,
+										  CurrentMemoryContext)->uuid;
 
 	/* Of two concurrent creations, at least one now sees the other's file. */
 	placement_check_new(known, NIL);

@@ -25,6 +25,7 @@
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
+#include "pg/catalog/commit_intent.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/commands/create_table.h"
 #include "pg/commands/ddl_bind.h"
@@ -434,7 +435,10 @@ lakefdw_ddl_end(PG_FUNCTION_ARGS)
 		const RenameStmt *stmt = (const RenameStmt *) trigger->parsetree;
 
 		if (IsA(trigger->parsetree, RenameStmt))
+		{
 			deletion_queue_rename_server(strVal(stmt->object), stmt->newname);
+			commit_intent_rename_server(strVal(stmt->object), stmt->newname);
+		}
 		PG_RETURN_NULL();
 	}
 

@@ -71,7 +71,9 @@ accept_result(EntryCommit *entry, const TableCommit *commit, CommitResult result
 {
 	if (result == CATALOG_GONE)
 		throw_gone(entry);
-	if (result == CATALOG_STALE)
+	if (result == CATALOG_STALE && commit->current.location == NULL)
+		entry_refresh(entry);
+	else if (result == CATALOG_STALE)
 		entry->commit.base = commit->current;
 	return result == CATALOG_OK;
 }
@@ -99,30 +101,73 @@ lock_external(EntryCommit *entry)
 	INSTR_TIME_SET_CURRENT(entry->locked_at);
 }
 
-/*
- * Commit an entry of an external catalog, or return false if it is stale.
- * Verifying the base first avoids recording the intent of a doomed commit.
- */
+/* Is an entry of an external catalog still at its base? */
 static bool
-commit_external(EntryCommit *entry)
+verify_external(EntryCommit *entry)
 {
-	const LakeRelation *relation = entry->table->relation;
-	Catalog    *catalog = relation->catalog;
+	Catalog    *catalog = entry->table->relation->catalog;
 	TableCommit verify = {.ident = entry->commit.ident, .base = entry->commit.base};
 
-	if (!accept_result(entry, &verify,
-					   catalog->ops->commit(catalog, lake_current_arena(), &verify)))
-		return false;
-	return entry->commit.updates == NULL ||
-		accept_result(entry, &entry->commit,
-					  external_commit(relation, &entry->commit, entry->snapshot_id));
+	return accept_result(entry, &verify,
+						 catalog->ops->commit(catalog, lake_current_arena(), &verify));
+}
+
+/* A failed multi-table commit does not tell which of its entries is stale. */
+static EntryCommit *
+find_stale(EntryCommit *entries, int count)
+{
+	EntryCommit *stale = entries;
+
+	for (EntryCommit *entry = entries; entry < entries + count; entry++)
+	{
+		const char *base = entry->commit.base.location;
+
+		entry_refresh(entry);
+		if (strcmp(base, entry->commit.base.location) != 0)
+			stale = entry;
+	}
+	return stale;
+}
+
+/*
+ * Commit the entries of external catalogs; return a stale one, or NULL.
+ * Verifying a base first saves the WAL flush of a doomed commit, but that is
+ * not worth a round trip.
+ */
+static EntryCommit *
+commit_external(EntryCommit *entries, int count)
+{
+	ExternalChange *changes = palloc(count * sizeof *changes);
+	EntryCommit *last = NULL;
+	int			changed = 0;
+	CommitResult result;
+
+	for (int i = 0; i < count; i++)
+		lock_external(&entries[i]);
+	for (EntryCommit *entry = entries; entry < entries + count; entry++)
+	{
+		ExternalChange change = {entry->table->relation, &entry->commit, entry->snapshot_id};
+
+		if ((entry->commit.updates == NULL || !external_commit_is_remote(change.relation)) &&
+			!verify_external(entry))
+			return entry;
+		if (entry->commit.updates == NULL)
+			continue;
+		changes[changed++] = change;
+		last = entry;
+	}
+	if (last == NULL)
+		return NULL;
+	result = external_commit(changes, changed);
+	if (result != CATALOG_OK && changed > 1)
+		return find_stale(entries, count);
+	return accept_result(last, &last->commit, result) ? NULL : last;
 }
 
 /* Return the first stale entry, or NULL.  An external change comes last. */
 static EntryCommit *
 commit_all(EntryCommit *entries, int count)
 {
-	EntryCommit *last = NULL;
 	int			external = 0;
 
 	for (int i = 0; i < count; i++)
@@ -139,16 +184,7 @@ commit_all(EntryCommit *entries, int count)
 		if (!commit_transactional(&entries[external], &entries[external].commit))
 			return &entries[external];
 	}
-	for (int i = external; i < count; i++)
-		lock_external(&entries[i]);
-	for (int i = external; i < count; i++)
-	{
-		if (entries[i].commit.updates != NULL)
-			last = &entries[i];
-		else if (!commit_external(&entries[i]))
-			return &entries[i];
-	}
-	return last == NULL || commit_external(last) ? NULL : last;
+	return commit_external(entries + external, count - external);
 }
 
 /*

@@ -24,20 +24,30 @@
 /* How often an overdue commit is checked for waiting on a lock. */
 #define RECHECK_MS	10
 
+/* Default limit for a remote commit, including the search for its outcome. */
+#define REQUEST_TIMEOUT_MS	120000
+
 static TimeoutId timer = MAX_TIMEOUTS;	/* not registered yet */
+static TimeoutId request_timer = MAX_TIMEOUTS;
 static volatile sig_atomic_t is_table_timeout = false;
 static volatile sig_atomic_t is_expired = false;
 
 /* Timeout handler: requests a query cancel.  Runs in a signal handler. */
 static void
-on_timeout(void)
+cancel_commit(void)
 {
-	if (is_expired || (is_table_timeout && MyProc->waitLock == NULL))
-		return;
 	is_expired = true;
 	QueryCancelPending = true;
 	InterruptPending = true;
 	SetLatch(MyLatch);
+}
+
+/* Timeout handler.  The table's timeout applies only to lock waits. */
+static void
+on_timeout(void)
+{
+	if (!is_expired && (!is_table_timeout || MyProc->waitLock != NULL))
+		cancel_commit();
 }
 
 void
@@ -53,14 +63,47 @@ commit_timer_start(void)
 }
 
 void
+commit_timer_begin_request(void)
+{
+	if (request_timer == MAX_TIMEOUTS)
+		request_timer = RegisterTimeout(USER_TIMEOUT, cancel_commit);
+	if (is_table_timeout)
+		enable_timeout_after(request_timer, REQUEST_TIMEOUT_MS);
+}
+
+void
+commit_timer_end_request(void)
+{
+	if (request_timer != MAX_TIMEOUTS && get_timeout_active(request_timer))
+		disable_timeout(request_timer, false);
+}
+
+void
 commit_timer_stop(void)
 {
+	commit_timer_end_request();
 	if (timer != MAX_TIMEOUTS && get_timeout_active(timer))
 		disable_timeout(timer, false);
 	/* A cancel that came too late must not hit the next statement. */
 	if (is_expired)
 		QueryCancelPending = false;
 	is_expired = false;
+}
+
+void
+commit_timer_explain(ErrorData *error)
+{
+	if (!is_expired || error->sqlerrcode != ERRCODE_QUERY_CANCELED ||
+		error->detail != NULL)
+		return;
+	error->message = pstrdup("canceling commit due to lake commit timeout");
+	if (request_timer != MAX_TIMEOUTS && get_timeout_indicator(request_timer, true))
+		error->detail = psprintf("The catalog did not answer within %d seconds.",
+								 REQUEST_TIMEOUT_MS / 1000);
+	else
+		error->detail = psprintf("The commit took longer than %s allows.",
+								 is_table_timeout ? "commit.retry.total-timeout-ms" :
+								 "lakefdw.commit_timeout");
 }
 
 void
@@ -72,10 +115,7 @@ commit_timer_rethrow(void)
 		PG_RE_THROW();
 	error = CopyErrorData();
 	FlushErrorState();
-	error->message = pstrdup("canceling commit due to lake commit timeout");
-	error->detail = psprintf("The commit took longer than %s allows.",
-							 is_table_timeout ? "commit.retry.total-timeout-ms" :
-							 "lakefdw.commit_timeout");
+	commit_timer_explain(error);
 	ReThrowError(error);
 }
 

@@ -18,7 +18,19 @@ typedef struct CommitRetry
 /* Starts lakefdw.commit_timeout, which can cancel the commit in any phase. */
 extern void commit_timer_start(void);
 
-/* Stops both timeouts.  Must be called however the commit ends. */
+/*
+ * Limits the wait for the outcome of a remote commit to two minutes, unless
+ * lakefdw.commit_timeout is set.
+ */
+extern void commit_timer_begin_request(void);
+
+/* Removes the limit of commit_timer_begin_request(), if it is active. */
+extern void commit_timer_end_request(void);
+
+/* If one of the timeouts caused this copied error, makes its text say so. */
+extern void commit_timer_explain(ErrorData *error);
+
+/* Stops all timeouts.  Must be called however the commit ends. */
 extern void commit_timer_stop(void);
 
 /*

@@ -2,15 +2,21 @@
  * Commits to catalogs that do not take part in PostgreSQL's transaction.
  *
  * Such a commit cannot be rolled back, so we use the last resource protocol: a
- * transaction changes at most one external table, and commits it after every
- * other step that may fail.  A window remains until PostgreSQL's commit record
- * is on disk; lake.file_commits lists the transactions that ended within it.
+ * transaction makes at most one external commit, after every other step that
+ * may fail.  A window remains until PostgreSQL's commit record is on disk;
+ * lake.external_commits lists the transactions that ended within it.
+ *
+ * If the response to a remote commit is lost, we reload the table and look for
+ * the change.  Its absence proves nothing, because the request may still be on
+ * its way.  We therefore never send it again, but raise 08007.
  */
 #include "postgres.h"
 
 #include "access/xact.h"
 #include "miscadmin.h"
+#include "storage/latch.h"
 #include "utils/memutils.h"
+#include "utils/wait_event.h"
 
 #include "io/store.h"
 #include "io/uncommitted_files.h"
@@ -18,26 +24,61 @@
 #include "pg/catalog/external_reads.h"
 #include "pg/relation/relation.h"
 #include "pg/testing/injection_point.h"
+#include "pg/transaction/commit_retry.h"
 #include "pg/transaction/external_commit.h"
+#include "pg/transaction/file_cleanup.h"
 #include "pg/util/runtime_pg.h"
 #include "table/catalog.h"
 
-/* Name of the external table that this transaction has committed, or NULL */
+/* The delays before successive reloads after a lost response */
+static const int reload_delays_ms[] = {0, 100, 400};
+
+/* One call of external_commit() */
+typedef struct Attempt
+{
+	Catalog    *catalog;		/* that of the first table */
+	int			count;
+	const ExternalChange *changes;
+	CommitIntent *intents;
+	CommitResult result;
+} Attempt;
+
+/* Name of the first external table that we have committed, or NULL */
 static const char *committed_table = NULL;
 
-/* True if an error has left the outcome of that commit unknown */
+/* True while the outcome of that commit is unknown */
 static bool is_uncertain = false;
 
 /* The kind of that table's catalog, for messages */
 static const char *catalog_name = NULL;
 
+/* Return why two external tables cannot share a commit, or NULL if they can. */
+static const char *
+find_obstacle(const LakeRelation *first, const LakeRelation *second)
+{
+	const CatalogOps *ops = first->catalog->ops;
+
+	if (ops == second->catalog->ops && ops->commit_tables == NULL)
+		return psprintf("Both are in %s catalogs, which cannot commit two tables at once.",
+						ops->name);
+	if (first->server_oid != second->server_oid)
+		return "They are in the external catalogs of different servers.";
+	if (first->server->user != second->server->user)
+		return "They are accessed as different roles, and a commit has only one set of credentials.";
+	if (!ops->can_commit_tables(first->catalog, lake_current_arena()))
+		return "The catalog does not support multi-table commits.";
+	return NULL;
+}
+
 void
 external_commit_check_pair(const LakeRelation *first, const LakeRelation *second)
 {
-	const CatalogOps *a = first->catalog->ops;
-	const CatalogOps *b = second->catalog->ops;
+	const char *obstacle;
 
-	if (a->transactional || b->transactional)
+	if (first->catalog->ops->transactional || second->catalog->ops->transactional)
+		return;
+	obstacle = find_obstacle(first, second);
+	if (obstacle == NULL)
 		return;
 	ereport(ERROR,
 			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
@@ -46,58 +87,205 @@ external_commit_check_pair(const LakeRelation *first, const LakeRelation *second
 					name_from_lake(first->options->table),
 					name_from_lake(second->options->name_space),
 					name_from_lake(second->options->table)),
-			 errdetail("Both are in %s catalogs, which cannot commit two tables at once.",
-					   a == b ? a->name : "external"),
+			 errdetail_internal("%s", obstacle),
 			 errhint("Use separate transactions, or register the tables in a hosted catalog with lake.register_table.")));
 }
 
-/*
- * Commit, and remember for the abort callback whether it may have succeeded.
- */
-static CommitResult
-commit_and_track(Catalog *catalog, TableCommit *commit, const char *ident)
+bool
+external_commit_is_remote(const LakeRelation *relation)
 {
-	volatile CommitResult result = CATALOG_STALE;
+	return relation->catalog->ops->remote ||
+		!lake_store_maps_to_local(relation->store, lake_current_arena(),
+								  relation->table->metadata_location);
+}
 
-	catalog_name = catalog->ops->name;
+/* ---- the commit ---- */
+
+/* Durably record the changes in lake.external_commits. */
+static void
+record_intents(Attempt *attempt)
+{
+	attempt->intents = palloc(attempt->count * sizeof *attempt->intents);
+	for (int i = 0; i < attempt->count; i++)
+	{
+		const ExternalChange *change = &attempt->changes[i];
+		const TableCommit *commit = change->commit;
+		CommitIntent intent = {
+			.server = GetForeignServer(change->relation->server_oid)->servername,
+			.ident = commit->ident,
+			.table_uuid = commit->base_table->uuid,
+			.base_location = commit->base.location,
+			.evidence = commit->base.format->commit_evidence(lake_current_arena(),
+															 commit->updates),
+			.snapshot_id = change->snapshot_id,
+			.is_remote = external_commit_is_remote(change->relation)
+		};
+
+		attempt->intents[i] = intent;
+	}
+	commit_intent_record(attempt->intents, attempt->count);
+}
+
+/* Send the commit.  The catalog itself keeps the files of the first table. */
+static void
+send_commit(Attempt *attempt)
+{
+	Catalog    *catalog = attempt->catalog;
+	TableCommit **commits = palloc(attempt->count * sizeof *commits);
+
+	for (int i = 0; i < attempt->count; i++)
+	{
+		commits[i] = attempt->changes[i].commit;
+		memset(&commits[i]->current, 0, sizeof commits[i]->current);
+		if (i > 0)
+			uncommitted_keep(attempt->changes[i].relation->store->uncommitted);
+	}
+	attempt->result = attempt->count == 1 ?
+		catalog->ops->commit(catalog, lake_current_arena(), commits[0]) :
+		catalog->ops->commit_tables(catalog, lake_current_arena(), commits,
+									attempt->count);
+}
+
+/* Reload the tables, and return true if all of them show the commit. */
+static bool
+is_applied(const Attempt *attempt)
+{
+	for (int i = 0; i < attempt->count; i++)
+	{
+		const ExternalChange *change = &attempt->changes[i];
+
+		if (commit_intent_outcome(&attempt->intents[i], change->relation->catalog,
+								  &change->commit->current) != OUTCOME_COMMITTED)
+			return false;
+	}
+	return true;
+}
+
+/* Wait briefly for the commit to appear; set the result if it does. */
+static void
+await_outcome(Attempt *attempt)
+{
+	for (int i = 0; i < lengthof(reload_delays_ms) && attempt->result != CATALOG_OK; i++)
+	{
+		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH,
+						 reload_delays_ms[i], PG_WAIT_EXTENSION);
+		ResetLatch(MyLatch);
+		CHECK_FOR_INTERRUPTS();
+		if (is_applied(attempt))
+			attempt->result = CATALOG_OK;
+	}
+}
+
+/*
+ * Run a step and return its error, even a cancel, or NULL.  External catalogs
+ * acquire no PostgreSQL resources, so this needs no subtransaction.
+ */
+static ErrorData *
+run_step(void (*step) (Attempt *attempt), Attempt *attempt)
+{
+	MemoryContext context = CurrentMemoryContext;
+	ErrorData  *volatile error = NULL;
+
 	PG_TRY();
 	{
-		result = catalog->ops->commit(catalog, lake_current_arena(), commit);
+		step(attempt);
 	}
 	PG_CATCH();
 	{
-		is_uncertain = uncommitted_is_kept(catalog->store->uncommitted);
-		if (is_uncertain)
-			committed_table = ident;
-		PG_RE_THROW();
+		MemoryContextSwitchTo(context);
+		error = CopyErrorData();
+		FlushErrorState();
+		commit_timer_explain(error);
 	}
 	PG_END_TRY();
-	if (result == CATALOG_OK)
-		committed_table = ident;
-	return result;
+	return error;
+}
+
+/* After an error of unknown effect, return only if the commit succeeded. */
+static void
+recover_outcome(Attempt *attempt, ErrorData *error)
+{
+	const char *name = committed_table;
+
+	/*
+	 * Seeing the commit is no proof of success after a failed fsync, or if the
+	 * catalog has ignored a part of it.
+	 */
+	if (!attempt->intents[0].is_remote ||
+		error->sqlerrcode == ERRCODE_FEATURE_NOT_SUPPORTED)
+		ReThrowError(error);
+	if (error->sqlerrcode != ERRCODE_QUERY_CANCELED)
+		(void) run_step(await_outcome, attempt);
+	if (attempt->result == CATALOG_OK)
+		return;
+	committed_table = NULL;		/* the warning would repeat this error */
+	ereport(ERROR,
+			(errcode(ERRCODE_TRANSACTION_RESOLUTION_UNKNOWN),
+			 errmsg("outcome of the commit to lake table \"%s\" is unknown: %s",
+					name, error->message),
+			 errdetail("The commit's files have been kept, and the rest of the transaction was rolled back."),
+			 errhint("Call lake.resolve_commits() before you retry the transaction.")));
+}
+
+/* Clean up after a commit that has certainly not been applied. */
+static void
+abandon_attempt(Attempt *attempt)
+{
+	committed_table = NULL;
+	for (int i = 1; i < attempt->count; i++)
+		uncommitted_release(attempt->changes[i].relation->store->uncommitted);
+	commit_intent_retract(attempt->intents, attempt->count);
+}
+
+/* A local commit is brief, so a cancel need not leave its outcome open. */
+static void
+send_local_commit(Attempt *attempt)
+{
+	HOLD_INTERRUPTS();
+	send_commit(attempt);
+	RESUME_INTERRUPTS();
 }
 
 CommitResult
-external_commit(const LakeRelation *relation, TableCommit *commit,
-				int64 snapshot_id)
+external_commit(const ExternalChange *changes, int count)
 {
-	const char *ident = psprintf("%s.%s", name_from_lake(commit->ident.name_space),
-								 name_from_lake(commit->ident.name));
-	CommitResult result;
+	Catalog    *catalog = changes[0].relation->catalog;
+	Attempt		attempt = {catalog, count, changes, NULL, CATALOG_STALE};
+	TableIdent	ident = changes[0].commit->ident;
+	const char *name = psprintf("%s.%s", name_from_lake(ident.name_space),
+								name_from_lake(ident.name));
+	bool		is_remote = external_commit_is_remote(changes[0].relation);
+	ErrorData  *error;
 
-	ident = MemoryContextStrdup(TopTransactionContext, ident);
 	ForceSyncCommit();
 	external_reads_validate();
-	commit_intent_record(relation->server_oid, ident, commit->base.location,
-						 snapshot_id);
+	record_intents(&attempt);
 	injection_point("before-name");
+
+	/* Set these first, since a FATAL error cannot be caught. */
+	committed_table = MemoryContextStrdup(TopTransactionContext, name);
+	catalog_name = catalog->ops->name;
+	is_uncertain = true;
+	if (is_remote)
+		commit_timer_begin_request();
+	error = run_step(is_remote ? send_commit : send_local_commit, &attempt);
+	if (error != NULL && uncommitted_is_kept(catalog->store->uncommitted))
+		recover_outcome(&attempt, error);
+	commit_timer_end_request();
+	is_uncertain = false;
+	if (attempt.result != CATALOG_OK)
+	{
+		abandon_attempt(&attempt);
+		if (error != NULL)
+			ReThrowError(error);
+		return attempt.result;
+	}
+	for (int i = 0; i < count; i++)
+		file_cleanup_recheck_committed(changes[i].relation, changes[i].commit);
 
 	/* A cancel could now abort only PostgreSQL's half of the transaction. */
 	HOLD_INTERRUPTS();
-	result = commit_and_track(relation->catalog, commit, ident);
-	if (result != CATALOG_OK)
-		RESUME_INTERRUPTS();
-	return result;
+	return CATALOG_OK;
 }
 
 /* ---- the rest of the transaction ---- */
@@ -141,14 +329,13 @@ end_transaction(XactEvent event, void *arg)
 								committed_table),
 						 errdetail("The table is in a %s catalog, which cannot roll back a commit.",
 								   catalog_name),
-						 errhint("Find the commit in lake.file_commits, and use lake.rollback_to_snapshot() to undo it.")));
+						 errhint("Find the commit in lake.external_commits, and use lake.rollback_to_snapshot() to undo it.")));
 			break;
 		default:
 			return;
 	}
 	committed_table = NULL;
 	is_uncertain = false;
-	commit_intent_forget();
 }
 
 void

@@ -14,14 +14,24 @@ extern void external_commit_init(void);
 extern void external_commit_check_pair(const LakeRelation *first,
 									   const LakeRelation *second);
 
+/* Does a commit to the table involve a remote catalog or an object store? */
+extern bool external_commit_is_remote(const LakeRelation *relation);
+
+/* A prepared commit to one table. */
+typedef struct ExternalChange
+{
+	const LakeRelation *relation;
+	TableCommit *commit;
+	int64		snapshot_id;	/* resulting snapshot, or -1 if none */
+} ExternalChange;
+
 /*
- * Record the intent in lake.file_commits, then apply a prepared commit that
- * leads to snapshot_id (-1 if none).  This cannot be undone, so it must be
- * our last step.  After CATALOG_OK, interrupts are held until
- * external_commit_finish().
+ * Record count changes in lake.external_commits, then apply them atomically.
+ * They must have passed external_commit_check_pair().  This cannot be undone,
+ * so it must be our last step.  After CATALOG_OK, interrupts are held until
+ * external_commit_finish().  Raises 08007 if the outcome is unknown.
  */
-extern CommitResult external_commit(const LakeRelation *relation,
-									TableCommit *commit, int64 snapshot_id);
+extern CommitResult external_commit(const ExternalChange *changes, int count);
 
 /*
  * Call this when all lake tables are committed, whatever their catalogs.

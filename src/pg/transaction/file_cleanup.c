@@ -17,9 +17,11 @@
 
 #include "pg/catalog/metadata_cache.h"
 #include "pg/cleanup/deletion_queue.h"
+#include "pg/relation/committed_version.h"
 #include "pg/relation/relation.h"
 #include "pg/transaction/file_cleanup.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/try.h"
 #include "table/catalog.h"
 #include "table/cleanup.h"
 #include "table/format.h"
@@ -123,6 +125,47 @@ file_cleanup_recheck(const LakeRelation *relation, const TableCommit *commit)
 			cleanup->files->visit(cleanup->files, queue_file, queue);
 	}
 	deletion_queue_end(queue);
+}
+
+typedef struct Recheck
+{
+	const LakeRelation *relation;
+	TableCommit commit;			/* has no updates; its base is the result */
+} Recheck;
+
+/* lake_try callback for file_cleanup_recheck_committed(). */
+static void
+recheck_current(void *arg)
+{
+	Recheck    *recheck = arg;
+	TableCommit *commit = &recheck->commit;
+
+	if (commit->base.location == NULL)
+		commit->base = committed_version_load(recheck->relation, NULL);
+	file_cleanup_recheck(recheck->relation, commit);
+}
+
+void
+file_cleanup_recheck_committed(const LakeRelation *relation, const TableCommit *commit)
+{
+	Recheck		recheck = {relation, {.base = commit->current}};
+	DeletionQueue *queue;
+	ErrorData  *error;
+
+	if (dlist_is_empty(&cleanups) || !catalog_owns_metadata(relation->catalog))
+		return;
+	error = lake_try(recheck_current, &recheck);
+	if (error == NULL)
+		return;
+	queue = deletion_queue_begin(relation->server_oid, relation->store,
+								 relation->table);
+	deletion_queue_cancel(queue);
+	deletion_queue_end(queue);
+	ereport(WARNING,
+			(errcode(error->sqlerrcode),
+			 errmsg("could not queue the expired files of foreign table \"%s\": %s",
+					relation->name, error->message),
+			 errhint("Use lake.remove_orphan_files() to delete them.")));
 }
 
 /* ---- metadata files ---- */

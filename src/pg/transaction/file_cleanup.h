@@ -25,6 +25,14 @@ extern void file_cleanup_recheck(const LakeRelation *relation,
 								 const TableCommit *commit);
 
 /*
+ * Like file_cleanup_recheck(), for the version that a successful commit has
+ * produced.  A REST catalog may have applied the commit on top of another one.
+ * If that version cannot be read, no files are queued, with a warning.
+ */
+extern void file_cleanup_recheck_committed(const LakeRelation *relation,
+										   const TableCommit *commit);
+
+/*
  * Queues the files that are in the metadata log of the metadata file
  * "previous" but not in that of "next", if the table's properties ask for
  * their deletion.

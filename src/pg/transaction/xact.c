@@ -20,6 +20,7 @@
 #include "utils/acl.h"
 #include "utils/guc.h"
 #include "utils/snapmgr.h"
+#include "utils/timestamp.h"
 
 #include "io/store.h"
 #include "io/uncommitted_files.h"
@@ -46,6 +47,9 @@
 /* Number of synced files to delete at abort, divided among the tables */
 #define MAX_UNLINKS		64
 
+/* A version that was loaded within this time is assumed to be still current */
+#define RECENT_MS		1000
+
 /* The tables that a transaction commits */
 typedef struct Commits
 {
@@ -53,6 +57,7 @@ typedef struct Commits
 	TableBuild *tables;			/* sorted by entry_compare() */
 	EntryCommit *entries;		/* in the same order */
 	const EntryCommit *stale;	/* entry that failed the last attempt */
+	bool		is_optimistic;	/* was the first refresh skipped? */
 	MemoryContext context;
 } Commits;
 
@@ -68,6 +73,28 @@ refresh_entries(Commits *commits)
 {
 	for (int i = 0; i < commits->count; i++)
 		entry_refresh(&commits->entries[i]);
+}
+
+/*
+ * Chooses the bases of the first attempt.  A brief statement that only writes
+ * rows has just loaded its table.  If the catalog's server checks the commit's
+ * requirements, loading the table again would waste a round trip.
+ */
+static void
+choose_bases(Commits *commits)
+{
+	const TableBuild *first = &commits->tables[0];
+
+	commits->is_optimistic = commits->count == 1 &&
+		catalog_owns_metadata(first->base->catalog) &&
+		first->built_count == 0 && !first->is_locked &&
+		!IsolationIsSerializable() && !IsTransactionBlock() &&
+		!TimestampDifferenceExceeds(GetCurrentTransactionStartTimestamp(),
+									GetCurrentTimestamp(), RECENT_MS);
+	if (commits->is_optimistic)
+		first->entry->commit.base = lake_relation_handle(first->base);
+	else
+		refresh_entries(commits);
 }
 
 /* Builds each table's commit on its entry's base, and syncs the files. */
@@ -163,6 +190,7 @@ prepare_retry(Commits *commits, CommitRetry *retry, Snapshot since)
 	if (reason != NULL)
 		table_build_throw_conflict(commits->stale, SERVER_CONFLICT_RETRIES, reason);
 	if (!lost->base->catalog->ops->transactional &&
+		!(commits->is_optimistic && retry->failures == 1) &&
 		!commit_intent_follows(lost->built_on, since))
 	{
 		RetryPolicy policy = retry_policy(lost);
@@ -202,7 +230,7 @@ commit_tables(Commits *commits)
 	Snapshot	since = RegisterSnapshot(GetLatestSnapshot());
 	CommitRetry retry;
 
-	refresh_entries(commits);
+	choose_bases(commits);
 	build_all(commits);
 	begin_retries(commits, &retry);
 	while (!try_commit(commits))
@@ -229,7 +257,7 @@ compare_tables(const void *a, const void *b)
 }
 
 /*
- * Rejects changes to two external tables, which cannot be committed
+ * Rejects changes to external tables that cannot be committed
  * atomically.  External tables sort last, so it is enough to check neighbors.
  */
 static void

@@ -15,6 +15,8 @@
 #include "catalog/pg_foreign_table.h"
 #include "catalog/pg_inherits.h"
 #include "catalog/pg_proc.h"
+#include "foreign/foreign.h"
+#include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
@@ -176,4 +178,17 @@ privilege_is_owner(Oid relid, Oid role)
 	owner = ((Form_pg_class) GETSTRUCT(tuple))->relowner;
 	ReleaseSysCache(tuple);
 	return has_privs_of_role(role, owner);
+}
+
+bool
+server_is_selected(const char *requested, const char *name)
+{
+	const ForeignServer *server;
+
+	if (requested != NULL)
+		return strcmp(requested, name) == 0;
+	if (superuser())
+		return true;
+	server = GetForeignServerByName(name, true);
+	return server != NULL && has_privs_of_role(GetUserId(), server->owner);
 }

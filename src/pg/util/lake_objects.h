@@ -27,4 +27,11 @@ extern List *with_descendants(const List *relids);
 /* Does the role have the privileges of the relation's owner? */
 extern bool privilege_is_owner(Oid relid, Oid role);
 
+/*
+ * Does a maintenance function's server argument select the named server?  NULL
+ * selects all servers whose owner's privileges the current user has, and for
+ * a superuser also those that no longer exist.
+ */
+extern bool server_is_selected(const char *requested, const char *name);
+
 #endif							/* LAKE_LAKE_OBJECTS_H */

@@ -81,7 +81,7 @@ step s2_back	{ SELECT commit_beside(true); }
 step s2_all		{ SELECT (SELECT array_agg(id || ':' || val ORDER BY id) FROM f) AS f, (SELECT count(*) FROM hosted) AS hosted,
 					(SELECT array_agg(id || ':' || val ORDER BY id) FROM local) AS local; }
 step s2_beside_is_there	{ SELECT count(*) FROM lake.properties('f') WHERE key = 'beside'; }
-step s2_noted	{ SELECT ident, snapshot_id IS NOT NULL AS has_snapshot, pg_xact_status(xid) FROM lake.file_commits; }
+step s2_noted	{ SELECT ident, snapshot_id IS NOT NULL AS has_snapshot, pg_xact_status(xid) FROM lake.external_commits; }
 
 session s3
 step s3_serial	{ BEGIN ISOLATION LEVEL SERIALIZABLE; }
@@ -98,7 +98,7 @@ permutation s1_swap s2_swap s1_begin s1_update s1_rest s1_commit s2_beside s2_re
 permutation s1_name s2_name s1_begin s1_update s1_rest s1_commit s2_beside s2_release s2_all s2_beside_is_there s2_noted
 
 # If it removed the updated row, the transaction aborts.  Only the entry in
-# lake.file_commits remains, if one had been written.
+# lake.external_commits remains, if one had been written.
 permutation s1_swap s2_swap s1_begin s1_update s1_rest s1_commit s2_back s2_release s2_all s2_beside_is_there s2_noted
 permutation s1_name s2_name s1_begin s1_update s1_rest s1_commit s2_back s2_release s2_all s2_beside_is_there s2_noted
 

@@ -4,6 +4,7 @@
  */
 #include "postgres.h"
 
+#include "access/xact.h"
 #include "catalog/pg_authid.h"
 #include "funcapi.h"
 #include "miscadmin.h"
@@ -20,6 +21,7 @@
 #include "pg/functions/arguments.h"
 #include "pg/functions/manage/catalog_functions.h"
 #include "pg/functions/manage/change_table.h"
+#include "pg/pending/pending_table.h"
 #include "pg/relation/relation.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -52,6 +54,33 @@ get_own_server(const char *name)
 		aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_FOREIGN_SERVER,
 					   server->servername);
 	return server;
+}
+
+void
+check_entry_removable(const Catalog *catalog, const LakeServerOptions *server,
+					  TableIdent table, const char *action)
+{
+	const LakeTableOptions options = {
+		.name_space = table.name_space,
+		.table = table.name
+	};
+
+	if (pending_operation_count(lake_table_key(server, &options)) > 0)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_IN_USE),
+				 errmsg("cannot %s lake table \"%s.%s\" because this transaction has changed or locked it",
+						action, name_from_lake(table.name_space),
+						name_from_lake(table.name)),
+				 errhint("%c%s the table in a separate transaction.",
+						 pg_ascii_toupper(action[0]), action + 1)));
+	if (!catalog->ops->transactional && (IsTransactionBlock() || IsSubTransaction()))
+		ereport(ERROR,
+				(errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
+				 errmsg("cannot %s lake table \"%s.%s\" inside a transaction block",
+						action, name_from_lake(table.name_space),
+						name_from_lake(table.name)),
+				 errdetail("The table is in a %s catalog, which cannot roll back the change.",
+						   catalog->ops->name)));
 }
 
 /* ---- lake.tables() ---- */
@@ -273,7 +302,8 @@ lakefdw_register_table(PG_FUNCTION_ARGS)
 	if (!catalog->ops->register_table(catalog, lake_current_arena(), table.ident,
 									  table.location))
 		catalog_throw_duplicate(catalog, table.ident);
-	warn_of_other_names(catalog, &table);
+	if (!catalog->ops->remote)
+		warn_of_other_names(catalog, &table);
 	if (snapshot != NULL)
 	{
 		set_count(&values[REGISTER_SNAPSHOT_ID],

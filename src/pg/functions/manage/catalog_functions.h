@@ -6,6 +6,7 @@
 
 #include "foreign/foreign.h"
 
+#include "pg/config/option.h"
 #include "table/catalog.h"
 
 /*
@@ -22,5 +23,13 @@ extern ForeignServer *get_own_server(const char *name);
  * a palloc'd copy.  Raises an error if there is no dot or a part is empty.
  */
 extern void split_lake_ident(const char *ident, TableIdent *table);
+
+/*
+ * Check that this transaction can drop or rename a table; action is that verb.
+ * Raises 55006 if it has pending changes to the table, and 25001 if it could
+ * roll back but the catalog cannot.
+ */
+extern void check_entry_removable(const Catalog *catalog, const LakeServerOptions *server,
+								  TableIdent table, const char *action);
 
 #endif							/* LAKE_CATALOG_FUNCTIONS_H */

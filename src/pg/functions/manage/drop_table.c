@@ -22,7 +22,6 @@
 #include "pg/functions/arguments.h"
 #include "pg/functions/manage/catalog_functions.h"
 #include "pg/functions/manage/change_table.h"
-#include "pg/pending/pending_table.h"
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
 #include "table/catalog.h"
@@ -37,25 +36,6 @@ typedef struct Purge
 	DeletionQueue *queue;
 	int64		foreign_files;	/* files outside the table's directories */
 } Purge;
-
-/* Reject a table with pending changes, which could not be committed. */
-static void
-check_not_changed(const LakeServerOptions *server, const TableIdent *table)
-{
-	const LakeTableOptions options = {
-		.name_space = table->name_space,
-		.table = table->name
-	};
-
-	if (pending_operation_count(lake_table_key(server, &options)) == 0)
-		return;
-	ereport(ERROR,
-			(errcode(ERRCODE_OBJECT_IN_USE),
-			 errmsg("cannot drop lake table \"%s.%s\" because this transaction has changed or locked it",
-					name_from_lake(table->name_space),
-					name_from_lake(table->name)),
-			 errhint("Drop the table in a separate transaction.")));
-}
 
 /* Callback that queues a file, or counts it if it has to be kept. */
 static void
@@ -142,6 +122,44 @@ purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
 	report_purge(&purge, with_contents, missing);
 }
 
+/*
+ * Queue the files of a table whose drop cannot be rolled back, so that an error
+ * leaves it in the catalog.  Returns the version whose files were queued.
+ *
+ * A catalog vends no credentials for a dropped table, so the server's own must
+ * suffice.  A catalog that sets gc.enabled to false, as Nessie does, may need
+ * even the metadata files for its other branches.
+ */
+static TableHandle
+purge_before_drop(const ForeignServer *server, const LakeServerOptions *options,
+				  Catalog *catalog, TableIdent ident)
+{
+	LakeArena  *arena = lake_current_arena();
+	ObjectStore *store = lake_writing_store(server->serverid, GetUserId());
+	const char *obstacle = NULL;
+	const LakeTable *table;
+	TableHandle handle;
+
+	if (!catalog->ops->load_table(catalog, arena, ident, NULL, &handle))
+		catalog_throw_missing(catalog, ident);
+	table = metadata_cache_open(catalog->store, &handle, CurrentMemoryContext);
+	if (!table->format->cleanup->allows_deletion(table))
+		obstacle = "Table property gc.enabled is false.";
+	else if (!lake_store_allows(store, arena,
+								lake_store_canonical(store, arena, table->location)))
+		obstacle = "Vended credentials end with the table, and the server's allowed_locations do not include it.";
+	if (obstacle != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("cannot purge lake table \"%s.%s\"",
+						name_from_lake(ident.name_space), name_from_lake(ident.name)),
+				 errdetail_internal("%s", obstacle),
+				 errhint("Drop the table without purge.")));
+	handle.storage_config = NULL;
+	purge_files(server, options, &ident, &handle);
+	return handle;
+}
+
 Datum
 lakefdw_drop_table(PG_FUNCTION_ARGS)
 {
@@ -149,6 +167,7 @@ lakefdw_drop_table(PG_FUNCTION_ARGS)
 	ForeignServer *server;
 	TableIdent	table;
 	Catalog    *catalog;
+	TableHandle purged = {0};
 	TableHandle last;
 	bool		purge;
 
@@ -167,16 +186,19 @@ lakefdw_drop_table(PG_FUNCTION_ARGS)
 				 errhint("To drop a table from a file catalog, remove its directory.")));
 	split_lake_ident(name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1))),
 					 &table);
-	check_not_changed(&options, &table);
+	check_entry_removable(catalog, &options, table, "drop");
 	if (purge)
 		catalog_identity_check();
+	if (purge && !catalog->ops->transactional)
+		purged = purge_before_drop(server, &options, catalog, table);
 	if (!catalog->ops->drop_table(catalog, lake_current_arena(), table, &last))
 	{
 		/* The hint must not suggest a table that was dropped concurrently. */
 		PushActiveSnapshot(GetLatestSnapshot());
 		catalog_throw_missing(catalog, table);
 	}
-	if (purge && last.location != NULL)
+	if (purge && last.location != NULL &&
+		(purged.location == NULL || strcmp(purged.location, last.location) != 0))
 		purge_files(server, &options, &table, &last);
 	PG_RETURN_VOID();
 }

@@ -27,6 +27,7 @@
 #include "iceberg/maintenance/orphans.h"
 #include "io/location.h"
 #include "io/store.h"
+#include "pg/catalog/commit_intent.h"
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/known_tables.h"
@@ -271,6 +272,44 @@ check_strays(const LakeRelation *relation, const OrphanSearch *search,
 	}
 }
 
+/*
+ * Keep the metadata files of a catalog that deletes superseded ones itself.
+ * Strays are exempt, since they would prevent the deletion of their files.
+ */
+static void
+keep_catalog_metadata(const OrphanSearch *search, List *strays)
+{
+	size_t		position = 0;
+	OrphanFile *file;
+	ListCell   *cell;
+
+	while ((file = orphans_next(search, &position)) != NULL)
+	{
+		file->is_needed = kind_of(file->name) == TABLE_FILE_METADATA;
+		foreach(cell, strays)
+		{
+			const KnownTable *stray = lfirst(cell);
+
+			if (strcmp(location_name(stray->metadata_location), file->name) == 0)
+				file->is_needed = false;
+		}
+	}
+}
+
+/* Warn and return true if a failed transaction's commit might yet succeed. */
+static bool
+has_pending_commit(const LakeRelation *relation)
+{
+	if (!commit_intent_is_pending(relation->table->uuid))
+		return false;
+	ereport(WARNING,
+			(errcode(ERRCODE_OBJECT_IN_USE),
+			 errmsg("skipping lake table \"%s\" because it has an unresolved commit",
+					change_table_name(relation)),
+			 errhint("Call lake.resolve_commits() first.")));
+	return true;
+}
+
 /* Add the orphans to the result and, except in a dry run, to the queue. */
 static void
 process_orphans(ReturnSetInfo *result, const LakeRelation *relation,
@@ -331,10 +370,14 @@ lakefdw_remove_orphan_files(PG_FUNCTION_ARGS)
 	search = orphans_list(lake_arena_of(CurrentMemoryContext), relation->store,
 						  relation->table, location);
 	keep_recent_files(search, older_than, !PG_ARGISNULL(1));
+	if (has_pending_commit(relation))
+		return (Datum) 0;
 	relation = open_newest(relid, relation);
 	require_iceberg(fcinfo, relation->table->format);
 	orphans_match(search, relation->table);
 	deletion_queue_visit(keep_queued_file, search);
+	if (catalog_owns_metadata(relation->catalog))
+		keep_catalog_metadata(search, strays);
 	check_strays(relation, search, strays);
 	process_orphans(result, relation, search, PG_ARGISNULL(3) || PG_GETARG_BOOL(3));
 	return (Datum) 0;

@@ -1,0 +1,211 @@
+/*
+ * Recognizing a commit in later versions of its table.
+ *
+ * The evidence is a JSON object with two lists of facts: "before" must hold
+ * for a catalog to accept the commit, and "after" holds once it has.  A fact
+ * gives the state of one snapshot, ref or property, which is "" if it is
+ * absent.  Evidence is stored, so later releases must be able to read it.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/bytes_map.h"
+#include "base/hash.h"
+#include "base/json.h"
+#include "base/json_writer.h"
+#include "iceberg/metadata/properties.h"
+#include "iceberg/metadata/table_history.h"
+#include "iceberg/update/commit_evidence.h"
+#include "iceberg/update/table_update.h"
+
+typedef struct FactList
+{
+	LakeArena  *arena;
+	LakeJson   *json;
+	BytesMap	subjects;
+} FactList;
+
+static const char *
+id_text(LakeArena *arena, int64_t id)
+{
+	return id == -1 ? "" : lake_printf(arena, "%lld", (long long) id);
+}
+
+static const char *
+ref_state(LakeArena *arena, const SnapshotRef *ref)
+{
+	if (ref == NULL)
+		return "";
+	return lake_printf(arena, "%lld %d %lld %lld %lld",
+					   (long long) ref->snapshot_id, ref->is_tag,
+					   (long long) ref->max_ref_age_ms,
+					   (long long) ref->max_snapshot_age_ms,
+					   (long long) ref->min_snapshots_to_keep);
+}
+
+/* Values are hashed, because they can be long or confidential. */
+static const char *
+property_state(LakeArena *arena, const char *value)
+{
+	if (value == NULL)
+		return "";
+	return lake_printf(arena, "%llx",
+					   (unsigned long long) hash_xxh64(value, strlen(value), 0));
+}
+
+/* ---- describing a commit ---- */
+
+static void
+facts_init(FactList *facts, LakeArena *arena)
+{
+	facts->arena = arena;
+	facts->json = json_new_array(arena);
+	bytes_map_init(&facts->subjects, arena);
+}
+
+/* Adds a fact, or returns false if the list has one on the same subject. */
+static bool
+add_fact(FactList *facts, const char *kind, const char *name, const char *state)
+{
+	char	   *subject = lake_printf(facts->arena, "%s %s", kind, name);
+	LakeBytes	key = {(const uint8_t *) subject, strlen(subject)};
+	const char *const members[] = {"kind", kind, "name", name, "state", state};
+
+	if (bytes_map_find(&facts->subjects, key) != NULL)
+		return false;
+	bytes_map_add(&facts->subjects, key, subject);
+	json_add_strings(json_push_object(facts->json), members, 3);
+	return true;
+}
+
+/* Adds the effects of an update that does not create a snapshot. */
+static void
+add_effects(FactList *facts, const TableUpdate *update)
+{
+	LakeArena  *arena = facts->arena;
+
+	if (update->action == UPDATE_SET_SNAPSHOT_REF)
+		add_fact(facts, "ref", update->ref->name, ref_state(arena, update->ref));
+	else if (update->action == UPDATE_REMOVE_SNAPSHOT_REF)
+		add_fact(facts, "ref", update->text, "");
+	for (int i = 0; i < update->count; i++)
+	{
+		if (update->action == UPDATE_REMOVE_SNAPSHOTS)
+			add_fact(facts, "snapshot", id_text(arena, update->ids[i]), "");
+		else if (update->action == UPDATE_REMOVE_PROPERTIES)
+			add_fact(facts, "property", update->strings[i], "");
+		else if (update->action == UPDATE_SET_PROPERTIES)
+			add_fact(facts, "property", update->strings[2 * i],
+					 property_state(arena, update->strings[2 * i + 1]));
+	}
+}
+
+/*
+ * Returns the facts that hold after a commit.  The last update of a subject
+ * counts.  A new snapshot has a random ID, so it is proof by itself.
+ */
+static LakeJson *
+list_effects(LakeArena *arena, const TableUpdates *updates)
+{
+	size_t		count;
+	const TableUpdate *list = updates_list(arena, updates, &count);
+	FactList	facts;
+
+	facts_init(&facts, arena);
+	while (count-- > 0)
+	{
+		const char *id;
+
+		if (list[count].action != UPDATE_ADD_SNAPSHOT)
+		{
+			add_effects(&facts, &list[count]);
+			continue;
+		}
+		id = id_text(arena, json_get_int64(list[count].json, "snapshot-id"));
+		if (add_fact(&facts, "snapshot", id, "exists"))
+		{
+			facts_init(&facts, arena);
+			add_fact(&facts, "snapshot", id, "exists");
+			break;
+		}
+	}
+	return facts.json;
+}
+
+const char *
+iceberg_commit_evidence(LakeArena *arena, const TableUpdates *updates)
+{
+	LakeJson   *evidence = json_new_object(arena);
+	size_t		count;
+	const TableRequirement *list = updates_requirements(arena, updates, &count);
+	FactList	before;
+
+	facts_init(&before, arena);
+	for (size_t i = 0; i < count; i++)
+	{
+		if (list[i].kind == ASSERT_REF_SNAPSHOT_ID)
+			add_fact(&before, "head", list[i].name, id_text(arena, list[i].id));
+	}
+	json_add(evidence, "before", before.json);
+	json_add(evidence, "after", list_effects(arena, updates));
+	return json_to_cstring(arena, evidence);
+}
+
+/* ---- examining a version ---- */
+
+typedef struct TableState
+{
+	LakeArena  *arena;
+	const LakeTable *table;
+	const SnapshotIndex *snapshots;
+	const SnapshotRef *refs;
+	size_t		ref_count;
+} TableState;
+
+static const char *
+subject_state(const TableState *state, const char *kind, const char *name)
+{
+	const SnapshotRef *ref;
+
+	if (strcmp(kind, "snapshot") == 0)
+		return snapshot_index_find(state->snapshots,
+								   strtoll(name, NULL, 10)) != NULL ? "exists" : "";
+	if (strcmp(kind, "property") == 0)
+		return property_state(state->arena, iceberg_property(state->table, name));
+	ref = snapshot_refs_find(state->refs, state->ref_count, name);
+	if (strcmp(kind, "head") == 0)
+		return id_text(state->arena, ref == NULL ? -1 : ref->snapshot_id);
+	return ref_state(state->arena, ref);
+}
+
+static bool
+facts_hold(const TableState *state, LakeJson *facts)
+{
+	for (size_t i = 0; i < json_array_count(facts, "commit evidence"); i++)
+	{
+		LakeJson   *fact = json_array_at(facts, i);
+
+		if (strcmp(subject_state(state, json_get_string(fact, "kind"),
+								 json_get_string(fact, "name")),
+				   json_get_string(fact, "state")) != 0)
+			return false;
+	}
+	return true;
+}
+
+EvidenceMatch
+iceberg_match_evidence(LakeArena *arena, const LakeTable *table,
+					   const char *evidence)
+{
+	LakeBytes	text = {(const uint8_t *) evidence, strlen(evidence)};
+	LakeJson   *json = json_parse(arena, text, "commit evidence");
+	LakeJson   *after = json_get(json, "after");
+	TableState	state = {.arena = arena, .table = table};
+
+	state.snapshots = iceberg_index_snapshots(arena, table);
+	state.refs = iceberg_refs(arena, table, &state.ref_count);
+	if (json_array_count(after, "commit evidence") > 0 && facts_hold(&state, after))
+		return EVIDENCE_APPLIED;
+	return facts_hold(&state, json_get(json, "before")) ?
+		EVIDENCE_APPLICABLE : EVIDENCE_CONFLICTS;
+}

@@ -1,0 +1,18 @@
+/*
+ * Recognizing a commit in later versions of its table.
+ */
+#ifndef LAKE_COMMIT_EVIDENCE_H
+#define LAKE_COMMIT_EVIDENCE_H
+
+#include "table/format.h"
+
+/* Implements TableFormat.commit_evidence. */
+extern const char *iceberg_commit_evidence(LakeArena *arena,
+	const TableUpdates *updates);
+
+/* Implements TableFormat.match_evidence. */
+extern EvidenceMatch iceberg_match_evidence(LakeArena *arena,
+	const LakeTable *table,
+	const char *evidence);
+
+#endif							/* LAKE_COMMIT_EVIDENCE_H */

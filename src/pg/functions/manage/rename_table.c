@@ -1,0 +1,120 @@
+/*
+ * lake.rename_table(), which renames a catalog entry and updates the server's
+ * foreign tables that map it.  The table's files stay where they are.
+ */
+#include "postgres.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/pg_foreign_table.h"
+#include "miscadmin.h"
+#include "storage/lmgr.h"
+#include "utils/builtins.h"
+#include "utils/syscache.h"
+
+#include "pg/catalog/catalog_error.h"
+#include "pg/catalog/registry.h"
+#include "pg/commands/ddl_definition.h"
+#include "pg/config/option.h"
+#include "pg/functions/arguments.h"
+#include "pg/functions/manage/catalog_functions.h"
+#include "pg/functions/manage/change_table.h"
+#include "pg/util/runtime_pg.h"
+#include "table/catalog.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_rename_table);
+
+/* Does the foreign table still exist, and map the named entry? */
+static bool
+maps_entry(Oid relid, TableIdent ident)
+{
+	LakeTableOptions options;
+
+	if (!SearchSysCacheExists1(FOREIGNTABLEREL, ObjectIdGetDatum(relid)))
+		return false;
+	options_get_table(relid, &options);
+	return options.metadata_location == NULL &&
+		options.name_space != NULL && options.table != NULL &&
+		strcmp(options.name_space, ident.name_space) == 0 &&
+		strcmp(options.table, ident.name) == 0;
+}
+
+/* Return the sorted OIDs of the server's foreign tables that map an entry. */
+static List *
+find_mappings(Oid server_oid, TableIdent ident)
+{
+	Relation	rel = table_open(ForeignTableRelationId, AccessShareLock);
+	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
+	List	   *relids = NIL;
+	HeapTuple	tuple;
+
+	while ((tuple = systable_getnext(scan)) != NULL)
+	{
+		Form_pg_foreign_table form = (Form_pg_foreign_table) GETSTRUCT(tuple);
+
+		if (form->ftserver == server_oid && maps_entry(form->ftrelid, ident))
+			relids = lappend_oid(relids, form->ftrelid);
+	}
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+	list_sort(relids, list_oid_cmp);
+	return relids;
+}
+
+/* Lock the foreign tables as ALTER would, and point them at the new name. */
+static void
+update_mappings(Oid server_oid, TableIdent from, TableIdent to)
+{
+	ListCell   *cell;
+
+	foreach(cell, find_mappings(server_oid, from))
+	{
+		Oid			relid = lfirst_oid(cell);
+		List	   *options;
+
+		LockRelationOid(relid, AccessExclusiveLock);
+		if (!maps_entry(relid, from))
+			continue;
+		options = ddl_with_option(GetForeignTable(relid)->options, "namespace",
+								  name_from_lake(to.name_space));
+		ddl_store_table_options(relid,
+								ddl_with_option(options, "table", name_from_lake(to.name)));
+	}
+	CommandCounterIncrement();
+}
+
+Datum
+lakefdw_rename_table(PG_FUNCTION_ARGS)
+{
+	LakeServerOptions options;
+	ForeignServer *server;
+	Catalog    *catalog;
+	TableIdent	from;
+	TableIdent	to;
+	CommitResult result;
+
+	change_check_command("lake.rename_table()");
+	arguments_require(fcinfo, PG_NARGS());
+	server = get_own_server(NameStr(*PG_GETARG_NAME(0)));
+	options_get_server(server->serverid, &options);
+	catalog = registry_open_server(server->serverid, NULL);
+	if (catalog->ops->rename_table == NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot rename tables in catalog \"%s\" of server \"%s\"",
+						catalog->ops->name, server->servername)));
+	split_lake_ident(name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1))), &from);
+	split_lake_ident(name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(2))), &to);
+	check_entry_removable(catalog, &options, from, "rename");
+
+	/* A remote catalog cannot roll back, so it comes last. */
+	update_mappings(server->serverid, from, to);
+	result = catalog->ops->rename_table(catalog, lake_current_arena(), from, to);
+	if (result == CATALOG_GONE)
+		catalog_throw_missing(catalog, from);
+	if (result == CATALOG_STALE)
+		catalog_throw_duplicate(catalog, to);
+	PG_RETURN_VOID();
+}
