@@ -66,6 +66,8 @@ typedef struct MetadataFile
 	uint64_t	writer_id;		/* see ObjectStore; 0 for other engines */
 	uint64_t	size;			/* in bytes */
 	int64_t		version;		/* NNNNN, if is_numbered */
+	bool		is_inferred;	/* not read: table_uuid is that of its
+								 * neighbors, and updated_ms is an estimate */
 	bool		is_logged;		/* set by CleanupOps.mark_history */
 	bool		is_ancestor;	/* set by CleanupOps.mark_history */
 } MetadataFile;

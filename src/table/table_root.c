@@ -75,6 +75,30 @@ root_at(const RootSearch *search, const char *directory)
 	return root;
 }
 
+/*
+ * Should we skip a directory of an object store, because its name is a
+ * partition value or a hash prefix (write.object-storage.enabled)?  A table has
+ * thousands of those, and examining one takes three requests.
+ */
+static bool
+is_data_prefix(const char *directory)
+{
+	const char *name = location_name(directory);
+	size_t		len = strlen(name);
+
+	return !location_has_scheme(directory, "file") &&
+		(strchr(name, '=') != NULL ||
+		 ((len == 4 || len == 8) && strspn(name, "01") == len));
+}
+
+const char *
+table_root_candidate(LakeArena *arena, const char *directory)
+{
+	while (is_data_prefix(directory))
+		directory = location_parent(arena, directory);
+	return directory;
+}
+
 const TableRoot *
 table_root_above(LakeArena *arena, ObjectStore *store, const char *directory,
 				 const char *own_root, const char *own_metadata)
@@ -113,6 +137,8 @@ search_below(const RootSearch *search, const char *directory, int depth)
 			continue;
 		lake_check_interrupts();
 		child = location_join(scratch, directory, name);
+		if (is_data_prefix(child))
+			continue;
 		root = root_at(search, child);
 		if (root == NULL && depth < MAX_DEPTH)
 			root = search_below(search, child, depth + 1);

@@ -48,4 +48,11 @@ extern const TableRoot *table_root_below(LakeArena *arena, ObjectStore *store,
 										 const char *own_root,
 										 const char *own_metadata);
 
+/*
+ * Return the nearest directory at or above a canonical one that is worth
+ * examining for a table root.  In an object store, that excludes partitions.
+ * The result is the argument itself or is allocated in arena.
+ */
+extern const char *table_root_candidate(LakeArena *arena, const char *directory);
+
 #endif							/* LAKE_TABLE_ROOT_H */

@@ -20,6 +20,9 @@
 /* All known writers put the UUID and the time near the start of the file. */
 #define HEAD_BYTES		4096
 
+/* The number of versions at the end of a series that are always read. */
+#define SERIES_TAIL		2
+
 /* ---- metadata files ---- */
 
 /*
@@ -52,6 +55,7 @@ read_contents(LakeArena *arena, LakeArena *scratch, ObjectStore *store,
 	char		head[HEAD_BYTES + 1] = {0};
 	LakeBytes	text;
 
+	file->updated_ms = -1;
 	if (input == NULL || input->size == 0)
 		return false;
 	lake_file_read(input, 0, input->size < HEAD_BYTES ? input->size : HEAD_BYTES,
@@ -77,6 +81,24 @@ parse_writer_id(const char *name)
 	return sscanf(name, "%*[0-9]-%*8x-%*4x-8%*3x-%*4x-%12llx", &id) == 1 ? id : 0;
 }
 
+/* Returns the number in a file's name in either naming scheme, or -1. */
+static int64_t
+name_number(const MetadataFile *file)
+{
+	MetadataName parsed;
+
+	return metadata_name_prefix(file->name, &parsed) == NULL ? -1 : parsed.number;
+}
+
+static int
+compare_numbers(const void *a, const void *b)
+{
+	int64_t		left = name_number(a);
+	int64_t		right = name_number(b);
+
+	return (left > right) - (left < right);
+}
+
 static int
 compare_files(const void *a, const void *b)
 {
@@ -85,7 +107,71 @@ compare_files(const void *a, const void *b)
 
 	if (left->updated_ms != right->updated_ms)
 		return left->updated_ms < right->updated_ms ? -1 : 1;
+	if (compare_numbers(a, b) != 0)
+		return compare_numbers(a, b);
 	return strcmp(left->name, right->name);
+}
+
+/* Is files[i] the only file with its number, in an array sorted by number? */
+static bool
+has_unique_number(const MetadataFile *files, size_t count, size_t i)
+{
+	return (files[i].is_numbered || files[i].is_file_catalog) &&
+		(i == 0 || compare_numbers(&files[i - 1], &files[i]) != 0) &&
+		(i + 1 == count || compare_numbers(&files[i], &files[i + 1]) != 0);
+}
+
+/* Returns the last index of the consecutive, unique numbers from "first" on. */
+static size_t
+find_series_end(const MetadataFile *files, size_t count, size_t first)
+{
+	size_t		last = first;
+
+	while (last + 1 < count && has_unique_number(files, count, last) &&
+		   has_unique_number(files, count, last + 1) &&
+		   files[last].is_numbered == files[last + 1].is_numbered &&
+		   name_number(&files[last]) == name_number(&files[last + 1]) - 1)
+		last++;
+	return last;
+}
+
+/*
+ * Saves a request for most files in an object store.  A second table or a fork
+ * repeats or skips version numbers.  So an unbroken series belongs to one table
+ * if both of its ends do, and the files in between need not be read.  On entry,
+ * updated_ms is the modification time from the listing.
+ */
+static void
+infer_contents(LakeArena *arena, LakeArena *scratch, ObjectStore *store,
+			   MetadataFile *files, size_t count)
+{
+	qsort(files, count, sizeof *files, compare_numbers);
+	for (size_t first = 0, last; first < count; first = last + 1)
+	{
+		MetadataFile low = files[first];
+		MetadataFile high;
+
+		last = find_series_end(files, count, first);
+		if (last - first <= 2 * SERIES_TAIL)
+			continue;
+		high = files[last - SERIES_TAIL + 1];
+		lake_arena_reset(scratch);
+		if (!read_contents(arena, scratch, store, &low) ||
+			!read_contents(arena, scratch, store, &high) ||
+			low.table_uuid == NULL || high.table_uuid == NULL ||
+			strcmp(low.table_uuid, high.table_uuid) != 0 ||
+			low.updated_ms > high.updated_ms)
+			continue;
+		for (size_t i = first + 1; i <= last - SERIES_TAIL; i++)
+		{
+			if (files[i].updated_ms > low.updated_ms)
+				low.updated_ms = files[i].updated_ms;
+			files[i].updated_ms = low.updated_ms < high.updated_ms ?
+				low.updated_ms : high.updated_ms;
+			files[i].table_uuid = low.table_uuid;
+			files[i].is_inferred = true;
+		}
+	}
 }
 
 MetadataFile *
@@ -95,6 +181,7 @@ iceberg_list_metadata_files(LakeArena *arena, ObjectStore *store,
 	LakeArena  *scratch = lake_arena_create(arena, "lake metadata file");
 	LakeListEntry *entries;
 	size_t		entry_count;
+	size_t		listed = 0;
 	MetadataFile *files;
 
 	(void) lake_store_list(store, arena, directory, &entries, &entry_count);
@@ -105,19 +192,25 @@ iceberg_list_metadata_files(LakeArena *arena, ObjectStore *store,
 		const char *name = entries[i].name;
 		MetadataName parsed;
 		const char *rest = metadata_name_prefix(name, &parsed);
-		MetadataFile file = {.name = name, .updated_ms = -1};
+		MetadataFile file = {.name = name, .updated_ms = entries[i].modified_ms};
 
 		if (!is_metadata_file(&entries[i]))
 			continue;
-		lake_check_interrupts();
 		file.location = location_join(arena, directory, name);
 		file.is_file_catalog = rest != NULL && parsed.is_versioned;
 		file.is_numbered = rest != NULL && !parsed.is_versioned && *rest == '-';
 		file.version = file.is_numbered ? parsed.number : -1;
 		file.size = entries[i].size;
 		file.writer_id = parse_writer_id(name);
-		if (read_contents(arena, scratch, store, &file))
-			files[(*count)++] = file;
+		files[listed++] = file;
+	}
+	if (!lake_store_maps_to_local(store, scratch, directory))
+		infer_contents(arena, scratch, store, files, listed);
+	for (size_t i = 0; i < listed; i++)
+	{
+		lake_check_interrupts();
+		if (files[i].is_inferred || read_contents(arena, scratch, store, &files[i]))
+			files[(*count)++] = files[i];
 		lake_arena_reset(scratch);
 	}
 	lake_arena_destroy(scratch);
@@ -176,6 +269,22 @@ mark_ancestor(LakeArena *arena, ObjectStore *store, const BytesMap *names,
 	return file;
 }
 
+/* An inferred time is inexact, so such a file is an ancestor if the next is. */
+static void
+mark_inferred(MetadataFile *files, size_t count)
+{
+	for (size_t i = count; i-- > 0;)
+	{
+		size_t		next = i + 1;
+
+		if (!files[i].is_inferred)
+			continue;
+		while (next < count && name_number(&files[next]) - 1 != name_number(&files[i]))
+			next++;
+		files[i].is_ancestor |= next < count && files[next].is_ancestor;
+	}
+}
+
 void
 iceberg_mark_history(LakeArena *arena, ObjectStore *store, const LakeTable *head,
 					 MetadataFile *files, size_t count)
@@ -210,6 +319,7 @@ iceberg_mark_history(LakeArena *arena, ObjectStore *store, const LakeTable *head
 		table = format_open_file(head->format, scratch, store, oldest->location);
 	}
 	for (size_t i = 0; i < count && files[i].updated_ms <= oldest_ms; i++)
-		files[i].is_ancestor = true;
+		files[i].is_ancestor |= !files[i].is_inferred;
+	mark_inferred(files, count);
 	lake_arena_destroy(index);
 }

@@ -24,7 +24,6 @@
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "storage/procarray.h"
-#include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/hsearch.h"
 #include "utils/memutils.h"
@@ -35,6 +34,7 @@
 #include "io/location.h"
 #include "io/store.h"
 #include "pg/catalog/catalog_identity.h"
+#include "pg/catalog/commit_intent.h"
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/deletion_run.h"
@@ -44,6 +44,7 @@
 #include "pg/config/option.h"
 #include "pg/datum/value_from_datum.h"
 #include "pg/relation/relation.h"
+#include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 #include "table/catalog.h"
@@ -51,9 +52,16 @@
 #include "table/format.h"
 #include "table/handle.h"
 #include "table/metadata_name.h"
+#include "table/table_root.h"
 
 /* Failures beyond this number are reported only as a total. */
 #define MAX_WARNINGS	10
+
+/* The number of remote files that are deleted at once. */
+#define BATCH_SIZE		1000
+
+/* The number of checked directories that a group remembers. */
+#define MAX_CHECKED		16
 
 /* State shared by the due rows of one table. */
 typedef struct QueueGroup
@@ -67,7 +75,7 @@ typedef struct QueueGroup
 	KnownTable *table;
 	List	   *strays;			/* readers that ownership_check returned */
 	const char *problem;		/* why no file may be deleted, or NULL */
-	char	   *checked_directory;	/* last directory that passed the check */
+	List	   *checked;		/* latest directories that passed the check */
 } QueueGroup;
 
 typedef struct QueueRow
@@ -97,6 +105,8 @@ typedef struct QueueRun
 	List	   *rows;			/* QueueRows that are due */
 	HTAB	   *names;			/* NameEntries for all rows, due or not */
 	bool		has_contents;	/* is anything but metadata files due? */
+	SearchScope scope;			/* covers all groups */
+	List	   *batch;			/* checked rows of one group, to be deleted */
 	List	   *known;			/* KnownTables */
 	List	   *strays;			/* stray metadata files of all groups */
 	int64		failed;
@@ -116,6 +126,10 @@ try_step(void (*function) (void *arg), QueueRun *run)
 
 	if (error == NULL)
 		return NULL;
+
+	/* Do not wait for an unreachable store again for each of its files. */
+	if (run->row != NULL && error->sqlerrcode == ERRCODE_CONNECTION_FAILURE)
+		run->row->group->problem = MemoryContextStrdup(run->context, error->message);
 	return error->detail == NULL ? error->message :
 		psprintf("%s: %s", error->message, error->detail);
 }
@@ -197,23 +211,6 @@ find_group(QueueRun *run, const Datum *values, const bool *nulls,
 	return group;
 }
 
-/*
- * Should this run process rows of the named server?  If none was requested, it
- * covers all servers whose owner's privileges the user has.
- */
-static bool
-is_requested(const char *requested, const char *name)
-{
-	const ForeignServer *server;
-
-	if (requested != NULL)
-		return strcmp(requested, name) == 0;
-	if (superuser())
-		return true;
-	server = GetForeignServerByName(name, true);
-	return server != NULL && has_privs_of_role(GetUserId(), server->owner);
-}
-
 /* Can all text columns of the row be converted to UTF-8? */
 static bool
 is_convertible(TupleDesc desc, const Datum *values, const bool *nulls)
@@ -263,7 +260,7 @@ read_row(QueueRun *run, HeapTuple tuple, const char *server,
 	heap_deform_tuple(tuple, RelationGetDescr(run->rel), values, nulls);
 	if (!is_convertible(RelationGetDescr(run->rel), values, nulls))
 	{
-		if (is_requested(server, NameStr(*DatumGetName(values[QUEUE_SERVER]))))
+		if (server_is_selected(server, NameStr(*DatumGetName(values[QUEUE_SERVER]))))
 			keep_unconvertible(run, &tuple->t_self);
 		return;
 	}
@@ -274,7 +271,7 @@ read_row(QueueRun *run, HeapTuple tuple, const char *server,
 	entry = find_name(run, row->path, HASH_ENTER);
 	row->same_name = entry->rows;
 	entry->rows = row;
-	if (!is_requested(server, NameStr(*DatumGetName(values[QUEUE_SERVER]))))
+	if (!server_is_selected(server, NameStr(*DatumGetName(values[QUEUE_SERVER]))))
 		return;
 	if (queued_at > cutoff ||
 		!TransactionIdPrecedes(HeapTupleHeaderGetXmin(tuple->t_data), horizon))
@@ -368,6 +365,32 @@ make_unlisted_table(QueueRun *run, const QueueGroup *group,
 	return table;
 }
 
+/* Lists the tables that might use the files of any group. */
+static void
+find_known_tables(QueueRun *run, const LakeServerOptions *server, ObjectStore *store)
+{
+	SearchScope *scope = &run->scope;
+	ListCell   *cell;
+
+	foreach(cell, run->groups)
+	{
+		const QueueGroup *group = lfirst(cell);
+		const char *paths[] = {group->location, group->metadata_directory, group->first_path};
+		Oid			server_oid = get_foreign_server_oid(group->server, true);
+
+		for (int i = 0; i < lengthof(paths); i++)
+		{
+			if (paths[i][0] != '\0')
+				scope->directories = lappend(scope->directories,
+											 (void *) canonical_path(store, paths[i]));
+		}
+		scope->uuids = lappend(scope->uuids, (void *) group->uuid);
+		if (OidIsValid(server_oid))
+			scope->server_oids = list_append_unique_oid(scope->server_oids, server_oid);
+	}
+	run->known = known_tables_list(server, scope);
+}
+
 /* lake_try callback: checks privileges and ownership for run->group. */
 static void
 check_group(void *arg)
@@ -380,10 +403,19 @@ check_group(void *arg)
 	options_get_server(server_oid, server);
 	group->store = lake_writing_store(server_oid, GetUserId());
 	if (run->known == NIL)
-		run->known = known_tables_list(server);
+		find_known_tables(run, server, group->store);
+	ownership_check_availability(run->known, server_oid, group->uuid,
+								 canonical_path(group->store, group->first_path));
 	group->table = find_live_table(run, group);
 	if (group->table == NULL)
 		group->table = make_unlisted_table(run, group, server);
+	else if (group->table->has_remote_catalog && group->table->server->oid == server_oid)
+		group->store = group->table->store; /* it has any vended credentials */
+	if (commit_intent_is_pending(group->table->uuid))
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_IN_USE),
+				 errmsg("%s has an unresolved commit", group->table->description),
+				 errdetail("Call lake.resolve_commits().")));
 	group->strays = ownership_check(group->table, run->known);
 	run->strays = list_concat(run->strays, group->strays);
 }
@@ -451,7 +483,8 @@ find_references(QueueRun *run, const KnownTable *table)
 
 	MemoryContextSwitchTo(context);
 	run->table = table;
-	problem = try_step(visit_table, run);
+	problem = table->is_remote && table->error != NULL ? table->error->message :
+		try_step(visit_table, run);
 	MemoryContextSwitchTo(run->context);
 	foreach(cell, run->groups)
 	{
@@ -482,6 +515,27 @@ is_queued(const QueueRun *run, const char *path, bool is_due)
 	return false;
 }
 
+/*
+ * Are the table's manifests worth reading?  A remote table in another directory
+ * must show a sign of shared files: Iceberg's add_files procedure sets a name
+ * mapping, and its snapshot procedure disables gc.enabled.
+ */
+static bool
+may_use_files(const QueueRun *run, const KnownTable *table)
+{
+	ListCell   *cell;
+
+	if (!table->is_remote || table->has_name_mapping || table->is_gc_disabled ||
+		scope_has_uuid(&run->scope, table->uuid))
+		return true;
+	foreach(cell, table->directories)
+	{
+		if (scope_overlaps(&run->scope, lfirst(cell)))
+			return true;
+	}
+	return false;
+}
+
 /* Checks ownership for each group, and marks the files still in use. */
 static void
 check_rows(QueueRun *run)
@@ -495,7 +549,10 @@ check_rows(QueueRun *run)
 		run->group->problem = try_step(check_group, run);
 	}
 	foreach(cell, run->known)
-		find_references(run, lfirst(cell));
+	{
+		if (may_use_files(run, lfirst(cell)))
+			find_references(run, lfirst(cell));
+	}
 	foreach(cell, run->strays)
 	{
 		const KnownTable *stray = lfirst(cell);
@@ -526,16 +583,20 @@ flush_visible_commits(void)
 
 /*
  * Raises an error if the directory belongs to another table, or resolves to a
- * path outside this one.  Remembers the last directory that passed.
+ * path outside this one.  Remembers the last directories that passed.
  */
 static void
 check_directory(const QueueRun *run, QueueGroup *group, const char *directory)
 {
 	const char *real;
+	MemoryContext caller;
+	ListCell   *cell;
 
-	if (group->checked_directory != NULL &&
-		strcmp(group->checked_directory, directory) == 0)
-		return;
+	foreach(cell, group->checked)
+	{
+		if (strcmp(lfirst(cell), directory) == 0)
+			return;
+	}
 	real = canonical_path(group->store, directory);
 	ownership_check_directory(group->table, run->known, real);
 	if (group->location[0] != '\0' && path_is_below(directory, group->location) &&
@@ -544,14 +605,22 @@ check_directory(const QueueRun *run, QueueGroup *group, const char *directory)
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("directory \"%s\" resolves to a path outside the table's location",
 						name_from_lake(directory))));
-	if (group->checked_directory != NULL)
-		pfree(group->checked_directory);
-	group->checked_directory = MemoryContextStrdup(run->context, directory);
+	caller = MemoryContextSwitchTo(run->context);
+	group->checked = lcons(pstrdup(directory), list_truncate(group->checked, MAX_CHECKED - 1));
+	MemoryContextSwitchTo(caller);
+}
+
+/* Is the row's file deleted in a batch, to save requests? */
+static bool
+is_batched(const QueueRow *row)
+{
+	return row->written_until == PG_INT64_MAX && !location_has_scheme(row->path, "file");
 }
 
 /*
  * lake_try callback: deletes the file of run->row, or raises an error that
- * explains why it must be kept.  A missing file is not an error.
+ * explains why it must be kept.  A missing local file is not an error.  A
+ * batched file is only checked.
  */
 static void
 delete_file(void *arg)
@@ -575,14 +644,74 @@ delete_file(void *arg)
 		/* A fork can be recognized only while our own versions exist. */
 		for (int i = 0; row->is_metadata && i < list_length(group->strays); i++)
 			ownership_check_stray(group->table, list_nth(group->strays, i));
-		check_directory(run, group, location_parent(arena, row->path));
-		lake_store_remove_old(group->store, arena, row->path, row->written_until);
+		check_directory(run, group,
+						table_root_candidate(arena, location_parent(arena, row->path)));
+		if (!is_batched(row))
+			lake_store_remove_old(group->store, arena, row->path, row->written_until);
 	}
-	else if (group->store == NULL ||
+	else if (group->store == NULL || !location_has_scheme(row->path, "file") ||
 			 lake_store_has_old(group->store, arena, row->path,
 								row->written_until))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_IN_USE), errmsg_internal("%s", problem)));
+}
+
+/* Deletes the row of a deleted file, or warns of the problem if there is one. */
+static void
+finish_row(QueueRun *run, QueueRow *row, const char *problem)
+{
+	if (problem == NULL)
+	{
+		CatalogTupleDelete(run->rel, &row->tid);
+		run->counts.deleted++;
+		return;
+	}
+	run->counts.kept++;
+	if (run->failed++ < MAX_WARNINGS)
+		ereport(WARNING,
+				(errmsg("file \"%s\" remains in lake.deletion_queue",
+						name_from_lake(row->path)),
+				 errdetail_internal("%s", problem)));
+}
+
+/* lake_try callback: deletes the files of run->batch. */
+static void
+delete_batch(void *arg)
+{
+	const QueueRun *run = arg;
+	const QueueRow *first = linitial(run->batch);
+	const char **paths = palloc(list_length(run->batch) * sizeof *paths);
+
+	for (int i = 0; i < list_length(run->batch); i++)
+		paths[i] = ((const QueueRow *) list_nth(run->batch, i))->path;
+	lake_store_remove_all(first->group->store, lake_current_arena(), paths,
+						  list_length(run->batch));
+}
+
+/* Deletes the batch.  If any file fails, all rows remain for the next run. */
+static void
+flush_batch(QueueRun *run)
+{
+	const char *problem = run->batch == NIL ? NULL : try_step(delete_batch, run);
+	ListCell   *cell;
+
+	foreach(cell, run->batch)
+		finish_row(run, lfirst(cell), problem);
+	run->batch = NIL;
+}
+
+/* Adds a checked row to the batch, after making room for it. */
+static void
+add_to_batch(QueueRun *run, QueueRow *row)
+{
+	MemoryContext caller;
+
+	if (list_length(run->batch) == BATCH_SIZE ||
+		(run->batch != NIL && ((QueueRow *) linitial(run->batch))->group != row->group))
+		flush_batch(run);
+	caller = MemoryContextSwitchTo(run->context);
+	run->batch = lappend(run->batch, row);
+	MemoryContextSwitchTo(caller);
 }
 
 /* Deletes one file and its row, or keeps both and warns. */
@@ -611,18 +740,10 @@ process_row(QueueRun *run, QueueRow *row, TupleTableSlot *slot)
 	}
 	run->row = row;
 	problem = try_step(delete_file, run);
-	if (problem == NULL)
-	{
-		CatalogTupleDelete(run->rel, &row->tid);
-		run->counts.deleted++;
-		return;
-	}
-	run->counts.kept++;
-	if (run->failed++ < MAX_WARNINGS)
-		ereport(WARNING,
-				(errmsg("file \"%s\" remains in lake.deletion_queue",
-						name_from_lake(row->path)),
-				 errdetail_internal("%s", problem)));
+	if (problem == NULL && is_batched(row))
+		add_to_batch(run, row);
+	else
+		finish_row(run, row, problem);
 }
 
 /* Checks the due rows, then deletes up to max_files files. */
@@ -638,12 +759,13 @@ process_rows(QueueRun *run, int64 max_files)
 	foreach(cell, run->rows)
 	{
 		CHECK_FOR_INTERRUPTS();
-		if (run->counts.deleted < max_files)
+		if (run->counts.deleted + list_length(run->batch) < max_files)
 			process_row(run, lfirst(cell), slot);
 		else
 			run->counts.kept++;
 		MemoryContextReset(run->scratch);
 	}
+	flush_batch(run);
 	ExecDropSingleTupleTableSlot(slot);
 	CommandCounterIncrement();
 }

@@ -104,6 +104,7 @@ copy_metadata(KnownTable *known, const LakeTable *table)
 	known->metadata_location = pstrdup(table->metadata_location);
 	known->uuid = table->uuid == NULL ? NULL : pstrdup(table->uuid);
 	known_table_locate(known, table->location);
+	known->has_name_mapping = table->name_mapping != NULL;
 	known->is_gc_disabled = !table->format->cleanup->allows_deletion(table);
 	for (int i = 0; i < directories->count; i++)
 	{
@@ -122,9 +123,10 @@ known_table_make(ObjectStore *store, const LakeServerOptions *server,
 				 const LakeTableOptions *options, const LakeTable *table)
 {
 	KnownTable *known = palloc0(sizeof *known);
+	const Catalog *catalog = registry_catalog(server, NULL, NULL);
 
-	known->kind = !catalog_is_path_based(registry_catalog(server, NULL, NULL)) ?
-		KNOWN_ENTRY : KNOWN_DIRECTORY;
+	known->kind = catalog_is_path_based(catalog) ? KNOWN_DIRECTORY : KNOWN_ENTRY;
+	known->has_remote_catalog = catalog->ops->remote;
 	known->store = store;
 	known->server = server;
 	known->options = options;
@@ -142,8 +144,29 @@ known_table_make(ObjectStore *store, const LakeServerOptions *server,
 KnownTable *
 known_table_of(const LakeRelation *relation)
 {
-	return known_table_make(relation->store, relation->server,
-							relation->options, relation->table);
+	KnownTable *known = known_table_make(relation->store, relation->server,
+										 relation->options, relation->table);
+
+	known->catalog = relation->catalog;
+	return known;
+}
+
+SearchScope *
+known_table_scope(const KnownTable *known)
+{
+	SearchScope *scope = palloc0(sizeof *scope);
+
+	scope->directories = known->directories;
+	scope->uuids = known->uuid == NULL ? NIL : list_make1((void *) known->uuid);
+	return scope;
+}
+
+bool
+known_table_is_unavailable(const KnownTable *known)
+{
+	return known->is_remote && known->error != NULL &&
+		(known->error->sqlerrcode == ERRCODE_CONNECTION_FAILURE ||
+		 known->error->sqlerrcode == ERRCODE_IO_ERROR);
 }
 
 KnownTable *
@@ -163,8 +186,9 @@ known_reader_make(ObjectStore *store, const char *location)
 const LakeTable *
 known_table_open(const KnownTable *known, MemoryContext holder)
 {
-	const TableHandle handle = registry_file_handle(known->metadata_location);
+	TableHandle handle = registry_file_handle(known->metadata_location);
 
+	handle.metadata = known->inline_metadata;
 	return metadata_cache_open(known->store, &handle, holder);
 }
 
@@ -203,6 +227,8 @@ metadata_open_if_valid(ObjectStore *store, const char *location)
 typedef struct Inventory
 {
 	const KnownTable *near;		/* see known_tables_near; NULL to list all */
+	const SearchScope *scope;
+	List	   *unavailable;	/* one failed KnownTable for each such server */
 	List	   *servers;		/* LakeServerOptions, the preferred one first */
 	List	   *stores;			/* one ObjectStore per element of servers */
 	List	   *server_oids;
@@ -226,16 +252,57 @@ read_table(void *arg)
 	copy_metadata(known, known_table_open(known, inventory->scratch));
 }
 
-/* Returns false if the table cannot be read through this store. */
+/*
+ * Calls a function on known, and records its error.  Once a server has proved
+ * unavailable, its other remote tables fail without waiting again.
+ */
 static bool
-try_store(Inventory *inventory, KnownTable *known, ObjectStore *store)
+try_table(Inventory *inventory, KnownTable *known, void (*function) (void *arg))
 {
+	ListCell   *cell;
+
 	CHECK_FOR_INTERRUPTS();
+	foreach(cell, inventory->unavailable)
+	{
+		const KnownTable *failed = lfirst(cell);
+
+		if (known->is_remote &&
+			(failed->store == known->store ||
+			 (OidIsValid(known->server->oid) && failed->server->oid == known->server->oid)))
+		{
+			known->error = failed->error;
+			return false;
+		}
+	}
 	inventory->table = known;
-	known->store = store;
-	known->error = lake_try(read_table, inventory);
+	known->error = lake_try(function, inventory);
 	MemoryContextReset(inventory->scratch);
+	if (known_table_is_unavailable(known))
+		inventory->unavailable = lappend(inventory->unavailable, known);
 	return known->error == NULL;
+}
+
+/*
+ * Sets known->is_remote, and decides without a request whether to read the
+ * table.  location is its metadata file or warehouse, or NULL if unknown.
+ */
+static bool
+is_in_scope(const Inventory *inventory, KnownTable *known, const char *location)
+{
+	LakeArena  *arena = lake_current_arena();
+	const SearchScope *scope = inventory->scope;
+
+	known->is_remote = known->has_remote_catalog ||
+		(location != NULL && !lake_store_maps_to_local(known->store, arena, location));
+	if (!known->is_remote || scope_has_uuid(scope, known->options->table_uuid))
+		return true;
+	if (inventory->near == NULL)
+		return list_member_oid(scope->server_oids, known->server->oid) ||
+			scope_is_reachable(scope, known->store, known->has_remote_catalog);
+	if (known->metadata_location == NULL)
+		return false;
+	location = canonical_path(known, known->metadata_location);
+	return scope_overlaps(scope, location_parent(arena, location_parent(arena, location)));
 }
 
 /* Infers an unreadable table's location, assuming the default layout. */
@@ -263,8 +330,15 @@ add_through_store(Inventory *inventory, const KnownTable *entry,
 	*known = *entry;
 	known->store = store;
 	path = makeString(canonical_path(known, known->metadata_location));
-	if (list_member(paths, path) || !try_store(inventory, known, store))
+	if (list_member(paths, path) ||
+		!is_in_scope(inventory, known, known->metadata_location))
 		return paths;
+	if (!try_table(inventory, known, read_table))
+	{
+		if (known_table_is_unavailable(known))
+			inventory->tables = lappend(inventory->tables, known);
+		return paths;
+	}
 	directory_cache_add(known);
 	inventory->tables = lappend(inventory->tables, known);
 	return lappend(paths, path);
@@ -296,9 +370,10 @@ add_local_table(Inventory *inventory, KnownTable *entry)
 		if (strcmp(lake_table_key(lfirst(cell), entry->options), entry->key) == 0)
 			paths = add_through_store(inventory, entry, lfirst(store), paths);
 	}
-	if (paths != NIL)
+	entry->store = linitial(inventory->stores);
+	if (paths != NIL || !is_in_scope(inventory, entry, entry->metadata_location))
 		return;
-	if (!try_store(inventory, entry, linitial(inventory->stores)))
+	if (!try_table(inventory, entry, read_table))
 		guess_location(entry);
 	inventory->tables = lappend(inventory->tables, entry);
 }
@@ -339,6 +414,26 @@ is_plain_mapping(const Inventory *inventory, Relation rel, HeapTuple tuple)
 	return true;
 }
 
+/* lake_try callback: looks up inventory->table in its catalog. */
+static void
+load_entry(void *arg)
+{
+	KnownTable *known = ((Inventory *) arg)->table;
+	Catalog    *catalog = known->catalog;
+	TableHandle handle;
+
+	if (!catalog->ops->immutable)
+		server_check_catalog(GetForeignServer(known->server->oid), known->server);
+	if (!catalog->ops->load_table(catalog, lake_current_arena(),
+								  options_ident(known->options), NULL, &handle))
+		return;
+	known->metadata_location = handle.location;
+	known->inline_metadata = handle.metadata;
+	if (catalog->ops->immutable ||
+		(catalog_is_path_based(catalog) && !catalog->ops->is_own_metadata(handle.location)))
+		known->kind = KNOWN_READER;
+}
+
 /*
  * lake_try callback: adds the table that inventory->relid maps.  For a hosted
  * table, only records its path_map for add_local_table().
@@ -352,7 +447,6 @@ add_foreign_table(void *arg)
 	LakeTableOptions *options = palloc0(sizeof *options);
 	KnownTable *known;
 	Catalog    *catalog;
-	TableHandle handle;
 
 	options_get_server(server_oid, server);
 	options_get_table(inventory->relid, options);
@@ -368,17 +462,20 @@ add_foreign_table(void *arg)
 			inventory->remapped = lappend(inventory->remapped, known);
 		return;
 	}
-	if (!catalog->ops->immutable)
-		server_check_catalog(GetForeignServer(server_oid), server);
-	if (!catalog->ops->load_table(catalog, lake_current_arena(),
-								  options_ident(options), NULL, &handle))
+	known->catalog = catalog;
+	known->has_remote_catalog = catalog->ops->remote;
+	if (!is_in_scope(inventory, known,
+					 catalog->ops->immutable ? options->metadata_location : server->warehouse))
 		return;
-	known->metadata_location = handle.location;
-	if (catalog->ops->immutable ||
-		(catalog_is_path_based(catalog) &&
-		 !catalog->ops->is_own_metadata(handle.location)))
+	if (!try_table(inventory, known, load_entry))
+	{
+		if (!known->has_remote_catalog && !known_table_is_unavailable(known))
+			ReThrowError(known->error);
 		known->kind = KNOWN_READER;
-	if (!try_store(inventory, known, known->store))
+	}
+	else if (known->metadata_location == NULL)
+		return;
+	else if (!try_table(inventory, known, read_table))
 		guess_location(known);
 	inventory->tables = lappend(inventory->tables, known);
 }
@@ -469,9 +566,10 @@ find_servers(Inventory *inventory)
 
 /* Common code of known_tables_list() and known_tables_near(). */
 static List *
-list_tables(const LakeServerOptions *server, const KnownTable *near)
+list_tables(const LakeServerOptions *server, const SearchScope *scope,
+			const KnownTable *near)
 {
-	Inventory	inventory = {.near = near, .servers = list_make1((void *) server)};
+	Inventory	inventory = {.near = near, .scope = scope, .servers = list_make1((void *) server)};
 	ListCell   *cell;
 
 	inventory.scratch = AllocSetContextCreate(CurrentMemoryContext,
@@ -489,13 +587,13 @@ list_tables(const LakeServerOptions *server, const KnownTable *near)
 }
 
 List *
-known_tables_list(const LakeServerOptions *server)
+known_tables_list(const LakeServerOptions *server, const SearchScope *scope)
 {
-	return list_tables(server, NULL);
+	return list_tables(server, scope, NULL);
 }
 
 List *
 known_tables_near(const KnownTable *table)
 {
-	return list_tables(table->server, table);
+	return list_tables(table->server, known_table_scope(table), table);
 }

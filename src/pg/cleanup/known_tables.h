@@ -7,6 +7,7 @@
 #define LAKE_KNOWN_TABLES_H
 
 #include "io/store.h"
+#include "pg/cleanup/search_scope.h"
 #include "pg/config/option.h"
 #include "pg/relation/relation.h"
 #include "table/format.h"
@@ -25,14 +26,19 @@ typedef struct KnownTable
 	const char *description;	/* such as: lake table "a.b" */
 	const TableFormat *format;	/* the default until metadata has been read */
 	ObjectStore *store;
+	Catalog    *catalog;		/* uses store; NULL if not yet needed */
 	const LakeServerOptions *server;
 	const LakeTableOptions *options;	/* NULL if not in a catalog */
 	const char *metadata_location;	/* NULL if unknown */
+	const char *inline_metadata;	/* its text, if the catalog sent it */
 	ErrorData  *error;			/* error from reading it, or NULL */
 	const char *uuid;			/* NULL if unknown */
 	const char *metadata_directory; /* location of new metadata files */
 	const char *root;			/* canonical path of the table's location */
 	List	   *directories;	/* canonical paths that it writes to */
+	bool		has_remote_catalog;
+	bool		is_remote;		/* in an inventory: does reading take requests? */
+	bool		has_name_mapping;	/* a sign of files imported in place */
 	bool		is_gc_disabled; /* property gc.enabled is false */
 	bool		may_be_current; /* reader not proven to be a failed commit? */
 } KnownTable;
@@ -76,13 +82,20 @@ extern bool known_table_contains(const KnownTable *known, const char *path);
  * database, and for every other table that a foreign table maps, as of now and
  * regardless of privileges.  Entries that only other transactions can see are
  * readers.  Entries that no server of their own catalog can read are tried
- * with server.
+ * with server.  Remote tables are omitted unless their server can reach scope.
  */
-extern List *known_tables_list(const LakeServerOptions *server);
+extern List *known_tables_list(const LakeServerOptions *server, const SearchScope *scope);
+
+/* Could the table not be read because a remote service is unavailable? */
+extern bool known_table_is_unavailable(const KnownTable *known);
+
+/* Returns a scope that consists of one table, whose members it borrows. */
+extern SearchScope *known_table_scope(const KnownTable *known);
 
 /*
  * Like known_tables_list(), but may omit hosted tables that this session has
- * found not to overlap table.  That is faster, but not reliable enough for the
+ * found not to overlap table, and remote tables that share neither its UUID nor
+ * its location.  That is faster, but not reliable enough for the
  * final check before a deletion.
  */
 extern List *known_tables_near(const KnownTable *table);

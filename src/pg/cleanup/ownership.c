@@ -147,7 +147,9 @@ find_other_database(const KnownTable *table, const LakeTable *head,
 {
 	const char *database;
 
-	if (file->writer_id == 0 || file->writer_id == table->store->writer_id)
+	/* Any number of databases can share a remote catalog. */
+	if (table->has_remote_catalog || file->writer_id == 0 ||
+		file->writer_id == table->store->writer_id)
 		return NULL;
 	database = catalog_identity_find_database(file->writer_id);
 	if (file->updated_ms <= claimed_ms &&
@@ -193,8 +195,8 @@ open_head(const KnownTable *table)
 {
 	if (table->kind == KNOWN_ENTRY && table->options != NULL)
 	{
-		Catalog    *catalog = registry_catalog(table->server, table->options,
-											   table->store);
+		Catalog    *catalog = table->catalog != NULL ? table->catalog :
+			registry_catalog(table->server, table->options, table->store);
 		TableHandle latest;
 
 		if (catalog->ops->load_table(catalog, lake_current_arena(),
@@ -299,7 +301,7 @@ was_never_committed(ObjectStore *store, const MetadataFile *stray, const LakeTab
 
 		if (!file->is_ancestor)
 			continue;
-		if (file->writer_id == 0 && file->version >= stray->version &&
+		if (file->writer_id == stray->writer_id && file->version >= stray->version &&
 			llabs(file->updated_ms - stray->updated_ms) <= RETRY_WINDOW_MS)
 			later = metadata_open_if_valid(store, file->location);
 		found = (later != NULL && is_retry(store, later, attempt)) ||
@@ -368,7 +370,9 @@ check_metadata_files(const KnownTable *table)
 						"Drop or shut down the other database, then call lake.claim_catalog().");
 		if (is_entry && file->is_file_catalog)
 			reject_other_catalog(table, file);
-		if (file->is_file_catalog || (is_entry && file->writer_id != 0))
+		if (file->is_file_catalog ||
+			(is_entry && file->writer_id != 0 &&
+			 (!table->has_remote_catalog || file->writer_id == table->store->writer_id)))
 			continue;
 		if (head != NULL && !file->is_ancestor)
 			strays = add_stray(table, strays, file, file->updated_ms > claimed_ms,
@@ -404,6 +408,30 @@ ownership_check_stray(const KnownTable *table, const KnownTable *stray)
 						psprintf("Metadata file \"%s\" may be the current version in another catalog.",
 								 name_from_lake(stray->metadata_location)),
 						"If it is left over from a failed commit, delete it.");
+}
+
+void
+ownership_check_availability(List *known, Oid server_oid, const char *uuid,
+							 const char *path)
+{
+	const SearchScope scope = {list_make1((void *) path), list_make1((void *) uuid), NIL};
+	ListCell   *cell;
+
+	foreach(cell, known)
+	{
+		const KnownTable *other = lfirst(cell);
+
+		if (!other->is_remote || other->error == NULL)
+			continue;
+		if ((other->has_remote_catalog && scope_has_uuid(&scope, other->options->table_uuid)) ||
+			(known_table_is_unavailable(other) &&
+			 (other->server->oid == server_oid ||
+			  scope_is_reachable(&scope, other->store, other->has_remote_catalog))))
+			ereport(ERROR,
+					(errcode(other->error->sqlerrcode),
+					 errmsg("could not determine the files of %s: %s",
+							other->description, other->error->message)));
+	}
 }
 
 void

@@ -116,6 +116,20 @@ is_predecessor(const Repair *repair, const MetadataFile *file,
 		strcmp(location_name(log[count - 1].file), file->name) == 0;
 }
 
+/* Returns the exact time of a version that the listing has only estimated. */
+static int64
+read_updated_ms(const Repair *repair, const MetadataFile *file)
+{
+	const LakeRelation *relation = &repair->relation;
+	LakeArena  *scratch = lake_arena_create(repair->arena, "lake metadata file");
+	int64		updated_ms =
+		iceberg_last_updated_ms(format_open_file(relation->catalog->format, scratch,
+												 relation->store, file->location));
+
+	lake_arena_destroy(scratch);
+	return updated_ms;
+}
+
 /*
  * Returns the version that was current at as_of_ms if it has survived, otherwise
  * the next one that has.  Files that are not ancestors of the newest one are left
@@ -137,6 +151,8 @@ choose_version(const Repair *repair, int64 as_of_ms)
 	{
 		if (!files[i].is_ancestor)
 			continue;
+		if (files[i].is_inferred)
+			files[i].updated_ms = read_updated_ms(repair, &files[i]);
 		if (files[i].updated_ms > as_of_ms)
 			later = &files[i];
 		else if (is_predecessor(repair, &files[i],
@@ -190,16 +206,16 @@ find_replacement(Repair *repair, const LakeSelector *as_of)
 		as_of->time_us / 1000 : PG_INT64_MAX;
 	const LakeTable *table = choose_version(repair, as_of_ms);
 	const LakeSnapshot *snapshot = table->current_snapshot;
+	const KnownTable *known;
 
 	if (iceberg_last_updated_ms(table) > as_of_ms)
 		snapshot = table->format->resolve(repair->arena, table, relation->store,
 										  as_of).snapshot;
 	if (snapshot != NULL)
 		table_check_snapshot(repair->arena, relation->store, table, snapshot,
-							 NULL);
-	placement_check(known_table_make(relation->store, relation->server,
-									 relation->options, table),
-					known_tables_list(relation->server));
+							   NULL);
+	known = known_table_make(relation->store, relation->server, relation->options, table);
+	placement_check(known, known_tables_list(relation->server, known_table_scope(known)));
 	if (strtoll(location_name(table->metadata_location), NULL, 10) <
 		strtoll(location_name(repair->broken.location), NULL, 10))
 		ereport(WARNING,

@@ -1,0 +1,52 @@
+/*
+ * Deciding which remote tables an ownership check has to read.
+ *
+ * Local tables are cheap enough to read every time.  A remote one costs
+ * requests and may be unreachable, so it is read only if the configuration
+ * relates it to the files in question.  Nothing here makes a request.
+ */
+#include "postgres.h"
+
+#include "io/location.h"
+#include "pg/cleanup/search_scope.h"
+#include "pg/util/runtime_pg.h"
+
+bool
+scope_has_uuid(const SearchScope *scope, const char *uuid)
+{
+	ListCell   *cell;
+
+	foreach(cell, scope->uuids)
+	{
+		if (uuid != NULL && pg_strcasecmp(lfirst(cell), uuid) == 0)
+			return true;
+	}
+	return false;
+}
+
+bool
+scope_overlaps(const SearchScope *scope, const char *path)
+{
+	ListCell   *cell;
+
+	foreach(cell, scope->directories)
+	{
+		if (path_is_below(path, lfirst(cell)) || path_is_below(lfirst(cell), path))
+			return true;
+	}
+	return false;
+}
+
+bool
+scope_is_reachable(const SearchScope *scope, ObjectStore *store, bool with_local)
+{
+	for (int i = 0; i < store->rules->allowed_count; i++)
+	{
+		const char *prefix = store->rules->allowed[i];
+
+		if ((with_local || !location_has_scheme(prefix, "file")) &&
+			scope_overlaps(scope, lake_store_real_path(store, lake_current_arena(), prefix)))
+			return true;
+	}
+	return false;
+}

@@ -1,0 +1,32 @@
+/*
+ * Deciding which remote tables an ownership check has to read.
+ */
+#ifndef LAKE_SEARCH_SCOPE_H
+#define LAKE_SEARCH_SCOPE_H
+
+#include "nodes/pg_list.h"
+
+#include "io/store.h"
+
+/* The tables whose files or directories are in question. */
+typedef struct SearchScope
+{
+	List	   *directories;	/* canonical paths */
+	List	   *uuids;			/* C strings */
+	List	   *server_oids;
+} SearchScope;
+
+/* Is uuid, which may be NULL, that of a table in the scope? */
+extern bool scope_has_uuid(const SearchScope *scope, const char *uuid);
+
+/* Is a canonical path equal to, above or below a directory of the scope? */
+extern bool scope_overlaps(const SearchScope *scope, const char *path);
+
+/*
+ * Do the store's allowed prefixes overlap the scope?  Local ones count only if
+ * with_local is set.
+ */
+extern bool scope_is_reachable(const SearchScope *scope, ObjectStore *store,
+							   bool with_local);
+
+#endif							/* LAKE_SEARCH_SCOPE_H */

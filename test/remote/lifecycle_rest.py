@@ -1,0 +1,86 @@
+"""History, DDL, file cleanup and multi-table commits through a REST catalog.
+
+Servers: s3 rest
+"""
+
+import json
+import os
+import urllib.request
+
+import harness
+from lifecycle_s3 import Entries, Lifecycle, Outcomes
+
+BOTH = "INSERT INTO t VALUES (1, 0); INSERT INTO u VALUES (2, 0)"
+
+
+class RestCatalog(Lifecycle, Entries, Outcomes, harness.LakeTest):
+    catalog = "rest"
+
+    def inject_commit(self, fault, **arguments):
+        self.rest.inject(r"POST .*/(tables/|transactions/commit)", fault, **arguments)
+        return self.rest
+
+    def request(self, table, *updates):
+        """Load or update a table as another engine, and return its metadata."""
+        body = json.dumps({"requirements": [], "updates": updates}).encode() if updates else None
+        request = urllib.request.Request(
+            f"{os.environ['REST_URI']}/v1/namespaces/{self.name}/tables/{table}", body,
+            {"Content-Type": "application/json"})
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request) as response:
+            return json.load(response)["metadata"]
+
+    def test_multi_table_commit(self):
+        self.create_table("u")
+        self.db.run(BOTH)
+        self.db.run(BOTH)
+        first = self.request("u")["snapshot-log"][0]["snapshot-id"]
+        self.before_commit(lambda: self.request("u", {
+            "action": "set-snapshot-ref", "ref-name": "main", "type": "branch", "snapshot-id": first}))
+        self.db.run(BOTH)
+        self.assertEqual((self.ids("t"), self.ids("u")), ([1, 1, 1], [2, 2]))
+
+    def test_multi_table_outcomes(self):
+        self.create_table("u")
+        self.inject_commit("status", status=403)
+        self.assertFails(BOTH, "28000|42501")
+        self.assertEqual(self.data_files(), [])
+        self.interrupt(BOTH, applied=True)
+        self.assertEqual(self.resolve(), ["committed", "committed"])
+        self.assertEqual((self.ids("t"), self.ids("u")), ([1], [2]))
+
+    def test_multi_table_commit_not_offered(self):
+        def hide_endpoint(handler):
+            del handler.headers["Accept-Encoding"]
+            status, headers, body = handler.forward()
+            handler.respond(status, headers, body.replace(b"transactions/commit", b"other"))
+        self.create_table("u")
+        self.rest.inject("GET /v1/config", hide_endpoint, times=None)
+        self.assertFails("BEGIN;" + BOTH, "0A000", "multi-table", session=self.connect())
+
+    def test_commit_timeout(self):
+        self.db.run("SET lakefdw.commit_timeout = '3s'")
+        self.inject_commit("hang")
+        self.assertFails("INSERT INTO t VALUES (1, 0)", "08007", "commit timeout")
+        self.assertEqual(len(self.data_files()), 1)
+
+    def test_expiry_races_with_new_snapshot(self):
+        """No requirement can exclude a staged snapshot that needs expired files."""
+        self.insert(1)
+        staged = self.request("t")["snapshots"][0] | {"snapshot-id": 42, "sequence-number": 9}
+        self.db.run("TRUNCATE t")
+        self.before_commit(lambda: self.request("t", {"action": "add-snapshot", "snapshot": staged}))
+        self.expire()
+        self.assertEqual(len(self.request("t")["snapshots"]), 2)
+        self.assertEqual(self.db.run(f"SELECT path FROM lake.deletion_queue WHERE server = '{self.name}'"), [])
+
+    def test_explicit_location(self):
+        self.create_table("u", location=f"{os.environ['REST_LOCATION'].rstrip('/')}/{self.name}/elsewhere")
+        self.db.run("INSERT INTO u VALUES (1, 0)")
+        self.assertIn("/elsewhere/", self.data_files()[0])
+
+    def test_drop_in_transaction_block(self):
+        self.assertFails("BEGIN;" + self.call("drop_table", "t"), "25001")
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,267 @@
+"""History, DDL and file cleanup of tables in S3, and their cost in requests.
+
+Servers: s3
+"""
+
+import os
+import re
+import shutil
+import tempfile
+
+import harness
+import s3_client
+
+
+class Lifecycle:
+    """Tests for every catalog."""
+
+    def setUp(self):
+        super().setUp()
+        self.db.run("SET lakefdw.deletion_delay = 0")
+        self.addCleanup(self.db.run, f"DROP SERVER {self.name} CASCADE")
+        self.addCleanup(self.db.run, "ROLLBACK")
+        self.create_table(partition_by="v")
+
+    def ids(self, table="t"):
+        return [row[0] for row in self.db.run(f"SELECT id FROM {table} ORDER BY id")]
+
+    def insert(self, number):
+        """Insert a row, and return the new snapshot."""
+        self.db.run(f"INSERT INTO t VALUES ({number}, 0)")
+        return self.db.value("SELECT snapshot_id FROM lake.refs('t') WHERE name = 'main'")
+
+    def data_files(self):
+        return [key for key in self.objects() if key.endswith(".parquet")]
+
+    def expire(self, table="t"):
+        self.db.run(f"SELECT lake.expire_snapshots('{table}', clock_timestamp(), 1)")
+
+    def process_deletions(self, server=None):
+        """Return the number of files that remain queued."""
+        harness.wait_for(lambda: not self.db.run(
+            "SELECT 1 FROM pg_stat_activity WHERE pid <> pg_backend_pid() "
+            "AND (backend_xmin IS NOT NULL OR backend_xid IS NOT NULL)"))
+        return self.db.run(f"SELECT * FROM lake.process_deletions('{server or self.name}')")[0][1]
+
+    def empty_queue(self, server=None):
+        self.assertEqual(self.process_deletions(server), 0, self.db.connection.notices)
+
+    def orphans(self):
+        return self.db.run("SELECT * FROM lake.remove_orphan_files('t', dry_run => false)")
+
+    def test_history(self):
+        first, _, third = map(self.insert, (1, 2, 3))
+        reader = self.connect()
+        reader.run("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT * FROM t")
+        self.db.run(f"""BEGIN; SELECT lake.lock_table('t');
+            SELECT lake.create_branch('t', 'b');
+            SELECT lake.rollback_to_snapshot('t', {first});
+            SELECT lake.cherrypick_snapshot('t', {third})""")
+        self.assertEqual(self.ids(), [1, 3])
+        self.assertFails("SELECT lake.lock_table('t', true)", "55P03", session=self.connect())
+        self.db.run("COMMIT")
+        self.assertEqual(reader.value("SELECT count(*) FROM t"), 3)
+        self.db.run("BEGIN; SET LOCAL lakefdw.branch = b; DELETE FROM t WHERE id = 1; COMMIT")
+        reader.close()
+        self.db.run(f"""DROP FOREIGN TABLE t;
+            IMPORT FOREIGN SCHEMA {self.name} FROM SERVER {self.name} INTO {self.name}""")
+        self.assertEqual(self.ids(), [1, 3])
+        self.assertEqual(self.ids("lake.at(NULL::t, ref => 'b')"), [2, 3])
+        self.assertEqual(self.orphans(), [])
+
+    def test_creation_rolls_back(self):
+        before = self.objects()
+        self.db.run("BEGIN")
+        self.create_table("u")
+        self.db.run("INSERT INTO u VALUES (1, 1); ROLLBACK")
+        self.assertEqual(len(self.db.run(f"SELECT lake.tables('{self.name}', '{self.name}')")), 1)
+        self.assertEqual(self.objects(), before)
+
+    def test_cleanup_requests(self):
+        """Their number does not grow with versions, partitions or files."""
+        self.db.run("""SELECT lake.set_properties('t', '{"write.metadata.previous-versions-max": "3"}')""")
+        for i in range(15):
+            self.db.run(f"""SELECT lake.set_properties('t', '{{"n": "{i}"}}')""")
+        self.db.run("INSERT INTO t SELECT i, i FROM generate_series(1, 20) i")
+        self.db.run("TRUNCATE t")
+        self.insert(0)
+        self.expire()
+        self.s3.clear()
+        self.empty_queue()
+        requests = [entry.request for entry in self.s3.log]
+        self.assertEqual(len([r for r in requests if not r.startswith("GET")]), 1, requests)
+        self.assertEqual([r for r in requests if re.search(r"/(v|0000)[4-9][.-]|v%3D", r)], [])
+        self.assertLess(len(requests), 70, requests)
+        self.assertEqual((self.ids(), len(self.data_files())), ([0], 1))
+
+    def test_other_table_in_directory(self):
+        for i in range(6):
+            self.insert(i)
+        key = [key for key in self.objects() if key.endswith(".metadata.json")][3]
+        text = re.sub(rb'("table-uuid" ?: ?")\w+', rb"\g<1>00000000", s3_client.request("GET", key))
+        s3_client.request("PUT", os.path.dirname(key) + "/00003-other.metadata.json", text)
+        self.assertFails("SELECT lake.expire_snapshots('t')", "55000|XX001", "00000000-")
+
+    def test_outage(self):
+        """Remote files stay queued, and local tables cause no requests."""
+        self.insert(1)
+        self.db.run("TRUNCATE t")
+        self.expire()
+        proxy = getattr(self, "rest", self.s3)
+        proxy.clear()
+        proxy.inject("", "status", times=None, status=501)
+        directory = tempfile.mkdtemp()
+        self.addCleanup(shutil.rmtree, directory)
+        os.chmod(directory, 0o777)
+        local = self.name + "_local"
+        self.db.run(f"""CREATE SERVER {local} FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '{directory}');
+            CREATE FOREIGN TABLE l (id int) SERVER {local}
+                OPTIONS (namespace '{local}', "table" 'l', create_if_missing 'true');
+            INSERT INTO l VALUES (1)""")
+        self.db.run("TRUNCATE l")
+        self.expire("l")
+        self.db.run("SELECT lake.remove_orphan_files('l')")
+        self.empty_queue(local)
+        self.assertEqual(proxy.log, [])
+        self.assertGreater(self.process_deletions(), 0)
+        self.assertEqual(len(self.data_files()), 1)
+        proxy.clear()
+        self.empty_queue()
+        self.assertEqual(self.data_files(), [])
+
+
+class Entries:
+    """Tests for catalogs whose entries are separate from their directories."""
+
+    def call(self, function, *tables, extra=""):
+        names = ", ".join(f"'{self.name}.{table}'" for table in tables)
+        return f"SELECT lake.{function}('{self.name}', {names}{extra})"
+
+    def test_rename(self):
+        self.create_table("taken")
+        self.insert(1)
+        self.assertFails(self.call("rename_table", "t", "taken"), "42P07")
+        self.assertFails(self.call("rename_table", "missing", "u"), "42P01")
+        self.assertFails("DELETE FROM t;" + self.call("rename_table", "t", "u"), "55006")
+        self.db.run(self.call("rename_table", "t", "u"))
+        self.insert(2)
+        self.assertEqual(self.ids(), [1, 2])
+        tables = self.db.run(f"SELECT * FROM lake.tables('{self.name}', '{self.name}')")
+        self.assertEqual([row[1] for row in tables], ["taken", "u"])
+
+    def test_drop_register_purge(self):
+        self.insert(1)
+        location = self.db.value(f"SELECT metadata_location FROM lake.tables('{self.name}', '{self.name}')")
+        self.db.run(self.call("drop_table", "t"))
+        self.assertFails("SELECT * FROM t", "42P01")
+        self.db.run(self.call("register_table", "t", extra=f", '{location}'"))
+        self.assertEqual(self.ids(), [1])
+        self.db.run(self.call("drop_table", "t", extra=", purge => true"))
+        self.empty_queue()
+        self.assertEqual(self.objects(), [])
+
+    def test_fork_prevents_purge(self):
+        self.insert(1)
+        key = [key for key in self.objects() if key.endswith(".metadata.json")][-1]
+        s3_client.request("PUT", os.path.dirname(key) + "/00002-fork.metadata.json",
+                          s3_client.request("GET", key) + b" ")
+        self.assertFails(self.call("drop_table", "t", extra=", purge => true"), "55000", "fork")
+        self.assertEqual(self.ids(), [1])
+
+
+class Outcomes:
+    """Tests for external catalogs.  inject_commit() disturbs the next commit."""
+
+    def resolve(self, min_age="1 hour"):
+        return [row[0] for row in self.db.run(
+            f"SELECT outcome FROM lake.resolve_commits('{self.name}', '{min_age}')")]
+
+    def interrupt(self, sql, applied):
+        """Cancel sql while it waits for the response to its commit."""
+        proxy = self.inject_commit("hang", applied=applied)
+        session = self.connect()
+        future = session.start(sql)
+        self.assertTrue(proxy.stalled.wait(harness.TIMEOUT))
+        self.assertEqual(self.resolve("0"), [])
+        session.connection.cancel()
+        self.assertEqual(future.result(harness.TIMEOUT).pgcode, "08007")
+        proxy.clear()
+
+    def before_commit(self, action):
+        """Call action when the next commit has been sent, but has not arrived."""
+        def fault(handler):
+            action()
+            handler.respond(*handler.forward())
+        self.inject_commit(fault)
+
+    def test_lost_request(self):
+        self.insert(1)
+        self.db.run("TRUNCATE t")
+        self.expire()
+        self.interrupt("INSERT INTO t VALUES (2, 0)", applied=False)
+        self.assertEqual(self.resolve(), ["pending"])
+        self.assertEqual(self.orphans(), [])
+        self.process_deletions()
+        self.assertEqual(len(self.data_files()), 2)
+        self.insert(3)
+        self.assertEqual(self.resolve(), ["failed"])
+        self.assertEqual(self.resolve(), [])
+        self.orphans()
+        self.empty_queue()
+        self.assertEqual((self.ids(), len(self.data_files())), ([3], 1))
+
+    def test_lost_response(self):
+        """A commit is recognized even after later ones have replaced its effect."""
+        first, _ = map(self.insert, (1, 2))
+        self.interrupt(f"SELECT lake.rollback_to_snapshot('t', {first})", applied=True)
+        self.insert(3)
+        self.db.run(f"BEGIN; ALTER SERVER {self.name} RENAME TO renamed")
+        self.assertEqual(self.db.value("SELECT outcome FROM lake.resolve_commits('renamed')"), "committed")
+        self.db.run("ROLLBACK")
+        self.assertEqual(self.resolve(), ["committed"])
+        self.assertEqual(self.ids(), [1, 3])
+
+    def test_toasted_evidence(self):
+        change = ("SELECT lake.set_properties('t', jsonb_object_agg(md5(i::text), 'x')) "
+                  "FROM generate_series(1, 500) i")
+        self.interrupt(change, applied=False)
+        self.assertEqual(self.resolve("0"), ["failed"])
+        self.inject_commit("reset", applied=True)
+        self.db.run(change)
+        self.assertEqual(self.resolve("0"), [])
+
+    def test_rejection_leaves_nothing(self):
+        before = self.objects()
+        self.inject_commit("status", status=403)
+        self.assertFails("INSERT INTO t VALUES (1, 0)", "28000|42501")
+        self.db.run("VACUUM FREEZE lake.external_commits")
+        self.assertEqual(self.resolve("0"), [])
+        self.assertEqual(self.objects(), before)
+
+
+class HostedCatalog(Lifecycle, Entries, harness.LakeTest):
+    def test_rename_rolls_back(self):
+        self.db.run(f"BEGIN; {self.call('rename_table', 't', 'u')}; INSERT INTO t VALUES (1, 0); ROLLBACK")
+        self.assertEqual(self.ids(), [])
+        self.db.run(self.call("drop_table", "t"))
+
+
+class FileCatalog(Lifecycle, Outcomes, harness.LakeTest):
+    catalog = "file"
+
+    def inject_commit(self, fault, **arguments):
+        self.s3.inject(r"PUT .*/v\d+\.metadata\.json", fault, **arguments)
+        return self.s3
+
+    def test_lost_race(self):
+        self.insert(1)
+        key = [key for key in self.objects() if key.endswith("/v2.metadata.json")][0]
+        self.before_commit(lambda: s3_client.request(
+            "PUT", key.replace("/v2.", "/v3."), s3_client.request("GET", key)))
+        self.insert(2)
+        self.assertIn(key.replace("/v2.", "/v4."), self.objects())
+        self.assertEqual((self.ids(), self.resolve()), ([1, 2], []))
+
+
+if __name__ == "__main__":
+    harness.main()
