@@ -100,7 +100,7 @@ class Lifecycle:
         key = [key for key in self.objects() if key.endswith(".metadata.json")][3]
         text = re.sub(rb'("table-uuid" ?: ?")\w+', rb"\g<1>00000000", s3_client.request("GET", key))
         s3_client.request("PUT", os.path.dirname(key) + "/00003-other.metadata.json", text)
-        self.assertFails("SELECT lake.expire_snapshots('t')", "55000|XX001", "00000000-")
+        self.assertFails("SELECT lake.expire_snapshots('t')", "55000|XX001", "00003-other")
 
     def test_outage(self):
         """Remote files stay queued, and local tables cause no requests."""

@@ -14,6 +14,8 @@
 #include "iceberg/update/rest_request.h"
 #include "io/http/http.h"
 #include "io/http/url.h"
+#include "table/cleanup.h"
+#include "table/metadata_name.h"
 
 typedef struct RestCatalog
 {
@@ -168,6 +170,22 @@ post_in_namespace(Catalog *catalog, LakeArena *arena, const char *name_space,
 	return rest_call(client, arena, "POST", route, body);
 }
 
+/*
+ * Create a namespace that is known to be missing.  Iceberg's Java catalogs write
+ * a new table's metadata file before they check its namespace.  That file would
+ * remain, and make the directory appear to belong to two tables.
+ */
+static void
+ensure_namespace(Catalog *catalog, LakeArena *arena, const char *name_space)
+{
+	RestClient *client = access_of(catalog)->client;
+	const char *route =
+		location_parent(arena, rest_namespace_route(client, arena, name_space, "tables"));
+
+	if (rest_is_missing(arena, rest_call(client, arena, "GET", route, NULL)))
+		(void) create_namespace(catalog, arena, name_space, 0, NULL);
+}
+
 static bool
 delete_entry(RestClient *client, LakeArena *arena, TableIdent ident)
 {
@@ -203,6 +221,7 @@ create_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 
 	/* Reject a name that could not be loaded afterwards. */
 	(void) rest_table_route(client, arena, ident);
+	ensure_namespace(catalog, arena, ident.name_space);
 	response = post_in_namespace(catalog, arena, ident.name_space,
 								 rest_namespace_route(client, arena, ident.name_space, "tables"),
 								 rest_create_request(arena, ident.name, commit->updates, false));
@@ -230,16 +249,28 @@ typedef struct Creation
 	const TableCommit *commit;
 } Creation;
 
-/* The protocol has no conditional drop, so check first that the table is unused. */
+/*
+ * The protocol has no conditional drop, so check first that the table is unused.
+ * Also delete its metadata file, since the next table of this name is likely to
+ * get the same directory.
+ */
 static void
 drop_if_unchanged(LakeArena *arena, void *arg)
 {
 	const Creation *creation = arg;
-	RestClient *client = access_of(creation->catalog)->client;
-	const char *location = find_location(client, arena, creation->commit->ident);
+	Catalog    *catalog = creation->catalog;
+	ObjectStore *store = catalog->store;
+	TableIdent	ident = creation->commit->ident;
+	TableHandle handle;
 
-	if (location != NULL && strcmp(location, creation->commit->current.location) == 0)
-		(void) delete_entry(client, arena, creation->commit->ident);
+	if (!load_table(catalog, arena, ident, NULL, &handle) ||
+		strcmp(handle.location, creation->commit->current.location) != 0 ||
+		!delete_entry(access_of(catalog)->client, arena, ident))
+		return;
+	if (has_metadata_name(location_name(handle.location)) &&
+		lake_store_allows(store, arena, lake_store_canonical(store, arena, handle.location)) &&
+		handle.format->cleanup->allows_deletion(handle.format->open(arena, store, &handle)))
+		(void) lake_store_try_remove(store, lake_store_new_path(store, arena, handle.location));
 }
 
 static void
