@@ -10,6 +10,7 @@
 #include "base/json_writer.h"
 #include "base/text.h"
 #include "catalogs/rest/rest_client.h"
+#include "io/aws/aws_credentials.h"
 #include "io/aws/sigv4.h"
 #include "io/http/digest.h"
 #include "io/http/http.h"

@@ -1,16 +1,54 @@
 /*
- * Static AWS keys and anonymous access.
+ * Selecting AWS credentials, and caching those that have to be fetched.
+ *
+ * A provider lives for about one statement, so the cache belongs to the
+ * process.  Its key covers everything that determines the result.
  */
+#include <stdlib.h>
+#include <string.h>
+
 #include "base/text.h"
+#include "io/aws/aws_chain.h"
+#include "io/aws/aws_config.h"
 #include "io/aws/aws_credentials.h"
 #include "io/http/digest.h"
+#include "io/http/http.h"
+#include "io/http/http_time.h"
 #include "io/http/url.h"
+
+#define CACHE_SIZE			32
+#define IDENTITY_SIZE		65	/* SHA-256 in hexadecimal, and a NUL */
+
+/* Refresh this long before expiration, but not more often than the interval. */
+#define REFRESH_MARGIN_MS	(5 * 60 * 1000)
+#define REFRESH_INTERVAL_MS	(30 * 1000)
+#define REFRESH_TIMEOUT_MS	(5 * 1000)
+
+/* Keys without an expiration time can still be rotated in their file. */
+#define DEFAULT_LIFETIME_MS	(10 * 60 * 1000)
 
 struct AwsCredentialProvider
 {
 	AwsCredentials keys;
+	bool		uses_chain;		/* instead of keys */
+	const char *profile;
+	StsRole		role;			/* arn is NULL if there is none to assume */
+	StsClient	sts;
 	const char *identity;
 };
+
+typedef struct CacheEntry
+{
+	char		identity[IDENTITY_SIZE];
+	AwsCredentials keys;
+	char	   *strings;		/* malloc'd storage for keys */
+	int64_t		last_used_ms;
+	int64_t		last_refresh_ms;
+} CacheEntry;
+
+static CacheEntry cache[CACHE_SIZE];
+
+/* ---- configuration ---- */
 
 static const char *
 nonempty_property(const Properties *properties, const char *key)
@@ -20,14 +58,26 @@ nonempty_property(const Properties *properties, const char *key)
 	return value == NULL || value[0] == '\0' ? NULL : value;
 }
 
+static const char *
+copy_optional(LakeArena *arena, const char *text)
+{
+	return text == NULL ? NULL : lake_strdup(arena, text);
+}
+
 /* The secrets are hashed too: knowing a key ID must not unlock cached data. */
 static const char *
-identity_of(LakeArena *arena, const AwsCredentials *keys)
+identity_of(LakeArena *arena, const AwsCredentialProvider *provider)
 {
-	const char *text = url_add_form(arena, "", "id", keys->access_key_id);
+	const char *const parts[] = {
+		provider->keys.access_key_id, provider->keys.secret_access_key,
+		provider->keys.session_token, provider->profile, provider->role.arn,
+		provider->role.session_name, provider->role.external_id,
+		provider->sts.endpoint, provider->sts.region, provider->sts.http.proxy
+	};
+	const char *text = provider->uses_chain ? "chain" : "keys";
 
-	text = url_add_form(arena, text, "secret", keys->secret_access_key);
-	text = url_add_form(arena, text, "token", keys->session_token);
+	for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
+		text = url_add_form(arena, text, "part", parts[i] != NULL ? parts[i] : "");
 	return digest_to_hex(arena, digest_sha256(arena, text_as_bytes(text)));
 }
 
@@ -52,47 +102,152 @@ read_keys(LakeArena *arena, const Properties *properties, const char *prefix,
 	return false;
 }
 
+/* Configure the credentials that all services share. */
+static void
+read_client_settings(LakeArena *arena, const Properties *properties,
+					 AwsCredentialProvider *provider)
+{
+	const Properties *client = properties_with_prefix(arena, properties, "client.");
+	StsClient  *sts = &provider->sts;
+
+	provider->role.arn = nonempty_property(client, "assume-role.arn");
+	provider->role.session_name = nonempty_property(client, "assume-role.session-name");
+	provider->role.external_id = nonempty_property(client, "assume-role.external-id");
+	sts->endpoint = copy_optional(arena, nonempty_property(properties, "sts.endpoint"));
+	sts->region = nonempty_property(client, "region");
+	if (read_keys(arena, properties, "client.", &provider->keys))
+		return;
+	if (!properties_get_bool(client, "use-server-credentials", false))
+		lake_throw(LAKE_ERROR_AUTH, "no AWS credentials are configured");
+	provider->uses_chain = true;
+	provider->profile = nonempty_property(client, "profile-name");
+	if (sts->endpoint == NULL)
+		sts->endpoint = copy_optional(arena, aws_getenv("AWS_ENDPOINT_URL_STS", NULL));
+	if (sts->region == NULL)
+		sts->region = copy_optional(arena, aws_getenv("AWS_REGION", NULL));
+}
+
 AwsCredentialProvider *
 aws_credentials_create(LakeArena *arena, const Properties *properties,
 					   const char *prefix, const HttpOptions *http)
 {
 	AwsCredentialProvider *provider = lake_alloc(arena, sizeof *provider);
 
-	(void) http;
-	if (!read_keys(arena, properties, prefix, &provider->keys) &&
-		!read_keys(arena, properties, "client.", &provider->keys))
-		lake_throw(LAKE_ERROR_AUTH, "no AWS credentials are configured");
-	provider->identity = identity_of(arena, &provider->keys);
+	if (http != NULL)
+		provider->sts.http = *http;
+	if (!read_keys(arena, properties, prefix, &provider->keys))
+		read_client_settings(arena, properties, provider);
+	provider->identity = identity_of(arena, provider);
 	return provider;
-}
-
-static const char *
-copy_optional(LakeArena *arena, const char *text)
-{
-	return text == NULL ? NULL : lake_strdup(arena, text);
-}
-
-AwsCredentials
-aws_credentials_get(AwsCredentialProvider *provider, LakeArena *arena)
-{
-	AwsCredentials copy = {
-		.access_key_id = copy_optional(arena, provider->keys.access_key_id),
-		.secret_access_key = copy_optional(arena, provider->keys.secret_access_key),
-		.session_token = copy_optional(arena, provider->keys.session_token),
-	};
-
-	return copy;
-}
-
-bool
-aws_credentials_invalidate(AwsCredentialProvider *provider)
-{
-	(void) provider;
-	return false;
 }
 
 const char *
 aws_credentials_identity(const AwsCredentialProvider *provider)
 {
 	return provider->identity;
+}
+
+/* ---- the cache ---- */
+
+/* Return the provider's entry, replacing the least recently used if needed. */
+static CacheEntry *
+cache_entry(const AwsCredentialProvider *provider)
+{
+	CacheEntry *oldest = cache;
+
+	for (CacheEntry *entry = cache; entry < cache + CACHE_SIZE; entry++)
+	{
+		if (strcmp(entry->identity, provider->identity) == 0)
+			return entry;
+		if (entry->last_used_ms < oldest->last_used_ms)
+			oldest = entry;
+	}
+	free(oldest->strings);
+	memset(oldest, 0, sizeof *oldest);
+	memcpy(oldest->identity, provider->identity, IDENTITY_SIZE);
+	return oldest;
+}
+
+static void
+cache_store(CacheEntry *entry, AwsCredentials keys)
+{
+	size_t		id_size = strlen(keys.access_key_id) + 1;
+	size_t		secret_size = strlen(keys.secret_access_key) + 1;
+	size_t		token_size = keys.session_token == NULL ? 0 : strlen(keys.session_token) + 1;
+	char	   *strings = malloc(id_size + secret_size + token_size);
+
+	if (strings == NULL)
+		lake_throw(LAKE_ERROR_NO_MEMORY, "out of memory");
+	keys.access_key_id = memcpy(strings, keys.access_key_id, id_size);
+	keys.secret_access_key = memcpy(strings + id_size, keys.secret_access_key, secret_size);
+	if (keys.session_token != NULL)
+		keys.session_token = memcpy(strings + id_size + secret_size, keys.session_token, token_size);
+	if (keys.expires_ms == 0)
+		keys.expires_ms = http_now_ms() + DEFAULT_LIFETIME_MS;
+	free(entry->strings);
+	entry->strings = strings;
+	entry->keys = keys;
+}
+
+/* Fetch new credentials for the provider in arg, and cache them. */
+static void
+refresh(LakeArena *arena, void *arg)
+{
+	const AwsCredentialProvider *provider = arg;
+	LakeArena  *scratch = lake_arena_create(arena, "lake AWS credentials");
+	AwsCredentials keys = provider->keys;
+
+	if (provider->uses_chain)
+		keys = aws_chain_resolve(scratch, &provider->sts, provider->profile);
+	if (provider->role.arn != NULL)
+		keys = sts_assume_role(scratch, &provider->sts, &provider->role, keys);
+	cache_store(cache_entry(provider), keys);
+	lake_arena_destroy(scratch);
+}
+
+static AwsCredentials
+cached_keys(AwsCredentialProvider *provider, LakeArena *arena)
+{
+	CacheEntry *entry = cache_entry(provider);
+	int64_t		now = http_now_ms();
+	StoreError	error = {0};
+
+	entry->last_used_ms = now;
+	if (now + REFRESH_TIMEOUT_MS >= entry->keys.expires_ms)
+		refresh(arena, provider);
+	else if (now + REFRESH_MARGIN_MS >= entry->keys.expires_ms &&
+			 now >= entry->last_refresh_ms + REFRESH_INTERVAL_MS)
+	{
+		/* The old credentials still work, so a failure is not an error yet. */
+		entry->last_refresh_ms = now;
+		if (!http_run_guarded(refresh, provider, REFRESH_TIMEOUT_MS, &error))
+			lake_log(LAKE_LOG_DEBUG, "could not refresh AWS credentials: %s", error.message);
+	}
+	return entry->keys;
+}
+
+static bool
+is_static(const AwsCredentialProvider *provider)
+{
+	return !provider->uses_chain && provider->role.arn == NULL;
+}
+
+AwsCredentials
+aws_credentials_get(AwsCredentialProvider *provider, LakeArena *arena)
+{
+	AwsCredentials keys = is_static(provider) ? provider->keys : cached_keys(provider, arena);
+
+	keys.access_key_id = copy_optional(arena, keys.access_key_id);
+	keys.secret_access_key = copy_optional(arena, keys.secret_access_key);
+	keys.session_token = copy_optional(arena, keys.session_token);
+	return keys;
+}
+
+bool
+aws_credentials_invalidate(AwsCredentialProvider *provider)
+{
+	if (is_static(provider))
+		return false;
+	cache_entry(provider)->keys.expires_ms = 0;
+	return true;
 }

@@ -5,26 +5,25 @@
 #define LAKE_AWS_CREDENTIALS_H
 
 #include "base/property_map.h"
+#include "io/aws/aws_service.h"
 #include "io/http/http_message.h"
-
-typedef struct AwsCredentials
-{
-	const char *access_key_id;	/* NULL for anonymous access */
-	const char *secret_access_key;
-	const char *session_token;	/* or NULL */
-} AwsCredentials;
 
 typedef struct AwsCredentialProvider AwsCredentialProvider;
 
 /*
  * Create a provider in arena, without making a request.  It copies what it
- * needs from its arguments.  http, which may be NULL, is for sources that fetch
- * their credentials.
+ * needs from properties.  http, which may be NULL, is for sources that fetch
+ * their credentials; what it points to must outlive the provider.
  *
  * The properties are access-key-id, secret-access-key, session-token and
  * anonymous, each preceded by prefix, such as "s3." or "glue.".  If there are
  * none with that prefix, those with "client." apply.  Throws AUTH if the keys
- * are incomplete, or if there are none and anonymous is not true.
+ * are incomplete, or if no source is configured.
+ *
+ * Instead of keys, client.use-server-credentials selects the chain of
+ * aws_chain.h, optionally with client.profile-name.  The "client." credentials
+ * then assume the role in client.assume-role.{arn,session-name,external-id}, if
+ * any, at sts.endpoint.  Never accept these properties from a remote service.
  */
 extern AwsCredentialProvider *aws_credentials_create(LakeArena *arena,
 													 const Properties *properties,

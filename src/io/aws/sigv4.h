@@ -4,7 +4,8 @@
 #ifndef LAKE_SIGV4_H
 #define LAKE_SIGV4_H
 
-#include "io/aws/aws_credentials.h"
+#include "io/aws/aws_service.h"
+#include "io/http/http_message.h"
 
 #define SIGV4_PAYLOAD_HEADER	"x-amz-content-sha256"
 #define SIGV4_UNSIGNED_PAYLOAD	"UNSIGNED-PAYLOAD"

@@ -46,22 +46,6 @@ configured_region(const Properties *properties)
 	return region;
 }
 
-/* Customers control some other names below amazonaws.com, such as "x.s3". */
-static const char *
-aws_endpoint(LakeArena *arena, const char *region)
-{
-	const char *last = strrchr(region, '-');
-
-	if (last == NULL || last == strchr(region, '-') ||
-		!consists_of(last + 1, "0123456789", 2) ||
-		strcspn(region, "0123456789") != (size_t) (last + 1 - region))
-		lake_throw_hint(LAKE_ERROR_INVALID,
-						"For services other than Amazon S3, set the server's option endpoint.",
-						"invalid AWS region \"%s\"", region);
-	return lake_printf(arena, "https://s3.%s.amazonaws.com%s", region,
-					   strncmp(region, "cn-", 3) == 0 ? ".cn" : "");
-}
-
 /* A name with dots would not match the service's wildcard certificate. */
 static bool
 allows_virtual_host(const Url *endpoint, const char *name)
@@ -77,7 +61,7 @@ bucket_url(LakeArena *arena, const Properties *properties, const char *region,
 		   const char *name)
 {
 	const char *custom = properties_get(properties, "s3.endpoint");
-	const char *text = custom != NULL ? custom : aws_endpoint(arena, region);
+	const char *text = custom != NULL ? custom : aws_default_endpoint(arena, "s3", region);
 	Url			endpoint = url_require(arena, text, "S3 endpoint");
 
 	if (strchr(text, '?') != NULL)

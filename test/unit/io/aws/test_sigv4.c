@@ -4,6 +4,7 @@
 #include "unit.h"
 
 #include "base/text.h"
+#include "io/aws/aws_credentials.h"
 #include "io/aws/sigv4.h"
 
 #define SIGNING_TIME INT64_C(1440938160000) /* 2015-08-30 12:36:00 */
