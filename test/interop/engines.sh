@@ -29,13 +29,13 @@ fi
 
 ENGINES_PYTHON=$ENGINES_DIR/venv/bin/python
 if ! "$ENGINES_PYTHON" -c '
-import pyspark, pyiceberg, pyiceberg_core, sqlalchemy, psycopg2, duckdb' \
+import pyspark, pyiceberg, pyiceberg_core, sqlalchemy, psycopg2, duckdb, boto3' \
 	2>/dev/null; then
 	mkdir -p "$ENGINES_DIR"
 	python3 -m venv "$ENGINES_DIR/venv"
 	retry "$ENGINES_PYTHON" -m pip install --quiet \
 		"pyspark==$PYSPARK_VERSION" \
-		"pyiceberg[sql-sqlite,pyarrow,pyiceberg-core]==$PYICEBERG_VERSION" \
+		"pyiceberg[glue,sql-sqlite,pyarrow,pyiceberg-core]==$PYICEBERG_VERSION" \
 		"psycopg2-binary==$PSYCOPG2_VERSION" \
 		"duckdb==$DUCKDB_VERSION"
 fi

@@ -29,7 +29,7 @@ LAYERS = """
     iceberg/metadata iceberg/manifest iceberg/update iceberg/scan
     iceberg/inspect | iceberg/maintenance iceberg/commit
     iceberg
-    catalogs catalogs/rest
+    catalogs catalogs/aws catalogs/rest
     pg/util pg/testing pg/config
     pg/datum
     pg/catalog

@@ -9,6 +9,8 @@
 
 #include "catalog/pg_foreign_server.h"
 
+#include "catalogs/aws/dynamodb_catalog.h"
+#include "catalogs/aws/glue_catalog.h"
 #include "catalogs/file_catalog_ops.h"
 #include "catalogs/rest/rest_catalog.h"
 #include "catalogs/static_catalog.h"
@@ -132,9 +134,9 @@ typedef struct CatalogType
 	bool		warehouse_is_name;
 } CatalogType;
 
-/* A hosted catalog is useless unless the server allows some location. */
+/* Unless a catalog grants locations, the server must allow some. */
 static void
-check_hosted(const char *server_name, const LakeServerOptions *server)
+check_locations(const char *server_name, const LakeServerOptions *server)
 {
 	if (server->warehouse == NULL && server->allowed_locations == NULL &&
 		server->path_map == NULL)
@@ -181,14 +183,12 @@ check_rest(const char *server_name, const LakeServerOptions *server)
 				 errmsg("server \"%s\" has catalog 'rest' but no uri", server_name)));
 }
 
-/* Headers can select a tenant of the catalog. */
+/* Add a line to identity for each of the named options. */
 static const char *
-identify_rest(const LakeServerOptions *server)
+append_options(const char *identity, const LakeServerOptions *server,
+			   const char *const *names, int count)
 {
-	static const char *const names[] = {"uri", "prefix", "headers"};
-	const char *identity = warehouse_of(server);
-
-	for (int i = 0; i < lengthof(names); i++)
+	for (int i = 0; i < count; i++)
 	{
 		const char *value = options_find(server->all, names[i]);
 
@@ -197,19 +197,71 @@ identify_rest(const LakeServerOptions *server)
 	return identity;
 }
 
+/* Headers can select a tenant of the catalog. */
+static const char *
+identify_rest(const LakeServerOptions *server)
+{
+	static const char *const names[] = {"uri", "prefix", "headers"};
+
+	return append_options(warehouse_of(server), server, names, lengthof(names));
+}
+
 static Catalog *
 create_rest(const LakeServerOptions *server, ObjectStore *store)
 {
 	return rest_catalog_create(lake_current_arena(), store, registry_remote_options(store));
 }
 
+static void
+check_aws(const char *server_name, const LakeServerOptions *server)
+{
+	if (options_find(server->all, "region") == NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
+				 errmsg("server \"%s\" has catalog '%s' but no region",
+						server_name, server->catalog)));
+	check_locations(server_name, server);
+}
+
+/*
+ * Unless an option names the AWS account, the credentials select it.  Servers
+ * with equal options can then have different catalogs.
+ */
+static const char *
+identify_aws(const LakeServerOptions *server)
+{
+	static const char *const names[] = {
+		"region", "glue_endpoint", "glue_id", "dynamodb_endpoint", "dynamodb_table"
+	};
+	bool		has_account = options_find(server->all, "glue_id") != NULL;
+
+	return append_options(has_account ? "" : psprintf("%u", server->oid), server,
+						  names, lengthof(names));
+}
+
+static Catalog *
+create_glue(const LakeServerOptions *server, ObjectStore *store)
+{
+	return aws_catalog_create(lake_current_arena(), &glue_dialect, store,
+							  registry_remote_options(store)->properties);
+}
+
+static Catalog *
+create_dynamodb(const LakeServerOptions *server, ObjectStore *store)
+{
+	return aws_catalog_create(lake_current_arena(), &dynamodb_dialect, store,
+							  registry_remote_options(store)->properties);
+}
+
 static const char *const no_options[] = {NULL};
 static const char *const hosted_options[] = {"catalog_schema", "catalog_name", NULL};
 
 static const CatalogType catalog_types[] = {
-	{"hosted", hosted_options, check_hosted, identify_hosted, hosted_catalog_create},
+	{"hosted", hosted_options, check_locations, identify_hosted, hosted_catalog_create},
 	{"file", no_options, check_file, warehouse_of, create_file},
-	{"rest", no_options, check_rest, identify_rest, create_rest, true}
+	{"rest", no_options, check_rest, identify_rest, create_rest, true},
+	{"glue", no_options, check_aws, identify_aws, create_glue},
+	{"dynamodb", no_options, check_aws, identify_aws, create_dynamodb}
 };
 
 /* Raises 22023, listing the valid names, if there is no such catalog. */

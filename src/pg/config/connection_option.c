@@ -48,6 +48,13 @@ const ConnectionOption connection_options[] = {
 	{"secret_access_key", MAPPING, "client.secret-access-key", .needs = "access_key_id"},
 	{"session_token", MAPPING, "client.session-token", .needs = "access_key_id"},
 	{"anonymous", MAPPING, "client.anonymous", OPTION_BOOLEAN, .excludes = "access_key_id"},
+	{"use_server_credentials", MAPPING, "client.use-server-credentials", OPTION_AMBIENT,
+	.excludes = "access_key_id|anonymous"},
+	{"profile", MAPPING, "client.profile-name", .needs = "use_server_credentials"},
+	{"role_arn", MAPPING, "client.assume-role.arn", .needs = "access_key_id|use_server_credentials"},
+	{"role_session_name", MAPPING, "client.assume-role.session-name", .needs = "role_arn"},
+	{"external_id", MAPPING, "client.assume-role.external-id", .needs = "role_arn"},
+	{"sts_endpoint", SERVER, "sts.endpoint", OPTION_ENDPOINT},
 
 	/* S3 */
 	{"endpoint", SERVER, "s3.endpoint", OPTION_ENDPOINT},
@@ -73,6 +80,13 @@ const ConnectionOption connection_options[] = {
 	{"headers", MAPPING, "header.", OPTION_HEADERS, .catalogs = "rest"},
 	{"token", MAPPING, "token", .catalogs = "rest", .excludes = "credential"},
 	{"credential", MAPPING, "credential", .catalogs = "rest"},
+
+	/* Glue and DynamoDB catalogs */
+	{"glue_endpoint", SERVER, "glue.endpoint", OPTION_ENDPOINT, .catalogs = "glue"},
+	{"glue_id", SERVER, "glue.id", .catalogs = "glue"},
+	{"glue_skip_archive", SERVER, "glue.skip-archive", OPTION_BOOLEAN, .catalogs = "glue"},
+	{"dynamodb_endpoint", SERVER, "dynamodb.endpoint", OPTION_ENDPOINT, .catalogs = "dynamodb"},
+	{"dynamodb_table", SERVER, "dynamodb.table-name", .catalogs = "dynamodb"},
 
 	{NULL}
 };

@@ -1,0 +1,456 @@
+/*
+ * The catalog operations of Glue and DynamoDB.
+ *
+ * Every change reads the table's record, checks it, and writes on the condition
+ * that its version is unchanged.  Versions are not kept in table handles,
+ * because Glue restarts them when a table is recreated.
+ *
+ * A write that may have been executed is never repeated: it would conflict with
+ * itself, and we would delete files that the table references.
+ */
+#include <stdlib.h>
+
+#include "base/json_writer.h"
+#include "base/random.h"
+#include "catalogs/aws/aws_catalog.h"
+#include "catalogs/file_catalog.h"
+#include "catalogs/metadata_file.h"
+#include "iceberg/iceberg_format.h"
+#include "io/http/http.h"
+#include "io/uncommitted_files.h"
+
+#define MAX_WRITE_ATTEMPTS	5
+#define MAX_LISTING_PAGES	20000
+#define MAX_LISTING_SIZE	((size_t) 256 << 20)
+#define RELOAD_TIMEOUT_MS	10000
+
+AwsJsonResponse
+aws_catalog_send(AwsCatalog *catalog, LakeArena *arena, AwsJsonRequest request)
+{
+	if (catalog->client == NULL)
+		catalog->client = aws_json_client(catalog->arena, &catalog->dialect->service,
+										  catalog->properties, &catalog->base.store->counters);
+	return aws_json_send(catalog->client, arena, request);
+}
+
+/* ---- reading ---- */
+
+/* Read a record, making sure that we never touch another kind of table. */
+static bool
+get_table(AwsCatalog *catalog, LakeArena *arena, TableIdent ident, AwsTable *table)
+{
+	if (!catalog->dialect->get_table(catalog, arena, ident, table))
+		return false;
+	if (!table->is_iceberg)
+		lake_throw(LAKE_ERROR_UNSUPPORTED, "\"%s.%s\" in %s is not an Iceberg table",
+				   ident.name_space, ident.name, catalog->base.description);
+	table->ident = ident;
+	return true;
+}
+
+static bool
+points_to(const AwsTable *table, const char *location)
+{
+	return table->location != NULL && strcmp(table->location, location) == 0;
+}
+
+static TableHandle
+make_handle(const char *location)
+{
+	return (TableHandle) {.format = &iceberg_format, .location = location};
+}
+
+static bool
+load_table(Catalog *base, LakeArena *arena, TableIdent ident, void *snapshot,
+		   TableHandle *handle)
+{
+	LakeArena  *scratch = lake_arena_create(arena, "lake catalog request");
+	AwsTable	table;
+	bool		exists = get_table((AwsCatalog *) base, scratch, ident, &table);
+
+	(void) snapshot;
+	if (exists && table.location == NULL)
+		lake_throw(LAKE_ERROR_CORRUPT, "table \"%s.%s\" in %s has no metadata location",
+				   ident.name_space, ident.name, base->description);
+	if (exists)
+		*handle = make_handle(lake_strdup(arena, table.location));
+	lake_arena_destroy(scratch);
+	return exists;
+}
+
+static bool
+has_namespace(AwsCatalog *catalog, LakeArena *arena, const char *name_space)
+{
+	const char *directory;
+
+	return catalog->dialect->get_namespace(catalog, arena, name_space, &directory);
+}
+
+/* ---- listing ---- */
+
+static const char *
+listing_copy(AwsListing *listing, const char *text)
+{
+	if (text == NULL)
+		return NULL;
+	listing->size += strlen(text) + 1;
+	return lake_strdup(listing->entries.arena, text);
+}
+
+void
+aws_listing_add(AwsListing *listing, const AwsTable *table)
+{
+	CatalogEntry entry = {.type = "TABLE"};
+
+	if (!table->is_iceberg)
+		return;
+	entry.ident.name_space = listing_copy(listing, table->ident.name_space);
+	entry.ident.name = listing_copy(listing, table->ident.name);
+	entry.location = listing_copy(listing, table->location);
+	buffer_append(&listing->entries, &entry, sizeof entry);
+	listing->size += sizeof entry;
+	if (listing->size > MAX_LISTING_SIZE)
+		lake_throw(LAKE_ERROR_LIMIT, "listing of %s is too large",
+				   listing->catalog->base.description);
+}
+
+static bool
+is_last_page(LakeJson *token)
+{
+	return token == NULL || strcmp(json_text(token), "\"\"") == 0 ||
+		strcmp(json_text(token), "{}") == 0;
+}
+
+void
+aws_listing_fetch(AwsListing *listing, LakeArena *arena, AwsJsonRequest request,
+				  const AwsPaging *paging)
+{
+	LakeArena  *scratch = lake_arena_create(arena, "lake catalog page");
+
+	for (;;)
+	{
+		AwsJsonResponse response = aws_catalog_send(listing->catalog, scratch, request);
+		LakeJson   *items = json_get(aws_json_result(&response), paging->items);
+		LakeJson   *next = json_find(response.result, paging->output_token);
+		LakeJson   *previous = json_find(request.body, paging->input_token);
+
+		for (size_t i = 0; i < json_array_count(items, paging->items); i++)
+			paging->visit(listing, scratch, json_array_at(items, i));
+		if (is_last_page(next))
+			break;
+		if (++listing->pages >= MAX_LISTING_PAGES ||
+			(previous != NULL && strcmp(json_text(previous), json_text(next)) == 0))
+			lake_throw(LAKE_ERROR_LIMIT, "listing of %s does not end",
+					   listing->catalog->base.description);
+		json_add(request.body, paging->input_token, next);
+		lake_arena_reset(scratch);
+	}
+	lake_arena_destroy(scratch);
+}
+
+static int
+compare_entries(const void *left, const void *right)
+{
+	const CatalogEntry *a = left;
+	const CatalogEntry *b = right;
+	int			order = strcmp(a->ident.name_space, b->ident.name_space);
+
+	return order != 0 ? order : strcmp(a->ident.name, b->ident.name);
+}
+
+static bool
+list_tables(Catalog *base, LakeArena *arena, const char *name_space,
+			bool with_locations, CatalogEntry **entries, size_t *count)
+{
+	AwsCatalog *catalog = (AwsCatalog *) base;
+	AwsListing	listing = {.catalog = catalog};
+	bool		exists = name_space == NULL || has_namespace(catalog, arena, name_space);
+
+	(void) with_locations;
+	buffer_init(&listing.entries, arena);
+	if (exists)
+		catalog->dialect->list(&listing, arena, name_space);
+	*entries = (CatalogEntry *) listing.entries.data;
+	*count = listing.entries.len / sizeof **entries;
+	if (*count > 1)
+		qsort(*entries, *count, sizeof **entries, compare_entries);
+	return exists;
+}
+
+/* ---- writing ---- */
+
+/* Send a write, and keep files, if not NULL, unless it has certainly failed. */
+static AwsJsonResponse
+send_write(AwsCatalog *catalog, LakeArena *arena, AwsJsonRequest request,
+		   UncommittedFiles *files)
+{
+	AwsJsonResponse response;
+
+	request.at_most_once = true;
+	if (files != NULL)
+		uncommitted_keep(files);
+	response = aws_catalog_send(catalog, arena, request);
+	if (files != NULL && response.result == NULL && !response.is_ambiguous)
+		uncommitted_release(files);
+	return response;
+}
+
+/* Return true after success and false after a conflict, or else throw. */
+static bool
+check_write(const AwsCatalog *catalog, const AwsJsonResponse *response)
+{
+	if (response->is_ambiguous)
+	{
+		StoreError	error = {0};
+
+		http_error_set(&error, response->http, response->detail, "%s was not confirmed",
+					   response->operation);
+		lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME, "%s", error.message);
+	}
+	return !aws_json_error_is(response, catalog->dialect->conflict_errors) &&
+		aws_json_result(response) != NULL;
+}
+
+static bool
+try_write(AwsCatalog *catalog, LakeArena *arena, AwsJsonRequest request,
+		  UncommittedFiles *files)
+{
+	AwsJsonResponse response = send_write(catalog, arena, request, files);
+
+	return check_write(catalog, &response);
+}
+
+/* Throw unless a conditional write of a record should be attempted (again). */
+static void
+check_attempt(const AwsCatalog *catalog, const AwsTable *table, int attempt)
+{
+	if (table->version == NULL)
+		lake_throw(LAKE_ERROR_UNSUPPORTED,
+				   "cannot change table \"%s.%s\" because %s reports no version for it",
+				   table->ident.name_space, table->ident.name, catalog->base.description);
+	if (attempt >= MAX_WRITE_ATTEMPTS)
+		lake_throw(LAKE_ERROR_CONFLICT,
+				   "could not change table \"%s.%s\" in %s due to concurrent updates",
+				   table->ident.name_space, table->ident.name, catalog->base.description);
+}
+
+static void
+prepare(Catalog *base, LakeArena *arena, TableCommit *commit)
+{
+	commit->metadata_file = metadata_file_write(arena, base->store, base->format,
+												commit->base_table, commit->updates);
+}
+
+/*
+ * The version also changes with fields such as the description.  The metadata
+ * file is then still valid, so we try again with it.  If the outcome is unknown,
+ * we throw while the files are kept, and the host reloads the table.
+ */
+static CommitResult
+commit_table(Catalog *base, LakeArena *arena, TableCommit *commit)
+{
+	AwsCatalog *catalog = (AwsCatalog *) base;
+	AwsTable	table;
+
+	for (int attempt = 0; get_table(catalog, arena, commit->ident, &table); attempt++)
+	{
+		commit->current = make_handle(table.location);
+		if (!points_to(&table, commit->base.location))
+			return CATALOG_STALE;
+		if (commit->metadata_file == NULL)
+			return CATALOG_OK;
+		check_attempt(catalog, &table, attempt);
+		if (try_write(catalog, arena,
+					  catalog->dialect->update_table(catalog, arena, &table, commit),
+					  base->store->uncommitted))
+		{
+			commit->current = make_handle(commit->metadata_file);
+			return CATALOG_OK;
+		}
+	}
+	return CATALOG_GONE;
+}
+
+/* ---- creating and dropping ---- */
+
+/*
+ * Use the directory that Iceberg's Java library would, with a random suffix so
+ * that the table never shares it with a dropped or renamed one.
+ */
+static const char *
+default_location(Catalog *base, LakeArena *arena, TableIdent ident)
+{
+	AwsCatalog *catalog = (AwsCatalog *) base;
+	const char *warehouse = properties_get(catalog->properties, "warehouse");
+	const char *directory = NULL;
+	unsigned long long suffix;
+
+	/* This rejects names that would lead out of the directory. */
+	(void) catalog_default_location(arena, "/", ident.name_space, ident.name);
+	(void) catalog->dialect->get_namespace(catalog, arena, ident.name_space, &directory);
+	if (directory == NULL || directory[0] == '\0')
+	{
+		if (warehouse == NULL)
+			return NULL;
+		directory = location_join(arena, warehouse, lake_printf(arena, "%s.db", ident.name_space));
+	}
+	random_fill(&suffix, sizeof suffix);
+	return location_join(arena, directory, lake_printf(arena, "%s-%016llx", ident.name, suffix));
+}
+
+/* Look first, so that using a namespace needs no permission to create it. */
+static bool
+create_namespace(Catalog *base, LakeArena *arena, const char *name_space, int count,
+				 const char *const *properties)
+{
+	AwsCatalog *catalog = (AwsCatalog *) base;
+
+	return !has_namespace(catalog, arena, name_space) &&
+		try_write(catalog, arena,
+				  catalog->dialect->create_namespace(catalog, arena, name_space, count, properties),
+				  NULL);
+}
+
+/* A record that we have asked the service to create */
+typedef struct Creation
+{
+	AwsCatalog *catalog;
+	TableIdent	ident;
+	const char *location;
+	bool		is_confirmed;
+} Creation;
+
+static void
+confirm_creation(LakeArena *arena, void *arg)
+{
+	Creation   *creation = arg;
+	AwsTable	table;
+
+	creation->is_confirmed = get_table(creation->catalog, arena, creation->ident, &table) &&
+		points_to(&table, creation->location);
+}
+
+static bool
+add_table(Catalog *base, LakeArena *arena, TableIdent ident, const char *location,
+		  UncommittedFiles *files)
+{
+	AwsCatalog *catalog = (AwsCatalog *) base;
+	Creation	creation = {catalog, ident, location, false};
+	AwsJsonRequest request = catalog->dialect->create_table(catalog, arena, ident, location);
+	AwsJsonResponse response;
+
+	(void) create_namespace(base, arena, ident.name_space, 0, NULL);
+	response = send_write(catalog, arena, request, files);
+	if (response.is_ambiguous)
+		(void) http_run_guarded(confirm_creation, &creation, RELOAD_TIMEOUT_MS, NULL);
+	return creation.is_confirmed || check_write(catalog, &response);
+}
+
+static bool
+create_table(Catalog *base, LakeArena *arena, TableCommit *commit)
+{
+	if (!add_table(base, arena, commit->ident, commit->metadata_file, base->store->uncommitted))
+		return false;
+	commit->current = make_handle(commit->metadata_file);
+	return true;
+}
+
+static bool
+register_table(Catalog *base, LakeArena *arena, TableIdent ident, const char *location)
+{
+	return add_table(base, arena, ident, location, NULL);
+}
+
+/* Once the record is gone, the host may delete the first metadata file. */
+static void
+drop_if_unchanged(LakeArena *arena, void *arg)
+{
+	const Creation *creation = arg;
+	AwsCatalog *catalog = creation->catalog;
+	AwsTable	table;
+
+	if (!get_table(catalog, arena, creation->ident, &table) ||
+		!points_to(&table, creation->location))
+		return;
+	check_attempt(catalog, &table, 0);
+	if (try_write(catalog, arena, catalog->dialect->delete_table(catalog, arena, &table), NULL))
+		uncommitted_release(catalog->base.store->uncommitted);
+}
+
+static void
+undo_create(Catalog *base, const TableCommit *commit)
+{
+	Creation	creation = {(AwsCatalog *) base, commit->ident, commit->metadata_file, true};
+
+	if (!http_run_cleanup(drop_if_unchanged, &creation, NULL))
+		lake_log(LAKE_LOG_WARNING, "could not remove new table \"%s.%s\" from %s",
+				 commit->ident.name_space, commit->ident.name, base->description);
+}
+
+static bool
+drop_table(Catalog *base, LakeArena *arena, TableIdent ident, TableHandle *last)
+{
+	AwsCatalog *catalog = (AwsCatalog *) base;
+	AwsTable	table;
+
+	for (int attempt = 0; get_table(catalog, arena, ident, &table); attempt++)
+	{
+		check_attempt(catalog, &table, attempt);
+		*last = make_handle(table.location);
+		if (try_write(catalog, arena, catalog->dialect->delete_table(catalog, arena, &table), NULL))
+			return true;
+	}
+	return false;
+}
+
+static CommitResult
+rename_table(Catalog *base, LakeArena *arena, TableIdent from, TableIdent to)
+{
+	AwsCatalog *catalog = (AwsCatalog *) base;
+	AwsTable	table;
+	AwsTable	other;
+
+	for (int attempt = 0; get_table(catalog, arena, from, &table); attempt++)
+	{
+		if (catalog->dialect->get_table(catalog, arena, to, &other))
+			return CATALOG_STALE;
+		check_attempt(catalog, &table, attempt);
+		(void) create_namespace(base, arena, to.name_space, 0, NULL);
+		if (try_write(catalog, arena,
+					  catalog->dialect->rename_table(catalog, arena, &table, to), NULL))
+			return CATALOG_OK;
+	}
+	return CATALOG_GONE;
+}
+
+Catalog *
+aws_catalog_create(LakeArena *arena, const AwsCatalogDialect *dialect,
+				   ObjectStore *store, const Properties *properties)
+{
+	AwsCatalog *catalog = lake_alloc(arena, sizeof *catalog);
+	const CatalogOps ops = {
+		.name = dialect->service.name,
+		.remote = true,
+		.load_table = load_table,
+		.list_tables = list_tables,
+		.prepare = prepare,
+		.commit = commit_table,
+		.default_location = default_location,
+		.create_table = create_table,
+		.undo_create = undo_create,
+		.register_table = register_table,
+		.drop_table = drop_table,
+		.rename_table = dialect->rename_table != NULL ? rename_table : NULL,
+		.create_namespace = create_namespace
+	};
+
+	*dialect->ops = ops;
+	catalog->base.ops = dialect->ops;
+	catalog->base.store = store;
+	catalog->base.format = &iceberg_format;
+	catalog->base.description = lake_printf(arena, "the %s catalog", dialect->service.title);
+	catalog->dialect = dialect;
+	catalog->arena = arena;
+	catalog->properties = properties;
+	return &catalog->base;
+}

@@ -1,0 +1,242 @@
+/*
+ * Requests to the Glue Data Catalog, compatible with Iceberg's GlueCatalog.
+ *
+ * A namespace is a Glue database.  A table has the parameters table_type and
+ * metadata_location, and a commit is an UpdateTable with the expected VersionId.
+ *
+ * DeleteTable takes no VersionId.  A rename, which would have to copy and delete
+ * the record, could therefore lose a concurrent commit, and is not offered.
+ */
+#include "base/json_writer.h"
+#include "base/text.h"
+#include "catalogs/aws/glue_catalog.h"
+#include "catalogs/aws/glue_columns.h"
+
+#define NOT_FOUND "EntityNotFoundException"
+
+/* Glue ignores case, but pins and locks need one name for each table. */
+static void
+add_name(LakeJson *object, const char *member, const char *name)
+{
+	if (strpbrk(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") != NULL)
+		lake_throw_hint(LAKE_ERROR_INVALID, "Write the name in lower case.",
+						"invalid Glue name \"%s\"", name);
+	json_add_string(object, member, name);
+}
+
+/* By default, Iceberg's Java library cannot open objects with other names. */
+static void
+add_new_name(LakeJson *input, const char *name)
+{
+	if (name[0] == '\0' || name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789_")] != '\0')
+		lake_throw_hint(LAKE_ERROR_INVALID,
+						"Use only lowercase letters, digits and underscores.",
+						"invalid Glue name \"%s\"", name);
+	json_add_string(input, "Name", name);
+}
+
+/* database and name are NULL if the action does not take them. */
+static AwsJsonRequest
+new_request(const AwsCatalog *catalog, LakeArena *arena, const char *action,
+			const char *database, const char *name)
+{
+	AwsJsonRequest request = {.action = action, .body = json_new_object(arena)};
+	const char *id = properties_get(catalog->properties, "glue.id");
+
+	if (id != NULL)
+		json_add_string(request.body, "CatalogId", id);
+	if (database != NULL)
+		add_name(request.body, "DatabaseName", database);
+	if (name != NULL)
+		add_name(request.body, "Name", name);
+	return request;
+}
+
+/* ---- reading ---- */
+
+static AwsTable
+parse_table(LakeJson *json)
+{
+	LakeJson   *parameters = json_find(json, "Parameters");
+	const char *type = aws_optional_string(parameters, "table_type");
+	AwsTable	table = {
+		.is_iceberg = type != NULL && text_equal_ignore_case(type, "iceberg"),
+		.version = json_find_string(json, "VersionId"),
+		.json = json
+	};
+
+	if (table.is_iceberg)
+		table.location = json_find_string(parameters, "metadata_location");
+	return table;
+}
+
+static bool
+get_table(AwsCatalog *catalog, LakeArena *arena, TableIdent ident, AwsTable *table)
+{
+	AwsJsonRequest request = new_request(catalog, arena, "GetTable", ident.name_space, ident.name);
+	AwsJsonResponse response = aws_catalog_send(catalog, arena, request);
+
+	if (aws_json_error_is(&response, NOT_FOUND))
+		return false;
+	*table = parse_table(json_get(aws_json_result(&response), "Table"));
+	return true;
+}
+
+static bool
+get_namespace(AwsCatalog *catalog, LakeArena *arena, const char *name_space,
+			  const char **directory)
+{
+	AwsJsonRequest request = new_request(catalog, arena, "GetDatabase", NULL, name_space);
+	AwsJsonResponse response = aws_catalog_send(catalog, arena, request);
+
+	if (aws_json_error_is(&response, NOT_FOUND))
+		return false;
+	*directory = json_find_string(json_get(aws_json_result(&response), "Database"), "LocationUri");
+	return true;
+}
+
+/* Behind a resource link, the item's DatabaseName is not the one we listed. */
+static void
+visit_table(AwsListing *listing, LakeArena *arena, LakeJson *item)
+{
+	AwsTable	table = parse_table(item);
+
+	(void) arena;
+	table.ident = (TableIdent) {listing->name_space, json_get_string(item, "Name")};
+	aws_listing_add(listing, &table);
+}
+
+static void
+list_database(AwsListing *listing, LakeArena *arena, const char *name)
+{
+	static const AwsPaging paging = {"TableList", "NextToken", "NextToken", visit_table};
+
+	listing->name_space = name;
+	aws_listing_fetch(listing, arena,
+					  new_request(listing->catalog, arena, "GetTables", name, NULL), &paging);
+}
+
+static void
+visit_database(AwsListing *listing, LakeArena *arena, LakeJson *item)
+{
+	list_database(listing, arena, json_get_string(item, "Name"));
+}
+
+static void
+list(AwsListing *listing, LakeArena *arena, const char *name_space)
+{
+	static const AwsPaging paging = {"DatabaseList", "NextToken", "NextToken", visit_database};
+
+	if (name_space != NULL)
+		list_database(listing, arena, name_space);
+	else
+		aws_listing_fetch(listing, arena,
+						  new_request(listing->catalog, arena, "GetDatabases", NULL, NULL), &paging);
+}
+
+/* ---- writing ---- */
+
+static AwsJsonRequest
+create_namespace(AwsCatalog *catalog, LakeArena *arena, const char *name_space,
+				 int count, const char *const *properties)
+{
+	AwsJsonRequest request = new_request(catalog, arena, "CreateDatabase", NULL, NULL);
+	LakeJson   *input = json_add_object(request.body, "DatabaseInput");
+	LakeJson   *parameters = json_add_object(input, "Parameters");
+
+	add_new_name(input, name_space);
+	for (int i = 0; i < count; i++)
+	{
+		const char *key = properties[2 * i];
+		const char *value = properties[2 * i + 1];
+
+		if (strcmp(key, "comment") == 0)
+			json_add_string(input, "Description", value);
+		else if (strcmp(key, "location") == 0)
+			json_add_string(input, "LocationUri", value);
+		else
+			json_add_string(parameters, key, value);
+	}
+	return request;
+}
+
+/* Show the table's directory and columns in a TableInput. */
+static void
+describe_table(LakeArena *arena, LakeJson *input, const LakeTable *table)
+{
+	LakeJson   *storage = json_add_object(input, "StorageDescriptor");
+
+	json_add_string(storage, "Location", table->location);
+	json_add(storage, "Columns", glue_columns(arena, table));
+}
+
+static AwsJsonRequest
+create_table(AwsCatalog *catalog, LakeArena *arena, TableIdent ident, const char *location)
+{
+	AwsJsonRequest request = new_request(catalog, arena, "CreateTable", ident.name_space, NULL);
+	LakeJson   *input = json_add_object(request.body, "TableInput");
+	const char *const parameters[] = {"table_type", "ICEBERG", "metadata_location", location};
+	TableHandle handle = {.format = catalog->base.format, .location = location};
+
+	add_new_name(input, ident.name);
+	json_add_string(input, "TableType", "EXTERNAL_TABLE");
+	json_add_strings(json_add_object(input, "Parameters"), parameters, 2);
+	describe_table(arena, input, handle.format->open(arena, catalog->base.store, &handle));
+	return request;
+}
+
+/*
+ * UpdateTable replaces the whole record, so it must repeat the other fields.
+ * That includes the columns, since no commit of ours changes the schema.
+ */
+static AwsJsonRequest
+update_table(AwsCatalog *catalog, LakeArena *arena, const AwsTable *old,
+			 const TableCommit *commit)
+{
+	static const char *const preserved[] = {
+		"Description", "Owner", "LastAccessTime", "LastAnalyzedTime", "Retention",
+		"StorageDescriptor", "PartitionKeys", "ViewOriginalText", "ViewExpandedText",
+		"TableType", "Parameters", NULL
+	};
+	AwsJsonRequest request = new_request(catalog, arena, "UpdateTable", old->ident.name_space, NULL);
+	LakeJson   *input = json_add_object(request.body, "TableInput");
+	const char *const parameters[] = {
+		"metadata_location", commit->metadata_file,
+		"previous_metadata_location", commit->base.location
+	};
+
+	json_add_string(request.body, "VersionId", old->version);
+	json_add_bool(request.body, "SkipArchive",
+				  properties_get_bool(catalog->properties, "glue.skip-archive", true));
+	json_add_string(input, "Name", old->ident.name);
+	for (int i = 0; preserved[i] != NULL; i++)
+	{
+		LakeJson   *value = json_find(old->json, preserved[i]);
+
+		if (value != NULL)
+			json_add(input, preserved[i], value);
+	}
+	json_add_strings(json_get(input, "Parameters"), parameters, 2);
+	return request;
+}
+
+static AwsJsonRequest
+delete_table(AwsCatalog *catalog, LakeArena *arena, const AwsTable *old)
+{
+	return new_request(catalog, arena, "DeleteTable", old->ident.name_space, old->ident.name);
+}
+
+static CatalogOps glue_ops;
+
+const AwsCatalogDialect glue_dialect = {
+	.service = {"glue", "Glue", "AWSGlue", "application/x-amz-json-1.1"},
+	.ops = &glue_ops,
+	.conflict_errors = "ConcurrentModificationException AlreadyExistsException " NOT_FOUND,
+	.get_table = get_table,
+	.get_namespace = get_namespace,
+	.list = list,
+	.create_namespace = create_namespace,
+	.create_table = create_table,
+	.update_table = update_table,
+	.delete_table = delete_table
+};
