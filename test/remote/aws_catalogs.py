@@ -1,0 +1,217 @@
+"""The Glue and DynamoDB catalogs, and AWS roles.
+
+Servers: minio moto
+"""
+
+import json
+import os
+
+import harness
+from aws_harness import AwsTest, error
+
+
+def setUpModule():
+    """Start a cluster whose own AWS credentials are those of the S3 server."""
+    for name in [name for name in os.environ if name.startswith("AWS_")]:
+        del os.environ[name]
+    os.environ.update(AWS_ACCESS_KEY_ID=os.environ["S3_ACCESS_KEY_ID"],
+                      AWS_SECRET_ACCESS_KEY=os.environ["S3_SECRET_ACCESS_KEY"],
+                      AWS_CONFIG_FILE=os.devnull, AWS_SHARED_CREDENTIALS_FILE=os.devnull,
+                      AWS_EC2_METADATA_DISABLED="true")
+    harness.use_private_cluster()
+    harness.Session().run("CREATE EXTENSION lakefdw VERSION 'test'")
+
+
+class CatalogTests:
+    """Subclasses name the actions GET, CREATE, UPDATE and LIST."""
+
+    def test_conformance(self):
+        self.db.run("""CREATE FUNCTION suite(name) RETURNS int STRICT
+                       LANGUAGE c AS '$libdir/lakefdw_test', 'lakefdw_catalog_suite'""")
+        self.assertGreaterEqual(self.db.value(f"SELECT suite('{self.name}')"), 9)
+
+    def test_life_cycle(self):
+        name = self.name
+        self.create_table()
+        self.db.run("INSERT INTO t VALUES (1), (2)")
+        first = self.db.value("SELECT snapshot_id FROM lake.snapshots('t')")
+        self.db.run("UPDATE t SET id = 3 WHERE id = 1; DELETE FROM t WHERE id = 2")
+        self.db.run(f"IMPORT FOREIGN SCHEMA {name} FROM SERVER {name} INTO {name} OPTIONS (suffix '2')")
+        self.assertEqual(self.ids("t2"), [3])
+        self.db.run(f"SELECT lake.rollback_to_snapshot('t', {first})")
+        self.assertEqual(self.db.value("""SELECT deleted_data_files_count
+                                          FROM lake.expire_snapshots('t', now(), 1)"""), 1)
+        self.assertEqual(self.db.run("SELECT * FROM lake.remove_orphan_files('t')"), [])
+        self.assertEqual(self.ids(), [1, 2])
+        self.db.run("DROP FOREIGN TABLE t, t2")
+        self.db.run(f"SELECT lake.drop_table('{name}', '{name}.t', purge => true)")
+        self.db.run("SELECT lake.process_deletions()")
+        self.assertEqual(self.objects(), [])
+
+    def test_aborted_creation(self):
+        self.db.run("BEGIN")
+        self.create_table()
+        self.db.run("INSERT INTO t VALUES (1); ROLLBACK")
+        self.assertEqual(self.objects(), [])
+        self.assertFails(f"SELECT lake.drop_table('{self.name}', '{self.name}.t')", "42P01")
+
+    def test_lost_responses(self):
+        self.db.run(f"SELECT lake.create_namespace('{self.name}', '{self.name}')")
+        self.faults[self.CREATE] = [lambda h: h.fault_reset(applied=True)]
+        self.create_table()
+        self.faults[self.UPDATE] = [
+            lambda h: h.fault_reset(applied=True),
+            lambda h: h.fault_status(500, applied=True),
+            lambda h: (h.forward(), error("OperationTimeoutException")(h))]
+        for i in range(3):
+            self.db.run(f"INSERT INTO t VALUES ({i})")
+        self.assertEqual((self.ids(), len(self.sent(self.UPDATE))), ([0, 1, 2], 3))
+
+    def test_delayed_commit(self):
+        self.create_table()
+        self.faults[self.UPDATE] = [lambda h: h.fault_reset()]
+        self.assertFails("INSERT INTO t VALUES (1)", "08007")
+        self.assertEqual(self.ids(), [])
+        self.call(self.UPDATE, **self.sent(self.UPDATE)[0])
+        self.assertEqual(self.db.run(f"SELECT outcome FROM lake.resolve_commits('{self.name}')"),
+                         [("committed",)])
+        self.assertEqual(self.ids(), [1])
+
+    def test_lost_race(self):
+        self.create_table()
+        self.faults[self.UPDATE] = [lambda h: h.fault_reset()]
+        self.assertFails("INSERT INTO t VALUES (1)", "08007")
+        self.before(self.UPDATE, lambda: self.call(self.UPDATE, **self.sent(self.UPDATE)[0]))
+        self.db.run("INSERT INTO t VALUES (2)")
+        self.assertEqual((self.ids(), len(self.sent(self.UPDATE))), ([1, 2], 3))
+
+    def test_errors(self):
+        self.create_table()
+        files = self.objects()
+        self.faults[self.UPDATE] = [error("ThrottlingException"), error("AccessDeniedException")]
+        self.assertFails("INSERT INTO t VALUES (1)", "28000", "AccessDenied")
+        self.assertEqual(self.objects(), files)
+        self.faults[self.GET] = [error("InvalidSignatureException", "expired\ntest-secret"),
+                                 lambda h: h.fault_status(400, body="<html>"),
+                                 lambda h: h.fault_status(200, body="[]"),
+                                 lambda h: h.fault_oversized()]
+        for sqlstate in "28000", "58030", "XX001", "54000":
+            self.assertFails("TABLE t", sqlstate)
+        self.db.run(f"ALTER SERVER {self.name} OPTIONS (SET {self.catalog}_endpoint 'http://127.0.0.1:1')")
+        self.assertFails("TABLE t", "08006")
+        self.db.run(f"ALTER SERVER {self.name} OPTIONS (DROP region)")
+        self.assertFails("TABLE t", "HV002", "no region")
+
+    def test_paging(self):
+        name = self.name
+        sql = f"IMPORT FOREIGN SCHEMA {name} FROM SERVER {name} INTO {name} OPTIONS (suffix '2')"
+        items, output_token, input_token, token = self.PAGING
+        self.create_table()
+        last = json.dumps(self.call(self.LIST, DatabaseName=name, TableName="iceberg"))
+        empty = json.dumps({items: [], output_token: token})
+        self.faults[self.LIST] = [lambda h, page=page: h.fault_status(200, body=page)
+                                  for page in (empty, empty, empty, last)]
+        self.assertFails(sql, "54000", "does not end")
+        self.db.run(sql)
+        self.assertEqual((self.ids("t2"), self.sent(self.LIST)[-1][input_token]), ([], token))
+
+
+class Glue(CatalogTests, AwsTest):
+    catalog = "glue"
+    GET, CREATE, UPDATE, LIST = "GetTable", "CreateTable", "UpdateTable", "GetTables"
+    PAGING = "TableList", "NextToken", "NextToken", "next"
+
+    def record(self):
+        return self.call("GetTable", DatabaseName=self.name, Name="t")["Table"]
+
+    def test_concurrent_edit_is_preserved(self):
+        self.create_table()
+        old = self.record()
+        edit = {"Name": "t", "Description": "orders", "Owner": "sales", "Retention": 7,
+                "TableType": "EXTERNAL_TABLE", "Parameters": old["Parameters"] | {"team": "a"},
+                "StorageDescriptor": old["StorageDescriptor"] | {"InputFormat": "custom"}}
+        self.before("UpdateTable",
+                    lambda: self.call("UpdateTable", DatabaseName=self.name, TableInput=edit))
+        self.db.run("INSERT INTO t VALUES (1)")
+        first, second = (body["TableInput"] for body in self.sent("UpdateTable"))
+        edit["Parameters"] |= {"metadata_location": first["Parameters"]["metadata_location"],
+                               "previous_metadata_location": old["Parameters"]["metadata_location"]}
+        self.assertEqual((second, self.ids()), (edit, [1]))
+
+    def test_other_tables_and_locations(self):
+        name = self.name
+        self.db.run(f"""SELECT lake.create_namespace('{name}', '{name}',
+                            '{{"location": "{self.options['warehouse']}/custom"}}')""")
+        self.create_table()
+        self.assertIn("/custom/t-", self.objects()[0])
+        self.call("CreateTable", DatabaseName=name, TableInput={"Name": "hive"})
+        self.assertFails(f"SELECT lake.drop_table('{name}', '{name}.hive')", "0A000", "not an Iceberg")
+        self.assertFails(f"SELECT lake.rename_table('{name}', '{name}.t', '{name}.u')", "0A000")
+        self.assertFails(f"SELECT lake.create_namespace('{name}', 'a.b')", "22023", "Glue name")
+        self.call("UpdateTable", DatabaseName=name, TableInput={"Name": "t", "Parameters": {
+            "table_type": "iceberg", "metadata_location": "/etc/passwd"}})
+        self.assertFails("TABLE t", "42501")
+
+
+class DynamoDb(CatalogTests, AwsTest):
+    catalog = "dynamodb"
+    GET, CREATE, UPDATE, LIST = "GetItem", "PutItem", "UpdateItem", "Scan"
+    PAGING = "Items", "LastEvaluatedKey", "ExclusiveStartKey", {"identifier": {"S": "a"}}
+
+    def test_rename_and_layout(self):
+        name = self.name
+        self.create_table()
+        self.db.run("INSERT INTO t VALUES (1)")
+        self.db.run(f"SELECT lake.rename_table('{name}', '{name}.t', 'a.b.u')")
+        items = {(item.pop("identifier")["S"], item.pop("namespace")["S"]):
+                 {key: "".join(value) for key, value in item.items()}
+                 for item in self.call("Scan", TableName="iceberg")["Items"]}
+        common = {"v": "S", "created_at": "N", "updated_at": "N"}
+        self.assertEqual(items, {
+            ("NAMESPACE", name): common, ("NAMESPACE", "a.b"): common,
+            ("a.b.u", "a.b"): common | {"p.table_type": "S", "p.metadata_location": "S",
+                                        "p.previous_metadata_location": "S"}})
+        self.db.run(f'IMPORT FOREIGN SCHEMA "a.b" FROM SERVER {name} INTO {name}')
+        self.assertEqual(self.ids("u"), [1])
+        self.db.run(f"ALTER SERVER {name} OPTIONS (dynamodb_table 'other')")
+        self.assertFails("TABLE u", "42704", 'DynamoDB table "other" does not exist')
+
+
+class Credentials(AwsTest):
+    catalog = "glue"
+
+    def alter_mapping(self, options):
+        return f"ALTER USER MAPPING FOR PUBLIC SERVER {self.name} OPTIONS ({options})"
+
+    def test_assume_role(self):
+        """MinIO verifies the signatures of both the STS and the S3 requests."""
+        sts = self.proxy(os.environ["S3_ENDPOINT"])
+        self.db.run(f"ALTER SERVER {self.name} OPTIONS (sts_endpoint '{sts.url}')")
+        self.db.run(self.alter_mapping(f"role_arn '{os.environ['S3_ROLE_ARN']}'"))
+        self.create_table()
+        self.db.run("INSERT INTO t VALUES (1)")
+        self.assertEqual((self.ids(), len(sts.log)), ([1], 1))
+        self.assertIn("x-amz-security-token", self.aws.log[-1].headers)
+        self.faults["GetTable"] = [error("ExpiredTokenException")]
+        self.assertEqual((self.ids(), len(sts.log)), ([1], 2))
+        self.db.run(self.alter_mapping("SET secret_access_key 'wrong'"))
+        self.assertFails("TABLE t", "28000", "could not assume")
+
+    def test_server_credentials(self):
+        name = self.name
+        self.create_table()
+        self.db.run(self.alter_mapping("DROP access_key_id, DROP secret_access_key"))
+        self.assertFails("TABLE t", "28000")
+        self.db.run(self.alter_mapping("use_server_credentials 'true'"))
+        self.db.run("INSERT INTO t VALUES (1)")
+        self.db.run(self.alter_mapping("profile 'other'"))
+        self.assertFails("TABLE t", "28000", 'profile "other"')
+        self.db.run(f"CREATE ROLE {name} IN ROLE pg_read_server_files;"
+                    f"ALTER SERVER {name} OWNER TO {name}")
+        self.assertFails("TABLE t", "42501", "superuser owns")
+        self.assertFails(f"SET ROLE {name}; " + self.alter_mapping("role_arn 'admin'"),
+                         "42501", "Only superusers")
+
+
+if __name__ == "__main__":
+    harness.main()
