@@ -296,3 +296,21 @@ CREATE FUNCTION repair_table(server name, ident text, as_of timestamptz = NULL,
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION repair_table(name, text, timestamptz) IS
   'points a catalog entry whose files are gone at a surviving version of the table';
+
+--
+-- I/O statistics
+--
+
+CREATE FUNCTION stat_get_io(OUT scope text, OUT server text,
+    OUT requests bigint, OUT retries bigint, OUT bytes_read bigint,
+    OUT bytes_written bigint, OUT bytes_received bigint, OUT bytes_sent bigint,
+    OUT cache_hits bigint, OUT wait_ms double precision) RETURNS SETOF record
+  AS 'MODULE_PATHNAME', 'lakefdw_stat_get_io'
+  LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED ROWS 10;
+COMMENT ON FUNCTION stat_get_io() IS
+  'returns the rows of the view stat_io';
+
+CREATE VIEW stat_io AS SELECT * FROM @extschema@.stat_get_io();
+COMMENT ON VIEW stat_io IS
+  'request, transfer, cache and wait statistics of foreign servers';
+GRANT SELECT ON stat_io TO PUBLIC;

@@ -21,4 +21,18 @@ typedef struct IoCounters
 	uint64_t	wait_us;		/* waiting for responses and between attempts */
 } IoCounters;
 
+/* Add each counter of add to that of sum. */
+static inline void
+io_counters_add(IoCounters *sum, const IoCounters *add)
+{
+	sum->bytes_read += add->bytes_read;
+	sum->bytes_written += add->bytes_written;
+	sum->cache_hits += add->cache_hits;
+	sum->requests += add->requests;
+	sum->retries += add->retries;
+	sum->bytes_received += add->bytes_received;
+	sum->bytes_sent += add->bytes_sent;
+	sum->wait_us += add->wait_us;
+}
+
 #endif							/* LAKE_IO_COUNTERS_H */

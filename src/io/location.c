@@ -503,3 +503,25 @@ location_parent(LakeArena *arena, const char *location)
 	return lake_strndup(arena, location,
 						slash == NULL ? 0 : (size_t) (slash - location));
 }
+
+static int
+count_local(const LakePathRules *rules)
+{
+	int			count = 0;
+
+	for (int i = 0; i < rules->allowed_count; i++)
+		count += location_has_scheme(rules->allowed[i], "file");
+	return count;
+}
+
+bool
+path_rules_have_local(const LakePathRules *rules)
+{
+	return count_local(rules) > 0;
+}
+
+bool
+path_rules_have_remote(const LakePathRules *rules)
+{
+	return count_local(rules) < rules->allowed_count;
+}

@@ -113,6 +113,12 @@ extern void path_rules_check(LakeArena *arena, const LakePathRules *rules,
 							 const char *location, const char *mapped,
 							 PathCandidates *candidates);
 
+/* Is any allowed prefix in the local file system? */
+extern bool path_rules_have_local(const LakePathRules *rules);
+
+/* Is any allowed prefix outside the local file system? */
+extern bool path_rules_have_remote(const LakePathRules *rules);
+
 /* List the allowed prefixes in text, truncated to size bytes, and return it. */
 extern const char *path_rules_describe(const LakePathRules *rules, char *text,
 									   size_t size);

@@ -8,8 +8,10 @@
 #include "catalog/pg_foreign_server.h"
 #include "fmgr.h"
 
+#include "pg/catalog/io_stats.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
+#include "pg/commands/alter_server.h"
 #include "pg/commands/analyze.h"
 #include "pg/commands/import.h"
 #include "pg/config/guc.h"
@@ -50,6 +52,8 @@ _PG_init(void)
 	metadata_cache_init();
 	guc_define();
 	commit_stats_init();
+	io_stats_init();
+	alter_server_init();
 	statistics_init();
 	not_null_init();
 	xact_init();
@@ -127,15 +131,29 @@ lakefdw_handler(PG_FUNCTION_ARGS)
 	PG_RETURN_POINTER(routine);
 }
 
+/*
+ * Error context callback that keeps a rejected statement out of the server log.
+ * It may contain secrets, even if it is not about a user mapping.
+ */
+static void
+hide_statement(void *arg)
+{
+	errhidestmt(true);
+	errhidecontext(true);
+}
+
 /* Validates the options of an object that uses this foreign-data wrapper. */
 Datum
 lakefdw_validator(PG_FUNCTION_ARGS)
 {
 	List	   *options = untransformRelOptions(PG_GETARG_DATUM(0));
 	Oid			catalog = PG_GETARG_OID(1);
+	ErrorContextCallback callback = {error_context_stack, hide_statement};
 
+	error_context_stack = &callback;
 	options_validate(options, catalog);
 	if (catalog == ForeignServerRelationId)
 		registry_validate_server(options);
+	error_context_stack = callback.previous;
 	PG_RETURN_VOID();
 }

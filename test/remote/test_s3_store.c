@@ -10,7 +10,7 @@
 #include "io/http/http_time.h"
 #include "io/remote/remote_store.h"
 #include "io/s3/s3_dialect.h"
-#include "store_conformance.h"
+#include "store_suite.h"
 
 #define MB ((size_t) 1 << 20)
 
@@ -18,7 +18,7 @@
 static Properties *properties;
 
 static const char *
-conformance_setup(LakeArena *arena, const StoreScheme **schemes)
+store_suite_setup(LakeArena *arena, const StoreScheme **schemes)
 {
 	static RemoteOptions options;
 	static const StoreScheme s3[] = {{"s3", &remote_store_ops, &options, &s3_dialect}, {0}};
@@ -37,7 +37,7 @@ conformance_setup(LakeArena *arena, const StoreScheme **schemes)
 }
 
 static const UnitTest tests[] = {
-	STORE_CONFORMANCE_TESTS,
+	STORE_SUITE_TESTS,
 };
 
 UNIT_MAIN(tests)

@@ -22,6 +22,7 @@
 #include "io/store.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/hosted_ops.h"
+#include "pg/catalog/io_stats.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
 #include "pg/config/connection_option.h"
@@ -168,6 +169,24 @@ warehouse_of(const LakeServerOptions *server)
 	return server->warehouse == NULL ? "" : server->warehouse;
 }
 
+/* Different storage services can have buckets of the same name. */
+static const char *
+identify_file(const LakeServerOptions *server)
+{
+	const char *identity = warehouse_of(server);
+
+	if (location_has_scheme(identity, "file"))
+		return identity;
+	for (const ConnectionOption *option = connection_options; option->name != NULL; option++)
+	{
+		const char *value = options_find(server->all, option->name);
+
+		if (option->type == OPTION_ENDPOINT && value != NULL)
+			identity = psprintf("%s\n%s", identity, value);
+	}
+	return identity;
+}
+
 static Catalog *
 create_file(const LakeServerOptions *server, ObjectStore *store)
 {
@@ -258,7 +277,7 @@ static const char *const hosted_options[] = {"catalog_schema", "catalog_name", N
 
 static const CatalogType catalog_types[] = {
 	{"hosted", hosted_options, check_locations, identify_hosted, hosted_catalog_create},
-	{"file", no_options, check_file, warehouse_of, create_file},
+	{"file", no_options, check_file, identify_file, create_file},
 	{"rest", no_options, check_rest, identify_rest, create_rest, true},
 	{"glue", no_options, check_aws, identify_aws, create_glue},
 	{"dynamodb", no_options, check_aws, identify_aws, create_dynamodb}
@@ -338,6 +357,7 @@ lake_store_create(const LakeServerOptions *server, const LakeTableOptions *table
 		path_rules_allow(arena, rules,
 						 table_directory(arena, table->metadata_location));
 	store = object_store_create(arena, rules, configure_schemes(server));
+	io_stats_track(server->oid, &store->counters);
 	store->cache = metadata_cache();
 	store->writer_id = catalog_identity_writer_id();
 	return store;

@@ -425,7 +425,8 @@ open_relation(Relation rel)
 	LakeTableOptions options;
 	LakeOpen	how = {
 		.snapshot = GetActiveSnapshot(),
-		.selector = &options.selector
+		.selector = &options.selector,
+		.user = rel->rd_rel->relowner
 	};
 
 	options_get_table(RelationGetRelid(rel), &options);

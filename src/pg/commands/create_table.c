@@ -39,6 +39,7 @@
 #include "pg/config/option.h"
 #include "pg/datum/typemap.h"
 #include "pg/pending/open_relation.h"
+#include "pg/relation/access.h"
 #include "pg/relation/relation.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
@@ -526,11 +527,15 @@ create_lake_table(Oid relid)
 	options_get_server(GetForeignServerIdByRelId(relid), &server);
 	options_get_table(relid, &options);
 	check_catalog(relid, &request, &server, &options);
-	properties_check(lake_format(), request.property_count, request.properties);
 	rel = table_open(relid, NoLock);
 	catalog = registry_catalog(&server, NULL,
 							   lake_server_store(GetForeignServerIdByRelId(relid),
 												 rel->rd_rel->relowner));
+	if (request.location != NULL)
+		access_check_directory(&server, catalog->store, "option", "location");
+	access_check_properties(&server, catalog->store, lake_format(),
+							request.property_count, request.properties);
+	properties_check(lake_format(), request.property_count, request.properties);
 	if (table_exists(catalog, &options))
 		check_existing(rel, &request, &options);
 	else

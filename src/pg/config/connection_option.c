@@ -61,7 +61,7 @@ const ConnectionOption connection_options[] = {
 	{"path_style", SERVER, "s3.path-style-access", OPTION_BOOLEAN},
 	{"checksums", SERVER, "s3.checksum-enabled", OPTION_BOOLEAN},
 	{"sse_type", SERVER, "s3.sse.type", OPTION_WORD, "none|s3|kms|dsse-kms|custom"},
-	{"sse_kms_key_id", SERVER, "s3.sse.key", .needs = "sse_type"},
+	{"sse_kms_key_id", SERVER, "s3.sse.key"},
 	{"sse_customer_key", MAPPING, "s3.sse.key"},
 
 	/* REST catalog */
@@ -332,6 +332,20 @@ check_dependencies(const ConnectionOption *option, List *options)
 						options_quote_words(option->needs, " or "))));
 }
 
+/* Both kinds of key have the same property, but only one of them is secret. */
+static void
+check_sse_key(List *options, const char *name, List *server_options, const char *types)
+{
+	const char *type = options_find(server_options, "sse_type");
+
+	if (options_find(options, name) != NULL &&
+		(type == NULL || !options_is_word(types, type)))
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("option \"%s\" requires server option \"%s\" to be %s",
+						name, "sse_type", options_quote_words(types, " or "))));
+}
+
 void
 connection_options_validate(List *options, Oid object)
 {
@@ -350,6 +364,7 @@ connection_options_validate(List *options, Oid object)
 		if (is_enabled(option, def))
 			check_dependencies(option, options);
 	}
+	check_sse_key(options, "sse_kms_key_id", options, "kms|dsse-kms");
 }
 
 void
@@ -372,41 +387,7 @@ connection_options_check_catalog(List *options, Oid object, const char *catalog)
 	}
 }
 
-/* ---- properties ---- */
-
-/*
- * A server's owner chooses its endpoints and locations, and can change them
- * after a superuser has created the user mapping.
- */
-static void
-check_ambient_allowed(const ForeignServer *server, const ConnectionOption *option)
-{
-	if (!superuser_arg(server->owner))
-		ereport(ERROR,
-				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("cannot use option \"%s\" with server \"%s\"",
-						option->name, server->servername),
-				 errdetail("The database server's own credentials are used only for foreign servers that a superuser owns.")));
-}
-
-static void
-add_options(Properties *properties, const ForeignServer *server, List *options,
-			Oid object)
-{
-	ListCell   *cell;
-
-	foreach(cell, options)
-	{
-		DefElem    *def = lfirst_node(DefElem, cell);
-		const ConnectionOption *option = connection_option_find(def->defname, object);
-
-		if (option == NULL)
-			continue;
-		if (option->type == OPTION_AMBIENT && is_enabled(option, def))
-			check_ambient_allowed(server, option);
-		add_property(properties, option, name_to_lake(defGetString(def)));
-	}
-}
+/* ---- user mappings ---- */
 
 static bool
 has_user_mapping(Oid server_oid, Oid role)
@@ -415,15 +396,80 @@ has_user_mapping(Oid server_oid, Oid role)
 								 ObjectIdGetDatum(server_oid));
 }
 
+/* Return the options of the user mapping that applies to a role, if any. */
+static List *
+mapping_options(Oid server_oid, Oid role)
+{
+	if (!has_user_mapping(server_oid, role) && !has_user_mapping(server_oid, InvalidOid))
+		return NIL;
+	return GetUserMapping(role, server_oid)->options;
+}
+
+const char *
+connection_ambient_option(List *options)
+{
+	for (const ConnectionOption *option = connection_options; option->name != NULL; option++)
+	{
+		if (option->type == OPTION_AMBIENT &&
+			find_enabled(options, MAPPING, option->name) != NULL)
+			return option->name;
+	}
+	return NULL;
+}
+
+/* A server's owner chooses where requests go, so it must be trusted too. */
+static bool
+is_ambient_denied(const ForeignServer *server, List *mapping)
+{
+	return connection_ambient_option(mapping) != NULL && !superuser_arg(server->owner);
+}
+
+void
+connection_check_mapping(Oid server_oid, Oid role, const char *catalog)
+{
+	List	   *mapping = mapping_options(server_oid, role);
+	const ForeignServer *server;
+
+	if (mapping == NIL)
+		return;
+	server = GetForeignServer(server_oid);
+	if (is_ambient_denied(server, mapping))
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("cannot use option \"%s\" with server \"%s\"",
+						connection_ambient_option(mapping), server->servername),
+				 errdetail("The database server's own credentials are used only for foreign servers that a superuser owns.")));
+	connection_options_check_catalog(mapping, MAPPING, catalog);
+	check_sse_key(mapping, "sse_customer_key", server->options, "custom");
+}
+
+/* ---- properties ---- */
+
+static void
+add_options(Properties *properties, List *options, Oid object)
+{
+	ListCell   *cell;
+
+	foreach(cell, options)
+	{
+		DefElem    *def = lfirst_node(DefElem, cell);
+		const ConnectionOption *option = connection_option_find(def->defname, object);
+
+		if (option != NULL)
+			add_property(properties, option, name_to_lake(defGetString(def)));
+	}
+}
+
 Properties *
 connection_properties(Oid server_oid, Oid role)
 {
 	const ForeignServer *server = GetForeignServer(server_oid);
+	List	   *mapping = mapping_options(server_oid, role);
 	Properties *properties = properties_create(lake_current_arena());
 
 	properties_set(properties, "warehouse", options_find(server->options, "warehouse"));
-	add_options(properties, server, server->options, SERVER);
-	if (has_user_mapping(server_oid, role) || has_user_mapping(server_oid, InvalidOid))
-		add_options(properties, server, GetUserMapping(role, server_oid)->options, MAPPING);
+	add_options(properties, server->options, SERVER);
+	if (!is_ambient_denied(server, mapping))
+		add_options(properties, mapping, MAPPING);
 	return properties;
 }

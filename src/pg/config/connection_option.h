@@ -53,11 +53,20 @@ extern void connection_options_validate(List *options, Oid object);
 extern void connection_options_check_catalog(List *options, Oid object,
 											 const char *catalog);
 
+/* Return the user mapping option that enables ambient credentials, or NULL. */
+extern const char *connection_ambient_option(List *options);
+
+/*
+ * Raise an error if the role's user mapping cannot be used with its server,
+ * which has this kind of catalog.  The validator sees only one of the two.
+ */
+extern void connection_check_mapping(Oid server_oid, Oid role, const char *catalog);
+
 /*
  * Return the properties of a server and of the role's user mapping, or else of
  * the PUBLIC mapping, in the current memory context.  A mapping is optional.
- * Raises 42501 if it enables ambient credentials and the server's owner is not
- * a superuser.
+ * One that enables ambient credentials is ignored unless a superuser owns the
+ * server.
  */
 extern Properties *connection_properties(Oid server_oid, Oid role);
 

@@ -57,7 +57,8 @@ options_check_location(const char *name, const char *value)
 	check_not_empty(name, value);
 	path_rules_allow(lake_arena_of(CurrentMemoryContext), &rules,
 					 name_to_lake(value));
-	options_check_file_role(name);
+	if (path_rules_have_local(&rules))
+		options_check_file_role(name);
 }
 
 /* Validate a comma-separated list of locations to read from. */
@@ -69,7 +70,8 @@ check_location_list(const char *name, const char *value)
 	check_not_empty(name, value);
 	options_allow_list(lake_arena_of(CurrentMemoryContext), &rules,
 					   name_to_lake(value));
-	options_check_file_role(name);
+	if (path_rules_have_local(&rules))
+		options_check_file_role(name);
 }
 
 /* Validate a mapping of path prefixes, which can also redirect reads. */
@@ -81,7 +83,8 @@ check_path_map(const char *name, const char *value)
 	check_not_empty(name, value);
 	path_rules_add_map(lake_arena_of(CurrentMemoryContext), &rules,
 					   name_to_lake(value));
-	options_check_file_role(name);
+	if (path_rules_have_local(&rules))
+		options_check_file_role(name);
 }
 
 static void
@@ -118,12 +121,8 @@ check_time(const char *name, const char *value)
 	selector_parse_time(&selector, value);
 }
 
-/*
- * Choosing a table's directory requires pg_write_server_files, because the
- * directory might hold other tables' files.  kind is "option" or "property".
- */
-static void
-check_write_role(const char *kind, const char *name)
+void
+options_check_write_role(const char *kind, const char *name)
 {
 	if (!has_privs_of_role(GetUserId(), ROLE_PG_WRITE_SERVER_FILES))
 		ereport(ERROR,
@@ -142,7 +141,8 @@ check_new_location(const char *name, const char *value)
 	check_not_empty(name, value);
 	path_rules_allow(lake_arena_of(CurrentMemoryContext), &rules,
 					 name_to_lake(value));
-	check_write_role("option", name);
+	if (path_rules_have_local(&rules))
+		options_check_write_role("option", name);
 }
 
 void
@@ -151,11 +151,6 @@ properties_check(const TableFormat *format, int count, const char *const *pairs)
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 
 	format_require_writable(format);
-	for (int i = 0; i < count; i++)
-	{
-		if (format->properties->is_path(pairs[2 * i]))
-			check_write_role("property", pairs[2 * i]);
-	}
 	PG_TRY();
 	{
 		for (int i = 0; i < count; i++)
@@ -299,6 +294,7 @@ throw_unknown_option(const char *name, Oid catalog)
 {
 	NearMatch	match;
 	StringInfoData valid;
+	bool		has_many = false;	/* too many options to list? */
 
 	initStringInfo(&valid);
 	near_match_init(&match, name);
@@ -314,7 +310,7 @@ throw_unknown_option(const char *name, Oid catalog)
 	{
 		if (option->object != catalog)
 			continue;
-		appendStringInfo(&valid, "%s%s", valid.len > 0 ? ", " : "", option->name);
+		has_many = true;
 		near_match_consider(&match, option->name);
 	}
 	ereport(ERROR,
@@ -326,6 +322,7 @@ throw_unknown_option(const char *name, Oid catalog)
 			 errhint("Set this option in a user mapping.") :
 			 match.best != NULL ?
 			 errhint("Perhaps you meant the option \"%s\".", match.best) :
+			 has_many ? 0 :
 			 valid.len > 0 ?
 			 errhint("Valid options in this context are: %s.", valid.data) :
 			 errhint("There are no valid options in this context.")));

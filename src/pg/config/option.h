@@ -81,10 +81,15 @@ extern void options_get_selector(List *options, LakeSelector *selector);
 extern const char **properties_from_json(Datum properties, int *count);
 
 /*
+ * Raise 42501 unless the current user may choose a local directory for a table,
+ * where other tables' files might be.  kind is "option" or "property".
+ */
+extern void options_check_write_role(const char *kind, const char *name);
+
+/*
  * Validates count table properties (key, value, ...) that a user sets.  Throws
- * 22023 for an invalid value, 0A000 for an unsupported property or a read-only
- * format, and 42501 if a property names a directory and the current user may not
- * write server files.
+ * 22023 for an invalid value, and 0A000 for an unsupported property or a
+ * read-only format.  Call access_check_properties() first.
  */
 extern void properties_check(const TableFormat *format, int count,
 							 const char *const *pairs);

@@ -75,7 +75,7 @@ lake_table_open(Oid server_oid, const LakeTableOptions *options, Oid role,
 	LakeRelation relation = {.server_oid = server_oid, .options = options};
 	TableHandle handle;
 
-	lake_relation_connect(&relation, role);
+	lake_relation_connect(&relation, role, InvalidOid);
 	handle = find_metadata(&relation, &newest);
 	lake_relation_move(&relation, &handle);
 	*version = relation_resolve(&relation, &options->selector);

@@ -218,6 +218,7 @@ pending_set_relation(PendingTable *table, const LakeRelation *relation,
 	LakeOpen	how = {
 		.selector = selector,
 		.uncommitted = uncommitted,
+		.user = relation->server->user,
 		.without_columns = true
 	};
 	LakeRelation *kept = lake_relation_create(relation->relid, &how);

@@ -65,11 +65,7 @@ part_var(int column)
 	return makeVar(PARTS_VARNO, column, type, -1, get_typcollation(type), 0);
 }
 
-/*
- * Builds the range table entry for lake.change_parts.  That function checks
- * no privileges, relying on the table's entry in the subquery, and so accepts
- * only calls that are marked with CHANGE_PARTS_FORMAT.
- */
+/* Returns a copy of the call's arguments, with defaults, for the subquery. */
 static List *
 call_arguments(const FuncExpr *call)
 {
@@ -89,10 +85,11 @@ call_arguments(const FuncExpr *call)
 /*
  * Builds the range table entry for lake.change_parts.  CHANGE_PARTS_FORMAT
  * tells that function to skip its privilege check, because the table's entry
- * in the subquery is checked instead.
+ * in the subquery is checked instead.  If the table is read as another role,
+ * that role follows the declared arguments, where no user can supply it.
  */
 static RangeTblEntry *
-make_parts(const FuncExpr *call, Oid relid, List *args, const char *alias)
+make_parts(const FuncExpr *call, Oid relid, Oid user, List *args, const char *alias)
 {
 	static const Oid types[] = {REGCLASSOID, INT8OID, INT8OID, TEXTARRAYOID,
 	BOOLOID};
@@ -105,6 +102,10 @@ make_parts(const FuncExpr *call, Oid relid, List *args, const char *alias)
 											 ObjectIdGetDatum(relid), false,
 											 true));
 
+	if (OidIsValid(user))
+		args = lappend(list_copy(args),
+					   makeConst(REGROLEOID, -1, InvalidOid, sizeof(Oid),
+								 ObjectIdGetDatum(user), false, true));
 	part->funcexpr = (Node *)
 		makeFuncExpr(function, RECORDOID,
 					 list_concat(table, list_copy_tail(args, ARGUMENT_FROM)),
@@ -257,12 +258,12 @@ changelog_convert_call(RangeTblEntry *rte, const FuncExpr *call,
 	compat_copy_reader(table, rte);
 	query->commandType = CMD_SELECT;
 	query->canSetTag = true;
-	query->rtable = list_make2(make_parts(call, relid, args,
-										  rte->eref->aliasname), table);
 	compat_require_select(query, table,
 						  bms_make_singleton(InvalidAttrNumber -
 											 FirstLowInvalidHeapAttributeNumber),
 						  view_owner);
+	query->rtable = list_make2(make_parts(call, relid, compat_check_as_user(query, table),
+										  args, rte->eref->aliasname), table);
 	query->jointree = makeFromExpr(list_make2(make_reference(PARTS_VARNO),
 											  make_reference(TABLE_VARNO)),
 								   NULL);

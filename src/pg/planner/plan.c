@@ -98,10 +98,10 @@ is_target(const PlannerInfo *root, const RelOptInfo *rel)
  * its value cannot be estimated, the current version is used.
  */
 static LakeRelation *
-open_relation(PlannerInfo *root, Oid relid, Expr *expr)
+open_relation(PlannerInfo *root, Oid relid, Oid user, Expr *expr)
 {
 	LakeSelector selector = {LAKE_SELECT_CURRENT};
-	LakeOpen	options = {0};
+	LakeOpen	options = {.user = user};
 
 	if (expr == NULL)
 		return lake_relation_open(relid, &options);
@@ -136,11 +136,11 @@ known_value(PlannerInfo *root, Expr *expr, int64 *value)
 
 /* Opens the table for lake.changes, using the snapshot IDs if known. */
 static void
-open_changelog(PlannerInfo *root, Oid relid, LakePlan *plan,
-			   Expr *from, Expr *to)
+open_changelog(PlannerInfo *root, Oid relid, Oid user, LakePlan *plan,
+						Expr *from, Expr *to)
 {
 	LakeSelector selector = {LAKE_SELECT_SNAPSHOT};
-	LakeOpen	options = {.any_version = true};
+	LakeOpen	options = {.any_version = true, .user = user};
 	int64		before;
 
 	if (known_value(root, to, &selector.snapshot_id))
@@ -243,9 +243,9 @@ lakeGetForeignRelSize(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 	plan->selector = time_travel_selector(rte);
 	plan->selector_function = time_travel_function(rte);
 	if (changelog_bounds(rte, &from, &to))
-		open_changelog(root, relid, plan, from, to);
+		open_changelog(root, relid, baserel->userid, plan, from, to);
 	else
-		plan->relation = open_relation(root, relid, plan->selector);
+		plan->relation = open_relation(root, relid, baserel->userid, plan->selector);
 	baserel->fdw_private = plan;
 	lake_context_push(&errctx, "planning a scan of", plan->relation->name);
 	not_null_prepare_quals(baserel);

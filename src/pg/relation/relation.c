@@ -30,6 +30,7 @@
 #include "pg/catalog/registry.h"
 #include "pg/config/option.h"
 #include "pg/config/selector.h"
+#include "pg/relation/access.h"
 #include "pg/relation/column_binding.h"
 #include "pg/relation/pin.h"
 #include "pg/relation/privilege.h"
@@ -72,32 +73,18 @@ check_mapping(const ForeignServer *server, const LakeServerOptions *options,
 			 errhint("Make the role a member of the server owner's role, or set the server's mapping option to 'usage'.")));
 }
 
-/*
- * Files are read with the privileges of the server's owner.  The querying user
- * needs only privileges on the foreign table.
- */
-static void
-check_server_owner(const ForeignServer *server)
-{
-	if (!has_privs_of_role(server->owner, ROLE_PG_READ_SERVER_FILES))
-		ereport(ERROR,
-				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("owner \"%s\" of server \"%s\" is not allowed to read files",
-						GetUserNameFromId(server->owner, false),
-						server->servername),
-				 errhint("Grant role \"%s\" to the server's owner.", "pg_read_server_files")));
-}
-
 ObjectStore *
 lake_server_store(Oid server_oid, Oid role)
 {
 	ForeignServer *server = GetForeignServer(server_oid);
 	LakeServerOptions options;
+	ObjectStore *store;
 
 	options_get_server(server_oid, &options);
 	check_mapping(server, &options, role);
-	check_server_owner(server);
-	return lake_store_create(&options, NULL);
+	store = lake_store_create(&options, NULL);
+	access_check_store(&options, store);
+	return store;
 }
 
 ObjectStore *
@@ -106,7 +93,8 @@ lake_writing_store(Oid server_oid, Oid role)
 	ForeignServer *server = GetForeignServer(server_oid);
 	ObjectStore *store = lake_server_store(server_oid, role);
 
-	if (!has_privs_of_role(server->owner, ROLE_PG_WRITE_SERVER_FILES))
+	if (path_rules_have_local(store->rules) &&
+		!has_privs_of_role(server->owner, ROLE_PG_WRITE_SERVER_FILES))
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("owner \"%s\" of server \"%s\" is not allowed to write files",
@@ -150,18 +138,22 @@ relation_pins_by_snapshot(const LakeRelation *relation)
 }
 
 void
-lake_relation_connect(LakeRelation *relation, Oid role)
+lake_relation_connect(LakeRelation *relation, Oid role, Oid user)
 {
 	ForeignServer *foreign = GetForeignServer(relation->server_oid);
 	LakeServerOptions *server = palloc(sizeof *server);
 
 	options_get_server(relation->server_oid, server);
 	check_mapping(foreign, server, role);
-	check_server_owner(foreign);
+	access_check_table(server, relation->options, role);
+	if (OidIsValid(user))
+		server->user = user;
 	relation->server = server;
 	relation->key = lake_table_key(server, relation->options);
 	relation->store = lake_store_create(server, relation->options);
+	access_check_store(server, relation->store);
 	relation->catalog = registry_catalog(server, relation->options, relation->store);
+	relation->access = access_register(relation->key, relation->catalog);
 }
 
 void
@@ -175,6 +167,8 @@ lake_relation_move(LakeRelation *relation, const TableHandle *handle)
 		pstrdup(handle->storage_config);
 	relation->table = metadata_cache_open(relation->store, handle,
 										  CurrentMemoryContext);
+	access_check_version(relation->key, relation->access, catalog,
+						 options_ident(relation->options), relation->table);
 }
 
 TableHandle
@@ -282,7 +276,7 @@ lake_relation_create(Oid relid, const LakeOpen *how)
 	relation->server_oid = server_oid;
 	relation->options = options;
 	choose_selector(&relation->selector, relid, how, options);
-	lake_relation_connect(relation, rel->rd_rel->relowner);
+	lake_relation_connect(relation, rel->rd_rel->relowner, how->user);
 	relation->store->uncommitted = how->uncommitted;
 	lake_context_pop(&error_context);
 	table_close(rel, NoLock);

@@ -37,6 +37,7 @@ struct LakeRelation
 	const char *name;			/* schema-qualified, for messages */
 	ObjectStore *store;			/* enforces this table's path rules */
 	Catalog    *catalog;		/* uses store */
+	const char *access;			/* its credentials; see access_register() */
 	const char *storage_config; /* see TableHandle */
 	const LakeTable *table;
 	CommittedVersion committed; /* the committed version that table builds on */
@@ -91,6 +92,9 @@ typedef struct LakeOpen
 
 	/* The files that handle needs, if that version is not committed yet. */
 	UncommittedFiles *uncommitted;
+
+	/* The role whose user mapping applies, or InvalidOid for the current user. */
+	Oid			user;
 } LakeOpen;
 
 /* The error context of all steps of lake_relation_open(). */
@@ -106,8 +110,9 @@ extern LakeRelation *lake_relation_create(Oid relid, const LakeOpen *how);
 /*
  * Given server_oid and options, sets the relation's server, key, store and
  * catalog.  Raises 42501 under the same conditions as lake_server_store().
+ * For user, see LakeOpen.
  */
-extern void lake_relation_connect(LakeRelation *relation, Oid role);
+extern void lake_relation_connect(LakeRelation *relation, Oid role, Oid user);
 
 /*
  * The last step of opening: loads the metadata that handle identifies,
@@ -166,14 +171,14 @@ extern const LakeTable *lake_metadata_open(Oid server_oid,
 
 /*
  * Creates a store with the server's path rules in the current memory context.
- * Raises 42501 unless the role is allowed to map the server's tables and the
- * server's owner has the privileges of pg_read_server_files.
+ * Raises 42501 unless the role is allowed to map the server's tables, and the
+ * errors of access_check_store().  The current user's mapping applies.
  */
 extern ObjectStore *lake_server_store(Oid server_oid, Oid role);
 
 /*
  * Like lake_server_store(), but for writing.  The store syncs files if fsync
- * is on.  Also raises 42501 unless the server's owner has the privileges of
+ * is on.  Also raises 42501 if the server has local locations and its owner lacks
  * pg_write_server_files, and the errors of catalog_identity_check_write().
  */
 extern ObjectStore *lake_writing_store(Oid server_oid, Oid role);

@@ -50,7 +50,7 @@ check_writable(const LakeRelation *relation, PendingUse use)
 				 errmsg("cannot %s an old version of foreign table \"%s\"",
 						action, relation->name),
 				 errhint("Reset lakefdw.as_of, lakefdw.branch and the table's options snapshot_id, as_of_timestamp and ref.")));
-	if (use != PENDING_LOCK &&
+	if (use != PENDING_LOCK && path_rules_have_local(relation->store->rules) &&
 		!has_privs_of_role(relation->server->owner,
 						   ROLE_PG_WRITE_SERVER_FILES))
 		ereport(ERROR,
@@ -100,7 +100,8 @@ adopt_version(PendingTable *table, const LakeRelation *relation, PendingUse use)
 
 	if (pending_is_blank(table))
 	{
-		if (!is_moved && table->relation->relid == relation->relid)
+		if (!is_moved && table->relation->relid == relation->relid &&
+			strcmp(table->relation->access, relation->access) == 0)
 			return;
 		pending_set_relation(table, relation, &relation->selector);
 		pending_reset_layout(table);
@@ -232,6 +233,21 @@ check_catalog(PendingTable *table)
 	table->is_checked = true;
 }
 
+/*
+ * A table's changes are committed together, with the credentials of its log.
+ * Credentials that might not be allowed to write must not add to them.
+ */
+static void
+check_same_access(const PendingTable *table, const LakeRelation *relation)
+{
+	if (!pending_is_blank(table) && strcmp(table->relation->access, relation->access) != 0)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot change foreign table \"%s\" with different credentials in one transaction",
+						relation->name),
+				 errdetail("The transaction has changed or locked the lake table using other server or user mapping options.")));
+}
+
 PendingTable *
 pending_begin(const LakeRelation *relation, PendingUse use)
 {
@@ -245,6 +261,7 @@ pending_begin(const LakeRelation *relation, PendingUse use)
 		table = pending_create(relation, NULL);
 		dlist_push_tail(&pending_tables, &table->node);
 	}
+	check_same_access(table, relation);
 	pending_check_table(table, relation->table, false);
 	if (!table->extent.is_pinned)
 		adopt_version(table, relation, use);

@@ -38,6 +38,7 @@
 #include "pg/transaction/lock.h"
 #include "pg/transaction/lock_wait.h"
 #include "pg/util/autocommit.h"
+#include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
@@ -143,10 +144,11 @@ advance_to(const LakeRelation *relation, Snapshot snapshot, const TableHandle *l
 }
 
 static LakeRelation *
-open_at(Oid relid, Snapshot snapshot)
+open_at(Oid relid, Oid user, Snapshot snapshot)
 {
 	LakeOpen	how = {
 		.snapshot = snapshot,
+		.user = user,
 		.without_columns = true
 	};
 
@@ -160,7 +162,7 @@ lock_check_snapshot(Oid relid)
 
 	if (!IsolationUsesXactSnapshot())
 		return;
-	relation = open_at(relid, GetTransactionSnapshot());
+	relation = open_at(relid, GetUserId(), GetTransactionSnapshot());
 	if (!relation->catalog->ops->immutable)
 		check_unchanged(relation, latest_version(relation));
 }
@@ -233,7 +235,7 @@ lock_exclusively(const LakeRelation *relation, bool nowait)
 void
 lock_lake_table(Oid relid, bool nowait)
 {
-	lock_exclusively(open_at(relid, GetActiveSnapshot()), nowait);
+	lock_exclusively(open_at(relid, GetUserId(), GetActiveSnapshot()), nowait);
 }
 
 static int
@@ -249,7 +251,7 @@ lock_lake_tables(List *relids)
 	ListCell   *cell;
 
 	foreach(cell, relids)
-		relations = lappend(relations, open_at(lfirst_oid(cell),
+		relations = lappend(relations, open_at(lfirst_oid(cell), GetUserId(),
 											   GetActiveSnapshot()));
 	/* Use the order in which commits lock, to avoid deadlocks with them. */
 	list_sort(relations, compare_keys);
@@ -273,7 +275,7 @@ lock_version(Snapshot snapshot, LakeRelation *relation, bool nowait,
 	if (use == PENDING_INSERT)
 		return;
 	if (advance_to(relation, snapshot, latest))
-		relation = open_at(relation->relid, snapshot);
+		relation = open_at(relation->relid, relation->server->user, snapshot);
 	(void) pending_begin(relation, use);
 }
 
@@ -318,7 +320,9 @@ lock_targets(const QueryDesc *query)
 		const RangeTblEntry *rte = rt_fetch(lfirst_int(cell), plan->rtable);
 
 		if (is_lake_entry(rte))
-			lock_version(query->snapshot, open_at(rte->relid, query->snapshot),
+			lock_version(query->snapshot,
+						 open_at(rte->relid, compat_plan_user(plan, lfirst_int(cell)),
+								 query->snapshot),
 						 false, use_of_command(plan->commandType));
 	}
 }
@@ -346,7 +350,7 @@ process_row_marks(const QueryDesc *query)
 					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					 errmsg("SKIP LOCKED is not supported on lake tables"),
 					 errdetail("Rows of lake tables are not locked individually.")));
-		relation = open_at(rte->relid, query->snapshot);
+		relation = open_at(rte->relid, compat_plan_user(plan, mark->rti), query->snapshot);
 		if (lake_write_lock)
 			lock_version(query->snapshot, relation,
 						 mark->waitPolicy == LockWaitError, PENDING_LOCK);

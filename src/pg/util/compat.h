@@ -244,6 +244,66 @@ compat_check_as_user(const Query *query, RangeTblEntry *rte)
 #endif
 }
 
+/* Like compat_check_as_user(), for a range table entry of a finished plan. */
+static inline Oid
+compat_plan_user(const PlannedStmt *plan, Index rtindex)
+{
+	RangeTblEntry *rte = list_nth(plan->rtable, rtindex - 1);
+#if PG_VERSION_NUM >= 160000
+	ListCell   *cell;
+
+	if (rte->perminfoindex != 0)
+		return getRTEPermissionInfo(plan->permInfos, rte)->checkAsUser;
+	foreach(cell, plan->appendRelations)
+	{
+		const AppendRelInfo *member = lfirst(cell);
+
+		if (member->child_relid == rtindex)
+			return compat_plan_user(plan, member->parent_relid);
+	}
+	return InvalidOid;
+#else
+	return rte->checkAsUser;
+#endif
+}
+
+/* The role that a scan accesses its table as. */
+static inline Oid
+compat_scan_user(const ForeignScanState *node)
+{
+	const ForeignScan *plan = (const ForeignScan *) node->ss.ps.plan;
+#if PG_VERSION_NUM >= 160000
+	Oid			user = plan->checkAsUser;
+#else
+	Oid			user = InvalidOid;
+
+	for (int i = -1; (i = bms_next_member(plan->fs_relids, i)) >= 0;)
+	{
+		const RangeTblEntry *rte = exec_rt_fetch(i, node->ss.ps.state);
+
+		if (rte->rtekind == RTE_RELATION && rte->relkind == RELKIND_FOREIGN_TABLE)
+			user = rte->checkAsUser;
+	}
+#endif
+	return OidIsValid(user) ? user : GetUserId();
+}
+
+/* The role that a result relation is written as. */
+static inline Oid
+compat_result_user(ResultRelInfo *result, EState *estate)
+{
+#if PG_VERSION_NUM >= 160000
+	return ExecGetResultRelCheckAsUser(result, estate);
+#else
+	/* A partition that rows are routed to has no range table entry. */
+	Index		rtindex = result->ri_RangeTableIndex != 0 ? result->ri_RangeTableIndex :
+		result->ri_RootResultRelInfo->ri_RangeTableIndex;
+	Oid			user = exec_rt_fetch(rtindex, estate)->checkAsUser;
+
+	return OidIsValid(user) ? user : GetUserId();
+#endif
+}
+
 /* Replace join alias Vars with references to the join's inputs. */
 static inline Node *
 compat_flatten_join_alias_vars(PlannerInfo *root, Node *node)

@@ -24,6 +24,7 @@
 #include "pg/pending/statement_target.h"
 #include "pg/pushdown/plan_private.h"
 #include "pg/relation/relation.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/task.h"
 
@@ -79,7 +80,8 @@ lakeBeginDirectModify(ForeignScanState *node, int eflags)
 	MemoryContext caller = MemoryContextSwitchTo(estate->es_query_cxt);
 
 	if ((eflags & EXEC_FLAG_EXPLAIN_ONLY) == 0)
-		modify_begin_direct_delete(node->ss.ss_currentRelation, estate);
+		modify_begin_direct_delete(node->ss.ss_currentRelation,
+								   compat_scan_user(node), estate);
 	MemoryContextSwitchTo(caller);
 	lakeBeginForeignScan(node, eflags);
 }

@@ -49,6 +49,7 @@
 #include "pg/transaction/begin_write.h"
 #include "pg/transaction/lock.h"
 #include "pg/util/autocommit.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/changes.h"
 #include "types/row_buffer.h"
@@ -163,13 +164,14 @@ modify_init(void)
 {
 	CacheRegisterRelcacheCallback(relcache_callback, 0);
 	CacheRegisterSyscacheCallback(FOREIGNSERVEROID, syscache_callback, 0);
+	CacheRegisterSyscacheCallback(USERMAPPINGOID, syscache_callback, 0);
 	CacheRegisterSyscacheCallback(AUTHOID, syscache_callback, 0);
 	CacheRegisterSyscacheCallback(AUTHMEMMEMROLE, syscache_callback, 0);
 }
 
 /* Returns a cached inserter, or NULL. Discards stale entries on the way. */
 static Inserter *
-find_inserter(Oid relid)
+find_inserter(Oid relid, Oid user)
 {
 	dlist_iter	iter;
 
@@ -186,7 +188,8 @@ find_inserter(Oid relid)
 
 			if (inserter->generation == generation)
 			{
-				if (inserter->relid == relid && !inserter->is_for_settings)
+				if (inserter->relid == relid && !inserter->is_for_settings &&
+					inserter->relation->server->user == user)
 					return inserter;
 				link = &inserter->next;
 				continue;
@@ -204,14 +207,14 @@ find_inserter(Oid relid)
  * success, so that an error does not leak it.
  */
 static Inserter *
-create_inserter(Oid relid, Snapshot snapshot)
+create_inserter(Oid relid, Oid user, Snapshot snapshot)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext,
 												  "lake inserter",
 												  ALLOCSET_SMALL_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
 	Inserter   *inserter = palloc0(sizeof *inserter);
-	LakeOpen	open_options = {.snapshot = snapshot};
+	LakeOpen	open_options = {.snapshot = snapshot, .user = user};
 
 	inserter->relid = relid;
 	inserter->context = context;
@@ -238,28 +241,28 @@ create_inserter(Oid relid, Snapshot snapshot)
  * detects that and drops them.
  */
 static Inserter *
-get_inserter(Oid relid, Snapshot snapshot)
+get_inserter(Oid relid, Oid user, Snapshot snapshot)
 {
-	Inserter   *inserter = find_inserter(relid);
+	Inserter   *inserter = find_inserter(relid, user);
 
 	if (inserter != NULL && !pending_has_rows(inserter->table))
 	{
-		LakeOpen	open_options = {.snapshot = snapshot, .without_columns = true};
+		LakeOpen	open_options = {.snapshot = snapshot, .user = user, .without_columns = true};
 
 		(void) pending_begin(lake_relation_open(relid, &open_options), PENDING_INSERT);
-		inserter = find_inserter(relid);
+		inserter = find_inserter(relid, user);
 	}
-	return inserter != NULL ? inserter : create_inserter(relid, snapshot);
+	return inserter != NULL ? inserter : create_inserter(relid, user, snapshot);
 }
 
 /* ---- executor startup ---- */
 
 /* Opens a table for UPDATE, DELETE or TRUNCATE. */
 static LakeModify *
-create_modify(Relation rel, Snapshot snapshot, PendingUse use)
+create_modify(Relation rel, Oid user, Snapshot snapshot, PendingUse use)
 {
 	LakeModify *modify = palloc0(sizeof *modify);
-	LakeOpen	open_options = {.snapshot = snapshot};
+	LakeOpen	open_options = {.snapshot = snapshot, .user = user};
 
 	modify->relation = lake_relation_open(RelationGetRelid(rel), &open_options);
 	if (use == PENDING_TRUNCATE)
@@ -318,9 +321,9 @@ check_delete(const LakeModify *modify)
 }
 
 void
-modify_begin_direct_delete(Relation rel, EState *estate)
+modify_begin_direct_delete(Relation rel, Oid user, EState *estate)
 {
-	LakeModify *modify = create_modify(rel, estate->es_snapshot, PENDING_DELETE);
+	LakeModify *modify = create_modify(rel, user, estate->es_snapshot, PENDING_DELETE);
 
 	check_delete(modify);
 	(void) statement_target(estate, modify->table);
@@ -397,7 +400,7 @@ lakeBeginForeignModify(ModifyTableState *state, ResultRelInfo *result,
 		return;
 	}
 	caller = MemoryContextSwitchTo(estate->es_query_cxt);
-	modify = create_modify(rel, estate->es_snapshot,
+	modify = create_modify(rel, compat_result_user(result, estate), estate->es_snapshot,
 						   state->operation == CMD_UPDATE ?
 						   PENDING_UPDATE : PENDING_DELETE);
 	system_columns_check_triggers(result, state->operation == CMD_UPDATE ?
@@ -430,7 +433,8 @@ lakeBeginForeignInsert(ModifyTableState *state, ResultRelInfo *result)
 	MemoryContext caller = MemoryContextSwitchTo(estate->es_query_cxt);
 	Oid			relid = RelationGetRelid(result->ri_RelationDesc);
 	LakeModify *modify = result->ri_FdwState;
-	Inserter   *inserter = get_inserter(relid, estate->es_snapshot != NULL ?
+	Inserter   *inserter = get_inserter(relid, compat_result_user(result, estate),
+										estate->es_snapshot != NULL ?
 										estate->es_snapshot :
 										GetActiveSnapshot());
 
@@ -566,7 +570,7 @@ lakeExecForeignTruncate(List *relations, DropBehavior behavior,
 	PushActiveSnapshot(GetTransactionSnapshot());
 	foreach(cell, relations)
 	{
-		LakeModify *modify = create_modify(lfirst(cell), GetActiveSnapshot(),
+		LakeModify *modify = create_modify(lfirst(cell), GetUserId(), GetActiveSnapshot(),
 										   PENDING_TRUNCATE);
 
 		/*

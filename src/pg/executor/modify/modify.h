@@ -12,7 +12,7 @@
  * Registers rel as the target of a direct DELETE.  Raises an error if rows
  * cannot be deleted from it.  Must be called in the query's memory context.
  */
-extern void modify_begin_direct_delete(Relation rel, EState *estate);
+extern void modify_begin_direct_delete(Relation rel, Oid user, EState *estate);
 
 /* Registers the callbacks that invalidate cached insert state. */
 extern void modify_init(void);

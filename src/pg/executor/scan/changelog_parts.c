@@ -35,7 +35,7 @@ static const char *const kind_names[CHANGE_KINDS] = {
  * Opens the table at snapshot *to, or at its default version if to is NULL.
  */
 static LakeRelation *
-open_relation(Oid relid, const int64 *to)
+open_relation(Oid relid, Oid user, const int64 *to)
 {
 	LakeSelector selector = {LAKE_SELECT_SNAPSHOT};
 
@@ -45,6 +45,7 @@ open_relation(Oid relid, const int64 *to)
 	 */
 	LakeOpen	options = {
 		.snapshot = GetActiveSnapshot(),
+		.user = user,
 		.any_version = true
 	};
 
@@ -225,7 +226,7 @@ add_parts(List *rows, const LakeRelation *relation, const LineageStep *step,
 List *
 changelog_list_parts(const ChangeRequest *request)
 {
-	const LakeRelation *relation = open_relation(request->relid, request->to);
+	const LakeRelation *relation = open_relation(request->relid, request->user, request->to);
 	SnapshotLineage lineage = find_lineage(relation, request->from);
 	List	   *identifiers = request->identifiers != NULL ?
 		named_identifiers(relation, request->identifiers) :

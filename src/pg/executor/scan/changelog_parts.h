@@ -10,6 +10,7 @@
 typedef struct ChangeRequest
 {
 	Oid			relid;
+	Oid			user;			/* see LakeOpen */
 	const int64 *from;			/* start snapshot; NULL for an empty table */
 	const int64 *to;			/* end snapshot, or NULL for the default */
 	struct ArrayType *identifiers;	/* column names, or NULL for default */

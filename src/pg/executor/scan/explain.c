@@ -156,6 +156,7 @@ static void
 explain_execution(const LakeScan *scan, ExplainState *es)
 {
 	TaskReaderCounters counters = scan_counters(scan);
+	IoCounters	io = scan_io(scan);
 
 	ExplainPropertyInteger("Row Groups Total", NULL,
 						   counters.row_groups_total, es);
@@ -168,7 +169,14 @@ explain_execution(const LakeScan *scan, ExplainState *es)
 	ExplainPropertyInteger("Bytes Read", NULL, scan_bytes_read(scan), es);
 	ExplainPropertyInteger("Rows Removed By Deletes", NULL,
 						   counters.rows_deleted, es);
-	ExplainPropertyInteger("Cache Hits", NULL, scan_cache_hits(scan), es);
+	ExplainPropertyInteger("Cache Hits", NULL, io.cache_hits, es);
+	if (scan->relation->access[0] == '\0')
+		return;					/* only local files */
+	ExplainPropertyInteger("Requests", NULL, io.requests, es);
+	ExplainPropertyInteger("Retries", NULL, io.retries, es);
+	ExplainPropertyInteger("Bytes Received", NULL, io.bytes_received, es);
+	if (es->timing)
+		ExplainPropertyFloat("Request Wait Time", "ms", (double) io.wait_us / 1000.0, 3, es);
 }
 
 /*

@@ -19,6 +19,7 @@
 
 #include "base/hash.h"
 #include "data/read/task_reader.h"
+#include "pg/catalog/io_stats.h"
 #include "pg/catalog/registry.h"
 #include "pg/executor/scan/parallel.h"
 #include "pg/executor/scan/scan_bind.h"
@@ -39,6 +40,7 @@ struct ParallelScan
 
 	/* Set by the leader before workers start */
 	char		format[NAMEDATALEN];	/* name of the table format */
+	Oid			server_oid;
 	int			process_count;
 	int64		min_split_size;
 	LakeSelector selector;		/* the ref name is stored in texts */
@@ -49,7 +51,8 @@ struct ParallelScan
 	bool		has_checksum;
 	uint64		checksum;		/* checksum from the first process */
 	TaskReaderCounters counters;	/* totals of finished workers */
-	uint64		bytes_read;		/* data bytes read by finished workers */
+	IoCounters	io;				/* their I/O */
+	uint64		plan_bytes;		/* the part of it that was for metadata */
 
 	char		texts[FLEXIBLE_ARRAY_MEMBER];	/* packed handle, ref name */
 };
@@ -155,7 +158,10 @@ collect_counters(dsm_segment *segment, Datum arg)
 	LakeScan   *scan = (LakeScan *) DatumGetPointer(arg);
 
 	scan_add_counters(&scan->counters, &scan->parallel->counters);
-	scan->bytes_before += scan->parallel->bytes_read;
+	io_counters_add(&scan->io_before, &scan->parallel->io);
+	scan->plan_bytes += scan->parallel->plan_bytes;
+	if (!io_stats_are_shared())
+		io_stats_add(scan->parallel->server_oid, &scan->parallel->io);
 	scan->parallel = NULL;
 	scan->segment = NULL;
 }
@@ -260,6 +266,7 @@ lakeInitializeDSMForeignScan(ForeignScanState *node, ParallelContext *context,
 	memset(parallel, 0, offsetof(ParallelScan, texts));
 	pg_atomic_init_u64(&parallel->next_split, 0);
 	SpinLockInit(&parallel->mutex);
+	parallel->server_oid = scan->relation->server_oid;
 	parallel->process_count = context->nworkers + 1;
 	parallel->min_split_size = split_min_bytes();
 	put_handle(parallel, scan);
@@ -317,13 +324,16 @@ lakeShutdownForeignScan(ForeignScanState *node)
 	LakeScan   *scan = node->fdw_state;
 	ParallelScan *parallel = scan->parallel;
 	TaskReaderCounters counters;
+	IoCounters	io;
 
 	if (!IsParallelWorker() || parallel == NULL || scan->has_reported)
 		return;
 	counters = scan_counters(scan);
+	io = scan_io(scan);
 	SpinLockAcquire(&parallel->mutex);
 	scan_add_counters(&parallel->counters, &counters);
-	parallel->bytes_read += scan_bytes_read(scan);
+	io_counters_add(&parallel->io, &io);
+	parallel->plan_bytes += scan->plan_bytes;
 	SpinLockRelease(&parallel->mutex);
 	scan->has_reported = true;
 }

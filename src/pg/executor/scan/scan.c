@@ -300,6 +300,7 @@ lakeBeginForeignScan(ForeignScanState *node, int eflags)
 	old_context = MemoryContextSwitchTo(context);
 	scan = palloc0(sizeof *scan);
 	scan->node = node;
+	scan->user = compat_scan_user(node);
 	scan->context = context;
 	scan->open_context = AllocSetContextCreate(context, "lake scan version",
 											   ALLOCSET_DEFAULT_SIZES);

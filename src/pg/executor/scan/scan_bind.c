@@ -338,7 +338,8 @@ scan_open_version(LakeScan *scan, const LakeSelector *selector,
 	LakeOpen	options = {
 		.snapshot = scan->node->ss.ps.state->es_snapshot,
 		.selector = selector,
-		.handle = handle
+		.handle = handle,
+		.user = scan->user
 	};
 	MemoryContext old_context = MemoryContextSwitchTo(scan->open_context);
 	LakeRelation *relation;
@@ -359,8 +360,7 @@ static void
 close_relation(LakeScan *scan)
 {
 	scan_unbind(scan);
-	scan->bytes_before += scan->relation->store->counters.bytes_read;
-	scan->hits_before = scan_cache_hits(scan);
+	scan->io_before = scan_io(scan);
 	scan->relation = NULL;
 	scan->title = NULL;
 	scan->converters = NULL;

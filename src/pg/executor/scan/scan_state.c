@@ -27,19 +27,18 @@ scan_counters(const LakeScan *scan)
 	return sum;
 }
 
-uint64
-scan_bytes_read(const LakeScan *scan)
+IoCounters
+scan_io(const LakeScan *scan)
 {
-	uint64		bytes = scan->bytes_before;
+	IoCounters	sum = scan->io_before;
 
 	if (scan->relation != NULL)
-		bytes += scan->relation->store->counters.bytes_read;
-	return bytes - scan->plan_bytes;
+		io_counters_add(&sum, &scan->relation->store->counters);
+	return sum;
 }
 
 uint64
-scan_cache_hits(const LakeScan *scan)
+scan_bytes_read(const LakeScan *scan)
 {
-	return scan->hits_before +
-		(scan->relation == NULL ? 0 : scan->relation->store->counters.cache_hits);
+	return scan_io(scan).bytes_read - scan->plan_bytes;
 }

@@ -61,6 +61,7 @@ typedef struct LakeScan
 	Bitmapset  *selector_params;
 	bool		selector_is_deferred;	/* not known at executor startup */
 	bool		selector_is_stale;	/* a rescan may have changed it */
+	Oid			user;			/* role whose user mapping applies */
 	ChangelogScan *changes;		/* NULL unless the scan is for lake.changes */
 	struct ScanFeed *feed;		/* outer plan of a changelog join, or NULL */
 
@@ -120,8 +121,7 @@ typedef struct LakeScan
 
 	/* Totals over all rescans, for EXPLAIN ANALYZE */
 	TaskReaderCounters counters;	/* totals of previous readers */
-	uint64		bytes_before;	/* bytes read by workers and closed versions */
-	uint64		hits_before;	/* cache hits of closed versions */
+	IoCounters	io_before;		/* of workers and closed versions */
 	uint64		plan_bytes;		/* bytes read from metadata and manifests */
 } LakeScan;
 
@@ -152,7 +152,7 @@ extern void scan_add_counters(TaskReaderCounters *sum,
 /* Returns the number of bytes read from data and delete files. */
 extern uint64 scan_bytes_read(const LakeScan *scan);
 
-/* Returns the number of metadata reads that were served from the cache. */
-extern uint64 scan_cache_hits(const LakeScan *scan);
+/* Returns the I/O of the scan and its finished workers, including metadata. */
+extern IoCounters scan_io(const LakeScan *scan);
 
 #endif							/* LAKE_SCAN_STATE_H */

@@ -99,6 +99,7 @@ lakefdw_change_parts(PG_FUNCTION_ARGS)
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("lake.change_parts cannot be called"));
 	request.relid = PG_GETARG_OID(0);
+	request.user = PG_NARGS() > 5 ? PG_GETARG_OID(5) : InvalidOid;
 	InitMaterializedSRF(fcinfo, 0);
 	foreach(cell, changelog_list_parts(&request))
 	{

@@ -155,10 +155,11 @@ enum
 };
 
 static void
-check_file_privilege(void)
+check_file_privilege(const ObjectStore *store)
 {
 	/* Require the same role as for the metadata_location option. */
-	if (!has_privs_of_role(GetUserId(), ROLE_PG_READ_SERVER_FILES))
+	if (path_rules_have_local(store->rules) &&
+		!has_privs_of_role(GetUserId(), ROLE_PG_READ_SERVER_FILES))
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("permission denied to register a table"),
@@ -281,9 +282,9 @@ lakefdw_register_table(PG_FUNCTION_ARGS)
 	arguments_require(fcinfo, 3);
 	change_check_command("lake.register_table()");
 	server = get_own_server(NameStr(*PG_GETARG_NAME(0)));
-	check_file_privilege();
 	options_get_server(server->serverid, &options);
 	catalog = registry_open_server(server->serverid, NULL);
+	check_file_privilege(catalog->store);
 	if (catalog->ops->register_table == NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),

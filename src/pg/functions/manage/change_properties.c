@@ -12,6 +12,7 @@
 #include "pg/cleanup/ownership.h"
 #include "pg/config/option.h"
 #include "pg/functions/manage/change_table.h"
+#include "pg/relation/access.h"
 #include "pg/relation/relation.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/compat.h"
@@ -44,6 +45,8 @@ lakefdw_set_properties(PG_FUNCTION_ARGS)
 	int			count;
 	const char **pairs = properties_from_json(PG_GETARG_DATUM(1), &count);
 
+	access_check_properties(relation->server, relation->store,
+							relation->table->format, count, pairs);
 	properties_check(relation->table->format, count, pairs);
 	check_new_directories(relation, count, pairs);
 	property_change_add(relation, count, pairs);

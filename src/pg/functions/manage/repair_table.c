@@ -26,6 +26,7 @@
 #include "pg/functions/arguments.h"
 #include "pg/functions/manage/catalog_functions.h"
 #include "pg/functions/manage/change_table.h"
+#include "pg/relation/access.h"
 #include "pg/relation/commit_stats.h"
 #include "pg/relation/relation.h"
 #include "pg/transaction/lock_wait.h"
@@ -281,6 +282,7 @@ open_entry(Repair *repair, const ForeignServer *server, const char *ident)
 	repair->relation.key = lake_table_key(catalog, options);
 	repair->relation.store = lake_writing_store(server->serverid, GetUserId());
 	repair->relation.catalog = registry_catalog(catalog, NULL, repair->relation.store);
+	repair->relation.access = access_register(repair->relation.key, repair->relation.catalog);
 	ownership_lock(OWNERSHIP_ADOPT);
 	if (!ops->load_table(repair->relation.catalog, repair->arena, entry, NULL,
 						 &repair->broken))

@@ -1,0 +1,34 @@
+/*
+ * Per-server I/O statistics, as shown by lake.stat_io.
+ */
+#ifndef LAKE_IO_STATS_H
+#define LAKE_IO_STATS_H
+
+#include "io/io_counters.h"
+
+typedef struct IoStatsEntry
+{
+	Oid			database;
+	Oid			server;
+	IoCounters	counters;
+} IoStatsEntry;
+
+/* Requests shared memory if the library is being preloaded. */
+extern void io_stats_init(void);
+
+/* Do the statistics cover all processes, rather than only this one? */
+extern bool io_stats_are_shared(void);
+
+/* Adds to the statistics of a server.  Never raises an error. */
+extern void io_stats_add(Oid server_oid, const IoCounters *counters);
+
+/*
+ * Calls io_stats_add() when the current memory context, which must own
+ * counters, is reset.
+ */
+extern void io_stats_track(Oid server_oid, const IoCounters *counters);
+
+/* Returns a palloc'd copy of the entries of all databases. */
+extern IoStatsEntry *io_stats_list(int *count);
+
+#endif							/* LAKE_IO_STATS_H */

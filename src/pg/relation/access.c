@@ -1,0 +1,216 @@
+/*
+ * Checks that depend on where a table is stored and on whose credentials are
+ * used for it.
+ *
+ * Through views, SECURITY DEFINER functions and SET ROLE, one transaction can
+ * reach a lake table with several user mappings.  All of them must see the
+ * same version, so they share pins and pending changes.  Those contain metadata
+ * and rows, however.  Instead of tracking the origin of each, we notice when a
+ * second set of credentials is used for a table.  From then on, each set has to
+ * load the table once.  CatalogOps.attach keeps vended credentials apart.
+ */
+#include "postgres.h"
+
+#include "catalog/pg_authid.h"
+#include "foreign/foreign.h"
+#include "miscadmin.h"
+#include "utils/acl.h"
+#include "utils/memutils.h"
+
+#include "base/text.h"
+#include "io/http/digest.h"
+#include "io/location.h"
+#include "pg/catalog/catalog_error.h"
+#include "pg/catalog/metadata_cache.h"
+#include "pg/catalog/registry.h"
+#include "pg/config/connection_option.h"
+#include "pg/relation/access.h"
+#include "pg/util/runtime_pg.h"
+
+/* The use of one table with one set of credentials */
+typedef struct TableAccess
+{
+	const char *key;			/* see LakeRelation.key */
+	const char *digest;
+	bool		is_shared;		/* have other credentials been used too? */
+	const char *uuid;			/* of the table it loaded; NULL before that */
+} TableAccess;
+
+/* All TableAccess entries, in TopTransactionContext */
+static List *accesses = NIL;
+
+/* ---- privileges ---- */
+
+/* The querying user needs only privileges on the foreign table. */
+void
+access_check_store(const LakeServerOptions *server, const ObjectStore *store)
+{
+	if (path_rules_have_local(store->rules) &&
+		!has_privs_of_role(server->owner, ROLE_PG_READ_SERVER_FILES))
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("owner \"%s\" of server \"%s\" is not allowed to read files",
+						GetUserNameFromId(server->owner, false),
+						GetForeignServer(server->oid)->servername),
+				 errhint("Grant role \"%s\" to the server's owner.", "pg_read_server_files")));
+	connection_check_mapping(server->oid, server->user, server->catalog);
+}
+
+/*
+ * These options extend the allowed locations, and so apply the credentials of
+ * whoever queries the table to any bucket.  The validator cannot make this
+ * check, because it is not told the server.
+ */
+void
+access_check_table(const LakeServerOptions *server, const LakeTableOptions *table,
+				   Oid owner)
+{
+	LakePathRules rules = {0};
+
+	if (table->metadata_location != NULL)
+		path_rules_allow(lake_current_arena(), &rules, table->metadata_location);
+	if (table->path_map != NULL)
+		path_rules_add_map(lake_current_arena(), &rules, table->path_map);
+	if (path_rules_have_remote(&rules) && !has_privs_of_role(owner, server->owner))
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("role \"%s\" is not allowed to specify locations in an object store",
+						GetUserNameFromId(owner, false)),
+				 errdetail("Options \"metadata_location\" and \"path_map\" require the privileges of the server's owner.")));
+}
+
+/* The directory's own scheme is irrelevant, since path_map can change it. */
+void
+access_check_directory(const LakeServerOptions *server, const ObjectStore *store,
+					   const char *kind, const char *name)
+{
+	if (path_rules_have_local(store->rules))
+		options_check_write_role(kind, name);
+	else if (!has_privs_of_role(GetUserId(), server->owner))
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("permission denied to set %s \"%s\"", kind, name),
+				 errdetail("Only roles with privileges of the server's owner may specify where files are written.")));
+}
+
+void
+access_check_properties(const LakeServerOptions *server, const ObjectStore *store,
+						const TableFormat *format, int count, const char *const *pairs)
+{
+	format_require_writable(format);
+	for (int i = 0; i < count; i++)
+	{
+		if (format->properties->is_path(pairs[2 * i]))
+			access_check_directory(server, store, "property", pairs[2 * i]);
+	}
+}
+
+/* ---- several credentials in one transaction ---- */
+
+static int
+compare_entries(const void *a, const void *b)
+{
+	return strcmp(((const PropertyEntry *) a)->key, ((const PropertyEntry *) b)->key);
+}
+
+/* Hashes properties, whatever their order. */
+static const char *
+digest_properties(const Properties *properties)
+{
+	LakeArena  *arena = lake_current_arena();
+	Properties *sorted = properties_copy(arena, properties);
+	StringInfoData text;
+
+	if (sorted->count > 1)
+		qsort(sorted->items, sorted->count, sizeof *sorted->items, compare_entries);
+	initStringInfo(&text);
+	for (int i = 0; i < sorted->count; i++)
+		appendStringInfo(&text, "%s=%zu:%s", sorted->items[i].key,
+						 strlen(sorted->items[i].value), sorted->items[i].value);
+	return digest_to_hex(arena, digest_sha256(arena, text_as_bytes(text.data)));
+}
+
+static void
+forget_accesses(void *arg)
+{
+	accesses = NIL;
+}
+
+/* Finds or creates an entry.  Entries survive the rollback of a savepoint. */
+static TableAccess *
+get_access(const char *key, const char *digest)
+{
+	bool		is_shared = false;
+	MemoryContext caller;
+	TableAccess *entry;
+	ListCell   *cell;
+
+	foreach(cell, accesses)
+	{
+		entry = lfirst(cell);
+		if (strcmp(entry->key, key) != 0)
+			continue;
+		if (strcmp(entry->digest, digest) == 0)
+			return entry;
+		entry->is_shared = is_shared = true;
+	}
+	caller = MemoryContextSwitchTo(TopTransactionContext);
+	if (accesses == NIL)
+	{
+		MemoryContextCallback *callback = palloc0(sizeof *callback);
+
+		callback->func = forget_accesses;
+		MemoryContextRegisterResetCallback(TopTransactionContext, callback);
+	}
+	entry = palloc(sizeof *entry);
+	*entry = (TableAccess) {pstrdup(key), pstrdup(digest), is_shared};
+	accesses = lappend(accesses, entry);
+	MemoryContextSwitchTo(caller);
+	return entry;
+}
+
+const char *
+access_register(const char *key, const Catalog *catalog)
+{
+	const char *digest;
+
+	if (!catalog->ops->remote && !path_rules_have_remote(catalog->store->rules))
+		return "";
+	digest = digest_properties(registry_remote_options(catalog->store)->properties);
+	(void) get_access(key, digest);
+	return digest;
+}
+
+static const char *
+uuid_of(const LakeTable *table)
+{
+	return table->uuid == NULL ? "" : table->uuid;
+}
+
+void
+access_check_version(const char *key, const char *access, Catalog *catalog,
+					 TableIdent ident, const LakeTable *version)
+{
+	TableAccess *entry;
+	TableHandle handle;
+	const char *uuid;
+
+	/* Having read a committed metadata file is proof enough. */
+	if (access[0] == '\0' ||
+		(!catalog->ops->remote && catalog->store->uncommitted == NULL))
+		return;
+	entry = get_access(key, access);
+	if (!entry->is_shared ||
+		(entry->uuid != NULL && strcmp(entry->uuid, uuid_of(version)) == 0))
+		return;
+	if (!catalog->ops->load_table(catalog, lake_current_arena(), ident, NULL, &handle))
+		catalog_throw_missing(catalog, ident);
+	uuid = uuid_of(metadata_cache_open(catalog->store, &handle, CurrentMemoryContext));
+	if (strcmp(uuid, uuid_of(version)) != 0)
+		ereport(ERROR,
+				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				 errmsg("lake table \"%s.%s\" is not the one that this transaction has already used",
+						name_from_lake(ident.name_space), name_from_lake(ident.name)),
+				 errdetail("The table was replaced, or the catalog shows different tables to different user mappings.")));
+	entry->uuid = MemoryContextStrdup(TopTransactionContext, uuid);
+}

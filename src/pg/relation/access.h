@@ -1,0 +1,58 @@
+/*
+ * Checks that depend on where a table is stored and on whose credentials are
+ * used for it.
+ */
+#ifndef LAKE_ACCESS_H
+#define LAKE_ACCESS_H
+
+#include "io/store.h"
+#include "pg/config/option.h"
+#include "table/catalog.h"
+#include "table/format.h"
+
+/*
+ * Raises an error unless a new store may be used.  Local locations require
+ * that the server's owner has pg_read_server_files, and the user mapping must
+ * suit the server.
+ */
+extern void access_check_store(const LakeServerOptions *server,
+							   const ObjectStore *store);
+
+/*
+ * Raises 42501 if a foreign table's options name a location in an object store
+ * and its owner lacks the privileges of the server's owner.
+ */
+extern void access_check_table(const LakeServerOptions *server,
+							   const LakeTableOptions *table, Oid owner);
+
+/*
+ * Raises 42501 unless the current user may choose a directory for a table's
+ * files.  kind is "option" or "property", and name says which one.
+ */
+extern void access_check_directory(const LakeServerOptions *server,
+								   const ObjectStore *store,
+								   const char *kind, const char *name);
+
+/* Calls access_check_directory() for each property that names a directory. */
+extern void access_check_properties(const LakeServerOptions *server,
+									const ObjectStore *store,
+									const TableFormat *format,
+									int count, const char *const *pairs);
+
+/*
+ * Notes that this transaction uses the table with this key through catalog.
+ * Returns a digest of the configuration and credentials, which is valid in the
+ * current memory context, or "" if only local files can be reached.
+ */
+extern const char *access_register(const char *key, const Catalog *catalog);
+
+/*
+ * If this version of a table may have been obtained with other credentials,
+ * raises an error unless catalog can load the table too.  access is the result
+ * of access_register().
+ */
+extern void access_check_version(const char *key, const char *access,
+								 Catalog *catalog, TableIdent ident,
+								 const LakeTable *version);
+
+#endif							/* LAKE_ACCESS_H */
