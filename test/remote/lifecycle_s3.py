@@ -240,6 +240,23 @@ class Outcomes:
 
 
 class HostedCatalog(Lifecycle, Entries, harness.LakeTest):
+    def test_orphans(self):
+        self.db.run("INSERT INTO t VALUES (1, 1), (2, 2)")
+        root, name = re.fullmatch(r"(.*)/data/.*/(.*)", self.data_files()[0]).groups()
+        orphans = [f"data/v=1-/x{name}", f"data/v=1/x{name}", f"data/v=10/x{name}", name]
+        for key in orphans + [f"_hidden/{name}", f"inner/{name}", "inner/metadata/v1.metadata.json"]:
+            s3_client.request("PUT", f"{root}/{key}", b"x")
+        self.s3.clear()
+        self.assertCountEqual([row[0].split(root + "/")[1] for row in self.orphans()], orphans)
+        self.assertEqual([entry.request for entry in self.s3.log if "v%3D" in entry.request], [])
+
+    def test_rollback_to_missing_file(self):
+        first = self.insert(1)
+        self.assertEqual(self.ids(), [1])
+        self.db.run("TRUNCATE t")
+        s3_client.request("DELETE", self.data_files()[0])
+        self.assertFails(f"SELECT lake.rollback_to_snapshot('t', {first})", "58P01")
+
     def test_rename_rolls_back(self):
         self.db.run(f"BEGIN; {self.call('rename_table', 't', 'u')}; INSERT INTO t VALUES (1, 0); ROLLBACK")
         self.assertEqual(self.ids(), [])

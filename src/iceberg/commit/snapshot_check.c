@@ -20,6 +20,18 @@ path_key(const char *path)
 	return key;
 }
 
+/* Opening a remote file would download its start, or find it in a cache. */
+static void
+check_file(ObjectStore *store, LakeArena *arena, const char *location, const char *what)
+{
+	LakeFileStatus status;
+
+	if (lake_store_maps_to_local(store, arena, location))
+		(void) lake_file_open(store, arena, location, what);
+	else
+		lake_file_stat(store, arena, location, what, &status);
+}
+
 static void
 check_live_files(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 				 const ManifestFile *manifest)
@@ -35,7 +47,7 @@ check_live_files(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 		lake_check_interrupts();
 		if (entry->status == STATUS_DELETED)
 			continue;
-		(void) lake_file_open(store, scratch,
+		check_file(store, scratch,
 							  lake_strndup(scratch, (const char *) entry->path.data,
 										   entry->path.len),
 							  entry->content == CONTENT_DATA ? "data file" :
@@ -69,7 +81,7 @@ iceberg_check_snapshot(LakeArena *arena, ObjectStore *store, const LakeTable *ta
 		if (bytes_map_find(&shared, path_key(manifests[i].path)) == NULL)
 			check_live_files(scratch, store, table, &manifests[i]);
 		else
-			(void) lake_file_open(store, scratch, manifests[i].path, "manifest");
+			check_file(store, scratch, manifests[i].path, "manifest");
 		lake_arena_destroy(scratch);
 	}
 }

@@ -19,6 +19,7 @@
 #include "io/file.h"
 #include "io/location.h"
 #include "io/store.h"
+#include "io/tree_listing.h"
 #include "table/cleanup.h"
 #include "table/format.h"
 #include "table/metadata_name.h"
@@ -36,6 +37,7 @@ struct OrphanSearch
 	const char *location;		/* the directory as the caller named it */
 	const char *root;			/* its store path, no trailing slash */
 	const char *real_root;		/* with links resolved; NULL until needed */
+	TreeListing *tree;
 	LakeBuffer	directories;	/* of const char *, to be listed */
 	LakeBuffer	files;			/* of OrphanFile * */
 	BytesMap	by_path;
@@ -105,7 +107,7 @@ has_metadata(const OrphanSearch *search, const char *directory,
 		size_t		inner_count;
 
 		if (!entries[i].is_directory || strcmp(entries[i].name, "metadata") != 0 ||
-			!lake_store_list(search->store, search->scratch,
+			!tree_listing_get(search->tree, search->scratch,
 							 location_join(search->scratch, directory,
 										   entries[i].name), &inner,
 							 &inner_count))
@@ -167,7 +169,7 @@ list_directory(OrphanSearch *search, const char *directory)
 	size_t		count;
 
 	lake_arena_reset(search->scratch);
-	if (!lake_store_list(search->store, search->scratch, directory, &entries,
+	if (!tree_listing_get(search->tree, search->scratch, directory, &entries,
 						 &count))
 		return false;
 	if (is_other_table(search, directory, entries, count))
@@ -192,6 +194,7 @@ orphans_list(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 	buffer_init(&search->files, arena);
 	bytes_map_init(&search->by_path, arena);
 	search->root = lake_store_new_path(store, arena, location);
+	search->tree = tree_listing_create(arena, store, search->root);
 	if (!list_directory(search, search->root))
 		lake_throw(LAKE_ERROR_MISSING, "directory \"%s\" does not exist",
 				   search->root);
