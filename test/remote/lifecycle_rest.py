@@ -73,6 +73,23 @@ class RestCatalog(Lifecycle, Entries, Outcomes, harness.LakeTest):
         self.assertEqual(len(self.request("t")["snapshots"]), 2)
         self.assertEqual(self.db.run(f"SELECT path FROM lake.deletion_queue WHERE server = '{self.name}'"), [])
 
+    def test_cleanup_with_vended_credentials(self):
+        def vend(handler):
+            del handler.headers["Accept-Encoding"]
+            status, headers, body = handler.forward()
+            config = {"s3." + k.replace("_", "-"): v for k, v in harness.s3_credentials().items()}
+            handler.respond(status, headers, json.dumps(json.loads(body) | {"config": config}).encode())
+        self.rest.inject("GET .*/tables/", vend, times=None)
+        self.db.run(f"""ALTER SERVER {self.name} OPTIONS (DROP allowed_locations);
+            ALTER USER MAPPING FOR PUBLIC SERVER {self.name} OPTIONS (DROP access_key_id, DROP secret_access_key)""")
+        self.test_creation_rolls_back()
+        self.insert(1)
+        self.db.run("TRUNCATE t")
+        self.expire()
+        self.empty_queue()
+        self.assertEqual((self.orphans(), self.data_files()), ([], []))
+        self.assertFails(self.call("drop_table", "t", extra=", purge => true"), "55000", "Vended")
+
     def test_explicit_location(self):
         self.create_table("u", location=f"{os.environ['REST_LOCATION'].rstrip('/')}/{self.name}/elsewhere")
         self.db.run("INSERT INTO u VALUES (1, 0)")

@@ -240,6 +240,15 @@ class Outcomes:
 
 
 class HostedCatalog(Lifecycle, Entries, harness.LakeTest):
+    def test_fixed_version_keeps_files(self):
+        self.insert(1)
+        location = self.db.value(f"SELECT metadata_location FROM lake.tables('{self.name}', '{self.name}')")
+        self.db.run(f"CREATE FOREIGN TABLE old () SERVER {self.name} OPTIONS (metadata_location '{location}')")
+        self.db.run("TRUNCATE t")
+        self.expire()
+        self.process_deletions()
+        self.assertEqual(len(self.data_files()), 1)
+
     def test_orphans(self):
         self.db.run("INSERT INTO t VALUES (1, 1), (2, 2)")
         root, name = re.fullmatch(r"(.*)/data/.*/(.*)", self.data_files()[0]).groups()
