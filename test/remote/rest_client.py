@@ -36,6 +36,11 @@ class RestTest(harness.LakeTest):
         self.db = self.connect()
         self.rest.clear()
 
+    def connect(self):
+        session = super().connect()
+        session.run("SET lakefdw.enable_cache = off")
+        return session
+
     def alter(self, options):
         self.db.run(f"ALTER SERVER {self.name} OPTIONS ({options})")
 
@@ -154,8 +159,13 @@ class Names(RestTest):
 
 class Commits(RestTest):
     def race(self, sql):
+        """Let sql take effect just before our commit arrives, and return the statuses."""
+        before = dict(self.rest.tables)
+        self.connect().run(sql)
+        after, self.rest.tables = self.rest.tables, before
+
         def commit_first(handler):
-            self.connect().run(sql)
+            self.rest.tables = after
             handler.respond(*handler.forward())
 
         self.rest.clear()
@@ -165,8 +175,8 @@ class Commits(RestTest):
 
     def test_lost_race_is_retried(self):
         self.db.run("SELECT lake.create_branch('t', 'b')")
-        self.assertEqual(self.race(INSERT), [409, 200, 200])
-        self.assertEqual(self.race(f"SET lakefdw.branch = b; {INSERT}"), [400, 200, 200])
+        self.assertEqual(self.race(INSERT), [409, 200])
+        self.assertEqual(self.race(f"SET lakefdw.branch = b; {INSERT}"), [400, 200])
         self.assertSum(33)
 
     def test_success_reported_as_failure(self):
@@ -224,6 +234,8 @@ class Delegation(RestTest):
         self.db.run(f"BEGIN; SELECT lake.rollback_to_snapshot('t', {FIRST_SNAPSHOT})")
         self.assertSum(3)
         self.db.run(f"{INSERT}; COMMIT")
+        self.db.run("INSERT INTO t SELECT 0 FROM generate_series(1, 10000)")
+        self.db.run("INSERT INTO t VALUES (0)")
         self.db.run("""SET parallel_setup_cost = 0; SET parallel_tuple_cost = 0;
             SET min_parallel_table_scan_size = 0; SET parallel_leader_participation = off""")
         self.assertRegex(str(self.db.run(f"EXPLAIN ANALYZE {SUM}")), "Workers Launched: [1-9]")

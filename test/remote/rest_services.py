@@ -75,6 +75,10 @@ class Nessie(Common, harness.LakeTest):
     def test_unsupported_changes_fail(self):
         self.assertFails(self.insert_twice(), "42704")
         self.assertFails("SELECT lake.create_tag('t', 'v1')", "0A000", "ignored")
+        self.db.run("""SELECT lake.set_properties('t', '{"write.wap.enabled": "true"}')""")
+        for setup in ("SET lakefdw.wap_id = w",
+                      "SELECT lake.create_branch('t', 'b'); SET lakefdw.branch = b"):
+            self.assertFails(f"{setup}; INSERT INTO t VALUES (3)", "0A000", "Nessie catalog")
         self.assertEqual(self.ids(), [1, 2])
         self.assertEqual(any("sign" in entry.request for entry in self.rest.log),
                          self.delegation == "remote-signing")

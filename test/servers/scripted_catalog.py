@@ -135,6 +135,8 @@ class ScriptedCatalog(proxy.Proxy):
             case "GET", "namespaces":
                 parent = tuple(query["parent"].split("\x1f")) if "parent" in query else ()
                 return page("namespaces", [n for n in self.namespaces if n[:-1] == parent], query)
+            case "GET", "namespaces", namespace:
+                return {"namespace": self.find_namespace(namespace.split("\x1f"))}
             case "POST", "namespaces":
                 if len(body["namespace"]) > 1:
                     self.find_namespace(body["namespace"][:-1])

@@ -23,6 +23,8 @@ typedef struct RestCatalog
 	RemoteOptions *options;
 } RestCatalog;
 
+static void ensure_namespace(Catalog *catalog, LakeArena *arena, const char *name_space);
+
 static RestAccess *
 access_of(Catalog *catalog)
 {
@@ -140,50 +142,40 @@ create_namespace(Catalog *catalog, LakeArena *arena, const char *name_space, int
 
 	add_namespace(arena, body, name_space);
 	json_add_strings(json_add_object(body, "properties"), properties, count);
+	if (dot != NULL)
+		ensure_namespace(catalog, arena,
+						 lake_strndup(arena, name_space, (size_t) (dot - name_space)));
 	response = rest_call(client, arena, "POST", "namespaces", body);
-
-	/* Servers differ in whether and how they report a missing parent. */
-	if (dot != NULL && (response->status == 400 || response->status == 404))
-	{
-		(void) create_namespace(catalog, arena,
-								lake_strndup(arena, name_space, (size_t) (dot - name_space)),
-								0, NULL);
-		response = rest_call(client, arena, "POST", "namespaces", body);
-	}
 	if (response->status == 409)
 		return false;
 	check_change(client, arena, response, "create namespace", name_space);
 	return true;
 }
 
-/* Post to a route, and try again after creating the namespace if it is missing. */
-static const HttpResponse *
-post_in_namespace(Catalog *catalog, LakeArena *arena, const char *name_space,
-				  const char *route, LakeJson *body)
-{
-	RestClient *client = access_of(catalog)->client;
-	const HttpResponse *response = rest_call(client, arena, "POST", route, body);
-
-	if (!rest_is_missing(arena, response))
-		return response;
-	(void) create_namespace(catalog, arena, name_space, 0, NULL);
-	return rest_call(client, arena, "POST", route, body);
-}
-
 /*
- * Create a namespace that is known to be missing.  Iceberg's Java catalogs write
- * a new table's metadata file before they check its namespace.  That file would
- * remain, and make the directory appear to belong to two tables.
+ * Create a namespace that is known to be missing.
+ *
+ * Waiting for the request that needs it to fail would not work.  Nessie reports
+ * a conflict, and Iceberg's Java catalogs leave a metadata file behind, which
+ * makes the directory appear to belong to two tables.
  */
 static void
 ensure_namespace(Catalog *catalog, LakeArena *arena, const char *name_space)
 {
 	RestClient *client = access_of(catalog)->client;
-	const char *route =
-		location_parent(arena, rest_namespace_route(client, arena, name_space, "tables"));
+	const char *route = url_join(arena, "namespaces",
+								 rest_namespace_encode(client, arena, name_space));
 
 	if (rest_is_missing(arena, rest_call(client, arena, "GET", route, NULL)))
 		(void) create_namespace(catalog, arena, name_space, 0, NULL);
+}
+
+static const HttpResponse *
+post_in_namespace(Catalog *catalog, LakeArena *arena, const char *name_space,
+				  const char *route, LakeJson *body)
+{
+	ensure_namespace(catalog, arena, name_space);
+	return rest_call(access_of(catalog)->client, arena, "POST", route, body);
 }
 
 static bool
@@ -221,7 +213,6 @@ create_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 
 	/* Reject a name that could not be loaded afterwards. */
 	(void) rest_table_route(client, arena, ident);
-	ensure_namespace(catalog, arena, ident.name_space);
 	response = post_in_namespace(catalog, arena, ident.name_space,
 								 rest_namespace_route(client, arena, ident.name_space, "tables"),
 								 rest_create_request(arena, ident.name, commit->updates, false));

@@ -79,6 +79,7 @@ send_updates(Attempt *attempt)
 		int			depth;
 		const char **levels = rest_namespace_levels(arena, commit->ident.name_space, &depth);
 
+		rest_check_updates(arena, commit->updates, commit->base_table);
 		json_push(changes, rest_commit_request(arena, levels, depth, commit->ident.name,
 											   commit->updates));
 	}

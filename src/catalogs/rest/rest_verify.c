@@ -7,6 +7,7 @@
  * should have changed still has its old value.
  */
 #include <inttypes.h>
+#include <string.h>
 
 #include "catalogs/rest/rest_verify.h"
 #include "iceberg/metadata/properties.h"
@@ -145,4 +146,39 @@ rest_adds_snapshot(LakeArena *arena, const TableUpdates *updates, const LakeTabl
 			return true;
 	}
 	return false;
+}
+
+/* Is each new snapshot made the head of main, with no other change to a ref? */
+static bool
+only_advances_main(LakeArena *arena, const TableUpdates *updates)
+{
+	int64_t		staged_id = -1;
+	size_t		count;
+	const TableUpdate *list = updates_list(arena, updates, &count);
+
+	for (size_t i = 0; i < count; i++)
+	{
+		if (list[i].action == UPDATE_ADD_SNAPSHOT)
+		{
+			if (staged_id != -1)
+				return false;
+			staged_id = json_get_int64(list[i].json, "snapshot-id");
+		}
+		else if (list[i].action == UPDATE_SET_SNAPSHOT_REF)
+		{
+			if (strcmp(list[i].ref->name, "main") != 0 || list[i].ref->snapshot_id != staged_id)
+				return false;
+			staged_id = -1;
+		}
+	}
+	return staged_id == -1;
+}
+
+void
+rest_check_updates(LakeArena *arena, const TableUpdates *updates, const LakeTable *base)
+{
+	if (properties_get_if_valid(base, "nessie.catalog.content-id") != NULL &&
+		rest_adds_snapshot(arena, updates, NULL) && !only_advances_main(arena, updates))
+		lake_throw(LAKE_ERROR_UNSUPPORTED,
+				   "staged snapshots, branches and tags are not supported for tables in a Nessie catalog");
 }

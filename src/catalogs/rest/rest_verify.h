@@ -20,4 +20,11 @@ extern const char *rest_find_ignored(LakeArena *arena, const TableUpdates *updat
 extern bool rest_adds_snapshot(LakeArena *arena, const TableUpdates *updates,
 							   const LakeTable *table);
 
+/*
+ * Throw UNSUPPORTED for updates that must not even be sent.  Nessie publishes
+ * every new snapshot, even one that is staged or meant for a branch.
+ */
+extern void rest_check_updates(LakeArena *arena, const TableUpdates *updates,
+							   const LakeTable *base);
+
 #endif							/* LAKE_REST_VERIFY_H */
