@@ -234,10 +234,10 @@ class Delegation(RestTest):
         self.db.run(f"BEGIN; SELECT lake.rollback_to_snapshot('t', {FIRST_SNAPSHOT})")
         self.assertSum(3)
         self.db.run(f"{INSERT}; COMMIT")
-        self.db.run("INSERT INTO t SELECT 0 FROM generate_series(1, 10000)")
-        self.db.run("INSERT INTO t VALUES (0)")
+        self.db.run("INSERT INTO t SELECT generate_series(-50000, 50000)")  # enough for two workers
         self.db.run("""SET parallel_setup_cost = 0; SET parallel_tuple_cost = 0;
-            SET min_parallel_table_scan_size = 0; SET parallel_leader_participation = off""")
+            SET min_parallel_table_scan_size = 0; SET parallel_leader_participation = off;
+            SET max_parallel_workers_per_gather = 2; SET cpu_tuple_cost = 100""")
         self.assertRegex(str(self.db.run(f"EXPLAIN ANALYZE {SUM}")), "Workers Launched: [1-9]")
         self.assertSum(13)
 
