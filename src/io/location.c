@@ -189,16 +189,35 @@ equals_ignore_case(const char *text, size_t len, const char *expected)
 	return true;
 }
 
+/* Hadoop's connectors have their own names for the same buckets. */
+static LocationParts
+resolve_scheme_alias(LocationParts parts)
+{
+	static const char *const aliases[][2] = {
+		{"s3a", "s3"}, {"s3n", "s3"},
+		{"abfs", "abfss"}, {"wasb", "abfss"}, {"wasbs", "abfss"}
+	};
+
+	for (size_t i = 0; i < sizeof aliases / sizeof *aliases; i++)
+	{
+		if (equals_ignore_case(parts.scheme, parts.scheme_len, aliases[i][0]))
+		{
+			parts.scheme = aliases[i][1];
+			parts.scheme_len = strlen(parts.scheme);
+		}
+	}
+	return parts;
+}
+
 static bool
 has_scheme(const LocationParts *parts, const char *scheme)
 {
+	LocationParts resolved;
+
 	if (parts->scheme == NULL)
 		return strcmp(scheme, "file") == 0;
-	/* Hadoop's connectors have their own names for the same buckets. */
-	if (equals_ignore_case(parts->scheme, parts->scheme_len, "s3a") ||
-		equals_ignore_case(parts->scheme, parts->scheme_len, "s3n"))
-		return strcmp(scheme, "s3") == 0;
-	return equals_ignore_case(parts->scheme, parts->scheme_len, scheme);
+	resolved = resolve_scheme_alias(*parts);
+	return equals_ignore_case(resolved.scheme, resolved.scheme_len, scheme);
 }
 
 bool
@@ -210,6 +229,17 @@ location_has_scheme(const char *location, const char *scheme)
 	return has_scheme(&parts, scheme);
 }
 
+/* The hosts account.blob.domain and account.dfs.domain serve the same files. */
+static const char *
+resolve_azure_host(LakeArena *arena, const char *root)
+{
+	int			len = (int) strcspn(root, ".");
+
+	if (strncmp(root + len, ".blob.", strlen(".blob.")) != 0)
+		return root;
+	return lake_printf(arena, "%.*s.dfs.%s", len, root, root + len + strlen(".blob."));
+}
+
 const char *
 location_root(LakeArena *arena, const char *location)
 {
@@ -219,14 +249,13 @@ location_root(LakeArena *arena, const char *location)
 	split_location(location, &parts);
 	if (has_scheme(&parts, "file"))
 		return "";
-	if (has_scheme(&parts, "s3"))
-		parts.scheme_len = strlen("s3");
+	parts = resolve_scheme_alias(parts);
 	root = lake_printf(arena, "%.*s://%.*s", (int) parts.scheme_len, parts.scheme,
 					   (int) parts.authority_len,
 					   parts.authority == NULL ? "" : parts.authority);
 	for (size_t i = 0; i < parts.scheme_len; i++)
 		root[i] |= 0x20;		/* lower case, whatever the locale */
-	return root;
+	return has_scheme(&parts, "abfss") ? resolve_azure_host(arena, root) : root;
 }
 
 char *

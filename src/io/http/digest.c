@@ -5,12 +5,17 @@
 #include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
+#include <openssl/pem.h>
 #include <string.h>
 
 #include "io/http/digest.h"
 
 /* Bytes hashed between checks for interrupts. */
 #define CHUNK_SIZE ((size_t) 1 << 20)
+
+/* Signing cannot be interrupted, so the size of keys is limited. */
+#define MAX_SIGNATURE_SIZE	512
+#define MAX_PEM_SIZE		4096
 
 static void
 check_result(bool succeeded, const char *algorithm)
@@ -84,6 +89,30 @@ digest_hmac_sha256(LakeArena *arena, LakeBytes key, LakeBytes data)
 	check_result(HMAC(EVP_sha256(), key.data, checked_length(key.len),
 					  data.data, data.len, out, &len) != NULL, "HMAC-SHA-256");
 	return (LakeBytes) {out, len};
+}
+
+bool
+digest_sign_rsa_sha256(LakeArena *arena, const char *pem, LakeBytes data,
+					   LakeBytes *signature)
+{
+	/* Without a passphrase, OpenSSL would prompt for one on the terminal. */
+	char		passphrase[] = "";
+	size_t		len = MAX_SIGNATURE_SIZE;
+	uint8_t    *out = lake_alloc(arena, len);
+	BIO		   *input = strlen(pem) > MAX_PEM_SIZE ? NULL : BIO_new_mem_buf(pem, -1);
+	EVP_PKEY   *key = input == NULL ? NULL : PEM_read_bio_PrivateKey(input, NULL, NULL, passphrase);
+	EVP_MD_CTX *context = EVP_MD_CTX_new();
+	bool		succeeded = key != NULL && context != NULL &&
+		EVP_PKEY_base_id(key) == EVP_PKEY_RSA && EVP_PKEY_size(key) <= MAX_SIGNATURE_SIZE &&
+		EVP_DigestSignInit(context, NULL, EVP_sha256(), NULL, key) == 1 &&
+		EVP_DigestSign(context, out, &len, data.data, data.len) == 1;
+
+	EVP_MD_CTX_free(context);
+	EVP_PKEY_free(key);
+	BIO_free(input);
+	ERR_clear_error();
+	*signature = (LakeBytes) {out, len};
+	return succeeded;
 }
 
 char *

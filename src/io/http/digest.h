@@ -17,6 +17,13 @@ extern LakeBytes digest_md5(LakeArena *arena, LakeBytes data);
 extern LakeBytes digest_hmac_sha256(LakeArena *arena, LakeBytes key,
 									LakeBytes data);
 
+/*
+ * Sign data with RSASSA-PKCS1-v1_5 (RFC 8017).  Returns false unless pem is an
+ * unencrypted RSA private key of at most 4096 bits.
+ */
+extern bool digest_sign_rsa_sha256(LakeArena *arena, const char *pem,
+								   LakeBytes data, LakeBytes *signature);
+
 /* Encode data as lowercase hexadecimal digits. */
 extern char *digest_to_hex(LakeArena *arena, LakeBytes data);
 

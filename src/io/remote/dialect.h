@@ -54,6 +54,12 @@ typedef struct RemotePart
 typedef struct RemoteDialect
 {
 	/*
+	 * Optional: return the dialect to use instead of this one with a store's
+	 * own properties, or NULL.  The choice is made before the first request.
+	 */
+	const struct RemoteDialect *(*substitute) (const Properties *properties);
+
+	/*
 	 * Validate the root and the properties, without making a request.  The
 	 * arguments live as long as arena.  When vended credentials change, the
 	 * bucket is opened again, and continues the requests and uploads of its

@@ -151,6 +151,17 @@ should_retry(void *arg, LakeArena *arena, const HttpResponse *response)
 		(outcome == REMOTE_DENIED && renew_credentials(arg));
 }
 
+static const RemoteDialect *
+choose_dialect(RemoteBackend *backend)
+{
+	const RemoteDialect *dialect = backend->base.dialect;
+
+	if (backend->sessions == NULL && dialect->substitute != NULL &&
+		(dialect = dialect->substitute(backend->options.properties)) != NULL)
+		backend->base.dialect = dialect;
+	return backend->base.dialect;
+}
+
 RemoteCall *
 remote_call_create(StoreBackend *backend, LakeArena *arena, const char *path)
 {
@@ -158,7 +169,7 @@ remote_call_create(StoreBackend *backend, LakeArena *arena, const char *path)
 
 	call->arena = arena;
 	call->backend = (RemoteBackend *) backend;
-	call->dialect = backend->dialect;
+	call->dialect = choose_dialect(call->backend);
 	call->path = path;
 	call->key = remote_key(backend, path);
 	call->session = current_session(call->backend, arena, path);

@@ -15,6 +15,8 @@
 #include "catalogs/rest/rest_catalog.h"
 #include "catalogs/static_catalog.h"
 #include "iceberg/iceberg_format.h"
+#include "io/azure/azure_dialect.h"
+#include "io/gcs/gcs_dialect.h"
 #include "io/local/local_store.h"
 #include "io/location.h"
 #include "io/remote/remote_store.h"
@@ -86,6 +88,8 @@ table_directory(LakeArena *arena, const char *metadata_location)
 static const StoreScheme store_schemes[] = {
 	{"file", &local_store_ops},
 	{"s3", &remote_store_ops, NULL, &s3_dialect},
+	{"abfss", &remote_store_ops, NULL, &azure_dialect},
+	{"gs", &remote_store_ops, NULL, &gcs_dialect},
 	{NULL}
 };
 

@@ -64,6 +64,27 @@ const ConnectionOption connection_options[] = {
 	{"sse_kms_key_id", SERVER, "s3.sse.key"},
 	{"sse_customer_key", MAPPING, "s3.sse.key"},
 
+	/* Azure */
+	{"azure_account", SERVER, "adls.account-name", OPTION_HOST_LABEL},
+	{"azure_endpoint", SERVER, "adls.endpoint", OPTION_ENDPOINT, .needs = "azure_account"},
+	{"azure_authority_host", SERVER, "adls.authority-host", OPTION_ENDPOINT},
+	{"azure_account_key", MAPPING, "adls.account-key",
+	.excludes = "azure_sas_token|azure_client_id"},
+	{"azure_sas_token", MAPPING, "adls.sas-token", .excludes = "azure_client_id"},
+	{"azure_tenant_id", MAPPING, "adls.tenant-id", .needs = "azure_client_id"},
+	{"azure_client_id", MAPPING, "adls.client-id", .needs = "azure_client_secret"},
+	{"azure_client_secret", MAPPING, "adls.client-secret", .needs = "azure_tenant_id"},
+
+	/* Google Cloud Storage */
+	{"gcs_endpoint", SERVER, "gcs.service.host", OPTION_ENDPOINT},
+	{"gcs_token_uri", SERVER, "gcs.oauth2.server-uri", OPTION_ENDPOINT},
+	{"gcs_user_project", SERVER, "gcs.user-project"},
+	{"gcs_service_account_key", MAPPING, "gcs.service-account-key", OPTION_JSON,
+	.excludes = "gcs_token|gcs_hmac_access_id"},
+	{"gcs_token", MAPPING, "gcs.oauth2.token", .excludes = "gcs_hmac_access_id"},
+	{"gcs_hmac_access_id", MAPPING, "gcs.hmac.access-id", .needs = "gcs_hmac_secret"},
+	{"gcs_hmac_secret", MAPPING, "gcs.hmac.secret", .needs = "gcs_hmac_access_id"},
+
 	/* REST catalog */
 	{"uri", SERVER, "uri", OPTION_ENDPOINT, .catalogs = "rest"},
 	{"prefix", SERVER, "prefix", .catalogs = "rest"},

@@ -1,0 +1,55 @@
+/*
+ * Obtaining OAuth2 access tokens (RFC 6749).
+ */
+#ifndef LAKE_OAUTH2_H
+#define LAKE_OAUTH2_H
+
+#include "io/http/http_message.h"
+
+/* Everything that is needed to request a token. */
+typedef struct OAuth2Grant
+{
+	const char *service;		/* what the token is for, in messages */
+	const HttpOptions *http;
+	const char *url;			/* the token endpoint */
+	HttpHeaders headers;
+
+	/* For the client credentials grant; each may be NULL. */
+	const char *client_id;
+	const char *client_secret;
+	const char *scope;
+	const char *audience;
+	const char *resource;
+
+	/*
+	 * An RSA key in PEM format selects the JWT bearer grant (RFC 7523), whose
+	 * claims are client_id as the issuer, scope and audience.
+	 */
+	const char *private_key;
+} OAuth2Grant;
+
+typedef struct OAuth2Token
+{
+	const char *text;
+	int64_t		renew_us;		/* monotonic time shortly before it expires */
+} OAuth2Token;
+
+/*
+ * Request a new token, allocated in arena.  Throws AUTH if the credentials are
+ * rejected, CORRUPT for a malformed response, and the errors of http_throw().
+ */
+extern OAuth2Token oauth2_fetch(LakeArena *arena, const OAuth2Grant *grant);
+
+/*
+ * Like oauth2_fetch(), but reuse a token that this process obtained with an
+ * identical grant, until it is due for renewal.
+ */
+extern const char *oauth2_cached_token(LakeArena *arena, const OAuth2Grant *grant);
+
+/* Remove a token that a service has rejected from the cache. */
+extern void oauth2_invalidate(LakeArena *arena, const OAuth2Grant *grant);
+
+/* Add a bearer token (RFC 6750) to a request, allocating in arena. */
+extern void oauth2_set_bearer(LakeArena *arena, HttpRequest *request, const char *token);
+
+#endif							/* LAKE_OAUTH2_H */
