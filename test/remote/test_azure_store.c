@@ -7,7 +7,7 @@
 #include "io/azure/azure_dialect.h"
 #include "io/http/digest.h"
 #include "io/remote/remote_store.h"
-#include "store_conformance.h"
+#include "store_suite.h"
 
 static const char *
 conformance_setup(LakeArena *arena, const StoreScheme **schemes)

@@ -1,0 +1,291 @@
+"""SQL on Azure Storage and Google Cloud Storage, with scripted token services.
+
+Servers: s3 azurite gcs
+"""
+
+import base64
+import json
+import os
+import re
+import subprocess
+import tempfile
+import time
+import urllib.parse
+
+import harness
+from scripted_catalog import ScriptedCatalog
+
+ACCOUNT = os.environ["AZURITE_ACCOUNT"]
+CONTAINER = os.environ["AZURITE_CONTAINER"]
+SAS = os.environ["AZURITE_SAS"]
+SUM = "SELECT sum(id) FROM t"
+INSERT = "INSERT INTO t VALUES (10)"
+# More than one part of an upload, if it is not compressed
+LARGE_INSERT = "INSERT INTO big SELECT repeat(md5(i::text), 300) FROM generate_series(1, 1000) i"
+
+
+def openssl(*arguments, data=None):
+    return subprocess.run(["openssl", *arguments], input=data, capture_output=True,
+                          check=True).stdout
+
+
+def from_base64url(text):
+    return base64.urlsafe_b64decode(text + "==")
+
+
+class CloudTests:
+    """Tests for both services.  Each starts with a table t whose ids are 1 and 2."""
+
+    def setUp(self):
+        self.store = self.proxy(self.endpoint)
+        self.create_server()
+
+    def create_server(self, credentials=None, **options):
+        self.name = harness.unique_name()
+        self.db = self.connect()
+        options = self.options() | {"warehouse": f"{self.root}/{self.name}",
+                                    "retry_delay": "1ms"} | options
+        self.db.run(f"""
+            CREATE EXTENSION IF NOT EXISTS lakefdw;
+            CREATE SCHEMA {self.name};
+            CREATE SERVER {self.name} FOREIGN DATA WRAPPER lakefdw
+                OPTIONS ({harness.option_list(options)})""")
+        self.use(self.credentials if credentials is None else credentials)
+        self.create_table()
+        self.db.run("INSERT INTO t VALUES (1), (2)")
+
+    def use(self, credentials):
+        self.db.run(f"DROP USER MAPPING IF EXISTS FOR PUBLIC SERVER {self.name}")
+        if credentials:
+            self.db.run(f"CREATE USER MAPPING FOR PUBLIC SERVER {self.name} "
+                        f"OPTIONS ({harness.option_list(credentials)})")
+
+    def assertSum(self, expected):
+        self.assertEqual(self.db.value(SUM), expected)
+
+    def requests(self, pattern):
+        return [entry for entry in self.store.log if re.match(pattern, entry.request)]
+
+    def require_tokens(self, *tokens):
+        """Accept only self.tokens.  The emulators cannot verify bearer tokens."""
+        def check(handler):
+            if handler.headers.get("Authorization") not in [f"Bearer {t}" for t in self.tokens]:
+                return handler.respond(401, {}, b"")
+            self.admit(handler)
+            return handler.respond(*handler.forward())
+
+        self.tokens = list(tokens)
+        self.store.inject("", check, times=None)
+
+    def issue_token(self, handler):
+        form = dict(urllib.parse.parse_qsl(handler.body.decode()))
+        if self.is_valid_grant(handler.path, form):
+            self.tokens.append(harness.unique_name())
+            status, body = 200, {"access_token": self.tokens[-1], "expires_in": self.lifetime}
+        else:
+            status, body = 400, {"error": "invalid_grant", "error_description": f"wrong {form}"}
+        handler.respond(status, {}, json.dumps(body).encode())
+
+    def create_vending_server(self, config):
+        catalog = ScriptedCatalog()
+        catalog.location = f"{self.root}/{harness.unique_name()}"
+        catalog.extra = {"storage-credentials": [{"prefix": catalog.location, "config": config}]}
+        self.create_server({}, catalog="rest", uri=catalog.url, warehouse=None)
+
+    def write_large_file(self):
+        self.create_table("big", "v text",
+                          properties='{"write.parquet.compression-codec": "uncompressed"}')
+        self.db.run(LARGE_INSERT)
+        self.assertEqual(self.db.value("SELECT sum(length(v)) FROM big"), 9600000)
+
+    def test_dml_and_history(self):
+        first = self.db.value("SELECT snapshot_id FROM lake.snapshots('t')")
+        self.db.run("UPDATE t SET id = 20 WHERE id = 2; DELETE FROM t WHERE id = 1")
+        self.assertEqual(self.connect().value(SUM), 20)
+        self.db.run(f"SELECT lake.rollback_to_snapshot('t', {first})")
+        self.db.run("SELECT lake.expire_snapshots('t', now())")
+        self.db.run("SET lakefdw.deletion_delay = 0")
+        self.db.run(f"SELECT lake.process_deletions('{self.name}')")
+        self.assertTrue(self.requests("DELETE .*parquet"))
+        self.assertEqual(self.db.run("SELECT lake.remove_orphan_files('t')"), [])
+        self.assertEqual(self.connect().value(SUM), 3)
+
+    def test_file_catalog_commits_exactly_once(self):
+        def commit_first(handler):
+            other.run(INSERT)
+            handler.respond(*handler.forward())
+
+        self.create_server(catalog="file")
+        other = self.connect()
+        self.store.inject("(PUT|POST) .*v3.metadata", commit_first)
+        lost = self.store.inject("(PUT|POST) .*v4.metadata", "reset", applied=True)
+        self.db.run("INSERT INTO t VALUES (100)")
+        self.assertEqual(lost.hits, 1)
+        self.assertSum(113)
+
+    def test_import_from_paged_listing(self):
+        def shorten(handler):
+            handler.path += f"&{self.page_size}=1"
+            handler.respond(*handler.forward())
+
+        self.create_server(catalog="file")
+        self.store.inject("GET .*prefix=", shorten, times=None)
+        self.db = self.connect()
+        self.db.run(f"""DROP FOREIGN TABLE t;
+                        IMPORT FOREIGN SCHEMA {self.name} FROM SERVER {self.name} INTO {self.name}""")
+        self.assertSum(3)
+        self.assertTrue(self.requests("GET .*(marker|pageToken)="))
+
+    def test_tokens_are_reused_and_renewed(self):
+        issuer = self.proxy("http://unused")
+        issuer.inject("POST", self.issue_token, times=None)
+        self.db.run(f"ALTER SERVER {self.name} OPTIONS ({self.issuer_option} '{issuer.url}')")
+        right, wrong = self.grants()
+        self.require_tokens()
+        self.lifetime = 3600
+        self.use(right)
+        self.db.run(INSERT)
+        self.assertSum(13)
+        self.assertEqual(len(issuer.log), 1)
+
+        # The cached token is not available with another secret.
+        self.use(wrong)
+        self.assertFails(SUM, "28000", "OAuth2 token.*wrong")
+
+        # A revoked token is replaced after a failure, an expired one before any.
+        self.use(right)
+        self.tokens, self.lifetime = [], 0
+        self.assertSum(13)
+        self.tokens, self.store.log = [], []
+        self.assertSum(13)
+        self.assertEqual({entry.status for entry in self.store.log} - {200}, {206})
+
+    def test_missing_credentials(self):
+        self.use({})
+        self.assertFails(SUM, "28000", "no credentials")
+
+    def test_error_page_does_not_confirm_a_write(self):
+        self.store.inject("(PUT|POST) .*parquet", "status", times=None, status=200)
+        self.assertFails(INSERT, "58030", "could not write")
+        self.assertSum(3)
+
+
+class Azure(CloudTests, harness.LakeTest):
+    endpoint = os.environ["AZURITE_ENDPOINT"]
+    root = f"abfss://{CONTAINER}@{ACCOUNT}.dfs.core.windows.net"
+    credentials = {"azure_sas_token": "?" + SAS}
+    issuer_option = "azure_authority_host"
+    page_size = "maxresults"
+
+    def options(self):
+        return {"azure_account": ACCOUNT, "azure_endpoint": self.store.url}
+
+    def admit(self, handler):
+        del handler.headers["Authorization"]
+        handler.path += ("&" if "?" in handler.path else "?") + SAS
+
+    def grants(self):
+        return [{"azure_tenant_id": "tenant", "azure_client_id": "id", "azure_client_secret": s}
+                for s in ("a&test-secret", "other-test-secret")]
+
+    def is_valid_grant(self, path, form):
+        return path == "/tenant/oauth2/v2.0/token" and form == {
+            "grant_type": "client_credentials", "client_id": "id",
+            "client_secret": "a&test-secret", "scope": "https://storage.azure.com/.default"}
+
+    def test_shared_key(self):
+        self.use({"azure_account_key": os.environ["AZURITE_KEY"]})
+        self.assertSum(3)
+        self.use({"azure_account_key": "d3Jvbmc="})
+        self.assertFails(SUM, "28000", "403")
+
+    def test_wrong_sas_is_not_disclosed(self):
+        self.use({"azure_sas_token": SAS + "test-secret"})
+        self.assertFails(SUM, "28000", "403")
+
+    def test_vended_sas(self):
+        self.create_vending_server({f"adls.sas-token.{ACCOUNT}.dfs.core.windows.net": SAS})
+        self.assertSum(3)
+
+    def test_wasbs_names_the_same_files(self):
+        root = f"wasbs://{CONTAINER}@{ACCOUNT}.blob.core.windows.net"
+        self.create_server(warehouse=f"{root}/aliases")
+        self.assertIn(root, self.db.value("SELECT file_path FROM lake.files('t')"))
+        self.db.run(f"ALTER SERVER {self.name} OPTIONS (SET warehouse '{self.root}/aliases')")
+        self.assertSum(3)
+
+    def test_partition_value_with_final_dot(self):
+        self.create_table("p", "v text", partition_by="v")
+        self.assertFails("INSERT INTO p VALUES ('Inc.')", "0A000", "dot")
+        self.create_table("q", "v text", partition_by="v", properties=json.dumps({
+            "write.object-storage.enabled": "true",
+            "write.object-storage.partitioned-paths": "false"}))
+        self.db.run("INSERT INTO q VALUES ('Inc.')")
+
+    def test_lost_response_to_block_list(self):
+        rule = self.store.inject("PUT .*comp=blocklist", "reset", applied=True)
+        self.write_large_file()
+        self.assertEqual(rule.hits, 1)
+
+
+class Gcs(CloudTests, harness.LakeTest):
+    endpoint = os.environ["GCS_ENDPOINT"]
+    root = f"gs://{os.environ['GCS_BUCKET']}"
+    credentials = {"gcs_token": "gcs-test-secret"}
+    issuer_option = "gcs_token_uri"
+    page_size = "maxResults"
+
+    def options(self):
+        return {"gcs_endpoint": self.store.url}
+
+    def admit(self, handler):
+        pass
+
+    def grants(self):
+        self.keys = [openssl("genrsa", "1024") for _ in range(2)]
+        return [{"gcs_service_account_key": json.dumps(
+            {"client_email": "a@example.com", "private_key": key.decode(),
+             "token_uri": "http://127.0.0.1:1/ignored"}, indent=2)} for key in self.keys]
+
+    def is_valid_grant(self, path, form):
+        signed, signature = form["assertion"].rsplit(".", 1)
+        header, claims = (json.loads(from_base64url(part)) for part in signed.split("."))
+        with tempfile.NamedTemporaryFile(buffering=0) as key:
+            key.write(self.keys[0])
+            expected = openssl("dgst", "-sha256", "-sign", key.name, data=signed.encode())
+        return (form["grant_type"] == "urn:ietf:params:oauth:grant-type:jwt-bearer"
+                and header["alg"] == "RS256" and from_base64url(signature) == expected
+                and claims.pop("iat") <= time.time() < claims.pop("exp")
+                and claims == {"iss": "a@example.com", "aud": "https://oauth2.googleapis.com/token",
+                               "scope": "https://www.googleapis.com/auth/devstorage.read_write"})
+
+    def test_invalid_service_account_key(self):
+        for key in "{}", '{"client_email": "a", "private_key": "test-secret"}':
+            self.use({"gcs_service_account_key": key})
+            self.assertFails(SUM, "28000", "private.key")
+
+    def test_vended_token(self):
+        self.require_tokens("vended")
+        self.create_vending_server({"gcs.oauth2.token": "vended"})
+        self.assertSum(3)
+
+    def test_incomplete_chunk_is_sent_again(self):
+        self.store.inject("PUT", "status", status=308, body="", headers={"Range": "bytes=0-9"})
+        self.write_large_file()
+        self.assertEqual([entry.status for entry in self.requests("PUT")], [308, 308, 200])
+
+    def test_hmac_key(self):
+        """fake-gcs-server cannot write through the XML API, so S3 stands in."""
+        key = {"gcs_hmac_access_id": os.environ["S3_ACCESS_KEY_ID"],
+               "gcs_hmac_secret": os.environ["S3_SECRET_ACCESS_KEY"]}
+        self.store = self.proxy(os.environ["S3_ENDPOINT"])
+        self.root = f"gs://{os.environ['S3_BUCKET']}"
+        self.create_server(key)
+        self.write_large_file()
+        self.db.run(f"ALTER SERVER {self.name} OPTIONS (catalog 'file')")
+        self.assertFails(f"CREATE FOREIGN TABLE f (id int) SERVER {self.name} OPTIONS "
+                         "(namespace 'n', table 'f', create_if_missing 'true')", "0A000", "HMAC")
+
+
+if __name__ == "__main__":
+    harness.main()
