@@ -17,7 +17,7 @@ extern const char *location_comparable(LakeArena *arena, const char *location);
 
 /*
  * Does a location have this scheme, ignoring case?  A plain path counts as
- * "file", and "s3a" and "s3n" count as "s3".
+ * "file", "s3a" and "s3n" as "s3", and "abfs", "wasb" and "wasbs" as "abfss".
  */
 extern bool location_has_scheme(const char *location, const char *scheme);
 

@@ -13,8 +13,10 @@
 #include "io/aws/aws_credentials.h"
 #include "io/aws/sigv4.h"
 #include "io/http/digest.h"
+#include "io/http/error_text.h"
 #include "io/http/http.h"
 #include "io/http/http_time.h"
+#include "io/http/oauth2.h"
 #include "io/http/url.h"
 
 #define SESSION_LIFETIME_S	3600
@@ -89,15 +91,6 @@ client_secret(const RestClient *client)
 	return colon != NULL ? colon + 1 : credential;
 }
 
-static void
-mask(char *text, const char *secret)
-{
-	size_t		len = secret == NULL ? 0 : strlen(secret);
-
-	for (; len > 0 && (text = strstr(text, secret)) != NULL; text += len)
-		memset(text, '*', len);
-}
-
 /* Return the server's explanation, without the secrets that it may quote. */
 static const char *
 error_detail(RestClient *client, LakeArena *arena, const HttpResponse *response)
@@ -109,14 +102,14 @@ error_detail(RestClient *client, LakeArena *arena, const HttpResponse *response)
 	if (error.message == NULL && error.type == NULL)
 		return NULL;
 	detail = lake_strdup(arena, error.message != NULL ? error.message : error.type);
-	mask(detail, client->session->token);
-	mask(detail, setting(client, "token", NULL));
-	mask(detail, client_secret(client));
-	mask(detail, url_encode(arena, client_secret(client)));
+	error_text_mask(detail, client->session->token);
+	error_text_mask(detail, setting(client, "token", NULL));
+	error_text_mask(detail, client_secret(client));
+	error_text_mask(detail, url_encode(arena, client_secret(client)));
 	for (int i = 0; i < headers->count; i++)
-		mask(detail, headers->items[i].value);
+		error_text_mask(detail, headers->items[i].value);
 	if (client->aws != NULL)
-		mask(detail, aws_credentials_get(client->aws, arena).session_token);
+		error_text_mask(detail, aws_credentials_get(client->aws, arena).session_token);
 	detail[strcspn(detail, "\r\n")] = '\0';
 	detail[text_prefix(text_as_bytes(detail), MAX_DETAIL_LENGTH)] = '\0';
 	return detail;
@@ -154,71 +147,47 @@ is_catalog_url(RestClient *client, LakeArena *arena, const char *url)
 }
 
 static void
-add_extra_headers(RestClient *client, LakeArena *arena, HttpRequest *request)
+add_extra_headers(RestClient *client, LakeArena *arena, HttpHeaders *headers)
 {
 	Properties *extra = properties_with_prefix(arena, client->properties, "header.");
 
 	for (int i = 0; i < extra->count; i++)
-		http_header_set(arena, &request->headers, extra->items[i].key,
-						extra->items[i].value);
+		http_header_set(arena, headers, extra->items[i].key, extra->items[i].value);
 }
 
-/* RFC 6749, section 4.4, "Client Credentials Grant" */
-static HttpRequest
-token_request(RestClient *client, LakeArena *arena)
+static OAuth2Grant
+token_grant(RestClient *client, LakeArena *arena)
 {
 	const char *credential = setting(client, "credential", "");
-	const char *secret = client_secret(client);
-	const char *form = "grant_type=client_credentials";
-	HttpRequest request = {.method = "POST"};
+	const char *uri = setting(client, "uri", "");
+	OAuth2Grant grant = {
+		.service = lake_printf(arena, "REST catalog \"%s\"", uri),
+		.http = &client->http,
+		.url = setting(client, "oauth2-server-uri", url_join(arena, uri, "v1/oauth/tokens")),
+		.client_secret = client_secret(client),
+		.scope = setting(client, "scope", "catalog"),
+		.audience = setting(client, "audience", NULL),
+		.resource = setting(client, "resource", NULL)
+	};
 
-	if (secret - credential > 1)
-		form = url_add_form(arena, form, "client_id",
-							lake_strndup(arena, credential, strcspn(credential, ":")));
-	form = url_add_form(arena, form, "client_secret", secret);
-	form = url_add_form(arena, form, "scope", setting(client, "scope", "catalog"));
-	form = url_add_form(arena, form, "audience", setting(client, "audience", NULL));
-	form = url_add_form(arena, form, "resource", setting(client, "resource", NULL));
-	request.body = text_as_bytes(form);
-	request.url = setting(client, "oauth2-server-uri",
-						  url_join(arena, setting(client, "uri", ""), "v1/oauth/tokens"));
-	if (is_catalog_url(client, arena, request.url))
-		add_extra_headers(client, arena, &request);
-	http_header_set(arena, &request.headers, "Content-Type",
-					"application/x-www-form-urlencoded");
-	return request;
+	if (grant.client_secret - credential > 1)
+		grant.client_id = lake_strndup(arena, credential, strcspn(credential, ":"));
+	if (is_catalog_url(client, arena, grant.url))
+		add_extra_headers(client, arena, &grant.headers);
+	return grant;
 }
 
 static void
 fetch_token(RestClient *client, LakeArena *arena)
 {
 	RestSession *session = client->session;
-	int64_t		started_us = http_monotonic_us();
-	HttpRequest request = token_request(client, arena);
-	const HttpResponse *response = http_perform(arena, &client->http, &request);
-	const char *uri = setting(client, "uri", "");
-	int64_t		seconds = SESSION_LIFETIME_S;
-	LakeJson   *json;
-	char	   *token;
+	OAuth2Grant grant = token_grant(client, arena);
+	OAuth2Token token = oauth2_fetch(arena, &grant);
+	char	   *text = lake_strdup(session->arena, token.text);
 
-	/* RFC 6749, section 5.2, also uses this status for wrong credentials. */
-	if (response->status == 400)
-	{
-		const char *detail = error_detail(client, arena, response);
-
-		lake_throw(LAKE_ERROR_AUTH, "could not get OAuth2 token for REST catalog \"%s\": %s",
-				   uri, detail != NULL ? detail : "HTTP status 400");
-	}
-	rest_check(client, arena, response, "get OAuth2 token for REST catalog", uri);
-	json = json_parse(arena, response->body, "OAuth2 response");
-	if (json_kind(json_find(json, "expires_in")) == JSON_INT)
-		seconds = json_get_int64(json, "expires_in");
-	if (seconds < 0 || seconds > SESSION_LIFETIME_S)
-		seconds = SESSION_LIFETIME_S;
-	token = lake_strdup(session->arena, json_get_string(json, "access_token"));
 	lake_free(session->arena, session->token);
-	session->token = token;
-	session->renew_token_us = started_us + seconds * 1000000 * 9 / 10;
+	session->token = text;
+	session->renew_token_us = token.renew_us;
 }
 
 static bool
@@ -258,7 +227,7 @@ authorize(void *arg, LakeArena *arena, HttpRequest *request)
 	RestClient *client = ((RestCall *) arg)->client;
 	const char *token = bearer_token(client, arena);
 
-	add_extra_headers(client, arena, request);
+	add_extra_headers(client, arena, &request->headers);
 	if (token != NULL)
 		http_header_set(arena, &request->headers,
 						client->aws != NULL ? "Original-Authorization" : "Authorization",

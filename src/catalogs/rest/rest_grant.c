@@ -51,6 +51,7 @@ static const struct
 	{"adls.sas-token.", CREDENTIAL},
 	{"adls.sas-token-expires-at-ms.", EXPIRY},
 	{"adls.token", CREDENTIAL},
+	{"adls.account-name", SHARED},
 	{"adls.endpoint", SHARED},
 	{"gcs.oauth2.token", CREDENTIAL},
 	{"gcs.oauth2.token-expires-at", EXPIRY},

@@ -58,18 +58,16 @@ error_text_sanitize(LakeArena *arena, const char *text, const char *secret)
 	if (text == NULL || !text_is_valid(text_as_bytes(text)))
 		return NULL;
 	rest = lake_strndup(arena, text, strcspn(text, "\r\n"));
-	error_text_mask(rest, secret);
 	buffer_init(&out, arena);
 	while (*rest != '\0' && out.len < MAX_DETAIL)
 	{
 		size_t		len = strcspn(rest, " ");
+		const char *word = lake_strndup(arena, rest, len);
 
-		if (out.len > 0)
-			buffer_append_byte(&out, ' ');
-		if (len > MAX_WORD || strcspn(rest, " /=%") < len)
-			buffer_append_text(&out, "...");
-		else
-			buffer_append(&out, rest, len);
+		if (len > MAX_WORD || strpbrk(word, "/=%") != NULL ||
+			(secret != NULL && secret[0] != '\0' && strstr(word, secret) != NULL))
+			word = "...";
+		buffer_printf(&out, "%s%s", out.len > 0 ? " " : "", word);
 		rest += len + strspn(rest + len, " ");
 	}
 	return buffer_cstring(&out);

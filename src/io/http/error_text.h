@@ -15,8 +15,8 @@ extern const char *error_text_from_json(LakeArena *arena, LakeBytes body);
 
 /*
  * Return the start of text's first line, for use in a message.  Services can
- * echo parts of the request, so secret is masked, and words that could be other
- * secrets or object keys, which contain partition values, are omitted.  Both
+ * echo parts of the request, so words are omitted if they contain secret, or
+ * could be other secrets or object keys, which contain partition values.  Both
  * arguments may be NULL.  Returns NULL unless text is valid UTF-8.
  */
 extern const char *error_text_sanitize(LakeArena *arena, const char *text,

@@ -3,14 +3,11 @@
  */
 #include <stdlib.h>
 
+#include "io/http/error_text.h"
 #include "io/http/http_time.h"
 #include "io/http/xml_tree.h"
 #include "io/s3/s3_bucket.h"
 #include "io/s3/s3_error.h"
-
-/* Signatures, session tokens and customer keys are all longer than this. */
-#define MAX_WORD	39
-#define MAX_DETAIL	400
 
 #define KEYS_HINT	"Check the credentials in the user mapping."
 
@@ -42,31 +39,14 @@ static const struct
 	{"TokenRefreshRequired", REMOTE_DENIED, "The session token has expired."},
 };
 
-/*
- * Services can echo parts of the request.  Omit the words that could be secrets
- * or object keys, which contain partition values.
- */
 static const char *
 sanitize(const S3Bucket *bucket, LakeArena *arena, const char *text)
 {
 	const char *token = properties_get(bucket->properties, "s3.session-token");
-	LakeBuffer	out;
 
 	if (token == NULL)
 		token = properties_get(bucket->properties, "client.session-token");
-	buffer_init(&out, arena);
-	while (*text != '\0' && out.len < MAX_DETAIL)
-	{
-		size_t		len = strcspn(text, " ");
-		const char *word = lake_strndup(arena, text, len);
-
-		if (len > MAX_WORD || strpbrk(word, "/=") != NULL ||
-			(token != NULL && token[0] != '\0' && strstr(word, token) != NULL))
-			word = "...";
-		buffer_printf(&out, "%s%s", out.len > 0 ? " " : "", word);
-		text += len + strspn(text + len, " ");
-	}
-	return buffer_cstring(&out);
+	return error_text_sanitize(arena, text, token);
 }
 
 static RemoteVerdict
