@@ -10,7 +10,7 @@
 #include "store_suite.h"
 
 static const char *
-conformance_setup(LakeArena *arena, const StoreScheme **schemes)
+store_suite_setup(LakeArena *arena, const StoreScheme **schemes)
 {
 	static RemoteOptions options;
 	static const StoreScheme azure[] = {{"abfss", &remote_store_ops, &options, &azure_dialect}, {0}};
@@ -30,7 +30,7 @@ conformance_setup(LakeArena *arena, const StoreScheme **schemes)
 }
 
 static const UnitTest tests[] = {
-	STORE_CONFORMANCE_TESTS,
+	STORE_SUITE_TESTS,
 };
 
 UNIT_MAIN(tests)
