@@ -46,6 +46,7 @@ class CloudTests:
         options = self.options() | {"warehouse": f"{self.root}/{self.name}",
                                     "retry_delay": "1ms"} | options
         self.db.run(f"""
+            SET lakefdw.enable_cache = off;
             CREATE EXTENSION IF NOT EXISTS lakefdw;
             CREATE SCHEMA {self.name};
             CREATE SERVER {self.name} FOREIGN DATA WRAPPER lakefdw
@@ -111,17 +112,21 @@ class CloudTests:
         self.assertEqual(self.connect().value(SUM), 3)
 
     def test_file_catalog_commits_exactly_once(self):
-        def commit_first(handler):
-            other.run(INSERT)
-            handler.respond(*handler.forward())
+        def race(handler):
+            """Let another writer create version 3 first, as a copy of version 2."""
+            bodies.append(handler.body)
+            for handler.body in bodies:
+                handler.headers.replace_header("Content-Length", str(len(handler.body)))
+                response = handler.forward()
+            handler.respond(*response)
 
-        self.create_server(catalog="file")
-        other = self.connect()
-        self.store.inject("(PUT|POST) .*v3.metadata", commit_first)
+        bodies = []
+        self.store.inject("(PUT|POST) .*v[23].metadata", race, times=2)
         lost = self.store.inject("(PUT|POST) .*v4.metadata", "reset", applied=True)
-        self.db.run("INSERT INTO t VALUES (100)")
+        self.create_server(catalog="file")
+        self.db.run(INSERT)
         self.assertEqual(lost.hits, 1)
-        self.assertSum(113)
+        self.assertSum(13)
 
     def test_import_from_paged_listing(self):
         def shorten(handler):
@@ -280,7 +285,7 @@ class Gcs(CloudTests, harness.LakeTest):
                "gcs_hmac_secret": os.environ["S3_SECRET_ACCESS_KEY"]}
         self.store = self.proxy(os.environ["S3_ENDPOINT"])
         self.root = f"gs://{os.environ['S3_BUCKET']}"
-        self.create_server(key)
+        self.create_server(key, region=os.environ["S3_REGION"])
         self.write_large_file()
         self.db.run(f"ALTER SERVER {self.name} OPTIONS (catalog 'file')")
         self.assertFails(f"CREATE FOREIGN TABLE f (id int) SERVER {self.name} OPTIONS "

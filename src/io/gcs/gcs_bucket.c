@@ -104,12 +104,13 @@ gcs_bucket_invalidate(RemoteBucket *remote)
 
 /* ---- HMAC keys ---- */
 
-/* Start from empty properties, so that nothing meant for AWS goes to Google. */
+/* Start from empty properties, so that no AWS credentials go to Google. */
 static RemoteBucket *
 hmac_open(LakeArena *arena, const char *root, const Properties *properties,
 		  const HttpOptions *http)
 {
 	Properties *s3 = properties_create(arena);
+	const char *region = properties_get(properties, "client.region");
 
 	if (properties_get(properties, "gcs.oauth2.token") != NULL)
 		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
@@ -118,7 +119,7 @@ hmac_open(LakeArena *arena, const char *root, const Properties *properties,
 	if (properties_get(properties, "gcs.user-project") != NULL)
 		lake_throw(LAKE_ERROR_UNSUPPORTED, "a GCS HMAC key cannot be used with a billing project");
 	properties_set(s3, "s3.endpoint", service_url(arena, properties));
-	properties_set(s3, "s3.region", "auto");
+	properties_set(s3, "s3.region", region != NULL ? region : "auto");
 	properties_set(s3, "s3.access-key-id", properties_get(properties, "gcs.hmac.access-id"));
 	properties_set(s3, "s3.secret-access-key", properties_get(properties, "gcs.hmac.secret"));
 	return s3_dialect.open(arena, root, s3, http);
