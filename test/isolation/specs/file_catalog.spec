@@ -97,8 +97,8 @@ permutation s1_name s2_name s1_insert s3_insert s2_release s2_all s2_noted
 permutation s1_swap s2_swap s1_begin s1_update s1_rest s1_commit s2_beside s2_release s2_all s2_beside_is_there s2_noted
 permutation s1_name s2_name s1_begin s1_update s1_rest s1_commit s2_beside s2_release s2_all s2_beside_is_there s2_noted
 
-# If it removed the updated row, the transaction aborts.  Only the entry in
-# lake.external_commits remains, if one had been written.
+# If it removed the updated row, the transaction aborts and leaves no entry in
+# lake.external_commits.
 permutation s1_swap s2_swap s1_begin s1_update s1_rest s1_commit s2_back s2_release s2_all s2_beside_is_there s2_noted
 permutation s1_name s2_name s1_begin s1_update s1_rest s1_commit s2_back s2_release s2_all s2_beside_is_there s2_noted
 
