@@ -7,7 +7,7 @@ from harness import LakeTest, main, option_list, s3_credentials, server_options
 
 GOOD = option_list(s3_credentials())
 BAD = option_list(s3_credentials() | {"secret_access_key": "wrong-test-secret"})
-PARALLEL = """SET parallel_setup_cost = 0; SET parallel_tuple_cost = 0; SET cpu_tuple_cost = 100;
+PARALLEL = """SET parallel_setup_cost = 0; SET parallel_tuple_cost = 0;
     SET min_parallel_table_scan_size = 0; SET parallel_leader_participation = off;"""
 
 
@@ -35,6 +35,13 @@ class Mappings(AccessTest):
                 AS 'SELECT sum(v) FROM t'""")
         self.bad = self.role("bad", BAD)
 
+    def force_workers(self):
+        """Add enough data for two workers, and leave all reading to them."""
+        for _ in range(2):
+            self.db.run("INSERT INTO v SELECT 0, generate_series(-20000, 20000)")
+        self.db.run(PARALLEL)
+        self.assertIn("Parallel Foreign Scan", str(self.db.run("EXPLAIN SELECT sum(v) FROM v")))
+
     def test_views_and_functions_use_their_owner(self):
         self.db.run(f"SET ROLE {self.bad}")
         self.assertEqual(self.db.value("SELECT total()"), 3)
@@ -43,7 +50,8 @@ class Mappings(AccessTest):
             self.db.run(f"EXPLAIN (ANALYZE, VERBOSE) TABLE {view}")
         self.db.run("""INSERT INTO v VALUES (3, 3); UPDATE v SET v = 5 WHERE id = 1;
             DELETE FROM v WHERE id = 2; SELECT FROM v FOR UPDATE""")
-        self.assertEqual(self.db.value(PARALLEL + "SELECT sum(v) FROM v"), 8)
+        self.force_workers()
+        self.assertEqual(self.db.value("SELECT sum(v) FROM v"), 8)
         # All of these could now be answered from the metadata cache.
         for sql in ("SELECT count(*) FROM t", "EXPLAIN TABLE t", "TABLE invoker",
                     "SELECT lake.snapshots('t')"):
@@ -86,11 +94,12 @@ class Mappings(AccessTest):
         self.assertEqual(self.db.value("SELECT count(*) FROM v"), 4)
 
     def test_statistics_include_workers(self):
+        self.force_workers()
         stats = f"SELECT requests, retries FROM lake.stat_io WHERE server = '{self.name}'"
         (requests, retries), = self.db.run(stats)
         seen = len(self.s3.log)
         self.s3.inject(r"GET .*\.parquet", "status", status=503)
-        plan = self.db.value(PARALLEL + "EXPLAIN (ANALYZE, FORMAT JSON) TABLE t")[0]["Plan"]
+        plan = self.db.value("EXPLAIN (ANALYZE, FORMAT JSON) TABLE t")[0]["Plan"]
         self.assertGreater(plan["Workers Launched"], 0)
         scan, = plan["Plans"]
         self.assertEqual(scan["Retries"], 1)
@@ -120,6 +129,13 @@ class Privileges(AccessTest):
         self.create_table()
         self.assertFails(f"{create}(token 'test-secret'); TABLE t", "HV00D")
         self.assertFails(f"{create}(sse_customer_key 'test-secret'); TABLE t", "22023")
+
+    def test_rejected_statement_is_not_logged(self):
+        self.assertFails(f"""CREATE USER MAPPING FOR CURRENT_USER SERVER {self.name}
+            OPTIONS (typo_{self.name} 'hidden_{self.name}')""", "HV00D")
+        log = bytes(self.db.value("SELECT pg_read_binary_file('/dev/stderr')"))
+        self.assertIn(f"typo_{self.name}".encode(), log)
+        self.assertNotIn(f"hidden_{self.name}".encode(), log)
 
     def test_endpoints(self):
         owner = self.role("owner")
