@@ -113,7 +113,7 @@ start_ceph_cluster()
 	cat "$HERE/ceph.conf" - >"$CEPH_CONF" <<-EOF
 		fsid = $uuid
 		mon_host = $monitor
-		rgw_frontends = beast endpoint=127.0.0.1:$port
+		rgw_frontends = beast tcp_nodelay=1 endpoint=127.0.0.1:$port
 		run_dir = $PWD/ceph
 		crash_dir = $PWD/ceph
 		rgw_data = $PWD/ceph
