@@ -1,4 +1,4 @@
--- The guided tour.  :lake is the directory of the sample lake, whose files
+-- The guided tour.  :lake is the location of the sample lake, whose files
 -- were written by Spark, PyIceberg and DuckDB under file:///srv/lake.
 \set map 'file:///srv/lake=' :lake
 \echo
@@ -6,6 +6,8 @@
 CREATE EXTENSION lakefdw;
 CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw
     OPTIONS (catalog 'file', warehouse :'lake', path_map :'map');
+\set server lake
+\ir connect.sql
 CREATE SCHEMA shop;
 IMPORT FOREIGN SCHEMA shop FROM SERVER lake INTO shop;
 \echo
@@ -39,6 +41,8 @@ WHERE id BETWEEN 20 AND 24 ORDER BY id;
 \echo
 \echo '== 8. Use PostgreSQL as the Iceberg catalog, which Spark and PyIceberg can share'
 CREATE SERVER hosted FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'lake', path_map :'map');
+\set server hosted
+\ir connect.sql
 \set v3 'file:///srv/lake/shop/orders/metadata/v3.metadata.json'
 SELECT * FROM lake.register_table('hosted', 'shop.orders', :'v3');
 CREATE SCHEMA hosted;
@@ -75,6 +79,8 @@ SELECT count(*) AS orders_now FROM hosted.orders;
 \set warehouse :lake '/warehouse'
 \! mkdir -m 777 "$LAKE_DIR/warehouse"
 CREATE SERVER bank FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'warehouse');
+\set server bank
+\ir connect.sql
 CREATE SCHEMA bank;
 CREATE FOREIGN TABLE bank.accounts (id bigint NOT NULL, owner text, balance numeric(12,2) NOT NULL CHECK (balance >= 0))
     SERVER bank OPTIONS (namespace 'bank', "table" 'accounts', create_if_missing 'true', format_version '3',
