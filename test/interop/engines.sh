@@ -53,3 +53,5 @@ SPARK_ICEBERG_JAR=$ENGINES_DIR/$SPARK_ICEBERG_ARTIFACT-$ICEBERG_VERSION.jar
 fetch_jar org.apache.iceberg "$SPARK_ICEBERG_ARTIFACT" "$ICEBERG_VERSION"
 POSTGRESQL_JAR=$ENGINES_DIR/postgresql-$JDBC_VERSION.jar
 fetch_jar org.postgresql postgresql "$JDBC_VERSION"
+ICEBERG_AWS_JAR=$ENGINES_DIR/iceberg-aws-bundle-$ICEBERG_VERSION.jar
+fetch_jar org.apache.iceberg iceberg-aws-bundle "$ICEBERG_VERSION"

@@ -30,9 +30,15 @@ trap 'exit 130' INT TERM
 # Runs a comparison script, and adds its counts to the totals.
 compare()
 {
+	count "$ENGINES_PYTHON" "$@"
+}
+
+# Runs any command that ends with "N passed, N failed", and adds up its counts.
+count()
+{
 	local line
 
-	"$ENGINES_PYTHON" "$@" >"$out" 2>>"$log" || true
+	"$@" >"$out" 2>>"$log" || true
 	line=$(grep -E '^[0-9]+ passed, [0-9]+ failed$' "$out" | tail -1 || true)
 	if [ -z "$line" ]; then
 		cat "$out"
@@ -84,5 +90,7 @@ echo "writing tables, and checking them with Spark, PyIceberg and DuckDB"
 cluster_psql -q -c "CREATE DATABASE writes" -d postgres
 compare test/interop/writes.py "$written" "$SPARK_ICEBERG_JAR" \
 	"$POSTGRESQL_JAR" "$PG_BIN/psql"
+echo "testing object stores and remote catalogs"
+count test/support/run_tests.sh services
 echo "$passed passed, $failed failed"
 [ "$failed" -eq 0 ]

@@ -2,6 +2,7 @@
 
 import concurrent.futures
 import os
+import socket
 import subprocess
 import sys
 import time
@@ -47,6 +48,12 @@ def server_options(catalog, prefix):
 def s3_credentials():
     return {"access_key_id": os.environ["S3_ACCESS_KEY_ID"],
             "secret_access_key": os.environ["S3_SECRET_ACCESS_KEY"]}
+
+
+def server_sql(name, options):
+    return f"""CREATE EXTENSION IF NOT EXISTS lakefdw;
+        CREATE SERVER {name} FOREIGN DATA WRAPPER lakefdw OPTIONS ({option_list(options)});
+        CREATE USER MAPPING FOR PUBLIC SERVER {name} OPTIONS ({option_list(s3_credentials())})"""
 
 
 class Session:
@@ -96,15 +103,12 @@ class LakeTest(unittest.TestCase):
         self.db = self.connect()
         self.s3 = self.proxy(os.environ["S3_ENDPOINT"])
         options = server_options(self.catalog, "tests") | {"endpoint": self.s3.url}
-        if self.catalog == "rest":
+        if self.catalog == "hosted":
+            options["catalog_name"] = self.name
+        elif self.catalog == "rest":
             self.rest = self.proxy(options["uri"])
             options["uri"] = self.rest.url
-        self.db.run(f"""
-            CREATE EXTENSION IF NOT EXISTS lakefdw;
-            CREATE SCHEMA {self.name};
-            CREATE SERVER {self.name} FOREIGN DATA WRAPPER lakefdw OPTIONS ({option_list(options)});
-            CREATE USER MAPPING FOR PUBLIC SERVER {self.name}
-                OPTIONS ({option_list(s3_credentials())})""")
+        self.db.run(f"CREATE SCHEMA {self.name}; " + server_sql(self.name, options))
 
     def proxy(self, upstream):
         proxy = Proxy(upstream)
@@ -135,8 +139,12 @@ class LakeTest(unittest.TestCase):
         self.assertNotRegex(str(error), "test-secret|Signature=")
 
 
-def use_private_cluster(*settings):
+def use_private_cluster(*settings, tcp=False):
     """Point PGHOST at a new cluster until the end of the module's tests."""
+    if tcp:
+        with socket.create_server(("127.0.0.1", 0)) as probe:
+            os.environ["PGPORT"] = str(probe.getsockname()[1])
+        settings += ("listen_addresses = '127.0.0.1'", f"port = {os.environ['PGPORT']}")
     script = """TOP=$PWD; . test/support/cluster.sh; trap cluster_destroy EXIT
                 cluster_create "$@" >&2 && echo "$PGHOST" && read"""
     keeper = subprocess.Popen(["bash", "-c", script, "-", *settings], text=True,
@@ -145,7 +153,8 @@ def use_private_cluster(*settings):
     directory = keeper.stdout.readline().strip()
     if not directory:
         raise RuntimeError("could not create a cluster")
-    os.environ.update(PGHOST=directory, PGDATABASE="postgres")
+    os.environ.update(PGHOST=directory, PGDATABASE="postgres",
+                      LAKE_DIR=f"{directory}/lake", LAKE_WORK=f"{directory}/work")
 
 
 def main():

@@ -36,7 +36,7 @@ start_servers_for()
 			none) ;;
 			engines)
 				. test/interop/engines.sh || return 1
-				export ENGINES_PYTHON ENGINES_DIR SPARK_ICEBERG_JAR POSTGRESQL_JAR
+				export ENGINES_PYTHON SPARK_ICEBERG_JAR ICEBERG_AWS_JAR POSTGRESQL_JAR
 				;;
 			s3 | minio) store=$s3 ;;
 			rest) store=$s3 others+=(rest) ;;

@@ -20,6 +20,9 @@ our @EXPORT = qw(write_node lake_table table_json metadata_location
 # Seconds after which a wait fails.  No passing test waits this long.
 my $TIMEOUT = $PostgreSQL::Test::Utils::timeout_default;
 
+# SQL that write_node runs last, for example to move the warehouse to S3.
+our $setup_sql = '';
+
 # Starts and returns a node with the server "lake" and an empty warehouse in
 # $node->{warehouse}.  The option injection_points selects the test library,
 # which can pause commits.
@@ -39,7 +42,7 @@ sub write_node
 	my $version = $options{injection_points} ? "VERSION 'test'" : '';
 	$node->safe_psql('postgres', "CREATE EXTENSION lakefdw $version;
 		CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw
-			OPTIONS (warehouse '$dir')");
+			OPTIONS (warehouse '$dir'); $setup_sql");
 	return $node;
 }
 

@@ -1,0 +1,70 @@
+"""Network faults and crashes with a REST catalog.
+
+Servers: rest
+"""
+
+import faults
+import harness
+
+setUpModule = harness.use_private_cluster
+
+
+class Rest(faults.Retries, faults.Resources, faults.Interruptions, faults.UnknownOutcomes,
+           faults.FaultTest):
+    catalog = "rest"
+
+    def test_throttled_commit_is_retried(self):
+        rule = self.rest.inject(self.COMMIT, "status", status=429, times=2)
+        self.db.run(self.change("t", "model"))
+        self.assertEqual(rule.hits, 2)
+        self.assertMatchesModel()
+
+    def test_error_with_status_200_is_not_a_commit(self):
+        self.rest.inject(self.COMMIT, "status", status=200, times=None)
+        self.assertFails(self.change("t", "model"), "08007")
+        self.assertMatchesModel()
+
+    def test_conflict_reported_for_an_applied_commit(self):
+        """A gateway that repeats a successful request receives a 409."""
+        self.rest.inject(self.COMMIT, "status", status=409, code="CommitFailedException",
+                         applied=True)
+        self.db.run(self.change("t", "model"))
+        self.assertMatchesModel()
+
+    def test_lost_response_to_a_rollback(self):
+        first = self.db.value("SELECT snapshot_id FROM lake.snapshots('t')")
+        self.db.run(self.change("t"))
+        rule = self.rest.inject(self.COMMIT, "reset", applied=True)
+        self.db.run(f"SELECT lake.rollback_to_snapshot('t', {first})")
+        self.assertEqual(rule.hits, 1)
+        self.assertMatchesModel()
+
+    def test_lost_response_to_a_multi_table_commit(self):
+        self.create_table("u")
+        self.db.run("INSERT INTO u TABLE model")
+        rule = self.rest.inject("POST .*/transactions/commit", "reset", applied=True)
+        self.db.run(self.change("t", "u", "model"))
+        self.assertEqual(rule.hits, 1)
+        self.assertMatchesModel()
+        self.assertEqual(self.rows("u"), self.rows("model"))
+
+    def test_expired_token_is_replaced(self):
+        self.db.run(f"ALTER USER MAPPING FOR PUBLIC SERVER {self.name} "
+                    "OPTIONS (credential 'lake:oauth2-test-secret')")
+        self.db.run("TABLE t")
+        self.clear()
+        self.rest.inject(self.COMMIT, "expired_token")
+        self.db.run(self.change("t", "model"))
+        self.assertIn("POST /v1/oauth/tokens", [entry.request for entry in self.rest.log])
+        self.assertMatchesModel()
+
+    def test_unreachable_catalog(self):
+        self.alter_server("SET uri 'http://127.0.0.1:1', max_attempts '2'")
+        self.assertFails("TABLE t", "08006")
+
+    def test_endless_listing(self):
+        self.check_endless_listing("GET .*/tables(?!/)")
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,158 @@
+"""Shares tables on S3 with Spark and PyIceberg.
+
+Servers: rest engines
+"""
+
+import concurrent.futures
+import os
+
+from py4j.protocol import Py4JJavaError
+from pyiceberg.catalog import load_catalog
+from pyiceberg.exceptions import CommitFailedException
+from pyspark.sql import SparkSession
+import pyarrow
+
+import harness
+
+STORAGE = {"s3.endpoint": os.environ["S3_ENDPOINT"], "s3.path-style-access": "true",
+           "client.region": os.environ["S3_REGION"],
+           "s3.access-key-id": os.environ["S3_ACCESS_KEY_ID"],
+           "s3.secret-access-key": os.environ["S3_SECRET_ACCESS_KEY"]}
+ROUNDS = 3
+
+
+def setUpModule():
+    harness.use_private_cluster(tcp=True)
+
+
+def spark_session(catalog, properties):
+    os.environ["SPARK_LOCAL_IP"] = "127.0.0.1"
+    jars = ":".join(os.environ[name]
+                    for name in ("SPARK_ICEBERG_JAR", "ICEBERG_AWS_JAR", "POSTGRESQL_JAR"))
+    spark = SparkSession.builder.master("local[1]").config(map={
+        "spark.driver.extraClassPath": jars,
+        "spark.driver.extraJavaOptions": "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC",
+        "spark.log.level": "FATAL",
+        "spark.ui.enabled": False,
+        "spark.ui.showConsoleProgress": False,
+        "spark.sql.shuffle.partitions": 1,
+        "spark.sql.extensions": "org.apache.iceberg.spark.extensions.IcebergSparkSessionExtensions",
+    }).getOrCreate()
+    spark.conf.set(f"spark.sql.catalog.{catalog}", "org.apache.iceberg.spark.SparkCatalog")
+    properties |= {"io-impl": "org.apache.iceberg.aws.s3.S3FileIO", "cache-enabled": "false"}
+    for key, value in (STORAGE | properties).items():
+        spark.conf.set(f"spark.sql.catalog.{catalog}.{key}", value)
+    return spark
+
+
+class Engines:
+    def setUp(self):
+        super().setUp()
+        for_spark, for_pyiceberg = self.catalog_properties()
+        self.spark = spark_session(self.name, for_spark)
+        self.pyiceberg = load_catalog(self.name, **STORAGE, **for_pyiceberg)
+        self.spark.sql(f"CREATE NAMESPACE {self.name}.{self.name}")
+        self.spark.sql(f"USE {self.name}.{self.name}")
+
+    def import_tables(self):
+        self.db.run(f"IMPORT FOREIGN SCHEMA {self.name} FROM SERVER {self.name} INTO {self.name}")
+
+    def assertAllRead(self, table, expected):
+        arrow = self.pyiceberg.load_table((self.name, table)).scan().to_arrow()
+        self.assertCountEqual([tuple(row.values()) for row in arrow.to_pylist()], expected)
+        self.assertCountEqual(map(tuple, self.spark.table(table).collect()), expected)
+        self.assertCountEqual(self.db.run(f"TABLE {table}"), expected)
+
+    def test_join_and_roll_back_a_table_written_by_spark(self):
+        rows = [(1, "a b+c", 10), (1, "é/%", 20), (2, "a b+c", 40)]
+        self.spark.sql("CREATE TABLE orders (customer int, shop string, amount int) "
+                       "USING iceberg PARTITIONED BY (shop)")
+        self.spark.sql(f"INSERT INTO orders VALUES {', '.join(map(str, rows))}")
+        self.spark.sql("UPDATE orders SET amount = 0 WHERE customer = 1")
+        self.import_tables()
+        self.db.run("CREATE TABLE customers (id, name) AS VALUES (1, 'Ada'), (2, 'Boole')")
+        totals = """SELECT name, sum(amount) FROM orders JOIN customers ON id = customer
+                    GROUP BY name ORDER BY name"""
+        self.assertEqual(self.db.run(totals), [("Ada", 0), ("Boole", 40)])
+
+        first = self.db.value("SELECT snapshot_id FROM lake.snapshots('orders') WHERE parent_id IS NULL")
+        self.db.run(f"SELECT lake.rollback_to_snapshot('orders', {first})")
+        self.assertEqual(self.db.run(totals), [("Ada", 30), ("Boole", 40)])
+        self.assertAllRead("orders", rows)
+
+        self.db.run("UPDATE orders SET amount = -amount")
+        rows = [(customer, shop, -amount) for customer, shop, amount in rows]
+        self.db.run("SELECT lake.expire_snapshots('orders', older_than => now())")
+        self.db.run(f"SELECT lake.process_deletions('{self.name}')")
+        self.assertEqual(sum(key.endswith(".parquet") for key in self.objects()), 2)
+        self.assertAllRead("orders", rows)
+
+    def test_concurrent_commits(self):
+        """Each engine appends rows, and Spark and PostgreSQL increment one counter."""
+        self.create_table("t", "writer text, n bigint",
+                          properties='{"write.update.mode": "merge-on-read"}')
+        self.db.run("INSERT INTO t VALUES ('counter', 0)")
+        increment = "UPDATE t SET n = n + 1 WHERE writer = 'counter'"
+        writers = {"postgres": self.try_postgres, "spark": self.try_spark,
+                   "pyiceberg": self.try_pyiceberg}
+        # Make PostgreSQL's commits last long enough to overlap with the others.
+        self.s3.latency = 0.02
+
+        def write(name, n):
+            steps = [n] if name == "pyiceberg" else [f"INSERT INTO t VALUES ('{name}', {n})", increment]
+            for step in steps:
+                harness.wait_for(lambda: writers[name](step))
+
+        with concurrent.futures.ThreadPoolExecutor(len(writers)) as pool:
+            for n in range(ROUNDS):
+                list(pool.map(write, writers, [n] * len(writers)))
+        self.s3.latency = 0
+        self.assertAllRead("t", [("counter", 2 * ROUNDS)] +
+                           [(name, n) for name in writers for n in range(ROUNDS)])
+
+    # These return False after a conflict.
+
+    def try_postgres(self, sql):
+        error = self.db.error(sql)
+        if error and error.pgcode != "40001":
+            raise error
+        return not error
+
+    def try_spark(self, sql):
+        try:
+            self.spark.sql(sql)
+        except Py4JJavaError as error:
+            if "ValidationException" not in str(error) and "CommitFailedException" not in str(error):
+                raise
+            return False
+        return True
+
+    def try_pyiceberg(self, n):
+        try:
+            table = self.pyiceberg.load_table((self.name, "t"))
+            table.append(pyarrow.table({"writer": ["pyiceberg"], "n": [n]}))
+        except CommitFailedException:
+            return False
+        return True
+
+
+class Rest(Engines, harness.LakeTest):
+    catalog = "rest"
+
+    def catalog_properties(self):
+        properties = {"type": "rest", "uri": os.environ["REST_URI"]}
+        return dict(properties), properties
+
+
+class Hosted(Engines, harness.LakeTest):
+    def catalog_properties(self):
+        address = f"127.0.0.1:{os.environ['PGPORT']}/postgres"
+        warehouse = harness.server_options("hosted", "tests")["warehouse"]
+        return ({"type": "jdbc", "warehouse": warehouse, "jdbc.schema-version": "V1",
+                 "uri": f"jdbc:postgresql://{address}?currentSchema=lake&user=postgres"},
+                {"type": "sql", "warehouse": warehouse, "init_catalog_tables": "false",
+                 "uri": f"postgresql+psycopg2://postgres@{address}?options=-csearch_path%3Dlake"})
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,93 @@
+"""Network faults and crashes on S3, with the hosted and file catalogs.
+
+Servers: s3
+"""
+
+import os
+import pathlib
+
+import faults
+import harness
+import s3_client
+
+setUpModule = harness.use_private_cluster
+
+
+class Hosted(faults.Retries, faults.Resources, faults.Interruptions, faults.FaultTest):
+    LARGE_INSERT = """INSERT INTO large SELECT repeat(md5(g::text), 300)
+                      FROM generate_series(1, 2000) g"""
+
+    def create_large_table(self):
+        self.create_table("large", "v text",
+                          properties='{"write.parquet.compression-codec": "uncompressed"}')
+
+    def test_faults_in_multipart_upload(self):
+        self.create_large_table()
+        rules = [self.s3.inject("PUT .*partNumber=1", "reset", applied=True),
+                 self.s3.inject("PUT .*partNumber=2", "status", status=503),
+                 self.s3.inject("POST .*uploadId", "status", status=200, code="InternalError"),
+                 self.s3.inject("POST .*uploadId", "reset", applied=True)]
+        self.db.run(self.LARGE_INSERT)
+        self.assertEqual([rule.hits for rule in rules], [1] * 4)
+        self.assertEqual(self.connect().value("SELECT count(DISTINCT md5(v)) FROM large"), 2000)
+
+    def test_error_with_status_200_aborts_upload(self):
+        self.create_large_table()
+        self.alter_server("max_attempts '2'")
+        self.s3.inject("POST .*uploadId", "status", times=None, status=200, code="InternalError")
+        self.assertFails(self.LARGE_INSERT, "58030", "InternalError")
+        self.assertEqual(self.db.run("TABLE large"), [])
+        self.assertEqual([entry.status for entry in self.s3.log
+                          if entry.request.startswith("DELETE") and "uploadId" in entry.request], [204])
+
+    def test_cancel_of_a_stalled_upload(self):
+        # The abort waits for the upload in order to delete it, but only briefly.
+        self.assertLess(self.cancel_latency("PUT", "INSERT INTO t VALUES (1, 1)", {"fault": "hang"}), 10)
+
+    def test_stalled_request_is_retried(self):
+        self.alter_server("stall_timeout '1s'")
+        rule = self.s3.inject("GET", "hang")
+        self.assertMatchesModel()
+        self.assertEqual(rule.hits, 1)
+
+    def test_wrong_credentials(self):
+        self.db.run("TABLE t")
+        self.db.run(f"ALTER USER MAPPING FOR PUBLIC SERVER {self.name} "
+                    "OPTIONS (SET secret_access_key 'wrong-test-secret')")
+        for sql in "TABLE t", "SELECT count(*) FROM t", "SELECT lake.snapshots('t')":
+            self.assertFails(sql, "28000")
+
+    def test_unreachable_endpoint(self):
+        self.alter_server("SET endpoint 'http://127.0.0.1:1', max_attempts '2'")
+        self.assertFails("TABLE t", "08006")
+
+    def test_errors_name_their_cause(self):
+        for pattern, response in [
+                ("(?i:expired)", dict(status=400, code="ExpiredToken")),
+                ("clock", dict(status=403, code="RequestTimeTooSkewed")),
+                ("region.*eu-west-3", dict(status=301, code="PermanentRedirect",
+                                           headers={"x-amz-bucket-region": "eu-west-3"}))]:
+            self.clear()
+            self.s3.inject("", "status", times=None, **response)
+            self.assertFails("TABLE t", "(?!XX000).....", pattern, self.connect())
+
+    def test_secrets_are_not_disclosed(self):
+        session = self.connect()
+        session.run("SET log_min_messages = debug5; SET debug_print_plan = on")
+        self.s3.inject("", "reset")
+        plan = session.run("EXPLAIN (ANALYZE, VERBOSE) UPDATE t SET v = 1")
+        log = pathlib.Path(os.environ["PGHOST"], "server.log").read_bytes()
+        objects = [s3_client.request("GET", key) for key in self.objects()]
+        self.assertTrue(objects)
+        self.assertFalse(os.environ["S3_SECRET_ACCESS_KEY"] in str([plan, log, objects, self.s3.log]))
+
+
+class File(faults.Retries, faults.Interruptions, faults.UnknownOutcomes, faults.FaultTest):
+    catalog = "file"
+
+    def test_endless_listing(self):
+        self.check_endless_listing("GET .*list-type")
+
+
+if __name__ == "__main__":
+    harness.main()
