@@ -157,11 +157,13 @@ class Resources:
         faults = itertools.cycle([
             dict(fault="status", status=503), dict(fault="status", status=403),
             dict(fault="status", status=200), dict(fault="reset"), dict(fault="truncate")])
+        # Failing at the first request is cheaper than failing in the middle of a scan.
+        patterns = itertools.cycle(["GET .*(parquet|/tables/)"] + ["GET"] * 6)
 
         def usage_after(count):
             for fault in itertools.islice(faults, count):
                 self.clear()
-                self.proxies[-1].inject("GET .*(parquet|/tables/)", times=None, **fault)
+                self.proxies[-1].inject(next(patterns), times=None, **fault)
                 self.assertFails("TABLE t", "(?!XX000).....", session=session)
             # Ask the backend, because even root may lack access to another user's /proc.
             return session.run(r"""
@@ -169,8 +171,7 @@ class Resources:
                     substring(pg_read_file('/proc/self/status'), 'RssAnon:\s*(\d+)')::int * 1024,
                     (SELECT sum(used_bytes) FROM pg_backend_memory_contexts)""")[0]
 
-        usage_after(50)
-        before, after = usage_after(50), usage_after(1000)
+        before, after = usage_after(70), usage_after(1000)
         descriptors, resident, allocated = (b - a for a, b in zip(before, after))
         self.assertLessEqual(descriptors, 0)
         self.assertLess(resident, 512_000)
