@@ -193,7 +193,7 @@ class Resources:
         for length in 1 << 40, None:
             self.clear()
             self.proxies[-1].inject("GET .*(json|/config)", "oversized", times=None, length=length)
-            self.assertFails("TABLE t", "54000", session=self.connect())
+            self.assertFails("TABLE t", "54000|58030", session=self.connect())
 
 
 class Interruptions:

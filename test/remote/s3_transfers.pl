@@ -1,6 +1,6 @@
 # Runs the test of concurrent transfers, cancellations and crashes on S3.
 #
-# Servers: s3
+# Servers: minio
 use strict;
 use warnings;
 use LakeWrite;
