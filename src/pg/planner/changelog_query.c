@@ -66,9 +66,8 @@ part_var(int column)
 }
 
 /*
- * Builds the range table entry for lake.change_parts.  That function checks
- * no privileges, relying on the table's entry in the subquery, and so accepts
- * only calls that are marked with CHANGE_PARTS_FORMAT.
+ * Returns a copy of the call's arguments in positional order, with defaults
+ * filled in and Vars adjusted for use in the subquery.
  */
 static List *
 call_arguments(const FuncExpr *call)
@@ -87,9 +86,9 @@ call_arguments(const FuncExpr *call)
 }
 
 /*
- * Builds the range table entry for lake.change_parts.  CHANGE_PARTS_FORMAT
- * tells that function to skip its privilege check, because the table's entry
- * in the subquery is checked instead.
+ * Builds the range table entry for lake.change_parts.  That function checks
+ * no privileges, relying on the table's entry in the subquery, and so accepts
+ * only calls that are marked with CHANGE_PARTS_FORMAT.
  */
 static RangeTblEntry *
 make_parts(const FuncExpr *call, Oid relid, List *args, const char *alias)
