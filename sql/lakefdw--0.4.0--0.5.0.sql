@@ -11,6 +11,8 @@ COMMENT ON SCHEMA @extschema@ IS
   'functions and catalog tables of the lakefdw extension';
 COMMENT ON FOREIGN DATA WRAPPER lakefdw IS
   'reads and writes Apache Iceberg tables';
+COMMENT ON EVENT TRIGGER lakefdw_ddl_end IS
+  'creates the lake table or imports its columns after CREATE FOREIGN TABLE';
 COMMENT ON FUNCTION tables(name, text) IS
   'lists the tables and views in a server''s catalog';
 COMMENT ON FUNCTION register_table(name, text, text) IS
