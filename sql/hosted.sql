@@ -212,6 +212,13 @@ DROP EXTENSION lakefdw CASCADE;
 CREATE TABLE iceberg_tables (a int);
 CREATE EXTENSION lakefdw;
 ROLLBACK;
+-- A table that merely has the name of one of the extension's is not trusted.
+BEGIN;
+ALTER TABLE lake.catalog_identity RENAME TO real_identity;
+CREATE TABLE lake.catalog_identity (LIKE lake.real_identity);
+SELECT lake.claim_catalog();
+ROLLBACK;
+
 DROP SERVER hosted CASCADE;
 DROP FUNCTION with_row, failure, register;
 DROP TABLE place;

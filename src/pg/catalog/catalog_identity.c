@@ -30,10 +30,12 @@
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
+#include "catalog/dependency.h"
 #include "catalog/indexing.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_database.h"
 #include "catalog/pg_type.h"
+#include "commands/extension.h"
 #include "miscadmin.h"
 #include "storage/fd.h"
 #include "tcop/utility.h"
@@ -131,6 +133,17 @@ extension_table_open(const char *name, LOCKMODE mode)
 				(errcode(ERRCODE_UNDEFINED_TABLE),
 				 errmsg("table \"lake.%s\" does not exist", name),
 				 errhint("Run ALTER EXTENSION lakefdw UPDATE to create it.")));
+
+	/*
+	 * Callers trust the table's columns and contents, but the owner of the
+	 * schema can rename it and create another table under the same name.
+	 */
+	if (getExtensionOfObject(RelationRelationId, relid) !=
+		get_extension_oid("lakefdw", false))
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("table \"lake.%s\" is not a member of extension \"lakefdw\"",
+						name)));
 	return table_open(relid, mode);
 }
 

@@ -51,7 +51,8 @@ extern void catalog_identity_claim(void);
 
 /*
  * Opens and locks a table in the extension's schema.  Throws 42P01 if the
- * installed version of the extension does not have it.
+ * installed version of the extension does not have it, and 55000 if another
+ * table has taken its name.
  */
 extern Relation extension_table_open(const char *name, LOCKMODE mode);
 
