@@ -94,7 +94,7 @@ deb: all
 	@test/support/deps.sh dpkg-dev
 	rm -rf $(BUILD)/deb
 	umask 022 && $(MAKE) -s install DESTDIR='$(abspath $(BUILD))/deb/debian/tmp'
-	./mkdeb.sh $(BUILD)/deb $(MAJORVERSION) $(EXTENSION_VERSION)
+	test/support/mkdeb.sh $(BUILD)/deb $(MAJORVERSION) $(EXTENSION_VERSION)
 
 include test/Makefile
 

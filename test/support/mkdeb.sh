@@ -7,7 +7,7 @@
 # it.  The package is written to the parent of DIR.
 set -euo pipefail
 umask 022
-top=$(cd "$(dirname "$0")" && pwd)
+top=$(cd "$(dirname "$0")/../.." && pwd)
 cd "$1"
 major=$2
 version=$3
