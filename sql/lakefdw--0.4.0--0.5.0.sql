@@ -3,6 +3,20 @@
 -- complain if script is sourced in psql, rather than via ALTER EXTENSION
 \echo Use "ALTER EXTENSION lakefdw UPDATE TO '0.5.0'" to load this file. \quit
 
+-- The schema may have existed before the extension.  Its owner could replace
+-- the functions that superusers call, and the tables of the hosted catalog.
+DO $$
+BEGIN
+  IF NOT (SELECT r.rolsuper
+          FROM pg_catalog.pg_namespace n JOIN pg_catalog.pg_roles r ON r.oid = n.nspowner
+          WHERE n.nspname = '@extschema@'::pg_catalog.name) THEN
+    RAISE insufficient_privilege USING
+      MESSAGE = 'schema "@extschema@" must be owned by a superuser',
+      HINT = 'Check the objects in the schema, and then change its owner with ALTER SCHEMA.';
+  END IF;
+END
+$$;
+
 --
 -- Clearer descriptions of the objects of version 0.4.0
 --

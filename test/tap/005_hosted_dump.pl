@@ -120,4 +120,12 @@ is($node->psql('own_catalog', q{
 		ALTER EXTENSION lakefdw UPDATE}),
 	0, 'the update does not need lake.iceberg_tables');
 
+$node->safe_psql('postgres', 'CREATE DATABASE taken_schema');
+like(($node->psql('taken_schema', q{
+		CREATE ROLE schema_owner;
+		CREATE SCHEMA lake AUTHORIZATION schema_owner;
+		CREATE EXTENSION lakefdw}))[2],
+	qr/schema "lake" must be owned by a superuser/,
+	'the extension cannot be installed in the schema of an ordinary role');
+
 done_testing();
