@@ -118,4 +118,5 @@ SELECT count(*) FROM lake.files('renamed_keys'), jsonb_object_keys(readable_metr
 DROP FOREIGN TABLE colliding_keys, renamed_keys;
 DROP TYPE colliding;
 SELECT lake.drop_table('colliding_keys', 'colliding_keys.t');
+DELETE FROM lake.iceberg_namespace_properties WHERE namespace = 'colliding_keys';
 DROP SERVER colliding_keys;

@@ -195,7 +195,7 @@ malformed_bitmaps_are_rejected(LakeArena *arena)
 		/* trailing bytes */
 		{"000000000000000000", "trailing data"},
 		/* key 2^31 */
-		{"0100000000000000000000803a30000000000000", "2^31"},
+		{"0100000000000000000000803a30000000000000", "out-of-range key"},
 		/* keys 1, 1 */
 		{"0200000000000000010000003a30000000000000"
 		"010000003a30000000000000", "keys that are not in ascending order"},

@@ -278,8 +278,9 @@ files_outside_the_table_are_kept(LakeArena *arena)
 	for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++)
 		lake_drop(changes, paths[i]);
 	lake_commit(lake, changes);
+	/* The local /fast is not part of s3://b/fast. */
 	CHECK_STRING(describe(lake, collect(lake, &id, 1)),
-				 "..e b fast | 3 0 0 1 1 0 4");
+				 "..e b | 2 0 0 1 1 0 5");
 }
 
 /* Another engine may commit after the expired files have been collected. */
