@@ -3,6 +3,20 @@
 -- complain if script is sourced in psql, rather than via ALTER EXTENSION
 \echo Use "ALTER EXTENSION lakefdw UPDATE TO '0.5.0'" to load this file. \quit
 
+-- The schema may have existed before the extension.  Its owner could replace
+-- the functions that superusers call, and the tables of the hosted catalog.
+DO $$
+BEGIN
+  IF NOT (SELECT r.rolsuper
+          FROM pg_catalog.pg_namespace n JOIN pg_catalog.pg_roles r ON r.oid = n.nspowner
+          WHERE n.nspname = '@extschema@'::pg_catalog.name) THEN
+    RAISE insufficient_privilege USING
+      MESSAGE = 'schema "@extschema@" must be owned by a superuser',
+      HINT = 'Check the objects in the schema, and then change its owner with ALTER SCHEMA.';
+  END IF;
+END
+$$;
+
 --
 -- Clearer descriptions of the objects of version 0.4.0
 --
@@ -11,6 +25,8 @@ COMMENT ON SCHEMA @extschema@ IS
   'functions and catalog tables of the lakefdw extension';
 COMMENT ON FOREIGN DATA WRAPPER lakefdw IS
   'reads and writes Apache Iceberg tables';
+COMMENT ON EVENT TRIGGER lakefdw_ddl_end IS
+  'creates the lake table or imports its columns after CREATE FOREIGN TABLE';
 COMMENT ON FUNCTION tables(name, text) IS
   'lists the tables and views in a server''s catalog';
 COMMENT ON FUNCTION register_table(name, text, text) IS

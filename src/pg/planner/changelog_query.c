@@ -65,7 +65,10 @@ part_var(int column)
 	return makeVar(PARTS_VARNO, column, type, -1, get_typcollation(type), 0);
 }
 
-/* Returns a copy of the call's arguments, with defaults, for the subquery. */
+/*
+ * Returns a copy of the call's arguments in positional order, with defaults
+ * filled in and Vars adjusted for use in the subquery.
+ */
 static List *
 call_arguments(const FuncExpr *call)
 {
@@ -83,10 +86,11 @@ call_arguments(const FuncExpr *call)
 }
 
 /*
- * Builds the range table entry for lake.change_parts.  CHANGE_PARTS_FORMAT
- * tells that function to skip its privilege check, because the table's entry
- * in the subquery is checked instead.  If the table is read as another role,
- * that role follows the declared arguments, where no user can supply it.
+ * Builds the range table entry for lake.change_parts.  That function checks
+ * no privileges, relying on the table's entry in the subquery, and so accepts
+ * only calls that are marked with CHANGE_PARTS_FORMAT.  If the table is read
+ * as another role, that role follows the declared arguments, where no user can
+ * supply it.
  */
 static RangeTblEntry *
 make_parts(const FuncExpr *call, Oid relid, Oid user, List *args, const char *alias)
