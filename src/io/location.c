@@ -84,7 +84,7 @@ is_clean(const char *path)
 }
 
 const char *
-location_comparable(LakeArena *arena, const char *location)
+location_path(LakeArena *arena, const char *location)
 {
 	LocationParts parts;
 	char	   *clean;
@@ -240,6 +240,31 @@ resolve_azure_host(LakeArena *arena, const char *root)
 	return lake_printf(arena, "%.*s.dfs.%s", len, root, root + len + strlen(".blob."));
 }
 
+/* A file system's host is often omitted or spelled in several ways. */
+static bool
+has_bucket(const LocationParts *parts)
+{
+	return parts->authority_len > 0 &&
+		!equals_ignore_case(parts->scheme, parts->scheme_len, "file") &&
+		!equals_ignore_case(parts->scheme, parts->scheme_len, "hdfs") &&
+		!equals_ignore_case(parts->scheme, parts->scheme_len, "webhdfs") &&
+		!equals_ignore_case(parts->scheme, parts->scheme_len, "viewfs");
+}
+
+const char *
+location_comparable(LakeArena *arena, const char *location)
+{
+	const char *path = location_path(arena, location);
+	LocationParts parts;
+
+	split_location(location, &parts);
+	if (!has_bucket(&parts))
+		return path;
+	if (path == parts.path)
+		return parts.authority - strlen("//");
+	return lake_printf(arena, "//%.*s%s", (int) parts.authority_len, parts.authority, path);
+}
+
 const char *
 location_root(LakeArena *arena, const char *location)
 {
@@ -356,6 +381,16 @@ path_rules_allow(LakeArena *arena, LakePathRules *rules, const char *location)
 	rules->allowed_count++;
 }
 
+/* Return the root of an object's location, or "" for any file system. */
+static const char *
+bucket_of(LakeArena *arena, const char *location)
+{
+	LocationParts parts;
+
+	split_location(location, &parts);
+	return has_bucket(&parts) ? location_root(arena, location) : "";
+}
+
 /* Parse and append a single from=to pair. */
 static void
 add_map(LakeArena *arena, LakePathRules *rules, const char *text, size_t len)
@@ -387,7 +422,8 @@ add_map(LakeArena *arena, LakePathRules *rules, const char *text, size_t len)
 	map = &maps[rules->map_count];
 	from = lake_strndup(arena, text, (size_t) (equals - text));
 	to = lake_strndup(arena, equals + 1, (size_t) (end - equals - 1));
-	map->from = trim_slashes(arena, location_comparable(arena, from));
+	map->bucket = bucket_of(arena, from);
+	map->from = trim_slashes(arena, location_path(arena, from));
 	map->to = trim_slashes(arena, to);
 	path_rules_allow(arena, rules, to);
 	rules->maps = maps;
@@ -414,18 +450,18 @@ path_rules_add_map(LakeArena *arena, LakePathRules *rules, const char *text)
  */
 static bool
 is_mapped_already(LakeArena *arena, const LakePathMap *map,
-				  const char *location, const char *comparable)
+				  const char *location, const char *path)
 {
-	const char *to = location_comparable(arena, map->to);
+	const char *to = location_path(arena, map->to);
 
-	return path_is_below(to, map->from) && path_is_below(comparable, to) &&
+	return path_is_below(to, map->from) && path_is_below(path, to) &&
 		strcmp(location_root(arena, location), location_root(arena, map->to)) == 0;
 }
 
 const char *
 path_rules_map(LakeArena *arena, const LakePathRules *rules, const char *location)
 {
-	const char *comparable = location_comparable(arena, location);
+	const char *path = location_path(arena, location);
 	const LakePathMap *best = NULL;
 	size_t		best_len = 0;
 
@@ -434,15 +470,16 @@ path_rules_map(LakeArena *arena, const LakePathRules *rules, const char *locatio
 		const LakePathMap *map = &rules->maps[i];
 		size_t		len = strlen(map->from);
 
-		if (!path_is_below(comparable, map->from) ||
-			(best != NULL && len <= best_len))
+		if (!path_is_below(path, map->from) ||
+			(best != NULL && len <= best_len) ||
+			strcmp(bucket_of(arena, location), map->bucket) != 0)
 			continue;
 		best = map;
 		best_len = len;
 	}
-	if (best == NULL || is_mapped_already(arena, best, location, comparable))
+	if (best == NULL || is_mapped_already(arena, best, location, path))
 		return location;
-	return lake_printf(arena, "%s%s", best->to, comparable + best_len);
+	return lake_printf(arena, "%s%s", best->to, path + best_len);
 }
 
 static void

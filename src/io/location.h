@@ -8,10 +8,18 @@
 #include "runtime/runtime.h"
 
 /*
- * Return the "comparable form" of a location: without scheme, authority, "."
- * components and repeated slashes.  For example, a delete file may refer to
- * hdfs://host:port/x where the manifest has /x.  Percent escapes and ".." are
- * left alone.  The result points into location or is allocated in arena.
+ * Return a location without scheme, authority, "." components and repeated
+ * slashes.  Percent escapes and ".." are left alone.  The result points into
+ * location or is allocated in arena.  It does not identify an object, because
+ * it lacks the bucket.
+ */
+extern const char *location_path(LakeArena *arena, const char *location);
+
+/*
+ * Return the "comparable form", which identifies a file within a table: the
+ * result of location_path(), preceded by "//bucket" in an object store.  The
+ * host of a file system is ignored, since a delete file may refer to
+ * hdfs://host:port/x where the manifest has /x.
  */
 extern const char *location_comparable(LakeArena *arena, const char *location);
 
@@ -52,7 +60,8 @@ extern bool path_is_below(const char *path, const char *prefix);
 
 typedef struct LakePathMap
 {
-	const char *from;			/* comparable form, no trailing slash */
+	const char *bucket;			/* root of "from"; "" for file systems */
+	const char *from;			/* see location_path(); no trailing slash */
 	const char *to;				/* plain path or URI, no trailing slash */
 } LakePathMap;
 
@@ -84,7 +93,7 @@ extern void path_rules_allow(LakeArena *arena, LakePathRules *rules,
 
 /*
  * Apply the longest matching map, or the first of equally long ones.  Maps
- * match whole components in comparable form.  Returns a string in arena, or
+ * match whole components within one bucket.  Returns a string in arena, or
  * location itself if no map applies.
  */
 extern const char *path_rules_map(LakeArena *arena, const LakePathRules *rules,

@@ -12,14 +12,14 @@ void
 directories_add(LakeArena *arena, TableDirectories *directories,
 				const char *location)
 {
-	const char *comparable;
+	const char *path;
 	size_t		len;
 
 	if (location == NULL)
 		return;
-	comparable = location_comparable(arena, location);
-	len = strlen(comparable);
-	while (len > 0 && comparable[len - 1] == '/')
+	path = location_path(arena, location);
+	len = strlen(path);
+	while (len > 0 && path[len - 1] == '/')
 		len--;
 	/* No table can own the root directory. */
 	if (len == 0)
@@ -29,7 +29,7 @@ directories_add(LakeArena *arena, TableDirectories *directories,
 				   TABLE_MAX_DIRECTORIES);
 	directories->locations[directories->count] = location;
 	directories->paths[directories->count++] =
-		lake_strndup(arena, comparable, len);
+		lake_strndup(arena, path, len);
 }
 
 /* Does the path have a ".." component, which could escape a directory? */
@@ -57,7 +57,7 @@ directories_contain(LakeArena *arena, const ObjectStore *store,
 					const TableDirectories *directories, const char *location)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "lake table directories");
-	const char *path = location_comparable(scratch, location);
+	const char *path = location_path(scratch, location);
 	bool		found = false;
 
 	for (int i = 0; i < directories->count && !found; i++)

@@ -44,7 +44,7 @@ typedef struct TableDirectories
 	const char *metadata;		/* location of new metadata files */
 	int			count;
 	const char *locations[TABLE_MAX_DIRECTORIES];	/* as in the metadata */
-	const char *paths[TABLE_MAX_DIRECTORIES];	/* see location_comparable() */
+	const char *paths[TABLE_MAX_DIRECTORIES];	/* see location_path() */
 } TableDirectories;
 
 /* An earlier metadata file that a table still refers to. */

@@ -67,11 +67,15 @@ struct ExpiredFiles
 	LakeBuffer	text;			/* buffer for borrow_path() */
 };
 
-/* Returns the comparable form of path, in arena or pointing into path. */
+/*
+ * Returns the map key for path, in arena or pointing into path.  It omits the
+ * bucket, since path_map can make two buckets the same.  At worst, a file is
+ * left to orphan removal.
+ */
 static LakeBytes
 path_key(LakeArena *arena, const char *path)
 {
-	const char *comparable = location_comparable(arena, path);
+	const char *comparable = location_path(arena, path);
 	LakeBytes	key = {(const uint8_t *) comparable, strlen(comparable)};
 
 	return key;

@@ -200,6 +200,9 @@ set_path_bounds(LakeArena *scratch, const ManifestEntry *manifest_entry,
 			return;
 		bound = lake_strndup(scratch, (const char *) bounds[i].data,
 							 bounds[i].len);
+		/* A bound that is truncated within the bucket name is of no use. */
+		if (location_path(scratch, bound)[0] == '\0')
+			return;
 		texts[i] = location_comparable(scratch, bound);
 		removed[i] = bounds[i].len - strlen(texts[i]);
 		/* Removing anything but a prefix could change the sort order. */

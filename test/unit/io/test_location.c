@@ -24,7 +24,7 @@ comparable_form_drops_scheme_and_authority(LakeArena *arena)
 	};
 
 	for (size_t i = 0; i < sizeof pairs / sizeof pairs[0]; i++)
-		CHECK_STRING(location_comparable(arena, pairs[i][0]), pairs[i][1]);
+		CHECK_STRING(location_path(arena, pairs[i][0]), pairs[i][1]);
 }
 
 static void
@@ -49,7 +49,7 @@ comparable_form_drops_dots_and_extra_slashes(LakeArena *arena)
 	};
 
 	for (size_t i = 0; i < sizeof pairs / sizeof pairs[0]; i++)
-		CHECK_STRING(location_comparable(arena, pairs[i][0]), pairs[i][1]);
+		CHECK_STRING(location_path(arena, pairs[i][0]), pairs[i][1]);
 }
 
 static void
@@ -57,7 +57,7 @@ clean_location_is_not_copied(LakeArena *arena)
 {
 	const char *location = "hdfs://host:8020/a/b";
 
-	CHECK(location_comparable(arena, location) == location + 16);
+	CHECK(location_path(arena, location) == location + 16);
 }
 
 static void
@@ -227,7 +227,7 @@ map_replaces_its_prefix(LakeArena *arena)
 {
 	CHECK_STRING(resolve(arena, NULL, "s3://b/wh=/srv/lake",
 						 "s3://b/wh/t/data/x"), "/srv/lake/t/data/x");
-	CHECK_STRING(resolve(arena, NULL, "/wh=file:///srv/lake/", "s3a://b/wh"),
+	CHECK_STRING(resolve(arena, NULL, "/wh=file:///srv/lake/", "hdfs://b/wh"),
 				 "/srv/lake");
 	CHECK_STRING(resolve(arena, NULL, "s3://b/=/srv/lake/", "s3://b/x"),
 				 "/srv/lake/x");
@@ -256,7 +256,7 @@ longest_map_wins_and_then_the_first(LakeArena *arena)
 	CHECK_STRING(resolve(arena, NULL, "/a=/x,/a/b=/y,/=/z", "/a/b/c"), "/y/c");
 	CHECK_STRING(resolve(arena, NULL, "/a=/x,/a/b=/y,/=/z", "/a/bc"), "/x/bc");
 	CHECK_STRING(resolve(arena, NULL, "/a=/x,/a/b=/y,/=/z", "/d"), "/z/d");
-	CHECK_STRING(resolve(arena, NULL, "/a=/x,s3://b/a=/y", "/a/c"), "/x/c");
+	CHECK_STRING(resolve(arena, NULL, "/a=/x,hdfs://b/a=/y", "/a/c"), "/x/c");
 }
 
 static void
@@ -314,7 +314,25 @@ very_long_location_is_rejected(LakeArena *arena)
 				 resolve(arena, "/", NULL, location));
 }
 
+static void
+bucket_is_part_of_a_location(LakeArena *arena)
+{
+	LakePathRules rules = {0};
+	const char *unmapped[] = {"s3://c/t/x", "s3://ab/t/x", "gs://a/t/x", "/t/x", "s3://a/u/x"};
+
+	path_rules_add_map(arena, &rules, "s3://a/t=/one,s3://b/t=s3://d/two,/u=/three");
+	CHECK_STRING(path_rules_map(arena, &rules, "s3a://a/t/x"), "/one/x");
+	CHECK_STRING(path_rules_map(arena, &rules, "s3://b/t/x"), "s3://d/two/x");
+	for (size_t i = 0; i < sizeof unmapped / sizeof *unmapped; i++)
+		CHECK_STRING(path_rules_map(arena, &rules, unmapped[i]), unmapped[i]);
+	CHECK_STRING(location_comparable(arena, "s3://a/t/x"), "//a/t/x");
+	CHECK_STRING(location_comparable(arena, "s3a://b/t//x"), "//b/t/x");
+	CHECK_STRING(location_comparable(arena, "//a/t/x"), "/a/t/x");
+	CHECK_STRING(location_comparable(arena, "hdfs://a:1/t/x"), "/t/x");
+}
+
 static const UnitTest tests[] = {
+	UNIT(bucket_is_part_of_a_location),
 	UNIT(comparable_form_drops_scheme_and_authority),
 	UNIT(comparable_form_drops_dots_and_extra_slashes),
 	UNIT(clean_location_is_not_copied),

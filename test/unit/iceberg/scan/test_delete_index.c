@@ -249,7 +249,7 @@ incomplete_vectors_are_corrupt(LakeArena *arena)
 }
 
 static void
-schemes_and_authorities_do_not_matter(LakeArena *arena)
+buckets_matter_but_hosts_do_not(LakeArena *arena)
 {
 	Setup	   *s = setup(arena);
 
@@ -257,9 +257,14 @@ schemes_and_authorities_do_not_matter(LakeArena *arena)
 	add_bounded(s, &s->none, "p", "hdfs://host:20500/w/e.parquet",
 				"hdfs://host:20500/w/e.parquet");
 	CHECK_STRING(deletes_of(s, &s->none, "/w/d.parquet", 1), "v");
-	CHECK_STRING(deletes_of(s, &s->none, "s3://b/w/d.parquet", 1), "v");
 	CHECK_STRING(deletes_of(s, &s->none, "/w/e.parquet", 1), "p");
 	CHECK_STRING(deletes_of(s, &s->none, "/w/f.parquet", 1), "");
+	CHECK_STRING(deletes_of(s, &s->none, "s3://b/w/d.parquet", 1), "");
+	add_vector(s, &s->none, "w", "s3a://b/w/d.parquet", 5);
+	CHECK_STRING(deletes_of(s, &s->none, "s3://b/w/d.parquet", 1), "w");
+	CHECK_STRING(deletes_of(s, &s->none, "s3://c/w/d.parquet", 1), "");
+	add_bounded(s, &s->none, "truncated", "s3://long.bucket", "s3://long.bucket");
+	CHECK_STRING(deletes_of(s, &s->none, "s3://long.bucket.name/x", 1), "truncated");
 }
 
 static void
@@ -270,7 +275,7 @@ path_bounds_exclude_files(LakeArena *arena)
 	add_bounded(s, &s->none, "p", "s3://b/w/c", "s3://b/w/f");
 	CHECK_STRING(deletes_of(s, &s->none, "s3://b/w/a", 1), "");
 	CHECK_STRING(deletes_of(s, &s->none, "s3://b/w/c", 1), "p");
-	CHECK_STRING(deletes_of(s, &s->none, "/w/d", 1), "p");
+	CHECK_STRING(deletes_of(s, &s->none, "s3a://b/w/d", 1), "p");
 	CHECK_STRING(deletes_of(s, &s->none, "s3://b/w/g", 1), "");
 }
 
@@ -429,7 +434,7 @@ static const UnitTest tests[] = {
 	UNIT(vector_supersedes_position_deletes),
 	UNIT(inconsistent_vectors_are_corrupt),
 	UNIT(incomplete_vectors_are_corrupt),
-	UNIT(schemes_and_authorities_do_not_matter),
+	UNIT(buckets_matter_but_hosts_do_not),
 	UNIT(path_bounds_exclude_files),
 	UNIT(unreliable_bounds_exclude_nothing),
 	UNIT(truncated_bounds_are_not_indexed_by_path),
