@@ -250,6 +250,20 @@ http_wait(HttpCall *call)
 	return &call->response;
 }
 
+bool
+http_is_sent(const HttpCall *call)
+{
+	return call->transfer.sends > 0 && call->transfer.bytes_sent >= call->request.body.len;
+}
+
+void
+http_wait_attempt(HttpCall *call)
+{
+	if (!call->is_done)
+		finish_attempt(call);
+	call->is_done = true;
+}
+
 const HttpResponse *
 http_perform(LakeArena *arena, const HttpOptions *options, const HttpRequest *request)
 {

@@ -37,6 +37,15 @@ extern HttpCall *http_start(LakeArena *arena, const HttpOptions *options,
  */
 extern const HttpResponse *http_wait(HttpCall *call);
 
+/*
+ * Has the current attempt been sent in full?  If so, canceling the call may not
+ * keep the server from executing it.
+ */
+extern bool http_is_sent(const HttpCall *call);
+
+/* Waits for the current attempt of a call whose response is not needed. */
+extern void http_wait_attempt(HttpCall *call);
+
 /* Calls http_start() and http_wait(). */
 extern const HttpResponse *http_perform(LakeArena *arena,
 										const HttpOptions *options,

@@ -36,12 +36,19 @@
 /* Each reader gets a copy of an unsent file, so larger ones are uploaded. */
 #define MAX_UNSENT_READ		((size_t) 2 << 20)
 
+/* How long a deletion waits for the uploads that it must not overtake. */
+#define TRANSIT_TIMEOUT_MS	5000
+
+/* Few enough files to delete within the timeout of http_run_cleanup(). */
+#define DISCARD_BATCH		100
+
 typedef struct RemoteOutput
 {
 	OutputFile	base;
 	LakeArena  *arena;
 	const UncommittedFiles *owner;
 	PartBuffer *buffer;			/* the next payload; NULL after finish */
+	bool		is_interrupted; /* the latest wait did not return */
 
 	RemoteUpload upload;
 	int			part_count;
@@ -139,6 +146,9 @@ await_payload(Payload *payload)
 	send_payload(payload);
 	call = payload->call;
 	payload->call = NULL;
+	output->is_interrupted = true;
+	(void) remote_call_wait(call);
+	output->is_interrupted = false;
 	remote_call_require(call, "write file");
 	if (part->number > 0 && call->dialect->parse_part != NULL)
 		tags_of(output)[part->number - 1] =
@@ -410,25 +420,6 @@ typedef struct Discard
 	size_t		count;
 } Discard;
 
-/*
- * Let the whole files that are in transit arrive, since a deletion could
- * overtake them.  Their outcome does not matter.
- */
-static void
-await_sent_files(LakeArena *arena, void *arg)
-{
-	const Discard *discard = arg;
-
-	(void) arena;
-	for (size_t i = 0; i < discard->count; i++)
-	{
-		Payload    *payload = first_payload((RemoteOutput *) discard->files[i]);
-
-		if (payload != NULL && payload->call != NULL && payload->part.number == 0)
-			(void) remote_call_wait(payload->call);
-	}
-}
-
 /* Cancel an output's requests.  Returns true if it has anything to delete. */
 static bool
 cancel_output(RemoteOutput *output)
@@ -438,6 +429,37 @@ cancel_output(RemoteOutput *output)
 	while ((payload = first_payload(output)) != NULL)
 		lake_arena_destroy(payload->arena);
 	return output->has_upload || output->has_object;
+}
+
+/*
+ * Let the service finish storing the files that it has received, since a
+ * deletion could overtake them.  After a query cancel, returning promptly is
+ * more important; orphan removal finds such a file later.
+ */
+static void
+await_sent_files(LakeArena *arena, void *arg)
+{
+	const Discard *discard = arg;
+
+	(void) arena;
+	for (size_t i = 0; i < discard->count; i++)
+	{
+		RemoteOutput *output = (RemoteOutput *) discard->files[i];
+		Payload    *payload = first_payload(output);
+
+		if (output->is_interrupted)
+			return;
+		if (payload == NULL || payload->call == NULL || payload->part.number > 0 ||
+			!http_is_sent(payload->call->http))
+			(void) cancel_output(output);
+	}
+	for (size_t i = 0; i < discard->count; i++)
+	{
+		Payload    *payload = first_payload((RemoteOutput *) discard->files[i]);
+
+		if (payload != NULL)
+			http_wait_attempt(payload->call->http);
+	}
 }
 
 static void
@@ -476,11 +498,18 @@ remote_discard(StoreBackend *backend, OutputFile **files, size_t count)
 {
 	Discard		discard = {backend, files, count};
 	bool		needs_request = false;
+	bool		succeeded = true;
 
-	(void) http_run_cleanup(await_sent_files, &discard, NULL);
+	(void) http_run_guarded(await_sent_files, &discard, TRANSIT_TIMEOUT_MS, NULL);
 	for (size_t i = 0; i < count; i++)
 		needs_request |= cancel_output((RemoteOutput *) files[i]);
-	return !needs_request || http_run_cleanup(delete_outputs, &discard, NULL);
+	for (size_t done = 0; needs_request && done < count; done += discard.count)
+	{
+		discard.files = files + done;
+		discard.count = count - done < DISCARD_BATCH ? count - done : DISCARD_BATCH;
+		succeeded &= http_run_cleanup(delete_outputs, &discard, NULL);
+	}
+	return succeeded;
 }
 
 static void
