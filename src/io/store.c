@@ -12,6 +12,7 @@
 
 /* Ends a listing whose server keeps returning page tokens. */
 #define MAX_LIST_PAGES 10000
+#define MAX_LIST_NAMES_MB 256
 
 ObjectStore *
 object_store_create(LakeArena *arena, const LakePathRules *rules,
@@ -238,6 +239,7 @@ list_directory(StoreBackend *backend, LakeArena *arena, const char *path,
 	ListRequest request = {lake_printf(arena, "%s/", path), true, NULL, filter};
 	bool		exists = false;
 	size_t		total = 0;
+	size_t		name_bytes = 0;
 	int			pages = 0;
 	LakeBuffer	all;
 
@@ -257,6 +259,10 @@ list_directory(StoreBackend *backend, LakeArena *arena, const char *path,
 		{
 			const LakeListEntry *entry = &page.entries[i];
 
+			name_bytes += strlen(entry->name);
+			if (name_bytes >> 20 >= MAX_LIST_NAMES_MB)
+				lake_throw(LAKE_ERROR_LIMIT, "listing of \"%s\" is larger than %d MB",
+						   path, MAX_LIST_NAMES_MB);
 			if (!is_special_name(entry->name) &&
 				(filter == NULL || filter(entry->name)))
 				buffer_append(&all, entry, sizeof *entry);

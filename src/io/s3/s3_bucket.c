@@ -99,14 +99,19 @@ configure_encryption(S3Bucket *bucket)
 	HttpHeaders *headers = &bucket->create_headers;
 
 	/* Ignoring the key would silently store data without it. */
-	if (type == NULL && key != NULL)
-		lake_throw(LAKE_ERROR_INVALID, "server-side encryption key requires an encryption type");
+	if (key != NULL && (type == NULL || strcasecmp(type, "none") == 0 ||
+						strcasecmp(type, "s3") == 0))
+		lake_throw(LAKE_ERROR_INVALID,
+				   "server-side encryption key requires type kms, dsse-kms or custom");
 	if (type == NULL || strcasecmp(type, "none") == 0)
 		return;
 	if (strcasecmp(type, "s3") == 0)
 		http_header_set(bucket->arena, headers, SSE_HEADER, "AES256");
 	else if (strcasecmp(type, "kms") == 0 || strcasecmp(type, "dsse-kms") == 0)
 	{
+		/* Unlike a customer key, an ID is not secret and has no padding. */
+		if (key != NULL && strchr(key, '=') != NULL)
+			lake_throw(LAKE_ERROR_INVALID, "cannot use a customer key for encryption with KMS");
 		http_header_set(bucket->arena, headers, SSE_HEADER,
 						strcasecmp(type, "kms") == 0 ? "aws:kms" : "aws:kms:dsse");
 		http_header_set(bucket->arena, headers, SSE_HEADER "-aws-kms-key-id", key);
