@@ -7,7 +7,7 @@
 #include "unit.h"
 
 static void
-comparable_form_drops_scheme_and_authority(LakeArena *arena)
+path_drops_scheme_and_authority(LakeArena *arena)
 {
 	static const char *const pairs[][2] = {
 		{"/srv/lake/a", "/srv/lake/a"},
@@ -28,7 +28,7 @@ comparable_form_drops_scheme_and_authority(LakeArena *arena)
 }
 
 static void
-comparable_form_drops_dots_and_extra_slashes(LakeArena *arena)
+path_drops_dots_and_extra_slashes(LakeArena *arena)
 {
 	static const char *const pairs[][2] = {
 		{"./a/b", "a/b"},
@@ -333,8 +333,8 @@ bucket_is_part_of_a_location(LakeArena *arena)
 
 static const UnitTest tests[] = {
 	UNIT(bucket_is_part_of_a_location),
-	UNIT(comparable_form_drops_scheme_and_authority),
-	UNIT(comparable_form_drops_dots_and_extra_slashes),
+	UNIT(path_drops_scheme_and_authority),
+	UNIT(path_drops_dots_and_extra_slashes),
 	UNIT(clean_location_is_not_copied),
 	UNIT(join_inserts_one_slash),
 	UNIT(plain_paths_and_file_uris_resolve),
