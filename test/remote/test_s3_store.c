@@ -18,7 +18,7 @@
 static Properties *properties;
 
 static const char *
-conformance_setup(LakeArena *arena, const StoreScheme **schemes)
+store_suite_setup(LakeArena *arena, const StoreScheme **schemes)
 {
 	static RemoteOptions options;
 	static const StoreScheme s3[] = {{"s3", &remote_store_ops, &options, &s3_dialect}, {0}};
@@ -40,7 +40,7 @@ conformance_setup(LakeArena *arena, const StoreScheme **schemes)
 static const HttpResponse *
 raw_request(LakeArena *arena, const char *method, const char *target)
 {
-	AwsCredentials keys = {getenv("S3_ACCESS_KEY_ID"), getenv("S3_SECRET_ACCESS_KEY"), NULL};
+	AwsCredentials keys = {getenv("S3_ACCESS_KEY_ID"), getenv("S3_SECRET_ACCESS_KEY"), NULL, 0};
 	HttpOptions options = {.proxy = ""};
 	HttpRequest request = {
 		.method = method,
