@@ -8,6 +8,7 @@
 #include "access/transam.h"
 #include "datatype/timestamp.h"
 #include "nodes/pg_list.h"
+#include "storage/itemptr.h"
 #include "utils/snapshot.h"
 
 #include "table/catalog.h"
