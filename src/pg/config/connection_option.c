@@ -47,7 +47,9 @@ const ConnectionOption connection_options[] = {
 	{"access_key_id", MAPPING, "client.access-key-id", .needs = "secret_access_key"},
 	{"secret_access_key", MAPPING, "client.secret-access-key", .needs = "access_key_id"},
 	{"session_token", MAPPING, "client.session-token", .needs = "access_key_id"},
-	{"anonymous", MAPPING, "client.anonymous", OPTION_BOOLEAN, .excludes = "access_key_id"},
+	{"anonymous", MAPPING, "client.anonymous", OPTION_BOOLEAN,
+		.excludes = "access_key_id|azure_account_key|azure_sas_token|azure_client_id|"
+	"gcs_service_account_key|gcs_token|gcs_hmac_access_id"},
 	{"use_server_credentials", MAPPING, "client.use-server-credentials", OPTION_AMBIENT,
 	.excludes = "access_key_id|anonymous"},
 	{"profile", MAPPING, "client.profile-name", .needs = "use_server_credentials"},
