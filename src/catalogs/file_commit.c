@@ -11,9 +11,9 @@
 
 #include "catalogs/file_catalog.h"
 #include "catalogs/file_commit.h"
+#include "catalogs/metadata_file.h"
 #include "iceberg/iceberg_format.h"
 #include "iceberg/metadata/properties.h"
-#include "iceberg/metadata/table_history.h"
 #include "io/backend.h"
 #include "io/file.h"
 #include "io/location.h"
@@ -154,24 +154,6 @@ compare_version(LakeArena *arena, ObjectStore *store, const char *table_location
 	return expected->file == current->file ? CATALOG_OK : CATALOG_GONE;
 }
 
-/* Does the metadata log of the file "newest" contain a file of this name? */
-static bool
-is_in_log(LakeArena *arena, ObjectStore *store, const char *newest,
-		  const char *name)
-{
-	size_t		count;
-	const MetadataLogEntry *log =
-		iceberg_metadata_log(arena, format_open_file(&iceberg_format, arena, store, newest),
-						 &count);
-
-	for (size_t i = 0; i < count; i++)
-	{
-		if (strcmp(base_name(log[i].file), name) == 0)
-			return true;
-	}
-	return false;
-}
-
 /*
  * Is the version that we have just created the newest one, or an ancestor of
  * it?  It is not if another writer used the same number with another suffix,
@@ -196,8 +178,7 @@ is_committed(LakeArena *arena, ObjectStore *store, const char *directory,
 						   location_join(arena, directory, other)) != NULL)
 			return false;
 	}
-	return strcmp(base_name(newest), name) == 0 ||
-		is_in_log(arena, store, newest, name);
+	return metadata_file_descends_from(arena, store, &iceberg_format, newest, name);
 }
 
 /*
@@ -231,6 +212,30 @@ read_file(LakeArena *arena, ObjectStore *store, const char *location)
 }
 
 /*
+ * Create a version file, or return false if another writer has.  If a proxy
+ * sends our request twice, the file that it conflicts with is our own.
+ */
+static bool
+put_version(LakeArena *arena, ObjectStore *store, const char *location,
+			LakeBytes contents)
+{
+	InputFile  *existing;
+
+	if (uncommitted_commit(store, arena, location, contents))
+		return true;
+	if (lake_store_maps_to_local(store, arena, location))
+		return false;
+	uncommitted_keep(store->uncommitted);
+	existing = lake_file_find(store, arena, location);
+	if (existing != NULL && existing->size == contents.len &&
+		memcmp(lake_file_read_all(existing, arena, SIZE_MAX).data,
+			   contents.data, contents.len) == 0)
+		return true;
+	uncommitted_release(store->uncommitted);
+	return false;
+}
+
+/*
  * Create the next version and return its location, or NULL after a lost race.
  */
 static const char *
@@ -249,7 +254,7 @@ create_version(LakeArena *arena, ObjectStore *store, const char *table_location,
 	remove_checksum(arena, store, directory, name);
 	if (has_later_version(arena, store, table_location, expected, number,
 						  directory) ||
-		!uncommitted_commit(store, arena, location, read_file(arena, store, next)))
+		!put_version(arena, store, location, read_file(arena, store, next)))
 		return NULL;
 	if (is_committed(arena, store, directory, name,
 					 file_catalog_find_metadata(arena, store,

@@ -10,6 +10,7 @@
 #include "io/store.h"
 #include "io/uncommitted_files.h"
 #include "table/changes.h"
+#include "table/cleanup.h"
 #include "table/format.h"
 #include "table/metadata_name.h"
 
@@ -86,4 +87,25 @@ metadata_file_write_hidden(LakeArena *arena, ObjectStore *store,
 	location = put_file(arena, store, &file, ".");
 	lake_arena_destroy(scratch);
 	return location;
+}
+
+bool
+metadata_file_descends_from(LakeArena *arena, ObjectStore *store,
+							const TableFormat *format, const char *location,
+							const char *name)
+{
+	const MetadataLogEntry *log;
+	size_t		count;
+
+	if (strcmp(location_name(location), name) == 0)
+		return true;
+	log = format->cleanup->metadata_log(arena,
+										format_open_file(format, arena, store, location),
+										&count);
+	for (size_t i = 0; i < count; i++)
+	{
+		if (strcmp(location_name(log[i].file), name) == 0)
+			return true;
+	}
+	return false;
 }

@@ -28,4 +28,13 @@ extern const char *metadata_file_write_hidden(LakeArena *arena, ObjectStore *sto
 											  const TableFormat *format, const LakeTable *base,
 											  const TableUpdates *updates);
 
+/*
+ * Returns true if the metadata file at location, or one in its metadata log, has
+ * this file name.  arena is used for temporary memory.  Throws if the file
+ * cannot be read.
+ */
+extern bool metadata_file_descends_from(LakeArena *arena, ObjectStore *store,
+										const TableFormat *format, const char *location,
+										const char *name);
+
 #endif							/* LAKE_METADATA_FILE_H */

@@ -67,6 +67,22 @@ class CatalogTests:
             self.db.run(f"INSERT INTO t VALUES ({i})")
         self.assertEqual((self.ids(), len(self.sent(self.UPDATE))), ([0, 1, 2], 3))
 
+    def test_requests_repeated_by_proxy(self):
+        """The second copy of a request conflicts with the first."""
+        def repeat(handler):
+            handler.forward()
+            self.serve(handler)
+        self.db.run(f"SELECT lake.create_namespace('{self.name}', '{self.name}')")
+        self.faults[self.CREATE] = [repeat]
+        self.db.run("BEGIN")
+        self.create_table("u")
+        self.db.run("ROLLBACK")
+        self.create_table()
+        self.faults[self.UPDATE] = [repeat]
+        self.db.run("INSERT INTO t VALUES (1)")
+        self.assertEqual(self.connect().run("SELECT id FROM t"), [(1,)])
+        self.assertFails(f"SELECT lake.drop_table('{self.name}', '{self.name}.u')", "42P01")
+
     def test_delayed_commit(self):
         self.create_table()
         self.faults[self.UPDATE] = [lambda h: h.fault_reset()]

@@ -5,8 +5,9 @@
  * that its version is unchanged.  Versions are not kept in table handles,
  * because Glue restarts them when a table is recreated.
  *
- * A write that may have been executed is never repeated: it would conflict with
- * itself, and we would delete files that the table references.
+ * We never repeat a write that may have been executed, but a proxy might.  The
+ * write then conflicts with itself, so a conflict alone does not allow us to
+ * delete its files.
  */
 #include <stdlib.h>
 
@@ -179,19 +180,39 @@ list_tables(Catalog *base, LakeArena *arena, const char *name_space,
 
 /* ---- writing ---- */
 
-/* Send a write, and keep files, if not NULL, unless it has certainly failed. */
+/* Is the commit's metadata file the table's current one, or an ancestor of it? */
+static bool
+is_applied(AwsCatalog *catalog, LakeArena *arena, const TableCommit *commit)
+{
+	AwsTable	table;
+
+	return catalog->dialect->get_table(catalog, arena, commit->ident, &table) &&
+		table.location != NULL &&
+		metadata_file_descends_from(arena, catalog->base.store, catalog->base.format,
+									table.location, location_name(commit->metadata_file));
+}
+
+/*
+ * Send a write.  If it publishes the metadata file of a commit, keep the store's
+ * uncommitted files unless it has certainly failed.  Otherwise commit is NULL.
+ */
 static AwsJsonResponse
 send_write(AwsCatalog *catalog, LakeArena *arena, AwsJsonRequest request,
-		   UncommittedFiles *files)
+		   const TableCommit *commit)
 {
+	UncommittedFiles *files = catalog->base.store->uncommitted;
 	AwsJsonResponse response;
 
 	request.at_most_once = true;
-	if (files != NULL)
+	if (commit != NULL)
 		uncommitted_keep(files);
 	response = aws_catalog_send(catalog, arena, request);
-	if (files != NULL && response.result == NULL && !response.is_ambiguous)
-		uncommitted_release(files);
+	if (commit == NULL || response.result != NULL || response.is_ambiguous)
+		return response;
+	if (aws_json_error_is(&response, catalog->dialect->conflict_errors) &&
+		is_applied(catalog, arena, commit))
+		return (AwsJsonResponse) {.result = json_new_object(arena)};
+	uncommitted_release(files);
 	return response;
 }
 
@@ -213,9 +234,9 @@ check_write(const AwsCatalog *catalog, const AwsJsonResponse *response)
 
 static bool
 try_write(AwsCatalog *catalog, LakeArena *arena, AwsJsonRequest request,
-		  UncommittedFiles *files)
+		  const TableCommit *commit)
 {
-	AwsJsonResponse response = send_write(catalog, arena, request, files);
+	AwsJsonResponse response = send_write(catalog, arena, request, commit);
 
 	return check_write(catalog, &response);
 }
@@ -262,7 +283,7 @@ commit_table(Catalog *base, LakeArena *arena, TableCommit *commit)
 		check_attempt(catalog, &table, attempt);
 		if (try_write(catalog, arena,
 					  catalog->dialect->update_table(catalog, arena, &table, commit),
-					  base->store->uncommitted))
+					  commit))
 		{
 			commit->current = make_handle(commit->metadata_file);
 			return CATALOG_OK;
@@ -332,7 +353,7 @@ confirm_creation(LakeArena *arena, void *arg)
 
 static bool
 add_table(Catalog *base, LakeArena *arena, TableIdent ident, const char *location,
-		  UncommittedFiles *files)
+		  const TableCommit *commit)
 {
 	AwsCatalog *catalog = (AwsCatalog *) base;
 	Creation	creation = {catalog, ident, location, false};
@@ -340,7 +361,7 @@ add_table(Catalog *base, LakeArena *arena, TableIdent ident, const char *locatio
 	AwsJsonResponse response;
 
 	(void) create_namespace(base, arena, ident.name_space, 0, NULL);
-	response = send_write(catalog, arena, request, files);
+	response = send_write(catalog, arena, request, commit);
 	if (response.is_ambiguous)
 		(void) http_run_guarded(confirm_creation, &creation, RELOAD_TIMEOUT_MS, NULL);
 	return creation.is_confirmed || check_write(catalog, &response);
@@ -349,7 +370,7 @@ add_table(Catalog *base, LakeArena *arena, TableIdent ident, const char *locatio
 static bool
 create_table(Catalog *base, LakeArena *arena, TableCommit *commit)
 {
-	if (!add_table(base, arena, commit->ident, commit->metadata_file, base->store->uncommitted))
+	if (!add_table(base, arena, commit->ident, commit->metadata_file, commit))
 		return false;
 	commit->current = make_handle(commit->metadata_file);
 	return true;

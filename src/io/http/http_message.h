@@ -54,7 +54,8 @@ typedef struct HttpResponse
 
 	/*
 	 * The server may have executed an attempt that ended in a transport
-	 * failure or a 5xx status, whether an earlier attempt or the last one.
+	 * failure or in status 408, 499 or 5xx, whether an earlier attempt or the
+	 * last one.
 	 */
 	bool		is_ambiguous;
 } HttpResponse;

@@ -380,6 +380,13 @@ transfer_finish(HttpTransfer *transfer, CURLcode result)
 	transfer->finished_us = http_monotonic_us();
 }
 
+/* Some proxies send 408 or 499 when they abandon a request they have forwarded. */
+static bool
+is_ambiguous_status(int status)
+{
+	return status == 408 || status >= 499;
+}
+
 HttpResponse
 transfer_response(HttpTransfer *transfer)
 {
@@ -394,7 +401,7 @@ transfer_response(HttpTransfer *transfer)
 		return response;
 	}
 	response.status = transfer->status;
-	response.is_ambiguous = transfer->sends > 1 || response.status >= 500;
+	response.is_ambiguous = transfer->sends > 1 || is_ambiguous_status(response.status);
 	response.headers = http_headers_parse(transfer->arena, headers);
 	if (http_succeeded(&response) && transfer->request.dst != NULL)
 		response.body = (LakeBytes) {transfer->request.dst, transfer->dst_len};
