@@ -96,9 +96,34 @@ commit_transactional(EntryCommit *entry, TableCommit *commit)
 static void
 lock_external(EntryCommit *entry)
 {
-	(void) lock_wait_advisory(entry->table->relation, LAKE_LOCK_COMMIT,
-							  entry->may_update, false, entry->table->stats);
+	const LakeRelation *relation = entry->table->relation;
+	CommitStats *stats = entry->table->stats;
+
+	entry->has_waited = !lock_wait_advisory(relation, LAKE_LOCK_COMMIT,
+											entry->may_update, true, stats);
+	if (entry->has_waited)
+		(void) lock_wait_advisory(relation, LAKE_LOCK_COMMIT,
+								  entry->may_update, false, stats);
 	INSTR_TIME_SET_CURRENT(entry->locked_at);
+}
+
+/*
+ * Should we compare a locked external entry with its base before committing?
+ *
+ * That saves the WAL flush of a doomed commit, which alone is not worth a round
+ * trip.  But a REST catalog checks only the commit's requirements, and those
+ * cannot express that nothing has changed.  For example, it would expire a
+ * snapshot that was tagged before we got the lock, and drop the tag.
+ */
+static bool
+needs_verification(const EntryCommit *entry)
+{
+	const LakeRelation *relation = entry->table->relation;
+
+	if (entry->commit.updates == NULL || !external_commit_is_remote(relation))
+		return true;
+	return catalog_owns_metadata(relation->catalog) &&
+		(!entry->only_writes_rows || entry->has_waited);
 }
 
 /* Is an entry of an external catalog still at its base? */
@@ -129,11 +154,7 @@ find_stale(EntryCommit *entries, int count)
 	return stale;
 }
 
-/*
- * Commit the entries of external catalogs; return a stale one, or NULL.
- * Verifying a base first saves the WAL flush of a doomed commit, but that is
- * not worth a round trip.
- */
+/* Commit the entries of external catalogs; return a stale one, or NULL. */
 static EntryCommit *
 commit_external(EntryCommit *entries, int count)
 {
@@ -148,8 +169,7 @@ commit_external(EntryCommit *entries, int count)
 	{
 		ExternalChange change = {entry->table->relation, &entry->commit, entry->snapshot_id};
 
-		if ((entry->commit.updates == NULL || !external_commit_is_remote(change.relation)) &&
-			!verify_external(entry))
+		if (needs_verification(entry) && !verify_external(entry))
 			return entry;
 		if (entry->commit.updates == NULL)
 			continue;

@@ -17,6 +17,8 @@ typedef struct EntryCommit
 	PendingTable *table;
 	TableCommit commit;			/* its base is the latest known version */
 	bool		may_update;		/* false if the entry is only verified */
+	bool		only_writes_rows;	/* to one branch, without row locks */
+	bool		has_waited;		/* for the lock on an external entry */
 	int64		snapshot_id;	/* resulting snapshot, or -1 if none */
 	instr_time	locked_at;		/* zero if the entry is not locked */
 } EntryCommit;

@@ -87,7 +87,7 @@ choose_bases(Commits *commits)
 
 	commits->is_optimistic = commits->count == 1 &&
 		catalog_owns_metadata(first->base->catalog) &&
-		first->built_count == 0 && !first->is_locked &&
+		first->entry->only_writes_rows &&
 		!IsolationIsSerializable() && !IsTransactionBlock() &&
 		!TimestampDifferenceExceeds(GetCurrentTransactionStartTimestamp(),
 									GetCurrentTimestamp(), RECENT_MS);
@@ -311,6 +311,8 @@ begin_commits(Commits *commits)
 		commits->entries[i].commit.ident =
 			options_ident(commits->tables[i].base->options);
 		commits->entries[i].may_update = commits->tables[i].steps != NIL;
+		commits->entries[i].only_writes_rows =
+			commits->tables[i].built_count == 0 && !commits->tables[i].is_locked;
 	}
 }
 
