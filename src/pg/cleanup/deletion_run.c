@@ -118,6 +118,13 @@ typedef struct QueueRun
 	const KnownTable *table;
 } QueueRun;
 
+static const char *
+error_text(const ErrorData *error)
+{
+	return error->detail == NULL ? error->message :
+		psprintf("%s: %s", error->message, error->detail);
+}
+
 /* Calls function and returns its error as text, or NULL. */
 static const char *
 try_step(void (*function) (void *arg), QueueRun *run)
@@ -130,8 +137,7 @@ try_step(void (*function) (void *arg), QueueRun *run)
 	/* Do not wait for an unreachable store again for each of its files. */
 	if (run->row != NULL && error->sqlerrcode == ERRCODE_CONNECTION_FAILURE)
 		run->row->group->problem = MemoryContextStrdup(run->context, error->message);
-	return error->detail == NULL ? error->message :
-		psprintf("%s: %s", error->message, error->detail);
+	return error_text(error);
 }
 
 static const char *
@@ -470,33 +476,48 @@ visit_table(void *arg)
 }
 
 /*
- * Marks the rows whose files the table refers to.  If it cannot be read, it is
- * assumed to need everything in its own directories and nothing else.
+ * Must a group's files be kept because reading a table has failed?  A damaged
+ * table is assumed to need only its own directories, or it would block deletions
+ * forever.  During an outage, it may need any file that it can access.
  */
+static bool
+is_blocked_by(const QueueGroup *group, const KnownTable *table, const ErrorData *error)
+{
+	LakeArena  *arena = lake_current_arena();
+	const char *path;
+
+	if (group->table == table)
+		return true;
+	if (table->error != NULL)
+		return false;			/* see ownership_check_availability() */
+	path = canonical_path(group->store, group->first_path);
+	return known_table_contains(table, path) ||
+		(error_is_outage(error) &&
+		 !lake_store_maps_to_local(table->store, arena, table->metadata_location) &&
+		 lake_store_allows(table->store, arena, path));
+}
+
+/* Marks the rows whose files the table refers to. */
 static void
 find_references(QueueRun *run, const KnownTable *table)
 {
 	MemoryContext context = AllocSetContextCreate(run->context, "lake references",
 												  ALLOCSET_DEFAULT_SIZES);
-	const char *problem;
+	const ErrorData *error;
 	ListCell   *cell;
 
 	MemoryContextSwitchTo(context);
 	run->table = table;
-	problem = table->is_remote && table->error != NULL ? table->error->message :
-		try_step(visit_table, run);
+	error = table->is_remote && table->error != NULL ? table->error :
+		lake_try(visit_table, run);
 	MemoryContextSwitchTo(run->context);
 	foreach(cell, run->groups)
 	{
 		QueueGroup *group = lfirst(cell);
 
-		if (problem != NULL && group->problem == NULL &&
-			(group->table == table ||
-			 (table->error == NULL &&
-			  known_table_contains(table, canonical_path(group->store,
-														 group->first_path)))))
+		if (error != NULL && group->problem == NULL && is_blocked_by(group, table, error))
 			group->problem = psprintf("Could not read %s: %s.",
-									  table->description, problem);
+									  table->description, error_text(error));
 	}
 	MemoryContextDelete(context);
 }

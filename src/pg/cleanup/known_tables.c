@@ -162,11 +162,16 @@ known_table_scope(const KnownTable *known)
 }
 
 bool
+error_is_outage(const ErrorData *error)
+{
+	return error->sqlerrcode == ERRCODE_CONNECTION_FAILURE ||
+		error->sqlerrcode == ERRCODE_IO_ERROR;
+}
+
+bool
 known_table_is_unavailable(const KnownTable *known)
 {
-	return known->is_remote && known->error != NULL &&
-		(known->error->sqlerrcode == ERRCODE_CONNECTION_FAILURE ||
-		 known->error->sqlerrcode == ERRCODE_IO_ERROR);
+	return known->is_remote && known->error != NULL && error_is_outage(known->error);
 }
 
 KnownTable *

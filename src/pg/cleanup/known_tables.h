@@ -86,6 +86,9 @@ extern bool known_table_contains(const KnownTable *known, const char *path);
  */
 extern List *known_tables_list(const LakeServerOptions *server, const SearchScope *scope);
 
+/* Does an error from a remote service mean that it is unavailable? */
+extern bool error_is_outage(const ErrorData *error);
+
 /* Could the table not be read because a remote service is unavailable? */
 extern bool known_table_is_unavailable(const KnownTable *known);
 
