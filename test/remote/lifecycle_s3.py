@@ -221,6 +221,44 @@ class Outcomes:
         self.assertEqual(self.resolve(), ["committed"])
         self.assertEqual(self.ids(), [1, 3])
 
+    def test_commit_repeated_by_proxy(self):
+        """The second copy of the request conflicts with the first."""
+        self.inject_commit(lambda handler: (handler.forward(), handler.respond(*handler.forward())))
+        error = self.db.error("BEGIN ISOLATION LEVEL SERIALIZABLE; INSERT INTO t VALUES (1, 0); COMMIT")
+        self.assertEqual((self.connect().run("SELECT id FROM t"), error), ([(1,)], None))
+
+    def test_proxy_timeout(self):
+        """A proxy can send these statuses after it has forwarded the request."""
+        self.db.run(f"ALTER SERVER {self.name} OPTIONS (max_attempts '1')")
+        for status in 408, 499:
+            self.inject_commit("status", status=status, applied=True)
+            self.insert(status)
+        self.assertEqual(self.ids(), [408, 499])
+
+    def test_tag_created_while_expiry_waits(self):
+        first, _ = map(self.insert, (1, 2))
+        other = self.connect()
+        other.run("BEGIN; SELECT lake.expire_snapshots('t', clock_timestamp(), 1)")
+        self.db.run(f"BEGIN; SELECT lake.lock_table('t'); SELECT lake.create_tag('t', 'keep', {first})")
+        future = other.start("COMMIT")
+        harness.wait_for(lambda: self.db.value(f"SELECT pg_blocking_pids({other.pid})"))
+        self.db.run("COMMIT")
+        error = future.result(harness.TIMEOUT)
+        self.assertEqual(self.ids("lake.at(NULL::t, ref => 'keep')"), [1])
+        self.assertEqual(error.pgcode, "40001")
+
+    def test_locked_rows_change_while_commit_uploads(self):
+        """Moving main violates no REST requirement of a commit to another branch."""
+        def roll_back(handler):
+            self.connect().run(f"SELECT lake.rollback_to_snapshot('t', {first})")
+            handler.respond(*handler.forward())
+        first, _ = map(self.insert, (1, 2))
+        self.db.run("SELECT lake.create_branch('t', 'b')")
+        self.db.run("""BEGIN; SELECT * FROM t FOR UPDATE;
+                       SET LOCAL lakefdw.branch = b; INSERT INTO t VALUES (3, 0)""")
+        self.s3.inject("PUT .*parquet", roll_back)
+        self.assertFails("COMMIT", "40001", "FOR UPDATE")
+
     def test_toasted_evidence(self):
         change = ("SELECT lake.set_properties('t', jsonb_object_agg(md5(i::text), 'x')) "
                   "FROM generate_series(1, 500) i")
@@ -247,6 +285,20 @@ class HostedCatalog(Lifecycle, Entries, harness.LakeTest):
         self.db.run("TRUNCATE t")
         self.expire()
         self.process_deletions()
+        self.assertEqual(len(self.data_files()), 1)
+
+    def test_outage_while_reading_fork(self):
+        self.insert(1)
+        key = [key for key in self.objects() if key.endswith(".metadata.json")][-1]
+        self.db.run("TRUNCATE t")
+        manifests = self.db.value("SELECT manifest_list FROM lake.snapshots('t') WHERE parent_id IS NULL")
+        self.expire()
+        s3_client.request("PUT", os.path.dirname(key) + "/00002-fork.metadata.json",
+                          s3_client.request("GET", key) + b" ")
+        rule = self.s3.inject(f"GET .*{os.path.basename(manifests)}", "status", times=None, status=501)
+        self.db.run("SET lakefdw.metadata_cache = 0")
+        self.process_deletions()
+        self.assertGreater(rule.hits, 0)
         self.assertEqual(len(self.data_files()), 1)
 
     def test_orphans(self):
