@@ -60,6 +60,17 @@ class RestTest(harness.LakeTest):
         self.assertEqual(self.db.value(SUM), expected)
 
 
+class Conflicts(RestTest):
+    def test_metadata_files_are_not_read(self):
+        """This catalog writes none."""
+        self.db.run("BEGIN; DELETE FROM t WHERE id = 1")
+        self.connect().run("DELETE FROM t WHERE id = 1")
+        self.assertFails("COMMIT", "40001")
+        self.db.run(f"BEGIN ISOLATION LEVEL REPEATABLE READ; {SUM}")
+        self.connect().run(INSERT)
+        self.assertFails("SELECT lake.lock_table('t')", "40001")
+
+
 class Authentication(RestTest):
     def test_oauth2(self):
         self.rest.tokens = []

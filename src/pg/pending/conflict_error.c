@@ -141,9 +141,8 @@ reason_text(int kind, const char *reason)
 
 void
 conflict_throw(const LakeRelation *base, const PendingTable *table,
-			   const char *location, int kind, const char *reason)
+			   const LakeTable *latest, int kind, const char *reason)
 {
-	const LakeTable *latest = lake_table_at(base, location);
 	const char *name = psprintf("%s.%s",
 								name_from_lake(base->options->name_space),
 								name_from_lake(base->options->table));

@@ -9,13 +9,13 @@
 
 /*
  * Counts a conflict and throws 40001.  base is the version that the
- * transaction read, table its pending changes (or NULL), and location the
- * current metadata file.  kind is a ConflictKind or ServerConflict, and
+ * transaction read, table its pending changes (or NULL), and latest the
+ * current version.  kind is a ConflictKind or ServerConflict, and
  * reason a full sentence in UTF-8 for the DETAIL.
  */
 extern _Noreturn void conflict_throw(const LakeRelation *base,
 									 const PendingTable *table,
-									 const char *location, int kind,
+									 const LakeTable *latest, int kind,
 									 const char *reason);
 
 #endif							/* LAKE_CONFLICT_ERROR_H */

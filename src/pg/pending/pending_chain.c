@@ -155,8 +155,7 @@ build_commits(Chain *chain, CommitOptions *options)
 	{
 		(void) add_commit(chain, pending_commit_options(table, changes));
 		if (chain->attempt.conflict != NULL)
-			conflict_throw(table->relation, table,
-						   table->relation->table->metadata_location,
+			conflict_throw(table->relation, table, table->relation->table,
 						   chain->attempt.conflict_kind,
 						   chain->attempt.conflict);
 	}

@@ -322,7 +322,7 @@ pending_validate_deletes(const PendingTable *table, const LakeRelation *relation
 	LakeArena  *arena = lake_arena_create(lake_arena_of(CurrentMemoryContext),
 										  "lake deleted rows");
 	TaskReader *reader = scan_reader_create(arena, relation, NULL, 0, NULL);
-	const char *location = relation->table->metadata_location;
+	const LakeTable *latest = relation->table;
 	const ScanTask *tasks = NULL;
 	int			count = 0;
 	List	   *result = NIL;
@@ -340,18 +340,18 @@ pending_validate_deletes(const PendingTable *table, const LakeRelation *relation
 			tasks = list_tasks(relation, &count);
 		task = bsearch(old, tasks, count, sizeof *tasks, compare_tasks);
 		if (task == NULL)
-			conflict_throw(table->relation, table, location, CONFLICT_REMOVED_FILE,
+			conflict_throw(table->relation, table, latest, CONFLICT_REMOVED_FILE,
 						   psprintf("Data file \"%s\", in which this transaction deletes or updates rows, has been removed by a concurrent commit.",
 									old->path));
 		/* The deleted positions would also hide rows of the second entry. */
 		if ((task > tasks && compare_tasks(task - 1, old) == 0) ||
 			(task + 1 < tasks + count && compare_tasks(task + 1, old) == 0))
-			conflict_throw(table->relation, table, location, CONFLICT_ADDED_ROWS,
+			conflict_throw(table->relation, table, latest, CONFLICT_ADDED_ROWS,
 						   "A concurrent commit has re-added a data file whose rows this transaction changes.");
 		if (task->delete_count > 0 &&
 			(table->has_stale_deleter || !is_same_task(old, task)) &&
 			!rows_exist(reader, arena, file, task))
-			conflict_throw(table->relation, table, location, CONFLICT_DELETED_ROWS,
+			conflict_throw(table->relation, table, latest, CONFLICT_DELETED_ROWS,
 						   psprintf("A concurrent commit has deleted or updated a row of data file \"%s\", which this transaction also deletes or updates.",
 									old->path));
 		result = lappend(result, task);

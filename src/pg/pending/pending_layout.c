@@ -85,16 +85,14 @@ check_layout(const PendingTable *log, const LakeTable *lake, bool as_files)
 						   lake, as_files);
 
 	if (conflict != NULL)
-		conflict_throw(log->relation, log, lake->metadata_location,
-					   CONFLICT_TABLE, conflict);
+		conflict_throw(log->relation, log, lake, CONFLICT_TABLE, conflict);
 	/* Schema ids are reused after a catalog entry is reset, so compare all. */
 	if (lake_schema_equal(schema, lake->schema) ||
 		(as_files &&
 		 can_evolve(schema->fields, schema->field_count, lake->schema->fields,
 					lake->schema->field_count)))
 		return;
-	conflict_throw(log->relation, log, lake->metadata_location,
-				   SERVER_CONFLICT_COLUMNS,
+	conflict_throw(log->relation, log, lake, SERVER_CONFLICT_COLUMNS,
 				   psprintf("Rows were written with schema %d, but the table's current schema is %d.",
 							schema->id, lake->schema->id));
 }
@@ -106,8 +104,7 @@ pending_check_table(const PendingTable *table, const LakeTable *lake,
 	if (pending_is_blank(table))
 		return;
 	if (!is_same_table(table->relation->table, lake))
-		conflict_throw(table->relation, table, lake->metadata_location,
-					   CONFLICT_TABLE,
+		conflict_throw(table->relation, table, lake, CONFLICT_TABLE,
 					   "The table has been replaced by another table of the same name.");
 	for (const PendingTable *log = table; log != NULL; log = log->previous)
 	{
@@ -127,7 +124,7 @@ pending_check_version(PendingTable *table, const LakeRelation *relation,
 		strcmp(relation->committed.handle.location, base) == 0)
 		return;
 	if (use == PENDING_LOCK || use == PENDING_UPDATE || use == PENDING_DELETE)
-		conflict_throw(relation, NULL, base, CONFLICT_HISTORY,
+		conflict_throw(relation, NULL, pending_base(table)->table, CONFLICT_HISTORY,
 					   "The statement reads an older version than the one that this transaction has changed.");
 }
 

@@ -91,8 +91,7 @@ static _Noreturn void
 throw_conflict(const PendingTable *table, const PendingBase *onto, int kind,
 			   const char *reason)
 {
-	conflict_throw(pending_base(table), table,
-				   onto->committed->table->metadata_location, kind, reason);
+	conflict_throw(pending_base(table), table, onto->committed->table, kind, reason);
 }
 
 /* Finds the log's current or earlier base at location, or throws 40001. */
@@ -163,16 +162,14 @@ pending_validate_read(PendingTable *table, const LakeRelation *relation)
 
 void
 pending_validate_truncated(const PendingTable *table, int step,
-						   const char *location)
+						   const LakeTable *head)
 {
 	for (const PendingTable *log = table; log != NULL; log = log->previous)
 	{
 		if (list_length(log->commits) == step && log->extent.is_truncated &&
 			log->extent.deletes > 0 &&
-			strcmp(location, log->relation->table->metadata_location) != 0)
-			(void) pending_validate_deletes(log,
-											relation_with(log->relation,
-														  lake_table_at(log->relation, location)));
+			strcmp(head->metadata_location, log->relation->table->metadata_location) != 0)
+			(void) pending_validate_deletes(log, relation_with(log->relation, head));
 	}
 }
 
@@ -217,8 +214,7 @@ rebuild_chain(PendingTable *table, PendingBase *onto)
 		CommitAttempt attempt;
 		const char *location;
 
-		pending_validate_truncated(table, foreach_current_index(cell),
-								   head->metadata_location);
+		pending_validate_truncated(table, foreach_current_index(cell), head);
 		commit = head->format->commit_copy(lake_arena_of(CurrentMemoryContext),
 										   lfirst(cell), commit,
 										   pending_make_prefix());

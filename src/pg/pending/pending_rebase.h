@@ -20,11 +20,11 @@ extern void pending_validate_read(PendingTable *table,
 
 /*
  * A commit does not describe rows that were deleted before a TRUNCATE.  Throws
- * 40001 if one of them is missing from the version at location, on which the
+ * 40001 if one of them is missing from head, the version on which the
  * chain's commit with index step is about to be built.
  */
 extern void pending_validate_truncated(const PendingTable *table, int step,
-									   const char *location);
+									   const LakeTable *head);
 
 /*
  * Applies updates to the committed version that base has open and writes the

@@ -26,6 +26,7 @@
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 
+#include "pg/catalog/metadata_cache.h"
 #include "pg/config/guc.h"
 #include "pg/pending/conflict_error.h"
 #include "pg/pending/open_relation.h"
@@ -72,7 +73,9 @@ check_unchanged(const LakeRelation *relation, const TableHandle *latest)
 	if (!IsolationUsesXactSnapshot() ||
 		strcmp(latest->location, seen->metadata_location) == 0)
 		return;
-	conflict_throw(relation, NULL, latest->location, SERVER_CONFLICT_TABLE_LOCK,
+	conflict_throw(relation, NULL,
+				   metadata_cache_open(relation->store, latest, CurrentMemoryContext),
+				   SERVER_CONFLICT_TABLE_LOCK,
 				   "The table has changed between the transaction's snapshot and its lock on the table.");
 }
 

@@ -32,8 +32,11 @@
 void
 table_build_throw_conflict(const EntryCommit *entry, int kind, const char *reason)
 {
-	conflict_throw(pending_base(entry->table), entry->table,
-				   entry->commit.base.location, kind, reason);
+	const LakeRelation *base = pending_base(entry->table);
+
+	conflict_throw(base, entry->table,
+				   metadata_cache_open(base->store, &entry->commit.base, CurrentMemoryContext),
+				   kind, reason);
 }
 
 /* ---- building ---- */
@@ -88,7 +91,6 @@ build_steps(TableBuild *commit, int first, const LakeTable *committed,
 			const LakeTable *head)
 {
 	const LakeRelation *relation = commit->table->relation;
-	const char *location = head->metadata_location;
 	LakeRelation base = *relation;
 
 	base.table = committed;
@@ -97,8 +99,9 @@ build_steps(TableBuild *commit, int first, const LakeTable *committed,
 	for (int i = first; i < list_length(commit->steps); i++)
 	{
 		LakeCommit *step = list_nth(commit->steps, i);
+		const char *location;
 
-		pending_validate_truncated(commit->table, i, location);
+		pending_validate_truncated(commit->table, i, head);
 		commit->attempt = head->format->commit_build(step, head);
 		if (commit->attempt.conflict != NULL)
 			table_build_throw_conflict(commit->entry, commit->attempt.conflict_kind,
