@@ -29,7 +29,7 @@ class RestTest(harness.LakeTest):
         super().setUp()
         self.rest = ScriptedCatalog()
         self.addCleanup(self.rest.clear)
-        self.alter(f"DROP warehouse, catalog 'rest', uri '{self.rest.url}', "
+        self.alter(f"DROP warehouse, DROP catalog_name, catalog 'rest', uri '{self.rest.url}', "
                    f"allowed_locations '{self.rest.location}', retry_delay '1ms'")
         self.create_table()
         self.db.run("INSERT INTO t VALUES (1), (2)")
