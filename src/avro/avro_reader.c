@@ -143,9 +143,15 @@ take_header_bytes(AvroReader *reader)
 static void
 read_header(AvroReader *reader)
 {
+	const uint8_t *magic = reader->file->size < 4 ? NULL : take(reader, 4);
 	int64_t		count;
 
-	if (reader->file->size < 4 || memcmp(take(reader, 4), "Obj\x01", 4) != 0)
+	/* Iceberg's encrypted files begin with the magic number of an AES GCM stream. */
+	if (magic != NULL && memcmp(magic, "AGS1", 4) == 0)
+		lake_throw(LAKE_ERROR_UNSUPPORTED,
+				   "%s \"%s\" is encrypted, which is not supported",
+				   reader->what, reader->file->location);
+	if (magic == NULL || memcmp(magic, "Obj\x01", 4) != 0)
 		lake_throw(LAKE_ERROR_CORRUPT, "%s \"%s\" is not an Avro file",
 				   reader->what, reader->file->location);
 	while ((count = take_long(reader)) != 0)

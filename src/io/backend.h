@@ -39,6 +39,7 @@ typedef struct InputFile
 	const char *location;		/* as written in metadata, for messages */
 	uint64_t	size;			/* bytes */
 	uint64_t	version;		/* see LakeFileStatus; 0 if unknown */
+	bool		is_immutable;	/* can it be cached without a stat? */
 } InputFile;
 
 typedef struct OutputFile
@@ -155,6 +156,12 @@ typedef struct ObjectStoreOps
 	void	   *(*read_start) (StoreBackend *backend, LakeArena *arena,
 							   const ReadRange *ranges, int count);
 	void		(*read_wait) (void *batch, int index);
+
+	/* Optional: advance background reads, without blocking or throwing. */
+	void		(*poll) (void);
+
+	/* Optional: can a range probably be read without a request? */
+	bool		(*is_cached) (const ReadRange *range);
 
 	/* Fill status, or return false if the file is absent. */
 	bool		(*stat) (StoreBackend *backend, LakeArena *arena,

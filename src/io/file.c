@@ -8,6 +8,7 @@
 
 #include "base/cache.h"
 #include "io/file.h"
+#include "io/prefetch.h"
 #include "io/uncommitted_files.h"
 
 typedef struct ResolvedFile
@@ -19,7 +20,8 @@ typedef struct ResolvedFile
 
 typedef struct BatchRead
 {
-	ReadRange	range;
+	ReadRange	prefetched;		/* the first part of the requested range */
+	ReadRange	range;			/* the rest */
 	void	   *started;		/* the backend's batch, or NULL */
 	int			index;			/* within that batch */
 	bool		is_done;
@@ -30,6 +32,8 @@ struct ReadBatch
 	int			count;
 	BatchRead  *reads;
 };
+
+static bool needs_stat(const ResolvedFile *file);
 
 /* ---- opening ---- */
 
@@ -69,9 +73,26 @@ find_file(ObjectStore *store, LakeArena *arena, const char *location,
 			continue;
 		file->backend = backend;
 		file->location = lake_strdup(arena, location);
+		file->is_immutable = !needs_stat(&resolved);
+
+		/* A file of unknown size has already been requested. */
+		if (file->is_immutable && size > 0 && store->wrap_immutable != NULL)
+			return store->wrap_immutable(arena, file, resolved.candidates.paths[i]);
 		return file;
 	}
 	return NULL;
+}
+
+InputFile *
+lake_file_open_ahead(ObjectStore *store, LakeArena *arena, const char *location,
+					 int64_t size)
+{
+	ResolvedFile resolved = resolve_file(store, arena, location);
+
+	if (size <= 0 || resolved.candidates.count > 1 || resolved.is_uncommitted ||
+		resolved.backend->ops->read_start == NULL)
+		return NULL;
+	return find_file(store, arena, location, size);
 }
 
 InputFile *
@@ -175,6 +196,19 @@ lake_file_cache_key(ObjectStore *store, LakeArena *arena, const char *location,
 }
 
 void *
+lake_file_cache_peek(ObjectStore *store, LakeArena *holder, const char *location,
+					 const char *what)
+{
+	ResolvedFile file = resolve_file(store, holder, location);
+	LakeFileStatus key;
+
+	if (store->cache == NULL || needs_stat(&file))
+		return NULL;
+	lake_file_cache_key(store, holder, location, what, &key);
+	return cache_find(store->cache, holder, what, key.path, key.version);
+}
+
+void *
 lake_file_cache_lookup(ObjectStore *store, LakeArena *holder, const char *location,
 					   const char *what, LakeFileStatus *key)
 {
@@ -214,16 +248,30 @@ check_range(const ReadRange *range)
 				   (unsigned long long) range->offset, range->len);
 }
 
+/* Remove the first len bytes from a range, and return them. */
+static ReadRange
+take_prefix(ReadRange *range, size_t len)
+{
+	ReadRange	prefix = {range->file, range->offset, len, range->dst};
+
+	if (len > 0)
+		range->dst = (char *) range->dst + len;
+	range->offset += len;
+	range->len -= len;
+	return prefix;
+}
+
 void
 lake_file_read(InputFile *file, uint64_t offset, size_t len, void *dst)
 {
 	ReadRange	range = {file, offset, len, dst};
 
 	check_range(&range);
-	if (len == 0)
+	(void) take_prefix(&range, prefetch_read(&range));
+	if (range.len == 0)
 		return;
 	file->backend->ops->read(&range);
-	file->backend->store->counters.bytes_read += len;
+	file->backend->store->counters.bytes_read += range.len;
 }
 
 LakeBytes
@@ -252,7 +300,7 @@ lake_file_can_prefetch(const InputFile *file)
 static bool
 is_pending_in(const BatchRead *read, const StoreBackend *backend)
 {
-	return !read->is_done && read->range.file->backend == backend;
+	return read->range.len > 0 && read->range.file->backend == backend;
 }
 
 /* Pass one backend all of its ranges together, so that it can coalesce them. */
@@ -293,11 +341,12 @@ lake_read_start(LakeArena *arena, const ReadRange *ranges, int count)
 	{
 		check_range(&ranges[i]);
 		batch->reads[i].range = ranges[i];
-		batch->reads[i].is_done = ranges[i].len == 0;
+		batch->reads[i].prefetched = take_prefix(&batch->reads[i].range,
+												 prefetch_covered(&ranges[i]));
 	}
 	for (int i = 0; i < count; i++)
 	{
-		if (!batch->reads[i].is_done && batch->reads[i].started == NULL &&
+		if (batch->reads[i].range.len > 0 && batch->reads[i].started == NULL &&
 			lake_file_can_prefetch(ranges[i].file))
 			start_reads(arena, batch, ranges[i].file->backend);
 	}
@@ -312,6 +361,8 @@ lake_read_wait(ReadBatch *batch, int index)
 
 	if (read->is_done)
 		return;
+	lake_file_read(range->file, read->prefetched.offset, read->prefetched.len,
+				   read->prefetched.dst);
 	if (read->started != NULL)
 		range->file->backend->ops->read_wait(read->started, read->index);
 	else

@@ -26,6 +26,13 @@ extern InputFile *lake_file_open_sized(ObjectStore *store, LakeArena *arena,
 									   const char *location, int64_t size,
 									   const char *what);
 
+/*
+ * Like lake_file_open_sized(), but for prefetch_start().  Returns NULL if the
+ * file cannot be read in the background, or opening it would need a request.
+ */
+extern InputFile *lake_file_open_ahead(ObjectStore *store, LakeArena *arena,
+									   const char *location, int64_t size);
+
 /* Get a file's status, in arena.  Throws MISSING if it does not exist. */
 extern void lake_file_stat(ObjectStore *store, LakeArena *arena,
 						   const char *location, const char *what,
@@ -68,6 +75,13 @@ extern bool lake_file_can_prefetch(const InputFile *file);
 extern void lake_file_cache_key(ObjectStore *store, LakeArena *arena,
 								const char *location, const char *what,
 								LakeFileStatus *key);
+
+/*
+ * Return a value that is cached for an immutable file, pinned for holder, or
+ * NULL.  Unlike lake_file_cache_lookup(), this makes no request and counts no hit.
+ */
+extern void *lake_file_cache_peek(ObjectStore *store, LakeArena *holder,
+								  const char *location, const char *what);
 
 /*
  * Return the value of kind "what" that was parsed from a file, pinned for

@@ -123,6 +123,14 @@ lake_store_resolve(ObjectStore *store, LakeArena *arena, const char *location,
 						  candidates);
 }
 
+bool
+lake_store_is_remote(ObjectStore *store, LakeArena *arena, const char *location)
+{
+	const char *mapped = path_rules_map(arena, store->rules, location);
+
+	return !location_has_scheme(mapped, "file") && find_scheme(store, mapped) != NULL;
+}
+
 const char *
 lake_store_new_path(ObjectStore *store, LakeArena *arena, const char *location)
 {

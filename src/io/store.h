@@ -35,6 +35,11 @@ typedef struct ObjectStore
 	StoreBackend *backends;		/* list of those used so far */
 	struct LakeCache *cache;	/* of parsed files, or NULL */
 	UncommittedFiles *uncommitted;	/* NULL if read-only */
+	struct Prefetch *prefetches;	/* see prefetch.h */
+
+	/* Optional: return a handle that reads an immutable file through a cache. */
+	InputFile  *(*wrap_immutable) (LakeArena *arena, InputFile *file,
+								   const char *path);
 
 	/*
 	 * 48 bits that identify the writing database in the names of metadata
@@ -58,6 +63,10 @@ extern ObjectStore *object_store_create(LakeArena *arena,
 extern StoreBackend *lake_store_resolve(ObjectStore *store, LakeArena *arena,
 										const char *location,
 										PathCandidates *candidates);
+
+/* Is a location in an object store?  This does not check access. */
+extern bool lake_store_is_remote(ObjectStore *store, LakeArena *arena,
+								 const char *location);
 
 /* Return the path that a new file at this location would get. */
 extern const char *lake_store_new_path(ObjectStore *store, LakeArena *arena,

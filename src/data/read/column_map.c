@@ -33,33 +33,7 @@ static const LakeField variant_parts[] =
 #define VARIANT_PARTS		3
 #define VARIANT_TYPED_VALUE 2	/* present only if shredded */
 
-/* Magic bytes of unsupported file formats, for a clear error message. */
-static const struct
-{
-	const char *magic;
-	const char *name;
-}			other_formats[] =
-
-{
-	{"ORC", "ORC"},
-	{"Obj\1", "Avro"},
-};
-
-static void
-reject_other_formats(InputFile *file, const char *what)
-{
-	char		head[4];
-
-	if (file->size < sizeof head)
-		return;
-	lake_file_read(file, 0, sizeof head, head);
-	for (size_t i = 0; i < sizeof other_formats / sizeof other_formats[0]; i++)
-		if (memcmp(head, other_formats[i].magic,
-				   strlen(other_formats[i].magic)) == 0)
-			lake_throw(LAKE_ERROR_UNSUPPORTED,
-					   "%s \"%s\" is in %s format, which is not supported",
-					   what, file->location, other_formats[i].name);
-}
+static const char footer_kind[] = "Parquet footer";
 
 static int
 compare_ids(const void *a, const void *b)
@@ -115,7 +89,6 @@ static ParquetFile *
 open_cached_parquet(LakeArena *arena, ObjectStore *store, InputFile *file,
 					const char *path, const char *what)
 {
-	static const char kind[] = "Parquet footer";
 	LakeFileStatus status;
 	LakeArena  *entry;
 	ParquetFile *parsed;
@@ -123,16 +96,22 @@ open_cached_parquet(LakeArena *arena, ObjectStore *store, InputFile *file,
 	lake_file_cache_key(store, arena, path, what, &status);
 	if (file->version != 0)
 		status.version = file->version;
-	parsed = cache_find(store->cache, arena, kind, status.path, status.version);
+	parsed = cache_find(store->cache, arena, footer_kind, status.path, status.version);
 	if (parsed == NULL)
 	{
-		reject_other_formats(file, what);
-		entry = lake_arena_create(arena, kind);
+		entry = lake_arena_create(arena, footer_kind);
 		parsed = parquet_file_open(entry, file);
-		cache_add(store->cache, arena, kind, status.path, status.version, entry,
+		cache_add(store->cache, arena, footer_kind, status.path, status.version, entry,
 				  parsed);
 	}
 	return parquet_file_attach(arena, parsed, file);
+}
+
+bool
+file_schema_is_cached(LakeArena *holder, const InputFile *file)
+{
+	return lake_file_cache_peek(file->backend->store, holder, file->location,
+								footer_kind) != NULL;
 }
 
 FileSchema *
@@ -143,14 +122,15 @@ file_schema_open(LakeArena *arena, ObjectStore *store, const char *path,
 
 	schema->what = what;
 	schema->file = lake_file_open_sized(store, arena, path, size, what);
+
+	/* Verifying a cached remote footer would take as long as reading it. */
+	if (schema->file->backend->cache_scope != NULL && lake_file_can_prefetch(schema->file))
+		keep &= schema->file->is_immutable;
 	if (keep && store->cache != NULL)
 		schema->parquet = open_cached_parquet(arena, store, schema->file, path,
 											  what);
 	else
-	{
-		reject_other_formats(schema->file, what);
 		schema->parquet = parquet_file_open(arena, schema->file);
-	}
 	schema->field_count = parquet_file_fields(schema->parquet,
 											  &schema->fields);
 	if (parquet_file_has_field_ids(schema->parquet))

@@ -53,6 +53,9 @@ extern FileSchema *file_schema_open(LakeArena *arena, ObjectStore *store,
 									const char *path, int64_t size, const char *what,
 									const NameMapping *mapping, bool keep);
 
+/* Is an immutable file's footer cached?  If so, it is pinned for holder. */
+extern bool file_schema_is_cached(LakeArena *holder, const InputFile *file);
+
 /*
  * Describes how to read a requested field from a file. If source is NULL,
  * every row has one value: NULL, constant, or a struct built from children.

@@ -126,6 +126,17 @@ delete_cache_create(LakeArena *arena, const TaskReaderOptions *options)
 	return cache;
 }
 
+bool
+delete_cache_has(const DeleteCache *cache, const DeleteFile *deletes)
+{
+	LakeBytes	key = {(const uint8_t *) deletes->path, strlen(deletes->path)};
+
+	for (int i = 0; i < cache->group_count; i++)
+		if (key_set_find(cache->groups[i]->files, key) != KEY_SET_NONE)
+			return true;
+	return key_set_find(cache->files, key) != KEY_SET_NONE;
+}
+
 static uint64_t
 cache_size(const DeleteCache *cache)
 {

@@ -73,4 +73,7 @@ extern void delete_cache_load(DeleteCache *cache, LakeArena *arena,
 extern DeleteCache *delete_cache_create(LakeArena *arena,
 										const TaskReaderOptions *options);
 
+/* Has a delete file been loaded, so that it need not be read again? */
+extern bool delete_cache_has(const DeleteCache *cache, const DeleteFile *deletes);
+
 #endif							/* LAKE_DELETES_H */

@@ -14,6 +14,9 @@
  */
 typedef struct DeleteCache DeleteCache;
 
+/* See split_queue.h. */
+typedef struct SplitQueue SplitQueue;
+
 typedef struct TaskReaderOptions
 {
 	ObjectStore *store;
@@ -32,6 +35,7 @@ typedef struct TaskReaderOptions
 	bool		truncate_nanoseconds;	/* round INT96 instead of throwing */
 	bool		cache_footers;	/* cache data file footers in the store */
 	DeleteCache *deletes;		/* NULL: the reader has its own */
+	SplitQueue *queue;			/* to report progress to, or NULL */
 } TaskReaderOptions;
 
 #endif							/* LAKE_READ_OPTIONS_H */

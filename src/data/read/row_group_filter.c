@@ -316,6 +316,13 @@ begin_row_group(RowGroupFilter *filter, int row_group)
 	filter->rows = parquet_row_group_rows(parquet, row_group);
 }
 
+bool
+row_group_filter_may_match(RowGroupFilter *filter, int row_group)
+{
+	begin_row_group(filter, row_group);
+	return predicate_may_match(filter->predicate, known_bounds, filter);
+}
+
 RowGroupVerdict
 row_group_filter_apply(RowGroupFilter *filter, int row_group,
 					   const ParquetRows **ranges, int *count)
@@ -325,11 +332,10 @@ row_group_filter_apply(RowGroupFilter *filter, int row_group,
 
 	*ranges = NULL;
 	*count = 0;
-	begin_row_group(filter, row_group);
+	if (!row_group_filter_may_match(filter, row_group))
+		return ROW_GROUP_SKIPPED;
 	first = filter->first_row;
 	rows = filter->rows;
-	if (!predicate_may_match(filter->predicate, known_bounds, filter))
-		return ROW_GROUP_SKIPPED;
 	if (filter->has_values &&
 		!predicate_may_match_values(filter->predicate, known_bounds,
 									may_have_value, filter))

@@ -47,4 +47,7 @@ extern RowGroupVerdict row_group_filter_apply(RowGroupFilter *filter,
 											  const ParquetRows **ranges,
 											  int *count);
 
+/* Like row_group_filter_apply(), but use only the footer's statistics. */
+extern bool row_group_filter_may_match(RowGroupFilter *filter, int row_group);
+
 #endif							/* LAKE_ROW_GROUP_FILTER_H */

@@ -21,6 +21,7 @@
 #include "data/read/read_options.h"
 #include "data/read/reader_column.h"
 #include "data/read/row_group_filter.h"
+#include "data/read/split_queue.h"
 #include "data/read/task_columns.h"
 #include "data/read/task_reader.h"
 #include "data/read/vector_convert.h"
@@ -328,6 +329,8 @@ next_row_group(TaskReader *reader)
 		reader->group_first = parquet_row_group_first_row(parquet,
 														  reader->row_group);
 		reader->group_is_read = false;
+		if (reader->options.queue != NULL)
+			split_queue_note_row_group(reader->options.queue, reader->row_group);
 		rows = parquet_row_group_rows(parquet, reader->row_group);
 		if (rows <= 0 || !filter_row_group(reader))
 			continue;
@@ -368,6 +371,10 @@ load_column(TaskReader *reader, ReaderColumn *column)
 		if (!reader->group_is_read)
 			reader->counters.row_groups_read++;
 		reader->group_is_read = true;
+		if (reader->options.queue != NULL)
+			split_queue_note_rows(reader->options.queue,
+								  (int) (column - reader->columns.items),
+								  reader->batch_rows);
 		reader_column_load(column, reader->parquet, reader->group_first,
 						   reader->batch_start, reader->batch_rows);
 	}

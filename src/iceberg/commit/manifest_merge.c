@@ -18,6 +18,7 @@
 #include "iceberg/manifest/manifest_list.h"
 #include "iceberg/manifest/manifest_writer.h"
 #include "iceberg/metadata/properties.h"
+#include "io/file_window.h"
 #include "table/changes.h"
 
 struct ManifestMerge
@@ -94,14 +95,26 @@ write_merged(LakeCommit *commit, const Bin *bin)
 	const LakePartitionSpec *spec = commit_source_spec(commit, first);
 	ManifestWriter *writer = own_manifest_begin(commit, own, spec,
 												first->has_deletes);
+	FileWindow *window = file_window_create(commit->scratch, commit->options->store,
+											first->path);
 
+	for (size_t i = 0; i < bin->count; i++)
+	{
+		const ManifestFile *source = bin->manifests[i].source;
+
+		if (source != NULL)
+			file_window_add(window, source->path, source->length);
+	}
 	for (size_t i = 0; i < bin->count; i++)
 	{
 		const CommitManifest *manifest = &bin->manifests[i];
 
 		lake_check_interrupts();
 		if (manifest->source != NULL)
+		{
+			file_window_advance(window, manifest->source->path);
 			removal_copy(commit, manifest->source, writer, NULL);
+		}
 		else if (manifest->own->picked != NULL)
 			cherrypick_copy(commit, manifest->own->picked, writer);
 		else
@@ -110,6 +123,7 @@ write_merged(LakeCommit *commit, const Bin *bin)
 				manifest_writer_add(writer, manifest->own->files[j]);
 		}
 	}
+	file_window_destroy(window);
 	own_manifest_finish(own, writer);
 	return own;
 }

@@ -135,6 +135,7 @@ iceberg_partition_totals(LakeArena *arena, const LakeTable *table,
 	const ManifestFile *manifests = manifest_list_read(scratch, store,
 													   snapshot,
 													   &manifest_count);
+	FileWindow *window = manifest_window_create(scratch, store, manifests, manifest_count);
 	PartitionTotals *totals;
 
 	state.snapshots = iceberg_index_snapshots(scratch, table);
@@ -142,7 +143,10 @@ iceberg_partition_totals(LakeArena *arena, const LakeTable *table,
 	buffer_init(&state.order, scratch);
 	buffer_init(&state.key, scratch);
 	for (size_t i = 0; i < manifest_count; i++)
+		file_window_add(window, manifests[i].path, manifests[i].length);
+	for (size_t i = 0; i < manifest_count; i++)
 	{
+		file_window_advance(window, manifests[i].path);
 		count_manifest(&state, work, &manifests[i]);
 		lake_arena_reset(work);
 	}

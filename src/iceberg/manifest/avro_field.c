@@ -90,20 +90,8 @@ static const struct
 static AvroReader *
 open_file(LakeArena *arena, InputFile *file, AvroFileKind kind)
 {
-	const char *what = file_kinds[kind].what;
-	char		magic[4];
-	AvroReader *reader;
+	AvroReader *reader = avro_reader_open(arena, file, file_kinds[kind].what);
 
-	/* Encrypted files begin with the magic number of an AES GCM stream. */
-	if (file->size >= sizeof magic)
-	{
-		lake_file_read(file, 0, sizeof magic, magic);
-		if (memcmp(magic, "AGS1", sizeof magic) == 0)
-			lake_throw(LAKE_ERROR_UNSUPPORTED,
-					   "%s \"%s\" is encrypted, which is not supported",
-					   what, file->location);
-	}
-	reader = avro_reader_open(arena, file, what);
 	avro_reader_map_names(reader, file_kinds[kind].names);
 	return reader;
 }

@@ -386,3 +386,10 @@ iceberg_totals(LakeArena *arena, ObjectStore *store,
 	}
 	lake_arena_destroy(scratch);
 }
+
+FileWindow *
+manifest_window_create(LakeArena *arena, ObjectStore *store,
+					   const ManifestFile *manifests, size_t count)
+{
+	return count < 2 ? NULL : file_window_create(arena, store, manifests[0].path);
+}

@@ -5,6 +5,7 @@
 #define LAKE_MANIFEST_LIST_H
 
 #include "iceberg/metadata/properties.h"
+#include "io/file_window.h"
 #include "io/store.h"
 #include "table/format.h"
 
@@ -62,5 +63,12 @@ extern const ManifestFile *manifest_list_read(LakeArena *arena,
 											  ObjectStore *store,
 											  const LakeSnapshot *snapshot,
 											  size_t *count);
+
+/*
+ * Create an empty window for prefetching some of these manifests, or return NULL
+ * if that would gain nothing.
+ */
+extern FileWindow *manifest_window_create(LakeArena *arena, ObjectStore *store,
+										  const ManifestFile *manifests, size_t count);
 
 #endif							/* LAKE_MANIFEST_LIST_H */

@@ -88,15 +88,25 @@ static void
 add_manifests(const BoundsScan *scan, const LakeSnapshot *snapshot)
 {
 	const ManifestFile *manifests;
+	FileWindow *window;
 	size_t		count;
 
 	manifests = manifest_list_read(scan->arena, scan->store, snapshot, &count);
+	window = manifest_window_create(scan->arena, scan->store, manifests, count);
+	for (size_t i = 0; window != NULL && i < count; i++)
+	{
+		if (!manifests[i].has_deletes && manifests[i].live_files != 0)
+			manifest_contents_prefetch(window, scan->store, &manifests[i],
+									   scan->columns, scan->count);
+	}
 	for (size_t i = 0; i < count; i++)
 	{
 		lake_check_interrupts();
+		file_window_advance(window, manifests[i].path);
 		if (!manifests[i].has_deletes && manifests[i].live_files != 0)
 			add_manifest(scan, &manifests[i]);
 	}
+	file_window_destroy(window);
 }
 
 static const CachedEstimate *

@@ -535,3 +535,19 @@ manifest_contents_bounds(const ManifestContents *contents,
 {
 	return find_column(contents, column)->bounds;
 }
+
+void
+manifest_contents_prefetch(FileWindow *window, ObjectStore *store,
+						   const ManifestFile *manifest,
+						   const BoundsColumn *columns, int column_count)
+{
+	const Request request = {.columns = columns, .column_count = column_count};
+	LakeArena  *holder = lake_arena_create(store->arena, "manifest lookup");
+	const ManifestContents *contents = lake_file_cache_peek(store, holder,
+															manifest->path, what);
+	bool		is_cached = contents != NULL && has_columns(contents, &request);
+
+	lake_arena_destroy(holder);
+	if (!is_cached)
+		file_window_add(window, manifest->path, manifest->length);
+}

@@ -8,6 +8,7 @@
 #include "iceberg/manifest/manifest_list.h"
 #include "iceberg/manifest/manifest_reader.h"
 #include "iceberg/scan/packed_bounds.h"
+#include "io/file_window.h"
 #include "io/store.h"
 #include "table/format.h"
 #include "types/value.h"
@@ -79,5 +80,10 @@ extern const ManifestContents *manifest_contents_get(LakeArena *holder,
 extern const PackedBounds *manifest_contents_bounds(
 													const ManifestContents *contents,
 													const BoundsColumn *column);
+
+/* Add a manifest to window if manifest_contents_get() would have to read it. */
+extern void manifest_contents_prefetch(FileWindow *window, ObjectStore *store,
+									   const ManifestFile *manifest,
+									   const BoundsColumn *columns, int column_count);
 
 #endif							/* LAKE_MANIFEST_CACHE_H */

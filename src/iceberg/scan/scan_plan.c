@@ -438,11 +438,34 @@ plan_manifest(Planner *planner, const ManifestFile *manifest)
 		lake_arena_reset(planner->manifest_arena);
 }
 
+/* Return a window over the manifests that plan_manifests() will read. */
+static FileWindow *
+prefetch_manifests(Planner *planner, const ManifestFile *manifests, size_t count,
+				   bool has_deletes)
+{
+	FileWindow *window = manifest_window_create(planner->scratch, planner->store,
+												manifests, count);
+	const BoundsColumn *columns = (const void *) planner->columns.data;
+	int			column_count = has_deletes ? 0 : (int) (planner->columns.len / sizeof *columns);
+
+	for (size_t i = 0; window != NULL && i < count; i++)
+	{
+		lake_check_interrupts();
+		if (manifests[i].has_deletes == has_deletes && manifests[i].live_files != 0 &&
+			manifest_may_match(planner, &manifests[i]))
+			manifest_contents_prefetch(window, planner->store, &manifests[i], columns,
+									   column_count);
+	}
+	return window;
+}
+
 /* Process either the data manifests or the delete manifests of a list. */
 static void
 plan_manifests(Planner *planner, const ManifestFile *manifests, size_t count,
 			   bool has_deletes)
 {
+	FileWindow *window = prefetch_manifests(planner, manifests, count, has_deletes);
+
 	for (size_t i = 0; i < count; i++)
 	{
 		const ManifestFile *manifest = &manifests[i];
@@ -450,6 +473,7 @@ plan_manifests(Planner *planner, const ManifestFile *manifests, size_t count,
 		lake_check_interrupts();
 		if (manifest->has_deletes != has_deletes || manifest->live_files == 0)
 			continue;
+		file_window_advance(window, manifest->path);
 		if (manifest_may_match(planner, manifest))
 			plan_manifest(planner, manifest);
 		else if (!has_deletes && manifest->live_files > 0)
@@ -458,6 +482,7 @@ plan_manifests(Planner *planner, const ManifestFile *manifests, size_t count,
 			planner->plan->files_skipped_by_partition += manifest->live_files;
 		}
 	}
+	file_window_destroy(window);
 }
 
 /* ---- the plan ---- */

@@ -224,6 +224,7 @@ const ObjectStoreOps remote_store_ops = {
 	.read = remote_read,
 	.read_start = remote_read_start,
 	.read_wait = remote_read_wait,
+	.poll = http_poll,
 	.stat = remote_stat,
 	.list = remote_list,
 	.create = remote_create,

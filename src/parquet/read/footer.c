@@ -25,6 +25,9 @@
 
 #define TAIL_BYTES			8	/* length and magic */
 #define FIRST_READ			((size_t) 64 << 10)
+/* For a remote file, the first read grows with the size of the file. */
+#define REMOTE_READ_DIVISOR	256
+#define MAX_FIRST_READ		((size_t) 512 << 10)
 /*
  * parquet-mr before 1.2.9 left the dictionary page's header out of the chunk's
  * size (PARQUET-816)
@@ -394,6 +397,29 @@ assign_row_group_offsets(ParquetFile *file)
 	}
 }
 
+size_t
+parquet_tail_size(const InputFile *file)
+{
+	uint64_t	len = lake_file_can_prefetch(file) ? file->size / REMOTE_READ_DIVISOR : 0;
+
+	len = len < FIRST_READ ? FIRST_READ : len > MAX_FIRST_READ ? MAX_FIRST_READ : len;
+	return (size_t) (len < file->size ? len : file->size);
+}
+
+/* Report a file that lacks the magic number, naming its format if possible. */
+static _Noreturn void
+throw_not_parquet(InputFile *file)
+{
+	char		head[4];
+
+	lake_file_read(file, 0, sizeof head, head);
+	if (memcmp(head, "ORC", 3) == 0 || memcmp(head, "Obj\1", 4) == 0)
+		lake_throw(LAKE_ERROR_UNSUPPORTED,
+				   "file \"%s\" is in %s format, which is not supported",
+				   file->location, head[1] == 'R' ? "ORC" : "Avro");
+	lake_throw(LAKE_ERROR_CORRUPT, "not a Parquet file: no magic number at end of file");
+}
+
 /*
  * Return the footer's bytes, excluding the length and magic number.  If the
  * first read covers the whole footer, keep it in parquet->tail, since it
@@ -402,8 +428,7 @@ assign_row_group_offsets(ParquetFile *file)
 static LakeBytes
 fetch_footer(LakeArena *arena, InputFile *file, ParquetFile *parquet)
 {
-	size_t		tail_len = file->size < FIRST_READ ?
-		(size_t) file->size : FIRST_READ;
+	size_t		tail_len = parquet_tail_size(file);
 	uint8_t    *tail;
 	uint8_t    *all;
 	size_t		len;
@@ -417,8 +442,7 @@ fetch_footer(LakeArena *arena, InputFile *file, ParquetFile *parquet)
 	if (memcmp(tail + tail_len - 4, "PARE", 4) == 0)
 		throw_encrypted_footer();
 	if (memcmp(tail + tail_len - 4, "PAR1", 4) != 0)
-		lake_throw(LAKE_ERROR_CORRUPT,
-				   "not a Parquet file: no magic number at end of file");
+		throw_not_parquet(file);
 	len = bits_load_u32le(tail + tail_len - TAIL_BYTES);
 	if (len > file->size - TAIL_BYTES - 4)
 		lake_throw(LAKE_ERROR_CORRUPT,

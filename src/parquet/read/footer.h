@@ -17,6 +17,9 @@
  */
 extern ParquetFile *parquet_file_open(LakeArena *arena, InputFile *file);
 
+/* Return how many bytes at the end of a file parquet_file_open() reads first. */
+extern size_t parquet_tail_size(const InputFile *file);
+
 /*
  * Reuse a parsed footer with another handle on that file, without any I/O.
  * Returns a shallow copy in arena; parsed and file must outlive it.

@@ -112,6 +112,9 @@ join_scan(LakeScan *scan)
 				errhint("A condition might evaluate differently in each process, or the table's files might have been modified in place."));
 	scan->next_task = 0;
 	scan->task_split = 0;
+	scan->split_total = 0;
+	for (int i = 0; scan->plan != NULL && i < scan->plan->task_count; i++)
+		scan->split_total += split_count(scan->plan->tasks[i].size, scan->split_size);
 	scan->has_joined = true;
 }
 
@@ -143,6 +146,14 @@ parallel_next_split(LakeScan *scan, ScanSplit *split)
 		scan->task_split += count;
 	}
 	return false;
+}
+
+int64
+parallel_claim_limit(LakeScan *scan)
+{
+	int64		claimed = pg_atomic_read_u64(&scan->parallel->next_split);
+
+	return 2 + (scan->split_total - claimed) / (2 * scan->parallel->process_count);
 }
 
 /* ---- the leader ---- */

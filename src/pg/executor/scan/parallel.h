@@ -18,6 +18,12 @@ typedef struct ParallelScan ParallelScan;
  */
 extern bool parallel_next_split(LakeScan *scan, ScanSplit *split);
 
+/*
+ * Returns how many unread splits a process may hold for prefetching.  The limit
+ * shrinks toward the end, so that all processes finish at about the same time.
+ */
+extern int64 parallel_claim_limit(LakeScan *scan);
+
 /* Opens the table if necessary, and returns the size of the shared state. */
 extern Size lakeEstimateDSMForeignScan(ForeignScanState *node,
 									   ParallelContext *context);

@@ -18,6 +18,7 @@
 #include "base/roaring/bitmap.h"
 #include "data/read/deletes.h"
 #include "data/read/read_options.h"
+#include "data/read/split_queue.h"
 #include "data/read/task_reader.h"
 #include "pg/executor/scan/changelog_input.h"
 #include "pg/executor/scan/changelog_scan.h"
@@ -44,6 +45,17 @@
  */
 #define MAX_CACHED_FOOTERS 100
 
+static int64 metadata_row_count(const LakeScan *scan, const ScanSplit *split);
+
+/* Are the planned files in an object store, judging by the first one? */
+static bool
+has_remote_files(const LakeScan *scan)
+{
+	return scan->changes == NULL && scan->plan != NULL && scan->plan->task_count > 0 &&
+		lake_store_is_remote(scan->relation->store, lake_arena_of(scan->row_context),
+							 scan->plan->tasks[0].path);
+}
+
 /*
  * Creates the reader.  A rescan with new parameter values needs a new reader,
  * but reuses the loaded deletes and cached footers.
@@ -66,14 +78,16 @@ create_reader(LakeScan *scan)
 	options.deletes = scan->deletes;
 	options.cache_footers = scan->plan != NULL &&
 		scan->plan->task_count <= MAX_CACHED_FOOTERS;
+	if (has_remote_files(scan))
+		options.queue = scan->queue = split_queue_create(arena, &options);
 	scan->reader = task_reader_create(arena, &options);
 }
 
 /*
- * Gets the next split of the planned files; a serial scan reads whole files.
+ * Claims the next split of the planned files; a serial scan reads whole files.
  */
 static bool
-next_planned_split(LakeScan *scan, ScanSplit *split)
+claim_split(LakeScan *scan, ScanSplit *split)
 {
 	if (scan->parallel != NULL)
 		return parallel_next_split(scan, split);
@@ -82,6 +96,30 @@ next_planned_split(LakeScan *scan, ScanSplit *split)
 	split->task = &scan->plan->tasks[scan->next_task++];
 	split->from = 0;
 	split->to = PG_INT64_MAX;
+	return true;
+}
+
+/* Gets the next split of the planned files, prefetching those that follow. */
+static bool
+next_planned_split(LakeScan *scan, ScanSplit *split)
+{
+	ScanSplit	ahead = {0};
+	TaskRange	range;
+
+	if (scan->reader == NULL && scan->next_task == 0 && has_remote_files(scan))
+		create_reader(scan);
+	if (scan->queue == NULL)
+		return claim_split(scan, split);
+	while (split_queue_has_room(scan->queue, scan->parallel == NULL ? PG_INT64_MAX :
+								parallel_claim_limit(scan)) &&
+		   claim_split(scan, &ahead))
+		split_queue_push(scan->queue, (TaskRange) {ahead.task, ahead.from, ahead.to},
+						 metadata_row_count(scan, &ahead) < 0);
+	if (!split_queue_pop(scan->queue, &range))
+		return false;
+	split->task = range.task;
+	split->from = range.from;
+	split->to = range.to;
 	return true;
 }
 
@@ -396,6 +434,8 @@ lakeReScanForeignScan(ForeignScanState *node)
 	if (scan->selector_is_deferred && node->ss.ps.chgParam != NULL)
 		scan->selector_is_stale = true;
 	scan->next_task = 0;
+	if (scan->queue != NULL)
+		split_queue_clear(scan->queue);
 	if (scan->pending != NULL)
 		pending_scan_rewind(scan->pending);
 	if (scan->changes != NULL)

@@ -273,6 +273,7 @@ scan_unbind(LakeScan *scan)
 {
 	scan->counters = scan_counters(scan);
 	scan->reader = NULL;
+	scan->queue = NULL;
 	scan->plan = NULL;
 	scan->pending = NULL;
 	scan->columns = NULL;

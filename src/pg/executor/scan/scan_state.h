@@ -106,9 +106,11 @@ typedef struct LakeScan
 	bool		has_reported;	/* has this worker reported its counters? */
 	int64		split_size;		/* target size of a split, in bytes */
 	uint64		task_split;		/* number of next_task's first split */
+	int64		split_total;	/* number of splits of all tasks */
 
 	/* Current position */
 	int			next_task;
+	SplitQueue *queue;			/* claimed splits, if the files are remote */
 	bool		in_task;
 	LakeBatch	batch;
 	uint32		run_first;		/* the run's first row in the selection */

@@ -298,6 +298,7 @@ list_entries(FunctionCallInfo fcinfo, const FilesFunction *function)
 	LakeRelation *rel;
 	const LakeBitmap *readable;
 	EntryJson  *json;
+	FileWindow *window;
 	size_t		count;
 
 	InitMaterializedSRF(fcinfo, 0);
@@ -310,12 +311,20 @@ list_entries(FunctionCallInfo fcinfo, const FilesFunction *function)
 	type = iceberg_partition_type(arena, rel->table);
 	json = entry_json_create(rel->table, type);
 	manifests = manifest_list_read(arena, rel->store, rel->snapshot, &count);
+	window = manifest_window_create(arena, rel->store, manifests, count);
 	for (size_t i = 0; i < count; i++)
 	{
+		if (is_wanted(&manifests[i], function->manifests))
+			file_window_add(window, manifests[i].path, manifests[i].length);
+	}
+	for (size_t i = 0; i < count; i++)
+	{
+		file_window_advance(window, manifests[i].path);
 		if (is_wanted(&manifests[i], function->manifests))
 			put_manifest_rows(function, rel, type, &manifests[i], readable, json,
 							  result);
 	}
+	file_window_destroy(window);
 	return (Datum) 0;
 }
 

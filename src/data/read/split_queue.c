@@ -1,0 +1,416 @@
+/*
+ * Prefetching across the files and row groups of a scan.
+ *
+ * When a split is pushed, its footer and delete files are requested.  When it
+ * reaches the front half of the queue, the footer has normally arrived, and the
+ * column chunks of row groups that statistics do not exclude are requested.
+ *
+ * The reader decodes columns on demand, and may skip most of the data because of
+ * page indexes, bloom filters or a selective condition.  A column is therefore
+ * prefetched only if the reader used it in a recent row group, and a large chunk
+ * only if it used a good part of the rows.
+ */
+#include "base/bytes.h"
+#include "data/read/column_map.h"
+#include "data/read/deletes.h"
+#include "data/read/row_group_filter.h"
+#include "data/read/split_queue.h"
+#include "data/read/task_columns.h"
+#include "io/file.h"
+#include "io/prefetch.h"
+#include "parquet/read/footer.h"
+
+#define MAX_SPLITS			48
+#define MAX_GROUPS			32
+#define MAX_DELETE_FILES	256 /* per split */
+#define GROWTH_FACTOR		8
+
+/* Nothing more is requested once the queue uses this much memory. */
+#define MEMORY_BYTES		((size_t) 64 << 20)
+
+/* Of a larger row group, only the beginning of each chunk is prefetched. */
+#define GROUP_BYTES			((uint64_t) 24 << 20)
+
+/* Up to these sizes, fetching everything is cheaper than another request. */
+#define SMALL_CHUNK_BYTES	((uint64_t) 1 << 20)
+#define SMALL_FILE_BYTES	((uint64_t) 256 << 10)
+#define DELETE_FILE_BYTES	((uint64_t) 4 << 20)
+
+#define RECENT_GROUPS		4
+#define ROWS_PER_POLL		32768
+
+typedef struct QueuedSplit
+{
+	TaskRange	range;
+	LakeArena  *arena;			/* shared by consecutive splits of a task */
+	bool		is_remote;		/* is there anything to prefetch? */
+	const FileSchema *schema;	/* NULL until the footer is parsed */
+	const ReaderColumn *columns;
+} QueuedSplit;
+
+/* A row group that statistics do not exclude. */
+typedef struct QueuedGroup
+{
+	uint64_t	split;
+	int			row_group;
+	int64_t		rows;
+	LakeArena  *arena;			/* owns the prefetch */
+} QueuedGroup;
+
+typedef struct ColumnUse
+{
+	int64_t		rows;			/* decoded in the current row group */
+	int			used;			/* row groups until it counts as unused */
+	int			dense;			/* likewise for use of many rows */
+} ColumnUse;
+
+/* Splits and groups are numbered consecutively and stored in ring buffers. */
+struct SplitQueue
+{
+	LakeArena  *arena;			/* parent of the splits' and groups' arenas */
+	TaskReaderOptions options;
+	TaskColumns columns;
+	RowGroupFilter *filter;		/* NULL without a predicate */
+	ColumnUse  *uses;			/* per fixed column */
+	uint32_t	unpolled_rows;
+
+	QueuedSplit splits[MAX_SPLITS];
+	uint64_t	first_split;	/* the one being read, if any */
+	uint64_t	popped;
+	uint64_t	pushed;
+	uint64_t	split_limit;
+
+	QueuedGroup groups[MAX_GROUPS];
+	uint64_t	first_group;
+	uint64_t	end_group;
+	uint64_t	group_limit;
+
+	/* The next row group to consider. */
+	uint64_t	next_split;
+	int			next_row_group;
+};
+
+SplitQueue *
+split_queue_create(LakeArena *arena, const TaskReaderOptions *options)
+{
+	SplitQueue *queue = lake_alloc(arena, sizeof *queue);
+
+	queue->arena = lake_arena_create(arena, "scan prefetch");
+	queue->options = *options;
+	task_columns_init(&queue->columns, arena, NULL, &queue->options);
+	if (options->predicate != NULL)
+		queue->filter = row_group_filter_create(arena, options->predicate,
+												queue->columns.fixed);
+	queue->uses = lake_alloc_array(arena, (size_t) queue->columns.fixed_count,
+								   sizeof *queue->uses);
+	split_queue_clear(queue);
+	return queue;
+}
+
+void
+split_queue_clear(SplitQueue *queue)
+{
+	lake_arena_reset(queue->arena);
+	queue->first_split = queue->popped = queue->pushed = queue->next_split = 0;
+	queue->first_group = queue->end_group = 0;
+	queue->next_row_group = 0;
+	queue->split_limit = queue->group_limit = 1;
+	for (int i = 0; i < queue->columns.fixed_count; i++)
+		queue->uses[i] = (ColumnUse) {0};
+}
+
+static QueuedSplit *
+split_at(SplitQueue *queue, uint64_t number)
+{
+	return &queue->splits[number % MAX_SPLITS];
+}
+
+static bool
+has_memory(const SplitQueue *queue)
+{
+	return lake_arena_size(queue->arena) < MEMORY_BYTES;
+}
+
+static uint64_t
+grow_limit(uint64_t limit, uint64_t maximum)
+{
+	return limit * GROWTH_FACTOR < maximum ? limit * GROWTH_FACTOR : maximum;
+}
+
+/* ---- footers and delete files ---- */
+
+/* Prefetch a Parquet file's footer, or all of it if it has at most small bytes. */
+static void
+prefetch_tail(LakeArena *arena, InputFile *file, uint64_t small)
+{
+	size_t		len = file->size <= small ? (size_t) file->size : parquet_tail_size(file);
+	ReadRange	range = {file, file->size - len, len, NULL};
+
+	prefetch_start(arena, &range, 1);
+}
+
+static void
+prefetch_deletes(SplitQueue *queue, LakeArena *arena, const ScanTask *task)
+{
+	int			started = 0;
+
+	for (int i = 0; i < task->delete_count && started < MAX_DELETE_FILES; i++)
+	{
+		const DeleteFile *deletes = task->deletes[i];
+		ReadRange	blob = {NULL, (uint64_t) deletes->content_offset,
+		(size_t) deletes->content_size, NULL};
+
+		if (delete_cache_has(queue->options.deletes, deletes))
+			continue;
+		if (!has_memory(queue))
+			break;
+		started++;
+		blob.file = lake_file_open_ahead(queue->options.store, arena, deletes->path,
+										 deletes->size);
+		if (blob.file == NULL)
+			continue;
+		if (deletes->kind != DELETE_VECTOR)
+			prefetch_tail(arena, blob.file, DELETE_FILE_BYTES);
+		else if (blob.len <= DELETE_FILE_BYTES)
+			prefetch_start(arena, &blob, 1);
+	}
+}
+
+/* Returns false if the task's data file cannot be prefetched. */
+static bool
+prefetch_task(SplitQueue *queue, LakeArena *arena, const ScanTask *task)
+{
+	LakeErrorContext context;
+	InputFile  *file;
+
+	lake_context_push(&context, "reading data file", task->path);
+	file = lake_file_open_ahead(queue->options.store, arena, task->path, task->size);
+	if (file != NULL &&
+		!(queue->options.cache_footers && file_schema_is_cached(arena, file)))
+		prefetch_tail(arena, file, SMALL_FILE_BYTES);
+	prefetch_deletes(queue, arena, task);
+	lake_context_pop(&context);
+	return file != NULL;
+}
+
+bool
+split_queue_has_room(const SplitQueue *queue, int64_t limit)
+{
+	uint64_t	waiting = queue->pushed - queue->popped;
+
+	return waiting == 0 ||
+		(waiting < queue->split_limit && (int64_t) waiting < limit && has_memory(queue));
+}
+
+void
+split_queue_push(SplitQueue *queue, TaskRange range, bool will_read)
+{
+	QueuedSplit split = {0};
+
+	if (queue->pushed > queue->first_split &&
+		split_at(queue, queue->pushed - 1)->range.task == range.task)
+		split = *split_at(queue, queue->pushed - 1);
+	else
+	{
+		split.arena = lake_arena_create(queue->arena, "prefetched file");
+		split.is_remote = will_read && prefetch_task(queue, split.arena, range.task);
+	}
+	split.range = range;
+	*split_at(queue, queue->pushed++) = split;
+}
+
+/* ---- column chunks ---- */
+
+/* Parse the footer for the split with this number, and for others of its task. */
+static void
+open_split(SplitQueue *queue, uint64_t number)
+{
+	static const TaskDeletes no_deletes;
+	const TaskReaderOptions *options = &queue->options;
+	const ScanTask *task = split_at(queue, number)->range.task;
+	LakeArena  *arena = split_at(queue, number)->arena;
+	const FileSchema *schema;
+	LakeErrorContext context;
+
+	lake_context_push(&context, "prefetching data file", task->path);
+	schema = file_schema_open(arena, options->store, task->path, task->size, "data file",
+							  options->name_mapping, options->cache_footers);
+	queue->columns.task_arena = arena;
+	task_columns_begin(&queue->columns, task, schema, &no_deletes);
+	lake_context_pop(&context);
+	for (; number < queue->pushed && split_at(queue, number)->arena == arena; number++)
+	{
+		split_at(queue, number)->schema = schema;
+		split_at(queue, number)->columns = queue->columns.items;
+	}
+}
+
+/* Append a ReadRange for each chunk that is likely to be read, and sum them. */
+static uint64_t
+choose_chunks(const SplitQueue *queue, const QueuedSplit *split, int row_group,
+			  LakeBuffer *ranges)
+{
+	const ParquetFile *file = split->schema->parquet;
+	uint64_t	total = 0;
+
+	for (int i = 0; i < queue->columns.fixed_count; i++)
+	{
+		const ParquetNode *node;
+
+		if (queue->uses[i].used == 0 || split->columns[i].map.source == NULL)
+			continue;
+		node = parquet_node(split->columns[i].map.source);
+		for (int leaf = node->first_leaf; leaf < node->first_leaf + node->leaf_count; leaf++)
+		{
+			ReadRange	range = {.file = file->file};
+			uint64_t	end;
+
+			if (!parquet_chunk_extent(file, &file->row_groups[row_group].chunks[leaf],
+									  &range.offset, &end) ||
+				(end - range.offset > SMALL_CHUNK_BYTES && queue->uses[i].dense == 0))
+				continue;
+			range.len = (size_t) (end - range.offset > UINT32_MAX ? UINT32_MAX :
+								  end - range.offset);
+			total += range.len;
+			buffer_append(ranges, &range, sizeof range);
+		}
+	}
+	return total;
+}
+
+static void
+prefetch_group(SplitQueue *queue, const QueuedSplit *split, int row_group)
+{
+	LakeArena  *arena = lake_arena_create(queue->arena, "prefetched row group");
+	LakeBuffer	buffer;
+	ReadRange  *ranges;
+	uint64_t	total;
+	int			count;
+
+	buffer_init(&buffer, arena);
+	total = choose_chunks(queue, split, row_group, &buffer);
+	ranges = (ReadRange *) (void *) buffer.data;
+	count = (int) (buffer.len / sizeof *ranges);
+	for (int i = 0; i < count && total > GROUP_BYTES; i++)
+		ranges[i].len = (size_t) (ranges[i].len * GROUP_BYTES / total);
+	prefetch_start(arena, ranges, count);
+	queue->groups[queue->end_group++ % MAX_GROUPS] = (QueuedGroup) {
+		queue->next_split, row_group,
+		parquet_row_group_rows(split->schema->parquet, row_group), arena
+	};
+}
+
+/* Queue the next split's next row group.  Returns false if it has no more. */
+static bool
+add_group(SplitQueue *queue)
+{
+	const QueuedSplit *split = split_at(queue, queue->next_split);
+
+	if (!split->is_remote)
+		return false;
+	if (split->schema == NULL)
+		open_split(queue, queue->next_split);
+	if (queue->filter != NULL)
+		row_group_filter_begin(queue->filter, split->schema, split->columns);
+	while (queue->next_row_group < parquet_file_row_groups(split->schema->parquet))
+	{
+		int			row_group = queue->next_row_group++;
+		int64_t		offset = parquet_row_group_offset(split->schema->parquet, row_group);
+
+		lake_check_interrupts();
+		if (offset < split->range.from || offset >= split->range.to ||
+			parquet_row_group_rows(split->schema->parquet, row_group) <= 0 ||
+			(queue->filter != NULL && !row_group_filter_may_match(queue->filter, row_group)))
+			continue;
+		prefetch_group(queue, split, row_group);
+		return true;
+	}
+	return false;
+}
+
+static void
+update_uses(SplitQueue *queue, int64_t group_rows)
+{
+	for (int i = 0; i < queue->columns.fixed_count; i++)
+	{
+		ColumnUse  *use = &queue->uses[i];
+
+		use->used = use->rows > 0 ? RECENT_GROUPS : use->used - (use->used > 0);
+		use->dense = use->rows > group_rows / 4 ? RECENT_GROUPS : use->dense - (use->dense > 0);
+		use->rows = 0;
+	}
+}
+
+/* Release the row groups before the reader's new position. */
+static void
+pass_groups(SplitQueue *queue, uint64_t split, int row_group)
+{
+	for (; queue->first_group < queue->end_group; queue->first_group++)
+	{
+		QueuedGroup *group = &queue->groups[queue->first_group % MAX_GROUPS];
+
+		if (group->split > split || (group->split == split && group->row_group >= row_group))
+			break;
+		update_uses(queue, group->rows);
+		lake_arena_destroy(group->arena);
+		queue->group_limit = grow_limit(queue->group_limit, MAX_GROUPS);
+	}
+	if (queue->next_split < split ||
+		(queue->next_split == split && queue->next_row_group < row_group))
+	{
+		queue->next_split = split;
+		queue->next_row_group = row_group;
+	}
+}
+
+bool
+split_queue_pop(SplitQueue *queue, TaskRange *range)
+{
+	bool		is_empty = queue->popped == queue->pushed;
+
+	pass_groups(queue, queue->popped, 0);
+	if (queue->first_split < queue->popped)
+	{
+		LakeArena  *arena = split_at(queue, queue->first_split++)->arena;
+
+		if (is_empty || split_at(queue, queue->popped)->arena != arena)
+			lake_arena_destroy(arena);
+	}
+	if (is_empty)
+		return false;
+	*range = split_at(queue, queue->popped++)->range;
+	queue->split_limit = grow_limit(queue->split_limit, MAX_SPLITS - 1);
+	return true;
+}
+
+void
+split_queue_note_row_group(SplitQueue *queue, int row_group)
+{
+	uint64_t	end = queue->popped + (queue->pushed - queue->popped + 1) / 2;
+
+	/* The reader may go on to files that were never queued. */
+	if (queue->first_split == queue->popped)
+		return;
+	pass_groups(queue, queue->first_split, row_group);
+	while (queue->next_split < end &&
+		   queue->end_group - queue->first_group < queue->group_limit && has_memory(queue))
+	{
+		if (add_group(queue))
+			continue;
+		queue->next_split++;
+		queue->next_row_group = 0;
+	}
+}
+
+void
+split_queue_note_rows(SplitQueue *queue, int column, uint32_t rows)
+{
+	if (column < queue->columns.fixed_count)
+		queue->uses[column].rows += rows;
+	queue->unpolled_rows += rows;
+	if (queue->unpolled_rows >= ROWS_PER_POLL)
+	{
+		queue->unpolled_rows = 0;
+		prefetch_poll(queue->options.store);
+	}
+}

@@ -1,0 +1,58 @@
+/*
+ * A queue of the splits that a scan will read next, whose footers, delete files
+ * and column chunks are prefetched from remote storage.
+ *
+ * The queue starts with a length of one and grows as splits are consumed, so a
+ * scan that ends in its first row group requests nothing extra.  It parses
+ * footers early, and can therefore throw the errors of task_reader_begin() for
+ * a file that the scan has not reached yet.
+ */
+#ifndef LAKE_SPLIT_QUEUE_H
+#define LAKE_SPLIT_QUEUE_H
+
+#include "data/read/read_options.h"
+#include "table/task.h"
+
+/* The arguments of task_reader_begin_range(). */
+typedef struct TaskRange
+{
+	const ScanTask *task;
+	int64_t		from;
+	int64_t		to;
+} TaskRange;
+
+/*
+ * Create a queue in arena, for a reader with the same options.  They are copied
+ * as in task_reader_create(); options->deletes must be set.
+ */
+extern SplitQueue *split_queue_create(LakeArena *arena,
+									  const TaskReaderOptions *options);
+
+/*
+ * Should another split be pushed?  The answer is yes if none is waiting, and
+ * otherwise no if at least limit are.
+ */
+extern bool split_queue_has_room(const SplitQueue *queue, int64_t limit);
+
+/*
+ * Append a split, whose task is borrowed.  will_read is false if the scan does
+ * not expect to open the file.
+ */
+extern void split_queue_push(SplitQueue *queue, TaskRange range, bool will_read);
+
+/* Release the previous split and get the next, or return false if none is left. */
+extern bool split_queue_pop(SplitQueue *queue, TaskRange *range);
+
+/* Drop all splits and cancel their requests. */
+extern void split_queue_clear(SplitQueue *queue);
+
+/* For the reader: report that it is about to filter and read a row group. */
+extern void split_queue_note_row_group(SplitQueue *queue, int row_group);
+
+/*
+ * For the reader: report that it has decoded rows of a column of that row group.
+ * column is an index into TaskColumns.items.
+ */
+extern void split_queue_note_rows(SplitQueue *queue, int column, uint32_t rows);
+
+#endif							/* LAKE_SPLIT_QUEUE_H */

@@ -1,0 +1,101 @@
+/*
+ * A sliding window of prefetches over a list of files.
+ */
+#include <string.h>
+
+#include "base/bytes.h"
+#include "io/file.h"
+#include "io/file_window.h"
+#include "io/prefetch.h"
+
+#define WINDOW_FILES	128
+#define WINDOW_BYTES	((size_t) 32 << 20)
+
+/* Only the beginning of a larger file is prefetched. */
+#define FILE_BYTES		((int64_t) 16 << 20)
+
+typedef struct WindowFile
+{
+	const char *location;
+	int64_t		size;
+	size_t		len;			/* bytes to prefetch */
+	LakeArena  *arena;			/* owns the prefetch */
+} WindowFile;
+
+struct FileWindow
+{
+	LakeArena  *arena;
+	ObjectStore *store;
+	LakeBuffer	files;			/* of WindowFile */
+	size_t		reached;		/* number of files advanced to */
+	size_t		started;		/* number of files requested */
+	size_t		bytes;			/* requested and not yet released */
+};
+
+FileWindow *
+file_window_create(LakeArena *arena, ObjectStore *store, const char *sample)
+{
+	FileWindow *window;
+
+	if (!lake_store_is_remote(store, arena, sample))
+		return NULL;
+	arena = lake_arena_create(arena, "lake file window");
+	window = lake_alloc(arena, sizeof *window);
+	window->arena = arena;
+	window->store = store;
+	buffer_init(&window->files, arena);
+	return window;
+}
+
+void
+file_window_add(FileWindow *window, const char *location, int64_t size)
+{
+	WindowFile	file = {location, size, (size_t) (size < FILE_BYTES ? size : FILE_BYTES), NULL};
+
+	if (window != NULL && size > 0)
+		buffer_append(&window->files, &file, sizeof file);
+}
+
+static void
+start_file(FileWindow *window, WindowFile *file)
+{
+	ReadRange	range = {.len = file->len};
+
+	file->arena = lake_arena_create(window->arena, "lake prefetched file");
+	range.file = lake_file_open_ahead(window->store, file->arena, file->location,
+									  file->size);
+	if (range.file != NULL)
+		prefetch_start(file->arena, &range, 1);
+	window->bytes += file->len;
+	window->started++;
+}
+
+void
+file_window_advance(FileWindow *window, const char *location)
+{
+	WindowFile *files;
+	size_t		count;
+
+	if (window == NULL)
+		return;
+	files = (WindowFile *) (void *) window->files.data;
+	count = window->files.len / sizeof *files;
+	if (window->reached == count || strcmp(files[window->reached].location, location) != 0)
+		return;
+	if (window->reached > 0)
+	{
+		lake_arena_destroy(files[window->reached - 1].arena);
+		window->bytes -= files[window->reached - 1].len;
+	}
+	while (window->started < count && window->bytes < WINDOW_BYTES &&
+		   window->started - window->reached < WINDOW_FILES)
+		start_file(window, &files[window->started]);
+	window->reached++;
+}
+
+void
+file_window_destroy(FileWindow *window)
+{
+	if (window != NULL)
+		lake_arena_destroy(window->arena);
+}

@@ -1,0 +1,35 @@
+/*
+ * Prefetching for a loop that reads many whole files, such as manifests.
+ *
+ * Add the files in the order in which they will be read, then call
+ * file_window_advance() before reading each one as usual.  A bounded number of
+ * the following files is fetched in the meantime.  Every function accepts a
+ * NULL window and then does nothing.
+ */
+#ifndef LAKE_FILE_WINDOW_H
+#define LAKE_FILE_WINDOW_H
+
+#include "io/store.h"
+
+typedef struct FileWindow FileWindow;
+
+/*
+ * Create a window in a child of arena.  sample is the location of any of the
+ * files.  Returns NULL if it is not remote.
+ */
+extern FileWindow *file_window_create(LakeArena *arena, ObjectStore *store,
+									  const char *sample);
+
+/* Append a file, unless its size in bytes is unknown.  location is borrowed. */
+extern void file_window_add(FileWindow *window, const char *location, int64_t size);
+
+/*
+ * If location is the next file that was added, release the previous one and
+ * start more requests.  Can throw the errors of opening any of the files.
+ */
+extern void file_window_advance(FileWindow *window, const char *location);
+
+/* Cancel the remaining requests and free the window. */
+extern void file_window_destroy(FileWindow *window);
+
+#endif							/* LAKE_FILE_WINDOW_H */
