@@ -8,6 +8,7 @@
 #include "catalog/pg_foreign_server.h"
 #include "fmgr.h"
 
+#include "pg/catalog/disk_cache.h"
 #include "pg/catalog/io_stats.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
@@ -50,6 +51,7 @@ _PG_init(void)
 	external_commit_init();
 	injection_points_init();
 	metadata_cache_init();
+	disk_cache_init();
 	guc_define();
 	commit_stats_init();
 	io_stats_init();

@@ -22,7 +22,7 @@ LAYERS = """
     runtime
     base base/roaring
     types
-    codec | io io/local io/http io/aws io/remote io/s3 io/azure io/gcs | compute
+    codec | io io/local io/http io/cache io/aws io/remote io/s3 io/azure io/gcs | compute
     avro | parquet/format parquet/encoding parquet/read parquet/write
     table
     data/write data/read

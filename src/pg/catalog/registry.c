@@ -23,6 +23,7 @@
 #include "io/s3/s3_dialect.h"
 #include "io/store.h"
 #include "pg/catalog/catalog_identity.h"
+#include "pg/catalog/disk_cache.h"
 #include "pg/catalog/hosted_ops.h"
 #include "pg/catalog/io_stats.h"
 #include "pg/catalog/metadata_cache.h"
@@ -363,6 +364,7 @@ lake_store_create(const LakeServerOptions *server, const LakeTableOptions *table
 	store = object_store_create(arena, rules, configure_schemes(server));
 	io_stats_track(server->oid, &store->counters);
 	store->cache = metadata_cache();
+	store->wrap_immutable = disk_cache_wrap;
 	store->writer_id = catalog_identity_writer_id();
 	return store;
 }

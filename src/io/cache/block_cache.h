@@ -1,0 +1,51 @@
+/*
+ * A cache of fixed-size blocks in one file, which any number of processes can
+ * use at the same time.
+ *
+ * Nothing here throws.  If the file cannot be opened, read or written, or is
+ * damaged, lookups miss.
+ */
+#ifndef LAKE_BLOCK_CACHE_H
+#define LAKE_BLOCK_CACHE_H
+
+#include "runtime/runtime.h"
+
+#define CACHE_BLOCK_BYTES ((size_t) 64 << 10)
+
+/* A key must always stand for the same contents. */
+typedef struct BlockKey
+{
+	uint64_t	file[2];		/* a cryptographic hash */
+	uint64_t	block;
+} BlockKey;
+
+/* A process's handle.  Zero it, then call block_cache_open(). */
+typedef struct BlockCache
+{
+	bool		is_open;
+	int			fd;
+	uint64_t	set_count;
+} BlockCache;
+
+/*
+ * Open or create the file, and shrink it to at most limit bytes.  Call this
+ * again to apply a new limit, or to notice that the file was deleted.  Returns
+ * false if the cache cannot be used, or if the limit is too small for it.
+ */
+extern bool block_cache_open(BlockCache *cache, const char *path, uint64_t limit);
+
+/* Release the descriptor.  Lookups miss until the cache is opened again. */
+extern void block_cache_close(BlockCache *cache);
+
+/* Is a block listed?  Reading it can still fail. */
+extern bool block_cache_has(BlockCache *cache, const BlockKey *key);
+
+/* Read and verify a block of len bytes.  After a miss, dst holds no useful data. */
+extern bool block_cache_read(BlockCache *cache, const BlockKey *key, void *dst,
+							 size_t len);
+
+/* Store a block of at most CACHE_BLOCK_BYTES, evicting another if necessary. */
+extern void block_cache_write(BlockCache *cache, const BlockKey *key,
+							  const void *data, size_t len);
+
+#endif							/* LAKE_BLOCK_CACHE_H */

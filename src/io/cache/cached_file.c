@@ -1,0 +1,242 @@
+/*
+ * A read-only backend for one file, placed in front of the file's real backend.
+ *
+ * A range that is not entirely cached is widened to whole blocks, and fetched
+ * from its first missing block on.
+ */
+#include <inttypes.h>
+#include <string.h>
+
+#include "io/cache/cached_file.h"
+#include "io/http/digest.h"
+#include "io/store.h"
+
+typedef struct CachedFile
+{
+	InputFile	base;
+	StoreBackend backend;
+	LakeArena  *arena;
+	InputFile  *source;
+	BlockCache *cache;
+	BlockKey	key;			/* of block 0 */
+} CachedFile;
+
+typedef struct CachedBatch
+{
+	LakeArena  *arena;
+	const ReadRange *ranges;
+	ReadRange  *fetches;		/* whole blocks of the source */
+	int		   *fetch_of;		/* per range: an index into fetches, or -1 */
+	void	   *started;		/* the source's handle */
+} CachedBatch;
+
+static uint64_t
+block_start(uint64_t offset)
+{
+	return offset - offset % CACHE_BLOCK_BYTES;
+}
+
+static size_t
+block_length(const CachedFile *file, uint64_t start)
+{
+	uint64_t	left = file->base.size - start;
+
+	return left < CACHE_BLOCK_BYTES ? (size_t) left : CACHE_BLOCK_BYTES;
+}
+
+static BlockKey
+block_key(const CachedFile *file, uint64_t start)
+{
+	BlockKey	key = file->key;
+
+	key.block = start / CACHE_BLOCK_BYTES;
+	return key;
+}
+
+static uint64_t
+range_end(const ReadRange *range)
+{
+	return range->offset + range->len;
+}
+
+/* Copy the bytes that two overlapping ranges have in common. */
+static void
+copy_overlap(const ReadRange *to, const ReadRange *from)
+{
+	uint64_t	start = to->offset > from->offset ? to->offset : from->offset;
+	uint64_t	end = range_end(to) < range_end(from) ? range_end(to) : range_end(from);
+
+	memcpy((char *) to->dst + (start - to->offset),
+		   (char *) from->dst + (start - from->offset), (size_t) (end - start));
+}
+
+/* Return the start of a range's first missing block, or an offset past the range. */
+static uint64_t
+first_missing(const ReadRange *range)
+{
+	const CachedFile *file = (const CachedFile *) range->file;
+	uint64_t	start = block_start(range->offset);
+
+	for (; start < range_end(range); start += CACHE_BLOCK_BYTES)
+	{
+		BlockKey	key = block_key(file, start);
+
+		if (!block_cache_has(file->cache, &key))
+			break;
+	}
+	return start;
+}
+
+/* Like first_missing(), but also fill the range up to that block. */
+static uint64_t
+read_blocks(const ReadRange *range)
+{
+	const CachedFile *file = (const CachedFile *) range->file;
+	uint64_t	start = block_start(range->offset);
+	uint8_t		partial[CACHE_BLOCK_BYTES];
+
+	for (; start < range_end(range); start += CACHE_BLOCK_BYTES)
+	{
+		ReadRange	block = {NULL, start, block_length(file, start), partial};
+		BlockKey	key = block_key(file, start);
+
+		lake_check_interrupts();
+		if (start >= range->offset && range_end(&block) <= range_end(range))
+			block.dst = (char *) range->dst + (start - range->offset);
+		if (!block_cache_read(file->cache, &key, block.dst, block.len))
+			break;
+		if (block.dst == partial)
+			copy_overlap(range, &block);
+	}
+	return start;
+}
+
+/* Allocate a read of the source, from start through the range's last block. */
+static ReadRange
+plan_fetch(LakeArena *arena, const ReadRange *range, uint64_t start)
+{
+	const CachedFile *file = (const CachedFile *) range->file;
+	uint64_t	last = block_start(range_end(range) - 1);
+	size_t		len = (size_t) (last - start) + block_length(file, last);
+
+	return (ReadRange) {file->source, start, len, lake_alloc_raw(arena, len)};
+}
+
+/* Cache the fetched blocks, copy them to the range, and free them. */
+static void
+finish_fetch(LakeArena *arena, const ReadRange *range, const ReadRange *fetch)
+{
+	const CachedFile *file = (const CachedFile *) range->file;
+
+	for (uint64_t start = fetch->offset; start < range_end(fetch); start += CACHE_BLOCK_BYTES)
+	{
+		BlockKey	key = block_key(file, start);
+
+		block_cache_write(file->cache, &key, (char *) fetch->dst + (start - fetch->offset),
+						  block_length(file, start));
+	}
+	copy_overlap(range, fetch);
+	lake_free(arena, fetch->dst);
+}
+
+static void
+cached_read(const ReadRange *range)
+{
+	const CachedFile *file = (const CachedFile *) range->file;
+	uint64_t	missing = read_blocks(range);
+	ReadRange	fetch;
+
+	if (missing >= range_end(range))
+	{
+		file->backend.store->counters.cache_hits++;
+		return;
+	}
+	fetch = plan_fetch(file->arena, range, missing);
+	file->source->backend->ops->read(&fetch);
+	finish_fetch(file->arena, range, &fetch);
+}
+
+static bool
+cached_is_cached(const ReadRange *range)
+{
+	return first_missing(range) >= range_end(range);
+}
+
+static void *
+cached_read_start(StoreBackend *backend, LakeArena *arena, const ReadRange *ranges,
+				  int count)
+{
+	CachedBatch *batch = lake_alloc(arena, sizeof *batch);
+	int			needed = 0;
+
+	batch->arena = arena;
+	batch->ranges = ranges;
+	batch->fetches = lake_alloc_array(arena, (size_t) count, sizeof *batch->fetches);
+	batch->fetch_of = lake_alloc_array(arena, (size_t) count, sizeof *batch->fetch_of);
+	for (int i = 0; i < count; i++)
+	{
+		uint64_t	missing = first_missing(&ranges[i]);
+
+		batch->fetch_of[i] = missing < range_end(&ranges[i]) ? needed : -1;
+		if (batch->fetch_of[i] >= 0)
+			batch->fetches[needed++] = plan_fetch(arena, &ranges[i], missing);
+	}
+	if (needed > 0)
+	{
+		backend = batch->fetches[0].file->backend;
+		batch->started = backend->ops->read_start(backend, arena, batch->fetches, needed);
+	}
+	return batch;
+}
+
+/* Blocks that were evicted since the start of the batch are fetched now. */
+static void
+cached_read_wait(void *handle, int index)
+{
+	CachedBatch *batch = handle;
+	ReadRange	rest = batch->ranges[index];
+
+	if (batch->fetch_of[index] >= 0)
+	{
+		const ReadRange *fetch = &batch->fetches[batch->fetch_of[index]];
+
+		fetch->file->backend->ops->read_wait(batch->started, batch->fetch_of[index]);
+		finish_fetch(batch->arena, &rest, fetch);
+		batch->fetch_of[index] = -1;
+		if (fetch->offset <= rest.offset)
+			return;
+		rest.len = (size_t) (fetch->offset - rest.offset);
+	}
+	cached_read(&rest);
+}
+
+static const ObjectStoreOps cached_ops = {
+	.read = cached_read,
+	.read_start = cached_read_start,
+	.read_wait = cached_read_wait,
+	.is_cached = cached_is_cached,
+};
+
+InputFile *
+cached_file_open(LakeArena *arena, BlockCache *cache, InputFile *source, const char *path)
+{
+	const char *scope = source->backend->cache_scope;
+	CachedFile *file;
+	const char *name;
+
+	if (scope == NULL || source->backend->ops->read_start == NULL)
+		return source;
+	file = lake_alloc(arena, sizeof *file);
+	file->base = *source;
+	file->base.backend = &file->backend;
+	file->backend = *source->backend;
+	file->backend.ops = &cached_ops;
+	file->arena = arena;
+	file->source = source;
+	file->cache = cache;
+	name = lake_printf(arena, "%" PRIu64 ":%zu:%s%s", source->size, strlen(scope), scope, path);
+	memcpy(file->key.file,
+		   digest_sha256(arena, (LakeBytes) {(const uint8_t *) name, strlen(name)}).data,
+		   sizeof file->key.file);
+	return &file->base;
+}

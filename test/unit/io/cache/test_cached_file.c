@@ -1,0 +1,219 @@
+/*
+ * Tests for the disk cache, in front of the in-memory store.
+ */
+#include <signal.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "io/cache/cached_file.h"
+#include "io/prefetch.h"
+#include "memory_store.h"
+#include "unit.h"
+
+#define MB		((size_t) 1 << 20)
+#define SIZE	(5 * MB + 123)
+#define NAME	"/01234567-89ab-cdef-0123-456789abcdef.parquet"
+#define OBJECT	"mem://b" NAME
+
+static BlockCache cache;
+static char *cache_path;
+static uint8_t contents[SIZE];
+static uint8_t buffer[SIZE];
+static unsigned free_percent;
+
+/* Overrides the C library, so that results do not depend on the real disk. */
+int
+fstatvfs(int fd, struct statvfs *disk)
+{
+	(void) fd;
+	*disk = (struct statvfs) {.f_frsize = MB, .f_blocks = 100, .f_bavail = free_percent};
+	return 0;
+}
+
+static InputFile *
+wrap(LakeArena *arena, InputFile *file, const char *path)
+{
+	return cached_file_open(arena, &cache, file, path);
+}
+
+static void
+remove_cache(void *path)
+{
+	block_cache_close(&cache);
+	unlink(path);
+}
+
+static void
+create_cache(LakeArena *arena, size_t limit)
+{
+	const char *tmp = getenv("TMPDIR");
+
+	cache_path = location_join(arena, tmp == NULL ? "/tmp" : tmp, "lake_unit_XXXXXX");
+	close(mkstemp(cache_path));
+	lake_defer(arena, remove_cache, cache_path);
+	CHECK(block_cache_open(&cache, cache_path, limit));
+	free_percent = 50;
+	for (size_t i = 0; i < SIZE; i++)
+		contents[i] = (uint8_t) (i + i / 251 + i / 65521);
+}
+
+/* Open an object through a new client. */
+static InputFile *
+open_object(LakeArena *arena, const char *scope, const char *path)
+{
+	MemoryStore *memory = memory_store_create(arena);
+
+	memory->cache_scope = scope;
+	memory->store.wrap_immutable = wrap;
+	path_rules_allow(arena, &memory->rules, location_root(arena, path));
+	memory_store_put(memory, path, (LakeBytes) {contents, SIZE});
+	return lake_file_open_sized(&memory->store, arena, path, SIZE, "file");
+}
+
+/* Read and check a whole object, and return the number of requests. */
+static uint64_t
+requests_for(LakeArena *arena, const char *scope, const char *path)
+{
+	InputFile  *file = open_object(arena, scope, path);
+
+	memset(buffer, 0, SIZE);
+	lake_file_read(file, 0, SIZE, buffer);
+	CHECK(memcmp(buffer, contents, SIZE) == 0);
+	return file->backend->store->counters.requests;
+}
+
+static size_t
+cache_bytes(void)
+{
+	struct stat status;
+
+	CHECK_INT(stat(cache_path, &status), 0);
+	return (size_t) status.st_size;
+}
+
+static void
+hits_need_the_same_scope_and_a_unique_name(LakeArena *arena)
+{
+	create_cache(arena, 256 * MB);
+	CHECK_INT(requests_for(arena, "alice", OBJECT), 1);
+	CHECK_INT(requests_for(arena, "alice", OBJECT), 0);
+	CHECK_INT(requests_for(arena, "bob", OBJECT), 1);
+	CHECK_INT(requests_for(arena, "alice", "mem://c" NAME), 1);
+	for (int i = 0; i < 2; i++)
+	{
+		CHECK_INT(requests_for(arena, NULL, OBJECT), 1);
+		CHECK_INT(requests_for(arena, "alice", "mem://b/data.parquet"), 1);
+	}
+}
+
+static void
+damage_is_detected_and_repaired(LakeArena *arena)
+{
+	create_cache(arena, 64 * MB);
+	CHECK_INT(requests_for(arena, "a", OBJECT), 1);
+	for (size_t offset = 5000; offset < cache_bytes(); offset += 50000)
+		CHECK_INT(pwrite(cache.fd, "damage", 6, (off_t) offset), 6);
+	CHECK_INT(requests_for(arena, "a", OBJECT), 1);
+	CHECK_INT(requests_for(arena, "a", OBJECT), 0);
+	CHECK_INT(ftruncate(cache.fd, 10000), 0);
+	CHECK_INT(requests_for(arena, "a", OBJECT), 1);
+	CHECK_INT(requests_for(arena, "a", OBJECT), 0);
+	unlink(cache_path);
+	CHECK(block_cache_open(&cache, cache_path, 64 * MB));
+	CHECK_INT(requests_for(arena, "a", OBJECT), 1);
+}
+
+static void
+size_is_bounded(LakeArena *arena)
+{
+	create_cache(arena, 16 * MB);
+	for (int i = 0; i < 6; i++)
+		CHECK_INT(requests_for(arena, lake_printf(arena, "%d", i), OBJECT), 1);
+	CHECK(cache_bytes() > 12 * MB && cache_bytes() <= 16 * MB);
+	CHECK_INT(requests_for(arena, "5", OBJECT), 0);
+	CHECK_INT(requests_for(arena, "0", OBJECT), 1);
+	CHECK(block_cache_open(&cache, cache_path, 3 * MB));
+	CHECK_INT(requests_for(arena, "5", OBJECT), 1);
+	CHECK(cache_bytes() <= 3 * MB);
+	CHECK(!block_cache_open(&cache, cache_path, 0));
+	CHECK_INT(requests_for(arena, "5", OBJECT), 1);
+	CHECK_INT(cache_bytes(), 0);
+}
+
+static void
+full_disk_causes_only_misses(LakeArena *arena)
+{
+	struct rlimit saved;
+
+	create_cache(arena, 16 * MB);
+	free_percent = 9;
+	CHECK_INT(requests_for(arena, "a", OBJECT), 1);
+	CHECK_INT(cache_bytes(), 0);
+
+	free_percent = 50;
+	signal(SIGXFSZ, SIG_IGN);
+	getrlimit(RLIMIT_FSIZE, &saved);
+	setrlimit(RLIMIT_FSIZE, &(struct rlimit) {100000, saved.rlim_max});
+	CHECK_INT(requests_for(arena, "a", OBJECT), 1);
+	CHECK_INT(requests_for(arena, "a", OBJECT), 1);
+	setrlimit(RLIMIT_FSIZE, &saved);
+}
+
+/* Mix single reads, batches and overlapping prefetches, some dropped early. */
+static bool
+random_reads_are_correct(LakeArena *arena, unsigned seed)
+{
+	InputFile  *file = open_object(arena, "a", OBJECT);
+	bool		is_correct = true;
+
+	for (int i = 0; i < 300; i++)
+	{
+		LakeArena  *scratch = lake_arena_create(arena, "read");
+		LakeArena  *ahead = lake_arena_create(scratch, "prefetch");
+		size_t		len = (size_t) rand_r(&seed) % 300000;
+		ReadRange	range = {file, (size_t) rand_r(&seed) % (SIZE - len), len, buffer};
+		ReadRange	hint = {file, range.offset - 10, (size_t) rand_r(&seed) % 200000, NULL};
+		ReadBatch  *batch;
+
+		prefetch_start(ahead, &hint, i % 2);
+		batch = i % 3 == 0 ? NULL : lake_read_start(scratch, &range, 1);
+		if (i % 5 == 0)
+			lake_arena_destroy(ahead);
+		if (batch != NULL)
+			lake_read_wait(batch, 0);
+		else
+			lake_file_read(file, range.offset, len, buffer);
+		is_correct &= memcmp(buffer, contents + range.offset, len) == 0;
+		lake_arena_destroy(scratch);
+	}
+	return is_correct && file->backend->store->counters.cache_hits > 0;
+}
+
+static void
+processes_compete_for_one_set(LakeArena *arena)
+{
+	int			status;
+
+	create_cache(arena, 3 * MB);
+	for (unsigned i = 1; i <= 3; i++)
+	{
+		if (fork() == 0)
+			_exit(!random_reads_are_correct(arena, i));
+	}
+	CHECK(random_reads_are_correct(arena, 4));
+	for (int i = 0; i < 3; i++)
+		CHECK(wait(&status) > 0 && status == 0);
+}
+
+static const UnitTest tests[] = {
+	UNIT(hits_need_the_same_scope_and_a_unique_name),
+	UNIT(damage_is_detected_and_repaired),
+	UNIT(size_is_bounded),
+	UNIT(full_disk_causes_only_misses),
+	UNIT(processes_compete_for_one_set),
+};
+
+UNIT_MAIN(tests)
