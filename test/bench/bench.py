@@ -3,7 +3,7 @@
     bench.py CACHE_DIRECTORY LAKE_DIRECTORY [part ...]
 
 Parts: q6 count project temp analyze parallel point travel changes planning
-metadata memory write history (all by default).
+metadata memory write history remote (all by default).
 """
 
 import json
@@ -20,13 +20,15 @@ import duckdb
 import fastavro
 
 import history
+import remote
 import write
 from measure import (LAKE, ROWS, RUNS, Duck, Server, data_file, equal,
                      medians, peak_memory, show)
 
 PARTS = sys.argv[3:] or ["q6", "count", "project", "temp", "analyze",
                          "parallel", "point", "travel", "changes",
-                         "planning", "metadata", "memory", "write", "history"]
+                         "planning", "metadata", "memory", "write", "history",
+                         "remote"]
 HERE = os.path.dirname(os.path.abspath(__file__))
 GROUP = 120000
 FILES = {"snappy": "li", "zstd": "li", "clustered": "lic"}
@@ -437,6 +439,11 @@ def bench_write(server, duck):
 
 def bench_history(server, _):
     history.measure(server)
+
+
+def bench_remote(server, _):
+    subprocess.run(("chmod", "a+w", LAKE), check=True)
+    remote.measure(server, Q6, EACH)
 
 
 def bench_memory(server, _):
