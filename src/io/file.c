@@ -54,6 +54,17 @@ resolve_file(ObjectStore *store, LakeArena *arena, const char *location)
 	return file;
 }
 
+/*
+ * Can a file be opened without finding out which candidate exists?  In a bucket
+ * that would cost a request for each file in a directory such as "city=S%C3%A3o",
+ * so keys from manifests are taken literally, as Iceberg's S3FileIO does.
+ */
+static bool
+can_trust_size(const ResolvedFile *file, int64_t size)
+{
+	return size > 0 && (file->candidates.count == 1 || file->backend->root[0] != '\0');
+}
+
 static InputFile *
 find_file(ObjectStore *store, LakeArena *arena, const char *location,
 		  int64_t size)
@@ -61,8 +72,7 @@ find_file(ObjectStore *store, LakeArena *arena, const char *location,
 	ResolvedFile resolved = resolve_file(store, arena, location);
 	StoreBackend *backend = resolved.backend;
 
-	/* Only a request can tell which of two candidates exists. */
-	if (size <= 0 || resolved.candidates.count > 1)
+	if (!can_trust_size(&resolved, size))
 		size = LAKE_SIZE_UNKNOWN;
 	for (int i = 0; i < resolved.candidates.count; i++)
 	{
@@ -89,7 +99,7 @@ lake_file_open_ahead(ObjectStore *store, LakeArena *arena, const char *location,
 {
 	ResolvedFile resolved = resolve_file(store, arena, location);
 
-	if (size <= 0 || resolved.candidates.count > 1 || resolved.is_uncommitted ||
+	if (!can_trust_size(&resolved, size) || resolved.is_uncommitted ||
 		resolved.backend->ops->read_start == NULL)
 		return NULL;
 	return find_file(store, arena, location, size);

@@ -12,7 +12,6 @@ typedef struct IoCounters
 	uint64_t	bytes_read;
 	uint64_t	bytes_written;
 	uint64_t	cache_hits;		/* files that did not have to be read */
-	uint64_t	disk_cache_hits;	/* reads served by the disk cache */
 
 	/* Maintained by the HTTP client, or by a backend that does not use it. */
 	uint64_t	requests;		/* including retries */

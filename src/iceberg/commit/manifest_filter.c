@@ -516,6 +516,15 @@ removal_apply(LakeCommit *commit, const ManifestFile *manifests, size_t count,
 	bool		must_scan = removal->has_data ||
 		(has_deletes ? removal->has_deletes || removal->dvs.count > 0 :
 	 removal->changed.count > 0);
+	ObjectStore *store = commit->options->store;
+	FileWindow *window = must_scan ?
+		manifest_window_create(commit->scratch, store, manifests, count) : NULL;
+
+	for (size_t i = 0; window != NULL && i < count; i++)
+	{
+		if (manifests[i].has_deletes == has_deletes && manifests[i].live_files != 0)
+			manifest_contents_prefetch(window, store, &manifests[i], NULL, 0);
+	}
 
 	/* Data manifests come first, so reset the attempt's state here. */
 	if (!has_deletes)
@@ -532,11 +541,13 @@ removal_apply(LakeCommit *commit, const ManifestFile *manifests, size_t count,
 		lake_check_interrupts();
 		if (manifest->has_deletes != has_deletes || manifest->live_files == 0)
 			continue;
+		file_window_advance(window, manifest->path);
 		if ((must_scan && scan_manifest(commit, manifest)) || !is_listed(manifest))
 			filter_manifest(commit, manifest, rows);
 		else
 			buffer_append(rows, &row, sizeof row);
 	}
+	file_window_destroy(window);
 }
 
 const Conflict *

@@ -9,6 +9,7 @@
  */
 #include "base/bytes.h"
 #include "codec/codec.h"
+#include "io/prefetch.h"
 #include "parquet/encoding/decoder_state.h"
 #include "parquet/encoding/encoding.h"
 #include "parquet/encoding/encoding_dict.h"
@@ -408,6 +409,24 @@ load_offset_index(LeafReader *leaf)
 		 index->pages[page].first_row != leaf->row + leaf->left))
 		return;
 	leaf->index = leaf->stream.index = index;
+}
+
+void
+leaf_prefetch_row(LeafReader *leaf, LakeArena *arena, uint64_t row)
+{
+	ReadRange	ranges[2];
+	const OffsetIndex *index;
+	int			count = 0;
+
+	if (!leaf->index_requested)
+		load_offset_index(leaf);
+	index = leaf->index;
+	if (index == NULL || index->pages[0].offset > leaf->start)
+		ranges[count++] = page_stream_predict_read(&leaf->stream, leaf->start);
+	if (index != NULL)
+		ranges[count++] = page_stream_predict_read(&leaf->stream,
+												   index->pages[offset_index_find(index, row)].offset);
+	prefetch_start(arena, ranges, count);
 }
 
 void

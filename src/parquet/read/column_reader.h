@@ -161,4 +161,10 @@ extern void leaf_skip_values(LeafReader *leaf, uint64_t count);
 extern void *leaf_reserve(LeafReader *leaf, void *buffer, size_t *capacity,
 						  size_t size);
 
+/*
+ * Before the first read of a chunk, prefetch its dictionary and the page that
+ * holds a row of the row group.  Resetting arena drops the prefetch.
+ */
+extern void leaf_prefetch_row(LeafReader *leaf, LakeArena *arena, uint64_t row);
+
 #endif							/* LAKE_COLUMN_READER_H */

@@ -160,6 +160,17 @@ page_stream_plan_read(PageStream *stream, size_t max_bytes, bool is_sparse,
 	return true;
 }
 
+ReadRange
+page_stream_predict_read(const PageStream *stream, uint64_t offset)
+{
+	ReadRange	range = {stream->file, offset, 0, NULL};
+
+	/* Parsing a header can look beyond the end of a short last page. */
+	if (offset < stream->end)
+		range.len = fetch_size(stream, offset, 0) + FIRST_HEADER_BYTES;
+	return range;
+}
+
 void
 page_stream_attach_read(PageStream *stream, ReadBatch *batch, int index)
 {

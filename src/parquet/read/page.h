@@ -98,6 +98,9 @@ extern void page_stream_begin(PageStream *stream, InputFile *file,
 extern bool page_stream_plan_read(PageStream *stream, size_t max_bytes,
 								  bool is_sparse, ReadRange *range);
 
+/* Return the range, without a buffer, that reading a page at offset will fetch. */
+extern ReadRange page_stream_predict_read(const PageStream *stream, uint64_t offset);
+
 /* Record that the planned read has been started as range index of batch. */
 extern void page_stream_attach_read(PageStream *stream, ReadBatch *batch,
 									int index);

@@ -20,6 +20,14 @@
  */
 #define PREFETCH_BYTES ((size_t) 32 << 20)
 
+/*
+ * If a row group's chunks have at most WHOLE_CHUNK_BYTES, fetching them whole is
+ * cheaper than a request for each wanted page.  Up to ONE_BATCH_BYTES, it is not
+ * even worth waiting for the filter columns before requesting the others.
+ */
+#define WHOLE_CHUNK_BYTES	((uint64_t) 6 << 20)
+#define ONE_BATCH_BYTES		((uint64_t) 1 << 20)
+
 typedef struct Column
 {
 	const ParquetNode *node;
@@ -39,6 +47,7 @@ struct ParquetReader
 	Column	   *columns;
 	size_t		leaf_count;		/* of all columns */
 	LakeArena  *prefetch;		/* the row group's read batches, or NULL */
+	uint64_t	group_bytes;	/* size of the columns' current chunks */
 	ParquetReaderCounters counters;
 };
 
@@ -110,6 +119,7 @@ parquet_reader_begin_rows(ParquetReader *reader, int row_group,
 	LakeErrorContext error_context;
 
 	parquet_reader_end(reader);
+	reader->group_bytes = 0;
 
 	lake_context_push(&error_context, "reading Parquet file",
 					  reader->file->file->location);
@@ -121,7 +131,10 @@ parquet_reader_begin_rows(ParquetReader *reader, int row_group,
 		Column	   *column = &reader->columns[i];
 
 		for (int k = 0; k < column->node->leaf_count; k++)
+		{
 			leaf_begin(&column->leaves[k], row_group, &wanted);
+			reader->group_bytes += column->leaves[k].stream.end - column->leaves[k].start;
+		}
 		column->position = 0;
 		column->needs_prefetch = reader->prefetch != NULL;
 	}
@@ -156,12 +169,17 @@ advance(ParquetReader *reader, int index, uint64_t count)
 	return column;
 }
 
-/* Start one batch of reads for all filter columns, or for all the others. */
+/*
+ * Start one batch of reads for all filter columns, or for all the others.  row is
+ * the first one needed.
+ */
 static void
-prefetch_columns(ParquetReader *reader, bool is_filter, bool has_skipped)
+prefetch_columns(ParquetReader *reader, bool is_filter, uint64_t row)
 {
 	LakeArena  *arena = reader->prefetch;
 	size_t		leaves = reader->leaf_count;
+	size_t		read_ahead = reader->group_bytes <= WHOLE_CHUNK_BYTES ? WHOLE_CHUNK_BYTES :
+		PREFETCH_BYTES / leaves;
 	ReadRange  *ranges = lake_alloc_array(arena, leaves, sizeof *ranges);
 	PageStream **streams = lake_alloc_array(arena, leaves, sizeof *streams);
 	ReadBatch  *batch;
@@ -171,17 +189,20 @@ prefetch_columns(ParquetReader *reader, bool is_filter, bool has_skipped)
 	{
 		Column	   *column = &reader->columns[i];
 
-		if (column->is_filter != is_filter)
+		if (column->is_filter != is_filter && reader->group_bytes > ONE_BATCH_BYTES)
 			continue;
 		column->needs_prefetch = false;
 		for (int k = 0; k < column->node->leaf_count; k++)
 		{
 			PageStream *stream = &column->leaves[k].stream;
+			bool		is_sparse = (row > 0 || stream->wanted.count > 0) &&
+				reader->group_bytes > WHOLE_CHUNK_BYTES;
 
-			if (page_stream_plan_read(stream, PREFETCH_BYTES / leaves,
-									  has_skipped || stream->wanted.count > 0,
+			if (page_stream_plan_read(stream, read_ahead, is_sparse,
 									  &ranges[count]))
 				streams[count++] = stream;
+			else
+				leaf_prefetch_row(&column->leaves[k], arena, row);
 		}
 	}
 	batch = lake_read_start(arena, ranges, count);
@@ -201,7 +222,7 @@ parquet_reader_read(ParquetReader *reader, int index, uint32_t count)
 	lake_context_push(&file_context, "reading Parquet file",
 					  reader->file->file->location);
 	if (column->needs_prefetch)
-		prefetch_columns(reader, column->is_filter, column->position > count);
+		prefetch_columns(reader, column->is_filter, column->position - count);
 	lake_context_push(&column_context, "reading column",
 					  column->node->field.name);
 	if (column->node->field.shape == PARQUET_PRIMITIVE)

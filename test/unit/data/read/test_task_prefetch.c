@@ -2,6 +2,8 @@
  * Tests for how a scan task batches its requests to an object store.
  */
 #include "compute/predicate.h"
+#include "data/read/deletes.h"
+#include "data/read/split_queue.h"
 #include "data/read/task_reader.h"
 #include "memory_store.h"
 #include "parquet_build.h"
@@ -10,7 +12,7 @@
 #define GROUPS		2
 #define COLUMNS		3
 #define PAGE_ROWS	1000
-#define PAGES		140			/* more than the default read-ahead */
+#define PAGES		270			/* too large to fetch whole for a few rows */
 #define GROUP_ROWS	(PAGES * PAGE_ROWS)
 
 /* Each value is its row's position plus its column's index. */
@@ -52,39 +54,13 @@ build_file(LakeArena *arena)
 	return (LakeBytes) {out.data, out.len};
 }
 
-/* Read the row at a position, or all rows if it is -1, and check the values. */
-static const MemoryStore *
-scan(LakeArena *arena, int64_t position)
+/* Return the number of correct values in the reader's current task. */
+static int64_t
+count_correct(TaskReader *reader)
 {
-	static const LakeType type = {.kind = LAKE_LONG};
-	MemoryStore *memory = memory_store_create(arena);
-	LakeBytes	file = build_file(arena);
-	LakeField	fields[COLUMNS];
-	const LakeField *columns[] = {&fields[0], &fields[1], &fields[2]};
-	LakeSchema	schema = {.field_count = COLUMNS, .fields = fields};
-	TaskReaderOptions options = {.store = &memory->store, .schema = &schema,
-	.column_count = COLUMNS, .columns = columns};
-	ScanTask	task = {.path = "mem://b/f", .size = (int64_t) file.len,
-	.record_count = -1, .first_row_id = -1};
-	LakeValue	value = {.i = position};
-	TaskReader *reader;
 	LakeBatch	batch;
 	int64_t		correct = 0;
 
-	for (int i = 0; i < COLUMNS; i++)
-		fields[i] = (LakeField) {.id = i + 1, .name = "column", .type = &type};
-	if (position >= 0)
-		options.predicate =
-			predicate_normalize(arena,
-								predicate_leaf(arena, PREDICATE_EQ, fields, &value, 1));
-	path_rules_allow(arena, &memory->rules, "mem://b");
-	memory_store_put(memory, task.path, file);
-	reader = task_reader_create(arena, &options);
-	task_reader_begin(reader, &task);
-
-	/* The size is known, so there was no stat. */
-	CHECK_INT(memory->store.counters.requests, memory->single_reads);
-	memory->single_reads = 0;
 	while (task_reader_next(reader, &batch))
 	{
 		for (int i = 0; i < COLUMNS; i++)
@@ -96,40 +72,99 @@ scan(LakeArena *arena, int64_t position)
 					batch.first_position + batch.selection[k] + i;
 		}
 	}
-	CHECK_INT(correct, COLUMNS * (position >= 0 ? 1 : GROUPS * GROUP_ROWS));
+	return correct;
+}
+
+/* In each file, check the row at a position, or all rows if that is -1. */
+static const MemoryStore *
+scan(LakeArena *arena, int files, int64_t position)
+{
+	static const LakeType type = {.kind = LAKE_LONG};
+	MemoryStore *memory = memory_store_create(arena);
+	LakeArena  *work = lake_arena_create(arena, "scan");
+	LakeBytes	file = build_file(arena);
+	LakeField	fields[COLUMNS];
+	const LakeField *columns[] = {&fields[0], &fields[1], &fields[2]};
+	LakeSchema	schema = {.field_count = COLUMNS, .fields = fields};
+	TaskReaderOptions options = {.store = &memory->store, .schema = &schema,
+	.column_count = COLUMNS, .columns = columns};
+	LakeValue	value = {.i = position};
+	TaskReader *reader;
+	TaskRange	range;
+
+	for (int i = 0; i < COLUMNS; i++)
+		fields[i] = (LakeField) {.id = i + 1, .name = "column", .type = &type};
+	if (position >= 0)
+		options.predicate =
+			predicate_normalize(arena,
+								predicate_leaf(arena, PREDICATE_EQ, fields, &value, 1));
+	path_rules_allow(arena, &memory->rules, "mem://b");
+	options.deletes = delete_cache_create(work, &options);
+	options.queue = split_queue_create(work, &options);
+	reader = task_reader_create(work, &options);
+	for (int done = 0, pushed = 0; done < files; done++)
+	{
+		while (pushed < files && split_queue_has_room(options.queue, INT64_MAX))
+		{
+			ScanTask   *task = lake_alloc(arena, sizeof *task);
+
+			task->path = lake_printf(arena, "mem://b/%d", pushed++);
+			task->size = (int64_t) file.len;
+			memory_store_put(memory, task->path, file);
+			split_queue_push(options.queue, (TaskRange) {task, 0, INT64_MAX}, true);
+		}
+		CHECK(split_queue_pop(options.queue, &range));
+		task_reader_begin(reader, range.task);
+		CHECK_INT(count_correct(reader), COLUMNS * (position >= 0 ? 1 : GROUPS * GROUP_ROWS));
+		CHECK(lake_arena_size(work) < (size_t) 80 << 20);
+	}
+	CHECK(!split_queue_pop(options.queue, &range));
+	CHECK(lake_arena_size(work) < (size_t) 1 << 20);
 	return memory;
 }
 
 static void
-full_scan_issues_one_batch_per_row_group(LakeArena *arena)
+full_scan_reads_the_footer_and_each_chunk_once(LakeArena *arena)
 {
-	const MemoryStore *memory = scan(arena, -1);
+	const MemoryStore *memory = scan(arena, 1, -1);
 
-	CHECK_INT(memory->batches, GROUPS);
-	CHECK_INT(memory->batched_reads, GROUPS * COLUMNS);
+	CHECK_INT(memory->store.counters.requests, 1 + GROUPS * COLUMNS);
+	CHECK_INT(memory->round_trips, 1 + GROUPS);
+}
+
+static void
+requests_overlap_across_files(LakeArena *arena)
+{
+	const MemoryStore *memory = scan(arena, 16, -1);
+
+	CHECK_INT(memory->batched_reads, 16 * (1 + GROUPS * COLUMNS));
 	CHECK_INT(memory->single_reads, 0);
+	CHECK(memory->round_trips <= 9);
 }
 
 static void
 other_columns_are_fetched_only_after_a_match(LakeArena *arena)
 {
-	const MemoryStore *memory = scan(arena, GROUP_ROWS + 5);
+	const MemoryStore *memory = scan(arena, 4, GROUP_ROWS + 5);
 
-	CHECK_INT(memory->batches, GROUPS + 1);
-	CHECK_INT(memory->batched_reads, GROUPS + COLUMNS - 1);
+	CHECK_INT(memory->batched_reads, 4 * (1 + GROUPS + COLUMNS - 1));
 	CHECK_INT(memory->single_reads, 0);
 }
 
 static void
-large_chunks_are_not_prefetched_after_a_skip(LakeArena *arena)
+large_chunks_are_not_fetched_whole_after_a_skip(LakeArena *arena)
 {
-	CHECK_INT(scan(arena, GROUP_ROWS - 1)->batched_reads, GROUPS);
+	const MemoryStore *memory = scan(arena, 1, GROUP_ROWS / 4);
+
+	CHECK(memory->store.counters.bytes_read < memory->contents[0].len * 55 / 100);
+	CHECK_INT(memory->round_trips, 1 + GROUPS + 1);
 }
 
 static const UnitTest tests[] = {
-	UNIT(full_scan_issues_one_batch_per_row_group),
+	UNIT(full_scan_reads_the_footer_and_each_chunk_once),
+	UNIT(requests_overlap_across_files),
 	UNIT(other_columns_are_fetched_only_after_a_match),
-	UNIT(large_chunks_are_not_prefetched_after_a_skip),
+	UNIT(large_chunks_are_not_fetched_whole_after_a_skip),
 };
 
 UNIT_MAIN(tests)

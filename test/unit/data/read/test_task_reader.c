@@ -681,7 +681,7 @@ delete_files_of_other_formats_are_rejected(LakeArena *arena)
 	Scan	   *s = scan(arena, "old.parquet", ID);
 
 	add_delete(s, DELETE_POSITION, "other.avro", 0, NULL);
-	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "delete file", rows(s));
+	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "other.avro\" is in Avro format", rows(s));
 }
 
 /* ---- position deletes ---- */

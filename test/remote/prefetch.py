@@ -1,0 +1,120 @@
+"""Prefetching and the disk cache, as seen through SQL.
+
+Servers: s3
+"""
+
+import os
+import shutil
+import subprocess
+import tarfile
+import threading
+
+import harness
+
+ROWS = 16000
+FILES = 8
+TOTALS = "SELECT count(*), sum(id), max(v) FROM %s WHERE id > 10"
+PARALLEL = """SET parallel_setup_cost = 0; SET parallel_tuple_cost = 0;
+              SET min_parallel_table_scan_size = '32kB'; SET max_parallel_workers_per_gather = 2"""
+
+
+class Prefetch(harness.LakeTest):
+
+    def load(self, version=2):
+        """Fill a lake table t and a heap table h.  The keys contain percent signs."""
+        self.create_table(columns="id int, part text, v text", partition_by="part",
+                          format_version=version, properties="""{
+                              "write.delete.mode": "merge-on-read",
+                              "write.parquet.compression-codec": "uncompressed",
+                              "write.parquet.row-group-size-bytes": "100000"}""")
+        self.db.run(f"""CREATE TABLE h AS
+                        SELECT i AS id, 'a/' || i / {ROWS // FILES} AS part,
+                               repeat(md5(i::text), 5) AS v FROM generate_series(0, {ROWS - 1}) i;
+                        INSERT INTO t TABLE h; SET lakefdw.enable_cache = off""")
+
+    def check(self, sql, session=None):
+        """Compare t with h, and return the requests for Parquet files."""
+        self.s3.clear()
+        self.assertEqual((session or self.db).run(sql % "t"), self.db.run(sql % "h"))
+        return [entry.request for entry in self.s3.log if ".parquet" in entry.request]
+
+    def require_overlap(self, pattern, count, skip=0):
+        """Hold matching requests until "count" of them are in progress."""
+        barrier = threading.Barrier(count)
+
+        def hold(handler):
+            barrier.wait()
+            handler.respond(*handler.forward())
+
+        self.addCleanup(barrier.abort)
+        return self.s3.inject(pattern, hold, times=count, skip=skip)
+
+    def test_request_counts(self):
+        self.load()
+        self.assertEqual(self.check("SELECT count(*) FROM %s"), [])
+        self.assertEqual(len(set(self.check("SELECT length(v) FROM %s LIMIT 1"))), 1)
+        self.check("SELECT * FROM %s WHERE id = 9000")
+        self.assertLessEqual(len(self.s3.log), 2)
+
+    def test_requests_overlap(self):
+        self.create_table()
+        for i in range(6):
+            self.db.run(f"INSERT INTO t VALUES ({i}, 1)")
+        rules = [self.require_overlap(r"GET .*-m\d+\.avro", 6),
+                 self.require_overlap(r"GET .*parquet", 5, skip=1)]
+        session = self.connect()
+        session.run("SET statement_timeout = '25s'")  # less than the stall timeout
+        self.assertEqual(session.value("SELECT sum(id) FROM t"), 15)
+        self.assertEqual([rule.hits for rule in rules], [6, 5])
+
+    def test_deletes_rescans_and_workers(self):
+        for version in (2, 3):
+            self.load(version)
+            self.db.run("DELETE FROM t WHERE id % 7 = 0 AND id > 3000;"
+                        "DELETE FROM h WHERE id % 7 = 0 AND id > 3000")
+            self.check("SELECT count(*) FROM %s")
+            self.check(TOTALS)
+            for condition in ("", "WHERE id > n / 4"):
+                self.check(f"""SELECT (SELECT count(v) FROM (SELECT v FROM %s {condition} LIMIT n) s)
+                               FROM unnest(ARRAY[5000, 1, 99999, 3000]) n""")
+            session = self.connect()
+            session.run(PARALLEL)
+            self.assertIn("Parallel Foreign Scan", str(session.run("EXPLAIN " + TOTALS % "t")))
+            self.check(TOTALS, session)
+            self.setUp()
+
+    def test_cursor_survives_failed_savepoint(self):
+        self.load()
+        self.db.run("BEGIN; INSERT INTO t VALUES (-1, '', ''); INSERT INTO h VALUES (-1, '', '');"
+                    "DECLARE c CURSOR FOR SELECT id, v FROM t; SAVEPOINT s")
+        rows = self.db.run("FETCH 5000 FROM c")
+        self.assertFails("SELECT max(v), sum(1 / (id - 9000)) FROM t", "22012")
+        rows += self.db.run("ROLLBACK TO s; FETCH ALL FROM c")
+        self.assertTrue(sorted(rows) == self.db.run("SELECT id, v FROM h ORDER BY id"))
+
+    def test_disk_cache(self):
+        disk = shutil.disk_usage(self.db.value("SHOW data_directory"))
+        if disk.free < min(disk.total / 9, 17 << 30):
+            self.skipTest("the cache does not use a disk that is nearly full")
+        self.load()
+        self.assertNotEqual(self.check(TOTALS, self.connect()), [])
+        self.assertEqual(self.check(TOTALS, self.connect()), [])
+        self.assertNotEqual(self.check(TOTALS), [])
+
+        self.assertEqual(self.db.run("SELECT pg_ls_dir('pgsql_tmp_lakefdw')"),
+                         [("pgsql_tmp.cache",)])
+        program = os.path.join(self.db.value("SELECT setting FROM pg_config WHERE name = 'BINDIR'"),
+                               "pg_basebackup")
+        with subprocess.Popen([program, "-Ft", "-D-", "-Xnone", "-cfast", "--no-manifest"],
+                              stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as backup:
+            names = tarfile.open(fileobj=backup.stdout, mode="r|").getnames()
+        self.assertIn("PG_VERSION", names)
+        self.assertEqual([name for name in names if "pgsql_tmp" in name], [])
+
+        self.db.run(f"ALTER USER MAPPING FOR PUBLIC SERVER {self.name} "
+                    "OPTIONS (SET secret_access_key 'wrong'); RESET lakefdw.enable_cache")
+        self.assertFails(TOTALS % "t", "28000")
+
+
+if __name__ == "__main__":
+    harness.main()
