@@ -159,16 +159,15 @@ lake_file_stat(ObjectStore *store, LakeArena *arena, const char *location,
 
 /* ---- caching ---- */
 
+/* In pattern, "x" stands for a hexadecimal digit. */
 static bool
-contains_uuid(const char *name)
+contains_pattern(const char *name, const char *pattern)
 {
-	static const char pattern[] = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
-
 	for (; *name != '\0'; name++)
 	{
 		for (int i = 0; name[i] != '\0'; i++)
 		{
-			if (pattern[i] == '-' ? name[i] != '-' :
+			if (pattern[i] != 'x' ? name[i] != pattern[i] :
 				strchr("0123456789abcdef", name[i]) == NULL)
 				break;
 			if (pattern[i + 1] == '\0')
@@ -176,6 +175,17 @@ contains_uuid(const char *name)
 		}
 	}
 	return false;
+}
+
+/*
+ * Other writers put a UUID in their file names.  Ours have a cluster identifier,
+ * followed by a transaction ID and a random number.
+ */
+static bool
+is_unique_name(const char *name)
+{
+	return contains_pattern(name, "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx") ||
+		contains_pattern(name, "lakefdw-xxxxxxxxxxxxxxxx-");
 }
 
 /*
@@ -187,7 +197,7 @@ needs_stat(const ResolvedFile *file)
 {
 	return file->backend->ops->cache_needs_stat ||
 		file->backend->cache_scope == NULL || file->is_uncommitted ||
-		!contains_uuid(location_name(file->candidates.paths[0]));
+		!is_unique_name(location_name(file->candidates.paths[0]));
 }
 
 void

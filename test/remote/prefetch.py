@@ -53,8 +53,13 @@ class Prefetch(harness.LakeTest):
         self.load()
         self.assertEqual(self.check("SELECT count(*) FROM %s"), [])
         self.assertEqual(len(set(self.check("SELECT length(v) FROM %s LIMIT 1"))), 1)
+        self.check("SELECT * FROM %s WHERE id = 3000")
         self.check("SELECT * FROM %s WHERE id = 9000")
         self.assertLessEqual(len(self.s3.log), 2)
+        self.s3.clear()
+        self.require_overlap("PUT", 4)
+        self.connect().run("INSERT INTO t VALUES (1)")
+        self.assertEqual([entry.request[:3] for entry in self.s3.log], ["GET"] * 2 + ["PUT"] * 4)
 
     def test_requests_overlap(self):
         self.create_table()
