@@ -274,7 +274,7 @@ commit_intent_retract(CommitIntent *intents, int count)
 		Page		page;
 
 		LockBuffer(buffer, BUFFER_LOCK_EXCLUSIVE);
-		page = GenericXLogRegisterBuffer(state, buffer, 0);
+		page = GenericXLogRegisterBuffer(state, buffer, GENERIC_XLOG_FULL_IMAGE);
 		row = (HeapTupleHeader) PageGetItem(page, PageGetItemId(page, offset));
 		row->t_infomask = (row->t_infomask & ~HEAP_XMIN_FROZEN) | HEAP_XMIN_INVALID;
 		HeapTupleHeaderSetXmin(row, InvalidTransactionId);
