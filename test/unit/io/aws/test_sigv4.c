@@ -70,7 +70,7 @@ agrees_with_botocore(LakeArena *arena)
 {
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
 	{
-		AwsCredentials keys = {"AKIDEXAMPLE", "wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY", cases[i].token};
+		AwsCredentials keys = {"AKIDEXAMPLE", "wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY", cases[i].token, 0};
 		HttpRequest request = {.method = cases[i].method, .url = cases[i].url};
 
 		request.headers = http_headers_parse(arena, text_as_bytes(cases[i].headers));
