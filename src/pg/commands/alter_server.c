@@ -69,8 +69,7 @@ changed_destination(List *before, List *after)
 		const char *old_value = options_find(before, option->name);
 		const char *new_value = options_find(after, option->name);
 
-		if (option->type != OPTION_ENDPOINT && option->type != OPTION_HOST_LABEL &&
-			option->type != OPTION_FILE)
+		if (!connection_option_is_destination(option))
 			continue;
 		if (old_value == NULL || new_value == NULL ? old_value != new_value :
 			strcmp(old_value, new_value) != 0)

@@ -125,6 +125,13 @@ connection_option_find(const char *name, Oid object)
 	return NULL;
 }
 
+bool
+connection_option_is_destination(const ConnectionOption *option)
+{
+	return option->type == OPTION_ENDPOINT || option->type == OPTION_HOST_LABEL ||
+		option->type == OPTION_FILE;
+}
+
 /* ---- values ---- */
 
 /* The value is not shown, because even a misplaced one can be a secret. */

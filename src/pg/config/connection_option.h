@@ -43,6 +43,9 @@ extern const ConnectionOption connection_options[];
 /* Look up an option of one kind of object; return NULL if it is unknown. */
 extern const ConnectionOption *connection_option_find(const char *name, Oid object);
 
+/* Does the option affect which host receives the server's requests? */
+extern bool connection_option_is_destination(const ConnectionOption *option);
+
 /*
  * Validate the connection options in a list of DefElems, and check that the
  * current user may set them.  Errors never show the values of a user mapping.

@@ -8,6 +8,10 @@
  * and rows, however.  Instead of tracking the origin of each, we notice when a
  * second set of credentials is used for a table.  From then on, each set has to
  * load the table once.  CatalogOps.attach keeps vended credentials apart.
+ *
+ * Loading a table proves nothing if a path map, endpoint or proxy lets the
+ * server's owner supply the answer.  Servers with different owners can therefore
+ * share a table only if they agree on those options.
  */
 #include "postgres.h"
 
@@ -36,8 +40,17 @@ typedef struct TableAccess
 	const char *uuid;			/* of the table it loaded; NULL before that */
 } TableAccess;
 
-/* All TableAccess entries, in TopTransactionContext */
+/* The use of one table through the servers of one owner */
+typedef struct TableRoute
+{
+	const char *key;
+	Oid			owner;
+	const char *digest;			/* see digest_route(); "" for local files */
+} TableRoute;
+
+/* All TableAccess and TableRoute entries, in TopTransactionContext */
 static List *accesses = NIL;
+static List *routes = NIL;
 
 /* ---- privileges ---- */
 
@@ -130,10 +143,73 @@ digest_properties(const Properties *properties)
 	return digest_to_hex(arena, digest_sha256(arena, text_as_bytes(text.data)));
 }
 
-static void
-forget_accesses(void *arg)
+/* Hashes the options that determine where a table's files are read from. */
+static const char *
+digest_route(const LakeServerOptions *server, const LakeTableOptions *table)
 {
-	accesses = NIL;
+	Properties *route = properties_create(lake_current_arena());
+
+	properties_set(route, "server path_map", server->path_map);
+	properties_set(route, "table path_map", table->path_map);
+	for (const ConnectionOption *option = connection_options; option->name != NULL; option++)
+	{
+		if (connection_option_is_destination(option))
+			properties_set(route, option->name, options_find(server->all, option->name));
+	}
+	return digest_properties(route);
+}
+
+static void
+forget_entries(void *arg)
+{
+	accesses = routes = NIL;
+}
+
+/* Switches to the memory context of the lists, and returns the previous one. */
+static MemoryContext
+switch_to_list_context(void)
+{
+	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
+
+	if (accesses == NIL && routes == NIL)
+	{
+		MemoryContextCallback *callback = palloc0(sizeof *callback);
+
+		callback->func = forget_entries;
+		MemoryContextRegisterResetCallback(TopTransactionContext, callback);
+	}
+	return caller;
+}
+
+/* Records a route, unless it conflicts with that of another owner. */
+static void
+add_route(const char *key, Oid owner, const char *digest)
+{
+	MemoryContext caller;
+	TableRoute *route;
+	ListCell   *cell;
+
+	foreach(cell, routes)
+	{
+		bool		is_equal;
+
+		route = lfirst(cell);
+		if (strcmp(route->key, key) != 0)
+			continue;
+		is_equal = strcmp(route->digest, digest) == 0;
+		if (route->owner == owner && is_equal)
+			return;
+		if (route->owner != owner && !is_equal)
+			ereport(ERROR,
+					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					 errmsg("cannot access a lake table through servers with different owners in one transaction"),
+					 errdetail("The servers differ in their endpoints, path maps or kinds of storage.")));
+	}
+	caller = switch_to_list_context();
+	route = palloc(sizeof *route);
+	*route = (TableRoute) {pstrdup(key), owner, pstrdup(digest)};
+	routes = lappend(routes, route);
+	MemoryContextSwitchTo(caller);
 }
 
 /* Finds or creates an entry.  Entries survive the rollback of a savepoint. */
@@ -154,14 +230,7 @@ get_access(const char *key, const char *digest)
 			return entry;
 		entry->is_shared = is_shared = true;
 	}
-	caller = MemoryContextSwitchTo(TopTransactionContext);
-	if (accesses == NIL)
-	{
-		MemoryContextCallback *callback = palloc0(sizeof *callback);
-
-		callback->func = forget_accesses;
-		MemoryContextRegisterResetCallback(TopTransactionContext, callback);
-	}
+	caller = switch_to_list_context();
 	entry = palloc(sizeof *entry);
 	*entry = (TableAccess) {pstrdup(key), pstrdup(digest), is_shared};
 	accesses = lappend(accesses, entry);
@@ -170,11 +239,15 @@ get_access(const char *key, const char *digest)
 }
 
 const char *
-access_register(const char *key, const Catalog *catalog)
+access_register(const char *key, const Catalog *catalog, const LakeServerOptions *server,
+				const LakeTableOptions *table)
 {
+	bool		is_remote = catalog->ops->remote || path_rules_have_remote(catalog->store->rules);
 	const char *digest;
 
-	if (!catalog->ops->remote && !path_rules_have_remote(catalog->store->rules))
+	if (!catalog->ops->immutable)
+		add_route(key, server->owner, is_remote ? digest_route(server, table) : "");
+	if (!is_remote)
 		return "";
 	digest = digest_properties(registry_remote_options(catalog->store)->properties);
 	(void) get_access(key, digest);

@@ -43,8 +43,13 @@ extern void access_check_properties(const LakeServerOptions *server,
  * Notes that this transaction uses the table with this key through catalog.
  * Returns a digest of the configuration and credentials, which is valid in the
  * current memory context, or "" if only local files can be reached.
+ *
+ * Raises 0A000 if the transaction has used the table through a server that has
+ * another owner and reads its files from another place.
  */
-extern const char *access_register(const char *key, const Catalog *catalog);
+extern const char *access_register(const char *key, const Catalog *catalog,
+								   const LakeServerOptions *server,
+								   const LakeTableOptions *table);
 
 /*
  * If this version of a table may have been obtained with other credentials,

@@ -153,7 +153,8 @@ lake_relation_connect(LakeRelation *relation, Oid role, Oid user)
 	relation->store = lake_store_create(server, relation->options);
 	access_check_store(server, relation->store);
 	relation->catalog = registry_catalog(server, relation->options, relation->store);
-	relation->access = access_register(relation->key, relation->catalog);
+	relation->access = access_register(relation->key, relation->catalog, server,
+									   relation->options);
 }
 
 void

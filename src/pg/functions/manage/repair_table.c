@@ -282,7 +282,8 @@ open_entry(Repair *repair, const ForeignServer *server, const char *ident)
 	repair->relation.key = lake_table_key(catalog, options);
 	repair->relation.store = lake_writing_store(server->serverid, GetUserId());
 	repair->relation.catalog = registry_catalog(catalog, NULL, repair->relation.store);
-	repair->relation.access = access_register(repair->relation.key, repair->relation.catalog);
+	repair->relation.access = access_register(repair->relation.key, repair->relation.catalog,
+											  catalog, options);
 	ownership_lock(OWNERSHIP_ADOPT);
 	if (!ops->load_table(repair->relation.catalog, repair->arena, entry, NULL,
 						 &repair->broken))
