@@ -22,7 +22,8 @@ enum
 	VENDED = 2,					/* only from the catalog */
 	EXPIRY = 4,					/* likewise */
 	SHARED = 8,					/* from either side; the user's value wins */
-	ANY_CLASS = 15
+	ENDPOINT = 16,				/* combined with SHARED, for a URL */
+	ANY_CLASS = 31
 };
 
 /* A key that ends with a dot matches all keys that start with it. */
@@ -40,7 +41,7 @@ static const struct
 	{"s3.signer.endpoint", VENDED},
 	{"signer.uri", VENDED},
 	{"signer.endpoint", VENDED},
-	{"s3.endpoint", SHARED},
+	{"s3.endpoint", SHARED | ENDPOINT},
 	{"s3.path-style-access", SHARED},
 	{"s3.checksum-enabled", SHARED},
 	{"s3.sse.type", SHARED},
@@ -52,10 +53,10 @@ static const struct
 	{"adls.sas-token-expires-at-ms.", EXPIRY},
 	{"adls.token", CREDENTIAL},
 	{"adls.account-name", SHARED},
-	{"adls.endpoint", SHARED},
+	{"adls.endpoint", SHARED | ENDPOINT},
 	{"gcs.oauth2.token", CREDENTIAL},
 	{"gcs.oauth2.token-expires-at", EXPIRY},
-	{"gcs.service.host", SHARED},
+	{"gcs.service.host", SHARED | ENDPOINT},
 	{"gcs.user-project", SHARED},
 	{NULL, 0}
 };
@@ -221,6 +222,24 @@ rest_grants_build(LakeArena *arena, const RestTable *table, const Properties *de
 	return grants;
 }
 
+/* Throw if the catalog would choose a host without being allowed to. */
+static void
+check_endpoints(const Properties *vended, const Properties *base)
+{
+	if (properties_get_bool(base, "rest.vended-endpoints-enabled", true))
+		return;
+	for (int i = 0; i < vended->count; i++)
+	{
+		const char *key = vended->items[i].key;
+
+		if ((class_of(key) & ENDPOINT) && properties_get(base, key) == NULL)
+			lake_throw_hint(LAKE_ERROR_DENIED,
+							"Set the endpoint in the server's options, or grant SET on lakefdw.allowed_endpoints to its owner.",
+							"permission denied to use the storage endpoint in REST catalog property \"%s\"",
+							key);
+	}
+}
+
 const Properties *
 rest_grant_properties(LakeArena *arena, const Properties *vended, const Properties *base)
 {
@@ -231,6 +250,7 @@ rest_grant_properties(LakeArena *arena, const Properties *vended, const Properti
 		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
 						"Set the server's option access_delegation to 'none'.",
 						"a customer-provided encryption key cannot be used with access delegated by a catalog");
+	check_endpoints(vended, base);
 	overlay_classes(result, base, SHARED);
 	return result;
 }

@@ -19,7 +19,11 @@
 extern LakeJson *rest_grants_build(LakeArena *arena, const RestTable *table,
 								   const Properties *defaults);
 
-/* Return the store's properties for a grant, in arena.  base is the user's. */
+/*
+ * Return the store's properties for a grant, in arena.  base is the user's.
+ * If it sets rest.vended-endpoints-enabled to false, an endpoint that base does
+ * not override throws DENIED.
+ */
 extern const Properties *rest_grant_properties(LakeArena *arena,
 											   const Properties *vended,
 											   const Properties *base);

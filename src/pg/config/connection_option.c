@@ -274,6 +274,12 @@ add_property(Properties *properties, const ConnectionOption *option, const char 
 
 /* ---- validation ---- */
 
+static bool
+may_use_any_endpoint(Oid role)
+{
+	return pg_parameter_aclcheck("lakefdw.allowed_endpoints", role, ACL_SET) == ACLCHECK_OK;
+}
+
 /* May the current user make the database server connect to this valid URL? */
 static bool
 is_allowed_endpoint(const char *value)
@@ -282,8 +288,7 @@ is_allowed_endpoint(const char *value)
 	Url			url = url_require(arena, value, "endpoint");
 	char	   *rest;
 
-	if (pg_parameter_aclcheck("lakefdw.allowed_endpoints", GetUserId(),
-							  ACL_SET) == ACLCHECK_OK)
+	if (may_use_any_endpoint(GetUserId()))
 		return true;
 	for (char *item = strtok_r(pstrdup(lake_allowed_endpoints), ", ", &rest);
 		 item != NULL; item = strtok_r(NULL, ", ", &rest))
@@ -499,6 +504,10 @@ connection_properties(Oid server_oid, Oid role)
 
 	properties_set(properties, "warehouse", options_find(server->options, "warehouse"));
 	add_options(properties, server->options, SERVER);
+
+	/* The owner may control what the catalog sends for its warehouse. */
+	if (properties_get(properties, "uri") != NULL && !may_use_any_endpoint(server->owner))
+		properties_set(properties, "rest.vended-endpoints-enabled", "false");
 	if (!is_ambient_denied(server, mapping))
 		add_options(properties, mapping, MAPPING);
 	return properties;
