@@ -12,7 +12,9 @@
 #include "catalogs/rest/rest_grant.h"
 #include "catalogs/rest/rest_signer.h"
 #include "iceberg/iceberg_format.h"
+#include "io/backend.h"
 #include "io/http/http_time.h"
+#include "io/http/url.h"
 
 #define RENEWAL_MARGIN_MS	(5 * 60 * 1000)
 #define MIN_RENEWAL_MS		1000
@@ -57,6 +59,32 @@ renewal_time(int64_t received_ms, int64_t expires_ms)
 	return received_ms + (half > MIN_RENEWAL_MS ? half : MIN_RENEWAL_MS);
 }
 
+/*
+ * Vended credentials are valid for one table, whose metadata can still name the
+ * files of another.  Make the table part of the store's cache keys.
+ */
+static void
+narrow_cache_scope(RestAccess *access, TableIdent ident)
+{
+	LakeArena  *arena = access->store->arena;
+	const char *suffix;
+
+	for (const Grant *grant = access->grants; grant != NULL; grant = grant->next)
+	{
+		if (strcmp(grant->ident.name_space, ident.name_space) == 0 &&
+			strcmp(grant->ident.name, ident.name) == 0)
+			return;
+	}
+	suffix = lake_printf(arena, " %s/%s", url_encode(arena, ident.name_space),
+						 url_encode(arena, ident.name));
+	access->delegate.identity = lake_printf(arena, "%s%s", access->delegate.identity, suffix);
+	for (StoreBackend *backend = access->store->backends; backend != NULL; backend = backend->next)
+	{
+		if (backend->cache_scope != NULL)
+			backend->cache_scope = lake_printf(arena, "%s%s", backend->cache_scope, suffix);
+	}
+}
+
 static void
 install_grant(RestAccess *access, TableIdent ident, const char *prefix,
 			  LakeJson *settings, int64_t received_ms)
@@ -68,6 +96,7 @@ install_grant(RestAccess *access, TableIdent ident, const char *prefix,
 
 	if (!is_new && grant->received_ms > received_ms)
 		return;
+	narrow_cache_scope(access, ident);
 	vended = properties_create(arena);
 	properties_overlay_json(vended, settings);
 	ident = (TableIdent) {lake_strdup(arena, ident.name_space), lake_strdup(arena, ident.name)};
@@ -111,7 +140,7 @@ accept_table(RestAccess *access, LakeArena *arena, TableIdent ident, LakeBytes b
 		.metadata = table.metadata
 	};
 
-	json_add_string(config, "identity", access->delegate.identity);
+	json_add_string(config, "identity", rest_client_identity(access->client));
 	json_add_int(config, "received-ms", http_now_ms());
 	if (rest_accepts_delegation(access->client))
 		json_add(config, "grants",
@@ -152,7 +181,7 @@ rest_access_attach(RestAccess *access, TableIdent ident, const TableHandle *hand
 
 	/* If another role loaded the handle, the catalog must admit this one too. */
 	if (config != NULL &&
-		strcmp(json_get_string(config, "identity"), access->delegate.identity) == 0)
+		strcmp(json_get_string(config, "identity"), rest_client_identity(access->client)) == 0)
 		install_grants(access, scratch, ident, config);
 	else if (!rest_access_load(access, scratch, ident, &own))
 		lake_throw(LAKE_ERROR_NO_TABLE, "lake table \"%s\" does not exist",
