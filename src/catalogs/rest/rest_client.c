@@ -424,12 +424,12 @@ rest_namespace_encode(RestClient *client, LakeArena *arena, const char *name_spa
 {
 	int			depth;
 	const char **levels = rest_namespace_levels(arena, name_space, &depth);
-	const char *result = url_encode(arena, levels[0]);
+	LakeBuffer	result = {.arena = arena};
 
-	for (int i = 1; i < depth; i++)
-		result = lake_printf(arena, "%s%s%s", result, rest_client_config(client)->separator,
-							 url_encode(arena, levels[i]));
-	return result;
+	for (int i = 0; i < depth; i++)
+		buffer_printf(&result, "%s%s", i == 0 ? "" : rest_client_config(client)->separator,
+					  url_encode(arena, levels[i]));
+	return buffer_cstring(&result);
 }
 
 const char *

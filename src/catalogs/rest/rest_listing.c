@@ -45,15 +45,15 @@ read_pages(Listing *listing, const char *route, const char *key,
 		LakeJson   *array;
 		const char *next;
 
+		listing->bytes += response->body.len;
+		if (++listing->requests > MAX_REQUESTS || listing->bytes > MAX_BYTES)
+			lake_throw(LAKE_ERROR_LIMIT, "listing of REST catalog is too long");
 		found = name == NULL || !rest_is_missing(scratch, response);
 		if (!found)
 			break;
 		rest_check(listing->client, scratch, response,
 				   name != NULL ? "list namespace" : "list REST catalog",
 				   name != NULL ? name : rest_client_config(listing->client)->uri);
-		listing->bytes += response->body.len;
-		if (++listing->requests > MAX_REQUESTS || listing->bytes > MAX_BYTES)
-			lake_throw(LAKE_ERROR_LIMIT, "listing of REST catalog is too long");
 		page = json_parse(scratch, response->body, "listing of REST catalog");
 		array = json_find(page, key);
 		for (size_t i = 0; array != NULL && i < json_array_count(array, key); i++)

@@ -9,6 +9,8 @@
 #include "io/http/url.h"
 
 #define MAX_PREFIX_LENGTH 2048
+#define MAX_SEPARATOR_LENGTH 16
+#define MAX_NAMESPACE_LENGTH 4096
 
 static bool
 is_text(LakeBytes bytes, const char *text)
@@ -86,6 +88,8 @@ rest_parse_config(LakeArena *arena, LakeBytes body, const Properties *client)
 	if (prefix != NULL)
 		config.base_url = url_join(arena, config.base_url, encode_prefix(arena, prefix));
 	separator = properties_get(merged, "namespace-separator");
+	if (separator != NULL && strlen(separator) > MAX_SEPARATOR_LENGTH)
+		lake_throw(LAKE_ERROR_LIMIT, "namespace separator of REST catalog is too long");
 	config.separator = separator == NULL || separator[0] == '\0' ? "%1F" :
 		encode_prefix(arena, separator);
 	if (config.endpoints != NULL && json_array_count(config.endpoints, "endpoints") == 0)
@@ -177,7 +181,8 @@ const char *
 rest_parse_namespace(LakeArena *arena, LakeJson *levels)
 {
 	size_t		depth = json_array_count(levels, "namespace");
-	const char *name = NULL;
+	char		name[MAX_NAMESPACE_LENGTH];
+	size_t		len = 0;
 
 	if (depth > REST_MAX_NAMESPACE_DEPTH)
 		lake_throw(LAKE_ERROR_LIMIT, "namespace has more than %d levels",
@@ -188,7 +193,11 @@ rest_parse_namespace(LakeArena *arena, LakeJson *levels)
 
 		if (level[0] == '\0' || strchr(level, '.') != NULL)
 			return NULL;
-		name = i == 0 ? level : lake_printf(arena, "%s.%s", name, level);
+		if (strlen(level) >= sizeof name - len)
+			lake_throw(LAKE_ERROR_LIMIT, "namespace from REST catalog is too long");
+		len = (size_t) (stpcpy(name + len, level) - name);
+		name[len++] = '.';
+		lake_free(arena, (void *) level);
 	}
-	return name;
+	return len == 0 ? NULL : lake_strndup(arena, name, len - 1);
 }

@@ -156,6 +156,17 @@ is_transient(const HttpResponse *response)
 		status == 429 || status == 500 || (status >= 502 && status <= 504);
 }
 
+/* A parsed body can be far larger than its text, so it is freed at once. */
+static bool
+service_wants_retry(const HttpCall *call)
+{
+	LakeArena  *scratch = lake_arena_create(call->arena, "lake response check");
+	bool		result = call->request.should_retry(call->request.arg, scratch, &call->response);
+
+	lake_arena_destroy(scratch);
+	return result;
+}
+
 static bool
 needs_retry(HttpCall *call)
 {
@@ -165,7 +176,7 @@ needs_retry(HttpCall *call)
 	if (!is_transient(response))
 	{
 		if (response->status == 0 || request->should_retry == NULL ||
-			!request->should_retry(request->arg, call->arena, response))
+			!service_wants_retry(call))
 			return false;
 		/* An error within a 2xx response is equivalent to a 5xx status. */
 		if (http_succeeded(response))

@@ -92,7 +92,8 @@ struct HttpRequest
 	/*
 	 * Recognizes service-specific reasons to retry, such as an expired token.
 	 * Transport failures, 408, 429, 500, 502, 503 and 504 need no callback.
-	 * It sees every other response, including successful ones.
+	 * It sees every other response, including successful ones.  arena is
+	 * destroyed when it returns.
 	 */
 	bool		(*should_retry) (void *arg, LakeArena *arena,
 								 const HttpResponse *response);

@@ -9,6 +9,9 @@
 /* Retries of one request after its credentials were rejected. */
 #define MAX_DENIALS 2
 
+/* The longest response to an upload or deletion; many of them run at once. */
+#define MAX_CONFIRMATION_SIZE ((size_t) 1 << 20)
+
 const char *
 remote_key(const StoreBackend *backend, const char *path)
 {
@@ -125,13 +128,12 @@ renew_credentials(RemoteCall *call)
 /* ---- calls ---- */
 
 static RemoteVerdict
-classify_response(const RemoteCall *call, const HttpResponse *response)
+classify_response(const RemoteCall *call, LakeArena *arena, const HttpResponse *response)
 {
 	if (response->status == 0)
 		return (RemoteVerdict) {.outcome = REMOTE_FAILED};
 	if (!call->is_download || !http_succeeded(response))
-		return call->dialect->classify(call->session->bucket, call->arena,
-									   &call->request, response);
+		return call->dialect->classify(call->session->bucket, arena, &call->request, response);
 
 	/* Only the headers can distinguish an object from an error page. */
 	if (response->status != 206 &&
@@ -144,9 +146,8 @@ classify_response(const RemoteCall *call, const HttpResponse *response)
 static bool
 should_retry(void *arg, LakeArena *arena, const HttpResponse *response)
 {
-	RemoteOutcome outcome = classify_response(arg, response).outcome;
+	RemoteOutcome outcome = classify_response(arg, arena, response).outcome;
 
-	(void) arena;
 	return outcome == REMOTE_RETRY ||
 		(outcome == REMOTE_DENIED && renew_credentials(arg));
 }
@@ -179,6 +180,8 @@ remote_call_create(StoreBackend *backend, LakeArena *arena, const char *path)
 void
 remote_call_start(RemoteCall *call, HttpRequest request)
 {
+	if (request.max_body == 0 && strcmp(request.method, "GET") != 0)
+		request.max_body = MAX_CONFIRMATION_SIZE;
 	call->request = request;
 	call->request.authorize = authorize_attempt;
 	call->request.should_retry = should_retry;
@@ -193,7 +196,7 @@ remote_call_wait(RemoteCall *call)
 	{
 		const HttpResponse *response = http_wait(call->http);
 
-		call->verdict = classify_response(call, response);
+		call->verdict = classify_response(call, call->arena, response);
 		call->response = response;
 	}
 	return call->verdict.outcome;

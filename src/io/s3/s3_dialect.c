@@ -108,6 +108,7 @@ s3_remove_batch(RemoteBucket *remote, LakeArena *arena, const char *const *keys,
 	}
 	buffer_append_text(&xml, "<Quiet>true</Quiet></Delete>");
 	add_parameter(arena, &request, "delete", "");
+	request.max_body = HTTP_DEFAULT_MAX_BODY;	/* each key can have an error */
 	set_xml_body(arena, &request, &xml, true);
 	return request;
 }
