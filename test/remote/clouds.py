@@ -221,11 +221,9 @@ class Azure(CloudTests, harness.LakeTest):
 
     def test_partition_value_with_final_dot(self):
         self.create_table("p", "v text", partition_by="v")
-        self.assertFails("INSERT INTO p VALUES ('Inc.')", "0A000", "dot")
-        self.create_table("q", "v text", partition_by="v", properties=json.dumps({
-            "write.object-storage.enabled": "true",
-            "write.object-storage.partitioned-paths": "false"}))
-        self.db.run("INSERT INTO q VALUES ('Inc.')")
+        self.db.run("INSERT INTO p VALUES ('Inc.')")
+        self.assertIn("/v=Inc%2E/", self.db.value("SELECT file_path FROM lake.files('p')"))
+        self.assertEqual(self.connect().run("TABLE p"), [("Inc.",)])
 
     def test_lost_response_to_block_list(self):
         rule = self.store.inject("PUT .*comp=blocklist", "reset", applied=True)

@@ -99,6 +99,8 @@ check_supported(const LakeTable *table, const LakePartitionSpec *spec)
  * Appends "a=1/b_day=2026-01-01/".  The directories are only a convention, so
  * the path ends before the first one that would be too long.  Shortening that
  * name instead would show a wrong value to tools that parse Hive-style paths.
+ *
+ * Azure can drop the final dot of a name, so that dot is percent-encoded.
  */
 static void
 append_partition(LakeBuffer *out, LakeArena *arena,
@@ -110,11 +112,12 @@ append_partition(LakeBuffer *out, LakeArena *arena,
 	for (int i = 0; i < spec->field_count; i++)
 	{
 		size_t		len = strcspn(path + start, "/");
+		bool		has_dot = path[start + len - 1] == '.';
 
-		if (len > MAX_DIRECTORY_NAME || start + len > MAX_PARTITION_PATH)
+		if ((has_dot ? len + 2 : len) > MAX_DIRECTORY_NAME || start + len > MAX_PARTITION_PATH)
 			return;
-		buffer_append(out, path + start, len);
-		buffer_append_byte(out, '/');
+		buffer_append(out, path + start, has_dot ? len - 1 : len);
+		buffer_append_text(out, has_dot ? "%2E/" : "/");
 		start += len + 1;
 	}
 }
