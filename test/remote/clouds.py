@@ -106,8 +106,9 @@ class CloudTests:
         self.db.run(f"SELECT lake.rollback_to_snapshot('t', {first})")
         self.db.run("SELECT lake.expire_snapshots('t', now())")
         self.db.run("SET lakefdw.deletion_delay = 0")
-        self.db.run(f"SELECT lake.process_deletions('{self.name}')")
-        self.assertTrue(self.requests("DELETE .*parquet"))
+        # Transactions of concurrent tests can hold back the deletion horizon.
+        harness.wait_for(lambda: self.db.run(f"SELECT lake.process_deletions('{self.name}')")
+                         and self.requests("DELETE .*parquet"))
         self.assertEqual(self.db.run("SELECT lake.remove_orphan_files('t')"), [])
         self.assertEqual(self.connect().value(SUM), 3)
 
