@@ -41,6 +41,7 @@ class CatalogTests:
         self.db.run(f"SELECT lake.rollback_to_snapshot('t', {first})")
         self.assertEqual(self.db.value("""SELECT deleted_data_files_count
                                           FROM lake.expire_snapshots('t', now(), 1)"""), 1)
+        self.age_listings()
         self.assertEqual(self.db.run("SELECT * FROM lake.remove_orphan_files('t')"), [])
         self.assertEqual(self.ids(), [1, 2])
         self.db.run("DROP FOREIGN TABLE t, t2")

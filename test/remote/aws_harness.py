@@ -30,9 +30,10 @@ class AwsTest(LakeTest):
         self.faults, self.requests = {}, []
         self.aws = self.proxy(os.environ["MOTO_ENDPOINT"])
         self.aws.inject("POST", self.dispatch, times=None)
+        self.s3 = self.proxy(os.environ["S3_ENDPOINT"])
         self.db = self.connect()
         self.options = server_options(self.catalog, f"tests/{self.name}") | {
-            f"{self.catalog}_endpoint": self.aws.url, "retry_delay": "1ms"}
+            f"{self.catalog}_endpoint": self.aws.url, "endpoint": self.s3.url, "retry_delay": "1ms"}
         self.db.run(f"""
             CREATE EXTENSION IF NOT EXISTS lakefdw;
             CREATE SCHEMA {self.name};

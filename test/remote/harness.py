@@ -2,6 +2,7 @@
 
 import concurrent.futures
 import os
+import re
 import socket
 import subprocess
 import sys
@@ -126,6 +127,13 @@ class LakeTest(unittest.TestCase):
         options |= {"namespace": self.name, "table": table, "create_if_missing": "true"}
         self.db.run(f"CREATE FOREIGN TABLE {table} ({columns}) SERVER {self.name} "
                     f"OPTIONS ({option_list(options)})")
+
+    def age_listings(self):
+        """Make every object look old enough to be an orphan."""
+        def age(handler):
+            status, headers, body = handler.forward()
+            handler.respond(status, headers, re.sub(rb"(?<=<LastModified>)\d+", b"2001", body))
+        self.s3.inject("GET .*list-type=2", age, times=None)
 
     def objects(self):
         """Return the keys of all objects of this test's tables."""

@@ -47,6 +47,8 @@ class Lifecycle:
         self.assertEqual(self.process_deletions(server), 0, self.db.connection.notices)
 
     def orphans(self):
+        if self.catalog != "hosted":
+            self.age_listings()
         return self.db.run("SELECT * FROM lake.remove_orphan_files('t', dry_run => false)")
 
     def test_history(self):
@@ -206,6 +208,8 @@ class Outcomes:
         self.insert(3)
         self.assertEqual(self.resolve(), ["failed"])
         self.assertEqual(self.resolve(), [])
+        self.s3.clear()
+        self.assertEqual(self.db.run("SELECT lake.remove_orphan_files('t')"), [], "too recent")
         self.orphans()
         self.empty_queue()
         self.assertEqual((self.ids(), len(self.data_files())), ([3], 1))

@@ -38,7 +38,9 @@
 #include "pg/pending/pending_table.h"
 #include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
+#include "pg/transaction/external_commit.h"
 #include "pg/util/runtime_pg.h"
+#include "table/catalog.h"
 #include "table/cleanup.h"
 #include "table/format.h"
 #include "table/metadata_name.h"
@@ -198,6 +200,18 @@ find_writer(const char *name)
 		TransactionIdIsInProgress((TransactionId) xid))
 		return WRITER_RUNNING;
 	return WRITER_DONE;
+}
+
+/*
+ * Can other databases commit to the table over the network?  Then the end of a
+ * transaction proves nothing: a clone of this cluster uses the same IDs, and
+ * the request of another database's failed transaction may still arrive.
+ */
+static bool
+is_shared(const LakeRelation *relation)
+{
+	return !relation->catalog->ops->transactional &&
+		external_commit_is_remote(relation);
 }
 
 /*
@@ -369,7 +383,7 @@ lakefdw_remove_orphan_files(PG_FUNCTION_ARGS)
 	strays = check_ownership(relation, location);
 	search = orphans_list(lake_arena_of(CurrentMemoryContext), relation->store,
 						  relation->table, location);
-	keep_recent_files(search, older_than, !PG_ARGISNULL(1));
+	keep_recent_files(search, older_than, !PG_ARGISNULL(1) || is_shared(relation));
 	if (has_pending_commit(relation))
 		return (Datum) 0;
 	relation = open_newest(relid, relation);
