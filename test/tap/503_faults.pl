@@ -274,7 +274,7 @@ do_sql($other, "BEGIN; SELECT FROM lake.iceberg_tables WHERE table_name = 'mor' 
 check_timeout('commit_timeout, waiting for the catalog entry', '57014', "lakefdw.commit_timeout = '50ms'");
 check_timeout('lock_timeout, waiting for the catalog entry', '55P03', "lock_timeout = '50ms'");
 do_sql($other, 'COMMIT;');
-like(do_sql($session, "SET lakefdw.commit_timeout = '10s'; " . transaction() . "SELECT 'on' FROM pg_sleep(0.1);
+like(do_sql($session, "SET lakefdw.commit_timeout = '10s'; " . transaction() . "SELECT 'on' FROM pg_sleep(10);
 	RESET lakefdw.commit_timeout;"), qr/^on$/, 'the session continues after a commit within the timeout');
 
 # The other session also waits for a lock that we hold.
