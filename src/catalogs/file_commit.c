@@ -250,11 +250,13 @@ create_version(LakeArena *arena, ObjectStore *store, const char *table_location,
 	const char *name = lake_printf(arena, "v%lld%s", (long long) number,
 								   metadata_suffixes[gzip]);
 	const char *location = location_join(arena, directory, name);
+	LakeBytes	bytes = read_file(arena, store, next);
 
+	lake_store_check_conditional_put(store, arena, next, bytes);
 	remove_checksum(arena, store, directory, name);
 	if (has_later_version(arena, store, table_location, expected, number,
 						  directory) ||
-		!put_version(arena, store, location, read_file(arena, store, next)))
+		!put_version(arena, store, location, bytes))
 		return NULL;
 	if (is_committed(arena, store, directory, name,
 					 file_catalog_find_metadata(arena, store,

@@ -212,6 +212,13 @@ typedef struct ObjectStoreOps
 						bool if_absent, StoreError *error);
 
 	/*
+	 * Optional: throw UNSUPPORTED if put would ignore if_absent.  path is an
+	 * existing file that contains bytes, and may be written again.
+	 */
+	void		(*check_put) (StoreBackend *backend, LakeArena *arena, const char *path,
+							  LakeBytes bytes);
+
+	/*
 	 * Delete files, ignoring absent ones.  Tries all of them, and returns the
 	 * number of failures, one of which is described in error.
 	 */

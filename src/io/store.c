@@ -342,6 +342,17 @@ lake_store_check_writable(ObjectStore *store, LakeArena *arena,
 
 /* ---- replacing and deleting files ---- */
 
+void
+lake_store_check_conditional_put(ObjectStore *store, LakeArena *arena,
+								 const char *location, LakeBytes bytes)
+{
+	PathCandidates candidates;
+	StoreBackend *backend = lake_store_resolve(store, arena, location, &candidates);
+
+	if (backend->ops->check_put != NULL)
+		backend->ops->check_put(backend, arena, candidates.paths[0], bytes);
+}
+
 bool
 lake_store_try_overwrite(ObjectStore *store, LakeArena *arena,
 						 const char *location, LakeBytes bytes)

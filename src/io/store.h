@@ -139,6 +139,14 @@ extern void lake_store_check_writable(ObjectStore *store, LakeArena *arena,
 extern bool lake_store_try_overwrite(ObjectStore *store, LakeArena *arena,
 									 const char *location, LakeBytes bytes);
 
+/*
+ * Throw UNSUPPORTED if the service would let uncommitted_commit() overwrite a
+ * file.  location is a synced file of the caller's that contains bytes; the test
+ * may write it again.  Also throws the errors of writing.
+ */
+extern void lake_store_check_conditional_put(ObjectStore *store, LakeArena *arena,
+											 const char *location, LakeBytes bytes);
+
 /* Delete a file if it exists.  path_map is not applied to path again. */
 extern void lake_store_remove(ObjectStore *store, LakeArena *arena,
 							  const char *path);

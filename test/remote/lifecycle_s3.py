@@ -335,6 +335,20 @@ class FileCatalog(Lifecycle, Outcomes, harness.LakeTest):
         self.s3.inject(r"PUT .*/v\d+\.metadata\.json", fault, **arguments)
         return self.s3
 
+    def test_ignored_condition(self):
+        def ignore_condition(handler):
+            status, headers, body = handler.forward()
+            handler.respond(*((200, {}, b"") if status == 412 else (status, headers, body)))
+        before, session = self.objects(), self.connect()
+        self.s3.inject("PUT", ignore_condition, times=None)
+        for _ in range(2):
+            self.assertFails("INSERT INTO t VALUES (1, 0)", "0A000", "conditional writes", session)
+        self.assertEqual((self.objects(), self.resolve("0")), (before, []))
+        self.s3.clear()
+        for _ in range(2):
+            session.run("INSERT INTO t VALUES (1, 0)")
+        self.assertEqual([entry.status for entry in self.s3.log].count(412), 1)
+
     def test_lost_race(self):
         self.insert(1)
         key = [key for key in self.objects() if key.endswith("/v2.metadata.json")][0]

@@ -3,6 +3,7 @@
  * listing, and the conditional put that commits to a file catalog.
  */
 #include "base/bytes.h"
+#include "base/hash.h"
 #include "io/http/digest.h"
 #include "io/remote/remote_call.h"
 #include "io/remote/remote_read.h"
@@ -15,6 +16,9 @@
 
 /* The longest key or page token, in bytes, that a listing may return. */
 #define MAX_LISTED_TEXT 4096
+
+/* How many buckets a process remembers as supporting conditional puts. */
+#define MAX_VERIFIED 64
 
 /* Secrets are hashed too: knowing a key ID must not unlock cached data. */
 static const char *
@@ -218,6 +222,37 @@ remote_put(StoreBackend *backend, const char *path, LakeBytes bytes, bool if_abs
 	return put.result;
 }
 
+/*
+ * Some S3-compatible services ignore If-None-Match.  Test each bucket once per
+ * process and configuration, with a conditional put that has to fail.
+ */
+static void
+remote_check_put(StoreBackend *backend, LakeArena *arena, const char *path, LakeBytes bytes)
+{
+	static uint64_t verified[MAX_VERIFIED];
+	static size_t verified_count;
+	const char *bucket = lake_printf(arena, "%s %s", backend->cache_scope, backend->root);
+	uint64_t	hash = hash_xxh64(bucket, strlen(bucket), 0) | 1;
+	RemoteCall *call;
+
+	for (int i = 0; i < MAX_VERIFIED; i++)
+	{
+		if (verified[i] == hash)
+			return;
+	}
+	call = remote_call_create(backend, arena, path);
+	remote_call_start(call, call->dialect->put(call->session->bucket, arena, call->key,
+											   bytes, true));
+	if (remote_call_wait(call) != REMOTE_EXISTS)
+	{
+		remote_call_require(call, "write file");
+		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
+						"Concurrent commits to a file catalog would overwrite each other. Use another kind of catalog.",
+						"object store \"%s\" does not support conditional writes", backend->root);
+	}
+	verified[verified_count++ % MAX_VERIFIED] = hash;
+}
+
 const ObjectStoreOps remote_store_ops = {
 	.connect = remote_connect,
 	.open = remote_open,
@@ -234,5 +269,6 @@ const ObjectStoreOps remote_store_ops = {
 	.discard = remote_discard,
 	.sync = remote_sync,
 	.put = remote_put,
+	.check_put = remote_check_put,
 	.remove = remote_remove,
 };
