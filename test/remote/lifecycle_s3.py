@@ -3,6 +3,7 @@
 Servers: s3
 """
 
+import json
 import os
 import re
 import shutil
@@ -103,6 +104,60 @@ class Lifecycle:
         text = re.sub(rb'("table-uuid" ?: ?")\w+', rb"\g<1>00000000", s3_client.request("GET", key))
         s3_client.request("PUT", os.path.dirname(key) + "/00003-other.metadata.json", text)
         self.assertFails("SELECT lake.expire_snapshots('t')", "55000|XX001", "00003-other")
+
+    def other_server(self):
+        """Create table "u" on a server with another prefix, and return its name and Proxy."""
+        name, proxy = harness.unique_name(), self.proxy(os.environ["S3_ENDPOINT"])
+        self.db.run(harness.server_sql(name, harness.server_options("file", name) | {"endpoint": proxy.url}))
+        self.addCleanup(self.db.run, f"DROP SERVER {name} CASCADE")
+        self.db.run(f"""CREATE FOREIGN TABLE u (id int, v int) SERVER {name}
+            OPTIONS (namespace 'n', "table" 'u', create_if_missing 'true')""")
+        self.db.run("INSERT INTO u VALUES (2, 0)")
+        return name, proxy
+
+    def edit_other_table(self, server, change):
+        """Commit to "u" as another engine.  change() modifies its metadata."""
+        key = server + "/n/u/metadata/v%d.metadata.json"
+        metadata = json.loads(s3_client.request("GET", key % 2))
+        change(metadata)
+        s3_client.request("PUT", key % 3, json.dumps(metadata).encode())
+
+    def test_files_shared_with_other_directory(self):
+        self.insert(1)
+        server, _ = self.other_server()
+        shared = self.db.value("SELECT manifest_list FROM lake.snapshots('t')")
+        self.db.run(f"ALTER SERVER {server} OPTIONS (allowed_locations 's3://{os.environ['S3_BUCKET']}')")
+        self.edit_other_table(server, lambda m: m["snapshots"][0].update({"manifest-list": shared}))
+        self.db.run("TRUNCATE t")
+        self.expire()
+        self.process_deletions()
+        self.assertEqual(len(self.data_files()), 1)
+        self.assertIn("still used by foreign table", self.db.connection.notices[-1])
+        self.db.run("DROP FOREIGN TABLE u")
+        self.empty_queue()
+
+    def test_other_table_writes_to_directory(self):
+        self.insert(1)
+        path = f"s3://{os.environ['S3_BUCKET']}/{os.path.dirname(self.data_files()[0])}"
+        self.edit_other_table(self.other_server()[0], lambda m: m["properties"].update({"write.data.path": path}))
+        for function in "expire_snapshots", "remove_orphan_files":
+            self.assertFails(f"SELECT lake.{function}('t')", "55000", "contains a directory")
+
+    def test_unreadable_table_keeps_files(self):
+        self.insert(1)
+        self.db.run("TRUNCATE t; SET lakefdw.enable_cache = off")
+        self.expire()
+        server, proxy = self.other_server()
+        for pattern, status in ("GET", 403), ("GET .*avro", 403), ("GET .*avro", 501):
+            proxy.inject(pattern, "status", times=None, status=status, code="AccessDenied")
+            self.process_deletions()
+            self.assertEqual(len(self.data_files()), 1, (pattern, status))
+            proxy.clear()
+        self.db.run(f"DROP USER MAPPING FOR PUBLIC SERVER {server}")
+        self.process_deletions()
+        self.assertEqual(len(self.data_files()), 1)
+        self.db.run(f"ALTER SERVER {server} OPTIONS (SET warehouse 's3://another-bucket/w')")
+        self.empty_queue()
 
     def test_outage(self):
         """Remote files stay queued, and local tables cause no requests."""

@@ -71,6 +71,7 @@ typedef struct QueueGroup
 	const char *location;
 	const char *metadata_directory;
 	const char *first_path;
+	SearchScope scope;			/* where its files are */
 	ObjectStore *store;
 	KnownTable *table;
 	List	   *strays;			/* readers that ownership_check returned */
@@ -105,7 +106,6 @@ typedef struct QueueRun
 	List	   *rows;			/* QueueRows that are due */
 	HTAB	   *names;			/* NameEntries for all rows, due or not */
 	bool		has_contents;	/* is anything but metadata files due? */
-	SearchScope scope;			/* covers all groups */
 	List	   *batch;			/* checked rows of one group, to be deleted */
 	List	   *known;			/* KnownTables */
 	List	   *strays;			/* stray metadata files of all groups */
@@ -371,30 +371,34 @@ make_unlisted_table(QueueRun *run, const QueueGroup *group,
 	return table;
 }
 
-/* Lists the tables that might use the files of any group. */
+/* Sets the scope of each group, and lists the tables that can reach any. */
 static void
 find_known_tables(QueueRun *run, const LakeServerOptions *server, ObjectStore *store)
 {
-	SearchScope *scope = &run->scope;
+	SearchScope all = {0};
 	ListCell   *cell;
 
 	foreach(cell, run->groups)
 	{
-		const QueueGroup *group = lfirst(cell);
+		QueueGroup *group = lfirst(cell);
+		SearchScope *scope = &group->scope;
 		const char *paths[] = {group->location, group->metadata_directory, group->first_path};
 		Oid			server_oid = get_foreign_server_oid(group->server, true);
 
+		scope->directories = NIL;
 		for (int i = 0; i < lengthof(paths); i++)
 		{
 			if (paths[i][0] != '\0')
 				scope->directories = lappend(scope->directories,
 											 (void *) canonical_path(store, paths[i]));
 		}
-		scope->uuids = lappend(scope->uuids, (void *) group->uuid);
-		if (OidIsValid(server_oid))
-			scope->server_oids = list_append_unique_oid(scope->server_oids, server_oid);
+		scope->uuids = list_make1((void *) group->uuid);
+		scope->server_oids = OidIsValid(server_oid) ? list_make1_oid(server_oid) : NIL;
+		all.directories = list_concat(all.directories, scope->directories);
+		all.uuids = list_concat(all.uuids, scope->uuids);
+		all.server_oids = list_concat_unique_oid(all.server_oids, scope->server_oids);
 	}
-	run->known = known_tables_list(server, scope);
+	run->known = known_tables_list(server, &all);
 }
 
 /* lake_try callback: checks privileges and ownership for run->group. */
@@ -410,8 +414,7 @@ check_group(void *arg)
 	group->store = lake_writing_store(server_oid, GetUserId());
 	if (run->known == NIL)
 		find_known_tables(run, server, group->store);
-	ownership_check_availability(run->known, server_oid, group->uuid,
-								 canonical_path(group->store, group->first_path));
+	ownership_check_availability(run->known, &group->scope);
 	group->table = find_live_table(run, group);
 	if (group->table == NULL)
 		group->table = make_unlisted_table(run, group, server);
@@ -478,12 +481,11 @@ visit_table(void *arg)
 /*
  * Must a group's files be kept because reading a table has failed?  A damaged
  * table is assumed to need only its own directories, or it would block deletions
- * forever.  During an outage, it may need any file that it can access.
+ * forever.  One that is in doubt may need any file that it can reach.
  */
 static bool
 is_blocked_by(const QueueGroup *group, const KnownTable *table, const ErrorData *error)
 {
-	LakeArena  *arena = lake_current_arena();
 	const char *path;
 
 	if (group->table == table)
@@ -492,9 +494,7 @@ is_blocked_by(const QueueGroup *group, const KnownTable *table, const ErrorData 
 		return false;			/* see ownership_check_availability() */
 	path = canonical_path(group->store, group->first_path);
 	return known_table_contains(table, path) ||
-		(error_is_outage(error) &&
-		 !lake_store_maps_to_local(table->store, arena, table->metadata_location) &&
-		 lake_store_allows(table->store, arena, path));
+		(known_table_is_in_doubt(table, error) && known_table_reaches(table, &group->scope));
 }
 
 /* Marks the rows whose files the table refers to. */
@@ -536,27 +536,6 @@ is_queued(const QueueRun *run, const char *path, bool is_due)
 	return false;
 }
 
-/*
- * Are the table's manifests worth reading?  A remote table in another directory
- * must show a sign of shared files: Iceberg's add_files procedure sets a name
- * mapping, and its snapshot procedure disables gc.enabled.
- */
-static bool
-may_use_files(const QueueRun *run, const KnownTable *table)
-{
-	ListCell   *cell;
-
-	if (!table->is_remote || table->has_name_mapping || table->is_gc_disabled ||
-		scope_has_uuid(&run->scope, table->uuid))
-		return true;
-	foreach(cell, table->directories)
-	{
-		if (scope_overlaps(&run->scope, lfirst(cell)))
-			return true;
-	}
-	return false;
-}
-
 /* Checks ownership for each group, and marks the files still in use. */
 static void
 check_rows(QueueRun *run)
@@ -570,10 +549,7 @@ check_rows(QueueRun *run)
 		run->group->problem = try_step(check_group, run);
 	}
 	foreach(cell, run->known)
-	{
-		if (may_use_files(run, lfirst(cell)))
-			find_references(run, lfirst(cell));
-	}
+		find_references(run, lfirst(cell));
 	foreach(cell, run->strays)
 	{
 		const KnownTable *stray = lfirst(cell);

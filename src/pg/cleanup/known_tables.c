@@ -104,7 +104,6 @@ copy_metadata(KnownTable *known, const LakeTable *table)
 	known->metadata_location = pstrdup(table->metadata_location);
 	known->uuid = table->uuid == NULL ? NULL : pstrdup(table->uuid);
 	known_table_locate(known, table->location);
-	known->has_name_mapping = table->name_mapping != NULL;
 	known->is_gc_disabled = !table->format->cleanup->allows_deletion(table);
 	for (int i = 0; i < directories->count; i++)
 	{
@@ -161,17 +160,33 @@ known_table_scope(const KnownTable *known)
 	return scope;
 }
 
-bool
-error_is_outage(const ErrorData *error)
+static bool
+is_outage(const ErrorData *error)
 {
-	return error->sqlerrcode == ERRCODE_CONNECTION_FAILURE ||
-		error->sqlerrcode == ERRCODE_IO_ERROR;
+	return error != NULL &&
+		(error->sqlerrcode == ERRCODE_CONNECTION_FAILURE ||
+		 error->sqlerrcode == ERRCODE_IO_ERROR);
 }
 
 bool
-known_table_is_unavailable(const KnownTable *known)
+known_table_is_in_doubt(const KnownTable *known, const ErrorData *error)
 {
-	return known->is_remote && known->error != NULL && error_is_outage(known->error);
+	if (!known->is_remote || error == NULL)
+		return false;
+	return is_outage(error) ||
+		error->sqlerrcode == ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION ||
+		(known->has_remote_catalog &&
+		 (known->metadata_location == NULL ||
+		  error->sqlerrcode == ERRCODE_INSUFFICIENT_PRIVILEGE));
+}
+
+bool
+known_table_reaches(const KnownTable *known, const SearchScope *scope)
+{
+	return (known->server != NULL && list_member_oid(scope->server_oids, known->server->oid)) ||
+		scope_is_reachable(scope, known->store,
+						   known->catalog != NULL && known->has_remote_catalog &&
+						   catalog_owns_metadata(known->catalog));
 }
 
 KnownTable *
@@ -185,6 +200,7 @@ known_reader_make(ObjectStore *store, const char *location)
 	known->description = psprintf("metadata file \"%s\"",
 								  name_from_lake(location));
 	known->store = store;
+	known->is_remote = !lake_store_maps_to_local(store, lake_current_arena(), location);
 	return known;
 }
 
@@ -231,7 +247,8 @@ metadata_open_if_valid(ObjectStore *store, const char *location)
 /* Working state of list_tables(). */
 typedef struct Inventory
 {
-	const KnownTable *near;		/* see known_tables_near; NULL to list all */
+	const KnownTable *near;		/* omit tables cached as disjoint from this */
+	bool		is_placement;	/* see known_tables_near */
 	const SearchScope *scope;
 	List	   *unavailable;	/* one failed KnownTable for each such server */
 	List	   *servers;		/* LakeServerOptions, the preferred one first */
@@ -239,6 +256,7 @@ typedef struct Inventory
 	List	   *server_oids;
 	List	   *transactional_oids;
 	List	   *remapped;		/* hosted KnownTables with their own path_map */
+	List	   *in_doubt;		/* failed attempts to read one hosted entry */
 	List	   *tables;			/* the result */
 	MemoryContext scratch;		/* holds the metadata of one table */
 
@@ -282,7 +300,7 @@ try_table(Inventory *inventory, KnownTable *known, void (*function) (void *arg))
 	inventory->table = known;
 	known->error = lake_try(function, inventory);
 	MemoryContextReset(inventory->scratch);
-	if (known_table_is_unavailable(known))
+	if (known->is_remote && is_outage(known->error))
 		inventory->unavailable = lappend(inventory->unavailable, known);
 	return known->error == NULL;
 }
@@ -301,9 +319,8 @@ is_in_scope(const Inventory *inventory, KnownTable *known, const char *location)
 		(location != NULL && !lake_store_maps_to_local(known->store, arena, location));
 	if (!known->is_remote || scope_has_uuid(scope, known->options->table_uuid))
 		return true;
-	if (inventory->near == NULL)
-		return list_member_oid(scope->server_oids, known->server->oid) ||
-			scope_is_reachable(scope, known->store, known->has_remote_catalog);
+	if (!inventory->is_placement)
+		return known_table_reaches(known, scope);
 	if (known->metadata_location == NULL)
 		return false;
 	location = canonical_path(known, known->metadata_location);
@@ -340,8 +357,8 @@ add_through_store(Inventory *inventory, const KnownTable *entry,
 		return paths;
 	if (!try_table(inventory, known, read_table))
 	{
-		if (known_table_is_unavailable(known))
-			inventory->tables = lappend(inventory->tables, known);
+		if (known_table_is_in_doubt(known, known->error))
+			inventory->in_doubt = lappend(inventory->in_doubt, known);
 		return paths;
 	}
 	directory_cache_add(known);
@@ -360,6 +377,7 @@ add_local_table(Inventory *inventory, KnownTable *entry)
 	ListCell   *cell;
 	ListCell   *store;
 
+	inventory->in_doubt = NIL;
 	foreach(cell, inventory->remapped)
 	{
 		const KnownTable *mapping = lfirst(cell);
@@ -374,6 +392,15 @@ add_local_table(Inventory *inventory, KnownTable *entry)
 	{
 		if (strcmp(lake_table_key(lfirst(cell), entry->options), entry->key) == 0)
 			paths = add_through_store(inventory, entry, lfirst(store), paths);
+	}
+
+	/* A failure does not matter if another server could read the same file. */
+	foreach(cell, inventory->in_doubt)
+	{
+		KnownTable *failed = lfirst(cell);
+
+		if (!list_member(paths, makeString(canonical_path(failed, failed->metadata_location))))
+			inventory->tables = lappend(inventory->tables, failed);
 	}
 	entry->store = linitial(inventory->stores);
 	if (paths != NIL || !is_in_scope(inventory, entry, entry->metadata_location))
@@ -474,7 +501,7 @@ add_foreign_table(void *arg)
 		return;
 	if (!try_table(inventory, known, load_entry))
 	{
-		if (!known->has_remote_catalog && !known_table_is_unavailable(known))
+		if (!known_table_is_in_doubt(known, known->error))
 			ReThrowError(known->error);
 		known->kind = KNOWN_READER;
 	}
@@ -569,12 +596,15 @@ find_servers(Inventory *inventory)
 	table_close(rel, AccessShareLock);
 }
 
-/* Common code of known_tables_list() and known_tables_near(). */
+/* Builds the inventory; see Inventory for the arguments. */
 static List *
 list_tables(const LakeServerOptions *server, const SearchScope *scope,
-			const KnownTable *near)
+			const KnownTable *near, bool is_placement)
 {
-	Inventory	inventory = {.near = near, .scope = scope, .servers = list_make1((void *) server)};
+	Inventory	inventory = {
+		.near = near, .is_placement = is_placement, .scope = scope,
+		.servers = list_make1((void *) server)
+	};
 	ListCell   *cell;
 
 	inventory.scratch = AllocSetContextCreate(CurrentMemoryContext,
@@ -594,11 +624,17 @@ list_tables(const LakeServerOptions *server, const SearchScope *scope,
 List *
 known_tables_list(const LakeServerOptions *server, const SearchScope *scope)
 {
-	return list_tables(server, scope, NULL);
+	return list_tables(server, scope, NULL, false);
+}
+
+List *
+known_tables_for_cleanup(const KnownTable *table)
+{
+	return list_tables(table->server, known_table_scope(table), table, false);
 }
 
 List *
 known_tables_near(const KnownTable *table)
 {
-	return list_tables(table->server, known_table_scope(table), table);
+	return list_tables(table->server, known_table_scope(table), table, true);
 }

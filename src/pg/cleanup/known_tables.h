@@ -38,7 +38,6 @@ typedef struct KnownTable
 	List	   *directories;	/* canonical paths that it writes to */
 	bool		has_remote_catalog;
 	bool		is_remote;		/* in an inventory: does reading take requests? */
-	bool		has_name_mapping;	/* a sign of files imported in place */
 	bool		is_gc_disabled; /* property gc.enabled is false */
 	bool		may_be_current; /* reader not proven to be a failed commit? */
 } KnownTable;
@@ -86,20 +85,29 @@ extern bool known_table_contains(const KnownTable *known, const char *path);
  */
 extern List *known_tables_list(const LakeServerOptions *server, const SearchScope *scope);
 
-/* Does an error from a remote service mean that it is unavailable? */
-extern bool error_is_outage(const ErrorData *error);
+/*
+ * Does an error from reading a remote table leave open which files it uses?
+ * That is so if the table may be intact, and readable later or by another role.
+ * error may be NULL.
+ */
+extern bool known_table_is_in_doubt(const KnownTable *known, const ErrorData *error);
 
-/* Could the table not be read because a remote service is unavailable? */
-extern bool known_table_is_unavailable(const KnownTable *known);
+/* Could the table use files in the scope, judging by its configuration? */
+extern bool known_table_reaches(const KnownTable *known, const SearchScope *scope);
 
 /* Returns a scope that consists of one table, whose members it borrows. */
 extern SearchScope *known_table_scope(const KnownTable *known);
 
 /*
  * Like known_tables_list(), but may omit hosted tables that this session has
- * found not to overlap table, and remote tables that share neither its UUID nor
- * its location.  That is faster, but not reliable enough for the
- * final check before a deletion.
+ * found not to overlap table.  That is faster, and suffices for queuing files,
+ * but not for the final check before their deletion.
+ */
+extern List *known_tables_for_cleanup(const KnownTable *table);
+
+/*
+ * Like known_tables_for_cleanup(), but also omits remote tables that share
+ * neither the table's UUID nor its location.  For placing a table.
  */
 extern List *known_tables_near(const KnownTable *table);
 

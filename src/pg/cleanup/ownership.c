@@ -411,10 +411,8 @@ ownership_check_stray(const KnownTable *table, const KnownTable *stray)
 }
 
 void
-ownership_check_availability(List *known, Oid server_oid, const char *uuid,
-							 const char *path)
+ownership_check_availability(List *known, const SearchScope *scope)
 {
-	const SearchScope scope = {list_make1((void *) path), list_make1((void *) uuid), NIL};
 	ListCell   *cell;
 
 	foreach(cell, known)
@@ -423,10 +421,8 @@ ownership_check_availability(List *known, Oid server_oid, const char *uuid,
 
 		if (!other->is_remote || other->error == NULL)
 			continue;
-		if ((other->has_remote_catalog && scope_has_uuid(&scope, other->options->table_uuid)) ||
-			(known_table_is_unavailable(other) &&
-			 (other->server->oid == server_oid ||
-			  scope_is_reachable(&scope, other->store, other->has_remote_catalog))))
+		if ((other->has_remote_catalog && scope_has_uuid(scope, other->options->table_uuid)) ||
+			(known_table_is_in_doubt(other, other->error) && known_table_reaches(other, scope)))
 			ereport(ERROR,
 					(errcode(other->error->sqlerrcode),
 					 errmsg("could not determine the files of %s: %s",

@@ -34,11 +34,9 @@ extern void ownership_check_stray(const KnownTable *table,
 
 /*
  * Throws the error of a remote table in known that could not be read, if it
- * might need a file.  The file has this canonical path, and belonged to the
- * server's table with this UUID ("" if unknown).
+ * might need files in the scope.
  */
-extern void ownership_check_availability(List *known, Oid server_oid,
-										 const char *uuid, const char *path);
+extern void ownership_check_availability(List *known, const SearchScope *scope);
 
 /*
  * Throws 55000 if a directory (a canonical path) from which files of table are

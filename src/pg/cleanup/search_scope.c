@@ -38,14 +38,23 @@ scope_overlaps(const SearchScope *scope, const char *path)
 }
 
 bool
-scope_is_reachable(const SearchScope *scope, ObjectStore *store, bool with_local)
+scope_is_reachable(const SearchScope *scope, ObjectStore *store, bool has_vended_access)
 {
+	LakeArena  *arena = lake_current_arena();
+	ListCell   *cell;
+
+	foreach(cell, scope->directories)
+	{
+		if (has_vended_access && !location_has_scheme(lfirst(cell), "file"))
+			return true;
+	}
 	for (int i = 0; i < store->rules->allowed_count; i++)
 	{
 		const char *prefix = store->rules->allowed[i];
 
-		if ((with_local || !location_has_scheme(prefix, "file")) &&
-			scope_overlaps(scope, lake_store_real_path(store, lake_current_arena(), prefix)))
+		if (scope_overlaps(scope, location_has_scheme(prefix, "file") ?
+						   lake_store_real_path(store, arena, prefix) :
+						   location_root(arena, prefix)))
 			return true;
 	}
 	return false;

@@ -23,10 +23,10 @@ extern bool scope_has_uuid(const SearchScope *scope, const char *uuid);
 extern bool scope_overlaps(const SearchScope *scope, const char *path);
 
 /*
- * Do the store's allowed prefixes overlap the scope?  Local ones count only if
- * with_local is set.
+ * Does the store allow a local directory that overlaps the scope, or any part of
+ * one of the scope's buckets?  With vended access, it can reach every bucket.
  */
 extern bool scope_is_reachable(const SearchScope *scope, ObjectStore *store,
-							   bool with_local);
+							   bool has_vended_access);
 
 #endif							/* LAKE_SEARCH_SCOPE_H */

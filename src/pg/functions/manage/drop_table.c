@@ -111,7 +111,7 @@ purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
 	size_t		missing;
 	ListCell   *cell;
 
-	foreach(cell, ownership_check(known, known_tables_near(known)))
+	foreach(cell, ownership_check(known, known_tables_for_cleanup(known)))
 		ownership_check_stray(known, lfirst(cell));
 	purge.queue = deletion_queue_begin(server->serverid, store, table);
 	queue_old_versions(&purge, known, table);

@@ -110,7 +110,7 @@ check_table(const LakeRelation *relation)
 				 errmsg("cannot expire snapshots of lake table \"%s\" because its property gc.enabled is false",
 						change_table_name(relation)),
 				 errdetail("The files might belong to other tables.")));
-	(void) ownership_check(table, known_tables_near(table));
+	(void) ownership_check(table, known_tables_for_cleanup(table));
 }
 
 /*

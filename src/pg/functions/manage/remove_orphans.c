@@ -147,7 +147,7 @@ check_ownership(const LakeRelation *relation, const char *location)
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	ObjectStore *store = relation->store;
 	const KnownTable *table = known_table_of(relation);
-	List	   *known = known_tables_near(table);
+	List	   *known = known_tables_for_cleanup(table);
 	List	   *strays = ownership_check(table, known);
 	ListCell   *cell;
 
