@@ -95,6 +95,26 @@ class RestCatalog(Lifecycle, Entries, Outcomes, harness.LakeTest):
         self.db.run("INSERT INTO u VALUES (1, 0)")
         self.assertIn("/elsewhere/", self.data_files()[0])
 
+    def drop(self):
+        self.db.run(self.call("drop_table", "t", extra=", purge => true"))
+        self.db.run("DROP FOREIGN TABLE t")
+
+    def test_recreated_table(self):
+        self.insert(1)
+        self.drop()
+        self.create_table()
+        self.insert(2)
+        self.expire()
+        self.empty_queue()
+        self.assertEqual([key for key in self.objects() if "/t/" in key], [])
+        self.assertEqual((self.ids(), len(self.data_files()), self.orphans()), ([2], 1, []))
+
+    def test_proposed_location_rejected(self):
+        self.drop()
+        self.rest.inject("POST .*/tables$", "status", status=400)
+        self.create_table()
+        self.assertFails("SELECT lake.expire_snapshots('t')", "55000", "another table")
+
     def test_drop_in_transaction_block(self):
         self.assertFails("BEGIN;" + self.call("drop_table", "t"), "25001")
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/json_writer.h"
+#include "base/random.h"
 #include "catalogs/rest/rest_catalog.h"
 #include "catalogs/rest/rest_commit.h"
 #include "catalogs/rest/rest_listing.h"
@@ -23,7 +24,8 @@ typedef struct RestCatalog
 	RemoteOptions *options;
 } RestCatalog;
 
-static void ensure_namespace(Catalog *catalog, LakeArena *arena, const char *name_space);
+static const HttpResponse *ensure_namespace(Catalog *catalog, LakeArena *arena,
+											const char *name_space);
 
 static RestAccess *
 access_of(Catalog *catalog)
@@ -153,21 +155,23 @@ create_namespace(Catalog *catalog, LakeArena *arena, const char *name_space, int
 }
 
 /*
- * Create a namespace that is known to be missing.
+ * Create a namespace if it is missing, and return the response to its lookup.
  *
  * Waiting for the request that needs it to fail would not work.  Nessie reports
  * a conflict, and Iceberg's Java catalogs leave a metadata file behind, which
  * makes the directory appear to belong to two tables.
  */
-static void
+static const HttpResponse *
 ensure_namespace(Catalog *catalog, LakeArena *arena, const char *name_space)
 {
 	RestClient *client = access_of(catalog)->client;
 	const char *route = url_join(arena, "namespaces",
 								 rest_namespace_encode(client, arena, name_space));
+	const HttpResponse *response = rest_call(client, arena, "GET", route, NULL);
 
-	if (rest_is_missing(arena, rest_call(client, arena, "GET", route, NULL)))
+	if (rest_is_missing(arena, response))
 		(void) create_namespace(catalog, arena, name_space, 0, NULL);
+	return response;
 }
 
 static const HttpResponse *
@@ -201,6 +205,75 @@ default_location(Catalog *catalog, LakeArena *arena, TableIdent ident)
 	return NULL;
 }
 
+typedef struct Placement
+{
+	ObjectStore *store;
+	LakeArena  *arena;
+	const HttpResponse *name_space; /* a GetNamespaceResponse */
+	const char *name;
+	const char *location;		/* the result, or NULL */
+} Placement;
+
+/* Choose a unique directory if the one named after the table contains files. */
+static void
+avoid_used_directory(LakeArena *scratch, void *arg)
+{
+	Placement  *placement = arg;
+	ObjectStore *store = placement->store;
+	LakeJson   *json = json_parse(scratch, placement->name_space->body, "namespace");
+	const char *directory;
+	const char *path;
+	LakeListEntry *entries;
+	size_t		count;
+	unsigned long long suffix;
+
+	if ((json = json_find(json, "properties")) == NULL ||
+		(json = json_find(json, "location")) == NULL)
+		return;
+	directory = location_join(scratch, rest_parse_string(scratch, json, "location"),
+							  placement->name);
+	path = lake_store_canonical(store, scratch, directory);
+	if (!lake_store_allows(store, scratch, path) ||
+		!lake_store_list_path(store, scratch, path, &entries, &count) || count == 0)
+		return;
+	random_fill(&suffix, sizeof suffix);
+	placement->location = lake_printf(placement->arena, "%s-%016llx", directory, suffix);
+}
+
+/*
+ * Send a CreateTableRequest.
+ *
+ * Many servers would reuse the directory of a dropped or renamed table of the
+ * same name, after which neither table's files could be deleted.  We propose
+ * another location then.  If we cannot list the directory, or the server rejects
+ * the proposal, the choice remains with the server.
+ */
+static const HttpResponse *
+post_table(Catalog *catalog, LakeArena *arena, const TableCommit *commit)
+{
+	RestClient *client = access_of(catalog)->client;
+	TableIdent	ident = commit->ident;
+	const char *route = rest_namespace_route(client, arena, ident.name_space, "tables");
+	LakeJson   *body = rest_create_request(arena, ident.name, commit->updates, false);
+	Placement	placement = {.store = catalog->store, .arena = arena, .name = ident.name};
+
+	placement.name_space = ensure_namespace(catalog, arena, ident.name_space);
+	if (http_succeeded(placement.name_space) && json_find(body, "location") == NULL &&
+		strchr(ident.name, '/') == NULL)
+		(void) http_run_guarded(avoid_used_directory, &placement, 0, NULL);
+	if (placement.location != NULL)
+	{
+		LakeJson   *proposal = rest_create_request(arena, ident.name, commit->updates, false);
+		const HttpResponse *response;
+
+		json_add_string(proposal, "location", placement.location);
+		response = rest_call(client, arena, "POST", route, proposal);
+		if (response->is_ambiguous || (response->status != 400 && response->status != 403))
+			return response;
+	}
+	return rest_call(client, arena, "POST", route, body);
+}
+
 static bool
 create_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 {
@@ -213,9 +286,7 @@ create_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 
 	/* Reject a name that could not be loaded afterwards. */
 	(void) rest_table_route(client, arena, ident);
-	response = post_in_namespace(catalog, arena, ident.name_space,
-								 rest_namespace_route(client, arena, ident.name_space, "tables"),
-								 rest_create_request(arena, ident.name, commit->updates, false));
+	response = post_table(catalog, arena, commit);
 	if (response->status == 409)
 		return false;
 	check_change(client, arena, response, "create table", name);
