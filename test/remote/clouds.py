@@ -51,6 +51,8 @@ class CloudTests:
             CREATE SCHEMA {self.name};
             CREATE SERVER {self.name} FOREIGN DATA WRAPPER lakefdw
                 OPTIONS ({harness.option_list(options)})""")
+        # A server left with invalid credentials would block the deletions of later tests.
+        self.addCleanup(self.db.run, f"DROP SERVER {self.name} CASCADE")
         self.use(self.credentials if credentials is None else credentials)
         self.create_table()
         self.db.run("INSERT INTO t VALUES (1), (2)")
