@@ -393,7 +393,7 @@ class FileCatalog(Lifecycle, Outcomes, harness.LakeTest):
     def test_ignored_condition(self):
         def ignore_condition(handler):
             status, headers, body = handler.forward()
-            handler.respond(*((200, {}, b"") if status == 412 else (status, headers, body)))
+            handler.respond(*((200, {"ETag": "x"}, b"") if status == 412 else (status, headers, body)))
         before, session = self.objects(), self.connect()
         self.s3.inject("PUT", ignore_condition, times=None)
         for _ in range(2):
