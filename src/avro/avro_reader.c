@@ -146,7 +146,10 @@ read_header(AvroReader *reader)
 	const uint8_t *magic = reader->file->size < 4 ? NULL : take(reader, 4);
 	int64_t		count;
 
-	/* Iceberg's encrypted files begin with the magic number of an AES GCM stream. */
+	/*
+	 * Iceberg's encrypted files begin with the magic number of an AES GCM
+	 * stream.
+	 */
 	if (magic != NULL && memcmp(magic, "AGS1", 4) == 0)
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
 				   "%s \"%s\" is encrypted, which is not supported",

@@ -136,10 +136,10 @@ typedef struct ObjectStoreOps
 	StoreBackend *(*connect) (LakeArena *arena, const char *root, void *options);
 
 	/*
-	 * Open a file until arena is reset, and set its size and version.
-	 * Returns NULL if it is absent.  Unless size is LAKE_SIZE_UNKNOWN, the
-	 * backend may skip the request.  Reads must then throw MISSING if the
-	 * file is absent, and CORRUPT if it has another size.
+	 * Open a file until arena is reset, and set its size and version. Returns
+	 * NULL if it is absent.  Unless size is LAKE_SIZE_UNKNOWN, the backend
+	 * may skip the request.  Reads must then throw MISSING if the file is
+	 * absent, and CORRUPT if it has another size.
 	 */
 	InputFile  *(*open) (StoreBackend *backend, LakeArena *arena,
 						 const char *path, int64_t size);
@@ -189,9 +189,9 @@ typedef struct ObjectStoreOps
 	void		(*abort) (OutputFile *output);
 
 	/*
-	 * Optional: delete outputs in any state, within a bounded time.  While the
-	 * backend exists, this is preferred to abort and remove.  Never throws,
-	 * and returns false if some may remain.
+	 * Optional: delete outputs in any state, within a bounded time.  While
+	 * the backend exists, this is preferred to abort and remove.  Never
+	 * throws, and returns false if some may remain.
 	 */
 	bool		(*discard) (StoreBackend *backend, OutputFile **outputs,
 							size_t count);

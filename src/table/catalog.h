@@ -111,8 +111,8 @@ typedef struct CatalogOps
 
 	/*
 	 * List the entries of a namespace, sorted by name, or those of all
-	 * namespaces if it is NULL.  Return false if it does not exist.
-	 * Locations may be omitted unless with_locations is set.
+	 * namespaces if it is NULL.  Return false if it does not exist. Locations
+	 * may be omitted unless with_locations is set.
 	 */
 	bool		(*list_tables) (Catalog *catalog, LakeArena *arena,
 								const char *name_space, bool with_locations,
@@ -152,19 +152,19 @@ typedef struct CatalogOps
 	 * Apply the prepared change if the entry is still at commit->base.
 	 *
 	 * A catalog that is not transactional must mark the store's uncommitted
-	 * files as kept (see uncommitted_keep) before the change can take
-	 * effect, and release them once it certainly has not.  An error while they
-	 * are kept means that the outcome is unknown, and no file is deleted.  The
+	 * files as kept (see uncommitted_keep) before the change can take effect,
+	 * and release them once it certainly has not.  An error while they are
+	 * kept means that the outcome is unknown, and no file is deleted.  The
 	 * host then reloads the table to learn the outcome.
 	 */
 	CommitResult (*commit) (Catalog *catalog, LakeArena *arena,
 							TableCommit *commit);
 
 	/*
-	 * Optional: apply the updates of several tables, or of none.  The rules of
-	 * commit() apply; keeping the files of catalog->store stands for keeping
-	 * those of all tables.  "current" need not be set.  Call it only if
-	 * can_commit_tables(), which may ask the server, returns true.
+	 * Optional: apply the updates of several tables, or of none.  The rules
+	 * of commit() apply; keeping the files of catalog->store stands for
+	 * keeping those of all tables.  "current" need not be set.  Call it only
+	 * if can_commit_tables(), which may ask the server, returns true.
 	 */
 	bool		(*can_commit_tables) (Catalog *catalog, LakeArena *arena);
 	CommitResult (*commit_tables) (Catalog *catalog, LakeArena *arena,
@@ -203,9 +203,8 @@ typedef struct CatalogOps
 								   TableIdent ident, const char *location);
 
 	/*
-	 * Remove an entry but not its files; return false if there is none.
-	 * *last receives its final version, whose location is NULL for a damaged
-	 * entry.
+	 * Remove an entry but not its files; return false if there is none. *last
+	 * receives its final version, whose location is NULL for a damaged entry.
 	 */
 	bool		(*drop_table) (Catalog *catalog, LakeArena *arena,
 							   TableIdent ident, TableHandle *last);

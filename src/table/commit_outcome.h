@@ -9,7 +9,8 @@
 typedef enum CommitOutcome
 {
 	OUTCOME_COMMITTED,
-	OUTCOME_FAILED,				/* not applied, and the table conflicts with it */
+	OUTCOME_FAILED,				/* not applied, and the table conflicts with
+								 * it */
 	OUTCOME_PENDING,			/* not applied, but a late request could be */
 	OUTCOME_UNKNOWN				/* the history that would tell is gone */
 } CommitOutcome;
@@ -21,8 +22,8 @@ typedef enum CommitOutcome
  * same table.  arena is used for temporary memory.  Throws the store's errors.
  */
 extern CommitOutcome commit_outcome_find(LakeArena *arena, ObjectStore *store,
-	const LakeTable *head,
-	const char *base_location,
-	const char *evidence);
+										 const LakeTable *head,
+										 const char *base_location,
+										 const char *evidence);
 
 #endif							/* LAKE_COMMIT_OUTCOME_H */

@@ -40,7 +40,7 @@ read_pages(Listing *listing, const char *route, const char *key,
 	{
 		const HttpResponse *response =
 			rest_call(listing->client, scratch, "GET",
-					  url_add_query(scratch, route, "pageToken", token), NULL);
+				  url_add_query(scratch, route, "pageToken", token), NULL);
 		LakeJson   *page;
 		LakeJson   *array;
 		const char *next;

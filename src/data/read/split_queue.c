@@ -294,9 +294,10 @@ prefetch_group(SplitQueue *queue, const QueuedSplit *split, int row_group)
 	for (int i = 0; i < count && total > GROUP_BYTES; i++)
 		ranges[i].len = (size_t) (ranges[i].len * GROUP_BYTES / total);
 	prefetch_start(arena, ranges, count);
-	queue->groups[queue->end_group++ % MAX_GROUPS] = (QueuedGroup) {
+	queue->groups[queue->end_group++ % MAX_GROUPS] = (QueuedGroup)
+	{
 		queue->next_split, row_group,
-		parquet_row_group_rows(split->schema->parquet, row_group), arena
+			parquet_row_group_rows(split->schema->parquet, row_group), arena
 	};
 }
 

@@ -48,10 +48,10 @@ check_live_files(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 		if (entry->status == STATUS_DELETED)
 			continue;
 		check_file(store, scratch,
-							  lake_strndup(scratch, (const char *) entry->path.data,
-										   entry->path.len),
-							  entry->content == CONTENT_DATA ? "data file" :
-							  "delete file");
+				   lake_strndup(scratch, (const char *) entry->path.data,
+								entry->path.len),
+				   entry->content == CONTENT_DATA ? "data file" :
+				   "delete file");
 		lake_arena_reset(scratch);
 	}
 }

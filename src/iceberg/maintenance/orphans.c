@@ -108,9 +108,9 @@ has_metadata(const OrphanSearch *search, const char *directory,
 
 		if (!entries[i].is_directory || strcmp(entries[i].name, "metadata") != 0 ||
 			!tree_listing_get(search->tree, search->scratch,
-							 location_join(search->scratch, directory,
-										   entries[i].name), &inner,
-							 &inner_count))
+							  location_join(search->scratch, directory,
+											entries[i].name), &inner,
+							  &inner_count))
 			continue;
 		for (size_t j = 0; j < inner_count; j++)
 		{
@@ -170,7 +170,7 @@ list_directory(OrphanSearch *search, const char *directory)
 
 	lake_arena_reset(search->scratch);
 	if (!tree_listing_get(search->tree, search->scratch, directory, &entries,
-						 &count))
+						  &count))
 		return false;
 	if (is_other_table(search, directory, entries, count))
 		return true;

@@ -8,11 +8,11 @@
 
 /* Implements TableFormat.commit_evidence. */
 extern const char *iceberg_commit_evidence(LakeArena *arena,
-	const TableUpdates *updates);
+										   const TableUpdates *updates);
 
 /* Implements TableFormat.match_evidence. */
 extern EvidenceMatch iceberg_match_evidence(LakeArena *arena,
-	const LakeTable *table,
-	const char *evidence);
+											const LakeTable *table,
+											const char *evidence);
 
 #endif							/* LAKE_COMMIT_EVIDENCE_H */

@@ -84,9 +84,10 @@ blob_request(const AzureContainer *container, LakeArena *arena, const char *meth
 	if (strcmp(method, "PUT") == 0 && strstr(lake_printf(arena, "%s/", key), "./") != NULL)
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
 				   "file and directory names that end with a dot are not supported on Azure");
-	return (HttpRequest) {
+	return (HttpRequest)
+	{
 		.method = method,
-		.url = url_join(arena, container->url, url_encode_path(arena, key))
+			.url = url_join(arena, container->url, url_encode_path(arena, key))
 	};
 }
 

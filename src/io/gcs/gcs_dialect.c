@@ -122,9 +122,10 @@ object_url(const GcsBucket *bucket, LakeArena *arena, const char *key)
 static HttpRequest
 gcs_get(RemoteBucket *remote, LakeArena *arena, const char *key)
 {
-	return (HttpRequest) {
+	return (HttpRequest)
+	{
 		.method = "GET",
-		.url = url_add_query(arena, object_url(remote, arena, key), "alt", "media")
+			.url = url_add_query(arena, object_url(remote, arena, key), "alt", "media")
 	};
 }
 
@@ -188,9 +189,10 @@ parse_prefix(LakeArena *arena, LakeJson *prefix)
 {
 	LakeBytes	name = json_string(prefix, "prefix");
 
-	return (LakeListEntry) {
+	return (LakeListEntry)
+	{
 		.name = lake_strndup(arena, (const char *) name.data, name.len),
-		.is_directory = true
+			.is_directory = true
 	};
 }
 

@@ -46,7 +46,7 @@ free_context(void *arg)
 }
 
 static LakeBytes
-compute(LakeArena *arena, const EVP_MD *type, const char *name, LakeBytes data)
+compute(LakeArena *arena, const EVP_MD * type, const char *name, LakeBytes data)
 {
 	EVP_MD_CTX **context = lake_alloc(arena, sizeof *context);
 	uint8_t    *out = lake_alloc(arena, EVP_MAX_MD_SIZE);

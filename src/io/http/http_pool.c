@@ -31,7 +31,7 @@
 
 TAILQ_HEAD(TransferList, HttpTransfer);
 
-static CURLM *multi;
+static CURLM * multi;
 static int	epoll_fd = -1;
 static struct TransferList queued = TAILQ_HEAD_INITIALIZER(queued);
 static struct TransferList active = TAILQ_HEAD_INITIALIZER(active);
@@ -49,7 +49,7 @@ static HttpTransfer *interrupted;
  * watched, only its own transfer times out.
  */
 static int
-on_socket(CURL *easy, curl_socket_t fd, int what, void *arg, void *socket_arg)
+on_socket(CURL * easy, curl_socket_t fd, int what, void *arg, void *socket_arg)
 {
 	struct epoll_event event = {.data.fd = fd};
 

@@ -231,8 +231,8 @@ set_transport(HttpTransfer *transfer)
 	}
 
 	/*
-	 * If it also has a CA directory, libcurl parses the CA file again for each
-	 * connection.  Not every TLS library supports these two options.
+	 * If it also has a CA directory, libcurl parses the CA file again for
+	 * each connection.  Not every TLS library supports these two options.
 	 */
 	if (options->ca_file != NULL || curl_version_info(CURLVERSION_NOW)->cainfo != NULL)
 		curl_easy_setopt(transfer->easy, CURLOPT_CAPATH, NULL);

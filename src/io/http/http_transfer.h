@@ -29,7 +29,7 @@ typedef struct HttpTransfer
 
 	/* Maintained by the pool. */
 	TransferState state;
-	TAILQ_ENTRY(HttpTransfer) link;
+				TAILQ_ENTRY(HttpTransfer) link;
 
 	int64_t		stalled_us;		/* time waited since the last progress */
 	int			sends;			/* how often libcurl began to send the request */

@@ -30,7 +30,7 @@ typedef struct UrlParameter
 extern bool url_parse(LakeArena *arena, const char *text, Url *url);
 
 /* Like url_parse(), but throw INVALID.  The message shows what, not text. */
-extern Url url_require(LakeArena *arena, const char *text, const char *what);
+extern Url	url_require(LakeArena *arena, const char *text, const char *what);
 
 /* Do two URLs have the same scheme, host and port? */
 extern bool url_same_origin(const Url *a, const Url *b);

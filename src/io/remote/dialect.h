@@ -88,7 +88,8 @@ typedef struct RemoteDialect
 
 	/*
 	 * Download an object.  The caller adds a Range header, and also uses the
-	 * Content-Range, ETag and Last-Modified headers to get an object's status.
+	 * Content-Range, ETag and Last-Modified headers to get an object's
+	 * status.
 	 */
 	HttpRequest (*get) (RemoteBucket *bucket, LakeArena *arena, const char *key);
 

@@ -263,7 +263,7 @@ start_fetch(LakeArena *arena, Fetch *fetch)
 		{
 			fetch->next = lake_alloc(arena, sizeof *fetch);
 			fetch->next->span = (ReadRange) {span->file, span->offset + MAX_FETCH,
-				span->len - MAX_FETCH, (char *) span->dst + MAX_FETCH};
+											 span->len - MAX_FETCH, (char *) span->dst + MAX_FETCH};
 			span->len = MAX_FETCH;
 		}
 		fetch->call = start_range(own, span);

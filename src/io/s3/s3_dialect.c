@@ -16,9 +16,10 @@ static HttpRequest
 object_request(const S3Bucket *bucket, LakeArena *arena, const char *method,
 			   const char *key)
 {
-	return (HttpRequest) {
+	return (HttpRequest)
+	{
 		.method = method,
-		.url = url_join(arena, bucket->url, url_encode_path(arena, key))
+			.url = url_join(arena, bucket->url, url_encode_path(arena, key))
 	};
 }
 

@@ -64,7 +64,7 @@ extern void commit_intent_rename_server(const char *from, const char *to);
  * errors of the catalog and its store.
  */
 extern CommitOutcome commit_intent_outcome(const CommitIntent *intent,
-	Catalog *catalog, TableHandle *current);
+										   Catalog *catalog, TableHandle *current);
 
 /*
  * Takes a predicate lock on the table that has this metadata file.  Returns

@@ -37,7 +37,8 @@ typedef struct KnownTable
 	const char *root;			/* canonical path of the table's location */
 	List	   *directories;	/* canonical paths that it writes to */
 	bool		has_remote_catalog;
-	bool		is_remote;		/* in an inventory: does reading take requests? */
+	bool		is_remote;		/* in an inventory: does reading take
+								 * requests? */
 	bool		is_gc_disabled; /* property gc.enabled is false */
 	bool		may_be_current; /* reader not proven to be a failed commit? */
 } KnownTable;

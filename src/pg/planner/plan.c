@@ -137,7 +137,7 @@ known_value(PlannerInfo *root, Expr *expr, int64 *value)
 /* Opens the table for lake.changes, using the snapshot IDs if known. */
 static void
 open_changelog(PlannerInfo *root, Oid relid, Oid user, LakePlan *plan,
-						Expr *from, Expr *to)
+			   Expr *from, Expr *to)
 {
 	LakeSelector selector = {LAKE_SELECT_SNAPSHOT};
 	LakeOpen	options = {.any_version = true, .user = user};

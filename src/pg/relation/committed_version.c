@@ -55,7 +55,7 @@ load_and_pin(const LakeRelation *relation, Snapshot snapshot)
 		MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
 		Catalog    *xact_catalog =
 			registry_open_server(relation->server_oid,
-								 lake_store_create(relation->server, NULL));
+							 lake_store_create(relation->server, NULL));
 
 		MemoryContextSwitchTo(caller);
 		external_reads_add(xact_catalog, ident, handle.location, snapshot);

@@ -93,7 +93,10 @@ typedef struct LakeOpen
 	/* The files that handle needs, if that version is not committed yet. */
 	UncommittedFiles *uncommitted;
 
-	/* The role whose user mapping applies, or InvalidOid for the current user. */
+	/*
+	 * The role whose user mapping applies, or InvalidOid for the current
+	 * user.
+	 */
 	Oid			user;
 } LakeOpen;
 

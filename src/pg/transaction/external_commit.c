@@ -208,8 +208,8 @@ recover_outcome(Attempt *attempt, ErrorData *error)
 	const char *name = committed_table;
 
 	/*
-	 * Seeing the commit is no proof of success after a failed fsync, or if the
-	 * catalog has ignored a part of it.
+	 * Seeing the commit is no proof of success after a failed fsync, or if
+	 * the catalog has ignored a part of it.
 	 */
 	if (!attempt->intents[0].is_remote ||
 		error->sqlerrcode == ERRCODE_FEATURE_NOT_SUPPORTED)

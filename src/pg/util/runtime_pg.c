@@ -412,7 +412,7 @@ lake_run_guarded(LakeGuardedFn fn, void *arg, LakeCaughtError *error)
 	ResourceOwner outer_owner = CurrentResourceOwner;
 	uint32		holdoff = InterruptHoldoffCount;
 	uint32		cancel_holdoff = QueryCancelHoldoffCount;
-	volatile MemoryContext context = NULL;
+	volatile	MemoryContext context = NULL;
 
 	/* The current context and resource owner may be partly released. */
 	CurrentResourceOwner = NULL;

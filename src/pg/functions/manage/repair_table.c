@@ -125,7 +125,7 @@ read_updated_ms(const Repair *repair, const MetadataFile *file)
 	LakeArena  *scratch = lake_arena_create(repair->arena, "lake metadata file");
 	int64		updated_ms =
 		iceberg_last_updated_ms(format_open_file(relation->catalog->format, scratch,
-												 relation->store, file->location));
+											 relation->store, file->location));
 
 	lake_arena_destroy(scratch);
 	return updated_ms;
@@ -214,7 +214,7 @@ find_replacement(Repair *repair, const LakeSelector *as_of)
 										  as_of).snapshot;
 	if (snapshot != NULL)
 		table_check_snapshot(repair->arena, relation->store, table, snapshot,
-							   NULL);
+							 NULL);
 	known = known_table_make(relation->store, relation->server, relation->options, table);
 	placement_check(known, known_tables_list(relation->server, known_table_scope(known)));
 	if (strtoll(location_name(table->metadata_location), NULL, 10) <

@@ -21,6 +21,7 @@ static const struct
 	const char *signed_headers;
 	const char *signature;
 }			cases[] = {
+
 	{
 		"service", "GET", "https://example.amazonaws.com",
 		"", "", NULL,

@@ -82,12 +82,12 @@ static void
 directories_are_not_listed_as_files(LakeArena *arena)
 {
 	const char *xml = "\xef\xbb\xbf<EnumerationResults><Blobs>"
-		"<Blob><Name>d</Name><Properties><ResourceType>directory</ResourceType></Properties></Blob>"
-		"<Blob><Name>e</Name><Metadata><hdi_isfolder>true</hdi_isfolder></Metadata></Blob>"
-		"<BlobPrefix><Name>d%41/</Name></BlobPrefix>"
-		"<Blob><Name Encoded='true'>f%41</Name><Properties><Content-Length>0</Content-Length>"
-		"<Last-Modified>Thu, 01 Jan 1970 00:00:01 GMT</Last-Modified></Properties></Blob>"
-		"</Blobs><NextMarker/></EnumerationResults>";
+	"<Blob><Name>d</Name><Properties><ResourceType>directory</ResourceType></Properties></Blob>"
+	"<Blob><Name>e</Name><Metadata><hdi_isfolder>true</hdi_isfolder></Metadata></Blob>"
+	"<BlobPrefix><Name>d%41/</Name></BlobPrefix>"
+	"<Blob><Name Encoded='true'>f%41</Name><Properties><Content-Length>0</Content-Length>"
+	"<Last-Modified>Thu, 01 Jan 1970 00:00:01 GMT</Last-Modified></Properties></Blob>"
+	"</Blobs><NextMarker/></EnumerationResults>";
 	ListPage	page = azure_dialect.parse_list(arena, &(HttpResponse) {.body = text_as_bytes(xml)});
 
 	CHECK_INT(page.count, 2);
