@@ -38,6 +38,7 @@ typedef struct RestTable
 	LakeJson   *credentials;	/* "storage-credentials" */
 } RestTable;
 
+/* Parse a response into arena.  Throws CORRUPT if it has no location. */
 extern RestTable rest_parse_table(LakeArena *arena, LakeBytes body);
 
 /* An IcebergErrorResponse or OAuthError.  Either member can be NULL. */

@@ -11,6 +11,8 @@
 
 /* Return the binary digest of data.  Long inputs are interruptible. */
 extern LakeBytes digest_sha256(LakeArena *arena, LakeBytes data);
+
+/* Return the 16-byte MD5 digest (RFC 1321) of data. */
 extern LakeBytes digest_md5(LakeArena *arena, LakeBytes data);
 
 /* Return the 32-byte HMAC (RFC 2104) of data. */

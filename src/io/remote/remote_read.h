@@ -29,9 +29,19 @@ extern InputFile *remote_input_create(LakeArena *arena, const char *path,
 									  const ObjectHead *head);
 
 /* Operations of ObjectStoreOps. */
+
+/* Read one range into its destination, and wait for it. */
 extern void remote_read(const ReadRange *range);
+
+/*
+ * Start reading ranges, combining nearby ones into one request.  Returns a
+ * batch in arena; the ranges and their buffers must stay valid while it is in
+ * use.
+ */
 extern void *remote_read_start(StoreBackend *backend, LakeArena *arena,
 							   const ReadRange *ranges, int count);
+
+/* Wait until the batch's range at index has been read, or throw its error. */
 extern void remote_read_wait(void *batch, int index);
 
 #endif							/* LAKE_REMOTE_READ_H */

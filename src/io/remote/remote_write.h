@@ -15,12 +15,30 @@ extern bool remote_find_unsent(StoreBackend *backend, LakeArena *arena,
 							   const char *path, ObjectHead *head);
 
 /* Operations of ObjectStoreOps. */
+
+/* Begin writing a new object at path. */
 extern OutputFile *remote_create(StoreBackend *backend, LakeArena *arena,
 								 const char *path);
+
+/* Append a copy of data.  A full part is uploaded once more data follows it. */
 extern void remote_write(OutputFile *file, const void *data, size_t size);
+
+/*
+ * End a file.  A multipart upload is completed now; a smaller file is queued,
+ * and may not be stored until remote_sync().
+ */
 extern void remote_finish(OutputFile *file);
+
+/* Send the queued uploads, and wait until the given files are stored. */
 extern void remote_sync(StoreBackend *backend, OutputFile **files, size_t count);
+
+/* Cancel a file's upload and try to delete what was sent.  Does not throw. */
 extern void remote_abort(OutputFile *file);
+
+/*
+ * Cancel the files' uploads and delete what was sent.  Returns false instead
+ * of throwing if the deletion fails.
+ */
 extern bool remote_discard(StoreBackend *backend, OutputFile **files, size_t count);
 
 #endif							/* LAKE_REMOTE_WRITE_H */
