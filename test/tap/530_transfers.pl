@@ -60,12 +60,17 @@ sub exchange
 	while (defined(my $line = readline $psql->{out}))
 	{
 		chomp $line;
-		return (\@lines, 1) if $line eq 'end';
+		if ($line eq 'end')
+		{
+			# psql can report a lost connection without exiting at once.
+			last if grep { /server closed the connection/ } @lines;
+			return (\@lines, 1);
+		}
 		push @lines, $line =~ s/^psql:<stdin>:\d+: //r;
 	}
-	waitpid $psql->{pid}, 0;
-	# psql has exited, so buffered input cannot be flushed.
+	# If psql has exited, buffered input cannot be flushed.
 	{ no warnings 'io'; close $psql->{in}; }
+	waitpid $psql->{pid}, 0;
 	return (\@lines, 0);
 }
 
