@@ -24,6 +24,7 @@ import http.client
 import http.server
 import json
 import re
+import select
 import socket
 import struct
 import sys
@@ -103,6 +104,12 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def forward(self):
         """Send the request upstream, and return (status, headers, body)."""
         headers = {k: v for k, v in self.headers.items() if k.lower() not in HOP_BY_HOP_HEADERS}
+        if self.upstream.sock:
+            # An idle connection is readable only if the server has closed it.
+            idle = select.poll()
+            idle.register(self.upstream.sock, select.POLLIN)
+            if idle.poll(0):
+                self.upstream.close()
         self.upstream.request(self.command, self.path, self.body or None, headers)
         response = self.upstream.getresponse()
         return response.status, dict(response.getheaders()), response.read()
