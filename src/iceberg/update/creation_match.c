@@ -12,7 +12,7 @@
 #include "iceberg/metadata/partition_spec.h"
 #include "iceberg/metadata/properties.h"
 #include "iceberg/update/creation_match.h"
-#include "iceberg/update/field_term.h"
+#include "compute/field_term.h"
 #include "io/store.h"
 #include "table/format.h"
 

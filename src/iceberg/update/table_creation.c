@@ -16,7 +16,7 @@
 #include "iceberg/metadata/partition_spec.h"
 #include "iceberg/metadata/schema_json.h"
 #include "iceberg/metadata/snapshot.h"
-#include "iceberg/update/field_term.h"
+#include "compute/field_term.h"
 #include "iceberg/update/table_creation.h"
 #include "iceberg/update/table_update.h"
 #include "io/store.h"

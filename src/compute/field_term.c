@@ -9,7 +9,7 @@
  */
 #include "base/bytes.h"
 #include "compute/transform.h"
-#include "iceberg/update/field_term.h"
+#include "compute/field_term.h"
 #include "types/type.h"
 
 #include <string.h>
