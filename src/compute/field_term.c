@@ -8,8 +8,9 @@
  * double quote.
  */
 #include "base/bytes.h"
-#include "compute/transform.h"
 #include "compute/field_term.h"
+#include "compute/sort_order.h"
+#include "compute/transform.h"
 #include "types/type.h"
 
 #include <string.h>
@@ -316,12 +317,18 @@ parse_transform(TermParser *parser, const char *word, LakeTerm *term)
 					word);
 }
 
+/* Is the current token a word that an argument list follows? */
+static bool
+is_call(const TermParser *parser)
+{
+	return parser->kind == TOKEN_WORD &&
+		parser->next[strspn(parser->next, " \t\r\n")] == '(';
+}
+
 static void
 parse_term(TermParser *parser, LakeTerm *term)
 {
-	const char *lookahead = parser->next + strspn(parser->next, " \t\r\n");
-
-	if (parser->kind == TOKEN_WORD && *lookahead == '(')
+	if (is_call(parser))
 	{
 		const char *word = parser->text;
 
@@ -385,4 +392,57 @@ lake_terms_parse(LakeArena *arena, const LakeSchema *schema,
 	}
 	*count = (int) (terms.len / sizeof(LakeTerm));
 	return (const LakeTerm *) (const void *) terms.data;
+}
+
+/* Parses the argument list of zorder, which must end the input. */
+static const LakeTerm *
+parse_zorder(TermParser *parser, int *count)
+{
+	LakeTerm   *terms = lake_alloc_array(parser->arena, SORT_MAX_ZORDER_FIELDS,
+										 sizeof *terms);
+
+	*count = 0;
+	do
+	{
+		if (*count == SORT_MAX_ZORDER_FIELDS)
+			lake_throw(LAKE_ERROR_INVALID,
+					   "zorder in %s cannot have more than %d columns",
+					   parser->option, SORT_MAX_ZORDER_FIELDS);
+		next_token(parser);
+		parse_term(parser, &terms[(*count)++]);
+	} while (parser->punct == ',');
+	expect_punct(parser, ')');
+	if (parser->kind != TOKEN_END)
+		throw_syntax(parser);
+	return terms;
+}
+
+const LakeSortOrder *
+lake_sort_order_parse(LakeArena *arena, const LakeSchema *schema,
+					  const char *option, const char *text)
+{
+	TermParser	parser = {
+		.arena = arena,
+		.schema = schema,
+		.option = option,
+		.next = text
+	};
+	LakeSortOrder *order = lake_alloc(arena, sizeof *order);
+	const LakeTerm *terms;
+	LakeSortField *fields;
+
+	next_token(&parser);
+	order->is_zorder = is_call(&parser) && accept_keyword(&parser, "zorder");
+	terms = order->is_zorder ? parse_zorder(&parser, &order->field_count) :
+		lake_terms_parse(arena, schema, option, text, true, &order->field_count);
+	fields = lake_alloc_array(arena, (size_t) order->field_count, sizeof *fields);
+	for (int i = 0; i < order->field_count; i++)
+	{
+		fields[i].source_id = terms[i].source->id;
+		fields[i].transform = terms[i].transform;
+		fields[i].descending = terms[i].descending;
+		fields[i].nulls_first = terms[i].nulls_first;
+	}
+	order->fields = fields;
+	return order;
 }

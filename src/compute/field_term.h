@@ -4,6 +4,7 @@
 #ifndef LAKE_FIELD_TERM_H
 #define LAKE_FIELD_TERM_H
 
+#include "compute/sort_order.h"
 #include "compute/transform.h"
 #include "types/type.h"
 
@@ -27,5 +28,14 @@ extern const LakeTerm *lake_terms_parse(LakeArena *arena,
 										const LakeSchema *schema,
 										const char *option, const char *text,
 										bool ordered, int *count);
+
+/*
+ * Parses an ordered list as lake_terms_parse() does, or 'zorder(a, b, ...)'.
+ * Returns an order with id 0, in arena.  Throws INVALID, naming the option.
+ */
+extern const LakeSortOrder *lake_sort_order_parse(LakeArena *arena,
+												  const LakeSchema *schema,
+												  const char *option,
+												  const char *text);
 
 #endif							/* LAKE_FIELD_TERM_H */

@@ -11,6 +11,7 @@
 
 #include "codec/codec.h"
 #include "compute/predicate.h"
+#include "compute/sort_order.h"
 #include "compute/transform.h"
 #include "io/store.h"
 #include "table/task.h"
@@ -148,7 +149,8 @@ struct WriteOptions
 	bool		row_lineage;	/* must rewritten rows keep their row ids? */
 	const LakeSchema *schema;	/* current schema */
 	const LakePartitionSpec *spec;	/* default partition spec */
-	int32_t		sort_order_id;	/* id for sorted files; 0 is unsorted */
+	/* default sort order; NULL if there is none or it cannot be evaluated */
+	const LakeSortOrder *sort_order;
 	const char *data_directory; /* location, no trailing slash */
 	const char *metadata_directory; /* location, no trailing slash */
 

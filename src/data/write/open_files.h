@@ -5,6 +5,7 @@
 #define LAKE_OPEN_FILES_H
 
 #include "base/bytes.h"
+#include "compute/sort_order.h"
 #include "compute/transform.h"
 #include "io/store.h"
 #include "parquet/format/parquet.h"
@@ -23,6 +24,16 @@ typedef struct DataWriterOptions
 	size_t		memory_limit;	/* soft limit for open files, in bytes */
 	/* Do _row_id and _last_updated_sequence_number follow the columns? */
 	bool		row_ids;		/* preserves row lineage in v3 rewrites */
+
+	/*
+	 * If sort_order is set, rows are collected until data_writer_finish(), in
+	 * sort_memory bytes (in addition to memory_limit) and temporary files.
+	 */
+	const LakeSortOrder *sort_order;
+	size_t		sort_memory;
+	/* If set, called after each batch of sorted rows is written; may throw. */
+	void		(*sort_progress) (void *arg, uint32_t rows);
+	void	   *sort_progress_arg;
 } DataWriterOptions;
 
 /* Write state of one partition. */

@@ -7,12 +7,12 @@
 
 #include "base/json.h"
 #include "base/json_scan.h"
+#include "compute/field_term.h"
 #include "compute/transform.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/partition_spec.h"
 #include "iceberg/metadata/properties.h"
 #include "iceberg/update/creation_match.h"
-#include "compute/field_term.h"
 #include "io/store.h"
 #include "table/format.h"
 
