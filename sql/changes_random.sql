@@ -41,7 +41,8 @@ FROM (SELECT ftrelid::regclass AS rel FROM pg_foreign_table JOIN pg_class ON oid
 CREATE FOREIGN TABLE v1 (id int, n int, s text) SERVER history_server
   OPTIONS (namespace 'h', "table" 'v1', create_if_missing 'true', format_version '1');
 CREATE FOREIGN TABLE rewritten (id int, n int, s text) SERVER history_server
-  OPTIONS (namespace 'h', "table" 'rewritten', create_if_missing 'true');
+  OPTIONS (namespace 'h', "table" 'rewritten', create_if_missing 'true',
+    properties '{"write.delete.mode": "copy-on-write", "write.update.mode": "copy-on-write"}');
 CREATE FOREIGN TABLE merged (id int, n int, s text) SERVER history_server
   OPTIONS (namespace 'h', "table" 'merged', create_if_missing 'true',
     properties '{"write.delete.mode": "merge-on-read", "write.update.mode": "merge-on-read"}');

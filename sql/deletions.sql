@@ -1,5 +1,6 @@
 -- The deletion queue: lake.process_deletions, its path and privilege checks,
 -- and lake.claim_catalog.
+DELETE FROM lake.deletion_queue;  -- metadata files of earlier tests
 \getenv work LAKE_WORK
 \set VERBOSITY terse
 -- An autovacuum worker's snapshot would delay deletions.

@@ -1,5 +1,6 @@
 -- lake.drop_table, with and without purge: its effect on the catalog and on
 -- files, and the privileges it requires.
+DELETE FROM lake.deletion_queue;  -- metadata files of earlier tests
 \getenv work LAKE_WORK
 \getenv srcdir PG_ABS_SRCDIR
 \i :srcdir/sql/include/stop_autovacuum.psql
@@ -24,7 +25,9 @@ END $$;
 CREATE FUNCTION make(name text, properties text = '{}') RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
   EXECUTE format('CREATE FOREIGN TABLE %I (id int, v int) SERVER trash OPTIONS (namespace ''t'', "table" %1$L,
-    create_if_missing ''true'', properties %L, location %L)', name, properties, dir || '/t/' || name) FROM trash;
+    create_if_missing ''true'', properties %L, location %L)', name,
+    '{"write.delete.mode": "copy-on-write", "write.update.mode": "copy-on-write", "write.metadata.previous-versions-max": "100",
+      "write.metadata.delete-after-commit.enabled": "false"}' || properties::jsonb, dir || '/t/' || name) FROM trash;
 END $$;
 CREATE PROCEDURE fill(name text) LANGUAGE plpgsql AS $$
 BEGIN

@@ -1,5 +1,6 @@
 -- Snapshot expiration, cleanup of old metadata files and orphan file removal.
 -- Only unreferenced files may be queued for deletion.
+DELETE FROM lake.deletion_queue;  -- metadata files of earlier tests
 \getenv work LAKE_WORK
 \getenv srcdir PG_ABS_SRCDIR
 \i :srcdir/sql/include/stop_autovacuum.psql
@@ -21,7 +22,9 @@ END $$;
 CREATE FUNCTION make(name text, properties text = '{}') RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
   EXECUTE format('CREATE FOREIGN TABLE %I (id int, v int) SERVER old OPTIONS (namespace ''t'', "table" %1$L,
-    create_if_missing ''true'', properties %L, location %L)', name, properties, dir || '/t/' || name) FROM old;
+    create_if_missing ''true'', properties %L, location %L)', name,
+    '{"write.delete.mode": "copy-on-write", "write.update.mode": "copy-on-write", "write.metadata.previous-versions-max": "100",
+      "write.metadata.delete-after-commit.enabled": "false"}' || properties::jsonb, dir || '/t/' || name) FROM old;
 END $$;
 \echo == metadata files that drop out of the metadata log
 SELECT make('logged', '{"write.metadata.previous-versions-max": "2"}');

@@ -1,6 +1,7 @@
 -- Writing to tables in a file catalog.  A transaction can modify only one of
 -- them.
 \getenv lake LAKE_DIR
+DELETE FROM lake.deletion_queue;  -- metadata files of earlier tests
 \getenv work LAKE_WORK
 \! mkdir -m 777 "$LAKE_WORK/files" && cp -r "$LAKE_DIR/shop" "$LAKE_DIR/py" "$LAKE_WORK/files"
 \! chmod -R a+rwX "$LAKE_WORK/files"

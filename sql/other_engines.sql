@@ -214,6 +214,8 @@ INSERT INTO by_hand VALUES (7) RETURNING *;
 
 \echo == columns of type unknown
 CALL make('unknowns', 'absent int, id int, p pair, n numeric(4,1)', $$, format_version '3', partition_by 'p.y'$$);
+CALL edit('unknowns', '{properties,write.delete.mode}', '"copy-on-write"');
+CALL edit('unknowns', '{properties,write.update.mode}', '"copy-on-write"');
 CALL edit('unknowns', '{schemas,0,fields,0,type}', '"unknown"');
 CALL edit('unknowns', '{schemas,0,fields,2,type,fields,0,type}', '"unknown"');
 DROP FOREIGN TABLE unknowns;

@@ -147,7 +147,8 @@ COMMIT;
 SELECT id, t, file, _spec_id FROM places;
 -- version 3: rows that were updated keep their ids
 CREATE FOREIGN TABLE v3 (id bigint NOT NULL, t text) SERVER own_server
-  OPTIONS (namespace 'own', "table" 'v3', create_if_missing 'true', format_version '3');
+  OPTIONS (namespace 'own', "table" 'v3', create_if_missing 'true', format_version '3',
+    properties '{"write.delete.mode": "copy-on-write", "write.update.mode": "copy-on-write"}');
 CREATE FOREIGN TABLE numbered3 (id bigint, t text, _file text, _pos bigint, _spec_id int, _row_id bigint,
   _last_updated_sequence_number bigint) SERVER own_server OPTIONS (namespace 'own', "table" 'v3');
 INSERT INTO v3 VALUES (1, 'a'), (2, 'b'), (3, 'c');

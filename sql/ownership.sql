@@ -1,4 +1,5 @@
 -- Files are deleted only if they belong to one table alone.
+DELETE FROM lake.deletion_queue;  -- metadata files of earlier tests
 \getenv work LAKE_WORK
 \set here :work '/ownership'
 \set regression_database :DBNAME

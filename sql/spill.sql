@@ -8,7 +8,8 @@ CREATE SCHEMA spill;
 SET search_path = spill, rnd, public;
 \set SHOW_CONTEXT never
 SET lakefdw.write_memory = '1MB';
-CREATE FOREIGN TABLE v2 (id bigint, n int, s text) SERVER spill_server OPTIONS (namespace 'spill', "table" 'v2', create_if_missing 'true');
+CREATE FOREIGN TABLE v2 (id bigint, n int, s text) SERVER spill_server OPTIONS (namespace 'spill', "table" 'v2', create_if_missing 'true',
+    properties '{"write.delete.mode": "copy-on-write", "write.update.mode": "copy-on-write"}');
 CREATE FOREIGN TABLE v2_merge (id bigint, n int, s text) SERVER spill_server OPTIONS (namespace 'spill', "table" 'v2_merge', create_if_missing 'true',
   properties '{"write.delete.mode": "merge-on-read", "write.update.mode": "merge-on-read"}');
 CREATE FOREIGN TABLE v3 (id bigint, n int, s text) SERVER spill_server OPTIONS (namespace 'spill', "table" 'v3', create_if_missing 'true',

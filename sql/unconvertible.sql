@@ -14,7 +14,8 @@ CREATE TYPE raw_pair AS (a int, b bytea);
 CREATE DOMAIN small AS int CHECK (VALUE < 100);
 CREATE FOREIGN TABLE wide (v int, d int, da int[], s text, c text, m numeric(9,2), ts timestamp, a int[], p wide_pair, j wide_pair,
   id int, n int) SERVER unconvertible
-  OPTIONS (namespace 'unconvertible', "table" 't', create_if_missing 'true');
+  OPTIONS (namespace 'unconvertible', "table" 't', create_if_missing 'true',
+    properties '{"write.delete.mode": "copy-on-write", "write.update.mode": "copy-on-write"}');
 CREATE FOREIGN TABLE raw (s bytea, j raw_pair, id int) SERVER unconvertible OPTIONS (namespace 'unconvertible', "table" 't');
 CREATE FOREIGN TABLE t (v smallint NOT NULL, d small, da small[], s text NOT NULL, c varchar(2), m numeric(3,1) NOT NULL, ts timestamp(0),
   a smallint[] NOT NULL, p pair NOT NULL, j jsonb NOT NULL, id int, n int CHECK (n < 50)) SERVER unconvertible OPTIONS (namespace 'unconvertible', "table" 't');

@@ -12,7 +12,8 @@ CREATE TYPE tree AS (n int, secret text, one leaf, many leaf[]);
 CREATE TYPE some_leaf AS (a int);
 CREATE TYPE some_tree AS (many some_leaf[], one some_leaf, n int);
 CREATE FOREIGN TABLE wide (id int, x tree) SERVER undeclared_fields
-  OPTIONS (namespace 'undeclared_fields', "table" 't', create_if_missing 'true');
+  OPTIONS (namespace 'undeclared_fields', "table" 't', create_if_missing 'true',
+    properties '{"write.delete.mode": "copy-on-write", "write.update.mode": "copy-on-write"}');
 CREATE FOREIGN TABLE t (id int, x some_tree) SERVER undeclared_fields OPTIONS (namespace 'undeclared_fields', "table" 't');
 CREATE FOREIGN TABLE stored (id int, x jsonb) SERVER undeclared_fields OPTIONS (namespace 'undeclared_fields', "table" 't');
 INSERT INTO wide VALUES (1, (1, 's', ('h', 1), ARRAY[('e1', 1), NULL, ('e2', 2)]::leaf[])), (2, NULL);

@@ -29,6 +29,24 @@
 /* The format version that added column defaults and several types. */
 #define NEW_TYPES_VERSION	3
 
+/*
+ * The properties of a new table, unless its definition sets them.  Iceberg's own
+ * defaults suit a few large commits, not many small ones.
+ */
+static const struct
+{
+	const char *pair[2];		/* key and value */
+	int			min_version;	/* first format version that supports it */
+}			defaults[] = {
+
+	{{"write.parquet.compression-codec", "zstd"}, 1},
+	{{"write.delete.mode", "merge-on-read"}, 2},
+	{{"write.update.mode", "merge-on-read"}, 2},
+	{{"write.merge.mode", "merge-on-read"}, 2},
+	{{"write.metadata.delete-after-commit.enabled", "true"}, 1},
+	{{"write.metadata.previous-versions-max", "10"}, 1}
+};
+
 typedef struct Creator
 {
 	LakeArena  *arena;
@@ -282,17 +300,30 @@ sort_order_to_json(LakeArena *arena, const Creator *creator)
 	return order;
 }
 
+static bool
+has_property(const TableCreation *creation, const char *key)
+{
+	for (int i = 0; i < creation->property_count; i++)
+	{
+		if (strcmp(creation->properties[2 * i], key) == 0)
+			return true;
+	}
+	return false;
+}
+
 static void
 add_properties(TableUpdates *updates, const TableCreation *creation)
 {
-	/* Without this property, writers would fall back to gzip. */
-	static const char *const codec[] = {"write.parquet.compression-codec", "zstd"};
-	bool		has_codec = false;
+	const char *pairs[2 * (sizeof defaults / sizeof *defaults)];
+	int			count = 0;
 
-	for (int i = 0; i < creation->property_count; i++)
-		has_codec |= strcmp(creation->properties[2 * i], codec[0]) == 0;
-	if (!has_codec)
-		updates_change_properties(updates, codec, 1);
+	for (size_t i = 0; i < sizeof defaults / sizeof *defaults; i++)
+	{
+		if (creation->format_version >= defaults[i].min_version &&
+			!has_property(creation, defaults[i].pair[0]))
+			memcpy(&pairs[2 * count++], defaults[i].pair, sizeof defaults[i].pair);
+	}
+	updates_change_properties(updates, pairs, count);
 	updates_change_properties(updates, creation->properties, creation->property_count);
 }
 

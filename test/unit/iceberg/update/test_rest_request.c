@@ -117,6 +117,12 @@ expiration_requires_unchanged_refs(LakeArena *arena)
 				 lake_apply(lake, updates));
 }
 
+#define PROPERTIES "'write.parquet.compression-codec':'zstd'," \
+	"'write.delete.mode':'merge-on-read','write.update.mode':'merge-on-read'," \
+	"'write.merge.mode':'merge-on-read'," \
+	"'write.metadata.delete-after-commit.enabled':'true'," \
+	"'write.metadata.previous-versions-max':'10'"
+
 static void
 creation_has_two_forms(LakeArena *arena)
 {
@@ -133,7 +139,7 @@ creation_has_two_forms(LakeArena *arena)
 	CHECK_STRING(show(arena, rest_create_request(arena, "t", updates, true)),
 				 "{'name':'t','location':'/t','schema':" SCHEMA ",'partition-spec':" SPEC
 				 ",'write-order':" ORDER ",'stage-create':true,'properties':"
-				 "{'format-version':'3','write.parquet.compression-codec':'zstd'}}");
+				 "{'format-version':'3'," PROPERTIES "}}");
 	CHECK_STRING(request_member(arena, updates, "requirements"),
 				 "[{'type':'assert-create'}]");
 	CHECK_STRING(request_member(arena, updates, "updates"),
@@ -147,7 +153,7 @@ creation_has_two_forms(LakeArena *arena)
 							 "{'action':'add-sort-order','sort-order':" ORDER "},"
 							 "{'action':'set-default-sort-order','sort-order-id':-1},"
 							 "{'action':'set-properties','updates':"
-							 "{'write.parquet.compression-codec':'zstd'}}]", table->uuid));
+							 "{" PROPERTIES "}}]", table->uuid));
 
 	creation.location = NULL;
 	updates = iceberg_create(arena, &creation);

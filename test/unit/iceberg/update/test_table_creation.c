@@ -239,7 +239,7 @@ each_version_has_its_members(LakeArena *arena)
 }
 
 static void
-properties_are_stored_and_codec_defaults_to_zstd(LakeArena *arena)
+properties_override_the_defaults(LakeArena *arena)
 {
 	static const char *const pairs[] = {"a\"b", "1", "c", ""};
 	static const char *const codec[] = {
@@ -253,12 +253,20 @@ properties_are_stored_and_codec_defaults_to_zstd(LakeArena *arena)
 	(void) create(arena, creation, &text);
 	CHECK_STRING(member(arena, text, "properties"),
 				 "{\"write.parquet.compression-codec\":\"zstd\","
+				 "\"write.delete.mode\":\"merge-on-read\","
+				 "\"write.update.mode\":\"merge-on-read\","
+				 "\"write.merge.mode\":\"merge-on-read\","
+				 "\"write.metadata.delete-after-commit.enabled\":\"true\","
+				 "\"write.metadata.previous-versions-max\":\"10\","
 				 "\"a\\\"b\":\"1\",\"c\":\"\"}");
 	creation.property_count = 1;
 	creation.properties = codec;
+	creation.format_version = 1;	/* which has no delete files */
 	(void) create(arena, creation, &text);
 	CHECK_STRING(member(arena, text, "properties"),
-				 "{\"write.parquet.compression-codec\":\"snappy\"}");
+				 "{\"write.metadata.delete-after-commit.enabled\":\"true\","
+				 "\"write.metadata.previous-versions-max\":\"10\","
+				 "\"write.parquet.compression-codec\":\"snappy\"}");
 }
 
 static void
@@ -475,7 +483,7 @@ excessive_nesting_is_rejected(LakeArena *arena)
 static const UnitTest tests[] = {
 	UNIT(siblings_get_ids_before_nested_fields),
 	UNIT(each_version_has_its_members),
-	UNIT(properties_are_stored_and_codec_defaults_to_zstd),
+	UNIT(properties_override_the_defaults),
 	UNIT(properties_control_metadata_path_and_codec),
 	UNIT(partition_field_names_match_java),
 	UNIT(transforms_have_several_spellings),
