@@ -190,6 +190,17 @@ SELECT lakefdw_mark_rules();
 DROP FUNCTION lakefdw_mark_rules();
 
 --
+-- Reverting a commit, and overwriting rows
+--
+
+CREATE FUNCTION revert_snapshot(rel regclass, snapshot_id bigint,
+    OUT reverted_snapshot_id bigint, OUT rows_removed bigint, OUT rows_restored bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_revert_snapshot'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION revert_snapshot(regclass, bigint) IS
+  'undo one commit to a lake table, keeping all later ones';
+
+--
 -- Table identity and checks of DDL
 --
 

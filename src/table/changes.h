@@ -84,9 +84,29 @@ typedef struct ChangeRead
 	bool		is_truncate;	/* TRUNCATE? (used in messages) */
 } ChangeRead;
 
+/* The summary entry in which a revert records the snapshot that it undoes */
+#define SUMMARY_REVERTED_ID "lakefdw.reverted-snapshot-id"
+
+/* The purpose of a change, where it matters.  All zero for ordinary writes. */
+typedef struct ChangeIntent
+{
+	/*
+	 * The decimal id of the snapshot that is undone, or NULL.  A concurrent
+	 * commit with the same SUMMARY_REVERTED_ID is a conflict.
+	 */
+	const char *reverted_id;
+
+	/*
+	 * Do the added files replace all data files of their partitions?  Those
+	 * are listed as removed, and a concurrently added one is a conflict.
+	 */
+	bool		replaces_partitions;
+} ChangeIntent;
+
 /* File changes to be committed as one snapshot. */
 typedef struct ChangeSet
 {
+	ChangeIntent intent;
 	int			added_count;
 	const WrittenFile *const *added;	/* data and delete files */
 	int			removed_count;

@@ -40,6 +40,25 @@ def bench_rollback(server):
         raise SystemExit("%d rows after the rollbacks" % rows)
 
 
+def bench_revert(server, rows=2000000):
+    """Compares reverts, including their commits, with the original INSERT."""
+    def revert(depth):
+        snapshot = server.run(
+            "SELECT snapshot_id FROM lake.ancestors_of('undone')")[1][depth][0]
+        return wall(lambda: server.run(
+            "SELECT lake.revert_snapshot('undone', %d)" % snapshot))
+
+    create(server, "undone")
+    load = wall(lambda: server.run(
+        "INSERT INTO undone SELECT generate_series(1, %d), 1" % rows))
+    line("revert an untouched append", "%.2fx the INSERT" % (revert(0) / load))
+    line("revert its removal", "%.2fx the INSERT" % (revert(0) / load))
+    server.run("UPDATE undone SET p = p")
+    line("revert after a rewrite", "%.2fx the INSERT" % (revert(1) / load))
+    if server.run("SELECT count(*) FROM undone")[1][0][0] != 0:
+        raise SystemExit("rows are left after the reverts")
+
+
 def bench_expiry(server):
     """Expires all snapshots but the last, which references no live data file.
     """
@@ -108,6 +127,7 @@ def measure(server):
     server.run("SELECT pg_reload_conf()")
     test_fsync(server)
     bench_rollback(server)
+    bench_revert(server)
     bench_expiry(server)
     server.run("ALTER SYSTEM RESET fsync")
     server.run("SELECT pg_reload_conf()")

@@ -127,6 +127,7 @@ SET application_name = 'backfill';
 INSERT INTO bank.prices VALUES (1, 1000), (2, 2000), (4, 4000);
 SET application_name = 'shop';
 INSERT INTO bank.prices VALUES (5, 50);
+UPDATE bank.prices SET price = 33 WHERE item = 3;
 RESET application_name;
 SELECT lake.history_graph('bank.prices');
 \echo '   ... which rows did the backfill change, and what else would a rollback undo?'
@@ -135,11 +136,9 @@ WHERE summary->>'lakefdw.application-name' = 'backfill' \gset
 SELECT c._change_type, (c."row").* FROM lake.changes(NULL::bank.prices, :before, :bad) c;
 SELECT snapshot_id, operation, rows_added FROM lake.preview_rollback('bank.prices', :before);
 \echo
-\echo '== 16. In one transaction, roll back the backfill and cherry-pick the later commit'
-SELECT snapshot_id AS good FROM lake.snapshots('bank.prices') WHERE summary->>'lakefdw.application-name' = 'shop' \gset
+\echo '== 16. Revert only the backfill, keeping the later INSERT and UPDATE, and check before COMMIT'
 BEGIN;
-SELECT * FROM lake.rollback_to_snapshot('bank.prices', :before);
-SELECT * FROM lake.cherrypick_snapshot('bank.prices', :good);
+SELECT * FROM lake.revert_snapshot('bank.prices', :bad);
 SELECT * FROM bank.prices ORDER BY item;
 COMMIT;
 \echo

@@ -270,6 +270,27 @@ check_snapshot(const ConflictCheck *check, const LakeSnapshot *snapshot,
 	return conflict;
 }
 
+/* Two reverts that only restore rows have no file in common to conflict on. */
+static const Conflict *
+find_same_revert(const ConflictCheck *check)
+{
+	const char *id = check->changes->intent.reverted_id;
+
+	for (int i = 0; id != NULL && i < check->snapshot_count; i++)
+	{
+		const SnapshotInfo *info =
+			snapshot_info_read(check->scratch,
+							   snapshot_find_text(check->head, check->snapshots[i]->id));
+		const char *other = snapshot_summary_value(info, SUMMARY_REVERTED_ID);
+
+		lake_check_interrupts();
+		if (other != NULL && strcmp(other, id) == 0)
+			return conflict_make(check->arena, CONFLICT_HISTORY,
+								 "A concurrent commit has reverted the same snapshot.");
+	}
+	return NULL;
+}
+
 static const Conflict *
 check_snapshots(const ConflictCheck *check)
 {
@@ -313,7 +334,9 @@ conflict_find(const LakeCommit *commit)
 		conflict = ancestry_conflict(&check);
 	else
 	{
-		conflict = check_snapshots(&check);
+		conflict = find_same_revert(&check);
+		if (conflict == NULL)
+			conflict = check_snapshots(&check);
 		if (conflict == NULL && check.head->format_version > 1)
 			conflict = conflict_find_deletes(&check);
 	}

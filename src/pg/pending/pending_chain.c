@@ -41,9 +41,9 @@
 
 /* Returns our snapshot summary entries, as *count pairs of key and value. */
 static const char *const *
-make_summary(const char *wap_id, int *count)
+make_summary(const ChangeSet *changes, const char *wap_id, int *count)
 {
-	const char **pairs = palloc_array(const char *, 8);
+	const char **pairs = palloc_array(const char *, 10);
 	const char *application = application_name == NULL ? "" :
 		application_name;
 	int			size = 0;
@@ -58,7 +58,12 @@ make_summary(const char *wap_id, int *count)
 		pairs[size++] = "lakefdw.application-name";
 		pairs[size++] = name_to_lake(application);
 	}
-	if (wap_id != NULL)
+	if (changes != NULL && changes->intent.reverted_id != NULL)
+	{
+		pairs[size++] = SUMMARY_REVERTED_ID;
+		pairs[size++] = changes->intent.reverted_id;
+	}
+	if (changes != NULL && wap_id != NULL)
 	{
 		pairs[size++] = "wap.id";
 		pairs[size++] = name_to_lake(wap_id);
@@ -75,7 +80,7 @@ pending_commit_options(PendingTable *table, const ChangeSet *changes)
 
 	options->store = table->relation->store;
 	options->changes = changes;
-	options->summary = make_summary(changes == NULL ? NULL : table->wap_id,
+	options->summary = make_summary(changes, table->wap_id,
 									&options->summary_count);
 	options->file_prefix = pending_make_prefix();
 	options->table_uuid = table->relation->table->uuid;

@@ -347,6 +347,10 @@ pending_describe_reads(const PendingTable *table, LakeArena *arena,
 		reads[i].is_truncate = table->reads[i].use == PENDING_TRUNCATE;
 		if (reads[i].is_truncate)
 			reads[i].isolation = CHANGE_SERIALIZABLE;
+		/* These choose their rows by other means than a filter. */
+		if (table->extent.intent.reverted_id != NULL ||
+			table->extent.intent.replaces_partitions)
+			reads[i].isolation = CHANGE_SNAPSHOT;
 		reads[i].filter = table->reads[i].filter;
 	}
 	changes->read_count = table->extent.reads;
@@ -393,6 +397,7 @@ pending_changes(PendingTable *table)
 	changes->base_snapshot_id = base == NULL ? -1 : base->id;
 	changes->base_sequence_number = base == NULL ? 0 : base->sequence_number;
 	changes->removes_all = table->extent.is_truncated;
+	changes->intent = table->extent.intent;
 	change_files(&builder);
 	write_rows(&builder);
 	if (builder.writer != NULL)

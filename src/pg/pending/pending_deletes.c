@@ -6,8 +6,10 @@
  */
 #include "postgres.h"
 
+#include "miscadmin.h"
 #include "port/pg_bitutils.h"
 
+#include "base/roaring/bitmap.h"
 #include "compute/transform.h"
 #include "pg/pending/pending_deletes.h"
 #include "pg/pending/pending_files.h"
@@ -151,6 +153,30 @@ pending_delete_row(PendingTable *table, RowNumber number)
 		return false;
 	table->deletes[table->extent.deletes++] = number;
 	return true;
+}
+
+void
+pending_delete_positions(PendingTable *table, const ScanTask *task,
+						 const LakeBitmap *positions)
+{
+	RegisteredFile *file;
+	uint64_t	chunk[1024];
+	uint64_t	next = 0;
+	size_t		count;
+
+	pending_begin_operation(table);
+	file = pending_registered_file(table, pending_register_task(table, task));
+	check_deletable(file);
+	reserve_delete(table);
+	/* This one entry makes a rollback clear all of the bits. */
+	table->deletes[table->extent.deletes++] = file->file.first | PENDING_WHOLE_FILE;
+	while ((count = bitmap_list(positions, next, chunk, lengthof(chunk))) > 0)
+	{
+		CHECK_FOR_INTERRUPTS();
+		for (size_t i = 0; i < count; i++)
+			(void) set_bit(table, &file->deleted, &file->word_count, chunk[i]);
+		next = chunk[count - 1] + 1;
+	}
 }
 
 uint64

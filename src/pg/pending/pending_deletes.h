@@ -20,6 +20,13 @@ extern bool pending_delete_row(PendingTable *table, RowNumber number);
 extern uint64 pending_delete_file(PendingTable *table, const ScanTask *task);
 
 /*
+ * Deletes a set of rows from a committed file, using one bit of memory per row.
+ * Scans cannot see the result correctly, so the current command must end the log.
+ */
+extern void pending_delete_positions(PendingTable *table, const ScanTask *task,
+									 const LakeBitmap *positions);
+
+/*
  * Undoes a delete that the caller has just removed from the end of the log.
  */
 extern void pending_undelete(PendingTable *table, RowNumber number);

@@ -126,6 +126,16 @@ pending_add_read(PendingTable *table, PendingUse use, const Predicate *filter)
 }
 
 void
+pending_set_intent(PendingTable *table, const ChangeIntent *intent)
+{
+	pending_begin_operation(table);
+	table->extent.intent = *intent;
+	if (intent->reverted_id != NULL)
+		table->extent.intent.reverted_id =
+			MemoryContextStrdup(table->context, intent->reverted_id);
+}
+
+void
 pending_defer(PendingTable *table, void (*fn) (void *arg), void *arg)
 {
 	pending_begin_operation(table);

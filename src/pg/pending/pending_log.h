@@ -31,6 +31,13 @@ extern void pending_add_read(PendingTable *table, PendingUse use,
 							 const Predicate *filter);
 
 /*
+ * Makes the log a revert or a partition overwrite.  intent is copied.  The log
+ * must hold no unrelated changes, and the caller must end it with
+ * pending_end_log() before anything else uses it.
+ */
+extern void pending_set_intent(PendingTable *table, const ChangeIntent *intent);
+
+/*
  * Defers work, such as completing updated rows, until the next
  * pending_flush_rows(), which precedes any later command's use of the log.
  * fn(arg) is not called if the current subtransaction rolls back first.  It

@@ -113,6 +113,7 @@ typedef struct PendingExtent
 	int			truncated_files;
 	bool		is_pinned;
 	bool		is_locked;		/* must the base still be current at commit? */
+	ChangeIntent intent;		/* see pending_set_intent() */
 } PendingExtent;
 
 /* One command's part of the log */

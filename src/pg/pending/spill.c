@@ -175,6 +175,15 @@ pending_spill(PendingTable *table)
 	move_rows(table, first, NULL);
 }
 
+void
+pending_write_vectors(PendingTable *table, const LakeVector *const *columns,
+					  const uint32 *selection, uint32 count)
+{
+	begin_writer(table);
+	table->writer_cid = current_cid(table);
+	data_writer_write(table->writer, columns, selection, count);
+}
+
 /* Removes the deletes of buffered rows from first on, after a spill. */
 static void
 forget_deletes(PendingTable *table, uint64 first)

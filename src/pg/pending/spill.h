@@ -11,6 +11,15 @@
 /* Spills the current command's rows if the buffer has grown too large. */
 extern void pending_spill(PendingTable *table);
 
+/*
+ * Inserts count selected rows without buffering them.  columns has one vector
+ * per field of pending_row_schema().  The log must hold no rows of earlier
+ * commands, and pending_add_read() must have been called for this one.
+ */
+extern void pending_write_vectors(PendingTable *table,
+								  const LakeVector *const *columns,
+								  const uint32 *selection, uint32 count);
+
 /* Spills earlier commands' rows, if needed, before a new command begins. */
 extern void pending_spill_previous(PendingTable *table);
 

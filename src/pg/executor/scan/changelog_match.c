@@ -62,7 +62,7 @@ typedef struct MatchSide
 typedef struct MatchPass
 {
 	ChangeMatching *matching;
-	bool		by_identifier;	/* is this the second pass? */
+	bool		is_selective;	/* read only the "single" rows? */
 	int			field_count;
 	const LakeField **fields;
 	const LakeVector **vectors;
@@ -93,7 +93,7 @@ record_row(MatchPass *pass, const MatchRowLocation *place, bool is_matched)
 {
 	if (!is_matched)
 		add_position(pass, &pass->unmatched[place->file], place->position);
-	else if (pass->by_identifier)
+	else if (pass->is_selective)
 		add_position(pass, &pass->matched[place->file], place->position);
 }
 
@@ -244,11 +244,11 @@ begin_source(MatchPass *pass, int set)
 		const ChangeSource *source = &matching->sources[side->next_source++];
 
 		if (source->file->is_added != set ||
-			(pass->by_identifier && source->single == NULL))
+			(pass->is_selective && source->single == NULL))
 			continue;
 		side->source = side->next_source - 1;
 		task_reader_begin(side->reader, source->file->task);
-		if (pass->by_identifier)
+		if (pass->is_selective)
 			task_reader_select(side->reader, source->single);
 		else if (source->file->other != NULL)
 			task_difference_apply(side->difference, side->reader,
@@ -324,30 +324,29 @@ create_side(MatchPass *pass, int set)
 	side->source = -1;
 	side->reader = scan_reader_create(arena, matching->relation, pass->fields,
 									  pass->field_count,
-									  pass->by_identifier ? NULL :
+									  pass->is_selective ? NULL :
 									  matching->predicate);
 	side->difference = scan_difference_create(arena, matching->relation);
 }
 
 /*
  * Chooses the fields to compare: the identifier columns in the second pass,
- * and otherwise all declared columns except metadata columns.
+ * and otherwise all declared columns except metadata columns.  Returns their count.
  */
-static void
-choose_fields(MatchPass *pass)
+static int
+choose_fields(const ChangeMatching *matching, bool by_identifier,
+			  const LakeField **fields)
 {
-	const ChangeMatching *matching = pass->matching;
 	const LakeRelation *relation = matching->relation;
+	int			count = 0;
 
-	pass->fields = palloc(sizeof *pass->fields *
-						  (relation->column_count + 1));
 	for (int i = 0; i < relation->column_count; i++)
 	{
 		const LakeField *field = relation->columns[i].field;
 		bool		is_wanted = field != NULL &&
 			field->id <= LAKE_MAX_USER_FIELD_ID;
 
-		for (int j = 0; pass->by_identifier && is_wanted; j++)
+		for (int j = 0; by_identifier && is_wanted; j++)
 		{
 			if (j == matching->identifier_count)
 				is_wanted = false;
@@ -355,8 +354,9 @@ choose_fields(MatchPass *pass)
 				break;
 		}
 		if (is_wanted)
-			pass->fields[pass->field_count++] = field;
+			fields[count++] = field;
 	}
+	return count;
 }
 
 /*
@@ -372,7 +372,6 @@ run_pass(MatchPass *pass)
 	MatchRowLocation place;
 	int			set;
 
-	choose_fields(pass);
 	pass->vectors = palloc(sizeof *pass->vectors * (pass->field_count + 1));
 	pass->digester = row_digester_create(arena, pass->field_count);
 	pass->waiting = row_match_create(arena, get_hash_memory_limit());
@@ -399,7 +398,8 @@ run_pass(MatchPass *pass)
  * result bitmaps of the returned struct remain valid.
  */
 static MatchPass *
-make_pass(ChangeMatching *matching, bool by_identifier)
+make_pass(ChangeMatching *matching, bool is_selective,
+		  const LakeField **fields, int count)
 {
 	MatchPass  *pass = palloc0(sizeof *pass);
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext,
@@ -408,7 +408,9 @@ make_pass(ChangeMatching *matching, bool by_identifier)
 	MemoryContext old_context;
 
 	pass->matching = matching;
-	pass->by_identifier = by_identifier;
+	pass->is_selective = is_selective;
+	pass->fields = fields;
+	pass->field_count = count;
 	pass->matched = palloc0(sizeof *pass->matched * matching->source_count);
 	pass->unmatched = palloc0(sizeof *pass->unmatched * matching->source_count);
 	old_context = MemoryContextSwitchTo(context);
@@ -419,19 +421,28 @@ make_pass(ChangeMatching *matching, bool by_identifier)
 }
 
 void
-changelog_match(ChangeMatching *matching)
+changelog_match_fields(ChangeMatching *matching, const LakeField **fields, int count)
 {
-	const MatchPass *pass = make_pass(matching, false);
+	const MatchPass *pass = make_pass(matching, true, fields, count);
 
-	matching->rows += pass->sides[0].rows + pass->sides[1].rows;
-	for (int i = 0; i < matching->source_count; i++)
-		matching->sources[i].single = pass->unmatched[i];
-	if (matching->identifier_count == 0)
-		return;
-	pass = make_pass(matching, true);
 	for (int i = 0; i < matching->source_count; i++)
 	{
 		matching->sources[i].single = pass->unmatched[i];
 		matching->sources[i].updated = pass->matched[i];
 	}
+}
+
+void
+changelog_match(ChangeMatching *matching)
+{
+	const LakeField **fields = palloc(sizeof *fields *
+									  (matching->relation->column_count + 1));
+	const MatchPass *pass = make_pass(matching, false, fields,
+									  choose_fields(matching, false, fields));
+
+	matching->rows += pass->sides[0].rows + pass->sides[1].rows;
+	for (int i = 0; i < matching->source_count; i++)
+		matching->sources[i].single = pass->unmatched[i];
+	if (matching->identifier_count > 0)
+		changelog_match_fields(matching, fields, choose_fields(matching, true, fields));
 }
