@@ -25,7 +25,7 @@ LAYERS = """
     codec | io io/local io/http io/cache io/aws io/remote io/s3 io/azure io/gcs | compute
     avro | parquet/format parquet/encoding parquet/read parquet/write
     table
-    data/write data/read
+    data/sort data/write data/read
     iceberg/metadata iceberg/manifest iceberg/update iceberg/scan
     iceberg/inspect | iceberg/maintenance iceberg/commit
     iceberg

@@ -3,12 +3,16 @@
  *
  * Each partition has at most one open file.  Incoming rows are grouped by
  * partition, and each group is written in one call.
+ *
+ * With a sort order, the groups go to a sorter instead.  The files are then
+ * written at the end, one partition after another.
  */
 #include "base/bytes.h"
 #include "base/key_set.h"
 #include "base/roaring/bitmap.h"
 #include "compute/partition_key.h"
 #include "compute/transform.h"
+#include "data/sort/row_sorter.h"
 #include "data/write/data_writer.h"
 #include "data/write/open_files.h"
 #include "data/write/parquet_fields.h"
@@ -29,6 +33,7 @@ struct DataWriter
 	LakeType	row;			/* a struct of the incoming columns */
 	const ParquetField *root;	/* its children are the columns */
 	OpenFiles	files;
+	RowSorter  *sorter;			/* NULL if rows are written as they arrive */
 	KeySet	   *keys;			/* maps partition keys to numbers */
 	/* state for the current batch */
 	LakeArena  *scratch;
@@ -95,6 +100,13 @@ data_writer_create(LakeArena *arena, const DataWriterOptions *options)
 	writer->no_values = all_null(arena, write->spec);
 	if (!partition_spec_is_unpartitioned(write->spec))
 		writer->rows = partition_rows_create(arena, schema, write->spec);
+	if (options->sort_order != NULL)
+	{
+		LakeSchema	columns = {.field_count = count,.fields = fields};
+
+		writer->sorter = row_sorter_create(arena, &columns, options->sort_order,
+										   options->sort_memory);
+	}
 	return writer;
 }
 
@@ -119,6 +131,12 @@ size_t
 data_writer_held_bytes(const DataWriter *writer)
 {
 	return writer->files.held;
+}
+
+bool
+data_writer_has_spilled(const DataWriter *writer)
+{
+	return writer->sorter != NULL && row_sorter_has_spilled(writer->sorter);
 }
 
 /* Returns the state for a partition tuple, creating it if needed. */
@@ -219,6 +237,18 @@ take_rows(WriterPartition *partition)
 	return count;
 }
 
+/* Passes rows of the current batch to the sorter or the partition's file. */
+static void
+write_rows(DataWriter *writer, WriterPartition *partition,
+		   const LakeVector *const *columns, const uint32_t *selection,
+		   uint32_t count)
+{
+	if (writer->sorter != NULL)
+		row_sorter_add(writer->sorter, partition->number, columns, selection, count);
+	else
+		open_files_write(&writer->files, partition, writer->columns, selection, count);
+}
+
 /*
  * Partitions and writes up to BATCH_MAX_ROWS rows.  If selection is NULL,
  * they are consecutive rows starting at "first".
@@ -235,9 +265,8 @@ write_piece(DataWriter *writer, const LakeVector *const *columns,
 		WriterPartition *partition = touched_at(writer, i);
 		uint32_t	rows = take_rows(partition);
 
-		open_files_write(&writer->files, partition, writer->columns,
-						 writer->sorted + partition->first_row,
-						 rows);
+		write_rows(writer, partition, columns,
+				   writer->sorted + partition->first_row, rows);
 	}
 }
 
@@ -258,8 +287,8 @@ data_writer_write_to(DataWriter *writer, const LakePartitionSpec *spec,
 					 const uint32_t *selection, uint32_t count)
 {
 	begin_batch(writer, columns);
-	open_files_write(&writer->files, find_partition(writer, spec, partition),
-					 writer->columns, selection, count);
+	write_rows(writer, find_partition(writer, spec, partition), columns,
+			   selection, count);
 }
 
 void
@@ -444,7 +473,8 @@ data_writer_write_buffer(DataWriter *writer, RowBuffer *buffer, uint64_t first,
 	Window		window = {.buffer = buffer};
 	uint64_t	next;
 
-	if (writer->rows == NULL || end - first <= BATCH_MAX_ROWS)
+	if (writer->rows == NULL || writer->sorter != NULL ||
+		end - first <= BATCH_MAX_ROWS)
 	{
 		write_batches(writer, buffer, first, end, without);
 		return;
@@ -478,11 +508,47 @@ data_writer_write_buffer(DataWriter *writer, RowBuffer *buffer, uint64_t first,
 	lake_arena_destroy(arena);
 }
 
+/* ---- finishing ---- */
+
+static void
+release_sorter(DataWriter *writer)
+{
+	if (writer->sorter != NULL)
+		row_sorter_destroy(writer->sorter);
+	writer->sorter = NULL;
+}
+
+/* Writes the sorter's rows, keeping only one file open at a time. */
+static void
+write_sorted(DataWriter *writer)
+{
+	const DataWriterOptions *options = &writer->options;
+	WriterPartition *partition = NULL;
+	const LakeVector *const *columns;
+	uint32_t	number;
+	uint32_t	count;
+
+	while ((count = row_sorter_next(writer->sorter, &number, &columns)) > 0)
+	{
+		if (partition != NULL && partition->number != number)
+			open_files_close(&writer->files, partition);
+		partition = open_files_partition(&writer->files, number);
+		begin_batch(writer, columns);
+		open_files_write(&writer->files, partition, writer->columns, NULL, count);
+		if (options->sort_progress != NULL)
+			options->sort_progress(options->sort_progress_arg, count);
+	}
+	release_sorter(writer);
+}
+
 const WrittenFile *const *
 data_writer_finish(DataWriter *writer, int *count)
 {
-	const WrittenFile *const *files = open_files_finish(&writer->files, count);
+	const WrittenFile *const *files;
 
+	if (writer->sorter != NULL)
+		write_sorted(writer);
+	files = open_files_finish(&writer->files, count);
 	lake_arena_destroy(writer->scratch);
 	return files;
 }
@@ -490,5 +556,6 @@ data_writer_finish(DataWriter *writer, int *count)
 void
 data_writer_cancel(DataWriter *writer)
 {
+	release_sorter(writer);
 	open_files_cancel(&writer->files);
 }

@@ -65,9 +65,13 @@ extern void data_writer_write_buffer(DataWriter *writer, RowBuffer *buffer,
 /* Returns the memory used by the open files, in bytes. */
 extern size_t data_writer_held_bytes(const DataWriter *writer);
 
+/* Are rows waiting in temporary files because they exceed sort_memory? */
+extern bool data_writer_has_spilled(const DataWriter *writer);
+
 /*
- * Closes the open files and returns all *count files in creation order.  The
- * result is in the writer's arena.  No more rows may be written.
+ * Writes any rows that were collected for sorting, closes the open files and
+ * returns all *count files in creation order.  The result is in the writer's
+ * arena.  No more rows may be written.
  */
 extern const WrittenFile *const *data_writer_finish(DataWriter *writer, int *count);
 

@@ -117,6 +117,16 @@ count_held(OpenFiles *set, WriterPartition *partition)
 	partition->held = held;
 }
 
+/* Returns the table's sort order id if the rows follow that order, else 0. */
+static int32_t
+sort_order_id(const DataWriterOptions *options)
+{
+	const LakeSortOrder *table_order = options->write->sort_order;
+
+	return options->sort_order != NULL && table_order != NULL &&
+		sort_order_equal(options->sort_order, table_order) ? table_order->id : 0;
+}
+
 static void
 begin_file(OpenFiles *set, WriterPartition *partition)
 {
@@ -129,8 +139,7 @@ begin_file(OpenFiles *set, WriterPartition *partition)
 	file->kind = WRITTEN_DATA;
 	file->spec = partition->spec;
 	file->partition = partition->values;
-	/* Rows are written in arrival order; sort order 0 means unsorted. */
-	file->sort_order_id = 0;
+	file->sort_order_id = sort_order_id(options);
 	file->content_offset = -1;
 	file->path = options->write->locate(set->arena, options->write,
 										partition->spec, partition->values,
@@ -273,10 +282,18 @@ open_files_add_partition(OpenFiles *set, const LakePartitionSpec *spec,
 {
 	WriterPartition *partition = lake_alloc(set->arena, sizeof *partition);
 
+	partition->number = (uint32_t) (set->partitions.len / sizeof partition);
 	partition->spec = spec;
 	partition->values = partition_values_copy(set->arena, spec, values);
 	buffer_append(&set->partitions, &partition, sizeof partition);
 	return partition;
+}
+
+void
+open_files_close(OpenFiles *set, WriterPartition *partition)
+{
+	if (partition->writer != NULL)
+		end_file(set, partition);
 }
 
 const WrittenFile *const *
@@ -285,11 +302,8 @@ open_files_finish(OpenFiles *set, int *count)
 	for (size_t i = 0; i < set->partitions.len / sizeof(WriterPartition *);
 		 i++)
 	{
-		WriterPartition *partition = open_files_partition(set, i);
-
 		lake_check_interrupts();
-		if (partition->writer != NULL)
-			end_file(set, partition);
+		open_files_close(set, open_files_partition(set, i));
 	}
 	*count = (int) count_files(set);
 	return (const WrittenFile *const *) file_array(set);

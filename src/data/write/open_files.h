@@ -41,6 +41,7 @@ typedef struct WriterPartition
 {
 	const LakePartitionSpec *spec;
 	const LakeValue *values;
+	uint32_t	number;
 	/* the open file; file and writer are NULL if there is none */
 	WrittenFile *file;
 	LakeArena  *arena;			/* holds the Parquet writer */
@@ -96,6 +97,9 @@ open_files_partition(const OpenFiles *set, size_t number)
 extern void open_files_write(OpenFiles *set, WriterPartition *partition,
 							 const LakeVector *const *columns,
 							 const uint32_t *selection, uint32_t count);
+
+/* Closes the partition's open file, if it has one. */
+extern void open_files_close(OpenFiles *set, WriterPartition *partition);
 
 /*
  * Closes all files, and returns the *count files written, in the set's arena.

@@ -14,12 +14,14 @@
 #include "base/hash.h"
 #include "codec/codec.h"
 #include "compute/transform.h"
+#include "data/sort/sort_key.h"
 #include "iceberg/commit/write_options.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/partition_path.h"
 #include "iceberg/metadata/partition_spec.h"
 #include "iceberg/metadata/properties.h"
 #include "iceberg/metadata/schema_json.h"
+#include "iceberg/metadata/sort_order_json.h"
 #include "iceberg/metadata/table_directories.h"
 #include "iceberg/update/property_rules.h"
 #include "io/location.h"
@@ -209,6 +211,7 @@ typedef struct ColumnList
 {
 	LakeArena  *arena;
 	const LakeTable *table;
+	const LakeSortOrder *sort_order;	/* or NULL */
 	LakeBuffer	columns;		/* of ColumnWriteOptions */
 	LakeBuffer	path;			/* dotted name of the current field */
 	ColumnWriteOptions if_unset;
@@ -225,6 +228,17 @@ column_property(const ColumnList *list, const char *prefix)
 										(const char *) list->path.data));
 }
 
+static bool
+is_sort_source(const LakeSortOrder *order, int32_t field_id)
+{
+	for (int i = 0; order != NULL && i < order->field_count; i++)
+	{
+		if (order->fields[i].source_id == field_id)
+			return true;
+	}
+	return false;
+}
+
 static void
 add_column(ColumnList *list, const LakeField *field)
 {
@@ -239,6 +253,12 @@ add_column(ColumnList *list, const LakeField *field)
 		column.metrics = METRICS_NONE;
 	else if (list->inferred_left > 0)
 		list->inferred_left--;
+	/* As in Java, sort columns get bounds so that scans can skip files. */
+	if (column.metrics < METRICS_TRUNCATE && is_sort_source(list->sort_order, field->id))
+	{
+		column.metrics = METRICS_TRUNCATE;
+		column.width = DEFAULT_WIDTH;
+	}
 	if (mode != NULL && !metrics_mode_parse(mode, &column))
 		lake_log(LAKE_LOG_WARNING,
 				 "table property \"%s%.*s\" is \"%s\", which is not a valid metrics mode",
@@ -298,6 +318,7 @@ set_columns(LakeArena *arena, const LakeTable *table, WriteOptions *options)
 	const char *mode = iceberg_property(table, key);
 	ColumnList	list = {.arena = arena, .table = table};
 
+	list.sort_order = options->sort_order;
 	list.if_unset.metrics = METRICS_TRUNCATE;
 	list.if_unset.width = DEFAULT_WIDTH;
 	list.inferred_left = mode != NULL ? -1 : (int)
@@ -420,6 +441,20 @@ iceberg_retry_policy(const LakeTable *table)
 	return policy;
 }
 
+/* Sorting is optional, so an order that we cannot evaluate is ignored. */
+static const LakeSortOrder *
+usable_sort_order(LakeArena *arena, const LakeTable *table)
+{
+	const LakeSortOrder *order = iceberg_sort_order(arena, table);
+
+	for (int i = 0; order != NULL && i < order->field_count; i++)
+	{
+		if (sort_column_bind(arena, table->schema, &order->fields[i]) == NULL)
+			return NULL;
+	}
+	return order;
+}
+
 const WriteOptions *
 iceberg_write_options(LakeArena *arena, const LakeTable *table)
 {
@@ -449,6 +484,7 @@ iceberg_write_options(LakeArena *arena, const LakeTable *table)
 	/* Parquet readers look for the word "version" and a number after it */
 	options->created_by = "lakefdw version " LAKE_VERSION;
 	options->schema_json = lake_schema_to_text(arena, table->schema);
+	options->sort_order = usable_sort_order(arena, table);
 	set_parquet(table, options);
 	set_changes(table, options);
 	set_columns(arena, table, options);

@@ -5,13 +5,12 @@
  */
 #include <string.h>
 
-#include "base/json.h"
-#include "base/json_scan.h"
 #include "compute/field_term.h"
 #include "compute/transform.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/partition_spec.h"
 #include "iceberg/metadata/properties.h"
+#include "iceberg/metadata/sort_order_json.h"
 #include "iceberg/update/creation_match.h"
 #include "io/store.h"
 #include "table/format.h"
@@ -42,53 +41,14 @@ has_partitioning(LakeArena *arena, const LakeTable *table, const char *text)
 	return next == count;
 }
 
-/* Returns the JSON array of the default sort order's fields, or NULL. */
-static LakeJson *
-read_sort_fields(LakeArena *arena, const LakeTable *table)
-{
-	static const char key[] = "sort-orders";
-	LakeBytes	text;
-	LakeJson   *orders;
-
-	if (!json_scan_member(iceberg_table(table)->text, key, &text))
-		return NULL;
-	orders = json_parse(arena, text, key);
-	for (size_t i = 0; i < json_array_count(orders, key); i++)
-	{
-		LakeJson   *order = json_array_at(orders, i);
-
-		if (json_get_int32(order, "order-id") ==
-			iceberg_table(table)->default_sort_order_id)
-			return json_get(order, "fields");
-	}
-	return NULL;
-}
-
 static bool
-has_sort_order(LakeArena *arena, const LakeTable *table,
-			   const char *text)
+has_sort_order(LakeArena *arena, const LakeTable *table, const char *text)
 {
-	LakeJson   *fields = read_sort_fields(arena, table);
-	int			count;
-	const LakeTerm *terms = lake_terms_parse(arena, table->schema, "sort_by",
-											 text, true, &count);
+	const LakeSortOrder *actual = iceberg_sort_order(arena, table);
+	const LakeSortOrder *wanted = lake_sort_order_parse(arena, table->schema,
+														"sort_by", text);
 
-	if (fields == NULL || json_array_count(fields, "fields") != (size_t) count)
-		return false;
-	for (int i = 0; i < count; i++)
-	{
-		LakeJson   *field = json_array_at(fields, (size_t) i);
-
-		if (json_get_int32(field, "source-id") != terms[i].source->id ||
-			strcmp(json_get_string(field, "transform"),
-				   terms[i].transform.text) != 0 ||
-			strcmp(json_get_string(field, "direction"),
-				   terms[i].descending ? "desc" : "asc") != 0 ||
-			strcmp(json_get_string(field, "null-order"),
-				   terms[i].nulls_first ? "nulls-first" : "nulls-last") != 0)
-			return false;
-	}
-	return true;
+	return actual != NULL && sort_order_equal(actual, wanted);
 }
 
 const char *

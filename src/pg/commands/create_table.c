@@ -550,10 +550,6 @@ create_lake_table(Oid relid)
 		/* Another session may have created it first. */
 		if (request.has_options && !catalog->ops->transactional)
 			check_existing(rel, &request, &options);
-		if (request.sort_by != NULL)
-			ereport(NOTICE,
-					(errmsg("lakefdw does not sort the rows that it writes"),
-					 errdetail("Option \"sort_by\" sets the table's sort order for other engines.")));
 	}
 	table_close(rel, NoLock);
 	CommandCounterIncrement();

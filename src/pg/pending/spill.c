@@ -78,6 +78,8 @@ pending_writer_options(PendingTable *table, DataWriterOptions *options)
 	options->file_number = &table->file_number;
 	options->row_ids = rows_have_ids(table);
 	options->memory_limit = (Size) lake_write_memory_kb * 1024 / 8 * 3;
+	options->sort_order = table->write->sort_order;
+	options->sort_memory = (Size) lake_write_memory_kb * 1024 / 4;
 }
 
 /* Returns the row buffer's share of lakefdw.write_memory, in bytes. */
@@ -336,6 +338,17 @@ pending_end_writer(PendingTable *table)
 {
 	if (table->writer != NULL)
 		run_for_level(table, finish_writer);
+}
+
+/*
+ * Writing the rows of an external sort takes unbounded time, so it must not be
+ * left to a later subtransaction, which would have to hold interrupts.
+ */
+void
+pending_end_sort(PendingTable *table)
+{
+	if (table->writer != NULL && data_writer_has_spilled(table->writer))
+		pending_end_writer(table);
 }
 
 void

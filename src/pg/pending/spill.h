@@ -29,6 +29,9 @@ extern void pending_spill_previous(PendingTable *table);
  */
 extern void pending_end_writer(PendingTable *table);
 
+/* At the end of a statement, finishes a writer that is sorting on disk. */
+extern void pending_end_sort(PendingTable *table);
+
 /*
  * Throws 25000 if an error in a subtransaction has left an outer level's data
  * writer unusable.

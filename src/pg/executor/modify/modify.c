@@ -42,6 +42,7 @@
 #include "pg/pending/pending_layout.h"
 #include "pg/pending/pending_log.h"
 #include "pg/pending/pending_table.h"
+#include "pg/pending/spill.h"
 #include "pg/pending/statement.h"
 #include "pg/pending/statement_target.h"
 #include "pg/pushdown/system_columns.h"
@@ -542,6 +543,7 @@ lakeEndForeignModify(EState *estate, ResultRelInfo *result)
 	pending_validate_stale_deletes(modify->table);
 	if (modify->updater != NULL)
 		pending_flush_rows(modify->table);
+	pending_end_sort(modify->table);
 	release_inserter(modify);
 	result->ri_FdwState = NULL;
 }
@@ -552,8 +554,10 @@ lakeEndForeignInsert(EState *estate, ResultRelInfo *result)
 {
 	LakeModify *modify = result->ri_FdwState;
 
-	if (modify != NULL)
-		release_inserter(modify);
+	if (modify == NULL)
+		return;
+	pending_end_sort(modify->table);
+	release_inserter(modify);
 }
 
 /*
