@@ -94,6 +94,30 @@ def bench_insert(server, duck):
     show("  CREATE TEMP TABLE AS", medians(ctas)[0], "", 0, "-")
 
 
+def bench_sorted(server, duck):
+    """Compares a load into a sorted table with DuckDB's sorted COPY TO."""
+    columns = columns_of_heap(server)
+    order = "l_shipdate, l_partkey"
+    path = CACHE + "/copy-sorted.parquet"
+
+    def load():
+        return "INSERT INTO %s SELECT * FROM heap" % create(
+            server, columns, codec("snappy"), ", sort_by '%s'" % order)
+
+    def theirs():
+        return duck.run("COPY (FROM li ORDER BY %s) TO '%s' (FORMAT parquet,"
+                        " COMPRESSION snappy)" % (order, path))[0]
+
+    a, b = medians(lambda: server.run(load())[0], theirs)
+    show("INSERT ... SELECT with sort_by", a, "DuckDB", b, "reported")
+    os.unlink(path)
+    fresh = Server()
+    fresh.run("SET lakefdw.write_memory = '32MB'")
+    base, peak = peak_memory(fresh, load())
+    line("  RssAnon, write_memory 32MB", "%.0f MiB beyond %.0f" % (peak - base, base))
+    fresh.connection.close()
+
+
 def percentile(times, share):
     return sorted(times)[min(len(times) - 1, int(len(times) * share))]
 
@@ -238,8 +262,8 @@ def measure(server, duck):
     server.run("SELECT pg_reload_conf()")
     test_fsync(server)
     duck.run("CREATE TABLE li AS SELECT * FROM '%s'" % data_file("snappy"))
-    for part in (bench_insert, bench_commits, bench_small, bench_change,
-                 bench_partitions):
+    for part in (bench_insert, bench_sorted, bench_commits, bench_small,
+                 bench_change, bench_partitions):
         part(server, duck)
     server.run("ALTER SYSTEM RESET fsync")
     server.run("SELECT pg_reload_conf()")
