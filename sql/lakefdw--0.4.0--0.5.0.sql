@@ -279,6 +279,17 @@ COMMENT ON FUNCTION rename_table(name, text, text) IS
   'renames a table in a catalog and updates the foreign tables that map it';
 
 --
+-- Rewriting manifests
+--
+
+CREATE FUNCTION rewrite_manifests(rel regclass,
+    OUT rewritten_manifests_count integer, OUT added_manifests_count integer)
+  AS 'MODULE_PATHNAME', 'lakefdw_rewrite_manifests'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION rewrite_manifests(regclass) IS
+  'combines the manifests of a lake table and clusters them by partition';
+
+--
 -- File ownership and recovery
 --
 

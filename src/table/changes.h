@@ -224,6 +224,7 @@ typedef enum HistoryKind
 	HISTORY_SET_REF,			/* create or replace a branch or tag */
 	HISTORY_DROP_REF,
 	HISTORY_CHERRYPICK,			/* apply a snapshot's changes to main */
+	HISTORY_REWRITE_MANIFESTS,	/* reorganize main's manifests; uses no ref */
 	HISTORY_EXPIRE				/* remove snapshots and refs */
 } HistoryKind;
 
@@ -280,7 +281,17 @@ typedef struct HistoryChange
 	const int64_t *expired;		/* snapshot ids */
 	int			dropped_count;
 	const char *const *dropped; /* ref names, never "main" */
+
+	/* For HISTORY_REWRITE_MANIFESTS, the bytes available to sort entries. */
+	size_t		sort_memory;
 } HistoryChange;
+
+/* Numbers of manifests that HISTORY_REWRITE_MANIFESTS replaced and created. */
+typedef struct RewrittenManifests
+{
+	int32_t		rewritten;
+	int32_t		added;
+} RewrittenManifests;
 
 typedef struct LakeCommit LakeCommit;
 
@@ -355,6 +366,7 @@ typedef struct CommitAttempt
 	 */
 	const TableUpdates *updates;
 	bool		changed;		/* did this commit add any updates? */
+	RewrittenManifests manifests;	/* zero for other kinds of changes */
 
 	/*
 	 * The target ref's resulting snapshot, or the staged snapshot, or

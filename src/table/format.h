@@ -220,6 +220,13 @@ typedef struct TableFormat
 	const WriteOptions *(*write_options) (LakeArena *arena,
 										  const LakeTable *table);
 
+	/*
+	 * Would HISTORY_REWRITE_MANIFESTS combine enough small manifests to be
+	 * worth its cost?  NULL if the format does not support that change.
+	 */
+	bool		(*needs_manifest_rewrite) (LakeArena *arena, ObjectStore *store,
+										   const LakeTable *table);
+
 	/* The table's retry policy; a malformed property gets its default. */
 	RetryPolicy (*retry_policy) (const LakeTable *table);
 

@@ -38,6 +38,7 @@ LAYERS = """
     pg/transaction
     pg/executor/scan pg/executor/modify | pg/planner
     pg/commands
+    pg/maintenance
     pg/functions
     pg/functions/inspect | pg/functions/manage
     pg

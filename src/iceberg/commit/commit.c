@@ -304,6 +304,7 @@ iceberg_commit_build(LakeCommit *commit, const LakeTable *head)
 	else
 		conflict = build_updates(commit);
 	result.snapshot_id = commit->result_id;
+	result.manifests = commit->rewrite_counts;
 	if (conflict != NULL)
 	{
 		result.conflict = conflict->text;

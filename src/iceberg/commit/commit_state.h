@@ -39,6 +39,7 @@ typedef struct CommitManifest
 typedef struct SnapshotSummary SnapshotSummary;
 typedef struct Removal Removal;
 typedef struct CherryPick CherryPick;
+typedef struct RewrittenGroup RewrittenGroup;
 typedef struct SeenHistory SeenHistory;
 
 /* The reason why a commit cannot be applied to the head. */
@@ -80,6 +81,7 @@ struct LakeCommit
 	ManifestMerge *merge;
 	int64_t		seen_base_id;	/* changed ref's base in the first attempt */
 	CherryPick *pick;			/* for HISTORY_CHERRYPICK, else NULL */
+	RewrittenGroup *rewritten;	/* list, for HISTORY_REWRITE_MANIFESTS */
 	SeenHistory *seen_history;	/* for HISTORY_EXPIRE, else NULL */
 
 	/* ---- state of the current attempt ---- */
@@ -99,6 +101,7 @@ struct LakeCommit
 	const char *manifest_list;	/* location, or NULL if not written */
 	TableUpdates *updates;		/* NULL after a conflict */
 	int64_t		result_id;		/* becomes CommitAttempt.snapshot_id */
+	RewrittenManifests rewrite_counts;	/* becomes CommitAttempt.manifests */
 };
 
 /* Returns the manifest that the new manifest list will reference. */

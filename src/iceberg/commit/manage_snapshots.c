@@ -12,6 +12,7 @@
 #include "iceberg/commit/commit_expiry.h"
 #include "iceberg/commit/commit_state.h"
 #include "iceberg/commit/manage_snapshots.h"
+#include "iceberg/commit/manifest_rewrite.h"
 #include "iceberg/commit/snapshot_producer.h"
 #include "iceberg/metadata/resolve.h"
 #include "iceberg/metadata/snapshot.h"
@@ -260,6 +261,9 @@ history_update(LakeCommit *commit)
 			return drop_ref(commit);
 		case HISTORY_CHERRYPICK:
 			return cherrypick_update(commit);
+		case HISTORY_REWRITE_MANIFESTS:
+			manifest_rewrite_update(commit);
+			return NULL;
 		case HISTORY_EXPIRE:
 			return expiry_update(commit);
 	}

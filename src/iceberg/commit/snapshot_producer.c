@@ -127,7 +127,7 @@ static ManifestCounts
 count_manifests(LakeCommit *commit, const CommitManifest *manifests,
 				size_t count)
 {
-	ManifestCounts counts = {0};
+	ManifestCounts counts = {.replaced = commit->rewrite_counts.rewritten};
 
 	for (size_t i = 0; i < count; i++)
 	{
@@ -236,7 +236,7 @@ remember_snapshot(LakeCommit *commit, const NewSnapshot *snapshot)
 
 /* Writes the manifest list and adds the snapshot to the commit's updates. */
 static void
-write_snapshot(LakeCommit *commit, const LakeBuffer *rows)
+write_snapshot(LakeCommit *commit, const LakeBuffer *rows, const char *operation)
 {
 	const LakeTable *head = commit->head;
 	NewSnapshot *snapshot = lake_alloc(commit->scratch, sizeof *snapshot);
@@ -254,7 +254,7 @@ write_snapshot(LakeCommit *commit, const LakeBuffer *rows)
 	snapshot->parent_id = parent == NULL ? -1 : parent->id;
 	snapshot->sequence_number = next_sequence_number(head);
 	snapshot->timestamp_ms = commit_time(commit);
-	snapshot->operation = summary_operation(commit->summary);
+	snapshot->operation = operation;
 	snapshot->summary = summary_pairs(commit->summary, parent, limit, &counts,
 									  commit->pairs, commit->pair_count,
 									  &snapshot->summary_count);
@@ -274,7 +274,13 @@ commit_snapshot_build_empty(LakeCommit *commit)
 	LakeBuffer	rows;
 
 	buffer_init(&rows, commit->scratch);
-	write_snapshot(commit, &rows);
+	write_snapshot(commit, &rows, summary_operation(commit->summary));
+}
+
+void
+commit_snapshot_build_replace(LakeCommit *commit, const LakeBuffer *rows)
+{
+	write_snapshot(commit, rows, "replace");
 }
 
 /* ---- building a snapshot from changes ---- */
@@ -313,6 +319,6 @@ commit_snapshot_build(LakeCommit *commit)
 	buffer_init(&rows, commit->scratch);
 	conflict = collect_manifests(commit, &rows);
 	if (conflict == NULL && !summary_is_empty(commit->summary))
-		write_snapshot(commit, &rows);
+		write_snapshot(commit, &rows, summary_operation(commit->summary));
 	return conflict;
 }

@@ -27,4 +27,10 @@ extern const Conflict *commit_snapshot_build(LakeCommit *commit);
 /* Adds a snapshot without files, as the starting point of a new branch. */
 extern void commit_snapshot_build_empty(LakeCommit *commit);
 
+/*
+ * Adds a "replace" snapshot with the manifests in rows (of CommitManifest),
+ * which must list the same files as the parent.
+ */
+extern void commit_snapshot_build_replace(LakeCommit *commit, const LakeBuffer *rows);
+
 #endif							/* LAKE_SNAPSHOT_PRODUCER_H */
