@@ -200,6 +200,20 @@ CREATE FUNCTION revert_snapshot(rel regclass, snapshot_id bigint,
 COMMENT ON FUNCTION revert_snapshot(regclass, bigint) IS
   'undo one commit to a lake table, keeping all later ones';
 
+CREATE FUNCTION overwrite(rel regclass, query text, "where" text,
+    OUT snapshot_id bigint, OUT deleted_files bigint, OUT added_rows bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_overwrite'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION overwrite(regclass, text, text) IS
+  'replace the rows that satisfy a condition with the result of a query';
+
+CREATE FUNCTION overwrite_partitions(rel regclass, query text,
+    OUT snapshot_id bigint, OUT deleted_files bigint, OUT added_rows bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_overwrite_partitions'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION overwrite_partitions(regclass, text) IS
+  'replace the partitions for which a query returns rows';
+
 --
 -- Table identity and checks of DDL
 --

@@ -255,6 +255,9 @@ write_snapshot(LakeCommit *commit, const LakeBuffer *rows, const char *operation
 	snapshot->sequence_number = next_sequence_number(head);
 	snapshot->timestamp_ms = commit_time(commit);
 	snapshot->operation = operation;
+	/* Even if the partitions were empty, a cherry-pick must not just append. */
+	if (commit->changes != NULL && commit->changes->intent.replaces_partitions)
+		snapshot->operation = "overwrite";
 	snapshot->summary = summary_pairs(commit->summary, parent, limit, &counts,
 									  commit->pairs, commit->pair_count,
 									  &snapshot->summary_count);

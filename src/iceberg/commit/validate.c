@@ -17,6 +17,7 @@
 #include "base/bytes_map.h"
 #include "base/json_scan.h"
 #include "compute/transform.h"
+#include "data/write/replaced_partitions.h"
 #include "iceberg/commit/commit_state.h"
 #include "iceberg/commit/conflict_filter.h"
 #include "iceberg/commit/validate.h"
@@ -270,6 +271,30 @@ check_snapshot(const ConflictCheck *check, const LakeSnapshot *snapshot,
 	return conflict;
 }
 
+/*
+ * Looks for a concurrently added file in the partitions that we replace.  Counting
+ * suffices, because it is also a conflict if a file that we remove is gone.
+ */
+static const Conflict *
+find_added_to_partitions(const ConflictCheck *check)
+{
+	const ChangeSet *changes = check->changes;
+	const ScanPlan *plan = check->head->format->plan(check->scratch, check->head, check->store,
+													 check->commit->parent, NULL);
+	const PartitionOverlap *overlaps =
+		replaced_partitions_find(check->scratch, changes->added, changes->added_count, plan);
+	int			remaining = 0;
+
+	for (int i = 0; i < plan->task_count; i++)
+		remaining += overlaps[i] != OVERLAP_NONE;
+	for (int i = 0; i < changes->removed_count; i++)
+		remaining -= !changes->removed[i].is_deletes;
+	if (remaining <= 0)
+		return NULL;
+	return conflict_make(check->arena, CONFLICT_ADDED_ROWS,
+						 "A concurrent commit has added a data file to a partition that this transaction overwrites.");
+}
+
 /* Two reverts that only restore rows have no file in common to conflict on. */
 static const Conflict *
 find_same_revert(const ConflictCheck *check)
@@ -335,6 +360,8 @@ conflict_find(const LakeCommit *commit)
 	else
 	{
 		conflict = find_same_revert(&check);
+		if (conflict == NULL && changes->intent.replaces_partitions)
+			conflict = find_added_to_partitions(&check);
 		if (conflict == NULL)
 			conflict = check_snapshots(&check);
 		if (conflict == NULL && check.head->format_version > 1)

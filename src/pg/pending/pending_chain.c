@@ -43,7 +43,7 @@
 static const char *const *
 make_summary(const ChangeSet *changes, const char *wap_id, int *count)
 {
-	const char **pairs = palloc_array(const char *, 10);
+	const char **pairs = palloc_array(const char *, 12);
 	const char *application = application_name == NULL ? "" :
 		application_name;
 	int			size = 0;
@@ -62,6 +62,11 @@ make_summary(const ChangeSet *changes, const char *wap_id, int *count)
 	{
 		pairs[size++] = SUMMARY_REVERTED_ID;
 		pairs[size++] = changes->intent.reverted_id;
+	}
+	if (changes != NULL && changes->intent.replaces_partitions)
+	{
+		pairs[size++] = "replace-partitions";
+		pairs[size++] = "true";
 	}
 	if (changes != NULL && wap_id != NULL)
 	{

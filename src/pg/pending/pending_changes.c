@@ -17,6 +17,7 @@
 #include "data/read/task_reader.h"
 #include "data/write/data_writer.h"
 #include "data/write/delete_writer.h"
+#include "data/write/replaced_partitions.h"
 #include "pg/pending/pending_changes.h"
 #include "pg/pending/pending_files.h"
 #include "pg/pending/pending_log.h"
@@ -26,6 +27,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/changes.h"
+#include "table/duplicate_files.h"
 #include "table/format.h"
 #include "table/task.h"
 #include "types/batch.h"
@@ -179,7 +181,7 @@ remove_file(ChangeBuilder *builder, const char *path, bool is_deletes,
 {
 	RemovedFile *removed = lake_alloc(builder->arena, sizeof *removed);
 
-	removed->path = path;
+	removed->path = lake_strdup(builder->arena, path);
 	removed->is_deletes = is_deletes;
 	removed->content_offset = content_offset;
 	builder->removed = lappend(builder->removed, removed);
@@ -297,6 +299,42 @@ change_files(ChangeBuilder *builder)
 	}
 }
 
+/* Removes the committed files in the partitions of the added data files. */
+static void
+remove_replaced_files(ChangeBuilder *builder)
+{
+	const LakeRelation *relation = builder->table->relation;
+	LakeArena  *scratch = lake_arena_create(builder->arena, "lake overwrite");
+	const ScanPlan *plan = relation->table->format->plan(scratch, relation->table, relation->store,
+														 relation->snapshot, NULL);
+	const bool *is_duplicate = duplicate_files_find(scratch, plan);
+	int			count = list_length(builder->added);
+	const WrittenFile **added = lake_alloc_array(scratch, count, sizeof *added);
+	const PartitionOverlap *overlaps;
+
+	for (int i = 0; i < count; i++)
+		added[i] = list_nth(builder->added, i);
+	overlaps = replaced_partitions_find(scratch, added, count, plan);
+	for (int i = 0; i < plan->task_count; i++)
+	{
+		if (overlaps[i] == OVERLAP_NONE)
+			continue;
+		if (overlaps[i] == OVERLAP_UNKNOWN)
+			ereport(ERROR,
+					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					errmsg("cannot overwrite partitions of foreign table \"%s\"", relation->name),
+					errdetail("Files of an earlier partition spec may contain rows of both these and other partitions."),
+					errhint("Use lake.overwrite(), or rewrite the files with lake.rewrite_data_files()."));
+		if (is_duplicate[i])
+			duplicate_file_throw(plan->tasks[i].path);
+		remove_file(builder, plan->tasks[i].path, false, -1);
+		/* See change_files(). */
+		if (builder->table->previous != NULL)
+			remove_dvs(builder, &plan->tasks[i]);
+	}
+	lake_arena_destroy(scratch);
+}
+
 /* ---- building the ChangeSet ---- */
 
 /* Writes the recorded positions as deletion vectors or position deletes. */
@@ -409,6 +447,8 @@ pending_changes(PendingTable *table)
 		for (int i = 0; i < count; i++)
 			builder.added = lappend(builder.added, (void *) files[i]);
 	}
+	if (changes->intent.replaces_partitions && builder.added != NIL)
+		remove_replaced_files(&builder);
 	write_deletes(&builder, changes);
 	pending_describe_reads(table, builder.arena, changes);
 	set_files(&builder, changes);

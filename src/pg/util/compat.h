@@ -339,6 +339,17 @@ compat_namespace_usage_aclcheck(Oid namespace_oid, Oid role)
 #endif
 }
 
+/* Run a started query to completion. */
+static inline void
+compat_executor_run(QueryDesc *query)
+{
+#if PG_VERSION_NUM >= 180000
+	ExecutorRun(query, ForwardScanDirection, 0);
+#else
+	ExecutorRun(query, ForwardScanDirection, 0, true);
+#endif
+}
+
 /* Does the role own the table or, since PostgreSQL 17, hold MAINTAIN? */
 static inline bool
 compat_may_maintain(Oid relid, Oid role)

@@ -1,0 +1,188 @@
+/*
+ * lake.overwrite() and lake.overwrite_partitions(), the equivalents of Spark's
+ * static and dynamic INSERT OVERWRITE.
+ *
+ * Both run an ordinary INSERT, which takes care of privileges, defaults,
+ * constraints and triggers.  It gets a log of its own, which is ended at once so
+ * that the resulting snapshot can be reported.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "miscadmin.h"
+#include "nodes/makefuncs.h"
+#include "storage/lmgr.h"
+#include "utils/acl.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/snapmgr.h"
+
+#include "pg/functions/arguments.h"
+#include "pg/functions/manage/change_table.h"
+#include "pg/pending/open_relation.h"
+#include "pg/pending/pending_chain.h"
+#include "pg/pending/pending_layout.h"
+#include "pg/pending/pending_log.h"
+#include "pg/transaction/begin_write.h"
+#include "pg/transaction/lock.h"
+#include "pg/util/runtime_pg.h"
+#include "pg/util/sql_text.h"
+#include "table/history.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_overwrite);
+PG_FUNCTION_INFO_V1(lakefdw_overwrite_partitions);
+
+/* ---- building the statement ---- */
+
+/*
+ * Checks and locks the target, and returns INSERT INTO rel query.  privilege is
+ * the one that is needed to remove the old rows.
+ */
+static InsertStmt *
+make_insert(FunctionCallInfo fcinfo, const char *function, AclMode privilege, SqlText *sql)
+{
+	InsertStmt *insert = makeNode(InsertStmt);
+	Oid			relid;
+
+	change_check_command(function);
+	arguments_require(fcinfo, PG_NARGS());
+	relid = PG_GETARG_OID(0);
+	inspect_check_lake_table(relid);
+	if (pg_class_aclcheck(relid, GetUserId(), privilege) != ACLCHECK_OK)
+		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FOREIGN_TABLE, get_rel_name(relid));
+	LockRelationOid(relid, RowExclusiveLock);
+	insert->relation = makeRangeVar(get_namespace_name(get_rel_namespace(relid)),
+									get_rel_name(relid), -1);
+	insert->relation->inh = false;
+	insert->selectStmt = sql_text_parse_query(sql, text_to_cstring(PG_GETARG_TEXT_PP(1)),
+											  "query");
+	return insert;
+}
+
+/* Adds a DELETE in a WITH clause, so that neither part sees the other's changes. */
+static void
+add_delete(InsertStmt *insert, Node *condition)
+{
+	DeleteStmt *deletion = makeNode(DeleteStmt);
+	CommonTableExpr *cte = makeNode(CommonTableExpr);
+
+	deletion->relation = copyObjectImpl(insert->relation);
+	deletion->whereClause = condition;
+	cte->ctename = "*OVERWRITTEN*";
+	cte->ctequery = (Node *) deletion;
+	cte->location = -1;
+	insert->withClause = makeNode(WithClause);
+	insert->withClause->ctes = list_make1(cte);
+	insert->withClause->location = -1;
+}
+
+/* ---- running it ---- */
+
+/* Returns a log without rows, after turning any pending ones into a snapshot. */
+static PendingTable *
+begin_log(const LakeRelation *relation)
+{
+	PendingTable *table = pending_begin(relation, PENDING_DELETE);
+
+	if (!pending_changes_rows(table))
+		return table;
+	/* The two staged snapshots would be siblings with the same id. */
+	if (table->wap_id != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot stage an overwrite of foreign table \"%s\" together with other changes",
+					   relation->name));
+	return pending_end_log(table, relation, NULL, NULL);
+}
+
+/* Makes the log's rows replace their partitions when it ends. */
+static void
+replace_partitions(PendingTable *table)
+{
+	static const ChangeIntent intent = {.replaces_partitions = true};
+
+	if (table->extent.deletes > 0 || table->extent.is_truncated)
+		ereport(ERROR,
+				errcode(ERRCODE_TRIGGERED_DATA_CHANGE_VIOLATION),
+				errmsg("cannot update or delete rows of foreign table \"%s\" while overwriting its partitions",
+					   table->relation->name));
+	pending_set_intent(table, &intent);
+	/* Conflicts are decided by the removed files and their partitions alone. */
+	pending_add_read(table, PENDING_DELETE, predicate_constant(lake_current_arena(), false));
+}
+
+/* Returns the number of data files that one of our snapshots has removed. */
+static int64
+count_deleted_files(const LakeRelation *relation, int64 snapshot_id)
+{
+	LakeArena  *arena = lake_arena_create(lake_current_arena(), "lake snapshot");
+	SnapshotIterator *iterator = table_snapshots(lake_current_arena(), relation->table,
+												 relation->store);
+	const SnapshotInfo *info;
+	const char *count;
+
+	while ((info = snapshot_iterator_next(iterator, arena)) != NULL && info->id != snapshot_id)
+		lake_arena_reset(arena);
+	count = info == NULL ? NULL : snapshot_summary_value(info, "deleted-data-files");
+	return count == NULL ? 0 : pg_strtoint64(count);
+}
+
+/* Runs the statement as one snapshot, and returns the function's result. */
+static Datum
+overwrite(FunctionCallInfo fcinfo, const SqlText *sql, InsertStmt *insert, bool by_partition)
+{
+	LakeOpen	how = {.without_columns = true};
+	CommitAttempt attempt = {0};
+	const LakeRelation *relation;
+	PendingTable *table;
+	int64		result[3] = {-1, 0, 0};
+
+	/* As in any volatile function, see everything that has happened so far. */
+	CommandCounterIncrement();
+	PushActiveSnapshot(GetTransactionSnapshot());
+	how.snapshot = GetActiveSnapshot();
+	/* Wait for any lock before choosing the version, which INSERT would not do. */
+	(void) lock_open_head(PG_GETARG_OID(0), InvalidOid);
+	relation = lake_relation_open(PG_GETARG_OID(0), &how);
+	table = begin_log(relation);
+	result[2] = sql_text_run(sql, (Node *) insert, NULL, None_Receiver);
+	pending_check_unsealed(table);
+	if (pending_changes_rows(table))
+	{
+		if (by_partition)
+			replace_partitions(table);
+		table = pending_end_log(table, relation, NULL, &attempt);
+	}
+	if (attempt.changed)
+	{
+		result[0] = attempt.snapshot_id;
+		result[1] = count_deleted_files(table->relation, attempt.snapshot_id);
+	}
+	PopActiveSnapshot();
+	return change_result(fcinfo, result, lengthof(result));
+}
+
+/* Replace the rows that satisfy a condition with the result of a query. */
+Datum
+lakefdw_overwrite(PG_FUNCTION_ARGS)
+{
+	SqlText		sql = {0};
+	InsertStmt *insert = make_insert(fcinfo, "lake.overwrite()", ACL_DELETE, &sql);
+
+	add_delete(insert,
+			   sql_text_parse_expression(&sql, text_to_cstring(PG_GETARG_TEXT_PP(2)), "where"));
+	return overwrite(fcinfo, &sql, insert, false);
+}
+
+/*
+ * Replace the partitions for which a query returns rows.  This bypasses DELETE
+ * triggers, so it needs the TRUNCATE privilege.
+ */
+Datum
+lakefdw_overwrite_partitions(PG_FUNCTION_ARGS)
+{
+	SqlText		sql = {0};
+	InsertStmt *insert = make_insert(fcinfo, "lake.overwrite_partitions()", ACL_TRUNCATE, &sql);
+
+	return overwrite(fcinfo, &sql, insert, true);
+}

@@ -1,0 +1,39 @@
+/*
+ * Parsing and running SQL text that a function receives as an argument.
+ *
+ * Each argument is parsed on its own, and a statement is composed from the parse
+ * trees, so no text can reach beyond its place in the statement.  Everything is
+ * allocated in the current memory context.  "argument" is a name for messages.
+ */
+#ifndef LAKE_SQL_TEXT_H
+#define LAKE_SQL_TEXT_H
+
+#include "nodes/params.h"
+#include "nodes/parsenodes.h"
+#include "tcop/dest.h"
+
+/* The source text of one statement's parts.  Initialize it to zero. */
+typedef struct SqlText
+{
+	const char *source;			/* the parse trees' locations refer to this */
+} SqlText;
+
+/* Returns the raw parse tree of exactly one statement, or raises 42601. */
+extern Node *sql_text_parse_statement(SqlText *sql, const char *text, const char *argument);
+
+/* Likewise for SELECT, TABLE or VALUES, without INTO. */
+extern Node *sql_text_parse_query(SqlText *sql, const char *text, const char *argument);
+
+/* Likewise for one expression, such as the condition of a WHERE clause. */
+extern Node *sql_text_parse_expression(SqlText *sql, const char *text, const char *argument);
+
+/*
+ * Runs the raw parse tree of a query or DML statement, with the current user's
+ * privileges and search_path.  It sees the active snapshot and all earlier changes
+ * of the transaction.  params may be NULL, and dest may be None_Receiver.  Returns
+ * the number of rows processed.  Raises 0A000 if rules add or replace statements.
+ */
+extern uint64 sql_text_run(const SqlText *sql, Node *statement, ParamListInfo params,
+						   DestReceiver *dest);
+
+#endif							/* LAKE_SQL_TEXT_H */
