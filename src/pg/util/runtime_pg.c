@@ -169,42 +169,6 @@ lake_free(LakeArena *arena, void *ptr)
 		pfree(ptr);
 }
 
-char *
-lake_strndup(LakeArena *arena, const char *text, size_t len)
-{
-	char	   *copy = lake_alloc_raw(arena, len + 1);
-
-	if (len > 0)
-		memcpy(copy, text, len);
-	copy[len] = '\0';
-	return copy;
-}
-
-char *
-lake_strdup(LakeArena *arena, const char *text)
-{
-	return lake_strndup(arena, text, strlen(text));
-}
-
-char *
-lake_printf(LakeArena *arena, const char *fmt,...)
-{
-	va_list		args;
-	int			len;
-	char	   *text;
-
-	va_start(args, fmt);
-	len = vsnprintf(NULL, 0, fmt, args);
-	va_end(args);
-	if (len < 0)
-		lake_throw(LAKE_ERROR_INTERNAL, "could not format \"%s\"", fmt);
-	text = lake_alloc_raw(arena, (size_t) len + 1);
-	va_start(args, fmt);
-	vsnprintf(text, (size_t) len + 1, fmt, args);
-	va_end(args);
-	return text;
-}
-
 void
 lake_defer(LakeArena *arena, void (*fn) (void *), void *arg)
 {

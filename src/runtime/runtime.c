@@ -1,0 +1,44 @@
+/*
+ * The runtime functions that are the same for every host program.
+ */
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "runtime/runtime.h"
+
+char *
+lake_strndup(LakeArena *arena, const char *text, size_t len)
+{
+	char	   *copy = lake_alloc_raw(arena, len + 1);
+
+	if (len > 0)
+		memcpy(copy, text, len);
+	copy[len] = '\0';
+	return copy;
+}
+
+char *
+lake_strdup(LakeArena *arena, const char *text)
+{
+	return lake_strndup(arena, text, strlen(text));
+}
+
+char *
+lake_printf(LakeArena *arena, const char *fmt,...)
+{
+	va_list		args;
+	int			len;
+	char	   *text;
+
+	va_start(args, fmt);
+	len = vsnprintf(NULL, 0, fmt, args);
+	va_end(args);
+	if (len < 0)
+		lake_throw(LAKE_ERROR_INTERNAL, "could not format \"%s\"", fmt);
+	text = lake_alloc_raw(arena, (size_t) len + 1);
+	va_start(args, fmt);
+	vsnprintf(text, (size_t) len + 1, fmt, args);
+	va_end(args);
+	return text;
+}
