@@ -108,6 +108,26 @@ read_id(LakeBytes value, const char *what)
 	return id;
 }
 
+/* Parses one element of an array, and appends the result to out. */
+typedef void (*ElementReader) (LakeBytes text, LakeBuffer *out);
+
+/* Read each element of a JSON array.  text is empty if the array is absent. */
+static void
+read_array(LakeBytes text, ElementReader read_element, LakeBuffer *out)
+{
+	JsonScan	scan;
+	LakeBytes	element;
+
+	if (text.len == 0)
+		return;
+	json_scan_begin(&scan, text);
+	while (json_scan_next(&scan, &element))
+	{
+		lake_check_interrupts();
+		read_element(element, out);
+	}
+}
+
 /* ---- snapshots ---- */
 
 static void
@@ -244,8 +264,9 @@ iceberg_index_snapshots(LakeArena *arena, const LakeTable *table)
 /* ---- logs ---- */
 
 static void
-read_log_entry(LakeBytes text, SnapshotLogEntry *entry)
+read_snapshot_log_entry(LakeBytes text, LakeBuffer *out)
 {
+	SnapshotLogEntry entry;
 	JsonScan	scan;
 	LakeBytes	key;
 	LakeBytes	value;
@@ -257,12 +278,12 @@ read_log_entry(LakeBytes text, SnapshotLogEntry *entry)
 	{
 		if (key_is(key, "timestamp-ms"))
 		{
-			entry->timestamp_ms = read_int64(value, "timestamp-ms");
+			entry.timestamp_ms = read_int64(value, "timestamp-ms");
 			has_time = true;
 		}
 		else if (key_is(key, "snapshot-id"))
 		{
-			entry->snapshot_id = read_id(value, "snapshot-id");
+			entry.snapshot_id = read_id(value, "snapshot-id");
 			has_id = true;
 		}
 	}
@@ -270,65 +291,47 @@ read_log_entry(LakeBytes text, SnapshotLogEntry *entry)
 		lake_throw(LAKE_ERROR_CORRUPT,
 				   "an entry of \"snapshot-log\" has no \"%s\"",
 				   has_time ? "snapshot-id" : "timestamp-ms");
+	buffer_append(out, &entry, sizeof entry);
 }
 
 const SnapshotLogEntry *
 iceberg_snapshot_log(LakeArena *arena, const LakeTable *table, size_t *count)
 {
-	LakeBytes	log = iceberg_table(table)->snapshot_log;
 	LakeBuffer	entries;
-	JsonScan	scan;
-	LakeBytes	element;
 
 	buffer_init(&entries, arena);
-	*count = 0;
-	if (log.len == 0)
-		return NULL;
-	json_scan_begin(&scan, log);
-	while (json_scan_next(&scan, &element))
-	{
-		SnapshotLogEntry entry;
-
-		lake_check_interrupts();
-		read_log_entry(element, &entry);
-		buffer_append(&entries, &entry, sizeof entry);
-	}
+	read_array(iceberg_table(table)->snapshot_log, read_snapshot_log_entry, &entries);
 	*count = entries.len / sizeof(SnapshotLogEntry);
 	return (const SnapshotLogEntry *) (const void *) entries.data;
+}
+
+static void
+read_metadata_log_entry(LakeBytes text, LakeBuffer *out)
+{
+	MetadataLogEntry entry;
+	LakeBytes	time;
+	LakeBytes	file;
+
+	if (!json_scan_member(text, "timestamp-ms", &time) ||
+		!json_scan_member(text, "metadata-file", &file))
+		lake_throw(LAKE_ERROR_CORRUPT,
+				   "an entry of \"metadata-log\" lacks \"timestamp-ms\" "
+				   "or \"metadata-file\"");
+	entry.timestamp_ms = read_int64(time, "timestamp-ms");
+	entry.file = read_string(out->arena, file, "metadata-file");
+	if (entry.file == NULL)
+		lake_throw(LAKE_ERROR_CORRUPT,
+				   "an entry of \"metadata-log\" has no \"metadata-file\"");
+	buffer_append(out, &entry, sizeof entry);
 }
 
 const MetadataLogEntry *
 iceberg_metadata_log(LakeArena *arena, const LakeTable *table, size_t *count)
 {
-	LakeBytes	log = iceberg_table(table)->metadata_log;
 	LakeBuffer	entries;
-	JsonScan	scan;
-	LakeBytes	element;
 
 	buffer_init(&entries, arena);
-	*count = 0;
-	if (log.len == 0)
-		return NULL;
-	json_scan_begin(&scan, log);
-	while (json_scan_next(&scan, &element))
-	{
-		MetadataLogEntry entry;
-		LakeBytes	time;
-		LakeBytes	file;
-
-		lake_check_interrupts();
-		if (!json_scan_member(element, "timestamp-ms", &time) ||
-			!json_scan_member(element, "metadata-file", &file))
-			lake_throw(LAKE_ERROR_CORRUPT,
-					   "an entry of \"metadata-log\" lacks \"timestamp-ms\" "
-					   "or \"metadata-file\"");
-		entry.timestamp_ms = read_int64(time, "timestamp-ms");
-		entry.file = read_string(arena, file, "metadata-file");
-		if (entry.file == NULL)
-			lake_throw(LAKE_ERROR_CORRUPT,
-					   "an entry of \"metadata-log\" has no \"metadata-file\"");
-		buffer_append(&entries, &entry, sizeof entry);
-	}
+	read_array(iceberg_table(table)->metadata_log, read_metadata_log_entry, &entries);
 	*count = entries.len / sizeof(MetadataLogEntry);
 	return (const MetadataLogEntry *) (const void *) entries.data;
 }
@@ -336,8 +339,9 @@ iceberg_metadata_log(LakeArena *arena, const LakeTable *table, size_t *count)
 /* ---- statistics ---- */
 
 static void
-read_statistics(LakeArena *arena, LakeBytes text, IcebergStatisticsFile *file)
+read_statistics(LakeBytes text, LakeBuffer *out)
 {
+	IcebergStatisticsFile file;
 	LakeBytes	id;
 	LakeBytes	path;
 
@@ -346,11 +350,12 @@ read_statistics(LakeArena *arena, LakeBytes text, IcebergStatisticsFile *file)
 		lake_throw(LAKE_ERROR_CORRUPT,
 				   "a statistics file lacks \"snapshot-id\" or "
 				   "\"statistics-path\"");
-	file->snapshot_id = read_id(id, "snapshot-id");
-	file->path = read_string(arena, path, "statistics-path");
-	if (file->path == NULL)
+	file.snapshot_id = read_id(id, "snapshot-id");
+	file.path = read_string(out->arena, path, "statistics-path");
+	if (file.path == NULL)
 		lake_throw(LAKE_ERROR_CORRUPT,
 				   "a statistics file has no \"statistics-path\"");
+	buffer_append(out, &file, sizeof file);
 }
 
 const IcebergStatisticsFile *
@@ -363,23 +368,11 @@ iceberg_statistics_files(LakeArena *arena, const LakeTable *table,
 	for (int i = 0; i < 2; i++)
 	{
 		LakeBytes	text = iceberg_table(table)->statistics[i];
-		JsonScan	scan;
-		LakeBytes	element;
 
-		if (text.len == 0)
-			continue;
-		if (text.data[0] != '[')
+		if (text.len > 0 && text.data[0] != '[')
 			lake_throw(LAKE_ERROR_CORRUPT,
 					   "table statistics are not an array");
-		json_scan_begin(&scan, text);
-		while (json_scan_next(&scan, &element))
-		{
-			IcebergStatisticsFile file;
-
-			lake_check_interrupts();
-			read_statistics(arena, element, &file);
-			buffer_append(&files, &file, sizeof file);
-		}
+		read_array(text, read_statistics, &files);
 	}
 	*count = files.len / sizeof(IcebergStatisticsFile);
 	return (const IcebergStatisticsFile *) (const void *) files.data;
