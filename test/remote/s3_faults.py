@@ -41,8 +41,14 @@ class Hosted(faults.Retries, faults.Resources, faults.Interruptions, faults.Faul
                           if entry.request.startswith("DELETE") and "uploadId" in entry.request], [204])
 
     def test_cancel_of_a_stalled_upload(self):
-        # The abort waits for the upload in order to delete it, but only briefly.
-        self.assertLess(self.cancel_latency("PUT", "INSERT INTO t VALUES (1, 1)", {"fault": "hang"}), 10)
+        self.create_large_table()
+        insert = "INSERT INTO t VALUES (1, 1)"
+        for pattern, sql in [("PUT", insert), ("PUT|POST|DELETE", insert),
+                             ("PUT|POST .*delete|DELETE", self.LARGE_INSERT)]:
+            with self.subTest(pattern):
+                # The best of several attempts, because the machine may be busy
+                self.assertTrue(any(self.cancel_latency(pattern, sql, {"fault": "hang"}) < 0.1
+                                    for _ in range(20)))
 
     def test_stalled_request_is_retried(self):
         self.alter_server("stall_timeout '1s'")

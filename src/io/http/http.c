@@ -19,6 +19,9 @@
 #define CLEANUP_TIMEOUT_MS			2000
 #define CLEANUP_PAUSE_US			100000
 
+/* The time that all calls of http_run_discard() share after a query cancel. */
+#define CANCEL_GRACE_US				60000
+
 #define NEVER INT64_MAX
 
 struct HttpCall
@@ -38,6 +41,13 @@ struct HttpCall
 static int64_t guard_deadline_us = NEVER;
 static int64_t skip_cleanups_until_us;
 static bool in_cleanup;
+
+/*
+ * is_canceled is set during a wait, and stays set if a query cancel ends it.
+ * Waits with a guard deadline are part of the abort, and do not clear it.
+ */
+static bool is_canceled;
+static int64_t cancel_grace_us;
 
 static IoCounters *
 counters_of(const HttpCall *call)
@@ -104,6 +114,8 @@ http_start(LakeArena *arena, const HttpOptions *options, const HttpRequest *requ
 	apply_default(&call->options.backoff_ms, DEFAULT_BACKOFF_MS);
 
 	lake_check_interrupts();
+	if (guard_deadline_us == NEVER)
+		is_canceled = false;
 	http_pool_init();
 	lake_defer(arena, cancel_call, call);
 	start_attempt(call);
@@ -115,9 +127,17 @@ static bool
 wait_once(HttpCall *call, int64_t until_us)
 {
 	int64_t		start = http_monotonic_us();
-	bool		can_continue = http_pool_wait(&call->transfer, until_us - start);
-	int64_t		waited = http_monotonic_us() - start;
+	bool		stays_canceled = is_canceled && guard_deadline_us != NEVER;
+	bool		can_continue;
+	int64_t		waited;
 
+	if (!stays_canceled)
+		cancel_grace_us = CANCEL_GRACE_US;
+	is_canceled = true;
+	can_continue = http_pool_wait(&call->transfer, until_us - start);
+	is_canceled = stays_canceled || !can_continue;
+
+	waited = http_monotonic_us() - start;
 	call->waited_us += waited;
 	counters_of(call)->wait_us += (uint64_t) waited;
 	return can_continue;
@@ -322,6 +342,35 @@ http_run_cleanup(LakeGuardedFn fn, void *arg, StoreError *error)
 	in_cleanup = true;
 	succeeded = http_run_guarded(fn, arg, CLEANUP_TIMEOUT_MS, error);
 	in_cleanup = was_in_cleanup;
+	return succeeded;
+}
+
+bool
+http_was_canceled(void)
+{
+	return is_canceled;
+}
+
+bool
+http_run_discard(LakeGuardedFn fn, void *arg)
+{
+	int64_t		outer_deadline = guard_deadline_us;
+	int64_t		skip_until = skip_cleanups_until_us;
+	int64_t		start = http_monotonic_us();
+	bool		succeeded;
+
+	if (!is_canceled)
+		return http_run_cleanup(fn, arg, NULL);
+	if (cancel_grace_us <= 0)
+		return false;
+	if (start + cancel_grace_us < outer_deadline)
+		guard_deadline_us = start + cancel_grace_us;
+	succeeded = http_run_cleanup(fn, arg, NULL);
+	guard_deadline_us = outer_deadline;
+	cancel_grace_us -= http_monotonic_us() - start;
+
+	/* Missing so short a deadline does not show that the service is down. */
+	skip_cleanups_until_us = skip_until;
 	return succeeded;
 }
 

@@ -77,6 +77,15 @@ extern bool http_run_guarded(LakeGuardedFn fn, void *arg, int timeout_ms,
  */
 extern bool http_run_cleanup(LakeGuardedFn fn, void *arg, StoreError *error);
 
+/* Did a query cancel end a wait, with no requests but cleanups since then? */
+extern bool http_was_canceled(void);
+
+/*
+ * Like http_run_cleanup(), for work that matters less than a prompt response to
+ * a query cancel.  While http_was_canceled(), all calls together get 60 ms.
+ */
+extern bool http_run_discard(LakeGuardedFn fn, void *arg);
+
 /*
  * Reads http.ca-file, http.proxy, http.connect-timeout-ms,
  * http.stall-timeout-ms, http.deadline-ms, http.max-attempts and

@@ -17,6 +17,9 @@
 
 #define MAX_WAIT_US 1000000
 
+/* Each time this many bytes are transferred, an attempt gains one second. */
+#define MIN_BYTES_PER_SECOND 8192
+
 /*
  * Connections beyond those of background transfers: one for the transfer being
  * waited for, and idle ones to other hosts.
@@ -224,14 +227,22 @@ http_pool_poll(void)
 	run_curl(CURL_SOCKET_TIMEOUT);
 }
 
-/* Returns how much longer we will wait for a transfer to make progress. */
+/*
+ * Returns how much longer we will wait for a transfer to make progress.  The
+ * overall limit ends a response that trickles in, but not a large one.
+ */
 static int64_t
 time_left_us(const HttpTransfer *transfer)
 {
-	int64_t		timeout_ms = transfer->sends == 0 ?
-		transfer->options->connect_timeout_ms : transfer->options->stall_timeout_ms;
+	const HttpOptions *options = transfer->options;
+	int64_t		bytes = (int64_t) (transfer->bytes_sent + transfer->bytes_received);
+	int64_t		stall_ms = transfer->sends == 0 ?
+		options->connect_timeout_ms : options->stall_timeout_ms;
+	int64_t		overall_ms = stall_ms + options->deadline_ms + bytes * 1000 / MIN_BYTES_PER_SECOND;
+	int64_t		stall_left = stall_ms * 1000 - transfer->stalled_us;
+	int64_t		overall_left = overall_ms * 1000 - transfer->waited_us;
 
-	return timeout_ms * 1000 - transfer->stalled_us;
+	return stall_left < overall_left ? stall_left : overall_left;
 }
 
 static void
@@ -285,7 +296,10 @@ http_pool_wait(HttpTransfer *transfer, int64_t timeout_us)
 
 	waited = http_monotonic_us() - start;
 	for (HttpTransfer *t = TAILQ_FIRST(&active); t != NULL; t = TAILQ_NEXT(t, link))
+	{
 		t->stalled_us += waited;
+		t->waited_us += waited;
+	}
 	http_pool_poll();
 	cancel_stalled();
 	return can_continue;

@@ -277,6 +277,8 @@ void
 transfer_prepare(HttpTransfer *transfer, LakeArena *arena,
 				 const HttpOptions *options, const HttpRequest *request)
 {
+	bool		follows_failure = transfer->failure_kind != HTTP_NO_FAILURE;
+
 	*transfer = (HttpTransfer) {.arena = arena, .options = options, .request = *request};
 	transfer->prepared_us = http_monotonic_us();
 	buffer_init(&transfer->headers, arena);
@@ -287,6 +289,9 @@ transfer_prepare(HttpTransfer *transfer, LakeArena *arena,
 	set_callbacks(transfer);
 	set_transport(transfer);
 	set_headers(transfer);
+
+	/* Whatever broke one connection may have broken all the idle ones too. */
+	SET_OPTION(transfer, CURLOPT_FRESH_CONNECT, (long) follows_failure);
 
 	SET_OPTION(transfer, CURLOPT_URL, request->url);
 	SET_OPTION(transfer, CURLOPT_PATH_AS_IS, 1L);

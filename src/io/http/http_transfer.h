@@ -31,6 +31,7 @@ typedef struct HttpTransfer
 	TransferState state;
 				TAILQ_ENTRY(HttpTransfer) link;
 
+	int64_t		waited_us;		/* time waited since the request began */
 	int64_t		stalled_us;		/* time waited since the last progress */
 	int			sends;			/* how often libcurl began to send the request */
 	uint64_t	bytes_sent;
@@ -48,7 +49,8 @@ typedef struct HttpTransfer
 
 /*
  * Initializes *transfer and creates its libcurl handle.  The caller must have
- * arranged for transfer_finish() to run even if this throws.
+ * arranged for transfer_finish() to run even if this throws.  *transfer must be
+ * zeroed, or hold the previous attempt at the same request.
  */
 extern void transfer_prepare(HttpTransfer *transfer, LakeArena *arena,
 							 const HttpOptions *options,

@@ -48,7 +48,6 @@ typedef struct RemoteOutput
 	LakeArena  *arena;
 	const UncommittedFiles *owner;
 	PartBuffer *buffer;			/* the next payload; NULL after finish */
-	bool		is_interrupted; /* the latest wait did not return */
 
 	RemoteUpload upload;
 	int			part_count;
@@ -146,9 +145,6 @@ await_payload(Payload *payload)
 	send_payload(payload);
 	call = payload->call;
 	payload->call = NULL;
-	output->is_interrupted = true;
-	(void) remote_call_wait(call);
-	output->is_interrupted = false;
 	remote_call_require(call, "write file");
 	if (part->number > 0 && call->dialect->parse_part != NULL)
 		tags_of(output)[part->number - 1] =
@@ -447,8 +443,6 @@ await_sent_files(LakeArena *arena, void *arg)
 		RemoteOutput *output = (RemoteOutput *) discard->files[i];
 		Payload    *payload = first_payload(output);
 
-		if (output->is_interrupted)
-			return;
 		if (payload == NULL || payload->call == NULL || payload->part.number > 0 ||
 			!http_is_sent(payload->call->http))
 			(void) cancel_output(output);
@@ -471,6 +465,7 @@ delete_outputs(LakeArena *arena, void *arg)
 	const char **paths = lake_alloc_array(arena, discard->count, sizeof *paths);
 	size_t		abort_count = 0;
 	size_t		path_count = 0;
+	size_t		failures;
 	StoreError	error;
 
 	for (size_t i = 0; i < discard->count; i++)
@@ -487,9 +482,10 @@ delete_outputs(LakeArena *arena, void *arg)
 													  &output->upload));
 		aborts[abort_count++] = call;
 	}
+	failures = remote_remove(discard->backend, paths, path_count, &error);
 	for (size_t i = 0; i < abort_count; i++)
 		(void) remote_call_wait(aborts[i]);
-	if (remote_remove(discard->backend, paths, path_count, &error) > 0)
+	if (failures > 0)
 		store_error_throw(&error);
 }
 
@@ -500,14 +496,15 @@ remote_discard(StoreBackend *backend, OutputFile **files, size_t count)
 	bool		needs_request = false;
 	bool		succeeded = true;
 
-	(void) http_run_guarded(await_sent_files, &discard, TRANSIT_TIMEOUT_MS, NULL);
+	if (!http_was_canceled())
+		(void) http_run_guarded(await_sent_files, &discard, TRANSIT_TIMEOUT_MS, NULL);
 	for (size_t i = 0; i < count; i++)
 		needs_request |= cancel_output((RemoteOutput *) files[i]);
 	for (size_t done = 0; needs_request && done < count; done += discard.count)
 	{
 		discard.files = files + done;
 		discard.count = count - done < DISCARD_BATCH ? count - done : DISCARD_BATCH;
-		succeeded &= http_run_cleanup(delete_outputs, &discard, NULL);
+		succeeded &= http_run_discard(delete_outputs, &discard);
 	}
 	return succeeded;
 }
@@ -528,5 +525,5 @@ void
 remote_abort(OutputFile *file)
 {
 	if (cancel_output((RemoteOutput *) file))
-		(void) http_run_cleanup(delete_detached, file, NULL);
+		(void) http_run_discard(delete_detached, file);
 }

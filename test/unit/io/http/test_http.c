@@ -157,6 +157,25 @@ retries_transient_failures(LakeArena *arena)
 }
 
 static void
+retries_on_a_new_connection(LakeArena *arena)
+{
+	TestServer *server = TEST_SERVER(arena, {.status = 200}, {.status = 200}, {.status = 200},
+									 {.body = "data", .fault = FAULT_TRUNCATE}, {.status = 200});
+	HttpCall   *calls[3];
+
+	/* Delay the replies, so that each request leaves a connection in the pool. */
+	pthread_mutex_lock(&server->lock);
+	for (int i = 0; i < 3; i++)
+		calls[i] = start_get(arena, &single, server->url);
+	pthread_mutex_unlock(&server->lock);
+	for (int i = 0; i < 3; i++)
+		http_wait(calls[i]);
+	CHECK_INT(server->connection_count, 3);
+	CHECK_INT(get(arena, &quick, server->url)->attempts, 2);
+	CHECK_INT(server->connection_count, 4);
+}
+
+static void
 honors_retry_after(LakeArena *arena)
 {
 	TestServer *server = TEST_SERVER(arena, {.status = 429, .headers = "Retry-After: 1\r\n"},
@@ -439,6 +458,7 @@ static const UnitTest tests[] = {
 	UNIT(sends_requests_unchanged),
 	UNIT(rejects_injection),
 	UNIT(retries_transient_failures),
+	UNIT(retries_on_a_new_connection),
 	UNIT(honors_retry_after),
 	UNIT(sends_at_most_once),
 	UNIT(authorizes_each_attempt),
