@@ -27,6 +27,7 @@ typedef struct Grant
 {
 	struct Grant *next;
 	const char *prefix;
+	LakeArena  *arena;			/* for ident and vended; replaced on renewal */
 	TableIdent	ident;			/* the table to load for new credentials */
 	const Properties *vended;
 	int64_t		received_ms;
@@ -85,21 +86,29 @@ narrow_cache_scope(RestAccess *access, TableIdent ident)
 	}
 }
 
+static TableIdent
+copy_ident(LakeArena *arena, TableIdent ident)
+{
+	return (TableIdent) {lake_strdup(arena, ident.name_space), lake_strdup(arena, ident.name)};
+}
+
 static void
-install_grant(RestAccess *access, TableIdent ident, const char *prefix,
+install_grant(RestAccess *access, LakeArena *scratch, TableIdent ident, const char *prefix,
 			  LakeJson *settings, int64_t received_ms)
 {
 	LakeArena  *arena = access->store->arena;
 	Grant	   *grant = find_grant(access, prefix);
 	bool		is_new = grant == NULL || strcmp(grant->prefix, prefix) != 0;
+	LakeArena  *own;
 	Properties *vended;
 
 	if (!is_new && grant->received_ms > received_ms)
 		return;
 	narrow_cache_scope(access, ident);
-	vended = properties_create(arena);
+	own = lake_arena_create(scratch, "vended credentials");
+	vended = properties_create(own);
 	properties_overlay_json(vended, settings);
-	ident = (TableIdent) {lake_strdup(arena, ident.name_space), lake_strdup(arena, ident.name)};
+	ident = copy_ident(own, ident);
 	if (is_new)
 	{
 		grant = lake_alloc(arena, sizeof *grant);
@@ -108,6 +117,10 @@ install_grant(RestAccess *access, TableIdent ident, const char *prefix,
 		grant->next = access->grants;
 		access->grants = grant;
 	}
+	else
+		lake_arena_destroy(grant->arena);
+	lake_arena_adopt(arena, own);
+	grant->arena = own;
 	grant->ident = ident;
 	grant->vended = vended;
 	grant->received_ms = received_ms;
@@ -122,7 +135,7 @@ install_grants(RestAccess *access, LakeArena *arena, TableIdent ident, LakeJson 
 
 	properties_overlay_json(prefixes, grants);
 	for (int i = 0; i < prefixes->count; i++)
-		install_grant(access, ident, prefixes->items[i].key,
+		install_grant(access, arena, ident, prefixes->items[i].key,
 					  json_get(grants, prefixes->items[i].key),
 					  json_get_int64(config, "received-ms"));
 }
@@ -201,7 +214,7 @@ renew(RestAccess *access, LakeArena *arena, Grant *grant)
 	LakeArena  *scratch = lake_arena_create(arena, "credential renewal");
 	TableHandle handle;
 
-	(void) rest_access_load(access, scratch, grant->ident, &handle);
+	(void) rest_access_load(access, scratch, copy_ident(scratch, grant->ident), &handle);
 	if (grant->renew_ms <= http_now_ms())
 		grant->renew_ms = http_now_ms() + RENEWAL_MARGIN_MS;
 	lake_arena_destroy(scratch);
@@ -225,8 +238,10 @@ static bool
 delegate_invalidate(RemoteDelegate *delegate, const char *path)
 {
 	RestAccess *access = (RestAccess *) delegate;
-	Grant	   *grant = find_grant(access, location_normalize(access->store->arena, path));
+	LakeArena  *scratch = lake_arena_create(access->store->arena, "grant lookup");
+	Grant	   *grant = find_grant(access, location_normalize(scratch, path));
 
+	lake_arena_destroy(scratch);
 	if (grant != NULL)
 		grant->renew_ms = 0;
 	return grant != NULL;

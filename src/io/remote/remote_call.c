@@ -12,6 +12,16 @@
 /* The longest response to an upload or deletion; many of them run at once. */
 #define MAX_CONFIRMATION_SIZE ((size_t) 1 << 20)
 
+/* Sessions beyond this number are freed when no call uses them. */
+#define KEPT_SESSIONS 8
+
+/* Links a call to a session.  Their arenas can be reset in either order. */
+typedef struct SessionUse
+{
+	LIST_ENTRY(SessionUse) link;
+	bool		is_linked;
+} SessionUse;
+
 const char *
 remote_key(const StoreBackend *backend, const char *path)
 {
@@ -53,7 +63,58 @@ properties_equal(const Properties *a, const Properties *b)
 	return true;
 }
 
+static void
+end_use(void *arg)
+{
+	SessionUse *use = arg;
+
+	if (use->is_linked)
+		LIST_REMOVE(use, link);
+	use->is_linked = false;
+}
+
+static void
+end_all_uses(void *arg)
+{
+	RemoteSession *session = arg;
+
+	while (!LIST_EMPTY(&session->uses))
+		end_use(LIST_FIRST(&session->uses));
+}
+
+/* Keep a session until holder is reset. */
 static const RemoteSession *
+use_session(RemoteSession *session, LakeArena *holder)
+{
+	SessionUse *use = lake_alloc(holder, sizeof *use);
+
+	lake_defer(holder, end_use, use);
+	LIST_INSERT_HEAD(&session->uses, use, link);
+	use->is_linked = true;
+	return session;
+}
+
+/* Each renewal of vended credentials leaves a session behind. */
+static void
+free_old_sessions(RemoteBackend *backend)
+{
+	RemoteSession **link = &backend->sessions;
+
+	for (int age = 0; *link != NULL; age++)
+	{
+		RemoteSession *session = *link;
+
+		if (age < KEPT_SESSIONS || !LIST_EMPTY(&session->uses))
+			link = &session->next;
+		else
+		{
+			*link = session->next;
+			lake_arena_destroy(session->arena);
+		}
+	}
+}
+
+static RemoteSession *
 open_session(RemoteBackend *backend, LakeArena *scratch, const Properties *properties)
 {
 	LakeArena  *arena = lake_arena_create(scratch, "lake bucket");
@@ -61,31 +122,34 @@ open_session(RemoteBackend *backend, LakeArena *scratch, const Properties *prope
 
 	if (backend->base.store != NULL)
 		backend->http.counters = &backend->base.store->counters;
+	session->arena = arena;
+	lake_defer(arena, end_all_uses, session);
 	session->properties = properties_copy(arena, properties);
 	session->bucket = backend->base.dialect->open(arena, backend->base.root,
 												  session->properties, &backend->http);
 	session->next = backend->sessions;
 	lake_arena_adopt(backend->arena, arena);
 	backend->sessions = session;
+	free_old_sessions(backend);
 	return session;
 }
 
-/* Old sessions are kept, because unfinished calls may still refer to them. */
+/* Return the session for a path, which stays valid until arena is reset. */
 static const RemoteSession *
-current_session(RemoteBackend *backend, LakeArena *scratch, const char *path)
+current_session(RemoteBackend *backend, LakeArena *arena, const char *path)
 {
 	RemoteDelegate *delegate = backend->options.delegate;
 	const Properties *properties = delegate == NULL ? NULL :
-		delegate->properties(delegate, scratch, backend->options.properties, path);
+		delegate->properties(delegate, arena, backend->options.properties, path);
 
 	if (properties == NULL)
 		properties = backend->options.properties;
 	for (RemoteSession *session = backend->sessions; session != NULL; session = session->next)
 	{
 		if (properties_equal(session->properties, properties))
-			return session;
+			return use_session(session, arena);
 	}
-	return open_session(backend, scratch, properties);
+	return use_session(open_session(backend, arena, properties), arena);
 }
 
 static void

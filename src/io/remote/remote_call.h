@@ -5,6 +5,8 @@
 #ifndef LAKE_REMOTE_CALL_H
 #define LAKE_REMOTE_CALL_H
 
+#include <sys/queue.h>
+
 #include "io/http/http.h"
 #include "io/remote/dialect.h"
 #include "io/remote/remote_options.h"
@@ -12,6 +14,8 @@
 /* A bucket, opened with one set of properties. */
 typedef struct RemoteSession
 {
+	LakeArena  *arena;
+	LIST_HEAD(, SessionUse) uses;	/* by calls that still exist */
 	const Properties *properties;
 	RemoteBucket *bucket;
 	struct RemoteSession *next;
