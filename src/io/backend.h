@@ -163,6 +163,13 @@ typedef struct ObjectStoreOps
 	/* Optional: can a range probably be read without a request? */
 	bool		(*is_cached) (const ReadRange *range);
 
+	/*
+	 * Optional: called before cached contents of a file are used without a
+	 * stat.  Throws if the credentials have lost access, which it may notice
+	 * only after a bounded delay.  Returns false if it finds the file absent.
+	 */
+	bool		(*revalidate) (StoreBackend *backend, LakeArena *arena, const char *path);
+
 	/* Fill status, or return false if the file is absent. */
 	bool		(*stat) (StoreBackend *backend, LakeArena *arena,
 						 const char *path, LakeFileStatus *status);

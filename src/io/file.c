@@ -228,6 +228,22 @@ lake_file_cache_peek(ObjectStore *store, LakeArena *holder, const char *location
 	return cache_find(store->cache, holder, what, key.path, key.version);
 }
 
+/* Throw if the store's credentials can no longer read a cached file. */
+static void
+revalidate_file(ObjectStore *store, LakeArena *arena, const char *location, const char *what)
+{
+	ResolvedFile file = resolve_file(store, arena, location);
+
+	if (needs_stat(&file) || file.backend->ops->revalidate == NULL)
+		return;
+	for (int i = 0; i < file.candidates.count; i++)
+	{
+		if (file.backend->ops->revalidate(file.backend, arena, file.candidates.paths[i]))
+			return;
+	}
+	throw_missing(location, what);
+}
+
 void *
 lake_file_cache_lookup(ObjectStore *store, LakeArena *holder, const char *location,
 					   const char *what, LakeFileStatus *key)
@@ -239,6 +255,10 @@ lake_file_cache_lookup(ObjectStore *store, LakeArena *holder, const char *locati
 	lake_file_cache_key(store, holder, location, what, key);
 	value = cache_find(store->cache, holder, what, key->path,
 					   key->version);
+
+	/* A key that has a version comes from a stat, which has checked access. */
+	if (value != NULL && key->version == 0)
+		revalidate_file(store, holder, location, what);
 	store->counters.cache_hits += value != NULL;
 	return value;
 }

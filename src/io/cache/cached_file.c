@@ -17,6 +17,7 @@ typedef struct CachedFile
 	StoreBackend backend;
 	LakeArena  *arena;
 	InputFile  *source;
+	const char *path;
 	BlockCache *cache;
 	BlockKey	key;			/* of block 0 */
 } CachedFile;
@@ -148,6 +149,11 @@ cached_read(const ReadRange *range)
 
 	if (missing >= range_end(range))
 	{
+		StoreBackend *backend = file->source->backend;
+
+		if (backend->ops->revalidate != NULL &&
+			!backend->ops->revalidate(backend, file->arena, file->path))
+			lake_throw(LAKE_ERROR_MISSING, "file \"%s\" does not exist", file->base.location);
 		file->backend.store->counters.cache_hits++;
 		return;
 	}
@@ -233,6 +239,7 @@ cached_file_open(LakeArena *arena, BlockCache *cache, InputFile *source, const c
 	file->backend.ops = &cached_ops;
 	file->arena = arena;
 	file->source = source;
+	file->path = lake_strdup(arena, path);
 	file->cache = cache;
 	name = lake_printf(arena, "%" PRIu64 ":%zu:%s%s", source->size, strlen(scope), scope, path);
 	memcpy(file->key.file,

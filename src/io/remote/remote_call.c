@@ -3,6 +3,7 @@
  */
 #include <string.h>
 
+#include "io/http/http_time.h"
 #include "io/remote/remote_call.h"
 #include "io/store.h"
 
@@ -160,6 +161,7 @@ authorize_attempt(void *arg, LakeArena *arena, HttpRequest *copy)
 
 	if (call->http != NULL)
 		call->session = current_session(call->backend, arena, call->path);
+	call->authorized_us = http_monotonic_us();
 	call->renewals = call->backend->renewals;
 	if (delegate == NULL || delegate->sign == NULL ||
 		!delegate->sign(delegate, arena, call->path, copy))

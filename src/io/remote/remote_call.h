@@ -29,6 +29,8 @@ typedef struct RemoteBackend
 	HttpOptions http;
 	RemoteSession *sessions;	/* newest first */
 	int			renewals;		/* how often credentials were invalidated */
+	int64_t		revalidate_after_us;
+	int64_t		valid_until_us; /* monotonic time; see remote_revalidate() */
 } RemoteBackend;
 
 typedef struct RemoteCall
@@ -45,6 +47,7 @@ typedef struct RemoteCall
 	HttpCall   *http;
 	int			renewals;		/* of the backend, at the latest attempt */
 	int			denials;
+	int64_t		authorized_us;	/* monotonic time of the latest attempt */
 
 	/* Set by remote_call_wait(). */
 	const HttpResponse *response;

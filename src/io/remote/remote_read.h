@@ -44,4 +44,11 @@ extern void *remote_read_start(StoreBackend *backend, LakeArena *arena,
 /* Wait until the batch's range at index has been read, or throw its error. */
 extern void remote_read_wait(void *batch, int index);
 
+/*
+ * Implements ObjectStoreOps.revalidate.  Reads one byte of the file, unless a
+ * recent read has succeeded, either through this backend or in the same
+ * directory with the same credentials.
+ */
+extern bool remote_revalidate(StoreBackend *backend, LakeArena *arena, const char *path);
+
 #endif							/* LAKE_REMOTE_READ_H */

@@ -20,6 +20,8 @@
 /* How many buckets a process remembers as supporting conditional puts. */
 #define MAX_VERIFIED 64
 
+#define DEFAULT_REVALIDATE_MS 30000
+
 /* Secrets are hashed too: knowing a key ID must not unlock cached data. */
 static const char *
 compute_cache_scope(LakeArena *arena, const RemoteOptions *options)
@@ -51,6 +53,9 @@ remote_connect(LakeArena *arena, const char *root, void *options)
 	backend->options = *(const RemoteOptions *) options;
 	backend->http = http_options_from_properties(arena, backend->options.properties, NULL);
 	backend->base.cache_scope = compute_cache_scope(arena, &backend->options);
+	backend->revalidate_after_us = 1000 *
+		properties_get_int(backend->options.properties, "cache.revalidate-after-ms",
+						   DEFAULT_REVALIDATE_MS, 1, INT32_MAX);
 	return &backend->base;
 }
 
@@ -260,6 +265,7 @@ const ObjectStoreOps remote_store_ops = {
 	.read_start = remote_read_start,
 	.read_wait = remote_read_wait,
 	.poll = http_poll,
+	.revalidate = remote_revalidate,
 	.stat = remote_stat,
 	.list = remote_list,
 	.create = remote_create,
