@@ -5,6 +5,8 @@
  * have them sent to a host of its choice.  The validator sees neither the
  * server nor its old options, so the check is made in an object access hook.
  * Calling the validator has loaded the library by then.
+ *
+ * PostgreSQL does not lock a server for these commands, so the hook does.
  */
 #include "postgres.h"
 
@@ -17,6 +19,7 @@
 #include "catalog/pg_user_mapping.h"
 #include "foreign/foreign.h"
 #include "miscadmin.h"
+#include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/fmgroids.h"
 #include "utils/rel.h"
@@ -38,38 +41,59 @@ options_of(Relation catalog, HeapTuple tuple, AttrNumber column)
 	return is_null ? NIL : untransformRelOptions(options);
 }
 
-/* Returns the options that the current command has stored. */
+/* Returns a copy of the catalog row that the current command has stored. */
+static HeapTuple
+new_row(Relation catalog, Oid index, AttrNumber oid_column, Oid oid)
+{
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple	tuple;
+
+	ScanKeyInit(&key, oid_column, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(oid));
+	scan = systable_beginscan(catalog, index, true, SnapshotSelf, 1, &key);
+	tuple = heap_copytuple(systable_getnext(scan));
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "could not find tuple %u in %s", oid, RelationGetRelationName(catalog));
+	systable_endscan(scan);
+	return tuple;
+}
+
 static List *
 new_options(Oid server_oid)
 {
 	Relation	catalog = table_open(ForeignServerRelationId, AccessShareLock);
-	ScanKeyData key;
-	SysScanDesc scan;
-	HeapTuple	tuple;
-	List	   *options;
+	HeapTuple	tuple = new_row(catalog, ForeignServerOidIndexId,
+								Anum_pg_foreign_server_oid, server_oid);
+	List	   *options = options_of(catalog, tuple, Anum_pg_foreign_server_srvoptions);
 
-	ScanKeyInit(&key, Anum_pg_foreign_server_oid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(server_oid));
-	scan = systable_beginscan(catalog, ForeignServerOidIndexId, true, SnapshotSelf, 1, &key);
-	tuple = systable_getnext(scan);
-	if (!HeapTupleIsValid(tuple))
-		elog(ERROR, "could not find tuple for foreign server %u", server_oid);
-	options = options_of(catalog, tuple, Anum_pg_foreign_server_srvoptions);
-	systable_endscan(scan);
 	table_close(catalog, AccessShareLock);
 	return options;
 }
 
-/* Returns a changed option that affects who receives requests, or NULL. */
+static Oid
+server_of_mapping(Oid mapping_oid)
+{
+	Relation	catalog = table_open(UserMappingRelationId, AccessShareLock);
+	HeapTuple	tuple = new_row(catalog, UserMappingOidIndexId,
+								Anum_pg_user_mapping_oid, mapping_oid);
+
+	table_close(catalog, AccessShareLock);
+	return ((Form_pg_user_mapping) GETSTRUCT(tuple))->umserver;
+}
+
+/*
+ * Returns a changed option that can affect where credentials are sent or what
+ * they authorize, or NULL.  Only time and retry limits are known not to.
+ */
 static const char *
-changed_destination(List *before, List *after)
+changed_option(List *before, List *after)
 {
 	for (const ConnectionOption *option = connection_options; option->name != NULL; option++)
 	{
 		const char *old_value = options_find(before, option->name);
 		const char *new_value = options_find(after, option->name);
 
-		if (!connection_option_is_destination(option))
+		if (option->type == OPTION_DURATION || option->type == OPTION_COUNT)
 			continue;
 		if (old_value == NULL || new_value == NULL ? old_value != new_value :
 			strcmp(old_value, new_value) != 0)
@@ -107,28 +131,61 @@ has_foreign_credentials(Oid server_oid)
 	return found;
 }
 
-/* object_access_hook.  The system cache still has the old row at this point. */
+/* Checks ALTER SERVER.  The system cache still has the old row at this point. */
 static void
-object_accessed(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id,
-				void *arg)
+check_server(Oid server_oid)
 {
 	const ForeignServer *server;
 	const char *option;
 
-	if (previous_hook != NULL)
-		previous_hook(access, class_id, object_id, sub_id, arg);
-	if (access != OAT_POST_ALTER || class_id != ForeignServerRelationId ||
-		superuser() || !is_lake_server(object_id))
+	if (superuser() || !is_lake_server(server_oid))
 		return;
-	server = GetForeignServer(object_id);
-	option = changed_destination(server->options, new_options(object_id));
-	if (option != NULL && has_foreign_credentials(object_id))
+	server = GetForeignServer(server_oid);
+	option = changed_option(server->options, new_options(server_oid));
+	if (option == NULL)
+		return;
+	LockDatabaseObject(ForeignServerRelationId, server_oid, 0, ExclusiveLock);
+	if (has_foreign_credentials(server_oid))
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("permission denied to change option \"%s\" of server \"%s\"",
 						option, server->servername),
-				 errdetail("The change could send the credentials of other roles to a different host."),
+				 errdetail("The change could send the credentials of other roles to a different host, or use them for a different purpose."),
 				 errhint("Drop their user mappings first, or make the change as a superuser.")));
+}
+
+/* Keeps a server unchanged until a new or altered user mapping is visible. */
+static void
+check_mapping(Oid mapping_oid)
+{
+	Oid			server_oid = server_of_mapping(mapping_oid);
+	const ForeignServer *server = GetForeignServer(server_oid);
+	const char *option;
+
+	if (!is_lake_server(server_oid))
+		return;
+	LockDatabaseObject(ForeignServerRelationId, server_oid, 0, RowShareLock);
+	option = changed_option(server->options, GetForeignServer(server_oid)->options);
+	if (option != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				 errmsg("option \"%s\" of server \"%s\" was changed concurrently",
+						option, server->servername),
+				 errhint("Check the server's options before you try again.")));
+}
+
+/* object_access_hook */
+static void
+object_accessed(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id,
+				void *arg)
+{
+	if (previous_hook != NULL)
+		previous_hook(access, class_id, object_id, sub_id, arg);
+	if (class_id == ForeignServerRelationId && access == OAT_POST_ALTER)
+		check_server(object_id);
+	if (class_id == UserMappingRelationId &&
+		(access == OAT_POST_CREATE || access == OAT_POST_ALTER))
+		check_mapping(object_id);
 }
 
 void
