@@ -18,6 +18,7 @@
 #include "utils/memutils.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
+#include "utils/syscache.h"
 
 #include "io/location.h"
 #include "io/store.h"
@@ -27,6 +28,7 @@
 #include "pg/cleanup/directory_cache.h"
 #include "pg/cleanup/known_tables.h"
 #include "pg/config/option.h"
+#include "pg/relation/access.h"
 #include "pg/relation/relation.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -446,6 +448,19 @@ is_plain_mapping(const Inventory *inventory, Relation rel, HeapTuple tuple)
 	return true;
 }
 
+/*
+ * Creates the store for a foreign table.  Locations that its owner may not
+ * specify must not be accessed with the current user's credentials.  Such a
+ * table still protects its files within the server's own locations.
+ */
+static ObjectStore *
+create_table_store(Oid relid, const LakeServerOptions *server, const LakeTableOptions *options)
+{
+	Oid			owner = GetSysCacheOid1(RELOID, Anum_pg_class_relowner, ObjectIdGetDatum(relid));
+
+	return lake_store_create(server, access_allows_table(server, options, owner) ? options : NULL);
+}
+
 /* lake_try callback: looks up inventory->table in its catalog. */
 static void
 load_entry(void *arg)
@@ -482,7 +497,7 @@ add_foreign_table(void *arg)
 
 	options_get_server(server_oid, server);
 	options_get_table(inventory->relid, options);
-	known = known_table_make(lake_store_create(server, options), server,
+	known = known_table_make(create_table_store(inventory->relid, server, options), server,
 							 options, NULL);
 	known->description = psprintf("foreign table \"%s.%s\"",
 								  get_namespace_name(get_rel_namespace(inventory->relid)),
@@ -532,7 +547,7 @@ add_possible_versions(void *arg)
 
 	options_get_server(GetForeignTable(inventory->relid)->serverid, server);
 	options_get_table(inventory->relid, options);
-	store = lake_store_create(server, options);
+	store = create_table_store(inventory->relid, server, options);
 	catalog = registry_catalog(server, options, store);
 	if (!catalog_is_path_based(catalog) || server->warehouse == NULL)
 		return;

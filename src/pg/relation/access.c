@@ -9,6 +9,11 @@
  * second set of credentials is used for a table.  From then on, each set has to
  * load the table once.  CatalogOps.attach keeps vended credentials apart.
  *
+ * A remote catalog can show different tables under one name to different
+ * tenants, who may be able to choose their tables' UUIDs.  Each set of
+ * credentials must therefore also find, in its own table's history, every version
+ * that the others have loaded.
+ *
  * Loading a table proves nothing if a path map, endpoint or proxy lets the
  * server's owner supply the answer.  Servers with different owners can therefore
  * share a table only if they agree on those options.
@@ -22,6 +27,7 @@
 #include "utils/memutils.h"
 
 #include "base/text.h"
+#include "io/file.h"
 #include "io/http/digest.h"
 #include "io/location.h"
 #include "pg/catalog/catalog_error.h"
@@ -30,6 +36,7 @@
 #include "pg/config/connection_option.h"
 #include "pg/relation/access.h"
 #include "pg/util/runtime_pg.h"
+#include "table/cleanup.h"
 
 /* The use of one table with one set of credentials */
 typedef struct TableAccess
@@ -38,7 +45,16 @@ typedef struct TableAccess
 	const char *digest;
 	bool		is_shared;		/* have other credentials been used too? */
 	const char *uuid;			/* of the table it loaded; NULL before that */
+	const char *latest;			/* location of its last LoadedVersion, or NULL */
+	int			checked;		/* number of versions that it has checked */
 } TableAccess;
+
+/* A version that a remote catalog has returned */
+typedef struct LoadedVersion
+{
+	const TableAccess *loader;
+	const char *location;
+} LoadedVersion;
 
 /* The use of one table through the servers of one owner */
 typedef struct TableRoute
@@ -48,8 +64,9 @@ typedef struct TableRoute
 	const char *digest;			/* see digest_route(); "" for local files */
 } TableRoute;
 
-/* All TableAccess and TableRoute entries, in TopTransactionContext */
+/* All TableAccess, LoadedVersion and TableRoute entries, in TopTransactionContext */
 static List *accesses = NIL;
+static List *versions = NIL;
 static List *routes = NIL;
 
 /* ---- privileges ---- */
@@ -74,8 +91,8 @@ access_check_store(const LakeServerOptions *server, const ObjectStore *store)
  * whoever queries the table to any bucket.  The validator cannot make this
  * check, because it is not told the server.
  */
-void
-access_check_table(const LakeServerOptions *server, const LakeTableOptions *table,
+bool
+access_allows_table(const LakeServerOptions *server, const LakeTableOptions *table,
 				   Oid owner)
 {
 	LakePathRules rules = {0};
@@ -84,7 +101,14 @@ access_check_table(const LakeServerOptions *server, const LakeTableOptions *tabl
 		path_rules_allow(lake_current_arena(), &rules, table->metadata_location);
 	if (table->path_map != NULL)
 		path_rules_add_map(lake_current_arena(), &rules, table->path_map);
-	if (path_rules_have_remote(&rules) && !has_privs_of_role(owner, server->owner))
+	return !path_rules_have_remote(&rules) || has_privs_of_role(owner, server->owner);
+}
+
+void
+access_check_table(const LakeServerOptions *server, const LakeTableOptions *table,
+				   Oid owner)
+{
+	if (!access_allows_table(server, table, owner))
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("role \"%s\" is not allowed to specify locations in an object store",
@@ -162,7 +186,7 @@ digest_route(const LakeServerOptions *server, const LakeTableOptions *table)
 static void
 forget_entries(void *arg)
 {
-	accesses = routes = NIL;
+	accesses = versions = routes = NIL;
 }
 
 /* Switches to the memory context of the lists, and returns the previous one. */
@@ -254,6 +278,76 @@ access_register(const char *key, const Catalog *catalog, const LakeServerOptions
 	return digest;
 }
 
+void
+access_note_version(const char *key, const char *access, const char *location)
+{
+	TableAccess *entry = get_access(key, access);
+	MemoryContext caller;
+	LoadedVersion *version;
+
+	if (entry->latest != NULL && strcmp(entry->latest, location) == 0)
+		return;
+	caller = switch_to_list_context();
+	version = palloc(sizeof *version);
+	*version = (LoadedVersion) {entry, pstrdup(location)};
+	versions = lappend(versions, version);
+	entry->latest = version->location;
+	MemoryContextSwitchTo(caller);
+}
+
+/* Returns the next version of other credentials that entry must check, or NULL. */
+static const char *
+next_unchecked(TableAccess *entry)
+{
+	for (; entry->checked < list_length(versions); entry->checked++)
+	{
+		const LoadedVersion *version = list_nth(versions, entry->checked);
+
+		if (version->loader != entry && strcmp(version->loader->key, entry->key) == 0)
+			return version->location;
+	}
+	return NULL;
+}
+
+/*
+ * Is location the table's current metadata file, or an earlier one?  A metadata
+ * log can be forged, so this raises an error if an earlier file is unreadable.
+ */
+static bool
+has_version(ObjectStore *store, const LakeTable *table, const char *location)
+{
+	LakeArena  *arena = lake_current_arena();
+	const MetadataLogEntry *log = NULL;
+	LakeFileStatus status;
+	size_t		count = 0;
+
+	if (strcmp(table->metadata_location, location) == 0)
+		return true;
+	if (table->format->cleanup != NULL)
+		log = table->format->cleanup->metadata_log(arena, table, &count);
+	for (size_t i = 0; i < count; i++)
+	{
+		if (strcmp(log[i].file, location) == 0)
+		{
+			lake_file_stat(store, arena, location, "metadata file", &status);
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Does table have all the versions that other credentials have loaded? */
+static bool
+has_loaded_versions(TableAccess *entry, ObjectStore *store, const LakeTable *table)
+{
+	for (const char *location; (location = next_unchecked(entry)) != NULL; entry->checked++)
+	{
+		if (!has_version(store, table, location))
+			return false;
+	}
+	return true;
+}
+
 static const char *
 uuid_of(const LakeTable *table)
 {
@@ -266,7 +360,7 @@ access_check_version(const char *key, const char *access, Catalog *catalog,
 {
 	TableAccess *entry;
 	TableHandle handle;
-	const char *uuid;
+	const LakeTable *own;
 
 	/* Having read a committed metadata file is proof enough. */
 	if (access[0] == '\0' ||
@@ -274,16 +368,18 @@ access_check_version(const char *key, const char *access, Catalog *catalog,
 		return;
 	entry = get_access(key, access);
 	if (!entry->is_shared ||
-		(entry->uuid != NULL && strcmp(entry->uuid, uuid_of(version)) == 0))
+		(entry->uuid != NULL && strcmp(entry->uuid, uuid_of(version)) == 0 &&
+		 next_unchecked(entry) == NULL))
 		return;
 	if (!catalog->ops->load_table(catalog, lake_current_arena(), ident, NULL, &handle))
 		catalog_throw_missing(catalog, ident);
-	uuid = uuid_of(metadata_cache_open(catalog->store, &handle, CurrentMemoryContext));
-	if (strcmp(uuid, uuid_of(version)) != 0)
+	own = metadata_cache_open(catalog->store, &handle, CurrentMemoryContext);
+	if (strcmp(uuid_of(own), uuid_of(version)) != 0 ||
+		!has_loaded_versions(entry, catalog->store, own))
 		ereport(ERROR,
 				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 				 errmsg("lake table \"%s.%s\" is not the one that this transaction has already used",
 						name_from_lake(ident.name_space), name_from_lake(ident.name)),
-				 errdetail("The table was replaced, or the catalog shows different tables to different user mappings.")));
-	entry->uuid = MemoryContextStrdup(TopTransactionContext, uuid);
+				 errdetail("The table was changed or replaced, or the catalog shows different tables to different user mappings.")));
+	entry->uuid = MemoryContextStrdup(TopTransactionContext, uuid_of(own));
 }

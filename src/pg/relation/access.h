@@ -25,6 +25,10 @@ extern void access_check_store(const LakeServerOptions *server,
 extern void access_check_table(const LakeServerOptions *server,
 							   const LakeTableOptions *table, Oid owner);
 
+/* Would access_check_table() succeed? */
+extern bool access_allows_table(const LakeServerOptions *server,
+								const LakeTableOptions *table, Oid owner);
+
 /*
  * Raises 42501 unless the current user may choose a directory for a table's
  * files.  kind is "option" or "property", and name says which one.
@@ -50,6 +54,12 @@ extern void access_check_properties(const LakeServerOptions *server,
 extern const char *access_register(const char *key, const Catalog *catalog,
 								   const LakeServerOptions *server,
 								   const LakeTableOptions *table);
+
+/*
+ * Notes the metadata location that a remote catalog has returned for a table.
+ * access is the result of access_register().
+ */
+extern void access_note_version(const char *key, const char *access, const char *location);
 
 /*
  * If this version of a table may have been obtained with other credentials,

@@ -12,6 +12,7 @@
 #include "pg/catalog/external_reads.h"
 #include "pg/catalog/registry.h"
 #include "pg/config/option.h"
+#include "pg/relation/access.h"
 #include "pg/relation/committed_version.h"
 #include "pg/relation/pin.h"
 #include "pg/relation/relation.h"
@@ -31,6 +32,8 @@ committed_version_load(const LakeRelation *relation, Snapshot snapshot)
 	if (!catalog->ops->load_table(catalog, lake_current_arena(), ident, snapshot,
 								  &handle))
 		catalog_throw_missing(catalog, ident);
+	if (catalog->ops->remote)
+		access_note_version(relation->key, relation->access, handle.location);
 	return handle;
 }
 
