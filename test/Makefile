@@ -91,7 +91,9 @@ FUZZ_DRIVER = test/fuzz/driver.c
 $(BUILD)/fuzz/%: test/fuzz/%.c test/fuzz/driver.c $(TEST_CORE)
 	@mkdir -p $(@D)
 	$(CC) $(TEST_CFLAGS) -Wno-missing-prototypes $(FUZZ_DRIVER) $< $(TEST_CORE) \
-		$(CORE_LIBS) -o $@
+		$(CORE_LIBS) $(FUZZ_LDFLAGS) -o $@
+
+$(BUILD)/fuzz/fuzz_aws: FUZZ_LDFLAGS = -Wl,--wrap=http_perform
 
 # ---- the test library: the extension with injection points ----
 #
