@@ -6,11 +6,13 @@ Servers: s3
 import json
 import pathlib
 import re
+import time
 
 import harness
 import s3_client
 from access import AccessTest, GOOD
-from rest_client import KEYS, SUM, WRONG_KEYS, RestTest
+from rest_client import INSERT, KEYS, LOAD, SUM, WRONG_KEYS, RestTest
+from scripted_catalog import sign
 
 
 class OtherOwner(AccessTest):
@@ -39,6 +41,123 @@ class OtherOwner(AccessTest):
                     "TABLE mine; TABLE t"):
             self.assertFails(sql, "0A000", "different owners")
 
+    def test_cleanup_ignores_forbidden_locations(self):
+        self.create_table()
+        user = self.role("user")
+        secret = harness.server_options("hosted", "secret")["warehouse"]
+        self.db.run(f"""ALTER SERVER {self.name} OPTIONS (ADD mapping 'usage');
+            GRANT USAGE ON FOREIGN SERVER {self.name} TO {user};
+            CREATE FOREIGN TABLE mine (id int) SERVER {self.name}
+                OPTIONS (namespace '{self.name}', "table" 't');
+            ALTER TABLE mine OWNER TO {user}""")
+        self.addCleanup(self.db.run, "DROP FOREIGN TABLE mine")
+        for option in (f"path_map={secret.removesuffix('secret')}tests={secret}",
+                       f"metadata_location={secret}/metadata/v1.metadata.json"):
+            self.db.run(f"""UPDATE pg_foreign_table SET ftoptions = ftoptions || '{option}'::text
+                            WHERE ftrelid = 'mine'::regclass""")
+            self.db.run("SELECT lake.remove_orphan_files('t')")
+            self.assertEqual([e.request for e in self.s3.log if "/secret/" in e.request], [])
+
+
+class ServerChanges(AccessTest):
+    def setUp(self):
+        super().setUp()
+        owner, self.victim = self.role("owner"), self.role("victim")
+        self.db.run(f"""GRANT SET ON PARAMETER lakefdw.allowed_endpoints TO {owner};
+            ALTER SERVER {self.name} OPTIONS (DROP catalog_name, catalog 'rest', uri 'http://a');
+            ALTER SERVER {self.name} OWNER TO {owner}""")
+        self.alter = f"SET LOCAL ROLE {owner}; ALTER SERVER {self.name} OPTIONS "
+        self.mapping = f"USER MAPPING FOR {self.victim} SERVER {self.name}"
+
+    def race(self, first, second):
+        """Run second while first is uncommitted, and return its SQLSTATE."""
+        other = self.connect()
+        self.db.run(f"BEGIN; {first}")
+        pending = other.start(second)
+        harness.wait_for(lambda: pending.done() or
+                         self.db.value(f"SELECT pg_blocking_pids({other.pid})"))
+        self.db.run("COMMIT")
+        return pending.result() and pending.result().pgcode
+
+    def test_concurrent_user_mapping(self):
+        add_token = f"{self.mapping} OPTIONS (token 'x')"
+        self.assertEqual(self.race(self.alter + "(SET uri 'http://b')", f"CREATE {add_token}"), "40001")
+        self.assertEqual(self.race(f"CREATE {add_token}", self.alter + "(SET uri 'http://c')"), "42501")
+        self.db.run(f"ALTER {self.mapping} OPTIONS (DROP token)")
+        self.assertEqual(self.race(self.alter + "(SET uri 'http://d')", f"ALTER {add_token}"), "40001")
+
+    def test_options_that_affect_credentials(self):
+        self.db.run(f"CREATE {self.mapping} OPTIONS (credential 'a:b')")
+        for option in ("scope 'admin'", "audience 'x'", "resource 'x'", "sigv4 'true'", "prefix 'x'",
+                       "headers '{}'", "access_delegation 'none'", "sse_type 'kms'"):
+            self.assertFails(f"{self.alter}({option})", "42501", "other roles")
+        self.db.run(self.alter + "(stall_timeout '5s')")
+
+
+class Tenants(RestTest):
+    def setUp(self):
+        super().setUp()
+        self.db.run(f"""CREATE ROLE {self.name} IN ROLE pg_read_all_data;
+            CREATE USER MAPPING FOR {self.name} SERVER {self.name} OPTIONS (token 'other', {GOOD})""")
+        self.as_other = f"SET LOCAL ROLE {self.name}; SELECT lake.snapshots('t'); RESET ROLE"
+
+    def log_entry(self):
+        return {"timestamp-ms": 1,
+                "metadata-file": self.rest.find([self.name], "t")["metadata-location"]}
+
+    def test_forged_uuid(self):
+        forged = self.rest.version(dict(self.metadata()))
+
+        def serve(handler):
+            if handler.headers["Authorization"] == "Bearer other":
+                handler.respond(200, {}, json.dumps(forged).encode())
+            else:
+                handler.respond(*handler.forward())
+
+        self.rest.inject(LOAD, serve, times=None)
+        self.db.run(self.as_other)
+        pin = "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ"
+        for log in [], [self.log_entry()]:
+            forged["metadata"]["metadata-log"] = log
+            for sql in (f"{pin}; {SUM}; {self.as_other}", f"{pin}; {self.as_other}; {SUM}",
+                        f"{INSERT}; {self.as_other}"):
+                self.assertFails(sql, "40001|58P01")
+
+    def test_same_table_after_concurrent_commit(self):
+        self.db.run(f"{INSERT}; {self.as_other}")
+        self.db.run(f"BEGIN ISOLATION LEVEL REPEATABLE READ; {SUM}")
+        pinned = self.log_entry()
+        s3_client.request("PUT", pinned["metadata-file"].split("/", 3)[3], b"{}")
+        self.connect().run(INSERT)
+        self.metadata()["metadata-log"] = [pinned]
+        self.db.run(f"SET ROLE {self.name}")
+        self.assertSum(13)
+
+
+class Revocation(harness.LakeTest):
+    def warm_up(self):
+        self.create_table()
+        self.db.run("INSERT INTO t SELECT generate_series(1, 2)")
+        self.db.run("INSERT INTO t VALUES (3)")
+        self.db.run(SUM)
+        self.s3.clear()
+
+    def test_recent_read_needs_no_check(self):
+        self.warm_up()
+        self.db.run("SELECT count(*) FROM t")
+        self.assertEqual(self.s3.log, [])
+
+    def test_revoked_key(self):
+        self.db.run(f"ALTER SERVER {self.name} OPTIONS (revalidate_after '1ms')")
+        self.warm_up()
+        self.db.run("BEGIN; DECLARE c CURSOR FOR SELECT id FROM t; FETCH c")
+        self.s3.inject("", "status", times=None, status=403, code="InvalidAccessKeyId")
+        time.sleep(0.002)
+        for sql in "FETCH ALL c", f"ROLLBACK; {SUM}", "SELECT lake.snapshots('t')":
+            self.assertFails(sql, "28000")
+        self.s3.clear()
+        self.assertEqual(self.db.value(SUM), 6)
+
 
 class HostileCatalog(RestTest):
     def test_vended_endpoint_needs_privilege(self):
@@ -64,6 +183,38 @@ class HostileCatalog(RestTest):
         for sql in "SELECT count(*) FROM u", "SELECT sum(id) FROM u":
             self.assertFails(sql, "28000")
 
+    def test_renewed_credentials_are_freed(self):
+        def vend(handler):
+            # The proxy removes the large token and signs the request again.
+            self.rest.extra = {"config": KEYS | {"s3.session-token": harness.unique_name() * 3000}}
+            handler.respond(*handler.forward())
+
+        def reject_once(handler):
+            token = handler.headers["x-amz-security-token"]
+            if ".parquet" in handler.path and seen.setdefault(handler.path, token) == token:
+                handler.fault_expired_token()
+            else:
+                handler.headers = {name: value for name, (value,) in sign({
+                    "method": "GET", "uri": self.s3.url + handler.path,
+                    "headers": {name: [handler.headers[name]]
+                                for name in ("range", "x-amz-content-sha256")}})["headers"].items()}
+                handler.respond(*handler.forward())
+
+        def memory_after(rescans):
+            for _ in range(rescans):
+                seen.clear()
+                self.db.run("FETCH c")
+            return self.db.value("SELECT sum(used_bytes) FROM pg_backend_memory_contexts")
+
+        seen = {}
+        loads = self.rest.inject(LOAD, vend, times=None)
+        self.s3.inject("GET", reject_once, times=None)
+        self.db.run(f"""BEGIN; DECLARE c CURSOR FOR
+                        SELECT ({SUM} WHERE id + g > 0) FROM generate_series(1, 30) g""")
+        before, after = memory_after(10), memory_after(20)
+        self.assertGreaterEqual(loads.hits, 30)
+        self.assertLess(after - before, 200_000)
+
     def test_long_names(self):
         self.rest.inject("GET .*/namespaces$", "status", status=200,
                          body=json.dumps({"namespaces": [["x" * 3000] * 2]}))
@@ -85,6 +236,12 @@ class HostileStore(harness.LakeTest):
         before = self.peak_mb()
         self.assertFails("TABLE t", "58030", "SlowDown")
         self.assertLess(self.peak_mb() - before, 80)
+
+    def test_trickling_response(self):
+        self.create_table()
+        self.db.run(f"ALTER SERVER {self.name} OPTIONS (stall_timeout '500ms', retry_timeout '1ms')")
+        self.s3.inject("GET", "slow", seconds=10)
+        self.assertFails("TABLE t", "08006", "timed out")
 
     def test_long_response_to_upload(self):
         self.create_table()
