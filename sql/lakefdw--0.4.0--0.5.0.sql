@@ -304,6 +304,32 @@ COMMENT ON FUNCTION rewrite_manifests(regclass) IS
   'combines the manifests of a lake table and clusters them by partition';
 
 --
+-- Compaction
+--
+
+CREATE FUNCTION rewrite_data_files(rel regclass, strategy text = 'binpack',
+    sort_order text = NULL, options jsonb = '{}', "where" text = NULL,
+    OUT rewritten_data_files_count int,
+    OUT added_data_files_count int,
+    OUT rewritten_bytes_count bigint,
+    OUT failed_data_files_count int,
+    OUT removed_delete_files_count int)
+  AS 'MODULE_PATHNAME', 'lakefdw_rewrite_data_files'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION rewrite_data_files(regclass, text, text, jsonb, text) IS
+  'compacts or sorts the data files of a lake table';
+
+CREATE FUNCTION rewrite_position_delete_files(rel regclass, options jsonb = '{}',
+    OUT rewritten_delete_files_count int,
+    OUT added_delete_files_count int,
+    OUT rewritten_bytes_count bigint,
+    OUT added_bytes_count bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_rewrite_position_delete_files'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION rewrite_position_delete_files(regclass, jsonb) IS
+  'merges the position delete files of a lake table';
+
+--
 -- File ownership and recovery
 --
 

@@ -56,6 +56,9 @@ typedef struct WrittenFile
 	const char *referenced_file;
 	int64_t		content_offset; /* deletion vector's byte offset, or -1 */
 	int64_t		content_size;
+	/* data sequence number, for a file that must not inherit the commit's */
+	bool		has_sequence_number;
+	int64_t		sequence_number;
 } WrittenFile;
 
 /* A live file to be removed from the table. */
@@ -118,6 +121,9 @@ typedef struct ChangeSet
 	 */
 	bool		removes_all;
 
+	/* Set if the added files hold the same rows as the removed ones. */
+	const struct FileRewrite *rewrite;
+
 	/*
 	 * The snapshot that the statements read and its sequence number; -1 and 0
 	 * for a table without snapshots.
@@ -135,6 +141,28 @@ typedef struct ChangeSet
 	int			referenced_count;
 	const char *const *referenced;
 } ChangeSet;
+
+/* The snapshot that a compaction is applied to, and where its files go. */
+typedef struct RewriteBase
+{
+	ObjectStore *store;			/* must track uncommitted files */
+	const struct LakeTable *table;
+	const struct LakeSnapshot *snapshot;	/* NULL for an empty table */
+	const char *file_prefix;	/* not used for any other file */
+} RewriteBase;
+
+/* A compaction, which adapts to concurrent commits instead of conflicting. */
+typedef struct FileRewrite
+{
+	/*
+	 * Returns changes that preserve the rows of base: either the given ones,
+	 * or new ones in arena, which may be empty.  Every commit attempt must
+	 * call this.  It may write files, but discards none.
+	 */
+	const ChangeSet *(*rebase) (LakeArena *arena, const ChangeSet *changes,
+								const RewriteBase *base);
+	int			revision;		/* how many rebases altered the added files */
+} FileRewrite;
 
 /* Settings for new files, derived from the table's metadata and properties. */
 typedef struct WriteOptions WriteOptions;

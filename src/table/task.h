@@ -28,6 +28,8 @@ typedef struct DeleteFile
 	int64_t		content_size;
 	int			equality_count; /* key fields of an equality delete file */
 	const int32_t *equality_ids;
+	int64_t		sequence_number;	/* data sequence number */
+	int			index;			/* position in ScanPlan.live_deletes */
 } DeleteFile;
 
 typedef struct ScanTask
@@ -58,6 +60,13 @@ typedef struct ScanPlan
 	/* upper bound on rows removed by position deletes and deletion vectors */
 	int64_t		rows_deleted;
 	bool		has_equality_deletes;
+
+	/*
+	 * The delete files that planning found, even those that apply to no task.
+	 * Without a predicate, these are all of the snapshot's.
+	 */
+	int			live_delete_count;
+	const DeleteFile *const *live_deletes;
 } ScanPlan;
 
 #endif							/* LAKE_TASK_H */

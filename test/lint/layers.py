@@ -26,6 +26,7 @@ LAYERS = """
     avro | parquet/format parquet/encoding parquet/read parquet/write
     table
     data/sort data/write data/read
+    data/rewrite
     iceberg/metadata iceberg/manifest iceberg/update iceberg/scan
     iceberg/inspect | iceberg/maintenance iceberg/commit
     iceberg
@@ -36,6 +37,7 @@ LAYERS = """
     pg/relation
     pg/cleanup | pg/pending | pg/pushdown
     pg/transaction
+    pg/maintenance
     pg/executor/scan pg/executor/modify | pg/planner
     pg/commands
     pg/maintenance

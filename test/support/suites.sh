@@ -264,7 +264,7 @@ suite_tap()
 	dir=$(mktemp -d "${TMPDIR:-/tmp}/lakefdw.XXXXXX")
 	CLUSTER_DIR=$dir
 	cp -r test/tap test/data/lake test/data/reader test/support/lake_tables.sql \
-		test/remote test/servers "$dir"
+		test/support/races.sql test/data/races.tar.gz test/remote test/servers "$dir"
 	[ "$(id -u)" != 0 ] || chown -R "$CLUSTER_USER" "$dir"
 	read -ra names <<<"${TESTS:-*}"
 	for name in "${names[@]}"; do

@@ -110,6 +110,12 @@ data_writer_create(LakeArena *arena, const DataWriterOptions *options)
 	return writer;
 }
 
+const LakeType *
+data_writer_row_type(const DataWriter *writer)
+{
+	return &writer->row;
+}
+
 void
 data_writer_check(LakeArena *arena, const WriteOptions *write)
 {

@@ -32,6 +32,9 @@ extern void data_writer_check(LakeArena *arena, const WriteOptions *write);
 extern DataWriter *data_writer_create(LakeArena *arena,
 									  const DataWriterOptions *options);
 
+/* Returns a struct of the columns that the writer expects.  The writer owns it. */
+extern const LakeType *data_writer_row_type(const DataWriter *writer);
+
 /*
  * Writes count rows, partitioning them by the default spec.  selection lists
  * the row numbers; NULL means 0 ..  count - 1.  columns has one vector per

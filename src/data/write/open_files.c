@@ -269,10 +269,15 @@ open_files_write(OpenFiles *set, WriterPartition *partition,
 	if (partition->writer == NULL)
 		begin_file(set, partition);
 	parquet_writer_write(partition->writer, columns, selection, count);
-	count_held(set, partition);
 	if (parquet_writer_size(partition->writer) >=
 		set->options.write->target_file_bytes)
-		end_file(set, partition);
+	{
+		/* The size of buffered rows is an estimate, which can be far too high. */
+		parquet_writer_flush(partition->writer);
+		if (parquet_writer_size(partition->writer) >= set->options.min_file_bytes)
+			end_file(set, partition);
+	}
+	count_held(set, partition);
 	enforce_limit(set);
 }
 

@@ -21,6 +21,7 @@ typedef struct DataWriterOptions
 	const WriteOptions *write;
 	const char *file_prefix;	/* files are <prefix>-<n>.parquet */
 	int		   *file_number;	/* next <n>; incremented for each file */
+	uint64_t	min_file_bytes; /* actual size needed to reach the target */
 	size_t		memory_limit;	/* soft limit for open files, in bytes */
 	/* Do _row_id and _last_updated_sequence_number follow the columns? */
 	bool		row_ids;		/* preserves row lineage in v3 rewrites */

@@ -75,6 +75,7 @@ iceberg_commit_create(LakeArena *arena, const CommitOptions *options)
 	commit->changes = options->changes;
 	commit->table_uuid = options->table_uuid;
 	commit->snapshot_id = random_id();
+	commit->seen_revisions = commit_rewrite_revisions(commit);
 	buffer_init(&commit->bases, arena);
 	commit->merge = manifest_merge_create(arena);
 	if (commit->changes != NULL)
@@ -374,6 +375,7 @@ iceberg_commit_copy(LakeArena *arena, LakeCommit *original,
 	commit->original = original;
 	commit->snapshot_id = original->snapshot_id;
 	commit->attempt = original->attempt;
+	commit->seen_revisions = original->seen_revisions;
 	commit->seen_base_id = original->seen_base_id;
 	commit->seen_history = original->seen_history;
 	if (original->pick != NULL)

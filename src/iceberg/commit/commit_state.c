@@ -81,6 +81,19 @@ commit_seen_base(const LakeCommit *commit)
 	return bases_of(creator)[0];
 }
 
+int
+commit_rewrite_revisions(const LakeCommit *commit)
+{
+	int			sum = 0;
+
+	while ((commit = commit->options->previous) != NULL)
+	{
+		if (commit->changes != NULL && commit->changes->rewrite != NULL)
+			sum += commit->changes->rewrite->revision;
+	}
+	return sum;
+}
+
 const Conflict *
 conflict_make(LakeArena *arena, ConflictKind kind, const char *format,...)
 {

@@ -79,6 +79,7 @@ struct LakeCommit
 	int			added_count[2];
 	Removal    *removal;		/* NULL if changes is NULL */
 	ManifestMerge *merge;
+	int			seen_revisions; /* commit_rewrite_revisions() at creation */
 	int64_t		seen_base_id;	/* changed ref's base in the first attempt */
 	CherryPick *pick;			/* for HISTORY_CHERRYPICK, else NULL */
 	RewrittenGroup *rewritten;	/* list, for HISTORY_REWRITE_MANIFESTS */
@@ -127,6 +128,9 @@ extern CommitBase commit_base(const LakeCommit *commit,
  * that produced commit->changes.
  */
 extern CommitBase commit_seen_base(const LakeCommit *commit);
+
+/* Sums FileRewrite.revision over the earlier commits of the transaction. */
+extern int	commit_rewrite_revisions(const LakeCommit *commit);
 
 /* Returns a conflict with a printf-style message, allocated in arena. */
 extern const Conflict *conflict_make(LakeArena *arena, ConflictKind kind,

@@ -341,7 +341,7 @@ dv_discard_unused(UncommittedFiles *puts, const ChangeSet *changes,
 	{
 		bool		is_used = false;
 
-		if (result->added[i] == changes->added[i])
+		if (i < result->added_count && result->added[i] == changes->added[i])
 			continue;
 		for (int j = 0; j < result->added_count && !is_used; j++)
 			is_used = strcmp(result->added[j]->path,

@@ -508,6 +508,23 @@ is_listed(const ManifestFile *manifest)
 	return manifest->length >= 0 && manifest->spec_id != -1;
 }
 
+/* Returns a lower bound for the sequence numbers of the new data files. */
+static int64_t
+oldest_added_data(const LakeCommit *commit)
+{
+	int64_t		oldest = iceberg_table(commit->head)->last_sequence_number;
+
+	for (int i = 0; i < commit->changes->added_count; i++)
+	{
+		const WrittenFile *file = commit->changes->added[i];
+
+		if (file->kind == WRITTEN_DATA && file->has_sequence_number &&
+			file->sequence_number < oldest)
+			oldest = file->sequence_number;
+	}
+	return oldest;
+}
+
 void
 removal_apply(LakeCommit *commit, const ManifestFile *manifests, size_t count,
 			  bool has_deletes, LakeBuffer *rows)
@@ -530,8 +547,7 @@ removal_apply(LakeCommit *commit, const ManifestFile *manifests, size_t count,
 	if (!has_deletes)
 	{
 		removal->conflict = NULL;
-		removal->oldest_data =
-			iceberg_table(commit->head)->last_sequence_number;
+		removal->oldest_data = oldest_added_data(commit);
 	}
 	for (size_t i = 0; i < count; i++)
 	{

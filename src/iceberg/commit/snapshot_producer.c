@@ -289,14 +289,12 @@ commit_snapshot_build_replace(LakeCommit *commit, const LakeBuffer *rows)
 /* ---- building a snapshot from changes ---- */
 
 /*
- * Merges concurrent deletion vectors. If that alters the change set, the
- * manifests written so far cannot be reused.
+ * Adopts a rebased change set. If it differs, the manifests written so far
+ * cannot be reused.
  */
 static void
-rebase_changes(LakeCommit *commit)
+set_changes(LakeCommit *commit, const ChangeSet *changes)
 {
-	const ChangeSet *changes = dv_rebase(commit);
-
 	if (changes == commit->changes)
 		return;
 	own_manifests_discard(commit, -1);
@@ -306,22 +304,58 @@ rebase_changes(LakeCommit *commit)
 	commit->added[1] = NULL;
 }
 
+/* Lets a compaction adapt to the parent snapshot. */
+static const Conflict *
+rebase_rewrite(LakeCommit *commit)
+{
+	const ChangeSet *old = commit->changes;
+	RewriteBase base = {
+		.store = commit->options->store,
+		.table = commit->head,
+		.snapshot = commit->parent,
+		.file_prefix = lake_printf(commit->scratch, "%s-%d", commit->options->file_prefix,
+								   commit->attempt)
+	};
+
+	set_changes(commit, old->rewrite->rebase(commit->arena, old, &base));
+	if (commit->original == NULL)
+		dv_discard_unused(base.store->uncommitted, old, commit->changes);
+	return check_files(commit);
+}
+
+/* Validates changes to rows, and merges concurrent deletion vectors. */
+static const Conflict *
+rebase_rows(LakeCommit *commit)
+{
+	const Conflict *conflict = check_files(commit);
+
+	/* conflict_find() assumes that our own snapshots are as they were read. */
+	if ((commit->changes->removed_count > 0 || commit->changes->referenced_count > 0) &&
+		commit->seen_revisions != commit_rewrite_revisions(commit))
+		return conflict_make(commit->arena, CONFLICT_DELETED_ROWS,
+							 "A concurrent commit has changed files that this transaction compacted before it deleted or updated rows.");
+	if (conflict == NULL)
+		conflict = conflict_find(commit);
+	if (conflict == NULL)
+		set_changes(commit, dv_rebase(commit));
+	return conflict;
+}
+
 const Conflict *
 commit_snapshot_build(LakeCommit *commit)
 {
 	LakeBuffer	rows;
-	const Conflict *conflict = check_files(commit);
+	const Conflict *conflict = commit->changes->rewrite != NULL ?
+		rebase_rewrite(commit) : rebase_rows(commit);
 
-	if (conflict == NULL)
-		conflict = conflict_find(commit);
 	if (conflict != NULL)
 		return conflict;
-	rebase_changes(commit);
 	for (int i = 0; i < commit->changes->added_count; i++)
 		summary_add_file(commit->summary, commit->changes->added[i]);
 	buffer_init(&rows, commit->scratch);
 	conflict = collect_manifests(commit, &rows);
 	if (conflict == NULL && !summary_is_empty(commit->summary))
-		write_snapshot(commit, &rows, summary_operation(commit->summary));
+		write_snapshot(commit, &rows, commit->changes->rewrite != NULL ? "replace" :
+					   summary_operation(commit->summary));
 	return conflict;
 }

@@ -503,7 +503,7 @@ manifest_writer_add(ManifestWriter *writer, const WrittenFile *file)
 	IcebergEntry entry = {
 		.status = STATUS_ADDED,
 		.snapshot_id = writer->file.snapshot_id,
-		.sequence_number = ICEBERG_NONE,
+		.sequence_number = file->has_sequence_number ? file->sequence_number : ICEBERG_NONE,
 		.file_sequence_number = ICEBERG_NONE,
 		.content = file->kind == WRITTEN_DATA ? CONTENT_DATA :
 		CONTENT_POSITION_DELETES,

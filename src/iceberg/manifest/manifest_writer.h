@@ -16,7 +16,7 @@
 /*
  * The manifest list entry for a newly written manifest.  sequence_number and
  * first_row_id are -1, since the list writer assigns them.
- * min_sequence_number covers only existing entries, and is -1 if there are
+ * min_sequence_number covers only explicit numbers, and is -1 if there are
  * none.
  */
 typedef struct NewManifest
@@ -45,7 +45,7 @@ extern ManifestWriter *manifest_writer_create(LakeArena *arena,
 /*
  * Write an ADDED entry for a new file, which must match the manifest's spec
  * and content.  Its sequence numbers and first row ID are left to be
- * inherited.
+ * inherited, unless the file specifies a data sequence number.
  */
 extern void manifest_writer_add(ManifestWriter *writer,
 								const WrittenFile *file);

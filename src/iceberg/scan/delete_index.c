@@ -30,7 +30,6 @@
 struct DeleteEntry
 {
 	DeleteFile	file;
-	int64_t		sequence_number;
 	const Partition *partition;
 	const char *format;			/* unsupported file format, or NULL */
 	const char *lower_path;		/* in comparable form; NULL if unknown */
@@ -51,6 +50,7 @@ struct DeleteIndex
 	LakeArena  *arena;			/* owns the scan plan */
 	LakeArena  *scratch;
 	size_t		count;			/* number of delete files */
+	LakeBuffer	files;			/* of const DeleteFile *, in arena */
 	BytesMap	by_path;		/* comparable path -> PathDeletes */
 	DeleteList global;			/* equality deletes of unpartitioned specs */
 
@@ -79,6 +79,7 @@ delete_index_create(LakeArena *arena, LakeArena *scratch)
 	index->scratch = scratch;
 	bytes_map_init(&index->by_path, scratch);
 	delete_list_init(&index->global, scratch);
+	buffer_init(&index->files, arena);
 	buffer_init(&index->mixed, scratch);
 	return index;
 }
@@ -116,8 +117,8 @@ list_add(DeleteList *list, DeleteEntry *entry)
 static int
 compare_entries(const void *a, const void *b)
 {
-	int64_t		left = (*(DeleteEntry *const *) a)->sequence_number;
-	int64_t		right = (*(DeleteEntry *const *) b)->sequence_number;
+	int64_t		left = (*(DeleteEntry *const *) a)->file.sequence_number;
+	int64_t		right = (*(DeleteEntry *const *) b)->file.sequence_number;
 
 	return (left > right) - (left < right);
 }
@@ -151,7 +152,7 @@ list_from(DeleteList *list, LakeArena *arena, int64_t sequence_number)
 	{
 		size_t		middle = low + (high - low) / 2;
 
-		if (entries[middle]->sequence_number < sequence_number)
+		if (entries[middle]->file.sequence_number < sequence_number)
 			low = middle + 1;
 		else
 			high = middle;
@@ -316,6 +317,7 @@ delete_index_add(DeleteIndex *index, const ManifestEntry *manifest_entry,
 				 Partition *partition)
 {
 	DeleteEntry *entry;
+	const DeleteFile *file;
 	LakeBytes	format = manifest_entry->format;
 
 	/* There is no safe default; assuming 0 would lose the deletes. */
@@ -326,14 +328,16 @@ delete_index_add(DeleteIndex *index, const ManifestEntry *manifest_entry,
 				   "the snapshot has more than %d delete files",
 				   ICEBERG_MAX_PLANNED_FILES);
 	entry = lake_alloc(index->arena, sizeof *entry);
-	entry->sequence_number = manifest_entry->sequence_number;
+	entry->file.sequence_number = manifest_entry->sequence_number;
 	entry->partition = partition;
 	entry->file.path = lake_strndup(index->arena,
 									(const char *) manifest_entry->path.data,
 									manifest_entry->path.len);
 	entry->file.record_count = manifest_entry->record_count;
 	entry->file.size = manifest_entry->size;
-	index->count++;
+	entry->file.index = (int) index->count++;
+	file = &entry->file;
+	buffer_append(&index->files, &file, sizeof file);
 	if (avro_field_is_word(format, "puffin"))
 	{
 		add_dv(index, manifest_entry, entry);
@@ -356,6 +360,13 @@ bool
 delete_index_is_empty(const DeleteIndex *index)
 {
 	return index->count == 0;
+}
+
+const DeleteFile *const *
+delete_index_files(const DeleteIndex *index, int *count)
+{
+	*count = (int) index->count;
+	return (const void *) index->files.data;
 }
 
 /* ---- attaching ---- */
@@ -450,7 +461,7 @@ apply_dv(DeleteIndex *index, const PathDeletes *deletes,
 				   "data file \"%s\" has several deletion vectors",
 				   task->path);
 	check_partition(deletes->dv, task, partition);
-	if (deletes->dv->sequence_number < task->sequence_number)
+	if (deletes->dv->file.sequence_number < task->sequence_number)
 		lake_throw(LAKE_ERROR_CORRUPT,
 				   "deletion vector in \"%s\" is older than its data file "
 				   "\"%s\"", deletes->dv->file.path, task->path);

@@ -51,6 +51,9 @@ extern void delete_list_init(DeleteList *list, LakeArena *scratch);
 extern void delete_index_add(DeleteIndex *index, const ManifestEntry *entry,
 							 Partition *partition);
 
+/* Return all *count delete files in order of addition, in the plan's arena. */
+extern const DeleteFile *const *delete_index_files(const DeleteIndex *index, int *count);
+
 /* Return true if no delete file has been added. */
 extern bool delete_index_is_empty(const DeleteIndex *index);
 

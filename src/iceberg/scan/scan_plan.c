@@ -497,6 +497,7 @@ finish_tasks(Planner *planner)
 	(const void *) planner->task_tuples.data;
 	bool		has_deletes = !delete_index_is_empty(planner->deletes);
 
+	plan->live_deletes = delete_index_files(planner->deletes, &plan->live_delete_count);
 	plan->tasks = tasks;
 	plan->task_count = (int) (planner->tasks.len / sizeof *tasks);
 	for (int i = 0; i < plan->task_count; i++)
@@ -549,7 +550,7 @@ plan_manifest_files(LakeArena *arena, const LakeTable *table, ObjectStore *store
 	if (predicate != NULL)
 		plan_collect_columns(&planner.columns, predicate);
 	plan_manifests(&planner, manifests, count, false);
-	if (planner.tasks.len > 0)
+	if (planner.tasks.len > 0 || predicate == NULL)
 		plan_manifests(&planner, manifests, count, true);
 	finish_tasks(&planner);
 	lake_arena_destroy(scratch);

@@ -1,0 +1,352 @@
+/*
+ * Choosing the files that a compaction rewrites, and grouping them.
+ *
+ * A data file is a candidate if its size is outside the desired range or it has
+ * many deletes.  Each partition's candidates are packed into groups in the order
+ * of their age, which preserves the natural clustering of appended data.  A
+ * group is kept if rewriting it is worthwhile.  Unless rewrite-all is set,
+ * repeated rewrites of an idle table must arrive at an empty plan.
+ */
+#include <stdlib.h>
+
+#include "base/bytes.h"
+#include "base/bytes_map.h"
+#include "compute/partition_key.h"
+#include "data/rewrite/rewrite_plan.h"
+#include "table/duplicate_files.h"
+#include "types/batch.h"
+
+/* An incremental rewrite regards copying a file of this size as free. */
+#define NEGLIGIBLE_BYTES	(1 << 20)
+
+/* The candidates of one partition */
+typedef struct Candidates
+{
+	LakeBytes	partition;
+	LakeBuffer	tasks;			/* of const ScanTask * */
+} Candidates;
+
+typedef struct GroupPlanner
+{
+	LakeArena  *arena;
+	const WriteOptions *write;
+	const RewriteOptions *options;
+	int		   *uses;			/* tasks per delete file, by DeleteFile.index */
+	bool	   *is_counted;		/* is the delete file part of a group? */
+	BytesMap	by_key;			/* partition -> Candidates */
+	LakeBuffer	partitions;		/* of Candidates * */
+	LakeBuffer	key;
+	LakeBuffer	groups;			/* of FileGroup */
+} GroupPlanner;
+
+/* Sizes come from manifests, so their sum can overflow. */
+static int64_t
+add_bytes(int64_t total, int64_t size)
+{
+	return __builtin_add_overflow(total, size, &total) ? INT64_MAX : total;
+}
+
+static int
+compare_numbers(int64_t a, int64_t b)
+{
+	return (a > b) - (a < b);
+}
+
+static int
+compare_age(const void *a, const void *b)
+{
+	const ScanTask *x = *(const ScanTask *const *) a;
+	const ScanTask *y = *(const ScanTask *const *) b;
+
+	return x->sequence_number == y->sequence_number ? (x > y) - (x < y) :
+		compare_numbers(x->sequence_number, y->sequence_number);
+}
+
+/* ---- data files ---- */
+
+/* A delete file of several data files is assumed to affect them equally. */
+static bool
+has_many_deletes(const GroupPlanner *planner, const ScanTask *task)
+{
+	double		deleted = 0;
+
+	if (task->delete_count >= planner->options->delete_file_threshold)
+		return true;
+	for (int i = 0; i < task->delete_count; i++)
+	{
+		const DeleteFile *file = task->deletes[i];
+
+		if (file->kind != DELETE_EQUALITY)
+			deleted += (double) file->record_count / planner->uses[file->index];
+	}
+	return task->record_count > 0 &&
+		deleted / (double) task->record_count >= planner->options->delete_ratio_threshold;
+}
+
+/* Is this file worth rewriting even alone? */
+static bool
+needs_rewrite(const GroupPlanner *planner, const ScanTask *task)
+{
+	const RewriteOptions *options = planner->options;
+
+	/* Files are split only between batches. */
+	return options->rewrite_all ||
+		(task->size > options->max_bytes && task->record_count > BATCH_MAX_ROWS) ||
+		(task->spec->id != planner->write->spec->id && !options->is_incremental) ||
+		has_many_deletes(planner, task);
+}
+
+/*
+ * Removes files that are larger than all other candidates together, and returns
+ * the new count.  A row is then copied only when its file doubles in size.
+ */
+static int
+skip_dominant_files(const GroupPlanner *planner, const ScanTask **tasks, int count)
+{
+	for (;;)
+	{
+		int64_t		total = 0;
+		int			kept = 0;
+
+		for (int i = 0; i < count; i++)
+			total = add_bytes(total, tasks[i]->size);
+		for (int i = 0; i < count; i++)
+		{
+			if (tasks[i]->size <= NEGLIGIBLE_BYTES || tasks[i]->size <= total / 2 ||
+				needs_rewrite(planner, tasks[i]))
+				tasks[kept++] = tasks[i];
+		}
+		if (kept == count)
+			return count;
+		count = kept;
+	}
+}
+
+static bool
+is_worthwhile(const GroupPlanner *planner, const FileGroup *group)
+{
+	if (group->task_count > 1 &&
+		(group->task_count >= planner->options->min_input_files ||
+		 group->bytes > planner->options->target_bytes))
+		return true;
+	for (int i = 0; i < group->task_count; i++)
+	{
+		if (needs_rewrite(planner, group->tasks[i]))
+			return true;
+	}
+	return false;
+}
+
+static void
+group_data_files(GroupPlanner *planner, LakeBytes partition, const ScanTask **tasks,
+				 int count)
+{
+	const RewriteOptions *options = planner->options;
+
+	if (options->is_incremental)
+		count = skip_dominant_files(planner, tasks, count);
+	for (int i = 0; i < count;)
+	{
+		FileGroup	group = {.partition = partition, .tasks = tasks + i};
+
+		do
+		{
+			group.bytes = add_bytes(group.bytes, tasks[i++]->size);
+			group.file_count = ++group.task_count;
+		} while (i < count && group.task_count < options->max_group_files &&
+				 add_bytes(group.bytes, tasks[i]->size) <= options->max_group_bytes);
+		if (is_worthwhile(planner, &group))
+			buffer_append(&planner->groups, &group, sizeof group);
+	}
+}
+
+/* ---- position delete files ---- */
+
+static bool
+has_wrong_size(const GroupPlanner *planner, const DeleteFile *file)
+{
+	return file->size < planner->options->min_bytes ||
+		file->size > planner->options->max_bytes;
+}
+
+/*
+ * With a delete file per data file, a task gains nothing unless it has several
+ * to merge or shares one with other tasks.
+ */
+static bool
+has_deletes_to_rewrite(const GroupPlanner *planner, const ScanTask *task)
+{
+	int			mergeable = 0;
+
+	for (int i = 0; i < task->delete_count; i++)
+	{
+		const DeleteFile *file = task->deletes[i];
+
+		if (file->kind != DELETE_POSITION)
+			continue;
+		if (planner->options->rewrite_all || planner->write->delete_kind == DELETE_VECTOR ||
+			!planner->write->deletes_by_file || planner->uses[file->index] > 1)
+			return true;
+		mergeable += has_wrong_size(planner, file);
+	}
+	return mergeable > 1;
+}
+
+static void
+group_delete_files(GroupPlanner *planner, LakeBytes partition, const ScanTask **tasks,
+				   int count)
+{
+	FileGroup	group = {.partition = partition, .tasks = tasks, .task_count = count};
+	int			mergeable = 0;
+
+	for (int i = 0; i < count; i++)
+	{
+		for (int j = 0; j < tasks[i]->delete_count; j++)
+		{
+			const DeleteFile *file = tasks[i]->deletes[j];
+
+			if (file->kind != DELETE_POSITION || planner->is_counted[file->index])
+				continue;
+			planner->is_counted[file->index] = true;
+			group.file_count++;
+			group.bytes = add_bytes(group.bytes, file->size);
+			mergeable += has_wrong_size(planner, file);
+		}
+	}
+	if (planner->options->rewrite_all || planner->write->delete_kind == DELETE_VECTOR ||
+		(mergeable > 1 && mergeable >= planner->options->min_input_files))
+		buffer_append(&planner->groups, &group, sizeof group);
+}
+
+/* ---- the plan ---- */
+
+static bool
+is_candidate(const GroupPlanner *planner, const ScanTask *task)
+{
+	if (planner->options->kind == REWRITE_POSITION_DELETES)
+		return has_deletes_to_rewrite(planner, task);
+	return task->size < planner->options->min_bytes || needs_rewrite(planner, task);
+}
+
+static void
+add_candidate(GroupPlanner *planner, const ScanTask *task)
+{
+	LakeBytes	wanted = planner->options->partition;
+	LakeBuffer *key = &planner->key;
+	Candidates *candidates;
+
+	key->len = 0;
+	buffer_append(key, &task->spec->id, sizeof task->spec->id);
+	if (planner->options->kind != REWRITE_DATA || task->spec->id == planner->write->spec->id)
+		partition_values_key(task->spec, task->partition, key);
+	if (wanted.len > 0 &&
+		(wanted.len != key->len || memcmp(wanted.data, key->data, key->len) != 0))
+		return;
+	candidates = bytes_map_find(&planner->by_key, (LakeBytes) {key->data, key->len});
+	if (candidates == NULL)
+	{
+		candidates = lake_alloc(planner->arena, sizeof *candidates);
+		candidates->partition.data = (const uint8_t *)
+			lake_strndup(planner->arena, (const char *) key->data, key->len);
+		candidates->partition.len = key->len;
+		buffer_init(&candidates->tasks, planner->arena);
+		bytes_map_add(&planner->by_key, candidates->partition, candidates);
+		buffer_append(&planner->partitions, &candidates, sizeof candidates);
+	}
+	buffer_append(&candidates->tasks, &task, sizeof task);
+}
+
+static void
+find_groups(GroupPlanner *planner, const ScanPlan *scan)
+{
+	/* A commit cannot remove just one of a file's manifest entries. */
+	const bool *is_duplicate = duplicate_files_find(planner->arena, scan);
+
+	for (int i = 0; i < scan->task_count; i++)
+	{
+		lake_check_interrupts();
+		if (!is_duplicate[i] && is_candidate(planner, &scan->tasks[i]))
+			add_candidate(planner, &scan->tasks[i]);
+	}
+	for (size_t i = 0; i < planner->by_key.count; i++)
+	{
+		Candidates *candidates = ((Candidates **) (void *) planner->partitions.data)[i];
+		const ScanTask **tasks = (const ScanTask **) (void *) candidates->tasks.data;
+		size_t		count = candidates->tasks.len / sizeof *tasks;
+
+		lake_check_interrupts();
+		qsort(tasks, count, sizeof *tasks, compare_age);
+		if (planner->options->kind == REWRITE_DATA)
+			group_data_files(planner, candidates->partition, tasks, (int) count);
+		else
+			group_delete_files(planner, candidates->partition, tasks, (int) count);
+	}
+}
+
+static int
+compare_bytes(const void *a, const void *b)
+{
+	return compare_numbers(((const FileGroup *) a)->bytes, ((const FileGroup *) b)->bytes);
+}
+
+static int
+compare_file_counts(const void *a, const void *b)
+{
+	return compare_numbers(((const FileGroup *) a)->file_count,
+						   ((const FileGroup *) b)->file_count);
+}
+
+/* Copies the groups to the plan in the requested order, up to max_files. */
+static void
+select_groups(const GroupPlanner *planner, RewritePlan *plan)
+{
+	RewriteOrder order = planner->options->order;
+	bool		by_bytes = order == REWRITE_ORDER_BYTES_ASC || order == REWRITE_ORDER_BYTES_DESC;
+	bool		descends = order == REWRITE_ORDER_BYTES_DESC || order == REWRITE_ORDER_FILES_DESC;
+	FileGroup  *found = (FileGroup *) (void *) planner->groups.data;
+	size_t		count = planner->groups.len / sizeof *found;
+	FileGroup  *selected = lake_alloc_array(planner->arena, count, sizeof *selected);
+
+	if (order != REWRITE_ORDER_NONE && count > 1)
+		qsort(found, count, sizeof *found, by_bytes ? compare_bytes : compare_file_counts);
+	for (size_t i = 0; i < count && plan->file_count < planner->options->max_files; i++)
+	{
+		FileGroup	group = found[descends ? count - 1 - i : i];
+
+		while (plan->file_count + group.file_count > planner->options->max_files)
+		{
+			group.file_count = --group.task_count;
+			group.bytes = add_bytes(group.bytes, -group.tasks[group.task_count]->size);
+		}
+		selected[plan->group_count++] = group;
+		plan->file_count += group.file_count;
+		plan->bytes = add_bytes(plan->bytes, group.bytes);
+	}
+	plan->groups = selected;
+}
+
+const RewritePlan *
+rewrite_plan(LakeArena *arena, const ScanPlan *scan, const WriteOptions *write,
+			 const RewriteOptions *options)
+{
+	RewritePlan *plan = lake_alloc(arena, sizeof *plan);
+	GroupPlanner planner = {.arena = arena, .write = write, .options = options};
+
+	planner.uses = lake_alloc_array(arena, (size_t) scan->live_delete_count, sizeof(int));
+	planner.is_counted = lake_alloc(arena, (size_t) scan->live_delete_count * sizeof(bool));
+	bytes_map_init(&planner.by_key, arena);
+	buffer_init(&planner.partitions, arena);
+	buffer_init(&planner.key, arena);
+	buffer_init(&planner.groups, arena);
+	for (int i = 0; i < scan->task_count; i++)
+	{
+		lake_check_interrupts();
+		for (int j = 0; j < scan->tasks[i].delete_count; j++)
+			planner.uses[scan->tasks[i].deletes[j]->index]++;
+	}
+	find_groups(&planner, scan);
+	select_groups(&planner, plan);
+	plan->scan = scan;
+	plan->dangling_count = scan->live_delete_count - scan->delete_files;
+	return plan;
+}
