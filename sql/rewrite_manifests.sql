@@ -81,6 +81,21 @@ SELECT existing_data_files_count, partition_summaries[1]->>'lower_bound', partit
 CALL edit('wide', '{partition-specs,0,fields,0,transform}', '"hilbert"');
 SELECT * FROM lake.rewrite_manifests('wide');
 
+\echo == tables of other writers, in a file catalog
+\! cp -r "$LAKE_DIR" "$LAKE_WORK/other_manifests" && chmod -R a+rwX "$LAKE_WORK/other_manifests"
+\set others :work '/other_manifests'
+\set map 'file:///srv/lake=' :others
+CREATE SERVER other_manifests FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse :'others', path_map :'map');
+IMPORT FOREIGN SCHEMA cases LIMIT TO (eq_deletes, spec_evolution, upgraded_deletes, v1_void) FROM SERVER other_manifests INTO rewrite_manifests;
+IMPORT FOREIGN SCHEMA shop LIMIT TO (orders) FROM SERVER other_manifests INTO rewrite_manifests;
+INSERT INTO spec_evolution TABLE spec_evolution;
+INSERT INTO v1_void TABLE v1_void;
+SELECT rewrite('eq_deletes');
+SELECT rewrite('spec_evolution');
+SELECT rewrite('upgraded_deletes');
+SELECT rewrite('v1_void');
+SELECT rewrite('orders');
+
 \echo == errors
 SELECT lake.rewrite_manifests(NULL);
 BEGIN READ ONLY;
@@ -96,4 +111,4 @@ ROLLBACK;
 
 SET client_min_messages = warning;
 DROP SCHEMA rewrite_manifests CASCADE;
-DROP SERVER rewrite_manifests;
+DROP SERVER rewrite_manifests, other_manifests;
