@@ -3,7 +3,7 @@
     bench.py CACHE_DIRECTORY LAKE_DIRECTORY [part ...]
 
 Parts: q6 count project temp analyze parallel point travel changes planning
-metadata memory write history remote (all by default).
+metadata memory write history compaction remote (all by default).
 """
 
 import json
@@ -19,6 +19,7 @@ import time
 import duckdb
 import fastavro
 
+import compaction
 import history
 import remote
 import write
@@ -28,7 +29,7 @@ from measure import (LAKE, ROWS, RUNS, Duck, Server, data_file, equal,
 PARTS = sys.argv[3:] or ["q6", "count", "project", "temp", "analyze",
                          "parallel", "point", "travel", "changes",
                          "planning", "metadata", "memory", "write", "history",
-                         "remote"]
+                         "compaction", "remote"]
 HERE = os.path.dirname(os.path.abspath(__file__))
 GROUP = 120000
 FILES = {"snappy": "li", "zstd": "li", "clustered": "lic"}
@@ -437,6 +438,10 @@ def bench_write(server, duck):
     write.measure(server, duck)
 
 
+def bench_compaction(server, duck):
+    compaction.measure(server, duck)
+
+
 def bench_history(server, _):
     history.measure(server)
 
@@ -469,7 +474,7 @@ def set_up(server):
                " OPTIONS (catalog 'file', warehouse '%s')" % LAKE)
     server.run("CREATE SCHEMA IF NOT EXISTS lake")
     server.run("IMPORT FOREIGN SCHEMA b FROM SERVER lake INTO lake")
-    if {"q6", "project", "temp", "analyze", "write"} & set(PARTS):
+    if {"q6", "project", "temp", "analyze", "write", "compaction"} & set(PARTS):
         server.run("CREATE UNLOGGED TABLE heap AS SELECT * FROM lake.snappy")
         server.run("VACUUM ANALYZE heap")
         server.run("SELECT count(*) FROM heap")

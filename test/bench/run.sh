@@ -8,6 +8,7 @@ TOP=$(cd "$(dirname "$0")/../.." && pwd)
 cd "$TOP"
 . test/support/cluster.sh
 . test/interop/engines.sh
+export SPARK_ICEBERG_JAR
 "$ENGINES_PYTHON" -c 'import psycopg2, fastavro' 2>/dev/null ||
 	retry "$ENGINES_PYTHON" -m pip install --quiet psycopg2-binary fastavro
 
