@@ -68,6 +68,15 @@ BEGIN
       ])[1 + floor(random() * 7)], t, floor(random() * 7));
     COMMIT;
     CONTINUE WHEN i < 4;
+    IF random() < 0.3 THEN
+      PERFORM lake.rewrite_data_files(t, 'sort', 'id DESC', '{"rewrite-all": true}');
+    ELSIF random() < 0.2 THEN
+      PERFORM lake.rewrite_position_delete_files(t, '{"rewrite-all": true}');
+    END IF;
+    -- Sometimes the revert is in the same transaction as the compaction.
+    IF random() < 0.7 THEN
+      COMMIT;
+    END IF;
     CALL check_revert(t);
     COMMIT;
   END LOOP;

@@ -31,6 +31,8 @@ step s2_undelete	{ SELECT rows_restored FROM lake.revert_snapshot('t', snap(2));
 step s2_insert		{ INSERT INTO t VALUES (4, 'a', 40); }
 step s2_same_row	{ UPDATE t SET val = 21 WHERE id = 2; }
 step s2_other_row	{ UPDATE t SET val = 31 WHERE id = 3; }
+step s2_compact		{ BEGIN; SELECT count(*) FROM lake.rewrite_data_files('t', options => jsonb_build_object('rewrite-all', true)); }
+step s2_commit		{ COMMIT; }
 step s2_rollback	{ SELECT count(*) FROM lake.rollback_to_snapshot('t', snap(1)); }
 step s2_expire		{ SELECT cardinality(expired_snapshot_ids) FROM lake.expire_snapshots('t', now() + '1 hour'); }
 
@@ -42,3 +44,7 @@ permutation s1_undelete s2_expire s1_commit s1_read
 permutation s1_undelete s2_undelete s1_commit s1_read
 permutation s1_undelete s2_rollback s1_commit s1_read
 permutation s1_unupdate s2_same_row s1_commit s1_read
+
+# A compaction must not bring back removed rows, whichever commits first.
+permutation s2_compact s1_unupdate s1_commit s2_commit s1_read
+permutation s2_compact s1_unupdate s2_commit s1_commit s1_read
