@@ -10,21 +10,22 @@ first, and each column is one that tries to commit second.  A cell names the
 validation that rejects the second transaction:
 
     .   none; both commit
-    C1  new data files may contain rows that match its filter
+    C1  new data files contain rows that match its filter
     C3  a data file in which it deletes or updates rows was removed
-    C4  new delete files may apply to rows that match its filter
+    C4  new delete files remove rows that match its filter
     C5  new delete files apply to a data file that it removes
-    C6  both transactions add a deletion vector to the same data file
     C7  a data file that it removes was already removed
     P   both transactions delete or update the same row
     H   its base snapshot is not a known ancestor of the current snapshot
     U   the table was upgraded to v3, which forbids new position delete files
     -   not tested: impossible, or equivalent to the column on the left
 
-These are Iceberg's rules, with three exceptions:
+These are Iceberg's rules, with these exceptions:
 
+- C1, C4 and C5 are decided by the rows of small files, not by their bounds.
+- Deletion vectors of one data file are merged.
 - C3 applies to DELETE even if the file was removed by another delete.
-- Position deletes are compared row by row (P).  This replaces C4 and C6 under
+- Position deletes are compared row by row (P).  This replaces C4 under
   snapshot isolation.  It applies to DELETE at both isolation levels, so that
   no row is deleted twice.
 - For the same reason, C4 applies to DELETE after equality deletes.
@@ -68,15 +69,15 @@ truncate              .   .   C7 C7  C7 C7  C3 C3  -  -   C3 C3  -  -   C7 C7  C
 cow_update_other      .   C1  C1 .   C1 .   C1 .   -  -   C1 .   -  -   C1 .   C1 .
 cow_delete_other      .   C1  .  .   .  .   .  .   -  -   .  .   -  -   .  .   .  .
 delete_other_file     .   .   .  .   .  .   .  .   -  -   .  .   -  -   .  .   .  .
-mor_delete_same       .   .   C5 C5  -  -   P  P   C6 P   C4 P   C4 P   C5 C5  C5 C5
-mor_delete_row        .   .   C5 C5  -  -   .  .   C6 .   C4 .   C4 .   C5 C5  C5 C5
-mor_delete_other      .   .   .  .   -  -   .  .   .  .   C4 .   C4 .   .  .   .  .
-mor_delete_both       .   .   C5 C5  -  -   .  .   C6 .   C4 .   C4 .   C5 C5  C5 C5
+mor_delete_same       .   .   C5 C5  -  -   P  P   P  P   C4 P   C4 P   C5 C5  C5 C5
+mor_delete_row        .   .   C5 C5  -  -   .  .   .  .   .  .   .  .   C5 C5  C5 C5
+mor_delete_other      .   .   .  .   -  -   .  .   .  .   .  .   .  .   .  .   .  .
+mor_delete_both       .   .   C5 C5  -  -   .  .   .  .   .  .   .  .   C5 C5  C5 C5
 mor_update_same_match .   C1  C1 C5  -  -   C1 P   C1 P   C1 P   C1 P   C1 C5  C1 C5
-mor_update_same       .   C1  C5 C5  -  -   P  P   C6 P   C4 P   C4 P   C1 C5  C1 C5
+mor_update_same       .   C1  C5 C5  -  -   P  P   P  P   C4 P   C4 P   C1 C5  C1 C5
 mor_update_row_match  .   C1  C1 C5  -  -   C1 .   C1 .   C1 .   C1 .   C1 C5  C1 C5
-mor_update_row        .   C1  C5 C5  -  -   .  .   C6 .   C4 .   C4 .   C5 C5  C5 C5
-mor_update_other      .   C1  .  .   -  -   .  .   .  .   C4 .   C4 .   .  .   .  .
+mor_update_row        .   C1  C5 C5  -  -   .  .   .  .   .  .   .  .   C5 C5  C5 C5
+mor_update_other      .   C1  .  .   -  -   .  .   .  .   .  .   .  .   .  .   .  .
 equality_delete       .   .   C5 C5  -  -   C4 C4  C4 C4  C4 C4  C4 C4  C5 C5  C4 C4
 upsert                .   C1  C1 C5  -  -   C1 C4  C1 C4  C1 C4  C1 C4  C1 C5  C1 C4
 compact               .   .   C7 C7  C7 C7  C3 C3  C3 C3  C3 C3  C3 C3  C7 C7  C7 C7

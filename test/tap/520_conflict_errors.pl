@@ -85,10 +85,10 @@ check_conflict('the same row',
 	operation => "'s UPDATE", theirs => 'delete', hint => $wait);
 
 next_table(properties => \%mor, version => 3);
-check_conflict('deletion vectors for the same file',
-	'BEGIN; DELETE FROM TABLE WHERE id = 3;', 'DELETE FROM TABLE WHERE id = 4;',
-	reason => qr/A concurrent commit has deleted rows of data file $file, in which this transaction also deletes or updates rows\./,
-	operation => "'s DELETE", theirs => 'delete', hint => $wait);
+check_conflict('a deletion vector for a matching row',
+	'BEGIN; UPDATE TABLE SET v = 1 WHERE id < 5;', 'DELETE FROM TABLE WHERE id = 4;',
+	reason => qr/Delete file "[^"]*", added by a concurrent commit, may delete rows that match \(id < 5\), the filter of this transaction's UPDATE\./,
+	operation => "'s UPDATE", theirs => 'delete', hint => $wait);
 
 next_table(properties => \%mor);
 check_conflict('a removed file',

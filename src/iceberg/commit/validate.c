@@ -6,10 +6,6 @@
  * snapshot. Checking only the head would not work, because a compaction may
  * have replaced those files, and its output contains no new rows. New deletes
  * are handled by validate_deletes.c.
- *
- * The checks use partition values and column bounds without reading rows, so
- * they can report false conflicts. A false conflict only costs a retry,
- * whereas a missed one would lose an update.
  */
 #include <string.h>
 
@@ -169,7 +165,7 @@ find_added_in(const ConflictCheck *check, const ManifestFile *manifest,
 									 "A concurrent commit has re-added a data file whose rows this transaction changes.");
 			break;
 		}
-		read = conflict_match(check, is_serializable, arena, reader, &entry);
+		read = conflict_match_added(check, arena, reader, &entry);
 		if (read != NULL)
 			conflict = conflict_make(check->arena, CONFLICT_ADDED_ROWS,
 									 "Data file \"%.*s\", added by a concurrent "
@@ -349,6 +345,7 @@ conflict_find(const LakeCommit *commit)
 	if (check.base.snapshot_id == commit_base(commit, commit->parent).snapshot_id)
 		return NULL;
 	check.scratch = lake_arena_create(commit->arena, "conflict check");
+	check.spent = lake_alloc(check.scratch, sizeof *check.spent);
 	buffer_init(&check.columns, check.scratch);
 	for (int i = 0; i < changes->read_count; i++)
 	{

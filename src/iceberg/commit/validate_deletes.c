@@ -2,12 +2,11 @@
  * Detecting conflicts with concurrently added deletes, that is, delete files
  * in the head whose sequence number is higher than the base's.
  *
- * Copy-on-write conflicts with any new delete for a file that it rewrites,
+ * Copy-on-write conflicts if a row was deleted from a file that it rewrites,
  * because that delete would not apply to the new file. Merge-on-read
- * conflicts if both commits delete the same row, or if new equality deletes
- * may match its filter. With serializable isolation, an UPDATE also conflicts
- * with other new deletes that may match its filter, and deletion vectors are
- * never merged.
+ * conflicts if both commits delete the same row, or if equality deletes have
+ * removed a row that matches its filter. With serializable isolation, the
+ * latter applies to all kinds of deletes for an UPDATE.
  */
 #include <string.h>
 
@@ -15,6 +14,7 @@
 #include "base/bytes_map.h"
 #include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_build.h"
+#include "compute/partition_key.h"
 #include "compute/transform.h"
 #include "data/read/deletes.h"
 #include "data/read/read_options.h"
@@ -47,7 +47,9 @@ typedef struct DeleteCheck
 {
 	const ConflictCheck *check;
 	LakeArena  *scratch;
-	bool		may_merge;		/* may deletion vectors be merged? */
+	BytesMap   *suspects;		/* for each statement, the paths of new delete
+								 * files whose rows must be examined */
+	bool		has_unreadable; /* is a new delete file too large for that? */
 	BytesMap	files;			/* path -> AffectedFile */
 	LakeBuffer	order;			/* of AffectedFile * */
 	BytesMap	dvs;			/* comparable paths of data files that get a
@@ -108,25 +110,6 @@ collect_files(DeleteCheck *deletes)
 	}
 }
 
-/*
- * Vectors can be merged only if every merge-on-read statement uses snapshot
- * isolation.
- */
-static void
-collect_reads(DeleteCheck *deletes)
-{
-	const ChangeSet *changes = deletes->check->changes;
-
-	deletes->may_merge = changes->read_count > 0;
-	for (int i = 0; i < changes->read_count; i++)
-	{
-		const ChangeRead *read = &changes->reads[i];
-
-		if (!read->is_rewrite)
-			deletes->may_merge &= read->isolation == CHANGE_SNAPSHOT;
-	}
-}
-
 /* ---- locating the affected files in the head ---- */
 
 static Partition *
@@ -172,6 +155,8 @@ locate_files_in(DeleteCheck *deletes, const ManifestFile *manifest)
 		file->task.record_count = data->record_count;
 		file->task.size = data->size;
 		file->task.spec = spec;
+		file->task.partition = partition_values_copy(deletes->scratch, spec,
+													 data->tuple->values);
 		file->task.sequence_number = data->sequence_number;
 		file->task.first_row_id = -1;
 		file->partition = find_partition(deletes, spec, data->tuple->key);
@@ -202,46 +187,79 @@ locate_files(DeleteCheck *deletes, const ManifestFile *manifests,
 
 /* ---- new delete files ---- */
 
+/* Equality deletes have no positions to compare, so they matter at both levels. */
 static bool
-is_serializable_update(const ChangeRead *read)
+concerns(const ChangeRead *read, const ManifestEntry *entry)
 {
-	return read->is_update && !read->is_rewrite &&
-		read->isolation == CHANGE_SERIALIZABLE;
+	return !read->is_rewrite && !read->is_truncate &&
+		(entry->content == CONTENT_EQUALITY_DELETES ||
+		 (read->is_update && read->isolation == CHANGE_SERIALIZABLE));
 }
 
-static bool
-is_merge_on_read(const ChangeRead *read)
+static const Conflict *
+filter_conflict(const ConflictCheck *check, const ChangeRead *read, const char *path)
 {
-	return !read->is_rewrite && !read->is_truncate;
+	return conflict_make(check->arena, CONFLICT_DELETED_ROWS,
+						 "Delete file \"%s\", added by a concurrent commit, may delete rows %s.",
+						 path, conflict_filter_text(check, read));
 }
 
 /*
- * Compares a new delete file with the statements' filters. Equality deletes
- * have no positions to compare, so they are checked at both isolation levels.
+ * Compares a new delete file's bounds with the statements' filters. A match is
+ * left to check_suspects() if the file is small.
  */
 static const Conflict *
-match_filters(const DeleteCheck *deletes, LakeArena *arena,
+match_filters(DeleteCheck *deletes, LakeArena *arena,
 			  ManifestReader *reader, const ManifestEntry *entry)
 {
-	const ChangeRead *read =
-		conflict_match(deletes->check,
-				   entry->content == CONTENT_EQUALITY_DELETES ?
-				   is_merge_on_read : is_serializable_update, arena, reader,
-				   entry);
+	const ConflictCheck *check = deletes->check;
+	bool		is_readable = conflict_may_read(check, entry);
+	char	   *path = lake_strndup(deletes->scratch, (const char *) entry->path.data,
+									entry->path.len);
 
-	if (read == NULL)
-		return NULL;
-	return conflict_make(deletes->check->arena, CONFLICT_DELETED_ROWS,
-						 "Delete file \"%.*s\", added by a concurrent "
-						 "commit, may delete rows %s.",
-						 (int) entry->path.len,
-						 (const char *) entry->path.data,
-						 conflict_filter_text(deletes->check, read));
+	deletes->has_unreadable |= !is_readable;
+	for (int i = 0; i < check->changes->read_count; i++)
+	{
+		const ChangeRead *read = &check->changes->reads[i];
+		BytesMap   *suspects = &deletes->suspects[i];
+
+		if (!concerns(read, entry) || !conflict_bounds_match(read->filter, arena, reader, entry))
+			continue;
+		if (!is_readable)
+			return filter_conflict(check, read, path);
+		if (suspects->count == 0)
+			bytes_map_init(suspects, deletes->scratch);
+		if (bytes_map_find(suspects, text_bytes(path)) == NULL)
+			bytes_map_add(suspects, text_bytes(path), path);
+	}
+	return NULL;
+}
+
+/* Decides by their rows whether the files that match_filters() noted conflict. */
+static const Conflict *
+check_suspects(const DeleteCheck *deletes)
+{
+	const ConflictCheck *check = deletes->check;
+	LakeArena  *arena = lake_arena_create(deletes->scratch, "matching deletes");
+
+	for (int i = 0; i < check->changes->read_count; i++)
+	{
+		const ChangeRead *read = &check->changes->reads[i];
+		const char *path;
+
+		if (deletes->suspects[i].count == 0)
+			continue;
+		path = conflict_find_deleted(check, arena, read->filter, &deletes->suspects[i]);
+		if (path != NULL)
+			return filter_conflict(check, read, path);
+		lake_arena_reset(arena);
+	}
+	return NULL;
 }
 
 /*
  * Returns a conflict if entry is a deletion vector for the same data file as
- * one of ours, and the two may not be merged.
+ * one of ours that no statement has produced. The others can be merged.
  */
 static const Conflict *
 match_dv(const DeleteCheck *deletes, LakeArena *arena,
@@ -249,7 +267,7 @@ match_dv(const DeleteCheck *deletes, LakeArena *arena,
 {
 	const char *path;
 
-	if (deletes->may_merge || deletes->dvs.count == 0 ||
+	if (deletes->check->changes->read_count > 0 || deletes->dvs.count == 0 ||
 		entry->referenced_file.data == NULL ||
 		!avro_field_is_word(entry->format, "puffin"))
 		return NULL;
@@ -486,6 +504,29 @@ check_positions(DeleteCheck *deletes, const AffectedFile *file,
 
 /* ---- checking each affected file ---- */
 
+/*
+ * May the task's new delete files remove one of its rows? Unlike a deletion
+ * vector, they can apply to a whole partition.
+ */
+static bool
+loses_rows(const DeleteCheck *deletes, const ScanTask *task)
+{
+	LakeArena  *arena;
+	bool		result;
+
+	if (deletes->has_unreadable || deletes->check->changes->read_count == 0)
+		return true;
+	for (int i = 0; i < task->delete_count; i++)
+	{
+		if (task->deletes[i]->kind == DELETE_VECTOR)
+			return true;
+	}
+	arena = lake_arena_create(deletes->scratch, "deleted rows");
+	result = conflict_match_deleted(deletes->check, arena, NULL, task);
+	lake_arena_destroy(arena);
+	return result;
+}
+
 static const Conflict *
 check_file(DeleteCheck *deletes, AffectedFile *file, DeleteIndex *index)
 {
@@ -499,6 +540,8 @@ check_file(DeleteCheck *deletes, AffectedFile *file, DeleteIndex *index)
 		return NULL;
 	if (!file->is_removed)
 		return check_positions(deletes, file, &task);
+	if (!loses_rows(deletes, &task))
+		return NULL;
 	return conflict_make(deletes->check->arena, CONFLICT_DELETED_ROWS,
 						 "A concurrent commit has deleted rows of data "
 						 "file \"%s\", which this transaction replaces "
@@ -538,10 +581,13 @@ conflict_find_deletes(const ConflictCheck *check)
 	bytes_map_init(&deletes.dvs, check->scratch);
 	bytes_map_init(&deletes.partitions, check->scratch);
 	buffer_init(&deletes.order, check->scratch);
-	collect_reads(&deletes);
+	deletes.suspects = lake_alloc_array(check->scratch, (size_t) check->changes->read_count,
+										sizeof *deletes.suspects);
 	collect_files(&deletes);
 	index = delete_index_create(check->scratch, check->scratch);
 	conflict = index_deletes(&deletes, manifests, count, after, true, index);
+	if (conflict == NULL)
+		conflict = check_suspects(&deletes);
 	if (conflict != NULL || delete_index_is_empty(index))
 		return conflict;
 	locate_files(&deletes, manifests, count);

@@ -9,8 +9,8 @@
 
 /*
  * Checks the changes against the delete files added since check->base.
- * Returns NULL, or the first conflict, in check->arena. May read position
- * delete files and deletion vectors.
+ * Returns NULL, or the first conflict, in check->arena. May read delete files
+ * and data files.
  */
 extern const Conflict *conflict_find_deletes(const ConflictCheck *check);
 

@@ -325,7 +325,6 @@ static const struct
 	{'4', "added by a concurrent commit, may delete rows that match (id = 5)"},
 	{'5', "A concurrent commit has deleted rows of data file \"/f\", which "
 	"this transaction replaces or removes"},
-	{'6', "A concurrent commit has deleted rows of data file \"/f\", in which this transaction also deletes or updates rows."},
 	{'7', "\"/f\", which this transaction replaces or removes, has been "
 	"removed by a concurrent commit."},
 	{'p', "has deleted or updated the row at position 3 of data file \"/f\""},
@@ -350,7 +349,8 @@ outcome(const CommitAttempt *attempt)
 /*
  * Expected outcome() for each pair, with columns in the order of Second.
  * Unlike in Iceberg Java, a DELETE conflicts with the removal of its data
- * file (3), and snapshot isolation compares row positions (p).
+ * file (3), and snapshot isolation compares row positions (p).  The data files do
+ * not exist, so their bounds decide whether rows match (1, 4).
  */
 static const char *const matrix_v2[FIRST_COUNT] = {
 	[INSERT_MATCHING] = ".1.1.1....",
@@ -373,8 +373,6 @@ static const char *const matrix_v2[FIRST_COUNT] = {
 
 /* Overrides for version 3, which allows one deletion vector per data file. */
 static const char *const matrix_v3[FIRST_COUNT] = {
-	[MOR_DELETES_F] = ".556p6p...",
-	[MOR_UPDATES_F] = ".151p1p...",
 	[MOR_DELETES_SEVERAL] = "skip",
 };
 
