@@ -16,7 +16,7 @@ LANGUAGE plpgsql AS $$
 BEGIN
   TRUNCATE disk;
   EXECUTE format('COPY disk FROM PROGRAM %L', format('find %s/t/%s -type f', dir, name)) FROM trash;
-  SELECT count(d), count(d) FILTER (WHERE q IS NOT NULL), count(q) FILTER (WHERE d IS NULL),
+  SELECT count(d), count(d) FILTER (WHERE q.path IS NOT NULL), count(q) FILTER (WHERE d IS NULL),
     string_agg(DISTINCT q.kind, ', ' ORDER BY q.kind)
   INTO files, queued, gone, kinds
   FROM disk d FULL JOIN (SELECT * FROM lake.deletion_queue, trash WHERE starts_with(path, dir || '/t/' || name)) q USING (path);

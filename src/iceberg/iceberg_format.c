@@ -27,6 +27,7 @@
 #include "iceberg/update/metadata_writer.h"
 #include "iceberg/update/property_rules.h"
 #include "iceberg/update/table_creation.h"
+#include "iceberg/update/table_update.h"
 #include "io/store.h"
 #include "table/changes.h"
 #include "table/cleanup.h"
@@ -119,6 +120,21 @@ deletes_old_metadata(const LakeTable *table)
 									"write.metadata.delete-after-commit.enabled");
 }
 
+static bool
+loses_history(LakeArena *arena, const TableUpdates *updates)
+{
+	size_t		count;
+	const TableUpdate *list = updates_list(arena, updates, &count);
+
+	for (size_t i = 0; i < count; i++)
+	{
+		if (list[i].action == UPDATE_REMOVE_SNAPSHOTS ||
+			list[i].action == UPDATE_SET_CURRENT_SCHEMA)
+			return true;
+	}
+	return false;
+}
+
 static const CleanupOps cleanup_ops = {
 	.metadata_subdirectory = "metadata",
 	.directories = iceberg_directories,
@@ -127,7 +143,9 @@ static const CleanupOps cleanup_ops = {
 	.list_metadata = iceberg_list_metadata_files,
 	.mark_history = iceberg_mark_history,
 	.metadata_log = iceberg_metadata_log,
-	.deletes_old_metadata = deletes_old_metadata
+	.metadata_log_limit = metadata_log_limit,
+	.deletes_old_metadata = deletes_old_metadata,
+	.loses_history = loses_history
 };
 
 static const char *const *

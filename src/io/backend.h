@@ -16,6 +16,8 @@
 
 #define LAKE_SIZE_UNKNOWN (-1)
 
+struct UncommittedFiles;
+
 /* Implementations embed this and the two file structs as their first member. */
 typedef struct StoreBackend
 {
@@ -202,6 +204,9 @@ typedef struct ObjectStoreOps
 	 */
 	bool		(*discard) (StoreBackend *backend, OutputFile **outputs,
 							size_t count);
+
+	/* Optional: begin to sync the finished outputs of a set, without waiting. */
+	void		(*start_sync) (const struct UncommittedFiles *set);
 
 	/*
 	 * Make finished outputs durable under their final names; NULL if finish

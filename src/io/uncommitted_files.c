@@ -253,6 +253,22 @@ sync_backend(UncommittedFiles *set, LakeArena *scratch, StoreBackend *backend)
 }
 
 void
+uncommitted_start_sync(UncommittedFiles *set)
+{
+	const ObjectStoreOps *started = NULL;
+
+	for (size_t i = 0; i < file_count(set); i++)
+	{
+		const TrackedFile *file = file_at(set, i);
+
+		if (file->output == NULL || file->ops == started || file->ops->start_sync == NULL)
+			continue;
+		started = file->ops;
+		started->start_sync(set);
+	}
+}
+
+void
 uncommitted_sync(ObjectStore *store, UncommittedFiles *set)
 {
 	LakeArena  *scratch = lake_arena_create(set->arena, "lake sync");

@@ -42,6 +42,9 @@ extern void lake_store_put(ObjectStore *store, const char *location,
  */
 extern void uncommitted_sync(ObjectStore *store, UncommittedFiles *set);
 
+/* Begin the uploads of uncommitted_sync(), so that other requests overlap them. */
+extern void uncommitted_start_sync(UncommittedFiles *set);
+
 /* Delete a file in any state, if it is in the set.  Failures are ignored. */
 extern void uncommitted_discard(UncommittedFiles *set, const char *location);
 

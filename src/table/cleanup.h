@@ -117,7 +117,7 @@ typedef struct CleanupOps
 	 * The remaining operations apply to formats in which a catalog chooses
 	 * the current metadata file, so that one directory can hold several
 	 * competing histories.  A format whose directory is its only commit log
-	 * has no such files, and leaves all four NULL.
+	 * has no such files, and leaves them NULL.
 	 */
 
 	/*
@@ -140,8 +140,15 @@ typedef struct CleanupOps
 											 const LakeTable *table,
 											 size_t *count);
 
+	/* Returns the log's maximum length, at least 1, after the updates. */
+	size_t		(*metadata_log_limit) (LakeArena *arena, const LakeTable *base,
+									   const TableUpdates *updates);
+
 	/* Should files that leave the metadata log be deleted?  Never throws. */
 	bool		(*deletes_old_metadata) (const LakeTable *table);
+
+	/* Do the updates remove snapshots or replace the current schema? */
+	bool		(*loses_history) (LakeArena *arena, const TableUpdates *updates);
 } CleanupOps;
 
 /* Returns all directories that the table writes to, allocated in arena. */

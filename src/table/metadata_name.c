@@ -1,6 +1,7 @@
 /*
  * Recognition and parsing of the names of table metadata files.
  */
+#include <stdio.h>
 #include <string.h>
 
 #include "io/backend.h"
@@ -103,4 +104,12 @@ bool
 has_metadata_name(const char *name)
 {
 	return strstr(name, ".metadata.json") != NULL;
+}
+
+uint64_t
+metadata_name_writer(const char *name)
+{
+	unsigned long long id;
+
+	return sscanf(name, "%*[0-9]-%*8x-%*4x-8%*3x-%*4x-%12llx", &id) == 1 ? id : 0;
 }

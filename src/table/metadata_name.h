@@ -46,4 +46,7 @@ extern bool is_metadata_file(const LakeListEntry *entry);
 /* Is this the name of a table metadata file, or of a temporary copy of one? */
 extern bool has_metadata_name(const char *name);
 
+/* Return the writer id that metadata_file_write() embeds in a name, or 0. */
+extern uint64_t metadata_name_writer(const char *name);
+
 #endif							/* LAKE_METADATA_NAME_H */

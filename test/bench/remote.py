@@ -98,7 +98,9 @@ def measure_metadata(server, proxy):
            round_trips(proxy, uncached_session(), "EXPLAIN SELECT * FROM appends WHERE id = 1"),
            "round trips", "<= 25 for 1000")
     report("append in a new session",
-           round_trips(proxy, uncached_session(), "INSERT INTO appends VALUES (0)"),
+           # Every fourth one also deletes superseded metadata files.
+           max(round_trips(proxy, uncached_session(), "INSERT INTO appends VALUES (0)")
+               for _ in range(4)),
            "round trips", "<= 5")
 
 

@@ -219,6 +219,32 @@ def bench_change(server, _):
         line("  DELETE of all rows", "%.1f ms" % took)
 
 
+def bench_one_row_update(server, _):
+    """Compares a one-row UPDATE under the defaults with copy-on-write."""
+    key = server.run("SELECT l_orderkey, l_linenumber FROM heap LIMIT 3")[1]
+    times = []
+    for properties in ("{}", '{"write.update.mode": "copy-on-write"}'):
+        table = create(server, columns_of_heap(server), properties)
+        server.run("INSERT INTO %s SELECT * FROM heap" % table)
+        times.append(statistics.median(wall(lambda: server.run(
+            "UPDATE %s SET l_tax = 0 WHERE l_orderkey = %d AND l_linenumber = %d"
+            % (table, *row))) for row in key))
+    show("UPDATE of one row (wall)", times[0], "copy-on-write", times[1], "<= 0.02x")
+
+
+def bench_growth(server, _):
+    """Measures a table's size on disk after many commits and no maintenance."""
+    commits = ROWS // 2000
+    location = DIRECTORY + "/growth"
+    table = create(server, "id int", options=", location '%s'" % location)
+    for i in range(commits):
+        server.run("INSERT INTO %s VALUES (%d)" % (table, i))
+    files = [os.stat(os.path.join(folder, name))
+             for folder, _, names in os.walk(location) for name in names]
+    line("%d one-row commits" % commits, "%.0f MB, in blocks %.0f MB (goal 80 for 3000)" % (
+        sum(f.st_size for f in files) / 1e6, sum(f.st_blocks for f in files) * 512 / 1e6))
+
+
 def bench_partitions(server, _):
     """Measures the additional memory used to write 1,000 partitions."""
     limit = int(server.run("SELECT setting::int / 1024 FROM pg_settings WHERE"
@@ -263,7 +289,7 @@ def measure(server, duck):
     test_fsync(server)
     duck.run("CREATE TABLE li AS SELECT * FROM '%s'" % data_file("snappy"))
     for part in (bench_insert, bench_sorted, bench_commits, bench_small,
-                 bench_change, bench_partitions):
+                 bench_change, bench_one_row_update, bench_growth, bench_partitions):
         part(server, duck)
     server.run("ALTER SYSTEM RESET fsync")
     server.run("SELECT pg_reload_conf()")

@@ -82,7 +82,8 @@ class Lifecycle:
 
     def test_cleanup_requests(self):
         """Their number does not grow with versions, partitions or files."""
-        self.db.run("""SELECT lake.set_properties('t', '{"write.metadata.previous-versions-max": "3"}')""")
+        self.db.run("""SELECT lake.set_properties('t', '{"write.metadata.previous-versions-max": "3",
+            "write.metadata.delete-after-commit.enabled": "false"}')""")
         for i in range(15):
             self.db.run(f"""SELECT lake.set_properties('t', '{{"n": "{i}"}}')""")
         self.db.run("INSERT INTO t SELECT i, i FROM generate_series(1, 20) i")
@@ -96,6 +97,22 @@ class Lifecycle:
         self.assertEqual([r for r in requests if re.search(r"/(v|0000)[4-9][.-]|v%3D", r)], [])
         self.assertLess(len(requests), 70, requests)
         self.assertEqual((self.ids(), len(self.data_files())), ([0], 1))
+
+    def test_commits_delete_old_metadata(self):
+        def is_bounded():
+            self.insert(0)
+            return len([key for key in self.objects() if key.endswith(".metadata.json")]) <= 15
+
+        for i in range(16):
+            self.insert(i)
+        harness.wait_for(is_bounded)
+
+    def test_commit_survives_denied_deletion(self):
+        self.s3.inject("POST .*delete|DELETE .*/[v0-9][^/]*json", "status", times=None,
+                       status=403, code="AccessDenied")
+        for i in range(16):
+            self.insert(i)
+        self.assertEqual(self.ids(), list(range(16)))
 
     def test_other_table_in_directory(self):
         for i in range(6):

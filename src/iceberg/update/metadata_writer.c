@@ -16,6 +16,7 @@
 #include "base/json_writer.h"
 #include "codec/codec.h"
 #include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/properties.h"
 #include "iceberg/metadata/table_directories.h"
 #include "iceberg/update/metadata_snapshots.h"
 #include "iceberg/update/metadata_writer.h"
@@ -173,11 +174,12 @@ apply_update(MetadataEditor *editor, const TableUpdate *update)
 	advance(metadata, "last-updated-ms", update->timestamp_ms);
 }
 
+static const char versions_key[] = "write.metadata.previous-versions-max";
+
+/* Parses the value of that property, which is NULL if it is not set. */
 static size_t
-previous_versions_max(const MetadataEditor *editor)
+previous_versions_max(const char *text)
 {
-	static const char key[] = "write.metadata.previous-versions-max";
-	const char *text = splice_get_string(editor->properties, key);
 	char	   *end;
 	long long	count;
 
@@ -186,8 +188,31 @@ previous_versions_max(const MetadataEditor *editor)
 	count = strtoll(text, &end, 10);
 	if (*text == '\0' || *end != '\0')
 		lake_throw(LAKE_ERROR_INVALID,
-				   "table property \"%s\" is not an integer: \"%s\"", key, text);
+				   "table property \"%s\" is not an integer: \"%s\"", versions_key, text);
 	return count < 1 ? 1 : (size_t) count;
+}
+
+size_t
+metadata_log_limit(LakeArena *arena, const LakeTable *base, const TableUpdates *updates)
+{
+	size_t		count;
+	const TableUpdate *list = updates_list(arena, updates, &count);
+
+	while (count-- > 0)
+	{
+		const TableUpdate *update = &list[count];
+
+		for (int i = update->count; i-- > 0;)
+		{
+			if (update->action == UPDATE_SET_PROPERTIES &&
+				strcmp(update->strings[2 * i], versions_key) == 0)
+				return previous_versions_max(update->strings[2 * i + 1]);
+			if (update->action == UPDATE_REMOVE_PROPERTIES &&
+				strcmp(update->strings[i], versions_key) == 0)
+				return PREVIOUS_VERSIONS;
+		}
+	}
+	return previous_versions_max(iceberg_property(base, versions_key));
 }
 
 /* Appends base to the metadata log, dropping the oldest entries if it is full. */
@@ -196,7 +221,8 @@ log_base(MetadataEditor *editor, const LakeTable *base)
 {
 	SplicedObject *metadata = editor->metadata;
 	LakeJson   *entry = json_new_object(metadata->arena);
-	size_t		keep = previous_versions_max(editor) - 1;
+	size_t		keep = previous_versions_max(splice_get_string(editor->properties,
+															   versions_key)) - 1;
 	size_t		count;
 	LakeBytes  *log = splice_get_elements(metadata, "metadata-log", &count);
 

@@ -20,4 +20,8 @@ extern LakeBytes metadata_apply(LakeArena *arena, const LakeTable *base,
 extern EncodedMetadata metadata_encode(LakeArena *arena, const LakeTable *base,
 									   const TableUpdates *updates);
 
+/* Implements CleanupOps.metadata_log_limit.  Throws INVALID for a bad property. */
+extern size_t metadata_log_limit(LakeArena *arena, const LakeTable *base,
+								 const TableUpdates *updates);
+
 #endif							/* LAKE_METADATA_WRITER_H */

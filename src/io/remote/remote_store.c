@@ -273,6 +273,7 @@ const ObjectStoreOps remote_store_ops = {
 	.finish = remote_finish,
 	.abort = remote_abort,
 	.discard = remote_discard,
+	.start_sync = remote_start_sync,
 	.sync = remote_sync,
 	.put = remote_put,
 	.check_put = remote_check_put,

@@ -396,6 +396,12 @@ remote_finish(OutputFile *file)
 }
 
 void
+remote_start_sync(const UncommittedFiles *set)
+{
+	send_all(set);
+}
+
+void
 remote_sync(StoreBackend *backend, OutputFile **files, size_t count)
 {
 	(void) backend;

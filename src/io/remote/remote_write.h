@@ -41,4 +41,7 @@ extern void remote_abort(OutputFile *file);
  */
 extern bool remote_discard(StoreBackend *backend, OutputFile **files, size_t count);
 
+/* The start_sync operation of ObjectStoreOps: sends the queued files. */
+extern void remote_start_sync(const struct UncommittedFiles *set);
+
 #endif							/* LAKE_REMOTE_WRITE_H */

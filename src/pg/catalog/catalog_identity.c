@@ -401,6 +401,14 @@ catalog_identity_check(void)
 				errhint("Drop that database.  If the two share no lake tables, set lake.catalog_identity.copied_from to null and claim the catalog again."));
 }
 
+bool
+catalog_identity_allows_deletion(void)
+{
+	Claim		claim = read_claim();
+
+	return claim.mismatch == NULL && claim.originals == NIL;
+}
+
 void
 catalog_identity_check_write(void)
 {

@@ -15,6 +15,9 @@
  */
 extern void catalog_identity_check(void);
 
+/* Returns whether catalog_identity_check() would succeed. */
+extern bool catalog_identity_allows_deletion(void);
+
 /*
  * Throws 55000 in a restored or cloned database that has not claimed the
  * catalog.  Unlike catalog_identity_check(), this accepts a promoted standby

@@ -107,20 +107,27 @@ scan_schema(void *arg)
 	hosted_heap_close(&schema->heap);
 }
 
-List *
-local_entries_list(List *servers)
+/* lake_try() callback: collect all row versions that a snapshot may see. */
+static void
+scan_versions(void *arg)
+{
+	SchemaScan *schema = arg;
+
+	hosted_heap_open(&schema->heap, &schema->server);
+	schema->entries = read_invisible_entries(schema, NIL);
+	hosted_heap_close(&schema->heap);
+}
+
+/* Call scan for the extension's schema and the named ones. */
+static List *
+scan_schemas(List *names, void (*scan) (void *arg))
 {
 	List	   *schemas = list_make1(makeString("lake"));
 	List	   *entries = NIL;
 	ListCell   *cell;
 
-	foreach(cell, servers)
-	{
-		const LakeServerOptions *server = lfirst(cell);
-
-		schemas = list_append_unique(schemas,
-									 makeString(pstrdup(server->catalog_schema)));
-	}
+	foreach(cell, names)
+		schemas = list_append_unique(schemas, makeString(lfirst(cell)));
 	foreach(cell, schemas)
 	{
 		SchemaScan	schema = {
@@ -128,7 +135,7 @@ local_entries_list(List *servers)
 			.server.catalog = "hosted",
 			.server.catalog_schema = strVal(lfirst(cell))
 		};
-		ErrorData  *error = lake_try(scan_schema, &schema);
+		ErrorData  *error = lake_try(scan, &schema);
 
 		/* Class 42 means that the schema holds no catalog. */
 		if (error != NULL && ERRCODE_TO_CATEGORY(error->sqlerrcode) !=
@@ -137,4 +144,26 @@ local_entries_list(List *servers)
 		entries = list_concat(entries, schema.entries);
 	}
 	return entries;
+}
+
+List *
+local_entries_list(List *servers)
+{
+	List	   *names = NIL;
+	ListCell   *cell;
+
+	foreach(cell, servers)
+		names = lappend(names, pstrdup(((LakeServerOptions *) lfirst(cell))->catalog_schema));
+	return scan_schemas(names, scan_schema);
+}
+
+List *
+local_entries_locations(List *schemas)
+{
+	List	   *locations = NIL;
+	ListCell   *cell;
+
+	foreach(cell, scan_schemas(schemas, scan_versions))
+		locations = lappend(locations, (void *) ((LocalEntry *) lfirst(cell))->location);
+	return locations;
 }

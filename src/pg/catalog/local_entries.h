@@ -22,4 +22,11 @@ typedef struct LocalEntry
  */
 extern List *local_entries_list(List *servers);
 
+/*
+ * Return the metadata locations that any snapshot may find in the catalogs of
+ * the extension's schema and of schemas.  Both lists contain C strings.  This
+ * takes no predicate locks.
+ */
+extern List *local_entries_locations(List *schemas);
+
 #endif							/* LAKE_LOCAL_ENTRIES_H */

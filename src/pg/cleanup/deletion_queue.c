@@ -8,9 +8,11 @@
 
 #include "access/genam.h"
 #include "access/htup_details.h"
+#include "access/relscan.h"
 #include "access/stratnum.h"
 #include "access/table.h"
 #include "access/xact.h"
+#include "access/xlog.h"
 #include "catalog/indexing.h"
 #include "catalog/pg_collation.h"
 #include "common/string.h"
@@ -19,8 +21,11 @@
 #include "miscadmin.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
+#include "utils/lsyscache.h"
 #include "utils/memutils.h"
+#include "utils/pg_lsn.h"
 #include "utils/rel.h"
+#include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 #include "utils/xid8.h"
 
@@ -48,6 +53,7 @@ struct DeletionQueue
 	Relation	rel;
 	CatalogIndexState indexes;
 	ObjectStore *store;
+	const char *table_uuid;		/* NULL if the table has none */
 	const TableDirectories *directories;
 	MemoryContext scratch;		/* reset after each file */
 	Datum		values[QUEUE_COLUMNS];
@@ -79,6 +85,7 @@ deletion_queue_begin(Oid server_oid, ObjectStore *store, const LakeTable *table)
 	queue->rel = extension_table_open("deletion_queue", RowExclusiveLock);
 	queue->indexes = CatalogOpenIndexes(queue->rel);
 	queue->store = store;
+	queue->table_uuid = table->uuid;
 	queue->directories =
 		table_directories(lake_arena_of(CurrentMemoryContext), table);
 	queue->scratch = AllocSetContextCreate(CurrentMemoryContext,
@@ -94,6 +101,8 @@ deletion_queue_begin(Oid server_oid, ObjectStore *store, const LakeTable *table)
 		FullTransactionIdGetDatum(GetTopFullTransactionId());
 	queue->values[QUEUE_QUEUED_AT] =
 		TimestampTzGetDatum(GetCurrentTimestamp());
+	queue->values[QUEUE_QUEUED_LSN] = LSNGetDatum(GetXLogInsertRecPtr());
+	queue->nulls[QUEUE_IS_REDUNDANT] = true;
 	set_directory(queue, QUEUE_TABLE_LOCATION, table->location);
 	set_directory(queue, QUEUE_METADATA_DIRECTORY, queue->directories->metadata);
 	return queue;
@@ -272,4 +281,73 @@ deletion_queue_rename_server(const char *from, const char *to)
 	}
 	systable_endscan(scan);
 	table_close(rel, NoLock);
+}
+
+/* ---- superseded metadata files ---- */
+
+bool
+deletion_queue_tracks_metadata(Relation rel)
+{
+	return RelationGetNumberOfAttributes(rel) > QUEUE_IS_REDUNDANT;
+}
+
+void
+deletion_queue_add_metadata(DeletionQueue *queue, const char *location,
+							bool is_redundant)
+{
+	queue->values[QUEUE_IS_REDUNDANT] = BoolGetDatum(is_redundant);
+	queue->nulls[QUEUE_IS_REDUNDANT] = false;
+	(void) deletion_queue_add(queue, TABLE_FILE_METADATA, location);
+	queue->nulls[QUEUE_IS_REDUNDANT] = true;
+}
+
+SysScanDesc
+deletion_queue_scan_metadata(Relation rel, const char *table_uuid, bool is_redundant)
+{
+	Oid			index = get_relname_relid("deletion_queue_metadata",
+										  RelationGetNamespace(rel));
+	ScanKeyData keys[2];
+
+	ScanKeyInit(&keys[0], QUEUE_IS_REDUNDANT + 1, BTEqualStrategyNumber, F_BOOLEQ,
+				BoolGetDatum(is_redundant));
+	ScanKeyInit(&keys[1], QUEUE_TABLE_UUID + 1, BTEqualStrategyNumber, F_TEXTEQ,
+				CStringGetTextDatum(name_from_lake(table_uuid)));
+	return systable_beginscan_ordered(rel, index_open(index, AccessShareLock),
+									  SnapshotSelf, lengthof(keys), keys);
+}
+
+void
+deletion_queue_end_scan(SysScanDesc scan)
+{
+	Relation	index = scan->irel;
+
+	systable_endscan_ordered(scan);
+	index_close(index, AccessShareLock);
+}
+
+const char *
+deletion_queue_path(Relation rel, HeapTuple row)
+{
+	bool		is_null;
+
+	return name_to_lake(TextDatumGetCString(heap_getattr(row, QUEUE_PATH + 1,
+														 RelationGetDescr(rel), &is_null)));
+}
+
+bool
+deletion_queue_retains(DeletionQueue *queue, const char *location, size_t limit)
+{
+	bool		found = false;
+	SysScanDesc scan;
+	HeapTuple	row;
+
+	if (queue->table_uuid == NULL || !deletion_queue_tracks_metadata(queue->rel))
+		return false;
+	scan = deletion_queue_scan_metadata(queue->rel, queue->table_uuid, false);
+	while (!found && limit-- > 0 &&
+		   (row = systable_getnext_ordered(scan, BackwardScanDirection)) != NULL)
+		found = strcmp(location_name(deletion_queue_path(queue->rel, row)),
+					   location_name(location)) == 0;
+	deletion_queue_end_scan(scan);
+	return found;
 }

@@ -4,6 +4,8 @@
 #ifndef LAKE_DELETION_QUEUE_H
 #define LAKE_DELETION_QUEUE_H
 
+#include "access/genam.h"
+
 #include "io/store.h"
 #include "table/cleanup.h"
 #include "table/format.h"
@@ -20,6 +22,8 @@ enum
 	/* absent before extension version 0.5.0, and NULL in older rows */
 	QUEUE_TABLE_LOCATION,
 	QUEUE_METADATA_DIRECTORY,
+	QUEUE_IS_REDUNDANT,
+	QUEUE_QUEUED_LSN,
 	QUEUE_COLUMNS
 };
 
@@ -50,6 +54,20 @@ extern DeletionQueue *deletion_queue_begin(Oid server_oid, ObjectStore *store,
 extern bool deletion_queue_add(DeletionQueue *queue, TableFileKind kind,
 							   const char *location);
 
+/*
+ * Queues a superseded metadata file like deletion_queue_add(), and records
+ * whether it is redundant (see redundant_metadata.c).
+ */
+extern void deletion_queue_add_metadata(DeletionQueue *queue, const char *location,
+										bool is_redundant);
+
+/*
+ * Is the file among the table's last "limit" metadata files that were queued as
+ * not redundant?
+ */
+extern bool deletion_queue_retains(DeletionQueue *queue, const char *location,
+								   size_t limit);
+
 /* Closes the queue.  Its lock is held until the end of the transaction. */
 extern void deletion_queue_end(DeletionQueue *queue);
 
@@ -68,5 +86,21 @@ extern bool deletion_queue_has(ObjectStore *store, const char *location);
 
 /* Updates the rows of a foreign server after ALTER SERVER ... RENAME. */
 extern void deletion_queue_rename_server(const char *from, const char *to);
+
+/* Does the installed version of the extension have the column is_redundant? */
+extern bool deletion_queue_tracks_metadata(Relation rel);
+
+/*
+ * Starts a scan of a table's rows with this value of is_redundant, by queued_at,
+ * for systable_getnext_ordered().  It takes no predicate locks.
+ */
+extern SysScanDesc deletion_queue_scan_metadata(Relation rel, const char *table_uuid,
+												bool is_redundant);
+
+/* Ends a scan from deletion_queue_scan_metadata(). */
+extern void deletion_queue_end_scan(SysScanDesc scan);
+
+/* Returns a row's path in UTF-8, in the current memory context. */
+extern const char *deletion_queue_path(Relation rel, HeapTuple row);
 
 #endif							/* LAKE_DELETION_QUEUE_H */

@@ -1,8 +1,7 @@
 /*
  * Processing of the deletion queue.
  *
- * A row is due when lakefdw.deletion_delay has passed and no snapshot can
- * predate it, according to the horizon that VACUUM uses.  deletion_check.c decides
+ * deletion_horizon.c decides which rows are due, and deletion_check.c decides
  * which of those files must be kept.  After a failure, only the affected rows
  * remain in the queue.
  *
@@ -22,23 +21,23 @@
 #include "catalog/pg_control.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
-#include "storage/procarray.h"
 #include "utils/builtins.h"
 #include "utils/hsearch.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
+#include "utils/timestamp.h"
 
 #include "io/location.h"
 #include "io/store.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/deletion_check.h"
+#include "pg/cleanup/deletion_horizon.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/deletion_run.h"
 #include "pg/cleanup/known_tables.h"
 #include "pg/cleanup/ownership.h"
-#include "pg/config/guc.h"
 #include "pg/config/option.h"
 #include "pg/datum/value_from_datum.h"
 #include "pg/relation/relation.h"
@@ -142,15 +141,10 @@ keep_unconvertible(QueueRun *run, ItemPointer tid)
 				 errdetail("Its text cannot be converted to UTF-8.")));
 }
 
-/*
- * Indexes a row by file name, and adds it to run->rows if it is due.
- *
- * We compare the horizon with xmin rather than queued_by, which after a
- * restore from a dump is a transaction ID of another cluster.
- */
+/* Indexes a row by file name, and adds it to run->rows if it is due. */
 static void
 read_row(QueueRun *run, HeapTuple tuple, const char *server,
-		 TransactionId horizon, TimestampTz cutoff)
+		 const DeletionHorizon *horizon)
 {
 	QueueRow   *row = MemoryContextAllocZero(run->context, sizeof *row);
 	Datum		values[QUEUE_COLUMNS];
@@ -175,8 +169,7 @@ read_row(QueueRun *run, HeapTuple tuple, const char *server,
 	entry->rows = row;
 	if (!server_is_selected(server, NameStr(*DatumGetName(values[QUEUE_SERVER]))))
 		return;
-	if (queued_at > cutoff ||
-		!TransactionIdPrecedes(HeapTupleHeaderGetXmin(tuple->t_data), horizon))
+	if (!deletion_is_due(horizon, run->rel, tuple))
 	{
 		run->counts.kept++;
 		return;
@@ -198,9 +191,7 @@ read_row(QueueRun *run, HeapTuple tuple, const char *server,
 static void
 read_queue(QueueRun *run, const char *server)
 {
-	TransactionId horizon = GetOldestNonRemovableTransactionId(run->rel);
-	TimestampTz cutoff = GetCurrentTimestamp() -
-		lake_deletion_delay_s * USECS_PER_SEC;
+	DeletionHorizon horizon = deletion_horizon(run->rel);
 	SysScanDesc scan = systable_beginscan(run->rel, InvalidOid, false, NULL, 0,
 										  NULL);
 	HeapTuple	tuple;
@@ -209,7 +200,7 @@ read_queue(QueueRun *run, const char *server)
 	{
 		CHECK_FOR_INTERRUPTS();
 		MemoryContextSwitchTo(run->scratch);
-		read_row(run, tuple, server, horizon, cutoff);
+		read_row(run, tuple, server, &horizon);
 		MemoryContextSwitchTo(run->context);
 		MemoryContextReset(run->scratch);
 	}

@@ -15,6 +15,7 @@ bool		lake_write_lock = false;
 int			lake_write_memory_kb = 262144;
 int			lake_commit_timeout_ms = 0;
 int			lake_deletion_delay_s = 3 * SECS_PER_DAY;
+int			lake_metadata_deletion_delay_s = 0;
 int			lake_min_expire_age_s = 3600;
 char	   *lake_allowed_endpoints = "";
 char	   *lake_as_of = "";
@@ -74,6 +75,15 @@ static const LakeSetting settings[] = {
 		.summary = "Sets how long files stay in the deletion queue before they are deleted.",
 		.detail = "Backups and standbys that are older than this may refer to deleted files.",
 		.int_value = &lake_deletion_delay_s,
+		.max = INT_MAX,
+		.flags = GUC_UNIT_S,
+		.superuser_only = true
+	},
+	{
+		.name = "lakefdw.metadata_deletion_delay",
+		.summary = "Sets how long redundant metadata files stay in the deletion queue.",
+		.detail = "A backup that is older than this may need lake.repair_table().",
+		.int_value = &lake_metadata_deletion_delay_s,
 		.max = INT_MAX,
 		.flags = GUC_UNIT_S,
 		.superuser_only = true

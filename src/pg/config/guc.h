@@ -9,6 +9,7 @@ extern bool lake_write_lock;
 extern int	lake_write_memory_kb;
 extern int	lake_commit_timeout_ms; /* 0 disables the timeout */
 extern int	lake_deletion_delay_s;
+extern int	lake_metadata_deletion_delay_s;
 extern int	lake_min_expire_age_s;
 extern char *lake_allowed_endpoints;
 extern char *lake_as_of;		/* parsed on use; empty if not set */

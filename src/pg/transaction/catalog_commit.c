@@ -196,8 +196,7 @@ commit_all(EntryCommit *entries, int count)
 
 		/* A catalog that writes metadata files itself also deletes them. */
 		if (commit->metadata_file != NULL)
-			file_cleanup_queue_metadata(entries[i].table->relation,
-										commit->base.location, commit->metadata_file);
+			file_cleanup_queue_metadata(entries[i].table->relation, commit);
 	}
 	for (; external < count && is_transactional(&entries[external]); external++)
 	{

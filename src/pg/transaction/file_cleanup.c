@@ -9,12 +9,17 @@
  *
  * Metadata files that drop out of the metadata log are queued in the same
  * subtransaction as the catalog update, which a failed attempt rolls back
- * (see the table property write.metadata.delete-after-commit.enabled).
+ * (see the table property write.metadata.delete-after-commit.enabled).  Most
+ * are redundant (see redundant_metadata.c).  The last version before a snapshot
+ * expiration or a schema change is not, because a backup of the catalog cannot
+ * be repaired without it.  Only the commit that replaces that version knows
+ * this, so it queues the file at once.
  */
 #include "postgres.h"
 
 #include "lib/ilist.h"
 
+#include "io/location.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/relation/committed_version.h"
@@ -25,6 +30,7 @@
 #include "table/catalog.h"
 #include "table/cleanup.h"
 #include "table/format.h"
+#include "table/metadata_name.h"
 
 /* The files from one call of file_cleanup_queue() */
 typedef struct FileCleanup
@@ -170,42 +176,62 @@ file_cleanup_recheck_committed(const LakeRelation *relation, const TableCommit *
 
 /* ---- metadata files ---- */
 
+/*
+ * Was the file certainly committed through this catalog entry?  Otherwise it
+ * may be the current version in the catalog that the table was registered from.
+ */
 static bool
-has_file(const MetadataLogEntry *log, size_t count, const char *file)
+is_own_version(const LakeRelation *relation, const char *location)
 {
-	for (size_t i = 0; i < count; i++)
-	{
-		if (strcmp(log[i].file, file) == 0)
-			return true;
-	}
-	return false;
+	if (catalog_is_path_based(relation->catalog))
+		return relation->catalog->ops->is_own_metadata(location);
+	return metadata_name_writer(location_name(location)) == relation->store->writer_id;
 }
 
-void
-file_cleanup_queue_metadata(const LakeRelation *relation, const char *previous,
-							const char *next)
+/* Queues a file that drops out of the metadata log. */
+static void
+queue_dropped(DeletionQueue *queue, const LakeRelation *relation, const char *file)
 {
-	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
-	const LakeTable *old = lake_table_at(relation, previous);
+	const LakeTable *table = relation->table;
+
+	if (is_own_version(relation, file) && table->format->cleanup->allows_deletion(table))
+		deletion_queue_add_metadata(queue, file, true);
+	else
+		(void) deletion_queue_add(queue, TABLE_FILE_METADATA, file);
+}
+
+/* Reading the new metadata file would cost a request, so we predict its log. */
+void
+file_cleanup_queue_metadata(const LakeRelation *relation, const TableCommit *commit)
+{
+	LakeArena  *arena = lake_current_arena();
+	const LakeTable *old = commit->base_table;
 	const CleanupOps *cleanup = old->format->cleanup;
-	const MetadataLogEntry *old_log;
+	bool		has_backups = relation->catalog->ops->transactional;
+	bool		was_enabled;
 	const MetadataLogEntry *log;
 	DeletionQueue *queue;
-	size_t		old_count;
 	size_t		count;
+	size_t		limit;
 
-	if (cleanup->deletes_old_metadata == NULL ||
-		!cleanup->deletes_old_metadata(old))
+	if (cleanup->deletes_old_metadata == NULL)
 		return;
-	old_log = cleanup->metadata_log(arena, old, &old_count);
-	log = cleanup->metadata_log(arena, lake_table_at(relation, next), &count);
+	was_enabled = cleanup->deletes_old_metadata(old);
+	if (!was_enabled && !(has_backups && cleanup->deletes_old_metadata(relation->table)))
+		return;
+	log = cleanup->metadata_log(arena, old, &count);
+	limit = cleanup->metadata_log_limit(arena, old, commit->updates);
 	queue = deletion_queue_begin(relation->server_oid, relation->store,
 								 relation->table);
-	for (size_t i = 0; i < old_count; i++)
+	for (size_t i = 0; i < count; i++)
 	{
-		if (!has_file(log, count, old_log[i].file))
-			(void) deletion_queue_add(queue, TABLE_FILE_METADATA,
-									  old_log[i].file);
+		/* When deletion is turned on, any version may precede an expiration. */
+		if (!was_enabled)
+			deletion_queue_add_metadata(queue, log[i].file, false);
+		else if (count - i >= limit && !deletion_queue_retains(queue, log[i].file, count))
+			queue_dropped(queue, relation, log[i].file);
 	}
+	if (has_backups && cleanup->loses_history(arena, commit->updates))
+		deletion_queue_add_metadata(queue, old->metadata_location, false);
 	deletion_queue_end(queue);
 }

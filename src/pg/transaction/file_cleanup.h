@@ -33,11 +33,10 @@ extern void file_cleanup_recheck_committed(const LakeRelation *relation,
 										   const TableCommit *commit);
 
 /*
- * Queues the files that are in the metadata log of the metadata file
- * "previous" but not in that of "next", if the table's properties ask for
- * their deletion.
+ * Queues the metadata files that a prepared commit supersedes, if the table's
+ * properties ask for their deletion.  The commit must have a metadata file.
  */
 extern void file_cleanup_queue_metadata(const LakeRelation *relation,
-										const char *previous, const char *next);
+										const TableCommit *commit);
 
 #endif							/* LAKE_FILE_CLEANUP_H */

@@ -26,6 +26,7 @@
 #include "io/uncommitted_files.h"
 #include "pg/catalog/commit_intent.h"
 #include "pg/catalog/external_reads.h"
+#include "pg/cleanup/redundant_metadata.h"
 #include "pg/config/option.h"
 #include "pg/pending/pending_rebase.h"
 #include "pg/pending/pending_table.h"
@@ -106,7 +107,12 @@ build_all(Commits *commits)
 	for (int i = 0; i < commits->count; i++)
 	{
 		ObjectStore *store = commits->tables[i].table->relation->store;
+		const TableCommit *commit = &commits->entries[i].commit;
 
+		/* Only the first attempt runs without a lock on the catalog entry. */
+		if (commits->stale == NULL && commit->metadata_file != NULL)
+			redundant_metadata_delete(commits->tables[i].table->relation,
+									  commit->base_table);
 		uncommitted_sync(store, store->uncommitted);
 	}
 	for (int i = 0; i < commits->count; i++)

@@ -22,8 +22,9 @@ is_session_error(int code)
 		code == ERRCODE_LOCK_NOT_AVAILABLE;
 }
 
-ErrorData *
-lake_try(void (*function) (void *arg), void *arg)
+/* Calls function in a subtransaction, and returns any error. */
+static ErrorData *
+catch_error(void (*function) (void *arg), void *arg)
 {
 	MemoryContext context = CurrentMemoryContext;
 	ResourceOwner owner = CurrentResourceOwner;
@@ -46,7 +47,39 @@ lake_try(void (*function) (void *arg), void *arg)
 	PG_END_TRY();
 	MemoryContextSwitchTo(context);
 	CurrentResourceOwner = owner;
+	return error;
+}
+
+static ErrorData *
+rethrow_session_error(ErrorData *error)
+{
 	if (error != NULL && is_session_error(error->sqlerrcode))
 		ReThrowError(error);
 	return error;
+}
+
+ErrorData *
+lake_try(void (*function) (void *arg), void *arg)
+{
+	return rethrow_session_error(catch_error(function, arg));
+}
+
+/*
+ * RollbackAndReleaseCurrentSubTransaction asserts that the parent is not
+ * executing COMMIT, so interpose a level that is always released.
+ */
+ErrorData *
+lake_try_in_commit(void (*function) (void *arg), void *arg)
+{
+	MemoryContext context = CurrentMemoryContext;
+	ResourceOwner owner = CurrentResourceOwner;
+	ErrorData  *error;
+
+	BeginInternalSubTransaction(NULL);
+	MemoryContextSwitchTo(context);
+	error = catch_error(function, arg);
+	ReleaseCurrentSubTransaction();
+	MemoryContextSwitchTo(context);
+	CurrentResourceOwner = owner;
+	return rethrow_session_error(error);
 }

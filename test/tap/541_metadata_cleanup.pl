@@ -1,0 +1,138 @@
+# Commits delete superseded metadata files, except those that snapshots,
+# standbys, backups or other tables need.
+use strict;
+use warnings;
+use Lake;
+use LakeWrite;
+use PostgreSQL::Test::Cluster;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $node = write_node('primary', streaming => 1, settings => [
+	"lakefdw.deletion_delay = '3d'", 'autovacuum = off', 'max_standby_streaming_delay = 0' ]);
+
+# The current version, ten in its log, and a batch that awaits deletion
+my $LIMIT = 1 + 10 + 4;
+
+sub sql { return $node->safe_psql('postgres', $_[0]); }
+sub append { return sql("INSERT INTO $_[0] VALUES (1);" x $_[1]); }
+sub versions { return scalar grep { /\.metadata\.json$/ } all_files($node, $_[0]); }
+sub current { return metadata_location($node, $_[0]) =~ s/^file://r; }
+
+sub create
+{
+	my ($name) = @_;
+
+	sql("CREATE FOREIGN TABLE $name (id int) SERVER lake OPTIONS (namespace 'db', \"table\" '$name',
+		create_if_missing 'true', location '$node->{warehouse}/db/$name')");
+	return;
+}
+
+create('t');
+sql("CREATE SERVER files FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse '$node->{warehouse}');
+	CREATE FOREIGN TABLE f (id int) SERVER files OPTIONS (namespace 'db', \"table\" 'f', create_if_missing 'true')");
+
+# ---- snapshots ----
+
+foreach my $table ('t', 'f')
+{
+	append($table, 20);
+	cmp_ok(versions($table), '<=', $LIMIT, "$table: commits delete old versions");
+
+	my $reader = open_session($node, "BEGIN ISOLATION LEVEL REPEATABLE READ; TABLE $table;");
+	append($table, 20);
+	is(do_sql($reader, "SELECT count(*) FROM $table; COMMIT;"), 20, '... but not that of an old snapshot');
+	do_sql($reader, "BEGIN; INSERT INTO $table VALUES (2); UPDATE $table SET id = 3 WHERE id = 2;");
+	append($table, 50);
+	is(do_sql($reader, "SELECT count(*) FROM $table; ROLLBACK;"), 91, '... nor that of an idle writer');
+
+	my $backlog = versions($table);
+	append($table, 1);
+	is(versions($table), $backlog + 1 - 32, '... and only a limited number at once');
+	sql('SELECT lake.process_deletions()');
+	is(versions($table), 11, '... lake.process_deletions() deletes the rest');
+
+	# A transaction that has only inserted rows holds no snapshot.
+	foreach my $next ('', "INSERT INTO $table VALUES (4);", "DELETE FROM $table WHERE id = 4;",
+		"SELECT lake.create_tag('$table', 'tag');")
+	{
+		do_sql($reader, "BEGIN; INSERT INTO $table VALUES (4);");
+		append($table, 16);
+		unlike(do_sql($reader, "$next COMMIT;"), qr/ERROR/, "... an insert outlives its base: $next COMMIT");
+	}
+}
+
+# ---- other users of a file ----
+
+my $fixed = current('t');
+sql("CREATE FOREIGN TABLE fixed (id int) SERVER lake OPTIONS (metadata_location '$fixed')");
+append('t', 1);
+my $registered = current('t');
+sql("SELECT lake.register_table('lake', 'db.twin', '$registered')");
+append('t', 20);
+ok(-e $fixed && -e $registered, 'versions that a foreign table or another entry points to are kept');
+
+lake_table($node, 'adopted', properties => { 'write.metadata.previous-versions-max' => 1,
+		'write.metadata.delete-after-commit.enabled' => 'true' });
+my $first = current('adopted');
+append('adopted', 10);
+ok(-e $first, 'so is a version that another catalog may use');
+
+create('delayed');
+sql("SET lakefdw.metadata_deletion_delay = '1h';" . 'INSERT INTO delayed VALUES (1);' x 20);
+is(versions('delayed'), 21, 'lakefdw.metadata_deletion_delay keeps all versions');
+sql(q{SELECT lake.set_properties('delayed', '{"gc.enabled": "false"}')});
+append('delayed', 1);
+is(versions('delayed'), 23, 'so does gc.enabled');
+
+# Another engine commits version 2 to its own catalog.
+create('forked');
+append('forked', 2);
+my $id = sql("SELECT snapshot_id FROM lake.refs('forked')");
+write_file("$node->{warehouse}/db/forked/metadata/00002-fork.metadata.json",
+	slurp(current('forked')) =~ s/\b$id\b/42/gr);
+append('forked', 20);
+like(($node->psql('postgres', "SELECT lake.drop_table('lake', 'db.forked', purge => true)"))[2],
+	qr/00002-fork.* may be the current version/, 'a fork is recognized without our old versions');
+
+# ---- backups ----
+
+create('b');
+append('b', 3);
+my ($backed_up, $time) = (current('b'), sql('SELECT now()'));
+append('b', 3);
+sql("SELECT lake.expire_snapshots('b', now())");
+append('b', 20);
+ok(!-e $backed_up, 'the version of a backup is deleted');
+sql("UPDATE lake.iceberg_tables SET metadata_location = '$backed_up' WHERE table_name = 'b';
+	SELECT lake.repair_table('lake', 'db.b', '$time')");
+is(sql('SELECT count(*) FROM b'), 3, '... but can be repaired, although its snapshot has expired');
+
+# ---- a standby without feedback ----
+
+create('s');
+append('s', 1);
+$node->backup('base');
+my $standby = PostgreSQL::Test::Cluster->new('standby');
+$standby->init_from_backup($node, 'base', has_streaming => 1);
+$standby->start;
+$node->wait_for_catchup($standby);
+$standby->safe_psql('postgres', 'SELECT pg_wal_replay_pause()');
+wait_until($standby, "pg_get_wal_replay_pause_state() = 'paused'");
+append('s', 20);
+is($standby->safe_psql('postgres', 'SELECT count(*) FROM s'), 1, 'a lagging standby keeps its version');
+$standby->safe_psql('postgres', 'SELECT pg_wal_replay_resume()');
+$node->wait_for_catchup($standby);
+append('s', 1);
+cmp_ok(versions('s'), '<=', $LIMIT, '... until it has caught up');
+
+my $before = versions('s');
+$standby->promote;
+$standby->safe_psql('postgres', 'INSERT INTO s VALUES (1);' x 10);
+is(versions('s'), $before + 10, 'a promoted standby deletes nothing before the claim');
+
+sql("SELECT lake.process_deletions('files'); SELECT pg_create_physical_replication_slot('offline', true)");
+append('f', 10);
+is(versions('f'), 21, 'the slot of a disconnected standby keeps all versions');
+
+done_testing();
