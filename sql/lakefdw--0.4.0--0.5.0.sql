@@ -224,17 +224,46 @@ COMMENT ON FUNCTION lakefdw_ddl_end() IS
 -- ALTER VIEW and ALTER MATERIALIZED VIEW can rename a column of any relation.
 CREATE EVENT TRIGGER lakefdw_alter ON ddl_command_end
   WHEN TAG IN ('ALTER FOREIGN TABLE', 'ALTER TABLE', 'ALTER TYPE', 'ALTER VIEW',
-    'ALTER MATERIALIZED VIEW', 'ALTER SERVER', 'CREATE STATISTICS')
+    'ALTER MATERIALIZED VIEW', 'ALTER SERVER', 'CREATE STATISTICS', 'COMMENT')
   EXECUTE FUNCTION lakefdw_ddl_end();
 ALTER EVENT TRIGGER lakefdw_alter ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER lakefdw_alter IS
-  'rejects ALTER commands that would break a lake foreign table';
+  'checks ALTER and COMMENT commands, and applies them to lake tables';
 
 CREATE EVENT TRIGGER lakefdw_drop ON sql_drop
   EXECUTE FUNCTION lakefdw_ddl_end();
 ALTER EVENT TRIGGER lakefdw_drop ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER lakefdw_drop IS
-  'rejects DROP ... CASCADE commands that would break a lake foreign table';
+  'checks DROP ... CASCADE commands, and applies them to lake tables';
+
+CREATE FUNCTION sync_schema(rel regclass, add_columns boolean = true,
+    drop_columns boolean = false)
+  RETURNS TABLE (action text, column_name text, detail text)
+  AS 'MODULE_PATHNAME', 'lakefdw_sync_schema' LANGUAGE C;
+COMMENT ON FUNCTION sync_schema(regclass, boolean, boolean) IS
+  'alters a foreign table to follow the schema of its lake table';
+
+CREATE FUNCTION add_partition_field(rel regclass, field text, name text = NULL)
+  RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_add_partition_field' LANGUAGE C;
+COMMENT ON FUNCTION add_partition_field(regclass, text, text) IS
+  'partitions new data files by one more field';
+
+CREATE FUNCTION drop_partition_field(rel regclass, field text) RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_drop_partition_field' LANGUAGE C;
+COMMENT ON FUNCTION drop_partition_field(regclass, text) IS
+  'stops partitioning new data files by a field';
+
+CREATE FUNCTION set_sort_order(rel regclass, sort_order text) RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_set_sort_order' LANGUAGE C;
+COMMENT ON FUNCTION set_sort_order(regclass, text) IS
+  'sets the sort order of new data files';
+
+CREATE FUNCTION table_size(rel regclass) RETURNS bigint
+  AS 'MODULE_PATHNAME', 'lakefdw_table_size'
+  LANGUAGE C STABLE STRICT PARALLEL RESTRICTED;
+COMMENT ON FUNCTION table_size(regclass) IS
+  'returns the size in bytes of the data and delete files that a table reads';
 
 CREATE FUNCTION lakefdw_load_support(internal) RETURNS internal
   AS 'MODULE_PATHNAME' LANGUAGE C STRICT;

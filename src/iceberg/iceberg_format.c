@@ -26,7 +26,9 @@
 #include "iceberg/update/creation_match.h"
 #include "iceberg/update/metadata_writer.h"
 #include "iceberg/update/property_rules.h"
+#include "iceberg/update/schema_update.h"
 #include "iceberg/update/table_creation.h"
+#include "iceberg/update/table_evolution.h"
 #include "iceberg/update/table_update.h"
 #include "io/store.h"
 #include "table/changes.h"
@@ -178,6 +180,8 @@ const TableFormat iceberg_format = {
 	.estimate = iceberg_estimate,
 	.totals = snapshot_totals,
 	.default_version = 2,
+	.evolve = iceberg_evolve,
+	.has_defaults = iceberg_has_defaults,
 	.creation_mismatch = iceberg_creation_mismatch,
 	.check_truncate = iceberg_check_truncate,
 	.write_options = iceberg_write_options,

@@ -321,6 +321,39 @@ typedef struct RewrittenManifests
 	int32_t		added;
 } RewrittenManifests;
 
+/* The id of a field that is being added; its children's ids are ignored. */
+#define LAKE_NEW_FIELD	(-1)
+
+/*
+ * A request to change a table's definition.  Members that are NULL or 0 ask
+ * for no change.  The others take effect in the order in which they appear.
+ */
+typedef struct TableEvolution
+{
+	int			format_version;
+
+	/*
+	 * The current schema with fields added, dropped, renamed or promoted.
+	 * Fields with the id LAKE_NEW_FIELD are numbered in place.  The caller must
+	 * verify that the rows satisfy a field that becomes required.
+	 */
+	LakeSchema *schema;
+	const char *partition_by;	/* replaces all partition fields */
+	const char *drop_partition; /* name or expression of a partition field */
+	const char *add_partition;	/* an expression such as "day(a)" */
+	const char *partition_name; /* its name, or NULL for the default */
+	const char *sort_by;		/* "" makes the table unsorted */
+
+	/* Is any concurrent commit that moves the main branch a conflict? */
+	bool		depends_on_rows;
+} TableEvolution;
+
+/*
+ * A validated TableEvolution, whose contents only the table format knows.  It
+ * conflicts with any concurrent change of the table's definition.
+ */
+typedef struct DefinitionChange DefinitionChange;
+
 typedef struct LakeCommit LakeCommit;
 
 /*
@@ -335,6 +368,7 @@ typedef struct CommitOptions
 	ObjectStore *store;			/* must track uncommitted files */
 	const ChangeSet *changes;	/* NULL if no files change */
 	const HistoryChange *history;	/* alternative to changes, or NULL */
+	const DefinitionChange *definition; /* another alternative, or NULL */
 
 	/*
 	 * Target branch, or NULL for main.  A missing branch is reported as
@@ -379,7 +413,7 @@ typedef enum ConflictKind
 	CONFLICT_DELETED_ROWS,		/* it deleted rows from such a file */
 	CONFLICT_HISTORY,			/* the base is not an ancestor of the head, or
 								 * a ref or snapshot changed */
-	CONFLICT_TABLE,				/* format version, spec or UUID changed */
+	CONFLICT_TABLE,				/* the definition or UUID changed */
 	CONFLICT_KINDS
 } ConflictKind;
 

@@ -278,6 +278,17 @@ typedef struct TableFormat
 	const TableUpdates *(*create) (LakeArena *arena, const TableCreation *creation);
 
 	/*
+	 * Validates a change of the table's definition.  The result is in arena and
+	 * does not reference the arguments.  Throws INVALID or UNDEFINED for a bad
+	 * request, and UNSUPPORTED if the format does not allow the change.
+	 */
+	const DefinitionChange *(*evolve) (LakeArena *arena, const LakeTable *table,
+									   const TableEvolution *evolution);
+
+	/* Can the fields of a table of this format version have default values? */
+	bool		(*has_defaults) (int format_version);
+
+	/*
 	 * Applies updates to base, which is NULL for a new table, and returns the
 	 * resulting metadata file in arena.  Performs no I/O.  Throws INTERNAL if
 	 * base does not meet the requirements; the version that the updates were

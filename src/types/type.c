@@ -267,3 +267,58 @@ lake_schema_equal(const LakeSchema *a, const LakeSchema *b)
 	}
 	return fields_equal(a->fields, b->fields, a->field_count);
 }
+
+bool
+lake_type_widens(const LakeType *from, const LakeType *to)
+{
+	if (from->kind == LAKE_DECIMAL && to->kind == LAKE_DECIMAL)
+		return from->scale == to->scale && from->precision < to->precision;
+	return (from->kind == LAKE_INT && to->kind == LAKE_LONG) ||
+		(from->kind == LAKE_FLOAT && to->kind == LAKE_DOUBLE);
+}
+
+static const LakeField *
+find_path(const LakeField *fields, int count, const char *path)
+{
+	const LakeField *found = NULL;
+
+	for (int i = 0; i < count && found == NULL; i++)
+	{
+		size_t		len = strlen(fields[i].name);
+
+		if (strncmp(fields[i].name, path, len) != 0)
+			continue;
+		if (path[len] == '\0')
+			found = &fields[i];
+		else if (path[len] == '.')
+			found = find_path(fields[i].type->fields, fields[i].type->field_count,
+							  path + len + 1);
+	}
+	return found;
+}
+
+const LakeField *
+lake_schema_find_path(const LakeSchema *schema, const char *path)
+{
+	return find_path(schema->fields, schema->field_count, path);
+}
+
+LakeSchema *
+lake_schema_copy(LakeArena *arena, const LakeSchema *schema)
+{
+	LakeSchema *copy = lake_alloc(arena, sizeof *copy);
+
+	*copy = *schema;
+	copy->fields = lake_alloc_array(arena, (size_t) schema->field_count, sizeof(LakeField));
+	for (int i = 0; i < schema->field_count; i++)
+		copy->fields[i] = schema->fields[i];
+	return copy;
+}
+
+bool
+lake_schema_guarantees(const LakeSchema *schema, const LakeField *field)
+{
+	const LakeField *own = lake_schema_find_id(schema, field->id);
+
+	return own != NULL ? own->required : field->initial_default != NULL;
+}

@@ -126,4 +126,20 @@ extern VectorLayout lake_type_layout(const LakeType *type);
 /* Are the schemas identical, including ids, comments and default values? */
 extern bool lake_schema_equal(const LakeSchema *a, const LakeSchema *b);
 
+/*
+ * Is "to" a wider form of the primitive type "from" that every engine can read
+ * it as?  Iceberg spec, "Schema Evolution".
+ */
+extern bool lake_type_widens(const LakeType *from, const LakeType *to);
+
+/* Find a field by its dotted path. Returns a pointer into schema, or NULL. */
+extern const LakeField *lake_schema_find_path(const LakeSchema *schema,
+											  const char *path);
+
+/* Copy a schema and its top-level fields to arena; the rest is shared. */
+extern LakeSchema *lake_schema_copy(LakeArena *arena, const LakeSchema *schema);
+
+/* Do all rows written with schema have a value for a field of another schema? */
+extern bool lake_schema_guarantees(const LakeSchema *schema, const LakeField *field);
+
 #endif							/* LAKE_TYPE_H */

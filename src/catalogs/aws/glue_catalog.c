@@ -11,8 +11,10 @@
 #include "base/text.h"
 #include "catalogs/aws/glue_catalog.h"
 #include "catalogs/aws/glue_columns.h"
+#include "iceberg/metadata/properties.h"
 
 #define NOT_FOUND "EntityNotFoundException"
+#define MAX_DESCRIPTION 2048
 
 /* Glue ignores case, but pins and locks need one name for each table. */
 static void
@@ -164,8 +166,10 @@ create_namespace(AwsCatalog *catalog, LakeArena *arena, const char *name_space,
 static void
 describe_table(LakeArena *arena, LakeJson *input, const LakeTable *table)
 {
-	LakeJson   *storage = json_add_object(input, "StorageDescriptor");
+	LakeJson   *storage = json_find(input, "StorageDescriptor");
 
+	if (storage == NULL)
+		storage = json_add_object(input, "StorageDescriptor");
 	json_add_string(storage, "Location", table->location);
 	json_add(storage, "Columns", glue_columns(arena, table));
 }
@@ -185,9 +189,24 @@ create_table(AwsCatalog *catalog, LakeArena *arena, TableIdent ident, const char
 	return request;
 }
 
+/* Carry a new schema or table comment over to a TableInput. */
+static void
+describe_changes(LakeArena *arena, LakeJson *input, const TableCommit *commit)
+{
+	const LakeTable *base = commit->base_table;
+	const LakeTable *table = base->format->apply(arena, base, commit->updates,
+												 commit->metadata_file);
+	const char *comment = properties_get_if_valid(table, "comment");
+
+	if (!lake_schema_equal(base->schema, table->schema))
+		describe_table(arena, input, table);
+	if (!properties_have_value(base, "comment", comment))
+		json_add_string(input, "Description",
+						comment == NULL || strlen(comment) > MAX_DESCRIPTION ? "" : comment);
+}
+
 /*
  * UpdateTable replaces the whole record, so it must repeat the other fields.
- * That includes the columns, since no commit of ours changes the schema.
  */
 static AwsJsonRequest
 update_table(AwsCatalog *catalog, LakeArena *arena, const AwsTable *old,
@@ -217,6 +236,8 @@ update_table(AwsCatalog *catalog, LakeArena *arena, const AwsTable *old,
 			json_add(input, preserved[i], value);
 	}
 	json_add_strings(json_get(input, "Parameters"), parameters, 2);
+	if (commit->updates != NULL)
+		describe_changes(arena, input, commit);
 	return request;
 }
 

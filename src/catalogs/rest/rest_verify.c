@@ -87,6 +87,18 @@ check_removed(const Versions *v, const TableUpdate *update)
 }
 
 static const char *
+check_part(const Versions *v, const TableUpdate *update, const char *description)
+{
+	DefinitionPart part = update_selected_part(update);
+	const char *old = part_current_signature(v->arena, v->base, part);
+
+	if (strcmp(old, part_current_signature(v->arena, v->result, part)) == 0 &&
+		strcmp(old, part_current_signature(v->arena, v->expected, part)) != 0)
+		return description;
+	return NULL;
+}
+
+static const char *
 check_update(const Versions *v, const TableUpdate *update)
 {
 	switch (update->action)
@@ -103,6 +115,12 @@ check_update(const Versions *v, const TableUpdate *update)
 			return check_properties(v, update, 2);
 		case UPDATE_REMOVE_PROPERTIES:
 			return check_properties(v, update, 1);
+		case UPDATE_SET_CURRENT_SCHEMA:
+			return check_part(v, update, "new schema");
+		case UPDATE_SET_DEFAULT_SPEC:
+			return check_part(v, update, "new partition spec");
+		case UPDATE_SET_DEFAULT_SORT_ORDER:
+			return check_part(v, update, "new sort order");
 		default:
 			return NULL;
 	}
@@ -123,7 +141,8 @@ rest_find_ignored(LakeArena *arena, const TableUpdates *updates, const LakeTable
 	for (size_t i = 0; i < count && ignored == NULL; i++)
 	{
 		if (list[i].action == UPDATE_FORMAT_VERSION &&
-			list[i].number != result->format_version)
+			(base == NULL ? list[i].number != result->format_version :
+			 list[i].number > result->format_version))
 			ignored = lake_printf(arena, "format version %d", (int) list[i].number);
 		else if (base != NULL)
 			ignored = check_update(&versions, &list[i]);

@@ -35,6 +35,7 @@
 #include "iceberg/metadata/properties.h"
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
+#include "iceberg/update/table_evolution.h"
 #include "iceberg/update/table_update.h"
 #include "io/store.h"
 #include "io/uncommitted_files.h"
@@ -272,6 +273,27 @@ build_changes(LakeCommit *commit)
 	return NULL;
 }
 
+/* Adds the updates for a new definition.  Returns a conflict or NULL. */
+static const Conflict *
+build_definition(LakeCommit *commit)
+{
+	const DefinitionChange *change = commit->options->definition;
+	int64_t		base_id = commit_base(commit, commit->parent).snapshot_id;
+
+	if (!definition_change_apply(change, commit->scratch, commit->head, commit->updates))
+		return conflict_make(commit->arena, CONFLICT_TABLE,
+							 "The table's schema, partitioning, sort order or format version has changed.");
+	if (!change->depends_on_rows)
+		return NULL;
+	if (commit->attempt == 1)
+		commit->seen_base_id = base_id;
+	if (commit->seen_base_id != base_id)
+		return conflict_make(commit->arena, CONFLICT_HISTORY,
+							 "The table's rows have changed since they were checked against the new schema.");
+	updates_require_ref(commit->updates, "main", commit->result_id);
+	return NULL;
+}
+
 /* Runs one attempt. Returns a conflict or NULL. */
 static const Conflict *
 build_updates(LakeCommit *commit)
@@ -280,7 +302,9 @@ build_updates(LakeCommit *commit)
 
 	discard_attempt(commit);
 	conflict = check_head(commit);
-	if (conflict == NULL)
+	if (conflict == NULL && commit->options->definition != NULL)
+		conflict = build_definition(commit);
+	else if (conflict == NULL)
 		conflict = commit->options->history != NULL ?
 			history_update(commit) : build_changes(commit);
 	if (conflict != NULL)

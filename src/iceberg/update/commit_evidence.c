@@ -3,8 +3,9 @@
  *
  * The evidence is a JSON object with two lists of facts: "before" must hold
  * for a catalog to accept the commit, and "after" holds once it has.  A fact
- * gives the state of one snapshot, ref or property, which is "" if it is
- * absent.  Evidence is stored, so later releases must be able to read it.
+ * gives the state of one snapshot, ref, property or part of the definition,
+ * which is "" if it is absent.  Evidence is stored, so
+ * later releases must be able to read it.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -83,8 +84,15 @@ static void
 add_effects(FactList *facts, const TableUpdate *update)
 {
 	LakeArena  *arena = facts->arena;
+	DefinitionPart part = update_selected_part(update);
 
-	if (update->action == UPDATE_SET_SNAPSHOT_REF)
+	/* An id would prove nothing, since a concurrent change gets the same one. */
+	if (part != PART_COUNT)
+		add_fact(facts, part_keys[part].list, "",
+				 property_state(arena, part_signature(arena, part, update->json)));
+	else if (update->action == UPDATE_FORMAT_VERSION)
+		add_fact(facts, "counter", "format-version", id_text(arena, update->number));
+	else if (update->action == UPDATE_SET_SNAPSHOT_REF)
 		add_fact(facts, "ref", update->ref->name, ref_state(arena, update->ref));
 	else if (update->action == UPDATE_REMOVE_SNAPSHOT_REF)
 		add_fact(facts, "ref", update->text, "");
@@ -145,6 +153,10 @@ iceberg_commit_evidence(LakeArena *arena, const TableUpdates *updates)
 	{
 		if (list[i].kind == ASSERT_REF_SNAPSHOT_ID)
 			add_fact(&before, "head", list[i].name, id_text(arena, list[i].id));
+		else if (list[i].kind == ASSERT_LAST_FIELD_ID)
+			add_fact(&before, "counter", "last-column-id", id_text(arena, list[i].id));
+		else if (list[i].kind == ASSERT_LAST_PARTITION_ID)
+			add_fact(&before, "counter", "last-partition-id", id_text(arena, list[i].id));
 	}
 	json_add(evidence, "before", before.json);
 	json_add(evidence, "after", list_effects(arena, updates));
@@ -172,6 +184,14 @@ subject_state(const TableState *state, const char *kind, const char *name)
 								   strtoll(name, NULL, 10)) != NULL ? "exists" : "";
 	if (strcmp(kind, "property") == 0)
 		return property_state(state->arena, iceberg_property(state->table, name));
+	if (strcmp(kind, "counter") == 0)
+		return id_text(state->arena, metadata_integer(state->table, name));
+	for (DefinitionPart part = 0; part < PART_COUNT; part++)
+	{
+		if (strcmp(kind, part_keys[part].list) == 0)
+			return property_state(state->arena,
+								  part_current_signature(state->arena, state->table, part));
+	}
 	ref = snapshot_refs_find(state->refs, state->ref_count, name);
 	if (strcmp(kind, "head") == 0)
 		return id_text(state->arena, ref == NULL ? -1 : ref->snapshot_id);

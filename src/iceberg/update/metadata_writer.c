@@ -77,9 +77,6 @@ static const struct
 static void
 initialize_table(SplicedObject *metadata, int64_t format_version)
 {
-	if (metadata->first != NULL)
-		lake_throw(LAKE_ERROR_INTERNAL,
-				   "only the first update of a new table can set its format version");
 	for (size_t i = 0; i < sizeof initial_members / sizeof *initial_members; i++)
 	{
 		const char *value = initial_members[i].value;
@@ -97,6 +94,21 @@ advance(SplicedObject *metadata, const char *name, int64_t value)
 {
 	if (value > splice_get_int(metadata, name, INT64_MIN))
 		splice_set_int(metadata, name, value);
+}
+
+/* Adds the members that a newer version requires.  Iceberg spec, Appendix E. */
+static void
+upgrade_table(SplicedObject *metadata, int64_t format_version)
+{
+	if (format_version <= splice_get_int(metadata, "format-version", INT64_MAX))
+		lake_throw(LAKE_ERROR_INTERNAL, "format version %d is not an upgrade",
+				   (int) format_version);
+	splice_set_int(metadata, "format-version", format_version);
+	splice_remove(metadata, "schema");
+	splice_remove(metadata, "partition-spec");
+	advance(metadata, "last-sequence-number", 0);
+	if (format_version >= 3)
+		advance(metadata, "next-row-id", 0);
 }
 
 /* Format version 1 repeats the current schema and partition spec. */
@@ -129,7 +141,10 @@ apply_update(MetadataEditor *editor, const TableUpdate *update)
 	switch (update->action)
 	{
 		case UPDATE_FORMAT_VERSION:
-			initialize_table(metadata, update->number);
+			if (metadata->first == NULL)
+				initialize_table(metadata, update->number);
+			else
+				upgrade_table(metadata, update->number);
 			break;
 		case UPDATE_ASSIGN_UUID:
 			splice_set_string(metadata, "table-uuid", update->text);

@@ -369,22 +369,11 @@ check_compression(const PropertyChanges *changes, size_t i)
 
 /* Is path the dotted name of a primitive field?  Names may contain dots. */
 static bool
-has_leaf(const LakeField *fields, int count, const char *path)
+has_leaf(const LakeSchema *schema, const char *path)
 {
-	for (int i = 0; i < count; i++)
-	{
-		const LakeType *type = fields[i].type;
-		size_t		len = strlen(fields[i].name);
+	const LakeField *field = lake_schema_find_path(schema, path);
 
-		if (strncmp(path, fields[i].name, len) != 0)
-			continue;
-		if (path[len] == '\0' && !lake_type_is_nested(type))
-			return true;
-		if (path[len] == '.' &&
-			has_leaf(type->fields, type->field_count, path + len + 1))
-			return true;
-	}
-	return false;
+	return field != NULL && !lake_type_is_nested(field->type);
 }
 
 /* Checks a value against the table's columns, version and locations. */
@@ -397,7 +386,7 @@ check_applies(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 	if (rule == NULL || value == NULL)
 		return;
 	if (is_per_column(rule) &&
-		!has_leaf(table->schema->fields, table->schema->field_count,
+		!has_leaf(table->schema,
 				  key + strlen(rule->key)))
 		lake_throw(LAKE_ERROR_INVALID,
 				   "table property \"%s\" does not name a column of a primitive type",

@@ -11,9 +11,6 @@
 #include "iceberg/update/table_update.h"
 #include "table/changes.h"
 
-/* Selects what the request has added last, whose id the server may reassign. */
-#define LAST_ADDED	(-1)
-
 typedef struct ActionNames
 {
 	const char *action;
@@ -69,7 +66,12 @@ push_requirement(LakeJson *array, const TableRequirement *requirement)
 				json_add_int(json, "snapshot-id", requirement->id);
 			break;
 		case ASSERT_CURRENT_SCHEMA_ID:
-			json_add_int(json, "current-schema-id", requirement->id);
+		case ASSERT_LAST_FIELD_ID:
+		case ASSERT_DEFAULT_SPEC_ID:
+		case ASSERT_LAST_PARTITION_ID:
+		case ASSERT_DEFAULT_SORT_ORDER_ID:
+			json_add_int(json, requirement_type(requirement->kind) + strlen("assert-"),
+						 requirement->id);
 			break;
 	}
 }
@@ -104,7 +106,7 @@ push_update(LakeJson *array, const TableUpdate *update)
 		case UPDATE_SET_CURRENT_SCHEMA:
 		case UPDATE_SET_DEFAULT_SPEC:
 		case UPDATE_SET_DEFAULT_SORT_ORDER:
-			json_add_int(json, key, LAST_ADDED);
+			json_add_int(json, key, update->number);
 			break;
 		case UPDATE_REMOVE_SNAPSHOTS:
 			json = json_add_array(json, key);

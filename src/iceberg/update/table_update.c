@@ -53,6 +53,95 @@ updates_add(TableUpdates *updates, TableUpdate update)
 	buffer_append(&updates->updates, &update, sizeof update);
 }
 
+/* ---- the definition ---- */
+
+/* The member of table metadata that each of these requirements is about */
+static const char *const required_members[] = {
+	[ASSERT_CURRENT_SCHEMA_ID] = "current-schema-id",
+	[ASSERT_LAST_FIELD_ID] = "last-column-id",
+	[ASSERT_DEFAULT_SPEC_ID] = "default-spec-id",
+	[ASSERT_LAST_PARTITION_ID] = "last-partition-id",
+	[ASSERT_DEFAULT_SORT_ORDER_ID] = "default-sort-order-id"
+};
+
+static const UpdateAction add_actions[PART_COUNT] = {
+	UPDATE_ADD_SCHEMA, UPDATE_ADD_SPEC, UPDATE_ADD_SORT_ORDER
+};
+static const UpdateAction select_actions[PART_COUNT] = {
+	UPDATE_SET_CURRENT_SCHEMA, UPDATE_SET_DEFAULT_SPEC, UPDATE_SET_DEFAULT_SORT_ORDER
+};
+
+void
+updates_require_definition(TableUpdates *updates, const LakeTable *head)
+{
+	for (RequirementKind kind = ASSERT_CURRENT_SCHEMA_ID;
+		 kind <= ASSERT_DEFAULT_SORT_ORDER_ID; kind++)
+		require(updates, kind, "", metadata_integer(head, required_members[kind]));
+}
+
+/*
+ * Sets the id of a version as a REST catalog would: to that of an equivalent
+ * version, which is returned, or else to the next one, returning LAST_ADDED.
+ */
+static int64_t
+choose_id(LakeArena *arena, const LakeTable *head, DefinitionPart part, LakeJson *version)
+{
+	const PartKeys *keys = &part_keys[part];
+	const char *signature = part_signature(arena, part, version);
+	LakeJson   *versions = part_versions(arena, head, part);
+	int64_t		next = 1;
+
+	for (size_t i = 0; i < json_array_count(versions, keys->list); i++)
+	{
+		int64_t		id = json_get_int32(json_array_at(versions, i), keys->id);
+
+		lake_check_interrupts();
+		if (strcmp(part_signature(arena, part, json_array_at(versions, i)), signature) == 0)
+		{
+			json_add_int(version, keys->id, id);
+			return id;
+		}
+		if (id >= next)
+			next = id + 1;
+	}
+	/* The unsorted order keeps its reserved id. */
+	if (part != PART_SORT_ORDER || json_get_int32(version, keys->id) != 0)
+		json_add_int(version, keys->id, next);
+	return LAST_ADDED;
+}
+
+bool
+updates_set_part(TableUpdates *updates, const LakeTable *head, DefinitionPart part,
+				 LakeJson *version, int32_t last_id)
+{
+	TableUpdate add = {.action = add_actions[part], .json = version, .number = last_id};
+	TableUpdate select = {.action = select_actions[part], .json = version, .number = LAST_ADDED};
+
+	if (head != NULL)
+	{
+		LakeArena  *scratch = lake_arena_create(updates->arena, "table definition");
+
+		select.number = choose_id(scratch, head, part, version);
+		lake_arena_destroy(scratch);
+		if (select.number == metadata_integer(head, part_keys[part].current))
+			return false;
+	}
+	if (select.number == LAST_ADDED)
+		updates_add(updates, add);
+	updates_add(updates, select);
+	return true;
+}
+
+DefinitionPart
+update_selected_part(const TableUpdate *update)
+{
+	DefinitionPart part = 0;
+
+	while (part < PART_COUNT && select_actions[part] != update->action)
+		part++;
+	return part;
+}
+
 /* ---- snapshots ---- */
 
 static LakeJson *
@@ -363,6 +452,12 @@ is_met(CheckedTable *checked, const TableRequirement *requirement)
 			return ref_snapshot_id(checked, requirement->name) == requirement->id;
 		case ASSERT_CURRENT_SCHEMA_ID:
 			return table->schema->id == requirement->id;
+		case ASSERT_LAST_FIELD_ID:
+		case ASSERT_DEFAULT_SPEC_ID:
+		case ASSERT_LAST_PARTITION_ID:
+		case ASSERT_DEFAULT_SORT_ORDER_ID:
+			return metadata_integer(table, required_members[requirement->kind]) ==
+				requirement->id;
 	}
 	return false;
 }
@@ -390,7 +485,11 @@ requirement_type(RequirementKind kind)
 		[ASSERT_CREATE] = "assert-create",
 		[ASSERT_TABLE_UUID] = "assert-table-uuid",
 		[ASSERT_REF_SNAPSHOT_ID] = "assert-ref-snapshot-id",
-		[ASSERT_CURRENT_SCHEMA_ID] = "assert-current-schema-id"
+		[ASSERT_CURRENT_SCHEMA_ID] = "assert-current-schema-id",
+		[ASSERT_LAST_FIELD_ID] = "assert-last-assigned-field-id",
+		[ASSERT_DEFAULT_SPEC_ID] = "assert-default-spec-id",
+		[ASSERT_LAST_PARTITION_ID] = "assert-last-assigned-partition-id",
+		[ASSERT_DEFAULT_SORT_ORDER_ID] = "assert-default-sort-order-id"
 	};
 
 	return types[kind];

@@ -14,6 +14,7 @@
 #include "base/bytes.h"
 #include "base/json.h"
 #include "iceberg/metadata/table_history.h"
+#include "iceberg/update/definition_part.h"
 #include "table/changes.h"
 #include "table/format.h"
 
@@ -22,27 +23,34 @@ typedef enum RequirementKind
 	ASSERT_CREATE,
 	ASSERT_TABLE_UUID,
 	ASSERT_REF_SNAPSHOT_ID,
-	ASSERT_CURRENT_SCHEMA_ID
+	ASSERT_CURRENT_SCHEMA_ID,
+	ASSERT_LAST_FIELD_ID,
+	ASSERT_DEFAULT_SPEC_ID,
+	ASSERT_LAST_PARTITION_ID,
+	ASSERT_DEFAULT_SORT_ORDER_ID
 } RequirementKind;
 
 typedef struct TableRequirement
 {
 	RequirementKind kind;
 	const char *name;			/* the UUID or ref name, otherwise "" */
-	int64_t		id;				/* schema or snapshot; -1: ref must not exist */
+	int64_t		id;				/* expected id; -1: ref must not exist */
 } TableRequirement;
+
+/* Selects what the commit has added last, whose id a server may reassign. */
+#define LAST_ADDED	(-1)
 
 /* The comments name the members of TableUpdate that each action uses. */
 typedef enum UpdateAction
 {
 	UPDATE_ASSIGN_UUID,			/* text */
-	UPDATE_FORMAT_VERSION,		/* number; only for a new table */
+	UPDATE_FORMAT_VERSION,		/* number */
 	UPDATE_ADD_SCHEMA,			/* json; number is the last column id */
-	UPDATE_SET_CURRENT_SCHEMA,	/* json, which must be the last one added */
+	UPDATE_SET_CURRENT_SCHEMA,	/* json; number is its id or LAST_ADDED */
 	UPDATE_ADD_SPEC,			/* json; number is the last partition id */
-	UPDATE_SET_DEFAULT_SPEC,	/* json, which must be the last one added */
+	UPDATE_SET_DEFAULT_SPEC,	/* json; number is its id or LAST_ADDED */
 	UPDATE_ADD_SORT_ORDER,		/* json */
-	UPDATE_SET_DEFAULT_SORT_ORDER,	/* json, which must be the last one added */
+	UPDATE_SET_DEFAULT_SORT_ORDER,	/* json; number is its id or LAST_ADDED */
 	UPDATE_SET_LOCATION,		/* text */
 	UPDATE_ADD_SNAPSHOT,		/* json */
 	UPDATE_REMOVE_SNAPSHOTS,	/* count ids */
@@ -112,6 +120,21 @@ extern void updates_require_ref(TableUpdates *updates, const char *name,
  * already be in the arena of updates.
  */
 extern void updates_add(TableUpdates *updates, TableUpdate update);
+
+/* Requires head's schema, partition spec, sort order and last assigned ids. */
+extern void updates_require_definition(TableUpdates *updates, const LakeTable *head);
+
+/*
+ * Makes a schema, partition spec or sort order current, and sets its id.
+ * version must be in the arena of updates.  last_id is the table's last column or
+ * partition field id.  Returns false if an equivalent version is current already.
+ * Call updates_require_definition() first, unless the table is new.
+ */
+extern bool updates_set_part(TableUpdates *updates, const LakeTable *head,
+							 DefinitionPart part, LakeJson *version, int32_t last_id);
+
+/* Returns the part of which an update selects a version, or PART_COUNT. */
+extern DefinitionPart update_selected_part(const TableUpdate *update);
 
 /* Adds a snapshot, whose time becomes that of the commit.  No ref moves. */
 extern void updates_add_snapshot(TableUpdates *updates, const LakeTable *head,

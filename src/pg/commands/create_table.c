@@ -34,10 +34,10 @@
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/known_tables.h"
 #include "pg/cleanup/ownership.h"
+#include "pg/commands/column_field.h"
 #include "pg/commands/create_table.h"
 #include "pg/commands/ddl_definition.h"
 #include "pg/config/option.h"
-#include "pg/datum/typemap.h"
 #include "pg/pending/open_relation.h"
 #include "pg/relation/access.h"
 #include "pg/relation/relation.h"
@@ -216,7 +216,7 @@ parse_creation_options(Oid relid, CreateRequest *request)
 
 /* Derives a lake schema from the stored columns, without field ids. */
 static LakeSchema *
-make_schema(LakeArena *arena, Relation rel)
+make_schema(LakeArena *arena, Relation rel, bool with_defaults)
 {
 	TupleDesc	desc = RelationGetDescr(rel);
 	LakeSchema *schema = lake_alloc(arena, sizeof *schema);
@@ -226,7 +226,6 @@ make_schema(LakeArena *arena, Relation rel)
 	for (int i = 0; i < desc->natts; i++)
 	{
 		Form_pg_attribute attribute = TupleDescAttr(desc, i);
-		LakeField  *field = &schema->fields[schema->field_count];
 		const char *name;
 		int32		id;
 
@@ -241,13 +240,9 @@ make_schema(LakeArena *arena, Relation rel)
 					errmsg("column \"%s\" of a new lake table cannot have field id %d",
 						   NameStr(attribute->attname), id),
 					errdetail("Field ids are assigned in column order."));
-		field->name = name != NULL ? name :
-			name_to_lake(NameStr(attribute->attname));
-		field->required = attribute->attnotnull;
-		field->type = typemap_lake_type(arena, attribute->atttypid,
-										attribute->atttypmod,
-										NameStr(attribute->attname));
-		schema->field_count++;
+		schema->fields[schema->field_count++] =
+			column_lake_field(RelationGetRelid(rel), attribute->attnum,
+							  NameStr(attribute->attname), with_defaults);
 	}
 	return schema;
 }
@@ -398,7 +393,6 @@ create_new_table(Relation rel, const CreateRequest *request,
 		default_location(file->catalog, file->commit.ident),
 		.format_version = request->format_version != 0 ? request->format_version :
 		file->catalog->format->default_version,
-		.schema = make_schema(arena, rel),
 		.partition_by = request->partition_by,
 		.sort_by = request->sort_by,
 		.property_count = request->property_count,
@@ -407,6 +401,8 @@ create_new_table(Relation rel, const CreateRequest *request,
 	const TableUpdates *updates;
 	KnownTable *known = known_table_make(store, server, options, NULL);
 
+	creation.schema = make_schema(arena, rel,
+								  file->catalog->format->has_defaults(creation.format_version));
 	catalog_check_properties(file->catalog, request->property_count,
 							 request->properties);
 	if (is_placed_by_catalog(file->catalog, creation.location))

@@ -1,5 +1,6 @@
 /*
- * Event triggers that find and check the lake foreign tables affected by DDL.
+ * Event triggers that find, check and evolve the lake foreign tables affected
+ * by DDL.
  *
  * Unlike a utility hook, an event trigger also works in a session that has not
  * loaded the library yet.
@@ -28,9 +29,11 @@
 #include "pg/catalog/commit_intent.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/commands/create_table.h"
+#include "pg/commands/ddl_backfill.h"
 #include "pg/commands/ddl_bind.h"
 #include "pg/commands/ddl_check.h"
 #include "pg/commands/ddl_definition.h"
+#include "pg/commands/ddl_evolve.h"
 #include "pg/commands/import.h"
 #include "pg/commands/import_default.h"
 #include "pg/commands/parent_loader.h"
@@ -41,6 +44,32 @@ PG_FUNCTION_INFO_V1(lakefdw_ddl_end);
 PG_FUNCTION_INFO_V1(lakefdw_update_foreign_table);
 
 /* ---- one foreign table ---- */
+
+/*
+ * Makes the command work on the version that other sessions read: the session's
+ * settings do not apply, and the snapshot includes the commits that it has
+ * waited for.  Returns the argument for end_table().
+ */
+static int
+begin_table(void)
+{
+	static const char *const settings[] = {"lakefdw.as_of", "lakefdw.branch", "lakefdw.wap_id"};
+	int			nest_level = NewGUCNestLevel();
+
+	for (int i = 0; i < lengthof(settings); i++)
+		(void) set_config_option(settings[i], "", PGC_SUSET, PGC_S_SESSION,
+								 GUC_ACTION_SAVE, true, 0, false);
+	PushCopiedSnapshot(GetTransactionSnapshot());
+	return nest_level;
+}
+
+static void
+end_table(int nest_level)
+{
+	PopActiveSnapshot();
+	AtEOXact_GUC(true, nest_level);
+	CommandCounterIncrement();
+}
 
 /* Does any column have a field_id option after the command? */
 static bool
@@ -87,11 +116,14 @@ table_created(Oid relid, const CreateStmt *statement, CommandId start)
 		import_columns(relid);
 	else if (is_checked || has_field_ids(change))
 	{
+		int			nest_level = begin_table();
+
 		ddl_bind(change);
 		if (is_checked)
 			columns = ddl_check_change(change);
 		ddl_record_binding(change);
 		ddl_check_rows(change, columns);
+		end_table(nest_level);
 	}
 	else if (check_function_bodies)
 		ddl_bind(change);
@@ -99,9 +131,9 @@ table_created(Oid relid, const CreateStmt *statement, CommandId start)
 	parent_loaders_create(relid);
 }
 
-/* Rejects creation options in ALTER, where they would have no effect. */
+/* Rejects the creation options that would have no effect in ALTER. */
 static void
-reject_creation_options(const TableChange *change)
+check_creation_options(const TableChange *change, bool evolves)
 {
 	ListCell   *cell;
 
@@ -109,20 +141,30 @@ reject_creation_options(const TableChange *change)
 	{
 		const char *name = lfirst_node(DefElem, cell)->defname;
 
-		if (is_creation_option(name) &&
-			ddl_sets_option(change->before.options, change->after.options, name))
+		if (!is_creation_option(name) ||
+			!ddl_sets_option(change->before.options, change->after.options, name))
+			continue;
+		if (!ddl_is_evolution_option(name))
 			ereport(ERROR,
 					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					errmsg("option \"%s\" can only be specified in CREATE FOREIGN TABLE",
 						   name),
 					strcmp(name, "properties") != 0 ? 0 :
 					errhint("Use lake.set_properties() to change table properties."));
+		if (change->after.error != NULL)
+			ReThrowError(change->after.error);
+		if (!evolves)
+			ereport(ERROR,
+					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("cannot apply option \"%s\" to the lake table of foreign table \"%s\"",
+						   name, change->name),
+					errhint("The foreign table must be writable and have the option schema_changes set to 'lake'."));
 	}
 }
 
 /*
- * Rejects a new or changed stored generated column, for which PostgreSQL would
- * rewrite a heap table.  Dumps are not affected, since they declare generated
+ * Rejects a new or changed stored generated column if the lake table is not to
+ * be rewritten.  Dumps are not affected, since they declare generated
  * columns in CREATE FOREIGN TABLE.
  */
 static void
@@ -136,20 +178,22 @@ reject_new_generation(const TableChange *change)
 				errmsg("cannot add or change stored generated column \"%s\" of foreign table \"%s\"",
 					   column->key.attribute, change->name),
 				errdetail("The values in the lake table would not be recomputed."),
-				errhint("Set the values with UPDATE on an ordinary column, then recreate the foreign table with the generated column."));
+				errhint("Set the option schema_changes to 'lake' to change the lake table too."));
 }
 
 /*
  * Does the command look like part of restoring a dump?
  *
- * A dump sets options and NOT NULL one column at a time, before the catalog's
- * rows are loaded, and they must be restored exactly as they were.  Dumps turn
+ * A dump sets options, defaults, comments and NOT NULL one column at a time,
+ * before the catalog's rows are loaded.  They must be restored exactly as they
+ * were, without changing the lake table.  Dumps turn
  * off check_function_bodies to defer checks of this kind.
  */
 static bool
 is_restore_step(const TableChange *change)
 {
 	if (check_function_bodies || ddl_changes_row_type(change) ||
+		ddl_newly_generated(change) != NULL ||
 		!equal(change->before.options, change->after.options))
 		return false;
 	for (int i = 0; i < change->column_count; i++)
@@ -188,23 +232,45 @@ check_may_scan(const TableChange *change)
 				errdetail("The rows of the table would have to be checked, but it is owned by another role."));
 }
 
+/* Is this a lake foreign table whose option schema_changes is 'lake'? */
+static bool
+shares_schema(Oid relid)
+{
+	const char *mode = !is_lake_foreign_table(relid) ? NULL :
+		ddl_get_option(GetForeignTable(relid)->options, "schema_changes");
+
+	return mode != NULL && strcmp(mode, "lake") == 0;
+}
+
 /*
- * Checks an altered foreign table and updates its column binding.
- * in_column_type is true if a composite type that it uses has changed.
+ * Applies a command to the lake table if it is meant to, checks the foreign
+ * table, and updates its column binding.  in_column_type is true if a composite
+ * type that it uses has changed.
  */
 static void
-table_altered(Oid relid, CommandId start, bool in_column_type)
+table_altered(Oid relid, const Node *statement, CommandId start, bool in_column_type)
 {
 	TableChange *change = ddl_read_change(relid, start);
-	bool		is_changed = ddl_changes_definition(change);
+	bool		is_changed = ddl_changes_definition(change) || ddl_newly_generated(change) != NULL;
+	bool		is_annotated = ddl_changes_annotations(change) && shares_schema(relid);
+	bool		evolves;
+	int			nest_level;
+	List	   *targets = NIL;
 	List	   *columns;
 
-	reject_new_generation(change);
-	parent_loaders_create(relid);
-	if (!in_column_type && (!is_changed || is_restore_step(change)))
+	if (!in_column_type && (!(is_changed || is_annotated) || is_restore_step(change)))
 		return;
-	reject_creation_options(change);
+	nest_level = begin_table();
 	ddl_bind(change);
+
+	/* Owning a type is not enough to change the lake tables that use it. */
+	evolves = ddl_should_evolve(change) &&
+		(is_changed || has_privs_of_role(GetUserId(), relation_owner(relid)));
+	check_creation_options(change, evolves);
+	if (evolves)
+		targets = ddl_evolve(change, statement);
+	else
+		reject_new_generation(change);
 	columns = ddl_check_change(change);
 
 	/* Altering only a composite type has not locked the table exclusively. */
@@ -212,8 +278,13 @@ table_altered(Oid relid, CommandId start, bool in_column_type)
 		ddl_record_binding(change);
 	else if (columns != NIL)
 		check_may_scan(change);
+	if (targets != NIL)
+		ddl_backfill(relid, targets);
 	ddl_check_rows(change, columns);
+	if (evolves)
+		ddl_require_fields(change);
 	import_defaults(change);
+	end_table(nest_level);
 }
 
 /* ---- finding the affected tables ---- */
@@ -284,12 +355,7 @@ retypes_column(const TableChange *change)
 {
 	for (int i = 0; i < change->column_count; i++)
 	{
-		const ColumnDefinition *before = &change->before.columns[i];
-		const ColumnDefinition *after = &change->after.columns[i];
-
-		if (before->is_stored && after->is_stored &&
-			(before->type_oid != after->type_oid ||
-			 before->typmod != after->typmod))
+		if (ddl_retypes_column(change, i))
 			return true;
 	}
 	return false;
@@ -325,11 +391,58 @@ add_checked_users(List *relids, const TableChange *change)
 }
 
 /*
+ * Moves the tables that change their lake table to the front, since the others
+ * may map the same lake table.
+ */
+static List *
+evolving_first(List *relids)
+{
+	List	   *first = NIL;
+	ListCell   *cell;
+
+	foreach(cell, relids)
+	{
+		if (shares_schema(lfirst_oid(cell)))
+			first = lappend_oid(first, lfirst_oid(cell));
+	}
+	return list_concat_unique_oid(first, relids);
+}
+
+/* Carries COMMENT on a table, column or attribute over to lake tables. */
+static void
+comment_changed(const CommentStmt *statement, CommandId start)
+{
+	List	   *relids;
+	bool		is_attribute;
+	ListCell   *cell;
+
+	/* For check_function_bodies, see is_restore_step(). */
+	if (!check_function_bodies ||
+		(statement->objtype != OBJECT_COLUMN && statement->objtype != OBJECT_FOREIGN_TABLE))
+		return;
+	relids = command_relations(false);
+	is_attribute = relids != NIL && get_rel_relkind(linitial_oid(relids)) == RELKIND_COMPOSITE_TYPE;
+	if (is_attribute)
+		relids = add_type_users(NIL, get_rel_type_id(linitial_oid(relids)));
+	foreach(cell, relids)
+	{
+		Oid			relid = lfirst_oid(cell);
+
+		if (get_rel_relkind(relid) != RELKIND_FOREIGN_TABLE ||
+			!has_privs_of_role(GetUserId(), relation_owner(relid)))
+			continue;
+		LockRelationOid(relid, AccessShareLock);
+		if (shares_schema(relid))
+			table_altered(relid, (const Node *) statement, start, is_attribute);
+	}
+}
+
+/*
  * Checks the lake foreign tables among the altered relations, their
  * descendants, and the users of their row types.
  */
 static void
-relations_altered(List *relids, CommandId start, bool is_drop)
+relations_altered(List *relids, const Node *statement, CommandId start, bool is_drop)
 {
 	List	   *reshaped = NIL;
 	List	   *type_users = NIL;
@@ -348,7 +461,7 @@ relations_altered(List *relids, CommandId start, bool is_drop)
 	/* Do not keep the metadata of all partitions in memory at once. */
 	work = AllocSetContextCreate(CurrentMemoryContext, "lake DDL",
 								 ALLOCSET_DEFAULT_SIZES);
-	foreach(cell, with_descendants(list_concat(relids, type_users)))
+	foreach(cell, evolving_first(with_descendants(list_concat(relids, type_users))))
 	{
 		Oid			relid = lfirst_oid(cell);
 		bool		uses_type = list_member_oid(type_users, relid);
@@ -360,7 +473,10 @@ relations_altered(List *relids, CommandId start, bool is_drop)
 		/* Another role's table must not prevent DROP ... CASCADE either. */
 		if (is_lake_foreign_table(relid) &&
 			(!is_drop || has_privs_of_role(GetUserId(), relation_owner(relid))))
-			table_altered(relid, start, uses_type);
+		{
+			parent_loaders_create(relid);
+			table_altered(relid, statement, start, uses_type);
+		}
 		MemoryContextSwitchTo(caller);
 		MemoryContextReset(work);
 	}
@@ -444,16 +560,17 @@ lakefdw_ddl_end(PG_FUNCTION_ARGS)
 
 	/* The command's own snapshot does not see what the command has done. */
 	start = GetActiveSnapshot()->curcid;
-	if (!IsA(trigger->parsetree, CreateForeignTableStmt))
+	if (IsA(trigger->parsetree, CommentStmt))
+		comment_changed((CommentStmt *) trigger->parsetree, start);
+	else if (!IsA(trigger->parsetree, CreateForeignTableStmt))
+		relations_altered(command_relations(is_drop), trigger->parsetree, start, is_drop);
+	else
 	{
-		relations_altered(command_relations(is_drop), start, is_drop);
-		PG_RETURN_NULL();
-	}
-	foreach(cell, command_relations(is_drop))
-	{
-		if (is_lake_foreign_table(lfirst_oid(cell)))
-			table_created(lfirst_oid(cell), (CreateStmt *) trigger->parsetree,
-						  start);
+		foreach(cell, command_relations(is_drop))
+		{
+			if (is_lake_foreign_table(lfirst_oid(cell)))
+				table_created(lfirst_oid(cell), (CreateStmt *) trigger->parsetree, start);
+		}
 	}
 	PG_RETURN_NULL();
 }

@@ -38,8 +38,7 @@ open_scope(void *arg)
 	LakeVersion version;
 
 	/* This command may have created the catalog entry. */
-	PushCopiedSnapshot(GetActiveSnapshot());
-	UpdateActiveSnapshotCommandId();
+	ddl_push_snapshot();
 	table = lake_table_open(GetForeignServerIdByRelId(change->relid),
 							&definition->parsed, rel->rd_rel->relowner, &version);
 	PopActiveSnapshot();
@@ -139,6 +138,27 @@ ddl_bind(TableChange *change)
 		bind_column(&before->scope, old);
 		if (new->is_stored)
 			rebind_column(change, old, new);
+	}
+}
+
+void
+ddl_rebind(TableChange *change, LakeField *const *fields)
+{
+	TableDefinition *after = &change->after;
+	ScopeRequest request = {change, after};
+	FieldIdState ids = after->scope.ids;
+
+	open_scope(&request);
+	after->scope.ids = ids;
+	for (int i = 0; i < change->column_count; i++)
+	{
+		ColumnDefinition *column = &after->columns[i];
+
+		if (fields[i] == NULL)
+			continue;
+		column->field = lake_schema_find_id(after->scope.declared, fields[i]->id);
+		if (column->key.column_name != NULL)
+			column->key.column_name = column->field->name;
 	}
 }
 

@@ -14,6 +14,12 @@
 extern void ddl_bind(TableChange *change);
 
 /*
+ * Opens the lake table again after changing it, and binds each column to the
+ * field with the id of fields[attnum - 1], unless that is NULL.
+ */
+extern void ddl_rebind(TableChange *change, LakeField *const *fields);
+
+/*
  * Stores what ddl_bind found as table_uuid, field_id and column_name options.
  */
 extern void ddl_record_binding(const TableChange *change);

@@ -1,10 +1,10 @@
 /*
  * The rules for changing the definition of a lake foreign table.
  *
- * DDL does not change the lake table's schema, so a command is rejected if it
- * would need that.  Only what the command changed is checked, which allows a
- * broken definition to be repaired one step at a time.  Attributes of
- * composite types follow the same rules as columns.
+ * They apply after ddl_evolve.c has changed the lake table, if it does, and
+ * reject a definition that does not fit the lake table.  Only what the command
+ * changed is checked, which allows a broken definition to be repaired one step
+ * at a time.  Attributes of composite types follow the same rules as columns.
  */
 #include "postgres.h"
 
@@ -12,8 +12,9 @@
 #include "executor/spi.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
-#include "utils/guc.h"
 #include "utils/lsyscache.h"
+#include "utils/snapmgr.h"
+#include "utils/typcache.h"
 
 #include "pg/commands/ddl_check.h"
 #include "pg/commands/ddl_definition.h"
@@ -55,11 +56,11 @@ report_unsupported(const ColumnChange *column, const char *action,
 			errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 			errmsg("cannot %s column \"%s\" of foreign table \"%s\"",
 				   action, column->path, column->table->name),
-			errdetail("%s, and changing the schema of a lake table is not supported.",
-					  detail),
+			errdetail("%s, and this command changes only the foreign table.", detail),
+			column->table->after.parsed.shares_schema || !is_writable(column->table) ? 0 :
 			works_locally ?
-			errhint("Change the lake table with another engine first, or set the option schema_changes to 'local' to change only the foreign table.") :
-			errhint("Change the lake table with another engine first."));
+			errhint("Set the option schema_changes to 'lake' to change the lake table too, or to 'local' to confirm.") :
+			errhint("Set the option schema_changes to 'lake' to change the lake table too."));
 }
 
 /* Returns another column that is bound to the field after the command. */
@@ -87,7 +88,8 @@ check_dropped(const ColumnChange *column)
 
 	if (field == NULL || field->id > LAKE_MAX_USER_FIELD_ID ||
 		strcmp(table->before.scope.table->location,
-			   table->after.scope.table->location) != 0)
+			   table->after.scope.table->location) != 0 ||
+		lake_schema_find_id(table->after.scope.declared, field->id) == NULL)
 		return;
 	other = find_other_column(column, field);
 
@@ -103,9 +105,6 @@ check_dropped(const ColumnChange *column)
 	if (other != NULL &&
 		column->parent->before.columns[other - column->parent->after.columns].is_stored)
 		return;
-	if (table->after.parsed.shares_schema)
-		report_unsupported(column, "drop",
-						   "The lake table still has the column", true);
 	ereport(NOTICE,
 			errmsg("column \"%s\" of foreign table \"%s\" remains in the lake table",
 				   column->path, table->name),
@@ -152,30 +151,30 @@ check_duplicate(const ColumnChange *column)
 								 after->key.attribute, after->field);
 }
 
-/* Does the type hold every value of all lake types that it can read? */
+/* Does the column's type hold every value of a lake type that it can read? */
 static bool
-holds_all_values(const ColumnDefinition *column)
+holds_all_values(const LakeType *lake_type, Oid type, int32 typmod)
 {
-	Oid			type = column->type_oid;
+	int32		default_typmod;
 
-	return column->typmod < 0 &&
-		(type == INT8OID || type == FLOAT8OID || type == NUMERICOID ||
+	if (lake_type->kind == LAKE_LIST && OidIsValid(typemap_element_oid(type)) &&
+		!lake_type_is_nested(lake_type->fields[0].type))
+		return holds_all_values(lake_type->fields[0].type, typemap_element_oid(type), typmod);
+	if (lake_type->kind == LAKE_DECIMAL &&
+		typemap_scalar(lake_type, &default_typmod) == type && typmod == default_typmod)
+		return true;
+	return typmod < 0 &&
+		(type == INT4OID ? lake_type->kind == LAKE_INT :
+		 type == INT8OID || type == FLOAT8OID || type == NUMERICOID ||
 		 type == TEXTOID || type == VARCHAROID || type == JSONBOID);
 }
 
-/*
- * Would a new column of this PostgreSQL type be given the field's lake type?
- */
+/* Does the command only raise the length limit of a varchar column? */
 static bool
-has_same_lake_type(const ColumnChange *column)
+lengthens_varchar(const ColumnDefinition *before, const ColumnDefinition *after)
 {
-	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
-	const ColumnDefinition *after = column->after;
-	const LakeType *wanted = typemap_lake_type(arena, after->type_oid,
-											   after->typmod, column->path);
-
-	return strcmp(lake_type_text(arena, wanted),
-				  lake_type_text(arena, after->field->type)) == 0;
+	return before->type_oid == VARCHAROID && after->type_oid == VARCHAROID &&
+		before->typmod >= 0 && after->typmod > before->typmod;
 }
 
 /* Checks the column's type.  Returns true if its values must be scanned. */
@@ -197,14 +196,11 @@ check_type(const ColumnChange *column)
 		(void) column_converter_create(CurrentMemoryContext, type,
 									   after->type_oid, after->typmod,
 									   column->path);
-	if (is_retyped && column->table->after.parsed.shares_schema &&
-		!has_same_lake_type(column))
-		report_unsupported(column, "change the type of",
-						   psprintf("The lake column has type %s",
-									name_from_lake(lake_type_text(lake_arena_of(CurrentMemoryContext),
-																  type))),
-						   true);
-	return is_retyped && !holds_all_values(after);
+	if (!before->is_stored && column->parent == column->table &&
+		column->table->before.scope.table != NULL)
+		return DomainHasConstraints(after->type_oid);
+	return is_retyped && !lengthens_varchar(before, after) &&
+		!holds_all_values(type, after->type_oid, after->typmod);
 }
 
 /* Checks a NOT NULL change.  Returns true if we must scan for nulls. */
@@ -218,20 +214,6 @@ check_not_null(const ColumnChange *column)
 		report_unsupported(column, "drop NOT NULL from",
 						   "The lake column is required", false);
 	return column->after->not_null && !column->before->not_null && !is_required;
-}
-
-/*
- * Returns the relation of the composite type within arrays and domains, if
- * any.
- */
-static Oid
-composite_relid(Oid type_oid)
-{
-	Oid			element;
-
-	while (OidIsValid(element = get_base_element_type(type_oid)))
-		type_oid = element;
-	return get_typ_typrelid(getBaseType(type_oid));
 }
 
 /* Binds a composite type's attributes to the members of a lake type. */
@@ -254,7 +236,7 @@ bind_attributes(ColumnDefinition *attributes, int count, const LakeType *type)
 static bool
 check_attributes(const ColumnChange *column)
 {
-	Oid			relid = composite_relid(column->after->type_oid);
+	Oid			relid = binding_composite_relid(column->after->type_oid);
 	TableChange *type;
 	bool		needs_scan = false;
 
@@ -295,7 +277,8 @@ check_column(const TableChange *table, const TableChange *parent, int index,
 		column.path = psprintf("%s.%s", parent_path, column.path);
 	if (!after->is_stored)
 		check_dropped(&column);
-	else if (before->field != NULL && after->field != before->field &&
+	else if (before->field != NULL &&
+			 (after->field == NULL || after->field->id != before->field->id) &&
 			 strcmp(before->key.attribute, after->key.attribute) != 0)
 		report_unsupported(&column, "rename",
 						   "The lake column is matched by name", false);
@@ -358,15 +341,13 @@ ddl_check_change(const TableChange *change)
 static void
 check_column_values(const TableChange *change, const ColumnDefinition *column)
 {
-	char	   *schema = get_namespace_name(get_rel_namespace(change->relid));
 	char	   *sql;
 	bool		is_null;
 
 	sql = psprintf("SELECT pg_catalog.int8lt(pg_catalog.count(%s), pg_catalog.count(*)) FROM ONLY %s",
 				   quote_identifier(column->key.attribute),
-				   quote_qualified_identifier(schema,
-											  get_rel_name(change->relid)));
-	if (SPI_execute(sql, false, 0) != SPI_OK_SELECT)
+				   ddl_quoted_name(change->relid));
+	if (SPI_execute(sql, true, 0) != SPI_OK_SELECT)
 		elog(ERROR, "could not scan foreign table \"%s\"", change->name);
 	if (column->not_null &&
 		DatumGetBool(SPI_getbinval(SPI_tuptable->vals[0], SPI_tuptable->tupdesc,
@@ -380,22 +361,15 @@ check_column_values(const TableChange *change, const ColumnDefinition *column)
 void
 ddl_check_rows(const TableChange *change, List *columns)
 {
-	static const char *const settings[] = {"lakefdw.as_of", "lakefdw.branch"};
-	int			nest_level;
 	ListCell   *cell;
 
 	if (columns == NIL)
 		return;
-
-	/* The definition must hold for the version that other sessions read. */
-	nest_level = NewGUCNestLevel();
-	for (int i = 0; i < lengthof(settings); i++)
-		(void) set_config_option(settings[i], "", PGC_SUSET, PGC_S_SESSION,
-								 GUC_ACTION_SAVE, true, 0, false);
 	lock_check_snapshot(change->relid);
+	ddl_push_snapshot();
 	SPI_connect();
 	foreach(cell, columns)
 		check_column_values(change, lfirst(cell));
 	SPI_finish();
-	AtEOXact_GUC(true, nest_level);
+	PopActiveSnapshot();
 }

@@ -14,9 +14,11 @@
 #include "access/xact.h"
 #include "catalog/indexing.h"
 #include "catalog/pg_attrdef.h"
+#include "catalog/pg_description.h"
 #include "catalog/pg_foreign_table.h"
 #include "catalog/pg_type.h"
 #include "commands/defrem.h"
+#include "executor/spi.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "utils/builtins.h"
@@ -29,6 +31,8 @@
 
 #include "pg/commands/ddl_definition.h"
 #include "pg/util/compat.h"
+
+static bool is_following_lake = false;
 
 /* Returns the options column of a catalog tuple as a list of DefElems. */
 static List *
@@ -64,11 +68,11 @@ read_table_options(Oid relid, Snapshot snapshot)
 }
 
 /*
- * Returns a column's generation expression, without the cast to the column's
- * type, which ALTER COLUMN TYPE replaces.
+ * Returns a column's default or generation expression, without the cast to the
+ * column's type, which ALTER COLUMN TYPE replaces.
  */
 static Node *
-read_generation(Oid relid, AttrNumber attnum, Snapshot snapshot)
+read_expression(Oid relid, AttrNumber attnum, Snapshot snapshot)
 {
 	Relation	catalog = table_open(AttrDefaultRelationId, AccessShareLock);
 	Node	   *expression = NULL;
@@ -127,12 +131,45 @@ read_columns(Oid relid, int count, Snapshot snapshot)
 		column->typmod = attribute->atttypmod;
 		column->not_null = attribute->attnotnull;
 		if (attribute->attgenerated == ATTRIBUTE_GENERATED_STORED)
-			column->generation = read_generation(relid, attribute->attnum,
+			column->generation = read_expression(relid, attribute->attnum,
 												 snapshot);
+		else if (attribute->atthasdef)
+			column->default_value = read_expression(relid, attribute->attnum,
+													snapshot);
 	}
 	systable_endscan(scan);
 	table_close(catalog, AccessShareLock);
 	return columns;
+}
+
+/* Sets the comments of a relation and of its first count columns. */
+static void
+read_comments(TableDefinition *definition, Oid relid, int count, Snapshot snapshot)
+{
+	Relation	catalog = table_open(DescriptionRelationId, AccessShareLock);
+	ScanKeyData keys[2];
+	SysScanDesc scan;
+	HeapTuple	tuple;
+
+	ScanKeyInit(&keys[0], Anum_pg_description_objoid, BTEqualStrategyNumber,
+				F_OIDEQ, ObjectIdGetDatum(relid));
+	ScanKeyInit(&keys[1], Anum_pg_description_classoid, BTEqualStrategyNumber,
+				F_OIDEQ, ObjectIdGetDatum(RelationRelationId));
+	scan = systable_beginscan(catalog, DescriptionObjIndexId, true, snapshot, 2, keys);
+	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	{
+		int			attnum = ((Form_pg_description) GETSTRUCT(tuple))->objsubid;
+		bool		is_null;
+		Datum		comment = heap_getattr(tuple, Anum_pg_description_description,
+										   RelationGetDescr(catalog), &is_null);
+
+		if (attnum == 0)
+			definition->comment = TextDatumGetCString(comment);
+		else if (attnum > 0 && attnum <= count)
+			definition->columns[attnum - 1].comment = TextDatumGetCString(comment);
+	}
+	systable_endscan(scan);
+	table_close(catalog, AccessShareLock);
 }
 
 TableChange *
@@ -158,9 +195,11 @@ ddl_read_change(Oid relid, CommandId start)
 	snapshot = GetActiveSnapshot();
 	change->after.options = read_table_options(relid, snapshot);
 	change->after.columns = read_columns(relid, change->column_count, snapshot);
+	read_comments(&change->after, relid, change->column_count, snapshot);
 	snapshot->curcid = start;
 	change->before.options = read_table_options(relid, snapshot);
 	change->before.columns = read_columns(relid, change->column_count, snapshot);
+	read_comments(&change->before, relid, change->column_count, snapshot);
 	PopActiveSnapshot();
 	return change;
 }
@@ -181,6 +220,38 @@ ddl_changes_row_type(const TableChange *change)
 			return true;
 	}
 	return false;
+}
+
+bool
+ddl_retypes_column(const TableChange *change, int index)
+{
+	const ColumnDefinition *before = &change->before.columns[index];
+	const ColumnDefinition *after = &change->after.columns[index];
+
+	return before->is_stored && after->is_stored &&
+		(before->type_oid != after->type_oid || before->typmod != after->typmod);
+}
+
+bool
+ddl_comments_differ(const char *before, const char *after)
+{
+	return before == NULL || after == NULL ? before != after : strcmp(before, after) != 0;
+}
+
+bool
+ddl_changes_annotations(const TableChange *change)
+{
+	for (int i = 0; i < change->column_count; i++)
+	{
+		const ColumnDefinition *before = &change->before.columns[i];
+		const ColumnDefinition *after = &change->after.columns[i];
+
+		if (!equal(before->default_value, after->default_value) ||
+			!equal(before->generation, after->generation) ||
+			ddl_comments_differ(before->comment, after->comment))
+			return true;
+	}
+	return ddl_comments_differ(change->before.comment, change->after.comment);
 }
 
 const ColumnDefinition *
@@ -295,4 +366,47 @@ ddl_store_column_options(Oid relid, AttrNumber attnum, List *options)
 	store_options(relid, AttributeRelationId,
 				  SearchSysCacheCopyAttNum(relid, attnum),
 				  Anum_pg_attribute_attfdwoptions, options);
+}
+
+char *
+ddl_quoted_name(Oid relid)
+{
+	return quote_qualified_identifier(get_namespace_name(get_rel_namespace(relid)),
+									  get_rel_name(relid));
+}
+
+void
+ddl_follow_lake(Oid relid, bool only, const char *action)
+{
+	bool		was_following = is_following_lake;
+	char	   *sql = psprintf("ALTER FOREIGN TABLE %s%s %s", only ? "ONLY " : "",
+							   ddl_quoted_name(relid), action);
+
+	SPI_connect();
+	PG_TRY();
+	{
+		is_following_lake = true;
+		if (SPI_execute(sql, false, 0) != SPI_OK_UTILITY)
+			elog(ERROR, "could not alter foreign table %u", relid);
+	}
+	PG_FINALLY();
+	{
+		is_following_lake = was_following;
+	}
+	PG_END_TRY();
+	SPI_finish();
+}
+
+bool
+ddl_is_following_lake(void)
+{
+	return is_following_lake;
+}
+
+void
+ddl_push_snapshot(void)
+{
+	CommandCounterIncrement();
+	PushCopiedSnapshot(GetActiveSnapshot());
+	UpdateActiveSnapshotCommandId();
 }

@@ -18,6 +18,8 @@ typedef struct ColumnDefinition
 	int32		typmod;
 	bool		not_null;
 	Node	   *generation;		/* expression of a generated column, or NULL */
+	Node	   *default_value;	/* DEFAULT expression, or NULL */
+	const char *comment;		/* NULL if none */
 	const LakeField *field;		/* NULL if not bound */
 } ColumnDefinition;
 
@@ -25,6 +27,7 @@ typedef struct TableDefinition
 {
 	List	   *options;		/* DefElems; NIL unless it is a foreign table */
 	ColumnDefinition *columns;	/* indexed by attnum - 1 */
+	const char *comment;		/* NULL if none */
 	LakeTableOptions parsed;	/* this and the rest are set by ddl_bind */
 	ColumnScope scope;
 	ErrorData  *error;			/* why the lake table could not be opened */
@@ -50,6 +53,15 @@ extern TableChange *ddl_read_change(Oid relid, CommandId start);
 
 /* Was a column added, dropped, renamed or given another type? */
 extern bool ddl_changes_row_type(const TableChange *change);
+
+/* Was the column at this index given another type or typmod? */
+extern bool ddl_retypes_column(const TableChange *change, int index);
+
+/* Are two comments, either of which may be NULL, different? */
+extern bool ddl_comments_differ(const char *before, const char *after);
+
+/* Has a default, a generation expression or a comment changed? */
+extern bool ddl_changes_annotations(const TableChange *change);
 
 /* Returns a stored column with a new generation expression, or NULL. */
 extern const ColumnDefinition *ddl_newly_generated(const TableChange *change);
@@ -81,5 +93,23 @@ extern void ddl_store_table_options(Oid relid, List *options);
  */
 extern void ddl_store_column_options(Oid relid, AttrNumber attnum,
 									 List *options);
+
+/* Returns the quoted, schema-qualified name of a relation. */
+extern char *ddl_quoted_name(Oid relid);
+
+/*
+ * Runs ALTER FOREIGN TABLE with the given action in order to follow the lake
+ * table, which therefore is not changed, whatever option schema_changes says.
+ */
+extern void ddl_follow_lake(Oid relid, bool only, const char *action);
+
+/* Is ddl_follow_lake() running? */
+extern bool ddl_is_following_lake(void);
+
+/*
+ * Pushes a copy of the active snapshot that reads the same versions of lake
+ * tables, and also sees everything that this transaction has done so far.
+ */
+extern void ddl_push_snapshot(void);
 
 #endif							/* LAKE_DDL_DEFINITION_H */

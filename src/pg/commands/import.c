@@ -14,7 +14,6 @@
 #include "catalog/heap.h"
 #include "catalog/namespace.h"
 #include "commands/defrem.h"
-#include "executor/spi.h"
 #include "foreign/fdwapi.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
@@ -26,6 +25,7 @@
 #include "base/text.h"
 #include "io/store.h"
 #include "pg/catalog/registry.h"
+#include "pg/commands/ddl_definition.h"
 #include "pg/commands/import.h"
 #include "pg/commands/import_default.h"
 #include "pg/config/option.h"
@@ -480,14 +480,31 @@ lakeImportForeignSchema(ImportForeignSchemaStmt *stmt, Oid server_oid)
 	return statements;
 }
 
-/* ---- CREATE FOREIGN TABLE t () ---- */
+/* ---- columns of an existing foreign table ---- */
+
+char *
+import_column_definition(const LakeField *field, const char *table_name, const char **name)
+{
+	LakeField	copy = *field;
+	const LakeSchema schema = {.field_count = 1, .fields = &copy};
+	int			count;
+	const ImportColumn *column = list_columns(&schema, table_name, &count);
+	StringInfoData sql;
+
+	if (count == 0)
+		return NULL;
+	initStringInfo(&sql);
+	append_column(&sql, column);
+	*name = column->name;
+	return sql.data;
+}
 
 /*
- * Builds an ALTER FOREIGN TABLE statement that adds the lake table's columns,
+ * Builds the actions of ALTER FOREIGN TABLE that add the lake table's columns,
  * or returns NULL if none can be imported.
  */
 static char *
-add_columns_statement(Oid relid)
+add_columns_actions(Oid relid)
 {
 	LakeTableOptions options;
 	const LakeTable *table;
@@ -504,13 +521,9 @@ add_columns_statement(Oid relid)
 	if (count == 0)
 		return NULL;
 	initStringInfo(&sql);
-	appendStringInfo(&sql, "ALTER FOREIGN TABLE %s",
-					 quote_qualified_identifier(
-												get_namespace_name(get_rel_namespace(relid)),
-												name));
 	for (int i = 0; i < count; i++)
 	{
-		appendStringInfoString(&sql, i == 0 ? " ADD COLUMN " :
+		appendStringInfoString(&sql, i == 0 ? "ADD COLUMN " :
 							   ", ADD COLUMN ");
 		append_column(&sql, &columns[i]);
 	}
@@ -524,12 +537,8 @@ add_columns_statement(Oid relid)
 void
 import_columns(Oid relid)
 {
-	char	   *sql = add_columns_statement(relid);
+	char	   *sql = add_columns_actions(relid);
 
-	if (sql == NULL)
-		return;
-	SPI_connect();
-	if (SPI_execute(sql, false, 0) != SPI_OK_UTILITY)
-		elog(ERROR, "could not add the columns of the lake table");
-	SPI_finish();
+	if (sql != NULL)
+		ddl_follow_lake(relid, false, sql);
 }

@@ -6,6 +6,8 @@
 
 #include "nodes/parsenodes.h"
 
+#include "types/type.h"
+
 /*
  * Adds the lake table's columns to a new foreign table that has none.  Raises
  * an error if the lake table cannot be opened.
@@ -19,5 +21,12 @@ extern void import_columns(Oid relid);
  */
 extern List *lakeImportForeignSchema(ImportForeignSchemaStmt *stmt,
 									 Oid server_oid);
+
+/*
+ * Returns the SQL definition of a column for a field, and sets *name to its
+ * name.  Returns NULL, with a notice, if the field cannot be imported.
+ */
+extern char *import_column_definition(const LakeField *field, const char *table_name,
+									  const char **name);
 
 #endif							/* LAKE_IMPORT_H */

@@ -8,13 +8,13 @@
 
 #include "access/table.h"
 #include "common/fe_memutils.h"
-#include "executor/spi.h"
 #include "parser/parse_type.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
+#include "pg/commands/ddl_definition.h"
 #include "pg/commands/import_default.h"
 #include "pg/datum/converter.h"
 #include "pg/datum/to_datum.h"
@@ -133,7 +133,6 @@ import_column_default(Oid relid, AttrNumber attnum, const LakeField *field)
 	int32		typmod;
 	Oid			collation;
 	char	   *literal;
-	char	   *sql;
 
 	if (field->write_default == NULL || has_local_default(relid, attnum))
 		return;
@@ -144,12 +143,7 @@ import_column_default(Oid relid, AttrNumber attnum, const LakeField *field)
 	literal = default_literal(field, type_oid, typmod);
 	if (literal == NULL)
 		return;
-	sql = psprintf("ALTER FOREIGN TABLE ONLY %s ALTER %s SET DEFAULT %s",
-				   quote_qualified_identifier(get_namespace_name(get_rel_namespace(relid)),
-											  get_rel_name(relid)),
-				   quote_identifier(get_attname(relid, attnum, false)), literal);
-	SPI_connect();
-	if (SPI_execute(sql, false, 0) != SPI_OK_UTILITY)
-		elog(ERROR, "could not set the default of a column");
-	SPI_finish();
+	ddl_follow_lake(relid, true,
+					psprintf("ALTER %s SET DEFAULT %s",
+							 quote_identifier(get_attname(relid, attnum, false)), literal));
 }

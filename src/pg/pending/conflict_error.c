@@ -41,6 +41,7 @@ operations_text(const PendingTable *table)
 	bool		has_truncate = false;
 	bool		is_locked = false;
 	bool		has_history = table->commits != NIL;
+	bool		is_evolved = table->is_evolved;
 	StringInfoData text;
 
 	initStringInfo(&text);
@@ -68,7 +69,7 @@ operations_text(const PendingTable *table)
 	if (has_truncate)
 		appendStringInfoString(&text, ", TRUNCATE");
 	if (has_history)
-		appendStringInfoString(&text, ", history change");
+		appendStringInfoString(&text, is_evolved ? ", ALTER" : ", history change");
 	if (is_locked)
 		appendStringInfoString(&text, ", SELECT FOR UPDATE or SHARE");
 	return text.len == 0 ? "" : psprintf("'s %s", text.data + 2);

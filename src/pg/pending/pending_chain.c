@@ -107,6 +107,7 @@ typedef struct Chain
 	const LakeTable *head;		/* result of the commits so far */
 	List	   *commits;
 	List	   *versions;
+	bool		is_evolved;		/* did a new commit change the definition? */
 	CommitAttempt attempt;		/* outcome of the last commit */
 } Chain;
 
@@ -130,6 +131,7 @@ add_commit(Chain *chain, CommitOptions *options)
 		return false;
 	location = pending_write_version(pending_base(chain->table),
 									 chain->attempt.updates);
+	chain->is_evolved |= options->definition != NULL;
 	chain->commits = lappend(chain->commits, commit);
 	chain->versions = lappend(chain->versions, (void *) location);
 	chain->head = lake_table_at(chain->table->relation, location);
@@ -202,6 +204,7 @@ begin_next_log(const Chain *chain, const LakeRelation *relation, size_t mark)
 	next = pending_create(&version, table);
 	next->commits = chain->commits;
 	next->versions = chain->versions;
+	next->is_evolved = table->is_evolved || chain->is_evolved;
 	next->chain_base = pending_base(table);
 	next->base_time = table->base_time;
 	next->file_mark = mark;

@@ -97,6 +97,13 @@ check_layout(const PendingTable *log, const LakeTable *lake, bool as_files)
 							schema->id, lake->schema->id));
 }
 
+static bool
+has_same_layout(const LakeTable *a, const LakeTable *b)
+{
+	return a->format_version == b->format_version &&
+		lake_schema_equal(a->schema, b->schema);
+}
+
 void
 pending_check_table(const PendingTable *table, const LakeTable *lake,
 					bool as_files)
@@ -106,6 +113,19 @@ pending_check_table(const PendingTable *table, const LakeTable *lake,
 	if (!is_same_table(table->relation->table, lake))
 		conflict_throw(table->relation, table, lake, CONFLICT_TABLE,
 					   "The table has been replaced by another table of the same name.");
+
+	/*
+	 * Each log of a chain that changes the definition fits its own place in the
+	 * chain, provided that nobody else has changed the definition.
+	 */
+	if (table->is_evolved)
+	{
+		if (!has_same_layout(pending_base(table)->table, lake) &&
+			!has_same_layout(table->relation->table, lake))
+			conflict_throw(pending_base(table), table, lake, SERVER_CONFLICT_COLUMNS,
+						   "The table's schema or format version has changed.");
+		return;
+	}
 	for (const PendingTable *log = table; log != NULL; log = log->previous)
 	{
 		if (pending_has_rows(log) || log->active_writes > 0 ||

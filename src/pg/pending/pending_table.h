@@ -182,6 +182,7 @@ struct PendingTable
 	/* ---- the chain ---- */
 	PendingTable *previous;		/* NULL if relation is a committed version */
 	bool		is_sealed;		/* has a later log replaced this one? */
+	bool		is_evolved;		/* does the chain change the definition? */
 	bool		is_checked;		/* has the catalog's check_writable passed? */
 	CommandId	begun_cid;		/* command that began this log */
 	int			begun_level;	/* nesting level whose rollback discards it */

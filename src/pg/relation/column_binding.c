@@ -7,6 +7,13 @@
  */
 #include "postgres.h"
 
+#include "access/htup_details.h"
+#include "access/xact.h"
+#include "utils/lsyscache.h"
+#include "utils/snapmgr.h"
+#include "utils/syscache.h"
+#include "utils/typcache.h"
+
 #include "pg/config/option.h"
 #include "pg/datum/typemap.h"
 #include "pg/relation/column_binding.h"
@@ -142,7 +149,7 @@ throw_no_field(const ColumnScope *scope, const ColumnKey *key)
 				(errcode(ERRCODE_UNDEFINED_COLUMN),
 				 errmsg("column \"%s\" of foreign table \"%s\" refers to field id %d, which does not exist in the lake table",
 						key->attribute, scope->relation_name, key->field_id),
-				 errhint("The lake column may have been dropped.")));
+				 errhint("The lake column may have been dropped.  Use lake.sync_schema() to update the foreign table.")));
 	near_match_init(&match, lake_name(key));
 	for (int i = 0; i < scope->declared->field_count; i++)
 		near_match_consider(&match, scope->declared->fields[i].name);
@@ -153,7 +160,7 @@ throw_no_field(const ColumnScope *scope, const ColumnKey *key)
 			 scope->ids != FIELD_IDS_STALE ? 0 :
 			 errdetail("The lake table was replaced, so columns are matched by name."),
 			 match.best == NULL ?
-			 errhint("ALTER FOREIGN TABLE does not change the schema of the lake table.") :
+			 errhint("Use lake.sync_schema() to update the foreign table.") :
 			 errhint("Perhaps you meant the lake column \"%s\".",
 					 name_from_lake(match.best))));
 }
@@ -204,6 +211,62 @@ search_field(const ColumnScope *scope, const ColumnKey *key, bool missing_ok)
 	return field;
 }
 
+Oid
+binding_composite_relid(Oid type_oid)
+{
+	Oid			element;
+
+	while (OidIsValid(element = get_base_element_type(type_oid)))
+		type_oid = element;
+	return get_typ_typrelid(getBaseType(type_oid));
+}
+
+/* Does the lake type have a field for every attribute, at any depth? */
+static bool
+has_all_attributes(const LakeType *type, Oid type_oid)
+{
+	Oid			relid = binding_composite_relid(type_oid);
+	TupleDesc	desc;
+
+	if (!OidIsValid(relid))
+		return true;
+	while (type->kind == LAKE_LIST)
+		type = type->fields[0].type;
+	desc = lookup_rowtype_tupdesc_copy(get_rel_type_id(relid), -1);
+	for (int i = 0; i < desc->natts; i++)
+	{
+		Form_pg_attribute attribute = TupleDescAttr(desc, i);
+		const LakeField *member;
+
+		if (attribute->attisdropped)
+			continue;
+		member = binding_find_member(type, NameStr(attribute->attname));
+		if (member == NULL || !has_all_attributes(member->type, attribute->atttypid))
+			return false;
+	}
+	return true;
+}
+
+/* Copies a field, requiring at each depth only what the schema does. */
+static LakeField *
+field_in_schema(const LakeField *field, const LakeSchema *schema)
+{
+	LakeField  *copy = palloc(sizeof *copy);
+	LakeType   *type = palloc(sizeof *type);
+	const LakeField *own = lake_schema_find_id(schema, field->id);
+
+	*copy = *field;
+	copy->required = own != NULL && own->required;
+	if (own == NULL)
+		return copy;
+	*type = *field->type;
+	type->fields = palloc_array(LakeField, type->field_count);
+	for (int i = 0; i < type->field_count; i++)
+		type->fields[i] = *field_in_schema(&field->type->fields[i], schema);
+	copy->type = type;
+	return copy;
+}
+
 /*
  * Returns the definition of the field to read the version's files with.  That
  * is the version's own, unless the column's type fits only a later promotion
@@ -216,17 +279,15 @@ field_to_read(const ColumnScope *scope, const LakeField *field,
 {
 	const LakeField *version_field = find_by_id(scope->read, field->id);
 	const LakeField *current;
-	LakeField  *absent;
 
 	if (version_field == field || find_reserved(field->name) == field)
 		return field;
-	if (version_field == NULL)
-	{
-		absent = palloc(sizeof *absent);
-		*absent = *field;
-		absent->required = false;
-		return absent;
-	}
+
+	/* Like columns, attributes have their declared names in every version. */
+	if (version_field == NULL ||
+		(OidIsValid(binding_composite_relid(attribute->atttypid)) &&
+		 has_all_attributes(field->type, attribute->atttypid)))
+		return field_in_schema(field, scope->read);
 	if (typemap_is_readable(version_field->type, attribute->atttypid,
 							attribute->atttypmod))
 		return version_field;
@@ -298,16 +359,41 @@ binding_report_duplicate(const char *relation_name, const char *first,
 				   first, second, relation_name, name_from_lake(field->name)));
 }
 
+/*
+ * Table definitions are always read as of now, so a snapshot can see a column
+ * without the version of the lake table that added it.  Raises 40001 if so.
+ */
+static void
+check_concurrent_alter(const ColumnScope *scope, Form_pg_attribute attribute)
+{
+	HeapTuple	tuple = SearchSysCacheCopyAttNum(attribute->attrelid, attribute->attnum);
+	TransactionId xmin = HeapTupleHeaderGetXmin(tuple->t_data);
+
+	if (ActiveSnapshotSet() && !TransactionIdIsCurrentTransactionId(xmin) &&
+		XidInMVCCSnapshot(xmin, GetActiveSnapshot()))
+		ereport(ERROR,
+				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				errmsg("could not serialize access to foreign table \"%s\" due to a concurrent change of column \"%s\"",
+					   scope->relation_name, NameStr(attribute->attname)),
+				errhint("The transaction might succeed if retried."));
+}
+
 /* Returns the field to read for an attribute, or raises an error. */
 static const LakeField *
 bind_column(const ColumnScope *scope, Oid relid, Form_pg_attribute attribute)
 {
 	ColumnKey	key = {.attribute = NameStr(attribute->attname)};
+	const LakeField *field;
 
 	options_get_column(relid, attribute->attnum, &key.column_name,
 					   &key.field_id);
-	return field_to_read(scope, binding_find_field(scope, &key, false),
-						 attribute);
+	field = binding_find_field(scope, &key, true);
+	if (field == NULL)
+	{
+		check_concurrent_alter(scope, attribute);
+		field = binding_find_field(scope, &key, false);
+	}
+	return field_to_read(scope, field, attribute);
 }
 
 void

@@ -78,4 +78,10 @@ extern _Noreturn void binding_report_duplicate(const char *relation_name,
 /* Returns the index of the top-level field with this ID, or -1. */
 extern int	binding_field_index(const LakeSchema *schema, int32 id);
 
+/*
+ * Returns the relation of the composite type within arrays and domains, or
+ * InvalidOid.
+ */
+extern Oid	binding_composite_relid(Oid type_oid);
+
 #endif							/* LAKE_COLUMN_BINDING_H */

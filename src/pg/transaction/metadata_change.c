@@ -1,5 +1,5 @@
 /*
- * Adding history changes and table property changes to the transaction.
+ * Adding changes of history, properties and definition to the transaction.
  *
  * Each change ends the table's current log; see pg/pending/pending_chain.c.
  */
@@ -60,6 +60,44 @@ add_change(const LakeRelation *relation, const HistoryChange *history,
 	options->properties = properties;
 	(void) pending_end_log(table, relation, options, &attempt);
 	return attempt;
+}
+
+void
+definition_change_add(const LakeRelation *relation, const TableEvolution *evolution)
+{
+	PendingTable *table = pending_begin(relation, PENDING_HISTORY);
+	const LakeTable *head = table->relation->table;
+	CommitOptions *options = pending_commit_options(table, NULL);
+
+	format_require(head->format, head->format->evolve != NULL, "schema evolution");
+	options->definition = head->format->evolve(lake_arena_of(table->context), head,
+											   evolution);
+	(void) pending_end_log(table, relation, options, NULL);
+}
+
+void
+definition_admit_snapshot(const LakeRelation *relation, int64 snapshot_id)
+{
+	const LakeRelation *head = pending_find(relation)->relation;
+	const LakeSelector selector = {.kind = LAKE_SELECT_SNAPSHOT, .snapshot_id = snapshot_id};
+	const LakeSchema *old = relation_resolve(head, &selector).schema;
+	LakeSchema *schema = lake_schema_copy(lake_current_arena(), head->table->schema);
+	TableEvolution evolution = {0};
+
+	for (int i = 0; i < schema->field_count; i++)
+	{
+		LakeField  *field = &schema->fields[i];
+
+		if (!field->required || lake_schema_guarantees(old, field))
+			continue;
+		ereport(NOTICE,
+				errmsg("lake column \"%s\" is no longer required", name_from_lake(field->name)),
+				errdetail("The restored rows may contain null values."));
+		field->required = false;
+		evolution.schema = schema;
+	}
+	if (evolution.schema != NULL)
+		definition_change_add(head, &evolution);
 }
 
 static const char *
@@ -139,7 +177,14 @@ history_change_add(const LakeRelation *relation, const HistoryChange *change)
 	result = add_change(relation, copy, 0, NULL).snapshot_id;
 	if (change->kind != HISTORY_DROP_REF && change->kind != HISTORY_EXPIRE &&
 		result != change->seen_id)
+	{
+		const LakeSnapshot *current = relation->table->current_snapshot;
+
 		check_restored_files(relation, result);
+		if (!change->is_tag && change->snapshot_id != -1 &&
+			(current == NULL || current->id != change->snapshot_id))
+			definition_admit_snapshot(relation, change->snapshot_id);
+	}
 	return result;
 }
 

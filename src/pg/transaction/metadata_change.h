@@ -1,5 +1,5 @@
 /*
- * Adding history changes and table property changes to the transaction.
+ * Adding changes of history, properties and definition to the transaction.
  */
 #ifndef LAKE_METADATA_CHANGE_H
 #define LAKE_METADATA_CHANGE_H
@@ -40,5 +40,20 @@ extern int64 history_change_add(const LakeRelation *relation,
  */
 extern void property_change_add(const LakeRelation *relation, int count,
 								const char *const *properties);
+
+/*
+ * Changes the schema, partitioning, sort order or format version of a table
+ * opened with history_open(), as part of the transaction.  Throws the errors of
+ * TableFormat.evolve.  The caller must have checked privileges.
+ */
+extern void definition_change_add(const LakeRelation *relation,
+								  const TableEvolution *evolution);
+
+/*
+ * Call this after bringing the files of an old snapshot back to a branch.
+ * Branches are read with the current schema, so columns that were not required
+ * in that snapshot become optional again, with a notice.
+ */
+extern void definition_admit_snapshot(const LakeRelation *relation, int64 snapshot_id);
 
 #endif							/* LAKE_METADATA_CHANGE_H */

@@ -375,4 +375,11 @@ compat_var_is_old(const Var *var)
 #endif
 }
 
+/* Runs a started query to completion; PostgreSQL 18 dropped an argument. */
+#if PG_VERSION_NUM >= 180000
+#define compat_executor_run(desc) ExecutorRun(desc, ForwardScanDirection, 0)
+#else
+#define compat_executor_run(desc) ExecutorRun(desc, ForwardScanDirection, 0, true)
+#endif
+
 #endif							/* LAKE_COMPAT_H */

@@ -1,0 +1,168 @@
+/*
+ * Deriving a lake field from a column, for CREATE FOREIGN TABLE and ADD COLUMN.
+ *
+ * Iceberg spec, "Default values" and "JSON single-value serialization".
+ */
+#include "postgres.h"
+
+#include <math.h>
+
+#include "access/relation.h"
+#include "commands/comment.h"
+#include "executor/executor.h"
+#include "nodes/nodeFuncs.h"
+#include "optimizer/optimizer.h"
+#include "rewrite/rewriteHandler.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
+
+#include "base/json_writer.h"
+#include "pg/commands/column_field.h"
+#include "pg/config/option.h"
+#include "pg/datum/from_datum.h"
+#include "pg/datum/json_scalar.h"
+#include "pg/datum/typemap.h"
+#include "pg/util/runtime_pg.h"
+#include "pg/util/try.h"
+
+/* Serializes a value, or returns NULL if engines do not agree on its form. */
+static LakeJson *
+value_to_json(const LakeType *type, const LakeValue *value)
+{
+	LakeArena  *arena = lake_current_arena();
+	const char *text = lake_value_text(arena, type, value);
+	JsonbValue	iso;
+
+	switch (type->kind)
+	{
+		case LAKE_FLOAT:
+		case LAKE_DOUBLE:
+			if (!isfinite(value->d))
+				return NULL;
+			/* Iceberg's Java library rejects an integer literal here. */
+			if (strpbrk(text, ".eE") == NULL)
+				text = psprintf("%s.0", text);
+			/* FALLTHROUGH */
+		case LAKE_BOOLEAN:
+		case LAKE_INT:
+		case LAKE_LONG:
+			return json_parse(arena, (LakeBytes) {(const uint8 *) text, strlen(text)},
+							  "default value");
+		case LAKE_DECIMAL:
+		case LAKE_STRING:
+		case LAKE_UUID:
+			return json_new_string(arena, text);
+		case LAKE_DATE:
+		case LAKE_TIME:
+		case LAKE_TIMESTAMP:
+		case LAKE_TIMESTAMPTZ:
+			/* Years are portable from 1 to 9999. */
+			if (strspn(text, "0123456789") > 4 || strstr(text, "BC") != NULL)
+				return NULL;
+			json_set_value(&iso, type, value);
+			return json_new_string(arena, pnstrdup(iso.val.string.val, iso.val.string.len));
+		default:
+			return NULL;
+	}
+}
+
+typedef struct DefaultRequest
+{
+	Node	   *expression;
+	const LakeType *type;
+	LakeJson   *result;
+} DefaultRequest;
+
+/* lake_try callback: computes the value and converts it as INSERT would. */
+static void
+evaluate_default(void *arg)
+{
+	DefaultRequest *request = arg;
+	Node	   *expression = request->expression;
+	LakeField	field = {.name = "default", .type = request->type};
+	LakeSchema	schema = {.field_count = 1, .fields = &field};
+	RowBuffer  *rows = row_buffer_create(lake_current_arena(), &schema);
+	EState	   *estate = CreateExecutorState();
+	const LakeVector *const *vectors;
+	LakeValue	value;
+	bool		is_null;
+	Datum		datum = ExecEvalExpr(ExecPrepareExpr((Expr *) expression, estate),
+									 GetPerTupleExprContext(estate), &is_null);
+
+	if (!is_null)
+	{
+		datum_writer_put(datum_writer_create(field.type, false, exprType(expression),
+											 exprTypmod(expression), field.name),
+						 datum, false, row_buffer_column(rows, 0));
+		row_buffer_end_row(rows);
+		(void) row_buffer_batch(rows, 0, &vectors);
+		lake_value_from_slot(field.type, vector_value(vectors[0], 0), &value);
+		request->result = value_to_json(field.type, &value);
+	}
+	FreeExecutorState(estate);
+}
+
+/* As for a heap table, a bad default is an error only when a row needs it. */
+LakeJson *
+column_evaluate_default(Node *expression, const LakeType *type)
+{
+	DefaultRequest request = {expression, type};
+
+	if (value_form(type) == VALUE_NONE || contain_var_clause(expression) ||
+		lake_try(evaluate_default, &request) != NULL)
+		return NULL;
+	return request.result;
+}
+
+Node *
+column_default_expression(Oid relid, AttrNumber attnum)
+{
+	Relation	rel = relation_open(relid, AccessShareLock);
+	Node	   *expression = build_column_default(rel, attnum);
+
+	relation_close(rel, NoLock);
+	return expression;
+}
+
+LakeJson *
+column_write_default(Oid relid, AttrNumber attnum, const LakeType *type)
+{
+	Node	   *expression = column_default_expression(relid, attnum);
+
+	if (expression == NULL || contain_mutable_functions(expression))
+		return NULL;
+	return column_evaluate_default(expression, type);
+}
+
+/* The shortest text of a float denotes another number when read as a double. */
+LakeJson *
+column_widen_default(LakeJson *json, const LakeType *from, const LakeType *to)
+{
+	LakeValue	value;
+
+	if (json == NULL || from->kind != LAKE_FLOAT)
+		return json;
+	lake_value_from_json(lake_current_arena(), from, json, &value);
+	return isfinite(value.d) ? value_to_json(to, &value) : json;
+}
+
+LakeField
+column_lake_field(Oid relid, AttrNumber attnum, const char *path, bool with_default)
+{
+	Relation	rel = relation_open(relid, AccessShareLock);
+	Form_pg_attribute attribute = TupleDescAttr(RelationGetDescr(rel), attnum - 1);
+	const char *comment = GetComment(relid, RelationRelationId, attnum);
+	LakeField	field = {.id = LAKE_NEW_FIELD, .required = attribute->attnotnull};
+	int32		id;
+
+	options_get_column(relid, attnum, &field.name, &id);
+	if (field.name == NULL)
+		field.name = name_to_lake(pstrdup(NameStr(attribute->attname)));
+	field.type = typemap_lake_type(lake_current_arena(), attribute->atttypid,
+								   attribute->atttypmod, path);
+	field.doc = comment == NULL ? NULL : name_to_lake(comment);
+	if (with_default)
+		field.write_default = column_write_default(relid, attnum, field.type);
+	relation_close(rel, NoLock);
+	return field;
+}

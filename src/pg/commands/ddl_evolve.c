@@ -1,0 +1,242 @@
+/*
+ * Applying a DDL command to the lake table of a foreign table.
+ *
+ * A command adds up to three steps to the transaction's chain of commits: the new
+ * definition, in which new fields are optional; the values of new columns; and,
+ * once the rows have been checked, a schema in which NOT NULL columns are
+ * required.  All steps read the same version of the table.
+ */
+#include "postgres.h"
+
+#include "miscadmin.h"
+#include "nodes/makefuncs.h"
+#include "optimizer/optimizer.h"
+#include "utils/builtins.h"
+#include "utils/snapmgr.h"
+
+#include "pg/commands/column_field.h"
+#include "pg/commands/create_table.h"
+#include "pg/commands/ddl_backfill.h"
+#include "pg/commands/ddl_bind.h"
+#include "pg/commands/ddl_evolve.h"
+#include "pg/commands/ddl_schema.h"
+#include "pg/pending/conflict_error.h"
+#include "pg/transaction/lock.h"
+#include "pg/transaction/metadata_change.h"
+#include "pg/util/compat.h"
+#include "pg/util/runtime_pg.h"
+#include "table/history.h"
+
+bool
+ddl_is_evolution_option(const char *name)
+{
+	return strcmp(name, "partition_by") == 0 || strcmp(name, "sort_by") == 0 ||
+		strcmp(name, "format_version") == 0;
+}
+
+bool
+ddl_should_evolve(const TableChange *change)
+{
+	const TableDefinition *before = &change->before;
+	const TableDefinition *after = &change->after;
+
+	return after->parsed.shares_schema && !ddl_is_following_lake() &&
+		after->parsed.metadata_location == NULL && !after->scope.in_history &&
+		before->scope.table != NULL && after->scope.table != NULL &&
+		strcmp(before->scope.table->location, after->scope.table->location) == 0;
+}
+
+/*
+ * Opens the table for one step, and checks that it has the schema to which the
+ * columns were bound.  The caller must pop the snapshot that this pushes.
+ */
+static LakeRelation *
+begin_step(const TableChange *change)
+{
+	const LakeTable *bound = change->after.scope.table;
+	LakeRelation *relation;
+
+	ddl_push_snapshot();
+	relation = history_open(change->relid, InvalidOid);
+	if (!lake_schema_equal(relation->table->schema, bound->schema) ||
+		binding_id_state(relation->table, bound->uuid) == FIELD_IDS_STALE)
+		conflict_throw(relation, NULL, bound, SERVER_CONFLICT_COLUMNS,
+					   "The table's schema has changed.");
+	return relation;
+}
+
+/* Returns an option that the command has set, in UTF-8, or NULL. */
+static const char *
+new_option(const TableChange *change, const char *name)
+{
+	if (!ddl_sets_option(change->before.options, change->after.options, name))
+		return NULL;
+	return name_to_lake(ddl_get_option(change->after.options, name));
+}
+
+/* Moves the options that act once into evolution.  Returns true if any is set. */
+static bool
+take_options(TableChange *change, TableEvolution *evolution)
+{
+	const char *version = new_option(change, "format_version");
+
+	evolution->format_version = version != NULL ? pg_strtoint32(version) : 0;
+	evolution->partition_by = new_option(change, "partition_by");
+	evolution->sort_by = new_option(change, "sort_by");
+	if (version == NULL && evolution->partition_by == NULL && evolution->sort_by == NULL)
+		return false;
+	change->after.options = without_creation_options(change->after.options);
+	ddl_store_table_options(change->relid, change->after.options);
+	return true;
+}
+
+/*
+ * Decides how existing rows get the value of a column.  Sets the field's
+ * initial-default if possible, or else returns the expression to write, if any.
+ */
+static Node *
+plan_values(const TableChange *change, int index, LakeField *field,
+			const Node *statement, bool with_defaults)
+{
+	const ColumnDefinition *before = &change->before.columns[index];
+	const ColumnDefinition *after = &change->after.columns[index];
+	Node	   *expression;
+
+	if (after->generation != NULL && !equal(before->generation, after->generation) &&
+		(before->is_stored || field->id == LAKE_NEW_FIELD))
+		return ddl_backfill_expression(change, index, statement);
+	if (field->id != LAKE_NEW_FIELD)
+	{
+		if (!before->is_stored && (after->generation != NULL || after->key.field_id < 0))
+			ereport(after->generation != NULL ? ERROR : NOTICE,
+					errcode(ERRCODE_DUPLICATE_COLUMN),
+					errmsg("column \"%s\" already exists in the lake table of foreign table \"%s\"",
+						   name_from_lake(field->name), change->name));
+		return NULL;
+	}
+	expression = ddl_backfill_expression(change, index, statement);
+	if (expression != NULL && with_defaults && !contain_volatile_functions(expression))
+		field->initial_default = column_evaluate_default(expression, field->type);
+	if (field->initial_default == NULL)
+		return expression;
+	field->required = after->not_null;
+	return NULL;
+}
+
+/* Stores the table's comment in the property that Spark and Trino use. */
+static void
+set_comment(const TableChange *change)
+{
+	const char *comment = change->after.comment;
+	const char *const pair[] = {"comment", comment == NULL ? NULL : name_to_lake(comment)};
+
+	property_change_add(begin_step(change), 1, pair);
+	PopActiveSnapshot();
+}
+
+List *
+ddl_evolve(TableChange *change, const Node *statement)
+{
+	const LakeTable *table = change->after.scope.table;
+	LakeField **fields = palloc_array(LakeField *, change->column_count);
+	TableEvolution evolution = {0};
+	bool		has_options = take_options(change, &evolution);
+	bool		with_defaults;
+	List	   *targets = NIL;
+
+	/* This pins the version, for all later copies of the active snapshot. */
+	(void) lock_open_head(change->relid, InvalidOid);
+	format_require_writable(table->format);
+	with_defaults = table->format->has_defaults(Max(table->format_version,
+													evolution.format_version));
+	evolution.schema = ddl_derive_schema(change, with_defaults, fields);
+	for (int i = 0; i < change->column_count; i++)
+	{
+		Node	   *value = fields[i] == NULL ? NULL :
+			plan_values(change, i, fields[i], statement, with_defaults);
+
+		if (value != NULL)
+			targets = lappend(targets,
+							  makeTargetEntry((Expr *) value, i + 1,
+											  pstrdup(change->after.columns[i].key.attribute),
+											  false));
+	}
+	evolution.depends_on_rows = targets != NIL;
+	if (evolution.depends_on_rows)
+		lock_check_snapshot(change->relid);
+	if (ddl_comments_differ(change->before.comment, change->after.comment))
+		set_comment(change);
+	if (has_options || !lake_schema_equal(evolution.schema, table->schema))
+	{
+		definition_change_add(begin_step(change), &evolution);
+		PopActiveSnapshot();
+		ddl_rebind(change, fields);
+	}
+	return targets;
+}
+
+/* ---- NOT NULL ---- */
+
+/* Does the table have a branch besides main?  All branches share the schema. */
+static bool
+has_other_branches(const LakeTable *table)
+{
+	size_t		count;
+	const SnapshotRef *refs = table->format->history->refs(lake_current_arena(), table, &count);
+
+	for (size_t i = 0; i < count; i++)
+	{
+		if (!refs[i].is_tag && strcmp(refs[i].name, "main") != 0)
+			return true;
+	}
+	return false;
+}
+
+/* Might a data file still hold nulls of the field, in rows that are deleted? */
+static bool
+has_deleted_nulls(const TableChange *change, const LakeField *field)
+{
+	LakeArena  *arena = lake_current_arena();
+	LakeRelation *relation = begin_step(change);
+	const Predicate *filter = value_form(field->type) == VALUE_NONE ? NULL :
+		predicate_normalize(arena, predicate_leaf(arena, PREDICATE_IS_NULL, field, NULL, 0));
+
+	PopActiveSnapshot();
+	return relation->table->format->plan(arena, relation->table, relation->store,
+										 relation->snapshot, filter)->delete_files > 0;
+}
+
+void
+ddl_require_fields(const TableChange *change)
+{
+	const LakeTable *table = change->after.scope.table;
+	LakeSchema *schema = lake_schema_copy(lake_current_arena(), table->schema);
+	TableEvolution evolution = {.depends_on_rows = true};
+
+	for (int i = 0; i < change->column_count; i++)
+	{
+		const ColumnDefinition *column = &change->after.columns[i];
+		int			index = column->field == NULL ? -1 :
+			binding_field_index(schema, column->field->id);
+
+		if (index < 0 || column->field->required || !column->not_null ||
+			change->before.columns[i].not_null)
+			continue;
+		if (has_other_branches(table))
+		{
+			ereport(NOTICE,
+					errmsg("column \"%s\" of foreign table \"%s\" remains optional in the lake table",
+						   column->key.attribute, change->name),
+					errdetail("Other branches may contain null values."));
+			continue;
+		}
+		if (has_deleted_nulls(change, column->field))
+			continue;
+		schema->fields[index].required = true;
+		evolution.schema = schema;
+	}
+	if (evolution.schema == NULL)
+		return;
+	definition_change_add(begin_step(change), &evolution);
+	PopActiveSnapshot();
+}

@@ -1,0 +1,248 @@
+/*
+ * lake.sync_schema(), which alters a foreign table to follow changes that were
+ * made to the schema of its lake table.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "catalog/heap.h"
+#include "catalog/objectaddress.h"
+#include "funcapi.h"
+#include "miscadmin.h"
+#include "storage/lmgr.h"
+#include "utils/acl.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/snapmgr.h"
+#include "utils/syscache.h"
+
+#include "pg/commands/ddl_bind.h"
+#include "pg/commands/import.h"
+#include "pg/datum/typemap.h"
+#include "pg/functions/arguments.h"
+#include "pg/functions/manage/change_table.h"
+#include "pg/transaction/lock.h"
+#include "pg/util/runtime_pg.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_sync_schema);
+
+typedef struct SchemaSync
+{
+	Oid			relid;
+	ReturnSetInfo *result;
+	const ColumnScope *scope;
+	int			column_count;
+	ColumnDefinition *columns;	/* as bound before any change */
+} SchemaSync;
+
+/* Adds a result row; detail may be NULL. */
+static void
+report(const SchemaSync *sync, const char *action, const char *column, const char *detail)
+{
+	Datum		values[] = {
+		CStringGetTextDatum(action), CStringGetTextDatum(column),
+		detail == NULL ? (Datum) 0 : CStringGetTextDatum(detail)
+	};
+	bool		nulls[] = {false, false, detail == NULL};
+
+	tuplestore_putvalues(sync->result->setResult, sync->result->setDesc, values, nulls);
+}
+
+/* Runs "verb column rest" as an action of ALTER FOREIGN TABLE. */
+static void
+alter_column(const SchemaSync *sync, int index, const char *verb, const char *rest)
+{
+	ddl_follow_lake(sync->relid, false,
+					psprintf("%s %s %s", verb,
+							 quote_identifier(get_attname(sync->relid, index + 1, false)), rest));
+}
+
+/* Drops or reports the columns whose field no longer exists. */
+static void
+drop_columns(const SchemaSync *sync, bool is_allowed)
+{
+	for (int i = 0; i < sync->column_count; i++)
+	{
+		const ColumnDefinition *column = &sync->columns[i];
+
+		if (!column->is_stored || column->field != NULL)
+			continue;
+		if (is_allowed)
+			alter_column(sync, i, "DROP COLUMN", "");
+		report(sync, is_allowed ? "drop" : "skip", column->key.attribute,
+			   is_allowed ? NULL : "not in the lake table");
+	}
+}
+
+/*
+ * Returns the new name for a column that has a former name of its field, or
+ * NULL.  Any other name was chosen locally.
+ */
+static const char *
+new_name(const SchemaSync *sync, const ColumnDefinition *column)
+{
+	const LakeTable *table = sync->scope->table;
+	const char *name = column->field == NULL ? "" : name_from_lake(column->field->name);
+
+	if (name[0] == '\0' || strlen(name) >= NAMEDATALEN ||
+		strcmp(name, column->key.attribute) == 0 || SystemAttributeByName(name) != NULL)
+		return NULL;
+	for (int i = 0; i < table->schema_count; i++)
+	{
+		const LakeField *old = lake_schema_find_name(table->schemas[i],
+													 name_to_lake(column->key.attribute));
+
+		if (old != NULL && old->id == column->field->id)
+			return name;
+	}
+	return NULL;
+}
+
+/* Renames in two passes, because columns may have exchanged their names. */
+static void
+rename_columns(const SchemaSync *sync)
+{
+	for (int i = 0; i < sync->column_count; i++)
+	{
+		if (new_name(sync, &sync->columns[i]) != NULL)
+			alter_column(sync, i, "RENAME COLUMN", psprintf("TO lakefdw_renamed_%d", i + 1));
+	}
+	for (int i = 0; i < sync->column_count; i++)
+	{
+		const char *old = sync->columns[i].key.attribute;
+		const char *name = new_name(sync, &sync->columns[i]);
+		bool		is_free;
+
+		if (name == NULL)
+			continue;
+		is_free = get_attnum(sync->relid, name) == InvalidAttrNumber;
+		alter_column(sync, i, "RENAME COLUMN",
+					 psprintf("TO %s", quote_identifier(is_free ? name : old)));
+		report(sync, is_free ? "rename" : "skip", name,
+			   is_free ? psprintf("from %s", old) : "name is in use");
+	}
+}
+
+/* Was "old" widened to "new", and is the SQL type the default one for "old"? */
+static bool
+is_outgrown(const LakeType *old, const LakeType *new, Oid type_oid, int32 typmod)
+{
+	int32		old_typmod;
+
+	if (old->kind == LAKE_LIST && new->kind == LAKE_LIST &&
+		OidIsValid(typemap_element_oid(type_oid)))
+		return is_outgrown(old->fields[0].type, new->fields[0].type,
+						   typemap_element_oid(type_oid), typmod);
+	return lake_type_widens(old, new) && typemap_scalar(old, &old_typmod) == type_oid &&
+		old_typmod == typmod;
+}
+
+/* Follows a field that has been widened or made optional. */
+static void
+relax_column(const SchemaSync *sync, int index)
+{
+	const LakeTable *table = sync->scope->table;
+	const ColumnDefinition *column = &sync->columns[index];
+	const LakeField *field = column->field;
+	const char *name = get_attname(sync->relid, index + 1, false);
+	bool		was_narrower = false;
+	bool		was_required = false;
+
+	for (int i = 0; i < table->schema_count; i++)
+	{
+		const LakeField *old = lake_schema_find_id(table->schemas[i], field->id);
+
+		if (old == NULL)
+			continue;
+		was_narrower |= is_outgrown(old->type, field->type, column->type_oid, column->typmod);
+		was_required |= old->required;
+	}
+	if (was_narrower)
+	{
+		const char *type = typemap_declaration(lake_current_arena(), field->type);
+
+		alter_column(sync, index, "ALTER COLUMN", psprintf("TYPE %s", type));
+		report(sync, "widen", name, type);
+	}
+	if (column->not_null && was_required && !field->required)
+	{
+		alter_column(sync, index, "ALTER COLUMN", "DROP NOT NULL");
+		report(sync, "drop not null", name, NULL);
+	}
+}
+
+/* Adds a column for a field, unless there is one. */
+static void
+add_column(const SchemaSync *sync, const LakeField *field)
+{
+	const char *definition;
+	const char *name;
+
+	for (int i = 0; i < sync->column_count; i++)
+	{
+		if (sync->columns[i].field != NULL && sync->columns[i].field->id == field->id)
+			return;
+	}
+	definition = import_column_definition(field, get_rel_name(sync->relid), &name);
+	if (definition == NULL)
+		return;
+	if (get_attnum(sync->relid, name) != InvalidAttrNumber)
+	{
+		report(sync, "skip", name, "name is in use");
+		return;
+	}
+	ddl_follow_lake(sync->relid, false, psprintf("ADD COLUMN %s", definition));
+	report(sync, "add", name, format_type_be(get_atttype(sync->relid, get_attnum(sync->relid, name))));
+}
+
+/* Locks the table against other DDL, and binds its columns. */
+static TableChange *
+open_table(Oid relid)
+{
+	Oid			owner = GetSysCacheOid1(RELOID, Anum_pg_class_relowner, ObjectIdGetDatum(relid));
+	TableChange *change;
+
+	if (OidIsValid(owner) && !has_privs_of_role(GetUserId(), owner))
+		aclcheck_error(ACLCHECK_NOT_OWNER, get_relkind_objtype(get_rel_relkind(relid)),
+					   get_rel_name(relid));
+	LockRelationOid(relid, ShareUpdateExclusiveLock);
+	inspect_check_lake_table(relid);
+	CommandCounterIncrement();
+	change = ddl_read_change(relid, GetCurrentCommandId(false));
+	PushActiveSnapshot(GetTransactionSnapshot());
+	ddl_bind(change);
+	PopActiveSnapshot();
+	if (change->after.error != NULL)
+		ReThrowError(change->after.error);
+
+	/* In an outdated version, a new column would seem to have been dropped. */
+	lock_check_snapshot(relid);
+	return change;
+}
+
+Datum
+lakefdw_sync_schema(PG_FUNCTION_ARGS)
+{
+	SchemaSync	sync = {.result = (ReturnSetInfo *) fcinfo->resultinfo};
+	TableChange *change;
+
+	change_check_command("lake.sync_schema()");
+	arguments_require(fcinfo, PG_NARGS());
+	InitMaterializedSRF(fcinfo, 0);
+	sync.relid = PG_GETARG_OID(0);
+	change = open_table(sync.relid);
+	sync.scope = &change->after.scope;
+	sync.columns = change->after.columns;
+	sync.column_count = change->column_count;
+
+	drop_columns(&sync, PG_GETARG_BOOL(2));
+	rename_columns(&sync);
+	for (int i = 0; i < sync.column_count; i++)
+	{
+		if (sync.columns[i].field != NULL)
+			relax_column(&sync, i);
+	}
+	for (int i = 0; PG_GETARG_BOOL(1) && i < sync.scope->declared->field_count; i++)
+		add_column(&sync, &sync.scope->declared->fields[i]);
+	return (Datum) 0;
+}
