@@ -1,4 +1,5 @@
--- DDL that would break or misbind a lake table fails.  Needs table_identity.
+-- DDL that changes only the foreign table must not break or misbind it.  Needs
+-- table_identity.
 \pset format unaligned
 \pset tuples_only on
 \set VERBOSITY terse
@@ -8,6 +9,7 @@ CREATE TYPE parcel AS (sizes size[]);
 CREATE DOMAIN label AS text;
 CREATE FOREIGN TABLE goods (id int NOT NULL, cost int, tag label, box parcel)
   SERVER ddl OPTIONS (namespace 'n', table 'goods', create_if_missing 'true');
+ALTER TABLE goods OPTIONS (DROP schema_changes);
 INSERT INTO goods VALUES (1, 70000, 'fragile', ROW(ARRAY[(2, 70000)::size])), (2, NULL, NULL, NULL);
 
 -- The checks need neither a loaded library nor ordinary triggers.
@@ -17,16 +19,16 @@ SET session_replication_role = replica;
 \set VERBOSITY default
 ALTER TABLE goods ADD extra int;
 \echo :LAST_ERROR_SQLSTATE
-ALTER TABLE goods DROP tag;
+ALTER TABLE goods DROP id;
 \set VERBOSITY terse
+BEGIN;
 DROP DOMAIN label CASCADE;
+ROLLBACK;
 RESET session_replication_role;
 
 -- Rejected changes of columns
-ALTER TABLE goods DROP tag, ADD tag text;
 ALTER TABLE goods ALTER id DROP NOT NULL;
 ALTER TABLE goods ALTER cost SET NOT NULL;
-ALTER TABLE goods ALTER cost TYPE bigint;
 ALTER TABLE goods ALTER cost TYPE text;
 ALTER TABLE goods ALTER cost TYPE smallint;
 ALTER TABLE goods ALTER tag TYPE varchar(2);
@@ -34,9 +36,7 @@ ALTER TABLE goods ALTER cost OPTIONS (SET field_id '1');
 ALTER TABLE goods ALTER cost OPTIONS (SET column_name 'id');
 ALTER TABLE goods ALTER cost OPTIONS (SET column_name 'missing');
 ALTER TYPE size ADD ATTRIBUTE d int;
-ALTER TYPE size DROP ATTRIBUTE h;
 ALTER TYPE size RENAME ATTRIBUTE h TO height;
-DROP TYPE size CASCADE;
 SET check_function_bodies = off;
 ALTER TABLE goods ADD extra int;
 RESET check_function_bodies;
@@ -96,11 +96,9 @@ CREATE TABLE sales (id int, year int) PARTITION BY LIST (year);
 CREATE TABLE old_sales PARTITION OF sales DEFAULT PARTITION BY LIST (year);
 CREATE FOREIGN TABLE archive PARTITION OF old_sales FOR VALUES IN (2000) SERVER ddl
   OPTIONS (namespace 'n', table 'archive', create_if_missing 'true', partition_by 'year', sort_by 'id DESC',
-    properties '{"a": "b"}');
+    properties '{"a": "b"}', schema_changes 'local');
 INSERT INTO sales VALUES (NULL, 2000);
 ALTER TABLE sales ADD remark text;
-ALTER TABLE sales DROP id;
-ALTER TABLE sales ALTER id TYPE bigint;
 ALTER TABLE sales ALTER id SET NOT NULL;
 ALTER TABLE sales ALTER year SET NOT NULL;
 ALTER TABLE sales RENAME year TO season;
@@ -145,7 +143,7 @@ SELECT c, * FROM lake.at(NULL::computed, ref => 'main') c;
 SELECT lake.at(NULL::computed, ref => 'main');
 SELECT "row", ("row").triple FROM lake.changes(NULL::computed, NULL, net => true);
 
--- ALTER cannot recompute stored generated columns.
+-- A local ALTER cannot recompute stored generated columns.
 CREATE FOREIGN TABLE stored (a int, b int GENERATED ALWAYS AS (a * 2) STORED) SERVER ddl
   OPTIONS (namespace 'n', table 'stored', create_if_missing 'true', schema_changes 'local');
 INSERT INTO stored VALUES (1);
