@@ -242,6 +242,21 @@ shares_schema(Oid relid)
 	return mode != NULL && strcmp(mode, "lake") == 0;
 }
 
+/* Points out that RENAME TO does not reach the lake, unlike other commands. */
+static void
+report_table_rename(Oid relid, const Node *statement)
+{
+	const RenameStmt *rename = (const RenameStmt *) statement;
+	const char *name = ddl_get_option(GetForeignTable(relid)->options, "table");
+
+	if (IsA(statement, RenameStmt) && rename->subname == NULL && rename->relation != NULL &&
+		name != NULL && strcmp(name, rename->relation->relname) == 0 && shares_schema(relid))
+		ereport(NOTICE,
+				errmsg("the lake table of foreign table \"%s\" keeps the name \"%s\"",
+					   get_rel_name(relid), name),
+				errhint("Use lake.rename_table() to rename it for other engines."));
+}
+
 /*
  * Applies a command to the lake table if it is meant to, checks the foreign
  * table, and updates its column binding.  in_column_type is true if a composite
@@ -475,6 +490,7 @@ relations_altered(List *relids, const Node *statement, CommandId start, bool is_
 			(!is_drop || has_privs_of_role(GetUserId(), relation_owner(relid))))
 		{
 			parent_loaders_create(relid);
+			report_table_rename(relid, statement);
 			table_altered(relid, statement, start, uses_type);
 		}
 		MemoryContextSwitchTo(caller);

@@ -124,7 +124,7 @@ check_unbound(const ColumnChange *column)
 		equal(before->options, after->options))
 		return;
 	if (column->parent == table &&
-		(before->is_stored || table->before.options == NIL))
+		(before->is_stored || table->before.options == NIL || after->key.field_id >= 0))
 	{
 		/* Raise the error that a query would get. */
 		if (after->key.field_id != before->key.field_id)

@@ -360,6 +360,27 @@ binding_report_duplicate(const char *relation_name, const char *first,
 }
 
 /*
+ * A range of history, as lake.changes() reads it, can include files from before
+ * a column became required.
+ */
+static const LakeField *
+field_in_history(const LakeTable *table, const LakeField *field)
+{
+	for (int i = 0; field->required && i < table->schema_count; i++)
+	{
+		if (!lake_schema_guarantees(table->schemas[i], field))
+		{
+			LakeField  *optional = palloc(sizeof *optional);
+
+			*optional = *field;
+			optional->required = false;
+			return optional;
+		}
+	}
+	return field;
+}
+
+/*
  * Table definitions are always read as of now, so a snapshot can see a column
  * without the version of the lake table that added it.  Raises 40001 if so.
  */
@@ -393,7 +414,8 @@ bind_column(const ColumnScope *scope, Oid relid, Form_pg_attribute attribute)
 		check_concurrent_alter(scope, attribute);
 		field = binding_find_field(scope, &key, false);
 	}
-	return field_to_read(scope, field, attribute);
+	field = field_to_read(scope, field, attribute);
+	return scope->in_history ? field_in_history(scope->table, field) : field;
 }
 
 void
