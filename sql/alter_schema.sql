@@ -105,6 +105,7 @@ TABLE d ORDER BY 1;
 SELECT fields('d');
 SELECT * FROM lake.at(NULL::d, ref => 'first') ORDER BY 1;
 SELECT "row" FROM lake.changes(NULL::d, NULL) WHERE ("row").id = 0;
+SELECT lake.revert_snapshot('d', snapshot_id) FROM lake.refs('d') WHERE name = 'first';
 SELECT FROM lake.set_current_snapshot('d', ref => 'first');
 TABLE d ORDER BY 1;
 

@@ -10,6 +10,7 @@ import random
 import sys
 import time
 
+import evolution
 import permitted
 import smith
 import transactions
@@ -17,6 +18,7 @@ import twins
 
 # name -> generator, scripts in a round
 SOURCES = {"transactions": (transactions.script, 20),
+           "evolution": (evolution.script, 5),
            "sqlsmith": (smith.query_script, 1),
            "functions": (smith.function_script, 1)}
 DEFAULT_ROUNDS = 4
@@ -26,6 +28,7 @@ MINIMIZE_SECONDS = int(os.environ.get("MINIMIZE_SECONDS") or 60)
 REQUIRED = {
     "transactions": {("compared", name): 10 for name in (
         "SELECT", "INSERT", "UPDATE", "DELETE", "FETCH", "COMMIT", "concurrent changes")},
+    "evolution": {("compared", "ALTER"): 30},
     "sqlsmith": {("compared", "SELECT"): 20},
     "functions": {("lake function calls", "succeeded"): 30},
 }

@@ -13,7 +13,7 @@ REASONS = {
     "table lock": "the second connection would wait for a table that the open "
                   "transaction uses, so its statement is skipped",
     "row order": "both fail, but on different rows with different errors",
-    "schema change": "ALTER TABLE cannot change the Iceberg schema",
+    "schema change": "Iceberg can only widen types, and reserves the names of partition fields",
     "drop_table": "lake.drop_table rejects a table that the transaction has changed",
     "TABLESAMPLE": "foreign tables cannot be sampled",
 }
@@ -24,9 +24,7 @@ ROW_ERRORS = {"22012", "23502", "23514", "27000", "44000"}
 
 # name, SQLSTATE, pattern of the statement
 LIMITATIONS = [
-    ("schema change", "0A000", r"^ALTER TABLE \w+ (ADD COLUMN|DROP COLUMN|ALTER spare TYPE)"),
-    ("schema change", "42702", r"^ALTER TABLE \w+ ADD COLUMN spare"),
-    ("schema change", "42804", r"^ALTER TABLE \w+ ALTER spare TYPE text"),
+    ("schema change", "0A000", r"^ALTER TABLE \w+ (RENAME n TO swap|ALTER spare TYPE)"),
     ("drop_table", "55006", r"^CALL drop_table"),
     ("TABLESAMPLE", "0A000", r"(?i) tablesample "),
 ]

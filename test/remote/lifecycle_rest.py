@@ -39,6 +39,13 @@ class RestCatalog(Lifecycle, Entries, Outcomes, harness.LakeTest):
         self.db.run(BOTH)
         self.assertEqual((self.ids("t"), self.ids("u")), ([1, 1, 1], [2, 2]))
 
+    def test_concurrent_schema_change(self):
+        schema = self.request("t")["schemas"][0]
+        schema["fields"].append({"id": 3, "name": "theirs", "type": "int", "required": False})
+        # The current schema stays the same, but field id 3 is taken.
+        self.before_commit(lambda: self.request("t", {"action": "add-schema", "schema": schema}))
+        self.assertFails("ALTER TABLE t ADD ours int", "40001")
+
     def test_multi_table_outcomes(self):
         self.create_table("u")
         self.inject_commit("status", status=403)

@@ -268,6 +268,14 @@ class Outcomes:
             handler.respond(*handler.forward())
         self.inject_commit(fault)
 
+    def test_schema_change_outcomes(self):
+        self.interrupt("ALTER TABLE t ADD a int", applied=True)
+        self.assertEqual(self.resolve(), ["committed"])
+        self.assertEqual(self.db.run("SELECT action FROM lake.sync_schema('t')"), [("add",)])
+        self.interrupt("ALTER TABLE t ADD b int", applied=False)
+        self.db.run("ALTER TABLE t ADD same_ids int")
+        self.assertNotIn("committed", self.resolve())
+
     def test_lost_request(self):
         self.insert(1)
         self.db.run("TRUNCATE t")

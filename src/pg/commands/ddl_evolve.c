@@ -1,7 +1,7 @@
 /*
  * Applying a DDL command to the lake table of a foreign table.
  *
- * A command adds up to three steps to the transaction's chain of commits: the new
+ * A command adds several steps to the transaction's chain of commits: the new
  * definition, in which new fields are optional; the values of new columns; and,
  * once the rows have been checked, a schema in which NOT NULL columns are
  * required.  All steps read the same version of the table.
@@ -20,6 +20,7 @@
 #include "pg/commands/ddl_bind.h"
 #include "pg/commands/ddl_evolve.h"
 #include "pg/commands/ddl_schema.h"
+#include "pg/maintenance/rewrite_files.h"
 #include "pg/pending/conflict_error.h"
 #include "pg/transaction/lock.h"
 #include "pg/transaction/metadata_change.h"
@@ -192,18 +193,28 @@ has_other_branches(const LakeTable *table)
 	return false;
 }
 
-/* Might a data file still hold nulls of the field, in rows that are deleted? */
-static bool
-has_deleted_nulls(const TableChange *change, const LakeField *field)
+/*
+ * Readers reject a file that lacks values of a required field, even if those
+ * rows are deleted.  Rewrite the files for which that cannot be ruled out.
+ */
+static void
+remove_deleted_nulls(const TableChange *change, const LakeField *field)
 {
 	LakeArena  *arena = lake_current_arena();
 	LakeRelation *relation = begin_step(change);
-	const Predicate *filter = value_form(field->type) == VALUE_NONE ? NULL :
-		predicate_normalize(arena, predicate_leaf(arena, PREDICATE_IS_NULL, field, NULL, 0));
+	RewriteOptions options = rewrite_files_defaults(relation, REWRITE_DATA);
 
+	options.min_bytes = 0;
+	options.max_bytes = PG_INT64_MAX;
+	options.delete_file_threshold = 1;
+	options.is_incremental = true;
+	options.max_replan_bytes = 0;
+	if (value_form(field->type) != VALUE_NONE)
+		options.filter = predicate_normalize(arena, predicate_leaf(arena, PREDICATE_IS_NULL,
+																   field, NULL, 0));
+	if (rewrite_files_plan(relation, &options)->group_count > 0)
+		(void) rewrite_files(relation, &options);
 	PopActiveSnapshot();
-	return relation->table->format->plan(arena, relation->table, relation->store,
-										 relation->snapshot, filter)->delete_files > 0;
 }
 
 void
@@ -230,8 +241,7 @@ ddl_require_fields(const TableChange *change)
 					errdetail("Other branches may contain null values."));
 			continue;
 		}
-		if (has_deleted_nulls(change, column->field))
-			continue;
+		remove_deleted_nulls(change, column->field);
 		schema->fields[index].required = true;
 		evolution.schema = schema;
 	}

@@ -1,0 +1,52 @@
+# Schema changes race with commits through another foreign table.
+
+setup
+{
+	CREATE EXTENSION lakefdw;
+	SELECT create_lake_server();
+	SELECT create_lake_table('t');
+	ALTER TABLE t OPTIONS (schema_changes 'lake');
+	CREATE FOREIGN TABLE other () SERVER lake OPTIONS (namespace 'db', table 't', schema_changes 'lake');
+	INSERT INTO t VALUES (1, 'a', 1);
+}
+
+teardown
+{
+	DROP SERVER lake CASCADE;
+	DROP EXTENSION lakefdw;
+}
+
+session s1
+setup			{ BEGIN; }
+step s1_rr		{ SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SELECT 1; }
+step s1_insert	{ INSERT INTO t VALUES (3, 'c', 3); }
+step s1_add		{ ALTER TABLE t ADD c int; INSERT INTO t VALUES (4, 'd', 4, 4); }
+step s1_default	{ ALTER TABLE t ADD c int DEFAULT 7; }
+step s1_require	{ ALTER TABLE t ALTER val SET NOT NULL; }
+step s1_read	{ TABLE t ORDER BY 1; }
+step s1_commit	{ COMMIT; }
+
+session s2
+step s2_insert	{ INSERT INTO other VALUES (2, 'b', NULL); }
+step s2_add		{ ALTER TABLE other ADD c int; }
+step s2_spec	{ SELECT lake.add_partition_field('other', 'grp'); }
+step s2_default	{ ALTER TABLE t ADD d int DEFAULT 8; }
+
+# Rows do not conflict with a new optional column, at commit or in a rebase.
+permutation s1_insert s1_add s2_insert s1_commit s1_read
+permutation s1_insert s1_add s2_insert s1_read s1_commit
+
+# They conflict with a change that had to see all rows.
+permutation s1_default s2_insert s1_commit
+permutation s1_require s2_insert s1_commit
+
+# Definitions always conflict, even if they are equal.
+permutation s1_add s2_add s1_commit
+permutation s1_add s2_spec s1_read s1_commit
+permutation s1_rr s2_add s1_add s1_commit
+
+# ALTER sees the commit that it has waited for.
+permutation s1_add s2_default s1_commit s1_read
+
+# An older snapshot cannot show the new column.
+permutation s1_rr s2_default s1_read s1_commit
