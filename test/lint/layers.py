@@ -40,7 +40,6 @@ LAYERS = """
     pg/maintenance
     pg/executor/scan pg/executor/modify | pg/planner
     pg/commands
-    pg/maintenance
     pg/functions
     pg/functions/inspect | pg/functions/manage
     pg

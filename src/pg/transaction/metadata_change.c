@@ -75,8 +75,12 @@ definition_change_add(const LakeRelation *relation, const TableEvolution *evolut
 	(void) pending_end_log(table, relation, options, NULL);
 }
 
-void
-definition_admit_snapshot(const LakeRelation *relation, int64 snapshot_id)
+/*
+ * Branches are read with the current schema.  When one receives the files of an
+ * old snapshot, columns that were not required then must become optional again.
+ */
+static void
+admit_snapshot(const LakeRelation *relation, int64 snapshot_id)
 {
 	const LakeRelation *head = pending_find(relation)->relation;
 	const LakeSelector selector = {.kind = LAKE_SELECT_SNAPSHOT, .snapshot_id = snapshot_id};
@@ -183,7 +187,7 @@ history_change_add(const LakeRelation *relation, const HistoryChange *change)
 		check_restored_files(relation, result);
 		if (!change->is_tag && change->snapshot_id != -1 &&
 			(current == NULL || current->id != change->snapshot_id))
-			definition_admit_snapshot(relation, change->snapshot_id);
+			admit_snapshot(relation, change->snapshot_id);
 	}
 	return result;
 }

@@ -49,11 +49,4 @@ extern void property_change_add(const LakeRelation *relation, int count,
 extern void definition_change_add(const LakeRelation *relation,
 								  const TableEvolution *evolution);
 
-/*
- * Call this after bringing the files of an old snapshot back to a branch.
- * Branches are read with the current schema, so columns that were not required
- * in that snapshot become optional again, with a notice.
- */
-extern void definition_admit_snapshot(const LakeRelation *relation, int64 snapshot_id);
-
 #endif							/* LAKE_METADATA_CHANGE_H */

@@ -345,7 +345,7 @@ restore_rows(Revert *revert, PendingTable *table)
 			for (int i = 0; i < count; i++)
 			{
 				columns[i] = task_reader_column(reader, i);
-				check_not_null(revert, revert->fields[i], columns[i], &batch);
+				check_not_null(revert, &pending_row_schema(table)->fields[i], columns[i], &batch);
 			}
 			unassigned.count = batch.row_count;
 			pending_write_vectors(table, columns, batch.selection, batch.selected_count);
@@ -406,7 +406,7 @@ static void
 begin_revert(Revert *revert, PendingTable *table, const LakeSnapshot *parent)
 {
 	const LakeRelation *relation = revert->relation;
-	const LakeSchema *schema = pending_row_schema(table);
+	LakeSchema *schema = lake_schema_copy(revert->arena, pending_row_schema(table));
 	BytesMap	unused;
 
 	index_files(revert, revert->snapshot, &unused);
@@ -418,7 +418,11 @@ begin_revert(Revert *revert, PendingTable *table, const LakeSnapshot *parent)
 	revert->column_count = table->write->schema->field_count;
 	revert->fields = palloc((schema->field_count + 1) * sizeof *revert->fields);
 	for (int i = 0; i < schema->field_count; i++)
+	{
+		/* Old files may predate a required column; see check_not_null(). */
+		schema->fields[i].required = false;
 		revert->fields[i] = &schema->fields[i];
+	}
 	revert->keeps_ids = table->write->row_lineage;
 	for (int i = 0; i < revert->changes->file_count; i++)
 		revert->keeps_ids &= revert->changes->files[i].task->first_row_id >= 0;
