@@ -293,6 +293,40 @@ start_gcs()
 	await gcs http --fail "$GCS_ENDPOINT/storage/v1/b/$GCS_BUCKET"
 }
 
+unpack_trino()
+{
+	from_maven "io.trino:trino-server-core:$1:tar.gz" "io.trino:trino-iceberg:$1:zip"
+	tar -xzf ./*.tar.gz --strip-components 1
+	rm -rf plugin
+	python3 -m zipfile --extract ./*.zip plugin
+	rm ./*.tar.gz ./*.zip
+}
+
+install_trino()
+{
+	find_jdk 24
+	provide trino unpack_trino 476
+}
+
+# The caller defines Trino's catalogs in DIR/etc/catalog.
+start_trino()
+{
+	publish TRINO_URI="http://127.0.0.1:$port"
+	cat >trino.properties <<-EOF
+		node.environment=test
+		node.bind-ip=127.0.0.1
+		node.internal-address=127.0.0.1
+		http-server.http.port=$port
+		discovery.uri=$TRINO_URI
+		plugin.dir=$prefix/plugin
+	EOF
+	ulimit -n hard
+	launch trino "$java" "${JAVA_FLAGS[@]}" -Xmx2g -Djava.io.tmpdir="$PWD" \
+		-Dconfig=trino.properties -Djdk.attach.allowAttachSelf=true \
+		--add-modules=jdk.incubator.vector -cp "$prefix/lib/*" io.trino.server.TrinoServer
+	await trino grep 'SERVER STARTED' trino.log
+}
+
 # The subshell keeps one server's environment from the next.
 start()
 (

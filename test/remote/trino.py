@@ -1,0 +1,101 @@
+"""Shares tables with Trino, configured as doc/other-engines.md shows.
+
+Servers: minio
+"""
+
+import json
+import os
+import pathlib
+import re
+import subprocess
+import tempfile
+import unittest
+import urllib.request
+
+import harness
+
+SERVERS = "test/servers/servers.sh"
+
+
+def write_catalogs(directory):
+    """Define the catalogs "files" and "objects" from the manual's settings."""
+    manual = pathlib.Path("doc/other-engines.md").read_text("utf-8")
+    common, local, s3 = re.findall(r"```\n((?:connector|iceberg)\..*?)```", manual, re.DOTALL)
+    directory.mkdir(parents=True)
+    for name, storage in ("files", local), ("objects", s3):
+        text = common + storage
+        for example, actual in {
+                "dbhost:5432/mydb": f"127.0.0.1:{os.environ['PGPORT']}/postgres",
+                "user=engine": "user=postgres",
+                "/srv/lake": os.environ["LAKE_WORK"],
+                "s3://bucket/lake": f"s3://{os.environ['S3_BUCKET']}/trino",
+                "https://s3.example.com": os.environ["S3_ENDPOINT"],
+                "access-key=...": "access-key=" + os.environ["S3_ACCESS_KEY_ID"],
+                "secret-key=...": "secret-key=" + os.environ["S3_SECRET_ACCESS_KEY"]}.items():
+            text = text.replace(example, actual)
+        (directory / f"{name}.properties").write_text(text)
+
+
+class Trino(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        harness.use_private_cluster(tcp=True)
+        cls.db = harness.Session()
+        options = harness.server_options("hosted", "trino") | {"catalog_name": "lake"}
+        cls.db.run(harness.server_sql("objects", options))
+        cls.db.run("CREATE SERVER files FOREIGN DATA WRAPPER lakefdw "
+                   f"OPTIONS (warehouse 'file://{os.environ['LAKE_WORK']}', catalog_name 'lake')")
+        os.chown(os.environ["LAKE_WORK"], -1, os.stat(cls.db.value("SHOW data_directory")).st_gid)
+        os.chmod(os.environ["LAKE_WORK"], 0o2775)
+
+        home = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        write_catalogs(home / "etc/catalog")
+        cls.addClassCleanup(subprocess.run, [SERVERS, "stop", home])
+        subprocess.run([SERVERS, "start", home, "trino"], check=True, umask=0o002)
+        cls.uri = (home / "env").read_text().split("=")[1].strip()
+
+    def trino(self, sql):
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        request = urllib.request.Request(f"{self.uri}/v1/statement", sql.encode(),
+                                         {"X-Trino-User": "test"})
+        rows = []
+        while request:
+            with opener.open(request) as response:
+                page = json.load(response)
+            if "error" in page:
+                self.fail(f"{sql}: {page['error']['message']}")
+            rows += map(tuple, page.get("data", []))
+            request = page.get("nextUri")
+        return rows
+
+    def take_turns(self, catalog):
+        name = harness.unique_name()
+        table = f"{catalog}.{name}.{name}"
+
+        def expect(*rows):
+            self.assertCountEqual(self.db.run(f"TABLE {name}"), rows)
+            self.assertCountEqual(self.trino(f"TABLE {table}"), rows)
+
+        self.trino(f"CREATE SCHEMA {catalog}.{name}")
+        self.trino(f"CREATE TABLE {table} (id, v) WITH (partitioning = ARRAY['v']) "
+                   "AS VALUES (1, 'a'), (2, 'a'), (3, 'b')")
+        self.trino(f"DELETE FROM {table} WHERE id = 1")
+        self.db.run(f"IMPORT FOREIGN SCHEMA {name} FROM SERVER {catalog} INTO public")
+        expect((2, "a"), (3, "b"))
+        saved = self.db.value(f"SELECT snapshot_id FROM lake.refs('{name}')")
+        self.db.run(f"UPDATE {name} SET v = 'c' WHERE id = 2; INSERT INTO {name} VALUES (4, 'b')")
+        self.trino(f"UPDATE {table} SET id = 5 WHERE id = 4")
+        self.trino(f"ALTER TABLE {table} EXECUTE optimize")
+        expect((2, "c"), (3, "b"), (5, "b"))
+        self.db.run(f"SELECT lake.rollback_to_snapshot('{name}', {saved})")
+        expect((2, "a"), (3, "b"))
+
+    def test_local_files(self):
+        self.take_turns("files")
+
+    def test_s3(self):
+        self.take_turns("objects")
+
+
+if __name__ == "__main__":
+    harness.main()
