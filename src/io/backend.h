@@ -18,6 +18,9 @@
 
 struct UncommittedFiles;
 
+/* The most bytes of a file that open_start fetches */
+#define LAKE_OPEN_AHEAD_SIZE ((size_t) 256 << 10)
+
 /* Implementations embed this and the two file structs as their first member. */
 typedef struct StoreBackend
 {
@@ -145,6 +148,15 @@ typedef struct ObjectStoreOps
 	 */
 	InputFile  *(*open) (StoreBackend *backend, LakeArena *arena,
 						 const char *path, int64_t size);
+
+	/*
+	 * Optional: start opening a file of unknown size in the background, and
+	 * return a handle or NULL.  Resetting arena cancels the request.
+	 * open_wait can be called repeatedly.  It returns the file in its own
+	 * arena, or NULL if open must decide, and throws the request's error.
+	 */
+	void	   *(*open_start) (StoreBackend *backend, LakeArena *arena, const char *path);
+	InputFile  *(*open_wait) (void *opening, LakeArena *arena);
 
 	/* Fill one range.  Ranges are never empty and lie within their file. */
 	void		(*read) (const ReadRange *range);

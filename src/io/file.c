@@ -76,8 +76,7 @@ find_file(ObjectStore *store, LakeArena *arena, const char *location,
 		size = LAKE_SIZE_UNKNOWN;
 	for (int i = 0; i < resolved.candidates.count; i++)
 	{
-		InputFile  *file = backend->ops->open(backend, arena,
-											  resolved.candidates.paths[i], size);
+		InputFile  *file = prefetch_open(backend, arena, resolved.candidates.paths[i], size);
 
 		if (file == NULL)
 			continue;
@@ -103,6 +102,19 @@ lake_file_open_ahead(ObjectStore *store, LakeArena *arena, const char *location,
 		resolved.backend->ops->read_start == NULL)
 		return NULL;
 	return find_file(store, arena, location, size);
+}
+
+void
+lake_file_find_ahead(ObjectStore *store, LakeArena *arena, const char *location)
+{
+	ResolvedFile resolved;
+
+	/* Leave the error for a forbidden location to its reader. */
+	if (!lake_store_allows(store, arena, lake_store_canonical(store, arena, location)))
+		return;
+	resolved = resolve_file(store, arena, location);
+	if (!resolved.is_uncommitted)
+		prefetch_start_open(resolved.backend, arena, resolved.candidates.paths[0]);
 }
 
 InputFile *

@@ -27,6 +27,12 @@ extern InputFile *lake_file_open_sized(ObjectStore *store, LakeArena *arena,
 									   const char *what);
 
 /*
+ * Start the request that lake_file_find() would make for a remote file.  Until
+ * arena is reset, opening the file uses its response.
+ */
+extern void lake_file_find_ahead(ObjectStore *store, LakeArena *arena, const char *location);
+
+/*
  * Like lake_file_open_sized(), but for prefetch_start().  Returns NULL if the
  * file cannot be read in the background, or opening it would need a request.
  */

@@ -52,7 +52,9 @@ file_window_add(FileWindow *window, const char *location, int64_t size)
 {
 	WindowFile	file = {location, size, (size_t) (size < FILE_BYTES ? size : FILE_BYTES), NULL};
 
-	if (window != NULL && size > 0)
+	if (size <= 0)
+		file.len = LAKE_OPEN_AHEAD_SIZE;
+	if (window != NULL)
 		buffer_append(&window->files, &file, sizeof file);
 }
 
@@ -62,12 +64,17 @@ start_file(FileWindow *window, WindowFile *file)
 	ReadRange	range = {.len = file->len};
 
 	file->arena = lake_arena_create(window->arena, "lake prefetched file");
+	window->bytes += file->len;
+	window->started++;
+	if (file->size <= 0)
+	{
+		lake_file_find_ahead(window->store, file->arena, file->location);
+		return;
+	}
 	range.file = lake_file_open_ahead(window->store, file->arena, file->location,
 									  file->size);
 	if (range.file != NULL)
 		prefetch_start(file->arena, &range, 1);
-	window->bytes += file->len;
-	window->started++;
 }
 
 void
@@ -87,10 +94,12 @@ file_window_advance(FileWindow *window, const char *location)
 		lake_arena_destroy(files[window->reached - 1].arena);
 		window->bytes -= files[window->reached - 1].len;
 	}
-	while (window->started < count && window->bytes < WINDOW_BYTES &&
-		   window->started - window->reached < WINDOW_FILES)
-		start_file(window, &files[window->started]);
+
+	/* Advance first, since the caller may continue after an error. */
 	window->reached++;
+	while (window->started < count && window->bytes < WINDOW_BYTES &&
+		   window->started + 1 < window->reached + WINDOW_FILES)
+		start_file(window, &files[window->started]);
 }
 
 void

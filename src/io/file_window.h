@@ -20,7 +20,10 @@ typedef struct FileWindow FileWindow;
 extern FileWindow *file_window_create(LakeArena *arena, ObjectStore *store,
 									  const char *sample);
 
-/* Append a file, unless its size in bytes is unknown.  location is borrowed. */
+/*
+ * Append a file of size bytes.  Pass LAKE_SIZE_UNKNOWN for one that will be
+ * opened without a size, or with lake_file_find().  location is borrowed.
+ */
 extern void file_window_add(FileWindow *window, const char *location, int64_t size);
 
 /*

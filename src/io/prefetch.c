@@ -19,6 +19,7 @@ typedef struct Prefetch
 	ReadRange  *ranges;
 	bool	   *is_filled;		/* per range */
 	void	   *batch;			/* the backend's handle */
+	void	   *opening;		/* or that of open_start; location is a path */
 } Prefetch;
 
 static void
@@ -153,6 +154,37 @@ prefetch_start(LakeArena *arena, const ReadRange *ranges, int count)
 	prefetch->batch = backend->ops->read_start(backend, arena, prefetch->ranges,
 											   prefetch->count);
 	link_prefetch(backend->store, prefetch);
+}
+
+void
+prefetch_start_open(StoreBackend *backend, LakeArena *arena, const char *path)
+{
+	Prefetch   *prefetch;
+
+	if (backend->ops->open_start == NULL)
+		return;
+	prefetch = create_prefetch(arena);
+	prefetch->location = path;
+	prefetch->opening = backend->ops->open_start(backend, arena, path);
+	link_prefetch(backend->store, prefetch);
+}
+
+InputFile *
+prefetch_open(StoreBackend *backend, LakeArena *arena, const char *path, int64_t size)
+{
+	Prefetch   *head = backend->store->prefetches;
+
+	for (Prefetch *at = head == NULL ? NULL : head->next; at != head; at = at->next)
+	{
+		InputFile  *file;
+
+		if (at->opening == NULL || strcmp(at->location, path) != 0)
+			continue;
+		file = backend->ops->open_wait(at->opening, arena);
+		if (file != NULL && (size == LAKE_SIZE_UNKNOWN || file->size == (uint64_t) size))
+			return file;
+	}
+	return backend->ops->open(backend, arena, path, size);
 }
 
 void

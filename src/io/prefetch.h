@@ -18,6 +18,16 @@
  */
 extern void prefetch_start(LakeArena *arena, const ReadRange *ranges, int count);
 
+/*
+ * Start opening a file of unknown size, if its backend has open_start.  path
+ * must stay valid until arena is reset, which drops the prefetch.
+ */
+extern void prefetch_start_open(StoreBackend *backend, LakeArena *arena, const char *path);
+
+/* Like the backend's open, but use the result of prefetch_start_open() if any. */
+extern InputFile *prefetch_open(StoreBackend *backend, LakeArena *arena, const char *path,
+								int64_t size);
+
 /* Return how many bytes at the start of a range have been prefetched. */
 extern size_t prefetch_covered(const ReadRange *range);
 

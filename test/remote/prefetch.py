@@ -72,6 +72,21 @@ class Prefetch(harness.LakeTest):
         self.assertEqual(session.value("SELECT sum(id) FROM t"), 15)
         self.assertEqual([rule.hits for rule in rules], [6, 5])
 
+    def test_cleanup_requests_overlap(self):
+        self.create_table()
+        for i in range(6):
+            self.db.run(f"INSERT INTO t VALUES ({i}, 1)")
+        self.db.run("TRUNCATE t")
+        # Expiration first reads the list of the snapshot that remains.
+        for call, skip in ("remove_orphan_files('t')", 0), ("expire_snapshots('t', now(), 1)", 1):
+            self.s3.clear()
+            rules = [self.require_overlap(r"GET .*snap-.*avro", 6, skip),
+                     self.require_overlap(r"GET .*-m\d+\.avro", 4, 2 * skip)]
+            self.connect().run(f"SET statement_timeout = '25s'; SELECT lake.{call}")
+            self.assertEqual([rule.hits for rule in rules], [6, 4])
+            reads = [entry.request for entry in self.s3.log if ".avro" in entry.request]
+            self.assertCountEqual(reads, set(reads))
+
     def test_deletes_rescans_and_workers(self):
         for version in (2, 3):
             self.load(version)

@@ -22,6 +22,7 @@
 #include "iceberg/maintenance/expired_files.h"
 #include "iceberg/manifest/avro_field.h"
 #include "iceberg/manifest/manifest_entries.h"
+#include "iceberg/manifest/manifest_list.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_directories.h"
@@ -53,7 +54,8 @@ struct ExpiredFiles
 	/* progress of expired_files_read() */
 	size_t		next_snapshot;
 	size_t		next_manifest;
-	LakeBuffer	manifests;		/* of Candidate *, from the last list read */
+	LakeBuffer	manifests;		/* of Candidate *, from the expired lists */
+	FileWindow *window;			/* those lists, followed by the manifests */
 
 	/* comparable paths of retained lists, manifests and statistics files */
 	BytesMap	needed;
@@ -248,27 +250,49 @@ visit_manifests(ExpiredFiles *search, const LakeTable *table,
 	return avro != NULL;
 }
 
-/*
- * Records the manifests of the retained snapshots, skipping lists that have
- * been read before. If is_expired is NULL, all snapshots are retained.
- */
-static void
-retain_snapshots(ExpiredFiles *search, const LakeTable *table,
-				 const SnapshotIndex *index, const bool *is_expired)
+/* The snapshot must be an element of search->snapshots. */
+static bool
+will_expire(void *arg, const SnapshotInfo *snapshot)
 {
+	const ExpiredFiles *search = arg;
+
+	return search->is_expired[snapshot - search->snapshots->snapshots];
+}
+
+static bool
+will_remain(void *search, const SnapshotInfo *snapshot)
+{
+	return !will_expire(search, snapshot);
+}
+
+static bool
+is_unread(void *search, const SnapshotInfo *snapshot)
+{
+	return snapshot->manifest_list == NULL || !is_retained(search, snapshot->manifest_list);
+}
+
+/* Records the manifests of the snapshots for which is_wanted returns true. */
+static void
+retain_snapshots(ExpiredFiles *search, const LakeTable *table, const SnapshotIndex *index,
+				 bool (*is_wanted) (void *search, const SnapshotInfo *snapshot))
+{
+	FileWindow *window = manifest_list_window(search->arena, search->store, index,
+											  is_wanted, search);
+
 	for (size_t i = 0; i < index->count; i++)
 	{
 		const SnapshotInfo *snapshot = &index->snapshots[i];
 
 		lake_check_interrupts();
-		if ((is_expired != NULL && is_expired[i]) ||
-			(snapshot->manifest_list != NULL &&
-			 is_retained(search, snapshot->manifest_list)))
+		if (snapshot->manifest_list != NULL)
+			file_window_advance(window, snapshot->manifest_list);
+		if (!is_wanted(search, snapshot) || !is_unread(search, snapshot))
 			continue;
 		/* Record the list only after it has been read completely. */
 		if (visit_manifests(search, table, snapshot, false, retain_manifest))
 			(void) retain(search, snapshot->manifest_list);
 	}
+	file_window_destroy(window);
 }
 
 /* ---- manifests ---- */
@@ -377,7 +401,8 @@ expired_files_create(LakeArena *arena, ObjectStore *store, const LakeTable *tabl
 			search->is_expired[snapshot - search->snapshots->snapshots] =
 				true;
 	}
-	retain_snapshots(search, table, search->snapshots, search->is_expired);
+	retain_snapshots(search, table, search->snapshots, will_remain);
+	search->window = manifest_list_window(arena, store, search->snapshots, will_expire, search);
 	add_statistics(search);
 	return search;
 }
@@ -388,8 +413,10 @@ queue_manifest(ExpiredFiles *search, const char *path)
 {
 	Candidate  *manifest = add_candidate(search, EXPIRED_MANIFEST, path);
 
-	if (manifest != NULL)
-		buffer_append(&search->manifests, &manifest, sizeof manifest);
+	if (manifest == NULL)
+		return;
+	buffer_append(&search->manifests, &manifest, sizeof manifest);
+	file_window_add(search->window, manifest->file.path, LAKE_SIZE_UNKNOWN);
 }
 
 /* Reads the next expired snapshot's list. Returns false at the end. */
@@ -403,8 +430,8 @@ read_next_list(ExpiredFiles *search)
 
 		if (!search->is_expired[i])
 			continue;
-		search->next_manifest = 0;
-		search->manifests.len = 0;
+		if (snapshot->manifest_list != NULL)
+			file_window_advance(search->window, snapshot->manifest_list);
 		if (visit_manifests(search, search->table, snapshot, true,
 							queue_manifest))
 			add_file(search, EXPIRED_MANIFEST_LIST, snapshot->manifest_list);
@@ -421,9 +448,16 @@ expired_files_read(ExpiredFiles *search)
 	Candidate  *manifest;
 
 	lake_check_interrupts();
+	if (read_next_list(search))
+		return true;
 	if (search->next_manifest == search->manifests.len / sizeof *manifests)
-		return read_next_list(search);
+	{
+		file_window_destroy(search->window);
+		search->window = NULL;
+		return false;
+	}
 	manifest = manifests[search->next_manifest++];
+	file_window_advance(search->window, manifest->file.path);
 	if (read_manifest(search, manifest->file.path, true))
 		mark_deletable(search, manifest);
 	return true;
@@ -446,7 +480,7 @@ retain_newer(ExpiredFiles *search, const LakeTable *newer)
 		iceberg_statistics_files(search->arena, newer, &count);
 
 	retain_snapshots(search, newer,
-					 iceberg_index_snapshots(search->arena, newer), NULL);
+					 iceberg_index_snapshots(search->arena, newer), is_unread);
 	for (size_t i = 0; i < count; i++)
 		keep_file(search, files[i].path);
 }
@@ -454,18 +488,25 @@ retain_newer(ExpiredFiles *search, const LakeTable *newer)
 void
 expired_files_recheck(ExpiredFiles *search, const LakeTable *newer)
 {
+	const char *const *manifests;
+	FileWindow *window;
+	size_t		count;
+
 	if (newer != NULL)
 		retain_newer(search, newer);
-	while (search->unread.len > 0 && has_content_files(search))
+	manifests = (const void *) search->unread.data;
+	count = search->unread.len / sizeof *manifests;
+	window = count < 2 ? NULL : file_window_create(search->arena, search->store, manifests[0]);
+	for (size_t i = count; i-- > 0;)
+		file_window_add(window, manifests[i], LAKE_SIZE_UNKNOWN);
+	while (count-- > 0 && has_content_files(search))
 	{
-		size_t		last = search->unread.len - sizeof(char *);
-		const char *manifest;
-
 		lake_check_interrupts();
-		memcpy(&manifest, search->unread.data + last, sizeof manifest);
-		(void) read_manifest(search, manifest, false);
-		search->unread.len = last;
+		file_window_advance(window, manifests[count]);
+		(void) read_manifest(search, manifests[count], false);
+		search->unread.len -= sizeof *manifests;
 	}
+	file_window_destroy(window);
 }
 
 size_t

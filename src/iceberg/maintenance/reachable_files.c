@@ -6,6 +6,7 @@
  */
 #include <string.h>
 
+#include "base/bytes.h"
 #include "base/hash.h"
 #include "compute/transform.h"
 #include "iceberg/maintenance/reachable_files.h"
@@ -47,6 +48,7 @@ typedef struct VisitState
 	FileVisitor visit;
 	void	   *arg;
 	SeenFiles	seen;
+	LakeBuffer	unread;			/* of ManifestFile, in an arena of its own */
 	size_t		missing;
 } VisitState;
 
@@ -148,16 +150,39 @@ visit_manifests(VisitState *state, LakeArena *scratch,
 
 	for (size_t i = 0; i < count; i++)
 	{
-		LakeArena  *arena;
+		ManifestFile manifest = manifests[i];
 
-		if (!visit(state, TABLE_FILE_MANIFEST, manifests[i].path) ||
-			!state->with_contents)
+		if (!visit(state, TABLE_FILE_MANIFEST, manifest.path) || !state->with_contents)
 			continue;
-		arena = lake_arena_create(scratch, "lake table manifest");
-		if (check_exists(state, arena, manifests[i].path))
-			visit_contents(state, arena, &manifests[i]);
-		lake_arena_destroy(arena);
+		/* The copy outlives the list. */
+		manifest.path = lake_strdup(state->unread.arena, manifest.path);
+		manifest.key_metadata = (LakeBytes) {NULL, 0};
+		manifest.summaries = NULL;
+		manifest.summary_count = 0;
+		buffer_append(&state->unread, &manifest, sizeof manifest);
 	}
+}
+
+/* Visits the contents of the manifests in state->unread, and empties it. */
+static void
+read_manifests(VisitState *state, LakeArena *scratch)
+{
+	LakeArena  *arena = state->unread.arena;
+	const ManifestFile *manifests = (const void *) state->unread.data;
+	size_t		count = state->unread.len / sizeof *manifests;
+	FileWindow *window = manifest_window_create(arena, state->store, manifests, count);
+
+	for (size_t i = 0; i < count; i++)
+		file_window_add(window, manifests[i].path, LAKE_SIZE_UNKNOWN);
+	for (size_t i = 0; i < count; i++)
+	{
+		file_window_advance(window, manifests[i].path);
+		if (check_exists(state, scratch, manifests[i].path))
+			visit_contents(state, scratch, &manifests[i]);
+		lake_arena_reset(scratch);
+	}
+	lake_arena_reset(arena);
+	buffer_init(&state->unread, arena);
 }
 
 static void
@@ -175,6 +200,28 @@ visit_snapshot(VisitState *state, LakeArena *scratch,
 	else if (visit(state, TABLE_FILE_MANIFEST_LIST, info->manifest_list) &&
 			 check_exists(state, scratch, info->manifest_list))
 		visit_manifests(state, scratch, &snapshot.snapshot);
+}
+
+/*
+ * A list usually adds only one manifest.  To fetch remote manifests
+ * concurrently, we therefore read all lists first.
+ */
+static void
+visit_snapshots(VisitState *state, LakeArena *scratch)
+{
+	const SnapshotIndex *index = iceberg_index_snapshots(state->arena, state->table);
+	FileWindow *window = manifest_list_window(state->arena, state->store, index, NULL, NULL);
+
+	buffer_init(&state->unread, lake_arena_create(state->arena, "lake unread manifests"));
+	for (size_t i = 0; i < index->count; i++)
+	{
+		if (index->snapshots[i].manifest_list != NULL)
+			file_window_advance(window, index->snapshots[i].manifest_list);
+		visit_snapshot(state, scratch, &index->snapshots[i]);
+		lake_arena_reset(scratch);
+		if (window == NULL || i + 1 == index->count)
+			read_manifests(state, scratch);
+	}
 }
 
 static void
@@ -215,14 +262,8 @@ iceberg_visit_files(LakeArena *arena, ObjectStore *store, const LakeTable *table
 		.arg = arg
 	};
 	LakeArena  *scratch = lake_arena_create(state.arena, "lake snapshot files");
-	SnapshotIterator *snapshots = iceberg_snapshot_iterator(state.arena, table);
-	const SnapshotInfo *info;
 
-	while ((info = snapshot_iterator_next(snapshots, scratch)) != NULL)
-	{
-		visit_snapshot(&state, scratch, info);
-		lake_arena_reset(scratch);
-	}
+	visit_snapshots(&state, scratch);
 	visit_statistics(&state, scratch);
 	visit_metadata(&state, scratch);
 	lake_arena_destroy(state.arena);

@@ -393,3 +393,22 @@ manifest_window_create(LakeArena *arena, ObjectStore *store,
 {
 	return count < 2 ? NULL : file_window_create(arena, store, manifests[0].path);
 }
+
+FileWindow *
+manifest_list_window(LakeArena *arena, ObjectStore *store, const SnapshotIndex *index,
+					 bool (*is_wanted) (void *arg, const SnapshotInfo *snapshot), void *arg)
+{
+	FileWindow *window = NULL;
+
+	for (size_t i = 0; i < index->count; i++)
+	{
+		const char *list = index->snapshots[i].manifest_list;
+
+		if (list == NULL || (is_wanted != NULL && !is_wanted(arg, &index->snapshots[i])))
+			continue;
+		if (window == NULL && (window = file_window_create(arena, store, list)) == NULL)
+			break;
+		file_window_add(window, list, LAKE_SIZE_UNKNOWN);
+	}
+	return window;
+}

@@ -8,6 +8,7 @@
 #include "io/file_window.h"
 #include "io/store.h"
 #include "table/format.h"
+#include "table/history.h"
 
 /*
  * Compute a snapshot's totals for planner estimates, without opening any
@@ -70,5 +71,14 @@ extern const ManifestFile *manifest_list_read(LakeArena *arena,
  */
 extern FileWindow *manifest_window_create(LakeArena *arena, ObjectStore *store,
 										  const ManifestFile *manifests, size_t count);
+
+/*
+ * Create a window for prefetching the manifest lists of the snapshots for which
+ * is_wanted returns true, or of all if it is NULL.  The result can be NULL.
+ */
+extern FileWindow *manifest_list_window(LakeArena *arena, ObjectStore *store,
+										const SnapshotIndex *index,
+										bool (*is_wanted) (void *arg, const SnapshotInfo *snapshot),
+										void *arg);
 
 #endif							/* LAKE_MANIFEST_LIST_H */

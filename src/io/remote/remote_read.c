@@ -166,6 +166,26 @@ verify_response(RemoteCall *call, uint64_t offset, size_t len)
 	return status;
 }
 
+/* An empty object has no satisfiable range. */
+static bool
+is_empty_object(const HttpResponse *response)
+{
+	return response->status == HTTP_RANGE_NOT_SATISFIABLE ||
+		(response->status == 206 && response->body.len == 0);
+}
+
+static ObjectHead
+copy_head(LakeArena *arena, RemoteCall *call, size_t len)
+{
+	LakeBytes	body = call->response->body;
+	ObjectHead	head = {.status = verify_response(call, 0, len)};
+
+	head.status.path = lake_strdup(arena, call->path);
+	head.bytes.data = memcpy(lake_alloc_raw(arena, body.len + 1), body.data, body.len);
+	head.bytes.len = body.len;
+	return head;
+}
+
 bool
 remote_fetch_head(StoreBackend *backend, LakeArena *arena, const char *path,
 				  size_t len, ObjectHead *head)
@@ -174,22 +194,13 @@ remote_fetch_head(StoreBackend *backend, LakeArena *arena, const char *path,
 	RemoteCall *call = start_get(backend, scratch, path, 0, len, NULL);
 	bool		exists;
 
-	/* An empty object has no satisfiable range. */
 	(void) remote_call_wait(call);
-	if (call->response->status == HTTP_RANGE_NOT_SATISFIABLE ||
-		(call->response->status == 206 && call->response->body.len == 0))
+	if (is_empty_object(call->response))
 		call = start_get(backend, scratch, path, 0, 0, NULL);
 
 	exists = remote_call_wait(call) != REMOTE_ABSENT;
 	if (exists)
-	{
-		LakeBytes	body = call->response->body;
-
-		head->status = verify_response(call, 0, len);
-		head->status.path = lake_strdup(arena, path);
-		head->bytes.data = memcpy(lake_alloc_raw(arena, body.len + 1), body.data, body.len);
-		head->bytes.len = body.len;
-	}
+		*head = copy_head(arena, call, len);
 	lake_arena_destroy(scratch);
 	return exists;
 }
@@ -205,6 +216,26 @@ remote_input_create(LakeArena *arena, const char *path, const ObjectHead *head)
 	input->base.size = head->status.size;
 	input->base.version = input->seen_version = head->status.version;
 	return &input->base;
+}
+
+void *
+remote_open_start(StoreBackend *backend, LakeArena *arena, const char *path)
+{
+	if (!remote_key_is_valid(remote_key(backend, path)))
+		return NULL;
+	return start_get(backend, arena, path, 0, LAKE_OPEN_AHEAD_SIZE, NULL);
+}
+
+InputFile *
+remote_open_wait(void *opening, LakeArena *arena)
+{
+	RemoteCall *call = opening;
+	ObjectHead	head;
+
+	if (remote_call_wait(call) == REMOTE_ABSENT || is_empty_object(call->response))
+		return NULL;
+	head = copy_head(arena, call, LAKE_OPEN_AHEAD_SIZE);
+	return remote_input_create(arena, call->path, &head);
 }
 
 static bool

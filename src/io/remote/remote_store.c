@@ -261,6 +261,8 @@ remote_check_put(StoreBackend *backend, LakeArena *arena, const char *path, Lake
 const ObjectStoreOps remote_store_ops = {
 	.connect = remote_connect,
 	.open = remote_open,
+	.open_start = remote_open_start,
+	.open_wait = remote_open_wait,
 	.read = remote_read,
 	.read_start = remote_read_start,
 	.read_wait = remote_read_wait,
