@@ -291,20 +291,31 @@ DROP FUNCTION lakefdw_update_foreign_table(oid);
 -- Commits to external catalogs, and renaming tables
 --
 
-ALTER TABLE file_commits RENAME TO external_commits;
-ALTER TABLE external_commits
+ALTER TABLE file_commits RENAME TO commit_intents;
+ALTER TABLE commit_intents
   ADD namespace text,
   ADD table_uuid text,
   ADD evidence bytea,
   ADD is_remote boolean;
-COMMENT ON COLUMN external_commits.namespace IS
+COMMENT ON COLUMN commit_intents.namespace IS
   'the part of ident that is the namespace';
-COMMENT ON COLUMN external_commits.table_uuid IS
+COMMENT ON COLUMN commit_intents.table_uuid IS
   'UUID of the lake table';
-COMMENT ON COLUMN external_commits.evidence IS
+COMMENT ON COLUMN commit_intents.evidence IS
   'internal: how lake.resolve_commits() recognizes the commit';
-COMMENT ON COLUMN external_commits.is_remote IS
+COMMENT ON COLUMN commit_intents.is_remote IS
   'true if the commit was a network request, which can take effect late';
+
+COMMENT ON TABLE commit_intents IS
+  'internal: attempts to commit to external catalogs; see lake.external_commits';
+
+-- A row with an empty base_location retracts an attempt that was rejected.
+CREATE VIEW external_commits AS
+  SELECT * FROM commit_intents i
+  WHERE NOT EXISTS (SELECT FROM commit_intents r
+    WHERE r.xid = i.xid AND r.started_at = i.started_at AND r.base_location = '');
+COMMENT ON VIEW external_commits IS
+  'commits to external catalogs that lake.resolve_commits() has yet to settle';
 
 CREATE FUNCTION resolve_commits(server name = NULL, min_age interval = '1 hour')
   RETURNS TABLE (server_name name, ident text, xid xid8, snapshot_id bigint,

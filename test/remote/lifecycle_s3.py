@@ -352,11 +352,23 @@ class Outcomes:
         self.db.run(change)
         self.assertEqual(self.resolve("0"), [])
 
+    def test_rejection_leaks_no_toast(self):
+        toast = self.db.value("SELECT reltoastrelid::regclass FROM pg_class WHERE relname = 'commit_intents'")
+        for prune in self.resolve, lambda: self.insert(1):
+            self.inject_commit("status", status=403)
+            self.assertFails("SELECT lake.set_properties('t', jsonb_object_agg(md5(i::text), 'x')) "
+                             "FROM generate_series(1, 500) i", "28000|42501")
+            self.assertTrue(self.db.run(f"SELECT 1 FROM {toast}"))
+            prune()
+            self.assertEqual(self.db.run(f"SELECT 1 FROM {toast} UNION ALL SELECT 2 FROM lake.commit_intents "
+                                         f"WHERE server = '{self.name}'"), [])
+
     def test_rejection_leaves_nothing(self):
         before = self.objects()
         self.inject_commit("status", status=403)
         self.assertFails("INSERT INTO t VALUES (1, 0)", "28000|42501")
-        self.db.run("VACUUM FREEZE lake.external_commits")
+        self.db.run("VACUUM FREEZE lake.commit_intents")
+        self.assertEqual(self.db.run(f"SELECT 1 FROM lake.external_commits WHERE server = '{self.name}'"), [])
         self.assertEqual(self.resolve("0"), [])
         self.assertEqual(self.objects(), before)
 

@@ -1,17 +1,22 @@
 /*
- * Recording commits to external catalogs in lake.external_commits, so that they
+ * Recording commits to external catalogs in lake.commit_intents, so that they
  * can be found if the PostgreSQL transaction then fails.
  *
  * The row must remain if the transaction fails, and disappear if it commits.
  * So we insert it frozen, which makes it visible regardless of the outcome,
  * and then delete it in the ordinary, transactional way.
  *
- * As a consequence, a snapshot sees a row for every commit that is concurrent
+ * If the catalog rejects the commit, the row must not count even though its
+ * deletion rolls back.  We then append a retraction: a second frozen row with
+ * the same xid and started_at, and an empty base_location.  Readers, including
+ * the view lake.external_commits, skip such pairs, and a later attempt or
+ * transaction deletes them.
+ *
+ * A snapshot sees a row for every commit that is concurrent
  * with it.  SERIALIZABLE transactions rely on that (see external_reads.c).
  */
 #include "postgres.h"
 
-#include "access/generic_xlog.h"
 #include "access/heapam.h"
 #include "access/htup_details.h"
 #include "access/table.h"
@@ -22,7 +27,6 @@
 #include "catalog/indexing.h"
 #include "catalog/namespace.h"
 #include "common/hashfn.h"
-#include "storage/bufmgr.h"
 #include "storage/predicate.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -53,14 +57,17 @@ enum
 	COMMIT_COLUMNS
 };
 
+/* Has this session written a retraction since it last pruned the table? */
+static bool has_retracted = false;
+
 /* Until the extension is updated from 0.4.0, the table has its old name. */
 static Relation
 open_intents(LOCKMODE mode)
 {
 	Oid			schema = get_namespace_oid("lake", true);
-	bool		is_updated = OidIsValid(get_relname_relid("external_commits", schema));
+	bool		is_updated = OidIsValid(get_relname_relid("commit_intents", schema));
 
-	return extension_table_open(is_updated ? "external_commits" : "file_commits", mode);
+	return extension_table_open(is_updated ? "commit_intents" : "file_commits", mode);
 }
 
 /* Inserts the frozen row. */
@@ -77,8 +84,6 @@ add_row(Relation rel, CommitIntent *intent)
 	bool		nulls[COMMIT_COLUMNS] = {false};
 	HeapTuple	tuple;
 
-	intent->xid = GetTopFullTransactionId();
-	intent->started_at = GetCurrentTimestamp();
 	for (int i = 0; i < COMMIT_COLUMNS; i++)
 	{
 		if (texts[i] != NULL)
@@ -126,7 +131,7 @@ read_row(TupleTableSlot *slot)
 	dot = nulls[COMMIT_NAMESPACE] ? strrchr(ident, '.') :
 		ident + strnlen(ident, strlen(get_text(values, nulls, COMMIT_NAMESPACE)));
 	if (dot == NULL || *dot != '.')
-		elog(ERROR, "invalid table name in lake.external_commits");
+		elog(ERROR, "invalid table name in lake.commit_intents");
 	intent->server = pstrdup(NameStr(*DatumGetName(values[COMMIT_SERVER])));
 	intent->ident = (TableIdent) {pnstrdup(ident, dot - ident), dot + 1};
 	intent->table_uuid = get_text(values, nulls, COMMIT_TABLE_UUID);
@@ -143,7 +148,7 @@ read_row(TupleTableSlot *slot)
 }
 
 /*
- * The page of lake.external_commits, far beyond its end, whose predicate lock
+ * The page of lake.commit_intents, far beyond its end, whose predicate lock
  * stands for the table with this metadata file.  A collision causes a
  * needless retry.
  */
@@ -204,6 +209,52 @@ read_rows(Relation rel, Snapshot snapshot, bool concurrent)
 	return intents;
 }
 
+static bool
+is_retraction(const CommitIntent *row)
+{
+	return row->base_location[0] == '\0';
+}
+
+/* Returns the retraction of an intent or the reverse, or NULL. */
+static CommitIntent *
+find_partner(List *rows, const CommitIntent *row)
+{
+	ListCell   *cell;
+
+	foreach(cell, rows)
+	{
+		CommitIntent *other = lfirst(cell);
+
+		if (FullTransactionIdEquals(other->xid, row->xid) &&
+			other->started_at == row->started_at &&
+			is_retraction(other) != is_retraction(row))
+			return other;
+	}
+	return NULL;
+}
+
+/* Like read_rows(), but returns only intents that have not been retracted. */
+static List *
+read_intents(Relation rel, Snapshot snapshot, bool concurrent)
+{
+	List	   *rows = read_rows(rel, snapshot, concurrent);
+	List	   *retractions = NIL;
+	List	   *intents = NIL;
+	ListCell   *cell;
+
+	foreach(cell, rows)
+	{
+		if (is_retraction(lfirst(cell)))
+			retractions = lappend(retractions, lfirst(cell));
+	}
+	foreach(cell, rows)
+	{
+		if (!is_retraction(lfirst(cell)) && find_partner(retractions, lfirst(cell)) == NULL)
+			intents = lappend(intents, lfirst(cell));
+	}
+	return intents;
+}
+
 bool
 commit_intent_watch(const char *location, Snapshot snapshot)
 {
@@ -214,7 +265,7 @@ commit_intent_watch(const char *location, Snapshot snapshot)
 
 	/* Lock first: then a writer finds our lock, or we find its row. */
 	PredicateLockPage(rel, page, snapshot);
-	foreach(cell, read_rows(rel, snapshot, true))
+	foreach(cell, read_intents(rel, snapshot, true))
 		found |= table_page(((CommitIntent *) lfirst(cell))->base_location) == page;
 	table_close(rel, AccessShareLock);
 	return !found;
@@ -227,10 +278,21 @@ commit_intent_follows(const char *location, Snapshot snapshot)
 	bool		found = false;
 	ListCell   *cell;
 
-	foreach(cell, read_rows(rel, snapshot, true))
+	foreach(cell, read_intents(rel, snapshot, true))
 		found |= strcmp(((CommitIntent *) lfirst(cell))->base_location, location) == 0;
 	table_close(rel, AccessShareLock);
 	return found;
+}
+
+/* Returns the time, but never the same twice, since it identifies an intent. */
+static TimestampTz
+unique_timestamp(void)
+{
+	static TimestampTz last = 0;
+	TimestampTz now = GetCurrentTimestamp();
+
+	last = Max(now, last + 1);
+	return last;
 }
 
 void
@@ -243,8 +305,12 @@ commit_intent_record(CommitIntent *intents, int count)
 	PreCommit_CheckForSerializationFailure();
 	/* Deleting a toasted value needs an active snapshot. */
 	PushActiveSnapshot(GetLatestSnapshot());
+	if (has_retracted)
+		commit_intent_prune();
 	for (int i = 0; i < count; i++)
 	{
+		intents[i].xid = GetTopFullTransactionId();
+		intents[i].started_at = unique_timestamp();
 		add_row(rel, &intents[i]);
 		simple_heap_delete(rel, &intents[i].tid);
 		/* Check again, for readers that came too early to find the row. */
@@ -255,32 +321,46 @@ commit_intent_record(CommitIntent *intents, int count)
 	XLogFlush(XactLastRecEnd);
 }
 
-/*
- * As in heap_abort_speculative(), an invalid xmin makes a row dead to everyone.
- * Our deletion is still in progress, so the page is not all-visible.  If a
- * crash loses the change, lake.resolve_commits() removes the row.
- */
+/* If a crash loses a retraction, lake.resolve_commits() removes the intent. */
 void
-commit_intent_retract(CommitIntent *intents, int count)
+commit_intent_retract(const CommitIntent *intents, int count)
 {
 	Relation	rel = open_intents(RowExclusiveLock);
 
 	for (int i = 0; i < count; i++)
 	{
-		Buffer		buffer = ReadBuffer(rel, ItemPointerGetBlockNumber(&intents[i].tid));
-		OffsetNumber offset = ItemPointerGetOffsetNumber(&intents[i].tid);
-		GenericXLogState *state = GenericXLogStart(rel);
-		HeapTupleHeader row;
-		Page		page;
+		CommitIntent retraction = {
+			.server = intents[i].server, .ident = {"", ""},
+			.base_location = "", .evidence = "", .snapshot_id = -1,
+			.xid = intents[i].xid, .started_at = intents[i].started_at
+		};
 
-		LockBuffer(buffer, BUFFER_LOCK_EXCLUSIVE);
-		page = GenericXLogRegisterBuffer(state, buffer, GENERIC_XLOG_FULL_IMAGE);
-		row = (HeapTupleHeader) PageGetItem(page, PageGetItemId(page, offset));
-		row->t_infomask = (row->t_infomask & ~HEAP_XMIN_FROZEN) | HEAP_XMIN_INVALID;
-		HeapTupleHeaderSetXmin(row, InvalidTransactionId);
-		GenericXLogFinish(state);
-		UnlockReleaseBuffer(buffer);
+		add_row(rel, &retraction);
 	}
+	has_retracted = true;
+	table_close(rel, NoLock);
+}
+
+void
+commit_intent_prune(void)
+{
+	Relation	rel = open_intents(RowExclusiveLock);
+	Snapshot	snapshot = RegisterSnapshot(GetLatestSnapshot());
+	List	   *rows = read_rows(rel, snapshot, false);
+	ListCell   *cell;
+
+	foreach(cell, rows)
+	{
+		CommitIntent *intent;
+
+		if (!is_retraction(lfirst(cell)))
+			continue;
+		intent = find_partner(rows, lfirst(cell));
+		if (intent == NULL || commit_intent_delete(intent))
+			(void) commit_intent_delete(lfirst(cell));
+	}
+	has_retracted = false;
+	UnregisterSnapshot(snapshot);
 	table_close(rel, NoLock);
 }
 
@@ -291,7 +371,7 @@ commit_intent_list_unresolved(void)
 {
 	Relation	rel = open_intents(AccessShareLock);
 	Snapshot	snapshot = RegisterSnapshot(GetLatestSnapshot());
-	List	   *intents = read_rows(rel, snapshot, false);
+	List	   *intents = read_intents(rel, snapshot, false);
 
 	UnregisterSnapshot(snapshot);
 	table_close(rel, NoLock);

@@ -40,11 +40,11 @@ typedef struct CommitIntent
  */
 extern void commit_intent_record(CommitIntent *intents, int count);
 
-/*
- * Removes the rows of commits that have certainly failed, even if the
- * transaction aborts.  Call this in the subtransaction that recorded them.
- */
-extern void commit_intent_retract(CommitIntent *intents, int count);
+/* Records that commits have certainly failed, even if the transaction aborts. */
+extern void commit_intent_retract(const CommitIntent *intents, int count);
+
+/* Deletes the rows of retracted commits.  Needs an active snapshot. */
+extern void commit_intent_prune(void);
 
 /* Returns palloc'd CommitIntents for all transactions that failed until now. */
 extern List *commit_intent_list_unresolved(void);

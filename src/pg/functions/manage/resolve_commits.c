@@ -137,6 +137,7 @@ lakefdw_resolve_commits(PG_FUNCTION_ARGS)
 		MemoryContextReset(scratch);
 	}
 	MemoryContextDelete(scratch);
+	commit_intent_prune();
 	CommandCounterIncrement();
 	return (Datum) 0;
 }
