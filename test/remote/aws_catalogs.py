@@ -155,6 +155,24 @@ class Glue(CatalogTests, AwsTest):
                                "previous_metadata_location": old["Parameters"]["metadata_location"]}
         self.assertEqual((second, self.ids()), (edit, [1]))
 
+    def test_commit_races_with_aborted_creation(self):
+        self.db.run("BEGIN")
+        self.create_table()
+        parameters = self.record()["Parameters"] | {"metadata_location": "s3://other/commit"}
+        self.before("UpdateTable", lambda: self.call(
+            "UpdateTable", DatabaseName=self.name, TableInput={"Name": "t", "Parameters": parameters}))
+        self.db.run("ROLLBACK")
+        self.assertEqual((self.record()["Parameters"], len(self.objects())), (parameters, 1))
+
+    def test_aborted_creation_is_fenced(self):
+        self.db.run("BEGIN")
+        self.create_table()
+        self.faults["DeleteTable"] = [error("AccessDeniedException")]
+        self.db.run("ROLLBACK")
+        self.assertEqual(self.record()["Parameters"], {"table_type": "DROPPED_ICEBERG"})
+        self.db.run(f"SELECT lake.drop_table('{self.name}', '{self.name}.t')")
+        self.create_table()
+
     def test_other_tables_and_locations(self):
         name = self.name
         self.db.run(f"""SELECT lake.create_namespace('{name}', '{name}',

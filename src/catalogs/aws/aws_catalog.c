@@ -382,6 +382,24 @@ register_table(Catalog *base, LakeArena *arena, TableIdent ident, const char *lo
 	return add_table(base, arena, ident, location, NULL);
 }
 
+/* Ensure that deleting the record loses no commit; false if it has changed. */
+static bool
+fence_table(AwsCatalog *catalog, LakeArena *arena, const AwsTable *table)
+{
+	AwsJsonResponse response;
+	AwsTable	current;
+
+	if (catalog->dialect->fence_table == NULL)
+		return true;
+	response = send_write(catalog, arena, catalog->dialect->fence_table(catalog, arena, table), NULL);
+
+	/* The response may have been lost, or the request repeated. */
+	if (response.result == NULL && get_table(catalog, arena, table->ident, &current) &&
+		current.location == NULL)
+		return true;
+	return check_write(catalog, &response);
+}
+
 /* Once the record is gone, the host may delete the first metadata file. */
 static void
 drop_if_unchanged(LakeArena *arena, void *arg)
@@ -394,7 +412,8 @@ drop_if_unchanged(LakeArena *arena, void *arg)
 		!points_to(&table, creation->location))
 		return;
 	check_attempt(catalog, &table, 0);
-	if (try_write(catalog, arena, catalog->dialect->delete_table(catalog, arena, &table), NULL))
+	if (fence_table(catalog, arena, &table) &&
+		try_write(catalog, arena, catalog->dialect->delete_table(catalog, arena, &table), NULL))
 		uncommitted_release(catalog->base.store->uncommitted);
 }
 

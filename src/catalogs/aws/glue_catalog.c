@@ -16,6 +16,9 @@
 #define NOT_FOUND "EntityNotFoundException"
 #define MAX_DESCRIPTION 2048
 
+/* The table_type of a record that is about to be deleted */
+#define FENCED_TYPE "DROPPED_ICEBERG"
+
 /* Glue ignores case, but pins and locks need one name for each table. */
 static void
 add_name(LakeJson *object, const char *member, const char *name)
@@ -62,7 +65,8 @@ parse_table(LakeJson *json)
 	LakeJson   *parameters = json_find(json, "Parameters");
 	const char *type = aws_optional_string(parameters, "table_type");
 	AwsTable	table = {
-		.is_iceberg = type != NULL && text_equal_ignore_case(type, "iceberg"),
+		.is_iceberg = type != NULL &&
+		(text_equal_ignore_case(type, "iceberg") || strcmp(type, FENCED_TYPE) == 0),
 		.version = json_find_string(json, "VersionId"),
 		.json = json
 	};
@@ -241,6 +245,20 @@ update_table(AwsCatalog *catalog, LakeArena *arena, const AwsTable *old,
 	return request;
 }
 
+/* Change the type too, or other engines could create a table in the record. */
+static AwsJsonRequest
+fence_table(AwsCatalog *catalog, LakeArena *arena, const AwsTable *old)
+{
+	AwsJsonRequest request = new_request(catalog, arena, "UpdateTable", old->ident.name_space, NULL);
+	LakeJson   *input = json_add_object(request.body, "TableInput");
+
+	json_add_string(request.body, "VersionId", old->version);
+	json_add_string(input, "Name", old->ident.name);
+	json_add_string(input, "TableType", "EXTERNAL_TABLE");
+	json_add_string(json_add_object(input, "Parameters"), "table_type", FENCED_TYPE);
+	return request;
+}
+
 static AwsJsonRequest
 delete_table(AwsCatalog *catalog, LakeArena *arena, const AwsTable *old)
 {
@@ -259,5 +277,6 @@ const AwsCatalogDialect glue_dialect = {
 	.create_namespace = create_namespace,
 	.create_table = create_table,
 	.update_table = update_table,
+	.fence_table = fence_table,
 	.delete_table = delete_table
 };
