@@ -171,6 +171,17 @@ typedef struct CatalogOps
 								   TableCommit *const *commits, int count);
 
 	/*
+	 * Optional, for a catalog that can apply a commit to a version newer than
+	 * its base: restore the concurrent changes that a successful commit has
+	 * overwritten.  evidence is from TableFormat.commit_evidence, and current
+	 * is any version that includes the commit.  Can be repeated after an
+	 * error, and no file of the table may be deleted until it has succeeded.
+	 */
+	void		(*reconcile) (Catalog *catalog, LakeArena *arena, TableIdent ident,
+							  const LakeTable *base, const LakeTable *current,
+							  const char *evidence);
+
+	/*
 	 * Block other writers until the (sub)transaction ends.  Return false if
 	 * nowait is set and another transaction holds the lock.  A missing table
 	 * is not an error.  Provided if and only if the catalog is transactional.

@@ -80,6 +80,57 @@ class RestCatalog(Lifecycle, Entries, Outcomes, harness.LakeTest):
         self.assertEqual(len(self.request("t")["snapshots"]), 2)
         self.assertEqual(self.db.run(f"SELECT path FROM lake.deletion_queue WHERE server = '{self.name}'"), [])
 
+    def set_ref(self, name, kind, snapshot, **retention):
+        self.request("t", {"action": "set-snapshot-ref", "ref-name": name, "type": kind, "snapshot-id": snapshot}
+                     | {key.replace("_", "-"): value for key, value in retention.items()})
+
+    def assertTagSurvives(self):
+        self.orphans()
+        self.empty_queue()
+        self.assertEqual((self.ids("lake.at(NULL::t, ref => 'keep')"), len(self.data_files())), ([1], 1))
+
+    def test_expiry_races_with_new_tag(self):
+        for version in 1, 2, 3:
+            self.drop()
+            self.create_table(format_version=version)
+            first, _ = map(self.insert, (1, 2))
+            self.db.run("TRUNCATE t")
+            self.before_commit(lambda: (self.set_ref("keep", "tag", first), self.set_ref("b", "branch", first)))
+            self.expire()
+            self.assertCountEqual(self.request("t")["refs"], ["main", "keep", "b"])
+            self.assertTagSurvives()
+            self.insert(3)
+            self.assertEqual(self.ids(), [3])
+
+    def test_tag_is_restored_later(self):
+        first = self.insert(1)
+        self.db.run("TRUNCATE t")
+        self.before_commit(lambda: (self.set_ref("keep", "tag", first), self.inject_commit("status", status=403)))
+        self.expire()
+        self.assertIn("might have overwritten", self.db.connection.notices[-1])
+        self.assertGreater(self.process_deletions(), 0)
+        self.assertEqual(self.resolve(), ["committed"])
+        self.assertTagSurvives()
+
+    def test_write_races_with_retention_change(self):
+        head = self.insert(1)
+        for retention in {"min_snapshots_to_keep": 7}, {}:
+            self.before_commit(lambda: self.set_ref("main", "branch", head, **retention))
+            head = self.insert(2)
+            self.assertEqual(self.request("t")["refs"]["main"].get("min-snapshots-to-keep"),
+                             retention.get("min_snapshots_to_keep"))
+        self.assertEqual(self.ids(), [1, 2, 2])
+
+    def test_history_change_repeated_by_proxy(self):
+        first, second, third = map(self.insert, (1, 2, 3))
+        for call, meanwhile in ((f"create_tag('t', 'v', {third})", list), ("drop_tag('t', 'v')", list),
+                                (f"rollback_to_snapshot('t', {second})", list),
+                                (f"rollback_to_snapshot('t', {first})",
+                                 lambda: self.set_ref("main", "branch", third))):
+            self.inject_commit(lambda h: (h.forward(), meanwhile(), h.respond(*h.forward())))
+            self.db.run(f"BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT lake.{call}; COMMIT")
+        self.assertEqual((self.ids(), self.resolve()), ([1, 2, 3], []))
+
     def test_cleanup_with_vended_credentials(self):
         def vend(handler):
             del handler.headers["Accept-Encoding"]

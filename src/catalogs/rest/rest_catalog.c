@@ -10,6 +10,7 @@
 #include "catalogs/rest/rest_catalog.h"
 #include "catalogs/rest/rest_commit.h"
 #include "catalogs/rest/rest_listing.h"
+#include "catalogs/rest/rest_reconcile.h"
 #include "catalogs/rest/rest_verify.h"
 #include "iceberg/iceberg_format.h"
 #include "iceberg/update/rest_request.h"
@@ -104,6 +105,13 @@ static CommitResult
 commit_tables(Catalog *catalog, LakeArena *arena, TableCommit *const *commits, int count)
 {
 	return rest_commit(access_of(catalog), arena, commits, count);
+}
+
+static void
+reconcile(Catalog *catalog, LakeArena *arena, TableIdent ident, const LakeTable *base,
+		  const LakeTable *current, const char *evidence)
+{
+	rest_reconcile(access_of(catalog), arena, ident, base, current, evidence);
 }
 
 /* ---- creating and dropping ---- */
@@ -408,6 +416,7 @@ static const CatalogOps rest_ops = {
 	.commit = commit_table,
 	.can_commit_tables = can_commit_tables,
 	.commit_tables = commit_tables,
+	.reconcile = reconcile,
 	.default_location = default_location,
 	.create_table = create_table,
 	.undo_create = undo_create,

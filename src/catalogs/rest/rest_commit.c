@@ -12,6 +12,7 @@
 #include "catalogs/rest/rest_verify.h"
 #include "iceberg/update/rest_request.h"
 #include "io/uncommitted_files.h"
+#include "table/commit_outcome.h"
 
 typedef struct Attempt
 {
@@ -97,6 +98,23 @@ send_updates(Attempt *attempt)
 
 /* ---- interpreting the response ---- */
 
+/* Might commit->current, which is newer than the base, include the commit? */
+static bool
+may_be_applied(const Attempt *attempt, LakeArena *arena, const TableCommit *commit)
+{
+	const LakeTable *head = open_current(attempt, arena, commit);
+	const char *uuid = commit->base_table->uuid;
+	CommitOutcome outcome;
+
+	if (rest_adds_snapshot(arena, commit->updates, NULL))
+		return rest_adds_snapshot(arena, commit->updates, head);
+	if (uuid != NULL && head->uuid != NULL && strcmp(uuid, head->uuid) != 0)
+		return false;
+	outcome = commit_outcome_find(arena, attempt->access->store, head, commit->base.location,
+								  head->format->commit_evidence(arena, commit->updates));
+	return outcome == OUTCOME_COMMITTED || outcome == OUTCOME_UNKNOWN;
+}
+
 /*
  * Reload the tables after a rejection.  Return CATALOG_OK if none has changed.
  *
@@ -114,10 +132,9 @@ examine_rejection(const Attempt *attempt)
 		TableCommit *commit = attempt->commits[i];
 		CommitResult state = reload(attempt, commit);
 
-		if (state == CATALOG_STALE &&
-			rest_adds_snapshot(scratch, commit->updates, open_current(attempt, scratch, commit)))
+		if (state == CATALOG_STALE && may_be_applied(attempt, scratch, commit))
 			lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME,
-					   "REST catalog rejected a commit but applied it to table \"%s\"",
+					   "REST catalog rejected a commit but may have applied it to table \"%s\"",
 					   rest_table_name(scratch, commit->ident));
 		if (result != CATALOG_GONE && state != CATALOG_OK)
 			result = state;

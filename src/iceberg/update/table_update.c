@@ -170,17 +170,24 @@ snapshot_to_json(LakeArena *arena, const NewSnapshot *snapshot, int format_versi
 }
 
 void
-updates_add_snapshot(TableUpdates *updates, const LakeTable *head,
-					 const NewSnapshot *snapshot)
+updates_restore_snapshot(TableUpdates *updates, const LakeTable *head,
+						 const NewSnapshot *snapshot)
 {
 	TableUpdate update = {
 		.action = UPDATE_ADD_SNAPSHOT,
 		.json = snapshot_to_json(updates->arena, snapshot, head->format_version)
 	};
 
+	updates_add(updates, update);
+}
+
+void
+updates_add_snapshot(TableUpdates *updates, const LakeTable *head,
+					 const NewSnapshot *snapshot)
+{
 	/* The new rows have been validated against this schema only. */
 	require(updates, ASSERT_CURRENT_SCHEMA_ID, "", snapshot->schema_id);
-	updates_add(updates, update);
+	updates_restore_snapshot(updates, head, snapshot);
 	updates->timestamp_ms = snapshot->timestamp_ms;
 }
 

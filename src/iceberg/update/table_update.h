@@ -140,6 +140,10 @@ extern DefinitionPart update_selected_part(const TableUpdate *update);
 extern void updates_add_snapshot(TableUpdates *updates, const LakeTable *head,
 								 const NewSnapshot *snapshot);
 
+/* Adds a snapshot that the table had before, whose schema need not be current. */
+extern void updates_restore_snapshot(TableUpdates *updates, const LakeTable *head,
+									 const NewSnapshot *snapshot);
+
 /*
  * Removes snapshots, requiring that none of head's refs has moved.  REST cannot
  * require that no ref or snapshot has been added, so check the metadata that

@@ -70,9 +70,9 @@ open_intents(LOCKMODE mode)
 	return extension_table_open(is_updated ? "commit_intents" : "file_commits", mode);
 }
 
-/* Inserts the frozen row. */
+/* Inserts a row, with the options of heap_insert(). */
 static void
-add_row(Relation rel, CommitIntent *intent)
+add_row(Relation rel, CommitIntent *intent, int options)
 {
 	const char *texts[COMMIT_COLUMNS] = {
 		[COMMIT_IDENT] = psprintf("%s.%s", intent->ident.name_space, intent->ident.name),
@@ -100,8 +100,7 @@ add_row(Relation rel, CommitIntent *intent)
 	nulls[COMMIT_SNAPSHOT_ID] = intent->snapshot_id == -1;
 	nulls[COMMIT_TABLE_UUID] = intent->table_uuid == NULL;
 	tuple = heap_form_tuple(RelationGetDescr(rel), values, nulls);
-	heap_insert(rel, tuple, GetCurrentCommandId(true), HEAP_INSERT_FROZEN,
-				NULL);
+	heap_insert(rel, tuple, GetCurrentCommandId(true), options, NULL);
 	intent->tid = tuple->t_self;
 }
 
@@ -311,7 +310,7 @@ commit_intent_record(CommitIntent *intents, int count)
 	{
 		intents[i].xid = GetTopFullTransactionId();
 		intents[i].started_at = unique_timestamp();
-		add_row(rel, &intents[i]);
+		add_row(rel, &intents[i], HEAP_INSERT_FROZEN);
 		simple_heap_delete(rel, &intents[i].tid);
 		/* Check again, for readers that came too early to find the row. */
 		CheckForSerializableConflictIn(rel, NULL, table_page(intents[i].base_location));
@@ -319,6 +318,18 @@ commit_intent_record(CommitIntent *intents, int count)
 	PopActiveSnapshot();
 	table_close(rel, NoLock);
 	XLogFlush(XactLastRecEnd);
+}
+
+void
+commit_intent_keep(CommitIntent *intents, int count)
+{
+	Relation	rel = open_intents(RowExclusiveLock);
+
+	PushActiveSnapshot(GetLatestSnapshot());
+	for (int i = 0; i < count; i++)
+		add_row(rel, &intents[i], 0);
+	PopActiveSnapshot();
+	table_close(rel, NoLock);
 }
 
 /* If a crash loses a retraction, lake.resolve_commits() removes the intent. */
@@ -335,7 +346,7 @@ commit_intent_retract(const CommitIntent *intents, int count)
 			.xid = intents[i].xid, .started_at = intents[i].started_at
 		};
 
-		add_row(rel, &retraction);
+		add_row(rel, &retraction, HEAP_INSERT_FROZEN);
 	}
 	has_retracted = true;
 	table_close(rel, NoLock);

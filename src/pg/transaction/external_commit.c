@@ -22,6 +22,8 @@
 #include "io/uncommitted_files.h"
 #include "pg/catalog/commit_intent.h"
 #include "pg/catalog/external_reads.h"
+#include "pg/catalog/metadata_cache.h"
+#include "pg/relation/committed_version.h"
 #include "pg/relation/relation.h"
 #include "pg/testing/injection_point.h"
 #include "pg/transaction/commit_retry.h"
@@ -227,6 +229,43 @@ recover_outcome(Attempt *attempt, ErrorData *error)
 			 errhint("Call lake.resolve_commits() before you retry the transaction.")));
 }
 
+static void
+reconcile_tables(Attempt *attempt)
+{
+	for (int i = 0; i < attempt->count; i++)
+	{
+		const LakeRelation *relation = attempt->changes[i].relation;
+		TableCommit *commit = attempt->changes[i].commit;
+		Catalog    *catalog = relation->catalog;
+
+		if (commit->current.location == NULL)
+			commit->current = committed_version_load(relation, NULL);
+		catalog->ops->reconcile(catalog, lake_current_arena(), commit->ident, commit->base_table,
+								metadata_cache_open(relation->store, &commit->current,
+													CurrentMemoryContext),
+								attempt->intents[i].evidence);
+	}
+}
+
+/*
+ * Restore what a successful commit has overwritten.  If that fails, leave the
+ * commit unresolved, which prevents the deletion of the tables' files.
+ */
+static void
+reconcile_commit(Attempt *attempt)
+{
+	ErrorData  *error = run_step(reconcile_tables, attempt);
+
+	if (error == NULL)
+		return;
+	commit_intent_keep(attempt->intents, attempt->count);
+	ereport(WARNING,
+			(errcode(error->sqlerrcode),
+			 errmsg("commit to lake table \"%s\" might have overwritten a concurrent change to a branch or tag: %s",
+					committed_table, error->message),
+			 errhint("Call lake.resolve_commits() to restore it.")));
+}
+
 /* Clean up after a commit that has certainly not been applied. */
 static void
 abandon_attempt(Attempt *attempt)
@@ -271,6 +310,8 @@ external_commit(const ExternalChange *changes, int count)
 	error = run_step(is_remote ? send_commit : send_local_commit, &attempt);
 	if (error != NULL && uncommitted_is_kept(catalog->store->uncommitted))
 		recover_outcome(&attempt, error);
+	if (attempt.result == CATALOG_OK && catalog->ops->reconcile != NULL)
+		reconcile_commit(&attempt);
 	commit_timer_end_request();
 	is_uncertain = false;
 	if (attempt.result != CATALOG_OK)

@@ -2,7 +2,8 @@
  * lake.resolve_commits(), which determines what became of the external commits
  * of failed transactions, and removes their rows from lake.external_commits.
  *
- * It changes no lake table and deletes no file.  Once its row is gone, the
+ * It deletes no file, and changes a lake table only to restore a branch or tag
+ * that the commit has overwritten.  Once its row is gone, the
  * files of a failed commit are ordinary orphan files.
  */
 #include "postgres.h"
@@ -15,8 +16,11 @@
 #include "utils/timestamp.h"
 #include "utils/xid8.h"
 
+#include "io/file.h"
 #include "pg/catalog/commit_intent.h"
+#include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
+#include "pg/cleanup/ownership.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/manage/catalog_functions.h"
 #include "pg/functions/manage/change_table.h"
@@ -40,6 +44,22 @@ typedef struct Resolution
 	CommitOutcome outcome;
 } Resolution;
 
+/* Restore what a commit has overwritten, unless its base has been deleted. */
+static void
+reconcile_commit(const CommitIntent *intent, Catalog *catalog, const TableHandle *current)
+{
+	LakeArena  *arena = lake_current_arena();
+	ObjectStore *store = catalog->store;
+
+	if (lake_file_find(store, arena, intent->base_location) == NULL)
+		return;
+	ownership_lock(OWNERSHIP_ADOPT);
+	catalog->ops->reconcile(catalog, arena, intent->ident,
+							format_open_file(current->format, arena, store, intent->base_location),
+							metadata_cache_open(store, current, CurrentMemoryContext),
+							intent->evidence);
+}
+
 /* lake_try callback: look for the commit in the table's history. */
 static void
 find_outcome(void *arg)
@@ -53,6 +73,8 @@ find_outcome(void *arg)
 		return;
 	catalog = registry_open_server(server_oid, lake_server_store(server_oid, GetUserId()));
 	resolution->outcome = commit_intent_outcome(resolution->intent, catalog, &current);
+	if (resolution->outcome == OUTCOME_COMMITTED && catalog->ops->reconcile != NULL)
+		reconcile_commit(resolution->intent, catalog, &current);
 }
 
 /* Return a commit's outcome, assuming that requests before cutoff have ended. */
