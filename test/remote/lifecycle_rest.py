@@ -9,12 +9,27 @@ import urllib.request
 
 import harness
 from lifecycle_s3 import Entries, Lifecycle, Outcomes
+from proxy import Handler
 
 BOTH = "INSERT INTO t VALUES (1, 0); INSERT INTO u VALUES (2, 0)"
 
 
+class OneNamespace(Handler):
+    """Hides the tables of other tests, all of which cleanup would load."""
+
+    def forward(self):
+        if (self.command, self.path) == ("GET", "/v1/namespaces"):
+            return 200, {}, json.dumps({"namespaces": [[self.server.namespace]]}).encode()
+        return super().forward()
+
+
 class RestCatalog(Lifecycle, Entries, Outcomes, harness.LakeTest):
     catalog = "rest"
+
+    def proxy(self, upstream):
+        server = super().proxy(upstream)
+        server.RequestHandlerClass, server.namespace = OneNamespace, self.name
+        return server
 
     def inject_commit(self, fault, **arguments):
         self.rest.inject(r"POST .*/(tables/|transactions/commit)", fault, **arguments)
@@ -130,6 +145,65 @@ class RestCatalog(Lifecycle, Entries, Outcomes, harness.LakeTest):
             self.inject_commit(lambda h: (h.forward(), meanwhile(), h.respond(*h.forward())))
             self.db.run(f"BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT lake.{call}; COMMIT")
         self.assertEqual((self.ids(), self.resolve()), ([1, 2, 3], []))
+
+    def queue_one_file(self):
+        """Return the snapshot that had the file."""
+        self.insert(1)
+        snapshot = self.request("t")["snapshots"][0]
+        self.db.run("TRUNCATE t")
+        self.expire()
+        return snapshot
+
+    def assertKept(self, pattern):
+        self.process_deletions()
+        self.assertEqual(len(self.data_files()), 1)
+        self.assertRegex("".join(self.db.connection.notices), pattern)
+        self.db.connection.notices.clear()
+
+    def age_queue(self, minutes):
+        self.db.run(f"""SET lakefdw.deletion_delay = '1h';
+            UPDATE lake.deletion_queue SET queued_at = queued_at - interval '{minutes} min'""")
+
+    def test_unmapped_table(self):
+        self.create_table("u")
+        self.db.run("DROP FOREIGN TABLE u")
+        snapshot = self.queue_one_file()
+        self.request("u", {"action": "set-properties",
+                           "updates": {"write.data.path": self.request("t")["location"] + "/data"}})
+        self.assertKept(r'directory of lake table "\w+\.u"')
+        self.request("u", {"action": "remove-properties", "removals": ["write.data.path"]},
+                     {"action": "set-properties", "updates": {"gc.enabled": "false"}},
+                     {"action": "add-snapshot", "snapshot": snapshot})
+        self.assertKept("still used by lake table")
+        self.rest.inject("GET .*/namespaces$", "status", status=403)
+        self.assertKept("(?s)could not check all.*still used by lake table")
+        self.db.run(self.call("drop_table", "u"))
+        self.empty_queue()
+
+    def test_unreadable_table_only_postpones_others(self):
+        self.db.run(f"ALTER SERVER {self.name} OPTIONS (max_attempts '1')")
+        self.create_table("u")
+        for status in 400, 403, 500, 503:
+            self.db.run("DROP FOREIGN TABLE t")
+            self.create_table()
+            self.rest.inject(f"GET .*{self.name}/tables/u", "status", times=None, status=status)
+            self.queue_one_file()
+            self.age_queue(70)
+            self.assertKept("postponed")
+            self.age_queue(70)
+            self.empty_queue()
+            self.rest.clear()
+
+    def test_shared_file_survives_failure(self):
+        self.create_table("u")
+        self.request("u", {"action": "add-snapshot", "snapshot": self.queue_one_file()})
+        self.age_queue(999)
+        self.rest.inject(f"GET .*{self.name}/tables/t", "status", status=501)
+        self.assertKept("could not determine")
+        self.assertKept("still used")
+        self.age_queue(70)
+        self.rest.inject(f"GET .*{self.name}/tables/u", "status", times=None, status=501)
+        self.assertKept("postponed")
 
     def test_cleanup_with_vended_credentials(self):
         def vend(handler):

@@ -12,7 +12,7 @@
 #include "io/remote/remote_write.h"
 
 /* Files of unknown size are mostly metadata, which this reads in one request. */
-#define OPEN_READ_SIZE ((size_t) 256 << 10)
+#define OPEN_READ_SIZE LAKE_OPEN_AHEAD_SIZE
 
 /* The longest key or page token, in bytes, that a listing may return. */
 #define MAX_LISTED_TEXT 4096

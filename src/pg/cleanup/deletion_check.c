@@ -18,6 +18,7 @@
 #include "pg/cleanup/deletion_check.h"
 #include "pg/cleanup/known_tables.h"
 #include "pg/cleanup/ownership.h"
+#include "pg/cleanup/unmapped_tables.h"
 #include "pg/config/option.h"
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
@@ -145,7 +146,7 @@ find_known_tables(QueueRun *run, const LakeServerOptions *server, ObjectStore *s
 		all.uuids = list_concat(all.uuids, scope->uuids);
 		all.server_oids = list_concat_unique_oid(all.server_oids, scope->server_oids);
 	}
-	run->known = known_tables_list(server, &all);
+	run->known = unmapped_tables_add(known_tables_list(server, &all), &all);
 }
 
 /* lake_try callback: checks privileges and ownership for run->group. */
@@ -228,7 +229,8 @@ visit_table(void *arg)
 /*
  * Must a group's files be kept because reading a table has failed?  A damaged
  * table is assumed to need only its own directories, or it would block deletions
- * forever.  One that is in doubt may need any file that it can reach.
+ * forever.  One that is in doubt may need any file that it can reach, but
+ * if it fails alone, it only postpones their deletion.
  */
 static bool
 is_blocked_by(const QueueGroup *group, const KnownTable *table, const ErrorData *error)
@@ -241,7 +243,8 @@ is_blocked_by(const QueueGroup *group, const KnownTable *table, const ErrorData 
 		return false;			/* see ownership_check_availability() */
 	path = queue_canonical_path(group->store, group->first_path);
 	return known_table_contains(table, path) ||
-		(known_table_is_in_doubt(table, error) && known_table_reaches(table, &group->scope));
+		(known_table_is_in_doubt(table, error) && !known_table_fails_alone(table, error) &&
+		 known_table_reaches(table, &group->scope));
 }
 
 /* Marks the rows whose files the table refers to. */
@@ -262,9 +265,14 @@ find_references(QueueRun *run, const KnownTable *table)
 	{
 		QueueGroup *group = lfirst(cell);
 
-		if (error != NULL && group->problem == NULL && is_blocked_by(group, table, error))
+		if (error == NULL || group->problem != NULL)
+			continue;
+		if (is_blocked_by(group, table, error))
 			group->problem = psprintf("Could not read %s: %s.",
 									  table->description, error_text(error));
+		else if (known_table_is_in_doubt(table, error) && known_table_reaches(table, &group->scope))
+			group->doubt = psprintf("Its deletion is postponed because %s could not be read: %s.",
+									table->description, error_text(error));
 	}
 	MemoryContextDelete(context);
 }
@@ -294,7 +302,10 @@ queue_check_rows(QueueRun *run)
 		run->group->problem = queue_try_step(check_group, run);
 	}
 	foreach(cell, run->known)
-		find_references(run, lfirst(cell));
+	{
+		if (!((const KnownTable *) lfirst(cell))->is_outline)
+			find_references(run, lfirst(cell));
+	}
 	foreach(cell, run->strays)
 	{
 		const KnownTable *stray = lfirst(cell);

@@ -26,6 +26,7 @@ typedef struct QueueGroup
 	KnownTable *table;
 	List	   *strays;			/* readers that ownership_check returned */
 	const char *problem;		/* why no file may be deleted, or NULL */
+	const char *doubt;			/* why only overdue files may be, or NULL */
 	List	   *checked;		/* latest directories that passed the check */
 } QueueGroup;
 
@@ -35,6 +36,7 @@ typedef struct QueueRow
 	QueueGroup *group;			/* NULL if the row is not due */
 	const char *path;
 	bool		is_metadata;
+	bool		is_overdue;		/* queued for twice the deletion delay? */
 	int64		written_until;	/* Unix ms; a newer file is not the queued one */
 	const KnownTable *needed_by;	/* table that uses the file, or NULL */
 	struct QueueRow *same_name;

@@ -175,6 +175,8 @@ read_row(QueueRun *run, HeapTuple tuple, const char *server,
 		return;
 	}
 
+	row->is_overdue = queued_at <= cutoff - lake_deletion_delay_s * USECS_PER_SEC;
+
 	/* Only a file catalog reuses file names, when a table is recreated. */
 	row->written_until = PG_INT64_MAX;
 	row->is_metadata = has_metadata_name(location_name(row->path));
@@ -281,6 +283,8 @@ delete_file(void *arg)
 		problem = psprintf("It is still used by %s.", row->needed_by->description);
 	if (problem == NULL && !row->is_metadata && group->table->is_gc_disabled)
 		problem = "Table property gc.enabled is false.";
+	if (problem == NULL && !row->is_overdue)
+		problem = group->doubt;
 	if (problem == NULL)
 	{
 		/* A fork can be recognized only while our own versions exist. */
@@ -356,6 +360,28 @@ add_to_batch(QueueRun *run, QueueRow *row)
 	MemoryContextSwitchTo(caller);
 }
 
+/*
+ * Restarts the delay of a file that a table of a remote catalog uses.  It would
+ * otherwise become overdue, and one failure to read that table would lose it.
+ */
+static void
+restart_delay(QueueRun *run, QueueRow *row, TupleTableSlot *slot)
+{
+	int			column = QUEUE_QUEUED_AT + 1;
+	Datum		now = TimestampTzGetDatum(GetCurrentTimestamp());
+	bool		is_null = false;
+
+	if (row->needed_by == NULL || !row->needed_by->has_remote_catalog ||
+		row->written_until != PG_INT64_MAX ||
+		!table_tuple_fetch_row_version(run->rel, &row->tid, SnapshotAny, slot))
+		return;
+	CatalogTupleUpdate(run->rel, &row->tid,
+					   heap_modify_tuple_by_cols(ExecFetchSlotHeapTuple(slot, false, NULL),
+												 RelationGetDescr(run->rel), 1,
+												 &column, &now, &is_null));
+	ExecClearTuple(slot);
+}
+
 /* Deletes one file and its row, or keeps both and warns. */
 static void
 process_row(QueueRun *run, QueueRow *row, TupleTableSlot *slot)
@@ -382,6 +408,8 @@ process_row(QueueRun *run, QueueRow *row, TupleTableSlot *slot)
 	}
 	run->row = row;
 	problem = queue_try_step(delete_file, run);
+	if (problem != NULL)
+		restart_delay(run, row, slot);
 	if (problem == NULL && is_batched(row))
 		add_to_batch(run, row);
 	else

@@ -11,7 +11,6 @@
 #include "access/htup_details.h"
 #include "access/reloptions.h"
 #include "access/table.h"
-#include "catalog/pg_foreign_server.h"
 #include "catalog/pg_foreign_table.h"
 #include "miscadmin.h"
 #include "utils/lsyscache.h"
@@ -162,8 +161,8 @@ known_table_scope(const KnownTable *known)
 	return scope;
 }
 
-static bool
-is_outage(const ErrorData *error)
+bool
+error_is_outage(const ErrorData *error)
 {
 	return error != NULL &&
 		(error->sqlerrcode == ERRCODE_CONNECTION_FAILURE ||
@@ -175,11 +174,20 @@ known_table_is_in_doubt(const KnownTable *known, const ErrorData *error)
 {
 	if (!known->is_remote || error == NULL)
 		return false;
-	return is_outage(error) ||
+	return error_is_outage(error) ||
 		error->sqlerrcode == ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION ||
 		(known->has_remote_catalog &&
 		 (known->metadata_location == NULL ||
 		  error->sqlerrcode == ERRCODE_INSUFFICIENT_PRIVILEGE));
+}
+
+bool
+known_table_fails_alone(const KnownTable *known, const ErrorData *error)
+{
+	if (!known->has_remote_catalog)
+		return false;
+	return known->metadata_location == NULL ? known->catalog_responds :
+		error->sqlerrcode != ERRCODE_CONNECTION_FAILURE;
 }
 
 bool
@@ -213,6 +221,12 @@ known_table_open(const KnownTable *known, MemoryContext holder)
 
 	handle.metadata = known->inline_metadata;
 	return metadata_cache_open(known->store, &handle, holder);
+}
+
+void
+known_table_read(KnownTable *known, MemoryContext holder)
+{
+	copy_metadata(known, known_table_open(known, holder));
 }
 
 typedef struct MetadataRead
@@ -272,9 +286,22 @@ static void
 read_table(void *arg)
 {
 	Inventory  *inventory = arg;
-	KnownTable *known = inventory->table;
 
-	copy_metadata(known, known_table_open(known, inventory->scratch));
+	known_table_read(inventory->table, inventory->scratch);
+}
+
+/* lake_try callback: checks that a table's catalog answers other requests. */
+static void
+probe_catalog(void *arg)
+{
+	const Inventory *inventory = arg;
+	Catalog    *catalog = inventory->table->catalog;
+	CatalogEntry *entries;
+	size_t		count;
+
+	(void) catalog->ops->list_tables(catalog, lake_arena_of(inventory->scratch),
+									 inventory->table->options->name_space, false,
+									 &entries, &count);
 }
 
 /*
@@ -301,8 +328,11 @@ try_table(Inventory *inventory, KnownTable *known, void (*function) (void *arg))
 	}
 	inventory->table = known;
 	known->error = lake_try(function, inventory);
+	if (known->error != NULL && known->has_remote_catalog && known->metadata_location == NULL)
+		known->catalog_responds = lake_try(probe_catalog, inventory) == NULL;
 	MemoryContextReset(inventory->scratch);
-	if (known->is_remote && is_outage(known->error))
+	if (known->is_remote && error_is_outage(known->error) &&
+		!known_table_fails_alone(known, known->error))
 		inventory->unavailable = lappend(inventory->unavailable, known);
 	return known->error == NULL;
 }
@@ -329,9 +359,8 @@ is_in_scope(const Inventory *inventory, KnownTable *known, const char *location)
 	return scope_overlaps(scope, location_parent(arena, location_parent(arena, location)));
 }
 
-/* Infers an unreadable table's location, assuming the default layout. */
-static void
-guess_location(KnownTable *known)
+void
+known_table_guess_location(KnownTable *known)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	const char *directory = location_parent(arena, known->metadata_location);
@@ -408,7 +437,7 @@ add_local_table(Inventory *inventory, KnownTable *entry)
 	if (paths != NIL || !is_in_scope(inventory, entry, entry->metadata_location))
 		return;
 	if (!try_table(inventory, entry, read_table))
-		guess_location(entry);
+		known_table_guess_location(entry);
 	inventory->tables = lappend(inventory->tables, entry);
 }
 
@@ -523,7 +552,7 @@ add_foreign_table(void *arg)
 	else if (known->metadata_location == NULL)
 		return;
 	else if (!try_table(inventory, known, read_table))
-		guess_location(known);
+		known_table_guess_location(known);
 	inventory->tables = lappend(inventory->tables, known);
 }
 
@@ -588,27 +617,19 @@ add_foreign_tables(Inventory *inventory)
 static void
 find_servers(Inventory *inventory)
 {
-	Relation	rel = table_open(ForeignServerRelationId, AccessShareLock);
-	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
-	HeapTuple	tuple;
+	ListCell   *cell;
 
-	while ((tuple = systable_getnext(scan)) != NULL)
+	inventory->server_oids = lake_servers_list();
+	foreach(cell, inventory->server_oids)
 	{
-		Form_pg_foreign_server form = (Form_pg_foreign_server) GETSTRUCT(tuple);
-		LakeServerOptions *server;
+		LakeServerOptions *server = palloc(sizeof *server);
 
-		if (!is_lake_server(form->oid))
-			continue;
-		server = palloc(sizeof *server);
-		options_get_server(form->oid, server);
-		inventory->server_oids = lappend_oid(inventory->server_oids, form->oid);
+		options_get_server(lfirst_oid(cell), server);
 		if (!registry_catalog(server, NULL, NULL)->ops->transactional)
 			continue;
-		inventory->transactional_oids = lappend_oid(inventory->transactional_oids, form->oid);
+		inventory->transactional_oids = lappend_oid(inventory->transactional_oids, server->oid);
 		inventory->servers = lappend(inventory->servers, server);
 	}
-	systable_endscan(scan);
-	table_close(rel, AccessShareLock);
 }
 
 /* Builds the inventory; see Inventory for the arguments. */

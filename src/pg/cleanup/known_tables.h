@@ -39,6 +39,8 @@ typedef struct KnownTable
 	bool		has_remote_catalog;
 	bool		is_remote;		/* in an inventory: does reading take
 								 * requests? */
+	bool		catalog_responds;	/* although it failed to load this table */
+	bool		is_outline;		/* only its names and directories are set */
 	bool		is_gc_disabled; /* property gc.enabled is false */
 	bool		may_be_current; /* reader not proven to be a failed commit? */
 } KnownTable;
@@ -92,6 +94,22 @@ extern List *known_tables_list(const LakeServerOptions *server, const SearchScop
  * error may be NULL.
  */
 extern bool known_table_is_in_doubt(const KnownTable *known, const ErrorData *error);
+
+/*
+ * Does the error concern one table of a remote catalog, rather than a service?
+ * A server reports a corrupt table just like a temporary failure, so such an
+ * error must not prevent the cleanup of other tables indefinitely.
+ */
+extern bool known_table_fails_alone(const KnownTable *known, const ErrorData *error);
+
+/* Is error, which may be NULL, a failure of the network or of a service? */
+extern bool error_is_outage(const ErrorData *error);
+
+/* Reads metadata_location, which holder keeps, and fills in what it tells. */
+extern void known_table_read(KnownTable *known, MemoryContext holder);
+
+/* Infers an unreadable table's location, assuming the default layout. */
+extern void known_table_guess_location(KnownTable *known);
 
 /* Could the table use files in the scope, judging by its configuration? */
 extern bool known_table_reaches(const KnownTable *known, const SearchScope *scope);

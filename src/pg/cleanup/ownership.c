@@ -422,7 +422,8 @@ ownership_check_availability(List *known, const SearchScope *scope)
 		if (!other->is_remote || other->error == NULL)
 			continue;
 		if ((other->has_remote_catalog && scope_has_uuid(scope, other->options->table_uuid)) ||
-			(known_table_is_in_doubt(other, other->error) && known_table_reaches(other, scope)))
+			(known_table_is_in_doubt(other, other->error) &&
+			 !known_table_fails_alone(other, other->error) && known_table_reaches(other, scope)))
 			ereport(ERROR,
 					(errcode(other->error->sqlerrcode),
 					 errmsg("could not determine the files of %s: %s",

@@ -34,7 +34,8 @@ extern void ownership_check_stray(const KnownTable *table,
 
 /*
  * Throws the error of a remote table in known that could not be read, if it
- * might need files in the scope.
+ * might need files in the scope.  One that fails alone counts only if it is
+ * itself in the scope.
  */
 extern void ownership_check_availability(List *known, const SearchScope *scope);
 

@@ -192,3 +192,23 @@ server_is_selected(const char *requested, const char *name)
 	server = GetForeignServerByName(name, true);
 	return server != NULL && has_privs_of_role(GetUserId(), server->owner);
 }
+
+List *
+lake_servers_list(void)
+{
+	Relation	rel = table_open(ForeignServerRelationId, AccessShareLock);
+	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
+	List	   *oids = NIL;
+	HeapTuple	tuple;
+
+	while ((tuple = systable_getnext(scan)) != NULL)
+	{
+		Oid			oid = ((Form_pg_foreign_server) GETSTRUCT(tuple))->oid;
+
+		if (is_lake_server(oid))
+			oids = lappend_oid(oids, oid);
+	}
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+	return oids;
+}

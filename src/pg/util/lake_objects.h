@@ -12,6 +12,9 @@
 /* Does the server's foreign-data wrapper, whatever its name, use our handler? */
 extern bool is_lake_server(Oid server_oid);
 
+/* Returns the OIDs of all lakefdw servers, regardless of privileges. */
+extern List *lake_servers_list(void);
+
 /* Is the relation a foreign table of a lakefdw server? */
 extern bool is_lake_foreign_table(Oid relid);
 
