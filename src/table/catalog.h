@@ -221,6 +221,12 @@ typedef struct CatalogOps
 							   TableIdent ident, TableHandle *last);
 
 	/*
+	 * Optional: remove an entry, and have the catalog's server delete every
+	 * file that the table refers to.  Return false if there is no such table.
+	 */
+	bool		(*purge_table) (Catalog *catalog, LakeArena *arena, TableIdent ident);
+
+	/*
 	 * Rename an entry, leaving its files in place.  Return CATALOG_GONE if it
 	 * does not exist, or CATALOG_STALE if the new name is taken.
 	 */

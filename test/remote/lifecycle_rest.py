@@ -205,7 +205,7 @@ class RestCatalog(Lifecycle, Entries, Outcomes, harness.LakeTest):
         self.rest.inject(f"GET .*{self.name}/tables/u", "status", times=None, status=501)
         self.assertKept("postponed")
 
-    def test_cleanup_with_vended_credentials(self):
+    def use_vended_credentials(self):
         def vend(handler):
             del handler.headers["Accept-Encoding"]
             status, headers, body = handler.forward()
@@ -214,13 +214,43 @@ class RestCatalog(Lifecycle, Entries, Outcomes, harness.LakeTest):
         self.rest.inject("GET .*/tables/", vend, times=None)
         self.db.run(f"""ALTER SERVER {self.name} OPTIONS (DROP allowed_locations);
             ALTER USER MAPPING FOR PUBLIC SERVER {self.name} OPTIONS (DROP access_key_id, DROP secret_access_key)""")
+
+    def test_cleanup_with_vended_credentials(self):
+        self.use_vended_credentials()
         self.test_creation_rolls_back()
         self.insert(1)
         self.db.run("TRUNCATE t")
         self.expire()
         self.empty_queue()
         self.assertEqual((self.orphans(), self.data_files()), ([], []))
-        self.assertFails(self.call("drop_table", "t", extra=", purge => true"), "55000", "Vended")
+
+    def test_purge_with_vended_credentials(self):
+        purge = self.call("drop_table", "t", extra=", purge => true")
+        self.use_vended_credentials()
+        self.db.run("SET lakefdw.deletion_delay = '1h'")
+        self.assertFails(purge, "55000", "Vended")
+        self.db.run("SET lakefdw.deletion_delay = 0")
+        self.queue_one_file()
+        self.assertFails(purge, "55000", "deletion_queue")
+        self.empty_queue()
+        self.insert(2)
+        self.create_table("u")
+        self.request("u", {"action": "add-snapshot", "snapshot": self.request("t")["snapshots"][-1]})
+        self.assertFails(purge, "55000", "still used")
+        self.assertFails(self.call("drop_table", "u", extra=", purge => true"), "55000", "outside")
+        self.db.run(self.call("drop_table", "u"))
+        self.db.run(purge)
+        self.assertEqual([key for key in self.objects() if "/t/" in key], [])
+
+    def test_recreated_with_vended_credentials(self):
+        self.use_vended_credentials()
+        old = self.objects()
+        self.db.run(self.call("drop_table", "t"))
+        self.db.run("DROP FOREIGN TABLE t")
+        self.create_table()
+        self.queue_one_file()
+        self.empty_queue()
+        self.assertEqual(([key for key in self.objects() if "/t/" in key], self.data_files()), (old, []))
 
     def test_explicit_location(self):
         self.create_table("u", location=f"{os.environ['REST_LOCATION'].rstrip('/')}/{self.name}/elsewhere")

@@ -191,10 +191,10 @@ post_in_namespace(Catalog *catalog, LakeArena *arena, const char *name_space,
 }
 
 static bool
-delete_entry(RestClient *client, LakeArena *arena, TableIdent ident)
+delete_entry(RestClient *client, LakeArena *arena, TableIdent ident, bool purge)
 {
 	const char *route = url_add_query(arena, rest_table_route(client, arena, ident),
-									  "purgeRequested", "false");
+									  "purgeRequested", purge ? "true" : "false");
 	const HttpResponse *response = rest_call(client, arena, "DELETE", route, NULL);
 
 	if (rest_is_missing(arena, response))
@@ -213,110 +213,16 @@ default_location(Catalog *catalog, LakeArena *arena, TableIdent ident)
 	return NULL;
 }
 
-typedef struct Placement
-{
-	ObjectStore *store;
-	LakeArena  *arena;
-	const HttpResponse *name_space; /* a GetNamespaceResponse */
-	const char *name;
-	const char *location;		/* the result, or NULL */
-} Placement;
-
-/* Choose a unique directory if the one named after the table contains files. */
-static void
-avoid_used_directory(LakeArena *scratch, void *arg)
-{
-	Placement  *placement = arg;
-	ObjectStore *store = placement->store;
-	LakeJson   *json = json_parse(scratch, placement->name_space->body, "namespace");
-	const char *directory;
-	const char *path;
-	LakeListEntry *entries;
-	size_t		count;
-	unsigned long long suffix;
-
-	if ((json = json_find(json, "properties")) == NULL ||
-		(json = json_find(json, "location")) == NULL)
-		return;
-	directory = location_join(scratch, rest_parse_string(scratch, json, "location"),
-							  placement->name);
-	path = lake_store_canonical(store, scratch, directory);
-	if (!lake_store_allows(store, scratch, path) ||
-		!lake_store_list_path(store, scratch, path, &entries, &count) || count == 0)
-		return;
-	random_fill(&suffix, sizeof suffix);
-	placement->location = lake_printf(placement->arena, "%s-%016llx", directory, suffix);
-}
-
-/*
- * Send a CreateTableRequest.
- *
- * Many servers would reuse the directory of a dropped or renamed table of the
- * same name, after which neither table's files could be deleted.  We propose
- * another location then.  If we cannot list the directory, or the server rejects
- * the proposal, the choice remains with the server.
- */
-static const HttpResponse *
-post_table(Catalog *catalog, LakeArena *arena, const TableCommit *commit)
-{
-	RestClient *client = access_of(catalog)->client;
-	TableIdent	ident = commit->ident;
-	const char *route = rest_namespace_route(client, arena, ident.name_space, "tables");
-	LakeJson   *body = rest_create_request(arena, ident.name, commit->updates, false);
-	Placement	placement = {.store = catalog->store, .arena = arena, .name = ident.name};
-
-	placement.name_space = ensure_namespace(catalog, arena, ident.name_space);
-	if (http_succeeded(placement.name_space) && json_find(body, "location") == NULL &&
-		strchr(ident.name, '/') == NULL)
-		(void) http_run_guarded(avoid_used_directory, &placement, 0, NULL);
-	if (placement.location != NULL)
-	{
-		LakeJson   *proposal = rest_create_request(arena, ident.name, commit->updates, false);
-		const HttpResponse *response;
-
-		json_add_string(proposal, "location", placement.location);
-		response = rest_call(client, arena, "POST", route, proposal);
-		if (response->is_ambiguous || (response->status != 400 && response->status != 403))
-			return response;
-	}
-	return rest_call(client, arena, "POST", route, body);
-}
-
-static bool
-create_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
-{
-	RestClient *client = access_of(catalog)->client;
-	TableIdent	ident = commit->ident;
-	const char *name = rest_table_name(arena, ident);
-	const HttpResponse *response;
-	RestTable	created;
-	const char *ignored;
-
-	/* Reject a name that could not be loaded afterwards. */
-	(void) rest_table_route(client, arena, ident);
-	response = post_table(catalog, arena, commit);
-	if (response->status == 409)
-		return false;
-	check_change(client, arena, response, "create table", name);
-	created = rest_parse_table(arena, response->body);
-	commit->current.format = catalog->format;
-	commit->current.location = created.location;
-	commit->current.metadata = created.metadata;
-	ignored = rest_find_ignored(arena, commit->updates, NULL,
-								catalog->format->open(arena, catalog->store, &commit->current));
-	if (ignored != NULL)
-	{
-		catalog->ops->undo_create(catalog, commit);
-		lake_throw(LAKE_ERROR_UNSUPPORTED, "REST catalog ignored the %s of table \"%s\"",
-				   ignored, name);
-	}
-	return true;
-}
-
+/* A table that is being created */
 typedef struct Creation
 {
 	Catalog    *catalog;
 	const TableCommit *commit;
+	LakeArena  *arena;			/* for location */
+	const HttpResponse *name_space; /* a GetNamespaceResponse */
+	const char *location;		/* an unused directory to propose, or NULL */
+	bool		is_placed;		/* has the directory been checked or chosen? */
+	bool		is_dropped;
 } Creation;
 
 /*
@@ -327,17 +233,16 @@ typedef struct Creation
 static void
 drop_if_unchanged(LakeArena *arena, void *arg)
 {
-	const Creation *creation = arg;
+	Creation   *creation = arg;
 	Catalog    *catalog = creation->catalog;
 	ObjectStore *store = catalog->store;
 	TableIdent	ident = creation->commit->ident;
 	TableHandle handle;
 
-	if (!load_table(catalog, arena, ident, NULL, &handle) ||
-		strcmp(handle.location, creation->commit->current.location) != 0 ||
-		!delete_entry(access_of(catalog)->client, arena, ident))
-		return;
-	if (has_metadata_name(location_name(handle.location)) &&
+	creation->is_dropped = load_table(catalog, arena, ident, NULL, &handle) &&
+		strcmp(handle.location, creation->commit->current.location) == 0 &&
+		delete_entry(access_of(catalog)->client, arena, ident, false);
+	if (creation->is_dropped && has_metadata_name(location_name(handle.location)) &&
 		lake_store_allows(store, arena, lake_store_canonical(store, arena, handle.location)) &&
 		handle.format->cleanup->allows_deletion(handle.format->open(arena, store, &handle)))
 		(void) lake_store_try_remove(store, lake_store_new_path(store, arena, handle.location));
@@ -346,11 +251,135 @@ drop_if_unchanged(LakeArena *arena, void *arg)
 static void
 undo_create(Catalog *catalog, const TableCommit *commit)
 {
-	Creation	creation = {catalog, commit};
+	Creation	creation = {.catalog = catalog, .commit = commit};
 
 	if (!http_run_cleanup(drop_if_unchanged, &creation, NULL))
 		lake_log(LAKE_LOG_WARNING, "could not remove new table \"%s.%s\" from %s",
 				 commit->ident.name_space, commit->ident.name, catalog->description);
+}
+
+/* Propose a sibling of root if directory has more than own_files entries. */
+static void
+check_directory(Creation *creation, LakeArena *scratch, const char *root,
+				const char *directory, size_t own_files)
+{
+	ObjectStore *store = creation->catalog->store;
+	const char *path = lake_store_canonical(store, scratch, directory);
+	LakeListEntry *entries;
+	size_t		count;
+	unsigned long long suffix;
+
+	if (!lake_store_allows(store, scratch, path))
+		return;
+	if (lake_store_list_path(store, scratch, path, &entries, &count) && count > own_files)
+	{
+		random_fill(&suffix, sizeof suffix);
+		creation->location = lake_printf(creation->arena, "%s-%016llx", root, suffix);
+	}
+	creation->is_placed = true;
+}
+
+/* Check the directory that is named after the table, before creating it. */
+static void
+check_likely_directory(LakeArena *scratch, void *arg)
+{
+	Creation   *creation = arg;
+	LakeJson   *json = json_parse(scratch, creation->name_space->body, "namespace");
+	const char *root;
+
+	if ((json = json_find(json, "properties")) == NULL ||
+		(json = json_find(json, "location")) == NULL)
+		return;
+	root = location_join(scratch, rest_parse_string(scratch, json, "location"),
+						 creation->commit->ident.name);
+	check_directory(creation, scratch, root, root, 0);
+}
+
+/* Check the new table's directory, and drop the table if it was in use. */
+static void
+check_actual_directory(LakeArena *scratch, void *arg)
+{
+	Creation   *creation = arg;
+	Catalog    *catalog = creation->catalog;
+	const TableCommit *commit = creation->commit;
+	const char *directory = location_parent(scratch, commit->current.location);
+	const char *root = location_parent(scratch, directory);
+
+	if (strcmp(location_name(root), commit->ident.name) != 0 ||
+		lake_store_maps_to_local(catalog->store, scratch, root))
+		return;
+	attach(catalog, commit->ident, &commit->current);
+	check_directory(creation, scratch, root, directory, 1);
+	if (creation->location != NULL)
+		drop_if_unchanged(scratch, creation);
+}
+
+/*
+ * Send a CreateTableRequest and set commit->current; false if the name is taken.
+ * If the server rejects the proposed location, the choice remains with it.
+ */
+static bool
+post_table(Catalog *catalog, LakeArena *arena, TableCommit *commit, const char *proposal)
+{
+	RestClient *client = access_of(catalog)->client;
+	TableIdent	ident = commit->ident;
+	LakeJson   *body = rest_create_request(arena, ident.name, commit->updates, false);
+	const HttpResponse *response;
+	RestTable	created;
+
+	if (proposal != NULL)
+		json_add_string(body, "location", proposal);
+	response = rest_call(client, arena, "POST",
+						 rest_namespace_route(client, arena, ident.name_space, "tables"), body);
+	if (proposal != NULL && !response->is_ambiguous &&
+		(response->status == 400 || response->status == 403))
+		return post_table(catalog, arena, commit, NULL);
+	if (response->status == 409)
+		return false;
+	check_change(client, arena, response, "create table", rest_table_name(arena, ident));
+	created = rest_parse_table(arena, response->body);
+	commit->current.format = catalog->format;
+	commit->current.location = created.location;
+	commit->current.metadata = created.metadata;
+	return true;
+}
+
+/*
+ * Many servers would reuse the directory of a dropped or renamed table of the
+ * same name, after which neither table's files could be deleted.  We propose
+ * another location then.  With only vended credentials, we can look at the
+ * directory only once the table exists, and may have to create it again.
+ */
+static bool
+create_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
+{
+	TableIdent	ident = commit->ident;
+	const char *name = rest_table_name(arena, ident);
+	Creation	creation = {.catalog = catalog, .commit = commit, .arena = arena};
+	const char *ignored;
+
+	/* Reject a name that could not be loaded afterwards. */
+	(void) rest_table_route(access_of(catalog)->client, arena, ident);
+	creation.is_placed = strchr(ident.name, '/') != NULL ||
+		json_find(rest_create_request(arena, ident.name, commit->updates, false), "location") != NULL;
+	creation.name_space = ensure_namespace(catalog, arena, ident.name_space);
+	if (!creation.is_placed && http_succeeded(creation.name_space))
+		(void) http_run_guarded(check_likely_directory, &creation, 0, NULL);
+	if (!post_table(catalog, arena, commit, creation.location))
+		return false;
+	if (!creation.is_placed)
+		(void) http_run_guarded(check_actual_directory, &creation, 0, NULL);
+	if (creation.is_dropped && !post_table(catalog, arena, commit, creation.location))
+		return false;
+	ignored = rest_find_ignored(arena, commit->updates, NULL,
+								catalog->format->open(arena, catalog->store, &commit->current));
+	if (ignored != NULL)
+	{
+		catalog->ops->undo_create(catalog, commit);
+		lake_throw(LAKE_ERROR_UNSUPPORTED, "REST catalog ignored the %s of table \"%s\"",
+				   ignored, name);
+	}
+	return true;
 }
 
 static bool
@@ -375,7 +404,13 @@ static bool
 drop_table(Catalog *catalog, LakeArena *arena, TableIdent ident, TableHandle *last)
 {
 	return load_table(catalog, arena, ident, NULL, last) &&
-		delete_entry(access_of(catalog)->client, arena, ident);
+		delete_entry(access_of(catalog)->client, arena, ident, false);
+}
+
+static bool
+purge_table(Catalog *catalog, LakeArena *arena, TableIdent ident)
+{
+	return delete_entry(access_of(catalog)->client, arena, ident, true);
 }
 
 static void
@@ -422,6 +457,7 @@ static const CatalogOps rest_ops = {
 	.undo_create = undo_create,
 	.register_table = register_table,
 	.drop_table = drop_table,
+	.purge_table = purge_table,
 	.rename_table = rename_table,
 	.create_namespace = create_namespace
 };

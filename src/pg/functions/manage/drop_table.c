@@ -15,6 +15,7 @@
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
+#include "pg/cleanup/catalog_purge.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/known_tables.h"
 #include "pg/cleanup/ownership.h"
@@ -126,8 +127,11 @@ purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
  * Queue the files of a table whose drop cannot be rolled back, so that an error
  * leaves it in the catalog.  Returns the version whose files were queued.
  *
- * A catalog vends no credentials for a dropped table, so the server's own must
- * suffice.  A catalog that sets gc.enabled to false, as Nessie does, may need
+ * A catalog vends no credentials for a dropped table.  If the server has no
+ * access of its own, the catalog drops and purges the table here, and the
+ * result has no location.
+ *
+ * A catalog that sets gc.enabled to false, as Nessie does, may need
  * even the metadata files for its other branches.
  */
 static TableHandle
@@ -136,25 +140,25 @@ purge_before_drop(const ForeignServer *server, const LakeServerOptions *options,
 {
 	LakeArena  *arena = lake_current_arena();
 	ObjectStore *store = lake_writing_store(server->serverid, GetUserId());
-	const char *obstacle = NULL;
+	const LakeTableOptions entry = {.name_space = ident.name_space, .table = ident.name};
+	KnownTable *known;
 	const LakeTable *table;
 	TableHandle handle;
 
 	if (!catalog->ops->load_table(catalog, arena, ident, NULL, &handle))
 		catalog_throw_missing(catalog, ident);
 	table = metadata_cache_open(catalog->store, &handle, CurrentMemoryContext);
-	if (!table->format->cleanup->allows_deletion(table))
-		obstacle = "Table property gc.enabled is false.";
-	else if (!lake_store_allows(store, arena,
-								lake_store_canonical(store, arena, table->location)))
-		obstacle = "Vended credentials end with the table, and the server's allowed_locations do not include it.";
-	if (obstacle != NULL)
-		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("cannot purge lake table \"%s.%s\"",
-						name_from_lake(ident.name_space), name_from_lake(ident.name)),
-				 errdetail_internal("%s", obstacle),
-				 errhint("Drop the table without purge.")));
+	known = known_table_make(catalog->store, options, &entry, table);
+	known->catalog = catalog;
+	if (known->is_gc_disabled)
+		purge_reject(known, "Table property gc.enabled is false.", NULL);
+	if (!lake_store_allows(store, arena, known->root))
+	{
+		if (catalog->ops->purge_table == NULL || !lake_store_allows(catalog->store, arena, known->root))
+			purge_reject(known, "The server's allowed_locations do not include it.", NULL);
+		catalog_purge(known, table);
+		return (TableHandle) {0};
+	}
 	handle.storage_config = NULL;
 	purge_files(server, options, &ident, &handle);
 	return handle;
@@ -190,7 +194,11 @@ lakefdw_drop_table(PG_FUNCTION_ARGS)
 	if (purge)
 		catalog_identity_check();
 	if (purge && !catalog->ops->transactional)
+	{
 		purged = purge_before_drop(server, &options, catalog, table);
+		if (purged.location == NULL)
+			PG_RETURN_VOID();
+	}
 	if (!catalog->ops->drop_table(catalog, lake_current_arena(), table, &last))
 	{
 		/* The hint must not suggest a table that was dropped concurrently. */
