@@ -200,6 +200,7 @@ class RestCatalog(Lifecycle, Entries, Outcomes, harness.LakeTest):
         self.age_queue(999)
         self.rest.inject(f"GET .*{self.name}/tables/t", "status", status=501)
         self.assertKept("could not determine")
+        self.age_queue(999)
         self.assertKept("still used")
         self.age_queue(70)
         self.rest.inject(f"GET .*{self.name}/tables/u", "status", times=None, status=501)
