@@ -276,8 +276,8 @@ static void
 retain_snapshots(ExpiredFiles *search, const LakeTable *table, const SnapshotIndex *index,
 				 bool (*is_wanted) (void *search, const SnapshotInfo *snapshot))
 {
-	FileWindow *window = manifest_list_window(search->arena, search->store, index,
-											  is_wanted, search);
+	FileWindow *window = manifest_list_window(search->arena, search->store, index->snapshots,
+											  index->count, is_wanted, search);
 
 	for (size_t i = 0; i < index->count; i++)
 	{
@@ -402,7 +402,8 @@ expired_files_create(LakeArena *arena, ObjectStore *store, const LakeTable *tabl
 				true;
 	}
 	retain_snapshots(search, table, search->snapshots, will_remain);
-	search->window = manifest_list_window(arena, store, search->snapshots, will_expire, search);
+	search->window = manifest_list_window(arena, store, search->snapshots->snapshots,
+										  search->snapshots->count, will_expire, search);
 	add_statistics(search);
 	return search;
 }

@@ -209,17 +209,26 @@ visit_snapshot(VisitState *state, LakeArena *scratch,
 static void
 visit_snapshots(VisitState *state, LakeArena *scratch)
 {
-	const SnapshotIndex *index = iceberg_index_snapshots(state->arena, state->table);
-	FileWindow *window = manifest_list_window(state->arena, state->store, index, NULL, NULL);
+	SnapshotIterator *iterator = iceberg_snapshots(state->arena, state->table, NULL, false);
+	const SnapshotInfo *info;
+	const SnapshotInfo *snapshots;
+	FileWindow *window;
+	LakeBuffer	all;
+	size_t		count = 0;
 
+	buffer_init(&all, state->arena);
+	for (; (info = snapshot_iterator_next(iterator, state->arena)) != NULL; count++)
+		buffer_append(&all, info, sizeof *info);
+	snapshots = (const void *) all.data;
+	window = manifest_list_window(state->arena, state->store, snapshots, count, NULL, NULL);
 	buffer_init(&state->unread, lake_arena_create(state->arena, "lake unread manifests"));
-	for (size_t i = 0; i < index->count; i++)
+	for (size_t i = 0; i < count; i++)
 	{
-		if (index->snapshots[i].manifest_list != NULL)
-			file_window_advance(window, index->snapshots[i].manifest_list);
-		visit_snapshot(state, scratch, &index->snapshots[i]);
+		if (snapshots[i].manifest_list != NULL)
+			file_window_advance(window, snapshots[i].manifest_list);
+		visit_snapshot(state, scratch, &snapshots[i]);
 		lake_arena_reset(scratch);
-		if (window == NULL || i + 1 == index->count)
+		if (window == NULL || i + 1 == count)
 			read_manifests(state, scratch);
 	}
 }

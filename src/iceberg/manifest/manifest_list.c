@@ -395,16 +395,16 @@ manifest_window_create(LakeArena *arena, ObjectStore *store,
 }
 
 FileWindow *
-manifest_list_window(LakeArena *arena, ObjectStore *store, const SnapshotIndex *index,
+manifest_list_window(LakeArena *arena, ObjectStore *store, const SnapshotInfo *snapshots, size_t count,
 					 bool (*is_wanted) (void *arg, const SnapshotInfo *snapshot), void *arg)
 {
 	FileWindow *window = NULL;
 
-	for (size_t i = 0; i < index->count; i++)
+	for (size_t i = 0; i < count; i++)
 	{
-		const char *list = index->snapshots[i].manifest_list;
+		const char *list = snapshots[i].manifest_list;
 
-		if (list == NULL || (is_wanted != NULL && !is_wanted(arg, &index->snapshots[i])))
+		if (list == NULL || (is_wanted != NULL && !is_wanted(arg, &snapshots[i])))
 			continue;
 		if (window == NULL && (window = file_window_create(arena, store, list)) == NULL)
 			break;

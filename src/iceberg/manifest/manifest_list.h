@@ -77,7 +77,7 @@ extern FileWindow *manifest_window_create(LakeArena *arena, ObjectStore *store,
  * is_wanted returns true, or of all if it is NULL.  The result can be NULL.
  */
 extern FileWindow *manifest_list_window(LakeArena *arena, ObjectStore *store,
-										const SnapshotIndex *index,
+										const SnapshotInfo *snapshots, size_t count,
 										bool (*is_wanted) (void *arg, const SnapshotInfo *snapshot),
 										void *arg);
 

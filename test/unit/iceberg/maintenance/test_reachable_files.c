@@ -85,8 +85,8 @@ each_file_is_visited_once(LakeArena *arena)
 	size_t		missing;
 
 	CHECK_STRING(files_of(arena, members, true, &missing),
-				 "list list.avro\nmanifest m0.avro\ndata a\ndata b\n"
-				 "manifest m1.avro\ndeletes c-deletes\n"
+				 "list list.avro\nmanifest m0.avro\nmanifest m1.avro\n"
+				 "data a\ndata b\ndeletes c-deletes\n"
 				 "statistics s.puffin\nstatistics p.parquet\n"
 				 "metadata v1.json\nmetadata v2.json\n"
 				 "metadata v3.metadata.json\n");
