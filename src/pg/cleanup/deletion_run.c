@@ -38,6 +38,7 @@
 #include "pg/cleanup/deletion_run.h"
 #include "pg/cleanup/known_tables.h"
 #include "pg/cleanup/ownership.h"
+#include "pg/config/guc.h"
 #include "pg/config/option.h"
 #include "pg/datum/value_from_datum.h"
 #include "pg/relation/relation.h"
@@ -175,7 +176,7 @@ read_row(QueueRun *run, HeapTuple tuple, const char *server,
 		return;
 	}
 
-	row->is_overdue = queued_at <= cutoff - lake_deletion_delay_s * USECS_PER_SEC;
+	row->is_overdue = queued_at <= GetCurrentTimestamp() - 2 * USECS_PER_SEC * lake_deletion_delay_s;
 
 	/* Only a file catalog reuses file names, when a table is recreated. */
 	row->written_until = PG_INT64_MAX;
