@@ -6,12 +6,10 @@
 #include "access/table.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
-#include "nodes/makefuncs.h"
 #include "optimizer/optimizer.h"
 #include "parser/parse_clause.h"
 #include "parser/parse_collate.h"
 #include "parser/parse_relation.h"
-#include "parser/parser.h"
 #include "utils/acl.h"
 #include "utils/lsyscache.h"
 
@@ -19,44 +17,7 @@
 #include "pg/pushdown/quals.h"
 #include "pg/relation/privilege.h"
 #include "pg/util/runtime_pg.h"
-
-/* Makes an error's position refer to the condition instead of the statement. */
-static void
-transpose_position(void *source)
-{
-	int			position = geterrposition();
-
-	if (position <= 0)
-		return;
-	errposition(0);
-	internalerrposition(position);
-	internalerrquery(source);
-}
-
-/* Does the target have an alias, or is it "*", which only a target list allows? */
-static bool
-needs_target_list(const ResTarget *target)
-{
-	return target->name != NULL ||
-		(IsA(target->val, ColumnRef) &&
-		 IsA(linitial(((const ColumnRef *) target->val)->fields), A_Star));
-}
-
-/* The grammar accepts all that can follow SELECT; we want only an expression. */
-static Node *
-parse_expression(const char *argument, const char *source)
-{
-	RawStmt    *raw = linitial(raw_parser(source, RAW_PARSE_PLPGSQL_EXPR));
-	SelectStmt *bare = makeNode(SelectStmt);
-
-	bare->targetList = castNode(SelectStmt, raw->stmt)->targetList;
-	if (list_length(bare->targetList) != 1 || !equal(bare, raw->stmt) ||
-		needs_target_list(linitial(bare->targetList)))
-		ereport(ERROR,
-				(errcode(ERRCODE_SYNTAX_ERROR),
-				 errmsg("argument \"%s\" must be a single expression", argument)));
-	return linitial_node(ResTarget, bare->targetList)->val;
-}
+#include "pg/util/sql_text.h"
 
 /* Returns the condition with the table as range table entry 1. */
 static Node *
@@ -64,21 +25,17 @@ analyze_condition(Oid relid, const char *argument, const char *source)
 {
 	ParseState *state = make_parsestate(NULL);
 	Relation	rel = table_open(relid, AccessShareLock);
-	ErrorContextCallback context = {
-		.previous = error_context_stack,
-		.callback = transpose_position,
-		.arg = unconstify(char *, source)
-	};
-	Node	   *condition;
+	SqlText		sql = {0};
+	Node	   *condition = sql_text_parse_expression(&sql, source, argument);
+	ErrorContextCallback context;
 
-	error_context_stack = &context;
+	sql_text_push_context(&context, source);
 	state->p_sourcetext = source;
 	addNSItemToQuery(state,
 					 addRangeTableEntryForRelation(state, rel, AccessShareLock, NULL,
 												   false, true),
 					 false, true, true);
-	condition = transformWhereClause(state, parse_expression(argument, source),
-									 EXPR_KIND_WHERE, "WHERE");
+	condition = transformWhereClause(state, condition, EXPR_KIND_WHERE, "WHERE");
 	if (state->p_hasSubLinks)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),

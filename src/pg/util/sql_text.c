@@ -27,8 +27,8 @@ report_position(void *source)
 	}
 }
 
-static void
-push_error_context(ErrorContextCallback *context, const char *source)
+void
+sql_text_push_context(ErrorContextCallback *context, const char *source)
 {
 	context->callback = report_position;
 	context->arg = unconstify(char *, source);
@@ -55,7 +55,7 @@ parse(SqlText *sql, const char *text, RawParseMode mode)
 		sql->source = psprintf("%s\n%s", sql->source, text);
 		text = psprintf("%*s\n%s", offset, "", text);
 	}
-	push_error_context(&context, text);
+	sql_text_push_context(&context, text);
 	statements = raw_parser(text, mode);
 	error_context_stack = context.previous;
 	return statements;
@@ -154,7 +154,7 @@ sql_text_run(const SqlText *sql, Node *statement, ParamListInfo params, DestRece
 	QueryDesc  *query;
 	uint64		rows;
 
-	push_error_context(&context, sql->source);
+	sql_text_push_context(&context, sql->source);
 	CommandCounterIncrement();
 	PushCopiedSnapshot(GetActiveSnapshot());
 	UpdateActiveSnapshotCommandId();
