@@ -45,7 +45,6 @@ CREATE DOMAIN present AS int NOT NULL;
 ALTER TABLE t ADD bad present;
 ALTER TABLE t ADD bad int OPTIONS (field_id '3');
 ALTER TABLE t ADD bad int OPTIONS (column_name 'id');
-ALTER TABLE t RENAME id TO _file;
 ALTER TABLE t DROP id, DROP cents, DROP note, DROP price;
 ALTER TABLE t OPTIONS (format_version '1');
 -- Neither do the statements of a dump.

@@ -82,9 +82,8 @@ SELECT count(*) FROM lake.iceberg_tables WHERE table_name = 'temp';
 \echo == error cases
 \set options 'SERVER made_server OPTIONS (namespace ''a.b'', "table" ''no'', create_if_missing ''true'''
 SELECT try_sql('CREATE FOREIGN TABLE no () ' || :'options' || ')');
-SELECT try_sql('CREATE FOREIGN TABLE no (a numeric) ' || :'options' || ')');
-SELECT try_sql('CREATE FOREIGN TABLE no (a interval) ' || :'options' || ')');
-SELECT try_sql('CREATE FOREIGN TABLE no (a int, "_pos" int) ' || :'options' || ')');
+SELECT try_sql('CREATE FOREIGN TABLE no (a pg_node_tree) ' || :'options' || ')');
+SELECT try_sql('CREATE FOREIGN TABLE no (a int, b int OPTIONS (column_name ''_pos'')) ' || :'options' || ')');
 SELECT try_sql('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', partition_by ''day(a)'')');
 SELECT try_sql('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', partition_by ''day(b)'')');
 SELECT try_sql('CREATE FOREIGN TABLE no (a int) ' || :'options' || ', sort_by ''a a'')');

@@ -48,6 +48,16 @@ BEGIN
   END LOOP;
 END
 $$;
+-- Text forms and recorded types are stored in UTF-8.
+\getenv work LAKE_WORK
+\set warehouse :work '/latin1_forms'
+CREATE SERVER forms FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'warehouse');
+CREATE TYPE "größe" AS ENUM ('é');
+CREATE FOREIGN TABLE forms (e "größe", j jsonb) SERVER forms OPTIONS (namespace 'n', table 't', create_if_missing 'true');
+INSERT INTO forms VALUES ('é', '"ü"');
+IMPORT FOREIGN SCHEMA n FROM SERVER forms INTO public;
+CREATE FOREIGN TABLE bytes (e bytea, j bytea) SERVER forms OPTIONS (namespace 'n', table 't');
+SELECT pg_typeof(t.e), * FROM t, bytes;
 \c :regression
 DROP DATABASE lake_latin1;
 

@@ -120,8 +120,10 @@ SELECT count(*), count(pg_stat_file(file)) FROM lake.metadata_log_entries('retai
 SELECT count(*) FROM retained;
 SELECT count(*) FROM lake.snapshots('retained') s, LATERAL (SELECT count(id) FROM lake.at(NULL::retained, snapshot => s.snapshot_id)) c;
 
--- 82: timetz has no Iceberg equivalent and is rejected
+-- 82: timetz has no Iceberg equivalent and is stored as a string, with its zone
 CALL make('zoned', 't timetz');
+INSERT INTO zoned VALUES ('01:02+05:30');
+TABLE zoned;
 
 SET client_min_messages = error;
 DROP SCHEMA faults CASCADE;

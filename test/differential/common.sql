@@ -2,12 +2,14 @@
 -- procedures that differ.  Scripts create their objects in schema "test".
 
 CREATE TYPE pair AS (x integer, y text);
+CREATE TYPE grade AS ENUM ('low', 'medium', 'high');
 
 -- Rows that depend only on the arguments.  No two values are equal but print
 -- differently (0 and -0), since min() or DISTINCT could return either.
 CREATE FUNCTION sample(low integer, high integer, width integer = 0)
 RETURNS TABLE (id integer, n integer, m integer, s text, d numeric, f float8,
-	ts timestamp, b boolean, a integer[], c pair, pad text)
+	ts timestamp, b boolean, a integer[], c pair, pad text,
+	e grade, j jsonb, span interval, q numeric)
 LANGUAGE sql IMMUTABLE PARALLEL SAFE AS $$
 	SELECT g % 40, nullif(g % 7, 3) - 2, g % 5,
 		(ARRAY['', 'a', 'ab', 'b c', NULL, 'é/%', repeat('z', 40)])[g * 3 % 7 + 1],
@@ -17,14 +19,18 @@ LANGUAGE sql IMMUTABLE PARALLEL SAFE AS $$
 		nullif(g % 3, 2) = 1,
 		CASE g % 4 WHEN 0 THEN '{}' WHEN 1 THEN ARRAY[g, NULL] WHEN 2 THEN ARRAY[g] END,
 		CASE WHEN g % 5 > 0 THEN (nullif(g % 3, 0), nullif(g % 2, 0))::pair END,
-		repeat(md5(g::text), width / 32)
+		repeat(md5(g::text), width / 32),
+		('{low, medium, high, NULL}'::grade[])[g % 4 + 1],
+		(ARRAY['null', '9', '10', '{"k": [1.0, "é"]}', NULL])[g % 5 + 1]::jsonb,
+		nullif(g % 6, 1) * interval '12 hours',
+		('{9, 10.0, -1e-50, NaN, NULL}'::numeric[])[g * 2 % 5 + 1]
 	FROM generate_series(low, high) g
 $$;
 
 CREATE FUNCTION column_list(scale integer) RETURNS text LANGUAGE sql
 RETURN format('(id integer NOT NULL, n integer, m integer, s text,
 	d numeric(12, %s), f float8, ts timestamp, b boolean, a integer[], c pair,
-	pad text, spare integer)', scale);
+	pad text, e grade, j jsonb, span interval, q numeric, spare integer)', scale);
 
 CREATE FUNCTION run(command text) RETURNS integer LANGUAGE plpgsql AS $$
 BEGIN

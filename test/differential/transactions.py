@@ -10,7 +10,7 @@ invalid must fail alike in both databases.
 """
 import json
 
-COLUMNS = "id, n, m, s, d, f, ts, b, a, c, pad"
+COLUMNS = "id, n, m, s, d, f, ts, b, a, c, pad, e, j, span, q"
 LITERALS = {
     "id": [str(value) for value in range(0, 40, 3)],
     "n": ["-2", "0", "1", "4", "NULL"],
@@ -20,6 +20,11 @@ LITERALS = {
     "f": ["0", "1.5", "'NaN'", "'Infinity'", "'-Infinity'"],
     "ts": ["'1970-01-01'", "'1969-12-31 09:00'", "date '1970-01-02'"],
     "b": ["true", "false"],
+    # These are stored as strings, which compare differently from the values.
+    "e": ["'low'", "'medium'", "'high'"],
+    "j": ["'9'", "'10.0'", "'null'", "NULL"],
+    "span": ["'1 day'", "'36 hours'", "'-1 mon'"],
+    "q": ["9", "10", "10.00", "'NaN'"],
 }
 PARTITIONING = ["m", "s", "b, bucket(2, id)", "truncate(10, id)", "day(ts)", "truncate(1, s)",
                 "bucket(3, d)", "truncate(3, n)", "month(ts)", "c.x", "f"]
@@ -114,7 +119,7 @@ class Generator:
             self.pick(f"{column.replace('id', 'n')} IS NULL", "s LIKE 'a%'", "a[1] > 20", "c IS NULL"))
 
     def assignments(self, relation):
-        column = self.pick("s", "d", "f", "ts", "b")
+        column = self.pick("s", "d", "f", "ts", "b", "e", "j", "span", "q")
         choices = ["n = x.n + 1", self.pick("m = x.n", "m = DEFAULT"),
                    f"{column} = {self.pick(*LITERALS[column])}",
                    self.pick("c.x = x.id", "c = NULL", "a[1] = x.m", "a = x.a || x.id")]

@@ -7,14 +7,19 @@
 
 #include <math.h>
 
+#include "access/genam.h"
+#include "access/htup_details.h"
 #include "access/relation.h"
+#include "catalog/pg_inherits.h"
 #include "commands/comment.h"
 #include "executor/executor.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
 #include "rewrite/rewriteHandler.h"
+#include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
+#include "utils/syscache.h"
 
 #include "base/json_writer.h"
 #include "pg/commands/column_field.h"
@@ -22,6 +27,7 @@
 #include "pg/datum/from_datum.h"
 #include "pg/datum/json_scalar.h"
 #include "pg/datum/typemap.h"
+#include "pg/relation/column_binding.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 
@@ -146,6 +152,42 @@ column_widen_default(LakeJson *json, const LakeType *from, const LakeType *to)
 	return isfinite(value.d) ? value_to_json(to, &value) : json;
 }
 
+/* Returns a column's declared array dimensions, which PostgreSQL does not inherit. */
+static int
+declared_dimensions(Oid relid, const char *name)
+{
+	HeapTuple	tuple = SearchSysCacheCopyAttName(relid, name);
+	Relation	catalog;
+	ScanKeyData key;
+	SysScanDesc scan;
+	int			dimensions;
+
+	if (!HeapTupleIsValid(tuple))
+		return 0;
+	dimensions = ((Form_pg_attribute) GETSTRUCT(tuple))->attndims;
+	catalog = relation_open(InheritsRelationId, AccessShareLock);
+	ScanKeyInit(&key, Anum_pg_inherits_inhrelid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(relid));
+	scan = systable_beginscan(catalog, InheritsRelidSeqnoIndexId, true, NULL, 1, &key);
+	while (dimensions == 0 && HeapTupleIsValid(tuple = systable_getnext(scan)))
+		dimensions = declared_dimensions(((Form_pg_inherits) GETSTRUCT(tuple))->inhparent, name);
+	systable_endscan(scan);
+	relation_close(catalog, AccessShareLock);
+	return dimensions;
+}
+
+const char *
+column_lake_name(const char *attribute)
+{
+	const char *name = binding_escape_name(attribute);
+
+	if (name != attribute)
+		ereport(NOTICE,
+				errmsg("column \"%s\" is named \"%s\" in the lake table", attribute, name),
+				errdetail("Its own name is reserved for a metadata column."));
+	return name_to_lake(pstrdup(name));
+}
+
 LakeField
 column_lake_field(Oid relid, AttrNumber attnum, const char *path, bool with_default)
 {
@@ -157,9 +199,12 @@ column_lake_field(Oid relid, AttrNumber attnum, const char *path, bool with_defa
 
 	options_get_column(relid, attnum, &field.name, &id);
 	if (field.name == NULL)
-		field.name = name_to_lake(pstrdup(NameStr(attribute->attname)));
+		field.name = rel->rd_rel->relkind == RELKIND_FOREIGN_TABLE ?
+			column_lake_name(NameStr(attribute->attname)) :
+			name_to_lake(pstrdup(NameStr(attribute->attname)));
 	field.type = typemap_lake_type(lake_current_arena(), attribute->atttypid,
-								   attribute->atttypmod, path);
+								   attribute->atttypmod,
+								   declared_dimensions(relid, NameStr(attribute->attname)), path);
 	field.doc = comment == NULL ? NULL : name_to_lake(comment);
 	if (with_default)
 		field.write_default = column_write_default(relid, attnum, field.type);

@@ -18,6 +18,9 @@
 extern LakeField column_lake_field(Oid relid, AttrNumber attnum, const char *path,
 								   bool with_default);
 
+/* Returns the UTF-8 name for a top-level field, with a notice if it is escaped. */
+extern const char *column_lake_name(const char *attribute);
+
 /*
  * Returns a column's default, identity or generation expression, or the default
  * of its domain, or NULL.

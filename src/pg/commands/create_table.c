@@ -37,9 +37,11 @@
 #include "pg/commands/column_field.h"
 #include "pg/commands/create_table.h"
 #include "pg/commands/ddl_definition.h"
+#include "pg/commands/recorded_type.h"
 #include "pg/config/option.h"
 #include "pg/pending/open_relation.h"
 #include "pg/relation/access.h"
+#include "pg/relation/layout_check.h"
 #include "pg/relation/relation.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
@@ -53,6 +55,7 @@
 /* Parsed creation options.  Strings are UTF-8, or NULL if not specified. */
 typedef struct CreateRequest
 {
+	Oid			relid;			/* the foreign table */
 	bool		create_if_missing;
 	bool		has_options;	/* was any option below specified? */
 	const char *partition_by;
@@ -182,6 +185,7 @@ parse_creation_options(Oid relid, CreateRequest *request)
 	ListCell   *cell;
 
 	memset(request, 0, sizeof *request);
+	request->relid = relid;
 	foreach(cell, GetForeignTable(relid)->options)
 	{
 		DefElem    *option = lfirst(cell);
@@ -245,6 +249,34 @@ make_schema(LakeArena *arena, Relation rel, bool with_defaults)
 							  NameStr(attribute->attname), with_defaults);
 	}
 	return schema;
+}
+
+/* Adds the recorded types of the columns to the properties of a new table. */
+static void
+add_recorded_types(TableCreation *creation, TupleDesc desc)
+{
+	const char **pairs = palloc_array(const char *, 2 * (creation->property_count + desc->natts));
+	int			length;
+	int32		id = 0;
+
+	for (length = 0; length < 2 * creation->property_count; length++)
+		pairs[length] = creation->properties[length];
+	for (int i = 0; i < desc->natts; i++)
+	{
+		Form_pg_attribute attribute = TupleDescAttr(desc, i);
+		const char *value;
+
+		if (attribute->attisdropped || compat_is_virtual_generated(attribute))
+			continue;
+		value = recorded_type_value(creation->schema->fields[id++].type,
+									attribute->atttypid, attribute->atttypmod);
+		if (value == NULL)
+			continue;
+		pairs[length++] = recorded_type_key(id);
+		pairs[length++] = value;
+	}
+	creation->properties = pairs;
+	creation->property_count = length / 2;
 }
 
 /* Returns the location for a new table, or NULL if a server will choose it. */
@@ -321,6 +353,8 @@ check_new_table(const Catalog *catalog, const TableUpdates *updates,
 											 request->property_count,
 											 request->properties);
 	(void) table->format->write_options(arena, table);
+	layout_check_partitioning(request->relid, table);
+	layout_check_sort_order(request->relid, table);
 	return table;
 }
 
@@ -403,6 +437,7 @@ create_new_table(Relation rel, const CreateRequest *request,
 
 	creation.schema = make_schema(arena, rel,
 								  file->catalog->format->has_defaults(creation.format_version));
+	add_recorded_types(&creation, RelationGetDescr(rel));
 	catalog_check_properties(file->catalog, request->property_count,
 							 request->properties);
 	if (is_placed_by_catalog(file->catalog, creation.location))

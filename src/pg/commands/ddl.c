@@ -37,6 +37,7 @@
 #include "pg/commands/import.h"
 #include "pg/commands/import_default.h"
 #include "pg/commands/parent_loader.h"
+#include "pg/commands/type_users.h"
 #include "pg/util/lake_objects.h"
 #include "types/type.h"
 
@@ -208,14 +209,6 @@ is_restore_step(const TableChange *change)
 	return true;
 }
 
-/* Returns a relation's owner without locking it, or InvalidOid if dropped. */
-static Oid
-relation_owner(Oid relid)
-{
-	return GetSysCacheOid1(RELOID, Anum_pg_class_relowner,
-						   ObjectIdGetDatum(relid));
-}
-
 /*
  * Rejects a type change that requires scanning another role's table, because
  * the scan would run domain constraints chosen by that role.  PostgreSQL
@@ -329,38 +322,6 @@ command_relations(bool is_drop)
 		relids = list_append_unique_oid(relids, DatumGetObjectId(relid));
 	}
 	SPI_finish();
-	return relids;
-}
-
-/* Adds to relids the relations that contain a type, at any depth. */
-static List *
-add_type_users(List *relids, Oid type_oid)
-{
-	Relation	catalog = table_open(DependRelationId, AccessShareLock);
-	ScanKeyData keys[2];
-	SysScanDesc scan;
-	HeapTuple	tuple;
-
-	check_stack_depth();
-	ScanKeyInit(&keys[0], Anum_pg_depend_refclassid, BTEqualStrategyNumber,
-				F_OIDEQ, ObjectIdGetDatum(TypeRelationId));
-	ScanKeyInit(&keys[1], Anum_pg_depend_refobjid, BTEqualStrategyNumber,
-				F_OIDEQ, ObjectIdGetDatum(type_oid));
-	scan = systable_beginscan(catalog, DependReferenceIndexId, true, NULL, 2,
-							  keys);
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
-	{
-		Form_pg_depend user = (Form_pg_depend) GETSTRUCT(tuple);
-
-		if (user->classid == TypeRelationId)
-			relids = add_type_users(relids, user->objid);
-		else if (user->classid == RelationRelationId &&
-				 !list_member_oid(relids, user->objid))
-			relids = add_type_users(lappend_oid(relids, user->objid),
-									get_rel_type_id(user->objid));
-	}
-	systable_endscan(scan);
-	table_close(catalog, AccessShareLock);
 	return relids;
 }
 
@@ -578,6 +539,8 @@ lakefdw_ddl_end(PG_FUNCTION_ARGS)
 	start = GetActiveSnapshot()->curcid;
 	if (IsA(trigger->parsetree, CommentStmt))
 		comment_changed((CommentStmt *) trigger->parsetree, start);
+	else if (IsA(trigger->parsetree, AlterEnumStmt))
+		check_enum_change((AlterEnumStmt *) trigger->parsetree);
 	else if (!IsA(trigger->parsetree, CreateForeignTableStmt))
 		relations_altered(command_relations(is_drop), trigger->parsetree, start, is_drop);
 	else

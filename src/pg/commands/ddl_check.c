@@ -163,7 +163,7 @@ holds_all_values(const LakeType *lake_type, Oid type, int32 typmod)
 	if (lake_type->kind == LAKE_DECIMAL &&
 		typemap_scalar(lake_type, &default_typmod) == type && typmod == default_typmod)
 		return true;
-	return typmod < 0 &&
+	return typmod < 0 && !typemap_uses_text_form(lake_type, type) &&
 		(type == INT4OID ? lake_type->kind == LAKE_INT :
 		 type == INT8OID || type == FLOAT8OID || type == NUMERICOID ||
 		 type == TEXTOID || type == VARCHAROID || type == JSONBOID);

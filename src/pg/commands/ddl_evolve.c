@@ -20,6 +20,7 @@
 #include "pg/commands/ddl_bind.h"
 #include "pg/commands/ddl_evolve.h"
 #include "pg/commands/ddl_schema.h"
+#include "pg/commands/recorded_type.h"
 #include "pg/maintenance/rewrite_files.h"
 #include "pg/pending/conflict_error.h"
 #include "pg/transaction/lock.h"
@@ -135,6 +136,37 @@ set_comment(const TableChange *change)
 	PopActiveSnapshot();
 }
 
+/* Updates the recorded types of the columns that are new or may have changed. */
+static void
+record_types(const TableChange *change)
+{
+	const char **pairs = palloc_array(const char *, 2 * change->column_count);
+	int			count = 0;
+
+	for (int i = 0; i < change->column_count; i++)
+	{
+		const ColumnDefinition *column = &change->after.columns[i];
+		const char *old;
+		const char *new;
+
+		if (column->field == NULL)
+			continue;
+		new = recorded_type_value(column->field->type, column->type_oid, column->typmod);
+		if (change->before.columns[i].is_stored && !ddl_retypes_column(change, i) &&
+			(new == NULL || !OidIsValid(binding_composite_relid(column->type_oid))))
+			continue;
+		old = recorded_type_find(change->after.scope.table, column->field->id);
+		if (old == new || (old != NULL && new != NULL && strcmp(old, new) == 0))
+			continue;
+		pairs[2 * count] = recorded_type_key(column->field->id);
+		pairs[2 * count++ + 1] = new;
+	}
+	if (count == 0)
+		return;
+	property_change_add(begin_step(change), count, pairs);
+	PopActiveSnapshot();
+}
+
 List *
 ddl_evolve(TableChange *change, const Node *statement)
 {
@@ -173,6 +205,7 @@ ddl_evolve(TableChange *change, const Node *statement)
 		PopActiveSnapshot();
 		ddl_rebind(change, fields);
 	}
+	record_types(change);
 	return targets;
 }
 

@@ -121,7 +121,8 @@ alter_field(const StructEdit *edit, int index, LakeField *field)
 
 	if (strcmp(before->key.attribute, after->key.attribute) != 0)
 	{
-		field->name = name_to_lake(after->key.attribute);
+		field->name = edit->path == NULL ? column_lake_name(after->key.attribute) :
+			name_to_lake(after->key.attribute);
 		check_name(edit, field);
 	}
 	if (ddl_retypes_column(edit->change, index))

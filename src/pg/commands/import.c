@@ -28,6 +28,7 @@
 #include "pg/commands/ddl_definition.h"
 #include "pg/commands/import.h"
 #include "pg/commands/import_default.h"
+#include "pg/commands/recorded_type.h"
 #include "pg/config/option.h"
 #include "pg/datum/typemap.h"
 #include "pg/pending/open_relation.h"
@@ -92,9 +93,42 @@ reason_to_skip(const ImportColumn *column, const ImportColumn *others,
 	return NULL;
 }
 
+/*
+ * Returns the schema prefix for a type name.  Names that are not SQL keywords
+ * need one, or a type earlier in search_path could shadow them.
+ */
+static const char *
+type_schema(const char *type)
+{
+	static const char *const names[] = {
+		"bytea", "date", "jsonb", "text", "timestamptz", "uuid"
+	};
+	size_t		len = strcspn(type, "[(");
+
+	for (size_t i = 0; i < lengthof(names); i++)
+	{
+		if (strlen(names[i]) == len && strncmp(names[i], type, len) == 0)
+			return "pg_catalog.";
+	}
+	return "";
+}
+
+/* Returns the recorded or else the default type as SQL, or NULL if unsupported. */
+static const char *
+column_type(const LakeTable *table, const LakeField *field, const char *table_name)
+{
+	const char *type = recorded_type_declaration(table, field, table_name);
+
+	if (type != NULL)
+		return type;
+	type = typemap_declaration(lake_current_arena(), field->type);
+	return type == NULL ? NULL : psprintf("%s%s", type_schema(type), type);
+}
+
 /* Returns the importable columns, and emits a notice for each other one. */
 static ImportColumn *
-list_columns(const LakeSchema *schema, const char *table_name, int *count)
+list_columns(const LakeTable *table, const LakeSchema *schema, const char *table_name,
+			 int *count)
 {
 	ImportColumn *columns;
 	int			n = 0;
@@ -109,9 +143,8 @@ list_columns(const LakeSchema *schema, const char *table_name, int *count)
 
 		CHECK_FOR_INTERRUPTS();
 		column->lake_name = name_from_lake(field->name);
-		column->name = truncate_name(column->lake_name);
-		column->type = typemap_declaration(lake_arena_of(CurrentMemoryContext),
-										   field->type);
+		column->name = truncate_name(binding_unescape_name(column->lake_name));
+		column->type = column_type(table, field, table_name);
 		column->not_null = field->required;
 		column->field_id = field->id;
 		column->field = field;
@@ -136,37 +169,13 @@ append_option(StringInfo sql, const char *name, const char *value)
 					 quote_literal_cstr(value));
 }
 
-/*
- * Returns the schema prefix for a type name.  Names that are not SQL keywords
- * need one, or a type earlier in search_path could shadow them.
- */
-static const char *
-type_schema(const char *type)
-{
-	static const char *const names[] = {
-		"bytea", "date", "jsonb", "text", "timestamptz", "uuid"
-	};
-	size_t		len = strcspn(type, "[(");
-
-	for (size_t i = 0; i < lengthof(names); i++)
-	{
-		if (strlen(names[i]) == len && strncmp(names[i], type, len) == 0)
-			return "pg_catalog.";
-	}
-	return "";
-}
-
 /* Appends a column definition, with its options, NOT NULL and DEFAULT. */
 static void
 append_column(StringInfo sql, const ImportColumn *column)
 {
-	const char *literal =
-		import_default_literal(column->field,
-						   psprintf("%s%s", type_schema(column->type),
-									column->type));
+	const char *literal = import_default_literal(column->field, column->type);
 
-	appendStringInfo(sql, "%s %s%s OPTIONS (", quote_identifier(column->name),
-					 type_schema(column->type), column->type);
+	appendStringInfo(sql, "%s %s OPTIONS (", quote_identifier(column->name), column->type);
 	append_option(sql, "column_name", column->lake_name);
 	appendStringInfo(sql, ", field_id '%d')", column->field_id);
 	if (column->not_null)
@@ -188,7 +197,7 @@ typedef struct ImportTarget
 
 /* Builds the CREATE FOREIGN TABLE statement for one lake table. */
 static char *
-create_statement(const LakeSchema *schema, const char *uuid,
+create_statement(const LakeTable *table, const LakeSchema *schema,
 				 const ImportTarget *target)
 {
 	StringInfoData sql;
@@ -196,7 +205,7 @@ create_statement(const LakeSchema *schema, const char *uuid,
 	int			count;
 	ListCell   *cell;
 
-	columns = list_columns(schema, target->name, &count);
+	columns = list_columns(table, schema, target->name, &count);
 	initStringInfo(&sql);
 	appendStringInfo(&sql, "CREATE FOREIGN TABLE %s (",
 					 quote_identifier(target->local_name));
@@ -210,10 +219,10 @@ create_statement(const LakeSchema *schema, const char *uuid,
 	append_option(&sql, "namespace", target->name_space);
 	appendStringInfoString(&sql, ", ");
 	append_option(&sql, "table", target->name);
-	if (uuid != NULL)
+	if (table->uuid != NULL)
 	{
 		appendStringInfoString(&sql, ", ");
-		append_option(&sql, "table_uuid", name_from_lake(uuid));
+		append_option(&sql, "table_uuid", name_from_lake(table->uuid));
 	}
 	foreach(cell, target->version)
 	{
@@ -264,8 +273,7 @@ import_table(void *arg)
 	options.table = name_to_lake(target->name);
 	options_get_selector(target->version, &options.selector);
 	table = lake_table_open(target->server_oid, &options, GetUserId(), &version);
-	attempt->sql = create_statement(version.schema,
-									table->uuid, target);
+	attempt->sql = create_statement(table, version.schema, target);
 }
 
 /* Returns the statement, or NULL with a warning if the table is unreadable. */
@@ -483,12 +491,13 @@ lakeImportForeignSchema(ImportForeignSchemaStmt *stmt, Oid server_oid)
 /* ---- columns of an existing foreign table ---- */
 
 char *
-import_column_definition(const LakeField *field, const char *table_name, const char **name)
+import_column_definition(const LakeTable *table, const LakeField *field,
+						 const char *table_name, const char **name)
 {
 	LakeField	copy = *field;
 	const LakeSchema schema = {.field_count = 1, .fields = &copy};
 	int			count;
-	const ImportColumn *column = list_columns(&schema, table_name, &count);
+	const ImportColumn *column = list_columns(table, &schema, table_name, &count);
 	StringInfoData sql;
 
 	if (count == 0)
@@ -517,7 +526,7 @@ add_columns_actions(Oid relid)
 	options_get_table(relid, &options);
 	table = lake_table_open(GetForeignServerIdByRelId(relid), &options,
 							GetUserId(), &version);
-	columns = list_columns(version.schema, name, &count);
+	columns = list_columns(table, version.schema, name, &count);
 	if (count == 0)
 		return NULL;
 	initStringInfo(&sql);

@@ -6,7 +6,7 @@
 
 #include "nodes/parsenodes.h"
 
-#include "types/type.h"
+#include "table/format.h"
 
 /*
  * Adds the lake table's columns to a new foreign table that has none.  Raises
@@ -26,7 +26,7 @@ extern List *lakeImportForeignSchema(ImportForeignSchemaStmt *stmt,
  * Returns the SQL definition of a column for a field, and sets *name to its
  * name.  Returns NULL, with a notice, if the field cannot be imported.
  */
-extern char *import_column_definition(const LakeField *field, const char *table_name,
-									  const char **name);
+extern char *import_column_definition(const LakeTable *table, const LakeField *field,
+									  const char *table_name, const char **name);
 
 #endif							/* LAKE_IMPORT_H */

@@ -20,50 +20,29 @@
 #include "pg/datum/to_datum.h"
 #include "pg/datum/typemap.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/try.h"
 #include "table/write_default.h"
 #include "types/type.h"
 #include "types/vector.h"
 
-/*
- * Converts a write-default to a Datum, or warns and returns false.  This
- * acquires only memory, so errors can be caught without a subtransaction.
- */
-static bool
-convert_default(const LakeField *field, ColumnConverter *converter,
-				Datum *value)
+typedef struct DefaultValue
 {
-	MemoryContext context = CurrentMemoryContext;
-	volatile bool is_converted = false;
+	const LakeField *field;
+	ColumnConverter *converter;
+	Datum		value;
+	bool		is_null;
+} DefaultValue;
 
-	PG_TRY();
-	{
-		const LakeVector *vector = write_default_vector(lake_arena_of(context),
-														field);
-		uint32		row = 0;
-		bool		is_null;
+/* lake_try callback: converts a write-default to a Datum. */
+static void
+convert_default(void *arg)
+{
+	DefaultValue *result = arg;
+	const LakeVector *vector = write_default_vector(lake_current_arena(), result->field);
+	uint32		row = 0;
 
-		(void) column_converter_convert(converter, vector, &row, 1,
-										MaxAllocSize, context, value, &is_null);
-		is_converted = !is_null;
-	}
-	PG_CATCH();
-	{
-		ErrorData  *error;
-
-		MemoryContextSwitchTo(context);
-		error = CopyErrorData();
-		if (ERRCODE_TO_CATEGORY(error->sqlerrcode) != ERRCODE_DATA_EXCEPTION &&
-			error->sqlerrcode != ERRCODE_DATA_CORRUPTED &&
-			error->sqlerrcode != ERRCODE_FEATURE_NOT_SUPPORTED)
-			PG_RE_THROW();
-		FlushErrorState();
-		ereport(WARNING,
-				(errcode(error->sqlerrcode),
-				 errmsg("skipping default of column \"%s\": %s",
-						name_from_lake(field->name), error->message)));
-	}
-	PG_END_TRY();
-	return is_converted;
+	(void) column_converter_convert(result->converter, vector, &row, 1, MaxAllocSize,
+									CurrentMemoryContext, &result->value, &result->is_null);
 }
 
 /* Returns text that reads back as the same value under any settings. */
@@ -89,15 +68,20 @@ output_exactly(Datum value, Oid type_oid)
 static char *
 default_literal(const LakeField *field, Oid type_oid, int32 typmod)
 {
-	ColumnConverter *converter;
-	Datum		value;
+	DefaultValue result = {field};
+	ErrorData  *error;
 
-	converter = column_converter_create(CurrentMemoryContext, field->type,
-										type_oid, typmod,
-										name_from_lake(field->name));
-	if (!convert_default(field, converter, &value))
+	result.converter = column_converter_create(CurrentMemoryContext, field->type, type_oid,
+											   typmod, name_from_lake(field->name));
+	error = lake_try(convert_default, &result);
+	if (error != NULL)
+		ereport(WARNING,
+				(errcode(error->sqlerrcode),
+				 errmsg("skipping default of column \"%s\": %s",
+						name_from_lake(field->name), error->message)));
+	if (error != NULL || result.is_null)
 		return NULL;
-	return quote_literal_cstr(output_exactly(value, type_oid));
+	return quote_literal_cstr(output_exactly(result.value, type_oid));
 }
 
 char *

@@ -19,6 +19,7 @@ typedef struct JsonConverter JsonConverter;
 
 typedef struct ArrayConverter ArrayConverter;
 typedef struct RowConverter RowConverter;
+typedef struct TextForm TextForm;
 
 /*
  * Convert count selected rows, allocating in context.  nulls[] is already set.
@@ -45,6 +46,7 @@ struct ColumnConverter
 	DomainCheck *domain;		/* NULL if there are no domain constraints */
 	List	   *domain_parts;	/* converters that check a domain, at any
 								 * depth */
+	bool		has_resources;	/* can an error leave more than memory behind? */
 	int64		decimal_limit;	/* 10^precision, up to precision 18 */
 	/* Remaining bytes, and number of rows converted, in the current call */
 	Size		budget;
@@ -57,6 +59,7 @@ struct ColumnConverter
 	ArrayConverter *array;
 	RowConverter *row;
 	JsonConverter *json;
+	TextForm   *text_form;
 };
 
 /*

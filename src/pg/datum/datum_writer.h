@@ -32,6 +32,7 @@ struct DatumWriter
 	ArrayWriter *array;
 	CompositeWriter *composite;
 	JsonWriter *json;
+	struct TextForm *text_form;
 };
 
 /* Report a not-null violation for the named column or field. */

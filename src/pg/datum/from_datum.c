@@ -20,6 +20,7 @@
 #include "pg/datum/from_datum.h"
 #include "pg/datum/from_datum_scalar.h"
 #include "pg/datum/from_jsonb.h"
+#include "pg/datum/text_form.h"
 #include "pg/datum/to_datum_nested.h"
 #include "pg/datum/typemap.h"
 #include "pg/util/runtime_pg.h"
@@ -219,7 +220,8 @@ check_shape(const DatumWriter *writer, ArrayType *array)
 				 errmsg("cannot store a %d-dimensional array in column \"%s\"",
 						dimensions, writer->name),
 				 errdetail("The column's lake type requires a %d-dimensional array.",
-						   writer->array->dimensions)));
+						   writer->array->dimensions),
+				 errhint("The dimensions are those declared when the lake column was created, such as two for integer[][].")));
 	for (int i = 0; i < dimensions; i++)
 	{
 		if (ARR_LBOUND(array)[i] != 1)
@@ -431,7 +433,9 @@ datum_writer_create(const LakeType *type, bool required, Oid type_oid,
 	writer->type = type;
 	writer->required = required;
 	writer->name = pstrdup(name);
-	if (base == JSONBOID)
+	if (typemap_uses_text_form(type, base))
+		datum_writer_init_text_form(writer, base);
+	else if (base == JSONBOID)
 		datum_writer_init_json(writer);
 	else if (type->kind == LAKE_LIST || type->kind == LAKE_MAP)
 		datum_writer_init_array(writer, base, typmod);

@@ -11,6 +11,7 @@
 
 #include "pg/datum/coerce.h"
 #include "pg/datum/converter.h"
+#include "pg/datum/text_form.h"
 #include "pg/datum/to_datum.h"
 #include "pg/datum/to_datum_nested.h"
 #include "pg/datum/to_datum_scalar.h"
@@ -106,6 +107,7 @@ converter_init_array(ColumnConverter *converter, MemoryContext context,
 											 array->element_oid, typmod,
 											 converter->column_name);
 	converter->domain_parts = list_copy(array->element->domain_parts);
+	converter->has_resources = array->element->has_resources;
 }
 
 /* Match an attribute to a struct field by name, and create its converter. */
@@ -130,6 +132,7 @@ init_attribute(ColumnConverter *converter, MemoryContext context,
 										 name));
 	converter->domain_parts = list_concat(converter->domain_parts,
 										  slot->converter->domain_parts);
+	converter->has_resources |= slot->converter->has_resources;
 }
 
 /* Set up the conversion of a struct to a composite type. */
@@ -177,7 +180,9 @@ column_converter_create(MemoryContext context, const LakeType *type,
 	converter->type = type;
 	converter->layout = nested_layout(type);
 	base = getBaseTypeAndTypmod(type_oid, &typmod);
-	if (base == JSONBOID)
+	if (typemap_uses_text_form(type, base))
+		converter_init_text_form(converter, base, typmod);
+	else if (base == JSONBOID)
 	{
 		converter->convert = json_rows;
 		converter->json = json_converter_create(context, type);

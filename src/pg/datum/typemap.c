@@ -5,15 +5,20 @@
  * IMPORT FOREIGN SCHEMA uses.  conversions[] lists the other types that a
  * column can be declared with; narrowing conversions are checked for each
  * value.  lake_kinds[] is the reverse mapping, used to create lake tables.
+ * All other types are stored as strings.
  */
 #include "postgres.h"
 
+#include "access/htup_details.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
+#include "parser/parse_coerce.h"
+#include "parser/parse_type.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/date.h"
 #include "utils/lsyscache.h"
+#include "utils/syscache.h"
 #include "utils/typcache.h"
 
 #include "base/decimal.h"
@@ -190,6 +195,13 @@ typemap_element_oid(Oid array_oid)
 	return element;
 }
 
+/* Does an array element of this base type stand for a whole inner list? */
+static bool
+holds_inner_list(Oid base)
+{
+	return base == JSONBOID || typemap_element_oid(base) != InvalidOid;
+}
+
 const LakeType *
 typemap_array_element(const LakeType *list, Oid element_oid, int *dimensions)
 {
@@ -197,7 +209,7 @@ typemap_array_element(const LakeType *list, Oid element_oid, int *dimensions)
 	const LakeType *element = list->fields[0].type;
 
 	*dimensions = 1;
-	if (base == JSONBOID || typemap_element_oid(base) != InvalidOid)
+	if (holds_inner_list(base))
 		return element;
 	while (element->kind == LAKE_LIST)
 	{
@@ -238,7 +250,7 @@ typemap_is_readable(const LakeType *type, Oid type_oid, int32 typmod)
 		return element != InvalidOid &&
 			array_is_readable(type, element, typmod);
 	}
-	return scalar_is_readable(type, base);
+	return scalar_is_readable(type, base) || typemap_uses_text_form(type, base);
 }
 
 /* ---- writing ---- */
@@ -300,33 +312,68 @@ static const struct
 	{BYTEAOID, LAKE_BINARY},
 };
 
-/* Suggested replacements for unsupported types */
-static const struct
+List *
+typemap_contained_types(Oid type_oid)
 {
-	Oid			oid;
-	const char *hint;
-}			type_hints[] = {
-	{INTERVALOID, "Store the number of seconds as double precision or numeric(p,s), or use text."},
-	{TIMETZOID, "Use time, and store the time zone in a separate column."},
-	{MONEYOID, "Use numeric(19,2)."},
-	{JSONOID, "Use text, or a composite type."},
-	{JSONBOID, "Use text, or a composite type."},
-	{NAMEOID, "Use text."},
-	{CHAROID, "Use text or char(1)."},
-	{BITOID, "Use bytea or text."},
-	{VARBITOID, "Use bytea or text."},
-	{OIDOID, "Use bigint."},
-};
+	List	   *types = list_make1_oid(type_oid);
 
-static const char *
-find_type_hint(Oid type_oid)
-{
-	for (size_t i = 0; i < lengthof(type_hints); i++)
+	for (int i = 0; i < list_length(types); i++)
 	{
-		if (type_hints[i].oid == type_oid)
-			return type_hints[i].hint;
+		Oid			type = list_nth_oid(types, i);
+		const Oid	inner[] = {
+			GetSysCacheOid1(TYPEOID, Anum_pg_type_typbasetype, ObjectIdGetDatum(type)),
+			get_element_type(type), get_range_subtype(type), get_multirange_range(type)
+		};
+		TupleDesc	desc = get_typtype(type) != TYPTYPE_COMPOSITE ? NULL :
+			lookup_rowtype_tupdesc_copy(type, -1);
+
+		for (int j = 0; j < lengthof(inner); j++)
+		{
+			if (OidIsValid(inner[j]))
+				types = list_append_unique_oid(types, inner[j]);
+		}
+		for (int j = 0; desc != NULL && j < desc->natts; j++)
+		{
+			if (!TupleDescAttr(desc, j)->attisdropped)
+				types = list_append_unique_oid(types, TupleDescAttr(desc, j)->atttypid);
+		}
 	}
-	return "Use text or another supported type.";
+	return types;
+}
+
+/* Internal types such as pg_node_tree can be printed, but not read back. */
+static bool
+accepts_input(Oid type_oid)
+{
+	ListCell   *cell;
+
+	foreach(cell, typemap_contained_types(type_oid))
+	{
+		Oid			part = lfirst_oid(cell);
+
+		if (get_typtype(part) == TYPTYPE_PSEUDO || part == GTSVECTOROID ||
+			(TypeCategory(part) == TYPCATEGORY_INTERNAL && getBaseType(part) != CHAROID))
+			return false;
+	}
+	return true;
+}
+
+bool
+typemap_uses_text_form(const LakeType *type, Oid base)
+{
+	Oid			element = base;
+
+	if (type->kind != LAKE_STRING)
+		return false;
+	for (size_t i = 0; i < lengthof(lake_kinds); i++)
+	{
+		if (lake_kinds[i].oid == base)
+			return base == NUMERICOID;
+	}
+	/* The text of a row would not survive a change of its attributes. */
+	while (OidIsValid(get_base_element_type(element)))
+		element = get_base_element_type(element);
+	return !type_is_rowtype(element) && accepts_input(base);
 }
 
 static pg_noinline void
@@ -340,25 +387,34 @@ throw_no_lake_type(Oid type_oid, int32 typmod, const char *column_name,
 			 errhint("%s", hint)));
 }
 
-/* Set a decimal's precision and scale from a numeric type modifier. */
+void
+typemap_check_storable(Oid type_oid, const char *column_name)
+{
+	if (!accepts_input(type_oid))
+		throw_no_lake_type(type_oid, -1, column_name,
+						   "Use text.  PostgreSQL cannot read values of this type back.");
+}
+
+/* Set a decimal's precision and scale, or make it a string if they do not fit. */
 static void
 set_decimal(LakeType *type, int32 typmod, const char *column_name)
 {
 	int			precision = ((typmod - VARHDRSZ) >> 16) & 0xffff;
 	int			scale = (((typmod - VARHDRSZ) & 0x7ff) ^ 1024) - 1024;
 
-	if (typmod < 0)
-		throw_no_lake_type(NUMERICOID, -1, column_name,
-						   "Declare precision and scale: numeric(p,s), with p up to 38.");
-	if (precision > DECIMAL_MAX_PRECISION || scale < 0 || scale > precision)
-		throw_no_lake_type(NUMERICOID, typmod, column_name,
-						   "Use a precision of at most 38 and a scale between 0 and the precision.");
-	type->precision = precision;
-	type->scale = scale;
+	if (typmod >= 0 && precision <= DECIMAL_MAX_PRECISION && scale >= 0 && scale <= precision)
+	{
+		type->precision = precision;
+		type->scale = scale;
+		return;
+	}
+	type->kind = LAKE_STRING;
+	ereport(NOTICE,
+			errmsg("column \"%s\" of type %s is stored as a string",
+				   column_name, format_type_with_typemod(NUMERICOID, typmod)),
+			errdetail("Conditions on it cannot skip files, and other engines do not see a number."),
+			errhint("Use numeric(p,s), with p up to 38 and s from 0 to p."));
 }
-
-static LakeType *make_lake_type(LakeArena *arena, Oid type_oid, int32 typmod,
-								const char *column_name);
 
 /* Build a struct's fields from the attributes of a composite type. */
 static void
@@ -377,8 +433,8 @@ set_struct(LakeArena *arena, LakeType *type, Oid row_oid,
 		if (attribute->attisdropped)
 			continue;
 		field->name = lake_strdup(arena, name_to_lake(name));
-		field->type = make_lake_type(arena, attribute->atttypid,
-									 attribute->atttypmod,
+		field->type = typemap_lake_type(arena, attribute->atttypid,
+										attribute->atttypmod, attribute->attndims,
 									 psprintf("%s.%s", column_name, name));
 		type->field_count++;
 	}
@@ -387,24 +443,39 @@ set_struct(LakeArena *arena, LakeType *type, Oid row_oid,
 						   "Add at least one attribute to the type.");
 }
 
-/* Recursive workhorse of typemap_lake_type(). */
-static LakeType *
-make_lake_type(LakeArena *arena, Oid type_oid, int32 typmod,
-			   const char *column_name)
+/* Return the number of array dimensions that a domain declares, or 0. */
+static int
+domain_dimensions(Oid type_oid)
+{
+	Type		tuple = typeidType(type_oid);
+	int			dimensions = ((Form_pg_type) GETSTRUCT(tuple))->typndims;
+	Oid			base = ((Form_pg_type) GETSTRUCT(tuple))->typbasetype;
+
+	ReleaseSysCache(tuple);
+	return dimensions == 0 && OidIsValid(base) ? domain_dimensions(base) : dimensions;
+}
+
+const LakeType *
+typemap_lake_type(LakeArena *arena, Oid type_oid, int32 typmod, int dimensions,
+				  const char *column_name)
 {
 	LakeType   *type = lake_alloc(arena, sizeof *type);
 	Oid			base = getBaseTypeAndTypmod(type_oid, &typmod);
 	Oid			element = typemap_element_oid(base);
 
 	check_stack_depth();
-	if (element != InvalidOid)
+	typemap_check_storable(type_oid, column_name);
+	dimensions = Min(base == type_oid ? dimensions : domain_dimensions(type_oid), MAXDIM);
+
+	/* An array whose inner lists would be read as elements becomes a string. */
+	if (element != InvalidOid && (dimensions <= 1 || !holds_inner_list(getBaseType(element))))
 	{
 		type->kind = LAKE_LIST;
 		type->field_count = 1;
 		type->fields = lake_alloc(arena, sizeof(LakeField));
 		type->fields[0].name = "element";
-		type->fields[0].type = make_lake_type(arena, element, typmod,
-											  column_name);
+		type->fields[0].type = typemap_lake_type(arena, dimensions > 1 ? base : element, typmod,
+												 dimensions - 1, column_name);
 		return type;
 	}
 	if (get_typtype(base) == TYPTYPE_COMPOSITE)
@@ -422,15 +493,8 @@ make_lake_type(LakeArena *arena, Oid type_oid, int32 typmod,
 			set_decimal(type, typmod, column_name);
 		return type;
 	}
-	throw_no_lake_type(type_oid, typmod, column_name, find_type_hint(base));
-	return NULL;
-}
-
-const LakeType *
-typemap_lake_type(LakeArena *arena, Oid type_oid, int32 typmod,
-				  const char *column_name)
-{
-	return make_lake_type(arena, type_oid, typmod, column_name);
+	type->kind = LAKE_STRING;
+	return type;
 }
 
 int

@@ -6,6 +6,8 @@
 #ifndef LAKE_TYPEMAP_H
 #define LAKE_TYPEMAP_H
 
+#include "nodes/pg_list.h"
+
 #include "types/type.h"
 
 /*
@@ -41,12 +43,25 @@ extern const LakeField *typemap_find_unwritable(const LakeSchema *schema);
 
 /*
  * Return the lake type for a column of a new table, allocated in arena.
- * Raises an error that suggests a replacement if the type has no exact
- * counterpart, such as interval or numeric without a precision.
+ * dimensions is the declared number of array dimensions, or 0.  A type without
+ * an exact counterpart becomes a string, with a notice if it is numeric.
+ * Raises an error if the type cannot be stored.
  */
 extern const LakeType *typemap_lake_type(LakeArena *arena, Oid type_oid,
-										 int32 typmod,
+										 int32 typmod, int dimensions,
 										 const char *column_name);
+
+/*
+ * Is this a lake string that holds the text form of the given base type?  Such
+ * strings must never be compared in place of the values; see text_form.c.
+ */
+extern bool typemap_uses_text_form(const LakeType *type, Oid base);
+
+/* Return the OIDs of a type and of all types that it is built from. */
+extern List *typemap_contained_types(Oid type_oid);
+
+/* Raise an error if the type contains a pseudo-type or one that accepts no input. */
+extern void typemap_check_storable(Oid type_oid, const char *column_name);
 
 /* Return a scalar's default type, or InvalidOid, and set *typmod. */
 extern Oid	typemap_scalar(const LakeType *type, int32 *typmod);

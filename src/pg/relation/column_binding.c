@@ -23,6 +23,8 @@
 #include "table/format.h"
 #include "types/type.h"
 
+#define ESCAPE_PREFIX "lakefdw"
+
 static const LakeType string_type = {.kind = LAKE_STRING};
 static const LakeType int_type = {.kind = LAKE_INT};
 static const LakeType long_type = {.kind = LAKE_LONG};
@@ -123,6 +125,29 @@ find_reserved(const char *name)
 	return NULL;
 }
 
+/* Is this the name of a metadata column, here or in other engines? */
+static bool
+is_reserved_name(const char *name)
+{
+	return find_reserved(name) != NULL || strcmp(name, "_deleted") == 0 ||
+		strcmp(name, "_partition") == 0;
+}
+
+const char *
+binding_escape_name(const char *name)
+{
+	return is_reserved_name(name) ? psprintf(ESCAPE_PREFIX "%s", name) : name;
+}
+
+const char *
+binding_unescape_name(const char *name)
+{
+	size_t		length = strlen(ESCAPE_PREFIX);
+
+	return strncmp(name, ESCAPE_PREFIX, length) == 0 && is_reserved_name(name + length) ?
+		name + length : name;
+}
+
 /* Returns the UTF-8 name to look for in the lake table. */
 static const char *
 lake_name(const ColumnKey *key)
@@ -166,7 +191,7 @@ throw_no_field(const ColumnScope *scope, const ColumnKey *key)
 }
 
 /*
- * Looks for an exact match, then for a metadata column.  A lower-case name
+ * Looks for an exact or escaped match, then for a metadata column.  A lower-case name
  * that does not come from the column_name option also matches in any case.
  */
 static const LakeField *
@@ -176,6 +201,8 @@ find_by_name(const ColumnScope *scope, const LakeSchema *schema,
 	const char *name = lake_name(key);
 	const LakeField *field = lake_schema_find_name(schema, name);
 
+	if (field == NULL && key->column_name == NULL)
+		field = lake_schema_find_name(schema, binding_escape_name(name));
 	if (field == NULL)
 		field = find_reserved(name);
 	if (field == NULL && key->column_name == NULL && !has_upper_case(name))

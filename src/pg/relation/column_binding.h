@@ -84,4 +84,13 @@ extern int	binding_field_index(const LakeSchema *schema, int32 id);
  */
 extern Oid	binding_composite_relid(Oid type_oid);
 
+/*
+ * Returns the name under which a column is stored: name itself, or a palloc'd
+ * one such as "lakefdw_file" if name is reserved for a metadata column.
+ */
+extern const char *binding_escape_name(const char *name);
+
+/* Reverses binding_escape_name().  The result points into name. */
+extern const char *binding_unescape_name(const char *name);
+
 #endif							/* LAKE_COLUMN_BINDING_H */

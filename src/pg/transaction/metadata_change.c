@@ -10,6 +10,7 @@
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_chain.h"
 #include "pg/pending/pending_table.h"
+#include "pg/relation/layout_check.h"
 #include "pg/relation/relation.h"
 #include "pg/transaction/begin_write.h"
 #include "pg/transaction/lock.h"
@@ -72,7 +73,11 @@ definition_change_add(const LakeRelation *relation, const TableEvolution *evolut
 	format_require(head->format, head->format->evolve != NULL, "schema evolution");
 	options->definition = head->format->evolve(lake_arena_of(table->context), head,
 											   evolution);
-	(void) pending_end_log(table, relation, options, NULL);
+	head = pending_end_log(table, relation, options, NULL)->relation->table;
+	if (evolution->partition_by != NULL || evolution->add_partition != NULL)
+		layout_check_partitioning(relation->relid, head);
+	if (evolution->sort_by != NULL)
+		layout_check_sort_order(relation->relid, head);
 }
 
 /*

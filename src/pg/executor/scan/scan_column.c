@@ -7,6 +7,7 @@
  */
 #include "postgres.h"
 
+#include "access/xact.h"
 #include "catalog/pg_type.h"
 #include "funcapi.h"
 #include "miscadmin.h"
@@ -21,6 +22,7 @@
 #include "pg/datum/to_datum.h"
 #include "pg/executor/scan/scan_column.h"
 #include "pg/executor/scan/scan_state.h"
+#include "pg/util/try.h"
 #include "types/vector.h"
 
 /*
@@ -68,10 +70,47 @@ convert(ScanColumn *column, const ColumnInput *input, uint32 first,
 	return count;
 }
 
+typedef struct ConvertRequest
+{
+	ScanColumn *column;
+	const ColumnInput *input;
+	uint32		first;
+	uint32		count;
+	uint32		done;
+} ConvertRequest;
+
+/* lake_try callback */
+static void
+run_request(void *arg)
+{
+	ConvertRequest *request = arg;
+
+	request->done = convert(request->column, request->input, request->first, request->count);
+}
+
+/* Implements try_convert() for input functions that may hold resources. */
+static uint32
+try_in_subtransaction(ScanColumn *column, const ColumnInput *input, uint32 first,
+					  uint32 count)
+{
+	ConvertRequest request = {column, input, first, count};
+	MemoryContext caller;
+	ErrorData  *error;
+
+	if (IsInParallelMode())
+		return 0;
+	caller = MemoryContextSwitchTo(input->context);
+	error = lake_try(run_request, &request);
+	MemoryContextSwitchTo(caller);
+	if (error != NULL && ERRCODE_TO_CATEGORY(error->sqlerrcode) != ERRCODE_DATA_EXCEPTION)
+		ReThrowError(error);
+	return request.done;
+}
+
 /*
  * Returns 0 if some value cannot be converted.
  *
- * Catching the error needs no subtransaction, because a conversion holds no
+ * Catching the error usually needs no subtransaction, because a conversion holds no
  * resource other than memory when it raises a data exception.  That is not
  * true of reading the file, which is therefore done first, nor of domain
  * constraints, which can call any function and must not see rows that the
@@ -88,6 +127,8 @@ try_convert(ScanColumn *column, const ColumnInput *input, uint32 first,
 	if (column_converter_checks_domains(column->converter))
 		return 0;
 	(void) task_reader_column_rows(input->reader, input->index, NULL, 0);
+	if (column->converter->has_resources)
+		return try_in_subtransaction(column, input, first, count);
 	PG_TRY();
 	{
 		done = convert(column, input, first, count);
@@ -104,7 +145,15 @@ try_convert(ScanColumn *column, const ColumnInput *input, uint32 first,
 	return done;
 }
 
-/* Returns some valid value of a type that a lake column can be declared as. */
+/* Zeros are not a valid value of every type that is stored in text form. */
+static bool
+has_placeholder(const ScanColumn *column, Oid type)
+{
+	return column->converter->text_form == NULL || type == NUMERICOID ||
+		type == JSONBOID || type_is_enum(type);
+}
+
+/* Returns some value of a type for which has_placeholder() holds. */
 static Datum
 placeholder_value(Oid type)
 {
@@ -135,19 +184,24 @@ placeholder_value(Oid type)
 
 /*
  * Stands in for an unconvertible value of an unused column.  It is never
- * stored, but UPDATE checks the row against the NOT NULL constraints.
+ * stored, but UPDATE checks the row against the NOT NULL constraints.  Returns
+ * false if no value of the type is known.
  */
-static void
+static bool
 set_placeholder(LakeScan *scan, ScanColumn *column, uint32 row)
 {
 	TupleDesc	desc = RelationGetDescr(scan->node->ss.ss_currentRelation);
 	Form_pg_attribute form = TupleDescAttr(desc, column->source->attnum - 1);
-	MemoryContext caller = MemoryContextSwitchTo(scan->row_context);
+	MemoryContext caller;
 
+	if (form->attnotnull && !has_placeholder(column, getBaseType(form->atttypid)))
+		return false;
+	caller = MemoryContextSwitchTo(scan->row_context);
 	column->nulls[row] = !form->attnotnull;
 	column->values[row] = form->attnotnull ?
 		placeholder_value(getBaseType(form->atttypid)) : (Datum) 0;
 	MemoryContextSwitchTo(caller);
+	return true;
 }
 
 /*
@@ -193,8 +247,9 @@ convert_current(LakeScan *scan, ScanColumn *column, bool missing_ok)
 void
 scan_column_convert(LakeScan *scan, ScanColumn *column)
 {
-	if (!convert_current(scan, column, column->is_unused))
-		set_placeholder(scan, column, scan->row - 1);
+	if (!convert_current(scan, column, column->is_unused) &&
+		!set_placeholder(scan, column, scan->row - 1))
+		(void) convert_current(scan, column, false);
 }
 
 bool

@@ -23,6 +23,7 @@
 #include "pg/pending/pending_chain.h"
 #include "pg/pending/pending_layout.h"
 #include "pg/pending/pending_log.h"
+#include "pg/relation/layout_check.h"
 #include "pg/transaction/begin_write.h"
 #include "pg/transaction/lock.h"
 #include "pg/util/runtime_pg.h"
@@ -145,6 +146,8 @@ overwrite(FunctionCallInfo fcinfo, const SqlText *sql, InsertStmt *insert, bool 
 	(void) lock_open_head(PG_GETARG_OID(0), InvalidOid);
 	relation = lake_relation_open(PG_GETARG_OID(0), &how);
 	table = begin_log(relation);
+	if (by_partition)
+		layout_check_partitioning(relation->relid, relation->table);
 	result[2] = sql_text_run(sql, (Node *) insert, NULL, None_Receiver);
 	pending_check_unsealed(table);
 	if (pending_changes_rows(table))

@@ -82,7 +82,8 @@ static const char *
 new_name(const SchemaSync *sync, const ColumnDefinition *column)
 {
 	const LakeTable *table = sync->scope->table;
-	const char *name = column->field == NULL ? "" : name_from_lake(column->field->name);
+	const char *name = column->field == NULL ? "" :
+		binding_unescape_name(name_from_lake(column->field->name));
 
 	if (name[0] == '\0' || strlen(name) >= NAMEDATALEN ||
 		strcmp(name, column->key.attribute) == 0 || SystemAttributeByName(name) != NULL)
@@ -90,7 +91,7 @@ new_name(const SchemaSync *sync, const ColumnDefinition *column)
 	for (int i = 0; i < table->schema_count; i++)
 	{
 		const LakeField *old = lake_schema_find_name(table->schemas[i],
-													 name_to_lake(column->key.attribute));
+													 binding_escape_name(name_to_lake(column->key.attribute)));
 
 		if (old != NULL && old->id == column->field->id)
 			return name;
@@ -183,7 +184,7 @@ add_column(const SchemaSync *sync, const LakeField *field)
 		if (sync->columns[i].field != NULL && sync->columns[i].field->id == field->id)
 			return;
 	}
-	definition = import_column_definition(field, get_rel_name(sync->relid), &name);
+	definition = import_column_definition(sync->scope->table, field, get_rel_name(sync->relid), &name);
 	if (definition == NULL)
 		return;
 	if (get_attnum(sync->relid, name) != InvalidAttrNumber)

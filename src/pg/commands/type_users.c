@@ -1,0 +1,96 @@
+/*
+ * Finding the tables that a change of a type affects.
+ */
+#include "postgres.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "catalog/pg_class.h"
+#include "catalog/pg_depend.h"
+#include "catalog/pg_type.h"
+#include "miscadmin.h"
+#include "nodes/makefuncs.h"
+#include "parser/parse_type.h"
+#include "utils/acl.h"
+#include "utils/builtins.h"
+#include "utils/fmgroids.h"
+#include "utils/lsyscache.h"
+#include "utils/syscache.h"
+
+#include "pg/commands/type_users.h"
+#include "pg/util/lake_objects.h"
+
+Oid
+relation_owner(Oid relid)
+{
+	return GetSysCacheOid1(RELOID, Anum_pg_class_relowner,
+						   ObjectIdGetDatum(relid));
+}
+
+List *
+add_type_users(List *relids, Oid type_oid)
+{
+	Relation	catalog = table_open(DependRelationId, AccessShareLock);
+	ScanKeyData keys[2];
+	SysScanDesc scan;
+	HeapTuple	tuple;
+
+	check_stack_depth();
+	ScanKeyInit(&keys[0], Anum_pg_depend_refclassid, BTEqualStrategyNumber,
+				F_OIDEQ, ObjectIdGetDatum(TypeRelationId));
+	ScanKeyInit(&keys[1], Anum_pg_depend_refobjid, BTEqualStrategyNumber,
+				F_OIDEQ, ObjectIdGetDatum(type_oid));
+	scan = systable_beginscan(catalog, DependReferenceIndexId, true, NULL, 2,
+							  keys);
+	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	{
+		Form_pg_depend user = (Form_pg_depend) GETSTRUCT(tuple);
+
+		if (user->classid == TypeRelationId)
+			relids = add_type_users(relids, user->objid);
+		else if (user->classid == RelationRelationId &&
+				 !list_member_oid(relids, user->objid))
+			relids = add_type_users(lappend_oid(relids, user->objid),
+									get_rel_type_id(user->objid));
+	}
+	systable_endscan(scan);
+	table_close(catalog, AccessShareLock);
+	return relids;
+}
+
+/*
+ * Files store labels, so after a rename their rows would become unreadable, or
+ * change meaning if the label is reused.  Any role can use a type, so the table
+ * of an unrelated role only causes a warning.
+ */
+void
+check_enum_change(const AlterEnumStmt *statement)
+{
+	Oid			type_oid;
+	Oid			type_owner;
+	ListCell   *cell;
+
+	if (statement->oldVal == NULL)
+		return;
+	type_oid = typenameTypeId(NULL, makeTypeNameFromNameList(statement->typeName));
+	type_owner = GetSysCacheOid1(TYPEOID, Anum_pg_type_typowner, ObjectIdGetDatum(type_oid));
+	foreach(cell, add_type_users(NIL, type_oid))
+	{
+		Oid			relid = lfirst_oid(cell);
+		Oid			owner = relation_owner(relid);
+
+		if (!is_lake_foreign_table(relid))
+			continue;
+		if (owner == type_owner || has_privs_of_role(GetUserId(), owner))
+			ereport(ERROR,
+					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("cannot rename a value of type %s because foreign table \"%s\" uses it",
+						   format_type_be(type_oid), get_rel_name(relid)),
+					errdetail("The files of a lake table store the labels of an enum."),
+					errhint("Add the new label with ADD VALUE, and update the rows."));
+		ereport(WARNING,
+				errmsg("foreign table \"%s\" may still contain the label \"%s\"",
+					   get_rel_name(relid), statement->oldVal));
+	}
+}

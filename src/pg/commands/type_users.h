@@ -1,0 +1,18 @@
+/*
+ * Finding the tables that a change of a type affects.
+ */
+#ifndef LAKE_TYPE_USERS_H
+#define LAKE_TYPE_USERS_H
+
+#include "nodes/parsenodes.h"
+
+/* Returns a relation's owner without locking it, or InvalidOid if dropped. */
+extern Oid	relation_owner(Oid relid);
+
+/* Adds to relids the relations that contain a type, at any depth. */
+extern List *add_type_users(List *relids, Oid type_oid);
+
+/* Raises 0A000 if the statement renames a label that a lake table may store. */
+extern void check_enum_change(const AlterEnumStmt *statement);
+
+#endif							/* LAKE_TYPE_USERS_H */

@@ -1,0 +1,374 @@
+/*
+ * The strings that store values of types without a lake equivalent.
+ *
+ * A value is written by its type's output function and read by its input
+ * function.  Both run under fixed settings, which are part of the storage
+ * format and must not change.  Equal values can have different strings, such as
+ * 1.0 and 1.00, and the order of the strings is meaningless.
+ */
+#include "postgres.h"
+
+#include "access/transam.h"
+#include "catalog/pg_type.h"
+#include "mb/pg_wchar.h"
+#include "miscadmin.h"
+#include "utils/array.h"
+#include "utils/builtins.h"
+#include "utils/bytea.h"
+#include "utils/datum.h"
+#include "utils/float.h"
+#include "utils/fmgroids.h"
+#include "utils/guc.h"
+#include "utils/lsyscache.h"
+#include "utils/memutils.h"
+#include "utils/numeric.h"
+#include "utils/xml.h"
+
+#include "pg/datum/from_datum_scalar.h"
+#include "pg/datum/text_form.h"
+#include "pg/datum/to_datum_scalar.h"
+#include "pg/datum/typemap.h"
+#include "pg/util/redaction.h"
+
+struct TextForm
+{
+	Oid			type_oid;
+	int32		typmod;
+	int16		length;
+	bool		by_value;
+	FmgrInfo	input;
+	FmgrInfo	output;
+	Oid			io_param;
+	/* These describe the type together with all types that it contains. */
+	bool		has_names;		/* does it refer to database objects? */
+	bool		has_money;		/* does it depend on lc_monetary? */
+	bool		has_domain;
+	bool		has_resources;	/* can input acquire more than memory? */
+	MemoryContext scratch;		/* for reading; reset for each value */
+};
+
+/* ---- settings ---- */
+
+/*
+ * Settings that are switched by assigning their variables.  Going through
+ * set_config_option() would cost far more than converting a value.
+ */
+typedef struct Styles
+{
+	int			date_style;
+	int			date_order;
+	int			interval_style;
+	int			float_digits;
+	int			bytea_format;
+	int			xml_option;
+	bool		array_nulls;
+	bool		quote_all;
+	pg_tz	   *zone;
+} Styles;
+
+/* Installs the given styles, and returns the previous ones. */
+static Styles
+swap_styles(const Styles *styles)
+{
+	Styles		old = {
+		DateStyle, DateOrder, IntervalStyle, extra_float_digits, bytea_output,
+		xmloption, Array_nulls, quote_all_identifiers, session_timezone
+	};
+
+	DateStyle = styles->date_style;
+	DateOrder = styles->date_order;
+	IntervalStyle = styles->interval_style;
+	extra_float_digits = styles->float_digits;
+	bytea_output = styles->bytea_format;
+	xmloption = styles->xml_option;
+	Array_nulls = styles->array_nulls;
+	quote_all_identifiers = styles->quote_all;
+	session_timezone = styles->zone;
+	return old;
+}
+
+static const Styles *
+storage_styles(void)
+{
+	static Styles styles = {
+		.date_style = USE_ISO_DATES,
+		.date_order = DATEORDER_YMD,
+		.interval_style = INTSTYLE_ISO_8601,
+		.float_digits = 1,
+		.bytea_format = BYTEA_OUTPUT_HEX,
+		.xml_option = XMLOPTION_CONTENT,
+		.array_nulls = true
+	};
+
+	if (styles.zone == NULL)
+		styles.zone = pg_tzset("GMT");
+	return &styles;
+}
+
+/* Calls function(form, argument) under the settings of the storage format. */
+static Datum
+call_with_settings(Datum (*function) (TextForm *, Datum), TextForm *form, Datum argument)
+{
+	const Styles session = swap_styles(storage_styles());
+	volatile int nest_level = form->has_names || form->has_money ? NewGUCNestLevel() : 0;
+	volatile Datum result;
+
+	PG_TRY();
+	{
+		if (form->has_names)
+			(void) set_config_option("search_path", "pg_catalog, pg_temp", PGC_USERSET,
+									 PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
+		if (form->has_money)
+			(void) set_config_option("lc_monetary", "C", PGC_USERSET,
+									 PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
+		result = function(form, argument);
+	}
+	PG_FINALLY();
+	{
+		if (nest_level > 0)
+			AtEOXact_GUC(false, nest_level);
+		(void) swap_styles(&session);
+	}
+	PG_END_TRY();
+	return result;
+}
+
+/* ---- the functions of a type ---- */
+
+/* Is this one of the OID alias types, whose values print as object names? */
+static bool
+is_oid_alias(Oid type_oid)
+{
+	static const Oid aliases[] = {
+		REGCLASSOID, REGCOLLATIONOID, REGCONFIGOID, REGDICTIONARYOID, REGNAMESPACEOID,
+		REGOPEROID, REGOPERATOROID, REGPROCOID, REGPROCEDUREOID, REGROLEOID, REGTYPEOID
+	};
+
+	for (int i = 0; i < lengthof(aliases); i++)
+	{
+		if (aliases[i] == type_oid)
+			return true;
+	}
+	return false;
+}
+
+static TextForm *
+text_form_create(Oid base, int32 typmod)
+{
+	TextForm   *form = palloc0(sizeof *form);
+
+	/* Without its argument types, an overloaded name could not be read back. */
+	Oid			io_type = base == REGPROCOID ? REGPROCEDUREOID :
+		base == REGOPEROID ? REGOPERATOROID : base;
+	Oid			function;
+	bool		is_varlena;
+	ListCell   *cell;
+
+	form->type_oid = base;
+	form->typmod = typmod;
+	get_typlenbyval(base, &form->length, &form->by_value);
+	getTypeInputInfo(io_type, &function, &form->io_param);
+	fmgr_info(function, &form->input);
+	getTypeOutputInfo(io_type, &function, &is_varlena);
+	/* xml_out() would rewrite the XML declaration. */
+	fmgr_info(base == XMLOID ? F_TEXTOUT : function, &form->output);
+	foreach(cell, typemap_contained_types(base))
+	{
+		Oid			part = lfirst_oid(cell);
+
+		form->has_names |= is_oid_alias(part);
+		form->has_money |= part == MONEYOID && part != base;
+		form->has_domain |= get_typtype(part) == TYPTYPE_DOMAIN;
+		form->has_resources |= is_oid_alias(part) || type_is_rowtype(part) ||
+			(part >= FirstUnpinnedObjectId && !type_is_enum(part));
+	}
+	return form;
+}
+
+/* ---- writing ---- */
+
+/* Returns a cstring.  money is a plain number, which other engines can cast. */
+static Datum
+format_value(TextForm *form, Datum value)
+{
+	if (form->type_oid == MONEYOID)
+		return DirectFunctionCall1(numeric_out,
+								   NumericGetDatum(int64_div_fast_to_numeric(DatumGetInt64(value), 2)));
+	return CStringGetDatum(OutputFunctionCall(&form->output, value));
+}
+
+static void
+write_text_form(const DatumWriter *writer, Datum datum, VectorBuilder *out)
+{
+	char	   *string = DatumGetCString(call_with_settings(format_value, writer->text_form, datum));
+
+	writer_put_text(string, (int) strlen(string), out);
+}
+
+void
+datum_writer_init_text_form(DatumWriter *writer, Oid base)
+{
+	writer->text_form = text_form_create(base, -1);
+	writer->write = write_text_form;
+}
+
+/* ---- reading ---- */
+
+static pg_noinline void
+throw_inexact(const TextForm *form, const char *string)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_INVALID_TEXT_REPRESENTATION),
+			errmsg("value \"%s\" cannot be represented exactly in type %s",
+				   string, format_type_with_typemod(form->type_oid, form->typmod)));
+}
+
+static Datum
+parse_money(const TextForm *form, const char *string)
+{
+	Datum		amount = DirectFunctionCall3(numeric_in, CStringGetDatum(string),
+											 ObjectIdGetDatum(InvalidOid), Int32GetDatum(-1));
+	Datum		cents = DirectFunctionCall2(numeric_mul, amount,
+											NumericGetDatum(int64_to_numeric(100)));
+	Datum		value = DirectFunctionCall1(numeric_int8, cents);
+
+	if (!DatumGetBool(DirectFunctionCall2(numeric_eq, cents,
+										  DirectFunctionCall1(int8_numeric, value))))
+		throw_inexact(form, string);
+	return value;
+}
+
+/* Parses a cstring, without the rounding and truncation that some types allow. */
+static Datum
+parse_value(TextForm *form, Datum argument)
+{
+	char	   *string = DatumGetCString(argument);
+	Oid			type = form->type_oid;
+	Datum		value;
+
+	if (type == MONEYOID)
+		return parse_money(form, string);
+	/* The converter's coercion applies the typmod of a numeric. */
+	value = InputFunctionCall(&form->input, string, form->io_param,
+							  type == NUMERICOID ? -1 : form->typmod);
+	if ((type == NAMEOID || type == CHAROID) &&
+		strcmp(OutputFunctionCall(&form->output, value), string) != 0)
+		throw_inexact(form, string);
+	if ((type == INTERVALOID || type == TIMETZOID) && form->typmod >= 0 &&
+		!datumIsEqual(value, InputFunctionCall(&form->input, string, form->io_param, -1),
+					  form->by_value, form->length))
+		throw_inexact(form, string);
+	return value;
+}
+
+/* Do input functions use this SQLSTATE for a string that they do not accept? */
+static bool
+is_input_error(int sqlstate)
+{
+	switch (ERRCODE_TO_CATEGORY(sqlstate))
+	{
+		case ERRCODE_DATA_EXCEPTION:
+		case ERRCODE_FEATURE_NOT_SUPPORTED:
+		case ERRCODE_INTEGRITY_CONSTRAINT_VIOLATION:
+		case ERRCODE_INVALID_SCHEMA_NAME:
+		case ERRCODE_PROGRAM_LIMIT_EXCEEDED:
+		case ERRCODE_SYNTAX_ERROR_OR_ACCESS_RULE_VIOLATION:
+			return true;
+		default:
+			return sqlstate == ERRCODE_INTERNAL_ERROR;
+	}
+}
+
+/*
+ * Rethrows an input error as a data exception, which is how a scan recognizes
+ * an unconvertible value.  Any part of the error can quote the value, even its
+ * context, so redaction has to replace all of it.
+ */
+static pg_noinline void
+rethrow_input_error(const TextForm *form)
+{
+	ErrorData  *error;
+
+	if (!is_input_error(geterrcode()))
+		PG_RE_THROW();
+	MemoryContextSwitchTo(form->scratch);
+	error = CopyErrorData();
+	FlushErrorState();
+	if (ERRCODE_TO_CATEGORY(error->sqlerrcode) != ERRCODE_DATA_EXCEPTION)
+		error->sqlerrcode = ERRCODE_INVALID_TEXT_REPRESENTATION;
+	if (redaction_is_active())
+		ereport(ERROR, errcode(error->sqlerrcode), errmsg("invalid stored value"));
+	ReThrowError(error);
+}
+
+/* Validates a lake string, and returns it as a cstring in the database encoding. */
+static Datum
+server_string(LakeBytes bytes)
+{
+	char	   *utf8;
+
+	text_check(bytes);
+	utf8 = pnstrdup(bytes.len == 0 ? "" : (const char *) bytes.data, bytes.len);
+	return CStringGetDatum(GetDatabaseEncoding() == PG_UTF8 ? utf8 :
+						   pg_any_to_server(utf8, (int) bytes.len, PG_UTF8));
+}
+
+/* MakeDatum function.  The input function's garbage stays in the scratch context. */
+static Datum
+text_form_make(const ColumnConverter *converter, const void *bytes)
+{
+	TextForm   *form = converter->text_form;
+	MemoryContext caller = CurrentMemoryContext;
+	volatile Datum value = 0;
+
+	MemoryContextReset(form->scratch);
+	MemoryContextSwitchTo(form->scratch);
+	PG_TRY();
+	{
+		value = call_with_settings(parse_value, form, server_string(*(const LakeBytes *) bytes));
+	}
+	PG_CATCH();
+	{
+		rethrow_input_error(form);
+	}
+	PG_END_TRY();
+	MemoryContextSwitchTo(caller);
+	return datumCopy(value, form->by_value, form->length);
+}
+
+/* ConvertRows function for vectors without a dictionary. */
+static void
+text_form_rows(ColumnConverter *converter, const LakeVector *vector,
+			   const uint32 *selection, uint32 count, MemoryContext context,
+			   Datum *values, const bool *nulls)
+{
+	MemoryContext caller = MemoryContextSwitchTo(context);
+
+	for (uint32 i = 0; i < count; i++)
+	{
+		CHECK_FOR_INTERRUPTS();
+		values[i] = nulls[i] ? 0 : text_form_make(converter, vector_value(vector, selection[i]));
+		if (converter->text_form->length == -1 && !converter_charge_row(converter, values[i], i))
+			break;
+	}
+	MemoryContextSwitchTo(caller);
+}
+
+void
+converter_init_text_form(ColumnConverter *converter, Oid base, int32 typmod)
+{
+	TextForm   *form = text_form_create(base, typmod);
+
+	form->scratch = AllocSetContextCreate(CurrentMemoryContext, "lake input function",
+										  ALLOCSET_DEFAULT_SIZES);
+	converter->text_form = form;
+	converter->layout = VECTOR_BYTES;
+	converter->convert = text_form_rows;
+	converter->make = text_form_make;
+	converter->coercion = coercion_create(CurrentMemoryContext, converter->type, base, typmod);
+	converter->dict_context = AllocSetContextCreate(CurrentMemoryContext, "lake dictionary",
+													ALLOCSET_DEFAULT_SIZES);
+	converter->has_resources = form->has_resources;
+	if (form->has_domain)
+		converter->domain_parts = list_make1(converter);
+}

@@ -1,0 +1,20 @@
+/*
+ * The strings that store values of types without a lake equivalent.
+ */
+#ifndef LAKE_TEXT_FORM_H
+#define LAKE_TEXT_FORM_H
+
+#include "pg/datum/converter.h"
+#include "pg/datum/datum_writer.h"
+
+/*
+ * Set up the conversion of lake strings to a base type for which
+ * typemap_uses_text_form() holds.  State is allocated in the current memory
+ * context.  A string that the type does not accept raises a data exception.
+ */
+extern void converter_init_text_form(ColumnConverter *converter, Oid base, int32 typmod);
+
+/* Set up the inverse of converter_init_text_form(). */
+extern void datum_writer_init_text_form(DatumWriter *writer, Oid base);
+
+#endif							/* LAKE_TEXT_FORM_H */
