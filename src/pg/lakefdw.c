@@ -36,6 +36,7 @@
 #include "pg/transaction/external_commit.h"
 #include "pg/transaction/lock.h"
 #include "pg/transaction/xact.h"
+#include "pg/worker/launcher.h"
 
 PG_MODULE_MAGIC;
 
@@ -66,6 +67,7 @@ _PG_init(void)
 	changelog_join_init();
 	pending_scan_init();
 	modify_init();
+	launcher_init();
 }
 
 /*

@@ -3,7 +3,7 @@
     bench.py CACHE_DIRECTORY LAKE_DIRECTORY [part ...]
 
 Parts: q6 count project temp analyze parallel point travel changes planning
-metadata memory write history compaction remote (all by default).
+metadata memory write history compaction remote (all by default), and streaming.
 """
 
 import json
@@ -22,6 +22,7 @@ import fastavro
 import compaction
 import history
 import remote
+import streaming
 import write
 from measure import (LAKE, ROWS, RUNS, Duck, Server, data_file, equal,
                      medians, peak_memory, show)
@@ -449,6 +450,10 @@ def bench_history(server, _):
 def bench_remote(server, _):
     subprocess.run(("chmod", "a+w", LAKE), check=True)
     remote.measure(server, Q6, EACH)
+
+
+def bench_streaming(server, _):
+    streaming.measure(server)
 
 
 def bench_memory(server, _):

@@ -42,6 +42,8 @@ LAYERS = """
     pg/commands
     pg/functions
     pg/functions/inspect | pg/functions/manage
+    pg/functions/maintain
+    pg/worker
     pg
 """
 

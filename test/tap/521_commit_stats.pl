@@ -11,7 +11,7 @@ use Test::More;
 
 my $node = write_node('commit_stats', injection_points => 1, settings => [
 	"shared_preload_libraries = 'lakefdw_test'", 'max_connections = 30',
-	'restart_after_crash = on' ]);
+	'restart_after_crash = on', 'lakefdw.maintenance_max_workers = 0' ]);
 my $session = open_session($node);
 my $other = open_session($node);
 

@@ -156,6 +156,26 @@ keep_recent_unreachable(Retention *retention)
 	}
 }
 
+/* Retains the snapshots that the caller protects. */
+static void
+keep_protected(Retention *retention)
+{
+	const ExpiryRules *rules = retention->rules;
+
+	for (size_t i = 0; rules->keep_since_ms != 0 && i < retention->index->count; i++)
+	{
+		if (retention->index->snapshots[i].timestamp_ms >= rules->keep_since_ms)
+			retention->is_kept[i] = true;
+	}
+	for (int i = 0; i < rules->kept_count; i++)
+	{
+		const SnapshotInfo *info = snapshot_index_find(retention->index, rules->kept[i]);
+
+		if (info != NULL)
+			retention->is_kept[index_of(retention, info)] = true;
+	}
+}
+
 /* ---- explicitly named snapshots ---- */
 
 /*
@@ -293,6 +313,7 @@ iceberg_find_expired(LakeArena *arena, const LakeTable *table,
 												sizeof(bool));
 	keep_refs(&retention);
 	keep_recent_unreachable(&retention);
+	keep_protected(&retention);
 	if (!expire_named(&retention, expiry))
 		return expiry;
 	list_snapshots(&retention, expiry);

@@ -15,6 +15,10 @@ typedef struct ExpiryRules
 	/* ids of snapshots to expire regardless of their age */
 	int			named_count;
 	const int64_t *named;
+	/* snapshots to keep regardless of any retention setting */
+	int64_t		keep_since_ms;	/* those of this time or later; 0 for none */
+	int			kept_count;
+	const int64_t *kept;		/* ids, which need not exist */
 } ExpiryRules;
 
 /* The snapshots and refs that have expired. */

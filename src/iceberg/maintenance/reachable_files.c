@@ -50,6 +50,8 @@ typedef struct VisitState
 	SeenFiles	seen;
 	LakeBuffer	unread;			/* of ManifestFile, in an arena of its own */
 	size_t		missing;
+	uint64_t	manifest_bytes; /* sizes of the files visited so far */
+	uint64_t	content_bytes;
 } VisitState;
 
 /* Inserts a hash. Returns false if it was already present. */
@@ -102,7 +104,8 @@ visit(VisitState *state, TableFileKind kind, const char *location)
 	if (!put_hash(&state->seen, hash))
 		return false;
 	state->seen.count++;
-	state->visit(state->arg, kind, location);
+	if (state->visit != NULL)
+		state->visit(state->arg, kind, location);
 	return true;
 }
 
@@ -132,10 +135,11 @@ visit_contents(VisitState *state, LakeArena *scratch, const ManifestFile *manife
 		lake_check_interrupts();
 		if (state->only_live && entry->status == STATUS_DELETED)
 			continue;
-		(void) visit(state, entry->content == CONTENT_DATA ?
+		if (visit(state, entry->content == CONTENT_DATA ?
 					 TABLE_FILE_DATA : TABLE_FILE_DELETES,
 					 lake_strndup(name, (const char *) entry->path.data,
-								  entry->path.len));
+								  entry->path.len)) && entry->size > 0)
+			state->content_bytes += (uint64_t) entry->size;
 		lake_arena_reset(name);
 	}
 }
@@ -154,6 +158,8 @@ visit_manifests(VisitState *state, LakeArena *scratch,
 
 		if (!visit(state, TABLE_FILE_MANIFEST, manifest.path) || !state->with_contents)
 			continue;
+		if (manifest.length > 0)
+			state->manifest_bytes += (uint64_t) manifest.length;
 		/* The copy outlives the list. */
 		manifest.path = lake_strdup(state->unread.arena, manifest.path);
 		manifest.key_metadata = (LakeBytes) {NULL, 0};
@@ -277,4 +283,29 @@ iceberg_visit_files(LakeArena *arena, ObjectStore *store, const LakeTable *table
 	visit_metadata(&state, scratch);
 	lake_arena_destroy(state.arena);
 	return state.missing;
+}
+
+StorageUsage
+iceberg_storage_usage(LakeArena *arena, ObjectStore *store, const LakeTable *table)
+{
+	VisitState	state = {
+		.arena = lake_arena_create(arena, "lake table files"),
+		.store = store,
+		.table = table,
+		.with_contents = true,
+		.only_live = true
+	};
+	LakeArena  *scratch = lake_arena_create(state.arena, "lake snapshot files");
+	StorageUsage usage = {0};
+
+	buffer_init(&state.unread, lake_arena_create(state.arena, "lake unread manifests"));
+	if (table->current_snapshot != NULL)
+		visit_manifests(&state, scratch, table->current_snapshot);
+	read_manifests(&state, scratch);
+	usage.metadata_bytes = iceberg_table(table)->text.len + state.manifest_bytes;
+	state.manifest_bytes = state.content_bytes = 0;
+	visit_snapshots(&state, scratch);
+	usage.history_bytes = state.manifest_bytes + state.content_bytes;
+	lake_arena_destroy(state.arena);
+	return usage;
 }

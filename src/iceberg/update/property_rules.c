@@ -68,6 +68,7 @@ static const PropertyRule rules[] = {
 	.min = 0, .max = INT64_MAX},
 	{"history.expire.min-snapshots-to-keep", .kind = PROPERTY_INTEGER,
 	.min = 1, .max = INT32_MAX},
+	{"lakefdw.maintenance.enabled", .kind = PROPERTY_BOOLEAN},
 	{"schema.name-mapping.default", .kind = PROPERTY_NAME_MAPPING},
 	{"write.data.path", .kind = PROPERTY_PATH},
 	{"write.delete.format.default", .kind = PROPERTY_FORMAT},

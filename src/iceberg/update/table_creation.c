@@ -33,7 +33,8 @@ static const struct
 	{{"write.update.mode", "merge-on-read"}, 2},
 	{{"write.merge.mode", "merge-on-read"}, 2},
 	{{"write.metadata.delete-after-commit.enabled", "true"}, 1},
-	{{"write.metadata.previous-versions-max", "10"}, 1}
+	{{"write.metadata.previous-versions-max", "10"}, 1},
+	{{"lakefdw.maintenance.enabled", "true"}, 1}
 };
 
 static bool

@@ -43,6 +43,7 @@
 #include "pg/datum/value_from_datum.h"
 #include "pg/relation/relation.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/progress.h"
 #include "pg/util/runtime_pg.h"
 #include "table/metadata_name.h"
 #include "table/table_root.h"
@@ -212,12 +213,8 @@ read_queue(QueueRun *run, const char *server)
 
 /* ---- deleting ---- */
 
-/*
- * An asynchronous commit is visible before it is durable.  Flush a new WAL
- * record, which follows the commit record of everything that we have seen.
- */
-static void
-flush_visible_commits(void)
+void
+flush_new_wal_record(void)
 {
 	char		nothing = 0;
 
@@ -313,6 +310,8 @@ finish_row(QueueRun *run, QueueRow *row, const char *problem)
 		run->counts.deleted++;
 		return;
 	}
+	if (run->counts.problem == NULL)
+		run->counts.problem = MemoryContextStrdup(MemoryContextGetParent(run->context), problem);
 	run->counts.kept++;
 	if (run->failed++ < MAX_WARNINGS)
 		ereport(WARNING,
@@ -424,12 +423,16 @@ process_rows(QueueRun *run, int64 max_files)
 	TupleTableSlot *slot = table_slot_create(run->rel, NULL);
 	ListCell   *cell;
 
+	progress_phase("checking references");
+	progress_total(PROGRESS_FILES, list_length(run->rows));
 	queue_check_rows(run);
-	flush_visible_commits();
+	progress_phase("deleting files");
+	/* An asynchronous commit is visible before it is durable. */
+	flush_new_wal_record();
 	MemoryContextSwitchTo(run->scratch);
 	foreach(cell, run->rows)
 	{
-		CHECK_FOR_INTERRUPTS();
+		progress_advance(PROGRESS_FILES, 1);
 		if (run->counts.deleted + list_length(run->batch) < max_files)
 			process_row(run, lfirst(cell), slot);
 		else
@@ -456,9 +459,11 @@ deletion_queue_process(const char *server, int64 max_files)
 	run.names = hash_create("lake queued files", 1024, &names,
 							HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
 	MemoryContextSwitchTo(run.context);
+	progress_begin("process_deletions", InvalidOid);
 	read_queue(&run, server);
 	if (run.rows != NIL)
 		process_rows(&run, max_files);
+	progress_end();
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(run.context);
 	table_close(run.rel, NoLock);

@@ -8,6 +8,7 @@ typedef struct DeletionCounts
 {
 	int64		deleted;
 	int64		kept;			/* still in the queue */
+	const char *problem;		/* why the first due file was kept, or NULL */
 } DeletionCounts;
 
 /*
@@ -19,5 +20,11 @@ typedef struct DeletionCounts
  */
 extern DeletionCounts deletion_queue_process(const char *server,
 											 int64 max_files);
+
+/*
+ * Writes and flushes an empty WAL record.  This makes all visible commits durable,
+ * and keeps a crash from reusing the current transaction's ID, if it has one.
+ */
+extern void flush_new_wal_record(void);
 
 #endif							/* LAKE_DELETION_RUN_H */

@@ -17,6 +17,11 @@ int			lake_commit_timeout_ms = 0;
 int			lake_deletion_delay_s = 3 * SECS_PER_DAY;
 int			lake_metadata_deletion_delay_s = 0;
 int			lake_min_expire_age_s = 3600;
+bool		lake_auto_maintenance = true;
+int			lake_maintenance_lock_timeout_ms = 2000;
+int			lake_maintenance_max_workers = 2;
+int			lake_maintenance_naptime_ms = 15000;
+int			lake_maintenance_throttle = 50;
 char	   *lake_allowed_endpoints = "";
 char	   *lake_as_of = "";
 char	   *lake_branch = "";
@@ -35,6 +40,7 @@ typedef struct LakeSetting
 	int			max;
 	int			flags;
 	bool		superuser_only;
+	bool		server_wide;	/* set only in the configuration file? */
 } LakeSetting;
 
 static const LakeSetting settings[] = {
@@ -57,6 +63,13 @@ static const LakeSetting settings[] = {
 		.string_value = &lake_as_of
 	},
 	{
+		.name = "lakefdw.auto_maintenance",
+		.summary = "Lets the background worker maintain lake tables.",
+		.detail = "This applies to tables whose property lakefdw.maintenance.enabled is true, and requires lakefdw in shared_preload_libraries.",
+		.bool_value = &lake_auto_maintenance,
+		.superuser_only = true
+	},
+	{
 		.name = "lakefdw.branch",
 		.summary = "Sets the branch used to read and write lake tables.",
 		.detail = "The branch must exist. An empty string means main. lake.at() and table options take precedence.",
@@ -77,6 +90,37 @@ static const LakeSetting settings[] = {
 		.int_value = &lake_deletion_delay_s,
 		.max = INT_MAX,
 		.flags = GUC_UNIT_S,
+		.superuser_only = true
+	},
+	{
+		.name = "lakefdw.maintenance_lock_timeout",
+		.summary = "Sets how long maintenance waits for other transactions before it is postponed.",
+		.int_value = &lake_maintenance_lock_timeout_ms,
+		.min = 1,
+		.max = INT_MAX,
+		.flags = GUC_UNIT_MS
+	},
+	{
+		.name = "lakefdw.maintenance_max_workers",
+		.summary = "Sets the maximum number of databases that are maintained at the same time.",
+		.int_value = &lake_maintenance_max_workers,
+		.max = 1024,
+		.server_wide = true
+	},
+	{
+		.name = "lakefdw.maintenance_naptime",
+		.summary = "Sets the time between runs of the maintenance worker in a database.",
+		.int_value = &lake_maintenance_naptime_ms,
+		.min = 100,
+		.max = SECS_PER_DAY * 1000,
+		.flags = GUC_UNIT_MS,
+		.server_wide = true
+	},
+	{
+		.name = "lakefdw.maintenance_throttle",
+		.summary = "Sets the percentage of its time that the maintenance worker sleeps.",
+		.int_value = &lake_maintenance_throttle,
+		.max = 99,
 		.superuser_only = true
 	},
 	{
@@ -132,7 +176,8 @@ guc_define(void)
 	for (size_t i = 0; i < lengthof(settings); i++)
 	{
 		const LakeSetting *s = &settings[i];
-		GucContext	context = s->superuser_only ? PGC_SUSET : PGC_USERSET;
+		GucContext	context = s->server_wide ? PGC_SIGHUP :
+			s->superuser_only ? PGC_SUSET : PGC_USERSET;
 
 		if (s->bool_value != NULL)
 			DefineCustomBoolVariable(s->name, s->summary, s->detail,

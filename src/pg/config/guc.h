@@ -11,6 +11,11 @@ extern int	lake_commit_timeout_ms; /* 0 disables the timeout */
 extern int	lake_deletion_delay_s;
 extern int	lake_metadata_deletion_delay_s;
 extern int	lake_min_expire_age_s;
+extern bool lake_auto_maintenance;
+extern int	lake_maintenance_lock_timeout_ms;
+extern int	lake_maintenance_max_workers;
+extern int	lake_maintenance_naptime_ms;
+extern int	lake_maintenance_throttle;	/* percentage of the time to sleep */
 extern char *lake_allowed_endpoints;
 extern char *lake_as_of;		/* parsed on use; empty if not set */
 extern char *lake_branch;		/* empty means main */

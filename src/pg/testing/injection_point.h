@@ -8,6 +8,8 @@
 /* They exist only in the library built by "make test-library". */
 #ifdef LAKE_INJECTION_POINTS
 
+#define LAKE_LIBRARY_NAME "lakefdw_test"
+
 /*
  * Defines the test settings.  Call this before registering other transaction
  * callbacks and before reserving the "lakefdw" prefix.
@@ -20,6 +22,8 @@ extern void injection_point(const char *name);
 /* Runs the injection point after all other pre-commit callbacks. */
 extern void injection_point_defer(const char *name);
 #else
+
+#define LAKE_LIBRARY_NAME "lakefdw"
 #define injection_point_defer(name) ((void) 0)
 #define injection_points_init() ((void) 0)
 #define injection_point(name) ((void) 0)

@@ -25,6 +25,7 @@
 #include "pg/relation/relation.h"
 #include "pg/transaction/begin_write.h"
 #include "pg/transaction/external_commit.h"
+#include "pg/transaction/writer_lock.h"
 #include "pg/transaction/xact.h"
 #include "pg/util/runtime_pg.h"
 #include "table/catalog.h"
@@ -255,6 +256,8 @@ pending_begin(const LakeRelation *relation, PendingUse use)
 
 	format_require_writable(relation->table->format);
 	check_writable(relation, use);
+	if (use != PENDING_INSERT || IsolationIsSerializable())
+		(void) writer_lock_share(relation->key);
 	table = pending_find(relation);
 	if (table == NULL)
 	{

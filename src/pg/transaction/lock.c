@@ -38,6 +38,7 @@
 #include "pg/transaction/catalog_commit.h"
 #include "pg/transaction/lock.h"
 #include "pg/transaction/lock_wait.h"
+#include "pg/transaction/writer_lock.h"
 #include "pg/util/autocommit.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
@@ -88,6 +89,7 @@ take_table_lock(const LakeRelation *relation, bool nowait)
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot lock foreign table \"%s\": it refers to a metadata file instead of a table in a catalog",
 						relation->name)));
+	(void) writer_lock_share(relation->key);
 	if (!lock_wait_advisory(relation, LAKE_LOCK_TABLE, true, nowait,
 							commit_stats_of(relation)))
 		throw_unavailable(relation);
@@ -183,9 +185,12 @@ open_head(Oid relid)
 	LakeRelation *relation = lake_relation_open(relid, &how);
 	const TableHandle *latest;
 
-	if (!lake_write_lock)
+	if (lake_write_lock)
+		latest = lock_and_refresh(relation, false);
+	else if (writer_lock_share(relation->key))
+		latest = latest_version(relation);
+	else
 		return relation;
-	latest = lock_and_refresh(relation, false);
 	if (!advance_to(relation, how.snapshot, latest))
 		return relation;
 	return lake_relation_open(relid, &how);
@@ -366,6 +371,8 @@ process_row_marks(const QueryDesc *query)
 static void
 executor_start(QueryDesc *query, int eflags)
 {
+	if ((eflags & EXEC_FLAG_EXPLAIN_ONLY) == 0)
+		writer_lock_start_query(query);
 	if ((eflags & EXEC_FLAG_EXPLAIN_ONLY) == 0 && !IsParallelWorker() &&
 		(query->plannedstmt->rowMarks != NIL ||
 		 (lake_write_lock && query->plannedstmt->resultRelations != NIL)))

@@ -32,17 +32,24 @@
 		commit_stats_waited(stats, &since); \
 	} while (0)
 
+LOCKTAG
+lock_tag(const char *key, LakeLockClass lock_class)
+{
+	uint64		hash = hash_bytes_extended((const unsigned char *) key, strlen(key), 0);
+	LOCKTAG		tag;
+
+	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, (uint32) (hash >> 32), (uint32) hash,
+						 lock_class);
+	return tag;
+}
+
 bool
 lock_wait_advisory(const LakeRelation *relation, LakeLockClass lock_class,
 				   bool exclusive, bool nowait, CommitStats *stats)
 {
 	volatile	LockAcquireResult result = LOCKACQUIRE_NOT_AVAIL;
-	uint64		key = hash_bytes_extended((const unsigned char *) relation->key,
-										  strlen(relation->key), 0);
-	LOCKTAG		tag;
+	LOCKTAG		tag = lock_tag(relation->key, lock_class);
 
-	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, (uint32) (key >> 32),
-						 (uint32) key, lock_class);
 	COUNT_WAIT(stats,
 			   result = LockAcquire(&tag, exclusive ? ExclusiveLock : ShareLock,
 									false, nowait));

@@ -6,6 +6,8 @@
 #ifndef LAKE_LOCK_WAIT_H
 #define LAKE_LOCK_WAIT_H
 
+#include "storage/lock.h"
+
 #include "pg/relation/commit_stats.h"
 #include "pg/relation/relation.h"
 #include "table/catalog.h"
@@ -14,8 +16,14 @@
 typedef enum LakeLockClass
 {
 	LAKE_LOCK_TABLE = 3,		/* lake.lock_table() and lakefdw.write_lock */
-	LAKE_LOCK_COMMIT = 4		/* stands for an external catalog's entry */
+	LAKE_LOCK_COMMIT = 4,		/* stands for an external catalog's entry */
+	LAKE_LOCK_WRITER = 5,		/* see writer_lock.c */
+	LAKE_LOCK_LATE_WRITER = 6,	/* waiting for that with a fixed snapshot */
+	LAKE_LOCK_MAINTENANCE = 7	/* one lake.maintain() at a time */
 } LakeLockClass;
+
+/* Return the tag of an advisory lock on the lake table with this key. */
+extern LOCKTAG lock_tag(const char *key, LakeLockClass lock_class);
 
 /*
  * Take an advisory lock on the relation's lake table.  Return false if nowait

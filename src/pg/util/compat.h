@@ -22,7 +22,9 @@
 #include "optimizer/pathnode.h"
 #include "parser/parse_relation.h"
 #include "parser/parse_type.h"
+#include "pgstat.h"
 #include "utils/acl.h"
+#include "utils/backend_status.h"
 #include "utils/guc.h"
 #include "utils/pg_locale.h"
 
@@ -361,6 +363,30 @@ compat_may_maintain(Oid relid, Oid role)
 	return object_ownercheck(RelationRelationId, relid, role);
 #else
 	return pg_class_ownercheck(relid, role);
+#endif
+}
+
+/* The status of a backend, from 1 to pgstat_fetch_stat_numbackends(). */
+static inline const PgBackendStatus *
+compat_backend_status(int index)
+{
+#if PG_VERSION_NUM >= 160000
+	return &pgstat_get_local_beentry_by_index(index)->backendStatus;
+#else
+	return &pgstat_fetch_stat_local_beentry(index)->backendStatus;
+#endif
+}
+
+/* When ANALYZE last ran on the table, or 0 if that is not known. */
+static inline TimestampTz
+compat_last_analyze_time(Oid relid)
+{
+	const PgStat_StatTabEntry *entry = pgstat_fetch_stat_tabentry(relid);
+
+#if PG_VERSION_NUM >= 160000
+	return entry == NULL ? 0 : entry->last_analyze_time;
+#else
+	return entry == NULL ? 0 : entry->analyze_timestamp;
 #endif
 }
 

@@ -7,12 +7,14 @@
  */
 #include "postgres.h"
 
+#include "miscadmin.h"
+#include "storage/latch.h"
 #include "utils/backend_progress.h"
 #include "utils/memutils.h"
 #include "utils/timestamp.h"
+#include "utils/wait_event.h"
 
 #include "pg/util/progress.h"
-#include "runtime/runtime.h"
 
 /* "LAKE" in ASCII, far from the values that PostgreSQL uses */
 #define LAKE_COMMAND ((ProgressCommandType) 0x4C414B45)
@@ -22,6 +24,13 @@ StaticAssertDecl(sizeof(Progress) <= PGSTAT_NUM_PROGRESS_PARAM * sizeof(int64),
 
 static Progress current;
 static Oid	current_relid;
+
+/* A throttled session works for at least this long between sleeps. */
+#define MIN_WORK_MS		20
+#define MAX_SLEEP_MS	5000
+
+static int	sleep_percent = 0;
+static TimestampTz awake_since;
 
 /*
  * Publishes the whole report, because the abort of any subtransaction clears
@@ -86,11 +95,36 @@ progress_total(ProgressUnit unit, int64 total)
 }
 
 void
+progress_throttle(int percent)
+{
+	sleep_percent = percent;
+	awake_since = GetCurrentTimestamp();
+}
+
+/* Sleeps in proportion to the time since the last sleep. */
+static void
+throttle(void)
+{
+	long		worked = TimestampDifferenceMilliseconds(awake_since, GetCurrentTimestamp());
+
+	if (worked < MIN_WORK_MS)
+		return;
+	ResetLatch(MyLatch);
+	CHECK_FOR_INTERRUPTS();
+	(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH,
+					 Min(worked * sleep_percent / (100 - sleep_percent), MAX_SLEEP_MS),
+					 WAIT_EVENT_VACUUM_DELAY);
+	awake_since = GetCurrentTimestamp();
+}
+
+void
 progress_advance(ProgressUnit unit, int64 amount)
 {
 	current.done[unit] += amount;
 	publish();
-	lake_check_interrupts();
+	if (sleep_percent > 0)
+		throttle();
+	CHECK_FOR_INTERRUPTS();
 }
 
 void

@@ -43,10 +43,13 @@ extern void progress_phase(const char *phase);
 extern void progress_total(ProgressUnit unit, int64 total);
 
 /*
- * Adds to the work done, and checks for interrupts, which is where the background
- * worker sleeps or yields.  Cheap enough to call for each batch of rows.
+ * Adds to the work done, checks for interrupts, and sleeps if the session is
+ * throttled.  Cheap enough to call for each batch of rows.
  */
 extern void progress_advance(ProgressUnit unit, int64 amount);
+
+/* Makes progress_advance() sleep for this percentage of the time, below 100. */
+extern void progress_throttle(int percent);
 
 /* Ends the report. */
 extern void progress_end(void);

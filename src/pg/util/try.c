@@ -22,9 +22,8 @@ is_session_error(int code)
 		code == ERRCODE_LOCK_NOT_AVAILABLE;
 }
 
-/* Calls function in a subtransaction, and returns any error. */
-static ErrorData *
-catch_error(void (*function) (void *arg), void *arg)
+ErrorData *
+lake_try_all(void (*function) (void *arg), void *arg)
 {
 	MemoryContext context = CurrentMemoryContext;
 	ResourceOwner owner = CurrentResourceOwner;
@@ -61,7 +60,7 @@ rethrow_session_error(ErrorData *error)
 ErrorData *
 lake_try(void (*function) (void *arg), void *arg)
 {
-	return rethrow_session_error(catch_error(function, arg));
+	return rethrow_session_error(lake_try_all(function, arg));
 }
 
 /*
@@ -77,7 +76,7 @@ lake_try_in_commit(void (*function) (void *arg), void *arg)
 
 	BeginInternalSubTransaction(NULL);
 	MemoryContextSwitchTo(context);
-	error = catch_error(function, arg);
+	error = lake_try_all(function, arg);
 	ReleaseCurrentSubTransaction();
 	MemoryContextSwitchTo(context);
 	CurrentResourceOwner = owner;

@@ -16,4 +16,7 @@ extern ErrorData *lake_try(void (*function) (void *arg), void *arg);
 /* Like lake_try(), for use in a pre-commit callback. */
 extern ErrorData *lake_try_in_commit(void (*function) (void *arg), void *arg);
 
+/* Like lake_try(), but returns every error.  The caller must honor a cancel. */
+extern ErrorData *lake_try_all(void (*function) (void *arg), void *arg);
+
 #endif							/* LAKE_TRY_H */

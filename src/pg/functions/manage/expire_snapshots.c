@@ -23,10 +23,12 @@
 #include "pg/config/guc.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/manage/change_table.h"
+#include "pg/functions/manage/expire_snapshots.h"
 #include "pg/relation/relation.h"
 #include "pg/transaction/file_cleanup.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/compat.h"
+#include "pg/util/progress.h"
 #include "pg/util/runtime_pg.h"
 #include "table/changes.h"
 
@@ -206,14 +208,19 @@ read_expired_files(ExpiredFiles *files)
 static ExpiredFiles *
 find_expired_files(const LakeRelation *relation, const Expiry *expiry)
 {
-	ExpiredFiles *files = expired_files_create(lake_arena_of(CurrentMemoryContext),
+	ExpiredFiles *files;
+
+	progress_begin("expire_snapshots", relation->relid);
+	progress_phase("reading manifests");
+	files = expired_files_create(lake_arena_of(CurrentMemoryContext),
 											   relation->store, relation->table,
 											   expiry->snapshots,
 											   expiry->snapshot_count);
-
 	while (read_expired_files(files))
-		;
+		progress_advance(PROGRESS_FILES, 1);
+	progress_phase("checking references");
 	expired_files_recheck(files, NULL);
+	progress_end();
 	return files;
 }
 
@@ -254,6 +261,20 @@ expire(const LakeRelation *relation, const Expiry *expiry, ExpiredFiles *files)
 	(void) history_change_add(relation, &change);
 	if (files != NULL)
 		file_cleanup_queue(relation, expired_files_unreachable(files));
+}
+
+int
+expire_snapshots(const LakeRelation *relation, const ExpiryRules *rules)
+{
+	const Expiry *expiry;
+
+	check_table(relation);
+	expiry = find_expired(relation, rules);
+	if (expiry->snapshot_count > 0)
+		expire(relation, expiry, find_expired_files(relation, expiry));
+	else if (expiry->ref_count > 0)
+		expire(relation, expiry, NULL);
+	return expiry->snapshot_count;
 }
 
 Datum

@@ -34,11 +34,13 @@
 #include "pg/cleanup/ownership.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/manage/change_table.h"
+#include "pg/functions/manage/remove_orphans.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_table.h"
 #include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
 #include "pg/transaction/external_commit.h"
+#include "pg/util/progress.h"
 #include "pg/util/runtime_pg.h"
 #include "table/catalog.h"
 #include "table/cleanup.h"
@@ -230,7 +232,7 @@ keep_recent_files(const OrphanSearch *search, int64 older_than,
 	{
 		WriterState state = find_writer(file->name);
 
-		CHECK_FOR_INTERRUPTS();
+		progress_advance(PROGRESS_FILES, 1);
 		file->is_needed = state == WRITER_RUNNING ||
 			((state == WRITER_UNKNOWN || always_check_age) &&
 			 file->modified_ms >= older_than);
@@ -324,8 +326,11 @@ has_pending_commit(const LakeRelation *relation)
 	return true;
 }
 
-/* Add the orphans to the result and, except in a dry run, to the queue. */
-static void
+/*
+ * Add the orphans to the result, if there is one, and except in a dry run to the
+ * queue.  Returns their number.
+ */
+static int64
 process_orphans(ReturnSetInfo *result, const LakeRelation *relation,
 				const OrphanSearch *search, bool dry_run)
 {
@@ -333,6 +338,7 @@ process_orphans(ReturnSetInfo *result, const LakeRelation *relation,
 		deletion_queue_begin(relation->server_oid, relation->store,
 						 relation->table);
 	size_t		position = 0;
+	int64		count = 0;
 	const OrphanFile *file;
 
 	while ((file = orphans_next(search, &position)) != NULL)
@@ -343,6 +349,9 @@ process_orphans(ReturnSetInfo *result, const LakeRelation *relation,
 		if (!dry_run && !deletion_queue_add(queue, kind_of(file->name),
 											file->location))
 			continue;
+		count++;
+		if (result == NULL)
+			continue;
 		value = inspect_text(file->location);
 		tuplestore_putvalues(result->setResult, result->setDesc, &value,
 							 &is_null);
@@ -350,6 +359,7 @@ process_orphans(ReturnSetInfo *result, const LakeRelation *relation,
 	}
 	if (!dry_run)
 		deletion_queue_end(queue);
+	return count;
 }
 
 /* Paths contain partition values, and MAINTAIN does not imply SELECT. */
@@ -364,6 +374,62 @@ check_may_see_paths(const LakeRelation *relation)
 				errdetail("Listing orphan files requires the SELECT privilege on all partition columns."));
 }
 
+/*
+ * Return the table's orphans, or NULL if they cannot be identified at present.
+ * Replaces *relation with the version that was searched.
+ */
+static OrphanSearch *
+find_orphans(LakeRelation **relation, const char *location, int64 older_than,
+			 bool always_check_age)
+{
+	const TableFormat *format = (*relation)->table->format;
+	OrphanSearch *search;
+	List	   *strays;
+
+	check_table(*relation);
+	progress_begin("remove_orphan_files", (*relation)->relid);
+	strays = check_ownership(*relation, location);
+	progress_phase("listing files");
+	search = orphans_list(lake_current_arena(), (*relation)->store, (*relation)->table,
+						  location);
+	keep_recent_files(search, older_than, always_check_age);
+	if (has_pending_commit(*relation))
+		return NULL;
+	progress_phase("checking references");
+	*relation = open_newest((*relation)->relid, *relation);
+	format_require((*relation)->table->format, (*relation)->table->format == format,
+				   "lake.remove_orphan_files()");
+	orphans_match(search, (*relation)->table);
+	deletion_queue_visit(keep_queued_file, search);
+	if (catalog_owns_metadata((*relation)->catalog))
+		keep_catalog_metadata(search, strays);
+	check_strays(*relation, search, strays);
+	return search;
+}
+
+int64
+remove_own_orphans(Oid relid, bool *has_more)
+{
+	LakeRelation *relation = open_newest(relid, NULL);
+	int64		cutoff = is_shared(relation) ? change_now() - DAY_MS : PG_INT64_MAX;
+	OrphanSearch *search;
+	OrphanFile *file;
+	size_t		position = 0;
+
+	*has_more = false;
+	if (!iceberg_allows_deletion(relation->table))
+		return 0;
+	/* No file of an unknown writer is old enough. */
+	search = find_orphans(&relation, relation->table->location, PG_INT64_MIN, false);
+	*has_more = search == NULL;
+	while (search != NULL && (file = orphans_next(search, &position)) != NULL)
+	{
+		file->is_needed = file->modified_ms >= cutoff;
+		*has_more |= file->is_needed;
+	}
+	return search == NULL ? 0 : process_orphans(NULL, relation, search, false);
+}
+
 Datum
 lakefdw_remove_orphan_files(PG_FUNCTION_ARGS)
 {
@@ -374,25 +440,14 @@ lakefdw_remove_orphan_files(PG_FUNCTION_ARGS)
 	int64		older_than = get_older_than(fcinfo);
 	const char *location = get_location(fcinfo, relation);
 	OrphanSearch *search;
-	List	   *strays;
 
 	InitMaterializedSRF(fcinfo, MAT_SRF_USE_EXPECTED_DESC);
 	check_may_see_paths(relation);
 	require_iceberg(fcinfo, relation->table->format);
-	check_table(relation);
-	strays = check_ownership(relation, location);
-	search = orphans_list(lake_arena_of(CurrentMemoryContext), relation->store,
-						  relation->table, location);
-	keep_recent_files(search, older_than, !PG_ARGISNULL(1) || is_shared(relation));
-	if (has_pending_commit(relation))
-		return (Datum) 0;
-	relation = open_newest(relid, relation);
-	require_iceberg(fcinfo, relation->table->format);
-	orphans_match(search, relation->table);
-	deletion_queue_visit(keep_queued_file, search);
-	if (catalog_owns_metadata(relation->catalog))
-		keep_catalog_metadata(search, strays);
-	check_strays(relation, search, strays);
-	process_orphans(result, relation, search, PG_ARGISNULL(3) || PG_GETARG_BOOL(3));
+	search = find_orphans(&relation, location, older_than,
+						  !PG_ARGISNULL(1) || is_shared(relation));
+	if (search != NULL)
+		(void) process_orphans(result, relation, search, PG_ARGISNULL(3) || PG_GETARG_BOOL(3));
+	progress_end();
 	return (Datum) 0;
 }

@@ -121,7 +121,7 @@ expiration_requires_unchanged_refs(LakeArena *arena)
 	"'write.delete.mode':'merge-on-read','write.update.mode':'merge-on-read'," \
 	"'write.merge.mode':'merge-on-read'," \
 	"'write.metadata.delete-after-commit.enabled':'true'," \
-	"'write.metadata.previous-versions-max':'10'"
+	"'write.metadata.previous-versions-max':'10','lakefdw.maintenance.enabled':'true'"
 
 static void
 creation_has_two_forms(LakeArena *arena)

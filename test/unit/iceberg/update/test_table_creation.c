@@ -258,6 +258,7 @@ properties_override_the_defaults(LakeArena *arena)
 				 "\"write.merge.mode\":\"merge-on-read\","
 				 "\"write.metadata.delete-after-commit.enabled\":\"true\","
 				 "\"write.metadata.previous-versions-max\":\"10\","
+				 "\"lakefdw.maintenance.enabled\":\"true\","
 				 "\"a\\\"b\":\"1\",\"c\":\"\"}");
 	creation.property_count = 1;
 	creation.properties = codec;
@@ -266,6 +267,7 @@ properties_override_the_defaults(LakeArena *arena)
 	CHECK_STRING(member(arena, text, "properties"),
 				 "{\"write.metadata.delete-after-commit.enabled\":\"true\","
 				 "\"write.metadata.previous-versions-max\":\"10\","
+				 "\"lakefdw.maintenance.enabled\":\"true\","
 				 "\"write.parquet.compression-codec\":\"snappy\"}");
 }
 

@@ -1,0 +1,54 @@
+/*
+ * What maintenance can do to a table, and when each action is worthwhile.
+ *
+ * lake.maintain() and lake.table_health() share these rules, so that a
+ * recommendation always leads to work.  Tables must be Iceberg tables, opened at
+ * the head of main.
+ */
+#ifndef LAKE_MAINTENANCE_ACTIONS_H
+#define LAKE_MAINTENANCE_ACTIONS_H
+
+#include "base/bytes.h"
+#include "pg/relation/relation.h"
+
+/* The work of one transaction */
+typedef struct MaintenanceTask
+{
+	LakeBytes	partition;		/* data is NULL for the whole table */
+	int64		bytes;			/* the amount of data to copy */
+	bool		only_tiny;		/* merge only the smallest files? */
+} MaintenanceTask;
+
+typedef struct MaintenanceAction
+{
+	const char *name;
+	bool		commits;		/* does it change the lake table? */
+
+	/*
+	 * Returns the MaintenanceTasks that are due, in the current memory
+	 * context.  The worker (is_automatic) may wait for more work to
+	 * accumulate.
+	 */
+	List	   *(*plan) (const LakeRelation *relation, bool is_automatic);
+
+	/*
+	 * Does what remains of a task in the current transaction, which the
+	 * memory context must last for.  Returns the number of files, snapshots
+	 * or tables processed.
+	 */
+	int64		(*run) (const LakeRelation *relation, const MaintenanceTask *task);
+} MaintenanceAction;
+
+/* The actions in the order in which they run, ending with a NULL name */
+extern const MaintenanceAction maintenance_actions[];
+
+/* Does the foreign table read the main branch of a table in a catalog? */
+extern bool maintenance_is_possible(const LakeTableOptions *options);
+
+/* Is the table property lakefdw.maintenance.enabled true?  Accepts any format. */
+extern bool maintenance_is_enabled(const LakeTable *table);
+
+/* Raises 42501 unless the current user may execute lake.<name>(), if it exists. */
+extern void maintenance_check_execute(const char *name);
+
+#endif							/* LAKE_MAINTENANCE_ACTIONS_H */

@@ -1,0 +1,27 @@
+/*
+ * Running one step of maintenance as a separate transaction.
+ */
+#ifndef LAKE_MAINTENANCE_STEP_H
+#define LAKE_MAINTENANCE_STEP_H
+
+/*
+ * Calls function(arg) as the role, in a security-restricted operation at READ
+ * COMMITTED, and commits.  The function's memory context ends with the
+ * transaction.  The caller must have a nonatomic SPI connection, and a
+ * transaction without a snapshot; it has another such transaction afterward.
+ *
+ * Returns NULL, or the error of the function or the commit, in the current memory
+ * context.  A cancel is rethrown.
+ */
+extern ErrorData *maintenance_step(Oid role, void (*function) (void *arg), void *arg);
+
+/* Like maintenance_step(), but as a superuser, and errors are rethrown. */
+extern void maintenance_internal_step(void (*function) (void *arg), void *arg);
+
+/*
+ * Makes the running step fail with 55P03, unless it is committing.  Can be
+ * called from a signal handler.
+ */
+extern void maintenance_step_interrupt(void);
+
+#endif							/* LAKE_MAINTENANCE_STEP_H */

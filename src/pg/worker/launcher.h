@@ -1,0 +1,13 @@
+/*
+ * The background process that starts a maintenance worker for each database.
+ */
+#ifndef LAKE_LAUNCHER_H
+#define LAKE_LAUNCHER_H
+
+/* Registers the launcher if the library is being preloaded. */
+extern void launcher_init(void);
+
+/* The launcher's entry point.  The argument is unused. */
+extern PGDLLEXPORT void lakefdw_launcher_main(Datum arg);
+
+#endif							/* LAKE_LAUNCHER_H */
