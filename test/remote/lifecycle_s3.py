@@ -98,6 +98,13 @@ class Lifecycle:
         self.assertLess(len(requests), 70, requests)
         self.assertEqual((self.ids(), len(self.data_files())), ([0], 1))
 
+    def test_updates_of_different_rows(self):
+        self.db.run("INSERT INTO t VALUES (1, 0), (2, 0), (3, 0)")
+        self.db.run("BEGIN; UPDATE t SET id = 4 WHERE id = 2")
+        self.connect().run("UPDATE t SET id = id * id WHERE id IN (1, 3)")
+        self.db.run("COMMIT")
+        self.assertEqual(self.ids(), [1, 4, 9])
+
     def test_commits_delete_old_metadata(self):
         def is_bounded():
             self.insert(0)

@@ -61,6 +61,21 @@ class Prefetch(harness.LakeTest):
         self.connect().run("INSERT INTO t VALUES (1)")
         self.assertEqual([entry.request[:3] for entry in self.s3.log], ["GET"] * 2 + ["PUT"] * 4)
 
+    def test_metadata_deletion_overlaps_uploads(self):
+        self.create_table()
+        session = self.connect()
+        session.run("SET lakefdw.deletion_delay = '1h'; SET lakefdw.metadata_deletion_delay = '1h'")
+        for i in range(15):
+            session.run(f"INSERT INTO t VALUES ({i}, 1)")
+        harness.wait_for(lambda: not self.db.run(
+            "SELECT 1 FROM pg_stat_activity WHERE pid <> pg_backend_pid() "
+            "AND (backend_xmin IS NOT NULL OR backend_xid IS NOT NULL)"))
+        self.s3.clear()
+        self.require_overlap("PUT|POST", 5)
+        self.connect().run("SET lakefdw.commit_timeout = '25s'; INSERT INTO t VALUES (1, 1)")
+        self.assertEqual(sorted(entry.request.split()[0] for entry in self.s3.log),
+                         ["GET"] * 2 + ["POST"] + ["PUT"] * 4)
+
     def test_requests_overlap(self):
         self.create_table()
         for i in range(6):

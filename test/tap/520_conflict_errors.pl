@@ -71,6 +71,14 @@ check_conflict('rows that may match',
 	operation => "'s UPDATE", theirs => 'append',
 	hint => $wait);
 
+next_table(columns => [ id => 'int', v => 'int', s => 'string' ],
+	properties => { 'write.parquet.compression-codec' => 'uncompressed' });
+check_conflict('a file that is too large to read',
+	'BEGIN; UPDATE TABLE SET v = 1 WHERE id = 3;',
+	"INSERT INTO TABLE SELECT 2 * g, 0, g || repeat('x', 100000) FROM generate_series(1, 200) g;",
+	reason => qr/Data file $file, added by a concurrent commit, may have rows that match \(id = 3\), the filter of this transaction's UPDATE\./,
+	operation => "'s UPDATE", theirs => 'append', hint => $wait);
+
 next_table(properties => { %cow, %snapshot });
 check_conflict('a rewritten file',
 	'BEGIN; INSERT INTO TABLE VALUES (30, 0); DELETE FROM TABLE WHERE id = 3;',

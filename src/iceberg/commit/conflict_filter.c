@@ -130,8 +130,10 @@ create_reader(const ConflictCheck *check, LakeArena *arena, const Predicate *fil
 		.truncate_nanoseconds = true
 	};
 
-	/* Another engine may have replaced and deleted the file by now. */
-	if (check->spent->scans++ >= MAX_SCANS || lake_file_find(check->store, arena, path) == NULL)
+	/* Another engine may have put the file out of our reach, or deleted it. */
+	if (check->spent->scans++ >= MAX_SCANS ||
+		!lake_store_allows(check->store, arena, lake_store_canonical(check->store, arena, path)) ||
+		lake_file_find(check->store, arena, path) == NULL)
 		return NULL;
 	return task_reader_create(arena, &options);
 }

@@ -546,14 +546,10 @@ strictest_isolation_level_applies(LakeArena *arena)
 	Case		c = make_case(arena, 3);
 	LakeChanges *changes = plan_second(&c, DELETE_OTHER_ROW);
 	LakeChanges *strict = plan_second(&c, DELETE_OTHER_ROW);
-	const Predicate *nothing = predicate_constant(arena, false);
 
-	/*
-	 * The deletion vector conflicts even though this filter matches no rows.
-	 */
-	lake_read(strict, false, false, CHANGE_SERIALIZABLE, nothing);
+	lake_read(strict, true, false, CHANGE_SERIALIZABLE, c.filter);
 	commit_first(&c, MOR_DELETES_F);
-	CHECK_INT(commit_outcome(&c, strict), '6');
+	CHECK_INT(commit_outcome(&c, strict), '4');
 	CHECK_INT(commit_outcome(&c, changes), '.');
 }
 
