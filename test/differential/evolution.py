@@ -39,7 +39,7 @@ class Generator(transactions.Generator):
             "", "", "NOT NULL", f"DEFAULT {value}", f"NOT NULL DEFAULT {value}",
             f", ALTER {name} SET DEFAULT {value}")
         return self.guarded(*self.pick(
-            [f"{alter} {add}"], [f"{alter} {add}"], [f"{alter} DROP IF EXISTS {name}, {add}"],
+            [f"{alter} {add}"], *[[f"{alter} DROP IF EXISTS {name}, {add}"]] * 3,
             [f"{alter} DROP {name}"], [f"{alter} RENAME {name} TO {name[0]}{3 - int(name[1])}"],
             [f"{alter} ALTER {name} TYPE {wide}"],
             [f"{alter} ALTER {name} {self.pick('SET', 'DROP')} NOT NULL"],
@@ -72,7 +72,9 @@ class Generator(transactions.Generator):
         return super().schema(rows) + first(
             "CREATE TYPE part AS (kept integer, x integer)",
             f"ALTER TABLE {self.favorite} ADD part part, ADD parts part[]",
-            f"UPDATE {self.favorite} SET part = (n, m) WHERE m > 0")
+            f"UPDATE {self.favorite} SET part = (n, m) WHERE m > 0",
+            *(f"ALTER TABLE {self.favorite} ADD {letter}{number} {FAMILIES[letter][0]}"
+              for letter in self.letters for number in (1, 2)))
 
 
 def script(random):

@@ -8,12 +8,14 @@
  */
 #include "postgres.h"
 
+#include "access/xact.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "optimizer/optimizer.h"
 #include "utils/builtins.h"
 #include "utils/snapmgr.h"
 
+#include "pg/catalog/metadata_cache.h"
 #include "pg/commands/column_field.h"
 #include "pg/commands/create_table.h"
 #include "pg/commands/ddl_backfill.h"
@@ -23,6 +25,7 @@
 #include "pg/commands/recorded_type.h"
 #include "pg/maintenance/rewrite_files.h"
 #include "pg/pending/conflict_error.h"
+#include "pg/transaction/catalog_commit.h"
 #include "pg/transaction/lock.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/compat.h"
@@ -46,6 +49,28 @@ ddl_should_evolve(const TableChange *change)
 		after->parsed.metadata_location == NULL && !after->scope.in_history &&
 		before->scope.table != NULL && after->scope.table != NULL &&
 		strcmp(before->scope.table->location, after->scope.table->location) == 0;
+}
+
+/*
+ * Pins the table's version for all later copies of the active snapshot.  In an
+ * outdated schema, a change could seem to have been made already, so raise
+ * 40001 for one now rather than relying on the check at commit.
+ */
+static void
+pin_version(Oid relid)
+{
+	const LakeRelation *seen = lock_open_head(relid, InvalidOid);
+	const LakeTable *latest;
+	TableHandle handle;
+
+	if (!IsolationUsesXactSnapshot() || !entry_latest(seen, &handle))
+		return;
+	if (pending_is_pinned(seen))
+		seen = pending_base(pending_find(seen));
+	latest = metadata_cache_open(seen->store, &handle, CurrentMemoryContext);
+	if (!lake_schema_equal(seen->table->schema, latest->schema))
+		conflict_throw(seen, NULL, latest, SERVER_CONFLICT_COLUMNS,
+					   "The table's schema has changed.");
 }
 
 /*
@@ -177,8 +202,7 @@ ddl_evolve(TableChange *change, const Node *statement)
 	bool		with_defaults;
 	List	   *targets = NIL;
 
-	/* This pins the version, for all later copies of the active snapshot. */
-	(void) lock_open_head(change->relid, InvalidOid);
+	pin_version(change->relid);
 	format_require_writable(table->format);
 	with_defaults = table->format->has_defaults(Max(table->format_version,
 													evolution.format_version));

@@ -23,6 +23,7 @@ step s1_insert	{ INSERT INTO t VALUES (3, 'c', 3); }
 step s1_add		{ ALTER TABLE t ADD c int; INSERT INTO t VALUES (4, 'd', 4, 4); }
 step s1_default	{ ALTER TABLE t ADD c int DEFAULT 7; }
 step s1_require	{ ALTER TABLE t ALTER val SET NOT NULL; }
+step s1_drop	{ ALTER TABLE t DROP d; }
 step s1_read	{ TABLE t ORDER BY 1; }
 step s1_commit	{ COMMIT; }
 
@@ -48,5 +49,6 @@ permutation s1_rr s2_add s1_add s1_commit
 # ALTER sees the commit that it has waited for.
 permutation s1_add s2_default s1_commit s1_read
 
-# An older snapshot cannot show the new column.
+# An older snapshot can neither drop nor show the new column.
+permutation s1_rr s2_default s1_drop s1_commit
 permutation s1_rr s2_default s1_read s1_commit
