@@ -56,7 +56,7 @@ typedef struct QueueRun
 	MemoryContext scratch;		/* reset after each row or reference */
 	List	   *groups;
 	List	   *rows;			/* QueueRows that are due */
-	HTAB	   *names;			/* NameEntries for all rows, due or not */
+	HTAB	   *names;			/* NameEntries for the names of due rows */
 	bool		has_contents;	/* is anything but metadata files due? */
 	List	   *batch;			/* checked rows of one group, to be deleted */
 	List	   *known;			/* KnownTables */

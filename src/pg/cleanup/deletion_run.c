@@ -143,32 +143,32 @@ keep_unconvertible(QueueRun *run, ItemPointer tid)
 				 errdetail("Its text cannot be converted to UTF-8.")));
 }
 
-/* Indexes a row by file name, and adds it to run->rows if it is due. */
+/* Adds a row to the rows with its file name. */
+static QueueRow *
+index_row(QueueRun *run, HeapTuple tuple, const char *path)
+{
+	QueueRow   *row = MemoryContextAllocZero(run->context, sizeof *row);
+	NameEntry  *entry = queue_find_name(run, path, HASH_ENTER);
+
+	row->tid = tuple->t_self;
+	row->path = MemoryContextStrdup(run->context, path);
+	row->same_name = entry->rows;
+	entry->rows = row;
+	return row;
+}
+
+/* Adds a row to run->rows if it is due. */
 static void
 read_row(QueueRun *run, HeapTuple tuple, const char *server,
 		 const DeletionHorizon *horizon)
 {
-	QueueRow   *row = MemoryContextAllocZero(run->context, sizeof *row);
+	QueueRow   *row;
 	Datum		values[QUEUE_COLUMNS];
 	bool		nulls[QUEUE_COLUMNS];
 	TimestampTz queued_at;
-	NameEntry  *entry;
 
 	memset(nulls, true, sizeof nulls);
 	heap_deform_tuple(tuple, RelationGetDescr(run->rel), values, nulls);
-	if (!is_convertible(RelationGetDescr(run->rel), values, nulls))
-	{
-		if (server_is_selected(server, NameStr(*DatumGetName(values[QUEUE_SERVER]))))
-			keep_unconvertible(run, &tuple->t_self);
-		return;
-	}
-	queued_at = DatumGetTimestampTz(values[QUEUE_QUEUED_AT]);
-	row->tid = tuple->t_self;
-	row->path = MemoryContextStrdup(run->context,
-									get_text(values, nulls, QUEUE_PATH));
-	entry = queue_find_name(run, row->path, HASH_ENTER);
-	row->same_name = entry->rows;
-	entry->rows = row;
 	if (!server_is_selected(server, NameStr(*DatumGetName(values[QUEUE_SERVER]))))
 		return;
 	if (!deletion_is_due(horizon, run->rel, tuple))
@@ -176,8 +176,13 @@ read_row(QueueRun *run, HeapTuple tuple, const char *server,
 		run->counts.kept++;
 		return;
 	}
-
-	row->is_overdue = queued_at <= GetCurrentTimestamp() - 2 * USECS_PER_SEC * lake_deletion_delay_s;
+	if (!is_convertible(RelationGetDescr(run->rel), values, nulls))
+	{
+		keep_unconvertible(run, &tuple->t_self);
+		return;
+	}
+	queued_at = DatumGetTimestampTz(values[QUEUE_QUEUED_AT]);
+	row = index_row(run, tuple, get_text(values, nulls, QUEUE_PATH));
 
 	/* Only a file catalog reuses file names, when a table is recreated. */
 	row->written_until = PG_INT64_MAX;
@@ -191,24 +196,58 @@ read_row(QueueRun *run, HeapTuple tuple, const char *server,
 	run->rows = lappend(run->rows, row);
 }
 
-/* Loads the queue into memory and determines which rows are due. */
+/* Indexes a row that is not due, if a due row has the same file name. */
+static void
+read_waiting_row(QueueRun *run, HeapTuple tuple)
+{
+	bool		is_null;
+	Datum		value = heap_getattr(tuple, QUEUE_PATH + 1, RelationGetDescr(run->rel), &is_null);
+	const char *path;
+	const NameEntry *entry;
+
+	if (!deletion_queue_is_convertible(value))
+		return;
+	path = name_to_lake(TextDatumGetCString(value));
+	entry = queue_find_name(run, path, HASH_FIND);
+	if (entry == NULL)
+		return;
+	for (QueueRow *row = entry->rows; row != NULL; row = row->same_name)
+	{
+		if (ItemPointerEquals(&row->tid, &tuple->t_self))
+			return;
+	}
+	(void) index_row(run, tuple, path);
+}
+
+/*
+ * Loads the due rows, and in a second pass the others that may concern the same
+ * files.  The many rows that are just waiting for the delay take no memory.
+ */
 static void
 read_queue(QueueRun *run, const char *server)
 {
 	DeletionHorizon horizon = deletion_horizon(run->rel);
-	SysScanDesc scan = systable_beginscan(run->rel, InvalidOid, false, NULL, 0,
-										  NULL);
-	HeapTuple	tuple;
+	Snapshot	snapshot = RegisterSnapshot(GetCatalogSnapshot(RelationGetRelid(run->rel)));
 
-	while ((tuple = systable_getnext(scan)) != NULL)
+	for (int pass = 1; pass <= (run->rows == NIL ? 1 : 2); pass++)
 	{
-		CHECK_FOR_INTERRUPTS();
-		MemoryContextSwitchTo(run->scratch);
-		read_row(run, tuple, server, &horizon);
-		MemoryContextSwitchTo(run->context);
-		MemoryContextReset(run->scratch);
+		SysScanDesc scan = systable_beginscan(run->rel, InvalidOid, false, snapshot, 0, NULL);
+		HeapTuple	tuple;
+
+		while ((tuple = systable_getnext(scan)) != NULL)
+		{
+			CHECK_FOR_INTERRUPTS();
+			MemoryContextSwitchTo(run->scratch);
+			if (pass == 1)
+				read_row(run, tuple, server, &horizon);
+			else
+				read_waiting_row(run, tuple);
+			MemoryContextSwitchTo(run->context);
+			MemoryContextReset(run->scratch);
+		}
+		systable_endscan(scan);
 	}
-	systable_endscan(scan);
+	UnregisterSnapshot(snapshot);
 }
 
 /* ---- deleting ---- */
