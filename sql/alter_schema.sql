@@ -227,3 +227,5 @@ SELECT lake.table_size('p');
 RESET ROLE;
 DROP OWNED BY regress_evolver;
 DROP ROLE regress_evolver;
+SET client_min_messages = warning;
+DROP SCHEMA evo CASCADE;
