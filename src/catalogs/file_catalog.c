@@ -269,6 +269,14 @@ file_catalog_find_metadata(LakeArena *arena, ObjectStore *store,
 	return find_metadata(arena, store, table_location, false);
 }
 
+bool
+file_catalog_locate(LakeArena *arena, ObjectStore *store, const char *location,
+					TableHandle *handle)
+{
+	handle->location = find_metadata(arena, store, location, true);
+	return handle->location != NULL;
+}
+
 static _Noreturn void
 throw_invalid_name(const char *what, const char *name)
 {

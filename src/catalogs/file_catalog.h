@@ -70,4 +70,8 @@ extern const char *metadata_find_version(LakeArena *arena, ObjectStore *store,
 										 const char *directory,
 										 int64_t number);
 
+/* The TableLocator for an Iceberg table's directory; see file_catalog_find(). */
+extern bool file_catalog_locate(LakeArena *arena, ObjectStore *store, const char *location,
+								TableHandle *handle);
+
 #endif							/* LAKE_FILE_CATALOG_H */

@@ -44,6 +44,8 @@ typedef struct PartitionField
 	const LakeType *result_type;
 	/* Older files may have been partitioned by a narrower source type. */
 	bool		source_was_promoted;
+	/* The values are strings for hive_parse_value(). */
+	bool		is_text;
 } PartitionField;
 
 typedef struct LakePartitionSpec

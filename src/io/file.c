@@ -159,13 +159,20 @@ stat_file(const ResolvedFile *file, LakeArena *arena, LakeFileStatus *status)
 	return false;
 }
 
+bool
+lake_file_find_status(ObjectStore *store, LakeArena *arena, const char *location,
+					  LakeFileStatus *status)
+{
+	ResolvedFile file = resolve_file(store, arena, location);
+
+	return stat_file(&file, arena, status);
+}
+
 void
 lake_file_stat(ObjectStore *store, LakeArena *arena, const char *location,
 			   const char *what, LakeFileStatus *status)
 {
-	ResolvedFile file = resolve_file(store, arena, location);
-
-	if (!stat_file(&file, arena, status))
+	if (!lake_file_find_status(store, arena, location, status))
 		throw_missing(location, what);
 }
 

@@ -39,6 +39,10 @@ extern void lake_file_find_ahead(ObjectStore *store, LakeArena *arena, const cha
 extern InputFile *lake_file_open_ahead(ObjectStore *store, LakeArena *arena,
 									   const char *location, int64_t size);
 
+/* Get a file's status, in arena.  Returns false if it does not exist. */
+extern bool lake_file_find_status(ObjectStore *store, LakeArena *arena,
+								  const char *location, LakeFileStatus *status);
+
 /* Get a file's status, in arena.  Throws MISSING if it does not exist. */
 extern void lake_file_stat(ObjectStore *store, LakeArena *arena,
 						   const char *location, const char *what,

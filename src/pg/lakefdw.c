@@ -158,6 +158,8 @@ lakefdw_validator(PG_FUNCTION_ARGS)
 	options_validate(options, catalog);
 	if (catalog == ForeignServerRelationId)
 		registry_validate_server(options);
+	if (options_find(options, "format") != NULL)
+		(void) registry_format(options_find(options, "format"));
 	error_context_stack = callback.previous;
 	PG_RETURN_VOID();
 }

@@ -264,6 +264,13 @@ catalog_is_path_based(const Catalog *catalog)
 	return catalog->ops->load_directory != NULL;
 }
 
+/* Does the catalog merely stand for one location that the user has given? */
+static inline bool
+catalog_is_read_only(const Catalog *catalog)
+{
+	return catalog->ops->commit == NULL;
+}
+
 /* Does the catalog's server write and delete the metadata files itself? */
 static inline bool
 catalog_owns_metadata(const Catalog *catalog)

@@ -3,7 +3,7 @@
  *
  * TableFormat covers loading metadata, choosing a snapshot, planning scans and
  * building commits.  Its history and cleanup operations are declared in
- * history.h and cleanup.h.  Iceberg is currently the only implementation.
+ * history.h and cleanup.h.
  *
  * An operation that is described as optional may be NULL, and a command that
  * needs it then fails with UNSUPPORTED.  Results are allocated in the arena
@@ -141,6 +141,7 @@ typedef struct PropertyOps
 typedef struct TableFormat
 {
 	const char *name;			/* "iceberg" */
+	bool		binds_by_name;	/* are field ids valid in one version only? */
 
 	/* Groups of related operations; never NULL. */
 	const struct HistoryOps *history;
@@ -148,8 +149,8 @@ typedef struct TableFormat
 	const PropertyOps *properties;
 
 	/*
-	 * Reads a version into arena, without I/O if the handle has inline
-	 * metadata.  Throws MISSING, CORRUPT or UNSUPPORTED if it is absent,
+	 * Reads a version into arena, using the handle's inline metadata if
+	 * any.  Throws MISSING, CORRUPT or UNSUPPORTED if it is absent,
 	 * invalid or uses an unsupported feature.
 	 */
 	LakeTable  *(*open) (LakeArena *arena, ObjectStore *store,

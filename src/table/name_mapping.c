@@ -125,3 +125,24 @@ name_mapping_find(const NameMapping *mapping, const char *name)
 	return bsearch(&key, mapping->names, (size_t) mapping->count,
 				   sizeof(MappedName), compare_names);
 }
+
+NameMapping *
+name_mapping_create(LakeArena *arena, const LakeField *fields, int count)
+{
+	NameMapping *mapping = lake_alloc(arena, sizeof *mapping);
+
+	if (count == 0)
+		return mapping;
+	mapping->count = count;
+	mapping->names = lake_alloc_array(arena, (size_t) count, sizeof(MappedName));
+	for (int i = 0; i < count; i++)
+	{
+		const LakeType *type = fields[i].type;
+
+		mapping->names[i].name = fields[i].name;
+		mapping->names[i].field_id = fields[i].id;
+		mapping->names[i].children = name_mapping_create(arena, type->fields, type->field_count);
+	}
+	qsort(mapping->names, (size_t) count, sizeof(MappedName), compare_names);
+	return mapping;
+}

@@ -5,6 +5,7 @@
 #define LAKE_NAME_MAPPING_H
 
 #include "runtime/runtime.h"
+#include "types/type.h"
 
 typedef struct NameMapping NameMapping;
 
@@ -26,10 +27,14 @@ struct NameMapping
 {
 	int			count;
 	MappedName *names;
+	bool		overrides_ids;	/* top level: ignore the ids stored in files? */
 };
 
 /* Look up name in one level. Returns a pointer into mapping, or NULL. */
 extern const MappedName *name_mapping_find(const NameMapping *mapping,
 										   const char *name);
+
+/* Map the names of count fields and their descendants, borrowing the names. */
+extern NameMapping *name_mapping_create(LakeArena *arena, const LakeField *fields, int count);
 
 #endif							/* LAKE_NAME_MAPPING_H */

@@ -156,3 +156,11 @@ table_root_below(LakeArena *arena, ObjectStore *store, const char *directory,
 	return lake_store_allows(store, arena, directory) ?
 		search_below(&search, directory, 1) : NULL;
 }
+
+const TableRoot *
+table_root_at(LakeArena *arena, ObjectStore *store, const char *directory)
+{
+	const RootSearch search = {arena, store, NULL, NULL};
+
+	return root_at(&search, directory);
+}

@@ -55,4 +55,8 @@ extern const TableRoot *table_root_below(LakeArena *arena, ObjectStore *store,
  */
 extern const char *table_root_candidate(LakeArena *arena, const char *directory);
 
+/* Like table_root_above(), but examine only the directory itself. */
+extern const TableRoot *table_root_at(LakeArena *arena, ObjectStore *store,
+									  const char *directory);
+
 #endif							/* LAKE_TABLE_ROOT_H */

@@ -59,6 +59,8 @@ struct LakeField
 	/* Defaults, borrowed from the schema's JSON; NULL if absent or null. */
 	LakeJson   *initial_default;
 	LakeJson   *write_default;
+	/* Its values are directory names, which can be parsed as other types too. */
+	bool		is_untyped;
 };
 
 typedef struct LakeSchema

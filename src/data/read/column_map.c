@@ -133,7 +133,8 @@ file_schema_open(LakeArena *arena, ObjectStore *store, const char *path,
 		schema->parquet = parquet_file_open(arena, schema->file);
 	schema->field_count = parquet_file_fields(schema->parquet,
 											  &schema->fields);
-	if (parquet_file_has_field_ids(schema->parquet))
+	if (parquet_file_has_field_ids(schema->parquet) &&
+		(mapping == NULL || !mapping->overrides_ids))
 		schema->ids = FILE_IDS_STORED;
 	else if (mapping != NULL)
 	{

@@ -43,7 +43,7 @@ typedef struct FileSchema
 /*
  * Open a Parquet file and read its footer. The result lives in arena. what
  * describes the file in messages. mapping, which may be NULL, is used only if
- * the file has no field IDs; both are borrowed. If keep is true, the footer
+ * the file has no field IDs or it overrides them; both are borrowed. If keep is true, the footer
  * is cached in the store. For size, see lake_file_open_sized().
  *
  * Throws MISSING if the file does not exist, and UNSUPPORTED if it is an ORC

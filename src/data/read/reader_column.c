@@ -6,6 +6,7 @@
  * value stored in the file overrides the computed one. Iceberg spec, "Column
  * Projection", "Reserved Field IDs", "Row Lineage".
  */
+#include "compute/hive_partition.h"
 #include "compute/predicate_bounds.h"
 #include "compute/transform.h"
 #include "data/read/column_map.h"
@@ -107,7 +108,7 @@ check_partition_type(const LakeField *field, const LakeType *type)
 
 /* Map field to its identity partition value. Returns false if it has none. */
 static bool
-map_partition(ColumnMap *map, const LakeField *field, const ScanTask *task)
+map_partition(ColumnMap *map, LakeArena *arena, const LakeField *field, const ScanTask *task)
 {
 	const LakePartitionSpec *spec = task->spec;
 
@@ -117,14 +118,17 @@ map_partition(ColumnMap *map, const LakeField *field, const ScanTask *task)
 	for (int i = 0; i < spec->field_count; i++)
 	{
 		const PartitionField *partition = &spec->fields[i];
+		LakeValue	value = task->partition[i];
 
 		if (partition->source_id != field->id ||
 			partition->transform.kind != TRANSFORM_IDENTITY ||
 			partition->result_type == NULL)
 			continue;
-		if (!task->partition[i].is_null)
+		if (partition->is_text)
+			value = hive_field_value(arena, field, &task->partition[i], task->path);
+		else if (!value.is_null)
 			check_partition_type(field, partition->result_type);
-		column_map_constant(map, field, &task->partition[i]);
+		column_map_constant(map, field, &value);
 		return true;
 	}
 	return false;
@@ -157,7 +161,7 @@ map_column(ReaderColumn *column, LakeArena *arena, const FileSchema *schema,
 			break;
 		default:
 			if (!column_map_resolve(map, arena, schema, field) &&
-				!map_partition(map, field, task))
+				!map_partition(map, arena, field, task))
 				column_map_absent(map, arena, field);
 	}
 }

@@ -29,20 +29,24 @@ has_fixed(const TaskColumns *set, int32_t id)
 
 /*
  * Return the schema field that a leaf tests. If the schema has none, as for a
- * metadata column, build one from the leaf.
+ * metadata column, or leaves its type open, build one from the leaf.
  */
 static const LakeField *
 leaf_field(TaskColumns *set, const Predicate *leaf)
 {
 	const LakeSchema *schema = set->options->schema;
+	const LakeField *found = NULL;
 	LakeField  *field;
 
 	for (int i = 0; i < schema->field_count; i++)
 		if (schema->fields[i].id == leaf->field_id)
-			return &schema->fields[i];
+			found = &schema->fields[i];
+	if (found != NULL && !found->is_untyped)
+		return found;
 	field = lake_alloc(set->arena, sizeof(LakeField));
 	field->id = leaf->field_id;
-	field->name = lake_printf(set->arena, "field %d", (int) field->id);
+	field->name = found != NULL ? found->name :
+		lake_printf(set->arena, "field %d", (int) field->id);
 	field->type = leaf->type;
 	return field;
 }

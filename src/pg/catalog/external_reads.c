@@ -30,7 +30,8 @@
 typedef struct ExternalRead
 {
 	Catalog    *catalog;
-	TableIdent	ident;
+	TableIdent	ident;			/* zero for a table addressed by path */
+	const char *name;			/* for messages */
 	const char *location;		/* metadata file that was read */
 } ExternalRead;
 
@@ -47,25 +48,26 @@ forget_reads(void *arg)
 
 /* Reports that a table that the transaction reads has changed. */
 static pg_noinline void
-throw_changed(const Catalog *catalog, TableIdent ident)
+throw_changed(const Catalog *catalog, const char *name)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-			 errmsg("could not serialize access to lake table \"%s.%s\" due to a concurrent commit",
-					name_from_lake(ident.name_space), name_from_lake(ident.name)),
+			 errmsg("could not serialize access to lake table \"%s\" due to a concurrent commit",
+					name_from_lake(name)),
 			 errdetail("This SERIALIZABLE transaction reads the table, which is in a %s catalog and has changed since the transaction began.",
 					   catalog->ops->name),
 			 errhint("The transaction might succeed if retried.")));
 }
 
 void
-external_reads_add(Catalog *catalog, TableIdent ident, const char *location, Snapshot snapshot)
+external_reads_add(Catalog *catalog, const LakeTableOptions *table,
+				   const char *location, Snapshot snapshot)
 {
 	MemoryContext caller;
 	ExternalRead *read;
 
 	if (!commit_intent_watch(location, snapshot) && !autocommit_reads_one_table())
-		throw_changed(catalog, ident);
+		throw_changed(catalog, options_table_name(table));
 	caller = MemoryContextSwitchTo(TopTransactionContext);
 	if (reads == NIL)
 	{
@@ -74,10 +76,11 @@ external_reads_add(Catalog *catalog, TableIdent ident, const char *location, Sna
 		callback->func = forget_reads;
 		MemoryContextRegisterResetCallback(TopTransactionContext, callback);
 	}
-	read = palloc(sizeof *read);
+	read = palloc0(sizeof *read);
 	read->catalog = catalog;
-	read->ident.name_space = pstrdup(ident.name_space);
-	read->ident.name = pstrdup(ident.name);
+	read->name = pstrdup(options_table_name(table));
+	if (options_path(table) == NULL)
+		read->ident = (TableIdent) {pstrdup(table->name_space), pstrdup(table->table)};
 	read->location = pstrdup(location);
 	reads = lappend(reads, read);
 	MemoryContextSwitchTo(caller);
@@ -100,7 +103,7 @@ external_reads_validate(void)
 		if (!read->catalog->ops->load_table(read->catalog, lake_current_arena(),
 											read->ident, NULL, &latest) ||
 			strcmp(latest.location, read->location) != 0)
-			throw_changed(read->catalog, read->ident);
+			throw_changed(read->catalog, read->name);
 	}
 }
 

@@ -6,6 +6,7 @@
 
 #include "utils/snapshot.h"
 
+#include "pg/config/option.h"
 #include "table/catalog.h"
 
 /*
@@ -13,7 +14,7 @@
  * must live as long as the transaction; the other arguments are copied.
  * Throws 40001 if that version may disagree with the snapshot.
  */
-extern void external_reads_add(Catalog *catalog, TableIdent ident,
+extern void external_reads_add(Catalog *catalog, const LakeTableOptions *table,
 							   const char *location, Snapshot snapshot);
 
 /* Called before commit.  Throws 40001 if a recorded table has changed. */

@@ -11,9 +11,13 @@
 
 #include "catalogs/aws/dynamodb_catalog.h"
 #include "catalogs/aws/glue_catalog.h"
+#include "catalogs/file_catalog.h"
 #include "catalogs/file_catalog_ops.h"
+#include "catalogs/path_catalog.h"
 #include "catalogs/rest/rest_catalog.h"
 #include "catalogs/static_catalog.h"
+#include "dataset/dataset.h"
+#include "dataset/parquet_format.h"
 #include "iceberg/iceberg_format.h"
 #include "io/azure/azure_dialect.h"
 #include "io/gcs/gcs_dialect.h"
@@ -37,25 +41,44 @@
 
 /* ---- table formats ---- */
 
+typedef struct FormatType
+{
+	const TableFormat *format;
+	TableLocator locate;		/* for tables that are addressed by path */
+} FormatType;
+
 /* The first one is the default. */
-static const TableFormat *const formats[] = {&iceberg_format};
+static const FormatType formats[] = {
+	{&iceberg_format, file_catalog_locate},
+	{&parquet_format, dataset_locate}
+};
 
 const TableFormat *
 lake_format(void)
 {
-	return formats[0];
+	return formats[0].format;
+}
+
+static const FormatType *
+find_format(const char *name)
+{
+	const char *words = lake_format()->name;
+
+	for (int i = 0; i < lengthof(formats); i++)
+	{
+		if (strcmp(formats[i].format->name, name) == 0)
+			return &formats[i];
+	}
+	for (int i = 1; i < lengthof(formats); i++)
+		words = psprintf("%s|%s", words, formats[i].format->name);
+	options_check_word("format", name_from_lake(name), words);
+	pg_unreachable();
 }
 
 const TableFormat *
 registry_format(const char *name)
 {
-	for (int i = 0; i < lengthof(formats); i++)
-	{
-		if (strcmp(formats[i]->name, name) == 0)
-			return formats[i];
-	}
-	elog(ERROR, "unrecognized table format \"%s\"", name);
-	pg_unreachable();
+	return find_format(name)->format;
 }
 
 TableHandle
@@ -376,6 +399,13 @@ registry_catalog(const LakeServerOptions *server, const LakeTableOptions *table,
 	if (table != NULL && table->metadata_location != NULL)
 		return static_catalog_create(lake_current_arena(), store, lake_format(),
 									 table->metadata_location);
+	if (table != NULL && table->location != NULL)
+	{
+		const FormatType *type = find_format(table->format);
+
+		return path_catalog_create(lake_current_arena(), store, type->format, type->locate,
+								   table->location);
+	}
 	return find_type(server->catalog)->create(server, store);
 }
 
@@ -395,6 +425,12 @@ lake_table_key(const LakeServerOptions *server, const LakeTableOptions *table)
 {
 	if (table->metadata_location != NULL)
 		return psprintf("\n%s", table->metadata_location);
+
+	/* What a path means depends on the server's endpoints and on the path maps. */
+	if (table->location != NULL)
+		return psprintf("path\n%u\n%s\n%zu:%s%s", server->oid, table->format,
+						strlen(table->location), table->location,
+						table->path_map == NULL ? "" : table->path_map);
 	return psprintf("%s\n%s\n%s\n%s", server->catalog,
 					find_type(server->catalog)->identify(server),
 					table->name_space, table->table);

@@ -49,7 +49,7 @@ extern char *lake_table_key(const LakeServerOptions *server,
 /* Return the default table format. */
 extern const TableFormat *lake_format(void);
 
-/* Return the table format with this name, which must exist. */
+/* Return the table format with this name, or raise 22023. */
 extern const TableFormat *registry_format(const char *name);
 
 /* Return a handle for a metadata file that no catalog has described. */

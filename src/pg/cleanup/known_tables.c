@@ -217,7 +217,7 @@ known_reader_make(ObjectStore *store, const char *location)
 const LakeTable *
 known_table_open(const KnownTable *known, MemoryContext holder)
 {
-	TableHandle handle = registry_file_handle(known->metadata_location);
+	TableHandle handle = {.format = known->format, .location = known->metadata_location};
 
 	handle.metadata = known->inline_metadata;
 	return metadata_cache_open(known->store, &handle, holder);
@@ -471,7 +471,8 @@ is_plain_mapping(const Inventory *inventory, Relation rel, HeapTuple tuple)
 	{
 		const char *name = lfirst_node(DefElem, cell)->defname;
 
-		if (strcmp(name, "metadata_location") == 0 || strcmp(name, "path_map") == 0)
+		if (strcmp(name, "metadata_location") == 0 || strcmp(name, "path_map") == 0 ||
+			strcmp(name, "format") == 0)
 			return false;
 	}
 	return true;
@@ -498,14 +499,15 @@ load_entry(void *arg)
 	Catalog    *catalog = known->catalog;
 	TableHandle handle;
 
-	if (!catalog->ops->immutable)
+	if (!catalog_is_read_only(catalog))
 		server_check_catalog(GetForeignServer(known->server->oid), known->server);
 	if (!catalog->ops->load_table(catalog, lake_current_arena(),
 								  options_ident(known->options), NULL, &handle))
 		return;
 	known->metadata_location = handle.location;
 	known->inline_metadata = handle.metadata;
-	if (catalog->ops->immutable ||
+	known->format = handle.format;
+	if (catalog_is_read_only(catalog) ||
 		(catalog_is_path_based(catalog) && !catalog->ops->is_own_metadata(handle.location)))
 		known->kind = KNOWN_READER;
 }
@@ -538,10 +540,12 @@ add_foreign_table(void *arg)
 			inventory->remapped = lappend(inventory->remapped, known);
 		return;
 	}
+	if (catalog->format->cleanup->visit_files == NULL)
+		return;					/* it has no claim to particular files */
 	known->catalog = catalog;
 	known->has_remote_catalog = catalog->ops->remote;
 	if (!is_in_scope(inventory, known,
-					 catalog->ops->immutable ? options->metadata_location : server->warehouse))
+					 options_path(options) != NULL ? options_path(options) : server->warehouse))
 		return;
 	if (!try_table(inventory, known, load_entry))
 	{

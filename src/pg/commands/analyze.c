@@ -25,6 +25,7 @@
 #include "utils/snapmgr.h"
 
 #include "data/read/task_reader.h"
+#include "dataset/footer_visit.h"
 #include "pg/commands/analyze.h"
 #include "pg/config/option.h"
 #include "pg/config/selector.h"
@@ -43,8 +44,6 @@
 /* The windows cover at most this many rows per requested sample row. */
 #define ROWS_PER_SAMPLE_ROW 100
 #define MAX_WINDOWS 64
-/* Assumed row size for files without a row count. */
-#define BYTES_PER_UNKNOWN_ROW 100
 /* Memory limit for the sample.  Very wide rows result in a smaller sample. */
 #define SAMPLE_BYTES_MAX ((Size) 256 << 20)
 
@@ -124,15 +123,6 @@ create_columns(Sample *sample)
 }
 
 /* ---- choosing rows ---- */
-
-/* Returns or estimates a file's row count, including deleted rows. */
-static int64
-task_rows(const ScanTask *task)
-{
-	if (task->record_count >= 0)
-		return task->record_count;
-	return Max(task->size, 0) / BYTES_PER_UNKNOWN_ROW + 1;
-}
 
 static double
 random_fraction(Sample *sample)
@@ -324,7 +314,7 @@ sample_task(Sample *sample, const ScanTask *task, int64 start)
 		}
 		if (sample->next_window == sample->window_count ||
 			sample->windows[sample->next_window].first >=
-			start + task_rows(task))
+			start + task->record_count)
 			break;
 	}
 }
@@ -337,7 +327,7 @@ sample_files(Sample *sample, const ScanPlan *plan)
 
 	for (int i = 0; i < plan->task_count; i++)
 	{
-		int64		end = start + task_rows(&plan->tasks[i]);
+		int64		end = start + plan->tasks[i].record_count;
 
 		/*
 		 * Skip windows left unfinished by a file that was shorter than
@@ -399,9 +389,10 @@ sample_table(Sample *sample, int elevel)
 	plan = relation->table->format->plan(lake_arena_of(CurrentMemoryContext),
 										 relation->table, relation->store,
 										 relation->snapshot, NULL);
+	plan = footers_count_rows(lake_current_arena(), relation->store, plan);
 	for (int i = 0; i < plan->task_count; i++)
 	{
-		if (pg_add_s64_overflow(rows, task_rows(&plan->tasks[i]), &rows))
+		if (pg_add_s64_overflow(rows, plan->tasks[i].record_count, &rows))
 			lake_throw(LAKE_ERROR_LIMIT, "table has too many rows");
 	}
 	if (rows == 0)

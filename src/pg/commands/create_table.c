@@ -168,8 +168,11 @@ begin_file(ObjectStore *store)
 /* ---- creation options ---- */
 
 bool
-is_creation_option(const char *name)
+is_creation_option(List *options, const char *name)
 {
+	/* A table that is addressed by path keeps its location. */
+	if (strcmp(name, "location") == 0 && options_find(options, "format") != NULL)
+		return false;
 	for (int i = 0; i < lengthof(creation_options); i++)
 	{
 		if (strcmp(creation_options[i], name) == 0)
@@ -182,16 +185,17 @@ is_creation_option(const char *name)
 static void
 parse_creation_options(Oid relid, CreateRequest *request)
 {
+	List	   *options = GetForeignTable(relid)->options;
 	ListCell   *cell;
 
 	memset(request, 0, sizeof *request);
 	request->relid = relid;
-	foreach(cell, GetForeignTable(relid)->options)
+	foreach(cell, options)
 	{
 		DefElem    *option = lfirst(cell);
 		char	   *value = defGetString(option);
 
-		if (!is_creation_option(option->defname))
+		if (!is_creation_option(options, option->defname))
 			continue;
 		request->has_options |= strcmp(option->defname, "create_if_missing") != 0;
 		if (strcmp(option->defname, "create_if_missing") == 0)
@@ -509,7 +513,10 @@ List *
 without_creation_options(List *options)
 {
 	for (int i = 0; i < lengthof(creation_options); i++)
-		options = ddl_with_option(options, creation_options[i], NULL);
+	{
+		if (is_creation_option(options, creation_options[i]))
+			options = ddl_with_option(options, creation_options[i], NULL);
+	}
 	return options;
 }
 

@@ -7,7 +7,7 @@
 #include "nodes/pg_list.h"
 
 /* Is this one of the options that only CREATE FOREIGN TABLE accepts? */
-extern bool is_creation_option(const char *name);
+extern bool is_creation_option(List *options, const char *name);
 
 /* Returns a copy of a list of DefElems without the creation options. */
 extern List *without_creation_options(List *options);

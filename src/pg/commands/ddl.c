@@ -142,7 +142,7 @@ check_creation_options(const TableChange *change, bool evolves)
 	{
 		const char *name = lfirst_node(DefElem, cell)->defname;
 
-		if (!is_creation_option(name) ||
+		if (!is_creation_option(change->after.options, name) ||
 			!ddl_sets_option(change->before.options, change->after.options, name))
 			continue;
 		if (!ddl_is_evolution_option(name))

@@ -175,7 +175,8 @@ column_options(const TableChange *change, int index)
 		(!change->before.columns[index].is_stored &&
 	 (after->parsed.table_uuid != NULL || after->parsed.shares_schema));
 
-	if (wants_id && field != NULL && field->id <= LAKE_MAX_USER_FIELD_ID)
+	if (wants_id && field != NULL && field->id <= LAKE_MAX_USER_FIELD_ID &&
+		!after->scope.table->format->binds_by_name)
 	{
 		options = ddl_with_option(options, "column_name",
 								  name_from_lake(field->name));

@@ -43,7 +43,7 @@ static bool check_column(const TableChange *table, const TableChange *parent,
 static bool
 is_writable(const TableChange *table)
 {
-	return table->after.parsed.metadata_location == NULL &&
+	return options_path(&table->after.parsed) == NULL &&
 		!table->after.scope.in_history;
 }
 
@@ -189,6 +189,9 @@ check_type(const ColumnChange *column)
 	bool		was_unreadable = before->field != NULL &&
 		!typemap_is_readable(before->field->type, before->type_oid,
 						 before->typmod);
+
+	if (after->field->is_untyped)
+		return is_retyped;
 
 	/* The converter raises the error that a query would get. */
 	if (!typemap_is_readable(type, after->type_oid, after->typmod) &&

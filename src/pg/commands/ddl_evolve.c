@@ -46,7 +46,7 @@ ddl_should_evolve(const TableChange *change)
 	const TableDefinition *after = &change->after;
 
 	return after->parsed.shares_schema && !ddl_is_following_lake() &&
-		after->parsed.metadata_location == NULL && !after->scope.in_history &&
+		options_path(&after->parsed) == NULL && !after->scope.in_history &&
 		before->scope.table != NULL && after->scope.table != NULL &&
 		strcmp(before->scope.table->location, after->scope.table->location) == 0;
 }

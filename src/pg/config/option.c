@@ -132,17 +132,18 @@ options_check_write_role(const char *kind, const char *name)
 						   "pg_write_server_files")));
 }
 
-/* Validate the location of a table that is to be created. */
+/* Only a new table's location is written to.  Stores confine all others. */
 static void
-check_new_location(const char *name, const char *value)
+check_table_location(const char *location, bool is_new)
 {
 	LakePathRules rules = {0};
+	LakeErrorContext error_context;
 
-	check_not_empty(name, value);
-	path_rules_allow(lake_arena_of(CurrentMemoryContext), &rules,
-					 name_to_lake(value));
-	if (path_rules_have_local(&rules))
-		options_check_write_role("option", name);
+	lake_context_push(&error_context, "checking option", "location");
+	path_rules_allow(lake_current_arena(), &rules, location);
+	if (is_new && path_rules_have_local(&rules))
+		options_check_write_role("option", "location");
+	lake_context_pop(&error_context);
 }
 
 void
@@ -235,7 +236,8 @@ static const LakeOption lake_options[] = {
 	{"create_if_missing", ForeignTableRelationId, NULL, "true|false"},
 	{"partition_by", ForeignTableRelationId, check_not_empty, NULL},
 	{"sort_by", ForeignTableRelationId, check_not_empty, NULL},
-	{"location", ForeignTableRelationId, check_new_location, NULL},
+	{"location", ForeignTableRelationId, check_not_empty, NULL},
+	{"format", ForeignTableRelationId, check_not_empty, NULL},
 	{"format_version", ForeignTableRelationId, NULL, "1|2|3"},
 	{"properties", ForeignTableRelationId, check_properties, NULL},
 	{"column_name", AttributeRelationId, check_not_empty, NULL},
@@ -381,6 +383,29 @@ options_get_selector(List *options, LakeSelector *selector)
 	}
 }
 
+/* Validate the combination of options of a table that is addressed by path. */
+static void
+check_path_options(List *options)
+{
+	static const char *const excluded[] = {
+		"namespace", "table", "metadata_location", "create_if_missing", "schema_changes"
+	};
+
+	for (int i = 0; i < lengthof(excluded); i++)
+	{
+		if (options_find(options, excluded[i]) != NULL)
+			ereport(ERROR,
+					(errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
+					 errmsg("options \"%s\" and \"%s\" are mutually exclusive",
+							"format", excluded[i]),
+					 errdetail("Option \"format\" is for read-only tables that are addressed by their location.")));
+	}
+	if (options_find(options, "location") == NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
+				 errmsg("option \"format\" requires option \"location\"")));
+}
+
 void
 options_validate(List *options, Oid catalog)
 {
@@ -391,6 +416,14 @@ options_validate(List *options, Oid catalog)
 		check_option(lfirst_node(DefElem, cell), catalog);
 	connection_options_validate(options, catalog);
 	options_get_selector(options, &selector);
+	if (options_find(options, "location") != NULL)
+		check_table_location(options_find(options, "location"),
+							 options_find(options, "format") == NULL);
+	if (options_find(options, "format") != NULL)
+	{
+		check_path_options(options);
+		return;
+	}
 
 	/* Not an error, because dumps of version 0.4.0 can have this combination. */
 	if (options_find(options, "metadata_location") != NULL &&
@@ -405,7 +438,9 @@ options_validate(List *options, Oid catalog)
 		 options_find(options, "table") == NULL))
 		ereport(ERROR,
 				(errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
-				 errmsg("either \"namespace\" and \"table\" or \"metadata_location\" is required for lakefdw foreign tables")));
+				 errmsg("either \"namespace\" and \"table\" or \"metadata_location\" is required for lakefdw foreign tables"),
+				 options_find(options, "location") == NULL ? 0 :
+				 errhint("To read what is at the location, add the option \"format\".")));
 }
 
 void
@@ -469,7 +504,16 @@ options_parse_table(List *list, LakeTableOptions *options)
 	options->name_space = options_find(list, "namespace");
 	options->table = options_find(list, "table");
 	options->metadata_location = options_find(list, "metadata_location");
+	options->format = options_find(list, "format");
+	options->location = options->format == NULL ? NULL : options_find(list, "location");
 	options->path_map = options_find(list, "path_map");
+}
+
+const char *
+options_table_name(const LakeTableOptions *options)
+{
+	return options_path(options) != NULL ? options_path(options) :
+		psprintf("%s.%s", options->name_space, options->table);
 }
 
 void

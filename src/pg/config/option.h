@@ -39,6 +39,8 @@ typedef struct LakeTableOptions
 	const char *name_space;
 	const char *table;
 	const char *metadata_location;
+	const char *format;			/* set if the table is addressed by path */
+	const char *location;		/* that path */
 	const char *path_map;
 	LakeSelector selector;		/* from snapshot_id, as_of_timestamp or ref */
 	const char *table_uuid;		/* table that the field IDs refer to */
@@ -51,6 +53,16 @@ options_ident(const LakeTableOptions *options)
 {
 	return (TableIdent) {options->name_space, options->table};
 }
+
+/* The table's path or metadata file, or NULL if it is in the server's catalog. */
+static inline const char *
+options_path(const LakeTableOptions *options)
+{
+	return options->location != NULL ? options->location : options->metadata_location;
+}
+
+/* Return the table's path or qualified name, for display. */
+extern const char *options_table_name(const LakeTableOptions *options);
 
 /* Validate a location to read from, and the privilege to name it. */
 extern void options_check_location(const char *name, const char *value);

@@ -108,6 +108,13 @@ void
 access_check_table(const LakeServerOptions *server, const LakeTableOptions *table,
 				   Oid owner)
 {
+	/* The allowed locations can hold more than the tables of the catalog. */
+	if (table->location != NULL && !has_privs_of_role(owner, server->owner))
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("role \"%s\" is not allowed to address tables by location",
+						GetUserNameFromId(owner, false)),
+				 errdetail("Option \"format\" requires the privileges of the server's owner.")));
 	if (!access_allows_table(server, table, owner))
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
@@ -364,7 +371,8 @@ access_check_version(const char *key, const char *access, Catalog *catalog,
 
 	/* Having read a committed metadata file is proof enough. */
 	if (access[0] == '\0' ||
-		(!catalog->ops->remote && catalog->store->uncommitted == NULL))
+		(!catalog->ops->remote && catalog->store->uncommitted == NULL &&
+		 version->inline_metadata == NULL))
 		return;
 	entry = get_access(key, access);
 	if (!entry->is_shared ||

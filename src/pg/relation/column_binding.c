@@ -160,7 +160,8 @@ lake_name(const ColumnKey *key)
 static bool
 uses_id(const ColumnScope *scope, const ColumnKey *key)
 {
-	return key->field_id >= 0 && scope->ids != FIELD_IDS_STALE;
+	return key->field_id >= 0 && scope->ids != FIELD_IDS_STALE &&
+		!scope->table->format->binds_by_name;
 }
 
 /* Reports a column without a field, suggesting a similar name if any. */
@@ -182,7 +183,7 @@ throw_no_field(const ColumnScope *scope, const ColumnKey *key)
 			(errcode(ERRCODE_UNDEFINED_COLUMN),
 			 errmsg("the lake table of foreign table \"%s\" has no column \"%s\"",
 					scope->relation_name, name_from_lake(match.wanted)),
-			 scope->ids != FIELD_IDS_STALE ? 0 :
+			 scope->ids != FIELD_IDS_STALE || scope->table->format->binds_by_name ? 0 :
 			 errdetail("The lake table was replaced, so columns are matched by name."),
 			 match.best == NULL ?
 			 errhint("Use lake.sync_schema() to update the foreign table.") :
@@ -294,6 +295,22 @@ field_in_schema(const LakeField *field, const LakeSchema *schema)
 	return copy;
 }
 
+/* Returns a copy of an untyped field that has the type of its column. */
+static const LakeField *
+with_declared_type(const LakeField *field, Form_pg_attribute attribute)
+{
+	LakeField  *copy = palloc(sizeof *copy);
+
+	*copy = *field;
+	/* typemap_lake_type() would repeat its notice about numeric in every query. */
+	if (attribute->atttypid == NUMERICOID && attribute->atttypmod < 0)
+		copy->type = &string_type;
+	else
+		copy->type = typemap_lake_type(lake_current_arena(), attribute->atttypid,
+									   attribute->atttypmod, 0, NameStr(attribute->attname));
+	return lake_type_is_nested(copy->type) ? field : copy;
+}
+
 /*
  * Returns the definition of the field to read the version's files with.  That
  * is the version's own, unless the column's type fits only a later promotion
@@ -307,6 +324,8 @@ field_to_read(const ColumnScope *scope, const LakeField *field,
 	const LakeField *version_field = find_by_id(scope->read, field->id);
 	const LakeField *current;
 
+	if (field->is_untyped)
+		return with_declared_type(field, attribute);
 	if (version_field == field || find_reserved(field->name) == field)
 		return field;
 
@@ -340,6 +359,8 @@ name_confirms_id(const ColumnScope *scope, const ColumnKey *key)
 FieldIdState
 binding_id_state(const LakeTable *table, const char *table_uuid)
 {
+	if (table->format->binds_by_name)
+		return FIELD_IDS_STALE;
 	if (table_uuid == NULL)
 		return FIELD_IDS_UNVERIFIED;
 	return table->uuid != NULL && equal_ignoring_case(table->uuid, table_uuid) ?

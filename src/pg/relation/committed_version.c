@@ -41,27 +41,28 @@ committed_version_load(const LakeRelation *relation, Snapshot snapshot)
 static TableHandle
 load_and_pin(const LakeRelation *relation, Snapshot snapshot)
 {
-	TableIdent	ident = options_ident(relation->options);
+	const LakeTableOptions *options = relation->options;
 	TableHandle handle;
 
 	/* A worker cannot see the leader's pins, and might pin another version. */
 	if (IsParallelWorker())
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_TRANSACTION_STATE),
-				 errmsg("cannot read lake table \"%s.%s\" of a %s catalog in a parallel worker",
-						name_from_lake(ident.name_space),
-						name_from_lake(ident.name), relation->catalog->ops->name),
+				 errmsg("cannot read lake table \"%s\" of a %s catalog in a parallel worker",
+						name_from_lake(options_table_name(options)), relation->catalog->ops->name),
 				 errhint("Mark functions that read it PARALLEL RESTRICTED.")));
 	handle = committed_version_load(relation, NULL);
 	if (IsolationIsSerializable())
 	{
 		MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
-		Catalog    *xact_catalog =
+		Catalog    *xact_catalog = options->location != NULL ?
+			registry_catalog(relation->server, options,
+							 lake_store_create(relation->server, options)) :
 			registry_open_server(relation->server_oid,
 							 lake_store_create(relation->server, NULL));
 
 		MemoryContextSwitchTo(caller);
-		external_reads_add(xact_catalog, ident, handle.location, snapshot);
+		external_reads_add(xact_catalog, options, handle.location, snapshot);
 	}
 	pin_add(relation->key, snapshot, &handle);
 	return handle;

@@ -240,14 +240,12 @@ LakePin
 lake_relation_pin(const LakeRelation *relation)
 {
 	const LakeTableOptions *options = relation->options;
-	bool		in_catalog = !relation->catalog->ops->immutable;
+	bool		in_catalog = options_path(options) == NULL;
 	LakePin		pin = {
 		.relid = relation->relid,
 		.key = relation->key,
 		.catalog = in_catalog ? relation->server->catalog : NULL,
-		.ident = in_catalog ?
-		psprintf("%s.%s", options->name_space, options->table) :
-		options->metadata_location,
+		.ident = options_table_name(options),
 		.ref = relation->selector.kind == LAKE_SELECT_REF ?
 		relation->selector.ref : NULL,
 		.snapshot_id = relation->snapshot == NULL ? -1 :

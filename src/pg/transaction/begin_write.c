@@ -38,11 +38,11 @@ check_writable(const LakeRelation *relation, PendingUse use)
 {
 	const char *action = use == PENDING_LOCK ? "lock rows of" : "write to";
 
-	if (relation->catalog->ops->commit == NULL)
+	if (catalog_is_read_only(relation->catalog))
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot %s foreign table \"%s\": it refers to a metadata file instead of a table in a catalog",
-						action, relation->name),
+				 errmsg("cannot %s foreign table \"%s\": it refers to %s instead of a table in a catalog",
+						action, relation->name, relation->catalog->description),
 				 errhint("Register the metadata file with lake.register_table, and create a foreign table for it.")));
 	if (relation->branch == NULL)
 		ereport(ERROR,

@@ -84,11 +84,11 @@ check_unchanged(const LakeRelation *relation, const TableHandle *latest)
 static void
 take_table_lock(const LakeRelation *relation, bool nowait)
 {
-	if (relation->catalog->ops->immutable)
+	if (catalog_is_read_only(relation->catalog))
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot lock foreign table \"%s\": it refers to a metadata file instead of a table in a catalog",
-						relation->name)));
+				 errmsg("cannot lock foreign table \"%s\": it refers to %s instead of a table in a catalog",
+						relation->name, relation->catalog->description)));
 	(void) writer_lock_share(relation->key);
 	if (!lock_wait_advisory(relation, LAKE_LOCK_TABLE, true, nowait,
 							commit_stats_of(relation)))
@@ -168,7 +168,7 @@ lock_check_snapshot(Oid relid)
 	if (!IsolationUsesXactSnapshot())
 		return;
 	relation = open_at(relid, GetUserId(), GetTransactionSnapshot());
-	if (!relation->catalog->ops->immutable)
+	if (!catalog_is_read_only(relation->catalog))
 		check_unchanged(relation, latest_version(relation));
 }
 
@@ -214,7 +214,7 @@ lock_open_head(Oid relid, Oid function)
 	if (!OidIsValid(function) || IsTransactionBlock())
 		return open_head(relid);
 	relation = open_latest(relid);
-	if (relation->catalog->ops->immutable)
+	if (catalog_is_read_only(relation->catalog))
 		return relation;
 	block_commits(relation, false);
 	/* Pending changes are rebased onto the version that the lock guards. */

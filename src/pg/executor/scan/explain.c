@@ -32,7 +32,7 @@
 #include "types/type.h"
 
 /*
- * Returns the table's name in its catalog, or its metadata location, in the
+ * Returns the table's name in its catalog, or its location, in the
  * server encoding.
  */
 static const char *
@@ -41,10 +41,7 @@ lake_name(Oid relid)
 	LakeTableOptions options;
 
 	options_get_table(relid, &options);
-	if (options.metadata_location != NULL)
-		return name_from_lake(options.metadata_location);
-	return name_from_lake(psprintf("%s.%s", options.name_space,
-								   options.table));
+	return name_from_lake(options_table_name(&options));
 }
 
 /* Formats a Unix time in a static buffer. Returns NULL if out of range. */

@@ -361,7 +361,7 @@ maintenance_is_possible(const LakeTableOptions *options)
 {
 	const LakeSelector *selector = &options->selector;
 
-	return options->metadata_location == NULL &&
+	return options_path(options) == NULL &&
 		(selector->kind == LAKE_SELECT_CURRENT ||
 		 (selector->kind == LAKE_SELECT_REF && strcmp(selector->ref, "main") == 0));
 }

@@ -154,8 +154,7 @@ change_now(void)
 const char *
 change_table_name(const LakeRelation *relation)
 {
-	return psprintf("%s.%s", name_from_lake(relation->options->name_space),
-					name_from_lake(relation->options->table));
+	return name_from_lake(options_table_name(relation->options));
 }
 
 Datum

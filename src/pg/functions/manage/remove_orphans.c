@@ -124,6 +124,11 @@ check_table(const LakeRelation *relation)
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot identify orphan files of foreign table \"%s\" because its metadata_location is fixed",
 						relation->name)));
+	if (catalog_is_read_only(relation->catalog))
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot identify orphan files of foreign table \"%s\" because it is not in a catalog",
+						relation->name)));
 	if (!iceberg_allows_deletion(relation->table))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),

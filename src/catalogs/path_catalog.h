@@ -1,0 +1,24 @@
+/*
+ * A read-only catalog for one table that is addressed by its path.
+ */
+#ifndef LAKE_PATH_CATALOG_H
+#define LAKE_PATH_CATALOG_H
+
+#include "table/catalog.h"
+
+/*
+ * Finds the current version of the table at a location.  Sets the strings of
+ * the zeroed *handle, in arena, or returns false if there is no table.
+ */
+typedef bool (*TableLocator) (LakeArena *arena, ObjectStore *store, const char *location,
+							  TableHandle *handle);
+
+/*
+ * Create a catalog, in arena, that returns the table at location for every name,
+ * and throws NO_TABLE if there is none.  location is copied.
+ */
+extern Catalog *path_catalog_create(LakeArena *arena, ObjectStore *store,
+									const TableFormat *format, TableLocator locate,
+									const char *location);
+
+#endif							/* LAKE_PATH_CATALOG_H */

@@ -1,0 +1,138 @@
+/*
+ * Hive-style partitioning, which stores column values in directory names.
+ *
+ * There is no specification.  This accepts what Hive, Spark, Arrow and DuckDB
+ * write.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/decimal.h"
+#include "base/text.h"
+#include "compute/hive_partition.h"
+
+#define NULL_PARTITION "__HIVE_DEFAULT_PARTITION__"
+
+static char *
+decode(LakeArena *arena, const char *start, const char *end)
+{
+	char	   *text = lake_strndup(arena, start, (size_t) (end - start));
+
+	return strchr(text, '%') == NULL ? text : text_percent_decode(arena, text);
+}
+
+bool
+hive_next_partition(LakeArena *arena, const char **position, const char **key, LakeValue *text)
+{
+	for (const char *end; (end = strchr(*position, '/')) != NULL;)
+	{
+		const char *start = *position;
+		const char *equals = memchr(start, '=', (size_t) (end - start));
+		const char *value;
+
+		*position = end + 1;
+		if (equals == NULL || equals == start)
+			continue;
+		*key = decode(arena, start, equals);
+		value = decode(arena, equals + 1, end);
+		text->is_null = strcmp(value, NULL_PARTITION) == 0;
+		text->bytes = text_as_bytes(value);
+		return true;
+	}
+	return false;
+}
+
+/* A space may precede the time.  A zone can lack minutes, and defaults to UTC. */
+static bool
+parse_timestamp(LakeArena *arena, char *text, LakeTypeKind kind, int64_t *value)
+{
+	int			digits = kind == LAKE_TIMESTAMP || kind == LAKE_TIMESTAMPTZ ? 6 : 9;
+	size_t		len = strlen(text);
+	char	   *space = strchr(text, ' ');
+
+	if (space != NULL)
+		*space = 'T';
+	if (text_parse_timestamp(text, len, digits, false, value))
+		return true;
+	return (kind == LAKE_TIMESTAMPTZ || kind == LAKE_TIMESTAMPTZ_NS) &&
+		(text_parse_timestamp(text, len, digits, true, value) ||
+		 text_parse_timestamp(lake_printf(arena, "%s:00", text), len + 3, digits, true, value));
+}
+
+/* Parse text that is not empty as any type but a string.  May modify text. */
+static bool
+parse_scalar(LakeArena *arena, const LakeType *type, char *text, LakeValue *value)
+{
+	size_t		len = strlen(text);
+	char	   *end;
+	int32_t		days;
+	uint8_t    *uuid;
+
+	errno = 0;
+	switch (type->kind)
+	{
+		case LAKE_BOOLEAN:
+			value->i = text_equal_ignore_case(text, "true");
+			return value->i || text_equal_ignore_case(text, "false");
+		case LAKE_INT:
+		case LAKE_LONG:
+			value->i = strtoll(text, &end, 10);
+			return errno == 0 && *end == '\0' &&
+				(type->kind == LAKE_LONG || value->i == (int32_t) value->i);
+		case LAKE_FLOAT:
+		case LAKE_DOUBLE:
+			value->d = type->kind == LAKE_FLOAT ? (double) strtof(text, &end) : strtod(text, &end);
+			return errno == 0 && *end == '\0';
+		case LAKE_DECIMAL:
+			return decimal_parse(text, len, type->scale, &value->decimal) &&
+				decimal_fits(value->decimal, type->precision);
+		case LAKE_DATE:
+			if (!text_parse_date(text, len, &days))
+				return false;
+			value->i = days;
+			return true;
+		case LAKE_TIME:
+			return text_parse_time(text, len, 6, &value->i);
+		case LAKE_TIMESTAMP:
+		case LAKE_TIMESTAMPTZ:
+		case LAKE_TIMESTAMP_NS:
+		case LAKE_TIMESTAMPTZ_NS:
+			return parse_timestamp(arena, text, type->kind, &value->i);
+		case LAKE_UUID:
+			uuid = lake_alloc(arena, 16);
+			value->bytes = (LakeBytes) {uuid, 16};
+			return text_parse_uuid(text, len, uuid);
+		default:
+			return false;
+	}
+}
+
+bool
+hive_parse_value(LakeArena *arena, const LakeType *type, const LakeValue *text, LakeValue *value)
+{
+	char	   *copy;
+
+	*value = *text;
+	if (text->is_null || type->kind == LAKE_BINARY)
+		return true;
+	if (type->kind == LAKE_STRING)
+		return text_is_valid(text->bytes);
+	copy = lake_strndup(arena, (const char *) text->bytes.data, text->bytes.len);
+	memset(value, 0, sizeof *value);
+	value->is_null = copy[0] == '\0' || text_equal_ignore_case(copy, "null");
+	return value->is_null || parse_scalar(arena, type, copy, value);
+}
+
+LakeValue
+hive_field_value(LakeArena *arena, const LakeField *field, const LakeValue *text,
+				 const char *location)
+{
+	LakeValue	value;
+
+	if (!hive_parse_value(arena, field->type, text, &value))
+		lake_throw(LAKE_ERROR_INVALID,
+				   "partition value for column \"%s\" of file \"%s\" is not a valid %s",
+				   field->name, location, lake_type_text(arena, field->type));
+	return value;
+}

@@ -1,0 +1,29 @@
+/*
+ * Hive-style partitioning, which stores column values in directory names such
+ * as "day=2024-05-01".
+ */
+#ifndef LAKE_HIVE_PARTITION_H
+#define LAKE_HIVE_PARTITION_H
+
+#include "types/value.h"
+
+/*
+ * Find the next directory of the form key=value in a file's location, and
+ * advance *position past it.  *key and the string *text, which can be NULL, are
+ * percent-decoded into arena.  Returns false if there are no more.
+ */
+extern bool hive_next_partition(LakeArena *arena, const char **position, const char **key,
+								LakeValue *text);
+
+/*
+ * Convert the text of a partition value to a type.  *value borrows from text or
+ * is allocated in arena.  Returns false if the text is invalid for the type.
+ */
+extern bool hive_parse_value(LakeArena *arena, const LakeType *type, const LakeValue *text,
+							 LakeValue *value);
+
+/* Like hive_parse_value(), but throws INVALID, naming the field and the file. */
+extern LakeValue hive_field_value(LakeArena *arena, const LakeField *field,
+								  const LakeValue *text, const char *location);
+
+#endif							/* LAKE_HIVE_PARTITION_H */

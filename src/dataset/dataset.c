@@ -1,0 +1,296 @@
+/*
+ * A dataset: plain Parquet files that are read as one table.
+ *
+ * The list of files takes the place of a metadata file.  It is the handle's
+ * inline metadata, so it is pinned, cached and passed to parallel workers like
+ * the version of any other table.  It never leaves the server.  Its first line
+ * identifies the storage, and each further one a file:
+ *
+ *     size modified_ms length location
+ *
+ * The handle's location is the user's, followed by "#" and a hash of the files.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/bytes.h"
+#include "base/hash.h"
+#include "compute/hive_partition.h"
+#include "dataset/dataset.h"
+#include "dataset/footer_visit.h"
+#include "dataset/schema_inference.h"
+#include "parquet/read/footer.h"
+#include "table/table_root.h"
+
+/* Reading every footer would cost more than a query on one partition. */
+#define SAMPLE_FILES 32
+#define MAX_PARTITION_COLUMNS 64
+
+static const LakeType string_type = {.kind = LAKE_STRING};
+static const LakeType long_type = {.kind = LAKE_LONG};
+static const LakeType date_type = {.kind = LAKE_DATE};
+
+/* ---- the file list ---- */
+
+/* Keeps equal lists from different storage or credentials apart in the cache. */
+static uint64_t
+hash_storage(LakeArena *arena, ObjectStore *store, const char *location)
+{
+	PathCandidates candidates;
+	const char *scope = lake_store_resolve(store, arena, location, &candidates)->cache_scope;
+	const char *text = lake_printf(arena, "%s\n%s", candidates.paths[0], scope ? scope : "");
+
+	return hash_xxh64(text, strlen(text), 0);
+}
+
+bool
+dataset_locate(LakeArena *arena, ObjectStore *store, const char *location, TableHandle *handle)
+{
+	LakeArena  *scratch = lake_arena_create(arena, "dataset listing");
+	FileList	list = file_pattern_list(scratch, store, location);
+	LakeBuffer	text;
+	size_t		start;
+
+	if (list.count == 0)
+		return false;
+	buffer_init(&text, arena);
+	buffer_printf(&text, "%llx\n",
+				  (unsigned long long) hash_storage(scratch, store, list.files[0].location));
+	start = text.len;
+	for (const MatchedFile *file = list.files; file < list.files + list.count; file++)
+		buffer_printf(&text, "%lld %lld %zu %s\n", (long long) file->size,
+					  (long long) file->modified_ms, strlen(file->location), file->location);
+	handle->metadata = buffer_cstring(&text);
+	handle->location = lake_printf(arena, "%s#%lld", location, (long long)
+								   (hash_xxh64(text.data + start, text.len - start, 0) >> 1));
+	lake_arena_destroy(scratch);
+	return true;
+}
+
+/* Creates the tasks, and sets the snapshot's time and totals. */
+static void
+read_file_list(LakeArena *arena, Dataset *dataset, const char *text)
+{
+	LakeSnapshot *snapshot = &dataset->snapshot;
+	LakeBuffer	tasks;
+
+	buffer_init(&tasks, arena);
+	for (char *next = strchr(text, '\n'); next[1] != '\0';)
+	{
+		ScanTask	task = {.record_count = -1, .first_row_id = -1, .spec = &dataset->spec};
+		int64_t		modified_ms;
+		size_t		len;
+
+		task.size = strtoll(next, &next, 10);
+		modified_ms = strtoll(next, &next, 10);
+		len = strtoull(next, &next, 10);
+		task.path = lake_strndup(arena, next + 1, len);
+		next += len + 1;
+		buffer_append(&tasks, &task, sizeof task);
+		if (task.size < 0 ||
+			__builtin_add_overflow(snapshot->total_size, task.size, &snapshot->total_size))
+			lake_throw(LAKE_ERROR_LIMIT, "file \"%s\" is too large", task.path);
+		if (modified_ms > snapshot->timestamp_ms)
+			snapshot->timestamp_ms = modified_ms;
+	}
+	dataset->tasks = (ScanTask *) (void *) tasks.data;
+	dataset->task_count = (int) (tasks.len / sizeof *dataset->tasks);
+	snapshot->total_data_files = dataset->task_count;
+}
+
+/* The directory of a table also holds rows that were deleted or never committed. */
+static void
+check_not_a_table(LakeArena *arena, ObjectStore *store, const Dataset *dataset)
+{
+	const char *location = dataset->table.location;
+	const char *directory = file_pattern_root(arena, location);
+	const TableRoot *root;
+
+	if (strlen(location) > strlen(directory) + 1 || strcmp(location, dataset->tasks[0].path) == 0)
+		return;
+	root = table_root_at(arena, store, lake_store_canonical(store, arena, directory));
+	if (root != NULL)
+		lake_throw_hint(LAKE_ERROR_INVALID,
+						"To read its files regardless of the table's metadata, use a glob pattern.",
+						"\"%s\" is the directory of a table in %s format", location, root->format);
+}
+
+/* ---- the columns in the files ---- */
+
+typedef struct FileSample
+{
+	SchemaInference inference;
+	double		rows;
+	double		bytes;
+} FileSample;
+
+static void
+sample_file(void *arg, LakeArena *scratch, int index, const FileSchema *file)
+{
+	FileSample *sample = arg;
+
+	(void) index;
+	inference_add_file(&sample->inference, scratch, file);
+	sample->rows += (double) parquet_file_rows(file->parquet);
+	sample->bytes += (double) file->file->size;
+}
+
+/* Examines evenly spaced files, including the first and the last. */
+static SchemaInference
+sample_files(LakeArena *arena, ObjectStore *store, Dataset *dataset)
+{
+	MatchedFile files[SAMPLE_FILES];
+	int			total = dataset->task_count;
+	FileList	list = {total < SAMPLE_FILES ? total : SAMPLE_FILES, files};
+	FileSample	sample = {.inference.arena = arena};
+	double		rows;
+
+	for (int i = 0; i < list.count; i++)
+	{
+		const ScanTask *task = &dataset->tasks[i == 0 ? 0 : i * (total - 1) / (list.count - 1)];
+
+		files[i] = (MatchedFile) {.location = task->path, .size = task->size};
+	}
+	footers_visit(arena, store, list, NULL, sample_file, &sample);
+	rows = sample.rows * ((double) dataset->snapshot.total_size / sample.bytes);
+	dataset->estimated_rows = rows < (double) INT64_MAX ? (int64_t) rows : -1;
+	return sample.inference;
+}
+
+/* ---- the columns in directory names ---- */
+
+/* Returns the index of a partition field, which is added if it is new. */
+static int
+partition_index(LakeArena *arena, LakePartitionSpec *spec, const char *name)
+{
+	for (int i = 0; i < spec->field_count; i++)
+	{
+		if (strcmp(spec->fields[i].name, name) == 0)
+			return i;
+	}
+	if (spec->field_count == MAX_PARTITION_COLUMNS)
+		lake_throw(LAKE_ERROR_LIMIT, "files have more than %d partition columns",
+				   MAX_PARTITION_COLUMNS);
+	spec->fields[spec->field_count].name = lake_strdup(arena, name);
+	return spec->field_count++;
+}
+
+/* Names the partition fields, and sets the values of each task. */
+static void
+read_partitions(LakeArena *arena, LakeArena *scratch, Dataset *dataset)
+{
+	LakePartitionSpec *spec = &dataset->spec;
+	const char *key;
+	LakeValue	text;
+
+	spec->fields = lake_alloc_array(arena, MAX_PARTITION_COLUMNS, sizeof *spec->fields);
+	for (int i = 0; i < dataset->task_count; i++)
+	{
+		lake_check_interrupts();
+		lake_arena_reset(scratch);
+		for (const char *at = dataset->tasks[i].path; hive_next_partition(scratch, &at, &key, &text);)
+			partition_index(arena, spec, key);
+	}
+	for (int i = 0; spec->field_count > 0 && i < dataset->task_count; i++)
+	{
+		LakeValue  *values = lake_alloc_array(arena, (size_t) spec->field_count, sizeof *values);
+
+		lake_check_interrupts();
+		for (int j = 0; j < spec->field_count; j++)
+			values[j].is_null = true;
+		for (const char *at = dataset->tasks[i].path; hive_next_partition(arena, &at, &key, &text);)
+			values[partition_index(arena, spec, key)] = text;
+		dataset->tasks[i].partition = values;
+	}
+}
+
+/* Are a partition field's values of this type?  "007" does not count as a number. */
+static bool
+has_type(LakeArena *scratch, const Dataset *dataset, int index, const LakeType *type)
+{
+	bool		has_value = false;
+
+	for (int i = 0; i < dataset->task_count; i++)
+	{
+		const LakeValue *text = &dataset->tasks[i].partition[index];
+		LakeValue	value;
+
+		lake_arena_reset(scratch);
+		if (!hive_parse_value(scratch, type, text, &value) ||
+			(!value.is_null && type->kind == LAKE_LONG &&
+			 strlen(lake_value_text(scratch, type, &value)) != text->bytes.len))
+			return false;
+		has_value |= !value.is_null;
+	}
+	return has_value;
+}
+
+/* Completes the partition fields, adding columns for those that no file stores. */
+static void
+add_partition_columns(LakeArena *arena, LakeArena *scratch, Dataset *dataset, int32_t last_id)
+{
+	LakeSchema *schema = &dataset->schema;
+	size_t		size = (size_t) schema->field_count * sizeof(LakeField);
+
+	schema->fields = lake_realloc(arena, schema->fields, size,
+								  size + MAX_PARTITION_COLUMNS * sizeof(LakeField));
+	for (int i = 0; i < dataset->spec.field_count; i++)
+	{
+		PartitionField *partition = &dataset->spec.fields[i];
+		const LakeField *source = lake_schema_find_name(schema, partition->name);
+
+		if (source == NULL)
+		{
+			LakeField  *field = &schema->fields[schema->field_count++];
+
+			*field = (LakeField) {.id = ++last_id, .name = partition->name, .is_untyped = true};
+			field->type = has_type(scratch, dataset, i, &long_type) ? &long_type :
+				has_type(scratch, dataset, i, &date_type) ? &date_type : &string_type;
+			source = field;
+		}
+		partition->field_id = partition->source_id = source->id;
+		partition->transform = transform_parse(arena, "identity");
+		partition->source_type = source->type;
+		partition->result_type = &string_type;
+		partition->is_text = true;
+	}
+}
+
+LakeTable *
+dataset_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
+{
+	LakeArena  *scratch = lake_arena_create(arena, "dataset");
+	Dataset    *dataset = lake_alloc(arena, sizeof *dataset);
+	LakeTable  *table = &dataset->table;
+	const char *hash = strrchr(handle->location, '#');
+	SchemaInference inference;
+	NameMapping *mapping;
+
+	format_require(handle->format, handle->metadata != NULL, "metadata files");
+	table->format = handle->format;
+	table->arena = arena;
+	table->metadata_location = lake_strdup(arena, handle->location);
+	table->inline_metadata = lake_strdup(arena, handle->metadata);
+	table->location = lake_strndup(arena, handle->location, (size_t) (hash - handle->location));
+	table->schema = &dataset->schema;
+	table->schemas = &table->schema;
+	table->specs = &dataset->spec;
+	table->schema_count = table->spec_count = 1;
+	table->current_snapshot = &dataset->snapshot;
+	dataset->snapshot.id = strtoll(hash + 1, NULL, 10);
+	dataset->snapshot.parent_id = dataset->snapshot.total_records = -1;
+	read_file_list(arena, dataset, handle->metadata);
+	check_not_a_table(scratch, store, dataset);
+
+	inference = sample_files(arena, store, dataset);
+	dataset->schema.fields = inference.row.fields;
+	dataset->schema.field_count = inference.row.field_count;
+	mapping = name_mapping_create(arena, inference.row.fields, inference.row.field_count);
+	mapping->overrides_ids = true;
+	table->name_mapping = mapping;
+
+	read_partitions(arena, scratch, dataset);
+	add_partition_columns(arena, scratch, dataset, inference.last_id);
+	lake_arena_destroy(scratch);
+	return table;
+}

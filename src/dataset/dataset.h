@@ -1,0 +1,30 @@
+/*
+ * A dataset: plain Parquet files that are read as one table.
+ */
+#ifndef LAKE_DATASET_H
+#define LAKE_DATASET_H
+
+#include "table/format.h"
+
+typedef struct Dataset
+{
+	LakeTable	table;
+	LakeSnapshot snapshot;		/* the only one */
+	LakeSchema	schema;
+	LakePartitionSpec spec;
+	int			task_count;
+	ScanTask   *tasks;			/* one for each file */
+	int64_t		estimated_rows;
+} Dataset;
+
+/* The TableLocator for datasets; see file_pattern_list() for the location. */
+extern bool dataset_locate(LakeArena *arena, ObjectStore *store, const char *location,
+						   TableHandle *handle);
+
+/*
+ * TableFormat.open for a result of dataset_locate().  Reads some footers.  Throws
+ * INVALID for incompatible files, and for the directory of another kind of table.
+ */
+extern LakeTable *dataset_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle);
+
+#endif							/* LAKE_DATASET_H */

@@ -1,0 +1,33 @@
+/*
+ * Deriving a table schema from the schemas of Parquet files.
+ */
+#ifndef LAKE_SCHEMA_INFERENCE_H
+#define LAKE_SCHEMA_INFERENCE_H
+
+#include "data/read/column_map.h"
+
+/* Initialize arena, and zero the rest. */
+typedef struct SchemaInference
+{
+	LakeArena  *arena;			/* owns the fields */
+	LakeType	row;			/* the top-level fields so far; all optional */
+	int32_t		last_id;		/* fields are numbered from 1 */
+} SchemaInference;
+
+/*
+ * Add the columns of a file, matching them by name and widening their types as
+ * needed.  Throws INVALID, naming the file, if it does not fit the earlier ones.
+ */
+extern void inference_add_file(SchemaInference *inference, LakeArena *scratch,
+							   const FileSchema *file);
+
+/* Return the type, without its fields, that represents a Parquet field best. */
+extern LakeType inference_field_type(const ParquetField *field);
+
+/*
+ * Can every value of type "from" be read as type "to"?  Of nested types, this
+ * compares only the kind.
+ */
+extern bool inference_type_fits(const LakeType *from, const LakeType *to);
+
+#endif							/* LAKE_SCHEMA_INFERENCE_H */

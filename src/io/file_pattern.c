@@ -1,0 +1,184 @@
+/*
+ * Finding the files that a file name, directory or glob pattern denotes.
+ *
+ * The walk carries the set of pattern components that can match the next name,
+ * so it visits each directory once, however many "**" the pattern has.
+ */
+#include <fnmatch.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/bytes.h"
+#include "io/file.h"
+#include "io/file_pattern.h"
+#include "io/tree_listing.h"
+
+#define SPECIAL_CHARACTERS "*?[\\"
+#define MAX_LEVELS 60
+
+/* Bit i stands for component i, and bit "count" for a complete match. */
+typedef uint64_t Positions;
+
+#define POSITION(i) (UINT64_C(1) << (i))
+
+typedef struct PatternWalk
+{
+	LakeArena  *arena;
+	ObjectStore *store;
+	const TreeListing *tree;	/* NULL to list one directory at a time */
+	int			count;
+	const char *components[MAX_LEVELS];
+	LakeBuffer	files;			/* MatchedFiles */
+} PatternWalk;
+
+char *
+file_pattern_root(LakeArena *arena, const char *pattern)
+{
+	size_t		len = strcspn(pattern, SPECIAL_CHARACTERS);
+
+	while (len > 0 && pattern[len] != '\0' && pattern[len] != '/')
+		len--;
+	while (len > 0 && pattern[len - 1] == '/')
+		len--;
+	return lake_strndup(arena, pattern, len);
+}
+
+static void
+split_components(PatternWalk *walk, const char *text)
+{
+	for (text += strspn(text, "/"); *text != '\0'; text += strspn(text, "/"))
+	{
+		size_t		len = strcspn(text, "/");
+
+		if (walk->count == MAX_LEVELS)
+			lake_throw(LAKE_ERROR_LIMIT, "pattern has more than %d levels", MAX_LEVELS);
+		walk->components[walk->count++] = lake_strndup(walk->arena, text, len);
+		text += len;
+	}
+}
+
+static bool
+is_recursive(const PatternWalk *walk, int position)
+{
+	return position == walk->count || strcmp(walk->components[position], "**") == 0;
+}
+
+/* The name of a partition column can begin with an underscore. */
+static bool
+is_hidden(const LakeListEntry *entry)
+{
+	return entry->name[0] == '.' ||
+		(entry->name[0] == '_' && !(entry->is_directory && strchr(entry->name, '=') != NULL));
+}
+
+/* Return the positions that are reached by matching one more name. */
+static Positions
+advance(const PatternWalk *walk, Positions positions, const LakeListEntry *entry)
+{
+	Positions	next = 0;
+
+	for (int i = 0; i <= walk->count; i++)
+	{
+		if ((positions & POSITION(i)) == 0)
+			continue;
+		if (is_recursive(walk, i))
+		{
+			positions |= POSITION(i + 1);
+			if (!is_hidden(entry) && !(entry->is_directory && entry->is_link))
+				next |= POSITION(i);
+		}
+		else if ((!is_hidden(entry) || walk->components[i][0] == entry->name[0]) &&
+				 fnmatch(walk->components[i], entry->name, 0) == 0)
+			next |= POSITION(i + 1);
+	}
+	return next;
+}
+
+static void
+add_file(PatternWalk *walk, const char *location, uint64_t size, int64_t modified_ms)
+{
+	MatchedFile file = {location, (int64_t) size, modified_ms};
+
+	if (walk->files.len / sizeof file == LAKE_MAX_LIST_ENTRIES)
+		lake_throw(LAKE_ERROR_LIMIT, "location has more than %d files", LAKE_MAX_LIST_ENTRIES);
+	buffer_append(&walk->files, &file, sizeof file);
+}
+
+/* Returns false if there is no such directory. */
+static bool
+walk_directory(PatternWalk *walk, const char *directory, Positions positions, int depth)
+{
+	LakeArena  *scratch = lake_arena_create(walk->arena, "lake directory");
+	LakeListEntry *entries;
+	size_t		count;
+	bool		exists;
+
+	if (depth > MAX_LEVELS)
+		lake_throw(LAKE_ERROR_LIMIT, "directory \"%s\" is more than %d levels deep",
+				   directory, MAX_LEVELS);
+	exists = walk->tree != NULL ?
+		tree_listing_get(walk->tree, scratch, directory, &entries, &count) :
+		lake_store_list(walk->store, scratch, directory, &entries, &count);
+	for (size_t i = 0; exists && i < count; i++)
+	{
+		const LakeListEntry *entry = &entries[i];
+		Positions	next = advance(walk, positions, entry);
+
+		lake_check_interrupts();
+		if (entry->is_directory && next != 0)
+			walk_directory(walk, location_join(scratch, directory, entry->name), next, depth + 1);
+		else if ((next & POSITION(walk->count)) != 0 && entry->size > 0 && !entry->is_temporary)
+			add_file(walk, location_join(walk->arena, directory, entry->name), entry->size,
+					 entry->modified_ms);
+	}
+	lake_arena_destroy(scratch);
+	return exists;
+}
+
+static bool
+add_single_file(PatternWalk *walk, LakeArena *scratch, const char *location)
+{
+	LakeFileStatus status;
+
+	if (!lake_file_find_status(walk->store, scratch, location, &status) || status.size == 0)
+		return false;
+	add_file(walk, location, status.size, status.modified_ms);
+	return true;
+}
+
+static int
+compare_files(const void *a, const void *b)
+{
+	return strcmp(((const MatchedFile *) a)->location, ((const MatchedFile *) b)->location);
+}
+
+FileList
+file_pattern_list(LakeArena *arena, ObjectStore *store, const char *pattern)
+{
+	LakeArena  *scratch = lake_arena_create(arena, "lake file pattern");
+	PatternWalk walk = {.arena = arena, .store = store};
+	const char *root = file_pattern_root(arena, pattern);
+	bool		may_be_file = strcmp(root, pattern) == 0 &&
+		strlen(location_path(scratch, root)) > 1;
+	FileList	list;
+
+	/* Reading one object must not require the privilege to list its bucket. */
+	bool		file_first = may_be_file && strchr(location_name(root), '.') != NULL &&
+		!lake_store_maps_to_local(store, scratch, root);
+
+	buffer_init(&walk.files, arena);
+	split_components(&walk, pattern + strlen(root));
+	if (!file_first || !add_single_file(&walk, scratch, root))
+	{
+		if (walk.count > 1 || is_recursive(&walk, 0))
+			walk.tree = tree_listing_create(scratch, store, root);
+		if (!walk_directory(&walk, root, POSITION(0), 0) && may_be_file && !file_first)
+			add_single_file(&walk, scratch, root);
+	}
+	lake_arena_destroy(scratch);
+	list.files = (MatchedFile *) (void *) walk.files.data;
+	list.count = (int) (walk.files.len / sizeof *list.files);
+	if (list.count > 1)
+		qsort(list.files, (size_t) list.count, sizeof *list.files, compare_files);
+	return list;
+}

@@ -1,0 +1,36 @@
+/*
+ * Finding the files that a file name, directory or glob pattern denotes.
+ */
+#ifndef LAKE_FILE_PATTERN_H
+#define LAKE_FILE_PATTERN_H
+
+#include "io/store.h"
+
+typedef struct MatchedFile
+{
+	const char *location;
+	int64_t		size;			/* bytes */
+	int64_t		modified_ms;	/* Unix time */
+} MatchedFile;
+
+typedef struct FileList
+{
+	int			count;
+	MatchedFile *files;			/* sorted by location */
+} FileList;
+
+/* Return the components of a pattern that precede any wildcard, in arena. */
+extern char *file_pattern_root(LakeArena *arena, const char *pattern);
+
+/*
+ * List the files that match a pattern, in arena.  Its components are matched
+ * as by fnmatch(), and "**" matches any number of them.  A matching directory
+ * stands for all files below it.
+ *
+ * As in Hadoop, empty files are omitted, and wildcards do not match names that
+ * begin with "." or "_".  Recursion does not follow symbolic links.  Throws the
+ * errors of lake_store_list(), and LIMIT for too many files or levels.
+ */
+extern FileList file_pattern_list(LakeArena *arena, ObjectStore *store, const char *pattern);
+
+#endif							/* LAKE_FILE_PATTERN_H */
