@@ -86,7 +86,7 @@ send_sql($third, "SELECT pg_advisory_lock(hashtext('before-swap'));");
 wait_blocked($node, $session, $third);
 do_sql($other, 'SELECT pg_advisory_unlock_all();');
 is(result_of($third), '', 'the third session pauses the retry')
-	if wait_until($node, "count(*) = 2 FROM pg_locks WHERE locktype = 'advisory' AND objsubid = 3 AND pid IN ($third->{pid}, $session->{pid})");
+	if wait_until($node, "count(*) = 2 FROM pg_locks WHERE locktype = 'advisory' AND pid IN ($third->{pid}, $session->{pid})");
 wait_blocked($node, $session);
 send_sql($other, 'INSERT INTO u VALUES (3, 0);');
 ok(wait_blocked($node, $other), '... while another one waits for the catalog entry');
