@@ -19,6 +19,7 @@ BEGIN
   FOR i IN 0..5 LOOP
     EXECUTE format('INSERT INTO %I SELECT %s + g, g %% 2 FROM generate_series(1, 20) g', name, 20 * i);
     COMMIT;
+    PERFORM pg_sleep(0.002);  -- distinct snapshot timestamps
   END LOOP;
 END $$;
 CREATE FUNCTION take_log() RETURNS TABLE (rel regclass, action text, status text, processed bigint, code text)

@@ -133,10 +133,10 @@ query('DROP FOREIGN TABLE early, during, late, fixed');
 hold('maintenance-prepared');
 query(table_sql('altered'));
 wait_until($node, "count(*) = 1 FROM $WORKERS AND wait_event = 'advisory'");
-is(query('ALTER FOREIGN TABLE altered RENAME TO renamed'), '', 'the worker yields to DDL');
+is(query('ALTER FOREIGN TABLE altered ALTER id SET STORAGE plain'), '', 'the worker yields to DDL');
 release();
 ok(wait_until($node, "bool_or(message LIKE 'canceled because%') AND bool_or(status = 'done')
-	FROM lake.maintenance_log WHERE rel = 'renamed'::regclass AND automatic"), 'and tries again');
+	FROM lake.maintenance_log WHERE rel = 'altered'::regclass AND automatic"), 'and tries again');
 
 # ANALYZE runs a function that does not return.
 query('CREATE DATABASE doomed');
