@@ -30,6 +30,22 @@ class Hosted(faults.FaultTest):
         self.assertEqual(self.db.run("SELECT content, record_count FROM lake.files('t') ORDER BY 1, 2"),
                          [(0, 2), (0, 20), (1, 2)])
 
+    def test_maintain(self):
+        for key in 30, 31, 32:
+            self.write(self.db, f"INSERT INTO %s VALUES ({key}, 0)")
+        self.db.run("""SELECT lake.set_properties('t', '{"history.expire.max-snapshot-age-ms": "0"}')""")
+        self.alter_server("max_attempts '1'")
+        for rule in self.each_request(self.s3, r"PUT .*\.parquet", fault="status", status=500, times=None):
+            error = self.db.start("CALL lake.maintain('t')").result()
+            if rule.hits:
+                self.assertEqual(error.pgcode, "58030")
+        self.assertMatchesModel()
+        self.assertEqual(self.db.run("""SELECT data_files, delete_files, snapshots, recommended_actions
+                                        FROM lake.table_health('t')"""), [(1, 0, 1, [])])
+        self.assertEqual(self.db.run("""SELECT action FROM lake.maintenance_log
+                                        WHERE rel = 't'::regclass AND status <> 'done'"""),
+                         [("rewrite_data_files",)])
+
     def test_store_errors(self):
         self.alter_server("max_attempts '1'")
         for pattern in r"GET .*\.parquet", r"PUT .*\.(parquet|avro)":
