@@ -214,6 +214,20 @@ CREATE FUNCTION overwrite_partitions(rel regclass, query text,
 COMMENT ON FUNCTION overwrite_partitions(regclass, text) IS
   'replace the partitions for which a query returns rows';
 
+CREATE FUNCTION merge(statement text,
+    OUT inserted bigint, OUT updated bigint, OUT deleted bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_merge'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION merge(text) IS
+  'run a MERGE statement on a lake table';
+
+CREATE FUNCTION merge(statement text, VARIADIC params "any",
+    OUT inserted bigint, OUT updated bigint, OUT deleted bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_merge'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION merge(text, "any") IS
+  'run a MERGE statement with parameters on a lake table';
+
 --
 -- Table identity and checks of DDL
 --

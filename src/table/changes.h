@@ -69,7 +69,7 @@ typedef struct RemovedFile
 	int64_t		content_offset; /* deletion vector's byte offset, or -1 */
 } RemovedFile;
 
-/* Values of the table properties write.{delete,update}.isolation-level. */
+/* Values of the table properties write.{delete,update,merge}.isolation-level. */
 typedef enum ChangeIsolation
 {
 	CHANGE_SNAPSHOT,
@@ -85,6 +85,7 @@ typedef struct ChangeRead
 	/* the statement's normalized row filter; NULL matches every row */
 	const Predicate *filter;
 	bool		is_truncate;	/* TRUNCATE? (used in messages) */
+	bool		is_merge;		/* a MERGE, for which is_update is set too */
 } ChangeRead;
 
 /* The summary entry in which a revert records the snapshot that it undoes */
@@ -229,11 +230,13 @@ struct WriteOptions
 	bool		deletes_by_file;	/* write.delete.granularity = file */
 	int			column_count;
 	const ColumnWriteOptions *columns;	/* ascending by field id */
-	/* write.{delete,update}.{mode,isolation-level} */
+	/* write.{delete,update,merge}.{mode,isolation-level} */
 	bool		delete_merges;	/* merge-on-read is chosen and possible */
 	bool		update_merges;
+	bool		merge_merges;
 	ChangeIsolation delete_isolation;
 	ChangeIsolation update_isolation;
+	ChangeIsolation merge_isolation;
 	bool		stages_for_audit;	/* write.wap.enabled */
 };
 

@@ -3,7 +3,7 @@
     bench.py CACHE_DIRECTORY LAKE_DIRECTORY [part ...]
 
 Parts: q6 count project temp analyze parallel point travel changes planning
-metadata memory write history compaction remote (all by default), and streaming.
+metadata memory write history merge compaction remote (all by default), and streaming.
 """
 
 import json
@@ -21,6 +21,7 @@ import fastavro
 
 import compaction
 import history
+import merge
 import remote
 import streaming
 import write
@@ -30,7 +31,7 @@ from measure import (LAKE, ROWS, RUNS, Duck, Server, data_file, equal,
 PARTS = sys.argv[3:] or ["q6", "count", "project", "temp", "analyze",
                          "parallel", "point", "travel", "changes",
                          "planning", "metadata", "memory", "write", "history",
-                         "compaction", "remote"]
+                         "merge", "compaction", "remote"]
 HERE = os.path.dirname(os.path.abspath(__file__))
 GROUP = 120000
 FILES = {"snappy": "li", "zstd": "li", "clustered": "lic"}
@@ -439,6 +440,10 @@ def bench_write(server, duck):
     write.measure(server, duck)
 
 
+def bench_merge(server, duck):
+    merge.measure(server)
+
+
 def bench_compaction(server, duck):
     compaction.measure(server, duck)
 
@@ -479,7 +484,7 @@ def set_up(server):
                " OPTIONS (catalog 'file', warehouse '%s')" % LAKE)
     server.run("CREATE SCHEMA IF NOT EXISTS lake")
     server.run("IMPORT FOREIGN SCHEMA b FROM SERVER lake INTO lake")
-    if {"q6", "project", "temp", "analyze", "write", "compaction"} & set(PARTS):
+    if {"q6", "project", "temp", "analyze", "write", "merge", "compaction"} & set(PARTS):
         server.run("CREATE UNLOGGED TABLE heap AS SELECT * FROM lake.snappy")
         server.run("VACUUM ANALYZE heap")
         server.run("SELECT count(*) FROM heap")

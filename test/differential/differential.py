@@ -27,7 +27,8 @@ MINIMIZE_SECONDS = int(os.environ.get("MINIMIZE_SECONDS") or 60)
 # Minimum average counts per round, which show that the scripts test something.
 REQUIRED = {
     "transactions": {("compared", name): 10 for name in (
-        "SELECT", "INSERT", "UPDATE", "DELETE", "FETCH", "COMMIT", "concurrent changes")},
+        "SELECT", "INSERT", "UPDATE", "DELETE", "FETCH", "COMMIT", "concurrent changes",
+        "lake.merge")},
     "evolution": {("compared", "ALTER"): 30},
     "sqlsmith": {("compared", "SELECT"): 20},
     "functions": {("lake function calls", "succeeded"): 30},

@@ -22,3 +22,9 @@ CREATE PROCEDURE restore_tag(name text) LANGUAGE sql
 SET session_replication_role = replica AS $$
 	SELECT run(format('DELETE FROM %I; INSERT INTO %1$I TABLE %I', name, name || '_tag'))
 $$;
+
+CREATE FUNCTION run_merge(command text, OUT total bigint) LANGUAGE plpgsql AS $$
+BEGIN
+	EXECUTE command;
+	GET DIAGNOSTICS total = ROW_COUNT;
+END $$;

@@ -38,6 +38,10 @@ CREATE PROCEDURE restore_tag(name text) LANGUAGE sql AS $$
 	SELECT lake.set_current_snapshot(name::regclass, ref => 'tag')
 $$;
 
+CREATE FUNCTION run_merge(command text, OUT total bigint) LANGUAGE sql AS $$
+	SELECT inserted + updated + deleted FROM lake.merge(command)
+$$;
+
 -- The remaining procedures change no row, so they have no heap counterpart.
 
 -- Replaces the foreign table with one whose columns are bound by field ID.

@@ -19,8 +19,8 @@ REASONS = {
 }
 
 # Errors that depend on a row: division by zero, NOT NULL, CHECK, a row changed
-# by a nested command, WITH CHECK OPTION.
-ROW_ERRORS = {"22012", "23502", "23514", "27000", "44000"}
+# by a nested command or twice by MERGE, WITH CHECK OPTION.
+ROW_ERRORS = {"21000", "22012", "23502", "23514", "27000", "44000"}
 
 # name, SQLSTATE, pattern of the statement
 LIMITATIONS = [

@@ -57,7 +57,7 @@ class Generator:
         self.cursors = []
         self.serial = 0
         self.depth = 0
-        self.actions = [self.write] * 3 + [self.read]
+        self.actions = [self.write] * 3 + [self.read, self.merge]
         for action in (self.savepoint, self.savepoint, self.cursor, self.cursor, self.nested,
                        self.failing, self.prepared, self.ddl, self.trigger, self.role,
                        self.setting, self.new_table, self.metadata, self.truncate):
@@ -91,7 +91,7 @@ class Generator:
 
     def properties(self):
         properties = {}
-        for command in "update", "delete":
+        for command in "update", "delete", "merge":
             properties[f"write.{command}.mode"] = self.pick("copy-on-write", "merge-on-read")
             properties[f"write.{command}.isolation-level"] = self.pick("serializable", "snapshot")
         if self.chance(0.2):
@@ -198,6 +198,32 @@ class Generator:
             f"UPDATE p x SET id = CASE WHEN id BETWEEN 15 AND 19 THEN id + {self.pick(-9, 9)} ELSE id END "
             f"WHERE {self.condition()}{self.returning()}",
             f"WITH added AS ({self.insert(table)}) {self.change(table)}"))
+
+    def merge(self):
+        table, low = self.lake_table(), self.random.randrange(200)
+        width = 200000 if self.wide and self.chance(0.4) else 0
+        rows = self.pick(f"sample({low}, {low + self.pick(0, 3, 12)}, {width})",
+                         f"(SELECT z.* FROM (SELECT DISTINCT id FROM {self.relation()}) k, "
+                         f"sample(k.id + 3, k.id + 3) z)")
+        if table.startswith("p"):
+            rows = f"(SELECT * FROM {rows} r WHERE id {'< 15' if table == 'p_low' else '>= 20'})"
+        column = self.pick(*LITERALS)
+        join = self.pick("x.id = y.id", f"y.id = x.id AND x.{column} = y.{column}",
+                         f"x.id = y.id AND {self.condition(self.pick('x.', 'y.'))}",
+                         self.pick(f"x.{column} = y.{column}", "x.id + 1 = y.id"))
+        clauses = [
+            f"MATCHED AND {self.condition('x.')} THEN {self.pick('DELETE', 'DO NOTHING')}",
+            f"MATCHED AND {self.condition('y.')} THEN UPDATE SET {self.assignments(table)}",
+            f"MATCHED THEN {self.pick('DELETE', 'UPDATE SET s = y.s, c = y.c, pad = y.pad')}",
+            f"NOT MATCHED AND {self.condition('y.')} THEN INSERT (id, a[1]) VALUES (y.id, y.n)",
+            f"NOT MATCHED THEN INSERT ({COLUMNS}) VALUES (y.*)"]
+        clauses = [clause for clause in clauses if self.chance(0.6)] or clauses
+        # Before PostgreSQL 17, this is a syntax error in both databases.
+        if self.chance(0.15):
+            clauses.append(f"NOT MATCHED BY SOURCE AND {self.condition('x.')} THEN " +
+                           self.pick("DELETE", f"UPDATE SET {self.assignments(table)}"))
+        return self.guarded(f"SELECT run_merge($$MERGE INTO {table} x USING {rows} y ON {join} "
+                            f"WHEN {' WHEN '.join(clauses)}$$)")
 
     def truncate(self):
         table = self.table()

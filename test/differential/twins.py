@@ -295,6 +295,8 @@ class Twins:
         if lake.tag != heap.tag:
             raise Failure("different command tags", f"lake: {lake.tag}\nheap: {heap.tag}")
         self.counts["compared", "rows"] += len(lake.rows)
+        if "run_merge" in sql and lake.rows != [("0",)]:
+            self.counts["compared", "lake.merge"] += 1
         if not lake.tag.endswith(" 0"):
             self.counts["compared", lake.tag.split()[0]] += 1
 

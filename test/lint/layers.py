@@ -39,6 +39,7 @@ LAYERS = """
     pg/transaction
     pg/maintenance
     pg/executor/scan pg/executor/modify | pg/planner
+    pg/merge
     pg/commands
     pg/functions
     pg/functions/inspect | pg/functions/manage

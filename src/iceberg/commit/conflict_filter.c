@@ -34,11 +34,12 @@
 const char *
 conflict_filter_text(const ConflictCheck *check, const ChangeRead *read)
 {
-	const char *command = read->is_update ? "UPDATE" :
+	const char *command = read->is_merge ? "MERGE" : read->is_update ? "UPDATE" :
 		read->is_truncate ? "TRUNCATE" : "DELETE";
 	const char *text;
 
-	if (read->filter == NULL || read->filter->op == PREDICATE_TRUE)
+	/* The filter of a MERGE lists the source's keys, which are not for the log. */
+	if (read->filter == NULL || read->filter->op == PREDICATE_TRUE || read->is_merge)
 		return lake_printf(check->arena, "that this transaction's %s should "
 						   "have seen", command);
 	text = predicate_text(check->scratch, read->filter, check->head->schema);

@@ -398,6 +398,11 @@ set_changes(const LakeTable *table, WriteOptions *options)
 		property_is(table, "write.delete.mode", "merge-on-read");
 	options->update_merges = table->format_version >= 2 &&
 		property_is(table, "write.update.mode", "merge-on-read");
+	options->merge_merges = table->format_version >= 2 &&
+		property_is(table, "write.merge.mode", "merge-on-read");
+	options->merge_isolation =
+		property_is(table, "write.merge.isolation-level", "snapshot") ?
+		CHANGE_SNAPSHOT : CHANGE_SERIALIZABLE;
 	options->delete_isolation =
 		property_is(table, "write.delete.isolation-level", "snapshot") ?
 		CHANGE_SNAPSHOT : CHANGE_SERIALIZABLE;

@@ -37,6 +37,7 @@ operations_text(const PendingTable *table)
 {
 	bool		has_delete = false;
 	bool		has_update = false;
+	bool		has_merge = false;
 	bool		has_rows = false;
 	bool		has_truncate = false;
 	bool		is_locked = false;
@@ -50,6 +51,7 @@ operations_text(const PendingTable *table)
 		for (int i = 0; i < table->extent.reads; i++)
 		{
 			has_update |= table->reads[i].use == PENDING_UPDATE;
+			has_merge |= table->reads[i].use == PENDING_MERGE;
 			has_delete |= table->reads[i].use == PENDING_DELETE;
 		}
 		has_rows |= table->extent.rows > 0 || table->extent.files > 0;
@@ -60,12 +62,14 @@ operations_text(const PendingTable *table)
 	/*
 	 * UPDATE also adds rows, so they do not prove that there was an INSERT.
 	 */
-	if (!has_update && has_rows)
+	if (!has_update && !has_merge && has_rows)
 		appendStringInfoString(&text, ", INSERT");
 	if (has_update)
 		appendStringInfoString(&text, ", UPDATE");
 	if (has_delete)
 		appendStringInfoString(&text, ", DELETE");
+	if (has_merge)
+		appendStringInfoString(&text, ", MERGE");
 	if (has_truncate)
 		appendStringInfoString(&text, ", TRUNCATE");
 	if (has_history)

@@ -239,16 +239,20 @@ add_deletes(ChangeBuilder *builder, const RegisteredFile *file)
 	builder->deletes = lappend(builder->deletes, deletes);
 }
 
-/* Use merge-on-read?  The update mode applies if there was any UPDATE. */
+/* Use merge-on-read?  MERGE's mode overrides UPDATE's, which overrides DELETE's. */
 static bool
 merges_on_read(const PendingTable *table)
 {
+	bool		merges = table->write->delete_merges;
+
 	for (int i = 0; i < table->extent.reads; i++)
 	{
 		if (table->reads[i].use == PENDING_UPDATE)
-			return table->write->update_merges;
+			merges = table->write->update_merges;
+		else if (table->reads[i].use == PENDING_MERGE)
+			return table->write->merge_merges;
 	}
-	return table->write->delete_merges;
+	return merges;
 }
 
 /* Applies the log's deletes to spilled and committed files. */
@@ -378,10 +382,13 @@ pending_describe_reads(const PendingTable *table, LakeArena *arena,
 
 	for (int i = 0; i < table->extent.reads; i++)
 	{
-		reads[i].is_update = table->reads[i].use == PENDING_UPDATE;
+		reads[i].is_merge = table->reads[i].use == PENDING_MERGE;
+		reads[i].is_update = reads[i].is_merge || table->reads[i].use == PENDING_UPDATE;
 		reads[i].is_rewrite = rewrites;
 		reads[i].isolation = reads[i].is_update ?
 			table->write->update_isolation : table->write->delete_isolation;
+		if (reads[i].is_merge)
+			reads[i].isolation = table->write->merge_isolation;
 		reads[i].is_truncate = table->reads[i].use == PENDING_TRUNCATE;
 		if (reads[i].is_truncate)
 			reads[i].isolation = CHANGE_SERIALIZABLE;

@@ -50,6 +50,7 @@ typedef enum PendingUse
 	PENDING_INSERT,				/* does not depend on the base */
 	PENDING_DELETE,
 	PENDING_UPDATE,
+	PENDING_MERGE,				/* only for reads; it begins as an UPDATE */
 	PENDING_TRUNCATE,
 	PENDING_LOCK,				/* FOR UPDATE or SHARE; base must not change */
 	PENDING_HISTORY				/* history or property change */

@@ -475,7 +475,8 @@ modify_target_info(const PlannerInfo *root, const RelOptInfo *rel, const List *l
 
 	if (!is_target(root, rel))
 		return NIL;
-	return list_make2_int(root->parse->commandType, fully_pushed);
+	return list_make2_int(root->parse->mergeActionList != NIL ? CMD_MERGE :
+						  root->parse->commandType, fully_pushed);
 }
 
 /* Returns the planner state of the table under a pushed-down count(*). */

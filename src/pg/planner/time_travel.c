@@ -367,7 +367,7 @@ collect_columns(Node *node, void *arg)
 	bool		result;
 
 	if (node == NULL ||
-		(use->query->commandType == CMD_MERGE && is_row_presence_test(node)))
+		(use->query->mergeActionList != NIL && is_row_presence_test(node)))
 		return false;
 	if (IsA(node, Var))
 	{

@@ -14,6 +14,7 @@
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_proc.h"
 #include "commands/explain.h"
+#include "commands/trigger.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
 #include "nodes/plannodes.h"
@@ -387,6 +388,129 @@ compat_last_analyze_time(Oid relid)
 	return entry == NULL ? 0 : entry->last_analyze_time;
 #else
 	return entry == NULL ? 0 : entry->analyze_timestamp;
+#endif
+}
+
+/* The match kind of a MergeWhenClause or MergeAction */
+#if PG_VERSION_NUM >= 170000
+#define COMPAT_MATCH_KIND(node) ((node)->matchKind)
+#else
+typedef enum MergeMatchKind
+{
+	MERGE_WHEN_MATCHED,
+	MERGE_WHEN_NOT_MATCHED_BY_SOURCE,
+	MERGE_WHEN_NOT_MATCHED_BY_TARGET
+} MergeMatchKind;
+
+#define COMPAT_MATCH_KIND(node) \
+	((node)->matched ? MERGE_WHEN_MATCHED : MERGE_WHEN_NOT_MATCHED_BY_TARGET)
+#endif
+
+/* Create the action for a WHEN clause, without its expressions. */
+static inline MergeAction *
+compat_make_merge_action(const MergeWhenClause *clause)
+{
+	MergeAction *action = makeNode(MergeAction);
+
+#if PG_VERSION_NUM >= 170000
+	action->matchKind = clause->matchKind;
+#else
+	action->matched = clause->matched;
+#endif
+	action->commandType = clause->commandType;
+	action->override = clause->override;
+	return action;
+}
+
+/* Does a MERGE have a RETURNING clause (PostgreSQL 17 and later)? */
+static inline bool
+compat_merge_has_returning(const MergeStmt *statement)
+{
+#if PG_VERSION_NUM >= 180000
+	return statement->returningClause != NULL;
+#elif PG_VERSION_NUM >= 170000
+	return statement->returningList != NIL;
+#else
+	return false;
+#endif
+}
+
+/* The field of a MERGE query that holds its ON condition. */
+static inline Node **
+compat_merge_condition(Query *query)
+{
+#if PG_VERSION_NUM >= 170000
+	return &query->mergeJoinCondition;
+#else
+	return &query->jointree->quals;
+#endif
+}
+
+/* Set the range table and the derived fields of an analyzed MERGE. */
+static inline void
+compat_finish_merge(Query *query, const ParseState *pstate)
+{
+	query->rtable = pstate->p_rtable;
+#if PG_VERSION_NUM >= 160000
+	query->rteperminfos = pstate->p_rteperminfos;
+#endif
+#if PG_VERSION_NUM >= 170000
+	query->mergeTargetRelation = query->resultRelation;
+#else
+	for (int i = 0; i < list_length(query->mergeActionList); i++)
+		query->mergeUseOuterJoin |=
+			list_nth_node(MergeAction, query->mergeActionList, i)->commandType == CMD_INSERT;
+#endif
+}
+
+/* The set of the target's columns that require INSERT privilege. */
+static inline Bitmapset **
+compat_inserted_columns(ParseNamespaceItem *target)
+{
+#if PG_VERSION_NUM >= 160000
+	return &target->p_perminfo->insertedCols;
+#else
+	return &target->p_rte->insertedCols;
+#endif
+}
+
+/* Keep the permission checks of range table entries taken from another query. */
+static inline void
+compat_copy_permissions(Query *query, const Query *from)
+{
+#if PG_VERSION_NUM >= 160000
+	query->rteperminfos = list_copy(from->rteperminfos);
+#endif
+}
+
+/* Fire a foreign table's BEFORE ROW UPDATE triggers; false skips the row. */
+static inline bool
+compat_before_update_triggers(ModifyTableState *node, ResultRelInfo *result,
+							  HeapTuple old, TupleTableSlot *slot)
+{
+	EPQState   *epq = &node->mt_epqstate;
+
+#if PG_VERSION_NUM >= 180000
+	return ExecBRUpdateTriggers(node->ps.state, epq, result, NULL, old, slot, NULL, NULL, true);
+#elif PG_VERSION_NUM >= 160000
+	return ExecBRUpdateTriggers(node->ps.state, epq, result, NULL, old, slot, NULL, NULL);
+#else
+	return ExecBRUpdateTriggers(node->ps.state, epq, result, NULL, old, slot, NULL);
+#endif
+}
+
+/* Fire a foreign table's BEFORE ROW DELETE triggers; false skips the row. */
+static inline bool
+compat_before_delete_triggers(ModifyTableState *node, ResultRelInfo *result, HeapTuple old)
+{
+	EPQState   *epq = &node->mt_epqstate;
+
+#if PG_VERSION_NUM >= 180000
+	return ExecBRDeleteTriggers(node->ps.state, epq, result, NULL, old, NULL, NULL, NULL, true);
+#elif PG_VERSION_NUM >= 160000
+	return ExecBRDeleteTriggers(node->ps.state, epq, result, NULL, old, NULL, NULL, NULL);
+#else
+	return ExecBRDeleteTriggers(node->ps.state, epq, result, NULL, old, NULL);
 #endif
 }
 

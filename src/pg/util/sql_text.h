@@ -39,4 +39,10 @@ extern void sql_text_push_context(ErrorContextCallback *context, const char *sou
 extern uint64 sql_text_run(const SqlText *sql, Node *statement, ParamListInfo params,
 						   DestReceiver *dest);
 
+/*
+ * Makes error positions refer to source, for callers that analyze a parse tree
+ * themselves.  The caller must pop context from error_context_stack.
+ */
+extern void sql_text_push_context(ErrorContextCallback *context, const char *source);
+
 #endif							/* LAKE_SQL_TEXT_H */

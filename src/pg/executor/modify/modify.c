@@ -91,6 +91,7 @@ typedef struct LakeModify
 	AttrNumber	tid_attribute;	/* ctid column in the subplan's output */
 	AttrNumber	row_attribute;	/* whole-row column, if any */
 	StatementTarget *target;	/* NULL if only inserting */
+	struct MergeState *merge;	/* see modify_merge_state() */
 } LakeModify;
 
 /* ---- planning ---- */
@@ -352,6 +353,14 @@ row_number(const LakeModify *modify, TupleTableSlot *plan_slot)
 	return row_number_from_tid((ItemPointer) DatumGetPointer(tid));
 }
 
+bool
+modify_has_changed_row(const ResultRelInfo *result, TupleTableSlot *plan_slot)
+{
+	const LakeModify *modify = result->ri_FdwState;
+
+	return statement_has_deleted(modify->target, row_number(modify, plan_slot));
+}
+
 /*
  * Is this a lake row that the statement has already changed?  A join can
  * return a row several times.  The executor fires BEFORE ROW triggers only
@@ -363,7 +372,6 @@ is_repeated_row(TupleTableSlot *plan_slot, void *arg)
 {
 	ModifyTableState *state = arg;
 	const ResultRelInfo *result = state->resultRelInfo;
-	const LakeModify *modify;
 
 	if (AttributeNumberIsValid(state->mt_resultOidAttno))
 	{
@@ -380,8 +388,24 @@ is_repeated_row(TupleTableSlot *plan_slot, void *arg)
 	if (result->ri_FdwRoutine == NULL || result->ri_usesFdwDirectModify ||
 		result->ri_FdwRoutine->BeginForeignModify != lakeBeginForeignModify)
 		return false;
-	modify = result->ri_FdwState;
-	return statement_has_deleted(modify->target, row_number(modify, plan_slot));
+	return modify_has_changed_row(result, plan_slot);
+}
+
+/* Prepares for the rows of a plain UPDATE or DELETE. */
+static void
+begin_operation(LakeModify *modify, ModifyTableState *state, ResultRelInfo *result,
+				const List *fdw_private)
+{
+	system_columns_check_triggers(result, state->operation == CMD_UPDATE ?
+								  TRIGGER_TYPE_UPDATE : TRIGGER_TYPE_DELETE);
+	if (state->operation == CMD_UPDATE)
+		begin_update(modify, result, fdw_private);
+	else
+		check_delete(modify);
+	if (result->ri_TrigDesc != NULL &&
+		(result->ri_TrigDesc->trig_update_before_row ||
+		 result->ri_TrigDesc->trig_delete_before_row))
+		plan_filter_install(outerPlanState(state), is_repeated_row, state);
 }
 
 void
@@ -404,21 +428,14 @@ lakeBeginForeignModify(ModifyTableState *state, ResultRelInfo *result,
 	modify = create_modify(rel, compat_result_user(result, estate), estate->es_snapshot,
 						   state->operation == CMD_UPDATE ?
 						   PENDING_UPDATE : PENDING_DELETE);
-	system_columns_check_triggers(result, state->operation == CMD_UPDATE ?
-								  TRIGGER_TYPE_UPDATE : TRIGGER_TYPE_DELETE);
 	modify->target = statement_target(estate, modify->table);
 	modify->tid_attribute = junk_attribute(state, TID_NAME);
 	modify->row_attribute = junk_attribute(state, ROW_NAME);
 	if (!AttributeNumberIsValid(modify->tid_attribute))
 		elog(ERROR, "could not find junk %s column", TID_NAME);
-	if (state->operation == CMD_UPDATE)
-		begin_update(modify, result, fdw_private);
-	else
-		check_delete(modify);
-	if (result->ri_TrigDesc != NULL &&
-		(result->ri_TrigDesc->trig_update_before_row ||
-		 result->ri_TrigDesc->trig_delete_before_row))
-		plan_filter_install(outerPlanState(state), is_repeated_row, state);
+	/* For lake.merge(), modify_begin_merge_action() does the rest. */
+	if (((ModifyTable *) state->ps.plan)->mergeActionLists == NIL)
+		begin_operation(modify, state, result, fdw_private);
 	result->ri_FdwState = modify;
 	MemoryContextSwitchTo(caller);
 }
@@ -454,6 +471,46 @@ lakeBeginForeignInsert(ModifyTableState *state, ResultRelInfo *result)
 	modify->insert_state = state;
 	result->ri_FdwState = modify;
 	MemoryContextSwitchTo(caller);
+}
+
+void
+modify_begin_merge_action(ModifyTableState *state, ResultRelInfo *result,
+						  const MergeAction *action)
+{
+	LakeModify *modify = palloc(sizeof *modify);
+
+	*modify = *(LakeModify *) state->resultRelInfo->ri_FdwState;
+	modify->row_attribute = InvalidAttrNumber;
+	result->ri_FdwState = modify;
+	if (action->commandType == CMD_INSERT)
+		lakeBeginForeignInsert(state, result);
+	else if (action->commandType == CMD_UPDATE)
+	{
+		TupleDesc	desc = RelationGetDescr(result->ri_RelationDesc);
+		List	   *updated = list_copy(action->updateColnos);
+		ListCell   *cell;
+
+		/* The plan lists the updated columns of all actions. */
+		foreach(cell, (List *) linitial(((ModifyTable *) state->ps.plan)->fdwPrivLists))
+		{
+			if (TupleDescAttr(desc, lfirst_int(cell) - 1)->attgenerated)
+				updated = lappend_int(updated, lfirst_int(cell));
+		}
+		system_columns_check_triggers(result, TRIGGER_TYPE_UPDATE);
+		begin_update(modify, result, updated);
+	}
+	else
+	{
+		system_columns_check_triggers(result, TRIGGER_TYPE_DELETE);
+		if (!pending_write_options(modify->table)->merge_merges)
+			check_rewritable(modify, "delete from");
+	}
+}
+
+struct MergeState **
+modify_merge_state(const ResultRelInfo *result)
+{
+	return &((LakeModify *) result->ri_FdwState)->merge;
 }
 
 /* ---- per-row callbacks ---- */
@@ -541,7 +598,7 @@ lakeEndForeignModify(EState *estate, ResultRelInfo *result)
 	if (modify == NULL)
 		return;
 	pending_validate_stale_deletes(modify->table);
-	if (modify->updater != NULL)
+	if (modify->target != NULL)
 		pending_flush_rows(modify->table);
 	pending_end_sort(modify->table);
 	release_inserter(modify);

@@ -157,6 +157,9 @@ bind_quals(LakeScan *scan)
 			}
 		}
 	}
+	/* A parameterized scan would process the long lists again for each row. */
+	if (scan->key_filter != NULL && !scan->read_recorded)
+		children[count++] = scan->key_filter;
 	predicate = predicate_normalize(scope.arena,
 									predicate_combine(scope.arena,
 													  PREDICATE_AND,

@@ -53,6 +53,7 @@ has_before_trigger(const LakeScan *scan, CmdType command)
 /*
  * Records the scan's filter for conflict detection.  The predicate is used
  * only if it alone selects the rows; otherwise any row may conflict.
+ * A MERGE conflicts with the rows that could match its source.
  */
 static void
 record_read(LakeScan *scan, PendingTable *table)
@@ -65,8 +66,12 @@ record_read(LakeScan *scan, PendingTable *table)
 
 	if (scan->read_recorded)
 		return;
-	pending_add_read(table, command == CMD_UPDATE ? PENDING_UPDATE :
-					 PENDING_DELETE, fully_pushed ? scan->predicate : NULL);
+	if (command == CMD_MERGE)
+		pending_add_read(table, PENDING_MERGE,
+						 scan->value_params == NULL ? scan->predicate : scan->key_filter);
+	else
+		pending_add_read(table, command == CMD_UPDATE ? PENDING_UPDATE :
+						 PENDING_DELETE, fully_pushed ? scan->predicate : NULL);
 	pending_validate_read(table, scan->relation);
 	scan->read_recorded = true;
 }

@@ -76,6 +76,7 @@ typedef struct LakeScan
 	List	   *attnums;		/* attributes that the plan needs */
 	bool		is_exact;		/* does the slot have only those attributes? */
 	bool		wants_tid;		/* is this an UPDATE or DELETE target? */
+	Predicate  *key_filter;		/* MERGE needs no other rows; may be NULL */
 	bool		read_recorded;	/* filter recorded for conflict detection? */
 	int			qual_count;
 	ScanQual   *quals;

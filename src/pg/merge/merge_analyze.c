@@ -1,0 +1,213 @@
+/*
+ * Parse analysis of a MERGE whose target is a lake table.
+ *
+ * transformMergeStmt() rejects foreign tables, so we call the parser's routines
+ * for the individual clauses.  The result is an ordinary MERGE query, to which
+ * the rewriter applies defaults, views and the source's row security policies.
+ */
+#include "postgres.h"
+
+#include "access/sysattr.h"
+#include "catalog/pg_inherits.h"
+#include "nodes/makefuncs.h"
+#include "nodes/nodeFuncs.h"
+#include "parser/analyze.h"
+#include "parser/parse_clause.h"
+#include "parser/parse_coerce.h"
+#include "parser/parse_collate.h"
+#include "parser/parse_cte.h"
+#include "parser/parse_target.h"
+#include "parser/parsetree.h"
+#include "rewrite/rewriteHandler.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
+
+#include "pg/merge/merge_analyze.h"
+#include "pg/util/compat.h"
+#include "pg/util/lake_objects.h"
+
+/* Checks the order of the WHEN clauses, and returns the privileges they need. */
+static AclMode
+check_clauses(const List *clauses)
+{
+	static const AclMode privileges[] = {
+		[CMD_INSERT] = ACL_INSERT,
+		[CMD_UPDATE] = ACL_UPDATE,
+		[CMD_DELETE] = ACL_DELETE,
+		[CMD_NOTHING] = ACL_SELECT
+	};
+	Bitmapset  *unconditional = NULL;
+	AclMode		required = ACL_NO_RIGHTS;
+	ListCell   *cell;
+
+	foreach(cell, clauses)
+	{
+		const MergeWhenClause *clause = lfirst(cell);
+
+		if (bms_is_member(COMPAT_MATCH_KIND(clause), unconditional))
+			ereport(ERROR,
+					errcode(ERRCODE_SYNTAX_ERROR),
+					errmsg("unreachable WHEN clause specified after unconditional WHEN clause"));
+		if (clause->condition == NULL)
+			unconditional = bms_add_member(unconditional, COMPAT_MATCH_KIND(clause));
+		required |= privileges[clause->commandType];
+	}
+	return required;
+}
+
+/* Rejects unsupported targets.  with_children is false after ONLY. */
+static void
+check_target(Relation rel, bool with_children)
+{
+	const char *detail;
+
+	if (rel->rd_rel->relkind == RELKIND_PARTITIONED_TABLE)
+		detail = "Partitioned tables are not supported, but their lake partitions are.";
+	else if (rel->rd_rel->relkind == RELKIND_VIEW)
+		detail = "Views are not supported.";
+	else if (rel->rd_rel->relkind != RELKIND_FOREIGN_TABLE ||
+			 !is_lake_foreign_table(RelationGetRelid(rel)))
+		detail = "Only lake tables are supported.";
+	else if (rel->rd_rules != NULL && rel->rd_rules->numLocks > 0)
+		detail = "MERGE is not supported for relations with rules.";
+	else if (with_children && find_inheritance_children(RelationGetRelid(rel), NoLock) != NIL)
+		detail = "Tables with inheritance children are supported only with ONLY.";
+	else
+		return;
+	ereport(ERROR,
+			errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			errmsg("cannot execute lake.merge() on relation \"%s\"", RelationGetRelationName(rel)),
+			errdetail_internal("%s", detail));
+}
+
+/* Returns the target list of an INSERT action. */
+static List *
+analyze_insert(ParseState *pstate, MergeWhenClause *clause)
+{
+	Bitmapset **inserted = compat_inserted_columns(pstate->p_target_nsitem);
+	List	   *attnums;
+	List	   *columns = checkInsertTargets(pstate, clause->targetList, &attnums);
+	List	   *values = transformExpressionList(pstate, clause->values,
+												 EXPR_KIND_VALUES_SINGLE, true);
+	List	   *entries = NIL;
+
+	values = transformInsertRow(pstate, values, clause->targetList, columns, attnums, false);
+	for (int i = 0; i < list_length(values); i++)
+	{
+		AttrNumber	attnum = list_nth_int(attnums, i);
+
+		entries = lappend(entries,
+						  makeTargetEntry(list_nth(values, i), attnum,
+										  list_nth_node(ResTarget, columns, i)->name, false));
+		*inserted = bms_add_member(*inserted, attnum - FirstLowInvalidHeapAttributeNumber);
+	}
+	return entries;
+}
+
+/* Analyzes a WHEN clause, which sees only the relations that have a row. */
+static MergeAction *
+analyze_action(ParseState *pstate, MergeWhenClause *clause, const List *source_names)
+{
+	MergeAction *action = compat_make_merge_action(clause);
+	MergeMatchKind kind = COMPAT_MATCH_KIND(clause);
+
+	pstate->p_namespace = kind == MERGE_WHEN_NOT_MATCHED_BY_SOURCE ? NIL : list_copy(source_names);
+	if (kind != MERGE_WHEN_NOT_MATCHED_BY_TARGET)
+		addNSItemToQuery(pstate, pstate->p_target_nsitem, false, true, true);
+	action->qual = transformWhereClause(pstate, clause->condition, EXPR_KIND_MERGE_WHEN, "WHEN");
+	pstate->p_is_insert = clause->commandType == CMD_INSERT;
+	if (clause->commandType == CMD_INSERT)
+		action->targetList = analyze_insert(pstate, clause);
+	else if (clause->commandType == CMD_UPDATE)
+		action->targetList = transformUpdateTargetList(pstate, clause->targetList);
+	return action;
+}
+
+/* Analyzes USING, ON and the WHEN clauses. */
+static void
+analyze_join(ParseState *pstate, MergeStmt *statement, Query *query)
+{
+	const char *name = pstate->p_target_nsitem->p_names->aliasname;
+	List	   *source_names;
+	Node	   *condition;
+	ListCell   *cell;
+
+	transformFromClause(pstate, list_make1(statement->sourceRelation));
+	if (strcmp(name, llast_node(RangeTblEntry, pstate->p_rtable)->eref->aliasname) == 0)
+		ereport(ERROR,
+				errcode(ERRCODE_DUPLICATE_ALIAS),
+				errmsg("name \"%s\" specified more than once", name));
+	source_names = list_copy(pstate->p_namespace);
+	addNSItemToQuery(pstate, pstate->p_target_nsitem, false, true, true);
+	condition = transformWhereClause(pstate, statement->joinCondition, EXPR_KIND_JOIN_ON, "ON");
+	foreach(cell, statement->mergeWhenClauses)
+		query->mergeActionList = lappend(query->mergeActionList,
+										 analyze_action(pstate, lfirst(cell), source_names));
+	query->jointree = makeFromExpr(pstate->p_joinlist, NULL);
+	*compat_merge_condition(query) = condition;
+	query->hasSubLinks = pstate->p_hasSubLinks;
+	compat_finish_merge(query, pstate);
+	assign_query_collations(pstate, query);
+}
+
+/* Assigns NULL to the columns that an INSERT omits, subject to their domains. */
+static void
+add_omitted_columns(MergeAction *action, TupleDesc desc)
+{
+	for (int i = 0; i < desc->natts; i++)
+	{
+		Form_pg_attribute column = TupleDescAttr(desc, i);
+		int32		typmod = column->atttypmod;
+		Oid			base;
+		Node	   *value;
+
+		if (column->attisdropped || column->attgenerated ||
+			get_tle_by_resno(action->targetList, i + 1) != NULL)
+			continue;
+		base = getBaseTypeAndTypmod(column->atttypid, &typmod);
+		value = coerce_to_domain((Node *) makeNullConst(base, typmod, column->attcollation),
+								 base, typmod, column->atttypid, COERCION_IMPLICIT,
+								 COERCE_IMPLICIT_CAST, -1, false);
+		action->targetList = lappend(action->targetList,
+									 makeTargetEntry((Expr *) value, i + 1, NULL, false));
+	}
+}
+
+Query *
+merge_analyze(MergeStmt *statement, const char *source, ParamListInfo params)
+{
+	ParseState *pstate = make_parsestate(NULL);
+	Query	   *query = makeNode(Query);
+	ListCell   *cell;
+
+	if (compat_merge_has_returning(statement))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("RETURNING is not supported by lake.merge()"));
+	pstate->p_sourcetext = source;
+	params->parserSetup(pstate, params->parserSetupArg);
+	query->commandType = CMD_MERGE;
+	query->canSetTag = true;
+	if (statement->withClause != NULL)
+	{
+		if (statement->withClause->recursive)
+			ereport(ERROR,
+					errcode(ERRCODE_SYNTAX_ERROR),
+					errmsg("WITH RECURSIVE is not supported for MERGE statement"));
+		query->cteList = transformWithClause(pstate, statement->withClause);
+		query->hasModifyingCTE = pstate->p_hasModifyingCTE;
+	}
+	query->resultRelation = setTargetTable(pstate, statement->relation, false, false,
+										   check_clauses(statement->mergeWhenClauses));
+	Assert(query->resultRelation == MERGE_TARGET_VARNO);
+	check_target(pstate->p_target_relation, statement->relation->inh);
+	analyze_join(pstate, statement, query);
+	query = linitial(QueryRewrite(query));
+	foreach(cell, query->mergeActionList)
+	{
+		if (lfirst_node(MergeAction, cell)->commandType == CMD_INSERT)
+			add_omitted_columns(lfirst(cell), RelationGetDescr(pstate->p_target_relation));
+	}
+	free_parsestate(pstate);
+	return query;
+}

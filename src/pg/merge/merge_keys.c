@@ -1,0 +1,239 @@
+/*
+ * Finding the join keys of a MERGE.
+ *
+ * The source is read once for each key and once for the join.  It could return
+ * different rows each time, even without volatile functions, so it is moved
+ * into a materialized WITH query.
+ */
+#include "postgres.h"
+
+#include "nodes/makefuncs.h"
+#include "nodes/nodeFuncs.h"
+#include "optimizer/tlist.h"
+#include "rewrite/rewriteManip.h"
+#include "utils/lsyscache.h"
+
+#include "pg/merge/merge_analyze.h"
+#include "pg/merge/merge_keys.h"
+#include "pg/util/compat.h"
+
+#define SOURCE_VARNO	2
+
+/* Longer than any identifier, so that it cannot clash with the user's names */
+#define SOURCE_NAME		"*the source rows of lake.merge, which are materialized for pruning*"
+
+/* ---- materializing the source ---- */
+
+typedef struct SourceWalk
+{
+	Query	   *source;
+	int			level;			/* current subquery nesting depth */
+} SourceWalk;
+
+/* Adjusts the source's references to WITH queries, now one more level away. */
+static bool
+adjust_cte_levels(Node *node, SourceWalk *walk)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, RangeTblEntry))
+	{
+		RangeTblEntry *rte = (RangeTblEntry *) node;
+
+		if (rte->rtekind == RTE_CTE && rte->ctelevelsup == walk->level)
+			rte->ctelevelsup++;
+		return false;
+	}
+	if (!IsA(node, Query))
+		return expression_tree_walker(node, adjust_cte_levels, walk);
+	walk->level++;
+	query_tree_walker((Query *) node, adjust_cte_levels, walk, QTW_EXAMINE_RTES_BEFORE);
+	walk->level--;
+	return false;
+}
+
+/* Turns each Var of the source into a reference to an output column. */
+static bool
+redirect_vars(Node *node, SourceWalk *walk)
+{
+	Var		   *var = (Var *) node;
+
+	if (node == NULL)
+		return false;
+	if (IsA(node, Var) && var->varlevelsup == walk->level && var->varno != MERGE_TARGET_VARNO)
+	{
+		List	  **columns = &walk->source->targetList;
+
+		var->varlevelsup = 0;
+		*columns = add_to_flat_tlist(*columns, list_make1(var));
+		*var = *makeVarFromTargetEntry(SOURCE_VARNO, tlist_member((Expr *) var, *columns));
+		var->varlevelsup = walk->level;
+	}
+	if (!IsA(node, Query))
+		return expression_tree_walker(node, redirect_vars, walk);
+	walk->level++;
+	query_tree_walker((Query *) node, redirect_vars, walk, 0);
+	walk->level--;
+	return false;
+}
+
+static List *
+make_from_list(Index varno)
+{
+	RangeTblRef *ref = makeNode(RangeTblRef);
+
+	ref->rtindex = varno;
+	return list_make1(ref);
+}
+
+/* Adds source to the WITH clause, and returns a range table entry for it. */
+static RangeTblEntry *
+add_cte(Query *query, Query *source)
+{
+	CommonTableExpr *cte = makeNode(CommonTableExpr);
+	RangeTblEntry *rte = makeNode(RangeTblEntry);
+	ListCell   *cell;
+
+	rte->rtekind = RTE_CTE;
+	rte->ctename = cte->ctename = SOURCE_NAME;
+	rte->eref = makeAlias("source", NIL);
+	foreach(cell, source->targetList)
+	{
+		TargetEntry *entry = lfirst(cell);
+		Var		   *var = castNode(Var, entry->expr);
+
+		entry->resname = psprintf("column%d", entry->resno);
+		rte->eref->colnames = lappend(rte->eref->colnames, makeString(entry->resname));
+		rte->coltypes = lappend_oid(rte->coltypes, var->vartype);
+		rte->coltypmods = lappend_int(rte->coltypmods, var->vartypmod);
+		rte->colcollations = lappend_oid(rte->colcollations, var->varcollid);
+	}
+	cte->ctequery = (Node *) source;
+	cte->ctematerialized = CTEMaterializeAlways;
+	cte->cterefcount = 1;
+	cte->location = -1;
+	query->cteList = lappend(query->cteList, cte);
+	return rte;
+}
+
+/* Moves everything in the range table but the target into a WITH query. */
+static void
+materialize_source(Query *query)
+{
+	Query	   *source = makeNode(Query);
+	RangeTblEntry *unused = makeNode(RangeTblEntry);
+	SourceWalk	walk = {source, -1};
+	Node	  **condition = compat_merge_condition(query);
+
+	/* This takes the target's place, so that the other indexes stay valid. */
+	unused->rtekind = RTE_RESULT;
+	unused->eref = makeAlias("*RESULT*", NIL);
+	source->commandType = CMD_SELECT;
+	source->rtable = lcons(unused, list_copy_tail(query->rtable, 1));
+	source->jointree = makeFromExpr(query->jointree->fromlist, NULL);
+	source->hasSubLinks = query->hasSubLinks;
+	source->hasRowSecurity = query->hasRowSecurity;
+	compat_copy_permissions(source, query);
+
+	/* The parser may share nodes, which must not be adjusted twice. */
+	walk.source = copyObject(source);
+	*condition = copyObject(*condition);
+	query->mergeActionList = copyObject(query->mergeActionList);
+	adjust_cte_levels((Node *) walk.source, &walk);
+	walk.level = 0;
+	redirect_vars(*condition, &walk);
+	redirect_vars((Node *) query->mergeActionList, &walk);
+	query->rtable = list_make2(linitial(query->rtable), add_cte(query, walk.source));
+	query->jointree->fromlist = make_from_list(SOURCE_VARNO);
+}
+
+/* ---- finding the keys ---- */
+
+/* Can column be restricted to the values that the source yields for value? */
+static bool
+is_key_pair(Node *column, Node *value)
+{
+	column = strip_implicit_coercions(column);
+	return IsA(column, Var) && ((Var *) column)->varno == MERGE_TARGET_VARNO &&
+		!checkExprHasSubLink(value) && !contain_volatile_functions(value) &&
+		contain_var_clause(value) && !rangeTableEntry_used(value, MERGE_TARGET_VARNO, 0) &&
+		OidIsValid(get_array_type(exprType(value)));
+}
+
+/* Returns copies of the condition's key terms, with the column on the left. */
+static List *
+find_key_terms(Node *condition)
+{
+	List	   *terms = NIL;
+	OpExpr	   *term = (OpExpr *) condition;
+	ListCell   *cell;
+
+	check_stack_depth();
+	if (is_andclause(condition))
+	{
+		foreach(cell, ((BoolExpr *) condition)->args)
+			terms = list_concat(terms, find_key_terms(lfirst(cell)));
+		return terms;
+	}
+	if (!is_opclause(term) || get_mergejoin_opfamilies(term->opno) == NIL)
+		return NIL;
+	term = copyObject(term);
+	if (is_key_pair(get_leftop(term), get_rightop(term)))
+		return list_make1(term);
+	term->opno = get_commutator(term->opno);
+	term->args = list_make2(get_rightop(term), get_leftop(term));
+	return OidIsValid(term->opno) && is_key_pair(get_leftop(term), get_rightop(term)) ?
+		list_make1(term) : NIL;
+}
+
+/* Returns ARRAY(SELECT value FROM source), changing value in place. */
+static Node *
+make_values_query(RangeTblEntry *source, Node *value)
+{
+	Query	   *query = makeNode(Query);
+	SubLink    *link = makeNode(SubLink);
+
+	source = copyObject(source);
+	source->ctelevelsup = 1;
+	ChangeVarNodes(value, SOURCE_VARNO, 1, 0);
+	query->commandType = CMD_SELECT;
+	query->rtable = list_make1(source);
+	query->jointree = makeFromExpr(make_from_list(1), NULL);
+	query->targetList = list_make1(makeTargetEntry((Expr *) value, 1, "key", false));
+	link->subLinkType = ARRAY_SUBLINK;
+	link->subselect = (Node *) query;
+	link->location = -1;
+	return (Node *) link;
+}
+
+List *
+merge_keys_extract(Query *query)
+{
+	List	   *keys = NIL;
+	ListCell   *cell;
+
+	foreach(cell, query->mergeActionList)
+	{
+		const MergeAction *action = lfirst(cell);
+
+		if (COMPAT_MATCH_KIND(action) == MERGE_WHEN_NOT_MATCHED_BY_SOURCE)
+			return NIL;
+	}
+	if (find_key_terms(*compat_merge_condition(query)) == NIL)
+		return NIL;
+	materialize_source(query);
+	query->hasSubLinks = true;
+	foreach(cell, find_key_terms(*compat_merge_condition(query)))
+	{
+		OpExpr	   *term = lfirst(cell);
+		MergeKey   *key = palloc(sizeof *key);
+
+		key->column = linitial(term->args);
+		key->opno = term->opno;
+		key->collation = term->inputcollid;
+		key->value_type = exprType(get_rightop(term));
+		key->values = make_values_query(lsecond(query->rtable), get_rightop(term));
+		keys = lappend(keys, key);
+	}
+	return keys;
+}

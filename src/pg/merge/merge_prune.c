@@ -1,0 +1,200 @@
+/*
+ * Restricting the scan of a MERGE's target to the keys of its source.
+ *
+ * Each key column is restricted to a list of values or, if that would be too
+ * large, to their range.  The join still evaluates the whole ON condition, so a
+ * restriction that cannot be pushed down is simply omitted.
+ */
+#include "postgres.h"
+
+#include "access/stratnum.h"
+#include "catalog/pg_collation.h"
+#include "executor/executor.h"
+#include "nodes/makefuncs.h"
+#include "nodes/nodeFuncs.h"
+#include "utils/array.h"
+#include "utils/datum.h"
+#include "utils/lsyscache.h"
+#include "utils/typcache.h"
+
+#include "compute/predicate.h"
+#include "pg/executor/scan/scan_state.h"
+#include "pg/merge/merge_analyze.h"
+#include "pg/merge/merge_keys.h"
+#include "pg/merge/merge_prune.h"
+#include "pg/pushdown/quals.h"
+#include "pg/util/runtime_pg.h"
+
+/* Limits for the lists of all keys together */
+#define MAX_LIST_VALUES		100000
+#define MAX_LIST_BYTES		((Size) 4 << 20)
+
+/* The source's non-null values of one key */
+typedef struct KeyValues
+{
+	TypeCacheEntry *type;
+	ArrayBuildState *list;
+	bool		is_truncated;	/* does the list lack some values? */
+	Const	   *lower;			/* bounds, with strings in byte order */
+	Const	   *upper;
+} KeyValues;
+
+typedef struct ScanSearch
+{
+	Index		varno;
+	LakeScan   *scan;
+} ScanSearch;
+
+/* Plan state walker that finds the scan of the target. */
+static bool
+find_scan(PlanState *node, ScanSearch *search)
+{
+	if (!IsA(node, ForeignScanState) || ((Scan *) node->plan)->scanrelid != search->varno)
+		return planstate_tree_walker(node, find_scan, search);
+	search->scan = ((ForeignScanState *) node)->fdw_state;
+	return true;
+}
+
+/* Extends a lower or upper bound to include value. */
+static void
+extend_bound(TypeCacheEntry *type, Const *bound, Datum value, bool is_upper)
+{
+	if (!bound->constisnull)
+	{
+		int			order = DatumGetInt32(FunctionCall2Coll(&type->cmp_proc_finfo, C_COLLATION_OID,
+															value, bound->constvalue));
+
+		if (is_upper ? order <= 0 : order >= 0)
+			return;
+		if (!type->typbyval)
+			pfree(DatumGetPointer(bound->constvalue));
+	}
+	bound->constvalue = datumCopy(value, type->typbyval, type->typlen);
+	bound->constisnull = false;
+}
+
+/* Runs a key's initplan row by row, since its array could be of any size. */
+static void
+read_values(KeyValues *values, const MergeKey *key, EState *estate, int key_count)
+{
+	const SubPlanState *initplan =
+		estate->es_param_exec_vals[castNode(Param, key->values)->paramid].execPlan;
+	TypeCacheEntry *type = values->type;
+	Size		bytes = 0;
+
+	values->lower = makeNullConst(key->value_type, -1, InvalidOid);
+	values->upper = copyObject(values->lower);
+	for (;;)
+	{
+		MemoryContext caller = MemoryContextSwitchTo(estate->es_query_cxt);
+		TupleTableSlot *slot = ExecProcNode(initplan->planstate);
+		bool		is_null;
+		Datum		stored;
+		Datum		value;
+
+		MemoryContextSwitchTo(caller);
+		if (TupIsNull(slot))
+			return;
+		stored = slot_getattr(slot, 1, &is_null);
+		if (is_null)
+			continue;
+		value = type->typlen == -1 ? PointerGetDatum(PG_DETOAST_DATUM(stored)) : stored;
+		extend_bound(type, values->lower, value, false);
+		extend_bound(type, values->upper, value, true);
+		bytes += datumGetSize(value, type->typbyval, type->typlen);
+		values->is_truncated |= bytes > MAX_LIST_BYTES / key_count ||
+			values->list->nelems >= MAX_LIST_VALUES / key_count;
+		if (!values->is_truncated)
+			accumArrayResult(values->list, value, false, key->value_type, caller);
+		if (value != stored)
+			pfree(DatumGetPointer(value));
+	}
+}
+
+/* Returns "column = ANY (list)". */
+static Expr *
+make_list_qual(const MergeKey *key, const KeyValues *values)
+{
+	ScalarArrayOpExpr *qual = makeNode(ScalarArrayOpExpr);
+	Datum		array = makeArrayResult(values->list, CurrentMemoryContext);
+
+	qual->opno = key->opno;
+	qual->useOr = true;
+	qual->inputcollid = key->collation;
+	qual->args = list_make2(key->column, makeConst(get_array_type(key->value_type), -1,
+												   InvalidOid, -1, array, false, false));
+	return (Expr *) qual;
+}
+
+/* Returns a comparison of the column with a bound, or else constant true. */
+static Expr *
+make_bound_qual(const MergeKey *key, const KeyValues *values, bool is_upper)
+{
+	Oid			left;
+	Oid			right;
+	Oid			opno;
+
+	op_input_types(key->opno, &left, &right);
+	opno = get_opfamily_member(values->type->btree_opf, left, right,
+							   is_upper ? BTLessEqualStrategyNumber : BTGreaterEqualStrategyNumber);
+	if (!OidIsValid(opno))
+		return (Expr *) makeBoolConst(true, false);
+	return make_opclause(opno, BOOLOID, false, key->column,
+						 (Expr *) (is_upper ? values->upper : values->lower),
+						 InvalidOid, C_COLLATION_OID);
+}
+
+/* Returns the restriction for one key, or NULL if there is none. */
+static Predicate *
+restrict_key(const LakeScan *scan, const MergeKey *key, int key_count)
+{
+	PushScope	scope = {lake_current_arena(), scan->relation, MERGE_TARGET_VARNO, pushdown_constant};
+	KeyValues	values = {
+		lookup_type_cache(key->value_type, TYPECACHE_CMP_PROC_FINFO | TYPECACHE_BTREE_OPFAMILY),
+		initArrayResult(key->value_type, CurrentMemoryContext, false)
+	};
+	Predicate  *predicate;
+	Expr	   *qual;
+
+	/* The empty list shows whether the types and the collation are suitable. */
+	if (pushdown_qual(&scope, make_list_qual(key, &values), &predicate) != PUSH_DONE)
+		return NULL;
+	read_values(&values, key, scan->node->ss.ps.state, key_count);
+	qual = !values.is_truncated ? make_list_qual(key, &values) :
+		make_andclause(list_make2(make_bound_qual(key, &values, false),
+								  make_bound_qual(key, &values, true)));
+	return pushdown_qual(&scope, qual, &predicate) == PUSH_DONE ? predicate : NULL;
+}
+
+void
+merge_prune_target(ModifyTableState *state, const List *keys)
+{
+	ScanSearch	search = {state->resultRelInfo->ri_RangeTableIndex};
+	MemoryContext context;
+	MemoryContext caller;
+	LakeArena  *arena;
+	Predicate **terms;
+	int			count = 0;
+	ListCell   *cell;
+
+	/* The planner omits the scan if no row can match. */
+	if (!find_scan(outerPlanState(state), &search))
+		return;
+	context = AllocSetContextCreate(CurrentMemoryContext, "lake merge keys", ALLOCSET_DEFAULT_SIZES);
+	caller = MemoryContextSwitchTo(context);
+	arena = lake_current_arena();
+	terms = palloc(list_length(keys) * sizeof *terms);
+	foreach(cell, keys)
+	{
+		terms[count] = restrict_key(search.scan, lfirst(cell), list_length(keys));
+		if (terms[count] != NULL)
+			count++;
+	}
+	if (count > 0)
+		search.scan->key_filter =
+			predicate_copy(lake_arena_of(search.scan->context),
+						   predicate_normalize(arena, predicate_combine(arena, PREDICATE_AND,
+																		terms, count)));
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(context);
+}
