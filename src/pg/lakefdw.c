@@ -17,7 +17,9 @@
 #include "pg/commands/import.h"
 #include "pg/config/guc.h"
 #include "pg/config/option.h"
+#include "pg/config/option_value.h"
 #include "pg/executor/modify/direct_modify.h"
+#include "pg/executor/modify/inserter.h"
 #include "pg/executor/modify/modify.h"
 #include "pg/executor/scan/explain.h"
 #include "pg/executor/scan/parallel.h"
@@ -66,7 +68,7 @@ _PG_init(void)
 	call_owner_init();
 	changelog_join_init();
 	pending_scan_init();
-	modify_init();
+	inserter_init();
 	launcher_init();
 }
 

@@ -247,7 +247,7 @@ struct PendingTable
 	CommitStats *stats;			/* NULL until the commit */
 	bool		is_committed;	/* has the catalog entry been updated? */
 
-	struct Inserter *inserters; /* cached by executor/modify/modify.c */
+	struct Inserter *inserters; /* cached by executor/modify/inserter.c */
 	int			active_writes;	/* running statements that write */
 	bool		is_flushing;
 	dlist_head	view_holds;		/* one for each scan that uses a view */

@@ -16,6 +16,7 @@
 #include "catalog/pg_type.h"
 #include "executor/executor.h"
 #include "foreign/fdwapi.h"
+#include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "optimizer/appendinfo.h"
 #include "optimizer/inherit.h"
@@ -23,15 +24,13 @@
 #include "optimizer/pathnode.h"
 #include "parser/parsetree.h"
 #include "utils/builtins.h"
-#include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
-#include "utils/syscache.h"
 
 #include "data/write/partition_values.h"
-#include "pg/config/selector.h"
 #include "pg/datum/typemap.h"
+#include "pg/executor/modify/inserter.h"
 #include "pg/executor/modify/modify.h"
 #include "pg/executor/modify/plan_filter.h"
 #include "pg/executor/modify/row_check.h"
@@ -53,32 +52,11 @@
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/changes.h"
-#include "types/row_buffer.h"
 #include "types/type.h"
 
 /* Names of the row identity columns; the executor also uses "wholerow" */
 #define TID_NAME	"ctid"
 #define ROW_NAME	"wholerow"
-
-/*
- * State for inserting into a foreign table.  It is cached across the
- * statements of a transaction, because opening the table costs ten times as
- * much as inserting a row.  An INSERT does not depend on the table's
- * snapshot, so the entry remains valid until the system catalogs change.
- */
-typedef struct Inserter Inserter;
-struct Inserter
-{
-	Inserter   *next;			/* next inserter of the same PendingTable */
-	bool		is_for_settings;	/* depends on settings, so not reusable */
-	Oid			relid;
-	uint64		generation;		/* invalidation counter at creation */
-	int			refcount;		/* may be too high after errors */
-	MemoryContext context;		/* holds this struct, relation and writer */
-	LakeRelation *relation;
-	PendingTable *table;
-	RowWriter  *writer;
-};
 
 /* ResultRelInfo.ri_FdwState */
 typedef struct LakeModify
@@ -142,119 +120,6 @@ lakePlanForeignModify(PlannerInfo *root, ModifyTable *plan,
 							  planner_rt_fetch(result_relation, root)->relid);
 	return plan->operation == CMD_UPDATE ?
 		updated_columns(root, result_relation) : NIL;
-}
-
-/* ---- inserters ---- */
-
-/* Incremented by every invalidation that might affect an inserter */
-static uint64 generation = 0;
-
-static void
-relcache_callback(Datum arg, Oid relid)
-{
-	generation++;
-}
-
-static void
-syscache_callback(Datum arg, int cache, uint32 hash)
-{
-	generation++;
-}
-
-void
-modify_init(void)
-{
-	CacheRegisterRelcacheCallback(relcache_callback, 0);
-	CacheRegisterSyscacheCallback(FOREIGNSERVEROID, syscache_callback, 0);
-	CacheRegisterSyscacheCallback(USERMAPPINGOID, syscache_callback, 0);
-	CacheRegisterSyscacheCallback(AUTHOID, syscache_callback, 0);
-	CacheRegisterSyscacheCallback(AUTHMEMMEMROLE, syscache_callback, 0);
-}
-
-/* Returns a cached inserter, or NULL. Discards stale entries on the way. */
-static Inserter *
-find_inserter(Oid relid, Oid user)
-{
-	dlist_iter	iter;
-
-	if (selector_has_settings())
-		return NULL;
-	dlist_foreach(iter, &pending_tables)
-	{
-		PendingTable *table = dlist_container(PendingTable, node, iter.cur);
-		Inserter  **link = &table->inserters;
-
-		while (*link != NULL)
-		{
-			Inserter   *inserter = *link;
-
-			if (inserter->generation == generation)
-			{
-				if (inserter->relid == relid && !inserter->is_for_settings &&
-					inserter->relation->server->user == user)
-					return inserter;
-				link = &inserter->next;
-				continue;
-			}
-			*link = inserter->next;
-			if (inserter->refcount == 0)
-				MemoryContextDelete(inserter->context);
-		}
-	}
-	return NULL;
-}
-
-/*
- * Creates and caches an inserter.  Its memory context is reparented only on
- * success, so that an error does not leak it.
- */
-static Inserter *
-create_inserter(Oid relid, Oid user, Snapshot snapshot)
-{
-	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext,
-												  "lake inserter",
-												  ALLOCSET_SMALL_SIZES);
-	MemoryContext caller = MemoryContextSwitchTo(context);
-	Inserter   *inserter = palloc0(sizeof *inserter);
-	LakeOpen	open_options = {.snapshot = snapshot, .user = user};
-
-	inserter->relid = relid;
-	inserter->context = context;
-	/* Read the counter first, to notice invalidations during the setup. */
-	inserter->generation = generation;
-	inserter->relation = lake_relation_open(relid, &open_options);
-	inserter->is_for_settings = selector_has_settings();
-	lock_to_write(inserter->relation);
-	inserter->table = pending_begin(inserter->relation, PENDING_INSERT);
-	inserter->writer =
-		row_writer_create(context, inserter->relation,
-						  row_buffer_schema(pending_rows(inserter->table)),
-						  NULL);
-	MemoryContextSwitchTo(caller);
-	MemoryContextSetParent(context, inserter->table->context);
-	inserter->next = inserter->table->inserters;
-	inserter->table->inserters = inserter;
-	return inserter;
-}
-
-/*
- * Finds or creates an inserter.  Without pending rows, the table may have
- * been altered or replaced since its inserters were created; pending_begin()
- * detects that and drops them.
- */
-static Inserter *
-get_inserter(Oid relid, Oid user, Snapshot snapshot)
-{
-	Inserter   *inserter = find_inserter(relid, user);
-
-	if (inserter != NULL && !pending_has_rows(inserter->table))
-	{
-		LakeOpen	open_options = {.snapshot = snapshot, .user = user, .without_columns = true};
-
-		(void) pending_begin(lake_relation_open(relid, &open_options), PENDING_INSERT);
-		inserter = find_inserter(relid, user);
-	}
-	return inserter != NULL ? inserter : create_inserter(relid, user, snapshot);
 }
 
 /* ---- executor startup ---- */
@@ -451,7 +316,7 @@ lakeBeginForeignInsert(ModifyTableState *state, ResultRelInfo *result)
 	MemoryContext caller = MemoryContextSwitchTo(estate->es_query_cxt);
 	Oid			relid = RelationGetRelid(result->ri_RelationDesc);
 	LakeModify *modify = result->ri_FdwState;
-	Inserter   *inserter = get_inserter(relid, compat_result_user(result, estate),
+	Inserter   *inserter = inserter_get(relid, compat_result_user(result, estate),
 										estate->es_snapshot != NULL ?
 										estate->es_snapshot :
 										GetActiveSnapshot());

@@ -28,9 +28,6 @@ extern struct MergeState **modify_merge_state(const ResultRelInfo *result);
 /* Has the statement already updated or deleted the subplan row's target row? */
 extern bool modify_has_changed_row(const ResultRelInfo *result, TupleTableSlot *plan_slot);
 
-/* Registers the callbacks that invalidate cached insert state. */
-extern void modify_init(void);
-
 /* Adds the junk columns: ctid, and the whole row for DELETE ... RETURNING. */
 extern void lakeAddForeignUpdateTargets(PlannerInfo *root, Index rtindex,
 										RangeTblEntry *target_rte,

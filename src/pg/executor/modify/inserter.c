@@ -1,0 +1,129 @@
+/*
+ * The cache of tables that the transaction has opened for INSERT.
+ */
+#include "postgres.h"
+
+#include "utils/inval.h"
+#include "utils/memutils.h"
+#include "utils/syscache.h"
+
+#include "pg/config/selector.h"
+#include "pg/executor/modify/inserter.h"
+#include "pg/executor/modify/row_writer.h"
+#include "pg/pending/open_relation.h"
+#include "pg/pending/pending_table.h"
+#include "pg/relation/relation.h"
+#include "pg/transaction/begin_write.h"
+#include "pg/transaction/lock.h"
+#include "types/row_buffer.h"
+
+/* Incremented by every invalidation that might affect an inserter */
+static uint64 generation = 0;
+
+static void
+relcache_callback(Datum arg, Oid relid)
+{
+	generation++;
+}
+
+static void
+syscache_callback(Datum arg, int cache, uint32 hash)
+{
+	generation++;
+}
+
+void
+inserter_init(void)
+{
+	CacheRegisterRelcacheCallback(relcache_callback, 0);
+	CacheRegisterSyscacheCallback(FOREIGNSERVEROID, syscache_callback, 0);
+	CacheRegisterSyscacheCallback(USERMAPPINGOID, syscache_callback, 0);
+	CacheRegisterSyscacheCallback(AUTHOID, syscache_callback, 0);
+	CacheRegisterSyscacheCallback(AUTHMEMMEMROLE, syscache_callback, 0);
+}
+
+/* Returns a cached inserter, or NULL. Discards stale entries on the way. */
+static Inserter *
+find_inserter(Oid relid, Oid user)
+{
+	dlist_iter	iter;
+
+	if (selector_has_settings())
+		return NULL;
+	dlist_foreach(iter, &pending_tables)
+	{
+		PendingTable *table = dlist_container(PendingTable, node, iter.cur);
+		Inserter  **link = &table->inserters;
+
+		while (*link != NULL)
+		{
+			Inserter   *inserter = *link;
+
+			if (inserter->generation == generation)
+			{
+				if (inserter->relid == relid && !inserter->is_for_settings &&
+					inserter->relation->server->user == user)
+					return inserter;
+				link = &inserter->next;
+				continue;
+			}
+			*link = inserter->next;
+			if (inserter->refcount == 0)
+				MemoryContextDelete(inserter->context);
+		}
+	}
+	return NULL;
+}
+
+/*
+ * Creates and caches an inserter.  Its memory context is reparented only on
+ * success, so that an error does not leak it.
+ */
+static Inserter *
+create_inserter(Oid relid, Oid user, Snapshot snapshot)
+{
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext,
+												  "lake inserter",
+												  ALLOCSET_SMALL_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(context);
+	Inserter   *inserter = palloc0(sizeof *inserter);
+	LakeOpen	open_options = {.snapshot = snapshot, .user = user};
+
+	inserter->relid = relid;
+	inserter->context = context;
+	/* Read the counter first, to notice invalidations during the setup. */
+	inserter->generation = generation;
+	inserter->relation = lake_relation_open(relid, &open_options);
+	inserter->is_for_settings = selector_has_settings();
+	lock_to_write(inserter->relation);
+	inserter->table = pending_begin(inserter->relation, PENDING_INSERT);
+	inserter->writer =
+		row_writer_create(context, inserter->relation,
+						  row_buffer_schema(pending_rows(inserter->table)),
+						  NULL);
+	MemoryContextSwitchTo(caller);
+	MemoryContextSetParent(context, inserter->table->context);
+	inserter->next = inserter->table->inserters;
+	inserter->table->inserters = inserter;
+	return inserter;
+}
+
+/*
+ * Finds or creates an inserter.  Without pending rows, the table may have
+ * been altered or replaced since its inserters were created; pending_begin()
+ * detects that and drops them.
+ */
+Inserter *
+inserter_get(Oid relid, Oid user, Snapshot snapshot)
+{
+	Inserter   *inserter = find_inserter(relid, user);
+
+	if (inserter != NULL && !pending_has_rows(inserter->table))
+	{
+		LakeOpen	open_options = {.snapshot = snapshot, .user = user, .without_columns = true};
+
+		(void) pending_begin(lake_relation_open(relid, &open_options), PENDING_INSERT);
+		inserter = find_inserter(relid, user);
+	}
+	return inserter != NULL ? inserter : create_inserter(relid, user, snapshot);
+}

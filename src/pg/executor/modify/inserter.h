@@ -1,0 +1,39 @@
+/*
+ * The cache of tables that the transaction has opened for INSERT.
+ */
+#ifndef LAKE_INSERTER_H
+#define LAKE_INSERTER_H
+
+#include "pg/executor/modify/row_writer.h"
+#include "pg/pending/pending_table.h"
+
+/*
+ * State for inserting into a foreign table.  It is cached across the
+ * statements of a transaction, because opening the table costs ten times as
+ * much as inserting a row.  An INSERT does not depend on the table's
+ * snapshot, so the entry remains valid until the system catalogs change.
+ */
+typedef struct Inserter Inserter;
+struct Inserter
+{
+	Inserter   *next;			/* next inserter of the same PendingTable */
+	bool		is_for_settings;	/* depends on settings, so not reusable */
+	Oid			relid;
+	uint64		generation;		/* invalidation counter at creation */
+	int			refcount;		/* may be too high after errors */
+	MemoryContext context;		/* holds this struct, relation and writer */
+	LakeRelation *relation;
+	PendingTable *table;
+	RowWriter  *writer;
+};
+
+/* Registers the callbacks that invalidate cached insert state. */
+extern void inserter_init(void);
+
+/*
+ * Returns the user's inserter for a table, or raises an error if the table cannot
+ * be written.  The caller must increment refcount while using it.
+ */
+extern Inserter *inserter_get(Oid relid, Oid user, Snapshot snapshot);
+
+#endif							/* LAKE_INSERTER_H */
