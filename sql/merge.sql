@@ -146,6 +146,11 @@ SELECT * FROM lake.merge('MERGE INTO pruned USING (VALUES (1), (9), (NULL)) s (k
 SELECT * FROM lake.merge('MERGE INTO pruned USING generate_series(9, 60000) k ON id = k AND v = k::text WHEN MATCHED THEN DELETE');
 SELECT try($$SELECT lake.merge('MERGE INTO pruned USING generate_series(1, 1) k ON id + 0 = k WHEN MATCHED THEN DELETE')$$) <> 'ok';
 RESET enable_nestloop;
+-- Equal keys can be stored as different strings.
+SET client_min_messages = warning;
+CALL make('strings', 'n numeric, i interval');
+INSERT INTO strings VALUES (1.0, '1 day');
+SELECT * FROM lake.merge($$MERGE INTO strings USING (VALUES (1.00, interval '24h')) s (a, b) ON n = a AND i = b WHEN MATCHED THEN DELETE$$);
 
 -- Errors
 CREATE DOMAIN required AS int NOT NULL;
