@@ -229,6 +229,23 @@ COMMENT ON FUNCTION merge(text, "any") IS
   'run a MERGE statement with parameters on a lake table';
 
 --
+-- Plain Parquet files
+--
+
+CREATE FUNCTION add_files(rel regclass, location text,
+    OUT added_files_count bigint, OUT changed_partition_count bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_add_files'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION add_files(regclass, text) IS
+  'append existing Parquet files to a table without copying them';
+
+CREATE FUNCTION export_parquet(query text, server name, location text) RETURNS bigint
+  AS 'MODULE_PATHNAME', 'lakefdw_export_parquet'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION export_parquet(text, name, text) IS
+  'write the result of a query to a new Parquet file';
+
+--
 -- Table identity and checks of DDL
 --
 

@@ -125,6 +125,9 @@ typedef struct ChangeSet
 	/* Set if the added files hold the same rows as the removed ones. */
 	const struct FileRewrite *rewrite;
 
+	/* A further requirement on the table, or NULL. */
+	const struct ChangeCondition *condition;
+
 	/*
 	 * The snapshot that the statements read and its sequence number; -1 and 0
 	 * for a table without snapshots.
@@ -164,6 +167,14 @@ typedef struct FileRewrite
 								const RewriteBase *base);
 	int			revision;		/* how many rebases altered the added files */
 } FileRewrite;
+
+/* A requirement that every commit attempt must check. */
+typedef struct ChangeCondition
+{
+	/* Returns NULL if head meets it, or else a sentence for a DETAIL, in arena. */
+	const char *(*find_conflict) (const struct ChangeCondition *condition, LakeArena *arena,
+								  ObjectStore *store, const struct LakeTable *head);
+} ChangeCondition;
 
 /* Settings for new files, derived from the table's metadata and properties. */
 typedef struct WriteOptions WriteOptions;

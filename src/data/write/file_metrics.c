@@ -93,17 +93,10 @@ copy_bound(LakeArena *arena, const LakeType *type, const LakeValue *value)
 	return bytes;
 }
 
-/* Sets the bounds, omitting one that cannot be truncated as required. */
-static void
-set_bounds(LakeArena *arena, ColumnMetrics *metrics, const LakeType *type,
-		   const ColumnWriteOptions *options,
-		   const ParquetLeafTotals *totals)
+void
+file_metrics_set_bounds(LakeArena *arena, ColumnMetrics *metrics, const LakeType *type,
+						const ColumnWriteOptions *options, LakeValue lower, LakeValue upper)
 {
-	LakeValue	lower;
-	LakeValue	upper;
-
-	bound_value(type, &totals->bounds, 0, &lower);
-	bound_value(type, &totals->bounds, 1, &upper);
 	if (options->metrics == METRICS_FULL ||
 		lake_value_truncate_bound(arena, type, &lower, options->width, false,
 								  &lower))
@@ -152,7 +145,14 @@ set_column(LakeArena *arena, ColumnMetrics *metrics, const WriteOptions *write,
 	if (has_nan)
 		metrics->nan_count = totals->nan_count;
 	if (totals->has_bounds && options->metrics != METRICS_COUNTS)
-		set_bounds(arena, metrics, field->type, options, totals);
+	{
+		LakeValue	lower;
+		LakeValue	upper;
+
+		bound_value(field->type, &totals->bounds, 0, &lower);
+		bound_value(field->type, &totals->bounds, 1, &upper);
+		file_metrics_set_bounds(arena, metrics, field->type, options, lower, upper);
+	}
 	return true;
 }
 

@@ -29,4 +29,9 @@ extern void file_metrics_set(LakeArena *arena, WrittenFile *file,
 							 const WriteOptions *write,
 							 const ParquetTotals *totals);
 
+/* Set a column's bounds, in arena.  One that cannot be truncated is omitted. */
+extern void file_metrics_set_bounds(LakeArena *arena, ColumnMetrics *metrics,
+									const LakeType *type, const ColumnWriteOptions *options,
+									LakeValue lower, LakeValue upper);
+
 #endif							/* LAKE_FILE_METRICS_H */

@@ -115,6 +115,14 @@ check_files(const LakeCommit *commit)
 
 	for (int i = 0; i < changes->added_count && conflict == NULL; i++)
 		conflict = check_file(commit, changes->added[i]);
+	if (conflict == NULL && changes->condition != NULL)
+	{
+		const char *text = changes->condition->find_conflict(changes->condition, commit->scratch,
+															 commit->options->store, commit->head);
+
+		if (text != NULL)
+			conflict = conflict_make(commit->arena, CONFLICT_TABLE, "%s", text);
+	}
 	return conflict;
 }
 

@@ -6,11 +6,11 @@
 #include <string.h>
 
 #include "base/json_writer.h"
+#include "base/text.h"
 #include "iceberg/metadata/properties.h"
 #include "iceberg/update/column_properties.h"
 #include "iceberg/update/table_update.h"
 
-#define NAME_MAPPING	"schema.name-mapping.default"
 #define COLUMN_INFIX	".column."
 
 static void
@@ -113,25 +113,28 @@ extend_mapping(LakeJson *level, const LakeField *fields, int count)
 	}
 }
 
+const char *
+column_name_mapping(LakeArena *arena, const LakeTable *table, const LakeSchema *schema)
+{
+	const char *text = iceberg_property(table, NAME_MAPPING);
+	LakeJson   *json = json_parse(arena, text_as_bytes(text == NULL ? "[]" : text), NAME_MAPPING);
+
+	extend_mapping(json, schema->fields, schema->field_count);
+	return json_to_cstring(arena, json);
+}
+
 void
 column_properties_update(TableUpdates *updates, LakeArena *scratch,
 						 const LakeTable *head, const LakeSchema *schema)
 {
 	const IcebergTable *table = iceberg_table(head);
-	const char *mapping = iceberg_property(head, NAME_MAPPING);
 	LakeBuffer	pairs;
 
 	buffer_init(&pairs, scratch);
 	for (int i = 0; i < table->property_count; i++)
 		follow_column(&pairs, scratch, &table->properties[i], head->schema, schema);
-	if (mapping != NULL)
-	{
-		LakeBytes	text = {(const uint8_t *) mapping, strlen(mapping)};
-		LakeJson   *json = json_parse(scratch, text, NAME_MAPPING);
-
-		extend_mapping(json, schema->fields, schema->field_count);
-		add_pair(&pairs, NAME_MAPPING, json_to_cstring(scratch, json));
-	}
+	if (iceberg_property(head, NAME_MAPPING) != NULL)
+		add_pair(&pairs, NAME_MAPPING, column_name_mapping(scratch, head, schema));
 	updates_change_properties(updates, (const void *) pairs.data,
 							  (int) (pairs.len / (2 * sizeof(char *))));
 }

@@ -14,4 +14,10 @@
 extern void column_properties_update(TableUpdates *updates, LakeArena *scratch,
 									 const LakeTable *head, const LakeSchema *schema);
 
+#define NAME_MAPPING	"schema.name-mapping.default"
+
+/* Returns the table's NAME_MAPPING, created or extended to cover schema, in arena. */
+extern const char *column_name_mapping(LakeArena *arena, const LakeTable *table,
+									   const LakeSchema *schema);
+
 #endif							/* LAKE_COLUMN_PROPERTIES_H */

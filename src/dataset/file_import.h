@@ -1,0 +1,31 @@
+/*
+ * Describing existing Parquet files as data files of a table.
+ */
+#ifndef LAKE_FILE_IMPORT_H
+#define LAKE_FILE_IMPORT_H
+
+#include "io/file_pattern.h"
+#include "table/format.h"
+
+/*
+ * Return one WrittenFile for each listed file, in arena, with the metrics and
+ * the partition that its footer and location imply.  The result borrows
+ * write->spec.  mapping is the name mapping that the table will have.
+ *
+ * Throws INVALID, naming the file, unless it fits write->schema and provably
+ * belongs to one partition.
+ */
+extern const WrittenFile *const *file_import_describe(LakeArena *arena, ObjectStore *store,
+													  const WriteOptions *write,
+													  const NameMapping *mapping, FileList list);
+
+/*
+ * Return the location of one of count files that is the same as another of them,
+ * or that any retained snapshot of the table refers to, or else NULL.  arena is
+ * used only for temporary memory.
+ */
+extern const char *file_import_find_duplicate(LakeArena *arena, ObjectStore *store,
+											  const LakeTable *table,
+											  const WrittenFile *const *files, int count);
+
+#endif							/* LAKE_FILE_IMPORT_H */

@@ -1,0 +1,178 @@
+/*
+ * lake.add_files(), which appends existing Parquet files to a table in place.
+ *
+ * The files must lie outside the directories of all tables.  Cleanup deletes
+ * only within those, so the files remain the user's, and the function gives no
+ * access to the files of another table.
+ */
+#include "postgres.h"
+
+#include "utils/builtins.h"
+#include "utils/memutils.h"
+
+#include "base/bytes_map.h"
+#include "base/text.h"
+#include "compute/partition_key.h"
+#include "dataset/file_import.h"
+#include "iceberg/update/column_properties.h"
+#include "pg/config/guc.h"
+#include "pg/functions/arguments.h"
+#include "pg/functions/manage/change_table.h"
+#include "pg/functions/parquet/file_constraints.h"
+#include "pg/functions/parquet/loose_files.h"
+#include "pg/pending/pending_chain.h"
+#include "pg/transaction/begin_write.h"
+#include "pg/util/redaction.h"
+#include "pg/util/runtime_pg.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_add_files);
+
+typedef struct AddedFiles
+{
+	ChangeCondition condition;
+	ChangeSet	changes;
+	const LakeTable *table;		/* the version that the files were checked for */
+	const char *mapping[2];		/* key and value of the name mapping property */
+} AddedFiles;
+
+/* ChangeCondition callback: repeats the checks after a concurrent commit. */
+static const char *
+find_conflict(const ChangeCondition *condition, LakeArena *arena, ObjectStore *store,
+			  const LakeTable *head)
+{
+	const AddedFiles *added = (const AddedFiles *) condition;
+	const char *duplicate;
+
+	if (head == added->table)
+		return NULL;
+	if (!lake_schema_equal(head->schema, added->table->schema) ||
+		strcmp(column_name_mapping(arena, head, head->schema), added->mapping[1]) != 0)
+		return "The table's schema or name mapping has changed.";
+	duplicate = file_import_find_duplicate(arena, store, head, added->changes.added,
+										   added->changes.added_count);
+	return duplicate == NULL ? NULL :
+		lake_printf(arena, "A concurrent commit has also added file \"%s\".", duplicate);
+}
+
+static void
+check_branch(const LakeRelation *relation)
+{
+	const LakeSelector *selector = &relation->options->selector;
+	const char *branch = selector->kind == LAKE_SELECT_CURRENT ? lake_branch :
+		selector->kind == LAKE_SELECT_REF ? selector->ref : NULL;
+
+	if (branch == NULL || (branch[0] != '\0' && strcmp(branch, "main") != 0) ||
+		lake_wap_id[0] != '\0')
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("files can only be added directly to branch \"main\""),
+				errhint("Reset \"lakefdw.branch\", \"lakefdw.wap_id\" and the table's time travel options."));
+}
+
+static FileList
+list_files(const LakeRelation *relation, const char *location)
+{
+	LakeArena  *arena = lake_current_arena();
+	FileList	list;
+
+	loose_files_check_location(relation->server, location);
+	list = file_pattern_list(arena, relation->store, location);
+	if (list.count == 0)
+		lake_throw(LAKE_ERROR_MISSING, "no files match \"%s\"", location);
+	loose_files_check_unowned(relation->server, relation->store,
+							  file_pattern_root(arena, location), list);
+	return list;
+}
+
+/* Reads the footers, and describes the commit in the given context. */
+static AddedFiles *
+describe_files(const PendingTable *pending, const LakeRelation *relation, FileList list,
+			   MemoryContext context)
+{
+	MemoryContext caller = MemoryContextSwitchTo(context);
+	LakeArena  *arena = lake_arena_of(context);
+	AddedFiles *added = palloc0(sizeof *added);
+	const LakeTable *table = pending->relation->table;
+	const LakeSnapshot *base = table->current_snapshot;
+	const WriteOptions *write;
+	const NameMapping *mapping;
+
+	/* Hold the metadata in this context, because the changes point into it. */
+	added->table = lake_table_at(pending->relation, table->metadata_location);
+	MemoryContextSwitchTo(caller);
+	write = table->format->write_options(arena, added->table);
+	lake_store_check_writable(pending->relation->store, arena, write->metadata_directory);
+	added->mapping[0] = NAME_MAPPING;
+	added->mapping[1] = column_name_mapping(arena, table, table->schema);
+	mapping = name_mapping_parse(lake_current_arena(), text_as_bytes(added->mapping[1]));
+	added->condition.find_conflict = find_conflict;
+	added->changes.condition = &added->condition;
+	added->changes.base_snapshot_id = base == NULL ? -1 : base->id;
+	added->changes.base_sequence_number = base == NULL ? 0 : base->sequence_number;
+	added->changes.added_count = list.count;
+	added->changes.added = file_import_describe(arena, relation->store, write, mapping, list);
+	file_constraints_check(relation, mapping, added->changes.added, list.count);
+	return added;
+}
+
+static void
+check_duplicates(const AddedFiles *added, ObjectStore *store)
+{
+	const char *duplicate = file_import_find_duplicate(lake_current_arena(), store, added->table,
+													   added->changes.added,
+													   added->changes.added_count);
+
+	if (duplicate != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_DUPLICATE_FILE),
+				errmsg("cannot add file \"%s\" twice", redact_paths(pstrdup(name_from_lake(duplicate)))),
+				errdetail("A file cannot be added while any snapshot of the table refers to it."));
+}
+
+static int64
+count_partitions(const ChangeSet *changes)
+{
+	BytesMap	partitions;
+
+	bytes_map_init(&partitions, lake_current_arena());
+	for (int i = 0; i < changes->added_count; i++)
+	{
+		LakeBuffer	buffer;
+		LakeBytes	key;
+
+		buffer_init(&buffer, lake_current_arena());
+		partition_values_key(changes->added[i]->spec, changes->added[i]->partition, &buffer);
+		key = (LakeBytes) {buffer.data, buffer.len};
+		if (bytes_map_find(&partitions, key) == NULL)
+			bytes_map_add(&partitions, key, &partitions);
+	}
+	return partitions.count;
+}
+
+/* Append the files at a location to the table, as one snapshot. */
+Datum
+lakefdw_add_files(PG_FUNCTION_ARGS)
+{
+	LakeRelation *relation = change_open(fcinfo, "lake.add_files()", CHANGE_AS_WRITER);
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "lake added files",
+												  ALLOCSET_DEFAULT_SIZES);
+	PendingTable *pending;
+	CommitOptions *commit;
+	AddedFiles *added;
+	FileList	list;
+
+	require_iceberg(fcinfo, relation->table->format);
+	check_branch(relation);
+	pending = pending_begin(relation, PENDING_HISTORY);
+	list = list_files(relation, name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1))));
+	added = describe_files(pending, relation, list, context);
+	check_duplicates(added, pending->relation->store);
+
+	MemoryContextSetParent(context, pending->context);
+	commit = pending_commit_options(pending, NULL);
+	commit->changes = &added->changes;
+	commit->property_count = 1;
+	commit->properties = added->mapping;
+	(void) pending_end_log(pending, relation, commit, NULL);
+	return change_result(fcinfo, (int64[]) {list.count, count_partitions(&added->changes)}, 2);
+}

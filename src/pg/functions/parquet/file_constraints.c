@@ -1,0 +1,150 @@
+/*
+ * Checking the rows of existing files against a foreign table's constraints.
+ *
+ * The planner relies on constraints, so a row outside its partition's bounds
+ * would be missing from some results.
+ */
+#include "postgres.h"
+
+#include "access/table.h"
+#include "executor/executor.h"
+#include "miscadmin.h"
+#include "utils/rel.h"
+
+#include "pg/datum/to_datum.h"
+#include "pg/functions/parquet/file_constraints.h"
+#include "pg/pending/open_relation.h"
+#include "pg/relation/relation_reader.h"
+#include "pg/util/runtime_pg.h"
+
+typedef struct ConstraintCheck
+{
+	EState	   *estate;			/* its memory context owns the rest */
+	ResultRelInfo *result;
+	TupleTableSlot *slot;
+	TaskReader *reader;
+	ColumnConverter **converters;	/* by attribute; NULL if it is not stored */
+} ConstraintCheck;
+
+static bool
+needs_check(Relation rel, const LakeRelation *relation)
+{
+	TupleDesc	desc = RelationGetDescr(rel);
+
+	for (int i = 0; i < desc->natts; i++)
+	{
+		const LakeField *field = relation->columns[i].field;
+
+		if (TupleDescAttr(desc, i)->attnotnull && (field == NULL || !field->required))
+			return true;
+	}
+	return rel->rd_rel->relispartition || (desc->constr != NULL && desc->constr->num_check > 0);
+}
+
+static ConstraintCheck
+begin_check(Relation rel, const LakeRelation *relation, const NameMapping *mapping)
+{
+	ConstraintCheck check = {.estate = CreateExecutorState()};
+	MemoryContext caller = MemoryContextSwitchTo(check.estate->es_query_cxt);
+	const LakeField **fields = palloc(relation->column_count * sizeof *fields);
+	TaskReaderOptions options;
+	int			count = 0;
+
+	check.result = makeNode(ResultRelInfo);
+	InitResultRelInfo(check.result, rel, 0, NULL, 0);
+	check.slot = MakeSingleTupleTableSlot(CreateTupleDescCopy(RelationGetDescr(rel)), &TTSOpsVirtual);
+	check.slot->tts_tableOid = relation->relid;
+	check.converters = palloc0(relation->column_count * sizeof *check.converters);
+	for (int i = 0; i < relation->column_count; i++)
+	{
+		const LakeColumn *column = &relation->columns[i];
+
+		check.slot->tts_isnull[i] = true;
+		if (column->field == NULL)
+			continue;
+		fields[count++] = column->field;
+		check.converters[i] = column_converter_create(CurrentMemoryContext, column->field->type,
+													  column->type_oid, column->typmod, column->name);
+	}
+	options = relation_reader_options(relation, fields, count, NULL);
+	options.name_mapping = mapping;
+	check.reader = task_reader_create(lake_current_arena(), &options);
+	MemoryContextSwitchTo(caller);
+	return check;
+}
+
+static void
+check_batch(const ConstraintCheck *check, const LakeBatch *batch)
+{
+	Relation	rel = check->result->ri_RelationDesc;
+	TupleTableSlot *slot = check->slot;
+	int			natts = RelationGetNumberOfAttributes(rel);
+	const LakeVector **vectors = palloc(natts * sizeof *vectors);
+
+	for (int i = 0, column = 0; i < natts; i++)
+		vectors[i] = check->converters[i] ? task_reader_column(check->reader, column++) : NULL;
+	for (uint32 row = 0; row < batch->selected_count; row++)
+	{
+		CHECK_FOR_INTERRUPTS();
+		ResetPerTupleExprContext(check->estate);
+		ExecClearTuple(slot);
+		for (int i = 0; i < natts; i++)
+		{
+			if (vectors[i] != NULL)
+				column_converter_convert(check->converters[i], vectors[i], &batch->selection[row], 1,
+										 MaxAllocSize, GetPerTupleMemoryContext(check->estate),
+										 &slot->tts_values[i], &slot->tts_isnull[i]);
+		}
+		ExecStoreVirtualTuple(slot);
+		if (rel->rd_att->constr != NULL)
+			ExecConstraints(check->result, slot, check->estate);
+		if (rel->rd_rel->relispartition)
+			ExecPartitionCheck(check->result, slot, check->estate, true);
+	}
+	pfree(vectors);
+}
+
+static void
+check_file(const ConstraintCheck *check, const WrittenFile *file)
+{
+	const ScanTask task = {
+		.path = file->path,
+		.record_count = file->record_count,
+		.size = file->size,
+		.spec = file->spec,
+		.partition = file->partition,
+		.first_row_id = -1
+	};
+	LakeErrorContext context;
+	LakeBatch	batch;
+
+	lake_context_push(&context, "checking the rows of file", file->path);
+	task_reader_begin(check->reader, &task);
+	while (task_reader_next(check->reader, &batch))
+		check_batch(check, &batch);
+	lake_context_pop(&context);
+}
+
+void
+file_constraints_check(const LakeRelation *relation, const NameMapping *mapping,
+					   const WrittenFile *const *files, int count)
+{
+	const TableHandle handle = lake_relation_handle(relation);
+	const LakeOpen with_columns = {
+		.handle = &handle,
+		.selector = &relation->selector,
+		.uncommitted = relation->store->uncommitted
+	};
+	Relation	rel = table_open(relation->relid, NoLock);
+
+	relation = lake_relation_open(relation->relid, &with_columns);
+	if (needs_check(rel, relation))
+	{
+		ConstraintCheck check = begin_check(rel, relation, mapping);
+
+		for (int i = 0; i < count; i++)
+			check_file(&check, files[i]);
+		FreeExecutorState(check.estate);
+	}
+	table_close(rel, NoLock);
+}

@@ -1,0 +1,17 @@
+/*
+ * Checking the rows of existing files against a foreign table's constraints.
+ */
+#ifndef LAKE_FILE_CONSTRAINTS_H
+#define LAKE_FILE_CONSTRAINTS_H
+
+#include "pg/relation/relation.h"
+
+/*
+ * Raises the error that INSERT would if a row of the count files violates a NOT
+ * NULL, CHECK or partition constraint of the locked relation.  The files are read,
+ * with this name mapping, only if the lake schema does not imply all constraints.
+ */
+extern void file_constraints_check(const LakeRelation *relation, const NameMapping *mapping,
+								   const WrittenFile *const *files, int count);
+
+#endif							/* LAKE_FILE_CONSTRAINTS_H */

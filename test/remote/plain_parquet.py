@@ -1,0 +1,96 @@
+"""Parquet tables, lake.export_parquet and lake.add_files on S3.
+
+Servers: s3 rest
+"""
+
+import faults
+import harness
+
+
+class FileTest(faults.FaultTest):
+    def setUp(self):
+        super().setUp()
+        self.root = harness.server_options("hosted", f"tests/{self.name}")["warehouse"] + "/files"
+
+    def export(self, path, query="SELECT 1 id"):
+        return f"SELECT lake.export_parquet($q${query}$q$, '{self.name}', '{self.root}/{path}')"
+
+    def add(self, path):
+        return f"SELECT lake.add_files('t', '{self.root}/{path}')"
+
+    def read(self, path, query="TABLE p"):
+        return self.db.run(f"""DROP FOREIGN TABLE IF EXISTS p;
+            CREATE FOREIGN TABLE p () SERVER {self.name}
+                OPTIONS (format 'parquet', location '{self.root}/{path}'); {query}""")
+
+
+class Files(FileTest):
+    def test_patterns_and_pruning(self):
+        for i, path in enumerate(["k=a%20b/1.parquet", "k=c/2", "_tmp/3"]):
+            self.db.run(self.export("d.parquet/" + path, f"SELECT {i} id"))
+        for path in "d.parquet/k=c/2", "d.parquet/*c", "**/2":
+            self.assertEqual(self.read(path), [(1, "c")])
+        self.assertEqual(self.read("d.parquet"), [(0, "a b"), (1, "c")])
+        self.s3.inject("GET .*k(=|%3D)c/2", "status", status=403, times=None)
+        self.assertEqual(self.db.value("SELECT id FROM p WHERE k <> 'c'"), 0)
+        self.assertFails("TABLE p", "42501|28000")
+
+    def test_one_file_needs_no_listing(self):
+        self.db.run(self.export("a.parquet"))
+        self.s3.inject("GET .*list-type", "status", status=403, times=None)
+        self.assertEqual(self.read("a.parquet"), [(1,)])
+
+    def test_multipart_export(self):
+        self.db.run(self.export("big", "SELECT sha512(int4send(g)) FROM generate_series(1, 150000) g"))
+        self.assertEqual(self.read("big", "SELECT sum(length(sha512)) FROM p"), [(150000 * 64,)])
+
+    def test_export_never_overwrites(self):
+        other = self.connect()
+        self.db.run("SELECT pg_advisory_lock(1605)")
+        first = other.start(self.export("a", "SELECT 7 FROM pg_advisory_xact_lock(1605)"))
+        harness.wait_for(lambda: any(key.endswith("files/a") for key in self.objects()))
+        self.assertFails(self.export("a"), "58P02")
+        self.db.run("SELECT pg_advisory_unlock(1605)")
+        self.assertIsNone(first.result())
+        # The conditional put decides if the file appears after the first check.
+        self.s3.inject("GET [^?]*files/a$", "status", status=404, code="NoSuchKey", times=None)
+        self.assertFails(self.export("a"), "58P02")
+        self.clear()
+        self.assertEqual(self.read("a"), [(7,)])
+
+    def test_failed_export_leaves_nothing(self):
+        before = self.objects()
+        self.assertFails(self.export("a", "SELECT 1 / g FROM generate_series(-1, 0) g"), "22012")
+        self.assertEqual(self.objects(), before)
+
+
+class Hosted(FileTest):
+    def test_concurrent_add_files(self):
+        other = self.connect()
+        for name in "abcd":
+            self.db.run(self.export(name))
+        self.db.run("BEGIN;" + self.add("a"))
+        other.run(self.add("b"))
+        self.assertEqual(self.db.value("SELECT sum(id) FROM t"), 2)
+        other.run("INSERT INTO t VALUES (1)")
+        self.db.run("COMMIT; BEGIN;" + self.add("c"))
+        other.run(self.add("c"))
+        self.assertFails("COMMIT", "40001", "also added file")
+        self.create_table("u")
+        self.db.run("ALTER FOREIGN TABLE u OPTIONS (SET table 't')")
+        self.db.run("BEGIN;" + self.add("d"))
+        other.run("ALTER TABLE u RENAME v TO w")
+        self.assertFails("COMMIT", "40001", "schema")
+        self.assertEqual(self.rows("t"), [(0, 0)] + [(1, None)] * 4)
+
+
+class File(Hosted):
+    catalog = "file"
+
+
+class Rest(Hosted):
+    catalog = "rest"
+
+
+if __name__ == "__main__":
+    harness.main()
