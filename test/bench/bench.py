@@ -2,7 +2,7 @@
 
     bench.py CACHE_DIRECTORY LAKE_DIRECTORY [part ...]
 
-Parts: q6 count project temp analyze parallel point travel changes planning
+Parts: q6 parquet count project temp analyze parallel point travel changes planning
 metadata memory write history merge compaction remote (all by default), and streaming.
 """
 
@@ -28,7 +28,7 @@ import write
 from measure import (LAKE, ROWS, RUNS, Duck, Server, data_file, equal,
                      medians, peak_memory, show)
 
-PARTS = sys.argv[3:] or ["q6", "count", "project", "temp", "analyze",
+PARTS = sys.argv[3:] or ["q6", "parquet", "count", "project", "temp", "analyze",
                          "parallel", "point", "travel", "changes",
                          "planning", "metadata", "memory", "write", "history",
                          "merge", "compaction", "remote"]
@@ -108,6 +108,22 @@ def bench_q6(server, duck):
                              lambda: server.run(Q6 % "heap")[0])
         show("Q6 " + name, a, "DuckDB", b, "<= 0.75x")
         show("Q6 " + name, a, "heap", heap, "<= 0.12x")
+
+
+def bench_parquet(server, _):
+    """Compares plain Parquet with the same files as an Iceberg table."""
+    server.run("CREATE FOREIGN TABLE plain () SERVER lake OPTIONS"
+               " (format 'parquet', location '%s/b/snappy/data/[0-3].parquet')" % LAKE)
+    for name, query in ("Q6", Q6), ("all columns", EACH):
+        equal(server.run(query % "plain")[1], server.run(query % "lake.four")[1])
+        a, b = medians(lambda: server.run(query % "plain")[0],
+                       lambda: server.run(query % "lake.four")[0])
+        show("plain Parquet, " + name, a, "Iceberg", b, "<= 1.05x")
+    os.mkdir(LAKE + "/export")
+    os.chmod(LAKE + "/export", 0o777)
+    base, peak = peak_memory(Server(), "SELECT lake.export_parquet('TABLE lake.snappy',"
+                             " 'lake', '%s/export/li.parquet')" % LAKE)
+    print("%-34s %9.0f MB  goal <= write_memory + 64 MB" % ("export_parquet memory", peak - base))
 
 
 def bench_count(server, duck):

@@ -90,6 +90,9 @@ echo "writing tables, and checking them with Spark, PyIceberg and DuckDB"
 cluster_psql -q -c "CREATE DATABASE writes" -d postgres
 compare test/interop/writes.py "$written" "$SPARK_ICEBERG_JAR" \
 	"$POSTGRESQL_JAR" "$PG_BIN/psql"
+echo "comparing plain Parquet files"
+cluster_psql -q -c "CREATE DATABASE plain_parquet" -d postgres
+compare test/interop/plain_parquet.py "$written" "$PG_BIN/psql"
 echo "testing object stores and remote catalogs"
 count test/support/run_tests.sh services
 echo "$passed passed, $failed failed"

@@ -10,7 +10,8 @@ import harness
 class FileTest(faults.FaultTest):
     def setUp(self):
         super().setUp()
-        self.root = harness.server_options("hosted", f"tests/{self.name}")["warehouse"] + "/files"
+        options = harness.server_options(self.catalog, "tests")
+        self.root = f"{options.get('warehouse') or options['allowed_locations']}/{self.name}/files"
 
     def export(self, path, query="SELECT 1 id"):
         return f"SELECT lake.export_parquet($q${query}$q$, '{self.name}', '{self.root}/{path}')"

@@ -173,6 +173,19 @@ receiver_noop(DestReceiver *self)
 
 /* ---- the function ---- */
 
+/* Throws DENIED for a location that is not allowed. */
+static bool
+is_directory(ObjectStore *store, const char *location)
+{
+	LakeArena  *arena = lake_current_arena();
+	const char *path = lake_store_new_path(store, arena, location);
+	LakeListEntry *entries;
+	size_t		count;
+
+	return location_name(location)[0] == '\0' ||
+		lake_store_list_path(store, arena, path, &entries, &count);
+}
+
 /* Checks the privileges and the location, and returns a store to write with. */
 static ObjectStore *
 open_store(const char *server_name, const char *location)
@@ -193,11 +206,10 @@ open_store(const char *server_name, const char *location)
 				errmsg("permission denied to export to a local file"),
 				errdetail("Only roles with privileges of the \"%s\" role may do so.",
 						  "pg_write_server_files"));
-	if (location_name(location)[0] == '\0')
+	if (is_directory(store, location))
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				errmsg("argument \"location\" must name a file, not a directory"));
-	(void) lake_store_new_path(store, arena, location);
 	loose_files_check_unowned(&server, store, location, (FileList) {1, &file});
 	store->durable = enableFsync;
 	store->uncommitted = uncommitted_create(arena);
