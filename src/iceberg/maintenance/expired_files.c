@@ -549,7 +549,7 @@ count_expired_files(const ExpiredFiles *search)
 {
 	size_t		count = 0;
 
-	for (int kind = 0; kind < EXPIRED_FOREIGN; kind++)
+	for (ExpiredFileKind kind = 0; kind < EXPIRED_FOREIGN; kind++)
 		count += expired_files_count(search, kind);
 	return count;
 }
