@@ -33,6 +33,7 @@ typedef struct Retention
 	int64_t		max_ref_age_ms;
 	const SnapshotIndex *index;
 	/* arrays parallel to index->snapshots */
+	int64_t    *times_ms;		/* the time from which age is measured */
 	bool	   *is_kept;
 	bool	   *is_reachable;	/* reachable from a retained ref? */
 	size_t		ref_count;
@@ -70,6 +71,36 @@ index_of(const Retention *retention, const SnapshotInfo *info)
 	return (size_t) (info - retention->index->snapshots);
 }
 
+/* Notes that a snapshot, which may be NULL, was in use until just before end_ms. */
+static void
+note_superseded(Retention *retention, const SnapshotInfo *info, int64_t end_ms)
+{
+	if (info != NULL && retention->times_ms[index_of(retention, info)] < end_ms)
+		retention->times_ms[index_of(retention, info)] = end_ms - 1;
+}
+
+/* Sets times_ms.  A snapshot is superseded by its children, or by a rollback. */
+static void
+find_times(Retention *retention)
+{
+	const SnapshotIndex *index = retention->index;
+	const SnapshotLogEntry *log;
+	size_t		count;
+
+	retention->times_ms = lake_alloc_array(retention->arena, index->count + 1, sizeof(int64_t));
+	for (size_t i = 0; i < index->count; i++)
+		retention->times_ms[i] = index->snapshots[i].timestamp_ms;
+	if (!retention->rules->ages_when_superseded)
+		return;
+	for (size_t i = 0; i < index->count; i++)
+		note_superseded(retention, find_parent(retention, &index->snapshots[i]),
+						index->snapshots[i].timestamp_ms);
+	log = iceberg_snapshot_log(retention->arena, retention->table, &count);
+	for (size_t i = 1; i < count; i++)
+		note_superseded(retention, snapshot_index_find(index, log[i - 1].snapshot_id),
+						log[i].timestamp_ms);
+}
+
 /* ---- refs ---- */
 
 static bool
@@ -101,7 +132,8 @@ keep_branch(Retention *retention, const SnapshotRef *ref,
 	for (size_t count = 0; info != NULL && count < retention->index->count;
 		 count++)
 	{
-		if ((int64_t) count >= minimum && info->timestamp_ms < older_than)
+		if ((int64_t) count >= minimum &&
+			retention->times_ms[index_of(retention, info)] < older_than)
 			break;
 		retention->is_kept[index_of(retention, info)] = true;
 		info = find_parent(retention, info);
@@ -150,8 +182,7 @@ keep_recent_unreachable(Retention *retention)
 	for (size_t i = 0; i < retention->index->count; i++)
 	{
 		if (!retention->is_reachable[i] &&
-			retention->index->snapshots[i].timestamp_ms >=
-			retention->older_than_ms)
+			retention->times_ms[i] >= retention->older_than_ms)
 			retention->is_kept[i] = true;
 	}
 }
@@ -164,7 +195,7 @@ keep_protected(Retention *retention)
 
 	for (size_t i = 0; rules->keep_since_ms != 0 && i < retention->index->count; i++)
 	{
-		if (retention->index->snapshots[i].timestamp_ms >= rules->keep_since_ms)
+		if (retention->times_ms[i] >= rules->keep_since_ms)
 			retention->is_kept[i] = true;
 	}
 	for (int i = 0; i < rules->kept_count; i++)
@@ -311,6 +342,7 @@ iceberg_find_expired(LakeArena *arena, const LakeTable *table,
 											  sizeof(bool));
 	retention.is_ref_expired = lake_alloc_array(arena, retention.ref_count + 1,
 												sizeof(bool));
+	find_times(&retention);
 	keep_refs(&retention);
 	keep_recent_unreachable(&retention);
 	keep_protected(&retention);

@@ -12,6 +12,8 @@ typedef struct ExpiryRules
 	int64_t		now_ms;
 	int64_t		older_than_ms;	/* ICEBERG_NONE to use the table property */
 	int64_t		retain_last;	/* per branch; 0 to use the table property */
+	/* Measure age from when a snapshot was superseded, not from its commit? */
+	bool		ages_when_superseded;
 	/* ids of snapshots to expire regardless of their age */
 	int			named_count;
 	const int64_t *named;

@@ -295,11 +295,19 @@ keep_selected_versions(ExpiryRules *rules, const LakeRelation *relation)
 	table_close(catalog, AccessShareLock);
 }
 
-/* The table's retention, limited to what its owner could expire by hand. */
+/*
+ * Returns the table's retention, limited to what its owner could expire by hand.
+ * If snapshots aged from their commit, a mistake in a table that had been idle
+ * would lose its parent within seconds, and could not be undone.
+ */
 static ExpiryRules
 owner_rules(const LakeRelation *relation)
 {
-	ExpiryRules rules = {.now_ms = change_now(), .older_than_ms = ICEBERG_NONE};
+	ExpiryRules rules = {
+		.now_ms = change_now(),
+		.older_than_ms = ICEBERG_NONE,
+		.ages_when_superseded = true
+	};
 
 	if (!has_privs_of_role(class_row(relation->relid).relowner, relation->server->owner))
 		keep_since(&rules, rules.now_ms - lake_min_expire_age_s * INT64CONST(1000));
