@@ -57,9 +57,9 @@ SELECT left(try($$SELECT lake.revert_snapshot('t', 42)$$), 5);
 BEGIN READ ONLY;
 SELECT undo('t', 5);
 ROLLBACK;
-SET lakefdw.branch = 'other';
+SET lakefdw.wap_id = 'staged';
 SELECT undo('t', 5);
-RESET lakefdw.branch;
+RESET lakefdw.wap_id;
 CREATE ROLE regress_reverter;
 GRANT USAGE ON SCHEMA reverts TO regress_reverter;
 GRANT SELECT, INSERT, UPDATE, DELETE ON t TO regress_reverter;
@@ -75,12 +75,80 @@ SET lakefdw.deletion_delay = 0;
 SELECT FROM lake.process_deletions('reverts');
 SELECT count(*) FROM lake.deletion_queue WHERE server = 'reverts';
 SELECT array_agg(t ORDER BY id) FROM t;
--- An expired parent, also if its id has been erased
+-- Only an append can do without its parent, whose id may have been erased.
 INSERT INTO t VALUES (6, 'last');
 SELECT FROM lake.expire_snapshots('t', now() + '1 hour');
+BEGIN;
+SELECT FROM lake.rewrite_data_files('t', options => '{"rewrite-all": true}');
 SELECT undo('t', 1);
+ROLLBACK;
 CALL edit('t', '{snapshots,0}', (metadata('t') #> '{snapshots,0}') - 'parent-snapshot-id');
 SELECT undo('t', 1);
+SELECT array_agg(t ORDER BY id) FROM t;
+SELECT FROM lake.expire_snapshots('t', now() + '1 hour');
+SELECT undo('t', 1);
+CALL make('v1', 'id int', $$, format_version '1'$$);
+INSERT INTO v1 VALUES (1);
+INSERT INTO v1 VALUES (2);
+SELECT FROM lake.expire_snapshots('v1', now() + '1 hour');
+SELECT undo('v1', 1);
+
+-- Maintenance keeps an old snapshot that a rollback or a commit has only just superseded.
+CALL make('idle', 'id int');
+INSERT INTO idle VALUES (1);
+INSERT INTO idle VALUES (2);
+INSERT INTO idle VALUES (3);
+DO $$ BEGIN
+  FOR i IN 0..2 LOOP
+    CALL edit('idle', ARRAY['snapshots', i::text, 'timestamp-ms'], to_jsonb(1000 + i));
+    CALL edit('idle', ARRAY['snapshot-log', i::text, 'timestamp-ms'], to_jsonb(1000 + i));
+  END LOOP;
+END $$;
+SELECT FROM lake.rollback_to_snapshot('idle', snap('idle', 2));
+TRUNCATE idle;
+SET lakefdw.deletion_delay = '1h';
+CALL lake.maintain('idle');
+DELETE FROM lake.maintenance_runs;
+SELECT array_agg(summary->>'total-records' ORDER BY committed_at) FROM lake.snapshots('idle');
+SELECT undo('idle', 3);
+
+-- Each branch is reverted separately.
+CALL make('trunk', 'id int');
+INSERT INTO trunk VALUES (1), (2);
+DELETE FROM trunk WHERE id = 1;
+SELECT FROM lake.create_branch('trunk', 'side');
+CREATE FOREIGN TABLE side (id int) SERVER reverts OPTIONS (namespace 'n', "table" 'trunk', ref 'side');
+CREATE VIEW branches AS SELECT ARRAY(TABLE trunk ORDER BY 1) AS trunk, ARRAY(TABLE side ORDER BY 1) AS side;
+INSERT INTO side VALUES (3);
+SELECT undo('side', 2);
+TABLE branches;
+SELECT undo('side', 2);
+SELECT undo('trunk', 3);
+BEGIN;
+INSERT INTO trunk VALUES (4);
+SET lakefdw.branch = 'side';
+SELECT undo('trunk', 3);
+RESET lakefdw.branch;
+SELECT undo('trunk', 2);
+COMMIT;
+TABLE branches;
+SELECT FROM lake.create_tag('trunk', 'tag');
+ALTER TABLE side OPTIONS (SET ref 'tag');
+SELECT undo('side', 1);
+
+-- Nested fields that have become required, or were added as required
+CREATE TYPE pair AS (a int, b int);
+CALL make('nested', 'id int, pairs pair[]');
+INSERT INTO nested VALUES (1, '{"(1,1)","(2,)"}'), (2, '{NULL,"(,2)"}'), (3, '{"(3,3)"}');
+DELETE FROM nested WHERE id = 1;
+DELETE FROM nested WHERE id = 2;
+DELETE FROM nested WHERE id = 3;
+CALL edit('nested', '{schemas,0,fields,1,type,element,fields,1,required}', 'true');
+SELECT undo('nested', 2);
+SELECT undo('nested', 3);
+CALL edit('nested', '{last-column-id}', '9');
+CALL edit('nested', '{schemas,0,fields,1,type,element,fields,2}', '{"id": 9, "name": "c", "required": true, "type": "int"}');
+SELECT undo('nested', 4);
 
 -- A load that ran twice: only one copy is removed, and none once the duplicates have been cleaned up.
 CALL make('twice', 'id int');

@@ -84,12 +84,18 @@ layout_check_partitioning(Oid relid, const LakeTable *table)
 }
 
 void
-layout_check_sort_order(Oid relid, const LakeTable *table)
+layout_check_sort_keys(Oid relid, const LakeTable *table, const LakeSortOrder *order)
 {
-	const LakeSortOrder *order = table->format->write_options(lake_current_arena(), table)->sort_order;
 	List	   *ids = NIL;
 
 	for (int i = 0; order != NULL && i < order->field_count; i++)
 		ids = lappend_int(ids, order->fields[i].source_id);
 	check_columns(relid, table, ids, "sort key");
+}
+
+void
+layout_check_sort_order(Oid relid, const LakeTable *table)
+{
+	layout_check_sort_keys(relid, table,
+						   table->format->write_options(lake_current_arena(), table)->sort_order);
 }

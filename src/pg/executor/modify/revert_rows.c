@@ -294,20 +294,43 @@ plan_revert(Revert *revert)
 
 /* ---- changing the log ---- */
 
-/* The column may have become required since the rows were removed. */
+/* Returns a required field that is NULL in one value or its members, if any. */
+static const LakeField *
+find_null(const LakeField *field, const LakeVector *vector, uint32 row)
+{
+	const LakeType *type = field->type;
+	const LakeField *found = NULL;
+
+	if (vector_is_null(vector, row))
+		return field->required ? field : NULL;
+	for (int i = 0; lake_type_is_nested(type) && i < type->field_count; i++)
+	{
+		uint32		first = vector->layout == VECTOR_STRUCT ? row : vector->offsets[row];
+		uint32		end = vector->layout == VECTOR_STRUCT ? row + 1 : vector->offsets[row + 1];
+
+		for (uint32 j = first; j < end && found == NULL; j++)
+			found = find_null(&type->fields[i], vector->children[i], j);
+	}
+	return found;
+}
+
+/* A field may have become required since the rows were removed. */
 static void
 check_not_null(const Revert *revert, const LakeField *field,
 			   const LakeVector *column, const LakeBatch *batch)
 {
-	if (!field->required || column->nulls == NULL)
+	if (!lake_type_is_nested(field->type) && (!field->required || column->nulls == NULL))
 		return;
 	for (uint32 i = 0; i < batch->selected_count; i++)
 	{
-		if (vector_is_null(column, batch->selection[i]))
+		const LakeField *found = find_null(field, column, batch->selection[i]);
+
+		if (found != NULL)
 			ereport(ERROR,
 					errcode(ERRCODE_NOT_NULL_VIOLATION),
-					errmsg("cannot restore a null value in required column \"%s\" of foreign table \"%s\"",
-						   name_from_lake(field->name), revert->relation->name));
+					errmsg("cannot restore a null value in column \"%s\" of foreign table \"%s\"",
+						   name_from_lake(field->name), revert->relation->name),
+					errdetail("Field \"%s\" is now required.", name_from_lake(found->name)));
 	}
 }
 
@@ -402,34 +425,53 @@ index_files(Revert *revert, const LakeSnapshot *snapshot, BytesMap *files)
 	}
 }
 
+/* Copies fields, making them and their members optional. */
+static LakeField *
+copy_as_optional(const LakeField *fields, int count)
+{
+	LakeField  *copies = palloc(count * sizeof *copies);
+
+	for (int i = 0; i < count; i++)
+	{
+		copies[i] = fields[i];
+		copies[i].required = false;
+		if (lake_type_is_nested(fields[i].type))
+		{
+			LakeType   *type = palloc(sizeof *type);
+
+			*type = *fields[i].type;
+			type->fields = copy_as_optional(type->fields, type->field_count);
+			copies[i].type = type;
+		}
+	}
+	return copies;
+}
+
 static void
-begin_revert(Revert *revert, PendingTable *table, const LakeSnapshot *parent)
+begin_revert(Revert *revert, PendingTable *table)
 {
 	const LakeRelation *relation = revert->relation;
-	LakeSchema *schema = lake_schema_copy(revert->arena, pending_row_schema(table));
+	const LakeSchema *schema = pending_row_schema(table);
+
+	/* Old files may predate a required field; see check_not_null(). */
+	const LakeField *fields = copy_as_optional(schema->fields, schema->field_count);
 	BytesMap	unused;
 
 	index_files(revert, revert->snapshot, &unused);
 	index_files(revert, relation->snapshot, &revert->current);
-	revert->changes = table_plan_changes(revert->arena, relation->table, relation->store,
-										 parent, revert->snapshot, NULL);
 	revert->reader = scan_reader_create(revert->arena, relation, NULL, 0, NULL);
 	revert->difference = scan_difference_create(revert->arena, relation);
 	revert->column_count = table->write->schema->field_count;
 	revert->fields = palloc((schema->field_count + 1) * sizeof *revert->fields);
 	for (int i = 0; i < schema->field_count; i++)
-	{
-		/* Old files may predate a required column; see check_not_null(). */
-		schema->fields[i].required = false;
-		revert->fields[i] = &schema->fields[i];
-	}
+		revert->fields[i] = &fields[i];
 	revert->keeps_ids = table->write->row_lineage;
 	for (int i = 0; i < revert->changes->file_count; i++)
 		revert->keeps_ids &= revert->changes->files[i].task->first_row_id >= 0;
 }
 
 RevertCounts
-revert_rows(PendingTable *table, const LakeSnapshot *parent, const LakeSnapshot *snapshot)
+revert_rows(PendingTable *table, const LakeSnapshot *snapshot, const ChangePlan *changes)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "lake revert",
 												  ALLOCSET_DEFAULT_SIZES);
@@ -437,10 +479,11 @@ revert_rows(PendingTable *table, const LakeSnapshot *parent, const LakeSnapshot 
 	Revert		revert = {
 		.arena = lake_arena_of(context),
 		.relation = table->relation,
-		.snapshot = snapshot
+		.snapshot = snapshot,
+		.changes = changes
 	};
 
-	begin_revert(&revert, table, parent);
+	begin_revert(&revert, table);
 	plan_revert(&revert);
 
 	/*

@@ -5,7 +5,7 @@
 #define LAKE_REVERT_ROWS_H
 
 #include "pg/pending/pending_table.h"
-#include "table/format.h"
+#include "table/history.h"
 
 typedef struct RevertCounts
 {
@@ -15,12 +15,12 @@ typedef struct RevertCounts
 } RevertCounts;
 
 /*
- * Adds the inverse of the changes from parent (NULL for the empty table) to
- * snapshot to a log that holds no rows.  snapshot must be the log's snapshot or
+ * Adds the inverse of a commit to a log that holds no rows.  changes lists the
+ * files that the commit changed.  snapshot, its result, must be the log's or
  * one of its ancestors.  If there are conflicts, the log is left unchanged.
  * Otherwise, unless all counts are zero, the caller must end the log at once.
  */
-extern RevertCounts revert_rows(PendingTable *table, const LakeSnapshot *parent,
-								const LakeSnapshot *snapshot);
+extern RevertCounts revert_rows(PendingTable *table, const LakeSnapshot *snapshot,
+								const ChangePlan *changes);
 
 #endif							/* LAKE_REVERT_ROWS_H */

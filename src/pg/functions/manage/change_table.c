@@ -18,6 +18,7 @@
 #include "pg/config/selector.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/manage/change_table.h"
+#include "pg/pending/open_relation.h"
 #include "pg/relation/relation.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/compat.h"
@@ -95,8 +96,8 @@ check_arguments(FunctionCallInfo fcinfo)
 	ReleaseSysCache(tuple);
 }
 
-Oid
-change_check(FunctionCallInfo fcinfo, const char *function, ChangePrivilege privilege)
+static Oid
+check_call(FunctionCallInfo fcinfo, const char *function, ChangePrivilege privilege)
 {
 	Oid			relid;
 
@@ -106,6 +107,14 @@ change_check(FunctionCallInfo fcinfo, const char *function, ChangePrivilege priv
 	inspect_check_lake_table(relid);
 	check_privilege(relid, privilege);
 	selector_check_settings(relid);
+	return relid;
+}
+
+Oid
+change_check(FunctionCallInfo fcinfo, const char *function, ChangePrivilege privilege)
+{
+	Oid			relid = check_call(fcinfo, function, privilege);
+
 	selector_report_unused(function);
 	return relid;
 }
@@ -114,6 +123,22 @@ LakeRelation *
 change_open(FunctionCallInfo fcinfo, const char *function, ChangePrivilege privilege)
 {
 	return history_open(change_check(fcinfo, function, privilege), InvalidOid);
+}
+
+LakeRelation *
+change_open_branch(FunctionCallInfo fcinfo, const char *function, ChangePrivilege privilege)
+{
+	const LakeRelation *head = history_open(check_call(fcinfo, function, privilege), InvalidOid);
+	TableHandle handle = lake_relation_handle(head);
+	LakeOpen	how = {
+		.handle = &handle,
+		.uncommitted = head->store->uncommitted,
+		.without_columns = true
+	};
+	LakeRelation *relation = lake_relation_open(head->relid, &how);
+
+	relation->committed = head->committed;
+	return relation;
 }
 
 LakeRelation *

@@ -38,6 +38,13 @@ extern LakeRelation *change_open(FunctionCallInfo fcinfo, const char *function,
 								 ChangePrivilege privilege);
 
 /*
+ * Like change_open, for a function that changes rows.  The foreign table's
+ * options and the session's settings select the branch, as they do for DELETE.
+ */
+extern LakeRelation *change_open_branch(FunctionCallInfo fcinfo,
+										const char *function, ChangePrivilege privilege);
+
+/*
  * Like change_open, for a function that changes a branch or tag.  Outside a
  * transaction block it locks the table first, since such a change cannot always
  * be rebased.

@@ -16,6 +16,7 @@
 #include "pg/maintenance/rewrite_files.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pushdown/filter_text.h"
+#include "pg/relation/layout_check.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/runtime_pg.h"
 
@@ -145,6 +146,8 @@ lakefdw_rewrite_data_files(PG_FUNCTION_ARGS)
 
 	options.sort_order = get_sort_order(fcinfo, relation, write);
 	MemoryContextSwitchTo(caller);
+	if (!PG_ARGISNULL(ARG_SORT_ORDER))
+		layout_check_sort_keys(relid, relation->table, options.sort_order);
 	options.filter = filter;
 	result = rewrite_files(relation, &options);
 	values[0] = Int32GetDatum(result.rewritten_data_files);

@@ -48,53 +48,117 @@ is_first_commit(const SnapshotInfo *info)
 		strcmp(added == NULL ? "0" : added, total) == 0;
 }
 
-/* Checks that the commit is part of main, can be read, and has not been undone. */
-static void
+/* Checks that the commit is on the branch and has not been undone, and returns it. */
+static const SnapshotInfo *
 check_history(const LakeRelation *relation, int64 id)
 {
 	LakeArena  *arena = lake_arena_create(lake_current_arena(), "lake history");
 	LakeArena  *scratch = lake_arena_create(arena, "lake snapshot");
 	const SnapshotIndex *index = table_snapshot_index(arena, relation->table, relation->store);
 	const bool *is_ancestor = snapshot_index_ancestors(arena, index,
-													   inspect_current_id(relation->table));
+													   relation->snapshot == NULL ? -1 :
+													   relation->snapshot->id);
 	SnapshotIterator *iterator = table_snapshots(arena, relation->table, relation->store);
 	const char *id_text = psprintf(INT64_FORMAT, id);
+	const SnapshotInfo *found = NULL;
 	const SnapshotInfo *info;
 
 	while ((info = snapshot_iterator_next(iterator, scratch)) != NULL)
 	{
 		const char *reverted = snapshot_summary_value(info, SUMMARY_REVERTED_ID);
-		bool		is_on_main = is_ancestor[snapshot_index_find(index, info->id) - index->snapshots];
+		bool		is_on_branch = is_ancestor[snapshot_index_find(index, info->id) - index->snapshots];
 
-		if (info->id == id && !is_on_main)
-			throw_cannot_revert(relation, id, "It is not an ancestor of the current snapshot.", NULL);
-		if (info->id == id &&
-			(info->has_parent ? snapshot_index_find(index, info->parent_id) == NULL :
-			 !is_first_commit(info)))
-			throw_cannot_revert(relation, id, "Its parent has expired, so its changes are unknown.", NULL);
-		if (is_on_main && reverted != NULL && strcmp(reverted, id_text) == 0)
+		if (is_on_branch && reverted != NULL && strcmp(reverted, id_text) == 0)
 			throw_cannot_revert(relation, id,
 								psprintf("It has already been reverted by snapshot %lld.",
 										 (long long) info->id),
 								"To undo a revert, revert the snapshot that it created.");
+		if (is_on_branch && info->id == id)
+		{
+			found = info;
+			scratch = lake_arena_create(arena, "lake snapshot");
+		}
 		lake_arena_reset(scratch);
 	}
-	lake_arena_destroy(arena);
+	if (found == NULL)
+		throw_cannot_revert(relation, id,
+							psprintf("It is not in the history of branch \"%s\".",
+									 name_from_lake(relation->branch)), NULL);
+	return found;
+}
+
+static bool
+has_operation(const SnapshotInfo *info, const char *operation)
+{
+	return info->operation != NULL && strcmp(info->operation, operation) == 0;
+}
+
+static bool
+summary_equals(const SnapshotInfo *info, const char *key, uint64 number)
+{
+	const char *value = snapshot_summary_value(info, key);
+
+	return value != NULL && strcmp(value, psprintf(UINT64_FORMAT, number)) == 0;
+}
+
+/*
+ * Selects the files that an append added from all files of its snapshot.  They
+ * have its sequence number.  Returns NULL unless the summary confirms the result,
+ * which it does not in format version 1, where all sequence numbers are zero.
+ */
+static const ChangePlan *
+find_appended_files(const SnapshotInfo *info, const ChangePlan *all)
+{
+	ChangePlan *plan = palloc0(sizeof *plan);
+	ChangedFile *files = palloc(all->file_count * sizeof *files);
+	uint64		rows = 0;
+
+	for (int i = 0; i < all->file_count; i++)
+	{
+		if (all->files[i].task->sequence_number != info->sequence_number)
+			continue;
+		files[plan->file_count++] = all->files[i];
+		rows += all->files[i].task->record_count;
+	}
+	plan->files = files;
+	plan->added_count = plan->file_count;
+	return summary_equals(info, "added-data-files", plan->file_count) &&
+		summary_equals(info, "added-records", rows) ? plan : NULL;
+}
+
+/* Returns the files that the commit changed. */
+static const ChangePlan *
+plan_commit(const LakeRelation *relation, const LakeSnapshot *snapshot, const SnapshotInfo *info)
+{
+	LakeArena  *arena = lake_current_arena();
+	const LakeSnapshot *parent = !info->has_parent ? NULL :
+		table_find_snapshot(arena, relation->table, relation->store, info->parent_id);
+	const ChangePlan *plan = table_plan_changes(arena, relation->table, relation->store,
+												parent, snapshot, NULL);
+
+	if (info->has_parent ? parent != NULL : is_first_commit(info))
+		return plan;
+
+	/* The files that other operations removed have expired with the parent. */
+	plan = has_operation(info, "append") ? find_appended_files(info, plan) : NULL;
+	if (plan == NULL)
+		throw_cannot_revert(relation, info->id,
+							"Its parent has expired, so its changes are unknown.", NULL);
+	return plan;
 }
 
 /* Adds the inverse of a commit to the transaction, as a snapshot of its own. */
 static RevertCounts
 revert(const LakeRelation *relation, int64 id)
 {
-	LakeArena  *arena = lake_current_arena();
-	const LakeSnapshot *snapshot = table_find_snapshot(arena, relation->table, relation->store, id);
-	const LakeSnapshot *parent = snapshot->parent_id == -1 ? NULL :
-		table_find_snapshot(arena, relation->table, relation->store, snapshot->parent_id);
 	PendingTable *table = pending_begin(relation, PENDING_DELETE);
+	const SnapshotInfo *info = check_history(relation, id);
+	const LakeSnapshot *snapshot = table_find_snapshot(lake_current_arena(), relation->table,
+													   relation->store, id);
 	RevertCounts counts = {0};
 
-	if (snapshot->operation == NULL || strcmp(snapshot->operation, "replace") != 0)
-		counts = revert_rows(table, parent, snapshot);
+	if (!has_operation(info, "replace"))
+		counts = revert_rows(table, snapshot, plan_commit(relation, snapshot, info));
 	if (counts.conflicts > 0)
 		throw_cannot_revert(relation, id,
 							psprintf("Later commits have changed " INT64_FORMAT " of its rows.",
@@ -111,15 +175,14 @@ revert(const LakeRelation *relation, int64 id)
 Datum
 lakefdw_revert_snapshot(PG_FUNCTION_ARGS)
 {
-	LakeRelation *relation = change_open(fcinfo, "lake.revert_snapshot()", CHANGE_AS_WRITER);
+	LakeRelation *relation = change_open_branch(fcinfo, "lake.revert_snapshot()", CHANGE_AS_WRITER);
 	int64		id = PG_GETARG_INT64(1);
 	RevertCounts counts;
 
-	if ((lake_branch[0] != '\0' && strcmp(lake_branch, "main") != 0) || lake_wap_id[0] != '\0')
-		throw_cannot_revert(relation, id, "A revert can only be committed directly to branch \"main\".",
-							"Reset \"lakefdw.branch\" and \"lakefdw.wap_id\".");
+	if (lake_wap_id[0] != '\0')
+		throw_cannot_revert(relation, id, "A revert cannot be staged.",
+							"Reset \"lakefdw.wap_id\", and use a branch instead.");
 	inspect_check_snapshot(relation, id);
-	check_history(relation, id);
 	counts = revert(relation, id);
 	return change_result(fcinfo, (int64[]) {id, counts.removed, counts.restored}, 3);
 }
