@@ -118,6 +118,59 @@ SELECT fields('d'), count(*) = :snapshots FROM lake.snapshots('d');
 ALTER TABLE d ADD l int[] DEFAULT '{1}', ADD nan real DEFAULT 'NaN', ADD i int GENERATED ALWAYS AS IDENTITY;
 TABLE d ORDER BY 1;
 
+-- A rewrite checks only the valid constraints on the columns that it changes.
+CREATE FOREIGN TABLE r (id int) :new 'r');
+INSERT INTO r VALUES (1);
+CREATE TRIGGER before_row BEFORE UPDATE ON r FOR EACH ROW EXECUTE FUNCTION fail();
+ALTER TABLE r ADD CHECK (id > 1) NOT VALID;
+ALTER TABLE r ADD p present DEFAULT 3, ADD g present GENERATED ALWAYS AS (p * 2) STORED, ADD _pos bigint DEFAULT 5;
+SET constraint_exclusion = on;
+ALTER TABLE r ADD bad int CHECK (bad IS NOT NULL);
+ALTER TABLE r OPTIONS (format_version '3'), ADD bad int DEFAULT 0 CHECK (bad > 0);
+RESET constraint_exclusion;
+TABLE r;
+-- SET EXPRESSION exists since PostgreSQL 17.
+DO $$
+BEGIN
+  IF current_setting('server_version_num')::int >= 170000 THEN
+    EXECUTE 'ALTER TABLE r ALTER g SET EXPRESSION AS (p * 10)';
+    ASSERT (SELECT g FROM r) = 30;
+  END IF;
+END $$;
+
+-- Types that are stored as strings are cast as in a heap table, or not at all.
+CREATE TABLE casts (i interval, l interval[], a inet, r tstzrange, j jsonb, b box, m money);
+CREATE FOREIGN TABLE lake_casts () INHERITS (casts) :new 'casts');
+INSERT INTO casts VALUES ('1 day', '{1 hour}', '10.0.0.1', '[2020-01-01,)', '{"a":1}', '(0,0),(1,1)', 1);
+INSERT INTO lake_casts TABLE casts;
+ALTER TABLE casts ALTER b TYPE polygon;
+ALTER TABLE casts ALTER m TYPE text;
+ALTER TABLE casts ALTER a TYPE varchar(8);
+SELECT FROM lake.create_branch('lake_casts', 'dev');
+SET timezone = 'Asia/Tokyo';
+ALTER TABLE casts ALTER i TYPE text, ALTER l TYPE text[], ALTER a TYPE varchar(20), ALTER r TYPE text, ALTER j TYPE text;
+SET timezone = UTC;
+SELECT i, l, a, r, j FROM casts;
+
+-- Rows that return after a rewrite lack the values of the new column.
+CREATE FOREIGN TABLE late (id int) :new 'late');
+INSERT INTO late VALUES (1), (2);
+SELECT FROM lake.create_branch('late', 'dev');
+SET lakefdw.branch = dev;
+INSERT INTO late VALUES (3);
+RESET lakefdw.branch;
+DELETE FROM late WHERE id = 2;
+SELECT snapshot_id AS deleted FROM lake.refs('late') WHERE name = 'main' \gset
+SELECT snapshot_id AS staged FROM lake.refs('late') WHERE name = 'dev' \gset
+ALTER TABLE late ADD a int NOT NULL DEFAULT 7;
+SELECT FROM lake.cherrypick_snapshot('late', :staged);
+SELECT FROM lake.revert_snapshot('late', :deleted);
+ALTER TABLE late ALTER a DROP NOT NULL;
+SELECT FROM lake.cherrypick_snapshot('late', :staged);
+SELECT FROM lake.revert_snapshot('late', :deleted);
+TABLE late ORDER BY 1;
+ALTER TABLE late ADD source regclass;
+
 -- SET NOT NULL, when deleted rows or another branch have nulls
 CREATE FOREIGN TABLE nn (id int, a int, b int) :new 'nn');
 INSERT INTO nn VALUES (1, 1, 1), (2, NULL, NULL);
@@ -137,6 +190,7 @@ CREATE FOREIGN TABLE c (one dims, many crate) :new 'c',
   properties '{"write.metadata.metrics.column.one.w": "full", "write.metadata.metrics.column.one.h": "none",
     "schema.name-mapping.default": "[{\"field-id\": 1, \"names\": [\"one\"]}]"}');
 INSERT INTO c VALUES ((1, 2), (ARRAY[(3, 4)::dims], 'a'));
+ALTER TYPE dims ADD ATTRIBUTE bad present;
 SELECT FROM lake.create_tag('c', 'first');
 BEGIN;
 INSERT INTO c VALUES ((5, 6));

@@ -44,6 +44,14 @@ SELECT format('CREATE FOREIGN TABLE no (v %s) %s ''no'')', typname, :'new') FROM
 WHERE typnamespace = 'pg_catalog'::regnamespace AND typtype NOT IN ('p', 'c') AND typname !~ '^_'
   AND oid NOT IN (SELECT type FROM samples) ORDER BY typname \gexec
 
+-- The server may have been built without XML.
+DO $$
+BEGIN
+  PERFORM value::xml FROM samples WHERE type = 'xml'::regtype;
+EXCEPTION WHEN feature_not_supported THEN
+  DELETE FROM samples WHERE type = 'xml'::regtype;
+END $$;
+
 -- Each type alone, in arrays, in a domain and in a composite type.
 CREATE TABLE heap ();
 CREATE TYPE everything AS ();
@@ -83,7 +91,7 @@ COMMIT;
 SELECT count(*) FROM heap h, every e WHERE h *= e;
 SELECT count(*) FROM heap h, read_back e WHERE h *= e;
 CREATE FOREIGN TABLE strings (whole jsonb) :old 'every');
-SELECT DISTINCT key COLLATE "C", value FROM strings, jsonb_each_text(whole) ORDER BY 1;
+SELECT DISTINCT key COLLATE "C", value FROM strings, jsonb_each_text(whole - 'v_xml') ORDER BY 1;
 -- Dictionaries, and parallel mode, which does not allow subtransactions.
 INSERT INTO every SELECT heap.* FROM heap, generate_series(1, 50);
 BEGIN;
@@ -143,8 +151,8 @@ UPDATE t SET e = 'new' WHERE e = 'open' RETURNING n, e;
 CREATE FOREIGN TABLE raw (id int, j text, v text, r text, n text, i text, m text, c text, a text) :new 'raw');
 INSERT INTO raw SELECT g, '1', 'a', 'pg_class', '1', '1 s', '1', 'a', '[0:0]={1}' FROM generate_series(1, 3) g
   UNION ALL VALUES (4, '{secret', '''secret', 'secret', '1.25', '1.5 s', '1.001', 'ab', '{');
-CREATE FOREIGN TABLE typed (id int, j jsonb NOT NULL, v tsvector, r regclass, n numeric(50,1), i interval(0), m money,
-  c "char", a int[]) :old 'raw');
+CREATE FOREIGN TABLE typed (id int, j jsonb NOT NULL, v tsvector NOT NULL, r regclass NOT NULL, n numeric(50,1),
+  i interval(0) NOT NULL, m money, c "char", a int[] NOT NULL) :old 'raw');
 SELECT j, v, r, n, i, m::numeric, c, a FROM typed LIMIT 3;
 SELECT format('SELECT %s FROM typed', c) FROM unnest('{j,v,r,n,i,m,c,a}'::text[]) c \gexec
 SELECT current_setting('search_path'), interval '1 day';

@@ -26,6 +26,7 @@
 #include "pg/config/option.h"
 #include "pg/datum/from_datum.h"
 #include "pg/datum/json_scalar.h"
+#include "pg/datum/text_form.h"
 #include "pg/datum/typemap.h"
 #include "pg/relation/column_binding.h"
 #include "pg/util/runtime_pg.h"
@@ -205,6 +206,11 @@ column_lake_field(Oid relid, AttrNumber attnum, const char *path, bool with_defa
 	field.type = typemap_lake_type(lake_current_arena(), attribute->atttypid,
 								   attribute->atttypmod,
 								   declared_dimensions(relid, NameStr(attribute->attname)), path);
+	if (text_form_names_objects(attribute->atttypid))
+		ereport(NOTICE,
+				errmsg("column \"%s\" stores the names of objects instead of their OIDs", path),
+				errdetail("A value does not follow a renamed object, and cannot be read while no object has its name."),
+				errhint("Use type text to keep names, or type oid to keep OIDs."));
 	field.doc = comment == NULL ? NULL : name_to_lake(comment);
 	if (with_default)
 		field.write_default = column_write_default(relid, attnum, field.type);

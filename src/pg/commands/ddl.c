@@ -290,7 +290,10 @@ table_altered(Oid relid, const Node *statement, CommandId start, bool in_column_
 		ddl_backfill(relid, targets);
 	ddl_check_rows(change, columns);
 	if (evolves)
+	{
+		ddl_check_constraints(change, targets);
 		ddl_require_fields(change);
+	}
 	import_defaults(change);
 	end_table(nest_level);
 }

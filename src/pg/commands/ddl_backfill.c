@@ -2,22 +2,27 @@
  * Writing the values of a new column into the existing rows.
  *
  * This corresponds to the rewrite of a heap table.  It is an UPDATE that bypasses
- * rules and triggers.
+ * rules, triggers and CHECK constraints; see ddl_check_constraints() for those.
  */
 #include "postgres.h"
 
+#include "access/sysattr.h"
 #include "catalog/heap.h"
 #include "executor/executor.h"
+#include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
+#include "optimizer/optimizer.h"
 #include "parser/analyze.h"
 #include "parser/parse_coerce.h"
 #include "tcop/tcopprot.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
+#include "utils/rel.h"
 #include "utils/snapmgr.h"
 
 #include "pg/commands/column_field.h"
 #include "pg/commands/ddl_backfill.h"
+#include "pg/planner/whole_row.h"
 #include "pg/util/compat.h"
 
 /* Returns the subcommand of this type for a column, or NULL. */
@@ -81,6 +86,45 @@ ddl_backfill_expression(const TableChange *change, int index, const Node *statem
 	return expression;
 }
 
+/*
+ * The executor computes a generated column that depends on another target.  Do
+ * not also evaluate its expression on the old row, where it could fail.
+ */
+static void
+defer_generated_columns(Oid relid, List *targets)
+{
+	Bitmapset  *assigned = NULL;
+	ListCell   *cell;
+
+	foreach(cell, targets)
+		assigned = bms_add_member(assigned, lfirst_node(TargetEntry, cell)->resno -
+								  FirstLowInvalidHeapAttributeNumber);
+	foreach(cell, targets)
+	{
+		TargetEntry *target = lfirst(cell);
+		Node	   *value = (Node *) target->expr;
+		Bitmapset  *inputs = NULL;
+
+		if (!get_attgenerated(relid, target->resno))
+			continue;
+		pull_varattnos(column_default_expression(relid, target->resno), 1, &inputs);
+		if (bms_overlap(inputs, assigned))
+			target->expr = (Expr *) makeNullConst(exprType(value), exprTypmod(value),
+												  exprCollation(value));
+	}
+}
+
+/* ExecCheck() accepts every row if the expression's state is NULL. */
+static void
+disable_triggers_and_checks(ResultRelInfo *result)
+{
+	const TupleConstr *constraints = RelationGetDescr(result->ri_RelationDesc)->constr;
+
+	result->ri_TrigDesc = NULL;
+	if (constraints != NULL)
+		compat_check_states(result) = palloc0_array(ExprState *, constraints->num_check);
+}
+
 void
 ddl_backfill(Oid relid, List *targets)
 {
@@ -96,13 +140,15 @@ ddl_backfill(Oid relid, List *targets)
 						 quote_identifier(lfirst_node(TargetEntry, cell)->resname));
 	query = parse_analyze_fixedparams(linitial_node(RawStmt, pg_parse_query(sql.data)),
 									  sql.data, NULL, 0, NULL);
+	defer_generated_columns(relid, targets);
 	query->targetList = targets;
+	query->querySource = QSRC_TABLE_REWRITE;
 
 	ddl_push_snapshot();
 	desc = CreateQueryDesc(pg_plan_query(query, sql.data, 0, NULL), sql.data,
 						   GetActiveSnapshot(), InvalidSnapshot, None_Receiver, NULL, NULL, 0);
 	ExecutorStart(desc, EXEC_FLAG_SKIP_TRIGGERS);
-	castNode(ModifyTableState, desc->planstate)->resultRelInfo->ri_TrigDesc = NULL;
+	disable_triggers_and_checks(castNode(ModifyTableState, desc->planstate)->resultRelInfo);
 	compat_executor_run(desc);
 	ExecutorFinish(desc);
 	ExecutorEnd(desc);

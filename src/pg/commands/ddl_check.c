@@ -8,16 +8,24 @@
  */
 #include "postgres.h"
 
+#include "access/sysattr.h"
+#include "access/table.h"
 #include "catalog/pg_type.h"
 #include "executor/spi.h"
 #include "miscadmin.h"
+#include "optimizer/optimizer.h"
+#include "parser/parsetree.h"
 #include "utils/builtins.h"
+#include "utils/guc.h"
 #include "utils/lsyscache.h"
+#include "utils/rel.h"
+#include "utils/ruleutils.h"
 #include "utils/snapmgr.h"
 #include "utils/typcache.h"
 
 #include "pg/commands/ddl_check.h"
 #include "pg/commands/ddl_definition.h"
+#include "pg/commands/type_users.h"
 #include "pg/datum/to_datum.h"
 #include "pg/datum/typemap.h"
 #include "pg/relation/column_binding.h"
@@ -199,8 +207,8 @@ check_type(const ColumnChange *column)
 		(void) column_converter_create(CurrentMemoryContext, type,
 									   after->type_oid, after->typmod,
 									   column->path);
-	if (!before->is_stored && column->parent == column->table &&
-		column->table->before.scope.table != NULL)
+	if (!before->is_stored && column->table->before.scope.table != NULL &&
+		(column->parent == column->table || relation_owner(column->table->relid) == GetUserId()))
 		return DomainHasConstraints(after->type_oid);
 	return is_retyped && !lengthens_varchar(before, after) &&
 		!holds_all_values(type, after->type_oid, after->typmod);
@@ -375,4 +383,66 @@ ddl_check_rows(const TableChange *change, List *columns)
 		check_column_values(change, lfirst(cell));
 	SPI_finish();
 	PopActiveSnapshot();
+}
+
+/* Does the expression use a column that is new or may have been rewritten? */
+static bool
+uses_changed_column(const TableChange *change, Node *expression, List *targets)
+{
+	Bitmapset  *used = NULL;
+
+	pull_varattnos(expression, 1, &used);
+	for (int i = 0; i < change->column_count; i++)
+	{
+		if (change->after.columns[i].is_stored &&
+			(!change->before.columns[i].is_stored || get_tle_by_resno(targets, i + 1) != NULL) &&
+			bms_is_member(i + 1 - FirstLowInvalidHeapAttributeNumber, used))
+			return true;
+	}
+	return false;
+}
+
+static void
+check_constraint(const TableChange *change, const char *name, Node *expression)
+{
+	const char *table = get_rel_name(change->relid);
+	const char *condition = deparse_expression(expression, deparse_context_for(table, change->relid),
+											   false, false);
+
+	lock_check_snapshot(change->relid);
+	ddl_push_snapshot();
+	SPI_connect();
+	if (SPI_execute(psprintf("SELECT FROM ONLY %s WHERE NOT (%s)",
+							 ddl_quoted_name(change->relid), condition),
+					true, 1) != SPI_OK_SELECT)
+		elog(ERROR, "could not scan foreign table \"%s\"", change->name);
+	if (SPI_processed > 0)
+		ereport(ERROR,
+				errcode(ERRCODE_CHECK_VIOLATION),
+				errmsg("check constraint \"%s\" of relation \"%s\" is violated by some row",
+					   name, table));
+	SPI_finish();
+	PopActiveSnapshot();
+}
+
+void
+ddl_check_constraints(const TableChange *change, List *targets)
+{
+	Relation	rel = table_open(change->relid, NoLock);
+	const TupleConstr *constraints = CreateTupleDescCopyConstr(RelationGetDescr(rel))->constr;
+	int			nest_level = NewGUCNestLevel();
+
+	/* The planner must not assume what is being checked. */
+	(void) set_config_option("constraint_exclusion", "off", PGC_USERSET, PGC_S_SESSION,
+							 GUC_ACTION_SAVE, true, 0, false);
+	for (int i = 0; constraints != NULL && i < constraints->num_check; i++)
+	{
+		const ConstrCheck *check = &constraints->check[i];
+		Node	   *expression = stringToNode(check->ccbin);
+
+		if (check->ccvalid && uses_changed_column(change, expression, targets))
+			check_constraint(change, check->ccname, expression);
+	}
+	AtEOXact_GUC(true, nest_level);
+	table_close(rel, NoLock);
 }

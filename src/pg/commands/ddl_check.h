@@ -19,4 +19,10 @@ extern List *ddl_check_change(const TableChange *change);
  */
 extern void ddl_check_rows(const TableChange *change, List *columns);
 
+/*
+ * Raises 23514 if a row violates a valid CHECK constraint on a new column, or on
+ * one of the targets of ddl_backfill().
+ */
+extern void ddl_check_constraints(const TableChange *change, List *targets);
+
 #endif							/* LAKE_DDL_CHECK_H */

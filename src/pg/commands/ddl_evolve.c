@@ -20,6 +20,7 @@
 #include "pg/commands/create_table.h"
 #include "pg/commands/ddl_backfill.h"
 #include "pg/commands/ddl_bind.h"
+#include "pg/commands/ddl_cast.h"
 #include "pg/commands/ddl_evolve.h"
 #include "pg/commands/ddl_schema.h"
 #include "pg/commands/recorded_type.h"
@@ -132,6 +133,8 @@ plan_values(const TableChange *change, int index, LakeField *field,
 	if (after->generation != NULL && !equal(before->generation, after->generation) &&
 		(before->is_stored || field->id == LAKE_NEW_FIELD))
 		return ddl_backfill_expression(change, index, statement);
+	if (ddl_retypes_column(change, index))
+		return ddl_cast_expression(change, index);
 	if (field->id != LAKE_NEW_FIELD)
 	{
 		if (!before->is_stored && (after->generation != NULL || after->key.field_id < 0))
@@ -192,6 +195,21 @@ record_types(const TableChange *change)
 	PopActiveSnapshot();
 }
 
+/* Does the table have a branch besides main?  All branches share the schema. */
+static bool
+has_other_branches(const LakeTable *table)
+{
+	size_t		count;
+	const SnapshotRef *refs = table->format->history->refs(lake_current_arena(), table, &count);
+
+	for (size_t i = 0; i < count; i++)
+	{
+		if (!refs[i].is_tag && strcmp(refs[i].name, "main") != 0)
+			return true;
+	}
+	return false;
+}
+
 List *
 ddl_evolve(TableChange *change, const Node *statement)
 {
@@ -221,9 +239,15 @@ ddl_evolve(TableChange *change, const Node *statement)
 	evolution.depends_on_rows = targets != NIL;
 	if (evolution.depends_on_rows)
 		lock_check_snapshot(change->relid);
+	if (evolution.depends_on_rows && has_other_branches(table))
+		ereport(WARNING,
+				errmsg("rows in other branches of foreign table \"%s\" are not rewritten",
+					   change->name),
+				errhint("Use UPDATE to set the new or changed columns in each branch."));
 	if (ddl_comments_differ(change->before.comment, change->after.comment))
 		set_comment(change);
-	if (has_options || !lake_schema_equal(evolution.schema, table->schema))
+	if (has_options || evolution.depends_on_rows ||
+		!lake_schema_equal(evolution.schema, table->schema))
 	{
 		definition_change_add(begin_step(change), &evolution);
 		PopActiveSnapshot();
@@ -234,21 +258,6 @@ ddl_evolve(TableChange *change, const Node *statement)
 }
 
 /* ---- NOT NULL ---- */
-
-/* Does the table have a branch besides main?  All branches share the schema. */
-static bool
-has_other_branches(const LakeTable *table)
-{
-	size_t		count;
-	const SnapshotRef *refs = table->format->history->refs(lake_current_arena(), table, &count);
-
-	for (size_t i = 0; i < count; i++)
-	{
-		if (!refs[i].is_tag && strcmp(refs[i].name, "main") != 0)
-			return true;
-	}
-	return false;
-}
 
 /*
  * Readers reject a file that lacks values of a required field, even if those

@@ -179,6 +179,14 @@ is_dropped(const TableChange *change, const LakeField *field)
 	return result;
 }
 
+/* A column that comes with its own values is ordinary, even if it is named _pos. */
+static bool
+is_metadata_column(const ColumnDefinition *column)
+{
+	return column->field != NULL && column->field->id > LAKE_MAX_USER_FIELD_ID &&
+		(column->options != NIL || (column->default_value == NULL && column->generation == NULL));
+}
+
 /* Builds edit->fields from the old ones.  For bound, see ddl_derive_schema(). */
 static void
 edit_fields(StructEdit *edit, const LakeField *old, int old_count, LakeField **bound)
@@ -197,8 +205,7 @@ edit_fields(StructEdit *edit, const LakeField *old, int old_count, LakeField **b
 		bool		is_new = !change->before.columns[i].is_stored;
 
 		bound[i] = NULL;
-		if (!after->is_stored ||
-			(after->field != NULL && after->field->id > LAKE_MAX_USER_FIELD_ID))
+		if (!after->is_stored || is_metadata_column(after))
 			continue;
 		for (int j = 0; j < edit->count; j++)
 		{

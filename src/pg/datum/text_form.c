@@ -152,6 +152,19 @@ is_oid_alias(Oid type_oid)
 	return false;
 }
 
+bool
+text_form_names_objects(Oid type_oid)
+{
+	ListCell   *cell;
+
+	foreach(cell, typemap_contained_types(type_oid))
+	{
+		if (is_oid_alias(lfirst_oid(cell)) || lfirst_oid(cell) == ACLITEMOID)
+			return true;
+	}
+	return false;
+}
+
 static TextForm *
 text_form_create(Oid base, int32 typmod)
 {

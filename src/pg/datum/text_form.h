@@ -17,4 +17,7 @@ extern void converter_init_text_form(ColumnConverter *converter, Oid base, int32
 /* Set up the inverse of converter_init_text_form(). */
 extern void datum_writer_init_text_form(DatumWriter *writer, Oid base);
 
+/* Do the stored values of this type contain names of database objects or roles? */
+extern bool text_form_names_objects(Oid type_oid);
+
 #endif							/* LAKE_TEXT_FORM_H */

@@ -140,7 +140,8 @@ whole_row_unused_columns(PlannerInfo *root, RelOptInfo *rel, List *pushed)
 		/* EvalPlanQual evaluates these on the saved row. */
 		pull_varattnos((Node *) pushed, rel->relid, &used);
 	}
-	else if (has_row_triggers(root, rel->relid, root->parse->commandType))
+	else if (root->parse->querySource != QSRC_TABLE_REWRITE &&
+			 has_row_triggers(root, rel->relid, root->parse->commandType))
 		return NIL;
 	if (bms_is_member(WHOLE_ROW, used))
 		return NIL;

@@ -7,6 +7,12 @@
 #include "nodes/pathnodes.h"
 
 /*
+ * The querySource of the UPDATE by which ALTER rewrites a table, which fires no
+ * triggers.  PostgreSQL itself no longer uses this value.
+ */
+#define QSRC_TABLE_REWRITE QSRC_PARSER
+
+/*
  * Returns the attribute numbers, as an integer list, of the columns that the
  * scan of rel fetches although their values cannot affect the result.  pushed
  * is the list of clauses that the scan evaluates on vectors.

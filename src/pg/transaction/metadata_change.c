@@ -5,11 +5,15 @@
  */
 #include "postgres.h"
 
+#include "access/table.h"
+#include "rewrite/rewriteHandler.h"
 #include "utils/memutils.h"
+#include "utils/rel.h"
 
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_chain.h"
 #include "pg/pending/pending_table.h"
+#include "pg/relation/column_binding.h"
 #include "pg/relation/layout_check.h"
 #include "pg/relation/relation.h"
 #include "pg/transaction/begin_write.h"
@@ -80,6 +84,56 @@ definition_change_add(const LakeRelation *relation, const TableEvolution *evolut
 		layout_check_sort_order(relation->relid, head);
 }
 
+static const LakeSchema *
+snapshot_schema(const LakeRelation *relation, int64 snapshot_id)
+{
+	const LakeSelector selector = {.kind = LAKE_SELECT_SNAPSHOT, .snapshot_id = snapshot_id};
+
+	return relation_resolve(relation, &selector).schema;
+}
+
+void
+history_check_new_columns(const LakeRelation *relation, int64 snapshot_id, bool enforce_not_null)
+{
+	const LakeSchema *old = snapshot_schema(relation, snapshot_id);
+	Relation	rel = table_open(relation->relid, AccessShareLock);
+	const ColumnScope scope = {
+		.table = relation->table,
+		.relation_name = relation->name,
+		.ids = binding_id_state(relation->table, relation->options->table_uuid),
+		.declared = relation->table->schema,
+		.read = relation->table->schema
+	};
+
+	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
+	{
+		Form_pg_attribute column = TupleDescAttr(RelationGetDescr(rel), i);
+		ColumnKey	key = {.attribute = NameStr(column->attname)};
+		const LakeField *field;
+
+		if (column->attisdropped || (!column->attnotnull && build_column_default(rel, i + 1) == NULL))
+			continue;
+		options_get_column(relation->relid, i + 1, &key.column_name, &key.field_id);
+		field = binding_find_field(&scope, &key, true);
+		if (field == NULL || field->id > LAKE_MAX_USER_FIELD_ID ||
+			field->initial_default != NULL || lake_schema_find_id(old, field->id) != NULL)
+			continue;
+		if (enforce_not_null && column->attnotnull)
+			ereport(ERROR,
+					errcode(ERRCODE_NOT_NULL_VIOLATION),
+					errmsg("column \"%s\" of foreign table \"%s\" would contain null values",
+						   key.attribute, relation->name),
+					errdetail("The rows were written before the column was added."),
+					errhint("Drop the NOT NULL constraint first, and fill the column with UPDATE afterwards."));
+		ereport(WARNING,
+				errmsg("column \"%s\" of foreign table \"%s\" is null in the restored rows",
+					   key.attribute, relation->name),
+				errdetail("The rows were written before the column was added."),
+				errhint("Fill the column with UPDATE."));
+	}
+	table_close(rel, NoLock);
+}
+
 /*
  * Branches are read with the current schema.  When one receives the files of an
  * old snapshot, columns that were not required then must become optional again.
@@ -88,8 +142,7 @@ static void
 admit_snapshot(const LakeRelation *relation, int64 snapshot_id)
 {
 	const LakeRelation *head = pending_find(relation)->relation;
-	const LakeSelector selector = {.kind = LAKE_SELECT_SNAPSHOT, .snapshot_id = snapshot_id};
-	const LakeSchema *old = relation_resolve(head, &selector).schema;
+	const LakeSchema *old = snapshot_schema(head, snapshot_id);
 	LakeSchema *schema = lake_schema_copy(lake_current_arena(), head->table->schema);
 	TableEvolution evolution = {0};
 
@@ -192,7 +245,11 @@ history_change_add(const LakeRelation *relation, const HistoryChange *change)
 		check_restored_files(relation, result);
 		if (!change->is_tag && change->snapshot_id != -1 &&
 			(current == NULL || current->id != change->snapshot_id))
+		{
+			history_check_new_columns(relation, change->snapshot_id,
+									  change->kind == HISTORY_CHERRYPICK);
 			admit_snapshot(relation, change->snapshot_id);
+		}
 	}
 	return result;
 }

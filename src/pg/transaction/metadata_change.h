@@ -34,6 +34,14 @@ extern int64 history_change_add(const LakeRelation *relation,
 								const HistoryChange *change);
 
 /*
+ * Warns about columns with a default or NOT NULL that are null in the rows of a
+ * snapshot because they were added later.  If enforce_not_null, raises 23502 for
+ * a NOT NULL column instead.  Call this when those rows return to a branch.
+ */
+extern void history_check_new_columns(const LakeRelation *relation, int64 snapshot_id,
+									  bool enforce_not_null);
+
+/*
  * Validates and applies count table properties as part of the transaction.
  * They are given as alternating keys and values in UTF-8, and are copied.  A
  * NULL value removes a property.  The caller must have checked privileges.

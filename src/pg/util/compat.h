@@ -353,6 +353,13 @@ compat_executor_run(QueryDesc *query)
 #endif
 }
 
+/* The states of a result relation's CHECK constraints, renamed in PostgreSQL 18 */
+#if PG_VERSION_NUM >= 180000
+#define compat_check_states(result) ((result)->ri_CheckConstraintExprs)
+#else
+#define compat_check_states(result) ((result)->ri_ConstraintExprs)
+#endif
+
 /* Does the role own the table or, since PostgreSQL 17, hold MAINTAIN? */
 static inline bool
 compat_may_maintain(Oid relid, Oid role)
@@ -524,12 +531,5 @@ compat_var_is_old(const Var *var)
 	return false;
 #endif
 }
-
-/* Runs a started query to completion; PostgreSQL 18 dropped an argument. */
-#if PG_VERSION_NUM >= 180000
-#define compat_executor_run(desc) ExecutorRun(desc, ForwardScanDirection, 0)
-#else
-#define compat_executor_run(desc) ExecutorRun(desc, ForwardScanDirection, 0, true)
-#endif
 
 #endif							/* LAKE_COMPAT_H */

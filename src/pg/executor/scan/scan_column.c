@@ -7,6 +7,7 @@
  */
 #include "postgres.h"
 
+#include "access/transam.h"
 #include "access/xact.h"
 #include "catalog/pg_type.h"
 #include "funcapi.h"
@@ -20,6 +21,7 @@
 #include "data/read/task_reader.h"
 #include "pg/datum/converter.h"
 #include "pg/datum/to_datum.h"
+#include "pg/datum/typemap.h"
 #include "pg/executor/scan/scan_column.h"
 #include "pg/executor/scan/scan_state.h"
 #include "pg/util/try.h"
@@ -145,12 +147,40 @@ try_convert(ScanColumn *column, const ColumnInput *input, uint32 first,
 	return done;
 }
 
-/* Zeros are not a valid value of every type that is stored in text form. */
+/* Returns valid input for a type that needs more than zeros, or NULL. */
+static const char *
+placeholder_input(Oid type)
+{
+	switch (type)
+	{
+		case BITOID:
+		case JSONBOID:
+		case JSONOID:
+		case JSONPATHOID:
+		case NUMERICOID:
+		case TSQUERYOID:
+		case TSVECTOROID:
+		case VARBITOID:
+		case XMLOID:
+			return "0";
+		case CIDROID:
+		case INETOID:
+			return "::";
+		case PATHOID:
+		case POLYGONOID:
+			return "((0,0))";
+		default:
+			return type_is_range(type) ? "empty" : type_is_multirange(type) ? "{}" : NULL;
+	}
+}
+
+/* Nothing is known about the values of an extension's type. */
 static bool
 has_placeholder(const ScanColumn *column, Oid type)
 {
-	return column->converter->text_form == NULL || type == NUMERICOID ||
-		type == JSONBOID || type_is_enum(type);
+	return column->converter->text_form == NULL || placeholder_input(type) != NULL ||
+		type_is_enum(type) || OidIsValid(typemap_element_oid(type)) ||
+		(type < FirstGenbkiObjectId && get_typlen(type) > 0);
 }
 
 /* Returns some value of a type for which has_placeholder() holds. */
@@ -158,14 +188,19 @@ static Datum
 placeholder_value(Oid type)
 {
 	int16		length = get_typlen(type);
+	const char *input = placeholder_input(type);
 	void	   *zeros;
 
 	if (get_typbyval(type))
 		return (Datum) 0;
-	if (type == NUMERICOID)
-		return DirectFunctionCall1(int4_numeric, Int32GetDatum(0));
-	if (type == JSONBOID)
-		return DirectFunctionCall1(jsonb_in, CStringGetDatum("null"));
+	if (input != NULL)
+	{
+		Oid			function;
+		Oid			io_param;
+
+		getTypeInputInfo(type, &function, &io_param);
+		return OidInputFunctionCall(function, pstrdup(input), io_param, -1);
+	}
 	if (type_is_array(type))
 		return PointerGetDatum(construct_empty_array(get_element_type(type)));
 	if (type_is_rowtype(type))

@@ -12,6 +12,7 @@
 #include "pg/functions/manage/change_table.h"
 #include "pg/pending/pending_chain.h"
 #include "pg/transaction/begin_write.h"
+#include "pg/transaction/metadata_change.h"
 #include "pg/util/runtime_pg.h"
 #include "table/history.h"
 
@@ -164,6 +165,8 @@ revert(const LakeRelation *relation, int64 id)
 							psprintf("Later commits have changed " INT64_FORMAT " of its rows.",
 									 counts.conflicts),
 							"Find those commits with lake.changes(), and revert them first.");
+	if (counts.restored > 0)
+		history_check_new_columns(relation, snapshot->parent_id, true);
 	if (counts.removed + counts.restored > 0)
 		(void) pending_end_log(table, relation, NULL, NULL);
 	else
