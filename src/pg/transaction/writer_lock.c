@@ -145,10 +145,15 @@ has_sibling_queries(const PlannedStmt *plan)
 	bool		found = !plan->canSetTag;
 	ListCell   *cell;
 
-	foreach(cell, plan->relationOids)
+	foreach(cell, plan->rtable)
 	{
-		Relation	rel = relation_open(lfirst_oid(cell), AccessShareLock);
+		const RangeTblEntry *rte = lfirst(cell);
+		Relation	rel;
 
+		/* Since PostgreSQL 16, the subquery of a view keeps the view's OID. */
+		if (!OidIsValid(rte->relid))
+			continue;
+		rel = relation_open(rte->relid, AccessShareLock);
 		for (int i = 0; rel->rd_rules != NULL && i < rel->rd_rules->numLocks; i++)
 			found |= rel->rd_rules->rules[i]->event != CMD_SELECT;
 		relation_close(rel, AccessShareLock);
