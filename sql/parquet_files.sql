@@ -70,6 +70,13 @@ ALTER TABLE u ADD v text;
 SELECT add('u', 'u3');
 TABLE u;
 
+-- Values must be valid for the column types, or the table would become unreadable.
+CREATE DOMAIN positive AS int CHECK (VALUE > 0);
+CALL make('narrow', 'id int NOT NULL, v varchar(2), j jsonb, s smallint[], d positive');
+SELECT export('narrow/' || i, 'SELECT 1 id, ' || value), left(add('narrow', 'narrow/' || i), 5)
+FROM unnest(ARRAY[$$'abc' v$$, $$'{' j$$, 'ARRAY[40000] s', '0 d', $$'ab' v, '{}' j, ARRAY[1] s, 1 d$$]) WITH ORDINALITY x(value, i);
+TABLE narrow;
+
 -- Constraints of the foreign table
 CREATE TABLE parent (id int, v text CHECK (v <> 'no')) PARTITION BY LIST (id);
 CREATE FOREIGN TABLE part PARTITION OF parent FOR VALUES IN (1) SERVER loose

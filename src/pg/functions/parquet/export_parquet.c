@@ -128,6 +128,10 @@ receiver_startup(DestReceiver *self, int operation, TupleDesc desc)
 	Export	   *export = (Export *) self;
 	MemoryContext caller = MemoryContextSwitchTo(export->context);
 
+	if (desc->natts == 0)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot export a query that returns no columns"));
 	export->schema.fields = palloc0(desc->natts * sizeof(LakeField));
 	export->columns = palloc(desc->natts * sizeof(DatumWriter *));
 	for (int i = 0; i < desc->natts; i++)
@@ -204,7 +208,7 @@ open_store(const char *server_name, const char *location)
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("permission denied to export to a local file"),
-				errdetail("Only roles with privileges of the \"%s\" role may do so.",
+				errdetail("Only roles with privileges of the \"%s\" role may export to a local file.",
 						  "pg_write_server_files"));
 	if (is_directory(store, location))
 		ereport(ERROR,

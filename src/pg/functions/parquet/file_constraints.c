@@ -2,16 +2,19 @@
  * Checking the rows of existing files against a foreign table's constraints.
  *
  * The planner relies on constraints, so a row outside its partition's bounds
- * would be missing from some results.
+ * would be missing from some results.  A value that is invalid for its column's
+ * type would make every query of that column fail.
  */
 #include "postgres.h"
 
 #include "access/table.h"
+#include "catalog/pg_type.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
 #include "utils/rel.h"
 
 #include "pg/datum/to_datum.h"
+#include "pg/datum/typemap.h"
 #include "pg/functions/parquet/file_constraints.h"
 #include "pg/pending/open_relation.h"
 #include "pg/relation/relation_reader.h"
@@ -23,11 +26,27 @@ typedef struct ConstraintCheck
 	ResultRelInfo *result;
 	TupleTableSlot *slot;
 	TaskReader *reader;
-	ColumnConverter **converters;	/* by attribute; NULL if it is not stored */
+	ColumnConverter **converters;	/* by attribute; NULL if it is not read */
+	bool		has_constraints;	/* if not, only some columns are read */
 } ConstraintCheck;
 
+/* Might the PostgreSQL type reject values that the lake type's default accepts? */
 static bool
-needs_check(Relation rel, const LakeRelation *relation)
+is_narrower(const LakeType *type, Oid type_oid, int32 typmod)
+{
+	int32		default_typmod;
+
+	if (type->kind == LAKE_LIST && OidIsValid(typemap_element_oid(type_oid)))
+		return is_narrower(type->fields[0].type, typemap_element_oid(type_oid), typmod);
+	if (lake_type_is_nested(type))
+		return type_oid != JSONBOID;
+	return typemap_scalar(type, &default_typmod) != (type_oid == VARCHAROID ? TEXTOID : type_oid) ||
+		(typmod >= 0 && typmod != default_typmod);
+}
+
+/* Does the table have constraints that the lake schema does not imply? */
+static bool
+has_constraints(Relation rel, const LakeRelation *relation)
 {
 	TupleDesc	desc = RelationGetDescr(rel);
 
@@ -41,6 +60,7 @@ needs_check(Relation rel, const LakeRelation *relation)
 	return rel->rd_rel->relispartition || (desc->constr != NULL && desc->constr->num_check > 0);
 }
 
+/* Prepares the check.  Its reader is NULL if there is nothing to check. */
 static ConstraintCheck
 begin_check(Relation rel, const LakeRelation *relation, const NameMapping *mapping)
 {
@@ -50,6 +70,7 @@ begin_check(Relation rel, const LakeRelation *relation, const NameMapping *mappi
 	TaskReaderOptions options;
 	int			count = 0;
 
+	check.has_constraints = has_constraints(rel, relation);
 	check.result = makeNode(ResultRelInfo);
 	InitResultRelInfo(check.result, rel, 0, NULL, 0);
 	check.slot = MakeSingleTupleTableSlot(CreateTupleDescCopy(RelationGetDescr(rel)), &TTSOpsVirtual);
@@ -60,7 +81,8 @@ begin_check(Relation rel, const LakeRelation *relation, const NameMapping *mappi
 		const LakeColumn *column = &relation->columns[i];
 
 		check.slot->tts_isnull[i] = true;
-		if (column->field == NULL)
+		if (column->field == NULL ||
+			!(check.has_constraints || is_narrower(column->field->type, column->type_oid, column->typmod)))
 			continue;
 		fields[count++] = column->field;
 		check.converters[i] = column_converter_create(CurrentMemoryContext, column->field->type,
@@ -68,7 +90,8 @@ begin_check(Relation rel, const LakeRelation *relation, const NameMapping *mappi
 	}
 	options = relation_reader_options(relation, fields, count, NULL);
 	options.name_mapping = mapping;
-	check.reader = task_reader_create(lake_current_arena(), &options);
+	if (check.has_constraints || count > 0)
+		check.reader = task_reader_create(lake_current_arena(), &options);
 	MemoryContextSwitchTo(caller);
 	return check;
 }
@@ -96,7 +119,7 @@ check_batch(const ConstraintCheck *check, const LakeBatch *batch)
 										 &slot->tts_values[i], &slot->tts_isnull[i]);
 		}
 		ExecStoreVirtualTuple(slot);
-		if (rel->rd_att->constr != NULL)
+		if (check->has_constraints && rel->rd_att->constr != NULL)
 			ExecConstraints(check->result, slot, check->estate);
 		if (rel->rd_rel->relispartition)
 			ExecPartitionCheck(check->result, slot, check->estate, true);
@@ -136,15 +159,10 @@ file_constraints_check(const LakeRelation *relation, const NameMapping *mapping,
 		.uncommitted = relation->store->uncommitted
 	};
 	Relation	rel = table_open(relation->relid, NoLock);
+	ConstraintCheck check = begin_check(rel, lake_relation_open(relation->relid, &with_columns), mapping);
 
-	relation = lake_relation_open(relation->relid, &with_columns);
-	if (needs_check(rel, relation))
-	{
-		ConstraintCheck check = begin_check(rel, relation, mapping);
-
-		for (int i = 0; i < count; i++)
-			check_file(&check, files[i]);
-		FreeExecutorState(check.estate);
-	}
+	for (int i = 0; check.reader != NULL && i < count; i++)
+		check_file(&check, files[i]);
+	FreeExecutorState(check.estate);
 	table_close(rel, NoLock);
 }

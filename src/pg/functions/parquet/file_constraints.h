@@ -8,8 +8,9 @@
 
 /*
  * Raises the error that INSERT would if a row of the count files violates a NOT
- * NULL, CHECK or partition constraint of the locked relation.  The files are read,
- * with this name mapping, only if the lake schema does not imply all constraints.
+ * NULL, CHECK or partition constraint of the locked relation, or has a value that
+ * is invalid for its column's type.  The files are read, with this name mapping,
+ * only if the lake schema does not already rule that out.
  */
 extern void file_constraints_check(const LakeRelation *relation, const NameMapping *mapping,
 								   const WrittenFile *const *files, int count);
