@@ -152,6 +152,28 @@ CALL make('strings', 'n numeric, i interval');
 INSERT INTO strings VALUES (1.0, '1 day');
 SELECT * FROM lake.merge($$MERGE INTO strings USING (VALUES (1.00, interval '24h')) s (a, b) ON n = a AND i = b WHEN MATCHED THEN DELETE$$);
 
+-- An oid constant is among a plan's dependencies, but need not identify a relation.
+SELECT * FROM lake.merge('MERGE INTO l USING s ON id = k WHEN MATCHED AND l.tableoid = 1 THEN DELETE');
+UPDATE l SET n = 0 WHERE id::oid = 0;
+
+-- The UPDATE clauses share one memory limit.  Each of them assigns 20 MB, to rows that were narrow and are still buffered.
+BEGIN;
+CALL make('large', 'id int, v text');
+INSERT INTO large SELECT generate_series(1, 4000);
+CREATE FUNCTION payload(k int) RETURNS text LANGUAGE plpgsql STABLE AS $$
+BEGIN
+  IF k % 100 = 0 THEN
+    ASSERT (SELECT sum(total_bytes) FROM pg_backend_memory_contexts) - current_setting('merges.bytes')::bigint < 72 * 2 ^ 20;
+  END IF;
+  RETURN repeat(repeat('x', 200), 100);
+END $$;
+SET LOCAL lakefdw.write_memory = '8MB';
+SELECT FROM set_config('merges.bytes', (SELECT sum(total_bytes)::text FROM pg_backend_memory_contexts), true);
+SELECT lake.merge('MERGE INTO large USING generate_series(1, 4000) k ON id = k' ||
+  string_agg(format(' WHEN MATCHED AND k %% 4 = %s THEN UPDATE SET v = payload(k)', i), '')) FROM generate_series(0, 3) i;
+SELECT count(DISTINCT id), sum(octet_length(v)) FROM large;
+ROLLBACK;
+
 -- Errors
 CREATE DOMAIN required AS int NOT NULL;
 CALL make('part', 'id int, r required');

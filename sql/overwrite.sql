@@ -74,6 +74,9 @@ SELECT try(format('SELECT lake.overwrite(''t'', ''TABLE t'', %L)', w)) FROM unne
 :call lake.overwrite_partitions('v', 'TABLE t');
 CREATE FUNCTION meddle() RETURNS int LANGUAGE sql AS 'DELETE FROM t; SELECT 1';
 :call lake.overwrite_partitions('t', $$SELECT 'a', meddle()$$);
+-- The nested INSERT must not replace partition b.
+CREATE OR REPLACE FUNCTION meddle() RETURNS int LANGUAGE sql AS $$INSERT INTO t VALUES ('b', 1); SELECT 1$$;
+:call lake.overwrite_partitions('t', $$SELECT 'a', meddle()$$);
 -- Privileges
 CREATE ROLE regress_overwriter;
 GRANT USAGE ON SCHEMA overwrites TO regress_overwriter;

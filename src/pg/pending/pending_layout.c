@@ -227,5 +227,6 @@ pending_hold_writer(PendingTable *table, PendingUse use)
 	hold->callback.arg = hold;
 	MemoryContextRegisterResetCallback(CurrentMemoryContext, &hold->callback);
 	table->active_writes++;
+	table->started_writes++;
 	table->active_deletes += hold->deletes;
 }

@@ -17,6 +17,9 @@
 #include "pg/util/runtime_pg.h"
 #include "types/row_buffer.h"
 
+/* The memory that all deferred work of one table may hold */
+#define MAX_DEFERRED_SIZE	((Size) 32 << 20)
+
 /* Saves the state to restore if the subtransaction at nest_level aborts. */
 static void
 begin_level(PendingTable *table, int nest_level)
@@ -41,6 +44,7 @@ begin_mark(PendingTable *table, CommandId cid)
 	if (table->mark_count > 0)
 		table->marks[table->mark_count - 1].end = table->extent;
 	table->marks[table->mark_count].cid = cid;
+	table->marks[table->mark_count].start_size = table->rows == NULL ? 0 : row_buffer_size(table->rows);
 	table->marks[table->mark_count++].is_merged = false;
 }
 
@@ -168,6 +172,15 @@ pending_flush_rows(PendingTable *table)
 		table->extent.flushed++;
 	}
 	table->is_flushing = false;
+	table->deferred_size = 0;
+}
+
+void
+pending_account_deferred(PendingTable *table, Size bytes)
+{
+	table->deferred_size += bytes;
+	if (table->deferred_size >= MAX_DEFERRED_SIZE)
+		pending_flush_rows(table);
 }
 
 const PendingView *

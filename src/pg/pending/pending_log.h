@@ -48,6 +48,13 @@ extern void pending_defer(PendingTable *table, void (*fn) (void *arg),
 						  void *arg);
 
 /*
+ * Records that deferred work has allocated more memory, and runs all of that
+ * work once it holds too much.  The limit is shared by all UPDATE clauses of a
+ * MERGE, and by the UPDATEs in a WITH clause.
+ */
+extern void pending_account_deferred(PendingTable *table, Size bytes);
+
+/*
  * Prepares the log for an operation of the current command and
  * subtransaction.  Call this before changing the log.  Throws 55006 if the
  * log is sealed.

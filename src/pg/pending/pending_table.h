@@ -122,6 +122,7 @@ typedef struct PendingMark
 {
 	CommandId	cid;
 	bool		is_merged;		/* were its rows spilled with later ones? */
+	Size		start_size;		/* memory of the row buffer when it began */
 	PendingExtent end;			/* not valid for the log's last mark */
 } PendingMark;
 
@@ -222,6 +223,7 @@ struct PendingTable
 	PendingRead *reads;
 	int			deferred_capacity;
 	PendingDeferred *deferred;
+	Size		deferred_size;	/* see pending_account_deferred() */
 
 	/* files that have row numbers */
 	int			registered_count;
@@ -249,6 +251,7 @@ struct PendingTable
 
 	struct Inserter *inserters; /* cached by executor/modify/inserter.c */
 	int			active_writes;	/* running statements that write */
+	uint64		started_writes; /* likewise, including finished ones */
 	bool		is_flushing;
 	dlist_head	view_holds;		/* one for each scan that uses a view */
 	struct BuiltView *newest_view;

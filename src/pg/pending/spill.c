@@ -164,8 +164,13 @@ pending_spill(PendingTable *table)
 		row_buffer_size(table->rows) <= buffer_limit())
 		return;
 	first = first_command_row(table);
-	/* If most rows are older, leave them all to pending_spill_previous(). */
-	if ((table->extent.rows - first) * 2 < table->extent.rows)
+
+	/*
+	 * If most rows are older, leave them all to pending_spill_previous(),
+	 * unless the new rows are wide enough to exceed the limit by themselves.
+	 */
+	if ((table->extent.rows - first) * 2 < table->extent.rows &&
+		row_buffer_size(table->rows) <= table->marks[table->mark_count - 1].start_size + buffer_limit())
 		return;
 
 	/*

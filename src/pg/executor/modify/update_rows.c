@@ -8,7 +8,7 @@
  * them.  So are struct fields that an assigned column's composite type omits.
  *
  * Queued updates form a batch, which is flushed when the statement ends, when
- * a nested command uses the table, or when it grows too large.  In each case
+ * a nested command uses the table, or when memory runs short.  In each case
  * its rows count as inserted by the command that updated them.
  */
 #include "postgres.h"
@@ -42,10 +42,6 @@
 #include "types/type.h"
 #include "types/vector.h"
 
-/* A batch is flushed when it reaches this many rows or bytes. */
-#define BATCH_ROWS		(1 << 20)
-#define BATCH_BYTES		((Size) 32 << 20)
-
 /* A queued update */
 typedef struct QueuedRow
 {
@@ -75,6 +71,7 @@ typedef struct UpdateBatch
 	RowBuffer  *values;
 	uint64		count;
 	uint64		capacity;
+	Size		values_size;	/* memory of values that has been accounted for */
 	QueuedRow  *rows;
 	bool	   *changed;		/* by row and assigned field; NULL means all */
 } UpdateBatch;
@@ -365,7 +362,7 @@ rewrite_batch(UpdateBatch *batch)
 	lake_arena_destroy(run.arena);
 }
 
-/* Flushes a batch. This is also the callback for pending_defer(). */
+/* pending_defer() callback that flushes a batch. */
 static void
 flush_batch(void *arg)
 {
@@ -477,6 +474,7 @@ row_updater_add(RowUpdater *updater, RowNumber number, TupleTableSlot *slot,
 				TupleTableSlot *old_slot)
 {
 	UpdateBatch *batch = updater->batch;
+	Size		growth;
 
 	if (batch == NULL || batch->is_closed)
 		batch = updater->batch = begin_batch(updater);
@@ -491,9 +489,10 @@ row_updater_add(RowUpdater *updater, RowNumber number, TupleTableSlot *slot,
 	batch->rows[batch->count].number = number;
 	batch->rows[batch->count].value = batch->count;
 	batch->count++;
-	if (batch->count >= BATCH_ROWS ||
-		row_buffer_size(batch->values) >= BATCH_BYTES)
-		flush_batch(batch);
+	growth = row_buffer_size(batch->values) - batch->values_size;
+	batch->values_size += growth;
+	/* The per-row arrays can be twice as large as their contents. */
+	pending_account_deferred(batch->table, growth + 2 * (sizeof(QueuedRow) + updater->watched_count));
 }
 
 /* ---- creation ---- */

@@ -96,17 +96,22 @@ begin_log(const LakeRelation *relation)
 	return pending_end_log(table, relation, NULL, NULL);
 }
 
-/* Makes the log's rows replace their partitions when it ends. */
+/*
+ * Makes the log's rows replace their partitions when it ends.  writes is the
+ * number of statements that have written to the log.  Ours must be the only one,
+ * or a row inserted by a trigger would replace its whole partition.
+ */
 static void
-replace_partitions(PendingTable *table)
+replace_partitions(PendingTable *table, uint64 writes)
 {
 	static const ChangeIntent intent = {.replaces_partitions = true};
 
-	if (table->extent.deletes > 0 || table->extent.is_truncated)
+	if (writes > 1 || table->extent.is_truncated)
 		ereport(ERROR,
 				errcode(ERRCODE_TRIGGERED_DATA_CHANGE_VIOLATION),
-				errmsg("cannot update or delete rows of foreign table \"%s\" while overwriting its partitions",
-					   table->relation->name));
+				errmsg("cannot modify foreign table \"%s\" while overwriting its partitions",
+					   table->relation->name),
+				errdetail("A trigger or a function in the query has written to the table."));
 	pending_set_intent(table, &intent);
 	/* Conflicts are decided by the removed files and their partitions alone. */
 	pending_add_read(table, PENDING_DELETE, predicate_constant(lake_current_arena(), false));
@@ -136,6 +141,7 @@ overwrite(FunctionCallInfo fcinfo, const SqlText *sql, InsertStmt *insert, bool 
 	CommitAttempt attempt = {0};
 	const LakeRelation *relation;
 	PendingTable *table;
+	uint64		earlier_writes;
 	int64		result[3] = {-1, 0, 0};
 
 	/* As in any volatile function, see everything that has happened so far. */
@@ -148,12 +154,13 @@ overwrite(FunctionCallInfo fcinfo, const SqlText *sql, InsertStmt *insert, bool 
 	table = begin_log(relation);
 	if (by_partition)
 		layout_check_partitioning(relation->relid, relation->table);
+	earlier_writes = table->started_writes;
 	result[2] = sql_text_run(sql, (Node *) insert, NULL, None_Receiver);
 	pending_check_unsealed(table);
 	if (pending_changes_rows(table))
 	{
 		if (by_partition)
-			replace_partitions(table);
+			replace_partitions(table, table->started_writes - earlier_writes);
 		table = pending_end_log(table, relation, NULL, &attempt);
 	}
 	if (attempt.changed)
