@@ -132,6 +132,16 @@ RESET lakefdw.branch;
 SELECT undo('trunk', 2);
 COMMIT;
 TABLE branches;
+-- A cherry-pick cannot repeat a revert, or undo a commit that main lacks.
+CREATE FUNCTION pick(n int) RETURNS text LANGUAGE sql
+  RETURN left(try(format('SELECT lake.cherrypick_snapshot(''trunk'', %s)', snap('trunk', n))), 5);
+SELECT pick(4);
+SELECT FROM lake.rollback_to_snapshot('trunk', snap('trunk', 2));
+SELECT FROM lake.cherrypick_snapshot('trunk', snap('trunk', 4));
+SELECT undo('trunk', 2);
+TABLE branches;
+SELECT FROM lake.rollback_to_snapshot('trunk', snap('trunk', 1));
+SELECT pick(4);
 SELECT FROM lake.create_tag('trunk', 'tag');
 ALTER TABLE side OPTIONS (SET ref 'tag');
 SELECT undo('side', 1);

@@ -67,13 +67,14 @@ summary_contains(const SnapshotInfo *info, const char *key, const char *value)
 
 /*
  * Returns a conflict if this ancestor of main is the picked snapshot, is a
- * cherry-pick of it, or has published the same wap.id.
+ * cherry-pick of it, has published the same wap.id, or reverts the same commit.
  */
 static const Conflict *
 check_ancestor(const LakeCommit *commit, const SnapshotInfo *picked,
 			   const SnapshotInfo *ancestor)
 {
 	const char *wap_id = snapshot_summary_value(picked, "wap.id");
+	const char *reverted = snapshot_summary_value(picked, SUMMARY_REVERTED_ID);
 	const char *id = lake_printf(commit->scratch, "%lld",
 								 (long long) picked->id);
 
@@ -89,6 +90,10 @@ check_ancestor(const LakeCommit *commit, const SnapshotInfo *picked,
 		return conflict_make(commit->arena, CONFLICT_HISTORY,
 							 "Changes with wap.id \"%s\" have already been published by snapshot %lld.", wap_id,
 							 (long long) ancestor->id);
+	if (summary_contains(ancestor, SUMMARY_REVERTED_ID, reverted))
+		return conflict_make(commit->arena, CONFLICT_HISTORY,
+							 "Snapshot %s has already been reverted by snapshot %lld.",
+							 reverted, (long long) ancestor->id);
 	return NULL;
 }
 
@@ -379,14 +384,34 @@ check_replayable(const LakeCommit *commit, const SnapshotInfo *picked,
 	return NULL;
 }
 
+/* Replaying a revert would duplicate rows that main has never lost. */
+static const Conflict *
+check_reverted(const LakeCommit *commit, const SnapshotInfo *picked,
+			   const SnapshotIndex *index, const bool *is_ancestor)
+{
+	const char *text = snapshot_summary_value(picked, SUMMARY_REVERTED_ID);
+	const SnapshotInfo *reverted;
+	int64_t		id;
+
+	if (text == NULL || !snapshot_parse_id(text_bytes(text), &id))
+		return NULL;
+	reverted = snapshot_index_find(index, id);
+	if (reverted != NULL && is_ancestor[reverted - index->snapshots])
+		return NULL;
+	return conflict_make(commit->arena, CONFLICT_HISTORY,
+						 "Snapshot %lld reverts snapshot %s, which is not a known ancestor of the current one.",
+						 (long long) picked->id, text);
+}
+
 /* Extends the caller's summary entries with the origin of the changes. */
 static void
 set_summary_pairs(LakeCommit *commit, const SnapshotInfo *picked)
 {
 	const CommitOptions *options = commit->options;
 	const char *wap_id = snapshot_summary_value(picked, "wap.id");
+	const char *reverted = snapshot_summary_value(picked, SUMMARY_REVERTED_ID);
 	size_t		count = 2 * (size_t) options->summary_count;
-	const char **pairs = lake_alloc_array(commit->scratch, count + 4,
+	const char **pairs = lake_alloc_array(commit->scratch, count + 6,
 										  sizeof *pairs);
 
 	if (count > 0)
@@ -398,6 +423,11 @@ set_summary_pairs(LakeCommit *commit, const SnapshotInfo *picked)
 	{
 		pairs[count++] = "published-wap-id";
 		pairs[count++] = wap_id;
+	}
+	if (reverted != NULL)
+	{
+		pairs[count++] = SUMMARY_REVERTED_ID;
+		pairs[count++] = reverted;
 	}
 	commit->pairs = pairs;
 	commit->pair_count = (int) (count / 2);
@@ -418,6 +448,8 @@ replay_snapshot(LakeCommit *commit, const SnapshotInfo *picked,
 		strcmp(picked->operation, "overwrite") == 0;
 	conflict = check_replayable(commit, picked, base, base != NULL &&
 								is_ancestor[base - index->snapshots]);
+	if (conflict == NULL)
+		conflict = check_reverted(commit, picked, index, is_ancestor);
 	/* A snapshot of this transaction is rebuilt by every attempt. */
 	if (conflict == NULL &&
 		(!pick->is_read || commit_is_own(commit, picked->id)))
