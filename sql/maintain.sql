@@ -86,6 +86,25 @@ CALL lake.maintain();
 \set VERBOSITY default
 SELECT * FROM take_log();
 
+\echo == compaction waits for a branch or a staged commit to be published
+DROP FOREIGN TABLE damaged;
+CALL make('audited', '{"write.wap.enabled": "true"}');
+SELECT FROM lake.create_branch('audited', 'audit');
+CALL lake.maintain();
+SET lakefdw.branch = 'audit';
+DELETE FROM audited WHERE id = 1;
+RESET lakefdw.branch;
+CALL lake.maintain();
+SELECT FROM lake.fast_forward('audited', 'main', 'audit');
+SELECT FROM lake.drop_branch('audited', 'audit');
+SET lakefdw.wap_id = 'job';
+DELETE FROM audited WHERE id = 2;
+RESET lakefdw.wap_id;
+CALL lake.maintain();
+SELECT FROM lake.publish_changes('audited', 'job');
+CALL lake.maintain();
+SELECT * FROM take_log() WHERE action <> 'analyze';
+
 \echo == code of the owner runs with its privileges, in a restricted operation
 CREATE FUNCTION probe(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS $$
 BEGIN

@@ -354,9 +354,9 @@ run_expiry(const LakeRelation *relation, const MaintenanceTask *task)
 
 /* ANALYZE is planned from the snapshots, so it precedes their expiration. */
 const MaintenanceAction maintenance_actions[] = {
-	{"rewrite_data_files", true, plan_data, run_data},
-	{"rewrite_position_delete_files", true, plan_deletes, run_deletes},
-	{"rewrite_manifests", true, plan_manifests, run_manifests},
+	{"rewrite_data_files", true, plan_data, run_data, .adds_snapshot = true},
+	{"rewrite_position_delete_files", true, plan_deletes, run_deletes, .adds_snapshot = true},
+	{"rewrite_manifests", true, plan_manifests, run_manifests, .adds_snapshot = true},
 	{"analyze", false, plan_analyze, run_analyze},
 	{"expire_snapshots", true, plan_expiry, run_expiry},
 	{NULL}
@@ -379,6 +379,30 @@ maintenance_is_enabled(const LakeTable *table)
 {
 	return table->format == &iceberg_format &&
 		iceberg_property_is_true(table, "lakefdw.maintenance.enabled");
+}
+
+bool
+maintenance_would_diverge(const LakeRelation *relation)
+{
+	const LakeTable *table = relation->table;
+	const LakeSnapshot *head = relation->snapshot;
+	const SnapshotIndex *index = table_snapshot_index(lake_current_arena(), table, relation->store);
+	size_t		count;
+	const SnapshotRef *refs = table->format->history->refs(lake_current_arena(), table, &count);
+
+	if (head == NULL)
+		return false;
+	for (size_t i = 0; i < count; i++)
+	{
+		if (!refs[i].is_tag && refs[i].snapshot_id == head->id && strcmp(refs[i].name, "main") != 0)
+			return true;
+	}
+	for (size_t i = 0; i < index->count; i++)
+	{
+		if (index->snapshots[i].has_parent && index->snapshots[i].parent_id == head->id)
+			return true;
+	}
+	return false;
 }
 
 void

@@ -261,7 +261,12 @@ open_target(const MaintenanceRun *run)
 	if (!lock_target(run->target))
 		return NULL;
 	relation = history_open(run->target->relid, InvalidOid);
-	return is_covered(run, relation->table) ? relation : NULL;
+	if (!is_covered(run, relation->table))
+		return NULL;
+	if (run->mode != MAINTAIN_NAMED && run->action != NULL && run->action->adds_snapshot &&
+		maintenance_would_diverge(relation))
+		return NULL;
+	return relation;
 }
 
 /* Sets run->tasks to those of run->action. */
