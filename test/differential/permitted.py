@@ -16,6 +16,7 @@ REASONS = {
     "schema change": "Iceberg can only widen types, and reserves the names of partition fields",
     "drop_table": "lake.drop_table rejects a table that the transaction has changed",
     "TABLESAMPLE": "foreign tables cannot be sampled",
+    "decimal NaN": "Iceberg's decimal type has no NaN",
 }
 
 # Errors that depend on a row: division by zero, NOT NULL, CHECK, a row changed
@@ -32,6 +33,8 @@ LIMITATIONS = [
 
 def limitation(sql, result):
     """Returns the name of the limitation that explains a lake error, or None."""
+    if result.state == "22003" and result.message.startswith("value NaN in column"):
+        return "decimal NaN"
     for name, state, pattern in LIMITATIONS:
         if result.state == state and re.search(pattern, sql):
             return name
