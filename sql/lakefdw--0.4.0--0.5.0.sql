@@ -200,6 +200,20 @@ CREATE FUNCTION revert_snapshot(rel regclass, snapshot_id bigint,
 COMMENT ON FUNCTION revert_snapshot(regclass, bigint) IS
   'undo one commit to a lake table, keeping all later ones';
 
+CREATE FUNCTION create_table_as(name text, server name, query text,
+    options jsonb DEFAULT '{}', with_data boolean DEFAULT true) RETURNS regclass
+  AS 'MODULE_PATHNAME', 'lakefdw_create_table_as'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION create_table_as(text, name, text, jsonb, boolean) IS
+  'create a lake table from the result of a query';
+
+CREATE FUNCTION archive_partition(partition regclass, server name,
+    options jsonb DEFAULT '{}') RETURNS bigint
+  AS 'MODULE_PATHNAME', 'lakefdw_archive_partition'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION archive_partition(regclass, name, jsonb) IS
+  'replace a heap partition with a lake partition';
+
 CREATE FUNCTION overwrite(rel regclass, query text, "where" text,
     OUT snapshot_id bigint, OUT deleted_files bigint, OUT added_rows bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_overwrite'

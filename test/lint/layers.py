@@ -43,7 +43,7 @@ LAYERS = """
     pg/commands
     pg/functions
     pg/functions/inspect | pg/functions/manage
-    pg/functions/maintain | pg/functions/parquet
+    pg/functions/load | pg/functions/maintain | pg/functions/parquet
     pg/worker
     pg
 """

@@ -41,4 +41,7 @@ extern LakeJson *column_write_default(Oid relid, AttrNumber attnum, const LakeTy
 extern LakeJson *column_widen_default(LakeJson *json, const LakeType *from,
 									  const LakeType *to);
 
+/* Returns a column's declared array dimensions, which PostgreSQL does not inherit. */
+extern int	column_declared_dimensions(Oid relid, const char *name);
+
 #endif							/* LAKE_COLUMN_FIELD_H */

@@ -11,6 +11,7 @@
 
 #include "access/table.h"
 #include "access/xact.h"
+#include "catalog/namespace.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_foreign_table.h"
 #include "commands/defrem.h"
@@ -57,6 +58,7 @@ typedef struct CreateRequest
 {
 	Oid			relid;			/* the foreign table */
 	bool		create_if_missing;
+	bool		must_be_new;	/* is an existing lake table an error? */
 	bool		has_options;	/* was any option below specified? */
 	const char *partition_by;
 	const char *sort_by;
@@ -71,6 +73,9 @@ static const char *const creation_options[] = {
 	"create_if_missing", "partition_by", "sort_by", "location",
 	"format_version", "properties"
 };
+
+/* See create_table_require_new(). */
+static const RangeVar *required_new = NULL;
 
 /* ---- cleanup after abort ---- */
 
@@ -190,6 +195,8 @@ parse_creation_options(Oid relid, CreateRequest *request)
 
 	memset(request, 0, sizeof *request);
 	request->relid = relid;
+	request->must_be_new = required_new != NULL &&
+		RangeVarGetRelid(required_new, NoLock, true) == relid;
 	foreach(cell, options)
 	{
 		DefElem    *option = lfirst(cell);
@@ -331,7 +338,7 @@ begin_creation(Relation rel, const LakeTableOptions *options)
  * transactional catalog that is an error, because our snapshot cannot see it.
  */
 static void
-add_to_catalog(CreatedFile *file, const TableUpdates *updates)
+add_to_catalog(CreatedFile *file, const CreateRequest *request, const TableUpdates *updates)
 {
 	LakeArena  *arena = lake_arena_of(TopTransactionContext);
 	Catalog    *catalog = file->catalog;
@@ -341,7 +348,7 @@ add_to_catalog(CreatedFile *file, const TableUpdates *updates)
 	uncommitted_sync(file->store, file->store->uncommitted);
 	file->is_created = catalog->ops->create_table(catalog, arena, &file->commit);
 	file->commit.updates = NULL;	/* they do not outlive the statement */
-	if (!file->is_created && catalog->ops->transactional)
+	if (!file->is_created && (catalog->ops->transactional || request->must_be_new))
 		catalog_throw_duplicate(catalog, file->commit.ident);
 }
 
@@ -414,7 +421,7 @@ create_on_server(CreatedFile *file, const CreateRequest *request,
 	if (trial.location == NULL)
 		trial.location = "/unassigned";
 	(void) check_new_table(file->catalog, format->create(arena, &trial), request);
-	add_to_catalog(file, format->create(arena, creation));
+	add_to_catalog(file, request, format->create(arena, creation));
 }
 
 /* Validates the definition and location, and creates the lake table. */
@@ -452,7 +459,7 @@ create_new_table(Relation rel, const CreateRequest *request,
 	check_location(known, request, creation.location);
 	updates = file->catalog->format->create(arena, &creation);
 	known->uuid = check_new_table(file->catalog, updates, request)->uuid;
-	add_to_catalog(file, updates);
+	add_to_catalog(file, request, updates);
 
 	/* A catalog's server assigns a UUID of its own. */
 	if (file->commit.current.metadata != NULL)
@@ -545,6 +552,15 @@ check_catalog(Oid relid, const CreateRequest *request,
 				 errdetail("The table's namespace and name determine its location.")));
 }
 
+const RangeVar *
+create_table_require_new(const RangeVar *relation)
+{
+	const RangeVar *previous = required_new;
+
+	required_new = relation;
+	return previous;
+}
+
 bool
 create_lake_table(Oid relid)
 {
@@ -575,7 +591,11 @@ create_lake_table(Oid relid)
 							request.property_count, request.properties);
 	properties_check(lake_format(), request.property_count, request.properties);
 	if (table_exists(catalog, &options))
+	{
+		if (request.must_be_new)
+			catalog_throw_duplicate(catalog, options_ident(&options));
 		check_existing(rel, &request, &options);
+	}
 	else
 	{
 		if (!has_columns)

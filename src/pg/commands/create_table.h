@@ -4,7 +4,7 @@
 #ifndef LAKE_CREATE_TABLE_H
 #define LAKE_CREATE_TABLE_H
 
-#include "nodes/pg_list.h"
+#include "nodes/primnodes.h"
 
 /* Is this one of the options that only CREATE FOREIGN TABLE accepts? */
 extern bool is_creation_option(List *options, const char *name);
@@ -18,5 +18,12 @@ extern List *without_creation_options(List *options);
  * Returns whether create_if_missing was set.
  */
 extern bool create_lake_table(Oid relid);
+
+/*
+ * Makes create_lake_table() raise 42P07 rather than map an existing lake table for
+ * the foreign table of this schema-qualified name.  Returns the previous setting,
+ * which the caller must restore, even after an error.
+ */
+extern const RangeVar *create_table_require_new(const RangeVar *relation);
 
 #endif							/* LAKE_CREATE_TABLE_H */

@@ -5,6 +5,7 @@
 
 #include "access/parallel.h"
 #include "access/xact.h"
+#include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
@@ -20,6 +21,31 @@
 #include "table/catalog.h"
 #include "table/handle.h"
 
+/*
+ * Looks up a table that the snapshot cannot see in a transactional catalog.  A query
+ * uses the current partitions whatever its snapshot, so it can reach one that was
+ * moved to the lake while it waited for a lock.
+ */
+static bool
+load_new_partition(const LakeRelation *relation, Snapshot snapshot, TableHandle *handle)
+{
+	Catalog    *catalog = relation->catalog;
+
+	if (snapshot == NULL || !catalog->ops->transactional || IsInParallelMode() ||
+		!get_rel_relispartition(relation->relid) ||
+		!catalog->ops->load_table(catalog, lake_current_arena(),
+								  options_ident(relation->options), NULL, handle))
+		return false;
+	if (IsolationUsesXactSnapshot())
+		ereport(ERROR,
+				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				errmsg("could not serialize access due to concurrent creation of lake partition \"%s\"",
+					   get_rel_name(relation->relid)),
+				errhint("The transaction might succeed if retried."));
+	pin_advance(catalog, relation->key, snapshot, handle);
+	return true;
+}
+
 TableHandle
 committed_version_load(const LakeRelation *relation, Snapshot snapshot)
 {
@@ -30,7 +56,8 @@ committed_version_load(const LakeRelation *relation, Snapshot snapshot)
 	if (snapshot == NULL && ActiveSnapshotSet())
 		snapshot = GetActiveSnapshot();
 	if (!catalog->ops->load_table(catalog, lake_current_arena(), ident, snapshot,
-								  &handle))
+								  &handle) &&
+		!load_new_partition(relation, snapshot, &handle))
 		catalog_throw_missing(catalog, ident);
 	if (catalog->ops->remote)
 		access_note_version(relation->key, relation->access, handle.location);

@@ -1,0 +1,323 @@
+/*
+ * lake.archive_partition(), which replaces a heap partition with a lake table.
+ *
+ * The rows are copied into a standalone foreign table, which gets its triggers
+ * and is attached only afterwards, so no trigger fires.  Whatever restricts the
+ * partition's contents or use is either carried over or reported as an error.
+ */
+#include "postgres.h"
+
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/objectaddress.h"
+#include "catalog/partition.h"
+#include "catalog/pg_inherits.h"
+#include "catalog/pg_type.h"
+#include "commands/tablecmds.h"
+#include "executor/spi.h"
+#include "miscadmin.h"
+#include "nodes/makefuncs.h"
+#include "rewrite/rewriteHandler.h"
+#include "storage/lmgr.h"
+#include "utils/acl.h"
+#include "utils/builtins.h"
+#include "utils/guc.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
+#include "utils/ruleutils.h"
+
+#include "pg/commands/column_field.h"
+#include "pg/commands/ddl_definition.h"
+#include "pg/functions/arguments.h"
+#include "pg/functions/load/copy_privileges.h"
+#include "pg/functions/load/new_table.h"
+#include "pg/functions/manage/change_table.h"
+#include "pg/util/lake_objects.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_archive_partition);
+
+/* ---- catalog queries; $1 is the partition ---- */
+
+/*
+ * The objects that prevent archiving.  The query lists the harmless kinds, so that
+ * a kind added by a later PostgreSQL release is not dropped silently.
+ */
+static const char *const obstacles_query =
+"SELECT pg_describe_object(classid, objid, objsubid)"
+" FROM pg_depend, pg_type t WHERE t.typrelid = $1 AND (refclassid, refobjid) IN"
+"  (('pg_class'::regclass, $1), ('pg_type'::regclass, t.oid), ('pg_type'::regclass, t.typarray))"
+" AND classid <> 'pg_statistic_ext'::regclass AND (classid, objid) NOT IN ("
+"  VALUES (t.tableoid, t.oid), (t.tableoid, t.typarray)"
+"  UNION ALL SELECT tableoid, unnest(ARRAY[oid, reltoastrelid]) FROM pg_class WHERE oid = $1"
+"  UNION ALL SELECT 'pg_class'::regclass, indexrelid FROM pg_index"
+"   WHERE indrelid = $1 AND NOT indisunique AND NOT indisexclusion"
+"  UNION ALL SELECT tableoid, oid FROM pg_attrdef WHERE adrelid = $1"
+"  UNION ALL SELECT tableoid, oid FROM pg_constraint WHERE conrelid = $1 AND contype IN ('c', 'n')"
+"  UNION ALL SELECT tableoid, oid FROM pg_trigger WHERE tgrelid = $1 OR tgisinternal)"
+" UNION SELECT 'row-level security' FROM pg_class WHERE oid = $1 AND relrowsecurity"
+" UNION SELECT 'a security label' FROM pg_seclabel"
+"  WHERE classoid = 'pg_class'::regclass AND objoid = $1"
+" UNION SELECT 'a subscription' FROM pg_subscription_rel"
+"  WHERE srrelid IN (SELECT pg_partition_ancestors($1))"
+" ORDER BY 1";
+
+static const char *const publications_query =
+"SELECT DISTINCT pubname FROM pg_publication, pg_get_publication_tables(pubname::text) t"
+" WHERE t.relid IN (SELECT pg_partition_ancestors($1)) ORDER BY 1";
+
+/* The commands that complete the foreign table once it has the partition's name. */
+static const char *const completion_query =
+"SELECT command FROM ("
+" SELECT 1, format('ALTER TABLE %s ADD CONSTRAINT %I %s', $1, conname, pg_get_constraintdef(oid))"
+"  FROM pg_constraint WHERE conrelid = $1 AND contype = 'c'"
+" UNION ALL SELECT 2, format('ALTER TABLE %s ATTACH PARTITION %s %s',"
+"   inhparent::regclass, $1, pg_get_expr(relpartbound, oid))"
+"  FROM pg_class, pg_inherits WHERE oid = $1 AND inhrelid = $1"
+" UNION ALL SELECT 3, pg_get_triggerdef(oid) FROM pg_trigger WHERE tgrelid = $1 AND tgparentid = 0"
+" UNION ALL SELECT 4, format('ALTER TABLE %s %s TRIGGER %I', $1, CASE tgenabled"
+"   WHEN 'D' THEN 'DISABLE' WHEN 'A' THEN 'ENABLE ALWAYS' WHEN 'R' THEN 'ENABLE REPLICA'"
+"   ELSE 'ENABLE' END, tgname)"
+"  FROM pg_trigger WHERE tgrelid = $1"
+") commands (step, command) ORDER BY step, command";
+
+static const char *const comments_query =
+"SELECT format(CASE objsubid WHEN 0 THEN 'COMMENT ON FOREIGN TABLE %s IS %3$L'"
+"  ELSE 'COMMENT ON COLUMN %s.%I IS %L' END, $1, attname, description)"
+" FROM pg_description LEFT JOIN pg_attribute ON attrelid = objoid AND attnum = objsubid"
+" WHERE classoid = 'pg_class'::regclass AND objoid = $1";
+
+/* Runs one of the queries above, and returns a list of C strings. */
+static List *
+query_strings(const char *query, Oid relid)
+{
+	Oid			type = REGCLASSOID;
+	Datum		value = ObjectIdGetDatum(relid);
+	List	   *strings = NIL;
+
+	if (SPI_execute_with_args(query, 1, &type, &value, NULL, false, 0) != SPI_OK_SELECT)
+		elog(ERROR, "could not read the definition of relation %u", relid);
+	for (uint64 i = 0; i < SPI_processed; i++)
+		strings = lappend(strings, SPI_getvalue(SPI_tuptable->vals[i], SPI_tuptable->tupdesc, 1));
+	return strings;
+}
+
+/*
+ * Makes deparsed definitions read back unchanged, and sends the rows to the main
+ * branch.  Returns the nesting level for AtEOXact_GUC().
+ */
+static int
+override_settings(void)
+{
+	static const char *const settings[][2] = {
+		{"search_path", "pg_catalog, pg_temp"}, {"DateStyle", "ISO"},
+		{"IntervalStyle", "postgres"}, {"extra_float_digits", "3"}, {"array_nulls", "on"},
+		{"check_function_bodies", "on"},
+		{"lakefdw.as_of", ""}, {"lakefdw.branch", ""}, {"lakefdw.wap_id", ""}
+	};
+	int			nest_level = NewGUCNestLevel();
+
+	for (int i = 0; i < lengthof(settings); i++)
+		(void) set_config_option(settings[i][0], settings[i][1], PGC_SUSET, PGC_S_SESSION,
+								 GUC_ACTION_SAVE, true, 0, false);
+	return nest_level;
+}
+
+/* ---- checking the partition ---- */
+
+static void
+check_owner(Oid relid)
+{
+	const char *name = get_rel_name(relid);
+
+	if (name == NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_UNDEFINED_TABLE),
+				errmsg("relation with OID %u does not exist", relid));
+	if (!privilege_is_owner(relid, GetUserId()))
+		aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_TABLE, name);
+}
+
+/* Returns the parent of a heap partition.  The user must own both. */
+static Oid
+checked_parent(Oid relid)
+{
+	Oid			parent;
+
+	check_owner(relid);
+	if (get_rel_relkind(relid) != RELKIND_RELATION || !get_rel_relispartition(relid))
+		ereport(ERROR,
+				errcode(ERRCODE_WRONG_OBJECT_TYPE),
+				errmsg("\"%s\" is not a heap partition", get_rel_name(relid)),
+				get_rel_relkind(relid) != RELKIND_PARTITIONED_TABLE ? 0 :
+				errhint("Archive its partitions one at a time."));
+	parent = get_partition_parent(relid, true);
+	check_owner(parent);
+	return parent;
+}
+
+/*
+ * Takes the locks of DROP TABLE.  Weaker ones would do for the copy, but upgrading
+ * them would deadlock with any writer that had begun to wait in the meantime.
+ */
+static void
+lock_partition(Oid relid)
+{
+	Oid			parent;
+	Oid			default_partition;
+
+	do
+	{
+		parent = checked_parent(relid);
+		LockRelationOid(parent, AccessExclusiveLock);
+		LockRelationOid(relid, AccessExclusiveLock);
+	} while (checked_parent(relid) != parent);
+	default_partition = get_default_partition_oid(parent);
+	if (OidIsValid(default_partition))
+		LockRelationOid(default_partition, AccessExclusiveLock);
+}
+
+/* Rejects a partition that is being detached, or whose bounds can shrink. */
+static void
+check_bounds(Oid relid)
+{
+	Oid			child = relid;
+	ListCell   *cell;
+
+	if (PartitionHasPendingDetach(relid))
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot archive partition \"%s\" because it is being detached",
+					   get_rel_name(relid)));
+	foreach(cell, get_partition_ancestors(relid))
+	{
+		if (get_default_partition_oid(lfirst_oid(cell)) == child)
+			ereport(ERROR,
+					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("cannot archive rows of default partition \"%s\"", get_rel_name(child)),
+					errdetail("PostgreSQL does not check the rows of a foreign table when a partition is added, so queries could miss them."));
+		child = lfirst_oid(cell);
+	}
+}
+
+static void
+check_dependents(Oid relid)
+{
+	StringInfo	obstacles = makeStringInfo();
+	ListCell   *cell;
+
+	foreach(cell, query_strings(obstacles_query, relid))
+		appendStringInfo(obstacles, "%s%s", obstacles->len > 0 ? ", " : "", (char *) lfirst(cell));
+	if (obstacles->len > 0)
+		ereport(ERROR,
+				errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
+				errmsg("cannot archive partition \"%s\" because other objects depend on it",
+					   get_rel_name(relid)),
+				errdetail("These cannot be carried over to a lake table: %s.", obstacles->data));
+	foreach(cell, query_strings(publications_query, relid))
+		ereport(WARNING,
+				errmsg("publication \"%s\" will no longer include partition \"%s\"",
+					   (char *) lfirst(cell), get_rel_name(relid)));
+}
+
+/* ---- replacing it ---- */
+
+/* Appends the column definitions, and the names of the columns to be copied. */
+static void
+describe_columns(Relation rel, StringInfo definitions, StringInfo copied)
+{
+	Oid			relid = RelationGetRelid(rel);
+	List	   *context = deparse_context_for(RelationGetRelationName(rel), relid);
+
+	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
+	{
+		Form_pg_attribute column = TupleDescAttr(RelationGetDescr(rel), i);
+		const char *name = NameStr(column->attname);
+		const char *expression = NULL;
+
+		if (column->attisdropped)
+			continue;
+		new_table_add_column(definitions, column, column_declared_dimensions(relid, name));
+		if (column->attnotnull)
+			appendStringInfoString(definitions, " NOT NULL");
+		if (column->atthasdef)
+			expression = deparse_expression(build_column_default(rel, i + 1), context, false, false);
+		if (column->attgenerated)
+		{
+			appendStringInfo(definitions, " GENERATED ALWAYS AS (%s) %s", expression,
+							 column->attgenerated == ATTRIBUTE_GENERATED_STORED ? "STORED" : "VIRTUAL");
+			continue;
+		}
+		if (expression != NULL)
+			appendStringInfo(definitions, " DEFAULT (%s)", expression);
+		appendStringInfo(copied, "%s%s", copied->len > 0 ? ", " : "", quote_identifier(name));
+	}
+}
+
+static void
+execute_all(const List *commands)
+{
+	ListCell   *cell;
+
+	foreach(cell, commands)
+		new_table_execute(lfirst(cell));
+}
+
+/* Replaces a locked and checked partition, and returns the number of its rows. */
+static uint64
+replace_partition(Oid relid, const char *server, Jsonb *options)
+{
+	Relation	rel = table_open(relid, NoLock);
+	RangeVar   *relation = makeRangeVar(get_namespace_name(RelationGetNamespace(rel)),
+										get_rel_name(relid), -1);
+	const char *name = ddl_quoted_name(relid);
+	const char *owner = quote_identifier(GetUserNameFromId(rel->rd_rel->relowner, false));
+	const char *clauses = new_table_clauses(relation, server, options);
+	List	   *comments = query_strings(comments_query, relid);
+	List	   *completion = query_strings(completion_query, relid);
+	StringInfo	definitions = makeStringInfo();
+	StringInfo	copied = makeStringInfo();
+	Oid			new_relid;
+	uint64		rows;
+
+	CheckTableNotInUse(rel, "archive");
+	describe_columns(rel, definitions, copied);
+	table_close(rel, NoLock);
+
+	new_table_execute(psprintf("ALTER TABLE %s RENAME TO lakefdw_archived_%u", name, relid));
+	new_relid = new_table_create(relation, definitions->data, clauses);
+	new_table_execute(psprintf("ALTER TABLE %s OWNER TO %s", name, owner));
+	execute_all(comments);
+	rows = new_table_execute(psprintf("INSERT INTO %s (%s) SELECT %s FROM %s",
+									  name, copied->data, copied->data, ddl_quoted_name(relid)));
+	copy_privileges(relid, new_relid);
+	new_table_execute(psprintf("DROP TABLE %s RESTRICT", ddl_quoted_name(relid)));
+	execute_all(completion);
+	return rows;
+}
+
+/* Move a heap partition to the lake, and return the number of its rows. */
+Datum
+lakefdw_archive_partition(PG_FUNCTION_ARGS)
+{
+	Oid			relid;
+	int			nest_level;
+	uint64		rows;
+
+	change_check_command("lake.archive_partition()");
+	arguments_require(fcinfo, PG_NARGS());
+	if (IsolationUsesXactSnapshot())
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_TRANSACTION_STATE),
+				errmsg("lake.archive_partition() requires isolation level READ COMMITTED"),
+				errdetail("The transaction's snapshot might not include all rows of the partition."));
+	relid = PG_GETARG_OID(0);
+	lock_partition(relid);
+	check_bounds(relid);
+	nest_level = override_settings();
+	SPI_connect();
+	check_dependents(relid);
+	rows = replace_partition(relid, NameStr(*PG_GETARG_NAME(1)), PG_GETARG_JSONB_P(2));
+	SPI_finish();
+	AtEOXact_GUC(true, nest_level);
+	PG_RETURN_INT64(rows);
+}

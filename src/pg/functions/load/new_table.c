@@ -1,0 +1,117 @@
+/*
+ * Creating a foreign table and its lake table on behalf of an SQL function.
+ *
+ * An ordinary CREATE FOREIGN TABLE is run, so that its privilege checks, option
+ * validation and event triggers all apply.
+ */
+#include "postgres.h"
+
+#include "catalog/namespace.h"
+#include "executor/spi.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/ruleutils.h"
+
+#include "pg/commands/create_table.h"
+#include "pg/commands/ddl_definition.h"
+#include "pg/functions/load/new_table.h"
+#include "pg/functions/manage/catalog_functions.h"
+
+void
+new_table_add_column(StringInfo columns, Form_pg_attribute attribute, int dimensions)
+{
+	appendStringInfo(columns, "%s%s %s", columns->len > 0 ? ", " : "",
+					 quote_identifier(NameStr(attribute->attname)),
+					 format_type_with_typemod(attribute->atttypid, attribute->atttypmod));
+	for (int i = 1; i < dimensions && type_is_array(attribute->atttypid); i++)
+		appendStringInfoString(columns, "[]");
+	if (OidIsValid(attribute->attcollation) &&
+		attribute->attcollation != get_typcollation(attribute->atttypid))
+		appendStringInfo(columns, " COLLATE %s", generate_collation_name(attribute->attcollation));
+}
+
+/* Returns a JSON string's contents, or the JSON text of any other value. */
+static const char *
+option_text(const char *name, JsonbValue *value)
+{
+	if (value->type == jbvNull)
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errmsg("option \"%s\" must not be null", name));
+	if (value->type == jbvString)
+		return pnstrdup(value->val.string.val, value->val.string.len);
+	return JsonbToCString(NULL, &JsonbValueToJsonb(value)->root, 0);
+}
+
+char *
+new_table_clauses(const RangeVar *relation, const char *server, Jsonb *options)
+{
+	List	   *list = ddl_with_option(NIL, "namespace", relation->schemaname);
+	JsonbIterator *iterator = JsonbIteratorInit(&options->root);
+	JsonbValue	value;
+	StringInfo	clauses = makeStringInfo();
+	ListCell   *cell;
+
+	if (JsonbIteratorNext(&iterator, &value, true) != WJB_BEGIN_OBJECT)
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errmsg("argument \"options\" must be a JSON object"));
+	list = ddl_with_option(list, "table", relation->relname);
+	while (JsonbIteratorNext(&iterator, &value, true) == WJB_KEY)
+	{
+		const char *name = pnstrdup(value.val.string.val, value.val.string.len);
+
+		(void) JsonbIteratorNext(&iterator, &value, true);
+		list = ddl_with_option(list, name, option_text(name, &value));
+	}
+	appendStringInfo(clauses, "SERVER %s OPTIONS (create_if_missing 'true'",
+					 quote_identifier(get_lake_server(server)->servername));
+	foreach(cell, list)
+	{
+		DefElem    *option = lfirst(cell);
+
+		appendStringInfo(clauses, ", %s %s", quote_identifier(option->defname),
+						 quote_literal_cstr(strVal(option->arg)));
+	}
+	appendStringInfoChar(clauses, ')');
+	return clauses->data;
+}
+
+uint64
+new_table_execute(const char *command)
+{
+	int			status = SPI_execute(command, false, 0);
+
+	if (status < 0)
+		elog(ERROR, "could not execute \"%s\": %s", command, SPI_result_code_string(status));
+	return SPI_processed;
+}
+
+Oid
+new_table_create(const RangeVar *relation, const char *columns, const char *clauses)
+{
+	const char *name = quote_qualified_identifier(relation->schemaname, relation->relname);
+	const RangeVar *previous;
+	Oid			relid;
+
+	if (isAnyTempNamespace(get_namespace_oid(relation->schemaname, false)))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot create a temporary lake table"));
+	previous = create_table_require_new(relation);
+	PG_TRY();
+	{
+		new_table_execute(psprintf("CREATE FOREIGN TABLE %s (%s) %s", name, columns, clauses));
+	}
+	PG_FINALLY();
+	{
+		(void) create_table_require_new(previous);
+	}
+	PG_END_TRY();
+	relid = RangeVarGetRelid(relation, NoLock, false);
+	if (ddl_get_option(GetForeignTable(relid)->options, "create_if_missing") != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot create a lake table while the event triggers of lakefdw are disabled"));
+	return relid;
+}

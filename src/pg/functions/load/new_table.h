@@ -1,0 +1,34 @@
+/*
+ * Creating a foreign table and its lake table on behalf of an SQL function.
+ */
+#ifndef LAKE_NEW_TABLE_H
+#define LAKE_NEW_TABLE_H
+
+#include "access/tupdesc.h"
+#include "lib/stringinfo.h"
+#include "nodes/primnodes.h"
+#include "utils/jsonb.h"
+
+/*
+ * Appends a column's name, type and collation to a comma-separated list.
+ * dimensions is the declared number of array dimensions, or 0.
+ */
+extern void new_table_add_column(StringInfo columns, Form_pg_attribute attribute, int dimensions);
+
+/*
+ * Returns the SERVER and OPTIONS clauses for a JSON object of table options, in
+ * the current memory context.  The lake table is named after relation unless the
+ * options say otherwise.  Raises an error for a bad server or a malformed object.
+ */
+extern char *new_table_clauses(const RangeVar *relation, const char *server, Jsonb *options);
+
+/*
+ * Creates the schema-qualified relation as the current user, and returns its OID.
+ * Raises 42P07 if the lake table exists.  The caller must be connected to SPI.
+ */
+extern Oid	new_table_create(const RangeVar *relation, const char *columns, const char *clauses);
+
+/* Runs a generated command through SPI, and returns the number of rows processed. */
+extern uint64 new_table_execute(const char *command);
+
+#endif							/* LAKE_NEW_TABLE_H */
