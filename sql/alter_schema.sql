@@ -112,11 +112,14 @@ TABLE d ORDER BY 1;
 ALTER TABLE d DROP g, DROP s, DROP a, DROP b;
 SELECT count(*) AS snapshots FROM lake.snapshots('d') \gset
 ALTER TABLE d OPTIONS (format_version '3'), ADD a text NOT NULL DEFAULT 'old', ADD f real DEFAULT 0.1,
-  ADD n numeric(5,2) DEFAULT 1, ADD z timestamptz DEFAULT '2020-01-02 03:04+01', ADD y bool DEFAULT true;
+  ADD n int DEFAULT 1, ADD z timestamptz DEFAULT '2020-01-02 03:04+01', ADD y bool DEFAULT true;
 ALTER TABLE d ALTER a SET DEFAULT 'new', ALTER f TYPE float8, ALTER n DROP DEFAULT, ALTER z SET DEFAULT now();
 SELECT fields('d'), count(*) = :snapshots FROM lake.snapshots('d');
 ALTER TABLE d ADD l int[] DEFAULT '{1}', ADD nan real DEFAULT 'NaN', ADD i int GENERATED ALWAYS AS IDENTITY;
 TABLE d ORDER BY 1;
+-- Spark could not read a decimal field that has a default.
+ALTER TABLE d ADD price numeric(5,2) DEFAULT 1;
+SELECT DISTINCT price, substring(fields('d') FROM 'price.*') FROM d;
 
 -- A rewrite checks only the valid constraints on the columns that it changes.
 CREATE FOREIGN TABLE r (id int) :new 'r');

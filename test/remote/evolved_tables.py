@@ -19,7 +19,8 @@ STEPS = [
     """DELETE FROM t WHERE id = 3; ALTER TABLE t DROP s, ADD s text, ALTER id TYPE bigint;
        INSERT INTO t (id, v, s) VALUES (5000000000, 4, 'new'); ALTER TABLE t RENAME v TO w""",
     "ALTER TYPE pair DROP ATTRIBUTE x, ADD ATTRIBUTE x text; ALTER TYPE pair RENAME ATTRIBUTE y TO z",
-    """ALTER TABLE t ADD a text NOT NULL DEFAULT 'é', ADD b numeric(5,2) DEFAULT 1.5,
+    "ALTER TABLE t ADD b numeric(5,2) DEFAULT 1.5",
+    """ALTER TABLE t ADD a text NOT NULL DEFAULT 'é',
        ADD c real DEFAULT 2, ADD d date DEFAULT '2020-01-02', ADD e timestamptz DEFAULT now(),
        ADD f bool DEFAULT false, ADD g time DEFAULT '01:02', ADD h timestamp DEFAULT '1960-01-01',
        ADD i uuid DEFAULT 'f79c3e09-677c-4bbd-a479-3f349cb785e7'""",

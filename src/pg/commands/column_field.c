@@ -32,7 +32,7 @@
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 
-/* Serializes a value, or returns NULL if engines do not agree on its form. */
+/* Serializes a value, or returns NULL if other engines might reject it. */
 static LakeJson *
 value_to_json(const LakeType *type, const LakeValue *value)
 {
@@ -56,6 +56,12 @@ value_to_json(const LakeType *type, const LakeValue *value)
 			return json_parse(arena, (LakeBytes) {(const uint8 *) text, strlen(text)},
 							  "default value");
 		case LAKE_DECIMAL:
+
+			/*
+			 * Spark's vectorized reader (Iceberg 1.10) cannot read a decimal
+			 * column that has a default.
+			 */
+			return NULL;
 		case LAKE_STRING:
 		case LAKE_UUID:
 			return json_new_string(arena, text);
