@@ -242,7 +242,10 @@ WHERE table_name = 'g';
 SELECT try($$SELECT lake.remove_orphan_files('g')$$);
 SELECT try($$SELECT lake.drop_table('lake', 'n.g', true)$$);
 -- Incomplete files are orphans, and so is another attempt at one of our
--- snapshots.
+-- snapshots, even after the other engine's successful version was deleted.
+INSERT INTO g VALUES (4);
+INSERT INTO g VALUES (5);
+CALL shell('rm -f n/g/metadata/00005-other*');
 CALL shell('cd n/g/metadata && sed -i s,/snap-,/attempt-, 00002-fork* && mv 00002-fork* 00001-fork.metadata.json && touch -t 200001010000 *-fork*');
 SELECT substring(f FROM 'fork|empty') FROM lake.remove_orphan_files('g') f WHERE f ~ '-(fork|empty)' ORDER BY 1;
 SELECT lake.drop_table('lake', 'n.g', true);

@@ -285,7 +285,7 @@ is_copy(ObjectStore *store, const MetadataFile *a, const MetadataFile *b)
  */
 static bool
 was_never_committed(ObjectStore *store, const MetadataFile *stray, const LakeTable *version,
-					const MetadataFile *files, size_t count)
+					const LakeTable *head, const MetadataFile *files, size_t count)
 {
 	const SnapshotIndex *attempt =
 		table_snapshot_index(lake_current_arena(), version, store);
@@ -293,7 +293,9 @@ was_never_committed(ObjectStore *store, const MetadataFile *stray, const LakeTab
 												  "lake retried commit",
 												  ALLOCSET_SMALL_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(scratch);
-	bool		found = false;
+
+	/* Later commits may have deleted the metadata file that the retry wrote. */
+	bool		found = is_retry(store, head, attempt);
 
 	for (const MetadataFile *file = files; !found && file < files + count; file++)
 	{
@@ -317,7 +319,7 @@ was_never_committed(ObjectStore *store, const MetadataFile *stray, const LakeTab
  * Adds a reader for a file outside the history, unless the file is incomplete.
  */
 static List *
-add_stray(const KnownTable *table, List *strays, const MetadataFile *file,
+add_stray(const KnownTable *table, const LakeTable *head, List *strays, const MetadataFile *file,
 		  bool is_after_claim, const MetadataFile *files, size_t count)
 {
 	MemoryContext scratch = AllocSetContextCreate(CurrentMemoryContext,
@@ -333,7 +335,7 @@ add_stray(const KnownTable *table, List *strays, const MetadataFile *file,
 					 (is_after_claim && follows_stray(version, strays))))
 		reject_other_catalog(table, file);
 	may_be_current = is_valid && file->is_numbered && is_after_claim &&
-		!was_never_committed(table->store, file, version, files, count);
+		!was_never_committed(table->store, file, version, head, files, count);
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(scratch);
 	if (!is_valid)
@@ -375,7 +377,7 @@ check_metadata_files(const KnownTable *table)
 			 (!table->has_remote_catalog || file->writer_id == table->store->writer_id)))
 			continue;
 		if (head != NULL && !file->is_ancestor)
-			strays = add_stray(table, strays, file, file->updated_ms > claimed_ms,
+			strays = add_stray(table, head, strays, file, file->updated_ms > claimed_ms,
 							   files, count);
 	}
 	/* Another catalog may still use the last version of a dropped table. */
