@@ -67,6 +67,32 @@ add_change(const LakeRelation *relation, const HistoryChange *history,
 	return attempt;
 }
 
+/*
+ * Warns if the new schema lacks a column of an earlier partition spec.  Spark
+ * permits that too, but then cannot rewrite the manifests of that spec.
+ */
+static void
+warn_of_partition_source(const LakeTable *table, const LakeSchema *schema)
+{
+	for (int i = 0; i < table->spec_count; i++)
+	{
+		for (int j = 0; j < table->specs[i].field_count; j++)
+		{
+			int32		id = table->specs[i].fields[j].source_id;
+			const LakeField *field = lake_schema_find_id(table->schema, id);
+
+			if (field == NULL || lake_schema_find_id(schema, id) != NULL)
+				continue;
+			ereport(WARNING,
+					errmsg("lake column \"%s\" was used by an earlier partition spec",
+						   name_from_lake(field->name)),
+					errdetail("Spark may fail to write to the table while it has files of that spec."),
+					errhint("Call lake.rewrite_data_files() to replace them."));
+			return;
+		}
+	}
+}
+
 void
 definition_change_add(const LakeRelation *relation, const TableEvolution *evolution)
 {
@@ -77,6 +103,8 @@ definition_change_add(const LakeRelation *relation, const TableEvolution *evolut
 	format_require(head->format, head->format->evolve != NULL, "schema evolution");
 	options->definition = head->format->evolve(lake_arena_of(table->context), head,
 											   evolution);
+	if (evolution->schema != NULL)
+		warn_of_partition_source(head, evolution->schema);
 	head = pending_end_log(table, relation, options, NULL)->relation->table;
 	if (evolution->partition_by != NULL || evolution->add_partition != NULL)
 		layout_check_partitioning(relation->relid, head);
