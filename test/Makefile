@@ -11,7 +11,7 @@ SUITE_TARGETS = $(addprefix check-,unit fuzz regress isolation tap docs corpus d
 	remote services)
 
 .PHONY: demo demo-stop test-deps test $(SUITE_TARGETS) check-versions interop \
-	bench fuzz lint indent-deps indent check-indent typedefs
+	soak bench fuzz lint indent-deps indent check-indent typedefs
 
 demo: deps
 	@test/demo/demo.sh
@@ -38,6 +38,11 @@ check-versions: test-deps
 
 interop bench: test-deps
 	@test/$@/run.sh
+
+# "make interop" runs this test for one minute.
+SOAK_SECONDS ?= 600
+soak: test-deps
+	@SOAK_SECONDS=$(SOAK_SECONDS) TESTS=soak test/support/run_tests.sh remote
 
 # Coverage-guided fuzzing: make fuzz TARGET=avro SECONDS=600
 fuzz:

@@ -45,10 +45,23 @@ def spark_session(catalog, properties):
     return spark
 
 
+def catalog_properties(catalog):
+    """Return the properties of the "hosted" or "rest" catalog for Spark and for PyIceberg."""
+    if catalog == "rest":
+        properties = {"type": "rest", "uri": os.environ["REST_URI"]}
+        return dict(properties), properties
+    address = f"127.0.0.1:{os.environ['PGPORT']}/postgres"
+    warehouse = harness.server_options("hosted", "tests")["warehouse"]
+    return ({"type": "jdbc", "warehouse": warehouse, "jdbc.schema-version": "V1",
+             "uri": f"jdbc:postgresql://{address}?currentSchema=lake&user=postgres"},
+            {"type": "sql", "warehouse": warehouse, "init_catalog_tables": "false",
+             "uri": f"postgresql+psycopg2://postgres@{address}?options=-csearch_path%3Dlake"})
+
+
 class Engines:
     def setUp(self):
         super().setUp()
-        for_spark, for_pyiceberg = self.catalog_properties()
+        for_spark, for_pyiceberg = catalog_properties(self.catalog)
         self.spark = spark_session(self.name, for_spark)
         self.pyiceberg = load_catalog(self.name, **STORAGE, **for_pyiceberg)
         self.spark.sql(f"CREATE NAMESPACE {self.name}.{self.name}")
@@ -139,19 +152,9 @@ class Engines:
 class Rest(Engines, harness.LakeTest):
     catalog = "rest"
 
-    def catalog_properties(self):
-        properties = {"type": "rest", "uri": os.environ["REST_URI"]}
-        return dict(properties), properties
-
 
 class Hosted(Engines, harness.LakeTest):
-    def catalog_properties(self):
-        address = f"127.0.0.1:{os.environ['PGPORT']}/postgres"
-        warehouse = harness.server_options("hosted", "tests")["warehouse"]
-        return ({"type": "jdbc", "warehouse": warehouse, "jdbc.schema-version": "V1",
-                 "uri": f"jdbc:postgresql://{address}?currentSchema=lake&user=postgres"},
-                {"type": "sql", "warehouse": warehouse, "init_catalog_tables": "false",
-                 "uri": f"postgresql+psycopg2://postgres@{address}?options=-csearch_path%3Dlake"})
+    pass
 
 
 if __name__ == "__main__":
