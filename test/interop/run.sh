@@ -93,6 +93,8 @@ compare test/interop/writes.py "$written" "$SPARK_ICEBERG_JAR" \
 echo "comparing plain Parquet files"
 cluster_psql -q -c "CREATE DATABASE plain_parquet" -d postgres
 compare test/interop/plain_parquet.py "$written" "$PG_BIN/psql"
+echo "running the recipes for dbt, pandas, SQLAlchemy and PgBouncer"
+count env -u PGPORT test/interop/clients.sh
 echo "testing object stores and remote catalogs"
 count test/support/run_tests.sh services
 echo "$passed passed, $failed failed"

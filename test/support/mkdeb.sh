@@ -47,6 +47,7 @@ EOF
 strip --strip-unneeded --remove-section=.comment "$library"
 chmod 644 "$library"
 install -D -m 644 -t "$doc/doc" "$top"/doc/*.md
+install -D -m 644 -t "$doc/doc/dbt" "$top"/doc/dbt/*.sql
 install -m 644 "$top/README.md" "$doc"
 install -m 644 "$top/LICENSE" "$doc/copyright"
 gzip -9n <"$top/CHANGELOG.md" >"$doc/changelog.gz"

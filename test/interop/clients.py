@@ -1,0 +1,133 @@
+"""Runs the recipes of doc/clients.md and doc/loading.md with real clients.
+
+The code is read from the pages.  clients.sh provides the server and PgBouncer.
+
+    clients.py POOL_PORT
+"""
+
+import json
+import os
+import re
+import shutil
+import sys
+import tempfile
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import psycopg
+from dbt.cli.main import dbtRunner
+
+import rows
+
+POOL = {"port": sys.argv[1]}
+
+
+def blocks(page, language):
+    return re.findall(f"```{language}\n(.*?)```", Path("doc", page).read_text("utf-8"), re.S)
+
+
+def run(sql, **parameters):
+    """Runs SQL in a new connection, and returns the first column, sorted."""
+    with psycopg.connect(dbname="shop", autocommit=True, **parameters) as connection:
+        cursor = connection.execute(sql)
+        return sorted(row[0] for row in cursor) if cursor.description else None
+
+
+def expect(name, sql, *expected):
+    found = run(sql)
+    rows.check(name, found == list(expected), found)
+
+
+def write_dbt_project(project):
+    model, = blocks("clients.md", "jinja")
+    output = {"type": "postgres", "host": os.environ["PGHOST"], "port": int(run("SHOW port")[0]),
+              "user": "postgres", "password": "", "dbname": "shop", "schema": "marts"}
+    shutil.copytree("doc/dbt", project / "macros")
+    (project / "models").mkdir()
+    for name, text in {
+        "dbt_project.yml": "{name: shop, profile: shop, models: {+grants: {select: [pg_monitor]}}}",
+        "profiles.yml": json.dumps({"shop": {"target": "test", "outputs": {"test": output}}}),
+        "models/order_history.sql": model,
+        "models/order_log.sql": model.replace("unique_key='id',", "").replace("id, status, updated_at", "*"),
+        "models/report.sql": "SELECT id || status FROM {{ ref('order_history') }}",
+    }.items():
+        (project / name).write_text(text)
+
+
+def test_dbt(project):
+    def dbt(*arguments, succeeds=True):
+        result = dbtRunner().invoke(["run", "--log-level", "error" if succeeds else "none", *arguments,
+                                     "--project-dir", str(project), "--profiles-dir", str(project)])
+        rows.check("dbt run", result.success == succeeds, result.exception)
+        return result.result
+
+    write_dbt_project(project)
+    run("""CREATE TABLE app_orders (id int, status text, updated_at timestamp);
+           INSERT INTO app_orders VALUES (1, 'new', '2025-01-01'), (2, 'new', '2025-02-01')""")
+    dbt()
+    expect("dbt options", "SELECT count(*) FROM lake.data_files('marts.order_history')", 2)
+    expect("dbt grants", "SELECT has_table_privilege('pg_monitor', 'marts.order_log', 'SELECT')", True)
+    run("""TRUNCATE app_orders; INSERT INTO app_orders
+           VALUES (2, 'paid', '2025-03-01'), (3, 'new', '2025-03-01'), (4, 'late', '2025-01-01')""")
+    dbt()
+    expect("dbt merge", "TABLE marts.report", "1new", "2paid", "3new")
+    expect("dbt append", "SELECT id FROM marts.order_log", 1, 2, 2, 3)
+    run("ALTER TABLE app_orders ADD note text DEFAULT 'x'")
+    message = dbt("--select", "order_log", succeeds=False)[0].message
+    rows.check("dbt with a new column", "columns differ" in message, message)
+    run("ALTER FOREIGN TABLE marts.order_log ADD note text")
+    dbt("--full-refresh", "--exclude", "report")
+    expect("dbt full refresh", "TABLE marts.report", "2paid", "3new", "4late")
+    expect("dbt after ALTER", "SELECT DISTINCT note FROM marts.order_log", "x")
+    expect("dbt history", "SELECT count(*) FROM lake.snapshots('marts.order_history')", 3)
+
+
+def test_python():
+    scope = {}
+    for block in blocks("clients.md", "python"):
+        exec(block, scope)
+    rows.check("pandas", scope["result"].equals(scope["frame"]), scope["result"])
+    rows.check("reflection", "visits" in scope["names"], scope["names"])
+    expect("ORM", "SELECT id || city FROM visits", "2Pune", "3Lima")
+    expect("a snapshot per transaction", "SELECT count(*) FROM lake.snapshots('visits')", 3)
+
+
+def test_pgbouncer():
+    run("SELECT lake.create_table_as('orders', 'lake', 'SELECT 0 AS id')", **POOL)
+    with psycopg.connect(dbname="shop", autocommit=True, **POOL) as connection:
+        for statement in blocks("clients.md", "sql")[0].splitlines():
+            connection.execute(statement)
+        with ThreadPoolExecutor(6) as clients:
+            pids = set(clients.map(
+                lambda i: run(f"INSERT INTO orders VALUES ({i}) RETURNING pg_backend_pid()", **POOL)[0],
+                range(1, 60)))
+    rows.check("server connections are shared", len(pids) <= 2, pids)
+    expect("pooled writes reach main", "TABLE orders", *range(60))
+    expect("pooled branch", "SELECT count(*) FROM lake.at(NULL::orders, ref => 'trial')", 0)
+
+
+def test_partitions():
+    archive, restore = (block for block in blocks("loading.md", "sql") if "readings" in block)
+    kinds = """SELECT concat(relkind, count(*)) FROM readings r
+               JOIN pg_class c ON c.oid = r.tableoid GROUP BY relkind"""
+    run(archive, **POOL)
+    expect("hot and cold", kinds, "f366", "r365")
+    run("DELETE FROM readings WHERE value IN (0, 730)", **POOL)
+    run(restore, **POOL)
+    expect("hot again", kinds, "r729")
+    expect("values", "SELECT value FROM readings", *range(1, 730))
+
+
+def main():
+    run(f"""CREATE EXTENSION lakefdw; CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw
+            OPTIONS (warehouse '{os.environ["LAKE_WORK"]}')""")
+    test_python()
+    test_pgbouncer()
+    test_partitions()
+    with tempfile.TemporaryDirectory() as project:
+        test_dbt(Path(project))
+    rows.close()
+
+
+if __name__ == "__main__":
+    main()
