@@ -13,7 +13,7 @@
  *
  * Lists, maps and structs use LIST, MAP and STRUCT, with struct children in
  * the type's field order.  A variant is a STRUCT of metadata and value (both
- * BYTES), plus typed_value if it is shredded.
+ * BYTES), even if the file shreds it.
  */
 #ifndef LAKE_BATCH_H
 #define LAKE_BATCH_H

@@ -18,6 +18,7 @@
 #include "types/row_buffer.h"
 #include "types/type.h"
 #include "types/value.h"
+#include "types/variant_encoding.h"
 #include "types/vector.h"
 
 #define FIRST_CAPACITY	16
@@ -82,15 +83,6 @@ struct RowBuffer
 
 /* ---- builders ---- */
 
-static VectorLayout
-layout_of(const LakeType *type)
-{
-	if (type->kind == LAKE_VARIANT)
-		lake_throw(LAKE_ERROR_UNSUPPORTED,
-				   "values of type variant cannot be written");
-	return lake_type_layout(type);
-}
-
 static void
 builder_init(VectorBuilder *builder, Chunk *chunk, const LakeType *type,
 			 uint32_t first_capacity)
@@ -98,10 +90,11 @@ builder_init(VectorBuilder *builder, Chunk *chunk, const LakeType *type,
 	builder->first_capacity = first_capacity;
 	builder->arena = chunk->arena;
 	builder->blocks = &chunk->blocks;
-	builder->vector.layout = layout_of(type);
+	builder->vector.layout = lake_type_layout(type);
 	builder->width = vector_layout_width(builder->vector.layout);
 	if (builder->width > 0)
 		return;
+	type = lake_type_storage(type);
 	builder->vector.child_count = (uint32_t) type->field_count;
 	builder->children = lake_alloc_array(chunk->arena,
 										 (size_t) type->field_count + 1,

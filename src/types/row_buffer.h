@@ -38,8 +38,7 @@ extern size_t row_buffer_size(const RowBuffer *buffer);
 
 /*
  * Return the builder for a zero-based column of the next row. It is valid
- * until row_buffer_end_row(). Throws UNSUPPORTED if the schema contains a
- * variant.
+ * until row_buffer_end_row().
  */
 extern VectorBuilder *row_buffer_column(RowBuffer *buffer, int column);
 

@@ -95,6 +95,9 @@ cluster_psql -q -c "CREATE DATABASE plain_parquet" -d postgres
 compare test/interop/plain_parquet.py "$written" "$PG_BIN/psql"
 echo "running the recipes for dbt, pandas, SQLAlchemy and PgBouncer"
 count env -u PGPORT test/interop/clients.sh
+echo "comparing variants"
+cluster_psql -q -c "CREATE DATABASE variants" -d postgres
+compare test/interop/variants.py "$written" "$PG_BIN/psql"
 echo "testing object stores and remote catalogs"
 count test/support/run_tests.sh services
 echo "$passed passed, $failed failed"

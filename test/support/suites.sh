@@ -308,7 +308,7 @@ suite_differential()
 suite_corpus()
 {
 	cluster_create && run_programs "python3 test/corpus/run_parquet.py" \
-		"python3 test/corpus/run_iceberg.py"
+		"python3 test/corpus/run_iceberg.py" "python3 test/corpus/run_variant.py"
 }
 
 suite_docs()

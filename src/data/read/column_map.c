@@ -20,18 +20,7 @@
 #include "table/name_mapping.h"
 #include "types/type.h"
 #include "types/value.h"
-
-static const LakeType variant_part_type = {.kind = LAKE_BINARY};
-
-static const LakeField variant_parts[] =
-{
-	{.id = -1, .name = "metadata", .type = &variant_part_type},
-	{.id = -1, .name = "value", .type = &variant_part_type},
-	{.id = -1, .name = "typed_value", .type = &variant_part_type},
-};
-
-#define VARIANT_PARTS		3
-#define VARIANT_TYPED_VALUE 2	/* present only if shredded */
+#include "types/variant_encoding.h"
 
 static const char footer_kind[] = "Parquet footer";
 
@@ -247,19 +236,16 @@ allocate_children(ColumnMap *map, LakeArena *arena, int count)
 static void
 map_null(ColumnMap *map, LakeArena *arena, const LakeField *field)
 {
-	bool		is_variant = field->type->kind == LAKE_VARIANT;
-	const LakeField *fields = is_variant ? variant_parts : field->type->fields;
+	const LakeType *type = lake_type_storage(field->type);
 
 	memset(map, 0, sizeof *map);
 	map->field = field;
 	map->position = -1;
 	map->is_null = true;
 	map->constant.is_null = true;
-	allocate_children(map, arena,
-					  is_variant ? VARIANT_TYPED_VALUE :
-					  field->type->field_count);
+	allocate_children(map, arena, type->field_count);
 	for (int i = 0; i < map->child_count; i++)
-		map_null(&map->children[i], arena, &fields[i]);
+		map_null(&map->children[i], arena, &type->fields[i]);
 }
 
 void
@@ -367,41 +353,6 @@ map_repeated(ColumnMap *map, LakeArena *arena, const FileSchema *schema,
 }
 
 /*
- * Map the parts of a variant by name. A shredded typed_value has no type in
- * the table schema, so it is passed through unconverted; the consumer must at
- * least be able to detect it.
- */
-static void
-map_variant(ColumnMap *map, LakeArena *arena)
-{
-	const ParquetField *source = map->source;
-
-	allocate_children(map, arena, VARIANT_PARTS);
-	for (int i = 0; i < VARIANT_PARTS; i++)
-		map_null(&map->children[i], arena, &variant_parts[i]);
-	for (int i = 0; i < source->child_count; i++)
-	{
-		for (int j = 0; j < VARIANT_PARTS; j++)
-		{
-			if (strcmp(source->children[i]->name, variant_parts[j].name) != 0)
-				continue;
-			map->children[j].source = source->children[i];
-			map->children[j].is_null = false;
-			map->children[j].is_raw = j == VARIANT_TYPED_VALUE;
-			map->children[j].position = i;
-		}
-	}
-	if (map->children[VARIANT_TYPED_VALUE].source == NULL)
-		map->child_count = VARIANT_TYPED_VALUE;
-	if (map->children[0].source == NULL ||
-		(map->children[1].source == NULL &&
-		 map->child_count == VARIANT_TYPED_VALUE))
-		lake_throw(LAKE_ERROR_CORRUPT,
-				   "variant column \"%s\" is missing its metadata or value field",
-				   map->field->name);
-}
-
-/*
  * Map field to the column source. LAKE_MAX_TYPE_DEPTH bounds the recursion.
  */
 static void
@@ -434,8 +385,6 @@ map_field(ColumnMap *map, LakeArena *arena, const FileSchema *schema,
 	map->position = -1;
 	if (field->type->kind == LAKE_STRUCT)
 		map_struct(map, arena, schema, level);
-	else if (field->type->kind == LAKE_VARIANT)
-		map_variant(map, arena);
 	else if (lake_type_is_nested(field->type))
 		map_repeated(map, arena, schema, level);
 }

@@ -66,7 +66,6 @@ struct ColumnMap
 	const LakeField *field;
 	const ParquetField *source; /* NULL: not in the file */
 	bool		is_null;		/* no source: every row is NULL */
-	bool		is_raw;			/* return the stored values unconverted */
 	LakeValue	constant;		/* value of a primitive without a source */
 	int			child_count;	/* nested fields, in requested order */
 	ColumnMap  *children;

@@ -10,6 +10,7 @@
  */
 #include "data/read/column_map.h"
 #include "data/read/conversion.h"
+#include "data/read/variant_unshred.h"
 #include "data/read/vector_convert.h"
 #include "types/batch.h"
 #include "types/type.h"
@@ -25,6 +26,7 @@ struct VectorConverter
 	VectorLayout layout;		/* layout of the result */
 	bool		is_identity;	/* no conversion needed at any depth */
 	Conversion	conversion;		/* for primitives stored in the file */
+	Unshredder *unshredder;		/* for variants stored in the file */
 	uint64_t	source_dictionary;	/* ID of the last dictionary converted */
 	LakeDictionary dictionary;	/* converted or constant; id 0: none */
 	void	   *entries;		/* values of the converted dictionary */
@@ -146,8 +148,8 @@ vector_converter_create(LakeArena *arena, const ColumnMap *map,
 	converter->map = map;
 	converter->conversion.truncate = truncate_nanoseconds;
 	converter->layout = lake_type_layout(map->field->type);
-	if (map->is_raw)
-		converter->is_identity = true;
+	if (map->field->type->kind == LAKE_VARIANT && map->source != NULL)
+		converter->unshredder = unshredder_create(arena, map->source);
 	else if (vector_layout_width(converter->layout) == 0)
 		init_nested(converter);
 	else if (map->source == NULL)
@@ -353,6 +355,8 @@ vector_converter_load(VectorConverter *converter, const LakeVector *vector,
 		return vector;
 	if (converter->map->source == NULL)
 		return apply_constant(converter, count);
+	if (converter->unshredder != NULL)
+		return unshredder_apply(converter->unshredder, vector);
 	if (vector_layout_width(converter->layout) == 0)
 		return apply_nested(converter, vector);
 	return apply_primitive(converter, vector);

@@ -8,6 +8,7 @@
 #include "data/read/vector_merge.h"
 #include "types/row_buffer.h"
 #include "types/type.h"
+#include "types/variant_encoding.h"
 #include "types/vector.h"
 
 #include <string.h>
@@ -79,6 +80,12 @@ is_unchanged(VectorCell old, VectorCell given)
 {
 	if (is_null(old) || is_null(given))
 		return is_null(old) == is_null(given);
+	if (old.type->kind == LAKE_VARIANT)
+	{
+		old.type = given.type = lake_type_storage(old.type);
+		return scalars_are_equal(child_of(old, 0, 0), child_of(given, 0, 0)) &&
+			scalars_are_equal(child_of(old, 1, 0), child_of(given, 1, 0));
+	}
 	if (!lake_type_is_nested(old.type))
 		return scalars_are_equal(old, given);
 	if (length_of(old) != length_of(given))

@@ -13,6 +13,7 @@
 #include "parquet/format/parquet.h"
 #include "types/field_names.h"
 #include "types/type.h"
+#include "types/variant_encoding.h"
 #include "types/vector.h"
 
 /* Returns the bytes needed for this many digits in two's complement. */
@@ -151,7 +152,7 @@ build_field(LakeArena *arena, const LakeField *field, const char *name,
 			const ParquetField *parent, int *leaf)
 {
 	ParquetField *out = lake_alloc(arena, sizeof *out);
-	const LakeType *type = field->type;
+	const LakeType *type = lake_type_storage(field->type);
 
 	out->name = name;
 	out->field_id = field->id;
@@ -170,6 +171,8 @@ build_field(LakeArena *arena, const LakeField *field, const char *name,
 		type->kind == LAKE_LIST ? PARQUET_LOGICAL_LIST : PARQUET_LOGICAL_MAP;
 	out->layout = type->kind == LAKE_STRUCT ? VECTOR_STRUCT :
 		type->kind == LAKE_LIST ? VECTOR_LIST : VECTOR_MAP;
+	if (field->type->kind == LAKE_VARIANT)
+		out->logical = PARQUET_LOGICAL_VARIANT;
 	build_children(arena, out, field, leaf);
 	return out;
 }
@@ -178,7 +181,7 @@ static void
 build_children(LakeArena *arena, ParquetField *out, const LakeField *field,
 			   int *leaf)
 {
-	const LakeType *type = field->type;
+	const LakeType *type = lake_type_storage(field->type);
 	size_t		capacity = (size_t) type->field_count + 1;
 	ParquetField **children = lake_alloc_array(arena, capacity, sizeof *children);
 	const char **names = lake_alloc_array(arena, capacity, sizeof *names);
@@ -272,7 +275,7 @@ narrow_vector(LakeArena *arena, const LakeType *type, const ParquetField *field,
 	{
 		out->child_count = (uint32_t) field->child_count;
 		out->children = (LakeVector **)
-			parquet_fields_narrow(arena, type, field,
+			parquet_fields_narrow(arena, lake_type_storage(type), field,
 								  (const LakeVector *const *) vector->children);
 		return out;
 	}

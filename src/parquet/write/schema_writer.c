@@ -181,6 +181,9 @@ write_parameters(ThriftOutput *output, const ParquetField *field,
 			thrift_write_byte(output, 1, (int8_t) field->bits);
 			thrift_write_bool(output, 2, field->is_signed);
 			break;
+		case PARQUET_LOGICAL_VARIANT:
+			thrift_write_byte(output, 1, 1);	/* specification_version */
+			break;
 		default:
 			break;
 	}

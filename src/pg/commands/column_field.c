@@ -13,6 +13,7 @@
 #include "catalog/pg_inherits.h"
 #include "commands/comment.h"
 #include "executor/executor.h"
+#include "foreign/foreign.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
 #include "rewrite/rewriteHandler.h"
@@ -24,6 +25,7 @@
 #include "base/json_writer.h"
 #include "pg/commands/column_field.h"
 #include "pg/config/option.h"
+#include "pg/config/option_value.h"
 #include "pg/datum/from_datum.h"
 #include "pg/datum/json_scalar.h"
 #include "pg/datum/text_form.h"
@@ -194,6 +196,19 @@ column_lake_name(const char *attribute)
 	return name_to_lake(pstrdup(name));
 }
 
+/* Returns the lake type of a column that has the option lake_type 'variant'. */
+static const LakeType *
+variant_type(Oid type_oid, const char *path)
+{
+	static const LakeType variant = {.kind = LAKE_VARIANT};
+
+	if (getBaseType(type_oid) != JSONBOID)
+		ereport(ERROR,
+				errcode(ERRCODE_DATATYPE_MISMATCH),
+				errmsg("column \"%s\" must be of type jsonb to be stored as a variant", path));
+	return &variant;
+}
+
 LakeField
 column_lake_field(Oid relid, AttrNumber attnum, const char *path, bool with_default)
 {
@@ -216,6 +231,8 @@ column_lake_field(Oid relid, AttrNumber attnum, const char *path, bool with_defa
 				errmsg("column \"%s\" stores the names of objects instead of their OIDs", path),
 				errdetail("A value does not follow a renamed object, and cannot be read while no object has its name."),
 				errhint("Use type text to keep names, or type oid to keep OIDs."));
+	if (options_find(GetForeignColumnOptions(relid, attnum), "lake_type") != NULL)
+		field.type = variant_type(attribute->atttypid, path);
 	field.doc = comment == NULL ? NULL : name_to_lake(comment);
 	if (with_default)
 		field.write_default = column_write_default(relid, attnum, field.type);

@@ -242,6 +242,7 @@ static const LakeOption lake_options[] = {
 	{"properties", ForeignTableRelationId, check_properties, NULL},
 	{"column_name", AttributeRelationId, check_not_empty, NULL},
 	{"field_id", AttributeRelationId, check_field_id, NULL},
+	{"lake_type", AttributeRelationId, NULL, "variant"},
 };
 
 /* Look up an option of one kind of object; return NULL if it is unknown. */

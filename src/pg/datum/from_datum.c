@@ -425,7 +425,7 @@ datum_writer_create(const LakeType *type, bool required, Oid type_oid,
 	if (!typemap_is_writable(type, type_oid, typmod))
 		throw_not_writable(type, type_oid, typmod, name);
 	if (GetDatabaseEncoding() == PG_SQL_ASCII &&
-		(type->kind == LAKE_STRING || lake_type_is_nested(type)))
+		(type->kind == LAKE_STRING || type->kind == LAKE_VARIANT || lake_type_is_nested(type)))
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("column \"%s\" cannot be written in a database with encoding SQL_ASCII",

@@ -19,6 +19,7 @@
 #include "pg/datum/from_datum_scalar.h"
 #include "pg/datum/from_jsonb.h"
 #include "pg/datum/json_scalar.h"
+#include "pg/datum/variant_from_jsonb.h"
 #include "pg/util/runtime_pg.h"
 #include "table/write_default.h"
 #include "types/row_buffer.h"
@@ -399,6 +400,13 @@ put_value(const JsonWriter *writer, const JsonbValue *json,
 {
 	check_stack_depth();
 	CHECK_FOR_INTERRUPTS();
+
+	/* Within a nested type, a JSON null stands for NULL where that is allowed. */
+	if (writer->type->kind == LAKE_VARIANT && (json->type != jbvNull || writer->required))
+	{
+		variant_from_jsonb(writer->name, json, out);
+		return;
+	}
 	switch (json->type)
 	{
 		case jbvNull:
@@ -425,7 +433,7 @@ put_value(const JsonWriter *writer, const JsonbValue *json,
 
 /*
  * WriteDatum function for jsonb.  A top-level scalar is stored as a
- * one-element array, so reject it before it can be mistaken for a list.
+ * one-element array, so extract it before it can be mistaken for a list.
  */
 static void
 write_json(const DatumWriter *writer, Datum datum, VectorBuilder *out)
@@ -434,12 +442,15 @@ write_json(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 	JsonbValue	json;
 
 	if (JB_ROOT_IS_SCALAR(jsonb))
-	{
 		(void) JsonbExtractScalar(&jsonb->root, &json);
+	else
+		JsonbToJsonbValue(jsonb, &json);
+	if (writer->type->kind == LAKE_VARIANT)
+		variant_from_jsonb(writer->name, &json, out);
+	else if (json.type == jbvBinary)
+		put_container(writer->json, &json, out);
+	else
 		throw_kind(writer->json, &json);
-	}
-	JsonbToJsonbValue(jsonb, &json);
-	put_container(writer->json, &json, out);
 }
 
 /* Initialize the writer of a type and, recursively, those of its fields. */

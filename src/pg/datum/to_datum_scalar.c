@@ -446,6 +446,8 @@ static const ConverterKind converter_kinds[] = {
 	{LAKE_UUID, UUIDOID, VECTOR_BYTES, uuid_rows, uuid_make},
 	{LAKE_FIXED, BYTEAOID, VECTOR_BYTES, bytes_rows, bytes_make},
 	{LAKE_BINARY, BYTEAOID, VECTOR_BYTES, bytes_rows, bytes_make},
+	{LAKE_GEOMETRY, BYTEAOID, VECTOR_BYTES, bytes_rows, bytes_make},
+	{LAKE_GEOGRAPHY, BYTEAOID, VECTOR_BYTES, bytes_rows, bytes_make},
 };
 
 /* Look up the converter for a pair of types, which must exist. */

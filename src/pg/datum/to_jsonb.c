@@ -117,6 +117,8 @@ set_scalar(const LakeType *type, VectorLayout layout, const void *value,
 			break;
 		case LAKE_FIXED:
 		case LAKE_BINARY:
+		case LAKE_GEOMETRY:
+		case LAKE_GEOGRAPHY:
 			json_set_bytes(json, *(const LakeBytes *) value);
 			break;
 		default:
@@ -198,10 +200,7 @@ push_entry_map(const JsonConverter *converter, const LakeVector *vector,
 	return pushJsonbValue(state, WJB_END_ARRAY, NULL);
 }
 
-/*
- * Add a variant.  Shredded values are not supported, because the type of
- * typed_value is not known here.
- */
+/* Add a variant, which the reader has already unshredded. */
 static JsonbValue *
 push_variant(const LakeVector *vector, uint32 row, JsonbParseState **state,
 			 JsonbIteratorToken token)
@@ -209,18 +208,6 @@ push_variant(const LakeVector *vector, uint32 row, JsonbParseState **state,
 	const LakeVector *metadata = vector->children[0];
 	const LakeVector *value = vector->children[1];
 
-	if (vector->child_count > 2 && !vector_is_null(vector->children[2], row))
-		lake_throw(LAKE_ERROR_UNSUPPORTED,
-				   "shredded variant values are not supported");
-	if (vector_is_null(metadata, row))
-		lake_throw(LAKE_ERROR_CORRUPT, "variant value has no metadata");
-	if (vector_is_null(value, row))
-	{
-		JsonbValue *null = palloc0(sizeof *null);
-
-		null->type = jbvNull;
-		return *state == NULL ? null : pushJsonbValue(state, token, null);
-	}
 	return variant_push(state, token,
 						*(const LakeBytes *) vector_value(metadata, row),
 						*(const LakeBytes *) vector_value(value, row));

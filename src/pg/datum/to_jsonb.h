@@ -17,7 +17,7 @@ extern JsonConverter *json_converter_create(MemoryContext context,
 
 /*
  * Convert a non-null row to a jsonb Datum allocated in context.  Raises an
- * error for invalid values and for shredded variants.
+ * error for invalid values.
  */
 extern Datum json_converter_make(JsonConverter *converter,
 								 const LakeVector *vector, uint32 row,

@@ -30,33 +30,32 @@ typedef struct ScalarType
 {
 	Oid			oid;			/* InvalidOid if there is no scalar mapping */
 	const char *name;			/* type name in a column definition */
-	bool		in_json;		/* can it be part of a jsonb value? */
 } ScalarType;
 
 static const ScalarType scalar_types[] = {
-	[LAKE_BOOLEAN] = {BOOLOID, "boolean", true},
-	[LAKE_INT] = {INT4OID, "integer", true},
-	[LAKE_LONG] = {INT8OID, "bigint", true},
-	[LAKE_FLOAT] = {FLOAT4OID, "real", true},
-	[LAKE_DOUBLE] = {FLOAT8OID, "double precision", true},
-	[LAKE_DECIMAL] = {NUMERICOID, "numeric", true},
-	[LAKE_DATE] = {DATEOID, "date", true},
-	[LAKE_TIME] = {TIMEOID, "time", true},
-	[LAKE_TIMESTAMP] = {TIMESTAMPOID, "timestamp", true},
-	[LAKE_TIMESTAMPTZ] = {TIMESTAMPTZOID, "timestamptz", true},
-	[LAKE_TIMESTAMP_NS] = {TIMESTAMPOID, "timestamp", true},
-	[LAKE_TIMESTAMPTZ_NS] = {TIMESTAMPTZOID, "timestamptz", true},
-	[LAKE_STRING] = {TEXTOID, "text", true},
-	[LAKE_UUID] = {UUIDOID, "uuid", true},
-	[LAKE_FIXED] = {BYTEAOID, "bytea", true},
-	[LAKE_BINARY] = {BYTEAOID, "bytea", true},
-	[LAKE_UNKNOWN] = {InvalidOid, NULL, true},
-	[LAKE_VARIANT] = {JSONBOID, "jsonb", true},
-	[LAKE_GEOMETRY] = {InvalidOid, NULL, false},
-	[LAKE_GEOGRAPHY] = {InvalidOid, NULL, false},
-	[LAKE_STRUCT] = {InvalidOid, NULL, true},
-	[LAKE_LIST] = {InvalidOid, NULL, true},
-	[LAKE_MAP] = {InvalidOid, NULL, true},
+	[LAKE_BOOLEAN] = {BOOLOID, "boolean"},
+	[LAKE_INT] = {INT4OID, "integer"},
+	[LAKE_LONG] = {INT8OID, "bigint"},
+	[LAKE_FLOAT] = {FLOAT4OID, "real"},
+	[LAKE_DOUBLE] = {FLOAT8OID, "double precision"},
+	[LAKE_DECIMAL] = {NUMERICOID, "numeric"},
+	[LAKE_DATE] = {DATEOID, "date"},
+	[LAKE_TIME] = {TIMEOID, "time"},
+	[LAKE_TIMESTAMP] = {TIMESTAMPOID, "timestamp"},
+	[LAKE_TIMESTAMPTZ] = {TIMESTAMPTZOID, "timestamptz"},
+	[LAKE_TIMESTAMP_NS] = {TIMESTAMPOID, "timestamp"},
+	[LAKE_TIMESTAMPTZ_NS] = {TIMESTAMPTZOID, "timestamptz"},
+	[LAKE_STRING] = {TEXTOID, "text"},
+	[LAKE_UUID] = {UUIDOID, "uuid"},
+	[LAKE_FIXED] = {BYTEAOID, "bytea"},
+	[LAKE_BINARY] = {BYTEAOID, "bytea"},
+	[LAKE_UNKNOWN] = {InvalidOid, NULL},
+	[LAKE_VARIANT] = {JSONBOID, "jsonb"},
+	[LAKE_GEOMETRY] = {BYTEAOID, "bytea"},
+	[LAKE_GEOGRAPHY] = {BYTEAOID, "bytea"},
+	[LAKE_STRUCT] = {InvalidOid, NULL},
+	[LAKE_LIST] = {InvalidOid, NULL},
+	[LAKE_MAP] = {InvalidOid, NULL},
 };
 
 /* Types that a scalar can be read as, in addition to its default type */
@@ -113,8 +112,7 @@ typemap_scalar(const LakeType *type, int32 *typmod)
 static bool
 is_json(const LakeType *type)
 {
-	if (!scalar_types[type->kind].in_json ||
-		(type->kind == LAKE_DECIMAL && scalar_oid(type) == InvalidOid))
+	if (type->kind == LAKE_DECIMAL && scalar_oid(type) == InvalidOid)
 		return false;
 	for (int i = 0; i < type->field_count; i++)
 	{
@@ -259,8 +257,7 @@ typemap_is_readable(const LakeType *type, Oid type_oid, int32 typmod)
 static bool
 is_unwritable(const LakeType *type)
 {
-	if (type->kind == LAKE_VARIANT || type->kind == LAKE_GEOMETRY ||
-		type->kind == LAKE_GEOGRAPHY)
+	if (type->kind == LAKE_GEOMETRY || type->kind == LAKE_GEOGRAPHY)
 		return true;
 	for (int i = 0; i < type->field_count; i++)
 	{

@@ -13,8 +13,7 @@
 /*
  * Return the default PostgreSQL type as written in a column definition, such
  * as "numeric(9,2)", "bigint[]" or "jsonb".  The string is constant or
- * allocated in arena.  Returns NULL for unknown, and for geometry and
- * geography at any depth.
+ * allocated in arena.  Returns NULL for unknown, and for oversized decimals.
  */
 extern const char *typemap_declaration(LakeArena *arena,
 									   const LakeType *type);
@@ -33,7 +32,7 @@ extern bool typemap_is_readable(const LakeType *type, Oid type_oid,
 
 /*
  * Can this PostgreSQL type be written to the lake type?  This holds for every
- * readable pair that does not involve a variant, geometry or geography.
+ * readable pair that does not involve geometry or geography.
  */
 extern bool typemap_is_writable(const LakeType *type, Oid type_oid,
 								int32 typmod);

@@ -84,19 +84,7 @@ bytes(LakeArena *arena, const char *name)
 }
 
 static void
-variant_maps_to_metadata_and_value(LakeArena *arena)
-{
-	ParquetField *parts[] = {bytes(arena, "value"), bytes(arena, "metadata")};
-	ColumnMap  *map = resolve(arena, group(arena, "v", 1, PARQUET_STRUCT, 2,
-										   parts), kind(arena, LAKE_VARIANT));
-
-	CHECK_INT(map->child_count, 2);
-	CHECK_INT(map->children[0].position, 1);
-	CHECK_INT(map->children[1].position, 0);
-}
-
-static void
-shredded_variant_values_pass_through(LakeArena *arena)
+shredded_variant_keeps_its_type(LakeArena *arena)
 {
 	ParquetField *parts[] = {
 		bytes(arena, "metadata"), bytes(arena, "value"),
@@ -106,18 +94,20 @@ shredded_variant_values_pass_through(LakeArena *arena)
 	ColumnMap  *map = resolve(arena, group(arena, "v", 1, PARQUET_STRUCT, 3,
 										   parts), kind(arena, LAKE_VARIANT));
 	static const int32_t days[] = {7};
-	static const LakeBytes texts[] = {{(const uint8_t *) "x", 1}};
+	static const LakeBytes texts[] = {{(const uint8_t *) "\1\0\0", 3}};
+	static const uint8_t nulls[] = {1};
+	LakeVector	none = {.layout = VECTOR_BYTES, .count = 1, .values = texts, .nulls = nulls};
 	LakeVector	text = {.layout = VECTOR_BYTES, .count = 1, .values = texts};
 	LakeVector	typed = {.layout = VECTOR_I32, .count = 1, .values = days};
-	LakeVector *children[] = {&text, &text, &typed};
+	LakeVector *children[] = {&text, &none, &typed};
 	LakeVector	vector = {.layout = VECTOR_STRUCT, .count = 1,
 		.child_count = 3, .children = children};
 	const LakeVector *result;
 
 	result = vector_converter_apply(vector_converter_create(arena, map, false),
 									&vector, 1);
-	CHECK_INT(result->child_count, 3);
-	CHECK(result->children[2] == &typed);
+	CHECK_INT(result->child_count, 2);
+	CHECK(memcmp(((const LakeBytes *) result->children[1]->values)->data, "\x2c\7\0\0\0", 5) == 0);
 }
 
 static void
@@ -129,14 +119,11 @@ variant_without_its_parts_is_corrupt(LakeArena *arena)
 										   parts), kind(arena, LAKE_VARIANT));
 
 	/* "value" may be absent, because all rows may be shredded. */
-	CHECK_INT(map->child_count, 3);
-	CHECK(map->children[1].is_null);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "metadata or value",
-				 resolve(arena, group(arena, "v", 1, PARQUET_STRUCT, 1, parts),
-						 kind(arena, LAKE_VARIANT)));
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "metadata or value",
-				 resolve(arena, group(arena, "v", 1, PARQUET_STRUCT, 2,
-									  parts + 1), kind(arena, LAKE_VARIANT)));
+	CHECK(vector_converter_create(arena, map, false) != NULL);
+	map->source = group(arena, "v", 1, PARQUET_STRUCT, 1, parts);
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "no value field", vector_converter_create(arena, map, false));
+	map->source = group(arena, "v", 1, PARQUET_STRUCT, 2, parts + 1);
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "no metadata", vector_converter_create(arena, map, false));
 }
 
 static void
@@ -220,8 +207,7 @@ list_defaults_are_unsupported(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(variant_maps_to_metadata_and_value),
-	UNIT(shredded_variant_values_pass_through),
+	UNIT(shredded_variant_keeps_its_type),
 	UNIT(variant_without_its_parts_is_corrupt),
 	UNIT(columns_without_a_type_are_null),
 	UNIT(missing_map_values_are_null),

@@ -1,0 +1,70 @@
+-- Variant, geometry and geography columns.  test/interop and test/corpus cover shredding.
+\getenv work LAKE_WORK
+\set here :work '/variants'
+\! mkdir -p "$LAKE_WORK/variants" && chmod a+rwX "$LAKE_WORK/variants"
+CREATE SERVER variants FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'here', catalog_name 'variants');
+CREATE SCHEMA variants;
+SET search_path = variants;
+\set SHOW_CONTEXT never
+\pset format unaligned
+\pset tuples_only on
+\getenv srcdir PG_ABS_SRCDIR
+\i :srcdir/sql/include/edit_metadata.psql
+CALL make('t', $$v jsonb OPTIONS (lake_type 'variant')$$);
+CALL make('t', $$v text OPTIONS (lake_type 'variant')$$, $$, format_version '3'$$);
+CALL make('t', $$v jsonb OPTIONS (lake_type 'variant')$$, $$, format_version '3', sort_by 'v'$$);
+CALL make('t', $$v jsonb OPTIONS (lake_type 'variant')$$, $$, format_version '3', partition_by 'v'$$);
+CALL make('t', $$id int, v jsonb OPTIONS (lake_type 'variant')$$, $$, format_version '3', sort_by 'id desc', partition_by 'bucket(2, id)'$$);
+CREATE TABLE heap (id serial, v jsonb);
+INSERT INTO heap (v) VALUES (NULL), ('null'), ('true'), ('""'), ('{}'), ('[]'), ('{"b": {"": 1, "b": [null]}, "aa": false}'),
+  ('[127, 128, -129, 32768, 2147483648, 9223372036854775808, 1.50, 0.000, 1e-38, 1e38, 1e300, -5e-324]'),
+  (repeat('9', 38)::jsonb), ((repeat('[', 1000) || repeat(']', 1000))::jsonb),
+  ((SELECT jsonb_object_agg(i, repeat('x', i)) FROM generate_series(1, 400) i));
+CREATE VIEW differences AS SELECT count(*) FROM t FULL JOIN heap h USING (id) WHERE t.v::text IS DISTINCT FROM h.v::text;
+BEGIN;
+INSERT INTO t TABLE heap;
+UPDATE t SET id = id;
+TABLE differences;
+COMMIT;
+UPDATE t SET v = v WHERE id > 3;
+ANALYZE t;
+TABLE differences;
+SELECT id FROM t WHERE v IS NULL;
+SELECT count(*) FROM t WHERE v IS NOT NULL;
+SELECT try(format('INSERT INTO t VALUES (0, %L)', v))
+  FROM unnest(ARRAY[repeat('9', 39), '1e400', '1e-400', repeat('[', 1001) || repeat(']', 1001)]) v;
+ALTER FOREIGN TABLE t ADD w jsonb OPTIONS (lake_type 'variant'), ADD d jsonb OPTIONS (lake_type 'variant') DEFAULT '[1]';
+UPDATE t SET id = 0 WHERE id = 3;
+SELECT * FROM t WHERE id = 0;
+SELECT jsonb_path_query_array(metadata('t'), '$.schemas[last].fields.type');
+
+-- Variants within other types
+CREATE TYPE pair AS (n int, v jsonb);
+CALL make('nested', 'a jsonb[], p pair', $$, format_version '3'$$);
+CALL edit('nested', '{schemas,0,fields,0,type,element}', '"variant"');
+CALL edit('nested', '{schemas,0,fields,1,type,fields,1,type}', '"variant"');
+CREATE FOREIGN TABLE as_json (a jsonb, p jsonb) SERVER variants OPTIONS (namespace 'n', "table" 'nested');
+INSERT INTO nested VALUES ('{1,NULL,"null"}', (1, '[2]')), (NULL, NULL);
+INSERT INTO as_json VALUES ('[[3], null]', '{"v": 4}');
+TABLE nested ORDER BY p;
+
+-- Geometry and geography
+CALL make('places', 'id int, g bytea, gs bytea[]', $$, format_version '3'$$);
+INSERT INTO places SELECT i, p, ARRAY[p] FROM generate_series(1, 2) i, decode('0101000000000000000000f03f0000000000000040', 'hex') p;
+CALL edit('places', '{schemas,0,fields,1,type}', '"geometry"');
+CALL edit('places', '{schemas,0,fields,2,type,element}', '"geography(srid:4269, karney)"');
+DELETE FROM places WHERE id = 1;
+ANALYZE places;
+SELECT * FROM places WHERE g > '\x01';
+SELECT try('UPDATE places SET id = 0');
+SELECT try($$SELECT lake.rewrite_data_files('places')$$);
+SELECT try(format($$SELECT lake.revert_snapshot('places', %s)$$, metadata('places')->'current-snapshot-id'));
+CALL edit('places', '{properties,write.delete.mode}', '"copy-on-write"');
+SELECT try('DELETE FROM places WHERE id = 2');
+
+SET client_min_messages = warning;
+DROP SCHEMA variants CASCADE;
+DROP SERVER variants;
+DELETE FROM lake.iceberg_tables WHERE catalog_name = 'variants';
+DELETE FROM lake.iceberg_namespace_properties WHERE catalog_name = 'variants';
+DELETE FROM lake.deletion_queue WHERE server = 'variants';

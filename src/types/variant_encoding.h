@@ -1,0 +1,123 @@
+/*
+ * The binary encoding of variants (VariantEncoding.md in the Parquet
+ * specification).  A variant consists of metadata, which is a dictionary of
+ * object keys, and a value.
+ *
+ * The functions that read return pointers into their input.  They throw
+ * CORRUPT if it is malformed, and UNSUPPORTED for an unknown version or type.
+ */
+#ifndef LAKE_VARIANT_ENCODING_H
+#define LAKE_VARIANT_ENCODING_H
+
+#include "base/bytes.h"
+#include "types/type.h"
+
+#define VARIANT_VERSION		1
+#define VARIANT_MAX_DEPTH	1000
+
+typedef enum BasicType
+{
+	BASIC_PRIMITIVE,
+	BASIC_SHORT_STRING,
+	BASIC_OBJECT,
+	BASIC_ARRAY
+} BasicType;
+
+typedef enum PrimitiveType
+{
+	PRIMITIVE_NULL,
+	PRIMITIVE_TRUE,
+	PRIMITIVE_FALSE,
+	PRIMITIVE_INT8,
+	PRIMITIVE_INT16,
+	PRIMITIVE_INT32,
+	PRIMITIVE_INT64,
+	PRIMITIVE_DOUBLE,
+	PRIMITIVE_DECIMAL4,
+	PRIMITIVE_DECIMAL8,
+	PRIMITIVE_DECIMAL16,
+	PRIMITIVE_DATE,
+	PRIMITIVE_TIMESTAMPTZ,
+	PRIMITIVE_TIMESTAMP,
+	PRIMITIVE_FLOAT,
+	PRIMITIVE_BINARY,
+	PRIMITIVE_STRING,
+	PRIMITIVE_TIME,
+	PRIMITIVE_TIMESTAMPTZ_NS,
+	PRIMITIVE_TIMESTAMP_NS,
+	PRIMITIVE_UUID
+} PrimitiveType;
+
+/*
+ * Return the type that describes the vectors of type: a static struct of
+ * metadata and value for a variant, and otherwise type itself.
+ */
+extern const LakeType *lake_type_storage(const LakeType *type);
+
+typedef struct VariantKeys
+{
+	uint32_t	count;
+	uint32_t	offset_size;
+	const uint8_t *offsets;
+	LakeBytes	bytes;
+} VariantKeys;
+
+/* Locate the key dictionary in a variant's metadata. */
+extern void variant_keys_open(VariantKeys *keys, LakeBytes metadata);
+
+/* Look up an object key by its field ID. */
+extern LakeBytes variant_key(const VariantKeys *keys, uint32_t id);
+
+typedef struct VariantContainer
+{
+	bool		is_object;
+	uint32_t	count;
+	uint32_t	id_size;
+	uint32_t	offset_size;
+	const uint8_t *ids;
+	const uint8_t *offsets;		/* count + 1 entries */
+	LakeBytes	values;
+} VariantContainer;
+
+/* Locate the members of a value whose basic type is object or array. */
+extern void variant_container_open(VariantContainer *container, LakeBytes value);
+
+/* Return the field ID of an object's member; index must be less than count. */
+extern uint32_t variant_member_id(const VariantContainer *container, uint32_t index);
+
+/* Return the value of a member.  In a malicious file, members can overlap. */
+extern LakeBytes variant_member(const VariantContainer *container, uint32_t index);
+
+/* Encodes a value into out, which the caller empties before the next one. */
+typedef struct VariantBuilder
+{
+	LakeBuffer	out;
+	LakeBuffer	members;		/* stack of the members of open containers */
+} VariantBuilder;
+
+/* Initialize a builder that allocates in arena. */
+extern void variant_builder_init(VariantBuilder *builder, LakeArena *arena);
+
+/* Append a fixed-size primitive, taking the bytes it needs from little-endian data. */
+extern void variant_put_fixed(VariantBuilder *builder, PrimitiveType type, const void *data);
+
+/* Append a decimal in the smallest type that holds precision digits. */
+extern void variant_put_decimal(VariantBuilder *builder, LakeInt128 unscaled,
+								int precision, int scale);
+
+/* Append a PRIMITIVE_STRING or PRIMITIVE_BINARY. */
+extern void variant_put_bytes(VariantBuilder *builder, PrimitiveType type, LakeBytes bytes);
+
+/*
+ * Make the value appended at byte offset start a member of a container.  key,
+ * which is borrowed, and id are ignored in arrays.  Throws LIMIT at 1 GB.
+ */
+extern void variant_end_member(VariantBuilder *builder, size_t start, LakeBytes key, uint32_t id);
+
+/* Replace the last count members with a container.  Duplicate keys throw CORRUPT. */
+extern void variant_end_container(VariantBuilder *builder, bool is_object, uint32_t count);
+
+/* Append the metadata for count keys, whose indexes are their field IDs. */
+extern void variant_put_metadata(LakeBuffer *out, const LakeBytes *keys, uint32_t count);
+
+#endif							/* LAKE_VARIANT_ENCODING_H */

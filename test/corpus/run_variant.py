@@ -1,0 +1,86 @@
+"""Tests the shredded_variant cases of parquet-testing.
+
+Each file is added to a table and rewritten by an UPDATE of another column.
+The new, uncompressed file must contain the expected encoding of every value,
+which also checks the types that jsonb does not show.  Invalid files must be
+reported as corrupt.  "make check-corpus" runs this script.
+"""
+
+import json
+import os
+import shutil
+import subprocess
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+CASES = Path(os.environ["LAKEFDW_CORPUS"], "parquet-testing/shredded_variant")
+WORK = Path(os.environ["LAKE_WORK"], "variants")
+# Readers may accept or reject these; they have two values for one field.
+AMBIGUOUS = (43, 125)
+
+
+def psql(sql):
+    return subprocess.run(["psql", "-XqAt", "-v", "ON_ERROR_STOP=1", "-v", "VERBOSITY=verbose",
+                           "-d", "postgres"], input=sql, capture_output=True, text=True)
+
+
+def plain_parts(variant):
+    """Splits a variant into metadata and value, in Parquet's PLAIN encoding."""
+    size = (variant[0] >> 6) + 1
+    end = 1 + size * (int.from_bytes(variant[1:1 + size], "little") + 2)
+    end += int.from_bytes(variant[end - size:end], "little")
+    return [len(part).to_bytes(4, "little") + part for part in (variant[:end], variant[end:])]
+
+
+def find_problem(case):
+    name = f"variant_{case['case_number']}"
+    source = shutil.copyfile(CASES / case["parquet_file"], WORK / "in" / case["parquet_file"])
+    run = psql(f"""
+        CREATE FOREIGN TABLE {name} (id int, var jsonb OPTIONS (lake_type 'variant'))
+          SERVER variants OPTIONS (namespace 'n', "table" '{name}', create_if_missing 'true',
+          format_version '3', properties '{{"write.parquet.compression-codec": "uncompressed"}}');
+        SELECT 1 AS done FROM lake.add_files('{name}', '{source}') \\gset
+        SELECT var FROM {name} ORDER BY id;
+        UPDATE {name} SET id = id;
+        SELECT var FROM {name} ORDER BY id;
+        SELECT file_path FROM lake.data_files('{name}') WHERE file_path NOT LIKE '%{source}';""")
+    if "error_message" in case or case["case_number"] in AMBIGUOUS:
+        return None if "XX001: variant" in run.stderr else "not rejected: " + run.stderr
+    if run.returncode != 0:
+        return run.stderr
+    files = case.get("variant_files") or [case["variant_file"]]
+    *rows, location = run.stdout.splitlines()
+    if rows != rows[:len(files)] * 2 or [bool(r) for r in rows] != [bool(f) for f in files] * 2:
+        return f"wrong rows: {rows}"
+    written = Path(location.removeprefix("file:")).read_bytes()
+    for file in filter(None, files):
+        if not (CASES / file).exists():
+            print(f"the corpus lacks {file}; not compared")
+            continue
+        for part in plain_parts((CASES / file).read_bytes()):
+            if part not in written:
+                return f"{file}: {part.hex()} was not written for {rows}"
+    return None
+
+
+def main():
+    os.umask(0)
+    (WORK / "in").mkdir(parents=True)
+    psql(f"""CREATE EXTENSION IF NOT EXISTS lakefdw;
+        CREATE SERVER variants FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '{WORK}')
+        """).check_returncode()
+    cases = [c for c in json.loads((CASES / "cases.json").read_text()) if "parquet_file" in c]
+    listed = len(cases)
+    cases = [case for case in cases if (CASES / case["parquet_file"]).exists()]
+    print(f"the corpus has {len(cases)} of {listed} files")
+    failed = 0
+    for case, problem in zip(cases, ThreadPoolExecutor(4).map(find_problem, cases)):
+        if problem:
+            failed += 1
+            print(f"FAILED {case['parquet_file']}: {problem}")
+    print(f"{len(cases) - failed} passed, {failed} failed")
+    return failed > 0 or not cases
+
+
+sys.exit(main())

@@ -1,0 +1,81 @@
+/*
+ * Fuzzer for unshredding variants and for locating the members of the result.
+ *
+ * Input: a Parquet file whose last column is read as a variant.
+ */
+#include "data/read/variant_unshred.h"
+#include "parquet/read/footer.h"
+#include "parquet/read/parquet_reader.h"
+#include "types/variant_encoding.h"
+#include "memory_file.h"
+
+#include "runtime_std.h"
+
+#define ALLOC_CEILING ((size_t) 32 << 20)
+#define MAX_ROWS 64
+#define MAX_MEMBERS 500
+
+int			LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void
+walk(const VariantKeys *keys, LakeBytes value, int *budget)
+{
+	VariantContainer container;
+
+	if (value.len == 0 || (value.data[0] & 3) < BASIC_OBJECT)
+		return;
+	variant_container_open(&container, value);
+	for (uint32_t i = 0; i < container.count && --*budget > 0; i++)
+	{
+		if (container.is_object)
+			(void) variant_key(keys, variant_member_id(&container, i));
+		walk(keys, variant_member(&container, i), budget);
+	}
+}
+
+static void
+run(LakeArena *arena, LakeBytes bytes)
+{
+	ParquetFile *file = parquet_file_open(arena, lake_file_from_memory(arena, "fuzz", bytes));
+	const ParquetField *const *fields;
+	int			count = parquet_file_fields(file, &fields);
+	int64_t		rows = parquet_file_row_groups(file) == 0 ? 0 : parquet_row_group_rows(file, 0);
+	int			budget = MAX_MEMBERS;
+	Unshredder *unshredder;
+	ParquetReader *reader;
+	const LakeVector *vector;
+
+	if (count == 0 || rows == 0)
+		return;
+	unshredder = unshredder_create(arena, fields[count - 1]);
+	reader = parquet_reader_create(arena, file, &fields[count - 1], 1);
+	parquet_reader_begin(reader, 0);
+	vector = parquet_reader_read(reader, 0, rows < MAX_ROWS ? (uint32_t) rows : MAX_ROWS);
+	vector = unshredder_apply(unshredder, vector);
+	for (uint32_t row = 0; row < vector->count; row++)
+	{
+		VariantKeys keys;
+
+		if (vector_is_null(vector, row))
+			continue;
+		variant_keys_open(&keys, *(const LakeBytes *) vector_value(vector->children[0], row));
+		walk(&keys, *(const LakeBytes *) vector_value(vector->children[1], row), &budget);
+	}
+}
+
+int
+LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	LakeArena  *arena = lake_arena_create(NULL, "fuzz");
+	LakeBytes	bytes = {data, size};
+	LakeTry		try;
+
+	lake_alloc_ceiling = ALLOC_CEILING;
+	if (lake_try_begin(&try))
+	{
+		run(arena, bytes);
+		lake_try_end(&try);
+	}
+	lake_arena_destroy(arena);
+	return 0;
+}
