@@ -17,6 +17,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/hash.h"
 #include "base/json_scan.h"
 #include "base/random.h"
 #include "codec/codec.h"
@@ -273,6 +274,20 @@ build_changes(LakeCommit *commit)
 	return NULL;
 }
 
+static bool
+has_other_branches(const LakeCommit *commit)
+{
+	size_t		count;
+	const SnapshotRef *refs = iceberg_refs(commit->scratch, commit->head, &count);
+
+	for (size_t i = 0; i < count; i++)
+	{
+		if (!refs[i].is_tag && strcmp(refs[i].name, "main") != 0)
+			return true;
+	}
+	return false;
+}
+
 /* Adds the updates for a new definition.  Returns a conflict or NULL. */
 static const Conflict *
 build_definition(LakeCommit *commit)
@@ -286,12 +301,41 @@ build_definition(LakeCommit *commit)
 	if (!change->depends_on_rows)
 		return NULL;
 	if (commit->attempt == 1)
+	{
 		commit->seen_base_id = base_id;
-	if (commit->seen_base_id != base_id)
+		commit->saw_branches = has_other_branches(commit);
+	}
+	if (commit->seen_base_id != base_id || (!commit->saw_branches && has_other_branches(commit)))
 		return conflict_make(commit->arena, CONFLICT_HISTORY,
 							 "The table's rows have changed since they were checked against the new schema.");
 	updates_require_ref(commit->updates, "main", commit->result_id);
 	return NULL;
+}
+
+/*
+ * Adds the updates for a change of history.  Returns a conflict or NULL.  The
+ * rows that a branch receives were accepted under the first attempt's schema.
+ */
+static const Conflict *
+build_history(LakeCommit *commit)
+{
+	const HistoryChange *change = commit->options->history;
+	const LakeSchema *schema = commit->head->schema;
+	uint64_t	required = 0;
+
+	for (int i = 0; i < schema->field_count; i++)
+	{
+		if (schema->fields[i].required)
+			required ^= hash_xxh64(&schema->fields[i].id, sizeof schema->fields[i].id, 0);
+	}
+	if (commit->attempt == 1)
+		commit->seen_required = required;
+	if (commit->seen_required != required && !change->is_tag &&
+		(change->kind == HISTORY_MOVE_BRANCH || change->kind == HISTORY_SET_REF ||
+		 change->kind == HISTORY_CHERRYPICK))
+		return conflict_make(commit->arena, CONFLICT_TABLE,
+							 "The table's required columns have changed.");
+	return history_update(commit);
 }
 
 /* Runs one attempt. Returns a conflict or NULL. */
@@ -306,7 +350,7 @@ build_updates(LakeCommit *commit)
 		conflict = build_definition(commit);
 	else if (conflict == NULL)
 		conflict = commit->options->history != NULL ?
-			history_update(commit) : build_changes(commit);
+			build_history(commit) : build_changes(commit);
 	if (conflict != NULL)
 		return conflict;
 	if (changes_properties(commit))
@@ -401,6 +445,8 @@ iceberg_commit_copy(LakeArena *arena, LakeCommit *original,
 	commit->attempt = original->attempt;
 	commit->seen_revisions = original->seen_revisions;
 	commit->seen_base_id = original->seen_base_id;
+	commit->saw_branches = original->saw_branches;
+	commit->seen_required = original->seen_required;
 	commit->seen_history = original->seen_history;
 	if (original->pick != NULL)
 		commit->pick = cherrypick_restart(arena, original->pick);

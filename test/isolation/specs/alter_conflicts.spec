@@ -24,12 +24,15 @@ step s1_add		{ ALTER TABLE t ADD c int; INSERT INTO t VALUES (4, 'd', 4, 4); }
 step s1_default	{ ALTER TABLE t ADD c int DEFAULT 7; }
 step s1_require	{ ALTER TABLE t ALTER val SET NOT NULL; }
 step s1_drop	{ ALTER TABLE t DROP d; }
+step s1_branch	{ SELECT FROM lake.create_branch('t', 'b'); }
 step s1_read	{ TABLE t ORDER BY 1; }
 step s1_commit	{ COMMIT; }
 
 session s2
 step s2_insert	{ INSERT INTO other VALUES (2, 'b', NULL); }
 step s2_add		{ ALTER TABLE other ADD c int; }
+step s2_branch	{ SELECT FROM lake.create_branch('other', 'b'); }
+step s2_require	{ ALTER TABLE other ALTER val SET NOT NULL; }
 step s2_spec	{ SELECT lake.add_partition_field('other', 'grp'); }
 step s2_default	{ ALTER TABLE t ADD d int DEFAULT 8; }
 
@@ -52,3 +55,7 @@ permutation s1_add s2_default s1_commit s1_read
 # An older snapshot can neither drop nor show the new column.
 permutation s1_rr s2_default s1_drop s1_commit
 permutation s1_rr s2_default s1_read s1_commit
+
+# A new branch could hold nulls in a column that becomes required.
+permutation s1_require s2_branch s1_commit
+permutation s1_branch s2_require s1_commit
