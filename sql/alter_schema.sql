@@ -174,6 +174,10 @@ SELECT FROM lake.revert_snapshot('late', :deleted);
 TABLE late ORDER BY 1;
 ALTER TABLE late ADD source regclass;
 
+-- Starting over does not empty the lake table.
+DROP FOREIGN TABLE late;
+CREATE FOREIGN TABLE late (id int) :new 'late');
+
 -- SET NOT NULL, when deleted rows or another branch have nulls
 CREATE FOREIGN TABLE nn (id int, a int, b int) :new 'nn');
 INSERT INTO nn VALUES (1, 1, 1), (2, NULL, NULL);

@@ -38,6 +38,7 @@
 #include "pg/commands/column_field.h"
 #include "pg/commands/create_table.h"
 #include "pg/commands/ddl_definition.h"
+#include "pg/commands/ddl_notice.h"
 #include "pg/commands/recorded_type.h"
 #include "pg/config/option.h"
 #include "pg/pending/open_relation.h"
@@ -512,6 +513,7 @@ check_existing(Relation rel, const CreateRequest *request,
 					   name_from_lake(options->name_space),
 					   name_from_lake(options->table), option),
 				errhint("Omit the option to use the existing table."));
+	ddl_notice_reuse(relation);
 }
 
 /* ---- the foreign table ---- */

@@ -34,6 +34,7 @@
 #include "pg/commands/ddl_check.h"
 #include "pg/commands/ddl_definition.h"
 #include "pg/commands/ddl_evolve.h"
+#include "pg/commands/ddl_notice.h"
 #include "pg/commands/import.h"
 #include "pg/commands/import_default.h"
 #include "pg/commands/parent_loader.h"
@@ -521,6 +522,8 @@ lakefdw_ddl_end(PG_FUNCTION_ARGS)
 	is_drop = strcmp(trigger->event, "sql_drop") == 0;
 	if (may_release_loader(trigger, is_drop))
 		parent_loaders_prune();
+	if (trigger->tag == CMDTAG_DROP_FOREIGN_TABLE && ActiveSnapshotSet())
+		ddl_notice_drop(GetActiveSnapshot()->curcid);
 
 	/* CONCURRENTLY commands end without a snapshot, but change no columns. */
 	if (!ActiveSnapshotSet() || (is_drop && !drop_needs_check(trigger->parsetree)))

@@ -204,6 +204,18 @@ ddl_read_change(Oid relid, CommandId start)
 	return change;
 }
 
+List *
+ddl_read_old_options(Oid relid, CommandId start)
+{
+	List	   *options;
+
+	PushCopiedSnapshot(GetLatestSnapshot());
+	GetActiveSnapshot()->curcid = start;
+	options = read_table_options(relid, GetActiveSnapshot());
+	PopActiveSnapshot();
+	return options;
+}
+
 bool
 ddl_changes_row_type(const TableChange *change)
 {

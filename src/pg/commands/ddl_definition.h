@@ -51,6 +51,9 @@ typedef struct TableChange
  */
 extern TableChange *ddl_read_change(Oid relid, CommandId start);
 
+/* Returns the options that a foreign table, even a dropped one, had before "start". */
+extern List *ddl_read_old_options(Oid relid, CommandId start);
+
 /* Was a column added, dropped, renamed or given another type? */
 extern bool ddl_changes_row_type(const TableChange *change);
 

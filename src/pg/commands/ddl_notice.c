@@ -1,0 +1,44 @@
+/*
+ * Notices for commands that leave the lake table as it is.
+ *
+ * Without them, dropping a foreign table, creating it and loading it again would
+ * silently double its rows.
+ */
+#include "postgres.h"
+
+#include "executor/spi.h"
+
+#include "pg/commands/ddl_definition.h"
+#include "pg/commands/ddl_notice.h"
+
+void
+ddl_notice_reuse(const LakeRelation *relation)
+{
+	if (relation->table->current_snapshot != NULL)
+		ereport(NOTICE,
+				errmsg("foreign table \"%s\" uses an existing lake table and its rows",
+					   relation->name));
+}
+
+void
+ddl_notice_drop(CommandId start)
+{
+	SPI_connect();
+	if (SPI_execute("SELECT objid, object_name FROM pg_catalog.pg_event_trigger_dropped_objects() "
+					"WHERE original", true, 0) != SPI_OK_SELECT)
+		elog(ERROR, "could not list the objects of a command");
+	for (uint64 i = 0; i < SPI_processed; i++)
+	{
+		HeapTuple	row = SPI_tuptable->vals[i];
+		bool		is_null;
+		Oid			relid = DatumGetObjectId(SPI_getbinval(row, SPI_tuptable->tupdesc, 1, &is_null));
+		const char *mode = ddl_get_option(ddl_read_old_options(relid, start), "schema_changes");
+
+		if (mode != NULL && strcmp(mode, "lake") == 0)
+			ereport(NOTICE,
+					errmsg("dropping foreign table \"%s\" does not drop its lake table",
+						   SPI_getvalue(row, SPI_tuptable->tupdesc, 2)),
+					errhint("Use lake.drop_table() to drop the lake table."));
+	}
+	SPI_finish();
+}
