@@ -162,7 +162,8 @@ class RestCatalog(Lifecycle, Entries, Outcomes, harness.LakeTest):
 
     def age_queue(self, minutes):
         self.db.run(f"""SET lakefdw.deletion_delay = '1h';
-            UPDATE lake.deletion_queue SET queued_at = queued_at - interval '{minutes} min'""")
+            UPDATE lake.deletion_queue SET queued_at = queued_at - interval '{minutes} min',
+                postponed_at = postponed_at - interval '{minutes} min'""")
 
     def test_unmapped_table(self):
         self.create_table("u")
@@ -176,7 +177,7 @@ class RestCatalog(Lifecycle, Entries, Outcomes, harness.LakeTest):
                      {"action": "add-snapshot", "snapshot": snapshot})
         self.assertKept("still used by lake table")
         self.rest.inject("GET .*/namespaces$", "status", status=403)
-        self.assertKept("(?s)could not check all.*still used by lake table")
+        self.assertKept("(?s)could not check all.*has shared files")
         self.db.run(self.call("drop_table", "u"))
         self.empty_queue()
 
@@ -188,7 +189,7 @@ class RestCatalog(Lifecycle, Entries, Outcomes, harness.LakeTest):
             self.create_table()
             self.rest.inject(f"GET .*{self.name}/tables/u", "status", times=None, status=status)
             self.queue_one_file()
-            self.age_queue(70)
+            self.age_queue(999)
             self.assertKept("postponed")
             self.age_queue(70)
             self.empty_queue()
@@ -203,8 +204,14 @@ class RestCatalog(Lifecycle, Entries, Outcomes, harness.LakeTest):
         self.age_queue(999)
         self.assertKept("still used")
         self.age_queue(70)
-        self.rest.inject(f"GET .*{self.name}/tables/u", "status", times=None, status=501)
-        self.assertKept("postponed")
+        self.rest.inject(f"GET .*{self.name}/tables/u", "status", times=None, status=403)
+        for sql in "SELECT", "SELECT", "DROP FOREIGN TABLE u":
+            self.db.run(sql)
+            self.age_queue(999)
+            self.assertKept("has shared files")
+        self.rest.clear()
+        self.db.run(self.call("drop_table", "u"))
+        self.empty_queue()
 
     def use_vended_credentials(self):
         def vend(handler):

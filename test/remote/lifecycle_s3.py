@@ -121,6 +121,25 @@ class Lifecycle:
             self.insert(i)
         self.assertEqual(self.ids(), list(range(16)))
 
+    def test_corrupt_neighbor(self):
+        if self.catalog != "hosted":
+            self.skipTest("needs a catalog that does not read metadata files")
+        before = self.objects()
+        self.create_table("u")
+        self.addCleanup(self.db.run, f"DELETE FROM lake.iceberg_tables WHERE catalog_name = '{self.name}'")
+        self.db.run("INSERT INTO u VALUES (1, 1)")
+        first, second = sorted(key for key in self.objects()
+                               if key.endswith(".metadata.json") and key not in before)
+        sql = "SET lakefdw.enable_cache = off; SELECT lake.remove_orphan_files('t')"
+        s3_client.request("PUT", second, b"{")
+        self.connect().run(sql)
+        metadata = json.loads(s3_client.request("GET", first))
+        metadata["properties"]["write.data.path"] = metadata["location"].rsplit("/", 1)[0]
+        s3_client.request("PUT", first, json.dumps(metadata).encode())
+        self.assertFails(sql, "55000", "another owner", self.connect())
+        s3_client.request("PUT", first, b"{")
+        self.assertFails(sql, "XX001", "could not determine", self.connect())
+
     def test_other_table_in_directory(self):
         for i in range(6):
             self.insert(i)

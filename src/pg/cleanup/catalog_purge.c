@@ -13,6 +13,7 @@
 #include "pg/cleanup/catalog_purge.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/ownership.h"
+#include "pg/cleanup/table_inventory.h"
 #include "pg/cleanup/unmapped_tables.h"
 #include "pg/config/guc.h"
 #include "pg/util/runtime_pg.h"

@@ -18,6 +18,7 @@
 #include "pg/cleanup/deletion_check.h"
 #include "pg/cleanup/known_tables.h"
 #include "pg/cleanup/ownership.h"
+#include "pg/cleanup/table_inventory.h"
 #include "pg/cleanup/unmapped_tables.h"
 #include "pg/config/option.h"
 #include "pg/relation/relation.h"
@@ -203,10 +204,13 @@ note_reference(void *arg, TableFileKind kind, const char *location)
 		entry = queue_find_name(run, path, HASH_FIND);
 	for (QueueRow *row = entry ? entry->rows : NULL; row; row = row->same_name)
 	{
-		if (row->group != NULL &&
-			(row->needed_by == NULL || row->group->table == table) &&
-			strcmp(queue_canonical_path(table->store, row->path), path) == 0)
+		if (row->group == NULL || strcmp(queue_canonical_path(table->store, row->path), path) != 0)
+			continue;
+		if (row->needed_by == NULL || row->group->table == table)
 			row->needed_by = table;
+		if (!row->is_shared && table->kind != KNOWN_READER && row->group->table != NULL &&
+			strcmp(row->group->table->key, table->key) != 0)
+			row->is_shared = row->is_changed = true;
 	}
 	MemoryContextSwitchTo(caller);
 	MemoryContextReset(run->scratch);
@@ -239,6 +243,11 @@ is_blocked_by(const QueueGroup *group, const KnownTable *table, const ErrorData 
 
 	if (group->table == table)
 		return true;
+
+	/* Iceberg's snapshot procedure marks a borrower with gc.enabled. */
+	if (table->kind != KNOWN_READER && known_table_reaches(table, &group->scope) &&
+		(table->is_gc_disabled || scope_has_uuid(&group->scope, table->uuid)))
+		return true;
 	if (table->error != NULL)
 		return false;			/* see ownership_check_availability() */
 	path = queue_canonical_path(group->store, group->first_path);
@@ -267,6 +276,9 @@ find_references(QueueRun *run, const KnownTable *table)
 
 		if (error == NULL || group->problem != NULL)
 			continue;
+		if ((table->kind != KNOWN_READER || known_table_is_in_doubt(table, error)) &&
+			(!table->is_remote || known_table_reaches(table, &group->scope)))
+			group->unreadable = table->description;
 		if (is_blocked_by(group, table, error))
 			group->problem = psprintf("Could not read %s: %s.",
 									  table->description, error_text(error));
@@ -275,6 +287,27 @@ find_references(QueueRun *run, const KnownTable *table)
 									table->description, error_text(error));
 	}
 	MemoryContextDelete(context);
+}
+
+/*
+ * Keeps all files of a table that has lent some, while a possible borrower is
+ * unreadable.  unmapped describes such a table that has only an outline, if any.
+ */
+static void
+protect_shared_files(QueueRun *run, const char *unmapped)
+{
+	ListCell   *cell;
+
+	foreach(cell, run->rows)
+	{
+		const QueueRow *row = lfirst(cell);
+		QueueGroup *group = row->group;
+		const char *unreadable = group->unreadable != NULL ? group->unreadable : unmapped;
+
+		if (row->is_shared && unreadable != NULL && group->problem == NULL)
+			group->problem = psprintf("Its table has shared files, and %s could not be read.",
+									  unreadable);
+	}
 }
 
 bool
@@ -293,6 +326,7 @@ queue_contains(const QueueRun *run, const char *path, bool is_due)
 void
 queue_check_rows(QueueRun *run)
 {
+	const char *unmapped = NULL;
 	ListCell   *cell;
 
 	ownership_lock(OWNERSHIP_DELETE);
@@ -303,9 +337,14 @@ queue_check_rows(QueueRun *run)
 	}
 	foreach(cell, run->known)
 	{
-		if (!((const KnownTable *) lfirst(cell))->is_outline)
-			find_references(run, lfirst(cell));
+		const KnownTable *table = lfirst(cell);
+
+		if (!table->is_outline)
+			find_references(run, table);
+		else if (table->has_failed)
+			unmapped = table->description;
 	}
+	protect_shared_files(run, unmapped);
 	foreach(cell, run->strays)
 	{
 		const KnownTable *stray = lfirst(cell);

@@ -1,5 +1,5 @@
 /*
- * Inventory of the lake tables known to this database, and their directories.
+ * A lake table as cleanup sees it: its identity and its directories.
  *
  * Results are allocated in the current memory context.
  */
@@ -41,6 +41,7 @@ typedef struct KnownTable
 								 * requests? */
 	bool		catalog_responds;	/* although it failed to load this table */
 	bool		is_outline;		/* only its names and directories are set */
+	bool		has_failed;		/* is it the outline of an unreadable table? */
 	bool		is_gc_disabled; /* property gc.enabled is false */
 	bool		may_be_current; /* reader not proven to be a failed commit? */
 } KnownTable;
@@ -79,14 +80,8 @@ extern void known_table_add_directory(KnownTable *known, const char *location);
 /* Is the canonical path inside one of the table's directories? */
 extern bool known_table_contains(const KnownTable *known, const char *path);
 
-/*
- * Returns a KnownTable for every entry of every hosted catalog of this
- * database, and for every other table that a foreign table maps, as of now and
- * regardless of privileges.  Entries that only other transactions can see are
- * readers.  Entries that no server of their own catalog can read are tried
- * with server.  Remote tables are omitted unless their server can reach scope.
- */
-extern List *known_tables_list(const LakeServerOptions *server, const SearchScope *scope);
+/* Returns the canonical path of a location, as the table's store resolves it. */
+extern char *known_table_path(const KnownTable *known, const char *location);
 
 /*
  * Does an error from reading a remote table leave open which files it uses?
@@ -118,16 +113,9 @@ extern bool known_table_reaches(const KnownTable *known, const SearchScope *scop
 extern SearchScope *known_table_scope(const KnownTable *known);
 
 /*
- * Like known_tables_list(), but may omit hosted tables that this session has
- * found not to overlap table.  That is faster, and suffices for queuing files,
- * but not for the final check before their deletion.
+ * For a table with an error: if its metadata file is corrupt, adds the directories
+ * of the preceding version.  Returns false if they remain unknown.
  */
-extern List *known_tables_for_cleanup(const KnownTable *table);
-
-/*
- * Like known_tables_for_cleanup(), but also omits remote tables that share
- * neither the table's UUID nor its location.  For placing a table.
- */
-extern List *known_tables_near(const KnownTable *table);
+extern bool known_table_recover_directories(KnownTable *known);
 
 #endif							/* LAKE_KNOWN_TABLES_H */

@@ -123,6 +123,7 @@ make_outline(const KnownTable *table)
 	ListCell   *cell;
 
 	outline->is_outline = true;
+	outline->has_failed = table->error != NULL;
 	outline->kind = KNOWN_ENTRY;
 	outline->key = pstrdup(table->key);
 	outline->description = pstrdup(table->description);
@@ -155,7 +156,7 @@ add_table(Search *search, TableIdent ident)
 		search->known = lappend(search->known, table);
 		return error_is_outage(table->error) ? table->error : NULL;
 	}
-	if (is_new && table->directories != NIL)
+	if (is_new && (table->directories != NIL || table->error != NULL))
 		search->known = lappend(search->known, make_outline(table));
 	MemoryContextDelete(context);
 	return NULL;
@@ -233,10 +234,17 @@ search_server(Search *search)
 		search->known = lappend(search->known, search->unlisted);
 	}
 	else if (error != NULL)
+	{
+		if (search->unlisted != NULL)
+		{
+			search->unlisted->error = error;
+			search->known = lappend(search->known, make_outline(search->unlisted));
+		}
 		ereport(WARNING,
 				(errcode(error->sqlerrcode),
 				 errmsg("could not check all tables of server \"%s\" for shared files: %s",
 						search->server_name, error->message)));
+	}
 }
 
 List *

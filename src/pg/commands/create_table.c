@@ -35,6 +35,7 @@
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/known_tables.h"
 #include "pg/cleanup/ownership.h"
+#include "pg/cleanup/table_inventory.h"
 #include "pg/commands/column_field.h"
 #include "pg/commands/create_table.h"
 #include "pg/commands/ddl_definition.h"

@@ -10,6 +10,7 @@
 
 #include "pg/cleanup/known_tables.h"
 #include "pg/cleanup/ownership.h"
+#include "pg/cleanup/table_inventory.h"
 #include "pg/config/option.h"
 #include "pg/functions/manage/change_table.h"
 #include "pg/relation/access.h"

@@ -19,6 +19,7 @@
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/known_tables.h"
 #include "pg/cleanup/ownership.h"
+#include "pg/cleanup/table_inventory.h"
 #include "pg/config/option.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/manage/catalog_functions.h"

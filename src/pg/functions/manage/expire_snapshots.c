@@ -20,6 +20,7 @@
 #include "iceberg/metadata/iceberg_table.h"
 #include "pg/cleanup/known_tables.h"
 #include "pg/cleanup/ownership.h"
+#include "pg/cleanup/table_inventory.h"
 #include "pg/config/guc.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/manage/change_table.h"

@@ -32,6 +32,7 @@
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/known_tables.h"
 #include "pg/cleanup/ownership.h"
+#include "pg/cleanup/table_inventory.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/manage/change_table.h"
 #include "pg/functions/manage/remove_orphans.h"
@@ -145,8 +146,8 @@ check_table(const LakeRelation *relation)
 
 /*
  * Unlike expired files, orphans are not known ever to have belonged to the table,
- * so a neighbor that cannot be read is reason enough to stop.  Returns the result
- * of ownership_check.
+ * so a neighbor with unknown directories is reason enough to stop.  Returns the
+ * result of ownership_check.
  */
 static List *
 check_ownership(const LakeRelation *relation, const char *location)
@@ -155,26 +156,27 @@ check_ownership(const LakeRelation *relation, const char *location)
 	ObjectStore *store = relation->store;
 	const KnownTable *table = known_table_of(relation);
 	List	   *known = known_tables_for_cleanup(table);
-	List	   *strays = ownership_check(table, known);
+	List	   *strays;
 	ListCell   *cell;
 
-	ownership_check_directory(table, known,
-							  lake_store_canonical(store, arena, location));
 	foreach(cell, known)
 	{
-		const KnownTable *other = lfirst(cell);
+		KnownTable *other = lfirst(cell);
 
 		if (other->kind == KNOWN_ENTRY && other->error != NULL &&
 			strcmp(lake_table_key(relation->server, other->options),
 				   other->key) == 0 &&
 			lake_store_allows(store, arena,
 							  lake_store_canonical(store, arena,
-												   other->metadata_location)))
+												   other->metadata_location)) &&
+			!known_table_recover_directories(other))
 			ereport(ERROR,
 					(errcode(other->error->sqlerrcode),
 					 errmsg("could not determine the directories of %s: %s",
 							other->description, other->error->message)));
 	}
+	strays = ownership_check(table, known);
+	ownership_check_directory(table, known, lake_store_canonical(store, arena, location));
 	return strays;
 }
 

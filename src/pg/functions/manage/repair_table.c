@@ -21,6 +21,7 @@
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/known_tables.h"
 #include "pg/cleanup/ownership.h"
+#include "pg/cleanup/table_inventory.h"
 #include "pg/config/option.h"
 #include "pg/config/selector.h"
 #include "pg/functions/arguments.h"

@@ -9,6 +9,7 @@
 #include "base/bytes_map.h"
 #include "base/text.h"
 #include "pg/cleanup/known_tables.h"
+#include "pg/cleanup/table_inventory.h"
 #include "pg/functions/parquet/loose_files.h"
 #include "pg/util/redaction.h"
 #include "pg/util/runtime_pg.h"
