@@ -81,23 +81,37 @@ server_of_mapping(Oid mapping_oid)
 	return ((Form_pg_user_mapping) GETSTRUCT(tuple))->umserver;
 }
 
+static bool
+is_changed(List *before, List *after, const char *name)
+{
+	const char *old_value = options_find(before, name);
+	const char *new_value = options_find(after, name);
+
+	return old_value == NULL || new_value == NULL ? old_value != new_value :
+		strcmp(old_value, new_value) != 0;
+}
+
 /*
  * Returns a changed option that can affect where credentials are sent or what
  * they authorize, or NULL.  Only time and retry limits are known not to.
+ * Locations count, since they could divert another role's writes to the owner's
+ * bucket, or its reads and deletions to a bucket that only that role can access.
  */
 static const char *
 changed_option(List *before, List *after)
 {
+	static const char *const locations[] = {"warehouse", "allowed_locations", "path_map"};
+
 	for (const ConnectionOption *option = connection_options; option->name != NULL; option++)
 	{
-		const char *old_value = options_find(before, option->name);
-		const char *new_value = options_find(after, option->name);
-
-		if (option->type == OPTION_DURATION || option->type == OPTION_COUNT)
-			continue;
-		if (old_value == NULL || new_value == NULL ? old_value != new_value :
-			strcmp(old_value, new_value) != 0)
+		if (option->type != OPTION_DURATION && option->type != OPTION_COUNT &&
+			is_changed(before, after, option->name))
 			return option->name;
+	}
+	for (int i = 0; i < lengthof(locations); i++)
+	{
+		if (is_changed(before, after, locations[i]))
+			return locations[i];
 	}
 	return NULL;
 }
