@@ -54,6 +54,14 @@ typedef struct OutputFile
 	const char *read_path;		/* opens the file between finish and sync */
 	uint64_t	size;			/* bytes written */
 	bool		is_finished;
+
+	/*
+	 * Set is_exclusive before writing to a name that is not unique.  If an
+	 * object has that name, finish then keeps it and sets is_preempted.  Local
+	 * files are never replaced in any case.
+	 */
+	bool		is_exclusive;
+	bool		is_preempted;
 } OutputFile;
 
 typedef struct ReadRange
@@ -183,6 +191,9 @@ typedef struct ObjectStoreOps
 	 * only after a bounded delay.  Returns false if it finds the file absent.
 	 */
 	bool		(*revalidate) (StoreBackend *backend, LakeArena *arena, const char *path);
+
+	/* Optional: announce a revalidate call, so that several can overlap. */
+	void		(*revalidate_ahead) (StoreBackend *backend, const char *path);
 
 	/* Fill status, or return false if the file is absent. */
 	bool		(*stat) (StoreBackend *backend, LakeArena *arena,

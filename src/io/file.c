@@ -240,11 +240,15 @@ lake_file_cache_peek(ObjectStore *store, LakeArena *holder, const char *location
 {
 	ResolvedFile file = resolve_file(store, holder, location);
 	LakeFileStatus key;
+	void	   *value;
 
 	if (store->cache == NULL || needs_stat(&file))
 		return NULL;
 	lake_file_cache_key(store, holder, location, what, &key);
-	return cache_find(store->cache, holder, what, key.path, key.version);
+	value = cache_find(store->cache, holder, what, key.path, key.version);
+	if (value != NULL && file.backend->ops->revalidate_ahead != NULL)
+		file.backend->ops->revalidate_ahead(file.backend, file.candidates.paths[0]);
+	return value;
 }
 
 /* Throw if the store's credentials can no longer read a cached file. */

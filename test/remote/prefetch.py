@@ -87,6 +87,13 @@ class Prefetch(harness.LakeTest):
         self.assertEqual(session.value("SELECT sum(id) FROM t"), 15)
         self.assertEqual([rule.hits for rule in rules], [6, 5])
 
+        # So do the access checks of cached manifests.
+        self.db.run(f"ALTER SERVER {self.name} OPTIONS (revalidate_after '1ms')")
+        session.run("TABLE t")
+        rule = self.require_overlap(r"GET .*-m\d+\.avro", 6)
+        session.run("SELECT pg_sleep(0.002); TABLE t")
+        self.assertEqual(rule.hits, 6)
+
     def test_cleanup_requests_overlap(self):
         self.create_table()
         for i in range(6):
@@ -133,7 +140,15 @@ class Prefetch(harness.LakeTest):
             self.skipTest("the cache does not use a disk that is nearly full")
         self.load()
         self.assertNotEqual(self.check(TOTALS, self.connect()), [])
-        self.assertEqual(self.check(TOTALS, self.connect()), [])
+        # A new session only checks its access to each file, and does so concurrently.
+        session, ranges = self.connect(), []
+        session.run("SET statement_timeout = '25s'")
+        self.require_overlap("GET .*parquet", 3, skip=1)
+        self.s3.inject("GET .*parquet", times=None, fault=lambda handler: (
+            ranges.append(handler.headers["Range"]), handler.respond(*handler.forward())))
+        self.assertEqual(session.run(TOTALS % "t"), self.db.run(TOTALS % "h"))
+        self.assertEqual(ranges, ["bytes=0-0"] * (FILES - 3))
+        self.assertEqual(self.check(TOTALS, session), [])
         self.assertNotEqual(self.check(TOTALS), [])
 
         self.assertEqual(self.db.run("SELECT pg_ls_dir('pgsql_tmp_lakefdw')"),

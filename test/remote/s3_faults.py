@@ -5,6 +5,7 @@ Servers: s3
 
 import os
 import pathlib
+import time
 
 import faults
 import harness
@@ -49,6 +50,22 @@ class Hosted(faults.Retries, faults.Resources, faults.Interruptions, faults.Faul
                 # The best of several attempts, because the machine may be busy
                 self.assertTrue(any(self.cancel_latency(pattern, sql, {"fault": "hang"}) < 0.1
                                     for _ in range(20)))
+
+    def test_cancel_between_requests(self):
+        def latency():
+            session = self.connect()
+            session.run(f"BEGIN; {self.LARGE_INSERT}; SELECT max(v) FROM large")
+            rule = self.s3.inject("", "hang", times=None)
+            started = time.monotonic()
+            self.assertFails("SELECT pg_cancel_backend(pg_backend_pid()), pg_sleep(9)", "57014",
+                             session=session)
+            elapsed = time.monotonic() - started
+            self.clear()
+            session.close()
+            return elapsed if rule.hits else 1
+
+        self.create_large_table()
+        self.assertTrue(any(latency() < 0.1 for _ in range(20)))
 
     def test_stalled_request_is_retried(self):
         self.alter_server("stall_timeout '1s'")

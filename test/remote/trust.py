@@ -89,7 +89,9 @@ class ServerChanges(AccessTest):
     def test_options_that_affect_credentials(self):
         self.db.run(f"CREATE {self.mapping} OPTIONS (credential 'a:b')")
         for option in ("scope 'admin'", "audience 'x'", "resource 'x'", "sigv4 'true'", "prefix 'x'",
-                       "headers '{}'", "access_delegation 'none'", "sse_type 'kms'"):
+                       "headers '{}'", "access_delegation 'none'", "sse_type 'kms'",
+                       "SET warehouse 's3://mine/x'", "allowed_locations 's3://theirs'",
+                       "path_map 's3://theirs=s3://mine'"):
             self.assertFails(f"{self.alter}({option})", "42501", "other roles")
         self.db.run(self.alter + "(stall_timeout '5s')")
 
@@ -146,6 +148,15 @@ class Revocation(harness.LakeTest):
         self.warm_up()
         self.db.run("SELECT count(*) FROM t")
         self.assertEqual(self.s3.log, [])
+
+    def test_one_revoked_file(self):
+        self.warm_up()
+        for key in self.objects():
+            if key.endswith(".parquet"):
+                self.s3.inject("GET .*" + re.escape(key.rsplit("/")[-1]), "status", times=None,
+                               status=403, code="AccessDenied")
+                self.assertFails(SUM, "42501|28000", session=self.connect())
+                self.s3.clear()
 
     def test_revoked_key(self):
         self.db.run(f"ALTER SERVER {self.name} OPTIONS (revalidate_after '1ms')")

@@ -219,6 +219,8 @@ azure_complete_upload(RemoteBucket *remote, LakeArena *arena, const RemoteUpload
 		xml_append_element(&xml, "Latest", block_id(arena, number));
 	buffer_append_text(&xml, "</BlockList>");
 	request.url = url_add_query(arena, request.url, "comp", "blocklist");
+	if (upload->if_absent)
+		http_header_set(arena, &request.headers, "If-None-Match", "*");
 	http_header_set(arena, &request.headers, "Content-Type", "application/xml");
 	request.body = (LakeBytes) {xml.data, xml.len};
 	return request;

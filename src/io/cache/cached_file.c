@@ -165,7 +165,16 @@ cached_read(const ReadRange *range)
 static bool
 cached_is_cached(const ReadRange *range)
 {
-	return first_missing(range) >= range_end(range);
+	const CachedFile *file = (const CachedFile *) range->file;
+	StoreBackend *backend = file->source->backend;
+
+	if (first_missing(range) < range_end(range))
+		return false;
+
+	/* The caller asks because it is going to read the range. */
+	if (backend->ops->revalidate_ahead != NULL)
+		backend->ops->revalidate_ahead(backend, file->path);
+	return true;
 }
 
 static void *

@@ -129,14 +129,27 @@ hmac_open(LakeArena *arena, const char *root, const Properties *properties,
  * Google defines If-None-Match only for reads.  If it were ignored, one commit
  * would silently overwrite another.
  */
-static HttpRequest
-hmac_put(RemoteBucket *remote, LakeArena *arena, const char *key, LakeBytes bytes,
-		 bool if_absent)
+static void
+hmac_check_condition(bool if_absent)
 {
 	if (if_absent)
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
 				   "conditional writes to GCS require a service account key or a token, not an HMAC key");
+}
+
+static HttpRequest
+hmac_put(RemoteBucket *remote, LakeArena *arena, const char *key, LakeBytes bytes,
+		 bool if_absent)
+{
+	hmac_check_condition(if_absent);
 	return s3_dialect.put(remote, arena, key, bytes, false);
+}
+
+static HttpRequest
+hmac_begin_upload(RemoteBucket *remote, LakeArena *arena, const RemoteUpload *upload)
+{
+	hmac_check_condition(upload->if_absent);
+	return s3_dialect.begin_upload(remote, arena, upload);
 }
 
 const RemoteDialect *
@@ -149,6 +162,7 @@ gcs_substitute(const Properties *properties)
 	hmac_dialect = s3_dialect;
 	hmac_dialect.open = hmac_open;
 	hmac_dialect.put = hmac_put;
+	hmac_dialect.begin_upload = hmac_begin_upload;
 	hmac_dialect.remove_batch = NULL;
 	return &hmac_dialect;
 }

@@ -222,9 +222,13 @@ gcs_parse_list(LakeArena *arena, const HttpResponse *response)
 /* ---- resumable uploads ---- */
 
 static HttpRequest
-gcs_begin_upload(RemoteBucket *remote, LakeArena *arena, const char *key)
+gcs_begin_upload(RemoteBucket *remote, LakeArena *arena, const RemoteUpload *upload)
 {
-	return insert_request(remote, arena, "resumable", key);
+	HttpRequest request = insert_request(remote, arena, "resumable", upload->key);
+
+	if (upload->if_absent)
+		request.url = url_add_query(arena, request.url, "ifGenerationMatch", "0");
+	return request;
 }
 
 /* Keep only the session URL's query, so that a response cannot choose a host. */

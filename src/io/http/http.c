@@ -345,6 +345,14 @@ http_run_cleanup(LakeGuardedFn fn, void *arg, StoreError *error)
 	return succeeded;
 }
 
+void
+http_note_cancel(void)
+{
+	if (!is_canceled)
+		cancel_grace_us = CANCEL_GRACE_US;
+	is_canceled = true;
+}
+
 bool
 http_was_canceled(void)
 {

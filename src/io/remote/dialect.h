@@ -39,6 +39,7 @@ typedef struct RemoteUpload
 {
 	const char *key;
 	const char *id;				/* from parse_upload, or NULL */
+	bool		if_absent;		/* fail rather than replace an object */
 } RemoteUpload;
 
 /* All parts but the last have the same size, a multiple of 1 MB. */
@@ -119,7 +120,7 @@ typedef struct RemoteDialect
 
 	/* Optional: start an upload, and return its ID or session URL. */
 	HttpRequest (*begin_upload) (RemoteBucket *bucket, LakeArena *arena,
-								 const char *key);
+								 const RemoteUpload *upload);
 	const char *(*parse_upload) (RemoteBucket *bucket, LakeArena *arena,
 								 const HttpResponse *response);
 

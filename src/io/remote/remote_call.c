@@ -3,6 +3,7 @@
  */
 #include <string.h>
 
+#include "base/hash.h"
 #include "io/http/http_time.h"
 #include "io/remote/remote_call.h"
 #include "io/store.h"
@@ -292,4 +293,50 @@ remote_call_require(RemoteCall *call, const char *action)
 		return;
 	remote_call_error(call, action, &error);
 	store_error_throw(&error);
+}
+
+/* ---- recently accessed objects ---- */
+
+typedef struct RecentAccess
+{
+	uint64_t	hash;			/* of the credentials and the path */
+	int64_t		valid_until_us;
+} RecentAccess;
+
+#define RECENT_SETS 4096
+#define RECENT_WAYS 8
+
+/* Return the entry for a path.  A new one replaces the oldest of its set. */
+static RecentAccess *
+get_recent_access(const StoreBackend *backend, const char *path)
+{
+	static RecentAccess recent[RECENT_SETS][RECENT_WAYS];
+	uint64_t	scope = hash_xxh64(backend->cache_scope, strlen(backend->cache_scope), 0);
+	uint64_t	hash = hash_xxh64(path, strlen(path), scope);
+	RecentAccess *set = recent[hash % RECENT_SETS];
+	RecentAccess *victim = set;
+
+	for (RecentAccess *entry = set; entry < set + RECENT_WAYS; entry++)
+	{
+		if (entry->hash == hash)
+			return entry;
+		if (entry->valid_until_us < victim->valid_until_us)
+			victim = entry;
+	}
+	*victim = (RecentAccess) {.hash = hash};
+	return victim;
+}
+
+/* Count from the request, since a cursor can use the response much later. */
+void
+remote_note_access(const RemoteCall *call)
+{
+	get_recent_access(&call->backend->base, call->path)->valid_until_us =
+		call->authorized_us + call->backend->revalidate_after_us;
+}
+
+bool
+remote_is_accessible(const StoreBackend *backend, const char *path)
+{
+	return http_monotonic_us() < get_recent_access(backend, path)->valid_until_us;
 }

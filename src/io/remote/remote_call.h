@@ -11,6 +11,8 @@
 #include "io/remote/dialect.h"
 #include "io/remote/remote_options.h"
 
+#define MAX_PROBES 64
+
 /* A bucket, opened with one set of properties. */
 typedef struct RemoteSession
 {
@@ -30,7 +32,8 @@ typedef struct RemoteBackend
 	RemoteSession *sessions;	/* newest first */
 	int			renewals;		/* how often credentials were invalidated */
 	int64_t		revalidate_after_us;
-	int64_t		valid_until_us; /* monotonic time; see remote_revalidate() */
+	struct RemoteCall *probes[MAX_PROBES];	/* a ring; see remote_revalidate_ahead() */
+	unsigned	probe_count;	/* how many were ever started */
 } RemoteBackend;
 
 typedef struct RemoteCall
@@ -82,5 +85,11 @@ extern void remote_call_error(const RemoteCall *call, const char *action,
 
 /* Wait for the final response, and throw unless it is REMOTE_OK. */
 extern void remote_call_require(RemoteCall *call, const char *action);
+
+/* Record that a call has read or written its object; see remote_is_accessible(). */
+extern void remote_note_access(const RemoteCall *call);
+
+/* Has this process accessed the object recently, with the same credentials? */
+extern bool remote_is_accessible(const StoreBackend *backend, const char *path);
 
 #endif							/* LAKE_REMOTE_CALL_H */

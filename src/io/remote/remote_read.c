@@ -44,60 +44,6 @@ typedef struct Fetch
 	struct Fetch *next;			/* the rest of a range that was split */
 } Fetch;
 
-/* A directory that this process has read with one set of credentials. */
-typedef struct RecentRead
-{
-	uint64_t	hash;
-	int64_t		valid_until_us;
-} RecentRead;
-
-#define MAX_RECENT_READS 256
-
-static RecentRead recent_reads[MAX_RECENT_READS];
-
-/* ---- revalidation of cached files ---- */
-
-/* Return the entry for a path.  A new one replaces the first to expire. */
-static RecentRead *
-get_recent_read(const StoreBackend *backend, const char *path)
-{
-	uint64_t	scope = hash_xxh64(backend->cache_scope, strlen(backend->cache_scope), 0);
-	uint64_t	hash = hash_xxh64(path, (size_t) (strrchr(path, '/') - path), scope);
-	RecentRead *victim = &recent_reads[0];
-
-	for (int i = 0; i < MAX_RECENT_READS; i++)
-	{
-		if (recent_reads[i].hash == hash)
-			return &recent_reads[i];
-		if (recent_reads[i].valid_until_us < victim->valid_until_us)
-			victim = &recent_reads[i];
-	}
-	*victim = (RecentRead) {.hash = hash};
-	return victim;
-}
-
-/* Count from the request, since a cursor can use the response much later. */
-static void
-note_successful_read(const RemoteCall *call)
-{
-	RemoteBackend *backend = call->backend;
-
-	backend->valid_until_us = call->authorized_us + backend->revalidate_after_us;
-	get_recent_read(&backend->base, call->path)->valid_until_us = backend->valid_until_us;
-}
-
-bool
-remote_revalidate(StoreBackend *backend, LakeArena *arena, const char *path)
-{
-	RemoteBackend *remote = (RemoteBackend *) backend;
-	int64_t		now = http_monotonic_us();
-	ObjectHead	head;
-
-	if (now >= remote->valid_until_us)
-		remote->valid_until_us = get_recent_read(backend, path)->valid_until_us;
-	return now < remote->valid_until_us || remote_fetch_head(backend, arena, path, 1, &head);
-}
-
 /* ---- single requests ---- */
 
 /* Request len bytes, or with len 0 the whole of a small object. */
@@ -144,7 +90,7 @@ verify_response(RemoteCall *call, uint64_t offset, size_t len)
 	if (response->failure_kind == HTTP_TOO_LARGE)
 		throw_wrong_range(call);
 	remote_call_require(call, "read file");
-	note_successful_read(call);
+	remote_note_access(call);
 	if (!http_content_range(&response->headers, &first, &last, &size) &&
 		response->status != 200)
 		throw_wrong_range(call);
@@ -409,4 +355,59 @@ remote_read_wait(void *batch, int index)
 		lake_arena_destroy(fetch->call->arena);
 		fetch->call = NULL;
 	}
+}
+
+/* ---- revalidation of cached files ---- */
+
+static RemoteCall **
+find_probe(StoreBackend *backend, const char *path)
+{
+	RemoteCall **probes = ((RemoteBackend *) backend)->probes;
+
+	for (int i = 0; i < MAX_PROBES; i++)
+	{
+		if (probes[i] != NULL && strcmp(probes[i]->path, path) == 0)
+			return &probes[i];
+	}
+	return NULL;
+}
+
+/* Empty a slot.  A failure is ignored, because the file may never be needed. */
+static void
+finish_probe(RemoteCall **slot)
+{
+	RemoteCall *call = slot == NULL ? NULL : *slot;
+
+	if (call == NULL)
+		return;
+	*slot = NULL;
+	if (remote_call_wait(call) == REMOTE_OK)
+		remote_note_access(call);
+	lake_arena_destroy(call->arena);
+}
+
+void
+remote_revalidate_ahead(StoreBackend *backend, const char *path)
+{
+	RemoteBackend *remote = (RemoteBackend *) backend;
+	RemoteCall **slot;
+	LakeArena  *arena;
+
+	if (remote_is_accessible(backend, path) || find_probe(backend, path) != NULL)
+		return;
+	slot = &remote->probes[remote->probe_count++ % MAX_PROBES];
+	finish_probe(slot);
+	arena = lake_arena_create(remote->arena, "lake request");
+	*slot = start_get(backend, arena, lake_strdup(arena, path), 0, 1, NULL);
+}
+
+bool
+remote_revalidate(StoreBackend *backend, LakeArena *arena, const char *path)
+{
+	ObjectHead	head;
+
+	if (remote_is_accessible(backend, path))
+		return true;
+	finish_probe(find_probe(backend, path));
+	return remote_is_accessible(backend, path) || remote_fetch_head(backend, arena, path, 1, &head);
 }

@@ -51,10 +51,12 @@ extern void *remote_read_start(StoreBackend *backend, LakeArena *arena,
 extern void remote_read_wait(void *batch, int index);
 
 /*
- * Implements ObjectStoreOps.revalidate.  Reads one byte of the file, unless a
- * recent read has succeeded, either through this backend or in the same
- * directory with the same credentials.
+ * Implements ObjectStoreOps.revalidate.  Reads one byte of the file, unless this
+ * process has recently accessed it with the same credentials.
  */
 extern bool remote_revalidate(StoreBackend *backend, LakeArena *arena, const char *path);
+
+/* Start the request that remote_revalidate() would make. */
+extern void remote_revalidate_ahead(StoreBackend *backend, const char *path);
 
 #endif							/* LAKE_REMOTE_READ_H */

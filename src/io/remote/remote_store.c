@@ -185,6 +185,7 @@ send_put(LakeArena *arena, void *arg)
 	outcome = remote_call_wait(call);
 	if (outcome == REMOTE_OK)
 	{
+		remote_note_access(call);
 		put->result = PUT_OK;
 		return;
 	}
@@ -268,6 +269,7 @@ const ObjectStoreOps remote_store_ops = {
 	.read_wait = remote_read_wait,
 	.poll = http_poll,
 	.revalidate = remote_revalidate,
+	.revalidate_ahead = remote_revalidate_ahead,
 	.stat = remote_stat,
 	.list = remote_list,
 	.create = remote_create,

@@ -127,11 +127,28 @@ send_payload(Payload *payload)
 	call = create_call(output, arena);
 	remote_call_start(call, part->number == 0 ?
 					  call->dialect->put(call->session->bucket, arena, call->key,
-										 part->bytes, false) :
+										 part->bytes, output->base.is_exclusive) :
 					  call->dialect->put_part(call->session->bucket, arena,
 											  &output->upload, part));
-	output->has_object |= part->is_last;
+	/* The object with an exclusive output's name may not be ours to delete. */
+	output->has_object |= part->is_last && !output->base.is_exclusive;
 	payload->call = call;
+}
+
+/* Wait for a request that may create the object, and throw if it fails. */
+static void
+await_write(RemoteOutput *output, RemoteCall *call)
+{
+	if (remote_call_wait(call) != REMOTE_EXISTS || !output->base.is_exclusive)
+	{
+		remote_call_require(call, "write file");
+		remote_note_access(call);
+	}
+	else if (call->response->is_ambiguous)
+		lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME,
+				   "could not determine whether file \"%s\" was written", output->base.location);
+	else
+		output->base.is_preempted = true;
 }
 
 /* Wait until the service has a payload, and free it. */
@@ -145,8 +162,8 @@ await_payload(Payload *payload)
 	send_payload(payload);
 	call = payload->call;
 	payload->call = NULL;
-	remote_call_require(call, "write file");
-	if (part->number > 0 && call->dialect->parse_part != NULL)
+	await_write(output, call);
+	if (part->number > 0 && !output->base.is_preempted && call->dialect->parse_part != NULL)
 		tags_of(output)[part->number - 1] =
 			copy_optional(output->arena,
 						  call->dialect->parse_part(call->arena, part, call->response));
@@ -274,10 +291,11 @@ begin_upload(RemoteOutput *output)
 	RemoteCall *call = create_call(output, scratch);
 	const RemoteDialect *dialect = call->dialect;
 
+	output->upload.if_absent = output->base.is_exclusive;
 	if (dialect->begin_upload != NULL)
 	{
 		remote_call_start(call, dialect->begin_upload(call->session->bucket, scratch,
-													  call->key));
+													  &output->upload));
 		remote_call_require(call, "create file");
 		output->upload.id = lake_strdup(output->arena,
 										dialect->parse_upload(call->session->bucket,
@@ -317,10 +335,11 @@ complete_upload(RemoteOutput *output)
 
 	/* If a response was lost, the retry can find that the upload is gone. */
 	was_completed = remote_call_wait(call) != REMOTE_OK && call->response->is_ambiguous &&
+		!output->base.is_exclusive &&
 		remote_fetch_head(output->base.backend, scratch, call->path, 1, &head) &&
 		head.status.size == output->base.size;
 	if (!was_completed)
-		remote_call_require(call, "write file");
+		await_write(output, call);
 	lake_arena_destroy(scratch);
 }
 
@@ -385,14 +404,16 @@ remote_finish(OutputFile *file)
 	if (output->part_count == 0)
 	{
 		(void) enqueue_buffer(output, 0, true);
+		if (file->is_exclusive)
+			await_output(output);
 		limit_queue(output->owner);
 		return;
 	}
 	send_part(output, true);
 	await_output(output);
-	if (file->backend->dialect->complete_upload != NULL)
+	if (file->backend->dialect->complete_upload != NULL && !file->is_preempted)
 		complete_upload(output);
-	output->has_upload = false;
+	output->has_upload = file->is_preempted;
 }
 
 void

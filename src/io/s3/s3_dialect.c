@@ -174,10 +174,10 @@ s3_parse_list(LakeArena *arena, const HttpResponse *response)
 
 /* CreateMultipartUpload */
 static HttpRequest
-s3_begin_upload(RemoteBucket *remote, LakeArena *arena, const char *key)
+s3_begin_upload(RemoteBucket *remote, LakeArena *arena, const RemoteUpload *upload)
 {
 	const S3Bucket *bucket = remote;
-	HttpRequest request = object_request(bucket, arena, "POST", key);
+	HttpRequest request = object_request(bucket, arena, "POST", upload->key);
 
 	request.headers = bucket->create_headers;
 	add_parameter(arena, &request, "uploads", "");
@@ -248,6 +248,8 @@ s3_complete_upload(RemoteBucket *remote, LakeArena *arena, const RemoteUpload *u
 	}
 	buffer_append_text(&xml, "</CompleteMultipartUpload>");
 	request.headers = bucket->access_headers;
+	if (upload->if_absent)
+		http_header_set(arena, &request.headers, "If-None-Match", "*");
 	set_xml_body(arena, &request, &xml, false);
 	return request;
 }

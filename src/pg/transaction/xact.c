@@ -22,6 +22,7 @@
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
+#include "io/http/http.h"
 #include "io/store.h"
 #include "io/uncommitted_files.h"
 #include "pg/catalog/commit_intent.h"
@@ -67,6 +68,7 @@ typedef struct Commits
 static CommitStats *retried = NULL;
 static instr_time retried_since;
 
+static emit_log_hook_type previous_emit_log = NULL;
 static ExecutorEnd_hook_type previous_executor_end = NULL;
 static ProcessUtility_hook_type previous_utility = NULL;
 
@@ -449,6 +451,19 @@ end_subtransaction(SubXactEvent event, SubTransactionId id,
 		pending_end_subtransaction(true, GetCurrentTransactionNestLevel());
 }
 
+/*
+ * emit_log_hook.  The rollback after a cancel must not wait for a stalled store,
+ * but transaction callbacks are not told the cause of an abort.
+ */
+static void
+notice_cancel(ErrorData *error)
+{
+	if (error->elevel >= ERROR && error->sqlerrcode == ERRCODE_QUERY_CANCELED)
+		http_note_cancel();
+	if (previous_emit_log != NULL)
+		previous_emit_log(error);
+}
+
 /* Callbacks run in reverse order of registration. */
 void
 xact_run_first(void)
@@ -503,6 +518,8 @@ xact_init(void)
 	RegisterSubXactCallback(end_subtransaction, NULL);
 	previous_executor_end = ExecutorEnd_hook;
 	ExecutorEnd_hook = executor_end;
+	previous_emit_log = emit_log_hook;
+	emit_log_hook = notice_cancel;
 	previous_utility = ProcessUtility_hook;
 	ProcessUtility_hook = process_utility;
 }
