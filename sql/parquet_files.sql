@@ -22,6 +22,9 @@ CREATE FUNCTION add(rel text, path text) RETURNS text LANGUAGE sql
 -- Export
 CREATE TYPE pair AS ("x y" int, tags text[]);
 SELECT export('out/types', $$SELECT 1.5::numeric(4,2) "a b", (1, '{a,NULL}')::pair, '{"k": 1}'::jsonb, NULL AS nothing$$), peek('out/types');
+-- The first array that is not empty determines the dimensions.
+SELECT export('out/matrix', $$VALUES (NULL::int[]), ('{}'), ('{{1,2},{3,4}}'), ('{{5}}')$$), peek('out/matrix');
+SELECT export('out/nulls', 'SELECT NULL::int[] a'), peek('out/nulls'), export('out/bad', $$VALUES (ARRAY[1]), ('{{5}}')$$);
 SELECT export('out/empty', 'SELECT 1 WHERE false'), peek('out/empty') IS NULL;
 SELECT export('out/types', 'SELECT 1'), peek('out/types') ~ 'pair|row';
 SELECT export('out/bad', q) FROM unnest(ARRAY['SELECT 1; SELECT 2', 'DROP TYPE pair', 'SELECT 1 a, 2 a', 'SELECT', 'SELECT (1, 2)', NULL,

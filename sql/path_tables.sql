@@ -38,7 +38,7 @@ SELECT pattern, peek(pattern) FROM unnest(ARRAY['a.parquet', '[ab].parquet', 'h/
 SELECT pattern, left(peek(pattern), 5) FROM unnest(ARRAY['..', 'outside', 'out*/**', '../p*/a.parquet', 'h/*/../../..']) pattern;
 
 -- Partition columns can be declared with any type, and prune files.
-CALL map('typed', 'h', 'id bigint, day text, m int, city bytea');
+CALL map('typed', 'h', 'id bigint, day text, m smallint, city bytea');
 SELECT * FROM typed WHERE m < 5 AND day LIKE '2024%';
 SELECT count(*) FROM typed WHERE m = 12;
 SELECT q, trim(l) FROM unnest(ARRAY['typed WHERE m = 1', 'h WHERE city IS NULL', $$h WHERE day > '2024-01-02'$$, $$h WHERE m = '01' OR id = 3$$]) q,
@@ -79,6 +79,11 @@ COMMIT;
 -- A file that is not sampled for the schema is checked when it is read.
 \! cd "$HERE" && cp c.parquet many/101
 SELECT peek('many');
+\! cd "$HERE" && cp b.parquet many/101
+SELECT peek('many');
+SET lakefdw.parquet_sample_files = 1000;
+SELECT peek('many') ~ '"extra":\[1\]';
+RESET lakefdw.parquet_sample_files;
 
 -- An Iceberg table follows its newest metadata file, and does not count as its owner.
 SELECT substring(metadata_file('a'), 'n/a-[^/]*') AS directory \gset

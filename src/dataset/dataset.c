@@ -4,7 +4,7 @@
  * The list of files takes the place of a metadata file.  It is the handle's
  * inline metadata, so it is pinned, cached and passed to parallel workers like
  * the version of any other table.  It never leaves the server.  Its first line
- * identifies the storage, and each further one a file:
+ * has the sample size and identifies the storage.  Each further one is a file:
  *
  *     size modified_ms length location
  *
@@ -22,8 +22,6 @@
 #include "parquet/read/footer.h"
 #include "table/table_root.h"
 
-/* Reading every footer would cost more than a query on one partition. */
-#define SAMPLE_FILES 32
 #define MAX_PARTITION_COLUMNS 64
 
 static const LakeType string_type = {.kind = LAKE_STRING};
@@ -44,7 +42,8 @@ hash_storage(LakeArena *arena, ObjectStore *store, const char *location)
 }
 
 bool
-dataset_locate(LakeArena *arena, ObjectStore *store, const char *location, TableHandle *handle)
+dataset_locate(LakeArena *arena, ObjectStore *store, const char *location, int sample_size,
+			   TableHandle *handle)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "dataset listing");
 	FileList	list = file_pattern_list(scratch, store, location);
@@ -54,7 +53,7 @@ dataset_locate(LakeArena *arena, ObjectStore *store, const char *location, Table
 	if (list.count == 0)
 		return false;
 	buffer_init(&text, arena);
-	buffer_printf(&text, "%llx\n",
+	buffer_printf(&text, "%d %llx\n", sample_size,
 				  (unsigned long long) hash_storage(scratch, store, list.files[0].location));
 	start = text.len;
 	for (const MatchedFile *file = list.files; file < list.files + list.count; file++)
@@ -135,21 +134,26 @@ sample_file(void *arg, LakeArena *scratch, int index, const FileSchema *file)
 	sample->bytes += (double) file->file->size;
 }
 
-/* Examines evenly spaced files, including the first and the last. */
+/*
+ * Examines evenly spaced files, including the first and the last.  Reading every
+ * footer could cost far more than a query on one partition.  The reader rejects
+ * a file with fields that the sample lacks.
+ */
 static SchemaInference
 sample_files(LakeArena *arena, ObjectStore *store, Dataset *dataset)
 {
-	MatchedFile files[SAMPLE_FILES];
+	int			limit = atoi(dataset->table.inline_metadata);
 	int			total = dataset->task_count;
-	FileList	list = {total < SAMPLE_FILES ? total : SAMPLE_FILES, files};
+	FileList	list = {.count = total < limit ? total : limit};
 	FileSample	sample = {.inference.arena = arena};
 	double		rows;
 
-	for (int i = 0; i < list.count; i++)
+	list.files = lake_alloc_array(arena, (size_t) list.count, sizeof *list.files);
+	for (int64_t i = 0; i < list.count; i++)
 	{
 		const ScanTask *task = &dataset->tasks[i == 0 ? 0 : i * (total - 1) / (list.count - 1)];
 
-		files[i] = (MatchedFile) {.location = task->path, .size = task->size};
+		list.files[i] = (MatchedFile) {.location = task->path, .size = task->size};
 	}
 	footers_visit(arena, store, list, NULL, sample_file, &sample);
 	rows = sample.rows * ((double) dataset->snapshot.total_size / sample.bytes);
@@ -286,7 +290,7 @@ dataset_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 	dataset->schema.fields = inference.row.fields;
 	dataset->schema.field_count = inference.row.field_count;
 	mapping = name_mapping_create(arena, inference.row.fields, inference.row.field_count);
-	mapping->overrides_ids = true;
+	mapping->overrides_ids = mapping->is_inferred = true;
 	table->name_mapping = mapping;
 
 	read_partitions(arena, scratch, dataset);

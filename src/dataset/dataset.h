@@ -17,9 +17,12 @@ typedef struct Dataset
 	int64_t		estimated_rows;
 } Dataset;
 
-/* The TableLocator for datasets; see file_pattern_list() for the location. */
+/*
+ * Like a TableLocator; see file_pattern_list() for the location.  The schema will
+ * come from at most sample_size files.
+ */
 extern bool dataset_locate(LakeArena *arena, ObjectStore *store, const char *location,
-						   TableHandle *handle);
+						   int sample_size, TableHandle *handle);
 
 /*
  * TableFormat.open for a result of dataset_locate().  Reads some footers.  Throws

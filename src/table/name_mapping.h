@@ -28,6 +28,7 @@ struct NameMapping
 	int			count;
 	MappedName *names;
 	bool		overrides_ids;	/* top level: ignore the ids stored in files? */
+	bool		is_inferred;	/* top level: is an unmapped field an error? */
 };
 
 /* Look up name in one level. Returns a pointer into mapping, or NULL. */

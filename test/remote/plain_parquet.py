@@ -5,6 +5,7 @@ Servers: s3 rest
 
 import faults
 import harness
+import s3_client
 
 
 class FileTest(faults.FaultTest):
@@ -46,18 +47,24 @@ class Files(FileTest):
         self.assertEqual(self.read("big", "SELECT sum(length(sha512)) FROM p"), [(150000 * 64,)])
 
     def test_export_never_overwrites(self):
-        other = self.connect()
-        self.db.run("SELECT pg_advisory_lock(1605)")
-        first = other.start(self.export("a", "SELECT 7 FROM pg_advisory_xact_lock(1605)"))
-        harness.wait_for(lambda: any(key.endswith("files/a") for key in self.objects()))
-        self.assertFails(self.export("a"), "58P02")
-        self.db.run("SELECT pg_advisory_unlock(1605)")
-        self.assertIsNone(first.result())
-        # The conditional put decides if the file appears after the first check.
-        self.s3.inject("GET [^?]*files/a$", "status", status=404, code="NoSuchKey", times=None)
-        self.assertFails(self.export("a"), "58P02")
-        self.clear()
-        self.assertEqual(self.read("a"), [(7,)])
+        """Another program creates the file just before the final request."""
+        def preempt(handler):
+            s3_client.request("PUT", key, b"theirs")
+            handler.respond(*handler.forward())
+
+        for rows, pattern in (1, "PUT"), (150000, "POST .*uploadId"):
+            key = f"{self.root}/{rows}".split("/", 3)[3]
+            self.s3.inject(pattern, preempt)
+            self.assertFails(self.export(
+                rows, f"SELECT sha512(int4send(g)) FROM generate_series(1, {rows}) g"), "58P02")
+            self.assertEqual(s3_client.request("GET", key), b"theirs")
+        self.assertRegex(self.s3.log[-1].request, "DELETE .*uploadId")
+
+    def test_terminated_export_leaves_nothing(self):
+        before = self.objects()
+        query = "SELECT pg_terminate_backend(pg_backend_pid()) FROM generate_series(1, 9)"
+        self.assertIsNotNone(self.connect().start(self.export("a", query)).result())
+        self.assertEqual(self.objects(), before)
 
     def test_failed_export_leaves_nothing(self):
         before = self.objects()

@@ -103,6 +103,27 @@ file_schema_is_cached(LakeArena *holder, const InputFile *file)
 								footer_kind) != NULL;
 }
 
+/*
+ * Reject a field that is missing from a schema inferred from other files, since
+ * its values would silently be left out.  PARQUET_MAX_NESTING bounds the recursion.
+ */
+static void
+check_inferred(const FileSchema *schema, const NameMapping *level, const char *name,
+			   const ParquetField *field)
+{
+	const MappedName *mapped = name_mapping_find(level, name);
+
+	if (mapped == NULL)
+		lake_throw_hint(LAKE_ERROR_INVALID, "Increase lakefdw.parquet_sample_files.",
+						"file \"%s\" has field \"%s\", which the files sampled for the schema lack",
+						schema->file->location, name);
+	for (int i = 0; field->logical != PARQUET_LOGICAL_VARIANT && i < field->child_count; i++)
+		check_inferred(schema, mapped->children,
+					   field->shape == PARQUET_STRUCT ? field->children[i]->name :
+					   field->shape == PARQUET_LIST ? "element" : i == 0 ? "key" : "value",
+					   field->children[i]);
+}
+
 FileSchema *
 file_schema_open(LakeArena *arena, ObjectStore *store, const char *path,
 				 int64_t size, const char *what, const NameMapping *mapping, bool keep)
@@ -129,6 +150,8 @@ file_schema_open(LakeArena *arena, ObjectStore *store, const char *path,
 	{
 		schema->ids = FILE_IDS_MAPPED;
 		schema->mapping = mapping;
+		for (int i = 0; mapping->is_inferred && i < schema->field_count; i++)
+			check_inferred(schema, mapping, schema->fields[i]->name, schema->fields[i]);
 	}
 	else
 		schema->ids = FILE_IDS_POSITION;

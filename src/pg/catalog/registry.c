@@ -33,6 +33,7 @@
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
 #include "pg/config/connection_option.h"
+#include "pg/config/guc.h"
 #include "pg/config/option.h"
 #include "pg/util/runtime_pg.h"
 #include "table/catalog.h"
@@ -47,10 +48,16 @@ typedef struct FormatType
 	TableLocator locate;		/* for tables that are addressed by path */
 } FormatType;
 
+static bool
+locate_parquet(LakeArena *arena, ObjectStore *store, const char *location, TableHandle *handle)
+{
+	return dataset_locate(arena, store, location, lake_parquet_sample_files, handle);
+}
+
 /* The first one is the default. */
 static const FormatType formats[] = {
 	{&iceberg_format, file_catalog_locate},
-	{&parquet_format, dataset_locate}
+	{&parquet_format, locate_parquet}
 };
 
 const TableFormat *

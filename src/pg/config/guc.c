@@ -14,6 +14,7 @@ bool		lake_truncate_nanoseconds = false;
 bool		lake_write_lock = false;
 int			lake_write_memory_kb = 262144;
 int			lake_commit_timeout_ms = 0;
+int			lake_parquet_sample_files = 32;
 int			lake_deletion_delay_s = 3 * SECS_PER_DAY;
 int			lake_metadata_deletion_delay_s = 0;
 int			lake_min_expire_age_s = 3600;
@@ -140,6 +141,13 @@ static const LakeSetting settings[] = {
 		.max = INT_MAX,
 		.flags = GUC_UNIT_S,
 		.superuser_only = true
+	},
+	{
+		.name = "lakefdw.parquet_sample_files",
+		.summary = "Sets the number of files that determine the schema of a Parquet table.",
+		.int_value = &lake_parquet_sample_files,
+		.min = 1,
+		.max = INT_MAX
 	},
 	{
 		.name = "lakefdw.truncate_nanoseconds",

@@ -103,6 +103,26 @@ is_exact_encoding(LakeTypeKind kind)
 	return kind != LAKE_STRING || GetDatabaseEncoding() == PG_UTF8;
 }
 
+/*
+ * A smallint column is stored as int, so a pushed-down qual can skip a value that
+ * would raise an error.  For a partition column, pruning matters more.
+ */
+static bool
+is_smallint_partition(const LakeTable *table, const LakeColumn *column)
+{
+	if (column->type_oid != INT2OID || column->field->type->kind != LAKE_INT)
+		return false;
+	for (int i = 0; i < table->spec_count; i++)
+	{
+		for (int j = 0; j < table->specs[i].field_count; j++)
+		{
+			if (table->specs[i].fields[j].source_id == column->field->id)
+				return true;
+		}
+	}
+	return false;
+}
+
 /* Implements column_operand_match() for a Var without a cast. */
 static bool
 match_var(const LakeRelation *relation, Index varno,
@@ -117,7 +137,8 @@ match_var(const LakeRelation *relation, Index varno,
 	column = &relation->columns[var->varattno - 1];
 	field = column->field;
 	if (field == NULL || !is_exact_encoding(field->type->kind) ||
-		!is_exact_type(field->type->kind, column->type_oid) ||
+		!(is_exact_type(field->type->kind, column->type_oid) ||
+		  is_smallint_partition(relation->table, column)) ||
 		!is_exact_typmod(field->type, column->type_oid, column->typmod))
 		return false;
 	operand->field = field;

@@ -10,12 +10,14 @@
 #include "fmgr.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
+#include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/memutils.h"
+#include "utils/tuplestore.h"
 
-#include "base/text.h"
 #include "dataset/plain_writer.h"
 #include "io/file.h"
+#include "io/http/http.h"
 #include "io/uncommitted_files.h"
 #include "pg/config/guc.h"
 #include "pg/datum/from_datum.h"
@@ -39,8 +41,10 @@ typedef struct Export
 	MemoryContext row_context;
 	ObjectStore *store;
 	const char *location;
-	const char *placeholder;	/* path of our empty object, or NULL */
 	OutputFile *output;
+	TupleDesc	desc;			/* attndims is -1 while it is unknown */
+	int			unknown_arrays; /* number of such columns */
+	Tuplestorestate *held_rows; /* rows received meanwhile, or NULL */
 	LakeSchema	schema;
 	DatumWriter **columns;
 	LakeArena  *batch_arena;	/* owns rows */
@@ -59,47 +63,35 @@ throw_exists(const Export *export)
 			errmsg("file \"%s\" already exists", name_from_lake(export->location)));
 }
 
-/*
- * A local file gets its name from link(), which never replaces one.  An upload
- * would, so we first claim the name with a conditional put of an empty object.
- */
+static void
+check_absent(const Export *export)
+{
+	LakeFileStatus status;
+
+	if (lake_file_find_status(export->store, lake_current_arena(), export->location, &status))
+		throw_exists(export);
+}
+
 static void
 begin_file(Export *export)
 {
-	LakeArena  *arena = lake_current_arena();
-	ObjectStore *store = export->store;
-	const char *path = lake_store_new_path(store, arena, export->location);
-	LakeFileStatus status;
-
-	if (lake_file_find_status(store, arena, export->location, &status))
-		throw_exists(export);
-	if (lake_store_is_remote(store, arena, export->location))
-	{
-		if (!uncommitted_commit(store, arena, export->location, text_as_bytes("")))
-			throw_exists(export);
-		export->placeholder = path;
-	}
-	export->output = lake_output_create(store, export->location);
+	check_absent(export);
+	export->output = lake_output_create(export->store, export->location);
+	export->output->is_exclusive = true;
 }
 
 static void
 finish_file(Export *export)
 {
-	ObjectStore *store = export->store;
-	LakeFileStatus status;
-
 	plain_writer_write(export->writer, export->rows);
 	plain_writer_finish(export->writer);
 
-	/* Another program may have written the file while the query ran. */
-	if (lake_file_find_status(store, lake_current_arena(), export->location, &status) &&
-		(export->placeholder == NULL || status.size > 0))
-	{
-		export->placeholder = NULL;
-		throw_exists(export);
-	}
+	/* Some S3-compatible services ignore the condition of an upload. */
+	check_absent(export);
 	lake_output_finish(export->output);
-	uncommitted_sync(store, store->uncommitted);
+	if (export->output->is_preempted)
+		throw_exists(export);
+	uncommitted_sync(export->store, export->store->uncommitted);
 }
 
 /* ---- receiving rows ---- */
@@ -117,15 +109,15 @@ add_column(Export *export, Form_pg_attribute attribute)
 				errcode(ERRCODE_DUPLICATE_COLUMN),
 				errmsg("column \"%s\" specified more than once", name));
 	field->type = typemap_lake_type(lake_current_arena(), attribute->atttypid,
-									attribute->atttypmod, 0, name);
+									attribute->atttypmod, Max(attribute->attndims, 0), name);
 	export->columns[schema->field_count++] =
 		datum_writer_create(field->type, false, attribute->atttypid, attribute->atttypmod, name);
 }
 
 static void
-receiver_startup(DestReceiver *self, int operation, TupleDesc desc)
+create_writer(Export *export)
 {
-	Export	   *export = (Export *) self;
+	TupleDesc	desc = export->desc;
 	MemoryContext caller = MemoryContextSwitchTo(export->context);
 
 	if (desc->natts == 0)
@@ -136,20 +128,16 @@ receiver_startup(DestReceiver *self, int operation, TupleDesc desc)
 	export->columns = palloc(desc->natts * sizeof(DatumWriter *));
 	for (int i = 0; i < desc->natts; i++)
 		add_column(export, TupleDescAttr(desc, i));
-	begin_file(export);
 	export->writer = plain_writer_create(lake_current_arena(), export->output, &export->schema,
 										 (Size) lake_write_memory_kb * 1024 / 2);
 	export->batch_arena = lake_arena_create(lake_current_arena(), "lake export batch");
 	export->rows = row_buffer_create(export->batch_arena, &export->schema);
-	export->row_context = AllocSetContextCreate(export->context, "lake export row",
-												ALLOCSET_DEFAULT_SIZES);
 	MemoryContextSwitchTo(caller);
 }
 
-static bool
-receive_row(TupleTableSlot *slot, DestReceiver *self)
+static void
+write_row(Export *export, TupleTableSlot *slot)
 {
-	Export	   *export = (Export *) self;
 	RowBuffer  *rows = export->rows;
 	MemoryContext caller;
 
@@ -166,6 +154,92 @@ receive_row(TupleTableSlot *slot, DestReceiver *self)
 		plain_writer_write(export->writer, rows);
 		lake_arena_reset(export->batch_arena);
 		export->rows = row_buffer_create(export->batch_arena, &export->schema);
+	}
+}
+
+/*
+ * A query's result type does not tell the dimensions of its arrays.  So rows are
+ * held back until each array column has had a value that is not empty.
+ */
+static void
+hold_row(Export *export, TupleTableSlot *slot)
+{
+	MemoryContext caller;
+
+	tuplestore_puttupleslot(export->held_rows, slot);
+	slot_getallattrs(slot);
+	caller = MemoryContextSwitchTo(export->row_context);
+	for (int i = 0; i < export->desc->natts; i++)
+	{
+		Form_pg_attribute attribute = TupleDescAttr(export->desc, i);
+		int			dimensions;
+
+		if (attribute->attndims >= 0 || slot->tts_isnull[i])
+			continue;
+		dimensions = ARR_NDIM(DatumGetArrayTypeP(slot->tts_values[i]));
+		if (dimensions > 0)
+		{
+			attribute->attndims = dimensions;
+			export->unknown_arrays--;
+		}
+	}
+	MemoryContextSwitchTo(caller);
+	MemoryContextReset(export->row_context);
+}
+
+static void
+write_held_rows(Export *export)
+{
+	TupleTableSlot *slot = MakeSingleTupleTableSlot(export->desc, &TTSOpsMinimalTuple);
+
+	create_writer(export);
+	while (tuplestore_gettupleslot(export->held_rows, true, false, slot))
+	{
+		CHECK_FOR_INTERRUPTS();
+		write_row(export, slot);
+	}
+	ExecDropSingleTupleTableSlot(slot);
+	tuplestore_end(export->held_rows);
+	export->held_rows = NULL;
+}
+
+static void
+receiver_startup(DestReceiver *self, int operation, TupleDesc desc)
+{
+	Export	   *export = (Export *) self;
+	MemoryContext caller = MemoryContextSwitchTo(export->context);
+
+	export->row_context = AllocSetContextCreate(export->context, "lake export row",
+												ALLOCSET_DEFAULT_SIZES);
+	export->desc = CreateTupleDescCopy(desc);
+	for (int i = 0; i < desc->natts; i++)
+	{
+		Form_pg_attribute attribute = TupleDescAttr(export->desc, i);
+		bool		is_array = OidIsValid(typemap_element_oid(attribute->atttypid));
+
+		attribute->attndims = is_array ? -1 : 0;
+		export->unknown_arrays += is_array;
+	}
+	begin_file(export);
+	if (export->unknown_arrays == 0)
+		create_writer(export);
+	else
+		export->held_rows = tuplestore_begin_heap(false, false, work_mem);
+	MemoryContextSwitchTo(caller);
+}
+
+static bool
+receive_row(TupleTableSlot *slot, DestReceiver *self)
+{
+	Export	   *export = (Export *) self;
+
+	if (export->held_rows == NULL)
+		write_row(export, slot);
+	else
+	{
+		hold_row(export, slot);
+		if (export->unknown_arrays == 0)
+			write_held_rows(export);
 	}
 	return true;
 }
@@ -227,14 +301,16 @@ run_export(Export *export, const SqlText *sql, Node *query)
 	PG_TRY();
 	{
 		export->row_count = sql_text_run(sql, query, NULL, &export->receiver);
+		if (export->held_rows != NULL)
+			write_held_rows(export);
 		finish_file(export);
 	}
 	PG_CATCH();
 	{
 		MemoryContextSwitchTo(export->context);
+		if (geterrcode() == ERRCODE_QUERY_CANCELED)
+			http_note_cancel();
 		uncommitted_discard_since(export->store->uncommitted, 0);
-		if (export->placeholder != NULL)
-			(void) lake_store_try_remove(export->store, export->placeholder);
 		PG_RE_THROW();
 	}
 	PG_END_TRY();
