@@ -54,7 +54,7 @@ class Hosted(faults.Retries, faults.Resources, faults.Interruptions, faults.Faul
     def test_cancel_between_requests(self):
         def latency():
             session = self.connect()
-            session.run(f"BEGIN; {self.LARGE_INSERT}; SELECT max(v) FROM large")
+            session.run(f"SET lakefdw.write_memory = '16MB'; BEGIN; {self.LARGE_INSERT}")
             rule = self.s3.inject("", "hang", times=None)
             started = time.monotonic()
             self.assertFails("SELECT pg_cancel_backend(pg_backend_pid()), pg_sleep(9)", "57014",
@@ -64,7 +64,10 @@ class Hosted(faults.Retries, faults.Resources, faults.Interruptions, faults.Faul
             session.close()
             return elapsed if rule.hits else 1
 
-        self.create_large_table()
+        # Small row groups make the upload start before the commit.
+        self.create_table("large", "v text", properties="""{
+            "write.parquet.compression-codec": "uncompressed",
+            "write.parquet.row-group-size-bytes": "1000000"}""")
         self.assertTrue(any(latency() < 0.1 for _ in range(20)))
 
     def test_stalled_request_is_retried(self):
