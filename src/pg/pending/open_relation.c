@@ -63,7 +63,7 @@ find_metadata(LakeRelation *relation, const LakeOpen *how)
 	(void) pending_resolve_version(key, NULL, curcid, &store->uncommitted);
 	if (store->uncommitted == NULL)
 		return found.handle;
-	found = committed_version_find(relation, GetActiveSnapshot());
+	found = committed_version_find_active(relation);
 	return pending_resolve_version(key, &found, curcid, &store->uncommitted);
 }
 

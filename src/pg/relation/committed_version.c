@@ -46,18 +46,42 @@ load_new_partition(const LakeRelation *relation, Snapshot snapshot, TableHandle 
 	return true;
 }
 
+/*
+ * Looks up a table for planning.  The statements of a function are planned under
+ * the snapshot of its caller, but usually run under a newer one.  So we must also
+ * see the tables that the function has created or replaced and, in READ COMMITTED,
+ * those that other transactions have created in the meantime.
+ */
+static bool
+load_for_planning(Catalog *catalog, TableIdent ident, TableHandle *handle)
+{
+	LakeArena  *arena = lake_current_arena();
+	bool		found;
+
+	PushCopiedSnapshot(GetActiveSnapshot());
+	GetActiveSnapshot()->curcid = GetCurrentCommandId(false);
+	found = catalog->ops->load_table(catalog, arena, ident, GetActiveSnapshot(), handle);
+	PopActiveSnapshot();
+	return found || (!IsolationUsesXactSnapshot() && !IsInParallelMode() &&
+					 catalog->ops->load_table(catalog, arena, ident, NULL, handle));
+}
+
 TableHandle
 committed_version_load(const LakeRelation *relation, Snapshot snapshot)
 {
 	Catalog    *catalog = relation->catalog;
 	TableIdent	ident = options_ident(relation->options);
 	TableHandle handle;
+	bool		found;
 
-	if (snapshot == NULL && ActiveSnapshotSet())
+	if (snapshot == NULL && ActiveSnapshotSet() && catalog->ops->transactional)
+	{
 		snapshot = GetActiveSnapshot();
-	if (!catalog->ops->load_table(catalog, lake_current_arena(), ident, snapshot,
-								  &handle) &&
-		!load_new_partition(relation, snapshot, &handle))
+		found = load_for_planning(catalog, ident, &handle);
+	}
+	else
+		found = catalog->ops->load_table(catalog, lake_current_arena(), ident, snapshot, &handle);
+	if (!found && !load_new_partition(relation, snapshot, &handle))
 		catalog_throw_missing(catalog, ident);
 	if (catalog->ops->remote)
 		access_note_version(relation->key, relation->access, handle.location);
@@ -110,5 +134,18 @@ committed_version_find(const LakeRelation *relation, Snapshot snapshot)
 		version.handle = load_and_pin(relation, snapshot);
 	if (snapshot != NULL)
 		version.time = pin_time(relation->key, snapshot);
+	return version;
+}
+
+CommittedVersion
+committed_version_find_active(const LakeRelation *relation)
+{
+	Snapshot	snapshot = GetActiveSnapshot();
+	CommittedVersion version = {0};
+
+	if (!relation->catalog->ops->transactional || pin_find(relation->key, snapshot) != NULL)
+		return committed_version_find(relation, snapshot);
+	version.handle = committed_version_load(relation, NULL);
+	version.time = pin_time(relation->key, snapshot);
 	return version;
 }

@@ -9,9 +9,10 @@
 #include "table/handle.h"
 
 /*
- * Asks the catalog, ignoring pins.  A NULL snapshot stands for the active one.
- * The result is in the current memory context.  Raises 42P01 if there is no
- * such table.
+ * Asks the catalog, ignoring pins.  A NULL snapshot stands for the active one,
+ * but also sees this transaction's later commands and, in READ COMMITTED, newer
+ * tables.  The result is in the current memory context.  Raises 42P01 if there
+ * is no such table.
  */
 extern TableHandle committed_version_load(const LakeRelation *relation, Snapshot snapshot);
 
@@ -20,5 +21,8 @@ extern TableHandle committed_version_load(const LakeRelation *relation, Snapshot
  * the same version even for an external catalog.  With NULL nothing is pinned.
  */
 extern CommittedVersion committed_version_find(const LakeRelation *relation, Snapshot snapshot);
+
+/* Like committed_version_find() with NULL, but uses the active snapshot's pins. */
+extern CommittedVersion committed_version_find_active(const LakeRelation *relation);
 
 #endif							/* LAKE_COMMITTED_VERSION_H */
