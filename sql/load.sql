@@ -34,6 +34,22 @@ SELECT try(format('SELECT lake.create_table_as(%L, %L, %L, %L)', n, 'loads', q, 
   ('e', 'SELECT 1 / (id - 2) FROM t', '{}'), ('e', 'SELECT 1', '1'), ('e', 'SELECT 1', '{"table": null}'),
   ('e', 'SELECT 1', '{"x) --": 1}'), ('e', 'VALUES (1), (2)', '{}')) v(n, q, o);
 SELECT try($$SELECT lake.create_table_as('e', 'loads_files', 'TABLE moved', '{"table": "moved"}')$$);
+SELECT lake.create_table_as('e', 'loads', $$SELECT "a b" || c AS v FROM t, (SELECT '' COLLATE "C" AS c) s$$);
+
+-- A function can use a table that it has created, changed or replaced.
+BEGIN;
+DO $$
+BEGIN
+  PERFORM lake.create_table_as('fresh', 'loads', 'SELECT 1 AS n');
+  RAISE NOTICE '%', (TABLE fresh);
+  PERFORM lake.overwrite('fresh', 'SELECT n + 1 FROM fresh', 'true');
+  RAISE NOTICE '%', (TABLE fresh);
+  DROP FOREIGN TABLE "No Data";
+  PERFORM lake.drop_table('loads', 'loads.No Data');
+  PERFORM lake.create_table_as('"No Data"', 'loads', $q$SELECT 'new' AS other$q$);
+  RAISE NOTICE '%', (TABLE "No Data");
+END $$;
+ROLLBACK;
 
 -- A partition with its own column order, owner, privileges, constraints and triggers
 CREATE ROLE regress_load_owner;
@@ -90,6 +106,7 @@ SELECT left(try(s || $$; SELECT lake.archive_partition('p1', 'loads')$$), 5), s 
   'CREATE CONSTRAINT TRIGGER c AFTER INSERT ON p1 FOR EACH ROW EXECUTE FUNCTION report()',
   'SET client_min_messages = error; CREATE PUBLICATION loads FOR TABLE p1',
   'SET client_min_messages = error; CREATE PUBLICATION loads FOR TABLE p; RESET client_min_messages',
+  'CREATE DOMAIN d AS int; ALTER TABLE p ADD d d DEFAULT 0; ALTER DOMAIN d ADD CHECK (VALUE > 0) NOT VALID',
   'DECLARE c CURSOR FOR TABLE p', $$UPDATE p1 SET grid = '{1}' WHERE k = 1$$,
   $$SELECT lake.create_table_as('f', 'loads', 'TABLE p1', '{"table": "p1"}')$$]) s;
 BEGIN;

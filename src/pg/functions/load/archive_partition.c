@@ -25,9 +25,11 @@
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/ruleutils.h"
+#include "utils/typcache.h"
 
 #include "pg/commands/column_field.h"
 #include "pg/commands/ddl_definition.h"
+#include "pg/datum/typemap.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/load/copy_privileges.h"
 #include "pg/functions/load/new_table.h"
@@ -253,6 +255,31 @@ describe_columns(Relation rel, StringInfo definitions, StringInfo copied)
 	}
 }
 
+/*
+ * Reads back the columns of the new table that involve domains.  A heap table can
+ * hold values that violate a domain constraint, such as a NOT VALID one, but a
+ * scan of a lake table would fail on them.
+ */
+static void
+check_domain_values(Oid relid)
+{
+	Relation	rel = table_open(relid, NoLock);
+
+	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
+	{
+		Form_pg_attribute column = TupleDescAttr(RelationGetDescr(rel), i);
+		bool		has_constraints = false;
+		ListCell   *cell;
+
+		foreach(cell, typemap_contained_types(column->atttypid))
+			has_constraints |= DomainHasConstraints(lfirst_oid(cell));
+		if (has_constraints)
+			new_table_execute(psprintf("SELECT sum(pg_column_size(%s)) FROM %s",
+									   quote_identifier(NameStr(column->attname)), ddl_quoted_name(relid)));
+	}
+	table_close(rel, NoLock);
+}
+
 static void
 execute_all(const List *commands)
 {
@@ -289,6 +316,7 @@ replace_partition(Oid relid, const char *server, Jsonb *options)
 	execute_all(comments);
 	rows = new_table_execute(psprintf("INSERT INTO %s (%s) SELECT %s FROM %s",
 									  name, copied->data, copied->data, ddl_quoted_name(relid)));
+	check_domain_values(new_relid);
 	copy_privileges(relid, new_relid);
 	new_table_execute(psprintf("DROP TABLE %s RESTRICT", ddl_quoted_name(relid)));
 	execute_all(completion);

@@ -6,6 +6,7 @@
  */
 #include "postgres.h"
 
+#include "catalog/heap.h"
 #include "catalog/namespace.h"
 #include "executor/spi.h"
 #include "utils/builtins.h"
@@ -20,6 +21,7 @@
 void
 new_table_add_column(StringInfo columns, Form_pg_attribute attribute, int dimensions)
 {
+	CheckAttributeType(NameStr(attribute->attname), attribute->atttypid, attribute->attcollation, NIL, 0);
 	appendStringInfo(columns, "%s%s %s", columns->len > 0 ? ", " : "",
 					 quote_identifier(NameStr(attribute->attname)),
 					 format_type_with_typemod(attribute->atttypid, attribute->atttypmod));
